@@ -13,20 +13,20 @@ import (
 // builtin is a function of the language. syntax.SignatureOf says what it takes.
 type builtin func(m *machine, args []lang.Value) (lang.Value, error)
 
-// takesNull says whether a function looks at NULL. The answer of the others to NULL is NULL.
+// takesNull reports whether a function looks at NULL. The answer of the others to NULL is NULL.
 func takesNull(name string) bool { return name == "coalesce" || name == "ifnull" || name == "nullif" }
 
 // builtinOf returns the function of a name, in small letters.
 func builtinOf(name string) builtin {
 	switch name {
 	case "caller", "signed_at", "self", "block_height", "block_time":
-		return func(m *machine, _ []lang.Value) (lang.Value, error) { return m.context(name) }
+		return func(m *machine, _ []lang.Value) (lang.Value, error) { return m.evalContext(name) }
 	case "has_role":
 		return hasRole
 	case "roles_of":
 		return rolesOf
 	case "may":
-		return may
+		return hasPermission
 	case "key_of":
 		return memberKey
 	case "coalesce", "ifnull":
@@ -34,13 +34,13 @@ func builtinOf(name string) builtin {
 	case "nullif":
 		return nullIf
 	case "abs":
-		return numeric(func(n decimal.Number) decimal.Number { return n.Abs() })
+		return numericBuiltin(func(n decimal.Number) decimal.Number { return n.Abs() })
 	case "floor":
-		return numeric(decimal.Number.Floor)
+		return numericBuiltin(decimal.Number.Floor)
 	case "ceil":
-		return numeric(func(n decimal.Number) decimal.Number { return n.Neg().Floor().Neg() })
+		return numericBuiltin(func(n decimal.Number) decimal.Number { return n.Neg().Floor().Neg() })
 	case "sign":
-		return numeric(func(n decimal.Number) decimal.Number { return decimal.Int(int64(n.Sign())) })
+		return numericBuiltin(func(n decimal.Number) decimal.Number { return decimal.Int(int64(n.Sign())) })
 	case "round":
 		return round
 	case "least":
@@ -50,35 +50,35 @@ func builtinOf(name string) builtin {
 	case "length":
 		return length
 	case "lower":
-		return textual(func(s []string) string { return lower(s[0]) })
+		return textBuiltin(func(s []string) string { return lowerASCII(s[0]) })
 	case "upper":
-		return textual(func(s []string) string { return letters(s[0], 'a', 'z', 'A'-'a') })
+		return textBuiltin(func(s []string) string { return shiftLetters(s[0], 'a', 'z', 'A'-'a') })
 	case "trim":
-		return trimmed(strings.Trim)
+		return trimBuiltin(strings.Trim)
 	case "ltrim":
-		return trimmed(strings.TrimLeft)
+		return trimBuiltin(strings.TrimLeft)
 	case "rtrim":
-		return trimmed(strings.TrimRight)
+		return trimBuiltin(strings.TrimRight)
 	case "char":
-		return characters
+		return fromCodePoints
 	case "replace":
 		return replace
 	case "instr":
 		return position
 	case "substr":
-		return part
+		return substring
 	}
 	return bytesBuiltinOf(name)
 }
 
-func (m *machine) builtin(x *syntax.Builtin) (lang.Value, error) {
-	if err := m.spend(2); err != nil {
+func (m *machine) evalBuiltin(x *syntax.Builtin) (lang.Value, error) {
+	if err := m.charge(2); err != nil {
 		return lang.Value{}, err
 	}
 	args := make([]lang.Value, len(x.Args))
 	var missing, uncertain bool
 	for i, arg := range x.Args {
-		v, err := m.perhaps(arg, uncertain && x.Name == "coalesce")
+		v, err := m.evalSpeculative(arg, uncertain && x.Name == "coalesce")
 		if err != nil {
 			return v, err
 		}
@@ -94,7 +94,7 @@ func (m *machine) builtin(x *syntax.Builtin) (lang.Value, error) {
 	case missing && !takesNull(x.Name):
 		return lang.Value{}, nil
 	}
-	if err := m.weigh(args...); err != nil {
+	if err := m.chargeText(args...); err != nil {
 		return lang.Value{}, err
 	}
 	return builtinOf(x.Name)(m, args)
@@ -120,7 +120,7 @@ func nullIf(_ *machine, args []lang.Value) (lang.Value, error) {
 	return args[0], nil
 }
 
-func numeric(fn func(decimal.Number) decimal.Number) builtin {
+func numericBuiltin(fn func(decimal.Number) decimal.Number) builtin {
 	return func(_ *machine, args []lang.Value) (lang.Value, error) {
 		if args[0].Kind() != lang.Number {
 			return args[0], lang.Refuse("%.40s is no number", args[0])
@@ -138,13 +138,13 @@ func round(_ *machine, args []lang.Value) (lang.Value, error) {
 		}
 		digits = n
 	}
-	return numeric(func(n decimal.Number) decimal.Number { return n.Round(digits) })(nil, args)
+	return numericBuiltin(func(n decimal.Number) decimal.Number { return n.Round(digits) })(nil, args)
 }
 
 // extreme returns the greatest value, or with sign -1 the smallest.
 func extreme(args []lang.Value, sign int) (lang.Value, error) {
 	best := args[0]
-	if err := hasOrder(best); err != nil {
+	if err := checkOrdered(best); err != nil {
 		return best, err
 	}
 	for _, v := range args[1:] {
@@ -167,15 +167,15 @@ func length(m *machine, args []lang.Value) (lang.Value, error) {
 		return lang.OfInt(int64(len(v.Text()))), nil
 	case lang.List:
 		n := v.Len()
-		if m.isSecond() {
-			return lang.OfInt(int64(n)), m.spend(n / partsForAStep)
+		if m.isSecondEdition() {
+			return lang.OfInt(int64(n)), m.charge(n / partsForAStep)
 		}
 		return lang.OfInt(int64(n)), nil
 	}
 	return args[0], lang.Refuse("%s has no length", args[0].Kind())
 }
 
-func texts(args []lang.Value) ([]string, error) {
+func textArguments(args []lang.Value) ([]string, error) {
 	out := make([]string, len(args))
 	for i, v := range args {
 		if v.Kind() != lang.Text {
@@ -186,32 +186,32 @@ func texts(args []lang.Value) ([]string, error) {
 	return out, nil
 }
 
-func textual(fn func([]string) string) builtin {
+func textBuiltin(fn func([]string) string) builtin {
 	return func(m *machine, args []lang.Value) (lang.Value, error) {
-		list, err := texts(args)
+		list, err := textArguments(args)
 		if err != nil {
 			return lang.Value{}, err
 		}
-		return m.long(lang.OfText(fn(list)))
+		return m.chargeLongText(lang.OfText(fn(list)))
 	}
 }
 
-// trimmed takes characters off the ends of a text: spaces, or those of a second one.
-func trimmed(fn func(s, set string) string) builtin {
+// trimBuiltin takes characters off the ends of a text: spaces, or those of a second one.
+func trimBuiltin(fn func(s, set string) string) builtin {
 	return func(m *machine, args []lang.Value) (lang.Value, error) {
 		set := " "
 		if len(args) > 1 {
 			set = args[1].Text()
-			if err := m.spend(len(args[0].Text()) * len(set) / bytesForAStep); err != nil {
+			if err := m.charge(len(args[0].Text()) * len(set) / bytesForAStep); err != nil {
 				return lang.Value{}, err
 			}
 		}
-		return textual(func(s []string) string { return fn(s[0], set) })(m, args)
+		return textBuiltin(func(s []string) string { return fn(s[0], set) })(m, args)
 	}
 }
 
-// characters returns the text of characters by their numbers in Unicode.
-func characters(_ *machine, args []lang.Value) (lang.Value, error) {
+// fromCodePoints returns the text of characters by their numbers in Unicode.
+func fromCodePoints(_ *machine, args []lang.Value) (lang.Value, error) {
 	text := make([]rune, len(args))
 	for i, v := range args {
 		n, ok := v.Int(1, utf8.MaxRune)
@@ -224,19 +224,19 @@ func characters(_ *machine, args []lang.Value) (lang.Value, error) {
 }
 
 func replace(m *machine, args []lang.Value) (lang.Value, error) {
-	s, err := texts(args)
+	s, err := textArguments(args)
 	if err != nil || s[1] == "" {
 		return args[0], err
 	}
 	if n := strings.Count(s[0], s[1]); len(s[0])+n*(len(s[2])-len(s[1])) > maxTextBytes {
 		return args[0], lang.Refuse("a text is longer than %d bytes", maxTextBytes)
 	}
-	return m.long(lang.OfText(strings.ReplaceAll(s[0], s[1], s[2])))
+	return m.chargeLongText(lang.OfText(strings.ReplaceAll(s[0], s[1], s[2])))
 }
 
 // position returns where a text stands in another one, from 1, and 0 if it does not.
 func position(_ *machine, args []lang.Value) (lang.Value, error) {
-	s, err := texts(args)
+	s, err := textArguments(args)
 	if err != nil {
 		return args[0], err
 	}
@@ -247,11 +247,11 @@ func position(_ *machine, args []lang.Value) (lang.Value, error) {
 	return lang.OfInt(int64(utf8.RuneCountInString(s[0][:at])) + 1), nil
 }
 
-// part returns characters of a text, or some of bytes: from a place on, which counts from 1, or from the end
-// if it is negative.
-func part(m *machine, args []lang.Value) (lang.Value, error) {
-	isBytes := m.isSecond() && args[0].Kind() == lang.Bytes
-	if _, err := texts(args[:1]); err != nil && !isBytes {
+// substring returns characters of a text, or some of bytes: from a position on, which counts from 1, or from
+// the end if it is negative.
+func substring(m *machine, args []lang.Value) (lang.Value, error) {
+	isBytes := m.isSecondEdition() && args[0].Kind() == lang.Bytes
+	if _, err := textArguments(args[:1]); err != nil && !isBytes {
 		return args[0], err
 	}
 	from, ok := args[1].Int(math.MinInt32, math.MaxInt32)
@@ -264,12 +264,12 @@ func part(m *machine, args []lang.Value) (lang.Value, error) {
 	}
 
 	if isBytes {
-		return m.long(lang.OfBytes(string(partOf([]byte(args[0].Text()), from, count))))
+		return m.chargeLongText(lang.OfBytes(string(sliceRange([]byte(args[0].Text()), from, count))))
 	}
-	return m.long(lang.OfText(string(partOf([]rune(args[0].Text()), from, count))))
+	return m.chargeLongText(lang.OfText(string(sliceRange([]rune(args[0].Text()), from, count))))
 }
 
-func partOf[T any](all []T, from, count int) []T {
+func sliceRange[T any](all []T, from, count int) []T {
 	if from < 0 {
 		if from += len(all); from < 0 { // as if it began before the text
 			count, from = max(0, count+from), 0

@@ -27,25 +27,25 @@ func bytesBuiltinOf(name string) builtin {
 	case "unhex":
 		return fromHex
 	case "sha256":
-		return hashed(stepsSHA256, 64, sha256.Sum256)
+		return hashBuiltin(stepsSHA256, 64, sha256.Sum256)
 	case "keccak256":
-		return hashed(stepsKeccak, 136, crypt.Keccak256)
+		return hashBuiltin(stepsKeccak, 136, crypt.Keccak256)
 	case "verify_ed25519":
-		return verified(stepsEd25519, crypt.VerifyEd25519)
+		return verifyBuiltin(stepsEd25519, crypt.VerifyEd25519)
 	case "verify_secp256k1":
-		return verified(stepsSecp256k1, crypt.VerifySecp256k1)
+		return verifyBuiltin(stepsSecp256k1, crypt.VerifySecp256k1)
 	case "recover_secp256k1":
-		return recovered
+		return recoverKey
 	case "file_hash":
-		return ofFile(func(hash string, _ int64) lang.Value { return lang.OfBytes(hash) })
+		return fileBuiltin(func(hash string, _ int64) lang.Value { return lang.OfBytes(hash) })
 	case "file_size":
-		return ofFile(func(_ string, size int64) lang.Value { return lang.OfInt(size) })
+		return fileBuiltin(func(_ string, size int64) lang.Value { return lang.OfInt(size) })
 	}
 	return nil
 }
 
-// content returns bytes, or a text in UTF-8.
-func content(v lang.Value) ([]byte, error) {
+// contentBytes returns bytes, or a text in UTF-8.
+func contentBytes(v lang.Value) ([]byte, error) {
 	s, ok := v.AsText()
 	if !ok {
 		return nil, lang.Refuse("%.40s is neither bytes nor a text", v)
@@ -53,8 +53,8 @@ func content(v lang.Value) ([]byte, error) {
 	return []byte(s), nil
 }
 
-// areBytes refuses all but bytes. A text in their place is digits that nobody has turned into them.
-func areBytes(values ...lang.Value) error {
+// checkBytes refuses all but bytes. A text in their place is digits that nobody has turned into them.
+func checkBytes(values ...lang.Value) error {
 	for _, v := range values {
 		if v.Kind() != lang.Bytes {
 			return lang.Refuse("keys and signatures are bytes, and %.40s is %s", v, v.Kind())
@@ -64,11 +64,11 @@ func areBytes(values ...lang.Value) error {
 }
 
 func toHex(m *machine, args []lang.Value) (lang.Value, error) {
-	b, err := content(args[0])
+	b, err := contentBytes(args[0])
 	if err != nil {
 		return args[0], err
 	}
-	return m.long(lang.OfText(hex.EncodeToString(b)))
+	return m.chargeLongText(lang.OfText(hex.EncodeToString(b)))
 }
 
 func fromHex(m *machine, args []lang.Value) (lang.Value, error) {
@@ -76,14 +76,14 @@ func fromHex(m *machine, args []lang.Value) (lang.Value, error) {
 	if err != nil || args[0].Kind() != lang.Text {
 		return args[0], lang.Refuse("%.40s is no text of pairs of hexadecimal digits", args[0])
 	}
-	return m.long(lang.OfBytes(string(b)))
+	return m.chargeLongText(lang.OfBytes(string(b)))
 }
 
-func hashed(steps, blockBytes int, sum func([]byte) [32]byte) builtin {
+func hashBuiltin(steps, blockBytes int, sum func([]byte) [32]byte) builtin {
 	return func(m *machine, args []lang.Value) (lang.Value, error) {
-		b, err := content(args[0])
+		b, err := contentBytes(args[0])
 		if err == nil {
-			err = m.spend(steps * (2 + len(b)/blockBytes))
+			err = m.charge(steps * (2 + len(b)/blockBytes))
 		}
 		if err != nil {
 			return args[0], err
@@ -93,15 +93,15 @@ func hashed(steps, blockBytes int, sum func([]byte) [32]byte) builtin {
 	}
 }
 
-func verified(steps int, verify func(key, message, signature []byte) bool) builtin {
+func verifyBuiltin(steps int, verify func(key, message, signature []byte) bool) builtin {
 	return func(m *machine, args []lang.Value) (lang.Value, error) {
-		if m.foresees { // which would take as long again
+		if m.predicting { // which would take as long again
 			return lang.OfUnknown(), nil
 		}
 
-		message, err := content(args[1])
-		if err = cmp.Or(err, areBytes(args[0], args[2])); err == nil {
-			err = m.spend(steps + stepsSHA256*(len(message)/64))
+		message, err := contentBytes(args[1])
+		if err = cmp.Or(err, checkBytes(args[0], args[2])); err == nil {
+			err = m.charge(steps + stepsSHA256*(len(message)/64))
 		}
 		if err != nil {
 			return args[0], err
@@ -110,8 +110,8 @@ func verified(steps int, verify func(key, message, signature []byte) bool) built
 	}
 }
 
-func recovered(m *machine, args []lang.Value) (lang.Value, error) {
-	if err := cmp.Or(areBytes(args...), m.spend(stepsSecp256k1)); err != nil {
+func recoverKey(m *machine, args []lang.Value) (lang.Value, error) {
+	if err := cmp.Or(checkBytes(args...), m.charge(stepsSecp256k1)); err != nil {
 		return args[0], err
 	}
 	key := crypt.RecoverSecp256k1([]byte(args[0].Text()), []byte(args[1].Text()))
@@ -121,7 +121,7 @@ func recovered(m *machine, args []lang.Value) (lang.Value, error) {
 	return lang.OfBytes(string(key)), nil
 }
 
-func ofFile(fn func(hash string, size int64) lang.Value) builtin {
+func fileBuiltin(fn func(hash string, size int64) lang.Value) builtin {
 	return func(_ *machine, args []lang.Value) (lang.Value, error) {
 		hash, size, ok := args[0].AsFile()
 		if !ok {

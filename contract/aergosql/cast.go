@@ -8,12 +8,12 @@ import (
 	"aergo/table/decimal"
 )
 
-func (m *machine) cast(x *syntax.Cast) (lang.Value, error) {
+func (m *machine) evalCast(x *syntax.Cast) (lang.Value, error) {
 	v, err := m.eval(x.X)
 	if err != nil || v.Kind() == lang.Null || v.Kind() == lang.Unknown {
 		return v, err
 	}
-	if err := m.spend(1 + len(v.Text())/bytesForAStep); err != nil {
+	if err := m.charge(1 + len(v.Text())/bytesForAStep); err != nil {
 		return v, err
 	}
 	switch x.To {
@@ -23,11 +23,11 @@ func (m *machine) cast(x *syntax.Cast) (lang.Value, error) {
 		if v.Kind() <= lang.Text {
 			return lang.OfText(v.Plain()), nil
 		}
-		if v.Kind() == lang.Bytes && m.isSecond() && utf8.ValidString(v.Text()) {
+		if v.Kind() == lang.Bytes && m.isSecondEdition() && utf8.ValidString(v.Text()) {
 			return lang.OfText(v.Text()), nil
 		}
 	case "bytes":
-		if content, ok := v.AsText(); ok && m.isSecond() {
+		if content, ok := v.AsText(); ok && m.isSecondEdition() {
 			return lang.OfBytes(content), nil
 		}
 	case "integer", "decimal":
@@ -45,7 +45,7 @@ func (m *machine) cast(x *syntax.Cast) (lang.Value, error) {
 			return lang.OfNumber(v.Number().Truncate())
 		}
 		if v.Kind() == lang.Number {
-			return fitSize(x.Size, v)
+			return roundToSize(x.Size, v)
 		}
 	case "bool":
 		switch {
@@ -57,16 +57,16 @@ func (m *machine) cast(x *syntax.Cast) (lang.Value, error) {
 			return lang.OfBool(v.Text() == "true"), nil
 		}
 	default:
-		if kind, _ := syntax.KindOf(x.To); kind == v.Kind() && m.isSecond() {
+		if kind, _ := syntax.KindOf(x.To); kind == v.Kind() && m.isSecondEdition() {
 			return v, nil
 		}
 	}
 	return v, lang.Refuse("%.40s cannot be made %s", v, x.To)
 }
 
-// fitSize rounds a number to a size, as PostgreSQL does, and refuses one that has more digits. Without a size
-// it is as it is.
-func fitSize(s *syntax.Size, v lang.Value) (lang.Value, error) {
+// roundToSize rounds a number to a size, as PostgreSQL does, and refuses one that has more digits. Without a
+// size it is as it is.
+func roundToSize(s *syntax.Size, v lang.Value) (lang.Value, error) {
 	if s == nil {
 		return v, nil
 	}

@@ -53,7 +53,7 @@ func (c *Check) Never(typeOf func(name string) string) string {
 	return why
 }
 
-// Holds says whether a row meets the condition; as in SQL it does where that is unknown. look returns the
+// Holds reports whether a row meets the condition; as in SQL it does where that is unknown. look returns the
 // content of a column. An error is a *lang.Refusal, or that of look.
 func (c *Check) Holds(look func(name string) (lang.Value, error)) (bool, error) {
 	v, err := c.eval(look)

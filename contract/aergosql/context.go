@@ -9,8 +9,8 @@ import (
 // stepsMember is what it costs to ask the Directory.
 const stepsMember = stepsRow
 
-// context returns what a function without arguments says of the call.
-func (m *machine) context(function string) (lang.Value, error) {
+// evalContext returns what a function without arguments says of the call.
+func (m *machine) evalContext(function string) (lang.Value, error) {
 	switch function {
 	case "caller":
 		return m.ledger.Caller()
@@ -27,11 +27,11 @@ func (m *machine) context(function string) (lang.Value, error) {
 	return time, nil
 }
 
-// member returns what the Directory says of the name that is the first of some texts.
-func (m *machine) member(args []lang.Value) (lang.Member, error) {
-	s, err := texts(args)
+// lookupMember returns what the Directory says of the name that is the first of some texts.
+func (m *machine) lookupMember(args []lang.Value) (lang.Member, error) {
+	s, err := textArguments(args)
 	if err == nil {
-		err = m.spend(stepsMember)
+		err = m.charge(stepsMember)
 	}
 	if err != nil {
 		return lang.Member{}, err
@@ -40,17 +40,17 @@ func (m *machine) member(args []lang.Value) (lang.Member, error) {
 }
 
 func memberKey(m *machine, args []lang.Value) (lang.Value, error) {
-	who, err := m.member(args)
+	who, err := m.lookupMember(args)
 	return who.Key, err
 }
 
 func rolesOf(m *machine, args []lang.Value) (lang.Value, error) {
-	who, err := m.member(args)
+	who, err := m.lookupMember(args)
 	return who.Roles, err
 }
 
 func hasRole(m *machine, args []lang.Value) (lang.Value, error) {
-	who, err := m.member(args)
+	who, err := m.lookupMember(args)
 	if err != nil || !who.Roles.IsKnown() {
 		return who.Roles, err
 	}
@@ -66,8 +66,8 @@ func hasRole(m *machine, args []lang.Value) (lang.Value, error) {
 // permissions are what a member may do, each with all before it.
 var permissions = [...]string{"read", "propose", "write", "admin"}
 
-func may(m *machine, args []lang.Value) (lang.Value, error) {
-	who, err := m.member(args)
+func hasPermission(m *machine, args []lang.Value) (lang.Value, error) {
+	who, err := m.lookupMember(args)
 	if err != nil || !who.Permission.IsKnown() {
 		return who.Permission, err
 	}

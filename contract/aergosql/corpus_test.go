@@ -142,7 +142,7 @@ func ask(edition Edition, l *programs.Ledger, sql string) (rows [][]lang.Value, 
 		return nil, 0, err
 	}
 	m := &machine{ledger: l, edition: syntax.Edition(edition), limit: lang.DefaultSteps}
-	err = m.each(q, 0, func(values []lang.Value) (bool, error) {
+	err = m.eachResult(q, 0, func(values []lang.Value) (bool, error) {
 		rows = append(rows, slices.Clone(values))
 		return true, nil
 	})

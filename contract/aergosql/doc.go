@@ -1,20 +1,21 @@
-// Package aergosql runs contracts: functions in AERGOSQL, a small SQL with variables, conditions and loops. It
-// has both editions of the language, in one machine that asks for the edition where they differ. What a
-// program answers, what it costs and which rows it looks at are fixed with its edition for ever, since
-// everybody who verifies a block runs its calls again. testdata has a corpus of programs with all of that for
-// each edition, and docs/aergosql.md the rules.
+// Package aergosql interprets contracts written in AERGOSQL, a small SQL with variables, conditions and
+// loops. Its behaviour is frozen for each edition of the language: everyone who verifies a block runs its
+// calls again, so a program's result, its cost and the rows that it reads must never change. testdata records
+// all three for a corpus of programs, and docs/aergosql.md defines the language. One interpreter runs both
+// editions.
 //
-// What makes it the same everywhere:
+// Execution is deterministic for these reasons:
 //
-//   - Numbers are exact (package decimal). Values of two kinds are never compared: the call is refused.
-//   - Rows come by key, groups by their values, tables are joined in the order written.
-//   - There is no clock, no randomness and no network: caller() is in the signed call, and block_time() in
+//   - Numbers are exact (package decimal). Comparing values of different kinds refuses the call.
+//   - Rows are read in key order, groups are sorted by their values, and tables are joined in the order
+//     written.
+//   - There is no clock, randomness or network. caller() comes from the signed call, and block_time() from
 //     the block.
-//   - Letters beyond A to Z have neither capitals nor an order of their own.
+//   - Only the letters A to Z have a case, and text is not sorted by the rules of any locale.
 //
-// Foresee runs the same code with rows unknown, and so finds out what a call may touch before it runs.
-// Package syntax reads sources, inspect looks for mistakes in them, and include puts them together from
-// files.
+// Program.Predict runs the same interpreter with unknown rows, to find the rows that a call may touch before
+// it runs. Package syntax parses sources, inspect finds likely mistakes in them, and include assembles them
+// from files.
 //
-// The package refuses to know transactions, blocks and where rows lie: a Ledger stands for them.
+// The package reaches rows only through lang.Ledger, and knows nothing of transactions, blocks or storage.
 package aergosql

@@ -10,7 +10,7 @@ import (
 // eval evaluates an expression.
 func (m *machine) eval(x syntax.Expr) (lang.Value, error) {
 	v, err := m.evalAny(x)
-	if m.doubts(err) {
+	if m.ignoresRefusal(err) {
 		return lang.OfUnknown(), nil
 	}
 	return v, err
@@ -19,47 +19,47 @@ func (m *machine) eval(x syntax.Expr) (lang.Value, error) {
 func (m *machine) evalAny(x syntax.Expr) (lang.Value, error) {
 	switch x := x.(type) {
 	case *syntax.Literal:
-		return x.Value, m.spend(1)
+		return x.Value, m.charge(1)
 	case *syntax.Variable:
-		return m.variables[x.Slot], m.spend(1)
+		return m.variables[x.Slot], m.charge(1)
 	case *syntax.Column:
-		return m.column(x)
+		return m.evalColumn(x)
 	case *syntax.Unary:
-		return m.unary(x)
+		return m.evalUnary(x)
 	case *syntax.Binary:
-		return m.binary(x)
+		return m.evalBinary(x)
 	case *syntax.IsNull:
-		return m.isNull(x)
+		return m.evalIsNull(x)
 	case *syntax.Between:
-		return m.between(x)
+		return m.evalBetween(x)
 	case *syntax.In:
-		return m.in(x)
+		return m.evalIn(x)
 	case *syntax.Like:
-		return m.like(x)
+		return m.evalLike(x)
 	case *syntax.Case:
-		return m.choice(x)
+		return m.evalCase(x)
 	case *syntax.Cast:
-		return m.cast(x)
+		return m.evalCast(x)
 	case *syntax.Builtin:
-		return m.builtin(x)
+		return m.evalBuiltin(x)
 	case *syntax.OwnFunction:
-		return m.ownFunction(x)
+		return m.evalFormulaFunction(x)
 	case *syntax.Aggregate:
-		return m.aggregate(x)
+		return m.evalAggregate(x)
 	case *syntax.Scalar:
-		return m.scalar(x)
+		return m.evalScalar(x)
 	case *syntax.Exists:
-		return m.exists(x)
+		return m.evalExists(x)
 	case *syntax.List:
-		return m.list(x)
+		return m.evalListLiteral(x)
 	case *syntax.Element:
-		return m.element(x)
+		return m.evalElement(x)
 	}
 	return lang.Value{}, fmt.Errorf("script: %T is no expression", x)
 }
 
-func (m *machine) unary(x *syntax.Unary) (lang.Value, error) {
-	if err := m.spend(1); err != nil {
+func (m *machine) evalUnary(x *syntax.Unary) (lang.Value, error) {
+	if err := m.charge(1); err != nil {
 		return lang.Value{}, err
 	}
 	v, err := m.eval(x.X)
@@ -78,12 +78,12 @@ func (m *machine) unary(x *syntax.Unary) (lang.Value, error) {
 	return lang.OfBool(!v.IsTrue()), nil
 }
 
-func (m *machine) binary(x *syntax.Binary) (lang.Value, error) {
-	if err := m.spend(1); err != nil {
+func (m *machine) evalBinary(x *syntax.Binary) (lang.Value, error) {
+	if err := m.charge(1); err != nil {
 		return lang.Value{}, err
 	}
 	if x.Op == "AND" || x.Op == "OR" {
-		return m.logic(x)
+		return m.evalLogic(x)
 	}
 	a, err := m.eval(x.X)
 	if err != nil {
@@ -112,22 +112,22 @@ func (m *machine) binary(x *syntax.Binary) (lang.Value, error) {
 	}
 	switch x.Op {
 	case "||":
-		return m.joined(a, b)
+		return m.concatenate(a, b)
 	case "+", "-", "*", "/", "%":
 		return calculate(x.Op, a, b)
 	}
 	c, err := m.compare(a, b)
 	if err == nil && x.Op != "=" && x.Op != "<>" {
-		err = hasOrder(a)
+		err = checkOrdered(a)
 	}
 	if err != nil {
 		return lang.Value{}, err
 	}
-	return lang.OfBool(holds(x.Op, c)), nil
+	return lang.OfBool(satisfiesOperator(x.Op, c)), nil
 }
 
-// holds says whether two values that compare as c are in a relation.
-func holds(op string, c int) bool {
+// satisfiesOperator reports whether two values that compare as c are in a relation.
+func satisfiesOperator(op string, c int) bool {
 	switch op {
 	case "=":
 		return c == 0
@@ -151,25 +151,25 @@ func compare(a, b lang.Value) (int, error) {
 	return lang.Compare(a, b), nil
 }
 
-// hasOrder refuses a file, which is equal to another one or not, and no more.
-func hasOrder(v lang.Value) error {
+// checkOrdered refuses a file, which is equal to another one or not, and no more.
+func checkOrdered(v lang.Value) error {
 	if v.Kind() == lang.File {
 		return lang.Refuse("files have no order: compare them by = or <>, or compare their sizes")
 	}
 	return nil
 }
 
-// compare is the function of this name, with the steps that long texts take.
+// compare calls the package's function compare, and charges for long texts.
 func (m *machine) compare(a, b lang.Value) (int, error) {
-	if err := m.weigh(a, b); err != nil {
+	if err := m.chargeText(a, b); err != nil {
 		return 0, err
 	}
 	return compare(a, b)
 }
 
-// logic has three values, as in SQL. What stands behind FALSE AND, and behind TRUE OR, is not looked at.
-func (m *machine) logic(x *syntax.Binary) (lang.Value, error) {
-	a, err := m.condition(x.X, false)
+// evalLogic has three values, as in SQL. What stands behind FALSE AND, and behind TRUE OR, is not looked at.
+func (m *machine) evalLogic(x *syntax.Binary) (lang.Value, error) {
+	a, err := m.evalCondition(x.X, false)
 	if err != nil {
 		return lang.Value{}, err
 	}
@@ -177,7 +177,7 @@ func (m *machine) logic(x *syntax.Binary) (lang.Value, error) {
 	if a.Kind() == lang.Bool && a.IsTrue() == decides {
 		return a, nil
 	}
-	b, err := m.condition(x.Y, a.Kind() == lang.Unknown)
+	b, err := m.evalCondition(x.Y, a.Kind() == lang.Unknown)
 	switch {
 	case err != nil:
 		return lang.Value{}, err
@@ -191,20 +191,20 @@ func (m *machine) logic(x *syntax.Binary) (lang.Value, error) {
 	return lang.OfBool(!decides), nil
 }
 
-// condition evaluates what has to be a bool, or NULL.
-func (m *machine) condition(x syntax.Expr, uncertain bool) (lang.Value, error) {
-	v, err := m.perhaps(x, uncertain)
+// evalCondition evaluates what has to be a bool, or NULL.
+func (m *machine) evalCondition(x syntax.Expr, uncertain bool) (lang.Value, error) {
+	v, err := m.evalSpeculative(x, uncertain)
 	if err == nil && v.Kind() != lang.Bool && v.Kind() != lang.Null && v.Kind() != lang.Unknown && !uncertain {
 		err = lang.Refuse("a condition comes to %s, and not to a bool", v.Kind())
 	}
 	return v, err
 }
 
-// allHold says whether conditions that AND joins all hold: yes, no, or unknown.
-func (m *machine) allHold(list []syntax.Expr) (lang.Value, error) {
+// evalConjuncts reports whether conditions that AND joins all hold: yes, no, or unknown.
+func (m *machine) evalConjuncts(list []syntax.Expr) (lang.Value, error) {
 	all := lang.OfBool(true)
 	for _, x := range list {
-		v, err := m.condition(x, all.Kind() == lang.Unknown)
+		v, err := m.evalCondition(x, all.Kind() == lang.Unknown)
 		switch {
 		case err != nil:
 			return v, err
@@ -239,29 +239,29 @@ func calculate(op string, a, b lang.Value) (lang.Value, error) {
 	return lang.OfNumber(x.Rem(y))
 }
 
-func (m *machine) isNull(x *syntax.IsNull) (lang.Value, error) {
+func (m *machine) evalIsNull(x *syntax.IsNull) (lang.Value, error) {
 	v, err := m.eval(x.X)
 	if err != nil || v.Kind() == lang.Unknown {
 		return v, err
 	}
-	return lang.OfBool((v.Kind() == lang.Null) != x.Not), m.spend(1)
+	return lang.OfBool((v.Kind() == lang.Null) != x.Not), m.charge(1)
 }
 
-// negated is a result of three values, or its opposite.
-func negated(v lang.Value, not bool) lang.Value {
+// negateIf is a result of three values, or its opposite.
+func negateIf(v lang.Value, not bool) lang.Value {
 	if v.Kind() != lang.Bool || !not {
 		return v
 	}
 	return lang.OfBool(!v.IsTrue())
 }
 
-func (m *machine) between(x *syntax.Between) (lang.Value, error) {
+func (m *machine) evalBetween(x *syntax.Between) (lang.Value, error) {
 	above, below := &syntax.Binary{Op: ">=", X: x.X, Y: x.Low}, &syntax.Binary{Op: "<=", X: x.X, Y: x.High}
 	v, err := m.eval(&syntax.Binary{Op: "AND", X: above, Y: below})
-	return negated(v, x.Not), err
+	return negateIf(v, x.Not), err
 }
 
-func (m *machine) in(x *syntax.In) (lang.Value, error) {
+func (m *machine) evalIn(x *syntax.In) (lang.Value, error) {
 	v, err := m.eval(x.X)
 	if err != nil {
 		return v, err
@@ -283,37 +283,37 @@ func (m *machine) in(x *syntax.In) (lang.Value, error) {
 				return false, err
 			}
 		}
-		return true, m.spend(1)
+		return true, m.charge(1)
 	}
 	if x.Among != nil {
 		list, err := m.eval(x.Among)
 		if err != nil || list.Kind() == lang.Null || list.Kind() == lang.Unknown {
 			return list, err
 		}
-		err = m.elements(list, 0, look)
-		return negated(out, x.Not), err
+		err = m.eachElement(list, 0, look)
+		return negateIf(out, x.Not), err
 	}
 	if x.Query != nil {
-		if m.wary {
-			return m.touch(x.Query)
+		if m.cautious {
+			return m.predictQuery(x.Query)
 		}
-		err = m.each(x.Query, 1, func(values []lang.Value) (bool, error) { return look(values[0]) })
-		return negated(out, x.Not), err
+		err = m.eachResult(x.Query, 1, func(values []lang.Value) (bool, error) { return look(values[0]) })
+		return negateIf(out, x.Not), err
 	}
 	for _, element := range x.List {
-		other, err := m.perhaps(element, v.Kind() == lang.Unknown)
+		other, err := m.evalSpeculative(element, v.Kind() == lang.Unknown)
 		if err != nil {
 			return other, err
 		}
 		if more, err := look(other); err != nil || !more {
-			return negated(out, x.Not), err
+			return negateIf(out, x.Not), err
 		}
 	}
-	return negated(out, x.Not), nil
+	return negateIf(out, x.Not), nil
 }
 
-func (m *machine) choice(x *syntax.Case) (lang.Value, error) {
-	if err := m.spend(1); err != nil {
+func (m *machine) evalCase(x *syntax.Case) (lang.Value, error) {
+	if err := m.charge(1); err != nil {
 		return lang.Value{}, err
 	}
 	uncertain := false
@@ -321,7 +321,7 @@ func (m *machine) choice(x *syntax.Case) (lang.Value, error) {
 		if x.Operand != nil {
 			when = &syntax.Binary{Op: "=", X: x.Operand, Y: when}
 		}
-		v, err := m.condition(when, uncertain)
+		v, err := m.evalCondition(when, uncertain)
 		if err != nil {
 			return v, err
 		}
@@ -329,7 +329,7 @@ func (m *machine) choice(x *syntax.Case) (lang.Value, error) {
 			continue
 		}
 		uncertain = uncertain || v.Kind() == lang.Unknown
-		if out, err := m.perhaps(x.Then[i], uncertain); err != nil || !uncertain {
+		if out, err := m.evalSpeculative(x.Then[i], uncertain); err != nil || !uncertain {
 			return out, err
 		}
 		if v.IsTrue() {
@@ -339,7 +339,7 @@ func (m *machine) choice(x *syntax.Case) (lang.Value, error) {
 	out := lang.Value{}
 	var err error
 	if x.Otherwise != nil {
-		out, err = m.perhaps(x.Otherwise, uncertain)
+		out, err = m.evalSpeculative(x.Otherwise, uncertain)
 	}
 	if uncertain {
 		out = lang.OfUnknown()
@@ -347,13 +347,13 @@ func (m *machine) choice(x *syntax.Case) (lang.Value, error) {
 	return out, err
 }
 
-func (m *machine) scalar(x *syntax.Scalar) (lang.Value, error) {
-	if m.wary {
-		return m.touch(x.Query)
+func (m *machine) evalScalar(x *syntax.Scalar) (lang.Value, error) {
+	if m.cautious {
+		return m.predictQuery(x.Query)
 	}
 
 	out, rows := lang.Value{}, 0
-	err := m.each(x.Query, 1, func(values []lang.Value) (bool, error) {
+	err := m.eachResult(x.Query, 1, func(values []lang.Value) (bool, error) {
 		if rows++; rows > 1 {
 			return false, lang.Refuse("a query in an expression has several rows: write LIMIT 1, or an aggregate")
 		}
@@ -363,15 +363,15 @@ func (m *machine) scalar(x *syntax.Scalar) (lang.Value, error) {
 	return out, err
 }
 
-func (m *machine) exists(x *syntax.Exists) (lang.Value, error) {
-	if m.wary {
-		return m.touch(x.Query)
+func (m *machine) evalExists(x *syntax.Exists) (lang.Value, error) {
+	if m.cautious {
+		return m.predictQuery(x.Query)
 	}
 
 	out := lang.OfBool(false)
-	err := m.each(x.Query, 0, func([]lang.Value) (bool, error) {
+	err := m.eachResult(x.Query, 0, func([]lang.Value) (bool, error) {
 		out = lang.OfBool(true)
-		if m.foresees {
+		if m.predicting {
 			out = lang.OfUnknown()
 		}
 		return false, nil
@@ -379,14 +379,14 @@ func (m *machine) exists(x *syntax.Exists) (lang.Value, error) {
 	return out, err
 }
 
-func (m *machine) aggregate(x *syntax.Aggregate) (lang.Value, error) {
+func (m *machine) evalAggregate(x *syntax.Aggregate) (lang.Value, error) {
 	if x.Number >= len(m.aggregates) {
 		return lang.Value{}, lang.Refuse("%s stands where no group is answered", x.Name)
 	}
-	return m.aggregates[x.Number], m.spend(1)
+	return m.aggregates[x.Number], m.charge(1)
 }
 
-func (m *machine) evaluated(list []syntax.Expr) ([]lang.Value, error) {
+func (m *machine) evalList(list []syntax.Expr) ([]lang.Value, error) {
 	args := make([]lang.Value, len(list))
 	for i, x := range list {
 		var err error

@@ -12,21 +12,21 @@ import (
 func (m *machine) runAll(body []syntax.Statement) (returns bool, err error) {
 	for _, s := range body {
 		line := s.Begins().Line
-		if !m.foresees {
+		if !m.predicting {
 			m.ledger.Reach(line, m.steps)
 		}
-		if err := m.spend(1); err != nil {
+		if err := m.charge(1); err != nil {
 			return false, err
 		}
 		if returns, err = m.run(s); err != nil || returns {
-			return returns, located(err, line)
+			return returns, attachLine(err, line)
 		}
 	}
 	return false, nil
 }
 
-// located notes at which line a call is refused, unless a statement inside has done so.
-func located(err error, line int) error {
+// attachLine notes at which line a call is refused, unless a statement inside has done so.
+func attachLine(err error, line int) error {
 	if refused := refusalOf(err); refused != nil && refused.Line == 0 {
 		refused.Line = line
 	}
@@ -37,41 +37,41 @@ func located(err error, line int) error {
 func (m *machine) run(s syntax.Statement) (returns bool, err error) {
 	switch s := s.(type) {
 	case *syntax.Require:
-		err = m.require(s)
+		err = m.runRequire(s)
 	case *syntax.Let:
-		err = m.let(s)
+		err = m.runLet(s)
 	case *syntax.If:
-		return m.conditional(s)
+		return m.runIf(s)
 	case *syntax.ForRows:
-		return m.forRows(s)
+		return m.runForRows(s)
 	case *syntax.ForValues:
-		return m.forValues(s)
+		return m.runForValues(s)
 	case *syntax.Try:
-		return m.try(s)
+		return m.runTry(s)
 	case *syntax.Insert:
-		err = m.insert(s)
+		err = m.runInsert(s)
 	case *syntax.Update:
-		err = m.unlessDoubted(m.update(s))
+		err = m.unlessIgnored(m.runUpdate(s))
 	case *syntax.Delete:
-		err = m.unlessDoubted(m.delete(s))
+		err = m.unlessIgnored(m.runDelete(s))
 	case *syntax.Emit:
-		err = m.emit(s)
+		err = m.runEmit(s)
 	case *syntax.Call:
 		_, err = m.call(s)
 	case *syntax.Return:
-		return true, m.leave(s)
+		return true, m.setResult(s)
 	}
 	return false, err
 }
 
-func (m *machine) require(s *syntax.Require) error {
-	v, err := m.condition(s.Condition, false)
+func (m *machine) runRequire(s *syntax.Require) error {
+	v, err := m.evalCondition(s.Condition, false)
 	if err != nil || v.IsTrue() {
 		return err
 	}
 	words := "requires " + s.Text
 	if s.Words != nil {
-		said, err := m.perhaps(s.Words, m.foresees)
+		said, err := m.evalSpeculative(s.Words, m.predicting)
 		if err != nil {
 			return err
 		}
@@ -83,7 +83,7 @@ func (m *machine) require(s *syntax.Require) error {
 	return &lang.Refusal{Words: words}
 }
 
-func (m *machine) let(s *syntax.Let) error {
+func (m *machine) runLet(s *syntax.Let) error {
 	var v lang.Value
 	var err error
 	if s.Call != nil {
@@ -95,20 +95,20 @@ func (m *machine) let(s *syntax.Let) error {
 	return err
 }
 
-func (m *machine) conditional(s *syntax.If) (bool, error) {
+func (m *machine) runIf(s *syntax.If) (bool, error) {
 	uncertain := false
 	var before []lang.Value
-	if m.foresees {
+	if m.predicting {
 		before = slices.Clone(m.variables)
 	}
 	for i, x := range s.Conditions {
-		v, err := m.condition(x, uncertain)
+		v, err := m.evalCondition(x, uncertain)
 		if err != nil {
 			return false, err
 		}
 		if v.Kind() == lang.Unknown {
 			uncertain = true
-			if err := m.suppose(s.Bodies[i], before); err != nil {
+			if err := m.speculate(s.Bodies[i], before); err != nil {
 				return false, err
 			}
 			continue
@@ -119,23 +119,23 @@ func (m *machine) conditional(s *syntax.If) (bool, error) {
 		if !uncertain {
 			return m.runAll(s.Bodies[i])
 		}
-		return false, m.forget(m.suppose(s.Bodies[i], before), s.Assigns)
+		return false, m.markUnknown(m.speculate(s.Bodies[i], before), s.Assigns)
 	}
 	last := s.Bodies[len(s.Conditions)]
 	if !uncertain {
 		return m.runAll(last)
 	}
-	return false, m.forget(m.suppose(last, before), s.Assigns)
+	return false, m.markUnknown(m.speculate(last, before), s.Assigns)
 }
 
-func (m *machine) forRows(s *syntax.ForRows) (returns bool, err error) {
-	columns, err := m.names(s.Query)
+func (m *machine) runForRows(s *syntax.ForRows) (returns bool, err error) {
+	columns, err := m.resultNames(s.Query)
 	if err != nil {
 		return false, err
 	}
 	// The rows are known before the first of them is worked on: what that changes does not come back.
 	var rows [][]lang.Value
-	err = m.each(s.Query, 0, func(values []lang.Value) (bool, error) {
+	err = m.eachResult(s.Query, 0, func(values []lang.Value) (bool, error) {
 		if len(rows) == maxSorted {
 			return false, lang.Refuse("FOR goes over more than %d rows", maxSorted)
 		}
@@ -145,16 +145,16 @@ func (m *machine) forRows(s *syntax.ForRows) (returns bool, err error) {
 	if err != nil {
 		return false, err
 	}
-	at, level := len(m.scopes), m.level()
+	at, level := len(m.scopes), m.queryLevel()
 	m.scopes = append(m.scopes, scope{name: s.Name, table: &lang.Table{Name: s.Name, Columns: columns}, level: level, partial: true})
 	defer func() { m.scopes = m.scopes[:at] }()
-	if m.foresees {
-		_ = m.forget(nil, s.Assigns)
+	if m.predicting {
+		_ = m.markUnknown(nil, s.Assigns)
 	}
 	for _, values := range rows {
-		m.scopes[at].row = answer{values}
-		if m.foresees {
-			if err := m.suppose(s.Body, slices.Clone(m.variables)); err != nil {
+		m.scopes[at].row = resultRow{values}
+		if m.predicting {
+			if err := m.speculate(s.Body, slices.Clone(m.variables)); err != nil {
 				return false, err
 			}
 			continue
@@ -166,7 +166,7 @@ func (m *machine) forRows(s *syntax.ForRows) (returns bool, err error) {
 	return false, nil
 }
 
-func (m *machine) forValues(s *syntax.ForValues) (returns bool, err error) {
+func (m *machine) runForValues(s *syntax.ForValues) (returns bool, err error) {
 	over, err := m.eval(s.Over)
 	if err != nil {
 		return false, err
@@ -179,11 +179,11 @@ func (m *machine) forValues(s *syntax.ForValues) (returns bool, err error) {
 	}
 	if !over.IsKnown() || !last.IsKnown() {
 		m.variables[s.Slot] = lang.OfUnknown()
-		return false, m.supposeAll(s.Assigns, s.Body)
+		return false, m.speculateAll(s.Assigns, s.Body)
 	}
 
 	round := func(v lang.Value) (more bool, err error) {
-		if err := m.spend(1); err != nil {
+		if err := m.charge(1); err != nil {
 			return false, err
 		}
 		m.variables[s.Slot] = v
@@ -191,15 +191,15 @@ func (m *machine) forValues(s *syntax.ForValues) (returns bool, err error) {
 		return !returns, err
 	}
 	if s.Last == nil {
-		err = m.elements(over, 0, round)
+		err = m.eachElement(over, 0, round)
 	} else {
-		err = count(over, last, round)
+		err = countRange(over, last, round)
 	}
 	return returns, err
 }
 
-// count calls fn for the integers from one to another, until it returns false.
-func count(first, last lang.Value, fn func(lang.Value) (bool, error)) error {
+// countRange calls fn for the integers from one to another, until it returns false.
+func countRange(first, last lang.Value, fn func(lang.Value) (bool, error)) error {
 	from, isWhole := first.Whole()
 	if _, ok := last.Whole(); !ok || !isWhole {
 		return lang.Refuse("FOR counts from one integer to another, and not from %.40s to %.40s", first, last)
@@ -213,13 +213,13 @@ func count(first, last lang.Value, fn func(lang.Value) (bool, error)) error {
 	return nil
 }
 
-func (m *machine) try(s *syntax.Try) (returns bool, err error) {
-	if err := m.spend(stepsTry + len(m.variables)/partsForAStep); err != nil {
+func (m *machine) runTry(s *syntax.Try) (returns bool, err error) {
+	if err := m.charge(stepsTry + len(m.variables)/partsForAStep); err != nil {
 		return false, err
 	}
-	if m.foresees {
-		m.name(s.Slot, lang.OfUnknown())
-		return false, m.supposeAll(s.Assigns, s.Body, s.Handler)
+	if m.predicting {
+		m.setVariable(s.Slot, lang.OfUnknown())
+		return false, m.speculateAll(s.Assigns, s.Body, s.Handler)
 	}
 
 	mark, variables := m.ledger.Mark(), slices.Clone(m.variables)
@@ -227,7 +227,7 @@ func (m *machine) try(s *syntax.Try) (returns bool, err error) {
 		var steps int
 		steps, err = m.ledger.Keep(mark)
 		if m.steps += steps; err == nil {
-			return returns, m.spend(0)
+			return returns, m.charge(0)
 		}
 	}
 
@@ -236,20 +236,20 @@ func (m *machine) try(s *syntax.Try) (returns bool, err error) {
 	if refused == nil {
 		return false, err
 	}
-	if err := m.spend(stepsCaught(refused)); err != nil { // so no body is caught that has run out of steps
+	if err := m.charge(catchCost(refused)); err != nil { // so no body is caught that has run out of steps
 		return false, err
 	}
 	copy(m.variables, variables)
 	m.result = lang.Value{}
-	m.name(s.Slot, lang.OfText(refused.Words))
+	m.setVariable(s.Slot, lang.OfText(refused.Words))
 	return m.runAll(s.Handler)
 }
 
-// stepsCaught returns what it costs to go on after a refusal, whose words nobody has paid for yet.
-func stepsCaught(r *lang.Refusal) int { return 1 + (len(r.Words)+r.ShownBytes)/partsForAStep }
+// catchCost returns what it costs to go on after a refusal, whose words nobody has paid for yet.
+func catchCost(r *lang.Refusal) int { return 1 + (len(r.Words)+r.ShownBytes)/partsForAStep }
 
-// name sets the variable of a slot, unless that is -1.
-func (m *machine) name(slot int, v lang.Value) {
+// setVariable sets the variable of a slot, unless that is -1.
+func (m *machine) setVariable(slot int, v lang.Value) {
 	if slot >= 0 {
 		m.variables[slot] = v
 	}

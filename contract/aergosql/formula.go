@@ -34,18 +34,18 @@ type FormulaFunction struct {
 	Run       func(given any, args []lang.Value) (lang.Value, error)
 }
 
-func (m *machine) ownFunction(x *syntax.OwnFunction) (lang.Value, error) {
-	if err := m.spend(2); err != nil {
+func (m *machine) evalFormulaFunction(x *syntax.OwnFunction) (lang.Value, error) {
+	if err := m.charge(2); err != nil {
 		return lang.Value{}, err
 	}
-	args, err := m.evaluated(x.Args)
+	args, err := m.evalList(x.Args)
 	if err != nil {
 		return lang.Value{}, err
 	}
 	return m.own[x.Name].Run(m.given, args)
 }
 
-// CompileFormula compiles the expression that stands in a source between two places. The error is an
+// CompileFormula compiles the expression that stands in a source between two offsets. The error is an
 // *lang.Error.
 func CompileFormula(source string, from, to int, v Vocabulary) (*Formula, error) {
 	f := &Formula{own: v.Functions}
@@ -72,7 +72,7 @@ func CompileFormula(source string, from, to int, v Vocabulary) (*Formula, error)
 // Names returns the values that the formula looks at. Run takes them in this order.
 func (f *Formula) Names() []FormulaName { return slices.Clone(f.names) }
 
-// Divides says whether the formula divides and does not say how many digits the quotient has.
+// Divides reports whether the formula divides and does not say how many digits the quotient has.
 func (f *Formula) Divides() bool {
 	found := false
 	var walk func(syntax.Expr)

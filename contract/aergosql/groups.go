@@ -11,56 +11,56 @@ import (
 // group is rows of a query that have the same in GROUP BY.
 type group struct {
 	by     []lang.Value
-	scopes []scope // at the first of its rows
-	sums   []sum   // by aggregate
+	scopes []scope       // at the first of its rows
+	sums   []accumulator // by aggregate
 }
 
-// sum is an aggregate under way.
-type sum struct {
+// accumulator holds the running state of an aggregate function.
+type accumulator struct {
 	rows   int64
 	number decimal.Number
 	best   lang.Value
 	seen   map[string]bool // with DISTINCT
 }
 
-// groups are those of a query under way.
-type groups struct {
+// groupSet holds the groups that a query has found so far.
+type groupSet struct {
 	byKey map[string]*group
 	all   []*group
 }
 
-// take returns the group of some values, which begins at the present rows if it is new.
-func (g *groups) take(m *machine, q *syntax.Query, by []lang.Value) *group {
+// groupFor returns the group of some values, which begins at the present rows if it is new.
+func (g *groupSet) groupFor(m *machine, q *syntax.Query, by []lang.Value) *group {
 	var key []byte
 	for _, v := range by {
 		key = v.Identity(key)
 	}
 	found := g.byKey[string(key)]
 	if found == nil {
-		found = &group{by: by, scopes: slices.Clone(m.scopes), sums: make([]sum, len(q.Aggregates))}
+		found = &group{by: by, scopes: slices.Clone(m.scopes), sums: make([]accumulator, len(q.Aggregates))}
 		g.byKey[string(key)] = found
 		g.all = append(g.all, found)
 	}
 	return found
 }
 
-// groupsOf reads the rows of a query into groups, sorted by their values.
-func (m *machine) groupsOf(q selection) (_ []*group, err error) {
+// collectGroups reads the rows of a query into groups, sorted by their values.
+func (m *machine) collectGroups(q selectRun) (_ []*group, err error) {
 	if q.order, err = m.extremeOrder(q.Query); err != nil {
 		return nil, err
 	}
 
-	g := groups{byKey: map[string]*group{}}
+	g := groupSet{byKey: map[string]*group{}}
 	seen := len(m.scopes)
 	_, err = m.join(q, 0, q.Where, func() (bool, error) {
 		by := make([]lang.Value, len(q.Group))
 		for i := range q.Group {
 			var err error
-			if by[i], err = m.perhaps(q.Group[i].X, m.foresees); err != nil {
+			if by[i], err = m.evalSpeculative(q.Group[i].X, m.predicting); err != nil {
 				return false, err
 			}
 		}
-		at := g.take(m, q.Query, by)
+		at := g.groupFor(m, q.Query, by)
 		if len(g.all) > maxSorted {
 			return false, lang.Refuse("a query has more than %d groups", maxSorted)
 		}
@@ -70,29 +70,29 @@ func (m *machine) groupsOf(q selection) (_ []*group, err error) {
 			}
 		}
 		isAnswered := q.order != nil && at.sums[0].rows > 0
-		return !isAnswered, m.spend(len(q.Group) + len(q.Aggregates))
+		return !isAnswered, m.charge(len(q.Group) + len(q.Aggregates))
 	})
 	if err != nil {
 		return nil, err
 	}
 	if len(q.Group) == 0 && len(g.all) == 0 { // there is one group, without rows
 		for _, s := range q.From {
-			t, err := m.table(s.Table)
+			t, err := m.openTable(s.Table)
 			if err != nil {
 				return nil, err
 			}
 			m.scopes = append(m.scopes, scope{name: s.Alias, table: t, level: q.level})
 		}
-		g.take(m, q.Query, nil)
+		g.groupFor(m, q.Query, nil)
 		m.scopes = m.scopes[:seen]
 	}
 	slices.SortStableFunc(g.all, func(a, b *group) int { return lang.CompareAll(a.by, b.by) })
 	return g.all, nil
 }
 
-// grouped calls fn for each group of a query, at the first of its rows.
-func (m *machine) grouped(q selection, fn func() (bool, error)) error {
-	all, err := m.groupsOf(q)
+// eachGroup calls fn for each group of a query, at the first of its rows.
+func (m *machine) eachGroup(q selectRun, fn func() (bool, error)) error {
+	all, err := m.collectGroups(q)
 	if err != nil {
 		return err
 	}
@@ -106,7 +106,7 @@ func (m *machine) grouped(q selection, fn func() (bool, error)) error {
 			}
 		}
 		if q.Having != nil {
-			v, err := m.condition(q.Having, m.foresees)
+			v, err := m.evalCondition(q.Having, m.predicting)
 			if err != nil {
 				return err
 			}
@@ -122,12 +122,12 @@ func (m *machine) grouped(q selection, fn func() (bool, error)) error {
 }
 
 // add takes a row into account.
-func (s *sum) add(m *machine, a *syntax.Aggregate) error {
+func (s *accumulator) add(m *machine, a *syntax.Aggregate) error {
 	if a.Arg == nil {
 		s.rows++
 		return nil
 	}
-	v, err := m.perhaps(a.Arg, m.foresees)
+	v, err := m.evalSpeculative(a.Arg, m.predicting)
 	if err != nil || v.Kind() == lang.Null || v.Kind() == lang.Unknown {
 		return err
 	}
@@ -147,7 +147,7 @@ func (s *sum) add(m *machine, a *syntax.Aggregate) error {
 	case "min", "max":
 		if s.rows == 1 {
 			s.best = v
-			return hasOrder(v)
+			return checkOrdered(v)
 		}
 		sign := 1
 		if a.Name == "min" {
@@ -166,9 +166,9 @@ func (s *sum) add(m *machine, a *syntax.Aggregate) error {
 	return nil
 }
 
-func (s *sum) result(m *machine, a *syntax.Aggregate) (lang.Value, error) {
+func (s *accumulator) result(m *machine, a *syntax.Aggregate) (lang.Value, error) {
 	switch {
-	case m.foresees:
+	case m.predicting:
 		return lang.OfUnknown(), nil
 	case a.Name == "count":
 		return lang.OfInt(s.rows), nil

@@ -18,9 +18,9 @@ func (m *machine) keyOf(t *lang.Table, name string, conditions []syntax.Expr) (k
 		for _, x := range conditions {
 			if b, ok := x.(*syntax.Binary); ok && b.Op == "=" {
 				switch {
-				case isColumn(b.X, name, column) && m.knows(b.Y, t, name):
+				case isColumn(b.X, name, column) && m.isKnownBeforeScan(b.Y, t, name):
 					to = b.Y
-				case isColumn(b.Y, name, column) && m.knows(b.X, t, name):
+				case isColumn(b.Y, name, column) && m.isKnownBeforeScan(b.X, t, name):
 					to = b.X
 				}
 			}
@@ -40,7 +40,7 @@ func (m *machine) keyOf(t *lang.Table, name string, conditions []syntax.Expr) (k
 		case v.Kind() == lang.Null:
 			return nil, true, nil
 		}
-		if err := compares(&t.Columns[t.Place(column)], v); err != nil {
+		if err := checkComparable(&t.Columns[t.Place(column)], v); err != nil {
 			return nil, false, err
 		}
 		key = append(key, v)
@@ -48,15 +48,15 @@ func (m *machine) keyOf(t *lang.Table, name string, conditions []syntax.Expr) (k
 	return key, false, nil
 }
 
-// isColumn says whether an expression is a column of a table.
+// isColumn reports whether an expression is a column of a table.
 func isColumn(x syntax.Expr, name, column string) bool {
 	c, ok := x.(*syntax.Column)
 	return ok && c.Name == column && (c.Table == name || c.Table == "")
 }
 
-// knows says whether an expression has a value before the rows of a table are read: it asks for no column of
-// it, nor of one that is read later, and holds no query.
-func (m *machine) knows(x syntax.Expr, t *lang.Table, name string) bool {
+// isKnownBeforeScan reports whether an expression has a value before the rows of a table are read: it asks
+// for no column of it, nor of one that is read later, and holds no query.
+func (m *machine) isKnownBeforeScan(x syntax.Expr, t *lang.Table, name string) bool {
 	known := true
 	var walk func(syntax.Expr)
 	walk = func(x syntax.Expr) {

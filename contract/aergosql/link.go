@@ -9,17 +9,19 @@ import (
 	"aergo/contract/lang"
 )
 
-// linked is a function with what its own statements do.
-type linked struct {
+// linkedFunction is a function with the effects of its own statements, excluding those of the functions that
+// it calls.
+type linkedFunction struct {
 	lang.Function
 	text  string
-	runs  []int  // the functions of the program that it calls, by their places
+	runs  []int  // the functions of the program that it calls, by their indexes
 	isSet []bool // by parameter: a LET changes it
 }
 
-// link checks that the functions that others run are there, and describes each with all that it runs.
-func link(tree *syntax.Program) ([]*lang.Function, error) {
-	own := make([]linked, len(tree.Functions))
+// linkFunctions checks that the functions that others run are there, and describes each with all that it
+// runs.
+func linkFunctions(tree *syntax.Program) ([]*lang.Function, error) {
+	own := make([]linkedFunction, len(tree.Functions))
 	for i, f := range tree.Functions {
 		l := &own[i]
 		l.Function, l.text = f.Head, f.Text
@@ -32,7 +34,7 @@ func link(tree *syntax.Program) ([]*lang.Function, error) {
 
 		var err error
 		syntax.EachStatement(f.Body, func(s syntax.Statement) {
-			l.note(s)
+			l.noteStatement(s)
 			if c := syntax.CallOf(s); c != nil && err == nil {
 				err = l.noteCall(tree, c)
 			}
@@ -44,13 +46,13 @@ func link(tree *syntax.Program) ([]*lang.Function, error) {
 
 	functions := make([]*lang.Function, len(own))
 	for i := range own {
-		functions[i] = whole(own, i)
+		functions[i] = describeTransitive(own, i)
 	}
 	return functions, nil
 }
 
-// note takes a statement into account.
-func (l *linked) note(s syntax.Statement) {
+// noteStatement takes a statement into account.
+func (l *linkedFunction) noteStatement(s syntax.Statement) {
 	l.Lines = append(l.Lines, s.Begins().Line)
 	l.Reads = append(l.Reads, inspect.QueriedTables(s)...)
 	switch s := s.(type) {
@@ -66,7 +68,7 @@ func (l *linked) note(s syntax.Statement) {
 }
 
 // noteEvent takes an event into account.
-func (l *linked) noteEvent(s *syntax.Emit) {
+func (l *linkedFunction) noteEvent(s *syntax.Emit) {
 	e := lang.Event{Name: s.Name, Values: len(s.Args)}
 	for _, x := range s.Args {
 		name, typ := l.describe(x)
@@ -76,7 +78,7 @@ func (l *linked) noteEvent(s *syntax.Emit) {
 }
 
 // describe returns the name of a value, if it has one, and its type where that is certain without running.
-func (l *linked) describe(x syntax.Expr) (name, typ string) {
+func (l *linkedFunction) describe(x syntax.Expr) (name, typ string) {
 	switch x := x.(type) {
 	case *syntax.Variable:
 		if x.Slot < len(l.Parameters) && !l.isSet[x.Slot] {
@@ -98,7 +100,7 @@ func (l *linked) describe(x syntax.Expr) (name, typ string) {
 }
 
 // noteCall takes a call into account, and refuses one of a function that the program lacks.
-func (l *linked) noteCall(tree *syntax.Program, c *syntax.Call) error {
+func (l *linkedFunction) noteCall(tree *syntax.Program, c *syntax.Call) error {
 	switch {
 	case c.Through != nil:
 		// To the first edition the same text names a contract: a call that was signed for that is not one of
@@ -140,10 +142,10 @@ func checkHandlers(tree *syntax.Program, handlers []*syntax.Call) error {
 	return nil
 }
 
-// whole describes the function at a place with all that it runs.
-func whole(own []linked, place int) *lang.Function {
-	all, seen := []int{place}, make([]bool, len(own))
-	seen[place] = true
+// describeTransitive describes the function at an index with all that it runs.
+func describeTransitive(own []linkedFunction, pos int) *lang.Function {
+	all, seen := []int{pos}, make([]bool, len(own))
+	seen[pos] = true
 	for i := 0; i < len(all); i++ {
 		for _, called := range own[all[i]].runs {
 			if !seen[called] {
@@ -152,7 +154,7 @@ func whole(own []linked, place int) *lang.Function {
 		}
 	}
 
-	f := own[place].Function
+	f := own[pos].Function
 	f.Reads, f.Writes, f.Calls = nil, nil, nil
 	h := sha256.New()
 	for _, i := range all {

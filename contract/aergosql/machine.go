@@ -27,12 +27,13 @@ type machine struct {
 	edition syntax.Edition
 	steps   int
 	limit   int
-	// foresees says that the run only tells what it touches: rows and what follows from them are unknown.
-	foresees bool
-	wary     bool                                  // it foresees, and takes no row for real
-	look     func(name string) (lang.Value, error) // of a condition on rows, in place of scopes
-	own      map[string]FormulaFunction            // of a formula
-	given    any                                   // to those
+	// predicting is set if the run only predicts its accesses: rows, and values computed from them, are
+	// unknown.
+	predicting bool
+	cautious   bool                                  // prediction does not assume that a search finds a row
+	look       func(name string) (lang.Value, error) // of a condition on rows, in place of scopes
+	own        map[string]FormulaFunction            // of a formula
+	given      any                                   // to those
 
 	frame
 	aggregates []lang.Value // of the group that is answered
@@ -56,55 +57,55 @@ type scope struct {
 	partial bool // its columns are found by the scope's name alone
 }
 
-// isSecond says whether the machine runs by the rules of the second edition.
-func (m *machine) isSecond() bool { return m.edition >= syntax.Second }
+// isSecondEdition reports whether the machine runs by the rules of the second edition.
+func (m *machine) isSecondEdition() bool { return m.edition >= syntax.Second }
 
-// level returns that of a query that begins here.
-func (m *machine) level() int {
+// queryLevel returns that of a query that begins here.
+func (m *machine) queryLevel() int {
 	if n := len(m.scopes); n > 0 {
 		return m.scopes[n-1].level + 1
 	}
 	return 1
 }
 
-// spend counts steps.
-func (m *machine) spend(steps int) error {
+// charge counts steps.
+func (m *machine) charge(steps int) error {
 	if m.steps += steps; m.steps > m.limit {
 		return lang.Refuse(lang.TooManySteps+" %d steps", m.limit)
 	}
 	return nil
 }
 
-func (m *machine) column(x *syntax.Column) (lang.Value, error) {
-	if err := m.spend(1); err != nil {
+func (m *machine) evalColumn(x *syntax.Column) (lang.Value, error) {
+	if err := m.charge(1); err != nil {
 		return lang.Value{}, err
 	}
 	if m.look != nil {
 		return m.look(x.Name)
 	}
-	s, place, err := m.find(x)
+	s, pos, err := m.findColumn(x)
 	if err != nil {
 		return lang.Value{}, err
 	}
-	return m.field(s, place)
+	return m.field(s, pos)
 }
 
-// field returns the content of a column, by its place, at the row of a scope.
-func (m *machine) field(s *scope, place int) (lang.Value, error) {
+// field returns the content of a column, by its index, at the row of a scope.
+func (m *machine) field(s *scope, pos int) (lang.Value, error) {
 	if s.row == nil {
 		return lang.Value{}, nil // of a LEFT JOIN
 	}
-	v, err := s.row.Value(place)
+	v, err := s.row.Value(pos)
 	if err != nil {
 		return v, err
 	}
-	return v, m.carry(v)
+	return v, m.chargeValues(v)
 }
 
-// find returns the table that a column is of, and the column's place.
-func (m *machine) find(x *syntax.Column) (*scope, int, error) {
+// findColumn returns the table that a column is of, and the column's index.
+func (m *machine) findColumn(x *syntax.Column) (*scope, int, error) {
 	var found *scope
-	place := -1
+	pos := -1
 	for i := len(m.scopes) - 1; i >= 0; i-- {
 		s := &m.scopes[i]
 		if found != nil && s.level != found.level {
@@ -121,7 +122,7 @@ func (m *machine) find(x *syntax.Column) (*scope, int, error) {
 		case found != nil:
 			return nil, 0, lang.Refuse("%s is a column of %s and of %s", x.Name, s.name, found.name)
 		default:
-			found, place = s, at
+			found, pos = s, at
 		}
 	}
 	if found == nil && x.Table != "" {
@@ -130,11 +131,11 @@ func (m *machine) find(x *syntax.Column) (*scope, int, error) {
 	if found == nil {
 		return nil, 0, lang.Refuse("there is no variable or column %s here", x.Name)
 	}
-	return found, place, nil
+	return found, pos, nil
 }
 
-// table returns a table that a statement names.
-func (m *machine) table(name string) (*lang.Table, error) {
+// openTable returns a table that a statement names.
+func (m *machine) openTable(name string) (*lang.Table, error) {
 	t, err := m.ledger.Table(name)
 	if err == nil && t == nil {
 		err = lang.Refuse("there is no table %s", name)
@@ -142,10 +143,10 @@ func (m *machine) table(name string) (*lang.Table, error) {
 	return t, err
 }
 
-// answer is what a query is about to give, as a row for FOR and for what is found by its columns.
-type answer struct {
+// resultRow is what a query is about to give, as a row for FOR and for what is found by its columns.
+type resultRow struct {
 	values []lang.Value
 }
 
 // Value implements Row.
-func (a answer) Value(column int) (lang.Value, error) { return a.values[column], nil }
+func (a resultRow) Value(column int) (lang.Value, error) { return a.values[column], nil }

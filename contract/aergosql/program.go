@@ -18,7 +18,7 @@ func (e Edition) Compile(source string) (lang.Program, error) {
 	if err != nil {
 		return nil, err
 	}
-	functions, err := link(tree)
+	functions, err := linkFunctions(tree)
 	if err != nil {
 		return nil, err
 	}
@@ -37,7 +37,7 @@ const callsOfContract = 4
 
 func (p *Program) machine(l lang.Ledger, in lang.Invocation) *machine {
 	m := &machine{ledger: l, program: p, edition: p.tree.Edition, limit: in.Steps}
-	if !m.isSecond() {
+	if !m.isSecondEdition() {
 		m.calls = in.Depth * callsOfContract
 	}
 	return m
@@ -46,7 +46,7 @@ func (p *Program) machine(l lang.Ledger, in lang.Invocation) *machine {
 // Run implements lang.Program.
 func (p *Program) Run(l lang.Ledger, in lang.Invocation) (lang.Value, int, error) {
 	m := p.machine(l, in)
-	v, err := m.enter(p.tree.Function(in.Function.Name), in.Args)
+	v, err := m.enterFunction(p.tree.Function(in.Function.Name), in.Args)
 	return v, m.steps, err
 }
 

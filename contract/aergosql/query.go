@@ -14,21 +14,21 @@ import (
 // maxSorted bounds the rows that a query keeps, to sort or to group them.
 const maxSorted = 1 << 20
 
-// each calls fn for the rows of an answer, until it returns false. want is how many columns there have to be,
-// 0 for any.
-func (m *machine) each(q *syntax.Query, want int, fn func([]lang.Value) (bool, error)) error {
+// eachResult calls fn for the rows of an answer, until it returns false. want is how many columns there have
+// to be, 0 for any.
+func (m *machine) eachResult(q *syntax.Query, want int, fn func([]lang.Value) (bool, error)) error {
 	emit := func(values []lang.Value) (bool, error) {
 		if want > 0 && len(values) != want {
 			return false, lang.Refuse("a query has %d columns where %d are wanted", len(values), want)
 		}
 		return fn(values)
 	}
-	first, count, err := m.bounds(q)
+	first, count, err := m.evalLimits(q)
 	if err != nil {
 		return err
 	}
 	cut := func(values []lang.Value) (bool, error) {
-		if m.foresees {
+		if m.predicting {
 			return emit(values)
 		}
 		if first > 0 {
@@ -42,20 +42,20 @@ func (m *machine) each(q *syntax.Query, want int, fn func([]lang.Value) (bool, e
 		more, err := emit(values)
 		return more && count != 0, err
 	}
-	return m.unlessDoubted(m.sorted(q, cut))
+	return m.unlessIgnored(m.eachSortedResult(q, cut))
 }
 
-// sorted calls fn for all rows of an answer in their order, until it returns false.
-func (m *machine) sorted(q *syntax.Query, fn func([]lang.Value) (bool, error)) error {
+// eachSortedResult calls fn for all rows of an answer in their order, until it returns false.
+func (m *machine) eachSortedResult(q *syntax.Query, fn func([]lang.Value) (bool, error)) error {
 	order, err := m.searchOrder(q)
 	if err != nil {
 		return err
 	}
 	if order != nil || !q.Distinct && q.Union == nil && len(q.Order) == 0 {
-		return m.selected(selection{q, m.level(), order}, func(values, _ []lang.Value) (bool, error) { return fn(values) })
+		return m.runSelect(selectRun{q, m.queryLevel(), order}, func(values, _ []lang.Value) (bool, error) { return fn(values) })
 	}
 
-	rows, err := m.gathered(q, m.level())
+	rows, err := m.collectSorted(q, m.queryLevel())
 	if err != nil {
 		return err
 	}
@@ -67,8 +67,8 @@ func (m *machine) sorted(q *syntax.Query, fn func([]lang.Value) (bool, error)) e
 	return nil
 }
 
-// bounds returns how many rows of an answer are passed over, and how many follow: -1 for all.
-func (m *machine) bounds(q *syntax.Query) (first, count int, err error) {
+// evalLimits returns how many rows of an answer are passed over, and how many follow: -1 for all.
+func (m *machine) evalLimits(q *syntax.Query) (first, count int, err error) {
 	count = -1
 	for _, b := range [...]struct {
 		x  syntax.Expr
@@ -96,11 +96,11 @@ func (m *machine) bounds(q *syntax.Query) (first, count int, err error) {
 // sortedRow is a row of an answer with what it is sorted by.
 type sortedRow struct{ values, by []lang.Value }
 
-// gathered returns the rows of an answer, sorted.
-func (m *machine) gathered(q *syntax.Query, level int) ([]sortedRow, error) {
+// collectSorted returns the rows of an answer, sorted.
+func (m *machine) collectSorted(q *syntax.Query, level int) ([]sortedRow, error) {
 	var rows []sortedRow
 	for part, last := q, (*syntax.Query)(nil); part != nil; part, last = part.Union, part {
-		err := m.selected(selection{Query: part, level: level}, func(values, by []lang.Value) (bool, error) {
+		err := m.runSelect(selectRun{Query: part, level: level}, func(values, by []lang.Value) (bool, error) {
 			if len(rows) > 0 && len(values) != len(rows[0].values) {
 				return false, lang.Refuse("UNION joins answers of %d and of %d columns", len(rows[0].values), len(values))
 			}
@@ -111,7 +111,7 @@ func (m *machine) gathered(q *syntax.Query, level int) ([]sortedRow, error) {
 				by = m.orderOf(q, values)
 			}
 			rows = append(rows, sortedRow{values, by})
-			return true, m.spend(len(values))
+			return true, m.charge(len(values))
 		})
 		if err != nil {
 			return nil, err
@@ -146,19 +146,19 @@ func (m *machine) orderOf(q *syntax.Query, values []lang.Value) []lang.Value {
 	return by
 }
 
-// selection is one SELECT that runs.
-type selection struct {
+// selectRun is one SELECT that runs.
+type selectRun struct {
 	*syntax.Query
 	level int
 	order []lang.Sorting // in which the ledger gives the rows of its one table; nil for that of their keys
 }
 
-// selected calls fn for the rows of one SELECT, each with what it is to be sorted by.
-func (m *machine) selected(q selection, fn func(values, by []lang.Value) (bool, error)) error {
+// runSelect calls fn for the rows of one SELECT, each with what it is to be sorted by.
+func (m *machine) runSelect(q selectRun, fn func(values, by []lang.Value) (bool, error)) error {
 	seen := len(m.scopes)
 	defer func() { m.scopes = m.scopes[:seen] }()
 	give := func() (bool, error) {
-		values, err := m.answer(q.Query)
+		values, err := m.evalItems(q.Query)
 		if err != nil {
 			return false, err
 		}
@@ -174,7 +174,7 @@ func (m *machine) selected(q selection, fn func(values, by []lang.Value) (bool, 
 			if q.Union != nil {
 				break
 			}
-			v, err := m.perhaps(q.Order[i].X, m.foresees)
+			v, err := m.evalSpeculative(q.Order[i].X, m.predicting)
 			if err != nil {
 				return false, err
 			}
@@ -183,26 +183,26 @@ func (m *machine) selected(q selection, fn func(values, by []lang.Value) (bool, 
 		return fn(values, by)
 	}
 	if len(q.Group)+len(q.Aggregates) > 0 {
-		return m.grouped(q, give)
+		return m.eachGroup(q, give)
 	}
 	_, err := m.join(q, 0, q.Where, give)
 	return err
 }
 
-// answer evaluates the columns of an answer at the present rows.
-func (m *machine) answer(q *syntax.Query) ([]lang.Value, error) {
+// evalItems evaluates the columns of an answer at the present rows.
+func (m *machine) evalItems(q *syntax.Query) ([]lang.Value, error) {
 	values := make([]lang.Value, 0, len(q.Items))
 	for i := range q.Items {
 		it := &q.Items[i]
 		if it.X != nil {
-			v, err := m.perhaps(it.X, m.foresees)
+			v, err := m.evalSpeculative(it.X, m.predicting)
 			if err != nil {
 				return nil, err
 			}
 			values = append(values, v)
 			continue
 		}
-		for s := range m.starred(q, it) {
+		for s := range m.expandStar(q, it) {
 			for c := range s.table.Columns {
 				v, err := m.field(s, c)
 				if err != nil {
@@ -215,8 +215,8 @@ func (m *machine) answer(q *syntax.Query) ([]lang.Value, error) {
 	return values, nil
 }
 
-// starred returns the tables whose columns an item stands for.
-func (m *machine) starred(q *syntax.Query, it *syntax.Item) func(func(*scope) bool) {
+// expandStar returns the tables whose columns an item stands for.
+func (m *machine) expandStar(q *syntax.Query, it *syntax.Item) func(func(*scope) bool) {
 	return func(yield func(*scope) bool) {
 		for i := len(m.scopes) - len(q.From); i < len(m.scopes); i++ {
 			if s := &m.scopes[i]; (it.Star == "" || it.Star == s.name) && !yield(s) {
@@ -226,8 +226,8 @@ func (m *machine) starred(q *syntax.Query, it *syntax.Item) func(func(*scope) bo
 	}
 }
 
-// names returns the names of an answer's columns. The tables of the query are there.
-func (m *machine) names(q *syntax.Query) ([]lang.Column, error) {
+// resultNames returns the names of an answer's columns. The tables of the query are there.
+func (m *machine) resultNames(q *syntax.Query) ([]lang.Column, error) {
 	var out []lang.Column
 	for i := range q.Items {
 		it := &q.Items[i]
@@ -239,7 +239,7 @@ func (m *machine) names(q *syntax.Query) ([]lang.Column, error) {
 			if it.Star != "" && it.Star != s.Alias {
 				continue
 			}
-			t, err := m.table(s.Table)
+			t, err := m.openTable(s.Table)
 			if err != nil {
 				return nil, err
 			}
@@ -251,23 +251,23 @@ func (m *machine) names(q *syntax.Query) ([]lang.Column, error) {
 
 // join calls fn for each combination of rows of the tables from the i-th on that meets their ON, and what is
 // left of WHERE.
-func (m *machine) join(q selection, i int, where []syntax.Expr, fn func() (bool, error)) (more bool, err error) {
+func (m *machine) join(q selectRun, i int, where []syntax.Expr, fn func() (bool, error)) (more bool, err error) {
 	if i == len(q.From) {
-		fits, err := m.allHold(where)
+		fits, err := m.evalConjuncts(where)
 		if err != nil || fits.Kind() == lang.Bool && !fits.IsTrue() {
 			return true, err
 		}
 		return fn()
 	}
-	r, err := m.reading(q.From, i, where)
+	r, err := m.prepareScan(q.From, i, where)
 	if err != nil {
 		return false, err
 	}
 	r.search.Order = q.order
 
 	at, found := len(m.scopes), false
-	err = m.rows(r, q.level, func() (bool, error) {
-		fits, err := m.allHold(r.on)
+	err = m.scanRows(r, q.level, func() (bool, error) {
+		fits, err := m.evalConjuncts(r.on)
 		if err != nil || fits.Kind() == lang.Bool && !fits.IsTrue() {
 			return true, err
 		}

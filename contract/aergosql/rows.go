@@ -7,8 +7,8 @@ import (
 	"aergo/contract/lang"
 )
 
-// reading is how a table of a statement is read.
-type reading struct {
+// tableScan describes how a statement reads one of its tables.
+type tableScan struct {
 	*syntax.Source
 	table  *lang.Table
 	search lang.Search
@@ -17,15 +17,15 @@ type reading struct {
 	on, where []syntax.Expr
 }
 
-// reading finds out how the i-th of some tables is read, at the present rows of those before it.
-func (m *machine) reading(from []syntax.Source, i int, where []syntax.Expr) (*reading, error) {
-	t, err := m.table(from[i].Table)
+// prepareScan finds out how the i-th of some tables is read, at the present rows of those before it.
+func (m *machine) prepareScan(from []syntax.Source, i int, where []syntax.Expr) (*tableScan, error) {
+	t, err := m.openTable(from[i].Table)
 	if err != nil {
 		return nil, err
 	}
-	r := &reading{Source: &from[i], table: t, on: from[i].On, where: where}
-	if m.isSecond() {
-		return r, m.plan(r, from, i)
+	r := &tableScan{Source: &from[i], table: t, on: from[i].On, where: where}
+	if m.isSecondEdition() {
+		return r, m.planSearch(r, from, i)
 	}
 
 	conditions := r.on
@@ -36,13 +36,13 @@ func (m *machine) reading(from []syntax.Source, i int, where []syntax.Expr) (*re
 	return r, err
 }
 
-// rows calls fn at each row that a search finds, as the last of the scopes, until it returns false.
-func (m *machine) rows(r *reading, level int, fn func() (bool, error)) error {
+// scanRows calls fn at each row that a search finds, as the last of the scopes, until it returns false.
+func (m *machine) scanRows(r *tableScan, level int, fn func() (bool, error)) error {
 	at, isFound := len(m.scopes), false
 	m.scopes = append(m.scopes, scope{name: r.Alias, table: r.table, level: level})
 	defer func() { m.scopes = m.scopes[:at] }()
 	visit := func(row lang.Row) (bool, error) {
-		if err := m.spend(stepsRow); err != nil {
+		if err := m.charge(stepsRow); err != nil {
 			return false, err
 		}
 		m.scopes[at].row, isFound = row, true
@@ -58,23 +58,23 @@ func (m *machine) rows(r *reading, level int, fn func() (bool, error)) error {
 	default:
 		err = m.ledger.Rows(r.table, r.search, visit)
 	}
-	if err == nil && m.foresees && !r.isVain {
-		_, err = visit(m.foreseen(r))
+	if err == nil && m.predicting && !r.isVain {
+		_, err = visit(m.placeholderRow(r))
 	}
 
-	if err == nil && !isFound && (m.isSecond() || isByKey && !r.isVain) {
-		err = m.spend(stepsRow)
+	if err == nil && !isFound && (m.isSecondEdition() || isByKey && !r.isVain) {
+		err = m.charge(stepsRow)
 	}
-	return m.unlessDoubted(err)
+	return m.unlessIgnored(err)
 }
 
 // rowByKey is Ledger.Rows for a search that has the whole key.
-func (m *machine) rowByKey(r *reading, fn func(lang.Row) (bool, error)) error {
+func (m *machine) rowByKey(r *tableScan, fn func(lang.Row) (bool, error)) error {
 	row, err := m.ledger.Row(r.table, r.search.Key)
-	if err != nil && !m.isSecond() {
-		_ = m.spend(stepsRow) // the error comes first
+	if err != nil && !m.isSecondEdition() {
+		_ = m.charge(stepsRow) // the error comes first
 	}
-	if err != nil || row == nil || m.foresees {
+	if err != nil || row == nil || m.predicting {
 		return err
 	}
 
@@ -91,16 +91,16 @@ func (m *machine) rowByKey(r *reading, fn func(lang.Row) (bool, error)) error {
 	return err
 }
 
-// foreseen returns the row that stands for all that a search may find.
-func (m *machine) foreseen(r *reading) lang.Row {
-	if m.wary && r.Left { // and for none, where all is NULL
+// placeholderRow returns the row that represents, during prediction, every row that a search may find.
+func (m *machine) placeholderRow(r *tableScan) lang.Row {
+	if m.cautious && r.Left { // and for none, where all is NULL
 		return lang.Foreseen{Table: r.table}
 	}
 	return lang.Foreseen{Table: r.table, Key: r.search.Key}
 }
 
-// compares refuses a value that a column has none to compare with.
-func compares(c *lang.Column, v lang.Value) error {
+// checkComparable refuses a value that a column has none to compare with.
+func checkComparable(c *lang.Column, v lang.Value) error {
 	if kind, typed := syntax.KindOf(c.Type); typed && v.Kind() != kind {
 		return lang.Refuse("column %s holds %s, which cannot be compared with %s: %.40s", c.Name, kind, v.Kind(), v)
 	}

@@ -14,42 +14,42 @@ import (
 // planner finds the search for one table of a statement.
 type planner struct {
 	*machine
-	*reading
+	*tableScan
 	tables []scope // of the statement
-	own    int     // the place of this one among them
+	own    int     // the index of this one among them
 	// unread are the tables whose rows are not known yet: this one, and for WHERE those behind it.
 	unread []scope
 	parts  int // of conditions, that it has looked at
 }
 
-// plan moves what it can of the conditions of the i-th of some tables into its search.
-func (m *machine) plan(r *reading, from []syntax.Source, i int) error {
-	p := &planner{machine: m, reading: r, own: i}
+// planSearch moves what it can of the conditions of the i-th of some tables into its search.
+func (m *machine) planSearch(r *tableScan, from []syntax.Source, i int) error {
+	p := &planner{machine: m, tableScan: r, own: i}
 	tables, err := p.scopesOf(from)
 	if err != nil {
 		return err
 	}
 
 	p.tables, p.unread = tables[:i+1], tables[i:i+1]
-	if r.on, err = p.takeAll(r.on); err != nil {
+	if r.on, err = p.pushDownAll(r.on); err != nil {
 		return err
 	}
 	if !r.Left { // else WHERE also sees the row of NULLs that stands for none
 		p.tables, p.unread = tables, tables[i:]
-		if r.where, err = p.takeAll(r.where); err != nil {
+		if r.where, err = p.pushDownAll(r.where); err != nil {
 			return err
 		}
 	}
 
-	p.takeKey()
-	return m.spend(p.parts / (4 * partsForAStep))
+	p.extractKey()
+	return m.charge(p.parts / (4 * partsForAStep))
 }
 
 func (p *planner) scopesOf(from []syntax.Source) ([]scope, error) {
 	p.parts += len(from)
 	scopes := make([]scope, len(from))
 	for i := range from {
-		t, err := p.machine.table(from[i].Table)
+		t, err := p.machine.openTable(from[i].Table)
 		if err != nil {
 			return nil, err
 		}
@@ -58,13 +58,13 @@ func (p *planner) scopesOf(from []syntax.Source) ([]scope, error) {
 	return scopes, nil
 }
 
-// takeAll takes conditions in their order, and returns those that have to be asked of each row.
-func (p *planner) takeAll(conditions []syntax.Expr) (left []syntax.Expr, err error) {
+// pushDownAll takes conditions in their order, and returns those that have to be asked of each row.
+func (p *planner) pushDownAll(conditions []syntax.Expr) (left []syntax.Expr, err error) {
 	for _, x := range conditions {
 		if p.isVain {
 			break
 		}
-		isTaken, err := p.take(x)
+		isTaken, err := p.pushDown(x)
 		if err != nil {
 			return nil, err
 		}
@@ -75,10 +75,10 @@ func (p *planner) takeAll(conditions []syntax.Expr) (left []syntax.Expr, err err
 	return left, nil
 }
 
-// take sees to a condition if it can: it decides one that is known, and adds a comparison to the search.
-func (p *planner) take(x syntax.Expr) (isTaken bool, err error) {
+// pushDown sees to a condition if it can: it decides one that is known, and adds a comparison to the search.
+func (p *planner) pushDown(x syntax.Expr) (isTaken bool, err error) {
 	if p.isKnown(x, nil) {
-		v, err := p.condition(x, p.foresees)
+		v, err := p.evalCondition(x, p.predicting)
 		p.isVain = v.IsKnown() && !v.IsTrue()
 		return true, err
 	}
@@ -130,11 +130,11 @@ func (p *planner) add(column int, relation lang.Relation, x syntax.Expr) error {
 		p.isVain = true
 		return nil
 	case v.IsKnown():
-		if err = compares(&p.reading.table.Columns[column], v); err == nil && relation != lang.Equal {
-			err = hasOrder(v)
+		if err = checkComparable(&p.tableScan.table.Columns[column], v); err == nil && relation != lang.Equal {
+			err = checkOrdered(v)
 		}
 	}
-	if p.doubts(err) { // an earlier condition may have ended the search
+	if p.ignoresRefusal(err) { // an earlier condition may have ended the search
 		v, err = lang.OfUnknown(), nil
 	}
 	if err != nil {
@@ -142,13 +142,13 @@ func (p *planner) add(column int, relation lang.Relation, x syntax.Expr) error {
 	}
 
 	p.search.Where = append(p.search.Where, lang.Condition{Column: column, Relation: relation, Value: v})
-	return p.weigh(v)
+	return p.chargeText(v)
 }
 
-// takeKey moves the first equality of each of the first columns of the key from the conditions to the key of
-// the search.
-func (p *planner) takeKey() {
-	s, t := &p.search, p.reading.table
+// extractKey moves the first equality of each of the first columns of the key from the conditions to the key
+// of the search.
+func (p *planner) extractKey() {
+	s, t := &p.search, p.tableScan.table
 	for _, name := range t.Key {
 		column := t.Place(name)
 		at := slices.IndexFunc(s.Where, func(c lang.Condition) bool { return c.Column == column && c.Relation == lang.Equal })
@@ -165,7 +165,7 @@ func (p *planner) takeKey() {
 	s.Where = slices.DeleteFunc(s.Where, func(c lang.Condition) bool { return !c.Value.IsKnown() })
 }
 
-// columnOf returns the place of the column of this table that an expression is, and -1 if it is none, or may
+// columnOf returns the index of the column of this table that an expression is, and -1 if it is none, or may
 // be one of another table.
 func (p *planner) columnOf(x syntax.Expr) int {
 	c, ok := x.(*syntax.Column)
@@ -178,11 +178,11 @@ func (p *planner) columnOf(x syntax.Expr) int {
 			return -1
 		}
 	}
-	return p.reading.table.Place(c.Name)
+	return p.tableScan.table.Place(c.Name)
 }
 
-// isKnown says whether an expression has a value before the rows of this table are read. inner are the tables
-// of the queries in the condition that stand around it.
+// isKnown reports whether an expression has a value before the rows of this table are read. inner are the
+// tables of the queries in the condition that stand around it.
 func (p *planner) isKnown(x syntax.Expr, inner []scope) bool {
 	p.parts++
 	switch x := x.(type) {
@@ -218,7 +218,7 @@ func (p *planner) isKnownQuery(q *syntax.Query, inner []scope) bool {
 	return known
 }
 
-// has says whether a name is one of a column of the table, or at least says so.
+// has reports whether a name is one of a column of the table, or at least says so.
 func (s *scope) has(c *syntax.Column) bool {
 	return c.Table == s.name || c.Table == "" && s.table.Place(c.Name) >= 0
 }
@@ -227,7 +227,7 @@ func (s *scope) has(c *syntax.Column) bool {
 // no sorting; nil if there is none.
 func (m *machine) searchOrder(q *syntax.Query) ([]lang.Sorting, error) {
 	isPlain := len(q.From) == 1 && !q.Distinct && q.Union == nil && len(q.Group)+len(q.Aggregates) == 0
-	if !m.isSecond() || !isPlain || len(q.Order) == 0 {
+	if !m.isSecondEdition() || !isPlain || len(q.Order) == 0 {
 		return nil, nil
 	}
 
@@ -243,13 +243,13 @@ func (m *machine) searchOrder(q *syntax.Query) ([]lang.Sorting, error) {
 		column.Descending = o.Descending
 		order[i] = *column
 	}
-	return order, m.spend(len(order))
+	return order, m.charge(len(order))
 }
 
 // extremeOrder returns the order in which the first row that has a value answers a query for the min or max
 // of a column; nil for other queries.
 func (m *machine) extremeOrder(q *syntax.Query) ([]lang.Sorting, error) {
-	if !m.isSecond() || len(q.From) != 1 || len(q.Group) > 0 || len(q.Aggregates) != 1 {
+	if !m.isSecondEdition() || len(q.From) != 1 || len(q.Group) > 0 || len(q.Aggregates) != 1 {
 		return nil, nil
 	}
 	a := q.Aggregates[0]
@@ -272,7 +272,7 @@ func (m *machine) plainColumn(q *syntax.Query, x syntax.Expr) (*lang.Sorting, er
 	if !ok || c.Table != "" && c.Table != q.From[0].Alias {
 		return nil, nil
 	}
-	t, err := m.table(q.From[0].Table)
+	t, err := m.openTable(q.From[0].Table)
 	if err != nil || t.Place(c.Name) < 0 {
 		return nil, err
 	}

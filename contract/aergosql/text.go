@@ -8,51 +8,51 @@ import (
 	"aergo/contract/lang"
 )
 
-// weigh counts the steps that it takes to go through texts.
-func (m *machine) weigh(values ...lang.Value) error {
+// chargeText counts the steps that it takes to go through texts.
+func (m *machine) chargeText(values ...lang.Value) error {
 	size := 0
 	for _, v := range values {
 		size += len(v.Text())
 	}
-	return m.spend(size / bytesForAStep)
+	return m.charge(size / bytesForAStep)
 }
 
-// carry counts the steps that it takes to read values from a row or to write them. The first edition counts
-// none.
-func (m *machine) carry(values ...lang.Value) error {
-	if !m.isSecond() {
+// chargeValues counts the steps that it takes to read values from a row or to write them. The first edition
+// counts none.
+func (m *machine) chargeValues(values ...lang.Value) error {
+	if !m.isSecondEdition() {
 		return nil
 	}
-	return m.weigh(values...)
+	return m.chargeText(values...)
 }
 
-func (m *machine) joined(a, b lang.Value) (lang.Value, error) {
+func (m *machine) concatenate(a, b lang.Value) (lang.Value, error) {
 	if a.Kind() == lang.Bytes && b.Kind() == lang.Bytes {
-		return m.long(lang.OfBytes(a.Text() + b.Text()))
+		return m.chargeLongText(lang.OfBytes(a.Text() + b.Text()))
 	}
-	if m.isSecond() && a.HasElements() && b.HasElements() {
-		return m.madeList(lang.Join(a, b))
+	if m.isSecondEdition() && a.HasElements() && b.HasElements() {
+		return m.chargeList(lang.Join(a, b))
 	}
 	for _, v := range [...]lang.Value{a, b} {
 		if v.Kind() > lang.Text {
 			return v, lang.Refuse("|| joins texts, and %s is none", v.Kind())
 		}
 	}
-	return m.long(lang.OfText(a.Plain() + b.Plain()))
+	return m.chargeLongText(lang.OfText(a.Plain() + b.Plain()))
 }
 
-// long counts the steps that a text takes, and refuses one that no row could hold.
-func (m *machine) long(v lang.Value) (lang.Value, error) {
+// chargeLongText counts the steps that a text takes, and refuses one that no row could hold.
+func (m *machine) chargeLongText(v lang.Value) (lang.Value, error) {
 	if len(v.Text()) > maxTextBytes {
 		return v, lang.Refuse("a text is longer than %d bytes", maxTextBytes)
 	}
-	return v, m.weigh(v)
+	return v, m.chargeText(v)
 }
 
 // maxTextBytes is the length of the longest text that a program may make.
 const maxTextBytes = 256 << 10
 
-func (m *machine) like(x *syntax.Like) (lang.Value, error) {
+func (m *machine) evalLike(x *syntax.Like) (lang.Value, error) {
 	v, err := m.eval(x.X)
 	if err != nil {
 		return v, err
@@ -68,24 +68,24 @@ func (m *machine) like(x *syntax.Like) (lang.Value, error) {
 	case v.Kind() != lang.Text || pattern.Kind() != lang.Text:
 		return v, lang.Refuse("LIKE compares texts, and not %s with %s", v.Kind(), pattern.Kind())
 	}
-	if err := m.weigh(v, pattern); err != nil {
+	if err := m.chargeText(v, pattern); err != nil {
 		return v, err
 	}
-	fits, err := m.matches(lower(v.Text()), lower(pattern.Text()))
+	fits, err := m.matchLike(lowerASCII(v.Text()), lowerASCII(pattern.Text()))
 	return lang.OfBool(fits != x.Not), err
 }
 
-// matches says whether a text is of a pattern, in which % stands for any text and _ for one character. It may
-// look at each character of the text as often as the pattern is long, so that each look counts.
-func (m *machine) matches(text, pattern string) (bool, error) {
+// matchLike reports whether a text is of a pattern, in which % stands for any text and _ for one character.
+// It may look at each character of the text as often as the pattern is long, so that each look counts.
+func (m *machine) matchLike(text, pattern string) (bool, error) {
 	behind, again := -1, 0 // of the last %, and where in text it ends at least
 	i, j := 0, 0
-	if err := m.spend(1); err != nil {
+	if err := m.charge(1); err != nil {
 		return false, err
 	}
 	for looks := 1; i < len(text); looks++ {
 		if looks%bytesForAStep == 0 {
-			if err := m.spend(1); err != nil {
+			if err := m.charge(1); err != nil {
 				return false, err
 			}
 		}
@@ -109,10 +109,11 @@ func (m *machine) matches(text, pattern string) (bool, error) {
 	return strings.Trim(pattern[j:], "%") == "", nil
 }
 
-// lower makes the letters A to Z small: what others come to changes from one version of Unicode to the next.
-func lower(s string) string { return letters(s, 'A', 'Z', 'a'-'A') }
+// lowerASCII makes the letters A to Z small: what others come to changes from one version of Unicode to the
+// next.
+func lowerASCII(s string) string { return shiftLetters(s, 'A', 'Z', 'a'-'A') }
 
-func letters(s string, from, to byte, by int) string {
+func shiftLetters(s string, from, to byte, by int) string {
 	b := []byte(s)
 	for i, c := range b {
 		if c >= from && c <= to {

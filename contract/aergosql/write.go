@@ -8,18 +8,18 @@ import (
 	"aergo/contract/lang"
 )
 
-func (m *machine) insert(s *syntax.Insert) error {
-	t, err := m.table(s.Table)
+func (m *machine) runInsert(s *syntax.Insert) error {
+	t, err := m.openTable(s.Table)
 	if err != nil {
 		return err
 	}
 	var rows [][]lang.Value
 	if s.Query != nil {
-		err = m.each(s.Query, len(s.Columns), func(values []lang.Value) (bool, error) {
+		err = m.eachResult(s.Query, len(s.Columns), func(values []lang.Value) (bool, error) {
 			if rows = append(rows, values); len(rows) > maxSorted {
 				return false, lang.Refuse("INSERT takes more than %d rows", maxSorted)
 			}
-			return len(rows) < maxSorted || m.isSecond(), nil
+			return len(rows) < maxSorted || m.isSecondEdition(), nil
 		})
 	}
 	for _, list := range s.Rows {
@@ -35,24 +35,24 @@ func (m *machine) insert(s *syntax.Insert) error {
 		return err
 	}
 	for _, values := range rows {
-		if err := cmp.Or(m.spend(stepsWrite), m.carry(values...)); err != nil {
+		if err := cmp.Or(m.charge(stepsWrite), m.chargeValues(values...)); err != nil {
 			return err
 		}
-		if err := m.ledger.Insert(t, s.Columns, values); err != nil && !m.doubts(err) {
+		if err := m.ledger.Insert(t, s.Columns, values); err != nil && !m.ignoresRefusal(err) {
 			return err
 		}
 	}
 	return nil
 }
 
-// matched calls fn at each row that a statement is about. What it changes comes behind that.
-func (m *machine) matched(s *syntax.Source, where []syntax.Expr, fn func(t *lang.Table, row lang.Row) error) error {
-	r, err := m.reading([]syntax.Source{*s}, 0, where)
+// eachMatchingRow calls fn at each row that a statement is about. What it changes comes behind that.
+func (m *machine) eachMatchingRow(s *syntax.Source, where []syntax.Expr, fn func(t *lang.Table, row lang.Row) error) error {
+	r, err := m.prepareScan([]syntax.Source{*s}, 0, where)
 	if err != nil {
 		return err
 	}
-	return m.rows(r, m.level(), func() (bool, error) {
-		fits, err := m.allHold(r.where)
+	return m.scanRows(r, m.queryLevel(), func() (bool, error) {
+		fits, err := m.evalConjuncts(r.where)
 		if err != nil || fits.Kind() == lang.Bool && !fits.IsTrue() {
 			return true, err
 		}
@@ -60,14 +60,14 @@ func (m *machine) matched(s *syntax.Source, where []syntax.Expr, fn func(t *lang
 	})
 }
 
-func (m *machine) update(s *syntax.Update) error {
+func (m *machine) runUpdate(s *syntax.Update) error {
 	type change struct {
 		row    lang.Row
 		values []lang.Value
 	}
 	var table *lang.Table
 	var changes []change
-	err := m.matched(&s.Source, s.Where, func(t *lang.Table, row lang.Row) error {
+	err := m.eachMatchingRow(&s.Source, s.Where, func(t *lang.Table, row lang.Row) error {
 		table = t
 		c := change{row, make([]lang.Value, len(s.Values))}
 		for i := range s.Values {
@@ -87,7 +87,7 @@ func (m *machine) update(s *syntax.Update) error {
 	})
 	for _, c := range changes {
 		if err == nil {
-			err = cmp.Or(m.spend(stepsWrite), m.carry(c.values...))
+			err = cmp.Or(m.charge(stepsWrite), m.chargeValues(c.values...))
 		}
 		if err == nil {
 			err = m.ledger.Update(table, c.row, s.Columns, c.values)
@@ -96,16 +96,16 @@ func (m *machine) update(s *syntax.Update) error {
 	return err
 }
 
-func (m *machine) delete(s *syntax.Delete) error {
+func (m *machine) runDelete(s *syntax.Delete) error {
 	var table *lang.Table
 	var rows []lang.Row
-	err := m.matched(&s.Source, s.Where, func(t *lang.Table, row lang.Row) error {
+	err := m.eachMatchingRow(&s.Source, s.Where, func(t *lang.Table, row lang.Row) error {
 		table, rows = t, append(rows, row)
 		return nil
 	})
 	for _, row := range rows {
 		if err == nil {
-			err = m.spend(stepsWrite)
+			err = m.charge(stepsWrite)
 		}
 		if err == nil {
 			err = m.ledger.Delete(table, row)
@@ -114,10 +114,10 @@ func (m *machine) delete(s *syntax.Delete) error {
 	return err
 }
 
-func (m *machine) emit(s *syntax.Emit) error {
-	args, err := m.evaluated(s.Args)
+func (m *machine) runEmit(s *syntax.Emit) error {
+	args, err := m.evalList(s.Args)
 	if err == nil {
-		err = m.carry(args...)
+		err = m.chargeValues(args...)
 	}
 	if err == nil {
 		err = m.ledger.Emit(s.Name, args)

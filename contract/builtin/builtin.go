@@ -1,11 +1,11 @@
-// Package builtin makes contracts of functions in Go. Such a contract is part of an edition of the rules:
-// every repository has it without setting it, and nobody can change it. It is called like any other, so its
-// calls are signed, merged by running them again, and proven as all are.
+// Package builtin turns Go functions into a contract. A built-in contract belongs to an edition: every
+// repository has it without deploying it, and it cannot be changed. It is called like any other contract, so
+// its calls are signed, run again in merges, and can be proven.
 //
-// Its tables are made by the first transaction that calls it. Only its functions change them; not even an
-// administrator can.
+// The first transaction that calls the contract creates its tables. Only its functions can change them; an
+// administrator cannot.
 //
-// The package refuses to know what such contracts are for; package languages registers them.
+// The contracts themselves are in other packages; package languages registers them.
 package builtin
 
 import (
@@ -72,10 +72,10 @@ func (c *Contract) GuardOf(table string) Guard {
 	return c.guard
 }
 
-// MayDefine says whether a function of the contract makes tables of its own.
+// MayDefine reports whether a function of the contract makes tables of its own.
 func (c *Contract) MayDefine(f *lang.Function) bool { return c.functions[f.Name].Defines != nil }
 
-// HandsOver says whether a function of the contract hands rows over.
+// HandsOver reports whether a function of the contract hands rows over.
 func (c *Contract) HandsOver(f *lang.Function) bool { return c.functions[f.Name].HandsOver }
 
 // Defines returns the tables that a call needs besides those of the contract.

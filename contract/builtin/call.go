@@ -8,15 +8,16 @@ type Host interface {
 
 	// CallAs is Call in the name of somebody else, which is what the called function has as its caller.
 	CallAs(caller, contract, function string, args []lang.Value, limit int) (answer lang.Value, steps int, err error)
-	// Administers says whether the author of the transaction is an administrator, and has made this call
+	// Administers reports whether the author of the transaction is an administrator, and has made this call
 	// directly: they may have signed to pass on what a stranger has written.
 	Administers() bool
-	// IsClosed says whether there is a contract of a name, and only an administrator changes it.
+	// IsClosed reports whether there is a contract of a name, and only an administrator changes it.
 	IsClosed(contract string) (bool, error)
-	// IsMoved says whether a merge or a replay has brought the transaction from where it was first decided.
+	// IsMoved reports whether a merge or a replay has brought the transaction from where it was first
+	// decided.
 	IsMoved() bool
-	// IsKeyReplaced says whether the key that has signed the transaction is an earlier one, which counts for
-	// a while yet.
+	// IsKeyReplaced reports whether the key that has signed the transaction is an earlier one, which counts
+	// for a while yet.
 	IsKeyReplaced() bool
 	// Lineage returns that of the repository: what all its clones have in common, and no other repository.
 	Lineage() [32]byte
@@ -47,7 +48,7 @@ func (c *Call) Pay(steps int) error {
 	return nil
 }
 
-// Left returns how many steps the call may still take.
+// StepsLeft returns how many steps the call may still take.
 func (c *Call) Left() int { return c.limit - c.steps }
 
 // Open returns a table of the contract. It refuses if a contract calls before any transaction has.

@@ -33,9 +33,9 @@ func parseCall(text string) (c call, rest string, err error) {
 	return c, rest, err
 }
 
-// withSelf writes the name of the tested contract, as those see it that it calls, for each self() outside a
+// expandSelf writes the name of the tested contract, as those see it that it calls, for each self() outside a
 // text. So cases hold under whichever name it is set.
-func (w *world) withSelf(text string) string {
+func (w *testLedger) expandSelf(text string) string {
 	parts := strings.Split(text, "'")
 	for i := 0; i < len(parts); i += 2 {
 		parts[i] = strings.ReplaceAll(parts[i], "self()", "'contract:"+strings.ReplaceAll(w.tested, "'", "''")+"'")
@@ -46,14 +46,14 @@ func (w *world) withSelf(text string) string {
 var errCallForm = errors.New("want answers VALUE, or refuses WORDS, after the call and its by NAME, at DATE or after N days")
 
 // tryCall makes the call of a line, in a block of its own, and compares.
-func (w *world) tryCall(text string) (Tried, error) {
-	text = w.withSelf(text)
+func (w *testLedger) tryCall(text string) (Tried, error) {
+	text = w.expandSelf(text)
 	c, rest, err := parseCall(text)
 	if err != nil {
 		return Tried{}, fmt.Errorf("want FUNCTION(...) [by NAME] answers VALUE, or refuses WORDS: %w", err)
 	}
 	words := strings.Fields(rest)
-	caller, taken, err := w.circumstances(words)
+	caller, taken, err := w.parseCallOptions(words)
 	if err != nil {
 		return Tried{}, err
 	}
@@ -95,9 +95,9 @@ func (w *world) tryCall(text string) (Tried, error) {
 	return t, nil
 }
 
-// circumstances takes the words that say who calls and when, moves the time on, and returns how many they
+// parseCallOptions takes the words that say who calls and when, moves the time on, and returns how many they
 // are.
-func (w *world) circumstances(words []string) (caller string, taken int, err error) {
+func (w *testLedger) parseCallOptions(words []string) (caller string, taken int, err error) {
 	caller = somebody
 	for err == nil && taken+1 < len(words) {
 		switch words[taken] {
@@ -111,7 +111,7 @@ func (w *world) circumstances(words []string) (caller string, taken int, err err
 			if taken+2 >= len(words) {
 				return "", 0, errCallForm
 			}
-			err = w.wait(words[taken+1], words[taken+2])
+			err = w.advanceTime(words[taken+1], words[taken+2])
 			taken++
 		default:
 			return caller, taken, nil
@@ -131,8 +131,8 @@ func timeOf(text string) (uint64, error) {
 	return 0, fmt.Errorf("%.40q is not a time since 1970: write 2026-01-31 or 2026-01-31T12:00", text)
 }
 
-// wait moves the time on.
-func (w *world) wait(count, unit string) error {
+// advanceTime moves the time on.
+func (w *testLedger) advanceTime(count, unit string) error {
 	units := map[string]uint64{"millisecond": 1, "second": 1000, "minute": 60_000, "hour": 3_600_000, "day": 86_400_000}
 	millis := units[strings.TrimSuffix(unit, "s")]
 	n, err := strconv.ParseUint(count, 10, 24)
@@ -143,7 +143,7 @@ func (w *world) wait(count, unit string) error {
 	return nil
 }
 
-// isAnswer says whether a value in JSON is what a function has answered.
+// isAnswer reports whether a value in JSON is what a function has answered.
 func isAnswer(answer []byte, want string) bool {
 	enc, err := value.ParseJSON([]byte(want))
 	if err != nil {
@@ -151,14 +151,14 @@ func isAnswer(answer []byte, want string) bool {
 	}
 	a, errA := lang.OfAny(answer)
 	b, errB := lang.OfAny(enc)
-	return errA == nil && errB == nil && isSame(a, b)
+	return errA == nil && errB == nil && equalValues(a, b)
 }
 
-// isSame says whether two values are one: 5 is 5.00.
-func isSame(a, b lang.Value) bool { return string(a.Identity(nil)) == string(b.Identity(nil)) }
+// equalValues reports whether two values are one: 5 is 5.00.
+func equalValues(a, b lang.Value) bool { return string(a.Identity(nil)) == string(b.Identity(nil)) }
 
 // call makes a call behind the upgrades that it needs, and keeps what it does.
-func (w *world) call(c call, caller string) (*execution.Outcome, error) {
+func (w *testLedger) call(c call, caller string) (*execution.Outcome, error) {
 	if c.contract == "" {
 		c.contract = w.tested
 	}
@@ -180,7 +180,7 @@ func (w *world) call(c call, caller string) (*execution.Outcome, error) {
 		}
 	}
 	if caller == syntax.Links {
-		if c, err = calledBack(c); err != nil {
+		if c, err = callbackCall(c); err != nil {
 			return nil, err
 		}
 		f = &lang.Function{}
@@ -213,7 +213,7 @@ func argumentsOf(f *lang.Function, values []lang.Value) ([][]byte, error) {
 
 // upgradeAll runs the upgrades that no line has asked for. One may need another contract's, so it goes on as
 // long as any succeeds; a contract whose upgrade never does says so when it is called.
-func (w *world) upgradeAll() error {
+func (w *testLedger) upgradeAll() error {
 	for again := true; again; {
 		again = false
 		for _, name := range w.contracts {
@@ -235,7 +235,7 @@ func (w *world) upgradeAll() error {
 }
 
 // run runs a call in the next block, and keeps what it does.
-func (w *world) run(c *table.Call, caller string) (*execution.Outcome, error) {
+func (w *testLedger) run(c *table.Call, caller string) (*execution.Outcome, error) {
 	out := &execution.Outcome{}
 	names := object.NewChunkBuilder()
 	tx, err := w.runtime.Draft(w, c, [object.PublicSize]byte{}, w.block.TimeMillis, names)

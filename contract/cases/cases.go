@@ -1,4 +1,4 @@
-// Package cases runs the tests that stand in the comments of a contract, on tables in memory:
+// Package cases runs the tests that are written in a contract's comments, against tables in memory:
 //
 //	-- given: accounts {"id":"a","owner":"ada","balance":100}
 //	-- case: lock('a', 50) by ada at 2026-01-01  answers 50
@@ -6,11 +6,11 @@
 //	-- then: unlock('a') by ada after 364 days  refuses not yet
 //	-- has: accounts {"id":"a","balance":50}
 //
-// Each case begins with what is given above it, and sees nothing of other cases. docs/contracts.md has all
-// that a line can say. Calls run as in a block, by package vm.
+// Each case starts from the given lines above it, and is isolated from the other cases. docs/contracts.md
+// lists the directives. Package vm runs the calls, as it would in a block.
 //
-// The package refuses to read repositories and files: it is given the contracts that cases may reach, and
-// never a row of theirs, so that a case holds tomorrow as it does today.
+// The package reads no repository and no file. The caller passes in the other contracts that a case may call,
+// but never their rows, so that the result of a case does not change with the data.
 package cases
 
 import (
@@ -31,7 +31,7 @@ type Source struct {
 	Closed   bool   // though it may close no table
 }
 
-// Surroundings is what cases may reach beside their own contract. The zero value has nothing.
+// Environment is what cases may reach beside their own contract. The zero value has nothing.
 type Surroundings struct {
 	Contracts []Source
 	// Schema returns the columns and rules of a table that no contract makes, nil if there is none. It may be
@@ -63,32 +63,32 @@ type Result struct {
 func Run(c Source, around Surroundings) (Result, error) {
 	start, err := newWorld(c, around)
 	if err != nil {
-		return Result{}, wrong(0, err)
+		return Result{}, lineError(0, err)
 	}
 
 	var result Result
-	var running *world // of the case that the line before belongs to
+	var running *testLedger // of the case that the line before belongs to
 	for i, text := range strings.Split(c.Text, "\n") {
-		mark, text := markOf(text)
+		mark, text := cutDirective(text)
 		switch mark {
 		case "given":
-			running, err = nil, start.given(text)
+			running, err = nil, start.applyGiven(text)
 		case "case":
-			running = start.copy()
+			running = start.clone()
 			fallthrough
 		case "then", "emits", "has", "lacks":
 			if running == nil { // then it is somebody's prose
 				continue
 			}
 			var t Tried
-			t, err = running.try(mark, text)
+			t, err = running.runLine(mark, text)
 			t.Line = i + 1
 			result.Tried = append(result.Tried, t)
 		default:
 			running = nil
 		}
 		if err != nil {
-			return Result{}, wrong(i+1, err)
+			return Result{}, lineError(i+1, err)
 		}
 	}
 
@@ -96,8 +96,8 @@ func Run(c Source, around Surroundings) (Result, error) {
 	return result, nil
 }
 
-// markOf cuts a line of the form "-- mark: text". The mark is empty for other lines.
-func markOf(line string) (mark, text string) {
+// cutDirective cuts a line of the form "-- mark: text". The mark is empty for other lines.
+func cutDirective(line string) (mark, text string) {
 	comment, isComment := strings.CutPrefix(strings.TrimSpace(line), "-- ")
 	mark, text, isMarked := strings.Cut(strings.TrimSpace(comment), ":")
 	if !isComment || !isMarked {
@@ -106,8 +106,8 @@ func markOf(line string) (mark, text string) {
 	return mark, strings.TrimSpace(text)
 }
 
-// wrong says what is wrong with a line of a source; 0 is none.
-func wrong(line int, err error) error {
+// lineError says what is wrong with a line of a source; 0 is none.
+func lineError(line int, err error) error {
 	var inner *lang.Error
 	if errors.As(err, &inner) && line == 0 {
 		return inner

@@ -10,13 +10,13 @@ import (
 	"aergo/table/execution"
 )
 
-// try runs a line of a case, by its mark.
-func (w *world) try(mark, text string) (t Tried, err error) {
+// runLine runs a line of a case, by its mark.
+func (w *testLedger) runLine(mark, text string) (t Tried, err error) {
 	switch mark {
 	case "emits":
-		t, err = w.emits(text)
+		t, err = w.expectEvent(text)
 	case "has", "lacks":
-		t, err = w.has(text, mark == "has")
+		t, err = w.expectRow(text, mark == "has")
 	default:
 		return w.tryCall(text)
 	}
@@ -27,11 +27,12 @@ func (w *world) try(mark, text string) (t Tried, err error) {
 	return t, nil
 }
 
-// emits looks for an event among those of the last call, behind the one that the line before has stated.
-func (w *world) emits(text string) (Tried, error) {
+// expectEvent looks for an event among those of the last call, behind the one that the line before has
+// stated.
+func (w *testLedger) expectEvent(text string) (Tried, error) {
 	var all []string
 	for _, e := range w.events {
-		all = append(all, written(e))
+		all = append(all, formatEvent(e))
 	}
 	t := Tried{Got: strings.Join(all, ", ")}
 	if len(all) == 0 {
@@ -42,12 +43,12 @@ func (w *world) emits(text string) (Tried, error) {
 		return t, nil
 	}
 
-	want, rest, err := parseCall(w.withSelf(text))
+	want, rest, err := parseCall(w.expandSelf(text))
 	if err != nil || strings.TrimSpace(rest) != "" {
 		return t, errors.New("want one [CONTRACT.]EVENT(...), or nothing")
 	}
 	at := slices.IndexFunc(w.events, func(e execution.Event) bool {
-		return e.Name == want.name && (want.contract == "" || e.Contract == want.contract) && slices.EqualFunc(valuesOf(e), want.args, isSame)
+		return e.Name == want.name && (want.contract == "" || e.Contract == want.contract) && slices.EqualFunc(valuesOf(e), want.args, equalValues)
 	})
 	if t.Holds = at >= 0; t.Holds {
 		w.events = w.events[at+1:]
@@ -63,8 +64,8 @@ func valuesOf(e execution.Event) []lang.Value {
 	return values
 }
 
-// written returns an event as a line would state it.
-func written(e execution.Event) string {
+// formatEvent returns an event as a line would state it.
+func formatEvent(e execution.Event) string {
 	var texts []string
 	for _, v := range valuesOf(e) {
 		texts = append(texts, v.String())
@@ -72,9 +73,9 @@ func written(e execution.Event) string {
 	return e.Contract + "." + e.Name + "(" + strings.Join(texts, ", ") + ")"
 }
 
-// has looks whether a table has a row with some values, as wanted or not. If it has none, what it got is the
-// row that comes nearest.
-func (w *world) has(text string, wanted bool) (Tried, error) {
+// expectRow looks whether a table has a row with some values, as wanted or not. If it has none, what it got
+// is the row that comes nearest.
+func (w *testLedger) expectRow(text string, wanted bool) (Tried, error) {
 	name, object, _ := strings.Cut(text, " ")
 	columns, values, err := fieldsOf(strings.TrimSpace(object))
 	if err != nil {
@@ -85,7 +86,7 @@ func (w *world) has(text string, wanted bool) (Tried, error) {
 	err = w.runtime.Select(w, name, columns, func(row []lang.Value) {
 		same, texts := 0, make([]string, len(row))
 		for i, v := range row {
-			if isSame(v, values[i]) {
+			if equalValues(v, values[i]) {
 				same++
 			}
 			texts[i] = columns[i] + " " + v.String()

@@ -14,8 +14,8 @@ import (
 	"aergo/table/value"
 )
 
-// given changes the world as a line says: by a row, a call, a time, a member or a contract.
-func (w *world) given(text string) error {
+// applyGiven changes the world as a line says: by a row, a call, a time, a member or a contract.
+func (w *testLedger) applyGiven(text string) error {
 	words := strings.Fields(text)
 	first, rest, _ := strings.Cut(text, " ")
 	rest = strings.TrimSpace(rest)
@@ -57,7 +57,7 @@ func fieldsOf(text string) (columns []string, values []lang.Value, err error) {
 	return columns, values, nil
 }
 
-func (w *world) givenRow(name, text string) error {
+func (w *testLedger) givenRow(name, text string) error {
 	columns, values, err := fieldsOf(text)
 	if err != nil {
 		return err
@@ -69,7 +69,7 @@ func (w *world) givenRow(name, text string) error {
 	return w.apply(effects)
 }
 
-func (w *world) givenCall(text string) error {
+func (w *testLedger) givenCall(text string) error {
 	t, err := w.tryCall(text)
 	if err == nil && !t.Holds {
 		err = fmt.Errorf("%s %s", t.Case, t.Got)
@@ -77,7 +77,7 @@ func (w *world) givenCall(text string) error {
 	return err
 }
 
-func (w *world) givenMember(name, text string) error {
+func (w *testLedger) givenMember(name, text string) error {
 	said := struct {
 		Roles    []string
 		May, Key string
@@ -103,7 +103,7 @@ func (w *world) givenMember(name, text string) error {
 	return nil
 }
 
-func (w *world) givenContract(name, template string) error {
+func (w *testLedger) givenContract(name, template string) error {
 	text, ok := templates.Source(template, name)
 	if !ok {
 		return fmt.Errorf("there is no template %s: there are %s", template, strings.Join(templates.Names(), ", "))

@@ -13,10 +13,10 @@ import (
 // callBack is the function of the stand-in by which a case calls a handler.
 const callBack = "call_back"
 
-// standIn returns what cases have in place of the contract for links, since there is no other ledger:
+// fakeLinks returns what cases have in place of the contract for links, since there is no other ledger:
 // sending, forwarding and rejecting are events, and a line that says "by aergo.links" calls a function as the
 // outcome of a message does. Links to repositories are added and frozen as in a ledger.
-func standIn() languages.Builtin {
+func fakeLinks() languages.Builtin {
 	function := func(name string, parameters int, run func(*builtin.Call) (lang.Value, error)) builtin.Function {
 		untyped := slices.Repeat([]lang.Column{{Type: "any"}}, parameters)
 		return builtin.Function{Function: lang.Function{Name: name, Parameters: untyped, Reentrant: true, Tells: true}, Run: run}
@@ -41,8 +41,8 @@ func standIn() languages.Builtin {
 	return languages.Builtin{Name: syntax.Links, New: func(name string) *builtin.Contract { return builtin.New(name, "", part, kinds.Part()) }}
 }
 
-// calledBack returns the call of the stand-in that makes another one.
-func calledBack(c call) (call, error) {
+// callbackCall returns the call of the stand-in that makes another one.
+func callbackCall(c call) (call, error) {
 	args, err := lang.OfList(c.args)
 	return call{syntax.Links, callBack, []lang.Value{lang.OfText(c.contract), lang.OfText(c.name), args}}, err
 }

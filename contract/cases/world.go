@@ -18,8 +18,8 @@ import (
 // somebody makes the calls that name no caller, and the upgrades that no line asks for.
 const somebody = "somebody"
 
-// world is a ledger in memory. It implements execution.View.
-type world struct {
+// testLedger is a ledger in memory. It implements execution.View.
+type testLedger struct {
 	runtime   *vm.Runtime
 	tested    string // the name of the contract whose cases these are
 	schema    func(table string) (*table.Schema, error)
@@ -40,12 +40,12 @@ type coverage struct {
 }
 
 // newWorld returns a world with a contract and those around it, their tables without rows.
-func newWorld(tested Source, around Surroundings) (*world, error) {
-	w := &world{
+func newWorld(tested Source, around Surroundings) (*testLedger, error) {
+	w := &testLedger{
 		runtime: vm.New(), tested: tested.Name, schema: around.Schema, coverage: &coverage{missed: map[int]bool{}},
 		rows: map[string][]byte{}, members: map[string]execution.Member{},
 	}
-	w.runtime.StandIn(standIn())
+	w.runtime.StandIn(fakeLinks())
 	for _, c := range around.Contracts {
 		if c.Name != tested.Name {
 			_ = w.install(c) // one that is unsound is missed by the cases that call it, and by no other
@@ -69,7 +69,7 @@ func newWorld(tested Source, around Surroundings) (*world, error) {
 }
 
 // install stores a contract, and makes its tables.
-func (w *world) install(c Source) error {
+func (w *testLedger) install(c Source) error {
 	rows, err := w.runtime.Install(c.Name, c.Text, c.Language, c.Closed)
 	if err != nil {
 		return err
@@ -82,7 +82,7 @@ func (w *world) install(c Source) error {
 }
 
 // closeCalled closes the contracts without tables that one calls by name, as setting a closed one does.
-func (w *world) closeCalled(c *vm.Contract, sources []Source, seen map[string]bool) error {
+func (w *testLedger) closeCalled(c *vm.Contract, sources []Source, seen map[string]bool) error {
 	for _, f := range c.Functions {
 		for _, out := range f.Calls {
 			called, err := w.runtime.Find(w, out.Contract)
@@ -107,15 +107,15 @@ func (w *world) closeCalled(c *vm.Contract, sources []Source, seen map[string]bo
 	return nil
 }
 
-// copy returns a world that goes on by itself.
-func (w *world) copy() *world {
+// clone returns a world that goes on by itself.
+func (w *testLedger) clone() *testLedger {
 	c := *w
 	c.rows, c.members = maps.Clone(w.rows), maps.Clone(w.members)
 	return &c
 }
 
 // apply makes effects.
-func (w *world) apply(effects []execution.Effect) error {
+func (w *testLedger) apply(effects []execution.Effect) error {
 	for i := range effects {
 		k := string(effects[i].Key)
 		before, existed := w.rows[k]
@@ -131,7 +131,7 @@ func (w *world) apply(effects []execution.Effect) error {
 }
 
 // Row implements execution.View.
-func (w *world) Row(k []byte) ([]byte, bool, error) {
+func (w *testLedger) Row(k []byte) ([]byte, bool, error) {
 	if row, ok := w.rows[string(k)]; ok || w.schema == nil || len(k) == 0 || key.Kind(k[0]) != key.KindSchema {
 		return row, ok, nil
 	}
@@ -153,20 +153,20 @@ func (w *world) Row(k []byte) ([]byte, bool, error) {
 }
 
 // Exists implements execution.View.
-func (w *world) Exists(k []byte) (bool, error) {
+func (w *testLedger) Exists(k []byte) (bool, error) {
 	_, ok, err := w.Row(k)
 	return ok, err
 }
 
 // Field implements execution.View.
-func (w *world) Field(k []byte, name string) ([]byte, bool, error) {
+func (w *testLedger) Field(k []byte, name string) ([]byte, bool, error) {
 	row, _, err := w.Row(k)
 	v, ok := table.Lookup(row, name)
 	return v, ok, err
 }
 
 // Rows implements execution.View.
-func (w *world) Rows(prefix []byte, fn func(k, row []byte) (bool, error)) error {
+func (w *testLedger) Rows(prefix []byte, fn func(k, row []byte) (bool, error)) error {
 	keys := slices.DeleteFunc(slices.Collect(maps.Keys(w.rows)), func(k string) bool { return !strings.HasPrefix(k, string(prefix)) })
 	slices.Sort(keys)
 	each := func(keys []string) error {
@@ -192,22 +192,26 @@ func (w *world) Rows(prefix []byte, fn func(k, row []byte) (bool, error)) error 
 }
 
 // Identity implements execution.View.
-func (w *world) Identity([object.PublicSize]byte) (string, bool, error) { return w.caller, true, nil }
+func (w *testLedger) Identity([object.PublicSize]byte) (string, bool, error) {
+	return w.caller, true, nil
+}
 
 // Bearer implements execution.View.
-func (w *world) Bearer([object.PublicSize]byte) (string, uint64) { return w.caller, math.MaxUint64 }
+func (w *testLedger) Bearer([object.PublicSize]byte) (string, uint64) {
+	return w.caller, math.MaxUint64
+}
 
 // Administers implements execution.View: any caller in a case may run an upgrade.
-func (w *world) Administers() bool { return true }
+func (w *testLedger) Administers() bool { return true }
 
 // Block implements execution.View.
-func (w *world) Block() execution.Block { return w.block }
+func (w *testLedger) Block() execution.Block { return w.block }
 
 // Member implements execution.View.
-func (w *world) Member(name string) (execution.Member, bool) {
+func (w *testLedger) Member(name string) (execution.Member, bool) {
 	m, ok := w.members[name]
 	return m, ok
 }
 
 // CallSteps implements execution.View.
-func (w *world) CallSteps() uint64 { return 0 }
+func (w *testLedger) CallSteps() uint64 { return 0 }

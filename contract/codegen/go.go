@@ -71,7 +71,8 @@ const contract = %q
 // Client works with the contract in a repository.
 type Client struct{ Repo repo.Door }
 
-// Submitter submits calls to a branch, each for a verdict of its own. Calls at the same time are signed together.
+// Submitter submits calls to a branch, each for a verdict of its own. Calls at the same time are signed
+// together.
 type Submitter struct{ To *gather.Client }
 
 `
@@ -79,7 +80,7 @@ type Submitter struct{ To *gather.Client }
 func goClient(c Contract) string {
 	var b strings.Builder
 	taken, keys := reserved(), ""
-	name := taken.of(strings.ToLower(camel(c.Name, false)), false)
+	name := taken.allocate(strings.ToLower(camelCase(c.Name, false)), false)
 	if len(c.Program.Tables) > 0 {
 		keys = "\n\"aergo/repo/state/key\""
 	}
@@ -89,26 +90,26 @@ func goClient(c Contract) string {
 	b.WriteString(goHelpers)
 
 	// Functions and tables get their names first, so that they keep them whatever else there is.
-	methods, rows, events := names{"Repo"}, names{}, names{}
-	for _, f := range called(c.Program) {
-		goCall(&b, f, methods.of(f.Name, true))
+	methods, rows, events := nameSet{"Repo"}, nameSet{}, nameSet{}
+	for _, f := range publicFunctions(c.Program) {
+		goCall(&b, f, methods.allocate(f.Name, true))
 	}
-	submitted := names{"To"}
-	for _, f := range called(c.Program) {
-		goSubmit(&b, f, submitted.of(f.Name, true))
+	submitted := nameSet{"To"}
+	for _, f := range publicFunctions(c.Program) {
+		goSubmit(&b, f, submitted.allocate(f.Name, true))
 	}
 	for _, t := range c.Program.Tables {
-		name := rows.of(t.Name, true)
-		goTable(&b, t, name, methods.of("Each"+name, true))
+		name := rows.allocate(t.Name, true)
+		goTable(&b, t, name, methods.allocate("Each"+name, true))
 	}
-	for _, f := range called(c.Program) {
-		if isQuestion(f) {
-			goAsk(&b, f, methods.of("Ask_"+f.Name, true))
+	for _, f := range publicFunctions(c.Program) {
+		if isReadOnly(f) {
+			goAsk(&b, f, methods.allocate("Ask_"+f.Name, true))
 		}
 	}
 	for _, e := range c.Program.Events() {
-		name := events.of(e.Name, true) + "Event"
-		goEvent(&b, e, name, methods.of("Each"+name, true))
+		name := events.allocate(e.Name, true) + "Event"
+		goEvent(&b, e, name, methods.allocate("Each"+name, true))
 	}
 
 	out, err := format.Source([]byte(b.String()))
@@ -120,8 +121,8 @@ func goClient(c Contract) string {
 
 // goArguments returns the parameters of a function's method, and what that passes on behind the context.
 func goArguments(f *lang.Function) (declared, passed string) {
-	declared = parameters(f, func(name string, c lang.Column) string { return name + " " + goTypeOf(c.Type).parameter })
-	words := parameters(f, func(name string, c lang.Column) string {
+	declared = formatParameters(f, func(name string, c lang.Column) string { return name + " " + goTypeOf(c.Type).parameter })
+	words := formatParameters(f, func(name string, c lang.Column) string {
 		if word := goTypeOf(c.Type).word; word != "" {
 			return word + "(" + name + ")"
 		}
@@ -146,7 +147,7 @@ func goCall(b *strings.Builder, f *lang.Function, name string) {
 func goSubmit(b *strings.Builder, f *lang.Function, name string) {
 	about := fmt.Sprintf("%s submits a call of %s. The error wraps repo.ErrRefused if it is refused.", name, signature(f))
 	declared, passed := goArguments(f)
-	types := parameters(f, func(_ string, c lang.Column) string { return strconv.Quote(c.Type) })
+	types := formatParameters(f, func(_ string, c lang.Column) string { return strconv.Quote(c.Type) })
 	fmt.Fprintf(b, "\n%sfunc (c Submitter) %s(ctx context.Context, %s) (gather.Outcome, error) {\nreturn c.submit(ctx, []string{%s}, %s)\n}\n",
 		goComment(about, f.Comment), name, declared, types, passed)
 }
@@ -162,7 +163,7 @@ func goAsk(b *strings.Builder, f *lang.Function, name string) {
 func goEvent(b *strings.Builder, e lang.Event, name, each string) {
 	fmt.Fprintf(b, "\n%stype %s struct {\nTold repo.TracedEvent\n", goComment(fmt.Sprintf("%s is event %s. A value is nil for NULL. Told has them as they are, also those of\nan earlier version of the contract that gave them other types.", name, e.Name)), name)
 	set := []string{"Told: e"}
-	for i, field := range valueNames(e, names{"Told"}, true) {
+	for i, field := range valueNames(e, nameSet{"Told"}, true) {
 		t := goTypeOf(e.Types[i])
 		fmt.Fprintf(b, "%s %s // %s\n", field, t.answer, e.Types[i])
 		set = append(set, fmt.Sprintf("%s: %s(e.Values[%d])", field, t.read, i))
@@ -170,8 +171,8 @@ func goEvent(b *strings.Builder, e lang.Event, name, each string) {
 
 	fmt.Fprintf(b, `}
 
-// %[1]s calls fn for those events up to a revision and behind a place, the earliest first. Either may be empty.
-// An event of the same name with another count of values is not one of them.
+// %[1]s calls fn for those events up to a revision and behind a place, the earliest first. Either may be
+// empty. An event of the same name with another count of values is not one of them.
 func (c Client) %[1]s(ctx context.Context, at, after string, fn func(%[2]s) error) error {
 	return c.Repo.Events(ctx, repo.EventsRequest{At: at, After: after, Contract: contract, Event: %[3]q}, func(e repo.TracedEvent) error {
 		if len(e.Values) != %[4]d {
@@ -186,9 +187,9 @@ func (c Client) %[1]s(ctx context.Context, at, after string, fn func(%[2]s) erro
 func goTable(b *strings.Builder, t *lang.Table, name, each string) {
 	fmt.Fprintf(b, "\n// %sRow is a row of table %s. What may be null is a pointer.\ntype %sRow struct {\n", name, t.Name, name)
 	var set strings.Builder
-	fields := names{}
+	fields := nameSet{}
 	for _, c := range t.Columns {
-		field := fields.of(c.Name, true)
+		field := fields.allocate(c.Name, true)
 		typ, from := "*string", fmt.Sprintf("field(row, %q)", c.Name)
 		if isRequired(t, c.Name) {
 			typ, from = "string", "text("+from+")"

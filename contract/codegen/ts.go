@@ -58,7 +58,7 @@ func tsParameter(name string, c lang.Column) string {
 
 // tsCall returns the expression that makes the line of a call.
 func tsCall(contract string, f *lang.Function) string {
-	arguments := parameters(f, func(name string, c lang.Column) string {
+	arguments := formatParameters(f, func(name string, c lang.Column) string {
 		if tsType(c.Type) == "Digits" {
 			return "new Exact(" + name + ")"
 		}
@@ -92,23 +92,23 @@ func tsClient(c Contract) string {
 	b.WriteString("\n" + tsHelpers)
 
 	functions := reservedInModules()
-	for _, f := range called(c.Program) {
+	for _, f := range publicFunctions(c.Program) {
 		fmt.Fprintf(&b, "%sexport function %s(%s): Call<%s> {\n  return %s;\n}\n",
-			tsComment("", signature(f), f.Comment), functions.of(f.Name, false), parameters(f, tsParameter), tsAnswer(f), tsCall(c.Name, f))
+			tsComment("", signature(f), f.Comment), functions.allocate(f.Name, false), formatParameters(f, tsParameter), tsAnswer(f), tsCall(c.Name, f))
 	}
 
 	// Tables get their names first, so that they keep them whatever else there is.
-	methods, rows, events := append(reserved(), "ask", "preview", "events", "rows", "url", "token", "constructor"), names{}, names{}
+	methods, rows, events := append(reserved(), "ask", "preview", "events", "rows", "url", "token", "constructor"), nameSet{}, nameSet{}
 	for _, t := range c.Program.Tables {
-		tsTable(&b, &ledger, t, rows.of(t.Name, true)+"Row", methods.of(t.Name, false))
+		tsTable(&b, &ledger, t, rows.allocate(t.Name, true)+"Row", methods.allocate(t.Name, false))
 	}
-	for _, f := range called(c.Program) {
-		if isQuestion(f) {
-			tsAsk(&ledger, c.Name, f, methods.of("ask_"+f.Name, false))
+	for _, f := range publicFunctions(c.Program) {
+		if isReadOnly(f) {
+			tsAsk(&ledger, c.Name, f, methods.allocate("ask_"+f.Name, false))
 		}
 	}
 	for _, e := range c.Program.Events() {
-		tsEvent(&b, &ledger, c.Name, e, events.of(e.Name, true)+"Event", methods.of(e.Name+"_events", false))
+		tsEvent(&b, &ledger, c.Name, e, events.allocate(e.Name, true)+"Event", methods.allocate(e.Name+"_events", false))
 	}
 	return b.String() + "\n" + tsSubmitter + "\n" + tsLedger + ledger.String() + "}\n"
 }
@@ -131,7 +131,7 @@ func tsTable(types, ledger *strings.Builder, t *lang.Table, name, method string)
 }
 
 func tsAsk(ledger *strings.Builder, contract string, f *lang.Function, method string) {
-	declared := strings.TrimPrefix(parameters(f, tsParameter)+`, at = ""`, ", ")
+	declared := strings.TrimPrefix(formatParameters(f, tsParameter)+`, at = ""`, ", ")
 	fmt.Fprintf(ledger, "%s  async %s(%s): Promise<%s> {\n    return (await this.preview(%s, at)).result;\n  }\n",
 		tsComment("  ", "The answer of "+signature(f)+", at a revision or now.", f.Comment), method, declared, tsAnswer(f), tsCall(contract, f))
 }

@@ -17,7 +17,7 @@ func call(l ledger) (lang.Value, error) { return l.invoke(false) }
 func read(l ledger) (lang.Value, error) { return l.invoke(true) }
 
 func (l ledger) invoke(isTried bool) (none lang.Value, err error) {
-	var r reader
+	var r valueReader
 	m := ipc.Message{Route: ipc.Route{To: r.address(l.Args[0])}}
 	if len(l.Args) > 3 {
 		m.Value = r.wei(l.Args[3])
@@ -28,7 +28,7 @@ func (l ledger) invoke(isTried bool) (none lang.Value, err error) {
 	}
 	if signature.Name != "" {
 		m.Data = signature.Selector()
-		if err := l.needCode(m.To); err != nil {
+		if err := l.requireCode(m.To); err != nil {
 			return none, err
 		}
 	}
@@ -51,19 +51,19 @@ func (l ledger) invoke(isTried bool) (none lang.Value, err error) {
 	}
 }
 
-// needCode refuses an account without code, whose functions would all succeed.
-func (l ledger) needCode(address ipc.Address) error {
+// requireCode refuses an account without code, whose functions would all succeed.
+func (l ledger) requireCode(address ipc.Address) error {
 	a, err := l.account(address)
 	if err == nil && a.CodeHash == (ipc.Word{}) {
-		err = lang.Refuse("there is no contract at %s", ofAddress(address).Text())
+		err = lang.Refuse("there is no contract at %s", addressValue(address).Text())
 	}
 	return err
 }
 
 func deploy(l ledger) (lang.Value, error) {
-	var r reader
+	var r valueReader
 	code := r.bytes(l.Args[0])
-	r.demand(len(code) > 0, l.Args[0], "code")
+	r.require(len(code) > 0, l.Args[0], "code")
 	_, arguments, err := l.encode()
 	if err := cmp.Or(r.err, err); err != nil {
 		return lang.Value{}, err
@@ -73,7 +73,7 @@ func deploy(l ledger) (lang.Value, error) {
 	if err != nil {
 		return lang.Value{}, err
 	}
-	return ofAddress(result.Created), nil
+	return addressValue(result.Created), nil
 }
 
 // encode reads the signature and the arguments that a call has in second and third place. No signature is
@@ -109,13 +109,13 @@ func (l ledger) asCaller(m ipc.Message, isTried bool) (*ipc.Result, error) {
 	}
 
 	// The address of a new contract must not follow from a nonce, which is another one after a merge.
-	r.job.IsCall, r.job.Salt = true, new(reader).wei(l.SignedAt())
+	r.job.IsCall, r.job.Salt = true, new(valueReader).wei(l.SignedAt())
 	result, err := r.finish(isTried)
 	switch {
 	case err != nil:
 		return nil, err
 	case result.Failure != "":
-		return nil, failure(result)
+		return nil, refusalFor(result)
 	case isTried:
 		return result, nil
 	}

@@ -33,25 +33,25 @@ func TestWordsComeBackFromRows(t *testing.T) {
 			w[len(w)-1-i] = byte(rng.Uint32())
 		}
 
-		var r reader
-		text := ofQuantity(w)
-		if r.word(text) != w || r.wei(ofWei(w)) != w || r.err != nil || strings.HasPrefix(text.Text(), "0x0") && text.Text() != "0x0" {
+		var r valueReader
+		text := quantityValue(w)
+		if r.word(text) != w || r.wei(weiValue(w)) != w || r.err != nil || strings.HasPrefix(text.Text(), "0x0") && text.Text() != "0x0" {
 			t.Errorf("%x is written as %s: %v", w, text, r.err)
 		}
 	}
 }
 
 func TestArgumentsThatAreRefused(t *testing.T) {
-	for name, read := range map[string]func(*reader){
-		"an odd number of digits": func(r *reader) { r.bytes(lang.OfText("0x123")) },
-		"digits without 0x":       func(r *reader) { r.bytes(lang.OfText("12")) },
-		"a short address":         func(r *reader) { r.address(lang.OfText("0x12")) },
-		"no address":              func(r *reader) { r.address(lang.Value{}) },
-		"a long word":             func(r *reader) { r.word(lang.OfText("0x1" + strings.Repeat("0", 64))) },
-		"less than no wei":        func(r *reader) { r.wei(lang.OfInt(-1)) },
-		"a nonce of 65 bits":      func(r *reader) { r.uint(ofWei(ipc.Word{23: 1})) },
+	for name, read := range map[string]func(*valueReader){
+		"an odd number of digits": func(r *valueReader) { r.bytes(lang.OfText("0x123")) },
+		"digits without 0x":       func(r *valueReader) { r.bytes(lang.OfText("12")) },
+		"a short address":         func(r *valueReader) { r.address(lang.OfText("0x12")) },
+		"no address":              func(r *valueReader) { r.address(lang.Value{}) },
+		"a long word":             func(r *valueReader) { r.word(lang.OfText("0x1" + strings.Repeat("0", 64))) },
+		"less than no wei":        func(r *valueReader) { r.wei(lang.OfInt(-1)) },
+		"a nonce of 65 bits":      func(r *valueReader) { r.uint(weiValue(ipc.Word{23: 1})) },
 	} {
-		var r reader
+		var r valueReader
 		if read(&r); r.err == nil {
 			t.Errorf("%s is taken", name)
 		}

@@ -20,9 +20,9 @@ const namePrefix = "evm:"
 // stepsOfSignature is what it costs to find who has signed.
 const stepsOfSignature = 3000
 
-// claimed returns the address that somebody has claimed, NULL if there is none, or if the claim counts no
-// more.
-func (l ledger) claimed(name lang.Value) (lang.Value, error) {
+// claimedAddress returns the address that somebody has claimed, NULL if there is none, or if the claim counts
+// no more.
+func (l ledger) claimedAddress(name lang.Value) (lang.Value, error) {
 	c, err := l.get(PeopleTable, name)
 	if c == nil || err != nil {
 		return lang.Value{}, err
@@ -31,11 +31,11 @@ func (l ledger) claimed(name lang.Value) (lang.Value, error) {
 }
 
 func (l ledger) addressOf(name lang.Value) (ipc.Address, error) {
-	var r reader
+	var r valueReader
 	if address, ok := strings.CutPrefix(name.Text(), namePrefix); ok {
 		return r.address(lang.OfText(address)), r.err
 	}
-	claimed, err := l.claimed(name)
+	claimed, err := l.claimedAddress(name)
 	if err != nil || claimed.Kind() != lang.Null {
 		return r.address(claimed), err
 	}
@@ -52,11 +52,11 @@ func (l ledger) nameOf(address ipc.Address) (string, error) {
 	a, err := l.account(address)
 	if err == nil && a.owner.Kind() != lang.Null {
 		var claimed lang.Value
-		if claimed, err = l.claimed(a.owner); claimed.Kind() != lang.Null {
+		if claimed, err = l.claimedAddress(a.owner); claimed.Kind() != lang.Null {
 			return a.owner.Text(), nil
 		}
 	}
-	return namePrefix + ofAddress(address).Text(), err
+	return namePrefix + addressValue(address).Text(), err
 }
 
 func addressOfName(l ledger) (lang.Value, error) {
@@ -64,11 +64,11 @@ func addressOfName(l ledger) (lang.Value, error) {
 		return lang.Value{}, nil
 	}
 	address, err := l.addressOf(l.Args[0])
-	return ofAddress(address), cmp.Or(err, l.Pay(len(l.Args[0].Text())/bytesPerStep))
+	return addressValue(address), cmp.Or(err, l.Pay(len(l.Args[0].Text())/bytesPerStep))
 }
 
 func nameOfAddress(l ledger) (lang.Value, error) {
-	var r reader
+	var r valueReader
 	address := r.address(l.Args[0])
 	if r.err != nil {
 		return lang.Value{}, r.err
@@ -77,15 +77,15 @@ func nameOfAddress(l ledger) (lang.Value, error) {
 	return lang.OfText(name), err
 }
 
-// person returns who has signed the transaction, and refuses a contract.
-func (l ledger) person() (lang.Value, error) {
+// signerName returns who has signed the transaction, and refuses a contract.
+func (l ledger) signerName() (lang.Value, error) {
 	if l.Depth > 0 {
 		return lang.Value{}, lang.Refuse("only a transaction can call this function, not a contract")
 	}
 	return l.Caller()
 }
 
-func statement(l ledger) (lang.Value, error) {
+func claimStatement(l ledger) (lang.Value, error) {
 	name, number, err := l.nextClaim()
 	if err != nil {
 		return lang.Value{}, err
@@ -102,17 +102,17 @@ func statement(l ledger) (lang.Value, error) {
 // nextClaim returns who calls, and the number of their next claim. By that a signature serves once, so that
 // nobody takes an address back that has been signed over.
 func (l ledger) nextClaim() (name lang.Value, number uint64, err error) {
-	if name, err = l.person(); err != nil {
+	if name, err = l.signerName(); err != nil {
 		return name, 0, err
 	}
 	c, err := l.get(PeopleTable, name)
-	return name, new(reader).uint(c.at(personClaims)) + 1, err
+	return name, new(valueReader).uint(c.at(personClaims)) + 1, err
 }
 
 func claim(l ledger) (none lang.Value, err error) {
-	var r reader
+	var r valueReader
 	address, signature := r.address(l.Args[0]), r.bytes(l.Args[1])
-	text, err := statement(l)
+	text, err := claimStatement(l)
 	if err := cmp.Or(err, r.err, l.Pay(stepsOfSignature)); err != nil {
 		return none, err
 	}
@@ -121,7 +121,7 @@ func claim(l ledger) (none lang.Value, err error) {
 	}
 	hash := crypt.Keccak256(fmt.Appendf(nil, "\x19Ethereum Signed Message:\n%d%s", len(text.Text()), text.Text()))
 	if key := crypt.RecoverSecp256k1(hash[:], signature); key == nil || addressIn(key) != address {
-		return none, lang.Refuse("the key of %s has not signed the text that %s.statement returns", ofAddress(address).Text(), Name)
+		return none, lang.Refuse("the key of %s has not signed the text that %s.statement returns", addressValue(address).Text(), Name)
 	}
 
 	name, number, failed := l.nextClaim()
@@ -130,35 +130,35 @@ func claim(l ledger) (none lang.Value, err error) {
 		return none, err
 	}
 	if had.owner.Kind() != lang.Null { // the holder of the address has signed it over
-		if err := l.disown(had.owner); err != nil {
+		if err := l.dropClaim(had.owner); err != nil {
 			return none, err
 		}
 	}
-	if err := l.disown(name); err != nil {
+	if err := l.dropClaim(name); err != nil {
 		return none, err
 	}
-	if err := l.put(PeopleTable, name, ofAddress(address), l.Member(name.Text()).Key, ofUint(number)); err != nil {
+	if err := l.put(PeopleTable, name, addressValue(address), l.Member(name.Text()).Key, uintValue(number)); err != nil {
 		return none, err
 	}
-	return none, l.edit(address, func(a *account) { a.owner = name })
+	return none, l.editAccount(address, func(a *account) { a.owner = name })
 }
 
 func release(l ledger) (none lang.Value, err error) {
-	name, err := l.person()
+	name, err := l.signerName()
 	if err != nil {
 		return none, err
 	}
-	return none, l.disown(name)
+	return none, l.dropClaim(name)
 }
 
-// disown ends the claim of a name, if it has one.
-func (l ledger) disown(name lang.Value) error {
+// dropClaim ends the claim of a name, if it has one.
+func (l ledger) dropClaim(name lang.Value) error {
 	c, err := l.get(PeopleTable, name)
 	if err != nil || c.at(personAddress).Kind() == lang.Null {
 		return err
 	}
-	var r reader
-	if err := l.edit(r.address(c[personAddress]), func(a *account) { a.owner = lang.Value{} }); err != nil {
+	var r valueReader
+	if err := l.editAccount(r.address(c[personAddress]), func(a *account) { a.owner = lang.Value{} }); err != nil {
 		return err
 	}
 	return l.put(PeopleTable, name, lang.Value{}, lang.Value{}, c[personClaims])

@@ -99,7 +99,7 @@ type account struct {
 }
 
 func (l ledger) account(a ipc.Address) (account, error) {
-	c, err := l.get(AccountTable, ofAddress(a))
+	c, err := l.get(AccountTable, addressValue(a))
 	if err != nil {
 		return account{}, err
 	}
@@ -107,14 +107,14 @@ func (l ledger) account(a ipc.Address) (account, error) {
 }
 
 func accountOf(c cells) (account, error) {
-	var r reader
+	var r valueReader
 	read := ipc.Account{Balance: r.wei(c.at(accountBalance)), Nonce: r.uint(c.at(accountNonce)), CodeHash: r.word(c.at(accountCode))}
 	return account{read, c.at(accountOwner)}, r.err
 }
 
-// edit changes an account. An empty one has no row, unless it belongs to somebody.
-func (l ledger) edit(a ipc.Address, change func(*account)) error {
-	address := ofAddress(a)
+// editAccount changes an account. An empty one has no row, unless it belongs to somebody.
+func (l ledger) editAccount(a ipc.Address, change func(*account)) error {
+	address := addressValue(a)
 	t, err := l.Open(AccountTable)
 	if err != nil {
 		return err
@@ -131,8 +131,8 @@ func (l ledger) edit(a ipc.Address, change func(*account)) error {
 
 	change(&now)
 	isThere := now.Account != ipc.Account{} || now.owner.Kind() != lang.Null
-	return l.replace(t, row, address, orNull(ofWei(now.Balance), isThere), orNull(ofUint(now.Nonce), isThere),
-		orNull(ofHex(now.CodeHash[:]), now.CodeHash != ipc.Word{}), now.owner)
+	return l.replace(t, row, address, orNull(weiValue(now.Balance), isThere), orNull(uintValue(now.Nonce), isThere),
+		orNull(hexValue(now.CodeHash[:]), now.CodeHash != ipc.Word{}), now.owner)
 }
 
 // Account implements ipc.Host. It reads the row of the code, too: whether the machine asks for that depends
@@ -140,29 +140,29 @@ func (l ledger) edit(a ipc.Address, change func(*account)) error {
 func (l ledger) Account(a ipc.Address) (ipc.Account, error) {
 	found, err := l.account(a)
 	if err == nil && found.CodeHash != (ipc.Word{}) {
-		_, _, err = l.find(CodeTable, ofHex(found.CodeHash[:]))
+		_, _, err = l.find(CodeTable, hexValue(found.CodeHash[:]))
 	}
 	return found.Account, err
 }
 
 // Code implements ipc.Host.
 func (l ledger) Code(hash ipc.Word) ([]byte, error) {
-	c, err := l.get(CodeTable, ofHex(hash[:]))
+	c, err := l.get(CodeTable, hexValue(hash[:]))
 	return []byte(c.at(codeBytes).Text()), err
 }
 
 // Slot implements ipc.Host.
 func (l ledger) Slot(a ipc.Address, key ipc.Word) (ipc.Word, error) {
-	c, err := l.get(StorageTable, ofAddress(a), ofQuantity(key))
+	c, err := l.get(StorageTable, addressValue(a), quantityValue(key))
 	if err != nil {
 		return ipc.Word{}, err
 	}
-	var r reader
+	var r valueReader
 	return r.word(c.at(storageValue)), r.err
 }
 
 func (l ledger) putSlot(s ipc.Slot) error {
-	return l.put(StorageTable, ofAddress(s.Address), ofQuantity(s.Key), orNull(ofQuantity(s.Value), s.Value != ipc.Word{}))
+	return l.put(StorageTable, addressValue(s.Address), quantityValue(s.Key), orNull(quantityValue(s.Value), s.Value != ipc.Word{}))
 }
 
 // putCode keeps code for good, since any number of accounts may have it.
@@ -170,7 +170,7 @@ func (l ledger) putCode(hash ipc.Word, code []byte) error {
 	if len(code) == 0 {
 		return nil
 	}
-	return l.put(CodeTable, ofHex(hash[:]), lang.OfBytes(string(code)))
+	return l.put(CodeTable, hexValue(hash[:]), lang.OfBytes(string(code)))
 }
 
 // apply makes the changes of a job, and emits its logs.
@@ -189,10 +189,10 @@ func (l ledger) apply(c *ipc.Changes) error {
 	for _, log := range c.Logs {
 		topics := make([]lang.Value, len(log.Topics))
 		for i := range topics {
-			topics[i] = ofHex(log.Topics[i][:])
+			topics[i] = hexValue(log.Topics[i][:])
 		}
 		list, _ := lang.OfList(topics) // which takes four texts
-		if err := l.Emit(LogEvent, []lang.Value{ofAddress(log.Address), list, lang.OfBytes(string(log.Data))}); err != nil {
+		if err := l.Emit(LogEvent, []lang.Value{addressValue(log.Address), list, lang.OfBytes(string(log.Data))}); err != nil {
 			return err
 		}
 	}
@@ -203,7 +203,7 @@ func (l ledger) putAccount(c *ipc.Changed) error {
 	if err := l.putCode(c.CodeHash, c.Code); err != nil {
 		return err
 	}
-	if err := l.edit(c.Address, func(a *account) { a.Account = c.Account }); err != nil || !c.IsDestroyed {
+	if err := l.editAccount(c.Address, func(a *account) { a.Account = c.Account }); err != nil || !c.IsDestroyed {
 		return err
 	}
 
@@ -212,7 +212,7 @@ func (l ledger) putAccount(c *ipc.Changed) error {
 		return err
 	}
 	var rows []lang.Row
-	err = l.Rows(t, lang.Search{Key: []lang.Value{ofAddress(c.Address)}}, func(row lang.Row) (bool, error) {
+	err = l.Rows(t, lang.Search{Key: []lang.Value{addressValue(c.Address)}}, func(row lang.Row) (bool, error) {
 		rows = append(rows, row)
 		return true, nil
 	})

@@ -117,7 +117,7 @@ func (r *run) Admit(m *ipc.Admission) (both [2]ipc.Account, err error) {
 	}
 	if r.job.Signed == nil {
 		m.Nonce = both[0].Nonce
-	} else if err := r.mayUse(m.Nonce, both[0].Nonce); err != nil {
+	} else if err := r.checkNonce(m.Nonce, both[0].Nonce); err != nil {
 		return both, err
 	}
 	r.admitted = *m
@@ -136,7 +136,7 @@ func (r *run) Call(c *ipc.Outcall) (ipc.Returned, error) {
 	} else {
 		defer r.waiting.Delete(r.Host)
 	}
-	output, steps, err := r.bridge(c)
+	output, steps, err := r.serveBridge(c)
 
 	returned := ipc.Returned{Output: output, Gas: uint64(steps) * GasPerStep}
 	if refused, ok := errors.AsType[*lang.Refusal](err); ok {
@@ -154,9 +154,9 @@ func (r *run) Undo() error {
 	return nil
 }
 
-// bridge does what the bridge is asked for, and returns its answer and the steps that it took. What a refused
-// call has done is left to Undo, which follows since the gate reverts.
-func (r *run) bridge(c *ipc.Outcall) (output []byte, steps int, err error) {
+// serveBridge does what the bridge is asked for, and returns its answer and the steps that it took. What a
+// refused call has done is left to Undo, which follows since the gate reverts.
+func (r *run) serveBridge(c *ipc.Outcall) (output []byte, steps int, err error) {
 	limit := int(c.Gas / GasPerStep)
 	if steps = len(c.Input) / bytesPerStep; steps > limit {
 		return nil, steps, lang.Refuse(ipc.OutOfGas)

@@ -17,10 +17,10 @@ const (
 )
 
 func send(l ledger) (lang.Value, error) {
-	var read reader
+	var read valueReader
 	signed := read.bytes(l.Args[0])
-	read.demand(len(signed) > 0, l.Args[0], "transaction")
-	if _, err := l.person(); err != nil || read.err != nil {
+	read.require(len(signed) > 0, l.Args[0], "transaction")
+	if _, err := l.signerName(); err != nil || read.err != nil {
 		return lang.Value{}, cmp.Or(err, read.err)
 	}
 	r, err := l.newRun(ipc.Message{})
@@ -33,7 +33,7 @@ func send(l ledger) (lang.Value, error) {
 }
 
 func sendAs(l ledger) (lang.Value, error) {
-	if err := l.mayAdminister(); err != nil {
+	if err := l.requireAdmin(); err != nil {
 		return lang.Value{}, err
 	}
 	r, err := l.runOfArguments()
@@ -65,7 +65,7 @@ func simulate(l ledger) (lang.Value, error) {
 
 // runOfArguments returns the run of the message that send_as and simulate take.
 func (l ledger) runOfArguments() (*run, error) {
-	var r reader
+	var r valueReader
 	m := ipc.Message{Data: r.bytes(l.Args[2]), Value: r.wei(l.Args[3]), Gas: r.uint(l.Args[4])}
 	if m.Sender, m.Creates = r.address(l.Args[0]), l.Args[1].Kind() == lang.Null; !m.Creates {
 		m.To = r.address(l.Args[1])
@@ -76,9 +76,9 @@ func (l ledger) runOfArguments() (*run, error) {
 	return l.newRun(m)
 }
 
-// mayUse refuses a nonce that is not the next one. A merge brings transactions of a branch that has counted
-// by itself, and each has been the next one there.
-func (r *run) mayUse(nonce, next uint64) error {
+// checkNonce refuses a nonce that is not the next one. A merge brings transactions of a branch that has
+// counted by itself, and each has been the next one there.
+func (r *run) checkNonce(nonce, next uint64) error {
 	switch {
 	case nonce == next || r.IsMoved():
 		return nil
@@ -90,7 +90,7 @@ func (r *run) mayUse(nonce, next uint64) error {
 
 // transact runs a transaction unless the branch has it, and answers with its receipt.
 func (r *run) transact(hash ipc.Word) (none lang.Value, err error) {
-	r.hash = ofHex(hash[:])
+	r.hash = hexValue(hash[:])
 	transactions, known, err := r.find(TransactionTable, r.hash)
 	if err != nil {
 		return none, err
@@ -103,12 +103,12 @@ func (r *run) transact(hash ipc.Word) (none lang.Value, err error) {
 	if err != nil {
 		return none, err
 	}
-	if result.Failure != "" && r.IsMoved() { // nobody waits for this receipt, and who merges has to be told
-		return none, failure(result)
+	if result.Failure != "" && r.IsMoved() { // a merge returns no receipt, so it must report the failure
+		return none, refusalFor(result)
 	}
 
 	receipt := r.receipt(result, maxOutput)
-	err = r.replace(transactions, nil, r.hash, ofUint(r.job.Number), receipt[1], receipt[3], receipt[4], receipt[5], receipt[6])
+	err = r.replace(transactions, nil, r.hash, uintValue(r.job.Number), receipt[1], receipt[3], receipt[4], receipt[5], receipt[6])
 	if err := cmp.Or(err, r.Emit(RanEvent, receipt)); err != nil {
 		return none, err
 	}
@@ -126,14 +126,14 @@ func (r *run) receipt(result *ipc.Result, outputBytes int) []lang.Value {
 	}
 
 	return []lang.Value{
-		r.hash, ofAddress(m.Sender), orNull(ofAddress(m.To), !m.Creates), ofUint(m.Nonce), lang.OfInt(status),
-		ofUint(result.Gas - result.Refund), orNull(ofAddress(result.Created), m.Creates && !hasFailed),
+		r.hash, addressValue(m.Sender), orNull(addressValue(m.To), !m.Creates), uintValue(m.Nonce), lang.OfInt(status),
+		uintValue(result.Gas - result.Refund), orNull(addressValue(result.Created), m.Creates && !hasFailed),
 		lang.OfBytes(string(output[:min(len(output), outputBytes)])), orNull(lang.OfText(result.Failure), hasFailed),
 	}
 }
 
-// failure returns how a message has failed as a refusal.
-func failure(result *ipc.Result) error {
+// refusalFor returns how a message has failed as a refusal.
+func refusalFor(result *ipc.Result) error {
 	if result.Failure == ipc.Reverted && len(result.Output) > 0 {
 		return lang.Refuse("%s: %.1000s", result.Failure, abi.Reason(result.Output))
 	}

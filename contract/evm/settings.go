@@ -36,8 +36,8 @@ const (
 	settingTimeOffset
 )
 
-// settingAt returns the place of a setting.
-func settingAt(name lang.Value) (int, error) {
+// settingIndex returns the index of a setting.
+func settingIndex(name lang.Value) (int, error) {
 	names := []string{"fork", "chain_id", "gas_limit", "base_fee", "coinbase", "time_offset"}
 	if at := slices.Index(names, name.Text()); at >= 0 {
 		return at + 1, nil
@@ -45,8 +45,8 @@ func settingAt(name lang.Value) (int, error) {
 	return 0, lang.Refuse("%.80s is not one of the settings %s", name, strings.Join(names, ", "))
 }
 
-// stated returns the settings as administrators have left them.
-func (l ledger) stated() (cells, error) {
+// storedSettings returns the settings as administrators have left them.
+func (l ledger) storedSettings() (cells, error) {
 	c, err := l.get(SettingsTable, lang.OfText(Name))
 	if c == nil {
 		c = append(cells{lang.OfText(Name)}, make(cells, settingTimeOffset)...)
@@ -56,10 +56,10 @@ func (l ledger) stated() (cells, error) {
 
 // settings returns those that hold.
 func (l ledger) settings() (cells, error) {
-	c, err := l.stated()
+	c, err := l.storedSettings()
 	defaults := cells{
-		settingFork: lang.OfText(DefaultFork), settingChainID: ofUint(ChainID(l.Lineage())),
-		settingGasLimit: lang.OfInt(DefaultGasLimit), settingCoinbase: ofAddress(ipc.Address{}), settingTimeOffset: lang.OfInt(0),
+		settingFork: lang.OfText(DefaultFork), settingChainID: uintValue(ChainID(l.Lineage())),
+		settingGasLimit: lang.OfInt(DefaultGasLimit), settingCoinbase: addressValue(ipc.Address{}), settingTimeOffset: lang.OfInt(0),
 	}
 	for i := range c {
 		if c[i].Kind() == lang.Null {
@@ -76,25 +76,25 @@ func (l ledger) chain() (ipc.Chain, error) {
 		return ipc.Chain{}, err
 	}
 
-	var r reader
+	var r valueReader
 	height, _ := l.Block()
 	offset, _ := c[settingTimeOffset].Number().Int64()
 	return ipc.Chain{
 		Fork: c[settingFork].Text(), ID: r.uint(c[settingChainID]), GasLimit: r.uint(c[settingGasLimit]),
 		HasFees: c[settingBaseFee].Kind() != lang.Null, BaseFee: r.uint(c[settingBaseFee]), Coinbase: r.address(c[settingCoinbase]),
-		Number: r.uint(height), Seconds: uint64(max(0, l.seconds()+offset)), Parent: l.Parent(),
+		Number: r.uint(height), Seconds: uint64(max(0, l.blockSeconds()+offset)), Parent: l.Parent(),
 	}, r.err
 }
 
-// seconds returns the time of the block.
-func (l ledger) seconds() int64 {
+// blockSeconds returns the time of the block.
+func (l ledger) blockSeconds() int64 {
 	_, time := l.Block()
 	millis, _ := time.Number().Int64()
 	return millis / 1000
 }
 
 func setting(l ledger) (lang.Value, error) {
-	at, err := settingAt(l.Args[0])
+	at, err := settingIndex(l.Args[0])
 	if err != nil {
 		return lang.Value{}, err
 	}
@@ -102,7 +102,7 @@ func setting(l ledger) (lang.Value, error) {
 	return c[at], err
 }
 
-func (l ledger) mayAdminister() error {
+func (l ledger) requireAdmin() error {
 	if !l.Administers() {
 		return lang.Refuse("only an administrator can call this function")
 	}
@@ -110,25 +110,25 @@ func (l ledger) mayAdminister() error {
 }
 
 func configure(l ledger) error {
-	at, err := settingAt(l.Args[0])
+	at, err := settingIndex(l.Args[0])
 	if err != nil {
 		return err
 	}
-	return l.change(at, l.Args[1])
+	return l.changeSetting(at, l.Args[1])
 }
 
 func warp(l ledger) error {
-	var r reader
+	var r valueReader
 	to := r.natural(l.Args[0], 48, "time in seconds since 1970").Int64()
 	if r.err != nil {
 		return r.err
 	}
-	return l.change(settingTimeOffset, lang.OfInt(to-l.seconds()))
+	return l.changeSetting(settingTimeOffset, lang.OfInt(to-l.blockSeconds()))
 }
 
-// change sets a setting.
-func (l ledger) change(at int, v lang.Value) error {
-	var r reader
+// changeSetting sets a setting.
+func (l ledger) changeSetting(at int, v lang.Value) error {
+	var r valueReader
 	within := func(least, most int64) bool {
 		whole, isWhole := v.Whole()
 		n, fits := whole.Number().Int64()
@@ -137,20 +137,20 @@ func (l ledger) change(at int, v lang.Value) error {
 	switch {
 	case v.Kind() == lang.Null:
 	case at == settingFork:
-		r.demand(v.Kind() == lang.Text && slices.Contains([]string{"cancun", "prague", "osaka"}, v.Text()), v, "fork: cancun, prague or osaka")
+		r.require(v.Kind() == lang.Text && slices.Contains([]string{"cancun", "prague", "osaka"}, v.Text()), v, "fork: cancun, prague or osaka")
 	case at == settingChainID:
-		r.demand(within(1, maxChainID), v, "chain id from 1 to 2^52 - 1")
+		r.require(within(1, maxChainID), v, "chain id from 1 to 2^52 - 1")
 	case at == settingGasLimit:
-		r.demand(within(minGasLimit, maxGasLimit), v, "gas limit from 21000 to 3000000000")
+		r.require(within(minGasLimit, maxGasLimit), v, "gas limit from 21000 to 3000000000")
 	case at == settingBaseFee:
 		r.uint(v)
 	case at == settingCoinbase:
-		v = ofAddress(r.address(v))
+		v = addressValue(r.address(v))
 	default:
-		r.demand(within(-maxSeconds, maxSeconds), v, "number of seconds within 2^48")
+		r.require(within(-maxSeconds, maxSeconds), v, "number of seconds within 2^48")
 	}
 
-	c, err := l.stated()
+	c, err := l.storedSettings()
 	if err := cmp.Or(err, r.err); err != nil {
 		return err
 	}
@@ -159,7 +159,7 @@ func (l ledger) change(at int, v lang.Value) error {
 }
 
 func fund(l ledger) error {
-	var r reader
+	var r valueReader
 	address, wei := r.address(l.Args[0]), r.wei(l.Args[1])
 	had, err := l.account(address)
 	if err := cmp.Or(err, r.err); err != nil {
@@ -170,29 +170,29 @@ func fund(l ledger) error {
 	if sum.Add(sum, new(big.Int).SetBytes(had.Balance[:])).BitLen() > 8*len(wei) {
 		return lang.Refuse("a balance must be less than 2^256 wei")
 	}
-	return l.edit(address, func(a *account) { sum.FillBytes(a.Balance[:]) })
+	return l.editAccount(address, func(a *account) { sum.FillBytes(a.Balance[:]) })
 }
 
 func setBalance(l ledger) error {
-	var r reader
+	var r valueReader
 	address, wei := r.address(l.Args[0]), r.wei(l.Args[1])
 	if r.err != nil {
 		return r.err
 	}
-	return l.edit(address, func(a *account) { a.Balance = wei })
+	return l.editAccount(address, func(a *account) { a.Balance = wei })
 }
 
 func setNonce(l ledger) error {
-	var r reader
+	var r valueReader
 	address, nonce := r.address(l.Args[0]), r.uint(l.Args[1])
 	if r.err != nil {
 		return r.err
 	}
-	return l.edit(address, func(a *account) { a.Nonce = nonce })
+	return l.editAccount(address, func(a *account) { a.Nonce = nonce })
 }
 
 func setCode(l ledger) error {
-	var r reader
+	var r valueReader
 	address, code := r.address(l.Args[0]), r.bytes(l.Args[1])
 	if len(code) > maxCodeSize {
 		return lang.Refuse("code has at most %d bytes", maxCodeSize)
@@ -208,11 +208,11 @@ func setCode(l ledger) error {
 	if err := l.putCode(hash, code); err != nil {
 		return err
 	}
-	return l.edit(address, func(a *account) { a.CodeHash = hash })
+	return l.editAccount(address, func(a *account) { a.CodeHash = hash })
 }
 
 func setStorage(l ledger) error {
-	var r reader
+	var r valueReader
 	slot := ipc.Slot{Address: r.address(l.Args[0]), Key: r.word(l.Args[1]), Value: r.word(l.Args[2])}
 	if r.err != nil {
 		return r.err

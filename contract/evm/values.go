@@ -15,23 +15,23 @@ import (
 
 // How Ethereum's values stand in rows, answers and events.
 
-func ofHex(b []byte) lang.Value {
-	var room [2 + 2*len(ipc.Word{})]byte
-	return lang.OfText(string(hex.AppendEncode(append(room[:0], "0x"...), b)))
+func hexValue(b []byte) lang.Value {
+	var buf [2 + 2*len(ipc.Word{})]byte
+	return lang.OfText(string(hex.AppendEncode(append(buf[:0], "0x"...), b)))
 }
 
-func ofAddress(a ipc.Address) lang.Value { return ofHex(a[:]) }
+func addressValue(a ipc.Address) lang.Value { return hexValue(a[:]) }
 
-// ofQuantity writes a word without its leading zeros.
-func ofQuantity(w ipc.Word) lang.Value {
-	return lang.OfText("0x" + cmp.Or(strings.TrimLeft(ofHex(w[:]).Text(), "0x"), "0"))
+// quantityValue writes a word without its leading zeros.
+func quantityValue(w ipc.Word) lang.Value {
+	return lang.OfText("0x" + cmp.Or(strings.TrimLeft(hexValue(w[:]).Text(), "0x"), "0"))
 }
 
-func ofWei(w ipc.Word) lang.Value {
+func weiValue(w ipc.Word) lang.Value {
 	return lang.OfExact(decimal.OfBig(new(big.Int).SetBytes(w[:]), 0))
 }
 
-func ofUint(n uint64) lang.Value {
+func uintValue(n uint64) lang.Value {
 	if n <= math.MaxInt64 {
 		return lang.OfInt(int64(n))
 	}
@@ -46,54 +46,54 @@ func orNull(v lang.Value, isThere bool) lang.Value {
 	return v
 }
 
-// reader reads arguments and cells, and keeps the first refusal.
-type reader struct{ err error }
+// valueReader reads arguments and cells, and keeps the first refusal.
+type valueReader struct{ err error }
 
-func (r *reader) demand(ok bool, v lang.Value, what string) {
+func (r *valueReader) require(ok bool, v lang.Value, what string) {
 	if !ok && r.err == nil {
 		r.err = lang.Refuse("%.80s is not a valid %s", v, what)
 	}
 }
 
-func (r *reader) bytes(v lang.Value) []byte {
+func (r *valueReader) bytes(v lang.Value) []byte {
 	b, ok := abi.Bytes(v)
-	r.demand(ok || v.Kind() == lang.Null, v, "byte string: 0x and two hexadecimal digits for each")
+	r.require(ok || v.Kind() == lang.Null, v, "byte string: 0x and two hexadecimal digits for each")
 	return b
 }
 
-func (r *reader) address(v lang.Value) (a ipc.Address) {
+func (r *valueReader) address(v lang.Value) (a ipc.Address) {
 	b, ok := abi.Bytes(v)
-	r.demand(ok && len(b) == len(a), v, "address: 0x and 40 hexadecimal digits")
+	r.require(ok && len(b) == len(a), v, "address: 0x and 40 hexadecimal digits")
 	copy(a[:], b)
 	return a
 }
 
 // word reads 0x and up to 64 digits. NULL is zero.
-func (r *reader) word(v lang.Value) (w ipc.Word) {
+func (r *valueReader) word(v lang.Value) (w ipc.Word) {
 	digits, ok := strings.CutPrefix(v.Text(), "0x")
 	if ok = ok && len(digits) <= 2*len(w); ok {
 		_, err := hex.Decode(w[:], []byte(strings.Repeat("0", 2*len(w)-len(digits))+digits))
 		ok = err == nil
 	}
-	r.demand(ok || v.Kind() == lang.Null, v, "word: 0x and up to 64 hexadecimal digits")
+	r.require(ok || v.Kind() == lang.Null, v, "word: 0x and up to 64 hexadecimal digits")
 	return w
 }
 
 // natural reads a whole number of at most so many bits, and not below zero. NULL is zero.
-func (r *reader) natural(v lang.Value, bits int, what string) *big.Int {
+func (r *valueReader) natural(v lang.Value, bits int, what string) *big.Int {
 	n, ok := abi.Integer(v)
 	if ok && n.Sign() >= 0 && n.BitLen() <= bits {
 		return n
 	}
-	r.demand(v.Kind() == lang.Null, v, what)
+	r.require(v.Kind() == lang.Null, v, what)
 	return new(big.Int)
 }
 
-func (r *reader) wei(v lang.Value) (w ipc.Word) {
+func (r *valueReader) wei(v lang.Value) (w ipc.Word) {
 	r.natural(v, 8*len(w), "amount of wei").FillBytes(w[:])
 	return w
 }
 
-func (r *reader) uint(v lang.Value) uint64 {
+func (r *valueReader) uint(v lang.Value) uint64 {
 	return r.natural(v, 64, "number from 0 to 2^64 - 1").Uint64()
 }

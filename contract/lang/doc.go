@@ -1,12 +1,12 @@
-// Package lang is the interface between a ledger and the languages that contracts are written in. A
-// Language compiles a source to a Program. A Program says what it offers in an Interface, and runs its
-// functions on a Ledger, through which it reads and changes rows, calls other contracts of any language, and
-// undoes what it has done.
+// Package lang defines the interfaces between a ledger and the languages that contracts are written in. A
+// Language compiles a source to a Program. A Program describes its functions and tables in an Interface, and
+// runs its functions against a Ledger, through which it reads and writes rows, calls contracts of any
+// language, and rolls back its changes.
 //
-// Another language is a package that implements Language, and a line in package languages. Its state is rows
-// of ordinary tables, so SQL, diffs, proofs and merges work on it without changes.
+// To add a language, implement Language and register it in package languages. A contract keeps its state in
+// ordinary tables, so SQL, diffs, proofs and merges work for a new language without changes.
 //
-// Values and their order are part of what blocks mean: they are fixed for ever.
+// Values and their ordering are frozen, because blocks depend on them.
 //
-// The package refuses to know any language, and to know transactions, blocks and where rows lie.
+// The package depends on no particular language, and knows nothing of transactions, blocks or storage.
 package lang

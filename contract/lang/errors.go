@@ -29,7 +29,7 @@ func (e *Error) Hint() string { return e.Help }
 // Unwrap makes errors.Is(err, ErrProgram) true.
 func (e *Error) Unwrap() error { return ErrProgram }
 
-// ErrorAt returns an error about the place of a byte in a source.
+// ErrorAt returns an error about the offset of a byte in a source.
 func ErrorAt(source string, at int, help, format string, args ...any) *Error {
 	before := source[:min(at, len(source))]
 	line := strings.Count(before, "\n")

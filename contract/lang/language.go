@@ -8,7 +8,7 @@ import (
 // Language compiles contracts. Whether a source compiles is part of what blocks mean; the words of the error
 // are not.
 type Language interface {
-	// Recognizes says whether a source is meant to be in the language, sound or not.
+	// Recognizes reports whether a source is meant to be in the language, sound or not.
 	Recognizes(source string) bool
 	// Compile compiles a source. The error is an *Error.
 	Compile(source string) (Program, error)
@@ -38,16 +38,16 @@ type Named interface {
 	As(contract string) Program
 }
 
-// Foreseer is a Program that can tell what a call touches before it runs. Of other programs that is found by
-// running.
+// Predictor is a Program that can predict the rows that a call accesses. For other programs, the executor
+// finds the rows by running the call.
 type Foreseer interface {
-	// Foresee calls the ledger's methods for all that a function may read and write, whatever rows there are.
-	// An error that is a *Refusal says that the call does no more than that. It returns false if it cannot
-	// tell within the steps.
+	// Predict calls the ledger's methods for everything that a function may read or write, whichever rows
+	// exist. A *Refusal means that the call is certain to stop there, having accessed nothing more. known is
+	// false if the prediction cannot be completed within the step limit.
 	Foresee(l Ledger, in Invocation) (known bool, steps int, err error)
 }
 
-// Inspector is a Program that can tell, without running, what its author probably has not meant.
+// Inspector is a Program that can find likely mistakes in its source without running it.
 type Inspector interface {
 	// Inspect returns warnings, in the order of the source. They are for people, and may change from release
 	// to release.
@@ -68,7 +68,7 @@ type Invocation struct {
 	Args     []Value
 	Steps    int // that it may take
 	Depth    int // how many contracts wait for it
-	// Edition is the block's edition. It may change what is foreseen, but never the result of a run.
+	// Edition is the block's edition. It may change a prediction, but never the result of a run.
 	Edition uint64
 }
 
@@ -76,7 +76,7 @@ type Invocation struct {
 const (
 	DefaultSteps  = 1_000_000 // where nobody has stated a limit
 	MaxSteps      = 100_000_000
-	ForeseenSteps = 20_000 // that are spent to ask what it touches
+	ForeseenSteps = 20_000 // the limit for predicting its accesses
 )
 
 // TooManySteps begins the words about a call that takes more steps than it may.
@@ -129,8 +129,8 @@ type Function struct {
 	Tells  bool
 	// Reads are the tables that those query.
 	Reads []string
-	// Calls are the functions of other contracts that those name. CallsAny says that they also call one which
-	// only running them tells.
+	// Calls are the functions of other contracts that those name. CallsAny is set if they also call a
+	// contract that is known only at run time.
 	Calls    []Outside
 	CallsAny bool
 

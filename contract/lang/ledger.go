@@ -1,13 +1,13 @@
 package lang
 
 // Ledger is what a running program sees of a ledger, and how it changes it. An error that is no *Refusal ends
-// the run as a failure to execute. While a Foreseer asks what a call touches, there are no rows, and values
-// may be Unknown.
+// the run as a failure to execute. While a Predictor predicts a call's accesses, there are no rows, and
+// values may be Unknown.
 type Ledger interface {
 	Tables
 	Context
 
-	// Emit tells the world of an event.
+	// Emit emits an event.
 	Emit(event string, args []Value) error
 	// Call runs a function of another contract, of any language, in at most so many steps, and returns how
 	// many it took. What a call that is refused has done stays until it is reverted.
@@ -68,11 +68,11 @@ type Member struct {
 
 // Row is a row of a table.
 type Row interface {
-	// Value returns the content of a column, by its place in the table.
+	// Value returns the content of a column, by its index in the table.
 	Value(column int) (Value, error)
 }
 
-// Foreseen stands for all rows whose key begins with some values, while it is asked what a call touches.
+// PredictedRow represents, during prediction, all rows whose key begins with Key.
 type Foreseen struct {
 	Table *Table
 	Key   []Value

@@ -14,7 +14,7 @@ func OfList(elements []Value) (Value, error) {
 
 	enc := value.AppendList(nil, encoded...)
 	if value.Check(enc) != nil {
-		return Value{}, noList()
+		return Value{}, errNotList()
 	}
 	return Value{kind: List, text: string(enc)}, nil
 }
@@ -25,7 +25,7 @@ func Join(a, b Value) (Value, error) {
 	second, more := b.content()
 	head := value.AppendList(nil, make([][]byte, n+more)...)
 	if len(head)+len(first)+len(second) > value.MaxBytes {
-		return Value{}, noList()
+		return Value{}, errNotList()
 	}
 	return Value{kind: List, text: string(head) + first + second}, nil
 }
@@ -39,16 +39,16 @@ func (v Value) content() (encoded string, n int) {
 	return v.text[len(v.text)-size:], n
 }
 
-func noList() error {
+func errNotList() error {
 	return Refuse("a list has at most %d bytes, is nested at most %d deep, and holds no file", value.MaxBytes, value.MaxDepth)
 }
 
-// HasElements says whether v is a list, and not a record, which is of the same kind.
+// HasElements reports whether v is a list, and not a record, which is of the same kind.
 func (v Value) HasElements() bool {
 	return v.kind == List && value.KindOf([]byte(v.text)) == value.KindList
 }
 
-// Elements calls fn for the elements of a list from a place on, which counts from 0, until it returns false.
+// Elements calls fn for the elements of a list from an index on, which counts from 0, until it returns false.
 // It refuses a record among them.
 func (v Value) Elements(from int, fn func(Value) (more bool, err error)) error {
 	for enc := range value.Elements([]byte(v.text)) {

@@ -24,20 +24,20 @@ const (
 	AtLeast
 )
 
-// Condition compares a column, by its place in the table, with a value.
+// Condition compares a column, by its index in the table, with a value.
 type Condition struct {
 	Column   int
 	Relation Relation
 	Value    Value
 }
 
-// Sorting sorts by a column, by its place in the table.
+// SortKey sorts by a column, by its index in the table.
 type Sorting struct {
 	Column     int
 	Descending bool
 }
 
-// IsMetBy says whether the content of a column meets the condition. NULL meets none, nor does a value of
+// IsMetBy reports whether the content of a column meets the condition. NULL meets none, nor does a value of
 // another kind.
 func (c Condition) IsMetBy(v Value) bool {
 	if v.kind == Null || v.kind != c.Value.kind {

@@ -23,7 +23,7 @@ const (
 	Bytes
 	List
 	File    // its hash and size; no program reads what it holds
-	Unknown // during Foresee: what only running can tell
+	Unknown // during prediction: a value known only at run time
 )
 
 var kindNames = [...]string{"NULL", "a bool", "a number", "a text", "bytes", "a list", "a file", "unknown"}
@@ -65,7 +65,7 @@ func OfExact(n decimal.Number) Value { return Value{kind: Number, number: n} }
 // OfBytes returns bytes.
 func OfBytes(b string) Value { return Value{kind: Bytes, text: b} }
 
-// OfUnknown returns what stands for any value during Foresee.
+// OfUnknown returns the placeholder for a value that is unknown during prediction.
 func OfUnknown() Value { return Value{kind: Unknown} }
 
 // Kind returns the kind of v.
@@ -90,7 +90,7 @@ func (v Value) Int(least, most int) (int, bool) {
 	return int(n), ok && n >= int64(least) && n <= int64(most)
 }
 
-// IsKnown says whether v is a value. During Foresee most are unknown.
+// IsKnown reports whether v has a definite value. During prediction most values are unknown.
 func (v Value) IsKnown() bool { return v.kind != Unknown }
 
 // Len returns how many elements a list has.
@@ -101,7 +101,7 @@ func (v Value) Len() (n int) {
 	return n
 }
 
-// IsTrue says whether a condition holds: NULL does not.
+// IsTrue reports whether a condition holds: NULL does not.
 func (v Value) IsTrue() bool { return v.kind == Bool && v.number.Sign() != 0 }
 
 // Of returns an encoded value, as package value has it; absent is NULL. It refuses a file, and a value that

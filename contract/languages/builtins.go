@@ -24,7 +24,7 @@ type Builtin struct {
 // Builtins returns the contracts that blocks of an edition find in every repository.
 func Builtins(edition uint64) []Builtin {
 	all := []Builtin{
-		{Name: link.Contract, Edition: link.Edition, New: links},
+		{Name: link.Contract, Edition: link.Edition, New: linksContract},
 		{Name: evm.Name, Edition: 2, New: evm.New},
 	}
 	return slices.DeleteFunc(all, func(b Builtin) bool { return b.Edition > edition })

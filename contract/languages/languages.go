@@ -1,7 +1,7 @@
-// Package languages is the register of the languages that contracts are written in. A contract's row names
-// its language by number, so a number keeps its meaning for ever.
+// Package languages is the registry of contract languages and built-in contracts. A contract's row names its
+// language by number, so a number is never reassigned.
 //
-// It knows languages only through the interfaces of package lang.
+// It uses the languages only through the interfaces of package lang.
 package languages
 
 import (
@@ -35,7 +35,7 @@ func (l Language) CompileAs(name, source string) (lang.Program, error) {
 	return p, err
 }
 
-// Register is languages, by ascending number.
+// Registry is languages, by ascending number.
 type Register []Language
 
 // Of returns the languages that blocks of an edition know.
@@ -48,7 +48,7 @@ func Of(edition uint64) Register {
 	return slices.DeleteFunc(all, func(l Language) bool { return l.Edition > edition })
 }
 
-// Numbered returns the language of a number, and false if there is none.
+// ByNumber returns the language of a number, and false if there is none.
 func (r Register) Numbered(number uint64) (Language, bool) {
 	at := slices.IndexFunc(r, func(l Language) bool { return l.Number == number })
 	if at < 0 {
@@ -57,7 +57,7 @@ func (r Register) Numbered(number uint64) (Language, bool) {
 	return r[at], true
 }
 
-// For returns the newest language that a source is meant to be in, and false if there is none.
+// ForSource returns the newest language that a source is meant to be in, and false if there is none.
 func (r Register) For(source string) (Language, bool) {
 	for _, l := range slices.Backward(r) {
 		if l.Recognizes(source) {

@@ -10,9 +10,9 @@ import (
 	"aergo/contract/link/witness"
 )
 
-// links returns the contract by which ledgers rely on each other, with all its kinds of link and all its
-// parts.
-func links(name string) *builtin.Contract {
+// linksContract returns the contract by which ledgers rely on each other, with all its kinds of link and all
+// its parts.
+func linksContract(name string) *builtin.Contract {
 	kinds := link.Kinds{}
 	kinds[link.Aergo] = link.Ledger{}
 	kinds[via.Name] = via.Kind{Kinds: kinds}

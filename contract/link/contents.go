@@ -27,8 +27,8 @@ const (
 	MaxFields = 1 << 10
 )
 
-// Contents proves what a block of an aergo ledger holds, to somebody who believes the block: rows, or what a
-// call has told, or nothing. All kinds of links to such ledgers share it.
+// Contents proves what a block of an aergo ledger holds, to somebody who believes the block: rows, or the
+// result and events of a call, or nothing. All kinds of links to such ledgers share it.
 type Contents struct {
 	Table string
 	Keys  [][]byte    // encoded tuples, ascending
@@ -101,7 +101,7 @@ func (p *Contents) Open(id object.Hash, h *object.Header) (f *Facts, err error) 
 			return nil, lang.Refuse("block %d does not have that call", h.Height)
 		}
 		f.Table = eventsTable()
-		f.Rows, err = rowsOf(f.Call)
+		f.Rows, err = eventRows(f.Call)
 		return f, err
 	}
 	if p.Table == "" {
@@ -110,7 +110,7 @@ func (p *Contents) Open(id object.Hash, h *object.Header) (f *Facts, err error) 
 
 	rows, schema, err := p.open(h.State)
 	if err != nil || p.isRead && !bytes.Equal(schema, p.schema) {
-		return nil, unproven()
+		return nil, errUnproven()
 	}
 	there, err := p.table(schema)
 	if err != nil {
@@ -124,7 +124,7 @@ func (p *Contents) Open(id object.Hash, h *object.Header) (f *Facts, err error) 
 		return nil, lang.Refuse("a proof covers at most %d cells", MaxCells)
 	}
 
-	f.Table, f.IsBuiltIn = asQuoted(there), isBuiltIn(there, h)
+	f.Table, f.IsBuiltIn = quotedColumns(there), isBuiltIn(there, h)
 	for _, tuple := range p.Keys {
 		row, err := rowOf(rows, there, tuple)
 		if err != nil {
@@ -138,7 +138,7 @@ func (p *Contents) Open(id object.Hash, h *object.Header) (f *Facts, err error) 
 // Edition is the first edition of the rules that has the contract.
 const Edition = editions.Edition2
 
-// isBuiltIn says whether the contract has closed a table, as of a block.
+// isBuiltIn reports whether the contract has closed a table, as of a block.
 func isBuiltIn(there *relation.Table, h *object.Header) bool {
 	edition, _ := object.FindExtension(h.Extensions, object.ExtensionEdition)
 	rules := rule.Of(there.Name, there.Schema)
@@ -155,10 +155,10 @@ func (p *Contents) Describe() *lang.Table {
 	if err != nil || there == nil {
 		return nil
 	}
-	return asQuoted(there)
+	return quotedColumns(there)
 }
 
-func unproven() error {
+func errUnproven() error {
 	return lang.Refuse("the proof does not show these rows in the state of its block")
 }
 
@@ -166,7 +166,7 @@ func unproven() error {
 func (p *Contents) open(root object.Hash) (rows state.Tree, schema []byte, err error) {
 	k, err := rowkey.Schema(p.Table)
 	if err != nil || p.Table == EventsTable {
-		return rows, nil, unproven()
+		return rows, nil, errUnproven()
 	}
 	if rows, err = p.State.Open(root); err == nil {
 		schema, _, err = rows.Get(context.Background(), k)
@@ -180,7 +180,7 @@ func (p *Contents) table(stated []byte) (*relation.Table, error) {
 		return nil, nil
 	}
 	if table.CheckRow(stated) != nil {
-		return nil, unproven()
+		return nil, errUnproven()
 	}
 	if table.FieldCount(stated) > MaxFields {
 		return nil, lang.Refuse("a quoted table has at most %d columns, rules and indexes", MaxFields)
@@ -188,14 +188,14 @@ func (p *Contents) table(stated []byte) (*relation.Table, error) {
 
 	schema, err := table.ParseSchema(stated)
 	if err != nil {
-		return nil, unproven()
+		return nil, errUnproven()
 	}
 	return relation.Of(p.Table, schema), nil
 }
 
-// asQuoted returns the columns that quotes of a table have. A type that was found in the data allows
-// exceptions, so it promises nothing. A file stays where it is, and is quoted by its name.
-func asQuoted(there *relation.Table) *lang.Table {
+// quotedColumns returns the columns that quotes of a table have. A type that was found in the data allows
+// exceptions, so it guarantees nothing. A file stays where it is, and is quoted by its name.
+func quotedColumns(there *relation.Table) *lang.Table {
 	t := &lang.Table{Name: there.Name, Key: there.Key, Columns: slices.Clone(there.Columns)}
 	for i := range t.Columns {
 		switch stated, _ := there.Schema.Column(t.Columns[i].Name); {
@@ -217,7 +217,7 @@ func rowOf(rows state.Tree, there *relation.Table, tuple []byte) (Row, error) {
 	}
 	data, exists, err := rows.Get(context.Background(), rowkey.RowFromEncoded(there.Name, tuple))
 	if err != nil || exists && table.CheckRow(data) != nil {
-		return Row{}, unproven()
+		return Row{}, errUnproven()
 	}
 
 	// One key can be spelled in two ways. The absence of a row with the unusual spelling proves nothing about
@@ -247,7 +247,7 @@ func rowOf(rows state.Tree, there *relation.Table, tuple []byte) (Row, error) {
 	return out, nil
 }
 
-// Named returns a value as it is quoted: a file as the text HASH/SIZE, and any other value as it is.
+// QuotedValue returns a value as it is quoted: a file as the text HASH/SIZE, and any other value as it is.
 func Named(v lang.Value) lang.Value {
 	if hash, size, isFile := v.AsFile(); isFile {
 		return lang.OfText(object.Hash([]byte(hash)).String() + "/" + lang.OfInt(size).Plain())

@@ -1,9 +1,10 @@
-// Package link lets one ledger rely on another: it is the built-in contract aergo.links. FORMAT.md specifies
-// it.
+// Package link implements the built-in contract aergo.links, through which one ledger relies on facts from
+// another. FORMAT.md specifies it.
 //
-// A link is a row that says whom to trust about the other ledger, and how far that is followed. A quote is a
-// row of the other ledger in a table of this one; everybody who executes the block checks its proof. A Kind
-// says how such proofs are checked, and other parts of the contract build on Kinds.Verify.
+// A link is a row that records whom to trust about the other ledger, and the latest block of that ledger that
+// has been verified. A quote is a copy of one of the other ledger's rows; everyone who executes the block
+// checks its proof. A Kind defines how such proofs are checked, and the other parts of the contract build on
+// Kinds.Verify.
 //
-// The package refuses to reach another ledger or to read a clock: package links fetches the proofs.
+// The package uses neither the network nor a clock. Package bridge/links fetches the proofs.
 package link

@@ -16,18 +16,18 @@ func (k Kinds) Part() builtin.Part {
 	policy := []string{"depth integer", "delay integer", "max_age integer"}
 	quote := Function("quote", "Puts the rows that a proof shows into the table LINK.TABLE.", k.quote, "link text", "proof bytes")
 	forget := Function("forget", "Removes the table LINK.TABLE with all its quotes.", forget, "link text", "table_name text")
-	quote.Defines, forget.Defines = k.defines, forgotten
+	quote.Defines, forget.Defines = k.quoteTable, tableToForget
 	keepers := &lang.Table{Name: KeepersTable, Key: []string{"name"}, Columns: Columns("name text")}
 
 	return builtin.Part{
 		Tables: []*lang.Table{linksTable(), quotesTable(), tablesTable(), freezesTable(), keepers},
-		Guard:  guard,
+		Guard:  guardQuotedRow,
 		Functions: []builtin.Function{
 			Function("add", "Says whom to trust about another ledger. Times are in milliseconds.", k.add,
 				append([]string{"link text", "kind text", "address text", "lineage text", "branch text", "trust text"}, policy...)...),
-			Function("change", "Gives a link another address and policy.", change, append([]string{"link text", "address text"}, policy...)...),
+			Function("change", "Gives a link another address and policy.", changeLink, append([]string{"link text", "address text"}, policy...)...),
 			Function("follow", "Moves a link to the block of a proof, or freezes it if that contradicts it.", k.follow, "link text", "proof bytes"),
-			Function("handover", "Has a link to a network take in changes of delegates alone.", handover, "link text", "finality bytes"),
+			Function("handover", "Has a link to a network take in changes of delegates alone.", followDelegateChanges, "link text", "finality bytes"),
 			quote,
 			forget,
 			Function("freeze", "Stops a link until it is resumed.", freeze, "link text", "why text"),
@@ -50,8 +50,9 @@ func Function(name, comment string, run func(*builtin.Call) error, parameters ..
 // OnlyAdministrators is part of the words about somebody who may not look after a link.
 const OnlyAdministrators = "only an administrator"
 
-// keeper returns who calls, and refuses unless that is an administrator or has been allowed to keep links.
-func keeper(c *builtin.Call) (string, error) {
+// requireKeeper returns who calls, and refuses unless that is an administrator or has been allowed to keep
+// links.
+func requireKeeper(c *builtin.Call) (string, error) {
 	caller, err := c.Caller()
 	if err != nil || c.Administers() {
 		return caller.Text(), err
@@ -77,9 +78,10 @@ func CheckClosed(c *builtin.Call, contract string) error {
 	return err
 }
 
-// Kept returns the link of a name, and refuses unless an administrator calls, or the keeper who has added it.
+// GetManaged returns the link of a name, and refuses unless an administrator calls, or the keeper who has
+// added it.
 func Kept(c *builtin.Call, name string) (*Link, error) {
-	caller, err := keeper(c)
+	caller, err := requireKeeper(c)
 	if err != nil {
 		return nil, err
 	}
@@ -103,7 +105,7 @@ func allow(c *builtin.Call) error {
 func (k Kinds) add(c *builtin.Call) (err error) {
 	a := c.Args
 	l := &Link{Name: a[0].Text(), Kind: a[1].Text(), Address: a[2].Text(), Lineage: hashOf(a[3]), Branch: a[4].Text(), Trust: a[5].Text()}
-	if l.By, err = keeper(c); err != nil {
+	if l.By, err = requireKeeper(c); err != nil {
 		return err
 	}
 	l.ByKeeper = !c.Administers()
@@ -151,14 +153,14 @@ const (
 // policyOf returns the policy of three arguments. NULL is 0.
 func policyOf(args []lang.Value) (Policy, error) {
 	for i, most := range []uint64{MaxDepth, maxMillis, maxMillis} {
-		if v := args[i]; v.Kind() != lang.Null && (count(v) > most || lang.Compare(v, Number(count(v))) != 0) {
+		if v := args[i]; v.Kind() != lang.Null && (asCount(v) > most || lang.Compare(v, Number(asCount(v))) != 0) {
 			return Policy{}, lang.Refuse("%s is not between 0 and %d", v, most)
 		}
 	}
-	return Policy{Depth: count(args[0]), DelayMillis: count(args[1]), MaxAgeMillis: count(args[2])}, nil
+	return Policy{Depth: asCount(args[0]), DelayMillis: asCount(args[1]), MaxAgeMillis: asCount(args[2])}, nil
 }
 
-func change(c *builtin.Call) error {
+func changeLink(c *builtin.Call) error {
 	l, err := Kept(c, c.Args[0].Text())
 	if err != nil {
 		return err
@@ -184,7 +186,7 @@ func (k Kinds) follow(c *builtin.Call) error {
 	if f.Contradiction != "" {
 		return Freeze(c, l, f.Contradiction, proof)
 	}
-	return advance(c, l, f.Block)
+	return advanceLink(c, l, f.Block)
 }
 
 func freeze(c *builtin.Call) error {
@@ -204,11 +206,11 @@ func (k Kinds) resume(c *builtin.Call) error {
 	if err != nil {
 		return err
 	}
-	height := count(c.Args[1])
+	height := asCount(c.Args[1])
 	if lang.Compare(c.Args[1], Number(height)) != 0 || height > l.Height {
 		return lang.Refuse("link %s must resume at a height between 0 and %d", l.Name, l.Height)
 	}
-	if err := drop(c, l.Name, height); err != nil {
+	if err := dropQuotesAbove(c, l.Name, height); err != nil {
 		return err
 	}
 
@@ -236,7 +238,7 @@ func remove(c *builtin.Call) error {
 	if tables, err := ReadAll(c, TablesTable, Text(l.Name)); err != nil || len(tables) > 0 {
 		return cmp.Or(err, lang.Refuse("tables of link %s are still quoted and must be forgotten first", l.Name))
 	}
-	if err := noteStop(c, l, "it was removed", nil); err != nil {
+	if err := recordFreeze(c, l, "it was removed", nil); err != nil {
 		return err
 	}
 	return Delete(c, Table, Text(l.Name))

@@ -31,10 +31,10 @@ func (q *Quote) Flaw(l *Link, columns string, now func() uint64) string {
 	return ""
 }
 
-// guard refuses a function that reads a row of a quoted table which it cannot rely on. So that it finds no
-// row means that the other ledger has none, and not that nobody has asked. A table that somebody has made by
-// hand under such a name has no quotes, so none of its rows passes.
-func guard(in lang.Ledger, t *lang.Table, key []lang.Value, exists bool) error {
+// guardQuotedRow refuses a function that reads a row of a quoted table which it cannot rely on. So that it
+// finds no row means that the other ledger has none, and not that nobody has asked. A table that somebody has
+// made by hand under such a name has no quotes, so none of its rows passes.
+func guardQuotedRow(in lang.Ledger, t *lang.Table, key []lang.Value, exists bool) error {
 	name, table, _ := strings.Cut(t.Name, ".")
 	linked, err := Read(in, Table, lang.OfText(name))
 	if linked == nil { // so it is an ordinary table
@@ -42,7 +42,7 @@ func guard(in lang.Ledger, t *lang.Table, key []lang.Value, exists bool) error {
 	}
 	l := Of(linked)
 	if l.Frozen != "" {
-		return frozen(l)
+		return errFrozen(l)
 	}
 	r, err := Read(in, QuotesTable, Text(name), Text(table), KeyOf(key))
 	if err != nil {
@@ -51,7 +51,7 @@ func guard(in lang.Ledger, t *lang.Table, key []lang.Value, exists bool) error {
 
 	q, flaw := QuoteOf(r), NotQuoted
 	if r != nil {
-		flaw = q.Flaw(l, digest(t), func() uint64 { _, now := in.Block(); return count(now) })
+		flaw = q.Flaw(l, columnsDigest(t), func() uint64 { _, now := in.Block(); return asCount(now) })
 	}
 	if flaw == "" && exists && !q.Present {
 		flaw = Gone
@@ -68,7 +68,8 @@ type Need struct {
 	Keys        []string // as the command line takes them; none if the table itself is lacking
 }
 
-// NeedOf returns the quote that would mend a refusal, by its words, and whether there is one.
+// NeedOf returns the quote whose absence caused a refusal, given the refusal's text, and reports whether
+// there is one.
 func NeedOf(words string) (n Need, ok bool) {
 	_, table, ok := strings.Cut(words, ": there is no table ")
 	for _, flaw := range []string{NotQuoted, TooOld, Dropped, OtherColumns} {

@@ -77,13 +77,13 @@ func (k Kinds) Verify(c *builtin.Call, name string, proof []byte) (*Link, *Facts
 	if f.Contradiction != "" {
 		return nil, nil, lang.Refuse("the proof contradicts link %s: %s", name, f.Contradiction)
 	}
-	return l, f, advance(c, l, f.Block)
+	return l, f, advanceLink(c, l, f.Block)
 }
 
 // check returns what a proof shows by the kind and the policy of a link.
 func (k Kinds) check(c *builtin.Call, l *Link, proof []byte) (*Facts, error) {
 	if l.Frozen != "" {
-		return nil, frozen(l)
+		return nil, errFrozen(l)
 	}
 	if err := c.Pay(len(proof) / bytesPerStep); err != nil {
 		return nil, err
@@ -97,7 +97,7 @@ func (k Kinds) check(c *builtin.Call, l *Link, proof []byte) (*Facts, error) {
 	switch {
 	case !f.fits():
 		return nil, lang.Refuse("the height or the time of the block is out of range")
-	case !isFollowed && l.DelayMillis > 0 && f.TimeMillis+l.DelayMillis > count(c.SignedAt()):
+	case !isFollowed && l.DelayMillis > 0 && f.TimeMillis+l.DelayMillis > asCount(c.SignedAt()):
 		return nil, lang.Refuse("block %d of %s is not yet %d ms old", f.Height, l.Name, l.DelayMillis)
 	case f.Contradiction == "" && f.Height == l.Height && !l.ID.IsZero() && f.ID != l.ID:
 		f.Contradiction = "it has two blocks at height " + Number(f.Height).Plain() + ", " + l.ID.Short() + " and " + f.ID.Short()
@@ -108,12 +108,12 @@ func (k Kinds) check(c *builtin.Call, l *Link, proof []byte) (*Facts, error) {
 // IsFrozen is part of the words about a link that is frozen.
 const IsFrozen = "is frozen"
 
-func frozen(l *Link) error { return lang.Refuse("link %s %s: %s", l.Name, IsFrozen, l.Frozen) }
+func errFrozen(l *Link) error { return lang.Refuse("link %s %s: %s", l.Name, IsFrozen, l.Frozen) }
 
-// advance stores a link, at a block if that is later than its own.
-func advance(c *builtin.Call, l *Link, to Block) error {
+// advanceLink stores a link, at a block if that is later than its own.
+func advanceLink(c *builtin.Call, l *Link, to Block) error {
 	if to.Height > l.Height || to.Height == l.Height && l.ID.IsZero() {
-		l.Block, l.FollowedMillis = to, count(c.SignedAt())
+		l.Block, l.FollowedMillis = to, asCount(c.SignedAt())
 	}
 	return Put(c, l)
 }

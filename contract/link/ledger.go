@@ -144,8 +144,8 @@ func Descend(headers [][]byte, lineage object.Hash) (top, last *object.Header, e
 	return top, last, nil
 }
 
-// Against says why b and another block of an aergo ledger cannot be of one chain, in which times rise with
-// heights. It says nothing if they can, or b is zero.
+// ConflictWith says why b and another block of an aergo ledger cannot be of one chain, in which times rise
+// with heights. It says nothing if they can, or b is zero.
 func (b Block) Against(other Block) string {
 	if b.Height > other.Height {
 		b, other = other, b
@@ -181,7 +181,7 @@ func (t Trust) checkDelegates(c *builtin.Call, l *Link, p *Proof) (contradiction
 		return "", err
 	}
 
-	// The name does not tell: a tag can have it, and so does the branch of a clone that the same delegates
+	// The name is not enough: a tag can have it, and so does the branch of a clone that the same delegates
 	// run.
 	b, isBranch := p.Place.Branch()
 	if !isBranch || p.Place.Tree() != p.Finality.Content.Tree || b.ID != t.Branch || b.Head != object.Sum(p.Headers[0]) {
@@ -200,24 +200,24 @@ func (t Trust) checkDelegates(c *builtin.Call, l *Link, p *Proof) (contradiction
 
 // checkFinality refuses a finality that does not hold for t.
 func (t Trust) checkFinality(c *builtin.Call, l *Link, f *lightclient.Finality) error {
-	if err := pay(c, append(slices.Clip(f.Since(t.Changed).Changes), f.Last)); err != nil {
+	if err := payForCertificates(c, append(slices.Clip(f.Since(t.Changed).Changes), f.Last)); err != nil {
 		return err
 	}
 	if f.Height() <= t.Changed {
 		return lang.Refuse("the proof is from before the delegates of %s last changed", l.Name)
 	}
 	if _, err := f.Verify(t.Of(l.Lineage)); err != nil {
-		return uncertified(l)
+		return errUncertified(l)
 	}
 	return nil
 }
 
-func uncertified(l *Link) error {
+func errUncertified(l *Link) error {
 	return lang.Refuse("the proof is not certified by the delegates that link %s trusts", l.Name)
 }
 
-// pay pays for the signatures of certificates.
-func pay(c *builtin.Call, all []lightclient.Certified) error {
+// payForCertificates pays for the signatures of certificates.
+func payForCertificates(c *builtin.Call, all []lightclient.Certified) error {
 	signatures := 0
 	for _, one := range all {
 		signatures += len(one.Certificate.Signed)
@@ -233,14 +233,14 @@ func (t Trust) Handover(lineage object.Hash, f *lightclient.Finality) (Trust, er
 	return t, err
 }
 
-// handover lets a link catch up with more changes of delegates than one call can check.
-func handover(c *builtin.Call) error {
+// followDelegateChanges lets a link catch up with more changes of delegates than one call can check.
+func followDelegateChanges(c *builtin.Call) error {
 	l, err := Get(c, c.Args[0].Text())
 	if err != nil {
 		return err
 	}
 	if l.Frozen != "" {
-		return frozen(l)
+		return errFrozen(l)
 	}
 	t, err := ParseTrust(l.Trust)
 	f, malformed := lightclient.DecodeFinality([]byte(c.Args[1].Text()))
@@ -249,11 +249,11 @@ func handover(c *builtin.Call) error {
 	}
 
 	changes := f.Since(t.Changed).Changes
-	if err := pay(c, changes); err != nil || len(changes) == 0 {
+	if err := payForCertificates(c, changes); err != nil || len(changes) == 0 {
 		return err
 	}
 	if t, err = t.Handover(l.Lineage, f); err != nil {
-		return uncertified(l)
+		return errUncertified(l)
 	}
 	l.Trust = t.String()
 	return Put(c, l)

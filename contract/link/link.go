@@ -54,7 +54,7 @@ type Block struct {
 	State      object.Hash // zero if the ledger has no state root
 }
 
-// fits says whether rows can hold the numbers of b.
+// fits reports whether rows can hold the numbers of b.
 func (b Block) fits() bool { return b.Height <= math.MaxInt64 && b.TimeMillis <= math.MaxInt64 }
 
 func linksTable() *lang.Table {
@@ -120,14 +120,14 @@ func Freeze(c *builtin.Call, l *Link, why string, evidence []byte) error {
 		return err
 	}
 
-	if err := noteStop(c, l, why, evidence); err != nil {
+	if err := recordFreeze(c, l, why, evidence); err != nil {
 		return err
 	}
 	return c.Emit("frozen", []lang.Value{Text(l.Name), Text(why)})
 }
 
-// noteStop notes for good where and why a link has stopped.
-func noteStop(c *builtin.Call, l *Link, why string, evidence []byte) error {
+// recordFreeze notes for good where and why a link has stopped.
+func recordFreeze(c *builtin.Call, l *Link, why string, evidence []byte) error {
 	kept := lang.Value{}
 	if evidence != nil {
 		kept = lang.OfBytes(string(evidence))

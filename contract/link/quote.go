@@ -62,8 +62,8 @@ func KeyOf(key []lang.Value) lang.Value {
 	return lang.OfText("[" + strings.Join(parts, ",") + "]")
 }
 
-// digest returns a short name for the columns of a table.
-func digest(t *lang.Table) string {
+// columnsDigest returns a short name for the columns of a table.
+func columnsDigest(t *lang.Table) string {
 	var all []byte
 	for _, c := range t.Columns {
 		all = object.AppendText(object.AppendText(all, c.Name), c.Type)
@@ -71,8 +71,8 @@ func digest(t *lang.Table) string {
 	return object.Sum(all).String()[:16]
 }
 
-// defines returns the table into which a call of quote puts its rows.
-func (k Kinds) defines(args []lang.Value) []*lang.Table {
+// quoteTable returns the table into which a call of quote puts its rows.
+func (k Kinds) quoteTable(args []lang.Value) []*lang.Table {
 	there := k.table([]byte(args[1].Text()))
 	if there == nil || CheckName(args[0].Text()) != nil {
 		return nil
@@ -99,11 +99,11 @@ func (k Kinds) quote(c *builtin.Call) error {
 		return err
 	}
 
-	q := Quote{Link: l.Name, Table: f.Table.Name, Block: f.Block, QuotedMillis: count(c.SignedAt()), Columns: digest(t)}
+	q := Quote{Link: l.Name, Table: f.Table.Name, Block: f.Block, QuotedMillis: asCount(c.SignedAt()), Columns: columnsDigest(t)}
 	if f.Height < l.Height { // of which nobody can say that it still holds
 		q.QuotedMillis = min(q.QuotedMillis, f.TimeMillis)
 	}
-	if err := noteColumns(c, q); err != nil {
+	if err := recordColumns(c, q); err != nil {
 		return err
 	}
 	return quoteRows(c, t, q, f.Rows)
@@ -118,9 +118,9 @@ func tablesTable() *lang.Table {
 	)}
 }
 
-// noteColumns notes from which height a table has the columns of a quote, and refuses those of an earlier
+// recordColumns notes from which height a table has the columns of a quote, and refuses those of an earlier
 // one.
-func noteColumns(c *builtin.Call, q Quote) error {
+func recordColumns(c *builtin.Call, q Quote) error {
 	was, err := Read(c, TablesTable, Text(q.Link), Text(q.Table))
 	switch {
 	case err != nil || was["columns"].Text() == q.Columns:
@@ -131,7 +131,8 @@ func noteColumns(c *builtin.Call, q Quote) error {
 	return Write(c, TablesTable, Text(q.Link), Text(q.Table), Text(q.Columns), Number(q.Height))
 }
 
-// quoteRows puts rows into a table, and takes those out that are gone, unless a later block has told of them.
+// quoteRows puts rows into a table, and takes those out that are gone, unless they were already quoted from a
+// later block.
 func quoteRows(c *builtin.Call, t *lang.Table, from Quote, rows []Row) error {
 	var gone [][]lang.Value
 	for _, row := range rows {
@@ -153,15 +154,15 @@ func quoteRows(c *builtin.Call, t *lang.Table, from Quote, rows []Row) error {
 		}
 		if !q.Present {
 			gone = append(gone, row.Key)
-		} else if err := Write(c, t.Name, row.Values.Values(names(t))...); err != nil {
+		} else if err := Write(c, t.Name, row.Values.Values(columnNames(t))...); err != nil {
 			return err
 		}
 	}
-	return takeOut(c, t.Name, gone)
+	return deleteUnreferenced(c, t.Name, gone)
 }
 
-// takeOut deletes the rows of some keys, but for those that other rows refer to.
-func takeOut(c *builtin.Call, table string, keys [][]lang.Value) error {
+// deleteUnreferenced deletes the rows of some keys, but for those that other rows refer to.
+func deleteUnreferenced(c *builtin.Call, table string, keys [][]lang.Value) error {
 	if len(keys) == 0 {
 		return nil
 	}
@@ -181,15 +182,15 @@ func takeOut(c *builtin.Call, table string, keys [][]lang.Value) error {
 	if err := c.Pay(steps); err != nil || len(keys) == 1 {
 		return err
 	}
-	if err := takeOut(c, table, keys[:len(keys)/2]); err != nil {
+	if err := deleteUnreferenced(c, table, keys[:len(keys)/2]); err != nil {
 		return err
 	}
-	return takeOut(c, table, keys[len(keys)/2:])
+	return deleteUnreferenced(c, table, keys[len(keys)/2:])
 }
 
-// drop marks the quotes of a link that are from above a height.
-func drop(c *builtin.Call, name string, height uint64) error {
-	quotes, err := readPaid(c, QuotesTable, name)
+// dropQuotesAbove marks the quotes of a link that are from above a height.
+func dropQuotesAbove(c *builtin.Call, name string, height uint64) error {
+	quotes, err := readLinkRows(c, QuotesTable, name)
 	if err != nil {
 		return err
 	}
@@ -202,7 +203,7 @@ func drop(c *builtin.Call, name string, height uint64) error {
 		}
 	}
 
-	tables, err := readPaid(c, TablesTable, name)
+	tables, err := readLinkRows(c, TablesTable, name)
 	if err != nil {
 		return err
 	}
@@ -214,8 +215,8 @@ func drop(c *builtin.Call, name string, height uint64) error {
 	return nil
 }
 
-// readPaid returns the rows of a table that are about a link.
-func readPaid(c *builtin.Call, table, name string) ([]Record, error) {
+// readLinkRows returns the rows of a table that are about a link.
+func readLinkRows(c *builtin.Call, table, name string) ([]Record, error) {
 	rows, err := ReadAll(c, table, Text(name))
 	if err != nil {
 		return nil, err
@@ -242,8 +243,8 @@ func forget(c *builtin.Call) error {
 	return Delete(c, TablesTable, c.Args...)
 }
 
-// forgotten returns the table that a call of forget ends.
-func forgotten(args []lang.Value) []*lang.Table {
+// tableToForget returns the table that a call of forget ends.
+func tableToForget(args []lang.Value) []*lang.Table {
 	if CheckName(args[0].Text()) != nil {
 		return nil
 	}

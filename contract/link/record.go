@@ -20,7 +20,7 @@ const (
 type Record map[string]lang.Value
 
 // Number returns a column that holds a count, 0 if it holds none.
-func (r Record) Number(column string) uint64 { return count(r[column]) }
+func (r Record) Number(column string) uint64 { return asCount(r[column]) }
 
 // Hash returns a column that holds a hash in hexadecimal digits, zero if it holds none.
 func (r Record) Hash(column string) object.Hash { return hashOf(r[column]) }
@@ -34,7 +34,7 @@ func (r Record) Values(columns []string) []lang.Value {
 	return values
 }
 
-func count(v lang.Value) uint64 {
+func asCount(v lang.Value) uint64 {
 	if n, ok := v.Number().Int64(); ok && n > 0 {
 		return uint64(n)
 	}
@@ -129,10 +129,10 @@ func Write(c *builtin.Call, table string, values ...lang.Value) error {
 	if err := Delete(c, table, key...); err != nil {
 		return err
 	}
-	return c.Insert(t, names(t), values)
+	return c.Insert(t, columnNames(t), values)
 }
 
-func names(t *lang.Table) (all []string) {
+func columnNames(t *lang.Table) (all []string) {
 	for _, c := range t.Columns {
 		all = append(all, c.Name)
 	}

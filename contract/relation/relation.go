@@ -1,8 +1,8 @@
 // Package relation presents the tables of a ledger to AERGOSQL: it converts their columns, keys and rows to
 // values of the language, and back.
 //
-// A program knows columns by the names that they have now; rows and rules by their IDs. A field that a row
-// lacks is NULL. Keys are found as the schema's columns write them.
+// A program refers to columns by their current names, while rows and rules use column IDs. A missing field
+// reads as NULL. A key is looked up in the form that the schema's column types give it.
 package relation
 
 import (
@@ -21,7 +21,7 @@ type Table struct {
 	Schema *table.Schema
 	fields []string // of the columns, in rows
 	types  []value.Type
-	inKey  []int // place of each column in the key, -1 for none
+	inKey  []int // index of each column in the key, -1 for none
 	// open says that rows may have fields that are no columns.
 	open bool
 }
@@ -53,7 +53,7 @@ func Of(name string, s *table.Schema) *Table {
 	return t
 }
 
-// Place returns where the column of an ID stands, -1 if there is none.
+// IndexOfID returns where the column of an ID stands, -1 if there is none.
 func (t *Table) Place(id string) int { return slices.Index(t.fields, id) }
 
 // ID returns the ID of the column of a name, and whether there is one.
@@ -65,7 +65,7 @@ func (t *Table) ID(name string) (string, bool) {
 	return t.fields[i], true
 }
 
-// InKey says whether a column, by its place, is part of the key.
+// InKey reports whether a column, by its index, is part of the key.
 func (t *Table) InKey(column int) bool { return t.inKey[column] >= 0 }
 
 // Tuple returns the encoded components for the first columns of the key, and false if no row can have them.
@@ -73,10 +73,10 @@ func (t *Table) Tuple(values []lang.Value) ([]byte, bool, error) {
 	comps := make([]key.Component, len(values))
 	for i, v := range values {
 		typ := value.TypeAny
-		if at := slices.IndexFunc(t.inKey, func(place int) bool { return place == i }); at >= 0 {
+		if at := slices.IndexFunc(t.inKey, func(pos int) bool { return pos == i }); at >= 0 {
 			typ = t.types[at]
 		}
-		c, ok, err := component(typ, v)
+		c, ok, err := keyComponent(typ, v)
 		if err != nil || !ok {
 			return nil, false, err
 		}
@@ -89,8 +89,8 @@ func (t *Table) Tuple(values []lang.Value) ([]byte, bool, error) {
 	return tuple, true, nil
 }
 
-// component returns a value as a key column of a type has it.
-func component(typ value.Type, v lang.Value) (key.Component, bool, error) {
+// keyComponent returns a value as a key column of a type has it.
+func keyComponent(typ value.Type, v lang.Value) (key.Component, bool, error) {
 	text, isText := v.AsText()
 	if isText && v.Kind() == lang.Bytes {
 		return key.Bytes([]byte(text)), typ == value.TypeBytes || typ == value.TypeAny, nil
@@ -116,8 +116,8 @@ func component(typ value.Type, v lang.Value) (key.Component, bool, error) {
 	return key.Text(string(value.AppendPlain(nil, enc))), true, nil
 }
 
-// content returns what a component of a key says in a column of a type.
-func content(typ value.Type, c key.Component) (lang.Value, error) {
+// componentValue returns what a component of a key says in a column of a type.
+func componentValue(typ value.Type, c key.Component) (lang.Value, error) {
 	if s, ok := c.Text(); ok {
 		if typ == value.TypeDecimal || typ == value.TypeBool || typ == value.TypeInteger {
 			if enc, err := value.ParsePlain(nil, typ, []byte(s)); err == nil {
@@ -166,7 +166,7 @@ func (r *Row) Value(column int) (lang.Value, error) {
 		if at >= len(r.key) {
 			return lang.Value{}, nil
 		}
-		return content(r.Table.types[column], r.key[at])
+		return componentValue(r.Table.types[column], r.key[at])
 	}
 	enc, ok := table.Lookup(r.Data, r.Table.fields[column])
 	if !ok {
@@ -175,11 +175,11 @@ func (r *Row) Value(column int) (lang.Value, error) {
 	if r.HasFiles && value.KindOf(enc) == value.KindFile {
 		return lang.OfAny(enc)
 	}
-	return r.Table.shown(column, enc)
+	return r.Table.displayValue(column, enc)
 }
 
-// shown returns a field as its column shows it: a number in a column of texts is a text.
-func (t *Table) shown(column int, enc []byte) (lang.Value, error) {
+// displayValue returns a field as its column shows it: a number in a column of texts is a text.
+func (t *Table) displayValue(column int, enc []byte) (lang.Value, error) {
 	if k := value.KindOf(enc); t.types[column] == value.TypeText && (k == value.KindInteger || k == value.KindDecimal || k == value.KindBool) {
 		return lang.OfText(string(value.AppendPlain(nil, enc))), nil
 	}
@@ -195,7 +195,7 @@ func (t *Table) Field(column int, v lang.Value) (value.Field, error) {
 		return f, nil
 	}
 	if v.Kind() == lang.Number && t.types[column] == value.TypeInteger {
-		if c, ok, err := component(value.TypeInteger, v); err == nil && ok {
+		if c, ok, err := keyComponent(value.TypeInteger, v); err == nil && ok {
 			n, _ := c.BigInt()
 			f.Enc, err = value.AppendBigInt(nil, n)
 			return f, err
@@ -231,7 +231,7 @@ func (t *Table) KeyOf(tuple []byte) ([]lang.Value, error) {
 		if at < 0 {
 			continue
 		}
-		if values[at], err = content(t.types[i], comps[at]); err != nil {
+		if values[at], err = componentValue(t.types[i], comps[at]); err != nil {
 			return nil, err
 		}
 	}

@@ -26,7 +26,7 @@ func (s *Session) bind(st *sqlite3.Stmt, rule *Rule) (cells, error) {
 		var d datum
 		switch {
 		case r.origin > fromTheirs:
-			d = s.circumstance(r)
+			d = s.contextDatum(r)
 		case r.column == "":
 			d = datumOf(own[r.origin], &s.scratch)
 		default:
@@ -41,8 +41,8 @@ func (s *Session) bind(st *sqlite3.Stmt, rule *Rule) (cells, error) {
 		input += len(d.bytes)
 		s.bound = append(s.bound, d)
 	}
-	s.lengthBytes, s.steps = allowance(input)
-	s.limit(s.lengthBytes)
+	s.lengthBytes, s.steps = limitsFor(input)
+	s.setLengthLimit(s.lengthBytes)
 	for i, d := range s.bound {
 		if err := bindDatum(st, i+1, d); err != nil {
 			return cells{}, fmt.Errorf("sqlite: %w", err)
@@ -72,8 +72,8 @@ func bindDatum(st *sqlite3.Stmt, parameter int, d datum) error {
 	return st.BindNull(parameter)
 }
 
-// circumstance returns what a rule looks at besides the rows.
-func (s *Session) circumstance(r ref) datum {
+// contextDatum returns what a rule looks at besides the rows.
+func (s *Session) contextDatum(r ref) datum {
 	c := s.now
 	text := func(t string) datum { return datum{typ: sqlite3.TEXT, bytes: []byte(t)} }
 	switch r.String() {
@@ -82,19 +82,19 @@ func (s *Session) circumstance(r ref) datum {
 	case "author.key":
 		return text(c.Author.Key)
 	case "author.roles":
-		return s.array(c.Author.Roles)
+		return s.jsonArray(c.Author.Roles)
 	case "cell.table_name":
 		return text(c.Table)
 	case "cell.row_key":
-		return s.array(c.Key)
+		return s.jsonArray(c.Key)
 	case "cell.field":
 		return text(c.Schema.Names(c.Field)[0])
 	}
 	return datum{typ: sqlite3.INTEGER, integer: c.TimeMillis}
 }
 
-// array returns texts as a JSON array.
-func (s *Session) array(texts []string) datum {
+// jsonArray returns texts as a JSON array.
+func (s *Session) jsonArray(texts []string) datum {
 	elements := make([][]byte, len(texts))
 	for i, t := range texts {
 		elements[i] = value.AppendText(nil, t)

@@ -30,7 +30,7 @@ type Tried struct {
 	Steps     int
 }
 
-// Holds says whether the answer is the one that the case states.
+// Holds reports whether the answer is the one that the case states.
 func (t Tried) Holds() bool {
 	if part, isError := strings.CutPrefix(t.Want, "error: "); isError {
 		return strings.HasPrefix(t.Got, "error: ") && strings.Contains(t.Got, part)
@@ -59,12 +59,12 @@ func (r *Resolver) Try(ctx context.Context) ([]Tried, error) {
 		if !ok {
 			continue
 		}
-		t, err := s.try(ctx, form, strings.TrimSpace(text))
+		t, err := s.runCase(ctx, form, strings.TrimSpace(text))
 		if err != nil {
 			if ctx.Err() != nil {
 				return nil, ctx.Err()
 			}
-			return nil, programError(r.source, "", fault(at, "%v", err))
+			return nil, programError(r.source, "", faultAt(at, "%v", err))
 		}
 		t.Line = number
 		out = append(out, t)
@@ -72,8 +72,8 @@ func (r *Resolver) Try(ctx context.Context) ([]Tried, error) {
 	return out, nil
 }
 
-// try runs one case.
-func (s *Session) try(ctx context.Context, form *regexp.Regexp, text string) (Tried, error) {
+// runCase runs one case.
+func (s *Session) runCase(ctx context.Context, form *regexp.Regexp, text string) (Tried, error) {
 	m := form.FindStringSubmatch(text)
 	if m == nil {
 		return Tried{}, fmt.Errorf("not a case; one is: TABLE.FIELD base {...} ours {...} theirs {...} answers VALUE")

@@ -82,7 +82,7 @@ func FuzzCases(f *testing.F) {
 	f.Fuzz(func(t *testing.T, text string) {
 		s := r.NewSession()
 		defer s.Close()
-		tried, err := s.try(t.Context(), form, text)
+		tried, err := s.runCase(t.Context(), form, text)
 		if err == nil && (tried.Got == "" || !strings.HasPrefix(text, tried.Case) || !strings.Contains(text, tried.Want)) {
 			t.Errorf("%q became %+v", text, tried)
 		}

@@ -70,7 +70,7 @@ func (d datum) equal(other datum) bool {
 func answerOf(d datum, ours, theirs, base []byte, seen [3]datum) ([]byte, error) {
 	sides := [3][]byte{ours, theirs, base}
 	if d.typ == sqlite3.NULL {
-		return nothing(sides)
+		return nullAnswer(sides)
 	}
 	for i, side := range sides {
 		if d.equal(seen[i]) {
@@ -82,7 +82,7 @@ func answerOf(d datum, ours, theirs, base []byte, seen [3]datum) ([]byte, error)
 		if absentOrNull(side) {
 			continue
 		}
-		enc, err := fit(d, value.NatureOf(side), sides)
+		enc, err := convertDatum(d, value.NatureOf(side), sides)
 		if err == nil {
 			return enc, nil
 		}
@@ -93,14 +93,14 @@ func answerOf(d datum, ours, theirs, base []byte, seen [3]datum) ([]byte, error)
 	if first != nil {
 		return nil, first
 	}
-	return fit(d, value.KindNull, sides)
+	return convertDatum(d, value.KindNull, sides)
 }
 
-// nothing returns what NULL stands for as an answer: the first of ours and theirs that is null or missing.
-func nothing(sides [3][]byte) ([]byte, error) {
+// nullAnswer returns what NULL stands for as an answer: the first of ours and theirs that is null or missing.
+func nullAnswer(sides [3][]byte) ([]byte, error) {
 	for _, side := range sides[:2] {
 		if absentOrNull(side) {
-			return known(side), nil
+			return cloneOrAbsent(side), nil
 		}
 	}
 	return nil, fmt.Errorf("NULL, and neither side is null or missing (base may be: coalesce(base, 0) helps); to say so on purpose there are set_null() and unset()")
@@ -108,16 +108,16 @@ func nothing(sides [3][]byte) ([]byte, error) {
 
 func absentOrNull(enc []byte) bool { return value.Absent(enc) || value.KindOf(enc) == value.KindNull }
 
-// known returns a copy of an encoded value, the absent one for nil.
-func known(enc []byte) []byte {
+// cloneOrAbsent returns a copy of an encoded value, the absent one for nil.
+func cloneOrAbsent(enc []byte) []byte {
 	if value.Absent(enc) {
 		return value.AppendAbsent(nil)
 	}
 	return bytes.Clone(enc)
 }
 
-// fit returns a datum as a value of a kind; of its own nearest kind if that is null.
-func fit(d datum, kind value.Kind, sides [3][]byte) ([]byte, error) {
+// convertDatum returns a datum as a value of a kind; of its own nearest kind if that is null.
+func convertDatum(d datum, kind value.Kind, sides [3][]byte) ([]byte, error) {
 	switch {
 	case d.typ == sqlite3.TEXT && !utf8.Valid(d.bytes):
 		return nil, fmt.Errorf("a text that is not valid UTF-8")
@@ -130,7 +130,7 @@ func fit(d datum, kind value.Kind, sides [3][]byte) ([]byte, error) {
 			return value.AppendBool(nil, d.integer == 1), nil
 		}
 	case value.KindInteger, value.KindDecimal:
-		return fitNumber(d, kind, sides)
+		return convertNumber(d, kind, sides)
 	case value.KindText, value.KindNull:
 		if d.typ == sqlite3.TEXT {
 			return value.AppendText(nil, string(d.bytes)), nil
@@ -150,7 +150,7 @@ func fit(d datum, kind value.Kind, sides [3][]byte) ([]byte, error) {
 		}
 	case value.KindList:
 		if d.typ == sqlite3.TEXT {
-			return fitList(d, sides)
+			return convertList(d, sides)
 		}
 	}
 	return nil, fmt.Errorf("%v for a %v", d, kind)
@@ -168,7 +168,7 @@ func (d datum) String() string {
 	return "NULL"
 }
 
-func fitNumber(d datum, kind value.Kind, sides [3][]byte) ([]byte, error) {
+func convertNumber(d datum, kind value.Kind, sides [3][]byte) ([]byte, error) {
 	if d.typ == sqlite3.INTEGER {
 		return value.AppendInt(nil, d.integer), nil
 	}
@@ -189,10 +189,10 @@ func fitNumber(d datum, kind value.Kind, sides [3][]byte) ([]byte, error) {
 	return enc, nil
 }
 
-// fitList reads a list from its JSON. SQLite's functions on JSON take numbers with a point
+// convertList reads a list from its JSON. SQLite's functions on JSON take numbers with a point
 // as floats, and a list that went through them may have other digits: such numbers are
 // taken only if they stand in one of the sides.
-func fitList(d datum, sides [3][]byte) ([]byte, error) {
+func convertList(d datum, sides [3][]byte) ([]byte, error) {
 	enc, err := value.ParseJSON(d.bytes)
 	if err != nil || value.KindOf(enc) != value.KindList {
 		return nil, fmt.Errorf("%v for a list: want a JSON array", d)

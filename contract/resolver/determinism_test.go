@@ -49,7 +49,7 @@ func TestSameWhateverRanBefore(t *testing.T) {
 		s := r.NewSession()
 		for _, i := range append(random.Perm(len(cases)), random.Perm(len(cases))...) {
 			if got := account(s.Resolve(context.Background(), cases[i])); got != want[i] {
-				t.Fatalf("%s, case %d\n got %s\nwant %s", rules[r.byName[about{cases[i].Table, "", false}].place], i, got, want[i])
+				t.Fatalf("%s, case %d\n got %s\nwant %s", rules[r.byName[ruleTarget{cases[i].Table, "", false}].pos], i, got, want[i])
 			}
 		}
 		for _, st := range s.statements {

@@ -21,8 +21,8 @@ var (
 // ErrNoRule is returned by Session.Resolve where no rule is about the cell.
 var ErrNoRule = errors.New("no rule for this cell")
 
-// Error is a fault of a resolver, with its place in the source. Every verifier comes to the
-// same one for the same source and case.
+// Error is a fault of a resolver, with its position in the source. Every verifier comes to the same one for
+// the same source and case.
 type Error struct {
 	Line, Column int    // from 1, the column in characters
 	Rule         string // the rule's target, empty before there is one
@@ -45,16 +45,16 @@ func (e *Error) Hint() string { return e.Help }
 
 func (e *Error) Unwrap() error { return e.Err }
 
-// placed is a fault of a source by the byte where it stands.
-type placed struct {
+// offsetError is a fault of a source by the byte where it stands.
+type offsetError struct {
 	offset int
 	detail string
 }
 
-func (p *placed) Error() string { return p.detail }
+func (p *offsetError) Error() string { return p.detail }
 
-func fault(offset int, format string, args ...any) error {
-	return &placed{offset: offset, detail: fmt.Sprintf(format, args...)}
+func faultAt(offset int, format string, args ...any) error {
+	return &offsetError{offset: offset, detail: fmt.Sprintf(format, args...)}
 }
 
 // position returns the line and column of a byte of the source.
@@ -70,7 +70,7 @@ func position(source []byte, offset int) (line, column int) {
 
 // programError returns the Error of a fault that Compile finds.
 func programError(source []byte, target string, err error) *Error {
-	p := &placed{detail: err.Error()}
+	p := &offsetError{detail: err.Error()}
 	errors.As(err, &p)
 	e := &Error{Rule: target, Err: ErrProgram, Detail: p.detail}
 	e.Line, e.Column = position(source, p.offset)

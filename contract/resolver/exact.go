@@ -13,7 +13,7 @@ import (
 	"aergo/table/value"
 )
 
-// Rules are written in one of two languages, of which a branch's record tells which. Both have the same
+// Rules are written in one of two languages, and the branch's record names the one in use. Both have the same
 // heads, words and answers.
 const (
 	LanguageSQLite uint64 = iota // that of SQLite, for rules from before there was another one
@@ -27,7 +27,7 @@ func CompileIn(language uint64, source []byte) (*Resolver, error) {
 		return Compile(source)
 	case LanguageExact:
 	default:
-		return nil, programError(nil, "", fault(0, "its language %d is unknown to this version", language))
+		return nil, programError(nil, "", faultAt(0, "its language %d is unknown to this version", language))
 	}
 	source = bytes.Clone(source)
 	if err := checkText(source); err != nil {
@@ -51,7 +51,7 @@ func CompileIn(language uint64, source []byte) (*Resolver, error) {
 
 // compile compiles the body of a rule in the language of contracts.
 func (r *Rule) compile(source string) (err error) {
-	r.formula, err = aergosql.CompileFormula(source, r.offset, r.body[len(r.body)-1].end, aergosql.Vocabulary{Knows: knows, Functions: formulaFunctions, Instead: instead})
+	r.formula, err = aergosql.CompileFormula(source, r.offset, r.body[len(r.body)-1].end, aergosql.Vocabulary{Knows: isKnownName, Functions: formulaFunctions, Instead: instead})
 	at := &lang.Error{}
 	if errors.As(err, &at) {
 		return &Error{Line: at.Line, Column: at.Column, Rule: r.target, Err: ErrProgram, Detail: at.Message, Help: at.Help}
@@ -60,7 +60,7 @@ func (r *Rule) compile(source string) (err error) {
 		return err
 	}
 	if r.formula.Divides() {
-		e := programError([]byte(source), r.target, fault(r.offset, "a quotient has six digits more than what is divided: the rule has to say how many it wants"))
+		e := programError([]byte(source), r.target, faultAt(r.offset, "a quotient has six digits more than what is divided: the rule has to say how many it wants"))
 		e.Help = "write round(ours / 2), round(ours / 2, 2) or floor(ours / 2)"
 		return e
 	}
@@ -71,7 +71,7 @@ func (r *Rule) compile(source string) (err error) {
 		}
 		o, _ := originOf(of)
 		if r.broken && o == fromBase {
-			e := programError([]byte(source), r.target, fault(r.offset, "there is no base: ours is the row as it is, and theirs as it would be"))
+			e := programError([]byte(source), r.target, faultAt(r.offset, "there is no base: ours is the row as it is, and theirs as it would be"))
 			e.Help = "write ours"
 			return e
 		}
@@ -86,8 +86,8 @@ func (r *Rule) compile(source string) (err error) {
 	return nil
 }
 
-// knows says whether a rule may look at a value of a name.
-func knows(n aergosql.FormulaName) (help string, ok bool) {
+// isKnownName reports whether a rule may look at a value of a name.
+func isKnownName(n aergosql.FormulaName) (help string, ok bool) {
 	if n.Of == "" {
 		o, known := originOf(n.Name)
 		return "of a row it is ours." + n.Name + ", theirs." + n.Name + " or base." + n.Name, known && o <= fromTheirs
@@ -102,16 +102,16 @@ func knows(n aergosql.FormulaName) (help string, ok bool) {
 // formulaFunctions are those that rules have besides the language of contracts.
 var formulaFunctions = map[string]aergosql.FormulaFunction{
 	"exclude": {Arguments: 1, Run: func(_ any, args []lang.Value) (lang.Value, error) {
-		return lang.Value{}, reasoned(args[0], ending{excluded: true})
+		return lang.Value{}, withReason(args[0], earlyAnswer{excluded: true})
 	}},
 	"fail": {Arguments: 1, Run: func(_ any, args []lang.Value) (lang.Value, error) {
-		return lang.Value{}, reasoned(args[0], ending{err: ErrFailed})
+		return lang.Value{}, withReason(args[0], earlyAnswer{err: ErrFailed})
 	}},
 	"set_null": {Run: func(any, []lang.Value) (lang.Value, error) {
-		return lang.Value{}, &ending{value: value.AppendNull(nil)}
+		return lang.Value{}, &earlyAnswer{value: value.AppendNull(nil)}
 	}},
 	"unset": {Run: func(any, []lang.Value) (lang.Value, error) {
-		return lang.Value{}, &ending{value: value.AppendAbsent(nil)}
+		return lang.Value{}, &earlyAnswer{value: value.AppendAbsent(nil)}
 	}},
 	"has_role": {Arguments: 1, Run: func(given any, args []lang.Value) (lang.Value, error) {
 		role, ok := args[0].AsText()
@@ -133,23 +133,23 @@ var instead = map[string]string{
 }
 
 // Error makes an ending an error, as which it leaves an expression.
-func (e *ending) Error() string { return e.reason }
+func (e *earlyAnswer) Error() string { return e.reason }
 
-// reasoned returns an ending with its reason, or that there is none.
-func reasoned(v lang.Value, e ending) error {
+// withReason returns an ending with its reason, or that there is none.
+func withReason(v lang.Value, e earlyAnswer) error {
 	reason, ok := v.AsText()
 	switch {
 	case !ok || v.Kind() != lang.Text || reason == "":
-		return &ending{err: ErrAnswer, reason: "a reason is a text, and not empty"}
+		return &earlyAnswer{err: ErrAnswer, reason: "a reason is a text, and not empty"}
 	case len(reason) > maxReasonBytes:
-		return &ending{err: ErrSize, reason: fmt.Sprintf("a reason of %d bytes, more than %d", len(reason), maxReasonBytes)}
+		return &earlyAnswer{err: ErrSize, reason: fmt.Sprintf("a reason of %d bytes, more than %d", len(reason), maxReasonBytes)}
 	}
 	e.reason = reason
 	return &e
 }
 
-// answer runs a rule in the language of contracts.
-func (s *Session) answer(rule *Rule, c *Case) (Answer, error) {
+// runFormula runs a rule in the language of contracts.
+func (s *Session) runFormula(rule *Rule, c *Case) (Answer, error) {
 	rows := [...][]byte{fromBase: c.Base, fromOurs: c.Ours, fromTheirs: c.Theirs}
 	var sides [3][]byte // ours, theirs, base, as answerOf has them
 	for i, o := range [...]origin{fromOurs, fromTheirs, fromBase} {
@@ -160,7 +160,7 @@ func (s *Session) answer(rule *Rule, c *Case) (Answer, error) {
 		var enc []byte
 		switch {
 		case r.origin > fromTheirs:
-			s.values = append(s.values, circumstance(c, r))
+			s.values = append(s.values, contextValue(c, r))
 			continue
 		case r.column == "":
 			enc = sides[[...]int{fromBase: 2, fromOurs: 0, fromTheirs: 1}[r.origin]]
@@ -169,7 +169,7 @@ func (s *Session) answer(rule *Rule, c *Case) (Answer, error) {
 				enc, _ = table.Lookup(rows[r.origin], field)
 			}
 		}
-		v, err := seenOf(enc)
+		v, err := ruleValue(enc)
 		if err != nil {
 			return Answer{}, s.resolver.errorAt(rule, rule.offset, ErrRun, "%s: %v", r, err)
 		}
@@ -181,7 +181,7 @@ func (s *Session) answer(rule *Rule, c *Case) (Answer, error) {
 		e.Steps = steps
 		return Answer{}, e
 	}
-	end := &ending{}
+	end := &earlyAnswer{}
 	_ = errors.As(err, &end)
 	switch {
 	case steps > MaxSteps:
@@ -202,9 +202,9 @@ func (s *Session) answer(rule *Rule, c *Case) (Answer, error) {
 	return Answer{Value: enc, Steps: steps}, nil
 }
 
-// seenOf returns an encoded value as a rule sees it. One that is stored by itself for its length is a text
+// ruleValue returns an encoded value as a rule sees it. One that is stored by itself for its length is a text
 // that says which it is: a rule can choose it, and does not read it.
-func seenOf(enc []byte) (lang.Value, error) {
+func ruleValue(enc []byte) (lang.Value, error) {
 	switch {
 	case len(enc) == 0:
 		return lang.Value{}, nil
@@ -214,8 +214,8 @@ func seenOf(enc []byte) (lang.Value, error) {
 	return lang.Of(enc)
 }
 
-// circumstance returns what a rule looks at besides the rows.
-func circumstance(c *Case, r ref) lang.Value {
+// contextValue returns what a rule looks at besides the rows.
+func contextValue(c *Case, r ref) lang.Value {
 	list := func(texts []string) lang.Value {
 		elements := make([][]byte, len(texts))
 		for i, t := range texts {
@@ -244,7 +244,7 @@ func circumstance(c *Case, r ref) lang.Value {
 // or what fits beside the first of these that is there. The error says why it is not a valid answer.
 func encodedAnswer(v lang.Value, sides [3][]byte) ([]byte, error) {
 	if v.Kind() == lang.Null {
-		return nothing(sides)
+		return nullAnswer(sides)
 	}
 	enc, err := v.Append(nil)
 	if err != nil {

@@ -27,18 +27,18 @@ var ownFunctions = [...]function{
 	{name: "exclude", from: 1, to: 1, run: runExclude},
 	{name: "fail", from: 1, to: 1, run: runFail},
 	{name: "set_null", run: func(s *Session, ctx sqlite3.Context, _ []datum) {
-		s.end(ctx, ending{value: value.AppendNull(nil)})
+		s.end(ctx, earlyAnswer{value: value.AppendNull(nil)})
 	}},
 	{name: "unset", run: func(s *Session, ctx sqlite3.Context, _ []datum) {
-		s.end(ctx, ending{value: value.AppendAbsent(nil)})
+		s.end(ctx, earlyAnswer{value: value.AppendAbsent(nil)})
 	}},
 	{name: "has_role", from: 1, to: 1, run: runHasRole},
 	{name: "decimal_add", from: 2, to: 2, run: arithmetic(addNumbers), flags: sqlite3.DETERMINISTIC},
 	{name: "decimal_sub", from: 2, to: 2, run: arithmetic(subtractNumbers), flags: sqlite3.DETERMINISTIC},
 	{name: "decimal_mul", from: 2, to: 2, run: arithmetic(multiplyNumbers), flags: sqlite3.DETERMINISTIC},
 	{name: "decimal_cmp", from: 2, to: 2, run: runCompare, flags: sqlite3.DETERMINISTIC},
-	{name: "decimal_min", from: 2, to: 2, run: choice(-1), flags: sqlite3.DETERMINISTIC},
-	{name: "decimal_max", from: 2, to: 2, run: choice(1), flags: sqlite3.DETERMINISTIC},
+	{name: "decimal_min", from: 2, to: 2, run: minMaxFunc(-1), flags: sqlite3.DETERMINISTIC},
+	{name: "decimal_max", from: 2, to: 2, run: minMaxFunc(1), flags: sqlite3.DETERMINISTIC},
 	{name: "instr", from: 2, to: 2, run: runInstr, flags: sqlite3.DETERMINISTIC},
 	{name: "replace", from: 3, to: 3, run: runReplace, flags: sqlite3.DETERMINISTIC},
 	{name: "trim", from: 1, to: 2, run: trim(strings.Trim), flags: sqlite3.DETERMINISTIC},
@@ -124,7 +124,7 @@ func (s *Session) reason(ctx sqlite3.Context, d datum) (string, bool) {
 
 func runExclude(s *Session, ctx sqlite3.Context, args []datum) {
 	if reason, ok := s.reason(ctx, args[0]); ok {
-		s.end(ctx, ending{excluded: true, reason: reason})
+		s.end(ctx, earlyAnswer{excluded: true, reason: reason})
 	}
 }
 
@@ -138,8 +138,8 @@ func runHasRole(s *Session, ctx sqlite3.Context, args []datum) {
 	ctx.ResultBool(args[0].typ == sqlite3.TEXT && slices.Contains(s.now.Author.Roles, string(args[0].bytes)))
 }
 
-// numbers returns two arguments as numbers of one scale.
-func (s *Session) numbers(ctx sqlite3.Context, args []datum) (a, b *big.Int, scale int, ok bool) {
+// alignedNumbers returns two arguments as numbers of one scale.
+func (s *Session) alignedNumbers(ctx sqlite3.Context, args []datum) (a, b *big.Int, scale int, ok bool) {
 	x, okX := numberOf(args[0])
 	y, okY := numberOf(args[1])
 	if !okX || !okY {
@@ -151,10 +151,10 @@ func (s *Session) numbers(ctx sqlite3.Context, args []datum) (a, b *big.Int, sca
 		return nil, nil, 0, false
 	}
 	scale = max(x.Scale, y.Scale)
-	return scaled(x, scale), scaled(y, scale), scale, true
+	return rescale(x, scale), rescale(y, scale), scale, true
 }
 
-func scaled(n value.Number, scale int) *big.Int {
+func rescale(n value.Number, scale int) *big.Int {
 	if n.Scale == scale {
 		return n.Coefficient
 	}
@@ -162,8 +162,8 @@ func scaled(n value.Number, scale int) *big.Int {
 	return f.Mul(f, n.Coefficient)
 }
 
-// calculation computes with two coefficients of one scale.
-type calculation func(a, b *big.Int, scale int) (*big.Int, int)
+// arithmeticFunc computes with two coefficients of one scale.
+type arithmeticFunc func(a, b *big.Int, scale int) (*big.Int, int)
 
 func addNumbers(a, b *big.Int, scale int) (*big.Int, int)      { return a.Add(a, b), scale }
 func subtractNumbers(a, b *big.Int, scale int) (*big.Int, int) { return a.Sub(a, b), scale }
@@ -184,12 +184,12 @@ func multiplyNumbers(a, b *big.Int, scale int) (*big.Int, int) {
 	return product, scale
 }
 
-func arithmetic(calculate calculation) func(*Session, sqlite3.Context, []datum) {
+func arithmetic(calculate arithmeticFunc) func(*Session, sqlite3.Context, []datum) {
 	return func(s *Session, ctx sqlite3.Context, args []datum) {
 		if hasNull(args) {
 			return
 		}
-		a, b, scale, ok := s.numbers(ctx, args)
+		a, b, scale, ok := s.alignedNumbers(ctx, args)
 		if !ok {
 			return
 		}
@@ -203,11 +203,11 @@ func arithmetic(calculate calculation) func(*Session, sqlite3.Context, []datum) 
 			s.stop(ctx, ErrRun, err.Error())
 			return
 		}
-		result(ctx, datumOf(enc, &s.scratch))
+		setResult(ctx, datumOf(enc, &s.scratch))
 	}
 }
 
-func result(ctx sqlite3.Context, d datum) {
+func setResult(ctx sqlite3.Context, d datum) {
 	switch d.typ {
 	case sqlite3.INTEGER:
 		ctx.ResultInt64(d.integer)
@@ -222,23 +222,23 @@ func runCompare(s *Session, ctx sqlite3.Context, args []datum) {
 	if hasNull(args) {
 		return
 	}
-	if a, b, _, ok := s.numbers(ctx, args); ok {
+	if a, b, _, ok := s.alignedNumbers(ctx, args); ok {
 		ctx.ResultInt(a.Cmp(b))
 	}
 }
 
-// choice returns the function that gives the first of two numbers unless the second
+// minMaxFunc returns the function that gives the first of two numbers unless the second
 // compares to it as sign.
-func choice(sign int) func(*Session, sqlite3.Context, []datum) {
+func minMaxFunc(sign int) func(*Session, sqlite3.Context, []datum) {
 	return func(s *Session, ctx sqlite3.Context, args []datum) {
 		if hasNull(args) {
 			return
 		}
-		if a, b, _, ok := s.numbers(ctx, args); ok {
+		if a, b, _, ok := s.alignedNumbers(ctx, args); ok {
 			if b.Cmp(a) == sign {
 				args = args[1:]
 			}
-			result(ctx, args[0])
+			setResult(ctx, args[0])
 		}
 	}
 }

@@ -64,10 +64,10 @@ func (l *lexer) next() (token, error) {
 		}
 	case c == '\'':
 		t.kind = tokenText
-		n = quoted(rest, '\'')
+		n = quotedLength(rest, '\'')
 	case c == '"', c == '`':
 		t.kind = tokenQuoted
-		n = quoted(rest, c)
+		n = quotedLength(rest, c)
 	case c == '[':
 		t.kind = tokenQuoted
 		n = 1 + bytes.IndexByte(rest, ']')
@@ -78,25 +78,25 @@ func (l *lexer) next() (token, error) {
 	switch {
 	case n == 0 && t.kind == tokenSign:
 		r, _ := utf8.DecodeRune(rest)
-		return t, fault(t.start, "%q has no meaning here", r)
+		return t, faultAt(t.start, "%q has no meaning here", r)
 	case n == 0:
-		return t, fault(t.start, "the closing %c is missing", closing(c))
+		return t, faultAt(t.start, "the closing %c is missing", closingMark(c))
 	}
 	l.pos += n
 	t.end = l.pos
 	return t, nil
 }
 
-func closing(open byte) byte {
+func closingMark(open byte) byte {
 	if open == '[' {
 		return ']'
 	}
 	return open
 }
 
-// quoted returns the length of what stands between two marks, a doubled mark being part of
+// quotedLength returns the length of what stands between two marks, a doubled mark being part of
 // it; 0 if the second is missing.
-func quoted(s []byte, mark byte) int {
+func quotedLength(s []byte, mark byte) int {
 	for i := 1; i < len(s); i++ {
 		if s[i] != mark {
 			continue
@@ -139,7 +139,7 @@ func (l *lexer) skip() error {
 		case bytes.HasPrefix(rest, []byte("/*")):
 			n := bytes.Index(rest[2:], []byte("*/"))
 			if n < 0 {
-				return fault(l.pos, "the comment has no end")
+				return faultAt(l.pos, "the comment has no end")
 			}
 			l.pos += n + 4
 		default:
@@ -152,7 +152,7 @@ func (l *lexer) skip() error {
 // text returns the source of a token.
 func (t token) text(source []byte) string { return string(source[t.start:t.end]) }
 
-// is says whether a token is this word or sign, in any case of letters.
+// is reports whether a token is this word or sign, in any case of letters.
 func (t token) is(source []byte, what string) bool {
 	return len(what) == t.end-t.start && (t.kind == tokenWord || t.kind == tokenSign) && strings.EqualFold(t.text(source), what)
 }

@@ -34,9 +34,9 @@ const (
 	compileBytes   = 16 << 20  // for the statements of all rules
 )
 
-// allowance returns the length of the longest value and the number of steps of a case in
+// limitsFor returns the length of the longest value and the number of steps of a case in
 // which a rule looks at values of so many bytes.
-func allowance(inputBytes int) (lengthBytes, steps int) {
+func limitsFor(inputBytes int) (lengthBytes, steps int) {
 	lengthBytes = spareBytes + 2*inputBytes
 	steps = workBytes / lengthBytes / stepGrain * stepGrain
 	return lengthBytes, min(max(steps, minSteps), MaxSteps)

@@ -35,8 +35,8 @@ func (r *Resolver) ForMerge() *Logic {
 	return &Logic{resolver: r, maxSteps: MaxMergeSteps}
 }
 
-// take returns a session that nobody uses.
-func (l *Logic) take() *Session {
+// acquire returns a session that nobody uses.
+func (l *Logic) acquire() *Session {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	n := len(l.idle)
@@ -48,14 +48,14 @@ func (l *Logic) take() *Session {
 	return s
 }
 
-// giveBack takes a session back that take returned.
-func (l *Logic) giveBack(s *Session) {
+// release takes a session back that take returned.
+func (l *Logic) release(s *Session) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.idle = append(l.idle, s)
 }
 
-// NeedsTimes says whether a rule looks at when the target changed a field.
+// NeedsTimes reports whether a rule looks at when the target changed a field.
 func (r *Resolver) NeedsTimes() bool {
 	return slices.ContainsFunc(r.rules, func(rule *Rule) bool { return rule.builtin == builtinNewest })
 }
@@ -88,8 +88,8 @@ func (l *Logic) Resolve(c *execution.Conflict) (execution.Resolution, error) {
 	for i := range components {
 		plain[i] = components[i].String()
 	}
-	s := l.take()
-	defer l.giveBack(s)
+	s := l.acquire()
+	defer l.release(s)
 	schema, err := l.schemaOf(c)
 	if err != nil {
 		return execution.Resolution{}, err

@@ -24,16 +24,16 @@ type Rule struct {
 	refs    []ref
 	columns []string
 	common  []string // names that WITH gives in the body
-	place   int      // among the rules
+	pos     int      // among the rules
 }
 
-// about is what a rule is about.
-type about struct {
+// ruleTarget identifies the cells that a rule applies to.
+type ruleTarget struct {
 	table, field string // empty for all
 	broken       bool
 }
 
-func (r *Rule) about() about { return about{r.table, r.field, r.broken} }
+func (r *Rule) scope() ruleTarget { return ruleTarget{r.table, r.field, r.broken} }
 
 // Target returns what the rule is about, as its source says it: stock.count, users.*.
 func (r *Rule) Target() string { return r.target }
@@ -59,35 +59,35 @@ func parse(source []byte, exact bool) ([]*Rule, error) {
 		return nil, err
 	}
 	if p.look.kind == tokenEnd {
-		return nil, fault(0, "there is no rule")
+		return nil, faultAt(0, "there is no rule")
 	}
 	if !p.look.is(source, "on") {
-		rule, err := p.body(&Rule{target: "*"})
+		rule, err := p.parseBody(&Rule{target: "*"})
 		if err == nil && p.look.kind != tokenEnd {
-			err = fault(p.look.start, "a resolver of several rules begins each with ON")
+			err = faultAt(p.look.start, "a resolver of several rules begins each with ON")
 		}
 		return []*Rule{rule}, err
 	}
 	var rules []*Rule
-	taken := map[about]int{}
+	taken := map[ruleTarget]int{}
 	for p.look.kind != tokenEnd {
 		at := p.look.start
-		rule, err := p.head()
+		rule, err := p.parseHead()
 		if err == nil {
-			rule, err = p.body(rule)
+			rule, err = p.parseBody(rule)
 		}
 		if err != nil {
 			return nil, err
 		}
-		what := rule.about()
+		what := rule.scope()
 		if line, twice := taken[what]; twice {
-			return nil, fault(at, "%s has a rule already, on line %d", rule.target, line)
+			return nil, faultAt(at, "%s has a rule already, on line %d", rule.target, line)
 		}
 		if len(rules) == MaxRules {
-			return nil, fault(at, "more than %d rules", MaxRules)
+			return nil, faultAt(at, "more than %d rules", MaxRules)
 		}
 		taken[what] = rule.line
-		rule.place = len(rules)
+		rule.pos = len(rules)
 		rules = append(rules, rule)
 	}
 	return rules, nil
@@ -98,10 +98,10 @@ func (p *parser) advance() (err error) {
 	return err
 }
 
-// head reads ON target and the colon.
-func (p *parser) head() (*Rule, error) {
+// parseHead reads ON target and the colon.
+func (p *parser) parseHead() (*Rule, error) {
 	if !p.look.is(p.source, "on") {
-		return nil, fault(p.look.start, "want ON, then what the rule is about")
+		return nil, faultAt(p.look.start, "want ON, then what the rule is about")
 	}
 	if err := p.advance(); err != nil {
 		return nil, err
@@ -111,7 +111,7 @@ func (p *parser) head() (*Rule, error) {
 	var names []string
 	var broken bool
 	for {
-		name, err := p.targetName()
+		name, err := p.parseTargetName()
 		if err != nil {
 			return nil, err
 		}
@@ -126,17 +126,17 @@ func (p *parser) head() (*Rule, error) {
 				return nil, err
 			}
 			if !p.look.is(p.source, ":") {
-				return nil, fault(p.look.start, "want a colon after what the rule is about")
+				return nil, faultAt(p.look.start, "want a colon after what the rule is about")
 			}
 		}
 		if p.look.is(p.source, ":") {
 			break
 		}
 		if !p.look.is(p.source, ".") {
-			return nil, fault(p.look.start, "want a colon after what the rule is about")
+			return nil, faultAt(p.look.start, "want a colon after what the rule is about")
 		}
 		if len(names) == 2 {
-			return nil, fault(p.look.start, `a rule is about table.field: quote a name with a dot in it, table."a.b"`)
+			return nil, faultAt(p.look.start, `a rule is about table.field: quote a name with a dot in it, table."a.b"`)
 		}
 		if err := p.advance(); err != nil {
 			return nil, err
@@ -149,23 +149,23 @@ func (p *parser) head() (*Rule, error) {
 	return rule, p.advance()
 }
 
-// targetName returns the name at hand, empty for *.
-func (p *parser) targetName() (string, error) {
+// parseTargetName returns the name at hand, empty for *.
+func (p *parser) parseTargetName() (string, error) {
 	switch {
 	case p.look.is(p.source, "*"):
 		return "", nil
 	case p.look.kind == tokenWord, p.look.kind == tokenQuoted:
 		name := p.look.name(p.source)
 		if err := value.CheckName(name); err != nil {
-			return "", fault(p.look.start, "%v", err)
+			return "", faultAt(p.look.start, "%v", err)
 		}
 		return name, nil
 	}
-	return "", fault(p.look.start, "want the name of a table or field, or *")
+	return "", faultAt(p.look.start, "want the name of a table or field, or *")
 }
 
-// body reads up to the semicolon or the end, and checks what needs no SQLite for it.
-func (p *parser) body(rule *Rule) (*Rule, error) {
+// parseBody reads up to the semicolon or the end, and checks what needs no SQLite for it.
+func (p *parser) parseBody(rule *Rule) (*Rule, error) {
 	rule.offset = p.look.start
 	rule.line, _ = position(p.source, rule.offset)
 	var open []int
@@ -176,20 +176,20 @@ func (p *parser) body(rule *Rule) (*Rule, error) {
 			open = append(open, t.start)
 		case t.is(p.source, ")"):
 			if len(open) == 0 {
-				return nil, fault(t.start, "nothing is open that this bracket could close")
+				return nil, faultAt(t.start, "nothing is open that this bracket could close")
 			}
 			open = open[:len(open)-1]
 		case t.is(p.source, ":"):
-			return nil, fault(t.start, "a colon stands after ON and what the rule is about only: does the rule before lack its semicolon?")
+			return nil, faultAt(t.start, "a colon stands after ON and what the rule is about only: does the rule before lack its semicolon?")
 		case t.kind == tokenText && t.end-t.start > maxTextBytes:
-			return nil, fault(t.start, "a text of more than %d bytes", maxTextBytes)
+			return nil, faultAt(t.start, "a text of more than %d bytes", maxTextBytes)
 		case t.kind == tokenNumber && !p.exact:
 			if err := checkNumber(t.text(p.source), t.start); err != nil {
 				return nil, err
 			}
 		}
 		if len(rule.body) == MaxTokens {
-			return nil, fault(t.start, "more than %d words and signs in a rule", MaxTokens)
+			return nil, faultAt(t.start, "more than %d words and signs in a rule", MaxTokens)
 		}
 		rule.body = append(rule.body, t)
 		if err := p.advance(); err != nil {
@@ -198,9 +198,9 @@ func (p *parser) body(rule *Rule) (*Rule, error) {
 	}
 	switch {
 	case len(rule.body) == 0:
-		return nil, fault(rule.offset, "the rule says nothing")
+		return nil, faultAt(rule.offset, "the rule says nothing")
 	case len(open) > 0:
-		return nil, fault(open[len(open)-1], "the bracket is not closed")
+		return nil, faultAt(open[len(open)-1], "the bracket is not closed")
 	}
 	rule.builtin = builtinOf(p.source, rule.body)
 	if p.look.kind != tokenEnd {
@@ -213,7 +213,7 @@ func (p *parser) body(rule *Rule) (*Rule, error) {
 func checkNumber(digits string, at int) error {
 	hexadecimal := len(digits) > 1 && digits[0] == '0' && digits[1]|0x20 == 'x'
 	if !hexadecimal && strings.ContainsAny(digits, ".eE") {
-		return fault(at, "%s would be floating point: write it as text, '%s', for decimal_add and its like", digits, digits)
+		return faultAt(at, "%s would be floating point: write it as text, '%s', for decimal_add and its like", digits, digits)
 	}
 	limit, set := 19, "0123456789"
 	if hexadecimal {
@@ -221,9 +221,9 @@ func checkNumber(digits string, at int) error {
 	}
 	switch {
 	case digits == "" || strings.Trim(digits, set) != "":
-		return fault(at, "this is no number")
+		return faultAt(at, "this is no number")
 	case len(digits) > limit || !hexadecimal && len(digits) == 19 && digits > "9223372036854775807":
-		return fault(at, "the number has more than 64 bits: write it as text, for decimal_add and its like")
+		return faultAt(at, "the number has more than 64 bits: write it as text, for decimal_add and its like")
 	}
 	return nil
 }

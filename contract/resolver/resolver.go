@@ -13,7 +13,7 @@ import (
 type Resolver struct {
 	source []byte
 	rules  []*Rule
-	byName map[about]*Rule
+	byName map[ruleTarget]*Rule
 }
 
 // Compile returns the resolver of a source, which it checks whole: SQLite prepares every
@@ -30,7 +30,7 @@ func Compile(source []byte) (*Resolver, error) {
 	r := newResolver(source, rules)
 	for _, rule := range rules {
 		if rule.builtin == "" {
-			if err := rule.write(source); err != nil {
+			if err := rule.rewrite(source); err != nil {
 				return nil, programError(source, rule.target, err)
 			}
 		}
@@ -50,12 +50,12 @@ func Compile(source []byte) (*Resolver, error) {
 // checkText checks the length and the characters of a source.
 func checkText(source []byte) error {
 	if len(source) > MaxSourceBytes {
-		return programError(nil, "", fault(0, "%d bytes, more than %d", len(source), MaxSourceBytes))
+		return programError(nil, "", faultAt(0, "%d bytes, more than %d", len(source), MaxSourceBytes))
 	}
 	for i := 0; i < len(source); {
 		c, n := utf8.DecodeRune(source[i:])
 		if c == 0 || c == utf8.RuneError && n == 1 {
-			return programError(source, "", fault(i, "not a text in UTF-8"))
+			return programError(source, "", faultAt(i, "not a text in UTF-8"))
 		}
 		i += n
 	}
@@ -63,16 +63,16 @@ func checkText(source []byte) error {
 }
 
 func newResolver(source []byte, rules []*Rule) *Resolver {
-	r := &Resolver{source: source, rules: rules, byName: make(map[about]*Rule, len(rules))}
+	r := &Resolver{source: source, rules: rules, byName: make(map[ruleTarget]*Rule, len(rules))}
 	for _, rule := range rules {
-		r.byName[rule.about()] = rule
+		r.byName[rule.scope()] = rule
 	}
 	return r
 }
 
 // check prepares the statement of a rule.
 func (s *Session) check(rule *Rule) (err error) {
-	defer s.guard(rule, ErrProgram, &err)
+	defer s.recoverPanic(rule, ErrProgram, &err)
 	if err := s.open(context.Background()); err != nil {
 		return err
 	}
@@ -94,7 +94,7 @@ func (r *Resolver) Rule(table, field string) (*Rule, bool) {
 func (r *Resolver) rule(table string, names []string, broken bool) (*Rule, bool) {
 	for _, table := range [...]string{table, ""} {
 		for _, name := range append(slices.Clip(names), "") {
-			if rule, ok := r.byName[about{table, name, broken}]; ok {
+			if rule, ok := r.byName[ruleTarget{table, name, broken}]; ok {
 				return rule, true
 			}
 		}

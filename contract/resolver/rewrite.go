@@ -50,10 +50,10 @@ func (r ref) String() string {
 	return originNames[r.origin] + "." + r.column
 }
 
-// writer turns a rule's body into a statement. What is looked at becomes a parameter, of no
-// more bytes than the words it replaces, so that places in the statement are places in the
+// rewriter turns a rule's body into a statement. What is looked at becomes a parameter, of no
+// more bytes than the words it replaces, so that offsets in the statement are offsets in the
 // source. If the body names base, ours or theirs in a FROM, they become tables instead.
-type writer struct {
+type rewriter struct {
 	source []byte
 	rule   *Rule
 	out    []byte
@@ -62,10 +62,10 @@ type writer struct {
 	calls  []string // the function of each bracket that is open
 }
 
-func (r *Rule) write(source []byte) error {
+func (r *Rule) rewrite(source []byte) error {
 	end := r.body[len(r.body)-1].end
-	w := &writer{source: source, rule: r, out: []byte(string(source[r.offset:end]))}
-	if err := w.common(); err != nil {
+	w := &rewriter{source: source, rule: r, out: []byte(string(source[r.offset:end]))}
+	if err := w.checkCommonTables(); err != nil {
 		return err
 	}
 	w.findTables()
@@ -82,11 +82,11 @@ func (r *Rule) write(source []byte) error {
 			w.calls = w.calls[:len(w.calls)-1]
 		case t.is(source, "collate"):
 			if name := strings.ToLower(w.at(i + 1).name(source)); !slices.Contains(collations[:], name) {
-				return fault(t.start, "want COLLATE and one of %s", strings.Join(collations[:], ", "))
+				return faultAt(t.start, "want COLLATE and one of %s", strings.Join(collations[:], ", "))
 			}
 			i++
 		case t.kind == tokenWord:
-			n, err := w.word(i)
+			n, err := w.rewriteWord(i)
 			if err != nil {
 				return err
 			}
@@ -111,21 +111,21 @@ func (r *Rule) write(source []byte) error {
 	return nil
 }
 
-// at returns the token at a place of the body, an empty one outside.
-func (w *writer) at(i int) token {
+// at returns the token at an index of the body, an empty one outside.
+func (w *rewriter) at(i int) token {
 	if i < 0 || i >= len(w.rule.body) {
 		return token{}
 	}
 	return w.rule.body[i]
 }
 
-func (w *writer) is(i int, what ...string) bool {
+func (w *rewriter) is(i int, what ...string) bool {
 	return slices.ContainsFunc(what, func(s string) bool { return w.at(i).is(w.source, s) })
 }
 
-// word looks at the word at a place of the body and replaces it if it names what a
+// rewriteWord looks at the word at an index of the body and replaces it if it names what a
 // parameter holds. It returns how many tokens after it belong to it.
-func (w *writer) word(i int) (int, error) {
+func (w *rewriter) rewriteWord(i int) (int, error) {
 	t := w.at(i)
 	o, known := originOf(t.text(w.source))
 	if !known || w.is(i-1, ".") || w.is(i+1, "(") {
@@ -136,45 +136,45 @@ func (w *writer) word(i int) (int, error) {
 			return 0, nil
 		}
 		if w.is(i-1, "as") {
-			return 0, fault(t.start, "%s has a meaning already: choose another name", t.text(w.source))
+			return 0, faultAt(t.start, "%s has a meaning already: choose another name", t.text(w.source))
 		}
 		return 0, w.replace(i, i, ref{origin: o})
 	}
 	c := w.at(i + 2)
 	if w.is(i+2, "*") {
-		return 0, fault(c.start, "a row has no fixed columns here: name the ones you want")
+		return 0, faultAt(c.start, "a row has no fixed columns here: name the ones you want")
 	}
 	if c.kind != tokenWord && c.kind != tokenQuoted {
-		return 0, fault(t.start, "want a name after %s and the dot", originNames[o])
+		return 0, faultAt(t.start, "want a name after %s and the dot", originNames[o])
 	}
 	if w.is(i+3, ".") {
-		return 0, fault(c.start, `a name with a dot in it is written in quotes, %s."a.b"`, originNames[o])
+		return 0, faultAt(c.start, `a name with a dot in it is written in quotes, %s."a.b"`, originNames[o])
 	}
 	name := c.name(w.source)
 	if columns := originColumns[o]; columns != nil {
 		name = strings.ToLower(name)
 		if !slices.Contains(columns, name) {
-			return 0, fault(c.start, "%s has no %s, only %s", originNames[o], name, strings.Join(columns, ", "))
+			return 0, faultAt(c.start, "%s has no %s, only %s", originNames[o], name, strings.Join(columns, ", "))
 		}
 	} else if name == "" {
-		return 0, fault(c.start, "the name is empty")
+		return 0, faultAt(c.start, "the name is empty")
 	}
 	return 2, w.replace(i, i+2, ref{origin: o, column: name})
 }
 
 // replace puts a parameter in the place of the tokens first to last.
-func (w *writer) replace(first, last int, v ref) error {
+func (w *rewriter) replace(first, last int, v ref) error {
 	v.inexact = -1
-	place := slices.IndexFunc(w.rule.refs, func(r ref) bool { return r.origin == v.origin && r.column == v.column })
-	if place < 0 {
-		if place = len(w.rule.refs); place == maxRefs {
-			return fault(w.at(first).start, "the rule looks at more than %d values", maxRefs)
+	pos := slices.IndexFunc(w.rule.refs, func(r ref) bool { return r.origin == v.origin && r.column == v.column })
+	if pos < 0 {
+		if pos = len(w.rule.refs); pos == maxRefs {
+			return faultAt(w.at(first).start, "the rule looks at more than %d values", maxRefs)
 		}
 		w.rule.refs = append(w.rule.refs, v)
 	}
-	r := &w.rule.refs[place]
+	r := &w.rule.refs[pos]
 	if r.inexact < 0 {
-		r.inexact, r.sign = w.operator(first, last)
+		r.inexact, r.sign = w.integerOperator(first, last)
 	}
 	if w.tables {
 		return nil
@@ -185,13 +185,13 @@ func (w *writer) replace(first, last int, v ref) error {
 			w.out[i] = ' '
 		}
 	}
-	copy(w.out[from:to], "?"+strconv.Itoa(place+1))
+	copy(w.out[from:to], "?"+strconv.Itoa(pos+1))
 	return nil
 }
 
-// operator returns the place and name of an operator beside the tokens first to last, or of
+// integerOperator returns the index and name of an operator beside the tokens first to last, or of
 // a min or max around them, that is for integers only; -1 if there is none.
-func (w *writer) operator(first, last int) (int, string) {
+func (w *rewriter) integerOperator(first, last int) (int, string) {
 	for _, i := range []int{first - 1, last + 1} {
 		if w.is(i, "+", "-", "*", "/", "%", "<", ">", "<=", ">=", "between") {
 			return w.at(i).start, w.at(i).text(w.source)
@@ -204,7 +204,7 @@ func (w *writer) operator(first, last int) (int, string) {
 }
 
 // findTables finds the words of the body that stand for tables.
-func (w *writer) findTables() {
+func (w *rewriter) findTables() {
 	w.table = make([]bool, len(w.rule.body))
 	inFrom := []bool{false} // by bracket
 	for i, t := range w.rule.body {
@@ -228,7 +228,7 @@ func (w *writer) findTables() {
 // frame returns what stands before and after a body that names tables: each is a table of
 // one row with the cell's value, under the table's own name, and the columns looked at. They
 // are in sight without a FROM too.
-func (w *writer) frame() (head, tail string, err error) {
+func (w *rewriter) frame() (head, tail string, err error) {
 	var defined, named []string
 	for o := range origin(originCount) {
 		var columns, parameters []string
@@ -239,7 +239,7 @@ func (w *writer) frame() (head, tail string, err error) {
 					name = originNames[o]
 				}
 				if slices.ContainsFunc(columns, func(c string) bool { return strings.EqualFold(c, quote(name)) }) {
-					return "", "", fault(w.rule.offset, "%s is not the only column of that name in any case of letters: such a rule can't have %s in a FROM", r, originNames[o])
+					return "", "", faultAt(w.rule.offset, "%s is not the only column of that name in any case of letters: such a rule can't have %s in a FROM", r, originNames[o])
 				}
 				columns = append(columns, quote(name))
 				parameters = append(parameters, "?"+strconv.Itoa(i+1))
@@ -259,22 +259,22 @@ func (w *writer) frame() (head, tail string, err error) {
 
 func quote(name string) string { return `"` + strings.ReplaceAll(name, `"`, `""`) + `"` }
 
-// common finds the names that WITH gives, and bounds how often SQLite would have to write
+// checkCommonTables finds the names that WITH gives, and bounds how often SQLite would have to write
 // out what they stand for: each use is a copy, and copies multiply.
-func (w *writer) common() error {
+func (w *rewriter) checkCommonTables() error {
 	selects := 0
 	for i, t := range w.rule.body {
 		if w.is(i, "select", "values") {
 			if selects++; selects > maxSelects {
-				return fault(t.start, "more than %d SELECTs in a rule", maxSelects)
+				return faultAt(t.start, "more than %d SELECTs in a rule", maxSelects)
 			}
 		}
-		if name := strings.ToLower(t.name(w.source)); w.defines(i) && !slices.Contains(w.rule.common, name) {
-			if _, known := originOf(name); known || reserved(name) {
-				return fault(t.start, "%s has a meaning already: choose another name", name)
+		if name := strings.ToLower(t.name(w.source)); w.isCommonTableName(i) && !slices.Contains(w.rule.common, name) {
+			if _, known := originOf(name); known || isSQLiteTable(name) {
+				return faultAt(t.start, "%s has a meaning already: choose another name", name)
 			}
 			if len(w.rule.common) == maxSelects {
-				return fault(t.start, "more than %d names that WITH gives", maxSelects)
+				return faultAt(t.start, "more than %d names that WITH gives", maxSelects)
 			}
 			w.rule.common = append(w.rule.common, name)
 		}
@@ -288,15 +288,15 @@ func (w *writer) common() error {
 			}
 		}
 		if copies *= uses; copies > maxCopies {
-			return fault(w.rule.offset, "the names that WITH gives are used too often in each other")
+			return faultAt(w.rule.offset, "the names that WITH gives are used too often in each other")
 		}
 	}
 	return nil
 }
 
-// defines says whether the token at a place of the body is a name that WITH gives: it
+// isCommonTableName reports whether the token at an index of the body is a name that WITH gives: it
 // stands before AS and a bracket, perhaps with names of columns between.
-func (w *writer) defines(i int) bool {
+func (w *rewriter) isCommonTableName(i int) bool {
 	if k := w.at(i).kind; k != tokenWord && k != tokenQuoted {
 		return false
 	}
@@ -316,7 +316,7 @@ func (w *writer) defines(i int) bool {
 	return w.is(i, "(")
 }
 
-// reserved says whether a name belongs to a table of SQLite's own.
-func reserved(name string) bool {
+// isSQLiteTable reports whether a name belongs to a table of SQLite's own.
+func isSQLiteTable(name string) bool {
 	return slices.ContainsFunc([]string{"sqlite_", "pragma_", "json_", "generate_series"}, func(s string) bool { return strings.HasPrefix(name, s) })
 }

@@ -70,7 +70,7 @@ type Session struct {
 	spent       int // by functions of this package, in steps
 	lengthBytes int // of the longest value allowed
 	limitBytes  int // that SQLite knows
-	ending      *ending
+	ending      *earlyAnswer
 	scratch     []byte
 	bound       []datum
 	values      []lang.Value // that a rule in the language of contracts looks at
@@ -80,8 +80,8 @@ type Session struct {
 	denied    string // by the authoriser
 }
 
-// ending is what a function has ended a run with.
-type ending struct {
+// earlyAnswer is what a function has ended a run with.
+type earlyAnswer struct {
 	err      error // if it is a fault
 	excluded bool
 	reason   string
@@ -112,7 +112,7 @@ func (f *fuel) Err() error {
 }
 
 // end ends the run with an answer.
-func (s *Session) end(ctx sqlite3.Context, e ending) {
+func (s *Session) end(ctx sqlite3.Context, e earlyAnswer) {
 	if s.ending == nil {
 		s.ending = &e
 	}
@@ -121,7 +121,7 @@ func (s *Session) end(ctx sqlite3.Context, e ending) {
 
 // stop ends the run with a fault.
 func (s *Session) stop(ctx sqlite3.Context, err error, detail string) {
-	s.end(ctx, ending{err: err, reason: detail})
+	s.end(ctx, earlyAnswer{err: err, reason: detail})
 }
 
 // Close ends the session's SQLite, if it has begun. The session may be used again.
@@ -143,9 +143,9 @@ func (s *Session) Close() (err error) {
 	return errors.Join(err, conn.Close())
 }
 
-// guard turns a panic of SQLite, which is out of memory or out of its stack then, into an
+// recoverPanic turns a panic of SQLite, which is out of memory or out of its stack then, into an
 // error of a kind, and drops what is left of it.
-func (s *Session) guard(rule *Rule, kind error, err *error) {
+func (s *Session) recoverPanic(rule *Rule, kind error, err *error) {
 	r := recover()
 	if r == nil {
 		return
@@ -206,10 +206,10 @@ func (s *Session) open(ctx context.Context) error {
 // prepare returns the statement of a rule.
 func (s *Session) prepare(rule *Rule) (*sqlite3.Stmt, error) {
 	s.denied, s.preparing = "", rule
-	if st := s.statements[rule.place]; st != nil {
+	if st := s.statements[rule.pos]; st != nil {
 		return st, nil
 	}
-	s.limit(2 * MaxSourceBytes)
+	s.setLengthLimit(2 * MaxSourceBytes)
 	st, rest, err := s.conn.PrepareFlags(rule.text, sqlite3.PREPARE_PERSISTENT)
 	switch {
 	case err != nil:
@@ -217,7 +217,7 @@ func (s *Session) prepare(rule *Rule) (*sqlite3.Stmt, error) {
 	case st == nil || strings.TrimSpace(rest) != "" || st.ColumnCount() != 1 || !st.ReadOnly():
 		return nil, errors.Join(s.resolver.errorAt(rule, rule.offset, ErrProgram, "this is not one expression or SELECT of one column"), st.Close())
 	}
-	s.statements[rule.place] = st
+	s.statements[rule.pos] = st
 	return st, nil
 }
 
@@ -274,8 +274,8 @@ func plainError(err error) string {
 	return strings.TrimPrefix(strings.TrimPrefix(err.Error(), "sqlite3: "), "SQL logic error: ")
 }
 
-// limit tells SQLite the length of the longest value.
-func (s *Session) limit(lengthBytes int) {
+// setLengthLimit tells SQLite the length of the longest value.
+func (s *Session) setLengthLimit(lengthBytes int) {
 	if s.limitBytes != lengthBytes {
 		s.conn.Limit(sqlite3.LIMIT_LENGTH, lengthBytes)
 		s.limitBytes = lengthBytes
@@ -301,9 +301,9 @@ func (s *Session) Resolve(ctx context.Context, c *Case) (answer Answer, err erro
 		return Answer{Value: enc, Steps: builtinSteps}, nil
 	}
 	if rule.formula != nil {
-		return s.answer(rule, c)
+		return s.runFormula(rule, c)
 	}
-	defer s.guard(rule, ErrSize, &err)
+	defer s.recoverPanic(rule, ErrSize, &err)
 	s.now, s.spent, s.ending, s.scratch = nil, 0, nil, s.scratch[:0]
 	if err := s.open(ctx); err != nil {
 		return Answer{}, err

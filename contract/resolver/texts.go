@@ -84,33 +84,33 @@ func runLike(s *Session, ctx sqlite3.Context, args []datum) {
 	pattern, ok := readPattern(args[0].text(), escape)
 	text := []rune(args[1].text())
 	work, most := 0, (s.steps-s.spent)*bytesPerStep
-	ok = ok && matches(pattern, text, &work, most)
+	ok = ok && matchLike(pattern, text, &work, most)
 	if s.charge(ctx, (work+bytesPerStep-1)/bytesPerStep) {
 		ctx.ResultBool(ok)
 	}
 }
 
-// likeMark is a character of a pattern.
-type likeMark struct {
+// patternChar is a character of a pattern.
+type patternChar struct {
 	kind byte // '%', '_' or 0
 	char rune
 }
 
 // readPattern returns false if the pattern ends with the escape, and matches nothing.
-func readPattern(pattern string, escape rune) ([]likeMark, bool) {
-	var marks []likeMark
+func readPattern(pattern string, escape rune) ([]patternChar, bool) {
+	var marks []patternChar
 	literal := false
 	for _, c := range pattern {
 		switch {
 		case literal:
-			marks = append(marks, likeMark{char: lower(c)})
+			marks = append(marks, patternChar{char: lower(c)})
 			literal = false
 		case c == escape:
 			literal = true
 		case c == '%', c == '_':
-			marks = append(marks, likeMark{kind: byte(c)})
+			marks = append(marks, patternChar{kind: byte(c)})
 		default:
-			marks = append(marks, likeMark{char: lower(c)})
+			marks = append(marks, patternChar{char: lower(c)})
 		}
 	}
 	return marks, !literal
@@ -123,10 +123,10 @@ func lower(c rune) rune {
 	return c
 }
 
-// matches tries the last % again, longer, whenever what follows it does not match: at most
+// matchLike tries the last % again, longer, whenever what follows it does not match: at most
 // as many comparisons as the product of both lengths. It counts them in *work, and gives up
 // beyond most.
-func matches(pattern []likeMark, text []rune, work *int, most int) bool {
+func matchLike(pattern []patternChar, text []rune, work *int, most int) bool {
 	p, t := 0, 0
 	star, from := -1, 0
 	for t < len(text) && *work <= most {

@@ -29,7 +29,7 @@ func (s *Set) Declare(op *table.Op, add func(execution.Access)) bool {
 		s.declareGone(op.Key, add)
 	}
 	isNew := op.Code == table.Insert || op.Code == table.Put && !op.SawRow && op.Flags&table.Force == 0
-	if !s.keeps(op, isNew) {
+	if !s.opAffectsEntries(op, isNew) {
 		return true
 	}
 	if !isNew {
@@ -56,7 +56,7 @@ func withoutAbsent(fields []value.Field) []value.Field {
 	return out
 }
 
-// DeclareNew calls add for the entries of a new row. It is false if they cannot be told.
+// DeclareNew calls add for the entries of a new row. It reports false if they cannot be determined.
 func (s *Set) DeclareNew(tuple, data []byte, add func(execution.Access)) bool {
 	s.declareGone(key.RowFromEncoded(s.Name, tuple), add)
 	list, err := s.entriesOf(&relation.Row{Table: s.Table, Tuple: tuple, Data: data}, nil)
@@ -64,22 +64,22 @@ func (s *Set) DeclareNew(tuple, data []byte, add func(execution.Access)) bool {
 		return true // it is refused for that
 	}
 	for _, e := range list.unique {
-		write(e.key, add)
+		declareWrite(e.key, add)
 	}
 	for _, e := range list.refers {
-		write(e.key, add)
+		declareWrite(e.key, add)
 		add(execution.Access{Key: e.row, Part: execution.PartExistence, Mode: execution.Read})
 	}
 	return true
 }
 
-func write(k []byte, add func(execution.Access)) {
+func declareWrite(k []byte, add func(execution.Access)) {
 	add(execution.Access{Key: k, Part: execution.PartExistence, Mode: execution.Write})
 	add(execution.Access{Key: k, Part: execution.PartRow, Mode: execution.Write})
 }
 
-// keeps says whether an operation may change what lies beside its row.
-func (s *Set) keeps(op *table.Op, isNew bool) bool {
+// opAffectsEntries reports whether an operation may change what lies beside its row.
+func (s *Set) opAffectsEntries(op *table.Op, isNew bool) bool {
 	if isNew || op.Code.IsWholeRow() {
 		return s.Keeps(nil)
 	}
@@ -90,7 +90,8 @@ func (s *Set) keeps(op *table.Op, isNew bool) bool {
 	return len(names) > 0 && s.Keeps(names)
 }
 
-// Keeps says whether a change of some columns of a row, or with none its end, may change what lies beside it.
+// AffectsEntries reports whether a change of some columns of a row, or with none its end, may change what
+// lies beside it.
 func (s *Set) Keeps(columns []string) bool {
 	for _, r := range s.Rules {
 		if r.Kind != lang.RuleUnique && r.Kind != lang.RuleReferences {
@@ -106,10 +107,10 @@ func (s *Set) Keeps(columns []string) bool {
 	return false
 }
 
-// DeclareEnd calls add for what is looked at when a row goes.
+// DeclareDelete calls add for what is looked at when a row goes.
 func (s *Set) DeclareEnd(row []byte, add func(execution.Access)) {
 	if s.Referenced {
-		add(execution.Access{Key: refersKey(row), Part: execution.PartExistence, Mode: execution.Read})
-		add(execution.Access{Key: refersKey(row), Part: execution.PartRow, Mode: execution.Read})
+		add(execution.Access{Key: refCountKey(row), Part: execution.PartExistence, Mode: execution.Read})
+		add(execution.Access{Key: refCountKey(row), Part: execution.PartRow, Mode: execution.Read})
 	}
 }

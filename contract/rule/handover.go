@@ -40,16 +40,19 @@ func NewHandover(t *relation.Table, ledger, condition string) (Handover, error) 
 	return Handover{Ledger: ledger, Condition: r.Check}, nil
 }
 
-// Takes says whether a row meets the condition. The error is a *lang.Refusal if that cannot be told.
-func (h Handover) Takes(row *relation.Row) (bool, error) { return h.Condition.IsTrue(lookAt(row)) }
+// Matches reports whether a row meets the condition. The error is a *lang.Refusal if the condition cannot be
+// evaluated.
+func (h Handover) Takes(row *relation.Row) (bool, error) {
+	return h.Condition.IsTrue(columnReader(row))
+}
 
-// Says returns the condition with the names that columns have now.
+// Describe returns the condition with the names that columns have now.
 func (h Handover) Says(s *table.Schema) string {
 	return h.Condition.Renamed(func(id string) string { return s.Names(id)[0] })
 }
 
-// isByKey says whether the key of a row tells that it is handed over. If not, an entry beside the rows has
-// to.
+// isByKey reports whether a row's key alone shows that the row was handed over. If not, an entry beside the
+// rows has to.
 func (h Handover) isByKey(t *relation.Table) bool {
 	return !slices.ContainsFunc(h.Condition.Columns(), func(id string) bool { return t.Place(id) < 0 || !t.InKey(t.Place(id)) })
 }
@@ -86,7 +89,7 @@ func parseHandovers(says [][]byte) (all []Handover) {
 	return all
 }
 
-func sayHandovers(all []Handover, s *table.Schema) string {
+func formatHandovers(all []Handover, s *table.Schema) string {
 	var parts []string
 	for _, h := range all {
 		parts = append(parts, fmt.Sprintf("%s (%s)", h.Ledger, h.Says(s)))
@@ -107,8 +110,8 @@ func (s *Set) declareGone(row []byte, add func(execution.Access)) {
 	}
 }
 
-// handovers keeps out a row that belongs to another ledger, and notes one that leaves for it.
-func (h *holding) handovers(before, after *Set, c *change) error {
+// checkHandovers keeps out a row that belongs to another ledger, and notes one that leaves for it.
+func (h *checker) checkHandovers(before, after *Set, c *rowChange) error {
 	if c.after == nil {
 		isLeaving := before == nil || len(before.Handovers) < len(after.Handovers)
 		if last := after.Handovers[len(after.Handovers)-1]; isLeaving && !last.isByKey(after.Table) {
@@ -123,7 +126,7 @@ func (h *holding) handovers(before, after *Set, c *change) error {
 			return err
 		}
 		if isGone {
-			h.breaks(c, nil, "this row has been %s %s", HasGone, object.NewReader(entry).Text(len(entry)))
+			h.reportViolation(c, nil, "this row has been %s %s", HasGone, object.NewReader(entry).Text(len(entry)))
 			return nil
 		}
 	}
@@ -132,11 +135,11 @@ func (h *holding) handovers(before, after *Set, c *change) error {
 		takes, err := to.Takes(rowOf(after, c, c.after))
 		switch refused := new(lang.Refusal); {
 		case errors.As(err, &refused):
-			h.breaks(c, nil, "it cannot be told whether the row has been %s %s: %s", HasGone, to.Ledger, refused.Words)
+			h.reportViolation(c, nil, "it cannot be told whether the row has been %s %s: %s", HasGone, to.Ledger, refused.Words)
 		case err != nil:
 			return err
 		case takes:
-			h.breaks(c, nil, "rows with %s have been %s %s", to.Says(after.Schema), HasGone, to.Ledger)
+			h.reportViolation(c, nil, "rows with %s have been %s %s", to.Says(after.Schema), HasGone, to.Ledger)
 		}
 	}
 	return nil

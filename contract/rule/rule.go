@@ -1,6 +1,6 @@
-// Package rule enforces the rules of tables: conditions on rows, columns that are required, unique or refer
-// to another table. They hold for every way of writing and after every merge: a transaction that breaks one
-// is excluded, with the rule's name.
+// Package rule enforces the constraints of tables: checks, required and unique columns, and references to
+// other tables. They apply to every write and after every merge. A transaction that violates a rule is
+// excluded, and the exclusion names the rule.
 //
 // A rule is a field of its table's schema row, so that rules merge one by one. The field is "rule." + ID, and
 // its value a list that begins with the kind:
@@ -14,17 +14,16 @@
 //	closed       the contract whose functions alone change rows
 //	handed over  for each ledger that has got rows, its name and the condition that they meet
 //
-// Where it names nothing itself, a rule's ID says all of it, so that two branches that add the same one
-// agree.
+// An unnamed rule gets an ID that spells out its content, so two branches that add the same rule agree.
 //
-// Entries stored beside the rows make it cheap to check rules that span several rows. They lie in the state
-// under
+// Entries stored beside the rows make it cheap to check rules that span several rows. Their state keys and
+// values are:
 //
 //	KindSystem, "uniq", hash of [table, ID, value, ...]   the key of the row that has the values
 //	KindSystem, "refs", hash of the row's state key       how many rows refer to the row
-//	KindSystem, "gone", hash of the row's state key       the ledger that got the row, unless its key tells
+//	KindSystem, "gone", hash of the row's state key       the ledger that got the row, unless its key shows it
 //
-// The package refuses to know transactions, merges and who may change what.
+// The package checks the effects of one transaction at a time. It knows nothing of merges or access rights.
 package rule
 
 import (
@@ -120,13 +119,13 @@ func New(t *relation.Table, d lang.Rule) (*Rule, error) {
 		r.Columns = r.Check.Columns()
 	}
 	if r.ID == "" {
-		r.ID = r.name()
+		r.ID = r.derivedID()
 	}
 	return r, nil
 }
 
-// name returns an ID that says the whole rule.
-func (r *Rule) name() string {
+// derivedID returns an ID that says the whole rule.
+func (r *Rule) derivedID() string {
 	parts := []string{string(r.Kind)}
 	if r.Kind == lang.RuleCheck {
 		parts = append(parts, r.Text)
@@ -222,7 +221,7 @@ func Parse(f value.Field) (*Rule, error) {
 	return r, nil
 }
 
-// Says returns the rule as people read it, with the names that columns have now.
+// Describe returns the rule as people read it, with the names that columns have now.
 func (r *Rule) Says(s *table.Schema) string {
 	name := func(id string) string { return s.Names(id)[0] }
 	var names []string
@@ -242,7 +241,7 @@ func (r *Rule) Says(s *table.Schema) string {
 	case Referenced:
 		return "referred to"
 	case HandedOver:
-		return sayHandovers(r.Handovers, s)
+		return formatHandovers(r.Handovers, s)
 	}
 	return string(r.Kind) + " (" + list + ")"
 }
@@ -303,14 +302,14 @@ func (s *Set) values(r *Rule, row *relation.Row) ([]lang.Value, bool, error) {
 	return out, true, nil
 }
 
-// entries are what rules keep beside a row.
-type entries struct {
-	unique []entry
-	refers []entry
+// ruleEntries are what rules keep beside a row.
+type ruleEntries struct {
+	unique []ruleEntry
+	refers []ruleEntry
 }
 
-// entry is a key that a row has by a rule.
-type entry struct {
+// ruleEntry is a key that a row has by a rule.
+type ruleEntry struct {
 	key  []byte
 	rule *Rule
 	row  []byte // state key of the row that it refers to
@@ -322,7 +321,7 @@ const (
 )
 
 // entriesOf returns what the rules that only picks keep beside a row.
-func (s *Set) entriesOf(row *relation.Row, only func(*Rule) bool) (out entries, err error) {
+func (s *Set) entriesOf(row *relation.Row, only func(*Rule) bool) (out ruleEntries, err error) {
 	for _, r := range s.Rules {
 		if r.Kind != lang.RuleUnique && r.Kind != lang.RuleReferences || only != nil && !only(r) {
 			continue
@@ -335,7 +334,7 @@ func (s *Set) entriesOf(row *relation.Row, only func(*Rule) bool) (out entries, 
 			continue
 		}
 		if r.Kind == lang.RuleUnique {
-			out.unique = append(out.unique, entry{key: s.uniqueKey(r, values), rule: r})
+			out.unique = append(out.unique, ruleEntry{key: s.uniqueKey(r, values), rule: r})
 			continue
 		}
 		tuple, ok, err := referredKey(values)
@@ -346,7 +345,7 @@ func (s *Set) entriesOf(row *relation.Row, only func(*Rule) bool) (out entries, 
 			tuple = nil // there is no such row
 		}
 		to := key.RowFromEncoded(r.Table, tuple)
-		out.refers = append(out.refers, entry{key: refersKey(to), rule: r, row: to})
+		out.refers = append(out.refers, ruleEntry{key: refCountKey(to), rule: r, row: to})
 	}
 	return out, nil
 }
@@ -361,7 +360,7 @@ func (s *Set) uniqueKey(r *Rule, values []lang.Value) []byte {
 	return append([]byte(uniquePrefix), id[:]...)
 }
 
-func refersKey(row []byte) []byte {
+func refCountKey(row []byte) []byte {
 	id := object.Sum(row)
 	return append([]byte(refersPrefix), id[:]...)
 }

@@ -10,9 +10,9 @@ import (
 	"aergo/table"
 )
 
-// schema holds all rows of a table to rules that it gets, and forgets what those that go have kept.
-func (h *holding) schema(c *change) error {
-	before, after, err := h.sets(c.table)
+// checkSchema holds all rows of a table to rules that it gets, and forgets what those that go have kept.
+func (h *checker) checkSchema(c *rowChange) error {
+	before, after, err := h.ruleSets(c.table)
 	if err != nil {
 		return err
 	}
@@ -24,7 +24,7 @@ func (h *holding) schema(c *change) error {
 		mayHandOver := h.by == Anyone || before != nil && len(before.Handovers) > 0
 		for _, f := range s.Rules {
 			if r, err := Parse(f); err != nil || relation.Of(c.table, s) == nil || r.Kind == HandedOver && !mayHandOver {
-				h.breaks(c, []string{"rule." + f.Name}, "rule %.60q cannot be read, or the table states no key", f.Name)
+				h.reportViolation(c, []string{"rule." + f.Name}, "rule %.60q cannot be read, or the table states no key", f.Name)
 				return nil
 			}
 		}
@@ -45,47 +45,47 @@ func (h *holding) schema(c *change) error {
 		if r.Kind != lang.RuleReferences {
 			continue
 		}
-		if _, other, err := h.sets(r.Table); err != nil || other == nil || !other.Referenced || len(other.Key) != len(r.Columns) {
-			h.breaks(c, []string{"rule." + r.ID}, "%s, which is no table with a key of as many columns", r.Says(after.Schema))
+		if _, other, err := h.ruleSets(r.Table); err != nil || other == nil || !other.Referenced || len(other.Key) != len(r.Columns) {
+			h.reportViolation(c, []string{"rule." + r.ID}, "%s, which is no table with a key of as many columns", r.Says(after.Schema))
 			return err
 		}
 	}
 	if len(fresh)+len(gone) == 0 {
 		return nil
 	}
-	return h.allRows(c, before, after, fresh, gone)
+	return h.checkUnchangedRows(c, before, after, fresh, gone)
 }
 
-// allRows holds the rows that the transaction leaves as they are to rules that are new.
-func (h *holding) allRows(c *change, before, after *Set, fresh, gone []*Rule) error {
+// checkUnchangedRows holds the rows that the transaction leaves as they are to rules that are new.
+func (h *checker) checkUnchangedRows(c *rowChange, before, after *Set, fresh, gone []*Rule) error {
 	isOne := func(list []*Rule) func(*Rule) bool {
 		return func(r *Rule) bool { return slices.ContainsFunc(list, func(o *Rule) bool { return o.ID == r.ID }) }
 	}
 	return h.view.Rows(key.TablePrefix(c.table), func(k, data []byte) (bool, error) {
-		if h.changed(k) != nil {
+		if h.changeOf(k) != nil {
 			return true, nil
 		}
 		_, _, tuple, err := key.Split(k)
 		if err != nil {
 			return false, err
 		}
-		at := &change{key: bytes.Clone(k), table: c.table, tuple: bytes.Clone(tuple), op: c.op}
+		at := &rowChange{key: bytes.Clone(k), table: c.table, tuple: bytes.Clone(tuple), op: c.op}
 		if row := rowOf(after, at, data); row != nil && len(fresh) > 0 {
-			if err := h.checks(after, fresh, at, row); err != nil || h.broken != nil {
+			if err := h.checkRowRules(after, fresh, at, row); err != nil || h.broken != nil {
 				return false, err
 			}
-			list, err := h.entries(after, row, at, isOne(fresh))
+			list, err := h.entriesOf(after, row, at, isOne(fresh))
 			if err != nil {
 				return false, err
 			}
-			h.enter(after, list, at, false)
+			h.recordEntries(after, list, at, false)
 		}
 		if len(gone) > 0 {
-			list, err := h.entries(before, rowOf(before, at, data), at, isOne(gone))
+			list, err := h.entriesOf(before, rowOf(before, at, data), at, isOne(gone))
 			if err != nil {
 				return false, err
 			}
-			h.enter(before, list, at, true)
+			h.recordEntries(before, list, at, true)
 		}
 		return h.broken == nil, nil
 	})

@@ -1,10 +1,13 @@
-// Package templates has the contracts that come with aergo, each a file of AERGOSQL with its cases. The first
-// line of a file says what it is. {{name}} in it stands for the name of the contract, and {{table}} for what
-// the names of its tables begin with, so that one repository can have two of a kind. Those that keep tokens
-// for others share one way to take and to pay them, parts/payments.sql, which stands for their line
-// {{payments}}. The line {{token}} stands for the template token without its first comment.
+// Package templates holds the contracts that ship with aergo. Each is an AERGOSQL file with its test cases,
+// and its first line describes it. Templates have these placeholders:
 //
-// It refuses to compile or to store them.
+//   - {{name}} is the name of the contract, and {{table}} the prefix of its tables' names, so that a
+//     repository can hold two contracts from one template.
+//   - {{payments}} is parts/payments.sql, the code to receive and pay out tokens that is shared by the
+//     contracts that hold tokens for others.
+//   - {{token}} is the template token, without its first comment.
+//
+// The package only returns sources; it neither compiles nor stores them.
 package templates
 
 import (

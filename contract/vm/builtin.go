@@ -21,7 +21,7 @@ import (
 // BuiltIn is part of the words about a change by hand of what is a built-in contract's.
 const BuiltIn = "is built in"
 
-// IsBuiltin says whether a name belongs to a built-in contract.
+// IsBuiltin reports whether a name belongs to a built-in contract.
 func (rt *Runtime) IsBuiltin(name string) bool { return rt.builtinAt(name) >= 0 }
 
 func (rt *Runtime) builtinAt(name string) int {
@@ -48,18 +48,18 @@ func (rt *Runtime) builtin(name string) (*Contract, error) {
 	return first.(*Contract), nil
 }
 
-// definition is a table as a built-in contract wants it.
-type definition struct {
+// tableDefinition is a table as a built-in contract wants it.
+type tableDefinition struct {
 	*lang.Table
 	key, schema []byte // the state key of its schema, and the row; nil for a table that is to go
 }
 
 // schemasOf returns the definitions of tables that a contract closes.
-func schemasOf(tables []*lang.Table, by string) (all []definition, err error) {
+func schemasOf(tables []*lang.Table, by string) (all []tableDefinition, err error) {
 	for _, t := range tables {
 		closed := *t
 		closed.Closed = true
-		d := definition{Table: t}
+		d := tableDefinition{Table: t}
 		if d.key, err = key.Schema(t.Name); err == nil && t.Key != nil {
 			d.schema, err = schemaOf(&closed, by)
 		}
@@ -71,8 +71,8 @@ func schemasOf(tables []*lang.Table, by string) (all []definition, err error) {
 	return all, nil
 }
 
-// lacking returns the tables that a transaction's call needs, and that a state does not have like that.
-func (c *Contract) lacking(state execution.Reader, f *lang.Function, args []lang.Value) (lacks []definition, err error) {
+// missingTables returns the tables that a transaction's call needs, and that a state does not have like that.
+func (c *Contract) missingTables(state execution.Reader, f *lang.Function, args []lang.Value) (lacks []tableDefinition, err error) {
 	if c.builtin == nil {
 		return nil, nil
 	}
@@ -93,10 +93,10 @@ func (c *Contract) lacking(state execution.Reader, f *lang.Function, args []lang
 	return lacks, nil
 }
 
-// define makes the tables that a transaction's call needs. It refuses to take over one that somebody else has
-// made. It returns the schemas of those that are to go.
-func (w *work) define(c *Contract, f *lang.Function, args []lang.Value) (going []*workRow, err error) {
-	lacks, err := c.lacking(w.view, f, args)
+// createTables makes the tables that a transaction's call needs. It refuses to take over one that somebody
+// else has made. It returns the schemas of those that are to go.
+func (w *callState) createTables(c *Contract, f *lang.Function, args []lang.Value) (going []*stagedRow, err error) {
+	lacks, err := c.missingTables(w.view, f, args)
 	if err != nil {
 		return nil, err
 	}
@@ -106,31 +106,31 @@ func (w *work) define(c *Contract, f *lang.Function, args []lang.Value) (going [
 		if err != nil {
 			return nil, err
 		}
-		if err := w.mayDefine(c, d, before); err != nil {
+		if err := w.checkDefine(c, d, before); err != nil {
 			return nil, err
 		}
-		row := &workRow{key: d.key, before: before, now: before, existed: existed, exists: existed}
+		row := &stagedRow{key: d.key, before: before, now: before, existed: existed, exists: existed}
 		if d.schema == nil {
 			going = append(going, row)
 			continue
 		}
 		w.changes.set(row, d.schema)
 
-		t, set, err := w.rt.book.Table(d.Name, d.schema)
+		t, set, err := w.rt.enforcer.Table(d.Name, d.schema)
 		if err != nil || t == nil { // the call's arguments have said what it is, so that is no failure of the block
 			return nil, refuse("table %s cannot be made with such a key and columns", d.Name)
 		}
-		w.keep(&opened{t, set})
+		w.cacheTable(&openTable{t, set})
 	}
 	return going, nil
 }
 
-// undefine ends the tables that a call has emptied. Their rules are held first, since they go with them.
-func (w *work) undefine(going []*workRow) error {
+// dropTables ends the tables that a call has emptied. Their rules are held first, since they go with them.
+func (w *callState) dropTables(going []*stagedRow) error {
 	if len(going) == 0 {
 		return nil
 	}
-	broken, err := w.broken(w.changes.order)
+	broken, err := w.firstViolation(w.changes.order)
 	if broken != nil {
 		return refuse("%s", broken.Words)
 	}
@@ -140,37 +140,37 @@ func (w *work) undefine(going []*workRow) error {
 	return err
 }
 
-// mayDefine refuses a table whose rows, given its schema so far, are not all a contract's own with the same
+// checkDefine refuses a table whose rows, given its schema so far, are not all a contract's own with the same
 // key.
-func (w *work) mayDefine(c *Contract, d definition, before []byte) error {
+func (w *callState) checkDefine(c *Contract, d tableDefinition, before []byte) error {
 	if before == nil {
-		return w.view.Rows(key.TablePrefix(d.Name), func(_, _ []byte) (bool, error) { return false, taken(d.Name, c) })
+		return w.view.Rows(key.TablePrefix(d.Name), func(_, _ []byte) (bool, error) { return false, errTableTaken(d.Name, c) })
 	}
 
-	t, set, err := w.rt.book.Table(d.Name, before)
+	t, set, err := w.rt.enforcer.Table(d.Name, before)
 	switch {
 	case err != nil:
 		return err
 	case set == nil || set.By != c.Name:
-		return taken(d.Name, c)
+		return errTableTaken(d.Name, c)
 	case d.schema != nil && !slices.Equal(t.Key, d.Key):
 		return refuse("table %s has the key %q, and cannot get %q", d.Name, t.Key, d.Key)
 	}
 	return nil
 }
 
-func taken(table string, c *Contract) error {
+func errTableTaken(table string, c *Contract) error {
 	return refuse("there is a table %s already, and contract %s has not made it", table, c.Name)
 }
 
-// isForged says whether somebody else has made a table under the name of one of a built-in contract's.
-func (c *Contract) isForged(t *opened) bool {
+// isForged reports whether somebody else has made a table under the name of one of a built-in contract's.
+func (c *Contract) isForged(t *openTable) bool {
 	isOwn := t.set != nil && t.set.By == c.Name
-	return c.builtin != nil && !isOwn && slices.ContainsFunc(c.schemas, func(d definition) bool { return d.Name == t.Name })
+	return c.builtin != nil && !isOwn && slices.ContainsFunc(c.schemas, func(d tableDefinition) bool { return d.Name == t.Name })
 }
 
 // guardOf returns what has a say when the topmost contract reads a table, nil for nothing.
-func (s *stack) guardOf(t *opened) (builtin.Guard, error) {
+func (s *callStack) guardOf(t *openTable) (builtin.Guard, error) {
 	if !strings.Contains(t.Name, ".") || s.top().builtin != nil {
 		return nil, nil
 	}
@@ -187,8 +187,8 @@ func (s *stack) guardOf(t *opened) (builtin.Guard, error) {
 	return by.builtin.GuardOf(t.Name), nil
 }
 
-// mayRead asks the guard of a table, if it has one, about the row of an encoded key.
-func (w *work) mayRead(t *opened, tuple []byte, exists bool) error {
+// checkRead asks the guard of a table, if it has one, about the row of an encoded key.
+func (w *callState) checkRead(t *openTable, tuple []byte, exists bool) error {
 	guard, err := w.guardOf(t)
 	if guard == nil {
 		return err
@@ -200,19 +200,19 @@ func (w *work) mayRead(t *opened, tuple []byte, exists bool) error {
 	return guard(w, t.Table.Table, k, exists)
 }
 
-// guarded returns fn for the rows of a search, behind the guard of their table.
-func (w *work) guarded(t *opened, fn func(lang.Row) (bool, error)) func(lang.Row) (bool, error) {
+// withGuard returns fn for the rows of a search, behind the guard of their table.
+func (w *callState) withGuard(t *openTable, fn func(lang.Row) (bool, error)) func(lang.Row) (bool, error) {
 	return func(r lang.Row) (bool, error) {
-		if err := w.mayRead(t, r.(*relation.Row).Tuple, true); err != nil {
+		if err := w.checkRead(t, r.(*relation.Row).Tuple, true); err != nil {
 			return false, err
 		}
 		return fn(r)
 	}
 }
 
-// builtinTable says why an effect on a schema cannot be: the table is a built-in contract's, or is to look
-// like one. It says nothing otherwise. by is who has closed the table so far.
-func (rt *Runtime) builtinTable(name, by string, e *execution.Effect) string {
+// checkBuiltinTable says why an effect on a schema cannot be: the table is a built-in contract's, or is to
+// look like one. It says nothing otherwise. by is who has closed the table so far.
+func (rt *Runtime) checkBuiltinTable(name, by string, e *execution.Effect) string {
 	if rt.IsBuiltin(by) {
 		return fmt.Sprintf("%s: contract %s %s, and nobody else changes its tables", name, by, BuiltIn)
 	}
@@ -243,18 +243,18 @@ func (rt *Runtime) BuiltinTables(view execution.View) (tables []string, err erro
 	return tables, err
 }
 
-var _ builtin.Host = (*work)(nil)
+var _ builtin.Host = (*callState)(nil)
 
 // CallAs implements builtin.Host.
-func (w *work) CallAs(caller, name, fn string, args []lang.Value, limit int) (lang.Value, int, error) {
+func (w *callState) CallAs(caller, name, fn string, args []lang.Value, limit int) (lang.Value, int, error) {
 	return w.callAs(lang.OfText(caller), name, fn, args, limit)
 }
 
 // Administers implements builtin.Host.
-func (w *work) Administers() bool { return len(w.frames) == 1 && w.view.Administers() }
+func (w *callState) Administers() bool { return len(w.frames) == 1 && w.view.Administers() }
 
 // IsClosed implements builtin.Host.
-func (w *work) IsClosed(name string) (bool, error) {
+func (w *callState) IsClosed(name string) (bool, error) {
 	c, err := w.rt.Find(w.view, name)
 	if c == nil {
 		return false, err
@@ -263,16 +263,16 @@ func (w *work) IsClosed(name string) (bool, error) {
 }
 
 // IsMoved implements builtin.Host.
-func (w *work) IsMoved() bool { return w.isMoved }
+func (w *callState) IsMoved() bool { return w.isMoved }
 
 // IsKeyReplaced implements builtin.Host.
-func (w *work) IsKeyReplaced() bool { return w.isKeyReplaced }
+func (w *callState) IsKeyReplaced() bool { return w.isKeyReplaced }
 
 // Lineage implements builtin.Host.
-func (w *work) Lineage() [32]byte { return w.view.Block().Lineage }
+func (w *callState) Lineage() [32]byte { return w.view.Block().Lineage }
 
 // Parent implements builtin.Host.
-func (w *work) Parent() [32]byte {
+func (w *callState) Parent() [32]byte {
 	w.isTimed = true
 	return w.view.Block().Parent
 }

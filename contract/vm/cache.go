@@ -12,21 +12,22 @@ const cacheBytes = 16 << 20
 // entryBytes is counted for each contract besides its row, so that small rows are bounded too.
 const entryBytes = 1 << 10
 
-// cache keeps compiled contracts by name. It starts afresh when it is full, which leaves lookups without a
-// lock. Nothing but time depends on what it has. The zero cache is empty, and safe for concurrent use.
-type cache struct {
+// contractCache keeps compiled contracts by name. It starts afresh when it is full, which leaves lookups
+// without a lock. Nothing but time depends on what it has. The zero cache is empty, and safe for concurrent
+// use.
+type contractCache struct {
 	byName sync.Map     // of *Contract
 	added  atomic.Int64 // bytes since it was empty, including those of contracts that were replaced
 }
 
 // get returns the contract that was last kept under a name, or nil.
-func (k *cache) get(name string) *Contract {
+func (k *contractCache) get(name string) *Contract {
 	had, _ := k.byName.Load(name)
 	c, _ := had.(*Contract)
 	return c
 }
 
-func (k *cache) put(c *Contract) {
+func (k *contractCache) put(c *Contract) {
 	size := int64(entryBytes + len(c.row))
 	if k.added.Add(size) > cacheBytes {
 		k.added.Store(size)

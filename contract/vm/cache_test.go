@@ -19,7 +19,7 @@ func TestAFullCacheKeepsBuiltInContracts(t *testing.T) {
 }
 
 func TestTheCacheOfContractsIsBounded(t *testing.T) {
-	var k cache
+	var k contractCache
 	row := make([]byte, 400<<10)
 	for i := range 200 {
 		c := &Contract{Name: fmt.Sprint("c", i), row: row}

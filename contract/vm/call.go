@@ -95,7 +95,7 @@ func ReadCall(tx *object.Transaction, dict any) (*Call, error) {
 // values returns the arguments as a contract has them.
 func (c *Call) values(to *Contract) ([]lang.Value, error) {
 	read := lang.OfAny
-	if to.isFirst() {
+	if to.isFirstLanguage() {
 		read = lang.Of
 	} else if c.hasStrayFile {
 		return nil, refuse("an argument is a file that the dictionary of the chunk does not name")
@@ -110,8 +110,8 @@ func (c *Call) values(to *Contract) ([]lang.Value, error) {
 	return out, nil
 }
 
-// limit returns how many steps a transaction may take: what it states, within what the repository allows.
-func (rt *Runtime) limit(tx *object.Transaction, view execution.View) int {
+// stepLimit returns how many steps a transaction may take: what it states, within what the repository allows.
+func (rt *Runtime) stepLimit(tx *object.Transaction, view execution.View) int {
 	allowed := uint64(0)
 	if editions.Of(rt.Edition()).StepLimits {
 		allowed = view.CallSteps()

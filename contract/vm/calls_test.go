@@ -139,7 +139,7 @@ func TestStepsOfACall(t *testing.T) {
 		{0, 5_000_000, 5_000_000}, {7, 100, 7}, {700, 100, 100},
 	} {
 		w.steps = c.allowed
-		if got := w.rt.limit(&object.Transaction{CostLimit: c.stated}, w); uint64(got) != c.want {
+		if got := w.rt.stepLimit(&object.Transaction{CostLimit: c.stated}, w); uint64(got) != c.want {
 			t.Errorf("%+v: a call may take %d steps", c, got)
 		}
 	}

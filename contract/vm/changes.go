@@ -13,41 +13,41 @@ import (
 	"aergo/table/value"
 )
 
-// workRow is a row as a call has found it, and as it is by now.
-type workRow struct {
+// stagedRow is a row as a call has found it, and as it is by now.
+type stagedRow struct {
 	key, before, now []byte // nil for none
 	tuple            []byte
 	existed, exists  bool
 }
 
-// changes is the rows that a call has changed, and the way back.
-type changes struct {
-	rows  btree.Map[string, *workRow] // by state key
-	order []*workRow                  // by their first change
-	log   []undo
+// changeSet is the rows that a call has changed, and the way back.
+type changeSet struct {
+	rows  btree.Map[string, *stagedRow] // by state key
+	order []*stagedRow                  // by their first change
+	log   []undoEntry
 }
 
-// undo is what a row was before one change.
-type undo struct {
-	row     *workRow
+// undoEntry is what a row was before one change.
+type undoEntry struct {
+	row     *stagedRow
 	was     []byte
 	existed bool
 	isFirst bool // of the row's changes
 }
 
 // set gives a row other fields, or with nil ends it.
-func (c *changes) set(r *workRow, now []byte) {
+func (c *changeSet) set(r *stagedRow, now []byte) {
 	_, had := c.rows.Get(string(r.key))
 	if !had {
 		c.rows.Set(string(r.key), r)
 		c.order = append(c.order, r)
 	}
-	c.log = append(c.log, undo{row: r, was: r.now, existed: r.exists, isFirst: !had})
+	c.log = append(c.log, undoEntry{row: r, was: r.now, existed: r.exists, isFirst: !had})
 	r.now, r.exists = now, now != nil
 }
 
 // revert takes back all changes but the first ones.
-func (c *changes) revert(kept int) {
+func (c *changeSet) revert(kept int) {
 	for _, u := range slices.Backward(c.log[kept:]) {
 		u.row.now, u.row.exists = u.was, u.existed
 		if u.isFirst {
@@ -58,20 +58,20 @@ func (c *changes) revert(kept int) {
 	c.log = c.log[:kept]
 }
 
-// has says whether the row of a state key is changed.
-func (c *changes) has(k []byte) bool {
+// has reports whether the row of a state key is changed.
+func (c *changeSet) has(k []byte) bool {
 	_, ok := c.rows.Get(string(k))
 	return ok
 }
 
-// hasChanged says whether the row of a state key is among the changes behind the first ones.
-func (c *changes) hasChanged(k []byte, first int) bool {
-	return slices.ContainsFunc(c.log[first:], func(u undo) bool { return bytes.Equal(u.row.key, k) })
+// hasChanged reports whether the row of a state key is among the changes behind the first ones.
+func (c *changeSet) hasChanged(k []byte, first int) bool {
+	return slices.ContainsFunc(c.log[first:], func(u undoEntry) bool { return bytes.Equal(u.row.key, k) })
 }
 
-// below returns the changed rows whose keys begin with a prefix, ascending.
-func (c *changes) below(prefix []byte) (rows []*workRow) {
-	c.rows.Ascend(string(prefix), func(k string, r *workRow) bool {
+// withPrefix returns the changed rows whose keys begin with a prefix, ascending.
+func (c *changeSet) withPrefix(prefix []byte) (rows []*stagedRow) {
+	c.rows.Ascend(string(prefix), func(k string, r *stagedRow) bool {
 		if !strings.HasPrefix(k, string(prefix)) {
 			return false
 		}
@@ -82,15 +82,15 @@ func (c *changes) below(prefix []byte) (rows []*workRow) {
 }
 
 // rowsAt returns the changed rows as the first changes have left them.
-func (c *changes) rowsAt(first int) []*workRow {
-	then := map[*workRow]*workRow{}
+func (c *changeSet) rowsAt(first int) []*stagedRow {
+	then := map[*stagedRow]*stagedRow{}
 	for _, u := range slices.Backward(c.log[first:]) {
 		r := *u.row
 		r.now, r.exists = u.was, u.existed
 		then[u.row] = &r
 	}
 
-	rows := make([]*workRow, len(c.order))
+	rows := make([]*stagedRow, len(c.order))
 	for i, r := range c.order {
 		rows[i] = cmp.Or(then[r], r)
 	}
@@ -98,7 +98,7 @@ func (c *changes) rowsAt(first int) []*workRow {
 }
 
 // addEffects adds what changed rows have come to.
-func addEffects(out *execution.Outcome, rows []*workRow) {
+func addEffects(out *execution.Outcome, rows []*stagedRow) {
 	for _, r := range rows {
 		switch {
 		case !r.exists && !r.existed, r.exists == r.existed && bytes.Equal(r.before, r.now):

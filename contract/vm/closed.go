@@ -20,7 +20,7 @@ import (
 // OnlyAdministrators is part of the words about a change that somebody makes who may only write.
 const OnlyAdministrators = "so that only an administrator"
 
-// IsClosed says whether only an administrator changes a contract.
+// IsClosed reports whether only an administrator changes a contract.
 func (rt *Runtime) IsClosed(view execution.Reader, c *Contract) (bool, error) {
 	if c.builtin != nil || editions.Of(rt.Edition()).GuardedContracts && isMarkedClosed(c.row) {
 		return true, nil
@@ -37,7 +37,7 @@ func (rt *Runtime) IsClosed(view execution.Reader, c *Contract) (bool, error) {
 	return false, nil
 }
 
-// IsClosedAt says whether a state key is the key of a closed table's schema, or of a closed contract.
+// IsClosedAt reports whether a state key is the key of a closed table's schema, or of a closed contract.
 func (rt *Runtime) IsClosedAt(view execution.Reader, k []byte) (bool, error) {
 	_, name, tuple, err := key.Split(k)
 	if err != nil {
@@ -48,7 +48,7 @@ func (rt *Runtime) IsClosedAt(view execution.Reader, k []byte) (bool, error) {
 		if err != nil || !exists {
 			return false, err
 		}
-		_, set, err := rt.book.Table(name, row)
+		_, set, err := rt.enforcer.Table(name, row)
 		return set != nil && set.By != "", err
 	}
 
@@ -74,27 +74,27 @@ func closedField() string { return table.RuleField(string(rule.Closed)) }
 
 func isSchema(k []byte) bool { return len(k) > 0 && key.Kind(k[0]) == key.KindSchema }
 
-// closed says why the author of some effects may not have them, nil if they may.
-func (rt *Runtime) closed(view execution.View, effects []execution.Effect) (*object.Exclusion, error) {
+// checkClosed says why the author of some effects may not have them, nil if they may.
+func (rt *Runtime) checkClosed(view execution.View, effects []execution.Effect) (*object.Exclusion, error) {
 	for i := range effects {
 		e := &effects[i]
 		why := ""
 		var err error
 		switch kind, name, tuple, wrong := key.Split(e.Key); {
 		case isSchema(e.Key) && wrong == nil:
-			if why, err = rt.closedTable(view, name, e); err == nil && why == "" {
-				why, err = rt.keepsHandovers(view, name, e)
+			if why, err = rt.checkClosedTable(view, name, e); err == nil && why == "" {
+				why, err = rt.checkHandovers(view, name, e)
 			}
 		case kind == key.KindRow && wrong == nil && name == ContractTable:
-			if why, err = rt.closes(view, e.Key, tuple); err == nil && why == "" {
-				why, err = rt.unsound(view, e)
+			if why, err = rt.checkClosedContract(view, e.Key, tuple); err == nil && why == "" {
+				why, err = rt.checkContractRow(view, e)
 			}
 		}
 		if err != nil {
 			return nil, err
 		}
 		if why != "" {
-			return &object.Exclusion{Reason: object.ReasonRule, Op: e.Op, Key: append([]byte(nil), e.Key...), Found: []byte(cut(why))}, nil
+			return &object.Exclusion{Reason: object.ReasonRule, Op: e.Op, Key: append([]byte(nil), e.Key...), Found: []byte(truncateReason(why))}, nil
 		}
 	}
 	return nil, nil
@@ -112,15 +112,15 @@ func closedBy(enc []byte) string {
 	return r.By
 }
 
-// closedTable says why a table's schema cannot change in some way, and nothing if it can.
-func (rt *Runtime) closedTable(view execution.View, name string, e *execution.Effect) (string, error) {
+// checkClosedTable says why a table's schema cannot change in some way, and nothing if it can.
+func (rt *Runtime) checkClosedTable(view execution.View, name string, e *execution.Effect) (string, error) {
 	closed := closedField()
 	enc, _, err := view.Field(e.Key, closed)
 	if err != nil {
 		return "", err
 	}
 	by := closedBy(enc)
-	if why := rt.builtinTable(name, by, e); why != "" || by == "" {
+	if why := rt.checkBuiltinTable(name, by, e); why != "" || by == "" {
 		return why, nil
 	}
 
@@ -137,9 +137,9 @@ func (rt *Runtime) closedTable(view execution.View, name string, e *execution.Ef
 	return fmt.Sprintf("%s: contract %s has closed the table, %s changes its columns and rules", name, by, OnlyAdministrators), nil
 }
 
-// unsound says why a row of the table of contracts is invalid: it is marked as a program but does not
-// compile.
-func (rt *Runtime) unsound(view execution.View, e *execution.Effect) (string, error) {
+// checkContractRow says why a row of the table of contracts is invalid: it is marked as a program but does
+// not compile.
+func (rt *Runtime) checkContractRow(view execution.View, e *execution.Effect) (string, error) {
 	before, exists, err := view.Row(e.Key)
 	if err != nil {
 		return "", err
@@ -148,14 +148,14 @@ func (rt *Runtime) unsound(view execution.View, e *execution.Effect) (string, er
 	if err != nil || !exists {
 		return "", nil //nolint:nilerr // the executor leaves it out for that
 	}
-	if isProgram(row) && !rt.isSound(before, row) { // the words of a compiler may change, and blocks have these for ever
+	if isProgram(row) && !rt.stillCompiles(before, row) { // the words of a compiler may change, and blocks have these for ever
 		return ContractTable + ": the source is no contract: aergo contract set says why, and stores one that is", nil
 	}
 	return "", nil
 }
 
-// closes says why a contract cannot change: it is closed. It says nothing if the contract can.
-func (rt *Runtime) closes(view execution.View, k, tuple []byte) (why string, err error) {
+// checkClosedContract says why a contract cannot change: it is closed. It says nothing if the contract can.
+func (rt *Runtime) checkClosedContract(view execution.View, k, tuple []byte) (why string, err error) {
 	comps, err := key.Decode(tuple)
 	if err != nil || len(comps) != 1 {
 		return "", err
@@ -177,7 +177,7 @@ func (rt *Runtime) closes(view execution.View, k, tuple []byte) (why string, err
 		if err != nil {
 			return false, err
 		}
-		_, set, err := rt.book.Table(name, row)
+		_, set, err := rt.enforcer.Table(name, row)
 		if err == nil && set != nil && set.By == comps[0].String() && !view.Administers() {
 			why = fmt.Sprintf("%s: contract %s has closed table %s, %s changes the contract", ContractTable, set.By, name, OnlyAdministrators)
 		}

@@ -31,7 +31,7 @@ const (
 	// not.
 	ClosedField = "closed"
 	// ChecksumField has the SHA-256 of a source that is packed, in hexadecimal digits, so that a difference
-	// tells which it is.
+	// identifies it.
 	ChecksumField = "checksum"
 	// upgradesField lists the upgrade functions that have run.
 	upgradesField = "upgrades"
@@ -49,7 +49,7 @@ type Contract struct {
 	row     []byte
 
 	builtin *builtin.Contract // nil for one that has a row
-	schemas []definition      // of the tables of a built-in one
+	schemas []tableDefinition // of the tables of a built-in one
 }
 
 // contractKey returns the state key of a contract.
@@ -104,16 +104,17 @@ func (rt *Runtime) compile(name string, row []byte) *Contract {
 	c.Language, c.program, c.Interface = language, program, program.Describe()
 	ran := c.upgrades()
 	for _, f := range c.Functions {
-		if f.Upgrade && !slices.Contains(ran, noteOf(f)) && (f.Version == "" || len(ran) > 0) {
+		if f.Upgrade && !slices.Contains(ran, upgradeMarker(f)) && (f.Version == "" || len(ran) > 0) {
 			c.Waits = append(c.Waits, f)
 		}
 	}
 	return c
 }
 
-// isSound says whether a change leaves a row that compiles. A packed source takes long to read and no steps,
-// so it is read only for whoever sends it: a change that keeps it has to keep all that says what it is.
-func (rt *Runtime) isSound(before, row []byte) bool {
+// stillCompiles reports whether a change leaves a row that compiles. A packed source takes long to read and
+// no steps, so it is read only for whoever sends it: a change that keeps it has to keep all that says what it
+// is.
+func (rt *Runtime) stillCompiles(before, row []byte) bool {
 	isKept := func(field string) bool {
 		was, _ := table.Lookup(before, field)
 		now, _ := table.Lookup(row, field)
@@ -154,8 +155,9 @@ func SourceIn(row []byte, language languages.Language) (string, bool) {
 
 func checksumOf(source string) string { return object.Sum([]byte(source)).String() }
 
-// isFirst says whether the contract is of the first language, which knows no files and has no guards.
-func (c *Contract) isFirst() bool { return c.Language.Number == languages.First }
+// isFirstLanguage reports whether the contract is of the first language, which knows no files and has no
+// guards.
+func (c *Contract) isFirstLanguage() bool { return c.Language.Number == languages.First }
 
 func isProgram(row []byte) bool {
 	kind, _ := textIn(row, KindField)
@@ -169,13 +171,14 @@ func textIn(row []byte, field string) (string, bool) {
 	return string(text), ok
 }
 
-// function returns a function that may be called with its contract, or refuses.
-func (rt *Runtime) function(view execution.Reader, contractName, name string) (*Contract, *lang.Function, error) {
-	return rt.functionFor(view, contractName, name, false)
+// findFunction returns a function that may be called with its contract, or refuses.
+func (rt *Runtime) findFunction(view execution.Reader, contractName, name string) (*Contract, *lang.Function, error) {
+	return rt.findFunctionFor(view, contractName, name, false)
 }
 
-// functionFor is function for a caller who may be the contract itself, and then has the private ones, too.
-func (rt *Runtime) functionFor(view execution.Reader, contractName, name string, isOwn bool) (*Contract, *lang.Function, error) {
+// findFunctionFor is like findFunction, for a caller who may be the contract itself, and then has the private
+// ones, too.
+func (rt *Runtime) findFunctionFor(view execution.Reader, contractName, name string, isOwn bool) (*Contract, *lang.Function, error) {
 	c, err := rt.Find(view, contractName)
 	if err != nil {
 		return nil, nil, err

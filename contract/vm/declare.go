@@ -29,13 +29,14 @@ type declarer struct {
 	ruled map[string]*rule.Set // by the state key of the schema; nil for a table without rules
 }
 
-// Declarer returns what tells what the transactions of a block touch; base is the state before the block.
+// Declarer returns the declarer of accesses for the transactions of a block. base is the state before the
+// block.
 func (rt *Runtime) Declarer(base execution.View) execution.Declarer {
 	return &declarer{rt: rt, base: base, contracts: string(key.TablePrefix(ContractTable)), ruled: map[string]*rule.Set{}}
 }
 
-// set returns the rules that a table had before the block, by the state key of its schema.
-func (d *declarer) set(schema []byte) (*rule.Set, error) {
+// ruleSet returns the rules that a table had before the block, by the state key of its schema.
+func (d *declarer) ruleSet(schema []byte) (*rule.Set, error) {
 	d.mu.RLock()
 	s, known := d.ruled[string(schema)]
 	d.mu.RUnlock()
@@ -51,7 +52,7 @@ func (d *declarer) set(schema []byte) (*rule.Set, error) {
 		if err != nil {
 			return nil, err
 		}
-		if _, s, err = d.rt.book.Table(name, row); err != nil {
+		if _, s, err = d.rt.enforcer.Table(name, row); err != nil {
 			return nil, err
 		}
 	}
@@ -61,8 +62,8 @@ func (d *declarer) set(schema []byte) (*rule.Set, error) {
 	return s, nil
 }
 
-// Declare calls add for what a transaction touches as far as it tells by itself: of a call that may be
-// anything.
+// Declare calls add for the accesses that follow from the transaction alone, without a state. A call may then
+// access anything.
 func (rt *Runtime) Declare(tx *object.Transaction, dict any, resolver execution.Resolver, add func(execution.Access)) {
 	if tx.Kind == object.TransactionCall {
 		add(execution.Access{Part: execution.PartAll})
@@ -74,7 +75,7 @@ func (rt *Runtime) Declare(tx *object.Transaction, dict any, resolver execution.
 // Declare implements execution.Declarer.
 func (d *declarer) Declare(tx *object.Transaction, dict any, resolver execution.Resolver, add func(execution.Access)) error {
 	if tx.Kind == object.TransactionCall {
-		return d.call(tx, dict, add)
+		return d.declareCall(tx, dict, add)
 	}
 	ruled := false
 	var err error
@@ -83,7 +84,7 @@ func (d *declarer) Declare(tx *object.Transaction, dict any, resolver execution.
 		case a.Part != execution.PartRow:
 		case a.Premise == execution.PremiseRules && !ruled && err == nil:
 			var s *rule.Set
-			s, err = d.set(a.Key)
+			s, err = d.ruleSet(a.Key)
 			ruled = s != nil
 		case a.Premise == execution.PremiseAll:
 			ruled = true
@@ -102,12 +103,13 @@ func (d *declarer) Declare(tx *object.Transaction, dict any, resolver execution.
 	if err != nil || !ruled {
 		return err
 	}
-	d.rt.Operations(tx, dict, func(ops []table.Op) { err = d.rules(ops, resolver, add) })
+	d.rt.Operations(tx, dict, func(ops []table.Op) { err = d.declareRules(ops, resolver, add) })
 	return err
 }
 
-// DeclareRuled implements execution.Declarer. Where both sides of a merge have had a hand in a row, its values
-// do not follow from the transaction, nor does what rules keep beside it: such a transaction runs alone.
+// DeclareRuled implements execution.Declarer. Where both sides of a merge have had a hand in a row, its
+// values do not follow from the transaction, nor does what rules keep beside it: such a transaction runs
+// alone.
 func (d *declarer) DeclareRuled(ruling *execution.Ruling, add func(execution.Access)) error {
 	for i := range ruling.Effects {
 		_, name, _, err := key.Split(ruling.Effects[i].Key)
@@ -118,7 +120,7 @@ func (d *declarer) DeclareRuled(ruling *execution.Ruling, add func(execution.Acc
 		if err != nil {
 			return err
 		}
-		s, err := d.set(schema)
+		s, err := d.ruleSet(schema)
 		if err != nil {
 			return err
 		}
@@ -130,15 +132,15 @@ func (d *declarer) DeclareRuled(ruling *execution.Ruling, add func(execution.Acc
 	return nil
 }
 
-// rules declares what the rules of tables look at when operations run.
-func (d *declarer) rules(ops []table.Op, resolver execution.Resolver, add func(execution.Access)) error {
+// declareRules declares what the rules of tables look at when operations run.
+func (d *declarer) declareRules(ops []table.Op, resolver execution.Resolver, add func(execution.Access)) error {
 	for i := range ops {
 		if table.ChangesRules(&ops[i]) { // which looks at all rows
 			add(execution.Access{Part: execution.PartAll})
 			continue
 		}
 		schema := ops[i].SchemaKey()
-		s, err := d.set(schema)
+		s, err := d.ruleSet(schema)
 		if err != nil {
 			return err
 		}
@@ -146,38 +148,38 @@ func (d *declarer) rules(ops []table.Op, resolver execution.Resolver, add func(e
 			continue
 		}
 		add(execution.Access{Key: schema, Part: execution.PartRow, Mode: execution.Read, Premise: execution.PremiseAll})
-		mends := resolver != nil && resolver.Mends(ops[i].Table)
-		if mends { // an answer may be longer than what it answers
+		repairs := resolver != nil && resolver.Mends(ops[i].Table)
+		if repairs { // an answer may be longer than what it answers
 			add(execution.Access{Key: ops[i].Key, Part: execution.PartRow, Mode: execution.Write, GrowBytes: table.MaxRowBytes})
 		}
-		if !s.Declare(&ops[i], add) || mends && s.Keeps(nil) {
+		if !s.Declare(&ops[i], add) || repairs && s.Keeps(nil) {
 			add(execution.Access{Part: execution.PartAll})
 		}
 	}
 	return nil
 }
 
-// errAnything ends the look ahead at a call that may touch what only running it can tell.
+// errAnything ends the prediction of a call whose accesses are known only at run time.
 var errAnything = errors.New("a call may touch any row")
 
-// call declares what a call touches.
-func (d *declarer) call(tx *object.Transaction, dict any, add func(execution.Access)) error {
+// declareCall declares what a call touches.
+func (d *declarer) declareCall(tx *object.Transaction, dict any, add func(execution.Access)) error {
 	c, err := ReadCall(tx, dict)
 	if err != nil {
 		return nil //nolint:nilerr // it is excluded for that
 	}
-	err = d.foresee(c, d.rt.limit(tx, d.base), add)
+	err = d.predict(c, d.rt.stepLimit(tx, d.base), add)
 	if refused := new(lang.Refusal); errors.As(err, &refused) {
 		return nil
 	}
 	if errors.Is(err, errAnything) {
-		return d.anything(c, add)
+		return d.declareWholeTables(c, add)
 	}
 	return err
 }
 
-// anything declares all rows of the tables that a call may change.
-func (d *declarer) anything(c *Call, add func(execution.Access)) error {
+// declareWholeTables declares all rows of the tables that a call may change.
+func (d *declarer) declareWholeTables(c *Call, add func(execution.Access)) error {
 	reach, err := d.rt.Reach(d.base, c)
 	if err != nil {
 		return err

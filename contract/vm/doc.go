@@ -1,15 +1,16 @@
-// Package vm is the runtime for all transactions of a block: table operations, which package table runs,
-// and calls of contracts. It enforces the rules of tables for both.
+// Package vm executes the transactions of a block: table operations, which it passes to package table, and
+// contract calls. It enforces the rules of tables for both.
 //
-// A contract is a row of the table ContractTable, so that it is signed, merged and upgraded like all data. A
-// call is a transaction of its own, which names the function by its digest: it runs the code that its author
-// has seen, or is excluded. It runs again wherever it is merged to, on the rows that are there.
+// A contract is a row of the table ContractTable, so it is signed, merged and upgraded like any other data. A
+// call is a transaction that names its function by digest: it either runs the code that its author saw, or is
+// excluded. When a call is merged into another branch, it runs again on that branch's rows.
 //
-// A transaction declares what it touches before it runs, from the contracts, schemas and rules in the state
-// before its block. Those rows are its premises. A call whose rows depend on what it reads declares whole
-// tables instead, and a declaration is void if an earlier transaction of the block may have changed one of
-// its premises. The executor runs both kinds one at a time, unless it finds the rows of the calls by running
-// them and publishes those as access lists.
+// A transaction declares the rows that it will access before it runs. The declaration is derived from the
+// contracts, schemas and rules in the state before the block, and so depends on those rows. It is void if an
+// earlier transaction of the block may have changed one of them. A call whose accesses depend on the data
+// that it reads declares whole tables instead. The executor runs transactions of both kinds one at a time,
+// unless it discovers the calls' rows by running them and publishes the result as access lists.
 //
-// The package refuses to know blocks, branches and merges.
+// The package executes one transaction at a time against a view; other packages build blocks and merge
+// branches.
 package vm

@@ -18,8 +18,8 @@ import (
 // handoverField returns the field of a schema that says which rows other ledgers have got.
 func handoverField() string { return table.RuleField(string(rule.HandedOver)) }
 
-// handsOver returns the table whose rows a call may hand over, and nothing if there is none.
-func (c *Contract) handsOver(f *lang.Function, args []lang.Value) string {
+// handoverTable returns the table whose rows a call may hand over, and nothing if there is none.
+func (c *Contract) handoverTable(f *lang.Function, args []lang.Value) string {
 	if c.builtin == nil || !c.builtin.HandsOver(f) || len(args) == 0 {
 		return ""
 	}
@@ -27,7 +27,7 @@ func (c *Contract) handsOver(f *lang.Function, args []lang.Value) string {
 }
 
 // HandOver implements builtin.Host.
-func (w *work) HandOver(of *lang.Table, ledger, condition string, visit func(row lang.Row, leaves bool) error) error {
+func (w *callState) HandOver(of *lang.Table, ledger, condition string, visit func(row lang.Row, leaves bool) error) error {
 	t := w.tables[of]
 	var before []rule.Handover
 	if t.set != nil {
@@ -48,7 +48,7 @@ func (w *work) HandOver(of *lang.Table, ledger, condition string, visit func(row
 		}
 		if leaves {
 			k := key.RowFromEncoded(t.Name, row.Tuple)
-			w.changes.set(&workRow{key: k, tuple: row.Tuple, before: row.Data, now: row.Data, existed: true, exists: true}, nil)
+			w.changes.set(&stagedRow{key: k, tuple: row.Tuple, before: row.Data, now: row.Data, existed: true, exists: true}, nil)
 		}
 		return true, visit(row, leaves)
 	})
@@ -59,7 +59,7 @@ func (w *work) HandOver(of *lang.Table, ledger, condition string, visit func(row
 }
 
 // setRule gives a table a rule, in place of the one of that ID.
-func (w *work) setRule(name string, r *rule.Rule) error {
+func (w *callState) setRule(name string, r *rule.Rule) error {
 	k, err := key.Schema(name)
 	if err != nil {
 		return err
@@ -76,13 +76,13 @@ func (w *work) setRule(name string, r *rule.Rule) error {
 	if err != nil {
 		return refuse("table %s has too many rules", name)
 	}
-	w.changes.set(&workRow{key: k, before: before, now: before, existed: true, exists: true}, now)
+	w.changes.set(&stagedRow{key: k, before: before, now: before, existed: true, exists: true}, now)
 	return nil
 }
 
-// keepsHandovers says why an effect on a schema cannot be: rows could come back that other ledgers have. It
+// checkHandovers says why an effect on a schema cannot be: rows could come back that other ledgers have. It
 // says nothing otherwise.
-func (rt *Runtime) keepsHandovers(view execution.View, name string, e *execution.Effect) (string, error) {
+func (rt *Runtime) checkHandovers(view execution.View, name string, e *execution.Effect) (string, error) {
 	changes := func(field string) bool {
 		return slices.ContainsFunc(e.Fields, func(f execution.FieldEffect) bool { return f.Name == field })
 	}

@@ -22,17 +22,17 @@ type index struct {
 
 	asked    int // how often a search has wanted it
 	isFilled bool
-	entries  []entry
+	entries  []indexEntry
 }
 
-// entry is a row of an index.
-type entry struct {
+// indexEntry is a row of an index.
+type indexEntry struct {
 	key, tuple, data []byte
 	by               []lang.Value // in the columns of the index
 }
 
-// indexes are those of one call.
-type indexes struct {
+// indexCache holds the indexes that one call has built.
+type indexCache struct {
 	byForm  map[string]*index
 	entries int // of all together
 }
@@ -40,8 +40,8 @@ type indexes struct {
 // maxEntries is from how many entries on a call forgets its indexes before it makes another one.
 const maxEntries = 1 << 21
 
-// of returns the index for a search below a prefix. A new one is not filled.
-func (all *indexes) of(below []byte, s lang.Search) *index {
+// get returns the index for a search below a prefix. A new one is not filled.
+func (all *indexCache) get(below []byte, s lang.Search) *index {
 	x := &index{}
 	for _, c := range s.Where {
 		if c.Relation == lang.Equal {
@@ -67,7 +67,7 @@ func (all *indexes) of(below []byte, s lang.Search) *index {
 func isRange(c lang.Condition) bool { return c.Relation != lang.Equal }
 
 // fill gives an index its rows, unless it has them.
-func (all *indexes) fill(x *index, view execution.View, t *opened, below []byte) error {
+func (all *indexCache) fill(x *index, view execution.View, t *openTable, below []byte) error {
 	if x.isFilled {
 		return nil
 	}
@@ -91,16 +91,16 @@ func (all *indexes) fill(x *index, view execution.View, t *opened, below []byte)
 	return nil
 }
 
-func (x *index) entryOf(k []byte, r *relation.Row) (e entry, err error) {
-	e = entry{key: k, tuple: r.Tuple, data: r.Data, by: make([]lang.Value, len(x.columns))}
+func (x *index) entryOf(k []byte, r *relation.Row) (e indexEntry, err error) {
+	e = indexEntry{key: k, tuple: r.Tuple, data: r.Data, by: make([]lang.Value, len(x.columns))}
 	for i := 0; i < len(e.by) && err == nil; i++ {
-		e.by[i], err = readable(r, x.columns[i].Column)
+		e.by[i], err = indexableValue(r, x.columns[i].Column)
 	}
 	return e, err
 }
 
 // compare is the order of the index.
-func (x *index) compare(a, b entry) int {
+func (x *index) compare(a, b indexEntry) int {
 	for i := range x.columns {
 		if c := x.compareAt(i, a.by[i], b.by[i]); c != 0 {
 			return c
@@ -116,10 +116,10 @@ func (x *index) compareAt(column int, a, b lang.Value) int {
 	return lang.Compare(a, b)
 }
 
-func byKey(a, b entry) int { return bytes.Compare(a.key, b.key) }
+func byKey(a, b indexEntry) int { return bytes.Compare(a.key, b.key) }
 
 // find returns entries among which are all that a search of the index's form finds.
-func (x *index) find(s lang.Search) []entry {
+func (x *index) find(s lang.Search) []indexEntry {
 	found, column := x.entries, 0
 	for _, c := range s.Where {
 		if !isRange(c) {
@@ -135,7 +135,7 @@ func (x *index) find(s lang.Search) []entry {
 }
 
 // narrow returns the entries that are on the right side of a condition. They are sorted by its column.
-func (x *index) narrow(entries []entry, column int, c lang.Condition) []entry {
+func (x *index) narrow(entries []indexEntry, column int, c lang.Condition) []indexEntry {
 	from := sort.Search(len(entries), func(i int) bool { return x.compareAt(column, entries[i].by[column], c.Value) >= 0 })
 	to := sort.Search(len(entries), func(i int) bool { return x.compareAt(column, entries[i].by[column], c.Value) > 0 })
 	if c.Relation == lang.Equal {

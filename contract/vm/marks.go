@@ -7,23 +7,23 @@ import (
 )
 
 // mark is how much a call had done at a point that it can go back to.
-type mark struct{ changes, events, told int }
+type mark struct{ changes, events, eventBytes int }
 
 // stepsHeld is what it costs to hold a changed row to its rules before the call is over.
 const stepsHeld = 5
 
 // Mark implements lang.Ledger.
-func (w *work) Mark() lang.Mark {
-	w.marks = append(w.marks, mark{len(w.changes.log), len(w.events), w.told})
+func (w *callState) Mark() lang.Mark {
+	w.marks = append(w.marks, mark{len(w.changes.log), len(w.events), w.eventBytes})
 	return lang.Mark(len(w.marks) - 1)
 }
 
-// Keep implements lang.Ledger. Rules such as UNIQUE are about several rows, so all that the call has
-// changed is looked at. A rule that it had broken before the mark may still be mended, and is left to the end
-// of the call.
-func (w *work) Keep(m lang.Mark) (steps int, err error) {
+// Keep implements lang.Ledger. Rules such as UNIQUE are about several rows, so all that the call has changed
+// is looked at. A rule that it had broken before the mark may still be satisfied later, and is left to the
+// end of the call.
+func (w *callState) Keep(m lang.Mark) (steps int, err error) {
 	if since := w.marks[m].changes; since < len(w.changes.log) {
-		if steps, err = w.holdSince(since); err != nil {
+		if steps, err = w.enforceRulesSince(since); err != nil {
 			return steps, err
 		}
 	}
@@ -31,10 +31,10 @@ func (w *work) Keep(m lang.Mark) (steps int, err error) {
 	return steps, nil
 }
 
-// holdSince refuses the changes behind the first ones if they break a rule.
-func (w *work) holdSince(since int) (steps int, err error) {
+// enforceRulesSince refuses the changes after a position in the undo log, if they violate a rule.
+func (w *callState) enforceRulesSince(since int) (steps int, err error) {
 	steps = stepsHeld * len(w.changes.order)
-	broken, err := w.broken(w.changes.order)
+	broken, err := w.firstViolation(w.changes.order)
 	if broken == nil || err != nil {
 		return steps, err
 	}
@@ -42,24 +42,24 @@ func (w *work) holdSince(since int) (steps int, err error) {
 	// Of two rows that do not go together, the rule may name the one that was changed before the mark.
 	if !w.changes.hasChanged(broken.Key, since) {
 		steps *= 2
-		if before, err := w.broken(w.changes.rowsAt(since)); before != nil || err != nil {
+		if before, err := w.firstViolation(w.changes.rowsAt(since)); before != nil || err != nil {
 			return steps, err
 		}
 	}
 	return steps, &lang.Refusal{Words: broken.Words}
 }
 
-// broken returns the first rule that changed rows break, nil for none.
-func (w *work) broken(rows []*workRow) (*rule.Broken, error) {
+// firstViolation returns the first rule that changed rows break, nil for none.
+func (w *callState) firstViolation(rows []*stagedRow) (*rule.Broken, error) {
 	var out execution.Outcome
 	addEffects(&out, rows)
-	return w.rt.book.Hold(w.view, &out, rule.Anyone)
+	return w.rt.enforcer.Hold(w.view, &out, rule.Anyone)
 }
 
 // Revert implements lang.Ledger.
-func (w *work) Revert(m lang.Mark) {
+func (w *callState) Revert(m lang.Mark) {
 	at := w.marks[m]
 	w.changes.revert(at.changes)
-	w.events, w.told, w.marks = w.events[:at.events], at.told, w.marks[:m]
-	w.tracer.reverted(&w.stack)
+	w.events, w.eventBytes, w.marks = w.events[:at.events], at.eventBytes, w.marks[:m]
+	w.tracer.traceRevert(&w.callStack)
 }

@@ -9,13 +9,13 @@ import (
 	"aergo/table/execution"
 )
 
-var _ wasm.Ledger = (*work)(nil)
+var _ wasm.Ledger = (*callState)(nil)
 
 // Session implements wasm.Ledger.
-func (w *work) Session() *wasm.Session { return &w.session }
+func (w *callState) Session() *wasm.Session { return &w.session }
 
 // Offers implements wasm.Ledger.
-func (w *work) Offers(name string) (*lang.Interface, error) {
+func (w *callState) Offers(name string) (*lang.Interface, error) {
 	c, err := w.rt.Find(w.view, name)
 	if c == nil {
 		return nil, err
@@ -24,12 +24,14 @@ func (w *work) Offers(name string) (*lang.Interface, error) {
 }
 
 // Emitted implements wasm.Ledger.
-func (w *work) Emitted(since lang.Mark) []execution.Event { return w.events[w.marks[since].events:] }
+func (w *callState) Emitted(since lang.Mark) []execution.Event {
+	return w.events[w.marks[since].events:]
+}
 
 // First implements wasm.Ledger.
-func (w *work) First(of *lang.Table, from, to string, last bool) (_ lang.Row, passed int, err error) {
+func (w *callState) First(of *lang.Table, from, to string, last bool) (_ lang.Row, passed int, err error) {
 	t := w.tables[of]
-	s := span{key.Append(key.TablePrefix(t.Name), key.Text(from)), key.Append(key.TablePrefix(t.Name), key.Text(to)), last}
+	s := keyRange{key.Append(key.TablePrefix(t.Name), key.Text(from)), key.Append(key.TablePrefix(t.Name), key.Text(to)), last}
 	if from >= to {
 		return nil, 0, nil
 	}
@@ -53,7 +55,7 @@ func (w *work) First(of *lang.Table, from, to string, last bool) (_ lang.Row, pa
 	if last {
 		walk, start = w.changes.rows.Descend, s.to
 	}
-	walk(string(start), func(_ string, own *workRow) bool {
+	walk(string(start), func(_ string, own *stagedRow) bool {
 		switch {
 		case !s.has(own.key):
 			return last && bytes.Equal(own.key, s.to)
@@ -75,15 +77,17 @@ func (w *work) First(of *lang.Table, from, to string, last bool) (_ lang.Row, pa
 	return w.row(t, tuple, data), passed, err
 }
 
-// span is the state keys from one on and below another, in one direction.
-type span struct {
+// keyRange is the state keys from one on and below another, in one direction.
+type keyRange struct {
 	from, to     []byte
 	isDescending bool
 }
 
-func (s span) has(k []byte) bool { return bytes.Compare(k, s.from) >= 0 && bytes.Compare(k, s.to) < 0 }
+func (s keyRange) has(k []byte) bool {
+	return bytes.Compare(k, s.from) >= 0 && bytes.Compare(k, s.to) < 0
+}
 
-func (s span) isBefore(a, b []byte) bool {
+func (s keyRange) isBefore(a, b []byte) bool {
 	if s.isDescending {
 		a, b = b, a
 	}
@@ -92,7 +96,7 @@ func (s span) isBefore(a, b []byte) bool {
 
 // each calls fn for the rows of a view in the span, until it returns false. It reads the prefix that both
 // ends have, so that the call waits for no other one which changes rows outside of that.
-func (s span) each(view execution.View, fn func(k, row []byte) bool) error {
+func (s keyRange) each(view execution.View, fn func(k, row []byte) bool) error {
 	common := 0
 	for s.from[common] == s.to[common] && common+1 < len(s.from) {
 		common++

@@ -41,11 +41,11 @@ func TestAModuleIsReadOnlyForWhoeverSendsIt(t *testing.T) {
 	}
 
 	sent := row(KindProgram, "a")
-	if !rt.isSound(nil, sent) || !rt.isSound(sent, row(KindProgram, "b")) || rt.isSound(row("other", "a"), sent) {
+	if !rt.stillCompiles(nil, sent) || !rt.stillCompiles(sent, row(KindProgram, "b")) || rt.stillCompiles(row("other", "a"), sent) {
 		t.Error("a module is sound if it is sent or stays one, and not if another row is called so")
 	}
 	source[0].Enc = value.AppendText(nil, "another checksum")
-	if rt.isSound(sent, row(KindProgram, "a")) {
+	if rt.stillCompiles(sent, row(KindProgram, "a")) {
 		t.Error("a module gets another checksum")
 	}
 	if reads.count != 1 {

@@ -15,14 +15,14 @@ import (
 type Reach struct {
 	Writes []string // the tables whose rows they may change, ascending
 	Tells  bool     // they may emit events
-	// IsOpen says that they also call what only running them tells, which may do more.
+	// IsOpen says that they also call contracts that are known only at run time, and which may do more.
 	IsOpen bool
 	// MayAnswer says that the function may be run for its answer alone: calls of the first language are
 	// always recorded.
 	MayAnswer bool
 }
 
-// OnlyAnswers says whether a call of this reach, which has come to an outcome, is a question that needs no
+// OnlyAnswers reports whether a call of this reach, which has come to an outcome, is a question that needs no
 // block.
 func (r Reach) OnlyAnswers(out *execution.Outcome) bool {
 	return r.MayAnswer && !r.Tells && len(r.Writes)+len(out.Effects)+len(out.Events) == 0
@@ -33,7 +33,7 @@ func (rt *Runtime) Reach(view execution.Reader, call *Call) (Reach, error) {
 	var r Reach
 	all := []lang.Outside{{Contract: call.Contract, Function: call.Function}}
 	for i := 0; i < len(all); i++ {
-		c, f, err := rt.function(view, all[i].Contract, all[i].Function)
+		c, f, err := rt.findFunction(view, all[i].Contract, all[i].Function)
 		if errors.As(err, new(*lang.Refusal)) {
 			continue // it is refused for that
 		}
@@ -42,7 +42,7 @@ func (rt *Runtime) Reach(view execution.Reader, call *Call) (Reach, error) {
 		}
 
 		if i == 0 {
-			r.MayAnswer = !c.isFirst() && !f.Upgrade
+			r.MayAnswer = !c.isFirstLanguage() && !f.Upgrade
 		}
 		r.Writes, r.Tells, r.IsOpen = append(r.Writes, f.Writes...), r.Tells || f.Tells, r.IsOpen || f.CallsAny
 		for _, next := range f.Calls {
@@ -56,8 +56,8 @@ func (rt *Runtime) Reach(view execution.Reader, call *Call) (Reach, error) {
 	return r, nil
 }
 
-// Written returns the tables whose rows the functions of any contract may change, in any order and perhaps
-// repeatedly.
+// WrittenTables returns the tables whose rows the functions of any contract may change, in any order and
+// perhaps repeatedly.
 func (rt *Runtime) Written(view execution.View) (tables []string, err error) {
 	if tables, err = rt.BuiltinTables(view); err != nil {
 		return nil, err

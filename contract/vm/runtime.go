@@ -19,26 +19,26 @@ import (
 // Runtime runs all transactions of a block of edition 1 or later. It is safe for concurrent use.
 type Runtime struct {
 	*table.Runtime
-	book      rule.Book
+	enforcer  rule.Book
 	languages languages.Register
 	builtins  []languages.Builtin
-	compiled  cache
+	compiled  contractCache
 	// made has the built-in contracts, as *Contract by name. None is ever dropped or replaced: Ethereum's
 	// knows which of its runs wait, and a call back that found another one would have another outcome.
 	made sync.Map
 }
 
 // New returns a runtime by the rules of the newest edition.
-func New() *Runtime { return over(table.NewRuntime()) }
+func New() *Runtime { return newRuntime(table.NewRuntime()) }
 
 // Of returns a runtime by the rules of an edition, 1 or later.
-func Of(edition uint64) *Runtime { return over(table.RuntimeOf(edition)) }
+func Of(edition uint64) *Runtime { return newRuntime(table.RuntimeOf(edition)) }
 
-func over(tables *table.Runtime) *Runtime {
+func newRuntime(tables *table.Runtime) *Runtime {
 	edition := tables.Edition()
 	return &Runtime{
 		Runtime: tables, languages: languages.Of(edition), builtins: languages.Builtins(edition),
-		book: rule.Book{AllowsMixed: editions.Of(edition).MixedTransactions},
+		enforcer: rule.Book{AllowsMixed: editions.Of(edition).MixedTransactions},
 	}
 }
 
@@ -53,14 +53,14 @@ func (rt *Runtime) Run(tx *object.Transaction, dict any, view execution.View, m 
 			out.Exclude(*m.Ruling.Exclusion)
 			return nil
 		}
-		w := rt.newWork(view, nil)
+		w := rt.newCallState(view, nil)
 		w.isMoved = m != nil && m.IsMoved
 		return w.decide(tx, dict, out)
 	}
 	if err := rt.Runtime.Run(tx, dict, view, m, out); err != nil || len(out.Effects) == 0 {
 		return err
 	}
-	if why, err := rt.closed(view, out.Effects); err != nil || why != nil {
+	if why, err := rt.checkClosed(view, out.Effects); err != nil || why != nil {
 		if why != nil {
 			out.Exclude(*why)
 		}
@@ -69,45 +69,45 @@ func (rt *Runtime) Run(tx *object.Transaction, dict any, view execution.View, m 
 	if !out.Ruled {
 		return nil
 	}
-	broken, err := rt.hold(view, m, out)
+	broken, err := rt.enforceRules(view, m, out)
 	if err == nil && broken != nil {
 		out.Exclude(object.Exclusion{Reason: object.ReasonRule, Op: broken.Op, Key: broken.Key, Field: broken.Field, Found: []byte(broken.Words)})
 	}
 	return err
 }
 
-// Trace decides a call as Run does, and tells each of its steps, unless tell is nil.
-func (rt *Runtime) Trace(tx *object.Transaction, dict any, view execution.View, out *execution.Outcome, tell func(Step)) error {
-	if tell == nil {
-		return rt.newWork(view, nil).decide(tx, dict, out)
+// Trace decides a call as Run does, and passes each of its steps to emit, unless that is nil.
+func (rt *Runtime) Trace(tx *object.Transaction, dict any, view execution.View, out *execution.Outcome, emit func(Step)) error {
+	if emit == nil {
+		return rt.newCallState(view, nil).decide(tx, dict, out)
 	}
-	return rt.newWork(view, &tracer{tell}).decide(tx, dict, out)
+	return rt.newCallState(view, &tracer{emit}).decide(tx, dict, out)
 }
 
 // decide decides a call.
-func (w *work) decide(tx *object.Transaction, dict any, out *execution.Outcome) error {
+func (w *callState) decide(tx *object.Transaction, dict any, out *execution.Outcome) error {
 	out.Reset()
 	c, err := ReadCall(tx, dict)
 	if err != nil {
 		out.Exclude(object.Exclusion{Reason: object.ReasonMalformed})
 		return nil //nolint:nilerr // that is its verdict
 	}
-	err = w.call(c, w.rt.limit(tx, w.view), out)
+	err = w.call(c, w.rt.stepLimit(tx, w.view), out)
 	if refused := new(lang.Refusal); errors.As(err, &refused) {
-		out.Exclude(object.Exclusion{Reason: object.ReasonContract, Found: []byte(words(c, refused.Words))})
+		out.Exclude(object.Exclusion{Reason: object.ReasonContract, Found: []byte(refusalText(c, refused.Words))})
 		out.Place = execution.Place{Contract: cmp.Or(refused.Contract, c.Contract), Line: refused.Line}
 		return nil
 	}
 	return err
 }
 
-// words returns why a call does nothing, as far as an exclusion has room for it.
-func words(c *Call, why string) string {
-	return cut(c.Contract + "." + c.Function + ": " + why)
+// refusalText returns the reason why a call was refused, truncated to fit into an exclusion.
+func refusalText(c *Call, why string) string {
+	return truncateReason(c.Contract + "." + c.Function + ": " + why)
 }
 
-// cut bounds words to what an exclusion takes.
-func cut(s string) string {
+// truncateReason bounds words to what an exclusion takes.
+func truncateReason(s string) string {
 	if len(s) > object.MaxReasonBytes {
 		s = strings.ToValidUTF8(s[:object.MaxReasonBytes-3], "") + "..."
 	}
@@ -122,8 +122,8 @@ const (
 )
 
 // call runs the call of a transaction in at most so many steps.
-func (w *work) call(call *Call, limit int, out *execution.Outcome) error {
-	c, f, err := w.rt.function(w.view, call.Contract, call.Function)
+func (w *callState) call(call *Call, limit int, out *execution.Outcome) error {
+	c, f, err := w.rt.findFunction(w.view, call.Contract, call.Function)
 	if err != nil {
 		return err
 	}
@@ -141,7 +141,7 @@ func (w *work) call(call *Call, limit int, out *execution.Outcome) error {
 	if err != nil || c.HasRun(f) { // two branches have made the same upgrade
 		return err
 	}
-	if err := c.isReady(f); err != nil {
+	if err := c.checkUpgradeOrder(f); err != nil {
 		return err
 	}
 	if f.Upgrade {
@@ -149,7 +149,7 @@ func (w *work) call(call *Call, limit int, out *execution.Outcome) error {
 			return err
 		}
 	}
-	going, err := w.define(c, f, args)
+	going, err := w.createTables(c, f, args)
 	if err != nil {
 		return err
 	}
@@ -158,7 +158,7 @@ func (w *work) call(call *Call, limit int, out *execution.Outcome) error {
 	answer, steps, err := w.run(f, args, limit)
 	out.CostUnits, out.Timed = uint64(steps), isTimed || w.isTimed
 	if err == nil {
-		err = w.undefine(going)
+		err = w.dropTables(going)
 	}
 	if err != nil {
 		return err
@@ -167,7 +167,7 @@ func (w *work) call(call *Call, limit int, out *execution.Outcome) error {
 }
 
 // finish makes the outcome of a call that has run to its end, and holds it to the rules of tables.
-func (w *work) finish(answer lang.Value, out *execution.Outcome) (err error) {
+func (w *callState) finish(answer lang.Value, out *execution.Outcome) (err error) {
 	if answer.Kind() != lang.Null {
 		if out.Result, err = answer.Append(nil); err != nil {
 			return err
@@ -176,7 +176,7 @@ func (w *work) finish(answer lang.Value, out *execution.Outcome) (err error) {
 	out.Events = w.events
 	addEffects(out, w.changes.order)
 
-	broken, err := w.rt.book.Hold(w.view, out, rule.Anyone)
+	broken, err := w.rt.enforcer.Hold(w.view, out, rule.Anyone)
 	if err == nil && broken != nil {
 		out.Exclude(object.Exclusion{Reason: object.ReasonRule, Found: []byte(broken.Words)})
 	}

@@ -19,18 +19,18 @@ import (
 const scansBeforeIndex = 2
 
 // Rows implements lang.Ledger.
-func (w *work) Rows(of *lang.Table, s lang.Search, fn func(lang.Row) (bool, error)) error {
+func (w *callState) Rows(of *lang.Table, s lang.Search, fn func(lang.Row) (bool, error)) error {
 	t := w.tables[of]
 	tuple, ok, err := t.Tuple(s.Key)
 	if err != nil || !ok {
 		return err
 	}
-	below, fn := key.RowFromEncoded(t.Name, tuple), w.guarded(t, fn)
+	below, fn := key.RowFromEncoded(t.Name, tuple), w.withGuard(t, fn)
 
 	if len(s.Where)+len(s.Order) > 0 {
-		x := w.indexes.of(below, s)
+		x := w.indexes.get(below, s)
 		if x.asked++; x.asked > scansBeforeIndex || len(s.Order) > 0 {
-			return w.byIndex(t, below, x, s, fn)
+			return w.searchIndex(t, below, x, s, fn)
 		}
 	}
 	return w.scan(t, below, func(r *relation.Row) (bool, error) {
@@ -41,9 +41,9 @@ func (w *work) Rows(of *lang.Table, s lang.Search, fn func(lang.Row) (bool, erro
 	})
 }
 
-// readable returns the content of a column, and NULL for one that programs cannot look at: no index would
-// have it.
-func readable(r *relation.Row, column int) (lang.Value, error) {
+// indexableValue returns the content of a column, and NULL for one that programs cannot look at: no index
+// would have it.
+func indexableValue(r *relation.Row, column int) (lang.Value, error) {
 	v, err := r.Value(column)
 	if err != nil && errors.As(err, new(*lang.Refusal)) {
 		return lang.Value{}, nil
@@ -53,16 +53,16 @@ func readable(r *relation.Row, column int) (lang.Value, error) {
 
 func meetsAll(r *relation.Row, conditions []lang.Condition) (bool, error) {
 	for _, c := range conditions {
-		if v, err := readable(r, c.Column); err != nil || !c.IsMetBy(v) {
+		if v, err := indexableValue(r, c.Column); err != nil || !c.IsMetBy(v) {
 			return false, err
 		}
 	}
 	return true, nil
 }
 
-// byIndex calls fn for the rows that a search finds: those of an index of the view, with the call's own in
-// their places.
-func (w *work) byIndex(t *opened, below []byte, x *index, s lang.Search, fn func(lang.Row) (bool, error)) error {
+// searchIndex calls fn for the rows that a search finds: those of an index of the view, with the call's own
+// in their places.
+func (w *callState) searchIndex(t *openTable, below []byte, x *index, s lang.Search, fn func(lang.Row) (bool, error)) error {
 	if err := w.indexes.fill(x, w.view, t, below); err != nil {
 		return err
 	}
@@ -78,7 +78,7 @@ func (w *work) byIndex(t *opened, below []byte, x *index, s lang.Search, fn func
 	slices.SortFunc(own, compare)
 
 	for len(stored)+len(own) > 0 {
-		var e entry
+		var e indexEntry
 		if len(stored) == 0 || len(own) > 0 && compare(own[0], stored[0]) < 0 {
 			e, own = own[0], own[1:]
 		} else if e, stored = stored[0], stored[1:]; w.changes.has(e.key) {
@@ -101,15 +101,15 @@ func (w *work) byIndex(t *opened, below []byte, x *index, s lang.Search, fn func
 }
 
 // ownEntries returns the rows that the call has changed and a search finds, as an index would have them.
-func (w *work) ownEntries(t *opened, below []byte, x *index, s lang.Search) (own []entry, err error) {
-	for _, r := range w.changes.below(below) {
+func (w *callState) ownEntries(t *openTable, below []byte, x *index, s lang.Search) (own []indexEntry, err error) {
+	for _, r := range w.changes.withPrefix(below) {
 		if !r.exists {
 			continue
 		}
 		row := w.row(t, r.tuple, r.now)
 		meets, err := meetsAll(row, s.Where)
 		if err == nil && meets {
-			var e entry
+			var e indexEntry
 			e, err = x.entryOf(r.key, row)
 			own = append(own, e)
 		}
@@ -122,8 +122,8 @@ func (w *work) ownEntries(t *opened, below []byte, x *index, s lang.Search) (own
 
 // scan calls fn for the rows below a prefix, the call's own on top of those of the view, in the order of
 // keys.
-func (w *work) scan(t *opened, below []byte, fn func(*relation.Row) (bool, error)) error {
-	own := w.changes.below(below)
+func (w *callState) scan(t *openTable, below []byte, fn func(*relation.Row) (bool, error)) error {
+	own := w.changes.withPrefix(below)
 	// ownUntil gives the call's own rows that come before a key; nil is behind all.
 	ownUntil := func(k []byte) (bool, error) {
 		for len(own) > 0 && (k == nil || bytes.Compare(own[0].key, k) < 0) {

@@ -88,8 +88,8 @@ func schemaOf(t *lang.Table, contractName string) ([]byte, error) {
 	return table.AppendRow(nil, s.Fields())
 }
 
-// table is open for a table that has to be there.
-func (rt *Runtime) table(view execution.Reader, name string) (*opened, error) {
+// requireTable is like open, but fails if the table does not exist.
+func (rt *Runtime) requireTable(view execution.Reader, name string) (*openTable, error) {
 	t, err := rt.open(view, name)
 	if err == nil && t == nil {
 		err = fmt.Errorf("there is no table %s", name)
@@ -100,7 +100,7 @@ func (rt *Runtime) table(view execution.Reader, name string) (*opened, error) {
 // Seed returns the effects that put a row into a table, closed or not, with its defaults and held to its
 // rules.
 func (rt *Runtime) Seed(view execution.View, name string, columns []string, values []lang.Value) ([]execution.Effect, error) {
-	t, err := rt.table(view, name)
+	t, err := rt.requireTable(view, name)
 	if err != nil {
 		return nil, err
 	}
@@ -111,7 +111,7 @@ func (rt *Runtime) Seed(view execution.View, name string, columns []string, valu
 
 	var out execution.Outcome
 	out.Add(key.RowFromEncoded(name, tuple), execution.EffectPut).Row = data
-	broken, err := rt.book.Hold(view, &out, rule.Anyone)
+	broken, err := rt.enforcer.Hold(view, &out, rule.Anyone)
 	if err == nil && broken != nil {
 		err = errors.New(broken.Words)
 	}
@@ -120,7 +120,7 @@ func (rt *Runtime) Seed(view execution.View, name string, columns []string, valu
 
 // Select calls fn for each row of a table with its values in some columns.
 func (rt *Runtime) Select(view execution.View, name string, columns []string, fn func([]lang.Value)) error {
-	t, err := rt.table(view, name)
+	t, err := rt.requireTable(view, name)
 	if err != nil {
 		return err
 	}
@@ -144,7 +144,8 @@ func (rt *Runtime) Select(view execution.View, name string, columns []string, fn
 	})
 }
 
-// StandIn gives the runtime a contract in place of the built-in one of its name, before anything has run.
+// ReplaceBuiltin gives the runtime a contract in place of the built-in one of its name, before anything has
+// run.
 func (rt *Runtime) StandIn(b languages.Builtin) {
 	rt.builtins = append([]languages.Builtin{b}, rt.builtins...)
 }

@@ -13,9 +13,9 @@ const maxDepth = 16
 // CallsOpen is part of the words about a closed contract that calls an open one.
 const CallsOpen = "is closed, and calls only closed contracts"
 
-// stack is the contracts of a call that run, the outermost first. It decides who may call whom, for a call
-// that runs as for one that is foreseen.
-type stack struct {
+// callStack is the contracts of a call that run, the outermost first. It decides who may call whom, both when
+// a call runs and when it is predicted.
+type callStack struct {
 	rt       *Runtime
 	reader   execution.Reader
 	frames   []frame
@@ -28,18 +28,18 @@ type frame struct {
 	guard  string // the closed contract for whose sake all that this one calls has to be closed; empty for none
 }
 
-func (s *stack) top() *frame { return &s.frames[len(s.frames)-1] }
+func (s *callStack) top() *frame { return &s.frames[len(s.frames)-1] }
 
 // begin puts the contract that a transaction calls on the stack.
-func (s *stack) begin(c *Contract, caller string, call *Call) {
+func (s *callStack) begin(c *Contract, caller string, call *Call) {
 	s.frames = append(s.frames, frame{Contract: c, caller: lang.OfText(caller)})
 	s.signedAt = lang.OfInt(int64(call.TimeMillis))
 }
 
 // enter puts a contract on the stack that the topmost one calls, and returns the function, or refuses.
-func (s *stack) enter(caller lang.Value, contractName, name string) (*lang.Function, error) {
+func (s *callStack) enter(caller lang.Value, contractName, name string) (*lang.Function, error) {
 	isOwn := s.top().builtin != nil && caller.Text() == "contract:"+contractName // a built-in one calls it back
-	c, f, err := s.rt.functionFor(s.reader, contractName, name, isOwn)
+	c, f, err := s.rt.findFunctionFor(s.reader, contractName, name, isOwn)
 	if err != nil {
 		return nil, err
 	}
@@ -52,13 +52,13 @@ func (s *stack) enter(caller lang.Value, contractName, name string) (*lang.Funct
 		return nil, lang.Refuse("%s.%s is an upgrade, which no contract calls", c.Name, f.Name)
 	case c.builtin != nil && c.builtin.MayDefine(f):
 		return nil, lang.Refuse("%s.%s makes tables, so that no contract calls it", c.Name, f.Name)
-	case isRunning && !c.isFirst() && !f.Reentrant:
+	case isRunning && !c.isFirstLanguage() && !f.Reentrant:
 		return nil, lang.Refuse("contract %s is running already, and %s is not REENTRANT", c.Name, f.Name)
 	}
-	if err := c.isReady(f); err != nil {
+	if err := c.checkUpgradeOrder(f); err != nil {
 		return nil, err
 	}
-	guard, err := s.guard(c)
+	guard, err := s.checkClosedCaller(c)
 	if err != nil {
 		return nil, err
 	}
@@ -67,12 +67,12 @@ func (s *stack) enter(caller lang.Value, contractName, name string) (*lang.Funct
 	return f, nil
 }
 
-// guard refuses a call from a closed contract to an open one: through it, any writer could change what
-// arrives in closed tables. It returns the name of that closed one.
-func (s *stack) guard(called *Contract) (string, error) {
+// checkClosedCaller refuses a call from a closed contract to an open one: through it, any writer could change
+// what arrives in closed tables. It returns the name of that closed one.
+func (s *callStack) checkClosedCaller(called *Contract) (string, error) {
 	from := s.top()
 	guard := from.guard
-	if guard == "" && !from.isFirst() && from.builtin == nil { // which calls for others, as a transaction does
+	if guard == "" && !from.isFirstLanguage() && from.builtin == nil { // which calls for others, as a transaction does
 		closed, err := s.rt.IsClosed(s.reader, from.Contract)
 		if err != nil || !closed {
 			return "", err
@@ -91,18 +91,18 @@ func (s *stack) guard(called *Contract) (string, error) {
 }
 
 // leave takes the topmost contract off.
-func (s *stack) leave() { s.frames = s.frames[:len(s.frames)-1] }
+func (s *callStack) leave() { s.frames = s.frames[:len(s.frames)-1] }
 
 // invocation returns how the topmost contract is to run a function.
-func (s *stack) invocation(f *lang.Function, args []lang.Value, steps int) lang.Invocation {
+func (s *callStack) invocation(f *lang.Function, args []lang.Value, steps int) lang.Invocation {
 	return lang.Invocation{Function: f, Args: args, Steps: steps, Depth: len(s.frames) - 1, Edition: s.rt.Edition()}
 }
 
 // Self implements lang.Ledger. No identity has such a name.
-func (s *stack) Self() lang.Value { return lang.OfText("contract:" + s.top().Name) }
+func (s *callStack) Self() lang.Value { return lang.OfText("contract:" + s.top().Name) }
 
 // Caller implements lang.Ledger.
-func (s *stack) Caller() (lang.Value, error) { return s.top().caller, nil }
+func (s *callStack) Caller() (lang.Value, error) { return s.top().caller, nil }
 
 // SignedAt implements lang.Ledger.
-func (s *stack) SignedAt() lang.Value { return s.signedAt }
+func (s *callStack) SignedAt() lang.Value { return s.signedAt }

@@ -34,27 +34,27 @@ type Step struct {
 	Text     string // for people: the function, row or event with its values, the answer, or the words
 }
 
-// tracer tells somebody the steps of a call. The nil tracer tells nobody.
-type tracer struct{ tell func(Step) }
+// tracer passes the steps of a call to a callback. A nil tracer does nothing.
+type tracer struct{ onStep func(Step) }
 
-func (t *tracer) step(s *stack, step Step) {
+func (t *tracer) emit(s *callStack, step Step) {
 	step.Depth, step.Contract = len(s.frames)-1, s.top().Name
-	t.tell(step)
+	t.onStep(step)
 }
 
-func (t *tracer) called(s *stack, f *lang.Function, args []lang.Value) {
+func (t *tracer) traceCall(s *callStack, f *lang.Function, args []lang.Value) {
 	if t != nil {
-		t.step(s, Step{Kind: StepCall, Text: written(f.Name, args)})
+		t.emit(s, Step{Kind: StepCall, Text: formatCall(f.Name, args)})
 	}
 }
 
-func (t *tracer) reached(s *stack, line, steps int) {
+func (t *tracer) traceLine(s *callStack, line, steps int) {
 	if t != nil {
-		t.step(s, Step{Kind: StepLine, Line: line, Steps: steps})
+		t.emit(s, Step{Kind: StepLine, Line: line, Steps: steps})
 	}
 }
 
-func (t *tracer) changed(s *stack, of *opened, r *workRow, now []byte) {
+func (t *tracer) traceChange(s *callStack, of *openTable, r *stagedRow, now []byte) {
 	if t == nil {
 		return
 	}
@@ -70,22 +70,22 @@ func (t *tracer) changed(s *stack, of *opened, r *workRow, now []byte) {
 	for _, c := range components {
 		step.Text += "/" + c.String()
 	}
-	t.step(s, step)
+	t.emit(s, step)
 }
 
-func (t *tracer) emitted(s *stack, event string, args []lang.Value) {
+func (t *tracer) traceEvent(s *callStack, event string, args []lang.Value) {
 	if t != nil {
-		t.step(s, Step{Kind: StepEmit, Text: written(event, args)})
+		t.emit(s, Step{Kind: StepEmit, Text: formatCall(event, args)})
 	}
 }
 
-func (t *tracer) reverted(s *stack) {
+func (t *tracer) traceRevert(s *callStack) {
 	if t != nil {
-		t.step(s, Step{Kind: StepUndo})
+		t.emit(s, Step{Kind: StepUndo})
 	}
 }
 
-func (t *tracer) ended(s *stack, answer lang.Value, steps int, err error) {
+func (t *tracer) traceReturn(s *callStack, answer lang.Value, steps int, err error) {
 	if t == nil {
 		return
 	}
@@ -93,14 +93,14 @@ func (t *tracer) ended(s *stack, answer lang.Value, steps int, err error) {
 	var refused *lang.Refusal
 	switch {
 	case err == nil:
-		t.step(s, Step{Kind: StepReturn, Steps: steps, Text: answer.String()})
+		t.emit(s, Step{Kind: StepReturn, Steps: steps, Text: answer.String()})
 	case errors.As(err, &refused):
-		t.step(s, Step{Kind: StepRefuse, Steps: steps, Text: refused.Words})
+		t.emit(s, Step{Kind: StepRefuse, Steps: steps, Text: refused.Words})
 	}
 }
 
-// written returns a function or an event with its values, as a program writes it.
-func written(name string, args []lang.Value) string {
+// formatCall returns a function or an event with its values, as a program writes it.
+func formatCall(name string, args []lang.Value) string {
 	texts := make([]string, len(args))
 	for i, v := range args {
 		texts[i] = v.String()

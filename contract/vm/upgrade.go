@@ -31,8 +31,8 @@ func (c *Contract) upgrades() (names []string) {
 	return names
 }
 
-// noteOf returns what the contract's row lists when an upgrade function has run.
-func noteOf(f *lang.Function) string {
+// upgradeMarker returns what the contract's row lists when an upgrade function has run.
+func upgradeMarker(f *lang.Function) string {
 	if f.Version == "" {
 		return f.Name
 	}
@@ -48,17 +48,17 @@ func (c *Contract) upgradesAfter(ran *lang.Function) []string {
 	}
 	for _, f := range c.Functions {
 		if f.Version != "" {
-			notes = append(slices.DeleteFunc(notes, func(note string) bool { return strings.HasPrefix(note, f.Name+"@") }), noteOf(f))
+			notes = append(slices.DeleteFunc(notes, func(note string) bool { return strings.HasPrefix(note, f.Name+"@") }), upgradeMarker(f))
 		}
 	}
 	return notes
 }
 
-// HasRun says whether a function of the contract is one of an upgrade that is over.
+// HasRun reports whether a function of the contract is one of an upgrade that is over.
 func (c *Contract) HasRun(f *lang.Function) bool { return f.Upgrade && !slices.Contains(c.Waits, f) }
 
-// isReady refuses all functions but the next one of an upgrade that is under way.
-func (c *Contract) isReady(f *lang.Function) error {
+// checkUpgradeOrder refuses all functions but the next one of an upgrade that is under way.
+func (c *Contract) checkUpgradeOrder(f *lang.Function) error {
 	if len(c.Waits) == 0 || c.Waits[0] == f {
 		return nil
 	}
@@ -67,7 +67,7 @@ func (c *Contract) isReady(f *lang.Function) error {
 
 // upgrade refuses a caller who may not upgrade a contract, and else notes in its row that the function has
 // run.
-func (w *work) upgrade(c *Contract, f *lang.Function) error {
+func (w *callState) upgrade(c *Contract, f *lang.Function) error {
 	closed, err := w.rt.IsClosed(w.view, c)
 	if err != nil {
 		return err
@@ -86,6 +86,6 @@ func (w *work) upgrade(c *Contract, f *lang.Function) error {
 	if err != nil {
 		return err
 	}
-	w.changes.set(&workRow{key: k, before: c.row, existed: true}, row)
+	w.changes.set(&stagedRow{key: k, before: c.row, existed: true}, row)
 	return nil
 }

@@ -139,7 +139,7 @@ func (w *world) refuses(words, name string, args ...lang.Value) {
 	}
 }
 
-// native is a language whose programs are functions in Go, by their sources. It cannot foresee.
+// native is a language whose programs are functions in Go, by their sources. It cannot predict accesses.
 type native map[string]*nativeProgram
 
 const nativeNumber = 99

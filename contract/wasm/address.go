@@ -14,7 +14,7 @@ const (
 	strangerPrefix = "key:"
 	strangerBytes  = 32
 
-	maxCanonicalBytes = 64  // the room that cosmwasm-std gives one
+	maxCanonicalBytes = 64  // the capacity that cosmwasm-std allocates for one
 	maxAddressBytes   = 256 // that a module may ask about
 )
 
@@ -40,11 +40,11 @@ func humanize(canonical []byte) ([]byte, bool) {
 	return canonical, ok
 }
 
-// converting returns an import that converts an address, and puts it into its second region if it takes one.
-// It returns 0, or a region that says what is wrong.
-func converting(convert func([]byte) ([]byte, bool)) func(*instance, []uint64) (uint64, error) {
+// addressImport returns an import that converts an address, and puts it into its second region if it takes
+// one. It returns 0, or a region that says what is wrong.
+func addressImport(convert func([]byte) ([]byte, bool)) func(*instance, []uint64) (uint64, error) {
 	return func(in *instance, args []uint64) (uint64, error) {
-		from, err := in.take(args[0], maxAddressBytes, "an address")
+		from, err := in.readRegion(args[0], maxAddressBytes, "an address")
 		if err != nil {
 			return 0, err
 		}
@@ -52,10 +52,10 @@ func converting(convert func([]byte) ([]byte, bool)) func(*instance, []uint64) (
 		to, ok := convert(from)
 		switch {
 		case !ok:
-			return in.give([]byte(noAddress))
+			return in.allocateRegion([]byte(noAddress))
 		case len(args) == 1:
 			return 0, nil
 		}
-		return 0, in.fill(args[1], to)
+		return 0, in.writeRegion(args[1], to)
 	}
 }

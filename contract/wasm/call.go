@@ -107,7 +107,7 @@ func (c *call) run(f *lang.Function, args []lang.Value) (lang.Value, error) {
 	if f.Name == query {
 		err = c.enter(query, inputs, &data)
 	} else {
-		data, err = c.act(entryOf(f.Name), inputs...)
+		data, err = c.runAndDispatch(entryOf(f.Name), inputs...)
 	}
 	if data == nil || err != nil {
 		return lang.Value{}, err
@@ -136,7 +136,7 @@ func (c *call) inputs(function string, args []lang.Value) ([][]byte, error) {
 		info := encode(object{"sender": sender, "old_migrate_version": nil})
 		return [][]byte{message, info}[:len(c.module.Exports[migrate].Parameters)-1], nil
 	case pay:
-		if funds, err = c.collect(sender, args[1].Text()); err != nil {
+		if funds, err = c.collectCoins(sender, args[1].Text()); err != nil {
 			return nil, err
 		}
 	}
@@ -157,7 +157,7 @@ func (c *call) environment() []byte {
 // enter runs an entry point in a new instance, and reads what it has returned as ok into answer. It refuses
 // with the words of an error.
 func (c *call) enter(entry string, inputs [][]byte, answer any) error {
-	text, err := c.returned(entry, append([][]byte{c.environment()}, inputs...))
+	text, err := c.runEntryPoint(entry, append([][]byte{c.environment()}, inputs...))
 	if err == nil {
 		err = c.pay(stepsPerJSON * len(text))
 	}

@@ -26,9 +26,8 @@ func checkShape(m *meter.Module) error {
 // version is the export that says which interface a module has.
 const version = "interface_version_8"
 
-// capabilities are those that a module may require: what cosmwasm-check takes unless it is told others.
-// Libraries switch on some that the contract never uses, so messages of staking and IBC are refused when they
-// are sent.
+// capabilities are those that a module may require: what cosmwasm-check takes by default. Libraries switch on
+// some that the contract never uses, so messages of staking and IBC are refused when they are sent.
 var capabilities = []string{
 	"iterator", "staking", "stargate", "ibc2",
 	"cosmwasm_1_1", "cosmwasm_1_2", "cosmwasm_1_3", "cosmwasm_1_4", "cosmwasm_2_0", "cosmwasm_2_1", "cosmwasm_2_2",

@@ -39,9 +39,9 @@ func formatCoins(coins []coin) string {
 	return strings.Join(words, ",")
 }
 
-// collect takes coins from a sender who has allowed it, and returns them. So nobody claims funds without
+// collectCoins takes coins from a sender who has allowed it, and returns them. So nobody claims funds without
 // paying them.
-func (c *call) collect(sender, funds string) (coins []coin, err error) {
+func (c *call) collectCoins(sender, funds string) (coins []coin, err error) {
 	if err := c.pay(len(funds)); err != nil {
 		return nil, err
 	}
@@ -49,11 +49,12 @@ func (c *call) collect(sender, funds string) (coins []coin, err error) {
 		denom := strings.TrimLeft(word, digits)
 		coins = append(coins, coin{Denom: denom, Amount: word[:len(word)-len(denom)]})
 	}
-	return coins, c.move(coins, "transferFrom", sender, c.Self().Text())
+	return coins, c.transferCoins(coins, "transferFrom", sender, c.Self().Text())
 }
 
-// move calls a function of each coin's contract with some addresses and the amount. It has to answer TRUE.
-func (c *call) move(coins []coin, function string, addresses ...string) error {
+// transferCoins calls a function of each coin's contract with some addresses and the amount. It has to answer
+// TRUE.
+func (c *call) transferCoins(coins []coin, function string, addresses ...string) error {
 	for _, k := range coins {
 		amount, err := k.amount()
 		if err != nil {
@@ -70,9 +71,9 @@ func (c *call) move(coins []coin, function string, addresses ...string) error {
 	return nil
 }
 
-// count returns the answer to a query of the bank: a coin of as many tokens as a function of their contract
-// says.
-func (c *call) count(denom, function string, addresses ...string) ([]byte, error) {
+// queryCoin returns the answer to a query of the bank: a coin of as many tokens as a function of their
+// contract says.
+func (c *call) queryCoin(denom, function string, addresses ...string) ([]byte, error) {
 	answer, err := c.invoke(denom, function, textsOf(addresses)...)
 	if err != nil {
 		return nil, err

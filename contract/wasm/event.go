@@ -57,8 +57,8 @@ func (c *call) emitOne(name string, attributes []attribute) (err error) {
 	return c.Emit(name, values)
 }
 
-// eventsOf returns events of the ledger as a reply gets them. The values of other languages have their places
-// as keys, from 1.
+// eventsOf returns events of the ledger as a reply gets them. The values of other languages have their
+// indexes as keys, from 1.
 func eventsOf(emitted []execution.Event) []event {
 	all := make([]event, len(emitted))
 	for i, e := range emitted {
@@ -68,9 +68,9 @@ func eventsOf(emitted []execution.Event) []event {
 			all[i].Type = eventName + "-" + e.Name
 		}
 
-		for place, enc := range e.Values {
+		for pos, enc := range e.Values {
 			v, _ := lang.OfAny(enc) // it was such a value
-			a := attribute{strconv.Itoa(place + 1), v.Plain()}
+			a := attribute{strconv.Itoa(pos + 1), v.Plain()}
 			if pair := elementsOf(v); isModules && len(pair) == 2 && !strings.HasPrefix(pair[0].Text(), "_") {
 				a = attribute{pair[0].Plain(), pair[1].Plain()}
 			}

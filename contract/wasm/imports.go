@@ -8,8 +8,8 @@ import (
 	"aergo/contract/wasm/meter"
 )
 
-// imported is a function that modules may import.
-type imported struct {
+// hostFunction is a function that modules may import.
+type hostFunction struct {
 	pointers int        // or other numbers of 32 bits, that it takes
 	result   meter.Type // 0 for none
 	steps    int        // beside stepsImport
@@ -19,9 +19,9 @@ type imported struct {
 const queryChain = "query_chain"
 
 // importOf returns the function of a name, and false if CosmWasm has none.
-func importOf(name string) (imported, bool) {
+func importOf(name string) (hostFunction, bool) {
 	const i32, i64 = meter.I32, meter.I64
-	f, ok := map[string]imported{
+	f, ok := map[string]hostFunction{
 		"abort":    {1, 0, 0, (*instance).abort},
 		"debug":    {1, 0, 0, func(*instance, []uint64) (uint64, error) { return 0, nil }},
 		queryChain: {1, i32, stepsMessage, (*instance).queryChain},
@@ -34,14 +34,14 @@ func importOf(name string) (imported, bool) {
 		"db_next_key":   {1, i32, stepsSeek, (*instance).nextKey},
 		"db_next_value": {1, i32, stepsSeek, (*instance).nextValue},
 
-		"addr_validate":     {1, i32, 0, converting(canonicalize)},
-		"addr_canonicalize": {2, i32, 0, converting(canonicalize)},
-		"addr_humanize":     {2, i32, 0, converting(humanize)},
+		"addr_validate":     {1, i32, 0, addressImport(canonicalize)},
+		"addr_canonicalize": {2, i32, 0, addressImport(canonicalize)},
+		"addr_humanize":     {2, i32, 0, addressImport(humanize)},
 
-		"secp256k1_verify":         {3, i32, stepsCurve, verifying(verifyK1)},
-		"secp256r1_verify":         {3, i32, stepsCurve, verifying(verifyR1)},
-		"secp256k1_recover_pubkey": {3, i64, stepsCurve, recovering(recoverK1)},
-		"secp256r1_recover_pubkey": {3, i64, stepsCurve, recovering(recoverR1)},
+		"secp256k1_verify":         {3, i32, stepsCurve, verifyImport(verifyK1)},
+		"secp256r1_verify":         {3, i32, stepsCurve, verifyImport(verifyR1)},
+		"secp256k1_recover_pubkey": {3, i64, stepsCurve, recoverImport(recoverK1)},
+		"secp256r1_recover_pubkey": {3, i64, stepsCurve, recoverImport(recoverR1)},
 		"ed25519_verify":           {3, i32, 0, (*instance).verifyEd25519},
 		"ed25519_batch_verify":     {3, i32, 0, (*instance).verifyBatch},
 
@@ -59,8 +59,8 @@ func noBLS(*instance, []uint64) (uint64, error) {
 	return 0, lang.Refuse("BLS12-381 is not supported")
 }
 
-// resolve returns the functions that a module imports.
-func resolve(imports []meter.Import) (all []imported, err error) {
+// resolveImports returns the functions that a module imports.
+func resolveImports(imports []meter.Import) (all []hostFunction, err error) {
 	for _, i := range imports {
 		f, ok := importOf(i.Name)
 		if !ok || i.Module != "env" {
@@ -80,13 +80,13 @@ func resolve(imports []meter.Import) (all []imported, err error) {
 }
 
 // serve is the machine.Host of an instance.
-func (in *instance) serve(place int, stack []uint64) error {
-	f := &in.imports[place]
+func (in *instance) serve(pos int, stack []uint64) error {
+	f := &in.imports[pos]
 	if err := in.pay(stepsImport + f.steps); err != nil {
 		return err
 	}
 	if in.isAllocating && f.result != 0 { // which might allocate in turn, without end
-		return lang.Refuse("the module calls %s while it allocates", in.module.Imports[place].Name)
+		return lang.Refuse("the module calls %s while it allocates", in.module.Imports[pos].Name)
 	}
 
 	result, err := f.run(in, stack[:f.pointers])
@@ -96,7 +96,7 @@ func (in *instance) serve(place int, stack []uint64) error {
 
 // abort ends the call with the words of a panic.
 func (in *instance) abort(args []uint64) (uint64, error) {
-	words, err := in.take(args[0], maxResultBytes, "a panic")
+	words, err := in.readRegion(args[0], maxResultBytes, "a panic")
 	if err != nil {
 		return 0, err
 	}

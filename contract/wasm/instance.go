@@ -20,8 +20,8 @@ type instance struct {
 
 const regionBytes = 12
 
-// returned runs an entry point in a new instance, and returns what that has returned.
-func (c *call) returned(entry string, inputs [][]byte) ([]byte, error) {
+// runEntryPoint runs an entry point in a new instance, and returns what that has returned.
+func (c *call) runEntryPoint(entry string, inputs [][]byte) ([]byte, error) {
 	in := &instance{call: c, isQuery: entry == query}
 	var err error
 	if in.running, err = c.machine.Start(c.Session(), c.module, &c.fuel, in.serve); err != nil {
@@ -31,7 +31,7 @@ func (c *call) returned(entry string, inputs [][]byte) ([]byte, error) {
 
 	pointers := make([]uint64, len(inputs))
 	for i, input := range inputs {
-		if pointers[i], err = in.give(input); err != nil {
+		if pointers[i], err = in.allocateRegion(input); err != nil {
 			return nil, err
 		}
 	}
@@ -39,31 +39,31 @@ func (c *call) returned(entry string, inputs [][]byte) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	return in.take(results[0], maxResultBytes, "a result")
+	return in.readRegion(results[0], maxResultBytes, "a result")
 }
 
-// region returns the room that a region has, and where its length stands. Both are valid until the module
-// runs again.
-func (in *instance) region(pointer uint64) (room, length []byte, err error) {
+// region returns a region's buffer at its full capacity, and the bytes that hold its length. Both are valid
+// until the module runs again.
+func (in *instance) region(pointer uint64) (buffer, length []byte, err error) {
 	memory := in.running.Memory()
 	if pointer == 0 || pointer+regionBytes > uint64(len(memory)) {
-		return nil, nil, badRegion()
+		return nil, nil, errBadRegion()
 	}
 	offset, capacity := uint64(binary.LittleEndian.Uint32(memory[pointer:])), uint64(binary.LittleEndian.Uint32(memory[pointer+4:]))
 	length = memory[pointer+8 : pointer+regionBytes]
 	if offset+capacity > uint64(len(memory)) || uint64(binary.LittleEndian.Uint32(length)) > capacity {
-		return nil, nil, badRegion()
+		return nil, nil, errBadRegion()
 	}
 	return memory[offset : offset+capacity], length, nil
 }
 
-func badRegion() error {
+func errBadRegion() error {
 	return lang.Refuse("the module names a region that is not in its memory, or too small")
 }
 
-// take returns a copy of what a region holds, and refuses more than so many bytes.
-func (in *instance) take(pointer uint64, most int, what string) ([]byte, error) {
-	room, length, err := in.region(pointer)
+// readRegion returns a copy of what a region holds, and refuses more than so many bytes.
+func (in *instance) readRegion(pointer uint64, most int, what string) ([]byte, error) {
+	buffer, length, err := in.region(pointer)
 	if err != nil {
 		return nil, err
 	}
@@ -74,21 +74,21 @@ func (in *instance) take(pointer uint64, most int, what string) ([]byte, error) 
 	if err := in.pay(n / bytesPerStep); err != nil {
 		return nil, err
 	}
-	return bytes.Clone(room[:n]), nil
+	return bytes.Clone(buffer[:n]), nil
 }
 
-// fill puts bytes into a region.
-func (in *instance) fill(pointer uint64, data []byte) error {
-	room, length, err := in.region(pointer)
-	if err != nil || len(data) > len(room) {
-		return badRegion()
+// writeRegion puts bytes into a region.
+func (in *instance) writeRegion(pointer uint64, data []byte) error {
+	buffer, length, err := in.region(pointer)
+	if err != nil || len(data) > len(buffer) {
+		return errBadRegion()
 	}
-	binary.LittleEndian.PutUint32(length, uint32(copy(room, data)))
+	binary.LittleEndian.PutUint32(length, uint32(copy(buffer, data)))
 	return nil
 }
 
-// give returns a new region of the module with some bytes in it.
-func (in *instance) give(data []byte) (uint64, error) {
+// allocateRegion returns a new region of the module with some bytes in it.
+func (in *instance) allocateRegion(data []byte) (uint64, error) {
 	if err := in.pay(len(data) / bytesPerStep); err != nil {
 		return 0, err
 	}
@@ -97,7 +97,7 @@ func (in *instance) give(data []byte) (uint64, error) {
 	if in.isAllocating = false; err != nil {
 		return 0, err
 	}
-	return results[0], in.fill(results[0], data)
+	return results[0], in.writeRegion(results[0], data)
 }
 
 // Several byte strings are passed as sections: each is followed by its length, in 32 bits with the highest

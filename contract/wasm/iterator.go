@@ -21,7 +21,7 @@ func (in *instance) scan(args []uint64) (uint64, error) {
 		if pointer == 0 {
 			continue
 		}
-		key, err := in.take(pointer, maxKeyBytes, "a key")
+		key, err := in.readRegion(pointer, maxKeyBytes, "a key")
 		if err == nil {
 			it.bounds[i], err = in.keyOf(key)
 		}
@@ -33,13 +33,13 @@ func (in *instance) scan(args []uint64) (uint64, error) {
 	return uint64(len(in.iterators)), nil
 }
 
-// advance returns the next place of an iterator, which has no row at the end.
-func (in *instance) advance(number uint64) (at place, err error) {
+// advance returns the next slot of an iterator, which has no row at the end.
+func (in *instance) advance(number uint64) (at storageSlot, err error) {
 	if number == 0 || number > uint64(len(in.iterators)) {
 		return at, lang.Refuse("there is no iterator %d", number)
 	}
 	it := &in.iterators[number-1]
-	if at.table, err = in.open(in.program.Tables[0].Name); err != nil {
+	if at.table, err = in.openStore(in.program.Tables[0].Name); err != nil {
 		return at, err
 	}
 	var passed int
@@ -68,7 +68,7 @@ func (in *instance) next(args []uint64) (uint64, error) {
 	if err != nil {
 		return 0, err
 	}
-	return in.give(appendSection(appendSection(nil, unescape(at.key.Text())), value))
+	return in.allocateRegion(appendSection(appendSection(nil, unescape(at.key.Text())), value))
 }
 
 func (in *instance) nextKey(args []uint64) (uint64, error) {
@@ -76,7 +76,7 @@ func (in *instance) nextKey(args []uint64) (uint64, error) {
 	if at.row == nil || err != nil {
 		return 0, err
 	}
-	return in.give(unescape(at.key.Text()))
+	return in.allocateRegion(unescape(at.key.Text()))
 }
 
 func (in *instance) nextValue(args []uint64) (uint64, error) {
@@ -84,5 +84,5 @@ func (in *instance) nextValue(args []uint64) (uint64, error) {
 	if at.row == nil || err != nil {
 		return 0, err
 	}
-	return in.giveValue(at)
+	return in.allocateValue(at)
 }

@@ -1,10 +1,9 @@
-// Package wasm is the language of contracts that are WebAssembly modules with CosmWasm's interface. A
-// module's storage is a closed table, its messages and queries are calls of other contracts of any language,
-// and its coins are the tokens of such contracts. SPECIFICATION.md says what is accepted and what it costs;
-// that is fixed for ever.
+// Package wasm runs contracts that are WebAssembly modules with the CosmWasm interface. A module's storage is
+// a closed table, its messages and queries are calls to other contracts of any language, and its coins are
+// the tokens of such contracts. SPECIFICATION.md defines which modules are accepted and what they cost; both
+// are frozen.
 //
-// The package refuses to know WebAssembly's instructions, which are package meter's, and its engines, which
-// are package interp's.
+// Package meter validates and instruments the instructions, and package interp executes them.
 package wasm
 
 import (
@@ -30,7 +29,7 @@ const (
 // use.
 type Language struct{ Machine interp.Machine }
 
-// IsModule says whether a source is meant to be a module.
+// IsModule reports whether a source is meant to be a module.
 func IsModule(source string) bool { return strings.HasPrefix(source, meter.Magic) }
 
 // Recognizes implements lang.Language.
@@ -74,7 +73,7 @@ func (l *Language) Compile(source string) (lang.Program, error) {
 	}
 	p := &program{machine: &l.Machine, module: m}
 	if err == nil {
-		p.imports, err = resolve(m.Imports)
+		p.imports, err = resolveImports(m.Imports)
 	}
 	if err != nil {
 		return nil, &lang.Error{Message: "the module is not accepted: " + err.Error(), Help: helpBuild}

@@ -15,7 +15,7 @@ type response struct {
 	Data       []byte       `json:"data"`
 }
 
-// submessage is a message, with what its sender wants to hear of it.
+// submessage is a message, with the cases in which its sender wants a reply.
 type submessage struct {
 	ID       uint64  `json:"id"`
 	Message  request `json:"msg"`
@@ -27,9 +27,9 @@ type submessage struct {
 // maxReplies bounds how many replies wait for each other.
 const maxReplies = 32
 
-// act runs an entry point that may change something, emits its events and sends its messages. It returns its
-// data, or that of the last reply which has any.
-func (c *call) act(entry string, inputs ...[]byte) ([]byte, error) {
+// runAndDispatch runs an entry point that may change something, emits its events and sends its messages. It
+// returns its data, or that of the last reply which has any.
+func (c *call) runAndDispatch(entry string, inputs ...[]byte) ([]byte, error) {
 	var r response
 	if err := c.enter(entry, inputs, &r); err != nil {
 		return nil, err
@@ -64,14 +64,14 @@ func (c *call) dispatch(m *submessage) ([]byte, error) {
 	data, err := c.sendWithin(m)
 	emitted := c.Emitted(mark)
 	if err == nil {
-		err = c.keep(mark)
+		err = c.commitMark(mark)
 	} else {
 		c.Revert(mark)
 	}
 
 	switch refusal := refusalOf(err); {
 	case err == nil && m.ReplyOn != "error":
-		return c.reply(m, before, object{"ok": success(m.Message, data, eventsOf(emitted))})
+		return c.reply(m, before, object{"ok": successResult(m.Message, data, eventsOf(emitted))})
 	case refusal != nil && m.ReplyOn != "success":
 		if err := c.pay(refusal.ShownBytes / 8); err != nil {
 			return nil, err
@@ -81,8 +81,8 @@ func (c *call) dispatch(m *submessage) ([]byte, error) {
 	return nil, err
 }
 
-// keep ends a mark. What was done since is undone if it breaks a rule, or cannot be paid for.
-func (c *call) keep(mark lang.Mark) error {
+// commitMark ends a mark. What was done since is undone if it breaks a rule, or cannot be paid for.
+func (c *call) commitMark(mark lang.Mark) error {
 	steps, err := c.Keep(mark)
 	if err != nil {
 		c.Revert(mark)
@@ -93,25 +93,26 @@ func (c *call) keep(mark lang.Mark) error {
 	return err
 }
 
-// success returns what a reply is told of a message that has succeeded. The data of a contract are wrapped in
-// a message of Protocol Buffers, from which cw-utils takes them.
-func success(sent request, data []byte, events []event) object {
-	told := object{"events": events, "data": nil, "msg_responses": []object{}}
+// successResult returns the result that a reply receives for a message that has succeeded. The data of a
+// contract are wrapped in a message of Protocol Buffers, from which cw-utils takes them.
+func successResult(sent request, data []byte, events []event) object {
+	payload := object{"events": events, "data": nil, "msg_responses": []object{}}
 	if sent["wasm"] == nil {
-		return told
+		return payload
 	}
 
 	wrapped := []byte{}
 	if len(data) > 0 {
 		const firstFieldOfBytes = 0x0a
 		wrapped = append(binary.AppendUvarint([]byte{firstFieldOfBytes}, uint64(len(data))), data...)
-		told["data"] = wrapped
+		payload["data"] = wrapped
 	}
-	told["msg_responses"] = []object{{"type_url": "/cosmwasm.wasm.v1.MsgExecuteContractResponse", "value": wrapped}}
-	return told
+	payload["msg_responses"] = []object{{"type_url": "/cosmwasm.wasm.v1.MsgExecuteContractResponse", "value": wrapped}}
+	return payload
 }
 
-// reply tells the module what a message has come to, which was sent when so many steps were left.
+// reply passes the result of a message to the module. before is the number of steps that were left when the
+// message was sent.
 func (c *call) reply(m *submessage, before int, result object) ([]byte, error) {
 	if _, has := c.module.Exports[reply]; !has {
 		return nil, lang.Refuse("a message asks for a reply, and the module does not export one")
@@ -122,11 +123,11 @@ func (c *call) reply(m *submessage, before int, result object) ([]byte, error) {
 	c.replies++
 	defer func() { c.replies-- }()
 
-	told := object{"id": m.ID, "gas_used": before - c.stepsLeft(), "result": result}
+	payload := object{"id": m.ID, "gas_used": before - c.stepsLeft(), "result": result}
 	if len(m.Payload) > 0 {
-		told["payload"] = m.Payload
+		payload["payload"] = m.Payload
 	}
-	return c.act(reply, encode(told))
+	return c.runAndDispatch(reply, encode(payload))
 }
 
 // sendWithin sends a message within its gas limit. To pass that is a refusal of the message, and costs the
@@ -139,7 +140,7 @@ func (c *call) sendWithin(m *submessage) ([]byte, error) {
 	spared := c.fuel - int64(*m.GasLimit)*StepFuel
 	c.fuel -= spared
 	data, err := c.send(m.Message)
-	if c.fuel < 0 && isVerdict(err) {
+	if c.fuel < 0 && isDeterministic(err) {
 		c.fuel, err = 0, lang.Refuse("a message takes more than its gas limit of %d steps", *m.GasLimit)
 	}
 	c.fuel += spared
@@ -159,16 +160,16 @@ func (c *call) send(r request) ([]byte, error) {
 	case "wasm.execute":
 		return c.execute(f)
 	case "bank.send":
-		return nil, c.move(f.Amount, "transfer", f.Receiver)
+		return nil, c.transferCoins(f.Amount, "transfer", f.Receiver)
 	case "bank.burn":
-		return nil, c.move(f.Amount, "burn")
+		return nil, c.transferCoins(f.Amount, "burn")
 	}
 	return nil, lang.Refuse("a message of the kind %+.40q is not supported: only wasm.execute, bank.send and bank.burn are", kind)
 }
 
 // execute sends a message to a contract. Funds are allowed to one that takes them as a module does, and else
 // transferred.
-func (c *call) execute(f fields) ([]byte, error) {
+func (c *call) execute(f requestFields) ([]byte, error) {
 	to, err := c.contractAt(f.Contract)
 	switch {
 	case err != nil:
@@ -176,13 +177,13 @@ func (c *call) execute(f fields) ([]byte, error) {
 	case to.Interface == nil:
 		return nil, lang.Refuse("there is no contract at the address %+.80q", f.Contract)
 	case len(f.Funds) == 0 || !to.takesMessages(execute):
-		if err := c.move(f.Funds, "transfer", f.Contract); err != nil {
+		if err := c.transferCoins(f.Funds, "transfer", f.Contract); err != nil {
 			return nil, err
 		}
 		return c.deliver(to, execute, f.Message)
 	}
 
-	if err := c.move(f.Funds, "approve", f.Contract); err != nil {
+	if err := c.transferCoins(f.Funds, "approve", f.Contract); err != nil {
 		return nil, err
 	}
 	return c.dataOf(c.invoke(to.name, pay, valueOf(f.Message), lang.OfText(formatCoins(f.Funds))))

@@ -29,7 +29,7 @@ type program struct {
 	lang.Interface
 	machine *interp.Machine
 	module  *meter.Module
-	imports []imported // by their place in the module
+	imports []hostFunction // by their index in the module
 }
 
 // As implements lang.Named.

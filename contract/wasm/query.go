@@ -12,7 +12,7 @@ const maxQueryBytes = 64 << 10
 
 // queryChain answers a query of a module. Whatever the contract that is asked changes or emits is undone.
 func (in *instance) queryChain(args []uint64) (uint64, error) {
-	text, err := in.take(args[0], maxQueryBytes, "a query")
+	text, err := in.readRegion(args[0], maxQueryBytes, "a query")
 	if err == nil {
 		err = in.pay(stepsPerJSON * len(text))
 	}
@@ -21,7 +21,7 @@ func (in *instance) queryChain(args []uint64) (uint64, error) {
 	}
 
 	mark := in.Mark()
-	result, err := in.answer(text)
+	result, err := in.answerQuery(text)
 	in.Revert(mark)
 	if refusal := refusalOf(err); refusal != nil {
 		result, err = object{"ok": object{"error": refusal.Words}}, in.pay(refusal.ShownBytes/8)
@@ -29,17 +29,17 @@ func (in *instance) queryChain(args []uint64) (uint64, error) {
 	if err != nil {
 		return 0, err
 	}
-	return in.give(encode(result))
+	return in.allocateRegion(encode(result))
 }
 
-// answer returns the result of a query. An error inside the result comes from the chain; a refusal comes from
-// the contract that was asked.
-func (c *call) answer(text []byte) (result object, err error) {
+// answerQuery returns the result of a query. An error inside the result comes from the chain; a refusal comes
+// from the contract that was asked.
+func (c *call) answerQuery(text []byte) (result object, err error) {
 	var r request
 	isObject := json.Unmarshal(text, &r) == nil
 	kind, f := r.read()
 	if !isObject || kind == malformed {
-		return failed("invalid_request", object{"error": "it is not in CosmWasm's format", "request": text}), nil
+		return queryFailure("invalid_request", object{"error": "it is not in CosmWasm's format", "request": text}), nil
 	}
 
 	to, err := c.contractAt(f.Contract)
@@ -47,7 +47,7 @@ func (c *call) answer(text []byte) (result object, err error) {
 		return nil, err
 	}
 	if to.Interface == nil && strings.HasPrefix(kind, "wasm.") && f.Contract != "" {
-		return failed("no_such_contract", object{"addr": f.Contract}), nil
+		return queryFailure("no_such_contract", object{"addr": f.Contract}), nil
 	}
 
 	var data []byte
@@ -55,29 +55,29 @@ func (c *call) answer(text []byte) (result object, err error) {
 	case kind == "wasm.smart" && to.Interface != nil:
 		data, err = c.deliver(to, query, f.Message)
 	case kind == "wasm.raw" && to.Interface != nil:
-		data, err = c.stored(to, f.Key)
+		data, err = c.readRaw(to, f.Key)
 	case kind == "wasm.contract_info" && to.Interface != nil:
 		data = encode(object{"code_id": 0, "creator": "", "admin": nil, "pinned": false, "ibc_port": nil})
 	case kind == "bank.balance":
-		data, err = c.count(f.Denom, "balanceOf", f.Holder)
+		data, err = c.queryCoin(f.Denom, "balanceOf", f.Holder)
 	case kind == "bank.supply":
-		data, err = c.count(f.Denom, "totalSupply")
+		data, err = c.queryCoin(f.Denom, "totalSupply")
 	default:
-		return failed("unsupported_request", object{"kind": kind}), nil
+		return queryFailure("unsupported_request", object{"kind": kind}), nil
 	}
 	return object{"ok": object{"ok": append([]byte{}, data...)}}, err
 }
 
-// failed returns the result of a query that no contract has been asked.
-func failed(kind string, details object) object { return object{"error": object{kind: details}} }
+// queryFailure returns the result of a query that no contract has been asked.
+func queryFailure(kind string, details object) object { return object{"error": object{kind: details}} }
 
-// stored returns the value of a key in the storage of a contract, and nothing if there is none.
-func (c *call) stored(of other, key []byte) ([]byte, error) {
+// readRaw returns the value of a key in the storage of a contract, and nothing if there is none.
+func (c *call) readRaw(of peerContract, key []byte) ([]byte, error) {
 	name := storeOf(of.name).Name
 	if !slices.ContainsFunc(of.Tables, func(t *lang.Table) bool { return t.Name == name }) {
 		return nil, nil
 	}
-	at, err := c.find(name, key)
+	at, err := c.findSlot(name, key)
 	if at.row == nil || err != nil {
 		return nil, err
 	}

@@ -9,8 +9,8 @@ import (
 // fields.
 type request map[string]json.RawMessage
 
-// fields are those of all kinds of request that are served.
-type fields struct {
+// requestFields holds the fields of all supported kinds of request.
+type requestFields struct {
 	Contract string `json:"contract_addr"`
 	Message  []byte `json:"msg"`
 	Key      []byte `json:"key"`
@@ -27,8 +27,8 @@ const malformed = "malformed"
 // read returns the kind of a request, such as bank.send, or only its module if that has a form of its own.
 // Only those of wasm and bank have fields: all or none, since what package json leaves behind an error may
 // change with Go's version.
-func (r request) read() (kind string, f fields) {
-	module, text, ok := r.only()
+func (r request) read() (kind string, f requestFields) {
+	module, text, ok := r.singleMember()
 	if !ok || strings.Contains(module, ".") {
 		return malformed, f
 	}
@@ -37,18 +37,18 @@ func (r request) read() (kind string, f fields) {
 	if json.Unmarshal(text, &inner) != nil {
 		return module, f
 	}
-	name, text, ok := inner.only()
+	name, text, ok := inner.singleMember()
 	if !ok {
 		return module, f
 	}
 	if (module == "wasm" || module == "bank") && json.Unmarshal(text, &f) != nil {
-		return malformed, fields{}
+		return malformed, requestFields{}
 	}
 	return module + "." + name, f
 }
 
-// only returns the one member of a request, and false if it has none or several.
-func (r request) only() (name string, text json.RawMessage, ok bool) {
+// singleMember returns the one member of a request, and false if it has none or several.
+func (r request) singleMember() (name string, text json.RawMessage, ok bool) {
 	for name, text := range r {
 		if len(r) == 1 {
 			return name, text, true

@@ -42,24 +42,24 @@ const (
 // maxBatch bounds the signatures that are verified together.
 const maxBatch = 256
 
-// takeAll returns what the first regions hold, each of at most so many bytes.
-func (in *instance) takeAll(pointers []uint64, most ...int) (all [][]byte, err error) {
+// readRegions returns what the first regions hold, each of at most so many bytes.
+func (in *instance) readRegions(pointers []uint64, most ...int) (all [][]byte, err error) {
 	all = make([][]byte, len(most))
 	for i := 0; i < len(most) && err == nil; i++ {
-		all[i], err = in.take(pointers[i], most[i], "a message, a signature or a key")
+		all[i], err = in.readRegion(pointers[i], most[i], "a message, a signature or a key")
 	}
 	return all, err
 }
 
-func verdict(holds bool) uint64 {
+func verifyResult(holds bool) uint64 {
 	if holds {
 		return valid
 	}
 	return invalid
 }
 
-// formOf says what is wrong with the sizes of a hash and a signature of ECDSA, 0 if nothing is.
-func formOf(hash, signature []byte) uint64 {
+// checkSignatureSizes says what is wrong with the sizes of a hash and a signature of ECDSA, 0 if nothing is.
+func checkSignatureSizes(hash, signature []byte) uint64 {
 	switch {
 	case len(hash) != scalarBytes:
 		return badHash
@@ -69,15 +69,15 @@ func formOf(hash, signature []byte) uint64 {
 	return 0
 }
 
-// verifying returns the import that verifies ECDSA on a curve.
-func verifying(verify func(hash, signature, key []byte) uint64) func(*instance, []uint64) (uint64, error) {
+// verifyImport returns the import that verifies ECDSA on a curve.
+func verifyImport(verify func(hash, signature, key []byte) uint64) func(*instance, []uint64) (uint64, error) {
 	return func(in *instance, args []uint64) (uint64, error) {
-		all, err := in.takeAll(args, scalarBytes, signatureBytes, pointBytes)
+		all, err := in.readRegions(args, scalarBytes, signatureBytes, pointBytes)
 		if err != nil {
 			return 0, err
 		}
 		hash, signature, key := all[0], all[1], all[2]
-		if wrong := formOf(hash, signature); wrong != 0 {
+		if wrong := checkSignatureSizes(hash, signature); wrong != 0 {
 			return wrong, nil
 		}
 
@@ -88,15 +88,15 @@ func verifying(verify func(hash, signature, key []byte) uint64) func(*instance, 
 	}
 }
 
-// recovering returns the import that finds the key of a signature on a curve. It answers a region, or in the
-// upper half what is wrong.
-func recovering(find func(hash, signature []byte, parity byte) []byte) func(*instance, []uint64) (uint64, error) {
+// recoverImport returns the import that finds the key of a signature on a curve. It answers a region, or in
+// the upper half what is wrong.
+func recoverImport(find func(hash, signature []byte, parity byte) []byte) func(*instance, []uint64) (uint64, error) {
 	return func(in *instance, args []uint64) (uint64, error) {
-		all, err := in.takeAll(args, scalarBytes, signatureBytes)
+		all, err := in.readRegions(args, scalarBytes, signatureBytes)
 		if err != nil {
 			return 0, err
 		}
-		if wrong := formOf(all[0], all[1]); wrong != 0 {
+		if wrong := checkSignatureSizes(all[0], all[1]); wrong != 0 {
 			return wrong << 32, nil
 		}
 		if args[2] > 1 {
@@ -107,7 +107,7 @@ func recovering(find func(hash, signature []byte, parity byte) []byte) func(*ins
 		if key == nil {
 			return badNumbers << 32, nil
 		}
-		return in.give(key)
+		return in.allocateRegion(key)
 	}
 }
 
@@ -117,7 +117,7 @@ func verifyK1(hash, signature, key []byte) uint64 {
 	if err != nil || r.SetByteSlice(signature[:scalarBytes]) || s.SetByteSlice(signature[scalarBytes:]) || r.IsZero() || s.IsZero() {
 		return badNumbers
 	}
-	return verdict(k1.NewSignature(&r, &s).Verify(hash, public))
+	return verifyResult(k1.NewSignature(&r, &s).Verify(hash, public))
 }
 
 func recoverK1(hash, signature []byte, parity byte) []byte {
@@ -151,7 +151,7 @@ func verifyR1(hash, signature, key []byte) uint64 {
 	if err != nil || !ok {
 		return badNumbers
 	}
-	return verdict(ecdsa.Verify(public, hash, r, s))
+	return verifyResult(ecdsa.Verify(public, hash, r, s))
 }
 
 // recoverR1 computes (sR - zG) / r, as section 4.1.6 of SEC 1 says.
@@ -178,7 +178,7 @@ func recoverR1(hash, signature []byte, parity byte) []byte {
 }
 
 func (in *instance) verifyEd25519(args []uint64) (uint64, error) {
-	all, err := in.takeAll(args, maxMessageBytes, signatureBytes, ed25519.PublicKeySize)
+	all, err := in.readRegions(args, maxMessageBytes, signatureBytes, ed25519.PublicKeySize)
 	if err != nil {
 		return 0, err
 	}
@@ -186,7 +186,7 @@ func (in *instance) verifyEd25519(args []uint64) (uint64, error) {
 }
 
 func (in *instance) verifyBatch(args []uint64) (uint64, error) {
-	all, err := in.takeAll(args, (maxMessageBytes+4)*maxBatch, (signatureBytes+4)*maxBatch, (ed25519.PublicKeySize+4)*maxBatch)
+	all, err := in.readRegions(args, (maxMessageBytes+4)*maxBatch, (signatureBytes+4)*maxBatch, (ed25519.PublicKeySize+4)*maxBatch)
 	if err != nil {
 		return 0, err
 	}
@@ -222,5 +222,5 @@ func (in *instance) verifyEach(messages, signatures, keys [][]byte) (uint64, err
 		}
 		holds = holds && ed25519.VerifyWithOptions(key, message, signatures[i], &ed25519.Options{Verify: ed25519.VerifyOptionsZIP_215})
 	}
-	return verdict(holds), nil
+	return verifyResult(holds), nil
 }

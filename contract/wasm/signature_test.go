@@ -49,13 +49,13 @@ func ask(t *testing.T, name string, args ...any) (uint64, []byte) {
 	}.String()))
 	must.Do(t, err)
 
-	in := &instance{call: &call{program: &program{module: m, imports: []imported{f}}, fuel: 1 << 30}}
+	in := &instance{call: &call{program: &program{module: m, imports: []hostFunction{f}}, fuel: 1 << 30}}
 	in.running, err = new(Language).Machine.Start(&Session{}, m, &in.fuel, in.serve)
 	must.Do(t, err)
 	defer in.running.Close()
 	results, err := in.running.Call("f")
 	must.Do(t, err)
-	key, err := in.take(scratch, pointBytes, "a key")
+	key, err := in.readRegion(scratch, pointBytes, "a key")
 	must.Do(t, err)
 	return results[0], key
 }

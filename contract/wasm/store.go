@@ -64,8 +64,8 @@ func unescape(text string) []byte {
 	return key
 }
 
-// open returns the table of a module, and refuses if an administrator has made something else of it.
-func (c *call) open(name string) (*lang.Table, error) {
+// openStore returns the table of a module, and refuses if an administrator has made something else of it.
+func (c *call) openStore(name string) (*lang.Table, error) {
 	t, err := c.Table(name)
 	if err == nil && (t == nil || len(t.Key) != 1 || t.Key[0] != keyColumn || t.Place(valueColumn) < 0) {
 		err = lang.Refuse("there is no table %s with the key %s and a column %s", name, keyColumn, valueColumn)
@@ -82,20 +82,20 @@ func (c *call) keyOf(key []byte) (string, error) {
 	return text, c.pay(len(text) / 4)
 }
 
-// place is where a key is in a table.
-type place struct {
+// storageSlot is where a key is in a table.
+type storageSlot struct {
 	table *lang.Table
 	key   lang.Value
 	row   lang.Row // nil if there is none
 }
 
-// find looks for a key in a module's table.
-func (c *call) find(table string, key []byte) (at place, err error) {
+// findSlot looks for a key in a module's table.
+func (c *call) findSlot(table string, key []byte) (at storageSlot, err error) {
 	text, err := c.keyOf(key)
 	if err != nil {
 		return at, err
 	}
-	if at.table, err = c.open(table); err != nil {
+	if at.table, err = c.openStore(table); err != nil {
 		return at, err
 	}
 	at.key = lang.OfText(text)
@@ -103,46 +103,46 @@ func (c *call) find(table string, key []byte) (at place, err error) {
 	return at, err
 }
 
-// value returns what is stored at a place that has a row.
-func (at place) value() ([]byte, error) {
+// value returns the value in a slot that has a row.
+func (at storageSlot) value() ([]byte, error) {
 	v, err := at.row.Value(at.table.Place(valueColumn))
 	return []byte(v.Text()), err
 }
 
-// own looks for the key that a region holds in the contract's own table.
-func (in *instance) own(pointer uint64, toChange bool) (place, error) {
+// findOwnSlot looks for the key that a region holds in the contract's own table.
+func (in *instance) findOwnSlot(pointer uint64, toChange bool) (storageSlot, error) {
 	if toChange && in.isQuery {
-		return place{}, lang.Refuse("a query cannot write")
+		return storageSlot{}, lang.Refuse("a query cannot write")
 	}
-	key, err := in.take(pointer, maxKeyBytes, "a key")
+	key, err := in.readRegion(pointer, maxKeyBytes, "a key")
 	if err != nil {
-		return place{}, err
+		return storageSlot{}, err
 	}
-	return in.find(in.program.Tables[0].Name, key)
+	return in.findSlot(in.program.Tables[0].Name, key)
 }
 
 func (in *instance) read(args []uint64) (uint64, error) {
-	at, err := in.own(args[0], false)
+	at, err := in.findOwnSlot(args[0], false)
 	if at.row == nil || err != nil {
 		return 0, err
 	}
-	return in.giveValue(at)
+	return in.allocateValue(at)
 }
 
-func (in *instance) giveValue(at place) (uint64, error) {
+func (in *instance) allocateValue(at storageSlot) (uint64, error) {
 	value, err := at.value()
 	if err != nil {
 		return 0, err
 	}
-	return in.give(value)
+	return in.allocateRegion(value)
 }
 
 func (in *instance) write(args []uint64) (uint64, error) {
-	at, err := in.own(args[0], true)
+	at, err := in.findOwnSlot(args[0], true)
 	if err != nil {
 		return 0, err
 	}
-	value, err := in.take(args[1], maxValueBytes, "a value")
+	value, err := in.readRegion(args[1], maxValueBytes, "a value")
 	if err != nil {
 		return 0, err
 	}
@@ -154,7 +154,7 @@ func (in *instance) write(args []uint64) (uint64, error) {
 }
 
 func (in *instance) remove(args []uint64) (uint64, error) {
-	at, err := in.own(args[0], true)
+	at, err := in.findOwnSlot(args[0], true)
 	if at.row == nil || err != nil {
 		return 0, err
 	}

@@ -25,12 +25,13 @@ var elsewhere = map[string]string{
 	"&":           "write AND",
 }
 
-// OnWord returns the advice for the lower-case word at which parsing has failed, or "" if there is none.
+// AdviceForWord returns the advice for the lower-case word at which parsing has failed, or "" if there is
+// none.
 func OnWord(word string) string { return elsewhere[word] }
 
 const numberHelp = "rows are not numbered automatically: (SELECT coalesce(max(id), 0) + 1 FROM t) is the next one"
 
-// OnLimit is the advice for an UPDATE or a DELETE with ORDER BY or LIMIT.
+// AdviceForLimit is the advice for an UPDATE or a DELETE with ORDER BY or LIMIT.
 const OnLimit = "WHERE id IN (SELECT id FROM t ORDER BY ... LIMIT 10) selects the rows"
 
 // functionsElsewhere maps functions of other databases to their equivalents here.
@@ -43,7 +44,7 @@ var functionsElsewhere = map[string]string{
 	"isnull": "coalesce(a, b)", "left": "substr(text, 1, n)", "right": "substr(text, -n)", "least": "min(a, b)", "greatest": "max(a, b)",
 }
 
-// OnFunction says what to call instead of a function that does not exist.
+// AdviceForFunction says what to call instead of a function that does not exist.
 func OnFunction(name string) string {
 	if instead, ok := functionsElsewhere[strings.ToLower(name)]; ok {
 		return instead + " does that"
@@ -59,7 +60,8 @@ var ruleHelp = map[string]string{
 	"on":        "leave it out: a row that others refer to cannot be deleted, and its key cannot change",
 }
 
-// OnRule returns the advice for a word that begins a constraint in other databases, or "" for other words.
+// AdviceForRule returns the advice for a word that begins a constraint in other databases, or "" for other
+// words.
 func OnRule(word string) string { return ruleHelp[word] }
 
 // typeHelp says what to write instead of types of other databases.
@@ -71,7 +73,7 @@ var typeHelp = map[string]string{
 
 const jsonHelp = "LIST holds a list; members of an object are columns: address.city TEXT"
 
-// OnType says what to write instead of a type that does not exist.
+// AdviceForType says what to write instead of a type that does not exist.
 func OnType(name string) string {
 	return cmp.Or(typeHelp[name], "types are integer, decimal, text, date, time, timestamp, timestamptz, bool, bytes, list and any")
 }

@@ -36,7 +36,7 @@ var verbNames = [...]string{
 
 func (v Verb) String() string { return verbNames[v] }
 
-// ChangesRows says whether a statement of the verb writes rows.
+// ChangesRows reports whether a statement of the verb writes rows.
 func (v Verb) ChangesRows() bool { return v == Insert || v == Update || v == Delete }
 
 // Conflict says what an INSERT does with a row whose key already exists.
@@ -52,7 +52,7 @@ const (
 
 // change is a statement that writes rows.
 type change struct {
-	common     []*common
+	common     []*commonTable
 	target     *source
 	columns    []name // of an INSERT; nil for all
 	rows       *query // that it inserts
@@ -76,8 +76,8 @@ type assignment struct {
 	value  *expr
 }
 
-// boundary reads BEGIN, COMMIT or ROLLBACK.
-func (p *parser) boundary(verb Verb) Verb {
+// parseTransactionControl reads BEGIN, COMMIT or ROLLBACK.
+func (p *parser) parseTransactionControl(verb Verb) Verb {
 	p.Take()
 	for _, word := range [...]string{"deferred", "immediate", "exclusive", "transaction", "work"} {
 		p.Accept(word)
@@ -85,8 +85,8 @@ func (p *parser) boundary(verb Verb) Verb {
 	return verb
 }
 
-// insert reads an INSERT.
-func (p *parser) insert() *change {
+// parseInsert reads an INSERT.
+func (p *parser) parseInsert() *change {
 	c := &change{}
 	if p.Accept("replace") {
 		c.conflict = ConflictReplaces
@@ -98,30 +98,30 @@ func (p *parser) insert() *change {
 			c.conflict = ConflictIgnores
 		case p.Accept("abort"), p.Accept("fail"), p.Accept("rollback"):
 		default:
-			p.miss("IGNORE or REPLACE")
+			p.failExpected("IGNORE or REPLACE")
 		}
 	}
 
 	p.expect("into")
-	c.target = p.target()
+	c.target = p.parseTarget()
 	if p.Is("(") {
-		c.columns = bracketed(p, p.column)
+		c.columns = parseBracketed(p, p.parseColumnName)
 	}
-	c.rows = p.query()
+	c.rows = p.parseQuery()
 	if p.Accept("on") {
-		p.onConflict(c)
+		p.parseOnConflict(c)
 	}
 	return c
 }
 
-// onConflict reads what follows ON.
-func (p *parser) onConflict(c *change) {
+// parseOnConflict reads what follows ON.
+func (p *parser) parseOnConflict(c *change) {
 	if c.conflict != ConflictFails {
 		p.fail("ON CONFLICT cannot be combined with INSERT OR")
 	}
 	p.expect("conflict")
 	if p.Is("(") {
-		c.conflictOn = bracketed(p, p.column)
+		c.conflictOn = parseBracketed(p, p.parseColumnName)
 	}
 	p.expect("do")
 	if p.Accept("nothing") {
@@ -130,52 +130,52 @@ func (p *parser) onConflict(c *change) {
 	}
 	p.expect("update")
 	c.conflict = ConflictUpdates
-	p.assignments(c)
-	c.where = p.clause("where")
+	p.parseAssignments(c)
+	c.where = p.parseClause("where")
 }
 
-// update reads an UPDATE.
-func (p *parser) update() *change {
-	c := &change{target: p.target()}
-	p.assignments(c)
+// parseUpdate reads an UPDATE.
+func (p *parser) parseUpdate() *change {
+	c := &change{target: p.parseTarget()}
+	p.parseAssignments(c)
 	if p.Accept("from") {
-		c.from = p.sources()
+		c.from = p.parseSources()
 	}
-	c.where = p.clause("where")
+	c.where = p.parseClause("where")
 	return c
 }
 
-// remove reads a DELETE.
-func (p *parser) remove() *change {
+// parseDelete reads a DELETE.
+func (p *parser) parseDelete() *change {
 	p.expect("from")
-	return &change{target: p.target(), where: p.clause("where")}
+	return &change{target: p.parseTarget(), where: p.parseClause("where")}
 }
 
-// tableName reads the name of a table, which may have dots: acme.orders is called orders.
-func (p *parser) tableName(s *source) {
-	s.name = p.identifier()
+// parseTableName reads the name of a table, which may have dots: acme.orders is called orders.
+func (p *parser) parseTableName(s *source) {
+	s.name = p.parseIdentifier()
 	for p.Accept(".") {
-		s.alias = new(p.identifier())
+		s.alias = new(p.parseIdentifier())
 		s.name = nameToken(s.name.Unquoted()+"."+s.alias.Unquoted(), s.name.At)
 	}
 }
 
-// target reads the table that a statement changes.
-func (p *parser) target() *source {
+// parseTarget reads the table that a statement changes.
+func (p *parser) parseTarget() *source {
 	s := &source{}
-	p.tableName(s)
+	p.parseTableName(s)
 	if p.Has("as", "of") {
 		p.fail("the past cannot be changed")
 	}
 	if p.Accept("as") || !p.Is("set", "default", "returning") && isPlainName(p.Next()) {
-		s.alias = new(p.identifier())
+		s.alias = new(p.parseIdentifier())
 	}
 	return s
 }
 
-// column reads the name of a column.
-func (p *parser) column() name {
-	t := p.identifier()
+// parseColumnName reads the name of a column.
+func (p *parser) parseColumnName() name {
+	t := p.parseIdentifier()
 	n := name{token: t, text: t.Unquoted()}
 	for p.Accept(".") {
 		n.text += "." + p.Take().Unquoted()
@@ -183,26 +183,26 @@ func (p *parser) column() name {
 	return n
 }
 
-// assignments reads SET and what follows.
-func (p *parser) assignments(c *change) {
+// parseAssignments reads SET and what follows.
+func (p *parser) parseAssignments(c *change) {
 	p.expect("set")
 	for more := true; more; more = p.Accept(",") {
 		if !p.Is("(") {
-			column := p.column()
+			column := p.parseColumnName()
 			p.expect("=")
-			c.sets = append(c.sets, assignment{column, p.value()})
+			c.sets = append(c.sets, assignment{column, p.parseValue()})
 			continue
 		}
 
-		columns := bracketed(p, p.column)
+		columns := parseBracketed(p, p.parseColumnName)
 		p.expect("=")
 		if p.atSubquery() {
-			p.together(c, columns)
+			p.parseRowSubquery(c, columns)
 			continue
 		}
-		values := p.operand()
+		values := p.parseOperand()
 		if values.does != opList || len(values.args) != len(columns) {
-			p.fail("the number of values before %s differs from the number of columns", p.shown())
+			p.fail("the number of values before %s differs from the number of columns", p.describeNext())
 		}
 		for i, v := range values.args {
 			c.sets = append(c.sets, assignment{columns[i], v})
@@ -210,14 +210,14 @@ func (p *parser) assignments(c *change) {
 	}
 }
 
-// together reads a subquery that gives several columns their values. It parses the subquery once per
+// parseRowSubquery reads a subquery that gives several columns their values. It parses the subquery once per
 // column.
-func (p *parser) together(c *change, columns []name) {
+func (p *parser) parseRowSubquery(c *change, columns []name) {
 	from := p.Pos
 	for i, column := range columns {
 		p.Pos = from
 		at := p.Next().At
-		given := &common{name: nameToken("the query", at), query: p.subquery()}
+		given := &commonTable{name: nameToken("the query", at), query: p.parseSubquery()}
 		p.repeatedTokens += p.Pos - from + len(columns)
 		if len(p.Tokens)+p.repeatedTokens > lexer.MaxTokens {
 			refuseSize(p.Source, at, "set fewer columns at a time", "the query is too large to set %d columns", len(columns))
@@ -226,8 +226,8 @@ func (p *parser) together(c *change, columns []name) {
 			given.columns = append(given.columns, nameToken(strconv.Itoa(n), at))
 		}
 		s := &source{name: given.name}
-		one := &part{items: []*item{{value: columnOf(s, strconv.Itoa(i), at)}}, from: []*source{s}}
-		value := &expr{does: opQuery, token: token{Kind: lexer.Sign, At: at, Text: "("}, query: &query{at: at, common: []*common{given}, parts: []*part{one}}}
+		one := &selectCore{items: []*item{{value: columnOf(s, strconv.Itoa(i), at)}}, from: []*source{s}}
+		value := &expr{does: opQuery, token: token{Kind: lexer.Sign, At: at, Text: "("}, query: &query{at: at, common: []*commonTable{given}, parts: []*selectCore{one}}}
 		c.sets = append(c.sets, assignment{column, value})
 	}
 }
@@ -235,7 +235,7 @@ func (p *parser) together(c *change, columns []name) {
 // Verb returns what the statement does.
 func (s *Statement) Verb() Verb { return s.verb }
 
-// IsExplained says whether the statement begins with EXPLAIN.
+// IsExplained reports whether the statement begins with EXPLAIN.
 func (s *Statement) IsExplained() bool { return s.explain != "" }
 
 // Target returns the name of the table that the statement changes.
@@ -249,16 +249,16 @@ func (s *Statement) Target() string {
 	return ""
 }
 
-// IsJoined says whether an UPDATE reads other tables.
+// IsJoined reports whether an UPDATE reads other tables.
 func (s *Statement) IsJoined() bool { return len(s.change.from) > 0 }
 
 // Conflict returns what an INSERT does with existing rows.
 func (s *Statement) Conflict() Conflict { return s.change.conflict }
 
-// IsConditional says whether the statement has a WHERE of its own.
+// IsConditional reports whether the statement has a WHERE of its own.
 func (s *Statement) IsConditional() bool { return s.change.where != nil }
 
-// Of returns the same INSERT with other rows, whose values are given as SQL literals.
+// WithRows returns the same INSERT with other rows, whose values are given as SQL literals.
 func (s *Statement) Of(rows [][]string) (_ *Statement, err error) {
 	defer catch(&err)
 
@@ -274,14 +274,14 @@ func (s *Statement) Of(rows [][]string) (_ *Statement, err error) {
 	}
 
 	out, change := *s, *s.change
-	change.rows, out.change = p.query(), &change
+	change.rows, out.change = p.parseQuery(), &change
 	return &out, nil
 }
 
 // Columns returns the columns that an INSERT lists, or nil if it lists none.
-func (s *Statement) Columns() []string { return texts(s.change.columns) }
+func (s *Statement) Columns() []string { return nameStrings(s.change.columns) }
 
-func texts(names []name) []string {
+func nameStrings(names []name) []string {
 	var out []string
 	for _, n := range names {
 		out = append(out, n.text)
@@ -289,7 +289,7 @@ func texts(names []name) []string {
 	return out
 }
 
-// Sets returns the columns that the statement sets in existing rows.
+// AssignedColumns returns the columns that the statement sets in existing rows.
 func (s *Statement) Sets() []string {
 	var names []string
 	for _, a := range s.change.sets {
@@ -299,7 +299,7 @@ func (s *Statement) Sets() []string {
 }
 
 // ConflictColumns returns the columns in brackets after ON CONFLICT.
-func (s *Statement) ConflictColumns() []string { return texts(s.change.conflictOn) }
+func (s *Statement) ConflictColumns() []string { return nameStrings(s.change.conflictOn) }
 
 // ErrorAt returns an error about the statement as a whole.
 func (s *Statement) ErrorAt(help, format string, args ...any) *Error {

@@ -8,26 +8,26 @@ import (
 // DateCollation compares texts in ISO 8601 by the moments that they mean.
 const DateCollation = "dates"
 
-// isDate says whether values of a kind are compared as dates.
+// isDate reports whether values of a kind are compared as dates.
 func (k Kind) isDate() bool { return k >= Date && k <= Dated }
 
-// isCollated says whether dates of a kind need their collation even when compared with each other.
+// isCollated reports whether dates of a kind need their collation even when compared with each other.
 func (k Kind) isCollated() bool { return k == TimestampZ || k == Dated }
 
-// alikeDates makes values compare as dates if one of them is a date.
-func alikeDates(all ...*expr) {
+// makeDatesComparable makes values compare as dates if one of them is a date.
+func makeDatesComparable(all ...*expr) {
 	if !slices.ContainsFunc(all, func(e *expr) bool { return e != nil && e.kind.isDate() }) {
 		return
 	}
 	for i, e := range all {
 		if e != nil && (i == 0 || e.kind.isDate()) { // IN goes by its left side alone
-			e.makeDated()
+			e.collateAsDate()
 		}
 	}
 }
 
-// makeDated gives an expression the collation of dates, unless it has another one.
-func (e *expr) makeDated() {
+// collateAsDate gives an expression the collation of dates, unless it has another one.
+func (e *expr) collateAsDate() {
 	if e.wrap == wrapNone && e.does != opCollate {
 		e.wrap = wrapDates
 	}

@@ -56,8 +56,8 @@ var typeWords = map[Kind][]string{
 	Any:        {"any"},
 }
 
-// ifExists reads IF EXISTS, or IF NOT EXISTS if it is passed "not".
-func (p *parser) ifExists(not ...string) bool {
+// parseIfExists reads IF EXISTS, or IF NOT EXISTS if it is passed "not".
+func (p *parser) parseIfExists(not ...string) bool {
 	if !p.Accept("if") {
 		return false
 	}
@@ -65,19 +65,19 @@ func (p *parser) ifExists(not ...string) bool {
 	return true
 }
 
-// create reads a CREATE TABLE.
-func (p *parser) create() *Definition {
+// parseCreateTable reads a CREATE TABLE.
+func (p *parser) parseCreateTable() *Definition {
 	if !p.Accept("table") {
 		p.refuse("CREATE TABLE makes a table, CREATE VIEW a view; contracts are set by aergo contract set",
-			"CREATE %s is not supported", strings.ToUpper(p.shown()))
+			"CREATE %s is not supported", strings.ToUpper(p.describeNext()))
 	}
-	d := &Definition{Tolerant: p.ifExists("not")}
+	d := &Definition{Tolerant: p.parseIfExists("not")}
 	from := p.Pos
-	if d.Table = p.identifier().Unquoted(); p.Is("as") {
+	if d.Table = p.parseIdentifier().Unquoted(); p.Is("as") {
 		p.refuse("CREATE TABLE t (id INTEGER PRIMARY KEY, ...), then INSERT INTO t SELECT ...", "a new table must list its columns")
 	}
 
-	hasRules := bracketed(p, func() bool { return p.element(d) })
+	hasRules := parseBracketed(p, func() bool { return p.parseTableElement(d) })
 	if slices.Contains(hasRules, true) || d.sized || len(d.filled) > 0 {
 		text, begin := []byte(p.Since(from)), p.Tokens[from].At
 		for _, at := range d.dates { // AERGOSQL treats dates as texts, and lacks some of their type names
@@ -92,12 +92,13 @@ func (p *parser) create() *Definition {
 		}
 		p.Accept(",")
 	}
-	p.sound(d)
+	p.checkDefinition(d)
 	return d
 }
 
-// element reads a column, the key or a rule of a new table, and says whether it has passed over rules.
-func (p *parser) element(d *Definition) (hasRules bool) {
+// parseTableElement reads a column, the key or a rule of a new table, and says whether it has passed over
+// rules.
+func (p *parser) parseTableElement(d *Definition) (hasRules bool) {
 	if p.Is("constraint") && p.Peek(2).Word == "primary" {
 		p.Pos += 2
 	}
@@ -106,24 +107,24 @@ func (p *parser) element(d *Definition) (hasRules bool) {
 		p.refuse("CREATE INDEX ON "+d.Table+" (COLUMN, ...), after this statement", "an index needs a separate statement")
 	case p.Accept("primary"):
 		p.expect("key")
-		for _, t := range p.names() {
+		for _, t := range p.parseNames() {
 			d.Key = append(d.Key, t.Unquoted())
 		}
 		return false
 	case isConstraint(p.Next().Word):
-		p.pass()
+		p.skipRules()
 		return true
 	}
 
-	p.define(d)
-	if hasRules = isConstraint(p.Next().Word); hasRules && p.pass() {
+	p.parseColumnDefinition(d)
+	if hasRules = isConstraint(p.Next().Word); hasRules && p.skipRules() {
 		d.Key = append(d.Key, d.Columns[len(d.Columns)-1].Name)
 	}
 	return hasRules
 }
 
-// sound refuses a table without a key, duplicate columns, and key columns that are not defined.
-func (p *parser) sound(d *Definition) {
+// checkDefinition refuses a table without a key, duplicate columns, and key columns that are not defined.
+func (p *parser) checkDefinition(d *Definition) {
 	if len(d.Key) == 0 {
 		p.refuse("rows are found by their key: write PRIMARY KEY after a column, or PRIMARY KEY (a, b) after the last", "table %s has no PRIMARY KEY", d.Table)
 	}
@@ -139,9 +140,9 @@ func (p *parser) sound(d *Definition) {
 	}
 }
 
-// define reads a column with its type.
-func (p *parser) define(d *Definition) {
-	c := Column{Name: p.column().text, Kind: p.columnType(d)}
+// parseColumnDefinition reads a column with its type.
+func (p *parser) parseColumnDefinition(d *Definition) {
+	c := Column{Name: p.parseColumnName().text, Kind: p.parseColumnType(d)}
 	for p.Is("primary", "not", "null") {
 		switch t := p.Take(); t.Word {
 		case "primary":
@@ -155,16 +156,16 @@ func (p *parser) define(d *Definition) {
 	d.Columns = append(d.Columns, c)
 }
 
-// pass skips rules, which AERGOSQL parses, up to the next element of the definition. It says whether
+// skipRules skips rules, which AERGOSQL parses, up to the next element of the definition. It says whether
 // PRIMARY KEY was among them.
-func (p *parser) pass() (isKey bool) {
+func (p *parser) skipRules() (isKey bool) {
 	for depth := 0; p.Next().Kind != lexer.End; p.Pos++ {
 		help := OnRule(p.Next().Word)
 		switch {
 		case depth == 0 && p.Is(",", ")"):
 			return isKey
 		case depth == 0 && help != "":
-			p.refuse(help, "%s is not supported in a table definition", strings.ToUpper(p.shown()))
+			p.refuse(help, "%s is not supported in a table definition", strings.ToUpper(p.describeNext()))
 		case depth == 0 && p.Is("primary"):
 			isKey = true
 		case p.Is("("):
@@ -176,9 +177,9 @@ func (p *parser) pass() (isKey bool) {
 	return isKey
 }
 
-// columnType reads a type. DECIMAL(p, s) is a rule of the table. Other lengths in brackets have no meaning:
-// values are kept whole.
-func (p *parser) columnType(d *Definition) Kind {
+// parseColumnType reads a type. DECIMAL(p, s) is a rule of the table. Other lengths in brackets have no
+// meaning: values are kept whole.
+func (p *parser) parseColumnType(d *Definition) Kind {
 	first := p.Next()
 	var words []string
 	for p.Next().Kind == lexer.Word && !p.Is("primary", "not", "null", "using") && !isConstraint(p.Next().Word) {
@@ -223,45 +224,45 @@ func (p *parser) refuseConstraint(at token, table, word string) {
 	p.refuseAt(at, "aergo schema "+table+" --check, --required, --unique, --references and --default add rules", "ALTER TABLE cannot add %s", word)
 }
 
-// alter reads an ALTER TABLE.
-func (p *parser) alter() *Definition {
+// parseAlterTable reads an ALTER TABLE.
+func (p *parser) parseAlterTable() *Definition {
 	p.expect("table")
-	d := &Definition{Table: p.identifier().Unquoted()}
+	d := &Definition{Table: p.parseIdentifier().Unquoted()}
 	first := p.Next()
 	for more := true; more; more = p.Accept(",") {
 		switch {
 		case p.Accept("add"):
 			p.Accept("column")
-			if p.define(d); d.Key != nil {
+			if p.parseColumnDefinition(d); d.Key != nil {
 				p.refuse("aergo schema "+d.Table+" --key COLUMN makes other columns the key", "a new column cannot be the key")
 			}
 			if isConstraint(p.Next().Word) {
-				p.refuseConstraint(p.Next(), d.Table, strings.ToUpper(p.shown()))
+				p.refuseConstraint(p.Next(), d.Table, strings.ToUpper(p.describeNext()))
 			}
 			for _, n := range d.filled {
 				p.refuseConstraint(n.token, d.Table, "NOT NULL")
 			}
 		case p.Accept("drop"):
 			p.Accept("column")
-			d.Drop = append(d.Drop, p.column().text)
+			d.Drop = append(d.Drop, p.parseColumnName().text)
 		case p.Has("rename", "to"):
 			p.refuse("CREATE TABLE with the new name, then INSERT INTO ... SELECT * FROM "+d.Table, "a table cannot be renamed")
 		case p.Accept("rename"):
 			p.Accept("column")
-			from := p.column().text
+			from := p.parseColumnName().text
 			p.expect("to")
-			d.Rename = append(d.Rename, [2]string{from, p.column().text})
+			d.Rename = append(d.Rename, [2]string{from, p.parseColumnName().text})
 		case p.Accept("alter"):
 			p.Accept("column")
-			name := p.column().text
+			name := p.parseColumnName().text
 			if p.Accept("set") {
 				p.expect("data")
 			}
 			p.expect("type")
-			d.Columns = append(d.Columns, Column{Name: name, Kind: p.columnType(d)})
+			d.Columns = append(d.Columns, Column{Name: name, Kind: p.parseColumnType(d)})
 			d.Altered = append(d.Altered, name)
 		default:
-			p.miss("ADD, ALTER, DROP or RENAME")
+			p.failExpected("ADD, ALTER, DROP or RENAME")
 		}
 	}
 	if d.sized {
@@ -270,9 +271,9 @@ func (p *parser) alter() *Definition {
 	return d
 }
 
-// drop reads a DROP TABLE, which deletes all rows first.
-func (p *parser) drop() (*Definition, *change) {
+// parseDropTable reads a DROP TABLE, which deletes all rows first.
+func (p *parser) parseDropTable() (*Definition, *change) {
 	p.expect("table")
-	isTolerant, name := p.ifExists(), p.identifier()
+	isTolerant, name := p.parseIfExists(), p.parseIdentifier()
 	return &Definition{Tolerant: isTolerant, Table: name.Unquoted()}, &change{target: &source{name: name}}
 }

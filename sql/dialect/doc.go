@@ -1,15 +1,15 @@
-// Package dialect turns aergo's SQL into statements that SQLite runs. They differ in six things:
+// Package dialect translates aergo's SQL into statements for SQLite. The two dialects differ in six ways:
 //
-//   - Numbers are exact. SQLite has 64-bit integers and floats, and takes decimals for floats without a word.
-//     Here a decimal is the text of its digits with a collation that compares by amount, and arithmetic on it
-//     is a call of a function.
-//   - Dates are compared by the moments that they mean.
-//   - An exception, a text among numbers or dates, is shown and not computed with.
-//   - A table can be read as it was: orders AS OF 'v1'.
-//   - A field that is nested is a column, address.city.
-//   - A count of all rows, or of a range of keys, is known without reading them.
+//   - Numbers are exact. SQLite has only 64-bit integers and floats, and silently reads a decimal as a float.
+//     Here a decimal is the text of its digits, with a collation that compares numerically, and arithmetic on
+//     it is a function call.
+//   - Dates are compared as points in time.
+//   - An exception, which is a text in a column of numbers or dates, is shown but left out of computations.
+//   - A table can be read at an earlier revision: orders AS OF 'v1'.
+//   - A nested field is a column: address.city.
+//   - Counting all rows, or a range of keys, does not read the rows.
 //
-// The package parses SELECT as SQLite does, infers the kind of each expression, and writes the statement
-// again. A statement that changes rows becomes a query that finds those rows and their new values. The
-// package knows no repository: a Catalogue tells it which tables exist.
+// The package parses SELECT as SQLite does, infers the kind of each expression, and writes the statement out
+// again. A statement that changes rows becomes a query for those rows and their new values. The package reads
+// no repository: it looks tables up in a Catalogue.
 package dialect

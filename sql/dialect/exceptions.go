@@ -30,7 +30,7 @@ func (e *expr) guardOperands() {
 	for i, a := range e.args {
 		switch {
 		case a == nil || !a.odd:
-		case e.handsOn(i):
+		case e.passesThrough(i):
 			e.odd = true
 		case e.readsText():
 			a.guard = guardText
@@ -40,7 +40,7 @@ func (e *expr) guardOperands() {
 			a.guardBy(guardValue)
 		}
 	}
-	if e.does == opKept && e.args[0].leavesOut(e.args[1]) {
+	if e.does == opKept && e.args[0].ignoresExceptions(e.args[1]) {
 		e.as = "or_exception"
 	}
 }
@@ -51,12 +51,12 @@ func (e *expr) guardBy(g guard) {
 		return
 	}
 	if e.guard = g; e.wrap == wrapNone {
-		e.result(e.kind)
+		e.setResultKind(e.kind)
 	}
 }
 
-// handsOn says whether an expression may return an operand unchanged.
-func (e *expr) handsOn(operand int) bool {
+// passesThrough reports whether an expression may return an operand unchanged.
+func (e *expr) passesThrough(operand int) bool {
 	last := len(e.args) - 1
 	switch e.does {
 	case opKept:
@@ -78,7 +78,7 @@ func (e *expr) handsOn(operand int) bool {
 	return false
 }
 
-// readsText says whether an expression treats its operands as texts.
+// readsText reports whether an expression treats its operands as texts.
 func (e *expr) readsText() bool {
 	switch e.does {
 	case opPostfix:
@@ -99,7 +99,7 @@ func (e *expr) readsText() bool {
 	return false
 }
 
-// looksForText says whether an expression compares an operand for equality with a text that is not a value
+// looksForText reports whether an expression compares an operand for equality with a text that is not a value
 // of its kind, as price = 'n/a' does. IS counts too, since it has an answer for every pair.
 func (e *expr) looksForText(operand *expr) bool {
 	switch {
@@ -123,15 +123,15 @@ func (e *expr) looksForText(operand *expr) bool {
 	})
 }
 
-// leavesOut says whether an expression treats the exceptions of a column as NULL.
-func (e *expr) leavesOut(column *expr) bool {
+// ignoresExceptions reports whether an expression treats the exceptions of a column as NULL.
+func (e *expr) ignoresExceptions(column *expr) bool {
 	if e == nil {
 		return false
 	}
 	if e.guard == guardValue && e.mentions(column) {
 		return true
 	}
-	return slices.ContainsFunc(e.args, func(a *expr) bool { return a.leavesOut(column) })
+	return slices.ContainsFunc(e.args, func(a *expr) bool { return a.ignoresExceptions(column) })
 }
 
 func (e *expr) mentions(column *expr) bool {
@@ -148,7 +148,7 @@ func (e *expr) mentions(column *expr) bool {
 // function, a collation also works for terms that are the name or number of a result column.
 func (t *term) sortLast(results []Column) {
 	by := Column{Kind: t.value.kind, Odd: t.value.odd}
-	if i := t.among(results); i >= 0 {
+	if i := t.resultIndex(results); i >= 0 {
 		by = results[i]
 	}
 	if t.collation = ""; !by.Odd {
@@ -164,8 +164,8 @@ func (t *term) sortLast(results []Column) {
 	}
 }
 
-// among returns the result that a term means by its name or number, or -1.
-func (t *term) among(results []Column) int {
+// resultIndex returns the result that a term means by its name or number, or -1.
+func (t *term) resultIndex(results []Column) int {
 	switch e := t.value; {
 	case e.does == opLiteral && e.kind == Integer && e.parameter == nil:
 		if n, err := strconv.Atoi(e.token.Text); err == nil && n >= 1 && n <= len(results) {
@@ -179,9 +179,9 @@ func (t *term) among(results []Column) int {
 
 // findBools finds the expression that a term of a single SELECT sorts by, if that is a bool with
 // exceptions.
-func (t *term) findBools(p *part, results []Column) {
+func (t *term) findBools(p *selectCore, results []Column) {
 	by := t.value
-	if i := t.among(results); i >= 0 && len(p.items) == len(results) && !p.items[i].star {
+	if i := t.resultIndex(results); i >= 0 && len(p.items) == len(results) && !p.items[i].star {
 		by = p.items[i].value
 	}
 	if t.bools = nil; by.odd && by.kind == Bool {
@@ -189,13 +189,13 @@ func (t *term) findBools(p *part, results []Column) {
 	}
 }
 
-// guarded writes an expression with the function around it that deals with exceptions.
-func (w *writer) guarded(e *expr) {
+// writeGuarded writes an expression with the function around it that deals with exceptions.
+func (w *writer) writeGuarded(e *expr) {
 	if e.guard == "" {
-		w.bare(e)
+		w.writeBare(e)
 		return
 	}
 	w.put(string(e.guard), "(")
-	w.bare(e)
+	w.writeBare(e)
 	w.put(")")
 }

@@ -48,21 +48,21 @@ func levelOf(word string) int {
 	return 0
 }
 
-// value reads a whole expression.
-func (p *parser) value() *expr { return p.expression(0) }
+// parseValue reads a whole expression.
+func (p *parser) parseValue() *expr { return p.parseExpr(0) }
 
-func (p *parser) expressions() []*expr { return lexer.List(&p.Cursor, p.value) }
+func (p *parser) parseExprList() []*expr { return lexer.List(&p.Cursor, p.parseValue) }
 
-// clause reads the expression after a keyword, and returns nil if the keyword does not come next.
-func (p *parser) clause(keyword string) *expr {
+// parseClause reads the expression after a keyword, and returns nil if the keyword does not come next.
+func (p *parser) parseClause(keyword string) *expr {
 	if !p.Accept(keyword) {
 		return nil
 	}
-	return p.value()
+	return p.parseValue()
 }
 
-// node records the depth of an expression, and refuses one that is too deep.
-func (p *parser) node(e *expr) *expr {
+// checkDepth records the depth of an expression, and refuses one that is too deep.
+func (p *parser) checkDepth(e *expr) *expr {
 	for _, a := range e.args {
 		if a != nil {
 			e.depth = max(e.depth, a.depth+1)
@@ -74,22 +74,22 @@ func (p *parser) node(e *expr) *expr {
 	return e
 }
 
-// expression reads an expression whose operators bind tighter than a level.
-func (p *parser) expression(above int) *expr {
+// parseExpr reads an expression whose operators bind tighter than a level.
+func (p *parser) parseExpr(above int) *expr {
 	p.enter()
 	defer p.leave()
 
-	for left := p.operand(); ; {
+	for left := p.parseOperand(); ; {
 		level := levelOf(p.Next().Word)
 		if level <= above || p.Is("not") && !slices.Contains([]string{"null", "like", "glob", "regexp", "match", "between", "in"}, p.Peek(1).Word) {
 			return left
 		}
-		left = p.node(p.operator(left, level))
+		left = p.checkDepth(p.parseOperator(left, level))
 	}
 }
 
-// operator reads an infix or postfix operator, and its other operands.
-func (p *parser) operator(left *expr, level int) *expr {
+// parseOperator reads an infix or postfix operator, and its other operands.
+func (p *parser) parseOperator(left *expr, level int) *expr {
 	t := p.Take()
 	e := &expr{does: opInfix, token: t, word: t.Word}
 	switch t.Word {
@@ -97,7 +97,7 @@ func (p *parser) operator(left *expr, level int) *expr {
 		e.does, e.args = opPostfix, []*expr{left}
 		return e
 	case "collate":
-		e.does, e.word, e.args = opCollate, p.identifier().Text, []*expr{left}
+		e.does, e.word, e.args = opCollate, p.parseIdentifier().Text, []*expr{left}
 		return e
 	case "is":
 		if p.Accept("not") {
@@ -116,112 +116,113 @@ func (p *parser) operator(left *expr, level int) *expr {
 	switch strings.TrimPrefix(e.word, "not ") {
 	case "between":
 		e.does = opBetween
-		low := p.expression(levelEqual)
+		low := p.parseExpr(levelEqual)
 		p.expect("and")
-		e.args = []*expr{left, low, p.expression(levelEqual)}
+		e.args = []*expr{left, low, p.parseExpr(levelEqual)}
 	case "in":
 		e.does = opIn
 		e.args = []*expr{left}
-		p.set(e)
+		p.parseInSet(e)
 	case "match":
-		search := &expr{does: opCall, token: t, word: "matches", call: &call{}, args: []*expr{left, p.expression(level)}}
+		search := &expr{does: opCall, token: t, word: "matches", call: &call{}, args: []*expr{left, p.parseExpr(level)}}
 		if e.word == "match" {
 			return search
 		}
-		e.does, e.word, e.args = opList, "", []*expr{p.node(&expr{does: opPrefix, token: t, word: "not", args: []*expr{p.node(search)}})}
+		e.does, e.word, e.args = opList, "", []*expr{p.checkDepth(&expr{does: opPrefix, token: t, word: "not", args: []*expr{p.checkDepth(search)}})}
 	case "like", "glob", "regexp":
-		e.args = []*expr{left, p.expression(level)}
+		e.args = []*expr{left, p.parseExpr(level)}
 		if p.Accept("escape") {
-			e.args = append(e.args, p.expression(levelEscape))
+			e.args = append(e.args, p.parseExpr(levelEscape))
 		}
 	default:
-		e.args = []*expr{left, p.expression(level)}
+		e.args = []*expr{left, p.parseExpr(level)}
 	}
 	return e
 }
 
-// set reads the right side of IN.
-func (p *parser) set(e *expr) {
+// parseInSet reads the right side of IN.
+func (p *parser) parseInSet(e *expr) {
 	switch {
 	case !p.Is("("): // a table with one column
-		e.query = &query{parts: []*part{{items: []*item{{star: true}}, from: []*source{p.origin("")}}}}
+		e.query = &query{parts: []*selectCore{{items: []*item{{star: true}}, from: []*source{p.parseSource("")}}}}
 	case p.atSubquery():
-		e.query = p.subquery()
+		e.query = p.parseSubquery()
 	case !p.Accept("(", ")"):
-		e.args = append(e.args, bracketed(p, p.value)...)
+		e.args = append(e.args, parseBracketed(p, p.parseValue)...)
 	}
 }
 
-// operand reads an expression that does not begin with another expression.
-func (p *parser) operand() *expr {
+// parseOperand reads an expression that does not begin with another expression.
+func (p *parser) parseOperand() *expr {
 	t := p.Next()
 	e := &expr{does: opLiteral, token: t, word: t.Word}
 	switch {
 	case t.Kind == lexer.String, t.Kind == lexer.Bytes, t.Kind == lexer.Number:
 		p.Pos++
 	case t.Kind == lexer.Parameter:
-		p.parameter(e)
+		p.parseParameter(e)
 	case p.Is("null", "true", "false", "current_date", "current_time", "current_timestamp") && p.Peek(1).Word != ".":
 		p.Pos++
 	case p.Is("-", "+", "~"):
 		p.Pos++
-		e.does, e.args = opPrefix, []*expr{p.expression(levelCollate)}
+		e.does, e.args = opPrefix, []*expr{p.parseExpr(levelCollate)}
 	case p.Accept("not"):
-		e.does, e.args = opPrefix, []*expr{p.expression(levelNot)}
+		e.does, e.args = opPrefix, []*expr{p.parseExpr(levelNot)}
 	case p.atSubquery():
-		e.does, e.query = opQuery, p.subquery()
+		e.does, e.query = opQuery, p.parseSubquery()
 	case p.Is("("):
-		e.does, e.args = opList, bracketed(p, p.value)
+		e.does, e.args = opList, parseBracketed(p, p.parseValue)
 	case p.Is("case", "cast", "exists") && slices.Contains([]string{",", ")", "=", "from"}, p.Peek(1).Word):
 		p.refuseKeyword()
 	case p.Accept("case"):
-		p.choice(e)
+		p.parseCase(e)
 	case p.Accept("exists"):
-		e.does, e.query = opExists, p.subquery()
+		e.does, e.query = opExists, p.parseSubquery()
 	case p.Accept("cast"):
-		p.conversion(e)
+		p.parseCast(e)
 	case t.Kind == lexer.Word && p.Peek(1).Word == "(" && (!isReserved(t.Word) || p.Is("like", "glob", "regexp", "match", "left", "right")):
-		p.function(e)
+		p.parseCall(e)
 	case p.isName() && p.Peek(1).Word == "." && p.Peek(3).Word == "(": // of a contract
 		e.names = []token{p.Take(), p.Peek(1)}
 		e.word = e.names[0].Unquoted() + "." + e.names[1].Unquoted()
 		p.Pos++
-		p.function(e)
+		p.parseCall(e)
 	case p.isName():
 		e.does = opColumn
 		e.names = []token{p.Take()}
 		for p.Accept(".") {
 			if kind := p.Next().Kind; kind != lexer.Word && kind != lexer.Name { // after a dot any word is a name
-				p.miss("a name")
+				p.failExpected("a name")
 			}
 			e.names = append(e.names, p.Take())
 		}
 	default:
-		p.missName("an expression")
+		p.failExpectedName("an expression")
 	}
-	return p.node(e)
+	return p.checkDepth(e)
 }
 
-// choice reads CASE ... END. The first argument is the operand and the last is the ELSE; either may be nil.
-func (p *parser) choice(e *expr) {
+// parseCase reads CASE ... END. The first argument is the operand and the last is the ELSE; either may be
+// nil.
+func (p *parser) parseCase(e *expr) {
 	e.does, e.args = opCase, []*expr{nil}
 	if !p.Is("when") {
-		e.args[0] = p.value()
+		e.args[0] = p.parseValue()
 	}
 	p.expect("when")
 	for more := true; more; more = p.Accept("when") {
-		when := p.value()
+		when := p.parseValue()
 		p.expect("then")
-		e.args = append(e.args, when, p.value())
+		e.args = append(e.args, when, p.parseValue())
 	}
-	e.args = append(e.args, p.clause("else"))
+	e.args = append(e.args, p.parseClause("else"))
 	p.expect("end")
 }
 
-// conversion reads CAST(value AS type), with what the type has in brackets as further arguments.
-func (p *parser) conversion(e *expr) {
+// parseCast reads CAST(value AS type), with what the type has in brackets as further arguments.
+func (p *parser) parseCast(e *expr) {
 	p.expect("(")
-	e.does, e.args = opCast, []*expr{p.value()}
+	e.does, e.args = opCast, []*expr{p.parseValue()}
 	p.expect("as")
 	var words []string
 	for p.Next().Kind == lexer.Word || p.Next().Kind == lexer.Name {
@@ -229,13 +230,13 @@ func (p *parser) conversion(e *expr) {
 	}
 	e.word = strings.Join(words, " ")
 	if p.Is("(") {
-		e.args = append(e.args, bracketed(p, p.value)...)
+		e.args = append(e.args, parseBracketed(p, p.parseValue)...)
 	}
 	p.expect(")")
 }
 
-// function reads a call.
-func (p *parser) function(e *expr) {
+// parseCall reads a call.
+func (p *parser) parseCall(e *expr) {
 	p.Take()
 	p.expect("(")
 	e.does, e.call = opCall, &call{}
@@ -245,32 +246,32 @@ func (p *parser) function(e *expr) {
 	if p.Accept("*") {
 		e.call.star = true
 	} else if !p.Is(")") {
-		e.args = p.expressions()
-		e.call.order = p.ordering()
+		e.args = p.parseExprList()
+		e.call.order = p.parseOrderBy()
 	}
 	p.expect(")")
 	if p.Accept("filter", "(") {
 		p.expect("where")
-		e.call.filter = p.value()
+		e.call.filter = p.parseValue()
 		p.expect(")")
 	}
 	if p.Accept("over") {
 		if p.Is("(") {
-			e.call.over = p.window()
+			e.call.over = p.parseWindow()
 			return
 		}
-		name := p.identifier()
+		name := p.parseIdentifier()
 		e.call.over = &window{name: &name, plain: true}
 	}
 }
 
-// ordering reads ORDER BY, if it comes next.
-func (p *parser) ordering() []*term {
+// parseOrderBy reads ORDER BY, if it comes next.
+func (p *parser) parseOrderBy() []*term {
 	if !p.acceptBy("order") {
 		return nil
 	}
 	return lexer.List(&p.Cursor, func() *term {
-		t := &term{value: p.value()}
+		t := &term{value: p.parseValue()}
 		for p.Is("asc", "desc", "nulls", "first", "last") {
 			t.words += " " + strings.ToUpper(p.Take().Text)
 		}
@@ -278,8 +279,8 @@ func (p *parser) ordering() []*term {
 	})
 }
 
-// window reads the definition of a window, in brackets.
-func (p *parser) window() *window {
+// parseWindow reads the definition of a window, in brackets.
+func (p *parser) parseWindow() *window {
 	w := &window{}
 	p.expect("(")
 	if isPlainName(p.Next()) && !p.Is("partition", "rows", "range", "groups") {
@@ -287,9 +288,9 @@ func (p *parser) window() *window {
 	}
 	if p.Accept("partition") {
 		p.expect("by")
-		w.partition = p.expressions()
+		w.partition = p.parseExprList()
 	}
-	w.order = p.ordering()
+	w.order = p.parseOrderBy()
 	for depth := 0; !p.atEnd() && (depth > 0 || !p.Is(")")); { // ROWS BETWEEN ... goes to SQLite unchanged
 		if p.Is("(") {
 			depth++

@@ -7,7 +7,7 @@ import (
 	"aergo/sql/lexer"
 )
 
-// The columns that Found returns for each column that is set.
+// The columns that TargetRowsQuery returns for each column that is set.
 const (
 	FoundCurrent = iota // its value
 	FoundNext           // the value that it gets
@@ -15,15 +15,15 @@ const (
 	foundPerSet
 )
 
-// FoundSet returns the index of one of these columns in a row of Found.
+// FoundSet returns the index of one of these columns in a row of TargetRowsQuery.
 func FoundSet(set, what int) int { return 1 + set*foundPerSet + what }
 
-// Found returns the query that finds the rows which an UPDATE or a DELETE changes. Its first column is the
-// encoded key of a row; see FoundSet for those that follow.
+// TargetRowsQuery returns the query that finds the rows which an UPDATE or a DELETE changes. Its first column
+// is the encoded key of a row; see FoundSet for those that follow.
 func (s *Statement) Found() *Statement {
 	c := s.change
-	p := &part{items: []*item{keyOf(c.target)}, from: []*source{c.target}, where: c.where}
-	a := adding{target: c.target, others: c.from}
+	p := &selectCore{items: []*item{keyOf(c.target)}, from: []*source{c.target}, where: c.where}
+	a := incrementFinder{target: c.target, others: c.from}
 	for _, set := range c.sets {
 		p.items = append(p.items, a.items(set)...)
 	}
@@ -33,31 +33,32 @@ func (s *Statement) Found() *Statement {
 		}
 		p.from = append(p.from, from)
 	}
-	return s.asking(&query{at: s.at, common: c.common, parts: []*part{p}})
+	return s.withQuery(&query{at: s.at, common: c.common, parts: []*selectCore{p}})
 }
 
-// Inserted returns the query for the rows that an INSERT writes. If it updates existing rows, each row goes
-// on with whether to update, and then the columns of Found. The key is NULL if there is no existing row.
+// InsertedRowsQuery returns the query for the rows that an INSERT writes. If it updates existing rows, each
+// row goes on with whether to update, and then the columns of TargetRowsQuery. The key is NULL if there is no
+// existing row.
 func (s *Statement) Inserted(columns, key []string) *Statement {
 	c := s.change
 	if c.conflict != ConflictUpdates {
 		rows := *c.rows
 		rows.common = slices.Concat(c.common, rows.common)
-		return s.asking(&rows)
+		return s.withQuery(&rows)
 	}
-	excluded := &common{name: nameToken("excluded", s.at), query: c.rows}
+	excluded := &commonTable{name: nameToken("excluded", s.at), query: c.rows}
 	given, there := &source{name: excluded.name, isApart: true}, *c.target
 	there.isMain = true
-	p := &part{from: []*source{given, &there}}
+	p := &selectCore{from: []*source{given, &there}}
 	for _, name := range columns {
 		excluded.columns = append(excluded.columns, nameToken(name, s.at))
 		p.items = append(p.items, &item{value: columnOf(given, name, s.at)})
 	}
 	there.join = "LEFT JOIN"
 	for _, name := range key {
-		same := s.both("=", columnOf(&there, name, s.at), columnOf(given, name, s.at))
+		same := s.combine("=", columnOf(&there, name, s.at), columnOf(given, name, s.at))
 		if there.on != nil {
-			same = s.both("and", there.on, same)
+			same = s.combine("and", there.on, same)
 		}
 		there.on = same
 	}
@@ -66,18 +67,18 @@ func (s *Statement) Inserted(columns, key []string) *Statement {
 		where = literal("TRUE", s.at)
 	}
 	p.items = append(p.items, &item{value: where}, keyOf(&there))
-	a := adding{target: &there, others: p.from[:1]}
+	a := incrementFinder{target: &there, others: p.from[:1]}
 	for _, set := range c.sets {
 		p.items = append(p.items, a.items(set)...)
 	}
-	return s.asking(&query{at: s.at, common: append(slices.Clone(c.common), excluded), parts: []*part{p}})
+	return s.withQuery(&query{at: s.at, common: append(slices.Clone(c.common), excluded), parts: []*selectCore{p}})
 }
 
-func (s *Statement) asking(q *query) *Statement {
+func (s *Statement) withQuery(q *query) *Statement {
 	return &Statement{source: s.source, at: s.at, query: q, parameters: s.parameters}
 }
 
-func (s *Statement) both(word string, a, b *expr) *expr {
+func (s *Statement) combine(word string, a, b *expr) *expr {
 	return &expr{does: opInfix, word: word, token: token{Kind: lexer.Sign, At: s.at, Text: word, Word: word}, args: []*expr{a, b}}
 }
 
@@ -91,7 +92,7 @@ func literal(word string, at int) *expr {
 }
 
 func columnOf(s *source, name string, at int) *expr {
-	return &expr{does: opColumn, token: nameToken(name, at), names: []token{nameToken(s.calledName(), at), nameToken(name, at)}}
+	return &expr{does: opColumn, token: nameToken(name, at), names: []token{nameToken(s.visibleName(), at), nameToken(name, at)}}
 }
 
 // keyOf is the encoded key of a row.
@@ -99,16 +100,17 @@ func keyOf(s *source) *item {
 	return &item{value: &expr{does: opKey, token: s.name, keyOf: s}, alias: new(nameToken(KeyColumn, s.name.At))}
 }
 
-// adding finds out what an assignment adds to its column: 5 for n = n + 5. Two branches can both add.
-type adding struct {
+// incrementFinder finds out what an assignment adds to its column: 5 for n = n + 5. Two branches can both
+// add.
+type incrementFinder struct {
 	target *source
 	others []*source // whose columns do not depend on the row that is changed
 }
 
-// items returns the columns of Found for an assignment.
-func (a adding) items(set assignment) []*item {
+// items returns the columns of TargetRowsQuery for an assignment.
+func (a incrementFinder) items(set assignment) []*item {
 	at := set.column.token.At
-	added, ok := a.rest(set.value, set.column.text)
+	added, ok := a.remainder(set.value, set.column.text)
 	if !ok || added == nil {
 		added = literal("NULL", at)
 	}
@@ -116,19 +118,19 @@ func (a adding) items(set assignment) []*item {
 	return []*item{{value: columnOf(a.target, set.column.text, at)}, {value: next}, {value: added.clone()}}
 }
 
-// rest removes a column from a sum and returns the remainder, or nil if nothing remains. It returns false
-// if the expression is not such a sum, or if the remainder depends on the row or on a query.
-func (a adding) rest(e *expr, column string) (*expr, bool) {
+// remainder removes a column from a sum and returns the remainder, or nil if nothing remains. It returns
+// false if the expression is not such a sum, or if the remainder depends on the row or on a query.
+func (a incrementFinder) remainder(e *expr, column string) (*expr, bool) {
 	switch {
 	case e.does == opList && len(e.args) == 1:
-		return a.rest(e.args[0], column)
+		return a.remainder(e.args[0], column)
 	case e.does == opColumn:
 		return nil, a.isColumn(e, column)
 	case e.does != opInfix || e.word != "+" && e.word != "-":
 		return nil, false
 	}
 	left, right := e.args[0], e.args[1]
-	if rest, ok := a.rest(left, column); ok && a.isFree(right) {
+	if rest, ok := a.remainder(left, column); ok && a.isIndependent(right) {
 		switch {
 		case rest != nil:
 			return &expr{does: opInfix, word: e.word, token: e.token, args: []*expr{rest, right}}, true
@@ -137,7 +139,7 @@ func (a adding) rest(e *expr, column string) (*expr, bool) {
 		}
 		return right, true
 	}
-	if rest, ok := a.rest(right, column); ok && e.word == "+" && a.isFree(left) {
+	if rest, ok := a.remainder(right, column); ok && e.word == "+" && a.isIndependent(left) {
 		if rest == nil {
 			return left, true
 		}
@@ -146,14 +148,14 @@ func (a adding) rest(e *expr, column string) (*expr, bool) {
 	return nil, false
 }
 
-// isColumn says whether an expression is a column of the row that is changed.
-func (a adding) isColumn(e *expr, column string) bool {
+// isColumn reports whether an expression is a column of the row that is changed.
+func (a incrementFinder) isColumn(e *expr, column string) bool {
 	written := strings.Join(e.nameParts(), ".")
-	return strings.EqualFold(written, column) || strings.EqualFold(written, a.target.calledName()+"."+column)
+	return strings.EqualFold(written, column) || strings.EqualFold(written, a.target.visibleName()+"."+column)
 }
 
-// isFree says whether an expression does not depend on the row that is changed.
-func (a adding) isFree(e *expr) bool {
+// isIndependent reports whether an expression does not depend on the row that is changed.
+func (a incrementFinder) isIndependent(e *expr) bool {
 	if e == nil {
 		return true
 	}
@@ -161,9 +163,9 @@ func (a adding) isFree(e *expr) bool {
 		return false // a function may give another value each time
 	}
 	if e.does == opColumn {
-		return len(e.names) > 1 && slices.ContainsFunc(a.others, func(s *source) bool { return strings.EqualFold(s.calledName(), e.names[0].Unquoted()) })
+		return len(e.names) > 1 && slices.ContainsFunc(a.others, func(s *source) bool { return strings.EqualFold(s.visibleName(), e.names[0].Unquoted()) })
 	}
-	return !slices.ContainsFunc(e.args, func(arg *expr) bool { return !a.isFree(arg) })
+	return !slices.ContainsFunc(e.args, func(arg *expr) bool { return !a.isIndependent(arg) })
 }
 
 // clone returns a deep copy, so that each copy can be resolved in its own place. The expression must

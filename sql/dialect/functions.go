@@ -14,45 +14,45 @@ var results = map[string]Kind{
 	"ln": Float, "log": Float, "log10": Float, "log2": Float, "sin": Float, "cos": Float, "tan": Float, "atan2": Float,
 }
 
-// call resolves a call of a function.
-func (r *resolver) call(e *expr, sc *scope) {
+// resolveCall resolves a call of a function.
+func (r *resolver) resolveCall(e *expr, sc *scope) {
 	if e.names != nil {
-		r.routine(e)
+		r.resolveRoutine(e)
 		return
 	}
-	r.terms(e.call.order, sc, nil)
-	r.values(sc, e.call.filter)
+	r.resolveTerms(e.call.order, sc, nil)
+	r.resolveValues(sc, e.call.filter)
 	if e.call.over != nil {
-		r.window(e.call.over, sc)
+		r.resolveWindow(e.call.over, sc)
 	}
-	native := joined(Bool, kindOf(e.args...)).isNative() && !r.wide
+	native := commonKind(Bool, kindOf(e.args...)).isNative() && !r.wide
 	r.isRandom = r.isRandom || e.word == "random" || e.word == "randomblob"
 	switch e.word {
 	case "sum", "abs":
 		if e.kind = Integer; !native { // else SQLite's own are exact, and fail rather than to round
-			e.function(e.word)
+			e.useExactFunction(e.word)
 		}
 	case "avg", "total", "round", "floor", "mod", "median", "stddev_pop", "stddev_samp", "var_pop", "var_samp":
-		e.function(e.word)
+		e.useExactFunction(e.word)
 	case "stddev":
-		e.function("stddev_samp")
+		e.useExactFunction("stddev_samp")
 	case "variance":
-		e.function("var_samp")
+		e.useExactFunction("var_samp")
 	case "ceil", "ceiling":
-		e.function("ceil")
+		e.useExactFunction("ceil")
 	case "trunc":
-		e.function("trunc")
+		e.useExactFunction("trunc")
 	case "min", "max":
-		if e.result(kindOf(e.args...)); len(e.args) > 1 && e.kind.isExact() {
+		if e.setResultKind(kindOf(e.args...)); len(e.args) > 1 && e.kind.isExact() {
 			e.as = "num_" + e.word
 		} else if len(e.args) > 1 {
-			alikeDates(e.args...)
+			makeDatesComparable(e.args...)
 		}
 	case "coalesce", "ifnull":
-		e.result(kindOf(e.args...))
+		e.setResultKind(kindOf(e.args...))
 	case "nullif":
-		alike(e.args...)
-		e.result(kindOf(e.args[:min(1, len(e.args))]...))
+		makeComparable(e.args...)
+		e.setResultKind(kindOf(e.args[:min(1, len(e.args))]...))
 	case "iif", "if":
 		var values []*expr
 		for i, a := range e.args {
@@ -60,13 +60,13 @@ func (r *resolver) call(e *expr, sc *scope) {
 				values = append(values, a)
 			}
 		}
-		e.result(kindOf(values...))
+		e.setResultKind(kindOf(values...))
 	case "lag", "lead", "first_value", "last_value", "nth_value":
 		values := e.args[:min(1, len(e.args))]
 		if len(e.args) == 3 {
 			values = append(values[:1:1], e.args[2])
 		}
-		e.result(kindOf(values...))
+		e.setResultKind(kindOf(values...))
 	case "matches", "match_rank":
 		e.as, e.kind = e.word, results[e.word]
 	case "typeof":
@@ -74,16 +74,16 @@ func (r *resolver) call(e *expr, sc *scope) {
 			e.as = "num_typeof"
 		}
 	case "as_date", "as_time", "as_timestamp", "as_timestamptz", "to_timestamp", "to_char", "date_part", "date_trunc", "date_add", "timezone":
-		e.result(e.kindOfCalendar())
+		e.setResultKind(e.kindOfCalendar())
 	default:
 		e.kind = results[e.word]
-		e.inJSON()
+		e.adaptForJSON()
 	}
 }
 
-// inJSON makes functions that build JSON treat exact numbers as numbers, and JSON as JSON, rather than as
-// strings.
-func (e *expr) inJSON() {
+// adaptForJSON makes functions that build JSON treat exact numbers as numbers, and JSON as JSON, rather than
+// as strings.
+func (e *expr) adaptForJSON() {
 	from, every := 0, 1 // which arguments are values
 	switch e.word {
 	case "json_array", "json_group_array", "json_quote":

@@ -7,33 +7,33 @@ type Index struct {
 	Unique  bool
 }
 
-// createIndex reads a CREATE INDEX.
-func (p *parser) createIndex() *Definition {
+// parseCreateIndex reads a CREATE INDEX.
+func (p *parser) parseCreateIndex() *Definition {
 	p.expect("create")
 	x := Index{Unique: p.Accept("unique")}
 	p.expect("index")
 	p.Accept("concurrently") // nobody waits for an index
 
-	d := &Definition{Tolerant: p.ifExists("not")}
+	d := &Definition{Tolerant: p.parseIfExists("not")}
 	if !p.Is("on") {
-		x.Name = p.identifier().Unquoted()
+		x.Name = p.parseIdentifier().Unquoted()
 	}
 	p.expect("on")
-	d.Table = p.identifier().Unquoted()
+	d.Table = p.parseIdentifier().Unquoted()
 	if !p.Accept("using", "btree") {
 		p.Accept("using", "hash")
 	}
 
-	if x.Columns = bracketed(p, p.indexColumn); p.Is("where") {
+	if x.Columns = parseBracketed(p, p.parseIndexColumn); p.Is("where") {
 		p.refuse("leave WHERE out, or make its column the first of the index", "partial indexes are not supported")
 	}
 	d.Index = x
 	return d
 }
 
-// indexColumn reads a column of an index. Its direction is ignored, since an index serves both.
-func (p *parser) indexColumn() string {
-	column := p.column()
+// parseIndexColumn reads a column of an index. Its direction is ignored, since an index serves both.
+func (p *parser) parseIndexColumn() string {
+	column := p.parseColumnName()
 	if !p.Accept("asc") {
 		p.Accept("desc")
 	}
@@ -43,14 +43,14 @@ func (p *parser) indexColumn() string {
 	return column.text
 }
 
-// dropIndex reads a DROP INDEX. The table is empty unless ON names it.
-func (p *parser) dropIndex() *Definition {
+// parseDropIndex reads a DROP INDEX. The table is empty unless ON names it.
+func (p *parser) parseDropIndex() *Definition {
 	p.Accept("concurrently")
 
-	d := &Definition{Tolerant: p.ifExists()}
-	d.Index.Name = p.identifier().Unquoted()
+	d := &Definition{Tolerant: p.parseIfExists()}
+	d.Index.Name = p.parseIdentifier().Unquoted()
 	if p.Accept("on") {
-		d.Table = p.identifier().Unquoted()
+		d.Table = p.parseIdentifier().Unquoted()
 	}
 	return d
 }

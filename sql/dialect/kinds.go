@@ -8,8 +8,8 @@ import (
 	"aergo/table/decimal"
 )
 
-// joined returns the common kind of values of several kinds.
-func joined(kinds ...Kind) Kind {
+// commonKind returns the common kind of values of several kinds.
+func commonKind(kinds ...Kind) Kind {
 	out := Null
 	for _, k := range kinds {
 		switch {
@@ -40,36 +40,37 @@ func kindOf(all ...*expr) Kind {
 			kinds = append(kinds, e.kind)
 		}
 	}
-	return joined(kinds...)
+	return commonKind(kinds...)
 }
 
-func (r *resolver) all(list []*expr, sc *scope) {
+func (r *resolver) resolveAll(list []*expr, sc *scope) {
 	for _, e := range list {
 		if e != nil {
-			r.expr(e, sc)
+			r.resolveExpr(e, sc)
 		}
 	}
 }
 
-// values resolves expressions that a clause uses as values, as WHERE does.
-func (r *resolver) values(sc *scope, list ...*expr) {
-	r.all(list, sc)
+// resolveValues resolves expressions that a clause uses as values, as WHERE does.
+func (r *resolver) resolveValues(sc *scope, list ...*expr) {
+	r.resolveAll(list, sc)
 	for _, e := range list {
 		e.guardBy(guardValue)
 	}
 }
 
-// terms resolves the terms of ORDER BY. results are the columns that a term can refer to by name or number.
-func (r *resolver) terms(list []*term, sc *scope, results []Column) {
+// resolveTerms resolves the terms of ORDER BY. results are the columns that a term can refer to by name or
+// number.
+func (r *resolver) resolveTerms(list []*term, sc *scope, results []Column) {
 	for _, t := range list {
-		r.expr(t.value, sc)
+		r.resolveExpr(t.value, sc)
 		t.sortLast(results)
 	}
 }
 
-func (r *resolver) window(w *window, sc *scope) {
-	r.all(w.partition, sc)
-	r.terms(w.order, sc, nil)
+func (r *resolver) resolveWindow(w *window, sc *scope) {
+	r.resolveAll(w.partition, sc)
+	r.resolveTerms(w.order, sc, nil)
 	isRange := slices.ContainsFunc(w.frame, func(t token) bool { return t.Word == "range" })
 	hasOffset := slices.ContainsFunc(w.frame, func(t token) bool { return t.Kind == lexer.Number })
 	for _, t := range w.order {
@@ -79,23 +80,23 @@ func (r *resolver) window(w *window, sc *scope) {
 	}
 }
 
-// expr infers the kind of an expression, and how it has to be written for that kind.
-func (r *resolver) expr(e *expr, sc *scope) {
+// resolveExpr infers the kind of an expression, and how it has to be written for that kind.
+func (r *resolver) resolveExpr(e *expr, sc *scope) {
 	e.kind, e.source, e.as, e.wrap = Unknown, nil, "", wrapNone
 	e.odd, e.guard, e.instead = false, "", nil
 	if e.isSearch() {
 		before := len(e.args)
-		e.spread(sc)
-		r.spend(e.token.At, 2*tokenBytes*(len(e.args)-before))
+		e.expandSearchColumns(sc)
+		r.chargeMemory(e.token.At, 2*tokenBytes*(len(e.args)-before))
 	}
 
 	r.height++
 	if r.height > maxHeight {
 		r.refuse(e.token, "", "more than %d operations are chained here", maxHeight)
 	}
-	r.all(e.args, sc)
+	r.resolveAll(e.args, sc)
 	if e.query != nil {
-		r.query(e.query, sc, nil)
+		r.resolveQuery(e.query, sc, nil)
 	}
 	r.height--
 
@@ -103,40 +104,40 @@ func (r *resolver) expr(e *expr, sc *scope) {
 		e.expectOperands()
 	}
 	r.mixesKinds = r.mixesKinds || e.does == opCollate || e.does == opIn && e.query != nil && !e.isInOwnKind()
-	r.operation(e, sc)
+	r.resolveOperation(e, sc)
 	e.guardOperands()
 	r.checkDates(e)
 }
 
-// isInOwnKind says whether an IN looks for a value among those of a query that have the same kind.
+// isInOwnKind reports whether an IN looks for a value among those of a query that have the same kind.
 func (e *expr) isInOwnKind() bool {
 	return len(e.query.columns) == 1 && e.query.columns[0].Kind == e.args[0].kind
 }
 
-// operation resolves an expression whose operands are resolved.
-func (r *resolver) operation(e *expr, sc *scope) {
+// resolveOperation resolves an expression whose operands are resolved.
+func (r *resolver) resolveOperation(e *expr, sc *scope) {
 	switch e.does {
 	case opLiteral:
-		r.literal(e)
+		r.resolveLiteral(e)
 	case opColumn:
-		sc.column(e)
+		sc.resolveColumn(e)
 	case opCall:
-		r.call(e, sc)
+		r.resolveCall(e, sc)
 	case opPrefix:
-		r.prefix(e)
+		r.resolvePrefix(e)
 	case opInfix:
-		r.infix(e)
+		r.resolveInfix(e)
 	case opPostfix, opExists:
 		e.kind = Bool
 	case opBetween:
-		alike(e.args...)
+		makeComparable(e.args...)
 		e.kind = Bool
 	case opIn:
-		if alike(e.args...); e.query != nil && len(e.query.columns) == 1 {
+		if makeComparable(e.args...); e.query != nil && len(e.query.columns) == 1 {
 			if kind := e.query.columns[0].Kind; kind.isExact() {
 				e.args[0].makeExact()
 			} else if kind.isDate() {
-				e.args[0].makeDated()
+				e.args[0].collateAsDate()
 			} else if e.args[0].kind.isExact() {
 				for _, p := range e.query.parts {
 					p.unify(0, Number)
@@ -151,16 +152,16 @@ func (r *resolver) operation(e *expr, sc *scope) {
 			when, results = append(when, e.args[i]), append(results, e.args[i+1])
 		}
 		if e.args[0] != nil {
-			alike(when...)
+			makeComparable(when...)
 		}
-		e.result(kindOf(append(results, e.args[len(e.args)-1])...))
+		e.setResultKind(kindOf(append(results, e.args[len(e.args)-1])...))
 	case opCast:
-		r.cast(e)
+		r.resolveCast(e)
 	case opCollate, opKept:
 		e.kind = e.args[0].kind
 	case opQuery:
 		if len(e.query.columns) == 1 {
-			e.result(e.query.columns[0].Kind)
+			e.setResultKind(e.query.columns[0].Kind)
 		}
 	case opList:
 		if len(e.args) == 1 {
@@ -171,8 +172,8 @@ func (r *resolver) operation(e *expr, sc *scope) {
 	}
 }
 
-// result sets the kind of an expression in which SQLite passes values on and drops their collation.
-func (e *expr) result(kind Kind) {
+// setResultKind sets the kind of an expression in which SQLite passes values on and drops their collation.
+func (e *expr) setResultKind(kind Kind) {
 	if e.kind = kind; kind.isExact() {
 		e.wrap = wrapExact
 	} else if kind.isCollated() {
@@ -180,14 +181,14 @@ func (e *expr) result(kind Kind) {
 	}
 }
 
-// function hands an operation to an exact function.
-func (e *expr) function(name string) {
+// useExactFunction hands an operation to an exact function.
+func (e *expr) useExactFunction(name string) {
 	e.as, e.kind, e.wrap = "num_"+name, Number, wrapExact
 }
 
-func (r *resolver) literal(e *expr) {
+func (r *resolver) resolveLiteral(e *expr) {
 	if e.parameter != nil {
-		e.take(Null)
+		e.bindParameter(Null)
 		return
 	}
 	switch e.token.Kind {
@@ -206,7 +207,7 @@ func (r *resolver) literal(e *expr) {
 		}
 		if _, fits := n.Int64(); !fits || n.Scale() > 0 || n.Coefficient().String() != e.as {
 			e.kind, e.wrap, e.as = Number, wrapExact, "'"+string(n.Append(nil))+"'"
-			r.spend(e.token.At, max(len(e.as)-len(e.token.Text), 0)) // 1e900
+			r.chargeMemory(e.token.At, max(len(e.as)-len(e.token.Text), 0)) // 1e900
 		}
 	default:
 		switch e.word {
@@ -223,13 +224,13 @@ func (r *resolver) literal(e *expr) {
 // shortDigits is how many decimal digits a float holds exactly.
 const shortDigits = 15
 
-// isShort says whether an expression is a literal that SQLite compares correctly with integers.
+// isShort reports whether an expression is a literal that SQLite compares correctly with integers.
 func (e *expr) isShort() bool { return e.does == opLiteral && len(e.token.Text) <= shortDigits }
 
-// alike makes values comparable: native integers become exact numbers if others are, and dates get their
-// collation.
-func alike(all ...*expr) {
-	alikeDates(all...)
+// makeComparable makes values comparable: native integers become exact numbers if others are, and dates get
+// their collation.
+func makeComparable(all ...*expr) {
+	makeDatesComparable(all...)
 	if !slices.ContainsFunc(all, func(e *expr) bool { return e != nil && e.kind.isExact() && !e.isShort() }) {
 		return
 	}
@@ -240,42 +241,42 @@ func alike(all ...*expr) {
 	}
 }
 
-func (r *resolver) prefix(e *expr) {
+func (r *resolver) resolvePrefix(e *expr) {
 	operand := e.args[0]
 	switch {
 	case e.word == "not":
 		e.kind = Bool
 	case e.word == "~":
-		operand.wholeNumber()
+		operand.makeNativeInteger()
 		e.kind = Integer
 	case e.word == "+" || operand.does == opLiteral && operand.kind == Integer:
 		e.kind = operand.kind // -5
 	case operand.kind.isNative() && !r.wide:
 		e.as, e.kind = "int_neg", Integer
 	default:
-		e.function("neg")
+		e.useExactFunction("neg")
 	}
 }
 
-// wholeNumber makes an expression a native integer, which bitwise operators need.
-func (e *expr) wholeNumber() {
+// makeNativeInteger makes an expression a native integer, which bitwise operators need.
+func (e *expr) makeNativeInteger() {
 	if !e.kind.isNative() {
 		e.wrap = wrapInteger
 	}
 }
 
-func (r *resolver) infix(e *expr) {
+func (r *resolver) resolveInfix(e *expr) {
 	names := map[string]string{"+": "add", "-": "sub", "*": "mul", "%": "mod", "/": "div"}
 	switch e.word {
 	case "+", "-", "*", "%", "/":
-		if native := joined(Bool, kindOf(e.args...)).isNative(); native && !r.wide && e.word != "/" {
+		if native := commonKind(Bool, kindOf(e.args...)).isNative(); native && !r.wide && e.word != "/" {
 			e.as, e.kind = "int_"+names[e.word], Integer
 			return
 		}
-		e.function(names[e.word])
+		e.useExactFunction(names[e.word])
 	case "&", "|", "<<", ">>":
-		e.args[0].wholeNumber()
-		e.args[1].wholeNumber()
+		e.args[0].makeNativeInteger()
+		e.args[1].makeNativeInteger()
 		e.kind = Integer
 	case "||":
 		e.kind = Text
@@ -284,14 +285,14 @@ func (r *resolver) infix(e *expr) {
 	case "->>":
 	default:
 		if !strings.HasSuffix(e.word, "like") && !strings.HasSuffix(e.word, "glob") {
-			alike(e.args...)
+			makeComparable(e.args...)
 		}
 		e.kind = Bool
 	}
 }
 
-// cast resolves a CAST. SQLite's own would turn decimals into floats, and a date into its year.
-func (r *resolver) cast(e *expr) {
+// resolveCast resolves a CAST. SQLite's own would turn decimals into floats, and a date into its year.
+func (r *resolver) resolveCast(e *expr) {
 	is := func(words ...string) bool {
 		return slices.ContainsFunc(words, func(w string) bool { return strings.Contains(e.word, w) })
 	}
@@ -301,7 +302,7 @@ func (r *resolver) cast(e *expr) {
 	case is("int") && !r.wide:
 		e.as, e.kind = "int_trunc", Integer
 	case is("int"):
-		e.function("trunc")
+		e.useExactFunction("trunc")
 	case is("char", "clob", "text"):
 		e.kind = Text
 	case is("blob"):
@@ -312,8 +313,8 @@ func (r *resolver) cast(e *expr) {
 		e.as, e.kind = e.word, Text
 	case is("timestamp"):
 		e.as = "timestamp"
-		e.result(Dated)
+		e.setResultKind(Dated)
 	default:
-		e.function("cast")
+		e.useExactFunction("cast")
 	}
 }

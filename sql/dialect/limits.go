@@ -46,8 +46,8 @@ func refuseSize(source string, at int, help, format string, args ...any) {
 	panic(failure{err})
 }
 
-// spend counts memory that a statement takes beyond its own tokens.
-func (r *resolver) spend(at, bytes int) {
+// chargeMemory counts memory that a statement takes beyond its own tokens.
+func (r *resolver) chargeMemory(at, bytes int) {
 	r.spentBytes += bytes
 	if r.spentBytes > maxExpansionBytes {
 		refuseSize(r.source, at, "name fewer columns, tables and views", "the statement is too large with its stars and views written out")

@@ -95,7 +95,7 @@ func TestLongInsertIsParsedInBatches(t *testing.T) {
 func TestOccurrencesOfAParameterShareItsValue(t *testing.T) {
 	p := &parameter{given: &param.Param{Value: value.AppendText(nil, strings.Repeat("x", 1000))}}
 	e := &expr{parameter: p}
-	if allocations := testing.AllocsPerRun(10, func() { e.take(Text) }); allocations > 0 || len(e.token.Text) != 1002 {
+	if allocations := testing.AllocsPerRun(10, func() { e.bindParameter(Text) }); allocations > 0 || len(e.token.Text) != 1002 {
 		t.Errorf("%v allocations for a literal of %d bytes", allocations, len(e.token.Text))
 	}
 }

@@ -49,8 +49,8 @@ func nameParameters(tokens []token, highest int) int {
 	return highest
 }
 
-// parameter reads a parameter where a value is expected.
-func (p *parser) parameter(e *expr) {
+// parseParameter reads a parameter where a value is expected.
+func (p *parser) parseParameter(e *expr) {
 	t := p.Take()
 	name := t.Word[1:]
 	if p.parameters[name] == nil {
@@ -113,8 +113,8 @@ func (s *Statement) Parameters() []string {
 	return slices.SortedFunc(maps.Keys(s.parameters), func(a, b string) int { return s.parameters[a].first.At - s.parameters[b].first.At })
 }
 
-// Give sets the values of the statement's parameters, ignoring names that it lacks and clearing those not
-// given. A statement with missing values can be written, to learn its columns, but must not run.
+// SetParameters sets the values of the statement's parameters, ignoring names that it lacks and clearing
+// those not given. A statement with missing values can be written, to learn its columns, but must not run.
 func (s *Statement) Give(params []param.Param) {
 	for _, p := range s.parameters {
 		p.given, p.literals = nil, nil
@@ -135,15 +135,15 @@ func (s *Statement) ParameterKind(name string) Kind {
 	return Null
 }
 
-// Into tells an INSERT the kinds of the columns that it fills, for the parameters among its values.
+// SetTargetKinds tells an INSERT the kinds of the columns that it fills, for the parameters among its values.
 func (s *Statement) Into(kinds []Kind) {
 	for _, p := range s.change.rows.parts {
 		p.into = kinds
 	}
 }
 
-// fill makes a parameter among the values of a row expect the kind of the column that it fills.
-func (p *part) fill(column int, e *expr) {
+// expectColumnKinds makes a parameter among the values of a row expect the kind of the column that it fills.
+func (p *selectCore) expectColumnKinds(column int, e *expr) {
 	if column < len(p.into) {
 		e.expect(p.into[column])
 	}
@@ -157,7 +157,7 @@ func (e *expr) expect(kind Kind) {
 		if e.parameter.kind == Null {
 			e.parameter.kind = kind
 		}
-		e.take(kind)
+		e.bindParameter(kind)
 	case e.does == opList && len(e.args) == 1 && e.args[0].parameter != nil:
 		e.args[0].expect(kind)
 		e.kind = e.args[0].kind
@@ -171,11 +171,11 @@ var typesOfKinds = [Dated + 1]value.Type{
 	Text: value.TypeText, Date: value.TypeText, Time: value.TypeText, Timestamp: value.TypeText, TimestampZ: value.TypeText, Dated: value.TypeText,
 }
 
-// take turns a parameter into a literal, where a value of the kind is expected.
-func (e *expr) take(kind Kind) {
+// bindParameter turns a parameter into a literal, where a value of the kind is expected.
+func (e *expr) bindParameter(kind Kind) {
 	p := e.parameter
 	if p.given == nil || len(p.given.Value) < sharedBytes {
-		e.convert(kind)
+		e.bindParameterCopy(kind)
 		return
 	}
 
@@ -189,7 +189,7 @@ func (e *expr) take(kind Kind) {
 	shared := p.literals[typ]
 	if shared == nil {
 		shared = &expr{parameter: p}
-		shared.convert(kind)
+		shared.bindParameterCopy(kind)
 		p.literals[typ] = shared
 	}
 	e.token.Kind, e.token.Text = shared.token.Kind, shared.token.Text
@@ -197,8 +197,8 @@ func (e *expr) take(kind Kind) {
 	e.as, e.wrap = "", shared.wrap
 }
 
-// convert is take, with a new copy of the value.
-func (e *expr) convert(kind Kind) {
+// bindParameterCopy is like bindParameter, with a new copy of the value.
+func (e *expr) bindParameterCopy(kind Kind) {
 	e.as, e.wrap = "", wrapNone
 	become := func(token lexer.Kind, text string, k Kind, bound any) {
 		e.token.Kind, e.token.Text, e.kind, e.bound = token, text, k, bound
@@ -330,7 +330,7 @@ func expectAlike(all ...*expr) {
 	kind := Null
 	for _, e := range all {
 		if e != nil && e.parameter == nil && (e.does != opList || e.args[0].parameter == nil) {
-			kind = joined(kind, e.kind)
+			kind = commonKind(kind, e.kind)
 		}
 	}
 	expectAll(kind, all...)
@@ -339,7 +339,7 @@ func expectAlike(all ...*expr) {
 // kindOfCast returns what a CAST to a type expects.
 func kindOfCast(typeName string) Kind {
 	probe := &expr{does: opCast, word: typeName, args: []*expr{{kind: Integer}}}
-	new(resolver).cast(probe)
+	new(resolver).resolveCast(probe)
 	return probe.kind
 }
 
@@ -350,16 +350,16 @@ type binding struct {
 	kind      Kind
 }
 
-// literal writes a value, or a placeholder for a parameter, whose value it records.
-func (w *writer) literal(e *expr) {
+// writeLiteral writes a value, or a placeholder for a parameter, whose value it records.
+func (w *writer) writeLiteral(e *expr) {
 	if e.parameter == nil {
-		w.copy(e.token, cmp.Or(e.as, e.token.Text))
+		w.writeToken(e.token, cmp.Or(e.as, e.token.Text))
 		return
 	}
 	at := binding{e.parameter, e.token.Kind, e.kind}
-	if w.places[at] == 0 {
+	if w.positions[at] == 0 {
 		w.values = append(w.values, e.bound)
-		w.places[at] = len(w.values)
+		w.positions[at] = len(w.values)
 	}
-	w.copy(e.token, "?"+strconv.Itoa(w.places[at]))
+	w.writeToken(e.token, "?"+strconv.Itoa(w.positions[at]))
 }

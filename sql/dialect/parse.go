@@ -27,9 +27,9 @@ type Statement struct {
 	numberedAfter int  // the highest number of a parameter in the statements before an unloaded one
 }
 
-// foreignKeys skips PRAGMA foreign_keys=OFF, with which SQLite begins its dumps. References are enforced
-// regardless.
-func (p *parser) foreignKeys() bool {
+// skipForeignKeysPragma skips PRAGMA foreign_keys=OFF, with which SQLite begins its dumps. References are
+// enforced regardless.
+func (p *parser) skipForeignKeysPragma() bool {
 	if !p.Accept("pragma", "foreign_keys", "=") {
 		return false
 	}
@@ -39,8 +39,8 @@ func (p *parser) foreignKeys() bool {
 	return true
 }
 
-// statement reads a statement up to its semicolon.
-func (p *parser) statement() *Statement {
+// parseStatement reads a statement up to its semicolon.
+func (p *parser) parseStatement() *Statement {
 	s := &Statement{source: p.Source, at: p.Next().At, parameters: p.parameters, tokens: len(p.Tokens), batches: p.batches}
 	if p.Accept("explain") {
 		s.explain = "EXPLAIN"
@@ -50,63 +50,63 @@ func (p *parser) statement() *Statement {
 		}
 	}
 
-	common := p.with()
+	common := p.parseWith()
 	first := p.Next()
 	switch {
 	case p.Is("select", "values", "with"):
-		s.query = p.query()
+		s.query = p.parseQuery()
 		s.query.common = append(common, s.query.common...)
 	case p.Is("insert", "replace"):
-		s.verb, s.change = Insert, p.insert()
+		s.verb, s.change = Insert, p.parseInsert()
 	case p.Accept("update"):
-		s.verb, s.change = Update, p.update()
+		s.verb, s.change = Update, p.parseUpdate()
 	case p.Accept("delete"):
-		s.verb, s.change = Delete, p.remove()
+		s.verb, s.change = Delete, p.parseDelete()
 	case common != nil:
 		p.refuseStatement()
 	default:
-		p.definitionOrBoundary(s)
+		p.parseDefinitionOrControl(s)
 	}
 	if s.verb.ChangesRows() {
-		s.change.common, s.change.returning = common, p.returning()
+		s.change.common, s.change.returning = common, p.parseReturning()
 	}
 
 	switch {
 	case s.explain != "" && s.verb != Select && !s.verb.ChangesRows(), s.explain == "EXPLAIN QUERY PLAN" && s.verb != Select:
 		p.refuseAt(first, "", "%s does not work with %s", s.explain, s.verb)
 	case s.verb != Select && p.Is("order", "limit"):
-		p.refuse(OnLimit, "%s is not expected here", p.shown())
+		p.refuse(OnLimit, "%s is not expected here", p.describeNext())
 	case !p.atEnd():
-		p.fail("%s is not expected here", p.shown())
+		p.fail("%s is not expected here", p.describeNext())
 	}
 	return s
 }
 
-// definitionOrBoundary reads a statement that defines something, or that begins or ends a transaction.
-func (p *parser) definitionOrBoundary(s *Statement) {
+// parseDefinitionOrControl reads a statement that defines something, or that begins or ends a transaction.
+func (p *parser) parseDefinitionOrControl(s *Statement) {
 	switch {
 	case p.Has("create", "index"), p.Has("create", "unique"):
-		s.verb, s.definition = CreateIndex, p.createIndex()
+		s.verb, s.definition = CreateIndex, p.parseCreateIndex()
 	case p.Has("create", "view"), p.Has("create", "or") && p.Peek(3).Word == "view":
 		s.verb = CreateView
-		s.definition, s.query = p.createView()
+		s.definition, s.query = p.parseCreateView()
 	case p.Accept("create"):
-		s.verb, s.definition = Create, p.create()
+		s.verb, s.definition = Create, p.parseCreateTable()
 	case p.Accept("alter"):
-		s.verb, s.definition = Alter, p.alter()
+		s.verb, s.definition = Alter, p.parseAlterTable()
 	case p.Accept("drop", "index"):
-		s.verb, s.definition = DropIndex, p.dropIndex()
+		s.verb, s.definition = DropIndex, p.parseDropIndex()
 	case p.Accept("drop", "view"):
-		s.verb, s.definition = DropView, &Definition{Tolerant: p.ifExists(), Table: p.identifier().Unquoted()}
+		s.verb, s.definition = DropView, &Definition{Tolerant: p.parseIfExists(), Table: p.parseIdentifier().Unquoted()}
 	case p.Accept("drop"):
 		s.verb = Drop
-		s.definition, s.change = p.drop()
+		s.definition, s.change = p.parseDropTable()
 	case p.Is("begin", "start"):
-		s.verb = p.boundary(Begin)
+		s.verb = p.parseTransactionControl(Begin)
 	case p.Is("commit", "end"):
-		s.verb = p.boundary(Commit)
+		s.verb = p.parseTransactionControl(Commit)
 	case p.Is("rollback"):
-		s.verb = p.boundary(Rollback)
+		s.verb = p.parseTransactionControl(Rollback)
 	default:
 		p.refuseStatement()
 	}
@@ -123,66 +123,66 @@ func (p *parser) refuseStatement() {
 	case "pragma", "attach", "detach", "vacuum", "analyze", "reindex", "show", "describe", "use":
 		help = "SELECT * FROM aergo_tables and aergo_columns list the tables and columns"
 	default:
-		p.fail("a statement begins with SELECT, INSERT, UPDATE or DELETE, and not with %s", p.shown())
+		p.fail("a statement begins with SELECT, INSERT, UPDATE or DELETE, and not with %s", p.describeNext())
 	}
 	p.refuse(help, "aergo sql does not support %s", strings.ToUpper(p.Next().Word))
 }
 
-// query reads a SELECT with all that belongs to it.
-func (p *parser) query() *query {
+// parseQuery reads a SELECT with all that belongs to it.
+func (p *parser) parseQuery() *query {
 	p.enter()
 	defer p.leave()
 
 	q := &query{at: p.Next().At}
-	q.common = p.with()
-	q.parts = []*part{p.part()}
+	q.common = p.parseWith()
+	q.parts = []*selectCore{p.parseSelectCore()}
 	for p.Is("union", "except", "intersect") {
 		join := strings.ToUpper(p.Take().Text)
 		if join == "UNION" && p.Accept("all") {
 			join = "UNION ALL"
 		}
 		q.joins = append(q.joins, join)
-		q.parts = append(q.parts, p.part())
+		q.parts = append(q.parts, p.parseSelectCore())
 	}
 
-	q.order = p.ordering()
+	q.order = p.parseOrderBy()
 	if p.Accept("limit") {
-		q.limit = append(q.limit, p.value())
+		q.limit = append(q.limit, p.parseValue())
 		if p.Accept("offset") {
-			q.limit = append(q.limit, p.value())
+			q.limit = append(q.limit, p.parseValue())
 		} else if p.Accept(",") { // the offset comes first
-			q.limit = append([]*expr{p.value()}, q.limit...)
+			q.limit = append([]*expr{p.parseValue()}, q.limit...)
 		}
 	}
 	return q
 }
 
-// subquery reads a query in brackets.
-func (p *parser) subquery() *query {
+// parseSubquery reads a query in brackets.
+func (p *parser) parseSubquery() *query {
 	p.expect("(")
-	q := p.query()
+	q := p.parseQuery()
 	p.expect(")")
 	return q
 }
 
-// atSubquery says whether a query in brackets comes next.
+// atSubquery reports whether a query in brackets comes next.
 func (p *parser) atSubquery() bool {
 	return p.Has("(", "select") || p.Has("(", "values") || p.Has("(", "with")
 }
 
-// with reads the queries that WITH names, if it comes next.
-func (p *parser) with() []*common {
+// parseWith reads the queries that WITH names, if it comes next.
+func (p *parser) parseWith() []*commonTable {
 	if !p.Accept("with") {
 		return nil
 	}
 	p.Accept("recursive") // every one may be
-	return lexer.List(&p.Cursor, p.common)
+	return lexer.List(&p.Cursor, p.parseCommonTable)
 }
 
-func (p *parser) common() *common {
-	c := &common{name: p.identifier()}
+func (p *parser) parseCommonTable() *commonTable {
+	c := &commonTable{name: p.parseIdentifier()}
 	if p.Is("(") {
-		c.columns = p.names()
+		c.columns = p.parseNames()
 	}
 	p.expect("as")
 	if p.Accept("not", "materialized") {
@@ -190,84 +190,84 @@ func (p *parser) common() *common {
 	} else if p.Accept("materialized") {
 		c.hint = "MATERIALIZED"
 	}
-	c.query = p.subquery()
+	c.query = p.parseSubquery()
 	return c
 }
 
-// names reads names in brackets.
-func (p *parser) names() []token { return bracketed(p, p.identifier) }
+// parseNames reads names in brackets.
+func (p *parser) parseNames() []token { return parseBracketed(p, p.parseIdentifier) }
 
-// identifier reads a name.
-func (p *parser) identifier() token {
+// parseIdentifier reads a name.
+func (p *parser) parseIdentifier() token {
 	if !p.isName() {
-		p.missName("a name")
+		p.failExpectedName("a name")
 	}
 	return p.Take()
 }
 
-// part reads SELECT ... up to ORDER BY, or VALUES.
-func (p *parser) part() *part {
+// parseSelectCore reads SELECT ... up to ORDER BY, or VALUES.
+func (p *parser) parseSelectCore() *selectCore {
 	if p.Accept("values") {
-		return p.rows()
+		return p.parseValuesRows()
 	}
-	c := &part{}
+	c := &selectCore{}
 	p.expect("select")
 	if p.Is("distinct", "all") {
 		c.distinct = strings.ToUpper(p.Take().Text)
 	}
-	c.items = lexer.List(&p.Cursor, p.item)
+	c.items = lexer.List(&p.Cursor, p.parseItem)
 
 	if p.Accept("from") {
-		c.from = p.sources()
+		c.from = p.parseSources()
 	}
-	c.where = p.clause("where")
+	c.where = p.parseClause("where")
 	if p.acceptBy("group") {
-		c.group = p.expressions()
+		c.group = p.parseExprList()
 	}
-	c.having = p.clause("having")
+	c.having = p.parseClause("having")
 	for more := p.Accept("window"); more; more = p.Accept(",") {
-		name := p.identifier()
+		name := p.parseIdentifier()
 		p.expect("as")
-		w := p.window()
+		w := p.parseWindow()
 		w.name, c.windows = &name, append(c.windows, w)
 	}
 	return c
 }
 
-// rows reads what follows VALUES.
-func (p *parser) rows() *part {
-	return &part{values: lexer.List(&p.Cursor, func() []*expr { return bracketed(p, p.value) })}
+// parseValuesRows reads what follows VALUES.
+func (p *parser) parseValuesRows() *selectCore {
+	return &selectCore{values: lexer.List(&p.Cursor, func() []*expr { return parseBracketed(p, p.parseValue) })}
 }
 
-func (p *parser) item() *item {
+func (p *parser) parseItem() *item {
 	at := p.Next().At
 	if p.Accept("*") {
 		return &item{star: true, at: at}
 	}
 	if p.Peek(1).Word == "." && p.Peek(2).Word == "*" {
-		of := p.identifier()
+		of := p.parseIdentifier()
 		p.expect(".", "*")
 		return &item{star: true, at: at, of: &of}
 	}
 	from := p.Pos
-	return &item{value: p.value(), text: p.Since(from), alias: p.alias()}
+	return &item{value: p.parseValue(), text: p.Since(from), alias: p.parseAlias()}
 }
 
-// alias reads another name, with or without AS, if there is one.
-func (p *parser) alias() *token {
+// parseAlias reads another name, with or without AS, if there is one.
+func (p *parser) parseAlias() *token {
 	hasAs := !p.Has("as", "of") && p.Accept("as")
 	switch {
 	case p.Next().Kind == lexer.String: // which SQLite accepts too
 		return new(p.Take())
 	case hasAs, isPlainName(p.Next()) && !p.Is("returning"):
-		return new(p.identifier())
+		return new(p.parseIdentifier())
 	}
 	return nil
 }
 
-// sources reads what follows FROM.
-func (p *parser) sources() []*source {
-	all := []*source{p.origin("")}
+// parseSources reads what follows FROM.
+func (p *parser) parseSources() []*source {
+	all := []*source{p.parseSource("")}
 	for {
 		words := ""
 		for p.isJoin() {
@@ -279,48 +279,48 @@ func (p *parser) sources() []*source {
 		case p.Accept("join"):
 			words += "JOIN"
 		case words != "":
-			p.miss("JOIN")
+			p.failExpected("JOIN")
 		default:
 			return all
 		}
-		s := p.origin(words)
+		s := p.parseSource(words)
 		if p.Accept("on") {
-			s.on = p.value()
+			s.on = p.parseValue()
 		} else if p.Accept("using") {
-			s.using = p.names()
+			s.using = p.parseNames()
 		}
 		all = append(all, s)
 	}
 }
 
-// origin reads a table, a query or a join in brackets.
-func (p *parser) origin(join string) *source {
+// parseSource reads a table, a query or a join in brackets.
+func (p *parser) parseSource(join string) *source {
 	p.enter()
 	defer p.leave()
 
 	s := &source{join: join, name: p.Next()}
 	switch {
 	case p.atSubquery():
-		s.query = p.subquery()
+		s.query = p.parseSubquery()
 	case p.Accept("("):
-		s.inner = p.sources()
+		s.inner = p.parseSources()
 		p.expect(")")
 		return s
 	default:
-		p.tableName(s)
+		p.parseTableName(s)
 		if s.called = p.Is("("); s.called && !p.Accept("(", ")") {
-			s.arguments = bracketed(p, p.value)
+			s.arguments = parseBracketed(p, p.parseValue)
 		}
-		p.asOf(s)
+		p.parseAsOf(s)
 	}
 
-	s.alias = cmp.Or(p.alias(), s.alias)
-	p.asOf(s)
+	s.alias = cmp.Or(p.parseAlias(), s.alias)
+	p.parseAsOf(s)
 	return s
 }
 
-// asOf reads AS OF and a revision, if they come next.
-func (p *parser) asOf(s *source) {
+// parseAsOf reads AS OF and a revision, if they come next.
+func (p *parser) parseAsOf(s *source) {
 	if s.revision != nil || s.query != nil || !p.Accept("as", "of") {
 		return
 	}
@@ -333,5 +333,5 @@ func (p *parser) asOf(s *source) {
 		s.revision = &expr{does: opLiteral, token: token{Kind: lexer.String, At: t.At, Text: lexer.Literal(name)}}
 		return
 	}
-	s.revision = p.expression(levelCompare) // what is after belongs to the join
+	s.revision = p.parseExpr(levelCompare) // what is after belongs to the join
 }

@@ -49,13 +49,13 @@ func newParser(source string, parts ...lexer.Span) *parser {
 func (p *parser) expect(words ...string) {
 	for _, word := range words {
 		if !p.Accept(word) {
-			p.miss(strings.ToUpper(word))
+			p.failExpected(strings.ToUpper(word))
 		}
 	}
 }
 
-// miss fails because something should have come next.
-func (p *parser) miss(what string) { p.fail("%s is missing before %s", what, p.shown()) }
+// failExpected fails because something should have come next.
+func (p *parser) failExpected(what string) { p.fail("%s is missing before %s", what, p.describeNext()) }
 
 // fail fails at the next token, with any advice that there is for that word.
 func (p *parser) fail(format string, args ...any) {
@@ -71,8 +71,8 @@ func (p *parser) refuseAt(t token, help, format string, args ...any) {
 	panic(failure{ErrorAt(p.Source, t.At, help, format, args...)})
 }
 
-// shown returns the next token for a message.
-func (p *parser) shown() string {
+// describeNext returns the next token for a message.
+func (p *parser) describeNext() string {
 	if t := p.Next(); t.Kind != lexer.End {
 		return t.Text
 	}
@@ -101,11 +101,11 @@ func (p *parser) acceptBy(word string) bool {
 	return true
 }
 
-// atEnd says whether the statement ends here.
+// atEnd reports whether the statement ends here.
 func (p *parser) atEnd() bool { return p.Next().Kind == lexer.End || p.Is(";") }
 
-// bracketed reads a list in brackets.
-func bracketed[T any](p *parser, item func() T) []T {
+// parseBracketed reads a list in brackets.
+func parseBracketed[T any](p *parser, item func() T) []T {
 	p.expect("(")
 	all := lexer.List(&p.Cursor, item)
 	p.expect(")")

@@ -11,23 +11,23 @@ type Query struct {
 	Columns []Column // of the result
 	Values  []any    // to bind to ?1, ?2 and so on: nil, bool, int64, string or []byte
 	// MixesKinds says that an IN may compare by another collation than that of its left side, which SQLite
-	// tells no table.
+	// names no table.
 	MixesKinds bool
-	// Explains says that SQLite answers with its plan, which is to be told in our words. Counted are the
-	// tables that are not in it, since their rows are counted without being read.
+	// Explains says that SQLite answers with its plan, which the caller rewords. Counted are the tables that
+	// are not in it, since their rows are counted without being read.
 	Explains bool
 	Counted  []string
 
 	names  map[string]bool // of the columns in the text, in lower case; nil if it may mean all
 	source string
-	marks  []mark
+	marks  []offsetMapping
 	met    []*source
 }
 
-// HasSeveralTables says whether the statement reads tables at more than one place.
+// HasSeveralTables reports whether the statement reads tables at more than one place.
 func (q *Query) HasSeveralTables() bool { return len(q.met) > 1 }
 
-// MayName says whether the text may refer to a column of this name.
+// MayName reports whether the text may refer to a column of this name.
 func (q *Query) MayName(column string) bool {
 	return q.names == nil || q.names[strings.ToLower(column)]
 }
@@ -39,7 +39,7 @@ func (q *Query) Help(name string) string {
 		return "double quotes are for names; put a text in single quotes: '" + text + "'"
 	}
 	for _, s := range q.met {
-		if of, _, ok := strings.Cut(name, "."); ok && !strings.EqualFold(of, s.calledName()) {
+		if of, _, ok := strings.Cut(name, "."); ok && !strings.EqualFold(of, s.visibleName()) {
 			continue
 		}
 		var names []string
@@ -49,15 +49,15 @@ func (q *Query) Help(name string) string {
 		if len(s.columns) > len(names) {
 			names = append(names, "...")
 		}
-		return "the columns of " + s.calledName() + " are " + strings.Join(names, ", ")
+		return "the columns of " + s.visibleName() + " are " + strings.Join(names, ", ")
 	}
 	return ""
 }
 
 const maxHelpColumns = 20
 
-// mark maps an offset in the text to one in the source.
-type mark struct{ text, source int }
+// offsetMapping maps an offset in the text to one in the source.
+type offsetMapping struct{ text, source int }
 
 // ErrorAt returns an error at the position in the source that corresponds to a byte offset in Text.
 func (q *Query) ErrorAt(offset int, help, format string, args ...any) *Error {
@@ -70,18 +70,18 @@ func (q *Query) ErrorAt(offset int, help, format string, args ...any) *Error {
 func (s *Statement) Write(c Catalogue, wide bool) (_ *Query, err error) {
 	defer catch(&err)
 
-	r := &resolver{place: place{source: s.source}, catalogue: c, wide: wide, hasParameters: len(s.parameters) > 0}
+	r := &resolver{sourceText: sourceText{source: s.source}, catalogue: c, wide: wide, hasParameters: len(s.parameters) > 0}
 	if s.view != "" {
 		r.views = []string{s.view}
 	}
 	if err := r.resolve(s.query); err != nil {
 		return nil, err
 	}
-	w := &writer{marks: []mark{{0, s.query.at}}, places: map[binding]int{}, named: map[string]bool{}}
+	w := &writer{marks: []offsetMapping{{0, s.query.at}}, positions: map[binding]int{}, named: map[string]bool{}}
 	if s.explain != "" {
 		w.put("EXPLAIN QUERY PLAN")
 	}
-	w.query(s.query)
+	w.writeQuery(s.query)
 
 	q := &Query{
 		Text: w.text.String(), Columns: s.query.columns, Values: w.values, MixesKinds: r.mixesKinds,

@@ -7,11 +7,11 @@ import (
 	"aergo/sql/lexer"
 )
 
-// isName says whether the next token can be a name where one is required. As in SQLite, LEFT and the other
+// isName reports whether the next token can be a name where one is required. As in SQLite, LEFT and the other
 // join words can: a table may have a column "left".
 func (p *parser) isName() bool { return isPlainName(p.Next()) || p.isJoin() }
 
-// isPlainName says whether a token is a name wherever it appears.
+// isPlainName reports whether a token is a name wherever it appears.
 func isPlainName(t token) bool {
 	return t.Kind == lexer.Name || t.Kind == lexer.Word && !isReserved(t.Word)
 }
@@ -20,20 +20,20 @@ func (p *parser) isJoin() bool {
 	return p.Is("natural", "left", "right", "full", "inner", "outer", "cross")
 }
 
-// missName fails where a name or an expression is missing. A keyword there was probably meant as a name,
-// unless its clause follows.
-func (p *parser) missName(what string) {
+// failExpectedName fails where a name or an expression is missing. A keyword there was probably meant as a
+// name, unless its clause follows.
+func (p *parser) failExpectedName(what string) {
 	after := p.Peek(1)
 	begins := after.Word == "by" || p.Is("from", "where") && isPlainName(after)
 	if _, isType := kindOfType(after.Word); isReserved(p.Next().Word) && (!begins || isType) {
 		p.refuseKeyword()
 	}
-	p.miss(what)
+	p.failExpected(what)
 }
 
 // refuseKeyword fails at a keyword that is used as a name.
 func (p *parser) refuseKeyword() {
-	p.refuse(KeywordHelp(p.shown()), "%s is a keyword", strings.ToUpper(p.shown()))
+	p.refuse(KeywordHelp(p.describeNext()), "%s is a keyword", strings.ToUpper(p.describeNext()))
 }
 
 // KeywordHelp says how to use a keyword as a name.
@@ -41,7 +41,7 @@ func KeywordHelp(word string) string {
 	return "to use it as a name, put it in double quotes: " + lexer.Quote(word)
 }
 
-// isReserved says whether a word has to be quoted to be a name.
+// isReserved reports whether a word has to be quoted to be a name.
 func isReserved(word string) bool {
 	return slices.Contains(reserved[:], word)
 }

@@ -50,7 +50,7 @@ type Catalogue interface {
 
 // resolver finds out what names mean, and which kinds values have.
 type resolver struct {
-	place
+	sourceText
 	catalogue Catalogue
 	wide      bool
 	repeated  int       // looks at common queries after the first
@@ -65,8 +65,8 @@ type resolver struct {
 	mixesKinds    bool // see Query
 }
 
-// place is the text that a resolver is in: a script, or the query of a view.
-type place struct {
+// sourceText is the text that a resolver is in: a script, or the query of a view.
+type sourceText struct {
 	source   string
 	revision string   // of tables that state none; empty for that of the script
 	views    []string // that lead there
@@ -78,7 +78,7 @@ const maxRepeated = 100
 // scope is what names can refer to at some point of a query.
 type scope struct {
 	outer   *scope
-	common  []*common // what WITH has named so far
+	common  []*commonTable // what WITH has named so far
 	sources []*source
 	items   []*item
 }
@@ -86,20 +86,21 @@ type scope struct {
 // resolve resolves a statement or a view, and returns the error at which the other methods panic.
 func (r *resolver) resolve(q *query) (err error) {
 	defer catch(&err)
-	r.query(q, nil, nil)
+	r.resolveQuery(q, nil, nil)
 	return nil
 }
 
-// query resolves a query and sets its columns. It calls first once the columns of the first part are known.
-func (r *resolver) query(q *query, outer *scope, first func([]Column)) {
+// resolveQuery resolves a query and sets its columns. It calls first once the columns of the first part are
+// known.
+func (r *resolver) resolveQuery(q *query, outer *scope, first func([]Column)) {
 	sc := &scope{outer: outer}
 	for _, c := range q.common {
-		r.common(c, sc)
+		r.resolveCommonTable(c, sc)
 	}
 	var all [][]Column
 	var inner *scope
 	for i, p := range q.parts {
-		columns, within := r.part(p, sc)
+		columns, within := r.resolveCore(p, sc)
 		if all = append(all, columns); i == 0 {
 			inner = within
 			if first != nil {
@@ -110,7 +111,7 @@ func (r *resolver) query(q *query, outer *scope, first func([]Column)) {
 	q.columns = slices.Clone(all[0])
 	for _, columns := range all[1:] {
 		for i := range min(len(columns), len(q.columns)) {
-			q.columns[i].Kind = joined(q.columns[i].Kind, columns[i].Kind)
+			q.columns[i].Kind = commonKind(q.columns[i].Kind, columns[i].Kind)
 			q.columns[i].Odd = q.columns[i].Odd || columns[i].Odd
 		}
 	}
@@ -119,22 +120,22 @@ func (r *resolver) query(q *query, outer *scope, first func([]Column)) {
 			p.unify(i, c.Kind)
 		}
 	}
-	r.terms(q.order, inner, q.columns)
+	r.resolveTerms(q.order, inner, q.columns)
 	if len(q.parts) == 1 { // else terms have to be results as they stand
 		for _, t := range q.order {
 			t.findBools(q.parts[0], q.columns)
 		}
 	}
-	r.values(sc, q.limit...)
+	r.resolveValues(sc, q.limit...)
 	expectAll(Integer, q.limit...)
-	r.narrow(q)
+	r.pushDown(q)
 }
 
 // unify makes a column of a part exact, or gives it the collation of dates, if the other parts have it so.
-func (p *part) unify(column int, kind Kind) {
+func (p *selectCore) unify(column int, kind Kind) {
 	unify := (*expr).makeExact
 	if kind.isCollated() {
-		unify = (*expr).makeDated
+		unify = (*expr).collateAsDate
 	} else if !kind.isExact() {
 		return
 	}
@@ -155,9 +156,9 @@ func (e *expr) makeExact() {
 	}
 }
 
-// common resolves a query that WITH names. Its later parts can refer to the query itself, and can turn a
-// column of integers into one of exact numbers. Then the whole query is resolved again.
-func (r *resolver) common(c *common, sc *scope) {
+// resolveCommonTable resolves a query that WITH names. Its later parts can refer to the query itself, and can
+// turn a column of integers into one of exact numbers. Then the whole query is resolved again.
+func (r *resolver) resolveCommonTable(c *commonTable, sc *scope) {
 	named := func(columns []Column) []Column {
 		columns = slices.Clone(columns)
 		for i := range min(len(columns), len(c.columns)) {
@@ -169,7 +170,7 @@ func (r *resolver) common(c *common, sc *scope) {
 	c.result = nil
 	for {
 		sc.common = before
-		r.query(c.query, sc, func(columns []Column) {
+		r.resolveQuery(c.query, sc, func(columns []Column) {
 			if c.result == nil {
 				c.result = named(columns)
 			}
@@ -184,48 +185,48 @@ func (r *resolver) common(c *common, sc *scope) {
 	}
 }
 
-// part resolves a part, and returns its columns and what names mean in it.
-func (r *resolver) part(p *part, outer *scope) ([]Column, *scope) {
+// resolveCore resolves a part, and returns its columns and what names mean in it.
+func (r *resolver) resolveCore(p *selectCore, outer *scope) ([]Column, *scope) {
 	sc := &scope{outer: outer}
 	var columns []Column
 	for i, row := range p.values {
-		r.all(row, sc)
+		r.resolveAll(row, sc)
 		for j, e := range row {
-			if p.fill(j, e); i == 0 {
+			if p.expectColumnKinds(j, e); i == 0 {
 				columns = append(columns, Column{Kind: e.kind, Odd: e.odd})
 			} else if j < len(columns) {
-				columns[j].Kind, columns[j].Odd = joined(columns[j].Kind, e.kind), columns[j].Odd || e.odd
+				columns[j].Kind, columns[j].Odd = commonKind(columns[j].Kind, e.kind), columns[j].Odd || e.odd
 			}
 		}
 	}
 	for i := range columns {
 		columns[i].Name = "column" + strconv.Itoa(i+1)
 	}
-	r.sources(p.from, sc)
+	r.resolveSources(p.from, sc)
 	for _, i := range p.items {
 		if i.star {
 			for _, s := range sc.sources {
-				if s.table != nil && s.table.Part && (i.of == nil || strings.EqualFold(i.of.Unquoted(), s.calledName())) {
+				if s.table != nil && s.table.Part && (i.of == nil || strings.EqualFold(i.of.Unquoted(), s.visibleName())) {
 					r.refuse(s.name, "name the columns that you want", "%s has more columns than a query can show", s.name.Unquoted())
 				}
 			}
-			all := sc.star(i.of)
-			r.spend(i.at, columnBytes*len(all))
+			all := sc.expandStar(i.of)
+			r.chargeMemory(i.at, columnBytes*len(all))
 			columns = append(columns, all...)
 			continue
 		}
-		r.expr(i.value, sc)
-		p.fill(len(columns), i.value)
+		r.resolveExpr(i.value, sc)
+		p.expectColumnKinds(len(columns), i.value)
 		columns = append(columns, Column{Name: i.name(), Kind: i.value.kind, Odd: i.value.odd})
 	}
 	sc.items = p.items
-	r.values(sc, p.where, p.having)
+	r.resolveValues(sc, p.where, p.having)
 	expectAll(Bool, p.where, p.having)
-	r.all(p.group, sc)
+	r.resolveAll(p.group, sc)
 	for _, w := range p.windows {
-		r.window(w, sc)
+		r.resolveWindow(w, sc)
 	}
-	r.count(p)
+	r.precomputeCount(p)
 	return columns, sc
 }
 
@@ -242,42 +243,42 @@ func (i *item) name() string {
 	return i.text
 }
 
-// sources resolves what a FROM names. Arguments may refer to earlier tables.
-func (r *resolver) sources(all []*source, sc *scope) {
+// resolveSources resolves what a FROM names. Arguments may refer to earlier tables.
+func (r *resolver) resolveSources(all []*source, sc *scope) {
 	for _, s := range all {
-		r.origin(s, sc)
-		r.values(sc, s.on)
+		r.resolveSource(s, sc)
+		r.resolveValues(sc, s.on)
 	}
 }
 
-func (r *resolver) origin(s *source, sc *scope) {
+func (r *resolver) resolveSource(s *source, sc *scope) {
 	if s.inner != nil {
-		r.sources(s.inner, sc)
+		r.resolveSources(s.inner, sc)
 		return
 	}
 
 	s.table, s.view, s.columns, s.isSeenInside = nil, nil, nil, false
-	switch c := sc.find(s.name.Unquoted()); {
+	switch c := sc.findCommonTable(s.name.Unquoted()); {
 	case s.query != nil:
-		r.query(s.query, sc.outer, nil)
+		r.resolveQuery(s.query, sc.outer, nil)
 		s.columns = s.query.columns
 	case c != nil && !s.called && s.revision == nil && s.keys == nil:
 		s.columns = c.result
 	default:
-		r.table(s, sc)
+		r.resolveTable(s, sc)
 		r.met = append(r.met, s)
 	}
-	r.spend(s.name.At, sourceBytes+columnBytes*len(s.columns))
+	r.chargeMemory(s.name.At, sourceBytes+columnBytes*len(s.columns))
 	sc.sources = append(sc.sources, s)
 }
 
-// table resolves a source that the catalogue has to know: a table, a view or a table function.
-func (r *resolver) table(s *source, sc *scope) {
+// resolveTable resolves a source that the catalogue has to know: a table, a view or a table function.
+func (r *resolver) resolveTable(s *source, sc *scope) {
 	arguments := s.arguments
 	if s.revision != nil {
 		arguments = []*expr{s.revision}
 	}
-	r.values(sc, arguments...)
+	r.resolveValues(sc, arguments...)
 	expectAll(Text, arguments...)
 
 	var err error
@@ -299,7 +300,7 @@ func (r *resolver) table(s *source, sc *scope) {
 
 	switch s.columns = s.table.Columns; {
 	case s.table.View != "":
-		r.view(s, revision)
+		r.resolveView(s, revision)
 	case s.keys != nil:
 		s.table, err = r.catalogue.Narrow(s.table, Reading{Keys: s.keys})
 		check(err)
@@ -321,8 +322,8 @@ func (r *resolver) refuse(t token, help, format string, args ...any) {
 	panic(failure{ErrorAt(r.source, t.At, help, format, args...)})
 }
 
-// find returns what WITH has named, nil if it has not.
-func (sc *scope) find(name string) *common {
+// findCommonTable returns what WITH has named, nil if it has not.
+func (sc *scope) findCommonTable(name string) *commonTable {
 	for ; sc != nil; sc = sc.outer {
 		for _, c := range slices.Backward(sc.common) {
 			if strings.EqualFold(c.name.Unquoted(), name) {
@@ -333,24 +334,24 @@ func (sc *scope) find(name string) *common {
 	return nil
 }
 
-// calledName is the name of a source in expressions.
-func (s *source) calledName() string {
+// visibleName is the name of a source in expressions.
+func (s *source) visibleName() string {
 	if s.alias != nil {
 		return s.alias.Unquoted()
 	}
 	return s.name.Unquoted()
 }
 
-// star returns the columns of *, or of one source's *. Columns shared by USING or NATURAL appear once.
-func (sc *scope) star(of *token) []Column {
+// expandStar returns the columns of *, or of one source's *. Columns shared by USING or NATURAL appear once.
+func (sc *scope) expandStar(of *token) []Column {
 	var all []Column
 	for _, s := range sc.sources {
-		if of != nil && !strings.EqualFold(s.calledName(), of.Unquoted()) {
+		if of != nil && !strings.EqualFold(s.visibleName(), of.Unquoted()) {
 			continue
 		}
 		for _, c := range s.columns {
 			twice := func(t token) bool { return strings.EqualFold(t.Unquoted(), c.Name) }
-			if of == nil && (slices.ContainsFunc(s.using, twice) || strings.HasPrefix(s.join, "NATURAL") && has(all, c.Name)) {
+			if of == nil && (slices.ContainsFunc(s.using, twice) || strings.HasPrefix(s.join, "NATURAL") && hasColumn(all, c.Name)) {
 				continue
 			}
 			all = append(all, c)
@@ -359,18 +360,18 @@ func (sc *scope) star(of *token) []Column {
 	return all
 }
 
-func has(columns []Column, name string) bool {
+func hasColumn(columns []Column, name string) bool {
 	return slices.ContainsFunc(columns, func(c Column) bool { return strings.EqualFold(c.Name, name) })
 }
 
-// column resolves the name of a column. The name of a nested field contains dots.
-func (sc *scope) column(e *expr) {
+// resolveColumn resolves the name of a column. The name of a nested field contains dots.
+func (sc *scope) resolveColumn(e *expr) {
 	parts := e.nameParts()
 	whole := strings.Join(parts, ".")
 	for own := sc; sc != nil; sc = sc.outer {
 		for _, s := range sc.sources {
 			name := whole
-			if len(parts) > 1 && strings.EqualFold(parts[0], s.calledName()) {
+			if len(parts) > 1 && strings.EqualFold(parts[0], s.visibleName()) {
 				name = strings.Join(parts[1:], ".")
 			} else if s.isApart {
 				continue

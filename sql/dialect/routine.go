@@ -18,8 +18,8 @@ type Routine struct {
 // the value of each argument. No statement can name it.
 const RoutineFunction = "contract call"
 
-// routine resolves the call of a contract's function.
-func (r *resolver) routine(e *expr) {
+// resolveRoutine resolves the call of a contract's function.
+func (r *resolver) resolveRoutine(e *expr) {
 	f, err := r.catalogue.Routine(e.names[0].Unquoted(), e.names[1].Unquoted(), r.revision)
 	r.checkAt(e.token, err)
 	if c := e.call; len(e.args) != len(f.Parameters) || c.star || c.distinct || c.order != nil || c.filter != nil || c.over != nil {
@@ -30,12 +30,12 @@ func (r *resolver) routine(e *expr) {
 		a.expect(f.Parameters[i])
 	}
 
-	e.result(f.Result)
+	e.setResultKind(f.Result)
 	e.instead = func(w *writer) {
-		w.copy(e.token, lexer.Quote(RoutineFunction)+" ( "+strconv.Itoa(f.Number))
+		w.writeToken(e.token, lexer.Quote(RoutineFunction)+" ( "+strconv.Itoa(f.Number))
 		for _, a := range e.args {
 			w.put(",", strconv.Itoa(int(a.kind)), ",")
-			w.expr(a)
+			w.writeExpr(a)
 		}
 		w.put(")")
 	}

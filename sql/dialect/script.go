@@ -33,15 +33,15 @@ func Parse(source string) (_ []*Statement, _ map[string]bool, err error) {
 		numberedAfter := highest
 		highest = nameParameters(p.Tokens, highest)
 		p.addNames(names)
-		if p.foreignKeys() {
+		if p.skipForeignKeysPragma() {
 			continue
 		}
-		s := p.statement()
+		s := p.parseStatement()
 		p.checkParameters(p.Tokens)
 		for _, batch := range s.batches {
 			p := newParser(source, batch)
 			p.addNames(names)
-			p.batch()
+			p.parseBatch()
 		}
 
 		tokens += o.Tokens
@@ -101,7 +101,7 @@ func (s *Statement) Load() (_ *Statement, err error) {
 	if s.parameters != nil {
 		p.parameters = s.parameters // with their values
 	}
-	return p.statement(), nil
+	return p.parseStatement(), nil
 }
 
 // HasBatches reports whether an INSERT has so many rows that Batches returns several statements.
@@ -121,17 +121,17 @@ func (s *Statement) Batches() iter.Seq2[*Statement, error] {
 func (s *Statement) withBatch(batch lexer.Span) (_ *Statement, err error) {
 	defer catch(&err)
 
-	rows := newParser(s.source, batch).batch()
+	rows := newParser(s.source, batch).parseBatch()
 	rows.into = s.change.rows.parts[0].into
 	out, change := *s, *s.change
-	change.rows = &query{at: batch.From, parts: []*part{rows}}
+	change.rows = &query{at: batch.From, parts: []*selectCore{rows}}
 	out.change = &change
 	return &out, nil
 }
 
-// batch reads the rows of a batch, as deeply nested as they are in their statement.
-func (p *parser) batch() *part {
+// parseBatch reads the rows of a batch, as deeply nested as they are in their statement.
+func (p *parser) parseBatch() *selectCore {
 	p.enter()
 	defer p.leave()
-	return p.rows()
+	return p.parseValuesRows()
 }

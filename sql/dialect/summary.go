@@ -40,8 +40,8 @@ func (m Measure) String() string {
 	return m.Function + "(" + m.Of.String() + ")"
 }
 
-// MeasureColumn returns the name of the hidden column that has a measure, by its place.
-func MeasureColumn(place int) string { return "\x01" + strconv.Itoa(place) }
+// MeasureColumn returns the name of the hidden column that has a measure, by its index.
+func MeasureColumn(pos int) string { return "\x01" + strconv.Itoa(pos) }
 
 // maxMeasures leaves room for a table's own columns among the 64 whose use SQLite reports.
 const maxMeasures = 32
@@ -69,9 +69,9 @@ const scalars = " abs ceil ceiling char coalesce concat concat_ws date datetime 
 	"json_array json_object julianday length like ln log log10 log2 lower ltrim max min mod nullif pow power printf quote replace " +
 	"round rtrim sign sqrt strftime substr substring time trim trunc typeof unixepoch upper "
 
-// summing works out whether a part can use the groups of a table instead of its rows.
-type summing struct {
-	part  *part
+// summarizer works out whether a part can use the groups of a table instead of its rows.
+type summarizer struct {
+	part  *selectCore
 	table *source
 
 	aggregates []*expr
@@ -82,9 +82,9 @@ type summing struct {
 
 // summarize makes a table of a part return groups, if the answer stays the same and the catalogue agrees.
 // The table then applies the conditions itself, which replace the decided expressions.
-func (r *resolver) summarize(p *part, q *query, s *source, conditions []Condition, decided []*expr) bool {
-	m := &summing{part: p, table: s, named: map[string]bool{}, measures: []Measure{{Function: "count", Kind: Integer}}}
-	if !m.findAggregates(q) || !m.nameInClauses(decided) {
+func (r *resolver) summarize(p *selectCore, q *query, s *source, conditions []Condition, decided []*expr) bool {
+	m := &summarizer{part: p, table: s, named: map[string]bool{}, measures: []Measure{{Function: "count", Kind: Integer}}}
+	if !m.findAggregates(q) || !m.noteClauseColumns(decided) {
 		return false
 	}
 
@@ -95,7 +95,7 @@ func (r *resolver) summarize(p *part, q *query, s *source, conditions []Conditio
 			return false
 		}
 	}
-	if !m.pays(q) || slices.ContainsFunc(conditions, func(c Condition) bool { return s.column(c.Column).Odd }) {
+	if !m.isWorthwhile(q) || slices.ContainsFunc(conditions, func(c Condition) bool { return s.column(c.Column).Odd }) {
 		return false
 	}
 
@@ -108,42 +108,45 @@ func (r *resolver) summarize(p *part, q *query, s *source, conditions []Conditio
 		e.instead = write
 	}
 	for _, e := range decided { // a row that an outer join makes up satisfies no condition
-		e.instead = putting(m.hidden(0) + " IS NOT NULL")
+		e.instead = fixedText(m.hiddenColumn(0) + " IS NOT NULL")
 	}
 	return true
 }
 
 // findAggregates looks at all that the part says about groups, and says whether it has groups and all is
 // understood.
-func (m *summing) findAggregates(q *query) bool {
+func (m *summarizer) findAggregates(q *query) bool {
 	p := m.part
 	for i, it := range p.items {
-		if it.star || !m.look(it.value, p.groupsBy(i)) {
+		if it.star || !m.collectAggregates(it.value, p.groupsBy(i)) {
 			return false
 		}
 	}
-	if len(p.group)+len(m.aggregates) == 0 || len(p.windows) > 0 || !m.look(p.having, false) {
+	if len(p.group)+len(m.aggregates) == 0 || len(p.windows) > 0 || !m.collectAggregates(p.having, false) {
 		return false
 	}
-	return q == nil || !slices.ContainsFunc(q.order, func(t *term) bool { return !m.look(t.value, false) })
+	return q == nil || !slices.ContainsFunc(q.order, func(t *term) bool { return !m.collectAggregates(t.value, false) })
 }
 
-// groupsBy says whether a part groups by one of its results, whose equal values are written alike.
-func (p *part) groupsBy(place int) bool {
-	it := p.items[place]
-	return it.value.kind.isAlike() && slices.ContainsFunc(p.group, func(e *expr) bool {
+// groupsBy reports whether a part groups by one of its results, whose equal values are written alike.
+func (p *selectCore) groupsBy(pos int) bool {
+	it := p.items[pos]
+	return it.value.kind.hasCanonicalForm() && slices.ContainsFunc(p.group, func(e *expr) bool {
 		if e.does == opLiteral {
-			return e.parameter == nil && e.token.Text == strconv.Itoa(place+1)
+			return e.parameter == nil && e.token.Text == strconv.Itoa(pos+1)
 		}
 		return e.does == opColumn && e.source == nil && it.alias != nil && strings.EqualFold(e.names[0].Unquoted(), it.alias.Unquoted())
 	})
 }
 
-// isAlike says whether equal values of a kind are always written the same way. 1.10 and 1.1 are not.
-func (k Kind) isAlike() bool { return k.isNative() || k == Text || k.isDate() && !k.isCollated() }
+// hasCanonicalForm reports whether equal values of a kind are always written the same way. 1.10 and 1.1 are
+// not.
+func (k Kind) hasCanonicalForm() bool {
+	return k.isNative() || k == Text || k.isDate() && !k.isCollated()
+}
 
-// look finds the aggregates in an expression about groups.
-func (m *summing) look(e *expr, isGrouped bool) bool {
+// collectAggregates finds the aggregates in an expression about groups.
+func (m *summarizer) collectAggregates(e *expr, isGrouped bool) bool {
 	switch {
 	case e == nil:
 		return true
@@ -158,11 +161,11 @@ func (m *summing) look(e *expr, isGrouped bool) bool {
 		return false
 	case e.does == opColumn && e.source != nil:
 		m.isBare = m.isBare || !isGrouped && !slices.ContainsFunc(m.part.group, func(by *expr) bool {
-			return by.does == opColumn && by.source == e.source && by.as == e.as && by.kind.isAlike()
+			return by.does == opColumn && by.source == e.source && by.as == e.as && by.kind.hasCanonicalForm()
 		})
-		return m.name(e)
+		return m.noteColumns(e)
 	}
-	return !slices.ContainsFunc(e.args, func(a *expr) bool { return !m.look(a, isGrouped) })
+	return !slices.ContainsFunc(e.args, func(a *expr) bool { return !m.collectAggregates(a, isGrouped) })
 }
 
 func (e *expr) isAggregate() bool {
@@ -175,8 +178,8 @@ func (e *expr) isAggregate() bool {
 	return len(e.args) == 1 && slices.Contains([]string{"count", "sum", "total", "avg", "min", "max"}, e.word)
 }
 
-// name notes the columns of the table in an expression, and says whether they are without exceptions.
-func (m *summing) name(e *expr) bool {
+// noteColumns notes the columns of the table in an expression, and says whether they are without exceptions.
+func (m *summarizer) noteColumns(e *expr) bool {
 	return e.every(func(e *expr) bool {
 		if e.does != opColumn || e.source != m.table {
 			return true
@@ -186,25 +189,25 @@ func (m *summing) name(e *expr) bool {
 	})
 }
 
-// nameInClauses notes the columns that choose, join and group rows, and says whether groups can stand for
+// noteClauseColumns notes the columns that choose, join and group rows, and says whether groups can stand for
 // rows there.
-func (m *summing) nameInClauses(decided []*expr) bool {
+func (m *summarizer) noteClauseColumns(decided []*expr) bool {
 	all := slices.DeleteFunc(conjuncts(m.part.where, nil), func(e *expr) bool { return slices.Contains(decided, e) })
 	for _, s := range m.part.from {
 		if strings.Contains(s.join, "RIGHT") || strings.Contains(s.join, "FULL") {
 			return false
 		}
-		if s != m.table && strings.EqualFold(s.calledName(), m.table.calledName()) {
+		if s != m.table && strings.EqualFold(s.visibleName(), m.table.visibleName()) {
 			return false
 		}
 		all = append(append(all, s.on, s.revision), s.arguments...)
 	}
-	return !slices.ContainsFunc(append(all, m.part.group...), func(e *expr) bool { return !m.name(e) })
+	return !slices.ContainsFunc(append(all, m.part.group...), func(e *expr) bool { return !m.noteColumns(e) })
 }
 
-// pays says whether grouping is worth it: there may be fewer groups than rows, and all rows would be read
-// anyway.
-func (m *summing) pays(q *query) bool {
+// isWorthwhile reports whether grouping is worth it: there may be fewer groups than rows, and all rows would
+// be read anyway.
+func (m *summarizer) isWorthwhile(q *query) bool {
 	key := m.table.table.Key
 	isNamed := func(column string) bool { return m.named[column] }
 	switch {
@@ -220,15 +223,15 @@ func (m *summing) pays(q *query) bool {
 
 // rewrite returns a function that writes an aggregate over groups. It returns nil if the aggregate stays as
 // it is, and false if it cannot be computed from groups.
-func (m *summing) rewrite(e *expr) (write func(*writer), ok bool) {
+func (m *summarizer) rewrite(e *expr) (write func(*writer), ok bool) {
 	isOwn := func(a *expr) bool {
 		return a.query == nil && !a.isAggregate() && (a.does != opColumn || slices.Contains(m.part.from, a.source))
 	}
-	if !e.call.filter.every(isOwn) || !m.name(e.call.filter) {
+	if !e.call.filter.every(isOwn) || !m.noteColumns(e.call.filter) {
 		return nil, false
 	}
 	if e.call.star {
-		return m.total(e, nil, putting(m.weight())), !e.call.distinct
+		return m.rewriteTotal(e, nil, fixedText(m.weight())), !e.call.distinct
 	}
 
 	of := e.args[0]
@@ -236,10 +239,10 @@ func (m *summing) rewrite(e *expr) (write func(*writer), ok bool) {
 		return nil, false
 	}
 	if e.call.distinct {
-		return nil, m.name(of)
+		return nil, m.noteColumns(of)
 	}
 	if e.word == "min" || e.word == "max" {
-		return m.extreme(e)
+		return m.rewriteMinMax(e)
 	}
 
 	if f := m.formula(of, e.word == "count"); f != nil && !of.every(func(a *expr) bool { return a.does != opColumn }) {
@@ -250,23 +253,23 @@ func (m *summing) rewrite(e *expr) (write func(*writer), ok bool) {
 		if e.word == "count" || e.word == "avg" {
 			count = m.measure(Measure{Function: "count", Of: f, Kind: Integer})
 		}
-		return m.total(e, putting(sum), putting(count)), true
+		return m.rewriteTotal(e, fixedText(sum), fixedText(count)), true
 	}
 
 	// Decimals would make nearly as many groups as rows.
 	hasFewValues := of.every(func(a *expr) bool {
 		return a.does != opColumn || a.source != m.table || m.table.column(a.as).Kind != Number
 	})
-	return m.weighed(e), hasFewValues && m.name(of)
+	return m.rewriteWeighted(e), hasFewValues && m.noteColumns(of)
 }
 
-// extreme is rewrite for min and max, to which it does not matter how often a value comes.
-func (m *summing) extreme(e *expr) (write func(*writer), ok bool) {
+// rewriteMinMax is like rewrite, for min and max, to which it does not matter how often a value comes.
+func (m *summarizer) rewriteMinMax(e *expr) (write func(*writer), ok bool) {
 	of := e.args[0]
 	isOrdered := of.kind == Integer || of.kind == Number || of.kind == Text || of.kind.isDate()
 	f := m.formula(of, true)
 	if m.isBare || f == nil || of.does != opColumn || !isOrdered || slices.Contains(m.table.table.Key, of.as) {
-		return nil, m.name(of)
+		return nil, m.noteColumns(of)
 	}
 	column := m.measure(Measure{Function: e.word, Of: f, Kind: of.kind})
 	if of.kind.isExact() {
@@ -274,12 +277,12 @@ func (m *summing) extreme(e *expr) (write func(*writer), ok bool) {
 	} else if of.kind.isCollated() {
 		column += " COLLATE " + DateCollation
 	}
-	return func(w *writer) { w.aggregate(e, e.word, putting(column)) }, true
+	return func(w *writer) { w.writeAggregate(e, e.word, fixedText(column)) }, true
 }
 
 // formula returns the formula of an expression, nil if it is none. If anyKind, a column need not be one of
 // numbers.
-func (m *summing) formula(e *expr, anyKind bool) *Formula {
+func (m *summarizer) formula(e *expr, anyKind bool) *Formula {
 	switch {
 	case e.does == opList && len(e.args) == 1:
 		return m.formula(e.args[0], anyKind)
@@ -304,68 +307,69 @@ func (m *summing) formula(e *expr, anyKind bool) *Formula {
 }
 
 // measure returns the hidden column of a measure, which may be a new one.
-func (m *summing) measure(wanted Measure) string {
-	place := slices.IndexFunc(m.measures, func(had Measure) bool { return reflect.DeepEqual(had, wanted) })
-	if place < 0 {
-		place, m.measures = len(m.measures), append(m.measures, wanted)
+func (m *summarizer) measure(wanted Measure) string {
+	pos := slices.IndexFunc(m.measures, func(had Measure) bool { return reflect.DeepEqual(had, wanted) })
+	if pos < 0 {
+		pos, m.measures = len(m.measures), append(m.measures, wanted)
 	}
-	return m.hidden(place)
+	return m.hiddenColumn(pos)
 }
 
-func (m *summing) hidden(place int) string {
-	return lexer.Quote(m.table.calledName()) + "." + lexer.Quote(MeasureColumn(place))
+func (m *summarizer) hiddenColumn(pos int) string {
+	return lexer.Quote(m.table.visibleName()) + "." + lexer.Quote(MeasureColumn(pos))
 }
 
 // weight is how many rows a row stands for. One that an outer join makes up stands for itself.
-func (m *summing) weight() string { return "coalesce ( " + m.hidden(0) + " , 1 )" }
+func (m *summarizer) weight() string { return "coalesce ( " + m.hiddenColumn(0) + " , 1 )" }
 
-// weighed returns a function that writes a sum, an average or a count of values that SQLite computes once
-// per group.
-func (m *summing) weighed(e *expr) func(*writer) {
+// rewriteWeighted returns a function that writes a sum, an average or a count of values that SQLite computes
+// once per group.
+func (m *summarizer) rewriteWeighted(e *expr) func(*writer) {
 	sum := func(w *writer) {
 		if e.kind == Integer {
 			w.put("int_mul (")
 		} else {
 			w.put("num_mul (")
 		}
-		w.expr(e.args[0])
+		w.writeExpr(e.args[0])
 		w.put(",", m.weight(), ")")
 	}
 	count := func(w *writer) {
 		w.put("iif ( (")
-		w.expr(e.args[0])
+		w.writeExpr(e.args[0])
 		w.put(") IS NULL , 0 ,", m.weight(), ")")
 	}
-	return m.total(e, sum, count)
+	return m.rewriteTotal(e, sum, count)
 }
 
-// total returns a function that writes a sum, an average or a count from the sums and counts of groups.
-func (m *summing) total(e *expr, sum, count func(*writer)) func(*writer) {
+// rewriteTotal returns a function that writes a sum, an average or a count from the sums and counts of
+// groups.
+func (m *summarizer) rewriteTotal(e *expr, sum, count func(*writer)) func(*writer) {
 	return func(w *writer) {
 		switch e.word {
 		case "count":
 			w.put("coalesce (")
-			w.aggregate(e, "sum", count)
+			w.writeAggregate(e, "sum", count)
 			w.put(", 0 )")
 		case "avg":
 			w.put("num_div (")
-			w.aggregate(e, "num_sum", sum)
+			w.writeAggregate(e, "num_sum", sum)
 			w.put(",")
-			w.aggregate(e, "sum", count)
+			w.writeAggregate(e, "sum", count)
 			w.put(")")
 		default:
-			w.aggregate(e, cmp.Or(e.as, e.word), sum)
+			w.writeAggregate(e, cmp.Or(e.as, e.word), sum)
 		}
 	}
 }
 
-// putting returns a function that writes a fixed text.
-func putting(text string) func(*writer) { return func(w *writer) { w.put(text) } }
+// fixedText returns a function that writes a fixed text.
+func fixedText(text string) func(*writer) { return func(w *writer) { w.put(text) } }
 
-// aggregate writes a call instead of another one, with its FILTER.
-func (w *writer) aggregate(e *expr, function string, argument func(*writer)) {
-	w.copy(e.token, function+" (")
+// writeAggregate writes a call instead of another one, with its FILTER.
+func (w *writer) writeAggregate(e *expr, function string, argument func(*writer)) {
+	w.writeToken(e.token, function+" (")
 	argument(w)
 	w.put(")")
-	w.filter(e.call.filter)
+	w.writeFilter(e.call.filter)
 }

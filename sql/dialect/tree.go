@@ -24,10 +24,10 @@ const (
 	Dated                  // TEXT with the collation of dates: several kinds of them, or dates and other texts
 )
 
-// isExact says whether values of a kind need functions of ours to be added or compared.
+// isExact reports whether values of a kind need functions of ours to be added or compared.
 func (k Kind) isExact() bool { return k == Number || k == Any }
 
-// isNative says whether values of a kind are SQLite's integers.
+// isNative reports whether values of a kind are SQLite's integers.
 func (k Kind) isNative() bool { return k == Integer || k == Bool }
 
 // Column is a column of a table or of a result.
@@ -40,16 +40,16 @@ type Column struct {
 // query is a SELECT: one or more parts joined by UNION and the like.
 type query struct {
 	at      int // byte of the source
-	common  []*common
-	parts   []*part
+	common  []*commonTable
+	parts   []*selectCore
 	joins   []string // words between the parts
 	order   []*term
 	limit   []*expr // and the offset
 	columns []Column
 }
 
-// common is a query that WITH names.
-type common struct {
+// commonTable is a query that WITH names.
+type commonTable struct {
 	name    token
 	columns []token
 	hint    string // MATERIALIZED, or NOT MATERIALIZED
@@ -57,8 +57,8 @@ type common struct {
 	result  []Column
 }
 
-// part is a SELECT without ORDER BY and LIMIT, or VALUES.
-type part struct {
+// selectCore is a SELECT without ORDER BY and LIMIT, or VALUES.
+type selectCore struct {
 	values   [][]*expr
 	distinct string // DISTINCT, or ALL
 	items    []*item
@@ -162,14 +162,14 @@ type expr struct {
 	kind   Kind
 	source *source // of a column
 	as     string  // the name of that column, or of the function that does the operation
-	wrap   wrapping
+	wrap   wrapper
 	odd    bool  // its value may be an exception
 	guard  guard // inside wrap
 
 	instead func(*writer) // writes it, inside guard, if a table does some of its work
 }
 
-// isString says whether the expression is a string literal, or a parameter that has a string as its value.
+// isString reports whether the expression is a string literal, or a parameter that has a string as its value.
 func (e *expr) isString() bool {
 	return e != nil && e.does == opLiteral && e.token.Kind == lexer.String
 }
@@ -182,15 +182,15 @@ func (e *expr) nameParts() (parts []string) {
 	return parts
 }
 
-// wrapping is what is written around an expression.
-type wrapping uint8
+// wrapper is what is written around an expression.
+type wrapper uint8
 
 const (
-	wrapNone    wrapping = iota
-	wrapExact            // a CAST and a collation, by which SQLite compares, sorts and groups by amount, in queries around it, too
-	wrapJSON             // json(), by which digits become a number in JSON
-	wrapInteger          // a function that takes integers only
-	wrapDates            // the collation of dates
+	wrapNone    wrapper = iota
+	wrapExact           // a CAST and a collation, by which SQLite compares, sorts and groups by amount, in queries around it, too
+	wrapJSON            // json(), by which digits become a number in JSON
+	wrapInteger         // a function that takes integers only
+	wrapDates           // the collation of dates
 )
 
 // call holds the clauses of a function call, other than its arguments.

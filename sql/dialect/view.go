@@ -13,29 +13,29 @@ const (
 	maxViewUses  = 1000 // in one statement, with those in other views
 )
 
-// createView reads a CREATE VIEW, and returns its query too.
-func (p *parser) createView() (*Definition, *query) {
+// parseCreateView reads a CREATE VIEW, and returns its query too.
+func (p *parser) parseCreateView() (*Definition, *query) {
 	p.expect("create")
 	d := &Definition{Replaces: p.Accept("or")}
 	if d.Replaces {
 		p.expect("replace")
 	}
 	p.expect("view")
-	d.Tolerant, d.Table = p.ifExists("not"), p.identifier().Unquoted()
+	d.Tolerant, d.Table = p.parseIfExists("not"), p.parseIdentifier().Unquoted()
 
-	named := &common{name: nameToken("the view", p.Next().At)}
+	named := &commonTable{name: nameToken("the view", p.Next().At)}
 	from := p.Pos
 	if p.Is("(") {
-		named.columns = p.names()
+		named.columns = p.parseNames()
 	}
 	columns := p.Since(from)
 	p.expect("as")
 	from = p.Pos
-	q := p.query()
+	q := p.parseQuery()
 
 	if d.Query = p.Since(from); named.columns != nil {
 		named.query, d.Query = q, "WITH "+named.name.Text+" "+columns+" AS ("+d.Query+") SELECT * FROM "+named.name.Text
-		q = &query{at: q.at, common: []*common{named}, parts: []*part{{items: []*item{{star: true}}, from: []*source{{name: named.name}}}}}
+		q = &query{at: q.at, common: []*commonTable{named}, parts: []*selectCore{{items: []*item{{star: true}}, from: []*source{{name: named.name}}}}}
 	}
 	if len(d.Query) > maxViewBytes {
 		p.fail("a view has at most %d KiB", maxViewBytes>>10)
@@ -44,16 +44,16 @@ func (p *parser) createView() (*Definition, *query) {
 	return d, q
 }
 
-// Viewed returns the query of a CREATE VIEW, which must not refer to the view itself.
+// ViewQuery returns the query of a CREATE VIEW, which must not refer to the view itself.
 func (s *Statement) Viewed() *Statement {
-	q := s.asking(s.query)
+	q := s.withQuery(s.query)
 	q.view = s.Target()
 	return q
 }
 
-// view resolves a source that has turned out to be a view. Its query is parsed again for each use, and sees
-// nothing of the statement. Tables in it that name no revision are read at the view's.
-func (r *resolver) view(s *source, revision string) {
+// resolveView resolves a source that has turned out to be a view. Its query is parsed again for each use, and
+// sees nothing of the statement. Tables in it that name no revision are read at the view's.
+func (r *resolver) resolveView(s *source, revision string) {
 	name, text := s.table.Name, s.table.View
 	switch r.viewUses++; {
 	case slices.ContainsFunc(r.views, func(outer string) bool { return strings.EqualFold(outer, name) }):
@@ -71,12 +71,12 @@ func (r *resolver) view(s *source, revision string) {
 		r.refuse(s.name, "CREATE OR REPLACE VIEW gives it one", "view %s has an invalid query", name)
 	}
 
-	r.spend(s.name.At, tokenBytes*script[0].tokens)
+	r.chargeMemory(s.name.At, tokenBytes*script[0].tokens)
 
-	outer := r.place
-	r.place = place{source: text, revision: revision, views: append(slices.Clip(r.views), name)}
+	outer := r.sourceText
+	r.sourceText = sourceText{source: text, revision: revision, views: append(slices.Clip(r.views), name)}
 	err = r.resolve(script[0].query)
-	r.place = outer
+	r.sourceText = outer
 	if inner := new(Error); errors.As(err, &inner) {
 		e := ErrorAt(r.source, s.name.At, inner.Help, "in view %s: %s", name, inner.Detail)
 		e.Err, err = inner.Err, e
@@ -89,11 +89,11 @@ func (s *Statement) canBeView() bool {
 	return s.verb == Select && s.query != nil && s.explain == "" && len(s.parameters) == 0
 }
 
-// view writes the query of a view. Errors of SQLite in any part of it point at the view's name.
-func (w *writer) view(s *source) {
-	w.copy(s.name, "(")
+// writeView writes the query of a view. Errors of SQLite in any part of it point at the view's name.
+func (w *writer) writeView(s *source) {
+	w.writeToken(s.name, "(")
 	marks := len(w.marks)
-	w.query(s.view)
+	w.writeQuery(s.view)
 	w.marks = w.marks[:marks]
 	w.put(")")
 }

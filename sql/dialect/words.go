@@ -5,26 +5,26 @@ import (
 	"strings"
 )
 
-// Words asks for rows that have the words of a pattern in some columns.
+// WordSearch asks for rows that have the words of a pattern in some columns.
 type Words struct {
 	Columns []string
 	Pattern string
 }
 
-// isSearch says whether an expression looks for words. Its last argument is the pattern, and the others are
-// the texts.
+// isSearch reports whether an expression looks for words. Its last argument is the pattern, and the others
+// are the texts.
 func (e *expr) isSearch() bool {
 	return e.does == opCall && (e.word == "matches" || e.word == "match_rank") && len(e.args) > 1
 }
 
-// spread replaces a table's name in a search by all its columns that can hold texts.
-func (e *expr) spread(sc *scope) {
+// expandSearchColumns replaces a table's name in a search by all its columns that can hold texts.
+func (e *expr) expandSearchColumns(sc *scope) {
 	first := e.args[0]
 	if len(e.args) != 2 || first.does != opColumn || len(first.names) != 1 {
 		return
 	}
-	at := slices.IndexFunc(sc.sources, func(s *source) bool { return strings.EqualFold(s.calledName(), first.names[0].Unquoted()) })
-	if sc.column(first); at < 0 || first.source != nil {
+	at := slices.IndexFunc(sc.sources, func(s *source) bool { return strings.EqualFold(s.visibleName(), first.names[0].Unquoted()) })
+	if sc.resolveColumn(first); at < 0 || first.source != nil {
 		return
 	}
 
@@ -37,11 +37,11 @@ func (e *expr) spread(sc *scope) {
 	e.args = append(texts[min(1, len(texts)-1):], e.args[1])
 }
 
-// HasWords says whether columns of a kind are included when a whole table is searched.
+// HasWords reports whether columns of a kind are included when a whole table is searched.
 func (k Kind) HasWords() bool { return k == Text || k == Any || k == JSON }
 
 // wordsOn returns what a WHERE wants all rows of a table to match, nil if nothing.
-func (p *part) wordsOn(s *source) *Words {
+func (p *selectCore) wordsOn(s *source) *Words {
 	for _, e := range conjuncts(p.where, nil) {
 		if !e.isSearch() || e.word != "matches" {
 			continue

@@ -56,10 +56,10 @@ func (c *Cursor) Take() Token {
 	return t
 }
 
-// Is says whether the next token is one of the words.
+// Is reports whether the next token is one of the words.
 func (c *Cursor) Is(words ...string) bool { return slices.Contains(words, c.Next().Word) }
 
-// Has says whether all the words come next, in this order.
+// Has reports whether all the words come next, in this order.
 func (c *Cursor) Has(words ...string) bool {
 	for i, word := range words {
 		if c.Peek(i).Word != word {

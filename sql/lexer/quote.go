@@ -27,7 +27,7 @@ func (t Token) Unquoted() string {
 		n := len(dollarTag(s))
 		return s[n : len(s)-n]
 	case 'e', 'E':
-		return unescaped(s[2 : len(s)-1])
+		return unescape(s[2 : len(s)-1])
 	case 'n', 'N':
 		s = s[1:]
 	}
@@ -48,8 +48,8 @@ func quoteEnd(s string, from int, hasEscapes bool) int {
 	return -1
 }
 
-// closedBy returns the offset past the first mark in s[from:], or -1.
-func closedBy(s string, from int, mark string) int {
+// offsetPast returns the offset past the first mark in s[from:], or -1.
+func offsetPast(s string, from int, mark string) int {
 	if n := strings.Index(s[from:], mark); n >= 0 {
 		return from + n + len(mark)
 	}
@@ -58,15 +58,15 @@ func closedBy(s string, from int, mark string) int {
 
 // dollarTag returns the $tag$ that s begins with, or "" if the first $ opens none.
 func dollarTag(s string) string {
-	n := 1 + span(s[1:], func(c byte) bool { return c != '$' && isWordPart(c) })
+	n := 1 + prefixLength(s[1:], func(c byte) bool { return c != '$' && isWordPart(c) })
 	if !strings.HasPrefix(s[n:], "$") {
 		return ""
 	}
 	return s[:n+1]
 }
 
-// unescaped decodes the inside of an E'string'.
-func unescaped(s string) string {
+// unescape decodes the inside of an E'string'.
+func unescape(s string) string {
 	var text []byte
 	for s != "" {
 		n := 1

@@ -17,7 +17,7 @@ import (
 // define changes the columns of a table, as aergo schema does, or makes or drops a table.
 func (x *executor) define(st *dialect.Statement, effect *Effect) error {
 	d := st.Definition()
-	t, err := x.target(st)
+	t, err := x.findTarget(st)
 	exists := err == nil
 	switch {
 	case err != nil && !errors.Is(err, query.ErrNoTable):
@@ -53,7 +53,7 @@ func (x *executor) define(st *dialect.Statement, effect *Effect) error {
 		req.Columns = append(req.Columns, table.Column{Name: c.Name, Type: typ, Found: lenient})
 	}
 	if d.Ruled != "" {
-		if err = takeRules(st, &req); err != nil {
+		if err = applyRules(st, &req); err != nil {
 			return err
 		}
 	}
@@ -72,8 +72,8 @@ func (x *executor) changeSchema(st *dialect.Statement, req edit.SchemaChange, ef
 	return err
 }
 
-// takeRules takes the rules that a CREATE TABLE states, and how many digits its decimals have.
-func takeRules(st *dialect.Statement, req *edit.SchemaChange) error {
+// applyRules takes the rules that a CREATE TABLE states, and how many digits its decimals have.
+func applyRules(st *dialect.Statement, req *edit.SchemaChange) error {
 	t, err := aergosql.ParseTable(st.Definition().Ruled)
 	if at := new(lang.Error); errors.As(err, &at) {
 		return st.ErrorInRules(at.Line, at.Column, at.Help, at.Message)

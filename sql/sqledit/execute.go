@@ -59,13 +59,13 @@ type Request struct {
 	LeftOut bool `json:",omitempty"`
 }
 
-// IsQuery says whether a script consists of queries only, or is invalid.
+// IsQuery reports whether a script consists of queries only, or is invalid.
 func IsQuery(sql string) bool {
 	script, _, err := dialect.Parse(sql)
-	return err != nil || !slices.ContainsFunc(script, changes)
+	return err != nil || !slices.ContainsFunc(script, isWrite)
 }
 
-func changes(st *dialect.Statement) bool { return st.Verb() != dialect.Select }
+func isWrite(st *dialect.Statement) bool { return st.Verb() != dialect.Select }
 
 // Execute runs the statements of a script. It calls fn with the answers to queries, and makes all changes
 // pending. If a statement fails, nothing changes. A script of queries alone takes no lock.
@@ -79,7 +79,7 @@ func Execute(ctx context.Context, r *plumbing.Repository, source sqlquery.Source
 		return Executed{}, err
 	}
 	maps.Copy(names, more)
-	first := slices.IndexFunc(script, changes)
+	first := slices.IndexFunc(script, isWrite)
 	if first < 0 && len(before) == 0 {
 		return Executed{}, sqlquery.Query(ctx, source, sqlquery.Request{SQL: req.SQL, At: req.At, Params: req.Params, LeftOut: req.LeftOut}, fn)
 	}
@@ -96,12 +96,12 @@ func Execute(ctx context.Context, r *plumbing.Repository, source sqlquery.Source
 		session := sqlquery.NewSession(x.ctx, source, names)
 		defer session.Close()
 		x.queries = session
-		if err := x.all(before); err != nil {
+		if err := x.runAll(before); err != nil {
 			return err
 		}
 		known := len(x.effects)
 		x.fn, x.leftOut = fn, req.LeftOut
-		if err := x.all(script); err != nil {
+		if err := x.runAll(script); err != nil {
 			return err
 		}
 		if s.IsOpen() && !req.DryRun {
@@ -116,7 +116,7 @@ func Execute(ctx context.Context, r *plumbing.Repository, source sqlquery.Source
 	return out, err
 }
 
-func (x *executor) all(script []*dialect.Statement) error {
+func (x *executor) runAll(script []*dialect.Statement) error {
 	for _, st := range script {
 		st, err := st.Load()
 		if err != nil {
@@ -125,7 +125,7 @@ func (x *executor) all(script []*dialect.Statement) error {
 		if err := x.run(st); err != nil {
 			return err
 		}
-		tell := ignore
+		tell := discardRow
 		if x.leftOut {
 			tell = x.fn
 		}
@@ -136,7 +136,7 @@ func (x *executor) all(script []*dialect.Statement) error {
 	return nil
 }
 
-func ignore(sqlquery.Row) error { return nil }
+func discardRow(sqlquery.Row) error { return nil }
 
 // executor runs the statements of a script.
 type executor struct {
@@ -172,7 +172,7 @@ type answerer interface {
 // newExecutor returns an executor that still needs a context and an answerer.
 func newExecutor(s *edit.Script, source sqlquery.Source) *executor {
 	return &executor{
-		script: s, source: source, fn: ignore, tables: map[string]string{}, keys: map[string]func() string{},
+		script: s, source: source, fn: discardRow, tables: map[string]string{}, keys: map[string]func() string{},
 		mostBytes: math.MaxInt64,
 	}
 }
@@ -189,8 +189,8 @@ func (x *executor) state() (query.Snapshot, error) {
 	return x.now, nil
 }
 
-// changed makes the next statement see the changes so far.
-func (x *executor) changed() {
+// refresh makes the next statement see the changes so far.
+func (x *executor) refresh() {
 	if x.pinned {
 		x.pinned = false
 		x.queries.Refresh()
@@ -212,17 +212,17 @@ func (x *executor) run(st *dialect.Statement) error {
 		if !x.script.IsOpen() {
 			return st.ErrorAt("a transaction begins with BEGIN; aergo commit signs what is pending", "there is no transaction for %s to end", verb)
 		}
-		defer x.changed()
+		defer x.refresh()
 		if verb == dialect.Rollback {
 			x.script.Rollback()
 			x.effects = x.effects[:x.opened]
 			clear(x.tables)
 			return nil
 		}
-		return x.about(st, x.script.Commit())
+		return x.withPosition(st, x.script.Commit())
 	}
 	if !st.IsExplained() {
-		defer x.changed()
+		defer x.refresh()
 		return x.change(st)
 	}
 	x.script.Begin()
@@ -256,17 +256,17 @@ func (x *executor) change(st *dialect.Statement) error {
 		err = x.define(st, &effect)
 	}
 	if err == nil && st.Returns() && !st.IsExplained() {
-		err = x.returning(st)
+		err = x.answerReturning(st)
 	}
 	if err != nil {
-		return x.about(st, err)
+		return x.withPosition(st, err)
 	}
 	x.effects = append(x.effects, effect)
 	return nil
 }
 
-// about adds the position of a statement to an error that has none.
-func (x *executor) about(st *dialect.Statement, err error) error {
+// withPosition adds the position of a statement to an error that has none.
+func (x *executor) withPosition(st *dialect.Statement, err error) error {
 	if e := new(dialect.Error); err == nil || errors.As(err, &e) || x.ctx.Err() != nil {
 		return err
 	}
@@ -301,7 +301,7 @@ func (x *executor) explain(transactions [][]table.Spec) error {
 			}
 			fields := value.AppendNull(nil)
 			if len(s.Fields) > 0 {
-				fields = value.AppendRecord(nil, sorted(s.Fields))
+				fields = value.AppendRecord(nil, sortFields(s.Fields))
 			}
 			err = x.fn(sqlquery.Row{Values: [][]byte{
 				value.AppendUint(nil, uint64(i+1)), value.AppendText(nil, s.Code.String()), value.AppendText(nil, s.Table),

@@ -14,8 +14,8 @@ import (
 // maxAskingAgain bounds how long others wait while the queries of a transaction are run again.
 const maxAskingAgain = time.Second
 
-// again runs the statements on another base.
-func (t *Transaction) again(ctx context.Context, on edit.Base) (*Transaction, error) {
+// replay runs the statements on another base.
+func (t *Transaction) replay(ctx context.Context, on edit.Base) (*Transaction, error) {
 	if t.history.isLost {
 		return nil, ErrOvertaken
 	}
@@ -34,7 +34,7 @@ func (t *Transaction) again(ctx context.Context, on edit.Base) (*Transaction, er
 			within, cancel = context.WithTimeout(ctx, left)
 		}
 		began := time.Now()
-		_, err := again.Run(within, was.sql, was.params.unpack(), ignore)
+		_, err := again.Run(within, was.sql, was.params.unpack(), discardRow)
 		if cancel(); !was.changes {
 			left -= time.Since(began)
 		}
@@ -56,12 +56,12 @@ type history struct {
 	seed      maphash.Seed
 	steps     []*step
 	sizeBytes int64
-	isLost    bool // the client knows what the steps do not tell
+	isLost    bool // the client has seen more than the steps record
 }
 
 type step struct {
 	sql     string
-	params  packed
+	params  packedParams
 	changes bool
 	answer  maphash.Hash
 	isWhole bool // it has run to its end
@@ -87,9 +87,9 @@ func (h *history) add(sql string, params []param.Param, changes bool, mostBytes 
 	return s
 }
 
-// cut forgets all but the first steps. Queries among the rest may have seen changes that are gone, and
+// truncate forgets all but the first steps. Queries among the rest may have seen changes that are gone, and
 // cannot be run again.
-func (h *history) cut(steps int) {
+func (h *history) truncate(steps int) {
 	if h.isLost {
 		return
 	}
@@ -97,7 +97,7 @@ func (h *history) cut(steps int) {
 	h.steps = h.steps[:steps]
 }
 
-func (s *step) hear(values [][]byte) {
+func (s *step) hashRow(values [][]byte) {
 	for _, enc := range values {
 		_, _ = s.answer.Write(enc)
 	}

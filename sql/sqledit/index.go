@@ -18,21 +18,21 @@ import (
 // createIndex declares an index. A unique index is a rule of that name.
 func (x *executor) createIndex(st *dialect.Statement, effect *Effect) error {
 	d := st.Definition()
-	t, err := x.target(st)
+	t, err := x.findTarget(st)
 	if err != nil {
 		return err
 	}
 	want := d.Index
 	want.Columns = slices.Clone(want.Columns)
 	for i, name := range want.Columns {
-		want.Columns[i] = spelled(t.schema, name)
+		want.Columns[i] = canonicalColumnName(t.schema, name)
 	}
 
 	had := index.Of(t.name, t.schema)
 	if want.Name == "" {
 		want.Name = freeName(t.name, want.Columns, had)
 	}
-	if slices.ContainsFunc(had, called(want.Name)) {
+	if slices.ContainsFunc(had, hasName(want.Name)) {
 		if d.Tolerant {
 			return nil
 		}
@@ -50,8 +50,8 @@ func (x *executor) createIndex(st *dialect.Statement, effect *Effect) error {
 	return x.changeSchema(st, req, effect)
 }
 
-// spelled returns the name of a column as its table spells it, ignoring case.
-func spelled(s *table.Schema, name string) string {
+// canonicalColumnName returns the name of a column as its table spells it, ignoring case.
+func canonicalColumnName(s *table.Schema, name string) string {
 	if _, ok := s.Column(name); ok || s == nil {
 		return name
 	}
@@ -66,13 +66,13 @@ func spelled(s *table.Schema, name string) string {
 func freeName(tableName string, columns []string, had []index.Definition) string {
 	first := tableName + "_" + strings.Join(columns, "_") + "_idx"
 	name := first
-	for n := 1; slices.ContainsFunc(had, called(name)); n++ {
+	for n := 1; slices.ContainsFunc(had, hasName(name)); n++ {
 		name = first + strconv.Itoa(n)
 	}
 	return name
 }
 
-func called(name string) func(index.Definition) bool {
+func hasName(name string) func(index.Definition) bool {
 	return func(d index.Definition) bool { return strings.EqualFold(d.Name, name) }
 }
 
@@ -80,7 +80,7 @@ func called(name string) func(index.Definition) bool {
 func (x *executor) dropIndex(st *dialect.Statement, effect *Effect) error {
 	d := st.Definition()
 	name := d.Index.Name
-	found, err := x.indexesCalled(name, d.Table)
+	found, err := x.indexesNamed(name, d.Table)
 	switch {
 	case err != nil || found == nil && d.Tolerant:
 		return err
@@ -104,8 +104,8 @@ func (x *executor) dropIndex(st *dialect.Statement, effect *Effect) error {
 	return x.changeSchema(st, req, effect)
 }
 
-// indexesCalled returns the indexes of a name in a table, or in all tables if tableName is empty.
-func (x *executor) indexesCalled(name, tableName string) (found []index.Definition, err error) {
+// indexesNamed returns the indexes of a name in a table, or in all tables if tableName is empty.
+func (x *executor) indexesNamed(name, tableName string) (found []index.Definition, err error) {
 	all, err := x.source.Tables(x.ctx, "")
 	if err != nil {
 		return nil, err
@@ -119,7 +119,7 @@ func (x *executor) indexesCalled(name, tableName string) (found []index.Definiti
 			return nil, err
 		}
 		for _, d := range index.Of(t.Name, schema) {
-			if called(name)(d) {
+			if hasName(name)(d) {
 				found = append(found, d)
 			}
 		}
@@ -146,7 +146,7 @@ func prepareIndexes(ctx context.Context, source sqlquery.Source, effects []Effec
 			continue
 		}
 		all := index.Of(t.Name, t.Schema)
-		if i := slices.IndexFunc(all, called(e.Index)); i >= 0 {
+		if i := slices.IndexFunc(all, hasName(e.Index)); i >= 0 {
 			_ = finder.In(t, &all[i]).Prepare(ctx)
 		}
 	}

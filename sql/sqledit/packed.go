@@ -7,13 +7,13 @@ import (
 	"aergo/sql/param"
 )
 
-// packed is the parameters of a statement in one allocation, at a fifth of their usual size: a transaction
-// keeps all values of a COPY. Each is a byte for Untyped, then its name and its value, prefixed by their
-// lengths.
-type packed []byte
+// packedParams is the parameters of a statement in one allocation, at a fifth of their usual size: a
+// transaction keeps all values of a COPY. Each is a byte for Untyped, then its name and its value, prefixed
+// by their lengths.
+type packedParams []byte
 
-func pack(params []param.Param) packed {
-	var p packed
+func pack(params []param.Param) packedParams {
+	var p packedParams
 	for _, each := range params {
 		untyped := byte(0)
 		if each.Untyped {
@@ -27,7 +27,7 @@ func pack(params []param.Param) packed {
 }
 
 // unpack returns the parameters, whose values are parts of p.
-func (p packed) unpack() []param.Param {
+func (p packedParams) unpack() []param.Param {
 	var params []param.Param
 	for len(p) > 0 {
 		name, rest := p[1:].cut()
@@ -39,7 +39,7 @@ func (p packed) unpack() []param.Param {
 }
 
 // cut returns the length-prefixed bytes that p begins with, and the rest.
-func (p packed) cut() (first []byte, rest packed) {
+func (p packedParams) cut() (first []byte, rest packedParams) {
 	length, from := binary.Uvarint(p)
 	to := from + int(length)
 	return p[from:to:to], p[to:]

@@ -10,8 +10,9 @@ import (
 	"aergo/table/value"
 )
 
-// touch notes a row for the RETURNING of a statement, by the key that it has when the statement is done.
-func (x *executor) touch(st *dialect.Statement, t target, key []rowkey.Component) error {
+// noteReturned notes a row for the RETURNING of a statement, by the key that it has when the statement is
+// done.
+func (x *executor) noteReturned(st *dialect.Statement, t target, key []rowkey.Component) error {
 	if !st.Returns() {
 		return nil
 	}
@@ -30,12 +31,12 @@ func (x *executor) touch(st *dialect.Statement, t target, key []rowkey.Component
 	return nil
 }
 
-// returning answers the RETURNING of a statement that has run. It reads the rows back, so that they show
-// what the table stored, and returns them in the order in which they were written. It returns all of them
-// or none.
-func (x *executor) returning(st *dialect.Statement) error {
+// answerReturning answers the RETURNING of a statement that has run. It reads the rows back, so that they
+// show what the table stored, and returns them in the order in which they were written. It returns all of
+// them or none.
+func (x *executor) answerReturning(st *dialect.Statement) error {
 	if st.Verb() != dialect.Delete {
-		x.changed()
+		x.refresh()
 	}
 	keys := slices.CompactFunc(slices.SortedFunc(slices.Values(x.touched), bytes.Compare), bytes.Equal)
 
@@ -47,7 +48,7 @@ func (x *executor) returning(st *dialect.Statement) error {
 			return nil
 		}
 		tuple, _ := value.AsBytes(row.Values[len(columns)])
-		rows[string(tuple)] = cloned(row.Values[:len(columns)])
+		rows[string(tuple)] = cloneValues(row.Values[:len(columns)])
 		return nil
 	})
 	if err != nil {
@@ -67,7 +68,7 @@ func (x *executor) returning(st *dialect.Statement) error {
 	return nil
 }
 
-func cloned(values [][]byte) [][]byte {
+func cloneValues(values [][]byte) [][]byte {
 	row := make([][]byte, len(values))
 	for i, enc := range values {
 		row[i] = slices.Clone(enc)

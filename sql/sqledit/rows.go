@@ -18,30 +18,30 @@ import (
 
 // insert adds rows.
 func (x *executor) insert(st *dialect.Statement, effect *Effect) error {
-	t, err := x.target(st)
+	t, err := x.findTarget(st)
 	if err != nil {
 		return err
 	}
 	effect.Table = t.name
 	columns := st.Columns()
 	if len(columns) == 0 {
-		columns, err = t.all(st)
+		columns, err = t.allColumns(st)
 	} else {
-		columns, err = t.named(st, columns)
+		columns, err = t.resolveColumns(st, columns)
 	}
 	if err != nil {
 		return err
 	}
-	sets, err := t.named(st, st.Sets())
+	sets, err := t.resolveColumns(st, st.Sets())
 	if err != nil {
 		return err
 	}
-	if on, err := t.named(st, st.ConflictColumns()); err != nil || len(on) > 0 && !slices.Equal(slices.Sorted(slices.Values(on)), slices.Sorted(slices.Values(t.key))) {
+	if on, err := t.resolveColumns(st, st.ConflictColumns()); err != nil || len(on) > 0 && !slices.Equal(slices.Sorted(slices.Values(on)), slices.Sorted(slices.Values(t.key))) {
 		return errors.Join(err, st.ErrorAt("", "ON CONFLICT must name the key of %s, which is %s", t.name, strings.Join(t.key, ", ")))
 	}
 	for _, name := range t.key {
 		if !slices.Contains(columns, name) && (!keyless.Is(t.key) || st.Conflict() == dialect.ConflictUpdates) {
-			return t.withoutKey(st, name)
+			return t.errMissingKey(st, name)
 		}
 	}
 	st.Into(t.kinds(columns))
@@ -52,7 +52,7 @@ func (x *executor) insert(st *dialect.Statement, effect *Effect) error {
 	take := func(row sqlquery.Row) error {
 		if row.Columns == nil {
 			effect.Rows++
-			return x.add(st, t, columns, row.Values, effect)
+			return x.insertRow(st, t, columns, row.Values, effect)
 		}
 		if len(row.Columns) != len(columns) {
 			return st.ErrorAt("", "%d values for %d columns", len(row.Columns), len(columns))
@@ -81,15 +81,15 @@ func (x *executor) eachBatch(st *dialect.Statement, fn func(batch *dialect.State
 	return nil
 }
 
-// add inserts a row with values for some columns. Other columns get their defaults, even when the row
+// insertRow inserts a row with values for some columns. Other columns get their defaults, even when the row
 // replaces another. An explicit NULL stays NULL.
-func (x *executor) add(st *dialect.Statement, t target, columns []string, values [][]byte, effect *Effect) error {
+func (x *executor) insertRow(st *dialect.Statement, t target, columns []string, values [][]byte, effect *Effect) error {
 	spec := table.Spec{Code: table.Insert, Table: t.name, Whole: true}
 	for i, name := range columns {
 		if slices.Contains(t.key, name) || isNull(values[i]) {
 			continue
 		}
-		enc, err := t.fit(st, name, values[i])
+		enc, err := t.convert(st, name, values[i])
 		if err != nil {
 			return err
 		}
@@ -101,7 +101,7 @@ func (x *executor) add(st *dialect.Statement, t target, columns []string, values
 		}
 	}
 	var err error
-	if given := t.inKey(columns, values); keyless.Is(t.key) && (len(given) == 0 || isNull(given[keyless.Column])) {
+	if given := t.keyValues(columns, values); keyless.Is(t.key) && (len(given) == 0 || isNull(given[keyless.Column])) {
 		spec.Key, err = x.newKey(t)
 	} else {
 		spec.Key, err = t.keyOf(st, given)
@@ -130,19 +130,19 @@ func (x *executor) writeRow(st *dialect.Statement, t target, key []rowkey.Compon
 		}
 		key = specs[len(specs)-1].Key
 	}
-	return x.touch(st, t, key)
+	return x.noteReturned(st, t, key)
 }
 
 // write adds a transaction about a row.
 func (x *executor) write(t target, key []rowkey.Component, specs ...table.Spec) error {
-	if err := x.count(specs); err != nil {
+	if err := x.chargeSize(specs); err != nil {
 		return err
 	}
 	err := x.script.Write(specs)
 	if err == nil {
 		return nil
 	}
-	return &rowError{text: fmt.Sprintf("row %s of %s: %v", format.FormatKey(key), t.name, plainly(err)), err: err}
+	return &rowError{text: fmt.Sprintf("row %s of %s: %v", format.FormatKey(key), t.name, withoutOperation(err)), err: err}
 }
 
 // rowError is what is wrong with a row.
@@ -154,8 +154,8 @@ type rowError struct {
 func (e *rowError) Error() string { return e.text }
 func (e *rowError) Unwrap() error { return e.err }
 
-// plainly returns an error without the operation that a statement has become.
-func plainly(err error) error {
+// withoutOperation returns an error without the operation that a statement has become.
+func withoutOperation(err error) error {
 	if errors.Is(err, table.ErrRowExists) {
 		return table.ErrRowExists
 	}
@@ -164,12 +164,12 @@ func plainly(err error) error {
 
 // update changes or deletes rows.
 func (x *executor) update(st *dialect.Statement, effect *Effect) error {
-	t, err := x.target(st)
+	t, err := x.findTarget(st)
 	if err != nil {
 		return err
 	}
 	effect.Table = t.name
-	sets, err := t.named(st, st.Sets())
+	sets, err := t.resolveColumns(st, st.Sets())
 	if err != nil {
 		return err
 	}
@@ -189,7 +189,7 @@ func (x *executor) update(st *dialect.Statement, effect *Effect) error {
 		}
 		effect.Rows++
 		if st.Verb() == dialect.Update {
-			return x.set(st, t, sets, row.Values, effect)
+			return x.setColumns(st, t, sets, row.Values, effect)
 		}
 		key, err := decodeKey(row.Values[0])
 		if err != nil {
@@ -204,8 +204,8 @@ func decodeKey(enc []byte) ([]rowkey.Component, error) {
 	return rowkey.Decode(slices.Clone(tuple))
 }
 
-// set sets columns of a row; found is a row of dialect.Statement.Found.
-func (x *executor) set(st *dialect.Statement, t target, sets []string, found [][]byte, effect *Effect) error {
+// setColumns sets columns of a row; found is a row of dialect.Statement.TargetRowsQuery.
+func (x *executor) setColumns(st *dialect.Statement, t target, sets []string, found [][]byte, effect *Effect) error {
 	key, specs, err := x.changesOf(st, t, sets, found)
 	if err != nil {
 		return err
@@ -239,7 +239,7 @@ func (x *executor) changesOf(st *dialect.Statement, t target, sets []string, fou
 			continue
 		}
 		if !isNull(next) {
-			if next, err = t.fit(st, name, next); err != nil {
+			if next, err = t.convert(st, name, next); err != nil {
 				return nil, nil, err
 			}
 		}
@@ -256,7 +256,7 @@ func (x *executor) changesOf(st *dialect.Statement, t target, sets []string, fou
 		}
 	}
 	if len(moves) > 0 {
-		specs, err = x.move(st, t, key, moves, specs)
+		specs, err = x.moveRow(st, t, key, moves, specs)
 	}
 	if len(specs) == 0 || len(same) > 0 {
 		x.noteRewrite(t, key, same)
@@ -272,8 +272,8 @@ func (x *executor) noteRewrite(t target, key []rowkey.Component, columns []strin
 	}
 }
 
-// move returns the operations that give a row another key, followed by further operations on it.
-func (x *executor) move(st *dialect.Statement, t target, key []rowkey.Component, values map[string][]byte, then []table.Spec) ([]table.Spec, error) {
+// moveRow returns the operations that give a row another key, followed by further operations on it.
+func (x *executor) moveRow(st *dialect.Statement, t target, key []rowkey.Component, values map[string][]byte, then []table.Spec) ([]table.Spec, error) {
 	fields, _, err := x.script.Row(t.name, key)
 	if err != nil {
 		return nil, err

@@ -24,8 +24,8 @@ type target struct {
 	defaults []value.Field // by the names of their columns
 }
 
-// target returns the table that a statement names. Case is ignored, unless two tables differ by it alone.
-func (x *executor) target(st *dialect.Statement) (target, error) {
+// findTarget returns the table that a statement names. Case is ignored, unless two tables differ by it alone.
+func (x *executor) findTarget(st *dialect.Statement) (target, error) {
 	name, known := x.tables[st.Target()]
 	if !known {
 		var err error
@@ -64,8 +64,8 @@ func (t target) kinds(columns []string) []dialect.Kind {
 	return kinds
 }
 
-// fit converts a value for a column: '5' to a number where the column has numbers, and 1 to true.
-func (t target) fit(st *dialect.Statement, name string, enc []byte) ([]byte, error) {
+// convert converts a value for a column: '5' to a number where the column has numbers, and 1 to true.
+func (t target) convert(st *dialect.Statement, name string, enc []byte) ([]byte, error) {
 	typ, fixed := t.column(name)
 	if typ.Fits(enc) {
 		return enc, nil
@@ -92,7 +92,7 @@ func (t target) keyOf(st *dialect.Statement, values map[string][]byte) ([]rowkey
 	for _, name := range t.key {
 		enc := values[name]
 		if enc == nil || value.KindOf(enc) == value.KindNull {
-			return nil, t.withoutKey(st, name)
+			return nil, t.errMissingKey(st, name)
 		}
 		typ, fixed := t.column(name)
 		k, ok := format.KeyOf(typ, enc)
@@ -107,9 +107,9 @@ func (t target) keyOf(st *dialect.Statement, values map[string][]byte) ([]rowkey
 	return key, nil
 }
 
-// withoutKey is the error for a row that lacks a key column. Other databases number such rows; here two
+// errMissingKey is the error for a row that lacks a key column. Other databases number such rows; here two
 // branches would give the same number to different rows.
-func (t target) withoutKey(st *dialect.Statement, name string) error {
+func (t target) errMissingKey(st *dialect.Statement, name string) error {
 	help := "the key of " + t.name + " is " + strings.Join(t.key, ", ")
 	if typ, _ := t.column(name); typ == value.TypeInteger && len(t.key) == 1 {
 		help = "rows are not numbered automatically: (SELECT coalesce(max(" + name + "), 0) + 1 FROM " + t.name + ") is the next one"
@@ -117,8 +117,8 @@ func (t target) withoutKey(st *dialect.Statement, name string) error {
 	return st.ErrorIn(name, help, "a row has no value for key column %s", name)
 }
 
-// inKey returns the values of columns that are in the key.
-func (t target) inKey(columns []string, values [][]byte) map[string][]byte {
+// keyValues returns the values of columns that are in the key.
+func (t target) keyValues(columns []string, values [][]byte) map[string][]byte {
 	key := map[string][]byte{}
 	for i, name := range columns {
 		if slices.Contains(t.key, name) {
@@ -128,17 +128,17 @@ func (t target) inKey(columns []string, values [][]byte) map[string][]byte {
 	return key
 }
 
-// isNull says whether a value is what SQL calls NULL.
+// isNull reports whether a value is what SQL calls NULL.
 func isNull(enc []byte) bool { return value.Absent(enc) || value.KindOf(enc) == value.KindNull }
 
-func sorted(fields []value.Field) []value.Field {
+func sortFields(fields []value.Field) []value.Field {
 	fields = slices.Clone(fields)
 	slices.SortFunc(fields, func(a, b value.Field) int { return strings.Compare(a.Name, b.Name) })
 	return fields
 }
 
-// named returns the columns that a statement names, as the table writes them.
-func (t target) named(st *dialect.Statement, names []string) ([]string, error) {
+// resolveColumns returns the columns that a statement names, as the table writes them.
+func (t target) resolveColumns(st *dialect.Statement, names []string) ([]string, error) {
 	out := slices.Clone(names)
 	for i, name := range names {
 		if slices.Contains(names[:i], name) {
@@ -166,8 +166,8 @@ func (t target) named(st *dialect.Statement, names []string) ([]string, error) {
 	return out, nil
 }
 
-// all returns the columns of the table as SELECT * shows them.
-func (t target) all(st *dialect.Statement) ([]string, error) {
+// allColumns returns the columns of the table as SELECT * shows them.
+func (t target) allColumns(st *dialect.Statement) ([]string, error) {
 	if t.schema.IsOpen() {
 		return nil, st.ErrorAt("INSERT INTO "+t.name+" (COLUMN, ...)", "%s has no fixed columns: list the ones that you insert", t.name)
 	}

@@ -32,10 +32,10 @@ type Options struct {
 	MemoryBytes, WriteBytes int64
 }
 
-// Transaction runs statements one by one, for a client that may take its time. They see one state plus
-// their own changes, which stay in memory until WriteTo, so no lock is held. It is for one goroutine, which
-// may run other statements while the answer to a query is suspended. After a failed change it is unusable
-// until Return.
+// Transaction runs statements one by one, for a client that may take its time. They see one state plus their
+// own changes, which stay in memory until WriteTo, so no lock is held. It is for one goroutine, which may run
+// other statements while the answer to a query is suspended. After a failed change it is unusable until
+// RollbackTo.
 type Transaction struct {
 	ctx  context.Context
 	opts Options
@@ -57,7 +57,7 @@ func Begin(ctx context.Context, opts Options) (*Transaction, error) {
 	return t, err
 }
 
-// Seeing returns a context in which the empty revision is what the transaction sees now.
+// Context returns a context in which the empty revision is what the transaction sees now.
 func (t *Transaction) Seeing(ctx context.Context) (context.Context, error) {
 	now := t.begun
 	if t.draft != nil {
@@ -109,7 +109,7 @@ func (t *Transaction) Describe(ctx context.Context, sql string, params []param.P
 	if err != nil {
 		return Description{}, err
 	}
-	d := Description{Verb: st.Verb().String(), Changes: changes(st.Statement) && !st.IsExplained()}
+	d := Description{Verb: st.Verb().String(), Changes: isWrite(st.Statement) && !st.IsExplained()}
 	heed := func(row sqlquery.Row) error { //nolint:unparam // as answers are taken
 		d.Columns = row.Columns
 		return nil
@@ -117,7 +117,7 @@ func (t *Transaction) Describe(ctx context.Context, sql string, params []param.P
 
 	switch {
 	case st.Verb() == dialect.Select:
-		err = t.ask(ctx, st, func(s *sqlquery.Session) error { return describer{s}.Answer(st.Statement, heed) })
+		err = t.withSession(ctx, st, func(s *sqlquery.Session) error { return describer{s}.Answer(st.Statement, heed) })
 	case st.Verb().ChangesRows():
 		_, err = t.change(ctx, st, true, heed)
 	}
@@ -151,28 +151,28 @@ func (t *Transaction) Run(ctx context.Context, sql string, params []param.Param,
 	if err != nil {
 		return Effect{}, err
 	}
-	step := t.history.add(sql, params, changes(st.Statement), t.opts.WriteBytes)
-	heard := func(row sqlquery.Row) error {
-		step.hear(row.Values)
+	step := t.history.add(sql, params, isWrite(st.Statement), t.opts.WriteBytes)
+	record := func(row sqlquery.Row) error {
+		step.hashRow(row.Values)
 		return fn(row)
 	}
 
 	effect := Effect{Statement: st.Verb().String()}
 	if st.Verb() == dialect.Select {
-		err = t.ask(ctx, st, func(s *sqlquery.Session) error {
-			if err := s.Answer(st.Statement, heard); err != nil {
+		err = t.withSession(ctx, st, func(s *sqlquery.Session) error {
+			if err := s.Answer(st.Statement, record); err != nil {
 				return err
 			}
 			return s.TellLeftOut(fn)
 		})
 	} else {
-		effect, err = t.change(ctx, st, false, heard)
+		effect, err = t.change(ctx, st, false, record)
 	}
 	step.end(effect, err)
 	return effect, err
 }
 
-// Look answers a query that the client did not send, and that the transaction does not depend on.
+// QueryUntracked answers a query that the client did not send, and that the transaction does not depend on.
 func (t *Transaction) Look(ctx context.Context, sql string, fn func(sqlquery.Row) error) error {
 	st, err := parseOne(sql, nil)
 	if err != nil {
@@ -181,11 +181,11 @@ func (t *Transaction) Look(ctx context.Context, sql string, fn func(sqlquery.Row
 	if st.Verb() != dialect.Select {
 		return st.ErrorAt("", "%s is not a query", st.Verb())
 	}
-	return t.ask(ctx, st, func(s *sqlquery.Session) error { return s.Answer(st.Statement, fn) })
+	return t.withSession(ctx, st, func(s *sqlquery.Session) error { return s.Answer(st.Statement, fn) })
 }
 
-// ask calls fn with a session that keeps seeing what the transaction sees now.
-func (t *Transaction) ask(ctx context.Context, st statement, fn func(s *sqlquery.Session) error) error {
+// withSession calls fn with a session that keeps seeing what the transaction sees now.
+func (t *Transaction) withSession(ctx context.Context, st statement, fn func(s *sqlquery.Session) error) error {
 	ctx, err := t.Seeing(ctx)
 	if err != nil {
 		return err
@@ -195,7 +195,7 @@ func (t *Transaction) ask(ctx context.Context, st statement, fn func(s *sqlquery
 
 // change runs a statement on the draft, or only describes it.
 func (t *Transaction) change(ctx context.Context, st statement, describe bool, fn func(sqlquery.Row) error) (Effect, error) {
-	if err := t.open(ctx); err != nil {
+	if err := t.openDraft(ctx); err != nil {
 		return Effect{}, err
 	}
 	if !st.Verb().ChangesRows() {
@@ -208,7 +208,7 @@ func (t *Transaction) change(ctx context.Context, st statement, describe bool, f
 		if x.queries = s; describe {
 			x.queries = describer{s}
 		}
-		return x.all([]*dialect.Statement{st.Statement})
+		return x.runAll([]*dialect.Statement{st.Statement})
 	})
 	if err != nil || len(x.effects) == 0 {
 		return Effect{Statement: st.Verb().String()}, err
@@ -216,8 +216,8 @@ func (t *Transaction) change(ctx context.Context, st statement, describe bool, f
 	return x.effects[0], nil
 }
 
-// open makes the draft, unless there is one.
-func (t *Transaction) open(ctx context.Context) error {
+// openDraft makes the draft, unless there is one.
+func (t *Transaction) openDraft(ctx context.Context) error {
 	if t.draft != nil {
 		return nil
 	}
@@ -247,10 +247,10 @@ func (t *Transaction) Save() Savepoint {
 	return at
 }
 
-// Return rolls back the changes since a savepoint. They still count towards WriteBytes. Later savepoints
+// RollbackTo rolls back the changes since a savepoint. They still count towards WriteBytes. Later savepoints
 // become invalid.
 func (t *Transaction) Return(to Savepoint) {
-	t.history.cut(to.steps)
+	t.history.truncate(to.steps)
 	if t.draft != nil {
 		t.draft.Return(max(to.mark, 1))
 		clear(t.x.tables)
@@ -276,7 +276,7 @@ func (t *Transaction) WrittenKeys() [][]byte {
 	return t.draft.WrittenKeys()
 }
 
-// Ending says how the changes of a transaction are written.
+// WriteOptions says how the changes of a transaction are written.
 type Ending struct {
 	AsOne bool // as one transaction of aergo's, and not as one for each row
 	// Serializable requires everything that was read to be unchanged, not only the rows that are written.
@@ -301,7 +301,7 @@ func (t *Transaction) WriteTo(ctx context.Context, s *edit.Script, how Ending) (
 		}
 	}
 	if !same {
-		again, err := t.again(ctx, s.Base())
+		again, err := t.replay(ctx, s.Base())
 		if err != nil || !again.HasChanges() {
 			return false, err
 		}
@@ -317,8 +317,8 @@ func (t *Transaction) WriteTo(ctx context.Context, s *edit.Script, how Ending) (
 // rowBytes is the approximate overhead of an operation or a value.
 const rowBytes = 64
 
-// count adds operations to the size of the changes, and fails if these are too large then.
-func (x *executor) count(specs []table.Spec) error {
+// chargeSize adds operations to the size of the changes, and fails if these are too large then.
+func (x *executor) chargeSize(specs []table.Spec) error {
 	for i := range specs {
 		x.writtenBytes += rowBytes
 		for _, f := range specs[i].Fields {

@@ -33,48 +33,48 @@ const (
 )
 
 func (u *upsert) run() error {
-	err := u.x.eachBatch(u.st, u.ask)
+	err := u.x.eachBatch(u.st, u.runQuery)
 	for err == nil && len(u.later) > 0 {
 		n := min(len(u.later), upsertRows, 1+upsertValues/len(u.columns))
 		now, rest := u.later[:n], u.later[n:]
 		u.later = nil
 		clear(u.met)
-		u.x.changed()
+		u.x.refresh()
 		var again *dialect.Statement
 		if again, err = u.st.Of(literals(now)); err == nil {
-			err = u.ask(again)
+			err = u.runQuery(again)
 		}
 		u.later = append(u.later, rest...)
 	}
 	return err
 }
 
-func (u *upsert) ask(st *dialect.Statement) error {
+func (u *upsert) runQuery(st *dialect.Statement) error {
 	return u.x.queries.Answer(st.Inserted(u.columns, u.t.key), func(row sqlquery.Row) error {
 		if row.Columns != nil {
 			return nil
 		}
-		return u.take(row.Values[:len(u.columns)], row.Values[len(u.columns):])
+		return u.applyRow(row.Values[:len(u.columns)], row.Values[len(u.columns):])
 	})
 }
 
-// take inserts a row, or updates the existing one. found is whether to update it, followed by the columns
+// applyRow inserts a row, or updates the existing one. found is whether to update it, followed by the columns
 // of dialect.Statement.Found.
-func (u *upsert) take(values, found [][]byte) error {
-	key, err := u.t.keyOf(u.st, u.t.inKey(u.columns, values))
+func (u *upsert) applyRow(values, found [][]byte) error {
+	key, err := u.t.keyOf(u.st, u.t.keyValues(u.columns, values))
 	if err != nil {
 		return err
 	}
 	name := normalize.Common(key)
 	canAdd, met := u.met[name]
 	if met && !canAdd {
-		u.wait(values)
+		u.deferRow(values)
 		return nil
 	}
 	if isNull(found[1]) {
 		u.met[name] = false
 		u.effect.Rows++
-		return u.x.add(u.st, u.t, u.columns, values, u.effect)
+		return u.x.insertRow(u.st, u.t, u.columns, values, u.effect)
 	}
 	var specs []table.Spec
 	isUpdated, _ := value.AsBool(found[0])
@@ -85,7 +85,7 @@ func (u *upsert) take(values, found [][]byte) error {
 	}
 	adds := !slices.ContainsFunc(specs, func(s table.Spec) bool { return s.Code != table.Incr })
 	if met && !adds {
-		u.wait(values)
+		u.deferRow(values)
 		return nil
 	}
 	u.effect.Rows++
@@ -106,7 +106,7 @@ func (u *upsert) take(values, found [][]byte) error {
 	return u.x.writeRow(u.st, u.t, key, specs...)
 }
 
-func (u *upsert) wait(values [][]byte) { u.later = append(u.later, cloned(values)) }
+func (u *upsert) deferRow(values [][]byte) { u.later = append(u.later, cloneValues(values)) }
 
 // literals writes values as SQL does.
 func literals(rows [][][]byte) [][]string {

@@ -36,8 +36,8 @@ var timeUnits = [...]timeUnit{
 	{"decade", nil, 120, 0},
 }
 
-// unitOf returns the unit of a name, which may be short or in the plural. Any other word has no length.
-func unitOf(word string) timeUnit {
+// timeUnitOf returns the unit of a name, which may be short or in the plural. Any other word has no length.
+func timeUnitOf(word string) timeUnit {
 	word = strings.ToLower(word)
 	singular := word
 	if len(word) > 2 {
@@ -51,9 +51,9 @@ func unitOf(word string) timeUnit {
 	return timeUnit{name: word}
 }
 
-// Truncate returns the start of the unit that contains a time in UTC. Weeks start on Monday.
+// TruncateTime returns the start of the unit that contains a time in UTC. Weeks start on Monday.
 func Truncate(at time.Time, unit string) (time.Time, error) {
-	switch u := unitOf(unit); {
+	switch u := timeUnitOf(unit); {
 	case u.fixed > 0:
 		return at.Truncate(u.fixed), nil // counts from 1 January of the year 1, a Monday
 	case u.months > 0:
@@ -63,7 +63,7 @@ func Truncate(at time.Time, unit string) (time.Time, error) {
 	return at, fmt.Errorf("%.40q is not a unit of time", unit)
 }
 
-// Part returns a field of a time, such as its year, or with epoch the seconds since 1970.
+// TimeField returns a field of a time, such as its year, or with epoch the seconds since 1970.
 func Part(at time.Time, field string) (decimal.Number, error) {
 	seconds := func(whole int64) decimal.Number {
 		fraction, digits := int64(at.Nanosecond()), 9
@@ -74,7 +74,7 @@ func Part(at time.Time, field string) (decimal.Number, error) {
 	}
 
 	var n int
-	switch unitOf(field).name {
+	switch timeUnitOf(field).name {
 	case "epoch":
 		return seconds(at.Unix()), nil
 	case "second":
@@ -107,11 +107,11 @@ func Part(at time.Time, field string) (decimal.Number, error) {
 	return decimal.Int(int64(n)), nil
 }
 
-// ErrRange is returned for a date outside the years 1 to 9999.
+// ErrDateRange is returned for a date outside the years 1 to 9999.
 var ErrRange = errors.New("a date lies outside the years 1 to 9999")
 
-// Add adds a multiple of an interval such as "1 month 2 days". If the new month lacks the day, its last day
-// is used.
+// AddInterval adds a multiple of an interval such as "1 month 2 days". If the new month lacks the day, its
+// last day is used.
 func Add(at time.Time, interval string, times decimal.Number) (time.Time, error) {
 	months, nanoseconds, ok := parseInterval(interval)
 	if !ok {
@@ -131,7 +131,7 @@ func Add(at time.Time, interval string, times decimal.Number) (time.Time, error)
 	return FromEpoch(seconds.Add(nanoseconds.Mul(times).Mul(decimal.Of(1, 9))))
 }
 
-// FromEpoch returns the time in UTC at a number of seconds since the start of 1970.
+// TimeFromEpoch returns the time in UTC at a number of seconds since the start of 1970.
 func FromEpoch(seconds decimal.Number) (time.Time, error) {
 	const first, last = -62_135_596_800, 253_402_300_799
 	whole, fits := seconds.Floor().Int64()
@@ -164,7 +164,7 @@ func parseInterval(text string) (months, nanoseconds decimal.Number, ok bool) {
 
 		for i, amount := range amounts {
 			n, isNumber := decimal.Read([]byte(amount))
-			u := unitOf(units[i])
+			u := timeUnitOf(units[i])
 			if !isNumber || u.months == 0 && u.fixed == 0 {
 				return months, nanoseconds, false
 			} else if i > 0 && digits[0] == '-' {

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// Format formats a time by a pattern of Postgres' to_char, such as YYYY-MM-DD HH24:MI. Literal letters go
+// FormatTime formats a time by a pattern of Postgres' to_char, such as YYYY-MM-DD HH24:MI. Literal letters go
 // in double quotes.
 func Format(at time.Time, pattern string) (string, error) {
 	var b strings.Builder
@@ -24,7 +24,7 @@ func Format(at time.Time, pattern string) (string, error) {
 		}
 
 		rest, isShort := strings.CutPrefix(pattern, "FM")
-		text, n := field(at, rest)
+		text, n := formatTimeField(at, rest)
 		if n == 0 {
 			return "", fmt.Errorf("to_char has no field %.20q", pattern)
 		}
@@ -37,9 +37,9 @@ func Format(at time.Time, pattern string) (string, error) {
 	return b.String(), nil
 }
 
-// field returns the text of the field that a pattern begins with, and how long its name is; 0 if there is
-// none.
-func field(at time.Time, pattern string) (text string, n int) {
+// formatTimeField returns the text of the field that a pattern begins with, and how long its name is; 0 if
+// there is none.
+func formatTimeField(at time.Time, pattern string) (text string, n int) {
 	isoYear, week := at.ISOWeek()
 	for _, f := range [...]struct {
 		name, layout string

@@ -43,7 +43,7 @@ func appendFloat(dst []byte, f float64) []byte {
 }
 
 func appendText(dst, text []byte, kind dialect.Kind) []byte {
-	if exception, _, ok := unmarked(text); ok {
+	if exception, _, ok := parseException(text); ok {
 		text, kind = exception, dialect.Text
 	}
 	switch kind {

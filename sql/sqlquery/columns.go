@@ -24,10 +24,10 @@ type column struct {
 	id    string // in rows, as they are stored; empty if the row has to be shown to know
 	typ   value.Type
 	kind  dialect.Kind
-	key   int // its place in the key, -1 for a field
+	key   int // its position in the key, -1 for a field
 
-	stated value.Type // as the schema has it, which tells what an exception is
-	odd    *oddColumn // nil unless one was met
+	stated value.Type       // as the schema has it, which tells what an exception is
+	odd    *exceptionColumn // nil unless one was met
 	read   columnar.Field
 }
 
@@ -95,7 +95,7 @@ func (s *Session) columnsOf(name string, t *query.TableReader) ([]column, error)
 	if schema := t.Schema; !schema.IsOpen() && len(schema.Key) > 0 {
 		stated = format.SchemaColumns(schema)
 	} else {
-		found, err := s.scan(t)
+		found, err := s.inferColumns(t)
 		if err != nil {
 			return nil, err
 		}
@@ -114,7 +114,7 @@ func (s *Session) columnsOf(name string, t *query.TableReader) ([]column, error)
 			col.id, col.stated = stated.Field(), stated.Type
 		}
 		if !c.Key && col.stated.HasExceptions() { // a scan has taken its dates and exceptions for texts
-			col.typ, col.odd = col.stated, s.oddColumnOf(name, c.Name)
+			col.typ, col.odd = col.stated, s.exceptionColumnOf(name, c.Name)
 		}
 		misfit := s.misfits[name]
 		if c.Key {
@@ -136,8 +136,8 @@ func (s *Session) columnsOf(name string, t *query.TableReader) ([]column, error)
 // keyOf is what the key of a table is called among misfits.
 func keyOf(name string) string { return name + "/key" }
 
-// scan reads all rows of a table that states no columns.
-func (s *Session) scan(t *query.TableReader) ([]format.Column, error) {
+// inferColumns reads all rows of a table that states no columns.
+func (s *Session) inferColumns(t *query.TableReader) ([]format.Column, error) {
 	var keys []value.KindSet
 	fields := map[string]*value.KindSet{}
 	rows := t.Rows(s.ctx)
@@ -197,8 +197,8 @@ func kindOfComponent(c key.Component) value.Kind {
 	return value.KindText
 }
 
-// whole returns a value with its content loaded: rows hold only the names of long values.
-func (s *Session) whole(enc []byte) ([]byte, error) {
+// loadLongValue returns a value with its content loaded: rows hold only the names of long values.
+func (s *Session) loadLongValue(enc []byte) ([]byte, error) {
 	if !value.IsLong(enc) {
 		return enc, nil
 	}
@@ -209,8 +209,8 @@ func (s *Session) whole(enc []byte) ([]byte, error) {
 	return enc, nil
 }
 
-// give passes a value to SQLite. It returns false if the value does not fit the column.
-func (c *column) give(to sqlite3.Context, enc []byte, scratch *[]byte) bool {
+// setResult passes a value to SQLite. It returns false if the value does not fit the column.
+func (c *column) setResult(to sqlite3.Context, enc []byte, scratch *[]byte) bool {
 	switch c.kind {
 	case dialect.Integer:
 		if n, ok := value.AsUint(enc); ok && n < 1<<63 {
@@ -233,7 +233,7 @@ func (c *column) give(to sqlite3.Context, enc []byte, scratch *[]byte) bool {
 		}
 	case dialect.Timestamp:
 		if text, ok := value.AsText(enc); ok {
-			c.giveDate(to, text, scratch)
+			c.setDateResult(to, text, scratch)
 			return true
 		}
 	case dialect.Text:
@@ -253,8 +253,8 @@ func (c *column) give(to sqlite3.Context, enc []byte, scratch *[]byte) bool {
 	return true
 }
 
-// giveKey is give for a part of the key.
-func (c *column) giveKey(to sqlite3.Context, k key.Component) bool {
+// setKeyResult is like setResult, for a part of the key.
+func (c *column) setKeyResult(to sqlite3.Context, k key.Component) bool {
 	n, isInt := k.Int()
 	b, isBytes := k.Bytes()
 	switch {

@@ -88,10 +88,10 @@ func (c *rowsCursor) fetch() (err error) {
 	return nil
 }
 
-// show goes to the first of the chosen rows of a batch, after sorting them as the plan promises.
-func (c *rowsCursor) show(b *columnar.Batch) error {
+// startBatch goes to the first of the chosen rows of a batch, after sorting them as the plan promises.
+func (c *rowsCursor) startBatch(b *columnar.Batch) error {
 	if p := c.plan; p.groupBy >= 0 {
-		if err := c.table.session.group(c.order, &b.Columns[p.places[p.groupBy]]); err != nil {
+		if err := c.table.session.sortForGrouping(c.order, &b.Columns[p.positions[p.groupBy]]); err != nil {
 			return err
 		}
 	}
@@ -135,7 +135,7 @@ func (c *rowsCursor) Column(to sqlite3.Context, n int) error {
 	case n == len(t.columns):
 		return nil
 	case n < len(t.measures):
-		if !t.columns[n].give(to, c.batch.Columns[len(c.plan.fields)+n].At(c.row), &c.scratch) {
+		if !t.columns[n].setResult(to, c.batch.Columns[len(c.plan.fields)+n].At(c.row), &c.scratch) {
 			t.session.again, t.session.wide = true, true
 			return errAgain
 		}
@@ -146,16 +146,16 @@ func (c *rowsCursor) Column(to sqlite3.Context, n int) error {
 	if col.key >= 0 {
 		return c.keyColumn(to, col)
 	}
-	place := c.plan.places[n]
-	if place < 0 {
+	pos := c.plan.positions[n]
+	if pos < 0 {
 		return t.session.fail(fmt.Errorf("sqlite: column %s is read but was not in the plan", col.name))
 	}
-	enc, err := t.session.whole(c.batch.Columns[place].At(c.row))
-	if err == nil && c.batch.IsIrregular(c.plan.fields, place, c.row) && col.stated.IsException(enc) {
-		return c.giveException(to, col, enc)
+	enc, err := t.session.loadLongValue(c.batch.Columns[pos].At(c.row))
+	if err == nil && c.batch.IsIrregular(c.plan.fields, pos, c.row) && col.stated.IsException(enc) {
+		return c.setExceptionResult(to, col, enc)
 	}
-	if err == nil && !col.give(to, enc, &c.scratch) {
-		err = t.session.misfit(t.ref.name)
+	if err == nil && !col.setResult(to, enc, &c.scratch) {
+		err = t.session.retryWithInferredTypes(t.ref.name)
 	}
 	return err
 }
@@ -168,8 +168,8 @@ func (c *rowsCursor) keyColumn(to sqlite3.Context, col *column) error {
 		}
 		c.key = comps
 	}
-	if col.key < len(c.key) && !col.giveKey(to, c.key[col.key]) {
-		return c.table.session.misfit(keyOf(c.table.ref.name))
+	if col.key < len(c.key) && !col.setKeyResult(to, c.key[col.key]) {
+		return c.table.session.retryWithInferredTypes(keyOf(c.table.ref.name))
 	}
 	return nil
 }

@@ -30,15 +30,16 @@ func (c *column) dateComponent(text []byte) (key.Component, bool) {
 	return key.Text(string(value.AppendDate(nil, c.typ, at))), true
 }
 
-// isCanonical says whether a text is a date as the column writes them.
+// isCanonical reports whether a text is a date as the column writes them.
 func (c *column) isCanonical(text string) bool {
 	var buf [columnar.MaxDateBytes]byte
 	canonical, ok := value.CanonicalDate(buf[:0], c.typ, []byte(text))
 	return ok && string(canonical) == text
 }
 
-// giveDate gives SQLite a value that fits a column of dates. All of a column of timestamps are written alike.
-func (c *column) giveDate(to sqlite3.Context, text []byte, scratch *[]byte) {
+// setDateResult gives SQLite a value that fits a column of dates. All of a column of timestamps are written
+// alike.
+func (c *column) setDateResult(to sqlite3.Context, text []byte, scratch *[]byte) {
 	if c.typ == value.TypeTimestamp && len(text) == len("2024-03-01") {
 		*scratch, _ = value.CanonicalDate((*scratch)[:0], c.typ, text)
 		text = *scratch

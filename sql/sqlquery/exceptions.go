@@ -22,8 +22,8 @@ import (
 // mark is a byte that no text has.
 const mark = "\xff"
 
-// oddColumn is a column in which an exception was met.
-type oddColumn struct {
+// exceptionColumn is a column in which an exception was met.
+type exceptionColumn struct {
 	table  string
 	column table.Column
 	prefix string // of its exceptions
@@ -33,8 +33,8 @@ type oddColumn struct {
 	leftOut map[string]bool   // the texts that were not taken for values
 }
 
-// oddColumnOf returns what is known of the exceptions of a column, nil if none was met.
-func (s *Session) oddColumnOf(tableName, name string) *oddColumn {
+// exceptionColumnOf returns what is known of the exceptions of a column, nil if none was met.
+func (s *Session) exceptionColumnOf(tableName, name string) *exceptionColumn {
 	for _, o := range s.odd {
 		if o.table == tableName && o.column.Name == name {
 			return o
@@ -43,11 +43,11 @@ func (s *Session) oddColumnOf(tableName, name string) *oddColumn {
 	return nil
 }
 
-// giveException gives SQLite an exception, or ends the attempt if it is the first of its column.
-func (c *rowsCursor) giveException(to sqlite3.Context, col *column, enc []byte) error {
+// setExceptionResult gives SQLite an exception, or ends the attempt if it is the first of its column.
+func (c *rowsCursor) setExceptionResult(to sqlite3.Context, col *column, enc []byte) error {
 	s, name := c.table.session, c.table.ref.name
 	if col.odd == nil {
-		s.odd = append(s.odd, &oddColumn{
+		s.odd = append(s.odd, &exceptionColumn{
 			table: name, column: table.Column{Name: col.field, Type: col.stated}, prefix: mark + strconv.Itoa(len(s.odd)) + mark,
 			read: map[string]string{}, leftOut: map[string]bool{},
 		})
@@ -61,8 +61,9 @@ func (c *rowsCursor) giveException(to sqlite3.Context, col *column, enc []byte) 
 	return nil
 }
 
-// unmarked returns the text of an exception and the digits of its column's number, and false for other texts.
-func unmarked(marked []byte) (text, column []byte, ok bool) {
+// parseException returns the text of an exception and the digits of its column's number, and false for other
+// texts.
+func parseException(marked []byte) (text, column []byte, ok bool) {
 	if rest, ok := bytes.CutPrefix(marked, []byte(mark)); ok {
 		column, text, ok = bytes.Cut(rest, []byte(mark))
 		return text, column, ok
@@ -70,9 +71,9 @@ func unmarked(marked []byte) (text, column []byte, ok bool) {
 	return nil, nil, false
 }
 
-// leaveOut says whether a text is an exception, and records that it was left out.
-func (s *Session) leaveOut(marked []byte) bool {
-	text, column, ok := unmarked(marked)
+// skipException reports whether a text is an exception, and records that it was left out.
+func (s *Session) skipException(marked []byte) bool {
+	text, column, ok := parseException(marked)
 	if !ok {
 		return false
 	}
@@ -82,7 +83,7 @@ func (s *Session) leaveOut(marked []byte) bool {
 	return true
 }
 
-// TellLeftOut calls fn with the exceptions that were left out since the last call, if there are any.
+// ReportLeftOut calls fn with the exceptions that were left out since the last call, if there are any.
 func (s *Session) TellLeftOut(fn func(Row) error) error {
 	var out []table.Exceptions
 	for _, o := range s.odd {
@@ -110,36 +111,36 @@ func (s *Session) registerExceptions() error {
 	}
 	return errors.Join(
 		s.conn.CreateFunction("known", 1, pure, func(to sqlite3.Context, args ...sqlite3.Value) {
-			if !s.leaveOut(textOf(args[0])) {
+			if !s.skipException(textOf(args[0])) {
 				to.ResultValue(args[0])
 			}
 		}),
 		s.conn.CreateFunction("shown", 1, pure, func(to sqlite3.Context, args ...sqlite3.Value) {
-			if text, _, ok := unmarked(textOf(args[0])); ok {
+			if text, _, ok := parseException(textOf(args[0])); ok {
 				to.ResultText(string(text))
 			} else {
 				to.ResultValue(args[0])
 			}
 		}),
 		s.conn.CreateFunction("or_exception", 2, pure, func(to sqlite3.Context, args ...sqlite3.Value) {
-			if _, _, ok := unmarked(textOf(args[1])); ok && args[0].Type() == sqlite3.NULL {
+			if _, _, ok := parseException(textOf(args[1])); ok && args[0].Type() == sqlite3.NULL {
 				to.ResultValue(args[1])
 			} else {
 				to.ResultValue(args[0])
 			}
 		}),
-		s.conn.CreateCollation("exact_asc", s.sortingLast(decimal.Compare, 1)),
-		s.conn.CreateCollation("exact_desc", s.sortingLast(decimal.Compare, -1)),
-		s.conn.CreateCollation(dialect.DateCollation+"_asc", s.sortingLast(compareDates, 1)),
-		s.conn.CreateCollation(dialect.DateCollation+"_desc", s.sortingLast(compareDates, -1)),
+		s.conn.CreateCollation("exact_asc", s.exceptionsLastCollation(decimal.Compare, 1)),
+		s.conn.CreateCollation("exact_desc", s.exceptionsLastCollation(decimal.Compare, -1)),
+		s.conn.CreateCollation(dialect.DateCollation+"_asc", s.exceptionsLastCollation(compareDates, 1)),
+		s.conn.CreateCollation(dialect.DateCollation+"_desc", s.exceptionsLastCollation(compareDates, -1)),
 	)
 }
 
-// sortingLast returns a collation by which exceptions are larger than all values, or with a negative sign
-// smaller.
-func (s *Session) sortingLast(compare func(a, b []byte) int, sign int) func(a, b []byte) int {
+// exceptionsLastCollation returns a collation by which exceptions are larger than all values, or with a
+// negative sign smaller.
+func (s *Session) exceptionsLastCollation(compare func(a, b []byte) int, sign int) func(a, b []byte) int {
 	return func(a, b []byte) int {
-		switch oddA, oddB := s.leaveOut(a), s.leaveOut(b); {
+		switch oddA, oddB := s.skipException(a), s.skipException(b); {
 		case oddA && oddB:
 			return bytes.Compare(a, b)
 		case oddA:

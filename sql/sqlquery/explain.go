@@ -19,12 +19,12 @@ func (s *Session) explain(st *sqlite3.Stmt, q *dialect.Query, fn func(Row) error
 		rows = append(rows, []string{name, "count", "", "", ""})
 	}
 	for st.Step() {
-		if row := s.explained(st.ColumnText(3)); row != nil {
+		if row := s.explainRow(st.ColumnText(3)); row != nil {
 			rows = append(rows, row)
 		}
 	}
 	if err := st.Err(); err != nil {
-		return s.fault(q, err)
+		return s.translateError(q, err)
 	}
 
 	err := fn(Row{Columns: explainColumns()})
@@ -48,8 +48,8 @@ func explainColumns() []Column {
 	return columns
 }
 
-// explained returns the row for a line of SQLite's plan, nil if that is about no table.
-func (s *Session) explained(line string) []string {
+// explainRow returns the row for a line of SQLite's plan, nil if that is about no table.
+func (s *Session) explainRow(line string) []string {
 	before, after, ok := strings.Cut(line, " VIRTUAL TABLE INDEX ")
 	if !ok {
 		return nil
@@ -57,7 +57,7 @@ func (s *Session) explained(line string) []string {
 	_, called, _ := strings.Cut(before, " ") // after SCAN
 	number, way, _ := strings.Cut(after, ":")
 	n, err := strconv.Atoi(number)
-	if err != nil || n < 0 || n >= len(s.plans) || !strings.HasPrefix(way, s.plans[n].way()) {
+	if err != nil || n < 0 || n >= len(s.plans) || !strings.HasPrefix(way, s.plans[n].accessMethod()) {
 		return []string{called, "scan", "", "", ""} // of the history, or of JSON
 	}
 
@@ -78,18 +78,18 @@ func (s *Session) explained(line string) []string {
 		}
 	}
 	for i, c := range t.columns {
-		if p.places[i] >= 0 {
+		if p.positions[i] >= 0 {
 			columns = append(columns, c.name)
 		}
 	}
 	for _, m := range t.measures {
 		sums = append(sums, m.String())
 	}
-	return []string{called, p.way(), strings.Join(conditions, ", "), strings.Join(columns, ", "), strings.Join(sums, ", ")}
+	return []string{called, p.accessMethod(), strings.Join(conditions, ", "), strings.Join(columns, ", "), strings.Join(sums, ", ")}
 }
 
-// way says how a plan finds its rows.
-func (p *plan) way() string {
+// accessMethod says how a plan finds its rows.
+func (p *plan) accessMethod() string {
 	switch {
 	case p.table.only != nil && !p.isPoint():
 		return "words"

@@ -32,7 +32,7 @@ func (s *Session) register() error {
 		"num_add": decimal.Number.Add, "num_sub": decimal.Number.Sub, "num_mul": decimal.Number.Mul, "num_div": decimal.Number.Quo, "num_mod": decimal.Number.Rem,
 	} {
 		divides := name == "num_div" || name == "num_mod"
-		add(name, 2, numeric(func(n []decimal.Number) (decimal.Number, bool) {
+		add(name, 2, decimalFunction(func(n []decimal.Number) (decimal.Number, bool) {
 			if divides && n[1].Sign() == 0 {
 				return decimal.Number{}, false // NULL, as in SQLite
 			}
@@ -49,39 +49,39 @@ func (s *Session) register() error {
 			return a
 		},
 	} {
-		add(name, 1, numeric(func(n []decimal.Number) (decimal.Number, bool) { return do(n[0]), true }))
+		add(name, 1, decimalFunction(func(n []decimal.Number) (decimal.Number, bool) { return do(n[0]), true }))
 	}
-	add("num_round", 1, numeric(func(n []decimal.Number) (decimal.Number, bool) { return n[0].Round(0), true }))
-	add("num_round", 2, numeric(rounded))
-	add("num_cast", 1, numeric(func(n []decimal.Number) (decimal.Number, bool) { return n[0], true }))
-	add("num_cast", 2, numeric(func(n []decimal.Number) (decimal.Number, bool) { return n[0].Round(0), true })) // DECIMAL(12)
-	add("num_cast", 3, numeric(func(n []decimal.Number) (decimal.Number, bool) { return rounded([]decimal.Number{n[0], n[2]}) }))
+	add("num_round", 1, decimalFunction(func(n []decimal.Number) (decimal.Number, bool) { return n[0].Round(0), true }))
+	add("num_round", 2, decimalFunction(roundNumber))
+	add("num_cast", 1, decimalFunction(func(n []decimal.Number) (decimal.Number, bool) { return n[0], true }))
+	add("num_cast", 2, decimalFunction(func(n []decimal.Number) (decimal.Number, bool) { return n[0].Round(0), true })) // DECIMAL(12)
+	add("num_cast", 3, decimalFunction(func(n []decimal.Number) (decimal.Number, bool) { return roundNumber([]decimal.Number{n[0], n[2]}) }))
 	add("num_typeof", 1, typeName)
 	add("timestamp", 1, timestamp)
 	add("num_min", -1, extreme(-1))
 	add("num_max", -1, extreme(1))
-	add("int_add", 2, s.integers(func(a, b int64) (int64, bool) { return a + b, (a+b > a) == (b > 0) }))
-	add("int_sub", 2, s.integers(func(a, b int64) (int64, bool) { return a - b, (a-b < a) == (b > 0) }))
-	add("int_mul", 2, s.integers(multiply))
-	modulo := s.integers(func(a, b int64) (int64, bool) { return a % b, true })
+	add("int_add", 2, s.integerFunction(func(a, b int64) (int64, bool) { return a + b, (a+b > a) == (b > 0) }))
+	add("int_sub", 2, s.integerFunction(func(a, b int64) (int64, bool) { return a - b, (a-b < a) == (b > 0) }))
+	add("int_mul", 2, s.integerFunction(multiply))
+	modulo := s.integerFunction(func(a, b int64) (int64, bool) { return a % b, true })
 	add("int_mod", 2, func(to sqlite3.Context, args ...sqlite3.Value) {
 		if args[1].Type() != sqlite3.INTEGER || args[1].Int64() != 0 { // else NULL, as in SQLite
 			modulo(to, args...)
 		}
 	})
-	add("int_neg", 1, s.integers(func(a, _ int64) (int64, bool) { return -a, a != math.MinInt64 }))
-	add("int_trunc", 1, s.truncate)
+	add("int_neg", 1, s.integerFunction(func(a, _ int64) (int64, bool) { return -a, a != math.MinInt64 }))
+	add("int_trunc", 1, s.castToInteger)
 	add("int_whole", 1, wholeNumber)
 	for _, name := range [...]string{"sum", "avg", "total"} {
 		if err == nil {
-			err = s.conn.CreateWindowFunction("num_"+name, 1, pure, func() sqlite3.AggregateFunction { return &aggregate{name: name} })
+			err = s.conn.CreateWindowFunction("num_"+name, 1, pure, func() sqlite3.AggregateFunction { return &sumAggregate{name: name} })
 		}
 	}
 	return err
 }
 
-// number returns the number that a value is, which is not NULL.
-func number(v sqlite3.Value) (decimal.Number, error) {
+// numberOf returns the number that a value is, which is not NULL.
+func numberOf(v sqlite3.Value) (decimal.Number, error) {
 	switch v.Type() {
 	case sqlite3.INTEGER:
 		return decimal.Int(v.Int64()), nil
@@ -108,16 +108,16 @@ func operandIn(to sqlite3.Context, v sqlite3.Value) (decimal.Number, bool) {
 	if v.Type() == sqlite3.NULL {
 		return decimal.Number{}, false
 	}
-	n, err := number(v)
+	n, err := numberOf(v)
 	if err != nil {
 		to.ResultError(err)
 	}
 	return n, err == nil
 }
 
-// numeric turns a function on exact numbers into one for SQLite. The result is NULL if an argument is, or
-// if do returns false.
-func numeric(do func(n []decimal.Number) (decimal.Number, bool)) sqlite3.ScalarFunction {
+// decimalFunction turns a function on exact numbers into one for SQLite. The result is NULL if an argument
+// is, or if do returns false.
+func decimalFunction(do func(n []decimal.Number) (decimal.Number, bool)) sqlite3.ScalarFunction {
 	var scratch []byte
 	var numbers [3]decimal.Number
 	return func(to sqlite3.Context, args ...sqlite3.Value) {
@@ -128,13 +128,13 @@ func numeric(do func(n []decimal.Number) (decimal.Number, bool)) sqlite3.ScalarF
 			}
 		}
 		if n, ok := do(numbers[:len(args)]); ok {
-			scratch = give(to, n, scratch)
+			scratch = setNumberResult(to, n, scratch)
 		}
 	}
 }
 
-// give makes a number the result of a function. It returns the scratch for the next one.
-func give(to sqlite3.Context, n decimal.Number, scratch []byte) []byte {
+// setNumberResult makes a number the result of a function. It returns the scratch for the next one.
+func setNumberResult(to sqlite3.Context, n decimal.Number, scratch []byte) []byte {
 	if n.IsTooLong() {
 		to.ResultError(fmt.Errorf("a number has more than %d digits", decimal.MaxDigits))
 		return scratch
@@ -144,7 +144,7 @@ func give(to sqlite3.Context, n decimal.Number, scratch []byte) []byte {
 	return scratch
 }
 
-func rounded(n []decimal.Number) (decimal.Number, bool) {
+func roundNumber(n []decimal.Number) (decimal.Number, bool) {
 	digits, ok := n[1].Int64()
 	if !ok {
 		return decimal.Number{}, false
@@ -183,9 +183,9 @@ func extreme(sign int) sqlite3.ScalarFunction {
 	}
 }
 
-// integers turns a function on 64-bit integers into one for SQLite. On overflow, or if an argument is not
-// an integer, the attempt at an answer ends.
-func (s *Session) integers(do func(a, b int64) (int64, bool)) sqlite3.ScalarFunction {
+// integerFunction turns a function on 64-bit integers into one for SQLite. On overflow, or if an argument is
+// not an integer, the attempt at an answer ends.
+func (s *Session) integerFunction(do func(a, b int64) (int64, bool)) sqlite3.ScalarFunction {
 	return func(to sqlite3.Context, args ...sqlite3.Value) {
 		var n [2]int64
 		for i, a := range args {
@@ -195,20 +195,20 @@ func (s *Session) integers(do func(a, b int64) (int64, bool)) sqlite3.ScalarFunc
 			case sqlite3.INTEGER:
 				n[i] = a.Int64()
 			default:
-				s.widen(to)
+				s.retryWithBigIntegers(to)
 				return
 			}
 		}
 		if result, ok := do(n[0], n[1]); ok {
 			to.ResultInt64(result)
 		} else {
-			s.widen(to)
+			s.retryWithBigIntegers(to)
 		}
 	}
 }
 
-// widen ends an attempt at an answer, so that the next one has integers of any length.
-func (s *Session) widen(to sqlite3.Context) {
+// retryWithBigIntegers ends an attempt at an answer, so that the next one has integers of any length.
+func (s *Session) retryWithBigIntegers(to sqlite3.Context) {
 	s.again, s.wide = true, true
 	to.ResultError(errAgain)
 }
@@ -225,8 +225,8 @@ func magnitude(n int64) uint64 {
 	return uint64(n)
 }
 
-// truncate is CAST(x AS INTEGER).
-func (s *Session) truncate(to sqlite3.Context, args ...sqlite3.Value) {
+// castToInteger is CAST(x AS INTEGER).
+func (s *Session) castToInteger(to sqlite3.Context, args ...sqlite3.Value) {
 	n, ok := operandIn(to, args[0])
 	if !ok {
 		return
@@ -234,7 +234,7 @@ func (s *Session) truncate(to sqlite3.Context, args ...sqlite3.Value) {
 	if small, fits := n.Truncate().Int64(); fits {
 		to.ResultInt64(small)
 	} else {
-		s.widen(to)
+		s.retryWithBigIntegers(to)
 	}
 }
 
@@ -251,34 +251,34 @@ func wholeNumber(to sqlite3.Context, args ...sqlite3.Value) {
 	}
 }
 
-// aggregate adds up numbers, for sum, avg and total.
-type aggregate struct {
+// sumAggregate adds up numbers, for sum, avg and total.
+type sumAggregate struct {
 	name  string
 	sum   decimal.Number
 	count int64
 }
 
 // Step implements sqlite3.AggregateFunction.
-func (a *aggregate) Step(to sqlite3.Context, args ...sqlite3.Value) {
+func (a *sumAggregate) Step(to sqlite3.Context, args ...sqlite3.Value) {
 	if n, ok := operandIn(to, args[0]); ok {
 		a.count, a.sum = a.count+1, a.sum.Add(n)
 	}
 }
 
 // Inverse implements sqlite3.WindowFunction.
-func (a *aggregate) Inverse(to sqlite3.Context, args ...sqlite3.Value) {
+func (a *sumAggregate) Inverse(to sqlite3.Context, args ...sqlite3.Value) {
 	if n, ok := operandIn(to, args[0]); ok {
 		a.count, a.sum = a.count-1, a.sum.Sub(n)
 	}
 }
 
 // Value implements sqlite3.AggregateFunction.
-func (a *aggregate) Value(to sqlite3.Context) {
+func (a *sumAggregate) Value(to sqlite3.Context) {
 	switch {
 	case a.count == 0 && a.name != "total": // NULL
 	case a.name == "avg":
-		give(to, a.sum.Quo(decimal.Int(a.count)), nil)
+		setNumberResult(to, a.sum.Quo(decimal.Int(a.count)), nil)
 	default:
-		give(to, a.sum, nil)
+		setNumberResult(to, a.sum, nil)
 	}
 }

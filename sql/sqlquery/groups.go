@@ -12,7 +12,7 @@ import (
 	"aergo/table/value"
 )
 
-// canGroup says whether SQLite wants rows ordered by a text column in order to group them. It would sort
+// canGroup reports whether SQLite wants rows ordered by a text column in order to group them. It would sort
 // every row with its text; here only one text per group is sorted.
 func (t *rowsTable) canGroup(info *sqlite3.IndexInfo, fixed int) bool {
 	if len(info.OrderBy) != 1 || info.OrderBy[0].Desc || fixed > 0 || t.ref.each || info.Distinct() == 0 && !t.session.words["group"] {
@@ -26,13 +26,14 @@ func (t *rowsTable) canGroup(info *sqlite3.IndexInfo, fixed int) bool {
 	return c.key < 0 && (c.kind == dialect.Text || c.kind == dialect.Date && c.odd == nil)
 }
 
-// group sorts rows by their texts in a column, null before all texts. Those of one text keep their order.
-func (s *Session) group(rows []int32, by *columnar.Vector) error {
+// sortForGrouping sorts rows by their texts in a column, null before all texts. Those of one text keep their
+// order.
+func (s *Session) sortForGrouping(rows []int32, by *columnar.Vector) error {
 	groups := map[string]*[]int32{}
 	var name []byte
 	var size int64
 	for _, row := range rows {
-		enc, err := s.whole(by.At(int(row)))
+		enc, err := s.loadLongValue(by.At(int(row)))
 		if err != nil {
 			return err
 		}

@@ -18,8 +18,8 @@ import (
 	"aergo/table/value"
 )
 
-// history is a virtual table whose rows are made while they are read: the log, a diff and the like.
-type history struct {
+// historyTable is a virtual table whose rows are made while they are read: the log, a diff and the like.
+type historyTable struct {
 	session   *Session
 	name      string
 	columns   []dialect.Column
@@ -39,7 +39,7 @@ func columnsOfKinds(list string) []dialect.Column {
 	return columns
 }
 
-func (h *history) declaration() string {
+func (h *historyTable) declaration() string {
 	var columns []string
 	for _, c := range h.columns {
 		columns = append(columns, lexer.Quote(c.Name)+" "+declarations[c.Kind])
@@ -51,7 +51,7 @@ func (h *history) declaration() string {
 }
 
 // BestIndex implements sqlite3.VTab. A plan has the number of the argument for each value that Filter gets.
-func (h *history) BestIndex(info *sqlite3.IndexInfo) error {
+func (h *historyTable) BestIndex(info *sqlite3.IndexInfo) error {
 	var plan []byte
 	for i, c := range info.Constraint {
 		if c.Column < len(h.columns) || c.Op != sqlite3.INDEX_CONSTRAINT_EQ {
@@ -69,10 +69,10 @@ func (h *history) BestIndex(info *sqlite3.IndexInfo) error {
 }
 
 // Open implements sqlite3.VTab.
-func (h *history) Open() (sqlite3.VTabCursor, error) { return &historyCursor{table: h}, nil }
+func (h *historyTable) Open() (sqlite3.VTabCursor, error) { return &historyCursor{table: h}, nil }
 
 type historyCursor struct {
-	table *history
+	table *historyTable
 	next  func() ([]any, error, bool)
 	stop  func()
 	row   []any
@@ -152,7 +152,7 @@ func (c *historyCursor) Column(to sqlite3.Context, n int) error {
 	case time.Time: // as SQLite's functions on dates take it
 		to.ResultText(v.UTC().Format(time.DateTime))
 	case []byte: // an encoded value
-		v, err := c.table.session.whole(v)
+		v, err := c.table.session.loadLongValue(v)
 		if err != nil {
 			return err
 		}
@@ -164,20 +164,20 @@ func (c *historyCursor) Column(to sqlite3.Context, n int) error {
 }
 
 // allHistories returns the tables about the history of the repository and what it has.
-func (s *Session) allHistories() []*history {
-	all := []*history{
-		{name: "aergo_log", columns: columnsOfKinds("block, height integer, time, author, message, applied integer, excluded integer, producer"), arguments: []string{"REVISION"}, rows: s.log},
-		{name: "aergo_diff", columns: columnsOfKinds("table_name, key, kind, field, before any, after any"), arguments: []string{"TABLE", "FROM", "TO"}, rows: s.diff},
-		{name: "aergo_history", columns: columnsOfKinds("block, height integer, time, author, message, field, before any, after any"), arguments: []string{"TABLE", "KEY", "REVISION"}, needs: 2, rows: s.history},
-		{name: "aergo_blame", columns: columnsOfKinds("field, value any, block, height integer, time, author, message"), arguments: []string{"TABLE", "KEY", "REVISION"}, needs: 2, rows: s.blame},
-		{name: "aergo_branches", columns: columnsOfKinds("name, head, parent, current bool"), rows: s.branches},
-		{name: "aergo_tags", columns: columnsOfKinds("name, block"), rows: s.tags},
-		{name: "aergo_tables", columns: columnsOfKinds("name, row_count integer"), arguments: []string{"REVISION"}, rows: s.tableNames},
-		{name: "aergo_columns", columns: columnsOfKinds("table_name, name, type, in_key bool"), arguments: []string{"REVISION"}, rows: s.columnNames},
-		{name: "aergo_views", columns: columnsOfKinds("name, definition"), arguments: []string{"REVISION"}, rows: s.viewNames},
-		{name: "aergo_functions", columns: columnsOfKinds("contract, name, parameters list, returns, comment"), arguments: []string{"REVISION"}, rows: s.routineNames},
-		{name: "aergo_indexes", columns: columnsOfKinds("table_name, name, columns list, is_unique bool, origin"), arguments: []string{"REVISION"}, rows: s.indexNames},
-		{name: "aergo_excluded", columns: columnsOfKinds("tx, reason, table_name, key, field, words, partial bool, decided bool"), arguments: []string{"REVISION"}, rows: s.excluded},
+func (s *Session) allHistories() []*historyTable {
+	all := []*historyTable{
+		{name: "aergo_log", columns: columnsOfKinds("block, height integer, time, author, message, applied integer, excluded integer, producer"), arguments: []string{"REVISION"}, rows: s.logRows},
+		{name: "aergo_diff", columns: columnsOfKinds("table_name, key, kind, field, before any, after any"), arguments: []string{"TABLE", "FROM", "TO"}, rows: s.diffRows},
+		{name: "aergo_history", columns: columnsOfKinds("block, height integer, time, author, message, field, before any, after any"), arguments: []string{"TABLE", "KEY", "REVISION"}, needs: 2, rows: s.historyRows},
+		{name: "aergo_blame", columns: columnsOfKinds("field, value any, block, height integer, time, author, message"), arguments: []string{"TABLE", "KEY", "REVISION"}, needs: 2, rows: s.blameRows},
+		{name: "aergo_branches", columns: columnsOfKinds("name, head, parent, current bool"), rows: s.branchRows},
+		{name: "aergo_tags", columns: columnsOfKinds("name, block"), rows: s.tagRows},
+		{name: "aergo_tables", columns: columnsOfKinds("name, row_count integer"), arguments: []string{"REVISION"}, rows: s.tableRows},
+		{name: "aergo_columns", columns: columnsOfKinds("table_name, name, type, in_key bool"), arguments: []string{"REVISION"}, rows: s.columnRows},
+		{name: "aergo_views", columns: columnsOfKinds("name, definition"), arguments: []string{"REVISION"}, rows: s.viewRows},
+		{name: "aergo_functions", columns: columnsOfKinds("contract, name, parameters list, returns, comment"), arguments: []string{"REVISION"}, rows: s.routineRows},
+		{name: "aergo_indexes", columns: columnsOfKinds("table_name, name, columns list, is_unique bool, origin"), arguments: []string{"REVISION"}, rows: s.indexRows},
+		{name: "aergo_excluded", columns: columnsOfKinds("tx, reason, table_name, key, field, words, partial bool, decided bool"), arguments: []string{"REVISION"}, rows: s.excludedRows},
 	}
 	for _, h := range all {
 		h.session = s
@@ -188,7 +188,7 @@ func (s *Session) allHistories() []*history {
 // revision is the one that was given, or else that of the query.
 func (s *Session) revision(given string) string { return cmp.Or(given, s.at) }
 
-func (s *Session) log(arguments []string, yield func(...any) error) error {
+func (s *Session) logRows(arguments []string, yield func(...any) error) error {
 	return s.source.Log(s.ctx, cmp.Or(s.revision(arguments[0]), "HEAD"), 0, func(b query.Block) error {
 		author, message := b.Producer.Name, ""
 		if len(b.Batches) > 0 {
@@ -201,9 +201,9 @@ func (s *Session) log(arguments []string, yield func(...any) error) error {
 	})
 }
 
-// named returns the table that an argument names at one of the revisions, ignoring case, and false if there
-// is none.
-func (s *Session) named(name string, revisions ...string) (string, bool) {
+// findTableArgument returns the table that an argument names at one of the revisions, ignoring case, and
+// false if there is none.
+func (s *Session) findTableArgument(name string, revisions ...string) (string, bool) {
 	for _, rev := range revisions {
 		if _, err := s.reader.Table(s.ctx, name, rev); !errors.Is(err, query.ErrNoTable) {
 			return name, true // or another error, which comes up again
@@ -215,12 +215,12 @@ func (s *Session) named(name string, revisions ...string) (string, bool) {
 	return name, false
 }
 
-func (s *Session) diff(arguments []string, yield func(...any) error) error {
+func (s *Session) diffRows(arguments []string, yield func(...any) error) error {
 	from, to := arguments[1], s.revision(arguments[2])
 	name := arguments[0]
 	if name != "" {
 		var ok bool
-		if name, ok = s.named(name, to, cmp.Or(from, "HEAD")); !ok && (from != "" || to == "") {
+		if name, ok = s.findTableArgument(name, to, cmp.Or(from, "HEAD")); !ok && (from != "" || to == "") {
 			return fmt.Errorf("table %q: %w", name, query.ErrNoTable)
 		}
 	}
@@ -240,17 +240,17 @@ func (s *Session) diff(arguments []string, yield func(...any) error) error {
 	})
 }
 
-func (s *Session) history(arguments []string, yield func(...any) error) error {
+func (s *Session) historyRows(arguments []string, yield func(...any) error) error {
 	rev := s.revision(arguments[2])
-	name, _ := s.named(arguments[0], rev)
+	name, _ := s.findTableArgument(arguments[0], rev)
 	return s.source.History(s.ctx, name, arguments[1], rev, func(c query.Change) error {
 		return yield(c.Block.String(), c.Height, c.Time, c.Author.Name, c.Note, c.Field, c.Before, c.Value)
 	})
 }
 
-func (s *Session) blame(arguments []string, yield func(...any) error) error {
+func (s *Session) blameRows(arguments []string, yield func(...any) error) error {
 	rev := s.revision(arguments[2])
-	name, _ := s.named(arguments[0], rev)
+	name, _ := s.findTableArgument(arguments[0], rev)
 	fields, err := s.source.Blame(s.ctx, name, arguments[1], rev)
 	for _, f := range fields {
 		if err := yield(f.Field, f.Value, f.Block.String(), f.Height, f.Time, f.Author.Name, f.Note); err != nil {
@@ -260,7 +260,7 @@ func (s *Session) blame(arguments []string, yield func(...any) error) error {
 	return err
 }
 
-func (s *Session) branches(_ []string, yield func(...any) error) error {
+func (s *Session) branchRows(_ []string, yield func(...any) error) error {
 	all, current, err := s.source.Branches(s.ctx)
 	for _, b := range all {
 		if err := yield(string(b.Name), b.Head.String(), string(b.Parent), b.Name == current); err != nil {
@@ -270,7 +270,7 @@ func (s *Session) branches(_ []string, yield func(...any) error) error {
 	return err
 }
 
-func (s *Session) tags(_ []string, yield func(...any) error) error {
+func (s *Session) tagRows(_ []string, yield func(...any) error) error {
 	all, err := s.source.Tags(s.ctx)
 	for _, t := range all {
 		if err := yield(string(t.Name), t.Block.String()); err != nil {
@@ -280,7 +280,7 @@ func (s *Session) tags(_ []string, yield func(...any) error) error {
 	return err
 }
 
-func (s *Session) tableNames(arguments []string, yield func(...any) error) error {
+func (s *Session) tableRows(arguments []string, yield func(...any) error) error {
 	all, err := s.source.Tables(s.ctx, s.revision(arguments[0]))
 	for _, t := range all {
 		if err := yield(t.Name, t.Rows); err != nil {
@@ -290,10 +290,10 @@ func (s *Session) tableNames(arguments []string, yield func(...any) error) error
 	if err != nil {
 		return err
 	}
-	return s.viewNames(arguments, func(view ...any) error { return yield(view[0]) })
+	return s.viewRows(arguments, func(view ...any) error { return yield(view[0]) })
 }
 
-func (s *Session) columnNames(arguments []string, yield func(...any) error) error {
+func (s *Session) columnRows(arguments []string, yield func(...any) error) error {
 	rev := s.revision(arguments[0])
 	all, err := s.source.Tables(s.ctx, rev)
 	if err != nil {
@@ -314,10 +314,10 @@ func (s *Session) columnNames(arguments []string, yield func(...any) error) erro
 			}
 		}
 	}
-	return s.viewColumns(rev, yield)
+	return s.viewColumnRows(rev, yield)
 }
 
-func (s *Session) excluded(arguments []string, yield func(...any) error) error {
+func (s *Session) excludedRows(arguments []string, yield func(...any) error) error {
 	return s.source.Excluded(s.ctx, s.revision(arguments[0]), func(x exchange.Exclusion) error {
 		var key any
 		if len(x.Key) > 0 {

@@ -6,7 +6,7 @@ import (
 	"aergo/ops/index"
 )
 
-// hasIndexes says whether a table that the script has named has an index.
+// hasIndexes reports whether a table that the script has named has an index.
 func (s *Session) hasIndexes() bool {
 	for _, t := range s.tables {
 		if t.indexes != nil {
@@ -16,8 +16,8 @@ func (s *Session) hasIndexes() bool {
 	return false
 }
 
-// indexNames gives the rows of aergo_indexes.
-func (s *Session) indexNames(arguments []string, yield func(...any) error) error {
+// indexRows gives the rows of aergo_indexes.
+func (s *Session) indexRows(arguments []string, yield func(...any) error) error {
 	revision := s.revision(arguments[0])
 	all, err := s.source.Tables(s.ctx, revision)
 	if err != nil {

@@ -9,10 +9,10 @@ import (
 	"aergo/ops/index"
 )
 
-// joining is what the searches of a plan have in common. SQLite joins by searching one table for each row of
+// hashJoin is what the searches of a plan have in common. SQLite joins by searching one table for each row of
 // another. Once these searches have cost as much as reading the table, it is read into a hash, in which the
 // further ones are made.
-type joining struct {
+type hashJoin struct {
 	searches int
 	work     uint64 // in rows that are read sequentially
 
@@ -24,8 +24,8 @@ type joining struct {
 	isUnhashed bool   // it can have none
 }
 
-// hashed returns the equalities by which a hash would find rows, nil if there are none beside the key.
-func (p *plan) hashed() (by []term) {
+// hashTerms returns the equalities by which a hash would find rows, nil if there are none beside the key.
+func (p *plan) hashTerms() (by []term) {
 	if p.hasVaryingKey() || p.table.ref.each {
 		return nil
 	}
@@ -57,10 +57,10 @@ func (c *rowsCursor) searchHash(args []sqlite3.Value) (bool, error) {
 		return false, nil
 	}
 	c.order = p.hash.AppendRows(c.order, key)
-	return true, c.show(p.hash.Batch)
+	return true, c.startBatch(p.hash.Batch)
 }
 
-// hashKey returns what a search looks for in the hash, and false if that cannot be told.
+// hashKey returns what a search looks for in the hash, and false if that cannot be determined.
 func (c *rowsCursor) hashKey(args []sqlite3.Value) (key []byte, ok bool) {
 	if c.plan.isPoint() {
 		key, _, ok = c.keyRange(args)
@@ -79,7 +79,7 @@ func (c *rowsCursor) hashKey(args []sqlite3.Value) (key []byte, ok bool) {
 // them.
 func (c *rowsCursor) makeHash() error {
 	p, s := c.plan, c.table.session
-	switch p.by, p.isUnhashed = p.hashed(), true; {
+	switch p.by, p.isUnhashed = p.hashTerms(), true; {
 	case p.by != nil:
 		given := slices.DeleteFunc(slices.Clone(p.filters), func(k term) bool { return !k.isGiven() })
 		if err := c.start(given, nil); err != nil {
@@ -92,7 +92,7 @@ func (c *rowsCursor) makeHash() error {
 	}
 
 	left := int(s.memoryBytes) - s.hashBytes
-	all, ok, err := c.rest(left / 2) // the other half is for the keys
+	all, ok, err := c.readRemaining(left / 2) // the other half is for the keys
 	if !ok || err != nil {
 		return err
 	}
@@ -101,11 +101,11 @@ func (c *rowsCursor) makeHash() error {
 		return nil
 	}
 
-	var places []int
+	var positions []int
 	for _, k := range p.by {
-		places = append(places, p.places[k.column])
+		positions = append(positions, p.positions[k.column])
 	}
-	p.hash, p.isUnhashed = columnar.NewHash(all, p.fields, places), false
+	p.hash, p.isUnhashed = columnar.NewHash(all, p.fields, positions), false
 	s.hashBytes += size
 	return nil
 }

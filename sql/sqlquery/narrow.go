@@ -26,7 +26,7 @@ func (s *Session) Narrow(described *dialect.Table, want dialect.Reading) (*diale
 	t.keys = keysAmong(t.columns)
 
 	for i, c := range want.Conditions {
-		k := term{column: t.placeOf(c.Column), operator: columnar.OperatorOf(c.Operator), argument: i}
+		k := term{column: t.columnIndex(c.Column), operator: columnar.OperatorOf(c.Operator), argument: i}
 		k.given = operand{typ: sqlite3.TEXT, bytes: []byte(c.Value), isGiven: true}
 		if !t.columns[k.column].isOrdered() {
 			return nil, nil
@@ -47,17 +47,17 @@ func (s *Session) Narrow(described *dialect.Table, want dialect.Reading) (*diale
 	return &out, s.declare(&t)
 }
 
-// placeOf returns the place of a column that the table has.
-func (t *rowsTable) placeOf(name string) int {
+// columnIndex returns the position of a column that the table has.
+func (t *rowsTable) columnIndex(name string) int {
 	return slices.IndexFunc(t.columns, func(c column) bool { return c.name == name })
 }
 
-// placesOf returns the places of columns by their names in the schema; -1 for one that the script does not
-// name.
-func (t *rowsTable) placesOf(fields []string) []int {
-	places := make([]int, len(fields))
+// columnIndexes returns the positions of columns by their names in the schema; -1 for one that the script
+// does not name.
+func (t *rowsTable) columnIndexes(fields []string) []int {
+	positions := make([]int, len(fields))
 	for i, field := range fields {
-		places[i] = slices.IndexFunc(t.columns, func(c column) bool { return c.field == field })
+		positions[i] = slices.IndexFunc(t.columns, func(c column) bool { return c.field == field })
 	}
-	return places
+	return positions
 }

@@ -75,10 +75,11 @@ func (k term) condition(c *column, args []sqlite3.Value) (out columnar.Condition
 	return out, true, nil
 }
 
-// isNative says whether SQLite gets the values of the column as its own integers.
+// isNative reports whether SQLite gets the values of the column as its own integers.
 func (c *column) isNative() bool { return c.kind == dialect.Integer || c.kind == dialect.Bool }
 
-// comparesBy says whether package columnar compares the values of the column as SQLite does by a collation.
+// comparesBy reports whether package columnar compares the values of the column as SQLite does by a
+// collation.
 func (c *column) comparesBy(collation string, op columnar.Operator) bool {
 	switch {
 	case !c.isOrdered():
@@ -89,8 +90,8 @@ func (c *column) comparesBy(collation string, op columnar.Operator) bool {
 	return c.isNative() || c.findsBy(collation, op)
 }
 
-// isOrdered says whether the values of the column are read in the order that SQLite has for them. Bools that
-// it gets as texts are not.
+// isOrdered reports whether the values of the column are read in the order that SQLite has for them. Bools
+// that it gets as texts are not.
 func (c *column) isOrdered() bool { return c.read.Type != value.TypeBool || c.typ == value.TypeBool }
 
 // floatDigits is how many digits a float has exactly.
@@ -115,7 +116,7 @@ func (c *column) appendKey(dst []byte, o operand) ([]byte, bool) {
 	return c.read.AppendTextKey(dst, o.bytes), true
 }
 
-// findsBy says whether keys find the rows that a comparison by a collation does.
+// findsBy reports whether keys find the rows that a comparison by a collation does.
 func (c *column) findsBy(collation string, op columnar.Operator) bool {
 	if c.typ.IsDate() {
 		return collation == dialect.DateCollation || collation == "BINARY" && op == columnar.Equal

@@ -25,12 +25,12 @@ type plan struct {
 	backwards bool
 	groupBy   int // the column by whose texts rows are sorted; -1 for none
 
-	fields   []columnar.Field
-	places   []int // of each column among the fields; -1 if it is not read
-	kept     []int // the fields in which the rows of a group agree, if the table gives groups
-	measures []columnar.Measure
+	fields    []columnar.Field
+	positions []int // of each column among the fields; -1 if it is not read
+	kept      []int // the fields in which the rows of a group agree, if the table gives groups
+	measures  []columnar.Measure
 
-	joining // what its searches have in common
+	hashJoin // what its searches have in common
 }
 
 // term compares a column with a value.
@@ -38,7 +38,7 @@ type term struct {
 	column   int
 	operator columnar.Operator
 	given    operand // the value, if the statement has it
-	argument int     // else the argument of Filter that is the value; before that is settled, SQLite's constraint
+	argument int     // else the argument of Filter that is the value; until that is assigned, SQLite's constraint
 	isList   bool    // it is those of an IN
 }
 
@@ -88,7 +88,7 @@ func (t *rowsTable) BestIndex(info *sqlite3.IndexInfo) error {
 	p.chooseOrder(info)
 	p.chooseFields(info.ColumnsUsed)
 	p.estimate(info)
-	info.IdxNum, info.IdxStr = len(t.session.plans), p.way()
+	info.IdxNum, info.IdxStr = len(t.session.plans), p.accessMethod()
 	t.session.plans = append(t.session.plans, p)
 	return nil
 }
@@ -110,9 +110,9 @@ func (t *rowsTable) terms(info *sqlite3.IndexInfo, accepts func(c *column, colla
 	return all
 }
 
-// leading returns the terms that fix the first ones of some columns, then those that bound the next one, and
-// how many of them fix one.
-func leading(all []term, columns []int) (found []term, fixed int) {
+// prefixTerms returns the terms that fix the first ones of some columns, then those that bound the next one,
+// and how many of them fix one.
+func prefixTerms(all []term, columns []int) (found []term, fixed int) {
 	add := func(column int, is func(columnar.Operator) bool) bool {
 		i := slices.IndexFunc(all, func(k term) bool { return k.column == column && is(k.operator) })
 		if i >= 0 {
@@ -137,10 +137,10 @@ func (p *plan) chooseKey(info *sqlite3.IndexInfo) {
 	if i := slices.IndexFunc(parts, func(n int) bool { return !t.columns[n].isKeyed() }); i >= 0 {
 		parts = parts[:i]
 	}
-	p.keyed, p.fixed = leading(t.terms(info, (*column).findsBy), parts)
+	p.keyed, p.fixed = prefixTerms(t.terms(info, (*column).findsBy), parts)
 }
 
-// isPoint says whether the whole key is fixed.
+// isPoint reports whether the whole key is fixed.
 func (p *plan) isPoint() bool { return p.fixed == len(p.table.keys) }
 
 // chooseFilters takes the terms that the key does not serve, and an index that serves more of them than it
@@ -171,7 +171,7 @@ func (k term) isSame(other term) bool {
 	return k.column == other.column && k.operator == other.operator && k.argument == other.argument && k.isGiven() == other.isGiven()
 }
 
-// hasVaryingKey says whether the range of keys can differ from search to search.
+// hasVaryingKey reports whether the range of keys can differ from search to search.
 func (p *plan) hasVaryingKey() bool {
 	return slices.ContainsFunc(p.keyed, func(k term) bool { return !k.isGiven() })
 }
@@ -185,7 +185,7 @@ func (p *plan) chooseIndex(all []term) (indexed []term) {
 	best := worth(p.keyed, p.fixed)
 	for i := range p.table.indexes {
 		d := &p.table.indexes[i]
-		terms, fixed := leading(all, p.table.placesOf(d.Columns))
+		terms, fixed := prefixTerms(all, p.table.columnIndexes(d.Columns))
 		w := worth(terms, fixed)
 		if d.Origin == index.Unique && fixed == len(d.Columns) {
 			w = math.MaxInt
@@ -210,31 +210,31 @@ func (p *plan) chooseOrder(info *sqlite3.IndexInfo) {
 // bit covers all further ones.
 func (p *plan) chooseFields(used uint64) {
 	t := p.table
-	p.places = slices.Repeat([]int{-1}, len(t.columns))
+	p.positions = slices.Repeat([]int{-1}, len(t.columns))
 	for n := len(t.measures); n < len(t.columns); n++ {
 		c := &t.columns[n]
 		switch isUsed := used&(1<<min(n, 63)) != 0 && (n < 63 || t.session.query.MayName(c.name)); {
 		case isUsed && t.measures != nil:
-			p.kept = append(p.kept, p.read(n))
+			p.kept = append(p.kept, p.addField(n))
 		case isUsed && c.key < 0:
-			p.read(n)
+			p.addField(n)
 		}
 	}
 	for _, k := range p.filters {
-		p.read(k.column)
+		p.addField(k.column)
 	}
 	for _, m := range t.measures {
 		p.measures = append(p.measures, p.measureOf(m))
 	}
 }
 
-// read adds a column to those that are read, and returns its index among the fields.
-func (p *plan) read(column int) int {
-	if p.places[column] < 0 {
-		p.places[column] = len(p.fields)
+// addField adds a column to those that are read, and returns its index among the fields.
+func (p *plan) addField(column int) int {
+	if p.positions[column] < 0 {
+		p.positions[column] = len(p.fields)
 		p.fields = append(p.fields, p.table.columns[column].read)
 	}
-	return p.places[column]
+	return p.positions[column]
 }
 
 var functions = map[string]columnar.Function{"count": columnar.Count, "sum": columnar.Sum, "min": columnar.Min, "max": columnar.Max}
@@ -251,12 +251,12 @@ func (p *plan) formulaOf(f *dialect.Formula) *columnar.Formula {
 	case f.Operator != "":
 		return &columnar.Formula{Operator: f.Operator[0], Left: p.formulaOf(f.Left), Right: p.formulaOf(f.Right)}
 	case f.Column != "":
-		return &columnar.Formula{Column: p.read(p.table.placeOf(f.Column))}
+		return &columnar.Formula{Column: p.addField(p.table.columnIndex(f.Column))}
 	}
 	return &columnar.Formula{Column: -1, Number: f.Number}
 }
 
-// The costs that SQLite is told, in rows read sequentially.
+// The costs that are reported to SQLite, in rows read sequentially.
 const (
 	searchCost     = 10
 	indexedRowCost = 16
@@ -266,7 +266,7 @@ const (
 // join.
 func (p *plan) estimate(info *sqlite3.IndexInfo) {
 	t := p.table
-	rows := narrowed(float64(max(t.count, 1)), p.keyed)
+	rows := estimateRows(float64(max(t.count, 1)), p.keyed)
 	if p.isPoint() {
 		rows, info.IdxFlags = 1, sqlite3.INDEX_SCAN_UNIQUE
 	}
@@ -279,7 +279,7 @@ func (p *plan) estimate(info *sqlite3.IndexInfo) {
 	case p.index != nil:
 		rows = min(rows, p.indexedRows())
 		cost = min(cost/2, rows*indexedRowCost)
-	case p.hashed() != nil:
+	case p.hashTerms() != nil:
 		rows /= 2 // enough to be taken instead of a scan, and too little to turn a join around
 	case slices.ContainsFunc(p.filters, term.isGiven) && t.session.hasIndexes():
 		rows /= 4 // so that this table is read first, and the index of another one finds the rest
@@ -287,8 +287,8 @@ func (p *plan) estimate(info *sqlite3.IndexInfo) {
 	info.EstimatedCost, info.EstimatedRows = searchCost+cost, int64(rows)+1
 }
 
-// narrowed guesses how many of some rows satisfy all terms.
-func narrowed(rows float64, terms []term) float64 {
+// estimateRows guesses how many of some rows satisfy all terms.
+func estimateRows(rows float64, terms []term) float64 {
 	for _, k := range terms {
 		if k.operator == columnar.Equal {
 			rows = math.Sqrt(rows)
@@ -302,7 +302,7 @@ func narrowed(rows float64, terms []term) float64 {
 // indexedRows guesses how many rows a search of the index finds.
 func (p *plan) indexedRows() float64 {
 	t := p.table
-	terms, fixed := leading(p.filters, t.placesOf(p.index.Columns))
+	terms, fixed := prefixTerms(p.filters, t.columnIndexes(p.index.Columns))
 	if p.index.Origin == index.Unique && fixed == len(p.index.Columns) {
 		return 1
 	}
@@ -315,7 +315,7 @@ func (p *plan) indexedRows() float64 {
 		}
 	}
 	if fixed > 0 && !terms[0].isGiven() && !terms[0].isList && smaller > 0 {
-		return narrowed(float64(t.count)/float64(smaller), terms[1:])
+		return estimateRows(float64(t.count)/float64(smaller), terms[1:])
 	}
-	return narrowed(float64(t.count), terms)
+	return estimateRows(float64(t.count), terms)
 }

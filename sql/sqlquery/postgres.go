@@ -19,40 +19,40 @@ import (
 func (s *Session) registerPostgres() (err error) {
 	add := func(name string, arguments int, do func(args []sqlite3.Value) (any, error)) {
 		if err == nil {
-			err = s.conn.CreateFunction(name, arguments, pure, strict(do))
+			err = s.conn.CreateFunction(name, arguments, pure, strictFunction(do))
 		}
 	}
 
 	for _, t := range [...]value.Type{value.TypeDate, value.TypeTime, value.TypeTimestamp, value.TypeTimestampZ} {
-		add("as_"+t.String(), 1, dated(0, func(at time.Time, is value.Type, _ []sqlite3.Value) (any, error) {
+		add("as_"+t.String(), 1, withTimeArgument(0, func(at time.Time, is value.Type, _ []sqlite3.Value) (any, error) {
 			if is == value.TypeTime && t != is {
 				return nil, errors.New("a time has no date")
 			}
-			return written(at, t, nil)
+			return formatTimeResult(at, t, nil)
 		}))
 	}
-	add("date_trunc", 2, dated(1, func(at time.Time, is value.Type, args []sqlite3.Value) (any, error) {
+	add("date_trunc", 2, withTimeArgument(1, func(at time.Time, is value.Type, args []sqlite3.Value) (any, error) {
 		at, err := Truncate(at, args[0].Text())
-		return written(at, withTime(is), err)
+		return formatTimeResult(at, withTime(is), err)
 	}))
-	add("date_add", 3, dated(0, addInterval))
-	add("date_part", 2, dated(1, func(at time.Time, _ value.Type, args []sqlite3.Value) (any, error) {
+	add("date_add", 3, withTimeArgument(0, sqlAddInterval))
+	add("date_part", 2, withTimeArgument(1, func(at time.Time, _ value.Type, args []sqlite3.Value) (any, error) {
 		n, err := Part(at, args[0].Text())
 		return string(n.Append(nil)), err
 	}))
-	add("to_char", 2, dated(0, func(at time.Time, _ value.Type, args []sqlite3.Value) (any, error) {
+	add("to_char", 2, withTimeArgument(0, func(at time.Time, _ value.Type, args []sqlite3.Value) (any, error) {
 		return Format(at, args[1].Text())
 	}))
-	add("timezone", 2, dated(1, inZone()))
-	add("to_timestamp", 1, fromEpoch)
-	add("regexp_like", 3, matcher())
+	add("timezone", 2, withTimeArgument(1, inZone()))
+	add("to_timestamp", 1, sqlFromEpoch)
+	add("regexp_like", 3, newRegexpLike())
 	add("like_as_glob", 3, likeAsGlob)
 	add("split_part", 3, splitPart)
 	return err
 }
 
-// strict turns a function that returns a text or a bool into one for SQLite that passes NULL through.
-func strict(do func(args []sqlite3.Value) (any, error)) sqlite3.ScalarFunction {
+// strictFunction turns a function that returns a text or a bool into one for SQLite that passes NULL through.
+func strictFunction(do func(args []sqlite3.Value) (any, error)) sqlite3.ScalarFunction {
 	return func(to sqlite3.Context, args ...sqlite3.Value) {
 		for _, a := range args {
 			if a.Type() == sqlite3.NULL {
@@ -73,7 +73,7 @@ func strict(do func(args []sqlite3.Value) (any, error)) sqlite3.ScalarFunction {
 // dateFunction gets one of its arguments as a time in UTC, with the type that its text has.
 type dateFunction func(at time.Time, is value.Type, args []sqlite3.Value) (any, error)
 
-func dated(argument int, do dateFunction) func(args []sqlite3.Value) (any, error) {
+func withTimeArgument(argument int, do dateFunction) func(args []sqlite3.Value) (any, error) {
 	return func(args []sqlite3.Value) (any, error) {
 		at, is, ok := value.ParseDate(args[argument].RawText())
 		if !ok {
@@ -83,7 +83,7 @@ func dated(argument int, do dateFunction) func(args []sqlite3.Value) (any, error
 	}
 }
 
-func written(at time.Time, t value.Type, err error) (any, error) {
+func formatTimeResult(at time.Time, t value.Type, err error) (any, error) {
 	if err == nil && (at.Year() < 1 || at.Year() > 9999) {
 		err = ErrRange
 	}
@@ -98,21 +98,21 @@ func withTime(t value.Type) value.Type {
 	return t
 }
 
-func addInterval(at time.Time, is value.Type, args []sqlite3.Value) (any, error) {
-	times, err := number(args[2])
+func sqlAddInterval(at time.Time, is value.Type, args []sqlite3.Value) (any, error) {
+	times, err := numberOf(args[2])
 	if err == nil {
 		at, err = Add(at, args[1].Text(), times)
 	}
-	return written(at, withTime(is), err)
+	return formatTimeResult(at, withTime(is), err)
 }
 
-func fromEpoch(args []sqlite3.Value) (any, error) {
+func sqlFromEpoch(args []sqlite3.Value) (any, error) {
 	var at time.Time
-	seconds, err := number(args[0])
+	seconds, err := numberOf(args[0])
 	if err == nil {
 		at, err = FromEpoch(seconds)
 	}
-	return written(at, value.TypeTimestampZ, err)
+	return formatTimeResult(at, value.TypeTimestampZ, err)
 }
 
 // inZone returns AT TIME ZONE: the local time in a zone at a moment, or the moment at which the zone has a
@@ -129,10 +129,10 @@ func inZone() dateFunction {
 		}
 
 		if is != value.TypeTimestamp {
-			return written(at.In(zone), value.TypeTimestamp, nil)
+			return formatTimeResult(at.In(zone), value.TypeTimestamp, nil)
 		}
 		at = time.Date(at.Year(), at.Month(), at.Day(), at.Hour(), at.Minute(), at.Second(), at.Nanosecond(), zone)
-		return written(at.UTC(), value.TypeTimestampZ, nil)
+		return formatTimeResult(at.UTC(), value.TypeTimestampZ, nil)
 	}
 }
 
@@ -146,8 +146,8 @@ func checkPattern(pattern sqlite3.Value) error {
 	return nil
 }
 
-// matcher returns regexp_like(text, pattern, flags), which keeps the last pattern compiled.
-func matcher() func(args []sqlite3.Value) (any, error) {
+// newRegexpLike returns regexp_like(text, pattern, flags), which keeps the last pattern compiled.
+func newRegexpLike() func(args []sqlite3.Value) (any, error) {
 	var compiled *regexp.Regexp
 	return func(args []sqlite3.Value) (_ any, err error) {
 		if err := checkPattern(args[1]); err != nil {

@@ -81,7 +81,7 @@ func (p *progress) add(cells []byte, ends []int) error {
 	if err := p.release(); err != nil {
 		return err
 	}
-	return p.give(cells, ends)
+	return p.sendRow(cells, ends)
 }
 
 // end ends an attempt that has come to its last row.
@@ -89,14 +89,14 @@ func (p *progress) end() error {
 	if p.due > 0 && p.missing != nil {
 		return errOtherRows
 	}
-	if err := p.head(); err != nil {
+	if err := p.sendColumns(); err != nil {
 		return err
 	}
 	return p.release()
 }
 
-// head gives the columns, unless they were given.
-func (p *progress) head() error {
+// sendColumns gives the columns, unless they were given.
+func (p *progress) sendColumns() error {
 	if p.headed {
 		return nil
 	}
@@ -109,15 +109,15 @@ func (p *progress) release() error {
 	held := p.held
 	p.held = nil
 	for _, row := range held {
-		if err := p.give(row.cells, row.ends); err != nil {
+		if err := p.sendRow(row.cells, row.ends); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (p *progress) give(cells []byte, ends []int) error {
-	if err := p.head(); err != nil {
+func (p *progress) sendRow(cells []byte, ends []int) error {
+	if err := p.sendColumns(); err != nil {
 		return err
 	}
 	if p.given++; p.joins && p.given <= maxKnownRows {

@@ -20,10 +20,10 @@ var (
 
 // Query answers the statements of a script in order. It checks all of them before it runs the first.
 func Query(ctx context.Context, source Source, req Request, fn func(Row) error) error {
-	return within(ctx, limitsOf(memoryBytes), source, req, fn)
+	return queryWithLimits(ctx, limitsOf(memoryBytes), source, req, fn)
 }
 
-func within(ctx context.Context, most limits, source Source, req Request, fn func(Row) error) error {
+func queryWithLimits(ctx context.Context, most limits, source Source, req Request, fn func(Row) error) error {
 	script, words, err := dialect.Parse(req.SQL)
 	if err != nil {
 		return err
@@ -78,7 +78,7 @@ func (s *Session) Answer(st *dialect.Statement, fn func(Row) error) error {
 	p := &progress{fn: fn}
 	defer clear(s.rowByRow)
 	for {
-		err := s.try(st, func(prepared *sqlite3.Stmt, q *dialect.Query) error { return s.run(prepared, q, p) })
+		err := s.tryStatement(st, func(prepared *sqlite3.Stmt, q *dialect.Query) error { return s.run(prepared, q, p) })
 		if !s.again {
 			return err
 		}
@@ -88,7 +88,7 @@ func (s *Session) Answer(st *dialect.Statement, fn func(Row) error) error {
 
 // Describe returns the columns of the answer to a query without running it. Its parameters need no values.
 func (s *Session) Describe(st *dialect.Statement) (columns []Column, err error) {
-	err = s.try(st, func(prepared *sqlite3.Stmt, q *dialect.Query) error {
+	err = s.tryStatement(st, func(prepared *sqlite3.Stmt, q *dialect.Query) error {
 		if q.Explains {
 			columns = explainColumns()
 			return nil
@@ -112,13 +112,13 @@ func kindsOf(prepared *sqlite3.Stmt, q *dialect.Query) []dialect.Kind {
 	return kinds
 }
 
-// try makes one attempt at a statement: it prepares and binds it, and calls use with it.
-func (s *Session) try(st *dialect.Statement, use func(*sqlite3.Stmt, *dialect.Query) error) (err error) {
+// tryStatement makes one attempt at a statement: it prepares and binds it, and calls use with it.
+func (s *Session) tryStatement(st *dialect.Statement, use func(*sqlite3.Stmt, *dialect.Query) error) (err error) {
 	var prepared *sqlite3.Stmt
 	defer s.endAttempt()
 	defer func() {
 		if r := recover(); r != nil {
-			err = s.broken(prepared, r)
+			err = s.recoverPanic(prepared, r)
 		}
 	}()
 	if err := s.open(); err != nil {
@@ -131,10 +131,10 @@ func (s *Session) try(st *dialect.Statement, use func(*sqlite3.Stmt, *dialect.Qu
 
 	s.query, s.failed = q, nil
 	if prepared, _, err = s.conn.Prepare(q.Text); err != nil {
-		return s.fault(q, err)
+		return s.translateError(q, err)
 	}
 	if err = bind(prepared, q.Values); err != nil {
-		err = s.fault(q, err)
+		err = s.translateError(q, err)
 	} else {
 		err = use(prepared, q)
 	}
@@ -142,8 +142,9 @@ func (s *Session) try(st *dialect.Statement, use func(*sqlite3.Stmt, *dialect.Qu
 	return err
 }
 
-// broken turns a panic during a statement into an error, and frees an SQLite that has run out of memory.
-func (s *Session) broken(st *sqlite3.Stmt, cause any) error {
+// recoverPanic turns a panic during a statement into an error, and frees an SQLite that has run out of
+// memory.
+func (s *Session) recoverPanic(st *sqlite3.Stmt, cause any) error {
 	func() {
 		defer func() { _ = recover() }()
 		_ = st.Close()
@@ -195,13 +196,13 @@ func (s *Session) step(st *sqlite3.Stmt, q *dialect.Query, kinds []dialect.Kind,
 	}
 
 	if err := st.Err(); err != nil {
-		return s.fault(q, err)
+		return s.translateError(q, err)
 	}
 	return p.end()
 }
 
-// fault translates an error of SQLite.
-func (s *Session) fault(q *dialect.Query, err error) error {
+// translateError translates an error of SQLite.
+func (s *Session) translateError(q *dialect.Query, err error) error {
 	detail := strings.TrimPrefix(strings.TrimPrefix(err.Error(), "sqlite3: "), "SQL logic error: ")
 	switch {
 	case s.ctx.Err() != nil:

@@ -26,10 +26,10 @@ import (
 // StatementSteps is the usual budget of a statement.
 const StatementSteps = 1_000_000_000
 
-// ErrBudget says that the calls of a statement have used up its steps.
+// ErrStepBudget says that the calls of a statement have used up its steps.
 var ErrBudget = errors.New("the functions of contracts take too many steps")
 
-// Refusal says why a query cannot call a function.
+// CallError says why a query cannot call a function.
 type Refusal struct{ Words, Help string }
 
 func (r *Refusal) Error() string { return r.Words }
@@ -43,7 +43,7 @@ type Contracts struct {
 	view    *branch.Overlay
 }
 
-// At returns the contracts at a revision. ctx bounds all that is done with them.
+// ContractsAt returns the contracts at a revision. ctx bounds all that is done with them.
 func At(ctx context.Context, reader *query.Reader, revision string) (*Contracts, error) {
 	state, err := reader.State(ctx, revision)
 	if err != nil {
@@ -57,7 +57,7 @@ func At(ctx context.Context, reader *query.Reader, revision string) (*Contracts,
 	return c, nil
 }
 
-// Function is a function that a query may call.
+// ContractFunction is a function that a query may call.
 type Function struct {
 	*lang.Function
 	Contract string
@@ -118,7 +118,7 @@ func (c *Contracts) Find(contract, name string) (Function, error) {
 		names = append(names, contract)
 	}
 	var found *vm.Contract
-	if at := placeOf(contract, names); at >= 0 {
+	if at := indexFold(contract, names); at >= 0 {
 		if found, err = c.runtime.Find(c.view, names[at]); err != nil {
 			return Function{}, err
 		}
@@ -132,7 +132,7 @@ func (c *Contracts) Find(contract, name string) (Function, error) {
 	for _, f := range found.Functions {
 		names = append(names, f.Name)
 	}
-	at := placeOf(name, names)
+	at := indexFold(name, names)
 	if at < 0 || found.Functions[at].Private {
 		return Function{}, &Refusal{fmt.Sprintf("contract %s has no function %s that others may call", found.Name, name), list}
 	}
@@ -145,8 +145,8 @@ func (c *Contracts) Find(contract, name string) (Function, error) {
 	return f, err
 }
 
-// placeOf returns the place of a name, or else of one that differs in its capitals, or -1.
-func placeOf(name string, names []string) int {
+// indexFold returns the position of a name, or else of one that differs in its capitals, or -1.
+func indexFold(name string, names []string) int {
 	if at := slices.Index(names, name); at >= 0 {
 		return at
 	}
@@ -162,7 +162,7 @@ func (f Function) refuseWriting() error {
 }
 
 // Call calls the function with encoded arguments, and subtracts its steps from leftSteps. The error wraps
-// edit.ErrRefused if the function refuses, and is a *Refusal if it turns out to write.
+// edit.ErrRefused if the function refuses, and is a *CallError if it turns out to write.
 func (f Function) Call(args [][]byte, leftSteps *int64) ([]byte, error) {
 	c := f.in
 	if err := c.ctx.Err(); err != nil {

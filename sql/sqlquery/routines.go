@@ -20,30 +20,30 @@ func (s *Session) Routine(contract, name, revision string) (dialect.Routine, err
 	}
 	f, err := contracts.Find(contract, name)
 	if err != nil {
-		return dialect.Routine{}, hinted(err)
+		return dialect.Routine{}, callErrorWithHint(err)
 	}
 
-	out := dialect.Routine{Number: len(s.routines), Result: KindOf(typeCalled(f.Returns))}
+	out := dialect.Routine{Number: len(s.routines), Result: KindOf(typeByName(f.Returns))}
 	if out.Result == dialect.Integer {
 		out.Result = dialect.Number // those of contracts have any length
 	}
 	for _, p := range f.Parameters {
-		out.Parameters = append(out.Parameters, KindOf(typeCalled(p.Type)))
+		out.Parameters = append(out.Parameters, KindOf(typeByName(p.Type)))
 	}
 	s.routines = append(s.routines, f)
 	return out, nil
 }
 
-// hinted turns a refusal to call a function into an error about the statement.
-func hinted(err error) error {
+// callErrorWithHint turns a refusal to call a function into an error about the statement.
+func callErrorWithHint(err error) error {
 	if refusal := new(Refusal); errors.As(err, &refusal) {
 		return &dialect.Error{Detail: refusal.Words, Help: refusal.Help}
 	}
 	return err
 }
 
-// typeCalled returns the type that a contract names, and any if it names none.
-func typeCalled(name string) value.Type {
+// typeByName returns the type that a contract names, and any if it names none.
+func typeByName(name string) value.Type {
 	if typ, err := value.ParseType(name); err == nil {
 		return typ
 	}
@@ -55,14 +55,14 @@ func (s *Session) callRoutine(to sqlite3.Context, args ...sqlite3.Value) {
 	f := s.routines[args[0].Int()]
 	values := make([][]byte, len(f.Parameters))
 	for i, p := range f.Parameters {
-		values[i] = argumentOf(args[2+2*i], dialect.Kind(args[1+2*i].Int()), typeCalled(p.Type))
+		values[i] = argumentOf(args[2+2*i], dialect.Kind(args[1+2*i].Int()), typeByName(p.Type))
 	}
 
 	answer, err := f.Call(values, &s.leftSteps)
 	if errors.Is(err, ErrBudget) {
 		err = fmt.Errorf("%w: the functions of contracts take more than %d steps", ErrLimit, s.steps)
 	}
-	if e := new(dialect.Error); errors.As(hinted(err), &e) {
+	if e := new(dialect.Error); errors.As(callErrorWithHint(err), &e) {
 		err = s.query.ErrorAt(0, e.Help, "%s", e.Detail)
 	}
 	if err != nil {
@@ -78,7 +78,7 @@ func (s *Session) callRoutine(to sqlite3.Context, args ...sqlite3.Value) {
 		as.kind = dialect.Bytes
 	default:
 	}
-	as.give(to, answer, new([]byte))
+	as.setResult(to, answer, new([]byte))
 }
 
 // argumentOf encodes a value for a parameter of a type. A value that cannot be converted is left for the
@@ -108,8 +108,8 @@ func argumentOf(v sqlite3.Value, kind dialect.Kind, typ value.Type) []byte {
 	return enc
 }
 
-// routineNames gives the rows of aergo_functions.
-func (s *Session) routineNames(arguments []string, yield func(...any) error) error {
+// routineRows gives the rows of aergo_functions.
+func (s *Session) routineRows(arguments []string, yield func(...any) error) error {
 	contracts, err := At(s.ctx, s.reader, s.revision(arguments[0]))
 	if err != nil {
 		return err

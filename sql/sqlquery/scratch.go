@@ -7,17 +7,17 @@ import (
 	"github.com/ncruces/go-sqlite3/vfs"
 )
 
-// scratch is where SQLite puts what it sorts and groups: files that are in memory and have no names. It is a
-// vfs.VFS.
+// scratchVFS is where SQLite puts what it sorts and groups: files that are in memory and have no names. It is
+// a vfs.VFS.
 //
 // SQLite sorts many small pieces, which fit a processor's cache, faster than one large one. It does so only
 // if it may write them to files.
-type scratch struct{ leftBytes int64 }
+type scratchVFS struct{ leftBytes int64 }
 
 const scratchPieceBytes = 64 << 10
 
 // Open implements vfs.VFS. Only files without a name are there.
-func (s *scratch) Open(name string, flags vfs.OpenFlag) (vfs.File, vfs.OpenFlag, error) {
+func (s *scratchVFS) Open(name string, flags vfs.OpenFlag) (vfs.File, vfs.OpenFlag, error) {
 	if name != "" {
 		return nil, flags, sqlite3.CANTOPEN
 	}
@@ -25,17 +25,17 @@ func (s *scratch) Open(name string, flags vfs.OpenFlag) (vfs.File, vfs.OpenFlag,
 }
 
 // Delete implements vfs.VFS.
-func (s *scratch) Delete(string, bool) error { return sqlite3.IOERR_DELETE_NOENT }
+func (s *scratchVFS) Delete(string, bool) error { return sqlite3.IOERR_DELETE_NOENT }
 
 // Access implements vfs.VFS.
-func (s *scratch) Access(string, vfs.AccessFlag) (bool, error) { return false, nil }
+func (s *scratchVFS) Access(string, vfs.AccessFlag) (bool, error) { return false, nil }
 
 // FullPathname implements vfs.VFS.
-func (s *scratch) FullPathname(name string) (string, error) { return name, nil }
+func (s *scratchVFS) FullPathname(name string) (string, error) { return name, nil }
 
 // scratchFile is a file of SQLite's. Nobody else can open it, so that there is nothing to lock.
 type scratchFile struct {
-	from   *scratch
+	from   *scratchVFS
 	pieces [][]byte
 	size   int64
 }

@@ -50,7 +50,7 @@ func (c *rowsCursor) search(p *plan, args []sqlite3.Value) error {
 	}
 
 	s := c.table.session
-	all, ok, err := c.rest(int(s.memoryBytes))
+	all, ok, err := c.readRemaining(int(s.memoryBytes))
 	if err != nil {
 		return err
 	}
@@ -60,7 +60,7 @@ func (c *rowsCursor) search(p *plan, args []sqlite3.Value) error {
 	for row := range all.Len() {
 		c.order = append(c.order, int32(row))
 	}
-	return c.show(all)
+	return c.startBatch(all)
 }
 
 // isNullIn returns a function that says whether the value of a term is NULL in a search.
@@ -68,9 +68,9 @@ func isNullIn(args []sqlite3.Value) func(term) bool {
 	return func(k term) bool { return !k.isGiven() && !k.isList && args[k.argument].Type() == sqlite3.NULL }
 }
 
-// rest returns the reader's remaining rows, or their groups if the table returns groups, and false if they
-// exceed maxBytes.
-func (c *rowsCursor) rest(maxBytes int) (*columnar.Batch, bool, error) {
+// readRemaining returns the reader's remaining rows, or their groups if the table returns groups, and false
+// if they exceed maxBytes.
+func (c *rowsCursor) readRemaining(maxBytes int) (*columnar.Batch, bool, error) {
 	if p := c.plan; p.measures != nil {
 		all, err := c.reader.Summary(p.kept, p.measures, maxBytes)
 		return all, true, err
@@ -82,14 +82,14 @@ func (c *rowsCursor) rest(maxBytes int) (*columnar.Batch, bool, error) {
 func (c *rowsCursor) start(filters []term, args []sqlite3.Value) error {
 	p := c.plan
 	var where []columnar.Condition
-	var known []term // the terms of these conditions; their arguments are their places there
+	var known []term // the terms of these conditions; their arguments are their positions there
 	for _, k := range filters {
 		condition, ok, err := k.condition(&c.table.columns[k.column], args)
 		if err != nil {
 			return err
 		}
 		if ok {
-			condition.Column, k.argument = p.places[k.column], len(where)
+			condition.Column, k.argument = p.positions[k.column], len(where)
 			where, known = append(where, condition), append(known, k)
 		}
 	}
@@ -170,7 +170,7 @@ func (c *rowsCursor) searchIndex(terms []term, where []columnar.Condition) (tupl
 	if p.index == nil || p.isUnindexed {
 		return nil, false, nil
 	}
-	terms, _ = leading(terms, t.placesOf(p.index.Columns))
+	terms, _ = prefixTerms(terms, t.columnIndexes(p.index.Columns))
 	if terms == nil {
 		return nil, false, nil
 	}

@@ -50,12 +50,12 @@ type Session struct {
 	modules   map[string]*rowsTable     // by the names that SQLite knows them by
 	histories map[string]*dialect.Table // those that SQLite knows
 
-	wide    bool            // integers may have more than 64 bits
-	words   map[string]bool // names in the script, in lower case
-	misfits map[string]bool // tables with such, or with other values that do not fit their columns
-	odd     []*oddColumn    // columns with exceptions
-	again   bool            // an attempt has found out one of these
-	failed  error           // of ours, below SQLite
+	wide    bool               // integers may have more than 64 bits
+	words   map[string]bool    // names in the script, in lower case
+	misfits map[string]bool    // tables with such, or with other values that do not fit their columns
+	odd     []*exceptionColumn // columns with exceptions
+	again   bool               // an attempt has found out one of these
+	failed  error              // of ours, below SQLite
 
 	indexes  index.Finder
 	rowByRow map[string]bool // tables whose rows the statement at hand cannot have added up
@@ -111,7 +111,7 @@ func (s *Session) open() error {
 		return nil
 	}
 	s.files = fmt.Sprintf("query-%p", s)
-	vfs.Register(s.files, &scratch{leftBytes: s.memoryBytes})
+	vfs.Register(s.files, &scratchVFS{leftBytes: s.memoryBytes})
 	conn, err := sqlite3.OpenContext(sqlite3.WithMaxMemory(s.ctx, s.memoryBytes), "file:query?mode=memory&vfs="+s.files)
 	if err != nil {
 		return err
@@ -175,8 +175,9 @@ func (s *Session) fail(err error) error {
 	return err
 }
 
-// misfit ends an attempt, and makes the next one derive the types of a table's columns from their values.
-func (s *Session) misfit(what string) error {
+// retryWithInferredTypes ends an attempt, and makes the next one derive the types of a table's columns from
+// their values.
+func (s *Session) retryWithInferredTypes(what string) error {
 	s.again, s.wide, s.misfits[what] = true, true, true
 	clear(s.tables)
 	return errAgain
@@ -186,18 +187,18 @@ func (s *Session) misfit(what string) error {
 func (s *Session) Table(name, revision string, each bool) (*dialect.Table, error) {
 	ref := tableRef{name, s.revision(revision), each}
 	if t := s.tables[ref]; t != nil {
-		return t.described(), nil
+		return t.describe(), nil
 	}
 	t, err := s.newTable(ref)
 	if errors.Is(err, query.ErrNoTable) {
-		return s.viewInstead(ref, err)
+		return s.fallBackToView(ref, err)
 	}
 	if err != nil {
 		return nil, err
 	}
 	t.module = "t" + strconv.Itoa(len(s.modules))
 	s.tables[ref], s.modules[t.module] = t, t
-	return t.described(), s.declare(t)
+	return t.describe(), s.declare(t)
 }
 
 // declare makes a table known to SQLite, instead of one that had its name.
@@ -220,7 +221,7 @@ func (s *Session) Function(name string) (*dialect.Table, error) {
 		if h.name != name {
 			continue
 		}
-		connect := func(db *sqlite3.Conn, _, _, _ string, _ ...string) (*history, error) {
+		connect := func(db *sqlite3.Conn, _, _, _ string, _ ...string) (*historyTable, error) {
 			return h, db.DeclareVTab(h.declaration())
 		}
 		if err := sqlite3.CreateModule(s.conn, name, nil, connect); err != nil { //nolint:staticcheck // likewise

@@ -12,7 +12,7 @@ import (
 	"aergo/table/value"
 )
 
-// Source is what queries need from a repository. Revisions are written as for the door; the empty one
+// Source is what queries need from a repository. Revisions are written as in package repo; the empty one
 // includes pending changes.
 type Source interface {
 	Reader() *query.Reader

@@ -13,7 +13,7 @@ import (
 // registerStatistics gives SQLite the median, and the measures of how numbers spread.
 func (s *Session) registerStatistics() error {
 	err := s.conn.CreateWindowFunction("num_median", 1, pure, func() sqlite3.AggregateFunction { return &median{session: s} })
-	for name, kind := range map[string]spread{
+	for name, kind := range map[string]variance{
 		"num_var_pop": {}, "num_var_samp": {isSample: true}, "num_stddev_pop": {isRoot: true}, "num_stddev_samp": {isSample: true, isRoot: true},
 	} {
 		err = errors.Join(err, s.conn.CreateWindowFunction(name, 1, pure, func() sqlite3.AggregateFunction { return new(kind) }))
@@ -21,9 +21,9 @@ func (s *Session) registerStatistics() error {
 	return err
 }
 
-// spread is a variance, or its root. Its sums are exact, so nothing is lost where numbers are large and near
-// each other.
-type spread struct {
+// variance is a variance, or its root. Its sums are exact, so nothing is lost where numbers are large and
+// near each other.
+type variance struct {
 	isSample, isRoot bool
 
 	count        int64
@@ -31,21 +31,21 @@ type spread struct {
 }
 
 // Step implements sqlite3.AggregateFunction.
-func (v *spread) Step(to sqlite3.Context, args ...sqlite3.Value) {
+func (v *variance) Step(to sqlite3.Context, args ...sqlite3.Value) {
 	if n, ok := operandIn(to, args[0]); ok {
 		v.count, v.sum, v.squares = v.count+1, v.sum.Add(n), v.squares.Add(n.Mul(n))
 	}
 }
 
 // Inverse implements sqlite3.WindowFunction.
-func (v *spread) Inverse(to sqlite3.Context, args ...sqlite3.Value) {
+func (v *variance) Inverse(to sqlite3.Context, args ...sqlite3.Value) {
 	if n, ok := operandIn(to, args[0]); ok {
 		v.count, v.sum, v.squares = v.count-1, v.sum.Sub(n), v.squares.Sub(n.Mul(n))
 	}
 }
 
 // Value implements sqlite3.AggregateFunction.
-func (v *spread) Value(to sqlite3.Context) {
+func (v *variance) Value(to sqlite3.Context) {
 	free := v.count
 	if v.isSample {
 		free--
@@ -57,9 +57,9 @@ func (v *spread) Value(to sqlite3.Context) {
 	count := decimal.Int(v.count)
 	above, below := count.Mul(v.squares).Sub(v.sum.Mul(v.sum)), count.Mul(decimal.Int(free))
 	if v.isRoot {
-		give(to, rootOfQuotient(above, below, v.sum.Scale()), nil)
+		setNumberResult(to, rootOfQuotient(above, below, v.sum.Scale()), nil)
 	} else {
-		give(to, above.Quo(below), nil)
+		setNumberResult(to, above.Quo(below), nil)
 	}
 }
 
@@ -96,8 +96,8 @@ type median struct {
 // numberBytes is about what a number takes beside its digits.
 const numberBytes = 32
 
-// hold counts the memory of a number that comes or goes.
-func (m *median) hold(v sqlite3.Value, sign int64) {
+// chargeMemory counts the memory of a number that comes or goes.
+func (m *median) chargeMemory(v sqlite3.Value, sign int64) {
 	size := int64(numberBytes)
 	if v.Type() == sqlite3.TEXT {
 		size += int64(len(v.RawText()) / 2)
@@ -112,7 +112,7 @@ func (m *median) Step(to sqlite3.Context, args ...sqlite3.Value) {
 	if !ok {
 		return
 	}
-	if m.hold(args[0], 1); m.session.medianBytes > m.session.memoryBytes {
+	if m.chargeMemory(args[0], 1); m.session.medianBytes > m.session.memoryBytes {
 		to.ResultError(m.session.fail(m.session.errTooMuchToSort()))
 		return
 	}
@@ -133,7 +133,7 @@ func (m *median) Inverse(to sqlite3.Context, args ...sqlite3.Value) {
 	m.sort()
 	if at, found := slices.BinarySearchFunc(m.numbers, n, compareNumbers); found {
 		m.numbers = slices.Delete(m.numbers, at, at+1)
-		m.hold(args[0], -1)
+		m.chargeMemory(args[0], -1)
 	}
 }
 
@@ -158,9 +158,9 @@ func (m *median) Value(to sqlite3.Context) {
 	m.sort()
 	switch half := len(m.numbers) / 2; {
 	case len(m.numbers)%2 == 1:
-		give(to, m.numbers[half], nil)
+		setNumberResult(to, m.numbers[half], nil)
 	case half > 0:
-		give(to, m.numbers[half-1].Add(m.numbers[half]).Quo(decimal.Int(2)), nil)
+		setNumberResult(to, m.numbers[half-1].Add(m.numbers[half]).Quo(decimal.Int(2)), nil)
 	}
 }
 

@@ -41,7 +41,7 @@ func (s *Session) viewsAt(revision string) (all []storedView, err error) {
 			return nil, err
 		}
 		enc, _ := table.Lookup(rows.Data(), ViewField)
-		if enc, err = s.whole(enc); err != nil {
+		if enc, err = s.loadLongValue(enc); err != nil {
 			return nil, err
 		}
 		if text, _ := value.AsText(enc); len(text) > 0 && len(name) == 1 && name[0].Type() == key.TypeText {
@@ -70,8 +70,9 @@ func (s *Session) ViewName(name string) (string, error) {
 	return v.name, err
 }
 
-// viewInstead returns the view that has the name of a table which is missing, and else the error about that.
-func (s *Session) viewInstead(ref tableRef, missing error) (*dialect.Table, error) {
+// fallBackToView returns the view that has the name of a table which is missing, and else the error about
+// that.
+func (s *Session) fallBackToView(ref tableRef, missing error) (*dialect.Table, error) {
 	v, err := s.viewAt(ref.name, ref.revision)
 	switch {
 	case err != nil:
@@ -86,8 +87,8 @@ func (s *Session) viewInstead(ref tableRef, missing error) (*dialect.Table, erro
 	return &dialect.Table{Name: v.name, View: v.definition, Takes: ref.each}, nil
 }
 
-// viewNames gives the rows of aergo_views.
-func (s *Session) viewNames(arguments []string, yield func(...any) error) error {
+// viewRows gives the rows of aergo_views.
+func (s *Session) viewRows(arguments []string, yield func(...any) error) error {
 	all, err := s.viewsAt(s.revision(arguments[0]))
 	for _, v := range all {
 		if err := yield(v.name, v.definition); err != nil {
@@ -97,8 +98,8 @@ func (s *Session) viewNames(arguments []string, yield func(...any) error) error 
 	return err
 }
 
-// viewColumns gives the rows that aergo_columns has for views. One whose query fails has none.
-func (s *Session) viewColumns(revision string, yield func(...any) error) error {
+// viewColumnRows gives the rows that aergo_columns has for views. One whose query fails has none.
+func (s *Session) viewColumnRows(revision string, yield func(...any) error) error {
 	all, err := s.viewsAt(revision)
 	if err != nil {
 		return err

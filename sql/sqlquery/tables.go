@@ -85,7 +85,7 @@ func (s *Session) newTable(ref tableRef) (*rowsTable, error) {
 	return t, err
 }
 
-// keysAmong returns the places of the columns that are parts of the key.
+// keysAmong returns the positions of the columns that are parts of the key.
 func keysAmong(columns []column) (keys []int) {
 	for i, c := range columns {
 		if c.key >= 0 {
@@ -120,7 +120,7 @@ func FindTable(ctx context.Context, source Source, name, revision string) (strin
 // firstInteger is above all encoded texts and below all encoded integers (see package key).
 const firstInteger = 0x03
 
-// isMentioned says whether a script has all parts of a column's name.
+// isMentioned reports whether a script has all parts of a column's name.
 func (s *Session) isMentioned(name string) bool {
 	for part := range strings.SplitSeq(strings.ToLower(name), ".") {
 		if !s.words[part] && !s.words[strings.ToLower(name)] {
@@ -130,7 +130,7 @@ func (s *Session) isMentioned(name string) bool {
 	return true
 }
 
-func (t *rowsTable) described() *dialect.Table {
+func (t *rowsTable) describe() *dialect.Table {
 	out := &dialect.Table{Name: t.module, Takes: t.ref.each, Part: t.part, Rows: t.count}
 	for _, c := range t.columns {
 		if c.key >= 0 {
@@ -141,7 +141,8 @@ func (t *rowsTable) described() *dialect.Table {
 	return out
 }
 
-// declaration is the table as SQLite is told of it. Its key tells rows apart, as a rowid would.
+// declaration returns the statement that declares the table to SQLite. Its key tells rows apart, as a rowid
+// would.
 func (t *rowsTable) declaration() string {
 	var columns, keys []string
 	for i, c := range t.columns {
@@ -165,12 +166,12 @@ func (t *rowsTable) declaration() string {
 	return "CREATE TABLE x (" + strings.Join(columns, ", ") + ", " + lexer.Quote(revision) + " HIDDEN, " + lexer.Quote(dialect.KeyColumn) + " HIDDEN, PRIMARY KEY (" + strings.Join(keys, ", ") + ")) WITHOUT ROWID"
 }
 
-// isKeyed says whether rows are sorted by this part of the key as SQLite sorts it.
+// isKeyed reports whether rows are sorted by this part of the key as SQLite sorts it.
 func (c *column) isKeyed() bool {
 	return c.kind == dialect.Integer || c.kind == dialect.Text || c.kind == dialect.Bytes || c.typ.IsDate() && c.kind != dialect.TimestampZ
 }
 
-// isSorted says whether rows come in an order that is asked for, read forwards or backwards, if the first
+// isSorted reports whether rows come in an order that is asked for, read forwards or backwards, if the first
 // parts of the key are fixed.
 func (t *rowsTable) isSorted(by []sqlite3.IndexOrderBy, fixed int) bool {
 	part := 0

@@ -30,40 +30,42 @@ func QueryView(ctx context.Context, source Source, view View, req Request, fn fu
 	if len(script) != 1 {
 		return dialect.ErrorAt(req.SQL, 0, "send a single SELECT", "there are %d statements", len(script))
 	}
-	return within(ctx, limitsOf(view.MemoryBytes), viewed{Resolving(source, view.Resolve, view.Resolve), view}, req, fn)
+	return queryWithLimits(ctx, limitsOf(view.MemoryBytes), viewSource{Resolving(source, view.Resolve, view.Resolve), view}, req, fn)
 }
 
-// viewed is a source that lists only the branches and tags of a view.
-type viewed struct {
+// viewSource is a source that lists only the branches and tags of a view.
+type viewSource struct {
 	Source
 	view View
 }
 
 // Branches implements Source.
-func (v viewed) Branches(context.Context) ([]ref.Branch, ref.Name, error) {
+func (v viewSource) Branches(context.Context) ([]ref.Branch, ref.Name, error) {
 	return v.view.Branches, v.view.Current, nil
 }
 
 // Tags implements Source.
-func (v viewed) Tags(context.Context) ([]ref.Tag, error) { return v.view.Tags, nil }
+func (v viewSource) Tags(context.Context) ([]ref.Tag, error) { return v.view.Tags, nil }
 
 // Resolver translates a revision that a query names into the one to read, or refuses it.
 type Resolver func(ctx context.Context, rev string) (string, error)
 
-// Resolving returns a source that passes each revision through a resolver: through state where rows are read,
-// which may include pending changes, and through block where history is read.
-func Resolving(source Source, block, state Resolver) Source { return resolving{source, block, state} }
+// WithResolver returns a source that passes each revision through a resolver: through state where rows are
+// read, which may include pending changes, and through block where history is read.
+func Resolving(source Source, block, state Resolver) Source {
+	return resolvedSource{source, block, state}
+}
 
-type resolving struct {
+type resolvedSource struct {
 	Source
 	block, state Resolver
 }
 
 // Reader implements Source.
-func (v resolving) Reader() *query.Reader { return v.Source.Reader().Resolving(v.state) }
+func (v resolvedSource) Reader() *query.Reader { return v.Source.Reader().Resolving(v.state) }
 
 // Tables implements Source.
-func (v resolving) Tables(ctx context.Context, at string) ([]query.Table, error) {
+func (v resolvedSource) Tables(ctx context.Context, at string) ([]query.Table, error) {
 	at, err := v.state(ctx, at)
 	if err != nil {
 		return nil, err
@@ -72,7 +74,7 @@ func (v resolving) Tables(ctx context.Context, at string) ([]query.Table, error)
 }
 
 // Log implements Source.
-func (v resolving) Log(ctx context.Context, rev string, limit int, fn func(query.Block) error) error {
+func (v resolvedSource) Log(ctx context.Context, rev string, limit int, fn func(query.Block) error) error {
 	rev, err := v.block(ctx, rev)
 	if err != nil {
 		return err
@@ -81,7 +83,7 @@ func (v resolving) Log(ctx context.Context, rev string, limit int, fn func(query
 }
 
 // Diff implements Source.
-func (v resolving) Diff(ctx context.Context, from, to, tableName string, fn func(query.Difference) error) error {
+func (v resolvedSource) Diff(ctx context.Context, from, to, tableName string, fn func(query.Difference) error) error {
 	from, err := v.block(ctx, from)
 	if err != nil {
 		return err
@@ -93,7 +95,7 @@ func (v resolving) Diff(ctx context.Context, from, to, tableName string, fn func
 }
 
 // History implements Source.
-func (v resolving) History(ctx context.Context, tableName, key, at string, fn func(query.Change) error) error {
+func (v resolvedSource) History(ctx context.Context, tableName, key, at string, fn func(query.Change) error) error {
 	at, err := v.block(ctx, at)
 	if err != nil {
 		return err
@@ -102,7 +104,7 @@ func (v resolving) History(ctx context.Context, tableName, key, at string, fn fu
 }
 
 // Blame implements Source.
-func (v resolving) Blame(ctx context.Context, tableName, key, at string) ([]query.Blamed, error) {
+func (v resolvedSource) Blame(ctx context.Context, tableName, key, at string) ([]query.Blamed, error) {
 	at, err := v.block(ctx, at)
 	if err != nil {
 		return nil, err
@@ -111,7 +113,7 @@ func (v resolving) Blame(ctx context.Context, tableName, key, at string) ([]quer
 }
 
 // Excluded implements Source.
-func (v resolving) Excluded(ctx context.Context, rev string, fn func(exchange.Exclusion) error) error {
+func (v resolvedSource) Excluded(ctx context.Context, rev string, fn func(exchange.Exclusion) error) error {
 	rev, err := v.block(ctx, rev)
 	if err != nil {
 		return err

@@ -19,16 +19,16 @@ const patternHelp = `write fox* "red fox" OR wolf, and AND NOT text MATCH '...' 
 // registerWords gives SQLite the functions that look for words.
 func (s *Session) registerWords() error {
 	return errors.Join(
-		s.conn.CreateFunction("matches", -1, pure, s.ranking(func(to sqlite3.Context, rank float64) { to.ResultBool(rank > 0) })),
-		s.conn.CreateFunction("match_rank", -1, pure, s.ranking(func(to sqlite3.Context, rank float64) {
+		s.conn.CreateFunction("matches", -1, pure, s.rankFunction(func(to sqlite3.Context, rank float64) { to.ResultBool(rank > 0) })),
+		s.conn.CreateFunction("match_rank", -1, pure, s.rankFunction(func(to sqlite3.Context, rank float64) {
 			to.ResultFloat(math.Ceil(rank*1e6) / 1e6)
 		})),
 	)
 }
 
-// ranking makes a function of texts and a pattern, which gives what answer makes of their rank. NULL has no
-// words.
-func (s *Session) ranking(answer func(to sqlite3.Context, rank float64)) sqlite3.ScalarFunction {
+// rankFunction makes a function of texts and a pattern, which gives what answer makes of their rank. NULL has
+// no words.
+func (s *Session) rankFunction(answer func(to sqlite3.Context, rank float64)) sqlite3.ScalarFunction {
 	var written string
 	var pattern *fulltext.Pattern
 	var texts [][]byte

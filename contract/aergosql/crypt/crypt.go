@@ -1,7 +1,7 @@
-// Package crypt has the hashes and signatures of AERGOSQL. What each function answers is part of what blocks
-// mean, and fixed for ever. Keys and signatures of a wrong form count as bad signatures, not as errors.
+// Package crypt implements the hash and signature functions of AERGOSQL. It is frozen, because blocks depend
+// on its results. A malformed key or signature counts as an invalid signature, not as an error.
 //
-// The package refuses to sign, and to know who owns a key.
+// The package only verifies: it does not sign, and does not know who owns a key.
 package crypt
 
 import (

@@ -1,12 +1,12 @@
-// Package include makes one source of a contract and the files that it names by INCLUDE 'file.sql';. The text
-// of each file stands in place of that line, between two comments, so that what is stored needs no file and
-// can be set again:
+// Package include expands the INCLUDE 'file.sql'; lines of a contract. Each line is replaced by the text of
+// its file between two marker comments, so that the stored source is self-contained and can be deployed again
+// as it is:
 //
 //	-- INCLUDE 'safe.sql' begins
 //	...
 //	-- INCLUDE 'safe.sql' ends
 //
-// The package refuses to open files itself, and to know what a source says besides.
+// The caller supplies the contents of the files. The package does not check the rest of the source.
 package include
 
 import (
@@ -50,7 +50,7 @@ type expansion struct {
 func (e *expansion) add(text string) error {
 	all, err := syntax.Inclusions(text)
 	if err != nil {
-		return e.wrong(err)
+		return e.wrapError(err)
 	}
 
 	from := 0
@@ -60,7 +60,7 @@ func (e *expansion) add(text string) error {
 		if err := e.include(in.File); errors.As(err, new(*Error)) {
 			return err
 		} else if err != nil {
-			return e.wrong(lang.ErrorAt(text, in.From, "a path leads from the folder of the file that it stands in", "%s", err))
+			return e.wrapError(lang.ErrorAt(text, in.From, "a path leads from the folder of the file that it stands in", "%s", err))
 		}
 	}
 	e.out.WriteString(text[from:])
@@ -93,7 +93,7 @@ func (e *expansion) include(name string) error {
 	e.out.WriteString(syntax.IncludeMark + file + begins + "\n")
 	e.open, e.done = append(e.open, file), append(e.done, file)
 	if err := syntax.CheckTokens(string(text)); err != nil { // a text or a comment without an end would go on in the next file
-		return e.wrong(err)
+		return e.wrapError(err)
 	}
 	if err := e.add(strings.TrimSuffix(string(text), "\n")); err != nil {
 		return err
@@ -103,8 +103,8 @@ func (e *expansion) include(name string) error {
 	return nil
 }
 
-// wrong names the innermost file in an error about it.
-func (e *expansion) wrong(err error) error {
+// wrapError names the innermost file in an error about it.
+func (e *expansion) wrapError(err error) error {
 	out := &Error{}
 	if len(e.open) > 1 {
 		out.File = e.open[len(e.open)-1]

@@ -24,7 +24,7 @@ func (s Source) Locate(line int) (file string, within int) {
 	return Locate(s.Text, line)
 }
 
-// Place says for people where a line of the text comes from: "line 3", or "safe.sql, line 3".
+// DescribeLine says for people where a line of the text comes from: "line 3", or "safe.sql, line 3".
 func (s Source) Place(line int) string {
 	file, within := s.Locate(line)
 	if file == "" {
@@ -42,25 +42,25 @@ func (s Source) Explain(err error) error {
 	if !found || notNumber != nil {
 		return err
 	}
-	return reworded{err, before + s.Place(line) + ", column " + after}
+	return locatedError{err, before + s.Place(line) + ", column " + after}
 }
 
-type reworded struct {
+type locatedError struct {
 	error
 	words string
 }
 
-func (e reworded) Error() string { return e.words }
-func (e reworded) Unwrap() error { return e.error }
+func (e locatedError) Error() string { return e.words }
+func (e locatedError) Unwrap() error { return e.error }
 
 // Locate returns in which included file a line of an expanded source stands, and which line of it that is.
 // The file is empty for the source's own lines.
 func Locate(source string, line int) (file string, within int) {
-	type place struct {
+	type pos struct {
 		file string
 		line int
 	}
-	open := []place{{}}
+	open := []pos{{}}
 	for text := range strings.Lines(source) {
 		rest, isMark := strings.CutPrefix(strings.TrimSpace(text), syntax.IncludeMark)
 		if isMark && len(open) > 1 && rest == open[len(open)-1].file+ends {
@@ -72,7 +72,7 @@ func Locate(source string, line int) (file string, within int) {
 			break
 		}
 		if name, ok := strings.CutSuffix(rest, begins); isMark && ok {
-			open = append(open, place{file: name})
+			open = append(open, pos{file: name})
 		}
 	}
 

@@ -7,44 +7,45 @@ import (
 	"aergo/contract/lang"
 )
 
-// kinds tells of which kind the values in a function are, where that is the same in every run.
-type kinds struct {
+// kindInferrer infers the kinds of a function's values, where these are the same in every run.
+type kindInferrer struct {
 	*warner
 	variables []lang.Kind // by slot; Null for one that nothing has set yet
 	isSigned  []bool      // by slot: it is computed from signed_at()
 	at        int         // where the statement begins that is looked at
 }
 
-// comparisons warns of values that can never be compared, and of the caller's clock in place of the block's.
-func (w *warner) comparisons(f *syntax.Function) {
-	k := &kinds{warner: w, variables: make([]lang.Kind, len(f.Variables)), isSigned: make([]bool, len(f.Variables))}
+// checkComparisons warns of values that can never be compared, and of the caller's clock in place of the
+// block's.
+func (w *warner) checkComparisons(f *syntax.Function) {
+	k := &kindInferrer{warner: w, variables: make([]lang.Kind, len(f.Variables)), isSigned: make([]bool, len(f.Variables))}
 	for i, p := range f.Head.Parameters {
 		k.variables[i], _ = syntax.KindOf(p.Type)
 	}
 	for range 2 { // in a loop, a variable may be read above where it is set
-		syntax.EachStatement(f.Body, k.note)
+		syntax.EachStatement(f.Body, k.noteStatement)
 	}
 
 	syntax.EachStatement(f.Body, func(s syntax.Statement) {
 		k.at = s.Begins().Offset
-		eachExpression(s, k.check)
+		eachExpression(s, k.checkComparison)
 		if r, ok := s.(*syntax.Return); ok && r.X != nil {
-			if wanted, _ := syntax.KindOf(f.Head.Returns); differ(wanted, k.of(r.X, nil)) {
-				k.warn("kinds", k.at, "", "%s declares %s as its answer, and this is %s", f.Head.Name, wanted, k.of(r.X, nil))
+			if wanted, _ := syntax.KindOf(f.Head.Returns); kindsDiffer(wanted, k.kindOf(r.X, nil)) {
+				k.warn("kinds", k.at, "", "%s declares %s as its answer, and this is %s", f.Head.Name, wanted, k.kindOf(r.X, nil))
 			}
 		}
 	})
 }
 
-// note takes into account what a statement sets.
-func (k *kinds) note(s syntax.Statement) {
+// noteStatement takes into account what a statement sets.
+func (k *kindInferrer) noteStatement(s syntax.Statement) {
 	switch s := s.(type) {
 	case *syntax.Let:
 		if s.Call != nil {
-			k.set(s.Slot, k.answerOf(s.Call))
+			k.set(s.Slot, k.kindOfCall(s.Call))
 			return
 		}
-		k.set(s.Slot, k.of(s.X, nil))
+		k.set(s.Slot, k.kindOf(s.X, nil))
 		k.isSigned[s.Slot] = k.isSigned[s.Slot] || k.isClock(s.X)
 	case *syntax.ForValues:
 		if s.Last != nil {
@@ -59,7 +60,7 @@ func (k *kinds) note(s syntax.Statement) {
 	}
 }
 
-func (k *kinds) set(slot int, kind lang.Kind) {
+func (k *kindInferrer) set(slot int, kind lang.Kind) {
 	switch had := k.variables[slot]; {
 	case had == lang.Null:
 		k.variables[slot] = kind
@@ -68,7 +69,7 @@ func (k *kinds) set(slot int, kind lang.Kind) {
 	}
 }
 
-func (k *kinds) answerOf(c *syntax.Call) lang.Kind {
+func (k *kindInferrer) kindOfCall(c *syntax.Call) lang.Kind {
 	if !c.IsOwn() {
 		return lang.Unknown
 	}
@@ -76,8 +77,8 @@ func (k *kinds) answerOf(c *syntax.Call) lang.Kind {
 	return kind
 }
 
-// check looks at an expression that may compare.
-func (k *kinds) check(x syntax.Expr, tables []syntax.Source) {
+// checkComparison looks at an expression that may compare.
+func (k *kindInferrer) checkComparison(x syntax.Expr, tables []syntax.Source) {
 	var a syntax.Expr
 	var others []syntax.Expr
 	switch x := x.(type) {
@@ -98,7 +99,7 @@ func (k *kinds) check(x syntax.Expr, tables []syntax.Source) {
 	}
 
 	for _, b := range others {
-		if one, other := k.of(a, tables), k.of(b, tables); differ(one, other) {
+		if one, other := k.kindOf(a, tables), k.kindOf(b, tables); kindsDiffer(one, other) {
 			k.warn("kinds", k.at, "write CAST(... AS type) around one of them", "%s is compared with %s, which refuses the call", one, other)
 		}
 		if k.Edition >= syntax.Second && (k.isClock(a) && !isBlockTime(b) || k.isClock(b) && !isBlockTime(a)) {
@@ -107,15 +108,15 @@ func (k *kinds) check(x syntax.Expr, tables []syntax.Source) {
 	}
 }
 
-// differ says whether two kinds are known, and not the same.
-func differ(a, b lang.Kind) bool {
+// kindsDiffer reports whether two kinds are known, and not the same.
+func kindsDiffer(a, b lang.Kind) bool {
 	isKnown := func(k lang.Kind) bool { return k != lang.Unknown && k != lang.Null }
 	return isKnown(a) && isKnown(b) && a != b
 }
 
-// isClock says whether an expression is computed from signed_at(), and not from its distance to the block's
-// time.
-func (k *kinds) isClock(x syntax.Expr) bool {
+// isClock reports whether an expression is computed from signed_at(), and not from its distance to the
+// block's time.
+func (k *kindInferrer) isClock(x syntax.Expr) bool {
 	return !isBlockTime(x) && contains(x, func(x syntax.Expr) bool {
 		v, isVariable := x.(*syntax.Variable)
 		return isVariable && k.isSigned[v.Slot] || isBuiltin(x, "signed_at")
@@ -137,22 +138,22 @@ func contains(x syntax.Expr, is func(syntax.Expr) bool) bool {
 	return found
 }
 
-// of returns the kind of an expression that stands beside tables.
-func (k *kinds) of(x syntax.Expr, tables []syntax.Source) lang.Kind {
+// kindOf returns the kind of an expression that stands beside tables.
+func (k *kindInferrer) kindOf(x syntax.Expr, tables []syntax.Source) lang.Kind {
 	switch x := x.(type) {
 	case *syntax.Literal:
 		return x.Value.Kind()
 	case *syntax.Variable:
 		return k.variables[x.Slot]
 	case *syntax.Column:
-		return k.ofColumn(x, tables)
+		return k.kindOfColumn(x, tables)
 	case *syntax.Unary:
 		if x.Op == "NOT" {
 			return lang.Bool
 		}
 		return lang.Number
 	case *syntax.Binary:
-		return k.ofBinary(x, tables)
+		return k.kindOfBinary(x, tables)
 	case *syntax.IsNull, *syntax.Between, *syntax.In, *syntax.Like, *syntax.Exists:
 		return lang.Bool
 	case *syntax.List:
@@ -163,28 +164,28 @@ func (k *kinds) of(x syntax.Expr, tables []syntax.Source) lang.Kind {
 	case *syntax.Builtin:
 		s, _ := syntax.SignatureOf(x.Name)
 		if s.Gives == lang.Unknown {
-			return k.of(x.Args[0], tables)
+			return k.kindOf(x.Args[0], tables)
 		}
 		return s.Gives
 	case *syntax.Aggregate:
 		if x.Name == "min" || x.Name == "max" {
-			return k.of(x.Arg, tables)
+			return k.kindOf(x.Arg, tables)
 		}
 		return lang.Number
 	case *syntax.Scalar:
 		if q := x.Query; q.Union == nil && q.Items[0].X != nil {
-			return k.of(q.Items[0].X, slices.Concat(tables, q.From))
+			return k.kindOf(q.Items[0].X, slices.Concat(tables, q.From))
 		}
 	}
 	return lang.Unknown
 }
 
-func (k *kinds) ofBinary(x *syntax.Binary, tables []syntax.Source) lang.Kind {
+func (k *kindInferrer) kindOfBinary(x *syntax.Binary, tables []syntax.Source) lang.Kind {
 	switch x.Op {
 	case "+", "-", "*", "/", "%":
 		return lang.Number
 	case "||":
-		kind := k.of(x.Y, tables)
+		kind := k.kindOf(x.Y, tables)
 		if kind == lang.Number || kind == lang.Bool {
 			return lang.Text
 		}
@@ -193,8 +194,8 @@ func (k *kinds) ofBinary(x *syntax.Binary, tables []syntax.Source) lang.Kind {
 	return lang.Bool
 }
 
-// ofColumn knows the columns of the tables that the program makes itself.
-func (k *kinds) ofColumn(c *syntax.Column, tables []syntax.Source) lang.Kind {
+// kindOfColumn knows the columns of the tables that the program makes itself.
+func (k *kindInferrer) kindOfColumn(c *syntax.Column, tables []syntax.Source) lang.Kind {
 	for _, s := range slices.Backward(tables) {
 		if c.Table != "" && c.Table != s.Alias {
 			continue

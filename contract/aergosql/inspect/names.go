@@ -1,7 +1,7 @@
-// Package inspect looks for mistakes in the tree of a contract without running it. What it says is for
-// people: no block depends on it, so it may find more from release to release.
+// Package inspect finds likely mistakes in a contract's syntax tree, without running it. Its findings are
+// advice for the author. No block depends on them, so a later release may report more.
 //
-// The package refuses to know rows, and other contracts.
+// It looks at one contract at a time, and reads no rows.
 package inspect
 
 import (
@@ -17,10 +17,10 @@ import (
 // there is none yet: of its columns nothing is said. The error is an *lang.Error, or that of table.
 func Names(p *syntax.Program, table func(name string) ([]string, error)) error {
 	for _, f := range p.Functions {
-		c := nameCheck{source: p.Source, edition: p.Edition, table: table, loops: map[string][]string{}}
+		c := nameChecker{source: p.Source, edition: p.Edition, table: table, loops: map[string][]string{}}
 		syntax.EachStatement(f.Body, func(s syntax.Statement) {
 			if c.err == nil {
-				c.statement(s)
+				c.checkStatement(s)
 			}
 		})
 		if c.err != nil {
@@ -30,8 +30,8 @@ func Names(p *syntax.Program, table func(name string) ([]string, error)) error {
 	return nil
 }
 
-// nameCheck looks for what the names in a function stand for.
-type nameCheck struct {
+// nameChecker looks for what the names in a function stand for.
+type nameChecker struct {
 	source  string
 	edition syntax.Edition
 	table   func(name string) ([]string, error)
@@ -40,14 +40,14 @@ type nameCheck struct {
 	err     error
 }
 
-func (c *nameCheck) fail(at int, help, format string, args ...any) {
+func (c *nameChecker) fail(at int, help, format string, args ...any) {
 	if c.err == nil {
 		c.err = lang.ErrorAt(c.source, at, help, format, args...)
 	}
 }
 
 // columns returns the columns of a table, nil if they are not known.
-func (c *nameCheck) columns(name string) []string {
+func (c *nameChecker) columns(name string) []string {
 	names, err := c.table(name)
 	if err != nil && c.err == nil {
 		c.err = err
@@ -55,8 +55,8 @@ func (c *nameCheck) columns(name string) []string {
 	return names
 }
 
-// has refuses names that are no columns of a table.
-func (c *nameCheck) has(name string, at int, wanted ...string) {
+// checkColumnsExist refuses names that are no columns of a table.
+func (c *nameChecker) checkColumnsExist(name string, at int, wanted ...string) {
 	columns := c.columns(name)
 	for _, w := range wanted {
 		if columns != nil && !slices.Contains(columns, w) {
@@ -65,8 +65,8 @@ func (c *nameCheck) has(name string, at int, wanted ...string) {
 	}
 }
 
-// beside checks expressions that look at rows of tables, and the queries inside them.
-func (c *nameCheck) beside(tables []syntax.Source, list ...syntax.Expr) {
+// checkExpressions checks expressions that look at rows of tables, and the queries inside them.
+func (c *nameChecker) checkExpressions(tables []syntax.Source, list ...syntax.Expr) {
 	before := c.seen
 	defer func() { c.seen = before }()
 	c.seen = slices.Concat(before, tables)
@@ -80,16 +80,16 @@ func (c *nameCheck) beside(tables []syntax.Source, list ...syntax.Expr) {
 				}
 			}
 		case *syntax.Column:
-			c.column(x)
+			c.checkColumn(x)
 		}
-		c.query(syntax.QueryOf(x))
+		c.checkQuery(syntax.QueryOf(x))
 		x.Parts(walk)
 	}
 	syntax.Each(walk, list...)
 }
 
-// column checks a name that is not a variable.
-func (c *nameCheck) column(x *syntax.Column) {
+// checkColumn checks a name that is not a variable.
+func (c *nameChecker) checkColumn(x *syntax.Column) {
 	if x.Table == "" {
 		for _, s := range c.seen {
 			if columns := c.columns(s.Table); columns == nil || slices.Contains(columns, x.Name) {
@@ -113,7 +113,7 @@ func (c *nameCheck) column(x *syntax.Column) {
 	}
 	for _, s := range slices.Backward(c.seen) {
 		if s.Alias == x.Table {
-			c.has(s.Table, x.At, x.Name)
+			c.checkColumnsExist(s.Table, x.At, x.Name)
 			return
 		}
 	}
@@ -126,50 +126,50 @@ func (c *nameCheck) column(x *syntax.Column) {
 	}
 }
 
-func (c *nameCheck) query(q *syntax.Query) {
+func (c *nameChecker) checkQuery(q *syntax.Query) {
 	for ; q != nil; q = q.Union {
-		c.beside(nil, q.Limit, q.Offset)
+		c.checkExpressions(nil, q.Limit, q.Offset)
 		var list []syntax.Expr
 		q.Parts(func(x syntax.Expr) { list = append(list, x) })
-		c.beside(q.From, list...)
+		c.checkExpressions(q.From, list...)
 	}
 }
 
-func (c *nameCheck) statement(s syntax.Statement) {
+func (c *nameChecker) checkStatement(s syntax.Statement) {
 	switch s := s.(type) {
 	case *syntax.Require:
-		c.beside(nil, s.Condition, s.Words)
+		c.checkExpressions(nil, s.Condition, s.Words)
 	case *syntax.Let:
-		if c.beside(nil, s.X); s.Call != nil {
-			c.beside(nil, s.Call.Args...)
+		if c.checkExpressions(nil, s.X); s.Call != nil {
+			c.checkExpressions(nil, s.Call.Args...)
 		}
 	case *syntax.If:
-		c.beside(nil, s.Conditions...)
+		c.checkExpressions(nil, s.Conditions...)
 	case *syntax.ForRows:
-		c.query(s.Query)
-		c.loop(s)
+		c.checkQuery(s.Query)
+		c.noteLoopColumns(s)
 	case *syntax.ForValues:
-		c.beside(nil, s.Over, s.Last)
+		c.checkExpressions(nil, s.Over, s.Last)
 	case *syntax.Insert:
-		c.query(s.Query)
-		c.has(s.Table, s.Offset, s.Columns...)
-		c.beside(nil, slices.Concat(s.Rows...)...)
+		c.checkQuery(s.Query)
+		c.checkColumnsExist(s.Table, s.Offset, s.Columns...)
+		c.checkExpressions(nil, slices.Concat(s.Rows...)...)
 	case *syntax.Update:
-		c.has(s.Table, s.Source.At, s.Columns...)
-		c.beside([]syntax.Source{s.Source}, slices.Concat(s.Values, s.Where)...)
+		c.checkColumnsExist(s.Table, s.Source.At, s.Columns...)
+		c.checkExpressions([]syntax.Source{s.Source}, slices.Concat(s.Values, s.Where)...)
 	case *syntax.Delete:
-		c.beside([]syntax.Source{s.Source}, s.Where...)
+		c.checkExpressions([]syntax.Source{s.Source}, s.Where...)
 	case *syntax.Emit:
-		c.beside(nil, s.Args...)
+		c.checkExpressions(nil, s.Args...)
 	case *syntax.Call:
-		c.beside(nil, s.Args...)
+		c.checkExpressions(nil, s.Args...)
 	case *syntax.Return:
-		c.beside(nil, s.X)
+		c.checkExpressions(nil, s.X)
 	}
 }
 
-// loop notes the columns of the rows that FOR goes over.
-func (c *nameCheck) loop(s *syntax.ForRows) {
+// noteLoopColumns notes the columns of the rows that FOR goes over.
+func (c *nameChecker) noteLoopColumns(s *syntax.ForRows) {
 	columns, again := c.loops[s.Name]
 	known := !again || columns != nil
 	for _, it := range s.Query.Items {

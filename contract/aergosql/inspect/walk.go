@@ -38,46 +38,46 @@ func eachExpression(s syntax.Statement, fn visitor) {
 		if c.Through != nil {
 			fn(c.Through, nil)
 		}
-		fn.all(nil, c.Args...)
+		fn.visitAll(nil, c.Args...)
 	}
 
 	switch s := s.(type) {
 	case *syntax.Require:
-		fn.all(nil, s.Condition, s.Words)
+		fn.visitAll(nil, s.Condition, s.Words)
 	case *syntax.Let:
-		fn.all(nil, s.X)
+		fn.visitAll(nil, s.X)
 	case *syntax.If:
-		fn.all(nil, s.Conditions...)
+		fn.visitAll(nil, s.Conditions...)
 	case *syntax.ForRows:
-		fn.query(nil, s.Query)
+		fn.visitQuery(nil, s.Query)
 	case *syntax.ForValues:
-		fn.all(nil, s.Over, s.Last)
+		fn.visitAll(nil, s.Over, s.Last)
 	case *syntax.Insert:
-		fn.query(nil, s.Query)
-		fn.all(nil, slices.Concat(s.Rows...)...)
+		fn.visitQuery(nil, s.Query)
+		fn.visitAll(nil, slices.Concat(s.Rows...)...)
 	case *syntax.Update:
-		fn.all([]syntax.Source{s.Source}, slices.Concat(s.Values, s.Where)...)
+		fn.visitAll([]syntax.Source{s.Source}, slices.Concat(s.Values, s.Where)...)
 	case *syntax.Delete:
-		fn.all([]syntax.Source{s.Source}, s.Where...)
+		fn.visitAll([]syntax.Source{s.Source}, s.Where...)
 	case *syntax.Emit:
-		fn.all(nil, s.Args...)
+		fn.visitAll(nil, s.Args...)
 	case *syntax.Return:
-		fn.all(nil, s.X)
+		fn.visitAll(nil, s.X)
 	}
 }
 
-func (fn visitor) all(tables []syntax.Source, list ...syntax.Expr) {
+func (fn visitor) visitAll(tables []syntax.Source, list ...syntax.Expr) {
 	syntax.Each(func(x syntax.Expr) {
 		fn(x, tables)
-		fn.query(tables, syntax.QueryOf(x))
-		x.Parts(func(part syntax.Expr) { fn.all(tables, part) })
+		fn.visitQuery(tables, syntax.QueryOf(x))
+		x.Parts(func(part syntax.Expr) { fn.visitAll(tables, part) })
 	}, list...)
 }
 
-func (fn visitor) query(tables []syntax.Source, q *syntax.Query) {
+func (fn visitor) visitQuery(tables []syntax.Source, q *syntax.Query) {
 	for ; q != nil; q = q.Union {
-		fn.all(tables, q.Limit, q.Offset)
+		fn.visitAll(tables, q.Limit, q.Offset)
 		inside := slices.Concat(tables, q.From)
-		q.Parts(func(x syntax.Expr) { fn.all(inside, x) })
+		q.Parts(func(x syntax.Expr) { fn.visitAll(inside, x) })
 	}
 }

@@ -13,14 +13,14 @@ import (
 // Warnings returns what compiles and is probably wrong, in the order of the source.
 func Warnings(p *syntax.Program) []lang.Warning {
 	w := &warner{Program: p}
-	w.unusedFunctions()
+	w.checkUnusedFunctions()
 	for _, f := range p.Functions {
-		w.flow(f)
-		w.unusedVariables(f)
-		w.comparisons(f)
+		w.checkFlow(f)
+		w.checkUnusedVariables(f)
+		w.checkComparisons(f)
 	}
-	for _, f := range w.reached(w.where(func(f *syntax.Function) bool { return f.Head.Reentrant })...) {
-		w.writesAfterCalls(f.Body, false)
+	for _, f := range w.reachableFrom(w.filterFunctions(func(f *syntax.Function) bool { return f.Head.Reentrant })...) {
+		w.checkWritesAfterCalls(f.Body, false)
 	}
 
 	slices.SortStableFunc(w.found, func(a, b lang.Warning) int { return cmp.Or(a.Line-b.Line, a.Column-b.Column) })
@@ -38,13 +38,13 @@ func (w *warner) warn(kind string, at int, help, format string, args ...any) {
 	w.found = append(w.found, lang.Warning{Kind: kind, Line: e.Line, Column: e.Column, Message: e.Message, Help: e.Help})
 }
 
-// where returns the functions of a sort.
-func (w *warner) where(is func(*syntax.Function) bool) []*syntax.Function {
+// filterFunctions returns the functions of a sort.
+func (w *warner) filterFunctions(is func(*syntax.Function) bool) []*syntax.Function {
 	return slices.DeleteFunc(slices.Clone(w.Functions), func(f *syntax.Function) bool { return !is(f) })
 }
 
-// reached returns some functions and all that they run, also when a message of theirs ends.
-func (w *warner) reached(from ...*syntax.Function) []*syntax.Function {
+// reachableFrom returns some functions and all that they run, also when a message of theirs ends.
+func (w *warner) reachableFrom(from ...*syntax.Function) []*syntax.Function {
 	all := slices.Clone(from)
 	for i := 0; i < len(all); i++ {
 		syntax.EachStatement(all[i].Body, func(s syntax.Statement) {
@@ -62,9 +62,9 @@ func (w *warner) reached(from ...*syntax.Function) []*syntax.Function {
 	return all
 }
 
-func (w *warner) unusedFunctions() {
+func (w *warner) checkUnusedFunctions() {
 	isHub := strings.Contains(w.Source, `"`+syntax.Links+`".forward`) // whose functions that contract calls
-	used := w.reached(w.where(func(f *syntax.Function) bool {
+	used := w.reachableFrom(w.filterFunctions(func(f *syntax.Function) bool {
 		return !f.Head.Private || isHub && (f.Head.Name == "arrived" || f.Head.Name == "ended")
 	})...)
 	for _, f := range w.Functions {
@@ -75,7 +75,7 @@ func (w *warner) unusedFunctions() {
 	}
 }
 
-func (w *warner) unusedVariables(f *syntax.Function) {
+func (w *warner) checkUnusedVariables(f *syntax.Function) {
 	isUsed := make([]bool, len(f.Variables))
 	syntax.EachStatement(f.Body, func(s syntax.Statement) {
 		if loop, ok := s.(*syntax.ForValues); ok && loop.Last != nil { // it may only count the rounds
@@ -99,34 +99,35 @@ func (w *warner) unusedVariables(f *syntax.Function) {
 	}
 }
 
-// writesAfterCalls warns of changes that follow a call of a contract which the caller has chosen: that one
-// may call the function again, and finds the rows as they were. It says whether there may have been such a
-// call behind the statements.
-func (w *warner) writesAfterCalls(body []syntax.Statement, hasCalled bool) bool {
+// checkWritesAfterCalls warns of changes that follow a call of a contract which the caller has chosen: that
+// one may call the function again, and finds the rows as they were. It says whether there may have been such
+// a call behind the statements.
+func (w *warner) checkWritesAfterCalls(body []syntax.Statement, hasCalled bool) bool {
 	for _, s := range body {
-		if hasCalled && w.does(s, isWrite) {
+		if hasCalled && w.mayExecute(s, isWrite) {
 			w.warn("reentrancy", s.Begins().Offset, "change the rows first, and call last",
 				"a REENTRANT function changes rows after it has called a contract that may call it again")
 		}
 
 		before := hasCalled
 		for _, inner := range syntax.Bodies(s) {
-			calls := w.writesAfterCalls(inner, before)
+			calls := w.checkWritesAfterCalls(inner, before)
 			if calls && !before && isLoop(s) { // the next round comes after the call
-				w.writesAfterCalls(inner, true)
+				w.checkWritesAfterCalls(inner, true)
 			}
-			hasCalled = hasCalled || calls && !ends(inner)
+			hasCalled = hasCalled || calls && !alwaysReturns(inner)
 		}
-		hasCalled = hasCalled || w.does(s, isCallOfAny)
+		hasCalled = hasCalled || w.mayExecute(s, isCallOfAny)
 	}
 	return hasCalled
 }
 
-// does says whether a statement is of a sort, or calls a function of the program that runs such a one.
-func (w *warner) does(s syntax.Statement, is func(syntax.Statement) bool) bool {
+// mayExecute reports whether a statement is of a sort, or calls a function of the program that runs such a
+// one.
+func (w *warner) mayExecute(s syntax.Statement, is func(syntax.Statement) bool) bool {
 	found := is(s)
 	if c := syntax.CallOf(s); c != nil && c.IsOwn() {
-		for _, f := range w.reached(w.Function(c.Name)) {
+		for _, f := range w.reachableFrom(w.Function(c.Name)) {
 			syntax.EachStatement(f.Body, func(s syntax.Statement) { found = found || is(s) })
 		}
 	}

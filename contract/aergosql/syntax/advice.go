@@ -69,8 +69,8 @@ var newerFunctions = map[string]string{
 
 const blockTime = "block_time() is the time of the block, in milliseconds"
 
-// InsteadOf returns what to write in place of a function, in small letters, that an edition lacks; it may be
-// empty.
+// AdviceForFunction returns what to write in place of a function, in small letters, that an edition lacks; it
+// may be empty.
 func InsteadOf(function string, edition Edition) string {
 	switch {
 	case signatures[function].Since > edition:
@@ -83,7 +83,7 @@ func InsteadOf(function string, edition Edition) string {
 
 // adviceOn returns what to write in place of the present token, where something else is wanted.
 func (p *parser) adviceOn(wanted string) string {
-	t, next := p.now(), p.soon(1)
+	t, next := p.current(), p.peek(1)
 	word := strings.ToLower(t.text)
 	if t.kind != tokenWord {
 		return ""

@@ -6,13 +6,13 @@ type Statement interface {
 	Begins() *Place
 }
 
-// Place is where something begins in a source.
+// Position is where something begins in a source.
 type Place struct {
 	Offset int // in bytes
 	Line   int // from 1
 }
 
-// Begins implements Statement for those that embed a Place.
+// Begins implements Statement for the types that embed a Position.
 func (p *Place) Begins() *Place { return p }
 
 // The statements. Assigns are the slots of the variables that the statements inside one set.
@@ -91,7 +91,7 @@ type (
 		Where []Expr
 	}
 
-	// Emit tells the world of an event.
+	// Emit emits an event.
 	Emit struct {
 		Place
 		Name string
@@ -117,5 +117,5 @@ type (
 	}
 )
 
-// IsOwn says whether the function is one of the caller's contract.
+// IsOwn reports whether the function is one of the caller's contract.
 func (c *Call) IsOwn() bool { return c.Contract == "" && c.Through == nil }

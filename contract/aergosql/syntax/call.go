@@ -7,7 +7,7 @@ import "aergo/contract/lang"
 func ParseCall(text string) (name string, args []lang.Value, rest string, err error) {
 	end, open := 0, 0
 	for closed := false; !closed; {
-		t, err := next(text, max(passSpace(text, end), end), Second)
+		t, err := scanToken(text, max(skipSpace(text, end), end), Second)
 		if err != nil {
 			return "", nil, "", err
 		}
@@ -22,17 +22,17 @@ func ParseCall(text string) (name string, args []lang.Value, rest string, err er
 	if err != nil {
 		return "", nil, "", err
 	}
-	if name, err = p.name("a function"); err != nil {
+	if name, err = p.parseName("a function"); err != nil {
 		return "", nil, "", err
 	}
 	if err := p.expect("("); err != nil {
 		return "", nil, "", err
 	}
-	list, err := p.list()
+	list, err := p.parseList()
 	if err != nil {
 		return "", nil, "", err
 	}
-	args, areLiterals := literals(list)
+	args, areLiterals := literalValues(list)
 	if !areLiterals {
 		return "", nil, "", p.errorAt(0, "", "arguments are numbers, texts, true, false and NULL")
 	}

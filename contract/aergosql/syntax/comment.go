@@ -66,7 +66,7 @@ func paragraphs(gap string) []string {
 	}
 }
 
-// isCaseLine says whether the text of a comment is for contract test: it begins by a word in small letters
+// isCaseLine reports whether the text of a comment is for contract test: it begins by a word in small letters
 // and a colon.
 func isCaseLine(text string) bool {
 	word, rest, found := strings.Cut(text, ":")

@@ -21,11 +21,11 @@ func ParseCondition(text string) (*Condition, error) {
 		return nil, err
 	}
 	c := &Condition{text: text}
-	if c.X, err = p.expression(); err != nil {
+	if c.X, err = p.parseExpr(); err != nil {
 		return nil, err
 	}
-	if p.now().kind != tokenEnd {
-		return nil, p.wrong("the end of the condition")
+	if p.current().kind != tokenEnd {
+		return nil, p.expected("the end of the condition")
 	}
 	var walk func(Expr)
 	walk = func(x Expr) {
@@ -62,7 +62,7 @@ func ParseCondition(text string) (*Condition, error) {
 	return c, nil
 }
 
-// NeverBool says whether an expression surely comes to something else than true, false or NULL.
+// NeverBool reports whether an expression surely comes to something else than true, false or NULL.
 func NeverBool(x Expr) bool {
 	switch x := x.(type) {
 	case *Literal:

@@ -1,6 +1,6 @@
-// Package syntax reads AERGOSQL: it turns sources, conditions on rows and formulas into trees. What it takes
-// and what it refuses is fixed with each edition. Edition 2 takes every source of edition 1, so its new words
-// have their meaning only where no name can stand.
+// Package syntax parses AERGOSQL: contracts, conditions on rows, and formulas. The grammar is frozen for each
+// edition of the language. The second edition accepts every source of the first, so its new keywords are
+// recognized only where a name cannot appear.
 //
-// The package refuses to run anything, and to know which tables there are.
+// The package only builds syntax trees. It runs nothing, and does not know which tables exist.
 package syntax

@@ -7,16 +7,16 @@ import (
 	"aergo/table/decimal"
 )
 
-// list takes expressions up to a closing round bracket.
-func (p *parser) list() ([]Expr, error) { return p.listUntil(")") }
+// parseList parses expressions up to a closing round bracket.
+func (p *parser) parseList() ([]Expr, error) { return p.parseListUntil(")") }
 
-func (p *parser) listUntil(bracket string) ([]Expr, error) {
+func (p *parser) parseListUntil(bracket string) ([]Expr, error) {
 	var out []Expr
 	if p.accept(bracket) {
 		return nil, nil
 	}
 	for {
-		x, err := p.expression()
+		x, err := p.parseExpr()
 		if err != nil {
 			return nil, err
 		}
@@ -30,14 +30,14 @@ func (p *parser) listUntil(bracket string) ([]Expr, error) {
 // maxNested bounds how deep expressions and queries lie in each other.
 const maxNested = 64
 
-// expression takes an expression.
-func (p *parser) expression() (Expr, error) {
+// parseExpr parses an expression.
+func (p *parser) parseExpr() (Expr, error) {
 	p.depth++
 	defer func() { p.depth-- }()
 	if p.depth > maxNested {
-		return nil, p.errorAt(p.now().from, "give parts of it names by LET", "the expression is nested deeper than %d", maxNested)
+		return nil, p.errorAt(p.current().from, "give parts of it names by LET", "the expression is nested deeper than %d", maxNested)
 	}
-	return p.binary(0)
+	return p.parseBinary(0)
 }
 
 // levels are the binary operators, the weakest first. NOT stands between AND and the comparisons.
@@ -45,39 +45,39 @@ var levels = [...][]string{{"OR"}, {"AND"}, {"=", "<>"}, {"<", "<=", ">", ">="},
 
 const comparisons = 2 // the level of = and what stands beside it
 
-func (p *parser) binary(level int) (Expr, error) {
+func (p *parser) parseBinary(level int) (Expr, error) {
 	if level == len(levels) {
-		return p.prefixed()
+		return p.parseUnary()
 	}
-	if level == comparisons && p.now().is("NOT") && !p.soon(1).is("EXISTS") {
-		p.take()
-		x, err := p.binary(comparisons)
+	if level == comparisons && p.current().is("NOT") && !p.peek(1).is("EXISTS") {
+		p.advance()
+		x, err := p.parseBinary(comparisons)
 		return &Unary{"NOT", x}, err
 	}
-	x, err := p.binary(level + 1)
+	x, err := p.parseBinary(level + 1)
 	for err == nil {
-		i := slices.IndexFunc(levels[level], func(op string) bool { return p.now().is(op) })
+		i := slices.IndexFunc(levels[level], func(op string) bool { return p.current().is(op) })
 		if i < 0 {
 			if level != comparisons {
 				return x, nil
 			}
-			more, found, err := p.predicate(x)
+			more, found, err := p.parsePredicate(x)
 			if err != nil || !found {
 				return x, err
 			}
 			x = more
 			continue
 		}
-		p.take()
+		p.advance()
 		var y Expr
-		y, err = p.binary(level + 1)
+		y, err = p.parseBinary(level + 1)
 		x = &Binary{levels[level][i], x, y}
 	}
 	return nil, err
 }
 
-// predicate takes what may stand behind x as = does.
-func (p *parser) predicate(x Expr) (out Expr, found bool, err error) {
+// parsePredicate parses what may stand behind x as = does.
+func (p *parser) parsePredicate(x Expr) (out Expr, found bool, err error) {
 	if p.accept("IS") {
 		not := p.accept("NOT")
 		if p.accept("NULL") {
@@ -87,27 +87,27 @@ func (p *parser) predicate(x Expr) (out Expr, found bool, err error) {
 		if not {
 			op = "IS NOT"
 		}
-		y, err := p.binary(comparisons + 1)
+		y, err := p.parseBinary(comparisons + 1)
 		return &Binary{op, x, y}, true, err
 	}
-	not := p.now().is("NOT") && (p.soon(1).is("IN") || p.soon(1).is("BETWEEN") || p.soon(1).is("LIKE"))
+	not := p.current().is("NOT") && (p.peek(1).is("IN") || p.peek(1).is("BETWEEN") || p.peek(1).is("LIKE"))
 	if not {
-		p.take()
+		p.advance()
 	}
 	switch {
 	case p.accept("IN"):
-		out, err = p.inList(x, not)
+		out, err = p.parseInList(x, not)
 	case p.accept("BETWEEN"):
 		b := &Between{X: x, Not: not}
-		if b.Low, err = p.binary(comparisons + 2); err == nil {
+		if b.Low, err = p.parseBinary(comparisons + 2); err == nil {
 			if err = p.expect("AND"); err == nil {
-				b.High, err = p.binary(comparisons + 2)
+				b.High, err = p.parseBinary(comparisons + 2)
 			}
 		}
 		out = b
 	case p.accept("LIKE"):
 		l := &Like{X: x, Not: not}
-		l.Pattern, err = p.binary(comparisons + 1)
+		l.Pattern, err = p.parseBinary(comparisons + 1)
 		out = l
 	default:
 		return x, false, nil
@@ -115,48 +115,48 @@ func (p *parser) predicate(x Expr) (out Expr, found bool, err error) {
 	return out, true, err
 }
 
-func (p *parser) inList(x Expr, not bool) (Expr, error) {
+func (p *parser) parseInList(x Expr, not bool) (Expr, error) {
 	in := &In{X: x, Not: not}
 	var err error
-	if p.edition >= Second && !p.now().is("(") {
-		in.Among, err = p.binary(comparisons + 1)
+	if p.edition >= Second && !p.current().is("(") {
+		in.Among, err = p.parseBinary(comparisons + 1)
 		return in, err
 	}
 
 	if err := p.expect("("); err != nil {
 		return nil, err
 	}
-	if p.now().is("SELECT") {
-		if in.Query, err = p.query(); err == nil {
+	if p.current().is("SELECT") {
+		if in.Query, err = p.parseQuery(); err == nil {
 			err = p.expect(")")
 		}
 		return in, err
 	}
-	in.List, err = p.list()
+	in.List, err = p.parseList()
 	return in, err
 }
 
-func (p *parser) prefixed() (Expr, error) {
+func (p *parser) parseUnary() (Expr, error) {
 	p.depth++
 	defer func() { p.depth-- }()
 	if p.depth > maxNested {
-		return nil, p.errorAt(p.now().from, "", "the expression is nested deeper than %d", maxNested)
+		return nil, p.errorAt(p.current().from, "", "the expression is nested deeper than %d", maxNested)
 	}
 	if p.accept("-") {
-		x, err := p.prefixed()
+		x, err := p.parseUnary()
 		if l, ok := x.(*Literal); ok && l.Value.Kind() == lang.Number {
 			return &Literal{lang.OfExact(l.Value.Number().Neg())}, nil
 		}
 		return &Unary{"-", x}, err
 	}
 	if p.accept("+") {
-		return p.prefixed()
+		return p.parseUnary()
 	}
 
-	x, err := p.primary()
+	x, err := p.parsePrimary()
 	for err == nil && p.accept("[") {
 		e := &Element{List: x}
-		if e.Place, err = p.expression(); err == nil {
+		if e.Place, err = p.parseExpr(); err == nil {
 			err = p.expect("]")
 		}
 		x = e
@@ -164,21 +164,21 @@ func (p *parser) prefixed() (Expr, error) {
 	return x, err
 }
 
-// bracketed takes what follows [. A list of literals is one itself.
-func (p *parser) bracketed(at int) (Expr, error) {
-	if p.now().is("SELECT") {
-		q, err := p.query()
+// parseListLiteral parses what follows [. A list of literals is one itself.
+func (p *parser) parseListLiteral(at int) (Expr, error) {
+	if p.current().is("SELECT") {
+		q, err := p.parseQuery()
 		if err != nil {
 			return nil, err
 		}
 		return &List{Query: q}, p.expect("]")
 	}
 
-	elements, err := p.listUntil("]")
+	elements, err := p.parseListUntil("]")
 	if err != nil {
 		return nil, err
 	}
-	values, areLiterals := literals(elements)
+	values, areLiterals := literalValues(elements)
 	if !areLiterals {
 		return &List{Elements: elements}, nil
 	}
@@ -189,8 +189,8 @@ func (p *parser) bracketed(at int) (Expr, error) {
 	return &Literal{list}, nil
 }
 
-// literals returns the values of expressions, and whether all are literals.
-func literals(list []Expr) (values []lang.Value, ok bool) {
+// literalValues returns the values of expressions, and whether all are literals.
+func literalValues(list []Expr) (values []lang.Value, ok bool) {
 	for _, x := range list {
 		l, ok := x.(*Literal)
 		if !ok {
@@ -201,106 +201,106 @@ func literals(list []Expr) (values []lang.Value, ok bool) {
 	return values, true
 }
 
-func (p *parser) primary() (Expr, error) {
-	t := p.now()
+func (p *parser) parsePrimary() (Expr, error) {
+	t := p.current()
 	switch {
 	case t.kind == tokenNumber:
-		p.take()
+		p.advance()
 		n, ok := decimal.Read([]byte(t.text))
 		if !ok {
 			return nil, p.errorAt(t.from, "", "%.40q is no number", t.text)
 		}
 		return &Literal{lang.OfExact(n)}, nil
 	case t.kind == tokenText:
-		p.take()
+		p.advance()
 		return &Literal{lang.OfText(t.text)}, nil
 	case t.kind == tokenBytes:
-		p.take()
+		p.advance()
 		return &Literal{lang.OfBytes(t.text)}, nil
 	case p.accept("NULL"):
 		return &Literal{}, nil
 	case p.accept("TRUE"), p.accept("FALSE"):
 		return &Literal{lang.OfBool(t.is("TRUE"))}, nil
 	case p.accept("("):
-		if p.now().is("SELECT") {
-			q, err := p.inner()
+		if p.current().is("SELECT") {
+			q, err := p.parseSubquery()
 			return &Scalar{q, t.from}, err
 		}
-		x, err := p.expression()
+		x, err := p.parseExpr()
 		if err != nil {
 			return nil, err
 		}
 		return x, p.expect(")")
 	case p.accept("["):
-		return p.bracketed(t.from)
+		return p.parseListLiteral(t.from)
 	case p.accept("NOT", "EXISTS", "("):
-		q, err := p.inner()
+		q, err := p.parseSubquery()
 		return &Unary{"NOT", &Exists{q}}, err
 	case p.accept("EXISTS", "("):
-		q, err := p.inner()
+		q, err := p.parseSubquery()
 		return &Exists{q}, err
 	case p.accept("CASE"):
-		return p.choice()
+		return p.parseCase()
 	case p.accept("CAST", "("):
-		return p.cast()
-	case t.is("IF") && p.soon(1).is("("):
+		return p.parseCast()
+	case t.is("IF") && p.peek(1).is("("):
 		p.at += 2
-		return p.function(token{kind: tokenWord, text: "iif", from: t.from, to: t.to})
+		return p.parseFunctionCall(token{kind: tokenWord, text: "iif", from: t.from, to: t.to})
 	}
-	return p.named()
+	return p.parseNameExpr()
 }
 
-// inner takes a query up to a closing bracket.
-func (p *parser) inner() (*Query, error) {
-	q, err := p.query()
+// parseSubquery parses a query up to a closing bracket.
+func (p *parser) parseSubquery() (*Query, error) {
+	q, err := p.parseQuery()
 	if err != nil {
 		return nil, err
 	}
 	return q, p.expect(")")
 }
 
-func (p *parser) choice() (Expr, error) {
+func (p *parser) parseCase() (Expr, error) {
 	c := &Case{}
 	var err error
-	if !p.now().is("WHEN") {
-		if c.Operand, err = p.expression(); err != nil {
+	if !p.current().is("WHEN") {
+		if c.Operand, err = p.parseExpr(); err != nil {
 			return nil, err
 		}
 	}
 	for p.accept("WHEN") {
-		when, err := p.expression()
+		when, err := p.parseExpr()
 		if err != nil {
 			return nil, err
 		}
 		if err := p.expect("THEN"); err != nil {
 			return nil, err
 		}
-		then, err := p.expression()
+		then, err := p.parseExpr()
 		if err != nil {
 			return nil, err
 		}
 		c.When, c.Then = append(c.When, when), append(c.Then, then)
 	}
 	if len(c.When) == 0 {
-		return nil, p.wrong("WHEN")
+		return nil, p.expected("WHEN")
 	}
 	if p.accept("ELSE") {
-		if c.Otherwise, err = p.expression(); err != nil {
+		if c.Otherwise, err = p.parseExpr(); err != nil {
 			return nil, err
 		}
 	}
 	return c, p.expect("END")
 }
 
-func (p *parser) cast() (Expr, error) {
-	x, err := p.expression()
+func (p *parser) parseCast() (Expr, error) {
+	x, err := p.parseExpr()
 	if err != nil {
 		return nil, err
 	}
 	if err := p.expect("AS"); err != nil {
 		return nil, err
 	}
-	to, size, err := p.typeName()
+	to, size, err := p.parseType()
 	if err != nil {
 		return nil, err
 	}

@@ -10,7 +10,7 @@ type Vocabulary struct {
 	Instead map[string]string
 }
 
-// ParseFormula reads the expression that stands in a source between two places. The error is an
+// ParseFormula reads the expression that stands in a source between two offsets. The error is an
 // *lang.Error.
 func ParseFormula(source string, from, to int, v Vocabulary) (Expr, error) {
 	tokens, err := lex(source[:to], from, First)
@@ -18,18 +18,18 @@ func ParseFormula(source string, from, to int, v Vocabulary) (Expr, error) {
 		return nil, err
 	}
 	p := &parser{source: source, edition: First, tokens: tokens, formula: &v}
-	x, err := p.expression()
+	x, err := p.parseExpr()
 	if err != nil {
 		return nil, err
 	}
-	if p.now().kind != tokenEnd {
-		return nil, p.wrong("an operator or the end of the rule")
+	if p.current().kind != tokenEnd {
+		return nil, p.expected("an operator or the end of the rule")
 	}
 	return x, p.checkConditions(x, from)
 }
 
-// formulaValue takes a name of a formula.
-func (p *parser) formulaValue(of, name string, t token) (Expr, error) {
+// parseFormulaValue parses a name of a formula.
+func (p *parser) parseFormulaValue(of, name string, t token) (Expr, error) {
 	slot, help, ok := p.formula.Slot(of, name)
 	if !ok {
 		return nil, p.errorAt(t.from, help, "there is no value %s here", p.source[t.from:p.tokens[p.at-1].to])
@@ -37,8 +37,8 @@ func (p *parser) formulaValue(of, name string, t token) (Expr, error) {
 	return &Variable{Slot: slot, Name: name, At: t.from}, nil
 }
 
-// formulaFunction takes a function of the formula's own, nil if it has none of the name.
-func (p *parser) formulaFunction(name string, args []Expr, t token) (Expr, error) {
+// parseFormulaFunction parses a function of the formula's own, nil if it has none of the name.
+func (p *parser) parseFormulaFunction(name string, args []Expr, t token) (Expr, error) {
 	if help, ok := p.formula.Instead[name]; ok {
 		return nil, p.errorAt(t.from, help, "a rule may not use %s", t.text)
 	}
@@ -84,9 +84,9 @@ func (p *parser) checkConditions(x Expr, at int) (err error) {
 	return err
 }
 
-// exactly returns what a function stands for that computes with decimals, of the time when operators could
-// not; nil for any other.
-func exactly(name string, args []Expr) Expr {
+// expandDecimalFunction returns what a function stands for that computes with decimals, of the time when
+// operators could not; nil for any other.
+func expandDecimalFunction(name string, args []Expr) Expr {
 	if len(args) != 2 {
 		return nil
 	}

@@ -19,8 +19,8 @@ type Inclusion struct {
 // no token, which is for Parse to refuse. The error is an *lang.Error.
 func Inclusions(source string) ([]Inclusion, error) {
 	var tokens []token
-	for at := passSpace(source, 0); at >= 0 && at < len(source); at = passSpace(source, tokens[len(tokens)-1].to) {
-		t, err := next(source, at, Second)
+	for at := skipSpace(source, 0); at >= 0 && at < len(source); at = skipSpace(source, tokens[len(tokens)-1].to) {
+		t, err := scanToken(source, at, Second)
 		if err != nil {
 			break
 		}
@@ -45,8 +45,8 @@ func Inclusions(source string) ([]Inclusion, error) {
 	return all, nil
 }
 
-// isSpace says whether a text has only space and whole comments.
-func isSpace(text string) bool { return passSpace(text, 0) == len(text) }
+// isSpace reports whether a text has only space and whole comments.
+func isSpace(text string) bool { return skipSpace(text, 0) == len(text) }
 
 // CheckTokens refuses a source that cannot be cut into tokens. The error is an *lang.Error.
 func CheckTokens(source string) error {

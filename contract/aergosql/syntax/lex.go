@@ -28,7 +28,7 @@ type token struct {
 	from, to int // in the source
 }
 
-// is says whether the token is a keyword, in any capitals, or a symbol.
+// is reports whether the token is a keyword, in any capitals, or a symbol.
 func (t token) is(word string) bool {
 	return t.kind == tokenWord && strings.EqualFold(t.text, word) || t.kind == tokenSymbol && t.text == word
 }
@@ -36,7 +36,7 @@ func (t token) is(word string) bool {
 // MaxSourceBytes is the length of the longest source.
 const MaxSourceBytes = 48 << 10
 
-// lex cuts what stands behind a place of a source into tokens, the last of which is its end. Comments are
+// lex cuts what stands behind an offset of a source into tokens, the last of which is its end. Comments are
 // passed over.
 func lex(source string, at int, edition Edition) ([]token, error) {
 	if len(source) > MaxSourceBytes {
@@ -47,11 +47,11 @@ func lex(source string, at int, edition Edition) ([]token, error) {
 	}
 	var out []token
 	for {
-		at = passSpace(source, at)
+		at = skipSpace(source, at)
 		if at < 0 {
 			return nil, lang.ErrorAt(source, len(source), "close it by */", "a comment has no end")
 		}
-		t, err := next(source, at, edition)
+		t, err := scanToken(source, at, edition)
 		if err != nil {
 			return nil, err
 		}
@@ -72,8 +72,8 @@ func invalidAt(s string) int {
 	return -1
 }
 
-// passSpace returns where the next token begins, -1 if a comment has no end.
-func passSpace(s string, at int) int {
+// skipSpace returns where the next token begins, -1 if a comment has no end.
+func skipSpace(s string, at int) int {
 	for at < len(s) {
 		switch {
 		case strings.IndexByte(" \t\r\n\f", s[at]) >= 0:
@@ -100,8 +100,8 @@ func passSpace(s string, at int) int {
 // symbols of two characters; all others have one.
 var symbols = [...]string{"<=", ">=", "<>", "!=", "==", "||"}
 
-// next reads the token that begins at a place.
-func next(s string, at int, edition Edition) (token, error) {
+// scanToken reads the token that begins at an offset.
+func scanToken(s string, at int, edition Edition) (token, error) {
 	t := token{from: at, to: at}
 	if at == len(s) {
 		return t, nil
@@ -114,7 +114,7 @@ func next(s string, at int, edition Edition) (token, error) {
 	case edition >= Second && (c == '[' || c == ']'):
 		t.kind, t.text, t.to = tokenSymbol, s[at:at+1], at+1
 	case c == '\'' || c == '"':
-		text, end, ok := quoted(s, at)
+		text, end, ok := scanQuoted(s, at)
 		if !ok {
 			return t, lang.ErrorAt(s, at, "close it by "+string(c), "a text has no end")
 		}
@@ -123,7 +123,7 @@ func next(s string, at int, edition Edition) (token, error) {
 			t.kind = tokenQuoted
 		}
 	case (c == 'x' || c == 'X') && at+1 < len(s) && s[at+1] == '\'':
-		text, end, ok := quoted(s, at+1)
+		text, end, ok := scanQuoted(s, at+1)
 		raw, err := hex.DecodeString(text)
 		if !ok || err != nil {
 			return t, lang.ErrorAt(s, at, "write them like x'00ff'", "these are no bytes")
@@ -163,8 +163,8 @@ func next(s string, at int, edition Edition) (token, error) {
 	return t, nil
 }
 
-// quoted reads a text in quotes, which stand twice for one inside.
-func quoted(s string, at int) (text string, end int, ok bool) {
+// scanQuoted reads a text in quotes, which stand twice for one inside.
+func scanQuoted(s string, at int) (text string, end int, ok bool) {
 	quote := s[at]
 	var b strings.Builder
 	for i := at + 1; i < len(s); i++ {

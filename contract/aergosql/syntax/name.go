@@ -5,57 +5,57 @@ import (
 	"strings"
 )
 
-// named takes a variable, a column or a function.
-func (p *parser) named() (Expr, error) {
-	t := p.now()
+// parseNameExpr parses a variable, a column or a function.
+func (p *parser) parseNameExpr() (Expr, error) {
+	t := p.current()
 	if p.formula != nil && (t.is("SELECT") || t.is("WITH") || t.is("VALUES")) {
-		_, err := p.query()
+		_, err := p.parseQuery()
 		return nil, err
 	}
-	first, err := p.name("an expression")
+	first, err := p.parseName("an expression")
 	if err != nil {
 		return nil, err
 	}
 	if t.kind == tokenWord && p.accept("(") {
-		return p.function(t)
+		return p.parseFunctionCall(t)
 	}
 	if p.accept(".") {
-		field, err := p.afterDot()
+		field, err := p.parseNameAfterDot()
 		if err == nil && p.formula != nil {
-			return p.formulaValue(first, field, t)
+			return p.parseFormulaValue(first, field, t)
 		}
 		return &Column{Table: first, Name: field, At: t.from, End: p.tokens[p.at-1].to}, err
 	}
 	if p.formula != nil {
-		return p.formulaValue("", first, t)
+		return p.parseFormulaValue("", first, t)
 	}
-	if slot := p.find(first); slot >= 0 {
+	if slot := p.lookupVariable(first); slot >= 0 {
 		return &Variable{Slot: slot, Name: first, At: t.from}, nil
 	}
 	return &Column{Name: first, At: t.from, End: t.to}, nil
 }
 
-// tableName takes the name of a table, which may have dots as acme.orders has, and returns its last part,
-// too.
-func (p *parser) tableName() (whole, last string, err error) {
-	whole, err = p.name("a table")
+// parseTableName parses the name of a table, which may have dots as acme.orders has, and returns its last
+// part, too.
+func (p *parser) parseTableName() (whole, last string, err error) {
+	whole, err = p.parseName("a table")
 	for last = whole; err == nil && (p.isTable || p.edition >= Second) && p.accept("."); whole += "." + last {
-		last, err = p.afterDot()
+		last, err = p.parseNameAfterDot()
 	}
 	return whole, last, err
 }
 
-// afterDot takes the name of a column behind a dot, where no word has another meaning.
-func (p *parser) afterDot() (string, error) {
-	if t := p.now(); t.kind == tokenWord {
-		p.take()
+// parseNameAfterDot parses the name of a column behind a dot, where no word has another meaning.
+func (p *parser) parseNameAfterDot() (string, error) {
+	if t := p.current(); t.kind == tokenWord {
+		p.advance()
 		return t.text, nil
 	}
-	return p.name("a column")
+	return p.parseName("a column")
 }
 
-// find returns the slot of a variable, -1 if there is none of the name.
-func (p *parser) find(name string) int {
+// lookupVariable returns the slot of a variable, -1 if there is none of the name.
+func (p *parser) lookupVariable(name string) int {
 	for i, v := range slices.Backward(p.inSight) {
 		if v == name {
 			return i
@@ -64,29 +64,29 @@ func (p *parser) find(name string) int {
 	return -1
 }
 
-// declare makes a variable that is named at a place, and returns its slot.
+// declare makes a variable that is named at an offset, and returns its slot.
 func (p *parser) declare(name string, at int) int {
 	slot := len(p.variables)
 	p.inSight, p.variables = append(p.inSight, name), append(p.variables, Variable{Slot: slot, Name: name, At: at})
 	return slot
 }
 
-func (p *parser) function(t token) (Expr, error) {
+func (p *parser) parseFunctionCall(t token) (Expr, error) {
 	name := strings.ToLower(t.text)
 	if isAggregate(name) {
-		if a, err := p.aggregate(name, t); a != nil || err != nil {
+		if a, err := p.parseAggregate(name, t); a != nil || err != nil {
 			return a, err
 		}
 	}
-	args, err := p.list()
+	args, err := p.parseList()
 	if err != nil {
 		return nil, err
 	}
 	if p.formula != nil {
-		if x, err := p.formulaFunction(name, args, t); x != nil || err != nil {
+		if x, err := p.parseFormulaFunction(name, args, t); x != nil || err != nil {
 			return x, err
 		}
-		if x := exactly(name, args); x != nil {
+		if x := expandDecimalFunction(name, args); x != nil {
 			return x, nil
 		}
 	}
@@ -117,8 +117,8 @@ func isAggregate(name string) bool {
 	return slices.Contains([]string{"count", "sum", "avg", "min", "max"}, name)
 }
 
-// aggregate takes a function of all rows; nil if min or max has several arguments, which it compares.
-func (p *parser) aggregate(name string, t token) (Expr, error) {
+// parseAggregate parses a function of all rows; nil if min or max has several arguments, which it compares.
+func (p *parser) parseAggregate(name string, t token) (Expr, error) {
 	from := p.at
 	a := &Aggregate{Name: name}
 	if len(p.queries) == 0 || p.inside > 0 {
@@ -128,23 +128,23 @@ func (p *parser) aggregate(name string, t token) (Expr, error) {
 		return nil, p.errorAt(t.from, "write it into a SELECT", "%s is a function of all rows of a query", t.text)
 	}
 	if name == "count" && p.accept("*", ")") {
-		return p.counted(a), nil
+		return p.registerAggregate(a), nil
 	}
 	a.Distinct = p.accept("DISTINCT")
 	p.inside++
 	defer func() { p.inside-- }()
 	var err error
-	if a.Arg, err = p.expression(); err != nil {
+	if a.Arg, err = p.parseExpr(); err != nil {
 		return nil, err
 	}
-	if (name == "min" || name == "max") && p.now().is(",") && !a.Distinct {
+	if (name == "min" || name == "max") && p.current().is(",") && !a.Distinct {
 		p.at = from
 		return nil, nil
 	}
-	return p.counted(a), p.expect(")")
+	return p.registerAggregate(a), p.expect(")")
 }
 
-func (p *parser) counted(a *Aggregate) Expr {
+func (p *parser) registerAggregate(a *Aggregate) Expr {
 	q := p.queries[len(p.queries)-1]
 	a.Number = len(q.Aggregates)
 	q.Aggregates = append(q.Aggregates, a)

@@ -41,10 +41,10 @@ func isReserved(t token) bool {
 	return t.kind == tokenWord && strings.Contains(reserved, " "+strings.ToLower(t.text)+" ")
 }
 
-// reserved says whether the present token names nothing: LEFT does, unless it begins a join, and so does
+// atReserved reports whether the present token names nothing: LEFT does, unless it begins a join, and so does
 // CROSS.
-func (p *parser) reserved(t token) bool {
-	return isReserved(t) || (t.is("LEFT") || t.is("CROSS")) && (p.soon(1).is("JOIN") || p.soon(1).is("OUTER"))
+func (p *parser) atReserved(t token) bool {
+	return isReserved(t) || (t.is("LEFT") || t.is("CROSS")) && (p.peek(1).is("JOIN") || p.peek(1).is("OUTER"))
 }
 
 func newParser(source string, edition Edition) (*parser, error) {
@@ -56,20 +56,20 @@ func (p *parser) errorAt(at int, help, format string, args ...any) *lang.Error {
 	return lang.ErrorAt(p.source, at, help, format, args...)
 }
 
-// place returns where the present token begins. It is asked in the order of the source.
-func (p *parser) place() Place {
-	at := p.now().from
+// position returns where the present token begins. It is asked in the order of the source.
+func (p *parser) position() Place {
+	at := p.current().from
 	p.last = Place{Offset: at, Line: max(p.last.Line, 1) + strings.Count(p.source[p.last.Offset:at], "\n")}
 	return p.last
 }
 
-func (p *parser) now() token { return p.tokens[p.at] }
+func (p *parser) current() token { return p.tokens[p.at] }
 
-// soon returns a token behind the present one.
-func (p *parser) soon(n int) token { return p.tokens[min(p.at+n, len(p.tokens)-1)] }
+// peek returns a token behind the present one.
+func (p *parser) peek(n int) token { return p.tokens[min(p.at+n, len(p.tokens)-1)] }
 
-func (p *parser) take() {
-	if p.now().kind != tokenEnd {
+func (p *parser) advance() {
+	if p.current().kind != tokenEnd {
 		p.at++
 	}
 }
@@ -77,7 +77,7 @@ func (p *parser) take() {
 // accept takes the words, if they stand here one after another.
 func (p *parser) accept(words ...string) bool {
 	for i, w := range words {
-		if !p.soon(i).is(w) {
+		if !p.peek(i).is(w) {
 			return false
 		}
 	}
@@ -85,19 +85,21 @@ func (p *parser) accept(words ...string) bool {
 	return true
 }
 
-// acceptNew is accept for words that the first edition does not know.
-func (p *parser) acceptNew(words ...string) bool { return p.edition >= Second && p.accept(words...) }
+// acceptSecondEdition is like accept, for keywords that the first edition lacks.
+func (p *parser) acceptSecondEdition(words ...string) bool {
+	return p.edition >= Second && p.accept(words...)
+}
 
 func (p *parser) expect(word string) error {
 	if p.accept(word) {
 		return nil
 	}
-	return p.wrong("%s", word)
+	return p.expected("%s", word)
 }
 
-// wrong says what is wanted in place of the present token.
-func (p *parser) wrong(format string, args ...any) *lang.Error {
-	t := p.now()
+// expected says what is wanted in place of the present token.
+func (p *parser) expected(format string, args ...any) *lang.Error {
+	t := p.current()
 	is := "%.40q stands"
 	if t.kind == tokenEnd {
 		return p.errorAt(t.from, "", "the source ends where "+format+" is wanted", args...)
@@ -105,16 +107,16 @@ func (p *parser) wrong(format string, args ...any) *lang.Error {
 	return p.errorAt(t.from, p.adviceOn(fmt.Sprintf(format, args...)), is+" where "+format+" is wanted", append([]any{p.source[t.from:t.to]}, args...)...)
 }
 
-// name takes a name of what.
-func (p *parser) name(what string) (string, error) {
-	t := p.now()
+// parseName parses a name of what.
+func (p *parser) parseName(what string) (string, error) {
+	t := p.current()
 	// A name is wanted, so LEFT is one even before JOIN.
-	if t.kind != tokenQuoted && t.kind != tokenWord || isReserved(t) || p.edition == First && p.reserved(t) || t.text == "" {
-		err := p.wrong("%s", what)
+	if t.kind != tokenQuoted && t.kind != tokenWord || isReserved(t) || p.edition == First && p.atReserved(t) || t.text == "" {
+		err := p.expected("%s", what)
 		if isReserved(t) && what != "an expression" {
 			err.Help = "the word has a meaning in SQL: choose another name, or write it in quotes, as \"" + t.text + "\""
 		}
-		if t.is("IF") && p.soon(1).is("NOT") {
+		if t.is("IF") && p.peek(1).is("NOT") {
 			err.Help = "leave IF NOT EXISTS out: contract set keeps the rows of a table that is there"
 		}
 		return "", err
@@ -123,14 +125,14 @@ func (p *parser) name(what string) (string, error) {
 	return t.text, nil
 }
 
-// names takes names of columns in brackets.
-func (p *parser) names() ([]string, error) {
+// parseNames parses names of columns in brackets.
+func (p *parser) parseNames() ([]string, error) {
 	if err := p.expect("("); err != nil {
 		return nil, err
 	}
 	var out []string
 	for {
-		n, err := p.name("a column")
+		n, err := p.parseName("a column")
 		if err != nil {
 			return nil, err
 		}

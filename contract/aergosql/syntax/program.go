@@ -36,9 +36,9 @@ func (p *Program) Function(name string) *Function {
 	return p.Functions[at]
 }
 
-// IsProgram says whether a source is meant to be a program: it begins by CREATE, or by INCLUDE.
+// IsProgram reports whether a source is meant to be a program: it begins by CREATE, or by INCLUDE.
 func IsProgram(source string) bool {
-	at := passSpace(source, 0)
+	at := skipSpace(source, 0)
 	begins := func(word string) bool {
 		return len(source) >= at+len(word) && strings.EqualFold(source[at:at+len(word)], word)
 	}
@@ -53,8 +53,8 @@ func Parse(source string, edition Edition) (*Program, error) {
 	}
 
 	out := &Program{Source: source, Edition: edition}
-	for p.now().kind != tokenEnd {
-		if err := p.creation(out); err != nil {
+	for p.current().kind != tokenEnd {
+		if err := p.parseCreate(out); err != nil {
 			return nil, err
 		}
 		if err := p.expect(";"); err != nil {
@@ -69,11 +69,11 @@ func Parse(source string, edition Edition) (*Program, error) {
 	return out, nil
 }
 
-// creation takes a table or a function, and adds it to a program.
-func (p *parser) creation(to *Program) error {
-	at, first := p.place(), p.at
+// parseCreate parses a table or a function, and adds it to a program.
+func (p *parser) parseCreate(to *Program) error {
+	at, first := p.position(), p.at
 	if p.accept("CREATE", "TABLE") {
-		t, err := p.definition()
+		t, err := p.parseTableDefinition()
 		if err != nil {
 			return err
 		}
@@ -89,14 +89,14 @@ func (p *parser) creation(to *Program) error {
 	case p.accept("CREATE", "FUNCTION"):
 	case p.accept("CREATE", "PRIVATE", "FUNCTION"):
 		f.Head.Private = true
-	case p.acceptNew("CREATE", "REENTRANT", "FUNCTION"):
+	case p.acceptSecondEdition("CREATE", "REENTRANT", "FUNCTION"):
 		f.Head.Reentrant = true
-	case p.acceptNew("CREATE", "UPGRADE", "FUNCTION"):
+	case p.acceptSecondEdition("CREATE", "UPGRADE", "FUNCTION"):
 		f.Head.Upgrade = true
 	default:
-		return p.wrong("CREATE TABLE or CREATE FUNCTION")
+		return p.expected("CREATE TABLE or CREATE FUNCTION")
 	}
-	if err := p.routine(f); err != nil {
+	if err := p.parseFunction(f); err != nil {
 		return err
 	}
 	if to.Function(f.Head.Name) != nil {
@@ -112,23 +112,23 @@ func (p *parser) creation(to *Program) error {
 	return nil
 }
 
-// routine takes what follows FUNCTION.
-func (p *parser) routine(f *Function) (err error) {
+// parseFunction parses what follows FUNCTION.
+func (p *parser) parseFunction(f *Function) (err error) {
 	p.inSight, p.variables = nil, nil
-	if f.Head.Name, err = p.name("a function"); err != nil {
+	if f.Head.Name, err = p.parseName("a function"); err != nil {
 		return err
 	}
-	if f.Head.Parameters, err = p.parameters(); err != nil {
+	if f.Head.Parameters, err = p.parseParameters(); err != nil {
 		return err
 	}
 	if f.Head.Upgrade && len(f.Head.Parameters) > 0 {
 		return p.errorAt(p.variables[0].At, "contract set calls it: write the values into its statements", "an upgrade has no parameters")
 	}
 
-	if p.acceptNew("RETURNS") {
-		at := p.now().from
+	if p.acceptSecondEdition("RETURNS") {
+		at := p.current().from
 		var size *Size
-		if f.Head.Returns, size, err = p.typeName(); err != nil {
+		if f.Head.Returns, size, err = p.parseType(); err != nil {
 			return err
 		}
 		if size != nil {
@@ -139,15 +139,15 @@ func (p *parser) routine(f *Function) (err error) {
 	if err := p.expect("AS"); err != nil {
 		return err
 	}
-	if f.Body, err = p.statements("END"); err != nil {
+	if f.Body, err = p.parseStatements("END"); err != nil {
 		return err
 	}
-	f.Variables, f.EndLine = p.variables, p.place().Line
+	f.Variables, f.EndLine = p.variables, p.position().Line
 	return p.expect("END")
 }
 
-// parameters takes those of a function, in brackets, and makes them its first variables.
-func (p *parser) parameters() (all []lang.Column, err error) {
+// parseParameters parses those of a function, in brackets, and makes them its first variables.
+func (p *parser) parseParameters() (all []lang.Column, err error) {
 	if err := p.expect("("); err != nil {
 		return nil, err
 	}
@@ -158,19 +158,19 @@ func (p *parser) parameters() (all []lang.Column, err error) {
 			}
 		}
 
-		from := p.now().from
+		from := p.current().from
 		c := lang.Column{}
-		if c.Name, err = p.name("a parameter"); err != nil {
+		if c.Name, err = p.parseName("a parameter"); err != nil {
 			return nil, err
 		}
 		var size *Size
-		if c.Type, size, err = p.typeName(); err != nil {
+		if c.Type, size, err = p.parseType(); err != nil {
 			return nil, err
 		}
 		if size != nil {
 			return nil, p.errorAt(from, "write "+c.Name+" DECIMAL, and round("+c.Name+", 2) where it is used, or REQUIRE", "a parameter is not rounded")
 		}
-		if p.find(c.Name) >= 0 {
+		if p.lookupVariable(c.Name) >= 0 {
 			return nil, p.errorAt(from, "", "parameter %s stands twice", c.Name)
 		}
 

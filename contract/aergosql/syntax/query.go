@@ -11,33 +11,33 @@ func ParseQuery(text string, edition Edition) (*Query, error) {
 	if err != nil {
 		return nil, err
 	}
-	q, err := p.query()
-	if err == nil && p.now().kind != tokenEnd {
-		err = p.wrong("the end")
+	q, err := p.parseQuery()
+	if err == nil && p.current().kind != tokenEnd {
+		err = p.expected("the end")
 	}
 	return q, err
 }
 
-// query takes a SELECT with what UNION adds to it.
-func (p *parser) query() (*Query, error) {
+// parseQuery parses a SELECT with what UNION adds to it.
+func (p *parser) parseQuery() (*Query, error) {
 	if p.formula != nil {
-		return nil, p.errorAt(p.now().from, "write the value itself, as ours.price; the word union merges lists", "a rule looks at one row, and has no SELECT")
+		return nil, p.errorAt(p.current().from, "write the value itself, as ours.price; the word union merges lists", "a rule looks at one row, and has no SELECT")
 	}
-	first, err := p.selection()
+	first, err := p.parseSelect()
 	if err != nil {
 		return nil, err
 	}
 	for last := first; p.accept("UNION"); last = last.Union {
 		last.All = p.accept("ALL")
-		if last.Union, err = p.selection(); err != nil {
+		if last.Union, err = p.parseSelect(); err != nil {
 			return nil, err
 		}
 	}
-	return first, p.ordered(first)
+	return first, p.parseOrderAndLimit(first)
 }
 
-func (p *parser) selection() (*Query, error) {
-	q := &Query{At: p.now().from}
+func (p *parser) parseSelect() (*Query, error) {
+	q := &Query{At: p.current().from}
 	p.depth++
 	p.queries = append(p.queries, q)
 	inside := p.inside
@@ -51,7 +51,7 @@ func (p *parser) selection() (*Query, error) {
 	}
 	q.Distinct = p.accept("DISTINCT")
 	for {
-		it, err := p.item()
+		it, err := p.parseItem()
 		if err != nil {
 			return nil, err
 		}
@@ -61,24 +61,24 @@ func (p *parser) selection() (*Query, error) {
 		}
 	}
 	if p.accept("FROM") {
-		if err := p.sources(q); err != nil {
+		if err := p.parseSources(q); err != nil {
 			return nil, err
 		}
 	}
 	if p.accept("WHERE") {
 		var err error
-		if q.Where, err = p.conditions(); err != nil {
+		if q.Where, err = p.parseConjuncts(); err != nil {
 			return nil, err
 		}
 	}
 	if p.accept("GROUP", "BY") {
 		for {
-			from := p.now().from
-			x, err := p.expression()
+			from := p.current().from
+			x, err := p.parseExpr()
 			if err != nil {
 				return nil, err
 			}
-			q.Group = append(q.Group, Item{X: x, Text: p.since(from)})
+			q.Group = append(q.Group, Item{X: x, Text: p.sourceSince(from)})
 			if !p.accept(",") {
 				break
 			}
@@ -86,15 +86,15 @@ func (p *parser) selection() (*Query, error) {
 	}
 	var err error
 	if p.accept("HAVING") {
-		if q.Having, err = p.expression(); err != nil {
+		if q.Having, err = p.parseExpr(); err != nil {
 			return nil, err
 		}
 	}
 	return q, p.checkGroups(q)
 }
 
-// since returns the source from a place on to the present token.
-func (p *parser) since(from int) string { return oneLine(p.source[from:p.tokens[p.at-1].to]) }
+// sourceSince returns the source from an offset on to the present token.
+func (p *parser) sourceSince(from int) string { return oneLine(p.source[from:p.tokens[p.at-1].to]) }
 
 // checkGroups refuses columns in the answer to groups that may differ within a group.
 func (p *parser) checkGroups(q *Query) error {
@@ -108,18 +108,18 @@ func (p *parser) checkGroups(q *Query) error {
 		if it.X == nil {
 			return p.errorAt(q.At, "name the columns that are in GROUP BY", "* stands in an answer to groups")
 		}
-		if c := q.loose(it); c != nil {
+		if c := q.ungroupedColumn(it); c != nil {
 			return p.errorAt(c.At, "write "+c.Name+" behind GROUP BY, or an aggregate around it", "column %s may differ within a group", c.Name)
 		}
 	}
-	if c := q.loose(Item{X: q.Having}); q.Having != nil && c != nil {
+	if c := q.ungroupedColumn(Item{X: q.Having}); q.Having != nil && c != nil {
 		return p.errorAt(c.At, "write "+c.Name+" behind GROUP BY, or an aggregate around it", "column %s may differ within a group", c.Name)
 	}
 	return nil
 }
 
-// loose returns a column outside aggregates that no group has one value for, nil for none.
-func (q *Query) loose(it Item) (found *Column) {
+// ungroupedColumn returns a column outside aggregates that no group has one value for, nil for none.
+func (q *Query) ungroupedColumn(it Item) (found *Column) {
 	if slices.ContainsFunc(q.Group, func(g Item) bool { return g.Text == it.Text && it.Text != "" }) {
 		return nil
 	}
@@ -145,13 +145,13 @@ func (q *Query) loose(it Item) (found *Column) {
 	return found
 }
 
-// ordered takes how the rows of a query are sorted and cut.
-func (p *parser) ordered(q *Query) (err error) {
+// parseOrderAndLimit parses how the rows of a query are sorted and cut.
+func (p *parser) parseOrderAndLimit(q *Query) (err error) {
 	p.queries = append(p.queries, q)
 	defer func() { p.queries = p.queries[:len(p.queries)-1] }()
 	if p.accept("ORDER", "BY") {
 		for {
-			x, err := p.expression()
+			x, err := p.parseExpr()
 			if err != nil {
 				return err
 			}
@@ -159,7 +159,7 @@ func (p *parser) ordered(q *Query) (err error) {
 			if !o.Descending {
 				p.accept("ASC")
 			}
-			c := q.loose(Item{X: x})
+			c := q.ungroupedColumn(Item{X: x})
 			switch grouped := len(q.Group)+len(q.Aggregates) > 0; {
 			case o.Item >= 0:
 			case q.Union != nil:
@@ -174,17 +174,17 @@ func (p *parser) ordered(q *Query) (err error) {
 		}
 	}
 	if p.accept("LIMIT") {
-		if q.Limit, err = p.expression(); err != nil {
+		if q.Limit, err = p.parseExpr(); err != nil {
 			return err
 		}
 	}
 	if p.accept("OFFSET") {
-		q.Offset, err = p.expression()
+		q.Offset, err = p.parseExpr()
 	}
 	return err
 }
 
-// itemOf returns the place of the item that ORDER BY names, or counts from 1, and -1 for an expression of its
+// itemOf returns the index of the item that ORDER BY names, or counts from 1, and -1 for an expression of its
 // own.
 func (q *Query) itemOf(x Expr) int {
 	switch x := x.(type) {
@@ -200,48 +200,48 @@ func (q *Query) itemOf(x Expr) int {
 	return -1
 }
 
-func (p *parser) item() (Item, error) {
+func (p *parser) parseItem() (Item, error) {
 	if p.accept("*") {
 		return Item{}, nil
 	}
-	if t := p.now(); (t.kind == tokenWord || t.kind == tokenQuoted) && p.soon(1).is(".") && p.soon(2).is("*") {
+	if t := p.current(); (t.kind == tokenWord || t.kind == tokenQuoted) && p.peek(1).is(".") && p.peek(2).is("*") {
 		p.at += 3
 		return Item{Star: t.text}, nil
 	}
-	from := p.now().from
-	x, err := p.expression()
+	from := p.current().from
+	x, err := p.parseExpr()
 	if err != nil {
 		return Item{}, err
 	}
-	it := Item{X: x, Text: p.since(from), Name: p.since(from)}
+	it := Item{X: x, Text: p.sourceSince(from), Name: p.sourceSince(from)}
 	if c, ok := x.(*Column); ok {
 		it.Name = c.Name
 	}
-	named, err := p.alias()
+	named, err := p.atAlias()
 	if named {
-		it.Name, err = p.name("a name")
+		it.Name, err = p.parseName("a name")
 	}
 	return it, err
 }
 
-// alias says whether a name follows for what stands before it.
-func (p *parser) alias() (bool, error) {
-	t := p.now()
+// atAlias reports whether a name follows for what stands before it.
+func (p *parser) atAlias() (bool, error) {
+	t := p.current()
 	if p.accept("AS") {
 		return true, nil
 	}
 	if t.kind != tokenWord {
 		return t.kind == tokenQuoted, nil
 	}
-	if help := instead(t); help != "" {
+	if help := adviceForKeyword(t); help != "" {
 		return false, p.errorAt(t.from, help+`; for a name, write AS "`+t.text+`"`, "there is no %s here", strings.ToUpper(t.text))
 	}
-	return !p.reserved(t), nil
+	return !p.atReserved(t), nil
 }
 
-// instead returns what to write in place of a word that SQL knows and AERGOSQL does not: to take it for a
-// name would give other answers than SQL does. It is empty for all others.
-func instead(t token) string {
+// adviceForKeyword returns what to write in place of a word that SQL knows and AERGOSQL does not: to take it
+// for a name would give other answers than SQL does. It is empty for all others.
+func adviceForKeyword(t token) string {
 	switch strings.ToLower(t.text) {
 	case "right":
 		return "write the tables the other way round: b LEFT JOIN a ON ..."
@@ -269,9 +269,9 @@ func instead(t token) string {
 	return ""
 }
 
-func (p *parser) sources(q *Query) error {
+func (p *parser) parseSources(q *Query) error {
 	for {
-		s, err := p.table(q.From)
+		s, err := p.parseTableRef(q.From)
 		if err != nil {
 			return err
 		}
@@ -282,7 +282,7 @@ func (p *parser) sources(q *Query) error {
 			if !left && !cross && !p.accept("INNER", "JOIN") && !p.accept("JOIN") {
 				break
 			}
-			s, err := p.table(q.From)
+			s, err := p.parseTableRef(q.From)
 			if err != nil {
 				return err
 			}
@@ -293,7 +293,7 @@ func (p *parser) sources(q *Query) error {
 			if err := p.expect("ON"); err != nil {
 				return err
 			}
-			if s.On, err = p.conditions(); err != nil {
+			if s.On, err = p.parseConjuncts(); err != nil {
 				return err
 			}
 			q.From = append(q.From, s)
@@ -304,16 +304,16 @@ func (p *parser) sources(q *Query) error {
 	}
 }
 
-// table takes the name of a table, and what a query calls it.
-func (p *parser) table(others []Source) (Source, error) {
-	s := Source{At: p.now().from}
+// parseTableRef parses the name of a table, and what a query calls it.
+func (p *parser) parseTableRef(others []Source) (Source, error) {
+	s := Source{At: p.current().from}
 	var err error
-	if s.Table, s.Alias, err = p.tableName(); err != nil {
+	if s.Table, s.Alias, err = p.parseTableName(); err != nil {
 		return s, err
 	}
-	named, err := p.alias()
+	named, err := p.atAlias()
 	if named {
-		s.Alias, err = p.name("a name")
+		s.Alias, err = p.parseName("a name")
 	}
 	if err != nil {
 		return s, err
@@ -324,9 +324,9 @@ func (p *parser) table(others []Source) (Source, error) {
 	return s, nil
 }
 
-// conditions takes a condition, as the parts that AND joins.
-func (p *parser) conditions() ([]Expr, error) {
-	x, err := p.expression()
+// parseConjuncts parses a condition, as the parts that AND joins.
+func (p *parser) parseConjuncts() ([]Expr, error) {
+	x, err := p.parseExpr()
 	if err != nil {
 		return nil, err
 	}

@@ -9,13 +9,13 @@ import (
 // Links is the built-in contract that sends messages.
 const Links = "aergo.links"
 
-// send takes what follows SEND, and returns the call of Links that it stands for.
-func (p *parser) send() (*Call, error) {
-	args, err := p.addressee()
+// parseSend parses what follows SEND, and returns the call of Links that it stands for.
+func (p *parser) parseSend() (*Call, error) {
+	args, err := p.parseAddressee()
 	if err != nil {
 		return nil, err
 	}
-	terms, err := p.terms()
+	terms, err := p.parseSendOptions()
 	if err != nil {
 		return nil, err
 	}
@@ -23,16 +23,16 @@ func (p *parser) send() (*Call, error) {
 
 	handlers := map[string]Expr{}
 	for p.accept("ON") {
-		at := p.now().from
-		outcome, ok := p.oneOf("ANSWER", "REFUSAL", "TIMEOUT")
+		at := p.current().from
+		outcome, ok := p.expectOneOf("ANSWER", "REFUSAL", "TIMEOUT")
 		switch {
 		case !ok:
-			return nil, p.wrong("ANSWER, REFUSAL or TIMEOUT")
+			return nil, p.expected("ANSWER, REFUSAL or TIMEOUT")
 		case handlers[outcome] != nil:
 			return nil, p.errorAt(at, "", "ON %s stands twice", outcome)
 		}
 
-		h, err := p.invocation()
+		h, err := p.parseInvocation()
 		if err != nil {
 			return nil, err
 		}
@@ -49,71 +49,71 @@ func (p *parser) send() (*Call, error) {
 	return c, nil
 }
 
-// addressee takes LINK.CONTRACT.FUNCTION(...), and returns these four.
-func (p *parser) addressee() (parts []Expr, err error) {
+// parseAddressee parses LINK.CONTRACT.FUNCTION(...), and returns these four.
+func (p *parser) parseAddressee() (parts []Expr, err error) {
 	for _, what := range [...]string{"a link", "a contract"} {
-		first := p.now()
-		name, err := p.name(what)
+		first := p.current()
+		name, err := p.parseName(what)
 		if err != nil {
 			return nil, err
 		}
 		if !p.accept(".") {
-			return nil, p.errorAt(p.now().from, "write SEND LINK.CONTRACT.FUNCTION(...) WITHIN 100 BLOCKS;", "a message names a link, a contract and a function")
+			return nil, p.errorAt(p.current().from, "write SEND LINK.CONTRACT.FUNCTION(...) WITHIN 100 BLOCKS;", "a message names a link, a contract and a function")
 		}
 
-		if slot := p.find(name); slot >= 0 && first.kind == tokenWord {
+		if slot := p.lookupVariable(name); slot >= 0 && first.kind == tokenWord {
 			parts = append(parts, &Variable{Slot: slot, Name: name, At: first.from})
 		} else {
 			parts = append(parts, textOf(name))
 		}
 	}
 
-	function, err := p.invocation()
+	function, err := p.parseInvocation()
 	if err != nil {
 		return nil, err
 	}
 	return append(parts, textOf(function.Name), &List{Elements: function.Args}), nil
 }
 
-// terms takes WITHIN, IN ORDER and FEE, and returns the number, its unit, whether there is an order, and the
-// fee.
-func (p *parser) terms() ([]Expr, error) {
+// parseSendOptions parses WITHIN, IN ORDER and FEE, and returns the number, its unit, whether there is an
+// order, and the fee.
+func (p *parser) parseSendOptions() ([]Expr, error) {
 	if !p.accept("WITHIN") {
-		return nil, p.errorAt(p.now().from, "add WITHIN 100 BLOCKS, or WITHIN 10 MINUTES", "a message needs a deadline")
+		return nil, p.errorAt(p.current().from, "add WITHIN 100 BLOCKS, or WITHIN 10 MINUTES", "a message needs a deadline")
 	}
-	within, err := p.expression()
+	within, err := p.parseExpr()
 	if err != nil {
 		return nil, err
 	}
-	unit, ok := p.oneOf("BLOCKS", "SECONDS", "MINUTES", "HOURS", "DAYS", "BLOCK", "SECOND", "MINUTE", "HOUR", "DAY")
+	unit, ok := p.expectOneOf("BLOCKS", "SECONDS", "MINUTES", "HOURS", "DAYS", "BLOCK", "SECOND", "MINUTE", "HOUR", "DAY")
 	if !ok {
-		return nil, p.wrong("BLOCKS, SECONDS, MINUTES, HOURS or DAYS")
+		return nil, p.expected("BLOCKS, SECONDS, MINUTES, HOURS or DAYS")
 	}
 	unit = strings.ToLower(strings.TrimSuffix(unit, "S")) + "s"
 
 	inOrder := &Literal{Value: lang.OfBool(p.accept("IN", "ORDER"))}
 	var fee Expr = &Literal{Value: lang.OfInt(0)}
 	if p.accept("FEE") {
-		fee, err = p.expression()
+		fee, err = p.parseExpr()
 	}
 	return []Expr{within, textOf(unit), inOrder, fee}, err
 }
 
-// invocation takes the name of a function and its arguments.
-func (p *parser) invocation() (c *Call, err error) {
-	c = &Call{Place: p.place()}
-	if c.Name, err = p.name("a function"); err != nil {
+// parseInvocation parses the name of a function and its arguments.
+func (p *parser) parseInvocation() (c *Call, err error) {
+	c = &Call{Place: p.position()}
+	if c.Name, err = p.parseName("a function"); err != nil {
 		return nil, err
 	}
 	if err := p.expect("("); err != nil {
 		return nil, err
 	}
-	c.Args, err = p.list()
+	c.Args, err = p.parseList()
 	return c, err
 }
 
-// oneOf takes one of some words.
-func (p *parser) oneOf(words ...string) (string, bool) {
+// expectOneOf takes one of some words.
+func (p *parser) expectOneOf(words ...string) (string, bool) {
 	for _, w := range words {
 		if p.accept(w) {
 			return w, true

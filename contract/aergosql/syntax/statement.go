@@ -5,18 +5,18 @@ import (
 	"strings"
 )
 
-// statements takes statements up to one of the words, which it leaves.
-func (p *parser) statements(until ...string) ([]Statement, error) {
+// parseStatements parses statements up to one of the words, which it leaves.
+func (p *parser) parseStatements(until ...string) ([]Statement, error) {
 	p.depth++
 	defer func() { p.depth-- }()
 	if p.depth > maxNested {
-		return nil, p.errorAt(p.now().from, "", "statements are nested deeper than %d", maxNested)
+		return nil, p.errorAt(p.current().from, "", "statements are nested deeper than %d", maxNested)
 	}
 	seen := len(p.inSight)
 	var out []Statement
-	for !slices.ContainsFunc(until, p.now().is) {
-		at := p.place()
-		s, err := p.statement()
+	for !slices.ContainsFunc(until, p.current().is) {
+		at := p.position()
+		s, err := p.parseStatement()
 		if err != nil {
 			return nil, err
 		}
@@ -30,71 +30,71 @@ func (p *parser) statements(until ...string) ([]Statement, error) {
 	return out, nil
 }
 
-func (p *parser) statement() (Statement, error) {
+func (p *parser) parseStatement() (Statement, error) {
 	switch {
 	case p.accept("REQUIRE"):
-		return p.require()
+		return p.parseRequire()
 	case p.accept("LET"):
-		return p.let()
+		return p.parseLet()
 	case p.accept("IF"):
-		return p.conditional()
+		return p.parseIf()
 	case p.accept("FOR"):
-		return p.loop()
+		return p.parseFor()
 	case p.accept("INSERT", "INTO"):
-		s, err := p.insert()
-		if err == nil && p.now().is("ON") {
-			err = p.errorAt(p.now().from, "write IF EXISTS (SELECT ...) THEN UPDATE ...; ELSE INSERT ...; END IF", "a function knows no ON CONFLICT")
+		s, err := p.parseInsert()
+		if err == nil && p.current().is("ON") {
+			err = p.errorAt(p.current().from, "write IF EXISTS (SELECT ...) THEN UPDATE ...; ELSE INSERT ...; END IF", "a function knows no ON CONFLICT")
 		}
 		return s, err
 	case p.accept("UPDATE"):
-		return p.update()
+		return p.parseUpdate()
 	case p.accept("DELETE", "FROM"):
-		s, err := p.table(nil)
+		s, err := p.parseTableRef(nil)
 		if err != nil {
 			return nil, err
 		}
 		d := &Delete{Source: s}
 		if p.accept("WHERE") {
-			d.Where, err = p.conditions()
+			d.Where, err = p.parseConjuncts()
 		}
 		return d, err
 	case p.accept("EMIT"):
-		name, err := p.name("an event")
+		name, err := p.parseName("an event")
 		if err != nil {
 			return nil, err
 		}
 		if err := p.expect("("); err != nil {
 			return nil, err
 		}
-		args, err := p.list()
+		args, err := p.parseList()
 		return &Emit{Name: name, Args: args}, err
 	case p.accept("CALL"):
-		return p.call()
-	case p.acceptNew("SEND"):
-		return p.send()
-	case p.acceptNew("TRY"):
-		return p.try()
+		return p.parseCall()
+	case p.acceptSecondEdition("SEND"):
+		return p.parseSend()
+	case p.acceptSecondEdition("TRY"):
+		return p.parseTry()
 	case p.accept("RETURN"):
-		if p.edition >= Second && p.now().is(";") {
+		if p.edition >= Second && p.current().is(";") {
 			return &Return{}, nil
 		}
-		x, err := p.expression()
+		x, err := p.parseExpr()
 		return &Return{X: x}, err
 	case p.edition >= Second:
-		return nil, p.wrong("a statement (REQUIRE, LET, IF, FOR, TRY, INSERT, UPDATE, DELETE, EMIT, CALL, SEND or RETURN)")
+		return nil, p.expected("a statement (REQUIRE, LET, IF, FOR, TRY, INSERT, UPDATE, DELETE, EMIT, CALL, SEND or RETURN)")
 	}
-	return nil, p.wrong("a statement (REQUIRE, LET, IF, FOR, INSERT, UPDATE, DELETE, EMIT, CALL or RETURN)")
+	return nil, p.expected("a statement (REQUIRE, LET, IF, FOR, INSERT, UPDATE, DELETE, EMIT, CALL or RETURN)")
 }
 
-func (p *parser) require() (Statement, error) {
-	from := p.now().from
-	x, err := p.expression()
+func (p *parser) parseRequire() (Statement, error) {
+	from := p.current().from
+	x, err := p.parseExpr()
 	if err != nil {
 		return nil, err
 	}
 	r := &Require{Condition: x, Text: oneLine(p.source[from:p.tokens[p.at-1].to])}
 	if p.accept("ELSE") {
-		r.Words, err = p.expression()
+		r.Words, err = p.parseExpr()
 	}
 	return r, err
 }
@@ -102,9 +102,9 @@ func (p *parser) require() (Statement, error) {
 // oneLine returns a text with single spaces.
 func oneLine(s string) string { return strings.Join(strings.Fields(s), " ") }
 
-func (p *parser) let() (Statement, error) {
-	at := p.now().from
-	name, err := p.name("a variable")
+func (p *parser) parseLet() (Statement, error) {
+	at := p.current().from
+	name, err := p.parseName("a variable")
 	if err != nil {
 		return nil, err
 	}
@@ -112,33 +112,33 @@ func (p *parser) let() (Statement, error) {
 		return nil, err
 	}
 	l := &Let{}
-	if place := p.place(); p.accept("CALL") {
-		if l.Call, err = p.call(); err == nil {
-			l.Call.Place = place
+	if pos := p.position(); p.accept("CALL") {
+		if l.Call, err = p.parseCall(); err == nil {
+			l.Call.Place = pos
 		}
 	} else {
-		l.X, err = p.expression()
+		l.X, err = p.parseExpr()
 	}
 	if err != nil {
 		return nil, err
 	}
-	if l.Slot = p.find(name); l.Slot < 0 {
+	if l.Slot = p.lookupVariable(name); l.Slot < 0 {
 		l.Slot = p.declare(name, at)
 	}
 	return l, nil
 }
 
-func (p *parser) conditional() (Statement, error) {
+func (p *parser) parseIf() (Statement, error) {
 	s := &If{}
 	for {
-		x, err := p.expression()
+		x, err := p.parseExpr()
 		if err != nil {
 			return nil, err
 		}
 		if err := p.expect("THEN"); err != nil {
 			return nil, err
 		}
-		body, err := p.statements("ELSEIF", "ELSIF", "ELSE", "END")
+		body, err := p.parseStatements("ELSEIF", "ELSIF", "ELSE", "END")
 		if err != nil {
 			return nil, err
 		}
@@ -148,12 +148,12 @@ func (p *parser) conditional() (Statement, error) {
 		}
 		var otherwise []Statement
 		if p.accept("ELSE") {
-			if otherwise, err = p.statements("END"); err != nil {
+			if otherwise, err = p.parseStatements("END"); err != nil {
 				return nil, err
 			}
 		}
 		s.Bodies = append(s.Bodies, otherwise)
-		s.Assigns = assigned(s.Bodies...)
+		s.Assigns = assignedSlots(s.Bodies...)
 		if err := p.expect("END"); err != nil {
 			return nil, err
 		}
@@ -161,10 +161,10 @@ func (p *parser) conditional() (Statement, error) {
 	}
 }
 
-// loop takes what follows FOR.
-func (p *parser) loop() (Statement, error) {
-	at := p.now().from
-	name, err := p.name("a name for each row")
+// parseFor parses what follows FOR.
+func (p *parser) parseFor() (Statement, error) {
+	at := p.current().from
+	name, err := p.parseName("a name for each row")
 	if err != nil {
 		return nil, err
 	}
@@ -172,79 +172,79 @@ func (p *parser) loop() (Statement, error) {
 		return nil, err
 	}
 	if p.edition >= Second && !p.isLoopOverRows() {
-		return p.loopOverValues(name, at)
+		return p.parseForValues(name, at)
 	}
 
 	s := &ForRows{Name: name}
 	if err := p.expect("("); err != nil {
 		return nil, err
 	}
-	if s.Query, err = p.inner(); err != nil {
+	if s.Query, err = p.parseSubquery(); err != nil {
 		return nil, err
 	}
-	s.Body, err = p.loopBody()
-	s.Assigns = assigned(s.Body)
+	s.Body, err = p.parseLoopBody()
+	s.Assigns = assignedSlots(s.Body)
 	return s, err
 }
 
-// isLoopOverRows says whether a query in brackets follows that is not part of a longer expression.
+// isLoopOverRows reports whether a query in brackets follows that is not part of a longer expression.
 func (p *parser) isLoopOverRows() bool {
-	if !p.now().is("(") || !p.soon(1).is("SELECT") {
+	if !p.current().is("(") || !p.peek(1).is("SELECT") {
 		return false
 	}
 
 	behind := 1
-	for open := 1; open > 0 && p.soon(behind).kind != tokenEnd; behind++ {
-		if t := p.soon(behind); t.is("(") {
+	for open := 1; open > 0 && p.peek(behind).kind != tokenEnd; behind++ {
+		if t := p.peek(behind); t.is("(") {
 			open++
 		} else if t.is(")") {
 			open--
 		}
 	}
-	return p.soon(behind).kind != tokenSymbol
+	return p.peek(behind).kind != tokenSymbol
 }
 
-func (p *parser) loopOverValues(name string, at int) (Statement, error) {
+func (p *parser) parseForValues(name string, at int) (Statement, error) {
 	s := &ForValues{}
 	var err error
-	if s.Over, err = p.expression(); err != nil {
+	if s.Over, err = p.parseExpr(); err != nil {
 		return nil, err
 	}
 	if p.accept("..") {
-		if s.Last, err = p.expression(); err != nil {
+		if s.Last, err = p.parseExpr(); err != nil {
 			return nil, err
 		}
 	}
 
 	s.Slot = p.declare(name, at)
-	s.Body, err = p.loopBody()
-	s.Assigns, p.inSight[s.Slot] = assigned(s.Body), ""
+	s.Body, err = p.parseLoopBody()
+	s.Assigns, p.inSight[s.Slot] = assignedSlots(s.Body), ""
 	return s, err
 }
 
-// loopBody takes LOOP ... END LOOP.
-func (p *parser) loopBody() ([]Statement, error) {
+// parseLoopBody parses LOOP ... END LOOP.
+func (p *parser) parseLoopBody() ([]Statement, error) {
 	if err := p.expect("LOOP"); err != nil {
 		return nil, err
 	}
-	return p.block("LOOP")
+	return p.parseBlock("LOOP")
 }
 
-// block takes statements, END and a word.
-func (p *parser) block(word string) ([]Statement, error) {
-	body, err := p.statements("END")
+// parseBlock parses statements, END and a word.
+func (p *parser) parseBlock(word string) ([]Statement, error) {
+	body, err := p.parseStatements("END")
 	if err != nil {
 		return nil, err
 	}
-	p.take()
+	p.advance()
 	return body, p.expect(word)
 }
 
-// try takes what follows TRY.
-func (p *parser) try() (Statement, error) {
+// parseTry parses what follows TRY.
+func (p *parser) parseTry() (Statement, error) {
 	s := &Try{Slot: -1}
 	var err error
-	if s.Body, err = p.statements("CATCH", "END"); err != nil {
+	if s.Body, err = p.parseStatements("CATCH", "END"); err != nil {
 		return nil, err
 	}
 	if err := p.expect("CATCH"); err != nil {
@@ -252,8 +252,8 @@ func (p *parser) try() (Statement, error) {
 	}
 
 	if p.accept("(") {
-		at := p.now().from
-		name, err := p.name("a name for the words")
+		at := p.current().from
+		name, err := p.parseName("a name for the words")
 		if err != nil {
 			return nil, err
 		}
@@ -263,13 +263,13 @@ func (p *parser) try() (Statement, error) {
 		s.Slot = p.declare(name, at)
 		defer func() { p.inSight[s.Slot] = "" }()
 	}
-	s.Handler, err = p.block("TRY")
-	s.Assigns = assigned(s.Body, s.Handler)
+	s.Handler, err = p.parseBlock("TRY")
+	s.Assigns = assignedSlots(s.Body, s.Handler)
 	return s, err
 }
 
-// assigned returns the slots of the variables that statements set.
-func assigned(bodies ...[]Statement) (slots []int) {
+// assignedSlots returns the slots of the variables that statements set.
+func assignedSlots(bodies ...[]Statement) (slots []int) {
 	EachStatement(slices.Concat(bodies...), func(s Statement) {
 		if l, ok := s.(*Let); ok {
 			slots = append(slots, l.Slot)
@@ -278,28 +278,28 @@ func assigned(bodies ...[]Statement) (slots []int) {
 	return slots
 }
 
-func (p *parser) insert() (Statement, error) {
+func (p *parser) parseInsert() (Statement, error) {
 	s := &Insert{}
 	var err error
-	if s.Table, _, err = p.tableName(); err != nil {
+	if s.Table, _, err = p.parseTableName(); err != nil {
 		return nil, err
 	}
-	if s.Columns, err = p.names(); err != nil {
+	if s.Columns, err = p.parseNames(); err != nil {
 		return nil, err
 	}
-	if p.now().is("SELECT") {
-		s.Query, err = p.query()
+	if p.current().is("SELECT") {
+		s.Query, err = p.parseQuery()
 		return s, err
 	}
 	if err := p.expect("VALUES"); err != nil {
 		return nil, err
 	}
 	for {
-		from := p.now().from
+		from := p.current().from
 		if err := p.expect("("); err != nil {
 			return nil, err
 		}
-		row, err := p.list()
+		row, err := p.parseList()
 		if err != nil {
 			return nil, err
 		}
@@ -313,8 +313,8 @@ func (p *parser) insert() (Statement, error) {
 	}
 }
 
-func (p *parser) update() (Statement, error) {
-	t, err := p.table(nil)
+func (p *parser) parseUpdate() (Statement, error) {
+	t, err := p.parseTableRef(nil)
 	if err != nil {
 		return nil, err
 	}
@@ -323,8 +323,8 @@ func (p *parser) update() (Statement, error) {
 		return nil, err
 	}
 	for {
-		at := p.now().from
-		name, err := p.name("a column")
+		at := p.current().from
+		name, err := p.parseName("a column")
 		if err != nil {
 			return nil, err
 		}
@@ -334,7 +334,7 @@ func (p *parser) update() (Statement, error) {
 		if err := p.expect("="); err != nil {
 			return nil, err
 		}
-		x, err := p.expression()
+		x, err := p.parseExpr()
 		if err != nil {
 			return nil, err
 		}
@@ -344,31 +344,31 @@ func (p *parser) update() (Statement, error) {
 		}
 	}
 	if p.accept("WHERE") {
-		s.Where, err = p.conditions()
+		s.Where, err = p.parseConjuncts()
 	}
 	return s, err
 }
 
-// call takes what follows CALL.
-func (p *parser) call() (*Call, error) {
-	c, first := &Call{}, p.now()
+// parseCall parses what follows CALL.
+func (p *parser) parseCall() (*Call, error) {
+	c, first := &Call{}, p.current()
 	var err error
-	if c.Name, err = p.name("a function"); err != nil {
+	if c.Name, err = p.parseName("a function"); err != nil {
 		return nil, err
 	}
 	if p.accept(".") {
-		if slot := p.find(c.Name); slot >= 0 && first.kind == tokenWord && p.edition >= Second {
+		if slot := p.lookupVariable(c.Name); slot >= 0 && first.kind == tokenWord && p.edition >= Second {
 			c.Through = &Variable{Slot: slot, Name: c.Name, At: first.from}
 		} else {
 			c.Contract = c.Name
 		}
-		if c.Name, err = p.name("a function"); err != nil {
+		if c.Name, err = p.parseName("a function"); err != nil {
 			return nil, err
 		}
 	}
 	if err := p.expect("("); err != nil {
 		return nil, err
 	}
-	c.Args, err = p.list()
+	c.Args, err = p.parseList()
 	return c, err
 }

@@ -14,26 +14,26 @@ func ParseTable(text string) (*lang.Table, error) {
 		return nil, err
 	}
 	p.isTable = true
-	t, err := p.definition()
-	if err == nil && p.now().kind != tokenEnd {
-		err = p.wrong("the end of the table")
+	t, err := p.parseTableDefinition()
+	if err == nil && p.current().kind != tokenEnd {
+		err = p.expected("the end of the table")
 	}
 	return t, err
 }
 
-// definition takes what follows CREATE TABLE.
-func (p *parser) definition() (*lang.Table, error) {
+// parseTableDefinition parses what follows CREATE TABLE.
+func (p *parser) parseTableDefinition() (*lang.Table, error) {
 	t := &lang.Table{}
-	at := p.now().from
+	at := p.current().from
 	var err error
-	if t.Name, err = p.name("a table"); err != nil {
+	if t.Name, err = p.parseName("a table"); err != nil {
 		return nil, err
 	}
 	if err := p.expect("("); err != nil {
 		return nil, err
 	}
 	for {
-		if err := p.part(t); err != nil {
+		if err := p.parseTableElement(t); err != nil {
 			return nil, err
 		}
 		if !p.accept(",") {
@@ -75,57 +75,57 @@ func columnsOf(rules []lang.Rule) (names []string) {
 	return names
 }
 
-// part takes a column of a table, or a rule of it.
-func (p *parser) part(t *lang.Table) error {
+// parseTableElement parses a column of a table, or a rule of it.
+func (p *parser) parseTableElement(t *lang.Table) error {
 	name := ""
 	if p.accept("CONSTRAINT") {
 		var err error
-		if name, err = p.name("a name"); err != nil {
+		if name, err = p.parseName("a name"); err != nil {
 			return err
 		}
 	}
-	from := p.now().from
+	from := p.current().from
 	switch {
 	case p.accept("PRIMARY", "KEY"):
-		columns, err := p.names()
+		columns, err := p.parseNames()
 		if err == nil && len(t.Key) > 0 {
 			err = p.errorAt(from, "", "the table has two keys")
 		}
 		t.Key = columns
 		return err
-	case p.now().is("UNIQUE") && p.soon(1).is("("):
-		p.take()
-		columns, err := p.names()
+	case p.current().is("UNIQUE") && p.peek(1).is("("):
+		p.advance()
+		columns, err := p.parseNames()
 		t.Rules = append(t.Rules, lang.Rule{Kind: lang.RuleUnique, Name: name, Columns: columns})
 		return err
 	case p.accept("FOREIGN", "KEY"):
-		columns, err := p.names()
+		columns, err := p.parseNames()
 		if err != nil {
 			return err
 		}
 		if err := p.expect("REFERENCES"); err != nil {
 			return err
 		}
-		return p.references(t, name, columns)
-	case p.now().is("CHECK") && p.soon(1).is("("):
-		return p.check(t, name)
+		return p.parseReferences(t, name, columns)
+	case p.current().is("CHECK") && p.peek(1).is("("):
+		return p.parseCheck(t, name)
 	case name != "":
-		return p.wrong("a rule")
+		return p.expected("a rule")
 	}
-	return p.column(t)
+	return p.parseColumnDefinition(t)
 }
 
-func (p *parser) column(t *lang.Table) error {
-	at := p.now().from
+func (p *parser) parseColumnDefinition(t *lang.Table) error {
+	at := p.current().from
 	c := lang.Column{}
 	var err error
-	if c.Name, err = p.name("a column"); err != nil {
+	if c.Name, err = p.parseName("a column"); err != nil {
 		return err
 	}
 	if slices.ContainsFunc(t.Columns, func(o lang.Column) bool { return o.Name == c.Name }) {
 		return p.errorAt(at, "", "column %s stands twice", c.Name)
 	}
-	typ, size, err := p.typeName()
+	typ, size, err := p.parseType()
 	if err != nil {
 		return err
 	}
@@ -140,7 +140,7 @@ func (p *parser) column(t *lang.Table) error {
 	for err == nil {
 		name := ""
 		if p.accept("CONSTRAINT") {
-			if name, err = p.name("a name"); err != nil {
+			if name, err = p.parseName("a name"); err != nil {
 				return err
 			}
 		}
@@ -155,14 +155,14 @@ func (p *parser) column(t *lang.Table) error {
 		case p.accept("UNIQUE"):
 			t.Rules = append(t.Rules, lang.Rule{Kind: lang.RuleUnique, Name: name, Columns: own})
 		case p.accept("REFERENCES"):
-			err = p.references(t, name, own)
-		case p.now().is("CHECK"):
-			err = p.check(t, name)
+			err = p.parseReferences(t, name, own)
+		case p.current().is("CHECK"):
+			err = p.parseCheck(t, name)
 		case p.accept("DEFAULT"):
-			err = p.defaults(t, own)
+			err = p.parseDefault(t, own)
 		case p.accept("NULL"):
 		case name != "":
-			return p.wrong("a rule")
+			return p.expected("a rule")
 		default:
 			return nil
 		}
@@ -170,9 +170,9 @@ func (p *parser) column(t *lang.Table) error {
 	return err
 }
 
-func (p *parser) defaults(t *lang.Table, own []string) error {
-	at := p.now().from
-	x, err := p.prefixed()
+func (p *parser) parseDefault(t *lang.Table, own []string) error {
+	at := p.current().from
+	x, err := p.parseUnary()
 	l, ok := x.(*Literal)
 	if err != nil || !ok {
 		return p.errorAt(at, "an INSERT says what is computed", "a default is a number, a text, true, false or NULL")
@@ -181,14 +181,14 @@ func (p *parser) defaults(t *lang.Table, own []string) error {
 	return nil
 }
 
-func (p *parser) references(t *lang.Table, name string, columns []string) error {
+func (p *parser) parseReferences(t *lang.Table, name string, columns []string) error {
 	r := lang.Rule{Kind: lang.RuleReferences, Name: name, Columns: columns}
 	var err error
-	if r.Table, _, err = p.tableName(); err != nil {
+	if r.Table, _, err = p.parseTableName(); err != nil {
 		return err
 	}
-	if p.now().is("(") {
-		if r.Key, err = p.names(); err != nil {
+	if p.current().is("(") {
+		if r.Key, err = p.parseNames(); err != nil {
 			return err
 		}
 	}
@@ -196,13 +196,13 @@ func (p *parser) references(t *lang.Table, name string, columns []string) error 
 	return nil
 }
 
-func (p *parser) check(t *lang.Table, name string) error {
-	p.take()
+func (p *parser) parseCheck(t *lang.Table, name string) error {
+	p.advance()
 	if err := p.expect("("); err != nil {
 		return err
 	}
-	from := p.now().from
-	if _, err := p.expression(); err != nil {
+	from := p.current().from
+	if _, err := p.parseExpr(); err != nil {
 		return err
 	}
 	text := oneLine(p.source[from:p.tokens[p.at-1].to])

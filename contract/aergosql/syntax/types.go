@@ -31,18 +31,18 @@ func (s *Size) rule(column string) string {
 	return fmt.Sprintf("round(%s, %d) = %s AND abs(%s) < %s", c, s.Scale, c, c, s.Bound())
 }
 
-// typeName takes a type. Of decimals it returns the size, if it has one; how many letters a text has is
+// parseType parses a type. Of decimals it returns the size, if it has one; how many letters a text has is
 // passed over.
-func (p *parser) typeName() (string, *Size, error) {
-	t := p.now()
+func (p *parser) parseType() (string, *Size, error) {
+	t := p.current()
 	i := slices.IndexFunc(types[:], func(names []string) bool { return slices.Contains(names, strings.ToLower(t.text)) })
 	switch isType := t.kind == tokenWord && i >= 0; {
 	case p.edition == First && (!isType || t.is("FILE")):
-		return "", nil, p.wrong("a type (text, integer, decimal, bool, bytes, list or any)")
+		return "", nil, p.expected("a type (text, integer, decimal, bool, bytes, list or any)")
 	case !isType:
-		return "", nil, p.wrong("a type (text, integer, decimal, bool, bytes, list, file or any)")
+		return "", nil, p.expected("a type (text, integer, decimal, bool, bytes, list, file or any)")
 	}
-	p.take()
+	p.advance()
 	if !p.accept("PRECISION") {
 		p.accept("VARYING")
 	}
@@ -50,7 +50,7 @@ func (p *parser) typeName() (string, *Size, error) {
 	if !p.accept("(") {
 		return typ, nil, nil
 	}
-	list, err := p.list()
+	list, err := p.parseList()
 	if err != nil || typ != "decimal" || !slices.Contains([]string{"decimal", "numeric", "number"}, strings.ToLower(t.text)) {
 		return typ, nil, err
 	}

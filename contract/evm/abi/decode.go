@@ -15,7 +15,7 @@ import (
 // lists. Bytes behind the values are passed over, as Solidity does.
 func (t *Type) Decode(data []byte) ([]lang.Value, error) {
 	d := decoder{left: len(data)}
-	values := d.all(t, t.count(), data)
+	values := d.decodeParts(t, t.count(), data)
 	if d.isWrong {
 		return nil, lang.Refuse("%d bytes cannot be decoded as %s", len(data), t.name)
 	}
@@ -36,8 +36,8 @@ func (d *decoder) take(data []byte, n int) []byte {
 	return data[:n]
 }
 
-// number reads an offset or a length, and returns it with what follows.
-func (d *decoder) number(data []byte, most int) (int, []byte) {
+// readOffset reads an offset or a length, and returns it with what follows.
+func (d *decoder) readOffset(data []byte, most int) (int, []byte) {
 	n := new(big.Int).SetBytes(d.take(data, wordBytes))
 	if d.isWrong = d.isWrong || n.Cmp(big.NewInt(int64(most))) > 0; d.isWrong {
 		return 0, nil
@@ -45,24 +45,24 @@ func (d *decoder) number(data []byte, most int) (int, []byte) {
 	return int(n.Int64()), data[wordBytes:]
 }
 
-// all reads n parts of a type.
-func (d *decoder) all(t *Type, n int, data []byte) (values []lang.Value) {
+// decodeParts reads n parts of a type.
+func (d *decoder) decodeParts(t *Type, n int, data []byte) (values []lang.Value) {
 	head := data
 	for i := 0; i < n && !d.isWrong; i++ {
 		part, at := t.part(i), head
 		if part.isDynamic {
-			offset, _ := d.number(head, len(data))
+			offset, _ := d.readOffset(head, len(data))
 			at = data[offset:]
 		}
-		values, head = append(values, d.one(part, at)), head[min(part.headBytes, len(head)):]
+		values, head = append(values, d.decodeValue(part, at)), head[min(part.headBytes, len(head)):]
 	}
 	return values
 }
 
-func (d *decoder) one(t *Type, data []byte) lang.Value {
+func (d *decoder) decodeValue(t *Type, data []byte) lang.Value {
 	n := t.count()
 	if t.kind == anyBytes || t.kind == text || t.kind == slice {
-		n, data = d.number(data, len(data))
+		n, data = d.readOffset(data, len(data))
 	}
 
 	switch t.kind {
@@ -73,7 +73,7 @@ func (d *decoder) one(t *Type, data []byte) lang.Value {
 		d.isWrong = d.isWrong || !utf8.Valid(b)
 		return lang.OfText(string(b))
 	case tuple, array, slice:
-		list, err := lang.OfList(d.all(t, n, data))
+		list, err := lang.OfList(d.decodeParts(t, n, data))
 		d.isWrong = d.isWrong || err != nil
 		return list
 	}
@@ -94,9 +94,9 @@ func (t *Type) valueOf(word []byte) (lang.Value, bool) {
 		return lang.OfBytes(string(word[:t.size])), len(bytes.TrimRight(word, "\x00")) <= t.size
 	}
 	if t.kind == signed && word[0] >= 0x80 {
-		n.Sub(n, modulus())
+		n.Sub(n, wordModulus())
 	}
-	return lang.OfExact(decimal.OfBig(n, 0)), t.holds(n)
+	return lang.OfExact(decimal.OfBig(n, 0)), t.inRange(n)
 }
 
 // Selectors of Error(string) and Panic(uint256), with which Solidity reverts.
@@ -105,7 +105,7 @@ const (
 	panicSelector = "\x4e\x48\x7b\x71"
 )
 
-func tupleOf(name string) *Type { return &Type{kind: tuple, parts: []Type{simple(name)}} }
+func tupleOf(name string) *Type { return &Type{kind: tuple, parts: []Type{elementaryType(name)}} }
 
 // Revert returns what a contract reverts with to give a reason.
 func Revert(reason string) []byte {

@@ -54,8 +54,8 @@ func (t *Type) encode(v lang.Value) ([]byte, error) {
 	b, isBytes := Bytes(v)
 	switch {
 	case t.kind == unsigned || t.kind == signed:
-		if n, ok := Integer(v); ok && t.holds(n) {
-			return new(big.Int).Mod(n, modulus()).FillBytes(make([]byte, wordBytes)), nil
+		if n, ok := Integer(v); ok && t.inRange(n) {
+			return new(big.Int).Mod(n, wordModulus()).FillBytes(make([]byte, wordBytes)), nil
 		}
 	case t.kind == boolean && v.Kind() == lang.Bool:
 		if v.IsTrue() {
@@ -65,11 +65,11 @@ func (t *Type) encode(v lang.Value) ([]byte, error) {
 	case t.kind == address && isBytes && len(b) == addressBytes:
 		return append(make([]byte, wordBytes-addressBytes), b...), nil
 	case t.kind == fixedBytes && isBytes && len(b) == t.size:
-		return padded(b), nil
+		return padToWord(b), nil
 	case t.kind == anyBytes && isBytes:
-		return append(wordOf(len(b)), padded(b)...), nil
+		return append(wordOf(len(b)), padToWord(b)...), nil
 	case t.kind == text && (v.Kind() == lang.Text || v.Kind() == lang.Number):
-		return append(wordOf(len(v.Plain())), padded([]byte(v.Plain()))...), nil
+		return append(wordOf(len(v.Plain())), padToWord([]byte(v.Plain()))...), nil
 	case t.kind >= tuple && v.HasElements():
 		return t.encodeList(v)
 	}
@@ -90,10 +90,10 @@ func (t *Type) encodeList(list lang.Value) ([]byte, error) {
 
 const addressBytes = 20
 
-func modulus() *big.Int { return new(big.Int).Lsh(big.NewInt(1), 8*wordBytes) }
+func wordModulus() *big.Int { return new(big.Int).Lsh(big.NewInt(1), 8*wordBytes) }
 
-// holds says whether a number is in the range of the type.
-func (t *Type) holds(n *big.Int) bool {
+// inRange reports whether a number is in the range of the type.
+func (t *Type) inRange(n *big.Int) bool {
 	switch {
 	case t.kind == unsigned:
 		return n.Sign() >= 0 && n.BitLen() <= t.size
@@ -107,7 +107,7 @@ func wordOf(n int) []byte {
 	return binary.BigEndian.AppendUint64(make([]byte, wordBytes-8, wordBytes), uint64(n))
 }
 
-func padded(b []byte) []byte {
+func padToWord(b []byte) []byte {
 	return append(slices.Clip(b), make([]byte, -len(b)&(wordBytes-1))...)
 }
 

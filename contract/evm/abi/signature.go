@@ -1,8 +1,8 @@
-// Package abi turns values of contracts into the arguments and answers of Solidity's functions, and back.
+// Package abi converts between contract values and the Solidity ABI encoding of arguments and results. It is
+// frozen: blocks depend on the inputs that it accepts, on its output and on the text of its errors, each of
+// which is a *lang.Refusal.
 //
-// What it takes, what it makes and the words of its refusals are part of what blocks mean. Every error is an
-// *lang.Refusal. The package refuses to know fixed-point numbers, function pointers, and files that
-// describe contracts.
+// It does not support fixed-point numbers, function pointers or ABI description files.
 package abi
 
 import (
@@ -65,10 +65,10 @@ func Parse(signature string) (*Signature, error) {
 	}
 
 	p := parser{rest: signature}
-	s := &Signature{Name: p.word()}
-	s.Takes = p.tuple()
-	if p.skip("returns") || p.rest != "" {
-		s.Returns = p.tuple()
+	s := &Signature{Name: p.parseWord()}
+	s.Takes = p.parseTuple()
+	if p.accept("returns") || p.rest != "" {
+		s.Returns = p.parseTuple()
 	}
 	if p.isWrong || p.rest != "" {
 		return nil, lang.Refuse("%.100q is not a signature such as transfer(address,uint256)(bool)", signature)
@@ -87,27 +87,27 @@ type parser struct {
 	isWrong bool
 }
 
-// skip takes a token if it comes next, and the spaces around it.
-func (p *parser) skip(token string) bool {
+// accept takes a token if it comes next, and the spaces around it.
+func (p *parser) accept(token string) bool {
 	rest, ok := strings.CutPrefix(strings.TrimLeft(p.rest, " "), token)
 	p.rest = strings.TrimLeft(rest, " ")
 	return ok
 }
 
-func (p *parser) word() string {
+func (p *parser) parseWord() string {
 	end := strings.IndexAny(p.rest+" ", " ()[],")
 	word := p.rest[:end]
 	p.rest = p.rest[end:]
 	return word
 }
 
-func (p *parser) tuple() Type {
+func (p *parser) parseTuple() Type {
 	t := Type{kind: tuple}
 	var names []string
-	p.isWrong = p.isWrong || !p.skip("(")
-	for !p.isWrong && !p.skip(")") {
-		p.isWrong = len(names) > 0 && !p.skip(",")
-		part := p.one()
+	p.isWrong = p.isWrong || !p.accept("(")
+	for !p.isWrong && !p.accept(")") {
+		p.isWrong = len(names) > 0 && !p.accept(",")
+		part := p.parseType()
 		t.parts, names = append(t.parts, part), append(names, part.name)
 		t.depth, t.isDynamic, t.headBytes = max(t.depth, part.depth+1), t.isDynamic || part.isDynamic, t.headBytes+part.headBytes
 	}
@@ -115,30 +115,30 @@ func (p *parser) tuple() Type {
 	return t
 }
 
-// one reads the type of a parameter or of a part.
-func (p *parser) one() Type {
+// parseType reads the type of a parameter or of a part.
+func (p *parser) parseType() Type {
 	var t Type
 	if strings.HasPrefix(p.rest, "(") {
-		t = p.bounded(p.tuple())
+		t = p.checkType(p.parseTuple())
 	} else {
-		t = p.bounded(simple(p.word()))
+		t = p.checkType(elementaryType(p.parseWord()))
 	}
 
-	for !p.isWrong && p.skip("[") {
-		length := p.word()
+	for !p.isWrong && p.accept("[") {
+		length := p.parseWord()
 		outer := Type{name: t.name + "[" + length + "]", kind: slice, parts: []Type{t}, depth: t.depth + 1, isDynamic: true}
 		if length != "" {
-			outer.kind, outer.size, outer.isDynamic = array, number(length, maxHeadBytes/t.headBytes), t.isDynamic
+			outer.kind, outer.size, outer.isDynamic = array, parseSize(length, maxHeadBytes/t.headBytes), t.isDynamic
 			outer.headBytes = outer.size * t.headBytes
 		}
-		p.isWrong = !p.skip("]") || length != "" && outer.size == 0
-		t = p.bounded(outer)
+		p.isWrong = !p.accept("]") || length != "" && outer.size == 0
+		t = p.checkType(outer)
 	}
 	return t
 }
 
-// bounded finishes a type, and notes if it is none, is empty, or is too large.
-func (p *parser) bounded(t Type) Type {
+// checkType finishes a type, and notes if it is none, is empty, or is too large.
+func (p *parser) checkType(t Type) Type {
 	if t.isDynamic {
 		t.headBytes = wordBytes
 	}
@@ -146,13 +146,13 @@ func (p *parser) bounded(t Type) Type {
 	return t
 }
 
-// simple returns the type of a name; one of no size if there is none.
-func simple(name string) Type {
+// elementaryType returns the type of a name; one of no size if there is none.
+func elementaryType(name string) Type {
 	t := Type{name: name, headBytes: wordBytes}
 	stem := strings.TrimRight(name, "0123456789")
 	switch digits := name[len(stem):]; {
 	case name == "uint", name == "int":
-		return simple(name + "256")
+		return elementaryType(name + "256")
 	case name == "bool":
 		t.kind = boolean
 	case name == "address":
@@ -161,10 +161,10 @@ func simple(name string) Type {
 		t.kind, t.isDynamic = text, true
 	case name == "bytes":
 		t.kind, t.isDynamic = anyBytes, true
-	case stem == "bytes" && number(digits, wordBytes) > 0:
-		t.kind, t.size = fixedBytes, number(digits, wordBytes)
-	case (stem == "uint" || stem == "int") && number(digits, 256) > 0 && number(digits, 256)%8 == 0:
-		if t.size = number(digits, 256); stem == "int" {
+	case stem == "bytes" && parseSize(digits, wordBytes) > 0:
+		t.kind, t.size = fixedBytes, parseSize(digits, wordBytes)
+	case (stem == "uint" || stem == "int") && parseSize(digits, 256) > 0 && parseSize(digits, 256)%8 == 0:
+		if t.size = parseSize(digits, 256); stem == "int" {
 			t.kind = signed
 		}
 	default:
@@ -173,8 +173,8 @@ func simple(name string) Type {
 	return t
 }
 
-// number returns what digits say, and 0 if they are none, begin with a zero, or say more than most.
-func number(digits string, most int) int {
+// parseSize returns what digits say, and 0 if they are none, begin with a zero, or say more than most.
+func parseSize(digits string, most int) int {
 	n, err := strconv.Atoi(digits)
 	if err != nil || n < 0 || n > most || strconv.Itoa(n) != digits {
 		return 0

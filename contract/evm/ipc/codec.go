@@ -7,14 +7,14 @@ import (
 	"io"
 )
 
-// kind begins a frame.
-type kind byte
+// frameKind begins a frame.
+type frameKind byte
 
 const (
-	kindJob    kind = iota + 1 // from the host, also in place of the answer to kindCall
-	kindAnswer                 // from the host
-	kindAbort                  // from the host, in place of an answer: the job ends without a result
-	kindResult                 // this and the following are from the machine
+	kindJob    frameKind = iota + 1 // from the host, also in place of the answer to kindCall
+	kindAnswer                      // from the host
+	kindAbort                       // from the host, in place of an answer: the job ends without a result
+	kindResult                      // this and the following are from the machine
 	kindAdmit
 	kindAccount
 	kindCode
@@ -25,24 +25,24 @@ const (
 
 var errGarbled = errors.New("a message is garbled")
 
-// line carries frames: a kind, the length of the rest in four bytes, and the fields of a message.
-type line struct {
+// conn carries frames: a kind, the length of the rest in four bytes, and the fields of a message.
+type conn struct {
 	in  *bufio.Reader
 	out io.Writer
 
-	room [1024]byte // for a frame that is sent, if that is enough
+	buf [1024]byte // for a frame that is sent, if that is enough
 }
 
-func lineOf(in io.Reader, out io.Writer) line {
-	in, out = direct(in, out)
-	return line{in: bufio.NewReader(in), out: out}
+func newConn(in io.Reader, out io.Writer) conn {
+	in, out = bypassScheduler(in, out)
+	return conn{in: bufio.NewReader(in), out: out}
 }
 
 const headBytes = 5
 
 // send writes a frame in one piece. Each of the fields is one that codec.all takes.
-func (l *line) send(k kind, fields ...any) error {
-	c := codec{data: l.room[:headBytes]}
+func (l *conn) send(k frameKind, fields ...any) error {
+	c := codec{data: l.buf[:headBytes]}
 	c.all(fields...)
 
 	c.data[0] = byte(k)
@@ -53,16 +53,16 @@ func (l *line) send(k kind, fields ...any) error {
 
 // frame is a message that has come.
 type frame struct {
-	kind kind
+	kind frameKind
 	data []byte
 }
 
-func (l *line) receive() (frame, error) {
+func (l *conn) receive() (frame, error) {
 	var head [headBytes]byte
 	if _, err := io.ReadFull(l.in, head[:]); err != nil {
 		return frame{}, err
 	}
-	f := frame{kind(head[0]), make([]byte, binary.BigEndian.Uint32(head[1:]))}
+	f := frame{frameKind(head[0]), make([]byte, binary.BigEndian.Uint32(head[1:]))}
 	_, err := io.ReadFull(l.in, f.data)
 	return f, err
 }

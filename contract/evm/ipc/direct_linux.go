@@ -16,8 +16,8 @@ const (
 	shortFrame = 4096 // bytes that an empty pipe takes at once
 )
 
-// direct returns the ends of a line, with short waits going past the scheduler if they are files.
-func direct(in io.Reader, out io.Writer) (io.Reader, io.Writer) {
+// bypassScheduler returns the ends of a line, with short waits going past the scheduler if they are files.
+func bypassScheduler(in io.Reader, out io.Writer) (io.Reader, io.Writer) {
 	if f := directFileOf(in); f != nil {
 		in = f
 	}
@@ -44,8 +44,8 @@ func directFileOf(end any) *directFile {
 
 func (f *directFile) Read(b []byte) (n int, err error) {
 	_ = f.raw.Control(func(descriptor uintptr) { // which fails if the file is closed
-		if becomesReadable(descriptor) {
-			n = move(syscall.SYS_READ, descriptor, b)
+		if waitReadable(descriptor) {
+			n = transfer(syscall.SYS_READ, descriptor, b)
 		}
 	})
 	if n > 0 {
@@ -56,7 +56,7 @@ func (f *directFile) Read(b []byte) (n int, err error) {
 
 func (f *directFile) Write(b []byte) (n int, err error) {
 	if len(b) <= shortFrame {
-		_ = f.raw.Control(func(descriptor uintptr) { n = move(syscall.SYS_WRITE, descriptor, b) })
+		_ = f.raw.Control(func(descriptor uintptr) { n = transfer(syscall.SYS_WRITE, descriptor, b) })
 	}
 	if n == len(b) {
 		return n, nil
@@ -65,9 +65,9 @@ func (f *directFile) Write(b []byte) (n int, err error) {
 	return n + more, err
 }
 
-// becomesReadable waits for shortWait at most, or until a signal comes: that is how the scheduler takes its
+// waitReadable waits for shortWait at most, or until a signal comes: that is how the scheduler takes its
 // turn back.
-func becomesReadable(descriptor uintptr) bool {
+func waitReadable(descriptor uintptr) bool {
 	const pollIn = 1
 	asked := struct {
 		descriptor      int32
@@ -79,8 +79,8 @@ func becomesReadable(descriptor uintptr) bool {
 	return failure == 0 && ready == 1
 }
 
-// move reads or writes, and returns how many bytes; 0 if it has failed.
-func move(call, descriptor uintptr, b []byte) int {
+// transfer reads or writes, and returns how many bytes; 0 if it has failed.
+func transfer(call, descriptor uintptr, b []byte) int {
 	n, _, failure := syscall.RawSyscall(call, descriptor, uintptr(unsafe.Pointer(unsafe.SliceData(b))), uintptr(len(b)))
 	if failure != 0 {
 		return 0

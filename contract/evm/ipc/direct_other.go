@@ -4,4 +4,4 @@ package ipc
 
 import "io"
 
-func direct(in io.Reader, out io.Writer) (io.Reader, io.Writer) { return in, out }
+func bypassScheduler(in io.Reader, out io.Writer) (io.Reader, io.Writer) { return in, out }

@@ -16,7 +16,7 @@ var (
 
 // Machine is a process that runs jobs. One goroutine uses it at a time.
 type Machine struct {
-	line
+	conn
 	process
 	jobs   int       // that are under way
 	broken error     // why the line cannot be used any more
@@ -26,7 +26,7 @@ type Machine struct {
 // Run runs a job. The host's Call may run another one. The error is the host's, or wraps ErrEnded.
 func (m *Machine) Run(job *Job, h Host) (*Result, error) {
 	m.jobs++
-	result, err := m.converse(job, h)
+	result, err := m.exchange(job, h)
 	m.jobs-- // which a panic leaves out, so that the pool does not keep a machine that waits for an answer
 
 	if m.broken != nil {
@@ -35,7 +35,7 @@ func (m *Machine) Run(job *Job, h Host) (*Result, error) {
 	return result, err
 }
 
-func (m *Machine) converse(job *Job, h Host) (*Result, error) {
+func (m *Machine) exchange(job *Job, h Host) (*Result, error) {
 	m.watchdog.arm(job)
 	defer m.watchdog.disarm()
 
@@ -52,7 +52,7 @@ func (m *Machine) converse(job *Job, h Host) (*Result, error) {
 		}
 
 		m.watchdog.disarm()
-		fields, err := answer(f, h)
+		fields, err := answerRequest(f, h)
 		m.watchdog.arm(job)
 		switch {
 		case m.broken != nil: // in an inner job
@@ -68,8 +68,8 @@ func (m *Machine) converse(job *Job, h Host) (*Result, error) {
 	return nil, m.broken
 }
 
-// answer puts the machine's question to the host.
-func answer(f frame, h Host) ([]any, error) {
+// answerRequest puts the machine's question to the host.
+func answerRequest(f frame, h Host) ([]any, error) {
 	var address Address
 	var word Word
 	switch f.kind {

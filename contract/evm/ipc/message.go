@@ -1,10 +1,11 @@
-// Package ipc connects aergo to Ethereum's machine, which is a separate program: the protocol between the
-// two, how the program is found and started, and how it answers.
+// Package ipc connects aergo to the separate program that runs the Ethereum Virtual Machine. It finds and
+// starts that program, and implements both ends of the protocol.
 //
-// aergo sends a Job. The machine asks its Host for what it needs, one question at a time, and ends with a
-// Result. It keeps nothing between jobs that could change one. Each process works for one call at a time.
+// aergo sends a Job. The machine requests the state that it needs from its Host, one request at a time, and
+// finishes with a Result. It keeps no state between jobs that could affect a result. Each process serves one
+// call at a time.
 //
-// The package refuses to know what an instruction does, and where accounts lie.
+// The package neither interprets bytecode nor stores accounts.
 package ipc
 
 // Program is the name of the program that has the machine.
@@ -100,7 +101,7 @@ type Changes struct {
 	Logs     []Log
 }
 
-// Changed is what has become of an account.
+// AccountChange is what has become of an account.
 type Changed struct {
 	Address Address
 	Account
@@ -130,7 +131,7 @@ type Outcall struct {
 	Gas       uint64 // that it may use
 }
 
-// Returned is how a call has ended.
+// CallResult is how a call has ended.
 type Returned struct {
 	Failure string // empty if it has succeeded
 	Output  []byte // what it has returned, or reverted with
@@ -146,7 +147,7 @@ type Result struct {
 	Changes
 }
 
-// Failures that a host tells apart. All are stored in blocks.
+// Failures that a host distinguishes. All are stored in blocks.
 const (
 	Reverted  = "execution reverted"
 	OutOfGas  = "out of gas"

@@ -15,7 +15,7 @@ func Serve(in io.Reader, out io.Writer, run func(*Job, Host) (*Result, error)) e
 		return err
 	}
 
-	h := &remote{line: lineOf(in, out), run: run}
+	h := &remoteHost{conn: newConn(in, out), run: run}
 	_, err := h.await()
 	switch {
 	case err == nil:
@@ -26,14 +26,14 @@ func Serve(in io.Reader, out io.Writer, run func(*Job, Host) (*Result, error)) e
 	return err
 }
 
-// remote is the host at the other end of a line.
-type remote struct {
-	line
+// remoteHost is the host at the other end of a line.
+type remoteHost struct {
+	conn
 	run func(*Job, Host) (*Result, error)
 }
 
 // await runs jobs until something else comes.
-func (h *remote) await() (frame, error) {
+func (h *remoteHost) await() (frame, error) {
 	for {
 		f, err := h.receive()
 		if err != nil || f.kind != kindJob {
@@ -55,7 +55,7 @@ func (h *remote) await() (frame, error) {
 }
 
 // ask sends a question, and reads the answer into the fields.
-func (h *remote) ask(k kind, question []any, answer ...any) error {
+func (h *remoteHost) ask(k frameKind, question []any, answer ...any) error {
 	if err := h.send(k, question...); err != nil {
 		return err
 	}
@@ -70,29 +70,29 @@ func (h *remote) ask(k kind, question []any, answer ...any) error {
 	return f.read(answer...)
 }
 
-func (h *remote) Admit(m *Admission) (both [2]Account, err error) {
+func (h *remoteHost) Admit(m *Admission) (both [2]Account, err error) {
 	err = h.ask(kindAdmit, []any{m}, &both[0], &both[1])
 	return both, err
 }
 
-func (h *remote) Account(a Address) (account Account, err error) {
+func (h *remoteHost) Account(a Address) (account Account, err error) {
 	err = h.ask(kindAccount, []any{&a}, &account)
 	return account, err
 }
 
-func (h *remote) Code(hash Word) (code []byte, err error) {
+func (h *remoteHost) Code(hash Word) (code []byte, err error) {
 	err = h.ask(kindCode, []any{&hash}, &code)
 	return code, err
 }
 
-func (h *remote) Slot(a Address, key Word) (value Word, err error) {
+func (h *remoteHost) Slot(a Address, key Word) (value Word, err error) {
 	err = h.ask(kindSlot, []any{&a, &key}, &value)
 	return value, err
 }
 
-func (h *remote) Call(c *Outcall) (r Returned, err error) {
+func (h *remoteHost) Call(c *Outcall) (r Returned, err error) {
 	err = h.ask(kindCall, []any{c}, &r)
 	return r, err
 }
 
-func (h *remote) Undo() error { return h.ask(kindUndo, nil) }
+func (h *remoteHost) Undo() error { return h.ask(kindUndo, nil) }

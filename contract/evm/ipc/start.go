@@ -50,7 +50,7 @@ func start() (*Machine, error) {
 	if err := m.begin(); err != nil {
 		return nil, fmt.Errorf("%w: %s", ErrEnded, err.Error()) // not wrapped: no file of the repository is at fault
 	}
-	m.line = lineOf(m.output, m.input)
+	m.conn = newConn(m.output, m.input)
 
 	defer time.AfterFunc(greetingTime, m.stop).Stop()
 	switch said, _ := m.in.ReadSlice('\n'); string(said) {

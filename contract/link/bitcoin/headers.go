@@ -63,14 +63,14 @@ func (e *Entry) Block() link.Block {
 	return link.Block{Height: e.Height, ID: e.Hash().Shown(), TimeMillis: uint64(e.Time()) * 1000}
 }
 
-// IsOldEnough says whether a header has waited out the delay of a link. Miners choose its time, so the delay
-// counts from its arrival as well.
+// IsOldEnough reports whether a header has waited out the delay of a link. Miners choose its time, so the
+// delay counts from its arrival as well.
 func (e *Entry) IsOldEnough(l *link.Link, nowMillis uint64) bool {
 	return l.DelayMillis == 0 || max(e.ArrivedMillis, e.Block().TimeMillis)+l.DelayMillis <= nowMillis
 }
 
-// headers is those of one link, during a call.
-type headers struct {
+// headerStore is those of one link, during a call.
+type headerStore struct {
 	call  *builtin.Call
 	link  *link.Link
 	trust *witness.Trust
@@ -78,18 +78,18 @@ type headers struct {
 	rules block.Rules
 }
 
-func open(c *builtin.Call, l *link.Link) (h *headers, err error) {
+func open(c *builtin.Call, l *link.Link) (h *headerStore, err error) {
 	rules, ok := block.RulesOf(block.Hash(l.Lineage).Shown())
 	if !ok {
 		return nil, lang.Refuse("the chain is neither Bitcoin nor its regtest")
 	}
-	h = &headers{call: c, link: l, rules: rules}
+	h = &headerStore{call: c, link: l, rules: rules}
 	h.trust, h.chain, err = ChainOf(l)
 	return h, err
 }
 
 // entry returns the header of a hash, nil if the link does not have it.
-func (h *headers) entry(hash string) (*Entry, error) {
+func (h *headerStore) entry(hash string) (*Entry, error) {
 	if err := h.call.Pay(stepsRead); err != nil {
 		return nil, err
 	}
@@ -97,13 +97,13 @@ func (h *headers) entry(hash string) (*Entry, error) {
 	return EntryOf(r), err
 }
 
-func (h *headers) put(e *Entry) error {
+func (h *headerStore) put(e *Entry) error {
 	return link.Write(h.call, Headers, link.Text(h.link.Name), link.Text(e.Hash().String()), link.Number(e.Height), link.Text(e.Sum.Text(16)),
 		lang.OfInt(e.PeriodSeconds), link.Number(e.ArrivedMillis), lang.OfBytes(string(e.Header[:])))
 }
 
-// back returns a header and those before it, down to a height or the start.
-func (h *headers) back(hash string, height uint64) (line []*Entry, err error) {
+// ancestors returns a header and those before it, down to a height or the start.
+func (h *headerStore) ancestors(hash string, height uint64) (line []*Entry, err error) {
 	for {
 		e, err := h.entry(hash)
 		if err != nil || e == nil {
@@ -115,8 +115,8 @@ func (h *headers) back(hash string, height uint64) (line []*Entry, err error) {
 	}
 }
 
-// isConfirmed says whether a header, which may be nil, counts.
-func (h *headers) isConfirmed(e *Entry) (bool, error) {
+// isConfirmed reports whether a header, which may be nil, counts.
+func (h *headerStore) isConfirmed(e *Entry) (bool, error) {
 	if e == nil || e.Height > h.link.Height {
 		return false, nil
 	}
@@ -124,12 +124,12 @@ func (h *headers) isConfirmed(e *Entry) (bool, error) {
 	return r["hash"].Text() == e.Hash().String(), err
 }
 
-func (h *headers) setConfirmed(e *Entry) error {
+func (h *headerStore) setConfirmed(e *Entry) error {
 	return link.Write(h.call, Confirmed, link.Text(h.link.Name), link.Number(e.Height), link.Text(e.Hash().String()))
 }
 
 // start makes the trusted header the only one. Others may be left of a link of the same name.
-func (h *headers) start() error {
+func (h *headerStore) start() error {
 	raw, err := hex.DecodeString(h.chain.Start)
 	if err != nil || len(raw) != block.HeaderBytes || h.rules.CheckWork(block.Header(raw)) != nil || h.chain.Height > math.MaxInt32 {
 		return lang.Refuse("link %s names no header to start from", h.link.Name)
@@ -152,8 +152,8 @@ func (h *headers) start() error {
 
 // resume puts the link on the heaviest chain at its height, and refuses unless that block was confirmed
 // before.
-func (h *headers) resume() error {
-	line, err := h.back(h.chain.Tip, h.link.Height)
+func (h *headerStore) resume() error {
+	line, err := h.ancestors(h.chain.Tip, h.link.Height)
 	if err != nil {
 		return err
 	}
@@ -170,7 +170,7 @@ func (h *headers) resume() error {
 
 // add checks and stores headers, and moves the tip if they have more work. Of two chains with the same, the
 // first stays.
-func (h *headers) add(all []byte) error {
+func (h *headerStore) add(all []byte) error {
 	if len(all)%block.HeaderBytes != 0 || len(all) > MaxHeaders*block.HeaderBytes {
 		return lang.Refuse("a proof has up to %d headers of %d bytes", MaxHeaders, block.HeaderBytes)
 	}
@@ -186,7 +186,7 @@ func (h *headers) add(all []byte) error {
 	if parent == nil {
 		return lang.Refuse("link %s does not have the block before %s", h.link.Name, first.Hash())
 	}
-	recent, err := h.back(parent.Hash().String(), parent.Height-min(parent.Height, medianOf-1))
+	recent, err := h.ancestors(parent.Hash().String(), parent.Height-min(parent.Height, medianOf-1))
 	if err != nil {
 		return err
 	}
@@ -208,10 +208,10 @@ func (h *headers) add(all []byte) error {
 
 // extend stores a header behind some, of which its parent is the first. One that is there keeps its time of
 // arrival.
-func (h *headers) extend(recent []*Entry, next block.Header) (*Entry, error) {
+func (h *headerStore) extend(recent []*Entry, next block.Header) (*Entry, error) {
 	parent, now := recent[0], witness.NowMillis(h.call)
 	e := &Entry{Header: next, Height: parent.Height + 1, PeriodSeconds: parent.PeriodSeconds, ArrivedMillis: now}
-	if why := h.fault(e, recent); why != "" {
+	if why := h.rejectReason(e, recent); why != "" {
 		return nil, lang.Refuse("header %s is not valid: %s", next.Hash(), why)
 	}
 	if had, err := h.entry(next.Hash().String()); err != nil || had != nil {
@@ -225,8 +225,8 @@ func (h *headers) extend(recent []*Entry, next block.Header) (*Entry, error) {
 	return e, h.put(e)
 }
 
-// fault says why a header cannot come behind some, and nothing if it can.
-func (h *headers) fault(e *Entry, recent []*Entry) string {
+// rejectReason says why a header cannot come behind some, and nothing if it can.
+func (h *headerStore) rejectReason(e *Entry, recent []*Entry) string {
 	var times []int64
 	for _, before := range recent {
 		times = append(times, before.Time())
@@ -250,16 +250,16 @@ func (h *headers) fault(e *Entry, recent []*Entry) string {
 
 // confirm notes the blocks of the heaviest chain that are deep and old enough, and returns the last one. If
 // that chain does not have the link's block, it says so.
-func (h *headers) confirm() (*link.Facts, error) {
+func (h *headerStore) confirm() (*link.Facts, error) {
 	l := h.link
-	line, err := h.back(h.chain.Tip, l.Height)
+	line, err := h.ancestors(h.chain.Tip, l.Height)
 	if err != nil {
 		return nil, err
 	}
 
 	f := &link.Facts{Block: l.Block, Table: outputsTable()}
 	if line[len(line)-1].Block() != l.Block {
-		f.Contradiction, err = h.parting(line[len(line)-1])
+		f.Contradiction, err = h.describeFork(line[len(line)-1])
 		return f, err
 	}
 
@@ -273,13 +273,13 @@ func (h *headers) confirm() (*link.Facts, error) {
 }
 
 // signedMillis returns when the call was signed, which is never later than its block.
-func (h *headers) signedMillis() uint64 {
+func (h *headerStore) signedMillis() uint64 {
 	signed, _ := h.call.SignedAt().Number().Int64()
 	return uint64(signed)
 }
 
-// parting says where the chain of a header has left the confirmed one.
-func (h *headers) parting(e *Entry) (string, error) {
+// describeFork says where the chain of a header has left the confirmed one.
+func (h *headerStore) describeFork(e *Entry) (string, error) {
 	for {
 		is, err := h.isConfirmed(e)
 		if err != nil {

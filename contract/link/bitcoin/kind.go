@@ -1,10 +1,11 @@
-// Package bitcoin is the kind of link to a chain in the format of Bitcoin. The contract keeps the chain's
-// headers, starting at a block that the administrator trusts, checks their work, and follows the heaviest
+// Package bitcoin implements links to chains in Bitcoin's format. The contract stores the chain's headers,
+// starting at a block that the administrator trusts, checks their proof of work, and follows the heaviest
 // chain as far as it is confirmed. The outputs of a transaction in a confirmed block can be quoted. If the
-// link has witnesses, headers count only by their statements.
+// link has witnesses, a header counts only once they have certified it. FORMAT.md in package witness is the
+// specification.
 //
-// The package refuses to say whether an output is spent, or that there is no such transaction: headers prove
-// neither. FORMAT.md of package witness specifies it.
+// Headers cannot prove that an output is unspent, or that a transaction does not exist, so the package offers
+// neither.
 package bitcoin
 
 import (
@@ -125,7 +126,7 @@ func (Kind) Check(c *builtin.Call, l *link.Link, proof []byte) (*link.Facts, err
 }
 
 // outputs returns those of a transaction in a confirmed block.
-func (h *headers) outputs(p *Proof) (*link.Facts, error) {
+func (h *headerStore) outputs(p *Proof) (*link.Facts, error) {
 	e, err := h.entry(p.Block.String())
 	if err != nil {
 		return nil, err

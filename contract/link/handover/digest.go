@@ -30,14 +30,14 @@ func (d *Digest) Add(tuple, shown []byte) {
 
 	d.record = object.AppendUint(object.AppendBytes(d.record[:0], tuple), uint64(table.FieldCount(shown)))
 	for name, enc := range table.Fields(shown) {
-		d.record = object.AppendBytes(object.AppendBytes(d.record, name), byName(enc))
+		d.record = object.AppendBytes(object.AppendBytes(d.record, name), longValueName(enc))
 	}
 	d.hash.Write(d.record)
 	d.Rows++
 }
 
-// byName returns the name that a value has, or would have, as a long one. Others stay as they are.
-func byName(enc []byte) []byte {
+// longValueName returns the name that a value has, or would have, as a long one. Others stay as they are.
+func longValueName(enc []byte) []byte {
 	if len(enc) < namedBytes || value.IsLong(enc) {
 		return enc
 	}

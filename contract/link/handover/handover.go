@@ -1,11 +1,11 @@
-// Package handover moves rows from one ledger to another: it is the part of the contract aergo.links behind
-// aergo split.
+// Package handover moves rows from one ledger to another. It is the part of the contract aergo.links that the
+// command aergo split uses.
 //
-// The old ledger deletes the rows, and notes their digest and who gets them. The new one shows a proof of
-// that note, and that its table has just these rows. A proof of that ends the handover at the old one.
-// Everybody who executes the blocks checks each step.
+// The old ledger deletes the rows, and records their digest and their recipient. The new ledger presents a
+// proof of that record, and checks that its table holds exactly those rows. A proof of this check then
+// completes the handover on the old ledger. Everyone who executes the blocks verifies each step.
 //
-// The package refuses to copy rows or to fetch proofs: package split does.
+// Package bridge/split copies the rows and fetches the proofs.
 package handover
 
 import (
@@ -66,7 +66,7 @@ func (h *Handover) write(c *builtin.Call) error {
 // Part returns the functions of handovers. Their table is made by the first of them, so that other ledgers do
 // without it.
 func Part(kinds link.Kinds) builtin.Part {
-	p := part{kinds}
+	p := handoverPart{kinds}
 	functions := []builtin.Function{
 		link.Function("send_rows", "Gives the rows that meet a condition to the ledger of a link, if they have a digest.", handOver,
 			"table text", "link text", "condition text", "digest text", "block text"),
@@ -86,11 +86,11 @@ func Part(kinds link.Kinds) builtin.Part {
 	return builtin.Part{Functions: functions}
 }
 
-type part struct{ kinds link.Kinds }
+type handoverPart struct{ kinds link.Kinds }
 
-// begin returns the table that a call names. It refuses all but an administrator, and a second handover of
-// that table by the same link.
-func begin(c *builtin.Call) (*lang.Table, error) {
+// openTable returns the table that a call names. It refuses all but an administrator, and a second handover
+// of that table by the same link.
+func openTable(c *builtin.Call) (*lang.Table, error) {
 	if !c.Administers() {
 		return nil, lang.Refuse("%s can move rows between ledgers", link.OnlyAdministrators)
 	}
@@ -104,15 +104,15 @@ func begin(c *builtin.Call) (*lang.Table, error) {
 	return c.Open(c.Args[0].Text())
 }
 
-// add adds a row to a digest, and pays for that.
-func add(c *builtin.Call, d *Digest, r lang.Row) error {
+// addToDigest adds a row to a digest, and pays for that.
+func addToDigest(c *builtin.Call, d *Digest, r lang.Row) error {
 	row := r.(*relation.Row)
 	d.Add(row.Tuple, row.Table.Schema.Show(row.Data))
 	return c.Pay(stepsRow + (len(row.Tuple)+len(row.Data))/bytesPerStep)
 }
 
 func handOver(c *builtin.Call) error {
-	t, err := begin(c)
+	t, err := openTable(c)
 	if err != nil {
 		return err
 	}
@@ -130,7 +130,7 @@ func handOver(c *builtin.Call) error {
 		if err := c.Pay(stepsRow + len(condition)/bytesPerStep); err != nil || !leaves {
 			return err
 		}
-		return add(c, &d, row)
+		return addToDigest(c, &d, row)
 	})
 	if err != nil {
 		return err
@@ -144,9 +144,9 @@ func handOver(c *builtin.Call) error {
 	return h.write(c)
 }
 
-// proven returns the other side of a handover, by the proof of a call, with the link and the lineage of this
-// side.
-func (p part) proven(c *builtin.Call, state string) (Handover, error) {
+// verifyCounterpart returns the other side of a handover, by the proof of a call, with the link and the
+// lineage of this side.
+func (p handoverPart) verifyCounterpart(c *builtin.Call, state string) (Handover, error) {
 	l, f, err := p.kinds.Verify(c, c.Args[1].Text(), []byte(c.Args[2].Text()))
 	if err != nil {
 		return Handover{}, err
@@ -162,18 +162,18 @@ func (p part) proven(c *builtin.Call, state string) (Handover, error) {
 	return Handover{}, lang.Refuse("the proof does not show that %s has %s rows of %s that concern this ledger", l.Name, state, c.Args[0].Text())
 }
 
-func (p part) takeOver(c *builtin.Call) error {
-	t, err := begin(c)
+func (p handoverPart) takeOver(c *builtin.Call) error {
+	t, err := openTable(c)
 	if err != nil {
 		return err
 	}
-	h, err := p.proven(c, Sent)
+	h, err := p.verifyCounterpart(c, Sent)
 	if err != nil {
 		return err
 	}
 
 	var d Digest
-	if err := c.Rows(t, lang.Search{}, func(row lang.Row) (bool, error) { return true, add(c, &d, row) }); err != nil {
+	if err := c.Rows(t, lang.Search{}, func(row lang.Row) (bool, error) { return true, addToDigest(c, &d, row) }); err != nil {
 		return err
 	}
 	if d.Sum() != h.Digest {
@@ -183,8 +183,8 @@ func (p part) takeOver(c *builtin.Call) error {
 	return h.write(c)
 }
 
-func (p part) confirm(c *builtin.Call) error {
-	there, err := p.proven(c, Received)
+func (p handoverPart) confirm(c *builtin.Call) error {
+	there, err := p.verifyCounterpart(c, Received)
 	if err != nil {
 		return err
 	}

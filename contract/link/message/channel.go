@@ -50,8 +50,9 @@ func (c call) openChannel(name string, approves bool) (*link.Link, Row, error) {
 	return l, Row{"link": text(name), "lineage": lineage, "sent": integer(0), "under_way": integer(0)}, err
 }
 
-// relay notes whether daemons relay for a link by themselves. An administrator's call also approves the link.
-func (c call) relay(args Row) (string, error) {
+// setRelay notes whether daemons relay for a link by themselves. An administrator's call also approves the
+// link.
+func (c call) setRelay(args Row) (string, error) {
 	if _, err := link.Kept(c.Call, args.Text("link")); err != nil {
 		return "", err
 	}

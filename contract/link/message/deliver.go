@@ -28,7 +28,7 @@ func (c call) deliver(args Row) (string, error) {
 	sent := Row(facts.Rows[0].Values)
 	e := EnvelopeOf(sent)
 	e.Source = from.Lineage.String()
-	row, isNew, err := c.arrive(&e)
+	row, isNew, err := c.inboxRow(&e)
 	switch stated := sent.Text("id"); {
 	case err != nil:
 		return "", err
@@ -43,9 +43,9 @@ func (c call) deliver(args Row) (string, error) {
 		return "", err
 	}
 	if e.IsLate(c.now()) {
-		return c.close(row, timedOut())
+		return c.storeOutcome(row, timeoutOutcome())
 	}
-	return c.take(&e, row)
+	return c.accept(&e, row)
 }
 
 // expire notes that a message has come too late, and returns its state. That needs no proof, and so no link:
@@ -55,7 +55,7 @@ func (c call) expire(args Row) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	row, isNew, err := c.arrive(&e)
+	row, isNew, err := c.inboxRow(&e)
 	switch state := row.Text("state"); {
 	case err != nil:
 		return "", err
@@ -64,14 +64,14 @@ func (c call) expire(args Row) (string, error) {
 	case !e.IsLate(c.now()):
 		return "", lang.Refuse("the deadline of the message has not passed")
 	case !isNew:
-		return c.leaveHub(row, timedOut())
+		return c.leaveHub(row, timeoutOutcome())
 	}
-	return c.close(row, timedOut())
+	return c.storeOutcome(row, timeoutOutcome())
 }
 
-// arrive returns the row of a message in the inbox, or a new one that is not stored yet. It refuses a message
-// for another ledger, and one whose turn has not come.
-func (c call) arrive(e *Envelope) (row Row, isNew bool, err error) {
+// inboxRow returns the row of a message in the inbox, or a new one that is not stored yet. It refuses a
+// message for another ledger, and one whose turn has not come.
+func (c call) inboxRow(e *Envelope) (row Row, isNew bool, err error) {
 	if e.Target != c.lineage() {
 		return nil, false, lang.Refuse("the message is for another ledger")
 	}
@@ -101,8 +101,8 @@ func (c call) arrive(e *Envelope) (row Row, isNew bool, err error) {
 	return e.Row().with(Row{"id": text(id), "carrier": carrier, "received_at": integer(now)}), true, err
 }
 
-// take runs the function of a message that is in time, or hands it to the hub, and returns its state.
-func (c call) take(e *Envelope, row Row) (string, error) {
+// accept runs the function of a message that is in time, or hands it to the hub, and returns its state.
+func (c call) accept(e *Envelope, row Row) (string, error) {
 	// With fewer steps a relay could have the function refuse.
 	if c.Left() < Steps+stepsAfter {
 		return "", lang.Refuse("a message needs %d steps after its proof, and the call has %d left", Steps+stepsAfter, c.Left())
@@ -113,7 +113,7 @@ func (c call) take(e *Envelope, row Row) (string, error) {
 	}
 
 	var answer lang.Value
-	words, err := c.try(func() (err error) {
+	words, err := c.attempt(func() (err error) {
 		if e.Route != "" {
 			return c.enterHub(e, row)
 		}
@@ -124,9 +124,9 @@ func (c call) take(e *Envelope, row Row) (string, error) {
 	case err != nil:
 		return "", err
 	case words != "":
-		return c.close(row, Row{"state": text(Refused), "words": text(words)})
+		return c.storeOutcome(row, Row{"state": text(Refused), "words": text(words)})
 	case e.Route == "":
-		return c.close(row, Row{"state": text(Answered), "answer": answer})
+		return c.storeOutcome(row, Row{"state": text(Answered), "answer": answer})
 	}
 	row, err = c.get(Inbox, row["id"])
 	return row.Text("state"), err
@@ -150,8 +150,8 @@ func (c call) invoke(e *Envelope, caller string) (lang.Value, error) {
 	return answer, err
 }
 
-// try does something, or else nothing of it, and then returns the words of its refusal.
-func (c call) try(do func() error) (words string, err error) {
+// attempt does something, or else nothing of it, and then returns the words of its refusal.
+func (c call) attempt(do func() error) (words string, err error) {
 	mark := c.Mark()
 	if err = do(); err == nil {
 		var steps int
@@ -162,23 +162,25 @@ func (c call) try(do func() error) (words string, err error) {
 
 	c.Revert(mark)
 	if refusal := new(lang.Refusal); errors.As(err, &refusal) {
-		return cut(refusal.Words), nil
+		return truncateReason(refusal.Words), nil
 	}
 	return "", err
 }
 
-// cut returns words as a row keeps them: bounded, and never empty.
-func cut(words string) string {
+// truncateReason returns words as a row keeps them: bounded, and never empty.
+func truncateReason(words string) string {
 	if words = strings.ToValidUTF8(words[:min(len(words), maxWordsBytes)], ""); words == "" {
 		return "no reason was given"
 	}
 	return words
 }
 
-// close stores a row of the inbox with its outcome, and returns the state.
-func (c call) close(row, outcome Row) (string, error) {
+// storeOutcome stores a row of the inbox with its outcome, and returns the state.
+func (c call) storeOutcome(row, outcome Row) (string, error) {
 	_, now := c.now()
 	return outcome.Text("state"), c.put(Inbox, row.with(outcome).with(Row{"ended_at": integer(now)}))
 }
 
-func timedOut() Row { return Row{"state": text(TimedOut), "words": text("the deadline has passed")} }
+func timeoutOutcome() Row {
+	return Row{"state": text(TimedOut), "words": text("the deadline has passed")}
+}

@@ -1,13 +1,13 @@
-// Package message is the part of the contract aergo.links by which a contract calls a function of another
-// ledger: at most once, and with an outcome that comes back.
+// Package message lets a contract call a function on another ledger, at most once, and receive the outcome.
+// It is a part of the contract aergo.links.
 //
-// A message is a row of the sender's outbox. A proof of that row runs the function at the target, whose inbox
-// keeps the outcome. A proof of the outcome, or that there is none after the deadline, runs the sender's
-// handler. A hub receives a message and sends it on as one of its own; the first message gets the outcome of
-// the second.
+// A message is a row in the sender's outbox. A proof of that row runs the function on the target, whose inbox
+// stores the outcome. A proof of the outcome, or of its absence after the deadline, runs the sender's
+// handler. A hub receives a message and forwards it as a message of its own; the first message then gets the
+// outcome of the second.
 //
-// Nothing that a relay chooses changes an outcome: not the steps that it states, the contract that it calls
-// from, or the link that it names. All it can do is to come too late.
+// A relay cannot influence an outcome by its choice of step limit, calling contract or link. It can only
+// deliver too late.
 //
-// The package refuses to know who carries proofs, and how they are checked: package link does that.
+// Package link checks the proofs. Carrying them between ledgers is the work of relays.
 package message

@@ -134,12 +134,12 @@ func (e *Envelope) ID() (string, error) {
 	return hex.EncodeToString(sum[:]), err
 }
 
-// IsLate says whether a block of the target comes too late for the message. So do all blocks behind it.
+// IsLate reports whether a block of the target comes too late for the message. So do all blocks behind it.
 func (e *Envelope) IsLate(height, timeMillis int) bool {
 	return e.LastHeight > 0 && height > e.LastHeight || timeMillis > e.LastTime
 }
 
-// IsOver says whether all blocks of the target come too late that are behind one.
+// IsOver reports whether all blocks of the target come too late that are behind one.
 func (e *Envelope) IsOver(b link.Block) bool {
 	return e.IsLate(int(min(b.Height, math.MaxInt-1))+1, int(b.TimeMillis))
 }
@@ -155,8 +155,8 @@ func Path(first, rest string) string {
 	return first + "/" + rest
 }
 
-// firstOf splits a path behind its first link.
-func firstOf(path string) (first, rest string) {
+// cutPath splits a path behind its first link.
+func cutPath(path string) (first, rest string) {
 	first, rest, _ = strings.Cut(path, "/")
 	return first, rest
 }

@@ -11,7 +11,7 @@ import "aergo/contract/lang"
 // deadline.
 const Hub = "hub"
 
-// enterHub keeps a message in the inbox, and tells the hub of it.
+// enterHub stores a message in the inbox, and notifies the hub.
 func (c call) enterHub(e *Envelope, row Row) error {
 	if err := c.put(Inbox, row.with(Row{"state": text(Received)})); err != nil {
 		return err
@@ -19,9 +19,9 @@ func (c call) enterHub(e *Envelope, row Row) error {
 	return c.callBack(Hub, "arrived", Steps, row["id"], text(e.Caller(row.Text("link"))), text(e.Route), integer(e.Fee), row["carrier"])
 }
 
-// leaveHub gives a message that the hub has taken its outcome, tells the hub, and returns the state.
+// leaveHub records the outcome of a message that the hub has taken, notifies the hub, and returns the state.
 func (c call) leaveHub(row, outcome Row) (string, error) {
-	state, err := c.close(row, outcome)
+	state, err := c.storeOutcome(row, outcome)
 	if err != nil {
 		return "", err
 	}
@@ -34,7 +34,7 @@ func (c call) leaveHub(row, outcome Row) (string, error) {
 
 // forward sends a received message on, and returns the id of the onward one.
 func (c call) forward(args Row) (string, error) {
-	row, err := c.held(args)
+	row, err := c.heldByHub(args)
 	if err != nil {
 		return "", err
 	}
@@ -59,15 +59,15 @@ func (c call) forward(args Row) (string, error) {
 
 // reject refuses a received message, and returns its state.
 func (c call) reject(args Row) (string, error) {
-	row, err := c.held(args)
+	row, err := c.heldByHub(args)
 	if err != nil {
 		return "", err
 	}
-	return c.close(row, Row{"state": text(Refused), "words": text(cut(args.Text("words")))})
+	return c.storeOutcome(row, Row{"state": text(Refused), "words": text(truncateReason(args.Text("words")))})
 }
 
-// held returns the row of a message that the hub is deciding about, with who decides.
-func (c call) held(args Row) (Row, error) {
+// heldByHub returns the row of a message that the hub is deciding about, with who decides.
+func (c call) heldByHub(args Row) (Row, error) {
 	caller, err := c.Caller()
 	if err != nil {
 		return nil, err
@@ -84,7 +84,7 @@ func (c call) held(args Row) (Row, error) {
 		return nil, lang.Refuse("message %.12s is not waiting for a decision", args.Text("id"))
 	}
 	if args.Text("decider") != "" {
-		row["decider"] = text(cut(args.Text("decider")))
+		row["decider"] = text(truncateReason(args.Text("decider")))
 	}
 	return row, nil
 }

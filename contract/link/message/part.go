@@ -35,7 +35,7 @@ func Part(kinds link.Kinds) builtin.Part {
 	all := []string{Channels, Inbox, Outbox, Sent}
 	function := func(name, parameters, comment string, byContracts bool, run func(call, Row) (string, error)) builtin.Function {
 		f := lang.Function{
-			Name: name, Parameters: columns(parameters), Returns: "text", Comment: comment,
+			Name: name, Parameters: parseColumns(parameters), Returns: "text", Comment: comment,
 			Reentrant: byContracts, Writes: all, Tells: true, CallsAny: !byContracts,
 		}
 		return builtin.Function{Function: f, Run: func(c *builtin.Call) (lang.Value, error) {
@@ -63,11 +63,11 @@ func Part(kinds link.Kinds) builtin.Part {
 		function(Expire, "envelope list",
 			"Notes in the inbox that the deadline of a message has passed, and answers with its state.", false, call.expire),
 		function(Settle, "link text, number integer, id text, proof bytes",
-			"Ends a message by a proof about the inbox of its target, and answers with its state.", false, call.settle),
+			"Ends a message by a proof about the inbox of its target, and answers with its state.", false, call.finalize),
 		function("give_up", "link text, number integer",
-			"Ends a message whose link is frozen or gone, without a proof. Only an administrator does.", false, call.giveUp),
+			"Ends a message whose link is frozen or gone, without a proof. Only an administrator does.", false, call.abandon),
 		function(Relay, "link text, always bool",
-			"Says whether daemons bring the messages and outcomes of a link by themselves.", false, call.relay),
+			"Says whether daemons bring the messages and outcomes of a link by themselves.", false, call.setRelay),
 		function("forward", "id text, decider text",
 			"Sends a received message on. Only the contract hub does.", true, call.forward),
 		function("reject", "id text, decider text, words text",

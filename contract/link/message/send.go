@@ -20,7 +20,7 @@ func (c call) send(args Row) (string, error) {
 	if !isContract {
 		return "", lang.Refuse("only a contract can send messages")
 	}
-	if err := checkSending(args); err != nil {
+	if err := checkSendArguments(args); err != nil {
 		return "", err
 	}
 
@@ -35,8 +35,8 @@ func (c call) send(args Row) (string, error) {
 	return c.post(e, Row{"on_answer": args["on_answer"], "on_refusal": args["on_refusal"], "on_timeout": args["on_timeout"]})
 }
 
-// checkSending refuses arguments of send that make no message.
-func checkSending(args Row) error {
+// checkSendArguments refuses arguments of send that make no message.
+func checkSendArguments(args Row) error {
 	for _, what := range [...]string{"route", "contract", "function"} {
 		if n := len(args.Text(what)); n == 0 || n > maxNameBytes {
 			return lang.Refuse("the %s of a message has 1 to %d bytes", what, maxNameBytes)
@@ -89,7 +89,7 @@ func deadline(now int, within lang.Value, unit string) (blocks, lastTime int, er
 // post addresses an envelope to the first link of its route, puts it into the outbox with some more columns,
 // and returns its id.
 func (c call) post(e Envelope, more Row) (string, error) {
-	name, rest := firstOf(e.Route)
+	name, rest := cutPath(e.Route)
 	to, channel, err := c.channel(name)
 	if err != nil {
 		return "", err

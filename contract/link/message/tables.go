@@ -29,7 +29,7 @@ const (
 	GivenUp   = "given up" // by an administrator, without a proof
 )
 
-// HasEnded says whether a state is an outcome.
+// HasEnded reports whether a state is an outcome.
 func HasEnded(state string) bool {
 	return slices.Contains([]string{Answered, Refused, TimedOut, GivenUp}, state)
 }
@@ -40,20 +40,20 @@ func tables() []*lang.Table {
 		_, typ := f.get()
 		envelope = append(envelope, lang.Column{Name: f.name, Type: typ})
 	}
-	names := columns("id text, link text")
-	outcome := columns("state text, answer any, words text, place text, decider text, carrier text, ended_at integer")
-	sending := columns("sent_at integer, forwards text, on_answer list, on_refusal list, on_timeout list")
+	names := parseColumns("id text, link text")
+	outcome := parseColumns("state text, answer any, words text, place text, decider text, carrier text, ended_at integer")
+	sending := parseColumns("sent_at integer, forwards text, on_answer list, on_refusal list, on_timeout list")
 
 	return []*lang.Table{
 		{Name: Outbox, Key: []string{"link", "number"}, Columns: slices.Concat(names, envelope, sending)},
 		{Name: Sent, Key: []string{"link", "number"}, Columns: slices.Concat(names, outcome, envelope, sending)},
-		{Name: Inbox, Key: []string{"id"}, Columns: slices.Concat(names, outcome, envelope, columns("received_at integer"))},
-		{Name: Channels, Key: []string{"link"}, Columns: columns("link text, lineage text, sent integer, under_way integer, relayed bool")},
+		{Name: Inbox, Key: []string{"id"}, Columns: slices.Concat(names, outcome, envelope, parseColumns("received_at integer"))},
+		{Name: Channels, Key: []string{"link"}, Columns: parseColumns("link text, lineage text, sent integer, under_way integer, relayed bool")},
 	}
 }
 
-// columns reads names with their types.
-func columns(list string) []lang.Column { return link.Columns(strings.Split(list, ", ")...) }
+// parseColumns reads names with their types.
+func parseColumns(list string) []lang.Column { return link.Columns(strings.Split(list, ", ")...) }
 
 // Row is a row by the names of its columns; nil for none.
 type Row link.Record

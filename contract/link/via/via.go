@@ -1,10 +1,10 @@
-// Package via is the kind of link that goes by way of other links. A ledger that is trusted has a row for
-// each of its own links, with the newest block that it has followed. So a proof of that row vouches for a
-// block of the next ledger, and so on: only the first ledger on the way has to be known here.
+// Package via implements links that reach a ledger through other ledgers. A trusted ledger has a row for each
+// of its own links, holding the latest block that it has verified. A proof of that row therefore vouches for
+// a block of the next ledger, and so on along the route: only the first ledger needs a direct link.
 //
-// A row still vouches when its link is frozen, as happens when an index drops a ledger, but only for the
-// blocks up to the last one that was followed. The package refuses to fetch proofs, and to know why the first
-// ledger is trusted.
+// If a link on the route is frozen, as happens when an index drops a ledger, its row still vouches for blocks
+// up to the last verified one. The package fetches no proofs, and leaves trust in the first ledger to that
+// ledger's link.
 package via
 
 import (

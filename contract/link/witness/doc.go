@@ -1,8 +1,10 @@
-// Package witness is the part of the contract aergo.links for ledgers that cannot give proofs. A witness
-// proposes a statement about such a ledger, and each witness checks it and signs yes or no. It counts once
-// the yes votes have more than two thirds of the weight. Their signatures stay in a row, its certificate.
+// Package witness implements links to ledgers that cannot provide proofs. It is a part of the contract
+// aergo.links, and FORMAT.md specifies it. A witness proposes a statement about the other ledger; each
+// witness checks it and signs yes or no. The statement passes once the yes votes have more than two thirds of
+// the weight, and their signatures are stored in a row as its certificate.
 //
-// What a statement says is up to the kind of its link. The kind Database is here, whose statements are rows.
+// The link's kind defines the content of a statement. This package provides the kind Database, whose
+// statements are rows.
 //
-// The package refuses to look at the other ledger, and to sign. FORMAT.md specifies it.
+// The package only counts votes. The witnesses themselves read the other ledger, and sign.
 package witness

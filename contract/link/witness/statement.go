@@ -60,10 +60,10 @@ func DecodeStatement(data []byte) (*Statement, error) {
 	return s, nil
 }
 
-// Word is what a witness signs about a statement.
+// VoteKind is the position that a witness signs about a statement.
 type Word string
 
-// The words. To propose is no vote: the witness may have to look again later.
+// The kinds of vote. Proposed does not count as a vote: the witness may have to look again later.
 const (
 	Proposed Word = "proposed"
 	Yes      Word = "yes"
@@ -73,7 +73,7 @@ const (
 // Domain is the signing domain of witnesses. They sign with the lineage of the ledger that has the link.
 const Domain key.Domain = "aergo/witness/v1"
 
-// About returns the hash that is signed to say a word about the statement of an id.
+// SigningHash returns the hash that is signed to say a word about the statement of an id.
 func (w Word) About(id object.Hash) object.Hash { return object.Sum(append(id[:], w...)) }
 
 // Vote is the signed word of a witness.
@@ -83,8 +83,8 @@ type Vote struct {
 	Signature []byte     `json:"signature"`
 }
 
-// holds says whether v is signed for a statement in a ledger.
-func (v Vote) holds(lineage, id object.Hash) bool {
+// isValid reports whether v is signed for a statement in a ledger.
+func (v Vote) isValid(lineage, id object.Hash) bool {
 	return len(v.Signature) == key.SignatureSize && key.Verify(v.Key, Domain, lineage, v.Word.About(id), key.Signature(v.Signature)) == nil
 }
 
@@ -138,7 +138,7 @@ func (b *Ballot) write(c *builtin.Call) error {
 		link.Text(b.Votes[0].Key.String()), link.Text(asJSON(b.Witnesses)), link.Text(asJSON(b.Votes)), lang.OfBytes(string(b.Encode())))
 }
 
-// Said returns the keys that have signed a word, but for some that do not count.
+// Signers returns the keys that have signed a word, but for some that do not count.
 func (b *Ballot) Said(word Word, struck ...key.Public) (keys []key.Public) {
 	for _, v := range b.Votes {
 		if v.Word == word && !slices.Contains(struck, v.Key) {
@@ -148,19 +148,19 @@ func (b *Ballot) Said(word Word, struck ...key.Public) (keys []key.Public) {
 	return keys
 }
 
-// Certifies says whether the signatures of a ballot hold in a ledger, and make a quorum of its witnesses say
-// yes.
+// Certifies reports whether the signatures of a ballot hold in a ledger, and make a quorum of its witnesses
+// say yes.
 func (b *Ballot) Certifies(lineage object.Hash) bool {
 	id := b.ID()
-	forged := slices.ContainsFunc(b.Votes, func(v Vote) bool { return !v.holds(lineage, id) })
+	forged := slices.ContainsFunc(b.Votes, func(v Vote) bool { return !v.isValid(lineage, id) })
 	return !forged && b.Witnesses.Weight(b.Said(Yes)).Cmp(b.Witnesses.Quorum()) >= 0
 }
 
 // votingMillis is how long witnesses have to vote.
 const votingMillis = 24 * 60 * 60 * 1000
 
-// RipeMillis returns the time from which a yes counts. A database has no blocks, so it is the statement that
-// waits out the delay of the link.
+// EffectiveMillis returns the time from which a yes counts. A database has no blocks, so it is the statement
+// that waits out the delay of the link.
 func (b *Ballot) RipeMillis(l *link.Link) uint64 {
 	if l.Kind == DatabaseKind {
 		return b.OpenedMillis + l.DelayMillis
@@ -168,7 +168,8 @@ func (b *Ballot) RipeMillis(l *link.Link) uint64 {
 	return b.OpenedMillis
 }
 
-// IsVoid says whether an open ballot takes no more votes: its time is over, or the link has other witnesses.
+// IsVoid reports whether an open ballot takes no more votes: its time is over, or the link has other
+// witnesses.
 func (b *Ballot) IsVoid(l *link.Link, t *Trust, nowMillis uint64) bool {
 	return b.SinceMillis != t.SinceMillis || asJSON(b.Witnesses) != asJSON(t.Witnesses) || nowMillis > b.RipeMillis(l)+votingMillis
 }

@@ -28,7 +28,7 @@ type Witness struct {
 // Panel is the witnesses of a link.
 type Panel []Witness
 
-// Has says whether a key belongs to a witness.
+// Has reports whether a key belongs to a witness.
 func (p Panel) Has(k key.Public) bool {
 	return slices.ContainsFunc(p, func(w Witness) bool { return w.Key == k })
 }
@@ -72,10 +72,10 @@ type Trust struct {
 	Kind        json.RawMessage `json:"kind,omitempty"`      // what the kind of the link keeps besides
 }
 
-// NeedsWitnesses says whether the link takes nothing without them.
+// NeedsWitnesses reports whether the link takes nothing without them.
 func (t *Trust) NeedsWitnesses() bool { return len(t.Witnesses) > 0 || t.Registry != "" }
 
-// Counts says whether the votes of a key do.
+// IsActive reports whether k belongs to a witness that has not been struck off for double signing.
 func (t *Trust) Counts(k key.Public) bool { return t.Witnesses.Has(k) && !slices.Contains(t.Struck, k) }
 
 // String returns t as a link holds it.
@@ -108,7 +108,7 @@ func Begin(c *builtin.Call, l *link.Link) (*Trust, error) {
 	if t.Registry != "" {
 		err = t.refresh(c, l.Name)
 	} else {
-		err = t.Witnesses.settle(c)
+		err = t.Witnesses.assignKeys(c)
 	}
 
 	signed, _ := c.SignedAt().Number().Int64()
@@ -116,8 +116,8 @@ func Begin(c *builtin.Call, l *link.Link) (*Trust, error) {
 	return t, err
 }
 
-// settle gives the witnesses that an administrator has named their keys, and refuses unless all differ.
-func (p Panel) settle(c *builtin.Call) error {
+// assignKeys gives the witnesses that an administrator has named their keys, and refuses unless all differ.
+func (p Panel) assignKeys(c *builtin.Call) error {
 	if err := p.resolve(c); err != nil {
 		return err
 	}
@@ -203,8 +203,8 @@ func (t *Trust) refresh(c *builtin.Call, name string) error {
 	return t.Witnesses.resolve(c)
 }
 
-// current returns a link that is not frozen, and its trust with the witnesses of now.
-func current(c *builtin.Call, name string) (*link.Link, *Trust, error) {
+// activeLink returns a link that is not frozen, and its trust with the witnesses of now.
+func activeLink(c *builtin.Call, name string) (*link.Link, *Trust, error) {
 	l, err := link.Get(c, name)
 	if err != nil {
 		return nil, nil, err
@@ -241,7 +241,7 @@ func appoint(c *builtin.Call) error {
 		t.Registry = c.Args[1].Text()
 		err = t.refresh(c, l.Name)
 	} else if t.Witnesses, err = panelOf(c.Args[1]); err == nil {
-		err = t.Witnesses.settle(c)
+		err = t.Witnesses.assignKeys(c)
 	}
 	if err != nil {
 		return err

@@ -46,7 +46,7 @@ func Part() builtin.Part {
 }
 
 func witnesses(c *builtin.Call) (lang.Value, error) {
-	_, t, err := current(c, c.Args[0].Text())
+	_, t, err := activeLink(c, c.Args[0].Text())
 	if err != nil {
 		return lang.Value{}, err
 	}
@@ -54,7 +54,7 @@ func witnesses(c *builtin.Call) (lang.Value, error) {
 }
 
 func certified(c *builtin.Call) (lang.Value, error) {
-	b, err := find(c, Certificates, c.Args[0], c.Args[1])
+	b, err := findBallot(c, Certificates, c.Args[0], c.Args[1])
 	if err != nil || b == nil {
 		return lang.OfBool(false), err
 	}
@@ -67,7 +67,7 @@ func certified(c *builtin.Call) (lang.Value, error) {
 // Certified returns the statement that some bytes encode, and refuses unless it has passed since the link was
 // last added or resumed.
 func Certified(c *builtin.Call, l *link.Link, t *Trust, encoded []byte) (*Statement, error) {
-	b, err := find(c, Certificates, link.Text(l.Name), link.Hex(object.Sum(encoded)))
+	b, err := findBallot(c, Certificates, link.Text(l.Name), link.Hex(object.Sum(encoded)))
 	switch {
 	case err != nil:
 		return nil, err
@@ -79,16 +79,16 @@ func Certified(c *builtin.Call, l *link.Link, t *Trust, encoded []byte) (*Statem
 	return b.Statement, nil
 }
 
-// find returns the ballot of a key, nil if there is none.
-func find(c *builtin.Call, table string, key ...lang.Value) (*Ballot, error) {
+// findBallot returns the ballot of a key, nil if there is none.
+func findBallot(c *builtin.Call, table string, key ...lang.Value) (*Ballot, error) {
 	r, err := link.Read(c, table, key...)
 	if err != nil || r == nil {
 		return nil, err
 	}
-	return paidFor(c, r)
+	return loadBallot(c, r)
 }
 
-func paidFor(c *builtin.Call, r link.Record) (*Ballot, error) {
+func loadBallot(c *builtin.Call, r link.Record) (*Ballot, error) {
 	if err := c.Pay((len(r["statement"].Text()) + len(r["witnesses"].Text()) + len(r["votes"].Text())) / bytesPerStep); err != nil {
 		return nil, err
 	}
@@ -102,8 +102,9 @@ func NowMillis(c *builtin.Call) uint64 {
 	return uint64(millis)
 }
 
-// signed returns a vote, and refuses unless a witness who counts has signed it for the statement of an id.
-func (t *Trust) signed(c *builtin.Call, id object.Hash, who lang.Value, word Word, signature lang.Value) (Vote, error) {
+// verifyVote returns a vote, and refuses unless a witness who counts has signed it for the statement of an
+// id.
+func (t *Trust) verifyVote(c *builtin.Call, id object.Hash, who lang.Value, word Word, signature lang.Value) (Vote, error) {
 	k, err := key.ParsePublic(who.Text())
 	v := Vote{Key: k, Word: word, Signature: []byte(signature.Text())}
 	if err != nil || !t.Counts(k) {
@@ -112,7 +113,7 @@ func (t *Trust) signed(c *builtin.Call, id object.Hash, who lang.Value, word Wor
 	if err := c.Pay(link.StepsSignature); err != nil {
 		return v, err
 	}
-	if !v.holds(c.Lineage(), id) {
+	if !v.isValid(c.Lineage(), id) {
 		return v, lang.Refuse("the signature of witness %s is not valid", k.Short())
 	}
 	return v, nil
@@ -126,11 +127,11 @@ func propose(c *builtin.Call) error {
 	if err := c.Pay(len(s.Body) / bytesPerStep); err != nil {
 		return err
 	}
-	l, t, err := current(c, s.Link)
+	l, t, err := activeLink(c, s.Link)
 	if err != nil {
 		return err
 	}
-	v, err := t.signed(c, s.ID(), c.Args[1], Proposed, c.Args[2])
+	v, err := t.verifyVote(c, s.ID(), c.Args[1], Proposed, c.Args[2])
 	if err != nil {
 		return err
 	}
@@ -142,7 +143,7 @@ func propose(c *builtin.Call) error {
 	if s.TimeMillis > now+earlyMillis || s.TimeMillis+lateMillis < now {
 		return lang.Refuse("the time of the statement is too far from that of its block")
 	}
-	if err := makeRoom(c, l, t, v.Key); err != nil {
+	if err := pruneStatements(c, l, t, v.Key); err != nil {
 		return err
 	}
 
@@ -151,12 +152,12 @@ func propose(c *builtin.Call) error {
 		return err
 	}
 	b := &Ballot{Statement: s, OpenedMillis: now, Witnesses: t.Witnesses, Votes: []Vote{v}}
-	return b.enter(c, Open)
+	return b.setState(c, Open)
 }
 
-// makeRoom rejects the statements of a witness that are void, and refuses if too many are left. It leaves
-// those of other witnesses, so that none of them can make this one's proposals dear.
-func makeRoom(c *builtin.Call, l *link.Link, t *Trust, proposer key.Public) error {
+// pruneStatements rejects the statements of a witness that are void, and refuses if too many are left. It
+// leaves those of other witnesses, so that none of them can make this one's proposals dear.
+func pruneStatements(c *builtin.Call, l *link.Link, t *Trust, proposer key.Public) error {
 	table, err := c.Open(Statements)
 	if err != nil {
 		return err
@@ -174,9 +175,9 @@ func makeRoom(c *builtin.Call, l *link.Link, t *Trust, proposer key.Public) erro
 
 	open := len(ids)
 	for _, id := range ids {
-		b, err := find(c, Statements, link.Text(l.Name), id)
+		b, err := findBallot(c, Statements, link.Text(l.Name), id)
 		if err == nil && b.IsVoid(l, t, NowMillis(c)) {
-			open, err = open-1, b.enter(c, Rejected)
+			open, err = open-1, b.setState(c, Rejected)
 		}
 		if err != nil {
 			return err
@@ -188,8 +189,8 @@ func makeRoom(c *builtin.Call, l *link.Link, t *Trust, proposer key.Public) erro
 	return nil
 }
 
-// enter stores a ballot in a new state, and tells of that.
-func (b *Ballot) enter(c *builtin.Call, state string) error {
+// setState stores a ballot in a new state, and emits an event.
+func (b *Ballot) setState(c *builtin.Call, state string) error {
 	b.State = state
 	if err := b.write(c); err != nil {
 		return err
@@ -198,13 +199,13 @@ func (b *Ballot) enter(c *builtin.Call, state string) error {
 }
 
 func vote(c *builtin.Call) error {
-	l, t, err := current(c, c.Args[0].Text())
+	l, t, err := activeLink(c, c.Args[0].Text())
 	if err != nil {
 		return err
 	}
-	b, err := find(c, Statements, c.Args[:2]...)
+	b, err := findBallot(c, Statements, c.Args[:2]...)
 	if err == nil && b == nil {
-		b, err = find(c, Certificates, c.Args[:2]...)
+		b, err = findBallot(c, Certificates, c.Args[:2]...)
 	}
 	word := Word(c.Args[3].Text())
 	switch {
@@ -215,7 +216,7 @@ func vote(c *builtin.Call) error {
 	case word != Yes && word != No:
 		return lang.Refuse("a vote must be yes or no")
 	}
-	v, err := t.signed(c, b.ID(), c.Args[2], word, c.Args[4])
+	v, err := t.verifyVote(c, b.ID(), c.Args[2], word, c.Args[4])
 	if err != nil {
 		return err
 	}
@@ -223,36 +224,36 @@ func vote(c *builtin.Call) error {
 	before := slices.IndexFunc(b.Votes, func(had Vote) bool { return had.Key == v.Key && had.Word != Proposed })
 	switch now := NowMillis(c); {
 	case before >= 0 && b.Votes[before].Word != word:
-		return t.strike(c, l, b.ID(), b.Votes[before], v)
+		return t.strikeOff(c, l, b.ID(), b.Votes[before], v)
 	case before >= 0 || b.State != Open: // a copy, or not needed any more
 		return nil
 	case b.IsVoid(l, t, now):
-		return b.enter(c, Rejected)
+		return b.setState(c, Rejected)
 	case word == Yes && now < b.RipeMillis(l):
 		return lang.Refuse("link %s accepts a yes only once the statement is %d ms old", l.Name, l.DelayMillis)
 	}
 	b.Votes = append(b.Votes, v)
-	return b.count(c, t.Struck)
+	return b.tally(c, t.Struck)
 }
 
-// count ends a ballot that has a quorum or can get none, and stores it.
-func (b *Ballot) count(c *builtin.Call, struck []key.Public) error {
+// tally ends a ballot that has a quorum or can get none, and stores it.
+func (b *Ballot) tally(c *builtin.Call, struck []key.Public) error {
 	p := b.Witnesses
 	possible := p.Total()
 	possible.Sub(possible, p.Weight(append(b.Said(No), struck...)))
 
 	switch {
 	case p.Weight(b.Said(Yes, struck...)).Cmp(p.Quorum()) >= 0:
-		return b.enter(c, Passed)
+		return b.setState(c, Passed)
 	case possible.Cmp(p.Quorum()) < 0:
-		return b.enter(c, Rejected)
+		return b.setState(c, Rejected)
 	}
 	return b.write(c)
 }
 
-// strike keeps the two votes of a witness who has signed both ways, whose votes count no more. That weight
+// strikeOff keeps the two votes of a witness who has signed both ways, whose votes count no more. That weight
 // stays in the total, so that the others need no less.
-func (t *Trust) strike(c *builtin.Call, l *link.Link, id object.Hash, first, second Vote) error {
+func (t *Trust) strikeOff(c *builtin.Call, l *link.Link, id object.Hash, first, second Vote) error {
 	t.Struck = append(t.Struck, first.Key)
 	if err := t.store(c, l); err != nil {
 		return err

@@ -13,8 +13,8 @@ import (
 	"aergo/contract/wasm/meter"
 )
 
-// How a module ends without an answer. Each is the same on all engines. Which trap it was is not told: they
-// might differ.
+// How a module ends without an answer. Each is the same on all engines. The kind of trap is not reported:
+// they might differ.
 var (
 	ErrFuel  = errors.New("out of fuel")
 	ErrStack = errors.New("the stack is full")
@@ -35,13 +35,13 @@ const (
 	entryFuel    = 8 // for each of the module's entries
 )
 
-// Host runs an import of a module, by its place among them. The arguments are at the beginning of the stack,
+// Host runs an import of a module, by its index among them. The arguments are at the beginning of the stack,
 // and the results go there. An error ends the call.
 type Host func(imported int, stack []uint64) error
 
 // Instance is a module with a memory of its own. It is for one goroutine.
 type Instance struct {
-	of     *loaded
+	of     *loadedModule
 	module api.Module
 	ctx    context.Context
 	host   Host
@@ -56,8 +56,8 @@ type Instance struct {
 	err       error // of the host, which has ended them
 }
 
-// running is the key of the Instance in the context of its calls.
-type running struct{}
+// instanceKey is the key of the Instance in the context of its calls.
+type instanceKey struct{}
 
 // Start makes an instance, which has to be closed. It takes the price of loading, its own and that of all
 // calls from *fuel, which the host may do, too. After ErrFuel that is below zero, by an amount that means
@@ -77,7 +77,7 @@ func (m *Machine) Start(s *Session, module *meter.Module, fuel *int64, host Host
 	if err != nil {
 		return nil, err
 	}
-	in.ctx = context.WithValue(context.Background(), running{}, in)
+	in.ctx = context.WithValue(context.Background(), instanceKey{}, in)
 	in.memory = newMemory(&m.memories)
 
 	// Nothing asks for random numbers, and seeding the usual source takes longer than the rest.
@@ -111,9 +111,9 @@ func (in *Instance) Call(name string, args ...uint64) ([]uint64, error) {
 	}
 
 	in.calls++
-	in.lend()
+	in.lendFuel()
 	results, err := in.functions[name].Call(in.ctx, args...)
-	in.settle()
+	in.reclaimFuel()
 	in.calls--
 
 	switch {
@@ -126,19 +126,19 @@ func (in *Instance) Call(name string, args ...uint64) ([]uint64, error) {
 	case err != nil:
 		return nil, fmt.Errorf("the engine for WebAssembly has failed: %w", err)
 	}
-	narrow(results, in.of.Exports[name].Results)
+	clearHighBits(results, in.of.Exports[name].Results)
 	return results, nil
 }
 
-// isTrap says whether an error is one that WebAssembly prescribes. wazero exports no type for them. Its own
-// stack is larger than MaxSlots allow, so an overflow of that is a failure.
+// isTrap reports whether an error is one that WebAssembly prescribes. wazero exports no type for them. Its
+// own stack is larger than MaxSlots allow, so an overflow of that is a failure.
 func isTrap(err error) bool {
 	kind, ok := strings.CutPrefix(err.Error(), "wasm error: ")
 	return ok && !strings.HasPrefix(kind, "stack overflow")
 }
 
-// narrow clears what an engine has left above values of 32 bits.
-func narrow(values []uint64, types []meter.Type) {
+// clearHighBits clears what an engine has left above values of 32 bits.
+func clearHighBits(values []uint64, types []meter.Type) {
 	for i, t := range types {
 		if t == meter.I32 || t == meter.F32 {
 			values[i] = uint64(uint32(values[i]))
@@ -146,38 +146,38 @@ func narrow(values []uint64, types []meter.Type) {
 	}
 }
 
-// lend hands the owner's fuel to the module, which counts it down in a global.
-func (in *Instance) lend() {
+// lendFuel hands the owner's fuel to the module, which counts it down in a global.
+func (in *Instance) lendFuel() {
 	in.fuel.Set(uint64(*in.left))
 	*in.left = 0
 }
 
-// settle takes back what is left of the fuel that is lent, or the debt.
-func (in *Instance) settle() {
+// reclaimFuel takes back what is left of the fuel that is lent, or the debt.
+func (in *Instance) reclaimFuel() {
 	*in.left += int64(in.fuel.Get())
 	in.fuel.Set(0)
 }
 
-// serve runs an import, or with -1 answers a module that has run out of fuel or stack.
-func (in *Instance) serve(imported int, stack []uint64) {
-	in.settle()
+// serveImport runs an import, or with -1 answers a module that has run out of fuel or stack.
+func (in *Instance) serveImport(imported int, stack []uint64) {
+	in.reclaimFuel()
 	switch {
 	case *in.left < 0:
 		in.err = ErrFuel
 	case imported < 0:
-		in.err = in.deepen()
+		in.err = in.growStack()
 	default:
-		narrow(stack, in.of.Imports[imported].Parameters)
+		clearHighBits(stack, in.of.Imports[imported].Parameters)
 		in.err = in.host(imported, stack)
 	}
 	if in.err != nil {
 		panic(in.err) // which wazero recovers: that is its way to end a call
 	}
-	in.lend()
+	in.lendFuel()
 }
 
-// deepen buys the slots that the stack lacks.
-func (in *Instance) deepen() error {
+// growStack buys the slots that the stack lacks.
+func (in *Instance) growStack() error {
 	for free := int64(in.stack.Get()); free < 0; free += portionSlots {
 		if in.slots == MaxSlots {
 			return ErrStack

@@ -1,10 +1,10 @@
-// Package interp runs metered modules on the interpreter of wazero.
+// Package interp runs metered modules on wazero's interpreter.
 //
-// Its compiler is 4 to 100 times as fast, and is only a second opinion for tests. That of version 1.12 is
-// known to get some ordinary Rust wrong (its issue 2516 and pull request 2508), and one wrong result would
-// split a network.
+// wazero's compiler is 4 to 100 times as fast, but serves only as a cross-check in tests. In version 1.12 it
+// miscompiles some ordinary Rust programs (wazero's issue 2516 and pull request 2508), and a single wrong
+// result would split a network.
 //
-// The package refuses to know what imports do, and what fuel is worth.
+// The caller implements a module's imports, and sets the price of fuel.
 package interp
 
 import (
@@ -39,32 +39,33 @@ type Machine struct {
 	Engine Engine
 
 	mu       sync.Mutex
-	kept     []*loaded // the one that was used last at the end
-	memories sync.Pool // of *memory
+	kept     []*loadedModule // the one that was used last at the end
+	memories sync.Pool       // of *memory
 }
 
-// loaded is a module in an engine. Each has a runtime of its own, which the garbage collector ends with it.
-type loaded struct {
+// loadedModule is a module in an engine. Each has a runtime of its own, which the garbage collector ends with
+// it.
+type loadedModule struct {
 	*meter.Module
-	ready func() (*prepared, error)
+	ready func() (*compiledModule, error)
 }
 
-type prepared struct {
+type compiledModule struct {
 	runtime wazero.Runtime
 	module  wazero.CompiledModule
 }
 
 // load returns a module as it is kept, and forgets others if it is new.
-func (m *Machine) load(module *meter.Module) *loaded {
+func (m *Machine) load(module *meter.Module) *loadedModule {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if at := slices.IndexFunc(m.kept, func(l *loaded) bool { return l.Hash == module.Hash }); at >= 0 {
+	if at := slices.IndexFunc(m.kept, func(l *loadedModule) bool { return l.Hash == module.Hash }); at >= 0 {
 		l := m.kept[at]
 		m.kept = append(slices.Delete(m.kept, at, at+1), l)
 		return l
 	}
 
-	l := &loaded{Module: module, ready: sync.OnceValues(func() (*prepared, error) { return prepare(module, m.Engine) })}
+	l := &loadedModule{Module: module, ready: sync.OnceValues(func() (*compiledModule, error) { return compileModule(module, m.Engine) })}
 	m.kept = append(m.kept, l)
 
 	total := 0
@@ -77,8 +78,8 @@ func (m *Machine) load(module *meter.Module) *loaded {
 	return l
 }
 
-// prepare gives a module to an engine.
-func prepare(module *meter.Module, engine Engine) (p *prepared, err error) {
+// compileModule gives a module to an engine.
+func compileModule(module *meter.Module, engine Engine) (p *compiledModule, err error) {
 	defer func() {
 		if cause := recover(); cause != nil {
 			err = fmt.Errorf("%v", cause)
@@ -92,11 +93,13 @@ func prepare(module *meter.Module, engine Engine) (p *prepared, err error) {
 	if engine == Compiler && runtime.GOARCH == "amd64" {
 		config = wazero.NewRuntimeConfig()
 	}
-	p = &prepared{runtime: wazero.NewRuntimeWithConfig(ctx, config.WithCoreFeatures(api.CoreFeaturesV2))}
+	p = &compiledModule{runtime: wazero.NewRuntimeWithConfig(ctx, config.WithCoreFeatures(api.CoreFeaturesV2))}
 
 	host := p.runtime.NewHostModuleBuilder(meter.HostModule)
 	for i, imported := range append([]meter.Import{{}}, module.Imports...) {
-		serve := api.GoFunc(func(ctx context.Context, stack []uint64) { ctx.Value(running{}).(*Instance).serve(i-1, stack) })
+		serve := api.GoFunc(func(ctx context.Context, stack []uint64) {
+			ctx.Value(instanceKey{}).(*Instance).serveImport(i-1, stack)
+		})
 		host.NewFunctionBuilder().WithGoFunction(serve, typesOf(imported.Parameters), typesOf(imported.Results)).Export(strconv.Itoa(i))
 	}
 	if _, err = host.Instantiate(ctx); err == nil {

@@ -228,7 +228,7 @@ func compare(t *testing.T, plain []byte, m *meter.Module) bool {
 	}
 	results, err := in.ExportedFunction("f").Call(t.Context())
 	if err == nil {
-		narrow(results, m.Exports["f"].Results)
+		clearHighBits(results, m.Exports["f"].Results)
 	}
 	var memory []byte
 	if m.Memory != nil {
@@ -278,7 +278,7 @@ func FuzzRewrite(f *testing.F) {
 		}
 		if s, has := m.Exports["f"]; has && len(s.Parameters) == 0 {
 			compare(t, plain, m)
-		} else if _, err := prepare(m, Interpreter); err != nil {
+		} else if _, err := compileModule(m, Interpreter); err != nil {
 			t.Fatal(err)
 		}
 	})

@@ -40,7 +40,7 @@ func (l literal) bits() uint64 {
 	return n
 }
 
-// is says whether a result is the literal. Where several NaNs are allowed, metering leaves one.
+// is reports whether a result is the literal. Where several NaNs are allowed, metering leaves one.
 func (l literal) is(got uint64) bool {
 	if !strings.HasPrefix(fmt.Sprint(l.Value), "nan:") {
 		return got == l.bits()

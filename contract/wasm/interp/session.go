@@ -22,12 +22,12 @@ func weightOf(module *meter.Module) int {
 // not, for its fuel must not depend on what a process has run before. In return they stay loaded for it,
 // whatever others load. The zero Session has none. It is for one goroutine.
 type Session struct {
-	paid   map[[sha256.Size]byte]*loaded
+	paid   map[[sha256.Size]byte]*loadedModule
 	weight int
 }
 
 // load returns a module, and takes its price from *fuel unless that is paid. The error is ErrFuel.
-func (s *Session) load(m *Machine, module *meter.Module, fuel *int64) (*loaded, error) {
+func (s *Session) load(m *Machine, module *meter.Module, fuel *int64) (*loadedModule, error) {
 	l, weight := s.paid[module.Hash], weightOf(module)
 	if l == nil {
 		*fuel -= loadingFuel * int64(weight)
@@ -40,7 +40,7 @@ func (s *Session) load(m *Machine, module *meter.Module, fuel *int64) (*loaded, 
 	}
 
 	if s.paid == nil || s.weight+weight > sessionWeight {
-		*s = Session{paid: map[[sha256.Size]byte]*loaded{}}
+		*s = Session{paid: map[[sha256.Size]byte]*loadedModule{}}
 	}
 	l = m.load(module)
 	s.paid[module.Hash], s.weight = l, s.weight+weight

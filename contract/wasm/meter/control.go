@@ -2,10 +2,10 @@ package meter
 
 import "slices"
 
-// open reads a block, a loop or an if.
-func (w *rewriter) open(op byte) {
+// readBlockStart reads a block, a loop or an if.
+func (w *rewriter) readBlockStart(op byte) {
 	b := &w.body
-	s, written := w.blockType()
+	s, written := w.readBlockType()
 	if op == opIf {
 		w.pop(I32)
 	}
@@ -28,8 +28,8 @@ func (w *rewriter) open(op byte) {
 	}
 }
 
-// blockType reads the type of a block, and returns it also as the number that is written for it.
-func (w *rewriter) blockType() (Signature, int64) {
+// readBlockType reads the type of a block, and returns it also as the number that is written for it.
+func (w *rewriter) readBlockType() (Signature, int64) {
 	from := w.at
 	n := w.signed(33)
 	switch {
@@ -46,21 +46,21 @@ func (w *rewriter) blockType() (Signature, int64) {
 	return Signature{}, n
 }
 
-// finish checks that the innermost block leaves its results, and nothing else.
-func (w *rewriter) finish() {
+// checkBlockResults checks that the innermost block leaves its results, and nothing else.
+func (w *rewriter) checkBlockResults() {
 	b := &w.body
 	if w.apply(b.top().Results); len(b.operands) != b.top().height {
 		w.invalid("a block leaves more than its results")
 	}
 }
 
-// otherwise reads an else.
-func (w *rewriter) otherwise() {
+// readElse reads an else.
+func (w *rewriter) readElse() {
 	b, top := &w.body, w.body.top()
 	if top.op != opIf {
 		w.invalid("an else has no if")
 	}
-	w.finish()
+	w.checkBlockResults()
 	top.op, top.isLeft = opElse, false
 	w.push(top.Parameters...)
 
@@ -70,13 +70,13 @@ func (w *rewriter) otherwise() {
 	}
 }
 
-// close reads an end.
-func (w *rewriter) close() {
+// readEnd reads an end.
+func (w *rewriter) readEnd() {
 	b, top := &w.body, *w.body.top()
 	if top.op == opIf && !slices.Equal(top.Parameters, top.Results) {
 		w.invalid("an if without an else leaves other values than it takes")
 	}
-	w.finish()
+	w.checkBlockResults()
 	b.blocks = b.blocks[:len(b.blocks)-1]
 	w.push(top.Results...)
 	if top.isDropped {
@@ -102,8 +102,8 @@ func (b *body) target(depth int) *block {
 	return to
 }
 
-// branch reads a br, a br_if or a return, and returns its price.
-func (w *rewriter) branch(op byte) int {
+// readBranch reads a br, a br_if or a return, and returns its price.
+func (w *rewriter) readBranch(op byte) int {
 	b := &w.body
 	depth := len(b.blocks) - 1
 	if op == opReturn {
@@ -113,18 +113,18 @@ func (w *rewriter) branch(op byte) int {
 	}
 	b.run = b.run.with(op, depth)
 
-	carried := b.target(depth).takes()
+	carried := b.target(depth).labelTypes()
 	if op == opBrIf {
 		w.pop(I32)
 	}
 	if w.apply(carried, carried...); op == opBr {
-		b.leave()
+		b.markUnreachable()
 	}
 	return 1 + len(carried)
 }
 
-// branchTable reads a br_table, and returns its price.
-func (w *rewriter) branchTable() int {
+// readBranchTable reads a br_table, and returns its price.
+func (w *rewriter) readBranchTable() int {
 	b, at, arity := &w.body, w.at, -1
 	w.pop(I32)
 	n := w.u32()
@@ -137,28 +137,28 @@ func (w *rewriter) branchTable() int {
 		if to.checkedAt == at {
 			continue
 		}
-		if arity >= 0 && len(to.takes()) != arity {
+		if arity >= 0 && len(to.labelTypes()) != arity {
 			w.invalid("the labels of a br_table take different numbers of values")
 		}
-		to.checkedAt, arity = at, len(to.takes())
-		w.peek(to.takes()...)
+		to.checkedAt, arity = at, len(to.labelTypes())
+		w.peek(to.labelTypes()...)
 	}
 	if b.isReachable() && w.err == nil {
 		b.instructions += int(n) + 1
 	}
-	b.leave()
+	b.markUnreachable()
 	return 1 + arity
 }
 
-// call reads a call or a call_indirect, and returns its price.
-func (w *rewriter) call(op byte) int {
+// readCall reads a call or a call_indirect, and returns its price.
+func (w *rewriter) readCall(op byte) int {
 	b := &w.body
 	var typ int
 	var ok bool
 	if op == opCall {
 		var f int
 		if f, ok = w.index(len(w.functions), "function"); ok {
-			typ, b.run = w.functions[f], b.run.with(op, shifted(f))
+			typ, b.run = w.functions[f], b.run.with(op, meteredIndex(f))
 		}
 	} else {
 		typ, _ = w.index(len(w.Types), "type")

@@ -1,11 +1,11 @@
-// Package meter validates a WebAssembly module, and rewrites it so that every engine gives the same result:
-// it counts its fuel and its stack itself, and each NaN that it computes has the same bits.
+// Package meter validates a WebAssembly module and rewrites it to give the same result on every engine: the
+// rewritten module counts its own fuel and stack depth, and every NaN that it computes has the same bits.
 //
-// What it accepts and what that costs is part of what blocks mean, and fixed for ever: ../SPECIFICATION.md
-// says it. So it asks no engine, and an engine sees only what it has written: no custom section, no
-// unreachable code, no number in an unusual form.
+// The accepted modules and their costs are frozen, because blocks depend on them; ../SPECIFICATION.md defines
+// both. The package therefore relies on no engine's validation, and an engine sees only its output, which has
+// no custom sections, no unreachable code and no unusual encodings of numbers.
 //
-// The package refuses to run anything, and to know what imports and exports are for.
+// The package runs nothing, and gives no meaning to imports and exports.
 package meter
 
 // Limits of a module. Those that cosmwasm-check has, too, are the same.

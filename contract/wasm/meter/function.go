@@ -35,16 +35,16 @@ type block struct {
 	checkedAt int  // where the br_table stands that has looked at it last
 }
 
-// takes returns the types that a branch to the block carries.
-func (b *block) takes() []Type {
+// labelTypes returns the types that a branch to the block carries.
+func (b *block) labelTypes() []Type {
 	if b.op == opLoop {
 		return b.Parameters
 	}
 	return b.Results
 }
 
-// function reads the body of the next function, and writes it.
-func (w *rewriter) function() {
+// readFunction reads the body of the next function, and writes it.
+func (w *rewriter) readFunction() {
 	index := len(w.Imports) + w.bodies
 	if index >= len(w.functions) {
 		w.invalid("there are more functions than were announced")
@@ -58,14 +58,14 @@ func (w *rewriter) function() {
 	}
 	w.declareLocals(len(s.Parameters))
 	for len(b.blocks) > 0 && w.err == nil {
-		w.instruction(w.byte())
+		w.readInstruction(w.byte())
 	}
 	w.endRun()
 
 	b.entryPrice, b.instructions = b.entryPrice+entryFuel+len(b.locals), b.instructions+entryFuel+len(b.locals)
 	w.Instructions, w.bodies = w.Instructions+b.instructions, w.bodies+1
 	w.limit(uint64(w.Instructions), MaxInstructions, "instructions")
-	w.out[sectionCode].add(appendSized(nil, w.wrapped(w.functions[index])))
+	w.out[sectionCode].add(appendSized(nil, w.wrapFunction(w.functions[index])))
 }
 
 func (b *body) size() int { return b.instructions + b.joins*len(b.locals) }
@@ -92,9 +92,9 @@ func (b *body) scratch(t Type) int {
 	return len(b.locals) + slices.Index(scratchTypes, t)
 }
 
-// wrapped returns the function as the metered module has it: its body is a block, which every return leaves,
-// between what takes its slots of the stack and what gives them back.
-func (w *rewriter) wrapped(typ int) code {
+// wrapFunction returns the function as the metered module has it: its body is a block, which every return
+// leaves, between what takes its slots of the stack and what gives them back.
+func (w *rewriter) wrapFunction(typ int) code {
 	b, s := &w.body, w.Types[typ]
 	locals := b.locals[len(s.Parameters):]
 	if b.needsScratch {
@@ -107,11 +107,11 @@ func (w *rewriter) wrapped(typ int) code {
 
 	fuel, stack := w.fuelGlobal(), w.stackGlobal()
 	slots := FrameSlots + len(b.locals) + b.mostOperands + b.size()/sizePerSlot
-	c = c.change(stack, opI64Sub, slots).change(fuel, opI64Sub, b.entryPrice)
-	c = c.with(opGlobalGet, fuel).with(opGlobalGet, stack).op(opI64Or).askIfNegative()
+	c = c.adjustGlobal(stack, opI64Sub, slots).adjustGlobal(fuel, opI64Sub, b.entryPrice)
+	c = c.with(opGlobalGet, fuel).with(opGlobalGet, stack).op(opI64Or).callHostIfNegative()
 
 	c = w.appendResultType(c.op(opBlock), typ).op(b.done...)
-	return c.change(stack, opI64Add, slots).with(opGlobalGet, fuel).askIfNegative().op(opEnd)
+	return c.adjustGlobal(stack, opI64Add, slots).with(opGlobalGet, fuel).callHostIfNegative().op(opEnd)
 }
 
 // appendResultType appends the type of a block that takes nothing, and leaves the results of a function's
@@ -138,11 +138,11 @@ func (w *rewriter) endRun() {
 		b.entryPrice = b.price
 	} else if b.price > 0 {
 		b.price += runFuel
-		b.done = b.done.change(w.fuelGlobal(), opI64Sub, b.price)
+		b.done = b.done.adjustGlobal(w.fuelGlobal(), opI64Sub, b.price)
 	}
 	b.instructions += b.price
 	if b.isLoopHead {
-		b.done = b.done.with(opGlobalGet, w.fuelGlobal()).askIfNegative()
+		b.done = b.done.with(opGlobalGet, w.fuelGlobal()).callHostIfNegative()
 	}
 	b.done, b.run, b.price, b.isLoopHead = b.done.op(b.run...), b.run[:0], 0, false
 }
@@ -151,8 +151,8 @@ func (b *body) top() *block { return &b.blocks[len(b.blocks)-1] }
 
 func (b *body) isReachable() bool { return !b.top().isLeft && !b.top().isDropped }
 
-// leave notes that nothing reaches the rest of the innermost block.
-func (b *body) leave() { b.operands, b.top().isLeft = b.operands[:b.top().height], true }
+// markUnreachable notes that nothing reaches the rest of the innermost block.
+func (b *body) markUnreachable() { b.operands, b.top().isLeft = b.operands[:b.top().height], true }
 
 func (w *rewriter) push(types ...Type) {
 	b := &w.body

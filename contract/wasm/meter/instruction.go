@@ -2,20 +2,20 @@ package meter
 
 import "encoding/binary"
 
-// instruction reads what follows an opcode, checks its operands, and writes it unless it is unreachable.
-func (w *rewriter) instruction(op byte) {
+// readInstruction reads what follows an opcode, checks its operands, and writes it unless it is unreachable.
+func (w *rewriter) readInstruction(op byte) {
 	b := &w.body
 	switch op {
 	case opBlock, opLoop, opIf:
-		w.open(op)
+		w.readBlockStart(op)
 	case opElse:
-		w.otherwise()
+		w.readElse()
 	case opEnd:
-		w.close()
+		w.readEnd()
 	case opNop:
 	default:
 		isReachable, before := b.isReachable(), len(b.run)
-		price := w.plain(op)
+		price := w.readPlain(op)
 		if !isReachable {
 			b.run = b.run[:before]
 			return
@@ -26,49 +26,49 @@ func (w *rewriter) instruction(op byte) {
 	}
 }
 
-// plain reads and writes an instruction that neither opens nor closes a block, and returns its price.
-func (w *rewriter) plain(op byte) int {
+// readPlain reads and writes an instruction that neither opens nor closes a block, and returns its price.
+func (w *rewriter) readPlain(op byte) int {
 	b := &w.body
 	switch {
 	case op > opF64Const && op <= opLastNumeric:
-		return w.compute(op)
+		return w.readNumeric(op)
 	case op >= opLocalGet && op <= opGlobalSet:
-		w.variable(op)
+		w.readVariable(op)
 	case op >= opI32Const && op <= opF64Const:
 		t := I32 - Type(op-opI32Const)
 		b.run = w.literal(b.run.op(op), t)
 		w.push(t)
 	case op >= opFirstLoad && op < opMemorySize:
-		w.access(op)
+		w.readMemoryAccess(op)
 	case op == opBr, op == opBrIf, op == opReturn:
-		return w.branch(op)
+		return w.readBranch(op)
 	case op == opBrTable:
-		return w.branchTable()
+		return w.readBranchTable()
 	case op == opCall, op == opCallIndirect:
-		return w.call(op)
+		return w.readCall(op)
 	case op == opUnreachable:
 		b.run = b.run.op(op)
-		b.leave()
+		b.markUnreachable()
 	case op == opDrop:
 		b.run = b.run.op(op)
 		w.pop(anyType)
 	case op == opSelect, op == opSelectTyped:
-		w.choose(op)
+		w.readSelect(op)
 	case op == opMemorySize:
-		w.theMemory()
+		w.readMemoryIndex()
 		b.run = b.run.op(op, 0)
 		w.push(I32)
 	case op == opMemoryGrow:
-		return w.grow()
+		return w.readMemoryGrow()
 	case op == opPrefix:
-		return w.prefixed(w.u32())
+		return w.readPrefixed(w.u32())
 	default:
 		w.unsupported("instruction %#02x is unknown, or one of references, vectors, threads, tail calls or exceptions", op)
 	}
 	return 1
 }
 
-func (w *rewriter) compute(op byte) int {
+func (w *rewriter) readNumeric(op byte) int {
 	b, n := &w.body, numericOf(op)
 	w.apply([]Type{n.from, n.from}[:n.operands], n.to)
 	if b.run = b.run.op(op); !n.computesNaN {
@@ -83,7 +83,7 @@ func (w *rewriter) compute(op byte) int {
 	return floatFuel
 }
 
-func (w *rewriter) variable(op byte) {
+func (w *rewriter) readVariable(op byte) {
 	b := &w.body
 	var i int
 	var ok bool
@@ -108,7 +108,7 @@ func (w *rewriter) variable(op byte) {
 	}
 }
 
-func (w *rewriter) choose(op byte) {
+func (w *rewriter) readSelect(op byte) {
 	t := anyType
 	if op == opSelectTyped {
 		if w.u32() != 1 {
@@ -121,8 +121,8 @@ func (w *rewriter) choose(op byte) {
 	w.body.run = w.body.run.op(opSelect)
 }
 
-// access reads a load or a store. Its alignment is a hint, and is not passed on.
-func (w *rewriter) access(op byte) {
+// readMemoryAccess reads a load or a store. Its alignment is a hint, and is not passed on.
+func (w *rewriter) readMemoryAccess(op byte) {
 	a := accesses[op-opFirstLoad]
 	if w.u32() > a.alignment || w.Memory == nil {
 		w.invalid("there is no memory, or an alignment is larger than its value")
@@ -136,18 +136,18 @@ func (w *rewriter) access(op byte) {
 	}
 }
 
-// theMemory reads the byte that names the memory. It is false if there is an error.
-func (w *rewriter) theMemory() bool {
+// readMemoryIndex reads the byte that names the memory. It is false if there is an error.
+func (w *rewriter) readMemoryIndex() bool {
 	if w.byte() != 0 || w.Memory == nil {
 		w.invalid("an instruction names a memory that is not there")
 	}
 	return w.err == nil
 }
 
-// grow reads a memory.grow. Pages are paid before they are made, unless there is no room for them.
-func (w *rewriter) grow() int {
+// readMemoryGrow reads a memory.grow. Pages are paid before they are made, unless there is no room for them.
+func (w *rewriter) readMemoryGrow() int {
 	b := &w.body
-	if !w.theMemory() {
+	if !w.readMemoryIndex() {
 		return 0
 	}
 	w.apply([]Type{I32}, I32)
@@ -162,11 +162,11 @@ func (w *rewriter) grow() int {
 func (w *rewriter) appendPayment(c code, op byte, by int) code {
 	fuel := w.fuelGlobal()
 	c = c.with(opGlobalGet, fuel).with(opLocalGet, w.body.scratch(I32)).op(opI64ExtendU).i64(by).op(op, opI64Sub)
-	return c.with(opGlobalSet, fuel).with(opGlobalGet, fuel).askIfNegative()
+	return c.with(opGlobalSet, fuel).with(opGlobalGet, fuel).callHostIfNegative()
 }
 
-// prefixed reads an instruction behind opPrefix, and returns its price.
-func (w *rewriter) prefixed(op uint32) int {
+// readPrefixed reads an instruction behind opPrefix, and returns its price.
+func (w *rewriter) readPrefixed(op uint32) int {
 	b := &w.body
 	switch {
 	case op <= lastSaturating:
@@ -178,11 +178,11 @@ func (w *rewriter) prefixed(op uint32) int {
 		return 0
 	}
 
-	w.theMemory()
+	w.readMemoryIndex()
 	w.apply([]Type{I32, I32, I32})
 	b.run = w.appendPayment(b.run.with(opLocalTee, b.scratch(I32)), opI64DivU, bytesPerFuel).op(opPrefix, byte(op), 0)
 	if op == opMemoryCopy {
-		w.theMemory()
+		w.readMemoryIndex()
 		b.run = b.run.op(0)
 	}
 	return bulkFuel

@@ -34,7 +34,7 @@ type Module struct {
 // Signature is the type of a function.
 type Signature struct{ Parameters, Results []Type }
 
-// Equal says whether two signatures are the same.
+// Equal reports whether two signatures are the same.
 func (s Signature) Equal(other Signature) bool {
 	return slices.Equal(s.Parameters, other.Parameters) && slices.Equal(s.Results, other.Results)
 }
@@ -116,7 +116,7 @@ func Rewrite(source []byte) (*Module, error) {
 		} else if id != sectionCustom {
 			w.invalid("section %d is unknown, or out of its place", id)
 		}
-		w.sized(func() { w.section(id) })
+		w.sized(func() { w.readSection(id) })
 	}
 	if len(w.Imports)+w.bodies != len(w.functions) || w.dataCount >= 0 && w.dataCount != int64(w.out[sectionData].count) {
 		w.invalid("there are fewer functions or segments of data than were announced")
@@ -129,40 +129,40 @@ func Rewrite(source []byte) (*Module, error) {
 	return m, nil
 }
 
-func (w *rewriter) section(id byte) {
+func (w *rewriter) readSection(id byte) {
 	switch id {
 	case sectionCustom:
 		w.name()
 		w.at = w.end
 	case sectionType:
-		w.each(MaxFunctions, "types", w.signature)
+		w.each(MaxFunctions, "types", w.readSignature)
 	case sectionImport:
-		w.each(MaxImports, "imports", w.imported)
+		w.each(MaxImports, "imports", w.readImport)
 	case sectionFunction:
-		w.declarations()
+		w.readDeclarations()
 	case sectionTable:
-		w.each(1, "tables", w.table)
+		w.each(1, "tables", w.readTable)
 	case sectionMemory:
-		w.each(1, "memories", w.memory)
+		w.each(1, "memories", w.readMemory)
 	case sectionGlobal:
-		w.each(MaxGlobals, "globals", w.global)
+		w.each(MaxGlobals, "globals", w.readGlobal)
 	case sectionExport:
 		names := map[string]bool{}
-		w.each(MaxFunctions, "exports", func() { w.export(names) })
+		w.each(MaxFunctions, "exports", func() { w.readExport(names) })
 	case sectionStart:
 		w.unsupported("it has a start function")
 	case sectionElement:
-		w.each(MaxFunctions, "segments of elements", w.elements)
+		w.each(MaxFunctions, "segments of elements", w.readElementSegment)
 	case sectionDataCount:
 		w.dataCount = int64(w.u32())
 	case sectionCode:
-		w.each(MaxFunctions, "functions", func() { w.sized(w.function) })
+		w.each(MaxFunctions, "functions", func() { w.sized(w.readFunction) })
 	case sectionData:
-		w.each(MaxFunctions, "segments of data", w.segment)
+		w.each(MaxFunctions, "segments of data", w.readDataSegment)
 	}
 }
 
-func (w *rewriter) signature() {
+func (w *rewriter) readSignature() {
 	if w.byte() != functionType {
 		w.invalid("a type is not that of a function")
 	}
@@ -173,7 +173,7 @@ func (w *rewriter) signature() {
 	w.addType(s)
 }
 
-func (w *rewriter) imported() {
+func (w *rewriter) readImport() {
 	module, name := w.name(), w.name()
 	if w.byte() != kindFunction {
 		w.unsupported("it imports %.40q, which is not a function", name)
@@ -183,7 +183,7 @@ func (w *rewriter) imported() {
 	}
 }
 
-func (w *rewriter) declarations() {
+func (w *rewriter) readDeclarations() {
 	parameters := 0
 	w.each(MaxFunctions, "functions", func() {
 		if t, ok := w.index(len(w.Types), "type"); ok {
@@ -194,7 +194,7 @@ func (w *rewriter) declarations() {
 	w.limit(uint64(parameters), maxTogether, "parameters of all functions")
 }
 
-func (w *rewriter) limits() *Limits {
+func (w *rewriter) readLimits() *Limits {
 	flags := w.byte()
 	if flags > 1 {
 		w.unsupported("a memory or a table is shared, or has 64 bits")
@@ -209,18 +209,18 @@ func (w *rewriter) limits() *Limits {
 	return l
 }
 
-func (w *rewriter) table() {
+func (w *rewriter) readTable() {
 	if Type(w.byte()) != funcRef {
 		w.unsupported("a table holds something other than functions")
 	}
-	w.Table = w.limits()
+	w.Table = w.readLimits()
 	w.limit(uint64(w.Table.Min), MaxElements, "elements of a table")
 	w.out[sectionTable].add(appendLimits([]byte{byte(funcRef)}, w.Table.Min, w.Table.Min)) // nothing grows it
 }
 
-func (w *rewriter) memory() {
+func (w *rewriter) readMemory() {
 	const addressable = 1 << 16
-	if w.Memory = w.limits(); w.Memory.Max > addressable {
+	if w.Memory = w.readLimits(); w.Memory.Max > addressable {
 		w.invalid("a memory may become larger than 4 GiB")
 	}
 	w.limit(uint64(w.Memory.Min), MaxPages, "pages of memory")
@@ -235,7 +235,7 @@ func (w *rewriter) maxPages() uint32 {
 	return MaxPages
 }
 
-func (w *rewriter) global() {
+func (w *rewriter) readGlobal() {
 	t, mutability := w.valueType(), w.byte()
 	if mutability > 1 {
 		w.invalid("a global is neither constant nor mutable")
@@ -256,7 +256,7 @@ func (w *rewriter) expect(op byte) {
 	}
 }
 
-func (w *rewriter) export(names map[string]bool) {
+func (w *rewriter) readExport(names map[string]bool) {
 	name := w.name()
 	if names[name] {
 		w.invalid("%.40q is exported twice", name)
@@ -270,7 +270,7 @@ func (w *rewriter) export(names map[string]bool) {
 			w.unsupported("it exports %.40q, which it imports", name)
 		} else if ok {
 			w.Exports[name] = w.Types[w.functions[f]]
-			w.addExport(Exported+name, kindFunction, shifted(f))
+			w.addExport(Exported+name, kindFunction, meteredIndex(f))
 		}
 	case kindTable:
 		w.index(w.out[sectionTable].count, "table")
@@ -283,9 +283,9 @@ func (w *rewriter) export(names map[string]bool) {
 	}
 }
 
-// place reads where a segment goes in the table or the memory. namesIt says that it has the form that names
-// which.
-func (w *rewriter) place(of *Limits, what string) (offset uint32, namesIt bool) {
+// readSegmentOffset reads where a segment goes in the table or the memory. namesIt says that it has the form
+// that names which.
+func (w *rewriter) readSegmentOffset(of *Limits, what string) (offset uint32, namesIt bool) {
 	const formWithIndex = 2
 	form := w.u32()
 	if form != 0 && form != formWithIndex {
@@ -301,28 +301,28 @@ func (w *rewriter) place(of *Limits, what string) (offset uint32, namesIt bool) 
 	return offset, namesIt
 }
 
-func (w *rewriter) elements() {
-	offset, namesTable := w.place(w.Table, "table")
+func (w *rewriter) readElementSegment() {
+	offset, namesTable := w.readSegmentOffset(w.Table, "table")
 	if namesTable && w.byte() != kindFunction {
 		w.invalid("a segment holds something other than functions")
 	}
 	var functions section
 	w.each(MaxElements, "elements of a segment", func() {
 		f, _ := w.index(len(w.functions), "function")
-		functions.add(appendIndex(nil, shifted(f)))
+		functions.add(appendIndex(nil, meteredIndex(f)))
 	})
 
 	if w.err == nil && uint64(offset)+uint64(functions.count) > uint64(w.Table.Min) {
 		w.invalid("a segment does not fit into the table")
 	}
-	w.out[sectionElement].add(functions.appendTo(appendPlace(nil, offset)))
+	w.out[sectionElement].add(functions.appendTo(appendSegmentOffset(nil, offset)))
 }
 
-func (w *rewriter) segment() {
-	offset, _ := w.place(w.Memory, "memory")
+func (w *rewriter) readDataSegment() {
+	offset, _ := w.readSegmentOffset(w.Memory, "memory")
 	data := w.bytes(w.u32())
 	if w.err == nil && uint64(offset)+uint64(len(data)) > uint64(w.Memory.Min)*PageBytes {
 		w.invalid("a segment does not fit into the memory")
 	}
-	w.out[sectionData].add(appendSized(appendPlace(nil, offset), data))
+	w.out[sectionData].add(appendSized(appendSegmentOffset(nil, offset), data))
 }

@@ -80,8 +80,8 @@ var accesses = [...]struct {
 	{I32, 2}, {I64, 3}, {F32, 2}, {F64, 3}, {I32, 0}, {I32, 1}, {I64, 0}, {I64, 1}, {I64, 2},
 }
 
-// numeric is what some instructions with consecutive opcodes take and leave.
-type numeric struct {
+// numericOp is what some instructions with consecutive opcodes take and leave.
+type numericOp struct {
 	last     byte // opcode
 	operands int
 	from, to Type
@@ -90,7 +90,7 @@ type numeric struct {
 }
 
 // numerics are the instructions behind opF64Const, ascending.
-var numerics = [...]numeric{
+var numerics = [...]numericOp{
 	{0x45, 1, I32, I32, false}, {0x4f, 2, I32, I32, false}, // comparisons
 	{0x50, 1, I64, I32, false}, {0x5a, 2, I64, I32, false},
 	{0x60, 2, F32, I32, false}, {0x66, 2, F64, I32, false},
@@ -110,7 +110,7 @@ var numerics = [...]numeric{
 }
 
 // numericOf returns what an instruction behind opF64Const and up to opLastNumeric takes and leaves.
-func numericOf(op byte) *numeric {
+func numericOf(op byte) *numericOp {
 	i := 0
 	for numerics[i].last < op {
 		i++

@@ -18,9 +18,9 @@ func (s *section) add(entry []byte) { s.count, s.entries = s.count+1, append(s.e
 
 func (s *section) appendTo(dst []byte) []byte { return append(appendIndex(dst, s.count), s.entries...) }
 
-// shifted returns the index that a function has in the metered module, whose first import is new. All else
-// that is new stands behind the module's own, where no index of valid code reaches it.
-func shifted(function int) int { return function + 1 }
+// meteredIndex returns the index that a function has in the metered module, whose first import is new. All
+// else that is new stands behind the module's own, where no index of valid code reaches it.
+func meteredIndex(function int) int { return function + 1 }
 
 func (w *rewriter) fuelGlobal() int  { return len(w.globals) }
 func (w *rewriter) stackGlobal() int { return len(w.globals) + 1 }
@@ -79,8 +79,8 @@ func appendLimits(dst []byte, least, most uint32) []byte {
 	return appendIndex(appendIndex(append(dst, 1), int(least)), int(most))
 }
 
-// appendPlace appends the beginning of an active segment.
-func appendPlace(dst []byte, offset uint32) []byte {
+// appendSegmentOffset appends the beginning of an active segment.
+func appendSegmentOffset(dst []byte, offset uint32) []byte {
 	return append(appendSigned(append(dst, 0, opI32Const), int64(int32(offset))), opEnd)
 }
 
@@ -91,12 +91,12 @@ func (c code) op(ops ...byte) code          { return append(c, ops...) }
 func (c code) with(op byte, index int) code { return appendIndex(append(c, op), index) }
 func (c code) i64(n int) code               { return appendSigned(append(c, opI64Const), int64(n)) }
 
-// change appends what adds a number to a global, or takes it away.
-func (c code) change(global int, op byte, n int) code {
+// adjustGlobal appends what adds a number to a global, or takes it away.
+func (c code) adjustGlobal(global int, op byte, n int) code {
 	return c.with(opGlobalGet, global).i64(n).op(op).with(opGlobalSet, global)
 }
 
-// askIfNegative appends what calls the host if the i64 on top is below zero.
-func (c code) askIfNegative() code {
+// callHostIfNegative appends what calls the host if the i64 on top is below zero.
+func (c code) callHostIfNegative() code {
 	return c.i64(0).op(opI64LtS, opIf, byte(noType), opCall, 0, opEnd)
 }

@@ -1,8 +1,8 @@
-// Package block reads the blocks of Bitcoin: headers and their work, transactions, and the proofs that a
-// block has one.
+// Package block parses Bitcoin's headers and transactions, and checks proof of work and Merkle inclusion
+// proofs. The text of its errors is frozen, because aergo's blocks store it.
 //
-// It refuses to run scripts, so it never says that a transaction is valid: only that miners have put it into
-// a block. The words of its errors are stored in blocks of aergo.
+// It runs no scripts, so it shows only that miners included a transaction in a block, not that the
+// transaction is valid.
 package block
 
 import (
@@ -23,7 +23,7 @@ func Sum(b []byte) Hash {
 	return sha256.Sum256(once[:])
 }
 
-// Shown returns the bytes in the order in which nodes show them, the last one first.
+// Reversed returns the bytes in the order in which nodes show them, the last one first.
 func (h Hash) Shown() [32]byte {
 	slices.Reverse(h[:])
 	return h
@@ -86,8 +86,8 @@ func target(bits uint32) *big.Int {
 	return t.Rsh(t.Lsh(t, 8*uint(bits>>24)), 24)
 }
 
-// shorten returns the bits of a target.
-func shorten(t *big.Int) uint32 {
+// compactBits returns the bits of a target.
+func compactBits(t *big.Int) uint32 {
 	size := uint(t.BitLen()/8 + 1) // with room for the sign
 	first := new(big.Int).Lsh(t, 24)
 	return uint32(size)<<24 | uint32(first.Rsh(first, 8*size).Uint64())
@@ -143,5 +143,5 @@ func (r Rules) NextBits(height int64, parent Header, began int64) uint32 {
 	if t.Cmp(target(r.Easiest)) > 0 {
 		return r.Easiest
 	}
-	return shorten(t)
+	return compactBits(t)
 }

@@ -73,15 +73,15 @@ func (b Branch) check(root Hash, position int) (Transaction, error) {
 		return Transaction{}, errors.New("a transaction of 64 bytes cannot be told from a node of the tree")
 	}
 
-	reached, ok := b.climb(t.ID(), position)
+	reached, ok := b.computeRoot(t.ID(), position)
 	if !ok || reached != root {
 		return Transaction{}, errors.New("the block does not have the transaction at that position")
 	}
 	return t, nil
 }
 
-// climb returns the root that a leaf leads to, and false if no leaf can have the position.
-func (b Branch) climb(h Hash, position int) (Hash, bool) {
+// computeRoot returns the root that a leaf leads to, and false if no leaf can have the position.
+func (b Branch) computeRoot(h Hash, position int) (Hash, bool) {
 	if len(b.Beside) > maxDepth || position>>len(b.Beside) != 0 {
 		return h, false
 	}

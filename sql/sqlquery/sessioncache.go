@@ -5,9 +5,9 @@ import (
 	"time"
 )
 
-// Spare keeps an SQLite from one short session for the next, since starting one takes longer than finding a
-// row. No data is carried over. The zero Spare is ready to use. It is for one goroutine, whose sessions may
-// overlap.
+// SessionCache keeps an SQLite from one short session for the next, since starting one takes longer than
+// finding a row. No data is carried over. The zero SessionCache is ready to use. It is for one goroutine,
+// whose sessions may overlap.
 type Spare struct{ kept *Session }
 
 // briefly is how long a session may last for its SQLite to be kept. SQLite never returns memory, but cannot

@@ -14,63 +14,63 @@ import (
 	"aergo/table/execution"
 )
 
-// entries returns what rules keep beside a row, nil for none.
-func (h *holding) entries(set *Set, row *relation.Row, c *change, only func(*Rule) bool) (list entries, err error) {
+// entriesOf returns what rules keep beside a row, nil for none.
+func (h *checker) entriesOf(set *Set, row *relation.Row, c *rowChange, only func(*Rule) bool) (list ruleEntries, err error) {
 	if row == nil {
 		return list, nil
 	}
 	list, err = set.entriesOf(row, only)
 	if refused := new(lang.Refusal); errors.As(err, &refused) {
-		h.breaks(c, nil, "%s", refused.Words)
+		h.reportViolation(c, nil, "%s", refused.Words)
 		return list, nil
 	}
 	return list, err
 }
 
 // without returns the entries that others do not have.
-func without(list, others entries) entries {
-	lacks := func(all []entry) func(entry) bool {
-		return func(e entry) bool {
-			return slices.ContainsFunc(all, func(o entry) bool { return bytes.Equal(o.key, e.key) })
+func without(list, others ruleEntries) ruleEntries {
+	lacks := func(all []ruleEntry) func(ruleEntry) bool {
+		return func(e ruleEntry) bool {
+			return slices.ContainsFunc(all, func(o ruleEntry) bool { return bytes.Equal(o.key, e.key) })
 		}
 	}
-	return entries{
+	return ruleEntries{
 		unique: slices.DeleteFunc(slices.Clone(list.unique), lacks(others.unique)),
 		refers: slices.DeleteFunc(slices.Clone(list.refers), lacks(others.refers)),
 	}
 }
 
-// enter notes entries of a row that go, or come.
-func (h *holding) enter(set *Set, list entries, c *change, goes bool) {
+// recordEntries notes entries of a row that go, or come.
+func (h *checker) recordEntries(set *Set, list ruleEntries, c *rowChange, goes bool) {
 	for _, e := range list.unique {
 		at := h.taken[string(e.key)]
 		if at == nil {
-			at = &claim{}
+			at = &uniqueClaim{}
 			h.taken[string(e.key)], h.order = at, append(h.order, string(e.key))
 		}
 		switch {
 		case goes:
 			at.gone = true
 		case at.tuple != nil:
-			h.breaks(c, e.rule.Columns, "there is a row with this %s already", e.rule.columns(set.Schema))
+			h.reportViolation(c, e.rule.Columns, "there is a row with this %s already", e.rule.formatColumns(set.Schema))
 			return
 		default:
 			at.tuple, at.rule, at.set, at.at = c.tuple, e.rule, set, c
 		}
 	}
 	for _, e := range list.refers {
-		by := count{to: e.row, rule: e.rule, set: set, at: c}
+		by := refCountDelta{to: e.row, rule: e.rule, set: set, at: c}
 		if goes {
 			by.rule = nil
-			h.count(e.key, -1, &by)
+			h.adjustRefCount(e.key, -1, &by)
 		} else {
-			h.count(e.key, 1, &by)
+			h.adjustRefCount(e.key, 1, &by)
 		}
 	}
 }
 
-// columns returns the names of a rule's columns, as a sentence has them.
-func (r *Rule) columns(s *table.Schema) string {
+// formatColumns returns the names of a rule's columns, as a sentence has them.
+func (r *Rule) formatColumns(s *table.Schema) string {
 	var names []string
 	for _, c := range r.Columns {
 		names = append(names, s.Names(c)[0])
@@ -78,7 +78,7 @@ func (r *Rule) columns(s *table.Schema) string {
 	return strings.Join(names, " and ")
 }
 
-func (h *holding) count(k []byte, by int64, about *count) {
+func (h *checker) adjustRefCount(k []byte, by int64, about *refCountDelta) {
 	at := h.refers[string(k)]
 	if at == nil {
 		at = about
@@ -90,9 +90,9 @@ func (h *holding) count(k []byte, by int64, about *count) {
 	}
 }
 
-// settle compares what was noted with what there is, and adds the changes beside the rows to the outcome.
-func (h *holding) settle(out *execution.Outcome) error {
-	put := func(k string, at *change, data []byte) {
+// flushEntries compares the recorded entries with the stored ones, and adds the differences to the outcome.
+func (h *checker) flushEntries(out *execution.Outcome) error {
+	put := func(k string, at *rowChange, data []byte) {
 		kind := execution.EffectPut
 		if data == nil {
 			kind = execution.EffectDelete
@@ -108,7 +108,7 @@ func (h *holding) settle(out *execution.Outcome) error {
 	}
 	for _, k := range h.order {
 		if n := h.refers[k]; n != nil {
-			if err := h.settleCount(k, n, put); err != nil || h.broken != nil {
+			if err := h.flushRefCount(k, n, put); err != nil || h.broken != nil {
 				return err
 			}
 			continue
@@ -126,7 +126,7 @@ func (h *holding) settle(out *execution.Outcome) error {
 		switch {
 		case there && bytes.Equal(had, entry):
 		case there && !c.gone:
-			h.breaks(c.at, c.rule.Columns, "there is a row with this %s already", c.rule.columns(c.set.Schema))
+			h.reportViolation(c.at, c.rule.Columns, "there is a row with this %s already", c.rule.formatColumns(c.set.Schema))
 			return nil
 		default:
 			put(k, c.at, entry)
@@ -135,7 +135,7 @@ func (h *holding) settle(out *execution.Outcome) error {
 	return nil
 }
 
-func (h *holding) settleCount(k string, n *count, put func(string, *change, []byte)) error {
+func (h *checker) flushRefCount(k string, n *refCountDelta, put func(string, *rowChange, []byte)) error {
 	had, there, err := h.view.Row([]byte(k))
 	if err != nil {
 		return err
@@ -150,7 +150,7 @@ func (h *holding) settleCount(k string, n *count, put func(string, *change, []by
 	}
 	refers += n.by
 	exists := true // rows only give it up
-	if c := h.changed(n.to); c != nil {
+	if c := h.changeOf(n.to); c != nil {
 		exists = c.after != nil
 	} else if n.rule != nil {
 		if exists, err = h.view.Exists(n.to); err != nil {
@@ -159,9 +159,9 @@ func (h *holding) settleCount(k string, n *count, put func(string, *change, []by
 	}
 	switch {
 	case !exists && n.rule != nil:
-		h.breaks(n.at, n.rule.Columns, "there is no row in %s with this %s", n.rule.Table, n.rule.columns(n.set.Schema))
+		h.reportViolation(n.at, n.rule.Columns, "there is no row in %s with this %s", n.rule.Table, n.rule.formatColumns(n.set.Schema))
 	case !exists && refers > 0:
-		h.breaks(n.at, nil, "other rows refer to this one")
+		h.reportViolation(n.at, nil, "other rows refer to this one")
 	case n.by != 0 && refers <= 0:
 		put(k, n.at, nil)
 	case n.by != 0:

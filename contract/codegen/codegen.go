@@ -1,8 +1,8 @@
-// Package codegen writes programs that call a contract: typed functions, rows and events, in Go for programs
-// that open the repository, and in TypeScript for those that read it over HTTP, browsers among them.
+// Package codegen generates typed clients for a contract's functions, rows and events: in Go, for programs
+// that open the repository, and in TypeScript, for browsers and other programs that use HTTP.
 //
-// Each generated function carries the digest of the contract's function, so that an outdated client gets an
-// error. The package refuses to read repositories: it is given the program.
+// Each generated function carries the digest of the contract's function, so an outdated client gets an error.
+// The caller passes in the compiled contract; the package reads no repository.
 package codegen
 
 import (
@@ -36,9 +36,9 @@ func Write(c Contract, language string) (string, bool) {
 	return "", false
 }
 
-// camel returns a name as programs write it: with a capital for each word, and for the first one if it is
+// camelCase returns a name as programs write it: with a capital for each word, and for the first one if it is
 // exported.
-func camel(name string, exported bool) string {
+func camelCase(name string, exported bool) string {
 	var b strings.Builder
 	up := exported
 	for _, r := range name {
@@ -59,8 +59,8 @@ func camel(name string, exported bool) string {
 	return b.String()
 }
 
-// parameters returns the parameters of a function, written by each.
-func parameters(f *lang.Function, each func(name string, c lang.Column) string) string {
+// formatParameters returns the parameters of a function, written by each.
+func formatParameters(f *lang.Function, each func(name string, c lang.Column) string) string {
 	var out []string
 	for i, name := range parameterNames(f) {
 		out = append(out, each(name, f.Parameters[i]))
@@ -68,12 +68,12 @@ func parameters(f *lang.Function, each func(name string, c lang.Column) string) 
 	return strings.Join(out, ", ")
 }
 
-// names are those that something has. Each is given once.
-type names []string
+// nameSet are those that something has. Each is given once.
+type nameSet []string
 
-// of returns a name as programs write it, with a mark behind it if something else has it.
-func (n *names) of(name string, exported bool) string {
-	name = camel(name, exported)
+// allocate returns a name as programs write it, with a mark behind it if something else has it.
+func (n *nameSet) allocate(name string, exported bool) string {
+	name = camelCase(name, exported)
 	for slices.Contains(*n, name) {
 		name += "_"
 	}
@@ -82,14 +82,14 @@ func (n *names) of(name string, exported bool) string {
 }
 
 // reserved are the names that languages and clients use.
-func reserved() names {
+func reserved() nameSet {
 	return strings.Fields(`break case chan const continue default defer else fallthrough for func go goto if import interface map package range return select
 		struct switch type var class delete do enum export extends false finally function in instanceof new null super this throw true try typeof void while
 		with yield let static await ctx c string strconv digits exact call main`)
 }
 
 // reservedInModules are the names that no variable or function of a client in TypeScript can have.
-func reservedInModules() names {
+func reservedInModules() nameSet {
 	return append(reserved(), strings.Fields("arguments catch debugger eval implements private protected public Exact Ledger")...)
 }
 
@@ -99,13 +99,13 @@ func parameterNames(f *lang.Function) []string {
 		readText readInteger readBool readList readFile`)...)
 	var out []string
 	for _, p := range f.Parameters {
-		out = append(out, taken.of(p.Name, false))
+		out = append(out, taken.allocate(p.Name, false))
 	}
 	return out
 }
 
-// called returns the functions that others may call.
-func called(p *lang.Interface) (out []*lang.Function) {
+// publicFunctions returns the functions that others may call.
+func publicFunctions(p *lang.Interface) (out []*lang.Function) {
 	for _, f := range p.Functions {
 		if !f.Private {
 			out = append(out, f)
@@ -123,14 +123,14 @@ func signature(f *lang.Function) string {
 	return f.Name + "(" + strings.Join(names, ", ") + ")"
 }
 
-// isQuestion says whether a function is there to be asked: it changes no row and emits nothing by itself.
-func isQuestion(f *lang.Function) bool { return len(f.Writes) == 0 && !f.Tells && !f.Upgrade }
+// isReadOnly reports whether a function is there to be asked: it changes no row and emits nothing by itself.
+func isReadOnly(f *lang.Function) bool { return len(f.Writes) == 0 && !f.Tells && !f.Upgrade }
 
-// valueNames returns a name for each value of an event; those without one are called by their places.
-func valueNames(e lang.Event, taken names, exported bool) []string {
+// valueNames returns a name for each value of an event; those without one are called by their indexes.
+func valueNames(e lang.Event, taken nameSet, exported bool) []string {
 	out := make([]string, len(e.Names))
 	for i, name := range e.Names {
-		out[i] = taken.of(cmp.Or(name, fmt.Sprintf("value%d", i+1)), exported)
+		out[i] = taken.allocate(cmp.Or(name, fmt.Sprintf("value%d", i+1)), exported)
 	}
 	return out
 }
@@ -147,7 +147,7 @@ func commentLines(paragraphs ...string) []string {
 	}, text), "\n")
 }
 
-// isRequired says whether a column always has a value.
+// isRequired reports whether a column always has a value.
 func isRequired(t *lang.Table, column string) bool {
 	return slices.Contains(t.Key, column) || slices.ContainsFunc(t.Rules, func(r lang.Rule) bool {
 		return r.Kind == lang.RuleRequired && slices.Contains(r.Columns, column)

@@ -15,8 +15,8 @@ func eventsTable() *lang.Table {
 	)}
 }
 
-// rowsOf returns what a call has told as rows.
-func rowsOf(call *lightclient.ShownCall) (rows []Row, err error) {
+// eventRows returns the result and events of a call as rows.
+func eventRows(call *lightclient.ShownCall) (rows []Row, err error) {
 	tx := lang.OfText(call.Batch.String() + "." + Number(call.Index).Plain())
 	add := func(contract, event string, encoded ...[]byte) error {
 		values := make([]lang.Value, len(encoded))

@@ -13,17 +13,17 @@ import (
 	"aergo/table/value"
 )
 
-// maxMended bounds how many fields of a transaction merge logic mends.
-const maxMended = 64
+// maxRepairs limits the number of fields of one transaction that merge logic may repair.
+const maxRepairs = 64
 
-// hold holds what a transaction does to the rules of tables. In a merge, the target's merge logic may say
-// what a field has instead of what breaks one. It returns what stays broken, or nil.
-func (rt *Runtime) hold(view execution.View, m *execution.Merging, out *execution.Outcome) (*rule.Broken, error) {
+// enforceRules checks a transaction's outcome against the rules of tables. In a merge, the target's merge
+// logic may replace a field value that violates a rule. It returns the violation that remains, or nil.
+func (rt *Runtime) enforceRules(view execution.View, m *execution.Merging, out *execution.Outcome) (*rule.Broken, error) {
 	made := len(out.Effects)
 	var asked []string
 	for {
-		broken, err := rt.book.Hold(view, out, "")
-		if err != nil || broken == nil || m == nil || m.Resolver == nil || len(asked) == maxMended {
+		broken, err := rt.enforcer.Hold(view, out, "")
+		if err != nil || broken == nil || m == nil || m.Resolver == nil || len(asked) == maxRepairs {
 			return broken, err
 		}
 		out.Effects = out.Effects[:made] // without what lies beside the rows
@@ -32,27 +32,27 @@ func (rt *Runtime) hold(view execution.View, m *execution.Merging, out *executio
 		if err != nil || at < 0 || kind != key.KindRow || !m.Resolver.Mends(name) {
 			return broken, nil //nolint:nilerr // merge logic is about rows of tables alone
 		}
-		mended := false
+		repaired := false
 		for _, field := range broken.Columns {
 			id := string(broken.Key) + "\x00" + field
-			if mended || slices.Contains(asked, id) {
+			if repaired || slices.Contains(asked, id) {
 				continue
 			}
 			asked = append(asked, id)
 			c := &execution.Conflict{Table: name, Tuple: tuple, Field: field, Author: m.Author, TimeMillis: m.TimeMillis, Broken: true}
-			if mended, err = rt.mend(view, m.Resolver, c, out, &out.Effects[at]); err != nil || out.Exclusion != nil && len(out.Effects) == 0 {
+			if repaired, err = rt.repairField(view, m.Resolver, c, out, &out.Effects[at]); err != nil || out.Exclusion != nil && len(out.Effects) == 0 {
 				return nil, err
 			}
 		}
-		if !mended {
+		if !repaired {
 			return broken, nil
 		}
 	}
 }
 
-// mend asks merge logic what a field has instead of what an effect gives it, and has the effect say so. It is
-// false if there is no rule about it.
-func (rt *Runtime) mend(view execution.View, by execution.Resolver, c *execution.Conflict, out *execution.Outcome, e *execution.Effect) (bool, error) {
+// repairField asks merge logic for a value to replace the one that effect e gives a field, and updates e. It
+// reports false if the logic has no rule for the field.
+func (rt *Runtime) repairField(view execution.View, by execution.Resolver, c *execution.Conflict, out *execution.Outcome, e *execution.Effect) (bool, error) {
 	schemaKey, err := key.Schema(c.Table)
 	if err != nil {
 		return false, err

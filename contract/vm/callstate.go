@@ -24,36 +24,36 @@ const (
 	maxBuiltinEventBytes = 512 << 10
 )
 
-// work is a call under way: what it has changed lies on top of the view. It implements lang.Ledger.
-type work struct {
-	stack
-	view    execution.View
-	tables  map[*lang.Table]*opened
-	byName  map[string]*opened
-	indexes indexes
-	changes changes
-	events  []execution.Event
-	told    int // bytes of them
-	marks   []mark
-	session wasm.Session
-	isTimed bool // it has asked for its block
-	isMoved bool // a merge or a replay has brought it
-	tracer  *tracer
+// callState is the state of a running call, whose changes overlay the view. It implements lang.Ledger.
+type callState struct {
+	callStack
+	view       execution.View
+	tables     map[*lang.Table]*openTable
+	byName     map[string]*openTable
+	indexes    indexCache
+	changes    changeSet
+	events     []execution.Event
+	eventBytes int // bytes of them
+	marks      []mark
+	session    wasm.Session
+	isTimed    bool // it has asked for its block
+	isMoved    bool // a merge or a replay has brought it
+	tracer     *tracer
 
 	isKeyReplaced bool // that has signed it
 }
 
-type opened struct {
+type openTable struct {
 	*relation.Table
 	set *rule.Set // nil without rules
 }
 
-func (rt *Runtime) newWork(view execution.View, t *tracer) *work {
-	return &work{stack: stack{rt: rt, reader: view}, view: view, tables: map[*lang.Table]*opened{}, byName: map[string]*opened{}, tracer: t}
+func (rt *Runtime) newCallState(view execution.View, t *tracer) *callState {
+	return &callState{callStack: callStack{rt: rt, reader: view}, view: view, tables: map[*lang.Table]*openTable{}, byName: map[string]*openTable{}, tracer: t}
 }
 
 // open returns a table, nil if there is none.
-func (rt *Runtime) open(view execution.Reader, name string) (*opened, error) {
+func (rt *Runtime) open(view execution.Reader, name string) (*openTable, error) {
 	k, err := key.Schema(name)
 	if err != nil {
 		return nil, refuse("%s", err)
@@ -62,47 +62,47 @@ func (rt *Runtime) open(view execution.Reader, name string) (*opened, error) {
 	if err != nil || !ok {
 		return nil, err
 	}
-	t, set, err := rt.book.Table(name, row)
+	t, set, err := rt.enforcer.Table(name, row)
 	if err != nil {
 		return nil, err
 	}
 	if t == nil {
 		return nil, refuse("table %s states no key, so that a program cannot tell its rows apart", name)
 	}
-	return &opened{t, set}, nil
+	return &openTable{t, set}, nil
 }
 
 // Table implements lang.Ledger.
-func (w *work) Table(name string) (*lang.Table, error) {
+func (w *callState) Table(name string) (*lang.Table, error) {
 	t := w.byName[name]
 	if t == nil {
 		var err error
 		if t, err = w.rt.open(w.view, name); err != nil || t == nil {
 			return nil, err
 		}
-		w.keep(t)
+		w.cacheTable(t)
 	}
 
 	// Only a transaction's own call has made sure of this, and any writer can take a name that is still free.
 	if len(w.frames) > 0 && w.top().isForged(t) {
-		return nil, taken(t.Name, w.top().Contract)
+		return nil, errTableTaken(t.Name, w.top().Contract)
 	}
 	return t.Table.Table, nil
 }
 
-// keep notes a table for the rest of the call.
-func (w *work) keep(t *opened) { w.byName[t.Name], w.tables[t.Table.Table] = t, t }
+// cacheTable notes a table for the rest of the call.
+func (w *callState) cacheTable(t *openTable) { w.byName[t.Name], w.tables[t.Table.Table] = t, t }
 
 // Row implements lang.Ledger.
-func (w *work) Row(of *lang.Table, k []lang.Value) (lang.Row, error) {
+func (w *callState) Row(of *lang.Table, k []lang.Value) (lang.Row, error) {
 	t := w.tables[of]
 	tuple, ok, err := t.Tuple(k)
 	if err != nil || !ok {
 		return nil, err
 	}
-	at, err := w.at(t, tuple)
+	at, err := w.stagedRowOf(t, tuple)
 	if err == nil {
-		err = w.mayRead(t, tuple, at.exists)
+		err = w.checkRead(t, tuple, at.exists)
 	}
 	if err != nil || !at.exists {
 		return nil, err
@@ -111,35 +111,35 @@ func (w *work) Row(of *lang.Table, k []lang.Value) (lang.Row, error) {
 }
 
 // row returns a row as the contract sees it that runs.
-func (w *work) row(t *opened, tuple, data []byte) *relation.Row {
-	return &relation.Row{Table: t.Table, Tuple: tuple, Data: data, HasFiles: !w.top().isFirst()}
+func (w *callState) row(t *openTable, tuple, data []byte) *relation.Row {
+	return &relation.Row{Table: t.Table, Tuple: tuple, Data: data, HasFiles: !w.top().isFirstLanguage()}
 }
 
-// at returns what the call has made of a row, or the row as it is.
-func (w *work) at(t *opened, tuple []byte) (*workRow, error) {
+// stagedRowOf returns what the call has made of a row, or the row as it is.
+func (w *callState) stagedRowOf(t *openTable, tuple []byte) (*stagedRow, error) {
 	k := key.RowFromEncoded(t.Name, tuple)
 	if r, ok := w.changes.rows.Get(string(k)); ok {
 		return r, nil
 	}
 	row, ok, err := w.view.Row(k)
-	return &workRow{key: k, tuple: tuple, before: row, now: row, existed: ok, exists: ok}, err
+	return &stagedRow{key: k, tuple: tuple, before: row, now: row, existed: ok, exists: ok}, err
 }
 
 // change gives a row other fields, or with nil ends it.
-func (w *work) change(t *opened, r *workRow, now []byte) error {
+func (w *callState) change(t *openTable, r *stagedRow, now []byte) error {
 	if t.Name == ContractTable && editions.Of(w.rt.Edition()).GuardedContracts {
 		return refuse("no function changes contracts")
 	}
 	if t.set != nil && t.set.By != "" && t.set.By != w.top().Name {
 		return refuse("%s: only functions of contract %s change its rows", t.Name, t.set.By)
 	}
-	w.tracer.changed(&w.stack, t, r, now)
+	w.tracer.traceChange(&w.callStack, t, r, now)
 	w.changes.set(r, now)
 	return nil
 }
 
 // newRow returns the fields and the key of a row to insert, with defaults in place of what is not said.
-func (t *opened) newRow(columns []string, values []lang.Value) (tuple, data []byte, err error) {
+func (t *openTable) newRow(columns []string, values []lang.Value) (tuple, data []byte, err error) {
 	k := make([]lang.Value, len(t.Table.Key))
 	var fields []value.Field
 	for i, name := range columns {
@@ -147,8 +147,8 @@ func (t *opened) newRow(columns []string, values []lang.Value) (tuple, data []by
 		if at < 0 {
 			return nil, nil, refuse("table %s has no column %s", t.Name, name)
 		}
-		if place := slices.Index(t.Table.Key, name); place >= 0 {
-			k[place] = values[i]
+		if pos := slices.Index(t.Table.Key, name); pos >= 0 {
+			k[pos] = values[i]
 			continue
 		}
 		if !values[i].IsKnown() {
@@ -189,13 +189,13 @@ func (t *opened) newRow(columns []string, values []lang.Value) (tuple, data []by
 }
 
 // Insert implements lang.Ledger.
-func (w *work) Insert(of *lang.Table, columns []string, values []lang.Value) error {
+func (w *callState) Insert(of *lang.Table, columns []string, values []lang.Value) error {
 	t := w.tables[of]
 	tuple, data, err := t.newRow(columns, values)
 	if err != nil {
 		return err
 	}
-	r, err := w.at(t, tuple)
+	r, err := w.stagedRowOf(t, tuple)
 	if err != nil {
 		return err
 	}
@@ -206,9 +206,9 @@ func (w *work) Insert(of *lang.Table, columns []string, values []lang.Value) err
 }
 
 // Update implements lang.Ledger.
-func (w *work) Update(of *lang.Table, row lang.Row, columns []string, values []lang.Value) error {
+func (w *callState) Update(of *lang.Table, row lang.Row, columns []string, values []lang.Value) error {
 	t := w.tables[of]
-	r, err := w.at(t, row.(*relation.Row).Tuple)
+	r, err := w.stagedRowOf(t, row.(*relation.Row).Tuple)
 	if err != nil || !r.exists {
 		return err
 	}
@@ -219,14 +219,14 @@ func (w *work) Update(of *lang.Table, row lang.Row, columns []string, values []l
 		if err != nil {
 			return err
 		}
-		place, found := slices.BinarySearchFunc(fields, f.Name, func(o value.Field, name string) int { return strings.Compare(o.Name, name) })
+		pos, found := slices.BinarySearchFunc(fields, f.Name, func(o value.Field, name string) int { return strings.Compare(o.Name, name) })
 		switch {
 		case found && value.Absent(f.Enc):
-			fields = slices.Delete(fields, place, place+1)
+			fields = slices.Delete(fields, pos, pos+1)
 		case found:
-			fields[place] = f
+			fields[pos] = f
 		case !value.Absent(f.Enc):
-			fields = slices.Insert(fields, place, f)
+			fields = slices.Insert(fields, pos, f)
 		}
 	}
 	data, err := table.AppendRow([]byte{}, fields)
@@ -237,9 +237,9 @@ func (w *work) Update(of *lang.Table, row lang.Row, columns []string, values []l
 }
 
 // Delete implements lang.Ledger.
-func (w *work) Delete(of *lang.Table, row lang.Row) error {
+func (w *callState) Delete(of *lang.Table, row lang.Row) error {
 	t := w.tables[of]
-	r, err := w.at(t, row.(*relation.Row).Tuple)
+	r, err := w.stagedRowOf(t, row.(*relation.Row).Tuple)
 	if err != nil || !r.exists {
 		return err
 	}
@@ -247,7 +247,7 @@ func (w *work) Delete(of *lang.Table, row lang.Row) error {
 }
 
 // Emit implements lang.Ledger.
-func (w *work) Emit(name string, args []lang.Value) error {
+func (w *callState) Emit(name string, args []lang.Value) error {
 	e := execution.Event{Contract: w.top().Name, Name: name}
 	for _, a := range args {
 		enc, err := a.Append(nil)
@@ -255,27 +255,27 @@ func (w *work) Emit(name string, args []lang.Value) error {
 			return err
 		}
 		e.Values = append(e.Values, enc)
-		w.told += len(enc)
+		w.eventBytes += len(enc)
 	}
 
 	most := maxEventBytes
 	if w.frames[0].builtin != nil {
 		most = maxBuiltinEventBytes
 	}
-	if w.events = append(w.events, e); len(w.events) > MaxEvents || w.told > most {
+	if w.events = append(w.events, e); len(w.events) > MaxEvents || w.eventBytes > most {
 		return refuse("a call emits at most %d events of %d bytes together", MaxEvents, most)
 	}
-	w.tracer.emitted(&w.stack, name, args)
+	w.tracer.traceEvent(&w.callStack, name, args)
 	return nil
 }
 
 // Call implements lang.Ledger.
-func (w *work) Call(name, fn string, args []lang.Value, limit int) (lang.Value, int, error) {
+func (w *callState) Call(name, fn string, args []lang.Value, limit int) (lang.Value, int, error) {
 	return w.callAs(w.Self(), name, fn, args, limit)
 }
 
 // callAs runs a function of another contract for a caller.
-func (w *work) callAs(caller lang.Value, name, fn string, args []lang.Value, limit int) (lang.Value, int, error) {
+func (w *callState) callAs(caller lang.Value, name, fn string, args []lang.Value, limit int) (lang.Value, int, error) {
 	from := w.top().Contract
 	f, err := w.enter(caller, name, fn)
 	if err != nil {
@@ -283,7 +283,7 @@ func (w *work) callAs(caller lang.Value, name, fn string, args []lang.Value, lim
 	}
 	defer w.leave()
 
-	if err := knowsFiles(w.top().Contract, args...); err != nil {
+	if err := checkFileSupport(w.top().Contract, args...); err != nil {
 		return lang.Value{}, 0, err
 	}
 	answer, steps, err := w.run(f, args, limit)
@@ -291,36 +291,36 @@ func (w *work) callAs(caller lang.Value, name, fn string, args []lang.Value, lim
 		refused.Contract = name
 	}
 	if err == nil {
-		err = knowsFiles(from, answer)
+		err = checkFileSupport(from, answer)
 	}
 	return answer, steps, err
 }
 
 // run runs a function of the topmost contract.
-func (w *work) run(f *lang.Function, args []lang.Value, limit int) (lang.Value, int, error) {
-	w.tracer.called(&w.stack, f, args)
+func (w *callState) run(f *lang.Function, args []lang.Value, limit int) (lang.Value, int, error) {
+	w.tracer.traceCall(&w.callStack, f, args)
 	answer, steps, err := w.top().program.Run(w, w.invocation(f, args, limit))
-	w.tracer.ended(&w.stack, answer, steps, err)
+	w.tracer.traceReturn(&w.callStack, answer, steps, err)
 	return answer, steps, err
 }
 
-// knowsFiles refuses to hand a file to a contract whose language has none.
-func knowsFiles(c *Contract, values ...lang.Value) error {
-	if c.isFirst() && slices.ContainsFunc(values, func(v lang.Value) bool { return v.Kind() == lang.File }) {
+// checkFileSupport refuses to hand a file to a contract whose language has none.
+func checkFileSupport(c *Contract, values ...lang.Value) error {
+	if c.isFirstLanguage() && slices.ContainsFunc(values, func(v lang.Value) bool { return v.Kind() == lang.File }) {
 		return refuse(lang.NoFiles)
 	}
 	return nil
 }
 
 // Block implements lang.Ledger.
-func (w *work) Block() (height, time lang.Value) {
+func (w *callState) Block() (height, time lang.Value) {
 	w.isTimed = true
 	b := w.view.Block()
 	return lang.OfInt(int64(b.Height)), lang.OfInt(int64(b.TimeMillis))
 }
 
 // Member implements lang.Ledger.
-func (w *work) Member(name string) lang.Member {
+func (w *callState) Member(name string) lang.Member {
 	m, ok := w.view.Member(name)
 	w.isTimed = w.isTimed || m.IsTimed
 	if !ok {
@@ -332,7 +332,7 @@ func (w *work) Member(name string) lang.Member {
 }
 
 // Reach implements lang.Ledger.
-func (w *work) Reach(line, steps int) { w.tracer.reached(&w.stack, line, steps) }
+func (w *callState) Reach(line, steps int) { w.tracer.traceLine(&w.callStack, line, steps) }
 
 // listOf returns texts as an encoded list.
 func listOf(texts []string) []byte {

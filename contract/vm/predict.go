@@ -11,33 +11,34 @@ import (
 	"aergo/table/value"
 )
 
-// foresight notes what a call may touch, whatever rows there are. It implements lang.Ledger.
-type foresight struct {
-	stack
+// accessRecorder records the accesses that a call may make, whichever rows exist. It implements lang.Ledger.
+type accessRecorder struct {
+	callStack
 	base   execution.View
 	add    func(execution.Access)
 	steps  int // that are left
-	tables map[*lang.Table]*opened
+	tables map[*lang.Table]*openTable
 }
 
-// premises is the state before the block, of which it is noted that all follows from the rows that are read.
-type premises struct {
+// dependencyReader reads the state before the block, and declares each row that it reads as a dependency of
+// the prediction.
+type dependencyReader struct {
 	execution.Reader
-	f *foresight
+	f *accessRecorder
 }
 
 // Row implements execution.Reader.
-func (p premises) Row(k []byte) ([]byte, bool, error) {
-	p.f.reads(k, execution.PremiseAll)
+func (p dependencyReader) Row(k []byte) ([]byte, bool, error) {
+	p.f.declareRead(k, execution.PremiseAll)
 	return p.Reader.Row(k)
 }
 
-// foresee declares what a call touches that may take so many steps. The error is errAnything if that cannot
-// be told.
-func (d *declarer) foresee(call *Call, limit int, add func(execution.Access)) error {
-	f := &foresight{base: d.base, add: add, steps: min(limit, lang.ForeseenSteps), tables: map[*lang.Table]*opened{}}
-	f.stack = stack{rt: d.rt, reader: premises{d.base, f}}
-	c, fn, err := f.rt.function(f.reader, call.Contract, call.Function)
+// predict declares the accesses of a call that may take limit steps. It returns errAnything if they cannot be
+// predicted.
+func (d *declarer) predict(call *Call, limit int, add func(execution.Access)) error {
+	f := &accessRecorder{base: d.base, add: add, steps: min(limit, lang.ForeseenSteps), tables: map[*lang.Table]*openTable{}}
+	f.callStack = callStack{rt: d.rt, reader: dependencyReader{d.base, f}}
+	c, fn, err := f.rt.findFunction(f.reader, call.Contract, call.Function)
 	if err != nil {
 		return err
 	}
@@ -55,7 +56,7 @@ func (d *declarer) foresee(call *Call, limit int, add func(execution.Access)) er
 	if err != nil {
 		return err
 	}
-	lacks, err := c.lacking(d.base, fn, args)
+	lacks, err := c.missingTables(d.base, fn, args)
 	if err != nil {
 		return err
 	}
@@ -63,7 +64,7 @@ func (d *declarer) foresee(call *Call, limit int, add func(execution.Access)) er
 		add(execution.Access{Key: t.key, Part: execution.PartRow, Mode: execution.Write, Premise: execution.PremiseAll})
 	}
 
-	if k, err := key.Schema(c.handsOver(fn, args)); err == nil { // and find its new rule
+	if k, err := key.Schema(c.handoverTable(fn, args)); err == nil { // and find its new rule
 		add(execution.Access{Key: k, Part: execution.PartRow, Mode: execution.Write, Premise: execution.PremiseAll})
 		add(execution.Access{Part: execution.PartAll})
 	}
@@ -72,8 +73,8 @@ func (d *declarer) foresee(call *Call, limit int, add func(execution.Access)) er
 	return f.run(fn, args)
 }
 
-// run foresees a function of the topmost contract.
-func (f *foresight) run(fn *lang.Function, args []lang.Value) error {
+// run predicts a function of the topmost contract.
+func (f *accessRecorder) run(fn *lang.Function, args []lang.Value) error {
 	p, ok := f.top().program.(lang.Foreseer)
 	if !ok {
 		return errAnything
@@ -85,23 +86,23 @@ func (f *foresight) run(fn *lang.Function, args []lang.Value) error {
 	return err
 }
 
-func (f *foresight) reads(k []byte, premise execution.Premise) {
+func (f *accessRecorder) declareRead(k []byte, premise execution.Premise) {
 	f.add(execution.Access{Key: k, Part: execution.PartExistence, Mode: execution.Read})
 	f.add(execution.Access{Key: k, Part: execution.PartRow, Mode: execution.Read, Premise: premise})
 }
 
-func (f *foresight) writes(k []byte, grows int) {
+func (f *accessRecorder) declareWrite(k []byte, grows int) {
 	f.add(execution.Access{Key: k, Part: execution.PartExistence, Mode: execution.Write})
 	f.add(execution.Access{Key: k, Part: execution.PartRow, Mode: execution.Write, GrowBytes: grows})
 }
 
 // Table implements lang.Ledger.
-func (f *foresight) Table(name string) (*lang.Table, error) {
+func (f *accessRecorder) Table(name string) (*lang.Table, error) {
 	t, err := f.rt.open(f.reader, name)
 	if err != nil || t == nil {
 		return nil, err
 	}
-	if guard, err := f.guardOf(t); guard != nil || err != nil { // only running tells what that reads
+	if guard, err := f.guardOf(t); guard != nil || err != nil { // a guard's reads are known only at run time
 		return nil, cmp.Or(err, errAnything)
 	}
 	f.tables[t.Table.Table] = t
@@ -109,18 +110,18 @@ func (f *foresight) Table(name string) (*lang.Table, error) {
 }
 
 // Row implements lang.Ledger.
-func (f *foresight) Row(of *lang.Table, k []lang.Value) (lang.Row, error) {
+func (f *accessRecorder) Row(of *lang.Table, k []lang.Value) (lang.Row, error) {
 	t := f.tables[of]
 	tuple, ok, err := t.Tuple(k)
 	if err != nil || !ok {
 		return nil, err
 	}
-	f.reads(key.RowFromEncoded(t.Name, tuple), 0)
+	f.declareRead(key.RowFromEncoded(t.Name, tuple), 0)
 	return nil, nil
 }
 
 // Rows implements lang.Ledger.
-func (f *foresight) Rows(of *lang.Table, s lang.Search, _ func(lang.Row) (bool, error)) error {
+func (f *accessRecorder) Rows(of *lang.Table, s lang.Search, _ func(lang.Row) (bool, error)) error {
 	t := f.tables[of]
 	tuple, ok, err := t.Tuple(s.Key)
 	if err == nil && ok {
@@ -130,7 +131,7 @@ func (f *foresight) Rows(of *lang.Table, s lang.Search, _ func(lang.Row) (bool, 
 }
 
 // Insert implements lang.Ledger.
-func (f *foresight) Insert(of *lang.Table, columns []string, values []lang.Value) error {
+func (f *accessRecorder) Insert(of *lang.Table, columns []string, values []lang.Value) error {
 	t := f.tables[of]
 	tuple, data, err := t.newRow(columns, values)
 	if err != nil {
@@ -144,9 +145,9 @@ func (f *foresight) Insert(of *lang.Table, columns []string, values []lang.Value
 	}
 	grows := len(data) + slack
 	if !known {
-		grows = t.growth(columns, values)
+		grows = t.maxGrowth(columns, values)
 	}
-	f.writes(key.RowFromEncoded(t.Name, tuple), grows)
+	f.declareWrite(key.RowFromEncoded(t.Name, tuple), grows)
 	if t.set == nil {
 		return nil
 	}
@@ -159,8 +160,8 @@ func (f *foresight) Insert(of *lang.Table, columns []string, values []lang.Value
 // slack bounds by how much the heads around values lengthen a row.
 const slack = 64
 
-// growth bounds by how many bytes values lengthen a row.
-func (t *opened) growth(columns []string, values []lang.Value) int {
+// maxGrowth bounds by how many bytes values lengthen a row.
+func (t *openTable) maxGrowth(columns []string, values []lang.Value) int {
 	total := slack
 	for i, name := range columns {
 		at := slices.IndexFunc(t.Columns, func(c lang.Column) bool { return c.Name == name })
@@ -179,17 +180,17 @@ func (t *opened) growth(columns []string, values []lang.Value) int {
 }
 
 // Update implements lang.Ledger.
-func (f *foresight) Update(of *lang.Table, row lang.Row, columns []string, values []lang.Value) error {
+func (f *accessRecorder) Update(of *lang.Table, row lang.Row, columns []string, values []lang.Value) error {
 	t := f.tables[of]
 	var ids []string
 	for _, name := range columns {
 		id, _ := t.ID(name)
 		ids = append(ids, id)
 	}
-	return f.change(t, row, ids, t.growth(columns, values))
+	return f.change(t, row, ids, t.maxGrowth(columns, values))
 }
 
-func (f *foresight) change(t *opened, row lang.Row, ids []string, grows int) error {
+func (f *accessRecorder) change(t *openTable, row lang.Row, ids []string, grows int) error {
 	at := row.(lang.Foreseen)
 	if len(at.Key) < len(t.Table.Key) || t.set != nil && t.set.Keeps(ids) {
 		return errAnything
@@ -199,7 +200,7 @@ func (f *foresight) change(t *opened, row lang.Row, ids []string, grows int) err
 		return err
 	}
 	k := key.RowFromEncoded(t.Name, tuple)
-	f.writes(k, grows)
+	f.declareWrite(k, grows)
 	if len(ids) == 0 && t.set != nil {
 		t.set.DeclareEnd(k, f.add)
 	}
@@ -207,15 +208,15 @@ func (f *foresight) change(t *opened, row lang.Row, ids []string, grows int) err
 }
 
 // Delete implements lang.Ledger.
-func (f *foresight) Delete(of *lang.Table, row lang.Row) error {
+func (f *accessRecorder) Delete(of *lang.Table, row lang.Row) error {
 	return f.change(f.tables[of], row, nil, 0)
 }
 
 // Emit implements lang.Ledger.
-func (f *foresight) Emit(string, []lang.Value) error { return nil }
+func (f *accessRecorder) Emit(string, []lang.Value) error { return nil }
 
 // Call implements lang.Ledger.
-func (f *foresight) Call(name, fn string, args []lang.Value, _ int) (lang.Value, int, error) {
+func (f *accessRecorder) Call(name, fn string, args []lang.Value, _ int) (lang.Value, int, error) {
 	found, err := f.enter(f.Self(), name, fn)
 	if err != nil {
 		return lang.Value{}, 0, err
@@ -225,23 +226,23 @@ func (f *foresight) Call(name, fn string, args []lang.Value, _ int) (lang.Value,
 }
 
 // Block implements lang.Ledger. What a call touches is the same in whichever block it comes.
-func (f *foresight) Block() (height, time lang.Value) {
+func (f *accessRecorder) Block() (height, time lang.Value) {
 	return lang.OfUnknown(), lang.OfUnknown()
 }
 
 // Member implements lang.Ledger. Membership depends on the time.
-func (f *foresight) Member(string) lang.Member {
+func (f *accessRecorder) Member(string) lang.Member {
 	return lang.Member{Key: lang.OfUnknown(), Roles: lang.OfUnknown(), Permission: lang.OfUnknown()}
 }
 
 // Mark implements lang.Ledger. What is undone has been touched all the same.
-func (f *foresight) Mark() lang.Mark { return 0 }
+func (f *accessRecorder) Mark() lang.Mark { return 0 }
 
 // Keep implements lang.Ledger.
-func (f *foresight) Keep(lang.Mark) (int, error) { return 0, nil }
+func (f *accessRecorder) Keep(lang.Mark) (int, error) { return 0, nil }
 
 // Revert implements lang.Ledger.
-func (f *foresight) Revert(lang.Mark) {}
+func (f *accessRecorder) Revert(lang.Mark) {}
 
 // Reach implements lang.Ledger.
-func (f *foresight) Reach(int, int) {}
+func (f *accessRecorder) Reach(int, int) {}

@@ -10,7 +10,7 @@ import (
 	"aergo/table/decimal"
 )
 
-// Reading is what one use of a table in a statement needs from it, besides its columns.
+// ScanRequest is what one use of a table in a statement needs from it, besides its columns.
 type Reading struct {
 	// Conditions hold for all rows that count. They compare values of the column's own kind. Without measures
 	// the statement looks at the rows again, so that the table may give others too.
@@ -19,23 +19,23 @@ type Reading struct {
 	Measures []Measure
 	// Keys are the encoded keys of the only rows that it wants, ascending; nil for all.
 	Keys [][]byte
-	// Words are in all rows that count, which the statement looks at again.
+	// WordSearch are in all rows that count, which the statement looks at again.
 	Words *Words
 }
 
-// narrow tells the catalogue what a resolved query wants of each of its tables.
-func (r *resolver) narrow(q *query) {
+// pushDown tells the catalogue what a resolved query wants of each of its tables.
+func (r *resolver) pushDown(q *query) {
 	alone := q
 	if len(q.parts) > 1 {
 		alone = nil
 	}
 	for _, p := range q.parts {
-		r.narrowPart(p, alone)
+		r.pushDownCore(p, alone)
 	}
 }
 
-// narrowPart is narrow for a part. q is its query, if that has no other parts.
-func (r *resolver) narrowPart(p *part, q *query) {
+// pushDownCore is pushDown for one SELECT. q is its query, if that has no other parts.
+func (r *resolver) pushDownCore(p *selectCore, q *query) {
 	if p.count != "" || slices.ContainsFunc(p.from, func(s *source) bool { return s.inner != nil }) {
 		return
 	}
@@ -64,7 +64,7 @@ func (r *resolver) narrowPart(p *part, q *query) {
 
 // conditionsOn returns the conditions that a WHERE puts on a table, and the expressions that they fully
 // replace.
-func (p *part) conditionsOn(s *source) (all []Condition, decided []*expr) {
+func (p *selectCore) conditionsOn(s *source) (all []Condition, decided []*expr) {
 	for _, e := range conjuncts(p.where, nil) {
 		conditions, ok := conditionsOf(s, e, nil)
 		isPlain := ok && e.every(func(e *expr) bool { return e.does != opColumn || p.isUnambiguous(e) })
@@ -88,7 +88,8 @@ func conjuncts(e *expr, all []*expr) []*expr {
 	return append(all, e)
 }
 
-// every says whether something holds for an expression and all its operands. It does not look into queries.
+// every reports whether something holds for an expression and all its operands. It does not look into
+// queries.
 func (e *expr) every(holds func(*expr) bool) bool {
 	return e == nil || holds(e) && !slices.ContainsFunc(e.args, func(a *expr) bool { return !a.every(holds) })
 }
@@ -98,15 +99,16 @@ func (s *source) column(name string) Column {
 	return s.columns[slices.IndexFunc(s.columns, func(c Column) bool { return c.Name == name })]
 }
 
-// isUnambiguous says whether the name of a column can mean nothing but the one that it was resolved to.
-func (p *part) isUnambiguous(e *expr) bool {
-	isQualified := len(e.names) > 1 && strings.EqualFold(e.names[0].Unquoted(), e.source.calledName())
+// isUnambiguous reports whether the name of a column can mean nothing but the one that it was resolved to.
+func (p *selectCore) isUnambiguous(e *expr) bool {
+	isQualified := len(e.names) > 1 && strings.EqualFold(e.names[0].Unquoted(), e.source.visibleName())
 	return !slices.ContainsFunc(p.from, func(s *source) bool {
-		return s != e.source && has(s.columns, e.as) && (!isQualified || strings.EqualFold(s.calledName(), e.source.calledName()))
+		return s != e.source && hasColumn(s.columns, e.as) && (!isQualified || strings.EqualFold(s.visibleName(), e.source.visibleName()))
 	})
 }
 
-// isOfKind says whether the value of a condition compares with values of a kind as they do with each other.
+// isOfKind reports whether the value of a condition compares with values of a kind as they do with each
+// other.
 func (c Condition) isOfKind(k Kind) bool {
 	if c.Kind == Text {
 		return k == Text || k == Any || k.isDate()
@@ -115,8 +117,9 @@ func (c Condition) isOfKind(k Kind) bool {
 	return isNumber && (k == Integer || k.isExact())
 }
 
-// count computes the result of a part that only counts the rows of a table, or of a range of its keys.
-func (r *resolver) count(p *part) {
+// precomputeCount computes the result of a part that only counts the rows of a table, or of a range of its
+// keys.
+func (r *resolver) precomputeCount(p *selectCore) {
 	p.count = ""
 	if len(p.from) != 1 || p.from[0].table == nil || len(p.group) > 0 || p.having != nil || len(p.windows) > 0 {
 		return
@@ -151,19 +154,19 @@ func conditionsOf(s *source, e *expr, all []Condition) ([]Condition, bool) {
 			all, ok = conditionsOf(s, e.args[1], all)
 		}
 	case e.does == opBetween && e.word == "between":
-		if all, ok = condition(s, e.args[0], ">=", e.args[1], all); ok {
-			all, ok = condition(s, e.args[0], "<=", e.args[2], all)
+		if all, ok = appendCondition(s, e.args[0], ">=", e.args[1], all); ok {
+			all, ok = appendCondition(s, e.args[0], "<=", e.args[2], all)
 		}
 	case e.does == opInfix:
-		if all, ok = condition(s, e.args[0], e.word, e.args[1], all); !ok {
+		if all, ok = appendCondition(s, e.args[0], e.word, e.args[1], all); !ok {
 			turned := strings.NewReplacer("<", ">", ">", "<").Replace(e.word)
-			all, ok = condition(s, e.args[1], turned, e.args[0], all)
+			all, ok = appendCondition(s, e.args[1], turned, e.args[0], all)
 		}
 	}
 	return all, ok
 }
 
-func condition(s *source, column *expr, operator string, value *expr, all []Condition) ([]Condition, bool) {
+func appendCondition(s *source, column *expr, operator string, value *expr, all []Condition) ([]Condition, bool) {
 	minus := ""
 	if value.does == opPrefix && value.word == "-" {
 		minus, value = "-", value.args[0]

@@ -1,8 +1,8 @@
-// Package lexer is the lexer for all SQL that people and their tools send: aergo's own, which has SQLite's
-// syntax, and that of Postgres. It also quotes and unquotes names and strings.
+// Package lexer splits SQL into tokens, both in aergo's dialect, which has SQLite's syntax, and in that of
+// Postgres. It also quotes and unquotes names and strings.
 //
-// It knows no keywords and never fails: what it cannot read becomes a token too, for the parser to refuse.
-// Contracts do not use it, since their syntax is fixed by the edition.
+// It knows no keywords and never fails: invalid input becomes a token too, for the parser to reject.
+// Contracts have a lexer of their own, because their syntax is frozen with the edition.
 package lexer
 
 import (
@@ -52,7 +52,7 @@ func (t Token) After() int { return t.At + len(t.Text) }
 
 const operatorSigns = "+-*/<>=~!@#%^&|?"
 
-// IsOperator says whether the token is a sign other than a bracket or a punctuation mark.
+// IsOperator reports whether the token is a sign other than a bracket or a punctuation mark.
 func (t Token) IsOperator() bool { return t.Kind == Sign && isAmong(t.Text[0], operatorSigns) }
 
 // Tokens returns the tokens of a source, without an End.
@@ -65,7 +65,7 @@ func (x Syntax) Tokens(source string) iter.Seq[Token] {
 
 // Scan returns the first token at or after an offset.
 func (x Syntax) Scan(source string, at int) Token {
-	at, isClosed := x.skip(source, at)
+	at, isClosed := x.skipSpace(source, at)
 	rest := source[at:]
 	switch {
 	case !isClosed:
@@ -74,7 +74,7 @@ func (x Syntax) Scan(source string, at int) Token {
 		return Token{Kind: End, At: at}
 	}
 
-	kind, n := x.first(rest)
+	kind, n := x.scanFirst(rest)
 	if n < 0 {
 		return Token{Kind: OpenQuote, At: at, Text: rest}
 	}
@@ -85,8 +85,8 @@ func (x Syntax) Scan(source string, at int) Token {
 	return t
 }
 
-// skip skips white space and comments. If a comment is not closed, it returns where that begins.
-func (x Syntax) skip(source string, at int) (next int, isClosed bool) {
+// skipSpace skips white space and comments. If a comment is not closed, it returns where that begins.
+func (x Syntax) skipSpace(source string, at int) (next int, isClosed bool) {
 	depth, opened := 0, at
 	for at < len(source) {
 		switch rest := source[at:]; {
@@ -99,7 +99,7 @@ func (x Syntax) skip(source string, at int) (next int, isClosed bool) {
 		case depth > 0, isAmong(rest[0], " \t\n\r\f"):
 			at++
 		case strings.HasPrefix(rest, "--"):
-			at += span(rest, func(c byte) bool { return c != '\n' && (c != '\r' || x == SQLite) })
+			at += prefixLength(rest, func(c byte) bool { return c != '\n' && (c != '\r' || x == SQLite) })
 		default:
 			return at, true
 		}
@@ -110,15 +110,16 @@ func (x Syntax) skip(source string, at int) (next int, isClosed bool) {
 	return at, true
 }
 
-// first returns the kind and the length of the token that s begins with. The length is -1 for an open quote.
-func (x Syntax) first(s string) (Kind, int) {
+// scanFirst returns the kind and the length of the token that s begins with. The length is -1 for an open
+// quote.
+func (x Syntax) scanFirst(s string) (Kind, int) {
 	switch c, isPrefix := s[0], strings.HasPrefix(s[1:], "'"); {
 	case isPrefix && isAmong(c, "xX"):
 		return Bytes, quoteEnd(s, 1, false)
 	case isPrefix && isAmong(c, "eEnN") && x == Postgres:
 		return String, quoteEnd(s, 1, isAmong(c, "eE"))
 	case isWordStart(c):
-		return Word, span(s, isWordPart)
+		return Word, prefixLength(s, isWordPart)
 	case isDigit(c), c == '.' && len(s) > 1 && isDigit(s[1]):
 		return Number, numberLength(s)
 	case c == '\'':
@@ -128,12 +129,12 @@ func (x Syntax) first(s string) (Kind, int) {
 	case isAmong(c, "(),.;"):
 		return Sign, 1
 	case x == Postgres:
-		return firstOfPostgres(s)
+		return scanPostgres(s)
 	}
-	return firstOfSQLite(s)
+	return scanSQLite(s)
 }
 
-func firstOfSQLite(s string) (Kind, int) {
+func scanSQLite(s string) (Kind, int) {
 	for _, sign := range [...]string{"->>", "->", "||", "<<", ">>", "<=", ">=", "<>", "==", "!="} {
 		if strings.HasPrefix(s, sign) {
 			return Sign, len(sign)
@@ -144,21 +145,21 @@ func firstOfSQLite(s string) (Kind, int) {
 	case isAmong(c, "+-*/%|&<>=~"):
 		return Sign, 1
 	case c == '[':
-		return Name, closedBy(s, 1, "]")
+		return Name, offsetPast(s, 1, "]")
 	case c == '?':
-		return Parameter, 1 + span(s[1:], isDigit)
+		return Parameter, 1 + prefixLength(s[1:], isDigit)
 	case isAmong(c, ":@$") && len(s) > 1 && isWordPart(s[1]):
-		return Parameter, 1 + span(s[1:], isWordPart)
+		return Parameter, 1 + prefixLength(s[1:], isWordPart)
 	}
 	return Stray, 1
 }
 
-func firstOfPostgres(s string) (Kind, int) {
+func scanPostgres(s string) (Kind, int) {
 	switch c := s[0]; {
 	case c == '$' && len(s) > 1 && isDigit(s[1]):
-		return Parameter, 1 + span(s[1:], isDigit)
+		return Parameter, 1 + prefixLength(s[1:], isDigit)
 	case c == '$' && dollarTag(s) != "":
-		return String, closedBy(s, len(dollarTag(s)), dollarTag(s))
+		return String, offsetPast(s, len(dollarTag(s)), dollarTag(s))
 	case strings.HasPrefix(s, "::"):
 		return Sign, 2
 	case isAmong(c, "[]:"):
@@ -181,7 +182,7 @@ func numberLength(s string) int {
 	return n
 }
 
-// IsHex says whether a number is written in hexadecimal.
+// IsHex reports whether a number is written in hexadecimal.
 func IsHex(number string) bool {
 	return len(number) > 1 && number[0] == '0' && isAmong(number[1], "xX")
 }
@@ -204,8 +205,8 @@ func operatorLength(s string) int {
 	return max(1, len(strings.TrimRight(s[:n], "+-")))
 }
 
-// span returns how many leading bytes of s belong to a class.
-func span(s string, is func(byte) bool) int {
+// prefixLength returns how many leading bytes of s belong to a class.
+func prefixLength(s string, is func(byte) bool) int {
 	n := 0
 	for n < len(s) && is(s[n]) {
 		n++

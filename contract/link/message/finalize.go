@@ -7,9 +7,9 @@ import (
 	"aergo/contract/link"
 )
 
-// settle ends a message by what is proven of its target's inbox, and returns the state. For one that is not
+// finalize ends a message by what is proven of its target's inbox, and returns the state. For one that is not
 // under way it does nothing: another relay was first.
-func (c call) settle(args Row) (string, error) {
+func (c call) finalize(args Row) (string, error) {
 	row, err := c.get(Outbox, args["link"], args["number"])
 	if err != nil || row == nil || row.Text("id") != args.Text("id") {
 		return "not under way", err
@@ -32,33 +32,33 @@ func (c call) settle(args Row) (string, error) {
 
 	switch e := EnvelopeOf(row); {
 	case there == nil && e.IsOver(facts.Block):
-		return c.end(row, timedOut().with(Row{"place": row["link"]}))
+		return c.complete(row, timeoutOutcome().with(Row{"place": row["link"]}))
 	case there == nil:
 		return "", lang.Refuse("%s may still take the message", to.Name)
 	case !HasEnded(Row(there).Text("state")):
 		return "", lang.Refuse("%s has received the message but has no outcome yet", to.Name)
 	}
-	return c.end(row, outcomeOf(Row(there), to.Name))
+	return c.complete(row, outcomeOf(Row(there), to.Name))
 }
 
 // outcomeOf returns the outcome in a row of another ledger's inbox, within the bounds that hold here.
 func outcomeOf(there Row, name string) Row {
-	outcome := Row{"state": there["state"], "place": text(cut(Path(name, there.Text("place"))))}
+	outcome := Row{"state": there["state"], "place": text(truncateReason(Path(name, there.Text("place"))))}
 	if there.Text("decider") != "" {
-		outcome["decider"] = text(cut(there.Text("decider")))
+		outcome["decider"] = text(truncateReason(there.Text("decider")))
 	}
 
 	if there.Text("state") != Answered {
-		outcome["words"] = text(cut(there.Text("words")))
+		outcome["words"] = text(truncateReason(there.Text("words")))
 	} else if answer := there["answer"]; answer.Kind() != lang.File && len(answer.Text()) <= MaxBytes {
 		outcome["answer"] = answer
 	}
 	return outcome
 }
 
-// giveUp ends a message that no proof can end. The target may have run it, so an administrator has to decide
+// abandon ends a message that no proof can end. The target may have run it, so an administrator has to decide
 // that.
-func (c call) giveUp(args Row) (string, error) {
+func (c call) abandon(args Row) (string, error) {
 	if !c.Administers() {
 		return "", lang.Refuse("only an administrator can give up a message")
 	}
@@ -81,13 +81,13 @@ func (c call) giveUp(args Row) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	return c.end(row, Row{"state": text(GivenUp), "words": text("an administrator gave it up"), "decider": decider})
+	return c.complete(row, Row{"state": text(GivenUp), "words": text("an administrator gave it up"), "decider": decider})
 }
 
-// end moves a message out of the outbox, tells its sender the outcome, and returns the state. If the handler
-// refuses, so does the whole call: the message stays under way, and its proof serves again once the contract
-// is mended.
-func (c call) end(row, outcome Row) (string, error) {
+// complete moves a message out of the outbox, passes the outcome to its sender, and returns the state. If the
+// handler refuses, so does the whole call: the message stays under way, and its proof serves again once the
+// contract is fixed.
+func (c call) complete(row, outcome Row) (string, error) {
 	carrier, err := c.Caller()
 	if err != nil {
 		return "", err
@@ -112,7 +112,7 @@ func (c call) end(row, outcome Row) (string, error) {
 	}
 
 	if row.Text("forwards") == "" {
-		return outcome.Text("state"), c.handle(row, outcome)
+		return outcome.Text("state"), c.callHandler(row, outcome)
 	}
 	received, err := c.get(Inbox, row["forwards"])
 	if err != nil {
@@ -121,8 +121,8 @@ func (c call) end(row, outcome Row) (string, error) {
 	return c.leaveHub(received, outcome)
 }
 
-// handle calls the function that the sender has named for an outcome, if it has.
-func (c call) handle(row, outcome Row) error {
+// callHandler calls the function that the sender has named for an outcome, if it has.
+func (c call) callHandler(row, outcome Row) error {
 	handler, last := row["on_timeout"], outcome["words"]
 	switch state := outcome.Text("state"); {
 	case state == Answered:

@@ -10,13 +10,13 @@ import (
 	"aergo/table/value"
 )
 
-// other is a contract that a module names. Its Interface is nil if there is none.
-type other struct {
+// peerContract is a contract that a module names. Its Interface is nil if there is none.
+type peerContract struct {
 	*lang.Interface
 	name string
 }
 
-func (c *call) contractAt(address string) (to other, err error) {
+func (c *call) contractAt(address string) (to peerContract, err error) {
 	name, isContract := strings.CutPrefix(address, contractPrefix)
 	if to.name = name; isContract {
 		to.Interface, err = c.Offers(name)
@@ -24,8 +24,8 @@ func (c *call) contractAt(address string) (to other, err error) {
 	return to, err
 }
 
-// takesMessages says whether the contract has a function as a module has it, in whichever language.
-func (o other) takesMessages(function string) bool {
+// takesMessages reports whether the contract has a function as a module has it, in whichever language.
+func (o peerContract) takesMessages(function string) bool {
 	f := o.Function(function)
 	return f != nil && len(f.Parameters) == 1 && f.Parameters[0].Name == messageParameter
 }
@@ -36,20 +36,21 @@ func (c *call) invoke(contract, function string, args ...lang.Value) (lang.Value
 		return lang.Value{}, err
 	}
 	answer, steps, err := c.Call(contract, function, args, c.stepsLeft())
-	if unpaid := c.pay(steps); unpaid != nil && isVerdict(err) {
+	if unpaid := c.pay(steps); unpaid != nil && isDeterministic(err) {
 		return lang.Value{}, unpaid
 	}
 	return answer, err
 }
 
-// isVerdict says whether what a call has come to is the same for everybody, and no failure to execute.
-func isVerdict(err error) bool {
+// isDeterministic reports whether what a call has come to is the same for everybody, and no failure to
+// execute.
+func isDeterministic(err error) bool {
 	return err == nil || refusalOf(err) != nil || errors.Is(err, interp.ErrFuel)
 }
 
 // deliver gives a message to a function of a contract that takes messages, and returns its data. For any
 // other contract the message names a function and its arguments, and the answer comes as JSON.
-func (c *call) deliver(to other, function string, message []byte) ([]byte, error) {
+func (c *call) deliver(to peerContract, function string, message []byte) ([]byte, error) {
 	if to.takesMessages(function) {
 		return c.dataOf(c.invoke(to.name, function, valueOf(message)))
 	}
@@ -57,7 +58,7 @@ func (c *call) deliver(to other, function string, message []byte) ([]byte, error
 	if err := c.pay(stepsPerJSON * len(message)); err != nil {
 		return nil, err
 	}
-	f, args, err := to.read(message)
+	f, args, err := to.parseCall(message)
 	if err != nil {
 		return nil, err
 	}
@@ -65,7 +66,7 @@ func (c *call) deliver(to other, function string, message []byte) ([]byte, error
 	if err != nil {
 		return nil, err
 	}
-	return c.written(answer)
+	return c.encodeAnswer(answer)
 }
 
 // dataOf returns the answer of a function that takes messages, nil for none.
@@ -76,11 +77,11 @@ func (c *call) dataOf(answer lang.Value, err error) ([]byte, error) {
 	if text, ok := answer.AsText(); ok {
 		return []byte(text), nil
 	}
-	return c.written(answer)
+	return c.encodeAnswer(answer)
 }
 
-// written returns an answer as JSON, and pays for that: a number of a few bytes may have many digits.
-func (c *call) written(answer lang.Value) ([]byte, error) {
+// encodeAnswer returns an answer as JSON, and pays for that: a number of a few bytes may have many digits.
+func (c *call) encodeAnswer(answer lang.Value) ([]byte, error) {
 	text := encode(jsonOf(answer))
 	return text, c.pay(stepsPerJSON * len(text))
 }
@@ -106,9 +107,9 @@ func jsonOf(v lang.Value) any {
 	return v.Plain()
 }
 
-// read returns the call that a message is: {"transfer":{"receiver":"ben","amount":"5"}}, as an enum of Rust
-// is written. A parameter that it leaves out is NULL.
-func (o other) read(message []byte) (f *lang.Function, args []lang.Value, err error) {
+// parseCall returns the call that a message is: {"transfer":{"receiver":"ben","amount":"5"}}, as an enum of
+// Rust is written. A parameter that it leaves out is NULL.
+func (o peerContract) parseCall(message []byte) (f *lang.Function, args []lang.Value, err error) {
 	var calls map[string]map[string]json.RawMessage
 	if json.Unmarshal(message, &calls) != nil || len(calls) != 1 {
 		return nil, nil, lang.Refuse(`a message for contract %s has the form {"FUNCTION":{"PARAMETER":VALUE}}`, o.name)

@@ -16,7 +16,7 @@ import (
 	"aergo/table/roweffect"
 )
 
-// Broken says which rule a transaction would break, and where.
+// Violation describes which rule a transaction would break, and where.
 type Broken struct {
 	Op    uint64 // the last operation that had a part in it
 	Key   []byte // state key of the row
@@ -32,7 +32,8 @@ const OnlyFunctions = "only functions of contract"
 // Anyone stands for a contract that may change all tables: it has been looked at which it changes.
 const Anyone = "*"
 
-// Book reads the rules of tables, and keeps those that it has read. It is safe for concurrent use.
+// Enforcer checks transactions against the rules of tables, and caches the parsed rules. It is safe for
+// concurrent use.
 type Book struct {
 	// AllowsMixed lets one transaction change tables with and without rules. Before edition 2 such a
 	// transaction fails to execute, so aergo 0.2 would refuse a block that has one.
@@ -41,7 +42,7 @@ type Book struct {
 	sets sync.Map // of known, by table
 }
 
-type known struct {
+type cacheEntry struct {
 	schema []byte
 	set    *Set
 	table  *relation.Table
@@ -50,7 +51,7 @@ type known struct {
 // Table returns a table and its rules by its schema row; nil for what it has not.
 func (b *Book) Table(name string, schema []byte) (*relation.Table, *Set, error) {
 	if had, ok := b.sets.Load(name); ok {
-		if k := had.(*known); bytes.Equal(k.schema, schema) {
+		if k := had.(*cacheEntry); bytes.Equal(k.schema, schema) {
 			return k.table, k.set, nil
 		}
 	}
@@ -58,88 +59,89 @@ func (b *Book) Table(name string, schema []byte) (*relation.Table, *Set, error) 
 	if err != nil {
 		return nil, nil, fmt.Errorf("table %q: %w", name, err)
 	}
-	k := &known{schema: bytes.Clone(schema), set: Of(name, s), table: relation.Of(name, s)}
+	k := &cacheEntry{schema: bytes.Clone(schema), set: Of(name, s), table: relation.Of(name, s)}
 	b.sets.Store(strings.Clone(name), k)
 	return k.table, k.set, nil
 }
 
-// change is a row that a transaction changes; nil for none.
-type change struct {
+// rowChange is a row that a transaction changes; nil for none.
+type rowChange struct {
 	key, before, after []byte
 	table              string
 	tuple              []byte
 	op                 uint64
-	// sets are the rules before and after a change of a schema, once they are read. The book keeps one of
-	// them alone.
+	// sets are the rules before and after a change of a schema, once they are read. The Enforcer caches only
+	// one of the two.
 	sets *[2]*Set
 }
 
-// holding is the look at one outcome.
-type holding struct {
-	book    *Book
-	view    execution.View
-	by      string
-	changes []change
-	schemas map[string]*change
-	broken  *Broken
+// checker holds the state of checking one outcome.
+type checker struct {
+	enforcer *Book
+	view     execution.View
+	by       string
+	changes  []rowChange
+	schemas  map[string]*rowChange
+	broken   *Broken
 
-	taken  map[string]*claim // unique entries, by their keys
-	refers map[string]*count
+	taken  map[string]*uniqueClaim // unique entries, by their keys
+	refers map[string]*refCountDelta
 	order  []string // of both
 
-	gone  []execution.Effect // the entries of rows that are handed over
-	byKey map[string]*change // nil until it is needed
+	gone  []execution.Effect    // the entries of rows that are handed over
+	byKey map[string]*rowChange // nil until it is needed
 }
 
-// claim is what becomes of a unique entry.
-type claim struct {
+// uniqueClaim is what becomes of a unique entry.
+type uniqueClaim struct {
 	gone  bool   // a row has given it up
 	tuple []byte // of the row that has it now
 	rule  *Rule
 	set   *Set
-	at    *change
+	at    *rowChange
 }
 
-// count is by how much the number of rows changes that refer to one.
-type count struct {
+// refCountDelta is by how much the number of rows changes that refer to one.
+type refCountDelta struct {
 	by   int64
 	to   []byte // state key of the row
 	rule *Rule  // of the last one that began to; nil if none did
 	set  *Set
-	at   *change
+	at   *rowChange
 }
 
-// Hold checks that an outcome leaves all tables to their rules, and adds what changes beside their rows. by
-// is the contract that makes it, empty for none. It returns what is broken, or nil.
+// Enforce checks that an outcome satisfies the rules of all tables, and adds the changes of the rules'
+// entries to it. by names the contract that made the outcome, and is empty if none did. Enforce returns the
+// violation, or nil.
 func (b *Book) Hold(view execution.View, out *execution.Outcome, by string) (*Broken, error) {
-	h := &holding{book: b, view: view, by: by, schemas: map[string]*change{}, taken: map[string]*claim{}, refers: map[string]*count{}}
-	if err := h.gather(out); err != nil {
+	h := &checker{enforcer: b, view: view, by: by, schemas: map[string]*rowChange{}, taken: map[string]*uniqueClaim{}, refers: map[string]*refCountDelta{}}
+	if err := h.collectChanges(out); err != nil {
 		return nil, err
 	}
 	for i := range h.changes {
 		if c := &h.changes[i]; c.tuple != nil && h.broken == nil {
-			if err := h.row(c); err != nil {
+			if err := h.checkRow(c); err != nil {
 				return nil, err
 			}
 		}
 	}
 	for i := range h.changes {
 		if c := &h.changes[i]; c.tuple == nil && h.broken == nil {
-			if err := h.schema(c); err != nil {
+			if err := h.checkSchema(c); err != nil {
 				return nil, err
 			}
 		}
 	}
 	if h.broken == nil {
-		if err := h.settle(out); err != nil {
+		if err := h.flushEntries(out); err != nil {
 			return nil, err
 		}
 	}
 	return h.broken, nil
 }
 
-// gather finds the rows and schemas that an outcome changes, as they are before and after it.
-func (h *holding) gather(out *execution.Outcome) error {
+// collectChanges finds the rows and schemas that an outcome changes, as they are before and after it.
+func (h *checker) collectChanges(out *execution.Outcome) error {
 	for i := range out.Effects {
 		e := &out.Effects[i]
 		kind, name, tuple, err := key.Split(e.Key)
@@ -147,11 +149,11 @@ func (h *holding) gather(out *execution.Outcome) error {
 			continue // what lies beside tables
 		}
 		before, exists, err := h.view.Row(e.Key)
-		if errors.Is(err, execution.ErrUndeclared) && h.book.AllowsMixed && h.by == "" && e.Kind == execution.EffectFields {
+		if errors.Is(err, execution.ErrUndeclared) && h.enforcer.AllowsMixed && h.by == "" && e.Kind == execution.EffectFields {
 			// In a table without rules an operation declares only its fields. No rule asks more about such a
 			// row than whether it exists afterwards.
 			if kind != key.KindSchema {
-				h.changes = append(h.changes, change{key: e.Key, after: []byte{}, table: name, tuple: tuple, op: e.Op})
+				h.changes = append(h.changes, rowChange{key: e.Key, after: []byte{}, table: name, tuple: tuple, op: e.Op})
 			}
 			continue
 		}
@@ -170,7 +172,7 @@ func (h *holding) gather(out *execution.Outcome) error {
 		} else if after == nil {
 			after = []byte{}
 		}
-		h.changes = append(h.changes, change{key: e.Key, before: before, after: after, table: name, tuple: tuple, op: e.Op})
+		h.changes = append(h.changes, rowChange{key: e.Key, before: before, after: after, table: name, tuple: tuple, op: e.Op})
 		if kind == key.KindSchema {
 			h.changes[len(h.changes)-1].tuple = nil
 		}
@@ -183,8 +185,8 @@ func (h *holding) gather(out *execution.Outcome) error {
 	return nil
 }
 
-// sets returns the rules of a table before and after the transaction, nil for none.
-func (h *holding) sets(name string) (before, after *Set, err error) {
+// ruleSets returns the rules of a table before and after the transaction, nil for none.
+func (h *checker) ruleSets(name string) (before, after *Set, err error) {
 	c := h.schemas[name]
 	if c != nil && c.sets != nil {
 		return c.sets[0], c.sets[1], nil
@@ -199,7 +201,7 @@ func (h *holding) sets(name string) (before, after *Set, err error) {
 		return nil, nil, err
 	}
 	if exists {
-		if _, before, err = h.book.Table(name, row); err != nil {
+		if _, before, err = h.enforcer.Table(name, row); err != nil {
 			return nil, nil, err
 		}
 	}
@@ -209,22 +211,22 @@ func (h *holding) sets(name string) (before, after *Set, err error) {
 	case c.after == nil:
 		return before, nil, nil
 	}
-	_, after, err = h.book.Table(name, c.after)
+	_, after, err = h.enforcer.Table(name, c.after)
 	c.sets = &[2]*Set{before, after}
 	return before, after, err
 }
 
-func (h *holding) breaks(c *change, columns []string, format string, args ...any) {
+func (h *checker) reportViolation(c *rowChange, columns []string, format string, args ...any) {
 	if h.broken == nil {
-		h.broken = &Broken{Op: c.op, Key: bytes.Clone(c.key), Columns: columns, Words: cut(c.table + ": " + fmt.Sprintf(format, args...))}
+		h.broken = &Broken{Op: c.op, Key: bytes.Clone(c.key), Columns: columns, Words: truncateReason(c.table + ": " + fmt.Sprintf(format, args...))}
 		if len(columns) == 1 {
 			h.broken.Field = columns[0]
 		}
 	}
 }
 
-// cut bounds words to what an exclusion takes.
-func cut(s string) string {
+// truncateReason bounds words to what an exclusion takes.
+func truncateReason(s string) string {
 	if len(s) <= object.MaxReasonBytes {
 		return s
 	}
@@ -232,52 +234,52 @@ func cut(s string) string {
 }
 
 // rowOf returns a row for rules to look at, nil for none.
-func rowOf(set *Set, c *change, data []byte) *relation.Row {
+func rowOf(set *Set, c *rowChange, data []byte) *relation.Row {
 	if set == nil || data == nil {
 		return nil
 	}
 	return &relation.Row{Table: set.Table, Tuple: c.tuple, Data: data}
 }
 
-// row holds a changed row to the rules of its table.
-func (h *holding) row(c *change) error {
-	before, after, err := h.sets(c.table)
+// checkRow checks a changed row against the rules of its table.
+func (h *checker) checkRow(c *rowChange) error {
+	before, after, err := h.ruleSets(c.table)
 	if err != nil || before == nil && after == nil {
 		return err
 	}
 	if after != nil && after.By != "" && h.by != Anyone && h.by != after.By {
-		h.breaks(c, nil, OnlyFunctions+" %s change its rows", after.By)
+		h.reportViolation(c, nil, OnlyFunctions+" %s change its rows", after.By)
 		return nil
 	}
 	if after != nil && len(after.Handovers) > 0 {
-		if err := h.handovers(before, after, c); err != nil || h.broken != nil {
+		if err := h.checkHandovers(before, after, c); err != nil || h.broken != nil {
 			return err
 		}
 	}
 	if row := rowOf(after, c, c.after); row != nil {
-		if err := h.checks(after, after.Rules, c, row); err != nil || h.broken != nil {
+		if err := h.checkRowRules(after, after.Rules, c, row); err != nil || h.broken != nil {
 			return err
 		}
 	}
-	old, err := h.entries(before, rowOf(before, c, c.before), c, nil)
+	old, err := h.entriesOf(before, rowOf(before, c, c.before), c, nil)
 	if err != nil {
 		return err
 	}
-	now, err := h.entries(after, rowOf(after, c, c.after), c, nil)
+	now, err := h.entriesOf(after, rowOf(after, c, c.after), c, nil)
 	if err != nil || h.broken != nil {
 		return err
 	}
 	old, now = without(old, now), without(now, old) // what a row keeps is not looked up
-	h.enter(before, old, c, true)
-	h.enter(after, now, c, false)
+	h.recordEntries(before, old, c, true)
+	h.recordEntries(after, now, c, false)
 	if after != nil && after.Referenced && c.before != nil && c.after == nil {
-		h.count(refersKey(c.key), 0, &count{to: c.key, set: after, at: c})
+		h.adjustRefCount(refCountKey(c.key), 0, &refCountDelta{to: c.key, set: after, at: c})
 	}
 	return nil
 }
 
-// lookAt returns what reads the columns of a row by their IDs. One that is gone is NULL.
-func lookAt(row *relation.Row) func(id string) (lang.Value, error) {
+// columnReader returns what reads the columns of a row by their IDs. One that is gone is NULL.
+func columnReader(row *relation.Row) func(id string) (lang.Value, error) {
 	return func(id string) (lang.Value, error) {
 		at := row.Table.Place(id)
 		if at < 0 {
@@ -287,10 +289,10 @@ func lookAt(row *relation.Row) func(id string) (lang.Value, error) {
 	}
 }
 
-// changed returns what the transaction does to the row of a state key, nil for nothing.
-func (h *holding) changed(k []byte) *change {
+// changeOf returns what the transaction does to the row of a state key, nil for nothing.
+func (h *checker) changeOf(k []byte) *rowChange {
 	if h.byKey == nil {
-		h.byKey = make(map[string]*change, len(h.changes))
+		h.byKey = make(map[string]*rowChange, len(h.changes))
 		for i := range h.changes {
 			h.byKey[string(h.changes[i].key)] = &h.changes[i]
 		}
@@ -298,9 +300,9 @@ func (h *holding) changed(k []byte) *change {
 	return h.byKey[string(k)]
 }
 
-// checks looks at the rules that are about a row alone.
-func (h *holding) checks(set *Set, rules []*Rule, c *change, row *relation.Row) error {
-	look := lookAt(row)
+// checkRowRules looks at the rules that are about a row alone.
+func (h *checker) checkRowRules(set *Set, rules []*Rule, c *rowChange, row *relation.Row) error {
+	look := columnReader(row)
 	for _, r := range rules {
 		switch r.Kind {
 		case lang.RuleRequired:
@@ -313,21 +315,21 @@ func (h *holding) checks(set *Set, rules []*Rule, c *change, row *relation.Row) 
 					return err
 				}
 				if v.Kind() == lang.Null && set.Place(id) >= 0 {
-					h.breaks(c, []string{id}, "%s is required", set.Schema.Names(id)[0])
+					h.reportViolation(c, []string{id}, "%s is required", set.Schema.Names(id)[0])
 					return nil
 				}
 			}
 		case lang.RuleCheck:
 			holds, err := r.Check.Holds(look)
 			if refused := new(lang.Refusal); errors.As(err, &refused) {
-				h.breaks(c, r.Columns, "%s: %s", r.label(set.Schema), refused.Words)
+				h.reportViolation(c, r.Columns, "%s: %s", r.label(set.Schema), refused.Words)
 				return nil
 			}
 			if err != nil {
 				return err
 			}
 			if !holds {
-				h.breaks(c, r.Columns, "%s does not hold", r.label(set.Schema))
+				h.reportViolation(c, r.Columns, "%s does not hold", r.label(set.Schema))
 				return nil
 			}
 		}
