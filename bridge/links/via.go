@@ -142,7 +142,7 @@ func (s *Ledger) encode(p *link.Proof) []byte {
 	return whole.Encode()
 }
 
-// BlockedReason returns why the ledgers on the route vouch for no later block. It is empty if they may, or if
+// Held returns why the ledgers on the route vouch for no later block. It is empty if they may, or if
 // the link has no route.
 func (s *Ledger) Held() string {
 	for i := 1; s.way != nil && i < len(s.way.links); i++ {
