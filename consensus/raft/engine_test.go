@@ -312,7 +312,7 @@ func TestNodesWithoutASeatMisleadNobody(t *testing.T) {
 
 // FuzzMessage has a delegate sign anything. That may stop the chain, but no node may panic: the library does
 // on messages that no Raft sends.
-func FuzzLetter(f *testing.F) {
+func FuzzMessage(f *testing.F) {
 	seeds := newBench(f)
 	seeds.push(0)
 	seeds.push(1)

@@ -10,19 +10,19 @@ import (
 
 // The kinds of message. All but the last two are the library's, with its numbers.
 const (
-	appending      = raftpb.MsgApp
-	appended       = raftpb.MsgAppResp
-	askVote        = raftpb.MsgVote
-	answerVote     = raftpb.MsgVoteResp
-	heartbeat      = raftpb.MsgHeartbeat
-	answerBeat     = raftpb.MsgHeartbeatResp
-	takeOver       = raftpb.MsgTimeoutNow
-	askPrevote     = raftpb.MsgPreVote
-	answerPrevote  = raftpb.MsgPreVoteResp
-	askForBeat     = raftpb.MessageType(64)
-	askForTheLead  = raftpb.MessageType(65)
-	highestKind    = uint64(askForTheLead)
-	maxLetterItems = 1 << 16 // entries
+	appending         = raftpb.MsgApp
+	appended          = raftpb.MsgAppResp
+	askVote           = raftpb.MsgVote
+	answerVote        = raftpb.MsgVoteResp
+	heartbeat         = raftpb.MsgHeartbeat
+	answerBeat        = raftpb.MsgHeartbeatResp
+	takeOver          = raftpb.MsgTimeoutNow
+	askPrevote        = raftpb.MsgPreVote
+	answerPrevote     = raftpb.MsgPreVoteResp
+	askForBeat        = raftpb.MessageType(64)
+	askForTheLead     = raftpb.MessageType(65)
+	highestKind       = uint64(askForTheLead)
+	maxMessageEntries = 1 << 16 // entries
 )
 
 // message is a message from one delegate to another. It travels as a signed note, in a format of ours: that
@@ -116,7 +116,7 @@ func appendEntries(b []byte, entries []entry) []byte {
 // each at the position that it was made for.
 func readEntries(r *object.Reader, at logPosition, term uint64, blocks []*consensus.Block) []entry {
 	var entries []entry
-	for range r.Array(maxLetterItems) {
+	for range r.Array(maxMessageEntries) {
 		r.ArrayOf(2)
 		x, id := entry{term: r.UintMax(term)}, r.Hash()
 		if r.Err() != nil || x.term < max(at.term, 1) {
