@@ -158,7 +158,7 @@ func TestFirstLanguageKnowsNoFiles(t *testing.T) {
 	w.refuses(lang.NoFiles, "old.ask")
 }
 
-func TestWhatCannotBeForeseenSaysSo(t *testing.T) {
+func TestWhatCannotBePredictedSaysSo(t *testing.T) {
 	w := newWorld(t)
 	w.set("till", 2, till)
 	w.add("blind", lang.Function{Name: "put"}, calling("till", "put"))
@@ -194,8 +194,8 @@ func TestTrace(t *testing.T) {
 	}
 }
 
-// TestAbsentRowsAreForeseen has a call of the first language write where a row is not there.
-func TestAbsentRowsAreForeseen(t *testing.T) {
+// TestAbsentRowsArePredicted has a call of the first language write where a row is not there.
+func TestAbsentRowsArePredicted(t *testing.T) {
 	w := newWorld(t)
 	w.set("c", 1, `CREATE TABLE t (id TEXT PRIMARY KEY);
 CREATE FUNCTION f() AS IF (SELECT id FROM t WHERE id = 'a') IS NULL THEN INSERT INTO t (id) VALUES ('b'); END IF; END;`)

@@ -100,9 +100,9 @@ CREATE TABLE #_notes (id TEXT PRIMARY KEY, tag TEXT REFERENCES #_tags);
 	return strings.ReplaceAll(source, "#", name)
 }
 
-// TestCallsStayWithinWhatIsForeseen has random contracts call each other by parameters, catch refusals and
+// TestCallsStayWithinWhatIsPredicted has random contracts call each other by parameters, catch refusals and
 // meet rules. What a call declares on the first state has to hold on each later one.
-func TestCallsStayWithinWhatIsForeseen(t *testing.T) {
+func TestCallsStayWithinWhatIsPredicted(t *testing.T) {
 	rng, foreseen := random.New(t), 0
 	oneOf := func(texts ...string) string { return texts[rng.IntN(len(texts))] }
 	for range 60 {

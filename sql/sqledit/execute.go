@@ -125,11 +125,11 @@ func (x *executor) runAll(script []*dialect.Statement) error {
 		if err := x.run(st); err != nil {
 			return err
 		}
-		tell := discardRow
+		emit := discardRow
 		if x.leftOut {
-			tell = x.fn
+			emit = x.fn
 		}
-		if err := x.queries.TellLeftOut(tell); err != nil {
+		if err := x.queries.TellLeftOut(emit); err != nil {
 			return err
 		}
 	}
