@@ -1,7 +1,7 @@
 // Package audit reports who did what on a host, and who granted access to whom, across all its repositories:
-// as a page, as a route, and for aergo daemon audit. It reads records that exist anyway: the book of people,
-// each repository's operation log, and the blocks of its branches and its Directory. So it cannot disagree
-// with them.
+// as a page, as a route, and for aergo daemon audit. It reads records that exist anyway, and so cannot
+// disagree with them: the registry of people, each repository's operation log, and the blocks of its branches
+// and its Directory.
 //
 // It stores nothing, so the record of a removed repository goes with it. It reports changes but not reads,
 // and shows neither cells nor the arguments of commands.
@@ -71,7 +71,7 @@ func (f Filter) covers(repository string) bool {
 	return f.Repository == "" || fits && repository != ""
 }
 
-func (f Filter) passes(e Event) bool {
+func (f Filter) matches(e Event) bool {
 	return f.wants(e.Kind) && (f.Verb == "" || f.Verb == e.Verb) &&
 		(f.Who == "" || strings.EqualFold(f.Who, e.Who) || strings.EqualFold(f.Who, e.Subject))
 }
@@ -88,8 +88,8 @@ func Read(ctx context.Context, book *people.Book, from service.Repositories, f F
 	if err := f.check(); err != nil {
 		return Trail{}, err
 	}
-	g := &gathering{Filter: f, Trail: Trail{Events: []Event{}}}
-	if err := g.people(book); err != nil {
+	g := &collector{Filter: f, Trail: Trail{Events: []Event{}}}
+	if err := g.collectPeople(book); err != nil {
 		return Trail{}, err
 	}
 	names, err := from.Names()
@@ -99,7 +99,7 @@ func Read(ctx context.Context, book *people.Book, from service.Repositories, f F
 
 	var unreadable []Event
 	for _, name := range slices.DeleteFunc(names, func(name string) bool { return !f.covers(name) }) {
-		err := from.Peek(ctx, name, func(r *repo.Repo) error { return ledger{g, name, r}.read(ctx) })
+		err := from.Peek(ctx, name, func(r *repo.Repo) error { return repoCollector{g, name, r}.read(ctx) })
 		if ctx.Err() != nil {
 			return Trail{}, ctx.Err()
 		}
@@ -113,20 +113,20 @@ func Read(ctx context.Context, book *people.Book, from service.Repositories, f F
 	return g.Trail, nil
 }
 
-// gathering is a trail while it is read.
-type gathering struct {
+// collector builds a Trail from the events that pass its filter.
+type collector struct {
 	Filter
 	Trail
 	oldest time.Time // that the limit still lets in
 }
 
-// isPast says whether nothing of a time, or before it, is wanted.
-func (g *gathering) isPast(t time.Time) bool { return t.Before(g.Since) || t.Before(g.oldest) }
+// isTooOld says whether nothing of a time, or before it, is wanted.
+func (g *collector) isTooOld(t time.Time) bool { return t.Before(g.Since) || t.Before(g.oldest) }
 
-func (g *gathering) isAhead(t time.Time) bool { return !g.Until.IsZero() && !t.Before(g.Until) }
+func (g *collector) isTooNew(t time.Time) bool { return !g.Until.IsZero() && !t.Before(g.Until) }
 
-func (g *gathering) add(e Event) {
-	if g.isPast(e.Time) || g.isAhead(e.Time) || !g.passes(e) {
+func (g *collector) add(e Event) {
+	if g.isTooOld(e.Time) || g.isTooNew(e.Time) || !g.matches(e) {
 		return
 	}
 
@@ -139,7 +139,7 @@ func (g *gathering) add(e Event) {
 
 // trim sorts the events, and drops those beyond the limit. It cuts between two instants, so that the time of
 // the last event is where the next page begins.
-func (g *gathering) trim() {
+func (g *collector) trim() {
 	slices.SortStableFunc(g.Events, func(a, b Event) int { return b.Time.Compare(a.Time) })
 	if g.Limit == 0 || len(g.Events) <= g.Limit {
 		return
@@ -151,7 +151,7 @@ func (g *gathering) trim() {
 	}
 }
 
-func (g *gathering) people(book *people.Book) error {
+func (g *collector) collectPeople(book *people.Book) error {
 	if !g.wants(Access) || !g.covers("") {
 		return nil
 	}

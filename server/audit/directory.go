@@ -16,8 +16,9 @@ import (
 	"aergo/server/quota"
 )
 
-// directory tells what each block of the repository's Directory has changed, and who signed it.
-func (l ledger) directory(ctx context.Context) error {
+// collectDirectory emits an event for each change in the blocks of the repository's Directory, with its
+// signer.
+func (l repoCollector) collectDirectory(ctx context.Context) error {
 	chain, err := admin.RefreshedLedger(ctx, l.repo.Inside())
 	if err != nil {
 		return err
@@ -34,7 +35,7 @@ func (l ledger) directory(ctx context.Context) error {
 	var later *Event
 	var after directory.View
 	err = l.repo.Log(ctx, chain.Directory.ID.String(), 0, func(b repo.Block) error {
-		if l.isAhead(b.Time) {
+		if l.isTooNew(b.Time) {
 			return nil
 		}
 		before, err := viewAt(b)
@@ -42,9 +43,9 @@ func (l ledger) directory(ctx context.Context) error {
 			return err
 		}
 		if later != nil {
-			l.differences(*later, &before, &after)
+			l.emitDifferences(*later, &before, &after)
 		}
-		if l.isPast(b.Time) {
+		if l.isTooOld(b.Time) {
 			return errReached
 		}
 
@@ -63,13 +64,13 @@ func (l ledger) directory(ctx context.Context) error {
 	return ignoreReached(err)
 }
 
-// differences tells how one state of a Directory differs from that before it. What is about nobody's rights,
-// such as a network's votes, is told by the block's message.
-func (l ledger) differences(block Event, before, after *directory.View) {
+// emitDifferences emits the differences between two consecutive states of a Directory. A change that affects
+// no rights, such as a network's votes, is described by the block's message.
+func (l repoCollector) emitDifferences(block Event, before, after *directory.View) {
 	told := false
 	tell := func(verb, subject, format string, args ...any) {
 		e := block
-		e.Verb, e.Subject, told = verb, spoken(subject), true
+		e.Verb, e.Subject, told = verb, formatRole(subject), true
 		e.What = e.Subject + " " + fmt.Sprintf(format, args...)
 		l.add(e)
 	}
@@ -96,10 +97,10 @@ func (l ledger) differences(block Event, before, after *directory.View) {
 	}
 }
 
-// teller tells an event whose words follow its subject.
-type teller func(verb, subject, format string, args ...any)
+// emitFunc emits an event. The formatted text follows the subject in the event's sentence.
+type emitFunc func(verb, subject, format string, args ...any)
 
-func identityDifferences(tell teller, before, after *directory.View, now *directory.Identity) {
+func identityDifferences(tell emitFunc, before, after *directory.View, now *directory.Identity) {
 	teams := "no team"
 	if len(now.Roles) > 0 {
 		teams = "@" + strings.Join(now.Roles, ", @")
@@ -131,7 +132,7 @@ func identityDifferences(tell teller, before, after *directory.View, now *direct
 	}
 }
 
-func grantDifferences(tell teller, before, after []directory.Grant) {
+func grantDifferences(tell emitFunc, before, after []directory.Grant) {
 	type place struct{ subject, pattern string }
 	had := map[place]directory.Permission{}
 	for _, g := range before {
@@ -152,8 +153,8 @@ func grantDifferences(tell teller, before, after []directory.Grant) {
 	}
 }
 
-// spoken writes a role as people write a team.
-func spoken(subject string) string {
+// formatRole writes a role as people write a team.
+func formatRole(subject string) string {
 	if team, ok := strings.CutPrefix(subject, directory.RolePrefix); ok {
 		return "@" + team
 	}

@@ -17,29 +17,29 @@ import (
 	"aergo/repo/words"
 )
 
-// ledger is a repository whose events are gathered.
-type ledger struct {
-	*gathering
+// repoCollector collects the events of one repository.
+type repoCollector struct {
+	*collector
 	name string
 	repo *repo.Repo
 }
 
-func (l ledger) read(ctx context.Context) error {
+func (l repoCollector) read(ctx context.Context) error {
 	if l.wants(Access) {
-		if err := l.directory(ctx); err != nil || l.Kind == Access {
+		if err := l.collectDirectory(ctx); err != nil || l.Kind == Access {
 			return err
 		}
 	}
 
 	for op, err := range l.repo.Operations(ctx) {
-		if err != nil || l.isPast(op.Time) {
+		if err != nil || l.isTooOld(op.Time) {
 			return err
 		}
-		if l.isAhead(op.Time) {
+		if l.isTooNew(op.Time) {
 			continue
 		}
 		for _, c := range op.Refs {
-			if err := l.change(ctx, op, c); err != nil {
+			if err := l.collectChange(ctx, op, c); err != nil {
 				return err
 			}
 		}
@@ -47,8 +47,9 @@ func (l ledger) read(ctx context.Context) error {
 	return nil
 }
 
-// change tells what an operation has done to a branch or a tag. Other refs are the repository's own business.
-func (l ledger) change(ctx context.Context, op oplog.Entry, c oplog.Change) error {
+// collectChange emits the events for an operation's change of a branch or a tag. Other refs are internal, and
+// ignored.
+func (l repoCollector) collectChange(ctx context.Context, op oplog.Entry, c oplog.Change) error {
 	folder, name, _ := strings.Cut(c.Name, "/")
 	e := Event{Time: op.Time, Who: op.Who, Kind: Data, Verb: op.Verb, Repository: l.name, Subject: name}
 
@@ -59,12 +60,12 @@ func (l ledger) change(ctx context.Context, op oplog.Entry, c oplog.Change) erro
 			return err
 		}
 		if ref.Name(name) == proposal.Branch {
-			return l.reviews(ctx, e, before.Head, after.Head)
+			return l.collectReviews(ctx, e, before.Head, after.Head)
 		}
-		return l.branch(ctx, e, before.Head, after.Head)
+		return l.collectBranch(ctx, e, before.Head, after.Head)
 	case "tags":
 		before, after, err := statesOf[ref.Tag](c)
-		l.add(moved(e, "tag", before.Block, after.Block))
+		l.add(describeMove(e, "tag", before.Block, after.Block))
 		return err
 	}
 	return nil
@@ -80,8 +81,8 @@ func statesOf[T any](c oplog.Change) (before, after T, err error) {
 	return before, after, err
 }
 
-// moved completes the event of a ref that has gone from one block to another; the zero hash is none.
-func moved(e Event, kind string, from, to object.Hash) Event {
+// describeMove completes the event of a ref that has gone from one block to another; the zero hash is none.
+func describeMove(e Event, kind string, from, to object.Hash) Event {
 	e.Block = cmp.Or(to, from).String()
 	switch {
 	case from.IsZero():
@@ -94,8 +95,8 @@ func moved(e Event, kind string, from, to object.Hash) Event {
 	return e
 }
 
-// committed turns the event of a branch into that of a batch that has arrived on it.
-func committed(e Event, block object.Hash, batch repo.Batch) Event {
+// describeCommit turns the event of a branch into that of a batch that has arrived on it.
+func describeCommit(e Event, block object.Hash, batch repo.Batch) Event {
 	e.Who, e.Verb, e.Block = batch.Author.Name, "commit", block.String()
 	e.What = words.Count(int64(min(batch.Transactions, 1<<62)), "transaction", "") + " on " + e.Subject
 	if batch.Message != "" {
@@ -114,13 +115,13 @@ func ignoreReached(err error) error {
 	return err
 }
 
-// branch tells who has moved a branch, and whose signed work has come to it by that.
-func (l ledger) branch(ctx context.Context, e Event, from, to object.Hash) error {
+// collectBranch emits who has moved a branch, and whose signed batches the move has brought to it.
+func (l repoCollector) collectBranch(ctx context.Context, e Event, from, to object.Hash) error {
 	if !l.wants(Data) {
 		return nil
 	}
 	if e.Verb != "commit" && e.Verb != "seal" || from.IsZero() || to.IsZero() { // else the work says all
-		l.add(moved(e, "branch", from, to))
+		l.add(describeMove(e, "branch", from, to))
 	}
 	if from.IsZero() || to.IsZero() {
 		return nil
@@ -133,7 +134,7 @@ func (l ledger) branch(ctx context.Context, e Event, from, to object.Hash) error
 				return errReached
 			}
 			for _, batch := range b.Batches {
-				l.add(committed(e, b.ID, batch))
+				l.add(describeCommit(e, b.ID, batch))
 			}
 			return nil
 		})
@@ -142,15 +143,15 @@ func (l ledger) branch(ctx context.Context, e Event, from, to object.Hash) error
 	// gc has taken the blocks of branches that are gone; that they moved is still told.
 	if errors.Is(err, repo.ErrNoRevision) || errors.Is(err, store.ErrNotFound) {
 		if e.Verb == "commit" || e.Verb == "seal" {
-			l.add(moved(e, "branch", from, to))
+			l.add(describeMove(e, "branch", from, to))
 		}
 		return nil
 	}
 	return ignoreReached(err)
 }
 
-// reviews tells the acts of proposals, each with its signer.
-func (l ledger) reviews(ctx context.Context, e Event, from, to object.Hash) error {
+// collectReviews emits the acts of proposals, each with its signer.
+func (l repoCollector) collectReviews(ctx context.Context, e Event, from, to object.Hash) error {
 	if !l.wants(Review) || to.IsZero() {
 		return nil
 	}

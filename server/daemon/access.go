@@ -39,7 +39,7 @@ func (a Rights) Allow(ctx context.Context, r *repo.Repo, req Request) error {
 		if errors.Is(err, repo.ErrNoRepository) {
 			err = fmt.Errorf("branch %s: %w: key %s may not write here", req.Branch, repo.ErrNotPermitted, req.Who.Short())
 		}
-		return denied(err)
+		return asDenial(err)
 	}
 	err := r.MayRead(ctx, req.Who)
 	if !errors.Is(err, repo.ErrNoRepository) {
@@ -53,8 +53,8 @@ func (a Rights) Allow(ctx context.Context, r *repo.Repo, req Request) error {
 	return fmt.Errorf("%w: the key %s may not read it", transfer.ErrDenied, req.Who.Short())
 }
 
-// denied turns a refusal by the Directory into one that a transfer.Server recognises.
-func denied(err error) error {
+// asDenial turns a refusal by the Directory into one that a transfer.Server recognises.
+func asDenial(err error) error {
 	if errors.Is(err, repo.ErrNotPermitted) {
 		return fmt.Errorf("%w: %w", transfer.ErrDenied, err)
 	}

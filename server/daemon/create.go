@@ -29,7 +29,7 @@ import (
 const unfinishedFolder = "unfinished"
 
 // Owner implements service.Host.
-func (h *hosting) Owner(ctx context.Context) (object.Identity, error) {
+func (h *serviceHost) Owner(ctx context.Context) (object.Identity, error) {
 	opts, err := h.d.opts.Repository(filepath.Join(h.Root(), ownFolder))
 	if err != nil {
 		return object.Identity{}, err
@@ -39,8 +39,8 @@ func (h *hosting) Owner(ctx context.Context) (object.Identity, error) {
 }
 
 // Create implements service.Host.
-func (h *hosting) Create(ctx context.Context, name string, fill func(billy.Filesystem, repo.Options) error) error {
-	if err := h.d.repositories.vacant(name); err != nil {
+func (h *serviceHost) Create(ctx context.Context, name string, fill func(billy.Filesystem, repo.Options) error) error {
+	if err := h.d.repositories.checkVacant(name); err != nil {
 		return err
 	}
 	unfinished, err := h.Folder(unfinishedFolder)
@@ -79,13 +79,13 @@ func (h *hosting) Create(ctx context.Context, name string, fill func(billy.Files
 	if err := h.d.repositories.adopt(name, made); err != nil {
 		return err
 	}
-	h.changed(filepath.Join(h.Root(), filepath.FromSlash(name), repositoryFolder))
+	h.markChanged(filepath.Join(h.Root(), filepath.FromSlash(name), repositoryFolder))
 	return nil
 }
 
-// vacant returns nil if there can be a new repository of a name: nothing has it yet, and it leads through
-// folders that are no repositories.
-func (r *Repositories) vacant(name string) error {
+// checkVacant returns nil if a new repository can have the name: nothing exists at its path, and none of its
+// parent folders is a repository.
+func (r *Repositories) checkVacant(name string) error {
 	if err := transfer.CheckRepository(name); err != nil {
 		return err
 	}
@@ -114,7 +114,7 @@ func (r *Repositories) vacant(name string) error {
 func (r *Repositories) adopt(name, made string) error {
 	r.adopting.Lock()
 	defer r.adopting.Unlock()
-	if err := r.vacant(name); err != nil {
+	if err := r.checkVacant(name); err != nil {
 		return err
 	}
 
@@ -134,7 +134,7 @@ func (r *Repositories) adopt(name, made string) error {
 }
 
 // Create implements transfer.Creator.
-func (h host) Create(ctx context.Context, from, name string, source repo.Remote) error {
+func (h transferHost) Create(ctx context.Context, from, name string, source repo.Remote) error {
 	who, err := keyOf(ctx, peer.ID(from))
 	if err != nil {
 		return err
@@ -146,6 +146,6 @@ func (h host) Create(ctx context.Context, from, name string, source repo.Remote)
 
 	h.d.merging.Add(1) // a daemon that stops waits for it as for a push
 	defer h.d.merging.Add(-1)
-	defer owe(ctx)
+	defer markAnswerPending(ctx)
 	return creator.Create(ctx, who, name, source)
 }

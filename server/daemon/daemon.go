@@ -58,7 +58,7 @@ const (
 // ErrServed says that another daemon serves the root.
 var ErrServed = errors.New("another daemon serves this folder")
 
-// Daemon is one that runs. It is safe for concurrent use.
+// Daemon is a running daemon. It is safe for concurrent use.
 type Daemon struct {
 	opts         Options
 	log          *slog.Logger
@@ -67,17 +67,17 @@ type Daemon struct {
 	peers        *peer.Host
 	transfers    *transfer.Server
 	tunnel       *tunnel.Server
-	sockets      *sockets
-	networks     *networks
-	status       *web
-	gateway      *web
-	postgres     atomic.Pointer[sqlPort] // which metrics may ask for while it starts
-	ethereum     *ethereumPort
-	hosting      *hosting
+	sockets      *socketSet
+	networks     *networkSet
+	status       *webServer
+	gateway      *webServer
+	postgres     atomic.Pointer[postgresListener] // which metrics may ask for while it starts
+	ethereum     *ethereumListener
+	hosting      *serviceHost
 	gatherer     gather.Gatherer // of lines that the gateway has signed
 	people       *signin.Service
 	quotas       *quota.Service
-	present      present
+	present      connTracker
 	unlock       func()
 
 	ready   atomic.Bool
@@ -85,7 +85,7 @@ type Daemon struct {
 	merging atomic.Int64
 
 	mu      sync.Mutex
-	streams map[*watched]bool
+	streams map[*trackedStream]bool
 }
 
 // Start starts a daemon, and returns when peers can reach it. ctx bounds the start only.
@@ -101,13 +101,13 @@ func Start(ctx context.Context, opts Options) (*Daemon, error) {
 	if opts.Log == nil {
 		opts.Log = io.Discard
 	}
-	d := &Daemon{opts: opts, log: newLogger(opts, level), streams: map[*watched]bool{}, unlock: func() {}}
+	d := &Daemon{opts: opts, log: newLogger(opts, level), streams: map[*trackedStream]bool{}, unlock: func() {}}
 	d.repositories = NewRepositories(opts.Settings.Root, opts.Settings.OpenRepositories, d.repositoryOptions)
-	d.repositories.tend = d.seal
-	d.hosting, d.networks = newHosting(d), newNetworks(d)
+	d.repositories.tend = d.runSealer
+	d.hosting, d.networks = newServiceHost(d), newNetworkSet(d)
 	d.people = service.Find[*signin.Service](opts.Settings.Services)
 	d.quotas = service.Find[*quota.Service](opts.Settings.Services)
-	d.hosting.Go(d.cutOffLeft)
+	d.hosting.Go(d.cutRevoked)
 	var names []string
 	if err = ctx.Err(); err == nil {
 		err = d.start()
@@ -118,10 +118,10 @@ func Start(ctx context.Context, opts Options) (*Daemon, error) {
 	if err != nil {
 		return nil, errors.Join(err, d.close(context.WithoutCancel(ctx)))
 	}
-	d.sealLeft(ctx, names)
+	d.sealLeftovers(ctx, names)
 	d.ready.Store(true)
-	d.hosting.begin()
-	d.tellManager(stateReady)
+	d.hosting.startBackground()
+	d.notifyManager(stateReady)
 	d.log.Info("ready", "root", opts.Settings.Root, "peer", string(d.peers.ID()), "repositories", len(names))
 	return d, nil
 }
@@ -136,7 +136,7 @@ func newLogger(opts Options, level slog.Level) *slog.Logger {
 
 // start starts the parts, those that others rely on first.
 func (d *Daemon) start() error {
-	own, err := d.takeRoot()
+	own, err := d.lockRoot()
 	if err != nil {
 		return err
 	}
@@ -146,7 +146,7 @@ func (d *Daemon) start() error {
 		return err
 	}
 	d.transfers, err = transfer.NewServer(transfer.ServerOptions{
-		Host: host{d}, Spool: host{d}.spool, Room: d.quotas.Left, Report: d.report,
+		Host: transferHost{d}, Spool: transferHost{d}.spoolDir, Room: d.quotas.Left, Report: d.reportTransfer,
 		MaxPushBytes: d.opts.Settings.PushBytes, MaxConversations: d.opts.Settings.Conversations,
 		MaxPerPeer: max(d.opts.Settings.Conversations/2, 1),
 	})
@@ -155,7 +155,7 @@ func (d *Daemon) start() error {
 	}
 	d.peers, err = peer.New(peer.Options{
 		Identity: identity, Known: peer.OpenKnown(folder, knownFile), Listen: d.opts.Settings.Listen, Public: d.opts.Settings.Public,
-		Log: d.log.WithGroup("libp2p").Handler(), Limits: limitsFor(d.opts.Settings.Conversations),
+		Log: d.log.WithGroup("libp2p").Handler(), Limits: peerLimits(d.opts.Settings.Conversations),
 	})
 	if err != nil {
 		return err
@@ -166,7 +166,7 @@ func (d *Daemon) start() error {
 	}
 
 	// Networks come before the ports and sockets, so that even the first request knows which have a node.
-	d.peers.Handle(transfer.Protocol, d.converse)
+	d.peers.Handle(transfer.Protocol, d.serveStream)
 	if err := d.networks.start(); err != nil {
 		return err
 	}
@@ -194,27 +194,26 @@ func (d *Daemon) start() error {
 	return err
 }
 
-// limitsFor returns what peers may take so that there can be as many conversations: a connection and a stream
+// peerLimits returns what peers may take so that there can be as many conversations: a connection and a stream
 // each, and as many again that come and go. A stream counts with the buffer that it may fill, 256 KiB at
 // first.
-func limitsFor(conversations int) peer.Limits {
+func peerLimits(conversations int) peer.Limits {
 	return peer.Limits{Conns: max(512, 2*conversations), Streams: max(2048, 2*conversations), MemoryBytes: max(512<<20, int64(conversations)<<19)}
 }
 
-// repositoryOptions returns what the door needs to know about a repository. What there is to tell
-// goes to the log.
+// repositoryOptions returns the options for opening a repository. Its notices go to the log.
 func (d *Daemon) repositoryOptions(folder string) (repo.Options, error) {
 	opts, err := d.opts.Repository(folder)
 	opts.Note = func(line string) { d.log.Info(line, "folder", folder) }
-	opts.Changed = func() { d.hosting.changed(folder) }
+	opts.Changed = func() { d.hosting.markChanged(folder) }
 	opts.Command = ""
 	opts.Daemon = true
 	opts.Room = d.quotas.Room(d.hosting.nameAt(folder))
 	return opts, err
 }
 
-// optionsOf is repositoryOptions by a repository's name. args are what its operation log records.
-func (d *Daemon) optionsOf(repository string, args ...string) (repo.Options, error) {
+// optionsByName is repositoryOptions by a repository's name. args are what its operation log records.
+func (d *Daemon) optionsByName(repository string, args ...string) (repo.Options, error) {
 	folder, err := d.repositories.folder(repository)
 	if err != nil {
 		return repo.Options{}, err
@@ -238,8 +237,8 @@ func IdentityOf(root string) (peer.ID, error) {
 	return identity.ID(), err
 }
 
-// takeRoot makes the daemon's own folder, and locks it against other daemons.
-func (d *Daemon) takeRoot() (own string, err error) {
+// lockRoot makes the daemon's own folder, and locks it against other daemons.
+func (d *Daemon) lockRoot() (own string, err error) {
 	root := d.opts.Settings.Root
 	if _, err := os.Stat(root); err != nil {
 		return "", err
@@ -262,17 +261,17 @@ func (d *Daemon) takeRoot() (own string, err error) {
 	return own, nil
 }
 
-// converse serves a stream that a peer has opened.
-func (d *Daemon) converse(ctx context.Context, from peer.ID, stream peer.Stream) {
+// serveStream serves a stream that a peer has opened.
+func (d *Daemon) serveStream(ctx context.Context, from peer.ID, stream peer.Stream) {
 	if !d.ready.Load() {
 		_ = stream.Reset()
 		return
 	}
 	d.talking.Add(1)
 	defer d.talking.Add(-1)
-	w := d.watch(stream)
-	defer d.unwatch(w)
-	ctx, leave := d.enterStream(withPeer(ctx, from), stream)
+	w := d.trackStream(stream)
+	defer d.untrackStream(w)
+	ctx, leave := d.trackPeerAccess(withPeer(ctx, from), stream)
 	defer leave()
 	defer func() {
 		if bug := recover(); bug != nil {
@@ -293,18 +292,18 @@ func (d *Daemon) reportBug(bug any, about ...any) {
 	d.log.With(about...).Error("bug", "panic", fmt.Sprint(bug), "stack", string(debug.Stack()))
 }
 
-func (d *Daemon) report(r transfer.Report) {
+func (d *Daemon) reportTransfer(r transfer.Report) {
 	d.metrics.report(r)
 	level := slog.LevelInfo
-	if o := outcome(r.Err); o == "error" || o == "protocol" {
+	if o := outcomeLabel(r.Err); o == "error" || o == "protocol" {
 		level = slog.LevelError
 	}
 	d.log.Log(context.Background(), level, "conversation", "peer", r.Peer, "repository", r.Repository, "sent_bytes", r.Traffic.Sent,
-		"received_bytes", r.Traffic.Received, "elapsed", r.Elapsed, "outcome", outcome(r.Err), "error", text(r.Err))
+		"received_bytes", r.Traffic.Received, "elapsed", r.Elapsed, "outcome", outcomeLabel(r.Err), "error", errorText(r.Err))
 }
 
-// levelOf returns the log level of a refusal: it is an error if this machine is at fault.
-func levelOf(ctx context.Context, err error) slog.Level {
+// logLevel returns the log level of a refusal: it is an error if this machine is at fault.
+func logLevel(ctx context.Context, err error) slog.Level {
 	switch problem.Of(ctx, err).Exit {
 	case problem.ExitStorage, problem.ExitIntegrity, problem.ExitBug:
 		return slog.LevelError
@@ -312,7 +311,7 @@ func levelOf(ctx context.Context, err error) slog.Level {
 	return slog.LevelInfo
 }
 
-func text(err error) string {
+func errorText(err error) string {
 	if err == nil {
 		return ""
 	}
@@ -343,7 +342,7 @@ func (d *Daemon) Stop(ctx context.Context) error {
 	if !d.ready.CompareAndSwap(true, false) {
 		return nil
 	}
-	d.tellManager(stateStopping)
+	d.notifyManager(stateStopping)
 	d.log.Info("stopping", "conversations", d.talking.Load(), "merges", d.merging.Load())
 	var doors sync.WaitGroup
 	if d.sockets != nil {
@@ -352,7 +351,7 @@ func (d *Daemon) Stop(ctx context.Context) error {
 	d.drain(ctx)
 	doors.Wait()
 	err := d.close(ctx)
-	d.log.Info("stopped", "error", text(err))
+	d.log.Info("stopped", "error", errorText(err))
 	return err
 }
 

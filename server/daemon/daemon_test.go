@@ -132,12 +132,12 @@ func TestSockets(t *testing.T) {
 	path := filepath.Join(folder, rpc.SocketFile)
 	before, err := os.Lstat(path)
 	must.Do(t, err)
-	must.Do(t, d.sockets.look())
+	must.Do(t, d.sockets.refresh())
 	if now, err := os.Lstat(path); err != nil || !os.SameFile(before, now) {
 		t.Errorf("a socket is replaced: %v", err)
 	}
 	must.Do(t, os.Remove(path))
-	must.Do(t, d.sockets.look())
+	must.Do(t, d.sockets.refresh())
 	if st, err := call(); err != nil || st.Height != 2 {
 		t.Errorf("a socket that was removed: %+v, %v", st, err)
 	}

@@ -27,26 +27,26 @@ const (
 	anybodyTime      = 10 * time.Second // for a statement without a token, as over HTTP
 )
 
-// databases are the repositories as clients of Postgres see them.
-type databases struct {
+// pgDatabases are the repositories as clients of Postgres see them.
+type pgDatabases struct {
 	d *Daemon
 	// turns has a channel for each repository. It is the lock of writers, so that their transactions do not
 	// overlap.
 	turns sync.Map
 }
 
-// guest is a client that has connected to a repository. It implements database.Writer.
-type guest struct {
-	*databases
+// pgClient is a Postgres client that is connected to a repository. It implements database.Writer.
+type pgClient struct {
+	*pgDatabases
 	token      string // empty for anybody
 	who        object.Identity
 	repository string
 }
 
 // connect finds the database of a login. A repository that the client may not read is reported as missing.
-func (all *databases) connect(ctx context.Context, login postgres.Login) (*database.Database, error) {
-	g := &guest{databases: all, token: login.Password}
-	stay, leave := all.d.present.enter(ctx, func() { login.End(errToken) })
+func (all *pgDatabases) connect(ctx context.Context, login postgres.Login) (*database.Database, error) {
+	g := &pgClient{pgDatabases: all, token: login.Password}
+	stay, leave := all.d.present.track(ctx, func() { login.End(errToken) })
 	context.AfterFunc(ctx, leave)
 	var err error
 	if g.who, err = g.identify(stay); err != nil {
@@ -57,14 +57,14 @@ func (all *databases) connect(ctx context.Context, login postgres.Login) (*datab
 		if all.d.repositories.Check(name.Repository) != nil {
 			continue
 		}
-		err := shown{all.d}.Allow(ctx, g.who, name.Repository, gateway.Read, "")
+		err := gatewayRepos{all.d}.Allow(ctx, g.who, name.Repository, gateway.Read, "")
 		if errors.Is(err, gateway.ErrDenied) {
 			continue
 		}
 
 		g.repository = name.Repository
 		db := &database.Database{
-			Name: name, User: g.who.Name, Open: g.open, Allow: g.mayRead, Others: g.others, Writer: g,
+			Name: name, User: g.who.Name, Open: g.open, Allow: g.checkRead, Others: g.readableRepositories, Writer: g,
 			MemoryBytes: queryMemoryBytes, WriteBytes: repo.MaxSubmissionBytes,
 		}
 		if g.token == "" {
@@ -72,10 +72,10 @@ func (all *databases) connect(ctx context.Context, login postgres.Login) (*datab
 		}
 		return db, err
 	}
-	return nil, noDatabase(login.Database)
+	return nil, errNoDatabase(login.Database)
 }
 
-func noDatabase(name string) error {
+func errNoDatabase(name string) error {
 	const hint = "a database is a repository that you may read, as in shop, shop/BRANCH or shop@REVISION"
 	return problem.WithHint(hint, fmt.Errorf("database %.80q: %w", name, repo.ErrNoRepository))
 }
@@ -83,7 +83,7 @@ func noDatabase(name string) error {
 var errToken = problem.WithHint("the password is a token, which the operator makes: aergo daemon token NAME", postgres.ErrPassword)
 
 // identify returns who the token stands for now.
-func (g *guest) identify(ctx context.Context) (object.Identity, error) {
+func (g *pgClient) identify(ctx context.Context) (object.Identity, error) {
 	if g.token == "" {
 		return object.Identity{}, nil
 	}
@@ -94,26 +94,26 @@ func (g *guest) identify(ctx context.Context) (object.Identity, error) {
 	return who, err
 }
 
-func (g *guest) allow(ctx context.Context, r *repo.Repo, verb transfer.Verb, branch ref.Name) error {
+func (g *pgClient) allow(ctx context.Context, r *repo.Repo, verb transfer.Verb, branch ref.Name) error {
 	return g.d.allow(ctx, r, Request{Who: key.Public(g.who.Key), Repository: g.repository, Verb: verb, Branch: branch})
 }
 
-// mayRead fails if the token has been revoked, or the right to read taken away.
-func (g *guest) mayRead(ctx context.Context, r *repo.Repo) error {
+// checkRead fails if the token has been revoked, or the right to read taken away.
+func (g *pgClient) checkRead(ctx context.Context, r *repo.Repo) error {
 	if _, err := g.identify(ctx); err != nil {
 		return err
 	}
 	err := g.allow(ctx, r, transfer.Read, "")
 	if errors.Is(err, transfer.ErrDenied) {
 		g.d.metrics.denials.WithLabelValues(string(transfer.Read)).Inc()
-		return noDatabase(g.repository)
+		return errNoDatabase(g.repository)
 	}
 	return err
 }
 
-// open opens the repository for a transaction: as the guest, if the daemon has the key for that.
-func (g *guest) open(ctx context.Context) (*repo.Repo, func(), error) {
-	r, release, err := g.d.repositories.hold(ctx, g.repository, func(r *repo.Repo) error { return g.mayRead(ctx, r) })
+// open opens the repository for a transaction, as the client if the daemon holds the client's key.
+func (g *pgClient) open(ctx context.Context) (*repo.Repo, func(), error) {
+	r, release, err := g.d.repositories.hold(ctx, g.repository, func(r *repo.Repo) error { return g.checkRead(ctx, r) })
 	if err != nil {
 		return nil, nil, err
 	}
@@ -133,8 +133,8 @@ func (g *guest) open(ctx context.Context) (*repo.Repo, func(), error) {
 	}, nil
 }
 
-// others returns the repositories that the guest may read.
-func (g *guest) others(ctx context.Context) ([]string, error) {
+// readableRepositories returns the repositories that the client may read.
+func (g *pgClient) readableRepositories(ctx context.Context) ([]string, error) {
 	names, err := g.d.repositories.Names()
 	return slices.DeleteFunc(names, func(name string) bool {
 		return g.d.allowByName(ctx, Request{Who: g.who.Key, Repository: name, Verb: transfer.Read}) != nil
@@ -142,7 +142,7 @@ func (g *guest) others(ctx context.Context) ([]string, error) {
 }
 
 // May implements database.Writer.
-func (g *guest) May(ctx context.Context, r *repo.Repo, branch ref.Name) error {
+func (g *pgClient) May(ctx context.Context, r *repo.Repo, branch ref.Name) error {
 	if g.token == "" {
 		return database.ReadOnly("connect with your name, and a token for the password", "it has no token")
 	}
@@ -163,7 +163,7 @@ func (g *guest) May(ctx context.Context, r *repo.Repo, branch ref.Name) error {
 }
 
 // Write implements database.Writer. It returns when a block holds the changes, and that block is final.
-func (g *guest) Write(ctx context.Context, r *repo.Repo, branch ref.Name, message string, fn func(*edit.Script) error) (repo.Prepared, error) {
+func (g *pgClient) Write(ctx context.Context, r *repo.Repo, branch ref.Name, message string, fn func(*edit.Script) error) (repo.Prepared, error) {
 	out, submitted, err := g.submit(ctx, r, branch, message, fn)
 	if err != nil || submitted.State == "" {
 		return out, err
@@ -175,7 +175,7 @@ func (g *guest) Write(ctx context.Context, r *repo.Repo, branch ref.Name, messag
 	if !r.IsDelegated() { // the client waits, so the block does not wait for more batches
 		g.d.sealNow(ctx, g.repository, branch)
 	}
-	submitted, err = served{g.d, g.repository}.Submission(ctx, branch, submitted.Batch, repo.UntilFinal)
+	submitted, err = servedRepo{g.d, g.repository}.Submission(ctx, branch, submitted.Batch, repo.UntilFinal)
 	if err != nil {
 		err = fmt.Errorf("%w: %w", database.ErrUnknown, err)
 		return out, problem.WithHint("SELECT * FROM aergo_log shows whether it has happened", err)
@@ -189,7 +189,7 @@ const statementPatience = 10 * time.Second
 
 // submit signs what fn writes, and has the branch accept it. Several transactions go into a block at once, so
 // that none is applied without the others. The status is zero if nothing would change.
-func (g *guest) submit(ctx context.Context, r *repo.Repo, branch ref.Name, message string, fn func(*edit.Script) error) (repo.Prepared, repo.Submitted, error) {
+func (g *pgClient) submit(ctx context.Context, r *repo.Repo, branch ref.Name, message string, fn func(*edit.Script) error) (repo.Prepared, repo.Submitted, error) {
 	found, _ := g.turns.LoadOrStore(g.repository, make(chan struct{}, 1))
 	turn, _ := found.(chan struct{})
 	select {
@@ -208,13 +208,13 @@ func (g *guest) submit(ctx context.Context, r *repo.Repo, branch ref.Name, messa
 	switch {
 	case out.Transactions == 1:
 		err = mempool.Retry(ctx, statementPatience, nil, func() (err error) {
-			submitted, err = served{g.d, g.repository}.Submit(ctx, s)
+			submitted, err = servedRepo{g.d, g.repository}.Submit(ctx, s)
 			return err
 		})
 	case r.IsDelegated(): // its blocks decide each transaction by itself, on a state that nobody knows yet
 		return out, submitted, database.NotOne(out.Transactions)
 	default:
-		submitted, err = g.d.sealWhole(ctx, g.repository, s)
+		submitted, err = g.d.sealAtomically(ctx, g.repository, s)
 	}
 	if err != nil && ctx.Err() != nil {
 		err = fmt.Errorf("%w: %w", database.ErrUnknown, err)

@@ -16,42 +16,43 @@ import (
 	"aergo/repo/ref"
 )
 
-// delegated is the door of a repository that delegates run: what moves its branches, its tags or its
-// Directory is done in this node's turn, and answered when it is final. All else is the door's own.
-type delegated struct {
-	*door
+// delegatedRepo is the API of a repository that delegates run. Operations that move its branches, its tags or
+// its Directory run in this node's turn to propose, and return when the result is final. All other operations
+// go to the embedded repository.
+type delegatedRepo struct {
+	*socketRepo
 	member *membership
 }
 
-var _ repo.Door = (*delegated)(nil)
+var _ repo.Door = (*delegatedRepo)(nil)
 
-// inTurn runs a verb in the node's turn, with the identity of by, and returns the result of the last attempt.
-// If ctx ends first there is no result, since an attempt may still be running.
-func inTurn[T any](ctx context.Context, m *membership, by *repo.Repo, verb func(r *repo.Repo) (T, error)) (T, error) {
+// runInTurn runs an operation in the node's turn to propose, with the identity of by, and returns the result
+// of the last attempt. If ctx ends first there is no result, since an attempt may still be running.
+func runInTurn[T any](ctx context.Context, m *membership, by *repo.Repo, verb func(r *repo.Repo) (T, error)) (T, error) {
 	var found, nothing T
 	err := m.node.Do(ctx, by, func(r *repo.Repo) (err error) {
 		found, err = verb(r)
 		return err
 	})
 	if err != nil && (ctx.Err() != nil || errors.Is(err, replica.ErrStopped)) {
-		return nothing, undecided(err)
+		return nothing, withUndecidedHint(err)
 	}
 	return found, err
 }
 
-// write is inTurn for what changes a branch or a tag, the branch that is checked out if name is empty. The
-// node signs blocks for everybody who reaches its socket, so the caller has to have the right that a push
-// asks for.
-func write[T any](ctx context.Context, d *delegated, name ref.Name, verb func(r *repo.Repo) (T, error)) (T, error) {
-	if err := d.mayWrite(ctx, name); err != nil {
+// writeInTurn is runInTurn for an operation that changes a branch or a tag; an empty name means the branch
+// that is checked out. The node signs blocks for every caller of its socket, so the caller needs the same
+// right as for a push.
+func writeInTurn[T any](ctx context.Context, d *delegatedRepo, name ref.Name, verb func(r *repo.Repo) (T, error)) (T, error) {
+	if err := d.checkWrite(ctx, name); err != nil {
 		var nothing T
 		return nothing, err
 	}
-	return inTurn(ctx, d.member, d.Repo, verb)
+	return runInTurn(ctx, d.member, d.Repo, verb)
 }
 
-// dryRun runs a verb on the node's state without waiting for a turn, and keeps nothing of it.
-func dryRun[T any](ctx context.Context, d *delegated, verb func(r *repo.Repo) (T, error)) (out T, err error) {
+// dryRun runs an operation on the node's state without waiting for a turn, and discards its changes.
+func dryRun[T any](ctx context.Context, d *delegatedRepo, verb func(r *repo.Repo) (T, error)) (out T, err error) {
 	err = d.member.node.Try(ctx, d.Repo, func(r *repo.Repo) (err error) {
 		out, err = verb(r)
 		return err
@@ -59,7 +60,7 @@ func dryRun[T any](ctx context.Context, d *delegated, verb func(r *repo.Repo) (T
 	return out, err
 }
 
-func (d *delegated) mayWrite(ctx context.Context, name ref.Name) error {
+func (d *delegatedRepo) checkWrite(ctx context.Context, name ref.Name) error {
 	here := d.Inside()
 	if name == "" {
 		b, err := here.CurrentBranch(ctx)
@@ -81,8 +82,8 @@ func (d *delegated) mayWrite(ctx context.Context, name ref.Name) error {
 	return err
 }
 
-// undecided adds a hint to the error of a caller that has stopped waiting for the delegates.
-func undecided(err error) error {
+// withUndecidedHint adds a hint to the error of a caller that has stopped waiting for the delegates.
+func withUndecidedHint(err error) error {
 	if errors.Is(err, replica.ErrUndecided) {
 		return problem.WithHint("it may still happen when enough delegates are there: check aergo log before you run it again", err)
 	}
@@ -90,7 +91,7 @@ func undecided(err error) error {
 }
 
 // Merge implements repo.Door. A dry run waits for nobody.
-func (d *delegated) Merge(ctx context.Context, req repo.MergeRequest) (repo.Merged, error) {
+func (d *delegatedRepo) Merge(ctx context.Context, req repo.MergeRequest) (repo.Merged, error) {
 	if req.DryRun {
 		return dryRun(ctx, d, func(r *repo.Repo) (repo.Merged, error) { return r.Merge(ctx, req) })
 	}
@@ -105,11 +106,11 @@ func (d *delegated) Merge(ctx context.Context, req repo.MergeRequest) (repo.Merg
 		return repo.Merged{}, err
 	}
 	req.Source = source.ID.String() // which means the same in every turn
-	return write(ctx, d, "", func(r *repo.Repo) (repo.Merged, error) { return r.Merge(ctx, req) })
+	return writeInTurn(ctx, d, "", func(r *repo.Repo) (repo.Merged, error) { return r.Merge(ctx, req) })
 }
 
 // Commit implements repo.Door: what is pending goes to the delegates as a submission does.
-func (d *delegated) Commit(ctx context.Context, req repo.CommitRequest) (repo.Committed, error) {
+func (d *delegatedRepo) Commit(ctx context.Context, req repo.CommitRequest) (repo.Committed, error) {
 	var accepted repo.Submitted
 	var transactions uint64
 	err := mempool.Retry(ctx, math.MaxInt64, nil, func() (err error) { // it waits for a busy network as it waits for finality
@@ -121,7 +122,7 @@ func (d *delegated) Commit(ctx context.Context, req repo.CommitRequest) (repo.Co
 	}
 	s, err := d.Submission(ctx, accepted.Branch, accepted.Batch, repo.UntilFinal)
 	if err != nil {
-		return repo.Committed{}, undecided(fmt.Errorf("commit: batch %s is handed over: %w: %w", accepted.Batch.Short(), replica.ErrUndecided, err))
+		return repo.Committed{}, withUndecidedHint(fmt.Errorf("commit: batch %s is handed over: %w: %w", accepted.Batch.Short(), replica.ErrUndecided, err))
 	}
 	if !s.Held() {
 		return repo.Committed{}, fmt.Errorf("commit: %w: no block takes batch %s: %s", repo.ErrRefused, s.Batch.Short(), s.Refusal)
@@ -130,51 +131,51 @@ func (d *delegated) Commit(ctx context.Context, req repo.CommitRequest) (repo.Co
 }
 
 // CherryPick implements repo.Door.
-func (d *delegated) CherryPick(ctx context.Context, what, message string) (repo.Merged, error) {
-	return write(ctx, d, "", func(r *repo.Repo) (repo.Merged, error) { return r.CherryPick(ctx, what, message) })
+func (d *delegatedRepo) CherryPick(ctx context.Context, what, message string) (repo.Merged, error) {
+	return writeInTurn(ctx, d, "", func(r *repo.Repo) (repo.Merged, error) { return r.CherryPick(ctx, what, message) })
 }
 
 // Revert implements repo.Door.
-func (d *delegated) Revert(ctx context.Context, what, message string) (repo.Committed, error) {
-	return write(ctx, d, "", func(r *repo.Repo) (repo.Committed, error) { return r.Revert(ctx, what, message) })
+func (d *delegatedRepo) Revert(ctx context.Context, what, message string) (repo.Committed, error) {
+	return writeInTurn(ctx, d, "", func(r *repo.Repo) (repo.Committed, error) { return r.Revert(ctx, what, message) })
 }
 
 // RevertUnchanged implements repo.Door.
-func (d *delegated) RevertUnchanged(ctx context.Context, what, message string) (repo.Reverted, error) {
-	return write(ctx, d, "", func(r *repo.Repo) (repo.Reverted, error) { return r.RevertUnchanged(ctx, what, message) })
+func (d *delegatedRepo) RevertUnchanged(ctx context.Context, what, message string) (repo.Reverted, error) {
+	return writeInTurn(ctx, d, "", func(r *repo.Repo) (repo.Reverted, error) { return r.RevertUnchanged(ctx, what, message) })
 }
 
 // ReplayExcluded implements repo.Door.
-func (d *delegated) ReplayExcluded(ctx context.Context, what, message string) (repo.Merged, error) {
-	return write(ctx, d, "", func(r *repo.Repo) (repo.Merged, error) { return r.ReplayExcluded(ctx, what, message) })
+func (d *delegatedRepo) ReplayExcluded(ctx context.Context, what, message string) (repo.Merged, error) {
+	return writeInTurn(ctx, d, "", func(r *repo.Repo) (repo.Merged, error) { return r.ReplayExcluded(ctx, what, message) })
 }
 
 // DropExcluded implements repo.Door.
-func (d *delegated) DropExcluded(ctx context.Context, what, message string) (repo.Merged, error) {
-	return write(ctx, d, "", func(r *repo.Repo) (repo.Merged, error) { return r.DropExcluded(ctx, what, message) })
+func (d *delegatedRepo) DropExcluded(ctx context.Context, what, message string) (repo.Merged, error) {
+	return writeInTurn(ctx, d, "", func(r *repo.Repo) (repo.Merged, error) { return r.DropExcluded(ctx, what, message) })
 }
 
 // Decide implements repo.Door.
-func (d *delegated) Decide(ctx context.Context, req repo.ResolveRequest) (repo.Decision, error) {
-	return write(ctx, d, "", func(r *repo.Repo) (repo.Decision, error) { return r.Decide(ctx, req) })
+func (d *delegatedRepo) Decide(ctx context.Context, req repo.ResolveRequest) (repo.Decision, error) {
+	return writeInTurn(ctx, d, "", func(r *repo.Repo) (repo.Decision, error) { return r.Decide(ctx, req) })
 }
 
 // Replay implements repo.Door.
-func (d *delegated) Replay(ctx context.Context, req repo.ReplayRequest) (repo.Replayed, error) {
+func (d *delegatedRepo) Replay(ctx context.Context, req repo.ReplayRequest) (repo.Replayed, error) {
 	replay := func(r *repo.Repo) (repo.Replayed, error) { return r.Replay(ctx, req) }
 	if req.DryRun {
 		return dryRun(ctx, d, replay)
 	}
-	return write(ctx, d, "", replay)
+	return writeInTurn(ctx, d, "", replay)
 }
 
 // Repair implements repo.Door.
-func (d *delegated) Repair(ctx context.Context, req repo.RepairRequest) (repo.Repaired, error) {
-	return write(ctx, d, "", func(r *repo.Repo) (repo.Repaired, error) { return r.Repair(ctx, req) })
+func (d *delegatedRepo) Repair(ctx context.Context, req repo.RepairRequest) (repo.Repaired, error) {
+	return writeInTurn(ctx, d, "", func(r *repo.Repo) (repo.Repaired, error) { return r.Repair(ctx, req) })
 }
 
 // Erase implements repo.Door. Every node erases the values once the delegates have agreed on it.
-func (d *delegated) Erase(ctx context.Context, req repo.EraseRequest) (repo.Erased, error) {
+func (d *delegatedRepo) Erase(ctx context.Context, req repo.EraseRequest) (repo.Erased, error) {
 	if err := (statemachine.Machine{Repo: d.Repo}).CheckNonePending(); err != nil {
 		return repo.Erased{}, err
 	}
@@ -184,34 +185,34 @@ func (d *delegated) Erase(ctx context.Context, req repo.EraseRequest) (repo.Eras
 		return err
 	})
 	if err != nil {
-		return repo.Erased{}, undecided(err)
+		return repo.Erased{}, withUndecidedHint(err)
 	}
 	return out, nil
 }
 
 // CreateBranch implements repo.Door.
-func (d *delegated) CreateBranch(ctx context.Context, name ref.Name, at string) (ref.Branch, error) {
-	return write(ctx, d, name, func(r *repo.Repo) (ref.Branch, error) { return r.CreateBranch(ctx, name, at) })
+func (d *delegatedRepo) CreateBranch(ctx context.Context, name ref.Name, at string) (ref.Branch, error) {
+	return writeInTurn(ctx, d, name, func(r *repo.Repo) (ref.Branch, error) { return r.CreateBranch(ctx, name, at) })
 }
 
 // FoundBranch implements repo.Door.
-func (d *delegated) FoundBranch(ctx context.Context, name ref.Name, at, logic string) (ref.Branch, error) {
-	return write(ctx, d, name, func(r *repo.Repo) (ref.Branch, error) { return r.FoundBranch(ctx, name, at, logic) })
+func (d *delegatedRepo) FoundBranch(ctx context.Context, name ref.Name, at, logic string) (ref.Branch, error) {
+	return writeInTurn(ctx, d, name, func(r *repo.Repo) (ref.Branch, error) { return r.FoundBranch(ctx, name, at, logic) })
 }
 
 // DeleteBranch implements repo.Door. Delegates refuse if that would lose blocks that no other branch or tag
 // has.
-func (d *delegated) DeleteBranch(ctx context.Context, name ref.Name, force bool) (ref.Branch, error) {
-	return write(ctx, d, name, func(r *repo.Repo) (ref.Branch, error) { return r.DeleteBranch(ctx, name, force) })
+func (d *delegatedRepo) DeleteBranch(ctx context.Context, name ref.Name, force bool) (ref.Branch, error) {
+	return writeInTurn(ctx, d, name, func(r *repo.Repo) (ref.Branch, error) { return r.DeleteBranch(ctx, name, force) })
 }
 
 // CreateTag implements repo.Door.
-func (d *delegated) CreateTag(ctx context.Context, name ref.Name, at, message string) (ref.Tag, error) {
-	return write(ctx, d, name, func(r *repo.Repo) (ref.Tag, error) { return r.CreateTag(ctx, name, at, message) })
+func (d *delegatedRepo) CreateTag(ctx context.Context, name ref.Name, at, message string) (ref.Tag, error) {
+	return writeInTurn(ctx, d, name, func(r *repo.Repo) (ref.Tag, error) { return r.CreateTag(ctx, name, at, message) })
 }
 
 // CheckoutNew implements repo.Door.
-func (d *delegated) CheckoutNew(ctx context.Context, name ref.Name, at string) (repo.Checkout, error) {
+func (d *delegatedRepo) CheckoutNew(ctx context.Context, name ref.Name, at string) (repo.Checkout, error) {
 	if _, err := d.CreateBranch(ctx, name, at); err != nil {
 		return repo.Checkout{}, err
 	}
@@ -219,15 +220,15 @@ func (d *delegated) CheckoutNew(ctx context.Context, name ref.Name, at string) (
 }
 
 // ChangeDirectory implements repo.Door. It needs no turn of this node's: others take it, too.
-func (d *delegated) ChangeDirectory(ctx context.Context, req repo.DirectoryChange) (done repo.DirectoryChanged, err error) {
+func (d *delegatedRepo) ChangeDirectory(ctx context.Context, req repo.DirectoryChange) (done repo.DirectoryChanged, err error) {
 	if req.Changes, err = d.daemon.people.Follower().Introduce(ctx, d.Repo, req.Changes); err != nil {
 		return done, err
 	}
 	done, err = d.member.node.Govern(ctx, d.Repo, req)
-	return done, undecided(err)
+	return done, withUndecidedHint(err)
 }
 
 // Upgrade implements repo.Door: it is the vote of this node's candidate.
-func (d *delegated) Upgrade(ctx context.Context, req repo.UpgradeRequest) (repo.Upgraded, error) {
+func (d *delegatedRepo) Upgrade(ctx context.Context, req repo.UpgradeRequest) (repo.Upgraded, error) {
 	return admin.VoteForEdition(ctx, d.Inside(), req, d.ChangeDirectory)
 }

@@ -8,8 +8,9 @@ import (
 	"aergo/net/peer"
 )
 
-// watched is a stream that notes when bytes have moved last.
-type watched struct {
+// trackedStream is a stream that records when it last transferred bytes, so that Stop can wait for busy
+// streams.
+type trackedStream struct {
 	peer.Stream
 	moved atomic.Int64 // nanoseconds since 1970
 	owes  atomic.Bool  // the answer to a merge that has ended
@@ -18,34 +19,34 @@ type watched struct {
 // streamKey is the key of a conversation's context under which its stream is.
 type streamKey struct{}
 
-func withStream(ctx context.Context, w *watched) context.Context {
+func withStream(ctx context.Context, w *trackedStream) context.Context {
 	return context.WithValue(ctx, streamKey{}, w)
 }
 
-// owe notes that a merge has ended whose answer is not written yet.
-func owe(ctx context.Context) {
-	if w, _ := ctx.Value(streamKey{}).(*watched); w != nil {
+// markAnswerPending records that a merge has ended and its answer is not written yet.
+func markAnswerPending(ctx context.Context) {
+	if w, _ := ctx.Value(streamKey{}).(*trackedStream); w != nil {
 		w.owes.Store(true)
 	}
 }
 
 // Read implements io.Reader.
-func (w *watched) Read(b []byte) (int, error) {
+func (w *trackedStream) Read(b []byte) (int, error) {
 	n, err := w.Stream.Read(b)
 	w.moved.Store(time.Now().UnixNano())
 	return n, err
 }
 
 // Write implements io.Writer.
-func (w *watched) Write(b []byte) (int, error) {
+func (w *trackedStream) Write(b []byte) (int, error) {
 	n, err := w.Stream.Write(b)
 	w.moved.Store(time.Now().UnixNano())
 	w.owes.Store(false)
 	return n, err
 }
 
-func (d *Daemon) watch(s peer.Stream) *watched {
-	w := &watched{Stream: s}
+func (d *Daemon) trackStream(s peer.Stream) *trackedStream {
+	w := &trackedStream{Stream: s}
 	w.moved.Store(time.Now().UnixNano())
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -53,7 +54,7 @@ func (d *Daemon) watch(s peer.Stream) *watched {
 	return w
 }
 
-func (d *Daemon) unwatch(w *watched) {
+func (d *Daemon) untrackStream(w *trackedStream) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	delete(d.streams, w)
@@ -66,13 +67,13 @@ const (
 	drainEvery = 20 * time.Millisecond
 )
 
-// drain waits until no merge goes on and no conversation moves.
+// drain waits until no merge is running and no stream is active.
 func (d *Daemon) drain(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, d.opts.Settings.StopWait)
 	defer cancel()
 	tick := time.NewTicker(drainEvery)
 	defer tick.Stop()
-	for d.merging.Load() > 0 || d.moves() {
+	for d.merging.Load() > 0 || d.hasActiveStream() {
 		select {
 		case <-ctx.Done():
 			return
@@ -81,8 +82,8 @@ func (d *Daemon) drain(ctx context.Context) {
 	}
 }
 
-// moves says whether a conversation has moved just now, or is about to.
-func (d *Daemon) moves() bool {
+// hasActiveStream reports whether a stream has just transferred bytes, or is about to.
+func (d *Daemon) hasActiveStream() bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	since := time.Now().Add(-quiet).UnixNano()

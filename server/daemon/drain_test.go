@@ -15,16 +15,16 @@ func (sink) Write(b []byte) (int, error) { return len(b), nil }
 // A daemon that stops waits for the answer to a merge that has ended, however long it takes to be written.
 func TestStopWaitsForAnswers(t *testing.T) {
 	t.Parallel()
-	d := &Daemon{streams: map[*watched]bool{}}
-	w := d.watch(sink{})
+	d := &Daemon{streams: map[*trackedStream]bool{}}
+	w := d.trackStream(sink{})
 	w.moved.Store(0)
-	owe(withStream(t.Context(), w))
-	if !d.moves() {
+	markAnswerPending(withStream(t.Context(), w))
+	if !d.hasActiveStream() {
 		t.Error("an answer is not waited for")
 	}
 	_, err := w.Write([]byte("merged"))
 	must.Do(t, err)
-	if w.moved.Store(0); d.moves() {
+	if w.moved.Store(0); d.hasActiveStream() {
 		t.Error("an answer is waited for that was written long ago")
 	}
 }

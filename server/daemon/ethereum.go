@@ -12,10 +12,10 @@ import (
 // ethereumFolder, among the daemon's files, has the index of receipts.
 const ethereumFolder = "ethereum"
 
-// ethereumPort is where a daemon answers Ethereum's tools.
-type ethereumPort struct {
+// ethereumListener is where a daemon answers Ethereum's tools.
+type ethereumListener struct {
 	server *ethereum.Server
-	web    *web
+	web    *webServer
 }
 
 // startEthereum starts to answer them, if the settings ask for it. They have the rights and the bounds of the
@@ -26,7 +26,7 @@ func (d *Daemon) startEthereum() (err error) {
 		return nil
 	}
 	opts := ethereum.Options{
-		Repositories: shown{d}, Access: shown{d}, Hosts: s.hosts(), Development: s.EthereumDev,
+		Repositories: gatewayRepos{d}, Access: gatewayRepos{d}, Hosts: s.hosts(), Development: s.EthereumDev,
 		Index: FolderOf(s.Root, ethereumFolder), Program: d.opts.Program, Log: d.log,
 	}
 	if opts.Proxies, err = s.proxies(); err != nil {
@@ -41,12 +41,12 @@ func (d *Daemon) startEthereum() (err error) {
 		return err
 	}
 	d.hosting.OnChange(func(context.Context, string) { server.Changed() })
-	d.ethereum = &ethereumPort{server: server}
+	d.ethereum = &ethereumListener{server: server}
 	d.ethereum.web, err = d.startWeb("ethereum", s.Ethereum, server.HTTP())
 	return err
 }
 
-func (p *ethereumPort) stop(ctx context.Context) error {
+func (p *ethereumListener) stop(ctx context.Context) error {
 	if p == nil {
 		return nil
 	}

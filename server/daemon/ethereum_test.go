@@ -58,7 +58,7 @@ func TestEthereumInANetwork(t *testing.T) {
 		t.Errorf("before bob is let in: %s", got)
 	}
 
-	door, err := l.daemons["d0"].door(t.Context(), "stock", l.folder("d0"), rpc.Caller{Identity: "d0"}, rpc.Notes{})
+	door, err := l.daemons["d0"].openForSocket(t.Context(), "stock", l.folder("d0"), rpc.Caller{Identity: "d0"}, rpc.Notes{})
 	must.Do(t, err)
 	defer door.Close()
 	_, err = door.ChangeDirectory(t.Context(), letIn("bob", directory.Write))

@@ -12,16 +12,16 @@ import (
 )
 
 // GatherLines implements gateway.LineGatherer.
-func (s shown) GatherLines(ctx context.Context, who object.Identity, repository string, branch ref.Name, in io.Reader) (*gather.Ticket, error) {
+func (s gatewayRepos) GatherLines(ctx context.Context, who object.Identity, repository string, branch ref.Name, in io.Reader) (*gather.Ticket, error) {
 	lines, err := mempool.ReadEach(in)
 	if err != nil {
 		return nil, err
 	}
-	return s.d.gatherer.Add(ctx, author{s.d, who, repository, branch}, lines...), nil
+	return s.d.gatherer.Add(ctx, authorTarget{s.d, who, repository, branch}, lines...), nil
 }
 
-// author is somebody for whom the daemon signs, at a branch.
-type author struct {
+// authorTarget is a gather.Target that submits to one branch, signed by the daemon with an author's key.
+type authorTarget struct {
 	d          *Daemon
 	who        object.Identity
 	repository string
@@ -29,11 +29,11 @@ type author struct {
 }
 
 // Submit implements gather.Target.
-func (a author) Submit(ctx context.Context, lines io.Reader) (repo.SubmittedLines, error) {
+func (a authorTarget) Submit(ctx context.Context, lines io.Reader) (repo.SubmittedLines, error) {
 	return a.submit(ctx, lines, true)
 }
 
-func (a author) submit(ctx context.Context, lines io.Reader, each bool) (out repo.SubmittedLines, err error) {
+func (a authorTarget) submit(ctx context.Context, lines io.Reader, each bool) (out repo.SubmittedLines, err error) {
 	err = a.d.hosting.UseAs(ctx, a.who, a.repository, "submit", func(r *repo.Repo) error {
 		out, err = r.SubmitLines(ctx, lines, repo.SubmitRequest{Branch: a.branch, Each: each})
 		return err
@@ -42,6 +42,6 @@ func (a author) submit(ctx context.Context, lines io.Reader, each bool) (out rep
 }
 
 // Follow implements gather.Target.
-func (a author) Follow(ctx context.Context, batch object.Hash, until repo.Until) (repo.Submitted, error) {
-	return served{a.d, a.repository}.Submission(ctx, a.branch, batch, until)
+func (a authorTarget) Follow(ctx context.Context, batch object.Hash, until repo.Until) (repo.Submitted, error) {
+	return servedRepo{a.d, a.repository}.Submission(ctx, a.branch, batch, until)
 }

@@ -77,7 +77,7 @@ func TestHealth(t *testing.T) {
 
 // submitFirst has a row become final, and returns what submits its batch again.
 func (l *league) submitFirst(d *Daemon) func() (repo.Submitted, error) {
-	t, ctx, to := l.t, l.t.Context(), served{d, "stock"}
+	t, ctx, to := l.t, l.t.Context(), servedRepo{d, "stock"}
 	t.Helper()
 
 	var s repo.Submission

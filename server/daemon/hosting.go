@@ -17,8 +17,8 @@ import (
 	"aergo/server/gateway/networkpage"
 )
 
-// hosting is a daemon as its services see it. It implements service.Host.
-type hosting struct {
+// serviceHost is a daemon as its services see it. It implements service.Host.
+type serviceHost struct {
 	d      *Daemon
 	ctx    context.Context // ends when the daemon stops
 	cancel context.CancelFunc
@@ -26,27 +26,27 @@ type hosting struct {
 	work   sync.WaitGroup
 	parts  []gateway.Part
 
-	changes changes
+	changes changeCounters
 
 	mu        sync.Mutex
-	listeners []*listener
+	listeners []*changeListener
 }
 
-// listener is a subscriber to changes.
-type listener struct {
+// changeListener is a subscriber to changes.
+type changeListener struct {
 	changed []string // repositories that it has not heard of yet, each once
 	wake    chan struct{}
 }
 
-func newHosting(d *Daemon) *hosting {
-	h := &hosting{d: d, ready: make(chan struct{})}
+func newServiceHost(d *Daemon) *serviceHost {
+	h := &serviceHost{d: d, ready: make(chan struct{})}
 	h.ctx, h.cancel = context.WithCancel(context.Background())
 	h.Show(networkpage.Part(d.visitedNetwork))
 	return h
 }
 
 // start starts the services.
-func (h *hosting) start() error {
+func (h *serviceHost) start() error {
 	if err := os.RemoveAll(FolderOf(h.Root(), unfinishedFolder)); err != nil { // of a daemon that was killed
 		return err
 	}
@@ -59,11 +59,11 @@ func (h *hosting) start() error {
 	return nil
 }
 
-// begin lets their work in the background begin.
-func (h *hosting) begin() { close(h.ready) }
+// startBackground lets the background work of the services begin.
+func (h *serviceHost) startBackground() { close(h.ready) }
 
-// stop ends that work, and waits for it.
-func (h *hosting) stop() {
+// stop cancels the background work of the services, and waits for it.
+func (h *serviceHost) stop() {
 	h.mu.Lock()
 	h.cancel()
 	h.mu.Unlock()
@@ -71,19 +71,19 @@ func (h *hosting) stop() {
 }
 
 // Log implements service.Host.
-func (h *hosting) Log() *slog.Logger { return h.d.log }
+func (h *serviceHost) Log() *slog.Logger { return h.d.log }
 
 // Root implements service.Host.
-func (h *hosting) Root() string { return h.d.opts.Settings.Root }
+func (h *serviceHost) Root() string { return h.d.opts.Settings.Root }
 
 // Services implements service.Host.
-func (h *hosting) Services() []service.Service { return h.d.opts.Settings.Services }
+func (h *serviceHost) Services() []service.Service { return h.d.opts.Settings.Services }
 
 // Names implements service.Host.
-func (h *hosting) Names() ([]string, error) { return h.d.repositories.Names() }
+func (h *serviceHost) Names() ([]string, error) { return h.d.repositories.Names() }
 
 // Folder implements service.Host.
-func (h *hosting) Folder(name string) (string, error) {
+func (h *serviceHost) Folder(name string) (string, error) {
 	at := FolderOf(h.Root(), name)
 	return at, os.MkdirAll(at, 0o700)
 }
@@ -92,7 +92,7 @@ func (h *hosting) Folder(name string) (string, error) {
 func FolderOf(root, name string) string { return filepath.Join(root, ownFolder, name) }
 
 // Use implements service.Host.
-func (h *hosting) Use(ctx context.Context, repository string, fn func(*repo.Repo) error) error {
+func (h *serviceHost) Use(ctx context.Context, repository string, fn func(*repo.Repo) error) error {
 	if err := h.d.repositories.Check(repository); err != nil {
 		return err
 	}
@@ -100,7 +100,7 @@ func (h *hosting) Use(ctx context.Context, repository string, fn func(*repo.Repo
 }
 
 // UseAs implements service.Host.
-func (h *hosting) UseAs(ctx context.Context, who object.Identity, repository, verb string, fn func(*repo.Repo) error) error {
+func (h *serviceHost) UseAs(ctx context.Context, who object.Identity, repository, verb string, fn func(*repo.Repo) error) error {
 	opts, err := h.d.optionsAs(ctx, who, repository, verb)
 	if err != nil {
 		return err
@@ -120,18 +120,18 @@ func actAs(ctx context.Context, r *repo.Repo, opts repo.Options, fn func(*repo.R
 }
 
 // DoorAs implements service.Host.
-func (h *hosting) DoorAs(ctx context.Context, who object.Identity, repository, verb string, fn func(*repo.Repo, repo.Door) error) error {
+func (h *serviceHost) DoorAs(ctx context.Context, who object.Identity, repository, verb string, fn func(*repo.Repo, repo.Door) error) error {
 	m := h.d.networks.await(ctx, repository)
 	return h.UseAs(ctx, who, repository, verb, func(r *repo.Repo) error {
 		if m == nil {
 			return fn(r, r)
 		}
-		return fn(r, &delegated{door: &door{Repo: r, daemon: h.d, name: repository, leave: func() {}}, member: m})
+		return fn(r, &delegatedRepo{socketRepo: &socketRepo{Repo: r, daemon: h.d, name: repository, leave: func() {}}, member: m})
 	})
 }
 
 // MayRead implements service.Host.
-func (h *hosting) MayRead(ctx context.Context, who object.Identity, repository string, r *repo.Repo) (bool, error) {
+func (h *serviceHost) MayRead(ctx context.Context, who object.Identity, repository string, r *repo.Repo) (bool, error) {
 	err := h.d.allow(ctx, r, Request{Who: who.Key, Repository: repository, Verb: transfer.Read})
 	if errors.Is(err, transfer.ErrDenied) {
 		return false, nil
@@ -140,10 +140,10 @@ func (h *hosting) MayRead(ctx context.Context, who object.Identity, repository s
 }
 
 // Show implements service.Host.
-func (h *hosting) Show(part gateway.Part) { h.parts = append(h.parts, part) }
+func (h *serviceHost) Show(part gateway.Part) { h.parts = append(h.parts, part) }
 
 // Go implements service.Host.
-func (h *hosting) Go(work func(ctx context.Context)) {
+func (h *serviceHost) Go(work func(ctx context.Context)) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if h.ctx.Err() != nil {
@@ -151,7 +151,7 @@ func (h *hosting) Go(work func(ctx context.Context)) {
 	}
 
 	h.work.Go(func() {
-		defer h.survive()
+		defer h.recoverPanic()
 		select {
 		case <-h.ready:
 			work(h.ctx)
@@ -160,27 +160,27 @@ func (h *hosting) Go(work func(ctx context.Context)) {
 	})
 }
 
-// survive is deferred, and keeps the bug of a service from ending the daemon.
-func (h *hosting) survive() {
+// recoverPanic must be deferred. It keeps a panic in a service from ending the daemon.
+func (h *serviceHost) recoverPanic() {
 	if bug := recover(); bug != nil {
 		h.d.reportBug(bug)
 	}
 }
 
 // OnChange implements service.Host.
-func (h *hosting) OnChange(hear func(ctx context.Context, repository string)) {
-	l := &listener{wake: make(chan struct{}, 1)}
+func (h *serviceHost) OnChange(hear func(ctx context.Context, repository string)) {
+	l := &changeListener{wake: make(chan struct{}, 1)}
 	h.mu.Lock()
 	h.listeners = append(h.listeners, l)
 	h.mu.Unlock()
 
 	tell := func(ctx context.Context, repository string) {
-		defer h.survive()
+		defer h.recoverPanic()
 		hear(ctx, repository)
 	}
 	h.Go(func(ctx context.Context) {
 		for ctx.Err() == nil {
-			if repository, ok := h.next(l); ok {
+			if repository, ok := h.nextChanged(l); ok {
 				tell(ctx, repository)
 				continue
 			}
@@ -192,8 +192,8 @@ func (h *hosting) OnChange(hear func(ctx context.Context, repository string)) {
 	})
 }
 
-// next takes the repository whose change a listener has waited for longest.
-func (h *hosting) next(l *listener) (repository string, ok bool) {
+// nextChanged takes the repository whose change a listener has waited for longest.
+func (h *serviceHost) nextChanged(l *changeListener) (repository string, ok bool) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if len(l.changed) == 0 {
@@ -204,15 +204,15 @@ func (h *hosting) next(l *listener) (repository string, ok bool) {
 }
 
 // nameAt returns the name of the repository in a folder below the root.
-func (h *hosting) nameAt(folder string) string {
+func (h *serviceHost) nameAt(folder string) string {
 	name, _ := filepath.Rel(h.Root(), filepath.Dir(folder))
 	return filepath.ToSlash(name)
 }
 
-// changed notes for all listeners that the repository in a folder has changed.
-func (h *hosting) changed(folder string) {
+// markChanged notes for all listeners that the repository in a folder has changed.
+func (h *serviceHost) markChanged(folder string) {
 	name := h.nameAt(folder)
-	h.changes.add(name)
+	h.changes.increment(name)
 
 	h.mu.Lock()
 	defer h.mu.Unlock()

@@ -63,11 +63,11 @@ func newMetrics(d *Daemon) *metrics {
 		gauge("aergo_postgres_connections", "Clients of Postgres that have logged in.", d.postgresConnections),
 		gauge("aergo_merging", "Merges in progress or waiting.", func() int { return int(d.merging.Load()) }),
 		gauge("aergo_open_repositories", "Repositories that are open.", func() int { return len(d.repositories.Open()) }),
-		&ledgers{d: d,
+		&ledgerCollector{d: d,
 			height: prometheus.NewDesc("aergo_branch_height", "Height of a branch of a repository that is open.", []string{"repository", "branch"}, nil),
 			pool:   prometheus.NewDesc("aergo_pool_transactions", "Transactions pending on a branch.", []string{"repository", "branch"}, nil),
 		},
-		monitor.Collector(d.samples),
+		monitor.Collector(d.networkSamples),
 		collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	for _, each := range d.opts.Settings.Services {
 		if own, ok := each.(prometheus.Collector); ok {
@@ -79,13 +79,13 @@ func newMetrics(d *Daemon) *metrics {
 
 // report counts a conversation.
 func (m *metrics) report(r transfer.Report) {
-	m.conversations.WithLabelValues(outcome(r.Err)).Observe(r.Elapsed.Seconds())
+	m.conversations.WithLabelValues(outcomeLabel(r.Err)).Observe(r.Elapsed.Seconds())
 	m.bytes.WithLabelValues("sent").Add(float64(r.Traffic.Sent))
 	m.bytes.WithLabelValues("received").Add(float64(r.Traffic.Received))
 }
 
-// outcome is a word for how something ended.
-func outcome(err error) string {
+// outcomeLabel returns the metric label for the result of a request.
+func outcomeLabel(err error) string {
 	for _, o := range []struct {
 		is   error
 		word string
@@ -104,20 +104,20 @@ func outcome(err error) string {
 	return "ok"
 }
 
-// ledgers collects where the repositories that are open stand.
-type ledgers struct {
+// ledgerCollector collects metrics about the state of the open repositories.
+type ledgerCollector struct {
 	d            *Daemon
 	height, pool *prometheus.Desc
 }
 
 // Describe implements prometheus.Collector.
-func (l *ledgers) Describe(to chan<- *prometheus.Desc) { to <- l.height; to <- l.pool }
+func (l *ledgerCollector) Describe(to chan<- *prometheus.Desc) { to <- l.height; to <- l.pool }
 
 // collectWait bounds how long one scrape looks at repositories.
 const collectWait = 5 * time.Second
 
 // Collect implements prometheus.Collector.
-func (l *ledgers) Collect(to chan<- prometheus.Metric) {
+func (l *ledgerCollector) Collect(to chan<- prometheus.Metric) {
 	ctx, cancel := context.WithTimeout(context.Background(), collectWait)
 	defer cancel()
 	for _, name := range l.d.repositories.Open() {
@@ -128,7 +128,7 @@ func (l *ledgers) Collect(to chan<- prometheus.Metric) {
 	}
 }
 
-func (l *ledgers) collect(ctx context.Context, to chan<- prometheus.Metric, name string, r *repo.Repo) error {
+func (l *ledgerCollector) collect(ctx context.Context, to chan<- prometheus.Metric, name string, r *repo.Repo) error {
 	branches, _, err := r.Branches(ctx)
 	if err != nil {
 		return err

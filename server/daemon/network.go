@@ -25,9 +25,8 @@ import (
 	"aergo/server/daemon/service"
 )
 
-// networks are the repositories of the root that several delegates run: for each of them the
-// daemon is a node.
-type networks struct {
+// networkSet tracks the repositories below the root that several delegates run. The daemon is a node of each.
+type networkSet struct {
 	d      *Daemon
 	ctx    context.Context
 	cancel context.CancelFunc
@@ -38,7 +37,7 @@ type networks struct {
 	came chan struct{}       // closed, and replaced, when a node starts or fails
 }
 
-// network is one that the daemon has joined, or is trying to join.
+// network is a network that the daemon has joined, or is trying to join.
 type network struct {
 	monitor *monitor.Monitor
 	member  *membership // nil while no node runs
@@ -55,14 +54,14 @@ type membership struct {
 	log  *slog.Logger
 
 	mu      sync.Mutex
-	members map[peer.ID]place
+	members map[peer.ID]peerLocation
 	owners  map[key.Public]peer.ID
 
 	changed chan struct{} // has one if the Directory has changed
 }
 
-// place is where a server of the network has the repository.
-type place struct {
+// peerLocation is the address at which a server of the network has the repository.
+type peerLocation struct {
 	address    peer.Address
 	hostPorts  []string // of all its addresses
 	identity   string
@@ -72,21 +71,21 @@ type place struct {
 // restartPause is how long a node rests that has ended by an error.
 const restartPause = time.Second
 
-func newNetworks(d *Daemon) *networks {
-	n := &networks{d: d, open: map[string]*network{}, came: make(chan struct{})}
+func newNetworkSet(d *Daemon) *networkSet {
+	n := &networkSet{d: d, open: map[string]*network{}, came: make(chan struct{})}
 	n.ctx, n.cancel = context.WithCancel(context.Background())
 	return n
 }
 
 // start joins the networks of the repositories, and keeps looking for new ones.
-func (n *networks) start() error {
-	if err := n.look(); err != nil {
+func (n *networkSet) start() error {
+	if err := n.joinNew(); err != nil {
 		return err
 	}
 
 	n.all.Go(func() {
 		service.Every(n.ctx, lookEvery, func() {
-			if err := n.look(); err != nil {
+			if err := n.joinNew(); err != nil {
 				n.d.log.Warn("looking for networks", "error", err.Error())
 			}
 		})
@@ -94,8 +93,8 @@ func (n *networks) start() error {
 	return nil
 }
 
-// look takes part in the networks that are new.
-func (n *networks) look() error {
+// joinNew joins the networks that have appeared since the last call.
+func (n *networkSet) joinNew() error {
 	names, err := n.d.repositories.Names()
 	if err != nil {
 		return err
@@ -106,14 +105,14 @@ func (n *networks) look() error {
 			continue // it has just gone
 		}
 		if delegated, err := repo.IsDelegatedAt(durable.Disk(folder)); err == nil && delegated {
-			n.begin(name)
+			n.join(name)
 		}
 	}
 	return nil
 }
 
-// begin takes part in one network, unless the daemon does.
-func (n *networks) begin(name string) {
+// join joins one network, unless the daemon has joined it already.
+func (n *networkSet) join(name string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if _, known := n.open[name]; known || n.ctx.Err() != nil {
@@ -131,7 +130,7 @@ func (n *networks) begin(name string) {
 			if err != nil && n.ctx.Err() == nil {
 				n.d.log.Error("network", "repository", name, "error", err.Error())
 				watcher.Fail(err)
-				n.ended(name)
+				n.markFailed(name)
 			}
 			_ = backoff.Sleep(n.ctx, restartPause)
 		}
@@ -142,7 +141,7 @@ func (n *networks) begin(name string) {
 }
 
 // run takes part in a network as long as the repository is there.
-func (n *networks) run(name string, r *repo.Repo, watcher *monitor.Monitor) error {
+func (n *networkSet) run(name string, r *repo.Repo, watcher *monitor.Monitor) error {
 	m := &membership{d: n.d, name: name, repo: r, log: n.d.log.With("repository", name), changed: make(chan struct{}, 1)}
 	options, err := m.options(n.ctx)
 	if err != nil {
@@ -153,7 +152,7 @@ func (n *networks) run(name string, r *repo.Repo, watcher *monitor.Monitor) erro
 	}
 	genesis := options.Protocol.Genesis().ID
 	m.net, err = gossip.Join(gossip.Options{
-		Host: n.d.peers, Name: fmt.Sprintf("%x", genesis[:]), Handler: m.node, Members: m.gossips(), Log: m.log,
+		Host: n.d.peers, Name: fmt.Sprintf("%x", genesis[:]), Handler: m.node, Members: m.gossipMembers(), Log: m.log,
 	})
 	if err != nil {
 		return err
@@ -169,15 +168,15 @@ func (n *networks) run(name string, r *repo.Repo, watcher *monitor.Monitor) erro
 	defer n.set(name, nil)
 	ctx, cancel := context.WithCancel(n.ctx)
 	var telling sync.WaitGroup
-	telling.Go(func() { m.tellEdition(ctx) })
+	telling.Go(func() { m.announceEdition(ctx) })
 	defer telling.Wait()
 	defer cancel()
 	return m.node.Run(n.ctx)
 }
 
-// tellEdition keeps the Directory saying that this delegate is ready for the network's edition, and for the
+// announceEdition keeps the Directory saying that this delegate is ready for the network's edition, and for the
 // one that is adopted automatically. Only the delegate's owner votes for a later one.
-func (m *membership) tellEdition(ctx context.Context) {
+func (m *membership) announceEdition(ctx context.Context) {
 	for {
 		req, needed, err := m.repo.EditionToTell(ctx)
 		if err == nil && needed {
@@ -194,32 +193,32 @@ func (m *membership) tellEdition(ctx context.Context) {
 	}
 }
 
-func (n *networks) set(name string, m *membership) {
+func (n *networkSet) set(name string, m *membership) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.open[name].member = m
 	if m != nil {
 		n.open[name].failed = false
-		n.tell()
+		n.wakeWaiters()
 	}
 }
 
-// ended notes that a node has ended by an error, so that nobody waits for the next.
-func (n *networks) ended(name string) {
+// markFailed notes that a node has ended by an error, so that nobody waits for the next.
+func (n *networkSet) markFailed(name string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.open[name].failed = true
-	n.tell()
+	n.wakeWaiters()
 }
 
-// tell wakes the callers of await. The caller holds mu.
-func (n *networks) tell() {
+// wakeWaiters wakes the callers of await. The caller holds mu.
+func (n *networkSet) wakeWaiters() {
 	close(n.came)
 	n.came = make(chan struct{})
 }
 
-// of returns the daemon's part in the network of a repository; nil if it has none.
-func (n *networks) of(name string) *membership {
+// lookup returns the daemon's part in the network of a repository; nil if it has none.
+func (n *networkSet) lookup(name string) *membership {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if joined := n.open[name]; joined != nil {
@@ -231,9 +230,8 @@ func (n *networks) of(name string) *membership {
 // nodeWait is how long callers wait for a node that the daemon is about to start.
 const nodeWait = time.Minute
 
-// await is like of, but waits for a node that is about to start, unless the last one has
-// failed.
-func (n *networks) await(ctx context.Context, name string) *membership {
+// await is like lookup, but waits for a node that is about to start, unless the last attempt has failed.
+func (n *networkSet) await(ctx context.Context, name string) *membership {
 	ctx, cancel := context.WithTimeout(ctx, nodeWait)
 	defer cancel()
 	for {
@@ -258,14 +256,14 @@ func (n *networks) await(ctx context.Context, name string) *membership {
 }
 
 // stop ends all nodes.
-func (n *networks) stop() {
+func (n *networkSet) stop() {
 	n.cancel()
 	n.all.Wait()
 }
 
 func (m *membership) options(ctx context.Context) (replica.Options, error) {
 	var o replica.Options
-	if err := m.governed(ctx); err != nil {
+	if err := m.loadMembers(ctx); err != nil {
 		return o, err
 	}
 	protocol, err := m.repo.Protocol(ctx)
@@ -277,7 +275,7 @@ func (m *membership) options(ctx context.Context) (replica.Options, error) {
 		return o, err
 	}
 	o = replica.Options{
-		Repo: statemachine.Machine{Repo: m.repo}, Folder: folder, Protocol: protocol, Peers: m, Where: m.where, Others: m.others, Remote: m.remote, Governed: m.governed,
+		Repo: statemachine.Machine{Repo: m.repo}, Folder: folder, Protocol: protocol, Peers: m, Where: m.peerIDOf, Others: m.otherPeers, Remote: m.openRemote, Governed: m.loadMembers,
 		Log: m.log,
 	}
 	if o.First, err = o.Repo.FirstTree(ctx); err != nil {
@@ -287,28 +285,30 @@ func (m *membership) options(ctx context.Context) (replica.Options, error) {
 	switch {
 	case err == nil:
 		o.Signer = who.Private
-		o.Renew = func(ctx context.Context, anchor object.Hash) error { return m.renew(ctx, who.Identity.Name, anchor) }
+		o.Renew = func(ctx context.Context, anchor object.Hash) error {
+			return m.renewHashChain(ctx, who.Identity.Name, anchor)
+		}
 	case !errors.Is(err, key.ErrNoKey):
 		return o, err
 	}
 	return o, nil
 }
 
-// renew registers the anchor of another hash chain for a delegate whose own is nearly used up.
-func (m *membership) renew(ctx context.Context, delegate string, anchor object.Hash) error {
+// renewHashChain registers the anchor of another hash chain for a delegate whose own is nearly used up.
+func (m *membership) renewHashChain(ctx context.Context, delegate string, anchor object.Hash) error {
 	_, err := m.node.Govern(ctx, m.repo, repo.DirectoryChange{
 		As: delegate, Message: "Another hash chain", Changes: []directory.Change{{Candidate: &directory.Candidate{Anchor: anchor}}},
 	})
 	return err
 }
 
-// governed reads in the Directory who belongs to the network.
-func (m *membership) governed(ctx context.Context) error {
+// loadMembers reads the members of the network from the Directory.
+func (m *membership) loadMembers(ctx context.Context) error {
 	servers, err := m.repo.Servers(ctx)
 	if err != nil {
 		return err
 	}
-	members, owners := map[peer.ID]place{}, map[key.Public]peer.ID{}
+	members, owners := map[peer.ID]peerLocation{}, map[key.Public]peer.ID{}
 	for _, s := range servers {
 		for _, typed := range s.Addresses {
 			at, err := peer.ParseAddress(typed)
@@ -323,7 +323,7 @@ func (m *membership) governed(ctx context.Context) error {
 			if at.HostPort != "" {
 				hostPorts = append(hostPorts, at.HostPort)
 			}
-			members[at.Peer] = place{address: at, hostPorts: hostPorts, identity: s.Name, repository: name}
+			members[at.Peer] = peerLocation{address: at, hostPorts: hostPorts, identity: s.Name, repository: name}
 			owners[key.Public(s.Key)] = at.Peer
 		}
 	}
@@ -331,7 +331,7 @@ func (m *membership) governed(ctx context.Context) error {
 	m.members, m.owners = members, owners
 	m.mu.Unlock()
 	if m.net != nil {
-		m.net.SetMembers(m.gossips())
+		m.net.SetMembers(m.gossipMembers())
 	}
 	select {
 	case m.changed <- struct{}{}:
@@ -340,7 +340,7 @@ func (m *membership) governed(ctx context.Context) error {
 	return nil
 }
 
-func (m *membership) gossips() []gossip.Member {
+func (m *membership) gossipMembers() []gossip.Member {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	var all []gossip.Member
@@ -350,8 +350,8 @@ func (m *membership) gossips() []gossip.Member {
 	return all
 }
 
-// belongs says whether a peer is a node of the network.
-func (m *membership) belongs(id peer.ID) bool {
+// isMember says whether a peer is a node of the network.
+func (m *membership) isMember(id peer.ID) bool {
 	if m == nil {
 		return false
 	}
@@ -361,14 +361,14 @@ func (m *membership) belongs(id peer.ID) bool {
 	return known
 }
 
-func (m *membership) where(k key.Public) (peer.ID, bool) {
+func (m *membership) peerIDOf(k key.Public) (peer.ID, bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	id, known := m.owners[k]
 	return id, known
 }
 
-func (m *membership) others() []peer.ID {
+func (m *membership) otherPeers() []peer.ID {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	var all []peer.ID
@@ -380,8 +380,8 @@ func (m *membership) others() []peer.ID {
 	return all
 }
 
-// remote opens another node's copy of the repository.
-func (m *membership) remote(ctx context.Context, at peer.ID) (repo.Remote, error) {
+// openRemote opens another node's copy of the repository.
+func (m *membership) openRemote(ctx context.Context, at peer.ID) (repo.Remote, error) {
 	m.mu.Lock()
 	there, known := m.members[at]
 	m.mu.Unlock()
@@ -418,5 +418,5 @@ func (m *membership) receive(ctx context.Context, by *repo.Repo, from repo.Sourc
 	if err := (statemachine.Machine{Repo: by}).PrefetchPush(ctx, from, req.Head); err != nil {
 		return repo.RemoteMerged{}, err
 	}
-	return inTurn(ctx, m, by, func(r *repo.Repo) (repo.RemoteMerged, error) { return r.Receive(ctx, from, req) })
+	return runInTurn(ctx, m, by, func(r *repo.Repo) (repo.RemoteMerged, error) { return r.Receive(ctx, from, req) })
 }

@@ -272,13 +272,13 @@ func (l *league) push(to ...string) {
 func (l *league) workAt(at string) {
 	t := l.t
 	t.Helper()
-	reader, err := l.daemons[at].door(t.Context(), "stock", l.folder(at), rpc.Caller{Identity: at}, rpc.Notes{})
+	reader, err := l.daemons[at].openForSocket(t.Context(), "stock", l.folder(at), rpc.Caller{Identity: at}, rpc.Notes{})
 	must.Do(t, err)
 	defer reader.Close()
 	if _, err := reader.CreateBranch(t.Context(), "mine", ""); !errors.Is(err, repo.ErrNotPermitted) {
 		t.Errorf("who may only read makes a branch: %v", err)
 	}
-	door, err := l.daemons[at].door(t.Context(), "stock", l.folder(at), rpc.Caller{Identity: "d0"}, rpc.Notes{})
+	door, err := l.daemons[at].openForSocket(t.Context(), "stock", l.folder(at), rpc.Caller{Identity: "d0"}, rpc.Notes{})
 	must.Do(t, err)
 	defer door.Close()
 	_, err = door.CreateBranch(t.Context(), "august", "")
@@ -322,6 +322,6 @@ func (l *league) workAt(at string) {
 func (l *league) together() {
 	l.t.Helper()
 	for _, name := range l.names {
-		must.Become(l.t, name+" takes part", func() bool { m := l.daemons[name].networks.of("stock"); return m != nil && m.node.Seated() })
+		must.Become(l.t, name+" takes part", func() bool { m := l.daemons[name].networks.lookup("stock"); return m != nil && m.node.Seated() })
 	}
 }

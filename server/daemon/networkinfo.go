@@ -12,15 +12,15 @@ import (
 )
 
 // info says where the network of a repository stands: all of it if the daemon is a node, or tries to be.
-func (n *networks) info(ctx context.Context, name string, r *repo.Repo) (repo.NetworkInfo, error) {
-	if m := n.monitorsNow()[name]; m != nil {
+func (n *networkSet) info(ctx context.Context, name string, r *repo.Repo) (repo.NetworkInfo, error) {
+	if m := n.currentMonitors()[name]; m != nil {
 		return m.Info(ctx, r)
 	}
 	return r.Network(ctx)
 }
 
-// monitorsNow returns the monitors of all networks, by the names of their repositories.
-func (n *networks) monitorsNow() map[string]*monitor.Monitor {
+// currentMonitors returns the monitors of all networks, by the names of their repositories.
+func (n *networkSet) currentMonitors() map[string]*monitor.Monitor {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	all := map[string]*monitor.Monitor{}
@@ -30,10 +30,10 @@ func (n *networks) monitorsNow() map[string]*monitor.Monitor {
 	return all
 }
 
-// samples returns how all networks were a moment ago, by the names of their repositories.
-func (d *Daemon) samples() map[string]monitor.Sample {
+// networkSamples returns how all networks were a moment ago, by the names of their repositories.
+func (d *Daemon) networkSamples() map[string]monitor.Sample {
 	all := map[string]monitor.Sample{}
-	for name, m := range d.networks.monitorsNow() {
+	for name, m := range d.networks.currentMonitors() {
 		all[name] = m.Latest()
 	}
 	return all
@@ -41,7 +41,7 @@ func (d *Daemon) samples() map[string]monitor.Sample {
 
 // visitedNetwork implements networkpage.Ask.
 func (d *Daemon) visitedNetwork(v gateway.Visit) (repo.NetworkInfo, error) {
-	return using(v.Context(), served{d, v.Name()}, func(r *repo.Repo) (repo.NetworkInfo, error) {
+	return withRepo(v.Context(), servedRepo{d, v.Name()}, func(r *repo.Repo) (repo.NetworkInfo, error) {
 		return d.networks.info(v.Context(), v.Name(), r)
 	})
 }

@@ -11,9 +11,9 @@ const (
 	stateStopping = "STOPPING=1"
 )
 
-// notify tells the service manager, which listens at a socket of datagrams, in which state the daemon is.
-// Without a socket nobody is told.
-func notify(socket, state string) error {
+// sdNotify sends the daemon's state to the service manager's datagram socket. It does nothing without a
+// socket.
+func sdNotify(socket, state string) error {
 	if socket == "" {
 		return nil
 	}
@@ -25,9 +25,9 @@ func notify(socket, state string) error {
 	return errors.Join(err, c.Close())
 }
 
-// tellManager calls notify, and only logs a failure.
-func (d *Daemon) tellManager(state string) {
-	if err := notify(d.opts.NotifySocket, state); err != nil {
+// notifyManager calls sdNotify, and only logs a failure.
+func (d *Daemon) notifyManager(state string) {
+	if err := sdNotify(d.opts.NotifySocket, state); err != nil {
 		d.log.Warn("the service manager could not be notified", "state", state, "error", err.Error())
 	}
 }

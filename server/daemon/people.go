@@ -21,7 +21,7 @@ import (
 // allow decides every request for a repository: first by the host's people, then by Options.Access.
 func (d *Daemon) allow(ctx context.Context, r *repo.Repo, req Request) error {
 	if err := d.people.Follower().Admit(ctx, req.Repository, r, req.Who, req.Verb == transfer.Write); err != nil {
-		return denied(err)
+		return asDenial(err)
 	}
 	return d.opts.Access.Allow(ctx, r, req)
 }
@@ -33,16 +33,16 @@ func (d *Daemon) allowByName(ctx context.Context, req Request) error {
 
 // ChangeDirectory implements repo.Door. A grant may name one of the host's people whom the Directory does not
 // list yet.
-func (d *door) ChangeDirectory(ctx context.Context, req repo.DirectoryChange) (out repo.DirectoryChanged, err error) {
+func (d *socketRepo) ChangeDirectory(ctx context.Context, req repo.DirectoryChange) (out repo.DirectoryChanged, err error) {
 	if req.Changes, err = d.daemon.people.Follower().Introduce(ctx, d.Repo, req.Changes); err != nil {
 		return out, err
 	}
 	return d.Repo.ChangeDirectory(ctx, req)
 }
 
-// settle waits until a repository's Directory has followed the people, so that nothing counts that a revoked
-// one has signed.
-func (d *Daemon) settle(ctx context.Context, repository string) error {
+// syncDirectory waits until a repository's Directory is up to date with the host's people, so that signatures
+// of revoked people no longer count.
+func (d *Daemon) syncDirectory(ctx context.Context, repository string) error {
 	book := d.people.Book()
 	if _, err := book.Last(); err != nil || book.IsEmpty() {
 		return err
@@ -50,9 +50,9 @@ func (d *Daemon) settle(ctx context.Context, repository string) error {
 	return d.hosting.Use(ctx, repository, func(r *repo.Repo) error { return d.people.Follower().Settle(ctx, repository, r) })
 }
 
-// bearerOf returns who a token stands for: one of the people, or an identity that the operator has made a
+// identifyToken returns who a token stands for: one of the people, or an identity that the operator has made a
 // token for. The error wraps gateway.ErrBadToken if it is nobody.
-func (d *Daemon) bearerOf(token string) (object.Identity, error) {
+func (d *Daemon) identifyToken(token string) (object.Identity, error) {
 	book := d.people.Book()
 	p, err := book.WithToken(token)
 	if err != nil {
@@ -72,19 +72,19 @@ func (d *Daemon) bearerOf(token string) (object.Identity, error) {
 	return who, err
 }
 
-// isRevoked says whether a key was that of one of the people, and is no more. If the book cannot be read, all
-// are.
+// isRevoked reports whether a key belonged to one of the host's people and has been revoked. If the registry
+// of people cannot be read, every key counts as revoked.
 func (d *Daemon) isRevoked(k key.Public) bool {
 	p, err := d.people.Book().WithKey(k)
 	return err != nil || p != nil && !p.Has(k)
 }
 
-// authenticate is bearerOf for a request or a connection, which is cut when the token ends.
+// authenticate is identifyToken for a request or a connection, which is cut when the token ends.
 func (d *Daemon) authenticate(ctx context.Context, token string) (object.Identity, error) {
-	who, err := d.bearerOf(token)
+	who, err := d.identifyToken(token)
 	if err == nil {
 		d.present.watch(ctx, func() bool {
-			_, err := d.bearerOf(token)
+			_, err := d.identifyToken(token)
 			return err == nil
 		})
 	}
@@ -106,9 +106,9 @@ func (d *Daemon) session(r *http.Request) (object.Identity, error) {
 	return p.Identity(), nil
 }
 
-// dropTokensOfLeft removes the tokens that the operator made for people who have left, so that restoring a
+// dropTokensOfLeavers removes the tokens that the operator made for people who have left, so that restoring a
 // person does not revive them.
-func (d *Daemon) dropTokensOfLeft() {
+func (d *Daemon) dropTokensOfLeavers() {
 	_, err := TokensOf(d.opts.Settings.Root).remove(func(who object.Identity) bool {
 		p, _ := d.people.Book().Named(who.Name)
 		return p != nil && p.Left
@@ -125,7 +125,7 @@ func (d *Daemon) keysFor(ctx context.Context, who object.Identity, own *key.Keyr
 	if err != nil {
 		return nil, err
 	}
-	if isKept(p, who) {
+	if isHostHeldKey(p, who) {
 		private, err := d.people.Book().PrivateKey(ctx, p)
 		return own.With(who.Name, private), err
 	}
@@ -137,18 +137,18 @@ func (d *Daemon) keysFor(ctx context.Context, who object.Identity, own *key.Keyr
 	return own, err
 }
 
-func isKept(p *people.Person, who object.Identity) bool {
+func isHostHeldKey(p *people.Person, who object.Identity) bool {
 	return p != nil && p.Kept && p.Identity() == who
 }
 
 // Keys implements service.Host.
-func (h *hosting) Keys() (*key.Keyring, error) {
+func (h *serviceHost) Keys() (*key.Keyring, error) {
 	opts, err := h.d.opts.Repository(filepath.Join(h.Root(), ownFolder))
 	return opts.Keys, err
 }
 
 // Peek implements service.Host.
-func (h *hosting) Peek(ctx context.Context, repository string, fn func(*repo.Repo) error) error {
+func (h *serviceHost) Peek(ctx context.Context, repository string, fn func(*repo.Repo) error) error {
 	if !slices.Contains(h.d.repositories.Open(), repository) {
 		defer h.d.repositories.closeIdle(repository)
 	}
@@ -171,7 +171,7 @@ func (r *Repositories) closeIdle(name string) {
 }
 
 // Govern implements service.Host.
-func (h *hosting) Govern(ctx context.Context, who object.Identity, repository string, req repo.DirectoryChange) (out repo.DirectoryChanged, err error) {
+func (h *serviceHost) Govern(ctx context.Context, who object.Identity, repository string, req repo.DirectoryChange) (out repo.DirectoryChanged, err error) {
 	govern := func(r *repo.Repo) error {
 		if !r.IsDelegated() {
 			out, err = r.ChangeDirectory(ctx, req)
@@ -193,8 +193,8 @@ func (h *hosting) Govern(ctx context.Context, who object.Identity, repository st
 
 // asOwner runs fn with a repository that signs as its owner or, in a network, as the daemon, to change the
 // Directory.
-func (h *hosting) asOwner(ctx context.Context, r *repo.Repo, repository string, fn func(*repo.Repo) error) error {
-	opts, err := h.d.optionsOf(repository, "directory")
+func (h *serviceHost) asOwner(ctx context.Context, r *repo.Repo, repository string, fn func(*repo.Repo) error) error {
+	opts, err := h.d.optionsByName(repository, "directory")
 	if err != nil {
 		return err
 	}

@@ -102,7 +102,7 @@ func (endless) Start(host service.Host) error {
 	return nil
 }
 
-func (p *present) count() int {
+func (p *connTracker) count() int {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return len(p.all)

@@ -23,15 +23,15 @@ const (
 	certificateKeyFile = "postgres.key"
 )
 
-// sqlPort is where a daemon answers clients of Postgres.
-type sqlPort struct {
+// postgresListener is where a daemon answers clients of Postgres.
+type postgresListener struct {
 	address net.Addr
 	server  *postgres.Server
 	stop    func() // returns when all connections have ended
 }
 
 // startPostgres starts to answer clients of Postgres. own is the folder of the daemon's files.
-func (d *Daemon) startPostgres(at, own string) (*sqlPort, error) {
+func (d *Daemon) startPostgres(at, own string) (*postgresListener, error) {
 	settings := d.opts.Settings
 	config, err := postgresTLS(settings, own)
 	if err != nil {
@@ -43,13 +43,13 @@ func (d *Daemon) startPostgres(at, own string) (*sqlPort, error) {
 	}
 
 	server := postgres.NewServer(postgres.Options{
-		Connect: (&databases{d: d}).connect, TLS: config, Clear: settings.PostgresClear, Connections: settings.Conversations, Shared: true,
+		Connect: (&pgDatabases{d: d}).connect, TLS: config, Clear: settings.PostgresClear, Connections: settings.Conversations, Shared: true,
 		Report: d.reportStatement,
 	})
 	ctx, cancel := context.WithCancel(context.Background())
 	var serving sync.WaitGroup
 	serving.Go(func() { server.Serve(ctx, l) })
-	return &sqlPort{address: l.Addr(), server: server, stop: func() {
+	return &postgresListener{address: l.Addr(), server: server, stop: func() {
 		cancel()
 		serving.Wait()
 	}}, nil
@@ -111,10 +111,10 @@ func (d *Daemon) reportStatement(r postgres.Report) {
 		d.metrics.panics.Inc()
 	}
 
-	d.refusedStatement(r)
+	d.reportStatementRefusal(r)
 	d.metrics.statements.WithLabelValues(r.Verb, result).Observe(r.Elapsed.Seconds())
 	d.log.Log(context.Background(), level, "postgres", "client", r.Client, "identity", r.User, "database", fmt.Sprintf("%.200s", r.Database),
-		"verb", r.Verb, "elapsed", r.Elapsed, "outcome", result, "error", text(r.Err))
+		"verb", r.Verb, "elapsed", r.Elapsed, "outcome", result, "error", errorText(r.Err))
 }
 
 // PostgresURL returns where clients of Postgres connect, without user and database; empty if nowhere.

@@ -176,7 +176,7 @@ func TestPostgresWritersTakeTurns(t *testing.T) {
 func TestPostgresInANetwork(t *testing.T) {
 	t.Parallel()
 	l := newLeague(t, 2)
-	door, err := l.daemons["d0"].door(t.Context(), "stock", l.folder("d0"), rpc.Caller{Identity: "d0"}, rpc.Notes{})
+	door, err := l.daemons["d0"].openForSocket(t.Context(), "stock", l.folder("d0"), rpc.Caller{Identity: "d0"}, rpc.Notes{})
 	must.Do(t, err)
 	defer door.Close()
 	_, err = door.ChangeDirectory(t.Context(), letIn("bob", directory.Write))
@@ -225,7 +225,7 @@ func TestPostgresMeetsAnotherSubmitter(t *testing.T) {
 	c := w.connectSQL(d, "ada", "shop")
 	c.check(t, "CREATE TABLE notes (id INT PRIMARY KEY, n INT); INSERT INTO notes VALUES (1, 1)", "INSERT 0 1")
 
-	g := &guest{databases: &databases{d: d}, repository: "shop"}
+	g := &pgClient{pgDatabases: &pgDatabases{d: d}, repository: "shop"}
 	overtaken := func(between string, ids ...int64) { // each row is a transaction
 		t.Helper()
 		err := d.repositories.Use(t.Context(), "shop", func(r *repo.Repo) error {

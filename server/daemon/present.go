@@ -15,25 +15,26 @@ import (
 // refused at once.
 const recheckEvery = 100 * time.Millisecond
 
-// present tracks the open requests, streams and connections, so that each can be cut when its caller's access
+// connTracker tracks the open requests, streams and connections, so that each can be cut when its caller's access
 // ends. The zero value is ready, and safe for concurrent use.
-type present struct {
+type connTracker struct {
 	mu  sync.Mutex
-	all map[*stay]func() bool // whether each may go on
+	all map[*trackedConn]func() bool // whether each may go on
 }
 
-// stay is one of them.
-type stay struct {
+// trackedConn is an open request, stream or connection.
+type trackedConn struct {
 	mu  sync.Mutex
 	cut func() // nil when it is over
 }
 
-type stayKey struct{}
+type trackedConnKey struct{}
 
-// enter returns the context of something that cut ends. After leave has returned, cut is not called.
-func (p *present) enter(ctx context.Context, cut func()) (within context.Context, leave func()) {
-	s := &stay{cut: cut}
-	return context.WithValue(ctx, stayKey{}, s), func() {
+// track returns the context of a connection that the function cut ends. After leave has returned, cut is not
+// called.
+func (p *connTracker) track(ctx context.Context, cut func()) (within context.Context, leave func()) {
+	s := &trackedConn{cut: cut}
+	return context.WithValue(ctx, trackedConnKey{}, s), func() {
 		s.mu.Lock()
 		s.cut = nil
 		s.mu.Unlock()
@@ -44,10 +45,10 @@ func (p *present) enter(ctx context.Context, cut func()) (within context.Context
 	}
 }
 
-// watch registers what ctx belongs to: after each change of the people it is cut unless counts returns true.
-// It does nothing if ctx is not from enter, or is watched already.
-func (p *present) watch(ctx context.Context, counts func() bool) {
-	s, entered := ctx.Value(stayKey{}).(*stay)
+// watch sets the validity check of the connection of ctx: after each change of the people, the connection is
+// cut unless counts returns true. It does nothing if ctx is not from track, or has a check already.
+func (p *connTracker) watch(ctx context.Context, counts func() bool) {
+	s, entered := ctx.Value(trackedConnKey{}).(*trackedConn)
 	if !entered {
 		return
 	}
@@ -55,7 +56,7 @@ func (p *present) watch(ctx context.Context, counts func() bool) {
 	s.mu.Lock()
 	p.mu.Lock()
 	if p.all == nil {
-		p.all = map[*stay]func() bool{}
+		p.all = map[*trackedConn]func() bool{}
 	}
 	if s.cut != nil && p.all[s] == nil {
 		p.all[s] = counts
@@ -64,8 +65,8 @@ func (p *present) watch(ctx context.Context, counts func() bool) {
 	s.mu.Unlock()
 }
 
-// recheck cuts all that count no more.
-func (p *present) recheck() {
+// cutInvalid cuts the connections that fail their validity check.
+func (p *connTracker) cutInvalid() {
 	p.mu.Lock()
 	all := maps.Clone(p.all)
 	p.mu.Unlock()
@@ -77,7 +78,7 @@ func (p *present) recheck() {
 	}
 }
 
-func (s *stay) end() {
+func (s *trackedConn) end() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.cut != nil {
@@ -86,9 +87,9 @@ func (s *stay) end() {
 	}
 }
 
-// handler lets the requests of another one be cut. Those that post are left to end by themselves, which they
-// do within the gateway's time: one of them may be the very request by which somebody signs out.
-func (p *present) handler(next http.Handler) http.Handler {
+// handler wraps a handler so that its requests can be cut. POST requests are left to finish, which they do
+// within the gateway's time limit: one of them may be the very request that signs the user out.
+func (p *connTracker) handler(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.Method != http.MethodGet {
 			next.ServeHTTP(w, r)
@@ -97,7 +98,7 @@ func (p *present) handler(next http.Handler) http.Handler {
 
 		ctx, cancel := context.WithCancel(r.Context())
 		defer cancel()
-		ctx, leave := p.enter(ctx, func() {
+		ctx, leave := p.track(ctx, func() {
 			cancel()
 			_ = http.NewResponseController(w).SetWriteDeadline(time.Now()) // in case the client has stopped reading
 		})
@@ -106,24 +107,24 @@ func (p *present) handler(next http.Handler) http.Handler {
 	})
 }
 
-// enterStream lets the stream of a conversation be cut when the key of its peer ends.
-func (d *Daemon) enterStream(ctx context.Context, stream peer.Stream) (within context.Context, leave func()) {
-	within, leave = d.present.enter(ctx, func() { _ = stream.Reset() })
+// trackPeerAccess lets the stream of a conversation be cut when the key of its peer ends.
+func (d *Daemon) trackPeerAccess(ctx context.Context, stream peer.Stream) (within context.Context, leave func()) {
+	within, leave = d.present.track(ctx, func() { _ = stream.Reset() })
 	if k, err := keyOf(ctx, peerOf(ctx)); err == nil && !d.isRevoked(k) { // else it is told so, unless it is an owner's
 		d.present.watch(within, func() bool { return !d.isRevoked(k) })
 	}
 	return within, leave
 }
 
-// cutOffLeft cuts the connections of keys, tokens and sessions that are no longer valid, until ctx ends.
-func (d *Daemon) cutOffLeft(ctx context.Context) {
+// cutRevoked cuts the connections of keys, tokens and sessions that are no longer valid, until ctx ends.
+func (d *Daemon) cutRevoked(ctx context.Context) {
 	// Each change is checked twice, to catch a caller that was admitted just before it and registered just
 	// after.
 	var seen [2]uint64
 	service.Every(ctx, recheckEvery, func() {
 		if last, _ := d.people.Book().Last(); last != seen[0] {
-			d.present.recheck()
-			d.dropTokensOfLeft()
+			d.present.cutInvalid()
+			d.dropTokensOfLeavers()
 			seen = [2]uint64{seen[1], last}
 		}
 

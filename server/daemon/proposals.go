@@ -9,15 +9,15 @@ import (
 )
 
 // Review implements repo.Door. The act is signed, so that the rights of its signer count.
-func (d *delegated) Review(ctx context.Context, req proposal.Request) (proposal.Proposal, error) {
+func (d *delegatedRepo) Review(ctx context.Context, req proposal.Request) (proposal.Proposal, error) {
 	if req.Remote != "" {
-		return d.door.Review(ctx, req)
+		return d.socketRepo.Review(ctx, req)
 	}
-	return inTurn(ctx, d.member, d.Repo, func(r *repo.Repo) (proposal.Proposal, error) { return r.Review(ctx, req) })
+	return runInTurn(ctx, d.member, d.Repo, func(r *repo.Repo) (proposal.Proposal, error) { return r.Review(ctx, req) })
 }
 
 // review accepts an act of a proposal that a peer has submitted.
-func (s served) review(ctx context.Context, act repo.Submission) (out repo.Submitted, err error) {
+func (s servedRepo) review(ctx context.Context, act repo.Submission) (out repo.Submitted, err error) {
 	m := s.d.networks.await(ctx, s.name)
 	accept := func(r *repo.Repo) (repo.Submitted, error) { return proposal.Accept(ctx, r.Inside(), act) }
 
@@ -25,17 +25,17 @@ func (s served) review(ctx context.Context, act repo.Submission) (out repo.Submi
 		if m == nil {
 			return accept(r)
 		}
-		return inTurn(ctx, m, r, accept)
+		return runInTurn(ctx, m, r, accept)
 	})
-	err = byNode(err)
-	s.d.log.Info("proposal", "peer", string(peerOf(ctx)), "repository", s.name, "block", out.Block.Short(), "error", text(err))
+	err = explainNodeError(err)
+	s.d.log.Info("proposal", "peer", string(peerOf(ctx)), "repository", s.name, "block", out.Block.Short(), "error", errorText(err))
 	return out, err
 }
 
 // SetRule implements repo.Door. Like every change of the Directory it needs no turn of this node's.
-func (d *delegated) SetRule(ctx context.Context, req proposal.RuleRequest) ([]directory.Protection, error) {
+func (d *delegatedRepo) SetRule(ctx context.Context, req proposal.RuleRequest) ([]directory.Protection, error) {
 	if req.Remote != "" {
-		return d.door.SetRule(ctx, req)
+		return d.socketRepo.SetRule(ctx, req)
 	}
 
 	change, err := proposal.RuleChange(ctx, d.Inside(), req)

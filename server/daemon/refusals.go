@@ -18,18 +18,18 @@ import (
 
 // What a rule refuses leaves no trace in a ledger, so each door of the daemon reports it to the services.
 
-func isByRule(err error) bool {
+func isRuleViolation(err error) bool {
 	return errors.Is(err, edit.ErrBreaksRule) || errors.Is(err, edit.ErrContractRefuses) ||
 		errors.Is(err, execution.ErrResolver) || errors.Is(err, plumbing.ErrProtected)
 }
 
-// refusedPeer reports the error of a push or a submission, if it is a peer's and by a rule.
-func (s served) refusedPeer(ctx context.Context, branch ref.Name, failed error) {
-	if !isByRule(failed) || peerOf(ctx) == "" {
+// reportPeerRefusal reports the error of a push or a submission, if it is a peer's and by a rule.
+func (s servedRepo) reportPeerRefusal(ctx context.Context, branch ref.Name, failed error) {
+	if !isRuleViolation(failed) || peerOf(ctx) == "" {
 		return
 	}
 	_ = s.d.repositories.Use(ctx, s.name, func(r *repo.Repo) error {
-		who, err := nameOf(ctx, r, peerOf(ctx))
+		who, err := peerName(ctx, r, peerOf(ctx))
 		if err == nil {
 			service.Report(s.d.hosting, service.Trouble{Kind: service.Refused, Repository: s.name, Branch: branch, Who: who, Err: failed})
 		}
@@ -37,16 +37,16 @@ func (s served) refusedPeer(ctx context.Context, branch ref.Name, failed error) 
 	})
 }
 
-// refusedRequest does the same for a request to the gateway.
-func (d *Daemon) refusedRequest(r gateway.Report) {
-	if isByRule(r.Err) && r.Method != http.MethodGet && r.Repository != "" && r.Who.Name != "" {
+// reportRequestRefusal is like servedRepo.reportPeerRefusal for a request to the gateway.
+func (d *Daemon) reportRequestRefusal(r gateway.Report) {
+	if isRuleViolation(r.Err) && r.Method != http.MethodGet && r.Repository != "" && r.Who.Name != "" {
 		service.Report(d.hosting, service.Trouble{Kind: service.Refused, Repository: r.Repository, Who: r.Who.Name, Err: r.Err})
 	}
 }
 
-// refusedStatement does the same for a client of Postgres.
-func (d *Daemon) refusedStatement(r postgres.Report) {
-	if !isByRule(r.Err) {
+// reportStatementRefusal is like servedRepo.reportPeerRefusal for a client of Postgres.
+func (d *Daemon) reportStatementRefusal(r postgres.Report) {
+	if !isRuleViolation(r.Err) {
 		return
 	}
 	for _, name := range database.Readings(r.Database) {

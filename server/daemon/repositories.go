@@ -35,13 +35,13 @@ type Repositories struct {
 	adopting sync.Mutex // is held while a new one takes its name
 
 	mu     sync.Mutex
-	open   map[string]*opened
+	open   map[string]*openRepo
 	uses   uint64 // counts up
 	closed bool
 }
 
-// opened is a repository that is open, or being opened.
-type opened struct {
+// openRepo is a repository that is open, or being opened.
+type openRepo struct {
 	ready chan struct{} // closed when repo or err is there
 	repo  *repo.Repo
 	err   error
@@ -53,7 +53,7 @@ type opened struct {
 
 // NewRepositories returns the repositories below root. options returns the options for the one in a folder.
 func NewRepositories(root string, limit int, options func(folder string) (repo.Options, error)) *Repositories {
-	return &Repositories{root: root, options: options, limit: limit, open: map[string]*opened{}}
+	return &Repositories{root: root, options: options, limit: limit, open: map[string]*openRepo{}}
 }
 
 // Names returns the names of all repositories, sorted. What may not be read is left out.
@@ -117,7 +117,7 @@ func (r *Repositories) Check(name string) error {
 	}
 	_, info, err := r.find(name)
 	if o != nil && (err != nil || !os.SameFile(o.at, info)) {
-		r.forget(name, o)
+		r.evict(name, o)
 	}
 	return err
 }
@@ -125,11 +125,11 @@ func (r *Repositories) Check(name string) error {
 // Use runs fn with a repository, which stays open meanwhile. The error wraps
 // repo.ErrNoRepository if there is none of this name.
 func (r *Repositories) Use(ctx context.Context, name string, fn func(*repo.Repo) error) error {
-	o, err := r.take(ctx, name)
+	o, err := r.acquire(ctx, name)
 	if err != nil {
 		return err
 	}
-	defer r.giveBack(name, o)
+	defer r.release(name, o)
 	return fn(o.repo)
 }
 
@@ -139,7 +139,7 @@ func (r *Repositories) hold(ctx context.Context, name string, allow func(*repo.R
 	if err := r.Check(name); err != nil {
 		return nil, nil, err
 	}
-	o, err := r.take(ctx, name)
+	o, err := r.acquire(ctx, name)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -148,17 +148,17 @@ func (r *Repositories) hold(ctx context.Context, name string, allow func(*repo.R
 		err = maintenance.EnsureExecuted(ctx, o.repo.Inside())
 	}
 	if err != nil {
-		r.giveBack(name, o)
+		r.release(name, o)
 		return nil, nil, err
 	}
-	return o.repo, func() { r.giveBack(name, o) }, nil
+	return o.repo, func() { r.release(name, o) }, nil
 }
 
 // errClosed says that the daemon is stopping.
 var errClosed = errors.New("the daemon is stopping")
 
-// take opens a repository, or finds it open.
-func (r *Repositories) take(ctx context.Context, name string) (*opened, error) {
+// acquire opens a repository, or finds it open.
+func (r *Repositories) acquire(ctx context.Context, name string) (*openRepo, error) {
 	r.mu.Lock()
 	if r.closed {
 		r.mu.Unlock()
@@ -171,9 +171,9 @@ func (r *Repositories) take(ctx context.Context, name string) (*opened, error) {
 			r.mu.Unlock()
 			return nil, err
 		}
-		o = &opened{ready: make(chan struct{}), at: info}
+		o = &openRepo{ready: make(chan struct{}), at: info}
 		r.open[name] = o
-		go r.fill(o, name, folder)
+		go r.load(o, name, folder)
 	}
 	o.users++
 	r.uses++
@@ -182,19 +182,19 @@ func (r *Repositories) take(ctx context.Context, name string) (*opened, error) {
 	select {
 	case <-o.ready:
 	case <-ctx.Done():
-		r.giveBack(name, o)
+		r.release(name, o)
 		return nil, ctx.Err()
 	}
 	if o.err != nil {
 		err := o.err
-		r.forget(name, o)
-		r.giveBack(name, o)
+		r.evict(name, o)
+		r.release(name, o)
 		return nil, err
 	}
 	return o, nil
 }
 
-func (r *Repositories) fill(o *opened, name, at string) {
+func (r *Repositories) load(o *openRepo, name, at string) {
 	defer close(o.ready)
 	opts, err := r.options(at)
 	var files billy.Filesystem
@@ -217,16 +217,16 @@ func (r *Repositories) fill(o *opened, name, at string) {
 	}
 }
 
-// giveBack ends a use, and closes what is open beyond the limit and not used.
-func (r *Repositories) giveBack(name string, o *opened) {
+// release ends a use, and closes what is open beyond the limit and not used.
+func (r *Repositories) release(name string, o *openRepo) {
 	r.mu.Lock()
 	o.users--
-	var idle []*opened
+	var idle []*openRepo
 	if r.open[name] != o && o.users == 0 {
 		idle = append(idle, o) // it was dropped
 	}
 	for len(r.open) > r.limit {
-		name, oldest := r.oldest()
+		name, oldest := r.leastRecentlyUsed()
 		if oldest == nil {
 			break
 		}
@@ -239,8 +239,8 @@ func (r *Repositories) giveBack(name string, o *opened) {
 	}
 }
 
-// oldest returns the repository whose last use is the longest ago, of those that are not used.
-func (r *Repositories) oldest() (name string, found *opened) {
+// leastRecentlyUsed returns the repository whose last use is the longest ago, of those that are not used.
+func (r *Repositories) leastRecentlyUsed() (name string, found *openRepo) {
 	for n, o := range r.open {
 		if o.users == 0 && (found == nil || o.last < found.last) {
 			name, found = n, o
@@ -255,13 +255,12 @@ func (r *Repositories) Forget(name string) {
 	o := r.open[name]
 	r.mu.Unlock()
 	if o != nil {
-		r.forget(name, o)
+		r.evict(name, o)
 	}
 }
 
-// forget takes a repository from those that are open. It is closed when nobody uses it any
-// more.
-func (r *Repositories) forget(name string, o *opened) {
+// evict removes a repository from the open set. It is closed when its last user releases it.
+func (r *Repositories) evict(name string, o *openRepo) {
 	r.mu.Lock()
 	mine := r.open[name] == o
 	if mine {
@@ -274,7 +273,7 @@ func (r *Repositories) forget(name string, o *opened) {
 	}
 }
 
-func (o *opened) close() error {
+func (o *openRepo) close() error {
 	<-o.ready
 	if o.repo == nil {
 		return nil
@@ -297,7 +296,7 @@ func (r *Repositories) Close() error {
 	r.mu.Lock()
 	r.closed = true
 	all := r.open
-	r.open = map[string]*opened{}
+	r.open = map[string]*openRepo{}
 	r.mu.Unlock()
 	var err error
 	for _, o := range all {

@@ -14,8 +14,8 @@ import (
 	"aergo/repo/store/backend"
 )
 
-// seal makes blocks of what is submitted to a repository, as long as it is open.
-func (d *Daemon) seal(ctx context.Context, name string, r *repo.Repo) {
+// runSealer makes blocks of what is submitted to a repository, as long as it is open.
+func (d *Daemon) runSealer(ctx context.Context, name string, r *repo.Repo) {
 	defer func() {
 		if bug := recover(); bug != nil {
 			d.reportBug(bug, "repository", name)
@@ -26,7 +26,7 @@ func (d *Daemon) seal(ctx context.Context, name string, r *repo.Repo) {
 		return // its delegates make the blocks
 	}
 	if err := maintenance.EnsureExecuted(ctx, r.Inside()); err != nil { // a clone that others may ask for, and build on
-		d.log.Log(ctx, levelOf(ctx, err), "execute", "repository", name, "error", err.Error())
+		d.log.Log(ctx, logLevel(ctx, err), "execute", "repository", name, "error", err.Error())
 		return
 	}
 	err := r.KeepSealing(ctx, repo.SealPolicy{Report: func(s repo.SealedSubmissions, err error) { d.reportSeal(name, s, err) }})
@@ -45,7 +45,8 @@ func (d *Daemon) reportSeal(name string, s repo.SealedSubmissions, err error) {
 		"batches", s.Batches, "changed", s.Changed, "refused", s.Refused)
 }
 
-// sealNow makes a block of what a branch has accepted. If that fails, seal tries again, and says why.
+// sealNow makes a block of the submissions that a branch has accepted. If that fails, runSealer tries again
+// and logs the error.
 func (d *Daemon) sealNow(ctx context.Context, name string, branch ref.Name) {
 	_ = d.repositories.Use(ctx, name, func(r *repo.Repo) error {
 		s, err := r.SealSubmissions(ctx, branch)
@@ -56,9 +57,9 @@ func (d *Daemon) sealNow(ctx context.Context, name string, branch ref.Name) {
 	})
 }
 
-// sealWhole makes a block that applies all of a submission, or none.
-func (d *Daemon) sealWhole(ctx context.Context, name string, s repo.Submission) (repo.Submitted, error) {
-	out, err := using(ctx, served{d, name}, func(r *repo.Repo) (repo.Submitted, error) {
+// sealAtomically makes a block that applies all of a submission, or none.
+func (d *Daemon) sealAtomically(ctx context.Context, name string, s repo.Submission) (repo.Submitted, error) {
+	out, err := withRepo(ctx, servedRepo{d, name}, func(r *repo.Repo) (repo.Submitted, error) {
 		return mempool.SealWhole(ctx, r.Inside(), s)
 	})
 	if err == nil && out.Held() {
@@ -67,9 +68,9 @@ func (d *Daemon) sealWhole(ctx context.Context, name string, s repo.Submission) 
 	return out, err
 }
 
-// sealLeft opens the repositories in which an earlier daemon may have accepted submissions that
+// sealLeftovers opens the repositories in which an earlier daemon may have accepted submissions that
 // are in no block yet, and clones that have not been executed.
-func (d *Daemon) sealLeft(ctx context.Context, names []string) {
+func (d *Daemon) sealLeftovers(ctx context.Context, names []string) {
 	for _, name := range names {
 		at, err := d.repositories.folder(name)
 		if err != nil {

@@ -31,49 +31,49 @@ import (
 // peerKey is the key of a conversation's context under which its peer is.
 type peerKey struct{}
 
-// identified is a peer whose key is read out of its ID once, and not for each message.
-type identified struct {
+// peerIdentity is a peer whose key is read out of its ID once, and not for each message.
+type peerIdentity struct {
 	id  peer.ID
 	key func() (key.Public, error)
 }
 
 func withPeer(ctx context.Context, id peer.ID) context.Context {
-	return context.WithValue(ctx, peerKey{}, identified{id, sync.OnceValues(id.Key)})
+	return context.WithValue(ctx, peerKey{}, peerIdentity{id, sync.OnceValues(id.Key)})
 }
 
 // peerOf returns who is at the other end of a conversation.
 func peerOf(ctx context.Context) peer.ID {
-	t, _ := ctx.Value(peerKey{}).(identified)
+	t, _ := ctx.Value(peerKey{}).(peerIdentity)
 	return t.id
 }
 
 // keyOf returns the key of a peer, as a rule that of the conversation.
 func keyOf(ctx context.Context, id peer.ID) (key.Public, error) {
-	if t, ok := ctx.Value(peerKey{}).(identified); ok && t.id == id {
+	if t, ok := ctx.Value(peerKey{}).(peerIdentity); ok && t.id == id {
 		return t.key()
 	}
 	return id.Key()
 }
 
-// host is the repositories as a transfer.Server sees them.
-type host struct{ d *Daemon }
+// transferHost is the repositories as a transfer.Server sees them.
+type transferHost struct{ d *Daemon }
 
 // Repository implements transfer.Host.
-func (h host) Repository(_ context.Context, name string) (transfer.Repository, error) {
+func (h transferHost) Repository(_ context.Context, name string) (transfer.Repository, error) {
 	if _, err := h.d.repositories.folder(name); err != nil {
 		return nil, err
 	}
-	return served{h.d, name}, nil
+	return servedRepo{h.d, name}, nil
 }
 
 // Allow implements transfer.Host. A repository that does not exist is denied like one that may not be read.
-func (h host) Allow(ctx context.Context, from, name string, verb transfer.Verb, branch ref.Name) error {
+func (h transferHost) Allow(ctx context.Context, from, name string, verb transfer.Verb, branch ref.Name) error {
 	who, err := keyOf(ctx, peer.ID(from))
 	if err != nil {
 		return err
 	}
 	// Nodes of a network read each other's copies, and bring each other files, for which they name no branch.
-	if (verb == transfer.Read || branch == "") && h.d.networks.of(name).belongs(peer.ID(from)) {
+	if (verb == transfer.Read || branch == "") && h.d.networks.lookup(name).isMember(peer.ID(from)) {
 		return nil
 	}
 	err = h.d.allowByName(ctx, Request{who, name, verb, branch})
@@ -87,14 +87,14 @@ func (h host) Allow(ctx context.Context, from, name string, verb transfer.Verb, 
 	return err
 }
 
-// served is a repository that is opened for each thing that is done with it.
-type served struct {
+// servedRepo is a repository as peers see it. It is opened anew for each operation.
+type servedRepo struct {
 	d    *Daemon
 	name string
 }
 
-// using returns what fn returns for a served repository, which stays open meanwhile.
-func using[T any](ctx context.Context, s served, fn func(*repo.Repo) (T, error)) (out T, err error) {
+// withRepo returns what fn returns for a served repository, which stays open meanwhile.
+func withRepo[T any](ctx context.Context, s servedRepo, fn func(*repo.Repo) (T, error)) (out T, err error) {
 	err = s.d.repositories.Use(ctx, s.name, func(r *repo.Repo) error {
 		out, err = fn(r)
 		return err
@@ -102,12 +102,12 @@ func using[T any](ctx context.Context, s served, fn func(*repo.Repo) (T, error))
 	return out, err
 }
 
-// asPeer is like using, but the operation log names the peer of the conversation, and args as its command.
-func asPeer[T any](ctx context.Context, s served, args []string, fn func(*repo.Repo) (T, error)) (T, error) {
-	return using(ctx, s, func(r *repo.Repo) (out T, err error) {
-		opts, err := s.d.optionsOf(s.name, args...)
+// asPeer is like withRepo, but the operation log names the peer of the conversation, and args as its command.
+func asPeer[T any](ctx context.Context, s servedRepo, args []string, fn func(*repo.Repo) (T, error)) (T, error) {
+	return withRepo(ctx, s, func(r *repo.Repo) (out T, err error) {
+		opts, err := s.d.optionsByName(s.name, args...)
 		if err == nil {
-			opts.Who, err = nameOf(ctx, r, peerOf(ctx))
+			opts.Who, err = peerName(ctx, r, peerOf(ctx))
 		}
 		if err != nil {
 			return out, err
@@ -122,23 +122,23 @@ func asPeer[T any](ctx context.Context, s served, args []string, fn func(*repo.R
 }
 
 // Home implements transfer.Repository.
-func (s served) Home(ctx context.Context) (repo.Home, error) {
-	return using(ctx, s, func(r *repo.Repo) (repo.Home, error) { return r.Home(ctx) })
+func (s servedRepo) Home(ctx context.Context) (repo.Home, error) {
+	return withRepo(ctx, s, func(r *repo.Repo) (repo.Home, error) { return r.Home(ctx) })
 }
 
 // Refs implements transfer.Repository.
-func (s served) Refs(ctx context.Context) (repo.RemoteRefs, error) {
-	return using(ctx, s, func(r *repo.Repo) (repo.RemoteRefs, error) { return r.Offer(ctx) })
+func (s servedRepo) Refs(ctx context.Context) (repo.RemoteRefs, error) {
+	return withRepo(ctx, s, func(r *repo.Repo) (repo.RemoteRefs, error) { return r.Offer(ctx) })
 }
 
 // Objects implements transfer.Repository.
-func (s served) Objects() repo.Source { return source{s} }
+func (s servedRepo) Objects() repo.Source { return objectSource{s} }
 
 // Merge implements transfer.Repository.
-func (s served) Merge(ctx context.Context, from repo.Source, req repo.RemoteMerge) (out repo.RemoteMerged, err error) {
+func (s servedRepo) Merge(ctx context.Context, from repo.Source, req repo.RemoteMerge) (out repo.RemoteMerged, err error) {
 	s.d.merging.Add(1)
 	defer func() {
-		owe(ctx) // first, so that a daemon that stops sees one or the other
+		markAnswerPending(ctx) // first, so that a daemon that stops sees one or the other
 		s.d.merging.Add(-1)
 	}()
 	began := time.Now()
@@ -147,10 +147,10 @@ func (s served) Merge(ctx context.Context, from repo.Source, req repo.RemoteMerg
 		return s.receive(ctx, r, pusher, from, req)
 	})
 	elapsed := time.Since(began)
-	s.refusedPeer(ctx, req.Branch, err)
-	s.d.metrics.merges.WithLabelValues(outcome(err)).Observe(elapsed.Seconds())
+	s.reportPeerRefusal(ctx, req.Branch, err)
+	s.d.metrics.merges.WithLabelValues(outcomeLabel(err)).Observe(elapsed.Seconds())
 	s.d.log.Info("merge", "peer", string(pusher), "repository", s.name, "branch", string(req.Branch), "head", req.Head.Short(), "applied", out.Merged.Applied,
-		"excluded", len(out.Merged.Excluded), "elapsed", elapsed, "error", text(err))
+		"excluded", len(out.Merged.Excluded), "elapsed", elapsed, "error", errorText(err))
 	if errors.Is(err, key.ErrNoKey) { // no permission would help the pusher
 		err = fmt.Errorf("the daemon cannot sign for the owner: %w", key.ErrNoKey)
 	}
@@ -158,8 +158,8 @@ func (s served) Merge(ctx context.Context, from repo.Source, req repo.RemoteMerg
 }
 
 // receive merges what a peer pushes.
-func (s served) receive(ctx context.Context, r *repo.Repo, pusher peer.ID, from repo.Source, req repo.RemoteMerge) (out repo.RemoteMerged, err error) {
-	refused, err := s.mayTag(ctx, r, pusher, &req)
+func (s servedRepo) receive(ctx context.Context, r *repo.Repo, pusher peer.ID, from repo.Source, req repo.RemoteMerge) (out repo.RemoteMerged, err error) {
+	refused, err := s.dropForbiddenTags(ctx, r, pusher, &req)
 	if err != nil {
 		return repo.RemoteMerged{}, err
 	}
@@ -169,12 +169,12 @@ func (s served) receive(ctx context.Context, r *repo.Repo, pusher peer.ID, from 
 	} else {
 		out, err = r.Receive(ctx, from, req)
 	}
-	return out, byNode(err)
+	return out, explainNodeError(err)
 }
 
-// mayTag takes those tags out of a push that are new here and that the pusher may not write, as if they were
+// dropForbiddenTags takes those tags out of a push that are new here and that the pusher may not write, as if they were
 // branches. The tag of an erasure is judged by its signer.
-func (s served) mayTag(ctx context.Context, r *repo.Repo, pusher peer.ID, req *repo.RemoteMerge) (refused []repo.TagConflict, err error) {
+func (s servedRepo) dropForbiddenTags(ctx context.Context, r *repo.Repo, pusher peer.ID, req *repo.RemoteMerge) (refused []repo.TagConflict, err error) {
 	who, err := pusher.Key()
 	if err != nil {
 		return nil, err
@@ -202,8 +202,8 @@ func (s served) mayTag(ctx context.Context, r *repo.Repo, pusher peer.ID, req *r
 	return refused, nil
 }
 
-// byNode says in a client's words why a daemon that stops, or a node of a network, has not done something.
-func byNode(err error) error {
+// explainNodeError says in a client's words why a daemon that stops, or a node of a network, has not done something.
+func explainNodeError(err error) error {
 	switch {
 	case errors.Is(err, replica.ErrStopped), errors.Is(err, repo.ErrDelegated), // it is not there now
 		errors.Is(err, errClosed), errors.Is(err, context.Canceled): // a client that has left never reads this
@@ -214,9 +214,9 @@ func byNode(err error) error {
 	return err
 }
 
-// nameOf returns what the Directory calls the holder of a peer's key, or the key's first
+// peerName returns what the Directory calls the holder of a peer's key, or the key's first
 // digits.
-func nameOf(ctx context.Context, r *repo.Repo, id peer.ID) (string, error) {
+func peerName(ctx context.Context, r *repo.Repo, id peer.ID) (string, error) {
 	k, err := id.Key()
 	if err != nil {
 		return "", err
@@ -235,76 +235,76 @@ func nameOf(ctx context.Context, r *repo.Repo, id peer.ID) (string, error) {
 }
 
 // Submit implements repo.Submitter.
-func (s served) Submit(ctx context.Context, what repo.Submission) (out repo.Submitted, err error) {
-	if err := s.d.settle(ctx, s.name); err != nil {
-		return out, byNode(err)
+func (s servedRepo) Submit(ctx context.Context, what repo.Submission) (out repo.Submitted, err error) {
+	if err := s.d.syncDirectory(ctx, s.name); err != nil {
+		return out, explainNodeError(err)
 	}
 	if what.Branch == proposal.Branch {
 		return s.review(ctx, what)
 	}
 	began := time.Now()
 	s.d.networks.await(ctx, s.name) // else nobody is known to make blocks of what is accepted
-	out, err = using(ctx, s, func(r *repo.Repo) (repo.Submitted, error) { return r.Submit(ctx, what) })
-	err = byNode(err)
+	out, err = withRepo(ctx, s, func(r *repo.Repo) (repo.Submitted, error) { return r.Submit(ctx, what) })
+	err = explainNodeError(err)
 	if err != nil && !errors.Is(err, mempool.ErrBusy) { // the monitor logs that once
-		s.d.log.Log(ctx, levelOf(ctx, err), "submission refused", "peer", string(peerOf(ctx)), "repository", s.name, "branch", string(what.Branch), "error", err.Error())
+		s.d.log.Log(ctx, logLevel(ctx, err), "submission refused", "peer", string(peerOf(ctx)), "repository", s.name, "branch", string(what.Branch), "error", err.Error())
 	}
-	s.refusedPeer(ctx, what.Branch, err)
-	s.d.metrics.submissions.WithLabelValues(outcome(err)).Observe(time.Since(began).Seconds())
+	s.reportPeerRefusal(ctx, what.Branch, err)
+	s.d.metrics.submissions.WithLabelValues(outcomeLabel(err)).Observe(time.Since(began).Seconds())
 	return out, err
 }
 
 // TakeFiles implements repo.FileTaker.
-func (s served) TakeFiles(ctx context.Context, from repo.Source, branch ref.Name, files []object.FileRef) error {
+func (s servedRepo) TakeFiles(ctx context.Context, from repo.Source, branch ref.Name, files []object.FileRef) error {
 	err := s.d.repositories.Use(ctx, s.name, func(r *repo.Repo) error {
 		return repo.AsRemote(r).(repo.FileTaker).TakeFiles(ctx, from, branch, files)
 	})
-	s.d.log.Info("files", "peer", string(peerOf(ctx)), "repository", s.name, "branch", string(branch), "files", len(files), "error", text(err))
+	s.d.log.Info("files", "peer", string(peerOf(ctx)), "repository", s.name, "branch", string(branch), "files", len(files), "error", errorText(err))
 	return err
 }
 
 // Govern implements repo.Governor.
-func (s served) Govern(ctx context.Context, what repo.Submission) (out repo.DirectoryChanged, err error) {
+func (s servedRepo) Govern(ctx context.Context, what repo.Submission) (out repo.DirectoryChanged, err error) {
 	if m := s.d.networks.await(ctx, s.name); m != nil {
-		out, err = using(ctx, s, func(*repo.Repo) (repo.DirectoryChanged, error) { return m.node.GovernSigned(ctx, what) })
-	} else if err = s.d.settle(ctx, s.name); err == nil {
+		out, err = withRepo(ctx, s, func(*repo.Repo) (repo.DirectoryChanged, error) { return m.node.GovernSigned(ctx, what) })
+	} else if err = s.d.syncDirectory(ctx, s.name); err == nil {
 		out, err = asPeer(ctx, s, []string{"directory"}, func(r *repo.Repo) (repo.DirectoryChanged, error) {
 			return r.Govern(ctx, what)
 		})
 	}
-	err = byNode(err)
-	s.d.log.Info("directory", "peer", string(peerOf(ctx)), "repository", s.name, "block", out.Block.Short(), "error", text(err))
+	err = explainNodeError(err)
+	s.d.log.Info("directory", "peer", string(peerOf(ctx)), "repository", s.name, "block", out.Block.Short(), "error", errorText(err))
 	return out, err
 }
 
 // Submission implements repo.Submitter.
-func (s served) Submission(ctx context.Context, name ref.Name, batch object.Hash, until repo.Until) (repo.Submitted, error) {
-	out, err := using(ctx, s, func(r *repo.Repo) (repo.Submitted, error) { return r.Submission(ctx, name, batch, until) })
-	return out, byNode(err)
+func (s servedRepo) Submission(ctx context.Context, name ref.Name, batch object.Hash, until repo.Until) (repo.Submitted, error) {
+	out, err := withRepo(ctx, s, func(r *repo.Repo) (repo.Submitted, error) { return r.Submission(ctx, name, batch, until) })
+	return out, explainNodeError(err)
 }
 
 // Attest implements repo.Attester.
-func (s served) Attest(ctx context.Context, known repo.AttestRequest) (repo.Attestation, error) {
-	return using(ctx, s, func(r *repo.Repo) (repo.Attestation, error) { return r.Attest(ctx, known) })
+func (s servedRepo) Attest(ctx context.Context, known repo.AttestRequest) (repo.Attestation, error) {
+	return withRepo(ctx, s, func(r *repo.Repo) (repo.Attestation, error) { return r.Attest(ctx, known) })
 }
 
 var (
-	_ repo.Submitter = served{}
-	_ repo.Governor  = served{}
-	_ repo.Attester  = served{}
-	_ repo.FileTaker = served{}
+	_ repo.Submitter = servedRepo{}
+	_ repo.Governor  = servedRepo{}
+	_ repo.Attester  = servedRepo{}
+	_ repo.FileTaker = servedRepo{}
 )
 
-// source is the objects of a repository.
-type source struct{ served }
+// objectSource is the objects of a repository.
+type objectSource struct{ servedRepo }
 
 // Get implements repo.Source.
-func (s source) Get(ctx context.Context, h object.Hash) ([]byte, error) {
-	return using(ctx, s.served, func(r *repo.Repo) ([]byte, error) { return repo.AsRemote(r).Objects().Get(ctx, h) })
+func (s objectSource) Get(ctx context.Context, h object.Hash) ([]byte, error) {
+	return withRepo(ctx, s.servedRepo, func(r *repo.Repo) ([]byte, error) { return repo.AsRemote(r).Objects().Get(ctx, h) })
 }
 
 // Stored implements repo.StoredSource.
-func (s source) Stored(ctx context.Context, h object.Hash) (packed []byte, sizeBytes int) {
+func (s objectSource) Stored(ctx context.Context, h object.Hash) (packed []byte, sizeBytes int) {
 	err := s.d.repositories.Use(ctx, s.name, func(r *repo.Repo) error {
 		if from, ok := repo.AsRemote(r).Objects().(repo.StoredSource); ok {
 			packed, sizeBytes = from.Stored(ctx, h)
@@ -318,7 +318,7 @@ func (s source) Stored(ctx context.Context, h object.Hash) (packed []byte, sizeB
 }
 
 // Frames implements repo.FrameSource.
-func (s source) Frames(ctx context.Context, heads []object.Hash, fromBytes int64, fn func(frame []byte) error) error {
+func (s objectSource) Frames(ctx context.Context, heads []object.Hash, fromBytes int64, fn func(frame []byte) error) error {
 	return s.d.repositories.Use(ctx, s.name, func(r *repo.Repo) error {
 		packs, ok := repo.AsRemote(r).Objects().(repo.FrameSource)
 		if !ok {
@@ -329,12 +329,12 @@ func (s source) Frames(ctx context.Context, heads []object.Hash, fromBytes int64
 }
 
 // Seal implements repo.Source.
-func (s source) Seal(ctx context.Context, h object.Hash) ([]byte, error) {
-	return using(ctx, s.served, func(r *repo.Repo) ([]byte, error) { return repo.AsRemote(r).Objects().Seal(ctx, h) })
+func (s objectSource) Seal(ctx context.Context, h object.Hash) ([]byte, error) {
+	return withRepo(ctx, s.servedRepo, func(r *repo.Repo) ([]byte, error) { return repo.AsRemote(r).Objects().Seal(ctx, h) })
 }
 
-// spool returns the folder for what is pushed to a repository, or for new ones if the name is empty.
-func (h host) spool(name string) (billy.Filesystem, error) {
+// spoolDir returns the folder for what is pushed to a repository, or for new ones if the name is empty.
+func (h transferHost) spoolDir(name string) (billy.Filesystem, error) {
 	folder, err := h.d.repositories.folder(name)
 	if name == "" {
 		folder, err = h.d.hosting.Folder(unfinishedFolder)

@@ -15,8 +15,8 @@ import (
 	"aergo/server/sheets"
 )
 
-// services returns new ones of all services, in the order in which they start.
-func services() []service.Service {
+// newServices returns new ones of all services, in the order in which they start.
+func newServices() []service.Service {
 	return []service.Service{
 		signin.New(), // first: the others act for its people
 		&quota.Service{},

@@ -45,7 +45,7 @@ func Defaults() Settings {
 	return Settings{
 		Listen: []string{"127.0.0.1:7846"}, LogFormat: "text", LogLevel: "info",
 		OpenRepositories: 16, Conversations: 256, PushBytes: 16 << 30, StopWait: 15 * time.Second,
-		Services: services(),
+		Services: newServices(),
 	}
 }
 

@@ -16,9 +16,9 @@ import (
 	"aergo/server/daemon/service"
 )
 
-// sockets are the doors of the repositories for commands on this machine: one socket in the
-// folder of each.
-type sockets struct {
+// socketSet serves the API of each repository to commands on this machine, by one socket in the repository's
+// folder.
+type socketSet struct {
 	d      *Daemon
 	ctx    context.Context
 	cancel context.CancelFunc
@@ -28,7 +28,7 @@ type sockets struct {
 	open map[string]*socket // by the repository's name
 }
 
-// socket is the door of one repository.
+// socket serves the API of one repository.
 type socket struct {
 	listener net.Listener
 	end      context.CancelFunc
@@ -38,18 +38,18 @@ type socket struct {
 // found commands open them themselves, as they do without a daemon.
 const lookEvery = 5 * time.Second
 
-// startSockets opens the doors of all repositories, and goes on looking for new ones.
+// startSockets opens the sockets of all repositories, and keeps looking for new repositories.
 func (d *Daemon) startSockets() error {
-	s := &sockets{d: d, open: map[string]*socket{}}
+	s := &socketSet{d: d, open: map[string]*socket{}}
 	s.ctx, s.cancel = context.WithCancel(context.Background())
-	if err := s.look(); err != nil {
+	if err := s.refresh(); err != nil {
 		s.cancel()
 		return err
 	}
 	d.sockets = s
 	s.all.Go(func() {
 		service.Every(s.ctx, lookEvery, func() {
-			if err := s.look(); err != nil {
+			if err := s.refresh(); err != nil {
 				d.log.Warn("looking for repositories", "error", err.Error())
 			}
 			d.joinPacks(s.ctx)
@@ -61,26 +61,25 @@ func (d *Daemon) startSockets() error {
 // joinPacks keeps the repositories that are open from having ever more files.
 func (d *Daemon) joinPacks(ctx context.Context) {
 	for _, name := range d.repositories.Open() {
-		joined, err := using(ctx, served{d, name}, func(r *repo.Repo) (bool, error) {
+		joined, err := withRepo(ctx, servedRepo{d, name}, func(r *repo.Repo) (bool, error) {
 			return maintenance.JoinPacks(ctx, r.Inside(), maintenance.ManyPacks)
 		})
 		if err != nil && ctx.Err() == nil {
-			d.log.Log(ctx, levelOf(ctx, err), "joining packs", "repository", name, "error", err.Error())
+			d.log.Log(ctx, logLevel(ctx, err), "joining packs", "repository", name, "error", err.Error())
 		} else if joined {
 			d.log.Info("packs joined", "repository", name)
 		}
 	}
 }
 
-// look opens the doors of repositories that are new, and closes those of repositories that
-// are gone.
-func (s *sockets) look() error {
+// refresh opens the sockets of new repositories, and closes those of repositories that are gone.
+func (s *socketSet) refresh() error {
 	names, err := s.d.repositories.Names()
 	if err != nil {
 		return err
 	}
 	for _, name := range names {
-		s.begin(name)
+		s.listen(name)
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -93,8 +92,8 @@ func (s *sockets) look() error {
 	return nil
 }
 
-// begin opens the door of a repository, unless it is open.
-func (s *sockets) begin(name string) {
+// listen opens the socket of a repository, unless it is open.
+func (s *socketSet) listen(name string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if door := s.open[name]; door != nil {
@@ -121,13 +120,13 @@ func (s *sockets) begin(name string) {
 	s.open[name] = door
 	server := rpc.Server{
 		Open: func(ctx context.Context, caller rpc.Caller, tell rpc.Notes) (repo.Door, error) {
-			return s.d.door(ctx, name, folder, caller, tell)
+			return s.d.openForSocket(ctx, name, folder, caller, tell)
 		},
 		Program: s.d.opts.Program,
 		Grace:   s.d.opts.Settings.StopWait,
 		Called: func(_ rpc.Caller, verb string, took time.Duration, err error) {
-			s.d.metrics.calls.WithLabelValues(verb, outcome(err)).Observe(took.Seconds())
-			if err != nil && levelOf(s.ctx, err) == slog.LevelError {
+			s.d.metrics.calls.WithLabelValues(verb, outcomeLabel(err)).Observe(took.Seconds())
+			if err != nil && logLevel(s.ctx, err) == slog.LevelError {
 				s.d.log.Error("call", "repository", name, "verb", verb, "error", err.Error())
 			}
 		},
@@ -145,14 +144,14 @@ func (s *sockets) begin(name string) {
 	})
 }
 
-// stop closes the doors, and waits for those who are inside.
-func (s *sockets) stop() {
+// stop closes the sockets, and waits for the calls in progress.
+func (s *socketSet) stop() {
 	s.cancel()
 	s.all.Wait()
 }
 
-// door is a repository as a caller sees it. It stays open as long as that.
-type door struct {
+// socketRepo is a repository as one caller of its socket sees it. The repository stays open until Close.
+type socketRepo struct {
 	*repo.Repo
 	daemon *Daemon
 	name   string
@@ -160,41 +159,42 @@ type door struct {
 }
 
 // Network says where the repository's network stands: all of it if the daemon is a node.
-func (d *door) Network(ctx context.Context) (repo.NetworkInfo, error) {
+func (d *socketRepo) Network(ctx context.Context) (repo.NetworkInfo, error) {
 	return d.daemon.networks.info(ctx, d.name, d.Repo)
 }
 
 // Close implements io.Closer.
-func (d *door) Close() error {
+func (d *socketRepo) Close() error {
 	err := d.Repo.Close()
 	d.leave()
 	return err
 }
 
-// door returns a repository for a caller. If another one has taken its place, it is that.
-func (d *Daemon) door(ctx context.Context, name, folder string, caller rpc.Caller, tell rpc.Notes) (repo.Door, error) {
+// openForSocket opens a repository for a caller of its socket. If the repository has been replaced, it opens
+// the new one.
+func (d *Daemon) openForSocket(ctx context.Context, name, folder string, caller rpc.Caller, tell rpc.Notes) (repo.Door, error) {
 	for {
 		if err := d.repositories.Check(name); err != nil {
 			return nil, err
 		}
-		o, err := d.repositories.take(ctx, name)
+		o, err := d.repositories.acquire(ctx, name)
 		if err != nil {
 			return nil, err
 		}
 		as, err := o.repo.As(ctx, d.opts.Caller(caller, filepath.Clean(folder), tell))
 		if err == nil {
-			out := &door{
-				Repo: as, daemon: d, name: name, leave: sync.OnceFunc(func() { d.repositories.giveBack(name, o) }),
+			out := &socketRepo{
+				Repo: as, daemon: d, name: name, leave: sync.OnceFunc(func() { d.repositories.release(name, o) }),
 			}
 			if m := d.networks.await(ctx, name); m != nil {
-				return &delegated{door: out, member: m}, nil
+				return &delegatedRepo{socketRepo: out, member: m}, nil
 			}
 			return out, nil
 		}
-		d.repositories.giveBack(name, o)
+		d.repositories.release(name, o)
 		if !errors.Is(err, repo.ErrReplaced) {
 			return nil, err
 		}
-		d.repositories.forget(name, o)
+		d.repositories.evict(name, o)
 	}
 }

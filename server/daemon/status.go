@@ -14,7 +14,7 @@ import (
 )
 
 // startStatus starts to answer by HTTP how the daemon is: /healthz, /readyz and /metrics.
-func (d *Daemon) startStatus(at string) (*web, error) {
+func (d *Daemon) startStatus(at string) (*webServer, error) {
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /healthz", func(w http.ResponseWriter, _ *http.Request) { _, _ = fmt.Fprintln(w, "ok") })
 	mux.HandleFunc("GET /readyz", d.answerReady)
@@ -33,7 +33,7 @@ func (d *Daemon) answerReady(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 
-	samples := d.samples()
+	samples := d.networkSamples()
 	names := slices.Sorted(maps.Keys(samples))
 	if only := r.URL.Query().Get("repository"); only != "" {
 		if _, known := samples[only]; !known {

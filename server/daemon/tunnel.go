@@ -15,7 +15,7 @@ import (
 func (d *Daemon) newTunnel() *tunnel.Server {
 	converse := func(ctx context.Context, from key.Public, stream *tunnel.Stream) {
 		if id, err := peer.IDOf(from); err == nil {
-			d.converse(ctx, id, stream)
+			d.serveStream(ctx, id, stream)
 		}
 	}
 	return tunnel.NewServer(tunnel.ServerOptions{
@@ -28,7 +28,7 @@ func (d *Daemon) newTunnel() *tunnel.Server {
 
 // keyOfToken returns the key by which the bearer of a token is judged.
 func (d *Daemon) keyOfToken(ctx context.Context, token string) (key.Public, error) {
-	who, err := shown{d}.Authenticate(ctx, token)
+	who, err := gatewayRepos{d}.Authenticate(ctx, token)
 	if errors.Is(err, gateway.ErrBadToken) {
 		d.log.Warn("denied", "reason", "the token of a stream is not known")
 		return key.Public{}, tunnel.ErrToken

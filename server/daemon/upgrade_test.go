@@ -22,7 +22,7 @@ func TestDelegatesVoteForAnEdition(t *testing.T) {
 	l.together()
 	doors := map[string]repo.Door{}
 	for _, name := range l.names {
-		door, err := l.daemons[name].door(ctx, "stock", l.folder(name), rpc.Caller{Identity: name}, rpc.Notes{})
+		door, err := l.daemons[name].openForSocket(ctx, "stock", l.folder(name), rpc.Caller{Identity: name}, rpc.Notes{})
 		must.Do(t, err)
 		defer door.Close()
 		doors[name] = door

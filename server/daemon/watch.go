@@ -5,44 +5,44 @@ import (
 	"sync"
 )
 
-// changes counts how often the repositories have changed that somebody watches.
-type changes struct {
+// changeCounters counts the changes of each repository that a peer watches.
+type changeCounters struct {
 	mu sync.Mutex
-	of map[string]*count // by name
+	of map[string]*changeCounter // by name
 }
 
-type count struct {
+type changeCounter struct {
 	n    uint64        // from 1
 	next chan struct{} // closed when it rises
 }
 
-// now returns the count of a repository.
-func (c *changes) now(name string) count {
+// get returns the count of a repository.
+func (c *changeCounters) get(name string) changeCounter {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.of == nil {
-		c.of = map[string]*count{}
+		c.of = map[string]*changeCounter{}
 	}
 	if c.of[name] == nil {
-		c.of[name] = &count{1, make(chan struct{})}
+		c.of[name] = &changeCounter{1, make(chan struct{})}
 	}
 	return *c.of[name]
 }
 
-// add counts a change.
-func (c *changes) add(name string) {
+// increment counts a change.
+func (c *changeCounters) increment(name string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if was := c.of[name]; was != nil {
-		c.of[name] = &count{was.n + 1, make(chan struct{})}
+		c.of[name] = &changeCounter{was.n + 1, make(chan struct{})}
 		close(was.next)
 	}
 }
 
 // Watch implements exchange.Watcher.
-func (s served) Watch(ctx context.Context, known uint64) (uint64, error) {
+func (s servedRepo) Watch(ctx context.Context, known uint64) (uint64, error) {
 	h := s.d.hosting
-	if now := h.changes.now(s.name); now.n == known {
+	if now := h.changes.get(s.name); now.n == known {
 		select {
 		case <-now.next:
 		case <-h.ctx.Done():
@@ -51,5 +51,5 @@ func (s served) Watch(ctx context.Context, known uint64) (uint64, error) {
 			return 0, ctx.Err()
 		}
 	}
-	return h.changes.now(s.name).n, nil
+	return h.changes.get(s.name).n, nil
 }

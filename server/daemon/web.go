@@ -22,8 +22,8 @@ import (
 	"aergo/server/gateway/cors"
 )
 
-// web is an HTTP server of a daemon.
-type web struct {
+// webServer is an HTTP server of a daemon.
+type webServer struct {
 	listener net.Listener
 	server   *http.Server
 	done     chan error
@@ -42,25 +42,25 @@ func (d *Daemon) listen(setting, at string) (net.Listener, error) {
 }
 
 // startWeb starts a server at IP:PORT.
-func (d *Daemon) startWeb(setting, at string, server *http.Server) (*web, error) {
+func (d *Daemon) startWeb(setting, at string, server *http.Server) (*webServer, error) {
 	l, err := d.listen(setting, at)
 	if err != nil {
 		return nil, err
 	}
 	server.ErrorLog = slog.NewLogLogger(d.log.Handler(), slog.LevelDebug)
-	w := &web{listener: l, server: server, done: make(chan error, 1)}
+	w := &webServer{listener: l, server: server, done: make(chan error, 1)}
 	go func() { w.done <- server.Serve(l) }()
 	return w, nil
 }
 
-func (w *web) url() string {
+func (w *webServer) url() string {
 	if w == nil {
 		return ""
 	}
 	return "http://" + w.listener.Addr().String()
 }
 
-func (w *web) stop(ctx context.Context) error {
+func (w *webServer) stop(ctx context.Context) error {
 	if w == nil {
 		return nil
 	}
@@ -75,8 +75,8 @@ func (w *web) stop(ctx context.Context) error {
 }
 
 // startGateway starts the HTTP gateway.
-func (d *Daemon) startGateway(at string) (*web, error) {
-	opts := gateway.Options{Repositories: shown{d}, Access: shown{d}, Report: d.reportRequest, Submissions: true, Lines: shown{d}, Parts: d.hosting.parts}
+func (d *Daemon) startGateway(at string) (*webServer, error) {
+	opts := gateway.Options{Repositories: gatewayRepos{d}, Access: gatewayRepos{d}, Report: d.reportRequest, Submissions: true, Lines: gatewayRepos{d}, Parts: d.hosting.parts}
 	var err error
 	if opts.Proxies, err = d.opts.Settings.proxies(); err != nil {
 		return nil, err
@@ -112,55 +112,55 @@ func (s Settings) hosts() []string {
 
 func (d *Daemon) reportRequest(r gateway.Report) {
 	d.metrics.requests.WithLabelValues(r.Route, strconv.Itoa(r.Status)).Observe(r.Elapsed.Seconds())
-	d.refusedRequest(r)
+	d.reportRequestRefusal(r)
 
 	level := slog.LevelDebug
 	if r.Status >= http.StatusInternalServerError && mempool.RetryAfter(r.Err) == 0 { // the monitor logs a busy network once
 		level = slog.LevelError
 	}
 	d.log.Log(context.Background(), level, "request", "client", r.Client, "identity", r.Who.Name, "method", r.Method, "route", r.Route,
-		"repository", r.Repository, "status", r.Status, "size_bytes", r.SizeBytes, "elapsed", r.Elapsed, "error", text(r.Err))
+		"repository", r.Repository, "status", r.Status, "size_bytes", r.SizeBytes, "elapsed", r.Elapsed, "error", errorText(r.Err))
 }
 
-// shown is the repositories as the gateway sees them.
-type shown struct{ d *Daemon }
+// gatewayRepos is the repositories as the gateway sees them.
+type gatewayRepos struct{ d *Daemon }
 
 // Names implements gateway.Repositories.
-func (s shown) Names(context.Context) ([]string, error) { return s.d.repositories.Names() }
+func (s gatewayRepos) Names(context.Context) ([]string, error) { return s.d.repositories.Names() }
 
 // Open implements gateway.Repositories.
-func (s shown) Open(ctx context.Context, name string) (gateway.Repository, func(), error) {
+func (s gatewayRepos) Open(ctx context.Context, name string) (gateway.Repository, func(), error) {
 	r, release, err := s.d.repositories.hold(ctx, name, func(*repo.Repo) error { return nil }) // the gateway asks Allow
 	if err != nil {
 		return nil, nil, err
 	}
-	return showing{r, served{s.d, name}}, release, nil
+	return gatewayRepo{r, servedRepo{s.d, name}}, release, nil
 }
 
-// showing is a repository as the gateway looks through it. What is submitted there is counted with
-// what peers submit.
-type showing struct {
+// gatewayRepo is one repository as the gateway sees it. Its submissions are counted together with those of
+// peers.
+type gatewayRepo struct {
 	*repo.Repo
-	submitted served
+	submitted servedRepo
 }
 
 // Submit implements repo.Submitter.
-func (d showing) Submit(ctx context.Context, s repo.Submission) (repo.Submitted, error) {
+func (d gatewayRepo) Submit(ctx context.Context, s repo.Submission) (repo.Submitted, error) {
 	return d.submitted.Submit(ctx, s)
 }
 
 // Submission implements repo.Submitter.
-func (d showing) Submission(ctx context.Context, name ref.Name, batch object.Hash, until repo.Until) (repo.Submitted, error) {
+func (d gatewayRepo) Submission(ctx context.Context, name ref.Name, batch object.Hash, until repo.Until) (repo.Submitted, error) {
 	return d.submitted.Submission(ctx, name, batch, until)
 }
 
 // Authenticate implements gateway.Access.
-func (s shown) Authenticate(ctx context.Context, token string) (object.Identity, error) {
+func (s gatewayRepos) Authenticate(ctx context.Context, token string) (object.Identity, error) {
 	return s.d.authenticate(ctx, token)
 }
 
 // Allow implements gateway.Access.
-func (s shown) Allow(ctx context.Context, who object.Identity, name string, verb gateway.Verb, branch ref.Name) error {
+func (s gatewayRepos) Allow(ctx context.Context, who object.Identity, name string, verb gateway.Verb, branch ref.Name) error {
 	req := Request{Who: key.Public(who.Key), Repository: name, Verb: transfer.Read, Branch: branch}
 	if verb != gateway.Read {
 		req.Verb = transfer.Write

@@ -15,20 +15,20 @@ import (
 
 // SubmitLines implements gateway.LineSubmitter. The operations are signed with the key of the
 // identity that the token stands for, which the daemon has to have.
-func (s shown) SubmitLines(ctx context.Context, who object.Identity, repository string, branch ref.Name, in io.Reader) (repo.SubmittedLines, error) {
-	return author{s.d, who, repository, branch}.submit(ctx, in, false)
+func (s gatewayRepos) SubmitLines(ctx context.Context, who object.Identity, repository string, branch ref.Name, in io.Reader) (repo.SubmittedLines, error) {
+	return authorTarget{s.d, who, repository, branch}.submit(ctx, in, false)
 }
 
 // HasKey implements gateway.LineSubmitter.
-func (s shown) HasKey(ctx context.Context, who object.Identity, repository string) bool {
+func (s gatewayRepos) HasKey(ctx context.Context, who object.Identity, repository string) bool {
 	_, err := s.d.optionsAs(ctx, who, repository, "submit")
 	return err == nil
 }
 
-// optionsAs returns what the door of a repository needs to do a verb as an identity, whose key the daemon has
-// to hold. The Directory has followed the people by then.
+// optionsAs returns the options for running an operation on a repository as an identity, whose key the daemon
+// must hold. The Directory is up to date with the host's people when it returns.
 func (d *Daemon) optionsAs(ctx context.Context, who object.Identity, repository, verb string) (repo.Options, error) {
-	opts, err := d.optionsOf(repository, verb)
+	opts, err := d.optionsByName(repository, verb)
 	if err != nil {
 		return opts, err
 	}
@@ -38,11 +38,11 @@ func (d *Daemon) optionsAs(ctx context.Context, who object.Identity, repository,
 		return opts, problem.WithHint("sign it yourself: aergo submit, with the address of the daemon", err)
 	}
 	opts.Identity, opts.Who = who.Name, who.Name
-	return opts, d.settle(ctx, repository)
+	return opts, d.syncDirectory(ctx, repository)
 }
 
 // SubmitFile implements gateway.FileSubmitter.
-func (s shown) SubmitFile(ctx context.Context, who object.Identity, repository string, branch ref.Name, p filetable.Placement) (repo.Submitted, error) {
+func (s gatewayRepos) SubmitFile(ctx context.Context, who object.Identity, repository string, branch ref.Name, p filetable.Placement) (repo.Submitted, error) {
 	var out repo.SubmittedLines
 	err := s.d.hosting.UseAs(ctx, who, repository, "file put", func(r *repo.Repo) error {
 		transactions, err := p.Transactions(ctx, r.Inside(), string(branch))

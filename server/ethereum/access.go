@@ -22,22 +22,22 @@ type endpoint struct {
 	isDeveloper bool     // the branch is a development branch, where everybody may do anything
 }
 
-func (e endpoint) isStranger() bool { return e.who == object.Identity{} && !e.isDeveloper }
+func (e endpoint) isAnonymous() bool { return e.who == object.Identity{} && !e.isDeveloper }
 
-// refusal is an error about a request as a whole, with its HTTP status.
-type refusal struct {
+// httpError is an error about a request as a whole, with its HTTP status.
+type httpError struct {
 	error
 	status int
 }
 
-func (r refusal) Unwrap() error { return r.error }
+func (r httpError) Unwrap() error { return r.error }
 
-func refuse(status int, format string, args ...any) error {
-	return refusal{jsonrpc.Errorf(jsonrpc.CodeRefused, format, args...), status}
+func httpErrorf(status int, format string, args ...any) error {
+	return httpError{jsonrpc.Errorf(jsonrpc.CodeRefused, format, args...), status}
 }
 
 func statusOf(err error) int {
-	if r := new(refusal); errors.As(err, r) {
+	if r := new(httpError); errors.As(err, r) {
 		return r.status
 	}
 	return http.StatusInternalServerError
@@ -63,7 +63,7 @@ func (s *Server) admit(r *http.Request) (at endpoint, err error) {
 		return endpoint{at.who, s.opts.Development, name, true}, nil
 	}
 	if path == "" {
-		return at, refuse(http.StatusNotFound, "the address has to end with /REPOSITORY, or with /REPOSITORY/BRANCH")
+		return at, httpErrorf(http.StatusNotFound, "the address has to end with /REPOSITORY, or with /REPOSITORY/BRANCH")
 	}
 
 	// Both names may have slashes, but no repository lies in another one.
@@ -74,10 +74,10 @@ func (s *Server) admit(r *http.Request) (at endpoint, err error) {
 			return at, err
 		}
 	}
-	if at.isStranger() {
-		return at, refuse(http.StatusNotFound, "%.80q: no such repository, or it is private: %s", path, needsToken)
+	if at.isAnonymous() {
+		return at, httpErrorf(http.StatusNotFound, "%.80q: no such repository, or it is private: %s", path, needsToken)
 	}
-	return at, refuse(http.StatusNotFound, "%.80q: no such repository, or %s may not read it", path, at.who.Name)
+	return at, httpErrorf(http.StatusNotFound, "%.80q: no such repository, or %s may not read it", path, at.who.Name)
 }
 
 // checkSite refuses what a page has made a browser send, unless the operator has named its site. Wallets that
@@ -85,14 +85,14 @@ func (s *Server) admit(r *http.Request) (at endpoint, err error) {
 func (s *Server) checkSite(r *http.Request) error {
 	host := strings.ToLower((&url.URL{Host: r.Host}).Hostname())
 	if len(s.opts.Hosts) > 0 && !slices.Contains(s.opts.Hosts, host) {
-		return refuse(http.StatusMisdirectedRequest, "this daemon is not known by that name: see --gateway-names")
+		return httpErrorf(http.StatusMisdirectedRequest, "this daemon is not known by that name: see --gateway-names")
 	}
 
 	origin := r.Header.Get("Origin")
 	scheme, _, _ := strings.Cut(origin, "://")
 	isWallet := scheme == "chrome-extension" || scheme == "moz-extension" || scheme == "safari-web-extension"
 	if origin != "" && !isWallet && !s.opts.Origins.Has(r) {
-		return refuse(http.StatusForbidden, "pages of %.80q may not ask: the operator names those that may with --origins", origin)
+		return httpErrorf(http.StatusForbidden, "pages of %.80q may not ask: the operator names those that may with --origins", origin)
 	}
 	return nil
 }
@@ -112,34 +112,34 @@ func (s *Server) identify(r *http.Request) (object.Identity, error) {
 
 	who, err := s.opts.Access.Authenticate(r.Context(), token)
 	if errors.Is(err, gateway.ErrBadToken) {
-		err = refuse(http.StatusUnauthorized, "unknown token: the operator makes one with aergo daemon token NAME")
+		err = httpErrorf(http.StatusUnauthorized, "unknown token: the operator makes one with aergo daemon token NAME")
 	}
 	return who, err
 }
 
-// mayWrite refuses a client that may not send transactions to the branch.
-func (v *visit) mayWrite() error {
+// checkWrite refuses a client that may not send transactions to the branch.
+func (v *visit) checkWrite() error {
 	switch {
 	case v.isDeveloper:
 		return nil
-	case v.isStranger():
-		return refused("sending needs a token: %s", needsToken)
+	case v.isAnonymous():
+		return errRefused("sending needs a token: %s", needsToken)
 	}
 
 	err := v.opts.Access.Allow(v.ctx, v.who, v.repository, gateway.Propose, v.branch)
 	if errors.Is(err, gateway.ErrDenied) {
 		hint := fmt.Sprintf("an administrator can change that: aergo directory grant %s write", v.who.Name)
-		return refused("%s may not write on branch %s: %s", v.who.Name, v.branch, hint)
+		return errRefused("%s may not write on branch %s: %s", v.who.Name, v.branch, hint)
 	}
 	return err
 }
 
-// refused returns the error about one request that is understood, and not done.
-func refused(format string, args ...any) error {
+// errRefused returns the error about one request that is understood, and not done.
+func errRefused(format string, args ...any) error {
 	return jsonrpc.Errorf(jsonrpc.CodeRefused, format, args...)
 }
 
-// invalid returns the error about parameters that make no sense.
-func invalid(format string, args ...any) error {
+// errInvalidParams returns the error about parameters that make no sense.
+func errInvalidParams(format string, args ...any) error {
 	return jsonrpc.Errorf(jsonrpc.CodeParams, format, args...)
 }

@@ -26,7 +26,7 @@ func (v *visit) accounts(jsonrpc.Params) (any, error) {
 func (v *visit) signer(address wire.Address) (wallet.Account, error) {
 	at := slices.IndexFunc(v.dev.accounts, func(a wallet.Account) bool { return a.Address == address })
 	if at < 0 {
-		return wallet.Account{}, refused("unknown account %s: eth_accounts lists those whose keys are here", address)
+		return wallet.Account{}, errRefused("unknown account %s: eth_accounts lists those whose keys are here", address)
 	}
 	return v.dev.accounts[at], nil
 }
@@ -70,7 +70,7 @@ func (v *visit) signTypedData(p jsonrpc.Params) (any, error) {
 
 	digest, err := data.Digest()
 	if err != nil {
-		return nil, invalid("%.300s", err)
+		return nil, errInvalidParams("%.300s", err)
 	}
 	return v.sign(address, digest)
 }
@@ -98,16 +98,16 @@ func (v *visit) impersonateAll(p jsonrpc.Params) (any, error) {
 	return nil, err
 }
 
-func (d *development) impersonates(address wire.Address) bool {
+func (d *devState) impersonates(address wire.Address) bool {
 	one, _ := d.impersonated.Load(address)
 	all, _ := d.impersonated.Load(everyone{})
 	return one == true || all == true
 }
 
-// sendTransaction signs a draft and sends it. For an account whose key is not here, the block shows a call of
-// send_as.
+// sendTransaction signs and sends a transaction. For an account whose key is not here, the block shows a call
+// of send_as.
 func (v *visit) sendTransaction(p jsonrpc.Params) (any, error) {
-	var d draft
+	var d txArgs
 	if err := cmp.Or(p.Read(1, &d), d.check()); err != nil {
 		return nil, err
 	}
@@ -136,18 +136,18 @@ func (v *visit) sendTransaction(p jsonrpc.Params) (any, error) {
 		return nil, err
 	}
 
-	return onChain(v, func(c *receipts.Chain, _ branch.Block) (any, error) {
+	return withChain(v, func(c *receipts.Chain, _ branch.Block) (any, error) {
 		all, err := c.Receipts(sent.Block)
 		at := slices.IndexFunc(all, func(r *receipts.Receipt) bool { return r.From == d.From })
 		if at < 0 {
-			return nil, cmp.Or(err, refused("the transaction's block has been taken back"))
+			return nil, cmp.Or(err, errRefused("the transaction's block has been taken back"))
 		}
 		return all[at].Hash, nil
 	})
 }
 
 // complete returns the transaction of a draft for the next block, with what the draft leaves open.
-func (v *visit) complete(d *draft) (*wire.Transaction, error) {
+func (v *visit) complete(d *txArgs) (*wire.Transaction, error) {
 	s, err := v.stateAt(blockName{})
 	if err != nil {
 		return nil, err
@@ -158,7 +158,7 @@ func (v *visit) complete(d *draft) (*wire.Transaction, error) {
 	}
 	if d.Nonce != nil && *d.Nonce != a.nonce {
 		side := map[bool]string{true: "low", false: "high"}[*d.Nonce < a.nonce]
-		return nil, refused("nonce too %s: the next one of %s is %d", side, d.From, a.nonce)
+		return nil, errRefused("nonce too %s: the next one of %s is %d", side, d.From, a.nonce)
 	}
 
 	typ := wire.DynamicFee
@@ -170,7 +170,7 @@ func (v *visit) complete(d *draft) (*wire.Transaction, error) {
 	tx := &wire.Transaction{
 		Type: *cmp.Or(d.Type, &typ), ChainID: *cmp.Or(d.ChainID, &s.chainID), Nonce: a.nonce, Gas: d.Gas, To: d.To, Value: d.Value,
 		Data: d.Data, Access: d.AccessList, Tip: d.MaxPriorityFeePerGas,
-		Price: *cmp.Or(d.GasPrice, d.MaxFeePerGas, new(sum(s.baseFee, d.MaxPriorityFeePerGas))),
+		Price: *cmp.Or(d.GasPrice, d.MaxFeePerGas, new(saturatingAdd(s.baseFee, d.MaxPriorityFeePerGas))),
 	}
 	if tx.Gas == 0 {
 		tx.Gas, err = v.estimate(s, d)

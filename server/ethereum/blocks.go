@@ -10,13 +10,13 @@ import (
 	"aergo/server/ethereum/wire"
 )
 
-// shape is a JSON object.
-type shape = map[string]any
+// jsonObject is a JSON object.
+type jsonObject = map[string]any
 
 // inBlock answers about a block and its receipts, and with null if the branch has no such block.
 func (v *visit) inBlock(n blockName, fn func(b branch.Block, all []*receipts.Receipt) (any, error)) (any, error) {
-	return onChain(v, func(c *receipts.Chain, head branch.Block) (any, error) {
-		b, err := v.find(c, head, n)
+	return withChain(v, func(c *receipts.Chain, head branch.Block) (any, error) {
+		b, err := v.findBlock(c, head, n)
 		if b == nil || err != nil {
 			return nil, err
 		}
@@ -51,9 +51,9 @@ func (v *visit) getBlock(p jsonrpc.Params) (any, error) {
 	})
 }
 
-// aboutBlock returns a method whose one parameter is a block, and that answers with something of its
+// blockMethod returns a method whose one parameter is a block, and that answers with something of its
 // receipts.
-func aboutBlock(fn func(all []*receipts.Receipt) any) method {
+func blockMethod(fn func(all []*receipts.Receipt) any) method {
 	return func(v *visit, p jsonrpc.Params) (any, error) {
 		var n blockName
 		if err := p.Read(1, &n); err != nil {
@@ -80,8 +80,8 @@ func (v *visit) getTransactionByIndex(p jsonrpc.Params) (any, error) {
 		return nil, err
 	}
 
-	return onChain(v, func(c *receipts.Chain, head branch.Block) (any, error) {
-		b, err := v.find(c, head, n)
+	return withChain(v, func(c *receipts.Chain, head branch.Block) (any, error) {
+		b, err := v.findBlock(c, head, n)
 		if b == nil || err != nil {
 			return nil, err
 		}
@@ -93,15 +93,15 @@ func (v *visit) getTransactionByIndex(p jsonrpc.Params) (any, error) {
 	})
 }
 
-// aboutTransaction returns a method whose one parameter is the hash of a transaction. It answers with null if
+// transactionMethod returns a method whose one parameter is the hash of a transaction. It answers with null if
 // the branch does not have it.
-func aboutTransaction(fn func(r *receipts.Receipt) any) method {
+func transactionMethod(fn func(r *receipts.Receipt) any) method {
 	return func(v *visit, p jsonrpc.Params) (any, error) {
 		var hash wire.Hash
 		if err := p.Read(1, &hash); err != nil {
 			return nil, err
 		}
-		r, err := onChain(v, func(c *receipts.Chain, _ branch.Block) (*receipts.Receipt, error) { return c.Find(hash) })
+		r, err := withChain(v, func(c *receipts.Chain, _ branch.Block) (*receipts.Receipt, error) { return c.Find(hash) })
 		if r == nil || err != nil {
 			return nil, err
 		}
@@ -110,7 +110,7 @@ func aboutTransaction(fn func(r *receipts.Receipt) any) method {
 }
 
 // headerOf returns the header of a block. Its hashes are aergo's, so no proof of Ethereum leads to them.
-func (v *visit) headerOf(b branch.Block, all []*receipts.Receipt) (shape, error) {
+func (v *visit) headerOf(b branch.Block, all []*receipts.Receipt) (jsonObject, error) {
 	s, err := v.stateOf(b)
 	if err != nil {
 		return nil, err
@@ -121,7 +121,7 @@ func (v *visit) headerOf(b branch.Block, all []*receipts.Receipt) (shape, error)
 	for _, r := range all {
 		gas, sizeBytes = r.GasSoFar, sizeBytes+len(r.Transaction.Encode())
 	}
-	return shape{
+	return jsonObject{
 		"number": wire.Uint(b.Height), "hash": wire.Hash(b.ID), "parentHash": wire.Hash(b.Parent), "timestamp": s.seconds(),
 		"stateRoot": wire.Hash(b.State), "transactionsRoot": wire.Hash(b.Entries), "receiptsRoot": wire.Hash(b.Receipts),
 		"gasLimit": s.gasLimit, "gasUsed": gas, "baseFeePerGas": s.baseFee, "miner": s.coinbase, "mixHash": wire.Hash(b.Parent),
@@ -136,7 +136,7 @@ func (v *visit) headerOf(b branch.Block, all []*receipts.Receipt) (shape, error)
 
 func transactionOf(r *receipts.Receipt) any {
 	tx := &r.Transaction
-	out := shape{
+	out := jsonObject{
 		"blockHash": r.Block, "blockNumber": r.Height, "blockTimestamp": r.Seconds, "transactionIndex": r.Index, "hash": r.Hash,
 		"type": tx.Type, "from": r.From, "to": tx.To, "nonce": tx.Nonce, "gas": tx.Gas, "gasPrice": tx.Price, "value": tx.Value,
 		"input": tx.Data, "v": tx.V, "r": tx.R, "s": tx.S,
@@ -169,7 +169,7 @@ func receiptOf(r *receipts.Receipt) any {
 	if r.Failed {
 		status = 0
 	}
-	return shape{
+	return jsonObject{
 		"blockHash": r.Block, "blockNumber": r.Height, "transactionIndex": r.Index, "transactionHash": r.Hash,
 		"type": r.Transaction.Type, "from": r.From, "to": r.Transaction.To, "contractAddress": r.Created, "status": status,
 		"gasUsed": r.GasUsed, "cumulativeGasUsed": r.GasSoFar, "effectiveGasPrice": r.Price,

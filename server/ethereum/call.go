@@ -14,8 +14,8 @@ import (
 	"aergo/server/ethereum/wire"
 )
 
-// draft is a transaction as clients describe it, to have it tried or signed.
-type draft struct {
+// txArgs is a transaction as clients describe it, to have it tried or signed.
+type txArgs struct {
 	From                     wire.Address
 	To                       *wire.Address
 	Gas                      wire.Uint // 0 if it is not stated
@@ -29,35 +29,35 @@ type draft struct {
 }
 
 // check refuses what cannot be tried as it is, and leaves the data in Data.
-func (d *draft) check() error {
+func (d *txArgs) check() error {
 	switch {
 	case d.Data != nil && d.Input != nil && !bytes.Equal(d.Data, d.Input):
-		return invalid("both data and input are set, and they differ")
+		return errInvalidParams("both data and input are set, and they differ")
 	case len(d.Blobs) > 0:
-		return refused("transaction type not supported: there are no blobs")
+		return errRefused("transaction type not supported: there are no blobs")
 	case len(d.AuthorizationList) > 0:
-		return refused("a transaction with authorizations cannot be tried: state its gas, sign it and send it")
+		return errRefused("a transaction with authorizations cannot be tried: state its gas, sign it and send it")
 	case d.Input != nil:
 		d.Data = d.Input
 	}
 	return nil
 }
 
-// readDraft reads the parameters of eth_call and eth_estimateGas.
-func (v *visit) readDraft(p jsonrpc.Params) (d draft, n blockName, err error) {
+// readTxArgs reads the parameters of eth_call and eth_estimateGas.
+func (v *visit) readTxArgs(p jsonrpc.Params) (d txArgs, n blockName, err error) {
 	var state, block map[string]json.RawMessage
 	if err := cmp.Or(p.Read(1, &d, &n, &state, &block), d.check()); err != nil {
 		return d, n, err
 	}
 	if len(state)+len(block) > 0 {
-		err = invalid("overrides are not offered: make the changes on a development branch, and ask there")
+		err = errInvalidParams("overrides are not offered: make the changes on a development branch, and ask there")
 	}
 	return d, n, err
 }
 
 // call runs a draft as if it were the last transaction of a block, or the first of the pending one.
 func (v *visit) call(p jsonrpc.Params) (any, error) {
-	d, n, err := v.readDraft(p)
+	d, n, err := v.readTxArgs(p)
 	if err != nil {
 		return nil, err
 	}
@@ -66,7 +66,7 @@ func (v *visit) call(p jsonrpc.Params) (any, error) {
 		return nil, err
 	}
 
-	if s.snapshot.Next = v.next(s); !n.isPending && !s.block.Parent.IsZero() {
+	if s.snapshot.Next = v.nextBlock(s); !n.isPending && !s.block.Parent.IsZero() {
 		parent, err := v.ledger.Block(v.ctx, s.block.Parent)
 		if err != nil {
 			return nil, err
@@ -75,11 +75,11 @@ func (v *visit) call(p jsonrpc.Params) (any, error) {
 	}
 
 	out, err := s.simulate(&d, d.Gas)
-	return out.output, cmp.Or(err, out.failed())
+	return out.output, cmp.Or(err, out.asError())
 }
 
-// next returns the block that would follow that of a state.
-func (v *visit) next(s *state) branch.Next {
+// nextBlock returns the block that would follow that of a state.
+func (v *visit) nextBlock(s *state) branch.Next {
 	now := v.repo.Inside().Now()
 	if planned := v.plannedTime(); planned > s.seconds() {
 		now = uint64(int64(planned)-s.timeOffset) * 1000
@@ -88,7 +88,7 @@ func (v *visit) next(s *state) branch.Next {
 }
 
 func (v *visit) estimateGas(p jsonrpc.Params) (any, error) {
-	d, n, err := v.readDraft(p)
+	d, n, err := v.readTxArgs(p)
 	if err != nil {
 		return nil, err
 	}
@@ -104,11 +104,11 @@ const accessAddressGas, accessKeyGas, stipendGas = 2400, 1900, 2300
 
 // estimate returns gas with which a draft succeeds in the block after a state: at most 1/64 more than the
 // least.
-func (v *visit) estimate(s *state, d *draft) (wire.Uint, error) {
-	s.snapshot.Next = v.next(s)
+func (v *visit) estimate(s *state, d *txArgs) (wire.Uint, error) {
+	s.snapshot.Next = v.nextBlock(s)
 	enough := min(cmp.Or(d.Gas, s.gasLimit), s.gasLimit)
 	most, err := s.simulate(d, enough)
-	if err := cmp.Or(err, most.failed()); err != nil {
+	if err := cmp.Or(err, most.asError()); err != nil {
 		return 0, err
 	}
 
@@ -140,12 +140,12 @@ func (v *visit) estimate(s *state, d *draft) (wire.Uint, error) {
 }
 
 // simulate runs a draft on the state with some gas, 0 for all that a transaction may have.
-func (s *state) simulate(d *draft, gas wire.Uint) (run, error) {
+func (s *state) simulate(d *txArgs, gas wire.Uint) (runResult, error) {
 	gas = min(cmp.Or(gas, s.gasLimit), s.gasLimit)
 	call := withGas(callOf("simulate", d.From, d.To, d.Data, d.Value, gas), gas)
 	called, err := edit.TryCall(s.v.ctx, s.v.repo.Inside(), s.snapshot, call, new([object.PublicSize]byte))
 	if err != nil {
-		return run{}, inEthereumsWords(err)
+		return runResult{}, toEthereumError(err)
 	}
 	return runOf(elementsOf(called.Result))
 }
@@ -153,13 +153,13 @@ func (s *state) simulate(d *draft, gas wire.Uint) (run, error) {
 // codeReverted is the code of an error whose data are what a contract has reverted with.
 const codeReverted = 3
 
-// failed returns the error about a run that has failed, and nil about another one.
-func (r run) failed() error {
+// asError returns the error about a run that has failed, and nil about another one.
+func (r runResult) asError() error {
 	switch {
 	case r.failure == "":
 		return nil
 	case r.failure != ipc.Reverted:
-		return refused("%s", r.failure)
+		return errRefused("%s", r.failure)
 	case len(r.output) > 0:
 		r.failure += ": " + abi.Reason(r.output)
 	}

@@ -31,8 +31,8 @@ const (
 	maxMined     = 1000 // blocks by one request
 )
 
-// development is what the development branches have besides their blocks.
-type development struct {
+// devState is what the development branches have besides their blocks.
+type devState struct {
 	methods  map[string]method
 	accounts []wallet.Account
 
@@ -61,14 +61,14 @@ func developmentMethods() map[string]method {
 		"snapshot": (*visit).snapshot,
 		"revert":   (*visit).revert,
 
-		"getAutomine":           always(true),
+		"getAutomine":           constantMethod(true),
 		"mine":                  (*visit).mineBlocks,
 		"increaseTime":          (*visit).increaseTime,
 		"setNextBlockTimestamp": (*visit).setNextTime,
 
-		"setBalance":   setter[wire.Big]("set_balance"),
-		"setNonce":     setter[wire.Uint]("set_nonce"),
-		"setCode":      setter[wire.Bytes]("set_code"),
+		"setBalance":   setterMethod[wire.Big]("set_balance"),
+		"setNonce":     setterMethod[wire.Uint]("set_nonce"),
+		"setCode":      setterMethod[wire.Bytes]("set_code"),
 		"setStorageAt": (*visit).setStorage,
 	}
 }
@@ -82,10 +82,10 @@ func (s *Server) developmentBranch(path string) (name ref.Name, is bool) {
 	return ref.Name(rest), is && strings.HasPrefix(rest+"/", DevelopmentBranch+"/")
 }
 
-// develop makes the development branch of the one that is checked out, and funds the accounts there, as far
+// createDevBranch makes the development branch of the one that is checked out, and funds the accounts there, as far
 // as that has not happened yet.
-func (s *Server) develop(ctx context.Context) error {
-	s.dev = &development{methods: developmentMethods(), accounts: wallet.Accounts(accountCount)}
+func (s *Server) createDevBranch(ctx context.Context) error {
+	s.dev = &devState{methods: developmentMethods(), accounts: wallet.Accounts(accountCount)}
 	at := endpoint{repository: s.opts.Development, branch: DevelopmentBranch, isDeveloper: true}
 
 	err := s.visit(ctx, at, func(v *visit) error {
@@ -131,7 +131,7 @@ func (v *visit) commit(message string, calls ...*table.Call) (repo.Submitted, er
 	if err != nil {
 		return accepted, err
 	}
-	return v.settle(accepted)
+	return v.awaitFinal(accepted)
 }
 
 // mine makes the block of one transaction, at the time that is planned for it.
@@ -148,7 +148,7 @@ func (v *visit) mine(from wire.Address, write func() (*table.Call, error)) (repo
 		calls = []*table.Call{callOf("warp", at), call}
 	}
 
-	out, err := v.commit(sentBy(from), calls...)
+	out, err := v.commit(commitMessage(from), calls...)
 	if err == nil {
 		v.dev.planned.Delete(v.branch)
 	}
@@ -170,20 +170,20 @@ func (v *visit) times() (last, next wire.Uint, err error) {
 	if err != nil {
 		return 0, 0, err
 	}
-	return s.seconds(), s.secondsAt(v.next(s).TimeMillis()), nil
+	return s.seconds(), s.secondsAt(v.nextBlock(s).TimeMillis()), nil
 }
 
 // maxSeconds is the end of the year 9999.
 const maxSeconds = 253_402_300_799
 
-// plan has the next block come at a time, which is later than that of the last one.
-func (v *visit) plan(at wire.Uint) error {
+// planNextTime has the next block come at a time, which is later than that of the last one.
+func (v *visit) planNextTime(at wire.Uint) error {
 	last, _, err := v.times()
 	switch {
 	case err != nil:
 		return err
 	case at <= last || at > maxSeconds:
-		return invalid("timestamp %d is not after that of the previous block, %d, and before the year 10000", at, last)
+		return errInvalidParams("timestamp %d is not after that of the previous block, %d, and before the year 10000", at, last)
 	}
 	v.dev.planned.Store(v.branch, at)
 	return nil
@@ -194,7 +194,7 @@ func (v *visit) setNextTime(p jsonrpc.Params) (any, error) {
 	if err := p.Read(1, &at); err != nil {
 		return nil, err
 	}
-	return nil, v.plan(at)
+	return nil, v.planNextTime(at)
 }
 
 func (v *visit) increaseTime(p jsonrpc.Params) (any, error) {
@@ -203,7 +203,7 @@ func (v *visit) increaseTime(p jsonrpc.Params) (any, error) {
 	if err := cmp.Or(p.Read(1, &by), err); err != nil || by == 0 {
 		return 0, err
 	}
-	return uint64(by), v.plan(next + min(by, maxSeconds))
+	return uint64(by), v.planNextTime(next + min(by, maxSeconds))
 }
 
 // mineBlocks makes blocks without transactions. evm_mine takes the timestamp of one, and the others their
@@ -214,13 +214,13 @@ func (v *visit) mineBlocks(p jsonrpc.Params) (_ any, err error) {
 	if v.asked != "evm_mine" {
 		err = p.Read(0, &count, &interval)
 	} else if err = p.Read(0, &at); err == nil && at != 0 {
-		err = v.plan(at)
+		err = v.planNextTime(at)
 	}
 	if err != nil {
 		return nil, err
 	}
 	if count > maxMined || interval > maxSeconds/maxMined {
-		return nil, invalid("each block is a real one: ask for at most %d, at most %d seconds apart", maxMined, maxSeconds/maxMined)
+		return nil, errInvalidParams("each block is a real one: ask for at most %d, at most %d seconds apart", maxMined, maxSeconds/maxMined)
 	}
 
 	v.dev.turn.Lock()
@@ -233,8 +233,8 @@ func (v *visit) mineBlocks(p jsonrpc.Params) (_ any, err error) {
 	return "0x0", err
 }
 
-// setter returns a method whose parameters are an address and a value, and that calls a function with them.
-func setter[T any](function string) method {
+// setterMethod returns a method whose parameters are an address and a value, and that calls a function with them.
+func setterMethod[T any](function string) method {
 	return func(v *visit, p jsonrpc.Params) (any, error) {
 		var address wire.Address
 		var to T

@@ -62,11 +62,11 @@ type logQuery struct {
 func (q *logQuery) check() error {
 	switch {
 	case len(q.Topics) > maxTopics:
-		return invalid("a log has at most %d topics", maxTopics)
+		return errInvalidParams("a log has at most %d topics", maxTopics)
 	case q.BlockHash != nil && (q.FromBlock != nil || q.ToBlock != nil):
-		return invalid("blockHash goes with neither fromBlock nor toBlock")
+		return errInvalidParams("blockHash goes with neither fromBlock nor toBlock")
 	case q.FromBlock != nil && q.FromBlock.hash != nil, q.ToBlock != nil && q.ToBlock.hash != nil:
-		return invalid("fromBlock and toBlock are numbers or tags")
+		return errInvalidParams("fromBlock and toBlock are numbers or tags")
 	}
 	return nil
 }
@@ -96,28 +96,28 @@ func (v *visit) getLogs(p jsonrpc.Params) (any, error) {
 }
 
 func (v *visit) logs(q logQuery) ([]receipts.Log, error) {
-	return onChain(v, func(c *receipts.Chain, head branch.Block) ([]receipts.Log, error) {
-		b, err := v.find(c, head, blockName{hash: q.BlockHash})
+	return withChain(v, func(c *receipts.Chain, head branch.Block) ([]receipts.Log, error) {
+		b, err := v.findBlock(c, head, blockName{hash: q.BlockHash})
 		if b == nil || err != nil {
-			return nil, cmp.Or(err, refused("unknown block"))
+			return nil, cmp.Or(err, errRefused("unknown block"))
 		}
 
 		first, last := q.FromBlock.heightOr(b.Height), q.ToBlock.heightOr(b.Height)
 		switch {
 		case first > last:
-			return nil, invalid("invalid block range: it begins at %d, and ends at %d", first, last)
+			return nil, errInvalidParams("invalid block range: it begins at %d, and ends at %d", first, last)
 		case last > head.Height:
-			return nil, invalid("block range extends beyond current head block, which is %d", head.Height)
+			return nil, errInvalidParams("block range extends beyond current head block, which is %d", head.Height)
 		}
 		return c.Logs(q.filter(), first, last)
 	})
 }
 
-// watched is what a watch reports about new blocks.
-type watched int
+// watchKind is what a watch reports about new blocks.
+type watchKind int
 
 const (
-	newLogs watched = iota
+	newLogs watchKind = iota
 	newHashes
 	newHeaders
 	newTransactions // their hashes
@@ -125,7 +125,7 @@ const (
 
 // watch follows a branch, for a filter or a subscription.
 type watch struct {
-	what  watched
+	what  watchKind
 	query logQuery
 
 	mu   sync.Mutex
@@ -133,22 +133,22 @@ type watch struct {
 }
 
 // newWatch returns a watch that begins after the head.
-func (v *visit) newWatch(what watched, q logQuery) (*watch, error) {
+func (v *visit) newWatch(what watchKind, q logQuery) (*watch, error) {
 	if err := q.check(); err != nil {
 		return nil, err
 	}
-	return onChain(v, func(_ *receipts.Chain, head branch.Block) (*watch, error) {
+	return withChain(v, func(_ *receipts.Chain, head branch.Block) (*watch, error) {
 		return &watch{what: what, query: q, seen: head.ID}, nil
 	})
 }
 
-// news returns what a watch has not reported yet. If the branch has dropped blocks, their logs come first, as
+// poll returns what a watch has not reported yet. If the branch has dropped blocks, their logs come first, as
 // removed.
-func (v *visit) news(w *watch) ([]any, error) {
+func (v *visit) poll(w *watch) ([]any, error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 
-	return onChain(v, func(c *receipts.Chain, head branch.Block) ([]any, error) {
+	return withChain(v, func(c *receipts.Chain, head branch.Block) ([]any, error) {
 		removed, first, err := c.Since(w.query.filter(), w.seen)
 		if err != nil {
 			return nil, err
@@ -164,7 +164,7 @@ func (v *visit) news(w *watch) ([]any, error) {
 		// It stops at a bound rather than fail, since its client cannot ask for less.
 		height := first
 		for ; height <= head.Height && height < first+maxNewBlocks && len(all) < receipts.MaxLogs; height++ {
-			more, err := v.newsOf(c, w, height)
+			more, err := v.changesAt(c, w, height)
 			if err != nil {
 				return nil, err
 			}
@@ -183,8 +183,8 @@ func (w *watch) covers(height uint64) bool {
 	return w.query.FromBlock.heightOr(height) <= height && height <= w.query.ToBlock.heightOr(height)
 }
 
-// newsOf returns what a watch reports about the block at a height.
-func (v *visit) newsOf(c *receipts.Chain, w *watch, height uint64) (news []any, err error) {
+// changesAt returns what a watch reports about the block at a height.
+func (v *visit) changesAt(c *receipts.Chain, w *watch, height uint64) (news []any, err error) {
 	id, err := c.At(height)
 	if err != nil || !w.covers(height) {
 		return nil, err
@@ -242,7 +242,7 @@ func newID() string {
 }
 
 // newFilter returns the method that makes a kind of filter.
-func newFilter(what watched) method {
+func newFilter(what watchKind) method {
 	return func(v *visit, p jsonrpc.Params) (any, error) {
 		var q logQuery
 		if err := p.Read(0, &q); what == newLogs && err != nil {
@@ -288,15 +288,15 @@ func withFilter(fn func(v *visit, w *watch) (any, error)) method {
 		if f := v.filters.take(id, v.endpoint, false); f != nil {
 			return fn(v, f.watch)
 		}
-		return nil, refused("filter not found")
+		return nil, errRefused("filter not found")
 	}
 }
 
-func filterChanges(v *visit, w *watch) (any, error) { return v.news(w) }
+func filterChanges(v *visit, w *watch) (any, error) { return v.poll(w) }
 
 func filterLogs(v *visit, w *watch) (any, error) {
 	if w.what != newLogs {
-		return nil, refused("filter not found: it is not a log filter")
+		return nil, errRefused("filter not found: it is not a log filter")
 	}
 	return v.logs(w.query)
 }

@@ -15,24 +15,24 @@ type method func(v *visit, p jsonrpc.Params) (any, error)
 func methods() map[string]method {
 	return map[string]method{
 		"web3_clientVersion": (*visit).clientVersion,
-		"net_listening":      always(true),
-		"net_peerCount":      always(wire.Uint(0)),
-		"net_version":        aboutHead(func(s *state) any { return strconv.FormatUint(uint64(s.chainID), 10) }),
-		"eth_chainId":        aboutHead(func(s *state) any { return s.chainID }),
-		"eth_blockNumber":    aboutHead(func(s *state) any { return wire.Uint(s.block.Height) }),
-		"eth_coinbase":       aboutHead(func(s *state) any { return s.coinbase }),
-		"eth_syncing":        always(false),
-		"eth_accounts":       always([]wire.Address{}),
+		"net_listening":      constantMethod(true),
+		"net_peerCount":      constantMethod(wire.Uint(0)),
+		"net_version":        headMethod(func(s *state) any { return strconv.FormatUint(uint64(s.chainID), 10) }),
+		"eth_chainId":        headMethod(func(s *state) any { return s.chainID }),
+		"eth_blockNumber":    headMethod(func(s *state) any { return wire.Uint(s.block.Height) }),
+		"eth_coinbase":       headMethod(func(s *state) any { return s.coinbase }),
+		"eth_syncing":        constantMethod(false),
+		"eth_accounts":       constantMethod([]wire.Address{}),
 
-		"eth_gasPrice":             aboutHead(func(s *state) any { return s.baseFee }),
-		"eth_baseFee":              aboutHead(func(s *state) any { return s.baseFee }),
-		"eth_maxPriorityFeePerGas": always(wire.Uint(0)),
-		"eth_blobBaseFee":          always(wire.Uint(1)),
+		"eth_gasPrice":             headMethod(func(s *state) any { return s.baseFee }),
+		"eth_baseFee":              headMethod(func(s *state) any { return s.baseFee }),
+		"eth_maxPriorityFeePerGas": constantMethod(wire.Uint(0)),
+		"eth_blobBaseFee":          constantMethod(wire.Uint(1)),
 		"eth_feeHistory":           (*visit).feeHistory,
 
-		"eth_getBalance":          aboutAccount(func(_ *state, a account) (any, error) { return a.balance, nil }),
-		"eth_getTransactionCount": aboutAccount(func(_ *state, a account) (any, error) { return a.nonce, nil }),
-		"eth_getCode":             aboutAccount((*state).code),
+		"eth_getBalance":          accountMethod(func(_ *state, a account) (any, error) { return a.balance, nil }),
+		"eth_getTransactionCount": accountMethod(func(_ *state, a account) (any, error) { return a.nonce, nil }),
+		"eth_getCode":             accountMethod((*state).code),
 		"eth_getStorageAt":        (*visit).getStorageAt,
 		"eth_call":                (*visit).call,
 		"eth_estimateGas":         (*visit).estimateGas,
@@ -40,14 +40,14 @@ func methods() map[string]method {
 
 		"eth_getBlockByNumber":                    (*visit).getBlock,
 		"eth_getBlockByHash":                      (*visit).getBlock,
-		"eth_getBlockReceipts":                    aboutBlock(receiptsOf),
-		"eth_getBlockTransactionCountByNumber":    aboutBlock(countOf),
-		"eth_getBlockTransactionCountByHash":      aboutBlock(countOf),
+		"eth_getBlockReceipts":                    blockMethod(receiptsOf),
+		"eth_getBlockTransactionCountByNumber":    blockMethod(countOf),
+		"eth_getBlockTransactionCountByHash":      blockMethod(countOf),
 		"eth_getTransactionByBlockNumberAndIndex": (*visit).getTransactionByIndex,
 		"eth_getTransactionByBlockHashAndIndex":   (*visit).getTransactionByIndex,
-		"eth_getTransactionByHash":                aboutTransaction(transactionOf),
-		"eth_getRawTransactionByHash":             aboutTransaction(rawOf),
-		"eth_getTransactionReceipt":               aboutTransaction(receiptOf),
+		"eth_getTransactionByHash":                transactionMethod(transactionOf),
+		"eth_getRawTransactionByHash":             transactionMethod(rawOf),
+		"eth_getTransactionReceipt":               transactionMethod(receiptOf),
 
 		"eth_getLogs":                     (*visit).getLogs,
 		"eth_newFilter":                   newFilter(newLogs),
@@ -85,11 +85,11 @@ func (v *visit) method(name string) (method, error) {
 	return nil, jsonrpc.Errorf(jsonrpc.CodeNoMethod, "the method %.60s does not exist/is not available: %s", name, why)
 }
 
-func always(answer any) method {
+func constantMethod(answer any) method {
 	return func(_ *visit, p jsonrpc.Params) (any, error) { return answer, p.Read(0) }
 }
 
-func aboutHead(fn func(s *state) any) method {
+func headMethod(fn func(s *state) any) method {
 	return func(v *visit, p jsonrpc.Params) (any, error) {
 		s, err := v.stateAt(blockName{})
 		if err != nil {
@@ -107,8 +107,8 @@ func (v *visit) clientVersion(jsonrpc.Params) (any, error) {
 	return version, nil
 }
 
-// aboutAccount returns a method whose parameters are an address and a block.
-func aboutAccount(fn func(s *state, a account) (any, error)) method {
+// accountMethod returns a method whose parameters are an address and a block.
+func accountMethod(fn func(s *state, a account) (any, error)) method {
 	return func(v *visit, p jsonrpc.Params) (any, error) {
 		var address wire.Address
 		var n blockName
@@ -158,7 +158,7 @@ func (v *visit) feeHistory(p jsonrpc.Params) (any, error) {
 		return nil, err
 	}
 	if len(percentiles) > maxPercentiles {
-		return nil, invalid("there are at most %d percentiles", maxPercentiles)
+		return nil, errInvalidParams("there are at most %d percentiles", maxPercentiles)
 	}
 	s, err := v.stateAt(n)
 	if err != nil {
@@ -178,7 +178,7 @@ func (v *visit) feeHistory(p jsonrpc.Params) (any, error) {
 		}
 	}
 
-	out := shape{
+	out := jsonObject{
 		"oldestBlock": wire.Uint(oldest), "baseFeePerGas": fees, "gasUsedRatio": make([]float64, blocks),
 		"baseFeePerBlobGas": make([]wire.Uint, blocks+1), "blobGasUsedRatio": make([]float64, blocks),
 	}

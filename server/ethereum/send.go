@@ -22,16 +22,16 @@ const gapPatience, networkPatience = 5 * time.Second, 10 * time.Second
 
 func (v *visit) sendRawTransaction(p jsonrpc.Params) (any, error) {
 	var raw wire.Bytes
-	if err := cmp.Or(p.Read(1, &raw), v.mayWrite()); err != nil {
+	if err := cmp.Or(p.Read(1, &raw), v.checkWrite()); err != nil {
 		return nil, err
 	}
 	tx, err := wire.Decode(raw)
 	if err != nil {
-		return nil, refused("%v", err)
+		return nil, errRefused("%v", err)
 	}
 	from, err := tx.Sender()
 	if err != nil {
-		return nil, refused("%v", err)
+		return nil, errRefused("%v", err)
 	}
 	if err := v.awaitNonce(from, tx.Nonce); err != nil {
 		return nil, err
@@ -50,7 +50,7 @@ func (v *visit) awaitNonce(from wire.Address, nonce wire.Uint) error {
 	defer v.waiting.Add(-1)
 
 	for last, since := wire.Uint(0), time.Now(); ; {
-		reached := v.reached(from, nonce).next()
+		reached := v.nonceSignal(from, nonce).next()
 		next, err := v.nextNonce(from)
 		if next != last {
 			last, since = next, time.Now()
@@ -68,8 +68,8 @@ func (v *visit) awaitNonce(from wire.Address, nonce wire.Uint) error {
 	}
 }
 
-// reached returns the signal that an account has reached a nonce. Few others share it.
-func (s *Server) reached(from wire.Address, nonce wire.Uint) *signal {
+// nonceSignal returns the signal that an account has reached a nonce. Few others share it.
+func (s *Server) nonceSignal(from wire.Address, nonce wire.Uint) *signal {
 	return &s.nonces[(wire.Uint(from[0])+nonce)%wire.Uint(len(s.nonces))]
 }
 
@@ -84,7 +84,7 @@ func (v *visit) nextNonce(from wire.Address) (wire.Uint, error) {
 
 // send submits the call that makes a transaction, and returns when a final block has it.
 func (v *visit) send(from wire.Address, nonce wire.Uint, call *table.Call) error {
-	next := v.reached(from, nonce+1)
+	next := v.nonceSignal(from, nonce+1)
 	if v.isDeveloper {
 		defer next.raise()
 		_, err := v.mine(from, func() (*table.Call, error) { return call, nil })
@@ -97,15 +97,15 @@ func (v *visit) send(from wire.Address, nonce wire.Uint, call *table.Call) error
 		turn := &v.senders[int(from[0])%len(v.senders)]
 		turn.Lock()
 		defer turn.Unlock()
-		return v.submit(sentBy(from), call)
+		return v.submit(commitMessage(from), call)
 	}()
 	if next.raise(); err == nil {
-		_, err = v.settle(accepted)
+		_, err = v.awaitFinal(accepted)
 	}
 	return err
 }
 
-func sentBy(from wire.Address) string { return "Send a transaction of " + from.String() }
+func commitMessage(from wire.Address) string { return "Send a transaction of " + from.String() }
 
 // submit has the branch accept calls, which the daemon signs. The message names the client, if it has a
 // token.
@@ -119,12 +119,12 @@ func (v *visit) submit(message string, calls ...*table.Call) (repo.Submitted, er
 	}
 
 	out, err := v.repo.SubmitLines(v.ctx, strings.NewReader(""), req)
-	return out.Submitted, inEthereumsWords(err)
+	return out.Submitted, toEthereumError(err)
 }
 
-// settle waits until a final block has what was accepted. The error says so if it has been left out after
+// awaitFinal waits until a final block has what was accepted. The error says so if it has been left out after
 // all.
-func (v *visit) settle(accepted repo.Submitted) (repo.Submitted, error) {
+func (v *visit) awaitFinal(accepted repo.Submitted) (repo.Submitted, error) {
 	defer v.changes.raise()
 
 	// The client waits, so the block is made at once, unless more transactions are about to join it.
@@ -137,31 +137,31 @@ func (v *visit) settle(accepted repo.Submitted) (repo.Submitted, error) {
 	out, err := v.repo.Submission(v.ctx, v.branch, accepted.Batch, repo.UntilFinal)
 	switch left := out.Exclusions(); {
 	case err != nil && v.ctx.Err() != nil:
-		return out, refused("the transaction is accepted, and no final block has it yet: ask for its receipt before you sign another one")
+		return out, errRefused("the transaction is accepted, and no final block has it yet: ask for its receipt before you sign another one")
 	case err != nil:
 		return out, err
 	case !out.Held():
-		return out, refused("no block takes the transaction: %s", out.Refusal)
+		return out, errRefused("no block takes the transaction: %s", out.Refusal)
 	case len(left) > 0:
-		return out, refused("%s", withoutCaller(cmp.Or(left[0].Words, left[0].Reason.String())))
+		return out, errRefused("%s", trimFunctionName(cmp.Or(left[0].Words, left[0].Reason.String())))
 	}
 	return out, nil
 }
 
-// inEthereumsWords returns a refusal of the contract without aergo's prefix: tools look for its first words.
-func inEthereumsWords(err error) error {
+// toEthereumError returns a refusal of the contract without aergo's prefix: tools look for its first words.
+func toEthereumError(err error) error {
 	switch {
 	case errors.Is(err, edit.ErrNoFunction):
 		const hint = "aergo upgrade brings the repository to an edition that has it"
 		return problem.WithHint(hint, fmt.Errorf("%w: there is no contract %s here", edit.ErrRefused, evm.Name))
 	case errors.Is(err, edit.ErrContractRefuses):
-		return refused("%s", withoutCaller(err.Error()))
+		return errRefused("%s", trimFunctionName(err.Error()))
 	}
 	return err
 }
 
-// withoutCaller returns the words of a refusal after the name of the function.
-func withoutCaller(words string) string {
+// trimFunctionName returns the words of a refusal after the name of the function.
+func trimFunctionName(words string) string {
 	if _, rest, found := strings.Cut(words, evm.Name+"."); found {
 		_, words, _ = strings.Cut(rest, ": ")
 	}

@@ -56,7 +56,7 @@ type Server struct {
 	opts    Options
 	methods map[string]method
 	index   *receipts.Index
-	dev     *development // nil if there is none
+	dev     *devState // nil if there is none
 
 	strangers, known, sockets *throttle.Gate
 
@@ -87,7 +87,7 @@ func New(ctx context.Context, opts Options) (*Server, error) {
 	s.ctx, s.cancel = context.WithCancel(context.WithoutCancel(ctx))
 
 	if opts.Development != "" {
-		if err := s.develop(ctx); err != nil {
+		if err := s.createDevBranch(ctx); err != nil {
 			return nil, errors.Join(err, s.Close())
 		}
 	}
@@ -129,7 +129,7 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	switch {
 	case err != nil:
 	case websocket.IsWebSocketUpgrade(r):
-		if err = s.converse(w, r); err == nil {
+		if err = s.serveWebSocket(w, r); err == nil {
 			return
 		}
 	default:
@@ -142,7 +142,7 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	w.Header().Set("Cache-Control", "no-store")
 	if err != nil {
 		w.WriteHeader(statusOf(err))
-		answer = jsonrpc.Failure(s.explain(ctx, err))
+		answer = jsonrpc.Failure(s.toRPCError(ctx, err))
 	}
 	_, _ = w.Write(answer) // a client that has gone needs no answer
 }
@@ -152,22 +152,22 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 func readMessage(w http.ResponseWriter, r *http.Request) ([]byte, error) {
 	if r.Method != http.MethodPost {
 		w.Header().Set("Allow", http.MethodPost)
-		return nil, refuse(http.StatusMethodNotAllowed, "this address speaks Ethereum's JSON-RPC, by POST or WebSocket")
+		return nil, httpErrorf(http.StatusMethodNotAllowed, "this address speaks Ethereum's JSON-RPC, by POST or WebSocket")
 	}
 	if typ, _, _ := mime.ParseMediaType(r.Header.Get("Content-Type")); typ != "application/json" {
-		return nil, refuse(http.StatusUnsupportedMediaType, "the Content-Type has to be application/json")
+		return nil, httpErrorf(http.StatusUnsupportedMediaType, "the Content-Type has to be application/json")
 	}
 
 	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, jsonrpc.MaxRequestBytes))
 	if err != nil {
-		return nil, refuse(http.StatusRequestEntityTooLarge, "a request has at most %d bytes, and comes within %v", jsonrpc.MaxRequestBytes, timeout)
+		return nil, httpErrorf(http.StatusRequestEntityTooLarge, "a request has at most %d bytes, and comes within %v", jsonrpc.MaxRequestBytes, timeout)
 	}
 	return body, nil
 }
 
 // answer answers a message that has come by a request, or by the socket that it has opened.
 func (s *Server) answer(r *http.Request, at endpoint, message []byte, by *socket) (answer []byte, err error) {
-	err = s.inTurn(r, at, func(v *visit) error {
+	err = s.visitThrottled(r, at, func(v *visit) error {
 		v.socket = by
 		answer = jsonrpc.Answer(message, v.handle, "eth_sendRawTransaction")
 		return nil
@@ -175,18 +175,18 @@ func (s *Server) answer(r *http.Request, at endpoint, message []byte, by *socket
 	return answer, err
 }
 
-// inTurn is visit for a client, who may have to wait for others, and has a limited time.
-func (s *Server) inTurn(r *http.Request, at endpoint, fn func(*visit) error) error {
+// visitThrottled is visit for a client, who may have to wait for others, and has a limited time.
+func (s *Server) visitThrottled(r *http.Request, at endpoint, fn func(*visit) error) error {
 	ctx, cancel := context.WithTimeout(r.Context(), timeout)
 	defer cancel()
 
 	gate := s.known
-	if at.isStranger() {
+	if at.isAnonymous() {
 		gate = s.strangers
 	}
 	leave, err := gate.Enter(ctx, throttle.Client(r, s.opts.Proxies))
 	if err != nil {
-		return refuse(http.StatusTooManyRequests, "%v", throttle.ErrBusy)
+		return httpErrorf(http.StatusTooManyRequests, "%v", throttle.ErrBusy)
 	}
 	defer leave()
 	return s.visit(ctx, at, fn)
@@ -201,7 +201,7 @@ func (v visit) handle(name string, p jsonrpc.Params) (result any, err error) {
 		v.opts.Log.Debug("ethereum", "identity", v.who.Name, "repository", v.repository, "branch", string(v.branch),
 			"method", fmt.Sprintf("%.60s", name), "elapsed", time.Since(began), "error", err)
 		if err != nil {
-			err = v.explain(v.ctx, err)
+			err = v.toRPCError(v.ctx, err)
 		}
 	}(time.Now())
 
@@ -213,8 +213,8 @@ func (v visit) handle(name string, p jsonrpc.Params) (result any, err error) {
 	return m(&v, p)
 }
 
-// explain returns an error as a client gets it. Failures of this machine go to the log only.
-func (s *Server) explain(ctx context.Context, err error) error {
+// toRPCError returns an error as a client gets it. Failures of this machine go to the log only.
+func (s *Server) toRPCError(ctx context.Context, err error) error {
 	if own := new(jsonrpc.Error); errors.As(err, &own) {
 		return own
 	}

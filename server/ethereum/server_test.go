@@ -76,7 +76,7 @@ func TestTransactionsAndCalls(t *testing.T) {
 	from := w.accounts[0].Address
 	w.want(w.ask(dev, "eth_chainId"), "error -32000: the address has to end with /REPOSITORY")
 	w.want(w.ask(master, "eth_getBalance", from), "0x0")
-	w.want(w.ask(master, "eth_estimateGas", shape{"to": from}), "0x5208")
+	w.want(w.ask(master, "eth_estimateGas", jsonObject{"to": from}), "0x5208")
 
 	at := w.deploy(master)
 	before := w.ask(master, "eth_blockNumber")
@@ -94,23 +94,23 @@ func TestTransactionsAndCalls(t *testing.T) {
 	w.want(pick(w.ask(master, "eth_feeHistory", 9, "latest", []int{50}), "reward"), "[[0x0] [0x0] [0x0]]")
 
 	// Every block has its state.
-	w.want(w.ask(master, "eth_call", shape{"to": at}), word(7))
-	w.want(w.ask(master, "eth_call", shape{"to": at}, before), word(0))
-	w.want(w.ask(master, "eth_call", shape{"to": at}, "earliest"), "0x")
-	w.want(w.ask(master, "eth_call", shape{"data": "0x435f5260205ff3"}, shape{"blockHash": pick(block, "parentHash")}), word(1)) // NUMBER
-	nested := shape{"blockNumber": shape{"blockNumber": "latest"}}
+	w.want(w.ask(master, "eth_call", jsonObject{"to": at}), word(7))
+	w.want(w.ask(master, "eth_call", jsonObject{"to": at}, before), word(0))
+	w.want(w.ask(master, "eth_call", jsonObject{"to": at}, "earliest"), "0x")
+	w.want(w.ask(master, "eth_call", jsonObject{"data": "0x435f5260205ff3"}, jsonObject{"blockHash": pick(block, "parentHash")}), word(1)) // NUMBER
+	nested := jsonObject{"blockNumber": jsonObject{"blockNumber": "latest"}}
 	w.want(w.ask(master, "eth_getCode", at, nested), "error -32602: invalid argument 1: blockNumber and blockHash take no object")
 	w.want(w.ask(master, "eth_getStorageAt", at, "0x0"), word(7))
 	w.want(w.ask(master, "eth_getCode", at), register()[9:])
 	w.want(w.ask(master, "eth_getTransactionCount", from, before), "0x1")
-	w.want(w.ask(master, "eth_estimateGas", shape{"to": at, "input": word(7)}, before), pick(receipt, "gasUsed"))
+	w.want(w.ask(master, "eth_estimateGas", jsonObject{"to": at, "input": word(7)}, before), pick(receipt, "gasUsed"))
 
 	reason := slices.Concat([]byte("\x08\xc3\x79\xa0"), word(32), word(2), []byte("no"), make([]byte, 30))
 	for _, method := range []string{"eth_call", "eth_estimateGas"} {
-		w.want(w.ask(master, method, shape{"to": at, "data": reason}), "error 3: execution reverted: no "+reason.String())
-		w.want(w.ask(master, method, shape{"to": at, "data": word(8), "gas": "0x5700"}), "error -32000: out of gas")
-		w.want(w.ask(master, method, shape{"to": at}, "0x99"), "error -32000: header not found")
-		w.want(w.ask(master, method, shape{"to": at}, "latest", shape{at.String(): shape{}}), "error -32602: overrides")
+		w.want(w.ask(master, method, jsonObject{"to": at, "data": reason}), "error 3: execution reverted: no "+reason.String())
+		w.want(w.ask(master, method, jsonObject{"to": at, "data": word(8), "gas": "0x5700"}), "error -32000: out of gas")
+		w.want(w.ask(master, method, jsonObject{"to": at}, "0x99"), "error -32000: header not found")
+		w.want(w.ask(master, method, jsonObject{"to": at}, "latest", jsonObject{at.String(): jsonObject{}}), "error -32602: overrides")
 	}
 	w.want(pick(w.send(master, 0, wire.Transaction{Nonce: 2, To: at, Data: reason}), "status"), "0x0")
 
@@ -135,7 +135,7 @@ func TestTransactionsOvertakeEachOther(t *testing.T) {
 	}
 	_, text := w.post(master, "["+strings.Join(batch, ",")+"]")
 	w.want(strings.Count(text, `"result"`), len(batch))
-	w.want(pick(w.ask(master, "eth_getLogs", shape{"fromBlock": "earliest"}), "*", "data"), []any{word(0), word(1), word(2), word(3), word(4)})
+	w.want(pick(w.ask(master, "eth_getLogs", jsonObject{"fromBlock": "earliest"}), "*", "data"), []any{word(0), word(1), word(2), word(3), word(4)})
 }
 
 func TestReceiptsFollowMergesAndResets(t *testing.T) {
@@ -144,7 +144,7 @@ func TestReceiptsFollowMergesAndResets(t *testing.T) {
 	at := w.deploy(master)
 	_, err := w.repo.CreateBranch(t.Context(), "try/it", "")
 	must.Do(t, err)
-	logs := w.ask(master, "eth_newFilter", shape{"address": at, "topics": []any{[]any{word(1), word(2)}}})
+	logs := w.ask(master, "eth_newFilter", jsonObject{"address": at, "topics": []any{[]any{word(1), word(2)}}})
 	blocks := w.ask(master, "eth_newBlockFilter")
 	w.want(w.ask(side, "eth_getFilterChanges", logs), "error -32000: filter not found")
 
@@ -172,10 +172,10 @@ func TestReceiptsFollowMergesAndResets(t *testing.T) {
 	_, err = w.repo.Call(t.Context(), repo.CallRequest{Call: *nine})
 	must.Do(t, err)
 	repotest.Commit(t, w.repo, "Nine")
-	hash = pick(w.ask(master, "eth_getLogs", shape{"topics": []any{word(9)}}), 0, "transactionHash")
+	hash = pick(w.ask(master, "eth_getLogs", jsonObject{"topics": []any{word(9)}}), 0, "transactionHash")
 	w.want(pick(w.ask(master, "eth_getTransactionByHash", hash), "to"), at)
 
-	for want, q := range map[string]shape{
+	for want, q := range map[string]jsonObject{
 		"invalid block range": {"fromBlock": "0x2", "toBlock": "0x1"}, "block range extends": {"toBlock": "0x9"},
 		"a log has at most 4": {"topics": make([]any, 5)}, "invalid argument 0": {"address": make([]wire.Address, maxChoices+1)},
 	} {
@@ -208,10 +208,10 @@ func TestSubscriptions(t *testing.T) {
 		return message
 	}
 
-	id := pick(next(request("eth_subscribe", "logs", shape{"topics": []any{word(2)}})), "result")
+	id := pick(next(request("eth_subscribe", "logs", jsonObject{"topics": []any{word(2)}})), "result")
 	w.send(master, 1, wire.Transaction{To: at, Data: word(1)})
 	receipt := w.send(master, 2, wire.Transaction{To: at, Data: word(2)})
-	w.want(pick(next(), "params"), shape{"subscription": id, "result": pick(receipt, "logs", 0)})
+	w.want(pick(next(), "params"), jsonObject{"subscription": id, "result": pick(receipt, "logs", 0)})
 	w.want(pick(next(request("eth_unsubscribe", id)), "result"), true)
 
 	next(request("eth_subscribe", "newHeads"))
@@ -240,16 +240,16 @@ func TestDevelopment(t *testing.T) {
 	w.want(w.ask(dev, "evm_setNextBlockTimestamp", 5), "error -32602: timestamp 5 is not after")
 	w.ask(dev, "evm_setNextBlockTimestamp", then)
 	w.want(w.ask(dev, "hardhat_setStorageAt", at, "0x0", word(3)), true)
-	w.want(w.ask(dev, "eth_call", shape{"to": at}), word(3))
-	w.want(w.ask(dev, "eth_call", shape{"data": "0x425f5260205ff3"}, "pending"), word(uint64(then))) // TIMESTAMP
-	receipt := w.ask(dev, "eth_getTransactionReceipt", w.ask(dev, "eth_sendTransaction", shape{"from": from, "to": at, "data": word(4)}))
+	w.want(w.ask(dev, "eth_call", jsonObject{"to": at}), word(3))
+	w.want(w.ask(dev, "eth_call", jsonObject{"data": "0x425f5260205ff3"}, "pending"), word(uint64(then))) // TIMESTAMP
+	receipt := w.ask(dev, "eth_getTransactionReceipt", w.ask(dev, "eth_sendTransaction", jsonObject{"from": from, "to": at, "data": word(4)}))
 	w.want(pick(receipt, "logs", 0, "blockTimestamp"), fmt.Sprintf("%#x", then))
 	w.ask(dev, "evm_setNextBlockTimestamp", then+100)
 	w.ask(dev, "anvil_mine", 3, 10)
 	w.want(pick(w.ask(dev, "eth_getBlockByNumber", "latest"), "timestamp"), fmt.Sprintf("%#x", then+120))
 	w.want(w.ask(dev, "hardhat_mine", maxMined+1), "error -32602: each block is a real one")
 
-	second, payment := w.ask(dev, "evm_snapshot"), shape{"from": stranger, "to": wire.Address{0xcd}, "value": "0x2"}
+	second, payment := w.ask(dev, "evm_snapshot"), jsonObject{"from": stranger, "to": wire.Address{0xcd}, "value": "0x2"}
 	w.want(w.ask(dev, "eth_sendTransaction", payment), "error -32000: unknown account")
 	w.ask(dev, "hardhat_impersonateAccount", stranger)
 	w.ask(dev, "anvil_setBalance", stranger, "0x5")

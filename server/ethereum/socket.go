@@ -25,11 +25,11 @@ type socket struct {
 	subscriptions map[string]*watch // by id
 }
 
-// converse serves a WebSocket until it ends. An error means that the connection was not upgraded.
-func (s *Server) converse(w http.ResponseWriter, r *http.Request) error {
+// serveWebSocket serves a WebSocket until it ends. An error means that the connection was not upgraded.
+func (s *Server) serveWebSocket(w http.ResponseWriter, r *http.Request) error {
 	leave, err := s.sockets.Enter(r.Context(), throttle.Client(r, s.opts.Proxies))
 	if err != nil {
-		return refuse(http.StatusTooManyRequests, "too many WebSockets at a time")
+		return httpErrorf(http.StatusTooManyRequests, "too many WebSockets at a time")
 	}
 	defer leave()
 
@@ -49,7 +49,7 @@ func (s *Server) converse(w http.ResponseWriter, r *http.Request) error {
 		k.read(ctx, messages)
 	}()
 
-	why := s.explain(ctx, s.serve(k, r.WithContext(ctx), messages)).Error()
+	why := s.toRPCError(ctx, s.serve(k, r.WithContext(ctx), messages)).Error()
 	goodbye := websocket.FormatCloseMessage(websocket.CloseGoingAway, why[:min(len(why), 120)])
 	_ = conn.WriteControl(websocket.CloseMessage, goodbye, time.Now().Add(time.Second)) // it may have gone
 	return nil
@@ -79,7 +79,7 @@ func (s *Server) serve(k *socket, r *http.Request, messages <-chan []byte) error
 		var message []byte
 		select {
 		case <-r.Context().Done():
-			return refused("the daemon is stopping")
+			return errRefused("the daemon is stopping")
 		case message = <-messages:
 		case <-changed:
 			changed = s.changes.next()
@@ -92,7 +92,7 @@ func (s *Server) serve(k *socket, r *http.Request, messages <-chan []byte) error
 				err = k.write(message)
 			}
 		} else if err == nil && len(k.subscriptions) > 0 {
-			err = s.tell(k, r, at)
+			err = s.notifySubscribers(k, r, at)
 		}
 		if err != nil {
 			return err
@@ -100,13 +100,13 @@ func (s *Server) serve(k *socket, r *http.Request, messages <-chan []byte) error
 	}
 }
 
-// tell sends subscribers their news. It holds the repository only while it gathers the news of one
+// notifySubscribers sends subscribers their news. It holds the repository only while it gathers the news of one
 // subscription.
-func (s *Server) tell(k *socket, r *http.Request, at endpoint) error {
+func (s *Server) notifySubscribers(k *socket, r *http.Request, at endpoint) error {
 	for id, w := range k.subscriptions {
 		var news []any
-		err := s.inTurn(r, at, func(v *visit) (err error) {
-			news, err = v.news(w)
+		err := s.visitThrottled(r, at, func(v *visit) (err error) {
+			news, err = v.poll(w)
 			return err
 		})
 		if statusOf(err) == http.StatusTooManyRequests {
@@ -114,7 +114,7 @@ func (s *Server) tell(k *socket, r *http.Request, at endpoint) error {
 		}
 
 		for i := 0; i < len(news) && err == nil; i++ {
-			message, _ := json.Marshal(shape{"jsonrpc": "2.0", "method": "eth_subscription", "params": shape{"subscription": id, "result": news[i]}})
+			message, _ := json.Marshal(jsonObject{"jsonrpc": "2.0", "method": "eth_subscription", "params": jsonObject{"subscription": id, "result": news[i]}})
 			err = k.write(message)
 		}
 		if err != nil {
@@ -127,7 +127,7 @@ func (s *Server) tell(k *socket, r *http.Request, at endpoint) error {
 func (k *socket) write(message []byte) error {
 	_ = k.conn.SetWriteDeadline(time.Now().Add(timeout)) // it never fails
 	if k.conn.WriteMessage(websocket.TextMessage, message) != nil {
-		return refused("the client does not read")
+		return errRefused("the client does not read")
 	}
 	return nil
 }
@@ -139,12 +139,12 @@ func (v *visit) subscribe(p jsonrpc.Params) (any, error) {
 		return nil, err
 	}
 
-	what, known := map[string]watched{"logs": newLogs, "newHeads": newHeaders, "newPendingTransactions": newTransactions}[kind]
+	what, known := map[string]watchKind{"logs": newLogs, "newHeads": newHeaders, "newPendingTransactions": newTransactions}[kind]
 	switch {
 	case v.socket == nil:
 		return nil, jsonrpc.Errorf(jsonrpc.CodeNoMethod, "notifications not supported over HTTP: connect to the same address with ws://")
 	case !known:
-		return nil, invalid("there are subscriptions to newHeads, logs and newPendingTransactions, and not to %.40q", kind)
+		return nil, errInvalidParams("there are subscriptions to newHeads, logs and newPendingTransactions, and not to %.40q", kind)
 	case len(v.socket.subscriptions) >= maxFilters:
 		return nil, jsonrpc.Errorf(jsonrpc.CodeLimit, "a connection has at most %d subscriptions", maxFilters)
 	}

@@ -16,17 +16,17 @@ import (
 	"aergo/table/execution"
 )
 
-// source makes receipts of what the calls of a block tell when they run again. It implements receipts.Source.
-type source struct{ *visit }
+// receiptSource makes receipts of what the calls of a block tell when they run again. It implements receipts.Source.
+type receiptSource struct{ *visit }
 
 // Block implements receipts.Source.
-func (s source) Block(ctx context.Context, id object.Hash) (branch.Block, error) {
+func (s receiptSource) Block(ctx context.Context, id object.Hash) (branch.Block, error) {
 	return s.ledger.Block(ctx, id)
 }
 
 // Receipts implements receipts.Source. There is one for each transaction of aergo in which the machine has
 // run.
-func (s source) Receipts(ctx context.Context, b branch.Block) (all []receipts.Receipt, err error) {
+func (s receiptSource) Receipts(ctx context.Context, b branch.Block) (all []receipts.Receipt, err error) {
 	if may, err := s.mayHaveRun(ctx, b); !may || err != nil {
 		return nil, err
 	}
@@ -59,7 +59,7 @@ func (s source) Receipts(ctx context.Context, b branch.Block) (all []receipts.Re
 
 // mayHaveRun says whether a block is worth running again: the contract has its tables, and a call has told
 // something.
-func (s source) mayHaveRun(ctx context.Context, b branch.Block) (bool, error) {
+func (s receiptSource) mayHaveRun(ctx context.Context, b branch.Block) (bool, error) {
 	schema, _ := rowkey.Schema(evm.AccountTable) // which is a valid name
 	if _, has, err := s.ledger.State(b).Get(ctx, schema); !has || err != nil {
 		return false, err
@@ -74,7 +74,7 @@ func (s source) mayHaveRun(ctx context.Context, b branch.Block) (bool, error) {
 // receiptFrom returns the receipt of a call with all its logs. It describes the outermost run, which ends
 // last.
 func receiptFrom(events []execution.Event) (r receipts.Receipt, hasRun bool, err error) {
-	var last run
+	var last runResult
 	for _, e := range events {
 		switch {
 		case e.Contract != evm.Name || err != nil:

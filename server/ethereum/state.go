@@ -83,14 +83,14 @@ func (s *state) price(tx *wire.Transaction) (price wire.Big) {
 	if !s.hasFees {
 		return price
 	}
-	if offered := sum(s.baseFee, tx.Tip); tx.Type >= wire.DynamicFee && offered.Int().Cmp(tx.Price.Int()) < 0 {
+	if offered := saturatingAdd(s.baseFee, tx.Tip); tx.Type >= wire.DynamicFee && offered.Int().Cmp(tx.Price.Int()) < 0 {
 		return offered
 	}
 	return tx.Price
 }
 
-// sum returns a plus b, or b if that overflows.
-func sum(a, b wire.Big) wire.Big {
+// saturatingAdd returns a plus b, or b if that overflows.
+func saturatingAdd(a, b wire.Big) wire.Big {
 	if n := new(big.Int).Add(a.Int(), b.Int()); n.BitLen() <= 8*len(b) {
 		n.FillBytes(b[:])
 	}

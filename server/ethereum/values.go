@@ -105,8 +105,8 @@ func decodeOne(enc []byte, into any) (err error) {
 	return err
 }
 
-// run is what the contract says about a message that has run.
-type run struct {
+// runResult is what the contract says about a message that has run.
+type runResult struct {
 	hash           wire.Hash // zero unless it is a transaction
 	from           wire.Address
 	to, created    *wire.Address
@@ -115,7 +115,7 @@ type run struct {
 	failure        string // empty if it has succeeded
 }
 
-func runOf(values [][]byte) (r run, err error) {
+func runOf(values [][]byte) (r runResult, err error) {
 	err = decode(values, &r.hash, &r.from, &r.to, &r.nonce, nil, &r.gasUsed, &r.created, &r.output, &r.failure)
 	return r, err
 }

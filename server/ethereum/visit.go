@@ -31,7 +31,7 @@ func (s *Server) visit(ctx context.Context, at endpoint, fn func(*visit) error) 
 	s.serving.RLock()
 	defer s.serving.RUnlock()
 	if s.ctx.Err() != nil {
-		return refuse(http.StatusServiceUnavailable, "the daemon is stopping")
+		return httpErrorf(http.StatusServiceUnavailable, "the daemon is stopping")
 	}
 
 	r, release, err := s.opts.Repositories.Open(ctx, at.repository)
@@ -58,7 +58,7 @@ func (s *Server) visit(ctx context.Context, at endpoint, fn func(*visit) error) 
 func (v *visit) head() (branch.Block, error) {
 	b, err := v.repo.Inside().Refs.Branch(v.ctx, v.branch)
 	if errors.Is(err, ref.ErrNotFound) || v.branch.Check() != nil {
-		return branch.Block{}, refused("%s has no branch %.80q: aergo branch lists those that it has", v.repository, v.branch)
+		return branch.Block{}, errRefused("%s has no branch %.80q: aergo branch lists those that it has", v.repository, v.branch)
 	}
 	if err != nil {
 		return branch.Block{}, err
@@ -66,8 +66,8 @@ func (v *visit) head() (branch.Block, error) {
 	return v.ledger.Block(v.ctx, b.Head)
 }
 
-// onChain runs fn with the blocks up to the head indexed. It may run twice.
-func onChain[T any](v *visit, fn func(c *receipts.Chain, head branch.Block) (T, error)) (out T, err error) {
+// withChain runs fn with the blocks up to the head indexed. It may run twice.
+func withChain[T any](v *visit, fn func(c *receipts.Chain, head branch.Block) (T, error)) (out T, err error) {
 	head, err := v.head()
 	if err != nil {
 		return out, err
@@ -76,7 +76,7 @@ func onChain[T any](v *visit, fn func(c *receipts.Chain, head branch.Block) (T, 
 		return out, repo.ErrBeyond
 	}
 
-	err = v.index.Use(v.ctx, source{v}, head, func(c *receipts.Chain) (err error) {
+	err = v.index.Use(v.ctx, receiptSource{v}, head, func(c *receipts.Chain) (err error) {
 		out, err = fn(c, head)
 		return err
 	})
@@ -117,8 +117,8 @@ func (n *blockName) UnmarshalJSON(text []byte) error {
 	return nil
 }
 
-// find returns a block of a chain, nil if there is none.
-func (v *visit) find(c *receipts.Chain, head branch.Block, n blockName) (*branch.Block, error) {
+// findBlock returns a block of a chain, nil if there is none.
+func (v *visit) findBlock(c *receipts.Chain, head branch.Block, n blockName) (*branch.Block, error) {
 	id, has, err := head.ID, true, error(nil)
 	switch {
 	case n.hash != nil:
@@ -146,12 +146,12 @@ func (v *visit) stateAt(n blockName) (*state, error) {
 		return v.stateOf(b)
 	}
 
-	found, err := onChain(v, func(c *receipts.Chain, head branch.Block) (*branch.Block, error) { return v.find(c, head, n) })
+	found, err := withChain(v, func(c *receipts.Chain, head branch.Block) (*branch.Block, error) { return v.findBlock(c, head, n) })
 	if err != nil {
 		return nil, err
 	}
 	if found == nil {
-		return nil, refused("header not found: branch %s has no such block", v.branch)
+		return nil, errRefused("header not found: branch %s has no such block", v.branch)
 	}
 	return v.stateOf(*found)
 }

@@ -102,7 +102,7 @@ func (w *world) post(path, body string, header ...string) (*http.Response, strin
 }
 
 func request(method string, params ...any) string {
-	text, _ := json.Marshal(shape{"jsonrpc": "2.0", "id": 1, "method": method, "params": params})
+	text, _ := json.Marshal(jsonObject{"jsonrpc": "2.0", "id": 1, "method": method, "params": params})
 	return string(text)
 }
 
@@ -133,7 +133,7 @@ func pick(answer any, path ...any) any {
 		return answer
 	}
 	switch part := answer.(type) {
-	case shape:
+	case jsonObject:
 		return pick(part[fmt.Sprint(path[0])], path[1:]...)
 	case []any:
 		if i, is := path[0].(int); is && i < len(part) {

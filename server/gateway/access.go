@@ -20,7 +20,7 @@ var (
 	ErrBadToken = errors.New("unknown token")
 )
 
-// Verb is what somebody wants to do with a repository.
+// Action is the kind of access to a repository that a caller asks for.
 type Verb string
 
 // The verbs.
@@ -50,7 +50,7 @@ type Repositories interface {
 	Open(ctx context.Context, name string) (r Repository, release func(), err error)
 }
 
-// Repository is the door, plus the methods that need the repository open in this process. repo.Repo
+// Repository is the repository API, plus the methods that need the repository open in this process. repo.Repo
 // implements it. It is safe for concurrent use.
 type Repository interface {
 	repo.Door

@@ -39,12 +39,12 @@ func SafeType(kind string) (shown string, inline bool) {
 // readBytes is how much of a file is read at a time.
 const readBytes = 1 << 20
 
-// Files reads what files hold, as a repository does.
+// FileSource reads the contents of files. A repository implements it.
 type Files interface {
 	ReadFile(ctx context.Context, req filetable.ReadRequest, fn func(part []byte) error) error
 }
 
-// Reader reads a file as http.ServeContent does.
+// FileReader is an io.ReadSeeker over the content of a file, for http.ServeContent.
 type Reader struct {
 	ctx  context.Context
 	repo Files
@@ -55,7 +55,7 @@ type Reader struct {
 	more func() // called before more is read; may be nil
 }
 
-// NewReader returns a reader of a file.
+// NewFileReader returns a reader of a file.
 func NewReader(ctx context.Context, from Files, ref object.FileRef) *Reader {
 	return &Reader{ctx: ctx, repo: from, ref: ref}
 }
@@ -116,7 +116,7 @@ func (c *Reader) Serve(w http.ResponseWriter, control *http.ResponseController, 
 	http.ServeContent(w, req, "", time.Time{}, c)
 }
 
-// Join returns a reader of several files, one after the other.
+// JoinFiles returns a reader of several files, one after the other.
 func Join(ctx context.Context, from Files, refs []object.FileRef) io.Reader {
 	all := make([]io.Reader, len(refs))
 	for i, ref := range refs {
@@ -125,7 +125,7 @@ func Join(ctx context.Context, from Files, refs []object.FileRef) io.Reader {
 	return io.MultiReader(all...)
 }
 
-// Text returns the beginning of a text, of so many bytes at most, and whether there is more.
+// ReadTextPrefix returns the beginning of a text, of so many bytes at most, and whether there is more.
 func Text(ctx context.Context, from Files, ref object.FileRef, most uint64) (text string, cut bool, err error) {
 	var b []byte
 	err = from.ReadFile(ctx, filetable.ReadRequest{SizeBytes: ref.SizeBytes, Hash: ref.Hash, Count: most}, func(part []byte) error {

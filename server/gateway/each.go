@@ -22,7 +22,7 @@ type LineGatherer interface {
 func (v *visit) submitEach(name ref.Name, until repo.Until) (answer, error) {
 	gatherer, ok := v.g.opts.Lines.(LineGatherer)
 	if !ok {
-		return answer{}, v.mayNot("have operations signed here")
+		return answer{}, v.errNotAllowed("have operations signed here")
 	}
 	ticket, err := gatherer.GatherLines(v.ctx, v.who, v.name, name, v.req.Body)
 	if err != nil {

@@ -25,7 +25,7 @@ func editRoutes() []route {
 	form := func(name string, handle handler) route {
 		return route{name: name, page: true, repository: true, post: true, edit: true, handle: handle}
 	}
-	return []route{form("edit", (*visit).edit), form("settle", (*visit).settle)}
+	return []route{form("edit", (*visit).editRow), form("settle", (*visit).resolveExcluded)}
 }
 
 // mayEdit says whether the caller is shown forms.
@@ -33,13 +33,13 @@ func (v *visit) mayEdit() bool {
 	return v.g.opts.Edit != nil && v.who != (object.Identity{}) && v.g.opts.Access.Allow(v.ctx, v.who, v.name, Edit, "") == nil
 }
 
-// form reads what was sent by a page of ours, and by no other site's.
-func (v *visit) form() error {
+// readTrustedForm parses a posted form, and refuses it unless it comes from one of the gateway's own pages.
+func (v *visit) readTrustedForm() error {
 	if err := v.checkOrigin(); err != nil {
 		return err
 	}
 	if !v.mayEdit() {
-		return v.mayNot("change anything here")
+		return v.errNotAllowed("change anything here")
 	}
 	return v.readForm()
 }
@@ -60,25 +60,25 @@ func (v *visit) readForm() error {
 		if errors.As(err, &tooLarge) {
 			return err
 		}
-		return usage("the form cannot be read")
+		return usageError("the form cannot be read")
 	}
 	return nil
 }
 
-// edit sets the fields of a row that were changed in a form. They are signed and in a block at once, and what
+// editRow sets the fields of a row that were changed in a form. They are signed and in a block at once, and what
 // is pending stays pending.
-func (v *visit) edit() (answer, error) {
-	if err := v.form(); err != nil {
+func (v *visit) editRow() (answer, error) {
+	if err := v.readTrustedForm(); err != nil {
 		return answer{}, err
 	}
 	f := v.req.PostForm
 	name, key, branch := f.Get("table"), f.Get("key"), ref.Name(f.Get("branch"))
 	at, known := v.branchNamed(branch)
 	if !known {
-		return answer{}, usage("there is no branch " + quoted(string(branch)))
+		return answer{}, usageError("there is no branch " + quoteUntrusted(string(branch)))
 	}
 	if n := len(f["field"]); name == "" || key == "" || n != len(f["was"]) || n != len(f["value"]) {
-		return answer{}, usage("the form is incomplete")
+		return answer{}, usageError("the form is incomplete")
 	}
 	err := v.g.opts.Edit(v.ctx, v.name, func(r repo.Door) error {
 		row, err := r.Get(v.ctx, name, key, at.Head.String())
@@ -113,18 +113,18 @@ func (v *visit) edit() (answer, error) {
 		}
 		return err
 	})
-	return v.led(err, Link(v.name, "row", "table", name, "key", key, "at", f.Get("at")))
+	return v.redirectAfterPost(err, Link(v.name, "row", "table", name, "key", key, "at", f.Get("at")))
 }
 
-// led redirects the browser after a form has been processed.
-func (v *visit) led(err error, to string) (answer, error) {
+// redirectAfterPost redirects the browser after a form has been processed.
+func (v *visit) redirectAfterPost(err error, to string) (answer, error) {
 	return answer{status: http.StatusSeeOther, contentType: pageType, transient: true, header: [][2]string{{"Location", to}}}, err
 }
 
-// settle decides about an excluded transaction: to leave it out, to try it again, or to do it with the values
+// resolveExcluded decides about an excluded transaction: to leave it out, to try it again, or to do it with the values
 // in the form.
-func (v *visit) settle() (answer, error) {
-	if err := v.form(); err != nil {
+func (v *visit) resolveExcluded() (answer, error) {
+	if err := v.readTrustedForm(); err != nil {
 		return answer{}, err
 	}
 	f := v.req.PostForm
@@ -145,27 +145,27 @@ func (v *visit) settle() (answer, error) {
 			if err != nil {
 				return err
 			}
-			set, err := v.repairs(r, story, f["cell"], f["value"])
+			set, err := v.repairsFromForm(r, story, f["cell"], f["value"])
 			if err == nil {
 				_, err = r.Repair(v.ctx, repo.RepairRequest{Transaction: shape.TxID(story.Transaction), Set: set, Message: message})
 			}
 			return err
 		}
-		return usage("the form is incomplete")
+		return usageError("the form is incomplete")
 	})
-	return v.led(err, Link(v.name, "excluded"))
+	return v.redirectAfterPost(err, Link(v.name, "excluded"))
 }
 
-// repairs returns the changes of rows that the cells of a form stand for.
-func (v *visit) repairs(r repo.Door, story repo.Story, cells, values []string) ([]repo.RowChange, error) {
+// repairsFromForm returns the changes of rows that the cells of a form stand for.
+func (v *visit) repairsFromForm(r repo.Door, story repo.Story, cells, values []string) ([]repo.RowChange, error) {
 	if len(cells) != len(values) || len(cells) == 0 {
-		return nil, usage("the form is incomplete")
+		return nil, usageError("the form is incomplete")
 	}
 	var out []repo.RowChange
 	for i, cell := range cells {
 		var op, at int
 		if n, err := fmt.Sscanf(cell, "%d.%d", &op, &at); n != 2 || err != nil || op < 0 || at < 0 || op >= len(story.Operations) || at >= len(story.Operations[op].Fields) {
-			return nil, usage("the form is about another transaction")
+			return nil, usageError("the form is about another transaction")
 		}
 		o := story.Operations[op]
 		field := o.Fields[at]
@@ -175,7 +175,7 @@ func (v *visit) repairs(r repo.Door, story repo.Story, cells, values []string) (
 		}
 		enc, err := htmlform.Typed(schema, field.Name, field.Enc, htmlform.Posted(values[i]))
 		if err != nil {
-			return nil, &requestError{http.StatusBadRequest, "usage", fmt.Sprintf("field %s: %v", quoted(field.Name), err), "go back, and type another value"}
+			return nil, &requestError{http.StatusBadRequest, "usage", fmt.Sprintf("field %s: %v", quoteUntrusted(field.Name), err), "go back, and type another value"}
 		}
 		out = append(out, repo.RowChange{Table: o.Table, Key: o.Key, Fields: []value.Field{{Name: field.Name, Enc: enc}}})
 	}

@@ -17,18 +17,18 @@ type eventsJSON struct {
 	More  bool              `json:"more"`
 }
 
-// events lists the events that contracts have emitted.
-func (v *visit) events() (answer, error) {
-	l, err := v.page()
+// listEvents lists the events that contracts have emitted.
+func (v *visit) listEvents() (answer, error) {
+	l, err := v.newListPage()
 	if err != nil {
 		return answer{}, err
 	}
-	a, at, err := v.about("rev")
+	a, at, err := v.beginAtRevision("rev")
 	if err != nil {
 		return a, err
 	}
 	err = v.repo.Events(v.ctx, repo.EventsRequest{At: at, After: v.query["after"], Contract: v.query["contract"], Event: v.query["event"]}, func(e repo.TracedEvent) error {
-		return l.add(line(shape.OfTracedEvent(e)), e.Place)
+		return l.add(encodeLine(shape.OfTracedEvent(e)), e.Place)
 	})
 	if err != nil && !errors.Is(err, errFull) {
 		return answer{}, err
@@ -38,13 +38,13 @@ func (v *visit) events() (answer, error) {
 	return a, nil
 }
 
-// preview tells what a call would do, as a line for aergo apply says it.
-func (v *visit) preview() (answer, error) {
+// previewCall answers with the effects that a call would have. The call is given as a line for aergo apply.
+func (v *visit) previewCall() (answer, error) {
 	text := v.query["line"]
 	var call *table.Call
 	err := oplines.Read(strings.NewReader(text), nil, func(_ int, specs []table.Spec) error {
 		if call != nil || len(specs) != 1 || specs[0].Call == nil {
-			return usage("line is one call: {\"call\":\"CONTRACT.FUNCTION\",\"args\":[...]}")
+			return usageError("line is one call: {\"call\":\"CONTRACT.FUNCTION\",\"args\":[...]}")
 		}
 		call = specs[0].Call
 		return nil
@@ -53,9 +53,9 @@ func (v *visit) preview() (answer, error) {
 		return answer{}, err
 	}
 	if call == nil {
-		return answer{}, usage("line is one call: {\"call\":\"CONTRACT.FUNCTION\",\"args\":[...]}")
+		return answer{}, usageError("line is one call: {\"call\":\"CONTRACT.FUNCTION\",\"args\":[...]}")
 	}
-	_, at, err := v.at("at")
+	_, at, err := v.resolveAt("at")
 	if err != nil {
 		return answer{}, err
 	}

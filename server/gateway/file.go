@@ -15,9 +15,9 @@ import (
 	"aergo/table/value"
 )
 
-// files lists files.
-func (v *visit) files() (answer, error) {
-	a, l, at, place, err := v.listAbout("at")
+// listFiles lists files.
+func (v *visit) listFiles() (answer, error) {
+	a, l, at, place, err := v.beginList("at")
 	if err != nil {
 		return a, err
 	}
@@ -27,15 +27,15 @@ func (v *visit) files() (answer, error) {
 	}
 	req := filetable.ListRequest{Table: v.query["table"], Path: strings.TrimSuffix(v.query["path"], "/"), At: at, After: string(after)}
 	err = v.repo.ListFiles(v.ctx, req, func(f filetable.File) error {
-		return l.add(line(shape.OfFile(&f)), hex.EncodeToString([]byte(f.Path)))
+		return l.add(encodeLine(shape.OfFile(&f)), hex.EncodeToString([]byte(f.Path)))
 	})
 	return v.answerList(a, l, err)
 }
 
-// file answers with what a file holds, or a part of it.
-func (v *visit) file() (answer, error) {
+// serveFile answers with what a file holds, or a part of it.
+func (v *visit) serveFile() (answer, error) {
 	name := v.query["path"]
-	a, at, err := v.about("at")
+	a, at, err := v.beginAtRevision("at")
 	if err != nil {
 		return a, err
 	}
@@ -43,7 +43,7 @@ func (v *visit) file() (answer, error) {
 	if err != nil {
 		return answer{}, err
 	}
-	return v.content(a, f.Ref(), name, f.Type)
+	return v.serveContent(a, f.Ref(), name, f.Type)
 }
 
 // fileAt returns one file.
@@ -64,19 +64,19 @@ func (v *visit) fileAt(tableName, name, at string) (filetable.File, error) {
 	return out, err
 }
 
-// fileIn answers with a file that a field names.
-func (v *visit) fileIn(a answer, row repo.Row, enc []byte) (answer, error) {
+// serveFieldFile answers with a file that a field names.
+func (v *visit) serveFieldFile(a answer, row repo.Row, enc []byte) (answer, error) {
 	ref, _ := value.AsFile(enc)
 	kind, _ := table.Lookup(row.Data, "type")
 	text, _ := value.AsText(kind)
-	return v.content(a, ref, v.query["key"], string(text))
+	return v.serveContent(a, ref, v.query["key"], string(text))
 }
 
-// content answers with what a file holds. Its tag is that of the content, so a cached copy stays valid across
+// serveContent answers with what a file holds. Its tag is that of the content, so a cached copy stays valid across
 // new blocks.
-func (v *visit) content(a answer, ref object.FileRef, name, kind string) (answer, error) {
+func (v *visit) serveContent(a answer, ref object.FileRef, name, kind string) (answer, error) {
 	a.etag = `"` + ref.Hash.String() + `"`
-	if err := v.fresh(a.etag); err != nil {
+	if err := v.checkETag(a.etag); err != nil {
 		return a, err
 	}
 	if kind == "" {

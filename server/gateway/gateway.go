@@ -87,10 +87,10 @@ func (o Options) withDefaults() Options {
 type Gateway struct {
 	opts   Options
 	pages  *render.Pages
-	routes map[address]route
+	routes map[routeKey]route
 	gate   *throttle.Gate
 	asking *throttle.Gate // queries in SQL
-	reach  *reaches
+	reach  *reachCache
 	sent   htmlform.Sent // forms that have added to counters, or called a contract
 }
 
@@ -104,7 +104,7 @@ func New(opts Options) (*Gateway, error) {
 	if err != nil {
 		return nil, err
 	}
-	g := &Gateway{opts: opts, pages: pages, routes: map[address]route{}, gate: throttle.New(opts.MaxRequests, opts.MaxPerClient), asking: throttle.New(opts.limits.queries, opts.limits.queryOne), reach: newReaches(opts.limits.reaches)}
+	g := &Gateway{opts: opts, pages: pages, routes: map[routeKey]route{}, gate: throttle.New(opts.MaxRequests, opts.MaxPerClient), asking: throttle.New(opts.limits.queries, opts.limits.queryOne), reach: newReachCache(opts.limits.reaches)}
 	for _, rt := range slices.Concat(apiRoutes(), pageRoutes(), editRoutes(), partRoutes(opts.Parts)) {
 		if rt.submission && !opts.Submissions || rt.edit && opts.Edit == nil {
 			continue
@@ -134,7 +134,7 @@ func (g *Gateway) Server() *http.Server {
 
 // ServeHTTP implements http.Handler.
 func (g *Gateway) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	if g.opts.Aside != nil && g.isMeant(r) && g.opts.Aside(w, r) {
+	if g.opts.Aside != nil && g.isKnownHost(r) && g.opts.Aside(w, r) {
 		return
 	}
 	if strings.HasPrefix(r.URL.Path, apiPrefix) && g.opts.Origins.Admit(w, r) {
@@ -156,7 +156,7 @@ func (g *Gateway) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	case errors.Is(err, errNotModified):
 		a.status = http.StatusNotModified
 	case err != nil:
-		a = v.failed(err)
+		a = v.answerError(err)
 	case a.status == 0:
 		a.status = http.StatusOK
 	}
@@ -186,19 +186,19 @@ func (g *Gateway) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 // answer finds out what is asked, and by whom, and answers it.
 func (v *visit) answer(w http.ResponseWriter) (answer, error) {
 	r := v.req
-	if !v.g.isMeant(r) {
+	if !v.g.isKnownHost(r) {
 		return answer{}, &requestError{http.StatusMisdirectedRequest, "misdirected", "this gateway does not answer to that host name", ""}
 	}
 	// Pages are for browsers, whatever goes wrong on the way to them.
 	v.route.page = !strings.HasPrefix(r.URL.Path, apiPrefix)
-	rt, name, rest, ok := v.g.find(r.URL.Path, r.Method == http.MethodPost || r.Method == http.MethodPut)
+	rt, name, rest, ok := v.g.findRoute(r.URL.Path, r.Method == http.MethodPost || r.Method == http.MethodPut)
 	if !ok {
 		return answer{}, errNoPage
 	}
 	v.route, v.rest = rt, rest
 	switch {
-	case rt.post && r.Method != v.methods():
-		return answer{}, &requestError{http.StatusMethodNotAllowed, "method", "this address takes " + v.methods() + " only", ""}
+	case rt.post && r.Method != v.allowedMethods():
+		return answer{}, &requestError{http.StatusMethodNotAllowed, "method", "this address takes " + v.allowedMethods() + " only", ""}
 	case !rt.post && r.Method != http.MethodGet && r.Method != http.MethodHead:
 		return answer{}, &requestError{http.StatusMethodNotAllowed, "method", "this address takes GET and HEAD only", ""}
 	}
@@ -216,7 +216,7 @@ func (v *visit) answer(w http.ResponseWriter) (answer, error) {
 		}
 	}
 	for _, name := range rt.required {
-		if _, err := v.mandatory(name); err != nil {
+		if _, err := v.requireParam(name); err != nil {
 			return answer{}, err
 		}
 	}
@@ -229,8 +229,8 @@ func (v *visit) answer(w http.ResponseWriter) (answer, error) {
 // clientOf returns the address that a request comes from.
 func (g *Gateway) clientOf(r *http.Request) string { return throttle.Client(r, g.opts.Proxies) }
 
-// isMeant says whether a request is addressed to a name of the gateway.
-func (g *Gateway) isMeant(r *http.Request) bool {
+// isKnownHost says whether a request is addressed to a name of the gateway.
+func (g *Gateway) isKnownHost(r *http.Request) bool {
 	return len(g.opts.Hosts) == 0 || slices.Contains(g.opts.Hosts, hostName(r.Host))
 }
 

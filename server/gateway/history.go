@@ -12,32 +12,32 @@ import (
 	"aergo/repo/shape"
 )
 
-// transaction tells what a transaction does, without what became of it.
-func (v *visit) transaction() (answer, error) {
+// showTransaction answers with the operations of a transaction, without its verdicts.
+func (v *visit) showTransaction() (answer, error) {
 	what := v.query["tx"]
-	s, err := v.story(what)
+	s, err := v.visibleStory(what)
 	if err != nil {
 		return answer{}, err
 	}
 	s.Fates = nil
-	a, err := v.begin(isHash(strings.SplitN(what, ".", 2)[0]), shape.TxID(s.Transaction))
+	a, err := v.beginAnswer(isHash(strings.SplitN(what, ".", 2)[0]), shape.TxID(s.Transaction))
 	a.body = encode(shape.OfStory(s))
 	return a, err
 }
 
-// why tells what became of a transaction, too.
-func (v *visit) why() (answer, error) {
+// explainTransaction answers with the operations of a transaction and its verdicts.
+func (v *visit) explainTransaction() (answer, error) {
 	what := v.query["tx"]
-	a, err := v.ofRefs()
+	a, err := v.beginAtRefs()
 	if err != nil {
 		return a, err
 	}
-	s, err := v.story(what)
+	s, err := v.visibleStory(what)
 	a.body = encode(shape.OfStory(s))
 	return a, err
 }
 
-func (v *visit) schedule() (answer, error) {
+func (v *visit) showSchedule() (answer, error) {
 	return answerAt(v, "rev", func(at string) (shape.Schedule, error) {
 		s, err := v.repo.Schedule(v.ctx, at)
 		return shape.OfSchedule(s), err
@@ -47,16 +47,16 @@ func (v *visit) schedule() (answer, error) {
 // workersUsual is for how many workers a tree is drawn if nobody says.
 const workersUsual = 8
 
-func (v *visit) drawing() (answer, error) {
-	workers, err := v.number("workers", workersUsual, diagram.WorkersMax)
+func (v *visit) drawSchedule() (answer, error) {
+	workers, err := v.numberParam("workers", workersUsual, diagram.WorkersMax)
 	if err != nil {
 		return answer{}, err
 	}
-	b, err := v.block(v.query["rev"])
+	b, err := v.resolveBlock(v.query["rev"])
 	if err != nil {
 		return answer{}, err
 	}
-	a, err := v.begin(isHash(v.query["rev"]), fmt.Sprintf("%s-%d", b.ID, workers))
+	a, err := v.beginAnswer(isHash(v.query["rev"]), fmt.Sprintf("%s-%d", b.ID, workers))
 	if err != nil {
 		return a, err
 	}
@@ -70,25 +70,25 @@ func (v *visit) drawing() (answer, error) {
 	return a, err
 }
 
-func (v *visit) contracts() (answer, error) {
-	a, at, err := v.about("at")
+func (v *visit) listContracts() (answer, error) {
+	a, at, err := v.beginAtRevision("at")
 	if err != nil {
 		return a, err
 	}
-	l := &list{}
-	err = v.repo.Contracts(v.ctx, at, func(c repo.Contract) error { return l.add(line(shape.OfContract(c)), "") })
+	l := &listPage{}
+	err = v.repo.Contracts(v.ctx, at, func(c repo.Contract) error { return l.add(encodeLine(shape.OfContract(c)), "") })
 	return v.answerList(a, l, err)
 }
 
-func (v *visit) contract() (answer, error) {
+func (v *visit) showContract() (answer, error) {
 	return answerAt(v, "at", func(at string) (shape.Contract, error) {
 		c, err := v.repo.Contract(v.ctx, v.query["name"], at)
 		return shape.OfSource(c), err
 	})
 }
 
-// contractInterface tells what a contract offers.
-func (v *visit) contractInterface() (answer, error) {
+// showInterface answers with the interface of a contract.
+func (v *visit) showInterface() (answer, error) {
 	return answerAt(v, "at", func(at string) (shape.Interface, error) { return v.interfaceOf(v.query["name"], at) })
 }
 
@@ -100,12 +100,12 @@ func (v *visit) interfaceOf(name, at string) (shape.Interface, error) {
 	return shape.OfInterface(c)
 }
 
-// object gives the bytes of an object, or a part of them. Objects know nothing of branches, so the caller
+// serveObject gives the bytes of an object, or a part of them. Objects know nothing of branches, so the caller
 // must be allowed to read all branches.
-func (v *visit) object() (answer, error) {
+func (v *visit) serveObject() (answer, error) {
 	h, err := object.ParseHash(v.rest)
 	if err != nil || !isHash(v.rest) {
-		return answer{}, usage("an object is named by the 64 hex digits of its hash")
+		return answer{}, usageError("an object is named by the 64 hex digits of its hash")
 	}
 	missing := fmt.Errorf("object %s: %w", h, repo.ErrNoObject)
 	if !v.all {
@@ -118,5 +118,5 @@ func (v *visit) object() (answer, error) {
 	// The bytes are checked whenever they are read, so this comes after.
 	a := answer{contentType: bytesType, body: data, etag: `"` + h.String() + `"`, immutable: true, ranges: true}
 	a.header = [][2]string{{"Content-Disposition", mime.FormatMediaType("attachment", map[string]string{"filename": h.String()})}}
-	return a, v.fresh(a.etag)
+	return a, v.checkETag(a.etag)
 }

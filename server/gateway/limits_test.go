@@ -89,7 +89,7 @@ func TestLongThingsAreCut(t *testing.T) {
 	if got := cells.Lines(strings.Repeat("x", 2*cells.MaxTextBytes)); len(got) != cells.MaxTextBytes+len("…") {
 		t.Errorf("a source of %d bytes", len(got))
 	}
-	if got := quoted(strings.Repeat("x", 5000)); len(got) > 210 {
+	if got := quoteUntrusted(strings.Repeat("x", 5000)); len(got) > 210 {
 		t.Errorf("a name of %d bytes", len(got))
 	}
 	long := repo.Conflict{Operations: make([]repo.Operation, 60)}

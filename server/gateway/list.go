@@ -28,7 +28,7 @@ func (c cursor) String() string {
 	return base64.RawURLEncoding.EncodeToString(data)
 }
 
-var errBadCursor = usage("the cursor is not valid here")
+var errBadCursor = usageError("the cursor is not valid here")
 
 // readCursor returns the cursor of a request with so many blocks; ok is false if there is none.
 func (v *visit) readCursor(blocks int) (c cursor, ok bool, err error) {
@@ -59,11 +59,11 @@ func (v *visit) resumeCounted(params ...string) (skip int, err error) {
 	if err != nil {
 		return 0, err
 	}
-	return counted(place)
+	return parseOffset(place)
 }
 
-// skipping returns a callback that ignores the first items, and passes each later one to fn with its place.
-func skipping[T any](skip int, fn func(item T, place string) error) func(T) error {
+// skipItems returns a callback that ignores the first items, and passes each later one to fn with its place.
+func skipItems[T any](skip int, fn func(item T, place string) error) func(T) error {
 	n := 0
 	return func(item T) error {
 		if n++; n <= skip {
@@ -91,18 +91,18 @@ func decodeCursor(text string) (c cursor, err error) {
 	return c, nil
 }
 
-// page returns a page of a list with as many items as are asked for.
-func (v *visit) page() (*list, error) {
+// newListPage returns a page of a list with as many items as are asked for.
+func (v *visit) newListPage() (*listPage, error) {
 	most := v.g.opts.limits
-	n, err := v.number("limit", min(limitUsual, most.items), most.items)
-	return &list{limit: n, maxBytes: most.listBytes}, err
+	n, err := v.numberParam("limit", min(limitUsual, most.items), most.items)
+	return &listPage{limit: n, maxBytes: most.listBytes}, err
 }
 
 // errFull ends a walk whose page is full.
 var errFull = errors.New("full")
 
-// list is a page of a list on its way.
-type list struct {
+// listPage collects the items of one page of a list.
+type listPage struct {
 	limit    int // of items; 0 if the list is never cut
 	maxBytes int
 	next     cursor
@@ -111,8 +111,8 @@ type list struct {
 	full     bool
 }
 
-// add takes an item in, with its place. It fails with errFull at the first item beyond the page.
-func (l *list) add(item json.RawMessage, place string) error {
+// add appends an item with its position. It fails with errFull at the first item beyond the page.
+func (l *listPage) add(item json.RawMessage, place string) error {
 	if l.limit > 0 && (len(l.items) == l.limit || l.size > 0 && l.size+len(item) > l.maxBytes) {
 		l.full = true
 		return errFull
@@ -130,7 +130,7 @@ type listJSON struct {
 }
 
 // answerList is the answer with what walk adds. The walk begins behind the cursor's place.
-func (v *visit) answerList(a answer, l *list, err error) (answer, error) {
+func (v *visit) answerList(a answer, l *listPage, err error) (answer, error) {
 	if err != nil && !errors.Is(err, errFull) {
 		return answer{}, err
 	}
@@ -154,9 +154,9 @@ func (v *visit) answerList(a answer, l *list, err error) (answer, error) {
 
 // answerAll answers with a list that is never cut into pages.
 func answerAll[T, S any](v *visit, a answer, items []T, err error, shaped func(T) S) (answer, error) {
-	l := &list{}
+	l := &listPage{}
 	for _, item := range items {
-		l.items = append(l.items, line(shaped(item)))
+		l.items = append(l.items, encodeLine(shaped(item)))
 	}
 	return v.answerList(a, l, err)
 }
@@ -164,7 +164,7 @@ func answerAll[T, S any](v *visit, a answer, items []T, err error, shaped func(T
 // answerAt answers with what read finds at the block of the revision in a parameter. read gets the block's
 // hash, and is not called if the caller's copy is current.
 func answerAt[S any](v *visit, param string, read func(at string) (S, error)) (answer, error) {
-	a, at, err := v.about(param)
+	a, at, err := v.beginAtRevision(param)
 	if err != nil {
 		return a, err
 	}
@@ -178,38 +178,38 @@ func (v *visit) wantsLines() bool {
 	return strings.HasPrefix(strings.TrimSpace(v.req.Header.Get("Accept")), "application/x-ndjson")
 }
 
-// begin starts an answer about blocks, which never changes if they are named by their hashes. It returns
+// beginAnswer starts an answer about blocks, which never changes if they are named by their hashes. It returns
 // errNotModified if the caller's copy is current.
-func (v *visit) begin(forGood bool, version string) (answer, error) {
+func (v *visit) beginAnswer(forGood bool, version string) (answer, error) {
 	if v.wantsLines() {
 		version += "-lines"
 	}
 	a := answer{status: http.StatusOK, contentType: jsonType, etag: `"` + version + `"`, immutable: forGood}
-	return a, v.fresh(a.etag)
+	return a, v.checkETag(a.etag)
 }
 
-// about is begin for an answer about the block of a revision, and returns its hash.
-func (v *visit) about(param string) (a answer, at string, err error) {
-	id, at, err := v.at(param)
+// beginAtRevision is beginAnswer for an answer about the block of a revision, and returns the block's hash.
+func (v *visit) beginAtRevision(param string) (a answer, at string, err error) {
+	id, at, err := v.resolveAt(param)
 	if err != nil {
 		return a, "", err
 	}
-	a, err = v.begin(isHash(v.query[param]), id.String())
+	a, err = v.beginAnswer(isHash(v.query[param]), id.String())
 	return a, at, err
 }
 
-// ofRefs is begin for an answer that changes when a branch or tag does.
-func (v *visit) ofRefs() (answer, error) { return v.begin(false, "refs-"+v.refs) }
+// beginAtRefs is beginAnswer for an answer that changes when a branch or tag does.
+func (v *visit) beginAtRefs() (answer, error) { return v.beginAnswer(false, "refs-"+v.refs) }
 
-// listAbout is about for a list: it begins at the block that the cursor names, if there is one.
-func (v *visit) listAbout(param string) (a answer, l *list, at, place string, err error) {
-	if l, err = v.page(); err != nil {
+// beginList is beginAtRevision for a list: it uses the block that the cursor names, if there is one.
+func (v *visit) beginList(param string) (a answer, l *listPage, at, place string, err error) {
+	if l, err = v.newListPage(); err != nil {
 		return a, nil, "", "", err
 	}
 	if place, err = v.resume(param); err != nil {
 		return a, nil, "", "", err
 	}
-	if a, at, err = v.about(param); err != nil {
+	if a, at, err = v.beginAtRevision(param); err != nil {
 		return a, nil, "", "", err
 	}
 	l.next.Blocks = []string{at}
@@ -219,8 +219,8 @@ func (v *visit) listAbout(param string) (a answer, l *list, at, place string, er
 // isHash says whether a text is a whole hash.
 func isHash(s string) bool { return len(s) == 64 && strings.Trim(s, "0123456789abcdef") == "" }
 
-// counted returns how many items precede the place of a list whose places are numbers.
-func counted(place string) (skip int, err error) {
+// parseOffset returns how many items precede the place of a list whose places are numbers.
+func parseOffset(place string) (skip int, err error) {
 	if place == "" {
 		return 0, nil
 	}

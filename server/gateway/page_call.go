@@ -15,11 +15,11 @@ import (
 	"aergo/table"
 )
 
-// triedMain is a form that was sent, with what its call would do.
-type triedMain struct {
+// callPreviewView is a form that was sent, with what its call would do.
+type callPreviewView struct {
 	Form          callform.Form
 	At            string
-	Problem       *explained
+	Problem       *errorResponse
 	Refusing      *callform.SourceLine
 	Called        repo.Called
 	Changes       []cells.TableDiff
@@ -42,23 +42,23 @@ func (v *visit) branchToCall(rev string) (ref.Name, bool) {
 	return b.Name, v.mayEdit() || signs && o.Access.Allow(v.ctx, v.who, v.name, Propose, b.Name) == nil
 }
 
-// try shows what the call of a form would do. It changes nothing, so it is for all who may read.
-func (v *visit) try() (answer, error) {
-	m, err := v.tryForm()
+// previewCallPage shows what the call of a form would do. It changes nothing, so it is for all who may read.
+func (v *visit) previewCallPage() (answer, error) {
+	m, err := v.previewForm()
 	if err != nil {
 		return answer{}, err
 	}
-	return v.triedPage(m)
+	return v.renderCallPreview(m)
 }
 
-// tryForm reads a form and runs its call. What is wrong with the arguments, or refuses them, is the Problem
+// previewForm reads a form and runs its call. What is wrong with the arguments, or refuses them, is the Problem
 // of the result.
-func (v *visit) tryForm() (m triedMain, err error) {
+func (v *visit) previewForm() (m callPreviewView, err error) {
 	if err := v.readForm(); err != nil {
 		return m, err
 	}
 	sent := v.req.PostForm
-	b, err := v.block(sent.Get("at"))
+	b, err := v.resolveBlock(sent.Get("at"))
 	if err != nil {
 		return m, err
 	}
@@ -72,9 +72,9 @@ func (v *visit) tryForm() (m triedMain, err error) {
 	}
 
 	_, mayCall := v.branchToCall(sent.Get("at"))
-	m = triedMain{Form: formOf(offers.Name, f, mayCall), At: sent.Get("at")}
+	m = callPreviewView{Form: formOf(offers.Name, f, mayCall), At: sent.Get("at")}
 	if m.call, err = m.Form.Fill(sent["arg"]); err != nil {
-		m.Problem = &explained{Status: http.StatusBadRequest, Message: err.Error()}
+		m.Problem = &errorResponse{Status: http.StatusBadRequest, Message: err.Error()}
 		return m, nil
 	}
 
@@ -82,7 +82,7 @@ func (v *visit) tryForm() (m triedMain, err error) {
 	if err == nil {
 		return m, nil
 	}
-	p := v.problem(err)
+	p := v.explainError(err)
 	if p.Status >= http.StatusInternalServerError {
 		return m, err
 	}
@@ -93,7 +93,7 @@ func (v *visit) tryForm() (m triedMain, err error) {
 	return m, nil
 }
 
-func (v *visit) triedPage(m triedMain) (answer, error) {
+func (v *visit) renderCallPreview(m callPreviewView) (answer, error) {
 	a, limits := answer{transient: true}, v.g.opts.limits
 	if m.Problem != nil {
 		a.status = m.Problem.Status
@@ -102,12 +102,12 @@ func (v *visit) triedPage(m triedMain) (answer, error) {
 		m.Changes = cells.Diffs(m.Called.Changes[:len(m.Called.Changes)-m.More], limits.diffColumns)
 		m.Command, m.Line = callform.Command(m.call), callform.Line(m.call)
 	}
-	return v.render(a, "tried", frame{Title: cells.Line(m.Form.Contract + "." + m.Form.Name), At: m.At, Page: "contracts", Main: m})
+	return v.render(a, "tried", pageFrame{Title: cells.Line(m.Form.Contract + "." + m.Form.Name), At: m.At, Page: "contracts", Main: m})
 }
 
-// call signs the call of a form, waits for its block, and redirects to its transaction. Pending transactions
+// postCall signs the call of a form, waits for its block, and redirects to its transaction. Pending transactions
 // stay pending.
-func (v *visit) call() (answer, error) {
+func (v *visit) postCall() (answer, error) {
 	if err := v.checkOrigin(); err != nil {
 		return answer{}, err
 	}
@@ -116,28 +116,28 @@ func (v *visit) call() (answer, error) {
 	}
 	branch, mayCall := v.branchToCall(v.req.PostForm.Get("at"))
 	if !mayCall {
-		return answer{}, v.mayNot("have calls signed here")
+		return answer{}, v.errNotAllowed("have calls signed here")
 	}
 
 	id := v.req.PostForm.Get("form")
 	if !v.g.sent.Take(id) {
 		return answer{}, &requestError{http.StatusConflict, "changed", "this form has been sent already, and would call twice", "the history shows the first call"}
 	}
-	m, err := v.tryForm()
+	m, err := v.previewForm()
 	if err != nil {
 		v.g.sent.Forget(id)
 		return answer{}, err
 	}
 	if m.Problem != nil {
 		v.g.sent.Forget(id)
-		return v.triedPage(m)
+		return v.renderCallPreview(m)
 	}
 
 	batch, err := v.submitCall(branch, m.call)
 	if errors.Is(err, repo.ErrRefused) {
 		v.g.sent.Forget(id)
 	}
-	return v.led(err, Link(v.name, "tx", "tx", shape.TxID(repo.TxID{Batch: batch})))
+	return v.redirectAfterPost(err, Link(v.name, "tx", "tx", shape.TxID(repo.TxID{Batch: batch})))
 }
 
 // submitCall returns the batch of a call, once a block has decided it.

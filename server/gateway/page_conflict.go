@@ -10,7 +10,7 @@ import (
 	"aergo/server/gateway/txview"
 )
 
-type excludedMain struct {
+type excludedView struct {
 	Rev       string
 	Block     object.Hash
 	Conflicts []txview.Conflict
@@ -20,12 +20,12 @@ type excludedMain struct {
 }
 
 func (v *visit) excludedPage() (answer, error) {
-	m := excludedMain{Rev: v.query["rev"]}
+	m := excludedView{Rev: v.query["rev"]}
 	skip, err := v.resumeCounted("rev")
 	if err != nil {
 		return answer{}, err
 	}
-	id, at, err := v.at("rev")
+	id, at, err := v.resolveAt("rev")
 	if err != nil {
 		return answer{}, err
 	}
@@ -34,7 +34,7 @@ func (v *visit) excludedPage() (answer, error) {
 	// Orders are for the branch that is checked out.
 	home, _ := v.homeBranch()
 	m.Settling = home.Head == id && v.mayEdit()
-	err = v.openConflicts(v.ctx, at, skipping(skip, func(c repo.Conflict, _ string) error {
+	err = v.openConflicts(v.ctx, at, skipItems(skip, func(c repo.Conflict, _ string) error {
 		if len(m.Conflicts) == v.g.opts.limits.excluded {
 			m.Next = cursor{[]string{at}, strconv.Itoa(skip + len(m.Conflicts))}.String()
 			return errFull
@@ -50,36 +50,36 @@ func (v *visit) excludedPage() (answer, error) {
 		return answer{}, err
 	}
 	m.First = skip + 1
-	return v.render(answer{}, "excluded", frame{Title: "Excluded", At: m.Rev, Main: m})
+	return v.render(answer{}, "excluded", pageFrame{Title: "Excluded", At: m.Rev, Main: m})
 }
 
-type txMain struct {
+type txView struct {
 	repo.Story
 	ID         string
 	Operations []txview.Operation
 	More       int // operations that are not listed
-	Fates      []fateItem
+	Fates      []verdictItem
 }
 
-type fateItem struct {
+type verdictItem struct {
 	repo.Fate
 	Verdict  string
 	Conflict *txview.Conflict
 }
 
 func (v *visit) txPage() (answer, error) {
-	s, err := v.story(v.query["tx"])
+	s, err := v.visibleStory(v.query["tx"])
 	if err != nil {
 		return answer{}, err
 	}
-	m := txMain{Story: s, ID: shape.TxID(s.Transaction), Operations: txview.Operations(s.Operations), More: max(len(s.Operations)-txview.MaxOperations, 0)}
+	m := txView{Story: s, ID: shape.TxID(s.Transaction), Operations: txview.Operations(s.Operations), More: max(len(s.Operations)-txview.MaxOperations, 0)}
 	for _, f := range s.Fates {
-		item := fateItem{Fate: f, Verdict: f.Verdict.String()}
+		item := verdictItem{Fate: f, Verdict: f.Verdict.String()}
 		if f.Conflict != nil {
 			c := txview.ConflictOf(*f.Conflict)
 			item.Conflict = &c
 		}
 		m.Fates = append(m.Fates, item)
 	}
-	return v.render(answer{}, "tx", frame{Title: "Transaction " + s.Transaction.String(), Page: "history", Main: m})
+	return v.render(answer{}, "tx", pageFrame{Title: "Transaction " + s.Transaction.String(), Page: "history", Main: m})
 }

@@ -18,27 +18,27 @@ const (
 	latestBlocks = 20
 )
 
-type contractMain struct {
+type contractView struct {
 	repo.Contract
 	Offers shape.Interface // zero of a resolver
 	Forms  []callform.Form
 	Source []callform.SourceLine
-	Events eventsMain
+	Events eventsView
 	At     string
 }
 
-type contractsMain struct {
-	Items    []contractMain
+type contractsView struct {
+	Items    []contractView
 	At, Next string
 }
 
 func (v *visit) contractsPage() (answer, error) {
-	_, at, err := v.at("at")
+	_, at, err := v.resolveAt("at")
 	if err != nil {
 		return answer{}, err
 	}
 
-	m := contractsMain{At: v.query["at"]}
+	m := contractsView{At: v.query["at"]}
 	err = v.repo.Contracts(v.ctx, at, func(c repo.Contract) error {
 		switch {
 		case c.Name <= v.query["after"]:
@@ -47,19 +47,19 @@ func (v *visit) contractsPage() (answer, error) {
 			return errFull
 		default:
 			offers, _ := shape.OfInterface(c) // a resolver offers nothing
-			m.Items = append(m.Items, contractMain{Contract: c, Offers: offers})
+			m.Items = append(m.Items, contractView{Contract: c, Offers: offers})
 		}
 		return nil
 	})
 	if err != nil && !errors.Is(err, errFull) {
 		return answer{}, err
 	}
-	return v.render(answer{}, "contracts", frame{Title: "Contracts", At: m.At, Main: m})
+	return v.render(answer{}, "contracts", pageFrame{Title: "Contracts", At: m.At, Main: m})
 }
 
 func (v *visit) contractPage() (answer, error) {
 	name := v.query["name"]
-	id, at, err := v.at("at")
+	id, at, err := v.resolveAt("at")
 	if err != nil {
 		return answer{}, err
 	}
@@ -75,7 +75,7 @@ func (v *visit) contractPage() (answer, error) {
 		return answer{}, err
 	}
 
-	m := contractMain{Contract: c, Source: callform.Source(name, []byte(c.Text())), At: v.query["at"]}
+	m := contractView{Contract: c, Source: callform.Source(name, []byte(c.Text())), At: v.query["at"]}
 	if m.Offers, _ = shape.OfInterface(c); len(m.Offers.Events) > 0 { // a resolver offers nothing
 		m.Events, err = v.newestEvents(callform.Request{Contract: m.Offers, From: callform.Place{Block: id}, Events: latestEvents, Blocks: latestBlocks})
 		if err != nil {
@@ -85,7 +85,7 @@ func (v *visit) contractPage() (answer, error) {
 	for _, f := range m.Offers.Functions {
 		m.Forms = append(m.Forms, formOf(name, f, mayCall))
 	}
-	return v.render(a, "contract", frame{Title: "Contract " + cells.Line(name), At: m.At, Page: "contracts", Main: m})
+	return v.render(a, "contract", pageFrame{Title: "Contract " + cells.Line(name), At: m.At, Page: "contracts", Main: m})
 }
 
 func formOf(contract string, f shape.Function, mayCall bool) callform.Form {
@@ -96,14 +96,14 @@ func formOf(contract string, f shape.Function, mayCall bool) callform.Form {
 	return out
 }
 
-type eventsMain struct {
+type eventsView struct {
 	callform.Page
 	Contract, At, Cursor string
 }
 
 func (v *visit) eventsPage() (answer, error) {
 	name := v.query["contract"]
-	id, at, err := v.at("at")
+	id, at, err := v.resolveAt("at")
 	if err != nil {
 		return answer{}, err
 	}
@@ -119,7 +119,7 @@ func (v *visit) eventsPage() (answer, error) {
 	if err != nil {
 		return answer{}, err
 	}
-	return v.render(answer{}, "events", frame{Title: "Events of " + cells.Line(name), At: m.At, Page: "contracts", Main: m})
+	return v.render(answer{}, "events", pageFrame{Title: "Events of " + cells.Line(name), At: m.At, Page: "contracts", Main: m})
 }
 
 // eventsFrom returns the place of the cursor, or else the end of a block.
@@ -128,17 +128,17 @@ func (v *visit) eventsFrom(head object.Hash) (callform.Place, error) {
 	if err != nil || !goesOn {
 		return callform.Place{Block: head}, err
 	}
-	b, err := v.block(c.Blocks[0])
+	b, err := v.resolveBlock(c.Blocks[0])
 	if err != nil {
 		return callform.Place{}, err
 	}
-	left, err := counted(c.Place)
+	left, err := parseOffset(c.Place)
 	return callform.Place{Block: b.ID, Left: left}, err
 }
 
-func (v *visit) newestEvents(req callform.Request) (eventsMain, error) {
+func (v *visit) newestEvents(req callform.Request) (eventsView, error) {
 	page, err := callform.Newest(v.ctx, v.repo, req)
-	m := eventsMain{Page: page, Contract: req.Contract.Name, At: v.query["at"]}
+	m := eventsView{Page: page, Contract: req.Contract.Name, At: v.query["at"]}
 	if next := page.Next; next != nil {
 		m.Cursor = cursor{[]string{next.Block.String()}, strconv.Itoa(next.Left)}.String()
 	}

@@ -11,8 +11,8 @@ import (
 	"aergo/repo/object"
 )
 
-// filesMain is a folder, or a file.
-type filesMain struct {
+// filesView is a folder, or a file.
+type filesView struct {
 	Table   string // empty for that of files
 	At      string // as asked
 	Block   object.Hash
@@ -34,7 +34,7 @@ type fileItem struct {
 	Image bool // a browser may show it
 }
 
-func itemOf(f filetable.File) fileItem {
+func newFileItem(f filetable.File) fileItem {
 	kind, inline := SafeType(f.Type)
 	return fileItem{f, path.Base(f.Path), inline && strings.HasPrefix(kind, "image/")}
 }
@@ -43,11 +43,11 @@ func itemOf(f filetable.File) fileItem {
 const previewBytes = 32 << 10
 
 func (v *visit) filesPage() (answer, error) {
-	id, at, err := v.at("at")
+	id, at, err := v.resolveAt("at")
 	if err != nil {
 		return answer{}, err
 	}
-	m := filesMain{Table: v.query["table"], At: v.query["at"], Block: id, Path: strings.Trim(v.query["path"], "/")}
+	m := filesView{Table: v.query["table"], At: v.query["at"], Block: id, Path: strings.Trim(v.query["path"], "/")}
 	above := ""
 	for part := range strings.SplitSeq(m.Path, "/") {
 		if part != "" {
@@ -61,21 +61,21 @@ func (v *visit) filesPage() (answer, error) {
 			if err := v.showFile(&m, f); err != nil {
 				return answer{}, err
 			}
-			return v.render(answer{}, "files", frame{Title: f.Path, At: m.At, Page: "files", Main: m})
+			return v.render(answer{}, "files", pageFrame{Title: f.Path, At: m.At, Page: "files", Main: m})
 		}
 		if !errors.Is(err, filetable.ErrNoFile) {
 			return answer{}, err
 		}
 	}
-	if err := v.folder(&m, at); err != nil {
+	if err := v.showFolder(&m, at); err != nil {
 		return answer{}, err
 	}
-	return v.render(answer{}, "files", frame{Title: cmp.Or(m.Path, "Files"), At: m.At, Page: "files", Main: m})
+	return v.render(answer{}, "files", pageFrame{Title: cmp.Or(m.Path, "Files"), At: m.At, Page: "files", Main: m})
 }
 
 // showFile fills in one file, with the beginning of what is a text by its type, or else reads like one.
-func (v *visit) showFile(m *filesMain, f filetable.File) error {
-	item := itemOf(f)
+func (v *visit) showFile(m *filesView, f filetable.File) error {
+	item := newFileItem(f)
 	m.File = &item
 	if item.Image || !item.Here {
 		return nil
@@ -87,8 +87,8 @@ func (v *visit) showFile(m *filesMain, f filetable.File) error {
 	return err
 }
 
-// folder fills in what stands in a folder. It passes over what is in those below.
-func (v *visit) folder(m *filesMain, at string) error {
+// showFolder fills in what stands in a folder. It passes over what is in those below.
+func (v *visit) showFolder(m *filesView, at string) error {
 	prefix := ""
 	if m.Path != "" {
 		prefix = m.Path + "/"
@@ -103,7 +103,7 @@ func (v *visit) folder(m *filesMain, at string) error {
 				last = prefix + name + "/" + string(utf8.MaxRune)
 				return errFull
 			}
-			if m.Files = append(m.Files, itemOf(f)); len(m.Folders)+len(m.Files) == v.g.opts.limits.rows {
+			if m.Files = append(m.Files, newFileItem(f)); len(m.Folders)+len(m.Files) == v.g.opts.limits.rows {
 				return errFull
 			}
 			return nil

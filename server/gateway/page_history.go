@@ -34,13 +34,13 @@ type homeItem struct {
 	Problem  string
 }
 
-type homeMain struct {
+type homeView struct {
 	Items []homeItem
 	Next  string // the page that goes on, if one does
 }
 
 func (v *visit) homePage() (answer, error) {
-	var m homeMain
+	var m homeView
 	err := v.eachRepository(v.query["after"], func(name string) error {
 		if len(m.Items) == v.g.opts.limits.repositories {
 			m.Next = m.Items[len(m.Items)-1].Name
@@ -52,7 +52,7 @@ func (v *visit) homePage() (answer, error) {
 	if err != nil && !errors.Is(err, errFull) {
 		return answer{}, err
 	}
-	return v.render(answer{}, "home", frame{Title: "Repositories", Main: m})
+	return v.render(answer{}, "home", pageFrame{Title: "Repositories", Main: m})
 }
 
 // homeItem looks at a repository. One that is damaged does not keep the others from being seen.
@@ -69,7 +69,7 @@ func (v *visit) homeItem(name string) homeItem {
 		}
 	}
 	if err != nil {
-		item.Problem = v.problem(err).Message
+		item.Problem = v.explainError(err).Message
 	}
 	return item
 }
@@ -118,7 +118,7 @@ type branchItem struct {
 	Logic    string
 }
 
-type overviewMain struct {
+type overviewView struct {
 	Branches  []branchItem
 	Tags      []ref.Tag
 	Tables    []repo.Table
@@ -130,7 +130,7 @@ type overviewMain struct {
 
 func (v *visit) overviewPage() (answer, error) {
 	most := v.g.opts.limits.overview
-	m := overviewMain{Tags: v.tags[:min(len(v.tags), most)]}
+	m := overviewView{Tags: v.tags[:min(len(v.tags), most)]}
 	for i, b := range v.branches {
 		if i == most {
 			m.More = len(v.branches) - i
@@ -142,7 +142,7 @@ func (v *visit) overviewPage() (answer, error) {
 		}
 		m.Branches = append(m.Branches, item)
 	}
-	head, err := v.block(v.homeRevision())
+	head, err := v.resolveBlock(v.homeRevision())
 	if err != nil {
 		return answer{}, err
 	}
@@ -158,13 +158,13 @@ func (v *visit) overviewPage() (answer, error) {
 		m.Contracts = append(m.Contracts, c)
 		return nil
 	})
-	if err != nil && !errors.Is(err, errFull) && !isLacking(err) {
+	if err != nil && !errors.Is(err, errFull) && !isMissingFromClone(err) {
 		return answer{}, err
 	}
 	if m.Steps, _, _, err = v.labelledGraph(v.heads(), recentBlocks); err != nil {
 		return answer{}, err
 	}
-	return v.render(answer{}, "overview", frame{Title: v.name, Main: m})
+	return v.render(answer{}, "overview", pageFrame{Title: v.name, Main: m})
 }
 
 func (v *visit) branchItem(b ref.Branch) (branchItem, error) {
@@ -210,19 +210,19 @@ func (v *visit) heads() commitgraph.History {
 func (v *visit) labelledGraph(h commitgraph.History, most int) (steps []commitgraph.Step, below commitgraph.History, ok bool, err error) {
 	steps, below, ok, err = commitgraph.Draw(h, most, func(id object.Hash) (repo.Block, bool, error) {
 		b, err := v.repo.Show(v.ctx, id.String())
-		if isLacking(err) {
+		if isMissingFromClone(err) {
 			return b, false, nil // its lane leads out of what this clone has
 		}
 		return b, err == nil, err
 	})
-	labels := v.labels()
+	labels := v.blockLabels()
 	for i := range steps {
 		steps[i].Labels = labels[steps[i].Block.ID]
 	}
 	return steps, below, ok, err
 }
 
-type historyMain struct {
+type historyView struct {
 	Steps []commitgraph.Step
 	Next  string
 	Rev   string
@@ -230,8 +230,8 @@ type historyMain struct {
 }
 
 func (v *visit) historyPage() (answer, error) {
-	m := historyMain{Rev: v.query["rev"]}
-	h, err := v.historyAsked()
+	m := historyView{Rev: v.query["rev"]}
+	h, err := v.requestedHistory()
 	if err != nil {
 		return answer{}, err
 	}
@@ -244,17 +244,17 @@ func (v *visit) historyPage() (answer, error) {
 		below = below.Cut(v.g.opts.limits.lines)
 		m.Next, m.Left = below.String(), m.Left+below.Left
 	}
-	return v.render(answer{}, "history", frame{Title: "History", At: v.query["rev"], Main: m})
+	return v.render(answer{}, "history", pageFrame{Title: "History", At: v.query["rev"], Main: m})
 }
 
-// historyAsked is what the page before has left, or the history of a revision or of all branches.
-func (v *visit) historyAsked() (h commitgraph.History, err error) {
+// requestedHistory is what the page before has left, or the history of a revision or of all branches.
+func (v *visit) requestedHistory() (h commitgraph.History, err error) {
 	text := v.query["cursor"]
 	if text == "" {
 		if v.query["rev"] == "" {
 			return v.heads(), nil
 		}
-		b, err := v.block(v.query["rev"])
+		b, err := v.resolveBlock(v.query["rev"])
 		return commitgraph.History{Heads: []object.Hash{b.ID}}, err
 	}
 	h, ok := commitgraph.Parse(text)
@@ -266,7 +266,7 @@ func (v *visit) historyAsked() (h commitgraph.History, err error) {
 			if id.IsZero() {
 				continue // a free lane
 			}
-			if _, err := v.block(id.String()); err != nil { // which may not be read any more
+			if _, err := v.resolveBlock(id.String()); err != nil { // which may not be read any more
 				return h, err
 			}
 		}
@@ -274,7 +274,7 @@ func (v *visit) historyAsked() (h commitgraph.History, err error) {
 	return h, nil
 }
 
-type blockMain struct {
+type blockView struct {
 	repo.Block
 	Labels    []commitgraph.Label
 	Author    string
@@ -290,33 +290,33 @@ type blockMain struct {
 }
 
 func (v *visit) blockPage() (answer, error) {
-	b, err := v.block(v.query["rev"])
+	b, err := v.resolveBlock(v.query["rev"])
 	if err != nil {
 		return answer{}, err
 	}
 	at := b.ID.String()
-	m := blockMain{}
+	m := blockView{}
 	if m.Block, err = v.repo.Show(v.ctx, at); err != nil {
 		return answer{}, err
 	}
-	m.Labels, m.Author, m.Message = v.labels()[b.ID], authorOf(m.Block), messageOf(m.Block)
+	m.Labels, m.Author, m.Message = v.blockLabels()[b.ID], authorOf(m.Block), messageOf(m.Block)
 	m.Shown = m.Block.Excluded[:min(len(m.Block.Excluded), blockExclusions)]
 	m.More = len(m.Block.Excluded) - len(m.Shown)
 	if !b.Parent.IsZero() {
 		m.Parent = b.Parent
 		m.Changes, m.Truncated, err = v.changes(b.Parent.String(), at, "", 0, blockRows)
-		if err != nil && !isLacking(err) {
+		if err != nil && !isMissingFromClone(err) {
 			return answer{}, err
 		}
 	}
-	if m.Schedule, m.Tree, err = v.drawn(at, workersUsual); err != nil && !isLacking(err) {
+	if m.Schedule, m.Tree, err = v.treeDrawing(at, workersUsual); err != nil && !isMissingFromClone(err) {
 		return answer{}, err
 	}
-	return v.render(answer{}, "block", frame{Title: "Block " + b.ID.Short(), At: v.query["rev"], Page: "history", Main: m})
+	return v.render(answer{}, "block", pageFrame{Title: "Block " + b.ID.Short(), At: v.query["rev"], Page: "history", Main: m})
 }
 
-// drawn is the tree of a block, as a part of a page.
-func (v *visit) drawn(at string, workers int) (*repo.Schedule, template.HTML, error) {
+// treeDrawing is the tree of a block, as a part of a page.
+func (v *visit) treeDrawing(at string, workers int) (*repo.Schedule, template.HTML, error) {
 	s, err := v.repo.Schedule(v.ctx, at)
 	if err != nil || s.Transactions == 0 {
 		return &s, "", err
@@ -328,7 +328,7 @@ func (v *visit) drawn(at string, workers int) (*repo.Schedule, template.HTML, er
 	return &s, template.HTML(out.String()), nil // diagram escapes what strangers wrote
 }
 
-type treeMain struct {
+type treeView struct {
 	Schedule *repo.Schedule
 	Tree     template.HTML
 	Workers  int
@@ -349,16 +349,16 @@ type speedItem struct {
 }
 
 func (v *visit) treePage() (answer, error) {
-	workers, err := v.number("workers", workersUsual, diagram.WorkersMax)
+	workers, err := v.numberParam("workers", workersUsual, diagram.WorkersMax)
 	if err != nil {
 		return answer{}, err
 	}
-	b, err := v.block(v.query["rev"])
+	b, err := v.resolveBlock(v.query["rev"])
 	if err != nil {
 		return answer{}, err
 	}
-	m := treeMain{Workers: workers, Choices: []int{1, 2, 4, 8, 16, 32, 64}}
-	if m.Schedule, m.Tree, err = v.drawn(b.ID.String(), workers); err != nil {
+	m := treeView{Workers: workers, Choices: []int{1, 2, 4, 8, 16, 32, 64}}
+	if m.Schedule, m.Tree, err = v.treeDrawing(b.ID.String(), workers); err != nil {
 		return answer{}, err
 	}
 	if m.Schedule.Transactions > 0 {
@@ -371,5 +371,5 @@ func (v *visit) treePage() (answer, error) {
 	for _, n := range []int{2, 4, 8, 16} {
 		m.Speed = append(m.Speed, speedItem{n, float64(m.Schedule.Work) / float64(max(m.Schedule.Makespan[n], 1))})
 	}
-	return v.render(answer{}, "tree", frame{Title: "Tree of " + b.ID.Short(), At: v.query["rev"], Page: "history", Main: m})
+	return v.render(answer{}, "tree", pageFrame{Title: "Tree of " + b.ID.Short(), At: v.query["rev"], Page: "history", Main: m})
 }

@@ -10,11 +10,11 @@ import (
 	"aergo/server/gateway/cells"
 )
 
-type queryMain struct {
+type queryView struct {
 	SQL     string
 	At      string
 	Tables  []repo.Table
-	Problem *explained // what is wrong with the query
+	Problem *errorResponse // what is wrong with the query
 	Columns []columnItem
 	Rows    [][]cells.Cell
 	More    bool
@@ -25,11 +25,11 @@ type queryMain struct {
 
 // queryPage has a field for a query, and its answer as a table.
 func (v *visit) queryPage() (answer, error) {
-	b, err := v.block(v.query["at"])
+	b, err := v.resolveBlock(v.query["at"])
 	if err != nil {
 		return answer{}, err
 	}
-	m := queryMain{SQL: v.query["sql"], At: v.query["at"]}
+	m := queryView{SQL: v.query["sql"], At: v.query["at"]}
 	if m.Tables, err = v.repo.Tables(v.ctx, b.ID.String()); err != nil {
 		return answer{}, err
 	}
@@ -37,17 +37,17 @@ func (v *visit) queryPage() (answer, error) {
 	a := answer{transient: true}
 	if m.SQL != "" {
 		if err := v.answerQuery(&m); err != nil {
-			p := v.problem(err)
+			p := v.explainError(err)
 			if p.Status >= 500 && !errors.Is(err, context.DeadlineExceeded) {
 				return answer{}, err
 			}
 			m.Problem, a.status = &p, p.Status
 		}
 	}
-	return v.render(a, "query", frame{Title: "Query", At: m.At, Main: m})
+	return v.render(a, "query", pageFrame{Title: "Query", At: m.At, Main: m})
 }
 
-func (v *visit) answerQuery(m *queryMain) error {
+func (v *visit) answerQuery(m *queryView) error {
 	limits := v.g.opts.limits
 	q, err := v.beginQuery(m.SQL, limits.rows)
 	if err != nil {

@@ -21,7 +21,7 @@ import (
 // are more.
 func (v *visit) changes(from, to, tableName string, skip, most int) (tables []cells.TableDiff, more bool, err error) {
 	var list []repo.Difference
-	err = v.repo.Diff(v.ctx, from, to, tableName, skipping(skip, func(d repo.Difference, _ string) error {
+	err = v.repo.Diff(v.ctx, from, to, tableName, skipItems(skip, func(d repo.Difference, _ string) error {
 		if more = len(list) == most; more {
 			return errFull
 		}
@@ -34,7 +34,7 @@ func (v *visit) changes(from, to, tableName string, skip, most int) (tables []ce
 	return cells.Diffs(list, v.g.opts.limits.diffColumns), more, nil
 }
 
-type diffMain struct {
+type diffView struct {
 	From, To       string // as asked
 	FromID, ToID   object.Hash
 	Table          string
@@ -45,12 +45,12 @@ type diffMain struct {
 }
 
 func (v *visit) diffPage() (answer, error) {
-	m := diffMain{From: v.query["from"], To: v.query["to"], Table: v.query["table"]}
+	m := diffView{From: v.query["from"], To: v.query["to"], Table: v.query["table"]}
 	skip, err := v.resumeCounted("from", "to")
 	if err != nil {
 		return answer{}, err
 	}
-	from, to, err := v.between()
+	from, to, err := v.diffEndpoints()
 	if err != nil {
 		return answer{}, err
 	}
@@ -73,10 +73,10 @@ func (v *visit) diffPage() (answer, error) {
 		}
 	}
 	m.First = skip + 1
-	return v.render(answer{}, "diff", frame{Title: "Changes", Main: m})
+	return v.render(answer{}, "diff", pageFrame{Title: "Changes", Main: m})
 }
 
-type tableMain struct {
+type tableView struct {
 	Table   string
 	At      string // as asked
 	Block   object.Hash
@@ -103,12 +103,12 @@ type rowItem struct {
 
 func (v *visit) tablePage() (answer, error) {
 	name := v.query["table"]
-	m := tableMain{Table: name, At: v.query["at"], From: v.query["from"], Cursor: v.query["cursor"], Skip: v.query["columns"]}
+	m := tableView{Table: name, At: v.query["at"], From: v.query["from"], Cursor: v.query["cursor"], Skip: v.query["columns"]}
 	place, err := v.resume("at")
 	if err != nil {
 		return answer{}, err
 	}
-	id, at, err := v.at("at")
+	id, at, err := v.resolveAt("at")
 	if err != nil {
 		return answer{}, err
 	}
@@ -131,7 +131,7 @@ func (v *visit) tablePage() (answer, error) {
 	if last != nil {
 		m.Next = cursor{[]string{at}, hex.EncodeToString(last)}.String()
 	}
-	return v.render(answer{}, "table", frame{Title: name, At: m.At, Page: "overview", Main: m})
+	return v.render(answer{}, "table", pageFrame{Title: name, At: m.At, Page: "overview", Main: m})
 }
 
 func (v *visit) rowCount(name, at string) (uint64, error) {
@@ -145,7 +145,7 @@ func (v *visit) rowCount(name, at string) (uint64, error) {
 }
 
 // readRows fills a page of a table in, and returns the last key if the table goes on.
-func (v *visit) readRows(m *tableMain, name, at string, from []byte, schema *table.Schema) (last []byte, err error) {
+func (v *visit) readRows(m *tableView, name, at string, from []byte, schema *table.Schema) (last []byte, err error) {
 	type read struct{ tuple, data []byte }
 	var rows []read
 	var scan format.ColumnScan
@@ -197,23 +197,23 @@ func (v *visit) readRows(m *tableMain, name, at string, from []byte, schema *tab
 	return last, nil
 }
 
-type rowMain struct {
+type rowView struct {
 	Table, Key, At string
 	Block          object.Hash
-	Fields         []blamedItem
+	Fields         []blameItem
 	Branch         string           // that a form changes; empty for none
 	Inputs         []htmlform.Field // its fields
 	Form           string           // names this showing of a form with counters
 }
 
-type blamedItem struct {
+type blameItem struct {
 	repo.Blamed
 	Cell cells.Cell
 }
 
 func (v *visit) rowPage() (answer, error) {
 	name, key := v.query["table"], v.query["key"]
-	id, at, err := v.at("at")
+	id, at, err := v.resolveAt("at")
 	if err != nil {
 		return answer{}, err
 	}
@@ -222,7 +222,7 @@ func (v *visit) rowPage() (answer, error) {
 		return answer{}, err
 	}
 	blamed, err := v.repo.Blame(v.ctx, name, key, at)
-	if isLacking(err) {
+	if isMissingFromClone(err) {
 		blamed, err = nil, nil
 		for _, f := range row.Fields {
 			blamed = append(blamed, repo.Blamed{Field: f.Name, Value: f.Enc})
@@ -231,9 +231,9 @@ func (v *visit) rowPage() (answer, error) {
 	if err != nil {
 		return answer{}, err
 	}
-	m := rowMain{Table: name, Key: format.FormatKey(row.Key), At: v.query["at"], Block: id}
+	m := rowView{Table: name, Key: format.FormatKey(row.Key), At: v.query["at"], Block: id}
 	for _, b := range blamed {
-		m.Fields = append(m.Fields, blamedItem{b, cells.Full(b.Value)})
+		m.Fields = append(m.Fields, blameItem{b, cells.Full(b.Value)})
 	}
 	if b, known := v.branchOrHome(m.At); known && v.mayEdit() {
 		m.Branch = string(b.Name)
@@ -245,7 +245,7 @@ func (v *visit) rowPage() (answer, error) {
 	}
 	if schema, err := v.schemaOf(name, at); err == nil { // which a partial clone may lack
 		place := htmlform.Places(schema)
-		slices.SortStableFunc(m.Fields, func(a, b blamedItem) int { return place[a.Field] - place[b.Field] })
+		slices.SortStableFunc(m.Fields, func(a, b blameItem) int { return place[a.Field] - place[b.Field] })
 		if m.Branch != "" {
 			m.Inputs = htmlform.Whole(m.Inputs, schema, row.Fields)
 		}
@@ -253,5 +253,5 @@ func (v *visit) rowPage() (answer, error) {
 	if slices.ContainsFunc(m.Inputs, func(f htmlform.Field) bool { return f.Counts }) {
 		m.Form = htmlform.NewID()
 	}
-	return v.render(answer{transient: m.Form != ""}, "row", frame{Title: name + "/" + cells.Line(m.Key), At: m.At, Page: "overview", Main: m})
+	return v.render(answer{transient: m.Form != ""}, "row", pageFrame{Title: name + "/" + cells.Line(m.Key), At: m.At, Page: "overview", Main: m})
 }

@@ -15,14 +15,14 @@ import (
 	"aergo/repo/words"
 )
 
-// found is something that a search leads to.
-type found struct {
+// searchHit is one result of a search.
+type searchHit struct {
 	What, Name, Link, Note string
 }
 
-type searchMain struct {
+type searchView struct {
 	Query string
-	Found []found
+	Found []searchHit
 	More  bool // there is more than is listed
 	most  int
 }
@@ -35,9 +35,9 @@ const maxSearchBytes = 1 << 10
 func (v *visit) searchPage() (answer, error) {
 	q := strings.TrimSpace(v.query["q"])
 	if len(q) > maxSearchBytes {
-		return answer{}, usage("the search text is too long")
+		return answer{}, usageError("the search text is too long")
 	}
-	m := searchMain{Query: q, most: v.g.opts.limits.found}
+	m := searchView{Query: q, most: v.g.opts.limits.found}
 	if q != "" {
 		if err := v.searchNames(&m); err != nil {
 			return answer{}, err
@@ -46,10 +46,10 @@ func (v *visit) searchPage() (answer, error) {
 			return answer{}, err
 		}
 	}
-	return v.render(answer{}, "search", frame{Title: "Search", Query: q, Main: m})
+	return v.render(answer{}, "search", pageFrame{Title: "Search", Query: q, Main: m})
 }
 
-func (m *searchMain) add(f found) {
+func (m *searchView) add(f searchHit) {
 	if len(m.Found) == m.most {
 		m.More = true
 		return
@@ -57,33 +57,33 @@ func (m *searchMain) add(f found) {
 	m.Found = append(m.Found, f)
 }
 
-func (v *visit) searchNames(m *searchMain) error {
+func (v *visit) searchNames(m *searchView) error {
 	lower := strings.ToLower(m.Query)
-	if s, err := v.story(lower); err == nil {
-		m.add(found{"transaction", s.Transaction.String(), Link(v.name, "tx", "tx", shape.TxID(s.Transaction)), words.FirstLine(s.Message)})
+	if s, err := v.visibleStory(lower); err == nil {
+		m.add(searchHit{"transaction", s.Transaction.String(), Link(v.name, "tx", "tx", shape.TxID(s.Transaction)), words.FirstLine(s.Message)})
 	} else if isBroken(err) {
 		return err
 	}
 	if len(lower) >= 4 && strings.Trim(lower, "0123456789abcdef") == "" {
-		b, err := v.block(lower)
+		b, err := v.resolveBlock(lower)
 		if err == nil {
 			shownBlock, err := v.repo.Show(v.ctx, b.ID.String())
 			if err != nil {
 				return err
 			}
-			m.add(found{"block", b.ID.Short(), Link(v.name, "block", "rev", b.ID.String()), words.FirstLine(messageOf(shownBlock))})
+			m.add(searchHit{"block", b.ID.Short(), Link(v.name, "block", "rev", b.ID.String()), words.FirstLine(messageOf(shownBlock))})
 		} else if isBroken(err) {
 			return err
 		}
 	}
 	for _, b := range v.branches {
 		if strings.Contains(strings.ToLower(string(b.Name)), lower) {
-			m.add(found{"branch", string(b.Name), Link(v.name, "history", "rev", string(b.Name)), ""})
+			m.add(searchHit{"branch", string(b.Name), Link(v.name, "history", "rev", string(b.Name)), ""})
 		}
 	}
 	for _, t := range v.tags {
 		if strings.Contains(strings.ToLower(string(t.Name)), lower) {
-			m.add(found{"tag", string(t.Name), Link(v.name, "block", "rev", string(t.Name)), ""})
+			m.add(searchHit{"tag", string(t.Name), Link(v.name, "block", "rev", string(t.Name)), ""})
 		}
 	}
 	return nil
@@ -94,8 +94,8 @@ func isBroken(err error) bool {
 	return !errors.Is(err, repo.ErrNoRevision) && !errors.Is(err, repo.ErrAmbiguous) && !errors.Is(err, repo.ErrNothing)
 }
 
-func (v *visit) searchRows(m *searchMain) error {
-	head, err := v.block(v.homeRevision())
+func (v *visit) searchRows(m *searchView) error {
+	head, err := v.resolveBlock(v.homeRevision())
 	if err != nil {
 		return err
 	}
@@ -111,9 +111,9 @@ func (v *visit) searchRows(m *searchMain) error {
 			break
 		}
 		if strings.Contains(strings.ToLower(t.Name), strings.ToLower(m.Query)) {
-			m.add(found{"table", t.Name, Link(v.name, "table", "table", t.Name), words.Count(int64(min(t.Rows, 1<<62)), "row", "")})
+			m.add(searchHit{"table", t.Name, Link(v.name, "table", "table", t.Name), words.Count(int64(min(t.Rows, 1<<62)), "row", "")})
 		}
-		keys := spellings(m.Query)
+		keys := caseVariants(m.Query)
 		if both && t.Name == tableName {
 			keys = append(keys, key)
 		}
@@ -126,8 +126,8 @@ func (v *visit) searchRows(m *searchMain) error {
 	return nil
 }
 
-// spellings are a text as it is, and with its first letter the other way.
-func spellings(text string) []string {
+// caseVariants returns a text as it is, and with the case of its first letter switched.
+func caseVariants(text string) []string {
 	first, size := utf8.DecodeRuneInString(text)
 	other := unicode.ToUpper(first)
 	if other == first {
@@ -140,7 +140,7 @@ func spellings(text string) []string {
 }
 
 // searchTable adds rows whose key, or its first column, begins with a text.
-func (v *visit) searchTable(ctx context.Context, m *searchMain, tableName, key, at string) error {
+func (v *visit) searchTable(ctx context.Context, m *searchView, tableName, key, at string) error {
 	schema, err := v.repo.Schema(ctx, tableName, at)
 	if err != nil {
 		return err
@@ -165,7 +165,7 @@ func (v *visit) searchTable(ctx context.Context, m *searchMain, tableName, key, 
 			return errFull
 		}
 		n++
-		m.add(found{"row", tableName + "/" + text, Link(v.name, "row", "table", tableName, "key", text), ""})
+		m.add(searchHit{"row", tableName + "/" + text, Link(v.name, "row", "table", tableName, "key", text), ""})
 		return nil
 	})
 	if errors.Is(err, errFull) {

@@ -55,14 +55,14 @@ func Link(repository, page string, pairs ...any) string {
 	return address.String()
 }
 
-// frame is what every page has.
-type frame struct {
+// pageFrame is the data that the layout of every page needs.
+type pageFrame struct {
 	Title      string
 	Repository string
 	Page       string // which of the tabs is open
 	Who        string // signed in; empty for anybody
 	At         string // the revision that is looked at, if one was named
-	Names      []named
+	Names      []refChoice
 	Query      string
 	Edit       bool   // there are forms
 	TablePage  string // the page on which a table opens
@@ -70,8 +70,8 @@ type frame struct {
 	Main       any
 }
 
-// named is a branch or tag to choose.
-type named struct {
+// refChoice is a branch or tag in the revision menu.
+type refChoice struct {
 	Name   string
 	Tag    bool
 	Chosen bool
@@ -82,29 +82,29 @@ func pageRoutes() []route {
 	page := func(name string, handle handler, params ...string) route {
 		return route{name: name, page: true, repository: true, handle: handle, params: params}
 	}
-	static := route{name: "static", page: true, rest: true, handle: (*visit).static}
+	static := route{name: "static", page: true, rest: true, handle: (*visit).serveStatic}
 	return []route{
 		static,
 		{name: "home", page: true, handle: (*visit).homePage, params: []string{"after"}},
 		{name: "signin", page: true, handle: (*visit).signIn},
-		page("overview", cached((*visit).overviewPage)),
-		page("history", cached((*visit).historyPage), "rev", "cursor"),
-		page("block", cached((*visit).blockPage), "rev"),
-		page("diff", cached((*visit).diffPage), "from", "to", "table", "cursor"),
-		page("tree", cached((*visit).treePage), "rev", "workers"),
-		page("table", cached((*visit).tablePage), "table", "at", "from", "columns", "cursor").needs("table"),
-		page("row", cached((*visit).rowPage), "table", "key", "at").needs("table", "key"),
-		page("value", (*visit).value, "table", "key", "field", "at").needs("field", "table", "key"),
-		page("files", cached((*visit).filesPage), "path", "table", "at", "after"),
-		page("file", (*visit).file, "path", "table", "at").needs("path"),
-		page("excluded", cached((*visit).excludedPage), "rev", "cursor"),
-		page("tx", cached((*visit).txPage), "tx").needs("tx"),
-		page("contracts", cached((*visit).contractsPage), "at", "after"),
-		page("contract", (*visit).contractPage, "name", "at").needs("name"),
-		page("events", cached((*visit).eventsPage), "contract", "at", "cursor").needs("contract"),
-		{name: "try", page: true, repository: true, post: true, handle: (*visit).try},
-		{name: "call", page: true, repository: true, post: true, handle: (*visit).call},
-		page("search", cached((*visit).searchPage), "q"),
+		page("overview", withCaching((*visit).overviewPage)),
+		page("history", withCaching((*visit).historyPage), "rev", "cursor"),
+		page("block", withCaching((*visit).blockPage), "rev"),
+		page("diff", withCaching((*visit).diffPage), "from", "to", "table", "cursor"),
+		page("tree", withCaching((*visit).treePage), "rev", "workers"),
+		page("table", withCaching((*visit).tablePage), "table", "at", "from", "columns", "cursor").requiring("table"),
+		page("row", withCaching((*visit).rowPage), "table", "key", "at").requiring("table", "key"),
+		page("value", (*visit).serveValue, "table", "key", "field", "at").requiring("field", "table", "key"),
+		page("files", withCaching((*visit).filesPage), "path", "table", "at", "after"),
+		page("file", (*visit).serveFile, "path", "table", "at").requiring("path"),
+		page("excluded", withCaching((*visit).excludedPage), "rev", "cursor"),
+		page("tx", withCaching((*visit).txPage), "tx").requiring("tx"),
+		page("contracts", withCaching((*visit).contractsPage), "at", "after"),
+		page("contract", (*visit).contractPage, "name", "at").requiring("name"),
+		page("events", withCaching((*visit).eventsPage), "contract", "at", "cursor").requiring("contract"),
+		{name: "try", page: true, repository: true, post: true, handle: (*visit).previewCallPage},
+		{name: "call", page: true, repository: true, post: true, handle: (*visit).postCall},
+		page("search", withCaching((*visit).searchPage), "q"),
 		page("query", (*visit).queryPage, "sql", "at"),
 	}
 }
@@ -119,12 +119,12 @@ func (v *visit) beginPage() (answer, error) {
 	if v.mayEdit() {
 		version += "-edit"
 	}
-	return v.begin(false, version)
+	return v.beginAnswer(false, version)
 }
 
-// cached wraps the handler of a page that depends on nothing but what beginPage covers. The handler is not
+// withCaching wraps the handler of a page that depends on nothing but what beginPage covers. The handler is not
 // called if the browser's copy is current. It may still mark its answer as transient.
-func cached(page handler) handler {
+func withCaching(page handler) handler {
 	return func(v *visit) (answer, error) {
 		begun, err := v.beginPage()
 		if err != nil {
@@ -140,16 +140,16 @@ func cached(page handler) handler {
 }
 
 // render fills a page in.
-func (v *visit) render(a answer, name string, f frame) (answer, error) {
+func (v *visit) render(a answer, name string, f pageFrame) (answer, error) {
 	f.Repository, f.Who = v.known, v.who.Name
 	f.Edit = v.known != "" && v.mayEdit()
 	if f.Page == "" {
 		f.Page = name
 	}
-	f.Names = v.choices(f.At)
+	f.Names = v.refChoices(f.At)
 	f.Tabs, f.Menu = v.tabs()
 	f.TablePage = "table"
-	if _, has := v.g.routes[address{name: "sheet", page: true, repository: true}]; has {
+	if _, has := v.g.routes[routeKey{name: "sheet", page: true, repository: true}]; has {
 		f.TablePage = "sheet"
 	}
 
@@ -158,29 +158,29 @@ func (v *visit) render(a answer, name string, f frame) (answer, error) {
 	return a, err
 }
 
-func (v *visit) choices(at string) []named {
-	var out []named
+func (v *visit) refChoices(at string) []refChoice {
+	var out []refChoice
 	for _, b := range v.branches {
-		out = append(out, named{Name: string(b.Name), Chosen: string(b.Name) == at})
+		out = append(out, refChoice{Name: string(b.Name), Chosen: string(b.Name) == at})
 	}
 	for _, t := range v.tags {
-		out = append(out, named{Name: string(t.Name), Tag: true, Chosen: string(t.Name) == at})
+		out = append(out, refChoice{Name: string(t.Name), Tag: true, Chosen: string(t.Name) == at})
 	}
 	out = out[:min(len(out), v.g.opts.limits.choices)]
-	if at != "" && !slices.ContainsFunc(out, func(n named) bool { return n.Chosen }) {
-		out = append([]named{{Name: at, Chosen: true}}, out...)
+	if at != "" && !slices.ContainsFunc(out, func(n refChoice) bool { return n.Chosen }) {
+		out = append([]refChoice{{Name: at, Chosen: true}}, out...)
 	}
 	return out
 }
 
 // errorPage is a problem for people.
-func (v *visit) errorPage(p explained) ([]byte, error) {
-	f := frame{Title: http.StatusText(p.Status), Main: p, Page: "error"}
+func (v *visit) errorPage(p errorResponse) ([]byte, error) {
+	f := pageFrame{Title: http.StatusText(p.Status), Main: p, Page: "error"}
 	a, err := v.render(answer{}, "error", f)
 	return a.body, err
 }
 
-func (v *visit) static() (answer, error) {
+func (v *visit) serveStatic() (answer, error) {
 	digest, name, _ := strings.Cut(v.rest, "/")
 	data, known := v.g.pages.Static[name]
 	if !known || digest != v.g.pages.Digest {
@@ -190,7 +190,7 @@ func (v *visit) static() (answer, error) {
 	if a.contentType == "" {
 		a.contentType = bytesType
 	}
-	return a, v.fresh(a.etag)
+	return a, v.checkETag(a.etag)
 }
 
 // signIn asks a browser for a token. It does not redirect, since the browser would not send the token there.
@@ -198,11 +198,11 @@ func (v *visit) signIn() (answer, error) {
 	if v.who == (object.Identity{}) {
 		return answer{}, errNoToken
 	}
-	return v.render(answer{transient: true}, "signin", frame{Title: "Signed in"})
+	return v.render(answer{transient: true}, "signin", pageFrame{Title: "Signed in"})
 }
 
-// labels are the names of blocks.
-func (v *visit) labels() map[object.Hash][]commitgraph.Label {
+// blockLabels are the names of blocks.
+func (v *visit) blockLabels() map[object.Hash][]commitgraph.Label {
 	out := map[object.Hash][]commitgraph.Label{}
 	for _, b := range v.branches {
 		out[b.Head] = append(out[b.Head], commitgraph.Label{Name: string(b.Name)})

@@ -63,7 +63,7 @@ func SeeOther(to string) Answer {
 	return Answer{Status: http.StatusSeeOther, Type: pageType, Header: [][2]string{{"Location", to}}}
 }
 
-// Refusal returns an error that is sent exactly as given. Other errors are classified by internal/problem.
+// NewError returns an error that is sent exactly as given. Other errors are classified by internal/problem.
 func Refusal(status int, code, message, hint string) error {
 	return &requestError{status, code, message, hint}
 }
@@ -77,7 +77,7 @@ func IsDenial(err error) bool {
 	return errors.Is(err, repo.ErrNotPermitted)
 }
 
-// Visit is a request as the route of a part sees it. It ends with its answer.
+// Visit is one HTTP request as the route of a Part sees it. It is valid until the route returns.
 type Visit struct{ v *visit }
 
 // Context ends when the answer has taken too long, or the caller has gone.
@@ -92,8 +92,8 @@ func (v Visit) Who() object.Identity { return v.v.who }
 // Param returns a parameter of the address, which is empty if it is not there.
 func (v Visit) Param(name string) string { return v.v.query[name] }
 
-// Need returns a parameter that must be there.
-func (v Visit) Need(name string) (string, error) { return v.v.mandatory(name) }
+// RequireParam returns a parameter that must be there.
+func (v Visit) Need(name string) (string, error) { return v.v.requireParam(name) }
 
 // Rest is the path behind the route's name.
 func (v Visit) Rest() string { return v.v.rest }
@@ -106,7 +106,7 @@ func (v Visit) Name() string { return v.v.known }
 func (v Visit) Repository() Repository { return v.v.repo }
 
 // Block finds the block of a revision, the empty one too, among those that the caller may read.
-func (v Visit) Block(rev string) (branch.Block, error) { return v.v.block(rev) }
+func (v Visit) Block(rev string) (branch.Block, error) { return v.v.resolveBlock(rev) }
 
 // Branch returns a branch that the caller may read. Without a name it is the one that the pages begin with.
 func (v Visit) Branch(name string) (ref.Branch, bool) { return v.v.branchOrHome(name) }
@@ -114,7 +114,7 @@ func (v Visit) Branch(name string) (ref.Branch, bool) { return v.v.branchOrHome(
 // Branches returns the branches that the caller may read.
 func (v Visit) Branches() []ref.Branch { return v.v.branches }
 
-// SignedIn returns an error for an anonymous caller, which makes a browser ask for a token.
+// RequireSignIn returns an error for an anonymous caller, which makes a browser ask for a token.
 func (v Visit) SignedIn() error {
 	if v.v.who == (object.Identity{}) {
 		return errNoToken
@@ -127,7 +127,7 @@ func (v Visit) SignedIn() error {
 func (v Visit) Allow(verb Verb, name ref.Name) error {
 	err := v.v.g.opts.Access.Allow(v.v.ctx, v.v.who, v.v.name, verb, name)
 	if errors.Is(err, ErrDenied) {
-		return cmp.Or(v.SignedIn(), v.v.mayNot(string(verb)+" here"))
+		return cmp.Or(v.SignedIn(), v.v.errNotAllowed(string(verb)+" here"))
 	}
 	return err
 }
@@ -138,7 +138,7 @@ func (v Visit) MayEdit() bool { return v.v.mayEdit() }
 // Edit opens the repository for a change in the name of its own user, which only aergo web offers.
 func (v Visit) Edit(fn func(r repo.Door) error) error {
 	if !v.MayEdit() {
-		return v.v.mayNot("change anything here")
+		return v.v.errNotAllowed("change anything here")
 	}
 	return v.v.g.opts.Edit(v.v.ctx, v.v.name, fn)
 }
@@ -167,7 +167,7 @@ type Page struct {
 
 // Render fills a page in, within the layout.
 func (v Visit) Render(p Page) (Answer, error) {
-	a, err := v.v.render(answer{}, p.Template, frame{Title: p.Title, Page: p.Tab, At: p.At, Main: p.Main})
+	a, err := v.v.render(answer{}, p.Template, pageFrame{Title: p.Title, Page: p.Tab, At: p.At, Main: p.Main})
 	return Answer{Type: a.contentType, Body: a.body, fetches: p.Fetches}, err
 }
 

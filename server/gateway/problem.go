@@ -25,13 +25,14 @@ type requestError struct {
 
 func (e *requestError) Error() string { return e.message }
 
-// usage returns an error about what was asked. The hint is the address's: see visit.takes.
-func usage(message string) error {
+// usageError returns an error about a malformed request. Its hint lists the route's parameters: see
+// visit.paramsHint.
+func usageError(message string) error {
 	return &requestError{http.StatusBadRequest, "usage", message, ""}
 }
 
-// takes says which parameters the address has.
-func (v *visit) takes() string {
+// paramsHint says which parameters the address has.
+func (v *visit) paramsHint() string {
 	if len(v.route.params) == 0 {
 		return "this address takes no parameters"
 	}
@@ -43,8 +44,8 @@ var lists = map[string]string{
 	"no-table": "tables", "no-row": "rows?table=TABLE", "no-revision": "branches", "no-contract": "contracts", "no-function": "contract?name=NAME", "type": "schema?table=TABLE",
 }
 
-// lookAt returns a hint for programs, who have no command line.
-func (v *visit) lookAt(k problem.Kind) string {
+// apiHint returns a hint for programs, who have no command line.
+func (v *visit) apiHint(k problem.Kind) string {
 	if to := lists[k.Code]; to != "" && !v.route.page && v.name != "" {
 		return apiPrefix + "repositories/" + v.name + "/-/" + to + " shows what there is"
 	}
@@ -58,16 +59,16 @@ var (
 	errTimeout  = &requestError{http.StatusServiceUnavailable, "timeout", "the answer takes too long", "ask for less: another table, a smaller limit"}
 )
 
-// explained is an error as it is answered.
-type explained struct {
+// errorResponse is an error in the form in which it is sent.
+type errorResponse struct {
 	Status  int // of HTTP
 	Code    string
 	Message string
 	Hint    string
 }
 
-// problem turns an error into what is answered.
-func (v *visit) problem(err error) explained {
+// explainError turns an error into what is answered.
+func (v *visit) explainError(err error) errorResponse {
 	var own *requestError
 	var tooLarge *http.MaxBytesError
 	switch {
@@ -82,7 +83,7 @@ func (v *visit) problem(err error) explained {
 		own = errNoRepository("")
 	default:
 		k := problem.Of(v.ctx, err)
-		p := explained{k.HTTP(), k.Code, err.Error(), v.lookAt(k)}
+		p := errorResponse{k.HTTP(), k.Code, err.Error(), v.apiHint(k)}
 		if p.Status >= http.StatusInternalServerError && p.Status != http.StatusServiceUnavailable {
 			// What went wrong inside is for the log; it may name files.
 			p.Message, p.Hint = "this could not be answered", "the log of the daemon says why"
@@ -90,9 +91,9 @@ func (v *visit) problem(err error) explained {
 		return p
 	}
 	if own.code == "usage" && own.hint == "" {
-		return explained{own.status, own.code, own.message, v.takes()}
+		return errorResponse{own.status, own.code, own.message, v.paramsHint()}
 	}
-	return explained{own.status, own.code, own.message, own.hint}
+	return errorResponse{own.status, own.code, own.message, own.hint}
 }
 
 // errNoRepository is the answer both for a repository that does not exist and for one that the caller may not
@@ -100,7 +101,7 @@ func (v *visit) problem(err error) explained {
 func errNoRepository(name string) *requestError {
 	message := "there is no such repository"
 	if name != "" {
-		message = "there is no repository " + quoted(name)
+		message = "there is no repository " + quoteUntrusted(name)
 	}
 	return &requestError{http.StatusNotFound, "no-repository", message, "/api/v1/repositories lists them; a private one needs a token"}
 }
@@ -117,9 +118,9 @@ type problemJSON struct {
 	} `json:"error"`
 }
 
-// failed answers an error: with a page to people, with JSON to programs.
-func (v *visit) failed(err error) answer {
-	p := v.problem(err)
+// answerError answers an error: with a page to people, with JSON to programs.
+func (v *visit) answerError(err error) answer {
+	p := v.explainError(err)
 	a := answer{status: p.Status, contentType: jsonType, transient: true}
 	var own *requestError
 	if errors.As(err, &own) {
@@ -130,7 +131,7 @@ func (v *visit) failed(err error) answer {
 				a.header = [][2]string{{"WWW-Authenticate", `Basic realm="aergo: any name, and a token as password", charset="UTF-8"`}}
 			}
 		case http.StatusMethodNotAllowed:
-			a.header = [][2]string{{"Allow", v.methods()}}
+			a.header = [][2]string{{"Allow", v.allowedMethods()}}
 		}
 	}
 	if p.Status == http.StatusServiceUnavailable && (own != nil || errors.Is(err, throttle.ErrBusy)) {
@@ -153,7 +154,7 @@ func (v *visit) failed(err error) answer {
 	return a
 }
 
-func (v *visit) methods() string {
+func (v *visit) allowedMethods() string {
 	switch {
 	case v.route.put:
 		return "PUT"

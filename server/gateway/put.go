@@ -30,9 +30,9 @@ func (v *visit) putFile() (answer, error) {
 	}
 	signer, ok := v.g.opts.Lines.(FileSubmitter)
 	if !ok || !v.g.opts.Lines.HasKey(v.ctx, v.who, v.name) {
-		return answer{}, v.mayNot("have operations signed here")
+		return answer{}, v.errNotAllowed("have operations signed here")
 	}
-	p, err := v.placement()
+	p, err := v.parsePutTarget()
 	if err != nil {
 		return answer{}, err
 	}
@@ -48,7 +48,7 @@ func (v *visit) putFile() (answer, error) {
 	out, err := signer.SubmitFile(ctx, v.who, v.name, branch, p)
 	switch {
 	case errors.Is(err, table.ErrRowExists):
-		return answer{}, &requestError{http.StatusPreconditionFailed, "exists", "there is a file " + quoted(p.File.Path) + " already", "without If-None-Match it is replaced"}
+		return answer{}, &requestError{http.StatusPreconditionFailed, "exists", "there is a file " + quoteUntrusted(p.File.Path) + " already", "without If-None-Match it is replaced"}
 	case errors.Is(err, repo.ErrNothing):
 	case err != nil:
 		return answer{}, err
@@ -58,10 +58,10 @@ func (v *visit) putFile() (answer, error) {
 	return answer{contentType: jsonType, body: encode(shape.OfFile(&p.File)), etag: `"` + stored.Hash.String() + `"`, transient: true}, nil
 }
 
-// placement reads where a file is to go. It refuses conditional and partial requests, which would otherwise
+// parsePutTarget reads where a file is to go. It refuses conditional and partial requests, which would otherwise
 // be silently ignored.
-func (v *visit) placement() (filetable.Placement, error) {
-	path, err := v.mandatory("path")
+func (v *visit) parsePutTarget() (filetable.Placement, error) {
+	path, err := v.requireParam("path")
 	if err == nil {
 		err = filetable.CheckPath(path)
 	}
@@ -72,7 +72,7 @@ func (v *visit) placement() (filetable.Placement, error) {
 	h := v.req.Header
 	unless := h.Get("If-None-Match")
 	if cmp.Or(h.Get("If-Match"), h.Get("If-Unmodified-Since"), h.Get("Content-Range"), h.Get("Content-Encoding")) != "" || unless != "" && unless != "*" {
-		return filetable.Placement{}, usage("a file must be sent whole and unencoded, and the only supported condition is If-None-Match: *")
+		return filetable.Placement{}, usageError("a file must be sent whole and unencoded, and the only supported condition is If-None-Match: *")
 	}
 
 	kind, _, _ := mime.ParseMediaType(h.Get("Content-Type"))

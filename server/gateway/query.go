@@ -21,7 +21,7 @@ const csvType = "text/csv; charset=utf-8"
 func (v *visit) beginQuery(sql string, most int) (*results.Answer, error) {
 	params, err := param.ParseJSON(v.query["params"])
 	if err != nil {
-		return nil, usage(err.Error())
+		return nil, usageError(err.Error())
 	}
 	leave, err := v.g.asking.Enter(v.ctx, v.g.clientOf(v.req))
 	if err != nil {
@@ -35,7 +35,7 @@ func (v *visit) beginQuery(sql string, most int) (*results.Answer, error) {
 			if rev == "" {
 				rev = v.query["at"]
 			}
-			b, err := v.block(rev)
+			b, err := v.resolveBlock(rev)
 			return b.ID.String(), err
 		},
 		Branches: v.branches, Tags: v.tags, Current: v.currentBranch(), MemoryBytes: v.g.opts.limits.queryMemory,
@@ -60,11 +60,11 @@ func (v *visit) currentBranch() ref.Name {
 	return b.Name
 }
 
-// ask answers a query in SQL, row by row.
-func (v *visit) ask() (answer, error) {
+// runQuery answers a query in SQL, row by row.
+func (v *visit) runQuery() (answer, error) {
 	sql := v.query["sql"]
 	limits := v.g.opts.limits
-	most, err := v.number("limit", min(limits.queryUsual, limits.queryRows), limits.queryRows)
+	most, err := v.numberParam("limit", min(limits.queryUsual, limits.queryRows), limits.queryRows)
 	if err != nil {
 		return answer{}, err
 	}
@@ -76,7 +76,7 @@ func (v *visit) ask() (answer, error) {
 		"": results.WriteJSON, "json": results.WriteJSON, "jsonl": results.WriteLines, "csv": results.WriteCSV,
 	}[format]
 	if write == nil {
-		return answer{}, usage("format is json, jsonl or csv")
+		return answer{}, usageError("format is json, jsonl or csv")
 	}
 	q, err := v.beginQuery(sql, most)
 	if err != nil {

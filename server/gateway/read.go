@@ -19,9 +19,9 @@ type repositoryJSON struct {
 	Name string `json:"name"`
 }
 
-// repositories lists those that the caller may know of.
-func (v *visit) repositories() (answer, error) {
-	l, err := v.page()
+// listRepositories lists those that the caller may know of.
+func (v *visit) listRepositories() (answer, error) {
+	l, err := v.newListPage()
 	if err != nil {
 		return answer{}, err
 	}
@@ -29,7 +29,7 @@ func (v *visit) repositories() (answer, error) {
 	if err != nil {
 		return answer{}, err
 	}
-	err = v.eachRepository(place, func(name string) error { return l.add(line(repositoryJSON{name}), name) })
+	err = v.eachRepository(place, func(name string) error { return l.add(encodeLine(repositoryJSON{name}), name) })
 	return v.answerList(answer{contentType: jsonType}, l, err)
 }
 
@@ -72,44 +72,44 @@ func (v *visit) mayKnow(name string) error {
 	return err
 }
 
-// line is a shape as an item of a list.
-func line(shape any) []byte {
+// encodeLine is a shape as an item of a list.
+func encodeLine(shape any) []byte {
 	text := encode(shape)
 	return text[:len(text)-1]
 }
 
-func (v *visit) status() (answer, error) {
+func (v *visit) showStatus() (answer, error) {
 	st, err := v.repo.Status(v.ctx)
 	if err != nil {
 		return answer{}, err
 	}
 	if !v.all {
 		b, _ := v.branchNamed(ref.Name(v.home))
-		head, err := v.block(b.Head.String())
+		head, err := v.resolveBlock(b.Head.String())
 		if err != nil {
 			return answer{}, err
 		}
 		st = repo.Status{Branch: b.Name, Head: head.ID, Height: head.Height}
 	}
 	st.Pending, st.Others = 0, nil // private to those who work in the folder
-	a, err := v.ofRefs()
+	a, err := v.beginAtRefs()
 	a.body = encode(shape.OfStatus(st))
 	return a, err
 }
 
-func (v *visit) branchList() (answer, error) {
-	a, err := v.ofRefs()
+func (v *visit) listBranches() (answer, error) {
+	a, err := v.beginAtRefs()
 	if err != nil {
 		return a, err
 	}
-	l := &list{}
+	l := &listPage{}
 	for _, b := range v.branches {
 		logic, err := shape.LogicOf(v.ctx, v.repo, b)
 		if err != nil {
 			return answer{}, err
 		}
 		item := shape.Name{Name: string(b.Name), Block: b.Head, Current: v.isHome(b), Logic: logic}
-		l.items = append(l.items, line(item))
+		l.items = append(l.items, encodeLine(item))
 	}
 	return v.answerList(a, l, nil)
 }
@@ -123,8 +123,8 @@ func (v *visit) isHome(b ref.Branch) bool {
 	return err == nil && st.Branch == b.Name
 }
 
-func (v *visit) tagList() (answer, error) {
-	a, err := v.ofRefs()
+func (v *visit) listTags() (answer, error) {
+	a, err := v.beginAtRefs()
 	if err != nil {
 		return a, err
 	}
@@ -137,26 +137,26 @@ type resolvedJSON struct {
 	Height uint64      `json:"height"`
 }
 
-func (v *visit) resolved() (answer, error) {
-	b, err := v.block(v.query["rev"])
+func (v *visit) resolveRevision() (answer, error) {
+	b, err := v.resolveBlock(v.query["rev"])
 	if err != nil {
 		return answer{}, err
 	}
-	a, err := v.begin(isHash(v.query["rev"]), b.ID.String())
+	a, err := v.beginAnswer(isHash(v.query["rev"]), b.ID.String())
 	a.body = encode(resolvedJSON{b.ID, b.Height})
 	return a, err
 }
 
-func (v *visit) log() (answer, error) {
+func (v *visit) listLog() (answer, error) {
 	onlyExcluded := false
 	switch v.query["excluded"] {
 	case "", "false":
 	case "true":
 		onlyExcluded = true
 	default:
-		return answer{}, usage("excluded is true or false")
+		return answer{}, usageError("excluded is true or false")
 	}
-	a, l, at, place, err := v.listAbout("rev")
+	a, l, at, place, err := v.beginList("rev")
 	if err != nil {
 		return a, err
 	}
@@ -165,7 +165,7 @@ func (v *visit) log() (answer, error) {
 		if !isHash(place) {
 			return answer{}, errBadCursor
 		}
-		b, err := v.block(place)
+		b, err := v.resolveBlock(place)
 		if err != nil {
 			return answer{}, err
 		}
@@ -177,25 +177,25 @@ func (v *visit) log() (answer, error) {
 	err = v.repo.Log(v.ctx, from, 0, func(b repo.Block) error {
 		switch {
 		case !onlyExcluded:
-			return l.add(line(shape.OfBlock(b)), b.ID.String())
+			return l.add(encodeLine(shape.OfBlock(b)), b.ID.String())
 		case len(b.Excluded) > 0:
-			return l.add(line(shape.OfLeftOut(b)), b.ID.String())
+			return l.add(encodeLine(shape.OfLeftOut(b)), b.ID.String())
 		}
 		return v.ctx.Err()
 	})
 	return v.answerList(a, l, err)
 }
 
-func (v *visit) show() (answer, error) {
+func (v *visit) showBlock() (answer, error) {
 	return answerAt(v, "rev", func(at string) (shape.Shown, error) {
 		b, err := v.repo.Show(v.ctx, at)
 		return shape.OfShown(b), err
 	})
 }
 
-// between finds the two blocks of a diff: from a revision, or else the parent, to another.
-func (v *visit) between() (from, to string, err error) {
-	b, err := v.block(v.query["to"])
+// diffEndpoints finds the two blocks of a diff: from a revision, or else the parent, to another.
+func (v *visit) diffEndpoints() (from, to string, err error) {
+	b, err := v.resolveBlock(v.query["to"])
 	if err != nil {
 		return "", "", err
 	}
@@ -206,12 +206,12 @@ func (v *visit) between() (from, to string, err error) {
 		}
 		return b.Parent.String(), to, nil
 	}
-	a, err := v.block(v.query["from"])
+	a, err := v.resolveBlock(v.query["from"])
 	return a.ID.String(), to, err
 }
 
 func (v *visit) diff() (answer, error) {
-	l, err := v.page()
+	l, err := v.newListPage()
 	if err != nil {
 		return answer{}, err
 	}
@@ -219,28 +219,28 @@ func (v *visit) diff() (answer, error) {
 	if err != nil {
 		return answer{}, err
 	}
-	from, to, err := v.between()
+	from, to, err := v.diffEndpoints()
 	if err != nil {
 		return answer{}, err
 	}
 	forGood := isHash(v.query["to"]) && (v.query["from"] == "" || isHash(v.query["from"]))
-	a, err := v.begin(forGood, from+"-"+to)
+	a, err := v.beginAnswer(forGood, from+"-"+to)
 	if err != nil {
 		return a, err
 	}
 	l.next.Blocks = []string{from, to}
-	err = v.repo.Diff(v.ctx, from, to, v.query["table"], skipping(skip, func(d repo.Difference, place string) error {
-		return l.add(line(shape.OfDifference(d)), place)
+	err = v.repo.Diff(v.ctx, from, to, v.query["table"], skipItems(skip, func(d repo.Difference, place string) error {
+		return l.add(encodeLine(shape.OfDifference(d)), place)
 	}))
 	return v.answerList(a, l, err)
 }
 
 func (v *visit) diffStat() (answer, error) {
-	from, to, err := v.between()
+	from, to, err := v.diffEndpoints()
 	if err != nil {
 		return answer{}, err
 	}
-	a, err := v.begin(isHash(v.query["from"]) && isHash(v.query["to"]), from+"-"+to)
+	a, err := v.beginAnswer(isHash(v.query["from"]) && isHash(v.query["to"]), from+"-"+to)
 	if err != nil {
 		return a, err
 	}
@@ -272,37 +272,36 @@ func (v *visit) diffCounts(from, to, tableName string) ([]shape.DiffStat, error)
 	return out, err
 }
 
-func (v *visit) excluded() (answer, error) {
+func (v *visit) listExcluded() (answer, error) {
 	return listCounted(v, v.openExclusions, func(x repo.Exclusion) any { return shape.OfExclusions([]repo.Exclusion{x})[0] })
 }
 
-func (v *visit) conflicts() (answer, error) {
+func (v *visit) listConflicts() (answer, error) {
 	return listCounted(v, v.openConflicts, func(c repo.Conflict) any { return shape.OfListed(c) })
 }
 
-// listCounted answers with what is to be said about a revision, item by item. A cursor says how
-// many of them have been told.
+// listCounted answers with a list about a revision, whose cursor is the number of items already sent.
 func listCounted[T any](v *visit, each func(ctx context.Context, rev string, fn func(T) error) error, shaped func(T) any) (answer, error) {
-	a, l, at, place, err := v.listAbout("rev")
+	a, l, at, place, err := v.beginList("rev")
 	if err != nil {
 		return a, err
 	}
-	skip, err := counted(place)
+	skip, err := parseOffset(place)
 	if err != nil {
 		return answer{}, err
 	}
-	err = each(v.ctx, at, skipping(skip, func(item T, place string) error { return l.add(line(shaped(item)), place) }))
+	err = each(v.ctx, at, skipItems(skip, func(item T, place string) error { return l.add(encodeLine(shaped(item)), place) }))
 	return v.answerList(a, l, err)
 }
 
-// number is a number among the parameters, from 1 to most.
-func (v *visit) number(name string, usual, most int) (int, error) {
+// numberParam is a number among the parameters, from 1 to most.
+func (v *visit) numberParam(name string, usual, most int) (int, error) {
 	if v.query[name] == "" {
 		return usual, nil
 	}
 	n, err := strconv.Atoi(v.query[name])
 	if err != nil || n < 1 || n > most {
-		return 0, usage(fmt.Sprintf("%s is a number from 1 to %d", name, most))
+		return 0, usageError(fmt.Sprintf("%s is a number from 1 to %d", name, most))
 	}
 	return n, nil
 }

@@ -32,19 +32,19 @@ type route struct {
 // handler answers a request whose parameters, caller and repository have been checked.
 type handler func(v *visit) (answer, error)
 
-// needs returns the route with parameters that must be given.
-func (rt route) needs(params ...string) route {
+// requiring returns the route with parameters that must be given.
+func (rt route) requiring(params ...string) route {
 	rt.required = params
 	return rt
 }
 
-// address is what tells routes apart.
-type address struct {
+// routeKey is the part of a route that identifies it.
+type routeKey struct {
 	name                   string
 	page, repository, post bool
 }
 
-func (rt route) key() address { return address{rt.name, rt.page, rt.repository, rt.post} }
+func (rt route) key() routeKey { return routeKey{rt.name, rt.page, rt.repository, rt.post} }
 
 // apiRoutes are the addresses of the API. API.md has each of them.
 func apiRoutes() []route {
@@ -58,48 +58,48 @@ func apiRoutes() []route {
 	put.put = true
 
 	return []route{
-		{name: "repositories", handle: (*visit).repositories, params: []string{"limit", "cursor"}},
-		about("status", (*visit).status),
-		about("branches", (*visit).branchList),
-		about("tags", (*visit).tagList),
-		about("resolve", (*visit).resolved, "rev"),
-		about("log", (*visit).log, "rev", "excluded", "limit", "cursor"),
-		about("show", (*visit).show, "rev"),
+		{name: "repositories", handle: (*visit).listRepositories, params: []string{"limit", "cursor"}},
+		about("status", (*visit).showStatus),
+		about("branches", (*visit).listBranches),
+		about("tags", (*visit).listTags),
+		about("resolve", (*visit).resolveRevision, "rev"),
+		about("log", (*visit).listLog, "rev", "excluded", "limit", "cursor"),
+		about("show", (*visit).showBlock, "rev"),
 		about("diff", (*visit).diff, "from", "to", "table", "limit", "cursor"),
 		about("diffstat", (*visit).diffStat, "from", "to", "table"),
-		about("tables", (*visit).tables, "at"),
-		about("schema", (*visit).schema, "table", "at").needs("table"),
-		about("rows", (*visit).rows, "table", "at", "from", "limit", "cursor").needs("table"),
-		about("get", (*visit).get, "table", "key", "at").needs("table", "key"),
-		about("value", (*visit).value, "table", "key", "field", "at").needs("field", "table", "key"),
-		about("files", (*visit).files, "path", "table", "at", "limit", "cursor"),
-		about("file", (*visit).file, "path", "table", "at").needs("path"),
-		about("blame", (*visit).blame, "table", "key", "at").needs("table", "key"),
-		about("query", (*visit).ask, "sql", "params", "at", "format", "limit").needs("sql"),
-		about("excluded", (*visit).excluded, "rev", "limit", "cursor"),
-		about("conflicts", (*visit).conflicts, "rev", "limit", "cursor"),
-		about("transaction", (*visit).transaction, "tx").needs("tx"),
-		about("why", (*visit).why, "tx").needs("tx"),
-		about("dtt", (*visit).schedule, "rev"),
-		about("dtt.svg", (*visit).drawing, "rev", "workers"),
-		about("contracts", (*visit).contracts, "at"),
-		about("contract", (*visit).contract, "name", "at").needs("name"),
-		about("interface", (*visit).contractInterface, "name", "at").needs("name"),
-		about("call", (*visit).preview, "line", "at").needs("line"),
-		about("events", (*visit).events, "rev", "after", "contract", "event", "limit"),
-		{name: "objects", repository: true, rest: true, handle: (*visit).object},
+		about("tables", (*visit).listTables, "at"),
+		about("schema", (*visit).showSchema, "table", "at").requiring("table"),
+		about("rows", (*visit).listRows, "table", "at", "from", "limit", "cursor").requiring("table"),
+		about("get", (*visit).showRow, "table", "key", "at").requiring("table", "key"),
+		about("value", (*visit).serveValue, "table", "key", "field", "at").requiring("field", "table", "key"),
+		about("files", (*visit).listFiles, "path", "table", "at", "limit", "cursor"),
+		about("file", (*visit).serveFile, "path", "table", "at").requiring("path"),
+		about("blame", (*visit).blameRow, "table", "key", "at").requiring("table", "key"),
+		about("query", (*visit).runQuery, "sql", "params", "at", "format", "limit").requiring("sql"),
+		about("excluded", (*visit).listExcluded, "rev", "limit", "cursor"),
+		about("conflicts", (*visit).listConflicts, "rev", "limit", "cursor"),
+		about("transaction", (*visit).showTransaction, "tx").requiring("tx"),
+		about("why", (*visit).explainTransaction, "tx").requiring("tx"),
+		about("dtt", (*visit).showSchedule, "rev"),
+		about("dtt.svg", (*visit).drawSchedule, "rev", "workers"),
+		about("contracts", (*visit).listContracts, "at"),
+		about("contract", (*visit).showContract, "name", "at").requiring("name"),
+		about("interface", (*visit).showInterface, "name", "at").requiring("name"),
+		about("call", (*visit).previewCall, "line", "at").requiring("line"),
+		about("events", (*visit).listEvents, "rev", "after", "contract", "event", "limit"),
+		{name: "objects", repository: true, rest: true, handle: (*visit).serveObject},
 		post("submit", (*visit).submit, "branch", "wait", "each"),
 		post("upload", (*visit).upload, "branch"),
-		post("join", (*visit).join, "branch"),
+		post("join", (*visit).joinUploads, "branch"),
 		put,
-		{name: "submission", repository: true, submission: true, handle: (*visit).submission, params: []string{"branch", "batch", "wait"}},
+		{name: "submission", repository: true, submission: true, handle: (*visit).showSubmission, params: []string{"branch", "batch", "wait"}},
 	}
 }
 
-// find returns the route of a path, the repository that it names, and what stands behind. Where a path has
+// findRoute returns the route of a path, the repository that it names, and what stands behind. Where a path has
 // two routes, post says which.
-func (g *Gateway) find(path string, post bool) (rt route, repository, rest string, ok bool) {
-	at := address{page: !strings.HasPrefix(path, apiPrefix), post: post}
+func (g *Gateway) findRoute(path string, post bool) (rt route, repository, rest string, ok bool) {
+	at := routeKey{page: !strings.HasPrefix(path, apiPrefix), post: post}
 	switch {
 	case path == "/":
 		at.name = "home"

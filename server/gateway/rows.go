@@ -12,8 +12,8 @@ import (
 	"aergo/table/value"
 )
 
-func (v *visit) tables() (answer, error) {
-	a, at, err := v.about("at")
+func (v *visit) listTables() (answer, error) {
+	a, at, err := v.beginAtRevision("at")
 	if err != nil {
 		return a, err
 	}
@@ -21,7 +21,7 @@ func (v *visit) tables() (answer, error) {
 	return answerAll(v, a, tables, err, func(t repo.Table) shape.Table { return shape.Table{Table: t.Name, Rows: t.Rows} })
 }
 
-func (v *visit) schema() (answer, error) {
+func (v *visit) showSchema() (answer, error) {
 	name := v.query["table"]
 	return answerAt(v, "at", func(at string) (shape.Schema, error) {
 		s, err := v.schemaOf(name, at)
@@ -46,9 +46,9 @@ func (v *visit) schemaOf(name, at string) (*table.Schema, error) {
 	return &table.Schema{}, nil
 }
 
-func (v *visit) rows() (answer, error) {
+func (v *visit) listRows() (answer, error) {
 	name := v.query["table"]
-	a, l, at, place, err := v.listAbout("at")
+	a, l, at, place, err := v.beginList("at")
 	if err != nil {
 		return a, err
 	}
@@ -92,7 +92,7 @@ func (v *visit) startOf(tableName, at, place string) ([]byte, error) {
 
 func (v *visit) row() (row repo.Row, a answer, err error) {
 	name, key := v.query["table"], v.query["key"]
-	a, at, err := v.about("at")
+	a, at, err := v.beginAtRevision("at")
 	if err != nil {
 		return row, a, err
 	}
@@ -100,7 +100,7 @@ func (v *visit) row() (row repo.Row, a answer, err error) {
 	return row, a, err
 }
 
-func (v *visit) get() (answer, error) {
+func (v *visit) showRow() (answer, error) {
 	row, a, err := v.row()
 	if err != nil {
 		return a, err
@@ -114,12 +114,12 @@ func (v *visit) get() (answer, error) {
 	return a, err
 }
 
-func (v *visit) blame() (answer, error) {
+func (v *visit) blameRow() (answer, error) {
 	row, a, err := v.row()
 	if err != nil {
 		return a, err
 	}
-	_, at, err := v.at("at")
+	_, at, err := v.resolveAt("at")
 	if err != nil {
 		return answer{}, err
 	}

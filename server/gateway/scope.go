@@ -43,7 +43,7 @@ func (g *Gateway) scopeOf(ctx context.Context, who object.Identity, name string,
 	}
 	s := scope{all: denied == nil, branches: branches, tags: tags, home: "HEAD"}
 	if !s.all {
-		if err := g.narrow(ctx, who, name, r, &s, current); err != nil {
+		if err := g.narrowScope(ctx, who, name, r, &s, current); err != nil {
 			return scope{}, err
 		}
 		if len(s.branches) == 0 {
@@ -61,8 +61,8 @@ func (g *Gateway) scopeOf(ctx context.Context, who object.Identity, name string,
 	return s, nil
 }
 
-// narrow leaves the branches that somebody may read, and the tags on them.
-func (g *Gateway) narrow(ctx context.Context, who object.Identity, name string, r Repository, s *scope, current ref.Name) error {
+// narrowScope leaves the branches that somebody may read, and the tags on them.
+func (g *Gateway) narrowScope(ctx context.Context, who object.Identity, name string, r Repository, s *scope, current ref.Name) error {
 	var readable []ref.Branch
 	for _, b := range s.branches {
 		switch err := g.opts.Access.Allow(ctx, who, name, Read, b.Name); {
@@ -80,7 +80,7 @@ func (g *Gateway) narrow(ctx context.Context, who object.Identity, name string, 
 	if slices.ContainsFunc(readable, func(b ref.Branch) bool { return b.Name == current }) {
 		s.home = string(current)
 	}
-	blocks, err := g.reach.of(ctx, r, readable)
+	blocks, err := g.reach.reachable(ctx, r, readable)
 	if err != nil {
 		return err
 	}
@@ -88,11 +88,11 @@ func (g *Gateway) narrow(ctx context.Context, who object.Identity, name string, 
 	return nil
 }
 
-// block finds the block of a revision; the empty one is that of the repository's own branch.
+// resolveBlock finds the block of a revision; the empty one is that of the repository's own branch.
 // A block that the caller may not read is reported as missing, and so are revisions that refer to the
 // operation log or to remotes.
-func (v *visit) block(rev string) (branch.Block, error) {
-	missing := fmt.Errorf("%s: %w", quoted(rev), repo.ErrNoRevision)
+func (v *visit) resolveBlock(rev string) (branch.Block, error) {
+	missing := fmt.Errorf("%s: %w", quoteUntrusted(rev), repo.ErrNoRevision)
 	if strings.Contains(rev, "@{") {
 		return branch.Block{}, missing
 	}
@@ -121,7 +121,7 @@ func (v *visit) block(rev string) (branch.Block, error) {
 	if err != nil {
 		return branch.Block{}, missing
 	}
-	blocks, err := v.g.reach.of(v.ctx, v.repo, v.branches)
+	blocks, err := v.g.reach.reachable(v.ctx, v.repo, v.branches)
 	if err != nil {
 		return branch.Block{}, err
 	}
@@ -144,21 +144,21 @@ func (v *visit) headOf(name ref.Name) (object.Hash, bool) {
 	return object.Hash{}, false
 }
 
-// isLacking says whether an error means that a partial clone lacks something.
-func isLacking(err error) bool {
+// isMissingFromClone says whether an error means that a partial clone lacks something.
+func isMissingFromClone(err error) bool {
 	return errors.Is(err, repo.ErrBeyond) || errors.Is(err, repo.ErrLeftOut) || errors.Is(err, repo.ErrOtherTable)
 }
 
-// at is block for the parameter of that name, as a revision.
-func (v *visit) at(param string) (object.Hash, string, error) {
-	b, err := v.block(v.query[param])
+// resolveAt is resolveBlock for the parameter "at", and returns the block as a revision.
+func (v *visit) resolveAt(param string) (object.Hash, string, error) {
+	b, err := v.resolveBlock(v.query[param])
 	return b.ID, b.ID.String(), err
 }
 
-// story is a transaction with what became of it on the branches that the caller may read: one
+// visibleStory is a transaction with what became of it on the branches that the caller may read: one
 // that none of them has decided is not there, unless they may read everything.
-func (v *visit) story(what string) (repo.Story, error) {
-	missing := fmt.Errorf("%s: %w", quoted(what), repo.ErrNoRevision)
+func (v *visit) visibleStory(what string) (repo.Story, error) {
+	missing := fmt.Errorf("%s: %w", quoteUntrusted(what), repo.ErrNoRevision)
 	// A batch or a block would do for the door, if it has one transaction.
 	if prefix, _, found := strings.Cut(what, "."); !found || strings.Trim(prefix, "0123456789abcdef") != "" {
 		return repo.Story{}, missing
@@ -183,18 +183,18 @@ func (v *visit) story(what string) (repo.Story, error) {
 	return s, nil
 }
 
-// reaches remembers what heads lead to, for those who may not read every branch.
-type reaches struct {
+// reachCache caches the blocks that are reachable from heads, for callers who may not read every branch.
+type reachCache struct {
 	known *lru.Cache[string, map[object.Hash]bool] // by the concatenated hashes of the heads
 }
 
-func newReaches(size int) *reaches {
+func newReachCache(size int) *reachCache {
 	known, _ := lru.New[string, map[object.Hash]bool](size) // fails only for a size below 1
-	return &reaches{known: known}
+	return &reachCache{known: known}
 }
 
-// of returns the blocks that the heads of branches lead to.
-func (c *reaches) of(ctx context.Context, r Repository, branches []ref.Branch) (map[object.Hash]bool, error) {
+// reachable returns the blocks that the heads of branches lead to.
+func (c *reachCache) reachable(ctx context.Context, r Repository, branches []ref.Branch) (map[object.Hash]bool, error) {
 	var key strings.Builder
 	var open []object.Hash
 	for _, b := range branches {
@@ -213,7 +213,7 @@ func (c *reaches) of(ctx context.Context, r Repository, branches []ref.Branch) (
 			continue
 		}
 		b, err := r.Resolve(ctx, id.String())
-		if isLacking(err) {
+		if isMissingFromClone(err) {
 			continue
 		}
 		if err != nil {

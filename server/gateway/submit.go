@@ -48,7 +48,7 @@ func (v *visit) submitter() (repo.Submitter, ref.Name, error) {
 	if !v.bearer {
 		return nil, "", errNoToken
 	}
-	text, err := v.mandatory("branch")
+	text, err := v.requireParam("branch")
 	if err != nil {
 		return nil, "", err
 	}
@@ -58,17 +58,17 @@ func (v *visit) submitter() (repo.Submitter, ref.Name, error) {
 	}
 	err = v.g.opts.Access.Allow(v.ctx, v.who, v.name, Propose, name)
 	if errors.Is(err, ErrDenied) {
-		err = v.mayNot("submit to branch " + quoted(text))
+		err = v.errNotAllowed("submit to branch " + quoteUntrusted(text))
 	}
 	return v.repo, name, err
 }
 
-func (v *visit) mayNot(what string) error {
-	return &requestError{http.StatusForbidden, "not-permitted", quoted(v.who.Name) + " may not " + what, ""}
+func (v *visit) errNotAllowed(what string) error {
+	return &requestError{http.StatusForbidden, "not-permitted", quoteUntrusted(v.who.Name) + " may not " + what, ""}
 }
 
-// waits says what the answer is to wait for.
-func (v *visit) waits() (repo.Until, error) {
+// waitMode says what the answer is to wait for.
+func (v *visit) waitMode() (repo.Until, error) {
 	switch v.query["wait"] {
 	case "", "receipt":
 		return repo.UntilNow, nil
@@ -77,7 +77,7 @@ func (v *visit) waits() (repo.Until, error) {
 	case "final":
 		return repo.UntilFinal, nil
 	}
-	return repo.UntilNow, usage("wait is receipt, block or final")
+	return repo.UntilNow, usageError("wait is receipt, block or final")
 }
 
 // submit takes a batch in, or operations to make one of. The token and the batch are of one identity: a
@@ -87,7 +87,7 @@ func (v *visit) submit() (answer, error) {
 	if err != nil {
 		return answer{}, err
 	}
-	until, err := v.waits()
+	until, err := v.waitMode()
 	if err != nil {
 		return answer{}, err
 	}
@@ -95,7 +95,7 @@ func (v *visit) submit() (answer, error) {
 	if each := v.query["each"]; each == "true" && media == "application/x-ndjson" {
 		return v.submitEach(name, until)
 	} else if each != "" && each != "false" {
-		return answer{}, usage("each is true or false, and goes with operations as application/x-ndjson")
+		return answer{}, usageError("each is true or false, and goes with operations as application/x-ndjson")
 	}
 	switch media {
 	case "application/json":
@@ -109,13 +109,13 @@ func (v *visit) submit() (answer, error) {
 // submitLines signs operations with the key of the caller.
 func (v *visit) submitLines(to repo.Submitter, name ref.Name, until repo.Until) (answer, error) {
 	if v.g.opts.Lines == nil {
-		return answer{}, v.mayNot("have operations signed here")
+		return answer{}, v.errNotAllowed("have operations signed here")
 	}
 	out, err := v.g.opts.Lines.SubmitLines(v.ctx, v.who, v.name, name, v.req.Body)
 	if err == nil && !out.Reached(until, true) {
 		out.Submitted, err = to.Submission(v.ctx, name, out.Batch, until)
 	}
-	a := submitted(out.Submitted)
+	a := submissionAnswer(out.Submitted)
 	a.body = encode(shape.OfSubmittedLines(out))
 	return a, err
 }
@@ -128,29 +128,29 @@ func (v *visit) submitBatch(to repo.Submitter, name ref.Name, until repo.Until) 
 	}
 	var in submissionJSON
 	if err := json.Unmarshal(data, &in); err != nil {
-		return answer{}, usage("a submission is a JSON object of batch, seal and chunks")
+		return answer{}, usageError("a submission is a JSON object of batch, seal and chunks")
 	}
 	s, err := in.decode(name)
 	if err != nil {
-		return answer{}, usage("batch, seal and chunks are in hex")
+		return answer{}, usageError("batch, seal and chunks are in hex")
 	}
 	batch, err := object.DecodeBatch(s.Batch)
 	if err != nil {
-		return answer{}, refused(err)
+		return answer{}, asBadRequest(err)
 	}
 	if batch.Author.Key != v.who.Key {
-		return answer{}, v.mayNot("submit what " + quoted(batch.Author.Name) + " has signed")
+		return answer{}, v.errNotAllowed("submit what " + quoteUntrusted(batch.Author.Name) + " has signed")
 	}
 	out, err := to.Submit(v.ctx, s)
 	if err == nil && !out.Reached(until, true) {
 		out, err = to.Submission(v.ctx, name, out.Batch, until)
 	}
-	return submitted(out), refused(err)
+	return submissionAnswer(out), asBadRequest(err)
 }
 
-// refused turns the errors of an invalid batch into a bad request, so that they are not taken for damage to
+// asBadRequest turns the errors of an invalid batch into a bad request, so that they are not taken for damage to
 // the repository.
-func refused(err error) error {
+func asBadRequest(err error) error {
 	for _, is := range []error{branch.ErrInvalid, object.ErrMalformed, key.ErrBadSignature, key.ErrBadPublic} {
 		if errors.Is(err, is) {
 			return &requestError{http.StatusBadRequest, "invalid", err.Error(), "sign the batch on a head of this branch"}
@@ -159,24 +159,24 @@ func refused(err error) error {
 	return err
 }
 
-// submission tells what became of a batch that was submitted.
-func (v *visit) submission() (answer, error) {
+// showSubmission answers with the status of a submitted batch.
+func (v *visit) showSubmission() (answer, error) {
 	to, name, err := v.submitter()
 	if err != nil {
 		return answer{}, err
 	}
-	until, err := v.waits()
+	until, err := v.waitMode()
 	if err != nil {
 		return answer{}, err
 	}
 	id, err := object.ParseHash(v.query["batch"])
 	if err != nil {
-		return answer{}, usage("a batch is named by the 64 hex digits of its hash")
+		return answer{}, usageError("a batch is named by the 64 hex digits of its hash")
 	}
 	out, err := to.Submission(v.ctx, name, id, until)
-	return submitted(out), err
+	return submissionAnswer(out), err
 }
 
-func submitted(s repo.Submitted) answer {
+func submissionAnswer(s repo.Submitted) answer {
 	return answer{contentType: jsonType, body: encode(shape.OfSubmitted(s)), transient: true}
 }

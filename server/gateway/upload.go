@@ -16,11 +16,11 @@ type uploadedJSON struct {
 // upload stores what one file holds, or a part of it. A row that is submitted can name it then.
 func (v *visit) upload() (answer, error) { return v.store(v.req.Body) }
 
-// join stores a file of parts that were uploaded.
-func (v *visit) join() (answer, error) {
+// joinUploads stores a file of parts that were uploaded.
+func (v *visit) joinUploads() (answer, error) {
 	var parts []uploadedJSON
 	if err := json.NewDecoder(v.req.Body).Decode(&parts); err != nil || len(parts) == 0 {
-		return answer{}, usage("the body must be a JSON array of the answers from upload")
+		return answer{}, usageError("the body must be a JSON array of the answers from upload")
 	}
 	refs := make([]object.FileRef, len(parts))
 	for i, p := range parts {

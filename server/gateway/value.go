@@ -13,8 +13,8 @@ import (
 
 const textType = "text/plain; charset=utf-8"
 
-// value answers with what a field holds, however long it is. The right to read the row is enough.
-func (v *visit) value() (answer, error) {
+// serveValue answers with what a field holds, however long it is. The right to read the row is enough.
+func (v *visit) serveValue() (answer, error) {
 	name := v.query["field"]
 	row, a, err := v.row()
 	if err != nil {
@@ -22,12 +22,12 @@ func (v *visit) value() (answer, error) {
 	}
 	enc, ok := table.Lookup(row.Data, name)
 	if !ok {
-		return answer{}, &requestError{http.StatusNotFound, "no-field", "the row has no field " + quoted(name), "get lists the fields of a row"}
+		return answer{}, &requestError{http.StatusNotFound, "no-field", "the row has no field " + quoteUntrusted(name), "get lists the fields of a row"}
 	}
 	if value.KindOf(enc) == value.KindFile {
-		return v.fileIn(a, row, enc)
+		return v.serveFieldFile(a, row, enc)
 	}
-	pieces := pieces{v.repo}
+	pieces := valuePieces{v.repo}
 	kind, ref, long := value.AsLong(enc)
 	if long {
 		// What is not here has an answer of its own.
@@ -58,8 +58,8 @@ func (v *visit) value() (answer, error) {
 	return a, nil
 }
 
-// pieces are those of long values.
-type pieces struct{ Repository }
+// valuePieces are those of long values.
+type valuePieces struct{ Repository }
 
 // Get implements object.Getter.
-func (p pieces) Get(ctx context.Context, h object.Hash) ([]byte, error) { return p.Object(ctx, h) }
+func (p valuePieces) Get(ctx context.Context, h object.Hash) ([]byte, error) { return p.Object(ctx, h) }

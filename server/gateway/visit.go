@@ -33,7 +33,8 @@ const (
 	maxQueryBytes = 8 << 10
 )
 
-// visit is a request on its way.
+// visit holds the state of one HTTP request while it is answered: its route, parameters, caller and
+// repository.
 type visit struct {
 	g   *Gateway
 	ctx context.Context
@@ -69,17 +70,17 @@ func (v *visit) readQuery() error {
 	}
 	values, err := url.ParseQuery(v.req.URL.RawQuery)
 	if err != nil {
-		return usage("the parameters cannot be read")
+		return usageError("the parameters cannot be read")
 	}
 	v.query = map[string]string{}
 	for name, list := range values {
 		switch {
 		case !slices.Contains(v.route.params, name):
-			return usage("no parameter is called " + quoted(name) + " here")
+			return usageError("no parameter is called " + quoteUntrusted(name) + " here")
 		case len(list) != 1:
-			return usage("parameter " + name + " is given more than once")
+			return usageError("parameter " + name + " is given more than once")
 		case !utf8.ValidString(list[0]):
-			return usage("parameter " + name + " is not UTF-8")
+			return usageError("parameter " + name + " is not UTF-8")
 		}
 		v.query[name] = list[0]
 	}
@@ -111,11 +112,11 @@ func (v *visit) open(name string) error {
 	return nil
 }
 
-// mandatory returns a parameter that must be there. The key of a row can be an empty text.
-func (v *visit) mandatory(name string) (string, error) {
+// requireParam returns a parameter that must be there. The key of a row can be an empty text.
+func (v *visit) requireParam(name string) (string, error) {
 	text, isThere := v.query[name]
 	if text == "" && !(isThere && name == "key") {
-		return "", usage("parameter " + name + " is missing")
+		return "", usageError("parameter " + name + " is missing")
 	}
 	return text, nil
 }
@@ -138,8 +139,8 @@ type answer struct {
 // errNotModified is an answer that the caller has already.
 var errNotModified = errors.New("not modified")
 
-// fresh fails with errNotModified if the caller has what the tag names.
-func (v *visit) fresh(etag string) error {
+// checkETag fails with errNotModified if the caller has what the tag names.
+func (v *visit) checkETag(etag string) error {
 	for _, header := range v.req.Header.Values("If-None-Match") {
 		for tag := range strings.SplitSeq(header, ",") {
 			if tag = strings.TrimPrefix(strings.TrimSpace(tag), "W/"); tag == "*" || tag == etag {
@@ -165,7 +166,7 @@ func (v *visit) write(w http.ResponseWriter, a answer) (status int, sizeBytes in
 		return a.status, 0, nil
 	}
 	h.Set("Content-Type", a.contentType)
-	counted := &countedWriter{ResponseWriter: w, status: http.StatusOK}
+	counted := &countingWriter{ResponseWriter: w, status: http.StatusOK}
 	if a.ranges {
 		http.ServeContent(counted, v.req, "", time.Time{}, bytes.NewReader(a.body))
 		return counted.status, counted.n, nil
@@ -215,7 +216,7 @@ func (v *visit) setHeaders(h http.Header, a answer) {
 	case a.transient:
 		h.Set("Cache-Control", "no-store")
 	case a.immutable:
-		h.Set("Cache-Control", keep+", max-age="+lifetime(a)+", immutable")
+		h.Set("Cache-Control", keep+", max-age="+maxAge(a)+", immutable")
 	default:
 		h.Set("Cache-Control", keep+", no-cache")
 	}
@@ -227,26 +228,26 @@ func (v *visit) setHeaders(h http.Header, a answer) {
 	}
 }
 
-// countedWriter counts what is sent.
-type countedWriter struct {
+// countingWriter counts what is sent.
+type countingWriter struct {
 	http.ResponseWriter
 	status int
 	n      int64
 }
 
-func (w *countedWriter) WriteHeader(status int) {
+func (w *countingWriter) WriteHeader(status int) {
 	w.status = status
 	w.ResponseWriter.WriteHeader(status)
 }
 
-func (w *countedWriter) Write(b []byte) (int, error) {
+func (w *countingWriter) Write(b []byte) (int, error) {
 	n, err := w.ResponseWriter.Write(b)
 	w.n += int64(n)
 	return n, err
 }
 
-// quoted is a name that strangers wrote, in a sentence.
-func quoted(name string) string {
+// quoteUntrusted is a name that strangers wrote, in a sentence.
+func quoteUntrusted(name string) string {
 	const most = 200
 	if len(name) > most {
 		name = strings.ToValidUTF8(name[:most], "") + "..."
@@ -264,9 +265,9 @@ func (v *visit) branchNamed(name ref.Name) (ref.Branch, bool) {
 	return ref.Branch{}, false
 }
 
-// lifetime is for how many seconds an answer that never changes may be kept: an object for
-// good, what is told of it for a day, since what is told may grow.
-func lifetime(a answer) string {
+// maxAge returns for how many seconds an immutable answer may be cached: an object for good, a description of
+// it for a day, since later versions may describe more.
+func maxAge(a answer) string {
 	if a.ranges {
 		return "31536000"
 	}

@@ -59,7 +59,7 @@ type Repository struct {
 	Store   *bucket.Address `json:"store,omitempty"`
 }
 
-func seriesOf(folder, repository string) string {
+func seriesDir(folder, repository string) string {
 	return filepath.Join(folder, repositoriesFolder, filepath.FromSlash(repository), seriesFolder)
 }
 

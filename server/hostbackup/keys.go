@@ -52,7 +52,7 @@ func findSigningKey(ctx context.Context, name string, r *repo.Repo) (requiredKey
 
 // checkPeopleKeys checks the keys that the host keeps for people, and adds the keys that people have in the
 // home to the required ones.
-func (c *copying) checkPeopleKeys(ctx context.Context, book *people.Book) error {
+func (c *backupJob) checkPeopleKeys(ctx context.Context, book *people.Book) error {
 	roll, err := book.Roll()
 	if err != nil {
 		return err
@@ -130,7 +130,7 @@ func (s keySet) has(required requiredKey) bool {
 //
 // A daemon can serve a repository whose key it has never had. That is no fault of the backup, but only if the
 // backup has certainly read the daemon's home, and the key has not vanished from there.
-func (c *copying) checkKeys(keys, earlier keySet) error {
+func (c *backupJob) checkKeys(keys, earlier keySet) error {
 	isAbsent := errors.Is(keys.peerErr, peer.ErrNoIdentity) // until the daemon starts for the first time
 	if keys.peerErr != nil && (!isAbsent || earlier.peerErr == nil || c.daemon.Home != "") {
 		return problem.WithHint("restore an earlier backup into empty folders, and copy .daemon/identity from its root",
@@ -162,7 +162,7 @@ func (c *copying) checkKeys(keys, earlier keySet) error {
 	return nil
 }
 
-func (c *copying) refuseMissingKey(keys keySet, required requiredKey) error {
+func (c *backupJob) refuseMissingKey(keys keySet, required requiredKey) error {
 	err := fmt.Errorf("no backup was made: %s lacks the key %s, which %s: %w", c.Home, required.name, required.purpose, key.ErrNoKey)
 	if _, exists := keys.home[required.name]; exists {
 		err = fmt.Errorf("%w (the key of that name is a different one)", err)

@@ -34,7 +34,7 @@ type Host struct {
 	Note         func(string) // gets warnings; may be nil
 }
 
-// Made describes a backup.
+// Backup describes a backup.
 type Made struct {
 	Path         string `json:"path"` // of the host's archive; empty if none was made
 	Repositories int    `json:"repositories"`
@@ -62,7 +62,7 @@ func Make(ctx context.Context, h Host, into string, keep int, now time.Time) (Ma
 	if err != nil {
 		return Made{}, err
 	}
-	c := copying{Host: h, into: into}
+	c := backupJob{Host: h, into: into}
 	if c.daemon, err = readRecord(h.Root); err != nil {
 		return Made{}, err
 	}
@@ -101,8 +101,8 @@ func Make(ctx context.Context, h Host, into string, keep int, now time.Time) (Ma
 const uncheckedFile = "unchecked"
 
 // check reads the new archive back, and checks its keys.
-func (c *copying) check(ctx context.Context, earlier keySet) error {
-	held, _, err := open(c.into, uncheckedFile)
+func (c *backupJob) check(ctx context.Context, earlier keySet) error {
+	held, _, err := openArchive(c.into, uncheckedFile)
 	if err != nil {
 		return err
 	}
@@ -121,7 +121,7 @@ func readNewestKeys(ctx context.Context, folder string) (keySet, error) {
 	}
 	for _, n := range slices.Backward(numbers) {
 		var keys keySet
-		held, _, err := open(folder, archive.Numbered(n))
+		held, _, err := openArchive(folder, archive.Numbered(n))
 		if err == nil {
 			keys, err = readKeys(ctx, held)
 		}
@@ -147,8 +147,8 @@ func nextName(into string) (string, error) {
 	return archive.Numbered(last + 1), ignoreBroken(err)
 }
 
-// copying is a backup that is being made.
-type copying struct {
+// backupJob holds the state of a backup in progress.
+type backupJob struct {
 	Host
 	into   string
 	to     *archive.Writer
@@ -161,7 +161,7 @@ type copying struct {
 	keys     keySet // of the new archive
 }
 
-func (c *copying) note(format string, args ...any) {
+func (c *backupJob) note(format string, args ...any) {
 	if c.Note != nil {
 		c.Note(fmt.Sprintf(format, args...))
 	}
@@ -170,14 +170,14 @@ func (c *copying) note(format string, args ...any) {
 // run copies in an order in which a restored daemon catches up by itself. What services have noted of the
 // repositories comes before those, so work is repeated rather than missed. People and keys come after them,
 // so each key that a repository knows is there, and anyone revoked meanwhile stays revoked.
-func (c *copying) run(ctx context.Context) error {
+func (c *backupJob) run(ctx context.Context) error {
 	own, book := filepath.Join(c.Root, daemonFolder), people.Open(c.Root, people.Options{})
 	skipped := []string{book.Folder(), filepath.Join(own, "unfinished"), filepath.Join(own, "ethereum")} // the last one is derived
-	err := c.tree(daemonPart, own, func(at string) bool { return slices.Contains(skipped, at) })
+	err := c.copyTree(daemonPart, own, func(at string) bool { return slices.Contains(skipped, at) })
 	if err != nil {
 		return err
 	}
-	if err := c.repositories(ctx); err != nil {
+	if err := c.copyRepositories(ctx); err != nil {
 		return err
 	}
 
@@ -185,19 +185,19 @@ func (c *copying) run(ctx context.Context) error {
 		if err := c.checkPeopleKeys(ctx, book); err != nil {
 			return err
 		}
-		return c.tree(path.Join(daemonPart, filepath.Base(book.Folder())), book.Folder(), nil)
+		return c.copyTree(path.Join(daemonPart, filepath.Base(book.Folder())), book.Folder(), nil)
 	})
 	if err != nil {
 		return err
 	}
-	if err := c.tree(homePart, c.Home, func(string) bool { return true }); err != nil {
+	if err := c.copyTree(homePart, c.Home, func(string) bool { return true }); err != nil {
 		return err
 	}
 	// The keys are walked by themselves, because their folder can be a symbolic link.
-	if err := c.tree(path.Join(homePart, keysFolder), filepath.Join(c.Home, keysFolder), nil); err != nil {
+	if err := c.copyTree(path.Join(homePart, keysFolder), filepath.Join(c.Home, keysFolder), nil); err != nil {
 		return err
 	}
-	if err := c.settings(); err != nil {
+	if err := c.copySettings(); err != nil {
 		return err
 	}
 
@@ -209,20 +209,20 @@ func (c *copying) run(ctx context.Context) error {
 	return c.add(indexFile, text)
 }
 
-func (c *copying) add(name string, data []byte) error {
+func (c *backupJob) add(name string, data []byte) error {
 	return c.to.Add(name, bytes.NewReader(data), int64(len(data)))
 }
 
-// tree copies the files below a folder, which need not be there, but for locks and the folders that skip
+// copyTree copies the files below a folder, which need not be there, but for locks and the folders that skip
 // names.
-func (c *copying) tree(part, top string, skip func(folder string) bool) error {
+func (c *backupJob) copyTree(part, top string, skip func(folder string) bool) error {
 	return fs.WalkDir(os.DirFS(top), ".", func(name string, d fs.DirEntry, err error) error {
 		at := filepath.Join(top, filepath.FromSlash(name))
 		if err == nil && d.IsDir() && name != "." && skip != nil && skip(at) {
 			return fs.SkipDir
 		}
 		if err == nil && path.Base(name) != "lock" {
-			err = c.file(path.Join(part, name), at)
+			err = c.copyFile(path.Join(part, name), at)
 		}
 		if errors.Is(err, fs.ErrNotExist) { // it has gone meanwhile
 			return nil
@@ -231,8 +231,8 @@ func (c *copying) tree(part, top string, skip func(folder string) bool) error {
 	})
 }
 
-// file copies what lies at a path, or where a link there leads, if that is a plain file.
-func (c *copying) file(name, at string) error {
+// copyFile copies what lies at a path, or where a link there leads, if that is a plain file.
+func (c *backupJob) copyFile(name, at string) error {
 	if info, err := os.Stat(at); err != nil || !info.Mode().IsRegular() {
 		return err
 	}
@@ -243,8 +243,8 @@ func (c *copying) file(name, at string) error {
 	return c.add(name, data)
 }
 
-// settings copies the files of settings that the caller names, and those that the daemon was started with.
-func (c *copying) settings() error {
+// copySettings copies the files of settings that the caller names, and those that the daemon was started with.
+func (c *backupJob) copySettings() error {
 	all := slices.Clone(c.Settings)
 	for _, at := range c.daemon.Settings {
 		if _, err := os.Stat(at); !errors.Is(err, fs.ErrNotExist) && !slices.Contains(all, at) {
@@ -263,7 +263,7 @@ func (c *copying) settings() error {
 		} else if taken {
 			name = fmt.Sprintf("%s.%d", name, i)
 		}
-		if err := c.file(path.Join(settingsPart, name), at); err != nil {
+		if err := c.copyFile(path.Join(settingsPart, name), at); err != nil {
 			return err
 		}
 		c.index.Settings[name] = at
@@ -271,21 +271,21 @@ func (c *copying) settings() error {
 	return nil
 }
 
-func (c *copying) repositories(ctx context.Context) error {
+func (c *backupJob) copyRepositories(ctx context.Context) error {
 	names, err := c.Repositories.Names()
 	if err != nil {
 		return err
 	}
 
 	for _, name := range names {
-		held, err := c.repository(ctx, name)
+		held, err := c.copyRepository(ctx, name)
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
 
 		if err != nil {
 			c.failed = errors.Join(c.failed, fmt.Errorf("%s is not copied: %w", name, err))
-			earlier, _ := archive.Numbers(durable.Disk(seriesOf(c.into, name)))
+			earlier, _ := archive.Numbers(durable.Disk(seriesDir(c.into, name)))
 			if len(earlier) == 0 {
 				continue
 			}
@@ -298,7 +298,7 @@ func (c *copying) repositories(ctx context.Context) error {
 	return nil
 }
 
-func (c *copying) repository(ctx context.Context, name string) (held Repository, err error) {
+func (c *backupJob) copyRepository(ctx context.Context, name string) (held Repository, err error) {
 	held.Name = name
 	if held.Store, err = backend.StoreOf(filepath.Join(c.Root, filepath.FromSlash(name), repositoryFolder)); err != nil {
 		return held, err
@@ -318,7 +318,7 @@ func (c *copying) repository(ctx context.Context, name string) (held Repository,
 		return held, nil
 	}
 
-	series := seriesOf(c.into, name)
+	series := seriesDir(c.into, name)
 	if err := os.MkdirAll(series, 0o700); err != nil {
 		return held, err
 	}

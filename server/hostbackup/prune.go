@@ -16,7 +16,7 @@ import (
 // prune removes the backups of a host that are older than the newest keep restorable ones, and then the parts
 // of the repositories' series that the remaining backups do not need. The newest backup has just been
 // checked.
-func (c *copying) prune(ctx context.Context, keep int) (removed int, err error) {
+func (c *backupJob) prune(ctx context.Context, keep int) (removed int, err error) {
 	disk := durable.Disk(c.into)
 	numbers, err := archive.Numbers(disk)
 	if err != nil || keep == 0 || len(numbers) <= keep {
@@ -51,8 +51,8 @@ func (c *copying) prune(ctx context.Context, keep int) (removed int, err error) 
 
 // isRestorable reports whether an earlier backup is complete and intact, and has the keys of its
 // repositories.
-func (c *copying) isRestorable(ctx context.Context, name string, verifier *archive.Verifier) (bool, error) {
-	held, all, err := open(c.into, name)
+func (c *backupJob) isRestorable(ctx context.Context, name string, verifier *archive.Verifier) (bool, error) {
+	held, all, err := openArchive(c.into, name)
 	if err != nil || all.Incomplete {
 		return false, ignoreBroken(err)
 	}
@@ -70,7 +70,7 @@ func (c *copying) isRestorable(ctx context.Context, name string, verifier *archi
 		if r.Store != nil {
 			continue
 		}
-		copied, err := archive.Open(durable.Disk(seriesOf(c.into, r.Name)), r.Archive)
+		copied, err := archive.Open(durable.Disk(seriesDir(c.into, r.Name)), r.Archive)
 		if err == nil {
 			err = verifier.Verify(copied)
 		}
@@ -93,12 +93,12 @@ func ignoreBroken(err error) error {
 func findOldestNeeded(folder string, numbers []uint64) (map[string]string, error) {
 	oldest := map[string]string{}
 	for _, n := range slices.Backward(numbers) {
-		_, held, err := open(folder, archive.Numbered(n))
+		_, held, err := openArchive(folder, archive.Numbered(n))
 		if ignoreBroken(err) != nil {
 			return nil, err
 		}
 		for _, r := range held.Repositories {
-			oldest[seriesOf(folder, r.Name)] = r.Archive
+			oldest[seriesDir(folder, r.Name)] = r.Archive
 		}
 	}
 	return oldest, nil

@@ -26,7 +26,7 @@ import (
 // stageFolder, in the root, has a host until all of it is checked.
 const stageFolder = ".restoring"
 
-// Restored describes a host that is back.
+// RestoreResult describes a host that is back.
 type Restored struct {
 	Root         string            `json:"root"`
 	Made         time.Time         `json:"made"` // when the backup began
@@ -45,7 +45,7 @@ func Restore(ctx context.Context, from, root, home string) (Restored, error) {
 	} else if !info.IsDir() {
 		backups, name = filepath.Split(from)
 	}
-	held, all, err := open(backups, name)
+	held, all, err := openArchive(backups, name)
 	if err != nil {
 		return Restored{}, err
 	}
@@ -63,7 +63,7 @@ func Restore(ctx context.Context, from, root, home string) (Restored, error) {
 		return Restored{}, err
 	}
 	defer func() { _ = os.RemoveAll(stage) }()
-	if err := write(filepath.Join(stage, daemonFolder), ofDaemon); err != nil {
+	if err := writeFiles(filepath.Join(stage, daemonFolder), ofDaemon); err != nil {
 		return Restored{}, err
 	}
 	for _, r := range all.Repositories {
@@ -74,7 +74,7 @@ func Restore(ctx context.Context, from, root, home string) (Restored, error) {
 			return Restored{}, fmt.Errorf("%s: %w", r.Name, err)
 		}
 	}
-	if err := write(home, ofHome); err != nil {
+	if err := writeFiles(home, ofHome); err != nil {
 		return Restored{}, err
 	}
 
@@ -85,8 +85,8 @@ func Restore(ctx context.Context, from, root, home string) (Restored, error) {
 	return out, moveAll(stage, root)
 }
 
-// open opens an archive of a host in a folder, the newest if the name is empty.
-func open(backups, name string) (held *archive.Folder, all index, err error) {
+// openArchive opens an archive of a host in a folder, the newest if the name is empty.
+func openArchive(backups, name string) (held *archive.Folder, all index, err error) {
 	if name == "" {
 		held, err = archive.OpenNewest(durable.Disk(backups))
 	} else {
@@ -141,7 +141,7 @@ func checkEmpty(root string) error {
 	}
 	for _, e := range there {
 		if e.Name() != stageFolder && e.Name() != "lost+found" {
-			return inTheWay(filepath.Join(root, e.Name()), "stop the daemon and move all that is in the root away, or name another: --root DIR")
+			return errOverwrite(filepath.Join(root, e.Name()), "stop the daemon and move all that is in the root away, or name another: --root DIR")
 		}
 	}
 	return err
@@ -152,7 +152,7 @@ func checkHome(home string, wanted files) error {
 	for name, data := range wanted {
 		at := filepath.Join(home, filepath.FromSlash(name))
 		if there, err := os.ReadFile(at); err == nil && !bytes.Equal(there, data) {
-			return inTheWay(at, "the backup has another such file: move this one away, or set AERGO_HOME to an empty folder")
+			return errOverwrite(at, "the backup has another such file: move this one away, or set AERGO_HOME to an empty folder")
 		} else if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return err
 		}
@@ -160,16 +160,16 @@ func checkHome(home string, wanted files) error {
 	return nil
 }
 
-// inTheWayError says that a restore would write over something.
-type inTheWayError struct{ path string }
+// overwriteError says that a restore would write over something.
+type overwriteError struct{ path string }
 
-func (e inTheWayError) Error() string { return e.path + " is in the way" }
-func (inTheWayError) Unwrap() error   { return repo.ErrExists }
+func (e overwriteError) Error() string { return e.path + " is in the way" }
+func (overwriteError) Unwrap() error   { return repo.ErrExists }
 
-func inTheWay(path, hint string) error { return problem.WithHint(hint, inTheWayError{path}) }
+func errOverwrite(path, hint string) error { return problem.WithHint(hint, overwriteError{path}) }
 
-// write writes files below a folder, durably, and for their owner alone.
-func write(top string, all files) error {
+// writeFiles writes files below a folder, durably, and for their owner alone.
+func writeFiles(top string, all files) error {
 	if err := os.MkdirAll(top, 0o700); err != nil {
 		return err
 	}
@@ -201,7 +201,7 @@ func restoreRepository(ctx context.Context, backups, root string, r Repository) 
 		return errors.Join(backend.SetStore(at, *r.Store), syncUpTo(root, at))
 	}
 
-	from, err := archive.Open(durable.Disk(seriesOf(backups, r.Name)), r.Archive)
+	from, err := archive.Open(durable.Disk(seriesDir(backups, r.Name)), r.Archive)
 	if err != nil {
 		return err
 	}

@@ -1,5 +1,5 @@
-// Package localnet runs several daemons on this machine that are one network, for people to try it.
+// Package localnet runs a network of several daemons on this machine, for trying aergo out.
 //
-// Each node has a folder with its keys, settings and log, from which aergo daemon can also start it
-// alone, and a port that only this machine reaches. The package refuses any other address.
+// Each node has a folder with its keys, settings and log, from which aergo daemon can also start it alone.
+// Nodes listen on loopback addresses only.
 package localnet

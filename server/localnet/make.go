@@ -76,12 +76,12 @@ func makeIn(ctx context.Context, by Program, folder string, req Request) error {
 	for i, listen := range ports {
 		name := fmt.Sprintf("d%d", i+1)
 		n := &Node{Name: name, Root: filepath.Join(folder, name), listen: listen}
-		if err := n.settle(ctx); err != nil {
+		if err := n.initialize(ctx); err != nil {
 			return err
 		}
 		nodes = append(nodes, n)
 	}
-	if err := found(ctx, by, nodes, req); err != nil {
+	if err := createRepository(ctx, by, nodes, req); err != nil {
 		return err
 	}
 	for _, n := range nodes[1:] {
@@ -100,9 +100,9 @@ func makeIn(ctx context.Context, by Program, folder string, req Request) error {
 	return nil
 }
 
-// found makes the repository at the first node, lets the user do everything there, and hands
+// createRepository makes the repository at the first node, lets the user do everything there, and hands
 // it over to all of them.
-func found(ctx context.Context, by Program, nodes []*Node, req Request) error {
+func createRepository(ctx context.Context, by Program, nodes []*Node, req Request) error {
 	first := nodes[0]
 	path := filepath.Join(first.Path(), rpc.RepositoryFolder)
 	if err := os.MkdirAll(path, 0o777); err != nil {

@@ -67,8 +67,8 @@ func (n *Node) User(by Program) local.User {
 // options returns what the node's repository, the folder at a path, has to know.
 func (n *Node) options(by Program, path string) repo.Options { return n.User(by).Options(path) }
 
-// settle makes a node's folders, keys and settings.
-func (n *Node) settle(ctx context.Context) error {
+// initialize makes a node's folders, keys and settings.
+func (n *Node) initialize(ctx context.Context) error {
 	if err := os.MkdirAll(filepath.Join(n.home(), rpc.KeysFolder), 0o700); err != nil {
 		return err
 	}

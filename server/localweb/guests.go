@@ -30,9 +30,9 @@ type guest struct {
 // maxGuestBytes bounds a guest's name.
 const maxGuestBytes = 64
 
-// guestsOf gives each name an identity. Its key signs nothing: it only names the guest's draft, which
+// newGuests gives each name an identity. Its key signs nothing: it only names the guest's draft, which
 // therefore survives a restart.
-func guestsOf(names []string, owner string) ([]guest, error) {
+func newGuests(names []string, owner string) ([]guest, error) {
 	var out []guest
 	for _, name := range names {
 		isTaken := func(g guest) bool { return strings.EqualFold(g.who.Name, name) }
@@ -42,7 +42,7 @@ func guestsOf(names []string, owner string) ([]guest, error) {
 		case strings.EqualFold(name, owner) || slices.ContainsFunc(out, isTaken):
 			return nil, fmt.Errorf("%w: two people are called %s", ErrGuests, name)
 		}
-		out = append(out, guest{object.Identity{Name: name, Key: object.Sum([]byte("guest " + name))}, secret()})
+		out = append(out, guest{object.Identity{Name: name, Key: object.Sum([]byte("guest " + name))}, newSecret()})
 	}
 	return out, nil
 }
@@ -85,7 +85,7 @@ func (s *Server) Guests() []Guest {
 
 func (s *Server) guestWith(secret string) (object.Identity, bool) {
 	for _, g := range s.guests {
-		if same(secret, g.secret) {
+		if equalSecrets(secret, g.secret) {
 			return g.who, true
 		}
 	}

@@ -1,12 +1,12 @@
 // Package localweb shows one repository in a browser: to its owner on the same machine, and to the guests
 // whom the owner names.
 //
-// The address that it gives out signs in the first browser that opens it, and no later one, so it is useless
-// to somebody who finds it in a list of processes. The server listens on a loopback address, answers to no
-// other host name, and accepts forms only from its own pages. Other users of the machine see nothing.
+// The owner's URL signs in only the first browser that opens it, so it is useless to another user who finds
+// it in a list of processes. The server listens on a loopback address, answers to no other host name, and
+// accepts forms only from its own pages. Other users of the machine see nothing.
 //
-// Guests use another address, each with a secret of their own. They can read, and edit sheets; the owner's
-// key signs their commits, under their names. The owner's secrets are refused at that address.
+// Guests use another address, each with a separate secret. They can read, and edit sheets; the owner's key
+// signs their commits, under their names. The owner's secrets are not valid at that address.
 //
 // The pages are those of server/gateway. The package opens no repository itself.
 package localweb
@@ -71,14 +71,14 @@ func Listen(opts Options) (*Server, error) {
 	if err := ref.Name(opts.Name).CheckPart(); err != nil {
 		return nil, err
 	}
-	guests, err := guestsOf(opts.Guests, opts.Owner.Name)
+	guests, err := newGuests(opts.Guests, opts.Owner.Name)
 	if err != nil {
 		return nil, err
 	}
 
-	s := &Server{opts: opts, guests: guests, once: secret(), session: secret()}
+	s := &Server{opts: opts, guests: guests, once: newSecret(), session: newSecret()}
 	s.pages, err = gateway.New(gateway.Options{
-		Repositories: repositories{opts}, Access: access{s}, Parts: s.parts(), Edit: s.edit,
+		Repositories: singleRepository{opts}, Access: access{s}, Parts: s.parts(), Edit: s.edit,
 		MaxPerClient: 64, // guests may all come through one tunnel
 	})
 	if err != nil {
@@ -117,7 +117,7 @@ func listen() (net.Listener, error) {
 	return net.Listen("tcp4", "127.0.0.1:0")
 }
 
-func secret() string {
+func newSecret() string {
 	var b [32]byte
 	_, _ = rand.Read(b[:])
 	return base64.RawURLEncoding.EncodeToString(b[:])
@@ -166,7 +166,7 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	at, _ := r.Context().Value(http.LocalAddrContextKey).(net.Addr)
 	isOwner := at != nil && at.String() == s.host()
 	if isOwner && r.Host != s.host() || !isOwner && r.Host != s.guestHost() {
-		refuse(w, http.StatusMisdirectedRequest, "This address has another name.")
+		writeRefusal(w, http.StatusMisdirectedRequest, "This address has another name.")
 		return
 	}
 
@@ -178,11 +178,11 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 
 	switch {
 	case isOwner && opens:
-		s.open(w, token)
-	case isOwner && !same(token, s.session):
-		refuse(w, http.StatusUnauthorized, "Open the address that aergo web has printed. It works once: to open another browser, run aergo web again.")
+		s.signInOwner(w, token)
+	case isOwner && !equalSecrets(token, s.session):
+		writeRefusal(w, http.StatusUnauthorized, "Open the address that aergo web has printed. It works once: to open another browser, run aergo web again.")
 	case !isOwner && !isGuest:
-		refuse(w, http.StatusUnauthorized, "Ask the owner of this table for your address. It is a new one each time that aergo web starts.")
+		writeRefusal(w, http.StatusUnauthorized, "Ask the owner of this table for your address. It is a new one each time that aergo web starts.")
 	case opens:
 		s.signIn(w, token, http.SameSiteLaxMode, gateway.Link(s.opts.Name, "sheet")) // a guest follows a link in a mail
 	default:
@@ -191,18 +191,18 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-func same(a, b string) bool { return subtle.ConstantTimeCompare([]byte(a), []byte(b)) == 1 }
+func equalSecrets(a, b string) bool { return subtle.ConstantTimeCompare([]byte(a), []byte(b)) == 1 }
 
-// open signs in the first browser that comes.
-func (s *Server) open(w http.ResponseWriter, token string) {
+// signInOwner signs in the first browser that comes.
+func (s *Server) signInOwner(w http.ResponseWriter, token string) {
 	s.mu.Lock()
-	first := s.once != "" && same(token, s.once)
+	first := s.once != "" && equalSecrets(token, s.once)
 	if first {
 		s.once = ""
 	}
 	s.mu.Unlock()
 	if !first {
-		refuse(w, http.StatusForbidden, "This address has been opened before, or is not valid. Run aergo web again. If it was not you who opened it, end the other aergo web first.")
+		writeRefusal(w, http.StatusForbidden, "This address has been opened before, or is not valid. Run aergo web again. If it was not you who opened it, end the other aergo web first.")
 		return
 	}
 	s.signIn(w, s.session, http.SameSiteStrictMode, gateway.Link(s.opts.Name, ""))
@@ -217,8 +217,8 @@ func (s *Server) signIn(w http.ResponseWriter, session string, sameSite http.Sam
 	w.WriteHeader(http.StatusSeeOther)
 }
 
-// refuse answers with words, and nothing of the repository.
-func refuse(w http.ResponseWriter, status int, words string) {
+// writeRefusal answers with words, and nothing of the repository.
+func writeRefusal(w http.ResponseWriter, status int, words string) {
 	w.Header().Set("Content-Type", "text/plain; charset=utf-8")
 	w.Header().Set("Cache-Control", "no-store")
 	w.Header().Set("X-Content-Type-Options", "nosniff")
@@ -233,7 +233,7 @@ func (a access) Authenticate(_ context.Context, token string) (object.Identity, 
 	if who, isGuest := a.s.guestWith(token); isGuest {
 		return who, nil
 	}
-	if !same(token, a.s.session) {
+	if !equalSecrets(token, a.s.session) {
 		return object.Identity{}, gateway.ErrBadToken
 	}
 	return a.s.opts.Owner, nil
@@ -250,12 +250,12 @@ func (a access) Allow(_ context.Context, who object.Identity, _ string, verb gat
 	return nil
 }
 
-// repositories has one. It implements gateway.Repositories.
-type repositories struct{ opts Options }
+// singleRepository implements gateway.Repositories for one repository.
+type singleRepository struct{ opts Options }
 
-func (r repositories) Names(context.Context) ([]string, error) { return []string{r.opts.Name}, nil }
+func (r singleRepository) Names(context.Context) ([]string, error) { return []string{r.opts.Name}, nil }
 
-func (r repositories) Open(ctx context.Context, name string) (gateway.Repository, func(), error) {
+func (r singleRepository) Open(ctx context.Context, name string) (gateway.Repository, func(), error) {
 	if name != r.opts.Name {
 		return nil, nil, fmt.Errorf("%s: %w", name, repo.ErrNoRepository)
 	}

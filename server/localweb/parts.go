@@ -20,8 +20,8 @@ func (s *Server) parts() []gateway.Part {
 	}
 }
 
-// network asks through the door of commands, which reaches the daemon of a node. It changes nothing, so
-// guests may.
+// network returns the network's status through the API that commands use, which reaches the daemon of a node.
+// It changes nothing, so guests may call it.
 func (s *Server) network(v gateway.Visit) (n repo.NetworkInfo, err error) {
 	err = s.edit(v.Context(), v.Name(), func(r repo.Door) error {
 		n, err = r.Network(v.Context())

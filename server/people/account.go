@@ -26,18 +26,18 @@ func (b *Book) Admit(ctx context.Context, a Account) (*Person, error) {
 	name := a.Name
 
 	_, err := b.write(ctx, "provider:"+provider, func() (Entry, error) {
-		p, err := b.holder(ctx, a)
+		p, err := b.findHolder(ctx, a)
 		if err != nil {
 			return Entry{}, err
 		}
-		e := Entry{Verb: SignIn, Person: p.Name, Account: a.ID, Email: a.Email, Teams: set(a.Groups)}
+		e := Entry{Verb: SignIn, Person: p.Name, Account: a.ID, Email: a.Email, Teams: sortedSet(a.Groups)}
 		name = p.Name
 
 		switch {
-		case len(set(with(p.Joined, e.Teams...))) > MaxTeams:
-			return e, refused("the operator can choose among them by the setting signin_groups", "%s is in more than %d groups", name, MaxTeams)
+		case len(sortedSet(with(p.Joined, e.Teams...))) > MaxTeams:
+			return e, errNotPermitted("the operator can choose among them by the setting signin_groups", "%s is in more than %d groups", name, MaxTeams)
 		case p.Key.IsZero():
-			return e, b.giveKey(ctx, &e, false)
+			return e, b.assignKey(ctx, &e, false)
 		case slices.Contains(p.Accounts, a.ID) && p.Email == a.Email && slices.Equal(p.Groups, e.Teams):
 			return Entry{}, nil
 		}
@@ -49,9 +49,9 @@ func (b *Book) Admit(ctx context.Context, a Account) (*Person, error) {
 	return b.Named(name)
 }
 
-// holder returns the person who is going to hold an account. A new person has no key yet.
-func (b *Book) holder(ctx context.Context, a Account) (*Person, error) {
-	p, err := look(b, func(s *state) *Person { return s.person(s.accounts[a.ID]) })
+// findHolder returns the person who is going to hold an account. A new person has no key yet.
+func (b *Book) findHolder(ctx context.Context, a Account) (*Person, error) {
+	p, err := viewState(b, func(s *state) *Person { return s.person(s.accounts[a.ID]) })
 	isNew := p == nil
 	if isNew && err == nil {
 		p, err = b.Named(a.Name)
@@ -61,15 +61,15 @@ func (b *Book) holder(ctx context.Context, a Account) (*Person, error) {
 	case err != nil:
 		return nil, err
 	case p != nil && p.Left:
-		return nil, refused("an administrator can change that: aergo people restore "+p.Name, "%s has left this host", p.Name)
+		return nil, errNotPermitted("an administrator can change that: aergo people restore "+p.Name, "%s has left this host", p.Name)
 	case p != nil && isNew && !p.Invited:
-		return nil, refused("if that is you, an administrator can say so: aergo people invite "+p.Name, "the name %s is taken", p.Name)
+		return nil, errNotPermitted("if that is you, an administrator can say so: aergo people invite "+p.Name, "the name %s is taken", p.Name)
 	case p != nil:
 		return p, nil
 	}
 
 	if err := checkName(a.Name); err != nil {
-		return nil, refused("the operator can have names taken from elsewhere, by oidc_name or ldap_name", "%v", err)
+		return nil, errNotPermitted("the operator can have names taken from elsewhere, by oidc_name or ldap_name", "%v", err)
 	}
 	if b.opts.Own == nil {
 		return &Person{Name: a.Name}, nil
@@ -78,11 +78,11 @@ func (b *Book) holder(ctx context.Context, a Account) (*Person, error) {
 	own, err := b.opts.Own.List(ctx)
 	if slices.ContainsFunc(own, func(name string) bool { return strings.EqualFold(name, a.Name) }) {
 		hint := "if that is you, the operator can say so: aergo people add " + a.Name + " --invite"
-		return nil, refused(hint, "the name %s is that of a key of the daemon's user", a.Name)
+		return nil, errNotPermitted(hint, "the name %s is that of a key of the daemon's user", a.Name)
 	}
 	return &Person{Name: a.Name}, err
 }
 
-func refused(hint, format string, args ...any) error {
+func errNotPermitted(hint, format string, args ...any) error {
 	return problem.WithHint(hint, fmt.Errorf("sign-in: %w: %s", repo.ErrNotPermitted, fmt.Sprintf(format, args...)))
 }

@@ -27,8 +27,8 @@ type Options struct {
 	Clock func() time.Time
 }
 
-// Book is the people of one host. Each answer includes all changes that any process has made until then. It
-// is safe for concurrent use.
+// Registry stores the people of one host. Each answer includes all changes that any process has made until
+// then. It is safe for concurrent use.
 type Book struct {
 	opts            Options
 	folder, journal string
@@ -62,8 +62,8 @@ func (b *Book) Folder() string { return b.folder }
 
 func (b *Book) now() time.Time { return b.opts.Clock().UTC().Truncate(time.Second) }
 
-// look returns what fn finds in the present state.
-func look[T any](b *Book, fn func(s *state) T) (found T, err error) {
+// viewState returns what fn finds in the present state.
+func viewState[T any](b *Book, fn func(s *state) T) (found T, err error) {
 	if err := b.refresh(); err != nil {
 		return found, err
 	}
@@ -74,7 +74,7 @@ func look[T any](b *Book, fn func(s *state) T) (found T, err error) {
 }
 
 // Last returns the number of the last change, 0 if there is none.
-func (b *Book) Last() (uint64, error) { return look(b, func(s *state) uint64 { return s.last }) }
+func (b *Book) Last() (uint64, error) { return viewState(b, func(s *state) uint64 { return s.last }) }
 
 // IsEmpty says whether nobody is in the book, as far as it has been read.
 func (b *Book) IsEmpty() bool {
@@ -83,27 +83,27 @@ func (b *Book) IsEmpty() bool {
 	return len(b.state.people) == 0
 }
 
-// Named returns the person with a name, ignoring case, or nil. The person may have left.
+// ByName returns the person with a name, ignoring case, or nil. The person may have left.
 func (b *Book) Named(name string) (*Person, error) {
-	return look(b, func(s *state) *Person { return s.person(name) })
+	return viewState(b, func(s *state) *Person { return s.person(name) })
 }
 
-// WithKey returns the person who has or had a key, or nil. Person.Has says whether the key is still valid.
+// ByKey returns the person who has or had a key, or nil. Person.Has says whether the key is still valid.
 func (b *Book) WithKey(k key.Public) (*Person, error) {
-	return look(b, func(s *state) *Person { return s.person(s.keys[k]) })
+	return viewState(b, func(s *state) *Person { return s.person(s.keys[k]) })
 }
 
-// WithToken returns the person whose valid token this is, or nil.
+// ByToken returns the person whose valid token this is, or nil.
 func (b *Book) WithToken(token string) (*Person, error) {
 	hash := HashToken(token)
-	return look(b, func(s *state) *Person {
+	return viewState(b, func(s *state) *Person {
 		of := s.tokens[hash]
 		p := s.person(of.person)
 		if p == nil {
 			return nil
 		}
 
-		at := p.token(of.id)
+		at := p.tokenIndex(of.id)
 		if at < 0 || !p.Tokens[at].Until.IsZero() && !b.now().Before(p.Tokens[at].Until) {
 			return nil
 		}
@@ -121,16 +121,16 @@ func NewToken() string {
 // HashToken returns what is stored in place of a token: its SHA-256, in hex.
 func HashToken(token string) string { return object.Sum([]byte(token)).String() }
 
-// Roll is all of the book at one moment.
+// Snapshot is the whole registry at one moment.
 type Roll struct {
 	Last   uint64    // number of the last change
 	People []*Person // by name, those who have left among them
 	Teams  []string  // all that anybody has ever been in, ascending
 }
 
-// Roll returns everybody. The caller must not change the lists.
+// Snapshot returns everybody. The caller must not change the lists.
 func (b *Book) Roll() (Roll, error) {
-	return look(b, func(s *state) Roll {
+	return viewState(b, func(s *state) Roll {
 		if made := b.roll.Load(); made != nil {
 			return *made
 		}

@@ -40,7 +40,7 @@ type Request struct {
 	ByOperator bool `json:"-"`
 }
 
-// Done is a change that was made.
+// Result describes a change that was made.
 type Done struct {
 	Entry
 	Secret string `json:"secret,omitempty"` // the token that was made, which cannot be shown again
@@ -60,7 +60,7 @@ func (b *Book) Do(ctx context.Context, by string, req Request) (Done, error) {
 		if before, err = b.Named(req.Person); err != nil {
 			return e, err
 		}
-		if err := mayChange(before, req); err != nil {
+		if err := checkPresence(before, req); err != nil {
 			return e, err
 		}
 
@@ -79,8 +79,8 @@ func (b *Book) Do(ctx context.Context, by string, req Request) (Done, error) {
 	return Done{e, secret}, err
 }
 
-// mayChange returns an error if a request does not fit whether its person is there.
-func mayChange(p *Person, req Request) error {
+// checkPresence returns an error if a request does not fit whether its person is there.
+func checkPresence(p *Person, req Request) error {
 	switch {
 	case req.Verb == Add && p != nil:
 		return problem.WithHint("aergo people show "+p.Name+" tells whose it is", fmt.Errorf("%s: %w", req.Person, directory.ErrNameTaken))
@@ -89,19 +89,19 @@ func mayChange(p *Person, req Request) error {
 	case p == nil:
 		return Unknown(req.Person)
 	case req.Verb == Restore && !p.Left:
-		return nothing("%s has not left", p.Name)
+		return errNoChange("%s has not left", p.Name)
 	case req.Verb != Restore && p.Left:
 		return problem.WithHint("if the same person is back: aergo people restore "+p.Name, fmt.Errorf("%w: %s has left", repo.ErrNothing, p.Name))
 	}
 	return nil
 }
 
-// Unknown returns the error for a name that nobody has.
+// UnknownError returns the error for a name that nobody has.
 func Unknown(name string) error {
 	return problem.WithHint("aergo people lists who is known", fmt.Errorf("%.80q: %w", name, directory.ErrUnknown))
 }
 
-func nothing(format string, args ...any) error {
+func errNoChange(format string, args ...any) error {
 	return problem.WithHint("aergo people shows the present state", fmt.Errorf("%w: %s", repo.ErrNothing, fmt.Sprintf(format, args...)))
 }
 
@@ -120,8 +120,8 @@ func checkName(name string) error {
 // IsTeamName says whether people can be put into a team of this name.
 func IsTeamName(name string) bool { return name != Everyone && checkName(name) == nil }
 
-// complete checks what is particular to a verb, and writes it into the entry. It returns the token, if it
-// makes one.
+// complete runs the checks that are specific to the kind of change, and fills in the entry. It returns the
+// token, if it makes one.
 func (b *Book) complete(ctx context.Context, e *Entry, p *Person, req Request) (secret string, err error) {
 	switch req.Verb {
 	case Add:
@@ -129,12 +129,12 @@ func (b *Book) complete(ctx context.Context, e *Entry, p *Person, req Request) (
 			return "", err
 		}
 		e.Invited = req.Invite
-		return "", b.giveKey(ctx, e, req.ByOperator)
+		return "", b.assignKey(ctx, e, req.ByOperator)
 	case Restore:
-		return "", b.giveKey(ctx, e, req.ByOperator)
+		return "", b.assignKey(ctx, e, req.ByOperator)
 	case Join:
 		if e.Teams, err = newTeams(p, req.Teams); err == nil && len(e.Teams) == 0 {
-			err = nothing("%s is in these teams already", p.Name)
+			err = errNoChange("%s is in these teams already", p.Name)
 		}
 	case Leave:
 		e.Teams, err = ownTeams(p, req.Teams)
@@ -145,12 +145,12 @@ func (b *Book) complete(ctx context.Context, e *Entry, p *Person, req Request) (
 	case AddToken:
 		return b.newToken(e, p, req.Days)
 	case RemoveToken:
-		if e.Token = req.Token; p.token(req.Token) < 0 {
-			err = nothing("%s has no token with the id %.20q", p.Name, req.Token)
+		if e.Token = req.Token; p.tokenIndex(req.Token) < 0 {
+			err = errNoChange("%s has no token with the id %.20q", p.Name, req.Token)
 		}
 	case Invite:
 		if !p.Kept && !req.ByOperator {
-			err = operatorsOwn(e)
+			err = errOperatorsKey(e)
 		}
 	case SetMail:
 		if e.Email = req.Email; mailer.CheckAddress(req.Email) != nil {
@@ -163,17 +163,17 @@ func (b *Book) complete(ctx context.Context, e *Entry, p *Person, req Request) (
 	return "", err
 }
 
-// giveKey finds the key with which the daemon is to sign for a person: the one that its user has under this
+// assignKey finds the key with which the daemon is to sign for a person: the one that its user has under this
 // name, else a new one.
-func (b *Book) giveKey(ctx context.Context, e *Entry, byOperator bool) error {
+func (b *Book) assignKey(ctx context.Context, e *Entry, byOperator bool) error {
 	if b.opts.Own != nil {
 		private, err := b.opts.Own.Load(ctx, e.Person)
 		switch {
 		case err == nil && !byOperator:
-			return operatorsOwn(e)
+			return errOperatorsKey(e)
 		case err == nil:
 			e.Key, e.Own = private.Public(), true
-			return b.freeKey(e.Key, e.Person)
+			return b.checkKeyUnused(e.Key, e.Person)
 		case !errors.Is(err, key.ErrNoKey):
 			return err
 		}
@@ -187,13 +187,13 @@ func (b *Book) giveKey(ctx context.Context, e *Entry, byOperator bool) error {
 	return b.kept.Add(ctx, e.Key.String(), private)
 }
 
-func operatorsOwn(e *Entry) error {
+func errOperatorsKey(e *Entry) error {
 	err := fmt.Errorf("%s: %w: that is an identity of the daemon's user", e.Person, repo.ErrNotPermitted)
 	return problem.WithHint(fmt.Sprintf("the operator can do it: aergo people %s %s", e.Verb, e.Person), err)
 }
 
-// freeKey returns an error if a key is or was anybody's but the one who is named.
-func (b *Book) freeKey(k key.Public, but string) error {
+// checkKeyUnused returns an error if a key is or was anybody's but the one who is named.
+func (b *Book) checkKeyUnused(k key.Public, but string) error {
 	holder, err := b.WithKey(k)
 	if err != nil || holder == nil || holder.Name == but {
 		return err
@@ -208,7 +208,7 @@ func teamNames(typed []string) []string {
 	for i, team := range typed {
 		names[i] = strings.TrimPrefix(team, "@")
 	}
-	return set(names)
+	return sortedSet(names)
 }
 
 // newTeams returns those of the teams that the person has not been given yet.
@@ -223,8 +223,8 @@ func newTeams(p *Person, typed []string) ([]string, error) {
 		}
 	}
 
-	if len(set(with(p.Teams(), teams...))) > MaxTeams {
-		return nil, tooMany(p.Name, "teams", MaxTeams, "aergo people leave "+p.Name+" TEAM")
+	if len(sortedSet(with(p.Teams(), teams...))) > MaxTeams {
+		return nil, errTooMany(p.Name, "teams", MaxTeams, "aergo people leave "+p.Name+" TEAM")
 	}
 	return teams, nil
 }
@@ -243,32 +243,32 @@ func ownTeams(p *Person, typed []string) ([]string, error) {
 			hint := "change the group where " + p.Name + " signs in; it counts from the next sign-in"
 			return nil, problem.Usagef(hint, "%s is in @%s by a group", p.Name, team)
 		default:
-			return nil, nothing("%s has not been put into %.80q", p.Name, team)
+			return nil, errNoChange("%s has not been put into %.80q", p.Name, team)
 		}
 	}
 	return teams, nil
 }
 
-func tooMany(name, what string, most int, hint string) error {
+func errTooMany(name, what string, most int, hint string) error {
 	return problem.WithHint(hint, fmt.Errorf("%s: %w: a person has at most %d %s", name, repo.ErrTooLarge, most, what))
 }
 
 func (b *Book) newMachine(p *Person, req Request) (key.Public, error) {
 	if len(p.Machines) >= MaxMachines {
-		return key.Public{}, tooMany(p.Name, "keys", MaxMachines, "aergo people key "+p.Name+" --remove KEY")
+		return key.Public{}, errTooMany(p.Name, "keys", MaxMachines, "aergo people key "+p.Name+" --remove KEY")
 	}
 	k, err := readProof(p.Name, req.Key, req.ByOperator)
 	if err != nil {
 		return k, err
 	}
-	return k, b.freeKey(k, "")
+	return k, b.checkKeyUnused(k, "")
 }
 
 // ownMachine returns the one key of a person's machines that begins with some digits.
 func ownMachine(p *Person, digits string) (key.Public, error) {
 	found := without(p.Machines, func(m Machine) bool { return !strings.HasPrefix(m.Key.String(), digits) })
 	if len(digits) < 8 || len(found) != 1 {
-		return key.Public{}, nothing("no machine of %s has the key %.70q", p.Name, digits)
+		return key.Public{}, errNoChange("no machine of %s has the key %.70q", p.Name, digits)
 	}
 	return found[0].Key, nil
 }
@@ -278,7 +278,7 @@ func (b *Book) newToken(e *Entry, p *Person, days int) (string, error) {
 	case days < 0 || days > maxTokenDays:
 		return "", problem.Usagef("leave the days out for a token that does not end", "a token counts for 1 to %d days", maxTokenDays)
 	case len(p.Tokens) >= MaxTokens:
-		return "", tooMany(p.Name, "tokens", MaxTokens, "aergo people token "+p.Name+" --remove ID")
+		return "", errTooMany(p.Name, "tokens", MaxTokens, "aergo people token "+p.Name+" --remove ID")
 	case days > 0:
 		e.Until = b.now().AddDate(0, 0, days)
 	}

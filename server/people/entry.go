@@ -9,7 +9,7 @@ import (
 	"aergo/repo/key"
 )
 
-// Verb is a kind of change.
+// ChangeKind is the kind of a change to the registry.
 type Verb string
 
 // The changes that can be asked for.
@@ -87,17 +87,17 @@ type state struct {
 	people   map[string]*Person    // by the name in lower case
 	keys     map[key.Public]string // names of who has or had them
 	accounts map[string]string
-	tokens   map[string]tokenOf // by hash; those that were removed, too
-	teams    map[string]bool    // all that anybody has ever been in
+	tokens   map[string]tokenRef // by hash; those that were removed, too
+	teams    map[string]bool     // all that anybody has ever been in
 }
 
-// tokenOf says where a token is.
-type tokenOf struct{ person, id string }
+// tokenRef says where a token is.
+type tokenRef struct{ person, id string }
 
 func newState() state {
 	return state{
 		people: map[string]*Person{}, keys: map[key.Public]string{}, accounts: map[string]string{},
-		tokens: map[string]tokenOf{}, teams: map[string]bool{Everyone: true},
+		tokens: map[string]tokenRef{}, teams: map[string]bool{Everyone: true},
 	}
 }
 
@@ -121,7 +121,7 @@ func (s *state) apply(e Entry) error {
 	}
 
 	p := *known
-	if !p.change(e) {
+	if !p.apply(e) {
 		return fmt.Errorf("this program does not know the change %q", e.Verb)
 	}
 
@@ -133,7 +133,7 @@ func (s *state) apply(e Entry) error {
 		s.accounts[e.Account] = p.Name
 	}
 	if e.Hash != "" {
-		s.tokens[e.Hash] = tokenOf{p.Name, e.Token}
+		s.tokens[e.Hash] = tokenRef{p.Name, e.Token}
 	}
 	for _, team := range e.Teams {
 		s.teams[team] = true
@@ -141,22 +141,22 @@ func (s *state) apply(e Entry) error {
 	return nil
 }
 
-// change applies an entry to a copy of a person, and returns false if its verb is unknown.
-func (p *Person) change(e Entry) bool {
+// apply applies an entry to a copy of a person, and returns false if its verb is unknown.
+func (p *Person) apply(e Entry) bool {
 	switch e.Verb {
 	case Add:
-		p.Joined, p.Invited = set(e.Teams), e.Invited
+		p.Joined, p.Invited = sortedSet(e.Teams), e.Invited
 	case Invite:
 		p.Invited = true
 	case SetMail:
 		p.Email = e.Email
 	case SignIn:
-		p.Groups, p.Email = set(e.Teams), e.Email
+		p.Groups, p.Email = sortedSet(e.Teams), e.Email
 		if !slices.Contains(p.Accounts, e.Account) {
 			p.Accounts, p.Invited = with(p.Accounts, e.Account), false
 		}
 	case Join:
-		p.Joined = set(with(p.Joined, e.Teams...))
+		p.Joined = sortedSet(with(p.Joined, e.Teams...))
 	case Leave:
 		p.Joined = without(p.Joined, func(team string) bool { return slices.Contains(e.Teams, team) })
 	case AddKey:

@@ -18,8 +18,8 @@ import (
 // The journal is a file with one entry in each line, as JSON. It only grows. A last line without its end is
 // what a crash has left: it does not count, and the next change takes its place.
 
-// entries calls fn with each entry from an offset on, and with the offset behind it.
-func (b *Book) entries(offset int64, fn func(e Entry, end int64) error) error {
+// scanEntries calls fn with each entry from an offset on, and with the offset behind it.
+func (b *Book) scanEntries(offset int64, fn func(e Entry, end int64) error) error {
 	f, err := os.Open(b.journal)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
@@ -44,7 +44,7 @@ func (b *Book) entries(offset int64, fn func(e Entry, end int64) error) error {
 
 		var e Entry
 		if err := json.Unmarshal(line, &e); err != nil {
-			return b.damaged(offset, err)
+			return b.errDamaged(offset, err)
 		}
 		offset += int64(len(line))
 		if err := fn(e, offset); err != nil {
@@ -53,7 +53,7 @@ func (b *Book) entries(offset int64, fn func(e Entry, end int64) error) error {
 	}
 }
 
-func (b *Book) damaged(offset int64, err error) error {
+func (b *Book) errDamaged(offset int64, err error) error {
 	// What is wrong with the line is not wrapped: it would be taken for a mistake in the request.
 	err = fmt.Errorf("%s: %w: the entry at byte %d cannot be read: %s", b.journal, repo.ErrFormat, offset, err.Error())
 	return problem.WithHint("bring the file back from a backup, or use the aergo that has written it", err)
@@ -83,9 +83,9 @@ func (b *Book) refresh() error {
 		b.state, b.read, b.file = newState(), 0, info
 	}
 
-	return b.entries(b.read, func(e Entry, end int64) error {
+	return b.scanEntries(b.read, func(e Entry, end int64) error {
 		if err := b.state.apply(e); err != nil {
-			return b.damaged(b.read, err)
+			return b.errDamaged(b.read, err)
 		}
 		b.read = end
 		return nil
@@ -117,7 +117,7 @@ func (b *Book) write(ctx context.Context, by string, compose func() (Entry, erro
 	return written, err
 }
 
-// Still runs fn while nobody changes the book, so that a copy of its folder is of one moment.
+// WithLock runs fn while nobody changes the book, so that a copy of its folder is of one moment.
 func (b *Book) Still(ctx context.Context, fn func() error) error {
 	if err := os.MkdirAll(b.folder, 0o700); err != nil {
 		return err
@@ -154,7 +154,7 @@ func (b *Book) append(e Entry, end int64) error {
 
 // History calls fn with each change whose number is above after, the oldest first.
 func (b *Book) History(after uint64, fn func(Entry) error) error {
-	return b.entries(0, func(e Entry, _ int64) error {
+	return b.scanEntries(0, func(e Entry, _ int64) error {
 		if e.N <= after {
 			return nil
 		}

@@ -61,7 +61,7 @@ type Token struct {
 func (p *Person) Identity() object.Identity { return object.Identity{Name: p.Name, Key: p.Key} }
 
 // Teams returns the person's teams but Everyone, ascending.
-func (p *Person) Teams() []string { return set(slices.Concat(p.Joined, p.Groups)) }
+func (p *Person) Teams() []string { return sortedSet(slices.Concat(p.Joined, p.Groups)) }
 
 // In says whether the person is in a team.
 func (p *Person) In(team string) bool {
@@ -82,18 +82,18 @@ func (p *Person) Keys() []key.Public {
 }
 
 // Has says whether a key is one of the person's that count.
-func (p *Person) Has(k key.Public) bool { return !p.Left && (k == p.Key || p.machine(k) >= 0) }
+func (p *Person) Has(k key.Public) bool { return !p.Left && (k == p.Key || p.machineIndex(k) >= 0) }
 
-func (p *Person) machine(k key.Public) int {
+func (p *Person) machineIndex(k key.Public) int {
 	return slices.IndexFunc(p.Machines, func(m Machine) bool { return m.Key == k })
 }
 
-func (p *Person) token(id string) int {
+func (p *Person) tokenIndex(id string) int {
 	return slices.IndexFunc(p.Tokens, func(t Token) bool { return t.ID == id })
 }
 
-// set returns names in ascending order, each once.
-func set(names []string) []string { return slices.Compact(slices.Sorted(slices.Values(names))) }
+// sortedSet returns names in ascending order, each once.
+func sortedSet(names []string) []string { return slices.Compact(slices.Sorted(slices.Values(names))) }
 
 // with returns a list with more elements, and leaves the list as it is: earlier Persons share it.
 func with[T any](list []T, more ...T) []T { return slices.Concat(list, more) }

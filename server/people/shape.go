@@ -22,8 +22,8 @@ type TeamJSON struct {
 // JSON returns the person's shape.
 func (p *Person) JSON() PersonJSON {
 	out := PersonJSON{
-		Name: p.Name, State: "active", Email: p.Email, Teams: list(p.Teams()), Groups: list(p.Groups), Accounts: list(p.Accounts),
-		Key: p.Key.String(), Machines: list(p.Machines), Tokens: list(p.Tokens),
+		Name: p.Name, State: "active", Email: p.Email, Teams: nonNil(p.Teams()), Groups: nonNil(p.Groups), Accounts: nonNil(p.Accounts),
+		Key: p.Key.String(), Machines: nonNil(p.Machines), Tokens: nonNil(p.Tokens),
 	}
 	switch {
 	case p.Left:
@@ -52,5 +52,5 @@ func (r Roll) TeamsJSON() []TeamJSON {
 	return teams
 }
 
-// list returns a list that JSON does not write as null.
-func list[T any](elements []T) []T { return append([]T{}, elements...) }
+// nonNil returns a list that JSON does not write as null.
+func nonNil[T any](elements []T) []T { return append([]T{}, elements...) }

@@ -18,9 +18,9 @@ const (
 	maxSavepointNameBytes = 1 << 10
 )
 
-// block is the transaction of a session, as its client sees it. An implicit one, without BEGIN, ends with
+// txBlock is the transaction of a session, as its client sees it. An implicit one, without BEGIN, ends with
 // its script or at Sync.
-type block struct {
+type txBlock struct {
 	tx         *database.Transaction // nil until something is read
 	isExplicit bool
 	hasFailed  bool
@@ -31,12 +31,12 @@ type block struct {
 type savepoint struct {
 	name     string
 	at       sqledit.Savepoint
-	settings values
+	settings settingValues
 	portals  uint64 // that had been opened
 }
 
-// admits refuses all commands but those that end or roll back a transaction, once that has failed.
-func (b *block) admits(c command.Command) error {
+// checkCommand refuses all commands but those that end or roll back a transaction, once that has failed.
+func (b *txBlock) checkCommand(c command.Command) error {
 	switch c.(type) {
 	case command.End, command.Return:
 		return nil
@@ -95,7 +95,7 @@ func (s *session) endImplicit() error {
 	case s.block.tx == nil || !s.block.tx.HasChanges():
 		return s.commit(s.ctx)
 	}
-	return s.work(verbCommit, s.commit)
+	return s.runCancelable(verbCommit, s.commit)
 }
 
 // commit ends the block, whether its changes can be written or not.
@@ -108,13 +108,13 @@ func (s *session) commit(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		s.tellCommitted(done)
+		s.reportCommit(done)
 	}
-	s.settings.keep()
+	s.settings.commit()
 	return nil
 }
 
-func (s *session) tellCommitted(done database.Committed) {
+func (s *session) reportCommit(done database.Committed) {
 	for _, g := range done.Grown {
 		s.notice(levelNotice, errorf(codeDone, "", "column %s of %s is of type %s now, not %s", g.Column, g.Table, g.To, g.From))
 	}
@@ -133,8 +133,8 @@ func (s *session) rollback() {
 	if s.block.tx != nil {
 		s.block.tx.Close()
 	}
-	s.block = block{}
-	s.settings.takeBack()
+	s.block = txBlock{}
+	s.settings.rollback()
 }
 
 func (s *session) savepoint(name string) error {
@@ -149,7 +149,7 @@ func (s *session) savepoint(name string) error {
 		return errorf(codeLimit, "", "the name of a savepoint has at most %d bytes", maxSavepointNameBytes)
 	}
 
-	p := savepoint{name: name, settings: s.settings.values, portals: s.opened}
+	p := savepoint{name: name, settings: s.settings.settingValues, portals: s.opened}
 	if b.tx != nil {
 		p.at = b.tx.Save()
 	}
@@ -157,8 +157,8 @@ func (s *session) savepoint(name string) error {
 	return nil
 }
 
-// find returns the index of the last savepoint of a name.
-func (b *block) find(name string) (int, error) {
+// findSavepoint returns the index of the last savepoint of a name.
+func (b *txBlock) findSavepoint(name string) (int, error) {
 	for i, p := range slices.Backward(b.savepoints) {
 		if p.name == name {
 			return i, nil
@@ -167,8 +167,8 @@ func (b *block) find(name string) (int, error) {
 	return 0, errorf(codeNoSavepoint, "", "there is no savepoint %.40q", name)
 }
 
-func (b *block) release(name string) error {
-	i, err := b.find(name)
+func (b *txBlock) release(name string) error {
+	i, err := b.findSavepoint(name)
 	if err != nil {
 		return err
 	}
@@ -183,15 +183,15 @@ func (b *block) release(name string) error {
 	return nil
 }
 
-func (s *session) returnTo(name string) error {
+func (s *session) rollbackTo(name string) error {
 	b := &s.block
-	i, err := b.find(name)
+	i, err := b.findSavepoint(name)
 	if err != nil {
 		return err
 	}
 
 	b.savepoints, b.hasFailed = b.savepoints[:i+1], false
-	s.settings.values = b.savepoints[i].settings
+	s.settings.settingValues = b.savepoints[i].settings
 	for name, p := range s.portals {
 		if p.number > b.savepoints[i].portals {
 			s.closePortal(name)

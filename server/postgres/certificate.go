@@ -36,7 +36,7 @@ func NewCertificate() (certificate, key []byte, err error) {
 	return pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: signed}), pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: encoded}), err
 }
 
-// TLSOf returns the value for Options.TLS that presents a certificate.
+// TLSConfig returns the value for Options.TLS that presents a certificate.
 func TLSOf(certificate, key []byte) (*tls.Config, error) {
 	pair, err := tls.X509KeyPair(certificate, key)
 	if err != nil {

@@ -13,7 +13,7 @@ import (
 	"aergo/table/value"
 )
 
-// describeCommand finds out the verb of a command, and the columns of those that answer with rows.
+// describeCommand sets the keyword of a command, and its columns if it returns rows.
 func (s *session) describeCommand(st *statement) error {
 	st.verb = strings.ToUpper(strings.TrimPrefix(fmt.Sprintf("%T", st.command), "command."))
 	switch c := st.command.(type) {
@@ -28,7 +28,7 @@ func (s *session) describeCommand(st *statement) error {
 	case command.Nothing:
 		st.verb = c.Tag
 	case command.Show:
-		names := []string{spelled(c.Name)}
+		names := []string{canonicalName(c.Name)}
 		if c.Name == "" {
 			names = []string{"name", "setting", "description"}
 		}
@@ -57,7 +57,7 @@ func (s *session) runCommand(ctx context.Context, p *portal) (tag string, err er
 	case command.Release:
 		err = s.block.release(c.Name)
 	case command.Return:
-		err = s.returnTo(c.Name)
+		err = s.rollbackTo(c.Name)
 	case command.Set:
 		return c.Tag, s.set(c)
 	case command.SetModes:
@@ -105,7 +105,7 @@ func (s *session) setModes(c command.SetModes) error {
 }
 
 func (s *session) show(p *portal, name string) error {
-	out := s.newRows(p)
+	out := s.newRowEncoder(p)
 	if name != "" {
 		setting, ok := s.settings.get(name)
 		if !ok {
@@ -116,7 +116,7 @@ func (s *session) show(p *portal, name string) error {
 
 	all := s.settings.all()
 	for _, name := range slices.Sorted(maps.Keys(all)) {
-		if err := out.send([][]byte{value.AppendText(nil, spelled(name)), value.AppendText(nil, all[name]), value.AppendText(nil, "")}); err != nil {
+		if err := out.send([][]byte{value.AppendText(nil, canonicalName(name)), value.AppendText(nil, all[name]), value.AppendText(nil, "")}); err != nil {
 			return err
 		}
 	}
@@ -185,8 +185,8 @@ func (s *session) fetchFrom(ctx context.Context, p *portal, c command.Fetch) (ta
 		return "", errorf(codeNoCursor, "", "%.40q is not a query", c.Name)
 	}
 
-	out := s.newRows(p)
-	defer out.tellMisfits()
+	out := s.newRowEncoder(p)
+	defer out.reportMisfits()
 	verb, take := "FETCH", out.send
 	if c.Moves {
 		verb, take = "MOVE", func([][]byte) error {

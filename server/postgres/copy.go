@@ -68,16 +68,16 @@ func (s *session) copyTo(ctx context.Context, st *statement, format copyformat.F
 		write(st.names())
 	}
 
-	out := s.newRows(p)
+	out := s.newRowEncoder(p)
 	err := s.fetch(ctx, p, 0, func(values [][]byte) error {
-		cells, err := out.cells(values)
+		cells, err := out.encode(values)
 		if err != nil {
 			return err
 		}
 		write(cells)
 		return s.flushIfFull()
 	})
-	if out.tellMisfits(); err != nil {
+	if out.reportMisfits(); err != nil {
 		return 0, err
 	}
 	if behind != nil {
@@ -132,7 +132,7 @@ func (s *session) copyFrom(ctx context.Context, tableName string, all *statement
 			err = fmt.Errorf("%w: the header does not name the columns", copyformat.ErrRow)
 		}
 		if err != nil {
-			return 0, &placedError{error: err, where: forWire(fmt.Sprintf("COPY %s, line %d", tableName, in.Line))}
+			return 0, &positionError{error: err, where: sanitize(fmt.Sprintf("COPY %s, line %d", tableName, in.Line))}
 		}
 
 		if len(b.values) >= batchValues || b.sizeBytes >= batchBytes {
@@ -181,7 +181,7 @@ func (b *batch) insert(ctx context.Context) (err error) {
 		}
 	}
 
-	_, err = b.session.change(ctx, &portal{statement: b.last, values: b.values}, nil)
+	_, err = b.session.runChange(ctx, &portal{statement: b.last, values: b.values}, nil)
 	b.count += uint64(len(b.values) / len(b.all.natural))
 	b.values, b.sizeBytes = b.values[:0], 0
 	return err

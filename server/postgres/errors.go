@@ -64,8 +64,8 @@ func errorf(code, hint, format string, args ...any) error {
 	return pgparse.Errorf(code, format, args...).WithHint(hint)
 }
 
-// violation turns a failure to read a message into the error for the client.
-func violation(err error) error {
+// protocolViolation turns a failure to read a message into the error for the client.
+func protocolViolation(err error) error {
 	var coded *pgparse.Error
 	var tooLong *pgproto3.ExceededMaxBodyLenErr
 	switch {
@@ -102,9 +102,9 @@ func codeOf(ctx context.Context, err error) string {
 
 	switch kind := problem.Of(ctx, err); {
 	case errors.Is(err, edit.ErrBreaksRule):
-		return codeByWords(err, "23514")
+		return codeByMessage(err, "23514")
 	case errors.Is(err, repo.ErrStatement):
-		return codeByWords(err, pgparse.CodeSyntax)
+		return codeByMessage(err, pgparse.CodeSyntax)
 	case kind.Code == "quota":
 		return "53400" // configuration_limit_exceeded
 	case kind.Code == "too-large":
@@ -114,8 +114,8 @@ func codeOf(ctx context.Context, err error) string {
 	}
 }
 
-// codeByWords tells apart errors that are of one kind in aergo but have different SQLSTATEs.
-func codeByWords(err error, otherwise string) string {
+// codeByMessage tells apart errors that are of one kind in aergo but have different SQLSTATEs.
+func codeByMessage(err error, otherwise string) string {
 	for _, k := range [...][2]string{
 		{"there is a row with this", "23505"}, {"there is no row in", "23503"}, {"other rows refer to", "23503"},
 		{" is required", "23502"}, {"has no value for key column", "23502"},
@@ -155,34 +155,34 @@ func codeOfExit(exit problem.Exit) string {
 	return codeInternal
 }
 
-// IsServers says whether an SQLSTATE reports a failure of the server rather than a bad request.
+// IsServerError says whether an SQLSTATE reports a failure of the server rather than a bad request.
 func IsServers(code string) bool {
 	return strings.HasPrefix(code, "XX") || strings.HasPrefix(code, "58")
 }
 
-// placedError is an error with the place that it is about.
-type placedError struct {
+// positionError is an error with its position in the statement.
+type positionError struct {
 	error
 	position int    // character of the statement, from 1; 0 if that is not known
 	where    string // in words
 }
 
-func (e *placedError) Unwrap() error { return e.error }
+func (e *positionError) Unwrap() error { return e.error }
 
-// placed gives an error of aergo's SQL its position in a statement.
-func placed(err error, sql string) error {
+// withPosition gives an error of aergo's SQL its position in a statement.
+func withPosition(err error, sql string) error {
 	var at *dialect.Error
 	if !errors.As(err, &at) {
 		return err
 	}
 	lines := strings.SplitAfterN(sql, "\n", at.Line)
 	before := strings.Join(lines[:max(len(lines)-1, 0)], "")
-	return &placedError{error: err, position: utf8.RuneCountInString(before) + at.Column}
+	return &positionError{error: err, position: utf8.RuneCountInString(before) + at.Column}
 }
 
-// shifted moves the position of an error past the text that precedes its statement.
-func shifted(err error, before string) error {
-	if at := new(placedError); errors.As(err, &at) && at.position > 0 {
+// shiftPosition moves the position of an error past the text that precedes its statement.
+func shiftPosition(err error, before string) error {
+	if at := new(positionError); errors.As(err, &at) && at.position > 0 {
 		at.position += utf8.RuneCountInString(before)
 	}
 	return err
@@ -202,15 +202,15 @@ func hintOf(ctx context.Context, err error) string {
 	return ""
 }
 
-// explain returns what a client is told of an error.
-func (s *session) explain(severity string, err error) *pgproto3.ErrorResponse {
+// errorResponse returns what a client is told of an error.
+func (s *session) errorResponse(severity string, err error) *pgproto3.ErrorResponse {
 	out := &pgproto3.ErrorResponse{
 		Severity: severity, SeverityUnlocalized: severity, Code: codeOf(s.ctx, err), Message: err.Error(), Hint: hintOf(s.ctx, err),
 	}
 	if at := new(dialect.Error); errors.As(err, &at) {
 		out.Message = at.Detail // its line and column may be those of a translation
 	}
-	if at := new(placedError); errors.As(err, &at) {
+	if at := new(positionError); errors.As(err, &at) {
 		out.Position, out.Where = int32(at.position), at.where
 	}
 	if errors.Is(err, errStale) {
@@ -220,12 +220,12 @@ func (s *session) explain(severity string, err error) *pgproto3.ErrorResponse {
 		out.Message, out.Hint = "the server has failed", "its log says why"
 	}
 
-	out.Message, out.Hint = forWire(out.Message), forWire(out.Hint)
+	out.Message, out.Hint = sanitize(out.Message), sanitize(out.Hint)
 	return out
 }
 
-// forWire makes a text safe for a message, in which a zero byte would end it.
-func forWire(text string) string {
+// sanitize makes a text safe for a message, in which a zero byte would end it.
+func sanitize(text string) string {
 	return strings.ToValidUTF8(strings.ReplaceAll(text, "\x00", `\0`), "\ufffd")
 }
 
@@ -234,7 +234,7 @@ func (s *session) fail(err error) {
 	if err == nil {
 		return
 	}
-	s.send(s.explain("ERROR", err))
+	s.send(s.errorResponse("ERROR", err))
 	if s.block.hasFailed = s.block.isExplicit; !s.block.isExplicit {
 		s.rollback()
 	}
@@ -242,7 +242,7 @@ func (s *session) fail(err error) {
 
 // abort tells the client why its connection ends.
 func (s *session) abort(err error) {
-	s.send(s.explain("FATAL", err))
+	s.send(s.errorResponse("FATAL", err))
 	_ = s.flush()
 }
 
@@ -251,5 +251,5 @@ func (s *session) notice(level string, about error) {
 	if least, _ := s.settings.get("client_min_messages"); strings.EqualFold(least, "error") || strings.EqualFold(least, "warning") && level == levelNotice {
 		return
 	}
-	s.send((*pgproto3.NoticeResponse)(s.explain(level, about)))
+	s.send((*pgproto3.NoticeResponse)(s.errorResponse(level, about)))
 }

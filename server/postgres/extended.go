@@ -91,7 +91,7 @@ func (s *session) bind(msg *pgproto3.Bind) error {
 	if err != nil {
 		return err
 	}
-	if err := s.block.admits(st.command); err != nil {
+	if err := s.block.checkCommand(st.command); err != nil {
 		return err
 	}
 	if len(msg.Parameters) != len(st.params) {
@@ -168,8 +168,8 @@ func (s *session) execute(msg *pgproto3.Execute) error {
 	return err
 }
 
-// forget closes a portal or a statement, which need not be there.
-func (s *session) forget(msg *pgproto3.Close) {
+// closeObject closes a portal or a statement, which need not be there.
+func (s *session) closeObject(msg *pgproto3.Close) {
 	if msg.ObjectType == 'P' {
 		s.closePortal(msg.Name)
 	} else {

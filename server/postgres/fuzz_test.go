@@ -50,7 +50,7 @@ func FuzzConversation(f *testing.F) {
 			_, _ = near.Write(hello)
 			_, _ = near.Write(data)
 		}()
-		server.arrive(far)
+		server.beginLogin(far)
 		server.serve(t.Context(), deaf{far})
 	})
 }

@@ -20,14 +20,14 @@ const (
 	ownWriteBytes  = 64 << 20
 )
 
-// Own is a repository that is served to its owner.
+// LocalRepository is a repository that is served to its owner.
 type Own struct {
 	Name, User string
 	Open       func(ctx context.Context) (r *repo.Repo, release func(), err error)
 	Report     func(Report)
 }
 
-// NewOwnServer returns a server of one repository for a local listener, and the URL for clients, which
+// NewLocalServer returns a server of one repository for a local listener, and the URL for clients, which
 // contains a new random password. Changes become pending.
 func NewOwnServer(own Own, at net.Addr) (*Server, string, error) {
 	certificate, key, err := NewCertificate() // some drivers insist on TLS

@@ -116,7 +116,7 @@ func (p *portal) description() *pgproto3.RowDescription {
 	fields := make([]pgproto3.FieldDescription, len(p.columns))
 	for i, c := range p.columns {
 		fields[i] = pgproto3.FieldDescription{
-			Name: []byte(forWire(c.Name)), DataTypeOID: uint32(c.Type), DataTypeSize: c.Type.SizeBytes(), TypeModifier: -1,
+			Name: []byte(sanitize(c.Name)), DataTypeOID: uint32(c.Type), DataTypeSize: c.Type.SizeBytes(), TypeModifier: -1,
 		}
 		if p.formats.isBinary(i) {
 			fields[i].Format = pgproto3.BinaryFormat
@@ -128,25 +128,25 @@ func (p *portal) description() *pgproto3.RowDescription {
 // run runs a portal, and sends up to most rows of a query; 0 means all. It returns the completion tag, or
 // "" if there may be more rows.
 func (s *session) run(p *portal, most uint64) (tag string, err error) {
-	if err := s.block.admits(p.command); err != nil {
+	if err := s.block.checkCommand(p.command); err != nil {
 		return "", err
 	}
 	if p.isDone && p.verb != verbSelect {
 		return "", errorf(codeNoCursor, "bind the statement again", "the portal has run already")
 	}
 
-	err = s.work(p.verb, func(ctx context.Context) (err error) {
+	err = s.runCancelable(p.verb, func(ctx context.Context) (err error) {
 		if p.command != nil {
 			p.isDone = true
 			tag, err = s.runCommand(ctx, p)
 			return err
 		}
 
-		out := s.newRows(p)
-		defer out.tellMisfits()
+		out := s.newRowEncoder(p)
+		defer out.reportMisfits()
 		if p.verb != verbSelect {
 			p.isDone = true
-			tag, err = s.change(ctx, p, out.send)
+			tag, err = s.runChange(ctx, p, out.send)
 			return err
 		}
 		if err = s.fetch(ctx, p, most, out.send); p.isDone {
@@ -157,8 +157,8 @@ func (s *session) run(p *portal, most uint64) (tag string, err error) {
 	return tag, err
 }
 
-// change runs a statement that is not a query, and calls fn with the rows that it answers with.
-func (s *session) change(ctx context.Context, p *portal, fn func(values [][]byte) error) (tag string, err error) {
+// runChange runs a statement that is not a query, and calls fn with the rows that it answers with.
+func (s *session) runChange(ctx context.Context, p *portal, fn func(values [][]byte) error) (tag string, err error) {
 	tx, err := s.transaction()
 	if err != nil {
 		return "", err
@@ -169,13 +169,13 @@ func (s *session) change(ctx context.Context, p *portal, fn func(values [][]byte
 
 	var effect sqledit.Effect
 	err = s.withTokens(ctx, p.tokens, func() (err error) {
-		effect, err = tx.Run(ctx, p.translated.SQL, p.values, s.hearing(ctx, p, fn))
+		effect, err = tx.Run(ctx, p.translated.SQL, p.values, s.resultCallback(ctx, p, fn))
 		return err
 	})
 	for _, lost := range effect.Lost {
 		s.notice(levelNotice, errorf(codeDone, "", "%s", lost))
 	}
-	switch err = p.place(err); {
+	switch err = p.addPosition(err); {
 	case !p.changes:
 		return "EXPLAIN", err
 	case p.verb == "INSERT":
@@ -186,8 +186,8 @@ func (s *session) change(ctx context.Context, p *portal, fn func(values [][]byte
 	return p.verb, err
 }
 
-// hearing returns the callback for the answer to a portal in aergo's SQL. It passes the rows to fn.
-func (s *session) hearing(ctx context.Context, p *portal, fn func(values [][]byte) error) func(repo.QueryRow) error {
+// resultCallback returns the callback for the answer to a portal in aergo's SQL. It passes the rows to fn.
+func (s *session) resultCallback(ctx context.Context, p *portal, fn func(values [][]byte) error) func(repo.QueryRow) error {
 	return func(row repo.QueryRow) error {
 		switch {
 		case row.LeftOut != nil:
@@ -278,8 +278,8 @@ func (s *session) answer(ctx context.Context, p *portal, fn func(values [][]byte
 		return err
 	}
 	if !p.translated.Own {
-		_, err := tx.Run(ctx, p.translated.SQL, p.values, s.hearing(ctx, p, fn))
-		return p.place(err)
+		_, err := tx.Run(ctx, p.translated.SQL, p.values, s.resultCallback(ctx, p, fn))
+		return p.addPosition(err)
 	}
 
 	values := make([][]byte, len(p.values))

@@ -54,7 +54,7 @@ func TestPasswordCrossesNoNetworkInClear(t *testing.T) {
 		_, err := w.dial(func(c *pgx.ConnConfig) {
 			c.DialFunc = func(context.Context, string, string) (net.Conn, error) {
 				near, far := net.Pipe()
-				w.server.arrive(fromAfar{far})
+				w.server.beginLogin(fromAfar{far})
 				go w.server.serve(t.Context(), fromAfar{far})
 				return near, nil
 			}

@@ -13,8 +13,8 @@ import (
 // namedExceptions is how many exceptions of a column a notice names.
 const namedExceptions = 3
 
-// rows gives the values of an answer the forms that a portal asks for.
-type rows struct {
+// rowEncoder gives the values of an answer the forms that a portal asks for.
+type rowEncoder struct {
 	session *session
 	portal  *portal
 	count   uint64
@@ -22,23 +22,23 @@ type rows struct {
 	buf     []byte
 	ends    []int // of the cells in buf; -1 for NULL
 	row     pgproto3.DataRow
-	misfits map[int]*misfits // by column
+	misfits map[int]*columnMisfits // by column
 }
 
-// misfits are the exceptions in a column: texts among values of another type, which Postgres cannot
+// columnMisfits are the exceptions in a column: texts among values of another type, which Postgres cannot
 // represent.
-type misfits struct {
+type columnMisfits struct {
 	count int64
 	first string
 }
 
-func (s *session) newRows(p *portal) *rows {
+func (s *session) newRowEncoder(p *portal) *rowEncoder {
 	n := len(p.columns)
-	return &rows{session: s, portal: p, buf: []byte{}, ends: make([]int, n), row: pgproto3.DataRow{Values: make([][]byte, n)}}
+	return &rowEncoder{session: s, portal: p, buf: []byte{}, ends: make([]int, n), row: pgproto3.DataRow{Values: make([][]byte, n)}}
 }
 
-// cells returns the forms of values, nil for NULL. They are valid until the next call.
-func (r *rows) cells(values [][]byte) ([][]byte, error) {
+// encode returns the forms of values, nil for NULL. They are valid until the next call.
+func (r *rowEncoder) encode(values [][]byte) ([][]byte, error) {
 	if len(values) != len(r.ends) {
 		return nil, errStale
 	}
@@ -51,7 +51,7 @@ func (r *rows) cells(values [][]byte) ([][]byte, error) {
 		var err error
 		if r.buf, err = wiretype.Append(r.buf, r.portal.columns[i].Type, r.portal.formats.isBinary(i), enc); err == nil {
 			r.ends[i] = len(r.buf)
-		} else if err := r.misfit(i, enc, err); err != nil {
+		} else if err := r.recordMisfit(i, enc, err); err != nil {
 			return nil, err
 		}
 	}
@@ -66,35 +66,35 @@ func (r *rows) cells(values [][]byte) ([][]byte, error) {
 	return r.row.Values, nil
 }
 
-// misfit records a value that does not fit its column's type. A text is sent as NULL; anything else is an
+// recordMisfit records a value that does not fit its column's type. A text is sent as NULL; anything else is an
 // error.
-func (r *rows) misfit(column int, enc []byte, why error) error {
+func (r *rowEncoder) recordMisfit(column int, enc []byte, why error) error {
 	text, isText := value.AsText(enc)
 	if !isText {
 		return errorf(codeOutOfRange, "CAST(x AS NUMERIC) or CAST(x AS TEXT) gives it a type that holds it", "column %s: %v", r.portal.columns[column].Name, why)
 	}
 
 	if r.misfits == nil {
-		r.misfits = map[int]*misfits{}
+		r.misfits = map[int]*columnMisfits{}
 	}
 	if r.misfits[column] == nil {
-		r.misfits[column] = &misfits{first: fmt.Sprintf("%.40q", text)}
+		r.misfits[column] = &columnMisfits{first: fmt.Sprintf("%.40q", text)}
 	}
 	r.misfits[column].count++
 	return nil
 }
 
 // send sends a row.
-func (r *rows) send(values [][]byte) error {
-	if _, err := r.cells(values); err != nil {
+func (r *rowEncoder) send(values [][]byte) error {
+	if _, err := r.encode(values); err != nil {
 		return err
 	}
 	r.session.send(&r.row)
 	return r.session.flushIfFull()
 }
 
-// tellMisfits tells the client which values it has got as NULL.
-func (r *rows) tellMisfits() {
+// reportMisfits notifies the client of the values that were sent as NULL.
+func (r *rowEncoder) reportMisfits() {
 	for i, c := range r.portal.columns {
 		if m := r.misfits[i]; m != nil {
 			r.session.notice(levelNotice, errorf(codeDone, "CAST(x AS TEXT) shows exceptions", "column %s is of type %v, and has NULL for %s, such as %s",

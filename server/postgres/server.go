@@ -105,7 +105,7 @@ func (v *Server) Serve(ctx context.Context, l net.Listener) {
 			case <-ctx.Done():
 			case <-time.After(acceptPause):
 			}
-		case v.arrive(conn):
+		case v.beginLogin(conn):
 			running.Go(func() { v.serve(within, conn) })
 		default:
 			_ = conn.Close()
@@ -126,8 +126,8 @@ func hostOf(conn net.Conn) string {
 	return host
 }
 
-// arrive counts a connection as logging in, if there is room for one more.
-func (v *Server) arrive(conn net.Conn) bool {
+// beginLogin counts a connection as logging in, unless too many are.
+func (v *Server) beginLogin(conn net.Conn) bool {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	host, all := hostOf(conn), 0
@@ -141,8 +141,8 @@ func (v *Server) arrive(conn net.Conn) bool {
 	return true
 }
 
-// arrived ends what arrive has begun.
-func (v *Server) arrived(conn net.Conn) {
+// endLogin ends what beginLogin has begun.
+func (v *Server) endLogin(conn net.Conn) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	host := hostOf(conn)
@@ -151,8 +151,8 @@ func (v *Server) arrived(conn net.Conn) {
 	}
 }
 
-// enter gives a session its number, if there is room for it.
-func (v *Server) enter(s *session) error {
+// register gives a session its number, unless the limit on sessions is reached.
+func (v *Server) register(s *session) error {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	own := 0
@@ -174,7 +174,7 @@ func (v *Server) enter(s *session) error {
 	return nil
 }
 
-func (v *Server) leave(s *session) {
+func (v *Server) unregister(s *session) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	delete(v.sessions, s.id)

@@ -40,7 +40,7 @@ type session struct {
 	db       *database.Database
 	catalog  *catalog.Catalog
 	settings settings
-	block    block
+	block    txBlock
 
 	statements     map[string]*statement
 	statementBytes int
@@ -87,11 +87,11 @@ func (s *session) newCatalog() *catalog.Catalog {
 	})
 }
 
-// converse answers messages until the client leaves, or something ends the connection.
-func (s *session) converse(end context.CancelCauseFunc) error {
+// serveMessages answers messages until the client leaves, or something ends the connection.
+func (s *session) serveMessages(end context.CancelCauseFunc) error {
 	s.in = pgproto3.NewBackend(s.readAhead(end), nil)
 	s.in.SetMaxBodyLen(maxMessageBytes)
-	_ = s.ready() // which notes its failure
+	_ = s.sendReady() // which notes its failure
 
 	for s.lost == nil && s.broken == nil {
 		msg, err := s.receive()
@@ -123,11 +123,11 @@ func (s *session) handle(msg pgproto3.FrontendMessage) {
 	switch msg := msg.(type) {
 	case *pgproto3.Query:
 		s.fail(s.query(msg.String))
-		_ = s.ready()
+		_ = s.sendReady()
 	case *pgproto3.Sync:
 		s.skipping = false
 		s.fail(s.endImplicit())
-		_ = s.ready()
+		_ = s.sendReady()
 	case *pgproto3.Flush:
 		_ = s.flush()
 	case *pgproto3.Parse:
@@ -139,13 +139,13 @@ func (s *session) handle(msg pgproto3.FrontendMessage) {
 	case *pgproto3.Execute:
 		err = s.execute(msg)
 	case *pgproto3.Close:
-		s.forget(msg)
+		s.closeObject(msg)
 	case *pgproto3.FunctionCall:
 		s.fail(errorf(codeUnsupported, "keep large objects in columns of bytes", "aergo does not support function calls by OID"))
-		_ = s.ready()
+		_ = s.sendReady()
 	case *pgproto3.CopyData, *pgproto3.CopyDone, *pgproto3.CopyFail: // what is left of a COPY that has failed
 	default:
-		s.lost = violation(fmt.Errorf("a %T is not expected here", msg))
+		s.lost = protocolViolation(fmt.Errorf("a %T is not expected here", msg))
 	}
 
 	if err != nil {
@@ -166,12 +166,12 @@ func (s *session) query(script string) error {
 
 	for sql != "" {
 		next, nextAt := command.Cut(script, at+len(sql))
-		tag, err := s.runAlone(sql)
+		tag, err := s.runSimple(sql)
 		if err == nil && next == "" {
 			err = s.endImplicit()
 		}
 		if err != nil {
-			return shifted(err, script[:at])
+			return shiftPosition(err, script[:at])
 		}
 		s.send(&pgproto3.CommandComplete{CommandTag: []byte(tag)})
 		if err := s.flushIfFull(); err != nil {
@@ -182,8 +182,8 @@ func (s *session) query(script string) error {
 	return nil
 }
 
-// runAlone runs a statement without parameters, and sends its rows as text after their description.
-func (s *session) runAlone(sql string) (tag string, err error) {
+// runSimple runs a statement without parameters, and sends its rows as text after their description.
+func (s *session) runSimple(sql string) (tag string, err error) {
 	st, err := s.prepare(sql, nil)
 	if err != nil {
 		return "", err
@@ -200,9 +200,9 @@ func (s *session) runAlone(sql string) (tag string, err error) {
 	return s.run(p, 0)
 }
 
-// work runs fn with a context that ends when the client cancels or the statement times out, and reports the
+// runCancelable runs fn with a context that ends when the client cancels or the statement times out, and reports the
 // outcome.
-func (s *session) work(verb string, fn func(ctx context.Context) error) error {
+func (s *session) runCancelable(verb string, fn func(ctx context.Context) error) error {
 	ctx, cancel := context.WithCancelCause(s.ctx)
 	defer cancel(nil)
 	s.running.Store(&cancel)
@@ -246,9 +246,9 @@ func (s *session) report(verb string, began time.Time, err error) {
 	s.server.opts.Report(r)
 }
 
-// ready tells the client what has changed in its settings, and that it may go on.
-func (s *session) ready() error {
-	for name, value := range s.settings.news() {
+// sendReady tells the client what has changed in its settings, and that it may go on.
+func (s *session) sendReady() error {
+	for name, value := range s.settings.unreported() {
 		s.send(&pgproto3.ParameterStatus{Name: name, Value: value})
 	}
 

@@ -68,7 +68,7 @@ var known = [...]setting{
 	{name: "jit", value: "off"},
 }
 
-func knownAs(name string) *setting {
+func lookupSetting(name string) *setting {
 	for i := range known {
 		if strings.EqualFold(known[i].name, name) {
 			return &known[i]
@@ -77,24 +77,24 @@ func knownAs(name string) *setting {
 	return nil
 }
 
-// spelled returns the name of a setting as Postgres writes it.
-func spelled(name string) string {
-	if k := knownAs(name); k != nil {
+// canonicalName returns the name of a setting as Postgres writes it.
+func canonicalName(name string) string {
+	if k := lookupSetting(name); k != nil {
 		return k.name
 	}
 	return name
 }
 
-// values are what a client has set, by names in lower case. The maps are replaced and never changed, so that
+// settingValues are what a client has set, by names in lower case. The maps are replaced and never changed, so that
 // a copy is cheap.
-type values struct {
+type settingValues struct {
 	session map[string]string
 	local   map[string]string // until the transaction ends
 }
 
 // settings are those of a connection.
 type settings struct {
-	values
+	settingValues
 	kept      map[string]string // session, as it was when the transaction began
 	initial   map[string]string // likewise, when the connection began
 	told      map[string]string
@@ -123,31 +123,31 @@ func (s *settings) start(given map[string]string, user string) error {
 			return err
 		}
 	}
-	s.keep()
-	s.takeBack()
+	s.commit()
+	s.rollback()
 	s.initial = s.session
 	return nil
 }
 
-// keep makes what was set outlast its transaction.
-func (s *settings) keep() { s.kept = s.session }
+// commit makes what was set outlast its transaction.
+func (s *settings) commit() { s.kept = s.session }
 
-// takeBack ends a transaction.
-func (s *settings) takeBack() { s.values = values{session: s.kept} }
+// rollback ends a transaction.
+func (s *settings) rollback() { s.settingValues = settingValues{session: s.kept} }
 
-// own returns a setting as the client has made it.
-func (s *settings) own(name string) (string, bool) {
+// clientValue returns a setting as the client has made it.
+func (s *settings) clientValue(name string) (string, bool) {
 	if value, ok := s.local[name]; ok {
 		return value, true
 	}
 	if value, ok := s.session[name]; ok {
 		return value, true
 	}
-	switch k := knownAs(name); {
+	switch k := lookupSetting(name); {
 	case k == nil:
 		return "", false
 	case strings.HasPrefix(name, "transaction_"):
-		return s.own("default_" + name)
+		return s.clientValue("default_" + name)
 	case name == "session_authorization":
 		return s.user, true
 	default:
@@ -161,7 +161,7 @@ func (s *settings) get(name string) (string, bool) {
 	if s.onlyReads && strings.HasSuffix(name, "transaction_read_only") {
 		return "on", true
 	}
-	return s.own(name)
+	return s.clientValue(name)
 }
 
 // all returns all settings, by their names in lower case.
@@ -175,8 +175,8 @@ func (s *settings) all() map[string]string {
 	return all
 }
 
-// news returns the changed settings that the client has yet to be told about.
-func (s *settings) news() iter.Seq2[string, string] {
+// unreported returns the changed settings that have not been reported to the client yet.
+func (s *settings) unreported() iter.Seq2[string, string] {
 	return func(yield func(name, value string) bool) {
 		for _, k := range known {
 			was, isOld := s.told[k.name]
@@ -195,10 +195,10 @@ func (s *settings) news() iter.Seq2[string, string] {
 // set changes a setting. A warning says that this has no effect.
 func (s *settings) set(c command.Set) (warning, err error) {
 	if c.Name == "" {
-		s.values = values{session: s.initial}
+		s.settingValues = settingValues{session: s.initial}
 		return nil, nil
 	}
-	k := knownAs(c.Name)
+	k := lookupSetting(c.Name)
 	if k != nil && k.isFixed {
 		return s.setFixed(k, c)
 	}
@@ -206,7 +206,7 @@ func (s *settings) set(c command.Set) (warning, err error) {
 		warning = errorf(codeDone, "", "setting %.40s has no effect in aergo", c.Name)
 	}
 
-	next := values{session: maps.Clone(s.session), local: maps.Clone(s.local)}
+	next := settingValues{session: maps.Clone(s.session), local: maps.Clone(s.local)}
 	delete(next.local, c.Name)
 	into := &next.session
 	if c.IsLocal || k != nil && strings.HasPrefix(c.Name, "transaction_") {
@@ -220,13 +220,13 @@ func (s *settings) set(c command.Set) (warning, err error) {
 		(*into)[c.Name] = value
 	} else if c.IsDefault {
 		delete(*into, c.Name)
-	} else if (*into)[c.Name], err = checked(c.Name, c.Value); err != nil {
+	} else if (*into)[c.Name], err = normalizeSetting(c.Name, c.Value); err != nil {
 		return nil, err
 	}
 	if len(*into) > maxSettings {
 		return nil, errorf(codeLimit, "RESET ALL forgets them", "a connection has at most %d settings of its own", maxSettings)
 	}
-	s.values = next
+	s.settingValues = next
 	return warning, nil
 }
 
@@ -241,8 +241,8 @@ func (s *settings) setFixed(k *setting, c command.Set) (warning, err error) {
 	return nil, errorf(codeFixed, "", "%s is %s, and cannot change", k.name, is)
 }
 
-// checked returns a value as its setting has it.
-func checked(name, value string) (string, error) {
+// normalizeSetting returns a value as its setting has it.
+func normalizeSetting(name, value string) (string, error) {
 	lower := strings.ToLower(value)
 	ok := len(name)+len(value) <= maxSettingBytes && utf8.ValidString(name+value) && !strings.Contains(value, "\x00")
 	switch strings.TrimPrefix(name, "default_") {
@@ -252,7 +252,7 @@ func checked(name, value string) (string, error) {
 	case "transaction_isolation":
 		value, ok = lower, slices.Contains([]string{"serializable", "repeatable read", "read committed", "read uncommitted"}, lower)
 	case "statement_timeout":
-		_, isDuration := durationOf(value)
+		_, isDuration := parseDuration(value)
 		ok = ok && isDuration
 	}
 	if !ok {
@@ -261,8 +261,8 @@ func checked(name, value string) (string, error) {
 	return value, nil
 }
 
-// durationOf reads a number with ms, s, min or h after it, or milliseconds.
-func durationOf(text string) (time.Duration, bool) {
+// parseDuration reads a number with ms, s, min or h after it, or milliseconds.
+func parseDuration(text string) (time.Duration, bool) {
 	if _, err := strconv.ParseUint(text, 10, 32); err == nil {
 		text += "ms"
 	}
@@ -276,14 +276,14 @@ func (s *settings) timeout() time.Duration {
 	if text == "" {
 		return 0
 	}
-	d, _ := durationOf(text)
+	d, _ := parseDuration(text)
 	return d
 }
 
 // modes returns those of the transaction, as the client has set them.
 func (s *settings) modes() (m command.Modes) {
-	m.Isolation, _ = s.own("transaction_isolation")
-	m.ReadOnly, _ = s.own("transaction_read_only")
+	m.Isolation, _ = s.clientValue("transaction_isolation")
+	m.ReadOnly, _ = s.clientValue("transaction_read_only")
 	return m
 }
 

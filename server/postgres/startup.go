@@ -25,7 +25,7 @@ const (
 	maxPasswordBytes = 1 << 10
 )
 
-// serve serves a connection that has been counted as arriving, and closes it.
+// serve serves a connection that beginLogin has counted, and closes it.
 func (v *Server) serve(ctx context.Context, conn net.Conn) {
 	ctx, end := context.WithCancelCause(ctx)
 	s := newSession(ctx, v, conn)
@@ -40,29 +40,29 @@ func (v *Server) serve(ctx context.Context, conn net.Conn) {
 	}()
 	// Leave a blocked read or write a moment to tell the client why the connection ends.
 	defer context.AfterFunc(ctx, func() { _ = conn.SetDeadline(time.Now().Add(farewellTime)) })()
-	defer v.leave(s)
+	defer v.unregister(s)
 
 	began := time.Now()
-	err := s.arrive(end)
+	err := s.logIn(end)
 	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
 		return // a request to cancel, or psql, which leaves to ask for the password
 	}
 	if s.report(VerbConnect, began, err); err == nil {
 		defer s.close()
-		err = s.converse(end)
+		err = s.serveMessages(end)
 	}
 	if err != nil {
 		s.abort(err)
 	}
 }
 
-// arrive takes a client from its first message to where it may send statements.
-func (s *session) arrive(end context.CancelCauseFunc) error {
-	defer s.server.arrived(s.conn)
+// logIn takes a client from its first message to where it may send statements.
+func (s *session) logIn(end context.CancelCauseFunc) error {
+	defer s.server.endLogin(s.conn)
 	if err := s.conn.SetReadDeadline(time.Now().Add(loginTime)); err != nil {
 		return err
 	}
-	hello, err := s.hello()
+	hello, err := s.readStartup()
 	if err != nil {
 		return err
 	}
@@ -70,7 +70,7 @@ func (s *session) arrive(end context.CancelCauseFunc) error {
 	s.name = cmp.Or(hello.Parameters["database"], hello.Parameters["user"])
 	login := Login{Database: s.name, End: end}
 	if hello.Parameters["user"] != Anybody {
-		if login.Password, err = s.password(); err != nil {
+		if login.Password, err = s.askPassword(); err != nil {
 			return err
 		}
 	}
@@ -79,7 +79,7 @@ func (s *session) arrive(end context.CancelCauseFunc) error {
 	}
 	s.db.Log = &s.server.writes
 	_, _ = rand.Read(s.secret[:]) // it never fails
-	if err := s.server.enter(s); err != nil {
+	if err := s.server.register(s); err != nil {
 		return err
 	}
 
@@ -87,21 +87,21 @@ func (s *session) arrive(end context.CancelCauseFunc) error {
 	if err := s.settings.start(hello.Parameters, s.db.User); err != nil {
 		return err
 	}
-	if err := s.welcome(); err != nil {
+	if err := s.finishStartup(); err != nil {
 		return err
 	}
 	return s.conn.SetReadDeadline(time.Time{})
 }
 
-// hello returns the message that names user and database, with TLS from there on if the client has asked for
+// readStartup returns the message that names user and database, with TLS from there on if the client has asked for
 // it.
-func (s *session) hello() (*pgproto3.StartupMessage, error) {
+func (s *session) readStartup() (*pgproto3.StartupMessage, error) {
 	for range 3 { // GSS and TLS are asked for once
 		// A new reader drops what has come after a request for TLS, in clear.
 		s.in = pgproto3.NewBackend(s.conn, nil)
 		msg, err := s.in.ReceiveStartupMessage()
 		if err != nil {
-			return nil, violation(err)
+			return nil, protocolViolation(err)
 		}
 
 		switch msg := msg.(type) {
@@ -126,7 +126,7 @@ func (s *session) hello() (*pgproto3.StartupMessage, error) {
 			return nil, err
 		}
 	}
-	return nil, violation(errors.New("the client has not sent a startup message"))
+	return nil, protocolViolation(errors.New("the client has not sent a startup message"))
 }
 
 func (s *session) hasTLS() bool {
@@ -149,9 +149,9 @@ func (s *session) negotiate(hello *pgproto3.StartupMessage) {
 	}
 }
 
-// password asks for the password in clear text: the daemon keeps only hashes of tokens, which SCRAM cannot
+// askPassword asks for the password in clear text: the daemon keeps only hashes of tokens, which SCRAM cannot
 // use.
-func (s *session) password() (string, error) {
+func (s *session) askPassword() (string, error) {
 	from, _ := s.conn.RemoteAddr().(*net.TCPAddr)
 	if isNear := from != nil && from.IP.IsLoopback(); !isNear && !s.hasTLS() && !s.server.opts.Clear {
 		return "", errorf(codeNoEntry, "connect with sslmode=require", "a token must not cross the network without TLS")
@@ -164,7 +164,7 @@ func (s *session) password() (string, error) {
 	s.in.SetMaxBodyLen(maxPasswordBytes)
 	msg, err := s.in.Receive()
 	if err != nil {
-		return "", violation(err)
+		return "", protocolViolation(err)
 	}
 	if given, ok := msg.(*pgproto3.PasswordMessage); ok && given.Password != "" {
 		return given.Password, nil
@@ -172,8 +172,8 @@ func (s *session) password() (string, error) {
 	return "", ErrPassword
 }
 
-// welcome looks at the database, and tells the client what it has to know.
-func (s *session) welcome() error {
+// finishStartup looks at the database, and tells the client what it has to know.
+func (s *session) finishStartup() error {
 	tx, err := s.db.Begin(s.ctx)
 	if err != nil {
 		return err

@@ -61,7 +61,7 @@ func (s *session) prepare(sql string, stated []uint32) (*statement, error) {
 		return st, nil
 	}
 
-	err := s.work(verbPrepare, func(ctx context.Context) (err error) {
+	err := s.runCancelable(verbPrepare, func(ctx context.Context) (err error) {
 		err = s.withTokens(ctx, len(sql), func() (err error) {
 			st.command, err = command.Parse(sql)
 			return err
@@ -69,7 +69,7 @@ func (s *session) prepare(sql string, stated []uint32) (*statement, error) {
 		if err != nil {
 			return err
 		}
-		if err := s.block.admits(st.command); err != nil {
+		if err := s.block.checkCommand(st.command); err != nil {
 			return err
 		}
 		if st.command != nil {
@@ -135,7 +135,7 @@ func (s *session) describeSQL(ctx context.Context, st *statement) (err error) {
 		return err
 	})
 	if err != nil {
-		return st.place(err)
+		return st.addPosition(err)
 	}
 	st.verb, st.changes, st.natural = d.Verb, d.Changes, d.Columns
 	for i, c := range d.Columns {
@@ -157,12 +157,12 @@ func (s *session) describeSQL(ctx context.Context, st *statement) (err error) {
 	return nil
 }
 
-// place gives an error its position, if the statement has run as it was written.
-func (st *statement) place(err error) error {
+// addPosition gives an error its position, if the statement has run as it was written.
+func (st *statement) addPosition(err error) error {
 	if st.isInner || st.translated.SQL != st.sql {
 		return err
 	}
-	return placed(err, st.sql)
+	return withPosition(err, st.sql)
 }
 
 // samples returns a value of its type for each parameter that has a stated one.

@@ -68,16 +68,16 @@ func (s *session) receive() (pgproto3.FrontendMessage, error) {
 	}
 	msg, err := s.in.Receive()
 	if err != nil {
-		s.lost = violation(err)
+		s.lost = protocolViolation(err)
 	}
 	s.received = msg
 	return msg, s.lost
 }
 
-// inbound reads ahead of a session, so that a query ends when its client has gone. It also follows the bounds
+// inboundReader reads ahead of a session, so that a query ends when its client has gone. It also follows the bounds
 // of messages: the reader allocates a message as soon as it knows the length, so the header of a large
 // message is held back until the server has memory for it.
-type inbound struct {
+type inboundReader struct {
 	session *session
 	chunks  chan []byte // closed after the last
 	rest    []byte
@@ -90,8 +90,8 @@ type inbound struct {
 
 // readAhead starts reading. It calls gone shortly after the connection has ended, so that what a client
 // sent before leaving still runs if it is quick.
-func (s *session) readAhead(gone context.CancelCauseFunc) *inbound {
-	in := &inbound{session: s, chunks: make(chan []byte)}
+func (s *session) readAhead(gone context.CancelCauseFunc) *inboundReader {
+	in := &inboundReader{session: s, chunks: make(chan []byte)}
 	go func(conn net.Conn) {
 		defer close(in.chunks)
 		var buffers [2][8 << 10]byte // the session has done with one when it takes the other
@@ -121,7 +121,7 @@ func afterFailure(err error) <-chan time.Time {
 }
 
 // Read implements io.Reader. It never reads past the end of a message.
-func (in *inbound) Read(p []byte) (int, error) {
+func (in *inboundReader) Read(p []byte) (int, error) {
 	if len(in.unread) == 0 && in.bodyBytes <= 0 {
 		if err := in.beginMessage(); err != nil {
 			return 0, err
@@ -143,7 +143,7 @@ func (in *inbound) Read(p []byte) (int, error) {
 
 // beginMessage releases the memory of the last message, reads the next header, and waits for memory if that
 // message is large.
-func (in *inbound) beginMessage() error {
+func (in *inboundReader) beginMessage() error {
 	s := in.session
 	limits := &s.server.limits
 	limits.messages.release(s.messageBytes)
@@ -172,7 +172,7 @@ func (in *inbound) beginMessage() error {
 }
 
 // readChunk returns bytes that have arrived, and waits if there are none.
-func (in *inbound) readChunk(p []byte) (int, error) {
+func (in *inboundReader) readChunk(p []byte) (int, error) {
 	s := in.session
 	var impatient, stalled <-chan time.Time
 	if len(in.rest) == 0 && s.block.tx != nil {

@@ -1,9 +1,9 @@
-// Package provision lets people make repositories on a host: from their own machines, by a route and by a
+// Package provision lets people create repositories on a host: from their own machines, by a route or by a
 // form. The daemon's identity owns such a repository and seals its blocks, and the person who asked for it
 // administers it.
 //
-// Only the host's people and those named by the operator may do so. The package replaces and removes nothing,
-// and fetches from no address.
+// Only the host's people and the identities that the operator names may do so. The package replaces and
+// removes nothing, and fetches from no address.
 package provision
 
 import (
@@ -97,7 +97,7 @@ func (s *Service) creator(ctx context.Context, k key.Public) (object.Identity, e
 	return object.Identity{}, fmt.Errorf("the key %s %w", k.Short(), transfer.ErrNoCreator)
 }
 
-func (s *Service) keeps(k key.Public) bool {
+func (s *Service) holdsKey(k key.Public) bool {
 	people := service.Find[People](s.host.Services())
 	return people != nil && people.Keeps(k)
 }
@@ -130,15 +130,15 @@ func (s *Service) createFor(ctx context.Context, who object.Identity, name strin
 	}
 
 	return s.host.Create(ctx, name, func(folder billy.Filesystem, opts repo.Options) error {
-		if err := fill(ctx, folder, opts, who, s.keeps(who.Key), from); err != nil {
+		if err := populate(ctx, folder, opts, who, s.holdsKey(who.Key), from); err != nil {
 			return err
 		}
 		return quota.NoteMaker(folder, who.Name)
 	})
 }
 
-// fill makes the repository in a folder.
-func fill(ctx context.Context, folder billy.Filesystem, opts repo.Options, who object.Identity, kept bool, from repo.Remote) (err error) {
+// populate makes the repository in a folder.
+func populate(ctx context.Context, folder billy.Filesystem, opts repo.Options, who object.Identity, kept bool, from repo.Remote) (err error) {
 	opts.Who, opts.Args = who.Name, []string{"create"}
 	var r *repo.Repo
 	var cloned repo.Cloned
@@ -158,7 +158,7 @@ func fill(ctx context.Context, folder billy.Filesystem, opts repo.Options, who o
 			return err
 		}
 	}
-	return entrust(ctx, r, who, kept)
+	return grantAdmin(ctx, r, who, kept)
 }
 
 // detach makes a clone independent of its source, which the host cannot reach.
@@ -181,9 +181,9 @@ func detach(ctx context.Context, r *repo.Repo, cloned repo.Cloned) error {
 	return nil
 }
 
-// entrust lets somebody administer a repository, unless it is theirs. kept says that the host keeps their
+// grantAdmin lets somebody administer a repository, unless it is theirs. kept says that the host keeps their
 // key.
-func entrust(ctx context.Context, r *repo.Repo, who object.Identity, kept bool) error {
+func grantAdmin(ctx context.Context, r *repo.Repo, who object.Identity, kept bool) error {
 	info, err := r.Directory(ctx)
 	if err != nil || info.Owner.Key == who.Key {
 		return err

@@ -26,8 +26,8 @@ func (s *Service) part() gateway.Part {
 	return gateway.Part{
 		Routes: []gateway.Route{
 			{Name: "repositories", Host: true, Post: true, Handle: s.post},
-			{Name: "new", Host: true, Page: true, Handle: s.show},
-			{Name: "new", Host: true, Page: true, Post: true, Handle: s.submit},
+			{Name: "new", Host: true, Page: true, Handle: s.showForm},
+			{Name: "new", Host: true, Page: true, Post: true, Handle: s.submitForm},
 		},
 		Tabs:  []gateway.Tab{{Title: "New repository", Page: "new", Host: true, Shown: func(v gateway.Visit) bool { return s.allow(v) == nil }}},
 		Files: files,
@@ -57,15 +57,15 @@ func (s *Service) post(v gateway.Visit) (gateway.Answer, error) {
 	return a, s.Create(v.Context(), v.Who().Key, asked.Name, nil)
 }
 
-func (s *Service) show(v gateway.Visit) (gateway.Answer, error) {
+func (s *Service) showForm(v gateway.Visit) (gateway.Answer, error) {
 	if err := s.allow(v); err != nil {
 		return gateway.Answer{}, err
 	}
 	return render(v, form{}, http.StatusOK)
 }
 
-// submit makes the repository, or shows the form again if another name would do.
-func (s *Service) submit(v gateway.Visit) (gateway.Answer, error) {
+// submitForm makes the repository, or shows the form again if another name would do.
+func (s *Service) submitForm(v gateway.Visit) (gateway.Answer, error) {
 	if err := s.allow(v); err != nil {
 		return gateway.Answer{}, err
 	}

@@ -20,8 +20,8 @@ func (s *Service) Reserve(person string) (done func(), err error) {
 
 	// It counts as under way before the others are counted, so that two at once do not both take the last
 	// place.
-	count := s.countMaking(person, 1)
-	done = func() { s.countMaking(person, -1) }
+	count := s.addPending(person, 1)
+	done = func() { s.addPending(person, -1) }
 
 	names, err := s.host.Names()
 	for _, name := range names {
@@ -30,7 +30,7 @@ func (s *Service) Reserve(person string) (done func(), err error) {
 		}
 	}
 	if err == nil && count > s.PerPerson {
-		err = tooMany(person, s.PerPerson)
+		err = errTooMany(person, s.PerPerson)
 	}
 	if err != nil {
 		done()
@@ -39,20 +39,20 @@ func (s *Service) Reserve(person string) (done func(), err error) {
 	return done, nil
 }
 
-func (s *Service) countMaking(person string, change int) int {
+func (s *Service) addPending(person string, change int) int {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.making[person] += change
 	return s.making[person]
 }
 
-// Maker returns who asked the host to make the repository in a folder, or "" if it was made in another way.
+// Creator returns who asked the host to make the repository in a folder, or "" if it was made in another way.
 func Maker(folder billy.Filesystem) string {
 	name, _ := util.ReadFile(folder, makerFile)
 	return string(name)
 }
 
-// NoteMaker notes in the folder of a new repository who has made it.
+// RecordCreator notes in the folder of a new repository who has made it.
 func NoteMaker(folder billy.Filesystem, person string) error {
 	return durable.Replace(folder, makerFile, []byte(person), 0o666)
 }

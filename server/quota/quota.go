@@ -1,7 +1,7 @@
-// Package quota bounds what a host keeps: the bytes of each repository, the bytes of all of them, and how
-// many repositories one person makes.
+// Package quota limits what a host stores: the bytes of each repository, the bytes of all repositories
+// together, and the number of repositories that one person creates.
 //
-// It measures folders on the daemon's disk, and so counts nothing in volumes and object stores. It removes
+// It measures folders on the daemon's disk, and so does not count volumes and object stores. It removes
 // nothing, and does not limit commands that write to a folder while no daemon serves it.
 package quota
 
@@ -105,9 +105,9 @@ func (s *Service) Start(host service.Host) error {
 		return err
 	}
 
-	host.OnChange(func(_ context.Context, repository string) { s.note(repository, sizeOf(s.folder(repository))) })
-	host.Go(s.keepSurveying)
-	return s.survey()
+	host.OnChange(func(_ context.Context, repository string) { s.recordSize(repository, sizeOf(s.folder(repository))) })
+	host.Go(s.measureLoop)
+	return s.measureAll()
 }
 
 func (s *Service) countsBytes() bool { return s != nil && (len(s.rules) > 0 || s.hostBytes > 0) }
@@ -116,23 +116,23 @@ func (s *Service) folder(repository string) string {
 	return filepath.Join(s.host.Root(), filepath.FromSlash(repository), ".aergo")
 }
 
-func (s *Service) keepSurveying(ctx context.Context) {
+func (s *Service) measureLoop(ctx context.Context) {
 	service.Every(ctx, surveyEvery, func() {
-		if err := s.survey(); err != nil {
+		if err := s.measureAll(); err != nil {
 			s.host.Log().Warn("quota", "error", err.Error())
 		}
 	})
 }
 
-// survey measures all repositories, and forgets those that are gone.
-func (s *Service) survey() error {
+// measureAll measures all repositories, and forgets those that are gone.
+func (s *Service) measureAll() error {
 	began := time.Now()
 	names, err := s.host.Names()
 	if err != nil {
 		return err
 	}
 	for _, name := range names {
-		s.note(name, sizeOf(s.folder(name)))
+		s.recordSize(name, sizeOf(s.folder(name)))
 	}
 
 	s.mu.Lock()
@@ -141,7 +141,7 @@ func (s *Service) survey() error {
 	return nil
 }
 
-func (s *Service) note(repository string, sizeBytes int64) {
+func (s *Service) recordSize(repository string, sizeBytes int64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.usage[repository] = usage{bytes: sizeBytes, at: time.Now()}
@@ -157,9 +157,9 @@ func (s *Service) limitOf(repository string) (limit int64) {
 	return limit
 }
 
-// left returns how many more bytes a repository of a size may take, which can be below 0, and the refusal for
+// remaining returns how many more bytes a repository of a size may take, which can be below 0, and the refusal for
 // more.
-func (s *Service) left(repository string, sizeBytes int64) (leftBytes int64, full error) {
+func (s *Service) remaining(repository string, sizeBytes int64) (leftBytes int64, full error) {
 	leftBytes = math.MaxInt64
 	if limit := s.limitOf(repository); limit > 0 && repository != "" {
 		leftBytes, full = limit-sizeBytes, &fullError{repository, limit}
@@ -182,41 +182,41 @@ func (s *Service) left(repository string, sizeBytes int64) (leftBytes int64, ful
 	return leftBytes, full
 }
 
-// Left returns how many more bytes a repository may take, and the error for exceeding that, which is nil if
+// Remaining returns how many more bytes a repository may take, and the error for exceeding that, which is nil if
 // no quota applies. The empty name stands for a new repository, to which only the host's quota applies.
 func (s *Service) Left(repository string) (leftBytes int64, full error) {
 	if !s.countsBytes() {
 		return math.MaxInt64, nil
 	}
-	return s.left(repository, sizeOf(s.folder(repository)))
+	return s.remaining(repository, sizeOf(s.folder(repository)))
 }
 
-// Room returns plumbing.Options.Room for a repository, which is nil without quotas.
+// SpaceCheck returns plumbing.Options.Room for a repository, which is nil without quotas.
 func (s *Service) Room(repository string) func(moreBytes int64) error {
 	if !s.countsBytes() {
 		return nil
 	}
 
 	return func(moreBytes int64) error {
-		if used, fresh := s.recall(repository, moreBytes); fresh {
-			if left, _ := s.left(repository, used); moreBytes <= left {
+		if used, fresh := s.cachedSize(repository, moreBytes); fresh {
+			if left, _ := s.remaining(repository, used); moreBytes <= left {
 				return nil
 			}
 		}
 
 		// What was measured for a change that is refused goes with it, and is not noted.
 		used := sizeOf(s.folder(repository))
-		if left, full := s.left(repository, used); moreBytes > left {
+		if left, full := s.remaining(repository, used); moreBytes > left {
 			return full
 		}
-		s.note(repository, used)
+		s.recordSize(repository, used)
 		return nil
 	}
 }
 
-// recall returns the last measurement of a repository, and whether it will do for so many bytes that are to
+// cachedSize returns the last measurement of a repository, and whether it will do for so many bytes that are to
 // come.
-func (s *Service) recall(repository string, moreBytes int64) (usedBytes int64, fresh bool) {
+func (s *Service) cachedSize(repository string, moreBytes int64) (usedBytes int64, fresh bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	u, known := s.usage[repository]
@@ -229,14 +229,15 @@ func (s *Service) recall(repository string, moreBytes int64) (usedBytes int64, f
 	return u.bytes, true
 }
 
-// RoomOfNew is Room for a repository that is being made in a folder, and does not have its name yet.
+// SpaceCheckForNew is SpaceCheck for a repository that is being created in a folder, and does not have its
+// name yet.
 func (s *Service) RoomOfNew(repository, folder string) func(moreBytes int64) error {
 	if !s.countsBytes() {
 		return nil
 	}
 
 	return func(moreBytes int64) error {
-		if left, full := s.left(repository, sizeOf(folder)); moreBytes > left {
+		if left, full := s.remaining(repository, sizeOf(folder)); moreBytes > left {
 			return full
 		}
 		return nil
@@ -259,8 +260,8 @@ func (e *fullError) Error() string {
 
 func (e *fullError) Unwrap() error { return plumbing.ErrQuota }
 
-// tooMany is the refusal of one more repository.
-func tooMany(person string, limit int) error {
+// errTooMany is the refusal of one more repository.
+func errTooMany(person string, limit int) error {
 	err := fmt.Errorf("%w: %s has made as many repositories as one person may, which is %d", plumbing.ErrQuota, person, limit)
 	return problem.WithHint("ask the host's operator to remove one, or to raise the limit: aergo daemon --quota-person N", err)
 }

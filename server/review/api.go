@@ -9,7 +9,7 @@ import (
 )
 
 func listJSON(v gateway.Visit) (gateway.Answer, error) {
-	all, next, err := list(v)
+	all, next, err := listProposals(v)
 	out := struct {
 		Items  []shape.Proposal `json:"items"`
 		Before uint64           `json:"before,omitempty"`
@@ -26,7 +26,7 @@ func proposalJSON(_ gateway.Visit, d proposal.Details) (gateway.Answer, error) {
 }
 
 func (s server) actJSON(v gateway.Visit) (gateway.Answer, error) {
-	var d deed
+	var d actRequest
 	if err := v.Decode(&d); err != nil {
 		return gateway.Answer{}, err
 	}
@@ -47,7 +47,7 @@ func (s server) ruleJSON(v gateway.Visit) (gateway.Answer, error) {
 }
 
 func (s server) setRule(v gateway.Visit, rule shape.Protection) (rules []directory.Protection, err error) {
-	err = s.signed(v, func(door repo.Door) (err error) {
+	err = s.withSigner(v, func(door repo.Door) (err error) {
 		rules, err = door.SetRule(v.Context(), proposal.RuleRequest{Branch: rule.Branch, Approvals: rule.Approvals, From: rule.From})
 		return err
 	})

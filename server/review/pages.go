@@ -17,8 +17,8 @@ import (
 	"aergo/server/gateway/cells"
 )
 
-// address returns that of a proposal's page.
-func address(repository string, number uint64) string {
+// proposalURL returns that of a proposal's page.
+func proposalURL(repository string, number uint64) string {
 	return gateway.Link(repository, fmt.Sprint("proposals/", number))
 }
 
@@ -44,7 +44,7 @@ func rightsOf(v gateway.Visit, on ref.Name) (rights, error) {
 	return rights{who.Name, true, may >= directory.Propose, may >= directory.Write, may >= directory.Admin}, nil
 }
 
-type listMain struct {
+type listView struct {
 	Proposals []proposal.Proposal
 	All       bool
 	Before    uint64
@@ -56,8 +56,8 @@ type listMain struct {
 
 func listPage(v gateway.Visit) (_ gateway.Answer, err error) {
 	home, _ := v.Branch("")
-	m := listMain{All: v.Param("all") == "true", Home: home.Name}
-	if m.Proposals, m.Before, err = list(v); err != nil {
+	m := listView{All: v.Param("all") == "true", Home: home.Name}
+	if m.Proposals, m.Before, err = listProposals(v); err != nil {
 		return gateway.Answer{}, err
 	}
 	if m.May, err = rightsOf(v, home.Name); err != nil {
@@ -85,7 +85,7 @@ const (
 	shownColumns = 40
 )
 
-type proposalMain struct {
+type proposalView struct {
 	*proposal.Details
 	Page     string // below the repository, as link takes it
 	Tables   []tableChange
@@ -113,9 +113,9 @@ type rowChange struct {
 }
 
 func proposalPage(v gateway.Visit, d proposal.Details) (_ gateway.Answer, err error) {
-	m := proposalMain{Details: &d, Page: fmt.Sprint("proposals/", d.Number)}
+	m := proposalView{Details: &d, Page: fmt.Sprint("proposals/", d.Number)}
 	m.Asked = proposal.Cell{Table: v.Param("table"), Row: v.Param("row"), Field: v.Param("field")}
-	if m.Skip, err = numberIn("skip", v.Param("skip")); err != nil {
+	if m.Skip, err = parseNumber("skip", v.Param("skip")); err != nil {
 		return gateway.Answer{}, err
 	}
 	if m.May, err = rightsOf(v, d.Into); err != nil {
@@ -140,7 +140,7 @@ func proposalPage(v gateway.Visit, d proposal.Details) (_ gateway.Answer, err er
 var errFull = errors.New("the page is full")
 
 // readChange lays out the rows of one page.
-func (m *proposalMain) readChange(v gateway.Visit) error {
+func (m *proposalView) readChange(v gateway.Visit) error {
 	var list []repo.Difference
 	seen := uint64(0)
 	err := v.Repository().Diff(v.Context(), m.Base.String(), m.Head.String(), "", func(d repo.Difference) error {
@@ -176,7 +176,7 @@ func (m *proposalMain) readChange(v gateway.Visit) error {
 
 func (s server) actForm(v gateway.Visit) (gateway.Answer, error) {
 	f := v.Request().PostForm
-	d := deed{
+	d := actRequest{
 		Kind: proposal.Kind(f.Get("kind")), Head: f.Get("head"), Text: strings.ReplaceAll(f.Get("text"), "\r\n", "\n"),
 		Table: f.Get("table"), Row: f.Get("row"), Field: f.Get("field"), From: ref.Name(f.Get("from")), Into: ref.Name(f.Get("into")), Title: f.Get("title"),
 	}
@@ -185,17 +185,17 @@ func (s server) actForm(v gateway.Visit) (gateway.Answer, error) {
 	}
 
 	p, err := s.do(v, d)
-	return gateway.SeeOther(address(v.Name(), p.Number)), err
+	return gateway.SeeOther(proposalURL(v.Name(), p.Number)), err
 }
 
 func (s server) ruleForm(v gateway.Visit) (_ gateway.Answer, err error) {
 	f := v.Request().PostForm
 	rule := shape.Protection{Branch: f.Get("branch"), From: strings.Fields(strings.ReplaceAll(f.Get("from"), ",", " "))}
 	if f.Get("approvals") == "" {
-		return gateway.Answer{}, usage("approvals needs a number")
+		return gateway.Answer{}, usageError("approvals needs a number")
 	}
 
-	if rule.Approvals, err = numberIn("approvals", f.Get("approvals")); err == nil {
+	if rule.Approvals, err = parseNumber("approvals", f.Get("approvals")); err == nil {
 		_, err = s.setRule(v, rule)
 	}
 	return gateway.SeeOther(gateway.Link(v.Name(), "proposals")), err

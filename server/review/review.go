@@ -1,7 +1,8 @@
-// Package review brings proposals to a gateway: their list, the page of each with its cells and comments, and
-// the routes for programs. API.md in server/gateway documents those, and ops/proposal does the work.
+// Package review adds proposals to a gateway: their list, a page for each with its cells and comments, and
+// the JSON routes. API.md in server/gateway documents the routes, and ops/proposal does the work.
 //
-// It holds no key and decides no right to act: an act is signed for the caller, and judged as any other.
+// The package holds no key and decides no rights: an act is signed for the caller, and validated like any
+// other.
 package review
 
 import (
@@ -20,8 +21,8 @@ import (
 //go:embed web
 var files embed.FS
 
-// Act calls fn with the door through which a repository signs for the caller. It returns an error if nothing
-// can be signed for the caller.
+// ActFunc calls fn with a repository that signs for the caller. It returns an error if nothing can be signed
+// for the caller.
 type Act func(v gateway.Visit, fn func(repo.Door) error) error
 
 type server struct{ act Act }
@@ -33,12 +34,12 @@ func Part(act Act) gateway.Part {
 		Files: files,
 		Tabs:  []gateway.Tab{{Title: "Proposals", Page: "proposals", Shown: hasProposals}},
 		Routes: []gateway.Route{
-			{Name: "proposals", Page: true, Rest: true, Params: []string{"all", "before", "skip", "table", "row", "field"}, Handle: reading(listPage, proposalPage)},
+			{Name: "proposals", Page: true, Rest: true, Params: []string{"all", "before", "skip", "table", "row", "field"}, Handle: readHandler(listPage, proposalPage)},
 			{Name: "proposals", Page: true, Rest: true, Post: true, Handle: s.actForm},
 			{Name: "protections", Page: true, Post: true, Handle: s.ruleForm},
-			{Name: "proposals", Rest: true, Params: []string{"all", "before"}, Handle: reading(listJSON, proposalJSON)},
+			{Name: "proposals", Rest: true, Params: []string{"all", "before"}, Handle: readHandler(listJSON, proposalJSON)},
 			{Name: "proposals", Rest: true, Post: true, Handle: s.actJSON},
-			{Name: "protections", Handle: reading(rulesJSON, nil)},
+			{Name: "protections", Handle: readHandler(rulesJSON, nil)},
 			{Name: "protections", Post: true, Handle: s.ruleJSON},
 		},
 	}
@@ -49,9 +50,9 @@ func hasProposals(v gateway.Visit) bool {
 	return r != nil && editions.Of(r.Inside().Config().Edition).Proposals
 }
 
-// reading returns the handler of a list, and of each proposal below it. Proposals tell of all branches, so
-// they are for those who may read all.
-func reading(list func(gateway.Visit) (gateway.Answer, error), one func(gateway.Visit, proposal.Details) (gateway.Answer, error)) func(gateway.Visit) (gateway.Answer, error) {
+// readHandler returns the handler of the list, and of each proposal below it. Proposals reveal all branches,
+// so the caller must be allowed to read all.
+func readHandler(list func(gateway.Visit) (gateway.Answer, error), one func(gateway.Visit, proposal.Details) (gateway.Answer, error)) func(gateway.Visit) (gateway.Answer, error) {
 	return func(v gateway.Visit) (gateway.Answer, error) {
 		if err := v.Allow(gateway.Read, ""); err != nil {
 			return gateway.Answer{}, err
@@ -60,7 +61,7 @@ func reading(list func(gateway.Visit) (gateway.Answer, error), one func(gateway.
 			return list(v)
 		}
 
-		number, err := numberIn("the address", v.Rest())
+		number, err := parseNumber("the address", v.Rest())
 		if err != nil {
 			return gateway.Answer{}, err
 		}
@@ -72,13 +73,15 @@ func reading(list func(gateway.Visit) (gateway.Answer, error), one func(gateway.
 	}
 }
 
-func usage(message string) error { return gateway.Refusal(http.StatusBadRequest, "usage", message, "") }
+func usageError(message string) error {
+	return gateway.Refusal(http.StatusBadRequest, "usage", message, "")
+}
 
-// numberIn reads a number, and 0 from nothing.
-func numberIn(where, text string) (uint64, error) {
+// parseNumber reads a number, and 0 from nothing.
+func parseNumber(where, text string) (uint64, error) {
 	n, err := strconv.ParseUint(text, 10, 31)
 	if err != nil && text != "" {
-		return 0, usage(where + " needs a number")
+		return 0, usageError(where + " needs a number")
 	}
 	return n, nil
 }
@@ -86,10 +89,10 @@ func numberIn(where, text string) (uint64, error) {
 // listed is how many proposals an answer has.
 const listed = 50
 
-// list returns those that the address asks for, and the number before which more come; 0 if none do.
-func list(v gateway.Visit) (all []proposal.Proposal, next uint64, err error) {
+// listProposals returns those that the address asks for, and the number before which more come; 0 if none do.
+func listProposals(v gateway.Visit) (all []proposal.Proposal, next uint64, err error) {
 	q := proposal.Query{All: v.Param("all") == "true", Limit: listed + 1}
-	if q.Before, err = numberIn("before", v.Param("before")); err != nil {
+	if q.Before, err = parseNumber("before", v.Param("before")); err != nil {
 		return nil, 0, err
 	}
 
@@ -99,8 +102,8 @@ func list(v gateway.Visit) (all []proposal.Proposal, next uint64, err error) {
 	return all, next, err
 }
 
-// deed is what a form or a program asks for.
-type deed struct {
+// actRequest is what a form or a program asks for.
+type actRequest struct {
 	Kind  proposal.Kind `json:"kind"`
 	Head  string        `json:"head"`
 	Text  string        `json:"text"`
@@ -113,35 +116,35 @@ type deed struct {
 }
 
 // do opens a proposal, or acts on the one that the address names.
-func (s server) do(v gateway.Visit, d deed) (p proposal.Proposal, err error) {
+func (s server) do(v gateway.Visit, d actRequest) (p proposal.Proposal, err error) {
 	req := proposal.Request{
 		Kind: d.Kind, Head: d.Head, Text: d.Text, From: d.From, Into: d.Into, Title: d.Title,
 		Cell: proposal.Cell{Table: d.Table, Row: d.Row, Field: d.Field},
 	}
-	if req.Number, err = numberIn("the address", v.Rest()); err != nil {
+	if req.Number, err = parseNumber("the address", v.Rest()); err != nil {
 		return p, err
 	}
 
 	switch opens := v.Rest() == ""; {
 	case opens && (d.From == "" || d.Kind != "" && d.Kind != proposal.Open):
-		return p, usage("a new proposal needs from, the branch that is to be merged, and no other kind")
+		return p, usageError("a new proposal needs from, the branch that is to be merged, and no other kind")
 	case opens:
 		req.Kind = proposal.Open
 	case d.Kind == proposal.Open:
-		return p, usage("this proposal has been opened")
+		return p, usageError("this proposal has been opened")
 	case d.Head == "" && (d.Kind == proposal.Approve || d.Kind == proposal.Merge):
-		return p, usage("head is missing: say which one you have seen")
+		return p, usageError("head is missing: say which one you have seen")
 	}
 
-	err = s.signed(v, func(door repo.Door) (err error) {
+	err = s.withSigner(v, func(door repo.Door) (err error) {
 		p, err = door.Review(v.Context(), req)
 		return err
 	})
 	return p, err
 }
 
-// signed calls fn for somebody who is signed in, and may read all.
-func (s server) signed(v gateway.Visit, fn func(repo.Door) error) error {
+// withSigner calls fn for somebody who is signed in, and may read all.
+func (s server) withSigner(v gateway.Visit, fn func(repo.Door) error) error {
 	if err := v.SignedIn(); err != nil {
 		return err
 	}

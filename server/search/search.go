@@ -1,7 +1,7 @@
-// Package search finds a text in all repositories of a host that somebody may read: in the names of
+// Package search finds a text in all repositories of a host that the caller may read: in the names of
 // repositories and tables, and in the keys and cells of the branch that each has checked out.
 //
-// It keeps no index and reads every row, so each search has limits, and reports where they cut it short. It
+// It has no index and reads every row, so each search has limits, and reports where they cut it short. It
 // searches neither earlier revisions nor stored files.
 package search
 

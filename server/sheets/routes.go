@@ -23,7 +23,7 @@ type windowJSON struct {
 }
 
 func (s *server) window(v gateway.Visit) (gateway.Answer, error) {
-	req, err := requestOf(v)
+	req, err := parseRequest(v)
 	if err != nil {
 		return gateway.Answer{}, err
 	}
@@ -61,7 +61,7 @@ func (s *server) anyDesk(v gateway.Visit) (d *sheet.Desk, readOnly string, err e
 	return d, readOnly, err
 }
 
-func requestOf(v gateway.Visit) (req sheet.Request, err error) {
+func parseRequest(v gateway.Visit) (req sheet.Request, err error) {
 	usage := func(message string) error { return gateway.Refusal(http.StatusBadRequest, "usage", message, "") }
 	if req.Table, err = v.Need("table"); err != nil {
 		return req, err
@@ -144,8 +144,8 @@ func (s *server) drop(v gateway.Visit) (gateway.Answer, error) {
 	return gateway.JSON(struct{}{}), d.Drop(v.Context())
 }
 
-// signing calls fn with a desk that signs for the caller.
-func (s *server) signing(v gateway.Visit, seat sheet.Seat, verb string, fn func(*sheet.Desk, repo.Door) error) error {
+// withSigner calls fn with a desk that signs for the caller.
+func (s *server) withSigner(v gateway.Visit, seat sheet.Seat, verb string, fn func(*sheet.Desk, repo.Door) error) error {
 	return s.As(v, verb, func(signs *plumbing.Repository, door repo.Door) error {
 		d, err := sheet.Open(v.Context(), signs, &s.cache, seat)
 		if err != nil {
@@ -168,7 +168,7 @@ func (s *server) commit(v gateway.Visit) (gateway.Answer, error) {
 	}
 
 	var out sheet.Committed
-	err = s.signing(v, seat, "commit", func(d *sheet.Desk, door repo.Door) (err error) {
+	err = s.withSigner(v, seat, "commit", func(d *sheet.Desk, door repo.Door) (err error) {
 		out, err = d.Commit(v.Context(), door, in.Message)
 		return err
 	})
@@ -193,7 +193,7 @@ func (s *server) decide(v gateway.Visit) (gateway.Answer, error) {
 	}
 
 	var out repo.Decision
-	err = s.signing(v, seat, "resolve", func(d *sheet.Desk, door repo.Door) error {
+	err = s.withSigner(v, seat, "resolve", func(d *sheet.Desk, door repo.Door) error {
 		req, err := d.Request(v.Context(), table, in)
 		if err == nil {
 			out, err = door.Decide(v.Context(), req)

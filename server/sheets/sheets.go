@@ -1,7 +1,8 @@
-// Package workbook adds spreadsheet-like editing of tables to a gateway: a page, its scripts, and the routes
+// Package sheets adds spreadsheet-like editing of tables to a gateway: a page, its scripts, and the routes
 // that they call. API.md in server/gateway documents the routes, and ops/sheet does the work.
 //
-// It holds no key. Drafts are shown only to callers who may write to the branch, or propose changes to it.
+// The package holds no key. Drafts are shown only to callers who may write to the branch, or propose changes
+// to it.
 package sheets
 
 import (
@@ -72,8 +73,8 @@ func branchOf(v gateway.Visit) (ref.Branch, error) {
 	return b, nil
 }
 
-// mayEdit returns an error unless the caller may have a draft on a branch.
-func (s *server) mayEdit(v gateway.Visit, name ref.Name) error {
+// checkEdit returns an error unless the caller may have a draft on a branch.
+func (s *server) checkEdit(v gateway.Visit, name ref.Name) error {
 	if err := v.SignedIn(); err != nil {
 		return err
 	}
@@ -105,7 +106,7 @@ func (s *server) seat(v gateway.Visit) (sheet.Seat, error) {
 	if err != nil {
 		return sheet.Seat{}, err
 	}
-	return sheet.Seat{Branch: b.Name, Who: v.Who(), Local: s.Local}, s.mayEdit(v, b.Name)
+	return sheet.Seat{Branch: b.Name, Who: v.Who(), Local: s.Local}, s.checkEdit(v, b.Name)
 }
 
 // desk returns the desk of the caller, who has to be allowed to edit.
@@ -117,17 +118,17 @@ func (s *server) desk(v gateway.Visit) (*sheet.Desk, error) {
 	return sheet.Open(v.Context(), v.Repository().Inside(), &s.cache, seat)
 }
 
-// pageMain is what the page is made of. Its scripts ask for the rest.
-type pageMain struct {
+// pageView is what the page is made of. Its scripts ask for the rest.
+type pageView struct {
 	Table, Branch string
 	Tables        []repo.Table
 	Uncommitted   []string
 	Branches      []ref.Branch
 }
 
-// uncommitted returns the tables that are pending on the command line alone, if the sheets show what is
+// uncommittedTables returns the tables that are pending on the command line alone, if the sheets show what is
 // pending there.
-func (s *server) uncommitted(v gateway.Visit, b ref.Branch, committed []repo.Table) (names []string, err error) {
+func (s *server) uncommittedTables(v gateway.Visit, b ref.Branch, committed []repo.Table) (names []string, err error) {
 	if !s.Local {
 		return nil, nil
 	}
@@ -155,8 +156,8 @@ func (s *server) page(v gateway.Visit) (gateway.Answer, error) {
 		return gateway.Answer{}, err
 	}
 
-	m := pageMain{Table: v.Param("table"), Branch: string(b.Name)}
-	if m.Uncommitted, err = s.uncommitted(v, b, tables); err != nil {
+	m := pageView{Table: v.Param("table"), Branch: string(b.Name)}
+	if m.Uncommitted, err = s.uncommittedTables(v, b, tables); err != nil {
 		return gateway.Answer{}, err
 	}
 	for _, b := range v.Branches() {

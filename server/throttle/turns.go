@@ -1,5 +1,5 @@
-// Package throttle bounds how many requests are answered at a time, and says which client sent one. It knows no
-// identities.
+// Package throttle limits how many requests are served at a time, in total and per client, and finds the
+// address of a request's client. It does not look at identities.
 package throttle
 
 import (
@@ -20,7 +20,7 @@ var ErrBusy = errors.New("too many requests at a time")
 // patience is how long a request waits for its turn.
 const patience = 2 * time.Second
 
-// Gate bounds how many requests are answered at a time, and how many of one client.
+// Gate is a semaphore that limits concurrent requests, in total and per client.
 type Gate struct {
 	turns     chan struct{}
 	perClient int
@@ -34,33 +34,33 @@ func New(total, perClient int) *Gate {
 	return &Gate{turns: make(chan struct{}, total), perClient: perClient, clients: map[string]int{}}
 }
 
-// Enter waits for a turn, briefly. leave gives it back.
+// Enter waits briefly for a free slot. leave releases the slot.
 func (g *Gate) Enter(ctx context.Context, client string) (leave func(), err error) {
-	if !g.count(client) {
+	if !g.addRequest(client) {
 		return nil, ErrBusy
 	}
 	timeout := time.NewTimer(patience)
 	defer timeout.Stop()
 	select {
 	case g.turns <- struct{}{}:
-		return func() { <-g.turns; g.discount(client) }, nil
+		return func() { <-g.turns; g.removeRequest(client) }, nil
 	case <-timeout.C:
 		err = ErrBusy
 	case <-ctx.Done():
 		err = ctx.Err()
 	}
-	g.discount(client)
+	g.removeRequest(client)
 	return nil, err
 }
 
-// Clients counts those that have a turn, or wait for one.
+// Clients returns the number of clients that hold a slot or wait for one.
 func (g *Gate) Clients() int {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	return len(g.clients)
 }
 
-func (g *Gate) count(client string) bool {
+func (g *Gate) addRequest(client string) bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if g.clients[client] >= g.perClient {
@@ -70,7 +70,7 @@ func (g *Gate) count(client string) bool {
 	return true
 }
 
-func (g *Gate) discount(client string) {
+func (g *Gate) removeRequest(client string) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if g.clients[client]--; g.clients[client] == 0 {

@@ -1,7 +1,7 @@
-// Package service is the interface between a daemon and those of its parts that are packages of their own.
-// Such a package implements Service, and has a line in server/daemon/services.go.
+// Package service is the interface between a daemon and the parts of it that are separate packages. Such a
+// package implements Service, and is listed in server/daemon/services.go.
 //
-// A service does not import the daemon: all that it gets from there is a Host.
+// A service does not import the daemon: it reaches it only through a Host.
 package service
 
 import (
@@ -18,9 +18,9 @@ import (
 	"aergo/server/gateway"
 )
 
-// Service is a part of a daemon. Making one must be cheap and have no effects: every run of aergo makes all
-// of them, to list the options of aergo daemon. A service may also be Configurable, a Hearer, or a
-// prometheus.Collector that adds to the daemon's metrics.
+// Service is a part of a daemon. Creating one must be cheap and have no effects: every run of aergo creates
+// all services, to list the options of aergo daemon. A service may also be Configurable, a TroubleListener,
+// or a prometheus.Collector that adds to the daemon's metrics.
 type Service interface {
 	// Start is called once, before the daemon answers requests, and must not wait for other machines. An
 	// error ends the daemon.

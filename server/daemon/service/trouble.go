@@ -20,10 +20,10 @@ type Trouble struct {
 	Err        error
 }
 
-// Hearer is a service that is notified of troubles. Hear must not block.
+// TroubleListener is a service that is notified of troubles. Its method must not block.
 type Hearer interface{ Hear(t Trouble) }
 
-// Report notifies every Hearer among a host's services.
+// Report notifies every TroubleListener among a host's services.
 func Report(host Host, t Trouble) {
 	for _, each := range host.Services() {
 		if h, hears := each.(Hearer); hears {

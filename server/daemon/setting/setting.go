@@ -18,7 +18,7 @@ import (
 // ErrBad means that a setting is unknown or invalid.
 var ErrBad = problem.Usagef("aergo daemon --help tells about the settings, --show-config where each comes from", "bad setting")
 
-// Bad returns an error that wraps ErrBad, and says what is wrong with the setting of a name.
+// Invalidf returns an error that wraps ErrBad, and says what is wrong with the setting of a name.
 func Bad(name, format string, args ...any) error {
 	return fmt.Errorf("%s: %w: %s", name, ErrBad, fmt.Sprintf(format, args...))
 }
@@ -125,7 +125,7 @@ func Load(all []Setting, from Sources) error {
 		each.From = "default"
 		if v, ok := inFile[each.Name]; ok {
 			delete(inFile, each.Name)
-			typed, ok := each.typed(v)
+			typed, ok := each.formatFileValue(v)
 			if !ok {
 				return fmt.Errorf("%s: %s: %w: a value of another type", from.FileName, each.Name, ErrBad)
 			}
@@ -161,8 +161,8 @@ func (s Setting) split(v string) []string {
 	return []string{v}
 }
 
-// typed returns a value of a file as it would have been typed, if its type is right.
-func (s Setting) typed(v any) ([]string, bool) {
+// formatFileValue returns a value of a file as it would have been typed, if its type is right.
+func (s Setting) formatFileValue(v any) ([]string, bool) {
 	switch s.Into.(type) {
 	case *string, *time.Duration:
 		text, ok := v.(string)

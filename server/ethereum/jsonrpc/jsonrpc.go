@@ -1,5 +1,5 @@
-// Package jsonrpc answers messages of JSON-RPC 2.0: single requests, batches and notifications, with
-// parameters by position. It knows neither methods nor transports.
+// Package jsonrpc serves JSON-RPC 2.0 messages: single requests, batches and notifications, with positional
+// parameters. The caller supplies the methods and the transport.
 package jsonrpc
 
 import (
@@ -89,7 +89,7 @@ func Answer(message []byte, handle Handler, waiting ...string) []byte {
 	}
 	var batch []json.RawMessage
 	if bytes.TrimSpace(message)[0] != '[' || json.Unmarshal(message, &batch) != nil {
-		return read(message).answer(handle)
+		return parseRequest(message).answer(handle)
 	}
 	if len(batch) == 0 || len(batch) > MaxBatch {
 		return Failure(Errorf(CodeRequest, "a batch has 1 to %d requests, and not %d", MaxBatch, len(batch)))
@@ -98,7 +98,7 @@ func Answer(message []byte, handle Handler, waiting ...string) []byte {
 	var aside sync.WaitGroup
 	answers, sizeBytes := make([][]byte, len(batch)), 0
 	for i, each := range batch {
-		switch req := read(each); {
+		switch req := parseRequest(each); {
 		case sizeBytes > MaxAnswerBytes:
 			answers[i] = req.answer(refuseLarge)
 		case slices.Contains(waiting, req.Method):
@@ -120,8 +120,8 @@ func refuseLarge(string, Params) (any, error) {
 	return nil, Errorf(CodeLimit, "the batch's answers have more than %d bytes already: send smaller batches", MaxAnswerBytes)
 }
 
-// read returns a request. It has no method if the message is malformed.
-func read(message []byte) (req request) {
+// parseRequest returns a request. It has no method if the message is malformed.
+func parseRequest(message []byte) (req request) {
 	if json.Unmarshal(message, &req) != nil {
 		req.Method = ""
 	}

@@ -64,8 +64,8 @@ func (c *Chain) linkFor(b branch.Block) (link, error) {
 	return own, err
 }
 
-// back returns the block at a height among those that a block follows; the block itself if it is not higher.
-func (c *Chain) back(at step, height uint64) (step, error) {
+// ancestorAt returns the block at a height among those that a block follows; the block itself if it is not higher.
+func (c *Chain) ancestorAt(at step, height uint64) (step, error) {
 	for at.Height > height {
 		l, err := c.link(at.ID)
 		if err != nil {
@@ -80,7 +80,7 @@ func (c *Chain) back(at step, height uint64) (step, error) {
 
 // At returns the block at a height, which is not above the head's.
 func (c *Chain) At(height uint64) (object.Hash, error) {
-	at, err := c.back(step{c.head.ID, c.head.Height}, height)
+	at, err := c.ancestorAt(step{c.head.ID, c.head.Height}, height)
 	return at.ID, err
 }
 
@@ -108,7 +108,7 @@ func (c *Chain) Receipts(block object.Hash) (all []*Receipt, err error) {
 
 // Receipt returns a transaction's receipt by its place, nil if there is none.
 func (c *Chain) Receipt(block object.Hash, index uint64) (r *Receipt, err error) {
-	record, has, err := c.db.Get(keyOf(keyReceipt, block[:], number(index)))
+	record, has, err := c.db.Get(keyOf(keyReceipt, block[:], encodeNumber(index)))
 	if has {
 		err = json.Unmarshal(record, &r)
 	}
@@ -119,7 +119,7 @@ func (c *Chain) Receipt(block object.Hash, index uint64) (r *Receipt, err error)
 func (c *Chain) Find(hash wire.Hash) (r *Receipt, err error) {
 	prefix := keyOf(keyHash, hash[:])
 	err = c.db.Range(c.ctx, prefix, nil, func(key, _ []byte) error {
-		block, index := placeIn(key[len(prefix):])
+		block, index := parseLocation(key[len(prefix):])
 		has, err := c.Has(block)
 		if has && r == nil {
 			r, err = c.Receipt(block, index)
@@ -129,7 +129,7 @@ func (c *Chain) Find(hash wire.Hash) (r *Receipt, err error) {
 	return r, err
 }
 
-// placeIn reads the end of a key.
-func placeIn(end []byte) (block object.Hash, index uint64) {
+// parseLocation reads the end of a key.
+func parseLocation(end []byte) (block object.Hash, index uint64) {
 	return object.Hash(end), binary.BigEndian.Uint64(end[len(block):])
 }

@@ -1,11 +1,11 @@
-// Package receipts finds Ethereum's blocks, transactions and logs on a branch: by height, by hash, by address
-// and topic.
+// Package receipts indexes Ethereum's blocks, transactions and logs on a branch: by height, by hash, and by
+// address and topic.
 //
-// Its index is derived from blocks, and says nothing about branches. What it notes of a block is true for
-// ever, and a Chain picks those blocks that a head leads to. So a new branch costs nothing, and a reset or a
-// merge takes nothing out.
+// The index is derived from blocks, and records nothing about branches. An entry for a block stays true for
+// ever, and a Chain selects the blocks that are reachable from a head. So a new branch costs nothing, and a
+// reset or a merge removes nothing.
 //
-// It refuses to know how transactions are executed, and who may read them.
+// The package does not execute transactions and checks no rights.
 package receipts
 
 import (
@@ -34,7 +34,7 @@ type Receipt struct {
 	Logs        []Log
 }
 
-// Place names a transaction and its block.
+// Location names a transaction and its block.
 type Place struct {
 	Block   wire.Hash `json:"blockHash"`
 	Height  wire.Uint `json:"blockNumber"`
@@ -115,7 +115,7 @@ func (x *Index) catchUp(c *Chain, from Source) error {
 		return c.ctx.Err()
 	}
 
-	lacking, err := c.lacking(from)
+	lacking, err := c.unindexed(from)
 	if err != nil {
 		return err
 	}
@@ -127,8 +127,8 @@ func (x *Index) catchUp(c *Chain, from Source) error {
 	return nil
 }
 
-// lacking returns the blocks of the chain that are not indexed, the newest first.
-func (c *Chain) lacking(from Source) (all []object.Hash, err error) {
+// unindexed returns the blocks of the chain that are not indexed, the newest first.
+func (c *Chain) unindexed(from Source) (all []object.Hash, err error) {
 	for id := c.head.ID; !id.IsZero(); {
 		if _, has, err := c.db.Get(keyOf(keyLink, id[:])); has || err != nil {
 			return all, err
@@ -160,7 +160,7 @@ func (c *Chain) add(from Source, id object.Hash) error {
 	var batch derived.Batch
 	var gas, logs wire.Uint
 	for i := range all {
-		r, at := &all[i], slices.Concat(id[:], number(uint64(i)))
+		r, at := &all[i], slices.Concat(id[:], encodeNumber(uint64(i)))
 		gas += r.GasUsed
 		r.Block, r.Height, r.Index, r.GasSoFar = wire.Hash(id), wire.Uint(b.Height), wire.Uint(i), gas
 
@@ -168,7 +168,7 @@ func (c *Chain) add(from Source, id object.Hash) error {
 			r.Logs[j].Place, r.Logs[j].LogIndex = r.Place, logs
 			logs++
 			for _, term := range termsOf(&r.Logs[j]) {
-				batch.Put(keyOf(keyTerm, b.Lineage[:], term, number(b.Height), at), nil)
+				batch.Put(keyOf(keyTerm, b.Lineage[:], term, encodeNumber(b.Height), at), nil)
 			}
 		}
 
@@ -186,4 +186,4 @@ func keyOf(kind byte, parts ...[]byte) []byte {
 	return append([]byte{kind}, slices.Concat(parts...)...)
 }
 
-func number(n uint64) []byte { return binary.BigEndian.AppendUint64(nil, n) }
+func encodeNumber(n uint64) []byte { return binary.BigEndian.AppendUint64(nil, n) }

@@ -93,7 +93,7 @@ func (c *Chain) Logs(f Filter, first, last uint64) ([]Log, error) {
 	// From the head downwards, so that each way is as short as the gap between two candidates.
 	logs, at := []Log{}, step{c.head.ID, c.head.Height}
 	for _, each := range slices.Compact(all) {
-		if at, err = c.back(at, each.block.Height); err != nil {
+		if at, err = c.ancestorAt(at, each.block.Height); err != nil {
 			return nil, err
 		}
 		if at != each.block {
@@ -137,7 +137,7 @@ func (c *Chain) rarest(conditions [][][]byte, first, last uint64) ([]candidate, 
 func (c *Chain) candidates(terms [][]byte, first, last uint64, most int) (all []candidate, err error) {
 	for _, term := range terms {
 		prefix := keyOf(keyTerm, c.head.Lineage[:], term)
-		err := c.db.Range(c.ctx, prefix, slices.Concat(prefix, number(first)), func(key, _ []byte) error {
+		err := c.db.Range(c.ctx, prefix, slices.Concat(prefix, encodeNumber(first)), func(key, _ []byte) error {
 			height := binary.BigEndian.Uint64(key[len(prefix):])
 			switch {
 			case height > last:
@@ -146,7 +146,7 @@ func (c *Chain) candidates(terms [][]byte, first, last uint64, most int) (all []
 				return errCommon
 			}
 
-			block, index := placeIn(key[len(prefix)+8:])
+			block, index := parseLocation(key[len(prefix)+8:])
 			all = append(all, candidate{step{block, height}, index})
 			return nil
 		})

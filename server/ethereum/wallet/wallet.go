@@ -1,5 +1,5 @@
-// Package wallet has the accounts that Hardhat and anvil give to developers, and signs with them. Everybody
-// knows their keys, so the package keeps nothing secret, and takes no other key.
+// Package wallet derives the development accounts of Hardhat and anvil, and signs with them. Their keys are
+// public knowledge, so the package protects no secret, and accepts no other key.
 package wallet
 
 import (
@@ -28,7 +28,7 @@ type Account struct {
 // Accounts returns the first accounts of Mnemonic, by BIP-39 and the path m/44'/60'/0'/0/N of BIP-32.
 func Accounts(count int) []Account {
 	seed, _ := pbkdf2.Key(sha512.New, Mnemonic, []byte("mnemonic"), 2048, sha512.Size) // only other sizes fail
-	parent := extend([]byte("Bitcoin seed"), seed)
+	parent := newExtendedKey([]byte("Bitcoin seed"), seed)
 	for _, step := range [...]uint32{hardened + 44, hardened + 60, hardened, 0} {
 		parent = parent.child(step)
 	}
@@ -45,13 +45,13 @@ func Accounts(count int) []Account {
 // hardened marks the steps of a path that need the private key.
 const hardened = 1 << 31
 
-// extended is a key from which others follow.
-type extended struct {
+// extendedKey is a BIP-32 key, from which child keys are derived.
+type extendedKey struct {
 	key   secp256k1.ModNScalar
 	chain []byte
 }
 
-func extend(chain, data []byte) (out extended) {
+func newExtendedKey(chain, data []byte) (out extendedKey) {
 	mac := hmac.New(sha512.New, chain)
 	mac.Write(data)
 	sum := mac.Sum(nil)
@@ -61,14 +61,14 @@ func extend(chain, data []byte) (out extended) {
 	return out
 }
 
-func (e extended) child(step uint32) extended {
+func (e extendedKey) child(step uint32) extendedKey {
 	private := secp256k1.NewPrivateKey(&e.key)
 	data := private.PubKey().SerializeCompressed()
 	if step >= hardened {
 		data = append([]byte{0}, private.Serialize()...)
 	}
 
-	child := extend(e.chain, binary.BigEndian.AppendUint32(data, step))
+	child := newExtendedKey(e.chain, binary.BigEndian.AppendUint32(data, step))
 	child.key.Add(&e.key)
 	return child
 }

@@ -1,5 +1,5 @@
-// Package wire has Ethereum's values and transactions in the forms in which they travel: JSON with
-// hexadecimal digits, and RLP. It judges no transaction: whether one is valid is for the machine to say.
+// Package wire encodes and decodes Ethereum's values and transactions, as JSON with hexadecimal digits and as
+// RLP. It does not validate transactions; the EVM does.
 package wire
 
 import (
@@ -60,10 +60,10 @@ func (n Uint) MarshalText() ([]byte, error) { return fmt.Appendf(nil, "%#x", uin
 func (b Big) MarshalText() ([]byte, error) { return fmt.Appendf(nil, "%#x", b.Int()), nil }
 
 // UnmarshalText implements encoding.TextUnmarshaler.
-func (a *Address) UnmarshalText(text []byte) error { return fill(a[:], text) }
+func (a *Address) UnmarshalText(text []byte) error { return decodeHex(a[:], text) }
 
 // UnmarshalText implements encoding.TextUnmarshaler.
-func (h *Hash) UnmarshalText(text []byte) error { return fill(h[:], text) }
+func (h *Hash) UnmarshalText(text []byte) error { return decodeHex(h[:], text) }
 
 // UnmarshalText implements encoding.TextUnmarshaler.
 func (b *Bytes) UnmarshalText(text []byte) (err error) {
@@ -74,7 +74,7 @@ func (b *Bytes) UnmarshalText(text []byte) (err error) {
 	return nil
 }
 
-func fill(into, text []byte) error {
+func decodeHex(into, text []byte) error {
 	var b Bytes
 	if err := b.UnmarshalText(text); err != nil {
 		return err

@@ -86,8 +86,8 @@ func (c *codec) list(fn func(inner *codec)) {
 	}
 }
 
-// each reads or writes a list of any length.
-func each[T any](c *codec, all *[]T, fn func(*codec, *T)) {
+// codeList reads or writes a list of any length.
+func codeList[T any](c *codec, all *[]T, fn func(*codec, *T)) {
 	c.list(func(c *codec) {
 		for i := 0; c.reading && len(c.data) > 0 || !c.reading && i < len(*all); i++ {
 			if c.reading {

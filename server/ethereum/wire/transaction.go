@@ -117,10 +117,10 @@ func (tx *Transaction) unsigned(c *codec) {
 	c.bytes(&tx.Data)
 
 	if tx.Type != Legacy {
-		each(c, &tx.Access, func(c *codec, a *Access) { c.list(a.fields) })
+		codeList(c, &tx.Access, func(c *codec, a *Access) { c.list(a.fields) })
 	}
 	if tx.Type == SetCode {
-		each(c, &tx.Grants, func(c *codec, a *Authorization) { c.list(a.fields) })
+		codeList(c, &tx.Grants, func(c *codec, a *Authorization) { c.list(a.fields) })
 	}
 }
 
@@ -137,7 +137,7 @@ func (a *Access) fields(c *codec) {
 	if c.fixed(a.Address[:]); a.Keys == nil {
 		a.Keys = []Hash{} // which JSON shows as a list
 	}
-	each(c, &a.Keys, func(c *codec, key *Hash) { c.fixed(key[:]) })
+	codeList(c, &a.Keys, func(c *codec, key *Hash) { c.fixed(key[:]) })
 }
 
 // Digest returns the hash that the sender signs.

@@ -17,7 +17,7 @@ type History interface {
 	Events(ctx context.Context, req repo.EventsRequest, fn func(repo.TracedEvent) error) error
 }
 
-// Place is where a page of events begins: in a block, of whose events the first ones are still to be shown.
+// Position is where a page of events begins: in a block, of whose events the first ones are still to be shown.
 type Place struct {
 	Block object.Hash
 	Left  int // 0 for all
@@ -44,7 +44,7 @@ type Event struct {
 	Names []string // one for each value; empty where the present source gives none
 }
 
-// Newest returns a page of events. A page can be empty and still have a next one.
+// NewestEvents returns a page of events. A page can be empty and still have a next one.
 func Newest(ctx context.Context, h History, req Request) (Page, error) {
 	var page Page
 	at := req.From
@@ -54,7 +54,7 @@ func Newest(ctx context.Context, h History, req Request) (Page, error) {
 			return page, err
 		}
 
-		events, before, err := lastOf(ctx, h, b, req.Contract, at.Left, req.Events-len(page.Events))
+		events, before, err := lastEvents(ctx, h, b, req.Contract, at.Left, req.Events-len(page.Events))
 		if errors.Is(err, repo.ErrBeyond) || errors.Is(err, repo.ErrLeftOut) || errors.Is(err, repo.ErrOtherTable) {
 			page.Lacking = true
 			return page, nil
@@ -72,14 +72,14 @@ func Newest(ctx context.Context, h History, req Request) (Page, error) {
 	return page, nil
 }
 
-// lastOf returns the last ones among a block's first events, the newest first, and how many stand before
+// lastEvents returns the last ones among a block's first events, the newest first, and how many stand before
 // them.
-func lastOf(ctx context.Context, h History, b branch.Block, c shape.Interface, first, most int) (events []Event, before int, err error) {
+func lastEvents(ctx context.Context, h History, b branch.Block, c shape.Interface, first, most int) (events []Event, before int, err error) {
 	err = h.Events(ctx, repo.EventsRequest{At: b.ID.String(), After: b.Parent.String(), Contract: c.Name}, func(e repo.TracedEvent) error {
 		if first > 0 && before+len(events) == first {
 			return nil
 		}
-		if events = append(events, Event{e, namesOf(c, e)}); len(events) > most {
+		if events = append(events, Event{e, valueNames(c, e)}); len(events) > most {
 			events, before = events[1:], before+1
 		}
 		return nil
@@ -88,7 +88,7 @@ func lastOf(ctx context.Context, h History, b branch.Block, c shape.Interface, f
 	return events, before, err
 }
 
-func namesOf(c shape.Interface, e repo.TracedEvent) []string {
+func valueNames(c shape.Interface, e repo.TracedEvent) []string {
 	for _, declared := range c.Events {
 		if declared.Event == e.Name && len(declared.Values) == len(e.Values) {
 			return declared.Values

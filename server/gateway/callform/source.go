@@ -23,7 +23,7 @@ func Source(contract string, source []byte) []SourceLine {
 	return lines
 }
 
-// Refusing returns the line whose statement has refused a call; nil if the error names none. source returns
+// FailedLine returns the line whose statement has refused a call; nil if the error names none. source returns
 // the source of a contract, or nil.
 func Refusing(err error, source func(contract string) []byte) *SourceLine {
 	var refusal interface{ Statement() (string, int) }

@@ -53,21 +53,21 @@ type Label struct {
 // none is free.
 type graph struct{ lanes []object.Hash }
 
-// step draws a block: lines from above that lead to it or pass by, and lines to its parents.
-func (g *graph) step(b repo.Block) Step {
+// drawStep draws a block: lines from above that lead to it or pass by, and lines to its parents.
+func (g *graph) drawStep(b repo.Block) Step {
 	at := slices.Index(g.lanes, b.ID)
 	if at < 0 {
-		at = g.free()
+		at = g.freeLane()
 	}
 	s := Step{Block: b, X: laneX(at), Y: rowHeight / 2, Lane: at % laneColors, right: laneX(at), Height: rowHeight, Merge: len(b.Parents) > 1}
 	for i, to := range g.lanes {
 		switch {
 		case to.IsZero():
 		case to == b.ID:
-			s.line(i, laneX(i), 0, s.X, s.Y)
+			s.addLine(i, laneX(i), 0, s.X, s.Y)
 			g.lanes[i] = object.Hash{}
 		default:
-			s.line(i, laneX(i), 0, laneX(i), rowHeight)
+			s.addLine(i, laneX(i), 0, laneX(i), rowHeight)
 		}
 	}
 	for i, parent := range b.Parents {
@@ -77,13 +77,13 @@ func (g *graph) step(b repo.Block) Step {
 		case i == 0:
 			to = at
 		default:
-			to = g.free()
+			to = g.freeLane()
 		}
 		for len(g.lanes) <= to {
 			g.lanes = append(g.lanes, object.Hash{})
 		}
 		g.lanes[to] = parent
-		s.line(to, s.X, s.Y, laneX(to), rowHeight)
+		s.addLine(to, s.X, s.Y, laneX(to), rowHeight)
 	}
 	for len(g.lanes) > 0 && g.lanes[len(g.lanes)-1].IsZero() {
 		g.lanes = g.lanes[:len(g.lanes)-1]
@@ -91,8 +91,8 @@ func (g *graph) step(b repo.Block) Step {
 	return s
 }
 
-// free returns a lane that holds nothing.
-func (g *graph) free() int {
+// freeLane returns a lane that holds nothing.
+func (g *graph) freeLane() int {
 	if at := slices.Index(g.lanes, object.Hash{}); at >= 0 {
 		return at
 	}
@@ -102,7 +102,7 @@ func (g *graph) free() int {
 
 func laneX(lane int) int { return margin + min(lane, maxLanes)*laneWidth }
 
-func (s *Step) line(lane, x1, y1, x2, y2 int) {
+func (s *Step) addLine(lane, x1, y1, x2, y2 int) {
 	path := fmt.Sprintf("M%d %dL%d %d", x1, y1, x2, y2)
 	if x1 != x2 {
 		middle := (y1 + y2) / 2
@@ -112,8 +112,8 @@ func (s *Step) line(lane, x1, y1, x2, y2 int) {
 	s.right = max(s.right, x1, x2)
 }
 
-// laidOut gives all steps the width of the widest.
-func laidOut(steps []Step) []Step {
+// equalizeWidths gives all steps the width of the widest.
+func equalizeWidths(steps []Step) []Step {
 	width := 0
 	for i := range steps {
 		width = max(width, steps[i].right+margin)
@@ -191,7 +191,7 @@ func Draw(h History, most int, show func(object.Hash) (b repo.Block, found bool,
 	}
 	for open.Len() > 0 && len(steps) < most {
 		b := heap.Pop(&open).(repo.Block)
-		steps = append(steps, g.step(b))
+		steps = append(steps, g.drawStep(b))
 		for _, p := range b.Parents {
 			if err := add(p); err != nil {
 				return nil, below, false, err
@@ -204,5 +204,5 @@ func Draw(h History, most int, show func(object.Hash) (b repo.Block, found bool,
 			below.Heads = append(below.Heads, b.ID)
 		}
 	}
-	return laidOut(steps), below, open.Len() > 0, nil
+	return equalizeWidths(steps), below, open.Len() > 0, nil
 }

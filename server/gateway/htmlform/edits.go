@@ -13,7 +13,7 @@ import (
 // ErrChanged is wrapped when a field no longer holds what its form has shown.
 var ErrChanged = errors.New("has been changed since the page was opened")
 
-// Posted returns the text of a form's field, with the browser's CRLF turned into LF.
+// PostedText returns the text of a form's field, with the browser's CRLF turned into LF.
 func Posted(text string) string { return strings.ReplaceAll(text, "\r\n", "\n") }
 
 // Edits returns the fields that were changed in the form of a row, and what the page showed in the counters

@@ -1,5 +1,5 @@
-// Package htmlform turns values into what people type on pages, and back. It refuses what would change the type
-// of a column.
+// Package htmlform converts values to the text of HTML form fields, and back. Input that would change the
+// type of a column is an error.
 package htmlform
 
 import (
@@ -25,30 +25,30 @@ const maxInputBytes = 64 << 10
 // Input returns a field as a form has it, and false for what cannot be typed.
 func Input(name string, enc []byte) (Field, bool) {
 	text := Text(enc)
-	if isNothing(enc) {
+	if isEmpty(enc) {
 		return Field{Name: name}, true
 	}
-	again, err := typed(enc, text)
+	again, err := parseLike(enc, text)
 	if err != nil || !bytes.Equal(again, enc) || len(text) > maxInputBytes || strings.ContainsAny(text, "\r\x00") {
 		return Field{}, false
 	}
 	return Field{Name: name, Text: text, Lines: strings.Contains(text, "\n")}, true
 }
 
-func isNothing(enc []byte) bool {
+func isEmpty(enc []byte) bool {
 	kind := value.KindOf(enc)
 	return len(enc) == 0 || kind == value.KindNull || kind == value.KindAbsent
 }
 
 // Text is what a form shows of a value: nothing for null, and for a field that the row does not have.
 func Text(enc []byte) string {
-	if isNothing(enc) {
+	if isEmpty(enc) {
 		return ""
 	}
 	return string(value.AppendPlain(nil, enc))
 }
 
-// Typed returns the value of a text that was typed into a column of a table. A value that does not fit is
+// ParseInput returns the value of a text that was typed into a column of a table. A value that does not fit is
 // refused, since it would change the column's type for all rows. An empty text is null, unless the column
 // holds texts.
 func Typed(schema *table.Schema, column string, before []byte, text string) ([]byte, error) {
@@ -64,7 +64,7 @@ func Typed(schema *table.Schema, column string, before []byte, text string) ([]b
 	case text == "" && (t != value.TypeAny && t != value.TypeText || t == value.TypeAny && value.KindOf(before) != value.KindText):
 		return value.AppendNull(nil), nil
 	case t == value.TypeAny:
-		return typed(before, text)
+		return parseLike(before, text)
 	}
 	enc, err := value.ParsePlain(nil, t, []byte(text))
 	if err != nil {
@@ -73,9 +73,9 @@ func Typed(schema *table.Schema, column string, before []byte, text string) ([]b
 	return enc, value.CheckGiven(enc)
 }
 
-// typed returns the value of a text that was typed in place of another: a text stays one, whatever it looks
+// parseLike returns the value of a text that was typed in place of another: a text stays one, whatever it looks
 // like.
-func typed(before []byte, text string) ([]byte, error) {
+func parseLike(before []byte, text string) ([]byte, error) {
 	t := value.TypeAny
 	if value.KindOf(before) == value.KindText {
 		t = value.TypeText
@@ -87,7 +87,7 @@ func typed(before []byte, text string) ([]byte, error) {
 	return enc, err
 }
 
-// Places returns the order of a table's columns by their names. The numbers are negative, so that unknown
+// ColumnOrder returns the order of a table's columns by their names. The numbers are negative, so that unknown
 // fields sort last.
 func Places(schema *table.Schema) map[string]int {
 	place := map[string]int{}
@@ -97,7 +97,7 @@ func Places(schema *table.Schema) map[string]int {
 	return place
 }
 
-// Whole returns the fields of a row's form in the order of the columns, with those that the row does not have
+// RowFields returns the fields of a row's form in the order of the columns, with those that the row does not have
 // yet.
 func Whole(inputs []Field, schema *table.Schema, row []value.Field) []Field {
 	for i := range schema.Columns {

@@ -6,8 +6,9 @@ import (
 	"sync"
 )
 
-// Sent remembers the latest forms that were sent. A form that adds to a counter must not count twice, as it
-// would after a double click or the browser's Back. The zero Sent is ready, and safe for concurrent use.
+// ReplayGuard remembers the latest forms that were posted. A form that adds to a counter must not count
+// twice, as it would after a double click or the browser's Back. The zero value is ready, and safe for
+// concurrent use.
 type Sent struct {
 	mu  sync.Mutex
 	ids []string

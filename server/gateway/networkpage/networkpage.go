@@ -1,6 +1,6 @@
-// Package networkpage is the page Network of a repository that delegates run, and its route for programs.
+// Package networkpage adds the Network page, and its JSON route, for a repository that delegates run.
 //
-// The verdict that it shows comes from ops/health.
+// The health verdict on the page comes from ops/health.
 package networkpage
 
 import (
@@ -17,7 +17,7 @@ import (
 //go:embed network.html network.css network.js
 var files embed.FS
 
-// Ask returns where the network of the visited repository stands.
+// InfoFunc returns the status of the visited repository's network.
 type Ask func(v gateway.Visit) (repo.NetworkInfo, error)
 
 // Part returns the page, its tab and the route.
@@ -34,8 +34,8 @@ func isDelegated(v gateway.Visit) bool {
 	return r != nil && r.Inside().Config().Network
 }
 
-// visible returns as much of the network as the caller may know.
-func (ask Ask) visible(v gateway.Visit) (repo.NetworkInfo, error) {
+// visibleInfo returns as much of the network as the caller may know.
+func (ask Ask) visibleInfo(v gateway.Visit) (repo.NetworkInfo, error) {
 	n, err := ask(v)
 
 	n.Branches = slices.DeleteFunc(n.Branches, func(b repo.NetworkBranch) bool {
@@ -49,7 +49,7 @@ func (ask Ask) visible(v gateway.Visit) (repo.NetworkInfo, error) {
 }
 
 func (ask Ask) route(v gateway.Visit) (gateway.Answer, error) {
-	n, err := ask.visible(v)
+	n, err := ask.visibleInfo(v)
 	if err != nil {
 		return gateway.Answer{}, err
 	}
@@ -68,7 +68,7 @@ type view struct {
 }
 
 func (ask Ask) page(v gateway.Visit) (gateway.Answer, error) {
-	n, err := ask.visible(v)
+	n, err := ask.visibleInfo(v)
 	if err != nil {
 		return gateway.Answer{}, err
 	}

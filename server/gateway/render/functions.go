@@ -13,8 +13,8 @@ import (
 	"aergo/server/gateway/txview"
 )
 
-// functions are what templates may call.
-func functions() template.FuncMap {
+// templateFuncs are what templates may call.
+func templateFuncs() template.FuncMap {
 	return template.FuncMap{
 		"short":   func(h object.Hash) string { return h.Short() },
 		"number":  func(n uint64) string { return words.Number(int64(min(n, 1<<62))) },
@@ -25,7 +25,7 @@ func functions() template.FuncMap {
 		"cell":    cells.Of,
 		"txid":    shape.TxID,
 		"keyText": txview.KeyText,
-		"args":    arguments,
+		"args":    namedArgs,
 		"rowAt":   rowAt,
 		"uint":    func(n int) uint64 { return uint64(max(n, 0)) },
 		"stamp":   func(t time.Time) string { return t.UTC().Format(time.RFC3339) },
@@ -33,8 +33,8 @@ func functions() template.FuncMap {
 	}
 }
 
-// arguments are what a part of a page is given, by name.
-func arguments(pairs ...any) (map[string]any, error) {
+// namedArgs are what a part of a page is given, by name.
+func namedArgs(pairs ...any) (map[string]any, error) {
 	out := map[string]any{"Table": ""}
 	for i := 0; i+1 < len(pairs); i += 2 {
 		name, ok := pairs[i].(string)

@@ -27,14 +27,14 @@ type Pages struct {
 // templates for all pages, and anything else is static. No name may come twice. Templates call own beside the
 // package's functions, and asset for the address of a static file, which begins with prefix.
 func New(trees []fs.FS, prefix string, own template.FuncMap) (*Pages, error) {
-	files, digest, err := read(trees)
+	files, digest, err := readFiles(trees)
 	if err != nil {
 		return nil, err
 	}
 	p := &Pages{Static: map[string][]byte{}, Digest: digest, templates: map[string]*template.Template{}}
 
 	asset := func(name string) string { return prefix + digest + "/" + name }
-	common := template.New("").Funcs(functions()).Funcs(own).Funcs(template.FuncMap{"asset": asset})
+	common := template.New("").Funcs(templateFuncs()).Funcs(own).Funcs(template.FuncMap{"asset": asset})
 	pages := map[string]string{}
 	for name, data := range files {
 		switch {
@@ -62,8 +62,8 @@ func New(trees []fs.FS, prefix string, own template.FuncMap) (*Pages, error) {
 	return p, nil
 }
 
-// read returns the files of trees by their names, and a digest of all.
-func read(trees []fs.FS) (files map[string][]byte, digest string, err error) {
+// readFiles returns the files of trees by their names, and a digest of all.
+func readFiles(trees []fs.FS) (files map[string][]byte, digest string, err error) {
 	files = map[string][]byte{}
 	sum := sha256.New()
 	for _, tree := range trees {

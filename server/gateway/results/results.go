@@ -1,5 +1,5 @@
-// Package results writes the answer to a query as JSON, lines of JSON or CSV, row by row while it is
-// computed. It knows neither HTTP nor who may read what.
+// Package results streams the result of a query as JSON, JSON lines or CSV, row by row while it is computed.
+// It does not depend on HTTP and checks no rights.
 package results
 
 import (
@@ -107,7 +107,7 @@ func WriteJSON(w io.Writer, q *Answer) error {
 	for i, c := range q.Columns {
 		columns[i] = columnJSON{c.Name, c.Type.String()}
 	}
-	if _, err := fmt.Fprintf(w, `{"columns":%s,"rows":[`, line(columns)); err != nil {
+	if _, err := fmt.Fprintf(w, `{"columns":%s,"rows":[`, encodeLine(columns)); err != nil {
 		return err
 	}
 	var buf []byte
@@ -129,7 +129,7 @@ func WriteJSON(w io.Writer, q *Answer) error {
 	}
 	leftOut := ""
 	if q.LeftOut != nil {
-		leftOut = `,"left_out":` + string(line(shape.OfExceptions(q.LeftOut)))
+		leftOut = `,"left_out":` + string(encodeLine(shape.OfExceptions(q.LeftOut)))
 	}
 	_, err = fmt.Fprintf(w, `],"more":%t%s}`+"\n", more, leftOut)
 	return err
@@ -144,7 +144,7 @@ func WriteLines(w io.Writer, q *Answer) error {
 		if seen[c.Name]++; seen[c.Name] > 1 {
 			name = fmt.Sprintf("%s:%d", c.Name, seen[c.Name])
 		}
-		names[i] = line(name)
+		names[i] = encodeLine(name)
 	}
 	var buf []byte
 	_, err := q.Each(func(row [][]byte) error {
@@ -187,8 +187,8 @@ func WriteCSV(w io.Writer, q *Answer) error {
 	return out.Error()
 }
 
-// line returns JSON without a line end, and with <, > and & as they are.
-func line(v any) []byte {
+// encodeLine returns JSON without a line end, and with <, > and & as they are.
+func encodeLine(v any) []byte {
 	var out bytes.Buffer
 	enc := json.NewEncoder(&out)
 	enc.SetEscapeHTML(false)

@@ -32,6 +32,7 @@ func keptKey(t *testing.T, h *hosttest.Host, name string) key.Public {
 	return p.Key
 }
 
+// repoState is the Follower's state for one repository.
 func followed(t *testing.T, h *hosttest.Host) *directory.Directory {
 	t.Helper()
 	if troubles := hosttest.Followed(t, h.Book); len(troubles) > 0 {

@@ -37,17 +37,17 @@ type Follower struct {
 	host service.Host
 
 	mu    sync.Mutex
-	known map[string]*followed // by the repository's name
+	known map[string]*repoState // by the repository's name
 }
 
-// followed is what is known of one repository.
-type followed struct {
+// repoState is what is known of one repository.
+type repoState struct {
 	turn *lock.Memory // held while its Directory is changed
-	outcome
+	syncResult
 }
 
-// outcome is how it was when a repository was followed last.
-type outcome struct {
+// syncResult is the result of the last synchronization of a repository.
+type syncResult struct {
 	entry    uint64      // last one of the book
 	block    object.Hash // of the Directory
 	granted  []string
@@ -57,24 +57,24 @@ type outcome struct {
 
 // New returns a follower. It works when it is asked to, and in the background from Run on.
 func New(book *people.Book, host service.Host) *Follower {
-	return &Follower{book: book, host: host, known: map[string]*followed{}}
+	return &Follower{book: book, host: host, known: map[string]*repoState{}}
 }
 
-// of returns the lock of a repository, and how it was followed last.
-func (f *Follower) of(name string) (*lock.Memory, outcome) {
+// lookup returns the lock of a repository, and how it was followed last.
+func (f *Follower) lookup(name string) (*lock.Memory, syncResult) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.known[name] == nil {
-		f.known[name] = &followed{turn: lock.NewMemory("people")}
+		f.known[name] = &repoState{turn: lock.NewMemory("people")}
 	}
-	return f.known[name].turn, f.known[name].outcome
+	return f.known[name].turn, f.known[name].syncResult
 }
 
-func (f *Follower) note(name string, o outcome) {
+func (f *Follower) recordResult(name string, o syncResult) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if known := f.known[name]; known != nil {
-		known.outcome = o
+		known.syncResult = o
 	}
 }
 
@@ -114,7 +114,7 @@ func (f *Follower) Admit(ctx context.Context, name string, r *repo.Repo, k key.P
 	return nil
 }
 
-// Settle returns once a repository's Directory has taken all that it can from the book. Call it before
+// Sync returns once a repository's Directory has taken all that it can from the book. Call it before
 // accepting or counting the signatures of others in a request that needs only the right to read: a
 // submission, or the merge of a proposal.
 func (f *Follower) Settle(ctx context.Context, name string, r *repo.Repo) error {
@@ -146,7 +146,7 @@ func (f *Follower) Introduce(ctx context.Context, r *repo.Repo, changes []direct
 			return nil, err
 		}
 		if p != nil && !p.Left && p.Name == name {
-			all = slices.Insert(all, 0, admission(p))
+			all = slices.Insert(all, 0, admissionChange(p))
 		}
 	}
 	return all, nil
@@ -154,14 +154,14 @@ func (f *Follower) Introduce(ctx context.Context, r *repo.Repo, changes []direct
 
 // follow brings a repository's Directory up to the book, as far as it takes the changes, and returns it.
 func (f *Follower) follow(ctx context.Context, name string, r *repo.Repo) (*planner, error) {
-	turn, _ := f.of(name)
+	turn, _ := f.lookup(name)
 	unlock, err := turn.Acquire(ctx, nil)
 	if err != nil {
 		return nil, err
 	}
 	defer unlock()
 
-	_, before := f.of(name)
+	_, before := f.lookup(name)
 	last, err := f.book.Last()
 	if err != nil {
 		return nil, err
@@ -180,7 +180,7 @@ func (f *Follower) follow(ctx context.Context, name string, r *repo.Repo) (*plan
 		return nil, err
 	}
 
-	f.note(name, after)
+	f.recordResult(name, after)
 	for _, trouble := range after.troubles {
 		if !slices.Contains(before.troubles, trouble) {
 			f.host.Log().Warn("a repository does not follow the people", "repository", name, "reason", trouble)
@@ -190,10 +190,10 @@ func (f *Follower) follow(ctx context.Context, name string, r *repo.Repo) (*plan
 }
 
 // isDue says whether it is time to try again what has failed.
-func (o outcome) isDue() bool { return !o.failed.IsZero() && time.Since(o.failed) > retryAfter }
+func (o syncResult) isDue() bool { return !o.failed.IsZero() && time.Since(o.failed) > retryAfter }
 
 // catchUp makes blocks until no step is left. It fails only if the Directory cannot be read, or ctx ends.
-func (f *Follower) catchUp(ctx context.Context, name string, r *repo.Repo, roll people.Roll) (*planner, outcome, error) {
+func (f *Follower) catchUp(ctx context.Context, name string, r *repo.Repo, roll people.Roll) (*planner, syncResult, error) {
 	limited, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
 	refused := map[string]error{} // by the person; for all under the empty name
@@ -201,15 +201,15 @@ func (f *Follower) catchUp(ctx context.Context, name string, r *repo.Repo, roll 
 	for round := 0; ; round++ {
 		d, err := f.planner(ctx, r)
 		if err != nil {
-			return nil, outcome{}, err
+			return nil, syncResult{}, err
 		}
 		steps, troubles := d.plan(roll, refused)
 		if len(steps) > 0 && round < maxRounds && refused[""] == nil {
-			f.take(limited, name, steps, roll.Last, refused)
+			f.applySteps(limited, name, steps, roll.Last, refused)
 			continue
 		}
 
-		o := outcome{entry: roll.Last, block: d.ID, granted: d.granted, troubles: troubles}
+		o := syncResult{entry: roll.Last, block: d.ID, granted: d.granted, troubles: troubles}
 		if len(steps) > 0 {
 			o.failed = time.Now()
 			o.troubles = append(o.troubles, fmt.Sprintf("its Directory cannot be changed now: %v", refused[""]))
@@ -241,9 +241,9 @@ func (d *planner) plan(roll people.Roll, refused map[string]error) (steps []step
 	return steps, troubles
 }
 
-// take makes steps in as few blocks as will do. Those that the Directory refuses are found by halving, so
+// applySteps makes steps in as few blocks as will do. Those that the Directory refuses are found by halving, so
 // that they hold up no others.
-func (f *Follower) take(ctx context.Context, name string, steps []step, entry uint64, refused map[string]error) {
+func (f *Follower) applySteps(ctx context.Context, name string, steps []step, entry uint64, refused map[string]error) {
 	if refused[""] != nil {
 		return
 	}
@@ -258,7 +258,7 @@ func (f *Follower) take(ctx context.Context, name string, steps []step, entry ui
 		switch {
 		case err == nil, errors.Is(err, repo.ErrNothing):
 			return
-		case !isAboutChange(err):
+		case !isChangeRejected(err):
 			refused[""] = err
 			return
 		case len(steps) == 1:
@@ -267,12 +267,12 @@ func (f *Follower) take(ctx context.Context, name string, steps []step, entry ui
 		}
 	}
 
-	f.take(ctx, name, steps[:len(steps)/2], entry, refused)
-	f.take(ctx, name, steps[len(steps)/2:], entry, refused)
+	f.applySteps(ctx, name, steps[:len(steps)/2], entry, refused)
+	f.applySteps(ctx, name, steps[len(steps)/2:], entry, refused)
 }
 
-// isAboutChange says whether a Directory has refused what a change says, and might take another one.
-func isAboutChange(err error) bool {
+// isChangeRejected says whether a Directory has refused what a change says, and might take another one.
+func isChangeRejected(err error) bool {
 	kinds := []error{directory.ErrBadChange, directory.ErrInvalid, directory.ErrKeyTaken, directory.ErrNameTaken, repo.ErrRefused}
 	return slices.ContainsFunc(kinds, func(kind error) bool { return errors.Is(err, kind) })
 }

@@ -1,9 +1,9 @@
-// Package dirsync keeps the Directories of a host's repositories in step with its people, so that a clone can
-// be verified without the host. A team is a role there. A Directory lists those who are in a team that it
-// grants something, with their keys and teams, and revokes those who have left.
+// Package dirsync keeps the Directories of a host's repositories in step with the host's people, so that a
+// clone can be verified without the host. A team is a role in a Directory. A Directory lists the members of
+// each team that it grants a right, with their keys and teams, and revokes people who have left.
 //
-// It grants nothing, and leaves alone the owner, servers, roles that are no teams, and an identity that
-// shares no more than its name with one of the host's people.
+// The package grants nothing. It does not touch the owner, servers, roles that are not teams, or an identity
+// that shares only its name with one of the host's people.
 package dirsync
 
 import (
@@ -46,7 +46,7 @@ func grantedTeams(d *directory.Directory) []string {
 func (d *planner) next(p *people.Person) step {
 	s := step{person: p.Name}
 	if c, found := d.retire(p); found {
-		return d.allowed(s, c)
+		return d.addIfAllowed(s, c)
 	}
 
 	known := d.Identity(p.Name)
@@ -62,24 +62,24 @@ func (d *planner) next(p *people.Person) step {
 	case known != nil && d.isSame(p):
 		return d.update(s, p, *known)
 	case known != nil && known.Key == (directory.Key{}):
-		return d.bringBack(s, p)
+		return d.restore(s, p)
 	case !slices.ContainsFunc(d.granted, p.In):
 	case known != nil:
 		s.trouble = fmt.Sprintf("its Directory knows another %s; if that is the same person: aergo people key %[1]s %x", p.Name, known.Key)
 	default:
-		return d.allowed(s, admission(p))
+		return d.addIfAllowed(s, admissionChange(p))
 	}
 	return s
 }
 
-// admission returns the change that makes a person known to a Directory.
-func admission(p *people.Person) directory.Change {
+// admissionChange returns the change that makes a person known to a Directory.
+func admissionChange(p *people.Person) directory.Change {
 	roles := append(p.Teams(), people.Everyone)
 	return directory.Change{Add: &directory.Identity{Name: p.Name, Kind: directory.Client, Key: p.Key, Roles: roles}, Kept: p.Kept}
 }
 
-// allowed adds a change to a step, or why the Directory does not take it.
-func (d *planner) allowed(s step, c directory.Change) step {
+// addIfAllowed adds a change to a step, or why the Directory does not take it.
+func (d *planner) addIfAllowed(s step, c directory.Change) step {
 	if err := d.Allows(d.edition, c); err != nil {
 		s.trouble = fmt.Sprintf("%s: %v", s.person, err)
 	} else {
@@ -129,13 +129,13 @@ func (d *planner) update(s step, p *people.Person, known directory.Identity) ste
 	roles := slices.Concat(slices.DeleteFunc(slices.Clone(known.Roles), d.isTeam), p.Teams(), []string{people.Everyone})
 	if slices.Sort(roles); !slices.Equal(roles, known.Roles) {
 		known.Roles = roles
-		return d.allowed(s, directory.Change{Add: &known}) // by itself, so that no key which is refused holds it up
+		return d.addIfAllowed(s, directory.Change{Add: &known}) // by itself, so that no key which is refused holds it up
 	}
 
 	for _, k := range p.Keys() {
 		switch record, taken := d.Record(k); {
 		case !taken && k != d.Founder.Key:
-			s = d.allowed(s, directory.Change{Attach: &directory.KeyOf{Name: p.Name, Key: k}, Kept: p.Kept && k == p.Key})
+			s = d.addIfAllowed(s, directory.Change{Attach: &directory.KeyOf{Name: p.Name, Key: k}, Kept: p.Kept && k == p.Key})
 		case record.Identity != p.Name:
 			s.trouble = fmt.Sprintf("its Directory knows the key %s of %s under another name", k.Short(), p.Name)
 		}
@@ -143,9 +143,9 @@ func (d *planner) update(s step, p *people.Person, known directory.Identity) ste
 	return s
 }
 
-// bringBack gives a revoked identity the new key of a person who was restored. Anybody whom the repository's
+// restore gives a revoked identity the new key of a person who was restored. Anybody whom the repository's
 // administrators have revoked stays out, as does somebody else of that name.
-func (d *planner) bringBack(s step, p *people.Person) step {
+func (d *planner) restore(s step, p *people.Person) step {
 	wasKept := func(k key.Public) bool {
 		record, _ := d.Record(k)
 		return record.Identity == p.Name && record.Kept
@@ -154,7 +154,7 @@ func (d *planner) bringBack(s step, p *people.Person) step {
 	switch _, known := d.Record(p.Key); {
 	case !slices.ContainsFunc(d.granted, p.In):
 	case !known && slices.ContainsFunc(p.Former, wasKept):
-		return d.allowed(s, directory.Change{Rotate: &directory.Rotation{Name: p.Name, Key: p.Key}, Kept: p.Kept})
+		return d.addIfAllowed(s, directory.Change{Rotate: &directory.Rotation{Name: p.Name, Key: p.Key}, Kept: p.Kept})
 	default:
 		s.trouble = "its Directory has revoked " + p.Name
 	}

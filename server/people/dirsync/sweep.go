@@ -33,19 +33,19 @@ func (f *Follower) Run(ctx context.Context) {
 // Changed follows the book in a repository that has changed: its Directory may grant a team something now.
 func (f *Follower) Changed(ctx context.Context, name string) {
 	if _, err := f.book.Last(); err == nil && !f.book.IsEmpty() {
-		f.visit(ctx, name)
+		f.syncRepository(ctx, name)
 	}
 }
 
-// visit follows the book in one repository, and notes if that fails.
-func (f *Follower) visit(ctx context.Context, name string) {
+// syncRepository follows the book in one repository, and notes if that fails.
+func (f *Follower) syncRepository(ctx context.Context, name string) {
 	err := f.host.Peek(ctx, name, func(r *repo.Repo) error {
 		_, err := f.follow(ctx, name, r)
 		return err
 	})
 	if err != nil && ctx.Err() == nil && !errors.Is(err, repo.ErrNoRepository) {
-		f.of(name)
-		f.note(name, outcome{failed: time.Now(), troubles: []string{err.Error()}})
+		f.lookup(name)
+		f.recordResult(name, syncResult{failed: time.Now(), troubles: []string{err.Error()}})
 		f.host.Log().Error("a repository does not follow the people", "repository", name, "reason", err.Error())
 	}
 }
@@ -74,13 +74,13 @@ func (s *sweeper) sweep(ctx context.Context) error {
 		if roll, err = s.book.Roll(); err != nil {
 			return err
 		}
-		if names, err = s.concerned(roll); err != nil {
+		if names, err = s.affected(roll); err != nil {
 			return err
 		}
 	}
 
 	for _, name := range names {
-		if s.visit(ctx, name); ctx.Err() != nil {
+		if s.syncRepository(ctx, name); ctx.Err() != nil {
 			return ctx.Err()
 		}
 	}
@@ -101,18 +101,18 @@ func (s *sweeper) due() (names []string) {
 	return names
 }
 
-// concerned returns the repositories that grant something to a team of somebody who has changed, or that are
+// affected returns the repositories that grant something to a team of somebody who has changed, or that are
 // not known yet. If a key has ended, all others follow: they may know it by itself.
-func (s *sweeper) concerned(now people.Roll) ([]string, error) {
+func (s *sweeper) affected(now people.Roll) ([]string, error) {
 	names, err := s.host.Names()
 	if err != nil {
 		return nil, err
 	}
-	teams, ended := news(s.roll, now)
+	teams, ended := changedTeams(s.roll, now)
 
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	maps.DeleteFunc(s.known, func(name string, _ *followed) bool {
+	maps.DeleteFunc(s.known, func(name string, _ *repoState) bool {
 		_, there := slices.BinarySearch(names, name)
 		return !there
 	})
@@ -130,9 +130,9 @@ func (s *sweeper) concerned(now people.Roll) ([]string, error) {
 	return append(first, others...), nil
 }
 
-// news returns the teams, before and after, of those whose teams or keys have changed, and whether a key has
+// changedTeams returns the teams, before and after, of those whose teams or keys have changed, and whether a key has
 // ended.
-func news(before, now people.Roll) (teams map[string]bool, ended bool) {
+func changedTeams(before, now people.Roll) (teams map[string]bool, ended bool) {
 	earlier := map[string]*people.Person{}
 	for _, p := range before.People {
 		earlier[p.Name] = p

@@ -13,21 +13,21 @@ const (
 	maxGuessed    = 1 << 16 // names that are remembered
 )
 
-// Guesses counts the passwords that were tried, so that a service that checks them for others cannot be used
+// GuessLimiter counts the passwords that were tried, so that a service that checks them for others cannot be used
 // to guess one. The zero value is ready.
 type Guesses struct {
 	mu    sync.Mutex
-	names map[string]guessed
+	names map[string]guessCount
 }
 
-type guessed struct {
+type guessCount struct {
 	first time.Time
 	count int
 }
 
-// folded returns one form for the spellings of a name that LDAP takes for the same. Beyond ASCII it has too
+// foldName returns one form for the spellings of a name that LDAP takes for the same. Beyond ASCII it has too
 // many of them to follow, so all such names count as one.
-func folded(name string) string {
+func foldName(name string) string {
 	if strings.ContainsFunc(name, func(r rune) bool { return r < ' ' || r > '~' }) {
 		return ""
 	}
@@ -39,13 +39,13 @@ func (g *Guesses) Try(name string, now time.Time) bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if g.names == nil || len(g.names) >= maxGuessed { // refusing instead would let anybody keep all others out
-		g.names = map[string]guessed{}
+		g.names = map[string]guessCount{}
 	}
 
-	name = folded(name)
+	name = foldName(name)
 	n := g.names[name]
 	if now.Sub(n.first) >= guessesWithin {
-		n = guessed{first: now}
+		n = guessCount{first: now}
 	}
 	n.count++
 	g.names[name] = n
@@ -58,9 +58,9 @@ func (g *Guesses) Forget(name string) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 
-	name = folded(name)
+	name = foldName(name)
 	if n := g.names[name]; name == "" && n.count > 1 {
-		g.names[name] = guessed{n.first, n.count - 1}
+		g.names[name] = guessCount{n.first, n.count - 1}
 		return
 	}
 	delete(g.names, name)

@@ -56,15 +56,15 @@ func CheckURL(typed string) error {
 
 // CheckFilter returns an error if a filter is invalid, or has no placeholder.
 func CheckFilter(filter string) error {
-	filled := fill(filter, "name", "dn")
+	filled := fillFilter(filter, "name", "dn")
 	if _, err := client.CompileFilter(filled); err != nil || filled == filter {
 		return errors.New("it must be an LDAP filter that contains {name} or {dn}, such as (uid={name})")
 	}
 	return nil
 }
 
-// fill writes values into a filter, so that nothing in them is read as a part of it.
-func fill(filter, name, dn string) string {
+// fillFilter writes values into a filter, so that nothing in them is read as a part of it.
+func fillFilter(filter, name, dn string) string {
 	return strings.NewReplacer("{name}", client.EscapeFilter(name), "{dn}", client.EscapeFilter(dn)).Replace(filter)
 }
 
@@ -77,14 +77,14 @@ func (s Server) SignIn(ctx context.Context, name, password string) (people.Accou
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 
-	a, err := s.ask(ctx, name, password)
+	a, err := s.authenticate(ctx, name, password)
 	if err != nil && !errors.Is(err, ErrPassword) {
 		err = fmt.Errorf("%w: %w", ErrServer, err)
 	}
 	return a, err
 }
 
-func (s Server) ask(ctx context.Context, name, password string) (people.Account, error) {
+func (s Server) authenticate(ctx context.Context, name, password string) (people.Account, error) {
 	conn, err := s.connect(ctx)
 	if err != nil {
 		return people.Account{}, err
@@ -94,7 +94,7 @@ func (s Server) ask(ctx context.Context, name, password string) (people.Account,
 		return people.Account{}, err
 	}
 
-	found, err := s.search(conn, fill(s.Filter, name, ""), s.NameAttribute, "mail", "entryUUID", "objectGUID")
+	found, err := s.search(conn, fillFilter(s.Filter, name, ""), s.NameAttribute, "mail", "entryUUID", "objectGUID")
 	if err != nil {
 		return people.Account{}, err
 	}
@@ -151,7 +151,7 @@ func (s Server) connect(ctx context.Context) (*client.Conn, error) {
 	conn := client.NewConn(stream, secure)
 	conn.Start()
 
-	if !secure && (s.TLS != nil || !isHere(raw.RemoteAddr())) {
+	if !secure && (s.TLS != nil || !isLoopback(raw.RemoteAddr())) {
 		if err := conn.StartTLS(config); err != nil {
 			_ = conn.Close()
 			return nil, fmt.Errorf("no TLS: %w", err)
@@ -160,7 +160,7 @@ func (s Server) connect(ctx context.Context) (*client.Conn, error) {
 	return conn, nil
 }
 
-func isHere(at net.Addr) bool {
+func isLoopback(at net.Addr) bool {
 	parsed, err := netip.ParseAddrPort(at.String())
 	return err == nil && parsed.Addr().Unmap().IsLoopback()
 }
@@ -194,7 +194,7 @@ func (s Server) groups(conn *client.Conn, name, dn string) ([]string, error) {
 		return nil, err
 	}
 
-	found, err := s.search(conn, fill(s.GroupFilter, name, dn), "cn")
+	found, err := s.search(conn, fillFilter(s.GroupFilter, name, dn), "cn")
 	var names []string
 	for _, group := range found {
 		names = append(names, group.GetEqualFoldAttributeValue("cn"))

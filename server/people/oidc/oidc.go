@@ -1,8 +1,8 @@
-// Package oidc asks a provider of OpenID Connect who somebody is, by the code flow with PKCE, state and
-// nonce.
+// Package oidc signs users in at an OpenID Connect provider, by the authorization code flow with PKCE, state
+// and nonce.
 //
-// It keeps nothing between the two halves of a sign-in, and no token of the provider's afterwards. It uses an
-// unencrypted connection only to this machine.
+// It stores nothing between the two halves of a sign-in, and none of the provider's tokens afterwards. It
+// uses an unencrypted connection only to this machine.
 package oidc
 
 import (
@@ -54,7 +54,7 @@ type Provider struct {
 // New returns a provider, which is not asked yet.
 func New(c Config) *Provider {
 	transport := &http.Transport{Proxy: http.ProxyFromEnvironment, TLSClientConfig: c.TLS, IdleConnTimeout: time.Minute}
-	return &Provider{config: c, client: &http.Client{Transport: guarded{transport}, Timeout: timeout}}
+	return &Provider{config: c, client: &http.Client{Transport: safeTransport{transport}, Timeout: timeout}}
 }
 
 // IsSafe says whether secrets can be sent to an address: by HTTPS, or to this machine.
@@ -63,11 +63,11 @@ func IsSafe(u *url.URL) bool {
 	return u.Scheme == "https" && u.Host != "" || u.Scheme == "http" && (u.Hostname() == "localhost" || err == nil && at.IsLoopback())
 }
 
-// guarded sends nothing to an address that is not safe, even if the provider has named it.
-type guarded struct{ next http.RoundTripper }
+// safeTransport sends nothing to an address that is not safe, even if the provider has named it.
+type safeTransport struct{ next http.RoundTripper }
 
 // RoundTrip implements http.RoundTripper.
-func (g guarded) RoundTrip(r *http.Request) (*http.Response, error) {
+func (g safeTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	if !IsSafe(r.URL) {
 		return nil, errors.New("the address is not one of HTTPS")
 	}
@@ -119,7 +119,7 @@ func (p *Provider) flow(ctx context.Context, callback string) (*openid.Provider,
 // ErrRefused or ErrProvider.
 func (p *Provider) Finish(ctx context.Context, a Attempt, answer url.Values) (people.Account, error) {
 	switch {
-	case a.State == "" || !same(answer.Get("state"), a.State):
+	case a.State == "" || !equalSecrets(answer.Get("state"), a.State):
 		return people.Account{}, fmt.Errorf("%w: it was not begun in this browser", ErrRefused)
 	case answer.Has("iss") && answer.Get("iss") != p.config.Issuer:
 		return people.Account{}, fmt.Errorf("%w: another provider has answered", ErrRefused)
@@ -145,7 +145,7 @@ func (p *Provider) Finish(ctx context.Context, a Attempt, answer url.Values) (pe
 	switch {
 	case err != nil:
 		return people.Account{}, fmt.Errorf("%w: %w", ErrRefused, err)
-	case !same(id.Nonce, a.Nonce) || id.Subject == "":
+	case !equalSecrets(id.Nonce, a.Nonce) || id.Subject == "":
 		return people.Account{}, fmt.Errorf("%w: the provider's token is for another sign-in", ErrRefused)
 	}
 
@@ -156,7 +156,7 @@ func (p *Provider) Finish(ctx context.Context, a Attempt, answer url.Values) (pe
 	return p.account(id.Subject, said)
 }
 
-func same(a, b string) bool { return subtle.ConstantTimeCompare([]byte(a), []byte(b)) == 1 }
+func equalSecrets(a, b string) bool { return subtle.ConstantTimeCompare([]byte(a), []byte(b)) == 1 }
 
 // claims returns what the token says of a person. If that is not all, the provider is asked for the rest.
 func (p *Provider) claims(ctx context.Context, found *openid.Provider, id *openid.IDToken, tokens *oauth2.Token) (map[string]any, error) {

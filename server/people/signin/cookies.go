@@ -25,17 +25,17 @@ const (
 	attemptCookie = "aergo-signin"
 )
 
-// cookies makes and reads the host's cookies. They are signed, so the host stores no sessions, and they
+// cookieCodec makes and reads the host's cookies. They are signed, so the host stores no sessions, and they
 // survive a restart.
-type cookies struct {
+type cookieCodec struct {
 	secret []byte
 	secure bool // browsers come by HTTPS
 	now    func() time.Time
 }
 
 // openCookies reads the secret in a folder, or makes it.
-func openCookies(folder, publicURL string) (*cookies, error) {
-	c := &cookies{secure: strings.HasPrefix(strings.ToLower(publicURL), "https:"), now: time.Now}
+func openCookies(folder, publicURL string) (*cookieCodec, error) {
+	c := &cookieCodec{secure: strings.HasPrefix(strings.ToLower(publicURL), "https:"), now: time.Now}
 	path := filepath.Join(folder, secretFile)
 
 	var err error
@@ -52,21 +52,21 @@ func openCookies(folder, publicURL string) (*cookies, error) {
 	return c, os.WriteFile(path, c.secret, 0o600)
 }
 
-// sealed is the content of a cookie.
-type sealed[T any] struct {
+// cookiePayload is the content of a cookie.
+type cookiePayload[T any] struct {
 	Until int64 // seconds since 1970
 	Value T
 }
 
 // name returns what a cookie is called. With the prefix no other host of the domain can set it.
-func (c *cookies) name(kind string) string {
+func (c *cookieCodec) name(kind string) string {
 	if c.secure {
 		return "__Host-" + kind
 	}
 	return kind
 }
 
-func (c *cookies) sign(kind, content string) string {
+func (c *cookieCodec) sign(kind, content string) string {
 	mac := hmac.New(sha256.New, c.secret)
 	mac.Write([]byte(kind + "." + content))
 	return base64.RawURLEncoding.EncodeToString(mac.Sum(nil))
@@ -74,8 +74,8 @@ func (c *cookies) sign(kind, content string) string {
 
 // set returns the header that stores a value in a browser for some time, or deletes it if the time is
 // negative.
-func (c *cookies) set(kind string, value any, lasts time.Duration) [2]string {
-	text, _ := json.Marshal(sealed[any]{c.now().Add(lasts).Unix(), value}) // ours are of texts and numbers
+func (c *cookieCodec) set(kind string, value any, lasts time.Duration) [2]string {
+	text, _ := json.Marshal(cookiePayload[any]{c.now().Add(lasts).Unix(), value}) // ours are of texts and numbers
 	content := base64.RawURLEncoding.EncodeToString(text)
 	cookie := http.Cookie{
 		Name: c.name(kind), Value: content + "." + c.sign(kind, content), Path: "/", MaxAge: int(lasts.Seconds()),
@@ -84,8 +84,8 @@ func (c *cookies) set(kind string, value any, lasts time.Duration) [2]string {
 	return [2]string{"Set-Cookie", cookie.String()}
 }
 
-// read returns the value of a cookie that was set here, and whose time is not over.
-func read[T any](c *cookies, r *http.Request, kind string) (value T, ok bool) {
+// readCookie returns the value of a cookie that was set here, and whose time is not over.
+func readCookie[T any](c *cookieCodec, r *http.Request, kind string) (value T, ok bool) {
 	cookie, err := r.Cookie(c.name(kind))
 	if err != nil {
 		return value, false
@@ -95,7 +95,7 @@ func read[T any](c *cookies, r *http.Request, kind string) (value T, ok bool) {
 		return value, false
 	}
 
-	var s sealed[T]
+	var s cookiePayload[T]
 	text, err := base64.RawURLEncoding.DecodeString(content)
 	if err != nil || json.Unmarshal(text, &s) != nil || c.now().Unix() >= s.Until {
 		return value, false
@@ -115,7 +115,7 @@ func (s *Service) Session(r *http.Request) (*people.Person, error) {
 	if s.cookies == nil {
 		return nil, nil
 	}
-	said, ok := read[session](s.cookies, r, sessionCookie)
+	said, ok := readCookie[session](s.cookies, r, sessionCookie)
 	if !ok {
 		return nil, nil
 	}

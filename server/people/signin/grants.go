@@ -31,7 +31,7 @@ func (s *Service) grantRoutes() []gateway.Route {
 	return []gateway.Route{
 		{Name: "grants", Handle: s.grants},
 		{Name: "grants", Post: true, Handle: s.grant},
-		{Name: "access", Page: true, Handle: s.signedIn(s.accessPage)},
+		{Name: "access", Page: true, Handle: s.requireSignIn(s.accessPage)},
 		{Name: "access", Page: true, Post: true, Handle: s.grantByForm},
 	}
 }
@@ -54,12 +54,12 @@ func (s *Service) directoryOf(v gateway.Visit) (d *directory.Directory, admin bo
 func (s *Service) CheckRepositoryAdmin(v gateway.Visit) error {
 	_, admin, err := s.directoryOf(v)
 	if err == nil && !admin {
-		return notRepositoryAdmin(v.Who().Name)
+		return errNotRepositoryAdmin(v.Who().Name)
 	}
 	return err
 }
 
-func notRepositoryAdmin(name string) error {
+func errNotRepositoryAdmin(name string) error {
 	hint := "an administrator can change that: aergo directory grant " + name + " admin"
 	return forbidden(name+" does not administer this repository", hint)
 }
@@ -111,24 +111,24 @@ func (s *Service) grant(v gateway.Visit) (gateway.Answer, error) {
 	if err := v.Decode(&g); err != nil {
 		return gateway.Answer{}, err
 	}
-	block, err := s.govern(v, g)
+	block, err := s.applyGrant(v, g)
 	return gateway.JSON(map[string]any{"block": block}), err
 }
 
 func (s *Service) grantByForm(v gateway.Visit) (gateway.Answer, error) {
 	form := v.Request().PostForm
-	_, err := s.govern(v, grantJSON{strings.TrimSpace(form.Get("who")), form.Get("may"), strings.TrimSpace(form.Get("branches"))})
+	_, err := s.applyGrant(v, grantJSON{strings.TrimSpace(form.Get("who")), form.Get("may"), strings.TrimSpace(form.Get("branches"))})
 	return gateway.SeeOther(gateway.Link(v.Name(), "access")), err
 }
 
-// govern makes a grant, signed by the caller, and returns the block of the Directory that has it.
-func (s *Service) govern(v gateway.Visit, asked grantJSON) (object.Hash, error) {
+// applyGrant makes a grant, signed by the caller, and returns the block of the Directory that has it.
+func (s *Service) applyGrant(v gateway.Visit, asked grantJSON) (object.Hash, error) {
 	d, admin, err := s.directoryOf(v)
 	if err != nil {
 		return object.Hash{}, err
 	}
 	if !admin {
-		return object.Hash{}, notRepositoryAdmin(v.Who().Name)
+		return object.Hash{}, errNotRepositoryAdmin(v.Who().Name)
 	}
 	may, ok := directory.ParsePermission(asked.May)
 	if !ok && asked.May != directory.None.String() {

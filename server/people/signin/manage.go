@@ -24,14 +24,14 @@ func (s *Service) peopleRoutes() []gateway.Route {
 		{Name: "people-log", Host: true, Handle: s.history, Params: []string{"after"}},
 		{Name: "teams", Host: true, Handle: s.teams},
 
-		{Name: "account", Host: true, Page: true, Handle: s.signedIn(s.accountPage), Params: []string{"name"}},
-		{Name: "people", Host: true, Page: true, Handle: s.signedIn(s.listPage), Params: []string{"team"}},
+		{Name: "account", Host: true, Page: true, Handle: s.requireSignIn(s.accountPage), Params: []string{"name"}},
+		{Name: "people", Host: true, Page: true, Handle: s.requireSignIn(s.listPage), Params: []string{"team"}},
 		{Name: "people", Host: true, Page: true, Post: true, Rest: true, Handle: s.changeByForm},
 	}
 }
 
-// signedIn wraps a page so that an anonymous browser signs in first, and then returns to it.
-func (s *Service) signedIn(page func(gateway.Visit) (gateway.Answer, error)) func(gateway.Visit) (gateway.Answer, error) {
+// requireSignIn wraps a page so that an anonymous browser signs in first, and then returns to it.
+func (s *Service) requireSignIn(page func(gateway.Visit) (gateway.Answer, error)) func(gateway.Visit) (gateway.Answer, error) {
 	return func(v gateway.Visit) (gateway.Answer, error) {
 		if s.cookies != nil && v.Who() == (object.Identity{}) {
 			return gateway.SeeOther("/signin?next=" + url.QueryEscape(v.Request().URL.RequestURI())), nil
@@ -40,14 +40,14 @@ func (s *Service) signedIn(page func(gateway.Visit) (gateway.Answer, error)) fun
 	}
 }
 
-// meant returns the caller, and the person who is named: the caller, if none is. Only administrators name
+// targetPerson returns the caller, and the person who is named: the caller, if none is. Only administrators name
 // others.
-func (s *Service) meant(v gateway.Visit, name string) (asker, p *people.Person, err error) {
+func (s *Service) targetPerson(v gateway.Visit, name string) (asker, p *people.Person, err error) {
 	if asker, err = s.Asker(v); err != nil || name == "" || strings.EqualFold(name, asker.Name) {
 		return asker, asker, err
 	}
 	if !asker.In(people.Admins) {
-		return nil, nil, notAdmin(asker)
+		return nil, nil, errNotAdmin(asker)
 	}
 
 	if p, err = s.book.Named(name); err == nil && p == nil {
@@ -57,7 +57,7 @@ func (s *Service) meant(v gateway.Visit, name string) (asker, p *people.Person, 
 }
 
 func (s *Service) account(v gateway.Visit) (gateway.Answer, error) {
-	_, p, err := s.meant(v, v.Param("name"))
+	_, p, err := s.targetPerson(v, v.Param("name"))
 	if err != nil {
 		return gateway.Answer{}, err
 	}
@@ -72,7 +72,7 @@ type listJSON struct {
 	Ledgers dirsync.Report      `json:"ledgers"`
 }
 
-func (s *Service) everybody(v gateway.Visit) (listJSON, error) {
+func (s *Service) listPeople(v gateway.Visit) (listJSON, error) {
 	if err := s.checkAdmin(v); err != nil {
 		return listJSON{}, err
 	}
@@ -90,7 +90,7 @@ func (s *Service) everybody(v gateway.Visit) (listJSON, error) {
 }
 
 func (s *Service) list(v gateway.Visit) (gateway.Answer, error) {
-	all, err := s.everybody(v)
+	all, err := s.listPeople(v)
 	return gateway.JSON(all), err
 }
 
@@ -107,7 +107,7 @@ func (s *Service) history(v gateway.Visit) (gateway.Answer, error) {
 	if err := s.checkAdmin(v); err != nil {
 		return gateway.Answer{}, err
 	}
-	after, err := number("after", v.Param("after"))
+	after, err := parseNumber("after", v.Param("after"))
 	if err != nil {
 		return gateway.Answer{}, err
 	}
@@ -122,8 +122,8 @@ func (s *Service) history(v gateway.Visit) (gateway.Answer, error) {
 	return gateway.JSON(map[string]any{"changes": changes}), err
 }
 
-// number reads a number that is not negative; nothing is 0.
-func number(name, typed string) (int, error) {
+// parseNumber reads a number that is not negative; nothing is 0.
+func parseNumber(name, typed string) (int, error) {
 	n, err := strconv.ParseUint(typed, 10, 31)
 	if err != nil && typed != "" {
 		return 0, gateway.Refusal(http.StatusBadRequest, "usage", name+" is not a number", "write it in digits, or leave it out")
@@ -131,10 +131,10 @@ func number(name, typed string) (int, error) {
 	return int(n), nil
 }
 
-// do makes a change, if the caller may: everybody looks after their own keys, tokens and sessions, and
+// applyChange makes a change, if the caller may: everybody looks after their own keys, tokens and sessions, and
 // administrators after all else. Administrators cannot make a token for a person with an account, since they
 // could then sign as that person.
-func (s *Service) do(v gateway.Visit, req people.Request) (people.Done, error) {
+func (s *Service) applyChange(v gateway.Visit, req people.Request) (people.Done, error) {
 	req.Verb = people.Verb(v.Rest())
 	asker, err := s.Asker(v)
 	if err != nil {
@@ -144,12 +144,12 @@ func (s *Service) do(v gateway.Visit, req people.Request) (people.Done, error) {
 	isOwn := []people.Verb{people.AddKey, people.RemoveKey, people.AddToken, people.RemoveToken, people.SignOut}
 	if !slices.Contains(isOwn, req.Verb) {
 		if !asker.In(people.Admins) {
-			return people.Done{}, notAdmin(asker)
+			return people.Done{}, errNotAdmin(asker)
 		}
 		return s.book.Do(v.Context(), asker.Name, req)
 	}
 
-	_, p, err := s.meant(v, req.Person)
+	_, p, err := s.targetPerson(v, req.Person)
 	if err != nil {
 		return people.Done{}, err
 	}
@@ -172,6 +172,6 @@ func (s *Service) change(v gateway.Visit) (gateway.Answer, error) {
 		return gateway.Answer{}, err
 	}
 
-	done, err := s.do(v, req)
+	done, err := s.applyChange(v, req)
 	return gateway.JSON(done), err
 }

@@ -16,7 +16,7 @@ type listView struct {
 }
 
 func (s *Service) listPage(v gateway.Visit) (gateway.Answer, error) {
-	all, err := s.everybody(v)
+	all, err := s.listPeople(v)
 	if err != nil {
 		return gateway.Answer{}, err
 	}
@@ -42,7 +42,7 @@ func (s *Service) accountPage(v gateway.Visit) (gateway.Answer, error) {
 
 // renderAccount shows a person, with the token that has just been made, if one has.
 func (s *Service) renderAccount(v gateway.Visit, name, secret string) (gateway.Answer, error) {
-	asker, p, err := s.meant(v, name)
+	asker, p, err := s.targetPerson(v, name)
 	if err != nil {
 		return gateway.Answer{}, err
 	}
@@ -58,12 +58,12 @@ func (s *Service) renderAccount(v gateway.Visit, name, secret string) (gateway.A
 
 func (s *Service) changeByForm(v gateway.Visit) (gateway.Answer, error) {
 	form := v.Request().PostForm
-	days, err := number("days", form.Get("days"))
+	days, err := parseNumber("days", form.Get("days"))
 	if err != nil {
 		return gateway.Answer{}, err
 	}
 
-	done, err := s.do(v, people.Request{
+	done, err := s.applyChange(v, people.Request{
 		Person: strings.TrimSpace(form.Get("person")), Teams: strings.Fields(strings.ReplaceAll(form.Get("teams"), ",", " ")),
 		Invite: form.Has("invite"), Key: form.Get("key"), Token: form.Get("token"), Days: days, Label: form.Get("label"),
 	})

@@ -1,9 +1,9 @@
-// Package signin is the service through which people enter a daemon. It signs them in, recognises their
-// sessions, has the routes and pages that manage people, teams and grants, and keeps the repositories in step
-// with the book.
+// Package signin is the service that signs people in to a daemon. It recognises their sessions, serves the
+// routes and pages that manage people, teams and grants, and keeps the repositories in step with the registry
+// of people.
 //
-// It stores no passwords, and for sessions only the key that signs their cookies. What a person may do in a
-// repository is decided by that repository's Directory.
+// It stores no passwords, and for sessions only the key that signs their cookies. Each repository's Directory
+// decides what a person may do there.
 package signin
 
 import (
@@ -31,7 +31,7 @@ type Service struct {
 	book     *people.Book
 	follower *dirsync.Follower
 	provider *oidc.Provider // nil for none
-	cookies  *cookies       // nil if nobody can sign in
+	cookies  *cookieCodec   // nil if nobody can sign in
 	guesses  ldap.Guesses
 }
 
@@ -91,7 +91,7 @@ func (s *Service) tabs() []gateway.Tab {
 	}
 }
 
-// Book returns the people of the host.
+// Registry returns the people of the host.
 func (s *Service) Book() *people.Book { return s.book }
 
 // Follower returns what keeps the repositories up to the book.
@@ -113,7 +113,7 @@ func (s *Service) Keeps(k key.Public) bool {
 	return p != nil && p.Kept && p.Key == k
 }
 
-// Asker returns the person who sends a request, and refuses everybody else.
+// Caller returns the person who sends a request, and refuses everybody else.
 func (s *Service) Asker(v gateway.Visit) (*people.Person, error) {
 	if err := v.SignedIn(); err != nil {
 		return nil, err
@@ -133,12 +133,12 @@ func (s *Service) Asker(v gateway.Visit) (*people.Person, error) {
 func (s *Service) checkAdmin(v gateway.Visit) error {
 	p, err := s.Asker(v)
 	if err == nil && !p.In(people.Admins) {
-		return notAdmin(p)
+		return errNotAdmin(p)
 	}
 	return err
 }
 
-func notAdmin(p *people.Person) error {
+func errNotAdmin(p *people.Person) error {
 	return forbidden(p.Name+" does not manage the people of this host", "the operator can change that: aergo people join "+p.Name+" "+people.Admins)
 }
 

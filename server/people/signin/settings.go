@@ -185,7 +185,7 @@ func (c *Config) teamsOf(groups []string) (teams []string) {
 	return teams
 }
 
-// lets says whether somebody with groups may sign in.
-func (c *Config) lets(groups []string) bool {
+// allowsGroups says whether somebody with groups may sign in.
+func (c *Config) allowsGroups(groups []string) bool {
 	return c.Require == "" || slices.Contains(groups, c.Require) || slices.Contains(groups, "/"+c.Require)
 }

@@ -44,7 +44,7 @@ func (s *Service) signInRoutes() []gateway.Route {
 	if s.provider != nil {
 		// Beside the standard's own, these are what well-known providers send along.
 		answer := []string{"code", "state", "iss", "error", "error_description", "error_uri", "scope", "session_state", "authuser", "hd", "prompt"}
-		routes = append(routes, page("signin-oidc", s.toProvider, "next"), page("signin-callback", s.fromProvider, answer...))
+		routes = append(routes, page("signin-oidc", s.redirectToProvider, "next"), page("signin-callback", s.handleCallback, answer...))
 	}
 	if s.LDAP.URL != "" {
 		routes = append(routes, gateway.Route{Name: "signin", Page: true, Host: true, Post: true, Handle: s.checkPassword})
@@ -52,8 +52,8 @@ func (s *Service) signInRoutes() []gateway.Route {
 	return routes
 }
 
-// here returns a path of this host that a browser is to go on to: the one that was asked for, if it is one.
-func here(next string) string {
+// localPath returns a path of this host that a browser is to go on to: the one that was asked for, if it is one.
+func localPath(next string) string {
 	u, err := url.Parse(next)
 	if err != nil || len(next) > maxNextBytes || !strings.HasPrefix(next, "/") || strings.HasPrefix(u.Path, "//") || u.Host != "" ||
 		strings.HasPrefix(next, "//") || strings.Contains(next, `\`) {
@@ -78,7 +78,7 @@ func (s *Service) origin(v gateway.Visit) (string, error) {
 }
 
 func (s *Service) showSignIn(v gateway.Visit) (gateway.Answer, error) {
-	return s.renderSignIn(v, http.StatusOK, signInPage{Next: here(v.Param("next"))})
+	return s.renderSignIn(v, http.StatusOK, signInPage{Next: localPath(v.Param("next"))})
 }
 
 func (s *Service) renderSignIn(v gateway.Visit, status int, page signInPage) (gateway.Answer, error) {
@@ -103,28 +103,28 @@ func askForToken(v gateway.Visit) (gateway.Answer, error) {
 	return v.Render(gateway.Page{Template: "signin", Title: "Signed in"})
 }
 
-func (s *Service) toProvider(v gateway.Visit) (gateway.Answer, error) {
+func (s *Service) redirectToProvider(v gateway.Visit) (gateway.Answer, error) {
 	origin, err := s.origin(v)
 	if err != nil {
 		return gateway.Answer{}, err
 	}
 	to, begun, err := s.provider.Begin(v.Context(), origin+"/signin-callback")
 	if err != nil {
-		return gateway.Answer{}, s.failed(err)
+		return gateway.Answer{}, s.reportFailure(err)
 	}
 
 	a := gateway.SeeOther(to)
-	a.Header = append(a.Header, s.cookies.set(attemptCookie, attempt{begun, here(v.Param("next"))}, attemptLasts))
+	a.Header = append(a.Header, s.cookies.set(attemptCookie, attempt{begun, localPath(v.Param("next"))}, attemptLasts))
 	return a, nil
 }
 
-func (s *Service) fromProvider(v gateway.Visit) (gateway.Answer, error) {
-	begun, _ := read[attempt](s.cookies, v.Request(), attemptCookie) // without one, no state is right
+func (s *Service) handleCallback(v gateway.Visit) (gateway.Answer, error) {
+	begun, _ := readCookie[attempt](s.cookies, v.Request(), attemptCookie) // without one, no state is right
 	account, err := s.provider.Finish(v.Context(), begun.Attempt, v.Request().URL.Query())
 	if err != nil {
-		return gateway.Answer{}, s.failed(err)
+		return gateway.Answer{}, s.reportFailure(err)
 	}
-	return s.admit(v, account, begun.Next)
+	return s.startSession(v, account, begun.Next)
 }
 
 func (s *Service) checkPassword(v gateway.Visit) (gateway.Answer, error) {
@@ -132,7 +132,7 @@ func (s *Service) checkPassword(v gateway.Visit) (gateway.Answer, error) {
 		return gateway.Answer{}, err
 	}
 	form := v.Request().PostForm
-	page := signInPage{Next: here(form.Get("next")), Name: strings.TrimSpace(form.Get("name")), Problem: "The name or the password is wrong."}
+	page := signInPage{Next: localPath(form.Get("next")), Name: strings.TrimSpace(form.Get("name")), Problem: "The name or the password is wrong."}
 	if len(page.Name) > maxTypedBytes {
 		page.Name = ""
 	}
@@ -147,15 +147,15 @@ func (s *Service) checkPassword(v gateway.Visit) (gateway.Answer, error) {
 		return s.renderSignIn(v, http.StatusForbidden, page)
 	}
 	if err != nil {
-		return gateway.Answer{}, s.failed(err)
+		return gateway.Answer{}, s.reportFailure(err)
 	}
 
 	s.guesses.Forget(page.Name)
-	return s.admit(v, account, page.Next)
+	return s.startSession(v, account, page.Next)
 }
 
-// failed logs why a provider has let nobody in, and returns what the browser is told of it.
-func (s *Service) failed(err error) error {
+// reportFailure logs why a provider has let nobody in, and returns what the browser is told of it.
+func (s *Service) reportFailure(err error) error {
 	if errors.Is(err, oidc.ErrRefused) {
 		s.host.Log().Warn("sign-in refused", "reason", err.Error())
 		return forbidden(err.Error(), "sign in again")
@@ -164,11 +164,11 @@ func (s *Service) failed(err error) error {
 	return gateway.Refusal(http.StatusBadGateway, "unreachable", "the server that knows the accounts cannot be asked", "the log of the daemon says why")
 }
 
-// admit begins the session of an account that a provider has vouched for.
-func (s *Service) admit(v gateway.Visit, account people.Account, next string) (gateway.Answer, error) {
+// startSession begins the session of an account that a provider has vouched for.
+func (s *Service) startSession(v gateway.Visit, account people.Account, next string) (gateway.Answer, error) {
 	var p *people.Person
 	err := forbidden(fmt.Sprintf("%.80q is not in the group %s", account.Name, s.Require), "ask the administrator of the accounts")
-	if s.lets(account.Groups) {
+	if s.allowsGroups(account.Groups) {
 		account.Groups = s.teamsOf(account.Groups)
 		p, err = s.book.Admit(v.Context(), account)
 	}

@@ -1,9 +1,9 @@
-// Package catalog is the first stop for the statements of a Postgres client. It answers queries about
-// pg_catalog or information_schema itself, from the tables that the connection may read, with their
-// columns, keys, rules and indexes. It translates any other statement into aergo's SQL.
+// Package catalog prepares the statements of a Postgres client. It answers queries about pg_catalog or
+// information_schema itself, from the tables that the connection may read, with their columns, keys, rules
+// and indexes. It translates any other statement into aergo's SQL.
 //
-// The catalog is that of Postgres 15 with one schema, public, and one role, the user. It is made again for
-// each query, and only as far as the query asks. It keeps nothing in a repository and cannot be changed. No
+// The catalog is that of Postgres 15 with one schema, public, and one role, the user. It is built anew for
+// each query, and only as far as the query needs it. It stores nothing in a repository and is read-only. No
 // query is recognized by its text.
 package catalog
 
@@ -103,10 +103,10 @@ func (c *Catalog) Prepare(ctx context.Context, sql string) (*Statement, error) {
 	}
 	st := &Statement{Own: true, source: sql}
 	for _, column := range q.Columns {
-		st.Columns = append(st.Columns, Column{column.Name, onWire(column.Type)})
+		st.Columns = append(st.Columns, Column{column.Name, wireType(column.Type)})
 	}
 	for _, t := range q.Params {
-		st.Params = append(st.Params, onWire(t))
+		st.Params = append(st.Params, wireType(t))
 	}
 	return st, nil
 }
@@ -167,7 +167,7 @@ func (d *database) isSystem(s *pgparse.Source) bool {
 		return s.Schema == system.name() || s.Schema == information.name()
 	}
 	return strings.HasPrefix(s.Name, "pg_") &&
-		(named(d.systemRelations(), system, s.Name) != nil || d.member(catalogexec.RegClass, public, s.Name) == 0)
+		(findRelation(d.systemRelations(), system, s.Name) != nil || d.member(catalogexec.RegClass, public, s.Name) == 0)
 }
 
 func (d *database) translate(parsed *pgparse.Statement) (*Statement, error) {
@@ -185,10 +185,10 @@ func (d *database) translate(parsed *pgparse.Statement) (*Statement, error) {
 
 	st := &Statement{SQL: out.SQL}
 	for _, t := range out.Columns {
-		st.Columns = append(st.Columns, Column{Type: stated(t)})
+		st.Columns = append(st.Columns, Column{Type: castWireType(t)})
 	}
 	for _, t := range out.Params {
-		st.Params = append(st.Params, stated(t))
+		st.Params = append(st.Params, castWireType(t))
 	}
 	return st, nil
 }
@@ -208,13 +208,13 @@ func (c *Catalog) Run(ctx context.Context, st *Statement, params [][]byte, fn fu
 
 	args := make([]any, len(params))
 	for i, enc := range params {
-		args[i] = decoded(enc)
+		args[i] = decodeValue(enc)
 	}
 	rows, err := q.Run(args)
 
 	var answer [][][]byte
 	if err == nil {
-		answer, err = encodedRows(q, rows)
+		answer, err = encodeRows(q, rows)
 	}
 	if d.failed != nil { // what the query has made of missing tables says nothing
 		return d.failed

@@ -99,8 +99,8 @@ func (d *database) schemaOf(name string) *table.Schema {
 // firstOID is the first that Postgres gives to what users make.
 const firstOID = 1 << 14
 
-// hashed returns an OID that follows from some names.
-func hashed(names ...string) int64 {
+// hashOID returns an OID that follows from some names.
+func hashOID(names ...string) int64 {
 	h := fnv.New64a()
 	for _, name := range names {
 		h.Write(append([]byte(name), 0))
@@ -111,7 +111,7 @@ func hashed(names ...string) int64 {
 // register gives an object its OID. That follows from its name, since tools ask for an OID in one query and
 // by it in the next, while tables come and go.
 func (d *database) register(object any, names ...string) int64 {
-	oid := hashed(names...)
+	oid := hashOID(names...)
 	for d.objects[oid] != nil {
 		oid++
 	}
@@ -143,7 +143,7 @@ func (d *database) userTables() []*relation {
 		d.describe(r)
 	}
 	for _, r := range d.tables {
-		d.link(r)
+		d.linkReferences(r)
 	}
 	return d.tables
 }
@@ -169,7 +169,7 @@ func (d *database) describe(r *relation) {
 	schema := d.schemaOf(r.name)
 	if schema.IsOpen() || len(schema.Key) == 0 {
 		var err error
-		r.columns, err = d.columnsFound(r.name)
+		r.columns, err = d.inferColumns(r.name)
 		d.fail(err)
 	} else {
 		for _, c := range format.SchemaColumns(schema) {
@@ -187,7 +187,7 @@ func (d *database) describe(r *relation) {
 	if keyless.Is([]string{r.columns[0].name}) {
 		r.columns[0].initial = "aergo_new_row()" // tools leave out a column that has a default
 	}
-	d.constrain(r, key, "")
+	d.addConstraint(r, key, "")
 
 	if set := rule.Of(r.name, schema); set != nil {
 		for _, each := range set.Rules {
@@ -198,9 +198,9 @@ func (d *database) describe(r *relation) {
 		keys, ok := r.numbers(each.Columns)
 		switch {
 		case ok && each.Origin == index.Declared:
-			d.addIndex(r, d.unique(each.Name), keys, false)
+			d.addIndex(r, d.uniqueName(each.Name), keys, false)
 		case ok && each.Origin == index.References: // that of UNIQUE has come with its constraint
-			d.addIndex(r, d.unique(r.name+"_"+strings.Join(each.Columns, "_")+"_idx"), keys, false)
+			d.addIndex(r, d.uniqueName(r.name+"_"+strings.Join(each.Columns, "_")+"_idx"), keys, false)
 		}
 	}
 }
@@ -258,13 +258,13 @@ func (d *database) addRule(r *relation, each *rule.Rule, schema *table.Schema) {
 	case lang.RuleDefault:
 		r.columns[keys[0]-1].initial = literal(each.Default, r.columns[keys[0]-1].typ)
 	case lang.RuleUnique:
-		d.constrain(r, &constraint{kind: "u", keys: keys}, name)
+		d.addConstraint(r, &constraint{kind: "u", keys: keys}, name)
 	case lang.RuleReferences:
-		d.constrain(r, &constraint{kind: "f", keys: keys, refers: each.Table}, name)
+		d.addConstraint(r, &constraint{kind: "f", keys: keys, refers: each.Table}, name)
 	case lang.RuleCheck:
 		check := each.Check.Renamed(nameOf)
 		if len(keys) != 1 || !r.columns[keys[0]-1].takeSize(check) {
-			d.constrain(r, &constraint{kind: "c", keys: keys, check: check}, name)
+			d.addConstraint(r, &constraint{kind: "c", keys: keys, check: check}, name)
 		}
 	}
 }
@@ -294,9 +294,9 @@ func literal(enc []byte, t catalogexec.Type) string {
 	return lexer.Literal(text) + "::" + t.String()
 }
 
-// constrain adds a constraint to a table, with its index. Without a name it gets the one that Postgres would
+// addConstraint adds a constraint to a table, with its index. Without a name it gets the one that Postgres would
 // give it.
-func (d *database) constrain(r *relation, c *constraint, name string) {
+func (d *database) addConstraint(r *relation, c *constraint, name string) {
 	switch columns := strings.Join(r.names(c.keys), "_"); {
 	case name != "":
 	case c.kind == "p":
@@ -311,7 +311,7 @@ func (d *database) constrain(r *relation, c *constraint, name string) {
 		name = r.name + "_check"
 	}
 
-	c.table, c.name = r, d.unique(name)
+	c.table, c.name = r, d.uniqueName(name)
 	if c.kind == "p" || c.kind == "u" {
 		c.index = d.addIndex(r, c.name, c.keys, true)
 		c.index.isPrimary = c.kind == "p"
@@ -320,8 +320,8 @@ func (d *database) constrain(r *relation, c *constraint, name string) {
 	r.constraints = append(r.constraints, c)
 }
 
-// unique takes a name, with a number after it if something has it already.
-func (d *database) unique(wanted string) string {
+// uniqueName takes a name, with a number after it if something has it already.
+func (d *database) uniqueName(wanted string) string {
 	for n, name := 1, wanted; ; n, name = n+1, wanted+strconv.Itoa(n) {
 		if _, isTaken := d.taken[name]; !isTaken {
 			d.taken[name] = nil
@@ -342,9 +342,9 @@ func (d *database) addIndex(r *relation, name string, keys []int64, isUnique boo
 	return added
 }
 
-// link gives the references of a table the keys that they refer to. It drops those to tables that cannot be
+// linkReferences gives the references of a table the keys that they refer to. It drops those to tables that cannot be
 // seen.
-func (d *database) link(r *relation) {
+func (d *database) linkReferences(r *relation) {
 	r.constraints = slices.DeleteFunc(r.constraints, func(c *constraint) bool {
 		if c.kind != "f" {
 			return false

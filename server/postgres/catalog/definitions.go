@@ -139,7 +139,7 @@ func (d *database) member(t catalogexec.Type, schema namespace, name string) int
 	case t == catalogexec.RegRole && name == d.session.User:
 		return userOID
 	case t == catalogexec.RegClass && schema != public:
-		if r := named(d.systemRelations(), schema, name); r != nil {
+		if r := findRelation(d.systemRelations(), schema, name); r != nil {
 			return r.oid
 		}
 	case t == catalogexec.RegClass:

@@ -23,8 +23,8 @@ func (d *database) Function(name string) (ev.Function, bool) {
 	return f, ok
 }
 
-// fixed returns a function that has one answer.
-func fixed(result ev.Type, answer any, args ...ev.Type) ev.Function {
+// constantFunction returns a function that has one answer.
+func constantFunction(result ev.Type, answer any, args ...ev.Type) ev.Function {
 	return ev.Func(result, func([]any) any { return answer }, args...)
 }
 
@@ -56,16 +56,16 @@ func (d *database) currentSetting(v []any) any {
 }
 
 func (d *database) sessionFunctions() map[string]ev.Function {
-	user, db := fixed(ev.Name, d.session.User), fixed(ev.Name, d.session.Database)
-	now := fixed(ev.TimestampZ, time.Now().UTC().Truncate(time.Microsecond).Format(time.RFC3339Nano))
+	user, db := constantFunction(ev.Name, d.session.User), constantFunction(ev.Name, d.session.Database)
+	now := constantFunction(ev.TimestampZ, time.Now().UTC().Truncate(time.Microsecond).Format(time.RFC3339Nano))
 	return map[string]ev.Function{
 		"now": now, "current_timestamp": now,
 		"current_user": user, "session_user": user, "current_role": user, "user": user,
 		"current_database": db, "current_catalog": db,
-		"current_schema":      fixed(ev.Name, public.name()),
-		"pg_backend_pid":      fixed(ev.Int4, int64(d.session.PID)),
-		"pg_client_encoding":  fixed(ev.Name, "UTF8"),
-		"getdatabaseencoding": fixed(ev.Name, "UTF8"),
+		"current_schema":      constantFunction(ev.Name, public.name()),
+		"pg_backend_pid":      constantFunction(ev.Int4, int64(d.session.PID)),
+		"pg_client_encoding":  constantFunction(ev.Name, "UTF8"),
+		"getdatabaseencoding": constantFunction(ev.Name, "UTF8"),
 		"current_setting":     ev.Func(ev.Text, d.currentSetting, ev.Text, ev.Bool).Omitting(1),
 
 		"version": ev.Func(ev.Text, func([]any) any {
@@ -108,17 +108,17 @@ func (d *database) objectFunctions() map[string]ev.Function {
 	typeName.Lax = true
 
 	all := map[string]ev.Function{
-		"obj_description":                    d.aboutFunction(func(f function) any { return orNull(f.comment) }),
-		"pg_get_function_result":             d.aboutFunction(func(f function) any { return f.result.String() }),
-		"pg_get_function_arguments":          d.aboutFunction(function.arguments),
-		"pg_get_function_identity_arguments": d.aboutFunction(function.arguments),
+		"obj_description":                    d.functionProperty(func(f function) any { return orNull(f.comment) }),
+		"pg_get_function_result":             d.functionProperty(func(f function) any { return f.result.String() }),
+		"pg_get_function_arguments":          d.functionProperty(function.arguments),
+		"pg_get_function_identity_arguments": d.functionProperty(function.arguments),
 
 		"format_type": typeName,
 		"to_regclass": finding(ev.RegClass), "to_regtype": finding(ev.RegType), "to_regnamespace": finding(ev.RegNamespace),
 
 		"pg_get_userbyid":      only(userOID, d.session.User, "unknown"),
 		"pg_encoding_to_char":  only(utf8OID, "UTF8", ""),
-		"pg_char_to_encoding":  ev.Func(ev.Int4, encodingCalled, ev.Name),
+		"pg_char_to_encoding":  ev.Func(ev.Int4, encodingName, ev.Name),
 		"pg_get_expr":          ev.Func(ev.Text, func(v []any) any { return v[0] }, ev.Text, ev.OID, ev.Bool).Omitting(1),
 		"pg_get_constraintdef": ev.Func(ev.Text, d.constraintDefinition, ev.OID, ev.Bool).Omitting(1),
 		"pg_get_indexdef":      ev.Func(ev.Text, d.indexDefinition, ev.OID, ev.Int4, ev.Bool).Omitting(2),
@@ -129,12 +129,12 @@ func (d *database) objectFunctions() map[string]ev.Function {
 	}
 	for _, kind := range strings.Fields(`type function collation operator opclass opfamily conversion statistics_obj
 		ts_config ts_dict ts_parser ts_template`) {
-		all["pg_"+kind+"_is_visible"] = fixed(ev.Bool, true, ev.OID)
+		all["pg_"+kind+"_is_visible"] = constantFunction(ev.Bool, true, ev.OID)
 	}
 	for _, kind := range strings.Fields("table any_column column schema database function type sequence tablespace language") {
-		all["has_"+kind+"_privilege"] = ev.Func(ev.Bool, d.mayDo, ev.Text, ev.Text, ev.Text, ev.Text).Omitting(2)
+		all["has_"+kind+"_privilege"] = ev.Func(ev.Bool, d.hasPrivilege, ev.Text, ev.Text, ev.Text, ev.Text).Omitting(2)
 	}
-	all["pg_has_role"] = fixed(ev.Bool, true, ev.Text, ev.Text, ev.Text).Omitting(1)
+	all["pg_has_role"] = constantFunction(ev.Bool, true, ev.Text, ev.Text, ev.Text).Omitting(1)
 	return all
 }
 
@@ -142,25 +142,25 @@ func (d *database) objectFunctions() map[string]ev.Function {
 // and the like.
 func absentFunctions() map[string]ev.Function {
 	all := map[string]ev.Function{
-		"pg_is_in_recovery":          fixed(ev.Bool, false),
-		"pg_my_temp_schema":          fixed(ev.OID, int64(0)),
-		"pg_is_other_temp_schema":    fixed(ev.Bool, false, ev.OID),
-		"pg_relation_is_publishable": fixed(ev.Bool, false, ev.RegClass),
-		"pg_advisory_unlock_all":     fixed(ev.Text, ""),
-		"pg_tablespace_location":     fixed(ev.Text, "", ev.OID),
-		"pg_partition_ancestors":     fixed(ev.RegClass, nil, ev.RegClass).Set(),
-		"pg_options_to_table":        fixed(ev.RecordType, nil, ev.TextArray).Set(fields(ev.Text, "option_name", "option_value")...),
-		"pg_available_extensions":    fixed(ev.RecordType, nil).Set(fields(ev.Text, "name", "default_version", "comment")...),
-		"pg_partition_tree": fixed(ev.RecordType, nil, ev.RegClass).
+		"pg_is_in_recovery":          constantFunction(ev.Bool, false),
+		"pg_my_temp_schema":          constantFunction(ev.OID, int64(0)),
+		"pg_is_other_temp_schema":    constantFunction(ev.Bool, false, ev.OID),
+		"pg_relation_is_publishable": constantFunction(ev.Bool, false, ev.RegClass),
+		"pg_advisory_unlock_all":     constantFunction(ev.Text, ""),
+		"pg_tablespace_location":     constantFunction(ev.Text, "", ev.OID),
+		"pg_partition_ancestors":     constantFunction(ev.RegClass, nil, ev.RegClass).Set(),
+		"pg_options_to_table":        constantFunction(ev.RecordType, nil, ev.TextArray).Set(fields(ev.Text, "option_name", "option_value")...),
+		"pg_available_extensions":    constantFunction(ev.RecordType, nil).Set(fields(ev.Text, "name", "default_version", "comment")...),
+		"pg_partition_tree": constantFunction(ev.RecordType, nil, ev.RegClass).
 			Set(slices.Concat(fields(ev.RegClass, "relid", "parentrelid"), fields(ev.Bool, "isleaf"), fields(ev.Int4, "level"))...),
 	}
 	for _, name := range strings.Fields(`col_description shobj_description pg_get_serial_sequence
 		pg_get_partkeydef pg_get_partition_constraintdef pg_get_triggerdef pg_get_ruledef
 		pg_get_statisticsobjdef pg_get_statisticsobjdef_columns pg_get_function_sqlbody pg_get_functiondef`) {
-		all[name] = fixed(ev.Text, nil, ev.Any, ev.Any).Omitting(1)
+		all[name] = constantFunction(ev.Text, nil, ev.Any, ev.Any).Omitting(1)
 	}
 	for _, of := range strings.Fields("table relation total_relation indexes database tablespace") {
-		all["pg_"+of+"_size"] = fixed(ev.Int8, nil, ev.Any, ev.Any).Omitting(1)
+		all["pg_"+of+"_size"] = constantFunction(ev.Int8, nil, ev.Any, ev.Any).Omitting(1)
 	}
 	return all
 }
@@ -203,9 +203,9 @@ func (d *database) isVisible(v []any) any {
 	return nil
 }
 
-// mayDo answers has_table_privilege and the like, whose last argument lists rights of which one is enough.
+// hasPrivilege answers has_table_privilege and the like, whose last argument lists rights of which one is enough.
 // What is in the catalog may be read.
-func (d *database) mayDo(v []any) any {
+func (d *database) hasPrivilege(v []any) any {
 	for right := range strings.SplitSeq(strings.ToLower(v[len(v)-1].(string)), ",") {
 		switch strings.TrimSpace(right) {
 		case "select", "usage", "connect", "execute":
@@ -219,7 +219,7 @@ func (d *database) mayDo(v []any) any {
 	return false
 }
 
-func encodingCalled(v []any) any {
+func encodingName(v []any) any {
 	if strings.EqualFold(v[0].(string), "UTF8") {
 		return int64(utf8OID)
 	}

@@ -38,8 +38,8 @@ func yesNo(is bool) string {
 	return "NO"
 }
 
-// about adds to a row the table that it is about.
-func (d *database) about(r *relation, out row) row {
+// addTableColumns adds to a row the table that it is about.
+func (d *database) addTableColumns(r *relation, out row) row {
 	out["table_catalog"], out["table_schema"], out["table_name"] = d.session.Database, r.schema.name(), r.name
 	return out
 }
@@ -52,22 +52,22 @@ func (d *database) relationRows(view string, r *relation, add func(row)) {
 	writable := yesNo(d.isWritable(r))
 	switch {
 	case view == "tables" && r.kind == "r":
-		add(d.about(r, row{"table_type": "BASE TABLE", "is_insertable_into": writable, "is_typed": "NO"}))
+		add(d.addTableColumns(r, row{"table_type": "BASE TABLE", "is_insertable_into": writable, "is_typed": "NO"}))
 	case (view == "tables" || view == "views") && r.kind == "v":
-		add(d.about(r, row{
+		add(d.addTableColumns(r, row{
 			"table_type": "VIEW", "is_insertable_into": "NO", "is_typed": "NO",
 			"view_definition": orNull(r.definition), "check_option": "NONE", "is_updatable": "NO",
 		}))
 	case view == "columns":
 		for i, c := range r.columns {
-			out := d.about(r, columnRow(c, i+1))
+			out := d.addTableColumns(r, columnRow(c, i+1))
 			out["udt_catalog"], out["is_updatable"] = d.session.Database, writable
 			add(out)
 		}
 	case view == "table_privileges":
 		for _, right := range [...]string{"SELECT", "INSERT", "UPDATE", "DELETE"} {
 			if user := d.session.User; right == "SELECT" || d.isWritable(r) {
-				add(d.about(r, row{"grantor": user, "grantee": user, "privilege_type": right, "is_grantable": "NO", "with_hierarchy": "NO"}))
+				add(d.addTableColumns(r, row{"grantor": user, "grantee": user, "privilege_type": right, "is_grantable": "NO", "with_hierarchy": "NO"}))
 			}
 		}
 	}
@@ -106,7 +106,7 @@ func (d *database) constraintRows(view string, c *constraint, add func(row)) {
 	db := d.session.Database
 	of := func(r *relation, out row) {
 		out["constraint_catalog"], out["constraint_schema"], out["constraint_name"] = db, public.name(), c.name
-		add(d.about(r, out))
+		add(d.addTableColumns(r, out))
 	}
 
 	switch {

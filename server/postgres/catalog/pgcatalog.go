@@ -14,7 +14,7 @@ import (
 func (d *database) systemRows(name string, add func(row)) {
 	switch name {
 	case "pg_class":
-		each(d.relations(), add, classRow)
+		addRows(d.relations(), add, classRow)
 	case "pg_attribute", "pg_attrdef":
 		for _, r := range d.relations() {
 			for i, c := range r.columns {
@@ -25,18 +25,18 @@ func (d *database) systemRows(name string, add func(row)) {
 		}
 	case "pg_constraint":
 		for _, r := range d.userTables() {
-			each(r.constraints, add, constraintRow)
+			addRows(r.constraints, add, constraintRow)
 		}
 	case "pg_index", "pg_indexes":
 		for _, r := range d.userTables() {
-			each(r.indexes, add, indexRow)
+			addRows(r.indexes, add, indexRow)
 		}
 	case "pg_tables":
-		each(ofKind(d.relations(), "r"), add, d.tableRow)
+		addRows(ofKind(d.relations(), "r"), add, d.tableRow)
 	case "pg_views":
-		each(ofKind(d.relations(), "v"), add, d.tableRow)
+		addRows(ofKind(d.relations(), "v"), add, d.tableRow)
 	case "pg_stat_user_tables", "pg_stat_all_tables":
-		each(ofKind(d.userTables(), "r"), add, d.tableRow)
+		addRows(ofKind(d.userTables(), "r"), add, d.tableRow)
 	case "pg_type":
 		for _, t := range catalogexec.Types() {
 			if add(typeRow(t)); t.Array != 0 {
@@ -44,8 +44,8 @@ func (d *database) systemRows(name string, add func(row)) {
 			}
 		}
 	case "pg_proc":
-		each(d.procedures(), add, procedureRow)
-		each(d.contractFunctions(), add, functionRow)
+		addRows(d.procedures(), add, procedureRow)
+		addRows(d.contractFunctions(), add, functionRow)
 	default:
 		d.serverRows(name, add)
 	}
@@ -59,7 +59,7 @@ func (d *database) serverRows(name string, add func(row)) {
 			add(row{"oid": n, "nspname": n.name(), "nspowner": userOID})
 		}
 	case "pg_database":
-		each(d.databases(), add, databaseRow)
+		addRows(d.databases(), add, databaseRow)
 	case "pg_roles":
 		add(row{
 			"oid": userOID, "rolname": user, "rolcanlogin": true, "rolinherit": true, "rolconnlimit": -1, "rolsuper": false,
@@ -97,7 +97,7 @@ const (
 	contractsOID = 14
 )
 
-func each[T any](all []T, add func(row), rowOf func(T) row) {
+func addRows[T any](all []T, add func(row), rowOf func(T) row) {
 	for _, one := range all {
 		add(rowOf(one))
 	}
@@ -122,7 +122,7 @@ func (d *database) databases() []string {
 
 func databaseRow(name string) row {
 	return row{
-		"oid": hashed("", name), "datname": name, "datdba": userOID, "encoding": utf8OID, "datlocprovider": "c",
+		"oid": hashOID("", name), "datname": name, "datdba": userOID, "encoding": utf8OID, "datlocprovider": "c",
 		"datallowconn": true, "datconnlimit": -1, "dattablespace": tablespaceOID, "datcollate": "C", "datctype": "C",
 	}
 }
@@ -168,7 +168,7 @@ func attributeRow(r *relation, at int) row {
 		"attnotnull": c.required, "atthasdef": c.initial != "", "attislocal": true, "attcollation": collation(info),
 	}
 	if c.initial != "" {
-		maps.Copy(out, row{"oid": hashed(r.name, c.name, ""), "adrelid": r.oid, "adnum": at + 1, "adbin": c.initial})
+		maps.Copy(out, row{"oid": hashOID(r.name, c.name, ""), "adrelid": r.oid, "adnum": at + 1, "adbin": c.initial})
 	}
 	return out
 }

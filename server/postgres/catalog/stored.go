@@ -12,22 +12,22 @@ import (
 	"aergo/table/value"
 )
 
-// ask returns the rows of an answer in aergo's SQL.
-func (d *database) ask(sql string) (rows [][]any) {
+// querySQL returns the rows of an answer in aergo's SQL.
+func (d *database) querySQL(sql string) (rows [][]any) {
 	d.fail(d.session.Query(d.ctx, sql, func(r sqlquery.Row) error {
 		if r.Values != nil {
 			rows = append(rows, make([]any, len(r.Values)))
 		}
 		for i, enc := range r.Values {
-			rows[len(rows)-1][i] = decoded(enc)
+			rows[len(rows)-1][i] = decodeValue(enc)
 		}
 		return nil
 	}))
 	return rows
 }
 
-// columnsFound returns the columns that a query finds in a view, or in a table which does not state them.
-func (d *database) columnsFound(name string) (columns []column, err error) {
+// inferColumns returns the columns that a query finds in a view, or in a table which does not state them.
+func (d *database) inferColumns(name string) (columns []column, err error) {
 	err = d.session.Query(d.ctx, "SELECT * FROM "+lexer.Quote(name)+" LIMIT 0", func(r sqlquery.Row) error {
 		for _, c := range r.Columns {
 			columns = append(columns, column{name: c.Name, typ: catalogexec.Type(wiretype.Of(c.Type))})
@@ -40,9 +40,9 @@ func (d *database) columnsFound(name string) (columns []column, err error) {
 // views returns those of the repository. One that cannot be asked, as when its table has gone, has no
 // columns.
 func (d *database) views() (all []*relation) {
-	for _, found := range d.ask("SELECT name, definition FROM aergo_views") {
+	for _, found := range d.querySQL("SELECT name, definition FROM aergo_views") {
 		r := &relation{schema: public, name: text(found[0]), kind: "v", definition: text(found[1])}
-		r.columns, _ = d.columnsFound(r.name)
+		r.columns, _ = d.inferColumns(r.name)
 		all = append(all, r)
 	}
 	return all
@@ -62,8 +62,8 @@ type function struct {
 	result        catalogexec.Type
 }
 
-// typeCalled returns the type that clients are told for one that a contract names.
-func typeCalled(name any) catalogexec.Type {
+// typeByName returns the type that clients are told for one that a contract names.
+func typeByName(name any) catalogexec.Type {
 	typ, _ := value.ParseType(text(name)) // what is not known is any
 	return catalogexec.Type(wiretype.Of(typ))
 }
@@ -73,14 +73,14 @@ func (d *database) contractFunctions() []function {
 		return d.callable
 	}
 	d.callable = []function{}
-	for _, found := range d.ask("SELECT contract || '.' || name, comment, returns, parameters FROM aergo_functions") {
-		f := function{name: text(found[0]), comment: text(found[1]), result: typeCalled(found[2])}
-		f.oid = hashed(f.name, "()")
+	for _, found := range d.querySQL("SELECT contract || '.' || name, comment, returns, parameters FROM aergo_functions") {
+		f := function{name: text(found[0]), comment: text(found[1]), result: typeByName(found[2])}
+		f.oid = hashOID(f.name, "()")
 
 		list, _ := found[3].(catalogexec.Array)
 		for _, element := range list.Elements {
 			if pair, _ := element.(catalogexec.Array); len(pair.Elements) == 2 {
-				f.parameters = append(f.parameters, column{name: text(pair.Elements[0]), typ: typeCalled(pair.Elements[1])})
+				f.parameters = append(f.parameters, column{name: text(pair.Elements[0]), typ: typeByName(pair.Elements[1])})
 			}
 		}
 		d.callable = append(d.callable, f)
@@ -88,8 +88,8 @@ func (d *database) contractFunctions() []function {
 	return d.callable
 }
 
-// aboutFunction returns a function of the catalog that tells something about the function with an OID.
-func (d *database) aboutFunction(tell func(f function) any) catalogexec.Function {
+// functionProperty returns a function of the catalog that tells something about the function with an OID.
+func (d *database) functionProperty(tell func(f function) any) catalogexec.Function {
 	return catalogexec.Func(catalogexec.Text, func(v []any) any {
 		all := d.contractFunctions()
 		if at := slices.IndexFunc(all, func(f function) bool { return f.oid == v[0] }); at >= 0 {

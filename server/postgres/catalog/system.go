@@ -68,8 +68,8 @@ func (c *Catalog) systemRelations() []*relation {
 	return c.system
 }
 
-// named returns the relation of a name in a schema, nil if there is none.
-func named(all []*relation, schema namespace, name string) *relation {
+// findRelation returns the relation of a name in a schema, nil if there is none.
+func findRelation(all []*relation, schema namespace, name string) *relation {
 	if at := slices.IndexFunc(all, func(r *relation) bool { return r.schema == schema && r.name == name }); at >= 0 {
 		return all[at]
 	}
@@ -82,10 +82,10 @@ type row map[string]any
 
 // Relation implements catalogexec.Catalog.
 func (d *database) Relation(schema, name string) ([]catalogexec.Column, func() [][]any, error) {
-	r := named(d.systemRelations(), system, name)
+	r := findRelation(d.systemRelations(), system, name)
 	switch {
 	case schema == information.name():
-		r = named(d.systemRelations(), information, name)
+		r = findRelation(d.systemRelations(), information, name)
 	case schema != system.name() && (schema != "" || r == nil && !strings.HasPrefix(name, "pg_")):
 		return nil, nil, pgparse.Unsupported("the table %s in a query about the catalog", name)
 	}
@@ -119,7 +119,7 @@ func (d *database) rowsOf(r *relation) [][]any {
 		values := slices.Clone(blank)
 		for name, v := range given {
 			if at, ok := places[name]; ok { // similar views share their rows
-				values[at] = held(v)
+				values[at] = toExecValue(v)
 			}
 		}
 		rows = append(rows, values)
@@ -148,8 +148,8 @@ func zero(t catalogexec.Type) any {
 	return ""
 }
 
-// held returns a value of a row as package catalogexec holds it.
-func held(v any) any {
+// toExecValue returns a value of a row as package catalogexec holds it.
+func toExecValue(v any) any {
 	switch v := v.(type) {
 	case int:
 		return int64(v)

@@ -10,9 +10,9 @@ import (
 	"aergo/table/value"
 )
 
-// onWire returns the type that clients are told. What wiretype has no forms for, such as regclass, travels as
+// wireType returns the type that clients are told. What wiretype has no forms for, such as regclass, travels as
 // text.
-func onWire(t catalogexec.Type) wiretype.OID {
+func wireType(t catalogexec.Type) wiretype.OID {
 	oid := wiretype.OID(t)
 	switch {
 	case oid.Element() != 0 || wiretype.OID(t.Info().Array).Element() != 0:
@@ -25,28 +25,28 @@ func onWire(t catalogexec.Type) wiretype.OID {
 	return wiretype.Text
 }
 
-// isSpelled says whether wiretype gets the values of a type as the texts that show them.
-func isSpelled(t catalogexec.Type) bool {
-	return t == catalogexec.Int2Vector || onWire(t) == wiretype.Text
+// isSentAsText says whether wiretype gets the values of a type as the texts that show them.
+func isSentAsText(t catalogexec.Type) bool {
+	return t == catalogexec.Int2Vector || wireType(t) == wiretype.Text
 }
 
-// stated returns the type on the wire for one that a cast names, 0 if there is none.
-func stated(named *pgparse.Type) wiretype.OID {
+// castWireType returns the type on the wire for one that a cast names, 0 if there is none.
+func castWireType(named *pgparse.Type) wiretype.OID {
 	if named == nil || catalogexec.TypeOf(named) == 0 {
 		return 0
 	}
-	return onWire(catalogexec.TypeOf(named))
+	return wireType(catalogexec.TypeOf(named))
 }
 
-// decoded returns a value of aergo's as package catalogexec holds it.
-func decoded(enc []byte) any {
+// decodeValue returns a value of aergo's as package catalogexec holds it.
+func decodeValue(enc []byte) any {
 	switch value.KindOf(enc) {
 	case value.KindNull, value.KindAbsent:
 		return nil
 	case value.KindList:
 		a := catalogexec.ArrayOf[any]()
 		for element := range value.Elements(enc) {
-			a.Elements = append(a.Elements, decoded(element))
+			a.Elements = append(a.Elements, decodeValue(element))
 		}
 		return a
 	}
@@ -63,25 +63,25 @@ func decoded(enc []byte) any {
 	return string(value.AppendPlain(nil, enc))
 }
 
-func encodedRows(q *catalogexec.Query, rows [][]any) (out [][][]byte, err error) {
+func encodeRows(q *catalogexec.Query, rows [][]any) (out [][][]byte, err error) {
 	defer pgparse.Catch(&err)
 
 	isText := make([]bool, len(q.Columns))
 	for i, column := range q.Columns {
-		isText[i] = isSpelled(column.Type)
+		isText[i] = isSentAsText(column.Type)
 	}
 	for _, row := range rows {
 		values := make([][]byte, len(row))
 		for i, v := range row {
-			values[i] = encoded(q, v, q.Columns[i].Type, isText[i])
+			values[i] = encodeValue(q, v, q.Columns[i].Type, isText[i])
 		}
 		out = append(out, values)
 	}
 	return out, nil
 }
 
-// encoded returns a value for wiretype, which reads a number from its digits, too.
-func encoded(q *catalogexec.Query, v any, t catalogexec.Type, isText bool) []byte {
+// encodeValue returns a value for wiretype, which reads a number from its digits, too.
+func encodeValue(q *catalogexec.Query, v any, t catalogexec.Type, isText bool) []byte {
 	switch v := v.(type) {
 	case nil:
 		return value.AppendNull(nil)
@@ -104,7 +104,7 @@ func encoded(q *catalogexec.Query, v any, t catalogexec.Type, isText bool) []byt
 		}
 		elements := make([][]byte, len(v.Elements))
 		for i, element := range v.Elements {
-			elements[i] = encoded(q, element, t.Element(), isSpelled(t.Element()))
+			elements[i] = encodeValue(q, element, t.Element(), isSentAsText(t.Element()))
 		}
 		return value.AppendList(nil, elements...)
 	}

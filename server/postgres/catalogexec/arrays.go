@@ -56,13 +56,13 @@ func remove(v []any) any {
 }
 
 func arrayToString(v []any) any {
-	a := mapped(v[0].(Array), func(element any) any {
+	a := mapArray(v[0].(Array), func(element any) any {
 		if element == nil && len(v) == 3 {
 			return v[2]
 		}
 		return element
 	})
-	if weight(a) > maxTextBytes {
+	if estimateBytes(a) > maxTextBytes {
 		return tooLarge()
 	}
 	return join(a.Elements, v[1].(string))

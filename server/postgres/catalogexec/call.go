@@ -27,13 +27,13 @@ func Func(result Type, do func(args []any) any, args ...Type) Function {
 	return Function{Args: args, Result: result, Do: do}
 }
 
-// Omitting returns the function with its last n arguments optional.
+// WithOptional returns the function with its last n arguments optional.
 func (f Function) Omitting(n int) Function {
 	f.Optional = n
 	return f
 }
 
-// Set returns the function as one that returns rows. They are records if there are fields.
+// ReturningSet returns the function as one that returns rows. They are records if there are fields.
 func (f Function) Set(fields ...Column) Function {
 	f.IsSet, f.Fields = true, fields
 	return f
@@ -93,35 +93,35 @@ func (c *compiler) function(e *pgparse.Expr, sc *scope) (result *expr, isSet boo
 	}
 
 	for i := range args {
-		args[i] = c.passed(args[i], f.Args[min(i, len(f.Args)-1)], args[0])
+		args[i] = c.convertArgument(args[i], f.Args[min(i, len(f.Args)-1)], args[0])
 	}
 	return &expr{Column: resultOf(Column{Type: f.Result, Fields: f.Fields}, args), eval: func() any {
 		v := values(args)
 		if !f.Lax && slices.Contains(v, nil) {
 			return nil
 		}
-		c.spend(weight(v...))
+		c.spend(estimateBytes(v...))
 		out := f.Do(v)
 		if err, failed := out.(error); failed {
 			check(err)
 		}
-		c.spend(weight(out))
+		c.spend(estimateBytes(out))
 		return out
 	}}, f.IsSet
 }
 
-// passed converts an argument to what a function takes.
-func (c *compiler) passed(arg *expr, to Type, first *expr) *expr {
+// convertArgument converts an argument to what a function takes.
+func (c *compiler) convertArgument(arg *expr, to Type, first *expr) *expr {
 	if to == AnyElement {
 		to = first.Type.Element()
 	}
-	if arg.Type.class() == numbers && to.isWhole() {
+	if arg.Type.class() == numbers && to.isInteger() {
 		panic(pgparse.Unsupported("%s as an argument of type %s", arg.Type, to))
 	}
 
 	switch to {
 	case Any:
-		return c.settle(arg)
+		return c.defaultToText(arg)
 	case AnyArray:
 		if arg.Type == Unknown {
 			return c.coerce(arg, TextArray)
@@ -129,11 +129,11 @@ func (c *compiler) passed(arg *expr, to Type, first *expr) *expr {
 		element(arg.Column) // which refuses anything else
 		return arg
 	case shown:
-		arg = c.settle(arg)
+		arg = c.defaultToText(arg)
 		return strict(Text, func(v []any) any { return c.show(v[0], arg.Type) }, arg)
 	case inJSON:
-		arg = c.settle(arg)
-		return typed(JSON, func() any { return c.showJSON(arg.eval(), arg.Column) })
+		arg = c.defaultToText(arg)
+		return newExpr(JSON, func() any { return c.showJSON(arg.eval(), arg.Column) })
 	}
 	return c.coerce(arg, to)
 }
@@ -160,7 +160,7 @@ func (c *compiler) conditional(name string, args []*expr) *expr {
 		return constant(RegType, int64(args[0].Type))
 	case name == "nullif" && len(args) == 2:
 		args = c.alternatives(args)
-		return typed(args[0].Type, func() any {
+		return newExpr(args[0].Type, func() any {
 			if v := args[0].eval(); compare(v, args[1].eval()) != 0 {
 				return v
 			}
@@ -168,7 +168,7 @@ func (c *compiler) conditional(name string, args []*expr) *expr {
 		})
 	case name == "coalesce" && len(args) > 0:
 		args = c.alternatives(args)
-		return typed(args[0].Type, func() any {
+		return newExpr(args[0].Type, func() any {
 			for _, arg := range args {
 				if v := arg.eval(); v != nil {
 					return v
@@ -178,7 +178,7 @@ func (c *compiler) conditional(name string, args []*expr) *expr {
 		})
 	case (name == "greatest" || name == "least") && len(args) > 0:
 		args = c.alternatives(args)
-		return typed(args[0].Type, func() any { return extreme(values(args), name == "greatest") })
+		return newExpr(args[0].Type, func() any { return extreme(values(args), name == "greatest") })
 	}
 	return nil
 }

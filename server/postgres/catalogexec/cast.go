@@ -26,7 +26,7 @@ func (c *compiler) coerce(e *expr, to Type) *expr {
 	}
 
 	out := *e
-	if out.Type = to; isKept(e.Type, to) && e.param == 0 {
+	if out.Type = to; isBinaryCoercible(e.Type, to) && e.param == 0 {
 		return &out
 	}
 	out.frame, out.param = nil, 0
@@ -42,19 +42,19 @@ func (c *compiler) coerce(e *expr, to Type) *expr {
 	return &out
 }
 
-// isKept says whether all values of a type are values of another one as they are.
-func isKept(from, to Type) bool {
+// isBinaryCoercible says whether all values of a type are values of another one as they are.
+func isBinaryCoercible(from, to Type) bool {
 	if from.class() == texts && to.class() == texts {
 		return to != Char
 	}
-	return from.isWhole() && to.isWhole() && to != Int2 && (to != Int4 || from == Int2)
+	return from.isInteger() && to.isInteger() && to != Int2 && (to != Int4 || from == Int2)
 }
 
 // unify gives expressions the type that they have in common.
 func (c *compiler) unify(all ...*expr) []*expr {
 	t := Unknown
 	for _, e := range all {
-		t = common(t, e.Type)
+		t = commonType(t, e.Type)
 	}
 	if t == Unknown {
 		t = Text
@@ -98,12 +98,12 @@ func (c *compiler) argument(v any, to Type) any {
 		if to.Element() == 0 {
 			panic(mismatch("an array and its parameter"))
 		}
-		return mapped(v, func(element any) any { return c.argument(element, to.Element()) })
+		return mapArray(v, func(element any) any { return c.argument(element, to.Element()) })
 	}
 	return c.cast(v, Unknown, to)
 }
 
-func mapped(a Array, fn func(any) any) Array {
+func mapArray(a Array, fn func(any) any) Array {
 	out := Array{Lower: a.Lower, Elements: make([]any, len(a.Elements))}
 	for i, element := range a.Elements {
 		out.Elements[i] = fn(element)
@@ -125,8 +125,8 @@ func (c *compiler) cast(v any, from, to Type) any {
 		return c.parse(strconv.FormatBool(v.(bool)), to)
 	case y == texts:
 		return c.parse(c.show(v, from), to)
-	case from.isWhole() && to.isWhole():
-		return within(v.(int64), to)
+	case from.isInteger() && to.isInteger():
+		return checkRange(v.(int64), to)
 	case x == integers && y == numbers:
 		return decimal.Int(v.(int64))
 	case x == integers && y == booleans:
@@ -135,14 +135,14 @@ func (c *compiler) cast(v any, from, to Type) any {
 		return int64(compareBools(v.(bool), false))
 	case x == numbers && y == numbers:
 		return v
-	case x == numbers && to.isWhole():
+	case x == numbers && to.isInteger():
 		if n, fits := v.(decimal.Number).Round(0).Int64(); fits {
-			return within(n, to)
+			return checkRange(n, to)
 		}
 		panic(outOfRange(to))
 	case x == arrays && y == arrays:
-		c.spend(weight(v))
-		return mapped(v.(Array), func(element any) any { return c.cast(element, from.Element(), to.Element()) })
+		c.spend(estimateBytes(v))
+		return mapArray(v.(Array), func(element any) any { return c.cast(element, from.Element(), to.Element()) })
 	}
 	panic(pgparse.Unsupported("a cast from %s to %s in a query about the catalog", from, to))
 }
@@ -151,8 +151,8 @@ func outOfRange(t Type) *pgparse.Error {
 	return pgparse.Errorf(pgparse.CodeOutOfRange, "a number is out of the range of %s", t)
 }
 
-// within returns an integer if a type has room for it.
-func within(n int64, t Type) int64 {
+// checkRange returns an integer if a type has room for it.
+func checkRange(n int64, t Type) int64 {
 	if t == Int2 && (n < math.MinInt16 || n > math.MaxInt16) || t == Int4 && (n < math.MinInt32 || n > math.MaxInt32) {
 		panic(outOfRange(t))
 	}
@@ -173,7 +173,7 @@ func (c *compiler) parse(text string, t Type) any {
 		}
 	case integers, objects:
 		if n, err := strconv.ParseInt(trimmed, 10, 64); err == nil {
-			return within(n, t)
+			return checkRange(n, t)
 		} else if t.IsObject() {
 			oid, err := c.catalog.OID(t, trimmed)
 			check(err)
@@ -206,6 +206,6 @@ func (c *compiler) parseArray(text string, t Type) (Array, bool) {
 		a, ok = ArrayOf(strings.Fields(text)...), true
 		a.Lower = 0
 	}
-	c.spend(weight(a))
-	return mapped(a, func(element any) any { return c.cast(element, Unknown, t.Element()) }), ok
+	c.spend(estimateBytes(a))
+	return mapArray(a, func(element any) any { return c.cast(element, Unknown, t.Element()) }), ok
 }

@@ -1,10 +1,12 @@
-// Package catalogexec answers queries about Postgres' catalog, with the types, arrays and functions of Postgres.
+// Package catalogexec executes queries about Postgres' catalog, with the types, arrays and functions of
+// Postgres.
 //
-// SQLite, which answers all other queries, has neither arrays nor LATERAL nor functions that return rows, and
-// does not say of which type a result is. Tools need all of these, and the catalog is small: here a query
-// becomes closures over rows in memory, and a join looks up what is equal in a hash table.
+// SQLite, which answers all other queries, has no arrays, no LATERAL and no set-returning functions, and does
+// not report the types of results. Tools need all of these, and the catalog is small, so a query is compiled
+// to closures over rows in memory, with hash joins for equalities.
 //
-// The package reads no table of a repository and does no date arithmetic. What it lacks is refused by name.
+// The package reads no table of a repository and does no date arithmetic. An unsupported feature is an error
+// that names it.
 package catalogexec
 
 import (
@@ -79,7 +81,7 @@ func Compile(ctx context.Context, st *pgparse.Statement, catalog Catalog, maxByt
 			c.params[i] = Text
 		}
 	}
-	return &Query{Columns: settled(result.columns), Params: c.params, in: c, result: result}, nil
+	return &Query{Columns: defaultColumnsToText(result.columns), Params: c.params, in: c, result: result}, nil
 }
 
 // Run returns the rows of the answer. Values are nil, bool, int64, decimal.Number, string, Array and Record. An
@@ -104,8 +106,8 @@ func (q *Query) Run(args []any) (rows [][]any, err error) {
 // Show returns a value that is not nil as Postgres writes it.
 func (q *Query) Show(v any, t Type) string { return q.in.show(v, t) }
 
-// tick is called in every loop, and ends a query whose context is done.
-func (c *compiler) tick() {
+// checkCanceled is called in every loop, and ends a query whose context is done.
+func (c *compiler) checkCanceled() {
 	if c.steps++; c.steps%1024 == 0 && c.ctx.Err() != nil {
 		panic(pgparse.Errorf(pgparse.CodeLimit, "the query was ended")) // Run says why
 	}
@@ -113,7 +115,7 @@ func (c *compiler) tick() {
 
 // spend counts bytes against what the query may make.
 func (c *compiler) spend(bytes int) {
-	c.tick()
+	c.checkCanceled()
 	if c.leftBytes -= int64(bytes); c.leftBytes < 0 {
 		panic(tooLarge())
 	}
@@ -123,17 +125,17 @@ func tooLarge() *pgparse.Error {
 	return pgparse.Errorf(pgparse.CodeLimit, "the query about the catalog takes too much memory")
 }
 
-// weight is roughly how many bytes values take.
-func weight(values ...any) int {
+// estimateBytes is roughly how many bytes values take.
+func estimateBytes(values ...any) int {
 	n := 16 * len(values)
 	for _, v := range values {
 		switch v := v.(type) {
 		case string:
 			n += len(v)
 		case Array:
-			n += weight(v.Elements...)
+			n += estimateBytes(v.Elements...)
 		case Record:
-			n += weight(v...)
+			n += estimateBytes(v...)
 		}
 	}
 	return n

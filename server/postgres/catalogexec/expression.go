@@ -21,10 +21,10 @@ type expr struct {
 	isConstant bool
 }
 
-func typed(t Type, eval func() any) *expr { return &expr{Column: Column{Type: t}, eval: eval} }
+func newExpr(t Type, eval func() any) *expr { return &expr{Column: Column{Type: t}, eval: eval} }
 
 func constant(t Type, v any) *expr {
-	e := typed(t, func() any { return v })
+	e := newExpr(t, func() any { return v })
 	e.isConstant = true
 	return e
 }
@@ -39,7 +39,7 @@ func values(all []*expr) []any {
 
 // strict returns an expression that is NULL if one of its operands is.
 func strict(t Type, do func(operands []any) any, operands ...*expr) *expr {
-	return typed(t, func() any {
+	return newExpr(t, func() any {
 		if v := values(operands); !slices.Contains(v, nil) {
 			return do(v)
 		}
@@ -48,7 +48,7 @@ func strict(t Type, do func(operands []any) any, operands ...*expr) *expr {
 }
 
 func record(fields []*expr) *expr {
-	e := typed(RecordType, func() any { return Record(values(fields)) })
+	e := newExpr(RecordType, func() any { return Record(values(fields)) })
 	for i, f := range fields {
 		if e.Fields = append(e.Fields, f.Column); f.Name == "" {
 			e.Fields[i].Name = "f" + strconv.Itoa(i+1)
@@ -68,13 +68,13 @@ func (c *compiler) exprs(list []*pgparse.Expr, sc *scope) []*expr {
 // condition compiles an expression that has to be true, false or NULL.
 func (c *compiler) condition(e *pgparse.Expr, sc *scope) *expr {
 	test := c.expr(e, sc)
-	return c.coerce(test, common(Bool, test.Type))
+	return c.coerce(test, commonType(Bool, test.Type))
 }
 
 func (c *compiler) expr(e *pgparse.Expr, sc *scope) *expr {
 	c.spend(1 << 8)
 	var out expr
-	uses := c.tracing(func() { out = *c.node(e, sc) })
+	uses := c.traceFrames(func() { out = *c.node(e, sc) })
 	out.uses = uses
 	return &out
 }
@@ -113,19 +113,19 @@ func (c *compiler) node(e *pgparse.Expr, sc *scope) *expr {
 	case pgparse.Operator:
 		return c.operation(e, sc)
 	case pgparse.Is:
-		return c.test(e, sc)
+		return c.isTest(e, sc)
 	case pgparse.Between:
 		v := c.exprs(e.Args, sc)
 		return logical(false, c.binary(">=", v[0], v[1]), c.binary("<=", v[0], v[2]))
 	case pgparse.In, pgparse.Any, pgparse.All:
 		return c.quantified(e, sc)
 	case pgparse.Case:
-		return c.choice(e.Args, sc)
+		return c.caseExpr(e.Args, sc)
 	case pgparse.Array:
 		return c.array(e, sc)
 	case pgparse.Exists:
 		rel := c.query(e.Query, sc)
-		return typed(Bool, func() any { return len(rel.rows()) > 0 })
+		return newExpr(Bool, func() any { return len(rel.rows()) > 0 })
 	case pgparse.Subquery:
 		return c.scalar(e.Query, sc)
 	}
@@ -143,7 +143,7 @@ func (c *compiler) number(digits string) *expr {
 }
 
 func (c *compiler) parameter(n int) *expr {
-	e := typed(Unknown, func() any { return c.args[n-1] })
+	e := newExpr(Unknown, func() any { return c.args[n-1] })
 	if t := c.params[n-1]; t != 0 {
 		e.Type = t
 	}
@@ -151,8 +151,8 @@ func (c *compiler) parameter(n int) *expr {
 	return e
 }
 
-// settle gives an expression the type text if nothing has given it another one.
-func (c *compiler) settle(e *expr) *expr {
+// defaultToText gives an expression the type text if nothing has given it another one.
+func (c *compiler) defaultToText(e *expr) *expr {
 	if e.Type == Unknown {
 		return c.coerce(e, Text)
 	}
@@ -190,21 +190,21 @@ func (c *compiler) subscript(array, at *expr) *expr {
 	return e
 }
 
-// test compiles IS.
-func (c *compiler) test(e *pgparse.Expr, sc *scope) *expr {
+// isTest compiles IS.
+func (c *compiler) isTest(e *pgparse.Expr, sc *scope) *expr {
 	switch e.Text {
 	case "null":
 		operand := c.expr(e.Args[0], sc)
 		if operand.Type == RecordType {
 			panic(pgparse.Unsupported("IS NULL for a row"))
 		}
-		return typed(Bool, func() any { return operand.eval() == nil })
+		return newExpr(Bool, func() any { return operand.eval() == nil })
 	case "distinct":
 		both := c.unify(c.exprs(e.Args, sc)...)
-		return typed(Bool, func() any { return compare(both[0].eval(), both[1].eval()) != 0 })
+		return newExpr(Bool, func() any { return compare(both[0].eval(), both[1].eval()) != 0 })
 	}
 	operand, wanted := c.condition(e.Args[0], sc), e.Text == "true"
-	return typed(Bool, func() any { return operand.eval() == wanted })
+	return newExpr(Bool, func() any { return operand.eval() == wanted })
 }
 
 // alternatives gives expressions of which one becomes a result the type that they have in common.
@@ -215,8 +215,8 @@ func (c *compiler) alternatives(all []*expr) []*expr {
 	return all
 }
 
-// choice compiles CASE.
-func (c *compiler) choice(args []*pgparse.Expr, sc *scope) *expr {
+// caseExpr compiles CASE.
+func (c *compiler) caseExpr(args []*pgparse.Expr, sc *scope) *expr {
 	var operand *expr
 	if args[0] != nil {
 		operand = c.expr(args[0], sc)
@@ -237,7 +237,7 @@ func (c *compiler) choice(args []*pgparse.Expr, sc *scope) *expr {
 	}
 
 	results = c.alternatives(append(results, otherwise))
-	return typed(results[0].Type, func() any {
+	return newExpr(results[0].Type, func() any {
 		for i, test := range tests {
 			if test.eval() == true {
 				return results[i].eval()
@@ -247,8 +247,8 @@ func (c *compiler) choice(args []*pgparse.Expr, sc *scope) *expr {
 	})
 }
 
-// single compiles a query with one column, and returns that with a function that gives its values.
-func (c *compiler) single(q *pgparse.Query, sc *scope) (Column, func() []any) {
+// singleColumn compiles a query with one column, and returns that with a function that gives its values.
+func (c *compiler) singleColumn(q *pgparse.Query, sc *scope) (Column, func() []any) {
 	rel := c.query(q, sc)
 	if len(rel.columns) != 1 {
 		panic(pgparse.Errorf(pgparse.CodeSyntax, "the query in brackets has %d columns, and one is needed", len(rel.columns)))
@@ -264,11 +264,11 @@ func (c *compiler) single(q *pgparse.Query, sc *scope) (Column, func() []any) {
 	if len(rel.uses) == 0 {
 		all = sync.OnceValue(all)
 	}
-	return settled(rel.columns)[0], all
+	return defaultColumnsToText(rel.columns)[0], all
 }
 
 func (c *compiler) scalar(q *pgparse.Query, sc *scope) *expr {
-	column, all := c.single(q, sc)
+	column, all := c.singleColumn(q, sc)
 	return &expr{Column: column, eval: func() any {
 		switch found := all(); len(found) {
 		case 0:
@@ -284,13 +284,13 @@ func (c *compiler) scalar(q *pgparse.Query, sc *scope) *expr {
 func (c *compiler) array(e *pgparse.Expr, sc *scope) *expr {
 	of, all := Column{Type: Text}, func() []any { return nil }
 	if e.Query != nil {
-		of, all = c.single(e.Query, sc)
+		of, all = c.singleColumn(e.Query, sc)
 	} else if len(e.Args) > 0 {
 		elements := c.alternatives(c.exprs(e.Args, sc))
 		of, all = elements[0].Column, func() []any { return values(elements) }
 	}
 
-	out := typed(arrayOf(of.Type), func() any { return Array{Lower: 1, Elements: all()} })
+	out := newExpr(arrayOf(of.Type), func() any { return Array{Lower: 1, Elements: all()} })
 	out.Fields = of.Fields
 	return out
 }
@@ -307,7 +307,7 @@ func (c *compiler) quantified(e *pgparse.Expr, sc *scope) *expr {
 	switch {
 	case e.Query != nil:
 		var list func() []any
-		of, list = c.single(e.Query, sc)
+		of, list = c.singleColumn(e.Query, sc)
 		all = func() ([]any, bool) { return list(), true }
 	case e.Op == pgparse.In:
 		var tests []*expr
@@ -329,12 +329,12 @@ func (c *compiler) quantified(e *pgparse.Expr, sc *scope) *expr {
 
 	var current any
 	test := c.binary(operator, left, &expr{Column: of, eval: func() any { return current }})
-	return typed(common(Bool, test.Type), func() any {
+	return newExpr(commonType(Bool, test.Type), func() any {
 		candidates, ok := all()
 		if !ok {
 			return nil
 		}
-		return decide(e.Op != pgparse.All, len(candidates), func(i int) any {
+		return evalLogical(e.Op != pgparse.All, len(candidates), func(i int) any {
 			current = candidates[i]
 			return test.eval()
 		})

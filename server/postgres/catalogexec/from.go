@@ -11,7 +11,7 @@ import (
 // from adds a source to a plan, and returns its columns. before are those of the sources that LATERAL sees.
 func (c *compiler) from(s *pgparse.Source, p *plan, before []binding, outer *scope) []binding {
 	if s.Join != "" {
-		return renamed(c.join(s, p, before, outer), s.Alias, s.Columns)
+		return applyAlias(c.join(s, p, before, outer), s.Alias, s.Columns)
 	}
 
 	var rel *relation
@@ -20,7 +20,7 @@ func (c *compiler) from(s *pgparse.Source, p *plan, before []binding, outer *sco
 	case s.Revision != nil:
 		panic(pgparse.Unsupported("AS OF in a query about the catalog"))
 	case s.Call != nil:
-		rel = c.called(s, lateral)
+		rel = c.functionSource(s, lateral)
 	case s.Query != nil && s.Lateral:
 		rel = c.query(s.Query, lateral)
 	case s.Query != nil:
@@ -32,17 +32,17 @@ func (c *compiler) from(s *pgparse.Source, p *plan, before []binding, outer *sco
 	f := c.newFrame()
 	p.steps = append(p.steps, &step{frame: f, source: rel})
 	var all []binding
-	for i, column := range settled(rel.columns) {
+	for i, column := range defaultColumnsToText(rel.columns) {
 		all = append(all, binding{value: f.column(i, column)})
 	}
-	return renamed(all, cmp.Or(s.Alias, s.Name, unnamed), s.Columns)
+	return applyAlias(all, cmp.Or(s.Alias, s.Name, unnamed), s.Columns)
 }
 
 // unnamed is the name of a query in FROM that has none. No statement can write it.
 const unnamed = "\x00"
 
-// renamed gives columns the name of a table, and the first of them other names.
-func renamed(all []binding, table string, names []string) []binding {
+// applyAlias gives columns the name of a table, and the first of them other names.
+func applyAlias(all []binding, table string, names []string) []binding {
 	if table == "" {
 		return all
 	}
@@ -73,11 +73,11 @@ func (c *compiler) table(s *pgparse.Source, sc *scope) *relation {
 	return &relation{columns: columns, rows: sync.OnceValue(rows)}
 }
 
-// called returns the rows of a function in FROM.
-func (c *compiler) called(s *pgparse.Source, sc *scope) *relation {
+// functionSource returns the rows of a function in FROM.
+func (c *compiler) functionSource(s *pgparse.Source, sc *scope) *relation {
 	var result *expr
 	var isSet bool
-	uses := c.tracing(func() { result, isSet = c.function(s.Call, sc) })
+	uses := c.traceFrames(func() { result, isSet = c.function(s.Call, sc) })
 
 	rel := &relation{uses: uses, columns: slices.Clone(result.Fields)}
 	if result.Type != RecordType {
@@ -101,12 +101,12 @@ func (c *compiler) called(s *pgparse.Source, sc *scope) *relation {
 				row[0] = v
 			}
 			row[width] = int64(i + 1)
-			c.spend(weight(row...))
+			c.spend(estimateBytes(row...))
 			rows = append(rows, row)
 		}
 		return rows
 	}
-	return rel.remembered()
+	return rel.memoize()
 }
 
 // join adds both sides of a join to a plan. The side that may be missing is a plan of its own, with the
@@ -144,13 +144,13 @@ func (c *compiler) join(s *pgparse.Source, p *plan, before []binding, outer *sco
 func (c *compiler) using(s *pgparse.Source, left, right []binding, p *plan) (shared []binding) {
 	names := slices.Clone(s.Using)
 	for _, b := range left {
-		if s.Natural && !b.hidden && !b.value.IsSystem && find(right, "", b.value.Name) != nil {
+		if s.Natural && !b.hidden && !b.value.IsSystem && findColumn(right, "", b.value.Name) != nil {
 			names = append(names, b.value.Name)
 		}
 	}
 
 	for _, name := range names {
-		a, b := find(left, "", name), find(right, "", name)
+		a, b := findColumn(left, "", name), findColumn(right, "", name)
 		if a == nil || b == nil {
 			panic(pgparse.Errorf(pgparse.CodeUndefinedColumn, "column %s of USING is not in both tables", name))
 		}
@@ -188,7 +188,7 @@ func (c *compiler) equate(p *plan, a, b *expr) {
 	sides := c.unify(a, b)
 	test := c.comparison("=", sides[0], sides[1])
 	test.uses = slices.Concat(a.uses, b.uses)
-	if t := sides[0].Type; !t.isWhole() && t.class() != texts {
+	if t := sides[0].Type; !t.isInteger() && t.class() != texts {
 		sides = nil // no map has such keys
 	}
 	p.conditions = append(p.conditions, condition{test, sides})

@@ -21,7 +21,7 @@ func functions() map[string]Function {
 	all["row_to_json"], all["array_to_json"] = all["to_json"], all["to_json"]
 	all["json_build_object"] = Func(JSON, buildObject, inJSON).variadic()
 	all["json_build_array"] = Func(JSON, func(v []any) any { return bracket("[", v, "]") }, inJSON).variadic()
-	all["abs"] = Func(Int8, func(v []any) any { return max(v[0].(int64), calculateWhole("-", 0, v[0].(int64))) }, Int8)
+	all["abs"] = Func(Int8, func(v []any) any { return max(v[0].(int64), calculateInteger("-", 0, v[0].(int64))) }, Int8)
 	return all
 }
 
@@ -49,7 +49,7 @@ func textFunctions() map[string]Function {
 	}
 	length := Func(Int4, func(v []any) any { return runes(v[0].(string)) }, Text)
 	part := Func(Text, substringOf, Text, Any, Int4).Omitting(1)
-	place := Func(Int4, placeOf, Text, Text)
+	place := Func(Int4, stringPosition, Text, Text)
 
 	return map[string]Function{
 		"lower": mapping(strings.ToLower), "upper": mapping(strings.ToUpper),
@@ -57,7 +57,7 @@ func textFunctions() map[string]Function {
 		"btrim": trimming(strings.Trim), "ltrim": trimming(strings.TrimLeft), "rtrim": trimming(strings.TrimRight),
 		"length": length, "char_length": length, "substring": part, "substr": part, "position": place, "strpos": place,
 
-		"left":           Func(Text, func(v []any) any { return substring(v[0].(string), 1, kept(v)) }, Text, Int4),
+		"left":           Func(Text, func(v []any) any { return substring(v[0].(string), 1, keptLength(v)) }, Text, Int4),
 		"right":          Func(Text, rightOf, Text, Int4),
 		"chr":            Func(Text, func(v []any) any { return string(rune(v[0].(int64))) }, Int4),
 		"starts_with":    Func(Bool, func(v []any) any { return strings.HasPrefix(v[0].(string), v[1].(string)) }, Text, Text),
@@ -83,7 +83,7 @@ func substring(text string, from, n int64) string {
 func substringOf(v []any) any {
 	text := v[0].(string)
 	if pattern, ok := v[1].(string); ok && len(v) == 2 {
-		if found := regular(pattern, "").FindStringSubmatch(text); found != nil {
+		if found := compileRegexp(pattern, "").FindStringSubmatch(text); found != nil {
 			return found[min(1, len(found)-1)]
 		}
 		return nil
@@ -94,24 +94,26 @@ func substringOf(v []any) any {
 	case !ok:
 		return pgparse.Unsupported("substring with these arguments")
 	case len(v) == 2:
-		return substring(text, max(within(from, Int4), 1), runes(text))
+		return substring(text, max(checkRange(from, Int4), 1), runes(text))
 	case v[2].(int64) < 0:
 		return errors.New("the length of a substring is negative")
 	}
-	return substring(text, within(from, Int4), v[2].(int64))
+	return substring(text, checkRange(from, Int4), v[2].(int64))
 }
 
-// kept returns how many characters left or right keeps. A negative count says how many it leaves out.
-func kept(v []any) int64 {
+// keptLength returns how many characters left or right keeps. A negative count says how many it leaves out.
+func keptLength(v []any) int64 {
 	if n := v[1].(int64); n >= 0 {
 		return n
 	}
 	return runes(v[0].(string)) + v[1].(int64)
 }
 
-func rightOf(v []any) any { return substring(v[0].(string), runes(v[0].(string))-kept(v)+1, kept(v)) }
+func rightOf(v []any) any {
+	return substring(v[0].(string), runes(v[0].(string))-keptLength(v)+1, keptLength(v))
+}
 
-func placeOf(v []any) any {
+func stringPosition(v []any) any {
 	if before, _, found := strings.Cut(v[0].(string), v[1].(string)); found {
 		return runes(before) + 1
 	}
@@ -178,7 +180,7 @@ func replaceMatches(v []any) any {
 	with = strings.NewReplacer("$", "$$", `\&`, "${0}").Replace(with)
 	with = regexp.MustCompile(`\\(\d)`).ReplaceAllString(with, "$${$1}")
 
-	pattern := regular(v[1].(string), strings.ReplaceAll(flags, "g", ""))
+	pattern := compileRegexp(v[1].(string), strings.ReplaceAll(flags, "g", ""))
 	if strings.Contains(flags, "g") {
 		return pattern.ReplaceAllString(text, with)
 	}

@@ -62,7 +62,7 @@ func (c *compiler) aggregate(e *pgparse.Expr, sc *scope) *expr {
 	if n := len(a.inputs); n != 1 && e.Text != "string_agg" || n != 2 && e.Text == "string_agg" {
 		panic(pgparse.Unsupported("the aggregate %s with %d arguments", e.Text, len(a.inputs)))
 	}
-	result := c.folding(a, e.Text)
+	result := c.prepareAggregate(a, e.Text)
 
 	var places []int
 	for _, t := range e.Call.Order {
@@ -81,12 +81,12 @@ func (c *compiler) aggregate(e *pgparse.Expr, sc *scope) *expr {
 	return sc.phases.aggregates.add(result, a)
 }
 
-// folding converts the arguments of an aggregate, says how it makes one value of them, and returns what that
+// prepareAggregate converts the arguments of an aggregate, says how it makes one value of them, and returns what that
 // is.
-func (c *compiler) folding(a *aggregate, name string) Column {
+func (c *compiler) prepareAggregate(a *aggregate, name string) Column {
 	// over folds the values that are not NULL, if there are any.
 	over := func(t Type, fold func(values []any) any) Column {
-		a.inputs[0] = c.passed(a.inputs[0], t, nil)
+		a.inputs[0] = c.convertArgument(a.inputs[0], t, nil)
 		a.fold = func(rows [][]any) any {
 			var values []any
 			for _, row := range rows {
@@ -154,13 +154,13 @@ func (c *compiler) grouping(s *selection, q *pgparse.Select, sc *scope) {
 	ungrouped := s.phases.from
 	for _, e := range q.Group {
 		var by *expr
-		isInput := e.Op == pgparse.Column && find(sc.bindings, "", e.Names[0]) != nil
+		isInput := e.Op == pgparse.Column && findColumn(sc.bindings, "", e.Names[0]) != nil
 		if at := resultAt(e, s.columns); at >= 0 && !isInput {
 			by = s.outputs[at]
 		} else {
 			by = c.expr(e, &scope{outer: sc.outer, bindings: sc.bindings})
 		}
-		if meet(by.uses, []*frame{s.phases.aggregates.frame, s.phases.windows.frame, s.phases.sets.frame}) {
+		if intersects(by.uses, []*frame{s.phases.aggregates.frame, s.phases.windows.frame, s.phases.sets.frame}) {
 			panic(pgparse.Unsupported("GROUP BY an aggregate, a window or a function that returns rows"))
 		}
 		s.group, ungrouped = append(s.group, by), without(ungrouped, by.uses)
@@ -175,7 +175,7 @@ func (c *compiler) grouping(s *selection, q *pgparse.Select, sc *scope) {
 		s.having = constant(Bool, true)
 	}
 
-	isUngrouped := func(e *expr) bool { return meet(e.uses, ungrouped) }
+	isUngrouped := func(e *expr) bool { return intersects(e.uses, ungrouped) }
 	if s.having != nil && (isUngrouped(s.having) || slices.ContainsFunc(s.outputs, isUngrouped)) {
 		panic(pgparse.Errorf(pgparse.CodeGrouping, "a column is neither in GROUP BY nor in an aggregate"))
 	}
@@ -186,7 +186,7 @@ func (s *selection) partition(tuples []tuple, by []*expr) (parts [][]tuple) {
 	places := map[string]int{}
 	for _, t := range tuples {
 		s.restore(t)
-		id := identity(values(by))
+		id := hashKey(values(by))
 		at, seen := places[id]
 		if !seen {
 			at, places[id], parts = len(parts), len(parts), append(parts, nil)
@@ -227,7 +227,7 @@ func (c *compiler) fold(s *selection, a *aggregate, group []tuple) any {
 	for _, t := range group {
 		if s.restore(t); a.filter.eval() == true {
 			rows = append(rows, values(a.inputs))
-			c.spend(weight(rows[len(rows)-1]...))
+			c.spend(estimateBytes(rows[len(rows)-1]...))
 		}
 	}
 	if a.distinct {

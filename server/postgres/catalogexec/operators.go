@@ -10,8 +10,8 @@ import (
 	"aergo/table/decimal"
 )
 
-// decide is OR of n truth values if decisive is true, and AND if it is false.
-func decide(decisive bool, n int, truth func(i int) any) any {
+// evalLogical is OR of n truth values if decisive is true, and AND if it is false.
+func evalLogical(decisive bool, n int, truth func(i int) any) any {
 	var result any = !decisive
 	for i := range n {
 		switch truth(i) {
@@ -26,7 +26,7 @@ func decide(decisive bool, n int, truth func(i int) any) any {
 
 func logical(decisive bool, operands ...*expr) *expr {
 	truth := func(i int) any { return operands[i].eval() }
-	return typed(Bool, func() any { return decide(decisive, len(operands), truth) })
+	return newExpr(Bool, func() any { return evalLogical(decisive, len(operands), truth) })
 }
 
 func (c *compiler) operation(e *pgparse.Expr, sc *scope) *expr {
@@ -80,8 +80,8 @@ func (c *compiler) comparison(operator string, a, b *expr) *expr {
 		panic(noOperator(operator, a.Type, b.Type))
 	}
 	holds := [3]bool{strings.Contains(operator, "<"), strings.Contains(operator, "="), strings.Contains(operator, ">")}
-	return typed(Bool, func() any {
-		c.tick()
+	return newExpr(Bool, func() any {
+		c.checkCanceled()
 		x, y := a.eval(), b.eval()
 		if x == nil || y == nil {
 			return nil
@@ -92,7 +92,7 @@ func (c *compiler) comparison(operator string, a, b *expr) *expr {
 
 // contains says whether an array has all elements of another one, or some.
 func (c *compiler) contains(array, wanted Array, some bool) any {
-	return decide(some, len(wanted.Elements), func(i int) any {
+	return evalLogical(some, len(wanted.Elements), func(i int) any {
 		c.spend(len(array.Elements))
 		return position(array, wanted.Elements[i]) >= 0 && wanted.Elements[i] != nil
 	})
@@ -108,7 +108,7 @@ func (c *compiler) concatenation(a, b *expr) *expr {
 			panic(noOperator("||", a.Type, b.Type))
 		}
 		return strict(Text, func(v []any) any {
-			c.spend(weight(v...))
+			c.spend(estimateBytes(v...))
 			return v[0].(string) + v[1].(string)
 		}, c.coerce(a, Text), c.coerce(b, Text))
 	}
@@ -117,12 +117,12 @@ func (c *compiler) concatenation(a, b *expr) *expr {
 		if e.Type == Unknown || e.Type.class() == arrays {
 			return e
 		}
-		return typed(arrayOf(e.Type), func() any { return ArrayOf(e.eval()) })
+		return newExpr(arrayOf(e.Type), func() any { return ArrayOf(e.eval()) })
 	}
 	both := c.alternatives([]*expr{listed(a), listed(b)})
-	return typed(arrayOf(both[0].Type.Element()), func() any {
+	return newExpr(arrayOf(both[0].Type.Element()), func() any {
 		v := values(both)
-		c.spend(weight(v...))
+		c.spend(estimateBytes(v...))
 		x, hasX := v[0].(Array)
 		y, hasY := v[1].(Array)
 		if !hasX || len(x.Elements) == 0 && hasY {
@@ -140,11 +140,11 @@ func (c *compiler) arithmetic(operator string, a, b *expr) *expr {
 	}
 
 	return strict(t, func(v []any) any {
-		c.tick()
+		c.checkCanceled()
 		if t.class() == numbers {
 			return calculate(operator, v[0].(decimal.Number), v[1].(decimal.Number))
 		}
-		return within(calculateWhole(operator, v[0].(int64), v[1].(int64)), t)
+		return checkRange(calculateInteger(operator, v[0].(int64), v[1].(int64)), t)
 	}, both...)
 }
 
@@ -169,7 +169,7 @@ func calculate(operator string, a, b decimal.Number) (n decimal.Number) {
 	return n
 }
 
-func calculateWhole(operator string, a, b int64) int64 {
+func calculateInteger(operator string, a, b int64) int64 {
 	switch {
 	case operator == "&":
 		return a & b
@@ -201,21 +201,21 @@ func (c *compiler) match(operator string, text, pattern, escape *expr) *expr {
 	var last [2]any
 	var compiled *regexp.Regexp
 	return strict(Bool, func(v []any) any {
-		c.tick()
+		c.checkCanceled()
 		if now := [2]any{v[1], v[2]}; now != last {
 			source := v[1].(string)
 			if isLike {
 				source = likeExpression(source, v[2].(string))
 			}
 			c.spend(len(source) << 8)
-			last, compiled = now, regular(source, flags)
+			last, compiled = now, compileRegexp(source, flags)
 		}
 		return compiled.MatchString(v[0].(string)) != strings.HasPrefix(operator, "!")
 	}, c.coerce(text, Text), c.coerce(pattern, Text), c.coerce(escape, Text))
 }
 
-// regular compiles a regular expression. A dot matches the end of a line, too.
-func regular(source, flags string) *regexp.Regexp {
+// compileRegexp compiles a regular expression. A dot matches the end of a line, too.
+func compileRegexp(source, flags string) *regexp.Regexp {
 	if len(source) > maxPatternBytes {
 		panic(tooLarge())
 	}

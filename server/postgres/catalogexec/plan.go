@@ -59,13 +59,13 @@ func without(all, some []*frame) []*frame {
 	return slices.DeleteFunc(slices.Clone(all), func(f *frame) bool { return slices.Contains(some, f) })
 }
 
-func meet(a, b []*frame) bool {
+func intersects(a, b []*frame) bool {
 	return slices.ContainsFunc(a, func(f *frame) bool { return slices.Contains(b, f) })
 }
 
-// arrange orders the steps so that rows are looked up where they can be, and gives each condition to the
+// orderSteps orders the steps so that rows are looked up where they can be, and gives each condition to the
 // first step that can test it. Tools write their joins as lists of nine tables.
-func (c *compiler) arrange(p *plan) {
+func (c *compiler) orderSteps(p *plan) {
 	unset, waiting, untested := p.frames(), p.steps, slices.Clone(p.conditions)
 	p.steps = nil
 
@@ -81,14 +81,14 @@ func (c *compiler) arrange(p *plan) {
 		s := waiting[best]
 		waiting, unset = slices.Delete(waiting, best, best+1), without(unset, s.frames())
 		untested = slices.DeleteFunc(untested, func(cond condition) bool {
-			isDue := !meet(cond.test.uses, unset)
+			isDue := !intersects(cond.test.uses, unset)
 			if isDue {
 				s.tests = append(s.tests, cond.test)
 			}
 			return isDue
 		})
 		if p.steps = append(p.steps, s); s.optional != nil {
-			c.arrange(s.optional)
+			c.orderSteps(s.optional)
 		}
 	}
 }
@@ -97,7 +97,7 @@ func (c *compiler) arrange(p *plan) {
 // case.
 func (s *step) score(conditions []condition, unset []*frame) (score int) {
 	switch {
-	case meet(s.needs(), unset):
+	case intersects(s.needs(), unset):
 		return -1
 	case s.optional != nil, len(s.source.uses) > 0:
 		return 1
@@ -107,7 +107,7 @@ func (s *step) score(conditions []condition, unset []*frame) (score int) {
 	for _, cond := range conditions {
 		for i, side := range cond.sides {
 			other := cond.sides[1-i]
-			if side.frame != s.frame || meet(other.uses, unset) {
+			if side.frame != s.frame || intersects(other.uses, unset) {
 				continue
 			}
 			// A link to another table finds fewer rows than a kind does, as in relkind = 'r'.
@@ -128,7 +128,7 @@ func (c *compiler) run(steps []*step, found func()) {
 
 	s := steps[0]
 	proceed := func() {
-		c.tick()
+		c.checkCanceled()
 		if !slices.ContainsFunc(s.tests, func(test *expr) bool { return test.eval() != true }) {
 			c.run(steps[1:], found)
 		}

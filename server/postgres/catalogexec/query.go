@@ -16,8 +16,8 @@ type relation struct {
 	uses    []*frame // of queries around it
 }
 
-// remembered has a relation make its rows once, if they are the same each time.
-func (r *relation) remembered() *relation {
+// memoize has a relation make its rows once, if they are the same each time.
+func (r *relation) memoize() *relation {
 	if len(r.uses) == 0 {
 		r.rows = sync.OnceValue(r.rows)
 	}
@@ -26,20 +26,20 @@ func (r *relation) remembered() *relation {
 
 func (c *compiler) query(q *pgparse.Query, outer *scope) *relation {
 	var rel *relation
-	uses := c.tracing(func() {
+	uses := c.traceFrames(func() {
 		sc := c.with(q.With, outer)
 		switch {
 		case q.Select != nil:
 			rel = c.selection(q, sc)
 		case q.Values != nil:
-			rel = c.sorted(c.values(q.Values, sc), q.Order)
+			rel = c.applyOrder(c.values(q.Values, sc), q.Order)
 		default:
-			rel = c.sorted(c.setOperation(q, sc), q.Order)
+			rel = c.applyOrder(c.setOperation(q, sc), q.Order)
 		}
-		rel = c.limited(rel, q, sc)
+		rel = c.applyLimit(rel, q, sc)
 	})
 	rel.uses = uses
-	return rel.remembered()
+	return rel.memoize()
 }
 
 // with returns the scope in which the queries of WITH have their names.
@@ -61,7 +61,7 @@ func withNames(columns []Column, names []string) []Column {
 	if len(names) > len(columns) {
 		panic(pgparse.Errorf(pgparse.CodeUndefinedColumn, "a query has %d columns, and %d are named", len(columns), len(names)))
 	}
-	columns = settled(columns)
+	columns = defaultColumnsToText(columns)
 	for i, name := range names {
 		columns[i].Name = name
 	}
@@ -81,7 +81,7 @@ func (c *compiler) recursive(named *pgparse.Common, sc *scope) *relation {
 	columns := withNames(start.columns, named.Columns)
 	sc.common[named.Name] = &relation{columns: columns, rows: func() [][]any { return latest }, uses: []*frame{turn}}
 	next := c.query(q.Right, sc)
-	more := c.converted(next, columns)
+	more := c.convertRows(next, columns)
 
 	rel := &relation{columns: columns, uses: without(slices.Concat(start.uses, next.uses), []*frame{turn})}
 	rel.rows = func() (all [][]any) {
@@ -96,7 +96,7 @@ func (c *compiler) recursive(named *pgparse.Common, sc *scope) *relation {
 			}
 		}
 	}
-	return rel.remembered()
+	return rel.memoize()
 }
 
 // distinct returns the rows that are not among those seen, and adds them. by returns what tells rows apart;
@@ -107,15 +107,15 @@ func distinct(rows [][]any, seen map[string]bool, by func(row []any) []any) (out
 		if by != nil {
 			values = by(row)
 		}
-		if id := identity(values); !seen[id] {
+		if id := hashKey(values); !seen[id] {
 			seen[id], out = true, append(out, row)
 		}
 	}
 	return out
 }
 
-// converted returns the rows of a relation in the types of some columns.
-func (c *compiler) converted(rel *relation, to []Column) func() [][]any {
+// convertRows returns the rows of a relation in the types of some columns.
+func (c *compiler) convertRows(rel *relation, to []Column) func() [][]any {
 	if len(rel.columns) != len(to) {
 		panic(pgparse.Errorf(pgparse.CodeSyntax, "one query has %d columns, and the other %d", len(to), len(rel.columns)))
 	}
@@ -129,7 +129,7 @@ func (c *compiler) converted(rel *relation, to []Column) func() [][]any {
 			for i := range out {
 				out[i] = c.cast(row[i], rel.columns[i].Type, to[i].Type)
 			}
-			c.spend(weight(out...))
+			c.spend(estimateBytes(out...))
 			rows = append(rows, out)
 		}
 		return rows
@@ -143,9 +143,9 @@ func (c *compiler) setOperation(q *pgparse.Query, sc *scope) *relation {
 	a, b := c.query(q.Left, sc), c.query(q.Right, sc)
 	columns := slices.Clone(a.columns)
 	for i := range min(len(columns), len(b.columns)) {
-		columns[i].Type = common(columns[i].Type, b.columns[i].Type)
+		columns[i].Type = commonType(columns[i].Type, b.columns[i].Type)
 	}
-	left, right := c.converted(a, columns), c.converted(b, columns)
+	left, right := c.convertRows(a, columns), c.convertRows(b, columns)
 
 	return &relation{columns: columns, rows: func() [][]any {
 		if q.All {
@@ -156,7 +156,7 @@ func (c *compiler) setOperation(q *pgparse.Query, sc *scope) *relation {
 		others := map[string]bool{}
 		distinct(right(), others, nil)
 		return slices.DeleteFunc(distinct(left(), map[string]bool{}, nil), func(row []any) bool {
-			return others[identity(row)] == (q.Set == "except")
+			return others[hashKey(row)] == (q.Set == "except")
 		})
 	}}
 }
@@ -183,7 +183,7 @@ func (c *compiler) values(list [][]*pgparse.Expr, sc *scope) *relation {
 			for _, column := range columns {
 				rows[r] = append(rows[r], column[r].eval())
 			}
-			c.spend(weight(rows[r]...))
+			c.spend(estimateBytes(rows[r]...))
 		}
 		return rows
 	}
@@ -208,7 +208,7 @@ func resultAt(e *pgparse.Expr, columns []Column) int {
 // ordering compares rows by terms, whose values they have at some places.
 func (c *compiler) ordering(terms []pgparse.Term, places []int) func(a, b []any) int {
 	return func(a, b []any) int {
-		c.tick()
+		c.checkCanceled()
 		for i, t := range terms {
 			x, y := a[places[i]], b[places[i]]
 			order, turned := compare(x, y), t.Descending
@@ -225,8 +225,8 @@ func (c *compiler) ordering(terms []pgparse.Term, places []int) func(a, b []any)
 	}
 }
 
-// sorted sorts a relation by its columns.
-func (c *compiler) sorted(rel *relation, terms []pgparse.Term) *relation {
+// applyOrder sorts a relation by its columns.
+func (c *compiler) applyOrder(rel *relation, terms []pgparse.Term) *relation {
 	places := make([]int, len(terms))
 	for i, t := range terms {
 		if places[i] = resultAt(t.Value, rel.columns); places[i] < 0 {
@@ -239,8 +239,8 @@ func (c *compiler) sorted(rel *relation, terms []pgparse.Term) *relation {
 	}}
 }
 
-// limited applies OFFSET and LIMIT.
-func (c *compiler) limited(rel *relation, q *pgparse.Query, sc *scope) *relation {
+// applyLimit applies OFFSET and LIMIT.
+func (c *compiler) applyLimit(rel *relation, q *pgparse.Query, sc *scope) *relation {
 	count := func(e *pgparse.Expr) func(most, otherwise int) int {
 		given := constant(Int8, nil)
 		if e != nil {

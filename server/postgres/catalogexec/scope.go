@@ -30,8 +30,8 @@ func (f *frame) column(at int, of Column) *expr {
 	return &expr{Column: of, eval: eval, uses: []*frame{f}, frame: f, at: at}
 }
 
-// tracing calls compile, and returns the outer frames that the compiled expressions read.
-func (c *compiler) tracing(compile func()) []*frame {
+// traceFrames calls compile, and returns the outer frames that the compiled expressions read.
+func (c *compiler) traceFrames(compile func()) []*frame {
 	mark, last := len(c.touched), c.frames
 	compile()
 
@@ -68,12 +68,12 @@ func (c *compiler) column(names []string, sc *scope) *expr {
 	}
 
 	for in := sc; in != nil; in = in.outer {
-		if found := find(in.bindings, table, name); found != nil {
+		if found := findColumn(in.bindings, table, name); found != nil {
 			c.touched = append(c.touched, found.uses...)
 			return found
 		}
 	}
-	if table == "" && sc.knows(name) {
+	if table == "" && sc.hasTable(name) {
 		return c.wholeRow([]string{name}, sc)
 	}
 	panic(pgparse.Errorf(pgparse.CodeUndefinedColumn, "column %s does not exist", strings.Join(names, ".")))
@@ -93,8 +93,8 @@ func (c *compiler) wholeRow(names []string, sc *scope) *expr {
 	return e
 }
 
-// find returns the column of a name, nil if there is none. The table may be empty.
-func find(bindings []binding, table, name string) (found *expr) {
+// findColumn returns the column of a name, nil if there is none. The table may be empty.
+func findColumn(bindings []binding, table, name string) (found *expr) {
 	for _, b := range bindings {
 		if b.value.Name != name || table == "" && b.hidden || table != "" && b.table != table {
 			continue
@@ -107,10 +107,10 @@ func find(bindings []binding, table, name string) (found *expr) {
 	return found
 }
 
-// knows says whether a table has a name here.
-func (sc *scope) knows(table string) bool {
+// hasTable says whether a table has a name here.
+func (sc *scope) hasTable(table string) bool {
 	has := func(b binding) bool { return b.table == table }
-	return sc != nil && (slices.ContainsFunc(sc.bindings, has) || sc.outer.knows(table))
+	return sc != nil && (slices.ContainsFunc(sc.bindings, has) || sc.outer.hasTable(table))
 }
 
 // star returns the columns that * stands for after some names.

@@ -46,7 +46,7 @@ func (c *compiler) selection(q *pgparse.Query, outer *scope) *relation {
 		}
 		e := c.expr(item.Value, sc)
 		if e.Name = item.Name(); e.param > 0 {
-			e = c.settle(e)
+			e = c.defaultToText(e)
 		}
 		s.outputs = append(s.outputs, e)
 	}
@@ -106,7 +106,7 @@ func (c *compiler) sources(q *pgparse.Select, outer *scope) (*selection, *scope)
 		s.plan.steps = []*step{{frame: c.newFrame(), source: oneRow}}
 	}
 	c.restrict(s.plan, q.Where, sc)
-	c.arrange(s.plan)
+	c.orderSteps(s.plan)
 
 	s.phases = &phases{from: s.plan.frames()}
 	s.phases.aggregates.frame, s.phases.windows.frame, s.phases.sets.frame = c.newFrame(), c.newFrame(), c.newFrame()
@@ -142,7 +142,7 @@ func (c *compiler) project(s *selection, tuples []tuple) (rows [][]any) {
 				}
 			}
 			row := values(s.outputs)
-			c.spend(weight(row...))
+			c.spend(estimateBytes(row...))
 			rows = append(rows, row)
 		}
 	}

@@ -206,10 +206,10 @@ func (t Type) class() class {
 // IsObject says whether values of a type are OIDs that are shown by the names of their objects.
 func (t Type) IsObject() bool { return t.class() == objects }
 
-func (t Type) isWhole() bool { return t.class() == integers || t.class() == objects }
+func (t Type) isInteger() bool { return t.class() == integers || t.class() == objects }
 
-// common returns the type that values of two types become where they meet.
-func common(a, b Type) Type {
+// commonType returns the type that values of two types become where they meet.
+func commonType(a, b Type) Type {
 	rank := func(t Type) int {
 		if t.IsObject() {
 			t = RegClass
@@ -225,8 +225,8 @@ func common(a, b Type) Type {
 	case x == texts && y == texts:
 		return Text
 	case x == arrays && y == arrays:
-		return arrayOf(common(a.Element(), b.Element()))
-	case (a.isWhole() || x == numbers) && (b.isWhole() || y == numbers):
+		return arrayOf(commonType(a.Element(), b.Element()))
+	case (a.isInteger() || x == numbers) && (b.isInteger() || y == numbers):
 		if rank(a) >= rank(b) {
 			return a
 		}
@@ -235,8 +235,8 @@ func common(a, b Type) Type {
 	panic(pgparse.Errorf(pgparse.CodeTypeMismatch, "the types %s and %s do not match", a, b))
 }
 
-// settled returns columns in which text stands for the types that nothing has decided.
-func settled(columns []Column) []Column {
+// defaultColumnsToText returns columns in which text stands for the types that nothing has decided.
+func defaultColumnsToText(columns []Column) []Column {
 	columns = slices.Clone(columns)
 	for i := range columns {
 		if columns[i].Type == Unknown {

@@ -68,8 +68,8 @@ func compareBools(a, b bool) int {
 	return -1
 }
 
-// identity returns a text that lists of values have in common if they are equal.
-func identity(values []any) string {
+// hashKey returns a text that lists of values have in common if they are equal.
+func hashKey(values []any) string {
 	var b []byte
 	for _, v := range values {
 		switch v := v.(type) {
@@ -84,9 +84,9 @@ func identity(values []any) string {
 		case string:
 			b = strconv.AppendQuote(b, v)
 		case Array:
-			b = append(b, "["+identity(v.Elements)+"]"...)
+			b = append(b, "["+hashKey(v.Elements)+"]"...)
 		case Record:
-			b = append(b, "("+identity(v)+")"...)
+			b = append(b, "("+hashKey(v)+")"...)
 		}
 		b = append(b, ',')
 	}

@@ -31,7 +31,7 @@ func (c *compiler) window(e *pgparse.Expr, sc *scope) *expr {
 	w.order = c.ordering(over.Order, places)
 
 	later := []*frame{sc.phases.windows.frame, sc.phases.sets.frame}
-	if slices.ContainsFunc(slices.Concat(w.partition, w.sortBy), func(e *expr) bool { return meet(e.uses, later) }) {
+	if slices.ContainsFunc(slices.Concat(w.partition, w.sortBy), func(e *expr) bool { return intersects(e.uses, later) }) {
 		panic(pgparse.Unsupported("a window over another one, or over a function that returns rows"))
 	}
 	c.touched = append(c.touched, sc.phases.windows.frame)

@@ -1,6 +1,6 @@
-// Package database is a repository as a Postgres client sees it: what a database name means, what a
-// transaction sees, and where its changes go. It knows neither protocol messages nor rights; the code that
-// opens the repository checks those.
+// Package database presents a repository as a Postgres database: it resolves database names, gives each
+// transaction its view, and writes its changes. It handles no protocol messages and checks no rights; the
+// code that opens the repository does.
 package database
 
 import (
@@ -34,7 +34,7 @@ type Name struct {
 	Revision   string   // after an @
 }
 
-// Readings returns the possible meanings of a database name, longest repository name first. Both
+// ParseName returns the possible meanings of a database name, longest repository name first. Both
 // repositories and branches may have slashes in their names.
 func Readings(name string) []Name {
 	if repository, revision, ok := strings.Cut(name, "@"); ok {
@@ -108,8 +108,8 @@ func (db *Database) Begin(ctx context.Context) (*Transaction, error) {
 	}
 	t := &Transaction{db: db, repo: r, release: release, began: db.Log.now()}
 	opts := sqledit.Options{Repo: r.Inside(), Spare: &db.spare, MayWrite: t.MayWrite, MemoryBytes: db.MemoryBytes, WriteBytes: db.WriteBytes}
-	at := &revisions{repo: r, isOwn: db.IsOwn, blocks: map[string]string{}}
-	if opts.Base, err = t.find(ctx, at); err == nil {
+	at := &revisionResolver{repo: r, isOwn: db.IsOwn, blocks: map[string]string{}}
+	if opts.Base, err = t.resolveBase(ctx, at); err == nil {
 		opts.Source = sqlquery.Resolving(source{r, t.branch}, at.resolve, at.state)
 		t.Transaction, err = sqledit.Begin(ctx, opts)
 	}
@@ -120,8 +120,8 @@ func (db *Database) Begin(ctx context.Context) (*Transaction, error) {
 	return t, nil
 }
 
-// find sets the branch of the transaction and the HEAD of its revisions, and returns what it begins on.
-func (t *Transaction) find(ctx context.Context, at *revisions) (on edit.Base, err error) {
+// resolveBase sets the branch of the transaction and the HEAD of its revisions, and returns what it begins on.
+func (t *Transaction) resolveBase(ctx context.Context, at *revisionResolver) (on edit.Base, err error) {
 	in := t.repo.Inside()
 	if err := in.RefreshConfig(); err != nil {
 		return on, err
@@ -192,7 +192,7 @@ func (t *Transaction) Schema(ctx context.Context, name string) (*table.Schema, e
 	return t.repo.Schema(ctx, name, "")
 }
 
-// Committed is the outcome of a commit.
+// CommitResult is the outcome of a commit.
 type Committed struct {
 	repo.Prepared
 	Split bool // they were too many for one transaction of aergo's
@@ -226,7 +226,7 @@ func (t *Transaction) Commit(ctx context.Context, how sqledit.Ending, message st
 // Close ends the transaction. What was not committed is lost.
 func (t *Transaction) Close() { t.release() }
 
-// ReadOnly returns an error that wraps ErrReadOnly.
+// ReadOnlyError returns an error that wraps ErrReadOnly.
 func ReadOnly(hint, format string, args ...any) error {
 	return problem.WithHint(hint, fmt.Errorf("%w: %s", ErrReadOnly, fmt.Sprintf(format, args...)))
 }

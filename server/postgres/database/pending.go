@@ -10,7 +10,7 @@ import (
 	"aergo/sql/sqledit"
 )
 
-// Pending is a Writer that makes changes pending on the branch that is checked out, as aergo sql does.
+// PendingWriter is a Writer that makes changes pending on the branch that is checked out, as aergo sql does.
 type Pending struct{}
 
 // May implements Writer.

@@ -11,9 +11,9 @@ import (
 	"aergo/repo/ref"
 )
 
-// revisions resolves revisions for one transaction. Each stays the block that it was when first named, and
+// revisionResolver resolves revisions for one transaction. Each stays the block that it was when first named, and
 // HEAD is the block of the database.
-type revisions struct {
+type revisionResolver struct {
 	repo   *repo.Repo
 	isOwn  bool
 	head   string            // empty until it is known
@@ -21,7 +21,7 @@ type revisions struct {
 }
 
 // resolve returns the block of a revision. The empty revision is HEAD here.
-func (s *revisions) resolve(ctx context.Context, rev string) (string, error) {
+func (s *revisionResolver) resolve(ctx context.Context, rev string) (string, error) {
 	if block, ok := s.blocks[rev]; ok {
 		return block, nil
 	}
@@ -57,7 +57,7 @@ func beginsWithDate(text string) bool {
 }
 
 // hasRef says whether a name is that of a branch or a tag.
-func (s *revisions) hasRef(ctx context.Context, name ref.Name) bool {
+func (s *revisionResolver) hasRef(ctx context.Context, name ref.Name) bool {
 	if name.Check() != nil {
 		return false
 	}
@@ -70,7 +70,7 @@ func (s *revisions) hasRef(ctx context.Context, name ref.Name) bool {
 }
 
 // state is resolve, but the empty revision stays: it is what the transaction sees.
-func (s *revisions) state(ctx context.Context, rev string) (string, error) {
+func (s *revisionResolver) state(ctx context.Context, rev string) (string, error) {
 	if rev == "" {
 		return "", nil
 	}

@@ -88,14 +88,14 @@ func baseOf(ctx context.Context, r *plumbing.Repository, ground mempool.Ground) 
 	return edit.Base{Ledger: &own, Head: head}, err
 }
 
-// NotOne is the error for changes that need several transactions where only a single one is applied
+// NotAtomicError is the error for changes that need several transactions where only a single one is applied
 // atomically.
 func NotOne(transactions uint64) error {
 	const hint = "commit each change of columns by itself, and up to 512 KiB of rows at a time; or make the changes in a clone, and push them"
 	return problem.WithHint(hint, fmt.Errorf("%w: a network applies only one transaction of the ledger atomically, and these changes need %d", repo.ErrTooLarge, transactions))
 }
 
-// Outcome returns nil if a block has applied a submission, and otherwise an error that says what happened.
+// CheckApplied returns nil if a block has applied a submission, and otherwise an error that says what happened.
 // The submission must be a single transaction, or have been sealed as a whole.
 func Outcome(s repo.Submitted) error {
 	if !s.Held() {

@@ -82,9 +82,9 @@ func (p *parser) expression(above int) *Expr {
 	p.enter()
 	defer p.leave()
 
-	e := p.prefixed()
+	e := p.unary()
 	for n := 0; p.level() > above; n++ {
-		p.chain(n)
+		p.checkChain(n)
 		e = p.infix(e)
 	}
 	return e
@@ -94,16 +94,16 @@ func operation(operator string, args ...*Expr) *Expr {
 	return &Expr{Op: Operator, Text: operator, Args: args}
 }
 
-func negated(not bool, e *Expr) *Expr {
+func negateIf(not bool, e *Expr) *Expr {
 	if not {
 		return operation("not", e)
 	}
 	return e
 }
 
-// prefixed reads an operand with the operators before it, and with the casts, subscripts and fields after
+// unary reads an operand with the operators before it, and with the casts, subscripts and fields after
 // it.
-func (p *parser) prefixed() *Expr {
+func (p *parser) unary() *Expr {
 	switch {
 	case p.Accept("not"):
 		return operation("not", p.expression(levelNot))
@@ -113,7 +113,7 @@ func (p *parser) prefixed() *Expr {
 
 	e := p.primary()
 	for n := 0; ; n++ {
-		p.chain(n)
+		p.checkChain(n)
 		switch {
 		case p.Accept("::"):
 			e = &Expr{Op: Cast, Args: []*Expr{e}, Type: p.typeName()}
@@ -143,17 +143,17 @@ func (p *parser) infix(left *Expr) *Expr {
 	operator := p.text()
 	switch operator {
 	case "isnull", "notnull":
-		return negated(operator == "notnull", &Expr{Op: Is, Text: "null", Args: []*Expr{left}})
+		return negateIf(operator == "notnull", &Expr{Op: Is, Text: "null", Args: []*Expr{left}})
 	case "is":
-		return negated(p.Accept("not"), p.test(left))
+		return negateIf(p.Accept("not"), p.isTest(left))
 	case "between":
 		p.refuse("symmetric")
 		low := p.expression(levelLike)
 		p.expect("and")
-		return negated(not, &Expr{Op: Between, Args: []*Expr{left, low, p.expression(levelLike)}})
+		return negateIf(not, &Expr{Op: Between, Args: []*Expr{left, low, p.expression(levelLike)}})
 	case "in":
 		list, q := p.bracketed()
-		return negated(not, &Expr{Op: In, Args: append([]*Expr{left}, list...), Query: q})
+		return negateIf(not, &Expr{Op: In, Args: append([]*Expr{left}, list...), Query: q})
 	case "collate":
 		e := &Expr{Op: Collate, Args: []*Expr{left}, Text: p.label()}
 		for p.Accept(".") {
@@ -172,11 +172,11 @@ func (p *parser) infix(left *Expr) *Expr {
 		operator = p.text()
 		p.expect(")")
 	}
-	return p.binary(left, canonical(operator, not), level)
+	return p.binary(left, canonicalOperator(operator, not), level)
 }
 
-// canonical returns the one way in which trees have an operator.
-func canonical(operator string, not bool) string {
+// canonicalOperator returns the one way in which trees have an operator.
+func canonicalOperator(operator string, not bool) string {
 	switch operator {
 	case "==":
 		return "="
@@ -214,8 +214,8 @@ func (p *parser) binary(left *Expr, operator string, level int) *Expr {
 	return e
 }
 
-// test reads what follows IS or IS NOT.
-func (p *parser) test(left *Expr) *Expr {
+// isTest reads what follows IS or IS NOT.
+func (p *parser) isTest(left *Expr) *Expr {
 	e := &Expr{Op: Is, Text: "null", Args: []*Expr{left}}
 	switch {
 	case p.Accept("distinct", "from"):
@@ -285,7 +285,7 @@ func (p *parser) keyword() *Expr {
 	case p.Is("true", "false"):
 		return &Expr{Op: Bool, Text: p.text()}
 	case p.Accept("case"):
-		return p.choice()
+		return p.caseExpr()
 	case p.Accept("cast", "("):
 		e := &Expr{Op: Cast, Args: []*Expr{p.value()}}
 		p.expect("as")
@@ -365,8 +365,8 @@ func (p *parser) reference() *Expr {
 	return e
 }
 
-// choice reads what follows CASE.
-func (p *parser) choice() *Expr {
+// caseExpr reads what follows CASE.
+func (p *parser) caseExpr() *Expr {
 	e := &Expr{Op: Case, Args: []*Expr{nil}}
 	if !p.Is("when") {
 		e.Args[0] = p.value()

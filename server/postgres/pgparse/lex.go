@@ -51,5 +51,5 @@ func isDecimal(number string) bool {
 
 func isText(s string) bool { return utf8.ValidString(s) && !strings.Contains(s, "\x00") }
 
-// meaning returns what a token stands for: a word in lower case, or a name or a string without its quotes.
-func meaning(t lexer.Token) string { return cmp.Or(t.Word, t.Unquoted()) }
+// tokenValue returns what a token stands for: a word in lower case, or a name or a string without its quotes.
+func tokenValue(t lexer.Token) string { return cmp.Or(t.Word, t.Unquoted()) }

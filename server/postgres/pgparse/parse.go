@@ -32,7 +32,7 @@ func Parse(source string) (st *Statement, err error) {
 	return p.found, nil
 }
 
-// IsMeant says whether a text contains something that only Postgres has: :: or the name of its catalog. If
+// LooksLikePostgres says whether a text contains something that only Postgres has: :: or the name of its catalog. If
 // such a text cannot be parsed, another parser's error would mislead.
 func IsMeant(source string) bool {
 	var ignored error // what cannot be cut into tokens may be anybody's
@@ -69,7 +69,7 @@ func (p *parser) take() lexer.Token {
 }
 
 // text takes a token, and returns its meaning.
-func (p *parser) text() string { return meaning(p.take()) }
+func (p *parser) text() string { return tokenValue(p.take()) }
 
 func (p *parser) expect(words ...string) {
 	if !p.Accept(words...) {
@@ -113,16 +113,16 @@ func (p *parser) leave() {
 	p.outerHeights = p.outerHeights[:p.depth]
 }
 
-// chain refuses the nth link of a chain that is too long.
-func (p *parser) chain(n int) {
+// checkChain refuses the nth link of a chain that is too long.
+func (p *parser) checkChain(n int) {
 	p.height++
 	if n > maxChain || p.height > maxHeight {
 		panic(Errorf(CodeLimit, "more than %d operations are chained", maxChain))
 	}
 }
 
-// column refuses the nth of too many columns.
-func column(n int) {
+// checkColumnCount refuses the nth of too many columns.
+func checkColumnCount(n int) {
 	if n >= maxColumns {
 		panic(Errorf(CodeLimit, "a list has more than %d columns", maxColumns))
 	}
@@ -193,7 +193,7 @@ func (p *parser) piece() {
 	case p.isQuery() && (changes && previous != "default" || previous == "as" || previous == "explain"):
 		add(Piece{Query: p.query()})
 		return
-	case previous != "." && meaning(p.Next()) == "public" && p.Next().Kind != lexer.String && p.Peek(1).Word == ".":
+	case previous != "." && tokenValue(p.Next()) == "public" && p.Next().Kind != lexer.String && p.Peek(1).Word == ".":
 		p.Pos += 2 // all tables are in this schema
 		return
 	case p.Is("::") && p.Peek(-1).Kind == lexer.String: // DEFAULT 'new'::text

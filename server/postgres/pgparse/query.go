@@ -41,14 +41,14 @@ func (p *parser) queryWith(common []*Common) *Query {
 		return q
 	}
 	if q.With != nil {
-		q = around(q)
+		q = wrapInSelect(q)
 	}
 	q.With = common
 	return q
 }
 
-// around returns SELECT * FROM (q), to which clauses can be added that q has itself.
-func around(q *Query) *Query {
+// wrapInSelect returns SELECT * FROM (q), to which clauses can be added that q has itself.
+func wrapInSelect(q *Query) *Query {
 	return &Query{Select: &Select{Items: []Item{{Value: &Expr{Op: Star}}}, From: []*Source{{Query: q}}}}
 }
 
@@ -56,13 +56,13 @@ func around(q *Query) *Query {
 func (p *parser) queryFrom(first *Query) *Query {
 	q := p.intersections(first)
 	for n := 0; p.Is("union", "except"); n++ {
-		p.chain(n)
+		p.checkChain(n)
 		q = p.setOperation(q)
 		q.Right = p.intersections(p.operand())
 	}
 
 	if p.continuesQuery() && (q.Order != nil || q.Limit != nil || q.Offset != nil) {
-		q = around(q)
+		q = wrapInSelect(q)
 	}
 	if order := p.ordering(); order != nil {
 		q.Order = order
@@ -75,7 +75,7 @@ func (p *parser) queryFrom(first *Query) *Query {
 
 func (p *parser) intersections(q *Query) *Query {
 	for n := 0; p.Is("intersect"); n++ {
-		p.chain(n)
+		p.checkChain(n)
 		q = p.setOperation(q)
 		q.Right = p.operand()
 	}
@@ -124,7 +124,7 @@ func (p *parser) with() []*Common {
 
 	var all []*Common
 	for more := true; more; more = p.Accept(",") {
-		p.chain(len(p.common))
+		p.checkChain(len(p.common))
 		c := &Common{Name: p.name(), Columns: p.names(), Recursive: recursive}
 		p.expect("as")
 		_ = p.Accept("materialized") || p.Accept("not", "materialized")
@@ -156,7 +156,7 @@ func (p *parser) operand() *Query {
 		}
 		return q
 	case p.Accept("table"):
-		return &Query{Select: &Select{Items: []Item{{Value: &Expr{Op: Star}}}, From: []*Source{p.origin()}}}
+		return &Query{Select: &Select{Items: []Item{{Value: &Expr{Op: Star}}}, From: []*Source{p.fromItem()}}}
 	}
 	p.expect("select")
 	return &Query{Select: p.selection()}
@@ -201,7 +201,7 @@ func (p *parser) selection() *Select {
 func (p *parser) items() []Item {
 	var all []Item
 	for more := true; more; more = p.Accept(",") {
-		if column(len(all)); p.Accept("*") {
+		if checkColumnCount(len(all)); p.Accept("*") {
 			all = append(all, Item{Value: &Expr{Op: Star}})
 			continue
 		}
@@ -218,7 +218,7 @@ func (p *parser) items() []Item {
 func (p *parser) ordering() []Term {
 	var all []Term
 	for more := p.Accept("order", "by"); more; more = p.Accept(",") {
-		column(len(all))
+		checkColumnCount(len(all))
 		t := Term{Value: p.value()}
 		if t.Descending = p.Accept("desc"); !t.Descending {
 			p.Accept("asc")
@@ -242,12 +242,12 @@ func (p *parser) window() *Window {
 	w.Order = p.ordering()
 
 	for n := 0; !p.Accept(")"); n++ {
-		p.chain(n)
+		p.checkChain(n)
 		t := p.take()
 		if t.Kind != lexer.Word && t.Kind != lexer.Number {
 			panic(Unsupported("window frames with offsets other than plain numbers"))
 		}
-		w.Frame += " " + meaning(t)
+		w.Frame += " " + tokenValue(t)
 	}
 	return w
 }
@@ -256,7 +256,7 @@ func (p *parser) window() *Window {
 func (p *parser) sources() []*Source {
 	var all []*Source
 	for more := true; more; more = p.Accept(",") {
-		p.chain(len(all))
+		p.checkChain(len(all))
 		all = append(all, p.joins())
 	}
 	return all
@@ -266,9 +266,9 @@ func (p *parser) joins() *Source {
 	p.enter()
 	defer p.leave()
 
-	s := p.origin()
+	s := p.fromItem()
 	for n := 0; p.Is("natural", "cross", "inner", "left", "right", "full", "join"); n++ {
-		p.chain(n)
+		p.checkChain(n)
 		s = &Source{Join: "inner", Left: s, Natural: p.Accept("natural")}
 		isCross := p.Accept("cross")
 		if p.Is("left", "right", "full") {
@@ -280,7 +280,7 @@ func (p *parser) joins() *Source {
 		p.expect("join")
 
 		if isCross || s.Natural {
-			s.Right = p.origin()
+			s.Right = p.fromItem()
 			continue
 		}
 		if s.Right = p.joins(); p.Accept("using") { // a JOIN b JOIN c ON ... ON ...
@@ -293,8 +293,8 @@ func (p *parser) joins() *Source {
 	return s
 }
 
-// origin reads a table, a call, a query or a join in brackets, with its alias.
-func (p *parser) origin() *Source {
+// fromItem reads a table, a call, a query or a join in brackets, with its alias.
+func (p *parser) fromItem() *Source {
 	s := &Source{Lateral: p.Accept("lateral")}
 	p.refuse("rows", "from")
 	p.Accept("only")
@@ -309,7 +309,7 @@ func (p *parser) origin() *Source {
 		}
 		p.expect(")")
 	} else {
-		p.named(s)
+		p.tableOrCall(s)
 	}
 
 	p.asOf(s)
@@ -321,8 +321,8 @@ func (p *parser) origin() *Source {
 	return s
 }
 
-// named reads a table or a call.
-func (p *parser) named(s *Source) {
+// tableOrCall reads a table or a call.
+func (p *parser) tableOrCall(s *Source) {
 	if isNiladic(p.Next().Word) {
 		s.Call = p.primary()
 		return

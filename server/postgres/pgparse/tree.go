@@ -44,7 +44,7 @@ type Query struct {
 	Limit, Offset *Expr
 }
 
-// Common is a query that WITH names.
+// CommonTable is a query that WITH names.
 type Common struct {
 	Name      string
 	Columns   []string

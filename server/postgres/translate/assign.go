@@ -37,11 +37,11 @@ func targetOf(all []pgparse.Piece) (found target) {
 	return found
 }
 
-// assigned returns a piece with the values that it gives to columns in the types of those. before are the
+// coerceAssignments returns a piece with the values that it gives to columns in the types of those. before are the
 // pieces before it.
-func (t *translator) assigned(piece pgparse.Piece, before []pgparse.Piece, to target) pgparse.Piece {
+func (t *translator) coerceAssignments(piece pgparse.Piece, before []pgparse.Piece, to target) pgparse.Piece {
 	if n := len(before); piece.Expr != nil && n > 2 && before[n-1].Word == "=" && before[n-3].Word != "." {
-		piece.Expr = t.fitted(piece.Expr, to.name, nameIn(before[n-2]))
+		piece.Expr = t.coerceToColumn(piece.Expr, to.name, nameIn(before[n-2]))
 	}
 	if piece.Query == nil || piece.Query.Values == nil {
 		return piece
@@ -60,16 +60,16 @@ func (t *translator) assigned(piece pgparse.Piece, before []pgparse.Piece, to ta
 			continue
 		}
 		for i, e := range row {
-			q.Values[r][i] = t.fitted(e, to.name, columns[i])
+			q.Values[r][i] = t.coerceToColumn(e, to.name, columns[i])
 		}
 	}
 	piece.Query = &q
 	return piece
 }
 
-// fitted returns a value as Postgres stores it in a column. aergo would keep 't' among bools, or a moment
+// coerceToColumn returns a value as Postgres stores it in a column. aergo would keep 't' among bools, or a moment
 // among dates, as an exception.
-func (t *translator) fitted(e *pgparse.Expr, table, name string) *pgparse.Expr {
+func (t *translator) coerceToColumn(e *pgparse.Expr, table, name string) *pgparse.Expr {
 	from := t.typeOf(e)
 	if e.Op != pgparse.String && !from.IsDate() {
 		return e
@@ -81,7 +81,7 @@ func (t *translator) fitted(e *pgparse.Expr, table, name string) *pgparse.Expr {
 	case e.Op == pgparse.String && to.IsDate():
 		return dateLiteral(e, to)
 	case e.Op == pgparse.String && (to == value.TypeBytes || to == value.TypeBool && isBool), to.IsDate() && to != from:
-		return converted(e, to)
+		return wrapInCast(e, to)
 	}
 	return e
 }

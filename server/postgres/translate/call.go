@@ -14,8 +14,8 @@ import (
 // now is the present in UTC.
 const now = "strftime('%Y-%m-%dT%H:%M:%fZ')"
 
-// renamed returns what aergo calls a function of Postgres.
-func renamed(name string, arguments int) string {
+// aergoFunctionName returns what aergo calls a function of Postgres.
+func aergoFunctionName(name string, arguments int) string {
 	switch name {
 	case "btrim":
 		return "trim"
@@ -58,7 +58,7 @@ func (t *translator) refuseForeign(name string) {
 }
 
 func (t *translator) call(e *pgparse.Expr) string {
-	if text := t.rewritten(e); text != "" {
+	if text := t.rewriteCall(e); text != "" {
 		return text
 	}
 
@@ -68,7 +68,7 @@ func (t *translator) call(e *pgparse.Expr) string {
 	}
 	if len(contracts) == 0 {
 		t.refuseForeign(name)
-		if name = renamed(name, len(e.Args)); pgparse.Identifier(name) != name {
+		if name = aergoFunctionName(name, len(e.Args)); pgparse.Identifier(name) != name {
 			panic(pgparse.Unsupported("the function %s with these arguments", name))
 		}
 	}
@@ -98,8 +98,8 @@ func (t *translator) call(e *pgparse.Expr) string {
 	}
 }
 
-// rewritten translates the calls that become other expressions, and returns nothing for the others.
-func (t *translator) rewritten(e *pgparse.Expr) string {
+// rewriteCall translates the calls that become other expressions, and returns nothing for the others.
+func (t *translator) rewriteCall(e *pgparse.Expr) string {
 	if len(e.Names) > 0 {
 		return ""
 	}
@@ -109,11 +109,11 @@ func (t *translator) rewritten(e *pgparse.Expr) string {
 
 	switch name, n := e.Text, len(e.Args); {
 	case name == "greatest" || name == "least":
-		return t.extreme(name, t.alike(e.Args))
+		return t.extreme(name, t.coerceOperands(e.Args))
 	case name == "coalesce" || name == "nullif":
-		return name + "(" + list(t.alike(e.Args), t.expr) + ")"
+		return name + "(" + list(t.coerceOperands(e.Args), t.expr) + ")"
 	case name == "concat" || name == "concat_ws":
-		return name + "(" + list(e.Args, t.shown) + ")"
+		return name + "(" + list(e.Args, t.concatArgument) + ")"
 	case name == "starts_with" && n == 2:
 		return "(instr(" + list(e.Args, t.expr) + ") = 1)"
 	case name == "left" && n == 2 && e.Args[1].Op == pgparse.Number:
@@ -133,25 +133,25 @@ func (t *translator) substring(args []*pgparse.Expr) string {
 	}
 	from, length := t.expr(args[1]), ""
 	if len(args) == 3 {
-		length = ", max(" + t.tight(args[2]) + " + min(" + from + ", 1) - 1, 0)"
+		length = ", max(" + t.parenthesize(args[2]) + " + min(" + from + ", 1) - 1, 0)"
 	}
 	return "substr(" + t.expr(args[0]) + ", max(" + from + ", 1)" + length + ")"
 }
 
-// spelled returns an expression as a text, if Postgres spells its values otherwise than aergo does.
-func (t *translator) spelled(e *pgparse.Expr) *pgparse.Expr {
+// postgresText returns an expression as a text, if Postgres spells its values otherwise than aergo does.
+func (t *translator) postgresText(e *pgparse.Expr) *pgparse.Expr {
 	if typ := t.typeOf(e); typ != value.TypeBool && typ != value.TypeTimestamp && typ != value.TypeTimestampZ {
 		return e
 	}
-	return converted(e, value.TypeText)
+	return wrapInCast(e, value.TypeText)
 }
 
-// shown translates an argument of concat, for which true is t.
-func (t *translator) shown(e *pgparse.Expr) string {
+// concatArgument translates an argument of concat, for which true is t.
+func (t *translator) concatArgument(e *pgparse.Expr) string {
 	if t.typeOf(e) == value.TypeBool {
 		return "substr(" + t.toText(e) + ", 1, 1)"
 	}
-	return t.expr(t.spelled(e))
+	return t.expr(t.postgresText(e))
 }
 
 func (t *translator) niladic(name string) string {
@@ -195,7 +195,7 @@ func (t *translator) cast(e *pgparse.Expr, to *pgparse.Type) string {
 		t.params[e.N-1] = to
 	}
 
-	switch typ := typeCalled(to.Name); {
+	switch typ := typeByName(to.Name); {
 	case typ == value.TypeBool:
 		return t.toBool(e)
 	case typ == value.TypeInteger && (e.Op == pgparse.Param || t.typeOf(e) == typ):
@@ -235,7 +235,7 @@ func (t *translator) cast(e *pgparse.Expr, to *pgparse.Type) string {
 func (t *translator) toText(e *pgparse.Expr) string {
 	switch t.typeOf(e) {
 	case value.TypeBool:
-		return "CASE " + t.tight(e) + " WHEN TRUE THEN 'true' WHEN FALSE THEN 'false' END"
+		return "CASE " + t.parenthesize(e) + " WHEN TRUE THEN 'true' WHEN FALSE THEN 'false' END"
 	case value.TypeTimestamp:
 		return "replace(" + t.expr(e) + ", 'T', ' ')"
 	case value.TypeTimestampZ:
@@ -253,7 +253,7 @@ func (t *translator) toBool(e *pgparse.Expr) string {
 		}
 		return strconv.FormatBool(truth)
 	case typ == value.TypeBool, e.Op == pgparse.Param:
-		return t.tight(e)
+		return t.parenthesize(e)
 	}
 	return "(CAST(" + t.expr(e) + " AS INTEGER) <> 0)" // which fails for a text
 }

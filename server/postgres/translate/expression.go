@@ -18,8 +18,8 @@ func (t *translator) expr(e *pgparse.Expr) string {
 	return t.count(t.node(e))
 }
 
-// tight translates an operand. The two dialects differ in precedence, so an operation gets brackets.
-func (t *translator) tight(e *pgparse.Expr) string {
+// parenthesize translates an operand. The two dialects differ in precedence, so an operation gets brackets.
+func (t *translator) parenthesize(e *pgparse.Expr) string {
 	if e.Op == pgparse.Operator && e.Text == "-" && len(e.Args) == 1 {
 		return t.expr(e) // binds tightest in both
 	}
@@ -50,23 +50,23 @@ func (t *translator) node(e *pgparse.Expr) string {
 		return t.cast(e.Args[0], e.Type)
 	case pgparse.Collate:
 		if slices.Contains([]string{"default", "C", "POSIX"}, e.Text) {
-			return t.tight(e.Args[0])
+			return t.parenthesize(e.Args[0])
 		}
-		return t.tight(e.Args[0]) + " COLLATE " + pgparse.Identifier(e.Text)
+		return t.parenthesize(e.Args[0]) + " COLLATE " + pgparse.Identifier(e.Text)
 	case pgparse.Operator:
 		return t.operation(e)
 	case pgparse.Is:
 		if e.Text == "distinct" {
-			return t.tight(e.Args[0]) + " IS NOT " + t.tight(e.Args[1])
+			return t.parenthesize(e.Args[0]) + " IS NOT " + t.parenthesize(e.Args[1])
 		}
-		return t.tight(e.Args[0]) + " IS " + strings.ToUpper(e.Text)
+		return t.parenthesize(e.Args[0]) + " IS " + strings.ToUpper(e.Text)
 	case pgparse.Between:
-		args := t.alike(e.Args)
-		return t.tight(args[0]) + " BETWEEN " + t.tight(args[1]) + " AND " + t.tight(args[2])
+		args := t.coerceOperands(e.Args)
+		return t.parenthesize(args[0]) + " BETWEEN " + t.parenthesize(args[1]) + " AND " + t.parenthesize(args[2])
 	case pgparse.In, pgparse.Any, pgparse.All:
 		return t.membership(e)
 	case pgparse.Case:
-		return t.choice(e.Args)
+		return t.caseExpr(e.Args)
 	case pgparse.Row:
 		return "(" + list(e.Args, t.expr) + ")"
 	case pgparse.Exists:
@@ -101,7 +101,7 @@ func withoutSchema(names []string, kept int) (out []string) {
 	return out
 }
 
-func (t *translator) choice(args []*pgparse.Expr) string {
+func (t *translator) caseExpr(args []*pgparse.Expr) string {
 	var b strings.Builder
 	b.WriteString(strings.TrimSpace("CASE " + t.expr(args[0])))
 	for i := 1; i+1 < len(args); i += 2 {
@@ -113,7 +113,7 @@ func (t *translator) choice(args []*pgparse.Expr) string {
 func (t *translator) operation(e *pgparse.Expr) string {
 	operator, a := strings.ToUpper(e.Text), e.Args[0]
 	if len(e.Args) == 1 {
-		return operator + " " + t.tight(a)
+		return operator + " " + t.parenthesize(a)
 	}
 
 	b := e.Args[1]
@@ -121,7 +121,7 @@ func (t *translator) operation(e *pgparse.Expr) string {
 	case "AND", "OR":
 		side := func(e *pgparse.Expr) string {
 			if operator == "AND" && e.Op == pgparse.Operator && e.Text == "or" {
-				return t.tight(e)
+				return t.parenthesize(e)
 			}
 			return t.expr(e)
 		}
@@ -135,19 +135,19 @@ func (t *translator) operation(e *pgparse.Expr) string {
 			return text
 		}
 	case "||":
-		a, b = t.spelled(a), t.spelled(b)
+		a, b = t.postgresText(a), t.postgresText(b)
 	case "*", "/", "%", "&", "|", "<<", ">>", "->", "->>":
 	default:
 		if !isComparison(operator) {
 			panic(pgparse.Unsupported("the operator %s", operator))
 		}
-		a, b = t.beside(a, b), t.beside(b, a)
+		a, b = t.coerceLiteral(a, b), t.coerceLiteral(b, a)
 	}
 
 	if a.Op == pgparse.Operator && a.Text == e.Text && len(a.Args) == 2 && !isComparison(operator) {
-		return t.expr(a) + " " + operator + " " + t.tight(b) // brackets would bound the length of a sum
+		return t.expr(a) + " " + operator + " " + t.parenthesize(b) // brackets would bound the length of a sum
 	}
-	return t.tight(a) + " " + operator + " " + t.tight(b)
+	return t.parenthesize(a) + " " + operator + " " + t.parenthesize(b)
 }
 
 // match translates LIKE, which is case-sensitive only in Postgres, and regular expressions.
@@ -167,7 +167,7 @@ func (t *translator) match(e *pgparse.Expr) string {
 	if len(e.Args) == 3 {
 		escape = t.expr(e.Args[2])
 	}
-	return t.tight(e.Args[0]) + " " + not + "GLOB like_as_glob(" + t.expr(e.Args[1]) + ", " + escape + ", " + flags + ")"
+	return t.parenthesize(e.Args[0]) + " " + not + "GLOB like_as_glob(" + t.expr(e.Args[1]) + ", " + escape + ", " + flags + ")"
 }
 
 // membership translates IN, = ANY and <> ALL.
@@ -179,12 +179,12 @@ func (t *translator) membership(e *pgparse.Expr) string {
 		panic(pgparse.Unsupported("ANY and ALL other than = ANY and <> ALL"))
 	}
 
-	candidate := func(e *pgparse.Expr) string { return t.expr(t.beside(e, left)) }
+	candidate := func(e *pgparse.Expr) string { return t.expr(t.coerceLiteral(e, left)) }
 	switch {
 	case e.Query != nil:
-		return t.tight(left) + words + t.query(e.Query) + ")"
+		return t.parenthesize(left) + words + t.query(e.Query) + ")"
 	case e.Op == pgparse.In:
-		return t.tight(t.beside(left, e.Args[1:]...)) + words + list(e.Args[1:], candidate) + ")"
+		return t.parenthesize(t.coerceLiteral(left, e.Args[1:]...)) + words + list(e.Args[1:], candidate) + ")"
 	}
 
 	array, stated := e.Args[1], (*pgparse.Type)(nil)
@@ -196,11 +196,11 @@ func (t *translator) membership(e *pgparse.Expr) string {
 		return "NULL"
 	case pgparse.Array:
 		if array.Query != nil {
-			return t.tight(left) + words + t.query(array.Query) + ")"
+			return t.parenthesize(left) + words + t.query(array.Query) + ")"
 		}
-		return t.tight(left) + words + list(array.Args, candidate) + ")"
+		return t.parenthesize(left) + words + list(array.Args, candidate) + ")"
 	case pgparse.String:
-		return t.tight(left) + words + list(t.elementsOf(array.Text), candidate) + ")"
+		return t.parenthesize(left) + words + list(t.elementsOf(array.Text), candidate) + ")"
 	case pgparse.Param:
 		if t.params[array.N-1] = stated; stated == nil {
 			t.params[array.N-1] = &pgparse.Type{Name: nameOf(t.typeOf(left)), IsArray: true}
@@ -208,7 +208,7 @@ func (t *translator) membership(e *pgparse.Expr) string {
 	}
 	// The digits of a decimal are kept only as JSON.
 	elements := "SELECT iif(type = 'real', json -> fullkey, value) FROM json_each(" + t.expr(array) + ")"
-	return t.tight(left) + words + elements + ")"
+	return t.parenthesize(left) + words + elements + ")"
 }
 
 // elementsOf returns the elements of an array that is written as a string.
@@ -245,7 +245,7 @@ func (t *translator) dateArithmetic(operator string, a, b *pgparse.Expr) string 
 	if isDate := t.typeOf(b) == value.TypeDate || b.Op == pgparse.String; isDate && operator == "-" {
 		return "CAST((date_part('epoch', " + t.expr(a) + ") - date_part('epoch', " + t.expr(b) + ")) / 86400 AS INTEGER)"
 	}
-	return "as_date(date_add(" + t.expr(a) + ", '1 day', " + operator + " " + t.tight(b) + "))"
+	return "as_date(date_add(" + t.expr(a) + ", '1 day', " + operator + " " + t.parenthesize(b) + "))"
 }
 
 // isInterval says whether an expression is an interval, or a multiple of one.
@@ -265,5 +265,5 @@ func (t *translator) interval(e *pgparse.Expr) (text, times string) {
 	if text, times = t.interval(e.Args[at]); len(e.Args) == 1 {
 		return text, "(- " + times + ")"
 	}
-	return text, "(" + times + " * " + t.tight(e.Args[1-at]) + ")"
+	return text, "(" + times + " * " + t.parenthesize(e.Args[1-at]) + ")"
 }

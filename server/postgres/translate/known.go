@@ -9,17 +9,17 @@ import (
 	"aergo/table/value"
 )
 
-// known is what can be told of a column without resolving a whole query.
-type known struct {
+// columnInfo describes a column as far as that is possible without resolving the whole query.
+type columnInfo struct {
 	typ   value.Type // any if it is not known
 	isKey bool       // it is never NULL
 }
 
 // column looks for a column in the tables of the SELECT that it stands in. It knows nothing where a query or
 // a function among them could have that column, too.
-func (t *translator) column(e *pgparse.Expr) (found known) {
+func (t *translator) column(e *pgparse.Expr) (found columnInfo) {
 	if e.Op != pgparse.Column {
-		return known{}
+		return columnInfo{}
 	}
 	name, of := e.Names[len(e.Names)-1], ""
 	if len(e.Names) > 1 {
@@ -34,11 +34,11 @@ func (t *translator) column(e *pgparse.Expr) (found known) {
 			sources, isOuter = append(sources, s.Left, s.Right), isOuter || s.Join != "inner"
 		case of != "" && of != cmp.Or(s.Alias, s.Name):
 		case s.Query != nil || s.Call != nil || s.Revision != nil || s.Columns != nil || s.IsCommon:
-			return known{}
+			return columnInfo{}
 		default:
 			schema := t.Schema(s.Name)
 			if column, ok := schema.Column(name); ok {
-				found = known{column.Type, slices.Contains(schema.Key, name)}
+				found = columnInfo{column.Type, slices.Contains(schema.Key, name)}
 			}
 		}
 	}
@@ -57,7 +57,7 @@ var typesOfCasts = [...]struct {
 	{"date", value.TypeDate}, {"time", value.TypeTime}, {"timestamp", value.TypeTimestamp}, {"timestamptz", value.TypeTimestampZ},
 }
 
-func typeCalled(name string) value.Type {
+func typeByName(name string) value.Type {
 	for _, c := range typesOfCasts {
 		if c.name == name {
 			return c.typ
@@ -76,7 +76,7 @@ func nameOf(typ value.Type) string {
 	return "text"
 }
 
-func converted(e *pgparse.Expr, to value.Type) *pgparse.Expr {
+func wrapInCast(e *pgparse.Expr, to value.Type) *pgparse.Expr {
 	return &pgparse.Expr{Op: pgparse.Cast, Args: []*pgparse.Expr{e}, Type: &pgparse.Type{Name: nameOf(to)}}
 }
 
@@ -89,7 +89,7 @@ func (t *translator) typeOf(e *pgparse.Expr) value.Type {
 	case pgparse.Number:
 		return value.TypeDecimal
 	case pgparse.Cast:
-		return typeCalled(e.Type.Name)
+		return typeByName(e.Type.Name)
 	case pgparse.Bool, pgparse.Is, pgparse.Between, pgparse.In, pgparse.Any, pgparse.All, pgparse.Exists:
 		return value.TypeBool
 	case pgparse.Operator:
@@ -127,15 +127,15 @@ func (t *translator) isNumber(e *pgparse.Expr) bool {
 	return typ == value.TypeInteger || typ == value.TypeDecimal
 }
 
-// beside returns an expression as it is compared with others. A string has no type in Postgres: beside a bool
+// coerceLiteral returns an expression as it is compared with others. A string has no type in Postgres: beside a bool
 // 't' is true, and beside a number '2' is 2.
-func (t *translator) beside(e *pgparse.Expr, others ...*pgparse.Expr) *pgparse.Expr {
+func (t *translator) coerceLiteral(e *pgparse.Expr, others ...*pgparse.Expr) *pgparse.Expr {
 	if e.Op != pgparse.String {
 		return e
 	}
 	for _, other := range others {
 		if typ := t.typeOf(other); typ == value.TypeBool || typ == value.TypeBytes {
-			return converted(e, typ)
+			return wrapInCast(e, typ)
 		} else if value.IsDecimal([]byte(e.Text)) && t.isNumber(other) {
 			return &pgparse.Expr{Op: pgparse.Number, Text: e.Text}
 		}
@@ -143,11 +143,11 @@ func (t *translator) beside(e *pgparse.Expr, others ...*pgparse.Expr) *pgparse.E
 	return e
 }
 
-// alike returns expressions as they are compared with each other.
-func (t *translator) alike(all []*pgparse.Expr) []*pgparse.Expr {
+// coerceOperands returns expressions as they are compared with each other.
+func (t *translator) coerceOperands(all []*pgparse.Expr) []*pgparse.Expr {
 	out := make([]*pgparse.Expr, len(all))
 	for i, e := range all {
-		out[i] = t.beside(e, all...)
+		out[i] = t.coerceLiteral(e, all...)
 	}
 	return out
 }

@@ -55,7 +55,7 @@ func (t *translator) query(q *pgparse.Query) string {
 		text += t.operand(q.Left, true) + " " + strings.ToUpper(q.Set) + " " + t.operand(q.Right, false)
 	}
 
-	text += clause("ORDER BY", list(q.Order, func(term pgparse.Term) string { return t.term(term, sortedBy(term.Value, q)) }))
+	text += clause("ORDER BY", list(q.Order, func(term pgparse.Term) string { return t.term(term, sortExpr(term.Value, q)) }))
 	if q.Limit != nil && q.Limit.Op != pgparse.Null {
 		text += " LIMIT " + t.expr(q.Limit)
 	} else if q.Offset != nil {
@@ -85,8 +85,8 @@ func (t *translator) with(all []*pgparse.Common) string {
 	}) + " "
 }
 
-// sortedBy returns the column of a result that an expression names or counts, or else the expression.
-func sortedBy(e *pgparse.Expr, q *pgparse.Query) *pgparse.Expr {
+// sortExpr returns the column of a result that an expression names or counts, or else the expression.
+func sortExpr(e *pgparse.Expr, q *pgparse.Query) *pgparse.Expr {
 	for i := 0; q.Select != nil && i < len(q.Select.Items); i++ {
 		item := q.Select.Items[i]
 		if item.Value.Op == pgparse.Star && e.Op == pgparse.Number {
@@ -185,7 +185,7 @@ func (t *translator) source(s *pgparse.Source) (text string) {
 	}
 
 	if s.Revision != nil {
-		text += " AS OF " + t.tight(s.Revision)
+		text += " AS OF " + t.parenthesize(s.Revision)
 	}
 	if s.Columns != nil {
 		const name = "aergo_renamed"

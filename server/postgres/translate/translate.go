@@ -1,9 +1,9 @@
 // Package translate rewrites statements from the dialect of Postgres into aergo's SQL. It handles schemas,
-// casts, patterns, intervals, the sort order of NULL, the names of result columns, and the types and
-// missing keys of new tables.
+// casts, patterns, intervals, the sort order of NULL, the names of result columns, and the types and missing
+// keys of new tables.
 //
-// Arithmetic stays aergo's, which is exact: 7 / 2 is 3.5. What aergo's SQL cannot say, such as arrays and
-// LATERAL, is refused by name. The package runs nothing.
+// Arithmetic stays aergo's, which is exact: 7 / 2 is 3.5. A feature that aergo's SQL lacks, such as arrays or
+// LATERAL, is an error that names it. The package runs nothing.
 package translate
 
 import (
@@ -84,7 +84,7 @@ func statedTypes(q *pgparse.Query) (all []*pgparse.Type) {
 func (t *translator) pieces(st *pgparse.Statement) string {
 	all := st.Pieces
 	if st.Verb == "create" || st.Verb == "alter" {
-		all = definition(all)
+		all = simplifyDefinition(all)
 	}
 
 	var b strings.Builder
@@ -94,7 +94,7 @@ func (t *translator) pieces(st *pgparse.Statement) string {
 	}
 	for i, piece := range all {
 		if target.name != "" {
-			piece = t.assigned(piece, all[:i], target)
+			piece = t.coerceAssignments(piece, all[:i], target)
 		}
 		if i > 0 && !piece.Glued {
 			b.WriteByte(' ')
@@ -119,9 +119,9 @@ func (t *translator) piece(piece pgparse.Piece) string {
 	return piece.Text
 }
 
-// definition returns the pieces of a CREATE or an ALTER without the words that mean nothing to aergo. A new
+// simplifyDefinition returns the pieces of a CREATE or an ALTER without the words that mean nothing to aergo. A new
 // table without a key gets the same generated key as a file without one.
-func definition(all []pgparse.Piece) (out []pgparse.Piece) {
+func simplifyDefinition(all []pgparse.Piece) (out []pgparse.Piece) {
 	is := func(at int, words ...string) bool {
 		return at+len(words) <= len(all) && slices.EqualFunc(all[at:at+len(words)], words,
 			func(p pgparse.Piece, word string) bool { return p.Word == word })
