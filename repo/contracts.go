@@ -8,7 +8,7 @@ import (
 )
 
 type (
-	contracting = contracts.Verbs
+	contractService = contracts.Verbs
 	// Contract is a resolver or a program, and MergeLogic the resolver that decides a branch's conflicts.
 	Contract   = contracts.Contract
 	MergeLogic = contracts.MergeLogic

@@ -3,7 +3,7 @@ package repo
 import "aergo/ops/finality"
 
 type (
-	attesting = finality.Verbs
+	finalityService = finality.Verbs
 	// AttestRequest asks a repository for its newest Finality, without the parts that the caller knows.
 	AttestRequest = finality.AttestRequest
 	// Attestation proves the newest final block of a repository's network.

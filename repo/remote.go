@@ -82,12 +82,12 @@ func (r *Repo) Pull(ctx context.Context, req PullRequest) (Pulled, error) {
 
 // ResolveName asks a network, by the path or address of its repository, to look up IDENTITY/NAME.
 func ResolveName(ctx context.Context, scratch billy.Filesystem, opts Options, network, name string) (_ Resolved, err error) {
-	return remote.ResolveName(ctx, scratch, opts.inside(), network, name)
+	return remote.ResolveName(ctx, scratch, opts.plumbingOptions(), network, name)
 }
 
 // LineageAt asks the repositories at some addresses for their lineage, so that they can be given a name.
 func LineageAt(ctx context.Context, opts Options, addresses ...string) (object.Hash, error) {
-	return remote.LineageAt(ctx, opts.inside(), addresses...)
+	return remote.LineageAt(ctx, opts.plumbingOptions(), addresses...)
 }
 
 // Push asks a remote to merge what is checked out into a branch of its own.
@@ -127,7 +127,7 @@ func (r *Repo) Offer(ctx context.Context) (out RemoteRefs, err error) {
 
 // OpenRemoteDirectory gets the Directory of a repository, by its path or address, and verifies it.
 func OpenRemoteDirectory(ctx context.Context, scratch billy.Filesystem, opts Options, address string) (_ *RemoteDirectory, err error) {
-	return remote.OpenDirectory(ctx, scratch, opts.inside(), address)
+	return remote.OpenDirectory(ctx, scratch, opts.plumbingOptions(), address)
 }
 
 // Deepen fetches more of the history of a shallow clone, and what is new on the remote.

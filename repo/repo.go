@@ -24,19 +24,19 @@ import (
 // Repo is an open repository as one caller sees it. It is safe for concurrent use; changes take turns.
 type Repo struct {
 	in *plumbing.Repository
-	reworking
-	resolving
-	contracting
-	attesting
-	filing
-	proving
-	proposing
+	rewriteService
+	resolveService
+	contractService
+	finalityService
+	fileService
+	proofService
+	proposalService
 }
 
 type (
-	filing    = remote.FileVerbs
-	proving   = remote.Proofs
-	proposing = proposal.Verbs
+	fileService     = remote.FileVerbs
+	proofService    = remote.Proofs
+	proposalService = proposal.Verbs
 )
 
 // Over returns the door to a repository that a package below has opened.
@@ -48,7 +48,7 @@ func Over(in *plumbing.Repository) *Repo {
 // Inside returns the underlying repository, for the packages above the door.
 func (r *Repo) Inside() *plumbing.Repository { return r.in }
 
-func over(in *plumbing.Repository, err error) (*Repo, error) {
+func wrap(in *plumbing.Repository, err error) (*Repo, error) {
 	if err != nil {
 		return nil, err
 	}
@@ -110,7 +110,7 @@ type Options struct {
 // Limits bound what others can make a repository hold or do.
 type Limits = plumbing.Limits
 
-func (o Options) inside() plumbing.Options {
+func (o Options) plumbingOptions() plumbing.Options {
 	in := plumbing.Options{
 		Keys: o.Keys, Identity: o.Identity, Clock: o.Clock, Random: o.Random, Workers: o.Workers, Lock: o.Lock, MempoolLock: o.Intake, Waiting: o.Waiting,
 		Note: o.Note, Progress: o.Progress, DerivedPath: o.DerivedPath, Dial: o.Dial, Edition: o.Edition, Who: o.Who, Args: o.Args,
@@ -131,7 +131,7 @@ func (o Options) inside() plumbing.Options {
 // Open opens the repository whose folder is fs. Nothing is read but its configuration. If
 // an operation was stopped half way, it is taken back first.
 func Open(fs billy.Filesystem, opts Options) (*Repo, error) {
-	return over(plumbing.Open(fs, opts.inside()))
+	return wrap(plumbing.Open(fs, opts.plumbingOptions()))
 }
 
 // OpenDamaged is Open for repairing or copying a repository: it leaves an interrupted operation as it is.
@@ -140,26 +140,26 @@ func OpenDamaged(fs billy.Filesystem, opts Options) (*Repo, error) {
 	if err != nil {
 		return nil, err
 	}
-	return over(plumbing.OpenConfigured(fs, opts.inside(), c))
+	return wrap(plumbing.OpenConfigured(fs, opts.plumbingOptions(), c))
 }
 
 // Init makes a new repository in fs: a Directory owned by the identity, and the branch
 // master with an empty root block.
 func Init(ctx context.Context, fs billy.Filesystem, opts Options) (*Repo, error) {
-	return over(plumbing.Init(ctx, fs, opts.inside()))
+	return wrap(plumbing.Init(ctx, fs, opts.plumbingOptions()))
 }
 
 // Clone copies another repository into an empty folder, and gives the copy a Directory of its own.
 func Clone(ctx context.Context, fs billy.Filesystem, opts Options, req CloneRequest) (*Repo, Cloned, error) {
-	in, out, err := remote.Clone(ctx, fs, opts.inside(), req)
-	r, err := over(in, err)
+	in, out, err := remote.Clone(ctx, fs, opts.plumbingOptions(), req)
+	r, err := wrap(in, err)
 	return r, out, err
 }
 
 // Replicate makes another node's copy of a repository that delegates run.
 func Replicate(ctx context.Context, fs billy.Filesystem, opts Options, from string, depth uint64) (*Repo, Cloned, error) {
-	in, out, err := remote.Replicate(ctx, fs, opts.inside(), from, depth)
-	r, err := over(in, err)
+	in, out, err := remote.Replicate(ctx, fs, opts.plumbingOptions(), from, depth)
+	r, err := wrap(in, err)
 	return r, out, err
 }
 
@@ -176,7 +176,7 @@ func AsRemote(r *Repo) Remote { return remote.Local(r.in) }
 // one Lock. Closing what As returns leaves the repository open, which is closed after all that As has
 // returned.
 func (r *Repo) As(ctx context.Context, opts Options) (*Repo, error) {
-	return over(r.in.As(ctx, opts.inside()))
+	return wrap(r.in.As(ctx, opts.plumbingOptions()))
 }
 
 // Close releases the repository.

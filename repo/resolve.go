@@ -6,7 +6,7 @@ import (
 )
 
 type (
-	resolving = resolve.Verbs
+	resolveService = resolve.Verbs
 	// ResolveRequest names open cells of a row and their new values, and Decision describes the result.
 	ResolveRequest = resolve.Request
 	Decision       = resolve.Decision

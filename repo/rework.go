@@ -7,7 +7,7 @@ import (
 )
 
 type (
-	reworking = rewrite.Verbs
+	rewriteService = rewrite.Verbs
 	// UndoRequest says how many of the last operations to undo.
 	UndoRequest = rewrite.UndoRequest
 	// RestoreRequest says which pending transactions to drop.

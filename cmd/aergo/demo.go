@@ -50,7 +50,7 @@ aergo demo ledgers shows three ledgers that trade by messages. A folder of that 
 				return cli.Usagef("write aergo demo ledgers DIR", "there is no demo %s", args[0])
 			}
 			if len(args) == 1 {
-				return playKept(c.Context(), a, p, args[0])
+				return playInFolder(c.Context(), a, p, args[0])
 			}
 			dir, err := os.MkdirTemp("", "aergo-demo-")
 			if err != nil {
@@ -94,8 +94,8 @@ All this is yours now:
   aergo link                     how far the market is followed
 `
 
-// playKept plays in a folder that is kept.
-func playKept(ctx context.Context, a *cli.App, p demoPlay, typed string) error {
+// playInFolder plays in a folder that is kept.
+func playInFolder(ctx context.Context, a *cli.App, p demoPlay, typed string) error {
 	dir, err := a.Path(typed)
 	if err != nil {
 		return err

@@ -27,7 +27,7 @@ import (
 func main() {
 	env := systemEnvironment()
 	env.Memory = watchMemory()
-	ctx, stop := interruptible(context.Background())
+	ctx, stop := interruptContext(context.Background())
 	code := run(ctx, os.Args[1:], ui.System(os.Getenv), env)
 	stop()
 	exit(code)
@@ -53,7 +53,7 @@ func run(ctx context.Context, args []string, streams *ui.Streams, env cli.Enviro
 	a := &cli.App{UI: streams, Env: env, Args: args}
 	a.After = tables.Of(a).WriteFiles
 	root := newRoot(a)
-	root.SetArgs(countsSpelled(args)) // of nil, cobra would take the process's own
+	root.SetArgs(expandCountFlags(args)) // of nil, cobra would take the process's own
 	root.SetIn(streams.In)
 	root.SetOut(streams.Out)
 	root.SetErr(streams.Err)
@@ -76,15 +76,15 @@ func run(ctx context.Context, args []string, streams *ui.Streams, env cli.Enviro
 
 // commandWords returns the arguments from the name of the command on, also of one that help is asked about.
 func commandWords(args []string) []string {
-	words := behindFolder(args)
+	words := skipFolderFlags(args)
 	if len(words) > 0 && words[0] == "help" {
 		return words[1:]
 	}
 	return words
 }
 
-// countsSpelled returns arguments in which a number of blocks, as in log -3, is what cobra can read: log -n3.
-func countsSpelled(args []string) []string {
+// expandCountFlags returns arguments in which a number of blocks, as in log -3, is what cobra can read: log -n3.
+func expandCountFlags(args []string) []string {
 	out := append([]string{}, args...)
 	if !slices.Contains(out, "log") {
 		return out

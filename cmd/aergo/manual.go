@@ -68,7 +68,7 @@ func writePages(c *cobra.Command, dir string) error {
 	hide := func(f *pflag.Flag) { f.Hidden = section == "7" }
 	c.InheritedFlags().VisitAll(hide)
 	defer c.InheritedFlags().VisitAll(func(f *pflag.Flag) { f.Hidden = false })
-	c.Long = markdown(c.Long)
+	c.Long = toMarkdown(c.Long)
 	var page bytes.Buffer
 	if err := doc.GenMan(c, &doc.GenManHeader{Section: section, Source: "aergo " + cli.Version(), Manual: "aergo"}, &page); err != nil {
 		return err
@@ -78,8 +78,8 @@ func writePages(c *cobra.Command, dir string) error {
 	return os.WriteFile(filepath.Join(dir, "man"+section, name), text, 0o644)
 }
 
-// markdown is a text of the help as the generator of pages reads it: lines with columns stay as they are.
-func markdown(text string) string {
+// toMarkdown is a text of the help as the generator of pages reads it: lines with columns stay as they are.
+func toMarkdown(text string) string {
 	special := regexp.MustCompile("[\\\\*_<>`\\[\\]]")
 	var out strings.Builder
 	fenced := false

@@ -33,7 +33,7 @@ func TestMain(m *testing.M) {
 		if os.Getenv("STORY_CLOCK") == "" {
 			main()
 		}
-		ctx, stop := interruptible(context.Background())
+		ctx, stop := interruptContext(context.Background())
 		code := run(ctx, os.Args[1:], ui.System(os.Getenv), storyEnvironment(os.Getenv))
 		stop()
 		os.Exit(code)

@@ -70,7 +70,7 @@ func newRoot(a *cli.App) *cobra.Command {
 		Args:              cobra.ArbitraryArgs,
 		ValidArgsFunction: cobra.NoFileCompletions,
 		PersistentPreRunE: func(c *cobra.Command, _ []string) error {
-			a.Verb = verbOf(c)
+			a.Verb = commandName(c)
 			return cli.CheckFlags(c)
 		},
 		RunE: func(c *cobra.Command, args []string) error {
@@ -108,22 +108,24 @@ func newRoot(a *cli.App) *cobra.Command {
 		root.AddGroup(&g)
 	}
 	addCommands(root, a)
-	root.AddCommand(append(topicsFor(behindFolder(a.Args)), manual()...)...)
+	root.AddCommand(append(topicsFor(skipFolderFlags(a.Args)), manual()...)...)
 	root.SetHelpCommand(newHelp(root))
 	return root
 }
 
-// A maker makes a command. Its options take time, so only what a process may need is made.
-type maker struct {
+// A commandFactory makes a command. Its options take time, so only what a process may need is made.
+type commandFactory struct {
 	name, group string
 	make        func() *cobra.Command
 }
 
-func makers(a *cli.App) []maker { return append(workMakers(a), careMakers(a)...) }
+func commandFactories(a *cli.App) []commandFactory {
+	return append(workFactories(a), maintenanceFactories(a)...)
+}
 
-func workMakers(a *cli.App) []maker {
+func workFactories(a *cli.App) []commandFactory {
 	c, h, m, n, s, t := contracts.Of(a), history.Of(a), merges.Of(a), network.Of(a), share.Of(a), tables.Of(a)
-	return []maker{
+	return []commandFactory{
 		{"status", groupLook, h.Status},
 		{"log", groupLook, h.Log},
 		{"show", groupLook, h.Show},
@@ -190,9 +192,9 @@ func workMakers(a *cli.App) []maker {
 	}
 }
 
-func careMakers(a *cli.App) []maker {
+func maintenanceFactories(a *cli.App) []commandFactory {
 	h, k, n := history.Of(a), maintenancecmd.Of(a), network.Of(a)
-	return []maker{
+	return []commandFactory{
 		{"verify", groupCare, k.Verify},
 		{"fsck", groupCare, k.Fsck},
 		{"gc", groupCare, k.GC},
@@ -214,9 +216,9 @@ func careMakers(a *cli.App) []maker {
 // addCommands adds the commands that the arguments of the process name, or all of them if something else
 // comes first: help, completion and what is misspelt are about all.
 func addCommands(root *cobra.Command, a *cli.App) {
-	all := makers(a)
-	first := behindFolder(a.Args)
-	some := len(first) > 0 && (first[0] == "--version" || slices.ContainsFunc(all, func(m maker) bool { return m.name == first[0] }))
+	all := commandFactories(a)
+	first := skipFolderFlags(a.Args)
+	some := len(first) > 0 && (first[0] == "--version" || slices.ContainsFunc(all, func(m commandFactory) bool { return m.name == first[0] }))
 	for _, m := range all {
 		if some && !slices.Contains(first, m.name) {
 			continue
@@ -230,16 +232,16 @@ func addCommands(root *cobra.Command, a *cli.App) {
 	}
 }
 
-// behindFolder returns the arguments after any leading -C options.
-func behindFolder(args []string) []string {
+// skipFolderFlags returns the arguments after any leading -C options.
+func skipFolderFlags(args []string) []string {
 	for len(args) > 2 && (args[0] == "-C" || args[0] == "--directory") {
 		args = args[2:]
 	}
 	return args
 }
 
-// verbOf returns the words of a command behind "aergo".
-func verbOf(c *cobra.Command) string {
+// commandName returns the words of a command behind "aergo".
+func commandName(c *cobra.Command) string {
 	return strings.TrimPrefix(c.CommandPath(), c.Root().Name()+" ")
 }
 

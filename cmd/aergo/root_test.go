@@ -10,7 +10,7 @@ import (
 // TestMakersKnowTheirCommands finds each command by the name under which it is made, alone and behind a
 // folder.
 func TestMakersKnowTheirCommands(t *testing.T) {
-	for _, m := range makers(&cli.App{UI: &ui.Streams{}}) {
+	for _, m := range commandFactories(&cli.App{UI: &ui.Streams{}}) {
 		for _, args := range [][]string{{m.name}, {"-C", "dir", m.name}} {
 			root := newRoot(&cli.App{UI: &ui.Streams{}, Args: args})
 			if c, _, err := root.Find(args[len(args)-1:]); err != nil || c.Name() != m.name {

@@ -8,9 +8,9 @@ import (
 	"os/signal"
 )
 
-// interruptible returns a context that ends when the process is asked to. A second
+// interruptContext returns a context that ends when the process is asked to. A second
 // signal then ends the process at once.
-func interruptible(ctx context.Context) (context.Context, func()) {
+func interruptContext(ctx context.Context) (context.Context, func()) {
 	ctx, stop := signal.NotifyContext(ctx, os.Interrupt)
 	context.AfterFunc(ctx, stop)
 	return ctx, stop

@@ -10,10 +10,10 @@ import (
 	"aergo/repo/object"
 )
 
-// complete returns changes with the defaults filled in: the author's name, and the anchor of the author's
+// fillDefaults returns changes with the defaults filled in: the author's name, and the anchor of the author's
 // hash chain. It fails unless the author is an administrator at time atMillis, or has an identity in the
 // Directory of a network.
-func complete(d *directory.Directory, author branch.Signer, atMillis uint64, changes []directory.Change) ([]directory.Change, error) {
+func fillDefaults(d *directory.Directory, author branch.Signer, atMillis uint64, changes []directory.Change) ([]directory.Change, error) {
 	if d.Network() == nil && !slices.ContainsFunc(changes, func(c directory.Change) bool { return c.Found != nil }) &&
 		slices.ContainsFunc(changes, func(c directory.Change) bool { return c.NeedsNetwork() }) {
 		return nil, directory.ErrNoNetwork
@@ -27,7 +27,7 @@ func complete(d *directory.Directory, author branch.Signer, atMillis uint64, cha
 	admin := d.Permission(author.Identity.Key, directory.AnyBranch, atMillis) >= directory.Admin
 	// Delegates would drop other changes, and the author would wait for ever.
 	if !admin && d.WritesOwn(author.Identity.Key, atMillis) == nil {
-		return nil, notAdmin(author.Identity)
+		return nil, notAdminError(author.Identity)
 	}
 	out := slices.Clone(changes)
 	for i := range out {
@@ -41,7 +41,7 @@ func complete(d *directory.Directory, author branch.Signer, atMillis uint64, cha
 			candidate := *c.Candidate
 			candidate.Name = cmp.Or(candidate.Name, name)
 			if candidate.Anchor.IsZero() && !candidate.Resigned && candidate.Name == name {
-				candidate.Anchor = anchorOf(d, author, name)
+				candidate.Anchor = currentAnchor(d, author, name)
 			}
 			c.Candidate = &candidate
 		case c.Vote != nil:
@@ -65,9 +65,9 @@ func complete(d *directory.Directory, author branch.Signer, atMillis uint64, cha
 	return out, nil
 }
 
-// anchorOf returns the present anchor of a candidate if it belongs to a hash chain of the author's key.
+// currentAnchor returns the present anchor of a candidate if it belongs to a hash chain of the author's key.
 // Otherwise, for example after a key rotation, it returns the anchor of the key's first chain.
-func anchorOf(d *directory.Directory, author branch.Signer, name string) object.Hash {
+func currentAnchor(d *directory.Directory, author branch.Signer, name string) object.Hash {
 	first := hashchain.AnchorOf(author.Private, d.Lineage, 0)
 	for _, c := range d.Candidates() {
 		if c.Name != name || c.Anchor == first {

@@ -45,11 +45,11 @@ func SignDirectory(ctx context.Context, r *plumbing.Repository, req DirectoryCha
 		return mempool.Submission{}, err
 	}
 	now := r.Now()
-	changes, err := complete(l.Directory, author, max(now, head.TimeMillis+1), req.Changes)
+	changes, err := fillDefaults(l.Directory, author, max(now, head.TimeMillis+1), req.Changes)
 	if err != nil {
 		return mempool.Submission{}, err
 	}
-	p, err := directoryPending(ctx, l, head, changes)
+	p, err := pendingDirectoryChanges(ctx, l, head, changes)
 	if err != nil {
 		return mempool.Submission{}, err
 	}
@@ -65,19 +65,19 @@ func SignDirectory(ctx context.Context, r *plumbing.Repository, req DirectoryCha
 	if err := l.CheckDirectory(ctx, scratch, head, batch, now); err != nil {
 		return mempool.Submission{}, permissionError(err, batch.Author)
 	}
-	return submissionOf(ctx, scratch, batch)
+	return loadSubmission(ctx, scratch, batch)
 }
 
 // permissionError returns an error that wraps ErrNotPermitted if a change was refused because of its author,
 // and err itself otherwise.
 func permissionError(err error, author object.Identity) error {
 	if branch.FaultOf(err) == branch.FaultDirectoryAuthor {
-		return notAdmin(author)
+		return notAdminError(author)
 	}
 	return err
 }
 
-func notAdmin(who object.Identity) error {
+func notAdminError(who object.Identity) error {
 	return plumbing.Ungranted("admin", fmt.Errorf("directory: %w: %s may not administer it", plumbing.ErrNotPermitted, who.Name))
 }
 
@@ -133,8 +133,8 @@ func checkGovernorVotes(ctx context.Context, r *plumbing.Repository, l *branch.L
 	return governance.CheckVotes(ctx, l, head, after.Amendments())
 }
 
-// submissionOf returns a stored batch with its signature and chunks.
-func submissionOf(ctx context.Context, from store.Reader, batch branch.Batch) (mempool.Submission, error) {
+// loadSubmission returns a stored batch with its signature and chunks.
+func loadSubmission(ctx context.Context, from store.Reader, batch branch.Batch) (mempool.Submission, error) {
 	var s mempool.Submission
 	var err error
 	if s.Batch, err = from.Get(ctx, batch.ID); err != nil {
@@ -203,7 +203,7 @@ func SealDirectory(ctx context.Context, c *plumbing.Change, all []*branch.Accept
 	next := r.Config()
 	next.Head = block.ID
 	c.Config = &next
-	return refused, fence(ctx, c, sealer)
+	return refused, fenceRevokedSealers(ctx, c, sealer)
 }
 
 // Govern makes a signed change in a repository that its owner runs. It refuses changes of the owner's key and

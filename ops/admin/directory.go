@@ -87,14 +87,14 @@ func Directory(ctx context.Context, r *plumbing.Repository) (DirectoryInfo, erro
 	for _, p := range d.Protections() {
 		out.Protections = append(out.Protections, *p)
 	}
-	out.Former = former(d)
+	out.Former = formerGrants(d)
 	out.Network, out.Tokens, out.Candidates, out.Votes, out.Names = d.Network(), d.Allotments(), d.Candidates(), d.Votes(), d.Names()
 	out.Amendments = d.Amendments()
 	return out, nil
 }
 
-// former returns the changes of DirectoryInfo.Former.
-func former(d *directory.Directory) []directory.Change {
+// formerGrants returns the changes of DirectoryInfo.Former.
+func formerGrants(d *directory.Directory) []directory.Change {
 	if len(d.Identities())+len(d.Grants()) > 0 || d.Network() != nil {
 		return nil
 	}
@@ -180,11 +180,11 @@ func ChangeDirectory(ctx context.Context, r *plumbing.Repository, req DirectoryC
 			return err
 		}
 		now := r.Now()
-		changes, err := complete(l.Directory, author, max(now, head.TimeMillis+1), req.Changes)
+		changes, err := fillDefaults(l.Directory, author, max(now, head.TimeMillis+1), req.Changes)
 		if err != nil {
 			return err
 		}
-		p, err := directoryPending(ctx, l, head, changes)
+		p, err := pendingDirectoryChanges(ctx, l, head, changes)
 		if err != nil {
 			return err
 		}
@@ -205,13 +205,13 @@ func ChangeDirectory(ctx context.Context, r *plumbing.Repository, req DirectoryC
 		}
 		c.Config = &next
 		out = DirectoryChanged{Block: block.ID, Height: block.Height, Batch: batch.ID}
-		return fence(ctx, c, sealer)
+		return fenceRevokedSealers(ctx, c, sealer)
 	})
 	return out, err
 }
 
-// directoryPending returns pending transactions with changes on top of the Directory's head.
-func directoryPending(ctx context.Context, l *branch.Ledger, head branch.Block, changes []directory.Change) (*branch.Pending, error) {
+// pendingDirectoryChanges returns pending transactions with changes on top of the Directory's head.
+func pendingDirectoryChanges(ctx context.Context, l *branch.Ledger, head branch.Block, changes []directory.Change) (*branch.Pending, error) {
 	for _, c := range changes {
 		if err := l.Directory.Allows(l.Edition, c); err != nil {
 			return nil, err

@@ -20,7 +20,7 @@ func EditionToTell(ctx context.Context, r *plumbing.Repository) (req DirectoryCh
 	if err != nil {
 		return req, false, err
 	}
-	name, err := candidateHere(ctx, r, l.Directory)
+	name, err := localCandidate(ctx, r, l.Directory)
 	if err != nil {
 		return req, false, plumbing.Ignore(err, plumbing.ErrNotPermitted)
 	}
@@ -28,17 +28,17 @@ func EditionToTell(ctx context.Context, r *plumbing.Repository) (req DirectoryCh
 	if l.Directory.EditionOf(name) >= edition {
 		return req, false, nil
 	}
-	return telling(r, name, edition), true, nil
+	return editionChange(r, name, edition), true, nil
 }
 
-// telling returns the change by which the candidate of this repository publishes an edition.
-func telling(r *plumbing.Repository, name string, edition uint64) DirectoryChange {
+// editionChange returns the change by which the candidate of this repository publishes an edition.
+func editionChange(r *plumbing.Repository, name string, edition uint64) DirectoryChange {
 	return DirectoryChange{As: r.Config().Owner, Message: "Edition", Changes: []directory.Change{directory.KnownEdition(name, edition)}}
 }
 
-// candidateHere returns the name of the candidate whose node this repository is. The error wraps
+// localCandidate returns the name of the candidate whose node this repository is. The error wraps
 // ErrNotPermitted if it is nobody's, or if the caller does not have the key.
-func candidateHere(ctx context.Context, r *plumbing.Repository, d *directory.Directory) (string, error) {
+func localCandidate(ctx context.Context, r *plumbing.Repository, d *directory.Directory) (string, error) {
 	s, err := r.Signer(ctx, r.Config().Owner)
 	if errors.Is(err, key.ErrNoKey) {
 		return "", fmt.Errorf("%w: it takes the key of %s, whose node this is", plumbing.ErrNotPermitted, r.Config().Owner)
@@ -65,14 +65,14 @@ func VoteForEdition(ctx context.Context, r *plumbing.Repository, req UpgradeRequ
 	if out.Already {
 		return out, nil
 	}
-	if out.Voter, err = candidateHere(ctx, r, d); err != nil {
-		return Upgraded{}, notTheirs{fmt.Errorf("upgrade: %w", err), "each delegate types aergo upgrade in the folder of its own node; aergo status says whose votes are missing"}
+	if out.Voter, err = localCandidate(ctx, r, d); err != nil {
+		return Upgraded{}, upgradeDeniedError{fmt.Errorf("upgrade: %w", err), "each delegate types aergo upgrade in the folder of its own node; aergo status says whose votes are missing"}
 	}
-	if err := checkClaims(ctx, r, l); err != nil {
+	if err := checkReservedTables(ctx, r, l); err != nil {
 		return Upgraded{}, err
 	}
 	if out.Already = d.EditionOf(out.Voter) >= out.To; !out.Already && !req.DryRun {
-		if _, err := govern(ctx, telling(r, out.Voter, out.To)); err != nil {
+		if _, err := govern(ctx, editionChange(r, out.Voter, out.To)); err != nil {
 			return Upgraded{}, err
 		}
 		if d, err = DirectoryNow(ctx, r); err != nil {

@@ -8,10 +8,10 @@ import (
 	"aergo/ops/plumbing"
 )
 
-// fence completes a change of the Directory in a shared folder. If it takes the right to seal from somebody,
+// fenceRevokedSealers completes a change of the Directory in a shared folder. If it takes the right to seal from somebody,
 // every branch gets an empty block that cites the new Directory, so that no later block there can cite an
 // older one.
-func fence(ctx context.Context, c *plumbing.Change, owner branch.Signer) error {
+func fenceRevokedSealers(ctx context.Context, c *plumbing.Change, owner branch.Signer) error {
 	r := c.Repo
 	if !c.Config.Shared {
 		return nil
@@ -32,10 +32,10 @@ func fence(ctx context.Context, c *plumbing.Change, owner branch.Signer) error {
 		return err
 	}
 
-	m := marking{change: c, owner: owner, ledger: edit.Through(c.Ledger, c.Writer), to: c.Writer}
+	m := branchMarker{change: c, owner: owner, ledger: edit.Through(c.Ledger, c.Writer), to: c.Writer}
 	m.ledger.Directory = after
 	for _, b := range branches {
-		if err := m.mark(ctx, b); err != nil {
+		if err := m.appendEmptyBlock(ctx, b); err != nil {
 			return err
 		}
 	}

@@ -83,7 +83,7 @@ func signPending(ctx context.Context, r *plumbing.Repository, b ref.Branch, p *b
 			return mempool.Submission{Branch: b.Name, Batch: a.Record, Seal: a.Seal[:], Chunks: a.Data}, nil
 		}
 	}
-	s, err := submissionOf(ctx, scratch, batch)
+	s, err := loadSubmission(ctx, scratch, batch)
 	s.Branch = b.Name
 	return s, err
 }

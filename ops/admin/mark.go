@@ -12,16 +12,16 @@ import (
 	"aergo/repo/store"
 )
 
-// marking puts empty blocks on branches, by which they go over to the edition and the Directory of a ledger.
-type marking struct {
+// branchMarker puts empty blocks on branches, by which they go over to the edition and the Directory of a ledger.
+type branchMarker struct {
 	change *plumbing.Change
 	owner  branch.Signer
 	ledger *branch.Ledger
 	to     store.Writer
 }
 
-// mark puts an empty block on a branch, and what is pending behind it. What no longer applies stays as it is.
-func (m *marking) mark(ctx context.Context, b ref.Branch) error {
+// appendEmptyBlock puts an empty block on a branch, and what is pending behind it. What no longer applies stays as it is.
+func (m *branchMarker) appendEmptyBlock(ctx context.Context, b ref.Branch) error {
 	r := m.change.Repo
 	head, err := m.ledger.Block(ctx, b.Head)
 	if err != nil {

@@ -153,7 +153,7 @@ func Network(ctx context.Context, r *plumbing.Repository) (NetworkInfo, error) {
 		return out, err
 	}
 	out.Settings, out.Genesis, out.Trust = *n, protocol.Genesis().ID, protocol.Genesis().Delegates
-	if out.Notices, err = notices(ctx, r, l.Directory); err != nil {
+	if out.Notices, err = charterNotices(ctx, r, l.Directory); err != nil {
 		return out, err
 	}
 	for _, a := range l.Directory.Amendments() {
@@ -182,8 +182,8 @@ func Network(ctx context.Context, r *plumbing.Repository) (NetworkInfo, error) {
 	return out, nil
 }
 
-// notices returns those of the charter after the last final block.
-func notices(ctx context.Context, r *plumbing.Repository, d *directory.Directory) ([]string, error) {
+// charterNotices returns those of the charter after the last final block.
+func charterNotices(ctx context.Context, r *plumbing.Repository, d *directory.Directory) ([]string, error) {
 	if len(d.Amendments()) == 0 {
 		return nil, nil
 	}

@@ -36,16 +36,16 @@ type Upgraded struct {
 	Missing []string // candidates whose votes are missing besides
 }
 
-// notTheirs says that an upgrade is somebody else's to make.
-type notTheirs struct {
+// upgradeDeniedError says that an upgrade is somebody else's to make.
+type upgradeDeniedError struct {
 	error
 	hint string
 }
 
-func (e notTheirs) Unwrap() error { return e.error }
+func (e upgradeDeniedError) Unwrap() error { return e.error }
 
 // Hint says who has to type what.
-func (e notTheirs) Hint() string { return e.hint }
+func (e upgradeDeniedError) Hint() string { return e.hint }
 
 // Upgrade brings a repository to the newest edition, in one operation that an undo takes back. Branches get
 // an empty block of that edition, by which clones learn of it, and what is pending is executed again. It
@@ -56,7 +56,7 @@ func Upgrade(ctx context.Context, r *plumbing.Repository, req UpgradeRequest) (U
 	}
 	if IsDelegated(r) {
 		return VoteForEdition(ctx, r, req, func(context.Context, DirectoryChange) (DirectoryChanged, error) {
-			return DirectoryChanged{}, notTheirs{fmt.Errorf("upgrade: %w", plumbing.ErrDelegated), "a vote needs the daemon of this node: start aergo daemon, then aergo upgrade again"}
+			return DirectoryChanged{}, upgradeDeniedError{fmt.Errorf("upgrade: %w", plumbing.ErrDelegated), "a vote needs the daemon of this node: start aergo daemon, then aergo upgrade again"}
 		})
 	}
 	var out Upgraded
@@ -84,18 +84,18 @@ func upgrade(ctx context.Context, c *plumbing.Change, req UpgradeRequest) (Upgra
 	owner, err := r.Signer(ctx, next.Owner)
 	if errors.Is(err, key.ErrNoKey) || err == nil && owner.Identity.Key != l.Directory.Owner.Key {
 		name := l.Directory.Owner.Name
-		err = notTheirs{fmt.Errorf("upgrade: %w: it takes the key of %s, who owns the repository", plumbing.ErrNotPermitted, name), "ask " + name + " to type aergo upgrade here"}
+		err = upgradeDeniedError{fmt.Errorf("upgrade: %w: it takes the key of %s, who owns the repository", plumbing.ErrNotPermitted, name), "ask " + name + " to type aergo upgrade here"}
 	}
 	if err != nil {
 		return Upgraded{}, err
 	}
-	if err := checkClaims(ctx, r, l); err != nil {
+	if err := checkReservedTables(ctx, r, l); err != nil {
 		return Upgraded{}, err
 	}
 
 	next.Edition, out.Remotes = out.To, slices.Sorted(maps.Keys(next.Remotes))
 	if !r.IsFiltered() { // which makes no blocks, and has nothing pending
-		u := upgrading{marking{change: c, owner: owner}}
+		u := upgradeJob{branchMarker{change: c, owner: owner}}
 		if out.Branches, err = u.run(ctx, next, req.DryRun); err != nil {
 			return Upgraded{}, err
 		}
@@ -108,10 +108,10 @@ func upgrade(ctx context.Context, c *plumbing.Change, req UpgradeRequest) (Upgra
 	return out, nil
 }
 
-// checkClaims refuses a branch with a table that passes for one of a built-in contract. Before there were
+// checkReservedTables refuses a branch with a table that passes for one of a built-in contract. Before there were
 // any, any writer could make such a table, whose rows the contract and other ledgers would believe from now
 // on.
-func checkClaims(ctx context.Context, r *plumbing.Repository, l *branch.Ledger) error {
+func checkReservedTables(ctx context.Context, r *plumbing.Repository, l *branch.Ledger) error {
 	branches, err := r.Refs.Branches(ctx)
 	if err != nil || r.IsFiltered() {
 		return err
@@ -133,17 +133,17 @@ func checkClaims(ctx context.Context, r *plumbing.Repository, l *branch.Ledger) 
 		}
 		if len(claimed) > 0 {
 			err = fmt.Errorf("upgrade: %w: table %s on branch %s passes for one of a built-in contract", plumbing.ErrNotPermitted, claimed[0], b.Name)
-			return notTheirs{err, "somebody has made it by hand: remove it, and type aergo upgrade again"}
+			return upgradeDeniedError{err, "somebody has made it by hand: remove it, and type aergo upgrade again"}
 		}
 	}
 	return nil
 }
 
-// upgrading brings the branches of a repository to the edition of a ledger.
-type upgrading struct{ marking }
+// upgradeJob brings the branches of a repository to the edition of a ledger.
+type upgradeJob struct{ branchMarker }
 
 // run returns the branches that get a block. next is the configuration after the upgrade.
-func (u *upgrading) run(ctx context.Context, next plumbing.Config, dry bool) (marked []ref.Name, err error) {
+func (u *upgradeJob) run(ctx context.Context, next plumbing.Config, dry bool) (marked []ref.Name, err error) {
 	r := u.change.Repo
 	if u.ledger, err = r.WithOptions(r.Opts, next).Ledger(ctx); err != nil {
 		return nil, err
@@ -161,9 +161,9 @@ func (u *upgrading) run(ctx context.Context, next plumbing.Config, dry bool) (ma
 		return nil, err
 	}
 	for _, b := range branches {
-		stays, err := u.stays(ctx, b)
+		stays, err := u.keepAtHead(ctx, b)
 		if err == nil && !stays {
-			marked, err = append(marked, b.Name), u.mark(ctx, b)
+			marked, err = append(marked, b.Name), u.appendEmptyBlock(ctx, b)
 		}
 		if err != nil {
 			return nil, err
@@ -172,10 +172,10 @@ func (u *upgrading) run(ctx context.Context, next plumbing.Config, dry bool) (ma
 	return marked, nil
 }
 
-// stays leaves a branch at its head if it has nothing of its own, and executes what is pending there again.
+// keepAtHead leaves a branch at its head if it has nothing of its own, and executes what is pending there again.
 // With a block, a branch that is merged would no longer be, and that of a clone could never again just move
 // forward to its remote's.
-func (u *upgrading) stays(ctx context.Context, b ref.Branch) (bool, error) {
+func (u *upgradeJob) keepAtHead(ctx context.Context, b ref.Branch) (bool, error) {
 	r := u.change.Repo
 	if held, err := u.isHeldElsewhere(ctx, b); err != nil || !held {
 		return false, err
@@ -190,7 +190,7 @@ func (u *upgrading) stays(ctx context.Context, b ref.Branch) (bool, error) {
 
 // isHeldElsewhere says whether the default branch has the head of another branch, or, in a clone, the branch
 // of that name at a remote has it.
-func (u *upgrading) isHeldElsewhere(ctx context.Context, b ref.Branch) (bool, error) {
+func (u *upgradeJob) isHeldElsewhere(ctx context.Context, b ref.Branch) (bool, error) {
 	r := u.change.Repo
 	var heads []object.Hash
 	if b.Name != plumbing.DefaultBranch {

@@ -81,7 +81,7 @@ const partSuffix = ".part"
 // Create begins an archive. It gets its name when it is complete, and takes the place of an earlier archive,
 // but of nothing else.
 func Create(fs billy.Filesystem, name, kind string, made time.Time) (*Writer, error) {
-	if err := mayReplace(fs, name); err != nil {
+	if err := checkReplaceable(fs, name); err != nil {
 		return nil, err
 	}
 	f, err := fs.OpenFile(name+partSuffix, os.O_RDWR|os.O_CREATE|os.O_TRUNC, 0o600)
@@ -91,8 +91,8 @@ func Create(fs billy.Filesystem, name, kind string, made time.Time) (*Writer, er
 	return &Writer{fs: fs, name: name, file: f, tar: tar.NewWriter(f), manifest: Manifest{Version: version, Kind: kind, Made: made.UTC().Truncate(time.Second)}}, nil
 }
 
-// mayReplace fails with ErrTaken if there is anything but an archive, or an empty file.
-func mayReplace(fs billy.Filesystem, name string) error {
+// checkReplaceable fails with ErrTaken if there is anything but an archive, or an empty file.
+func checkReplaceable(fs billy.Filesystem, name string) error {
 	info, err := fs.Stat(name)
 	if errors.Is(err, os.ErrNotExist) {
 		return nil
@@ -127,7 +127,7 @@ func (w *Writer) Add(name string, from io.Reader, sizeBytes int64) error {
 	if _, err := io.CopyN(io.MultiWriter(w.tar, sum), from, sizeBytes); err != nil {
 		return fmt.Errorf("%s: %w", name, err)
 	}
-	w.manifest.Files = append(w.manifest.Files, Entry{Name: name, Bytes: sizeBytes, SHA256: text(sum)})
+	w.manifest.Files = append(w.manifest.Files, Entry{Name: name, Bytes: sizeBytes, SHA256: hexSum(sum)})
 	return nil
 }
 
@@ -142,7 +142,7 @@ func PutBeside(fs billy.Filesystem, name string, from io.Reader, sizeBytes int64
 	if err := durable.Install(fs, name+partSuffix, name, durable.Close(f, err)); err != nil {
 		return Entry{}, err
 	}
-	return Entry{Beside: name, Bytes: sizeBytes, SHA256: text(sum)}, nil
+	return Entry{Beside: name, Bytes: sizeBytes, SHA256: hexSum(sum)}, nil
 }
 
 // Refer names a file that lies beside the archive.
@@ -167,7 +167,7 @@ func (w *Writer) Close() error {
 // Abandon removes an archive that is not complete.
 func (w *Writer) Abandon() error { return errors.Join(w.file.Close(), w.fs.Remove(w.name+partSuffix)) }
 
-func text(sum hash.Hash) string { return hex.EncodeToString(sum.Sum(nil)) }
+func hexSum(sum hash.Hash) string { return hex.EncodeToString(sum.Sum(nil)) }
 
 // Open returns the folder that an archive holds.
 func Open(fs billy.Filesystem, name string) (*Folder, error) {
@@ -176,8 +176,8 @@ func Open(fs billy.Filesystem, name string) (*Folder, error) {
 		return nil, err
 	}
 	defer f.Close()
-	out := &Folder{shared: &shared{fs: fs, archive: name, files: map[string]placed{}}}
-	inside := map[string]placed{}
+	out := &Folder{archiveData: &archiveData{fs: fs, archive: name, files: map[string]fileLocation{}}}
+	inside := map[string]fileLocation{}
 	var manifest []byte
 	for r := tar.NewReader(f); ; {
 		head, err := r.Next()
@@ -191,7 +191,7 @@ func Open(fs billy.Filesystem, name string) (*Folder, error) {
 		if err != nil {
 			return nil, err
 		}
-		inside[head.Name] = placed{file: name, offset: offset, bytes: head.Size}
+		inside[head.Name] = fileLocation{file: name, offset: offset, bytes: head.Size}
 		if head.Name == manifestFile {
 			if manifest, err = io.ReadAll(io.LimitReader(r, maxManifestBytes)); err != nil {
 				return nil, fmt.Errorf("%s: %w: %w", name, ErrIncomplete, err)
@@ -210,7 +210,7 @@ func Open(fs billy.Filesystem, name string) (*Folder, error) {
 	for _, e := range out.Manifest.Files {
 		at, ok := inside[e.Name]
 		if e.Beside != "" {
-			at, ok = placed{file: path.Join(path.Dir(name), e.Beside), bytes: e.Bytes}, true
+			at, ok = fileLocation{file: path.Join(path.Dir(name), e.Beside), bytes: e.Bytes}, true
 		}
 		if !ok || at.bytes != e.Bytes || path.Clean("/"+e.Name) != "/"+e.Name || strings.Contains(e.Beside, "..") {
 			return nil, fmt.Errorf("%s: %w: %q is not what the manifest says", name, ErrDamaged, e.Name)
@@ -233,7 +233,7 @@ func (f *Folder) Copy(to io.Writer, e Entry) error {
 	if err != nil {
 		return err
 	}
-	if n != e.Bytes || text(sum) != e.SHA256 {
+	if n != e.Bytes || hexSum(sum) != e.SHA256 {
 		return fmt.Errorf("%s: %w: %s has changed", f.archive, ErrDamaged, e.Name)
 	}
 	return nil

@@ -15,26 +15,26 @@ import (
 
 // Folder is the folder that an archive holds, as a file system that can only be read.
 type Folder struct {
-	*shared
+	*archiveData
 	base string // the folder in the archive, without a slash at its end; empty for all of it
 }
 
 var _ billy.Filesystem = (*Folder)(nil)
 
-type shared struct {
+type archiveData struct {
 	Manifest Manifest
 	fs       billy.Filesystem
 	archive  string
-	files    map[string]placed
+	files    map[string]fileLocation
 }
 
-// placed is where the content of a file lies.
-type placed struct {
+// fileLocation is where the content of a file lies.
+type fileLocation struct {
 	file          string
 	offset, bytes int64
 }
 
-func (f *Folder) name(typed string) string {
+func (f *Folder) cleanPath(typed string) string {
 	return strings.TrimPrefix(path.Join("/", f.base, path.Join("/", typed)), "/")
 }
 
@@ -43,10 +43,10 @@ func (f *Folder) Open(name string) (billy.File, error) { return f.OpenFile(name,
 
 // OpenFile implements billy.Filesystem.
 func (f *Folder) OpenFile(name string, flag int, _ os.FileMode) (billy.File, error) {
-	at, ok := f.files[f.name(name)]
+	at, ok := f.files[f.cleanPath(name)]
 	switch {
 	case flag&(os.O_WRONLY|os.O_RDWR|os.O_CREATE|os.O_TRUNC) != 0:
-		return nil, readOnly("open", name)
+		return nil, readOnlyError("open", name)
 	case !ok:
 		return nil, &fs.PathError{Op: "open", Path: name, Err: fs.ErrNotExist}
 	}
@@ -65,24 +65,24 @@ type file struct {
 }
 
 func (f *file) Name() string              { return f.name }
-func (f *file) Write([]byte) (int, error) { return 0, readOnly("write", f.name) }
-func (f *file) Truncate(int64) error      { return readOnly("truncate", f.name) }
+func (f *file) Write([]byte) (int, error) { return 0, readOnlyError("write", f.name) }
+func (f *file) Truncate(int64) error      { return readOnlyError("truncate", f.name) }
 func (f *file) Lock() error               { return nil }
 func (f *file) Unlock() error             { return nil }
 
-func readOnly(op, name string) error {
+func readOnlyError(op, name string) error {
 	return &fs.PathError{Op: op, Path: name, Err: fmt.Errorf("an archive cannot be changed: %w", fs.ErrPermission)}
 }
 
 // Stat implements billy.Filesystem.
 func (f *Folder) Stat(name string) (os.FileInfo, error) {
-	at := f.name(name)
+	at := f.cleanPath(name)
 	if p, ok := f.files[at]; ok {
-		return info{path.Base(at), p.bytes, false}, nil
+		return fileInfo{path.Base(at), p.bytes, false}, nil
 	}
 	for other := range f.files {
 		if at == "" || strings.HasPrefix(other, at+"/") {
-			return info{path.Base("/" + at), 0, true}, nil
+			return fileInfo{path.Base("/" + at), 0, true}, nil
 		}
 	}
 	return nil, &fs.PathError{Op: "stat", Path: name, Err: fs.ErrNotExist}
@@ -93,11 +93,11 @@ func (f *Folder) Lstat(name string) (os.FileInfo, error) { return f.Stat(name) }
 
 // ReadDir implements billy.Filesystem.
 func (f *Folder) ReadDir(name string) ([]os.FileInfo, error) {
-	prefix := f.name(name) + "/"
+	prefix := f.cleanPath(name) + "/"
 	if prefix == "/" {
 		prefix = ""
 	}
-	found := map[string]info{}
+	found := map[string]fileInfo{}
 	for other, at := range f.files {
 		rest, ok := strings.CutPrefix(other, prefix)
 		if !ok {
@@ -107,7 +107,7 @@ func (f *Folder) ReadDir(name string) ([]os.FileInfo, error) {
 		if isFolder {
 			at.bytes = 0
 		}
-		found[first] = info{first, at.bytes, isFolder}
+		found[first] = fileInfo{first, at.bytes, isFolder}
 	}
 	if len(found) == 0 {
 		return nil, &fs.PathError{Op: "open", Path: name, Err: fs.ErrNotExist}
@@ -122,7 +122,7 @@ func (f *Folder) ReadDir(name string) ([]os.FileInfo, error) {
 
 // Chroot implements billy.Filesystem.
 func (f *Folder) Chroot(name string) (billy.Filesystem, error) {
-	return &Folder{shared: f.shared, base: f.name(name)}, nil
+	return &Folder{archiveData: f.archiveData, base: f.cleanPath(name)}, nil
 }
 
 // Root implements billy.Filesystem.
@@ -132,41 +132,41 @@ func (f *Folder) Root() string { return "/" + f.base }
 func (f *Folder) Join(elem ...string) string { return path.Join(elem...) }
 
 // Create implements billy.Filesystem.
-func (f *Folder) Create(name string) (billy.File, error) { return nil, readOnly("create", name) }
+func (f *Folder) Create(name string) (billy.File, error) { return nil, readOnlyError("create", name) }
 
 // Rename implements billy.Filesystem.
-func (f *Folder) Rename(from, _ string) error { return readOnly("rename", from) }
+func (f *Folder) Rename(from, _ string) error { return readOnlyError("rename", from) }
 
 // Remove implements billy.Filesystem.
-func (f *Folder) Remove(name string) error { return readOnly("remove", name) }
+func (f *Folder) Remove(name string) error { return readOnlyError("remove", name) }
 
 // MkdirAll implements billy.Filesystem.
-func (f *Folder) MkdirAll(name string, _ os.FileMode) error { return readOnly("mkdir", name) }
+func (f *Folder) MkdirAll(name string, _ os.FileMode) error { return readOnlyError("mkdir", name) }
 
 // TempFile implements billy.Filesystem.
 func (f *Folder) TempFile(_, prefix string) (billy.File, error) {
-	return nil, readOnly("create", prefix)
+	return nil, readOnlyError("create", prefix)
 }
 
 // Symlink implements billy.Filesystem.
-func (f *Folder) Symlink(_, link string) error { return readOnly("link", link) }
+func (f *Folder) Symlink(_, link string) error { return readOnlyError("link", link) }
 
 // Readlink implements billy.Filesystem.
 func (f *Folder) Readlink(string) (string, error) { return "", billy.ErrNotSupported }
 
-// info describes a file or a folder.
-type info struct {
+// fileInfo describes a file or a folder.
+type fileInfo struct {
 	name  string
 	bytes int64
 	dir   bool
 }
 
-func (i info) Name() string       { return i.name }
-func (i info) Size() int64        { return i.bytes }
-func (i info) IsDir() bool        { return i.dir }
-func (i info) ModTime() time.Time { return time.Time{} }
-func (i info) Sys() any           { return nil }
-func (i info) Mode() fs.FileMode {
+func (i fileInfo) Name() string       { return i.name }
+func (i fileInfo) Size() int64        { return i.bytes }
+func (i fileInfo) IsDir() bool        { return i.dir }
+func (i fileInfo) ModTime() time.Time { return time.Time{} }
+func (i fileInfo) Sys() any           { return nil }
+func (i fileInfo) Mode() fs.FileMode {
 	if i.dir {
 		return fs.ModeDir | 0o555
 	}
@@ -175,12 +175,12 @@ func (i info) Mode() fs.FileMode {
 
 // Only returns the folder with no other files than those for which keep is true.
 func (f *Folder) Only(keep func(name string) bool) *Folder {
-	out := *f.shared
-	out.files = map[string]placed{}
+	out := *f.archiveData
+	out.files = map[string]fileLocation{}
 	for name, at := range f.files {
 		if keep(name) {
 			out.files[name] = at
 		}
 	}
-	return &Folder{shared: &out, base: f.base}
+	return &Folder{archiveData: &out, base: f.base}
 }

@@ -44,7 +44,7 @@ type Made struct {
 
 // ToFile copies a repository into one file. Others wait only while its small files are copied.
 func ToFile(ctx context.Context, r *plumbing.Repository, fs billy.Filesystem, name string) (Made, error) {
-	c := copying{repo: r, fs: fs, out: Made{Archive: name}}
+	c := backupJob{repo: r, fs: fs, out: Made{Archive: name}}
 	err := c.run(ctx)
 	return c.out, err
 }
@@ -56,7 +56,7 @@ func ToFolder(ctx context.Context, r *plumbing.Repository, fs billy.Filesystem, 
 	if err != nil {
 		return Made{}, err
 	}
-	c := copying{repo: r, fs: fs, shares: true, earlier: map[string]sharedPack{}, out: Made{Archive: archive.Numbered(1)}}
+	c := backupJob{repo: r, fs: fs, shares: true, earlier: map[string]sharedPack{}, out: Made{Archive: archive.Numbered(1)}}
 	for _, n := range numbers {
 		c.out.Archive = archive.Numbered(n + 1)
 		before, err := archive.Open(fs, archive.Numbered(n))
@@ -87,8 +87,8 @@ type sharedPack struct {
 	entry  archive.Entry
 }
 
-// copying is a backup that is being made.
-type copying struct {
+// backupJob is a backup that is being made.
+type backupJob struct {
 	repo     *plumbing.Repository
 	fs       billy.Filesystem
 	to       *archive.Writer
@@ -100,14 +100,14 @@ type copying struct {
 	out      Made
 }
 
-// opened is a pack that is to be copied: what it holds stays, even if its name is removed meanwhile.
-type opened struct {
+// openPack is a pack that is to be copied: what it holds stays, even if its name is removed meanwhile.
+type openPack struct {
 	name  string
 	file  billy.File
 	bytes int64
 }
 
-func (c *copying) run(ctx context.Context) error {
+func (c *backupJob) run(ctx context.Context) error {
 	var err error
 	if c.to, err = archive.Create(c.fs, c.out.Archive, Kind, c.repo.Opts.Clock()); err != nil {
 		return err
@@ -118,7 +118,7 @@ func (c *copying) run(ctx context.Context) error {
 			err = ctx.Err()
 		}
 		if err == nil {
-			err = c.pack(p)
+			err = c.copyPack(p)
 		}
 		err = errors.Join(err, p.file.Close())
 	}
@@ -128,7 +128,7 @@ func (c *copying) run(ctx context.Context) error {
 	if err := c.to.Close(); err != nil {
 		return err
 	}
-	if err := c.check(ctx); err != nil {
+	if err := c.verify(ctx); err != nil {
 		return errors.Join(err, c.fs.Remove(c.out.Archive))
 	}
 	return nil
@@ -136,7 +136,7 @@ func (c *copying) run(ctx context.Context) error {
 
 // snapshot copies the small files and the pack that still grows while nobody changes them, and opens the
 // other packs.
-func (c *copying) snapshot(ctx context.Context) (packs []opened, err error) {
+func (c *backupJob) snapshot(ctx context.Context) (packs []openPack, err error) {
 	r := c.repo
 	unlock, err := r.Acquire(ctx)
 	if err == nil {
@@ -155,10 +155,10 @@ func (c *copying) snapshot(ctx context.Context) (packs []opened, err error) {
 	if err := r.Recover(ctx); err != nil {
 		return nil, err
 	}
-	if err := cutTail(ctx, r); err != nil {
+	if err := truncateTornTail(ctx, r); err != nil {
 		return nil, err
 	}
-	all, err := c.sources(ctx)
+	all, err := c.listSources(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -171,13 +171,13 @@ func (c *copying) snapshot(ctx context.Context) (packs []opened, err error) {
 		if err != nil {
 			return packs, err
 		}
-		size, err := measure(f)
+		size, err := fileSize(f)
 		if err == nil && (path.Dir(name) == plumbing.PacksFolder || blobstore.IsStored(name) && path.Ext(name) != "") {
-			packs = append(packs, opened{name, f, size})
+			packs = append(packs, openPack{name, f, size})
 			continue
 		}
 		if err == nil {
-			err = c.add(name, f, size)
+			err = c.addFile(name, f, size)
 		}
 		if err = errors.Join(err, f.Close()); err != nil {
 			return packs, err
@@ -188,34 +188,34 @@ func (c *copying) snapshot(ctx context.Context) (packs []opened, err error) {
 	}
 	last := packs[len(packs)-1]
 	c.last = last.name
-	return packs[:len(packs)-1], errors.Join(c.pack(last), last.file.Close())
+	return packs[:len(packs)-1], errors.Join(c.copyPack(last), last.file.Close())
 }
 
-// measure returns the size of a file that has just been opened, and leaves it at its start.
-func measure(f billy.File) (sizeBytes int64, err error) {
+// fileSize returns the size of a file that has just been opened, and leaves it at its start.
+func fileSize(f billy.File) (sizeBytes int64, err error) {
 	if sizeBytes, err = f.Seek(0, io.SeekEnd); err == nil {
 		_, err = f.Seek(0, io.SeekStart)
 	}
 	return sizeBytes, err
 }
 
-// source is a file that is to be copied, and its name in the backup.
-type source struct {
+// sourceFile is a file that is to be copied, and its name in the backup.
+type sourceFile struct {
 	fs         billy.Filesystem
 	file, name string
 }
 
-// sources returns the files that belong in a backup. File contents come from one of the volumes, and are
+// listSources returns the files that belong in a backup. File contents come from one of the volumes, and are
 // restored into the repository's own folder, since the volumes belong to the original.
-func (c *copying) sources(ctx context.Context) ([]source, error) {
+func (c *backupJob) listSources(ctx context.Context) ([]sourceFile, error) {
 	r := c.repo
-	names, err := files(r.FS, "")
+	names, err := listFiles(r.FS, "")
 	if err != nil {
 		return nil, err
 	}
 	volumes := len(r.Config().Volumes) > 0
 	settings := r.FS
-	var all []source
+	var all []sourceFile
 	if volumes {
 		held, err := blobstore.Open(r)
 		if err != nil {
@@ -228,16 +228,16 @@ func (c *copying) sources(ctx context.Context) ([]source, error) {
 		if lacking > 0 {
 			r.Opts.Note(fmt.Sprintf("volume %s lacks %d objects of files, and so does the backup: aergo store repair brings them there", place, lacking))
 		}
-		if err := hasValues(ctx, r, held, place); err != nil {
+		if err := checkLargeValues(ctx, r, held, place); err != nil {
 			return nil, err
 		}
-		packs, err := files(from, "")
+		packs, err := listFiles(from, "")
 		if err := plumbing.Ignore(err, os.ErrNotExist); err != nil {
 			return nil, err
 		}
 		for _, name := range packs {
 			if in := path.Join(plumbing.ContentsFolder, name); blobstore.IsStored(in) {
-				all = append(all, source{from, name, in})
+				all = append(all, sourceFile{from, name, in})
 			}
 		}
 		settings = memfs.New()
@@ -250,16 +250,16 @@ func (c *copying) sources(ctx context.Context) ([]source, error) {
 	for _, name := range names {
 		switch {
 		case name == plumbing.ConfigFile:
-			all = append(all, source{settings, name, name})
+			all = append(all, sourceFile{settings, name, name})
 		case !volumes || !blobstore.IsStored(name):
-			all = append(all, source{r.FS, name, name})
+			all = append(all, sourceFile{r.FS, name, name})
 		}
 	}
 	return all, nil
 }
 
-// hasValues fails if a volume lacks long values of tables: no repository is whole without them.
-func hasValues(ctx context.Context, r *plumbing.Repository, held *blobstore.Volumes, place string) error {
+// checkLargeValues fails if a volume lacks long values of tables: no repository is whole without them.
+func checkLargeValues(ctx context.Context, r *plumbing.Repository, held *blobstore.Volumes, place string) error {
 	if r.Config().Values != plumbing.InVolumes {
 		return nil
 	}
@@ -273,8 +273,8 @@ func hasValues(ctx context.Context, r *plumbing.Repository, held *blobstore.Volu
 	return held.HasValues(r, place, values)
 }
 
-// cutTail removes what an interrupted command has left in the packs, and fails if they are damaged.
-func cutTail(ctx context.Context, r *plumbing.Repository) error {
+// truncateTornTail removes what an interrupted command has left in the packs, and fails if they are damaged.
+func truncateTornTail(ctx context.Context, r *plumbing.Repository) error {
 	disk, err := r.OpenStore()
 	if err != nil {
 		return err
@@ -293,7 +293,7 @@ func cutTail(ctx context.Context, r *plumbing.Repository) error {
 	return w.Rollback()
 }
 
-func (c *copying) add(name string, from io.Reader, sizeBytes int64) error {
+func (c *backupJob) addFile(name string, from io.Reader, sizeBytes int64) error {
 	c.out.Files++
 	c.out.Bytes += sizeBytes
 	c.out.CopiedBytes += sizeBytes
@@ -303,12 +303,12 @@ func (c *copying) add(name string, from io.Reader, sizeBytes int64) error {
 // packHeaderBytes is how much of a pack says which one it is.
 const packHeaderBytes = 24
 
-// pack copies a pack, unless an earlier backup has an intact copy. Replacing a damaged copy repairs the
+// copyPack copies a pack, unless an earlier backup has an intact copy. Replacing a damaged copy repairs the
 // earlier backups, too.
-func (c *copying) pack(p opened) error {
+func (c *backupJob) copyPack(p openPack) error {
 	if !c.shares {
 		c.fresh = append(c.fresh, p.name)
-		return c.add(p.name, p.file, p.bytes)
+		return c.addFile(p.name, p.file, p.bytes)
 	}
 	head := make([]byte, packHeaderBytes)
 	if _, err := p.file.ReadAt(head, 0); err != nil {
@@ -333,8 +333,8 @@ func (c *copying) pack(p opened) error {
 	return nil
 }
 
-// check reads the backup again, and computes the hash of every object in the packs that were copied.
-func (c *copying) check(ctx context.Context) error {
+// verify reads the backup again, and computes the hash of every object in the packs that were copied.
+func (c *backupJob) verify(ctx context.Context) error {
 	all, err := archive.Open(c.fs, c.out.Archive)
 	if err != nil {
 		return err
@@ -373,8 +373,8 @@ func checkObjects(ctx context.Context, packs billy.Filesystem) (tornBytes int64,
 	return stats.TornBytes, errors.Join(err, disk.Close())
 }
 
-// files returns the names of the files that belong in a backup.
-func files(fs billy.Filesystem, folder string) ([]string, error) {
+// listFiles returns the names of the files that belong in a backup.
+func listFiles(fs billy.Filesystem, folder string) ([]string, error) {
 	infos, err := durable.List(fs, folder)
 	if err != nil {
 		return nil, err
@@ -383,9 +383,9 @@ func files(fs billy.Filesystem, folder string) ([]string, error) {
 	for _, info := range infos {
 		name := path.Join(folder, info.Name())
 		switch {
-		case leftOut(name):
+		case isExcluded(name):
 		case info.IsDir():
-			below, err := files(fs, name)
+			below, err := listFiles(fs, name)
 			if err != nil {
 				return nil, err
 			}
@@ -398,8 +398,8 @@ func files(fs billy.Filesystem, folder string) ([]string, error) {
 	return out, nil
 }
 
-// leftOut says whether a file or a folder can be made again, belongs to a process, or must not be copied.
-func leftOut(name string) bool {
+// isExcluded says whether a file or a folder can be made again, belongs to a process, or must not be copied.
+func isExcluded(name string) bool {
 	switch name {
 	case "lock", "intake", "incoming", "erasing", "spool", "derived", "files", plumbing.VolumesFolder, plumbing.OperationsNote, plumbing.IntentFile, plumbing.NetworkFolder + "/journal":
 		return true

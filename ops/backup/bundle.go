@@ -40,7 +40,7 @@ func Bundle(ctx context.Context, r *plumbing.Repository, fs billy.Filesystem, na
 	if err != nil {
 		return out, err
 	}
-	b := bundling{repo: r, to: folder}
+	b := bundleJob{repo: r, to: folder}
 	if err := b.run(ctx, branches); err != nil {
 		return out, err
 	}
@@ -49,10 +49,10 @@ func Bundle(ctx context.Context, r *plumbing.Repository, fs billy.Filesystem, na
 	if err != nil {
 		return out, err
 	}
-	names, err := files(folder, "")
+	names, err := listFiles(folder, "")
 	for _, file := range names {
 		if err == nil {
-			err = b.add(w, file)
+			err = b.addFile(w, file)
 		}
 	}
 	if err != nil {
@@ -61,19 +61,19 @@ func Bundle(ctx context.Context, r *plumbing.Repository, fs billy.Filesystem, na
 	return b.out, w.Close()
 }
 
-// bundling puts a bundle together in a folder, as a repository.
-type bundling struct {
+// bundleJob puts a bundle together in a folder, as a repository.
+type bundleJob struct {
 	repo *plumbing.Repository
 	to   billy.Filesystem
 	out  Bundled
 }
 
-func (b *bundling) add(w *archive.Writer, name string) error {
+func (b *bundleJob) addFile(w *archive.Writer, name string) error {
 	f, err := b.to.Open(name)
 	if err != nil {
 		return err
 	}
-	size, err := measure(f)
+	size, err := fileSize(f)
 	if err == nil {
 		err = w.Add(name, f, size)
 	}
@@ -81,7 +81,7 @@ func (b *bundling) add(w *archive.Writer, name string) error {
 	return errors.Join(err, f.Close())
 }
 
-func (b *bundling) run(ctx context.Context, names []ref.Name) error {
+func (b *bundleJob) run(ctx context.Context, names []ref.Name) error {
 	r := b.repo
 	if err := walk.EnsureExecuted(ctx, r); err != nil {
 		return err
@@ -92,7 +92,7 @@ func (b *bundling) run(ctx context.Context, names []ref.Name) error {
 	var head ref.Head
 	if err := r.Publish(ctx, func() (_ []ref.Branch, err error) {
 		if head, err = r.Refs.Head(ctx); err == nil {
-			b.out.Branches, err = b.branches(ctx, names)
+			b.out.Branches, err = b.selectBranches(ctx, names)
 		}
 		return b.out.Branches, err
 	}); err != nil {
@@ -100,7 +100,7 @@ func (b *bundling) run(ctx context.Context, names []ref.Name) error {
 	}
 	c := r.Config()
 	c.Remotes = nil
-	found, err := b.objects(ctx, c.DirectoryHead())
+	found, err := b.copyObjects(ctx, c.DirectoryHead())
 	if err != nil {
 		return err
 	}
@@ -138,8 +138,8 @@ func (b *bundling) run(ctx context.Context, names []ref.Name) error {
 	return plumbing.WriteConfig(b.to, c)
 }
 
-// branches returns the branches that are named, or all.
-func (b *bundling) branches(ctx context.Context, names []ref.Name) ([]ref.Branch, error) {
+// selectBranches returns the branches that are named, or all.
+func (b *bundleJob) selectBranches(ctx context.Context, names []ref.Name) ([]ref.Branch, error) {
 	if len(names) == 0 {
 		all, err := b.repo.Refs.Branches(ctx)
 		if err == nil && len(all) == 0 {
@@ -158,9 +158,9 @@ func (b *bundling) branches(ctx context.Context, names []ref.Name) ([]ref.Branch
 	return out, nil
 }
 
-// objects copies what the branches, the Directory and the tags on their history lead to, and returns the set
+// copyObjects copies what the branches, the Directory and the tags on their history lead to, and returns the set
 // of it.
-func (b *bundling) objects(ctx context.Context, directory object.Hash) (walk.HashSet, error) {
+func (b *bundleJob) copyObjects(ctx context.Context, directory object.Hash) (walk.HashSet, error) {
 	packs, err := b.to.Chroot(plumbing.PacksFolder)
 	if err != nil {
 		return nil, err

@@ -52,7 +52,7 @@ func MendSettings(ctx context.Context, fs billy.Filesystem, from ...*archive.Fol
 		return "", fault
 	}
 	found.FitVersion()
-	if found, err = fitted(ctx, fs, found); err != nil {
+	if found, err = withBlockEdition(ctx, fs, found); err != nil {
 		return "", fmt.Errorf("%s from %s: %w", plumbing.ConfigFile, source, err)
 	}
 	if err := fs.Rename(plumbing.ConfigFile, plumbing.ConfigFile+damagedSuffix); plumbing.Ignore(err, os.ErrNotExist) != nil {
@@ -61,9 +61,9 @@ func MendSettings(ctx context.Context, fs billy.Filesystem, from ...*archive.Fol
 	return source, errors.Join(plumbing.WriteConfig(fs, found), durable.Folder(fs, "."))
 }
 
-// fitted returns a configuration with the edition of the repository's blocks, which may have been upgraded
+// withBlockEdition returns a configuration with the edition of the repository's blocks, which may have been upgraded
 // since. It fails if the repository does not have the Directory that the configuration names.
-func fitted(ctx context.Context, fs billy.Filesystem, c plumbing.Config) (plumbing.Config, error) {
+func withBlockEdition(ctx context.Context, fs billy.Filesystem, c plumbing.Config) (plumbing.Config, error) {
 	r, err := plumbing.OpenConfigured(fs, plumbing.Options{}, c)
 	if err != nil {
 		return c, err

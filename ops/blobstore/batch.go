@@ -64,8 +64,8 @@ func (b *batch) add(p piece) bool {
 	}
 }
 
-// end says that no more come.
-func (b *batch) end() {
+// markDone says that no more come.
+func (b *batch) markDone() {
 	b.mu.Lock()
 	b.ended = true
 	b.mu.Unlock()
@@ -82,8 +82,8 @@ func (b *batch) close() []piece {
 	return left
 }
 
-// take returns what has come since the last time, and whether more may come.
-func (b *batch) take() (some []piece, more bool) {
+// drain returns what has come since the last time, and whether more may come.
+func (b *batch) drain() (some []piece, more bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	some = b.queue
@@ -92,9 +92,9 @@ func (b *batch) take() (some []piece, more bool) {
 	return some, !b.ended
 }
 
-// all returns the objects, each once, until there are enough of them, no more come, or others have waited for
+// collect returns the objects, each once, until there are enough of them, no more come, or others have waited for
 // long enough.
-func (b *batch) all() iter.Seq[piece] {
+func (b *batch) collect() iter.Seq[piece] {
 	return func(yield func(piece) bool) {
 		defer b.close()
 		end, idle := time.Now().Add(writeTime), time.NewTimer(idleTime)
@@ -110,7 +110,7 @@ func (b *batch) all() iter.Seq[piece] {
 		}
 		for more := true; more && bytes < b.most && time.Now().Before(end); {
 			var some []piece
-			some, more = b.take()
+			some, more = b.drain()
 			if !pass(some) {
 				return
 			}

@@ -34,12 +34,12 @@ type Volume struct {
 func List(ctx context.Context, r *plumbing.Repository) ([]Volume, error) {
 	all := map[object.Hash]bool{}
 	var out []Volume
-	for _, place := range places(r) {
-		v, err := open(r, place)
+	for _, place := range volumeLocations(r) {
+		v, err := openVolume(r, place)
 		if err != nil {
 			return nil, err
 		}
-		d := Volume{Place: place, There: v.isThere(), Values: r.Config().Values == plumbing.InVolumes}
+		d := Volume{Place: place, There: v.isPresent(), Values: r.Config().Values == plumbing.InVolumes}
 		if d.There {
 			err := v.disk.Each(ctx, func(i store.Info) error {
 				all[i.Hash] = true
@@ -51,7 +51,7 @@ func List(ctx context.Context, r *plumbing.Repository) ([]Volume, error) {
 				return nil, fmt.Errorf("volume %s: %w", place, err)
 			}
 			d.SizeBytes = uint64(max(size, 0))
-			may, err := rightTo(r, v)
+			may, err := accessTo(r, v)
 			if err != nil {
 				return nil, fmt.Errorf("volume %s: %w", place, err)
 			}
@@ -73,13 +73,13 @@ func Add(ctx context.Context, r *plumbing.Repository, place string) error {
 	if place != OwnPlace && !backend.IsStore(place) && !filepath.IsAbs(place) {
 		return fmt.Errorf("%w: %q is not an absolute path", ErrVolume, place)
 	}
-	if slices.Contains(places(r), place) {
+	if slices.Contains(volumeLocations(r), place) {
 		return fmt.Errorf("%w: %s is already a volume", ErrVolume, place)
 	}
-	if err := claim(ctx, r, place); err != nil {
+	if err := claimFolder(ctx, r, place); err != nil {
 		return err
 	}
-	if err := setPlaces(ctx, r, func(all []string) []string { return append(all, place) }); err != nil {
+	if err := setVolumeLocations(ctx, r, func(all []string) []string { return append(all, place) }); err != nil {
 		return err
 	}
 	_, err := fillAll(ctx, r)
@@ -88,7 +88,7 @@ func Add(ctx context.Context, r *plumbing.Repository, place string) error {
 
 // create makes the folder of a volume, whose place has to be there, or notes its owner. An object store is
 // tried before anything is trusted to it.
-func (v *volume) create(ctx context.Context, owner *identity) error {
+func (v *volume) create(ctx context.Context, owner *fileIdentity) error {
 	text := []byte("contents of a repository of aergo\n")
 	if owner != nil {
 		line, err := json.Marshal(owner)
@@ -113,8 +113,8 @@ func (v *volume) create(ctx context.Context, owner *identity) error {
 // Remove stops keeping a copy of the contents at a place. The files there are left for somebody to delete. It
 // fails if no other volume has everything.
 func Remove(ctx context.Context, r *plumbing.Repository, place string) error {
-	if !slices.Contains(places(r), place) {
-		return fmt.Errorf("%w: %s is not one of %s", ErrVolume, place, strings.Join(places(r), ", "))
+	if !slices.Contains(volumeLocations(r), place) {
+		return fmt.Errorf("%w: %s is not one of %s", ErrVolume, place, strings.Join(volumeLocations(r), ", "))
 	}
 	if _, err := fillAll(ctx, r); err != nil {
 		return err
@@ -126,16 +126,16 @@ func Remove(ctx context.Context, r *plumbing.Repository, place string) error {
 	if !slices.ContainsFunc(all, func(v Volume) bool { return v.Place != place && v.There && v.Lacking == 0 }) {
 		return fmt.Errorf("%w: no other volume has all that %s has", ErrVolume, place)
 	}
-	return setPlaces(ctx, r, func(all []string) []string { return slices.DeleteFunc(all, func(p string) bool { return p == place }) })
+	return setVolumeLocations(ctx, r, func(all []string) []string { return slices.DeleteFunc(all, func(p string) bool { return p == place }) })
 }
 
-func setPlaces(ctx context.Context, r *plumbing.Repository, change func([]string) []string) error {
+func setVolumeLocations(ctx context.Context, r *plumbing.Repository, change func([]string) []string) error {
 	return r.Update(ctx, "store", func(c *plumbing.Change) error {
 		next, err := r.FreshConfig()
 		if err != nil {
 			return err
 		}
-		next.Volumes = change(slices.Clone(places(r)))
+		next.Volumes = change(slices.Clone(volumeLocations(r)))
 		c.Config = &next
 		return nil
 	})
@@ -146,10 +146,10 @@ func setPlaces(ctx context.Context, r *plumbing.Repository, change func([]string
 // repository, this one gets a folder of its own there.
 func Repair(ctx context.Context, r *plumbing.Repository, place string) (uint64, error) {
 	if place != "" {
-		if !slices.Contains(places(r), place) {
-			return 0, fmt.Errorf("%w: %s is not one of %s", ErrVolume, place, strings.Join(places(r), ", "))
+		if !slices.Contains(volumeLocations(r), place) {
+			return 0, fmt.Errorf("%w: %s is not one of %s", ErrVolume, place, strings.Join(volumeLocations(r), ", "))
 		}
-		if err := claim(ctx, r, place); err != nil {
+		if err := claimFolder(ctx, r, place); err != nil {
 			return 0, err
 		}
 	}
@@ -158,28 +158,28 @@ func Repair(ctx context.Context, r *plumbing.Repository, place string) (uint64, 
 		return 0, err
 	}
 	for _, v := range s.all {
-		if s.writable(v) != nil {
+		if s.checkWritable(v) != nil {
 			continue // its owner repairs it
 		}
-		if err := s.mend(ctx, v); err != nil {
+		if err := s.repairPacks(ctx, v); err != nil {
 			return 0, fmt.Errorf("volume %s: %w", v.place, err)
 		}
 	}
 	return fillAll(ctx, r)
 }
 
-// mend rewrites the damaged packs of a volume, with all that can be read of them.
-func (s *Volumes) mend(ctx context.Context, v *volume) error {
+// repairPacks rewrites the damaged packs of a volume, with all that can be read of them.
+func (s *Volumes) repairPacks(ctx context.Context, v *volume) error {
 	unlock, err := s.repo.Acquire(ctx)
 	if err != nil {
 		return err
 	}
 	defer unlock()
-	return v.whole(ctx, func() error {
+	return v.atomically(ctx, func() error {
 		if _, err := v.disk.Repair(ctx); err != nil {
 			return err
 		}
-		return v.noteLast(object.Hash{})
+		return v.recordLastObject(object.Hash{})
 	})
 }
 
@@ -190,7 +190,7 @@ func fillAll(ctx context.Context, r *plumbing.Repository) (copied uint64, err er
 		return 0, err
 	}
 	for _, v := range s.all {
-		if s.writable(v) != nil {
+		if s.checkWritable(v) != nil {
 			continue
 		}
 		n, err := s.fill(ctx, v, r.Acquire)

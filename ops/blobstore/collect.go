@@ -38,7 +38,7 @@ var ErrCollected = problem.New("contents.collected", "garbage collection has rem
 // collectedFile changes when a collection removes something. A Writer checks it before each of its steps.
 const collectedFile = plumbing.ContentsFolder + "/collected"
 
-func collected(r *plumbing.Repository) (string, error) {
+func readGCMarker(r *plumbing.Repository) (string, error) {
 	text, err := plumbing.ReadFile(r.FS, collectedFile, 64)
 	return string(text), plumbing.Ignore(err, os.ErrNotExist)
 }
@@ -46,7 +46,7 @@ func collected(r *plumbing.Repository) (string, error) {
 // Check fails with ErrCollected if what was stored so far may be gone. The caller holds the lock of the
 // repository.
 func (w *Writer) Check() error {
-	now, err := collected(w.repo)
+	now, err := readGCMarker(w.repo)
 	switch {
 	case err != nil:
 		return err
@@ -74,7 +74,7 @@ func Collect(ctx context.Context, r *plumbing.Repository, live Set, others func(
 		return ok
 	}
 	for ref := range live {
-		err := parts(ctx, disk, object.RootOf(ref), kept, func(h object.Hash) error {
+		err := walkParts(ctx, disk, object.RootOf(ref), kept, func(h object.Hash) error {
 			keep[h] = struct{}{}
 			return nil
 		})
@@ -83,12 +83,12 @@ func Collect(ctx context.Context, r *plumbing.Repository, live Set, others func(
 		}
 	}
 	needed := func(h object.Hash) bool { return kept(h) || others(h) }
-	own, garbage, err := disk.garbage(ctx, needed)
+	own, garbage, err := disk.findGarbage(ctx, needed)
 	if err != nil {
 		return err
 	}
 	if garbage {
-		was, err := collected(r)
+		was, err := readGCMarker(r)
 		if err != nil {
 			return err
 		}
@@ -100,7 +100,7 @@ func Collect(ctx context.Context, r *plumbing.Repository, live Set, others func(
 		}
 	}
 	for _, v := range own {
-		err := v.whole(ctx, func() error { return errors.Join(v.noteLast(object.Hash{}), v.disk.Compact(ctx, needed)) })
+		err := v.atomically(ctx, func() error { return errors.Join(v.recordLastObject(object.Hash{}), v.disk.Compact(ctx, needed)) })
 		if err != nil {
 			return fmt.Errorf("volume %s: %w", v.place, err)
 		}
@@ -108,16 +108,16 @@ func Collect(ctx context.Context, r *plumbing.Repository, live Set, others func(
 	return nil
 }
 
-// garbage returns the volumes that belong to the repository alone, and whether they hold anything to remove.
+// findGarbage returns the volumes that belong to the repository alone, and whether they hold anything to remove.
 // It tells the user about garbage that stays in other volumes.
-func (s *Volumes) garbage(ctx context.Context, kept func(object.Hash) bool) (own []*volume, found bool, err error) {
-	for _, place := range places(s.repo) {
+func (s *Volumes) findGarbage(ctx context.Context, kept func(object.Hash) bool) (own []*volume, found bool, err error) {
+	for _, place := range volumeLocations(s.repo) {
 		if !slices.ContainsFunc(s.all, func(v *volume) bool { return v.place == place }) {
 			s.repo.Opts.Note(fmt.Sprintf("volume %s is not there: removed or erased data stays in it until you reconnect it and run aergo gc", place))
 		}
 	}
 	for _, v := range s.all {
-		may, err := rightTo(s.repo, v)
+		may, err := accessTo(s.repo, v)
 		n := 0
 		if err == nil {
 			err = v.disk.Each(ctx, func(i store.Info) error {

@@ -42,7 +42,7 @@ func Copy(ctx context.Context, r *plumbing.Repository, to io.Writer, ref object.
 	}
 	var from object.Getter = disk
 	if min(length, ref.SizeBytes) >= onceBytes {
-		ahead := newOnce(disk, length >= longBytes)
+		ahead := newSequentialGetter(disk, length >= longBytes)
 		defer func() { _, _ = ahead.wait() }()
 		from = ahead
 	}
@@ -77,8 +77,8 @@ func Here(r *plumbing.Repository) (func(object.Hash) bool, error) {
 	}, nil
 }
 
-// parts calls fn for an object of a file and all below it that are not done yet, children before parents.
-func parts(ctx context.Context, from object.Getter, ref object.BlobRef, done func(object.Hash) bool, fn func(object.Hash) error) error {
+// walkParts calls fn for an object of a file and all below it that are not done yet, children before parents.
+func walkParts(ctx context.Context, from object.Getter, ref object.BlobRef, done func(object.Hash) bool, fn func(object.Hash) error) error {
 	if done(ref.Hash) {
 		return nil
 	}
@@ -92,7 +92,7 @@ func parts(ctx context.Context, from object.Getter, ref object.BlobRef, done fun
 			return err
 		}
 		for _, c := range children {
-			if err := parts(ctx, from, c, done, fn); err != nil {
+			if err := walkParts(ctx, from, c, done, fn); err != nil {
 				return err
 			}
 		}
@@ -121,7 +121,7 @@ func Lacking(ctx context.Context, r *plumbing.Repository, files Set) (map[object
 			out[ref] = true
 			continue
 		}
-		err := parts(ctx, disk, object.RootOf(ref), func(h object.Hash) bool { return done[h] }, func(h object.Hash) error {
+		err := walkParts(ctx, disk, object.RootOf(ref), func(h object.Hash) bool { return done[h] }, func(h object.Hash) error {
 			if !here(h) {
 				return store.ErrNotFound
 			}

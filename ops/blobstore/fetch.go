@@ -29,29 +29,29 @@ func Fetch(ctx context.Context, r *plumbing.Repository, from exchange.Source, fi
 		return nil, err
 	}
 	defer w.Close()
-	f := fetching{ctx: ctx, repo: r, from: from, writer: w, here: here, came: map[object.Hash]struct{}{}}
+	f := fetchJob{ctx: ctx, repo: r, from: from, writer: w, here: here, came: map[object.Hash]struct{}{}}
 	lacking, err := Lacking(ctx, r, files)
 	if err != nil {
 		return nil, err
 	}
-	if err := checkRoom(r, lacking); err != nil {
+	if err := checkQuota(r, lacking); err != nil {
 		return nil, err
 	}
 	for ref, whole := range lacking {
 		f.deep = f.deep || !whole
 		f.group = append(f.group, ref)
 		if f.bytes += ref.SizeBytes; f.bytes >= groupBytes {
-			if err := f.take(); err != nil {
+			if err := f.fetchGroup(); err != nil {
 				return nil, errors.Join(err, w.Flush())
 			}
 		}
 	}
-	err = f.take()
+	err = f.fetchGroup()
 	return f.missing, errors.Join(err, w.Flush())
 }
 
-// checkRoom refuses files for which the repository has no room, before any is transferred.
-func checkRoom(r *plumbing.Repository, files map[object.FileRef]bool) error {
+// checkQuota refuses files for which the repository has no room, before any is transferred.
+func checkQuota(r *plumbing.Repository, files map[object.FileRef]bool) error {
 	if len(files) == 0 {
 		return nil
 	}
@@ -67,7 +67,7 @@ func checkRoom(r *plumbing.Repository, files map[object.FileRef]bool) error {
 // groupBytes is how much is requested together.
 const groupBytes = 32 << 20
 
-type fetching struct {
+type fetchJob struct {
 	ctx     context.Context
 	repo    *plumbing.Repository
 	from    exchange.Source
@@ -81,26 +81,26 @@ type fetching struct {
 	deep    bool // some files have lost a part: that a node is here does not say that all below it is
 }
 
-func (f *fetching) has(h object.Hash) bool {
+func (f *fetchJob) has(h object.Hash) bool {
 	_, came := f.came[h]
 	return came || f.here(h)
 }
 
-func (f *fetching) known(_ context.Context, h object.Hash) (bool, error) { return f.has(h), nil }
+func (f *fetchJob) isKnown(_ context.Context, h object.Hash) (bool, error) { return f.has(h), nil }
 
-// take takes the files of the group.
-func (f *fetching) take() error {
+// fetchGroup takes the files of the group.
+func (f *fetchJob) fetchGroup() error {
 	group := f.group
 	f.group, f.bytes = nil, 0
-	small := exchange.Walk{Known: f.known}
+	small := exchange.Walk{Known: f.isKnown}
 	for _, ref := range group {
 		if ref.SizeBytes <= groupBytes {
 			small.Parts = append(small.Parts, ref.Hash)
 		}
 	}
-	return f.passing(small, func() error {
+	return f.withPrefetch(small, func() error {
 		for _, ref := range group {
-			err := f.part(object.RootOf(ref))
+			err := f.fetchPart(object.RootOf(ref))
 			if errors.Is(err, store.ErrNotFound) || plumbing.IsLacking(err) {
 				f.missing = append(f.missing, ref)
 				continue
@@ -113,8 +113,8 @@ func (f *fetching) take() error {
 	})
 }
 
-// passing prefetches objects and runs fn. A source that keeps what it has received drops it afterwards.
-func (f *fetching) passing(ahead exchange.Walk, fn func() error) error {
+// withPrefetch prefetches objects and runs fn. A source that keeps what it has received drops it afterwards.
+func (f *fetchJob) withPrefetch(ahead exchange.Walk, fn func() error) error {
 	run := func() error {
 		if err := exchange.Gather(f.ctx, f.from, ahead); err != nil {
 			return err
@@ -127,8 +127,8 @@ func (f *fetching) passing(ahead exchange.Walk, fn func() error) error {
 	return run()
 }
 
-// part takes an object, after those that it names.
-func (f *fetching) part(ref object.BlobRef) error {
+// fetchPart takes an object, after those that it names.
+func (f *fetchJob) fetchPart(ref object.BlobRef) error {
 	if f.has(ref.Hash) && (!f.deep || ref.Level == 0) {
 		return nil
 	}
@@ -143,7 +143,7 @@ func (f *fetching) part(ref object.BlobRef) error {
 	if err != nil {
 		return err
 	}
-	if err := f.parts(children); err != nil {
+	if err := f.fetchParts(children); err != nil {
 		return err
 	}
 	if len(children) == 0 {
@@ -154,10 +154,10 @@ func (f *fetching) part(ref object.BlobRef) error {
 	return f.writer.Put(ref.Hash, slices.Clone(data))
 }
 
-// parts takes what a node names, as much at a time as a group has.
-func (f *fetching) parts(children []object.BlobRef) error {
+// fetchParts takes what a node names, as much at a time as a group has.
+func (f *fetchJob) fetchParts(children []object.BlobRef) error {
 	for len(children) > 0 {
-		ahead, n, bytes := exchange.Walk{Known: f.known}, 0, uint64(0)
+		ahead, n, bytes := exchange.Walk{Known: f.isKnown}, 0, uint64(0)
 		for n < len(children) && (n == 0 || bytes+children[n].SizeBytes <= groupBytes) {
 			ahead.Parts = append(ahead.Parts, children[n].Hash)
 			bytes += children[n].SizeBytes
@@ -166,9 +166,9 @@ func (f *fetching) parts(children []object.BlobRef) error {
 		if bytes > groupBytes { // one that is itself too much: its own parts are asked for
 			ahead.Parts = nil
 		}
-		err := f.passing(ahead, func() error {
+		err := f.withPrefetch(ahead, func() error {
 			for _, c := range children[:n] {
-				if err := f.part(c); err != nil {
+				if err := f.fetchPart(c); err != nil {
 					return err
 				}
 			}

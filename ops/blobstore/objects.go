@@ -16,17 +16,17 @@ import (
 	"aergo/repo/store"
 )
 
-// objects are the objects of a repository. All are in its packs, except long values that were moved to the
+// objectStore are the objects of a repository. All are in its packs, except long values that were moved to the
 // volumes: those are looked for there, and only when the packs lack them. Each, Prefix and the methods that
 // change the packs ignore the volumes.
-type objects struct {
+type objectStore struct {
 	*store.Disk
 	repo *plumbing.Repository // with settings of its own, since any process may change where values are kept
-	now  atomic.Pointer[searched]
+	now  atomic.Pointer[searchedVolumes]
 }
 
-// searched are volumes in which objects were found last.
-type searched struct {
+// searchedVolumes are volumes in which objects were found last.
+type searchedVolumes struct {
 	*Volumes
 	places []string
 	holds  []func(object.Hash) bool
@@ -34,8 +34,8 @@ type searched struct {
 
 // OpenObjects implements plumbing.Options.Objects.
 func OpenObjects(r *plumbing.Repository, packs billy.Filesystem, opts store.Options) (plumbing.Store, error) {
-	o := &objects{repo: r.WithOptions(r.Opts, r.Config())}
-	opts.Elsewhere = o.knows
+	o := &objectStore{repo: r.WithOptions(r.Opts, r.Config())}
+	opts.Elsewhere = o.hasCached
 	disk, err := store.Open(packs, opts)
 	if err != nil {
 		return nil, err
@@ -44,53 +44,53 @@ func OpenObjects(r *plumbing.Repository, packs billy.Filesystem, opts store.Opti
 	return o, nil
 }
 
-// awayError says that a value may be in a volume that is not there.
-type awayError struct{ places []string }
+// offlineError says that a value may be in a volume that is not there.
+type offlineError struct{ places []string }
 
-func (e *awayError) Error() string {
+func (e *offlineError) Error() string {
 	return fmt.Sprintf("%v: long values of tables are kept in %s, which is not there", ErrVolume, strings.Join(e.places, ", "))
 }
 
 // Hint says what to type.
-func (e *awayError) Hint() string {
+func (e *offlineError) Hint() string {
 	return fmt.Sprintf("reconnect it, or start it afresh with aergo store repair %s; aergo fsck --repair then takes what it had from the remotes", e.places[0])
 }
 
 // Is makes errors.Is true for ErrVolume, and for store.ErrNotFound: a caller that can do without the object
 // goes on.
-func (*awayError) Is(target error) bool { return target == ErrVolume || target == store.ErrNotFound }
+func (*offlineError) Is(target error) bool { return target == ErrVolume || target == store.ErrNotFound }
 
-// knows says, of what is in memory, whether a volume has an object.
-func (o *objects) knows(h object.Hash) bool {
+// hasCached says, of what is in memory, whether a volume has an object.
+func (o *objectStore) hasCached(h object.Hash) bool {
 	now := o.now.Load()
 	return now != nil && slices.ContainsFunc(now.holds, func(has func(object.Hash) bool) bool { return has(h) })
 }
 
-// inVolumes says whether long values are in volumes now.
-func (o *objects) inVolumes() (bool, error) {
+// valuesInVolumes says whether long values are in volumes now.
+func (o *objectStore) valuesInVolumes() (bool, error) {
 	err := o.repo.RefreshConfig()
 	return o.repo.Config().Values == plumbing.InVolumes, plumbing.Ignore(err, plumbing.ErrNoRepository) // which is being made
 }
 
 // volumes returns the volumes if long values lie there, else nil. Those that were used last are returned
 // unless fresh is true.
-func (o *objects) volumes(fresh bool) (*searched, error) {
-	if yes, err := o.inVolumes(); !yes || err != nil {
+func (o *objectStore) volumes(fresh bool) (*searchedVolumes, error) {
+	if yes, err := o.valuesInVolumes(); !yes || err != nil {
 		o.now.Store(nil)
 		return nil, err
 	}
-	all := places(o.repo)
+	all := volumeLocations(o.repo)
 	if now := o.now.Load(); now != nil && !fresh && slices.Equal(now.places, all) {
 		return now, nil
 	}
 	found, err := Open(o.repo)
 	if errors.Is(err, ErrVolume) {
-		err = &awayError{all}
+		err = &offlineError{all}
 	}
 	if err != nil {
 		return nil, err
 	}
-	next := &searched{Volumes: found, places: all}
+	next := &searchedVolumes{Volumes: found, places: all}
 	for _, v := range found.all {
 		if has, err := v.disk.Holds(); err == nil { // else it is asked for each object
 			next.holds = append(next.holds, has)
@@ -100,24 +100,24 @@ func (o *objects) volumes(fresh bool) (*searched, error) {
 	return next, nil
 }
 
-// away returns the places of volumes that are not there.
-func (s *searched) away() (all []string) {
+// offline returns the places of volumes that are not there.
+func (s *searchedVolumes) offline() (all []string) {
 	for _, place := range s.places {
-		if !slices.ContainsFunc(s.all, func(v *volume) bool { return v.place == place && !v.rests() }) {
+		if !slices.ContainsFunc(s.all, func(v *volume) bool { return v.place == place && !v.isBackingOff() }) {
 			all = append(all, place)
 		}
 	}
 	return all
 }
 
-// find reads an object from the volumes if the packs have failed to give it because they lack it. If sure is
+// readWithFallback reads an object from the volumes if the packs have failed to give it because they lack it. If sure is
 // set and the volumes used last lack it, they are opened again.
-func find[T any](o *objects, h object.Hash, failed error, sure bool, read func(disk *store.Disk) (T, error)) (out T, err error) {
+func readWithFallback[T any](o *objectStore, h object.Hash, failed error, sure bool, read func(disk *store.Disk) (T, error)) (out T, err error) {
 	if !errors.Is(failed, store.ErrNotFound) {
 		return out, failed
 	}
-	known := o.knows(h)
-	if out, err = elsewhere(o, failed, sure, read); err == nil || !known || !errors.Is(err, store.ErrNotFound) {
+	known := o.hasCached(h)
+	if out, err = readFromVolumes(o, failed, sure, read); err == nil || !known || !errors.Is(err, store.ErrNotFound) {
 		return out, err
 	}
 	o.now.Store(nil) // another process has moved it back to the packs, whose files were not looked at
@@ -127,8 +127,8 @@ func find[T any](o *objects, h object.Hash, failed error, sure bool, read func(d
 	return out, err
 }
 
-// elsewhere reads from the volumes what the packs lack. missing is their error.
-func elsewhere[T any](o *objects, missing error, sure bool, read func(disk *store.Disk) (T, error)) (T, error) {
+// readFromVolumes reads from the volumes what the packs lack. missing is their error.
+func readFromVolumes[T any](o *objectStore, missing error, sure bool, read func(disk *store.Disk) (T, error)) (T, error) {
 	var none T
 	for fresh := o.now.Load() == nil; ; fresh = true {
 		in, err := o.volumes(fresh)
@@ -138,60 +138,60 @@ func elsewhere[T any](o *objects, missing error, sure bool, read func(disk *stor
 		if in == nil {
 			return none, missing
 		}
-		out, err := readFrom(in.Volumes, read)
+		out, err := readFirst(in.Volumes, read)
 		if err == nil {
 			return out, nil
 		}
-		away := in.away()
+		away := in.offline()
 		if !fresh && (sure || len(away) > 0) {
 			continue
 		}
 		if len(away) > 0 && !errors.Is(err, store.ErrCorrupt) && !errors.Is(err, context.Canceled) {
-			err = &awayError{away}
+			err = &offlineError{away}
 		}
 		return none, err
 	}
 }
 
 // Get implements store.Reader.
-func (o *objects) Get(ctx context.Context, h object.Hash) ([]byte, error) {
+func (o *objectStore) Get(ctx context.Context, h object.Hash) ([]byte, error) {
 	data, err := o.Disk.Get(ctx, h)
 	if err == nil {
 		return data, nil
 	}
-	return find(o, h, err, true, func(disk *store.Disk) ([]byte, error) { return disk.Get(ctx, h) })
+	return readWithFallback(o, h, err, true, func(disk *store.Disk) ([]byte, error) { return disk.Get(ctx, h) })
 }
 
 // Seal implements store.Reader.
-func (o *objects) Seal(ctx context.Context, h object.Hash) ([]byte, error) {
+func (o *objectStore) Seal(ctx context.Context, h object.Hash) ([]byte, error) {
 	seal, err := o.Disk.Seal(ctx, h)
 	if err == nil {
 		return seal, nil
 	}
-	return find(o, h, err, true, func(disk *store.Disk) ([]byte, error) { return disk.Seal(ctx, h) })
+	return readWithFallback(o, h, err, true, func(disk *store.Disk) ([]byte, error) { return disk.Seal(ctx, h) })
 }
 
 // Stat implements store.Store.
-func (o *objects) Stat(ctx context.Context, h object.Hash) (store.Info, error) {
+func (o *objectStore) Stat(ctx context.Context, h object.Hash) (store.Info, error) {
 	info, err := o.Disk.Stat(ctx, h)
 	if err == nil {
 		return info, nil
 	}
-	return find(o, h, err, false, func(disk *store.Disk) (store.Info, error) { return disk.Stat(ctx, h) })
+	return readWithFallback(o, h, err, false, func(disk *store.Disk) (store.Info, error) { return disk.Stat(ctx, h) })
 }
 
 // Has implements store.Reader. What may be in a volume that is not there counts as missing.
-func (o *objects) Has(ctx context.Context, h object.Hash) (bool, error) {
+func (o *objectStore) Has(ctx context.Context, h object.Hash) (bool, error) {
 	_, err := o.Stat(ctx, h)
 	return err == nil, plumbing.Ignore(err, store.ErrNotFound)
 }
 
 // Stored implements store.StoredReader.
-func (o *objects) Stored(ctx context.Context, h object.Hash) (packed []byte, sizeBytes int) {
-	if packed, sizeBytes = o.Disk.Stored(ctx, h); packed != nil || !o.knows(h) {
+func (o *objectStore) Stored(ctx context.Context, h object.Hash) (packed []byte, sizeBytes int) {
+	if packed, sizeBytes = o.Disk.Stored(ctx, h); packed != nil || !o.hasCached(h) {
 		return packed, sizeBytes
 	}
-	for _, v := range o.now.Load().near() {
+	for _, v := range o.now.Load().online() {
 		if packed, sizeBytes = v.disk.Stored(ctx, h); packed != nil {
 			break
 		}
@@ -199,22 +199,22 @@ func (o *objects) Stored(ctx context.Context, h object.Hash) (packed []byte, siz
 	return packed, sizeBytes
 }
 
-// near returns the volumes that answer.
-func (s *searched) near() []*volume {
+// online returns the volumes that answer.
+func (s *searchedVolumes) online() []*volume {
 	if s == nil {
 		return nil
 	}
-	return slices.DeleteFunc(slices.Clone(s.all), (*volume).rests)
+	return slices.DeleteFunc(slices.Clone(s.all), (*volume).isBackingOff)
 }
 
 // Forget drops the caches, so that objects are read from the present files, and checked again.
-func (o *objects) Forget() {
+func (o *objectStore) Forget() {
 	o.Disk.Forget()
-	o.now.Swap(nil).forget()
+	o.now.Swap(nil).dropCaches()
 }
 
 // StoredBytes implements store.FrameReader.
-func (o *objects) StoredBytes() (int64, error) {
+func (o *objectStore) StoredBytes() (int64, error) {
 	sum, err := o.Disk.StoredBytes()
 	if err != nil {
 		return 0, err
@@ -224,7 +224,7 @@ func (o *objects) StoredBytes() (int64, error) {
 		return sum, plumbing.Ignore(err, ErrVolume)
 	}
 	most := int64(0)
-	for _, v := range in.near() {
+	for _, v := range in.online() {
 		if n, err := v.disk.StoredBytes(); err == nil {
 			most = max(most, n)
 		}
@@ -233,8 +233,8 @@ func (o *objects) StoredBytes() (int64, error) {
 }
 
 // Share implements store.Sharer. Values in volumes are not shared.
-func (o *objects) Share() (*store.Shared, error) {
-	if yes, err := o.inVolumes(); yes || err != nil {
+func (o *objectStore) Share() (*store.Shared, error) {
+	if yes, err := o.valuesInVolumes(); yes || err != nil {
 		return nil, err
 	}
 	return o.Disk.Share()
@@ -242,7 +242,7 @@ func (o *objects) Share() (*store.Shared, error) {
 
 // Frames implements store.FrameReader. What a volume fails to give is left out: the receiver asks for it by
 // its hash.
-func (o *objects) Frames(ctx context.Context, wanted func(object.Hash) bool, fn func(frame []byte) error) error {
+func (o *objectStore) Frames(ctx context.Context, wanted func(object.Hash) bool, fn func(frame []byte) error) error {
 	if err := o.Disk.Frames(ctx, wanted, fn); err != nil {
 		return err
 	}
@@ -254,7 +254,7 @@ func (o *objects) Frames(ctx context.Context, wanted func(object.Hash) bool, fn 
 	if err != nil {
 		return err
 	}
-	for _, v := range in.near() {
+	for _, v := range in.online() {
 		var failed error
 		before := had
 		err := v.disk.Frames(ctx, func(h object.Hash) bool { return wanted(h) && !before(h) }, func(frame []byte) error {
@@ -267,18 +267,18 @@ func (o *objects) Frames(ctx context.Context, wanted func(object.Hash) bool, fn 
 		if has, holdsErr := v.disk.Holds(); err == nil && holdsErr == nil {
 			had = func(h object.Hash) bool { return before(h) || has(h) }
 		}
-		v.saw(err)
+		v.recordResponse(err)
 	}
 	return nil
 }
 
 // Begin implements store.Store. While long values are in volumes, the writer sees them, too.
-func (o *objects) Begin(ctx context.Context) (store.Writer, error) {
+func (o *objectStore) Begin(ctx context.Context) (store.Writer, error) {
 	w, err := o.Disk.Begin(ctx)
 	if err != nil {
 		return nil, err
 	}
-	yes, err := o.inVolumes()
+	yes, err := o.valuesInVolumes()
 	if err != nil {
 		return nil, errors.Join(err, w.Rollback())
 	}
@@ -297,7 +297,7 @@ type packsWriter interface {
 // writer writes to the packs, and reads from the volumes, too.
 type writer struct {
 	packsWriter
-	of   *objects
+	of   *objectStore
 	once sync.Once
 }
 
@@ -327,15 +327,15 @@ func (w *writer) Has(ctx context.Context, h object.Hash) (bool, error) {
 	}
 	w.once.Do(func() {
 		if in, err := w.of.volumes(true); err == nil {
-			in.forget()
+			in.dropCaches()
 		}
 	})
-	return w.of.knows(h), nil
+	return w.of.hasCached(h), nil
 }
 
-// forget makes the volumes read their files again.
-func (s *searched) forget() {
-	for _, v := range s.near() {
+// dropCaches makes the volumes read their files again.
+func (s *searchedVolumes) dropCaches() {
+	for _, v := range s.online() {
 		v.disk.Forget()
 	}
 }

@@ -7,32 +7,32 @@ import (
 	"aergo/repo/store"
 )
 
-// once is an object.Getter for reading a file from start to end. A result is valid until the next call. While
+// sequentialGetter is an object.Getter for reading a file from start to end. A result is valid until the next call. While
 // the caller uses one object, the next is read and checked.
-type once struct {
+type sequentialGetter struct {
 	from   *Volumes
 	memory [2]store.Passage // of what was returned last, and of what is being read
 	rest   []object.BlobRef // what the last node names and nobody has asked for yet
-	coming chan read        // the first one of rest; nil if nothing is being read
+	coming chan readResult  // the first one of rest; nil if nothing is being read
 }
 
-type read struct {
+type readResult struct {
 	data []byte
 	err  error
 }
 
-// newOnce returns a getter for one file. Of a long one the volumes in object stores are told.
-func newOnce(from *Volumes, long bool) *once {
+// newSequentialGetter returns a getter for one file. Of a long one the volumes in object stores are told.
+func newSequentialGetter(from *Volumes, long bool) *sequentialGetter {
 	for _, v := range from.all {
-		if s := v.shared(); s != nil && long {
+		if s := v.bucketFolder(); s != nil && long {
 			s.ReadOn()
 		}
 	}
-	return &once{from: from}
+	return &sequentialGetter{from: from}
 }
 
 // Get implements object.Getter.
-func (o *once) Get(ctx context.Context, h object.Hash) ([]byte, error) {
+func (o *sequentialGetter) Get(ctx context.Context, h object.Hash) ([]byte, error) {
 	got, came := o.wait()
 	o.memory[0], o.memory[1] = o.memory[1], o.memory[0]
 	follows := len(o.rest) > 0 && o.rest[0].Hash == h
@@ -52,22 +52,22 @@ func (o *once) Get(ctx context.Context, h object.Hash) ([]byte, error) {
 		o.rest = nil
 	}
 	if len(o.rest) > 0 {
-		next, memory := make(chan read, 1), &o.memory[1]
+		next, memory := make(chan readResult, 1), &o.memory[1]
 		o.coming = next
 		go func(h object.Hash) { next <- o.read(ctx, h, memory) }(o.rest[0].Hash)
 	}
 	return got.data, nil
 }
 
-func (o *once) read(ctx context.Context, h object.Hash, memory *store.Passage) read {
-	data, err := readFrom(o.from, func(disk *store.Disk) ([]byte, error) { return disk.GetOnce(ctx, h, memory) })
-	return read{data, err}
+func (o *sequentialGetter) read(ctx context.Context, h object.Hash, memory *store.Passage) readResult {
+	data, err := readFirst(o.from, func(disk *store.Disk) ([]byte, error) { return disk.GetOnce(ctx, h, memory) })
+	return readResult{data, err}
 }
 
 // wait returns what was being read, and whether anything was.
-func (o *once) wait() (got read, came bool) {
+func (o *sequentialGetter) wait() (got readResult, came bool) {
 	if o.coming == nil {
-		return read{}, false
+		return readResult{}, false
 	}
 	got = <-o.coming
 	o.coming = nil

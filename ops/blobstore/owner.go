@@ -25,11 +25,11 @@ import (
 //
 // Volumes of earlier versions have no owner. All copies write to them, and none removes anything.
 
-// right is what a repository may do with a volume.
-type right int
+// volumeAccess is what a repository may do with a volume.
+type volumeAccess int
 
 const (
-	mayRead right = iota
+	mayRead volumeAccess = iota
 	mayWrite
 	mayFree // and write
 )
@@ -39,8 +39,8 @@ func claimFile(place string) string {
 	return path.Join(plumbing.VolumesFolder, object.Sum([]byte(place)).String()[:16])
 }
 
-// claimed returns the end of the name of a repository's folder at a place, which is empty for most.
-func claimed(r *plumbing.Repository, place string) (end string, err error) {
+// claimedSuffix returns the end of the name of a repository's folder at a place, which is empty for most.
+func claimedSuffix(r *plumbing.Repository, place string) (end string, err error) {
 	text, err := plumbing.ReadFile(r.FS, claimFile(place), 64)
 	if errors.Is(err, os.ErrNotExist) {
 		return "", nil
@@ -52,20 +52,20 @@ func claimed(r *plumbing.Repository, place string) (end string, err error) {
 	return end, err
 }
 
-// identity tells a file from its copies: two of its three parts differ in each copy, and at most one changes
+// fileIdentity tells a file from its copies: two of its three parts differ in each copy, and at most one changes
 // when a repository is moved or gets another owner. A file in an object store is known by its path alone.
-type identity struct {
+type fileIdentity struct {
 	Path    string `json:"path"`
 	Inode   string `json:"inode"`
 	Changed string `json:"changed"` // when its inode has changed last, or when it was made
 }
 
-func identityOf(r *plumbing.Repository, file string) (identity, error) {
+func identityOf(r *plumbing.Repository, file string) (fileIdentity, error) {
 	info, err := r.FS.Stat(file)
 	if err != nil {
-		return identity{}, err
+		return fileIdentity{}, err
 	}
-	id := identity{Path: path.Join(r.FS.Root(), file)}
+	id := fileIdentity{Path: path.Join(r.FS.Root(), file)}
 	if stat := reflect.Indirect(reflect.ValueOf(info.Sys())); stat.Kind() == reflect.Struct { // each system has another type
 		for _, name := range [...]string{"Ctim", "Ctimespec", "CreationTime"} {
 			if f := stat.FieldByName(name); f.IsValid() {
@@ -85,7 +85,7 @@ func identityOf(r *plumbing.Repository, file string) (identity, error) {
 	return id, nil
 }
 
-func (a identity) is(b identity) bool {
+func (a fileIdentity) matches(b fileIdentity) bool {
 	same := 0
 	for _, equal := range [...]bool{a.Path == b.Path, a.Inode == b.Inode, a.Changed == b.Changed} {
 		if equal {
@@ -95,58 +95,58 @@ func (a identity) is(b identity) bool {
 	return same >= 2
 }
 
-// rightTo returns what a repository may do with a volume that is there.
-func rightTo(r *plumbing.Repository, v *volume) (right, error) {
+// accessTo returns what a repository may do with a volume that is there.
+func accessTo(r *plumbing.Repository, v *volume) (volumeAccess, error) {
 	if v.place == OwnPlace {
 		return mayFree, nil
 	}
 	text, err := plumbing.ReadFile(v.fs, volumeFile, 1<<16)
 	if err != nil {
-		v.saw(err)
+		v.recordResponse(err)
 		return mayRead, err
 	}
 	_, line, owned := strings.Cut(strings.TrimSpace(string(text)), "\n")
 	if !owned {
 		return mayWrite, nil
 	}
-	var owner identity
+	var owner fileIdentity
 	if err := json.Unmarshal([]byte(line), &owner); err != nil {
 		return mayRead, fmt.Errorf("%s: %w: %w", volumeFile, object.ErrMalformed, err)
 	}
 	own, err := identityOf(r, claimFile(v.place))
-	if err != nil || !own.is(owner) {
+	if err != nil || !own.matches(owner) {
 		return mayRead, plumbing.Ignore(err, os.ErrNotExist)
 	}
 	return mayFree, nil
 }
 
-// writable fails if a volume belongs to another copy of the repository.
-func (s *Volumes) writable(v *volume) error {
-	may, err := rightTo(s.repo, v)
+// checkWritable fails if a volume belongs to another copy of the repository.
+func (s *Volumes) checkWritable(v *volume) error {
+	may, err := accessTo(s.repo, v)
 	if err == nil && may == mayRead {
 		err = fmt.Errorf("%w: it belongs to another copy of this repository", ErrVolume)
 	}
 	return err
 }
 
-// claim makes a repository the owner of its folder at a place, and recreates the folder if it is lost. If
+// claimFolder makes a repository the owner of its folder at a place, and recreates the folder if it is lost. If
 // that folder may serve copies of the repository as well, claim makes another one, and fills it from the
 // volumes.
-func claim(ctx context.Context, r *plumbing.Repository, place string) error {
+func claimFolder(ctx context.Context, r *plumbing.Repository, place string) error {
 	if place == OwnPlace {
 		return nil
 	}
-	v, err := open(r, place)
+	v, err := openVolume(r, place)
 	if err != nil {
 		return err
 	}
-	end, err := claimed(r, place)
+	end, err := claimedSuffix(r, place)
 	if err != nil {
 		return err
 	}
-	there := v.isThere()
+	there := v.isPresent()
 	if there {
-		if may, err := rightTo(r, v); err != nil || may == mayFree {
+		if may, err := accessTo(r, v); err != nil || may == mayFree {
 			return err
 		}
 		n, err := r.Nonce()
@@ -155,7 +155,7 @@ func claim(ctx context.Context, r *plumbing.Repository, place string) error {
 		}
 		end = object.Sum(n[:]).String()[:16]
 	}
-	next, err := reopen(r, place, end)
+	next, err := reopenVolume(r, place, end)
 	if err != nil {
 		return err
 	}
@@ -163,7 +163,7 @@ func claim(ctx context.Context, r *plumbing.Repository, place string) error {
 		return err
 	}
 	unlocked := func(context.Context) (func(), error) { return func() {}, nil }
-	used := there && slices.Contains(places(r), place)
+	used := there && slices.Contains(volumeLocations(r), place)
 	if used {
 		if err := fillOne(ctx, r, next, r.Acquire); err != nil {
 			return err
@@ -206,7 +206,7 @@ func IsStored(name string) bool {
 // Cut removes what an interrupted command has left at the end of the volumes, and fails if they are damaged.
 func (s *Volumes) Cut(ctx context.Context) error {
 	for _, v := range s.all {
-		if s.writable(v) != nil {
+		if s.checkWritable(v) != nil {
 			continue // its owner may be writing
 		}
 		w, err := v.disk.Begin(ctx)

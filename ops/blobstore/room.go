@@ -8,32 +8,32 @@ const (
 	ownMaxBytes = 64 << 10
 )
 
-// rooms are memory for objects of files, that is used again when they are written: memory that a process has
+// bufferPool are memory for objects of files, that is used again when they are written: memory that a process has
 // not touched yet is slow.
-type rooms struct {
-	now  *room // where the next object lies
-	last *room // of the object that has just got its memory
+type bufferPool struct {
+	now  *sharedBuffer // where the next object lies
+	last *sharedBuffer // of the object that has just got its memory
 
 	mu   sync.Mutex
-	free []*room
+	free []*sharedBuffer
 }
 
-// room is memory for several objects.
-type room struct {
-	of      *rooms
+// sharedBuffer is memory for several objects.
+type sharedBuffer struct {
+	of      *bufferPool
 	data    []byte
 	waiting int  // objects that are not written yet; guarded by mu of the rooms, as what follows
 	full    bool // no more come
 }
 
 // get implements object.FileCutter.Memory.
-func (r *rooms) get(sizeBytes int) []byte {
+func (r *bufferPool) get(sizeBytes int) []byte {
 	if sizeBytes <= ownMaxBytes || sizeBytes > roomBytes {
 		r.last = nil
 		return make([]byte, 0, sizeBytes)
 	}
 	if r.now == nil || cap(r.now.data)-len(r.now.data) < sizeBytes {
-		r.next()
+		r.nextBuffer()
 	}
 	at := len(r.now.data)
 	r.now.data = r.now.data[:at+sizeBytes]
@@ -44,8 +44,8 @@ func (r *rooms) get(sizeBytes int) []byte {
 	return r.now.data[at : at : at+sizeBytes]
 }
 
-// next begins another room.
-func (r *rooms) next() {
+// nextBuffer begins another room.
+func (r *bufferPool) nextBuffer() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.now != nil {
@@ -56,18 +56,18 @@ func (r *rooms) next() {
 		r.now, r.free = r.free[n-1], r.free[:n-1]
 		return
 	}
-	r.now = &room{of: r, data: make([]byte, 0, roomBytes)}
+	r.now = &sharedBuffer{of: r, data: make([]byte, 0, roomBytes)}
 }
 
-// lent returns where the object lies that has got its memory last, once; nil if that is its own.
-func (r *rooms) lent() *room {
+// lastBuffer returns where the object lies that has got its memory last, once; nil if that is its own.
+func (r *bufferPool) lastBuffer() *sharedBuffer {
 	last := r.last
 	r.last = nil
 	return last
 }
 
-// written says that an object is needed no more.
-func (p *piece) written() {
+// release says that an object is needed no more.
+func (p *piece) release() {
 	if p.in == nil {
 		return
 	}
@@ -78,7 +78,7 @@ func (p *piece) written() {
 }
 
 // reuse frees a room that nobody needs. The caller holds mu.
-func (r *room) reuse() {
+func (r *sharedBuffer) reuse() {
 	if r.full && r.waiting == 0 {
 		r.data, r.full = r.data[:0], false
 		r.of.free = append(r.of.free, r)

@@ -26,12 +26,12 @@ func TakeValues(ctx context.Context, r *plumbing.Repository, values []object.Has
 	if err != nil {
 		return nil, true, err
 	}
-	t := taking{ctx: ctx, repo: r, taken: map[object.Hash]bool{}}
+	t := valueCopier{ctx: ctx, repo: r, taken: map[object.Hash]bool{}}
 	for _, h := range values {
 		if !inPacks(h) {
 			continue
 		}
-		if err := t.take(h); errors.Is(err, ErrNoVolume) {
+		if err := t.copyObject(h); errors.Is(err, ErrNoVolume) {
 			r.Opts.Note(fmt.Sprintf("%v; they stay beside the rows", err))
 			return nil, true, nil
 		} else if err != nil {
@@ -41,8 +41,8 @@ func TakeValues(ctx context.Context, r *plumbing.Repository, values []object.Has
 	return t.taken, true, t.flush()
 }
 
-// taking copies values to volumes.
-type taking struct {
+// valueCopier copies values to volumes.
+type valueCopier struct {
 	ctx   context.Context
 	repo  *plumbing.Repository
 	to    *Volumes // that the repository may write to; nil until the first value comes
@@ -51,7 +51,7 @@ type taking struct {
 	taken map[object.Hash]bool
 }
 
-func (t *taking) take(h object.Hash) error {
+func (t *valueCopier) copyObject(h object.Hash) error {
 	if t.to == nil {
 		if err := t.open(); err != nil {
 			return err
@@ -77,14 +77,14 @@ func (t *taking) take(h object.Hash) error {
 	return t.flush()
 }
 
-func (t *taking) open() error {
+func (t *valueCopier) open() error {
 	all, err := Open(t.repo)
 	if err != nil {
 		return err
 	}
 	t.to = &Volumes{repo: t.repo}
 	for _, v := range all.all {
-		if all.writable(v) == nil {
+		if all.checkWritable(v) == nil {
 			v.disk.Forget() // another process may have removed something there
 			t.to.all = append(t.to.all, v)
 		}
@@ -96,10 +96,10 @@ func (t *taking) open() error {
 }
 
 // TakesValues fails with ErrNoVolume if no volume can take long values now.
-func TakesValues(r *plumbing.Repository) error { return (&taking{repo: r}).open() }
+func TakesValues(r *plumbing.Repository) error { return (&valueCopier{repo: r}).open() }
 
 // flush returns when what was taken is durable.
-func (t *taking) flush() error {
+func (t *valueCopier) flush() error {
 	if len(t.next) == 0 {
 		return nil
 	}

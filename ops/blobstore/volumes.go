@@ -50,14 +50,14 @@ const restTime = 10 * time.Second
 // volumeFile lies in each volume beside the repository's own: a folder without it is an empty mount point.
 const volumeFile = "volume"
 
-// opened are the volumes that an open repository has used.
-type opened struct {
+// volumeCache are the volumes that an open repository has used.
+type volumeCache struct {
 	mu  sync.Mutex
 	all map[string]*volume // by place and the end of the folder's name
 }
 
 // Close implements io.Closer.
-func (o *opened) Close() error {
+func (o *volumeCache) Close() error {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	var err error
@@ -69,14 +69,14 @@ func (o *opened) Close() error {
 
 func (v *volume) close() error {
 	err := v.disk.Close()
-	if s := v.shared(); s != nil && v.place != OwnPlace {
+	if s := v.bucketFolder(); s != nil && v.place != OwnPlace {
 		err = errors.Join(err, s.Close())
 	}
 	return err
 }
 
-// places returns where the contents of a repository are kept.
-func places(r *plumbing.Repository) []string {
+// volumeLocations returns where the contents of a repository are kept.
+func volumeLocations(r *plumbing.Repository) []string {
 	if all := r.Config().Volumes; len(all) > 0 {
 		return all
 	}
@@ -88,13 +88,13 @@ func Open(r *plumbing.Repository) (*Volumes, error) {
 	out := &Volumes{repo: r}
 	var far []*volume // which are read last
 	for _, rested := range [...]bool{false, true} {
-		for _, place := range places(r) {
-			v, err := open(r, place)
+		for _, place := range volumeLocations(r) {
+			v, err := openVolume(r, place)
 			switch {
 			case err != nil:
 				return nil, err
-			case v.rests() && !rested || !v.isThere():
-			case v.shared() != nil:
+			case v.isBackingOff() && !rested || !v.isPresent():
+			case v.bucketFolder() != nil:
 				far = append(far, v)
 			default:
 				out.all = append(out.all, v)
@@ -104,33 +104,33 @@ func Open(r *plumbing.Repository) (*Volumes, error) {
 			return out, nil
 		}
 	}
-	return nil, fmt.Errorf("%w: none of %s is there", ErrVolume, strings.Join(places(r), ", "))
+	return nil, fmt.Errorf("%w: none of %s is there", ErrVolume, strings.Join(volumeLocations(r), ", "))
 }
 
-// shared is a folder in an object store.
-type shared interface {
+// bucketFolder is a folder in an object store.
+type bucketFolder interface {
 	Whole(ctx context.Context, releases string, fn func() error) error
 	Passing(path string)
 	ReadOn()
 	Close() error
 }
 
-// shared returns the folder of a volume in an object store, nil for one on this machine.
-func (v *volume) shared() shared {
-	s, _ := v.fs.(shared)
+// bucketFolder returns the folder of a volume in an object store, nil for one on this machine.
+func (v *volume) bucketFolder() bucketFolder {
+	s, _ := v.fs.(bucketFolder)
 	return s
 }
 
-// openedOf returns the volumes that an open repository has used.
-func openedOf(r *plumbing.Repository) *opened {
-	return plumbing.Shared(r, func(*plumbing.Repository) *opened { return &opened{all: map[string]*volume{}} })
+// volumeCacheOf returns the volumes that an open repository has used.
+func volumeCacheOf(r *plumbing.Repository) *volumeCache {
+	return plumbing.Shared(r, func(*plumbing.Repository) *volumeCache { return &volumeCache{all: map[string]*volume{}} })
 }
 
-func open(r *plumbing.Repository, place string) (*volume, error) {
+func openVolume(r *plumbing.Repository, place string) (*volume, error) {
 	end := ""
 	if place != OwnPlace {
 		var err error
-		if end, err = claimed(r, place); err != nil {
+		if end, err = claimedSuffix(r, place); err != nil {
 			return nil, err
 		}
 	}
@@ -138,7 +138,7 @@ func open(r *plumbing.Repository, place string) (*volume, error) {
 }
 
 func openNamed(r *plumbing.Repository, place, end string) (*volume, error) {
-	o := openedOf(r)
+	o := volumeCacheOf(r)
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if v := o.all[place+"\n"+end]; v != nil {
@@ -174,15 +174,15 @@ func folderOf(r *plumbing.Repository, place, end string) (billy.Filesystem, erro
 		name += "-" + end
 	}
 	fs, err := backend.Below(place, name, caches)
-	if s, ok := fs.(shared); ok {
+	if s, ok := fs.(bucketFolder); ok {
 		s.Passing(".")
 	}
 	return fs, err
 }
 
-// reopen opens a volume again, so that its files are read afresh.
-func reopen(r *plumbing.Repository, place, end string) (*volume, error) {
-	o := openedOf(r)
+// reopenVolume opens a volume again, so that its files are read afresh.
+func reopenVolume(r *plumbing.Repository, place, end string) (*volume, error) {
+	o := volumeCacheOf(r)
 	o.mu.Lock()
 	if v := o.all[place+"\n"+end]; v != nil {
 		_ = v.close() // nothing is being written
@@ -192,12 +192,12 @@ func reopen(r *plumbing.Repository, place, end string) (*volume, error) {
 	return openNamed(r, place, end)
 }
 
-func (v *volume) isThere() bool {
+func (v *volume) isPresent() bool {
 	if v.place == OwnPlace {
 		return true
 	}
 	_, err := v.fs.Stat(volumeFile)
-	v.saw(err)
+	v.recordResponse(err)
 	return err == nil
 }
 
@@ -207,26 +207,26 @@ func Away(r *plumbing.Repository) (all []string) {
 		if backend.IsStore(place) {
 			continue
 		}
-		if v, err := open(r, place); err != nil || !v.isThere() {
+		if v, err := openVolume(r, place); err != nil || !v.isPresent() {
 			all = append(all, place)
 		}
 	}
 	return all
 }
 
-// rests says whether the volume did not answer a moment ago.
-func (v *volume) rests() bool { return time.Since(time.Unix(0, v.failed.Load())) < restTime }
+// isBackingOff says whether the volume did not answer a moment ago.
+func (v *volume) isBackingOff() bool { return time.Since(time.Unix(0, v.failed.Load())) < restTime }
 
-// saw notes whether the volume has answered.
-func (v *volume) saw(err error) {
+// recordResponse notes whether the volume has answered.
+func (v *volume) recordResponse(err error) {
 	if err != nil && !errors.Is(err, os.ErrNotExist) && !errors.Is(err, store.ErrNotFound) && !errors.Is(err, store.ErrCorrupt) && !errors.Is(err, context.Canceled) {
 		v.failed.Store(time.Now().UnixNano())
 	}
 }
 
-// whole runs fn so that what it changes in the volume happens as one change, where files can change so.
-func (v *volume) whole(ctx context.Context, fn func() error) error {
-	s := v.shared()
+// atomically runs fn so that what it changes in the volume happens as one change, where files can change so.
+func (v *volume) atomically(ctx context.Context, fn func() error) error {
+	s := v.bucketFolder()
 	if s == nil || v.place == OwnPlace { // whose changes belong to those of the repository
 		return fn()
 	}
@@ -239,15 +239,15 @@ func (v *volume) whole(ctx context.Context, fn func() error) error {
 
 // Get implements object.Getter: what one volume lacks, or has damaged, another one may have.
 func (s *Volumes) Get(ctx context.Context, h object.Hash) ([]byte, error) {
-	return readFrom(s, func(disk *store.Disk) ([]byte, error) { return disk.Get(ctx, h) })
+	return readFirst(s, func(disk *store.Disk) ([]byte, error) { return disk.Get(ctx, h) })
 }
 
-// readFrom reads something from the first volume that has it.
-func readFrom[T any](s *Volumes, read func(disk *store.Disk) (T, error)) (T, error) {
+// readFirst reads something from the first volume that has it.
+func readFirst[T any](s *Volumes, read func(disk *store.Disk) (T, error)) (T, error) {
 	var none T
 	var first error
 	for _, v := range s.all {
-		if v.rests() && len(s.all) > 1 {
+		if v.isBackingOff() && len(s.all) > 1 {
 			if first == nil {
 				first = fmt.Errorf("%w: %s does not answer", ErrVolume, v.place)
 			}
@@ -257,7 +257,7 @@ func readFrom[T any](s *Volumes, read func(disk *store.Disk) (T, error)) (T, err
 		if err == nil {
 			return data, nil
 		}
-		v.saw(err)
+		v.recordResponse(err)
 		if first == nil || errors.Is(first, store.ErrNotFound) {
 			first = err
 		}
@@ -320,14 +320,14 @@ func (s *Volumes) put(ctx context.Context, objects iter.Seq[piece]) error {
 			if !yield(o) {
 				return
 			}
-			o.written()
+			o.release()
 		}
 	}
 	if len(s.all) > 1 {
 		all := slices.Collect(objects)
 		defer func() {
 			for i := range all {
-				all[i].written()
+				all[i].release()
 			}
 		}()
 		each = slices.Values(all)
@@ -335,7 +335,7 @@ func (s *Volumes) put(ctx context.Context, objects iter.Seq[piece]) error {
 	var failed error
 	taken := 0
 	for _, v := range s.all {
-		err := s.writable(v)
+		err := s.checkWritable(v)
 		if err == nil {
 			err = v.put(ctx, each)
 		}
@@ -355,8 +355,8 @@ func (s *Volumes) put(ctx context.Context, objects iter.Seq[piece]) error {
 }
 
 func (v *volume) put(ctx context.Context, objects iter.Seq[piece]) error {
-	err := v.whole(ctx, func() error { return v.write(ctx, objects) })
-	v.saw(err)
+	err := v.atomically(ctx, func() error { return v.write(ctx, objects) })
+	v.recordResponse(err)
 	return err
 }
 
@@ -378,15 +378,15 @@ func (v *volume) write(ctx context.Context, objects iter.Seq[piece]) error {
 	if err = errors.Join(err, to.Rollback()); err != nil || last.IsZero() {
 		return err
 	}
-	return v.noteLast(last)
+	return v.recordLastObject(last)
 }
 
 // lastFile names an object of the last commit to a volume. A tail of the packs is damage if it holds that
 // object, and otherwise the remains of an interrupted commit.
 const lastFile = "last"
 
-// noteLast notes an object of the last commit, or that all packs are sealed if it is zero.
-func (v *volume) noteLast(h object.Hash) error {
+// recordLastObject notes an object of the last commit, or that all packs are sealed if it is zero.
+func (v *volume) recordLastObject(h object.Hash) error {
 	if h.IsZero() {
 		return plumbing.Ignore(v.fs.Remove(lastFile), os.ErrNotExist)
 	}

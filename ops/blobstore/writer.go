@@ -13,7 +13,7 @@ type Writer struct {
 	ctx     context.Context
 	repo    *plumbing.Repository
 	cutter  *object.FileCutter
-	rooms   rooms
+	rooms   bufferPool
 	objects []piece    // for the next write
 	bytes   int        // of them
 	open    *batch     // that takes more; nil if there is none
@@ -26,7 +26,7 @@ type Writer struct {
 type piece struct {
 	hash object.Hash
 	data []byte
-	in   *room // nil for memory of its own
+	in   *sharedBuffer // nil for memory of its own
 }
 
 // NewWriter returns a writer, which has to be flushed.
@@ -39,7 +39,7 @@ func NewWriter(ctx context.Context, r *plumbing.Repository) (*Writer, error) {
 
 // Put implements object.PutBlob. The writer owns the data from then on.
 func (w *Writer) Put(h object.Hash, data []byte) error {
-	p := piece{h, data, w.rooms.lent()}
+	p := piece{h, data, w.rooms.lastBuffer()}
 	if w.open != nil && w.open.add(p) {
 		return nil
 	}
@@ -72,7 +72,7 @@ func (w *Writer) Flush() error {
 // wait waits for what is being written.
 func (w *Writer) wait() error {
 	if w.open != nil {
-		w.open.end()
+		w.open.markDone()
 		w.open = nil
 	}
 	if w.writing == nil {
@@ -89,7 +89,7 @@ func (w *Writer) write() error {
 		return err
 	}
 	most := streamBytes
-	if len(places(w.repo)) > 1 {
+	if len(volumeLocations(w.repo)) > 1 {
 		most = writeBytes
 	}
 	b := newBatch(w.objects, most)
@@ -121,5 +121,5 @@ func (w *Writer) commit(b *batch) (err error) {
 	if err != nil {
 		return err
 	}
-	return w.repo.Together(w.ctx, func() error { return to.put(w.ctx, b.all()) })
+	return w.repo.Together(w.ctx, func() error { return to.put(w.ctx, b.collect()) })
 }

@@ -12,19 +12,19 @@ import (
 // CacheBytes bounds the columns that a process caches, over all its open repositories.
 const CacheBytes = 128 << 20
 
-// shelf keeps the columns of several caches within one bound. It has two generations: a column that is used
+// sharedCache keeps the columns of several caches within one bound. It has two generations: a column that is used
 // moves to the young one, which becomes the old one when it has half of the memory.
-type shelf struct {
+type sharedCache struct {
 	maxBytes int
 
 	mu         sync.Mutex
-	young, old map[shelfKey]Vector
+	young, old map[sharedCacheKey]Vector
 	youngBytes int
 }
 
-var processShelf = shelf{maxBytes: CacheBytes}
+var processShelf = sharedCache{maxBytes: CacheBytes}
 
-type shelfKey struct {
+type sharedCacheKey struct {
 	owner *cache
 	cacheKey
 }
@@ -32,7 +32,7 @@ type shelfKey struct {
 // cache keeps the columns of a repository by the hashes of the parts that they were read from, so that they
 // serve every revision with these rows. It is safe for concurrent use: the lock of its shelf guards it.
 type cache struct {
-	shelf    *shelf
+	shelf    *sharedCache
 	erasures *erasure.Set // under which they were read
 	isUsed   bool         // the shelf may have some of them
 }
@@ -77,20 +77,20 @@ func (c *cache) get(k cacheKey, under *erasure.Set) (Vector, bool) {
 		c.drop()
 		c.erasures = under
 	}
-	return c.shelf.get(shelfKey{c, k})
+	return c.shelf.get(sharedCacheKey{c, k})
 }
 
 // put keeps a column, which nobody changes any more.
 func (c *cache) put(k cacheKey, v Vector, under *erasure.Set) {
 	c.shelf.mu.Lock()
 	defer c.shelf.mu.Unlock()
-	if _, has := c.shelf.young[shelfKey{c, k}]; !has && c.erasures == under {
-		c.shelf.add(shelfKey{c, k}, v)
+	if _, has := c.shelf.young[sharedCacheKey{c, k}]; !has && c.erasures == under {
+		c.shelf.add(sharedCacheKey{c, k}, v)
 		c.isUsed = true
 	}
 }
 
-func (s *shelf) get(k shelfKey) (Vector, bool) {
+func (s *sharedCache) get(k sharedCacheKey) (Vector, bool) {
 	v, ok := s.young[k]
 	if !ok {
 		if v, ok = s.old[k]; ok {
@@ -100,21 +100,21 @@ func (s *shelf) get(k shelfKey) (Vector, bool) {
 	return v, ok
 }
 
-func (s *shelf) add(k shelfKey, v Vector) {
+func (s *sharedCache) add(k sharedCacheKey, v Vector) {
 	size := v.sizeBytes() + cacheOverheadBytes
 	if size > s.maxBytes/2 {
 		return
 	}
 	if s.young == nil || s.youngBytes+size > s.maxBytes/2 {
-		s.old, s.young, s.youngBytes = s.young, map[shelfKey]Vector{}, 0
+		s.old, s.young, s.youngBytes = s.young, map[sharedCacheKey]Vector{}, 0
 	}
 	s.young[k] = v
 	s.youngBytes += size
 }
 
 // drop takes the columns of one cache away.
-func (s *shelf) drop(owner *cache) {
-	maps.DeleteFunc(s.old, func(k shelfKey, _ Vector) bool { return k.owner == owner })
+func (s *sharedCache) drop(owner *cache) {
+	maps.DeleteFunc(s.old, func(k sharedCacheKey, _ Vector) bool { return k.owner == owner })
 	for k, v := range s.young {
 		if k.owner == owner {
 			delete(s.young, k)

@@ -42,7 +42,7 @@ func TestKeysSortAsValues(t *testing.T) {
 }
 
 func TestCacheIsBounded(t *testing.T) {
-	all := &shelf{maxBytes: 100 << 10}
+	all := &sharedCache{maxBytes: 100 << 10}
 	c, other := &cache{shelf: all}, &cache{shelf: all}
 	keyOf := func(i int) cacheKey { return cacheKey{part: object.Sum(fmt.Append(nil, i))} }
 	for i := range 1000 {

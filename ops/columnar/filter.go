@@ -36,7 +36,7 @@ type Condition struct {
 	Keys [][]byte
 }
 
-func (c *Condition) holds(key []byte) bool {
+func (c *Condition) matches(key []byte) bool {
 	if key[0] == tagNull {
 		return false
 	}
@@ -76,7 +76,7 @@ func (f *filter) passes(b *Batch, row int) bool {
 	for i := range f.where {
 		c := &f.where[i]
 		f.key = f.fields[c.Column].AppendKey(f.key[:0], b.Columns[c.Column].At(row))
-		if !c.holds(f.key) {
+		if !c.matches(f.key) {
 			return false
 		}
 	}

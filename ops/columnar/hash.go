@@ -27,7 +27,7 @@ const HashRowBytes = 64
 func NewHash(b *Batch, fields []Field, by []int) *Hash {
 	h := &Hash{Batch: b, keys: b.Keys, seed: maphash.MakeSeed(), firsts: make([]int32, 2<<bits.Len(uint(b.Len())))}
 	if by != nil {
-		h.keys = keysOf(b, fields, by)
+		h.keys = rowKeys(b, fields, by)
 	}
 
 	for row := b.Len() - 1; row >= 0; row-- {
@@ -48,8 +48,8 @@ func NewHash(b *Batch, fields []Field, by []int) *Hash {
 	return h
 }
 
-// keysOf returns for each row the keys of its regular values in some columns, concatenated.
-func keysOf(b *Batch, fields []Field, by []int) (keys Vector) {
+// rowKeys returns for each row the keys of its regular values in some columns, concatenated.
+func rowKeys(b *Batch, fields []Field, by []int) (keys Vector) {
 	var key []byte
 	for row := range b.Len() {
 		key = key[:0]

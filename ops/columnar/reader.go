@@ -19,8 +19,8 @@ func NewTable(rows *query.TableReader, shown bool) *Table {
 	return &Table{rows: rows, shown: shown && rows.Schema != nil}
 }
 
-// show returns the fields of a row as they are named here.
-func (t *Table) show(stored []byte) []byte {
+// renameFields returns the fields of a row as they are named here.
+func (t *Table) renameFields(stored []byte) []byte {
 	if t.shown {
 		return t.rows.Schema.Show(stored)
 	}
@@ -121,11 +121,11 @@ func (r *Reader) next() (*Batch, error) {
 
 	r.batch.reset()
 	for ; r.ok && r.batch.Len() < r.size; r.ok = r.cursor.Next() {
-		r.splitter.add(r.batch, r.cursor.Tuple(), r.table.show(r.cursor.Stored()))
+		r.splitter.add(r.batch, r.cursor.Tuple(), r.table.renameFields(r.cursor.Stored()))
 	}
 	for ; len(r.tuples) > 0 && r.batch.Len() < r.size; r.tuples = r.tuples[1:] {
 		if tuple := r.tuples[0]; r.cursor.Seek(tuple, nil) && bytes.Equal(r.cursor.Tuple(), tuple) {
-			r.splitter.add(r.batch, tuple, r.table.show(r.cursor.Stored()))
+			r.splitter.add(r.batch, tuple, r.table.renameFields(r.cursor.Stored()))
 		}
 	}
 	if r.size <= lastBatchRows {

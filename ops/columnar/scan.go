@@ -68,7 +68,7 @@ func newScan(r *Reader, from, to []byte) *scan {
 // next returns the rows of the next part, nil after the last, and how many more rows were looked at.
 func (s *scan) next() (b *Batch, read int, err error) {
 	for {
-		if err := s.workAhead(); err != nil || len(s.tasks) == 0 {
+		if err := s.startTasks(); err != nil || len(s.tasks) == 0 {
 			return nil, read, err
 		}
 		t := s.tasks[0]
@@ -86,8 +86,8 @@ func (s *scan) next() (b *Batch, read int, err error) {
 	}
 }
 
-// workAhead starts tasks until all processors have enough to do.
-func (s *scan) workAhead() error {
+// startTasks starts tasks until all processors have enough to do.
+func (s *scan) startTasks() error {
 	tree, _ := s.table.rows.State()
 	for !s.ended && len(s.tasks) <= 2*runtime.GOMAXPROCS(0) && len(s.tasks) <= s.started/2 {
 		t := &task{done: make(chan struct{})}
@@ -105,7 +105,7 @@ func (s *scan) workAhead() error {
 
 		s.started++
 		s.tasks = append(s.tasks, t)
-		go s.do(t)
+		go s.runTask(t)
 	}
 	return nil
 }
@@ -117,7 +117,7 @@ func (s *scan) stop() {
 	}
 }
 
-func (s *scan) do(t *task) {
+func (s *scan) runTask(t *task) {
 	defer close(t.done)
 	choose := filter{fields: s.fields, where: s.where}
 	scratch := newBatch(len(s.fields))
@@ -126,9 +126,9 @@ func (s *scan) do(t *task) {
 		if t.err = s.ctx.Err(); t.err != nil {
 			return
 		}
-		b, ok := s.kept(part)
+		b, ok := s.cachedRows(part)
 		if !ok {
-			if b, t.err = s.read(part, scratch); t.err != nil {
+			if b, t.err = s.readPart(part, scratch); t.err != nil {
 				return
 			}
 		}
@@ -147,8 +147,8 @@ func (b *Batch) rank(tuple []byte) int {
 	return sort.Search(b.Len(), func(row int) bool { return bytes.Compare(b.Keys.At(row), tuple) >= 0 })
 }
 
-// kept returns the table's rows in a part, if the cache has all columns.
-func (s *scan) kept(part state.Part) (*Batch, bool) {
+// cachedRows returns the table's rows in a part, if the cache has all columns.
+func (s *scan) cachedRows(part state.Part) (*Batch, bool) {
 	if s.table.shown {
 		return nil, false
 	}
@@ -164,13 +164,13 @@ func (s *scan) kept(part state.Part) (*Batch, bool) {
 	return b, ok
 }
 
-// read reads the table's rows in a part, and caches their columns.
-func (s *scan) read(part state.Part, scratch *Batch) (*Batch, error) {
+// readPart reads the table's rows in a part, and caches their columns.
+func (s *scan) readPart(part state.Part, scratch *Batch) (*Batch, error) {
 	_, all := s.table.rows.State()
 	splitter := NewSplitter(s.fields)
 	scratch.reset()
 	err := part.Range(s.ctx, all, func(key, stored []byte) {
-		splitter.add(scratch, key[len(all.From):], s.table.show(stored))
+		splitter.add(scratch, key[len(all.From):], s.table.renameFields(stored))
 	})
 	if err != nil {
 		return nil, err

@@ -82,10 +82,10 @@ type summary struct {
 type total struct {
 	count   int64
 	sum     decimal.Number
-	extreme *extreme
+	extreme *extremum
 }
 
-type extreme struct{ key, enc []byte }
+type extremum struct{ key, enc []byte }
 
 func newSummary(fields []Field, by []int, measures []Measure, maxBytes int) *summary {
 	return &summary{
@@ -107,9 +107,9 @@ func (s *summary) add(b *Batch) error {
 			}
 		}
 
-		totals := s.totals[s.place(b, row)*len(s.measures):]
+		totals := s.totals[s.groupIndex(b, row)*len(s.measures):]
 		for i := range s.measures {
-			s.measure(&s.measures[i], &totals[i], b, row)
+			s.accumulate(&s.measures[i], &totals[i], b, row)
 		}
 	}
 
@@ -119,8 +119,8 @@ func (s *summary) add(b *Batch) error {
 	return nil
 }
 
-// place returns the place of a row's group, which may be a new one.
-func (s *summary) place(b *Batch, row int) int {
+// groupIndex returns the place of a row's group, which may be a new one.
+func (s *summary) groupIndex(b *Batch, row int) int {
 	s.key = s.key[:0]
 	for _, column := range s.by {
 		s.key = append(s.key, b.Columns[column].At(row)...)
@@ -135,13 +135,13 @@ func (s *summary) place(b *Batch, row int) int {
 	return place
 }
 
-// measure takes a row into a total.
-func (s *summary) measure(m *Measure, t *total, b *Batch, row int) {
+// accumulate takes a row into a total.
+func (s *summary) accumulate(m *Measure, t *total, b *Batch, row int) {
 	switch {
 	case m.Function == Rows:
 		t.count++
 	case m.Function == Sum || m.Of.Operator != 0:
-		if n, ok := m.Of.at(b, row); ok {
+		if n, ok := m.Of.eval(b, row); ok {
 			t.count++
 			t.sum = t.sum.Add(n)
 		}
@@ -149,15 +149,15 @@ func (s *summary) measure(m *Measure, t *total, b *Batch, row int) {
 	case m.Function == Count:
 		t.count++
 	default:
-		s.compare(m, t, b.Columns[m.Of.Column].At(row))
+		s.updateExtremum(m, t, b.Columns[m.Of.Column].At(row))
 	}
 }
 
-// compare keeps a value if it is the least or the greatest so far.
-func (s *summary) compare(m *Measure, t *total, enc []byte) {
+// updateExtremum keeps a value if it is the least or the greatest so far.
+func (s *summary) updateExtremum(m *Measure, t *total, enc []byte) {
 	s.key = s.fields[m.Of.Column].AppendKey(s.key[:0], enc)
 	if t.extreme == nil {
-		t.extreme = &extreme{}
+		t.extreme = &extremum{}
 	} else if order := bytes.Compare(s.key, t.extreme.key); order == 0 || (order < 0) != (m.Function == Min) {
 		return
 	}
@@ -168,8 +168,8 @@ func (s *summary) compare(m *Measure, t *total, enc []byte) {
 	s.extremeBytes += cap(e.key) + cap(e.enc)
 }
 
-// at returns what a formula is for a row, and false for null.
-func (f *Formula) at(b *Batch, row int) (decimal.Number, bool) {
+// eval returns what a formula is for a row, and false for null.
+func (f *Formula) eval(b *Batch, row int) (decimal.Number, bool) {
 	if f.Operator == 0 {
 		if f.Column < 0 {
 			return f.Number, true
@@ -177,8 +177,8 @@ func (f *Formula) at(b *Batch, row int) (decimal.Number, bool) {
 		return numberOf(b.Columns[f.Column].At(row))
 	}
 
-	left, ok := f.Left.at(b, row)
-	right, too := f.Right.at(b, row)
+	left, ok := f.Left.eval(b, row)
+	right, too := f.Right.eval(b, row)
 	switch {
 	case !ok || !too:
 		return decimal.Number{}, false

@@ -9,8 +9,8 @@ import (
 	"aergo/repo/object"
 )
 
-// builtinNamed returns the built-in contract of a name, and whether there is one.
-func builtinNamed(name string) (languages.Builtin, bool) {
+// lookupBuiltin returns the built-in contract of a name, and whether there is one.
+func lookupBuiltin(name string) (languages.Builtin, bool) {
 	for _, b := range languages.Builtins(branch.Edition) {
 		if b.Name == name {
 			return b, true

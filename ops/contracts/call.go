@@ -41,12 +41,12 @@ func (v Verbs) Call(ctx context.Context, req CallRequest) (edit.Called, error) {
 	if err != nil {
 		return edit.Called{}, err
 	}
-	c, _, err := find(ctx, s, req.Contract)
+	c, _, err := findProgram(ctx, s, req.Contract)
 	if err != nil {
 		return edit.Called{}, err
 	}
 	out, err := v.call(ctx, s, c, req)
-	return out, explain(err, c, req.Function)
+	return out, addModuleHint(err, c, req.Function)
 }
 
 // call is Call on a state that has the contract c, or with nil none of its name.
@@ -55,7 +55,7 @@ func (v Verbs) call(ctx context.Context, s query.Snapshot, c *vm.Contract, req C
 		return edit.Called{}, upgradedError{req.Contract, req.Function, c.Language.Number == languages.WebAssembly}
 	}
 	if len(req.Words) > 0 {
-		if req.Args, err = argumentsOf(ctx, v.in, c, &req); err != nil {
+		if req.Args, err = parseArguments(ctx, v.in, c, &req); err != nil {
 			return edit.Called{}, err
 		}
 	}
@@ -103,11 +103,11 @@ func (e upgradedError) Hint() string {
 // that it calls still may.
 func MayOnlyAnswer(f *lang.Function) bool { return f != nil && len(f.Writes) == 0 && !f.Tells }
 
-// argumentsOf reads arguments as the parameters of a function say. The contract is nil if it is not a
+// parseArguments reads arguments as the parameters of a function say. The contract is nil if it is not a
 // program.
-func argumentsOf(ctx context.Context, r *plumbing.Repository, c *vm.Contract, req *CallRequest) ([][]byte, error) {
+func parseArguments(ctx context.Context, r *plumbing.Repository, c *vm.Contract, req *CallRequest) ([][]byte, error) {
 	if c == nil {
-		if _, err := read(ctx, r, req.Contract, req.At); err != nil {
+		if _, err := readContract(ctx, r, req.Contract, req.At); err != nil {
 			return nil, err
 		}
 		return nil, fmt.Errorf("%w: contract %s has none", edit.ErrNoFunction, req.Contract)

@@ -45,13 +45,13 @@ func (v Verbs) Events(ctx context.Context, req EventsRequest, fn func(TracedEven
 	if err != nil {
 		return err
 	}
-	places, err := readPlaces(req.After)
+	places, err := parsePositions(req.After)
 	if err != nil {
 		return err
 	}
 
-	t := &telling{EventsRequest: req, repo: v.in, ledger: v.in.Loaded(), fn: fn}
-	from, err := t.resume(ctx, head, places)
+	t := &eventStream{EventsRequest: req, repo: v.in, ledger: v.in.Loaded(), fn: fn}
+	from, err := t.resumePosition(ctx, head, places)
 	if err != nil {
 		return err
 	}
@@ -65,31 +65,31 @@ func (v Verbs) Events(ctx context.Context, req EventsRequest, fn func(TracedEven
 		if b.ID == from.block {
 			told = from.told
 		}
-		if err := t.tell(ctx, b, told); err != nil {
+		if err := t.emitBlock(ctx, b, told); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// telling is a request for events that is being answered.
-type telling struct {
+// eventStream is a request for events that is being answered.
+type eventStream struct {
 	EventsRequest
 	repo   *plumbing.Repository
 	ledger *branch.Ledger
 	fn     func(TracedEvent) error
-	left   []leftChain
+	left   []mergedChain
 }
 
-// leftChain is a chain whose events were told up to a place, and that the branch has merged since.
-type leftChain struct {
-	place
+// mergedChain is a chain whose events were told up to a place, and that the branch has merged since.
+type mergedChain struct {
+	eventPosition
 	before branch.Block          // the last block of which all was told
 	inPart map[exchange.TxID]int // how many events were told of the calls behind it
 }
 
-// resume returns the place on the chain of a head behind which events are new; zero for its beginning.
-func (t *telling) resume(ctx context.Context, head branch.Block, places []place) (from place, err error) {
+// resumePosition returns the place on the chain of a head behind which events are new; zero for its beginning.
+func (t *eventStream) resumePosition(ctx context.Context, head branch.Block, places []eventPosition) (from eventPosition, err error) {
 	for i, at := range places {
 		isKnown, err := t.repo.IsAncestor(ctx, at.block, head.ID)
 		if err != nil {
@@ -104,24 +104,24 @@ func (t *telling) resume(ctx context.Context, head branch.Block, places []place)
 		}
 
 		if i == 0 {
-			shared, err := lastShared(ctx, t.ledger, head, b)
+			shared, err := lastCommonBlock(ctx, t.ledger, head, b)
 			if err != nil {
 				return from, err
 			}
 			if from = at; shared == at.block {
 				continue
 			}
-			from = place{shared, allTold}
+			from = eventPosition{shared, allTold}
 		}
-		if err := t.leave(ctx, b, at); err != nil {
+		if err := t.recordMergedChain(ctx, b, at); err != nil {
 			return from, err
 		}
 	}
 	return from, nil
 }
 
-// lastShared returns the newest block that is on the chains of two blocks, and zero if there is none.
-func lastShared(ctx context.Context, l *branch.Ledger, a, b branch.Block) (_ object.Hash, err error) {
+// lastCommonBlock returns the newest block that is on the chains of two blocks, and zero if there is none.
+func lastCommonBlock(ctx context.Context, l *branch.Ledger, a, b branch.Block) (_ object.Hash, err error) {
 	for a.ID != b.ID {
 		if a.Height < b.Height {
 			a, b = b, a
@@ -136,9 +136,9 @@ func lastShared(ctx context.Context, l *branch.Ledger, a, b branch.Block) (_ obj
 	return a.ID, nil
 }
 
-// leave notes what was told of the chain of a block.
-func (t *telling) leave(ctx context.Context, b branch.Block, at place) (err error) {
-	chain := leftChain{place: at, before: b, inPart: map[exchange.TxID]int{}}
+// recordMergedChain notes what was told of the chain of a block.
+func (t *eventStream) recordMergedChain(ctx context.Context, b branch.Block, at eventPosition) (err error) {
+	chain := mergedChain{eventPosition: at, before: b, inPart: map[exchange.TxID]int{}}
 	if at.told != allTold && !b.Parent.IsZero() {
 		if chain.before, err = t.ledger.Block(ctx, b.Parent); err != nil {
 			return err
@@ -155,7 +155,7 @@ func (t *telling) leave(ctx context.Context, b branch.Block, at place) (err erro
 }
 
 // blocksSince returns the blocks of a chain that may have events behind a place, the newest first.
-func (t *telling) blocksSince(ctx context.Context, b branch.Block, from place) (blocks []branch.Block, err error) {
+func (t *eventStream) blocksSince(ctx context.Context, b branch.Block, from eventPosition) (blocks []branch.Block, err error) {
 	boundary := t.repo.Boundary()
 	for !b.Parent.IsZero() && (b.ID != from.block || from.told != allTold) {
 		if boundary[b.ID] && t.Partly {
@@ -183,9 +183,9 @@ func (t *telling) blocksSince(ctx context.Context, b branch.Block, from place) (
 	return blocks, nil
 }
 
-// tell calls fn for the events of a block behind the first ones.
-func (t *telling) tell(ctx context.Context, b branch.Block, told int) error {
-	var left []leftChain
+// emitBlock calls fn for the events of a block behind the first ones.
+func (t *eventStream) emitBlock(ctx context.Context, b branch.Block, told int) error {
+	var left []mergedChain
 	for _, chain := range t.left {
 		isPassed, err := t.repo.IsAncestor(ctx, chain.block, b.Parent)
 		if err != nil {
@@ -201,16 +201,16 @@ func (t *telling) tell(ctx context.Context, b branch.Block, told int) error {
 		if n <= told || t.Contract != "" && e.Contract != t.Contract || t.Event != "" && e.Name != t.Event {
 			return nil
 		}
-		if was, err := t.wasTold(ctx, e.Transaction, ofCall); was || err != nil {
+		if was, err := t.wasEmitted(ctx, e.Transaction, ofCall); was || err != nil {
 			return err
 		}
-		e.Place = placesText(place{b.ID, n}, t.left)
+		e.Place = formatPositions(eventPosition{b.ID, n}, t.left)
 		return t.fn(e)
 	})
 }
 
-// wasTold says whether the n-th event of a call was told on a chain that the branch has left.
-func (t *telling) wasTold(ctx context.Context, tx exchange.TxID, n int) (bool, error) {
+// wasEmitted says whether the n-th event of a call was told on a chain that the branch has left.
+func (t *eventStream) wasEmitted(ctx context.Context, tx exchange.TxID, n int) (bool, error) {
 	for _, chain := range t.left {
 		batch, err := t.ledger.Batch(ctx, tx.Batch)
 		if err != nil {

@@ -65,12 +65,12 @@ func (c *Contract) IsProgram() bool { return c.Kind == vm.KindProgram }
 
 // Closing returns the edit that closes the program, so that only an administrator changes it, or opens it
 // again. The tables that it has closed stay so, and keep it closed.
-func (c *Contract) Closing(closed bool) table.Spec { return closing(c.Name, closed) }
+func (c *Contract) Closing(closed bool) table.Spec { return closeSpec(c.Name, closed) }
 
 // Describe returns what a program offers. The error wraps edit.ErrNoFunction if the contract is not a
 // program.
 func (c *Contract) Describe() (*lang.Interface, error) {
-	if b, ok := builtinNamed(c.Name); ok && c.Kind == kindBuiltin {
+	if b, ok := lookupBuiltin(c.Name); ok && c.Kind == kindBuiltin {
 		return b.New(b.Name).Describe(), nil
 	}
 	if language, ok := languages.Of(branch.Edition).Numbered(c.Language); ok && c.IsProgram() {
@@ -88,9 +88,9 @@ type MergeLogic struct {
 	Source []byte // rules in SQL
 }
 
-// languageOf returns the language of a new program, and false if the source is not a program. A repository of
+// detectLanguage returns the language of a new program, and false if the source is not a program. A repository of
 // edition 0 stores programs, though it cannot call them.
-func languageOf(source []byte, edition uint64) (languages.Language, bool) {
+func detectLanguage(source []byte, edition uint64) (languages.Language, bool) {
 	return languages.Of(max(edition, 1)).For(string(source))
 }
 
@@ -123,12 +123,12 @@ func (v Verbs) SetContractWith(ctx context.Context, name string, source []byte, 
 	if err != nil {
 		return edit.Prepared{}, err
 	}
-	language, isProgram := languageOf(source, l.Edition)
+	language, isProgram := detectLanguage(source, l.Edition)
 	if isProgram && strings.Contains(name, ".") {
 		return edit.Prepared{}, fmt.Errorf("contract %q: %w: functions are called as CONTRACT.FUNCTION, so its name cannot have a dot", name, ref.ErrBadName)
 	}
 
-	tested, err := test(ctx, surroundings{v}, TestRequest{Name: name, Source: source}, l.Edition)
+	tested, err := testAtEdition(ctx, repoSurroundings{v}, TestRequest{Name: name, Source: source}, l.Edition)
 	if err != nil {
 		return edit.Prepared{}, err
 	}
@@ -145,7 +145,7 @@ func (v Verbs) SetContractWith(ctx context.Context, name string, source []byte, 
 		return setProgram(ctx, v.in, name, language, string(source), message)
 	}
 	if message != "" {
-		return edit.Prepared{}, unusedMessage(name)
+		return edit.Prepared{}, unusedMessageError(name)
 	}
 	row := contractRow(name, kindResolver, value.Field{Name: contractSource, Enc: value.AppendText(nil, string(source))})
 	if rules := languageOfRules(l.Edition); rules != resolver.LanguageSQLite {
@@ -164,11 +164,11 @@ func contractRow(name, kind string, source ...value.Field) table.Spec {
 
 // Contract returns a contract at a revision. The empty revision includes pending transactions.
 func (v Verbs) Contract(ctx context.Context, name, at string) (Contract, error) {
-	if b, ok := builtinNamed(name); ok {
+	if b, ok := lookupBuiltin(name); ok {
 		return builtinContract(b), nil
 	}
 
-	c, err := read(ctx, v.in, name, at)
+	c, err := readContract(ctx, v.in, name, at)
 	if err != nil {
 		return c, err
 	}
@@ -176,21 +176,21 @@ func (v Verbs) Contract(ctx context.Context, name, at string) (Contract, error) 
 	if err != nil {
 		return c, err
 	}
-	err = c.setStanding(ctx, now)
+	err = c.setStatus(ctx, now)
 	return c, err
 }
 
-// setStanding sets what a state says of a program beside its source.
-func (c *Contract) setStanding(ctx context.Context, s query.Snapshot) error {
-	found, closed, err := find(ctx, s, c.Name)
+// setStatus sets what a state says of a program beside its source.
+func (c *Contract) setStatus(ctx context.Context, s query.Snapshot) error {
+	found, closed, err := findProgram(ctx, s, c.Name)
 	if c.Closed = closed; found != nil && len(found.Waits) > 0 {
 		c.Waits = found.Waits[0].Name
 	}
 	return err
 }
 
-// find returns a program, nil if there is none, and whether it is closed.
-func find(ctx context.Context, s query.Snapshot, name string) (c *vm.Contract, closed bool, err error) {
+// findProgram returns a program, nil if there is none, and whether it is closed.
+func findProgram(ctx context.Context, s query.Snapshot, name string) (c *vm.Contract, closed bool, err error) {
 	runtime, ok := s.Ledger.Runtime.(*vm.Runtime)
 	if !ok {
 		return nil, false, nil
@@ -203,7 +203,7 @@ func find(ctx context.Context, s query.Snapshot, name string) (c *vm.Contract, c
 	return c, closed, err
 }
 
-func read(ctx context.Context, r *plumbing.Repository, name, at string) (Contract, error) {
+func readContract(ctx context.Context, r *plumbing.Repository, name, at string) (Contract, error) {
 	row, err := query.Get(ctx, r, contractTable, name, at)
 	if errors.Is(err, query.ErrNoRow) || errors.Is(err, query.ErrNoTable) {
 		return Contract{}, fmt.Errorf("contract %q: %w", name, ErrNoContract)
@@ -251,7 +251,7 @@ func (v Verbs) Contracts(ctx context.Context, at string, fn func(Contract) error
 		if err != nil {
 			return err
 		}
-		if err := c.setStanding(ctx, now); err != nil {
+		if err := c.setStatus(ctx, now); err != nil {
 			return err
 		}
 		return fn(c)
@@ -282,7 +282,7 @@ func (v Verbs) FoundBranch(ctx context.Context, name ref.Name, at, logic string)
 		chosen := branch.MergeLogic{Name: logic}
 		var builtin bool
 		if chosen.Source, builtin = resolver.BuiltinSource(logic); !builtin {
-			contract, err := read(ctx, r, logic, b.Head.String())
+			contract, err := readContract(ctx, r, logic, b.Head.String())
 			if err != nil {
 				return err
 			}

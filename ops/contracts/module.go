@@ -54,8 +54,8 @@ func checkModule(source string, edition uint64) error {
 	return programError(err)
 }
 
-// start calls a module's instantiate or migrate, which takes the message.
-func (s *setting) start(function string) error {
+// initModule calls a module's instantiate or migrate, which takes the message.
+func (s *deployment) initModule(function string) error {
 	message := s.message
 	s.message = ""
 	_, err := s.script.Call(&table.Call{
@@ -67,8 +67,8 @@ func (s *setting) start(function string) error {
 	return err
 }
 
-// explain gives the refusal of a call a hint that fits a module, whose source says nothing to people.
-func explain(err error, c *vm.Contract, function string) error {
+// addModuleHint gives the refusal of a call a hint that fits a module, whose source says nothing to people.
+func addModuleHint(err error, c *vm.Contract, function string) error {
 	if err == nil || c == nil || c.Language.Number != languages.WebAssembly {
 		return err
 	}
@@ -86,8 +86,8 @@ func explain(err error, c *vm.Contract, function string) error {
 	return err
 }
 
-// unusedMessage is the error for a contract that is set with a message which nothing takes.
-func unusedMessage(contract string) error {
+// unusedMessageError is the error for a contract that is set with a message which nothing takes.
+func unusedMessageError(contract string) error {
 	err := fmt.Errorf("%w: only the instantiate of a new module, and the migrate of one that replaces another, take a message", ErrArguments)
 	return hint.With(err, "leave it out: aergo contract set "+contract+" FILE")
 }

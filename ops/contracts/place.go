@@ -13,9 +13,9 @@ import (
 // ErrPlace says that a place is not one of an event of the branch.
 var ErrPlace = problem.New("repo.place", "no such place among the events")
 
-// place is a point among the events of a chain: BLOCK.N is behind the N-th event of a block, and BLOCK behind
+// eventPosition is a point among the events of a chain: BLOCK.N is behind the N-th event of a block, and BLOCK behind
 // all of them.
-type place struct {
+type eventPosition struct {
 	block object.Hash
 	told  int
 }
@@ -31,15 +31,15 @@ const (
 	maxPlaces      = 64
 )
 
-func (p place) String() string {
+func (p eventPosition) String() string {
 	if p.told == allTold {
 		return p.block.String()
 	}
 	return fmt.Sprintf("%s.%d", p.block, p.told)
 }
 
-// placesText writes a place with those at which earlier chains were left.
-func placesText(at place, left []leftChain) string {
+// formatPositions writes a place with those at which earlier chains were left.
+func formatPositions(at eventPosition, left []mergedChain) string {
 	parts := []string{at.String()}
 	for _, l := range left {
 		parts = append(parts, l.String())
@@ -47,17 +47,17 @@ func placesText(at place, left []leftChain) string {
 	return strings.Join(parts, placeSeparator)
 }
 
-// readPlaces reads what placesText writes, and nothing of an empty text.
-func readPlaces(text string) ([]place, error) {
+// parsePositions reads what formatPositions writes, and nothing of an empty text.
+func parsePositions(text string) ([]eventPosition, error) {
 	if text == "" {
 		return nil, nil
 	}
 
-	var all []place
+	var all []eventPosition
 	for part := range strings.SplitSeq(text, placeSeparator) {
 		id, number, isCounted := strings.Cut(part, ".")
 		block, err := object.ParseHash(id)
-		at := place{block, allTold}
+		at := eventPosition{block, allTold}
 		if err == nil && isCounted {
 			at.told, err = strconv.Atoi(number)
 		}

@@ -17,8 +17,8 @@ import (
 	"aergo/table/value"
 )
 
-// setting is a program on its way into the pending transactions.
-type setting struct {
+// deployment is a program on its way into the pending transactions.
+type deployment struct {
 	ctx     context.Context
 	script  *edit.Script
 	name    string
@@ -42,8 +42,8 @@ func setProgram(ctx context.Context, r *plumbing.Repository, name string, langua
 	}
 
 	return edit.RunScript(ctx, r, "contract", false, func(script *edit.Script) error {
-		s := &setting{ctx: ctx, script: script, name: name, message: message, Interface: p.Describe()}
-		before, _, err := s.find(name)
+		s := &deployment{ctx: ctx, script: script, name: name, message: message, Interface: p.Describe()}
+		before, _, err := s.findContract(name)
 		if err != nil {
 			return err
 		}
@@ -53,37 +53,37 @@ func setProgram(ctx context.Context, r *plumbing.Repository, name string, langua
 		if err := script.Write([]table.Spec{row}); err != nil { // before it closes tables
 			return err
 		}
-		if err := s.upgrade(); err != nil {
+		if err := s.runUpgrades(); err != nil {
 			return err
 		}
 		if s.message != "" {
-			return unusedMessage(name)
+			return unusedMessageError(name)
 		}
 		if err := s.makeTables(func(edit.Rule) bool { return true }); err != nil {
 			return err
 		}
 		if language.Number != languages.First {
-			if err := s.closeCalled(name, map[string]bool{}); err != nil {
+			if err := s.closeCallees(name, map[string]bool{}); err != nil {
 				return err
 			}
 		}
-		return checkNames(p, source, s.columnsOf)
+		return checkNames(p, source, s.columnNames)
 	})
 }
 
-// find returns a contract as it is by now, nil if there is none, and whether it is closed.
-func (s *setting) find(name string) (c *vm.Contract, closed bool, err error) {
+// findContract returns a contract as it is by now, nil if there is none, and whether it is closed.
+func (s *deployment) findContract(name string) (c *vm.Contract, closed bool, err error) {
 	now, err := s.script.State()
 	if err != nil {
 		return nil, false, err
 	}
-	return find(s.ctx, now, name)
+	return findProgram(s.ctx, now, name)
 }
 
-// upgrade calls the upgrade functions that have not run. They find the new columns, and fill them before the
+// runUpgrades calls the upgrade functions that have not run. They find the new columns, and fill them before the
 // new rules hold.
-func (s *setting) upgrade() error {
-	c, _, err := s.find(s.name)
+func (s *deployment) runUpgrades() error {
+	c, _, err := s.findContract(s.name)
 	if c == nil || len(c.Waits) == 0 {
 		return err
 	}
@@ -92,7 +92,7 @@ func (s *setting) upgrade() error {
 	}
 
 	if c.Language.Number == languages.WebAssembly {
-		return s.start(c.Waits[0].Name)
+		return s.initModule(c.Waits[0].Name)
 	}
 	for _, f := range c.Waits {
 		if _, err := s.script.Call(&table.Call{Contract: s.name, Function: f.Name, Steps: lang.MaxSteps}); err != nil {
@@ -103,9 +103,9 @@ func (s *setting) upgrade() error {
 }
 
 // makeTables gives the tables of the program their columns, and those of their rules that are wanted.
-func (s *setting) makeTables(isWanted func(edit.Rule) bool) error {
+func (s *deployment) makeTables(isWanted func(edit.Rule) bool) error {
 	for _, t := range s.Tables {
-		req, err := tableOf(s.script, t, s.name)
+		req, err := schemaChangeFor(s.script, t, s.name)
 		if err != nil {
 			return err
 		}
@@ -120,10 +120,10 @@ func (s *setting) makeTables(isWanted func(edit.Rule) bool) error {
 	return nil
 }
 
-// closeCalled makes sure that every contract that a closed one calls by name, directly or not, is closed too.
+// closeCallees makes sure that every contract that a closed one calls by name, directly or not, is closed too.
 // It closes those without tables, which affects nobody's rows, and refuses open ones with tables.
-func (s *setting) closeCalled(name string, seen map[string]bool) error {
-	c, closed, err := s.find(name)
+func (s *deployment) closeCallees(name string, seen map[string]bool) error {
+	c, closed, err := s.findContract(name)
 	if !closed || seen[name] {
 		return err
 	}
@@ -131,10 +131,10 @@ func (s *setting) closeCalled(name string, seen map[string]bool) error {
 
 	for _, f := range c.Functions {
 		for _, out := range f.Calls {
-			if err := s.close(name, out); err != nil {
+			if err := s.closeCallee(name, out); err != nil {
 				return err
 			}
-			if err := s.closeCalled(out.Contract, seen); err != nil {
+			if err := s.closeCallees(out.Contract, seen); err != nil {
 				return err
 			}
 		}
@@ -142,9 +142,9 @@ func (s *setting) closeCalled(name string, seen map[string]bool) error {
 	return nil
 }
 
-// close closes a contract that a closed one calls, or refuses it.
-func (s *setting) close(caller string, out lang.Outside) error {
-	called, closed, err := s.find(out.Contract)
+// closeCallee closes a contract that a closed one calls, or refuses it.
+func (s *deployment) closeCallee(caller string, out lang.Outside) error {
+	called, closed, err := s.findContract(out.Contract)
 	refusal := &lang.Error{Message: caller + " " + vm.CallsOpen + ": "}
 	switch {
 	case err != nil || closed:
@@ -156,13 +156,13 @@ func (s *setting) close(caller string, out lang.Outside) error {
 		refusal.Message += out.Contract + " is open"
 		refusal.Help = "write CLOSED after its tables; aergo contract close " + out.Contract + " closes its functions alone"
 	default:
-		return s.script.Write([]table.Spec{closing(out.Contract, true)})
+		return s.script.Write([]table.Spec{closeSpec(out.Contract, true)})
 	}
 	return &ProgramError{refusal}
 }
 
-// closing returns what closes a contract by its row, or opens it again.
-func closing(name string, closed bool) table.Spec {
+// closeSpec returns what closes a contract by its row, or opens it again.
+func closeSpec(name string, closed bool) table.Spec {
 	spec := table.Spec{Code: table.Put, Table: contractTable, Key: []rowkey.Component{rowkey.Text(name)}}
 	if closed {
 		spec.Fields = []value.Field{{Name: vm.ClosedField, Enc: value.AppendBool(nil, true)}}
@@ -172,8 +172,8 @@ func closing(name string, closed bool) table.Spec {
 	return spec
 }
 
-// columnsOf returns the names of a table's columns, nil if there is no such table.
-func (s *setting) columnsOf(name string) ([]string, error) {
+// columnNames returns the names of a table's columns, nil if there is no such table.
+func (s *deployment) columnNames(name string) ([]string, error) {
 	schema, err := s.script.Schema(name)
 	if err != nil || schema == nil {
 		return nil, err
@@ -185,8 +185,8 @@ func (s *setting) columnsOf(name string) ([]string, error) {
 	return names, nil
 }
 
-// tableOf returns what a table lacks of what a program says of it.
-func tableOf(s *edit.Script, t *lang.Table, contractName string) (edit.SchemaChange, error) {
+// schemaChangeFor returns what a table lacks of what a program says of it.
+func schemaChangeFor(s *edit.Script, t *lang.Table, contractName string) (edit.SchemaChange, error) {
 	req := edit.SchemaChange{Table: t.Name}
 	schema, err := s.Schema(t.Name)
 	if err != nil {

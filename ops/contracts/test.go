@@ -39,17 +39,17 @@ type Surroundings interface {
 	Schema(ctx context.Context, tableName, at string) (*table.Schema, error)
 }
 
-// surroundings is Surroundings behind the door.
-type surroundings struct{ Verbs }
+// repoSurroundings is Surroundings behind the door.
+type repoSurroundings struct{ Verbs }
 
 // Schema implements Surroundings.
-func (s surroundings) Schema(ctx context.Context, tableName, at string) (*table.Schema, error) {
+func (s repoSurroundings) Schema(ctx context.Context, tableName, at string) (*table.Schema, error) {
 	return query.Schema(ctx, s.in, tableName, at)
 }
 
 // Test compiles a contract and runs its cases, which reach the contracts of a repository, if that is not nil.
 func Test(ctx context.Context, in Surroundings, req TestRequest) (Tested, error) {
-	return test(ctx, in, req, branch.Edition)
+	return testAtEdition(ctx, in, req, branch.Edition)
 }
 
 // Compile compiles the source of a contract by itself, and returns the results of the test cases in its
@@ -72,15 +72,15 @@ func Plain(t cases.Tried) sql.Tried {
 	return out
 }
 
-// test is Test for a repository of an edition.
-func test(ctx context.Context, in Surroundings, req TestRequest, edition uint64) (Tested, error) {
+// testAtEdition is Test for a repository of an edition.
+func testAtEdition(ctx context.Context, in Surroundings, req TestRequest, edition uint64) (Tested, error) {
 	if wasm.IsModule(string(req.Source)) {
 		return Tested{}, checkModule(string(req.Source), edition)
 	}
 	if len(req.Source) > MaxBytes {
 		return Tested{}, fmt.Errorf("contract: %w: %d bytes of at most %d", plumbing.ErrTooLarge, len(req.Source), MaxBytes)
 	}
-	language, isProgram := languageOf(req.Source, edition)
+	language, isProgram := detectLanguage(req.Source, edition)
 	if !isProgram {
 		return testRules(ctx, req.Source, languageOfRules(edition))
 	}
@@ -93,7 +93,7 @@ func test(ctx context.Context, in Surroundings, req TestRequest, edition uint64)
 	if err := checkNames(p, source, ownColumns(p.Describe())); err != nil {
 		return Tested{}, err
 	}
-	around, err := gather(ctx, in, req.With)
+	around, err := loadSurroundings(ctx, in, req.With)
 	if err != nil {
 		return Tested{}, err
 	}
@@ -120,9 +120,9 @@ func ownColumns(p *lang.Interface) func(name string) ([]string, error) {
 	}
 }
 
-// gather returns the programs and tables of a repository, which may be nil, and other programs on top of
+// loadSurroundings returns the programs and tables of a repository, which may be nil, and other programs on top of
 // them.
-func gather(ctx context.Context, in Surroundings, with map[string][]byte) (cases.Surroundings, error) {
+func loadSurroundings(ctx context.Context, in Surroundings, with map[string][]byte) (cases.Surroundings, error) {
 	var around cases.Surroundings
 	if in != nil {
 		around.Schema = func(name string) (*table.Schema, error) { return in.Schema(ctx, name, "") }
@@ -138,7 +138,7 @@ func gather(ctx context.Context, in Surroundings, with map[string][]byte) (cases
 	}
 
 	for _, name := range slices.Sorted(maps.Keys(with)) {
-		language, err := soundLanguage(with[name])
+		language, err := compiledLanguage(with[name])
 		if err != nil {
 			return around, &ProgramError{&lang.Error{Message: name + ": " + err.Error()}}
 		}
@@ -147,9 +147,9 @@ func gather(ctx context.Context, in Surroundings, with map[string][]byte) (cases
 	return around, nil
 }
 
-// soundLanguage returns the language of a program that compiles.
-func soundLanguage(source []byte) (languages.Language, error) {
-	language, ok := languageOf(source, branch.Edition)
+// compiledLanguage returns the language of a program that compiles.
+func compiledLanguage(source []byte) (languages.Language, error) {
+	language, ok := detectLanguage(source, branch.Edition)
 	if !ok {
 		return language, errors.New("it has no functions to call")
 	}

@@ -83,18 +83,18 @@ func (f Folder) Read(name Name) (*Draft, error) {
 	case errors.Is(err, object.ErrLater):
 		return nil, fmt.Errorf("%s: %w", name, err)
 	case err != nil:
-		return nil, damaged(name)
+		return nil, damagedError(name)
 	}
 	return d, nil
 }
 
-type damaged Name
+type damagedError Name
 
-func (d damaged) Error() string { return "the draft " + string(d) + " is damaged" }
-func (damaged) Unwrap() error   { return object.ErrMalformed }
+func (d damagedError) Error() string { return "the draft " + string(d) + " is damaged" }
+func (damagedError) Unwrap() error   { return object.ErrMalformed }
 
 // Hint says what to try.
-func (damaged) Hint() string { return "remove that file from the repository's folder" }
+func (damagedError) Hint() string { return "remove that file from the repository's folder" }
 
 // Lock keeps other processes on this machine from changing a draft. Take it before any lock of the
 // repository.

@@ -34,10 +34,10 @@ func (f Folder) Forget(ctx context.Context, u Unwanted) (whose []string, err err
 		if err != nil {
 			return whose, err
 		}
-		if !u.takeFrom(d) {
+		if !u.removeFrom(d) {
 			continue
 		}
-		if err := f.forgetIn(ctx, name, u); err != nil {
+		if err := f.eraseIn(ctx, name, u); err != nil {
 			return whose, fmt.Errorf("the draft of %s has a value that is to be erased: %w", d.Who.Name, err)
 		}
 		whose = append(whose, d.Who.Name)
@@ -45,7 +45,7 @@ func (f Folder) Forget(ctx context.Context, u Unwanted) (whose []string, err err
 	return whose, nil
 }
 
-func (f Folder) forgetIn(ctx context.Context, name Name, u Unwanted) error {
+func (f Folder) eraseIn(ctx context.Context, name Name, u Unwanted) error {
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
 	unlock, err := f.Lock(ctx, name)
@@ -58,12 +58,12 @@ func (f Folder) forgetIn(ctx context.Context, name Name, u Unwanted) error {
 	if err != nil {
 		return err
 	}
-	u.takeFrom(d)
+	u.removeFrom(d)
 	return f.Write(name, d)
 }
 
-// takeFrom takes the values out of a draft, and says whether it had any.
-func (u Unwanted) takeFrom(d *Draft) (had bool) {
+// removeFrom takes the values out of a draft, and says whether it had any.
+func (u Unwanted) removeFrom(d *Draft) (had bool) {
 	id := hex.EncodeToString(u.Tuple)
 	d.Rows = slices.DeleteFunc(d.Rows, func(r *Row) bool {
 		if r.Table != u.Table || r.ID != id && !bytes.Equal(r.Key, u.Tuple) {

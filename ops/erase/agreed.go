@@ -39,21 +39,21 @@ func Check(ctx context.Context, r *plumbing.Repository, w store.Writer, e erasur
 	if r.Erasures().Holds(e.ID) {
 		return nil // the values are gone here
 	}
-	found, err := again(ctx, r, l, w, e)
+	found, err := recomputeErasure(ctx, r, l, w, e)
 	if err != nil {
 		return err
 	}
-	want, got := sorted(e.Record), sorted(&found.Record)
+	want, got := sortedRecord(e.Record), sortedRecord(&found.Record)
 	whole := r.Lacking() == nil
-	if !sameOrFewer(want.Values, got.Values, whole) || !sameOrFewer(want.States, got.States, whole) || !sameOrFewer(want.Chunks, got.Chunks, whole) || !sameOrFewer(want.Blocks, got.Blocks, whole) {
+	if !isCoveredBy(want.Values, got.Values, whole) || !isCoveredBy(want.States, got.States, whole) || !isCoveredBy(want.Chunks, got.Chunks, whole) || !isCoveredBy(want.Blocks, got.Blocks, whole) {
 		return ErrOther
 	}
 	return nil
 }
 
-// again looks for the values of an erasure of one row, and rewrites the objects that hold them.
-func again(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, w store.Writer, e erasure.Signed, heads ...object.Hash) (Found, error) {
-	rows := rowsOf(e)
+// recomputeErasure looks for the values of an erasure of one row, and rewrites the objects that hold them.
+func recomputeErasure(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, w store.Writer, e erasure.Signed, heads ...object.Hash) (Found, error) {
+	rows := rowTargets(e)
 	if len(rows) != 1 {
 		return Found{}, fmt.Errorf("%w: it is about %d rows", ErrOther, len(rows))
 	}
@@ -61,8 +61,8 @@ func again(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, w stor
 	return Row(ctx, r, l, w, r.Erasures(), rows[0])
 }
 
-// rowsOf returns what an erasure wants of each row.
-func rowsOf(e erasure.Signed) []Wanted { return rowsWith(e.Record.Values, e.Message) }
+// rowTargets returns what an erasure wants of each row.
+func rowTargets(e erasure.Signed) []Wanted { return rowsWith(e.Record.Values, e.Message) }
 
 func rowsWith(erased []erasure.Value, reason string) []Wanted {
 	type row struct{ table, key string }
@@ -87,7 +87,7 @@ func rowsWith(erased []erasure.Value, reason string) []Wanted {
 	return all
 }
 
-func sorted(r *erasure.Record) erasure.Record {
+func sortedRecord(r *erasure.Record) erasure.Record {
 	byObject := func(a, b erasure.Replaced) int { return a.Object.Compare(b.Object) }
 	return erasure.Record{
 		Values: slices.SortedFunc(slices.Values(r.Values), func(a, b erasure.Value) int {
@@ -99,8 +99,8 @@ func sorted(r *erasure.Record) erasure.Record {
 	}
 }
 
-// sameOrFewer says whether what was found is what a record says. A partial clone may find fewer.
-func sameOrFewer[T comparable](record, found []T, whole bool) bool {
+// isCoveredBy says whether what was found is what a record says. A partial clone may find fewer.
+func isCoveredBy[T comparable](record, found []T, whole bool) bool {
 	if whole {
 		return slices.Equal(record, found)
 	}
@@ -115,11 +115,11 @@ func Agree(ctx context.Context, c *plumbing.Change, fresh []erasure.Signed, head
 		return err
 	}
 	for _, e := range erasure.Join(fresh) {
-		found, err := again(ctx, c.Repo, l, w, e, heads...)
+		found, err := recomputeErasure(ctx, c.Repo, l, w, e, heads...)
 		if err != nil {
 			return err
 		}
-		if err := forget(ctx, c.Repo, found); err != nil {
+		if err := eraseTypedValues(ctx, c.Repo, found); err != nil {
 			return err
 		}
 	}

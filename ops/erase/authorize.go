@@ -37,7 +37,7 @@ func Authorize(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, e 
 			if err != nil {
 				return err
 			}
-			may = administers(l.Directory, cited, e.Tagger.Key, e.TimeMillis)
+			may = canAdminister(l.Directory, cited, e.Tagger.Key, e.TimeMillis)
 			known[b.Directory] = may
 		}
 		if !may {
@@ -62,7 +62,7 @@ func Authorize(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, e 
 			// An object that is not here seems to be if what replaces it is here for another reason.
 			has, err := l.Objects.Has(ctx, p.Object)
 			if err == nil && has && others == nil {
-				others, err = objectsHere(ctx, r, l, received)
+				others, err = localObjects(ctx, r, l, received)
 			}
 			if err != nil {
 				return err
@@ -75,8 +75,8 @@ func Authorize(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, e 
 	return nil
 }
 
-// objectsHere returns the states and chunks of all blocks that are here.
-func objectsHere(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, received []object.Hash) (map[object.Hash]bool, error) {
+// localObjects returns the states and chunks of all blocks that are here.
+func localObjects(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, received []object.Hash) (map[object.Hash]bool, error) {
 	heads, err := walk.Heads(ctx, r)
 	if plumbing.Ignore(err, plumbing.ErrNoRepository) != nil { // a clone has no refs yet
 		return nil, err
@@ -117,8 +117,8 @@ func addObjects(ctx context.Context, c branch.Chain, b branch.Block, to map[obje
 	return nil
 }
 
-// administers says whether a key may administer a repository, or one that it was cloned from.
-func administers(ours, cited *directory.Directory, k directory.Key, atMillis uint64) bool {
+// canAdminister says whether a key may administer a repository, or one that it was cloned from.
+func canAdminister(ours, cited *directory.Directory, k directory.Key, atMillis uint64) bool {
 	for at := cited; at != nil; at = at.Upstream {
 		newest := at
 		if known := ours.Answers(at.Genesis); known != nil && known.Height > at.Height {

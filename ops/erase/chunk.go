@@ -16,9 +16,9 @@ type fixedNames map[string]int
 // Name implements table.Namer.
 func (n fixedNames) Name(name string) int { return n[name] }
 
-// rewrite returns a chunk without the values, nil if it has none. Preconditions that named them name what is
+// redactChunk returns a chunk without the values, nil if it has none. Preconditions that named them name what is
 // in their places.
-func (d *redaction) rewrite(data []byte) ([]byte, error) {
+func (d *redaction) redactChunk(data []byte) ([]byte, error) {
 	c, err := object.DecodeChunk(data)
 	if err != nil {
 		return nil, err
@@ -37,7 +37,7 @@ func (d *redaction) rewrite(data []byte) ([]byte, error) {
 		}
 		touched := false
 		for j := range ops {
-			touched = d.operation(&ops[j]) || touched
+			touched = d.redactOperation(&ops[j]) || touched
 			for _, arg := range ops[j].Fields {
 				if _, ref, ok := value.AsLong(arg.Value); ok {
 					long[ref.Name()] = true
@@ -78,8 +78,8 @@ func isArgument(c *object.Chunk, name string) bool {
 	})
 }
 
-// operation takes the values out of an operation, and says whether that has changed it.
-func (d *redaction) operation(op *table.Op) bool {
+// redactOperation takes the values out of an operation, and says whether that has changed it.
+func (d *redaction) redactOperation(op *table.Op) bool {
 	if !bytes.Equal(op.Key, d.key) || op.Code == table.Define {
 		return false
 	}
@@ -88,11 +88,11 @@ func (d *redaction) operation(op *table.Op) bool {
 		changed = changed || !bytes.Equal(*old, fresh)
 		*old = fresh
 	}
-	set(&op.RowSeen, d.again(op.RowSeen))
+	set(&op.RowSeen, d.replacementHash(op.RowSeen))
 	for i := range op.Fields {
 		arg := &op.Fields[i]
-		set(&arg.Seen, d.again(arg.Seen))
-		fresh := d.value(arg.Name, arg.Value)
+		set(&arg.Seen, d.replacementHash(arg.Seen))
+		fresh := d.redactValue(arg.Name, arg.Value)
 		if op.Code == table.Incr && !value.IsNumber(fresh) {
 			fresh = value.AppendUint(nil, 0)
 		}

@@ -79,7 +79,7 @@ func Erase(ctx context.Context, r *plumbing.Repository, req Request) (Erased, er
 	}
 	if r.Lower != nil {
 		err := r.Update(ctx, "erase", func(c *plumbing.Change) error {
-			found, err := find(ctx, c, req)
+			found, err := findAndRewrite(ctx, c, req)
 			if err != nil {
 				return err
 			}
@@ -101,12 +101,12 @@ func Erase(ctx context.Context, r *plumbing.Repository, req Request) (Erased, er
 		if err := emptyPools(c); err != nil {
 			return err
 		}
-		found, err := find(ctx, c, req)
+		found, err := findAndRewrite(ctx, c, req)
 		if err != nil {
 			return err
 		}
 		// What was typed goes first: after a crash nobody knows the words any more.
-		if err := forget(ctx, r, found); err != nil {
+		if err := eraseTypedValues(ctx, r, found); err != nil {
 			return err
 		}
 		if err := markErasing(r); err != nil {
@@ -124,9 +124,9 @@ func Erase(ctx context.Context, r *plumbing.Repository, req Request) (Erased, er
 	return out, errors.Join(err, unmarkErasing(r))
 }
 
-// forget takes what was found out of what people have typed: the arguments in the operation log, and the
+// eraseTypedValues takes what was found out of what people have typed: the arguments in the operation log, and the
 // drafts of sheets.
-func forget(ctx context.Context, r *plumbing.Repository, found Found) error {
+func eraseTypedValues(ctx context.Context, r *plumbing.Repository, found Found) error {
 	for _, want := range rowsWith(found.Record.Values, "") {
 		whose, err := draft.Of(r).Forget(ctx, draft.Unwanted{Table: want.Table, Tuple: want.Tuple, Is: want.Is})
 		for _, name := range whose {
@@ -163,9 +163,9 @@ func AcquireAll(ctx context.Context, r *plumbing.Repository) (unlock func(), err
 	return func() { accepting(); changing() }, nil
 }
 
-// find looks for what is to be erased, and rewrites the objects that hold it.
-func find(ctx context.Context, c *plumbing.Change, req Request) (Found, error) {
-	want, err := wanted(ctx, c.Repo, req)
+// findAndRewrite looks for what is to be erased, and rewrites the objects that hold it.
+func findAndRewrite(ctx context.Context, c *plumbing.Change, req Request) (Found, error) {
+	want, err := resolveTarget(ctx, c.Repo, req)
 	if err != nil {
 		return Found{}, err
 	}
@@ -210,8 +210,8 @@ func IsInterrupted(r *plumbing.Repository) bool {
 	return err == nil
 }
 
-// wanted finds the row and its present values.
-func wanted(ctx context.Context, r *plumbing.Repository, req Request) (Wanted, error) {
+// resolveTarget finds the row and its present values.
+func resolveTarget(ctx context.Context, r *plumbing.Repository, req Request) (Wanted, error) {
 	out := Wanted{Table: req.Table, Reason: req.Reason, Nulls: map[string]bool{}}
 	now, err := query.StateAt(ctx, r, "HEAD")
 	if err != nil {

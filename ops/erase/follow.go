@@ -43,18 +43,18 @@ func Follow(ctx context.Context, c *plumbing.Change, fresh []erasure.Signed) (*e
 	if err != nil {
 		return nil, err
 	}
-	back, err := broughtBack(ctx, l, w, final, known)
+	back, err := reintroducedErasures(ctx, l, w, final, known)
 	if err != nil {
 		return nil, err
 	}
 	for _, e := range slices.Concat(erasure.Join(fresh), back) {
-		for _, want := range rowsOf(e) {
+		for _, want := range rowTargets(e) {
 			want.Done = final
 			found, err := Row(ctx, r, l, w, final, want)
 			if err != nil {
 				return nil, err
 			}
-			if err := forget(ctx, r, found); err != nil {
+			if err := eraseTypedValues(ctx, r, found); err != nil {
 				return nil, err
 			}
 			if len(found.Record.Blocks) == 0 || r.Config().Network { // delegates agree on all blocks, and so on all tags
@@ -74,14 +74,14 @@ func Follow(ctx context.Context, c *plumbing.Change, fresh []erasure.Signed) (*e
 	return final, markErasing(r)
 }
 
-// broughtBack returns those of the known erasures whose values are still in the final replacement of one of
+// reintroducedErasures returns those of the known erasures whose values are still in the final replacement of one of
 // their objects.
-func broughtBack(ctx context.Context, l *branch.Ledger, w store.Writer, final *erasure.Set, known []erasure.Signed) ([]erasure.Signed, error) {
+func reintroducedErasures(ctx context.Context, l *branch.Ledger, w store.Writer, final *erasure.Set, known []erasure.Signed) ([]erasure.Signed, error) {
 	var out []erasure.Signed
 	for _, e := range erasure.Join(known) {
-		for _, want := range rowsOf(e) {
+		for _, want := range rowTargets(e) {
 			d := newRedaction(l, w, final, want)
-			found, err := d.inPlaces(ctx, e.Record)
+			found, err := d.isInReplacements(ctx, e.Record)
 			if err != nil {
 				return nil, err
 			}
@@ -94,8 +94,8 @@ func broughtBack(ctx context.Context, l *branch.Ledger, w store.Writer, final *e
 	return out, nil
 }
 
-// inPlaces says whether one of the values is in what others have put in the places of a record's objects.
-func (d *redaction) inPlaces(ctx context.Context, r *erasure.Record) (bool, error) {
+// isInReplacements says whether one of the values is in what others have put in the places of a record's objects.
+func (d *redaction) isInReplacements(ctx context.Context, r *erasure.Record) (bool, error) {
 	others := func(list []erasure.Replaced, has func(object.Hash) (bool, error)) (bool, error) {
 		for _, p := range list {
 			by := d.erased.InPlaceOf(p.Object)
@@ -115,14 +115,14 @@ func (d *redaction) inPlaces(ctx context.Context, r *erasure.Record) (bool, erro
 		return false, nil
 	}
 	found, err := others(r.States, func(root object.Hash) (bool, error) {
-		edits, err := d.editsIn(ctx, d.writer, root)
+		edits, err := d.stateEdits(ctx, d.writer, root)
 		return len(edits) > 0, err
 	})
 	if err != nil || found {
 		return found, err
 	}
 	return others(r.Chunks, func(h object.Hash) (bool, error) {
-		data, err := d.chunkWithout(ctx, d.writer, h)
+		data, err := d.loadRedactedChunk(ctx, d.writer, h)
 		return data != nil, err
 	})
 }

@@ -80,7 +80,7 @@ func Row(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, w store.
 	if err != nil {
 		return d.out, err
 	}
-	for _, pass := range [...]func(context.Context, branch.Block) error{d.state, d.transactions} {
+	for _, pass := range [...]func(context.Context, branch.Block) error{d.rewriteState, d.rewriteTransactions} {
 		step := r.Counting("erasing", len(ids))
 		for _, id := range ids {
 			b, err := l.Block(ctx, id)
@@ -104,8 +104,8 @@ func newRedaction(l *branch.Ledger, w store.Writer, known *erasure.Set, want Wan
 	}
 }
 
-// state rewrites a block's state, if the row there, or what is open in it, has one of the values.
-func (d *redaction) state(ctx context.Context, b branch.Block) error {
+// rewriteState rewrites a block's state, if the row there, or what is open in it, has one of the values.
+func (d *redaction) rewriteState(ctx context.Context, b branch.Block) error {
 	root := b.Header.State
 	if _, done := d.states[root]; done {
 		return nil
@@ -114,13 +114,13 @@ func (d *redaction) state(ctx context.Context, b branch.Block) error {
 	if has, err := d.ledger.Objects.Has(ctx, root); err != nil || !has { // before the boundary of a shallow clone
 		return err
 	}
-	edits, err := d.editsIn(ctx, d.ledger.Objects, root)
+	edits, err := d.stateEdits(ctx, d.ledger.Objects, root)
 	at := d.Done.InPlaceOf(root)
 	if err == nil && at != root {
 		if len(edits) > 0 {
 			d.states[root] = at
 		}
-		edits, err = d.editsIn(ctx, d.writer, at)
+		edits, err = d.stateEdits(ctx, d.writer, at)
 	}
 	if err != nil || len(edits) == 0 {
 		return err
@@ -134,9 +134,9 @@ func (d *redaction) state(ctx context.Context, b branch.Block) error {
 	return nil
 }
 
-// editsIn returns the edits that take the values out of a state, in the order of keys: out of the row, out of
+// stateEdits returns the edits that take the values out of a state, in the order of keys: out of the row, out of
 // its open cells, and out of its fields if it is hidden.
-func (d *redaction) editsIn(ctx context.Context, from store.Reader, root object.Hash) ([]state.Edit, error) {
+func (d *redaction) stateEdits(ctx context.Context, from store.Reader, root object.Hash) ([]state.Edit, error) {
 	tree := state.New(from, root)
 	open, err := conflicts.Recorded(ctx, tree, string(d.key))
 	if err != nil {
@@ -151,14 +151,14 @@ func (d *redaction) editsIn(ctx context.Context, from store.Reader, root object.
 		if row == nil {
 			continue
 		}
-		if rows[i], err = d.row(row); err != nil {
+		if rows[i], err = d.redactRow(row); err != nil {
 			return nil, err
 		}
 		if !bytes.Equal(rows[i], row) {
-			d.note(row, rows[i])
+			d.recordHash(row, rows[i])
 		}
 	}
-	edits := conflicts.Replace(string(d.key), open, rows[1], d.value)
+	edits := conflicts.Replace(string(d.key), open, rows[1], d.redactValue)
 	if !bytes.Equal(rows[0], shown) {
 		edits = append(edits, state.Edit{Key: d.key, Value: rows[0]})
 	}
@@ -166,16 +166,16 @@ func (d *redaction) editsIn(ctx context.Context, from store.Reader, root object.
 	return edits, nil
 }
 
-// row returns a row without the values.
-func (d *redaction) row(row []byte) ([]byte, error) {
+// redactRow returns a row without the values.
+func (d *redaction) redactRow(row []byte) ([]byte, error) {
 	fields := table.FieldList(row)
 	for i := range fields {
-		fields[i].Enc = d.value(fields[i].Name, fields[i].Enc)
+		fields[i].Enc = d.redactValue(fields[i].Name, fields[i].Enc)
 	}
 	out, err := table.AppendRow(nil, fields)
 	if errors.Is(err, table.ErrRowTooLarge) {
 		for i := range fields {
-			if d.isText(fields[i].Enc) {
+			if d.isErasureText(fields[i].Enc) {
 				fields[i].Enc = value.AppendNull(nil)
 			}
 		}
@@ -184,10 +184,10 @@ func (d *redaction) row(row []byte) ([]byte, error) {
 	return out, err
 }
 
-// value returns what stands in a field in the place of a value, which is that value itself unless it is to be
+// redactValue returns what stands in a field in the place of a value, which is that value itself unless it is to be
 // erased.
-func (d *redaction) value(field string, enc []byte) []byte {
-	if value.Absent(enc) || value.KindOf(enc) == value.KindNull || d.isText(enc) || !d.Is(field, enc) {
+func (d *redaction) redactValue(field string, enc []byte) []byte {
+	if value.Absent(enc) || value.KindOf(enc) == value.KindNull || d.isErasureText(enc) || !d.Is(field, enc) {
 		return enc
 	}
 	v := erasure.Value{Table: d.Table, Key: string(d.Tuple), Field: field, Hash: object.Sum(enc), Empty: d.Nulls[field]}
@@ -200,32 +200,32 @@ func (d *redaction) value(field string, enc []byte) []byte {
 	if !d.Nulls[field] && !d.short {
 		fresh = value.AppendText(nil, erasure.Text(d.Reason))
 	}
-	d.note(enc, fresh)
+	d.recordHash(enc, fresh)
 	return fresh
 }
 
-// isText says whether a value is the text of an erasure.
-func (d *redaction) isText(enc []byte) bool {
+// isErasureText says whether a value is the text of an erasure.
+func (d *redaction) isErasureText(enc []byte) bool {
 	text, ok := value.AsText(enc)
 	return ok && (string(text) == erasure.Text(d.Reason) || d.erased.IsText(string(text)))
 }
 
-// note remembers how preconditions name a value or a row, with it and without it.
-func (d *redaction) note(before, after []byte) {
+// recordHash remembers how preconditions name a value or a row, with it and without it.
+func (d *redaction) recordHash(before, after []byte) {
 	old, fresh := value.Seen(before), value.Seen(after)
 	d.seen[string(old[:])] = fresh[:]
 }
 
-// again returns how a precondition names what it named before.
-func (d *redaction) again(seen []byte) []byte {
+// replacementHash returns how a precondition names what it named before.
+func (d *redaction) replacementHash(seen []byte) []byte {
 	if fresh, ok := d.seen[string(seen)]; ok {
 		return fresh
 	}
 	return seen
 }
 
-// transactions rewrites the chunks of a block's batches, and notes whether the block can be executed again.
-func (d *redaction) transactions(ctx context.Context, b branch.Block) error {
+// rewriteTransactions rewrites the chunks of a block's batches, and notes whether the block can be executed again.
+func (d *redaction) rewriteTransactions(ctx context.Context, b branch.Block) error {
 	body, err := d.ledger.Body(ctx, b)
 	if err != nil {
 		return ignoreLacking(err)
@@ -247,7 +247,7 @@ func (d *redaction) transactions(ctx context.Context, b branch.Block) error {
 			return err
 		}
 		for _, chunk := range batch.Chunks {
-			by, err := d.chunk(ctx, chunk.Hash)
+			by, err := d.rewriteChunk(ctx, chunk.Hash)
 			if err != nil {
 				return err
 			}
@@ -255,7 +255,7 @@ func (d *redaction) transactions(ctx context.Context, b branch.Block) error {
 		}
 	}
 	if touched {
-		if err := d.lists(b.Header.Access); err != nil {
+		if err := d.dropAccessLists(b.Header.Access); err != nil {
 			return err
 		}
 		replaced = replaced || d.fresh[b.Header.Access]
@@ -266,9 +266,9 @@ func (d *redaction) transactions(ctx context.Context, b branch.Block) error {
 	return nil
 }
 
-// lists puts an empty record in the place of a block's access lists, if it has any. Calls make keys of the
+// dropAccessLists puts an empty record in the place of a block's access lists, if it has any. Calls make keys of the
 // values that they read, in ways that nobody can tell from the keys.
-func (d *redaction) lists(h object.Hash) error {
+func (d *redaction) dropAccessLists(h object.Hash) error {
 	if h.IsZero() || d.fresh[h] {
 		return nil
 	}
@@ -287,18 +287,18 @@ func ignoreLacking(err error) error {
 	return err
 }
 
-// chunk rewrites a chunk if it holds one of the values, and returns what is in its place.
-func (d *redaction) chunk(ctx context.Context, h object.Hash) (object.Hash, error) {
+// rewriteChunk rewrites a chunk if it holds one of the values, and returns what is in its place.
+func (d *redaction) rewriteChunk(ctx context.Context, h object.Hash) (object.Hash, error) {
 	if by, done := d.chunks[h]; done {
 		return by, nil
 	}
 	d.chunks[h] = object.Hash{}
-	data, err := d.chunkWithout(ctx, d.ledger.Objects, h)
+	data, err := d.loadRedactedChunk(ctx, d.ledger.Objects, h)
 	if at := d.Done.InPlaceOf(h); err == nil && at != h {
 		if data != nil {
 			d.chunks[h] = at
 		}
-		data, err = d.chunkWithout(ctx, d.writer, at)
+		data, err = d.loadRedactedChunk(ctx, d.writer, at)
 	}
 	if err != nil || data == nil {
 		return d.chunks[h], err
@@ -312,8 +312,8 @@ func (d *redaction) chunk(ctx context.Context, h object.Hash) (object.Hash, erro
 	return by, nil
 }
 
-// chunkWithout returns a chunk without the values, nil if it has none or is not here.
-func (d *redaction) chunkWithout(ctx context.Context, from store.Reader, h object.Hash) ([]byte, error) {
+// loadRedactedChunk returns a chunk without the values, nil if it has none or is not here.
+func (d *redaction) loadRedactedChunk(ctx context.Context, from store.Reader, h object.Hash) ([]byte, error) {
 	data, err := from.Get(ctx, h)
 	if err != nil {
 		return nil, ignoreLacking(err)
@@ -321,9 +321,9 @@ func (d *redaction) chunkWithout(ctx context.Context, from store.Reader, h objec
 	if !bytes.Contains(data, d.Tuple) {
 		return nil, nil
 	}
-	fresh, err := d.rewrite(data)
+	fresh, err := d.redactChunk(data)
 	if d.short = len(fresh) > object.MaxSizeBytes; d.short {
-		fresh, err = d.rewrite(data)
+		fresh, err = d.redactChunk(data)
 		d.short = false
 	}
 	return fresh, err

@@ -14,17 +14,17 @@ import (
 	"aergo/table/execution"
 )
 
-// bases sets the rows that the authors of transactions saw.
-func (s *search) bases(ctx context.Context, open []*disagreement) error {
-	byBatch := map[object.Hash][]*disagreement{}
+// setBases sets the rows that the authors of transactions saw.
+func (s *cellSearch) setBases(ctx context.Context, open []*conflictBuilder) error {
+	byBatch := map[object.Hash][]*conflictBuilder{}
 	for _, d := range open {
 		if len(d.ops) > 0 {
 			byBatch[d.Transaction.Batch] = append(byBatch[d.Transaction.Batch], d)
 		}
 	}
 	for _, list := range byBatch {
-		slices.SortFunc(list, func(a, b *disagreement) int { return cmp.Compare(a.Transaction.Index, b.Transaction.Index) })
-		err := s.basesOf(ctx, list[0].batch, list)
+		slices.SortFunc(list, func(a, b *conflictBuilder) int { return cmp.Compare(a.Transaction.Index, b.Transaction.Index) })
+		err := s.setBatchBases(ctx, list[0].batch, list)
 		if err != nil && !errors.Is(err, store.ErrNotFound) {
 			return err // objects that are not found were never sent here
 		}
@@ -32,10 +32,10 @@ func (s *search) bases(ctx context.Context, open []*disagreement) error {
 	return nil
 }
 
-// basesOf sets the rows that the author of one batch saw: those of the block that the batch marks, changed by
+// setBatchBases sets the rows that the author of one batch saw: those of the block that the batch marks, changed by
 // the batch's own earlier transactions. If that is not the row that a transaction names, an ancestor of the
 // block may have it.
-func (s *search) basesOf(ctx context.Context, batch branch.Batch, list []*disagreement) error {
+func (s *cellSearch) setBatchBases(ctx context.Context, batch branch.Batch, list []*conflictBuilder) error {
 	l := s.ledger
 	mark, err := l.Block(ctx, batch.Mark.Block)
 	if err != nil {
@@ -45,7 +45,7 @@ func (s *search) basesOf(ctx context.Context, batch branch.Batch, list []*disagr
 	if err != nil {
 		return err
 	}
-	rows, err := rowsAt(ctx, l, mark, keysOf(list))
+	rows, err := rowsAt(ctx, l, mark, stateKeys(list))
 	if err != nil {
 		return err
 	}
@@ -93,7 +93,7 @@ type earlierTx struct {
 
 // earlierOnRows returns, in order, the transactions of a batch that the rows before the listed ones depend
 // on: earlier writes to the same rows, and the writes that those depend on in turn.
-func earlierOnRows(ctx context.Context, l *branch.Ledger, batch branch.Batch, list []*disagreement) ([]earlierTx, error) {
+func earlierOnRows(ctx context.Context, l *branch.Ledger, batch branch.Batch, list []*conflictBuilder) ([]earlierTx, error) {
 	relevant := map[string]bool{}
 	var out []earlierTx
 	last, next := list[len(list)-1].Transaction.Index, len(list)-1
@@ -143,10 +143,10 @@ const maxBaseBlocks = 1 << 10
 
 // searchBase searches a block's ancestors for the rows that a transaction names, if the block itself has
 // others. Rows that it does not find stay as they are.
-func (s *search) searchBase(ctx context.Context, d *disagreement, mark branch.Block) error {
+func (s *cellSearch) searchBase(ctx context.Context, d *conflictBuilder, mark branch.Block) error {
 	var open []*table.Op
 	for i := range d.ops {
-		if op := &d.ops[i]; d.first[string(op.Key)] == i && !sawIn(op, d.seen[string(op.Key)].row) {
+		if op := &d.ops[i]; d.first[string(op.Key)] == i && !matchesPreconditions(op, d.seen[string(op.Key)].row) {
 			open = append(open, op)
 		}
 	}
@@ -162,7 +162,7 @@ func (s *search) searchBase(ctx context.Context, d *disagreement, mark branch.Bl
 				if err != nil {
 					return err
 				}
-				if ok && sawIn(open[i], row) {
+				if ok && matchesPreconditions(open[i], row) {
 					d.seen[string(open[i].Key)] = &heldRow{row: row, by: map[string]exchange.TxID{}, at: &parent}
 					open = slices.Delete(open, i, i+1)
 				}
@@ -173,25 +173,25 @@ func (s *search) searchBase(ctx context.Context, d *disagreement, mark branch.Bl
 	return nil
 }
 
-// sawIn says whether a row can be the one that the author of an operation saw, by the hashes in the
+// matchesPreconditions says whether a row can be the one that the author of an operation saw, by the hashes in the
 // operation.
-func sawIn(op *table.Op, row []byte) bool {
+func matchesPreconditions(op *table.Op, row []byte) bool {
 	switch {
 	case op.Flags&table.Force != 0:
 		return true
 	case op.Code == table.Replace, op.Code == table.Del:
-		return seesRow(op.RowSeen, row)
+		return isRowHash(op.RowSeen, row)
 	case op.Code != table.Put && op.Code != table.Define, !op.SawRow:
 		return true
 	}
 	return row != nil && !slices.ContainsFunc(op.Fields, func(arg table.Arg) bool {
 		current, _ := table.Lookup(row, arg.Name)
-		return !sees(arg.Seen, current)
+		return !isValueHash(arg.Seen, current)
 	})
 }
 
-// baseWriters sets the writers of all known base versions.
-func (s *search) baseWriters(ctx context.Context, open []*disagreement) error {
+// setBaseWriters sets the writers of all known base versions.
+func (s *cellSearch) setBaseWriters(ctx context.Context, open []*conflictBuilder) error {
 	from := map[object.Hash]*writerSearch{}
 	for _, d := range open {
 		for i := range d.Cells {
@@ -212,13 +212,13 @@ func (s *search) baseWriters(ctx context.Context, open []*disagreement) error {
 				}
 				from[at] = &writerSearch{ledger: s.ledger, from: b}
 			}
-			if err := from[at].ask(ctx, key, c.Field, held, nil, &c.Base.By); err != nil {
+			if err := from[at].addCell(ctx, key, c.Field, held, nil, &c.Base.By); err != nil {
 				return err
 			}
 		}
 	}
 	for _, b := range from {
-		if err := b.trace(ctx); err != nil && !errors.Is(err, store.ErrNotFound) {
+		if err := b.walkBack(ctx); err != nil && !errors.Is(err, store.ErrNotFound) {
 			return err
 		}
 	}

@@ -31,11 +31,11 @@ func TestBaseThatIsNotHere(t *testing.T) {
 		"a number to add to":    {table.Op{Code: table.Incr, Key: []byte("k")}, &heldRow{row: row}, "n", true},
 		"a number that is gone": {table.Op{Code: table.Incr, Key: []byte("k")}, nil, "n", false},
 	} {
-		d := disagreement{ops: []table.Op{c.op}, first: map[string]int{"k": 0}, seen: map[string]*heldRow{}}
+		d := conflictBuilder{ops: []table.Op{c.op}, first: map[string]int{"k": 0}, seen: map[string]*heldRow{}}
 		if c.row != nil {
 			d.seen["k"] = c.row
 		}
-		if got := d.base(&d.ops[0], c.field); got.Known != c.known || !c.known && (got.Exists || got.Value != nil) {
+		if got := d.baseVersion(&d.ops[0], c.field); got.Known != c.known || !c.known && (got.Exists || got.Value != nil) {
 			t.Errorf("%s: base is %+v", name, got)
 		}
 	}

@@ -31,7 +31,7 @@ func addCalls(ctx context.Context, l *branch.Ledger, s *Story) error {
 			continue
 		}
 		if _, isKnown := known[f.Block]; !isKnown {
-			ran, err := ranIn(ctx, l, f.Block, s.Transaction)
+			ran, err := callOutcome(ctx, l, f.Block, s.Transaction)
 			if err != nil && !plumbing.IsLacking(err) {
 				return err
 			}
@@ -42,9 +42,9 @@ func addCalls(ctx context.Context, l *branch.Ledger, s *Story) error {
 	return nil
 }
 
-// ranIn returns the outcome of a call in a block; nil if it did not run there, or if the outcome no longer
+// callOutcome returns the outcome of a call in a block; nil if it did not run there, or if the outcome no longer
 // matches its receipt, as it may where a value has been erased.
-func ranIn(ctx context.Context, l *branch.Ledger, block object.Hash, tx exchange.TxID) (*Ran, error) {
+func callOutcome(ctx context.Context, l *branch.Ledger, block object.Hash, tx exchange.TxID) (*Ran, error) {
 	b, err := l.Block(ctx, block)
 	if err != nil {
 		return nil, err
@@ -81,7 +81,7 @@ func receiptOf(ctx context.Context, l *branch.Ledger, b branch.Block, tx exchang
 		return object.Receipt{}, false, err
 	}
 
-	place := newBlockOrder(body).of(tx)
+	place := newBlockOrder(body).position(tx)
 	for _, run := range receipts.Runs {
 		if place < int(run.Count) {
 			return run.Receipt, place >= 0, nil

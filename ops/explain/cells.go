@@ -19,10 +19,10 @@ type Place struct {
 	reason object.Reason
 }
 
-// disagreements returns every place in which the held rows contradict the operations of the transaction, by
+// findDisagreements returns every place in which the held rows contradict the operations of the transaction, by
 // the rules of table.Runner.Run. Of several operations on one row only the first counts, since the others
 // work on its result.
-func (d *disagreement) disagreements() []Place {
+func (d *conflictBuilder) findDisagreements() []Place {
 	var out []Place
 	lenient := len(d.ops) == 1 && d.ops[0].Flags&table.Exact == 0
 	for i := range d.ops {
@@ -55,7 +55,7 @@ func Disagreements(op *table.Op, row []byte, lenient bool) []Place {
 			return []Place{{reason: object.ReasonRowExists}}
 		case op.Code != table.Insert && !exists:
 			return []Place{{reason: object.ReasonRowGone}}
-		case op.Code != table.Insert && !seesRow(op.RowSeen, row):
+		case op.Code != table.Insert && !isRowHash(op.RowSeen, row):
 			return []Place{{reason: object.ReasonRowChanged}}
 		}
 		return nil
@@ -72,7 +72,7 @@ func Disagreements(op *table.Op, row []byte, lenient bool) []Place {
 	for i := range op.Fields {
 		arg := &op.Fields[i]
 		current, _ := table.Lookup(row, arg.Name)
-		if !sees(arg.Seen, current) && !(lenient && value.Same(current, arg.Value)) {
+		if !isValueHash(arg.Seen, current) && !(lenient && value.Same(current, arg.Value)) {
 			out = append(out, Place{Field: arg.Name, reason: object.ReasonFieldChanged})
 		}
 	}
@@ -95,8 +95,8 @@ func exactDisagreements(op *table.Op, row []byte) []Place {
 	return out
 }
 
-// sees says whether a hash is that of an encoded value. An empty hash stands for no value.
-func sees(hash, enc []byte) bool {
+// isValueHash says whether a hash is that of an encoded value. An empty hash stands for no value.
+func isValueHash(hash, enc []byte) bool {
 	if len(hash) == 0 || value.Absent(enc) {
 		return len(hash) == 0 && value.Absent(enc)
 	}
@@ -104,23 +104,23 @@ func sees(hash, enc []byte) bool {
 	return bytes.Equal(hash, h[:])
 }
 
-// seesRow says whether a hash is that of a whole row.
-func seesRow(hash, row []byte) bool {
+// isRowHash says whether a hash is that of a whole row.
+func isRowHash(hash, row []byte) bool {
 	v := table.Version(row)
 	return row != nil && bytes.Equal(hash, v[:])
 }
 
-// places returns the places in conflict. The first one is the place that the block names; the others are only
+// conflictLocations returns the places in conflict. The first one is the place that the block names; the others are only
 // returned if all is set.
-func (d *disagreement) places(all bool) []Place {
+func (d *conflictBuilder) conflictLocations(all bool) []Place {
 	if d.Op >= uint64(len(d.ops)) {
 		return nil
 	}
 	first := Place{op: int(d.Op), Field: d.Field, reason: d.Reason}
 	if d.compared {
-		return d.comparedPlaces(first)
+		return d.comparedLocations(first)
 	}
-	found := d.disagreements()
+	found := d.findDisagreements()
 	at := slices.IndexFunc(found, func(p Place) bool { return p.op == first.op && p.Field == first.Field })
 	if at >= 0 {
 		if !d.waits || first.reason != object.ReasonRowGone {
@@ -143,10 +143,10 @@ func isCompared(r object.Reason) bool {
 	return false
 }
 
-// comparedPlaces is places for a merge that has compared cells: the cell that the block names, and the others
+// comparedLocations is places for a merge that has compared cells: the cell that the block names, and the others
 // that it has left open. Cells in which the branch still holds what the author saw are no conflict: they were
 // only left open because the transaction is atomic.
-func (d *disagreement) comparedPlaces(first Place) []Place {
+func (d *conflictBuilder) comparedLocations(first Place) []Place {
 	if first.reason == object.ReasonOurs || first.reason == object.ReasonSuperseded {
 		first.reason = d.changeReason(first.op, first.Field)
 	}
@@ -172,7 +172,7 @@ func (d *disagreement) comparedPlaces(first Place) []Place {
 }
 
 // changeReason returns the reason for a conflict about a cell that both sides have changed.
-func (d *disagreement) changeReason(op int, field string) object.Reason {
+func (d *conflictBuilder) changeReason(op int, field string) object.Reason {
 	switch {
 	case field != "":
 		return object.ReasonFieldChanged
@@ -191,33 +191,33 @@ func argOf(op *table.Op, field string) *table.Arg {
 }
 
 // addCells adds the cells at some places to the conflict, with all versions but without their writers.
-func (d *disagreement) addCells(places []Place) error {
+func (d *conflictBuilder) addCells(places []Place) error {
 	for _, p := range places {
 		op := &d.ops[p.op]
 		comps, err := keyOf(op)
 		if err != nil {
 			return err
 		}
-		for _, field := range d.fieldsOf(op, p) {
+		for _, field := range d.shownFields(op, p) {
 			d.Cells = append(d.Cells, Cell{
 				Op: p.op, Table: op.Table, Key: comps, Field: field, Reason: p.reason,
-				Base: d.base(op, field), Ours: versionIn(d.held[string(op.Key)].row, field), Theirs: theirs(op, field),
+				Base: d.baseVersion(op, field), Ours: versionIn(d.held[string(op.Key)].row, field), Theirs: writtenVersion(op, field),
 			})
 		}
 	}
 	return nil
 }
 
-// fieldsOf returns the names of the fields to show for a place. For a row that has changed these are the
+// shownFields returns the names of the fields to show for a place. For a row that has changed these are the
 // fields that differ, if they are known; the empty name stands for the row as a whole.
-func (d *disagreement) fieldsOf(op *table.Op, p Place) []string {
+func (d *conflictBuilder) shownFields(op *table.Op, p Place) []string {
 	if p.Field != "" {
 		return []string{p.Field}
 	}
 	var fields []string
 	ours := d.held[string(op.Key)].row
 	switch {
-	case p.reason == object.ReasonRowChanged && d.base(op, "").Known:
+	case p.reason == object.ReasonRowChanged && d.baseVersion(op, "").Known:
 		for _, f := range query.FieldDifferences(table.FieldList(d.seen[string(op.Key)].row), table.FieldList(ours)) {
 			fields = append(fields, f.Name)
 		}
@@ -245,8 +245,8 @@ func versionIn(row []byte, field string) Version {
 	return v
 }
 
-// theirs returns the version that an operation writes to a field, or to the row as a whole.
-func theirs(op *table.Op, field string) Version {
+// writtenVersion returns the version that an operation writes to a field, or to the row as a whole.
+func writtenVersion(op *table.Op, field string) Version {
 	v := Version{Known: true, Exists: op.Code != table.Del}
 	if op.Code.IsDelta() {
 		v.Delta = op.Code
@@ -267,9 +267,9 @@ func theirs(op *table.Op, field string) Version {
 	return v
 }
 
-// base returns the version of a field, or of the row as a whole, that the author of an operation saw before
+// baseVersion returns the version of a field, or of the row as a whole, that the author of an operation saw before
 // the transaction. It is only known if the row found here has the hash that the operation names.
-func (d *disagreement) base(op *table.Op, field string) Version {
+func (d *conflictBuilder) baseVersion(op *table.Op, field string) Version {
 	held := d.seen[string(op.Key)]
 	if held == nil {
 		return Version{}
@@ -279,19 +279,19 @@ func (d *disagreement) base(op *table.Op, field string) Version {
 	switch first := &d.ops[d.first[string(op.Key)]]; {
 	case first != op:
 		// This operation names the result of an earlier one, which has started from the row that first names.
-		v.Known = sawIn(first, held.row)
+		v.Known = matchesPreconditions(first, held.row)
 	case op.Flags&table.Force != 0, !fieldwise && op.Code != table.Insert && op.Code != table.Replace && op.Code != table.Del:
 		// The operation names no hash: whatever was there is what the author saw.
 	case op.Code == table.Insert, fieldwise && !op.SawRow:
 		return versionIn(nil, field)
 	case !fieldwise:
-		v.Known = held.row != nil && seesRow(op.RowSeen, held.row)
+		v.Known = held.row != nil && isRowHash(op.RowSeen, held.row)
 	case field == "":
 		v.Known = held.row != nil
 	case argOf(op, field) == nil:
-		v.Known = sawIn(op, held.row) // the operation names other fields of the row
+		v.Known = matchesPreconditions(op, held.row) // the operation names other fields of the row
 	default:
-		v.Known = sees(argOf(op, field).Seen, v.Value)
+		v.Known = isValueHash(argOf(op, field).Seen, v.Value)
 	}
 	if !v.Known {
 		return Version{}

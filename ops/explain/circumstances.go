@@ -33,9 +33,9 @@ type Settled struct {
 	By     object.Identity // author of the block's only batch, or else the producer of the block
 }
 
-// settledSince returns the block between a later head and an earlier block that has settled the dispute about
+// findResolution returns the block between a later head and an earlier block that has settled the dispute about
 // a transaction; nil if none has.
-func settledSince(ctx context.Context, l *branch.Ledger, head, from branch.Block, tx exchange.TxID) (*Settled, error) {
+func findResolution(ctx context.Context, l *branch.Ledger, head, from branch.Block, tx exchange.TxID) (*Settled, error) {
 	for at := head; at.ID != from.ID && !at.Parent.IsZero(); {
 		parent, err := l.Block(ctx, at.Parent)
 		if err != nil {
@@ -51,7 +51,7 @@ func settledSince(ctx context.Context, l *branch.Ledger, head, from branch.Block
 				return nil, err
 			}
 			if before[tx] != nil {
-				return settledBy(ctx, l, at)
+				return describeResolution(ctx, l, at)
 			}
 		}
 		at = parent
@@ -59,8 +59,8 @@ func settledSince(ctx context.Context, l *branch.Ledger, head, from branch.Block
 	return nil, nil
 }
 
-// settledBy describes the block that has settled a dispute.
-func settledBy(ctx context.Context, l *branch.Ledger, b branch.Block) (*Settled, error) {
+// describeResolution describes the block that has settled a dispute.
+func describeResolution(ctx context.Context, l *branch.Ledger, b branch.Block) (*Settled, error) {
 	out := &Settled{Block: b.ID, Height: b.Height, Time: exchange.TimeOf(b.TimeMillis), By: b.Producer}
 	body, err := l.Body(ctx, b)
 	if err != nil || len(body.Entries) != 1 {
@@ -85,7 +85,7 @@ func addCircumstances(ctx context.Context, r *plumbing.Repository, l *branch.Led
 			return err
 		}
 		f.Time = exchange.TimeOf(decided.TimeMillis)
-		if f.Promised, err = promised(ctx, r, f.Branch, s.Transaction); err != nil {
+		if f.Promised, err = receiptVerdict(ctx, r, f.Branch, s.Transaction); err != nil {
 			return err
 		}
 		if f.Order, err = orderOf(ctx, l, decided, s.Transaction); err != nil {
@@ -104,30 +104,30 @@ func addConflict(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, 
 	if err != nil {
 		return err
 	}
-	now := &recorded{}
+	now := &lazyRecords{}
 	if now.block, err = l.Block(ctx, b.Head); err != nil {
 		return err
 	}
-	listing, err := now.listing(ctx, l, tx)
+	listing, err := now.cellsListing(ctx, l, tx)
 	if err != nil {
 		return err
 	}
 	reason := f.Reason
 	switch {
 	case reason != nil:
-		if f.Settled, err = settledSince(ctx, l, now.block, decided, tx); plumbing.IsLacking(err) {
+		if f.Settled, err = findResolution(ctx, l, now.block, decided, tx); plumbing.IsLacking(err) {
 			err = nil
 		}
 	case len(listing) > 0: // it was shown when it came
 		reason = &exchange.Exclusion{Transaction: tx, Reason: object.ReasonInherited, Field: listing[0].Field, Partial: true}
-		reason.Table, reason.Key = rowOf(listing[0].Row)
+		reason.Table, reason.Key = splitStateKey(listing[0].Row)
 	default:
 		reason, err = formerReason(ctx, l, f, decided, tx)
 	}
 	if err != nil || reason == nil {
 		return err
 	}
-	found, err := conflictsOf(ctx, l, cmp.Or(reason.Block, f.Block), []exchange.Exclusion{*reason}, true, now, &recorded{block: decided})
+	found, err := conflictsOf(ctx, l, cmp.Or(reason.Block, f.Block), []exchange.Exclusion{*reason}, true, now, &lazyRecords{block: decided})
 	if err == nil {
 		f.Conflict = &found[0]
 	}
@@ -152,8 +152,8 @@ func formerReason(ctx context.Context, l *branch.Ledger, f *Fate, decided branch
 	return nil, nil
 }
 
-// decides says whether an entry of a block decides a transaction.
-func decides(e *object.Entry, tx exchange.TxID) bool {
+// entryDecides says whether an entry of a block decides a transaction.
+func entryDecides(e *object.Entry, tx exchange.TxID) bool {
 	return e.Batch == tx.Batch && runset.Has(e.Runs, tx.Index)
 }
 
@@ -165,7 +165,7 @@ func orderOf(ctx context.Context, l *branch.Ledger, b branch.Block, tx exchange.
 	}
 	for i := range body.Entries {
 		e := &body.Entries[i]
-		if e.Order == 0 || e.Order > uint64(len(body.Orders)) || !decides(e, tx) {
+		if e.Order == 0 || e.Order > uint64(len(body.Orders)) || !entryDecides(e, tx) {
 			continue
 		}
 		id := body.Orders[e.Order-1]

@@ -61,12 +61,12 @@ const maxConflictGroup = 1 << 14
 // Conflicts calls fn with the conflict of every transaction that is excluded at a revision, the latest
 // decision first. An inherited exclusion has the conflict of the block that decided first.
 func Conflicts(ctx context.Context, r *plumbing.Repository, rev string, fn func(Conflict) error) error {
-	names := namingAt(ctx, r, rev)
+	names := fieldNamerAt(ctx, r, rev)
 	head, err := r.Resolve(ctx, plumbing.RevisionOrHead(rev))
 	if err != nil {
 		return err
 	}
-	now := &recorded{block: head}
+	now := &lazyRecords{block: head}
 	var group []exchange.Exclusion
 	flush := func() error {
 		if len(group) == 0 {
@@ -76,7 +76,7 @@ func Conflicts(ctx context.Context, r *plumbing.Repository, rev string, fn func(
 		group = group[:0]
 		for i := range list {
 			if err == nil {
-				names.conflict(&list[i])
+				names.renameConflict(&list[i])
 				err = fn(list[i])
 			}
 		}
@@ -108,10 +108,10 @@ func InTheWay(ctx context.Context, r *plumbing.Repository, m exchange.Merged, li
 	if err != nil {
 		return nil, err
 	}
-	names := namingAt(ctx, r, string(m.Target))
+	names := fieldNamerAt(ctx, r, string(m.Target))
 	list, err := conflictsOf(ctx, l, m.Block, m.Excluded[:min(max(limit, 0), len(m.Excluded))], false)
 	for i := range list {
-		names.conflict(&list[i])
+		names.renameConflict(&list[i])
 	}
 	return list, err
 }
@@ -119,7 +119,7 @@ func InTheWay(ctx context.Context, r *plumbing.Repository, m exchange.Merged, li
 // conflictsOf returns the conflicts of transactions that a block has excluded, or that would be excluded
 // after it. deep asks for all cells, and for all three versions of each. Listed values are read from the
 // first of some blocks that has them, or else from that block.
-func conflictsOf(ctx context.Context, l *branch.Ledger, block object.Hash, list []exchange.Exclusion, deep bool, later ...*recorded) ([]Conflict, error) {
+func conflictsOf(ctx context.Context, l *branch.Ledger, block object.Hash, list []exchange.Exclusion, deep bool, later ...*lazyRecords) ([]Conflict, error) {
 	b, err := l.Block(ctx, block)
 	if err != nil {
 		return nil, err
@@ -140,9 +140,9 @@ func conflictsOf(ctx context.Context, l *branch.Ledger, block object.Hash, list 
 		}
 	}
 	read := NewOperationReader(l)
-	open := make([]*disagreement, len(list))
+	open := make([]*conflictBuilder, len(list))
 	for i, x := range list {
-		d := &disagreement{seen: map[string]*heldRow{}, held: map[string]*heldRow{}}
+		d := &conflictBuilder{seen: map[string]*heldRow{}, held: map[string]*heldRow{}}
 		d.Exclusion, d.Block = x, block
 		if own, partial := exclusionIn(body, x.Transaction); own != nil {
 			d.Exclusion = exchange.ExclusionOf(x.Transaction.Batch, *own)
@@ -159,18 +159,18 @@ func conflictsOf(ctx context.Context, l *branch.Ledger, block object.Hash, list 
 		}
 		open[i] = d
 	}
-	for _, at := range append(later, &recorded{block: b}) {
-		if err := at.explain(ctx, l, open); err != nil {
+	for _, at := range append(later, &lazyRecords{block: b}) {
+		if err := at.addListedCells(ctx, l, open); err != nil {
 			return nil, err
 		}
 	}
 	for _, within := range []bool{true, false} {
-		group := slices.DeleteFunc(slices.Clone(open), func(d *disagreement) bool { return d.IsListed || d.isOwn != within })
+		group := slices.DeleteFunc(slices.Clone(open), func(d *conflictBuilder) bool { return d.IsListed || d.isOwn != within })
 		if len(group) == 0 {
 			continue
 		}
-		s := &search{ledger: l, block: b, body: body, deep: deep, within: within, byLaw: compares && editions.Of(edition).CellMerge}
-		if err := s.explain(ctx, group); err != nil {
+		s := &cellSearch{ledger: l, block: b, body: body, deep: deep, within: within, byLaw: compares && editions.Of(edition).CellMerge}
+		if err := s.addCells(ctx, group); err != nil {
 			return nil, err
 		}
 	}
@@ -181,8 +181,8 @@ func conflictsOf(ctx context.Context, l *branch.Ledger, block object.Hash, list 
 	return out, nil
 }
 
-// disagreement is a conflict under construction, with the data from which its cells are made.
-type disagreement struct {
+// conflictBuilder is a conflict under construction, with the data from which its cells are made.
+type conflictBuilder struct {
 	Conflict
 	batch branch.Batch
 	ops   []table.Op
@@ -199,7 +199,7 @@ type disagreement struct {
 }
 
 // load reads and decodes the transaction.
-func (d *disagreement) load(ctx context.Context, read *OperationReader) (err error) {
+func (d *conflictBuilder) load(ctx context.Context, read *OperationReader) (err error) {
 	if d.batch, err = read.chunks.Chain.Batch(ctx, d.Transaction.Batch); err != nil {
 		return err
 	}

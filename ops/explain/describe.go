@@ -24,7 +24,7 @@ type describer struct {
 	ledger  *branch.Ledger
 	at      branch.Block
 	earlier branch.Block // that has shown the values without a transaction which stand against those of at
-	names   naming
+	names   fieldNamer
 	read    *OperationReader
 	batches map[object.Hash]branch.Batch
 	// searches find the writers that no record names, by the block from which they look back.
@@ -35,7 +35,7 @@ type describer struct {
 
 func newDescriber(ctx context.Context, l *branch.Ledger, at branch.Block) *describer {
 	return &describer{
-		ledger: l, at: at, names: naming{query.NewSchemas(ctx, branch.NewOverlay(ctx, l.Runtime, l.State(at)))},
+		ledger: l, at: at, names: fieldNamer{query.NewSchemas(ctx, branch.NewOverlay(ctx, l.Runtime, l.State(at)))},
 		read: NewOperationReader(l), batches: map[object.Hash]branch.Batch{}, searches: map[object.Hash]*writerSearch{},
 		placed: map[*Writer]**Writer{},
 	}
@@ -52,36 +52,36 @@ func DescribeSince(ctx context.Context, l *branch.Ledger, earlier, at branch.Blo
 	d.earlier = earlier
 	out := make([]exchange.OpenCell, len(cells))
 	for i, o := range cells {
-		if err := d.cell(ctx, o, &out[i]); err != nil {
+		if err := d.describeCell(ctx, o, &out[i]); err != nil {
 			return nil, err
 		}
 	}
-	return out, d.finish(ctx)
+	return out, d.resolveWriters(ctx)
 }
 
-func (d *describer) cell(ctx context.Context, o *Open, to *exchange.OpenCell) (err error) {
-	to.Table, to.Key = rowOf(o.Row)
+func (d *describer) describeCell(ctx context.Context, o *Open, to *exchange.OpenCell) (err error) {
+	to.Table, to.Key = splitStateKey(o.Row)
 	to.Field = o.Field
 	to.Others = make([]exchange.Claim, len(o.Others))
 	for i, x := range o.Others {
-		if to.Others[i], err = d.claim(ctx, o, x); err != nil {
+		if to.Others[i], err = d.describeClaim(ctx, o, x); err != nil {
 			return err
 		}
 		if x.Tx == (exchange.TxID{}) && d.earlier.ID != d.at.ID {
-			d.search(d.earlier, o, &to.Others[i].By)
+			d.queueWriterSearch(d.earlier, o, &to.Others[i].By)
 		}
 	}
 	if o.Row == "" {
 		return nil
 	}
-	if err := d.shown(ctx, o, &to.Ours); err != nil || len(to.Key) == 0 {
+	if err := d.setShown(ctx, o, &to.Ours); err != nil || len(to.Key) == 0 {
 		return err
 	}
-	to.Field, to.Ours.Fields = d.names.field(to.Table, o.Field), d.names.fields(to.Table, to.Ours.Fields)
+	to.Field, to.Ours.Fields = d.names.fieldName(to.Table, o.Field), d.names.renameFields(to.Table, to.Ours.Fields)
 	for i := range to.Others {
-		to.Others[i].Fields = d.names.fields(to.Table, to.Others[i].Fields)
+		to.Others[i].Fields = d.names.renameFields(to.Table, to.Others[i].Fields)
 	}
-	for _, f := range d.names.fields(to.Table, table.FieldList(o.Fields)) {
+	for _, f := range d.names.renameFields(to.Table, table.FieldList(o.Fields)) {
 		isName := strings.EqualFold(f.Name, "name") || strings.EqualFold(f.Name, "title")
 		if text, ok := value.AsText(f.Enc); ok && isName && to.Name == "" && f.Name != to.Field {
 			to.Name = string(text)
@@ -90,17 +90,17 @@ func (d *describer) cell(ctx context.Context, o *Open, to *exchange.OpenCell) (e
 	return nil
 }
 
-// rowOf returns the table and the key that a state key stands for.
-func rowOf(row string) (string, []rowkey.Component) {
+// splitStateKey returns the table and the key that a state key stands for.
+func splitStateKey(row string) (string, []rowkey.Component) {
 	x := exchange.ExclusionOf(object.Hash{}, object.Exclusion{Key: []byte(row)})
 	return x.Table, x.Key
 }
 
-func (d *describer) claim(ctx context.Context, o *Open, x Option) (c exchange.Claim, err error) {
+func (d *describer) describeClaim(ctx context.Context, o *Open, x Option) (c exchange.Claim, err error) {
 	if !x.Waits {
 		c.Version = versionOf(o.Field, x.Value)
 	}
-	if c.By, err = d.writer(ctx, x.Tx); err != nil || !x.Waits {
+	if c.By, err = d.findWriter(ctx, x.Tx); err != nil || !x.Waits {
 		return c, err
 	}
 	c.Waits = true
@@ -108,15 +108,15 @@ func (d *describer) claim(ctx context.Context, o *Open, x Option) (c exchange.Cl
 		return c, nil
 	}
 	_, c.Operations, err = d.read.Read(ctx, d.batches[x.Tx.Batch], x.Tx.Index)
-	d.names.operations(c.Operations)
+	d.names.renameOperations(c.Operations)
 	return c, ignoreMissing(err)
 }
 
-// shown sets the version that a cell shows. It may lack its writer until finish.
-func (d *describer) shown(ctx context.Context, o *Open, to *Version) (err error) {
+// setShown sets the version that a cell shows. It may lack its writer until finish.
+func (d *describer) setShown(ctx context.Context, o *Open, to *Version) (err error) {
 	*to = versionOf(o.Field, o.Shown.Value)
-	if to.By, err = d.writer(ctx, o.Shown.Tx); err == nil && o.Shown.Tx == (exchange.TxID{}) {
-		d.search(d.at, o, &to.By)
+	if to.By, err = d.findWriter(ctx, o.Shown.Tx); err == nil && o.Shown.Tx == (exchange.TxID{}) {
+		d.queueWriterSearch(d.at, o, &to.By)
 	}
 	return err
 }
@@ -128,8 +128,8 @@ func versionOf(field string, enc []byte) Version {
 	return Version{Known: true, Exists: enc != nil, Value: enc}
 }
 
-// writer returns the author of a transaction, nil if that is not here.
-func (d *describer) writer(ctx context.Context, tx exchange.TxID) (*Writer, error) {
+// findWriter returns the author of a transaction, nil if that is not here.
+func (d *describer) findWriter(ctx context.Context, tx exchange.TxID) (*Writer, error) {
 	if tx == (exchange.TxID{}) {
 		return nil, nil
 	}
@@ -144,7 +144,7 @@ func (d *describer) writer(ctx context.Context, tx exchange.TxID) (*Writer, erro
 	return writerOf(batch, tx.Index), nil
 }
 
-func (d *describer) search(from branch.Block, o *Open, to **Writer) {
+func (d *describer) queueWriterSearch(from branch.Block, o *Open, to **Writer) {
 	if d.searches[from.ID] == nil {
 		d.searches[from.ID] = &writerSearch{ledger: d.ledger, from: from}
 	}
@@ -152,10 +152,10 @@ func (d *describer) search(from branch.Block, o *Open, to **Writer) {
 	s.open = append(s.open, &openCell{[]byte(o.Row), o.Field, to})
 }
 
-// finish finds the writers that no record names.
-func (d *describer) finish(ctx context.Context) error {
+// resolveWriters finds the writers that no record names.
+func (d *describer) resolveWriters(ctx context.Context) error {
 	for _, s := range d.searches {
-		if err := ignoreMissing(s.trace(ctx)); err != nil {
+		if err := ignoreMissing(s.walkBack(ctx)); err != nil {
 			return err
 		}
 	}
@@ -175,14 +175,14 @@ func ignoreMissing(err error) error {
 	return err
 }
 
-// recorded is a block whose records are read when they are first needed.
-type recorded struct {
+// lazyRecords is a block whose records are read when they are first needed.
+type lazyRecords struct {
 	block   branch.Block
 	records *Records
 }
 
-// listing returns the cells that list values of a transaction.
-func (r *recorded) listing(ctx context.Context, l *branch.Ledger, tx exchange.TxID) ([]*Open, error) {
+// cellsListing returns the cells that list values of a transaction.
+func (r *lazyRecords) cellsListing(ctx context.Context, l *branch.Ledger, tx exchange.TxID) ([]*Open, error) {
 	if r.records == nil {
 		r.records = &Records{}
 		edition, err := branch.EditionOf(r.block)
@@ -198,31 +198,31 @@ func (r *recorded) listing(ctx context.Context, l *branch.Ledger, tx exchange.Tx
 	return r.records.Listing(tx), nil
 }
 
-// explain adds the cells to the conflicts whose values the block lists.
-func (r *recorded) explain(ctx context.Context, l *branch.Ledger, open []*disagreement) error {
+// addListedCells adds the cells to the conflicts whose values the block lists.
+func (r *lazyRecords) addListedCells(ctx context.Context, l *branch.Ledger, open []*conflictBuilder) error {
 	d := newDescriber(ctx, l, r.block)
 	for _, c := range open {
 		if c.IsListed {
 			continue
 		}
-		cells, err := r.listing(ctx, l, c.Transaction)
+		cells, err := r.cellsListing(ctx, l, c.Transaction)
 		if err == nil && len(cells) > 0 {
-			err = d.listed(ctx, c, cells)
+			err = d.addListedCells(ctx, c, cells)
 		}
 		if err != nil {
 			return err
 		}
 	}
-	return d.finish(ctx)
+	return d.resolveWriters(ctx)
 }
 
-// listed gives a conflict the cells that list values of its transaction. Their fields keep the names of rows.
-func (d *describer) listed(ctx context.Context, c *disagreement, cells []*Open) error {
+// addListedCells gives a conflict the cells that list values of its transaction. Their fields keep the names of rows.
+func (d *describer) addListedCells(ctx context.Context, c *conflictBuilder, cells []*Open) error {
 	c.IsListed, c.Cells = true, make([]Cell, len(cells))
 	for i, o := range cells {
 		x, _ := o.Of(c.Transaction)
 		to := &c.Cells[i]
-		to.Table, to.Key = rowOf(o.Row)
+		to.Table, to.Key = splitStateKey(o.Row)
 		to.Op, to.Field, to.Theirs = c.first[o.Row], o.Field, versionOf(o.Field, x.Value)
 		to.Theirs.By = writerOf(c.batch, c.Transaction.Index)
 		if at := slices.IndexFunc(c.ops, func(op table.Op) bool { return string(op.Key) == o.Row && argOf(&op, o.Field) != nil }); at >= 0 {
@@ -238,24 +238,24 @@ func (d *describer) listed(ctx context.Context, c *disagreement, cells []*Open) 
 		default:
 			to.Reason = object.ReasonRowChanged
 		}
-		if err := d.shown(ctx, o, &to.Ours); err != nil {
+		if err := d.setShown(ctx, o, &to.Ours); err != nil {
 			return err
 		}
 		if to.Ours.By != nil {
 			found := new(*Writer)
-			d.search(d.at, o, found)
+			d.queueWriterSearch(d.at, o, found)
 			d.placed[to.Ours.By] = found
 		}
-		if err := ignoreMissing(d.base(ctx, o, c.batch, &to.Base)); err != nil {
+		if err := ignoreMissing(d.setBase(ctx, o, c.batch, &to.Base)); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// base sets a cell's value in the newest block that two authors have both seen: that of the shown value, and
+// setBase sets a cell's value in the newest block that two authors have both seen: that of the shown value, and
 // that of the batch theirs.
-func (d *describer) base(ctx context.Context, o *Open, theirs branch.Batch, to *Version) error {
+func (d *describer) setBase(ctx context.Context, o *Open, theirs branch.Batch, to *Version) error {
 	common, err := d.ledger.Block(ctx, theirs.Mark.Block)
 	if err != nil {
 		return err
@@ -275,7 +275,7 @@ func (d *describer) base(ctx context.Context, o *Open, theirs branch.Batch, to *
 		return err
 	}
 	if *to = versionIn(row, o.Field); to.Exists {
-		d.search(bases[0], o, &to.By)
+		d.queueWriterSearch(bases[0], o, &to.By)
 	}
 	return nil
 }

@@ -110,13 +110,13 @@ func LeftOutAt(ctx context.Context, l *branch.Ledger, b branch.Block) (all map[e
 	return all, disputed, err
 }
 
-// maxOpenBlocks bounds the blocks that openAt reads for exclusions without a dispute: those of edition 0, and
+// maxOpenBlocks bounds the blocks that countUndecided reads for exclusions without a dispute: those of edition 0, and
 // those that no row has caused.
 const maxOpenBlocks = 1 << 8
 
-// openAt counts the excluded transactions at a block that wait for a decision. It ignores blocks that are not
+// countUndecided counts the excluded transactions at a block that wait for a decision. It ignores blocks that are not
 // here.
-func openAt(ctx context.Context, chain branch.Chain, b branch.Block) (uint64, error) {
+func countUndecided(ctx context.Context, chain branch.Chain, b branch.Block) (uint64, error) {
 	l := &branch.Ledger{Chain: chain}
 	open, disputed, err := LeftOutAt(ctx, l, b)
 	if err != nil {
@@ -130,7 +130,7 @@ func openAt(ctx context.Context, chain branch.Chain, b branch.Block) (uint64, er
 		if len(open) == 0 || b.Parent.IsZero() {
 			break
 		}
-		list, err := exclusionsBy(ctx, l, b, open)
+		list, err := takeExclusions(ctx, l, b, open)
 		if err != nil {
 			return n, ignoreLacking(err)
 		}
@@ -165,7 +165,7 @@ func CountOpen(ctx context.Context, r *plumbing.Repository, m *exchange.Merged, 
 		return
 	}
 	if b, err := chain.Block(ctx, m.Block); err == nil {
-		m.Open, _ = openAt(ctx, chain, b)
+		m.Open, _ = countUndecided(ctx, chain, b)
 	}
 }
 
@@ -195,7 +195,7 @@ func Overruled(ctx context.Context, l *branch.Ledger, at branch.Block, entries [
 // first, with the exclusions in the block's order. It takes them out of open.
 func findExclusions(ctx context.Context, l *branch.Ledger, b branch.Block, open map[exchange.TxID]bool, fn func([]exchange.Exclusion) error) error {
 	for len(open) > 0 {
-		list, err := exclusionsBy(ctx, l, b, open)
+		list, err := takeExclusions(ctx, l, b, open)
 		if plumbing.IsLacking(err) {
 			return fmt.Errorf("%d transactions were excluded in earlier blocks: %w", len(open), plumbing.BeyondError(b))
 		}
@@ -217,8 +217,8 @@ func findExclusions(ctx context.Context, l *branch.Ledger, b branch.Block, open 
 	return nil
 }
 
-// exclusionsBy returns the open transactions that a block has excluded, and takes them out of open.
-func exclusionsBy(ctx context.Context, l *branch.Ledger, b branch.Block, open map[exchange.TxID]bool) ([]exchange.Exclusion, error) {
+// takeExclusions returns the open transactions that a block has excluded, and takes them out of open.
+func takeExclusions(ctx context.Context, l *branch.Ledger, b branch.Block, open map[exchange.TxID]bool) ([]exchange.Exclusion, error) {
 	body, err := l.Body(ctx, b)
 	if err != nil {
 		return nil, err
@@ -231,7 +231,7 @@ func exclusionsBy(ctx context.Context, l *branch.Ledger, b branch.Block, open ma
 				continue
 			}
 			delete(open, id)
-			e, err := explainAt(ctx, l, b, id, x)
+			e, err := describeExclusion(ctx, l, b, id, x)
 			if err != nil {
 				return nil, err
 			}
@@ -242,9 +242,9 @@ func exclusionsBy(ctx context.Context, l *branch.Ledger, b branch.Block, open ma
 	return list, nil
 }
 
-// explainAt describes an exclusion of a block in words. The row and field of an inherited exclusion come from
+// describeExclusion describes an exclusion of a block in words. The row and field of an inherited exclusion come from
 // the block that decided first, if that is here.
-func explainAt(ctx context.Context, l *branch.Ledger, b branch.Block, id exchange.TxID, x object.Exclusion) (exchange.Exclusion, error) {
+func describeExclusion(ctx context.Context, l *branch.Ledger, b branch.Block, id exchange.TxID, x object.Exclusion) (exchange.Exclusion, error) {
 	edition, err := branch.EditionOf(b)
 	if err != nil {
 		return exchange.Exclusion{}, err

@@ -93,7 +93,7 @@ func (g Merging) reportGivenUp(ctx context.Context, l *branch.Ledger, before, af
 		} else if !has {
 			continue
 		}
-		c, err := d.claim(ctx, nil, Option{Tx: tx, Waits: true})
+		c, err := d.describeClaim(ctx, nil, Option{Tx: tx, Waits: true})
 		if err != nil {
 			return err
 		}
@@ -106,19 +106,19 @@ func (g Merging) reportGivenUp(ctx context.Context, l *branch.Ledger, before, af
 	return nil
 }
 
-// verdicts reads the account of a block, each batch once.
-type verdicts struct {
+// verdictReader reads the account of a block, each batch once.
+type verdictReader struct {
 	ledger  *branch.Ledger
 	block   branch.Block
 	byBatch map[object.Hash][]object.Run
 }
 
-func verdictsAt(l *branch.Ledger, b branch.Block) verdicts {
-	return verdicts{l, b, map[object.Hash][]object.Run{}}
+func verdictsAt(l *branch.Ledger, b branch.Block) verdictReader {
+	return verdictReader{l, b, map[object.Hash][]object.Run{}}
 }
 
 // has says whether the account has a transaction.
-func (v verdicts) has(ctx context.Context, tx exchange.TxID) (bool, error) {
+func (v verdictReader) has(ctx context.Context, tx exchange.TxID) (bool, error) {
 	runs, known := v.byBatch[tx.Batch]
 	if !known && tx != (exchange.TxID{}) {
 		batch, err := v.ledger.Batch(ctx, tx.Batch)

@@ -115,7 +115,7 @@ func RecordsAt(ctx context.Context, l *branch.Ledger, b branch.Block) (*Records,
 	}
 
 	r.Cells = slices.SortedFunc(maps.Values(r.byCell), (*Open).Compare)
-	rows, err := rowsOf(ctx, l, b, r.Cells)
+	rows, err := readCellRows(ctx, l, b, r.Cells)
 	if err != nil {
 		return nil, err
 	}
@@ -141,13 +141,13 @@ func (r *Records) cell(row, field string) *Open {
 // CellAt returns a cell in which nothing is open, as a block shows it.
 func CellAt(ctx context.Context, l *branch.Ledger, b branch.Block, row, field string) (*Open, error) {
 	o := &Open{Row: row, Field: field}
-	rows, err := rowsOf(ctx, l, b, []*Open{o})
+	rows, err := readCellRows(ctx, l, b, []*Open{o})
 	o.setRow(rows[row], cellmerge.Row{})
 	return o, err
 }
 
-// rowsOf reads the rows of some cells, which ascend, in one pass.
-func rowsOf(ctx context.Context, l *branch.Ledger, b branch.Block, cells []*Open) (map[string][]byte, error) {
+// readCellRows reads the rows of some cells, which ascend, in one pass.
+func readCellRows(ctx context.Context, l *branch.Ledger, b branch.Block, cells []*Open) (map[string][]byte, error) {
 	var keys [][]byte
 	for i, o := range cells {
 		if o.Row != "" && (i == 0 || o.Row != cells[i-1].Row) {
@@ -206,7 +206,7 @@ func (r *Records) addEarlier(ctx context.Context, l *branch.Ledger, b branch.Blo
 		for _, left := range d.Left {
 			x := Option{Tx: exchange.TxID{Batch: left.Batch, Index: left.Index}, IsEarlier: true}
 			if x.Waits = left.Head.IsZero(); !x.Waits && excluded[x.Tx] {
-				if x.Waits, err = belongsTogether(ctx, read, x.Tx); err != nil {
+				if x.Waits, err = isAtomic(ctx, read, x.Tx); err != nil {
 					return err
 				}
 			}
@@ -221,8 +221,8 @@ func (r *Records) addEarlier(ctx context.Context, l *branch.Ledger, b branch.Blo
 	return nil
 }
 
-// belongsTogether says whether a transaction is done as a whole or not at all.
-func belongsTogether(ctx context.Context, read *OperationReader, tx exchange.TxID) (bool, error) {
+// isAtomic says whether a transaction is done as a whole or not at all.
+func isAtomic(ctx context.Context, read *OperationReader, tx exchange.TxID) (bool, error) {
 	batch, err := read.chunks.Chain.Batch(ctx, tx.Batch)
 	if err != nil {
 		return false, err

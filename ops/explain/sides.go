@@ -39,8 +39,8 @@ func (h *heldRow) write(after []byte, tx exchange.TxID) {
 
 func (h *heldRow) clone() *heldRow { return &heldRow{row: h.row, by: maps.Clone(h.by), at: h.at} }
 
-// search finds the cells of conflicts that one block has decided.
-type search struct {
+// cellSearch finds the cells of conflicts that one block has decided.
+type cellSearch struct {
 	ledger *branch.Ledger
 	block  branch.Block
 	body   *object.Body
@@ -49,42 +49,42 @@ type search struct {
 	byLaw  bool // the block is a merge in which no transaction has met what an earlier one has left
 }
 
-// explain adds the cells to conflicts.
-func (s *search) explain(ctx context.Context, open []*disagreement) error {
-	from, err := s.ours(ctx, open)
+// addCells adds the cells to conflicts.
+func (s *cellSearch) addCells(ctx context.Context, open []*conflictBuilder) error {
+	from, err := s.setBranchRows(ctx, open)
 	if err != nil {
 		return err
 	}
 	if s.deep {
-		if err := s.bases(ctx, open); err != nil {
+		if err := s.setBases(ctx, open); err != nil {
 			return err
 		}
 	}
 	ours := &writerSearch{ledger: s.ledger, from: from}
 	for _, d := range open {
-		if err := d.addCells(d.places(s.deep)); err != nil {
+		if err := d.addCells(d.conflictLocations(s.deep)); err != nil {
 			return err
 		}
 		for i := range d.Cells {
 			c := &d.Cells[i]
 			key := d.ops[c.Op].Key
 			c.Theirs.By = writerOf(d.batch, d.Transaction.Index)
-			if err := ours.ask(ctx, key, c.Field, d.held[string(key)], &s.block, &c.Ours.By); err != nil {
+			if err := ours.addCell(ctx, key, c.Field, d.held[string(key)], &s.block, &c.Ours.By); err != nil {
 				return err
 			}
 		}
 	}
-	if err := ours.trace(ctx); err != nil && !plumbing.IsLacking(err) {
+	if err := ours.walkBack(ctx); err != nil && !plumbing.IsLacking(err) {
 		return err
 	}
 	if !s.deep {
 		return nil
 	}
-	return s.baseWriters(ctx, open)
+	return s.setBaseWriters(ctx, open)
 }
 
-// keysOf returns the state keys of all rows with operations, ascending.
-func keysOf(open []*disagreement) (keys [][]byte) {
+// stateKeys returns the state keys of all rows with operations, ascending.
+func stateKeys(open []*conflictBuilder) (keys [][]byte) {
 	for _, d := range open {
 		for i := range d.ops {
 			keys = append(keys, d.ops[i].Key)
@@ -104,9 +104,9 @@ func rowsAt(ctx context.Context, l *branch.Ledger, b branch.Block, keys [][]byte
 	return rows, err
 }
 
-// ours sets the rows of the branch before each transaction. It returns the block whose state they come from,
+// setBranchRows sets the rows of the branch before each transaction. It returns the block whose state they come from,
 // except for writes of the deciding block itself.
-func (s *search) ours(ctx context.Context, open []*disagreement) (branch.Block, error) {
+func (s *cellSearch) setBranchRows(ctx context.Context, open []*conflictBuilder) (branch.Block, error) {
 	from := s.block
 	if s.within {
 		var err error
@@ -114,17 +114,17 @@ func (s *search) ours(ctx context.Context, open []*disagreement) (branch.Block, 
 			return from, err
 		}
 	}
-	rows, err := rowsAt(ctx, s.ledger, from, keysOf(open))
+	rows, err := rowsAt(ctx, s.ledger, from, stateKeys(open))
 	if err != nil {
 		return from, err
 	}
 	for _, d := range open {
-		d.hold(rows)
+		d.captureRows(rows)
 	}
 	if !s.within || s.byLaw {
 		return from, nil
 	}
-	if !s.deep && !slices.ContainsFunc(open, func(d *disagreement) bool { return !d.asFound() }) {
+	if !s.deep && !slices.ContainsFunc(open, func(d *conflictBuilder) bool { return !d.matchesRecorded() }) {
 		return from, nil
 	}
 
@@ -136,16 +136,16 @@ func (s *search) ours(ctx context.Context, open []*disagreement) (branch.Block, 
 	return from, s.replay(ctx, open, rows)
 }
 
-// hold copies the rows that the transaction has operations on.
-func (d *disagreement) hold(rows map[string]*heldRow) {
+// captureRows copies the rows that the transaction has operations on.
+func (d *conflictBuilder) captureRows(rows map[string]*heldRow) {
 	for i := range d.ops {
 		key := string(d.ops[i].Key)
 		d.held[key] = rows[key].clone()
 	}
 }
 
-// asFound says whether the held row has the conflicting content that the block states.
-func (d *disagreement) asFound() bool {
+// matchesRecorded says whether the held row has the conflicting content that the block states.
+func (d *conflictBuilder) matchesRecorded() bool {
 	if d.Op >= uint64(len(d.ops)) {
 		return true
 	}
@@ -153,25 +153,27 @@ func (d *disagreement) asFound() bool {
 	switch {
 	case d.Field != "":
 		current, _ := table.Lookup(row, d.Field)
-		return sees(d.found, current)
+		return isValueHash(d.found, current)
 	case d.found != nil:
-		return seesRow(d.found, row)
+		return isRowHash(d.found, row)
 	}
 	return (row != nil) == (d.Reason == object.ReasonRowExists)
 }
 
 // replay executes the deciding block again, and copies the rows before each transaction that the block has
 // excluded.
-func (s *search) replay(ctx context.Context, open []*disagreement, rows map[string]*heldRow) error {
+func (s *cellSearch) replay(ctx context.Context, open []*conflictBuilder, rows map[string]*heldRow) error {
 	order := newBlockOrder(s.body)
 	waiting := slices.Clone(open)
-	slices.SortFunc(waiting, func(a, b *disagreement) int { return cmp.Compare(order.of(a.Transaction), order.of(b.Transaction)) })
+	slices.SortFunc(waiting, func(a, b *conflictBuilder) int {
+		return cmp.Compare(order.position(a.Transaction), order.position(b.Transaction))
+	})
 
 	err := s.ledger.Trace(ctx, s.block, func(t branch.Traced) error {
 		id := exchange.TxID{Batch: t.Batch.ID, Index: t.Index}
-		now := order.of(id)
-		for len(waiting) > 0 && order.of(waiting[0].Transaction) < now {
-			waiting[0].holdBefore(rows)
+		now := order.position(id)
+		for len(waiting) > 0 && order.position(waiting[0].Transaction) < now {
+			waiting[0].captureRowsBefore(rows)
 			waiting = waiting[1:]
 		}
 		if len(waiting) == 0 {
@@ -188,23 +190,23 @@ func (s *search) replay(ctx context.Context, open []*disagreement, rows map[stri
 		return err
 	}
 	for _, d := range waiting {
-		d.holdBefore(rows)
+		d.captureRowsBefore(rows)
 	}
 	return nil
 }
 
-// holdBefore copies the rows as they are before the transaction. A merge that compares cells does so before
+// captureRowsBefore copies the rows as they are before the transaction. A merge that compares cells does so before
 // it executes any transaction, so that the rows held already may be the right ones.
-func (d *disagreement) holdBefore(rows map[string]*heldRow) {
-	if !d.compared || !d.asFound() {
-		d.hold(rows)
+func (d *conflictBuilder) captureRowsBefore(rows map[string]*heldRow) {
+	if !d.compared || !d.matchesRecorded() {
+		d.captureRows(rows)
 	}
 }
 
 // blockOrder is the order in which a block executes transactions: its runs, by batch.
-type blockOrder map[object.Hash][]placedRun
+type blockOrder map[object.Hash][]positionedRun
 
-type placedRun struct {
+type positionedRun struct {
 	object.Run
 	place int // of its first transaction in the block
 }
@@ -214,15 +216,15 @@ func newBlockOrder(body *object.Body) blockOrder {
 	for i := range body.Entries {
 		e := &body.Entries[i]
 		for _, run := range e.Runs {
-			o[e.Batch] = append(o[e.Batch], placedRun{run, place})
+			o[e.Batch] = append(o[e.Batch], positionedRun{run, place})
 			place += int(run.Count)
 		}
 	}
 	return o
 }
 
-// of returns how many transactions of the block come before one, and -1 if the block does not hold it.
-func (o blockOrder) of(id exchange.TxID) int {
+// position returns how many transactions of the block come before one, and -1 if the block does not hold it.
+func (o blockOrder) position(id exchange.TxID) int {
 	for _, r := range o[id.Batch] {
 		if id.Index >= r.First && id.Index-r.First < r.Count {
 			return r.place + int(id.Index-r.First)

@@ -22,7 +22,7 @@ var ErrNewest = problem.New("repo.newest", "the newest of")
 func Status(ctx context.Context, r *plumbing.Repository) (query.Status, error) {
 	var st query.Status
 	err := r.Steady(ctx, func() (err error) {
-		st, err = status(ctx, r)
+		st, err = tryStatus(ctx, r)
 		return err
 	})
 	if err != nil {
@@ -31,8 +31,8 @@ func Status(ctx context.Context, r *plumbing.Repository) (query.Status, error) {
 	return st, r.CheckVanished(ctx)
 }
 
-// status is one attempt at Status.
-func status(ctx context.Context, r *plumbing.Repository) (query.Status, error) {
+// tryStatus is one attempt at Status.
+func tryStatus(ctx context.Context, r *plumbing.Repository) (query.Status, error) {
 	var st query.Status
 	h, err := r.Refs.Head(ctx)
 	if err != nil {
@@ -59,7 +59,7 @@ func status(ctx context.Context, r *plumbing.Repository) (query.Status, error) {
 		return st, err
 	}
 	st.Height = b.Height
-	if st.Open, err = openAt(ctx, chain, b); err != nil {
+	if st.Open, err = countUndecided(ctx, chain, b); err != nil {
 		return st, err
 	}
 	if st.Outdated, err = r.Outdated(ctx); err != nil {

@@ -26,8 +26,8 @@ type Promised struct {
 	Reason  *exchange.Exclusion // nil unless the transaction is excluded
 }
 
-// promised returns the verdict that a receipt gave on a transaction; nil if no receipt is known.
-func promised(ctx context.Context, r *plumbing.Repository, name ref.Name, tx exchange.TxID) (*Promised, error) {
+// receiptVerdict returns the verdict that a receipt gave on a transaction; nil if no receipt is known.
+func receiptVerdict(ctx context.Context, r *plumbing.Repository, name ref.Name, tx exchange.TxID) (*Promised, error) {
 	c, err := r.Inbox(name).Load()
 	if err != nil {
 		return nil, err
@@ -216,12 +216,12 @@ func Why(ctx context.Context, r *plumbing.Repository, name string) (Story, error
 	if err := addCalls(ctx, l, &s); err != nil {
 		return s, err
 	}
-	namingAt(ctx, r, "").operations(s.Operations)
+	fieldNamerAt(ctx, r, "").renameOperations(s.Operations)
 	for i := range s.Fates {
 		f := &s.Fates[i]
-		names := namingAt(ctx, r, string(f.Branch))
-		names.exclusion(f.Reason)
-		names.conflict(f.Conflict)
+		names := fieldNamerAt(ctx, r, string(f.Branch))
+		names.renameExclusion(f.Reason)
+		names.renameConflict(f.Conflict)
 	}
 	return s, nil
 }
@@ -264,7 +264,7 @@ func verdictOn(ctx context.Context, l *branch.Ledger, b ref.Branch, batch branch
 			if err != nil {
 				return f, true, ignoreLacking(err) // the block may be beyond the boundary of a shallow clone
 			}
-			if f.takeFrom(at, body, tx) {
+			if f.fillFrom(at, body, tx) {
 				return f, true, nil
 			}
 		}
@@ -277,9 +277,9 @@ func verdictOn(ctx context.Context, l *branch.Ledger, b ref.Branch, batch branch
 	}
 }
 
-// takeFrom completes a fate by a block, if that has decided the transaction. It says whether it has.
-func (f *Fate) takeFrom(b branch.Block, body *object.Body, tx exchange.TxID) bool {
-	if !slices.ContainsFunc(body.Entries, func(e object.Entry) bool { return decides(&e, tx) }) {
+// fillFrom completes a fate by a block, if that has decided the transaction. It says whether it has.
+func (f *Fate) fillFrom(b branch.Block, body *object.Body, tx exchange.TxID) bool {
+	if !slices.ContainsFunc(body.Entries, func(e object.Entry) bool { return entryDecides(&e, tx) }) {
 		return false
 	}
 
@@ -296,7 +296,7 @@ func (f *Fate) takeFrom(b branch.Block, body *object.Body, tx exchange.TxID) boo
 func Transaction(ctx context.Context, r *plumbing.Repository, name string) (Story, error) {
 	s, _, err := FindTransaction(ctx, r, name)
 	if err == nil {
-		namingAt(ctx, r, "").operations(s.Operations)
+		fieldNamerAt(ctx, r, "").renameOperations(s.Operations)
 	}
 	return s, err
 }

@@ -30,9 +30,9 @@ type openCell struct {
 	to    **Writer
 }
 
-// ask adds a cell of a held row to the search, and sets its writer at once if a replayed transaction of block
+// addCell adds a cell of a held row to the search, and sets its writer at once if a replayed transaction of block
 // has written it.
-func (s *writerSearch) ask(ctx context.Context, key []byte, field string, held *heldRow, block *branch.Block, to **Writer) error {
+func (s *writerSearch) addCell(ctx context.Context, key []byte, field string, held *heldRow, block *branch.Block, to **Writer) error {
 	tx, known := held.by[field]
 	if !known {
 		s.open = append(s.open, &openCell{key, field, to})
@@ -49,8 +49,8 @@ func (s *writerSearch) ask(ctx context.Context, key []byte, field string, held *
 	return nil
 }
 
-// trace walks back until all writers are found. A cell that was never written gets none.
-func (s *writerSearch) trace(ctx context.Context) error {
+// walkBack walks back until all writers are found. A cell that was never written gets none.
+func (s *writerSearch) walkBack(ctx context.Context) error {
 	at := s.from
 	var rows map[string]*heldRow
 	for len(s.open) > 0 && !at.Parent.IsZero() {
@@ -69,7 +69,7 @@ func (s *writerSearch) trace(ctx context.Context) error {
 			if err != nil {
 				return err
 			}
-			if err := s.compare(ctx, at, before, rows); err != nil {
+			if err := s.matchBlock(ctx, at, before, rows); err != nil {
 				return err
 			}
 			rows = before
@@ -89,8 +89,8 @@ func (s *writerSearch) keys() [][]byte {
 	return slices.CompactFunc(keys, bytes.Equal)
 }
 
-// compare sets the writers of the cells that a block has changed.
-func (s *writerSearch) compare(ctx context.Context, at branch.Block, before, after map[string]*heldRow) error {
+// matchBlock sets the writers of the cells that a block has changed.
+func (s *writerSearch) matchBlock(ctx context.Context, at branch.Block, before, after map[string]*heldRow) error {
 	changed := map[string][]*openCell{}
 	var left []*openCell
 	for _, q := range s.open {

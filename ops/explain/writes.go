@@ -42,7 +42,7 @@ func eachWrite(ctx context.Context, l *branch.Ledger, in branch.Block, body *obj
 
 	return l.Trace(ctx, in, func(t branch.Traced) error {
 		for i := range t.Effects {
-			for _, a := range accessesOf(&t.Effects[i]) {
+			for _, a := range effectWrites(&t.Effects[i]) {
 				if err := write(t.Batch, t.Index, a); err != nil {
 					return err
 				}
@@ -52,8 +52,8 @@ func eachWrite(ctx context.Context, l *branch.Ledger, in branch.Block, body *obj
 	})
 }
 
-// accessesOf returns what an effect writes.
-func accessesOf(e *execution.Effect) (all []execution.Access) {
+// effectWrites returns what an effect writes.
+func effectWrites(e *execution.Effect) (all []execution.Access) {
 	if e.Kind != execution.EffectFields {
 		return []execution.Access{{Key: e.Key, Part: execution.PartRow, Mode: execution.Write}}
 	}

@@ -27,7 +27,7 @@ func (c *Clashes) Add(path string) {
 		c.folders = map[string]bool{}
 	}
 	c.files = append(c.files, path)
-	for folder := range foldersOf(path) {
+	for folder := range parentFolders(path) {
 		if c.folders[folder] {
 			return
 		}
@@ -45,8 +45,8 @@ func (c *Clashes) Err() error {
 	return nil
 }
 
-// foldersOf returns the folders that a path is in, the innermost first.
-func foldersOf(path string) func(yield func(string) bool) {
+// parentFolders returns the folders that a path is in, the innermost first.
+func parentFolders(path string) func(yield func(string) bool) {
 	return func(yield func(string) bool) {
 		for i := strings.LastIndexByte(path, '/'); i > 0; i = strings.LastIndexByte(path[:i], '/') {
 			if !yield(path[:i]) {
@@ -94,7 +94,7 @@ func (req *rowEdits) checkClashes(there *state.Cursor) error {
 		if isFolder(path) {
 			return fmt.Errorf("%s is a folder: %w", path, ErrClash)
 		}
-		for folder := range foldersOf(path) {
+		for folder := range parentFolders(path) {
 			if looked[folder] {
 				break
 			}

@@ -56,7 +56,7 @@ func (v Verbs) PutFiles(ctx context.Context, in io.Reader, req PutRequest) (Chan
 			return fmt.Errorf("%w: %s comes twice", ErrPath, h.Path)
 		}
 		came[h.Path] = true
-		ref, err := w.Store(&counted{from: from, report: func(n uint64) {
+		ref, err := w.Store(&progressReader{from: from, report: func(n uint64) {
 			v.in.Opts.Progress(plumbing.Progress{Phase: "storing files", Done: (out.SizeBytes + n) >> 20})
 		}})
 		if err != nil {
@@ -64,7 +64,7 @@ func (v Verbs) PutFiles(ctx context.Context, in io.Reader, req PutRequest) (Chan
 		}
 		out.Files++
 		out.SizeBytes += ref.SizeBytes
-		row, err := there.editOf(&File{Path: h.Path, SizeBytes: ref.SizeBytes, Hash: ref.Hash, Type: h.Type, Executable: h.Executable})
+		row, err := there.editFor(&File{Path: h.Path, SizeBytes: ref.SizeBytes, Hash: ref.Hash, Type: h.Type, Executable: h.Executable})
 		edits.rows = append(edits.rows, row)
 		return err
 	})
@@ -75,7 +75,7 @@ func (v Verbs) PutFiles(ctx context.Context, in io.Reader, req PutRequest) (Chan
 		return out, err
 	}
 	if req.Mirror != nil {
-		err := each(ctx, v.in, ListRequest{Table: name, Path: *req.Mirror}, nil, func(f File) error {
+		err := eachFile(ctx, v.in, ListRequest{Table: name, Path: *req.Mirror}, nil, func(f File) error {
 			if !came[f.Path] {
 				out.Removed++
 				edits.rows = append(edits.rows, rowEdit{tuple: tupleOf(f.Path)})
@@ -104,15 +104,15 @@ func (v Verbs) StoreFile(ctx context.Context, in io.Reader) (object.FileRef, err
 	return ref, err
 }
 
-// counted reports how much was read.
-type counted struct {
+// progressReader reports how much was read.
+type progressReader struct {
 	from   io.Reader
 	n      uint64
 	report func(n uint64)
 }
 
 // Read implements io.Reader.
-func (c *counted) Read(p []byte) (int, error) {
+func (c *progressReader) Read(p []byte) (int, error) {
 	n, err := c.from.Read(p)
 	if c.n += uint64(n); n > 0 {
 		c.report(c.n)
@@ -173,7 +173,7 @@ func (v Verbs) CopyFiles(ctx context.Context, req CopyRequest) (Changed, error) 
 	}
 	into := to != req.To
 	if !into {
-		err := each(ctx, v.in, ListRequest{Table: name, Path: to}, nil, func(f File) error {
+		err := eachFile(ctx, v.in, ListRequest{Table: name, Path: to}, nil, func(f File) error {
 			into = f.Path != to
 			return errStop
 		})
@@ -182,7 +182,7 @@ func (v Verbs) CopyFiles(ctx context.Context, req CopyRequest) (Changed, error) 
 		}
 	}
 	edits := rowEdits{table: name}
-	err = each(ctx, v.in, ListRequest{Table: name, Path: from, At: req.At}, nil, func(f File) error {
+	err = eachFile(ctx, v.in, ListRequest{Table: name, Path: from, At: req.At}, nil, func(f File) error {
 		if into && f.Path == from {
 			f.Path = path.Join(to, path.Base(from))
 		} else {
@@ -193,7 +193,7 @@ func (v Verbs) CopyFiles(ctx context.Context, req CopyRequest) (Changed, error) 
 		}
 		out.Files++
 		out.SizeBytes += f.SizeBytes
-		row, err := there.editOf(&f)
+		row, err := there.editFor(&f)
 		edits.rows = append(edits.rows, row)
 		return err
 	})
@@ -205,20 +205,20 @@ func (v Verbs) CopyFiles(ctx context.Context, req CopyRequest) (Changed, error) 
 }
 
 // tableAt returns the name of a table, and the columns that it has at a revision or would be created with.
-func tableAt(ctx context.Context, r *plumbing.Repository, name, at string) (string, columns, error) {
+func tableAt(ctx context.Context, r *plumbing.Repository, name, at string) (string, fileColumns, error) {
 	name = cmp.Or(name, DefaultTable)
 	schema, err := query.Schema(ctx, r, name, at)
 	if err != nil {
-		return name, columns{}, err
+		return name, fileColumns{}, err
 	}
 	if schema == nil { // a table without a schema may have rows of any kind
 		err := query.Rows(ctx, r, name, at, func(query.Row) error { return errStop })
 		if errors.Is(err, errStop) {
 			schema = &table.Schema{}
 		} else if err := plumbing.Ignore(err, query.ErrNoTable); err != nil {
-			return name, columns{}, err
+			return name, fileColumns{}, err
 		}
 	}
-	there, err := columnsOf(name, schema)
+	there, err := findColumns(name, schema)
 	return name, there, err
 }

@@ -75,12 +75,12 @@ func newSchema() *table.Schema {
 	return s
 }
 
-// columns are the columns of a table that say something of its files. Those that it lacks are empty.
-type columns struct{ content, mediaType, executable string }
+// fileColumns are the columns of a table that say something of its files. Those that it lacks are empty.
+type fileColumns struct{ content, mediaType, executable string }
 
-// columnsOf finds the columns, and fails with edit.ErrColumns if a table is not for files.
-func columnsOf(name string, s *table.Schema) (columns, error) {
-	var out columns
+// findColumns finds the columns, and fails with edit.ErrColumns if a table is not for files.
+func findColumns(name string, s *table.Schema) (fileColumns, error) {
+	var out fileColumns
 	if s == nil {
 		s = newSchema()
 	}
@@ -118,8 +118,8 @@ type File struct {
 // Ref names what the file holds.
 func (f *File) Ref() object.FileRef { return object.FileRef{SizeBytes: f.SizeBytes, Hash: f.Hash} }
 
-// fileOf reads a row; it says false for one that has no file.
-func (c columns) fileOf(row query.Row) (File, bool) {
+// decodeFile reads a row; it says false for one that has no file.
+func (c fileColumns) decodeFile(row query.Row) (File, bool) {
 	enc, _ := table.Lookup(row.Data, c.content)
 	ref, ok := value.AsFile(enc)
 	comps, err := rowkey.Decode(row.Tuple)
@@ -137,8 +137,8 @@ func (c columns) fileOf(row query.Row) (File, bool) {
 	return f, true
 }
 
-// editOf returns the edit that makes a row say what a file is.
-func (c columns) editOf(f *File) (rowEdit, error) {
+// editFor returns the edit that makes a row say what a file is.
+func (c fileColumns) editFor(f *File) (rowEdit, error) {
 	fields := []value.Field{{Name: c.content, Enc: value.AppendFile(nil, f.Ref())}}
 	if c.mediaType != "" && f.Type != "" {
 		fields = append(fields, value.Field{Name: c.mediaType, Enc: value.AppendText(nil, f.Type)})

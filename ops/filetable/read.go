@@ -48,16 +48,16 @@ var errStop = errors.New("enough")
 // eachNamed calls fn for the files that a path names: those that are called so, and else those of a pattern.
 func eachNamed(ctx context.Context, r *plumbing.Repository, req ListRequest, fn func(File) error) error {
 	if !strings.ContainsAny(req.Path, `*?[`) {
-		return each(ctx, r, req, nil, fn)
+		return eachFile(ctx, r, req, nil, fn)
 	}
 	first, called := req, false
 	first.After = ""
-	err := each(ctx, r, first, nil, func(File) error {
+	err := eachFile(ctx, r, first, nil, func(File) error {
 		called = true
 		return errStop
 	})
 	if called {
-		return each(ctx, r, req, nil, fn)
+		return eachFile(ctx, r, req, nil, fn)
 	}
 	if !errors.Is(err, ErrNoFile) {
 		return err
@@ -66,23 +66,23 @@ func eachNamed(ctx context.Context, r *plumbing.Repository, req ListRequest, fn 
 	if _, err := path.Match(pattern, ""); err != nil {
 		return fmt.Errorf("%w: pattern %q", ErrPath, pattern)
 	}
-	return each(ctx, r, req, func(p string) bool { return Matches(pattern, p) }, fn)
+	return eachFile(ctx, r, req, func(p string) bool { return Matches(pattern, p) }, fn)
 }
 
-// each calls fn for a file or all that is in a folder, or, if matches is not nil, for all files that it
+// eachFile calls fn for a file or all that is in a folder, or, if matches is not nil, for all files that it
 // accepts.
-func each(ctx context.Context, r *plumbing.Repository, req ListRequest, matches func(string) bool, fn func(File) error) error {
+func eachFile(ctx context.Context, r *plumbing.Repository, req ListRequest, matches func(string) bool, fn func(File) error) error {
 	schema, err := query.Schema(ctx, r, req.Table, req.At)
 	if err != nil {
 		return err
 	}
-	there, err := columnsOf(req.Table, schema)
+	there, err := findColumns(req.Table, schema)
 	if err != nil {
 		return err
 	}
 	found := false
 	visit := func(row query.Row) error {
-		f, ok := there.fileOf(row)
+		f, ok := there.decodeFile(row)
 		if !ok || req.After != "" && f.Path <= req.After || matches != nil && !matches(f.Path) {
 			return nil
 		}

@@ -36,13 +36,13 @@ type rowEdits struct {
 	check func() error
 }
 
-// notYet says that the delegates of a network do not know files, as far as is known here.
-type notYet struct{ error }
+// unsupportedError says that the delegates of a network do not know files, as far as is known here.
+type unsupportedError struct{ error }
 
-func (e notYet) Unwrap() error { return e.error }
+func (e unsupportedError) Unwrap() error { return e.error }
 
 // Hint says what to do.
-func (notYet) Hint() string {
+func (unsupportedError) Hint() string {
 	return "try again when all delegates run aergo 0.2 or later, which they say by themselves; a clone hears of it by aergo pull, with the next block"
 }
 
@@ -99,7 +99,7 @@ func editRows(ctx context.Context, r *plumbing.Repository, verb string, req rowE
 // checkIn fails if the edits cannot be made in a state. It returns the table's schema there, nil for none.
 func (req *rowEdits) checkIn(ctx context.Context, s query.Snapshot) (*table.Schema, error) {
 	if !editions.Of(s.Ledger.Edition).FileColumns {
-		return nil, notYet{fmt.Errorf("table %s: %w: files need blocks of edition 1, which not all delegates know yet", req.table, edit.ErrColumns)}
+		return nil, unsupportedError{fmt.Errorf("table %s: %w: files need blocks of edition 1, which not all delegates know yet", req.table, edit.ErrColumns)}
 	}
 	there, err := query.SchemaIn(ctx, s, req.table)
 	if err != nil {
@@ -161,15 +161,15 @@ func (e *rowEditor) run(edition uint64, overlay *branch.Overlay) error {
 				return err
 			}
 		}
-		if err := e.row(row); err != nil {
+		if err := e.editRow(row); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// row adds the transaction of an edit, unless the row is so already.
-func (e *rowEditor) row(want rowEdit) error {
+// editRow adds the transaction of an edit, unless the row is so already.
+func (e *rowEditor) editRow(want rowEdit) error {
 	key := rowkey.RowFromEncoded(e.req.table, want.tuple)
 	var old []byte
 	if e.cursor.Seek(key) && bytes.Equal(e.cursor.Key(), key) {
@@ -178,7 +178,7 @@ func (e *rowEditor) row(want rowEdit) error {
 	if err := e.cursor.Err(); err != nil {
 		return err
 	}
-	now, err := e.merged(old, want.data)
+	now, err := e.mergeFields(old, want.data)
 	if err != nil {
 		return err
 	}
@@ -198,8 +198,8 @@ func (e *rowEditor) row(want rowEdit) error {
 	return e.add(e.payload)
 }
 
-// merged returns a row with the fields of an edit, nil if that removes it.
-func (e *rowEditor) merged(old, data []byte) ([]byte, error) {
+// mergeFields returns a row with the fields of an edit, nil if that removes it.
+func (e *rowEditor) mergeFields(old, data []byte) ([]byte, error) {
 	if data == nil {
 		return nil, nil
 	}

@@ -113,7 +113,7 @@ func (p *partReader) Read(to []byte) (int, error) {
 	if p.left == 0 && !p.end {
 		n, err := binary.ReadUvarint(p.in)
 		if err != nil {
-			return 0, unexpected(err)
+			return 0, unexpectedEOF(err)
 		}
 		p.left, p.end = n, n == 0
 	}
@@ -122,11 +122,11 @@ func (p *partReader) Read(to []byte) (int, error) {
 	}
 	n, err := p.in.Read(to[:min(uint64(len(to)), p.left)])
 	p.left -= uint64(n)
-	return n, unexpected(err)
+	return n, unexpectedEOF(err)
 }
 
-// unexpected says that a stream has ended within a file.
-func unexpected(err error) error {
+// unexpectedEOF says that a stream has ended within a file.
+func unexpectedEOF(err error) error {
 	if errors.Is(err, io.EOF) {
 		return io.ErrUnexpectedEOF
 	}

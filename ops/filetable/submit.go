@@ -26,7 +26,7 @@ func (p Placement) Transactions(ctx context.Context, r *plumbing.Repository, at 
 	if err != nil {
 		return nil, err
 	}
-	row, err := columns.editOf(&p.File)
+	row, err := columns.editFor(&p.File)
 	if err != nil {
 		return nil, err
 	}

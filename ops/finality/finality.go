@@ -72,7 +72,7 @@ func Set(ctx context.Context, r *plumbing.Repository, f *lightclient.Finality, n
 	if err := durable.Replace(r.FS, File, data, 0o644); err != nil {
 		return err
 	}
-	cached(r).Store(f)
+	proofCache(r).Store(f)
 	if r.Opts.Changed != nil && (known == nil || known.Content.Tree != f.Content.Tree) { // other ledgers believe it only now
 		r.Opts.Changed()
 	}
@@ -100,7 +100,7 @@ func appendBlocks(fs billy.Filesystem, height uint64, ids []object.Hash) (err er
 	if _, err := f.ReadAt(was, int64(height)*object.HashSize); err != nil && len(was) > 0 {
 		return err
 	}
-	if now := join(known); !bytes.Equal(was, now) {
+	if now := encodeIDs(known); !bytes.Equal(was, now) {
 		return fmt.Errorf("final blocks above height %d: %w", height, lightclient.ErrSplit)
 	}
 	if len(known) == len(ids) {
@@ -115,7 +115,7 @@ func appendBlocks(fs billy.Filesystem, height uint64, ids []object.Hash) (err er
 	if _, err := f.Seek(end, io.SeekStart); err != nil {
 		return err
 	}
-	if _, err := f.Write(join(ids[len(known):])); err != nil {
+	if _, err := f.Write(encodeIDs(ids[len(known):])); err != nil {
 		return err
 	}
 	if err := durable.File(f); err != nil {
@@ -124,8 +124,8 @@ func appendBlocks(fs billy.Filesystem, height uint64, ids []object.Hash) (err er
 	return durable.Folder(fs, path.Dir(BlocksFile))
 }
 
-// join returns ids as BlocksFile has them.
-func join(ids []object.Hash) []byte {
+// encodeIDs returns ids as BlocksFile has them.
+func encodeIDs(ids []object.Hash) []byte {
 	out := make([]byte, 0, len(ids)*object.HashSize)
 	for _, id := range ids {
 		out = append(out, id[:]...)
@@ -133,8 +133,8 @@ func join(ids []object.Hash) []byte {
 	return out
 }
 
-// cached holds the last argument of Set, nil if this process has not called it.
-func cached(r *plumbing.Repository) *atomic.Pointer[lightclient.Finality] {
+// proofCache holds the last argument of Set, nil if this process has not called it.
+func proofCache(r *plumbing.Repository) *atomic.Pointer[lightclient.Finality] {
 	return plumbing.Shared(r, func(*plumbing.Repository) *atomic.Pointer[lightclient.Finality] {
 		return &atomic.Pointer[lightclient.Finality]{}
 	})
@@ -142,7 +142,7 @@ func cached(r *plumbing.Repository) *atomic.Pointer[lightclient.Finality] {
 
 // Newest returns the proof that was stored last, nil if there is none. It need not be verified again.
 func Newest(_ context.Context, r *plumbing.Repository) (*lightclient.Finality, error) {
-	if f := cached(r).Load(); f != nil {
+	if f := proofCache(r).Load(); f != nil {
 		return f, nil
 	}
 	return Read(r.FS, File)

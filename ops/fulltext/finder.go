@@ -22,7 +22,7 @@ func (f *Finder) In(text []byte) bool {
 
 // AppendFolded appends a text as a Finder compares it: in lower case and without accents.
 func AppendFolded(dst, text []byte) []byte {
-	for rest := decomposed(text); len(rest) > 0; {
+	for rest := decompose(text); len(rest) > 0; {
 		if c := rest[0]; c < utf8.RuneSelf { // most are, and tables are searched by the million
 			if 'A' <= c && c <= 'Z' {
 				c += 'a' - 'A'

@@ -92,10 +92,10 @@ const (
 // Rank returns how well the texts of a row match the pattern, or 0 if they do not. More hits in fewer words
 // rank higher.
 func (p *Pattern) Rank(texts ...[]byte) float64 {
-	var searches []search
+	var searches []phraseMatcher
 	for _, phrases := range p.Alternatives {
 		for _, phrase := range phrases {
-			searches = append(searches, search{Phrase: phrase})
+			searches = append(searches, phraseMatcher{Phrase: phrase})
 		}
 	}
 
@@ -107,7 +107,7 @@ func (p *Pattern) Rank(texts ...[]byte) float64 {
 		for word := range Words(text) {
 			length++
 			for i := range searches {
-				searches[i].take(word)
+				searches[i].addWord(word)
 			}
 		}
 	}
@@ -115,7 +115,7 @@ func (p *Pattern) Rank(texts ...[]byte) float64 {
 	rank, damping := 0.0, saturation*(1-lengthShare+lengthShare*float64(length)/usualWords)
 	for _, phrases := range p.Alternatives {
 		own := searches[:len(phrases)]
-		if searches = searches[len(phrases):]; slices.ContainsFunc(own, func(s search) bool { return s.hits == 0 }) {
+		if searches = searches[len(phrases):]; slices.ContainsFunc(own, func(s phraseMatcher) bool { return s.hits == 0 }) {
 			continue
 		}
 		for _, s := range own {
@@ -125,14 +125,14 @@ func (p *Pattern) Rank(texts ...[]byte) float64 {
 	return rank
 }
 
-// search counts where a phrase stands, while the words of a text go by.
-type search struct {
+// phraseMatcher counts where a phrase stands, while the words of a text go by.
+type phraseMatcher struct {
 	Phrase
 	begun uint64 // bit n says that the text so far ends in its first n + 1 words
 	hits  float64
 }
 
-func (s *search) take(word []byte) {
+func (s *phraseMatcher) addWord(word []byte) {
 	due, last := s.begun<<1|1, len(s.Words)-1
 	s.begun = 0
 	for n, want := range s.Words {

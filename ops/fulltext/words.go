@@ -26,7 +26,7 @@ func Words(text []byte) iter.Seq[[]byte] {
 			return len(whole) == 0 || yield(whole)
 		}
 
-		for rest := decomposed(text); len(rest) > 0; {
+		for rest := decompose(text); len(rest) > 0; {
 			r, size := utf8.DecodeRune(rest)
 			rest = rest[size:]
 			switch {
@@ -53,8 +53,8 @@ func Words(text []byte) iter.Seq[[]byte] {
 	}
 }
 
-// decomposed returns a text in which accents stand after their letters, and ligatures are taken apart.
-func decomposed(text []byte) []byte {
+// decompose returns a text in which accents stand after their letters, and ligatures are taken apart.
+func decompose(text []byte) []byte {
 	if norm.NFKD.QuickSpan(text) == len(text) {
 		return text
 	}

@@ -53,12 +53,12 @@ type Charter struct {
 // At returns the charter at a block of the Directory and a head of the default branch.
 func At(ctx context.Context, r *plumbing.Repository, service, head object.Hash) (*Charter, error) {
 	kept := plumbing.Shared(r, newCache)
-	at := place{service, head, r.Erasures()}
+	at := charterKey{service, head, r.Erasures()}
 	if c, ok := kept.Get(at); ok {
 		return c, nil
 	}
 
-	c, err := read(ctx, r, service, head)
+	c, err := readCharter(ctx, r, service, head)
 	if err != nil {
 		return nil, fmt.Errorf("charter: %w", err)
 	}
@@ -66,7 +66,7 @@ func At(ctx context.Context, r *plumbing.Repository, service, head object.Hash) 
 	return c, nil
 }
 
-func read(ctx context.Context, r *plumbing.Repository, service, head object.Hash) (*Charter, error) {
+func readCharter(ctx context.Context, r *plumbing.Repository, service, head object.Hash) (*Charter, error) {
 	l, err := r.Ledger(ctx)
 	if err != nil {
 		return nil, err
@@ -88,7 +88,7 @@ func read(ctx context.Context, r *plumbing.Repository, service, head object.Hash
 		return nil, err
 	}
 	if name := d.Network().Governor; name != "" {
-		if c.governor, err = governorAt(ctx, r, d, top, name); c.unanswered(err) != nil {
+		if c.governor, err = governorAt(ctx, r, d, top, name); c.recordNoAnswer(err) != nil {
 			return nil, err
 		}
 	}
@@ -103,8 +103,8 @@ func read(ctx context.Context, r *plumbing.Repository, service, head object.Hash
 	return c, c.findDue(ctx, top.Height)
 }
 
-// unanswered notes an error by which the governor gives no answer, and returns any other.
-func (c *Charter) unanswered(err error) error {
+// recordNoAnswer notes an error by which the governor gives no answer, and returns any other.
+func (c *Charter) recordNoAnswer(err error) error {
 	if !errors.Is(err, errNoAnswer) {
 		return err
 	}
@@ -119,8 +119,8 @@ func (c *Charter) unanswered(err error) error {
 func (c *Charter) askGovernor(ctx context.Context, height uint64) error {
 	ranking := c.Directory.Ranking()
 	ranking = ranking[:min(len(ranking), maxAsked)]
-	allowed, err := c.governor.allows(ctx, maySit, ranking)
-	if c.unanswered(err) != nil {
+	allowed, err := c.governor.filterAllowed(ctx, maySit, ranking)
+	if c.recordNoAnswer(err) != nil {
 		return err
 	}
 	for _, who := range ranking {
@@ -131,7 +131,7 @@ func (c *Charter) askGovernor(ctx context.Context, height uint64) error {
 	c.seated = allowed[:min(len(allowed), c.Directory.Network().Seats)]
 
 	producers, err := c.producers(ctx, height)
-	if c.unanswered(err) != nil {
+	if c.recordNoAnswer(err) != nil {
 		return err
 	}
 	if len(producers) < len(c.seated) {
@@ -139,7 +139,7 @@ func (c *Charter) askGovernor(ctx context.Context, height uint64) error {
 	}
 
 	_, err = c.governor.priority(ctx, c.Directory.Owner.Name)
-	return c.unanswered(err)
+	return c.recordNoAnswer(err)
 }
 
 // findDue finds the first amendment that is adopted, has its height, and can be put in force.
@@ -150,7 +150,7 @@ func (c *Charter) findDue(ctx context.Context, height uint64) error {
 		if a.Stage(0) != directory.Adopted {
 			continue
 		}
-		held, err := c.holds(ctx, a)
+		held, err := c.delayReason(ctx, a)
 		if err != nil {
 			return err
 		}
@@ -175,9 +175,9 @@ func (c *Charter) findDue(ctx context.Context, height uint64) error {
 	return nil
 }
 
-// holds returns why an adopted amendment has to wait, and an empty string if it need not. The governor has no
+// delayReason returns why an adopted amendment has to wait, and an empty string if it need not. The governor has no
 // say about who governs: so the delegates can always get rid of it.
-func (c *Charter) holds(ctx context.Context, a *directory.Amendment) (string, error) {
+func (c *Charter) delayReason(ctx context.Context, a *directory.Amendment) (string, error) {
 	if len(c.Directory.Ranking()) == 0 {
 		return "nobody can be elected", nil
 	}
@@ -189,8 +189,8 @@ func (c *Charter) holds(ctx context.Context, a *directory.Amendment) (string, er
 		if s.Name == directory.SettingGovernor {
 			continue
 		}
-		may, err := c.governor.agrees(ctx, mayChange, text(s.Name), text(s.Value))
-		if c.unanswered(err) != nil {
+		may, err := c.governor.callBool(ctx, mayChange, encodeText(s.Name), encodeText(s.Value))
+		if c.recordNoAnswer(err) != nil {
 			return "", err
 		}
 		if !may {
@@ -218,7 +218,7 @@ func (c *Charter) MayProduce(ctx context.Context, k directory.Key, height uint64
 
 	// A delegate that is about to lose its seat, or has resigned, may still have a turn.
 	who, _ := c.Directory.Record(k)
-	if may, err := c.governor.agrees(ctx, mayProduce, text(who.Identity), integer(height)); may {
+	if may, err := c.governor.callBool(ctx, mayProduce, encodeText(who.Identity), encodeUint(height)); may {
 		return plumbing.Ignore(err, errNoAnswer)
 	}
 	return deniedError{c.governor.name, who.Identity, height, namesOf(allowed)}
@@ -234,16 +234,16 @@ func namesOf(all []*directory.Identity) []string {
 
 // producers returns those with a seat who may make the block at a height.
 func (c *Charter) producers(ctx context.Context, height uint64) ([]*directory.Identity, error) {
-	if n := c.Directory.Network(); n.HasLeader() && c.governor.has(mayProduce) {
-		return nil, noAnswer{fmt.Sprintf("with the engine %s nobody but the leader can make a block, so only %s counts, and not %s", n.Engine, maySit, mayProduce)}
+	if n := c.Directory.Network(); n.HasLeader() && c.governor.hasFunction(mayProduce) {
+		return nil, noAnswerError{fmt.Sprintf("with the engine %s nobody but the leader can make a block, so only %s counts, and not %s", n.Engine, maySit, mayProduce)}
 	}
-	return c.governor.allows(ctx, mayProduce, c.seated, integer(height))
+	return c.governor.filterAllowed(ctx, mayProduce, c.seated, encodeUint(height))
 }
 
 // Priorities returns the priority of each of some authors: the submissions of the higher ones come first. It
 // is nil if all are the same, as they are when the governor gives no answer about one of them.
 func (c *Charter) Priorities(ctx context.Context, authors []directory.Key) (map[directory.Key]int64, error) {
-	if c.governor == nil || !c.governor.has(priority) {
+	if c.governor == nil || !c.governor.hasFunction(priority) {
 		return nil, nil
 	}
 
@@ -261,8 +261,8 @@ func (c *Charter) Priorities(ctx context.Context, authors []directory.Key) (map[
 	return of, nil
 }
 
-// place is all that a charter depends on. An erasure changes what old states hold.
-type place struct {
+// charterKey is all that a charter depends on. An erasure changes what old states hold.
+type charterKey struct {
 	service, head object.Hash
 	erased        *erasure.Set
 }
@@ -270,7 +270,7 @@ type place struct {
 // keptCharters is enough for the blocks that are not final.
 const keptCharters = 128
 
-func newCache(*plumbing.Repository) *lru.Cache[place, *Charter] {
-	cache, _ := lru.New[place, *Charter](keptCharters) // fails only for a size below 1
+func newCache(*plumbing.Repository) *lru.Cache[charterKey, *Charter] {
+	cache, _ := lru.New[charterKey, *Charter](keptCharters) // fails only for a size below 1
 	return cache
 }

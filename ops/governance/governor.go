@@ -26,7 +26,7 @@ const (
 	priority   = "priority"    // (name TEXT) RETURNS INTEGER
 )
 
-func questions() []string { return []string{maySit, mayProduce, priority, mayChange} }
+func governorFunctions() []string { return []string{maySit, mayProduce, priority, mayChange} }
 
 // QuestionSteps bounds the work of one answer. It is part of the rules, since a function that takes more
 // gives none.
@@ -47,14 +47,14 @@ func (e deniedError) Error() string {
 
 func (deniedError) Unwrap() error { return ErrDenied }
 
-// noAnswer says why the governor gives no answer. It is the same on every node.
-type noAnswer struct{ why string }
+// noAnswerError says why the governor gives no answer. It is the same on every node.
+type noAnswerError struct{ why string }
 
 var errNoAnswer = errors.New("no answer")
 
-func (e noAnswer) Error() string { return e.why }
+func (e noAnswerError) Error() string { return e.why }
 
-func (noAnswer) Unwrap() error { return errNoAnswer }
+func (noAnswerError) Unwrap() error { return errNoAnswer }
 
 // governor is the governing contract in one state.
 type governor struct {
@@ -64,7 +64,7 @@ type governor struct {
 	state    query.Snapshot
 }
 
-// governorAt returns the contract of a name after a block. The error is a noAnswer if there is none that
+// governorAt returns the contract of a name after a block. The error is a noAnswerError if there is none that
 // governs.
 func governorAt(ctx context.Context, r *plumbing.Repository, d *directory.Directory, head branch.Block, name string) (*governor, error) {
 	// No clock has a say: a function that asks for the time gets the earliest that the next block can have.
@@ -81,46 +81,46 @@ func governorAt(ctx context.Context, r *plumbing.Repository, d *directory.Direct
 
 	switch {
 	case g.contract == nil:
-		return nil, noAnswer{"the default branch has no such contract"}
-	case !slices.ContainsFunc(questions(), g.has):
-		return nil, noAnswer{"it has none of the functions " + strings.Join(questions(), ", ")}
+		return nil, noAnswerError{"the default branch has no such contract"}
+	case !slices.ContainsFunc(governorFunctions(), g.hasFunction):
+		return nil, noAnswerError{"it has none of the functions " + strings.Join(governorFunctions(), ", ")}
 	}
 	return g, nil
 }
 
-func (g *governor) has(function string) bool { return g.contract.Function(function) != nil }
+func (g *governor) hasFunction(function string) bool { return g.contract.Function(function) != nil }
 
-// ask returns the encoded answer of a function to nobody's call. What the function writes is dropped.
-func (g *governor) ask(ctx context.Context, function string, args ...[]byte) ([]byte, error) {
+// call returns the encoded answer of a function to nobody's call. What the function writes is dropped.
+func (g *governor) call(ctx context.Context, function string, args ...[]byte) ([]byte, error) {
 	call := &table.Call{Contract: g.name, Function: function, Args: args, Steps: QuestionSteps}
 	out, err := edit.TryCall(ctx, g.repo, g.state, call, &directory.Key{})
 	if errors.Is(err, edit.ErrRefused) {
-		return nil, noAnswer{fmt.Sprintf("%s: %v", function, err)}
+		return nil, noAnswerError{fmt.Sprintf("%s: %v", function, err)}
 	}
 	return out.Result, err
 }
 
-// agrees returns the answer to a question of yes or no. Without one it is yes.
-func (g *governor) agrees(ctx context.Context, function string, args ...[]byte) (bool, error) {
-	if !g.has(function) {
+// callBool returns the answer to a question of yes or no. Without one it is yes.
+func (g *governor) callBool(ctx context.Context, function string, args ...[]byte) (bool, error) {
+	if !g.hasFunction(function) {
 		return true, nil
 	}
-	answer, err := g.ask(ctx, function, args...)
+	answer, err := g.call(ctx, function, args...)
 	if err != nil {
 		return true, err
 	}
 	if yes, ok := value.AsBool(answer); ok {
 		return yes, nil
 	}
-	return true, noAnswer{function + " answers neither true nor false"}
+	return true, noAnswerError{function + " answers neither true nor false"}
 }
 
-// allows returns those for whose names a function says yes. All are allowed unless it answers about each, and
+// filterAllowed returns those for whose names a function says yes. All are allowed unless it answers about each, and
 // allows one.
-func (g *governor) allows(ctx context.Context, function string, all []*directory.Identity, more ...[]byte) ([]*directory.Identity, error) {
+func (g *governor) filterAllowed(ctx context.Context, function string, all []*directory.Identity, more ...[]byte) ([]*directory.Identity, error) {
 	var allowed []*directory.Identity
 	for _, who := range all {
-		yes, err := g.agrees(ctx, function, append([][]byte{text(who.Name)}, more...)...)
+		yes, err := g.callBool(ctx, function, append([][]byte{encodeText(who.Name)}, more...)...)
 		if err != nil {
 			return all, err
 		}
@@ -130,26 +130,26 @@ func (g *governor) allows(ctx context.Context, function string, all []*directory
 	}
 
 	if len(allowed) == 0 {
-		return all, noAnswer{function + " names nobody who can make blocks"}
+		return all, noAnswerError{function + " names nobody who can make blocks"}
 	}
 	return allowed, nil
 }
 
 // priority returns that of an identity, and 0 without an answer.
 func (g *governor) priority(ctx context.Context, name string) (int64, error) {
-	if !g.has(priority) {
+	if !g.hasFunction(priority) {
 		return 0, nil
 	}
-	answer, err := g.ask(ctx, priority, text(name))
+	answer, err := g.call(ctx, priority, encodeText(name))
 	if err != nil {
 		return 0, err
 	}
 	if n, scale, ok := value.AsSmall(answer); ok && scale == 0 {
 		return n, nil
 	}
-	return 0, noAnswer{priority + " answers with no integer"}
+	return 0, noAnswerError{priority + " answers with no integer"}
 }
 
-func text(s string) []byte { return value.AppendText(nil, s) }
+func encodeText(s string) []byte { return value.AppendText(nil, s) }
 
-func integer(n uint64) []byte { return value.AppendUint(nil, n) }
+func encodeUint(n uint64) []byte { return value.AppendUint(nil, n) }

@@ -108,7 +108,7 @@ func findInputs(ctx context.Context, l *branch.Ledger, head branch.Block, govern
 	if governor == "" || !knowsContracts {
 		return nil, nil
 	}
-	found, err := runtime.Inputs(branch.NewOverlay(ctx, runtime, l.State(head)), governor, questions())
+	found, err := runtime.Inputs(branch.NewOverlay(ctx, runtime, l.State(head)), governor, governorFunctions())
 	var inputs []input
 	for _, in := range found {
 		inputs = append(inputs, input{in, governor, by})

@@ -71,7 +71,7 @@ func (v Verdict) Details() string {
 func Of(n admin.NetworkInfo) Verdict {
 	v := stateOf(n)
 	if n.Running {
-		v.Warnings = slices.Concat(aboutDelegates(n), aboutPeers(n), aboutWork(n, v), aboutProducers(n))
+		v.Warnings = slices.Concat(delegateWarnings(n), peerWarnings(n), workWarnings(n, v), producerWarnings(n))
 	}
 	for _, notice := range n.Notices {
 		v.Warnings = append(v.Warnings, Warning{Code: Governance, Text: words.Clean(notice)})
@@ -128,7 +128,7 @@ func stateOf(n admin.NetworkInfo) Verdict {
 		return Verdict{State: Handover, Summary: "Other delegates are taking over"}
 	}
 
-	if work := waiting(n); len(work) > 0 {
+	if work := describeBacklog(n); len(work) > 0 {
 		return Verdict{State: AtWork, Summary: "At work: " + strings.Join(work, ", ")}
 	}
 	return Verdict{State: AtRest, Summary: "At rest: all is final, and there is nothing to do"}
@@ -148,9 +148,9 @@ func withoutQuorum(n admin.NetworkInfo) Verdict {
 	}
 }
 
-// waiting lists what is not final. Blocks without content, which an engine makes for its own ends, are no
+// describeBacklog lists what is not final. Blocks without content, which an engine makes for its own ends, are no
 // work once it rests.
-func waiting(n admin.NetworkInfo) []string {
+func describeBacklog(n admin.NetworkInfo) []string {
 	var work []string
 	if n.Height > n.Final && (!n.Rests || n.Queue.Unsettled) {
 		work = append(work, words.Count(int64(n.Height-n.Final), "block", "")+" accepted and not final yet")
@@ -164,7 +164,7 @@ func waiting(n admin.NetworkInfo) []string {
 	return work
 }
 
-func aboutDelegates(n admin.NetworkInfo) []Warning {
+func delegateWarnings(n admin.NetworkInfo) []Warning {
 	var all []Warning
 	for _, d := range n.Delegates {
 		name := words.Clean(d.Label())
@@ -182,7 +182,7 @@ func aboutDelegates(n admin.NetworkInfo) []Warning {
 	return all
 }
 
-func aboutPeers(n admin.NetworkInfo) []Warning {
+func peerWarnings(n admin.NetworkInfo) []Warning {
 	var all []Warning
 	for _, p := range n.Peers {
 		if name := words.Clean(p.Name); p.Lags {
@@ -193,8 +193,8 @@ func aboutPeers(n admin.NetworkInfo) []Warning {
 	return all
 }
 
-// aboutProducers warns if the governing contract gives the next block only to delegates that cannot make it.
-func aboutProducers(n admin.NetworkInfo) []Warning {
+// producerWarnings warns if the governing contract gives the next block only to delegates that cannot make it.
+func producerWarnings(n admin.NetworkInfo) []Warning {
 	can := func(d admin.NetworkDelegate) bool {
 		return d.Sits && n.Reaches(d) && slices.Contains(n.Producers, d.Name)
 	}
@@ -207,9 +207,9 @@ func aboutProducers(n admin.NetworkInfo) []Warning {
 	return []Warning{{Code: Governance, Text: text}}
 }
 
-// aboutWork warns of what a green verdict does not tell. Submissions that no block takes do not make it red:
+// workWarnings warns of what a green verdict does not tell. Submissions that no block takes do not make it red:
 // one for a branch that is gone would do so for good.
-func aboutWork(n admin.NetworkInfo, v Verdict) []Warning {
+func workWarnings(n admin.NetworkInfo, v Verdict) []Warning {
 	var all []Warning
 	if v.Green() && n.Queue.Busy {
 		all = append(all, Warning{Code: "busy", Text: "submissions arrive faster than they become final, so some clients are told to wait"})

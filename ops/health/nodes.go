@@ -33,13 +33,13 @@ func Nodes(n admin.NetworkInfo) []Node {
 	for _, d := range n.Delegates {
 		if d.Replaced {
 			if d.Sits {
-				all = append(all, Node{Name: words.Clean(d.Label()), Seat: "until the next election", Votes: "0", Missed: number(d.Lost), Reached: "not there"})
+				all = append(all, Node{Name: words.Clean(d.Label()), Seat: "until the next election", Votes: "0", Missed: formatNumber(d.Lost), Reached: "not there"})
 			}
 			continue
 		}
 
-		one := nodeOf(peers[d.Name])
-		one.Name, one.Seat, one.Votes, one.Missed = words.Clean(d.Label()), seat(d), number(d.Weight), number(d.Lost)
+		one := describeNode(peers[d.Name])
+		one.Name, one.Seat, one.Votes, one.Missed = words.Clean(d.Label()), describeSeat(d), formatNumber(d.Weight), formatNumber(d.Lost)
 		switch {
 		case d.Name == n.Self && n.Self != "":
 			one.There, one.Reached, one.At = true, "this node", ""
@@ -53,16 +53,16 @@ func Nodes(n admin.NetworkInfo) []Node {
 
 	for _, p := range n.Peers {
 		if _, left := peers[p.Name]; left && p.Name != n.Self {
-			all = append(all, nodeOf(p))
+			all = append(all, describeNode(p))
 		}
 	}
 	return all
 }
 
-func number(n uint64) string { return words.Number(int64(min(n, 1<<63-1))) }
+func formatNumber(n uint64) string { return words.Number(int64(min(n, 1<<63-1))) }
 
-// nodeOf says how a node is reached, and where.
-func nodeOf(p admin.NetworkPeer) Node {
+// describeNode says how a node is reached, and where.
+func describeNode(p admin.NetworkPeer) Node {
 	out := Node{Name: words.Clean(p.Name), Seat: "follows", There: p.Connected}
 	if at, err := url.Parse(p.Address); err == nil && at.Port() != "" {
 		out.At = at.Host
@@ -81,13 +81,13 @@ func nodeOf(p admin.NetworkPeer) Node {
 	return out
 }
 
-// seat says whether somebody makes blocks.
-func seat(d admin.NetworkDelegate) string {
+// describeSeat says whether somebody makes blocks.
+func describeSeat(d admin.NetworkDelegate) string {
 	switch {
 	case d.Jailed:
 		return "lost for good: it contradicted itself"
 	case d.Sits && d.Excluded > 0:
-		return "excluded until round " + number(d.Excluded)
+		return "excluded until round " + formatNumber(d.Excluded)
 	case d.Sits && d.Resigned:
 		return "yes, and has resigned"
 	case d.Sits:

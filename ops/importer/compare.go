@@ -22,9 +22,9 @@ import (
 // the caller decides which of them count.
 type comparison struct {
 	file     File
-	columns  map[string]column // that are compared, by the table's names
-	isPlain  bool              // rows with equal bytes are equal
-	isPart   bool              // rows that the file lacks are no changes
+	columns  map[string]columnNames // that are compared, by the table's names
+	isPlain  bool                   // rows with equal bytes are equal
+	isPart   bool                   // rows that the file lacks are no changes
 	emit     func(*format.Change) error
 	progress func() error // is called for each row of the file
 
@@ -32,27 +32,27 @@ type comparison struct {
 	change format.Change
 }
 
-// column has the two names of a column. The file's is empty if it lacks the column.
-type column struct{ inTable, inFile string }
+// columnNames has the two names of a column. The file's is empty if it lacks the column.
+type columnNames struct{ inTable, inFile string }
 
 // newComparison compares the columns that the file or any of the other versions has. The change given to emit
 // is valid until it returns.
 func newComparison(f File, emit func(*format.Change) error, others ...File) *comparison {
-	c := &comparison{file: f, columns: map[string]column{}, emit: emit, progress: func() error { return nil }}
+	c := &comparison{file: f, columns: map[string]columnNames{}, emit: emit, progress: func() error { return nil }}
 	c.isPlain = len(f.Reading.Dates) == 0
 
 	inFile := f.Names.Reversed()
 	for _, version := range append(others, f) {
 		for _, name := range version.Names {
-			c.columns[name], c.isPlain = column{name, inFile[name]}, c.isPlain && inFile[name] == name
+			c.columns[name], c.isPlain = columnNames{name, inFile[name]}, c.isPlain && inFile[name] == name
 		}
 	}
 	return c
 }
 
-// old compares the rows that the table has: first those whose keys the file writes alike or lacks, ascending,
+// compareExisting compares the rows that the table has: first those whose keys the file writes alike or lacks, ascending,
 // then those that it spells in another way. check, which may be nil, is called in between.
-func (c *comparison) old(ctx context.Context, t *Table, check func() error) error {
+func (c *comparison) compareExisting(ctx context.Context, t *Table, check func() error) error {
 	c.seen = make([]bool, c.file.Rows.Len())
 	next, stop := iter.Pull(c.fileRows)
 	defer stop()
@@ -64,12 +64,12 @@ func (c *comparison) old(ctx context.Context, t *Table, check func() error) erro
 			at, more = next()
 		}
 		if more && bytes.Equal(at.tuple, r.Tuple) {
-			return c.both(r.Tuple, r.Data, &at)
+			return c.compareRow(r.Tuple, r.Data, &at)
 		}
-		if i, ok := c.file.keys().other(r.Tuple); ok {
+		if i, ok := c.file.keys().findVariant(r.Tuple); ok {
 			strays = append(strays, row{i, bytes.Clone(r.Tuple), bytes.Clone(r.Data)})
 		} else if !c.isPart {
-			return c.row(format.Change{Tuple: r.Tuple, Removed: true}, r.Data, nil)
+			return c.emitChange(format.Change{Tuple: r.Tuple, Removed: true}, r.Data, nil)
 		}
 		return nil
 	})
@@ -79,7 +79,7 @@ func (c *comparison) old(ctx context.Context, t *Table, check func() error) erro
 
 	for _, r := range strays {
 		if err == nil && !c.seen[r.at] { // else the table has the row twice
-			err = c.both(r.tuple, r.data, c.file.rowAt(r.at, true))
+			err = c.compareRow(r.tuple, r.data, c.file.rowAt(r.at, true))
 		}
 	}
 	return err
@@ -98,8 +98,8 @@ func (c *comparison) fileRows(yield func(row) bool) {
 // errEnough ends a walk through rows.
 var errEnough = errors.New("enough rows")
 
-// fresh follows old, with the rows that only the file has.
-func (c *comparison) fresh() (err error) {
+// addNewRows follows old, with the rows that only the file has.
+func (c *comparison) addNewRows() (err error) {
 	for from := 0; from < len(c.seen) && err == nil; from++ {
 		if c.seen[from] {
 			continue
@@ -112,30 +112,30 @@ func (c *comparison) fresh() (err error) {
 			if err := c.progress(); err != nil {
 				return err
 			}
-			return c.row(format.Change{Tuple: tuple, Added: true}, nil, data)
+			return c.emitChange(format.Change{Tuple: tuple, Added: true}, nil, data)
 		})
 		from = to
 	}
 	return err
 }
 
-// both compares a row of the table with the file's.
-func (c *comparison) both(tuple, inTable []byte, inFile *row) error {
+// compareRow compares a row of the table with the file's.
+func (c *comparison) compareRow(tuple, inTable []byte, inFile *row) error {
 	c.seen[inFile.at] = true
 	if err := c.progress(); err != nil || c.isPlain && bytes.Equal(inTable, inFile.data) {
 		return err
 	}
-	return c.row(format.Change{Tuple: tuple}, inTable, inFile.data)
+	return c.emitChange(format.Change{Tuple: tuple}, inTable, inFile.data)
 }
 
-// row emits a change with the cells in which two encoded rows differ. A field that a row lacks is nil.
-func (c *comparison) row(head format.Change, inTable, inFile []byte) error {
+// emitChange emits a change with the cells in which two encoded rows differ. A field that a row lacks is nil.
+func (c *comparison) emitChange(head format.Change, inTable, inFile []byte) error {
 	fields := c.change.Fields[:0]
 	var tables, files table.Finder
 	for name, enc := range table.Fields(inFile) {
 		k, compared := c.columns[c.file.Names[string(name)]]
 		before, _ := tables.Lookup(inTable, k.inTable)
-		if after := c.file.plain(k.inFile, enc); compared && !bytes.Equal(before, after) {
+		if after := c.file.plainValue(k.inFile, enc); compared && !bytes.Equal(before, after) {
 			fields = append(fields, format.FieldChange{Name: k.inTable, Before: before, After: after})
 		}
 	}
@@ -204,16 +204,16 @@ func (t *Table) Beyond(ctx context.Context, f File, since Since, others ...File)
 	}, others...)
 
 	if since.IsAll {
-		return c.rebased(since.Changes), nil
+		return c.rebaseChanges(since.Changes), nil
 	}
-	if err = c.old(ctx, t, nil); err == nil {
-		err = c.fresh()
+	if err = c.compareExisting(ctx, t, nil); err == nil {
+		err = c.addNewRows()
 	}
 	return f.Keyed(all), err
 }
 
-// rebased returns the table's changes as they lead on from the file, in the columns that are compared.
-func (c *comparison) rebased(changed change.List) (all change.List) {
+// rebaseChanges returns the table's changes as they lead on from the file, in the columns that are compared.
+func (c *comparison) rebaseChanges(changed change.List) (all change.List) {
 	for _, now := range c.file.Keyed(changed) {
 		had := c.file.rowAt(c.file.Rows.Find(now.Tuple))
 		switch {
@@ -229,7 +229,7 @@ func (c *comparison) rebased(changed change.List) (all change.List) {
 		all = append(all, change.List{now}.Where(func(_ *format.Change, f *format.FieldChange) bool {
 			k, compared := c.columns[f.Name]
 			if f.Before = nil; had != nil {
-				f.Before = c.file.plain(k.inFile, cellIn(had.data, k.inFile))
+				f.Before = c.file.plainValue(k.inFile, cellIn(had.data, k.inFile))
 			}
 			return compared && !normalize.SamePlain(f.Before, f.After)
 		})...)

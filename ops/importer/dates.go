@@ -30,7 +30,7 @@ func SettleDates(ctx context.Context, door Door, req Request, out *Result) error
 	} else if err != nil {
 		return err
 	}
-	columns, err := t.undecided(ctx, req.Dates, out.Columns)
+	columns, err := t.ambiguousDateColumns(ctx, req.Dates, out.Columns)
 	if err != nil || len(columns) == 0 {
 		return err
 	}
@@ -56,8 +56,8 @@ func SettleDates(ctx context.Context, door Door, req Request, out *Result) error
 	return nil
 }
 
-// undecided returns those of a file's columns that the order of day and month makes dates, with their types.
-func (t *Table) undecided(ctx context.Context, order string, inFile []format.Column) (out []table.Column, err error) {
+// ambiguousDateColumns returns those of a file's columns that the order of day and month makes dates, with their types.
+func (t *Table) ambiguousDateColumns(ctx context.Context, order string, inFile []format.Column) (out []table.Column, err error) {
 	for _, k := range inFile {
 		c, _ := t.Schema.Column(k.Name)
 		if !c.Found || c.Type != value.TypeText {
@@ -66,7 +66,7 @@ func (t *Table) undecided(ctx context.Context, order string, inFile []format.Col
 		// The first rows spare ordinary texts a reading of the whole table.
 		var types [3]value.Type
 		for i, try := range []Reading{{LastRow: sampled}, {LastRow: sampled, Order: order}, {Order: order}} {
-			if types[i], err = t.typeAsNew(ctx, c.Name, try); err != nil {
+			if types[i], err = t.inferType(ctx, c.Name, try); err != nil {
 				return nil, err
 			}
 			if types[i].IsDate() != (try.Order != "") {
@@ -80,9 +80,9 @@ func (t *Table) undecided(ctx context.Context, order string, inFile []format.Col
 	return out, nil
 }
 
-// typeAsNew returns the type that a column would get if its cells were a new file, and any if that were
+// inferType returns the type that a column would get if its cells were a new file, and any if that were
 // refused.
-func (t *Table) typeAsNew(ctx context.Context, column string, r Reading) (value.Type, error) {
+func (t *Table) inferType(ctx context.Context, column string, r Reading) (value.Type, error) {
 	opt, err := r.options(nil, t.Edition)
 	if err != nil {
 		return value.TypeAny, err

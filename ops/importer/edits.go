@@ -30,14 +30,14 @@ type Edits struct {
 // Find reads a file and compares it with the copy. With asIs it looks neither for renamed columns nor for
 // keys that have lost their leading zeros. Any error is about the file.
 func (e *Edits) Find(v *View, r Reading, data []byte, asIs bool) (err error) {
-	e.File, err = inEitherOrder(r, func(r Reading) (File, error) { return v.Read(e.Table, r, data) }, func(f File) (change.List, error) {
+	e.File, err = readWithEitherDateOrder(r, func(r Reading) (File, error) { return v.Read(e.Table, r, data) }, func(f File) (change.List, error) {
 		return Between(e.Copy, f)
 	})
 	if err == nil && !asIs {
-		e.File = e.File.resaved(e.Copy)
+		e.File = e.File.restoreKeyZeros(e.Copy)
 	}
 	if err == nil && !asIs && r.once == nil {
-		err = e.rename(v)
+		err = e.detectRenames(v)
 	}
 	if err != nil {
 		return err
@@ -71,7 +71,7 @@ func (e *Edits) find() (err error) {
 	if err != nil {
 		return err
 	}
-	all, e.notes = edited(e.Copy, e.File, all)
+	all, e.notes = userEdits(e.Copy, e.File, all)
 
 	// A column that the table has dropped stays as a new one if somebody has edited it.
 	for _, c := range all {
@@ -81,16 +81,16 @@ func (e *Edits) find() (err error) {
 			}
 		}
 	}
-	e.Fresh, e.Changes = e.File.UnknownTo(e.Table.Schema), e.inTable(all)
+	e.Fresh, e.Changes = e.File.UnknownTo(e.Table.Schema), e.tableChanges(all)
 	if len(e.File.Names.Reversed()) < len(e.File.Names) {
 		return fmt.Errorf("%w: two of its columns match the same column of the table", edit.ErrColumns)
 	}
 	return nil
 }
 
-// inTable returns the changes between copy and file by the table's names of columns. It adds those in the
+// tableChanges returns the changes between copy and file by the table's names of columns. It adds those in the
 // columns that the copy has under another name, or not at all.
-func (e *Edits) inTable(all change.List) change.List {
+func (e *Edits) tableChanges(all change.List) change.List {
 	before := e.Copy.Names.Reversed()
 	all = all.Where(func(c *format.Change, f *format.FieldChange) bool {
 		was, is := e.Copy.Names[f.Name], e.File.Names[f.Name]
@@ -108,8 +108,8 @@ func (e *Edits) inTable(all change.List) change.List {
 		var more change.List
 		_ = e.File.Rows.Each(func(_ int, tuple, data []byte) error { // which Sort has read before
 			if had := e.Copy.rowAt(e.Copy.Rows.Find(tuple)); had != nil {
-				f := format.FieldChange{Name: name, Before: e.Copy.plain(before[name], cellIn(had.data, before[name]))}
-				if f.After = bytes.Clone(e.Copy.plain(before[name], cellIn(data, k.Name))); !normalize.SamePlain(f.Before, f.After) {
+				f := format.FieldChange{Name: name, Before: e.Copy.plainValue(before[name], cellIn(had.data, before[name]))}
+				if f.After = bytes.Clone(e.Copy.plainValue(before[name], cellIn(data, k.Name))); !normalize.SamePlain(f.Before, f.After) {
 					more = append(more, format.Change{Tuple: had.tuple, Fields: []format.FieldChange{f}})
 				}
 			}
@@ -174,7 +174,7 @@ func zerosError(lost *normalize.LostZeros) error {
 
 // Merge merges the edits with what the table has changed since the copy.
 func (e *Edits) Merge(ctx context.Context, since Since, add change.Counters) (change.Merged, error) {
-	since.IsAll = since.IsAll && len(e.File.without(e.Copy)) == 0
+	since.IsAll = since.IsAll && len(e.File.columnsMissingFrom(e.Copy)) == 0
 	theirs, err := e.Table.Beyond(ctx, e.Copy, since, e.File)
 	return change.Merge(e.Changes, theirs, add), err
 }

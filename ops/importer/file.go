@@ -23,7 +23,7 @@ type File struct {
 	// is new to the table maps to itself.
 	Names change.Names
 
-	keys func() *spellings // which finds them once
+	keys func() *keyMatcher // which finds them once
 }
 
 // View says how a file shows a table whose columns may have been renamed since.
@@ -86,7 +86,7 @@ func (v *View) ReadOwn(t *Table, data []byte) (File, error) {
 func (v *View) ReadCopy(ctx context.Context, t *Table, data []byte) (File, error) {
 	r := v.Reading
 	r.Order = ""
-	f, err := inEitherOrder(r, func(r Reading) (File, error) { return v.readLoosely(t, r, data, true) }, func(f File) (change.List, error) {
+	f, err := readWithEitherDateOrder(r, func(r Reading) (File, error) { return v.readLoosely(t, r, data, true) }, func(f File) (change.List, error) {
 		return t.Beyond(ctx, f, Since{})
 	})
 	if err != nil {
@@ -107,9 +107,9 @@ func (v *View) readLoosely(t *Table, r Reading, data []byte, asks bool) (File, e
 	return v.readLoosely(t, r, data, asks)
 }
 
-// inEitherOrder reads a file. Where its cells do not show whether the day or the month comes first, it takes
+// readWithEitherDateOrder reads a file. Where its cells do not show whether the day or the month comes first, it takes
 // the order in which fewer cells differ from what is known, and fails if there is none.
-func inEitherOrder(r Reading, read func(Reading) (File, error), differ func(File) (change.List, error)) (File, error) {
+func readWithEitherDateOrder(r Reading, read func(Reading) (File, error), differ func(File) (change.List, error)) (File, error) {
 	f, doubt := read(r)
 	if !errors.Is(doubt, format.ErrDateOrder) {
 		return f, doubt

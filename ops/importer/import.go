@@ -36,7 +36,7 @@ func Run(ctx context.Context, r *plumbing.Repository, in io.Reader, req Request)
 		return im.out, err
 	}
 	err := r.Update(ctx, "import", func(c *plumbing.Change) (err error) {
-		if im.before, err = presentOf(ctx, r, req.Table); err != nil {
+		if im.before, err = newCurrentTable(ctx, r, req.Table); err != nil {
 			return err
 		}
 		if err := im.read(ctx, in); err != nil {
@@ -57,7 +57,7 @@ type importer struct {
 	req    Request
 	out    Result
 	repo   *plumbing.Repository
-	before *present
+	before *currentTable
 	file   File
 	ingest *ingest
 
@@ -102,7 +102,7 @@ func (im *importer) read(ctx context.Context, in io.Reader) (err error) {
 
 	r := Reading{Format: req.Format, once: req}
 	if r.Known, err = t.Known(ctx, ""); err == nil {
-		im.file, err = r.fileOf(data, rows, opt)
+		im.file, err = r.buildFile(data, rows, opt)
 	}
 	return err
 }
@@ -110,13 +110,13 @@ func (im *importer) read(ctx context.Context, in io.Reader) (err error) {
 // run adds the transactions to those that are pending.
 func (im *importer) run(ctx context.Context, c *plumbing.Change, p *branch.Pending, head branch.Block) (err error) {
 	t, rows, pending := &im.before.Table, im.file.Rows, p.Count()
-	g := t.grow(rows.Columns(), im.req.Types)
+	g := t.extendSchema(rows.Columns(), im.req.Types)
 	im.out.Rows, im.out.Columns, im.out.Grown = uint64(rows.Len()), rows.Columns(), g.grown
 	im.out.Notes = slices.Concat(im.out.Notes, rows.Notes(), formats.Doubts(rows))
 	if len(g.fresh) > 0 && !t.Schema.IsOpen() && !im.req.AddColumns {
 		return &UnknownColumnsError{Table: t.Name, Columns: g.fresh}
 	}
-	first, err := im.tie(g.schema)
+	first, err := im.trackingTransaction(g.schema)
 	if err != nil {
 		return err
 	}
@@ -125,8 +125,8 @@ func (im *importer) run(ctx context.Context, c *plumbing.Change, p *branch.Pendi
 		return err
 	}
 	defer im.ingest.Abort()
-	for _, specs := range append(t.define(g.schema), first...) {
-		if err := im.ingest.tried(specs[0]); err != nil {
+	for _, specs := range append(t.schemaTransaction(g.schema), first...) {
+		if err := im.ingest.addOperation(specs[0]); err != nil {
 			return err
 		}
 	}
@@ -146,7 +146,7 @@ func (im *importer) run(ctx context.Context, c *plumbing.Change, p *branch.Pendi
 
 // compare adds a transaction for each row in which the file and the table differ.
 func (im *importer) compare(ctx context.Context) error {
-	c := newComparison(im.file, im.take)
+	c := newComparison(im.file, im.addRow)
 	c.isPart, c.progress = !im.req.DeleteMissing, func() error {
 		if im.done++; im.done&0x3fff != 1 {
 			return nil
@@ -154,14 +154,14 @@ func (im *importer) compare(ctx context.Context) error {
 		im.repo.Opts.Progress(plumbing.Progress{Phase: "importing", Done: im.done - 1, Total: im.out.Rows})
 		return ctx.Err()
 	}
-	if err := c.old(ctx, &im.before.Table, func() error { return im.checkKeys(ctx, c) }); err != nil {
+	if err := c.compareExisting(ctx, &im.before.Table, func() error { return im.checkKeys(ctx, c) }); err != nil {
 		return err
 	}
-	if im.ingest.takesAsItIs(im.file.Rows) {
+	if im.ingest.canBulkInsert(im.file.Rows) {
 		im.out.Added = im.out.Rows
-		return im.ingest.all(im.file.Rows, c.progress)
+		return im.ingest.bulkInsert(im.file.Rows, c.progress)
 	}
-	return c.fresh()
+	return c.addNewRows()
 }
 
 // checkKeys refuses keys that would make a row twice.
@@ -188,19 +188,19 @@ func (im *importer) checkKeys(ctx context.Context, c *comparison) error {
 	return nil
 }
 
-// take adds the transaction for a row, without what the file only writes differently.
-func (im *importer) take(c *format.Change) error {
+// addRow adds the transaction for a row, without what the file only writes differently.
+func (im *importer) addRow(c *format.Change) error {
 	switch {
 	case c.Added:
 		im.out.Added++
 	case c.Removed:
 		im.out.Removed++
 	default:
-		if c.Fields = slices.DeleteFunc(c.Fields, im.isSame); len(c.Fields) == 0 {
+		if c.Fields = slices.DeleteFunc(c.Fields, im.isSameCell); len(c.Fields) == 0 {
 			return nil
 		}
 		im.out.Changed++
-		see(im.restyled, c)
+		countChangedCells(im.restyled, c)
 		for _, f := range c.Fields {
 			if im.ingest.columns[f.Name].Counter && f.After != nil {
 				im.out.Counters.Set(im.req.Table, f.Name)
@@ -211,11 +211,11 @@ func (im *importer) take(c *format.Change) error {
 	if err != nil {
 		return err
 	}
-	return im.ingest.row(spec, c.Added)
+	return im.ingest.addRow(spec, c.Added)
 }
 
-// isSame says whether a cell of the file is the one that the table has.
-func (im *importer) isSame(f format.FieldChange) bool {
+// isSameCell says whether a cell of the file is the one that the table has.
+func (im *importer) isSameCell(f format.FieldChange) bool {
 	t, was, is := im.ingest.columns[f.Name].Type, f.Before, f.After
 	tells := im.req.Format == jsonName // types, and null from a missing field and an empty text
 	switch {

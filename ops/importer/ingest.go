@@ -19,8 +19,8 @@ import (
 	"aergo/table/value"
 )
 
-// present is a table as it is before an import, which holds the repository's lock.
-type present struct {
+// currentTable is a table as it is before an import, which holds the repository's lock.
+type currentTable struct {
 	Table
 	query.Snapshot
 	view            *branch.Overlay
@@ -30,12 +30,12 @@ type present struct {
 	atKey, atRow []byte // what Rows is at, as it is stored
 }
 
-func presentOf(ctx context.Context, r *plumbing.Repository, tableName string) (*present, error) {
+func newCurrentTable(ctx context.Context, r *plumbing.Repository, tableName string) (*currentTable, error) {
 	s, err := query.StateAt(ctx, r, "")
 	if err != nil {
 		return nil, err
 	}
-	p := &present{Snapshot: s, view: branch.NewOverlay(ctx, s.Ledger.Runtime, s.Tree)}
+	p := &currentTable{Snapshot: s, view: branch.NewOverlay(ctx, s.Ledger.Runtime, s.Tree)}
 	p.Table = Table{Name: tableName, Edition: s.Ledger.Edition, from: p}
 	schemas := query.NewSchemas(ctx, p.view)
 	if p.Schema, err = schemas.Of(tableName); err != nil {
@@ -47,7 +47,7 @@ func presentOf(ctx context.Context, r *plumbing.Repository, tableName string) (*
 }
 
 // Rows calls fn with the rows of the one table.
-func (p *present) Rows(ctx context.Context, _, _ string, fn func(query.Row) error) error {
+func (p *currentTable) Rows(ctx context.Context, _, _ string, fn func(query.Row) error) error {
 	defer func() { p.atKey = nil }()
 	prefix := key.TablePrefix(p.Name)
 	return p.Tree.Range(ctx, prefix, key.PrefixEnd(prefix), func(k, row []byte) error {
@@ -56,8 +56,8 @@ func (p *present) Rows(ctx context.Context, _, _ string, fn func(query.Row) erro
 	})
 }
 
-// stored returns a row as the state has it. That at which Rows is costs nothing.
-func (p *present) stored(ctx context.Context, tuple []byte) ([]byte, error) {
+// storedRow returns a row as the state has it. That at which Rows is costs nothing.
+func (p *currentTable) storedRow(ctx context.Context, tuple []byte) ([]byte, error) {
 	if bytes.Equal(tuple, p.atKey) {
 		return p.atRow, nil
 	}
@@ -66,7 +66,7 @@ func (p *present) stored(ctx context.Context, tuple []byte) ([]byte, error) {
 }
 
 // ReadValue returns all that a long value holds, or the value itself if that is erased.
-func (p *present) ReadValue(ctx context.Context, enc []byte) ([]byte, error) {
+func (p *currentTable) ReadValue(ctx context.Context, enc []byte) ([]byte, error) {
 	if whole, err := value.Whole(ctx, p.Ledger.Objects, enc); err == nil {
 		return whole, nil
 	}
@@ -78,7 +78,7 @@ func (p *present) ReadValue(ctx context.Context, enc []byte) ([]byte, error) {
 type ingest struct {
 	*branch.Ingest
 	ctx      context.Context
-	before   *present
+	before   *currentTable
 	columns  map[string]table.Column // after the import, by name
 	defaults []value.Field           // of new rows, in columns that the file does not have
 	asStored bool                    // rows of the file are fields and values as the table has them
@@ -115,8 +115,8 @@ func (im *importer) newIngest(ctx context.Context, c *plumbing.Change, p *branch
 	return in, err
 }
 
-// row adds an operation on a row, whose fields have the names of their columns.
-func (in *ingest) row(spec table.Spec, isNew bool) (err error) {
+// addRow adds an operation on a row, whose fields have the names of their columns.
+func (in *ingest) addRow(spec table.Spec, isNew bool) (err error) {
 	for i, f := range spec.Fields {
 		column := in.columns[f.Name]
 		spec.Fields[i].Name = column.Field()
@@ -127,11 +127,11 @@ func (in *ingest) row(spec table.Spec, isNew bool) (err error) {
 		spec.Unset[i] = column.Field()
 	}
 
-	var old oneRow
+	var old singleRowView
 	if isNew {
 		spec.Fields = append(spec.Fields, in.defaults...)
 	} else {
-		old, err = in.before.stored(in.ctx, key.Append(nil, spec.Key...))
+		old, err = in.before.storedRow(in.ctx, key.Append(nil, spec.Key...))
 	}
 	if isNew && in.isMixed { // it is written like the others
 		spec.Key, _, err = in.before.keys.Find(spec.Table, spec.Key)
@@ -148,22 +148,22 @@ func (in *ingest) row(spec table.Spec, isNew bool) (err error) {
 	return nil
 }
 
-// tried adds an operation that is no row of the file.
-func (in *ingest) tried(spec table.Spec) error {
+// addOperation adds an operation that is no row of the file.
+func (in *ingest) addOperation(spec table.Spec) error {
 	if err := in.short.Spec(&spec, nil); err != nil {
 		return err
 	}
 	return in.add(in.writer().AppendPayload(nil, in.before.view, []table.Spec{spec}))
 }
 
-// takesAsItIs says whether the rows of a file can go into the table by all, which is faster than by row.
-func (in *ingest) takesAsItIs(rows *format.Table) bool {
+// canBulkInsert says whether the rows of a file can go into the table by all, which is faster than by row.
+func (in *ingest) canBulkInsert(rows *format.Table) bool {
 	_, isUniform := rows.FieldNames()
 	return isUniform && in.asStored && len(in.defaults) == 0 && !in.before.texts && !in.before.integers
 }
 
-// all inserts the rows of a file into an empty table. It calls progress before each.
-func (in *ingest) all(rows *format.Table, progress func() error) error {
+// bulkInsert inserts the rows of a file into an empty table. It calls progress before each.
+func (in *ingest) bulkInsert(rows *format.Table, progress func() error) error {
 	names, _ := rows.FieldNames()
 	return rows.EachValues(0, rows.Len(), func(_ int, tuple, values []byte) (err error) {
 		if err := progress(); err != nil {
@@ -171,7 +171,7 @@ func (in *ingest) all(rows *format.Table, progress func() error) error {
 		}
 		if len(values) > table.ShortRowBytes/2 || value.MayHoldFile(values) { // the dictionary has to name files
 			comps, _ := key.Decode(tuple) // which the file has just encoded
-			return in.row(table.Spec{Code: table.Insert, Table: in.before.Name, Key: comps, Fields: largevalue.JoinFields(names, values)}, true)
+			return in.addRow(table.Spec{Code: table.Insert, Table: in.before.Name, Key: comps, Fields: largevalue.JoinFields(names, values)}, true)
 		}
 		if in.template == nil {
 			if in.template, err = table.NewTemplate(in.Names(), in.before.Name, names); err != nil {
@@ -202,13 +202,13 @@ func (in *ingest) add(payload []byte, err error) error {
 	return err
 }
 
-// oneRow is a view that has one encoded row under every key, or none.
-type oneRow []byte
+// singleRowView is a view that has one encoded row under every key, or none.
+type singleRowView []byte
 
-func (r oneRow) Exists([]byte) (bool, error)      { return r != nil, nil }
-func (r oneRow) Row([]byte) ([]byte, bool, error) { return r, r != nil, nil }
+func (r singleRowView) Exists([]byte) (bool, error)      { return r != nil, nil }
+func (r singleRowView) Row([]byte) ([]byte, bool, error) { return r, r != nil, nil }
 
-func (r oneRow) Field(_ []byte, name string) ([]byte, bool, error) {
+func (r singleRowView) Field(_ []byte, name string) ([]byte, bool, error) {
 	enc, ok := table.Lookup(r, name)
 	return enc, ok, nil
 }

@@ -10,8 +10,8 @@ import (
 	"aergo/table/normalize"
 )
 
-// spellings finds the rows of a file by keys that its table writes differently: see package normalize.
-type spellings struct {
+// keyMatcher finds the rows of a file by keys that its table writes differently: see package normalize.
+type keyMatcher struct {
 	rows    *format.Table
 	types   []key.Type     // of the key's columns; 0 for any
 	tag     byte           // begins the last key that had them, and tells the type of its first part
@@ -20,8 +20,8 @@ type spellings struct {
 	doubled [][2]int       // rows that name one row
 }
 
-func spellingsOf(rows *format.Table) *spellings {
-	s := &spellings{rows: rows, odd: map[string]int{}}
+func newKeyMatcher(rows *format.Table) *keyMatcher {
+	s := &keyMatcher{rows: rows, odd: map[string]int{}}
 	for _, c := range rows.Columns() {
 		if want, stated := table.ComponentType(c.Type); c.Key {
 			s.types, s.texts = append(s.types, want), s.texts || !stated || want == key.TypeText
@@ -36,7 +36,7 @@ func spellingsOf(rows *format.Table) *spellings {
 		if i++; normalize.IsCommon(tuple) {
 			continue
 		}
-		if j, twice := s.other(tuple); twice {
+		if j, twice := s.findVariant(tuple); twice {
 			s.doubled = append(s.doubled, [2]int{i, j})
 		}
 		comps, _ := key.Decode(tuple) // as IsCommon has done
@@ -45,8 +45,8 @@ func spellingsOf(rows *format.Table) *spellings {
 	return s
 }
 
-// other returns the row that has a key in another spelling.
-func (s *spellings) other(tuple []byte) (i int, ok bool) {
+// findVariant returns the row that has a key in another spelling.
+func (s *keyMatcher) findVariant(tuple []byte) (i int, ok bool) {
 	if len(s.odd) == 0 && s.hasTypes(tuple) && (!s.texts || normalize.IsCommon(tuple)) {
 		return 0, false
 	}
@@ -66,7 +66,7 @@ func (s *spellings) other(tuple []byte) (i int, ok bool) {
 }
 
 // hasTypes says whether the parts of a key have the types that the file's have.
-func (s *spellings) hasTypes(tuple []byte) bool {
+func (s *keyMatcher) hasTypes(tuple []byte) bool {
 	if len(s.types) == 1 && tuple[0] == s.tag { // which spares most rows of a table the decoding
 		return true
 	}
@@ -78,9 +78,9 @@ func (s *spellings) hasTypes(tuple []byte) bool {
 	return has
 }
 
-// asNew returns a key as a new row of the file has it: a text where its column has texts, though the key may
+// keyForNewRow returns a key as a new row of the file has it: a text where its column has texts, though the key may
 // be an integer, and the other way round.
-func (s *spellings) asNew(tuple []byte) []byte {
+func (s *keyMatcher) keyForNewRow(tuple []byte) []byte {
 	comps, err := key.Decode(tuple)
 	if err != nil || len(comps) > len(s.types) {
 		return tuple
@@ -101,10 +101,10 @@ func (f File) Keyed(all change.List) change.List {
 	all = slices.Clone(all)
 	for i := range all {
 		c, s := &all[i], f.keys()
-		if c.Tuple = s.asNew(c.Tuple); c.Added || f.hasRow(c.Tuple) {
+		if c.Tuple = s.keyForNewRow(c.Tuple); c.Added || f.hasRow(c.Tuple) {
 			continue
 		}
-		if row := f.rowAt(s.other(c.Tuple)); row != nil {
+		if row := f.rowAt(s.findVariant(c.Tuple)); row != nil {
 			c.Tuple = row.tuple
 		}
 	}

@@ -69,12 +69,12 @@ func (r *Reading) Request() Request {
 
 // Renamed returns a copy for the file after some of its columns have got new names.
 func (r Reading) Renamed(names map[string]string) Reading {
-	r.Dates, r.Layouts = moved(r.Dates, names), moved(r.Layouts, names)
+	r.Dates, r.Layouts = renameKeys(r.Dates, names), renameKeys(r.Layouts, names)
 	return r
 }
 
-// moved returns what is known of columns, under the new names that some have. The result is never nil.
-func moved[T any](of map[string]T, names map[string]string) map[string]T {
+// renameKeys returns what is known of columns, under the new names that some have. The result is never nil.
+func renameKeys[T any](of map[string]T, names map[string]string) map[string]T {
 	out := make(map[string]T, len(of))
 	for name, v := range of {
 		out[cmp.Or(names[name], name)] = v
@@ -136,7 +136,7 @@ func (r *Reading) options(schema *table.Schema, edition uint64) (format.Options,
 	req, empty := r.Request(), "" // an empty cell is nothing, whatever the column holds
 	opt, err := req.options(schema, edition)
 	opt.Null, opt.AnyCase = cmp.Or(opt.Null, &empty), r.once != nil // other capitals rename a working file's column
-	opt.Digits, opt.Layouts = r.digits(opt.Key), r.Layouts
+	opt.Digits, opt.Layouts = r.codeWidths(opt.Key), r.Layouts
 	for _, name := range r.loose {
 		if t, stated := opt.Types[name]; stated && t.HasExceptions() {
 			delete(opt.Types, name)
@@ -174,13 +174,13 @@ func (r Reading) readBytes(data []byte, opt format.Options) (f File, err error) 
 	}
 	dialect := rows.Dialect()
 	maps.Copy(r.Layouts, dialect.Layouts())
-	return r.fileOf(data, rows, opt)
+	return r.buildFile(data, rows, opt)
 }
 
-// fileOf gives the rows that have been read their keys, if the file shows none, and sorts them.
-func (r Reading) fileOf(data []byte, rows *format.Table, opt format.Options) (File, error) {
+// buildFile gives the rows that have been read their keys, if the file shows none, and sorts them.
+func (r Reading) buildFile(data []byte, rows *format.Table, opt format.Options) (File, error) {
 	f := File{File: form.File{Format: r.Format, Data: data, Rows: rows, Options: opt}, Reading: r, Names: map[string]string{}}
-	f.keys = sync.OnceValue(func() *spellings { return spellingsOf(rows) })
+	f.keys = sync.OnceValue(func() *keyMatcher { return newKeyMatcher(rows) })
 	for _, c := range rows.Columns() {
 		if !c.Key {
 			f.Names[c.Name] = c.Name

@@ -32,7 +32,7 @@ const (
 // findRenamed returns the columns that a has and b lacks, and that b has under a name which its table does
 // not know.
 func findRenamed(a, b File, schema *table.Schema) (out []Renamed) {
-	gone, fresh := a.without(b), b.UnknownTo(schema)
+	gone, fresh := a.columnsMissingFrom(b), b.UnknownTo(schema)
 	if len(gone) == 0 || len(fresh) == 0 || len(gone)*len(fresh) > maxPairs {
 		return nil
 	}
@@ -40,9 +40,9 @@ func findRenamed(a, b File, schema *table.Schema) (out []Renamed) {
 	for i, from := range gone {
 		best := slices.IndexFunc(fresh, func(to string) bool { return strings.EqualFold(from, to) })
 		if best < 0 {
-			best = mostAlikeIn(alike[i])
+			best = mostSimilarColumn(alike[i])
 		}
-		if best < 0 && len(gone) == 1 && len(fresh) == 1 && a.placeOf(from) == b.placeOf(fresh[0]) && 2*alike[0][0].same >= alike[0][0].all {
+		if best < 0 && len(gone) == 1 && len(fresh) == 1 && a.columnIndex(from) == b.columnIndex(fresh[0]) && 2*alike[0][0].same >= alike[0][0].all {
 			best = 0 // nothing else is new, and it stands where the other one did
 		}
 		if best >= 0 && !slices.ContainsFunc(out, func(r Renamed) bool { return r.To == fresh[best] }) {
@@ -52,11 +52,11 @@ func findRenamed(a, b File, schema *table.Schema) (out []Renamed) {
 	return out
 }
 
-// mostAlikeIn returns the column that is likely to be the one that was compared with all; -1 for none.
-func mostAlikeIn(all []likeness) int {
+// mostSimilarColumn returns the column that is likely to be the one that was compared with all; -1 for none.
+func mostSimilarColumn(all []columnSimilarity) int {
 	best := -1
 	for j := range all {
-		if all[j].isOne() && (best < 0 || all[j].same > all[best].same) {
+		if all[j].isSameColumn() && (best < 0 || all[j].same > all[best].same) {
 			best = j
 		}
 	}
@@ -66,20 +66,20 @@ func mostAlikeIn(all []likeness) int {
 // noteOnColumns says which columns the table gets, and which it keeps though the file has left them out.
 func (e *Edits) noteOnColumns() string {
 	note := "new in the table: " + strings.Join(e.Fresh, ", ")
-	if gone := e.Copy.without(e.File); len(gone) > 0 {
+	if gone := e.Copy.columnsMissingFrom(e.File); len(gone) > 0 {
 		note += "; not in the file, and kept in the table: " + strings.Join(gone, ", ")
 	}
 	return note
 }
 
-// placeOf returns where a column stands.
-func (f File) placeOf(name string) int {
+// columnIndex returns where a column stands.
+func (f File) columnIndex(name string) int {
 	columns := f.Rows.Columns()
 	return columns[format.Place(columns, name)].Position
 }
 
-// without returns the columns that the table knows, or is to, and that another version does not have.
-func (f File) without(other File) (names []string) {
+// columnsMissingFrom returns the columns that the table knows, or is to, and that another version does not have.
+func (f File) columnsMissingFrom(other File) (names []string) {
 	has := other.Names.Reversed()
 	for _, k := range f.Rows.Columns() {
 		if name := f.Names[k.Name]; name != "" && has[name] == "" {
@@ -89,20 +89,20 @@ func (f File) without(other File) (names []string) {
 	return names
 }
 
-// likeness counts the rows that have something in one of two columns, and those that have the same in both.
-type likeness struct {
+// columnSimilarity counts the rows that have something in one of two columns, and those that have the same in both.
+type columnSimilarity struct {
 	same, all int
 	first     string // value that both have
 	several   bool   // values that both have
 }
 
-// isOne says whether two columns are likely to be one. One value in all rows tells nothing.
-func (n *likeness) isOne() bool { return n.several && (n.all-n.same)*mostAlike <= n.all }
+// isSameColumn says whether two columns are likely to be one. One value in all rows tells nothing.
+func (n *columnSimilarity) isSameColumn() bool { return n.several && (n.all-n.same)*mostAlike <= n.all }
 
-func compareColumns(a, b File, gone, fresh []string) [][]likeness {
-	out := make([][]likeness, len(gone))
+func compareColumns(a, b File, gone, fresh []string) [][]columnSimilarity {
+	out := make([][]columnSimilarity, len(gone))
 	for i := range out {
-		out[i] = make([]likeness, len(fresh))
+		out[i] = make([]columnSimilarity, len(fresh))
 	}
 	for at := range min(a.Rows.Len(), sampled) {
 		before := a.rowAt(at, true)
@@ -110,14 +110,14 @@ func compareColumns(a, b File, gone, fresh []string) [][]likeness {
 		for i := 0; after != nil && i < len(gone); i++ {
 			was := change.PlainText(cellIn(before.data, gone[i]))
 			for j := range fresh {
-				out[i][j].see(was, change.PlainText(cellIn(after.data, fresh[j])))
+				out[i][j].observe(was, change.PlainText(cellIn(after.data, fresh[j])))
 			}
 		}
 	}
 	return out
 }
 
-func (n *likeness) see(was, is string) {
+func (n *columnSimilarity) observe(was, is string) {
 	if was == "" && is == "" {
 		return
 	}
@@ -130,8 +130,8 @@ func (n *likeness) see(was, is string) {
 	n.several = n.several || is != n.first
 }
 
-// rename finds the columns that have another name in the file, and reads it again with their types.
-func (e *Edits) rename(v *View) (err error) {
+// detectRenames finds the columns that have another name in the file, and reads it again with their types.
+func (e *Edits) detectRenames(v *View) (err error) {
 	as := View{Columns: v.Columns.Clone()}
 	e.WasCalled = change.Names{}
 	for field, old := range v.Was { // the file may have been saved over a new name

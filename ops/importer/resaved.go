@@ -18,17 +18,17 @@ import (
 // 9783161484100 becomes 9.78316E+12. A reformatting of most cells of a column is not an edit. For dates and
 // codes the column gets a layout, by which its edited and new cells are read as well.
 
-// edited returns the user's changes from a to b, and notes on those that only a spreadsheet has made. It
+// userEdits returns the user's changes from a to b, and notes on those that only a spreadsheet has made. It
 // records the layouts that it finds in b.
-func edited(a, b File, all change.List) (change.List, []string) {
+func userEdits(a, b File, all change.List) (change.List, []string) {
 	tally := autoconvert.Tally{}
 	for i := range all {
-		see(tally, &all[i])
+		countChangedCells(tally, &all[i])
 	}
 	var notes []string
 	spoilt := map[string][]autoconvert.Manner{}
 	for _, kind := range tally.Kinds() {
-		layout, is := judge(a, b, kind, tally[kind])
+		layout, is := detectReformatting(a, b, kind, tally[kind])
 		switch {
 		case !is || b.Reading.Dates[kind.Column] != "" && kind.Manner >= autoconvert.Code:
 		case layout != "":
@@ -47,13 +47,13 @@ func edited(a, b File, all change.List) (change.List, []string) {
 			before := change.PlainText(f.Before)
 			return slices.Contains(autoconvert.All(before), m) && m.IsSame(before, change.PlainText(f.After))
 		})
-		f.Before, f.After = a.plain(f.Name, f.Before), b.plain(f.Name, f.After)
+		f.Before, f.After = a.plainValue(f.Name, f.Before), b.plainValue(f.Name, f.After)
 		return !isSpoilt && !normalize.SamePlain(f.Before, f.After)
 	}), notes
 }
 
-// see counts the cells of a change that had a value.
-func see(tally autoconvert.Tally, c *format.Change) {
+// countChangedCells counts the cells of a change that had a value.
+func countChangedCells(tally autoconvert.Tally, c *format.Change) {
 	for _, f := range c.Fields {
 		if f.Before != nil {
 			tally.See(f.Name, change.PlainText(f.Before), change.PlainText(f.After))
@@ -61,8 +61,8 @@ func see(tally autoconvert.Tally, c *format.Change) {
 	}
 }
 
-// judge says whether a spreadsheet has reformatted a kind of text between a and b, and in which layout.
-func judge(a, b File, kind autoconvert.Kind, c *autoconvert.Count) (layout string, is bool) {
+// detectReformatting says whether a spreadsheet has reformatted a kind of text between a and b, and in which layout.
+func detectReformatting(a, b File, kind autoconvert.Kind, c *autoconvert.Count) (layout string, is bool) {
 	isOfKind := func(text string) bool { return slices.Contains(autoconvert.All(text), kind.Manner) }
 	switch kind.Manner {
 	case autoconvert.Date:
@@ -93,8 +93,8 @@ func (f File) countTexts(name string, is func(text string) bool) (n int) {
 	return n
 }
 
-// plain returns a value of a column as the table has it.
-func (f File) plain(column string, enc []byte) []byte {
+// plainValue returns a value of a column as the table has it.
+func (f File) plainValue(column string, enc []byte) []byte {
 	if layout := f.Reading.Dates[column]; layout != "" && enc != nil {
 		if text, ok := autoconvert.Plain(layout, change.PlainText(enc)); ok {
 			return value.AppendText(nil, text)
@@ -173,8 +173,8 @@ func (e *Edits) notesOnDates() (notes []string) {
 	return notes
 }
 
-// digits returns how many digits the codes of columns have that the file writes without zeros in front.
-func (r Reading) digits(columns []string) map[string]int {
+// codeWidths returns how many digits the codes of columns have that the file writes without zeros in front.
+func (r Reading) codeWidths(columns []string) map[string]int {
 	digits := map[string]int{}
 	for _, name := range columns {
 		if layout := r.Dates[name]; autoconvert.IsCodes(layout) {
@@ -184,9 +184,9 @@ func (r Reading) digits(columns []string) map[string]int {
 	return digits
 }
 
-// resaved restores the leading zeros that a spreadsheet has dropped from the keys since version a. It does so
+// restoreKeyZeros restores the leading zeros that a spreadsheet has dropped from the keys since version a. It does so
 // only where all codes of a column had the same length.
-func (f File) resaved(a File) File {
+func (f File) restoreKeyZeros(a File) File {
 	lost := normalize.FindLostZeros(2, a.Rows.Keys, a.hasRow, f.hasRow)
 	if lost == nil {
 		return f
@@ -204,7 +204,7 @@ func (f File) resaved(a File) File {
 			return f
 		}
 	}
-	as.Options.Digits = as.Reading.digits(f.Options.Key)
+	as.Options.Digits = as.Reading.codeWidths(f.Options.Key)
 	if again, err := as.Again(f.Data); err == nil { // else two rows would have one key
 		return again
 	}

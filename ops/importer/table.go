@@ -96,7 +96,7 @@ func (t *Table) Show(ctx context.Context, as string, f form.Form) (data []byte, 
 
 	columns, whole := format.SchemaColumns(t.Schema), func(row []byte) []byte { return row }
 	if !formats.IsSeparated(written) {
-		whole = withAll(columns)
+		whole = fillNulls(columns)
 	}
 	each := func(fn func(tuple, row []byte) error) error {
 		rows = 0
@@ -119,9 +119,9 @@ func (t *Table) Show(ctx context.Context, as string, f form.Form) (data []byte, 
 	return data, rows, err
 }
 
-// withAll returns a function that gives rows null for the fields that they do not have: a file shows all
+// fillNulls returns a function that gives rows null for the fields that they do not have: a file shows all
 // columns.
-func withAll(columns []format.Column) func(row []byte) []byte {
+func fillNulls(columns []format.Column) func(row []byte) []byte {
 	var names []string
 	for _, c := range columns {
 		if !c.Key {

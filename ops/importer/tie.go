@@ -18,7 +18,7 @@ const (
 // FormPut returns the put that stores a file's form in its row of TiesTable. row is nil if there is none yet.
 // The put has no fields if the form is unchanged.
 func FormPut(path string, row []byte, file form.File, schema *table.Schema) (table.Spec, error) {
-	put := tiePut(path)
+	put := trackingPut(path)
 	f, err := form.Of(file, schema)
 	if err == nil {
 		err = f.Store(&put, row)
@@ -26,16 +26,16 @@ func FormPut(path string, row []byte, file form.File, schema *table.Schema) (tab
 	return put, err
 }
 
-func tiePut(path string) table.Spec {
+func trackingPut(path string) table.Spec {
 	return table.Spec{Code: table.Put, Table: TiesTable, Key: []key.Component{key.Text(path)}}
 }
 
-// tie returns the transaction that notes which file shows the table, and in which form; none if no file does.
-func (im *importer) tie(schema *table.Schema) ([][]table.Spec, error) {
+// trackingTransaction returns the transaction that notes which file shows the table, and in which form; none if no file does.
+func (im *importer) trackingTransaction(schema *table.Schema) ([][]table.Spec, error) {
 	if im.req.File == "" {
 		return nil, nil
 	}
-	put := tiePut(im.req.File)
+	put := trackingPut(im.req.File)
 	if editions.Of(im.before.Edition).LongValues { // else rows hold no long values
 		row, _, err := im.before.view.Row(key.RowFromEncoded(TiesTable, key.Append(nil, put.Key...)))
 		if err == nil {

@@ -13,17 +13,17 @@ import (
 	"aergo/table/value"
 )
 
-// growth is what columns of a file make of a table's schema.
-type growth struct {
+// schemaExtension is what columns of a file make of a table's schema.
+type schemaExtension struct {
 	schema *table.Schema
 	fresh  []string     // columns that are new
 	grown  []edit.Grown // columns that have outgrown their types
 }
 
-// grow returns the table's schema with some columns of a file. Types that somebody has stated stay, and those
+// extendSchema returns the table's schema with some columns of a file. Types that somebody has stated stay, and those
 // in byHand count as stated from now on.
-func (t *Table) grow(columns []format.Column, byHand map[string]value.Type) growth {
-	g, next := growth{schema: t.Schema.Copy()}, t.Schema.Next()
+func (t *Table) extendSchema(columns []format.Column, byHand map[string]value.Type) schemaExtension {
+	g, next := schemaExtension{schema: t.Schema.Copy()}, t.Schema.Next()
 	if !HasKey(t.Schema) {
 		g.schema.Key = format.KeyNames(columns)
 	}
@@ -56,8 +56,8 @@ func (t *Table) grow(columns []format.Column, byHand map[string]value.Type) grow
 	return g
 }
 
-// define returns the transaction that gives the table another schema; none if it has that one.
-func (t *Table) define(schema *table.Schema) [][]table.Spec {
+// schemaTransaction returns the transaction that gives the table another schema; none if it has that one.
+func (t *Table) schemaTransaction(schema *table.Schema) [][]table.Spec {
 	had := map[string][]byte{}
 	for _, f := range t.Schema.Copy().Fields() {
 		had[f.Name] = f.Enc
@@ -98,7 +98,7 @@ func (e *Edits) Transactions(rows change.List, add change.Counters) (all [][]tab
 	for _, r := range e.Renamed {
 		column, _ := t.Schema.Column(r.From)
 		column.Rename(r.To)
-		all = append(all, t.define(t.Schema.With(column))...)
+		all = append(all, t.schemaTransaction(t.Schema.With(column))...)
 	}
 
 	var columns []format.Column
@@ -110,8 +110,8 @@ func (e *Edits) Transactions(rows change.List, add change.Counters) (all [][]tab
 			columns = append(columns, c)
 		}
 	}
-	g := t.grow(columns, nil)
-	all = append(all, t.define(g.schema)...)
+	g := t.extendSchema(columns, nil)
+	all = append(all, t.schemaTransaction(g.schema)...)
 
 	for _, c := range e.UnderNewNames(rows) {
 		spec, err := t.specOf(&c, add)

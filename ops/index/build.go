@@ -18,7 +18,7 @@ const runBytes = 64 << 20
 
 // build writes the file with all entries that an index has in a table's state.
 func build(ctx context.Context, f folder, d *Definition, t *query.TableReader) error {
-	draft, err := f.draft() // first, since a folder that is read-only makes the rest needless
+	draft, err := f.createTemp() // first, since a folder that is read-only makes the rest needless
 	if err != nil {
 		return err
 	}
@@ -56,19 +56,19 @@ func build(ctx context.Context, f folder, d *Definition, t *query.TableReader) e
 	}
 
 	tree, _ := t.State()
-	return f.write(ctx, draft, name{state: tree.Root()}, s.all())
+	return f.write(ctx, draft, fileName{state: tree.Root()}, s.all())
 }
 
 // sorter sorts entries.
 type sorter struct {
 	folder  folder
 	data    []byte
-	places  []place
+	places  []entryOffset
 	spilled []*file
 }
 
-// place is where an entry lies in the data. Its first bytes decide most comparisons without a look there.
-type place struct {
+// entryOffset is where an entry lies in the data. Its first bytes decide most comparisons without a look there.
+type entryOffset struct {
 	head     [2]uint64
 	from, to uint32
 }
@@ -78,7 +78,7 @@ func (s *sorter) add(data []byte) {
 	if len(data) > len(s.data) {
 		var head [16]byte
 		copy(head[:], data[len(s.data):])
-		s.places = append(s.places, place{
+		s.places = append(s.places, entryOffset{
 			head: [2]uint64{binary.BigEndian.Uint64(head[:]), binary.BigEndian.Uint64(head[8:])},
 			from: uint32(len(s.data)), to: uint32(len(data)),
 		})
@@ -89,19 +89,19 @@ func (s *sorter) add(data []byte) {
 func (s *sorter) sizeBytes() int { return len(s.data) + 24*len(s.places) }
 
 // all returns the entries, ascending.
-func (s *sorter) all() entries {
-	runs := []entries{s.sorted()}
+func (s *sorter) all() entryIterator {
+	runs := []entryIterator{s.sorted()}
 	for _, spilled := range s.spilled {
-		runs = append(runs, spilled.from(nil))
+		runs = append(runs, spilled.entriesFrom(nil))
 	}
-	return mergedAll(runs)
+	return mergeAllRuns(runs)
 }
 
 // sorted returns the entries that are in memory. It sorts their halves side by side.
-func (s *sorter) sorted() entries {
+func (s *sorter) sorted() entryIterator {
 	var sorting sync.WaitGroup
-	var halves []entries
-	for _, half := range [][]place{s.places[:len(s.places)/2], s.places[len(s.places)/2:]} {
+	var halves []entryIterator
+	for _, half := range [][]entryOffset{s.places[:len(s.places)/2], s.places[len(s.places)/2:]} {
 		sorting.Go(func() { slices.SortFunc(half, s.compare) })
 		halves = append(halves, func() (entry, error) {
 			if len(half) == 0 {
@@ -113,10 +113,10 @@ func (s *sorter) sorted() entries {
 		})
 	}
 	sorting.Wait()
-	return mergedAll(halves)
+	return mergeAllRuns(halves)
 }
 
-func (s *sorter) compare(a, b place) int {
+func (s *sorter) compare(a, b entryOffset) int {
 	switch {
 	case a.head[0] != b.head[0]:
 		return cmp.Compare(a.head[0], b.head[0])
@@ -128,7 +128,7 @@ func (s *sorter) compare(a, b place) int {
 
 // spill moves the entries that are in memory into a draft.
 func (s *sorter) spill() error {
-	draft, err := s.folder.draft()
+	draft, err := s.folder.createTemp()
 	if err != nil {
 		return err
 	}
@@ -136,10 +136,10 @@ func (s *sorter) spill() error {
 	s.spilled = append(s.spilled, run)
 
 	if err := writeFile(draft, object.Hash{}, s.sorted()); err != nil {
-		return unavailable(err)
+		return unavailableError(err)
 	}
 	if !run.readDirectory(object.Hash{}) {
-		return unavailable(errDamaged)
+		return unavailableError(errDamaged)
 	}
 	s.data, s.places = s.data[:0], s.places[:0]
 	return nil

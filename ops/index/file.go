@@ -36,12 +36,12 @@ type entry struct {
 	gone  bool
 }
 
-// entries returns the next of some ascending entries, which is valid until the next call. After the last one
+// entryIterator returns the next of some ascending entries, which is valid until the next call. After the last one
 // its bytes are nil.
-type entries func() (entry, error)
+type entryIterator func() (entry, error)
 
 // writeFile writes a file, which is to be opened with the same seal.
-func writeFile(to io.Writer, seal object.Hash, next entries) error {
+func writeFile(to io.Writer, seal object.Hash, next entryIterator) error {
 	w := bufio.NewWriterSize(to, 16*blockBytes)
 	var block, directory, first, last []byte
 	endBlock := func() {
@@ -64,7 +64,7 @@ func writeFile(to io.Writer, seal object.Hash, next entries) error {
 		if len(block) == 0 {
 			first = append(first[:0], e.bytes...)
 		}
-		block = appendShortened(block, last, e)
+		block = appendPrefixCompressed(block, last, e)
 		if last = append(last[:0], e.bytes...); len(block) >= blockBytes {
 			endBlock()
 		}
@@ -79,8 +79,8 @@ func writeFile(to io.Writer, seal object.Hash, next entries) error {
 	return w.Flush()
 }
 
-// appendShortened appends an entry as it follows another one in a block.
-func appendShortened(block, last []byte, e entry) []byte {
+// appendPrefixCompressed appends an entry as it follows another one in a block.
+func appendPrefixCompressed(block, last []byte, e entry) []byte {
 	shared := 0
 	for shared < len(last) && shared < len(e.bytes) && last[shared] == e.bytes[shared] {
 		shared++
@@ -162,10 +162,10 @@ func (f *file) readDirectory(seal object.Hash) bool {
 	return !r.failed && left == 0
 }
 
-// from returns the entries that are not below some bytes. A nil file has none.
-func (f *file) from(least []byte) entries {
+// entriesFrom returns the entries that are not below some bytes. A nil file has none.
+func (f *file) entriesFrom(least []byte) entryIterator {
 	if f == nil {
-		return listed(nil)
+		return iterate(nil)
 	}
 	at := max(sort.Search(len(f.blocks), func(i int) bool { return bytes.Compare(f.blocks[i].first, least) > 0 })-1, 0)
 
@@ -178,7 +178,7 @@ func (f *file) from(least []byte) entries {
 					return entry{}, nil
 				}
 				var err error
-				if data, err = f.read(data, f.blocks[at]); err != nil {
+				if data, err = f.readBlock(data, f.blocks[at]); err != nil {
 					return entry{}, err
 				}
 				r.rest, last, at = data, last[:0], at+1
@@ -197,8 +197,8 @@ func (f *file) from(least []byte) entries {
 	}
 }
 
-// read reads a block into a buffer.
-func (f *file) read(buf []byte, b block) ([]byte, error) {
+// readBlock reads a block into a buffer.
+func (f *file) readBlock(buf []byte, b block) ([]byte, error) {
 	buf = append(buf[:0], make([]byte, b.length)...)
 	if _, err := f.disk.ReadAt(buf, int64(b.offset)); err != nil || uint64(crc32.ChecksumIEEE(buf)) != b.sum {
 		return nil, errDamaged

@@ -14,7 +14,7 @@ import (
 	"aergo/repo/object"
 )
 
-func collect(t testing.TB, next entries) (all [][]byte) {
+func collect(t testing.TB, next entryIterator) (all [][]byte) {
 	t.Helper()
 	for {
 		e, err := next()
@@ -59,7 +59,7 @@ func TestEntriesAreSortedThroughFiles(t *testing.T) {
 		t.Fatalf("%d entries in %d blocks", f.count, len(f.blocks))
 	}
 	for _, from := range []int{0, 1, 2500, len(want) - 1} {
-		if got := collect(t, f.from(want[from])); !slices.EqualFunc(got, want[from:], bytes.Equal) {
+		if got := collect(t, f.entriesFrom(want[from])); !slices.EqualFunc(got, want[from:], bytes.Equal) {
 			t.Errorf("%d entries from %d on", len(got), from)
 		}
 	}

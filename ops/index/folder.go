@@ -50,28 +50,28 @@ func (f folder) removeErased() {
 	}
 }
 
-// name is what a file is called.
-type name struct {
+// fileName is what a file is called.
+type fileName struct {
 	state object.Hash
 	base  object.Hash // zero if the file has all entries
 }
 
-func (n name) String() string {
+func (n fileName) String() string {
 	if n.base.IsZero() {
 		return n.state.String()
 	}
 	return n.state.String() + "-" + n.base.String()
 }
 
-// whole returns the name of the file that has all entries: this one, or the one that it is based on.
-func (n name) whole() name {
+// baseFile returns the name of the file that has all entries: this one, or the one that it is based on.
+func (n fileName) baseFile() fileName {
 	if n.base.IsZero() {
 		return n
 	}
-	return name{state: n.base}
+	return fileName{state: n.base}
 }
 
-func parseName(text string) (n name, ok bool) {
+func parseName(text string) (n fileName, ok bool) {
 	state, base, isBased := strings.Cut(text, "-")
 	var err error
 	if n.state, err = object.ParseHash(state); err == nil && isBased {
@@ -80,44 +80,44 @@ func parseName(text string) (n name, ok bool) {
 	return n, err == nil
 }
 
-func (f folder) pathOf(n name) string { return filepath.Join(f.path, n.String()) }
+func (f folder) pathOf(n fileName) string { return filepath.Join(f.path, n.String()) }
 
 // seal ties a file to its folder and its name.
-func (f folder) seal(n name) object.Hash {
+func (f folder) seal(n fileName) object.Hash {
 	return object.Sum(slices.Concat(f.id[:], n.state[:], n.base[:]))
 }
 
 // list returns the files, the newest first. A folder that cannot be read has none.
-func (f folder) list() []name {
+func (f folder) list() []fileName {
 	found, _ := os.ReadDir(f.path)
-	var names []name
-	written := map[name]time.Time{}
+	var names []fileName
+	written := map[fileName]time.Time{}
 	for _, e := range found {
 		n, ok := parseName(e.Name())
 		if info, err := e.Info(); ok && err == nil {
 			names, written[n] = append(names, n), info.ModTime()
 		}
 	}
-	slices.SortStableFunc(names, func(a, b name) int { return written[b].Compare(written[a]) })
+	slices.SortStableFunc(names, func(a, b fileName) int { return written[b].Compare(written[a]) })
 	return names
 }
 
-func (f folder) open(n name) (*file, error) {
+func (f folder) open(n fileName) (*file, error) {
 	return openFile(f.pathOf(n), f.seal(n))
 }
 
 // remove removes a file if it can. One that stays, as it does on Windows while it is open, goes at another
 // time.
-func (f folder) remove(n name) { _ = os.Remove(f.pathOf(n)) }
+func (f folder) remove(n fileName) { _ = os.Remove(f.pathOf(n)) }
 
-// draft makes a file that nobody else looks at. It fails with ErrUnavailable.
-func (f folder) draft() (*os.File, error) {
+// createTemp makes a file that nobody else looks at. It fails with ErrUnavailable.
+func (f folder) createTemp() (*os.File, error) {
 	if err := os.MkdirAll(f.path, 0o755); err != nil {
-		return nil, unavailable(err)
+		return nil, unavailableError(err)
 	}
 	draft, err := os.CreateTemp(f.path, "draft")
 	if err != nil {
-		return nil, unavailable(err)
+		return nil, unavailableError(err)
 	}
 	return draft, nil
 }
@@ -128,29 +128,29 @@ func discard(draft *os.File) {
 }
 
 // write fills a draft and gives it a name. Then it removes the oldest files. It fails with ErrUnavailable.
-func (f folder) write(ctx context.Context, draft *os.File, n name, all entries) error {
-	err := errors.Join(writeFile(draft, f.seal(n), all), f.share(draft), draft.Close())
+func (f folder) write(ctx context.Context, draft *os.File, n fileName, all entryIterator) error {
+	err := errors.Join(writeFile(draft, f.seal(n), all), f.inheritPermissions(draft), draft.Close())
 	if err == nil {
 		err = os.Rename(draft.Name(), f.pathOf(n))
 	}
 	if err != nil {
-		return unavailable(err)
+		return unavailableError(err)
 	}
 
 	// An erasure removes all files after it is recorded. If it is not recorded yet, it finds this one.
 	if f.repo.ErasedMeanwhile(ctx); f.repo.Erasures().Sum() != f.erased {
 		f.remove(n)
-		return unavailable(errors.New("values were erased meanwhile"))
+		return unavailableError(errors.New("values were erased meanwhile"))
 	}
 
 	f.removeErased()
-	names := slices.DeleteFunc(f.list(), func(other name) bool { return other == n })
-	f.keepOnly(append(names[:min(len(names), keptStates-1)], n))
+	names := slices.DeleteFunc(f.list(), func(other fileName) bool { return other == n })
+	f.removeAllExcept(append(names[:min(len(names), keptStates-1)], n))
 	return nil
 }
 
-// share lets those read a draft who may read its folder.
-func (f folder) share(draft *os.File) error {
+// inheritPermissions lets those read a draft who may read its folder.
+func (f folder) inheritPermissions(draft *os.File) error {
 	info, err := os.Stat(f.path)
 	if err == nil {
 		_ = draft.Chmod(info.Mode().Perm() &^ 0o111) // some file systems have no such rights
@@ -158,10 +158,10 @@ func (f folder) share(draft *os.File) error {
 	return err
 }
 
-// keepOnly removes all files but some, and those that they are based on.
-func (f folder) keepOnly(kept []name) {
+// removeAllExcept removes all files but some, and those that they are based on.
+func (f folder) removeAllExcept(kept []fileName) {
 	for _, n := range f.list() {
-		if !slices.ContainsFunc(kept, func(k name) bool { return k == n || k.whole() == n }) {
+		if !slices.ContainsFunc(kept, func(k fileName) bool { return k == n || k.baseFile() == n }) {
 			f.remove(n)
 		}
 	}

@@ -17,7 +17,7 @@ import (
 // The table has to be read instead.
 var ErrUnavailable = errors.New("the index is not available")
 
-func unavailable(cause error) error { return fmt.Errorf("%w: %w", ErrUnavailable, cause) }
+func unavailableError(cause error) error { return fmt.Errorf("%w: %w", ErrUnavailable, cause) }
 
 // IsKept says whether a repository has a place for indexes.
 func IsKept(r *plumbing.Repository) bool { return r.Opts.DerivedPath != "" }
@@ -31,7 +31,7 @@ type Finder struct {
 // in those.
 type index struct {
 	def     *Definition
-	name    name // of the second file, or of the first if there is none
+	name    fileName // of the second file, or of the first if there is none
 	whole   *file
 	since   *file // or nil
 	changes []entry
@@ -45,13 +45,15 @@ func (x *index) close() {
 	x.since.close()
 }
 
-// changed returns the entries that have come and gone since the first file, from some bytes on.
-func (x *index) changed(least []byte) entries {
-	return merged(x.since.from(least), listedFrom(x.changes, least))
+// changesFrom returns the entries that have come and gone since the first file, from some bytes on.
+func (x *index) changesFrom(least []byte) entryIterator {
+	return mergeRuns(x.since.entriesFrom(least), iterateFrom(x.changes, least))
 }
 
-// from returns the entries of the state that are not below some bytes.
-func (x *index) from(least []byte) entries { return merged(x.whole.from(least), x.changed(least)) }
+// entriesFrom returns the entries of the state that are not below some bytes.
+func (x *index) entriesFrom(least []byte) entryIterator {
+	return mergeRuns(x.whole.entriesFrom(least), x.changesFrom(least))
+}
 
 // Close closes the files. The finder can be used again.
 func (f *Finder) Close() {
@@ -92,7 +94,7 @@ func (l *Lookup) index(ctx context.Context) (*index, error) {
 		delete(f.open, l.folder.id)
 	}
 
-	x, err := open(ctx, l.folder, l.def, l.table)
+	x, err := openIndex(ctx, l.folder, l.def, l.table)
 	if err != nil {
 		return nil, err
 	}
@@ -117,15 +119,15 @@ func (l *Lookup) Find(ctx context.Context, s Search, most int) (tuples [][]byte,
 
 		x.close()
 		delete(l.finder.open, l.folder.id)
-		l.folder.keepOnly(nil)
+		l.folder.removeAllExcept(nil)
 	}
-	return nil, false, unavailable(errDamaged)
+	return nil, false, unavailableError(errDamaged)
 }
 
 // find fails with errDamaged.
 func (x *index) find(s Search, most int) (tuples [][]byte, ok bool, err error) {
 	for _, span := range s.spans() {
-		for next := x.from(span.From); ; {
+		for next := x.entriesFrom(span.From); ; {
 			e, err := next()
 			if err != nil {
 				return nil, false, err

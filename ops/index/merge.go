@@ -7,8 +7,8 @@ import (
 
 func compareEntries(a, b entry) int { return bytes.Compare(a.bytes, b.bytes) }
 
-// listed returns the entries of an ascending list.
-func listed(all []entry) entries {
+// iterate returns the entries of an ascending list.
+func iterate(all []entry) entryIterator {
 	return func() (entry, error) {
 		if len(all) == 0 {
 			return entry{}, nil
@@ -19,16 +19,16 @@ func listed(all []entry) entries {
 	}
 }
 
-// listedFrom returns those of them that are not below some bytes.
-func listedFrom(all []entry, least []byte) entries {
+// iterateFrom returns those of them that are not below some bytes.
+func iterateFrom(all []entry, least []byte) entryIterator {
 	at, _ := slices.BinarySearchFunc(all, entry{bytes: least}, compareEntries)
-	return listed(all[at:])
+	return iterate(all[at:])
 }
 
-// merged returns the entries of two runs in one. What both have has come in one and gone in the other, and is
+// mergeRuns returns the entries of two runs in one. What both have has come in one and gone in the other, and is
 // left out.
-func merged(a, b entries) entries {
-	runs := [2]entries{a, b}
+func mergeRuns(a, b entryIterator) entryIterator {
+	runs := [2]entryIterator{a, b}
 	var heads [2]entry
 	used := [2]bool{true, true}
 	return func() (entry, error) {
@@ -58,18 +58,18 @@ func merged(a, b entries) entries {
 	}
 }
 
-// mergedAll is merged for one run or more.
-func mergedAll(runs []entries) entries {
+// mergeAllRuns is merged for one run or more.
+func mergeAllRuns(runs []entryIterator) entryIterator {
 	if len(runs) == 1 {
 		return runs[0]
 	}
-	return merged(mergedAll(runs[:len(runs)/2]), mergedAll(runs[len(runs)/2:]))
+	return mergeRuns(mergeAllRuns(runs[:len(runs)/2]), mergeAllRuns(runs[len(runs)/2:]))
 }
 
-// mergedLists is merged for lists.
-func mergedLists(a, b []entry) []entry {
+// mergeLists is merged for lists.
+func mergeLists(a, b []entry) []entry {
 	all := make([]entry, 0, len(a)+len(b))
-	next := merged(listed(a), listed(b))
+	next := mergeRuns(iterate(a), iterate(b))
 	for e, _ := next(); e.bytes != nil; e, _ = next() { // lists do not fail
 		all = append(all, e)
 	}

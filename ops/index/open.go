@@ -29,24 +29,24 @@ const (
 	maxChangedEntries = 8 * maxChangedRows
 )
 
-// open returns an index for the state of a table. It fails with ErrUnavailable, or because the table cannot
+// openIndex returns an index for the state of a table. It fails with ErrUnavailable, or because the table cannot
 // be read.
-func open(ctx context.Context, f folder, d *Definition, t *query.TableReader) (*index, error) {
+func openIndex(ctx context.Context, f folder, d *Definition, t *query.TableReader) (*index, error) {
 	if !IsKept(f.repo) {
 		return nil, ErrUnavailable
 	}
 	o := opener{folder: f, def: d}
-	if x := o.nearest(ctx, t, fewRows); x != nil {
+	if x := o.openNearest(ctx, t, fewRows); x != nil {
 		return o.save(ctx, x), nil
 	}
 
 	// Those who ask at once do the long work once.
-	done, err := takeTurn(ctx, f)
+	done, err := lockIndex(ctx, f)
 	if err != nil {
 		return nil, err
 	}
 	defer done()
-	return o.bring(ctx, t)
+	return o.update(ctx, t)
 }
 
 type opener struct {
@@ -54,15 +54,15 @@ type opener struct {
 	def    *Definition
 }
 
-// bring returns the index of a state from the files of any other one, or makes it again.
-func (o opener) bring(ctx context.Context, t *query.TableReader) (*index, error) {
+// update returns the index of a state from the files of any other one, or makes it again.
+func (o opener) update(ctx context.Context, t *query.TableReader) (*index, error) {
 	count, err := t.Count(ctx, nil, nil)
 	if err != nil {
 		return nil, err
 	}
 	farRows := int(min(max(count/tableShare, fewRows), maxChangedRows))
 	for _, most := range slices.Compact([]int{fewRows, min(moreRows, farRows), farRows}) {
-		if x := o.nearest(ctx, t, most); x != nil {
+		if x := o.openNearest(ctx, t, most); x != nil {
 			return o.save(ctx, x), nil
 		}
 	}
@@ -76,44 +76,44 @@ func (o opener) bring(ctx context.Context, t *query.TableReader) (*index, error)
 	} else if !stored {
 		head, err := query.StateAt(ctx, o.folder.repo, "HEAD")
 		if err != nil {
-			return nil, unavailable(err)
+			return nil, unavailableError(err)
 		}
 		from = t.In(head.Tree)
 	}
 
-	x, err := o.make(ctx, from)
+	x, err := o.build(ctx, from)
 	if err != nil {
 		return nil, err
 	}
 	if !x.advance(ctx, t, maxChangedRows) {
 		x.close()
-		return nil, unavailable(errors.New("too much is pending"))
+		return nil, unavailableError(errors.New("too much is pending"))
 	}
 	return x, nil
 }
 
-// make returns the index of a stored state, for which it may have to read the table.
-func (o opener) make(ctx context.Context, t *query.TableReader) (*index, error) {
-	if x := o.nearest(ctx, t, fewRows); x != nil {
+// build returns the index of a stored state, for which it may have to read the table.
+func (o opener) build(ctx context.Context, t *query.TableReader) (*index, error) {
+	if x := o.openNearest(ctx, t, fewRows); x != nil {
 		return x, nil
 	}
 	if err := build(ctx, o.folder, o.def, t); err != nil {
 		return nil, err
 	}
 	tree, _ := t.State()
-	return o.files(name{state: tree.Root()}, tree)
+	return o.openFiles(fileName{state: tree.Root()}, tree)
 }
 
-// nearest returns the index of a state from files whose own state differs in up to most rows, or nil if
+// openNearest returns the index of a state from files whose own state differs in up to most rows, or nil if
 // there are none.
-func (o opener) nearest(ctx context.Context, t *query.TableReader, most int) *index {
+func (o opener) openNearest(ctx context.Context, t *query.TableReader, most int) *index {
 	chain, err := o.folder.repo.Chain()
 	if err != nil {
 		return nil
 	}
 	tree, _ := t.State()
 	names := o.folder.list()
-	if at := slices.IndexFunc(names, func(n name) bool { return n.state == tree.Root() }); at > 0 {
+	if at := slices.IndexFunc(names, func(n fileName) bool { return n.state == tree.Root() }); at > 0 {
 		names[0], names[at] = names[at], names[0]
 	}
 	if most > moreRows {
@@ -121,7 +121,7 @@ func (o opener) nearest(ctx context.Context, t *query.TableReader, most int) *in
 	}
 
 	for _, n := range names {
-		x, err := o.files(n, state.New(chain.Objects, n.state))
+		x, err := o.openFiles(n, state.New(chain.Objects, n.state))
 		if err != nil {
 			continue
 		}
@@ -133,17 +133,17 @@ func (o opener) nearest(ctx context.Context, t *query.TableReader, most int) *in
 	return nil
 }
 
-// files opens the files of a state. It fails with ErrUnavailable, and then removes what is of no use.
-func (o opener) files(n name, tree state.Tree) (*index, error) {
+// openFiles opens the files of a state. It fails with ErrUnavailable, and then removes what is of no use.
+func (o opener) openFiles(n fileName, tree state.Tree) (*index, error) {
 	x := &index{def: o.def, name: n, tree: tree}
 	var err error
-	if x.whole, err = o.folder.open(n.whole()); err == nil && n != n.whole() {
+	if x.whole, err = o.folder.open(n.baseFile()); err == nil && n != n.baseFile() {
 		x.since, err = o.folder.open(n)
 	}
 	if err != nil {
 		x.close()
 		o.folder.remove(n)
-		return nil, unavailable(err)
+		return nil, unavailableError(err)
 	}
 	return x, nil
 }
@@ -188,7 +188,7 @@ func (x *index) advance(ctx context.Context, t *query.TableReader, most int) boo
 	}
 
 	slices.SortFunc(changes, compareEntries)
-	x.changes, x.tree = mergedLists(x.changes, changes), tree
+	x.changes, x.tree = mergeLists(x.changes, changes), tree
 	return true
 }
 
@@ -216,23 +216,23 @@ func (o opener) save(ctx context.Context, x *index) *index {
 		return x
 	}
 
-	n, all := name{state: x.tree.Root(), base: x.name.whole().state}, x.changed(nil)
+	n, all := fileName{state: x.tree.Root(), base: x.name.baseFile().state}, x.changesFrom(nil)
 	if changed*tableShare > x.whole.count || n.state == n.base {
-		n.base, all = object.Hash{}, x.from(nil)
+		n.base, all = object.Hash{}, x.entriesFrom(nil)
 	}
-	draft, err := o.folder.draft()
+	draft, err := o.folder.createTemp()
 	if err != nil {
 		return x
 	}
 	defer discard(draft)
 	if err := o.folder.write(ctx, draft, n, all); err != nil {
 		if errors.Is(err, errDamaged) { // or it would be tried again and again
-			o.folder.keepOnly(nil)
+			o.folder.removeAllExcept(nil)
 		}
 		return x
 	}
 
-	saved, err := o.files(n, x.tree)
+	saved, err := o.openFiles(n, x.tree)
 	if err != nil {
 		return x
 	}
@@ -249,12 +249,12 @@ func isStored(ctx context.Context, r *plumbing.Repository, root object.Hash) (bo
 	return chain.Objects.Has(ctx, root)
 }
 
-// turns has a channel for each definition, which is full while a caller of the open repository works on it.
-type turns struct{ sync.Map }
+// indexLocks has a channel for each definition, which is full while a caller of the open repository works on it.
+type indexLocks struct{ sync.Map }
 
-// takeTurn waits until no other caller works on an index, and returns the function that lets the next one.
-func takeTurn(ctx context.Context, f folder) (done func(), err error) {
-	all := plumbing.Shared(f.repo, func(*plumbing.Repository) *turns { return &turns{} })
+// lockIndex waits until no other caller works on an index, and returns the function that lets the next one.
+func lockIndex(ctx context.Context, f folder) (done func(), err error) {
+	all := plumbing.Shared(f.repo, func(*plumbing.Repository) *indexLocks { return &indexLocks{} })
 	kept, _ := all.LoadOrStore(f.id, make(chan struct{}, 1))
 	turn := kept.(chan struct{})
 	select {

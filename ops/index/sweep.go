@@ -22,7 +22,7 @@ func Sweep(ctx context.Context, r *plumbing.Repository) error {
 	if _, err := os.Stat(root); err != nil || !IsKept(r) {
 		return nil //nolint:nilerr // there is nothing to remove
 	}
-	folders, err := wanted(ctx, r)
+	folders, err := liveFolders(ctx, r)
 	if err != nil {
 		return err
 	}
@@ -36,7 +36,7 @@ func Sweep(ctx context.Context, r *plumbing.Repository) error {
 				return err
 			}
 			if stored {
-				kept[f.pathOf(n)], kept[f.pathOf(n.whole())] = true, true
+				kept[f.pathOf(n)], kept[f.pathOf(n.baseFile())] = true, true
 			}
 		}
 	}
@@ -51,9 +51,9 @@ func Sweep(ctx context.Context, r *plumbing.Repository) error {
 	})
 }
 
-// wanted returns the folders of the indexes that some branch has, or the present state. A state that cannot
+// liveFolders returns the folders of the indexes that some branch has, or the present state. A state that cannot
 // be read has none.
-func wanted(ctx context.Context, r *plumbing.Repository) (map[object.Hash]folder, error) {
+func liveFolders(ctx context.Context, r *plumbing.Repository) (map[object.Hash]folder, error) {
 	branches, err := r.Refs.Branches(ctx)
 	if err != nil {
 		return nil, err

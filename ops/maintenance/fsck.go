@@ -52,9 +52,9 @@ type FsckReport struct {
 // Others may write and collect garbage meanwhile. If they did, and something seems wrong, Fsck checks again
 // with the locks held.
 func Fsck(ctx context.Context, r *plumbing.Repository) (FsckReport, error) {
-	before := written(r)
-	report, err := check(ctx, r)
-	if err == nil && len(report.Problems) == 0 || ctx.Err() != nil || written(r) == before {
+	before := writeStamp(r)
+	report, err := fsckOnce(ctx, r)
+	if err == nil && len(report.Problems) == 0 || ctx.Err() != nil || writeStamp(r) == before {
 		return report, err
 	}
 	for _, l := range [...]lock.Lock{r.Opts.Lock, r.Opts.MempoolLock} {
@@ -64,12 +64,12 @@ func Fsck(ctx context.Context, r *plumbing.Repository) (FsckReport, error) {
 		}
 		defer unlock()
 	}
-	return check(ctx, r)
+	return fsckOnce(ctx, r)
 }
 
-// written returns a text that changes when the packs, the operation log or an inbox are written to, or
+// writeStamp returns a text that changes when the packs, the operation log or an inbox are written to, or
 // something is removed.
-func written(r *plumbing.Repository) string {
+func writeStamp(r *plumbing.Repository) string {
 	var sizes strings.Builder
 	look := func(folder string) []os.FileInfo {
 		infos, err := durable.List(r.FS, folder)
@@ -89,42 +89,42 @@ func written(r *plumbing.Repository) string {
 	return sizes.String()
 }
 
-// check is Fsck for files that stay as they are.
-func check(ctx context.Context, r *plumbing.Repository) (FsckReport, error) {
+// fsckOnce is Fsck for files that stay as they are.
+func fsckOnce(ctx context.Context, r *plumbing.Repository) (FsckReport, error) {
 	f := fsck{repo: r}
-	if err := f.packs(ctx); err != nil {
+	if err := f.checkPacks(ctx); err != nil {
 		return f.out, err
 	}
 	if _, err := r.Ledger(ctx); err != nil {
 		if ctx.Err() != nil {
 			return f.out, err
 		}
-		f.problem(plumbing.ConfigFile, err)
+		f.report(plumbing.ConfigFile, err)
 	}
 	roots := &walk.Roots{}
 	var err error
 	f.out.Refs, err = roots.AddRefs(ctx, r, func(err error) error {
-		f.split(plumbing.RefsFolder, err)
+		f.reportEach(plumbing.RefsFolder, err)
 		return ctx.Err()
 	})
 	if err != nil {
 		return f.out, err
 	}
-	f.head(ctx)
-	if err := f.pools(roots); err != nil {
+	f.checkHead(ctx)
+	if err := f.checkPools(roots); err != nil {
 		return f.out, err
 	}
-	if err := f.inboxes(); err != nil {
+	if err := f.checkInboxes(); err != nil {
 		return f.out, err
 	}
-	f.finality()
+	f.checkFinality()
 	if erase.IsInterrupted(r) {
-		f.problem("erasing", errors.New("an erasure was interrupted: aergo gc completes it"))
+		f.report("erasing", errors.New("an erasure was interrupted: aergo gc completes it"))
 	}
-	if err := f.operations(ctx); err != nil {
+	if err := f.checkOperations(ctx); err != nil {
 		return f.out, err
 	}
-	if err := f.reachable(ctx, roots); err != nil {
+	if err := f.checkReachable(ctx, roots); err != nil {
 		return f.out, err
 	}
 	err = f.checkTables(ctx)
@@ -137,39 +137,39 @@ type fsck struct {
 	out  FsckReport
 }
 
-func (f *fsck) problem(file string, err error) {
+func (f *fsck) report(file string, err error) {
 	p := Problem{File: file, Offset: -1, What: err.Error()}
 	var missing *walk.MissingError
 	if errors.As(err, &missing) {
 		p.Object = missing.Hash
 	}
-	var content *missingFile
+	var content *missingFileError
 	if errors.As(err, &content) {
 		p.Object = content.ref.Hash
 	}
 	f.out.Problems = append(f.out.Problems, p)
 }
 
-// split reports each of several errors that were joined.
-func (f *fsck) split(file string, err error) {
+// reportEach reports each of several errors that were joined.
+func (f *fsck) reportEach(file string, err error) {
 	if err == nil {
 		return
 	}
 	if joined, ok := err.(interface{ Unwrap() []error }); ok {
 		for _, err := range joined.Unwrap() {
-			f.split(file, err)
+			f.reportEach(file, err)
 		}
 		return
 	}
-	f.problem(file, err)
+	f.report(file, err)
 }
 
-func (f *fsck) packs(ctx context.Context) error {
+func (f *fsck) checkPacks(ctx context.Context) error {
 	disk, err := f.repo.OpenStore()
 	if err != nil {
 		return err
 	}
-	if err := f.packsOf(ctx, plumbing.PacksFolder, disk); err != nil {
+	if err := f.checkPacksIn(ctx, plumbing.PacksFolder, disk); err != nil {
 		return err
 	}
 	held, err := blobstore.Open(f.repo)
@@ -178,17 +178,17 @@ func (f *fsck) packs(ctx context.Context) error {
 	}
 	return held.Disks(func(name string, disk *store.Disk) error {
 		disk.Forget()
-		return f.packsOf(ctx, name, disk)
+		return f.checkPacksIn(ctx, name, disk)
 	})
 }
 
-// packsOf reads the packs of a folder.
-func (f *fsck) packsOf(ctx context.Context, folder string, disk plumbing.Store) error {
+// checkPacksIn reads the packs of a folder.
+func (f *fsck) checkPacksIn(ctx context.Context, folder string, disk plumbing.Store) error {
 	told := map[string]bool{}
 	stats, err := disk.Fsck(ctx, func(e *store.CorruptError) error {
 		p := Problem{File: path.Join(folder, e.File), Offset: e.Offset, What: e.Reason, Object: e.Object}
 		if !told[p.File] {
-			p.What, told[p.File] = p.What+f.sharers(p.File), true
+			p.What, told[p.File] = p.What+f.describeSharers(p.File), true
 		}
 		f.out.Problems = append(f.out.Problems, p)
 		return nil
@@ -200,8 +200,8 @@ func (f *fsck) packsOf(ctx context.Context, folder string, disk plumbing.Store) 
 	return err
 }
 
-// sharers describes the clones that share a damaged file; empty if there are none.
-func (f *fsck) sharers(file string) string {
+// describeSharers describes the clones that share a damaged file; empty if there are none.
+func (f *fsck) describeSharers(file string) string {
 	names, more := durable.OtherNames(f.repo.FS, file)
 	if more > 0 {
 		names = append(names, fmt.Sprintf("%d in folders that are not known here", more))
@@ -212,12 +212,12 @@ func (f *fsck) sharers(file string) string {
 	return "; clones share the file, and have the same damage: " + strings.Join(names, ", ")
 }
 
-// operations reads the operation log, and looks for the branches, tags and pools that it left.
-func (f *fsck) operations(ctx context.Context) error {
+// checkOperations reads the operation log, and looks for the branches, tags and pools that it left.
+func (f *fsck) checkOperations(ctx context.Context) error {
 	gone := plumbing.NewVanishing(f.repo)
 	for entry, err := range f.repo.Log.List(ctx) {
 		if err != nil {
-			f.problem(plumbing.OperationsFile, err)
+			f.report(plumbing.OperationsFile, err)
 			return ctx.Err()
 		}
 		f.out.Operations++
@@ -226,21 +226,21 @@ func (f *fsck) operations(ctx context.Context) error {
 			return err
 		}
 		for _, v := range files {
-			f.problem(v.File, v.Err)
+			f.report(v.File, v.Err)
 		}
 	}
 	return nil
 }
 
-// head checks that HEAD names a branch or a tag.
-func (f *fsck) head(ctx context.Context) {
+// checkHead checks that HEAD names a branch or a tag.
+func (f *fsck) checkHead(ctx context.Context) {
 	if _, err := f.repo.CheckedOut(ctx); err != nil && ctx.Err() == nil {
-		f.problem(path.Join(plumbing.RefsFolder, "HEAD"), err)
+		f.report(path.Join(plumbing.RefsFolder, "HEAD"), err)
 	}
 }
 
-// pools reads every file of every pool, and adds the current pools to the roots.
-func (f *fsck) pools(roots *walk.Roots) error {
+// checkPools reads every file of every pool, and adds the current pools to the roots.
+func (f *fsck) checkPools(roots *walk.Roots) error {
 	names, err := f.repo.PendingBranches()
 	if err != nil {
 		return err
@@ -255,7 +255,7 @@ func (f *fsck) pools(roots *walk.Roots) error {
 			f.out.Pools++
 			c, torn, err := j.Check(n)
 			if err != nil {
-				f.problem(path.Join(plumbing.PoolsFolder, name.File()), err)
+				f.report(path.Join(plumbing.PoolsFolder, name.File()), err)
 				continue
 			}
 			f.out.TornBytes += uint64(torn)
@@ -267,8 +267,8 @@ func (f *fsck) pools(roots *walk.Roots) error {
 	return nil
 }
 
-// inboxes reads the accepted batches, and checks their signatures and those of their receipts.
-func (f *fsck) inboxes() error {
+// checkInboxes reads the accepted batches, and checks their signatures and those of their receipts.
+func (f *fsck) checkInboxes() error {
 	names, err := mempool.Branches(f.repo)
 	if err != nil {
 		return err
@@ -277,7 +277,7 @@ func (f *fsck) inboxes() error {
 		file, b := plumbing.InboxFile(name), f.repo.Inbox(name)
 		c, err := b.Load()
 		if err != nil {
-			f.problem(file, err)
+			f.report(file, err)
 			continue
 		}
 		f.out.Pools++
@@ -289,20 +289,20 @@ func (f *fsck) inboxes() error {
 		for _, a := range c.Open {
 			err := key.Verify(key.Public(a.Batch.Author.Key), key.DomainBatch, a.Batch.Lineage, a.Batch.ID, a.Seal)
 			if err = errors.Join(err, a.Receipt.Verify()); err != nil {
-				f.problem(file, err)
+				f.report(file, err)
 			}
 		}
 		for i := range c.Settled {
 			if err := c.Settled[i].Receipt.Verify(); err != nil {
-				f.problem(file, err)
+				f.report(file, err)
 			}
 		}
 	}
 	return nil
 }
 
-// reachable checks that all objects to which the roots lead are stored.
-func (f *fsck) reachable(ctx context.Context, roots *walk.Roots) error {
+// checkReachable checks that all objects to which the roots lead are stored.
+func (f *fsck) checkReachable(ctx context.Context, roots *walk.Roots) error {
 	seen := walk.HashSet{}
 	told := map[string]bool{}
 	tell := func(err error) error {
@@ -311,7 +311,7 @@ func (f *fsck) reachable(ctx context.Context, roots *walk.Roots) error {
 		}
 		if what := err.Error(); !told[what] {
 			told[what] = true
-			f.problem("", err)
+			f.report("", err)
 		}
 		return nil
 	}
@@ -329,11 +329,11 @@ func (f *fsck) reachable(ctx context.Context, roots *walk.Roots) error {
 	if err != nil {
 		return err
 	}
-	return f.files(ctx, files)
+	return f.checkFiles(ctx, files)
 }
 
-// files checks that the contents of all files are here, unless this is a clone without some of them.
-func (f *fsck) files(ctx context.Context, files blobstore.Set) error {
+// checkFiles checks that the contents of all files are here, unless this is a clone without some of them.
+func (f *fsck) checkFiles(ctx context.Context, files blobstore.Set) error {
 	f.out.Files = uint64(len(files))
 	lacking, err := blobstore.Lacking(ctx, f.repo, files)
 	if err != nil {
@@ -344,23 +344,23 @@ func (f *fsck) files(ctx context.Context, files blobstore.Set) error {
 			f.out.FilesElsewhere++
 			continue
 		}
-		f.problem("", &missingFile{ref})
+		f.report("", &missingFileError{ref})
 	}
 	return ctx.Err()
 }
 
-// missingFile says that a repository lacks the content of a file, or a part of it.
-type missingFile struct{ ref object.FileRef }
+// missingFileError says that a repository lacks the content of a file, or a part of it.
+type missingFileError struct{ ref object.FileRef }
 
-func (e *missingFile) Error() string {
+func (e *missingFileError) Error() string {
 	return fmt.Sprintf("content of file %s, %d bytes, is missing", e.ref.Hash, e.ref.SizeBytes)
 }
 
-// finality reads the proofs of the repository's own network and of its remotes.
-func (f *fsck) finality() {
+// checkFinality reads the proofs of the repository's own network and of its remotes.
+func (f *fsck) checkFinality() {
 	own, err := finality.Read(f.repo.FS, finality.File)
 	if err != nil {
-		f.problem(finality.File, err)
+		f.report(finality.File, err)
 	}
 	if own != nil {
 		ids, err := finality.Blocks(context.Background(), f.repo)
@@ -368,12 +368,12 @@ func (f *fsck) finality() {
 			err = fmt.Errorf("%w: they do not lead to height %d", object.ErrMalformed, own.Height())
 		}
 		if err != nil {
-			f.problem(finality.BlocksFile, err)
+			f.report(finality.BlocksFile, err)
 		}
 	}
 	for name := range f.repo.Config().Remotes {
 		if _, err := finality.Read(f.repo.FS, remote.AttestedFile(name)); err != nil {
-			f.problem(remote.AttestedFile(name), err)
+			f.report(remote.AttestedFile(name), err)
 		}
 	}
 }

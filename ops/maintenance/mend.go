@@ -34,16 +34,16 @@ type MendReport struct {
 // could not be read in full is kept, with the ending .damaged. A crash loses nothing: the next Mend goes on.
 // Last, each branch with a damaged schema gets a commit that repairs it.
 func Mend(ctx context.Context, r *plumbing.Repository, from ...string) (MendReport, error) {
-	m := mending{repo: r, from: from, cut: map[string]bool{}}
+	m := repairJob{repo: r, from: from, cut: map[string]bool{}}
 	if r.Config().Values == plumbing.InVolumes { // what is damaged there may have to come from elsewhere
-		if err := plumbing.Ignore(m.volumes(ctx), blobstore.ErrVolume); err != nil {
+		if err := plumbing.Ignore(m.repairVolumes(ctx), blobstore.ErrVolume); err != nil {
 			return m.out, err
 		}
 	}
 	if err := m.run(ctx); err != nil {
 		return m.out, err
 	}
-	err := m.files(ctx)
+	err := m.repairFiles(ctx)
 	if err != nil {
 		return m.out, err
 	}
@@ -54,23 +54,23 @@ func Mend(ctx context.Context, r *plumbing.Repository, from ...string) (MendRepo
 	return m.out, err
 }
 
-// mending is a running Mend.
-type mending struct {
+// repairJob is a running Mend.
+type repairJob struct {
 	repo *plumbing.Repository
 	from []string
 	out  MendReport
 
 	volumesDone bool
-	backups     []*earlier
-	trails      []*trail        // of the pools, if there are backups
+	backups     []*poolBackup
+	trails      []*poolHistory  // of the pools, if there are backups
 	cut         map[string]bool // the folders of pools of which this repair has dropped a part
 }
 
-func (m *mending) done(format string, args ...any) {
+func (m *repairJob) reportf(format string, args ...any) {
 	m.out.Done = append(m.out.Done, fmt.Sprintf(format, args...))
 }
 
-func (m *mending) run(ctx context.Context) error {
+func (m *repairJob) run(ctx context.Context) error {
 	r := m.repo
 	unlock, err := erase.AcquireAll(ctx, r)
 	if err != nil {
@@ -78,71 +78,71 @@ func (m *mending) run(ctx context.Context) error {
 	}
 	defer unlock()
 
-	if err := m.log(ctx); err != nil {
+	if err := m.repairLog(ctx); err != nil {
 		return err
 	}
 	fixed, lost, err := r.Refs.Mend(ctx)
 	for _, file := range fixed {
-		m.done("%s: one bit corrected", path.Join(plumbing.RefsFolder, file))
+		m.reportf("%s: one bit corrected", path.Join(plumbing.RefsFolder, file))
 	}
 	if err != nil {
 		return err
 	}
-	if err := m.poolFiles(ctx); err != nil {
+	if err := m.restorePoolFiles(ctx); err != nil {
 		return err
 	}
-	if err := m.pools(); err != nil {
+	if err := m.repairPools(); err != nil {
 		return err
 	}
-	if err := m.packs(ctx); err != nil {
+	if err := m.repairPacks(ctx); err != nil {
 		return err
 	}
 	if err := r.Recover(ctx); err != nil {
 		return err
 	}
-	if err := m.lostWork(ctx); err != nil {
+	if err := m.restoreLostWork(ctx); err != nil {
 		return err
 	}
-	if err := m.refs(ctx, lost); err != nil {
+	if err := m.restoreRefs(ctx, lost); err != nil {
 		return err
 	}
-	if err := m.objects(ctx); err != nil {
+	if err := m.fetchMissingObjects(ctx); err != nil {
 		return err
 	}
-	if err := m.heads(ctx); err != nil {
+	if err := m.rewindLostHeads(ctx); err != nil {
 		return err
 	}
-	if err := m.vanished(ctx); err != nil || !erase.IsInterrupted(r) {
+	if err := m.recordVanished(ctx); err != nil || !erase.IsInterrupted(r) {
 		return err
 	}
 	if err := erase.Purge(ctx, r); err != nil {
-		m.done("erasing: %v", err) // something is still missing, and fsck says what
+		m.reportf("erasing: %v", err) // something is still missing, and fsck says what
 		return ctx.Err()
 	}
-	m.done("erasing: an interrupted erasure has been completed")
+	m.reportf("erasing: an interrupted erasure has been completed")
 	return nil
 }
 
-func (m *mending) log(ctx context.Context) error {
+func (m *repairJob) repairLog(ctx context.Context) error {
 	fixed, err := m.repo.Log.Mend(ctx)
 	if err != nil || fixed == nil {
 		return err
 	}
 	if fixed.Lines > 0 {
-		m.done("%s: one bit corrected", plumbing.OperationsFile)
+		m.reportf("%s: one bit corrected", plumbing.OperationsFile)
 	}
 	switch {
 	case fixed.Lost == 0:
 	case fixed.Kept == "":
-		m.done("%s: the file is gone; operations that cannot be undone: %d", plumbing.OperationsFile, fixed.Lost)
+		m.reportf("%s: the file is gone; operations that cannot be undone: %d", plumbing.OperationsFile, fixed.Lost)
 	default:
-		m.done("%s: part could not be read, and is kept as %s; operations that cannot be undone: %d", plumbing.OperationsFile, fixed.Kept, fixed.Lost)
+		m.reportf("%s: part could not be read, and is kept as %s; operations that cannot be undone: %d", plumbing.OperationsFile, fixed.Kept, fixed.Lost)
 	}
 	return nil
 }
 
-// pools mends the pending transactions and the accepted submissions.
-func (m *mending) pools() error {
+// repairPools mends the pending transactions and the accepted submissions.
+func (m *repairJob) repairPools() error {
 	pools, err := m.repo.PendingBranches()
 	if err != nil {
 		return err
@@ -168,34 +168,34 @@ func (m *mending) pools() error {
 			return err
 		case fixed == nil:
 		case fixed.LostBytes == 0:
-			m.done("%s: one bit corrected", fixed.File)
+			m.reportf("%s: one bit corrected", fixed.File)
 		case fixed.Kept == "":
-			m.done("%s: the file is gone, and with it %d bytes", fixed.File, fixed.LostBytes)
+			m.reportf("%s: the file is gone, and with it %d bytes", fixed.File, fixed.LostBytes)
 		default:
-			m.done("%s: %d bytes could not be read; the file is kept as %s", fixed.File, fixed.LostBytes, fixed.Kept)
+			m.reportf("%s: %d bytes could not be read; the file is kept as %s", fixed.File, fixed.LostBytes, fixed.Kept)
 		}
 	}
 	return nil
 }
 
-func (m *mending) packs(ctx context.Context) error {
+func (m *repairJob) repairPacks(ctx context.Context) error {
 	disk, err := m.repo.OpenStore()
 	if err != nil {
 		return err
 	}
 	fixed, err := disk.Repair(ctx)
 	if fixed.Packs > 0 {
-		m.done("%s: %d packs rewritten with %d objects; %d bits corrected", plumbing.PacksFolder, fixed.Packs, fixed.Objects, fixed.Bits)
+		m.reportf("%s: %d packs rewritten with %d objects; %d bits corrected", plumbing.PacksFolder, fixed.Packs, fixed.Objects, fixed.Bits)
 	}
 	for _, name := range fixed.Kept {
-		m.done("%s: part of it could not be read; the file is kept", path.Join(plumbing.PacksFolder, name))
+		m.reportf("%s: part of it could not be read; the file is kept", path.Join(plumbing.PacksFolder, name))
 	}
 	return err
 }
 
-// refs sets the refs that are gone to what the newest operation on each says. lost are the files of those
+// restoreRefs sets the refs that are gone to what the newest operation on each says. lost are the files of those
 // that could not be read.
-func (m *mending) refs(ctx context.Context, lost []string) error {
+func (m *repairJob) restoreRefs(ctx context.Context, lost []string) error {
 	r := m.repo
 	if r.Config().Network {
 		return nil // the delegates tell what they are
@@ -217,7 +217,7 @@ func (m *mending) refs(ctx context.Context, lost []string) error {
 			if err := r.SetRecorded(ctx, oplog.Change{Name: ch.Name, Before: ch.After}); err != nil {
 				return err
 			}
-			m.done("%s: set to what it was after operation %d", file, entry.N)
+			m.reportf("%s: set to what it was after operation %d", file, entry.N)
 		}
 	}
 	if _, err := r.Refs.Head(ctx); errors.Is(err, ref.ErrNotFound) {
@@ -225,18 +225,18 @@ func (m *mending) refs(ctx context.Context, lost []string) error {
 			return err
 		}
 		seen[plumbing.RefFile("HEAD")] = true
-		m.done("%s: set to %s", plumbing.RefFile("HEAD"), plumbing.DefaultBranch)
+		m.reportf("%s: set to %s", plumbing.RefFile("HEAD"), plumbing.DefaultBranch)
 	}
 	for _, file := range lost {
 		if !seen[path.Join(plumbing.RefsFolder, file)] && !strings.HasPrefix(file, "remotes/") {
-			m.done("%s: could not be read, and no operation says what it was", path.Join(plumbing.RefsFolder, file))
+			m.reportf("%s: could not be read, and no operation says what it was", path.Join(plumbing.RefsFolder, file))
 		}
 	}
 	return nil
 }
 
-// objects takes missing objects from the remotes, until none is missing.
-func (m *mending) objects(ctx context.Context) error {
+// fetchMissingObjects takes missing objects from the remotes, until none is missing.
+func (m *repairJob) fetchMissingObjects(ctx context.Context) error {
 	r := m.repo
 	if _, err := r.OpenStore(); err != nil {
 		return err
@@ -264,20 +264,20 @@ func (m *mending) objects(ctx context.Context) error {
 			return err
 		}
 		if err != nil {
-			m.done("%s: nothing could be fetched: %v", name, err)
+			m.reportf("%s: nothing could be fetched: %v", name, err)
 			continue
 		}
 		m.out.Received += got.Objects
 		if got.Objects > 0 {
-			m.done("%s: %d missing objects were fetched from there", name, got.Objects)
+			m.reportf("%s: %d missing objects were fetched from there", name, got.Objects)
 		}
 	}
 	return nil
 }
 
-// heads sets branches whose newest block is lost for good back to the newest operation whose block is here. A
+// rewindLostHeads sets branches whose newest block is lost for good back to the newest operation whose block is here. A
 // folder that was copied while it was in use has such branches.
-func (m *mending) heads(ctx context.Context) error {
+func (m *repairJob) rewindLostHeads(ctx context.Context) error {
 	r := m.repo
 	branches, err := r.Refs.Branches(ctx)
 	if err != nil || r.Config().Network {
@@ -314,7 +314,7 @@ func (m *mending) heads(ctx context.Context) error {
 				if err := r.SetRecorded(ctx, oplog.Change{Name: ch.Name, Before: state}); err != nil {
 					return err
 				}
-				m.done("%s: block %s is lost; set back to block %s", plumbing.RefFile(ch.Name), head, named.Head.Short())
+				m.reportf("%s: block %s is lost; set back to block %s", plumbing.RefFile(ch.Name), head, named.Head.Short())
 				delete(lost, ch.Name)
 				break
 			}
@@ -323,9 +323,9 @@ func (m *mending) heads(ctx context.Context) error {
 	return nil
 }
 
-// vanished records in the operation log that pending work whose files are gone is lost, so that nobody looks
+// recordVanished records in the operation log that pending work whose files are gone is lost, so that nobody looks
 // for them any more.
-func (m *mending) vanished(ctx context.Context) error {
+func (m *repairJob) recordVanished(ctx context.Context) error {
 	gone := plumbing.NewVanishing(m.repo)
 	var lost []plumbing.Vanished
 	for entry, err := range m.repo.Log.List(ctx) {
@@ -354,7 +354,7 @@ func (m *mending) vanished(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		m.done("%s: %v; what was pending there, if anything, is lost", v.File, v.Err)
+		m.reportf("%s: %v; what was pending there, if anything, is lost", v.File, v.Err)
 	}
 	return nil
 }

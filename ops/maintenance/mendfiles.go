@@ -10,27 +10,27 @@ import (
 	"aergo/ops/remote"
 )
 
-// files repairs the contents of files, and fetches missing ones from the same sources as objects. What nobody
+// repairFiles repairs the contents of files, and fetches missing ones from the same sources as objects. What nobody
 // has stays missing, and Fsck reports it.
-func (m *mending) files(ctx context.Context) error {
+func (m *repairJob) repairFiles(ctx context.Context) error {
 	r := m.repo
 	if _, err := r.FS.Stat(plumbing.ContentsFolder); err != nil && len(r.Config().Volumes) == 0 {
 		return nil //nolint:nilerr // there have never been any
 	}
-	if err := m.volumes(ctx); err != nil {
+	if err := m.repairVolumes(ctx); err != nil {
 		return err
 	}
 	for _, from := range append(slices.Clone(m.from), "") {
 		got, err := remote.FilesOf(r).FetchFiles(ctx, remote.FilesRequest{Remote: from})
 		if err == nil && got.Files > got.Missing {
-			m.done("%s: the contents of %d files were fetched", plumbing.ContentsFolder, got.Files-got.Missing)
+			m.reportf("%s: the contents of %d files were fetched", plumbing.ContentsFolder, got.Files-got.Missing)
 		}
 	}
 	return ctx.Err()
 }
 
-// volumes repairs the volumes, once.
-func (m *mending) volumes(ctx context.Context) error {
+// repairVolumes repairs the volumes, once.
+func (m *repairJob) repairVolumes(ctx context.Context) error {
 	if m.volumesDone {
 		return nil
 	}

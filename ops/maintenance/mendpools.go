@@ -23,21 +23,21 @@ import (
 // repairVerb is what the operation log calls the changes of a repair.
 const repairVerb = "repair"
 
-// patched is a file of a pool, put together of a backup and of what is left here.
-type patched struct {
+// patchedFile is a file of a pool, put together of a backup and of what is left here.
+type patchedFile struct {
 	data    []byte
 	pending uint64 // transactions
 	whole   bool   // it is what the operation log says, to the byte
-	from    *earlier
+	from    *poolBackup
 }
 
-// poolFiles puts the files of pools back that are damaged or gone, where a backup makes them whole. That
+// restorePoolFiles puts the files of pools back that are damaged or gone, where a backup makes them whole. That
 // comes before any of them is given up, and leaves everything as it was, undo included.
-func (m *mending) poolFiles(ctx context.Context) (err error) {
+func (m *repairJob) restorePoolFiles(ctx context.Context) (err error) {
 	if m.backups = backupsAt(m.from); len(m.backups) == 0 {
 		return nil
 	}
-	if m.trails, err = trailsOf(ctx, m.repo.Log); err != nil {
+	if m.trails, err = poolHistories(ctx, m.repo.Log); err != nil {
 		return err
 	}
 	for _, t := range m.trails {
@@ -66,17 +66,17 @@ func (m *mending) poolFiles(ctx context.Context) (err error) {
 				return err
 			}
 			if isCurrent {
-				m.done("%s: restored whole from %s, with %s", t.folder(), p.from, transactions(p.pending))
+				m.reportf("%s: restored whole from %s, with %s", t.folder(), p.from, countTransactions(p.pending))
 			} else {
-				m.done("%s: restored whole from %s", j.Name(at.File), p.from)
+				m.reportf("%s: restored whole from %s", j.Name(at.File), p.from)
 			}
 		}
 	}
 	return nil
 }
 
-// lostWork gives pools what backups have of the work that this repair or an earlier one has given up.
-func (m *mending) lostWork(ctx context.Context) error {
+// restoreLostWork gives pools what backups have of the work that this repair or an earlier one has given up.
+func (m *repairJob) restoreLostWork(ctx context.Context) error {
 	for _, t := range m.trails {
 		if len(t.files) == 0 {
 			continue
@@ -84,12 +84,12 @@ func (m *mending) lostWork(ctx context.Context) error {
 		if err := m.lostIn(ctx, t); err != nil {
 			return err
 		}
-		m.superseded(ctx, t)
+		m.reportSuperseded(ctx, t)
 	}
 	return nil
 }
 
-func (m *mending) lostIn(ctx context.Context, t *trail) error {
+func (m *repairJob) lostIn(ctx context.Context, t *poolHistory) error {
 	j, at := m.repo.PendingJournal(t.name), t.files[0][0].place
 	n, now, err := j.Newest()
 	if n < at.File { // which is not the pool, but what it was earlier
@@ -107,27 +107,27 @@ func (m *mending) lostIn(ctx context.Context, t *trail) error {
 		return err
 	case len(p.data) <= len(now):
 		for _, b := range m.backups {
-			m.done("%s: %s has nothing of what is lost%s", t.folder(), b, b.otherWork(t))
+			m.reportf("%s: %s has nothing of what is lost%s", t.folder(), b, b.describePending(t))
 		}
 		return nil
-	case t.moved && !m.cut[t.folder()], !holdsAll(p.data, now):
-		m.done("%s: not restored, since the branch has changed after the loss%s", t.folder(), p.from.otherWork(t))
+	case t.moved && !m.cut[t.folder()], !hasAllFrames(p.data, now):
+		m.reportf("%s: not restored, since the branch has changed after the loss%s", t.folder(), p.from.describePending(t))
 		return nil
 	}
 	if err := m.putPool(t.name, max(n, at.File)+1, p.data, true); err != nil { // no operation knows this number
 		return err
 	}
 	if p.whole {
-		m.done("%s: restored whole from %s, with %s", t.folder(), p.from, transactions(p.pending))
+		m.reportf("%s: restored whole from %s, with %s", t.folder(), p.from, countTransactions(p.pending))
 	} else {
-		m.done("%s: restored in part from %s, with %s; work that came after the backup is lost",
-			t.folder(), p.from, transactions(p.pending))
+		m.reportf("%s: restored in part from %s, with %s; work that came after the backup is lost",
+			t.folder(), p.from, countTransactions(p.pending))
 	}
 	return nil
 }
 
-// superseded says where work is that an earlier repair has given up, if newer work has taken its place.
-func (m *mending) superseded(ctx context.Context, t *trail) {
+// reportSuperseded says where work is that an earlier repair has given up, if newer work has taken its place.
+func (m *repairJob) reportSuperseded(ctx context.Context, t *poolHistory) {
 	for _, b := range m.backups {
 		c, err := b.journal(t).Load()
 		if err != nil || plumbing.PendingIn(c) == nil {
@@ -135,31 +135,31 @@ func (m *mending) superseded(ctx context.Context, t *trail) {
 		}
 		for i, steps := range t.files[1:] {
 			next := t.files[i][len(t.files[i])-1] // which has found less than the backup has
-			at := slices.IndexFunc(steps, func(s step) bool { return s.place == c.Place })
-			if at >= 0 && next.before.LengthBytes < c.Place.LengthBytes && b.has(ctx, steps[at]) {
-				m.done("%s: not restored, since newer work has taken its place%s", t.folder(), b.otherWork(t))
+			at := slices.IndexFunc(steps, func(s poolWrite) bool { return s.place == c.Place })
+			if at >= 0 && next.before.LengthBytes < c.Place.LengthBytes && b.includes(ctx, steps[at]) {
+				m.reportf("%s: not restored, since newer work has taken its place%s", t.folder(), b.describePending(t))
 			}
 		}
 	}
 }
 
-// otherWork says how to get at what is pending in a backup, for the end of a line; nothing if nothing is.
-func (b *earlier) otherWork(t *trail) string {
+// describePending says how to get at what is pending in a backup, for the end of a line; nothing if nothing is.
+func (b *poolBackup) describePending(t *poolHistory) string {
 	c, err := b.journal(t).Load()
 	p := plumbing.PendingIn(c)
 	if err != nil || p == nil {
 		return ""
 	}
-	return fmt.Sprintf("; aergo backup restore %s DIR makes a copy with the %s that the backup has there", b.path, transactions(p.Count()))
+	return fmt.Sprintf("; aergo backup restore %s DIR makes a copy with the %s that the backup has there", b.path, countTransactions(p.Count()))
 }
 
-func transactions(n uint64) string { return words.Count(int64(n), "transaction", "") }
+func countTransactions(n uint64) string { return words.Count(int64(n), "transaction", "") }
 
 // damagedEnding is behind the name of a file that a repair has given up.
 const damagedEnding = ".damaged"
 
 // patch returns the most that a backup can make of a file: its own beginning, and what is here behind that.
-func (m *mending) patch(ctx context.Context, t *trail, steps []step) (best patched, err error) {
+func (m *repairJob) patch(ctx context.Context, t *poolHistory, steps []poolWrite) (best patchedFile, err error) {
 	at := steps[0].place
 	name := m.repo.PendingJournal(t.name).Name(at.File)
 	here, err := util.ReadFile(m.repo.FS, name)
@@ -170,8 +170,8 @@ func (m *mending) patch(ctx context.Context, t *trail, steps []step) (best patch
 		return best, err
 	}
 	for _, b := range m.backups {
-		data := b.beginning(ctx, t, steps)
-		if same := min(len(data), soundBytes(here)); len(data) == 0 || !bytes.Equal(data[:same], here[:same]) {
+		data := b.sharedPrefix(ctx, t, steps)
+		if same := min(len(data), intactBytes(here)); len(data) == 0 || !bytes.Equal(data[:same], here[:same]) {
 			continue
 		}
 		p, err := salvage(at, append(data, here[min(len(data), len(here)):]...))
@@ -186,23 +186,23 @@ func (m *mending) patch(ctx context.Context, t *trail, steps []step) (best patch
 }
 
 // salvage returns what a repair keeps of a file that should reach to a place.
-func salvage(at wal.Place, data []byte) (patched, error) {
+func salvage(at wal.Place, data []byte) (patchedFile, error) {
 	fs := memfs.New()
 	j := journal.New(fs, "pool")
 	if err := util.WriteFile(fs, j.Name(at.File), data, 0o644); err != nil {
-		return patched{}, err
+		return patchedFile{}, err
 	}
 	if _, err := j.Mend(); err != nil {
-		return patched{}, err
+		return patchedFile{}, err
 	}
 	c, err := j.Load()
 	if err != nil {
-		return patched{}, err
+		return patchedFile{}, err
 	}
 	if data, err = j.Read(c.Place.File); err != nil {
-		return patched{}, err
+		return patchedFile{}, err
 	}
-	p := patched{data: data[:c.Place.LengthBytes]}
+	p := patchedFile{data: data[:c.Place.LengthBytes]}
 	if then, err := j.At(at); err == nil && then.Place == at { // a repair that drops a frame renames the file
 		p.whole = true
 	}
@@ -212,8 +212,8 @@ func salvage(at wal.Place, data []byte) (patched, error) {
 	return p, nil
 }
 
-// soundBytes returns how far the frames of a file can be read from its beginning.
-func soundBytes(data []byte) (n int) {
+// intactBytes returns how far the frames of a file can be read from its beginning.
+func intactBytes(data []byte) (n int) {
 	for {
 		payload, size := wal.Next(data[n:])
 		if payload == nil {
@@ -223,8 +223,8 @@ func soundBytes(data []byte) (n int) {
 	}
 }
 
-// holdsAll says whether a file has every frame of another.
-func holdsAll(data, other []byte) bool {
+// hasAllFrames says whether a file has every frame of another.
+func hasAllFrames(data, other []byte) bool {
 	for {
 		payload, size := wal.Next(other)
 		if payload == nil {
@@ -239,7 +239,7 @@ func holdsAll(data, other []byte) bool {
 }
 
 // putPool writes a file of a pool as a whole, durably.
-func (m *mending) putPool(name ref.Name, file uint64, data []byte, isCurrent bool) error {
+func (m *repairJob) putPool(name ref.Name, file uint64, data []byte, isCurrent bool) error {
 	fs, j := m.repo.FS, m.repo.PendingJournal(name)
 	folder := path.Dir(j.Name(file))
 	if err := fs.MkdirAll(folder, 0o755); err != nil {

@@ -19,7 +19,7 @@ import (
 // them.
 func Fetch(ctx context.Context, r *plumbing.Repository, remoteName string, branch ref.Name) (remote.Fetched, error) {
 	out, err := remote.Fetch(ctx, r, remoteName, branch)
-	repaired := recovered(ctx, r, remoteName, err)
+	repaired := recoverFromDamage(ctx, r, remoteName, err)
 	if len(repaired) == 0 {
 		return out, err
 	}
@@ -31,7 +31,7 @@ func Fetch(ctx context.Context, r *plumbing.Repository, remoteName string, branc
 // Pull is remote.Pull that repairs as Fetch does.
 func Pull(ctx context.Context, r *plumbing.Repository, req remote.PullRequest) (remote.Pulled, error) {
 	out, err := remote.Pull(ctx, r, req)
-	repaired := recovered(ctx, r, req.Remote, err)
+	repaired := recoverFromDamage(ctx, r, req.Remote, err)
 	if len(repaired) == 0 {
 		return out, err
 	}
@@ -48,11 +48,11 @@ func finishErasing(ctx context.Context, r *plumbing.Repository) error {
 	return erase.Finish(ctx, r)
 }
 
-// recovered repairs the stored objects if an exchange with a remote has failed for damage to them: it takes
+// recoverFromDamage repairs the stored objects if an exchange with a remote has failed for damage to them: it takes
 // what is missing from that remote. It moves no refs, and returns what it has done, a line each; none if the
 // failure has another reason, or if the remote does not have all that is missing. Then Mend is left to the
 // user.
-func recovered(ctx context.Context, r *plumbing.Repository, remoteName string, failure error) []string {
+func recoverFromDamage(ctx context.Context, r *plumbing.Repository, remoteName string, failure error) []string {
 	if !isDamage(failure) || ctx.Err() != nil {
 		return nil
 	}
@@ -62,8 +62,8 @@ func recovered(ctx context.Context, r *plumbing.Repository, remoteName string, f
 	}
 	defer unlock()
 
-	m := mending{repo: r, from: []string{cmp.Or(remoteName, string(remote.DefaultName))}}
-	if m.packs(ctx) != nil || m.objects(ctx) != nil {
+	m := repairJob{repo: r, from: []string{cmp.Or(remoteName, string(remote.DefaultName))}}
+	if m.repairPacks(ctx) != nil || m.fetchMissingObjects(ctx) != nil {
 		return nil
 	}
 	roots, err := walk.RootsOf(ctx, r)

@@ -54,14 +54,14 @@ func (f *fsck) checkTables(ctx context.Context) error {
 
 // repairTables commits a repair to each branch that has damaged schemas. A branch that cannot take the commit
 // does not keep the others from getting theirs.
-func (m *mending) repairTables(ctx context.Context) error {
+func (m *repairJob) repairTables(ctx context.Context) error {
 	damaged, err := findDamagedBranches(ctx, m.repo)
 	if err != nil {
 		return err
 	}
 	for _, b := range damaged {
 		if m.repo.Config().Network {
-			m.done("branch %s: not repaired, since delegates make its blocks; run aergo fsck --repair in a clone, and push", b.branch)
+			m.reportf("branch %s: not repaired, since delegates make its blocks; run aergo fsck --repair in a clone, and push", b.branch)
 			continue
 		}
 
@@ -74,12 +74,12 @@ func (m *mending) repairTables(ctx context.Context) error {
 		case ctx.Err() != nil:
 			return ctx.Err()
 		case errors.Is(err, plumbing.ErrProtected):
-			m.done("branch %s: not repaired, since it is protected; run aergo fsck --repair in a clone, and aergo propose", b.branch)
+			m.reportf("branch %s: not repaired, since it is protected; run aergo fsck --repair in a clone, and aergo propose", b.branch)
 		case err != nil:
-			m.done("branch %s: not repaired: %v", b.branch, err)
+			m.reportf("branch %s: not repaired: %v", b.branch, err)
 		default:
 			for _, d := range repaired {
-				m.done("branch %s, table %s: %s", b.branch, d.Table, describeRepair(d))
+				m.reportf("branch %s, table %s: %s", b.branch, d.Table, describeRepair(d))
 			}
 		}
 	}

@@ -16,35 +16,35 @@ import (
 	"aergo/repo/ref"
 )
 
-// trail is what the operation log says about the files of a pool. A file only grows, so a backup that has
+// poolHistory is what the operation log says about the files of a pool. A file only grows, so a backup that has
 // one of these operations in its own log has the same bytes up to where that operation left the file.
-type trail struct {
+type poolHistory struct {
 	name     ref.Name
-	files    [][]step // the newest first, each with its newest step first
-	repaired bool     // a repair has given the newest file up
-	moved    bool     // the branch has changed since the newest step
-	ended    bool     // older operations are about files of the same numbers that are gone
+	files    [][]poolWrite // the newest first, each with its newest step first
+	repaired bool          // a repair has given the newest file up
+	moved    bool          // the branch has changed since the newest step
+	ended    bool          // older operations are about files of the same numbers that are gone
 }
 
-// step is an operation that has written to a pool.
-type step struct {
+// poolWrite is an operation that has written to a pool.
+type poolWrite struct {
 	id     string
 	before wal.Place // where it has found the pool
 	place  wal.Place // where it has left the pool
 }
 
-func (t *trail) folder() string { return path.Join(plumbing.PoolsFolder, t.name.File()) }
+func (t *poolHistory) folder() string { return path.Join(plumbing.PoolsFolder, t.name.File()) }
 
-// identity tells an operation from all others. Its number does not, since a repair may change that.
-func identity(e oplog.Entry) string {
+// operationKey tells an operation from all others. Its number does not, since a repair may change that.
+func operationKey(e oplog.Entry) string {
 	pools, _ := json.Marshal(e.Pools) // which was read as JSON
 	return fmt.Sprintf("%d %q %q %s", e.Time.UnixNano(), e.Who, e.Verb, pools)
 }
 
-// trailsOf returns the trails of all pools.
-func trailsOf(ctx context.Context, log *oplog.Log) ([]*trail, error) {
-	var all []*trail
-	byName, moved := map[string]*trail{}, map[string]bool{}
+// poolHistories returns the trails of all pools.
+func poolHistories(ctx context.Context, log *oplog.Log) ([]*poolHistory, error) {
+	var all []*poolHistory
+	byName, moved := map[string]*poolHistory{}, map[string]bool{}
 	for e, err := range log.List(ctx) {
 		if err != nil {
 			return nil, err
@@ -58,10 +58,10 @@ func trailsOf(ctx context.Context, log *oplog.Log) ([]*trail, error) {
 				continue
 			}
 			if byName[ch.Name] == nil {
-				byName[ch.Name] = &trail{name: name}
+				byName[ch.Name] = &poolHistory{name: name}
 				all = append(all, byName[ch.Name])
 			}
-			byName[ch.Name].take(e, ch, moved[ch.Name])
+			byName[ch.Name].addOlder(e, ch, moved[ch.Name])
 		}
 		for _, ch := range e.Refs {
 			if name, ok := strings.CutPrefix(ch.Name, "branches/"); ok {
@@ -72,9 +72,9 @@ func trailsOf(ctx context.Context, log *oplog.Log) ([]*trail, error) {
 	return all, nil
 }
 
-// take adds the next older operation.
-func (t *trail) take(e oplog.Entry, ch oplog.Change, moved bool) {
-	s := step{id: identity(e)}
+// addOlder adds the next older operation.
+func (t *poolHistory) addOlder(e oplog.Entry, ch oplog.Change, moved bool) {
+	s := poolWrite{id: operationKey(e)}
 	_ = json.Unmarshal(ch.Before, &s.before) // there is none for a pool without files
 	last := len(t.files) - 1
 	switch {
@@ -86,62 +86,64 @@ func (t *trail) take(e oplog.Entry, ch oplog.Change, moved bool) {
 	case last >= 0 && s.place.File == t.files[last][0].place.File:
 		t.files[last] = append(t.files[last], s)
 	default:
-		t.files = append(t.files, []step{s})
+		t.files = append(t.files, []poolWrite{s})
 		t.moved = t.moved || last < 0 && moved
 	}
 }
 
-// earlier is a backup.
-type earlier struct {
+// poolBackup is a backup.
+type poolBackup struct {
 	*archive.Folder
 	path       string
 	operations map[string]bool // by identity; nil until they are needed
 }
 
 // backupsAt returns the backups among the places that objects may come from.
-func backupsAt(from []string) []*earlier {
-	var all []*earlier
+func backupsAt(from []string) []*poolBackup {
+	var all []*poolBackup
 	for _, place := range from {
 		if !filepath.IsAbs(place) { // the name of a remote, or an address
 			continue
 		}
 		if a, err := archive.At(place); err == nil && a != nil && a.Manifest.Kind == archive.Backup {
-			all = append(all, &earlier{Folder: a, path: place})
+			all = append(all, &poolBackup{Folder: a, path: place})
 		}
 	}
 	return all
 }
 
-func (b *earlier) String() string {
+func (b *poolBackup) String() string {
 	return "the backup of " + b.Manifest.Made.Format("2006-01-02 15:04")
 }
 
-func (b *earlier) journal(t *trail) *journal.Journal { return journal.New(b.Folder, t.folder()) }
+func (b *poolBackup) journal(t *poolHistory) *journal.Journal {
+	return journal.New(b.Folder, t.folder())
+}
 
-// has says whether the backup was made after an operation.
-func (b *earlier) has(ctx context.Context, s step) bool {
+// includes says whether the backup was made after an operation.
+func (b *poolBackup) includes(ctx context.Context, s poolWrite) bool {
 	if b.operations == nil {
 		b.operations = map[string]bool{}
 		for e, err := range oplog.New(b.Folder, plumbing.OperationsFile).List(ctx) {
 			if err != nil {
 				break // what cannot be read vouches for nothing
 			}
-			b.operations[identity(e)] = true
+			b.operations[operationKey(e)] = true
 		}
 	}
 	return b.operations[s.id]
 }
 
-// beginning returns as much of a pool's file as the backup is known to share, nil if that is nothing.
-func (b *earlier) beginning(ctx context.Context, t *trail, steps []step) []byte {
+// sharedPrefix returns as much of a pool's file as the backup is known to share, nil if that is nothing.
+func (b *poolBackup) sharedPrefix(ctx context.Context, t *poolHistory, steps []poolWrite) []byte {
 	j := b.journal(t)
 	data, err := j.Read(steps[0].place.File)
 	if err != nil {
 		return nil
 	}
-	sound := soundBytes(data)
+	sound := intactBytes(data)
 	for _, s := range steps {
-		if n := s.place.LengthBytes; n > 0 && n <= int64(sound) && b.has(ctx, s) {
+		if n := s.place.LengthBytes; n > 0 && n <= int64(sound) && b.includes(ctx, s) {
 			return data[:n:n]
 		}
 	}

@@ -14,9 +14,9 @@ import (
 // beside the rows. New ones are always written beside the rows, and each GC moves them. A crash loses
 // nothing, and the next GC goes on.
 func MoveValues(ctx context.Context, r *plumbing.Repository, toVolumes bool) (walk.GCReport, error) {
-	move := toRows
+	move := moveToRows
 	if toVolumes {
-		move = toVolumesNext
+		move = scheduleMoveToVolumes
 	}
 	err := r.Update(ctx, "store", func(c *plumbing.Change) error { return move(ctx, c) })
 	if err != nil {
@@ -29,17 +29,17 @@ func MoveValues(ctx context.Context, r *plumbing.Repository, toVolumes bool) (wa
 	return report, err
 }
 
-// toVolumesNext makes the next GC move long values to the volumes.
-func toVolumesNext(_ context.Context, c *plumbing.Change) error {
+// scheduleMoveToVolumes makes the next GC move long values to the volumes.
+func scheduleMoveToVolumes(_ context.Context, c *plumbing.Change) error {
 	if err := blobstore.TakesValues(c.Repo); err != nil {
 		return err
 	}
-	return setValues(c, plumbing.InVolumes)
+	return setValueLocation(c, plumbing.InVolumes)
 }
 
-// toRows copies the values that only the volumes have beside the rows, so that no row needs the volumes any
+// moveToRows copies the values that only the volumes have beside the rows, so that no row needs the volumes any
 // more.
-func toRows(ctx context.Context, c *plumbing.Change) error {
+func moveToRows(ctx context.Context, c *plumbing.Change) error {
 	r := c.Repo
 	if r.Config().Values == "" {
 		return nil
@@ -66,11 +66,11 @@ func toRows(ctx context.Context, c *plumbing.Change) error {
 		}
 		step()
 	}
-	return setValues(c, "")
+	return setValueLocation(c, "")
 }
 
-// setValues adds the location of long values to a change.
-func setValues(c *plumbing.Change, where string) error {
+// setValueLocation adds the location of long values to a change.
+func setValueLocation(c *plumbing.Change, where string) error {
 	if c.Repo.Config().Values == where {
 		return nil
 	}

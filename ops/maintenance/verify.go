@@ -58,7 +58,7 @@ func Verify(ctx context.Context, r *plumbing.Repository, req VerifyRequest) (Ver
 	}
 	r.ErasedMeanwhile(ctx)
 	r.Store.Forget() // only what is on the disk counts
-	heads, err := v.heads(ctx, req)
+	heads, err := v.startBlocks(ctx, req)
 	if err != nil {
 		return v.out, err
 	}
@@ -78,26 +78,26 @@ func Verify(ctx context.Context, r *plumbing.Repository, req VerifyRequest) (Ver
 		return v.out, err
 	}
 	v.validator = walk.NewFullValidator(l)
-	if err := v.limits(ctx); err != nil {
+	if err := v.setLimits(ctx); err != nil {
 		return v.out, err
 	}
 	step := r.Counting("verifying", len(ids))
 	err = v.validator.CheckAll(ctx, ids, func(b walk.Classified) error {
 		step()
-		return v.block(ctx, b)
+		return v.countBlock(ctx, b)
 	})
 	if err != nil {
 		return v.out, walk.Blame(ctx, taken, err)
 	}
-	if err := protectedHeads(ctx, r, l); err != nil {
+	if err := checkProtectedHeads(ctx, r, l); err != nil {
 		return v.out, err
 	}
 	return v.out, walk.Executed(ctx, r, ids)
 }
 
-// protectedHeads checks that the protected branches stand on blocks that were made under their rules. Those
+// checkProtectedHeads checks that the protected branches stand on blocks that were made under their rules. Those
 // of remotes are checked as they are fetched.
-func protectedHeads(ctx context.Context, r *plumbing.Repository, l *branch.Ledger) error {
+func checkProtectedHeads(ctx context.Context, r *plumbing.Repository, l *branch.Ledger) error {
 	for _, rule := range l.Directory.Protections() {
 		b, err := r.Refs.Branch(ctx, ref.Name(rule.Branch))
 		if errors.Is(err, ref.ErrNotFound) { // as in a bundle of other branches
@@ -121,8 +121,8 @@ type verification struct {
 	nodes     walk.HashSet // of states, that have been read
 }
 
-// limits tells the validator which blocks a partial clone cannot execute.
-func (v *verification) limits(ctx context.Context) error {
+// setLimits tells the validator which blocks a partial clone cannot execute.
+func (v *verification) setLimits(ctx context.Context) error {
 	v.nodes = walk.HashSet{}
 	v.validator.ByProof = v.repo.IsFiltered()
 	if v.repo.Boundary() == nil {
@@ -133,8 +133,8 @@ func (v *verification) limits(ctx context.Context) error {
 	return err
 }
 
-// heads returns the blocks from which to begin, and checks the tags if all refs are to be verified.
-func (v *verification) heads(ctx context.Context, req VerifyRequest) ([]object.Hash, error) {
+// startBlocks returns the blocks from which to begin, and checks the tags if all refs are to be verified.
+func (v *verification) startBlocks(ctx context.Context, req VerifyRequest) ([]object.Hash, error) {
 	if !req.All {
 		b, err := v.repo.Resolve(ctx, req.Rev)
 		return []object.Hash{b.ID}, err
@@ -157,14 +157,14 @@ func (v *verification) heads(ctx context.Context, req VerifyRequest) ([]object.H
 		return nil, err
 	}
 	for _, t := range tags {
-		if err := v.tag(ctx, t); err != nil {
+		if err := v.checkTag(ctx, t); err != nil {
 			return nil, fmt.Errorf("tag %s: %w", t.Name, err)
 		}
 	}
 	return heads, nil
 }
 
-func (v *verification) tag(ctx context.Context, t ref.Tag) error {
+func (v *verification) checkTag(ctx context.Context, t ref.Tag) error {
 	if t.Object.IsZero() {
 		return nil
 	}
@@ -189,36 +189,36 @@ func (v *verification) tag(ctx context.Context, t ref.Tag) error {
 	return nil
 }
 
-// block counts a block that has been checked.
-func (v *verification) block(ctx context.Context, b walk.Classified) error {
+// countBlock counts a block that has been checked.
+func (v *verification) countBlock(ctx context.Context, b walk.Classified) error {
 	switch {
 	case b.Branch.IsZero():
 		v.out.Signatures++
 		return nil
 	case v.validator.HeadersOnly != nil && v.validator.HeadersOnly(b.ID):
 		v.out.Beyond++
-		return v.header(ctx, b)
+		return v.checkHeader(ctx, b)
 	case v.validator.ByProof:
 		v.out.Proved++
-		if err := v.header(ctx, b); err != nil {
+		if err := v.checkHeader(ctx, b); err != nil {
 			return err
 		}
-		v.count(b.Body)
+		v.countBody(b.Body)
 		v.out.Signatures-- // it has counted the header's, too
-		return v.rows(ctx, b)
+		return v.checkRows(ctx, b)
 	case v.repo.Erasures().Of(b.ID) != nil:
 		v.out.Erased++
-	case b.Own || v.elsewhere(ctx, b):
+	case b.Own || v.isValidElsewhere(ctx, b):
 		v.out.Blocks++
 	default:
 		v.out.Foreign++
 	}
-	v.count(b.Body)
+	v.countBody(b.Body)
 	return nil
 }
 
-// header checks the signature of a block that is not executed.
-func (v *verification) header(ctx context.Context, b walk.Classified) error {
+// checkHeader checks the signature of a block that is not executed.
+func (v *verification) checkHeader(ctx context.Context, b walk.Classified) error {
 	l := v.validator.Ledger
 	data, err := l.Objects.Get(ctx, b.ID)
 	if err != nil {
@@ -231,9 +231,9 @@ func (v *verification) header(ctx context.Context, b walk.Classified) error {
 	return nil
 }
 
-// rows reads what a filtered clone has of a block's state and account: nodes whose hashes lead
+// checkRows reads what a filtered clone has of a block's state and account: nodes whose hashes lead
 // up to the roots in the header.
-func (v *verification) rows(ctx context.Context, b walk.Classified) error {
+func (v *verification) checkRows(ctx context.Context, b walk.Classified) error {
 	objects := v.validator.Ledger.Objects
 	c := walk.Walker{From: objects, Rows: v.repo.Lacking().Rows(), Known: v.nodes.Has}
 	c.Found = func(ctx context.Context, _ object.Kind, h object.Hash) error {
@@ -244,15 +244,15 @@ func (v *verification) rows(ctx context.Context, b walk.Classified) error {
 	return walk.InBlock(b.Block, c.States(ctx, b.Block))
 }
 
-// elsewhere says whether a foreign block is valid under its own Directory. This repository does
+// isValidElsewhere says whether a foreign block is valid under its own Directory. This repository does
 // not depend on the answer, since a merge ran the transactions again.
-func (v *verification) elsewhere(ctx context.Context, b walk.Classified) bool {
+func (v *verification) isValidElsewhere(ctx context.Context, b walk.Classified) bool {
 	l := *v.validator.Ledger
 	l.Directory = b.Origin
 	return l.Validate(ctx, b.Block) == nil
 }
 
-func (v *verification) count(body *object.Body) {
+func (v *verification) countBody(body *object.Body) {
 	batches := map[object.Hash]bool{}
 	for i := range body.Entries {
 		batches[body.Entries[i].Batch] = true

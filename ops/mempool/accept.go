@@ -23,17 +23,17 @@ type tip struct {
 	head   branch.Block
 }
 
-// standing is what has to be known of a branch to accept batches for it.
-type standing struct {
+// branchStatus is what has to be known of a branch to accept batches for it.
+type branchStatus struct {
 	tip
 	producer branch.Signer // who signs the receipts
 	lasts    bool          // it holds for other groups, too: the receipts are signed here, and durable when they are synced
-	from     inputs
+	from     statusInputs
 }
 
-// inputs are what a standing follows from. In a network, where only the node in this process moves branches,
+// statusInputs are what a standing follows from. In a network, where only the node in this process moves branches,
 // a standing holds for as long as this stays the same.
-type inputs struct {
+type statusInputs struct {
 	network   bool
 	sealer    bool   // a loop makes blocks
 	changes   uint64 // of the refs, before they were read
@@ -41,15 +41,15 @@ type inputs struct {
 	owner     string
 }
 
-// survey looks up what a group needs. What was looked up for the one before holds while the branch ends where
+// loadStatus looks up what a group needs. What was looked up for the one before holds while the branch ends where
 // it did: a batch may have been made on a block that is newer.
-func (p *Pool) survey(ctx context.Context, name ref.Name, before standing, group []*request) (at standing, err error) {
+func (p *Pool) loadStatus(ctx context.Context, name ref.Name, before branchStatus, group []*request) (at branchStatus, err error) {
 	r := p.home
 	if err := r.RefreshConfig(); err != nil {
 		return at, err
 	}
 	now := r.Config()
-	at.from = inputs{network: now.Network, sealer: p.HasSealer(), changes: r.Refs.Changes(), directory: now.DirectoryHead(), owner: now.Owner}
+	at.from = statusInputs{network: now.Network, sealer: p.HasSealer(), changes: r.Refs.Changes(), directory: now.DirectoryHead(), owner: now.Owner}
 	if before.lasts && at.from.network && before.from == at.from {
 		return before, nil
 	}
@@ -77,11 +77,11 @@ func (p *Pool) survey(ctx context.Context, name ref.Name, before standing, group
 
 // acceptGroup accepts the batches of a group with one write, and sets the answer or the error of each
 // request. If it fails itself, no batch was accepted.
-func acceptGroup(ctx context.Context, r *plumbing.Repository, at standing, q *queue, group []*request) error {
+func acceptGroup(ctx context.Context, r *plumbing.Repository, at branchStatus, q *queue, group []*request) error {
 	if len(group) == 0 {
 		return nil
 	}
-	defer q.show(at.tip)
+	defer q.publish(at.tip)
 	meter := pipeline.Of(r)
 
 	end := meter.Begin(pipeline.Verify)
@@ -107,11 +107,11 @@ func acceptGroup(ctx context.Context, r *plumbing.Repository, at standing, q *qu
 
 // rehearseGroup runs the batches of a group behind the open ones, and sets the answer or the error of each
 // request. It returns the batches that have a new receipt, which is not durable yet.
-func rehearseGroup(ctx context.Context, r *plumbing.Repository, at standing, q *queue, group []*request) ([]*branch.Accepted, error) {
+func rehearseGroup(ctx context.Context, r *plumbing.Repository, at branchStatus, q *queue, group []*request) ([]*branch.Accepted, error) {
 	defer pipeline.Of(r).Begin(pipeline.Rehearse)()
 
 	b := at.branch
-	if !q.stands(at.tip) {
+	if !q.continuesFrom(at.tip) {
 		if err := q.rehearse(ctx, at.tip, nil); err != nil {
 			return nil, err
 		}
@@ -288,7 +288,7 @@ func accept(ctx context.Context, r *plumbing.Repository, q *queue, b ref.Branch,
 	if err != nil || len(undecided) == 0 {
 		return nil, err
 	}
-	at, err := timeFor(q.ledger, a, now)
+	at, err := earliestBlockTime(q.ledger, a, now)
 	if err != nil {
 		return nil, err
 	}

@@ -37,9 +37,9 @@ func SignedAt(l *branch.Ledger, a *branch.Accepted) uint64 {
 	return latest
 }
 
-// timeFor returns the earliest time from now on at which a block can hold all calls of a batch. The error
+// earliestBlockTime returns the earliest time from now on at which a block can hold all calls of a batch. The error
 // wraps branch.ErrAhead if that is too far ahead.
-func timeFor(l *branch.Ledger, a *branch.Accepted, now uint64) (uint64, error) {
+func earliestBlockTime(l *branch.Ledger, a *branch.Accepted, now uint64) (uint64, error) {
 	signed := SignedAt(l, a)
 	if branch.IsAhead(signed, now) {
 		return 0, branch.AheadError("a call of batch "+a.Batch.ID.Short(), a.Batch.Author, signed, now)
@@ -52,7 +52,7 @@ func blockTime(l *branch.Ledger, open []*branch.Accepted, now uint64) uint64 {
 	at := now
 	for _, a := range open {
 		// It is too far ahead only if the clock was set back since. Then the block leaves its calls out.
-		if needed, err := timeFor(l, a, now); err == nil {
+		if needed, err := earliestBlockTime(l, a, now); err == nil {
 			at = max(at, needed)
 		}
 	}

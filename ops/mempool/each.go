@@ -55,14 +55,14 @@ func writeEach(ctx context.Context, in io.Reader, begin func() (*lineWriter, err
 		if err != nil {
 			return nil, nil, err
 		}
-		if clean, err := w.pass(ctx, texts, lines); clean || err != nil {
+		if clean, err := w.writePass(ctx, texts, lines); clean || err != nil {
 			return w, lines, err
 		}
 	}
 }
 
-// pass writes the lines that have no refusal yet, and says whether none has got one.
-func (w *lineWriter) pass(ctx context.Context, texts [][]byte, lines []Line) (clean bool, err error) {
+// writePass writes the lines that have no refusal yet, and says whether none has got one.
+func (w *lineWriter) writePass(ctx context.Context, texts [][]byte, lines []Line) (clean bool, err error) {
 	clean = true
 	for i, text := range texts {
 		if lines[i].Refusal != "" {
@@ -87,7 +87,7 @@ func (w *lineWriter) pass(ctx context.Context, texts [][]byte, lines []Line) (cl
 		if w.pending.Count() > first {
 			return false, nil // the next lines would see a part of it
 		}
-		w.forget(ctx)
+		w.dropCaches(ctx)
 	}
 	return clean, nil
 }

@@ -152,8 +152,8 @@ func (g *Gate) admit(ahead uint64, keepsUp bool) error {
 	return &busy
 }
 
-// count notes the open batches of a branch. nowMillis is by the clock of their receipts.
-func (g *Gate) count(name ref.Name, open []*branch.Accepted, nowMillis uint64) {
+// recordOpen notes the open batches of a branch. nowMillis is by the clock of their receipts.
+func (g *Gate) recordOpen(name ref.Name, open []*branch.Accepted, nowMillis uint64) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 
@@ -175,8 +175,8 @@ func (g *Gate) count(name ref.Name, open []*branch.Accepted, nowMillis uint64) {
 	g.backlogs[name] = now
 }
 
-// settle notes the outcomes of batches, which had so many transactions.
-func (g *Gate) settle(outcomes []inbox.Settled, transactions uint64) {
+// recordOutcomes notes the outcomes of batches, which had so many transactions.
+func (g *Gate) recordOutcomes(outcomes []inbox.Settled, transactions uint64) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 

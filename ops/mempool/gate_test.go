@@ -47,7 +47,7 @@ func (l *line) offer(transactions uint64) error {
 	a := &branch.Accepted{Batch: branch.Batch{Batch: &object.Batch{Count: transactions}}}
 	a.Receipt.PoolReceipt = &object.PoolReceipt{TimeMillis: l.millis()}
 	l.open = append(l.open, a)
-	l.count("master", l.open, l.millis())
+	l.recordOpen("master", l.open, l.millis())
 	return nil
 }
 
@@ -56,7 +56,7 @@ func (l *line) run(d time.Duration, offered, capacity int) {
 	batchesIn := func(d time.Duration, rate int) int { return int(d.Milliseconds()) * rate / 1000 / batchSize }
 	for range d / tick {
 		l.now = l.now.Add(tick)
-		l.count("master", l.open, l.millis())
+		l.recordOpen("master", l.open, l.millis())
 		for i := 0; i < batchesIn(tick, offered) && !l.now.Before(l.away); i++ {
 			if err := l.offer(batchSize); err != nil && l.obedient {
 				l.away = l.now.Add(RetryAfter(err))
@@ -74,9 +74,9 @@ func (l *line) run(d time.Duration, offered, capacity int) {
 		for ; n < len(l.finalAt) && !l.finalAt[n].After(l.now); n++ {
 			l.longest = max(l.longest, time.Duration(l.millis()-l.open[n].Receipt.TimeMillis)*time.Millisecond)
 		}
-		l.settle(nil, transactionsOf(l.open[:n]))
+		l.recordOutcomes(nil, transactionsOf(l.open[:n]))
 		l.open, l.finalAt, l.final = l.open[n:], l.finalAt[n:], l.final+n*batchSize
-		l.count("master", l.open, l.millis())
+		l.recordOpen("master", l.open, l.millis())
 	}
 }
 
@@ -177,7 +177,7 @@ func TestGateBehindAStuckBatch(t *testing.T) {
 	l.now = l.now.Add(testWindow)
 	second := l.offer(1)
 	l.now = l.now.Add(staleWindows * testWindow)
-	l.count("master", l.open, l.millis())
+	l.recordOpen("master", l.open, l.millis())
 	must.Do(t, l.admit(0, false)) // it takes no room, whether blocks keep up or not
 	third := l.offer(1)
 
@@ -189,7 +189,7 @@ func TestGateBehindAStuckBatch(t *testing.T) {
 func TestGateCountsOutcomes(t *testing.T) {
 	g := newLine()
 	block := object.Hash{1}
-	g.settle([]inbox.Settled{{Block: block}, {Block: block}, {Block: block, Runs: make([]object.Run, 1)}, {Refusal: "too old"}}, 4)
+	g.recordOutcomes([]inbox.Settled{{Block: block}, {Block: block}, {Block: block, Runs: make([]object.Run, 1)}, {Refusal: "too old"}}, 4)
 
 	if got := g.Flow().Counts; got != (Counts{Kept: 2, Changed: 1, Refused: 1}) {
 		t.Errorf("%+v", got)

@@ -18,8 +18,8 @@ type Ground struct {
 	Changes *dirtyrows.Rows // nil for none
 }
 
-// shown is the ground of the next operations, as far as it is known without the pool's lock.
-type shown struct {
+// publishedBase is the ground of the next operations, as far as it is known without the pool's lock.
+type publishedBase struct {
 	branch object.Hash
 	Ground
 }
@@ -35,36 +35,36 @@ func GroundOf(ctx context.Context, r *plumbing.Repository, name ref.Name) (Groun
 	if err != nil {
 		return Ground{}, err
 	}
-	at, g, err := endsOf(ctx, r, l, name)
+	at, g, err := tipAndBase(ctx, r, l, name)
 	if err != nil {
 		return g, err
 	}
 
-	q := p.queueOf(name)
+	q := p.lookupQueue(name)
 	if s := q.shown.Load(); s != nil && s.branch == at.branch.ID && s.Head.ID == g.Head.ID {
 		g.Changes = s.Changes
 		return g, nil
 	}
 
-	err = p.locked(ctx, q, func() error {
+	err = p.withQueue(ctx, q, func() error {
 		// A block may have settled batches meanwhile, which would be neither open nor in the head that was
 		// read.
-		if at, g, err = endsOf(ctx, r, l, name); err != nil {
+		if at, g, err = tipAndBase(ctx, r, l, name); err != nil {
 			return err
 		}
-		if len(q.contents.Open) > 0 && !q.stands(at) {
+		if len(q.contents.Open) > 0 && !q.continuesFrom(at) {
 			if err := q.rehearse(context.WithoutCancel(ctx), at, nil); err != nil {
 				return err
 			}
 		}
-		g.Changes = q.show(at)
+		g.Changes = q.publish(at)
 		return nil
 	})
 	return g, err
 }
 
-// tipOf returns a branch at its newest block. In a network that block is accepted, and need not be final.
-func tipOf(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, name ref.Name) (at tip, err error) {
+// loadTip returns a branch at its newest block. In a network that block is accepted, and need not be final.
+func loadTip(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, name ref.Name) (at tip, err error) {
 	at.ledger = l
 	if at.branch, err = r.Refs.Branch(ctx, name); err == nil {
 		at.head, err = r.Tip(ctx, l, at.branch)
@@ -72,9 +72,9 @@ func tipOf(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, name r
 	return at, err
 }
 
-// endsOf returns the tip of a branch, and its ground without the batches that wait for a block.
-func endsOf(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, name ref.Name) (tip, Ground, error) {
-	at, err := tipOf(ctx, r, l, name)
+// tipAndBase returns the tip of a branch, and its ground without the batches that wait for a block.
+func tipAndBase(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, name ref.Name) (tip, Ground, error) {
+	at, err := loadTip(ctx, r, l, name)
 	if err != nil {
 		return at, Ground{}, err
 	}
@@ -82,15 +82,15 @@ func endsOf(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, name 
 	return at, Ground{Mark: mark, Head: at.head}, err
 }
 
-// stands says whether the rehearsal continues from a tip.
-func (q *queue) stands(at tip) bool {
+// continuesFrom says whether the rehearsal continues from a tip.
+func (q *queue) continuesFrom(at tip) bool {
 	return q.rehearsal != nil && q.ledger == at.ledger && q.rehearsal.Head().ID == at.head.ID && q.rehearsal.Branch() == at.branch.ID
 }
 
-// show publishes the changes that were accepted on a tip, for GroundOf. The caller holds the pool's lock.
-func (q *queue) show(at tip) *dirtyrows.Rows {
+// publish publishes the changes that were accepted on a tip, for GroundOf. The caller holds the pool's lock.
+func (q *queue) publish(at tip) *dirtyrows.Rows {
 	b, head := at.branch.ID, at.head
-	s := &shown{branch: b, Ground: Ground{Head: head}}
+	s := &publishedBase{branch: b, Ground: Ground{Head: head}}
 	switch {
 	case q.rehearsal != nil && q.rehearsal.Branch() == b && q.rehearsal.Head().ID == head.ID:
 		s.Changes = q.rehearsal.Changes()

@@ -68,7 +68,7 @@ type queue struct {
 	full    chan struct{} // closed when a whole group waits; nil unless takeGroup waits for that
 
 	// The pool's lock protects these.
-	at        standing // of the last group
+	at        branchStatus // of the last group
 	inbox     *inbox.Inbox
 	contents  *inbox.Contents      // nil if not loaded
 	rehearsal *branch.Rehearsal    // execution of the open batches; nil if it has to begin anew
@@ -78,7 +78,7 @@ type queue struct {
 	sealed    object.Hash          // newest block that was made for the branch, which may be its head by now
 	inSealed  map[object.Hash]bool // batches in that block
 
-	shown atomic.Pointer[shown] // what the next operations are written on; nil if that has to be looked up
+	shown atomic.Pointer[publishedBase] // what the next operations are written on; nil if that has to be looked up
 }
 
 // request is a submission that waits for its answer.
@@ -105,7 +105,7 @@ func (p *Pool) submit(ctx context.Context, by *plumbing.Repository, name ref.Nam
 	q.add(req)
 	if !q.busy {
 		q.busy = true
-		p.working.Go(func() { p.work(context.WithoutCancel(ctx), name, q) })
+		p.working.Go(func() { p.acceptLoop(context.WithoutCancel(ctx), name, q) })
 	}
 	p.mu.Unlock()
 	select {
@@ -138,8 +138,8 @@ func (p *Pool) queue(name ref.Name) *queue {
 	return q
 }
 
-// queueOf is queue for callers who do not hold mu.
-func (p *Pool) queueOf(name ref.Name) *queue {
+// lookupQueue is queue for callers who do not hold mu.
+func (p *Pool) lookupQueue(name ref.Name) *queue {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.queue(name)
@@ -149,8 +149,8 @@ func (p *Pool) queueOf(name ref.Name) *queue {
 // gain by sharing a write.
 const groupWait = 4 * time.Millisecond
 
-// work accepts requests in groups until none is waiting.
-func (p *Pool) work(ctx context.Context, name ref.Name, q *queue) {
+// acceptLoop accepts requests in groups until none is waiting.
+func (p *Pool) acceptLoop(ctx context.Context, name ref.Name, q *queue) {
 	for more := true; more; {
 		group := p.takeGroup(q, false)
 		more = len(group) > 0 && p.accept(ctx, name, q, group)
@@ -193,7 +193,7 @@ func (p *Pool) accept(ctx context.Context, name ref.Name, q *queue, group []*req
 			p.answer(q, group, err, recover())
 		}
 	}()
-	err = p.locked(ctx, q, func() error {
+	err = p.withQueue(ctx, q, func() error {
 		defer func() {
 			if panicked := recover(); panicked != nil {
 				q.contents = nil // they may differ from the files
@@ -202,15 +202,15 @@ func (p *Pool) accept(ctx context.Context, name ref.Name, q *queue, group []*req
 		}()
 		at := q.at
 		if !at.from.network {
-			at = standing{}
+			at = branchStatus{}
 		}
 		for began := time.Now(); len(group) > 0; group = p.takeGroup(q, true) {
-			if at, err = p.survey(ctx, name, at, group); err != nil {
+			if at, err = p.loadStatus(ctx, name, at, group); err != nil {
 				return err
 			}
 			q.at = at
-			err = acceptGroup(ctx, p.home, at, q, p.admitted(ctx, at.tip, q, group))
-			if err != nil || !at.lasts || p.isWanted() || time.Since(began) > lockedFor {
+			err = acceptGroup(ctx, p.home, at, q, p.filterAdmitted(ctx, at.tip, q, group))
+			if err != nil || !at.lasts || p.hasLockWaiters() || time.Since(began) > lockedFor {
 				return err
 			}
 			p.answer(q, group, nil, nil)
@@ -220,11 +220,11 @@ func (p *Pool) accept(ctx context.Context, name ref.Name, q *queue, group []*req
 	return more
 }
 
-// admitted returns the requests of a group that pass the gate, and sets the error of the others. It comes
+// filterAdmitted returns the requests of a group that pass the gate, and sets the error of the others. It comes
 // before all that takes time, so that a node under overload works for those it accepts. A batch that has a
 // receipt always gets it again.
-func (p *Pool) admitted(ctx context.Context, at tip, q *queue, group []*request) []*request {
-	p.recount(q)
+func (p *Pool) filterAdmitted(ctx context.Context, at tip, q *queue, group []*request) []*request {
+	p.updateGate(q)
 	keepsUp := p.gate.keepsUp(q.contents.Open, p.home.Now(), func(a *branch.Accepted) bool {
 		undecided, err := at.ledger.Undecided(ctx, at.head, a.Batch)
 		return err == nil && len(undecided) == 0 // the rehearsal reports an error
@@ -256,25 +256,25 @@ func (p *Pool) answer(q *queue, group []*request, err error, panicked any) {
 	}
 }
 
-// isWanted says whether somebody waits for the lock.
-func (p *Pool) isWanted() bool {
+// hasLockWaiters says whether somebody waits for the lock.
+func (p *Pool) hasLockWaiters() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.wanting > 0
 }
 
-// want counts those who wait for the lock.
-func (p *Pool) want(change int) {
+// addLockWaiters counts those who wait for the lock.
+func (p *Pool) addLockWaiters(change int) {
 	p.mu.Lock()
 	p.wanting += change
 	p.mu.Unlock()
 }
 
-// locked calls fn under the lock, with the contents of a queue as they are in its files.
-func (p *Pool) locked(ctx context.Context, q *queue, fn func() error) error {
-	p.want(1)
+// withQueue calls fn under the lock, with the contents of a queue as they are in its files.
+func (p *Pool) withQueue(ctx context.Context, q *queue, fn func() error) error {
+	p.addLockWaiters(1)
 	unlock, err := p.lock.Acquire(ctx, nil)
-	p.want(-1)
+	p.addLockWaiters(-1)
 	if err != nil {
 		return err
 	}
@@ -293,26 +293,26 @@ func (p *Pool) locked(ctx context.Context, q *queue, fn func() error) error {
 		}
 	}
 
-	defer p.recount(q)
+	defer p.updateGate(q)
 	return fn()
 }
 
-// recount tells the gate what is open in a queue. The caller holds the pool's lock.
-func (p *Pool) recount(q *queue) {
+// updateGate tells the gate what is open in a queue. The caller holds the pool's lock.
+func (p *Pool) updateGate(q *queue) {
 	if q.contents != nil && p.home.Config().Network {
-		p.gate.count(q.name, q.contents.Open, p.home.Now())
+		p.gate.recordOpen(q.name, q.contents.Open, p.home.Now())
 	}
 }
 
-// settle records the outcomes of open batches, durably.
-func (p *Pool) settle(ctx context.Context, q *queue, outcomes []inbox.Settled) error {
-	return p.locked(ctx, q, func() error {
+// recordOutcomes records the outcomes of open batches, durably.
+func (p *Pool) recordOutcomes(ctx context.Context, q *queue, outcomes []inbox.Settled) error {
+	return p.withQueue(ctx, q, func() error {
 		before := transactionsOf(q.contents.Open)
 		if err := q.inbox.Settle(q.contents, outcomes); err != nil {
 			return err
 		}
 
-		p.gate.settle(outcomes, before-transactionsOf(q.contents.Open))
+		p.gate.recordOutcomes(outcomes, before-transactionsOf(q.contents.Open))
 		return nil
 	})
 }
@@ -345,9 +345,9 @@ func (p *Pool) Open(ctx context.Context) (map[ref.Name][]*branch.Accepted, error
 
 // OpenOn returns the accepted batches that wait for a block of one branch, in the order of their receipts.
 func (p *Pool) OpenOn(ctx context.Context, name ref.Name) ([]*branch.Accepted, error) {
-	q := p.queueOf(name)
+	q := p.lookupQueue(name)
 	var open []*branch.Accepted
-	err := p.locked(ctx, q, func() error {
+	err := p.withQueue(ctx, q, func() error {
 		open = slices.Clone(q.contents.Open)
 		return nil
 	})

@@ -39,7 +39,7 @@ func SealSubmissions(ctx context.Context, r *plumbing.Repository, name ref.Name)
 	if open, err := p.OpenOn(ctx, name); err != nil || len(open) == 0 {
 		return out, err
 	}
-	q := p.queueOf(name)
+	q := p.lookupQueue(name)
 	var settled []inbox.Settled
 	err := r.Update(ctx, "seal", func(c *plumbing.Change) error {
 		open, err := p.OpenOn(ctx, name) // again, now that the repository is locked
@@ -51,7 +51,7 @@ func SealSubmissions(ctx context.Context, r *plumbing.Repository, name ref.Name)
 			return err
 		}
 		// The next submission may see the new head before the inbox records that the batches are settled.
-		return p.locked(ctx, q, func() error {
+		return p.withQueue(ctx, q, func() error {
 			q.sealed, q.inSealed = out.Block, map[object.Hash]bool{}
 			for i := range settled {
 				q.inSealed[settled[i].Receipt.Batch] = true
@@ -62,8 +62,8 @@ func SealSubmissions(ctx context.Context, r *plumbing.Repository, name ref.Name)
 	if err != nil || len(settled) == 0 {
 		return out, err
 	}
-	err = p.settle(context.WithoutCancel(ctx), q, settled)
-	p.notifySettled()
+	err = p.recordOutcomes(context.WithoutCancel(ctx), q, settled)
+	p.notifyOutcomes()
 	return out, err
 }
 

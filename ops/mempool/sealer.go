@@ -99,7 +99,7 @@ func (p *Pool) countSealers(change int) {
 	p.mu.Lock()
 	p.sealers += change
 	p.mu.Unlock()
-	p.notifySettled() // callers who wait have to look whether a sealer is left
+	p.notifyOutcomes() // callers who wait have to look whether a sealer is left
 }
 
 // HasSealer says whether a loop makes blocks of accepted batches.
@@ -127,8 +127,8 @@ func (p *Pool) notifyAccepted(name ref.Name, batches []*branch.Accepted) {
 	}
 }
 
-// notifySettled wakes the callers who wait for the outcome of a submission.
-func (p *Pool) notifySettled() {
+// notifyOutcomes wakes the callers who wait for the outcome of a submission.
+func (p *Pool) notifyOutcomes() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	close(p.settled)

@@ -29,12 +29,12 @@ func SettleFinal(ctx context.Context, r *plumbing.Repository, moved []ref.Name) 
 		if len(settled) == 0 {
 			continue
 		}
-		if err := Of(r).settle(ctx, Of(r).queueOf(name), settled); err != nil {
+		if err := Of(r).recordOutcomes(ctx, Of(r).lookupQueue(name), settled); err != nil {
 			return err
 		}
 	}
 	if len(moved) > 0 {
-		Of(r).notifySettled()
+		Of(r).notifyOutcomes()
 	}
 	return nil
 }

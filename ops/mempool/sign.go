@@ -182,7 +182,7 @@ func newLineWriter(ctx context.Context, r *plumbing.Repository, l *branch.Ledger
 		ledger: l, overlay: overlay, pending: p, scratch: scratch, state: tree, author: table.NewAuthor(p.Open).Follow(l.Edition),
 		calls: edit.CallWriter{Ctx: ctx, Repo: r, Ledger: l, Overlay: overlay, Pending: p, As: req.As},
 	}
-	w.forget(ctx)
+	w.dropCaches(ctx)
 
 	for _, specs := range req.Transactions {
 		if err := w.write(specs); err != nil {
@@ -192,8 +192,8 @@ func newLineWriter(ctx context.Context, r *plumbing.Repository, l *branch.Ledger
 	return w, nil
 }
 
-// forget drops what the writer has cached about tables.
-func (w *lineWriter) forget(ctx context.Context) {
+// dropCaches drops what the writer has cached about tables.
+func (w *lineWriter) dropCaches(ctx context.Context) {
 	w.schemas = query.NewSchemas(ctx, w.overlay)
 	w.speller = edit.NewSpeller(ctx, w.ledger.Edition, w.state, w.overlay)
 	w.counter = edit.NewCounter(ctx, w.speller, w.state)
@@ -215,7 +215,7 @@ func (w *lineWriter) write(specs []table.Spec) error {
 		if _, err := w.calls.Write(c); err != nil {
 			return err
 		}
-		return w.close(w.pending.Open.SizeBytes() - before)
+		return w.closeChunk(w.pending.Open.SizeBytes() - before)
 	}
 	before, specs, err := w.speller.Spell(specs)
 	if err != nil {
@@ -256,11 +256,11 @@ func (w *lineWriter) add(specs []table.Spec) (changed bool, err error) {
 		return false, nil
 	}
 	p.Open.Add(&tx)
-	return true, w.close(len(payload))
+	return true, w.closeChunk(len(payload))
 }
 
-// close closes the chunk of what is written if it is long enough.
-func (w *lineWriter) close(sizeBytes int) error {
+// closeChunk closes the chunk of what is written if it is long enough.
+func (w *lineWriter) closeChunk(sizeBytes int) error {
 	if w.sizeBytes += sizeBytes; w.sizeBytes > MaxSubmissionBytes {
 		return fmt.Errorf("%w: a submission is at most %d bytes; push a commit instead", plumbing.ErrTooLarge, MaxSubmissionBytes)
 	}

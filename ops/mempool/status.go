@@ -201,10 +201,10 @@ func currentStatus(ctx context.Context, r *plumbing.Repository, name ref.Name, i
 		return out, err
 	}
 	p := Of(r)
-	q := p.queueOf(name)
-	err = p.locked(ctx, q, func() error {
+	q := p.lookupQueue(name)
+	err = p.withQueue(ctx, q, func() error {
 		// Read under the lock, since a branch moves before its inbox names the new block.
-		at, err := tipOf(ctx, r, l, name)
+		at, err := loadTip(ctx, r, l, name)
 		if err != nil {
 			return err
 		}

@@ -148,7 +148,7 @@ func Submit(ctx context.Context, r *plumbing.Repository, s Submission) (Submitte
 		err = checkFiles(ctx, r, a)
 	}
 	if err == nil {
-		err = checkRoom(ctx, r, s, a)
+		err = checkQuota(ctx, r, s, a)
 	}
 	if err != nil {
 		return Submitted{}, fmt.Errorf("submit: %w", err)
@@ -290,9 +290,9 @@ func FilesOf(b *object.Batch, chunks [][]byte) (blobstore.Set, error) {
 	return files, nil
 }
 
-// checkRoom refuses a batch for which the repository has no room, unless it has been taken before: a client
+// checkQuota refuses a batch for which the repository has no room, unless it has been taken before: a client
 // that repeats a submission must not be told that it was refused.
-func checkRoom(ctx context.Context, r *plumbing.Repository, s Submission, a *branch.Accepted) error {
+func checkQuota(ctx context.Context, r *plumbing.Repository, s Submission, a *branch.Accepted) error {
 	full := r.Room(int64(s.SizeBytes()))
 	if full == nil {
 		return nil

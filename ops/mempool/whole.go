@@ -23,7 +23,7 @@ func SealWhole(ctx context.Context, r *plumbing.Repository, s Submission) (Submi
 		err = checkFiles(ctx, r, a)
 	}
 	if err == nil {
-		err = checkRoom(ctx, r, s, a)
+		err = checkQuota(ctx, r, s, a)
 	}
 	if err == nil { // its author has seen them
 		_, err = SealSubmissions(ctx, r, s.Branch)

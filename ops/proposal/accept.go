@@ -27,7 +27,7 @@ import (
 //
 // The error wraps plumbing.ErrNotPermitted, branch.ErrUpgrade, key.ErrBadSignature, or one of this package.
 func Accept(ctx context.Context, r *plumbing.Repository, s mempool.Submission) (mempool.Submitted, error) {
-	act, err := actOf(s)
+	act, err := decodeAct(s)
 	if err != nil {
 		return mempool.Submitted{}, err
 	}
@@ -43,7 +43,7 @@ func Accept(ctx context.Context, r *plumbing.Repository, s mempool.Submission) (
 
 // acceptance is an act on its way into the tables.
 type acceptance struct {
-	*place
+	*origin
 	change       *plumbing.Change
 	event        Event
 	transactions [][]table.Spec
@@ -60,21 +60,21 @@ func accept(ctx context.Context, c *plumbing.Change, act Act) (branch.Block, err
 	if err != nil {
 		return branch.Block{}, err
 	}
-	at, err := placeOf(ctx, c.Repo, "")
+	at, err := originOf(ctx, c.Repo, "")
 	if err != nil {
 		return branch.Block{}, err
 	}
 
 	id := act.id()
-	if number, err := at.log.number(ctx, tableSeen, rowkey.Bytes(id[:])); err != nil || number > 0 {
+	if number, err := at.log.readNumber(ctx, tableSeen, rowkey.Bytes(id[:])); err != nil || number > 0 {
 		return branch.Block{}, err
 	}
-	who, err := at.member(act.By)
+	who, err := at.findMember(act.By)
 	if err != nil {
 		return branch.Block{}, err
 	}
 
-	a := &acceptance{place: at, change: c, event: Event{Act: act, Name: who.Name, Time: exchange.TimeOf(c.Repo.Now())}}
+	a := &acceptance{origin: at, change: c, event: Event{Act: act, Name: who.Name, Time: exchange.TimeOf(c.Repo.Now())}}
 	do := a.add
 	if act.Kind == Open {
 		do = a.open
@@ -93,8 +93,8 @@ func checkEdition(l *branch.Ledger) error {
 	return nil
 }
 
-// member returns who has a key in the Directory of the place.
-func (at *place) member(k directory.Key) (*directory.Identity, error) {
+// findMember returns who has a key in the Directory of the place.
+func (at *origin) findMember(k directory.Key) (*directory.Identity, error) {
 	who := at.directory.Member(k, at.repo.Now())
 	if who == nil {
 		return nil, plumbing.Ungranted("propose", fmt.Errorf("proposals: %w: key %x is not that of anybody who may read the repository", plumbing.ErrNotPermitted, k[:4]))
@@ -102,8 +102,8 @@ func (at *place) member(k directory.Key) (*directory.Identity, error) {
 	return who, nil
 }
 
-// needs fails if the signer lacks a permission on a branch.
-func (a *acceptance) needs(may directory.Permission, on ref.Name) error {
+// checkPermission fails if the signer lacks a permission on a branch.
+func (a *acceptance) checkPermission(may directory.Permission, on ref.Name) error {
 	if has := a.directory.Permission(a.event.By, string(on), a.repo.Now()); has < may {
 		err := fmt.Errorf("branch %s: %w: %s has the permission %s, and needs %s", on, plumbing.ErrNotPermitted, a.event.Name, has, may)
 		return plumbing.Ungranted(may.String(), err)
@@ -118,45 +118,45 @@ func refusedf(number uint64, format string, args ...any) error {
 // open makes a new proposal, and returns its target.
 func (a *acceptance) open(ctx context.Context) (ref.Branch, error) {
 	e := &a.event
-	target, err := a.begin(ctx, e.From, e.Into)
+	target, err := a.checkProposable(ctx, e.From, e.Into)
 	if err != nil {
 		return target, err
 	}
 
-	last, err := a.log.number(ctx, tableLast, rowkey.Text(lastKey))
+	last, err := a.log.readNumber(ctx, tableLast, rowkey.Text(lastKey))
 	e.Number = last + 1
-	a.transactions = append(a.transactions, record(e, 0, e.From))
+	a.transactions = append(a.transactions, appendEventSpecs(e, 0, e.From))
 	return target, err
 }
 
-// begin checks that a branch may be proposed for another one, which it returns, and sets the event's base.
-func (a *acceptance) begin(ctx context.Context, from, into ref.Name) (ref.Branch, error) {
-	target, err := a.need(ctx, into)
-	source, failed := a.need(ctx, from)
+// checkProposable checks that a branch may be proposed for another one, which it returns, and sets the event's base.
+func (a *acceptance) checkProposable(ctx context.Context, from, into ref.Name) (ref.Branch, error) {
+	target, err := a.requireBranch(ctx, into)
+	source, failed := a.requireBranch(ctx, from)
 	if err != nil || failed != nil {
 		return target, errors.Join(err, failed)
 	}
-	if err := a.needs(directory.Propose, into); err != nil {
+	if err := a.checkPermission(directory.Propose, into); err != nil {
 		return target, err
 	}
 	if target.ID != a.event.Target || source.Head != a.event.Head {
 		return target, fmt.Errorf("%w: branch %s has moved meanwhile, or %s is another one", ErrRefused, from, into)
 	}
 
-	plan, err := a.plan(ctx, target.Head, source.Head)
+	plan, err := a.planMerge(ctx, target.Head, source.Head)
 	if err != nil {
 		return target, err
 	}
 	if plan.UpToDate {
 		return target, fmt.Errorf("propose: %w: %s has all of %s", plumbing.ErrNothing, into, from)
 	}
-	a.event.Base = baseOf(plan)
-	return target, a.free(ctx, from)
+	a.event.Base = mergeBase(plan)
+	return target, a.checkSourceUnused(ctx, from)
 }
 
-// free checks that no proposal comes from a branch but those that an act has ended.
-func (a *acceptance) free(ctx context.Context, from ref.Name) error {
-	number, err := a.log.number(ctx, tableWaiting, rowkey.Text(string(from)))
+// checkSourceUnused checks that no proposal comes from a branch but those that an act has ended.
+func (a *acceptance) checkSourceUnused(ctx context.Context, from ref.Name) error {
+	number, err := a.log.readNumber(ctx, tableWaiting, rowkey.Text(string(from)))
 	if err != nil || number == 0 {
 		return err
 	}
@@ -166,7 +166,7 @@ func (a *acceptance) free(ctx context.Context, from ref.Name) error {
 // add adds the act to a proposal, and returns the branch that a new branch of proposals would begin beside.
 func (a *acceptance) add(ctx context.Context) (ref.Branch, error) {
 	e := &a.event
-	p, err := a.read(ctx, e.Number)
+	p, err := a.readProposal(ctx, e.Number)
 	if err != nil {
 		return ref.Branch{}, err
 	}
@@ -184,7 +184,7 @@ func (a *acceptance) add(ctx context.Context) (ref.Branch, error) {
 	case e.Head != p.Head:
 		err = refusedf(e.Number, "it is at %s, and not at %s: look at it again", p.Head.Short(), e.Head.Short())
 	case e.Kind == Close:
-		e.Base, err = p.Base, a.mayEnd(p)
+		e.Base, err = p.Base, a.checkCanClose(p)
 	case p.plan == nil:
 		err = refusedf(e.Number, "%s", p.Waits)
 	case e.Kind == Merge:
@@ -193,33 +193,33 @@ func (a *acceptance) add(ctx context.Context) (ref.Branch, error) {
 		err = refusedf(e.Number, "%s has proposed it or written some of it, and nobody approves their own", e.Name)
 	}
 
-	a.transactions = append(a.transactions, record(e, len(p.events), p.From))
+	a.transactions = append(a.transactions, appendEventSpecs(e, len(p.events), p.From))
 	return p.target, err
 }
 
-// mayEnd lets a proposal be closed or reopened by its author, and by anyone who could merge it.
-func (a *acceptance) mayEnd(p *standing) error {
+// checkCanClose lets a proposal be closed or reopened by its author, and by anyone who could merge it.
+func (a *acceptance) checkCanClose(p *proposalState) error {
 	if a.event.Name == p.Author {
 		return nil
 	}
-	return a.needs(directory.Write, p.Into)
+	return a.checkPermission(directory.Write, p.Into)
 }
 
-func (a *acceptance) reopen(ctx context.Context, p *standing) error {
+func (a *acceptance) reopen(ctx context.Context, p *proposalState) error {
 	if p.State != IsClosed {
 		return refusedf(p.Number, "it is %s", p.State)
 	}
-	if err := a.mayEnd(p); err != nil {
+	if err := a.checkCanClose(p); err != nil {
 		return err
 	}
-	_, err := a.begin(ctx, p.From, p.Into)
+	_, err := a.checkProposable(ctx, p.From, p.Into)
 	return err
 }
 
 // merge adds the merge to the change, with the approvals that count. It leaves nothing to be decided: on a
 // protected branch that would take another proposal.
-func (a *acceptance) merge(ctx context.Context, p *standing) error {
-	if err := a.needs(directory.Write, p.Into); err != nil {
+func (a *acceptance) merge(ctx context.Context, p *proposalState) error {
+	if err := a.checkPermission(directory.Write, p.Into); err != nil {
 		return err
 	}
 	if p.Waits != "" {
@@ -233,7 +233,7 @@ func (a *acceptance) merge(ctx context.Context, p *standing) error {
 		return refusedf(p.Number, "it brings nothing")
 	}
 	if err == nil {
-		err = a.judge(ctx, p, merged.Block)
+		err = a.explainRefusal(ctx, p, merged.Block)
 	}
 	if errors.Is(err, edit.ErrConflict) || errors.Is(err, edit.ErrKeyChanged) || errors.Is(err, merge.ErrSchemaConflict) {
 		return refusedf(p.Number, "it has conflicts with %s: %s merges %s into it, decides them and proposes again", p.Into, p.Author, p.Into)
@@ -244,14 +244,14 @@ func (a *acceptance) merge(ctx context.Context, p *standing) error {
 	}
 
 	a.event.Base, a.event.Block = p.Base, merged.Block
-	return a.tidy(ctx, p)
+	return a.deleteSourceBranch(ctx, p)
 }
 
-// tidy deletes the branch of a merged proposal if that was made for it, as ben+master is, and nobody works on
+// deleteSourceBranch deletes the branch of a merged proposal if that was made for it, as ben+master is, and nobody works on
 // it.
-func (a *acceptance) tidy(ctx context.Context, p *standing) error {
+func (a *acceptance) deleteSourceBranch(ctx context.Context, p *proposalState) error {
 	r := a.repo
-	source, err := a.need(ctx, p.From)
+	source, err := a.requireBranch(ctx, p.From)
 	if err != nil || !strings.HasPrefix(string(p.From), p.Author+"+") || a.directory.ProtectionOf(source.ID) != nil {
 		return err
 	}
@@ -274,9 +274,9 @@ func (a *acceptance) tidy(ctx context.Context, p *standing) error {
 	return err
 }
 
-// judge says why the rule refuses the block of a merge that seemed to keep it. The law may take more than the
+// explainRefusal says why the rule refuses the block of a merge that seemed to keep it. The law may take more than the
 // plan has shown, and the two sides may have keyed a table differently, which takes several blocks.
-func (a *acceptance) judge(ctx context.Context, p *standing, made object.Hash) error {
+func (a *acceptance) explainRefusal(ctx context.Context, p *proposalState, made object.Hash) error {
 	if a.directory.ProtectionOf(p.target.ID) == nil {
 		return nil
 	}
@@ -295,7 +295,7 @@ func (a *acceptance) judge(ctx context.Context, p *standing, made object.Hash) e
 	return err
 }
 
-func mergeMessage(p *standing, e *Event) string {
+func mergeMessage(p *proposalState, e *Event) string {
 	message := fmt.Sprintf("Merge proposal %d: %s\n\nProposed by %s, merged by %s.", p.Number, p.Title, p.Author, e.Name)
 	if len(p.Approved) > 0 {
 		message += " Approved by " + approval.Subjects(p.Approved) + "."

@@ -112,9 +112,9 @@ func (a *Act) submission() mempool.Submission {
 	return mempool.Submission{Branch: Branch, Batch: a.encode(), Seal: a.Seal[:]}
 }
 
-// actOf reads what submission has made. It verifies no signature. The error wraps object.ErrMalformed, or is
+// decodeAct reads what submission has made. It verifies no signature. The error wraps object.ErrMalformed, or is
 // one of check.
-func actOf(s mempool.Submission) (Act, error) {
+func decodeAct(s mempool.Submission) (Act, error) {
 	var a Act
 	r := object.NewReader(s.Batch)
 	r.ArrayOf(actItems)

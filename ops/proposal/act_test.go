@@ -26,7 +26,7 @@ func TestEveryByteOfAnActIsSigned(t *testing.T) {
 	keys := key.NewCache(1)
 	for _, act := range signedActs() {
 		s := act.submission()
-		if got, err := actOf(s); err != nil || got != act || got.verify(keys, object.Hash{9}) != nil {
+		if got, err := decodeAct(s); err != nil || got != act || got.verify(keys, object.Hash{9}) != nil {
 			t.Fatalf("%s comes back as %+v, %v", act.Kind, got, err)
 		}
 		if err := act.verify(keys, object.Hash{8}); !errors.Is(err, key.ErrBadSignature) {
@@ -35,7 +35,7 @@ func TestEveryByteOfAnActIsSigned(t *testing.T) {
 
 		for i := range s.Batch {
 			s.Batch[i] ^= 1
-			if got, err := actOf(s); err == nil && got.verify(keys, object.Hash{9}) == nil {
+			if got, err := decodeAct(s); err == nil && got.verify(keys, object.Hash{9}) == nil {
 				t.Errorf("%s: byte %d can be changed", act.Kind, i)
 			}
 			s.Batch[i] ^= 1
@@ -48,7 +48,7 @@ func FuzzAct(f *testing.F) {
 		f.Add(act.encode(), act.Seal[:])
 	}
 	f.Fuzz(func(t *testing.T, record, seal []byte) {
-		if act, err := actOf(mempool.Submission{Batch: record, Seal: seal}); err == nil && !bytes.Equal(act.encode(), record) {
+		if act, err := decodeAct(mempool.Submission{Batch: record, Seal: seal}); err == nil && !bytes.Equal(act.encode(), record) {
 			t.Fatalf("%x is a second encoding of %+v", record, act)
 		}
 	})

@@ -46,11 +46,11 @@ type Commit struct {
 // Proposal returns one proposal of this repository, or of a remote as of the last fetch. It tries the merge
 // of an open one, which takes no lock and no key, and stores nothing.
 func (v Verbs) Proposal(ctx context.Context, remote string, number uint64) (Details, error) {
-	at, err := placeOf(ctx, v.in, remote)
+	at, err := originOf(ctx, v.in, remote)
 	if err != nil {
 		return Details{}, err
 	}
-	p, err := at.read(ctx, number)
+	p, err := at.readProposal(ctx, number)
 	if err != nil {
 		return Details{}, err
 	}
@@ -65,13 +65,13 @@ func (v Verbs) Proposal(ctx context.Context, remote string, number uint64) (Deta
 	}
 
 	out.Commits = at.commitsOf(p.plan)
-	if err = at.try(ctx, p, &out); errors.Is(err, execution.ErrResolver) || errors.Is(err, edit.ErrKeyChanged) {
+	if err = at.findConflicts(ctx, p, &out); errors.Is(err, execution.ErrResolver) || errors.Is(err, edit.ErrKeyChanged) {
 		out.Waits, err = err.Error(), nil
 	}
 	return out, plumbing.Ignore(err, merge.ErrNothing)
 }
 
-func (at *place) commitsOf(plan *merge.Plan) (out []Commit) {
+func (at *origin) commitsOf(plan *merge.Plan) (out []Commit) {
 	places := map[object.Hash]int{}
 	for i := range plan.Spans {
 		s := &plan.Spans[i]
@@ -87,9 +87,9 @@ func (at *place) commitsOf(plan *merge.Plan) (out []Commit) {
 	return out
 }
 
-// try finds the conflicts of the merge. A partial clone cannot, and leaves that to the repository that
+// findConflicts finds the conflicts of the merge. A partial clone cannot, and leaves that to the repository that
 // merges.
-func (at *place) try(ctx context.Context, p *standing, out *Details) error {
+func (at *origin) findConflicts(ctx context.Context, p *proposalState, out *Details) error {
 	if at.repo.Lacking() != nil {
 		return nil
 	}
@@ -152,7 +152,7 @@ func Between(ctx context.Context, r *plumbing.Repository, from, to object.Hash) 
 		}
 		number, _ := d.Key[0].Int()
 		if len(all) == 0 || all[0].Number != uint64(number) {
-			all, err = log{&tree}.events(ctx, uint64(number))
+			all, err = eventLog{&tree}.events(ctx, uint64(number))
 		}
 		if place, _ := d.Key[1].Int(); err == nil && place >= 0 && int(place) < len(all) {
 			out = append(out, all[place])

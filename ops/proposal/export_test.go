@@ -14,18 +14,18 @@ func Fill(ctx context.Context, r *plumbing.Repository, number uint64, acts int) 
 		if _, _, err := c.Begin(ctx); err != nil {
 			return err
 		}
-		at, err := placeOf(ctx, c.Repo, "")
+		at, err := originOf(ctx, c.Repo, "")
 		if err != nil {
 			return err
 		}
-		p, err := at.read(ctx, number)
+		p, err := at.readProposal(ctx, number)
 		if err != nil {
 			return err
 		}
 
 		var rows []table.Spec
 		for place := len(p.events); place < acts; place++ {
-			rows = append(rows, record(&Event{Act: Act{Kind: Comment, Number: number}, Time: p.Opened}, place, p.From)[0])
+			rows = append(rows, appendEventSpecs(&Event{Act: Act{Kind: Comment, Number: number}, Time: p.Opened}, place, p.From)[0])
 		}
 		_, err = appendBlock(ctx, c, p.target, "Talk", slices.Collect(slices.Chunk(rows, 100)))
 		return err

@@ -84,8 +84,8 @@ func (e *Event) fields() []value.Field {
 	return out
 }
 
-// eventOf reads a row. What does not belong there is passed over, and then the signature does not hold.
-func eventOf(number uint64, row []byte) Event {
+// decodeEvent reads a row. What does not belong there is passed over, and then the signature does not hold.
+func decodeEvent(number uint64, row []byte) Event {
 	e := Event{Act: Act{Number: number}}
 	texts, blobs := e.columns()
 
@@ -107,11 +107,11 @@ func eventOf(number uint64, row []byte) Event {
 	return e
 }
 
-// log reads the tables at one block. The zero log is that of a repository without proposals.
-type log struct{ tree *state.Tree }
+// eventLog reads the tables at one block. The zero log is that of a repository without proposals.
+type eventLog struct{ tree *state.Tree }
 
-// number returns the number that a row of a table has, and 0 if there is no such row.
-func (g log) number(ctx context.Context, name string, k rowkey.Component) (uint64, error) {
+// readNumber returns the number that a row of a table has, and 0 if there is no such row.
+func (g eventLog) readNumber(ctx context.Context, name string, k rowkey.Component) (uint64, error) {
 	stateKey, err := rowkey.Row(name, k)
 	if err != nil || g.tree == nil {
 		return 0, err
@@ -129,8 +129,8 @@ func numberIn(row []byte) (n uint64) {
 	return n
 }
 
-// rows calls fn for the rows whose keys begin with a prefix.
-func (g log) rows(ctx context.Context, prefix []byte, fn func(row []byte)) error {
+// eachRow calls fn for the rows whose keys begin with a prefix.
+func (g eventLog) eachRow(ctx context.Context, prefix []byte, fn func(row []byte)) error {
 	if g.tree == nil {
 		return nil
 	}
@@ -142,30 +142,30 @@ func (g log) rows(ctx context.Context, prefix []byte, fn func(row []byte)) error
 	return c.Err()
 }
 
-// waiting returns the numbers of the proposals that no act has ended, the newest first.
-func (g log) waiting(ctx context.Context) (numbers []uint64, err error) {
-	err = g.rows(ctx, rowkey.TablePrefix(tableWaiting), func(row []byte) { numbers = append(numbers, numberIn(row)) })
+// openNumbers returns the numbers of the proposals that no act has ended, the newest first.
+func (g eventLog) openNumbers(ctx context.Context) (numbers []uint64, err error) {
+	err = g.eachRow(ctx, rowkey.TablePrefix(tableWaiting), func(row []byte) { numbers = append(numbers, numberIn(row)) })
 	slices.Sort(numbers)
 	slices.Reverse(numbers)
 	return numbers, err
 }
 
 // events returns those of a proposal in their order, unverified. The first one opens it.
-func (g log) events(ctx context.Context, number uint64) (all []Event, err error) {
+func (g eventLog) events(ctx context.Context, number uint64) (all []Event, err error) {
 	prefix, err := rowkey.Row(tableActs, rowkey.Uint(number))
 	if err != nil {
 		return nil, err
 	}
 
-	err = g.rows(ctx, prefix, func(row []byte) { all = append(all, eventOf(number, row)) })
+	err = g.eachRow(ctx, prefix, func(row []byte) { all = append(all, decodeEvent(number, row)) })
 	if err == nil && (len(all) == 0 || all[0].Kind != Open) {
 		err = fmt.Errorf("%d: %w", number, ErrNotFound)
 	}
 	return all, err
 }
 
-// record returns the operations that append an event to those of a proposal that comes from a branch.
-func record(e *Event, place int, from ref.Name) []table.Spec {
+// appendEventSpecs returns the operations that append an event to those of a proposal that comes from a branch.
+func appendEventSpecs(e *Event, place int, from ref.Name) []table.Spec {
 	set := func(name string, k rowkey.Component) table.Spec {
 		fields := []value.Field{{Name: fieldNumber, Enc: value.AppendUint(nil, e.Number)}}
 		return table.Spec{Code: table.Replace, Table: name, Key: []rowkey.Component{k}, Fields: fields}
@@ -205,7 +205,7 @@ func appendBlock(ctx context.Context, c *plumbing.Change, beside ref.Branch, mes
 		return branch.Block{}, err
 	}
 
-	p, err := pendingOf(ctx, l, head, transactions)
+	p, err := buildPending(ctx, l, head, transactions)
 	if err != nil {
 		return branch.Block{}, err
 	}
@@ -238,8 +238,8 @@ func newBranch(ctx context.Context, l *branch.Ledger, beside ref.Branch, nonce u
 	return ref.Branch{Name: name, ID: object.BranchID(l.Directory.Genesis, root.ID, string(name), nonce), Root: root.ID, Head: root.ID, Nonce: nonce}, nil
 }
 
-// pendingOf writes transactions, each on what those before it have left.
-func pendingOf(ctx context.Context, l *branch.Ledger, head branch.Block, transactions [][]table.Spec) (*branch.Pending, error) {
+// buildPending writes transactions, each on what those before it have left.
+func buildPending(ctx context.Context, l *branch.Ledger, head branch.Block, transactions [][]table.Spec) (*branch.Pending, error) {
 	p, overlay := branch.NewPending(head), branch.NewOverlay(ctx, l.Runtime, l.State(head))
 	author := table.NewAuthor(p.Open)
 

@@ -60,7 +60,7 @@ type Query struct {
 // Proposals lists proposals, the newest first. Its cost follows those that are listed, and what the open ones
 // bring.
 func (v Verbs) Proposals(ctx context.Context, q Query) ([]Proposal, error) {
-	at, err := placeOf(ctx, v.in, q.Remote)
+	at, err := originOf(ctx, v.in, q.Remote)
 	if err != nil {
 		return nil, err
 	}
@@ -74,7 +74,7 @@ func (v Verbs) Proposals(ctx context.Context, q Query) ([]Proposal, error) {
 		if q.Before > 0 && n >= q.Before {
 			continue
 		}
-		p, err := at.read(ctx, n)
+		p, err := at.readProposal(ctx, n)
 		if err != nil {
 			return nil, err
 		}
@@ -88,20 +88,20 @@ func (v Verbs) Proposals(ctx context.Context, q Query) ([]Proposal, error) {
 	return out, nil
 }
 
-// place is the repository that has the proposals, as this one sees it: itself, or a remote.
-type place struct {
+// origin is the repository that has the proposals, as this one sees it: itself, or a remote.
+type origin struct {
 	repo      *plumbing.Repository
 	remote    ref.Name // empty for itself
 	ledger    *branch.Ledger
 	directory *directory.Directory // the newest of the place that is known here
-	log       log
+	log       eventLog
 }
 
-func placeOf(ctx context.Context, r *plumbing.Repository, remote string) (*place, error) {
+func originOf(ctx context.Context, r *plumbing.Repository, remote string) (*origin, error) {
 	if err := r.RefreshConfig(); err != nil {
 		return nil, err
 	}
-	at := &place{repo: r, remote: ref.Name(remote)}
+	at := &origin{repo: r, remote: ref.Name(remote)}
 	b, has, err := at.branch(ctx, Branch)
 	if err != nil {
 		return nil, err
@@ -135,7 +135,7 @@ func placeOf(ctx context.Context, r *plumbing.Repository, remote string) (*place
 }
 
 // branch returns a branch of the place, and false if it has none of that name.
-func (at *place) branch(ctx context.Context, name ref.Name) (b ref.Branch, has bool, err error) {
+func (at *origin) branch(ctx context.Context, name ref.Name) (b ref.Branch, has bool, err error) {
 	if at.remote == "" {
 		b, err = at.repo.Refs.Branch(ctx, name)
 	} else {
@@ -146,8 +146,8 @@ func (at *place) branch(ctx context.Context, name ref.Name) (b ref.Branch, has b
 	return b, err == nil, plumbing.Ignore(err, ref.ErrNotFound)
 }
 
-// need is branch that fails with ref.ErrNotFound.
-func (at *place) need(ctx context.Context, name ref.Name) (ref.Branch, error) {
+// requireBranch is branch that fails with ref.ErrNotFound.
+func (at *origin) requireBranch(ctx context.Context, name ref.Name) (ref.Branch, error) {
 	b, has, err := at.branch(ctx, name)
 	if err == nil && (!has || name == Branch) {
 		err = fmt.Errorf("branch %s: %w", name, ref.ErrNotFound)
@@ -156,12 +156,12 @@ func (at *place) need(ctx context.Context, name ref.Name) (ref.Branch, error) {
 }
 
 // numbers returns those of all proposals, or of the ones that no act has ended; the newest first.
-func (at *place) numbers(ctx context.Context, all bool) (numbers []uint64, err error) {
+func (at *origin) numbers(ctx context.Context, all bool) (numbers []uint64, err error) {
 	if !all {
-		return at.log.waiting(ctx)
+		return at.log.openNumbers(ctx)
 	}
 
-	last, err := at.log.number(ctx, tableLast, rowkey.Text(lastKey))
+	last, err := at.log.readNumber(ctx, tableLast, rowkey.Text(lastKey))
 	if _, missing := at.log.events(ctx, last); err == nil && last > 0 && missing != nil {
 		return nil, missing
 	}
@@ -174,8 +174,8 @@ func (at *place) numbers(ctx context.Context, all bool) (numbers []uint64, err e
 // maxListed bounds what a number in a remote's table can make a clone allocate.
 const maxListed = 1 << 20
 
-// plan returns what the merge of one head into another is about.
-func (at *place) plan(ctx context.Context, target, source object.Hash) (*merge.Plan, error) {
+// planMerge returns what the merge of one head into another is about.
+func (at *origin) planMerge(ctx context.Context, target, source object.Hash) (*merge.Plan, error) {
 	into, err := at.ledger.Block(ctx, target)
 	if err != nil {
 		return nil, err
@@ -187,8 +187,8 @@ func (at *place) plan(ctx context.Context, target, source object.Hash) (*merge.P
 	return merge.NewPlan(ctx, at.ledger.Chain, at.ledger.Edition, into, from)
 }
 
-// standing is a proposal with what it was read from.
-type standing struct {
+// proposalState is a proposal with what it was read from.
+type proposalState struct {
 	Proposal
 	events    []Event
 	ended     bool        // by an act
@@ -198,33 +198,33 @@ type standing struct {
 	approvals []approval.Approval // that count
 }
 
-// read returns a proposal as it stands.
-func (at *place) read(ctx context.Context, number uint64) (*standing, error) {
+// readProposal returns a proposal as it stands.
+func (at *origin) readProposal(ctx context.Context, number uint64) (*proposalState, error) {
 	events, err := at.log.events(ctx, number)
 	if err != nil {
 		return nil, err
 	}
 
 	first := &events[0]
-	p := &standing{events: events, Proposal: Proposal{
+	p := &proposalState{events: events, Proposal: Proposal{
 		Number: number, Title: first.Title, Author: first.Name, From: first.From, Into: first.Into, Opened: first.Time,
 	}}
 	for i := range events {
-		p.note(&events[i])
+		p.applyEvent(&events[i])
 	}
 	if p.ended = p.State != IsOpen; !p.ended {
-		err = at.follow(ctx, p)
+		err = at.updateHeads(ctx, p)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("proposal %d: %w", number, err)
 	}
 
-	at.count(p)
+	at.countReviews(p)
 	return p, nil
 }
 
-// note takes in the next event.
-func (p *standing) note(e *Event) {
+// applyEvent takes in the next event.
+func (p *proposalState) applyEvent(e *Event) {
 	p.Changed = e.Time
 	switch e.Kind {
 	case Comment:
@@ -238,8 +238,8 @@ func (p *standing) note(e *Event) {
 	}
 }
 
-// follow brings a proposal that no act has ended up to its branches.
-func (at *place) follow(ctx context.Context, p *standing) error {
+// updateHeads brings a proposal that no act has ended up to its branches.
+func (at *origin) updateHeads(ctx context.Context, p *proposalState) error {
 	source, hasSource, err := at.branch(ctx, p.From)
 	target, _, failed := at.branch(ctx, p.Into)
 	if err = errors.Join(err, failed); err != nil {
@@ -269,18 +269,18 @@ func (at *place) follow(ctx context.Context, p *standing) error {
 		return nil
 	}
 
-	if p.plan, err = at.plan(ctx, target.Head, source.Head); err != nil {
+	if p.plan, err = at.planMerge(ctx, target.Head, source.Head); err != nil {
 		return err
 	}
-	p.target, p.Base = target, baseOf(p.plan)
+	p.target, p.Base = target, mergeBase(p.plan)
 	if pushed := time.UnixMilli(int64(p.plan.Source.TimeMillis)); pushed.After(p.Changed) {
 		p.Changed = pushed.UTC()
 	}
 	return nil
 }
 
-// baseOf returns the block that a source is compared with: the newest that both sides have.
-func baseOf(plan *merge.Plan) object.Hash {
+// mergeBase returns the block that a source is compared with: the newest that both sides have.
+func mergeBase(plan *merge.Plan) object.Hash {
 	base := plan.Target
 	for i, b := range plan.Bases {
 		if i == 0 || b.TimeMillis > base.TimeMillis {
@@ -290,8 +290,8 @@ func baseOf(plan *merge.Plan) object.Hash {
 	return base.ID
 }
 
-// count weighs the last verdict of each person, and says for what the proposal waits.
-func (at *place) count(p *standing) {
+// countReviews weighs the last verdict of each person, and says for what the proposal waits.
+func (at *origin) countReviews(p *proposalState) {
 	var verdicts []*Event
 	for i := range p.events {
 		if e := &p.events[i]; e.Kind == Approve || e.Kind == RequestChanges {
@@ -314,7 +314,7 @@ func (at *place) count(p *standing) {
 	p.tally = approval.NewTally(at.directory, rule, at.repo.Now(), authors)
 
 	for _, e := range verdicts {
-		if e.Stale || e.Target != p.target.ID || !at.holds(e) {
+		if e.Stale || e.Target != p.target.ID || !at.verifyEvent(e) {
 			continue
 		}
 		switch e.Weight = p.tally.Weigh(e.By); {
@@ -338,9 +338,9 @@ func (at *place) count(p *standing) {
 	}
 }
 
-// holds says whether the signatures of an event hold. An approval does not depend on its text, which may be
+// verifyEvent says whether the signatures of an event hold. An approval does not depend on its text, which may be
 // erased.
-func (at *place) holds(e *Event) bool {
+func (at *origin) verifyEvent(e *Event) bool {
 	l := at.ledger
 	if e.Kind == Approve {
 		return approval.Subject{Lineage: l.Directory.Lineage, Branch: e.Target, Head: e.Head}.Verify(l.Keys, e.approval()) == nil

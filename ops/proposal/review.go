@@ -55,11 +55,11 @@ func (v Verbs) Review(ctx context.Context, req Request) (Proposal, error) {
 
 	if req.Kind == Open {
 		var isOpen bool
-		if isOpen, err = v.draftOpening(ctx, req, &act); err == nil && isOpen {
-			return v.after(ctx, req.Remote, tableWaiting, rowkey.Text(string(act.From)))
+		if isOpen, err = v.completeOpenAct(ctx, req, &act); err == nil && isOpen {
+			return v.reload(ctx, req.Remote, tableWaiting, rowkey.Text(string(act.From)))
 		}
 	} else {
-		err = v.draft(ctx, req, &act)
+		err = v.completeAct(ctx, req, &act)
 	}
 	if err == nil {
 		err = act.check()
@@ -78,20 +78,20 @@ func (v Verbs) Review(ctx context.Context, req Request) (Proposal, error) {
 		return Proposal{}, err
 	}
 	id := act.id()
-	return v.after(ctx, req.Remote, tableSeen, rowkey.Bytes(id[:]))
+	return v.reload(ctx, req.Remote, tableSeen, rowkey.Bytes(id[:]))
 }
 
-// after returns the proposal that a row names.
-func (v Verbs) after(ctx context.Context, remote, table string, k rowkey.Component) (Proposal, error) {
-	at, err := placeOf(ctx, v.in, remote)
+// reload returns the proposal that a row names.
+func (v Verbs) reload(ctx context.Context, remote, table string, k rowkey.Component) (Proposal, error) {
+	at, err := originOf(ctx, v.in, remote)
 	if err != nil {
 		return Proposal{}, err
 	}
-	number, err := at.log.number(ctx, table, k)
+	number, err := at.log.readNumber(ctx, table, k)
 	if err != nil {
 		return Proposal{}, err
 	}
-	p, err := at.read(ctx, number)
+	p, err := at.readProposal(ctx, number)
 	if err != nil {
 		return Proposal{}, err
 	}
@@ -126,20 +126,20 @@ func (v Verbs) deliver(ctx context.Context, to string, s mempool.Submission) err
 	return nil
 }
 
-// draft completes an act about a proposal that is there.
-func (v Verbs) draft(ctx context.Context, req Request, act *Act) error {
-	at, err := placeOf(ctx, v.in, req.Remote)
+// completeAct completes an act about a proposal that is there.
+func (v Verbs) completeAct(ctx context.Context, req Request, act *Act) error {
+	at, err := originOf(ctx, v.in, req.Remote)
 	if err != nil {
 		return err
 	}
-	p, err := at.read(ctx, req.Number)
+	p, err := at.readProposal(ctx, req.Number)
 	if err != nil {
 		return err
 	}
 
 	act.Target, act.Head = p.events[0].Target, p.Head
 	if req.Kind == Reopen && p.State == IsClosed {
-		source, err := at.need(ctx, p.From)
+		source, err := at.requireBranch(ctx, p.From)
 		if err != nil {
 			return err
 		}
@@ -150,7 +150,7 @@ func (v Verbs) draft(ctx context.Context, req Request, act *Act) error {
 	}
 
 	if act.Cell.Table != "" {
-		act.Cell, err = v.find(ctx, p, act.Cell)
+		act.Cell, err = v.findCell(ctx, p, act.Cell)
 	}
 	return err
 }
@@ -158,20 +158,20 @@ func (v Verbs) draft(ctx context.Context, req Request, act *Act) error {
 // minHeadDigits keeps a head that is named from fitting another one by chance.
 const minHeadDigits = 7
 
-// find returns a cell with the key of its row as pages write it. It has to be there after the change, or
+// findCell returns a cell with the key of its row as pages write it. It has to be there after the change, or
 // before it.
-func (v Verbs) find(ctx context.Context, p *standing, c Cell) (Cell, error) {
-	found, err := v.findAt(ctx, p.Head, c)
+func (v Verbs) findCell(ctx context.Context, p *proposalState, c Cell) (Cell, error) {
+	found, err := v.findCellAt(ctx, p.Head, c)
 	if err == nil {
 		return found, nil
 	}
-	if found, failed := v.findAt(ctx, p.Base, c); failed == nil {
+	if found, failed := v.findCellAt(ctx, p.Base, c); failed == nil {
 		return found, nil
 	}
 	return c, err
 }
 
-func (v Verbs) findAt(ctx context.Context, block object.Hash, c Cell) (Cell, error) {
+func (v Verbs) findCellAt(ctx context.Context, block object.Hash, c Cell) (Cell, error) {
 	if c.Row == "" {
 		tables, err := query.Tables(ctx, v.in, block.String())
 		if err == nil && !slices.ContainsFunc(tables, func(t query.Table) bool { return t.Name == c.Table }) {
@@ -191,14 +191,14 @@ func (v Verbs) findAt(ctx context.Context, block object.Hash, c Cell) (Cell, err
 	return c, nil
 }
 
-// draftOpening completes an act that opens a proposal, unless that is open already.
-func (v Verbs) draftOpening(ctx context.Context, req Request, act *Act) (isOpen bool, err error) {
+// completeOpenAct completes an act that opens a proposal, unless that is open already.
+func (v Verbs) completeOpenAct(ctx context.Context, req Request, act *Act) (isOpen bool, err error) {
 	if req.Remote != "" {
 		if _, err := remote.Fetch(ctx, v.in, req.Remote, ""); err != nil {
 			return false, err
 		}
 	}
-	at, err := placeOf(ctx, v.in, req.Remote)
+	at, err := originOf(ctx, v.in, req.Remote)
 	if err == nil {
 		err = checkEdition(at.ledger)
 	}
@@ -214,7 +214,7 @@ func (v Verbs) draftOpening(ctx context.Context, req Request, act *Act) (isOpen 
 	if err != nil {
 		return false, err
 	}
-	plan, err := at.plan(ctx, target.Head, source.Head)
+	plan, err := at.planMerge(ctx, target.Head, source.Head)
 	if err != nil {
 		return false, err
 	}
@@ -231,17 +231,17 @@ func (v Verbs) draftOpening(ctx context.Context, req Request, act *Act) (isOpen 
 }
 
 // source returns the branch of the place with a name, or else the one that is checked out here.
-func (at *place) source(ctx context.Context, name ref.Name) (ref.Branch, error) {
+func (at *origin) source(ctx context.Context, name ref.Name) (ref.Branch, error) {
 	if name == "" {
 		return at.repo.CurrentBranch(ctx)
 	}
-	return at.need(ctx, name)
+	return at.requireBranch(ctx, name)
 }
 
 // target returns the branch that a proposal is for.
-func (at *place) target(ctx context.Context, name, from ref.Name) (ref.Branch, error) {
+func (at *origin) target(ctx context.Context, name, from ref.Name) (ref.Branch, error) {
 	if name != "" {
-		return at.need(ctx, name)
+		return at.requireBranch(ctx, name)
 	}
 
 	if at.remote != "" && !strings.Contains(string(from), "+") {
@@ -249,7 +249,7 @@ func (at *place) target(ctx context.Context, name, from ref.Name) (ref.Branch, e
 			return b, err
 		}
 	}
-	return at.need(ctx, plumbing.DefaultBranch)
+	return at.requireBranch(ctx, plumbing.DefaultBranch)
 }
 
 // titleOf returns the first line of the first message that a merge brings, cut to the length of a title.
@@ -264,8 +264,8 @@ func titleOf(plan *merge.Plan) string {
 
 // push brings a branch of this clone to one of the signer's own in the remote, which the act names
 // afterwards.
-func (at *place) push(ctx context.Context, source, target ref.Branch, act *Act) (isOpen bool, err error) {
-	who, err := at.member(act.By)
+func (at *origin) push(ctx context.Context, source, target ref.Branch, act *Act) (isOpen bool, err error) {
+	who, err := at.findMember(act.By)
 	if err != nil {
 		return false, err
 	}
@@ -278,7 +278,7 @@ func (at *place) push(ctx context.Context, source, target ref.Branch, act *Act) 
 		if act.From = ref.Name(first); n > 1 {
 			act.From += ref.Name("+" + strconv.Itoa(n))
 		}
-		if fits, isOpen, err = at.takes(ctx, act.From, source.Head, target); err != nil {
+		if fits, isOpen, err = at.acceptsPush(ctx, act.From, source.Head, target); err != nil {
 			return false, err
 		}
 	}
@@ -291,15 +291,15 @@ func (at *place) push(ctx context.Context, source, target ref.Branch, act *Act) 
 	return isOpen, errors.Join(err, pushed.Behind)
 }
 
-// takes says whether a head may be pushed to a branch of the place: that has an open proposal for the target,
+// acceptsPush says whether a head may be pushed to a branch of the place: that has an open proposal for the target,
 // or none and nothing that would come along unasked.
-func (at *place) takes(ctx context.Context, name ref.Name, head object.Hash, target ref.Branch) (fits, isOpen bool, err error) {
-	number, err := at.log.number(ctx, tableWaiting, rowkey.Text(string(name)))
+func (at *origin) acceptsPush(ctx context.Context, name ref.Name, head object.Hash, target ref.Branch) (fits, isOpen bool, err error) {
+	number, err := at.log.readNumber(ctx, tableWaiting, rowkey.Text(string(name)))
 	if err != nil {
 		return false, false, err
 	}
 	if number > 0 {
-		p, err := at.read(ctx, number)
+		p, err := at.readProposal(ctx, number)
 		isOpen = err == nil && p.State == IsOpen && p.Into == target.Name
 		return isOpen, isOpen, err
 	}
@@ -309,7 +309,7 @@ func (at *place) takes(ctx context.Context, name ref.Name, head object.Hash, tar
 		return err == nil, false, err
 	}
 	for _, known := range [...]object.Hash{target.Head, head} {
-		if plan, err := at.plan(ctx, known, b.Head); err != nil || len(plan.Spans) == 0 {
+		if plan, err := at.planMerge(ctx, known, b.Head); err != nil || len(plan.Spans) == 0 {
 			return err == nil, false, err
 		}
 	}

@@ -28,7 +28,7 @@ type RuleRequest struct {
 
 // Rules returns the protections of this repository, or of a remote as of the last fetch.
 func (v Verbs) Rules(ctx context.Context, remote string) (out []directory.Protection, err error) {
-	at, err := placeOf(ctx, v.in, remote)
+	at, err := originOf(ctx, v.in, remote)
 	if err != nil {
 		return nil, err
 	}
@@ -78,11 +78,11 @@ func (v Verbs) changeRemote(ctx context.Context, name string, change admin.Direc
 
 // RuleChange returns the change of the Directory that a request asks for.
 func RuleChange(ctx context.Context, r *plumbing.Repository, req RuleRequest) (admin.DirectoryChange, error) {
-	at, err := placeOf(ctx, r, req.Remote)
+	at, err := originOf(ctx, r, req.Remote)
 	if err != nil {
 		return admin.DirectoryChange{}, err
 	}
-	b, err := at.need(ctx, ref.Name(req.Branch))
+	b, err := at.requireBranch(ctx, ref.Name(req.Branch))
 	if err != nil {
 		return admin.DirectoryChange{}, err
 	}

@@ -46,8 +46,8 @@ func Distances(ctx context.Context, r *plumbing.Repository) ([]Distance, error) 
 		}
 		_, known := r.Config().Remotes[remote]
 		d := Distance{Name: string(remote) + "/" + string(b.Name), Left: !known}
-		if d.Ahead, err = blocksBetween(ctx, r, b.Head.String(), head.String()); err == nil {
-			d.Behind, err = blocksBetween(ctx, r, head.String(), b.Head.String())
+		if d.Ahead, err = countBlocksBetween(ctx, r, b.Head.String(), head.String()); err == nil {
+			d.Behind, err = countBlocksBetween(ctx, r, head.String(), b.Head.String())
 		}
 		if err != nil {
 			return nil, err
@@ -60,8 +60,8 @@ func Distances(ctx context.Context, r *plumbing.Repository) ([]Distance, error) 
 	return out, nil
 }
 
-// blocksBetween counts the blocks of a revision that another one does not have.
-func blocksBetween(ctx context.Context, r *plumbing.Repository, without, rev string) (n uint64, err error) {
+// countBlocksBetween counts the blocks of a revision that another one does not have.
+func countBlocksBetween(ctx context.Context, r *plumbing.Repository, without, rev string) (n uint64, err error) {
 	err = SearchLog(ctx, r, LogRequest{Rev: rev, Without: without, Limit: DistanceBlocks}, func(Block) error {
 		n++
 		return nil

@@ -66,11 +66,11 @@ type Order struct {
 // positive. Merged blocks are not part of the chain. In a shallow clone the log ends at the boundary, with a
 // block whose parent is not here.
 func Log(ctx context.Context, r *plumbing.Repository, rev string, limit int, fn func(Block) error) error {
-	return logOf(ctx, r, rev, limit, func(branch.Block) (bool, error) { return true, nil }, fn)
+	return filteredLog(ctx, r, rev, limit, func(branch.Block) (bool, error) { return true, nil }, fn)
 }
 
-// logOf is Log of the blocks that are wanted; the others are not looked into.
-func logOf(ctx context.Context, r *plumbing.Repository, rev string, limit int, wanted func(branch.Block) (bool, error), fn func(Block) error) error {
+// filteredLog is Log of the blocks that are wanted; the others are not looked into.
+func filteredLog(ctx context.Context, r *plumbing.Repository, rev string, limit int, wanted func(branch.Block) (bool, error), fn func(Block) error) error {
 	b, err := r.Resolve(ctx, rev)
 	if err != nil {
 		return err
@@ -87,7 +87,7 @@ func logOf(ctx context.Context, r *plumbing.Repository, rev string, limit int, w
 		is, err := wanted(b)
 		if is && err == nil {
 			var described Block
-			described, err = describe(ctx, r, b)
+			described, err = describeBlock(ctx, r, b)
 			if n > 0 && plumbing.IsLacking(err) {
 				return nil
 			}
@@ -121,17 +121,17 @@ func Show(ctx context.Context, r *plumbing.Repository, rev string) (Block, error
 	if err != nil {
 		return Block{}, err
 	}
-	described, err := describe(ctx, r, b)
+	described, err := describeBlock(ctx, r, b)
 	if err == nil {
 		described.Final, err = final.IsFinal(ctx, b)
 	}
 	if err == nil {
-		described.Steps, err = stepsOf(ctx, r.Loaded(), b)
+		described.Steps, err = countSteps(ctx, r.Loaded(), b)
 	}
 	return described, err
 }
 
-func describe(ctx context.Context, r *plumbing.Repository, b branch.Block) (Block, error) {
+func describeBlock(ctx context.Context, r *plumbing.Repository, b branch.Block) (Block, error) {
 	l, err := r.Ledger(ctx)
 	if err != nil {
 		return Block{}, err
@@ -150,7 +150,7 @@ func describe(ctx context.Context, r *plumbing.Repository, b branch.Block) (Bloc
 		return Block{}, err
 	}
 	if len(body.Orders)+len(body.Entries) == 0 && len(out.Parents) == 1 {
-		out.Upgrade = upgradeBy(ctx, l, b)
+		out.Upgrade = upgradedEdition(ctx, l, b)
 	}
 	for _, id := range body.Orders {
 		o, err := l.Order(ctx, id)
@@ -196,8 +196,8 @@ func describeEntry(ctx context.Context, l *branch.Ledger, out *Block, e *object.
 	return nil
 }
 
-// upgradeBy returns the edition of a block if that was chosen and its parent is of an earlier one; else 0.
-func upgradeBy(ctx context.Context, l *branch.Ledger, b branch.Block) uint64 {
+// upgradedEdition returns the edition of a block if that was chosen and its parent is of an earlier one; else 0.
+func upgradedEdition(ctx context.Context, l *branch.Ledger, b branch.Block) uint64 {
 	edition, err := branch.EditionOf(b)
 	if err != nil || !editions.Of(edition).NeedsUpgrade {
 		return 0
@@ -308,7 +308,7 @@ type Blamed struct {
 func Blame(ctx context.Context, r *plumbing.Repository, tableName, key, at string) ([]Blamed, error) {
 	row, err := Get(ctx, r, tableName, key, plumbing.RevisionOrHead(at))
 	if errors.Is(err, ErrNoRow) {
-		return nil, whoDeleted(ctx, r, tableName, key, at, err)
+		return nil, withDeleter(ctx, r, tableName, key, at, err)
 	}
 	if err != nil {
 		return nil, err
@@ -368,8 +368,8 @@ func Blame(ctx context.Context, r *plumbing.Repository, tableName, key, at strin
 	return out, nil
 }
 
-// whoDeleted adds to the error for a missing row who deleted it, if anybody did.
-func whoDeleted(ctx context.Context, r *plumbing.Repository, tableName, key, at string, missing error) error {
+// withDeleter adds to the error for a missing row who deleted it, if anybody did.
+func withDeleter(ctx context.Context, r *plumbing.Repository, tableName, key, at string, missing error) error {
 	err := History(ctx, r, tableName, key, at, func(c Change) error {
 		missing = fmt.Errorf("%w: %s deleted it in block %s, height %d", missing, c.Author.Name, c.Block.Short(), c.Height)
 		return errEnough
@@ -413,9 +413,9 @@ func setBlame(ctx context.Context, r *plumbing.Repository, b branch.Block, k []b
 		return nil
 	}
 
-	touches, first := make([]touch, 1), body.Entries[0].Batch
+	touches, first := make([]fieldWrite, 1), body.Entries[0].Batch
 	if slices.ContainsFunc(body.Entries, func(e object.Entry) bool { return e.Batch != first }) {
-		touches, err = touchesOf(ctx, r.Loaded(), b, body, k)
+		touches, err = fieldWrites(ctx, r.Loaded(), b, body, k)
 	} else { // nobody else can have written it
 		touches[0].batch, err = r.Loaded().Batch(ctx, first)
 	}

@@ -58,7 +58,7 @@ func (k *Keys) Find(tableName string, comps []rowkey.Component) ([]rowkey.Compon
 			return other, exists, err
 		}
 	}
-	comps, err = k.asNew(tableName, comps, *kinds)
+	comps, err = k.keyForNewRow(tableName, comps, *kinds)
 	if err == nil && comps[0].Type() != rowkey.TypeBytes {
 		kinds.odd = kinds.odd || !normalize.IsCommon(rowkey.Append(nil, comps...))
 		kinds.texts = kinds.texts || comps[0].Type() == rowkey.TypeText
@@ -149,9 +149,9 @@ func DoubledKeys(ctx context.Context, r *plumbing.Repository, tableName, at stri
 	return out, c.Err()
 }
 
-// asNew returns the key as a new row is to have it: of the types that the schema states, else like the
+// keyForNewRow returns the key as a new row is to have it: of the types that the schema states, else like the
 // keys that are there.
-func (k *Keys) asNew(tableName string, comps []rowkey.Component, kinds keyKinds) ([]rowkey.Component, error) {
+func (k *Keys) keyForNewRow(tableName string, comps []rowkey.Component, kinds keyKinds) ([]rowkey.Component, error) {
 	types, err := k.schemas.KeyTypes(tableName)
 	if err != nil {
 		return nil, err

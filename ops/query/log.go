@@ -34,11 +34,11 @@ var errEnough = errors.New("enough")
 
 // SearchLog calls fn for the blocks that match a request, newest first.
 func SearchLog(ctx context.Context, r *plumbing.Repository, req LogRequest, fn func(Block) error) error {
-	changed, err := changedBy(ctx, r, req)
+	changed, err := changeFilter(ctx, r, req)
 	if err != nil {
 		return err
 	}
-	known, err := ancestorsOf(ctx, r, req.Without)
+	known, err := ancestorFilter(ctx, r, req.Without)
 	if err != nil {
 		return err
 	}
@@ -52,7 +52,7 @@ func SearchLog(ctx context.Context, r *plumbing.Repository, req LogRequest, fn f
 		return changed(b)
 	}
 	n := 0
-	err = logOf(ctx, r, req.Rev, 0, wanted, func(b Block) error {
+	err = filteredLog(ctx, r, req.Rev, 0, wanted, func(b Block) error {
 		at := b.Authored()
 		if at.Before(req.Since) || !req.Until.IsZero() && at.After(req.Until) || !b.hasAuthor(req.Author) {
 			return nil
@@ -86,8 +86,8 @@ func (b Block) hasAuthor(text string) bool {
 	return slices.ContainsFunc(b.Batches, func(x Batch) bool { return has(x.Author.Name) })
 }
 
-// ancestorsOf returns a function that says whether a block is among those that a revision leads back to.
-func ancestorsOf(ctx context.Context, r *plumbing.Repository, rev string) (func(object.Hash) (bool, error), error) {
+// ancestorFilter returns a function that says whether a block is among those that a revision leads back to.
+func ancestorFilter(ctx context.Context, r *plumbing.Repository, rev string) (func(object.Hash) (bool, error), error) {
 	if rev == "" {
 		return func(object.Hash) (bool, error) { return false, nil }, nil
 	}
@@ -98,8 +98,8 @@ func ancestorsOf(ctx context.Context, r *plumbing.Repository, rev string) (func(
 	return func(id object.Hash) (bool, error) { return r.IsAncestor(ctx, id, head.ID) }, nil
 }
 
-// changedBy returns a function that says whether a block has changed the table or row of a request.
-func changedBy(ctx context.Context, r *plumbing.Repository, req LogRequest) (func(branch.Block) (bool, error), error) {
+// changeFilter returns a function that says whether a block has changed the table or row of a request.
+func changeFilter(ctx context.Context, r *plumbing.Repository, req LogRequest) (func(branch.Block) (bool, error), error) {
 	if req.Table == "" {
 		return func(branch.Block) (bool, error) { return true, nil }, nil
 	}
@@ -130,7 +130,7 @@ func changedBy(ctx context.Context, r *plumbing.Repository, req LogRequest) (fun
 			return false, err
 		}
 		if row != nil {
-			return changedRow(ctx, row, l.State(before), l.State(after))
+			return rowDiffers(ctx, row, l.State(before), l.State(after))
 		}
 		for _, span := range spans {
 			err := state.DiffWithin(ctx, l.State(before), l.State(after), span, func(_, _, _ []byte) error { return errEnough })
@@ -145,8 +145,8 @@ func changedBy(ctx context.Context, r *plumbing.Repository, req LogRequest) (fun
 	}, nil
 }
 
-// changedRow says whether a row differs between two states.
-func changedRow(ctx context.Context, row *state.Tracker, before, after state.Tree) (bool, error) {
+// rowDiffers says whether a row differs between two states.
+func rowDiffers(ctx context.Context, row *state.Tracker, before, after state.Tree) (bool, error) {
 	now, isThere, _, err := row.Get(ctx, after)
 	if err != nil {
 		return false, err

@@ -44,13 +44,13 @@ type Snapshot struct {
 	Next   branch.Next // the block in which a call on it runs; of StateNow
 }
 
-// presentKey is the key of a context's own present state.
-type presentKey struct{}
+// currentStateKey is the key of a context's own present state.
+type currentStateKey struct{}
 
 // WithPresent returns a context in which the empty revision is the state that fn returns: one that is being
 // made.
 func WithPresent(ctx context.Context, fn func() (Snapshot, error)) context.Context {
-	return context.WithValue(ctx, presentKey{}, fn)
+	return context.WithValue(ctx, currentStateKey{}, fn)
 }
 
 // StateAt returns the state at a revision. The empty revision is the checked out branch or tag with its
@@ -70,7 +70,7 @@ func StateNow(ctx context.Context, r *plumbing.Repository, rev string) (Snapshot
 
 // stateAt is StateAt that runs what is pending at a time, or at its own if that is 0.
 func stateAt(ctx context.Context, r *plumbing.Repository, rev string, millis uint64) (Snapshot, error) {
-	if present, ok := ctx.Value(presentKey{}).(func() (Snapshot, error)); ok && rev == "" {
+	if present, ok := ctx.Value(currentStateKey{}).(func() (Snapshot, error)); ok && rev == "" {
 		return present()
 	}
 	l, err := r.Ledger(ctx)
@@ -209,7 +209,7 @@ func Tables(ctx context.Context, r *plumbing.Repository, at string) ([]Table, er
 	if err != nil {
 		return nil, err
 	}
-	rows, err := filledTables(ctx, r, s.Tree)
+	rows, err := nonEmptyTables(ctx, r, s.Tree)
 	if err != nil {
 		return nil, err
 	}
@@ -230,7 +230,7 @@ func Tables(ctx context.Context, r *plumbing.Repository, at string) ([]Table, er
 			return nil, err
 		}
 		if count == 0 {
-			if stated, err := isStated(ctx, s.Tree, n); err != nil {
+			if stated, err := hasDeclaredColumns(ctx, s.Tree, n); err != nil {
 				return nil, err
 			} else if !stated {
 				continue
@@ -241,8 +241,8 @@ func Tables(ctx context.Context, r *plumbing.Repository, at string) ([]Table, er
 	return out, nil
 }
 
-// filledTables returns the tables that have rows. In a partial clone these are the tables that were cloned.
-func filledTables(ctx context.Context, r *plumbing.Repository, tree state.Tree) ([]string, error) {
+// nonEmptyTables returns the tables that have rows. In a partial clone these are the tables that were cloned.
+func nonEmptyTables(ctx context.Context, r *plumbing.Repository, tree state.Tree) ([]string, error) {
 	if !r.IsFiltered() {
 		return tablesOf(ctx, tree, rowkey.KindRow)
 	}
@@ -278,9 +278,9 @@ func tablesOf(ctx context.Context, tree state.Tree, kind rowkey.Kind) ([]string,
 	return names, c.Err()
 }
 
-// isStated says whether a table has a schema with a column or a key. That of a table that was dropped has
+// hasDeclaredColumns says whether a table has a schema with a column or a key. That of a table that was dropped has
 // neither.
-func isStated(ctx context.Context, tree state.Tree, name string) (bool, error) {
+func hasDeclaredColumns(ctx context.Context, tree state.Tree, name string) (bool, error) {
 	k, err := rowkey.Schema(name)
 	if err != nil {
 		return false, nil
@@ -296,7 +296,7 @@ func isStated(ctx context.Context, tree state.Tree, name string) (bool, error) {
 // checkTable fails with ErrNoTable if a table has neither a schema nor rows.
 func checkTable(ctx context.Context, tree state.Tree, name string) error {
 	if rowkey.CheckTable(name) == nil {
-		if stated, err := isStated(ctx, tree, name); err != nil || stated {
+		if stated, err := hasDeclaredColumns(ctx, tree, name); err != nil || stated {
 			return err
 		}
 		if n, err := countRows(ctx, tree, name); err != nil || n > 0 {

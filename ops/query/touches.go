@@ -64,8 +64,8 @@ func EachDeclared(
 	return nil
 }
 
-// touch says that a batch changes a field of a row; the empty name stands for the whole row.
-type touch struct {
+// fieldWrite says that a batch changes a field of a row; the empty name stands for the whole row.
+type fieldWrite struct {
 	batch branch.Batch
 	field string
 }
@@ -73,16 +73,16 @@ type touch struct {
 // errUntold says that only running a block shows what its transactions change.
 var errUntold = errors.New("a transaction may change any row")
 
-// touchesOf returns, in block order, how the transactions of a block change a row. It goes by what they
+// fieldWrites returns, in block order, how the transactions of a block change a row. It goes by what they
 // declare and by their access lists, and runs the block if those do not tell.
-func touchesOf(ctx context.Context, l *branch.Ledger, b branch.Block, body *object.Body, row []byte) (touches []touch, err error) {
+func fieldWrites(ctx context.Context, l *branch.Ledger, b branch.Block, body *object.Body, row []byte) (touches []fieldWrite, err error) {
 	err = EachDeclared(ctx, l, b, body, func(batch branch.Batch, _ uint64, a execution.Access) error {
 		switch {
 		case a.Part == execution.PartAll && bytes.HasPrefix(row, a.Key):
 			return errUntold
 		case a.Mode == execution.Read || !bytes.Equal(a.Key, row):
 		case a.Part == execution.PartField || a.Part == execution.PartRow && a.Mode == execution.Write:
-			touches = append(touches, touch{batch, a.Field})
+			touches = append(touches, fieldWrite{batch, a.Field})
 		}
 		return nil
 	})
@@ -97,10 +97,10 @@ func touchesOf(ctx context.Context, l *branch.Ledger, b branch.Block, body *obje
 				continue
 			}
 			if e.Kind != execution.EffectFields {
-				touches = append(touches, touch{batch: t.Batch})
+				touches = append(touches, fieldWrite{batch: t.Batch})
 			}
 			for _, f := range e.Fields {
-				touches = append(touches, touch{t.Batch, f.Name})
+				touches = append(touches, fieldWrite{t.Batch, f.Name})
 			}
 		}
 		return nil

@@ -26,7 +26,7 @@ func ReadValue(ctx context.Context, r *plumbing.Repository, enc []byte) ([]byte,
 	if err != nil {
 		return nil, err
 	}
-	if present, ok := ctx.Value(presentKey{}).(func() (Snapshot, error)); ok {
+	if present, ok := ctx.Value(currentStateKey{}).(func() (Snapshot, error)); ok {
 		now, err := present() // it may have been written just now
 		if err != nil {
 			return nil, err

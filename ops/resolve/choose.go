@@ -29,8 +29,8 @@ type choice struct {
 	explain.Option
 }
 
-// keeping returns the choice of what a cell shows. Of a hidden row that is its deletion.
-func keeping(records *explain.Records, o *explain.Open) choice {
+// keepShown returns the choice of what a cell shows. Of a hidden row that is its deletion.
+func keepShown(records *explain.Records, o *explain.Open) choice {
 	if o.IsHidden {
 		o = records.Cell(o.Row, cellmerge.Existence)
 	}
@@ -39,9 +39,9 @@ func keeping(records *explain.Records, o *explain.Open) choice {
 
 func (c choice) deletes() bool { return c.cell.Field == cellmerge.Existence && c.Value == nil }
 
-// specsFor returns the operations that write choices, one for each transaction. Fields have their stored
+// choiceSpecs returns the operations that write choices, one for each transaction. Fields have their stored
 // names.
-func specsFor(choices []choice) ([]table.Spec, error) {
+func choiceSpecs(choices []choice) ([]table.Spec, error) {
 	choices = slices.Clone(choices)
 	slices.SortStableFunc(choices, func(a, b choice) int { return a.cell.Compare(b.cell) })
 	choices = slices.CompactFunc(choices, func(a, b choice) bool { return a.cell == b.cell })
@@ -60,10 +60,10 @@ func specsFor(choices []choice) ([]table.Spec, error) {
 	return out, nil
 }
 
-// rowSpecs is specsFor for one row. The row's existence is written first.
+// rowSpecs is choiceSpecs for one row. The row's existence is written first.
 func rowSpecs(choices []choice) ([]table.Spec, error) {
 	first := choices[0]
-	s, err := putOn([]byte(first.cell.Row))
+	s, err := newPut([]byte(first.cell.Row))
 	if err != nil {
 		return nil, err
 	}
@@ -100,8 +100,8 @@ func rowSpecs(choices []choice) ([]table.Spec, error) {
 	return out, nil
 }
 
-// putOn returns an operation that sets fields of the row with a state key, and has none yet.
-func putOn(key []byte) (table.Spec, error) {
+// newPut returns an operation that sets fields of the row with a state key, and has none yet.
+func newPut(key []byte) (table.Spec, error) {
 	_, name, tuple, err := rowkey.Split(key)
 	if err != nil {
 		return table.Spec{}, fmt.Errorf("open cell: %w", err)
@@ -117,15 +117,15 @@ func putOn(key []byte) (table.Spec, error) {
 	return table.Spec{Code: table.Put, Table: name, Key: comps}, nil
 }
 
-// write returns the transactions of some choices as pending ones. Unlike edits, they are written exactly as
+// writeChoices returns the transactions of some choices as pending ones. Unlike edits, they are written exactly as
 // recorded, even if they change nothing.
-func (d *deciding) write(ctx context.Context, choices []choice) (*branch.Pending, error) {
+func (d *decisionBuilder) writeChoices(ctx context.Context, choices []choice) (*branch.Pending, error) {
 	l, p, overlay := d.ledger, branch.NewPending(d.at), d.view(ctx)
 	choices, err := withoutDropped(query.NewSchemas(ctx, overlay), choices)
 	if err != nil {
 		return nil, err
 	}
-	specs, err := specsFor(choices)
+	specs, err := choiceSpecs(choices)
 	if err != nil {
 		return nil, err
 	}
@@ -189,7 +189,7 @@ func rowName(tableName string, key []rowkey.Component) string {
 }
 
 // checkAgree fails if choices ask for two values in a cell, or for a value in a row and for its deletion.
-func (d *deciding) checkAgree(ctx context.Context, choices []choice) error {
+func (d *decisionBuilder) checkAgree(ctx context.Context, choices []choice) error {
 	first, deleted := map[*explain.Open]choice{}, map[string]choice{}
 	for _, c := range choices {
 		if c.deletes() {
@@ -202,10 +202,10 @@ func (d *deciding) checkAgree(ctx context.Context, choices []choice) error {
 			first[c.cell] = c
 		}
 		if is && !c.cell.Same(c.Option, other.Option) && !(c.Waits && other.Waits) {
-			return d.several(ctx, c.cell)
+			return d.ambiguityError(ctx, c.cell)
 		}
 		if other, is = deleted[c.cell.Row]; is && other.cell != c.cell && other.Tx != c.Tx { // deleting a row is a choice, too
-			return d.several(ctx, other.cell, c.cell)
+			return d.ambiguityError(ctx, other.cell, c.cell)
 		}
 	}
 	return nil
@@ -214,8 +214,8 @@ func (d *deciding) checkAgree(ctx context.Context, choices []choice) error {
 // maxNamed bounds the values that an error names, and maxNamedBytes each of them.
 const maxNamed, maxNamedBytes = 8, 60
 
-// several returns the error that names the other values of some cells of a row.
-func (d *deciding) several(ctx context.Context, cells ...*explain.Open) error {
+// ambiguityError returns the error that names the other values of some cells of a row.
+func (d *decisionBuilder) ambiguityError(ctx context.Context, cells ...*explain.Open) error {
 	list, err := explain.Describe(ctx, d.ledger, d.at, cells)
 	if err != nil {
 		return err
@@ -254,10 +254,10 @@ func claimText(field string, c exchange.Claim) string {
 	return field + "=" + text
 }
 
-// outcome returns the cells in which something was decided since head, whose records are before. Each has
+// decidedCells returns the cells in which something was decided since head, whose records are before. Each has
 // what it shows now, and the values and transactions that were given up. Transactions that were done are left
 // out.
-func (d *deciding) outcome(ctx context.Context, head branch.Block, before *explain.Records, isDone func(exchange.TxID) bool) ([]exchange.OpenCell, error) {
+func (d *decisionBuilder) decidedCells(ctx context.Context, head branch.Block, before *explain.Records, isDone func(exchange.TxID) bool) ([]exchange.OpenCell, error) {
 	l, at := d.ledger, d.at
 	after, err := explain.RecordsAt(ctx, l, at)
 	if err != nil {

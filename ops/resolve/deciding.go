@@ -15,9 +15,9 @@ import (
 	"aergo/table"
 )
 
-// deciding is a decision under way: the blocks that one verb adds to the checked out branch. Each step reads
+// decisionBuilder is a decision under way: the blocks that one verb adds to the checked out branch. Each step reads
 // the newest of them and builds on it.
-type deciding struct {
+type decisionBuilder struct {
 	change   *plumbing.Change
 	ledger   *branch.Ledger // of the change; it also reads the blocks that are not committed yet
 	branch   ref.Branch     // as it was before the decision
@@ -31,7 +31,7 @@ var errDryRun = errors.New("dry run")
 
 // update calls fn under the repository's lock, and moves the checked out branch to the last block that fn has
 // made. If it fails, nothing has changed.
-func (v Verbs) update(ctx context.Context, verb, message string, fn func(*deciding) error) error {
+func (v Verbs) update(ctx context.Context, verb, message string, fn func(*decisionBuilder) error) error {
 	if err := edit.CheckMessage(message); err != nil {
 		return err
 	}
@@ -46,7 +46,7 @@ func (v Verbs) update(ctx context.Context, verb, message string, fn func(*decidi
 		}
 
 		l := edit.Through(c.Ledger, c.Writer)
-		d := &deciding{change: &plumbing.Change{Repo: c.Repo, Ledger: l, Writer: c.Writer}, ledger: l, branch: b, at: head, message: message}
+		d := &decisionBuilder{change: &plumbing.Change{Repo: c.Repo, Ledger: l, Writer: c.Writer}, ledger: l, branch: b, at: head, message: message}
 		if err := fn(d); err != nil || d.at.ID == head.ID {
 			return err
 		}
@@ -60,27 +60,27 @@ func (v Verbs) update(ctx context.Context, verb, message string, fn func(*decidi
 }
 
 // view returns a fresh overlay on the newest block.
-func (d *deciding) view(ctx context.Context) *branch.Overlay {
+func (d *decisionBuilder) view(ctx context.Context) *branch.Overlay {
 	return branch.NewOverlay(ctx, d.ledger.Runtime, d.ledger.State(d.at))
 }
 
 // schemas returns the schemas of the newest block.
-func (d *deciding) schemas(ctx context.Context) *query.Schemas {
+func (d *decisionBuilder) schemas(ctx context.Context) *query.Schemas {
 	return query.NewSchemas(ctx, d.view(ctx))
 }
 
-// get reads a row of the newest block by its state key.
-func (d *deciding) get(ctx context.Context, key []byte) (row []byte, exists bool, err error) {
+// readRow reads a row of the newest block by its state key.
+func (d *decisionBuilder) readRow(ctx context.Context, key []byte) (row []byte, exists bool, err error) {
 	return d.ledger.State(d.at).Get(ctx, key)
 }
 
 // signers returns the identity that seals blocks, and the one that signs new batches.
-func (d *deciding) signers(ctx context.Context) (sealer, author branch.Signer, err error) {
+func (d *decisionBuilder) signers(ctx context.Context) (sealer, author branch.Signer, err error) {
 	return edit.Signers(ctx, d.change.Repo, d.ledger, "")
 }
 
-// author adds transactions to p as if they had been typed, except that counters are set and not added to.
-func (d *deciding) author(ctx context.Context, p *branch.Pending, transactions [][]table.Spec) error {
+// addTransactions adds transactions to p as if they had been typed, except that counters are set and not added to.
+func (d *decisionBuilder) addTransactions(ctx context.Context, p *branch.Pending, transactions [][]table.Spec) error {
 	on := edit.Base{Ledger: d.ledger, Head: d.at, Pending: p}
 	err := edit.Author(ctx, d.change, on, edit.Literally(transactions), new(edit.Prepared))
 	if at := (*edit.ApplyError)(nil); errors.As(err, &at) {
@@ -89,33 +89,33 @@ func (d *deciding) author(ctx context.Context, p *branch.Pending, transactions [
 	return err
 }
 
-// original is a signed transaction that a decision is about.
-type original struct {
+// originalTx is a signed transaction that a decision is about.
+type originalTx struct {
 	batch branch.Batch
 	index uint64
 }
 
 // load returns the transaction with an id.
-func (d *deciding) load(ctx context.Context, tx exchange.TxID) (original, error) {
+func (d *decisionBuilder) load(ctx context.Context, tx exchange.TxID) (originalTx, error) {
 	batch, err := d.ledger.Batch(ctx, tx.Batch)
-	return original{batch, tx.Index}, err
+	return originalTx{batch, tx.Index}, err
 }
 
-func (o original) id() exchange.TxID { return exchange.TxID{Batch: o.batch.ID, Index: o.index} }
+func (o originalTx) id() exchange.TxID { return exchange.TxID{Batch: o.batch.ID, Index: o.index} }
 
-// dropped returns the span by which the first order of a block drops the transaction.
-func (o original) dropped() branch.Span {
+// dropSpan returns the span by which the first order of a block drops the transaction.
+func (o originalTx) dropSpan() branch.Span {
 	return branch.Span{Batch: o.batch, Order: 1, First: o.index, Count: 1, Decided: true, Verdict: object.VerdictDropped}
 }
 
-// only returns the selection of one transaction.
-func only(tx exchange.TxID) object.Selection {
+// selectOne returns the selection of one transaction.
+func selectOne(tx exchange.TxID) object.Selection {
 	return object.Selection{Batch: tx.Batch, First: tx.Index, Count: 1}
 }
 
 // commit signs pending transactions as a batch, and makes the next block of it. The same block drops a
 // transaction unless drop is nil. If the author may not write here, the batch enters by an order.
-func (d *deciding) commit(ctx context.Context, p *branch.Pending, message string, drop *original) (branch.Batch, error) {
+func (d *decisionBuilder) commit(ctx context.Context, p *branch.Pending, message string, drop *originalTx) (branch.Batch, error) {
 	if err := edit.CheckMessage(message); err != nil {
 		return branch.Batch{}, err
 	}
@@ -135,8 +135,8 @@ func (d *deciding) commit(ctx context.Context, p *branch.Pending, message string
 	var spans []branch.Span
 	if drop != nil {
 		subject, _, _ := strings.Cut(message, "\n")
-		orders = append(orders, object.Order{Kind: object.OrderDrop, Items: []object.Selection{only(drop.id())}, Message: subject})
-		spans = append(spans, drop.dropped())
+		orders = append(orders, object.Order{Kind: object.OrderDrop, Items: []object.Selection{selectOne(drop.id())}, Message: subject})
+		spans = append(spans, drop.dropSpan())
 	}
 	entry := branch.Span{Batch: batch, Count: batch.Count}
 	if !d.ledger.Directory.MayWrite(author.Identity.Key, next.TimeMillis()) {
@@ -147,7 +147,7 @@ func (d *deciding) commit(ctx context.Context, p *branch.Pending, message string
 }
 
 // seal makes the next block of spans, and signs the orders that they name for its branch and its time.
-func (d *deciding) seal(ctx context.Context, next branch.Next, orders []object.Order, spans []branch.Span, sealer branch.Signer) (err error) {
+func (d *decisionBuilder) seal(ctx context.Context, next branch.Next, orders []object.Order, spans []branch.Span, sealer branch.Signer) (err error) {
 	l, w := d.ledger, d.change.Writer
 	draft := branch.Draft{Branch: d.branch.ID, Run: l.NewExecutor(w, next)}
 	if err := draft.Run.Propose(ctx, spans); err != nil {

@@ -15,7 +15,7 @@ import (
 
 // withDeleted puts an insert before the operations of a transaction for each row that they change and that
 // has been deleted here. The puts to such a row become part of it.
-func (d *deciding) withDeleted(ctx context.Context, from original, ops []table.Op, words []exchange.Operation) ([]table.Op, []exchange.Operation, error) {
+func (d *decisionBuilder) withDeleted(ctx context.Context, from originalTx, ops []table.Op, words []exchange.Operation) ([]table.Op, []exchange.Operation, error) {
 	var inserts []table.Op
 	var made []exchange.Operation
 	for i := range words {
@@ -24,7 +24,7 @@ func (d *deciding) withDeleted(ctx context.Context, from original, ops []table.O
 		if isKnown || !(op.Code == table.Put && op.SawRow || (op.Code == table.Incr || op.Code == table.Append) && op.Flags&table.Create == 0) {
 			continue
 		}
-		if _, ok, err := d.get(ctx, op.Key); err != nil {
+		if _, ok, err := d.readRow(ctx, op.Key); err != nil {
 			return nil, nil, err
 		} else if ok {
 			continue
@@ -62,7 +62,7 @@ func (d *deciding) withDeleted(ctx context.Context, from original, ops []table.O
 // rowWithout returns a row as it is on the source of the merge that excluded a transaction, minus what the
 // transaction added to it. If no merge excluded it, that is the row that its author saw. It returns nil if
 // there was no row.
-func (d *deciding) rowWithout(ctx context.Context, from original, ops []table.Op, key []byte) ([]byte, error) {
+func (d *decisionBuilder) rowWithout(ctx context.Context, from originalTx, ops []table.Op, key []byte) ([]byte, error) {
 	l := d.ledger
 	if kept, err := conflicts.Row(ctx, l.State(d.at), string(key)); err != nil || kept.IsHidden() {
 		return kept.Fields, err

@@ -23,8 +23,8 @@ import (
 // From edition 2 on, a transaction can be excluded although the branch has seen it: a cell lists its value,
 // or did until somebody decided. No order may name such a transaction.
 
-// seen returns the transactions of a selection that cells list values of, and those that they used to.
-func (d *deciding) seen(ctx context.Context, records *explain.Records, items []object.Selection) (listed, decided []exchange.TxID, err error) {
+// listedTransactions returns the transactions of a selection that cells list values of, and those that they used to.
+func (d *decisionBuilder) listedTransactions(ctx context.Context, records *explain.Records, items []object.Selection) (listed, decided []exchange.TxID, err error) {
 	candidates, err := explain.ExcludedAt(ctx, d.ledger, d.at)
 	if err != nil {
 		return nil, nil, err
@@ -50,12 +50,12 @@ func (d *deciding) seen(ctx context.Context, records *explain.Records, items []o
 		}
 	}
 
-	decided, err = excludedByLaw(ctx, d.ledger, d.at, closed)
+	decided, err = excludedSinceEdition2(ctx, d.ledger, d.at, closed)
 	return listed, decided, err
 }
 
-// excludedByLaw returns those of some transactions that a block of edition 2 or later has excluded.
-func excludedByLaw(ctx context.Context, l *branch.Ledger, head branch.Block, txs map[exchange.TxID]bool) (out []exchange.TxID, err error) {
+// excludedSinceEdition2 returns those of some transactions that a block of edition 2 or later has excluded.
+func excludedSinceEdition2(ctx context.Context, l *branch.Ledger, head branch.Block, txs map[exchange.TxID]bool) (out []exchange.TxID, err error) {
 	list, err := explain.OldestFirst(ctx, l, head, txs)
 	if err != nil {
 		return nil, err
@@ -78,7 +78,7 @@ func excludedByLaw(ctx context.Context, l *branch.Ledger, head branch.Block, txs
 
 // rewrite returns a transaction that writes the values of one whose cells have been decided since, with the
 // changes in set. All other cells have to be as its author saw them, or as it would leave them.
-func (d *deciding) rewrite(ctx context.Context, tx exchange.TxID, set []RowChange) (*branch.Pending, error) {
+func (d *decisionBuilder) rewrite(ctx context.Context, tx exchange.TxID, set []RowChange) (*branch.Pending, error) {
 	from, err := d.load(ctx, tx)
 	if err != nil {
 		return nil, err
@@ -94,7 +94,7 @@ func (d *deciding) rewrite(ctx context.Context, tx exchange.TxID, set []RowChang
 		if ops[i].Code.IsDelta() {
 			return nil, hint.With(fmt.Errorf("%s: %w: its addition was decided together with its row", tx, plumbing.ErrNothing), advice)
 		}
-		row, _, err := d.get(ctx, ops[i].Key)
+		row, _, err := d.readRow(ctx, ops[i].Key)
 		if err != nil {
 			return nil, err
 		}
@@ -114,14 +114,14 @@ func (d *deciding) rewrite(ctx context.Context, tx exchange.TxID, set []RowChang
 // decideListed makes a block that decides the cells that list values of the named transactions: a drop keeps
 // what the cells show, a replay chooses the listed values. It returns the items that are left for an order. A
 // transaction that has been decided since is replayed only if it is named alone.
-func (o ordering) decideListed(ctx context.Context, records *explain.Records, items []object.Selection) ([]object.Selection, error) {
-	listed, decided, err := o.seen(ctx, records, items)
+func (o orderStep) decideListed(ctx context.Context, records *explain.Records, items []object.Selection) ([]object.Selection, error) {
+	listed, decided, err := o.listedTransactions(ctx, records, items)
 	if err != nil {
 		return nil, err
 	}
 	var seen []object.Selection
 	for _, tx := range slices.Concat(listed, decided) {
-		seen = append(seen, only(tx))
+		seen = append(seen, selectOne(tx))
 	}
 	rest := runset.Without(items, seen)
 
@@ -138,20 +138,20 @@ func (o ordering) decideListed(ctx context.Context, records *explain.Records, it
 		return nil, err
 	}
 
-	o.count(max(len(listed), 1))
+	o.reportDecided(max(len(listed), 1))
 	_, err = o.commit(ctx, p, o.message, nil)
 	return rest, err
 }
 
 // chooseListed returns the transactions that decide the cells that list values of some transactions.
-func (o ordering) chooseListed(ctx context.Context, records *explain.Records, listed []exchange.TxID) (*branch.Pending, error) {
+func (o orderStep) chooseListed(ctx context.Context, records *explain.Records, listed []exchange.TxID) (*branch.Pending, error) {
 	var choices []choice
 	for _, tx := range listed {
 		for _, cell := range records.Listing(tx) {
 			if x, _ := cell.Of(tx); o.kind == object.OrderReplay {
 				choices = append(choices, choice{cell, x})
 			} else {
-				choices = append(choices, keeping(records, cell))
+				choices = append(choices, keepShown(records, cell))
 			}
 		}
 	}
@@ -159,12 +159,12 @@ func (o ordering) chooseListed(ctx context.Context, records *explain.Records, li
 	if err := o.checkAgree(ctx, choices); err != nil {
 		return nil, err
 	}
-	return o.write(ctx, choices)
+	return o.writeChoices(ctx, choices)
 }
 
 // repairListed returns the transactions that choose the listed values of a transaction, except for the fields
 // in set. If it added to a field, the new addition replaces its own.
-func (d *deciding) repairListed(ctx context.Context, cells []*explain.Open, tx exchange.TxID, set []RowChange) (*branch.Pending, error) {
+func (d *decisionBuilder) repairListed(ctx context.Context, cells []*explain.Open, tx exchange.TxID, set []RowChange) (*branch.Pending, error) {
 	story, err := explain.Transaction(ctx, d.change.Repo, fmt.Sprintf("%s.%d", tx.Batch, tx.Index))
 	if err != nil {
 		return nil, err
@@ -180,7 +180,7 @@ func (d *deciding) repairListed(ctx context.Context, cells []*explain.Open, tx e
 		row := exchange.RowLabel(change.Table, change.Key)
 		put := -1 // where the fields are set, all at once
 		for _, f := range change.Fields {
-			specs, err := setAnew(story.Operations, change, f)
+			specs, err := repeatWithValue(story.Operations, change, f)
 			if err != nil {
 				return nil, err
 			}
@@ -205,15 +205,15 @@ func (d *deciding) repairListed(ctx context.Context, cells []*explain.Open, tx e
 			choices = append(choices, choice{o, x})
 		}
 	}
-	p, err := d.write(ctx, choices)
+	p, err := d.writeChoices(ctx, choices)
 	if err != nil {
 		return nil, err
 	}
-	return p, d.author(ctx, p, typed)
+	return p, d.addTransactions(ctx, p, typed)
 }
 
-// setAnew returns the operations that repeat a transaction's change of a field with a new value.
-func setAnew(ops []exchange.Operation, in RowChange, f value.Field) ([]table.Spec, error) {
+// repeatWithValue returns the operations that repeat a transaction's change of a field with a new value.
+func repeatWithValue(ops []exchange.Operation, in RowChange, f value.Field) ([]table.Spec, error) {
 	s := table.Spec{Code: table.Put, Table: in.Table, Key: in.Key, Fields: []value.Field{f}}
 	if len(in.Key) == 0 {
 		s.Code = table.Define

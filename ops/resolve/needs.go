@@ -22,10 +22,10 @@ const (
 	maxNeedBlocks = 1 << 10
 )
 
-// needs returns the transactions that the excluded transactions of a pick depend on, and that are neither
+// findDependencies returns the transactions that the excluded transactions of a pick depend on, and that are neither
 // applied at the head nor part of the pick. It searches their own batches, and the blocks before those were
 // signed. The search is bounded, so that dependencies may be missing.
-func (d *deciding) needs(ctx context.Context, items []object.Selection, excluded []merge.Excluded) ([]exchange.Need, error) {
+func (d *decisionBuilder) findDependencies(ctx context.Context, items []object.Selection, excluded []merge.Excluded) ([]exchange.Need, error) {
 	l, named, names := d.ledger, runset.ByBatch(items), d.schemas(ctx)
 	var out []exchange.Need
 	for i := range excluded[:min(len(excluded), maxNeeds)] {
@@ -89,7 +89,7 @@ func (s *writerSearch) find(ctx context.Context, id object.Hash, index uint64) (
 		return exchange.TxID{}, false, err
 	}
 	if now == nil || !s.first {
-		if n, found, err := s.in(ctx, batch, []object.Run{{First: 0, Count: index}}); err != nil || found {
+		if n, found, err := s.searchRuns(ctx, batch, []object.Run{{First: 0, Count: index}}); err != nil || found {
 			return exchange.TxID{Batch: id, Index: n}, found, err
 		}
 	}
@@ -106,7 +106,7 @@ func (s *writerSearch) find(ctx context.Context, id object.Hash, index uint64) (
 			return exchange.TxID{}, false, err
 		}
 		if before == nil || !s.first && !bytes.Equal(before, now) {
-			return s.inBlock(ctx, at)
+			return s.searchBlock(ctx, at)
 		}
 		at, now = parent, before
 	}
@@ -129,8 +129,8 @@ func (s *writerSearch) value(ctx context.Context, at branch.Block) ([]byte, erro
 	return append([]byte{0}, v...), nil
 }
 
-// inBlock searches the transactions that a block has applied.
-func (s *writerSearch) inBlock(ctx context.Context, at branch.Block) (out exchange.TxID, found bool, err error) {
+// searchBlock searches the transactions that a block has applied.
+func (s *writerSearch) searchBlock(ctx context.Context, at branch.Block) (out exchange.TxID, found bool, err error) {
 	body, err := s.ledger.Body(ctx, at)
 	if err != nil {
 		return exchange.TxID{}, false, err
@@ -147,7 +147,7 @@ func (s *writerSearch) inBlock(ctx context.Context, at branch.Block) (out exchan
 		if err != nil {
 			return exchange.TxID{}, false, err
 		}
-		n, here, err := s.in(ctx, batch, applied)
+		n, here, err := s.searchRuns(ctx, batch, applied)
 		if err != nil {
 			return exchange.TxID{}, false, err
 		}
@@ -160,8 +160,8 @@ func (s *writerSearch) inBlock(ctx context.Context, at branch.Block) (out exchan
 	return out, found, nil
 }
 
-// in searches runs of a batch.
-func (s *writerSearch) in(ctx context.Context, batch branch.Batch, runs []object.Run) (at uint64, found bool, err error) {
+// searchRuns searches runs of a batch.
+func (s *writerSearch) searchRuns(ctx context.Context, batch branch.Batch, runs []object.Run) (at uint64, found bool, err error) {
 	look := branch.WithNames(s.ledger.Runtime, func(n uint64, tx *object.Transaction, dict any) error {
 		if s.first && found {
 			return nil

@@ -22,7 +22,7 @@ import (
 // here, nothing changes and the error is ErrConflict. The report then names the row or field in conflict and,
 // if it is easily found, the missing transaction that has written it.
 func (v Verbs) CherryPick(ctx context.Context, name, message string) (exchange.Merged, error) {
-	return v.order(ctx, "cherry-pick", cmp.Or(message, "Cherry-pick "+name), object.OrderPick, func(d *deciding) ([]object.Selection, error) {
+	return v.order(ctx, "cherry-pick", cmp.Or(message, "Cherry-pick "+name), object.OrderPick, func(d *decisionBuilder) ([]object.Selection, error) {
 		return explain.Select(ctx, v.in, d.ledger, name)
 	})
 }
@@ -30,21 +30,21 @@ func (v Verbs) CherryPick(ctx context.Context, name, message string) (exchange.M
 // DropExcluded drops excluded transactions for good: those that a name stands for, or all if it is empty. A
 // cell that lists the value of one keeps the value that it shows.
 func (v Verbs) DropExcluded(ctx context.Context, name, message string) (exchange.Merged, error) {
-	return v.order(ctx, "excluded drop", cmp.Or(message, "Drop excluded transactions"), object.OrderDrop, func(d *deciding) ([]object.Selection, error) {
-		return d.excluded(ctx, name)
+	return v.order(ctx, "excluded drop", cmp.Or(message, "Drop excluded transactions"), object.OrderDrop, func(d *decisionBuilder) ([]object.Selection, error) {
+		return d.selectExcluded(ctx, name)
 	})
 }
 
 // order makes the blocks for an order about the transactions that choose returns.
-func (v Verbs) order(ctx context.Context, verb, message string, kind object.OrderKind, choose func(*deciding) ([]object.Selection, error)) (exchange.Merged, error) {
+func (v Verbs) order(ctx context.Context, verb, message string, kind object.OrderKind, choose func(*decisionBuilder) ([]object.Selection, error)) (exchange.Merged, error) {
 	var out exchange.Merged
-	err := v.update(ctx, verb, message, func(d *deciding) error {
+	err := v.update(ctx, verb, message, func(d *decisionBuilder) error {
 		out = exchange.Merged{Target: d.branch.Name, Block: d.at.ID, Height: d.at.Height}
 		items, err := choose(d)
 		if err != nil {
 			return err
 		}
-		if err := (ordering{d, kind, &out}).run(ctx, items); err != nil {
+		if err := (orderStep{d, kind, &out}).run(ctx, items); err != nil {
 			return err
 		}
 		out.Block, out.Height = d.at.ID, d.at.Height
@@ -54,16 +54,16 @@ func (v Verbs) order(ctx context.Context, verb, message string, kind object.Orde
 	return out, err
 }
 
-// ordering is a step of a decision that picks, replays or drops transactions, with the report that it adds
+// orderStep is a step of a decision that picks, replays or drops transactions, with the report that it adds
 // to.
-type ordering struct {
-	*deciding
+type orderStep struct {
+	*decisionBuilder
 	kind object.OrderKind
 	out  *exchange.Merged
 }
 
-// count reports transactions that a new batch has decided in place of an order.
-func (o ordering) count(n int) {
+// reportDecided reports transactions that a new batch has decided in place of an order.
+func (o orderStep) reportDecided(n int) {
 	if o.kind == object.OrderDrop {
 		o.out.Dropped += uint64(n)
 	} else {
@@ -73,7 +73,7 @@ func (o ordering) count(n int) {
 
 // run makes the blocks for the items. From edition 2 on a replay or a drop first decides listed values, and
 // reports what it gives up.
-func (o ordering) run(ctx context.Context, items []object.Selection) error {
+func (o orderStep) run(ctx context.Context, items []object.Selection) error {
 	if !editions.Of(o.ledger.Edition).CellMerge || o.kind == object.OrderPick {
 		return o.decide(ctx, items)
 	}
@@ -95,7 +95,7 @@ func (o ordering) run(ctx context.Context, items []object.Selection) error {
 	}
 
 	ordered := runset.ByBatch(rest)
-	cells, err := o.outcome(ctx, head, records, func(tx exchange.TxID) bool {
+	cells, err := o.decidedCells(ctx, head, records, func(tx exchange.TxID) bool {
 		return o.kind == object.OrderReplay && runset.Has(ordered[tx.Batch], tx.Index)
 	})
 	o.out.GivenUp = slices.DeleteFunc(cells, func(c exchange.OpenCell) bool { return len(c.Others) == 0 })
@@ -104,10 +104,10 @@ func (o ordering) run(ctx context.Context, items []object.Selection) error {
 
 // decide makes the blocks for items that no cell lists a value of. If the error is edit.ErrConflict, it has
 // made none.
-func (o ordering) decide(ctx context.Context, items []object.Selection) error {
+func (o orderStep) decide(ctx context.Context, items []object.Selection) error {
 	head := o.at
 	if o.kind != object.OrderPick {
-		parts, rest, err := o.partsOf(ctx, items)
+		parts, rest, err := o.splitParts(ctx, items)
 		if err != nil {
 			return err
 		}
@@ -134,7 +134,7 @@ func (o ordering) decide(ctx context.Context, items []object.Selection) error {
 
 // decideWhole makes a block of whole transactions, and adds their verdicts to the report. It makes none if
 // there is nothing to decide, or if no transaction applies.
-func (o ordering) decideWhole(ctx context.Context, items []object.Selection) error {
+func (o orderStep) decideWhole(ctx context.Context, items []object.Selection) error {
 	r, out := o.change.Repo, o.out
 	if len(items) > object.MaxOrderItems {
 		return fmt.Errorf("%s: %w: %d runs of transactions, at most %d fit one order", o.kind, plumbing.ErrTooLarge, len(items), object.MaxOrderItems)
@@ -155,7 +155,7 @@ func (o ordering) decideWhole(ctx context.Context, items []object.Selection) err
 		if out.Overruled, err = explain.ExclusionsOf(ctx, o.ledger, o.at, res.Overruled); err != nil {
 			return err
 		}
-		return fmt.Errorf("%s: %w: %s", o.kind, edit.ErrConflict, excludedHere(out.Overruled))
+		return fmt.Errorf("%s: %w: %s", o.kind, edit.ErrConflict, describeExcluded(out.Overruled))
 	case err != nil:
 		return err
 	}
@@ -163,7 +163,7 @@ func (o ordering) decideWhole(ctx context.Context, items []object.Selection) err
 	applied, dropped := out.Applied, out.Dropped
 	edit.AddResult(out, res)
 	if len(res.Excluded) > 0 && o.kind == object.OrderPick {
-		out.Needs, err = o.needs(ctx, items, res.Excluded)
+		out.Needs, err = o.findDependencies(ctx, items, res.Excluded)
 		return err
 	}
 	out.Applied, out.Dropped = out.Applied+applied, out.Dropped+dropped
@@ -173,17 +173,17 @@ func (o ordering) decideWhole(ctx context.Context, items []object.Selection) err
 	return nil
 }
 
-// excludedHere describes transactions that cannot be picked because they are excluded here.
-func excludedHere(list []exchange.Exclusion) string {
+// describeExcluded describes transactions that cannot be picked because they are excluded here.
+func describeExcluded(list []exchange.Exclusion) string {
 	if len(list) == 1 {
 		return fmt.Sprintf("%s is excluded here already, as %s", list[0].Transaction, list[0].Reason)
 	}
 	return fmt.Sprintf("%d transactions are excluded here already", len(list))
 }
 
-// excluded returns the excluded transactions that a name stands for, or all that wait for a decision if it is
+// selectExcluded returns the excluded transactions that a name stands for, or all that wait for a decision if it is
 // empty. They are in the order of the chain, since later ones may depend on earlier ones.
-func (d *deciding) excluded(ctx context.Context, name string) ([]object.Selection, error) {
+func (d *decisionBuilder) selectExcluded(ctx context.Context, name string) ([]object.Selection, error) {
 	if name != "" {
 		return explain.Select(ctx, d.change.Repo, d.ledger, name)
 	}
@@ -199,7 +199,7 @@ func (d *deciding) excluded(ctx context.Context, name string) ([]object.Selectio
 	var out []object.Selection
 	for _, x := range list {
 		if !x.Decided || disputed[x.Transaction] != nil {
-			out = runset.Extend(out, only(x.Transaction))
+			out = runset.Extend(out, selectOne(x.Transaction))
 		}
 	}
 	if len(out) == 0 {

@@ -20,14 +20,14 @@ import (
 // order can decide it again. A decision about its cells is a new transaction that sets them, if need be to
 // the values that they have.
 
-// part is the open cells of such a transaction in one row.
-type part struct {
+// openPart is the open cells of such a transaction in one row.
+type openPart struct {
 	tx    exchange.TxID
 	cells []branch.Dispute
 }
 
-// partsOf splits a selection into the open cells of transactions that are applied in part, and the rest.
-func (d *deciding) partsOf(ctx context.Context, items []object.Selection) (parts []part, rest []object.Selection, err error) {
+// splitParts splits a selection into the open cells of transactions that are applied in part, and the rest.
+func (d *decisionBuilder) splitParts(ctx context.Context, items []object.Selection) (parts []openPart, rest []object.Selection, err error) {
 	disputed, err := explain.DisputedAt(ctx, d.ledger, d.at)
 	if err != nil || len(disputed) == 0 {
 		return nil, items, err
@@ -39,7 +39,7 @@ func (d *deciding) partsOf(ctx context.Context, items []object.Selection) (parts
 	var partial []object.Selection
 	for _, tx := range slices.SortedFunc(maps.Keys(disputed), exchange.TxID.Compare) {
 		if !excluded[tx] {
-			partial = append(partial, only(tx))
+			partial = append(partial, selectOne(tx))
 		}
 	}
 
@@ -49,7 +49,7 @@ func (d *deciding) partsOf(ctx context.Context, items []object.Selection) (parts
 			tx := exchange.TxID{Batch: s.Batch, Index: run.First}
 			for i, cell := range disputed[tx] {
 				if i == 0 || !bytes.Equal(cell.Key, disputed[tx][i-1].Key) {
-					parts = append(parts, part{tx: tx})
+					parts = append(parts, openPart{tx: tx})
 				}
 				parts[len(parts)-1].cells = append(parts[len(parts)-1].cells, cell)
 			}
@@ -61,23 +61,23 @@ func (d *deciding) partsOf(ctx context.Context, items []object.Selection) (parts
 // decideParts makes a block that decides open cells, unless there is nothing to write. A drop keeps their
 // present values. A replay writes the values of the transactions to the cells that still have the value that
 // the author saw; the report lists the others as excluded.
-func (o ordering) decideParts(ctx context.Context, parts []part) error {
+func (o orderStep) decideParts(ctx context.Context, parts []openPart) error {
 	var transactions [][]table.Spec
 	open := map[exchange.TxID][]branch.Dispute{}
 	for _, p := range parts {
-		row, _, err := o.get(ctx, p.cells[0].Key)
+		row, _, err := o.readRow(ctx, p.cells[0].Key)
 		if err != nil {
 			return err
 		}
 		if o.kind == object.OrderDrop {
-			spec, err := p.keep(row)
+			spec, err := p.keepSpec(row)
 			if err != nil {
 				return err
 			}
 			transactions = append(transactions, []table.Spec{spec})
 			continue
 		}
-		specs, left, err := p.retry(ctx, o.ledger, row)
+		specs, left, err := p.retrySpecs(ctx, o.ledger, row)
 		if err != nil {
 			return err
 		}
@@ -94,16 +94,16 @@ func (o ordering) decideParts(ctx context.Context, parts []part) error {
 
 	nameFields(o.schemas(ctx), transactions)
 	p := branch.NewPending(o.at)
-	if err := o.author(ctx, p, transactions); err != nil || p.Count() == 0 {
+	if err := o.addTransactions(ctx, p, transactions); err != nil || p.Count() == 0 {
 		return err
 	}
-	o.count(len(transactions))
+	o.reportDecided(len(transactions))
 	_, err := o.commit(ctx, p, o.message, nil)
 	return err
 }
 
 // reportOpen adds transactions with cells that stay open to the report.
-func (o ordering) reportOpen(ctx context.Context, cells map[exchange.TxID][]branch.Dispute) error {
+func (o orderStep) reportOpen(ctx context.Context, cells map[exchange.TxID][]branch.Dispute) error {
 	open := make(map[exchange.TxID]bool, len(cells))
 	for tx := range cells {
 		open[tx] = true
@@ -132,9 +132,9 @@ func nameFields(schemas *query.Schemas, transactions [][]table.Spec) {
 	}
 }
 
-// keep returns the operation that sets the cells to their values in a row, which is nil if it does not exist.
-func (p *part) keep(row []byte) (table.Spec, error) {
-	s, err := putOn(p.cells[0].Key)
+// keepSpec returns the operation that sets the cells to their values in a row, which is nil if it does not exist.
+func (p *openPart) keepSpec(row []byte) (table.Spec, error) {
+	s, err := newPut(p.cells[0].Key)
 	if err != nil {
 		return s, err
 	}
@@ -155,9 +155,9 @@ func (p *part) keep(row []byte) (table.Spec, error) {
 	return s, nil
 }
 
-// retry returns the transaction's operations on those cells that have the value that its author saw, and the
+// retrySpecs returns the transaction's operations on those cells that have the value that its author saw, and the
 // other cells.
-func (p *part) retry(ctx context.Context, l *branch.Ledger, row []byte) ([]table.Spec, []branch.Dispute, error) {
+func (p *openPart) retrySpecs(ctx context.Context, l *branch.Ledger, row []byte) ([]table.Spec, []branch.Dispute, error) {
 	batch, err := l.Batch(ctx, p.tx.Batch)
 	if err != nil {
 		return nil, nil, err
@@ -179,6 +179,6 @@ func (p *part) retry(ctx context.Context, l *branch.Ledger, row []byte) ([]table
 	if len(free) == 0 {
 		return nil, left, nil
 	}
-	specs, err := specsOf(explain.LimitTo(words, free), func(int) (bool, error) { return row != nil, nil }, nil)
+	specs, err := adaptSpecs(explain.LimitTo(words, free), func(int) (bool, error) { return row != nil, nil }, nil)
 	return specs, left, err
 }

@@ -43,7 +43,7 @@ type Renewal struct {
 // excludedCall is an excluded transaction that calls a contract.
 type excludedCall struct {
 	*vm.Call
-	original
+	originalTx
 	steps uint64 // that it may take
 }
 
@@ -72,7 +72,7 @@ func excludedCalls(ctx context.Context, l *branch.Ledger, at branch.Block) (map[
 				}
 				// A call that names a key other than its author's was never the author's call.
 				if c, err := vm.ReadCall(tx, l.Runtime.Prepare(chunk.Names)); err == nil && c.Caller == batch.Author.Key {
-					calls[id.Batch] = append(calls[id.Batch], excludedCall{c, original{batch, id.Index}, tx.CostLimit})
+					calls[id.Batch] = append(calls[id.Batch], excludedCall{c, originalTx{batch, id.Index}, tx.CostLimit})
 				}
 				return nil
 			})
@@ -103,7 +103,7 @@ func functionAt(ctx context.Context, l *branch.Ledger, at branch.Block, c *vm.Ca
 
 // isOutdated says whether a call needs another signature to run: its function has changed, or the usual
 // identity signed it with a key that is no longer valid.
-func (s *replaying) isOutdated(ctx context.Context, call excludedCall) (bool, error) {
+func (s *replayJob) isOutdated(ctx context.Context, call excludedCall) (bool, error) {
 	l := s.ledger
 	f, err := functionAt(ctx, l, s.at, call.Call)
 	if err != nil || f == nil || f.Digest != call.Digest {
@@ -123,8 +123,8 @@ func isEarlierKey(d *directory.Directory, other, own directory.Key) bool {
 	return other != own && name != "" && d.Bearer(other).Name == name
 }
 
-// renewing is a block of calls that are signed again.
-type renewing struct {
+// renewalBlock is a block of calls that are signed again.
+type renewalBlock struct {
 	sealer, author branch.Signer
 	overlay        *branch.Overlay
 	originals      []excludedCall
@@ -132,21 +132,21 @@ type renewing struct {
 }
 
 // renew signs a call again for the next block, or reports why it stays excluded.
-func (s *replaying) renew(ctx context.Context, call excludedCall) error {
+func (s *replayJob) renew(ctx context.Context, call excludedCall) error {
 	if s.renewing == nil {
 		sealer, author, err := s.signers(ctx)
 		if err != nil {
 			return err
 		}
 		overlay := s.view(ctx).In(branch.After(s.at, s.change.Repo.Now()))
-		s.renewing = &renewing{sealer: sealer, author: author, overlay: overlay}
+		s.renewing = &renewalBlock{sealer: sealer, author: author, overlay: overlay}
 	}
 
 	out := Renewal{
 		Original: call.id(), Author: call.batch.Author,
 		Call: table.Call{Contract: call.Contract, Function: call.Function, Args: call.Args, Steps: call.steps},
 	}
-	err := s.hindrance(ctx, call, &out)
+	err := s.recordObstacle(ctx, call, &out)
 	if err == nil && out.Why == "" {
 		err = s.sign(ctx, call, &out)
 	}
@@ -165,8 +165,8 @@ func (s *replaying) renew(ctx context.Context, call excludedCall) error {
 	return nil
 }
 
-// hindrance notes why a call is not signed again, whatever it would do.
-func (s *replaying) hindrance(ctx context.Context, call excludedCall, out *Renewal) error {
+// recordObstacle notes why a call is not signed again, whatever it would do.
+func (s *replayJob) recordObstacle(ctx context.Context, call excludedCall, out *Renewal) error {
 	l, own := s.ledger, s.renewing.author.Identity.Key
 	name := call.Contract + "." + call.Function
 	switch isEarlier := isEarlierKey(l.Directory, call.Caller, own); {
@@ -188,7 +188,7 @@ func (s *replaying) hindrance(ctx context.Context, call excludedCall, out *Renew
 		return err
 	}
 	is, err := functionAt(ctx, l, s.at, call.Call)
-	if err == nil && was != nil && was.Digest == call.Digest && haveMoved(parametersOf(was), parametersOf(is)) {
+	if err == nil && was != nil && was.Digest == call.Digest && parametersMoved(parametersOf(was), parametersOf(is)) {
 		out.Why = fmt.Sprintf("%s: its arguments were for (%s), and it takes (%s) now", name, strings.Join(parametersOf(was), ", "), strings.Join(parametersOf(is), ", "))
 	}
 	return err
@@ -201,8 +201,8 @@ func parametersOf(f *lang.Function) (names []string) {
 	return names
 }
 
-// haveMoved says whether there are more or fewer parameters than there were, or one is at another place.
-func haveMoved(were, are []string) bool {
+// parametersMoved says whether there are more or fewer parameters than there were, or one is at another place.
+func parametersMoved(were, are []string) bool {
 	for i, name := range were {
 		if at := slices.Index(are, name); at >= 0 && at != i {
 			return true
@@ -212,7 +212,7 @@ func haveMoved(were, are []string) bool {
 }
 
 // sign runs a call with the present function and stores its batch, or notes why it is refused.
-func (s *replaying) sign(ctx context.Context, call excludedCall, out *Renewal) error {
+func (s *replayJob) sign(ctx context.Context, call excludedCall, out *Renewal) error {
 	c, block := s.change, s.renewing
 	p := branch.NewPending(s.at)
 	w := edit.CallWriter{
@@ -251,7 +251,7 @@ func (s *replaying) sign(ctx context.Context, call excludedCall, out *Renewal) e
 }
 
 // sealRenewed makes the block that drops the originals, and takes the calls that stand in for them.
-func (s *replaying) sealRenewed(ctx context.Context) error {
+func (s *replayJob) sealRenewed(ctx context.Context) error {
 	block := s.renewing
 	if s.renewing = nil; block == nil || len(block.batches) == 0 {
 		return nil
@@ -260,8 +260,8 @@ func (s *replaying) sealRenewed(ctx context.Context) error {
 	drop, pick := object.Order{Kind: object.OrderDrop, Message: s.message}, object.Order{Kind: object.OrderPick, Message: s.message}
 	var dropped, picked []branch.Span
 	for i, call := range block.originals {
-		drop.Items = append(drop.Items, only(call.id()))
-		dropped = append(dropped, call.dropped())
+		drop.Items = append(drop.Items, selectOne(call.id()))
+		dropped = append(dropped, call.dropSpan())
 		pick.Items = append(pick.Items, object.Selection{Batch: block.batches[i].ID, Count: 1})
 		picked = append(picked, branch.Span{Batch: block.batches[i], Order: 2, Count: 1})
 	}

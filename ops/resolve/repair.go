@@ -56,13 +56,13 @@ type Repaired struct {
 // If the original was applied except for some cells, the new transaction only writes those cells.
 func (v Verbs) Repair(ctx context.Context, req RepairRequest) (Repaired, error) {
 	var out Repaired
-	err := v.update(ctx, "excluded replay", req.Message, func(d *deciding) error {
+	err := v.update(ctx, "excluded replay", req.Message, func(d *decisionBuilder) error {
 		story, signed, err := explain.FindTransaction(ctx, v.in, req.Transaction)
 		if err != nil {
 			return err
 		}
-		from := original{signed, story.Transaction.Index}
-		p, isPartial, err := d.repaired(ctx, from, req.Set)
+		from := originalTx{signed, story.Transaction.Index}
+		p, isPartial, err := d.buildReplacement(ctx, from, req.Set)
 		if err != nil {
 			return err
 		}
@@ -81,15 +81,15 @@ func (v Verbs) Repair(ctx context.Context, req RepairRequest) (Repaired, error) 
 	return out, err
 }
 
-// repaired returns the replacement of a transaction, and whether it replaces only some of its cells.
-func (d *deciding) repaired(ctx context.Context, from original, set []RowChange) (*branch.Pending, bool, error) {
-	l, tx, items := d.ledger, from.id(), []object.Selection{only(from.id())}
+// buildReplacement returns the replacement of a transaction, and whether it replaces only some of its cells.
+func (d *decisionBuilder) buildReplacement(ctx context.Context, from originalTx, set []RowChange) (*branch.Pending, bool, error) {
+	l, tx, items := d.ledger, from.id(), []object.Selection{selectOne(from.id())}
 	if editions.Of(l.Edition).CellMerge {
 		records, err := explain.RecordsAt(ctx, l, d.at)
 		if err != nil {
 			return nil, false, err
 		}
-		switch listed, decided, err := d.seen(ctx, records, items); {
+		switch listed, decided, err := d.listedTransactions(ctx, records, items); {
 		case err != nil:
 			return nil, false, err
 		case len(decided) > 0:
@@ -110,7 +110,7 @@ func (d *deciding) repaired(ctx context.Context, from original, set []RowChange)
 	}
 	var cells []branch.Dispute
 	if verdict, ok := runset.VerdictOf(runs, tx.Index); !ok || verdict != object.VerdictExcluded {
-		parts, _, err := d.partsOf(ctx, items)
+		parts, _, err := d.splitParts(ctx, items)
 		if err == nil && len(parts) == 0 {
 			err = fmt.Errorf("%s: %w: it is not excluded here", tx, plumbing.ErrNothing)
 		}
@@ -124,7 +124,7 @@ func (d *deciding) repaired(ctx context.Context, from original, set []RowChange)
 }
 
 // repairMessage returns the message of the new batch, with a reference to the original.
-func repairMessage(message string, from original) string {
+func repairMessage(message string, from originalTx) string {
 	if message = strings.TrimRight(message, "\n"); message == "" {
 		message = fmt.Sprintf("Repair %s of %s", from.id(), from.batch.Author.Name)
 	}
@@ -132,7 +132,7 @@ func repairMessage(message string, from original) string {
 }
 
 // authorRepair returns the new transaction as a pending one.
-func (d *deciding) authorRepair(ctx context.Context, from original, cells []branch.Dispute, set []RowChange) (*branch.Pending, error) {
+func (d *decisionBuilder) authorRepair(ctx context.Context, from originalTx, cells []branch.Dispute, set []RowChange) (*branch.Pending, error) {
 	ops, words, err := explain.NewOperationReader(d.ledger).Read(ctx, from.batch, from.index)
 	if err != nil {
 		return nil, err
@@ -151,8 +151,8 @@ func (d *deciding) authorRepair(ctx context.Context, from original, cells []bran
 		return nil, err
 	}
 	explain.NameFields(d.schemas(ctx), words)
-	specs, err := specsOf(words, func(i int) (bool, error) {
-		_, ok, err := d.get(ctx, ops[i].Key)
+	specs, err := adaptSpecs(words, func(i int) (bool, error) {
+		_, ok, err := d.readRow(ctx, ops[i].Key)
 		return ok, err
 	}, set)
 	if err != nil {
@@ -163,7 +163,7 @@ func (d *deciding) authorRepair(ctx context.Context, from original, cells []bran
 	}
 
 	p := branch.NewPending(d.at)
-	if err = d.author(ctx, p, [][]table.Spec{specs}); err == nil && p.Count() == 0 {
+	if err = d.addTransactions(ctx, p, [][]table.Spec{specs}); err == nil && p.Count() == 0 {
 		err = sameError()
 	}
 	return p, err
@@ -173,9 +173,9 @@ func sameError() error {
 	return fmt.Errorf("transaction: %w: the rows have these values already; drop the transaction instead", plumbing.ErrNothing)
 }
 
-// specsOf adapts operations to the present rows, with fields changed. exists says whether the row of an
+// adaptSpecs adapts operations to the present rows, with fields changed. exists says whether the row of an
 // operation exists before the transaction.
-func specsOf(ops []exchange.Operation, exists func(i int) (bool, error), set []RowChange) ([]table.Spec, error) {
+func adaptSpecs(ops []exchange.Operation, exists func(i int) (bool, error), set []RowChange) ([]table.Spec, error) {
 	ops, err := withChanges(ops, set)
 	if err != nil {
 		return nil, err

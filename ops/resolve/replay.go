@@ -36,15 +36,15 @@ type Replayed struct {
 // identity, but only if it is named: the key may have been stolen. Other people's calls are never signed.
 func (v Verbs) Replay(ctx context.Context, req ReplayRequest) (Replayed, error) {
 	var out Replayed
-	err := v.update(ctx, "excluded replay", cmp.Or(req.Message, "Replay excluded transactions"), func(d *deciding) error {
+	err := v.update(ctx, "excluded replay", cmp.Or(req.Message, "Replay excluded transactions"), func(d *decisionBuilder) error {
 		d.isDryRun = req.DryRun
 		out.Merged = exchange.Merged{Target: d.branch.Name, Block: d.at.ID, Height: d.at.Height, DryRun: req.DryRun}
-		items, err := d.excluded(ctx, req.Name)
+		items, err := d.selectExcluded(ctx, req.Name)
 		if err != nil {
 			return err
 		}
 
-		s := replaying{deciding: d, isNamed: req.Name != "", out: &out}
+		s := replayJob{decisionBuilder: d, isNamed: req.Name != "", out: &out}
 		if err := s.run(ctx, items); err != nil {
 			return err
 		}
@@ -67,19 +67,19 @@ func (v Verbs) ReplayExcluded(ctx context.Context, name, message string) (exchan
 	return out.Merged, err
 }
 
-// replaying is a replay under way. Transactions may build on earlier ones, so blocks of those that run as
+// replayJob is a replay under way. Transactions may build on earlier ones, so blocks of those that run as
 // they are take turns with blocks of calls that are signed again.
-type replaying struct {
-	*deciding
+type replayJob struct {
+	*decisionBuilder
 	isNamed bool // the request names the transactions, rather than asking for all
 	out     *Replayed
 
 	asTheyAre []object.Selection // wait for their block
-	renewing  *renewing          // nil unless calls wait for theirs
+	renewing  *renewalBlock      // nil unless calls wait for theirs
 }
 
 // run makes the blocks of the replay.
-func (s *replaying) run(ctx context.Context, items []object.Selection) error {
+func (s *replayJob) run(ctx context.Context, items []object.Selection) error {
 	calls, err := excludedCalls(ctx, s.ledger, s.at)
 	if err != nil {
 		return err
@@ -91,15 +91,15 @@ func (s *replaying) run(ctx context.Context, items []object.Selection) error {
 			if call.index < first || call.index >= end {
 				continue
 			}
-			if err := s.keep(ctx, object.Selection{Batch: item.Batch, First: first, Count: call.index - first}); err != nil {
+			if err := s.queueUnchanged(ctx, object.Selection{Batch: item.Batch, First: first, Count: call.index - first}); err != nil {
 				return err
 			}
-			if err := s.take(ctx, call); err != nil {
+			if err := s.addTransaction(ctx, call); err != nil {
 				return err
 			}
 			first = call.index + 1
 		}
-		if err := s.keep(ctx, object.Selection{Batch: item.Batch, First: first, Count: end - first}); err != nil {
+		if err := s.queueUnchanged(ctx, object.Selection{Batch: item.Batch, First: first, Count: end - first}); err != nil {
 			return err
 		}
 	}
@@ -107,14 +107,14 @@ func (s *replaying) run(ctx context.Context, items []object.Selection) error {
 	if err := s.sealRenewed(ctx); err != nil {
 		return err
 	}
-	return s.sealAsTheyAre(ctx)
+	return s.sealUnchanged(ctx)
 }
 
-// take signs a call again if it cannot run as it is.
-func (s *replaying) take(ctx context.Context, call excludedCall) error {
+// addTransaction signs a call again if it cannot run as it is.
+func (s *replayJob) addTransaction(ctx context.Context, call excludedCall) error {
 	isOutdated, err := s.isOutdated(ctx, call)
 	if err == nil && isOutdated && len(s.asTheyAre) > 0 { // one of those may bring its function
-		if err = s.sealAsTheyAre(ctx); err == nil {
+		if err = s.sealUnchanged(ctx); err == nil {
 			isOutdated, err = s.isOutdated(ctx, call)
 		}
 	}
@@ -124,11 +124,11 @@ func (s *replaying) take(ctx context.Context, call excludedCall) error {
 	case isOutdated:
 		return s.renew(ctx, call)
 	}
-	return s.keep(ctx, only(call.id()))
+	return s.queueUnchanged(ctx, selectOne(call.id()))
 }
 
-// keep queues transactions to run as they were signed.
-func (s *replaying) keep(ctx context.Context, item object.Selection) error {
+// queueUnchanged queues transactions to run as they were signed.
+func (s *replayJob) queueUnchanged(ctx context.Context, item object.Selection) error {
 	if item.Count == 0 {
 		return nil
 	}
@@ -136,14 +136,14 @@ func (s *replaying) keep(ctx context.Context, item object.Selection) error {
 	return s.sealRenewed(ctx)
 }
 
-// sealAsTheyAre makes the blocks of the transactions that run as they were signed.
-func (s *replaying) sealAsTheyAre(ctx context.Context) error {
+// sealUnchanged makes the blocks of the transactions that run as they were signed.
+func (s *replayJob) sealUnchanged(ctx context.Context) error {
 	if len(s.asTheyAre) == 0 {
 		return nil
 	}
 
 	var did exchange.Merged
-	err := ordering{s.deciding, object.OrderReplay, &did}.run(ctx, s.asTheyAre)
+	err := orderStep{s.decisionBuilder, object.OrderReplay, &did}.run(ctx, s.asTheyAre)
 	s.asTheyAre = nil
 
 	m := &s.out.Merged

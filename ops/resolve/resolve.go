@@ -49,10 +49,10 @@ type Decision struct {
 	Open  uint64           // transactions that are left to decide
 }
 
-// resolving is a decision about the open cells of one row.
-type resolving struct {
+// rowResolver is a decision about the open cells of one row.
+type rowResolver struct {
 	Request
-	*deciding
+	*decisionBuilder
 	records *explain.Records    // before the decision
 	cells   []*explain.Open     // that are open in the row
 	named   []exchange.OpenCell // the same, as people know them
@@ -71,17 +71,17 @@ func (v Verbs) Decide(ctx context.Context, req Request) (Decision, error) {
 		return out, fmt.Errorf("resolve: %w: give exactly one of these: a side, an author, or new values", ErrSeveral)
 	}
 
-	err := v.update(ctx, "resolve", req.Message, func(d *deciding) (err error) {
+	err := v.update(ctx, "resolve", req.Message, func(d *decisionBuilder) (err error) {
 		head := d.at
-		s := &resolving{Request: req, deciding: d, do: map[exchange.TxID]bool{}, drop: map[exchange.TxID]bool{}}
-		for _, step := range []func(context.Context) error{s.findRow, s.choose, s.carryOut} {
+		s := &rowResolver{Request: req, decisionBuilder: d, do: map[exchange.TxID]bool{}, drop: map[exchange.TxID]bool{}}
+		for _, step := range []func(context.Context) error{s.findRow, s.choose, s.makeBlocks} {
 			if err := step(ctx); err != nil {
 				return err
 			}
 		}
 
-		out = Decision{Branch: d.branch.Name, Block: d.at.ID, Height: d.at.Height, Done: s.done()}
-		out.Cells, err = d.outcome(ctx, head, s.records, func(tx exchange.TxID) bool { return s.do[tx] })
+		out = Decision{Branch: d.branch.Name, Block: d.at.ID, Height: d.at.Height, Done: s.describeApplied()}
+		out.Cells, err = d.decidedCells(ctx, head, s.records, func(tx exchange.TxID) bool { return s.do[tx] })
 		return err
 	})
 
@@ -92,7 +92,7 @@ func (v Verbs) Decide(ctx context.Context, req Request) (Decision, error) {
 }
 
 // findRow finds what is open in the row.
-func (s *resolving) findRow(ctx context.Context) (err error) {
+func (s *rowResolver) findRow(ctx context.Context) (err error) {
 	l := s.ledger
 	if s.records, err = explain.RecordsAt(ctx, l, s.at); err != nil {
 		return err
@@ -105,7 +105,7 @@ func (s *resolving) findRow(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	_, isThere, err := s.get(ctx, row)
+	_, isThere, err := s.readRow(ctx, row)
 	if err != nil {
 		return err
 	}
@@ -124,14 +124,14 @@ func (s *resolving) findRow(ctx context.Context) (err error) {
 	return err
 }
 
-func (s *resolving) cellsOf(row string) []*explain.Open {
+func (s *rowResolver) cellsOf(row string) []*explain.Open {
 	return slices.DeleteFunc(slices.Clone(s.records.Cells), func(o *explain.Open) bool { return o.Row != row })
 }
 
-func (s *resolving) row() string { return rowName(s.Table, s.named[0].Key) }
+func (s *rowResolver) rowLabel() string { return rowName(s.Table, s.named[0].Key) }
 
-// isMeant says whether the request is about cell i.
-func (s *resolving) isMeant(i int) bool {
+// isRequested says whether the request is about cell i.
+func (s *rowResolver) isRequested(i int) bool {
 	field := s.named[i].Field
 	switch {
 	case len(s.Set) > 0:
@@ -144,17 +144,17 @@ func (s *resolving) isMeant(i int) bool {
 }
 
 // choose finds the values to write, and the transactions to do and to give up.
-func (s *resolving) choose(ctx context.Context) error {
+func (s *rowResolver) choose(ctx context.Context) error {
 	if s.Field != "" && s.cells[0].IsHidden && len(s.Set) == 0 {
 		return hint.With(
-			fmt.Errorf("%s: %w: it is deleted here, and that is open", s.row(), edit.ErrRefused),
+			fmt.Errorf("%s: %w: it is deleted here, and that is open", s.rowLabel(), edit.ErrRefused),
 			"decide about the row first: the same aergo resolve without the field",
 		)
 	}
 	var all []choice
 	meant := 0
 	for i, o := range s.cells {
-		if !s.isMeant(i) {
+		if !s.isRequested(i) {
 			continue
 		}
 		meant++
@@ -188,7 +188,7 @@ func (s *resolving) choose(ctx context.Context) error {
 }
 
 // checkAny fails if the request is about no open cell, or fits no value.
-func (s *resolving) checkAny(meant, chosen int) error {
+func (s *rowResolver) checkAny(meant, chosen int) error {
 	var open, authors []string
 	for _, cell := range s.named {
 		open = append(open, cmp.Or(cell.Field, "whether the row is there"))
@@ -201,11 +201,11 @@ func (s *resolving) checkAny(meant, chosen int) error {
 	switch {
 	case meant == 0:
 		return hint.With(
-			fmt.Errorf("%s: %w: the open cells there are: %s", s.row(), plumbing.ErrNothing, strings.Join(open, ", ")), "aergo excluded list -v shows the values",
+			fmt.Errorf("%s: %w: the open cells there are: %s", s.rowLabel(), plumbing.ErrNothing, strings.Join(open, ", ")), "aergo excluded list -v shows the values",
 		)
 	case chosen == 0 && len(s.Set) == 0:
 		return hint.With(
-			fmt.Errorf("%s: %w: no value there is by %s; they are by %s", s.row(), plumbing.ErrNothing, s.Of, strings.Join(authors, ", ")),
+			fmt.Errorf("%s: %w: no value there is by %s; they are by %s", s.rowLabel(), plumbing.ErrNothing, s.Of, strings.Join(authors, ", ")),
 			"aergo excluded list -v shows the values",
 		)
 	}
@@ -213,7 +213,7 @@ func (s *resolving) checkAny(meant, chosen int) error {
 }
 
 // chooseIn returns what the request chooses in cell i: a value, or transactions of one author.
-func (s *resolving) chooseIn(ctx context.Context, i int) ([]choice, error) {
+func (s *rowResolver) chooseIn(ctx context.Context, i int) ([]choice, error) {
 	o, named := s.cells[i], s.named[i]
 	if len(s.Set) > 0 {
 		if o.IsHidden && o.Field == cellmerge.Existence {
@@ -222,31 +222,31 @@ func (s *resolving) chooseIn(ctx context.Context, i int) ([]choice, error) {
 		return nil, nil
 	}
 	var out []choice
-	if s.Side == object.ModeOurs || s.isBy(named.Ours.By) && (!o.IsHidden || o.Field == cellmerge.Existence) {
+	if s.Side == object.ModeOurs || s.namesWriter(named.Ours.By) && (!o.IsHidden || o.Field == cellmerge.Existence) {
 		out = append(out, choice{o, o.Shown})
 	}
 	authors := map[string]bool{}
 	for j, x := range o.Others {
-		if by := named.Others[j].By; s.Side == object.ModeTheirs || s.isBy(by) {
+		if by := named.Others[j].By; s.Side == object.ModeTheirs || s.namesWriter(by) {
 			if out = append(out, choice{o, x}); x.Waits && by != nil {
 				authors[by.Author.Name] = true
 			}
 		}
 	}
 	if len(authors) > 1 {
-		return nil, s.several(ctx, o)
+		return nil, s.ambiguityError(ctx, o)
 	}
-	if len(out) > 1 && s.isBy(named.Ours.By) && !o.IsHidden {
+	if len(out) > 1 && s.namesWriter(named.Ours.By) && !o.IsHidden {
 		return nil, hint.With(
-			fmt.Errorf("%s: %w: %s wrote both the value that is shown and another one", s.row(), ErrSeveral, s.Of),
+			fmt.Errorf("%s: %w: %s wrote both the value that is shown and another one", s.rowLabel(), ErrSeveral, s.Of),
 			"aergo resolve takes --ours, --theirs, or --of with a transaction from aergo excluded",
 		)
 	}
 	return out, nil
 }
 
-// isBy says whether the request names a writer, or the writer's transaction.
-func (s *resolving) isBy(w *exchange.Writer) bool {
+// namesWriter says whether the request names a writer, or the writer's transaction.
+func (s *rowResolver) namesWriter(w *exchange.Writer) bool {
 	if w == nil || s.Of == "" {
 		return false
 	}
@@ -255,21 +255,21 @@ func (s *resolving) isBy(w *exchange.Writer) bool {
 	return w.Author.Name == s.Of || len(prefix) >= 4 && strings.HasPrefix(tx.Batch.String(), prefix) && index == fmt.Sprint(tx.Index)
 }
 
-// carryOut makes the blocks of the decision.
-func (s *resolving) carryOut(ctx context.Context) error {
-	s.message = cmp.Or(s.message, strings.TrimSpace("Resolve "+s.row()+" "+s.Field))
-	drop, err := s.inOrder(ctx, s.drop)
+// makeBlocks makes the blocks of the decision.
+func (s *rowResolver) makeBlocks(ctx context.Context) error {
+	s.message = cmp.Or(s.message, strings.TrimSpace("Resolve "+s.rowLabel()+" "+s.Field))
+	drop, err := s.inExclusionOrder(ctx, s.drop)
 	if err != nil {
 		return err
 	}
-	do, err := s.inOrder(ctx, s.do)
+	do, err := s.inExclusionOrder(ctx, s.do)
 	if err != nil {
 		return err
 	}
 
-	p, err := s.write(ctx, s.choices)
+	p, err := s.writeChoices(ctx, s.choices)
 	if err == nil && len(s.Set) > 0 {
-		err = s.author(ctx, p, [][]table.Spec{{{Code: table.Put, Table: s.Table, Key: s.named[0].Key, Fields: s.Set}}})
+		err = s.addTransactions(ctx, p, [][]table.Spec{{{Code: table.Put, Table: s.Table, Key: s.named[0].Key, Fields: s.Set}}})
 	}
 	if err == nil && p.Count() > 0 {
 		_, err = s.commit(ctx, p, s.message, nil)
@@ -279,35 +279,35 @@ func (s *resolving) carryOut(ctx context.Context) error {
 	}
 
 	if len(drop) > 0 {
-		if err := (ordering{s.deciding, object.OrderDrop, new(exchange.Merged)}).decide(ctx, drop); err != nil {
+		if err := (orderStep{s.decisionBuilder, object.OrderDrop, new(exchange.Merged)}).decide(ctx, drop); err != nil {
 			return err
 		}
 	}
 	for _, item := range do {
-		if err := s.doWaiting(ctx, item); err != nil {
+		if err := s.applyWaiting(ctx, item); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// inOrder returns some transactions one by one, in the order in which they were excluded.
-func (s *resolving) inOrder(ctx context.Context, txs map[exchange.TxID]bool) (out []object.Selection, err error) {
+// inExclusionOrder returns some transactions one by one, in the order in which they were excluded.
+func (s *rowResolver) inExclusionOrder(ctx context.Context, txs map[exchange.TxID]bool) (out []object.Selection, err error) {
 	open := maps.Clone(txs)
 	maps.DeleteFunc(open, func(_ exchange.TxID, is bool) bool { return !is })
 
 	list, err := explain.OldestFirst(ctx, s.ledger, s.at, open)
 	for i := range list {
-		out = append(out, only(list[i].Transaction))
+		out = append(out, selectOne(list[i].Transaction))
 	}
 	return out, err
 }
 
-// doWaiting applies a transaction that waits. If it has to run by its preconditions and they do not hold, the
+// applyWaiting applies a transaction that waits. If it has to run by its preconditions and they do not hold, the
 // same operations are signed again in its place.
-func (s *resolving) doWaiting(ctx context.Context, item object.Selection) error {
+func (s *rowResolver) applyWaiting(ctx context.Context, item object.Selection) error {
 	var tried exchange.Merged
-	err := ordering{s.deciding, object.OrderReplay, &tried}.decide(ctx, []object.Selection{item})
+	err := orderStep{s.decisionBuilder, object.OrderReplay, &tried}.decide(ctx, []object.Selection{item})
 	if !errors.Is(err, edit.ErrConflict) || len(tried.Excluded) == 0 {
 		return err
 	}
@@ -330,8 +330,8 @@ func (s *resolving) doWaiting(ctx context.Context, item object.Selection) error 
 	return err
 }
 
-// done returns the transactions that are done, in words.
-func (s *resolving) done() (out []exchange.Claim) {
+// describeApplied returns the transactions that are done, in words.
+func (s *rowResolver) describeApplied() (out []exchange.Claim) {
 	seen := map[exchange.TxID]bool{}
 	for i, o := range s.cells {
 		for j, x := range o.Others {

@@ -106,7 +106,7 @@ func (v Verbs) Amend(ctx context.Context, req edit.CommitRequest, force bool) (e
 			return err
 		}
 
-		if on.Pending, err = joined(c.Writer, ofBatch(old.batches[0]), on.Pending); err != nil {
+		if on.Pending, err = concatPending(c.Writer, pendingFromBatch(old.batches[0]), on.Pending); err != nil {
 			return err
 		}
 		on.Pending.Base = on.Head.ID

@@ -13,9 +13,9 @@ import (
 	"aergo/repo/store"
 )
 
-// joined returns the pending transactions of first, followed by those of second. One of them may be nil. The
+// concatPending returns the pending transactions of first, followed by those of second. One of them may be nil. The
 // result counts as not executed.
-func joined(w store.Writer, first, second *branch.Pending) (*branch.Pending, error) {
+func concatPending(w store.Writer, first, second *branch.Pending) (*branch.Pending, error) {
 	if first == nil || second == nil {
 		out := plumbing.ClonePending(cmp.Or(first, second))
 		out.Done = branch.Done{}
@@ -31,14 +31,14 @@ func joined(w store.Writer, first, second *branch.Pending) (*branch.Pending, err
 	return out, nil
 }
 
-// ofBatch returns the transactions of a batch as pending ones.
-func ofBatch(b branch.Batch) *branch.Pending {
+// pendingFromBatch returns the transactions of a batch as pending ones.
+func pendingFromBatch(b branch.Batch) *branch.Pending {
 	return &branch.Pending{Closed: slices.Clone(b.Chunks), Open: object.NewChunkBuilder(), Values: b.NamesValues()}
 }
 
-// keep makes p, on top of head, the pending transactions of the checked out branch. The error wraps
+// setPending makes p, on top of head, the pending transactions of the checked out branch. The error wraps
 // branch.ErrStale if they do not apply there.
-func keep(ctx context.Context, c *plumbing.Change, on edit.Current, p *branch.Pending, head branch.Block) error {
+func setPending(ctx context.Context, c *plumbing.Change, on edit.Current, p *branch.Pending, head branch.Block) error {
 	name, from := on.Branch.Name, on.Pool
 	if p == nil || p.Count() == 0 {
 		if from.Pending != nil {

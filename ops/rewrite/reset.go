@@ -69,7 +69,7 @@ func (v Verbs) Reset(ctx context.Context, req ResetRequest) (ResetDone, error) {
 		p := on.Pending
 		if req.Hard {
 			p = nil
-		} else if p, err = takenBack(ctx, c, blocks, p); err != nil {
+		} else if p, err = uncommit(ctx, c, blocks, p); err != nil {
 			return err
 		}
 		out = ResetDone{Branch: on.Branch.Name, Block: to.ID, Height: to.Height, Dropped: uint64(len(blocks))}
@@ -79,7 +79,7 @@ func (v Verbs) Reset(ctx context.Context, req ResetRequest) (ResetDone, error) {
 		if len(blocks) == 0 && !req.Hard {
 			return nil
 		}
-		return keep(ctx, c, on, p, to)
+		return setPending(ctx, c, on, p, to)
 	})
 	return out, err
 }
@@ -136,9 +136,9 @@ func blocksSince(ctx context.Context, l *branch.Ledger, to, head branch.Block) (
 	return blocks, nil
 }
 
-// takenBack returns as pending what blocks, given newest first, have committed, followed by what is pending
+// uncommit returns as pending what blocks, given newest first, have committed, followed by what is pending
 // already.
-func takenBack(ctx context.Context, c *plumbing.Change, blocks []branch.Block, pending *branch.Pending) (*branch.Pending, error) {
+func uncommit(ctx context.Context, c *plumbing.Change, blocks []branch.Block, pending *branch.Pending) (*branch.Pending, error) {
 	for _, b := range blocks {
 		old, err := readCommit(ctx, c.Ledger, b)
 		if err != nil {
@@ -147,7 +147,7 @@ func takenBack(ctx context.Context, c *plumbing.Change, blocks []branch.Block, p
 		if old.picked {
 			return nil, fmt.Errorf("block %s: %w: its transactions were first committed in another block", b.ID.Short(), ErrShared)
 		}
-		if pending, err = joined(c.Writer, ofBatch(old.batches[0]), pending); err != nil {
+		if pending, err = concatPending(c.Writer, pendingFromBatch(old.batches[0]), pending); err != nil {
 			return nil, err
 		}
 	}

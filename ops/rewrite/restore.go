@@ -38,7 +38,7 @@ type Restored struct {
 func (v Verbs) Restore(ctx context.Context, req RestoreRequest) (Restored, error) {
 	var out Restored
 	r := v.in
-	meant, err := rowsMeant(ctx, r, req)
+	meant, err := rowFilter(ctx, r, req)
 	if err != nil {
 		return out, err
 	}
@@ -53,7 +53,7 @@ func (v Verbs) Restore(ctx context.Context, req RestoreRequest) (Restored, error
 		}
 		left := &branch.Pending{Base: on.Head.ID, Open: object.NewChunkBuilder()}
 		if req.Table != "" {
-			if left, err = without(ctx, c, p, on.Head, req, meant); err != nil {
+			if left, err = dropMatching(ctx, c, p, on.Head, req, meant); err != nil {
 				return err
 			}
 		}
@@ -61,7 +61,7 @@ func (v Verbs) Restore(ctx context.Context, req RestoreRequest) (Restored, error
 		if out.Dropped == 0 {
 			return fmt.Errorf("restore: %w: no pending transaction changes %s", plumbing.ErrNothing, req)
 		}
-		return keep(ctx, c, on, left, on.Head)
+		return setPending(ctx, c, on, left, on.Head)
 	})
 	return out, err
 }
@@ -73,8 +73,8 @@ func (req RestoreRequest) String() string {
 	return req.Table + "/" + req.Key
 }
 
-// rowsMeant returns a function that says whether an operation is on the rows of a request.
-func rowsMeant(ctx context.Context, r *plumbing.Repository, req RestoreRequest) (func(*table.Op) bool, error) {
+// rowFilter returns a function that says whether an operation is on the rows of a request.
+func rowFilter(ctx context.Context, r *plumbing.Repository, req RestoreRequest) (func(*table.Op) bool, error) {
 	if req.Key == "" {
 		return func(op *table.Op) bool { return op.Table == req.Table }, nil
 	}
@@ -96,8 +96,8 @@ func rowsMeant(ctx context.Context, r *plumbing.Repository, req RestoreRequest) 
 	return func(op *table.Op) bool { return op.Table == req.Table && string(op.Key) == string(k) }, nil
 }
 
-// without returns pending transactions without those that meant is true for.
-func without(ctx context.Context, c *plumbing.Change, p *branch.Pending, head branch.Block, req RestoreRequest, meant func(*table.Op) bool) (*branch.Pending, error) {
+// dropMatching returns pending transactions without those that meant is true for.
+func dropMatching(ctx context.Context, c *plumbing.Change, p *branch.Pending, head branch.Block, req RestoreRequest, meant func(*table.Op) bool) (*branch.Pending, error) {
 	tree, err := c.Ledger.PendingState(ctx, p, head)
 	if errors.Is(err, branch.ErrStale) { // what goes may be what stands in the way
 		tree, err = c.Ledger.State(head), nil
@@ -108,12 +108,12 @@ func without(ctx context.Context, c *plumbing.Change, p *branch.Pending, head br
 	view := branch.NewOverlay(ctx, c.Ledger.Runtime, tree)
 	var last *object.Chunk
 	var decoder *table.Decoder
-	return chosen(ctx, c, p, func(_ uint64, tx *object.Transaction, in *object.Chunk) (bool, error) {
+	return filterPending(ctx, c, p, func(_ uint64, tx *object.Transaction, in *object.Chunk) (bool, error) {
 		if in != last {
 			last, decoder = in, table.NewDecoder(table.NewDict(in.Names))
 		}
 		if tx.Kind == object.TransactionCall {
-			goes, err := leavesCall(c.Ledger, view, req, tx, in.Names)
+			goes, err := dropsCall(c.Ledger, view, req, tx, in.Names)
 			return !goes, err
 		}
 		ops, err := decoder.Decode(tx.Payload)
@@ -133,9 +133,9 @@ func without(ctx context.Context, c *plumbing.Change, p *branch.Pending, head br
 	})
 }
 
-// chosen returns those of pending transactions for which stays is true. It gets the number of each, from 0,
+// filterPending returns those of pending transactions for which stays is true. It gets the number of each, from 0,
 // and its chunk.
-func chosen(ctx context.Context, c *plumbing.Change, p *branch.Pending, stays func(n uint64, tx *object.Transaction, in *object.Chunk) (bool, error)) (*branch.Pending, error) {
+func filterPending(ctx context.Context, c *plumbing.Change, p *branch.Pending, stays func(n uint64, tx *object.Transaction, in *object.Chunk) (bool, error)) (*branch.Pending, error) {
 	out := &branch.Pending{Base: p.Base, Open: object.NewChunkBuilder(), Values: p.Values, Calls: p.Calls, TimeMillis: p.TimeMillis}
 	n := uint64(0)
 	add := func(chunk *object.Chunk) error {
@@ -178,9 +178,9 @@ func chosen(ctx context.Context, c *plumbing.Change, p *branch.Pending, stays fu
 	return out, add(open)
 }
 
-// leavesCall says whether a call goes: it does as a whole, if its function changes the table that is meant
+// dropsCall says whether a call goes: it does as a whole, if its function changes the table that is meant
 // and no other one.
-func leavesCall(l *branch.Ledger, view execution.Reader, req RestoreRequest, tx *object.Transaction, names []string) (bool, error) {
+func dropsCall(l *branch.Ledger, view execution.Reader, req RestoreRequest, tx *object.Transaction, names []string) (bool, error) {
 	runtime, ok := l.Runtime.(*vm.Runtime)
 	if !ok {
 		return false, nil // which knows no calls

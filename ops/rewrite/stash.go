@@ -73,7 +73,7 @@ func (v Verbs) StashPending(ctx context.Context) (Stash, error) {
 		if p == nil {
 			return fmt.Errorf("stash: %w: no transactions are pending", plumbing.ErrNothing)
 		}
-		if out, err = v.freeStash(ctx); err != nil {
+		if out, err = v.nextStash(ctx); err != nil {
 			return err
 		}
 		out.Transactions, out.Base = p.Count(), p.Base
@@ -82,8 +82,8 @@ func (v Verbs) StashPending(ctx context.Context) (Stash, error) {
 	return out, err
 }
 
-// freeStash returns a stash with the next number that neither a stash nor a branch has.
-func (v Verbs) freeStash(ctx context.Context) (Stash, error) {
+// nextStash returns a stash with the next number that neither a stash nor a branch has.
+func (v Verbs) nextStash(ctx context.Context) (Stash, error) {
 	all, err := v.Stashes(ctx)
 	if err != nil {
 		return Stash{}, err
@@ -106,17 +106,17 @@ func (v Verbs) freeStash(ctx context.Context) (Stash, error) {
 // wraps branch.ErrStale.
 func (v Verbs) PopStash(ctx context.Context, n uint64) (Stash, error) {
 	var way string
-	out, err := v.endStash(ctx, n, func(c *plumbing.Change, stashed *branch.Pending) (left *branch.Pending, err error) {
+	out, err := v.consumeStash(ctx, n, func(c *plumbing.Change, stashed *branch.Pending) (left *branch.Pending, err error) {
 		on, err := edit.ReadCurrent(ctx, c)
 		if err != nil {
 			return nil, err
 		}
 		before := on.Pending
-		p, err := joined(c.Writer, before, stashed)
+		p, err := concatPending(c.Writer, before, stashed)
 		if err != nil {
 			return nil, err
 		}
-		err = keep(ctx, c, on, p, on.Head)
+		err = setPending(ctx, c, on, p, on.Head)
 		var excluded *branch.ExcludedError
 		if !errors.As(err, &excluded) {
 			return nil, err
@@ -136,18 +136,18 @@ func (v Verbs) PopStash(ctx context.Context, n uint64) (Stash, error) {
 			return nil, err
 		}
 		way = excluded.Rows()
-		apply, err := chosen(ctx, c, stashed, func(n uint64, _ *object.Transaction, _ *object.Chunk) (bool, error) { return !stay[n], nil })
+		apply, err := filterPending(ctx, c, stashed, func(n uint64, _ *object.Transaction, _ *object.Chunk) (bool, error) { return !stay[n], nil })
 		if err != nil {
 			return nil, err
 		}
-		left, err = chosen(ctx, c, stashed, func(n uint64, _ *object.Transaction, _ *object.Chunk) (bool, error) { return stay[n], nil })
+		left, err = filterPending(ctx, c, stashed, func(n uint64, _ *object.Transaction, _ *object.Chunk) (bool, error) { return stay[n], nil })
 		if err != nil {
 			return nil, err
 		}
-		if p, err = joined(c.Writer, before, apply); err != nil {
+		if p, err = concatPending(c.Writer, before, apply); err != nil {
 			return nil, err
 		}
-		return left, keep(ctx, c, on, p, on.Head)
+		return left, setPending(ctx, c, on, p, on.Head)
 	})
 	out.InTheWay = way
 	return out, err
@@ -155,11 +155,11 @@ func (v Verbs) PopStash(ctx context.Context, n uint64) (Stash, error) {
 
 // DropStash forgets a stash; 0 is the newest.
 func (v Verbs) DropStash(ctx context.Context, n uint64) (Stash, error) {
-	return v.endStash(ctx, n, func(*plumbing.Change, *branch.Pending) (*branch.Pending, error) { return nil, nil })
+	return v.consumeStash(ctx, n, func(*plumbing.Change, *branch.Pending) (*branch.Pending, error) { return nil, nil })
 }
 
-// endStash calls fn with a stash, and removes the stash except for the transactions that fn returns.
-func (v Verbs) endStash(ctx context.Context, n uint64, fn func(*plumbing.Change, *branch.Pending) (left *branch.Pending, err error)) (Stash, error) {
+// consumeStash calls fn with a stash, and removes the stash except for the transactions that fn returns.
+func (v Verbs) consumeStash(ctx context.Context, n uint64, fn func(*plumbing.Change, *branch.Pending) (left *branch.Pending, err error)) (Stash, error) {
 	var out Stash
 	err := v.in.Update(ctx, "stash", func(c *plumbing.Change) error {
 		all, err := v.Stashes(ctx)

@@ -72,15 +72,15 @@ func (p *People) Add(ctx context.Context, name string, k key.Public, may directo
 	}
 
 	grant := directory.Grant{Subject: name, Pattern: "*", May: may}
-	return p.changed(ctx, "Let "+name+" in", directory.Change{Add: &who}, directory.Change{Grant: &grant})
+	return p.applyChanges(ctx, "Let "+name+" in", directory.Change{Add: &who}, directory.Change{Grant: &grant})
 }
 
 // Remove revokes somebody's key. The errors are those of admin.ChangeDirectory.
 func (p *People) Remove(ctx context.Context, name string) (admin.DirectoryChanged, error) {
-	return p.changed(ctx, "Revoke the key of "+name, directory.Change{Revoke: name})
+	return p.applyChanges(ctx, "Revoke the key of "+name, directory.Change{Revoke: name})
 }
 
-func (p *People) changed(ctx context.Context, message string, changes ...directory.Change) (admin.DirectoryChanged, error) {
+func (p *People) applyChanges(ctx context.Context, message string, changes ...directory.Change) (admin.DirectoryChanged, error) {
 	out, err := p.change(ctx, admin.DirectoryChange{Changes: changes, Message: message})
 	if errors.Is(err, key.ErrNoKey) {
 		err = fmt.Errorf("%w: only %s, who owns the shared folder, lets people in and out", plumbing.ErrNotPermitted, p.Owner.Name)

@@ -41,7 +41,7 @@ func CheckMove(ctx context.Context, r *plumbing.Repository, name ref.Name) error
 	if err := name.CheckPart(); err != nil {
 		return err
 	}
-	if err := check(ctx, r); err != nil {
+	if err := checkShareable(ctx, r); err != nil {
 		return err
 	}
 
@@ -57,8 +57,8 @@ func CheckMove(ctx context.Context, r *plumbing.Repository, name ref.Name) error
 	return nil
 }
 
-// check returns why a repository cannot be shared at all by this caller.
-func check(ctx context.Context, r *plumbing.Repository) error {
+// checkShareable returns why a repository cannot be shared at all by this caller.
+func checkShareable(ctx context.Context, r *plumbing.Repository) error {
 	l, err := r.Ledger(ctx)
 	switch {
 	case err != nil:
@@ -143,12 +143,12 @@ func becomeClone(ctx context.Context, c *plumbing.Change, place *plumbing.Reposi
 
 	next.Directory, next.Head, next.Remotes[to.Remote] = genesis.ID, object.Hash{}, to.Address
 	c.Config = &next
-	return leaveProposals(ctx, c)
+	return deleteProposals(ctx, c)
 }
 
-// leaveProposals adds the deletion of the proposals to a change; they go on in the place. A clone with
+// deleteProposals adds the deletion of the proposals to a change; they go on in the place. A clone with
 // proposals of its own would show those, and merge them under no rule.
-func leaveProposals(ctx context.Context, c *plumbing.Change) error {
+func deleteProposals(ctx context.Context, c *plumbing.Change) error {
 	b, err := c.Repo.Refs.Branch(ctx, plumbing.ProposalsBranch)
 	if err == nil {
 		c.Proposing = true
@@ -161,7 +161,7 @@ func leaveProposals(ctx context.Context, c *plumbing.Change) error {
 // shared already.
 func InPlace(ctx context.Context, r *plumbing.Repository) error {
 	return r.Update(ctx, "share", func(c *plumbing.Change) error {
-		if err := check(ctx, r); err != nil {
+		if err := checkShareable(ctx, r); err != nil {
 			return err
 		}
 

@@ -18,11 +18,11 @@ const (
 // locks. The zero value is ready. It is safe for concurrent use, also across repositories.
 type Cache struct {
 	mu      sync.Mutex
-	entries []entry // the last used last
+	entries []cacheEntry // the last used last
 	turns   map[object.Hash]chan struct{}
 }
 
-type entry struct {
+type cacheEntry struct {
 	name      string
 	value     any
 	sizeBytes int
@@ -31,7 +31,7 @@ type entry struct {
 func (c *Cache) get(name string) any {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	at := slices.IndexFunc(c.entries, func(e entry) bool { return e.name == name })
+	at := slices.IndexFunc(c.entries, func(e cacheEntry) bool { return e.name == name })
 	if at < 0 {
 		return nil
 	}
@@ -41,10 +41,10 @@ func (c *Cache) get(name string) any {
 	return e.value
 }
 
-func (c *Cache) put(e entry) {
+func (c *Cache) put(e cacheEntry) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.entries = slices.DeleteFunc(c.entries, func(old entry) bool { return old.name == e.name })
+	c.entries = slices.DeleteFunc(c.entries, func(old cacheEntry) bool { return old.name == e.name })
 	first, size := len(c.entries), 0
 	for first > 0 && len(c.entries)-first < cacheEntries-1 && size+c.entries[first-1].sizeBytes <= cacheBytes {
 		first--
@@ -53,8 +53,8 @@ func (c *Cache) put(e entry) {
 	c.entries = append(slices.Delete(c.entries, 0, first), e)
 }
 
-// turn waits until nobody else has the turn of a name. done gives it back.
-func (c *Cache) turn(ctx context.Context, name object.Hash) (done func(), err error) {
+// lock waits until nobody else has the turn of a name. done gives it back.
+func (c *Cache) lock(ctx context.Context, name object.Hash) (done func(), err error) {
 	c.mu.Lock()
 	if c.turns == nil {
 		c.turns = map[object.Hash]chan struct{}{}

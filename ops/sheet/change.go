@@ -88,19 +88,19 @@ const CommandLine = "the command line"
 
 // Drafts returns the drafts on the branch that would change something, by name.
 func (d *Desk) Drafts(ctx context.Context) ([]Draft, error) {
-	names, err := d.visible()
+	names, err := d.visibleDrafts()
 	if err != nil {
 		return nil, err
 	}
 
 	all := []Draft{}
 	for _, name := range names {
-		f, err := d.load(ctx, name)
+		f, err := d.loadDraft(ctx, name)
 		if err != nil {
 			return nil, err
 		}
 		out := Draft{Name: f.Who.Name, Mine: f.Who.Key == d.Who.Key, Who: f.Who}
-		if out.Changes, err = d.changes(ctx, f); err != nil {
+		if out.Changes, err = d.diffDraft(ctx, f); err != nil {
 			return nil, err
 		}
 		all = append(all, out)
@@ -112,20 +112,20 @@ func (d *Desk) Drafts(ctx context.Context) ([]Draft, error) {
 	return slices.DeleteFunc(all, func(f Draft) bool { return len(f.Changes) == 0 }), err
 }
 
-// changes sets a draft against the head. What the head has already is left out.
-func (d *Desk) changes(ctx context.Context, f *draft.Draft) ([]*Change, error) {
+// diffDraft sets a draft against the head. What the head has already is left out.
+func (d *Desk) diffDraft(ctx context.Context, f *draft.Draft) ([]*Change, error) {
 	var out []*Change
 	for _, r := range f.Rows {
 		c := &Change{Table: r.Table, Row: r.ID}
-		switch g, err := d.grid(ctx, r.Table); {
+		switch g, err := d.openGrid(ctx, r.Table); {
 		case errors.Is(err, query.ErrNoTable):
-			c = stranded(r)
+			c = orphanedChange(r)
 		case err != nil:
 			return nil, err
 		case r.IsNew():
-			c = g.added(r)
+			c = g.describeAdded(r)
 		default:
-			if err := g.edited(ctx, c, r); err != nil {
+			if err := g.describeEdited(ctx, c, r); err != nil {
 				return nil, err
 			}
 		}
@@ -136,9 +136,9 @@ func (d *Desk) changes(ctx context.Context, f *draft.Draft) ([]*Change, error) {
 	return out, d.checkKeys(ctx, out)
 }
 
-// stranded describes a row of a table that the head does not have, so that its author can still read what
+// orphanedChange describes a row of a table that the head does not have, so that its author can still read what
 // they have typed.
-func stranded(r *draft.Row) *Change {
+func orphanedChange(r *draft.Row) *Change {
 	c := &Change{Table: r.Table, Row: r.ID, Kind: Changed, Problem: NoTable}
 	tuple, _ := hex.DecodeString(r.ID)
 	switch {
@@ -155,8 +155,8 @@ func stranded(r *draft.Row) *Change {
 	return c
 }
 
-// added describes a new row.
-func (g *grid) added(r *draft.Row) *Change {
+// describeAdded describes a new row.
+func (g *grid) describeAdded(r *draft.Row) *Change {
 	c := &Change{Table: r.Table, Row: r.ID, Kind: Added}
 	key, lacksKey := make([]rowkey.Component, g.parts), false
 	for _, column := range g.columns {
@@ -222,13 +222,13 @@ func (d *Desk) checkKeys(ctx context.Context, changes []*Change) error {
 	return nil
 }
 
-// edited describes what happens to a row that its author saw in the table. It leaves Kind empty if that is
+// describeEdited describes what happens to a row that its author saw in the table. It leaves Kind empty if that is
 // nothing.
-func (g *grid) edited(ctx context.Context, c *Change, r *draft.Row) (err error) {
+func (g *grid) describeEdited(ctx context.Context, c *Change, r *draft.Row) (err error) {
 	if c.tuple, err = tupleOf(r.ID); err != nil {
 		return err
 	}
-	if c.stored, err = g.stored(ctx, g.desk.head.ID, c.tuple); err != nil {
+	if c.stored, err = g.storedRow(ctx, g.desk.head.ID, c.tuple); err != nil {
 		return err
 	}
 
@@ -238,7 +238,7 @@ func (g *grid) edited(ctx context.Context, c *Change, r *draft.Row) (err error) 
 	case c.stored != nil:
 		var seen []byte
 		c.Kind = Deleted
-		if seen, err = g.stored(ctx, r.Deleted, c.tuple); !bytes.Equal(seen, c.stored) {
+		if seen, err = g.storedRow(ctx, r.Deleted, c.tuple); !bytes.Equal(seen, c.stored) {
 			c.Problem = Overtaken
 		}
 	}
@@ -255,7 +255,7 @@ func (g *grid) editedCells(ctx context.Context, c *Change, r *draft.Row) (err er
 		}
 		then := atHead
 		if cell.At != g.desk.head.ID {
-			if then, err = g.stored(ctx, cell.At, c.tuple); err != nil {
+			if then, err = g.storedRow(ctx, cell.At, c.tuple); err != nil {
 				return err
 			}
 		}
@@ -273,9 +273,9 @@ func (g *grid) editedCells(ctx context.Context, c *Change, r *draft.Row) (err er
 			seen = was
 		}
 
-		if !same(was, now) {
+		if !sameValue(was, now) {
 			c.Kind = Changed
-			c.Cells = append(c.Cells, CellChange{column.Name, column.text(was), column.text(now), !same(seen, was), column, now})
+			c.Cells = append(c.Cells, CellChange{column.Name, column.text(was), column.text(now), !sameValue(seen, was), column, now})
 		}
 	}
 	return nil
@@ -327,7 +327,7 @@ func (d *Desk) localChanges(ctx context.Context, most int) (out []*Change, err e
 			return err
 		}
 
-		g, err := d.grid(ctx, name)
+		g, err := d.openGrid(ctx, name)
 		if err == nil {
 			out = append(out, g.difference(slices.Clone(tuple), before, after))
 		}
@@ -348,7 +348,7 @@ func (g *grid) difference(tuple, before, after []byte) *Change {
 
 	for _, column := range g.columns {
 		was, _ := table.Lookup(before, column.field)
-		if now, _ := table.Lookup(after, column.field); !same(was, now) {
+		if now, _ := table.Lookup(after, column.field); !sameValue(was, now) {
 			c.Cells = append(c.Cells, CellChange{Column: column.Name, Was: column.text(was), Now: column.text(now), column: column})
 		}
 	}

@@ -10,7 +10,7 @@ import (
 	"aergo/table/value"
 )
 
-type written = locale.Written
+type notation = locale.Written
 
 // Column is a column of a sheet.
 type Column struct {
@@ -22,18 +22,18 @@ type Column struct {
 	stated  table.Column
 	field   string // as rows and drafts name it
 	part    int    // of the key
-	written written
+	written notation
 }
 
-func isNothing(enc []byte) bool {
+func isBlank(enc []byte) bool {
 	kind := value.KindOf(enc)
 	return len(enc) == 0 || kind == value.KindNull || kind == value.KindAbsent
 }
 
-// same says whether two cells hold the same. There is one way to be empty.
-func same(a, b []byte) bool {
-	if isNothing(a) || isNothing(b) {
-		return isNothing(a) && isNothing(b)
+// sameValue says whether two cells hold the same. There is one way to be empty.
+func sameValue(a, b []byte) bool {
+	if isBlank(a) || isBlank(b) {
+		return isBlank(a) && isBlank(b)
 	}
 	return bytes.Equal(a, b) || value.Equal(a, b)
 }
@@ -49,7 +49,7 @@ func (c *Column) appendText(dst, enc []byte) []byte {
 	var plain [40]byte
 	text, isText := value.AsText(enc)
 	switch {
-	case isNothing(enc):
+	case isBlank(enc):
 		return dst
 	case isText && c.written.Date != "":
 		return c.written.Date.Append(dst, text)
@@ -67,7 +67,7 @@ func (c *Column) text(enc []byte) string { return string(c.appendText(nil, enc))
 // like.
 func (c *Column) parse(text string, before []byte) ([]byte, error) {
 	if len(text) > MaxCellBytes {
-		return nil, refused("aergo put takes longer ones", "a cell of a sheet has at most %d bytes", MaxCellBytes)
+		return nil, userErrorf("aergo put takes longer ones", "a cell of a sheet has at most %d bytes", MaxCellBytes)
 	}
 	t := c.stated.Type
 	if t == value.TypeAny && value.KindOf(before) == value.KindText {
@@ -95,7 +95,7 @@ func (c *Column) parse(text string, before []byte) ([]byte, error) {
 
 	enc, err := value.ParsePlain(nil, t, plain)
 	if err != nil || value.CheckGiven(enc) != nil {
-		return nil, refused(c.example(), "%.60q does not fit %s, a column of type %s", text, c.Name, t)
+		return nil, userErrorf(c.example(), "%.60q does not fit %s, a column of type %s", text, c.Name, t)
 	}
 	return enc, nil
 }
@@ -114,22 +114,22 @@ func (c *Column) parseNumber(text string) ([]byte, error) {
 	n, ok := locale.ReadNumeral([]byte(typed), mark)
 	switch {
 	case !ok || n.Cut:
-		return nil, refused(c.example(), "%.60q is not a number in the format of %s", text, c.Name)
+		return nil, userErrorf(c.example(), "%.60q is not a number in the format of %s", text, c.Name)
 	case w.Group != other && strings.Count(text, other) == 1 && strings.IndexByte(text, mark) < 0 && n.Group == rune(other[0]):
-		return nil, refused(c.example(), "%.60q can be read in two ways in %s", text, c.Name)
+		return nil, userErrorf(c.example(), "%.60q can be read in two ways in %s", text, c.Name)
 	case n.Unit != "" && w.Before+w.After != "" && !strings.Contains(w.Before+w.After, n.Unit):
-		return nil, refused(c.example(), "%.60q has another currency than %s", text, c.Name)
+		return nil, userErrorf(c.example(), "%.60q has another currency than %s", text, c.Name)
 	}
 
 	enc, err := value.ParsePlain(nil, value.TypeAny, n.AppendPlain(nil))
 	if err != nil || !value.IsNumber(enc) {
-		return nil, refused(c.example(), "%.60q is too large for %s", text, c.Name)
+		return nil, userErrorf(c.example(), "%.60q is too large for %s", text, c.Name)
 	}
 	if fitted, fits := normalize.Fit(enc, c.stated.Type, int(c.stated.Digits)); fits {
 		return fitted, nil
 	}
 	if !c.stated.Found || c.Key { // else the commit makes the column one of decimals
-		return nil, refused(c.example(), "%s holds whole numbers, and %.60q is none", c.Name, text)
+		return nil, userErrorf(c.example(), "%s holds whole numbers, and %.60q is none", c.Name, text)
 	}
 	return enc, nil
 }

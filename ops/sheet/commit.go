@@ -42,7 +42,7 @@ func (d *Desk) Commit(ctx context.Context, to Door, message string) (Committed, 
 	}
 	// One after the other, each sees what the last has done. A clash then stays in the draft, out of the
 	// history.
-	done, err := d.cache.turn(ctx, d.id)
+	done, err := d.cache.lock(ctx, d.id)
 	if err != nil {
 		return Committed{}, err
 	}
@@ -50,7 +50,7 @@ func (d *Desk) Commit(ctx context.Context, to Door, message string) (Committed, 
 
 	var out Committed
 	var status mempool.Submitted
-	err = d.change(ctx, func(f *draft.Draft) (err error) {
+	err = d.updateDraft(ctx, func(f *draft.Draft) (err error) {
 		status, out.Rows, err = d.submit(ctx, to, f, message)
 		out.Columns = d.removedColumns(f)
 		return err
@@ -62,14 +62,14 @@ func (d *Desk) Commit(ctx context.Context, to Door, message string) (Committed, 
 		return out, err
 	}
 	if status.Refusal != "" {
-		return out, refused("the draft is kept", "no block takes the commit: %s", status.Refusal)
+		return out, userErrorf("the draft is kept", "no block takes the commit: %s", status.Refusal)
 	}
 	if status.State == mempool.SubmissionTakenBack {
-		return out, refused("the draft is kept", "the branch was moved back before the commit was done")
+		return out, userErrorf("the draft is kept", "the branch was moved back before the commit was done")
 	}
 
 	out.Block, out.Excluded = status.Block, len(status.Excluded)
-	err = d.change(ctx, func(*draft.Draft) error { return nil }) // which settles it
+	err = d.updateDraft(ctx, func(*draft.Draft) error { return nil }) // which settles it
 	if err == nil && status.Branch != d.Branch {
 		out.Proposal, err = d.propose(ctx, to, status.Branch, message)
 	}
@@ -108,7 +108,7 @@ func (d *Desk) submit(ctx context.Context, to Door, f *draft.Draft, message stri
 		}
 		f.SentTo = s.Branch
 	}
-	if err := d.folder.Write(d.mine(), f); err != nil {
+	if err := d.folder.Write(d.ownDraftName(), f); err != nil {
 		return status, 0, err
 	}
 
@@ -121,11 +121,11 @@ func (d *Desk) sign(ctx context.Context, f *draft.Draft, message string) (_ memp
 	if err := d.refresh(ctx); err != nil {
 		return mempool.Submission{}, 0, err
 	}
-	changes, err := d.ready(ctx, f)
+	changes, err := d.orderedChanges(ctx, f)
 	if err != nil {
 		return mempool.Submission{}, 0, err
 	}
-	lines, err := d.lines(ctx, changes)
+	lines, err := d.encodeLines(ctx, changes)
 	if err != nil {
 		return mempool.Submission{}, 0, err
 	}
@@ -140,10 +140,10 @@ func (d *Desk) sign(ctx context.Context, f *draft.Draft, message string) (_ memp
 	return s, len(changes), err
 }
 
-// ready returns the changes of a draft in the order of their transactions, unless one is blocked. It marks
+// orderedChanges returns the changes of a draft in the order of their transactions, unless one is blocked. It marks
 // the rows that stay.
-func (d *Desk) ready(ctx context.Context, f *draft.Draft) ([]*Change, error) {
-	changes, err := d.changes(ctx, f)
+func (d *Desk) orderedChanges(ctx context.Context, f *draft.Draft) ([]*Change, error) {
+	changes, err := d.diffDraft(ctx, f)
 	if err != nil {
 		return nil, err
 	}
@@ -153,10 +153,10 @@ func (d *Desk) ready(ctx context.Context, f *draft.Draft) ([]*Change, error) {
 
 	changes = slices.DeleteFunc(changes, func(c *Change) bool { return c.Problem == NoTable || c.Kind == Added && len(c.Cells) == 0 })
 	if at := slices.IndexFunc(f.Rows, func(r *draft.Row) bool { return r.Unsent }); at >= 0 && len(changes) == 0 {
-		return nil, refused("aergo drafts shows what was typed", "somebody has renamed or deleted table %s", f.Rows[at].Table)
+		return nil, userErrorf("aergo drafts shows what was typed", "somebody has renamed or deleted table %s", f.Rows[at].Table)
 	}
 	if len(changes) == 0 {
-		return nil, refusal{plumbing.ErrNothing, d.Who.Name + " has nothing pending in a sheet", "aergo drafts lists who has"}
+		return nil, userError{plumbing.ErrNothing, d.Who.Name + " has nothing pending in a sheet", "aergo drafts lists who has"}
 	}
 
 	added := map[[2]string]*Change{}
@@ -166,7 +166,7 @@ func (d *Desk) ready(ctx context.Context, f *draft.Draft) ([]*Change, error) {
 			if c.Problem != "" {
 				why = string(c.Problem)
 			}
-			return nil, refusal{edit.ErrConflict, fmt.Sprintf("row %s of %s: %s", format.Short(c.Name), c.Table, why), "decide it in the sheet: aergo web"}
+			return nil, userError{edit.ErrConflict, fmt.Sprintf("row %s of %s: %s", format.Short(c.Name), c.Table, why), "decide it in the sheet: aergo web"}
 		}
 
 		// A row has to go before another one takes its key.
@@ -197,19 +197,19 @@ func (d *Desk) checkLocal(ctx context.Context, changes []*Change) error {
 			meets = slices.ContainsFunc(c.Cells, func(x CellChange) bool {
 				was, _ := table.Lookup(c.stored, x.column.field)
 				now, _ := table.Lookup(row, x.column.field)
-				return !same(was, now) && !x.column.Counter
+				return !sameValue(was, now) && !x.column.Counter
 			})
 		}
 		if meets {
 			message := fmt.Sprintf("row %s of %s is also changed on the command line, and pending there", format.Short(c.Name), c.Table)
-			return refusal{edit.ErrConflict, message, "aergo commit or aergo restore settles that first"}
+			return userError{edit.ErrConflict, message, "aergo commit or aergo restore settles that first"}
 		}
 	}
 	return nil
 }
 
-// lines writes changes as aergo apply reads them, one on each line.
-func (d *Desk) lines(ctx context.Context, changes []*Change) ([]byte, error) {
+// encodeLines writes changes as aergo apply reads them, one on each line.
+func (d *Desk) encodeLines(ctx context.Context, changes []*Change) ([]byte, error) {
 	var out []byte
 	nextKey := map[string]func() string{} // of tables that show none
 	for _, c := range changes {

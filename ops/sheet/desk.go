@@ -78,20 +78,20 @@ func IsReserved(table string) bool {
 	return false
 }
 
-// refusal is an error worded for the user of a sheet. It wraps one that internal/problem knows.
-type refusal struct {
+// userError is an error worded for the user of a sheet. It wraps one that internal/problem knows.
+type userError struct {
 	kind          error
 	message, hint string
 }
 
-func (e refusal) Error() string { return e.message }
-func (e refusal) Unwrap() error { return e.kind }
+func (e userError) Error() string { return e.message }
+func (e userError) Unwrap() error { return e.kind }
 
 // Hint says what to try.
-func (e refusal) Hint() string { return e.hint }
+func (e userError) Hint() string { return e.hint }
 
-func refused(hint, format string, args ...any) error {
-	return refusal{edit.ErrRefused, fmt.Sprintf(format, args...), hint}
+func userErrorf(hint, format string, args ...any) error {
+	return userError{edit.ErrRefused, fmt.Sprintf(format, args...), hint}
 }
 
 // errEnough ends a walk that has found what it was after.

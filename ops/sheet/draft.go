@@ -15,20 +15,20 @@ import (
 	"aergo/repo/ref"
 )
 
-// mine names the user's draft.
-func (d *Desk) mine() draft.Name { return draft.NameOf(d.id, d.Who) }
+// ownDraftName names the user's draft.
+func (d *Desk) ownDraftName() draft.Name { return draft.NameOf(d.id, d.Who) }
 
-// visible names the drafts that the user may see.
-func (d *Desk) visible() ([]draft.Name, error) {
+// visibleDrafts names the drafts that the user may see.
+func (d *Desk) visibleDrafts() ([]draft.Name, error) {
 	if d.Who == (object.Identity{}) {
 		return nil, nil
 	}
 	return d.folder.Names(d.id)
 }
 
-// load returns a draft without what the branch has accepted of it. A commit that stopped half way would else
+// loadDraft returns a draft without what the branch has accepted of it. A commit that stopped half way would else
 // count twice.
-func (d *Desk) load(ctx context.Context, name draft.Name) (*draft.Draft, error) {
+func (d *Desk) loadDraft(ctx context.Context, name draft.Name) (*draft.Draft, error) {
 	f, err := d.folder.Read(name)
 	if err != nil || f.Sent.IsZero() {
 		return f, err
@@ -42,10 +42,10 @@ func (d *Desk) load(ctx context.Context, name draft.Name) (*draft.Draft, error) 
 	return f, plumbing.Ignore(plumbing.Ignore(err, ref.ErrNotFound), mempool.ErrNoSubmission)
 }
 
-// change lets fn change the user's draft, and makes the result durable. If fn fails, nothing changes.
-func (d *Desk) change(ctx context.Context, fn func(f *draft.Draft) error) error {
-	name := d.mine()
-	done, err := d.cache.turn(ctx, object.Sum([]byte(name)))
+// updateDraft lets fn change the user's draft, and makes the result durable. If fn fails, nothing changes.
+func (d *Desk) updateDraft(ctx context.Context, fn func(f *draft.Draft) error) error {
+	name := d.ownDraftName()
+	done, err := d.cache.lock(ctx, object.Sum([]byte(name)))
 	if err != nil {
 		return err
 	}
@@ -56,7 +56,7 @@ func (d *Desk) change(ctx context.Context, fn func(f *draft.Draft) error) error 
 	}
 	defer unlock()
 
-	f, err := d.load(ctx, name)
+	f, err := d.loadDraft(ctx, name)
 	if err != nil {
 		return err
 	}
@@ -69,7 +69,7 @@ func (d *Desk) change(ctx context.Context, fn func(f *draft.Draft) error) error 
 
 // Drop discards the user's draft.
 func (d *Desk) Drop(ctx context.Context) error {
-	return d.change(ctx, func(f *draft.Draft) error {
+	return d.updateDraft(ctx, func(f *draft.Draft) error {
 		f.Rows = nil
 		return nil
 	})
@@ -77,7 +77,7 @@ func (d *Desk) Drop(ctx context.Context) error {
 
 // Stamp changes whenever the branch or a draft does. It costs less than a window.
 func (d *Desk) Stamp(ctx context.Context) (string, error) {
-	names, err := d.visible()
+	names, err := d.visibleDrafts()
 	if err != nil {
 		return "", err
 	}

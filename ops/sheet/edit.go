@@ -41,18 +41,18 @@ const maxIDBytes = 64
 // them.
 func (d *Desk) Edit(ctx context.Context, tableName string, edits []Edit) (undo []Edit, err error) {
 	if IsReserved(tableName) {
-		return nil, refused("aergo help lists the commands that change it", "table %s is kept by the program itself", tableName)
+		return nil, userErrorf("aergo help lists the commands that change it", "table %s is kept by the program itself", tableName)
 	}
-	tooMany := refusal{plumbing.ErrTooLarge, fmt.Sprintf("a draft has at most %d cells", MaxCells), "commit in between, or use aergo import"}
+	tooMany := userError{plumbing.ErrTooLarge, fmt.Sprintf("a draft has at most %d cells", MaxCells), "commit in between, or use aergo import"}
 	if len(edits) > 2*MaxCells {
 		return nil, tooMany
 	}
-	g, err := d.grid(ctx, tableName)
+	g, err := d.openGrid(ctx, tableName)
 	if err != nil {
 		return nil, err
 	}
 
-	err = d.change(ctx, func(f *draft.Draft) error {
+	err = d.updateDraft(ctx, func(f *draft.Draft) error {
 		e := newEditor(g, f)
 		for _, edit := range edits {
 			if err := e.apply(ctx, edit); err != nil {
@@ -107,7 +107,7 @@ func (e *editor) apply(ctx context.Context, edit Edit) error {
 	case edit.Do == Set && edit.Column == "" && r.IsNew():
 		return nil
 	case edit.Do == Revert && edit.Column == "", edit.Do == Delete && r.IsNew():
-		e.forget(r)
+		e.removeRow(r)
 		return nil
 	case edit.Do == Delete:
 		e.setDeleted(r, edit.At)
@@ -116,7 +116,7 @@ func (e *editor) apply(ctx context.Context, edit Edit) error {
 		e.setDeleted(r, object.Hash{})
 		return nil
 	case edit.Do != Set && edit.Do != Revert:
-		return refused("an edit does set, revert, delete or restore", "no edit does %.40q", edit.Do)
+		return userErrorf("an edit does set, revert, delete or restore", "no edit does %.40q", edit.Do)
 	}
 
 	c, err := e.column(edit.Column)
@@ -146,8 +146,8 @@ func (e *editor) row(id string) (*draft.Row, error) {
 	return r, nil
 }
 
-// forget takes a row out of the draft.
-func (e *editor) forget(r *draft.Row) {
+// removeRow takes a row out of the draft.
+func (e *editor) removeRow(r *draft.Row) {
 	e.setDeleted(r, object.Hash{})
 	for _, c := range e.columns {
 		e.setCell(r, c, nil)
@@ -182,13 +182,13 @@ func (e *editor) setCell(r *draft.Row, c *Column, cell *draft.Cell) {
 		r.Cells = append(r.Cells, *cell)
 	}
 	if c.Key && r.IsNew() {
-		r.Key = e.added(r).tuple // by which an erasure finds the row
+		r.Key = e.describeAdded(r).tuple // by which an erasure finds the row
 	}
 }
 
 // typeInto parses what is typed into a cell. Typing the value that was seen there leaves nothing pending.
 func (e *editor) typeInto(ctx context.Context, r *draft.Row, c *Column, edit Edit) error {
-	seen, name, err := e.seen(ctx, r, c, edit.At)
+	seen, name, err := e.cellAt(ctx, r, c, edit.At)
 	if err != nil {
 		return err
 	}
@@ -200,25 +200,25 @@ func (e *editor) typeInto(ctx context.Context, r *draft.Row, c *Column, edit Edi
 	enc, err := c.parse(edit.Text, seen)
 	switch {
 	case err != nil:
-	case same(enc, seen):
+	case sameValue(enc, seen):
 		e.setCell(r, c, nil)
 	case c.Key && !r.IsNew():
-		err = refused("add a row with the new key, and delete this one", "%s is the key, which stays as it is", c.Name)
+		err = userErrorf("add a row with the new key, and delete this one", "%s is the key, which stays as it is", c.Name)
 	case !isTypable(seen):
-		err = refused("aergo put changes it", "%s holds more than a sheet shows", c.Name)
+		err = userErrorf("aergo put changes it", "%s holds more than a sheet shows", c.Name)
 	default:
 		e.setCell(r, c, &draft.Cell{Field: c.field, Value: enc, At: edit.At})
 	}
 
-	if why := (refusal{}); errors.As(err, &why) {
+	if why := (userError{}); errors.As(err, &why) {
 		why.message = name + ": " + why.message
 		return why
 	}
 	return err
 }
 
-// seen returns what a cell held in a block, and what people call its row.
-func (e *editor) seen(ctx context.Context, r *draft.Row, c *Column, at object.Hash) (enc []byte, name string, err error) {
+// cellAt returns what a cell held in a block, and what people call its row.
+func (e *editor) cellAt(ctx context.Context, r *draft.Row, c *Column, at object.Hash) (enc []byte, name string, err error) {
 	if r.IsNew() {
 		return nil, "a new row", nil
 	}
@@ -226,14 +226,14 @@ func (e *editor) seen(ctx context.Context, r *draft.Row, c *Column, at object.Ha
 	if err != nil {
 		return nil, "", err
 	}
-	row, err := e.stored(ctx, at, tuple)
+	row, err := e.storedRow(ctx, at, tuple)
 	if err != nil {
 		return nil, "", err
 	}
 
 	name = e.rowName(tuple, row)
 	if row == nil {
-		return nil, name, refused("add it as a new row", "table %s has no %s", e.Name, name)
+		return nil, name, userErrorf("add it as a new row", "table %s has no %s", e.Name, name)
 	}
 	if !c.Key {
 		enc, _ = table.Lookup(row, c.field)

@@ -32,7 +32,7 @@ type grid struct {
 	keyless bool
 }
 
-func (d *Desk) grid(ctx context.Context, name string) (*grid, error) {
+func (d *Desk) openGrid(ctx context.Context, name string) (*grid, error) {
 	if g, known := d.grids[name]; known {
 		return g, nil
 	}
@@ -51,7 +51,7 @@ func (d *Desk) grid(ctx context.Context, name string) (*grid, error) {
 		return nil, err
 	}
 
-	g.arrange(found, layout)
+	g.arrangeColumns(found, layout)
 	d.grids[name] = g
 	return g, nil
 }
@@ -104,11 +104,11 @@ func (d *Desk) layoutOf(ctx context.Context, name string) (form.Layout, error) {
 	return form.Layout{}, c.Err()
 }
 
-// arrange makes the columns, in the order and the notation that they have in the file. Without one the key
+// arrangeColumns makes the columns, in the order and the notation that they have in the file. Without one the key
 // comes first.
-func (g *grid) arrange(found []format.Column, layout form.Layout) {
+func (g *grid) arrangeColumns(found []format.Column, layout form.Layout) {
 	comma := layout.Decimal == ","
-	notations, places := map[string]written{}, map[string]int{} // by field
+	notations, places := map[string]notation{}, map[string]int{} // by field
 	for name, w := range layout.Notations {
 		notations[cmp.Or(layout.Fields[name], name)], comma = w, comma || w.Decimal == ","
 	}
@@ -125,7 +125,7 @@ func (g *grid) arrange(found []format.Column, layout form.Layout) {
 			stated = table.Column{Name: f.Name}
 		}
 		c := &Column{Name: f.Name, Type: f.Type.String(), Key: f.Key, Counter: stated.Counter, stated: stated, field: stated.Field()}
-		if c.written = notations[c.field]; comma && c.written == (written{}) && f.Type.IsNumber() {
+		if c.written = notations[c.field]; comma && c.written == (notation{}) && f.Type.IsNumber() {
 			c.written.Decimal = ","
 		}
 
@@ -152,7 +152,7 @@ func (g *grid) column(name string) (*Column, error) {
 	if at := slices.IndexFunc(g.columns, func(c *Column) bool { return c.Name == name }); at >= 0 {
 		return g.columns[at], nil
 	}
-	return nil, refused("aergo schema "+g.Name+" lists the columns", "table %s has no column %.100q", g.Name, name)
+	return nil, userErrorf("aergo schema "+g.Name+" lists the columns", "table %s has no column %.100q", g.Name, name)
 }
 
 // tree returns the state at the head, and what the keys of the table's rows begin with.
@@ -161,8 +161,8 @@ func (g *grid) tree() (state.Tree, []byte) {
 	return tree, slices.Clip(span.From)
 }
 
-// stored returns the fields of a row as a block has them; nil if the row, or the block, is not there.
-func (g *grid) stored(ctx context.Context, at object.Hash, tuple []byte) ([]byte, error) {
+// storedRow returns the fields of a row as a block has them; nil if the row, or the block, is not there.
+func (g *grid) storedRow(ctx context.Context, at object.Hash, tuple []byte) ([]byte, error) {
 	tree, prefix := g.tree()
 	if then, known := g.desk.states[at]; known {
 		tree = then
@@ -182,10 +182,12 @@ func (g *grid) stored(ctx context.Context, at object.Hash, tuple []byte) ([]byte
 }
 
 // values returns what each column has in a row.
-func (g *grid) values(tuple, row []byte) ([][]byte, error) { return g.some(nil, nil, tuple, row) }
+func (g *grid) values(tuple, row []byte) ([][]byte, error) {
+	return g.appendValues(nil, nil, tuple, row)
+}
 
-// some appends values, with nothing for the columns that are not wanted; nil wants all.
-func (g *grid) some(dst [][]byte, wanted []bool, tuple, row []byte) ([][]byte, error) {
+// appendValues appends values, with nothing for the columns that are not wanted; nil wants all.
+func (g *grid) appendValues(dst [][]byte, wanted []bool, tuple, row []byte) ([][]byte, error) {
 	for i, c := range g.columns {
 		var enc []byte
 		switch {
@@ -212,7 +214,7 @@ func tupleOf(id string) ([]byte, error) {
 		_, err = rowkey.Decode(tuple)
 	}
 	if err != nil || len(tuple) == 0 || hex.EncodeToString(tuple) != id {
-		return nil, refused("name a row by the id that the sheet gives it, and a new one by new- and a word", "%.100q names no row", id)
+		return nil, userErrorf("name a row by the id that the sheet gives it, and a new one by new- and a word", "%.100q names no row", id)
 	}
 	return tuple, nil
 }

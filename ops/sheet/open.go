@@ -40,7 +40,7 @@ func (g *grid) openRows(ctx context.Context) (map[string][]*explain.Open, error)
 			return nil, err
 		}
 		if len(records.Cells) == 0 { // values are not kept, since they may be erased
-			d.cache.put(entry{name: name, value: records})
+			d.cache.put(cacheEntry{name: name, value: records})
 		}
 	}
 
@@ -68,17 +68,17 @@ func (g *grid) markOpen(ctx context.Context, row *Row, cells []*explain.Open) er
 		at := slices.IndexFunc(g.columns, func(c *Column) bool { return !c.Key && c.field == o.Field })
 		switch {
 		case o.Field == cellmerge.Existence || o.IsHidden && row.Open == nil:
-			row.Open = options(described[i], nil)
+			row.Open = cellOptions(described[i], nil)
 		case at >= 0 && !o.IsHidden:
-			row.mark(at).Open = options(described[i], g.columns[at])
+			row.mark(at).Open = cellOptions(described[i], g.columns[at])
 		}
 	}
 	return nil
 }
 
-// options returns the values of an open cell, the shown one first. Without a column it is open whether the
+// cellOptions returns the values of an open cell, the shown one first. Without a column it is open whether the
 // row is there.
-func options(cell exchange.OpenCell, c *Column) []Option {
+func cellOptions(cell exchange.OpenCell, c *Column) []Option {
 	var out []Option
 	for i, claim := range append([]exchange.Claim{{Version: cell.Ours}}, cell.Others...) {
 		o := Option{Of: ours}
@@ -94,7 +94,7 @@ func options(cell exchange.OpenCell, c *Column) []Option {
 
 		switch {
 		case claim.Waits:
-			o.Text = waiting(claim, cell, c)
+			o.Text = describeWaiting(claim, cell, c)
 		case c != nil:
 			o.Text = c.text(claim.Value)
 		case claim.Exists:
@@ -107,8 +107,8 @@ func options(cell exchange.OpenCell, c *Column) []Option {
 	return out
 }
 
-// waiting says what a transaction that waits would do to a cell, and that it does more.
-func waiting(claim exchange.Claim, cell exchange.OpenCell, c *Column) string {
+// describeWaiting says what a transaction that waits would do to a cell, and that it does more.
+func describeWaiting(claim exchange.Claim, cell exchange.OpenCell, c *Column) string {
 	for _, op := range claim.Operations {
 		at := slices.IndexFunc(op.Fields, func(f value.Field) bool { return f.Name == cell.Field })
 		isHere := op.Table == cell.Table && string(rowkey.Append(nil, op.Key...)) == string(rowkey.Append(nil, cell.Key...))
@@ -131,12 +131,12 @@ type Decision struct {
 func (d *Desk) Request(ctx context.Context, tableName string, x Decision) (resolve.Request, error) {
 	req := resolve.Request{Table: tableName, Field: x.Column, Of: x.Of}
 	if IsReserved(tableName) {
-		return req, refused("aergo resolve decides it", "table %s is kept by the program itself", tableName)
+		return req, userErrorf("aergo resolve decides it", "table %s is kept by the program itself", tableName)
 	}
 	if b, err := d.r.CurrentBranch(ctx); err != nil || b.ID != d.id {
-		return req, refused("aergo checkout "+string(d.Branch), "conflicts are decided on the branch that is checked out")
+		return req, userErrorf("aergo checkout "+string(d.Branch), "conflicts are decided on the branch that is checked out")
 	}
-	g, err := d.grid(ctx, tableName)
+	g, err := d.openGrid(ctx, tableName)
 	if err != nil {
 		return req, err
 	}
@@ -152,17 +152,17 @@ func (d *Desk) Request(ctx context.Context, tableName string, x Decision) (resol
 		req.Side, req.Of = object.ModeOurs, ""
 	case "":
 		req.Field = ""
-		req.Set, err = g.typed(ctx, tuple, x)
+		req.Set, err = g.parseDecision(ctx, tuple, x)
 	}
 	return req, err
 }
 
-func (g *grid) typed(ctx context.Context, tuple []byte, x Decision) ([]value.Field, error) {
+func (g *grid) parseDecision(ctx context.Context, tuple []byte, x Decision) ([]value.Field, error) {
 	c, err := g.column(x.Column)
 	if err != nil {
 		return nil, err
 	}
-	row, err := g.stored(ctx, g.desk.head.ID, tuple)
+	row, err := g.storedRow(ctx, g.desk.head.ID, tuple)
 	if err != nil {
 		return nil, err
 	}

@@ -20,8 +20,8 @@ const (
 	maxFollowed   = 10_000    // changed rows, beyond which it is made anew
 )
 
-// order is the rows of a view in one state. It never changes.
-type order struct {
+// rowOrder is the rows of a view in one state. It never changes.
+type rowOrder struct {
 	root object.Hash // of the state
 	data []byte
 	rows []span
@@ -30,59 +30,59 @@ type order struct {
 // span is where a row stands in data: its rank from, its encoded key from, and its end.
 type span struct{ rank, key, end uint32 }
 
-func (o *order) tuple(s span) []byte { return o.data[s.key:s.end] }
-func (o *order) rank(s span) []byte  { return o.data[s.rank:s.key] }
+func (o *rowOrder) tuple(s span) []byte { return o.data[s.key:s.end] }
+func (o *rowOrder) rank(s span) []byte  { return o.data[s.rank:s.key] }
 
-// order returns the rows of a view at the head. The first time it reads the whole table, and from then on
+// sortedRows returns the rows of a view at the head. The first time it reads the whole table, and from then on
 // what has changed.
-func (g *grid) order(ctx context.Context, v View) (*order, error) {
+func (g *grid) sortedRows(ctx context.Context, v View) (*rowOrder, error) {
 	cache, root := g.desk.cache, g.desk.head.Header.State
 	about := fmt.Appendf(nil, "%s %q %#v", g.desk.id, g.Name, v)
 	for _, c := range g.columns {
 		about = fmt.Appendf(about, "%#v", *c)
 	}
 	name := string(about)
-	if o, _ := cache.get(name).(*order); o != nil && o.root == root {
+	if o, _ := cache.get(name).(*rowOrder); o != nil && o.root == root {
 		return o, nil
 	}
 
 	// One is made at a time, which bounds the memory, and has those who ask for the same wait for the first.
-	done, err := cache.turn(ctx, object.Hash{})
+	done, err := cache.lock(ctx, object.Hash{})
 	if err != nil {
 		return nil, err
 	}
 	defer done()
-	old, _ := cache.get(name).(*order)
+	old, _ := cache.get(name).(*rowOrder)
 	if old != nil && old.root == root {
 		return old, nil
 	}
 
-	s, err := g.sorter(v)
+	s, err := g.newSorter(v)
 	if err != nil {
 		return nil, err
 	}
-	if old == nil || s.follow(ctx, old) != nil { // also if the old state is gone
+	if old == nil || s.updateOrder(ctx, old) != nil { // also if the old state is gone
 		if err := s.scan(ctx); err != nil {
 			return nil, err
 		}
 	}
 	s.root = root
-	cache.put(entry{name, s.order, cap(s.data) + 12*cap(s.rows)})
-	return s.order, nil
+	cache.put(cacheEntry{name, s.rowOrder, cap(s.data) + 12*cap(s.rows)})
+	return s.rowOrder, nil
 }
 
 // sorter makes an order.
 type sorter struct {
-	*order
+	*rowOrder
 	grid       *grid
-	chooser    *chooser
+	chooser    *rowFilter
 	by         int // column; -1 for the key
 	descending bool
 	values     [][]byte
 }
 
-func (g *grid) sorter(v View) (*sorter, error) {
-	ch, err := g.chooser(v)
+func (g *grid) newSorter(v View) (*sorter, error) {
+	ch, err := g.newRowFilter(v)
 	if err != nil || v.Sort == "" {
 		return &sorter{grid: g, chooser: ch, by: -1}, err
 	}
@@ -101,7 +101,7 @@ func (s *sorter) add(list []span, tuple, row []byte) (_ []span, err error) {
 	if row == nil {
 		return list, nil
 	}
-	if s.values, err = s.grid.some(s.values[:0], s.chooser.reads, tuple, row); err != nil || !s.chooser.has(s.values) {
+	if s.values, err = s.grid.appendValues(s.values[:0], s.chooser.reads, tuple, row); err != nil || !s.chooser.matches(s.values) {
 		return list, err
 	}
 
@@ -112,7 +112,7 @@ func (s *sorter) add(list []span, tuple, row []byte) (_ []span, err error) {
 	}
 	key := len(s.data)
 	if s.data = append(s.data, tuple...); len(s.data) > maxOrderBytes {
-		return nil, refusal{plumbing.ErrTooLarge, "these are too many rows to sort in a sheet", "add a filter, or use aergo sql"}
+		return nil, userError{plumbing.ErrTooLarge, "these are too many rows to sort in a sheet", "add a filter, or use aergo sql"}
 	}
 	return append(list, span{uint32(from), uint32(key), uint32(len(s.data))}), nil
 }
@@ -133,7 +133,7 @@ func (s *sorter) compare(a, b span) int {
 
 // scan makes the order of the whole table.
 func (s *sorter) scan(ctx context.Context) (err error) {
-	s.order = &order{}
+	s.rowOrder = &rowOrder{}
 	c := s.grid.Rows(ctx)
 	for ok := c.Seek(nil, nil); ok && err == nil; ok = c.Next() {
 		s.rows, err = s.add(s.rows, c.Tuple(), c.Stored())
@@ -177,9 +177,9 @@ func (s *sorter) sort() {
 	}
 }
 
-// follow makes the order of that of another state, and of the rows in which the two differ.
-func (s *sorter) follow(ctx context.Context, old *order) error {
-	s.order = &order{data: slices.Clip(old.data)}
+// updateOrder makes the order of that of another state, and of the rows in which the two differ.
+func (s *sorter) updateOrder(ctx context.Context, old *rowOrder) error {
+	s.rowOrder = &rowOrder{data: slices.Clip(old.data)}
 	now, rows := s.grid.State()
 
 	var gone, come []span

@@ -28,7 +28,7 @@ func (d *Desk) Proposes() bool {
 // checkTitle refuses a message that no proposal can have for its title, before a branch is made for it.
 func checkTitle(message string) error {
 	if strings.TrimSpace(message) == "" || len(message) > proposal.MaxTitleBytes || strings.ContainsAny(message, "\t\r\n") {
-		return refused("write one short line", "the message of a proposal is its title, of 1 to %d bytes", proposal.MaxTitleBytes)
+		return userErrorf("write one short line", "the message of a proposal is its title, of 1 to %d bytes", proposal.MaxTitleBytes)
 	}
 	return nil
 }

@@ -532,7 +532,7 @@ func FuzzTyping(f *testing.F) {
 			if err != nil {
 				continue
 			}
-			if again, err := c.parse(c.text(enc), nil); err != nil || !same(again, enc) {
+			if again, err := c.parse(c.text(enc), nil); err != nil || !sameValue(again, enc) {
 				t.Errorf("%s: %q is shown as %q, which means %q: %v", c.Type, text, c.text(enc), c.text(again), err)
 			}
 		}
@@ -541,7 +541,7 @@ func FuzzTyping(f *testing.F) {
 
 func fuzzColumns() (all []*Column) {
 	for _, t := range []value.Type{value.TypeDecimal, value.TypeInteger, value.TypeBool, value.TypeText, value.TypeDate} {
-		for _, w := range []written{{}, {Decimal: ",", Group: ".", After: " €", True: "WAHR", False: "FALSCH"}, {After: "%"}} {
+		for _, w := range []notation{{}, {Decimal: ",", Group: ".", After: " €", True: "WAHR", False: "FALSCH"}, {After: "%"}} {
 			if t.IsDate() && w.Decimal != "" {
 				w.Date = "%d.%m.%Y"
 			}

@@ -29,28 +29,28 @@ type Filter struct {
 // maxFilters bounds those of a view.
 const maxFilters = 20
 
-func (v View) chooses() bool { return len(v.Filters) > 0 || v.Search != "" }
+func (v View) hasFilter() bool { return len(v.Filters) > 0 || v.Search != "" }
 
-// chooser says which rows a view has. It is for one goroutine.
-type chooser struct {
+// rowFilter says which rows a view has. It is for one goroutine.
+type rowFilter struct {
 	columns      []*Column
 	reads        []bool // for each column, whether a test looks at it
 	tests        []func(values [][]byte) bool
 	text, folded []byte
 }
 
-func (g *grid) chooser(v View) (*chooser, error) {
+func (g *grid) newRowFilter(v View) (*rowFilter, error) {
 	if len(v.Filters) > maxFilters {
-		return nil, refusal{plumbing.ErrTooLarge, fmt.Sprintf("a sheet takes at most %d filters", maxFilters), "aergo sql takes more"}
+		return nil, userError{plumbing.ErrTooLarge, fmt.Sprintf("a sheet takes at most %d filters", maxFilters), "aergo sql takes more"}
 	}
 
-	ch := &chooser{columns: g.columns, reads: make([]bool, len(g.columns))}
+	ch := &rowFilter{columns: g.columns, reads: make([]bool, len(g.columns))}
 	for _, f := range v.Filters {
 		c, err := g.column(f.Column)
 		if err != nil {
 			return nil, err
 		}
-		test, err := ch.test(c, f)
+		test, err := ch.filterPredicate(c, f)
 		if err != nil {
 			return nil, err
 		}
@@ -60,14 +60,14 @@ func (g *grid) chooser(v View) (*chooser, error) {
 	}
 
 	if word := fulltext.AppendFolded(nil, []byte(v.Search)); len(word) > 0 {
-		ch.tests = append(ch.tests, ch.search(word))
+		ch.tests = append(ch.tests, ch.searchPredicate(word))
 	}
 	return ch, nil
 }
 
-// search returns the test for a word in any cell. It formats no number or date whose notation cannot spell
+// searchPredicate returns the test for a word in any cell. It formats no number or date whose notation cannot spell
 // the word.
-func (ch *chooser) search(word []byte) func(values [][]byte) bool {
+func (ch *rowFilter) searchPredicate(word []byte) func(values [][]byte) bool {
 	spells := make([]bool, len(ch.columns))
 	for i, c := range ch.columns {
 		letters := fulltext.AppendFolded(nil, fmt.Append([]byte("0123456789+-.: amptzuc"), c.written))
@@ -80,7 +80,7 @@ func (ch *chooser) search(word []byte) func(values [][]byte) bool {
 			text, isText := value.AsText(values[i])
 			switch {
 			case spells[i] || !isText && !value.IsNumber(values[i]):
-				ch.shown(c, values[i])
+				ch.foldedText(c, values[i])
 			case isText:
 				ch.folded = fulltext.AppendFolded(ch.folded[:0], text)
 			default:
@@ -94,7 +94,7 @@ func (ch *chooser) search(word []byte) func(values [][]byte) bool {
 	}
 }
 
-func (ch *chooser) has(values [][]byte) bool {
+func (ch *rowFilter) matches(values [][]byte) bool {
 	for _, test := range ch.tests {
 		if !test(values) {
 			return false
@@ -103,18 +103,18 @@ func (ch *chooser) has(values [][]byte) bool {
 	return true
 }
 
-// shown returns the folded text of a cell, which is valid until the next call.
-func (ch *chooser) shown(c *Column, enc []byte) []byte {
+// foldedText returns the folded text of a cell, which is valid until the next call.
+func (ch *rowFilter) foldedText(c *Column, enc []byte) []byte {
 	ch.text = c.appendText(ch.text[:0], enc)
 	ch.folded = fulltext.AppendFolded(ch.folded[:0], ch.text)
 	return ch.folded
 }
 
-func (ch *chooser) test(c *Column, f Filter) (func(enc []byte) bool, error) {
+func (ch *rowFilter) filterPredicate(c *Column, f Filter) (func(enc []byte) bool, error) {
 	word := fulltext.AppendFolded(nil, []byte(f.Text))
 	switch f.Is {
 	case "contains", "lacks":
-		return func(enc []byte) bool { return bytes.Contains(ch.shown(c, enc), word) == (f.Is == "contains") }, nil
+		return func(enc []byte) bool { return bytes.Contains(ch.foldedText(c, enc), word) == (f.Is == "contains") }, nil
 	case "empty", "filled":
 		return func(enc []byte) bool { return isEmpty(enc) == (f.Is == "empty") }, nil
 	}
@@ -124,7 +124,7 @@ func (ch *chooser) test(c *Column, f Filter) (func(enc []byte) bool, error) {
 		"<": {true, false, false}, "<=": {true, true, false}, ">": {false, false, true}, ">=": {false, true, true},
 	}[f.Is]
 	if !known {
-		return nil, refused("a filter is contains, lacks, =, !=, <, <=, >, >=, empty or filled", "no filter is %.40q", f.Is)
+		return nil, userErrorf("a filter is contains, lacks, =, !=, <, <=, >, >=, empty or filled", "no filter is %.40q", f.Is)
 	}
 	with, err := c.parse(f.Text, nil)
 	if err != nil {
@@ -144,7 +144,7 @@ func (ch *chooser) test(c *Column, f Filter) (func(enc []byte) bool, error) {
 
 func isEmpty(enc []byte) bool {
 	text, isText := value.AsText(enc)
-	return isNothing(enc) || isText && len(text) == 0
+	return isBlank(enc) || isText && len(text) == 0
 }
 
 // The first byte of a rank.
@@ -156,7 +156,7 @@ const (
 
 // appendRank appends bytes that sort as people expect of a value: numbers by amount, dates by time, texts in
 // either case.
-func (ch *chooser) appendRank(dst []byte, c *Column, enc []byte) []byte {
+func (ch *rowFilter) appendRank(dst []byte, c *Column, enc []byte) []byte {
 	t := c.stated.Type
 	switch {
 	case isEmpty(enc):
@@ -166,5 +166,5 @@ func (ch *chooser) appendRank(dst []byte, c *Column, enc []byte) []byte {
 	case t.IsDate() && t.Fits(enc):
 		return (&columnar.Field{Type: t}).AppendKey(append(dst, rankOrdered), enc)
 	}
-	return append(append(dst, rankText), ch.shown(c, enc)...)
+	return append(append(dst, rankText), ch.foldedText(c, enc)...)
 }

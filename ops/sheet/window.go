@@ -82,17 +82,17 @@ func (r *Row) mark(column int) *Mark {
 // A window has whole texts up to windowBytes, and then cutBytes of each.
 const windowBytes, cutBytes = 4 << 20, 400
 
-// painter makes the rows of one window.
-type painter struct {
+// windowBuilder makes the rows of one window.
+type windowBuilder struct {
 	*grid
 	mine   map[string]*Change // by ID
-	others map[string][]authored
+	others map[string][]authoredChange
 	open   map[string][]*explain.Open
 	tail   []string // IDs of the rows behind those of the head
 	spent  int      // bytes of text
 }
 
-type authored struct {
+type authoredChange struct {
 	name string
 	*Change
 }
@@ -101,19 +101,19 @@ type authored struct {
 // window and in drafts.
 func (d *Desk) Window(ctx context.Context, req Request) (Window, error) {
 	if req.From < 0 || req.Count < 0 || req.Count > MaxRows {
-		return Window{}, refusal{plumbing.ErrTooLarge, fmt.Sprintf("a window has at most %d rows", MaxRows), "ask for fewer"}
+		return Window{}, userError{plumbing.ErrTooLarge, fmt.Sprintf("a window has at most %d rows", MaxRows), "ask for fewer"}
 	}
-	g, err := d.grid(ctx, req.Table)
+	g, err := d.openGrid(ctx, req.Table)
 	if err != nil {
 		return Window{}, err
 	}
 	w := Window{Block: d.head.ID, Columns: g.columns, Rows: []*Row{}}
-	p, err := g.painter(ctx, &w)
+	p, err := g.newWindowBuilder(ctx, &w)
 	if err != nil {
 		return w, err
 	}
 
-	ids, inHead, err := p.choose(ctx, req)
+	ids, inHead, err := p.selectRows(ctx, req)
 	if err != nil {
 		return w, err
 	}
@@ -123,7 +123,7 @@ func (d *Desk) Window(ctx context.Context, req Request) (Window, error) {
 	}
 
 	for _, id := range ids {
-		row, err := p.row(ctx, id)
+		row, err := p.buildRow(ctx, id)
 		if err != nil {
 			return w, err
 		}
@@ -132,13 +132,13 @@ func (d *Desk) Window(ctx context.Context, req Request) (Window, error) {
 	return w, nil
 }
 
-// painter reads what drafts and merges say of the table, and counts it into a window.
-func (g *grid) painter(ctx context.Context, w *Window) (*painter, error) {
+// newWindowBuilder reads what drafts and merges say of the table, and counts it into a window.
+func (g *grid) newWindowBuilder(ctx context.Context, w *Window) (*windowBuilder, error) {
 	drafts, err := g.desk.Drafts(ctx)
 	if err != nil {
 		return nil, err
 	}
-	p := &painter{grid: g, mine: map[string]*Change{}, others: map[string][]authored{}}
+	p := &windowBuilder{grid: g, mine: map[string]*Change{}, others: map[string][]authoredChange{}}
 	if p.open, err = g.openRows(ctx); err != nil {
 		return nil, err
 	}
@@ -158,7 +158,7 @@ func (g *grid) painter(ctx context.Context, w *Window) (*painter, error) {
 			case f.Mine:
 				p.mine[c.Row] = c
 			case c.Kind != Added && c.Problem != Gone:
-				p.others[c.Row] = append(p.others[c.Row], authored{f.Name, c})
+				p.others[c.Row] = append(p.others[c.Row], authoredChange{f.Name, c})
 			}
 		}
 	}
@@ -173,7 +173,7 @@ func (g *grid) painter(ctx context.Context, w *Window) (*painter, error) {
 }
 
 // conflicts returns the IDs of the rows with something to decide.
-func (p *painter) conflicts() []string {
+func (p *windowBuilder) conflicts() []string {
 	ids := slices.Collect(maps.Keys(p.open))
 	for id, c := range p.mine {
 		if c.IsBlocked() && p.open[id] == nil {
@@ -183,9 +183,9 @@ func (p *painter) conflicts() []string {
 	return ids
 }
 
-// choose returns the IDs of those rows of a window that the head has, and how many the view has there. It
+// selectRows returns the IDs of those rows of a window that the head has, and how many the view has there. It
 // settles the tail.
-func (p *painter) choose(ctx context.Context, req Request) (ids []string, inHead int, err error) {
+func (p *windowBuilder) selectRows(ctx context.Context, req Request) (ids []string, inHead int, err error) {
 	switch req.Only {
 	case "":
 	case "conflicts":
@@ -196,13 +196,13 @@ func (p *painter) choose(ctx context.Context, req Request) (ids []string, inHead
 		p.tail = slices.Compact(slices.Sorted(slices.Values(p.tail)))
 		return nil, 0, nil
 	default:
-		return nil, 0, refused("only is pending or conflicts", "no rows are %.40q", req.Only)
+		return nil, 0, userErrorf("only is pending or conflicts", "no rows are %.40q", req.Only)
 	}
-	if req.Sort == "" && !req.chooses() {
-		return p.byKey(ctx, req)
+	if req.Sort == "" && !req.hasFilter() {
+		return p.selectByKey(ctx, req)
 	}
 
-	o, err := p.order(ctx, req.View)
+	o, err := p.sortedRows(ctx, req.View)
 	if err != nil {
 		return nil, 0, err
 	}
@@ -212,8 +212,8 @@ func (p *painter) choose(ctx context.Context, req Request) (ids []string, inHead
 	return ids, len(o.rows), p.addTyped(req.View)
 }
 
-// byKey is choose for all rows in the order of their keys. It reads none before the window.
-func (p *painter) byKey(ctx context.Context, req Request) (ids []string, inHead int, err error) {
+// selectByKey is choose for all rows in the order of their keys. It reads none before the window.
+func (p *windowBuilder) selectByKey(ctx context.Context, req Request) (ids []string, inHead int, err error) {
 	count, err := p.Count(ctx, nil, nil)
 	if err != nil || uint64(req.From) >= count {
 		return nil, int(count), err
@@ -232,8 +232,8 @@ func (p *painter) byKey(ctx context.Context, req Request) (ids []string, inHead 
 }
 
 // addTyped adds the rows to the tail that a view has only by what is typed into them.
-func (p *painter) addTyped(v View) error {
-	ch, err := p.chooser(v)
+func (p *windowBuilder) addTyped(v View) error {
+	ch, err := p.newRowFilter(v)
 	if err != nil {
 		return err
 	}
@@ -247,7 +247,7 @@ func (p *painter) addTyped(v View) error {
 		if err != nil {
 			return err
 		}
-		if !ch.has(values) && ch.has(p.overlay(values, c)) {
+		if !ch.matches(values) && ch.matches(p.overlay(values, c)) {
 			found = append(found, id)
 		}
 	}
@@ -257,16 +257,16 @@ func (p *painter) addTyped(v View) error {
 }
 
 // overlay puts the values of a change in place of those of its row.
-func (p *painter) overlay(values [][]byte, c *Change) [][]byte {
+func (p *windowBuilder) overlay(values [][]byte, c *Change) [][]byte {
 	for _, x := range c.Cells {
 		values[slices.Index(p.columns, x.column)] = x.value
 	}
 	return values
 }
 
-func (p *painter) row(ctx context.Context, id string) (*Row, error) {
+func (p *windowBuilder) buildRow(ctx context.Context, id string) (*Row, error) {
 	row := &Row{ID: id}
-	values, err := p.committed(ctx, row)
+	values, err := p.committedValues(ctx, row)
 	if err != nil {
 		return nil, err
 	}
@@ -298,8 +298,8 @@ func (p *painter) row(ctx context.Context, id string) (*Row, error) {
 	return row, p.markOpen(ctx, row, p.open[id])
 }
 
-// committed returns the values of a row without the draft, and gives the row its key.
-func (p *painter) committed(ctx context.Context, row *Row) ([][]byte, error) {
+// committedValues returns the values of a row without the draft, and gives the row its key.
+func (p *windowBuilder) committedValues(ctx context.Context, row *Row) ([][]byte, error) {
 	if strings.HasPrefix(row.ID, draft.NewPrefix) {
 		return make([][]byte, len(p.columns)), nil
 	}
@@ -307,7 +307,7 @@ func (p *painter) committed(ctx context.Context, row *Row) ([][]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	stored, err := p.stored(ctx, p.desk.head.ID, tuple)
+	stored, err := p.storedRow(ctx, p.desk.head.ID, tuple)
 	if err != nil {
 		return nil, err
 	}

@@ -29,11 +29,11 @@ func Collect(ctx context.Context, r *plumbing.Repository, keep ...object.Hash) (
 	if _, err := r.Ledger(ctx); err != nil {
 		return out, err
 	}
-	all, err := reachable(ctx, r, keep...)
+	all, err := findReachable(ctx, r, keep...)
 	if err != nil {
 		return out, err
 	}
-	if out.ObjectsBefore, out.BytesBefore, err = measure(ctx, r); err != nil {
+	if out.ObjectsBefore, out.BytesBefore, err = measureStorage(ctx, r); err != nil {
 		return out, err
 	}
 	// A value is durable in a volume before it leaves the packs.
@@ -54,27 +54,27 @@ func Collect(ctx context.Context, r *plumbing.Repository, keep ...object.Hash) (
 	if _, err := r.Refs.Clean(ctx); err != nil {
 		return out, err
 	}
-	out.ObjectsAfter, out.BytesAfter, err = measure(ctx, r)
+	out.ObjectsAfter, out.BytesAfter, err = measureStorage(ctx, r)
 	out.ObjectsAfter += uint64(len(moved)) // which are still there
 	return out, err
 }
 
-// needed is what a repository has to keep.
-type needed struct {
+// liveSet is what a repository has to keep.
+type liveSet struct {
 	roots  *Roots
 	live   HashSet
 	values []object.Hash // those of long values, each after the objects that it names
 	files  blobstore.Set
 }
 
-// reachable returns what to keep, and fails if an object of it is missing.
-func reachable(ctx context.Context, r *plumbing.Repository, keep ...object.Hash) (all needed, err error) {
-	all = needed{live: HashSet{}, files: blobstore.Set{}}
+// findReachable returns what to keep, and fails if an object of it is missing.
+func findReachable(ctx context.Context, r *plumbing.Repository, keep ...object.Hash) (all liveSet, err error) {
+	all = liveSet{live: HashSet{}, files: blobstore.Set{}}
 	if all.roots, err = RootsOf(ctx, r); err != nil {
 		return all, err
 	}
 	all.roots.Blocks = append(all.roots.Blocks, keep...)
-	if err := acceptedFiles(r, all.files); err != nil {
+	if err := addAcceptedFiles(r, all.files); err != nil {
 		return all, err
 	}
 	w := all.live.Stored(r)
@@ -88,12 +88,12 @@ func reachable(ctx context.Context, r *plumbing.Repository, keep ...object.Hash)
 // LiveValues returns the objects of the long values that a repository has to keep, each after those that it
 // names.
 func LiveValues(ctx context.Context, r *plumbing.Repository) ([]object.Hash, error) {
-	all, err := reachable(ctx, r)
+	all, err := findReachable(ctx, r)
 	return all.values, err
 }
 
-// acceptedFiles adds the files named by submissions that are in no block yet.
-func acceptedFiles(r *plumbing.Repository, files blobstore.Set) error {
+// addAcceptedFiles adds the files named by submissions that are in no block yet.
+func addAcceptedFiles(r *plumbing.Repository, files blobstore.Set) error {
 	names, err := r.BranchFolders(plumbing.InboxesFolder)
 	if err != nil {
 		return err
@@ -115,7 +115,7 @@ func acceptedFiles(r *plumbing.Repository, files blobstore.Set) error {
 // RootsOf returns what refs, pools and the operations that can still be undone name.
 func RootsOf(ctx context.Context, r *plumbing.Repository) (*Roots, error) {
 	roots := &Roots{}
-	if _, err := roots.AddRefs(ctx, r, endsWalk); err != nil {
+	if _, err := roots.AddRefs(ctx, r, failOnFault); err != nil {
 		return nil, err
 	}
 	if err := roots.addOperations(ctx, r); err != nil {
@@ -160,8 +160,8 @@ func removePools(r *plumbing.Repository, roots *Roots) (removed uint64, err erro
 	return removed, nil
 }
 
-// measure counts the objects, and the bytes of packs and pools.
-func measure(ctx context.Context, r *plumbing.Repository) (objects, bytes uint64, err error) {
+// measureStorage counts the objects, and the bytes of packs and pools.
+func measureStorage(ctx context.Context, r *plumbing.Repository) (objects, bytes uint64, err error) {
 	err = r.Store.Each(ctx, func(store.Info) error {
 		objects++
 		return nil

@@ -12,9 +12,9 @@ import (
 	"aergo/repo/store"
 )
 
-// executing lets one caller at a time execute what a clone has not executed yet; the others wait for the
+// executionLock lets one caller at a time execute what a clone has not executed yet; the others wait for the
 // result.
-type executing struct{ turn chan struct{} }
+type executionLock struct{ turn chan struct{} }
 
 // EnsureExecuted executes the blocks that a clone has taken on trust, unless that has been done. Code that
 // gives anything of this repository to others calls it first. The error wraps plumbing.ErrUnexecuted if a
@@ -26,7 +26,7 @@ func EnsureExecuted(ctx context.Context, r *plumbing.Repository) error {
 	if u, err := r.Unexecuted(); err != nil || u == nil {
 		return err
 	}
-	e := plumbing.Shared(r, func(*plumbing.Repository) *executing { return &executing{make(chan struct{}, 1)} })
+	e := plumbing.Shared(r, func(*plumbing.Repository) *executionLock { return &executionLock{make(chan struct{}, 1)} })
 	select {
 	case e.turn <- struct{}{}:
 		defer func() { <-e.turn }()
@@ -114,6 +114,6 @@ func checkStored(ctx context.Context, r *plumbing.Repository) error {
 	if _, err := r.Store.Fsck(ctx, func(damage *store.CorruptError) error { return damage }); err != nil {
 		return err
 	}
-	_, err := reachable(ctx, r)
+	_, err := findReachable(ctx, r)
 	return err
 }

@@ -23,8 +23,8 @@ import (
 // what is read. So grounds beyond the boundary are found as far as they are there, and none of them is
 // missed: executing the block tells whether they suffice.
 
-// grounds finds the grounds of blocks, each once.
-type grounds struct {
+// prerequisites finds the grounds of blocks, each once.
+type prerequisites struct {
 	chain branch.Chain
 	// states is called for a block whose state and account may be read, body for one whose transactions may.
 	states, body func(branch.Block) error
@@ -33,9 +33,9 @@ type grounds struct {
 	since              map[object.Hash]uint64 // the earliest horizon up to which a block's ancestors are found
 }
 
-// newGrounds returns grounds that pass over what a range has anyway.
-func newGrounds(chain branch.Chain, s *Range) *grounds {
-	g := &grounds{chain: chain, hasStates: map[object.Hash]bool{}, hasBody: map[object.Hash]bool{}, since: map[object.Hash]uint64{}}
+// newPrerequisites returns grounds that pass over what a range has anyway.
+func newPrerequisites(chain branch.Chain, s *Range) *prerequisites {
+	g := &prerequisites{chain: chain, hasStates: map[object.Hash]bool{}, hasBody: map[object.Hash]bool{}, since: map[object.Hash]uint64{}}
 	for _, b := range s.Boundary {
 		g.hasStates[b.ID] = true
 	}
@@ -45,14 +45,14 @@ func newGrounds(chain branch.Chain, s *Range) *grounds {
 	return g
 }
 
-// of finds the grounds of a block that merges a source; one that merges nothing has its parent for a source.
-func (g *grounds) of(ctx context.Context, b branch.Block, source object.Hash) error {
+// visitBlock finds the grounds of a block that merges a source; one that merges nothing has its parent for a source.
+func (g *prerequisites) visitBlock(ctx context.Context, b branch.Block, source object.Hash) error {
 	edition, err := branch.EditionOf(b)
 	if err != nil || !editions.Of(edition).CellMerge || b.Parent.IsZero() {
 		return err
 	}
 	if source != b.Parent {
-		if err := g.diverged(ctx, b.Parent, source); err != nil {
+		if err := g.visitDivergence(ctx, b.Parent, source); err != nil {
 			return err
 		}
 	}
@@ -67,10 +67,10 @@ func (g *grounds) of(ctx context.Context, b branch.Block, source object.Hash) er
 			continue
 		}
 		g.since[id] = horizon
-		at, err := g.find(ctx, id, g.hasStates, g.states)
+		at, err := g.visitPart(ctx, id, g.hasStates, g.states)
 		if err == nil && at.TimeMillis >= horizon {
 			open = append(open, at.Parent, at.Absorbed)
-			_, err = g.find(ctx, id, g.hasBody, g.body)
+			_, err = g.visitPart(ctx, id, g.hasBody, g.body)
 		}
 		if err != nil {
 			return err
@@ -79,8 +79,8 @@ func (g *grounds) of(ctx context.Context, b branch.Block, source object.Hash) er
 	return nil
 }
 
-// diverged finds the bases of two heads, and the source with its own chain.
-func (g *grounds) diverged(ctx context.Context, target, source object.Hash) error {
+// visitDivergence finds the bases of two heads, and the source with its own chain.
+func (g *prerequisites) visitDivergence(ctx context.Context, target, source object.Hash) error {
 	var heads [2]ancestry.Head
 	for i, id := range [...]object.Hash{target, source} {
 		var err error
@@ -93,20 +93,20 @@ func (g *grounds) diverged(ctx context.Context, target, source object.Hash) erro
 		return err
 	}
 	for _, base := range append(bases, heads[1].Block) {
-		if _, err := g.find(ctx, base.ID, g.hasStates, g.states); err != nil {
+		if _, err := g.visitPart(ctx, base.ID, g.hasStates, g.states); err != nil {
 			return err
 		}
 	}
 	for at, is := alone[source]; is; at, is = alone[at.Parent] {
-		if _, err := g.find(ctx, at.ID, g.hasBody, g.body); err != nil {
+		if _, err := g.visitPart(ctx, at.ID, g.hasBody, g.body); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// find reads a block, and finds a part of it unless that is done.
-func (g *grounds) find(ctx context.Context, id object.Hash, done map[object.Hash]bool, part func(branch.Block) error) (branch.Block, error) {
+// visitPart reads a block, and finds a part of it unless that is done.
+func (g *prerequisites) visitPart(ctx context.Context, id object.Hash, done map[object.Hash]bool, part func(branch.Block) error) (branch.Block, error) {
 	b, err := g.chain.Block(ctx, id)
 	if err != nil || done[id] {
 		return b, err
@@ -115,16 +115,16 @@ func (g *grounds) find(ctx context.Context, id object.Hash, done map[object.Hash
 	return b, part(b)
 }
 
-// grounds returns what finds the objects of the grounds of a range's blocks.
-func (w *Walker) grounds(ctx context.Context, s *Range) *grounds {
-	g := newGrounds(w.Chain(), s)
-	g.states = func(b branch.Block) error { return InBlock(b, w.statesIfThere(ctx, g.chain, b)) }
-	g.body = func(b branch.Block) error { return InBlock(b, w.bodyIfThere(ctx, g.chain, b)) }
+// prerequisiteVisitor returns what finds the objects of the grounds of a range's blocks.
+func (w *Walker) prerequisiteVisitor(ctx context.Context, s *Range) *prerequisites {
+	g := newPrerequisites(w.Chain(), s)
+	g.states = func(b branch.Block) error { return InBlock(b, w.visitStatesIfPresent(ctx, g.chain, b)) }
+	g.body = func(b branch.Block) error { return InBlock(b, w.visitBodyIfPresent(ctx, g.chain, b)) }
 	return g
 }
 
-// isThere says whether the source of the walk has an object. If so, it has all that the object refers to.
-func (w *Walker) isThere(ctx context.Context, h object.Hash) (bool, error) {
+// sourceHas says whether the source of the walk has an object. If so, it has all that the object refers to.
+func (w *Walker) sourceHas(ctx context.Context, h object.Hash) (bool, error) {
 	if known, err := w.Known(ctx, h); err != nil || known {
 		return known, err
 	}
@@ -135,26 +135,26 @@ func (w *Walker) isThere(ctx context.Context, h object.Hash) (bool, error) {
 	return err == nil, err
 }
 
-// statesIfThere finds the state and the account of a block among the grounds, and what the state's records
+// visitStatesIfPresent finds the state and the account of a block among the grounds, and what the state's records
 // name.
-func (w *Walker) statesIfThere(ctx context.Context, chain branch.Chain, b branch.Block) error {
-	is, err := w.isThere(ctx, b.Header.Account)
+func (w *Walker) visitStatesIfPresent(ctx context.Context, chain branch.Chain, b branch.Block) error {
+	is, err := w.sourceHas(ctx, b.Header.Account)
 	if is {
-		err = w.tree(ctx, b.Header.Account)
+		err = w.visitTree(ctx, b.Header.Account)
 	}
 	if err != nil {
 		return err
 	}
-	if is, err = w.isThere(ctx, b.Header.State); !is {
+	if is, err = w.sourceHas(ctx, b.Header.State); !is {
 		return err
 	}
 	if err := w.State(ctx, b.Header.State); err != nil {
 		return err
 	}
-	batches, err := recorded(ctx, chain, b)
+	batches, err := recordedBatches(ctx, chain, b)
 	for _, id := range batches {
-		if is, err = w.isThere(ctx, id); is {
-			err = w.markedBatch(ctx, chain, id)
+		if is, err = w.sourceHas(ctx, id); is {
+			err = w.visitMarkedBatch(ctx, chain, id)
 		}
 		if err != nil {
 			return err
@@ -163,9 +163,9 @@ func (w *Walker) statesIfThere(ctx context.Context, chain branch.Chain, b branch
 	return err
 }
 
-// bodyIfThere finds the body of a block among the grounds with its orders and batches.
-func (w *Walker) bodyIfThere(ctx context.Context, chain branch.Chain, b branch.Block) error {
-	if is, err := w.isThere(ctx, b.Entries); !is {
+// visitBodyIfPresent finds the body of a block among the grounds with its orders and batches.
+func (w *Walker) visitBodyIfPresent(ctx context.Context, chain branch.Chain, b branch.Block) error {
+	if is, err := w.sourceHas(ctx, b.Entries); !is {
 		return err
 	}
 	body, err := chain.Body(ctx, b)
@@ -173,15 +173,15 @@ func (w *Walker) bodyIfThere(ctx context.Context, chain branch.Chain, b branch.B
 		return err
 	}
 	for i := range body.Entries {
-		if err := w.markedBlock(ctx, chain, body.Entries[i].Batch); err != nil {
+		if err := w.visitMarkedBlock(ctx, chain, body.Entries[i].Batch); err != nil {
 			return err
 		}
 	}
-	return w.body(ctx, chain, b)
+	return w.visitBody(ctx, chain, b)
 }
 
-// recorded returns the batches that the records of a block's state name.
-func recorded(ctx context.Context, chain branch.Chain, b branch.Block) ([]object.Hash, error) {
+// recordedBatches returns the batches that the records of a block's state name.
+func recordedBatches(ctx context.Context, chain branch.Chain, b branch.Block) ([]object.Hash, error) {
 	earlier, err := conflictsv1.List(ctx, chain.State(b))
 	if err != nil {
 		return nil, err
@@ -195,10 +195,10 @@ func recorded(ctx context.Context, chain branch.Chain, b branch.Block) ([]object
 	return slices.Compact(batches), err
 }
 
-// markedBatch finds a batch, and the headers of the blocks that its author had seen.
-func (w *Walker) markedBatch(ctx context.Context, chain branch.Chain, id object.Hash) error {
-	if err := w.batch(ctx, chain, id); err != nil {
+// visitMarkedBatch finds a batch, and the headers of the blocks that its author had seen.
+func (w *Walker) visitMarkedBatch(ctx context.Context, chain branch.Chain, id object.Hash) error {
+	if err := w.visitBatch(ctx, chain, id); err != nil {
 		return err
 	}
-	return w.markedBlock(ctx, chain, id)
+	return w.visitMarkedBlock(ctx, chain, id)
 }

@@ -23,7 +23,7 @@ func HistoryOf(ctx context.Context, r *plumbing.Repository) (*History, error) {
 		return nil, err
 	}
 	out := &History{Whole: map[object.Hash]bool{}, Boundary: r.Lacking().BoundarySet()}
-	s, err := (&Walker{From: r.Store}).Survey(ctx, heads, upTo(out.Boundary))
+	s, err := (&Walker{From: r.Store}).Survey(ctx, heads, extentUpTo(out.Boundary))
 	if err != nil {
 		return nil, err
 	}

@@ -30,7 +30,7 @@ func (s *Range) AsWalk(ctx context.Context, chain branch.Chain, filtered bool) (
 	for _, b := range s.Boundary {
 		w.States, w.Parts = append(w.States, b.Header.State), append(w.Parts, b.Header.Account)
 	}
-	g := newGrounds(chain, s)
+	g := newPrerequisites(chain, s)
 	g.states = func(b branch.Block) error {
 		w.States, w.Parts = append(w.States, b.Header.State), append(w.Parts, b.Header.Account)
 		return nil
@@ -42,7 +42,7 @@ func (s *Range) AsWalk(ctx context.Context, chain branch.Chain, filtered bool) (
 	for _, at := range s.Whole {
 		b, err := chain.Block(ctx, at.ID)
 		if err == nil && !filtered {
-			err = InBlock(b, g.of(ctx, b, cmp.Or(b.Absorbed, b.Parent)))
+			err = InBlock(b, g.visitBlock(ctx, b, cmp.Or(b.Absorbed, b.Parent)))
 		}
 		if err != nil {
 			return w, err
@@ -97,7 +97,7 @@ func (w *Walker) Survey(ctx context.Context, heads []object.Hash, at func(id obj
 		}
 		b, err := chain.Block(ctx, s.id)
 		if err != nil {
-			if err = w.failed(err); err != nil {
+			if err = w.handleFault(err); err != nil {
 				return nil, err
 			}
 			continue
@@ -117,8 +117,8 @@ func (w *Walker) Survey(ctx context.Context, heads []object.Hash, at func(id obj
 	return out, nil
 }
 
-// upTo returns a function for Survey that takes all blocks whole, back to a boundary.
-func upTo(boundary map[object.Hash]bool) func(object.Hash, uint64) (Extent, error) {
+// extentUpTo returns a function for Survey that takes all blocks whole, back to a boundary.
+func extentUpTo(boundary map[object.Hash]bool) func(object.Hash, uint64) (Extent, error) {
 	return func(id object.Hash, _ uint64) (Extent, error) {
 		if boundary[id] {
 			return ExtentBoundary, nil
@@ -127,12 +127,12 @@ func upTo(boundary map[object.Hash]bool) func(object.Hash, uint64) (Extent, erro
 	}
 }
 
-// blocksWithin is Blocks for a shallow clone.
-func (w *Walker) blocksWithin(ctx context.Context, heads ...object.Hash) error {
+// visitShallowBlocks is Blocks for a shallow clone.
+func (w *Walker) visitShallowBlocks(ctx context.Context, heads ...object.Hash) error {
 	if err := w.Headers(ctx, heads...); err != nil {
 		return err
 	}
-	s, err := w.Survey(ctx, heads, upTo(w.Boundary))
+	s, err := w.Survey(ctx, heads, extentUpTo(w.Boundary))
 	if err != nil {
 		return err
 	}
@@ -143,7 +143,7 @@ func (w *Walker) blocksWithin(ctx context.Context, heads ...object.Hash) error {
 func (w *Walker) Headers(ctx context.Context, heads ...object.Hash) error {
 	bare := *w
 	bare.HeadersOnly = true
-	return bare.allBlocks(ctx, heads...)
+	return bare.visitAllBlocks(ctx, heads...)
 }
 
 // Range finds the objects of a range, except the headers of its blocks.
@@ -151,9 +151,9 @@ func (w *Walker) Range(ctx context.Context, s *Range) error {
 	scanning := *w
 	scanning.scan = true
 	w = &scanning
-	g := w.grounds(ctx, s)
+	g := w.prerequisiteVisitor(ctx, s)
 	for _, b := range s.Boundary {
-		if err := w.failed(InBlock(b, w.withRecorded(ctx, b))); err != nil {
+		if err := w.handleFault(InBlock(b, w.visitStatesAndRecords(ctx, b))); err != nil {
 			return err
 		}
 	}
@@ -163,9 +163,9 @@ func (w *Walker) Range(ctx context.Context, s *Range) error {
 		}
 		b, err := w.Chain().Block(ctx, at.ID)
 		if err == nil {
-			err = InBlock(b, w.whole(ctx, g, b))
+			err = InBlock(b, w.visitWholeBlock(ctx, g, b))
 		}
-		if err := w.failed(err); err != nil {
+		if err := w.handleFault(err); err != nil {
 			return err
 		}
 	}
@@ -180,11 +180,11 @@ func InBlock(b branch.Block, err error) error {
 	return nil
 }
 
-// whole finds all objects of a block, and those that executing it again takes beside its parent and the
+// visitWholeBlock finds all objects of a block, and those that executing it again takes beside its parent and the
 // head that it absorbed: the headers of the blocks that the signers of its batches and orders had seen, the
 // states and accounts of the heads that its orders merge, the states that a resolver read, its grounds, and
 // the contents of the blocks whose exclusions it repeats.
-func (w *Walker) whole(ctx context.Context, g *grounds, b branch.Block) error {
+func (w *Walker) visitWholeBlock(ctx context.Context, g *prerequisites, b branch.Block) error {
 	chain, source := w.Chain(), cmp.Or(b.Absorbed, b.Parent)
 	body, err := chain.Body(ctx, b)
 	if err != nil {
@@ -199,7 +199,7 @@ func (w *Walker) whole(ctx context.Context, g *grounds, b branch.Block) error {
 			return err
 		}
 		for _, item := range o.Items {
-			if err := w.markedBlock(ctx, chain, item.Batch); err != nil {
+			if err := w.visitMarkedBlock(ctx, chain, item.Batch); err != nil {
 				return err
 			}
 		}
@@ -207,7 +207,7 @@ func (w *Walker) whole(ctx context.Context, g *grounds, b branch.Block) error {
 			continue
 		}
 		source = o.Source
-		if err := w.beyondBoundary(ctx, chain, o.Source, w.States); err != nil {
+		if err := w.visitBeyondBoundary(ctx, chain, o.Source, w.States); err != nil {
 			return err
 		}
 	}
@@ -215,33 +215,33 @@ func (w *Walker) whole(ctx context.Context, g *grounds, b branch.Block) error {
 	if err != nil {
 		return err
 	}
-	common, err := comparedWith(ctx, chain, b)
+	common, err := comparedBlocks(ctx, chain, b)
 	if err != nil {
 		return err
 	}
 	for _, id := range slices.Concat(readByResolver, common) {
-		if err := w.beyondBoundary(ctx, chain, id, w.States); err != nil {
+		if err := w.visitBeyondBoundary(ctx, chain, id, w.States); err != nil {
 			return err
 		}
 	}
 	for i := range body.Entries {
-		if err := w.entry(ctx, chain, &body.Entries[i]); err != nil {
+		if err := w.visitEntry(ctx, chain, &body.Entries[i]); err != nil {
 			return err
 		}
 	}
 	if w.Rows == nil { // a filtered clone executes nothing
-		if err := g.of(ctx, b, source); err != nil {
+		if err := g.visitBlock(ctx, b, source); err != nil {
 			return err
 		}
 	}
-	if err := w.withRecorded(ctx, b); err != nil {
+	if err := w.visitStatesAndRecords(ctx, b); err != nil {
 		return err
 	}
-	return w.contents(ctx, chain, b)
+	return w.visitContents(ctx, chain, b)
 }
 
-// comparedWith returns the blocks whose states a merge of edition 1 reads, none for any other block.
-func comparedWith(ctx context.Context, chain branch.Chain, b branch.Block) ([]object.Hash, error) {
+// comparedBlocks returns the blocks whose states a merge of edition 1 reads, none for any other block.
+func comparedBlocks(ctx context.Context, chain branch.Chain, b branch.Block) ([]object.Hash, error) {
 	edition, err := branch.EditionOf(b)
 	rules := editions.Of(edition)
 	if err != nil || !rules.ComparesStates || rules.CellMerge || b.Absorbed.IsZero() || b.Parent.IsZero() {
@@ -258,28 +258,28 @@ func comparedWith(ctx context.Context, chain branch.Chain, b branch.Block) ([]ob
 	return edition1.ComparedWith(ctx, chain, target, source)
 }
 
-// withRecorded finds the state and the account of a block, and the transactions that its records of what is
+// visitStatesAndRecords finds the state and the account of a block, and the transactions that its records of what is
 // open name: the next merge reads them again, however old they are.
-func (w *Walker) withRecorded(ctx context.Context, b branch.Block) error {
+func (w *Walker) visitStatesAndRecords(ctx context.Context, b branch.Block) error {
 	if err := w.States(ctx, b); err != nil || w.Rows != nil {
 		return err
 	}
 	chain := w.Chain()
-	batches, err := recorded(ctx, chain, b)
+	batches, err := recordedBatches(ctx, chain, b)
 	if err != nil {
 		return err
 	}
 	for _, id := range batches {
-		if err := w.markedBatch(ctx, chain, id); err != nil {
+		if err := w.visitMarkedBatch(ctx, chain, id); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// entry finds the objects to which an entry of a block refers, except its batch.
-func (w *Walker) entry(ctx context.Context, chain branch.Chain, e *object.Entry) error {
-	if err := w.markedBlock(ctx, chain, e.Batch); err != nil {
+// visitEntry finds the objects to which an entry of a block refers, except its batch.
+func (w *Walker) visitEntry(ctx context.Context, chain branch.Chain, e *object.Entry) error {
+	if err := w.visitMarkedBlock(ctx, chain, e.Batch); err != nil {
 		return err
 	}
 	for i := range e.Excluded {
@@ -287,7 +287,7 @@ func (w *Walker) entry(ctx context.Context, chain branch.Chain, e *object.Entry)
 		if decided.IsZero() {
 			continue
 		}
-		err := w.beyondBoundary(ctx, chain, decided, func(ctx context.Context, b branch.Block) error { return w.contents(ctx, chain, b) })
+		err := w.visitBeyondBoundary(ctx, chain, decided, func(ctx context.Context, b branch.Block) error { return w.visitContents(ctx, chain, b) })
 		if err != nil {
 			return err
 		}
@@ -295,9 +295,9 @@ func (w *Walker) entry(ctx context.Context, chain branch.Chain, e *object.Entry)
 	return nil
 }
 
-// markedBlock finds the headers of the newest block that the author of a batch had seen, and of its
+// visitMarkedBlock finds the headers of the newest block that the author of a batch had seen, and of its
 // ancestors.
-func (w *Walker) markedBlock(ctx context.Context, chain branch.Chain, batch object.Hash) error {
+func (w *Walker) visitMarkedBlock(ctx context.Context, chain branch.Chain, batch object.Hash) error {
 	b, err := chain.Batch(ctx, batch)
 	if err != nil {
 		return err
@@ -305,8 +305,8 @@ func (w *Walker) markedBlock(ctx context.Context, chain branch.Chain, batch obje
 	return w.Headers(ctx, b.Mark.Block)
 }
 
-// beyondBoundary finds one part of a block that may lie beyond the boundary.
-func (w *Walker) beyondBoundary(ctx context.Context, chain branch.Chain, id object.Hash, part func(context.Context, branch.Block) error) error {
+// visitBeyondBoundary finds one part of a block that may lie beyond the boundary.
+func (w *Walker) visitBeyondBoundary(ctx context.Context, chain branch.Chain, id object.Hash, part func(context.Context, branch.Block) error) error {
 	if err := w.Headers(ctx, id); err != nil {
 		return err
 	}

@@ -9,17 +9,19 @@ import (
 	"aergo/repo/object"
 )
 
-// retained are the newest trees that delegates have proposed or accepted here. No ref keeps their objects:
+// retainedTrees are the newest trees that delegates have proposed or accepted here. No ref keeps their objects:
 // refs lead to the blocks of the newest accepted tree only, and not to its tags or its Directory, and the
 // delegates may still agree on another tree, whose blocks no other node may have.
-type retained struct {
+type retainedTrees struct {
 	mu    sync.Mutex
 	trees []*directorytree.Tree // oldest first
 	limit int
 }
 
-func retainedBy(r *plumbing.Repository) *retained {
-	return plumbing.Shared(r, func(opener *plumbing.Repository) *retained { return &retained{limit: opener.Opts.Limits.HeldTrees} })
+func retainedBy(r *plumbing.Repository) *retainedTrees {
+	return plumbing.Shared(r, func(opener *plumbing.Repository) *retainedTrees {
+		return &retainedTrees{limit: opener.Opts.Limits.HeldTrees}
+	})
 }
 
 // Retain protects the objects of a tree from garbage collection, until the repository is closed or

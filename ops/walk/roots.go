@@ -32,14 +32,14 @@ type Pool struct {
 	Contents journal.Contents
 }
 
-// endsWalk is the fault function of callers that tolerate no error.
-func endsWalk(err error) error { return err }
+// failOnFault is the fault function of callers that tolerate no error.
+func failOnFault(err error) error { return err }
 
 // Heads returns the blocks to which refs point, and the newest block of the Directory. With an error it
 // returns those that it had found until then.
 func Heads(ctx context.Context, r *plumbing.Repository) ([]object.Hash, error) {
 	var roots Roots
-	_, err := roots.AddRefs(ctx, r, endsWalk)
+	_, err := roots.AddRefs(ctx, r, failOnFault)
 	return roots.Blocks, err
 }
 
@@ -161,20 +161,20 @@ func (roots *Roots) Walk(ctx context.Context, w *Walker) error {
 		return err
 	}
 	for _, t := range roots.tags {
-		if err := w.failed(w.Leaf(ctx, object.KindTag, t)); err != nil {
+		if err := w.handleFault(w.Leaf(ctx, object.KindTag, t)); err != nil {
 			return err
 		}
 	}
 	for _, p := range roots.Pools {
-		if err := w.pool(ctx, p.Contents.Pending); err != nil {
+		if err := w.visitPool(ctx, p.Contents.Pending); err != nil {
 			return fmt.Errorf("pool of %s: %w", p.Branch, err)
 		}
 	}
 	return nil
 }
 
-// pool finds the objects to which a pool leads.
-func (w *Walker) pool(ctx context.Context, p *branch.Pending) error {
+// visitPool finds the objects to which a pool leads.
+func (w *Walker) visitPool(ctx context.Context, p *branch.Pending) error {
 	if p == nil {
 		return nil
 	}
@@ -182,20 +182,20 @@ func (w *Walker) pool(ctx context.Context, p *branch.Pending) error {
 		return err
 	}
 	for _, chunk := range p.Closed {
-		if err := w.failed(w.chunk(ctx, chunk.Hash, p.Values)); err != nil {
+		if err := w.handleFault(w.visitChunk(ctx, chunk.Hash, p.Values)); err != nil {
 			return err
 		}
 	}
-	if err := w.failed(w.values(ctx, object.ValuesIn(p.Open.Names()))); err != nil {
+	if err := w.handleFault(w.visitValues(ctx, object.ValuesIn(p.Open.Names()))); err != nil {
 		return err
 	}
-	if err := w.failed(w.files(object.FilesIn(p.Open.Names()))); err != nil {
+	if err := w.handleFault(w.reportFiles(object.FilesIn(p.Open.Names()))); err != nil {
 		return err
 	}
 	if p.Done.Count == 0 {
 		return nil
 	}
-	return w.failed(w.tree(ctx, p.Done.State))
+	return w.handleFault(w.visitTree(ctx, p.Done.State))
 }
 
 // HashSet is the set of objects that a Walker has found. Has is its Known, and Add its Found.

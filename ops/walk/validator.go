@@ -265,7 +265,7 @@ func (v *Validator) Classify(ctx context.Context, id object.Hash) (out Classifie
 	if out.Own, err = v.IsOwn(ctx, out.Block); err != nil || out.Own {
 		return out, err
 	}
-	if out.Origin, err = v.producer(ctx, out.Block); err != nil {
+	if out.Origin, err = v.checkProducer(ctx, out.Block); err != nil {
 		return out, fmt.Errorf("block %s at height %d: %w", id.Short(), out.Height, err)
 	}
 	return out, nil
@@ -275,21 +275,21 @@ func (v *Validator) Classify(ctx context.Context, id object.Hash) (out Classifie
 func (v *Validator) Check(ctx context.Context, b Classified) error {
 	switch {
 	case b.Branch.IsZero() && b.Parent.IsZero(): // the first block of a Directory, which names its owner
-		return v.genesis(ctx, b.ID)
+		return v.checkGenesis(ctx, b.ID)
 	case b.Own && v.executes(b.ID), b.Branch.IsZero():
 		err := v.Ledger.Validate(ctx, b.Block)
 		if err == nil || !v.Ledger.Erased.Vouches(v.Ledger.Directory, b.ID) || ctx.Err() != nil {
 			return err
 		}
 	}
-	if err := v.foreign(ctx, b); err != nil {
+	if err := v.checkForeign(ctx, b); err != nil {
 		return fmt.Errorf("block %s at height %d: %w", b.ID.Short(), b.Height, err)
 	}
 	return nil
 }
 
-// genesis checks the first block of a Directory.
-func (v *Validator) genesis(ctx context.Context, id object.Hash) error {
+// checkGenesis checks the first block of a Directory.
+func (v *Validator) checkGenesis(ctx context.Context, id object.Hash) error {
 	_, err := directory.Load(ctx, v.Ledger.Objects, id)
 	if errors.Is(err, directory.ErrInvalid) || errors.Is(err, key.ErrBadSignature) {
 		err = fmt.Errorf("genesis %s: %w: %w", id.Short(), branch.FaultGenesis, err)
@@ -297,8 +297,8 @@ func (v *Validator) genesis(ctx context.Context, id object.Hash) error {
 	return err
 }
 
-// foreign checks what a merge relies on.
-func (v *Validator) foreign(ctx context.Context, b Classified) error {
+// checkForeign checks what a merge relies on.
+func (v *Validator) checkForeign(ctx context.Context, b Classified) error {
 	if err := branch.CheckExtensions(b.Block); err != nil {
 		return err
 	}
@@ -326,7 +326,7 @@ func (v *Validator) foreign(ctx context.Context, b Classified) error {
 			return err
 		}
 	}
-	if err := v.batches(ctx, b.Body); err != nil || v.HeadersOnly != nil && v.HeadersOnly(b.ID) {
+	if err := v.checkBatches(ctx, b.Body); err != nil || v.HeadersOnly != nil && v.HeadersOnly(b.ID) {
 		return err
 	}
 
@@ -337,9 +337,9 @@ func (v *Validator) foreign(ctx context.Context, b Classified) error {
 	return v.Ledger.Judge().Block(ctx, b.Block, cited)
 }
 
-// producer returns the Directory of a foreign block, and checks that it lets the producer seal
+// checkProducer returns the Directory of a foreign block, and checks that it lets the producer seal
 // the block.
-func (v *Validator) producer(ctx context.Context, b branch.Block) (*directory.Directory, error) {
+func (v *Validator) checkProducer(ctx context.Context, b branch.Block) (*directory.Directory, error) {
 	d, err := v.Ledger.DirectoryAt(ctx, b.Directory)
 	if err != nil {
 		return nil, err
@@ -353,8 +353,8 @@ func (v *Validator) producer(ctx context.Context, b branch.Block) (*directory.Di
 	return d, nil
 }
 
-// batches checks the batches of a foreign block.
-func (v *Validator) batches(ctx context.Context, body *object.Body) error {
+// checkBatches checks the batches of a foreign block.
+func (v *Validator) checkBatches(ctx context.Context, body *object.Body) error {
 	ids := make([]object.Hash, len(body.Entries))
 	for i := range body.Entries {
 		ids[i] = body.Entries[i].Batch

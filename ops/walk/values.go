@@ -19,8 +19,8 @@ import (
 // Long values are found by the dictionaries of the chunks that name them. A partial clone may have rows
 // without the batches that made them: there the rows tell.
 
-// chunk finds a chunk of transactions; named says that its dictionary may name long values.
-func (w *Walker) chunk(ctx context.Context, h object.Hash, named bool) error {
+// visitChunk finds a chunk of transactions; named says that its dictionary may name long values.
+func (w *Walker) visitChunk(ctx context.Context, h object.Hash, named bool) error {
 	if known, err := w.Known(ctx, h); err != nil || known {
 		return err
 	}
@@ -33,27 +33,27 @@ func (w *Walker) chunk(ctx context.Context, h object.Hash, named bool) error {
 		if err != nil {
 			return fmt.Errorf("object %s: %w", h.Short(), err)
 		}
-		if err := w.values(ctx, refs); err != nil {
+		if err := w.visitValues(ctx, refs); err != nil {
 			return err
 		}
-		if err := w.filesIn(data); err != nil {
+		if err := w.reportChunkFiles(data); err != nil {
 			return err
 		}
 	}
 	return w.Found(ctx, object.KindChunk, h)
 }
 
-// filesIn reports the files that an encoded chunk names.
-func (w *Walker) filesIn(chunk []byte) error {
+// reportChunkFiles reports the files that an encoded chunk names.
+func (w *Walker) reportChunkFiles(chunk []byte) error {
 	refs, err := object.NamedFiles(chunk)
 	if err != nil {
 		return err
 	}
-	return w.files(refs)
+	return w.reportFiles(refs)
 }
 
-// files reports files to the walker's File.
-func (w *Walker) files(refs []object.FileRef) error {
+// reportFiles reports files to the walker's File.
+func (w *Walker) reportFiles(refs []object.FileRef) error {
 	for _, ref := range refs {
 		if w.File == nil {
 			break
@@ -65,8 +65,8 @@ func (w *Walker) files(refs []object.FileRef) error {
 	return nil
 }
 
-// values finds the objects of long values, or of parts of them.
-func (w *Walker) values(ctx context.Context, refs []object.BlobRef) error {
+// visitValues finds the objects of long values, or of parts of them.
+func (w *Walker) visitValues(ctx context.Context, refs []object.BlobRef) error {
 	for _, ref := range refs {
 		if known, err := w.Known(ctx, ref.Hash); err != nil {
 			return err
@@ -82,7 +82,7 @@ func (w *Walker) values(ctx context.Context, refs []object.BlobRef) error {
 			if err != nil {
 				return err
 			}
-			if err := w.values(ctx, parts); err != nil {
+			if err := w.visitValues(ctx, parts); err != nil {
 				return err
 			}
 		}
@@ -96,8 +96,8 @@ func (w *Walker) values(ctx context.Context, refs []object.BlobRef) error {
 	return nil
 }
 
-// rowLeaf finds a leaf of a state, and the long values of its rows, open cells and hidden rows.
-func (w *Walker) rowLeaf(ctx context.Context, h object.Hash) error {
+// visitRowLeaf finds a leaf of a state, and the long values of its rows, open cells and hidden rows.
+func (w *Walker) visitRowLeaf(ctx context.Context, h object.Hash) error {
 	if known, err := w.Known(ctx, h); err != nil || known {
 		return err
 	}
@@ -109,16 +109,16 @@ func (w *Walker) rowLeaf(ctx context.Context, h object.Hash) error {
 				k = []byte{byte(key.KindRow)}
 			}
 		}
-		if w.Rows == nil || within(w.Rows, k) {
+		if w.Rows == nil || inSpans(w.Rows, k) {
 			refs, files = largevalue.AppendLongValues(refs, k, row), largevalue.AppendFiles(files, k, row)
 		}
 		return nil
 	})
 	if err == nil {
-		err = w.values(ctx, refs)
+		err = w.visitValues(ctx, refs)
 	}
 	if err == nil {
-		err = w.files(files)
+		err = w.reportFiles(files)
 	}
 	if err != nil {
 		return nodeFault(err)
@@ -126,8 +126,8 @@ func (w *Walker) rowLeaf(ctx context.Context, h object.Hash) error {
 	return w.Found(ctx, object.KindStateNode, h)
 }
 
-// within says whether a key is in one of the spans.
-func within(spans []state.Span, k []byte) bool {
+// inSpans says whether a key is in one of the spans.
+func inSpans(spans []state.Span, k []byte) bool {
 	for _, s := range spans {
 		if string(k) >= string(s.From) && (s.To == nil || string(k) < string(s.To)) {
 			return true
@@ -141,7 +141,7 @@ func Files(ctx context.Context, r *plumbing.Repository) (blobstore.Set, error) {
 	if _, err := r.Ledger(ctx); err != nil {
 		return nil, err
 	}
-	all, err := reachable(ctx, r)
+	all, err := findReachable(ctx, r)
 	return all.files, err
 }
 
@@ -179,7 +179,7 @@ func NewFiles(ctx context.Context, from exchange.Source, known func(context.Cont
 			return nil, err
 		}
 		for i := range body.Entries {
-			if err := w.namedFiles(ctx, chain, body.Entries[i].Batch); err != nil {
+			if err := w.visitBatchFiles(ctx, chain, body.Entries[i].Batch); err != nil {
 				return nil, err
 			}
 		}
@@ -192,15 +192,15 @@ func BatchFiles(ctx context.Context, from exchange.Source, batches []object.Hash
 	files, seen := blobstore.Set{}, HashSet{}
 	w := Walker{From: from, Known: seen.Has, File: files.Add, Found: seen.Add}
 	for _, id := range batches {
-		if err := w.namedFiles(ctx, w.Chain(), id); err != nil {
+		if err := w.visitBatchFiles(ctx, w.Chain(), id); err != nil {
 			return nil, err
 		}
 	}
 	return files, nil
 }
 
-// namedFiles finds the files that a batch names.
-func (w *Walker) namedFiles(ctx context.Context, chain branch.Chain, id object.Hash) error {
+// visitBatchFiles finds the files that a batch names.
+func (w *Walker) visitBatchFiles(ctx context.Context, chain branch.Chain, id object.Hash) error {
 	if known, err := w.Known(ctx, id); err != nil || known {
 		return err
 	}
@@ -213,7 +213,7 @@ func (w *Walker) namedFiles(ctx context.Context, chain branch.Chain, id object.H
 		if err != nil {
 			return err
 		}
-		if err := w.filesIn(data); err != nil {
+		if err := w.reportChunkFiles(data); err != nil {
 			return err
 		}
 	}

@@ -46,8 +46,8 @@ type Walker struct {
 // Chain reads blocks from the walker's source.
 func (w *Walker) Chain() branch.Chain { return branch.Chain{Objects: sourceReader{w.From}} }
 
-// failed returns the error that ends the walk, nil if the walk goes on.
-func (w *Walker) failed(err error) error {
+// handleFault returns the error that ends the walk, nil if the walk goes on.
+func (w *Walker) handleFault(err error) error {
 	if err == nil || w.Fault == nil {
 		return err
 	}
@@ -64,13 +64,13 @@ type visit struct {
 // shallow clone. Ancestors are found before their descendants.
 func (w *Walker) Blocks(ctx context.Context, heads ...object.Hash) error {
 	if w.Boundary == nil {
-		return w.allBlocks(ctx, heads...)
+		return w.visitAllBlocks(ctx, heads...)
 	}
-	return w.blocksWithin(ctx, heads...)
+	return w.visitShallowBlocks(ctx, heads...)
 }
 
-// allBlocks is Blocks without a boundary.
-func (w *Walker) allBlocks(ctx context.Context, heads ...object.Hash) error {
+// visitAllBlocks is Blocks without a boundary.
+func (w *Walker) visitAllBlocks(ctx context.Context, heads ...object.Hash) error {
 	var stack []visit
 	for _, head := range heads {
 		stack = append(stack[:0], visit{id: head})
@@ -85,7 +85,7 @@ func (w *Walker) allBlocks(ctx context.Context, heads ...object.Hash) error {
 			}
 			if known || top.expanded {
 				if !known {
-					err = w.block(ctx, top.id)
+					err = w.visitBlock(ctx, top.id)
 				}
 				stack = stack[:len(stack)-1]
 				if err != nil {
@@ -119,7 +119,7 @@ func (w *Walker) links(ctx context.Context, id object.Hash) ([]object.Hash, erro
 	if !w.HeadersOnly || b.Branch.IsZero() {
 		var body *object.Body
 		if body, err = chain.Body(ctx, b); err == nil {
-			links.body(chain, body)
+			links.addBody(chain, body)
 			err = links.err
 		}
 	}
@@ -144,13 +144,13 @@ type linkedBlocks struct {
 	err  error
 }
 
-func (l *linkedBlocks) body(chain branch.Chain, body *object.Body) {
+func (l *linkedBlocks) addBody(chain branch.Chain, body *object.Body) {
 	for _, o := range body.Orders {
-		l.order(chain, o)
+		l.addOrder(chain, o)
 	}
 	for i := range body.Entries {
 		e := &body.Entries[i]
-		l.batch(chain, e.Batch)
+		l.addBatch(chain, e.Batch)
 		for j := range e.Excluded {
 			l.add(e.Excluded[j].Block)
 		}
@@ -158,13 +158,13 @@ func (l *linkedBlocks) body(chain branch.Chain, body *object.Body) {
 }
 
 func (l *linkedBlocks) add(id object.Hash) {
-	if l.fresh(id) {
+	if l.isNew(id) {
 		l.list = append(l.list, id)
 	}
 }
 
-// fresh says whether a record is neither known nor seen before in this block.
-func (l *linkedBlocks) fresh(id object.Hash) bool {
+// isNew says whether a record is neither known nor seen before in this block.
+func (l *linkedBlocks) isNew(id object.Hash) bool {
 	if l.err != nil || l.seen[id] {
 		return false
 	}
@@ -174,8 +174,8 @@ func (l *linkedBlocks) fresh(id object.Hash) bool {
 	return err == nil && !known
 }
 
-func (l *linkedBlocks) batch(chain branch.Chain, id object.Hash) {
-	if !l.fresh(id) {
+func (l *linkedBlocks) addBatch(chain branch.Chain, id object.Hash) {
+	if !l.isNew(id) {
 		return
 	}
 	b, err := chain.Batch(l.ctx, id)
@@ -184,8 +184,8 @@ func (l *linkedBlocks) batch(chain branch.Chain, id object.Hash) {
 	}
 }
 
-func (l *linkedBlocks) order(chain branch.Chain, id object.Hash) {
-	if !l.fresh(id) {
+func (l *linkedBlocks) addOrder(chain branch.Chain, id object.Hash) {
+	if !l.isNew(id) {
 		return
 	}
 	o, err := chain.Order(l.ctx, id)
@@ -195,18 +195,18 @@ func (l *linkedBlocks) order(chain branch.Chain, id object.Hash) {
 	l.add(o.Mark.Block)
 	l.add(o.Source)
 	for _, item := range o.Items {
-		l.batch(chain, item.Batch)
+		l.addBatch(chain, item.Batch)
 	}
 }
 
-// block finds the objects of one block. The blocks to which it refers have been found.
-func (w *Walker) block(ctx context.Context, id object.Hash) error {
+// visitBlock finds the objects of one block. The blocks to which it refers have been found.
+func (w *Walker) visitBlock(ctx context.Context, id object.Hash) error {
 	chain := w.Chain()
 	b, err := chain.Block(ctx, id)
 	if err != nil {
-		return w.failed(err)
+		return w.handleFault(err)
 	}
-	in := func(err error) error { return w.failed(InBlock(b, err)) }
+	in := func(err error) error { return w.handleFault(InBlock(b, err)) }
 	of := w
 	if b.Branch.IsZero() { // a block of a Directory, which every repository has whole
 		all := *w
@@ -219,7 +219,7 @@ func (w *Walker) block(ctx context.Context, id object.Hash) error {
 				return err
 			}
 		}
-		if err := in(of.contents(ctx, chain, b)); err != nil {
+		if err := in(of.visitContents(ctx, chain, b)); err != nil {
 			return err
 		}
 	}
@@ -231,17 +231,17 @@ func (w *Walker) States(ctx context.Context, b branch.Block) error {
 	if err := w.State(ctx, b.Header.State); err != nil {
 		return err
 	}
-	return w.tree(ctx, b.Header.Account)
+	return w.visitTree(ctx, b.Header.Account)
 }
 
 // State finds the nodes of a state, or those that hold the wanted rows.
 func (w *Walker) State(ctx context.Context, root object.Hash) error {
 	if w.Rows == nil {
-		leaf := w.stateLeaf
+		leaf := w.visitStateLeaf
 		if w.scan {
-			leaf = w.rowLeaf
+			leaf = w.visitRowLeaf
 		}
-		return w.treeWith(ctx, root, leaf)
+		return w.visitTreeWith(ctx, root, leaf)
 	}
 	if known, err := w.Known(ctx, root); err != nil || known {
 		return err
@@ -256,7 +256,7 @@ func (w *Walker) State(ctx context.Context, root object.Hash) error {
 	}
 	for _, child := range children {
 		if level == 1 {
-			err = w.rowLeaf(ctx, child)
+			err = w.visitRowLeaf(ctx, child)
 		} else {
 			err = w.State(ctx, child)
 		}
@@ -265,49 +265,49 @@ func (w *Walker) State(ctx context.Context, root object.Hash) error {
 		}
 	}
 	if level == 0 {
-		return w.rowLeaf(ctx, root)
+		return w.visitRowLeaf(ctx, root)
 	}
 	return w.Found(ctx, object.KindStateNode, root)
 }
 
-// stateLeaf finds a leaf of which the values need not be looked for.
-func (w *Walker) stateLeaf(ctx context.Context, h object.Hash) error {
+// visitStateLeaf finds a leaf of which the values need not be looked for.
+func (w *Walker) visitStateLeaf(ctx context.Context, h object.Hash) error {
 	return w.Found(ctx, object.KindStateNode, h)
 }
 
-// contents finds the tree, the receipts, the access lists, the orders and the batches of a block, and the
+// visitContents finds the tree, the receipts, the access lists, the orders and the batches of a block, and the
 // body that names them.
-func (w *Walker) contents(ctx context.Context, chain branch.Chain, b branch.Block) error {
+func (w *Walker) visitContents(ctx context.Context, chain branch.Chain, b branch.Block) error {
 	if w.Rows == nil {
 		for _, part := range b.Records() {
-			if err := w.large(ctx, part); err != nil {
+			if err := w.visitLargeRecord(ctx, part); err != nil {
 				return err
 			}
 		}
 	}
-	return w.body(ctx, chain, b)
+	return w.visitBody(ctx, chain, b)
 }
 
-// body finds the orders and the batches of a block, and the body that names them.
-func (w *Walker) body(ctx context.Context, chain branch.Chain, b branch.Block) error {
+// visitBody finds the orders and the batches of a block, and the body that names them.
+func (w *Walker) visitBody(ctx context.Context, chain branch.Chain, b branch.Block) error {
 	body, err := chain.Body(ctx, b)
 	if err != nil {
 		return err
 	}
 	for _, id := range body.Orders {
-		if err := w.order(ctx, chain, id); err != nil {
+		if err := w.visitOrder(ctx, chain, id); err != nil {
 			return err
 		}
 	}
 	for i := range body.Entries {
-		if err := w.batch(ctx, chain, body.Entries[i].Batch); err != nil {
+		if err := w.visitBatch(ctx, chain, body.Entries[i].Batch); err != nil {
 			return err
 		}
 	}
-	return w.large(ctx, b.Entries)
+	return w.visitLargeRecord(ctx, b.Entries)
 }
 
-func (w *Walker) order(ctx context.Context, chain branch.Chain, id object.Hash) error {
+func (w *Walker) visitOrder(ctx context.Context, chain branch.Chain, id object.Hash) error {
 	if known, err := w.Known(ctx, id); err != nil || known {
 		return err
 	}
@@ -316,14 +316,14 @@ func (w *Walker) order(ctx context.Context, chain branch.Chain, id object.Hash) 
 		return err
 	}
 	for _, item := range o.Items {
-		if err := w.batch(ctx, chain, item.Batch); err != nil {
+		if err := w.visitBatch(ctx, chain, item.Batch); err != nil {
 			return err
 		}
 	}
 	return w.Found(ctx, object.KindOrder, id)
 }
 
-func (w *Walker) batch(ctx context.Context, chain branch.Chain, id object.Hash) error {
+func (w *Walker) visitBatch(ctx context.Context, chain branch.Chain, id object.Hash) error {
 	if known, err := w.Known(ctx, id); err != nil || known {
 		return err
 	}
@@ -335,7 +335,7 @@ func (w *Walker) batch(ctx context.Context, chain branch.Chain, id object.Hash) 
 		if w.Rows != nil {
 			break
 		}
-		if err := w.chunk(ctx, chunk.Hash, b.NamesValues()); err != nil {
+		if err := w.visitChunk(ctx, chunk.Hash, b.NamesValues()); err != nil {
 			return err
 		}
 	}
@@ -350,8 +350,8 @@ func (w *Walker) Leaf(ctx context.Context, kind object.Kind, h object.Hash) erro
 	return w.Found(ctx, kind, h)
 }
 
-// large finds a record that may be stored in pieces, and its pieces.
-func (w *Walker) large(ctx context.Context, h object.Hash) error {
+// visitLargeRecord finds a record that may be stored in pieces, and its pieces.
+func (w *Walker) visitLargeRecord(ctx context.Context, h object.Hash) error {
 	if known, err := w.Known(ctx, h); err != nil || known {
 		return err
 	}
@@ -385,13 +385,13 @@ func nodeFault(err error) error {
 	return err
 }
 
-// tree finds the nodes of a state or an account that are not known.
-func (w *Walker) tree(ctx context.Context, root object.Hash) error {
-	return w.treeWith(ctx, root, w.stateLeaf)
+// visitTree finds the nodes of a state or an account that are not known.
+func (w *Walker) visitTree(ctx context.Context, root object.Hash) error {
+	return w.visitTreeWith(ctx, root, w.visitStateLeaf)
 }
 
-// treeWith is tree with a function that finds a leaf.
-func (w *Walker) treeWith(ctx context.Context, root object.Hash, leaf func(context.Context, object.Hash) error) error {
+// visitTreeWith is tree with a function that finds a leaf.
+func (w *Walker) visitTreeWith(ctx context.Context, root object.Hash, leaf func(context.Context, object.Hash) error) error {
 	if known, err := w.Known(ctx, root); err != nil || known {
 		return err
 	}

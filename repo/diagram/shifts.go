@@ -19,8 +19,8 @@ type Shift struct {
 // dtt.Tree.Makespan counts. Of several free workers the first one takes it.
 func Shifts(root *repo.ScheduleNode, workers int) []Shift {
 	var shifts []Shift
-	var ready queue
-	ready.run(root, false, func() {})
+	var ready taskHeap
+	ready.schedule(root, false, func() {})
 	running := make([]*task, max(workers, 1))
 	ends := make([]uint64, len(running))
 	for now := uint64(0); ; {
@@ -51,21 +51,21 @@ type task struct {
 	done    func()
 }
 
-// queue is a heap of tasks: the first in block order comes out first.
-type queue []task
+// taskHeap is a heap of tasks: the first in block order comes out first.
+type taskHeap []task
 
-func (q queue) Len() int           { return len(q) }
-func (q queue) Swap(i, j int)      { q[i], q[j] = q[j], q[i] }
-func (q queue) Less(i, j int) bool { return q[i].leaf.First < q[j].leaf.First }
-func (q *queue) Push(x any)        { *q = append(*q, x.(task)) }
-func (q *queue) Pop() any {
+func (q taskHeap) Len() int           { return len(q) }
+func (q taskHeap) Swap(i, j int)      { q[i], q[j] = q[j], q[i] }
+func (q taskHeap) Less(i, j int) bool { return q[i].leaf.First < q[j].leaf.First }
+func (q *taskHeap) Push(x any)        { *q = append(*q, x.(task)) }
+func (q *taskHeap) Pop() any {
 	last := (*q)[len(*q)-1]
 	*q = (*q)[:len(*q)-1]
 	return last
 }
 
-// run readies what may run first of a node, and calls done when all of it has run.
-func (q *queue) run(n *repo.ScheduleNode, claimed bool, done func()) {
+// schedule readies what may run first of a node, and calls done when all of it has run.
+func (q *taskHeap) schedule(n *repo.ScheduleNode, claimed bool, done func()) {
 	switch {
 	case len(n.Children) == 0:
 		heap.Push(q, task{n, claimed, done})
@@ -76,13 +76,13 @@ func (q *queue) run(n *repo.ScheduleNode, claimed bool, done func()) {
 				done()
 				return
 			}
-			q.run(&n.Children[i], claimed && i == 0, func() { next(i + 1) })
+			q.schedule(&n.Children[i], claimed && i == 0, func() { next(i + 1) })
 		}
 		next(0)
 	default:
 		left := len(n.Children)
 		for i := range n.Children {
-			q.run(&n.Children[i], claimed && (i == 0 || n.Kind == "parallel") || i > 0 && n.Kind == "cut", func() {
+			q.schedule(&n.Children[i], claimed && (i == 0 || n.Kind == "parallel") || i > 0 && n.Kind == "cut", func() {
 				if left--; left == 0 {
 					done()
 				}

@@ -64,16 +64,16 @@ func Draw(w io.Writer, s repo.Schedule, o Options) error {
 	fmt.Fprintf(out, `<svg class="dtt" xmlns="http://www.w3.org/2000/svg" viewBox="0 0 %[1]g %[2]g" width="%[1]g" height="%[2]g" font-family="sans-serif" font-size="13" fill="#777">`+"\n",
 		svgWidth, svgHead+float64(workers)*svgLane)
 	fmt.Fprintf(out, `<text y="16">Block %s: %s, %s of work</text>`+"\n",
-		s.Block.Short(), words.Count(int64(s.Transactions), "transaction", ""), units(s.Work))
+		s.Block.Short(), words.Count(int64(s.Transactions), "transaction", ""), formatUnits(s.Work))
 	fmt.Fprintf(out, `<text y="36">%s take %s; the critical path, in red, takes %s</text>`+"\n",
-		words.Count(int64(workers), "worker", ""), units(span), units(s.CriticalPath))
+		words.Count(int64(workers), "worker", ""), formatUnits(span), formatUnits(s.CriticalPath))
 	bars := make([]bar, workers)
 	draw := func(worker int) {
 		b := &bars[worker]
 		if b.leaves == 0 {
 			return
 		}
-		color, about := "#5b8dbf", number(b.leaves)+" leaves"
+		color, about := "#5b8dbf", formatNumber(b.leaves)+" leaves"
 		if b.isCritical {
 			color = "#d2493a"
 		}
@@ -85,7 +85,7 @@ func Draw(w io.Writer, s repo.Schedule, o Options) error {
 		}
 		fmt.Fprintf(out, `<rect x="%.2f" y="%g" width="%.2f" height="%g" fill="%s"><title>%s: %s, %s</title></rect>`+"\n",
 			svgLabels+float64(b.from)*scale, svgHead+float64(worker)*svgLane, max(float64(b.to-b.from)*scale-0.5, 0.5), svgLane-4, color,
-			html.EscapeString(about), words.Count(int64(b.count), "transaction", ""), units(b.cost))
+			html.EscapeString(about), words.Count(int64(b.count), "transaction", ""), formatUnits(b.cost))
 		*b = bar{}
 	}
 	for _, sh := range shifts {
@@ -107,4 +107,4 @@ func Draw(w io.Writer, s repo.Schedule, o Options) error {
 	return out.Flush()
 }
 
-func units(n uint64) string { return words.Count(int64(min(n, 1<<62)), "unit", "") }
+func formatUnits(n uint64) string { return words.Count(int64(min(n, 1<<62)), "unit", "") }

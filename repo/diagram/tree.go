@@ -47,7 +47,7 @@ func NewView(s repo.Schedule) *View {
 			v.Hot = append(v.Hot, row)
 		}
 	}
-	v.branch(part{node: &s.Root}, "", "")
+	v.addBranch(part{node: &s.Root}, "", "")
 	return v
 }
 
@@ -81,8 +81,8 @@ func cutParts(to []part, n *repo.ScheduleNode, claims []*repo.ScheduleRow) []par
 	return to
 }
 
-// branch adds the lines of a branch. prefix stands before it, below before what it consists of.
-func (v *View) branch(p part, prefix, below string) {
+// addBranch adds the lines of a branch. prefix stands before it, below before what it consists of.
+func (v *View) addBranch(p part, prefix, below string) {
 	n, parts := p.node, partsOf(p.node)
 	v.Lines = append(v.Lines, Line{prefix, label(n, len(parts)), v.note(p), uint64(n.Count), n.Cost, n.Span})
 	if len(parts) == 0 || n.Cost*treeShareMin < v.work || len(v.Lines) > treeLines {
@@ -96,15 +96,15 @@ func (v *View) branch(p part, prefix, below string) {
 	}
 	for i, part := range parts {
 		if i+1 < len(parts) || len(rest) > 0 {
-			v.branch(part, below+"├─ ", below+"│  ")
+			v.addBranch(part, below+"├─ ", below+"│  ")
 		} else {
-			v.branch(part, below+"└─ ", below+"   ")
+			v.addBranch(part, below+"└─ ", below+"   ")
 		}
 	}
 	if len(rest) == 0 {
 		return
 	}
-	more := Line{Prefix: below + "└─ ", Label: "and " + number(len(rest)) + " more"}
+	more := Line{Prefix: below + "└─ ", Label: "and " + formatNumber(len(rest)) + " more"}
 	for _, p := range rest {
 		more.Count += uint64(p.node.Count)
 		more.Cost += p.node.Cost
@@ -121,27 +121,27 @@ func (v *View) branch(p part, prefix, below string) {
 func label(n *repo.ScheduleNode, parts int) string {
 	switch {
 	case n.Kind == "series":
-		return number(parts) + " in order"
+		return formatNumber(parts) + " in order"
 	case n.Kind == "parallel":
-		return number(parts) + " side by side"
+		return formatNumber(parts) + " side by side"
 	case n.Kind == "cut":
-		return number(parts) + " at once, by cuts"
+		return formatNumber(parts) + " at once, by cuts"
 	case n.Count == 1:
-		return number(n.First)
+		return formatNumber(n.First)
 	}
-	return number(n.First) + "–" + number(n.First+n.Count-1)
+	return formatNumber(n.First) + "–" + formatNumber(n.First+n.Count-1)
 }
 
 // note says where many transactions of a branch meet others, and what it starts from.
 func (v *View) note(p part) string {
 	var notes []string
 	if hot := p.node.Hot; len(hot) > 0 && hot[0].Transactions*hotShareMin >= p.node.Count {
-		notes = append(notes, v.name(hot[0].ScheduleRow)+" "+number(hot[0].Transactions))
+		notes = append(notes, v.name(hot[0].ScheduleRow)+" "+formatNumber(hot[0].Transactions))
 	}
 	if len(p.claims) > 0 {
 		from := "from " + v.name(p.claims[0])
 		if more := len(p.claims) - 1; more > 0 {
-			from += " +" + number(more)
+			from += " +" + formatNumber(more)
 		}
 		notes = append(notes, from)
 	}
@@ -151,7 +151,7 @@ func (v *View) note(p part) string {
 // name is the letter of a row, or else its name.
 func (v *View) name(row *repo.ScheduleRow) string { return cmp.Or(v.Letters[row], ShortRowName(row)) }
 
-func number(n int) string { return words.Number(int64(n)) }
+func formatNumber(n int) string { return words.Number(int64(n)) }
 
 // RowName is a row as people write it.
 func RowName(row *repo.ScheduleRow) string {

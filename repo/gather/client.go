@@ -15,7 +15,7 @@ import (
 // Client submits single lines through a door. It is safe for concurrent use.
 type Client struct {
 	gatherer Gatherer
-	to       *doorTarget
+	to       *apiTarget
 }
 
 // NewClient returns a client that submits as a request says. Its Transactions are not used.
@@ -23,7 +23,7 @@ type Client struct {
 // Lines for a remote are written on what was fetched from there. So that each sees those before it, the
 // client waits until its last batch is final, and fetches, before it signs the next.
 func NewClient(door repo.Door, req repo.SubmitRequest) *Client {
-	return &Client{to: &doorTarget{door: door, req: req}}
+	return &Client{to: &apiTarget{door: door, req: req}}
 }
 
 // Submit submits one line of operations, and waits as the client's request says. The error wraps
@@ -36,16 +36,16 @@ func (c *Client) Submit(ctx context.Context, line []byte) (Outcome, error) {
 	}
 
 	if out[0].State == repo.SubmissionRefused {
-		err = refusal(out[0].Refusal)
+		err = refusalError(out[0].Refusal)
 	}
 	return out[0], err
 }
 
-// refusal is repo.ErrRefused with the words of a line's refusal.
-type refusal string
+// refusalError is repo.ErrRefused with the words of a line's refusal.
+type refusalError string
 
-func (r refusal) Error() string { return string(r) }
-func (refusal) Unwrap() error   { return repo.ErrRefused }
+func (r refusalError) Error() string { return string(r) }
+func (refusalError) Unwrap() error   { return repo.ErrRefused }
 
 // Add is Submit that does not wait, for a caller with more lines to come: see Gatherer.Add.
 func (c *Client) Add(ctx context.Context, line []byte) *Ticket {
@@ -82,8 +82,8 @@ func (c *Client) Call(ctx context.Context, function, digest string, types, words
 	return c.Submit(ctx, line)
 }
 
-// doorTarget is the author and the branch of a request.
-type doorTarget struct {
+// apiTarget is the author and the branch of a request.
+type apiTarget struct {
 	door  repo.Door
 	req   repo.SubmitRequest
 	stops atomic.Bool
@@ -94,7 +94,7 @@ type doorTarget struct {
 }
 
 // Submit implements Target.
-func (d *doorTarget) Submit(ctx context.Context, lines io.Reader) (out repo.SubmittedLines, err error) {
+func (d *apiTarget) Submit(ctx context.Context, lines io.Reader) (out repo.SubmittedLines, err error) {
 	if d.failed != nil {
 		return out, d.failed
 	}
@@ -113,7 +113,7 @@ func (d *doorTarget) Submit(ctx context.Context, lines io.Reader) (out repo.Subm
 }
 
 // catchUp fetches what the remote has made of the last batch.
-func (d *doorTarget) catchUp(ctx context.Context) error {
+func (d *apiTarget) catchUp(ctx context.Context) error {
 	if d.req.Remote == "" {
 		return nil
 	}
@@ -129,6 +129,6 @@ func (d *doorTarget) catchUp(ctx context.Context) error {
 }
 
 // Follow implements Target.
-func (d *doorTarget) Follow(ctx context.Context, batch object.Hash, until repo.Until) (repo.Submitted, error) {
+func (d *apiTarget) Follow(ctx context.Context, batch object.Hash, until repo.Until) (repo.Submitted, error) {
 	return d.door.Followed(ctx, d.req.Remote, d.req.Branch, batch, until)
 }

@@ -59,7 +59,7 @@ type load struct{ lines, sizeBytes int }
 
 func (l load) plus(t *Ticket) load  { return load{l.lines + t.lines, l.sizeBytes + len(t.text)} }
 func (l load) minus(t *Ticket) load { return load{l.lines - t.lines, l.sizeBytes - len(t.text)} }
-func (l load) overfills() bool      { return l.lines > mempool.MaxEachLines || l.sizeBytes > batchBytes }
+func (l load) exceedsLimit() bool   { return l.lines > mempool.MaxEachLines || l.sizeBytes > batchBytes }
 
 // Add queues lines that are to stand in one batch, and returns at once; a caller that does not wait has to
 // bound the tickets under way. No line may hold a line feed. If ctx ends before their turn they are not
@@ -82,7 +82,7 @@ func (g *Gatherer) Add(ctx context.Context, to Target, lines ...[]byte) *Ticket 
 		}
 		q = &queue{full: make(chan struct{}, 1)}
 		g.queues[to] = q
-		go g.work(to, q)
+		go g.submitLoop(to, q)
 	}
 
 	q.waiting, q.load = append(q.waiting, t), q.load.plus(t)
@@ -94,16 +94,16 @@ var errNoLines = errors.New("submit: there are no lines, or a line contains a li
 
 // noteFull ends the pause if it would gather nothing more. The caller holds the gatherer's mu.
 func (q *queue) noteFull() {
-	if q.load.overfills() && len(q.full) == 0 {
+	if q.load.exceedsLimit() && len(q.full) == 0 {
 		q.full <- struct{}{}
 	}
 }
 
-// work submits batches until nothing waits.
-func (g *Gatherer) work(to Target, q *queue) {
-	for group := g.take(to, q); len(group) > 0; group = g.take(to, q) {
+// submitLoop submits batches until nothing waits.
+func (g *Gatherer) submitLoop(to Target, q *queue) {
+	for group := g.takeBatch(to, q); len(group) > 0; group = g.takeBatch(to, q) {
 		crowded := false
-		submit(to, group, func() { crowded = len(group) > 1 || g.isWaitedAt(q) })
+		submit(to, group, func() { crowded = len(group) > 1 || g.hasWaiters(q) })
 
 		if crowded {
 			select {
@@ -114,20 +114,20 @@ func (g *Gatherer) work(to Target, q *queue) {
 	}
 }
 
-func (g *Gatherer) isWaitedAt(q *queue) bool {
+func (g *Gatherer) hasWaiters(q *queue) bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 
 	return len(q.waiting) > 0
 }
 
-// take removes the tickets of the next batch from a queue. If there are none, the queue is gone.
-func (g *Gatherer) take(to Target, q *queue) (group []*Ticket) {
+// takeBatch removes the tickets of the next batch from a queue. If there are none, the queue is gone.
+func (g *Gatherer) takeBatch(to Target, q *queue) (group []*Ticket) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 
 	var taken load
-	for len(q.waiting) > 0 && (len(group) == 0 || !taken.plus(q.waiting[0]).overfills()) {
+	for len(q.waiting) > 0 && (len(group) == 0 || !taken.plus(q.waiting[0]).exceedsLimit()) {
 		t := q.waiting[0]
 		q.waiting, q.load = q.waiting[1:], q.load.minus(t)
 
@@ -200,7 +200,7 @@ func send(to Target, group []*Ticket) (out mempool.SubmittedLines, err error) {
 
 	defer func() {
 		if bug := recover(); bug != nil { // no server guards this goroutine
-			err = panicked{bug}
+			err = panicError{bug}
 		}
 	}()
 	out, err = to.Submit(ctx, &text)
@@ -210,7 +210,7 @@ func send(to Target, group []*Ticket) (out mempool.SubmittedLines, err error) {
 	return out, err
 }
 
-// panicked carries the value of a panic to the callers, in whose goroutines it goes on.
-type panicked struct{ value any }
+// panicError carries the value of a panic to the callers, in whose goroutines it goes on.
+type panicError struct{ value any }
 
-func (p panicked) Error() string { return fmt.Sprint("panic: ", p.value) }
+func (p panicError) Error() string { return fmt.Sprint("panic: ", p.value) }

@@ -62,7 +62,7 @@ func (t *Ticket) Wait(ctx context.Context, until mempool.Until) ([]Outcome, erro
 		return nil, ctx.Err()
 	}
 
-	if bug := (panicked{}); errors.As(t.err, &bug) {
+	if bug := (panicError{}); errors.As(t.err, &bug) {
 		panic(bug.value)
 	}
 	if t.err != nil {

@@ -11,7 +11,7 @@ import (
 // CreateAt asks a daemon to create the repository at an address: a clone of a local one, or an empty one if
 // from is nil. The daemon's identity owns it, and the user administers it.
 func CreateAt(ctx context.Context, address string, by User, from *repo.Repo) (err error) {
-	if by, err = by.complete(); err != nil {
+	if by, err = by.withDefaults(); err != nil {
 		return err
 	}
 	if _, err := by.Key(ctx); err != nil {
@@ -19,7 +19,7 @@ func CreateAt(ctx context.Context, address string, by User, from *repo.Repo) (er
 	}
 
 	c := &connector{user: by, keys: by.options("").Keys}
-	way, err := c.wayTo(ctx, address)
+	way, err := c.transportFor(ctx, address)
 	if err != nil {
 		return err
 	}
@@ -34,5 +34,5 @@ func CreateAt(ctx context.Context, address string, by User, from *repo.Repo) (er
 	if from != nil {
 		offered = repo.AsRemote(from)
 	}
-	return transfer.Create(ctx, stream, name, offered, func(objects uint64) { c.report("sending", objects) })
+	return transfer.Create(ctx, stream, name, offered, func(objects uint64) { c.reportProgress("sending", objects) })
 }

@@ -27,23 +27,23 @@ type connector struct {
 // that commands that stay on this machine do without.
 func (c *connector) dial(ctx context.Context, typed string) (repo.Remote, error) {
 	if strings.HasPrefix(typed, backend.StoreScheme) {
-		return c.store(typed)
+		return c.openStore(typed)
 	}
-	way, err := c.wayTo(ctx, typed)
+	way, err := c.transportFor(ctx, typed)
 	if err != nil {
 		return nil, err
 	}
 
 	client, err := c.open(ctx, way)
 	if err != nil {
-		_ = os.Remove(c.spool())
+		_ = os.Remove(c.spoolFolder())
 		return nil, errors.Join(err, way.Close())
 	}
-	return &distant{Client: client, way: way, user: c.user, spool: c.spool()}, nil
+	return &daemonRemote{Client: client, way: way, user: c.user, spool: c.spoolFolder()}, nil
 }
 
-// store opens a repository in an object store. Its cache is in the user's home, for all who fetch from it.
-func (c *connector) store(typed string) (repo.Remote, error) {
+// openStore opens a repository in an object store. Its cache is in the user's home, for all who fetch from it.
+func (c *connector) openStore(typed string) (repo.Remote, error) {
 	at, err := bucket.ParseAddress(typed)
 	if err != nil {
 		return nil, err
@@ -63,8 +63,8 @@ func (c *connector) store(typed string) (repo.Remote, error) {
 }
 
 // open begins a conversation with the repository at the end of a way.
-func (c *connector) open(ctx context.Context, to way) (*transfer.Client, error) {
-	if err := os.MkdirAll(c.spool(), 0o777); err != nil {
+func (c *connector) open(ctx context.Context, to transport) (*transfer.Client, error) {
+	if err := os.MkdirAll(c.spoolFolder(), 0o777); err != nil {
 		return nil, err
 	}
 	first, name, err := to.open(ctx, transfer.Protocol)
@@ -79,9 +79,9 @@ func (c *connector) open(ctx context.Context, to way) (*transfer.Client, error) 
 		return s, err
 	}
 	client, err := transfer.Open(ctx, dial, name, transfer.ClientOptions{
-		Spool:    durable.Disk(c.spool()),
-		Progress: func(objects, _ uint64) { c.report("receiving", objects) },
-		Sent:     func(objects uint64) { c.report("sending", objects) },
+		Spool:    durable.Disk(c.spoolFolder()),
+		Progress: func(objects, _ uint64) { c.reportProgress("receiving", objects) },
+		Sent:     func(objects uint64) { c.reportProgress("sending", objects) },
 	})
 	if first != nil { // the name was refused before anything was said
 		first.Close()
@@ -89,24 +89,24 @@ func (c *connector) open(ctx context.Context, to way) (*transfer.Client, error) 
 	return client, err
 }
 
-func (c *connector) report(phase string, objects uint64) {
+func (c *connector) reportProgress(phase string, objects uint64) {
 	if c.user.Progress != nil {
 		c.user.Progress(repo.Progress{Phase: phase, Done: objects})
 	}
 }
 
-func (c *connector) spool() string { return filepath.Join(c.repository, repo.SpoolFolder) }
+func (c *connector) spoolFolder() string { return filepath.Join(c.repository, repo.SpoolFolder) }
 
-// distant is a repository that a daemon serves.
-type distant struct {
+// daemonRemote is a repository that a daemon serves.
+type daemonRemote struct {
 	*transfer.Client
-	way   way
+	way   transport
 	user  User
 	spool string
 }
 
 // Close implements repo.Remote.
-func (d *distant) Close() error {
+func (d *daemonRemote) Close() error {
 	sent := d.Traffic()
 	err := d.Client.Close()
 	_ = os.Remove(d.spool) // which keeps what a transfer that was cut has left

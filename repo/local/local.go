@@ -18,11 +18,11 @@ import (
 // Open opens the repository that a folder is in: the one at its path, or else the nearest one in
 // the folders above. The error wraps repo.ErrNoRepository if there is none.
 func Open(ctx context.Context, dir string, by User) (repo.Door, error) {
-	by, err := by.complete()
+	by, err := by.withDefaults()
 	if err != nil {
 		return nil, err
 	}
-	path, err := Find(by.path(dir))
+	path, err := Find(by.absPath(dir))
 	if err != nil {
 		return nil, err
 	}
@@ -145,11 +145,11 @@ func Clone(ctx context.Context, folder string, by User, req repo.CloneRequest) (
 // with the path of the repository's own folder and the options for the user. If fn fails, the folders that
 // Make created are removed, except for what an interrupted transfer has saved for the next attempt.
 func Make(ctx context.Context, folder string, by User, fn func(path string, opts repo.Options) error) (string, error) {
-	by, err := by.complete()
+	by, err := by.withDefaults()
 	if err != nil {
 		return "", err
 	}
-	path := filepath.Join(by.path(folder), rpc.RepositoryFolder)
+	path := filepath.Join(by.absPath(folder), rpc.RepositoryFolder)
 	return path, inNewFolder(path, func() error {
 		if _, err := by.Key(ctx); err != nil {
 			return err
@@ -158,8 +158,8 @@ func Make(ctx context.Context, folder string, by User, fn func(path string, opts
 	})
 }
 
-// path returns an absolute path for one that is relative to the user's folder.
-func (u User) path(typed string) string {
+// absPath returns an absolute path for one that is relative to the user's folder.
+func (u User) absPath(typed string) string {
 	if filepath.IsAbs(typed) {
 		return filepath.Clean(typed)
 	}
@@ -182,7 +182,7 @@ func inNewFolder(path string, fn func() error) error {
 		err = fn()
 	}
 	if err != nil && len(made) > 0 {
-		_ = removeBut(path, repo.SpoolFolder)
+		_ = removeAllExcept(path, repo.SpoolFolder)
 		for _, at := range made[1:] {
 			_ = os.Remove(at) // which keeps what somebody else has put there
 		}
@@ -190,8 +190,8 @@ func inNewFolder(path string, fn func() error) error {
 	return err
 }
 
-// removeBut removes a folder with all that is in it, but for what is in one folder there.
-func removeBut(path, kept string) error {
+// removeAllExcept removes a folder with all that is in it, but for what is in one folder there.
+func removeAllExcept(path, kept string) error {
 	entries, err := os.ReadDir(path)
 	for _, e := range entries {
 		if e.Name() == kept {

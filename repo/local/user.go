@@ -71,8 +71,8 @@ type User struct {
 	Edition *uint64
 }
 
-// complete fills in what was left out.
-func (u User) complete() (User, error) {
+// withDefaults fills in what was left out.
+func (u User) withDefaults() (User, error) {
 	var err error
 	if u.Home == "" {
 		config, err := ConfigHome()
@@ -203,7 +203,7 @@ func (u User) notes() rpc.Notes {
 
 // Key returns the key of the user's identity. If it has none, one is made, and the user is told.
 func (u User) Key(ctx context.Context) (key.Private, error) {
-	u, err := u.complete()
+	u, err := u.withDefaults()
 	if err != nil {
 		return key.Private{}, err
 	}

@@ -15,16 +15,16 @@ import (
 	"aergo/repo/key"
 )
 
-// way leads to a repository of a daemon.
-type way interface {
+// transport leads to a repository of a daemon.
+type transport interface {
 	// open opens a stream of a protocol, and returns it with the name that the repository has there.
 	open(ctx context.Context, protocol string) (s transfer.Stream, name string, err error)
 	Close() error
 }
 
-// wayTo returns the way to an address. The other end sees the key of the signing identity, so that it knows
+// transportFor returns the way to an address. The other end sees the key of the signing identity, so that it knows
 // whose rights apply, or a random key if the identity has none.
-func (c *connector) wayTo(ctx context.Context, typed string) (way, error) {
+func (c *connector) transportFor(ctx context.Context, typed string) (transport, error) {
 	private, err := c.keys.Load(ctx, c.user.Identity)
 	if errors.Is(err, key.ErrNoKey) {
 		private, err = key.Generate(nil)
@@ -34,30 +34,30 @@ func (c *connector) wayTo(ctx context.Context, typed string) (way, error) {
 	}
 
 	if tunnel.IsAddress(typed) {
-		return c.user.webWay(typed, private)
+		return c.user.newWebTransport(typed, private)
 	}
-	return c.user.peerWay(typed, private)
+	return c.user.newPeerTransport(typed, private)
 }
 
-// unnamed is the error for the address of a daemon that names no repository.
-func unnamed(address fmt.Stringer) error {
+// noRepositoryError is the error for the address of a daemon that names no repository.
+func noRepositoryError(address fmt.Stringer) error {
 	return problem.Usagef("add its name to the address: "+address.String()+"/REPOSITORY", "%s: no repository is named", address)
 }
 
-// peerWay leads over libp2p.
-type peerWay struct {
+// peerTransport leads over libp2p.
+type peerTransport struct {
 	*peer.Host
 	to   peer.Address
 	home string
 }
 
-func (u User) peerWay(typed string, private key.Private) (way, error) {
+func (u User) newPeerTransport(typed string, private key.Private) (transport, error) {
 	to, err := peer.ParseAddress(typed)
 	if err != nil {
 		return nil, err
 	}
 	if to.Repository == "" {
-		return nil, unnamed(to)
+		return nil, noRepositoryError(to)
 	}
 	identity, err := peer.IdentityOf(private)
 	if err != nil {
@@ -67,22 +67,22 @@ func (u User) peerWay(typed string, private key.Private) (way, error) {
 		return nil, err
 	}
 
-	host, err := peer.New(peer.Options{Identity: identity, Known: peer.OpenKnown(durable.Disk(u.Home), knownPeersFile), Trust: u.trust})
+	host, err := peer.New(peer.Options{Identity: identity, Known: peer.OpenKnown(durable.Disk(u.Home), knownPeersFile), Trust: u.noteNewHost})
 	if err != nil {
 		return nil, err
 	}
-	return peerWay{host, to, u.Home}, nil
+	return peerTransport{host, to, u.Home}, nil
 }
 
-// trust tells the user about a host that is met for the first time.
-func (u User) trust(hostPort string, id peer.ID) error {
+// noteNewHost tells the user about a host that is met for the first time.
+func (u User) noteNewHost(hostPort string, id peer.ID) error {
 	if u.Note != nil {
 		u.Note(fmt.Sprintf("%s is new here: from now on only its key %s is accepted", hostPort, id))
 	}
 	return nil
 }
 
-func (w peerWay) open(ctx context.Context, protocol string) (transfer.Stream, string, error) {
+func (w peerTransport) open(ctx context.Context, protocol string) (transfer.Stream, string, error) {
 	s, _, err := w.Open(ctx, w.to, protocol)
 
 	// The error is to name the file of known peers by its path.

@@ -22,13 +22,13 @@ const (
 	authoritiesVariable, authoritiesFile = "AERGO_AUTHORITIES", "authorities.pem"
 )
 
-// webWay leads over HTTP, through whatever proxies there are.
-type webWay struct {
+// webTransport leads over HTTP, through whatever proxies there are.
+type webTransport struct {
 	*tunnel.Client
 	to tunnel.Address
 }
 
-func (u User) webWay(typed string, private key.Private) (way, error) {
+func (u User) newWebTransport(typed string, private key.Private) (transport, error) {
 	to, err := tunnel.ParseAddress(typed)
 	if err != nil {
 		return nil, err
@@ -38,20 +38,20 @@ func (u User) webWay(typed string, private key.Private) (way, error) {
 	if opts.Token, err = u.tokenFor(to.Host()); err != nil {
 		return nil, err
 	}
-	if opts.Authorities, err = u.authorities(); err != nil {
+	if opts.Authorities, err = u.certPool(); err != nil {
 		return nil, err
 	}
-	return webWay{tunnel.NewClient(to, opts), to}, nil
+	return webTransport{tunnel.NewClient(to, opts), to}, nil
 }
 
-func (w webWay) open(ctx context.Context, protocol string) (transfer.Stream, string, error) {
+func (w webTransport) open(ctx context.Context, protocol string) (transfer.Stream, string, error) {
 	s, err := w.Open(ctx, protocol)
 	if err != nil {
 		return nil, "", err
 	}
 	if s.Repository == "" {
 		_ = s.Close()
-		return nil, "", unnamed(w.to)
+		return nil, "", noRepositoryError(w.to)
 	}
 	return s, s.Repository, nil
 }
@@ -86,11 +86,11 @@ func (u User) tokenFor(host string) (string, error) {
 	return "", nil
 }
 
-// authorities returns those of the system together with the user's own, or nil if the user has none.
-func (u User) authorities() (*x509.CertPool, error) {
+// certPool returns those of the system together with the user's own, or nil if the user has none.
+func (u User) certPool() (*x509.CertPool, error) {
 	path, named := filepath.Join(u.Home, authoritiesFile), u.getenv(authoritiesVariable)
 	if named != "" {
-		path = u.path(named)
+		path = u.absPath(named)
 	}
 	text, err := os.ReadFile(path)
 	if named == "" && errors.Is(err, fs.ErrNotExist) {

@@ -46,7 +46,7 @@ func OfAmendment(a directory.Amendment, now time.Time) Amendment {
 	out := Amendment{
 		Number: a.Number, By: a.By, Settings: map[string]string{}, State: a.Stage(uint64(now.UnixMilli())), At: a.At,
 		Until:  time.UnixMilli(int64(min(a.Until, lastMillis))).UTC(),
-		Voters: list(a.Voters), Needs: a.Needs(), Yes: list(a.Yes), No: list(a.No), Enacted: a.Enacted,
+		Voters: cloneNonNil(a.Voters), Needs: a.Needs(), Yes: cloneNonNil(a.Yes), No: cloneNonNil(a.No), Enacted: a.Enacted,
 	}
 	for _, s := range a.Settings {
 		out.Settings[s.Name] = s.Value

@@ -56,14 +56,14 @@ func OfLogic(l *repo.MergeLogic) *Logic {
 	return &Logic{l.Name, l.Hash}
 }
 
-// logics knows the merge logic of each branch.
-type logics interface {
+// logicCache knows the merge logic of each branch.
+type logicCache interface {
 	MergeLogic(ctx context.Context, name ref.Name) (*repo.MergeLogic, error)
 }
 
 // LogicOf returns the merge logic of a branch in a list; nil if it has none, or if somebody has deleted it
 // since it was listed.
-func LogicOf(ctx context.Context, r logics, listed ref.Branch) (*Logic, error) {
+func LogicOf(ctx context.Context, r logicCache, listed ref.Branch) (*Logic, error) {
 	l, err := r.MergeLogic(ctx, listed.Name)
 	if errors.Is(err, ref.ErrNotFound) {
 		return nil, nil
@@ -108,8 +108,8 @@ type Block struct {
 // OfBlock is the shape of a block in a log.
 func OfBlock(b repo.Block) Block {
 	return Block{
-		Block: b.ID, Height: b.Height, Parents: list(b.Parents), Time: b.Time, Producer: b.Producer.Name,
-		Orders: all(b.Orders, OfOrder), Batches: all(b.Batches, ofBatch), Final: b.Final,
+		Block: b.ID, Height: b.Height, Parents: cloneNonNil(b.Parents), Time: b.Time, Producer: b.Producer.Name,
+		Orders: mapSlice(b.Orders, OfOrder), Batches: mapSlice(b.Batches, ofBatch), Final: b.Final,
 	}
 }
 
@@ -180,7 +180,7 @@ func OfLacking(p *repo.Partial) *Lacking {
 	if p == nil {
 		return nil
 	}
-	return &Lacking{Boundary: list(p.Boundary), Tables: list(p.Tables)}
+	return &Lacking{Boundary: cloneNonNil(p.Boundary), Tables: cloneNonNil(p.Tables)}
 }
 
 // OfShown is the shape of a block in all detail.

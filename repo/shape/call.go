@@ -42,12 +42,12 @@ type Event struct {
 
 // OfEvent is the shape of an event.
 func OfEvent(e repo.Event) Event {
-	return Event{Contract: e.Contract, Event: e.Name, Values: all(e.Values, Value)}
+	return Event{Contract: e.Contract, Event: e.Name, Values: mapSlice(e.Values, Value)}
 }
 
 // String returns the event as a program writes it, with values in JSON.
 func (e Event) String() string {
-	values := all(e.Values, func(v json.RawMessage) string { return string(v) })
+	values := mapSlice(e.Values, func(v json.RawMessage) string { return string(v) })
 	return e.Contract + "." + e.Event + "(" + strings.Join(values, ", ") + ")"
 }
 
@@ -60,7 +60,7 @@ type Told struct {
 
 // OfTold is the shape of a call's answer and events.
 func OfTold(t *lightclient.ShownCall) Told {
-	out := Told{Transaction: fmt.Sprintf("%s.%d", t.Batch, t.Index), Answer: json.RawMessage("null"), Events: all(t.Events, OfEvent)}
+	out := Told{Transaction: fmt.Sprintf("%s.%d", t.Batch, t.Index), Answer: json.RawMessage("null"), Events: mapSlice(t.Events, OfEvent)}
 	if len(t.Answer) > 0 {
 		out.Answer = Value(t.Answer)
 	}
@@ -70,8 +70,8 @@ func OfTold(t *lightclient.ShownCall) Told {
 // OfCalled is the shape of a call.
 func OfCalled(c repo.Called) Called {
 	out := Called{
-		Prepared: OfPrepared(c.Prepared), Result: Value(c.Result), Events: all(c.Events, OfEvent), Steps: c.Steps,
-		Answer: c.IsAnswer, Changes: all(c.Changes, OfDifference),
+		Prepared: OfPrepared(c.Prepared), Result: Value(c.Result), Events: mapSlice(c.Events, OfEvent), Steps: c.Steps,
+		Answer: c.IsAnswer, Changes: mapSlice(c.Changes, OfDifference),
 	}
 	for _, s := range c.Trace {
 		out.Trace = append(out.Trace, Step{string(s.Kind), s.Depth, s.Contract, s.Line, s.Steps, s.Text})
@@ -91,7 +91,7 @@ func ranOf(f repo.Fate) *Ran {
 	if r == nil {
 		return nil
 	}
-	return &Ran{Result: Value(r.Result), Events: all(r.Events, OfEvent), Steps: r.Steps}
+	return &Ran{Result: Value(r.Result), Events: mapSlice(r.Events, OfEvent), Steps: r.Steps}
 }
 
 // TracedEvent is an event with the call that emitted it.

@@ -25,7 +25,7 @@ type Exclusion struct {
 }
 
 // OfExclusions are the shapes of exclusions.
-func OfExclusions(list []repo.Exclusion) []Exclusion { return all(list, ofExclusion) }
+func OfExclusions(list []repo.Exclusion) []Exclusion { return mapSlice(list, ofExclusion) }
 
 func ofExclusion(x repo.Exclusion) Exclusion {
 	return Exclusion{
@@ -93,11 +93,11 @@ type Listed struct {
 }
 
 // OfOperations are the shapes of operations.
-func OfOperations(ops []repo.Operation) []Operation { return all(ops, ofOperation) }
+func OfOperations(ops []repo.Operation) []Operation { return mapSlice(ops, ofOperation) }
 
 func ofOperation(o repo.Operation) Operation {
 	if c := o.Call; c != nil {
-		return Operation{Op: "call", Key: Key(nil), Fields: json.RawMessage("null"), Call: c.Contract + "." + c.Function, Args: all(c.Args, Value)}
+		return Operation{Op: "call", Key: Key(nil), Fields: json.RawMessage("null"), Call: c.Contract + "." + c.Function, Args: mapSlice(c.Args, Value)}
 	}
 
 	out := Operation{

@@ -71,20 +71,20 @@ func OfDirectory(d repo.DirectoryInfo) Directory {
 	out := Directory{
 		Block: d.Block, Height: d.Height, Time: d.Time, Genesis: d.Genesis, Lineage: d.Lineage, Upstream: Optional(d.Upstream),
 		Owner: Person{d.Owner.Name, PublicKey(d.Owner)}, Identities: []Identity{}, Network: OfNetwork(d),
-		Grants: all(d.Grants, func(g directory.Grant) Grant { return Grant{g.Subject, g.Pattern, g.May.String()} }),
-		Limits: (*Limits)(d.Limits), Protections: some(d.Protections, OfProtection),
+		Grants: mapSlice(d.Grants, func(g directory.Grant) Grant { return Grant{g.Subject, g.Pattern, g.May.String()} }),
+		Limits: (*Limits)(d.Limits), Protections: mapOrNil(d.Protections, OfProtection),
 	}
 
 	for _, i := range d.Identities {
 		j := Identity{
-			Name: i.Name, Kind: string(i.Kind), Roles: list(i.Roles), Addresses: list(i.Addresses), Since: moment(i.Since), Until: moment(i.Until), Keys: []KeyRecord{},
+			Name: i.Name, Kind: string(i.Kind), Roles: cloneNonNil(i.Roles), Addresses: cloneNonNil(i.Addresses), Since: optionalTime(i.Since), Until: optionalTime(i.Until), Keys: []KeyRecord{},
 		}
 		if i.Key != (directory.Key{}) {
 			j.Key = hex.EncodeToString(i.Key[:])
 		}
 		for _, k := range d.Keys {
 			if k.Identity == i.Name {
-				j.Keys = append(j.Keys, KeyRecord{hex.EncodeToString(k.Key[:]), string(k.State), k.Changed, moment(k.Until), k.Kept})
+				j.Keys = append(j.Keys, KeyRecord{hex.EncodeToString(k.Key[:]), string(k.State), k.Changed, optionalTime(k.Until), k.Kept})
 			}
 		}
 		out.Identities = append(out.Identities, j)
@@ -92,8 +92,8 @@ func OfDirectory(d repo.DirectoryInfo) Directory {
 	return out
 }
 
-// moment is a time in milliseconds since the Unix epoch, or nil for 0.
-func moment(millis uint64) *time.Time {
+// optionalTime is a time in milliseconds since the Unix epoch, or nil for 0.
+func optionalTime(millis uint64) *time.Time {
 	if millis == 0 {
 		return nil
 	}

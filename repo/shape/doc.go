@@ -43,8 +43,8 @@ func TxID(t repo.TxID) string { return fmt.Sprintf("%s.%d", t.Batch, t.Index) }
 // PublicKey is an identity's key in hex.
 func PublicKey(id object.Identity) string { return hex.EncodeToString(id.Key[:]) }
 
-// all returns the shapes of a list's elements. The result is never nil, so JSON has [] and not null.
-func all[T, S any](list []T, shape func(T) S) []S {
+// mapSlice returns the shapes of a list's elements. The result is never nil, so JSON has [] and not null.
+func mapSlice[T, S any](list []T, shape func(T) S) []S {
 	out := make([]S, len(list))
 	for i, each := range list {
 		out[i] = shape(each)
@@ -52,13 +52,13 @@ func all[T, S any](list []T, shape func(T) S) []S {
 	return out
 }
 
-// some is like all, but returns nil for an empty list.
-func some[T, S any](list []T, shape func(T) S) []S {
+// mapOrNil is like all, but returns nil for an empty list.
+func mapOrNil[T, S any](list []T, shape func(T) S) []S {
 	if len(list) == 0 {
 		return nil
 	}
-	return all(list, shape)
+	return mapSlice(list, shape)
 }
 
-// list returns a copy of a list that is never nil.
-func list[T any](elements []T) []T { return append([]T{}, elements...) }
+// cloneNonNil returns a copy of a list that is never nil.
+func cloneNonNil[T any](elements []T) []T { return append([]T{}, elements...) }

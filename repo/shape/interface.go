@@ -80,7 +80,7 @@ func OfInterface(c repo.Contract) (Interface, error) {
 
 	out := Interface{
 		Name: c.Name, Hash: c.Hash, Language: c.Language, Closed: c.Closed, Comment: p.Comment,
-		Tables: all(p.Tables, ofDeclaredTable), Functions: []Function{}, Events: []DeclaredEvent{},
+		Tables: mapSlice(p.Tables, ofDeclaredTable), Functions: []Function{}, Events: []DeclaredEvent{},
 	}
 	for _, f := range p.Functions {
 		if !f.Private {
@@ -103,7 +103,7 @@ func (i Interface) Function(name string) (Function, bool) {
 }
 
 func ofDeclaredTable(t *lang.Table) DeclaredTable {
-	out := DeclaredTable{Table: t.Name, Key: t.Key, Columns: all(t.Columns, ofTyped), Rules: []DeclaredRule{}, Closed: t.Closed}
+	out := DeclaredTable{Table: t.Name, Key: t.Key, Columns: mapSlice(t.Columns, ofTyped), Rules: []DeclaredRule{}, Closed: t.Closed}
 	for _, r := range t.Rules {
 		rule := DeclaredRule{Kind: string(r.Kind), Name: r.Name, Columns: r.Columns, Check: r.Check, Table: r.Table}
 		if enc, err := r.Default.Append(nil); err == nil && r.Kind == lang.RuleDefault {
@@ -116,9 +116,9 @@ func ofDeclaredTable(t *lang.Table) DeclaredTable {
 
 func ofFunction(f *lang.Function) Function {
 	out := Function{
-		Name: f.Name, Comment: f.Comment, Parameters: all(f.Parameters, ofTyped), Returns: f.Returns, Digest: hex.EncodeToString(f.Digest[:]),
+		Name: f.Name, Comment: f.Comment, Parameters: mapSlice(f.Parameters, ofTyped), Returns: f.Returns, Digest: hex.EncodeToString(f.Digest[:]),
 		OnlyAnswers: len(f.Writes)+len(f.Calls) == 0 && !f.Tells && !f.CallsAny && !f.Upgrade,
-		Writes:      list(f.Writes), Calls: []string{}, CallsAny: f.CallsAny, Reentrant: f.Reentrant, Upgrade: f.Upgrade,
+		Writes:      cloneNonNil(f.Writes), Calls: []string{}, CallsAny: f.CallsAny, Reentrant: f.Reentrant, Upgrade: f.Upgrade,
 	}
 	for _, c := range f.Calls {
 		out.Calls = append(out.Calls, c.Contract+"."+c.Function)

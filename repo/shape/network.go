@@ -67,7 +67,7 @@ func OfNetwork(d repo.DirectoryInfo) *Network {
 		out.Candidates = append(out.Candidates, Candidate{c.Name, votes[c.Name], c.Resigned, c.Anchor})
 	}
 	for _, m := range d.Names {
-		out.Names = append(out.Names, Named{m.Identity + "/" + m.Name, Optional(m.Lineage), list(m.Addresses)})
+		out.Names = append(out.Names, Named{m.Identity + "/" + m.Name, Optional(m.Lineage), cloneNonNil(m.Addresses)})
 	}
 	return out
 }

@@ -23,7 +23,7 @@ type Claim struct {
 
 // OfOpenCells are the shapes of open cells.
 func OfOpenCells(cells []repo.OpenCell) []OpenCell {
-	return all(cells, func(c repo.OpenCell) OpenCell {
+	return mapSlice(cells, func(c repo.OpenCell) OpenCell {
 		return OpenCell{Table: c.Table, Key: Key(c.Key), Field: c.Field, Ours: ofSide(c.Ours, c.Field), Others: OfClaims(c.Others, c.Field)}
 	})
 }

@@ -37,7 +37,7 @@ func OfProposal(p proposal.Proposal) Proposal {
 	return Proposal{
 		Number: p.Number, Title: p.Title, Author: p.Author, State: p.State, From: p.From, Into: p.Into, Head: p.Head, Base: p.Base,
 		Block: p.Block, Opened: p.Opened, Changed: p.Changed, Comments: p.Comments, Needed: p.Needed, Waits: p.Waits,
-		Approved: list(p.Approved), Lacking: list(p.Lacking), Objecting: list(p.Objecting),
+		Approved: cloneNonNil(p.Approved), Lacking: cloneNonNil(p.Lacking), Objecting: cloneNonNil(p.Objecting),
 	}
 }
 
@@ -104,5 +104,5 @@ func (p Protection) String() string {
 
 // OfProtection returns the shape of a rule.
 func OfProtection(p directory.Protection) Protection {
-	return Protection{p.Branch, p.Approvals, list(p.From)}
+	return Protection{p.Branch, p.Approvals, cloneNonNil(p.From)}
 }

@@ -74,7 +74,7 @@ func Indexes(s *table.Schema) []Index {
 
 // columnNames returns the present names of columns, given their ids.
 func columnNames(s *table.Schema, ids []string) []string {
-	return all(ids, func(id string) string { return s.Names(id)[0] })
+	return mapSlice(ids, func(id string) string { return s.Names(id)[0] })
 }
 
 // Column is a column of a table.
@@ -88,7 +88,7 @@ type Column struct {
 
 // OfSchema is the shape of a table's schema; columns of the key that it does not state may hold anything.
 func OfSchema(name string, s *table.Schema) Schema {
-	out := Schema{Table: name, Key: list(s.Key), Columns: []Column{}, Rules: Rules(s), Indexes: Indexes(s)}
+	out := Schema{Table: name, Key: cloneNonNil(s.Key), Columns: []Column{}, Rules: Rules(s), Indexes: Indexes(s)}
 	stated := map[string]bool{}
 	for _, c := range s.Columns {
 		stated[c.Name] = true

@@ -57,18 +57,18 @@ func OfSchedule(s repo.Schedule) Schedule {
 	return Schedule{
 		Block: s.Block, Height: s.Height, Transactions: s.Transactions, Meeting: s.Meeting, Leaves: s.Leaves, Depth: s.Depth,
 		Cuts: s.Cuts, Work: s.Work, CriticalPath: s.CriticalPath, Bound: math.Round(s.Bound()*1000) / 1000, Makespan: s.Makespan,
-		Hot: all(s.Hot, ofHotRow), Root: ofScheduleNode(s.Root),
+		Hot: mapSlice(s.Hot, ofHotRow), Root: ofScheduleNode(s.Root),
 	}
 }
 
 func ofScheduleNode(n repo.ScheduleNode) ScheduleNode {
 	return ScheduleNode{
 		Kind: n.Kind, First: n.First, Count: n.Count, Cost: n.Cost, Span: n.Span, Critical: n.Critical,
-		Hot: all(n.Hot, ofHotRow), Children: some(n.Children, ofScheduleNode),
-		Claims: some(n.Claims, func(row *repo.ScheduleRow) ClaimedRow { return ClaimedRow{row.Table, Key(row.Key)} }),
+		Hot: mapSlice(n.Hot, ofHotRow), Children: mapOrNil(n.Children, ofScheduleNode),
+		Claims: mapOrNil(n.Claims, func(row *repo.ScheduleRow) ClaimedRow { return ClaimedRow{row.Table, Key(row.Key)} }),
 	}
 }
 
 func ofHotRow(row repo.HotRow) HotRow {
-	return HotRow{row.Table, Key(row.Key), list(row.Fields), row.Transactions}
+	return HotRow{row.Table, Key(row.Key), cloneNonNil(row.Fields), row.Transactions}
 }

@@ -126,7 +126,7 @@ func OfNetworkStatus(n repo.NetworkInfo) NetworkStatus {
 		Genesis: n.Genesis, SlotMillis: n.Settings.SlotMillis, Seats: n.Settings.Seats, Branches: []NetworkBranch{},
 		Joining: n.Joining, Running: n.Running, Ready: n.Ready(), Self: n.Self, Seated: n.Seated, Slot: n.Slot, Round: n.Round, Term: n.Term,
 		Height: n.Height, Final: n.Final, Rests: n.Rests, Waits: n.Waits, Handover: n.Handover,
-		Delegates: []NetworkDelegate{}, Coming: list(n.Coming), Peers: []NetworkPeer{},
+		Delegates: []NetworkDelegate{}, Coming: cloneNonNil(n.Coming), Peers: []NetworkPeer{},
 		Trust: n.Trust, Health: ofHealth(health.Of(n)), Reorganisations: n.Reorganisations,
 		Queue: NetworkQueue{
 			Transactions: n.Queue.Transactions, Limit: n.Queue.Limit, FinalPerSecond: uint64(n.Queue.Rate), Relayed: n.Queue.Relayed,

@@ -36,7 +36,7 @@ type SubmittedLines struct {
 
 // OfSubmittedLines is the shape of what became of operations.
 func OfSubmittedLines(s repo.SubmittedLines) SubmittedLines {
-	return SubmittedLines{OfSubmitted(s.Submitted), s.Transactions, s.Unchanged, some(s.Grown, ofGrown), OfExceptions(s.Exceptions), OfCounters(s.Counters)}
+	return SubmittedLines{OfSubmitted(s.Submitted), s.Transactions, s.Unchanged, mapOrNil(s.Grown, ofGrown), OfExceptions(s.Exceptions), OfCounters(s.Counters)}
 }
 
 // PoolReceipt is a signed receipt: what it says, and the bytes that prove it.
@@ -60,7 +60,7 @@ type PoolReceipt struct {
 func OfSubmitted(s repo.Submitted) Submitted {
 	runs, _ := s.Verdicts()
 	out := Submitted{
-		Branch: string(s.Branch), Batch: s.Batch, State: string(s.State), Applied: applied(runs), Excluded: OfExclusions(s.Exclusions()),
+		Branch: string(s.Branch), Batch: s.Batch, State: string(s.State), Applied: countApplied(runs), Excluded: OfExclusions(s.Exclusions()),
 		Block: Optional(s.Block), Height: s.Height, Changed: s.Changed, Refusal: s.Refusal,
 	}
 	if s.Receipt != nil {
@@ -74,13 +74,13 @@ func ofReceipt(s repo.Submitted) *PoolReceipt {
 	promised := repo.Submitted{Batch: s.Batch, State: repo.SubmissionAccepted, Receipt: r}
 	return &PoolReceipt{
 		ID: r.ID, Base: r.Base.Block, Height: r.Base.Height, Position: r.Position, Previous: Optional(r.Previous),
-		Applied: applied(r.Runs), Excluded: OfExclusions(promised.Exclusions()), Time: time.UnixMilli(int64(min(r.TimeMillis, 1<<53))).UTC(),
+		Applied: countApplied(r.Runs), Excluded: OfExclusions(promised.Exclusions()), Time: time.UnixMilli(int64(min(r.TimeMillis, 1<<53))).UTC(),
 		Timed: r.IsTimed(), Producer: r.Producer.Name, Key: PublicKey(r.Producer), Record: hex.EncodeToString(r.Record), Seal: hex.EncodeToString(r.Seal[:]),
 	}
 }
 
-// applied counts the transactions that count as applied.
-func applied(runs []object.Run) uint64 {
+// countApplied counts the transactions that count as applied.
+func countApplied(runs []object.Run) uint64 {
 	var n uint64
 	for _, run := range runs {
 		if run.Verdict.Applied() {

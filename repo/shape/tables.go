@@ -42,7 +42,7 @@ type RowKey struct {
 func OfPrepared(p repo.Prepared) Prepared {
 	return Prepared{
 		Branch: string(p.Branch), Transactions: p.Transactions, Unchanged: p.Unchanged, Pending: p.Pending,
-		Grown: some(p.Grown, ofGrown), Exceptions: OfExceptions(p.Exceptions), Counters: OfCounters(p.Counters),
+		Grown: mapOrNil(p.Grown, ofGrown), Exceptions: OfExceptions(p.Exceptions), Counters: OfCounters(p.Counters),
 	}
 }
 
@@ -60,7 +60,7 @@ func SchemaNotes(ctx context.Context, r repo.Reading, tableName, at string, s *t
 	if err != nil || len(keys) == 0 {
 		return notes, err
 	}
-	names := all(keys, format.FormatKey)
+	names := mapSlice(keys, format.FormatKey)
 	return append(notes, fmt.Sprintf("two rows have one key, written differently: %s; aergo schema %s --merge-keys makes one of them", strings.Join(names, ", "), tableName)), nil
 }
 

@@ -49,18 +49,18 @@ func bridgeCode() []byte {
 	return p.Op(vm.RETURNDATASIZE, vm.PUSH0, vm.RETURN).Bytes()
 }
 
-// gate is the precompiled contract that calls the host. It implements vm.PrecompiledContract.
-type gate struct {
+// hostPrecompile is the precompiled contract that calls the host. It implements vm.PrecompiledContract.
+type hostPrecompile struct {
 	state    *state
 	isOpen   bool // the bridge has just called it
 	returned ipc.Returned
 }
 
-func (*gate) Name() string { return "AERGO" }
+func (*hostPrecompile) Name() string { return "AERGO" }
 
 // RequiredGas makes the call, since only that tells what it costs. If it is too much, the interpreter takes
 // it back.
-func (g *gate) RequiredGas(input []byte) uint64 {
+func (g *hostPrecompile) RequiredGas(input []byte) uint64 {
 	if !g.isOpen {
 		g.returned = ipc.Returned{Failure: ipc.Reverted}
 		return 0
@@ -74,20 +74,20 @@ func (g *gate) RequiredGas(input []byte) uint64 {
 		return math.MaxUint64
 	}
 
-	g.returned = s.callOut(&ipc.Outcall{Caller: common.BytesToAddress(input[32:64]), Input: input[64:], Gas: gas - own - passingGas})
+	g.returned = s.callHost(&ipc.Outcall{Caller: common.BytesToAddress(input[32:64]), Input: input[64:], Gas: gas - own - passingGas})
 	return own + g.returned.Gas
 }
 
-func (g *gate) Run([]byte) ([]byte, error) {
+func (g *hostPrecompile) Run([]byte) ([]byte, error) {
 	if g.returned.Failure != "" {
 		return g.returned.Output, vm.ErrExecutionReverted
 	}
 	return g.returned.Output, nil
 }
 
-// callOut hands the host what the job has done so far, and has it make a call. That may change any account,
+// callHost hands the host what the job has done so far, and has it make a call. That may change any account,
 // so the job goes on as if it had read none.
-func (s *state) callOut(c *ipc.Outcall) ipc.Returned {
+func (s *state) callHost(c *ipc.Outcall) ipc.Returned {
 	c.Changes = s.changes(false)
 	for p, value := range s.transient {
 		c.Transient = append(c.Transient, ipc.Slot{Address: p.address, Key: p.key, Value: value})

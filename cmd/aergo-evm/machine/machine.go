@@ -24,7 +24,7 @@ import (
 
 // Serve runs the jobs that come in, until there are no more.
 func Serve(in io.Reader, out io.Writer) error {
-	known := newLibrary()
+	known := newCodeCache()
 	return ipc.Serve(in, out, func(job *ipc.Job, host ipc.Host) (*ipc.Result, error) {
 		return run(job, newState(host, known))
 	})
@@ -41,12 +41,14 @@ func must[T any](answer T, err error) T {
 	return answer
 }
 
-// refusal says why a message is invalid.
-type refusal string
+// invalidMessageError says why a message is invalid.
+type invalidMessageError string
 
-func (r refusal) Error() string { return string(r) }
+func (r invalidMessageError) Error() string { return string(r) }
 
-func refuse(format string, args ...any) error { return refusal(fmt.Sprintf(format, args...)) }
+func invalidf(format string, args ...any) error {
+	return invalidMessageError(fmt.Sprintf(format, args...))
+}
 
 func run(job *ipc.Job, s *state) (result *ipc.Result, err error) {
 	defer func() {
@@ -59,26 +61,26 @@ func run(job *ipc.Job, s *state) (result *ipc.Result, err error) {
 		}
 	}()
 
-	config, err := configOf(&job.Chain)
+	config, err := chainConfig(&job.Chain)
 	if err != nil {
 		return nil, err
 	}
-	gate := &gate{state: s}
-	evm := vm.NewEVM(blockOf(&job.Chain, gate), s, config, vm.Config{})
+	gate := &hostPrecompile{state: s}
+	evm := vm.NewEVM(blockContext(&job.Chain, gate), s, config, vm.Config{})
 	defer evm.Release()
 	precompiled := vm.ActivePrecompiledContracts(evm.GetRules())
 	precompiled[gateAddress] = gate
 	evm.SetPrecompiles(precompiled)
 
 	result, err = transact(evm, s, job)
-	if words, ok := errors.AsType[refusal](err); ok {
+	if words, ok := errors.AsType[invalidMessageError](err); ok {
 		return &ipc.Result{Refusal: string(words)}, nil
 	}
 	return result, err
 }
 
-// configOf returns the rules of a chain that has begun with its fork.
-func configOf(chain *ipc.Chain) (*params.ChainConfig, error) {
+// chainConfig returns the rules of a chain that has begun with its fork.
+func chainConfig(chain *ipc.Chain) (*params.ChainConfig, error) {
 	first, start := new(big.Int), new(uint64)
 	c := &params.ChainConfig{
 		ChainID: new(big.Int).SetUint64(chain.ID), TerminalTotalDifficulty: first,
@@ -99,8 +101,8 @@ func configOf(chain *ipc.Chain) (*params.ChainConfig, error) {
 	return c, nil
 }
 
-// blockOf returns what instructions see of their block.
-func blockOf(chain *ipc.Chain, g *gate) vm.BlockContext {
+// blockContext returns what instructions see of their block.
+func blockContext(chain *ipc.Chain, g *hostPrecompile) vm.BlockContext {
 	parent := common.Hash(chain.Parent)
 	return vm.BlockContext{
 		Coinbase: chain.Coinbase, GasLimit: chain.GasLimit, Time: chain.Seconds, Random: &parent,
@@ -124,8 +126,8 @@ func blockOf(chain *ipc.Chain, g *gate) vm.BlockContext {
 	}
 }
 
-// failureOf returns how a message has failed, in words that do not change with the library.
-func failureOf(err error) string {
+// describeFailure returns how a message has failed, in words that do not change with the library.
+func describeFailure(err error) string {
 	switch {
 	case err == nil:
 		return ""

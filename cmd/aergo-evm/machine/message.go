@@ -22,23 +22,23 @@ type message struct {
 	offer, price   uint256.Int // for a unit of gas: at most, and in this block
 }
 
-// messageOf returns the message of a job. It refuses a transaction that is invalid whatever the accounts
+// decodeMessage returns the message of a job. It refuses a transaction that is invalid whatever the accounts
 // hold.
-func messageOf(evm *vm.EVM, job *ipc.Job) (*message, error) {
+func decodeMessage(evm *vm.EVM, job *ipc.Job) (*message, error) {
 	if job.Signed == nil {
 		return &message{Message: job.Message}, nil
 	}
 
 	var tx types.Transaction
 	if tx.UnmarshalBinary(job.Signed) != nil || tx.Value().BitLen() > 256 || tx.GasFeeCap().BitLen() > 256 {
-		return nil, refuse("invalid transaction: its encoding is malformed")
+		return nil, invalidf("invalid transaction: its encoding is malformed")
 	}
 	if err := checkForm(evm, &tx); err != nil {
 		return nil, err
 	}
 	sender, err := types.Sender(types.NewPragueSigner(evm.ChainConfig().ChainID), &tx)
 	if err != nil {
-		return nil, refuse("invalid sender: the transaction has no valid signature")
+		return nil, invalidf("invalid sender: the transaction has no valid signature")
 	}
 
 	m := &message{nonce: tx.Nonce(), accesses: tx.AccessList(), authorizations: tx.SetCodeAuthorizations()}
@@ -53,9 +53,9 @@ func messageOf(evm *vm.EVM, job *ipc.Job) (*message, error) {
 	tip, err := tx.EffectiveGasTip(evm.Context.BaseFee)
 	switch {
 	case tx.GasTipCapIntCmp(tx.GasFeeCap()) > 0:
-		return nil, refuse("max priority fee per gas higher than max fee per gas")
+		return nil, invalidf("max priority fee per gas higher than max fee per gas")
 	case err != nil:
-		return nil, refuse("max fee per gas less than block base fee, which is %d", job.BaseFee)
+		return nil, invalidf("max fee per gas less than block base fee, which is %d", job.BaseFee)
 	}
 	m.offer.SetFromBig(tx.GasFeeCap())
 	m.price.AddUint64(uint256.MustFromBig(tip), job.BaseFee)
@@ -67,15 +67,15 @@ func checkForm(evm *vm.EVM, tx *types.Transaction) error {
 	setsCode := tx.Type() == types.SetCodeTxType
 	switch {
 	case tx.Type() > types.DynamicFeeTxType && (!setsCode || !rules.IsPrague):
-		return refuse("transaction type not supported: %d", tx.Type())
+		return invalidf("transaction type not supported: %d", tx.Type())
 	case setsCode && len(tx.SetCodeAuthorizations()) == 0:
-		return refuse("invalid transaction: it has no authorization")
+		return invalidf("invalid transaction: it has no authorization")
 	case tx.Protected() && tx.ChainId().Cmp(chain) != 0:
-		return refuse("invalid chain id: this is chain %d", chain)
+		return invalidf("invalid chain id: this is chain %d", chain)
 	case tx.Nonce() == math.MaxUint64:
-		return refuse("nonce has max value")
+		return invalidf("nonce has max value")
 	case rules.IsOsaka && tx.Gas() > params.MaxTxGas:
-		return refuse("transaction gas limit too high: the fork allows %d", params.MaxTxGas)
+		return invalidf("transaction gas limit too high: the fork allows %d", params.MaxTxGas)
 	}
 	return nil
 }

@@ -20,15 +20,15 @@ import (
 // state is the accounts as one job sees them. It implements vm.StateDB. An empty account is the same as none.
 type state struct {
 	host  ipc.Host
-	known *library
+	known *codeCache
 	*layer
 
-	newCode   codes
+	newCode   codeMap
 	created   map[common.Address]bool
 	destroyed map[common.Address]bool
-	transient map[place]common.Hash
+	transient map[storageSlot]common.Hash
 	warm      map[common.Address]bool
-	warmSlots map[place]bool
+	warmSlots map[storageSlot]bool
 	refund    uint64
 
 	undo []func() // the way back, for snapshots
@@ -36,25 +36,25 @@ type state struct {
 
 var _ vm.StateDB = (*state)(nil)
 
-// codes is code by its hash.
-type codes map[common.Hash][]byte
+// codeMap is code by its hash.
+type codeMap map[common.Hash][]byte
 
-// library is the code that a process keeps between jobs.
-type library struct {
-	codes      codes // at most maxCodes
+// codeCache is the code that a process keeps between jobs.
+type codeCache struct {
+	codes      codeMap // at most maxCodes
 	bridge     []byte
 	bridgeHash common.Hash
 }
 
 const maxCodes = 1024
 
-func newLibrary() *library {
+func newCodeCache() *codeCache {
 	bridge := bridgeCode()
-	return &library{codes{}, bridge, crypto.Keccak256Hash(bridge)}
+	return &codeCache{codeMap{}, bridge, crypto.Keccak256Hash(bridge)}
 }
 
-// place is where a word lies.
-type place struct {
+// storageSlot is where a word lies.
+type storageSlot struct {
 	address common.Address
 	key     common.Hash
 }
@@ -62,7 +62,7 @@ type place struct {
 // layer is what has been read of the host, and what has become of it.
 type layer struct {
 	accounts cells[common.Address, ipc.Account]
-	slots    cells[place, common.Hash]
+	slots    cells[storageSlot, common.Hash]
 	logs     []ipc.Log
 }
 
@@ -83,11 +83,11 @@ func (c *cells[K, V]) add(k K, v V) *cell[V] {
 	return added
 }
 
-func newState(host ipc.Host, known *library) *state {
+func newState(host ipc.Host, known *codeCache) *state {
 	return &state{
-		host: host, known: known, layer: &layer{}, newCode: codes{},
-		created: map[common.Address]bool{}, destroyed: map[common.Address]bool{}, transient: map[place]common.Hash{},
-		warm: map[common.Address]bool{}, warmSlots: map[place]bool{},
+		host: host, known: known, layer: &layer{}, newCode: codeMap{},
+		created: map[common.Address]bool{}, destroyed: map[common.Address]bool{}, transient: map[storageSlot]common.Hash{},
+		warm: map[common.Address]bool{}, warmSlots: map[storageSlot]bool{},
 	}
 }
 
@@ -224,10 +224,10 @@ func (s *state) SetCode(a common.Address, code []byte, _ tracing.CodeChangeReaso
 }
 
 func (s *state) slot(a common.Address, key common.Hash) *cell[common.Hash] {
-	if c := s.slots.byKey[place{a, key}]; c != nil {
+	if c := s.slots.byKey[storageSlot{a, key}]; c != nil {
 		return c
 	}
-	return s.slots.add(place{a, key}, must(s.host.Slot(a, key)))
+	return s.slots.add(storageSlot{a, key}, must(s.host.Slot(a, key)))
 }
 
 func (s *state) GetState(a common.Address, key common.Hash) common.Hash { return s.slot(a, key).now }
@@ -245,11 +245,11 @@ func (s *state) SetState(a common.Address, key, value common.Hash) (before commo
 }
 
 func (s *state) GetTransientState(a common.Address, key common.Hash) common.Hash {
-	return s.transient[place{a, key}]
+	return s.transient[storageSlot{a, key}]
 }
 
 func (s *state) SetTransientState(a common.Address, key, value common.Hash) {
-	put(s, s.transient, place{a, key}, value)
+	put(s, s.transient, storageSlot{a, key}, value)
 }
 
 func (s *state) CreateContract(a common.Address)         { put(s, s.created, a, true) }
@@ -265,12 +265,12 @@ func (s *state) AddressInAccessList(a common.Address) bool { return s.warm[a] }
 func (s *state) AddAddressToAccessList(a common.Address)   { put(s, s.warm, a, true) }
 
 func (s *state) SlotInAccessList(a common.Address, key common.Hash) (hasAddress, hasSlot bool) {
-	return s.warm[a], s.warmSlots[place{a, key}]
+	return s.warm[a], s.warmSlots[storageSlot{a, key}]
 }
 
 func (s *state) AddSlotToAccessList(a common.Address, key common.Hash) {
 	s.AddAddressToAccessList(a)
-	put(s, s.warmSlots, place{a, key}, true)
+	put(s, s.warmSlots, storageSlot{a, key}, true)
 }
 
 // Prepare warms what a transaction has paid for in advance.
@@ -285,7 +285,7 @@ func (s *state) Prepare(_ params.Rules, sender, coinbase common.Address, to *com
 	for _, listed := range list {
 		s.warm[listed.Address] = true
 		for _, key := range listed.StorageKeys {
-			s.warmSlots[place{listed.Address, key}] = true
+			s.warmSlots[storageSlot{listed.Address, key}] = true
 		}
 	}
 }

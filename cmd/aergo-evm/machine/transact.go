@@ -27,23 +27,23 @@ type transition struct {
 // transact runs the message of a job as Ethereum runs a transaction, but leaves it to the host which nonce
 // may run.
 func transact(evm *vm.EVM, s *state, job *ipc.Job) (*ipc.Result, error) {
-	m, err := messageOf(evm, job)
+	m, err := decodeMessage(evm, job)
 	if err != nil {
 		return nil, err
 	}
 	t := &transition{m, evm, s, job, new(uint256.Int).SetBytes32(m.Value[:])}
 	intrinsic, floor := m.fixedGas(evm.GetRules())
-	if err := t.admit(max(intrinsic, floor)); err != nil {
+	if err := t.precheck(max(intrinsic, floor)); err != nil {
 		return nil, err
 	}
 	for _, slot := range job.Transient {
-		s.transient[place{slot.Address, slot.Key}] = slot.Value
+		s.transient[storageSlot{slot.Address, slot.Key}] = slot.Value
 	}
 	found := maps.Clone(s.transient)
 
 	s.SubBalance(m.Sender, costOf(m.Gas, &m.price), tracing.BalanceDecreaseGasBuy)
 	result := t.execute(m.Gas - intrinsic)
-	t.settle(result, floor)
+	t.refundAndPayTip(result, floor)
 
 	// The job that waits goes on with its own, and could miss a debt that was noted here.
 	if job.IsInner && !maps.Equal(found, s.transient) {
@@ -60,8 +60,8 @@ func costOf(gas uint64, price *uint256.Int) *uint256.Int {
 	return new(uint256.Int).Mul(uint256.NewInt(gas), price)
 }
 
-// admit refuses a message that cannot begin.
-func (t *transition) admit(leastGas uint64) error {
+// precheck refuses a message that cannot begin.
+func (t *transition) precheck(leastGas uint64) error {
 	s := t.state
 	both := must(s.host.Admit(&ipc.Admission{Route: t.Route, Gas: t.Gas, Nonce: t.nonce}))
 	if s.accounts.add(t.Sender, both[0]); !t.Creates && t.To != t.Sender {
@@ -75,15 +75,15 @@ func (t *transition) admit(leastGas uint64) error {
 	_, isTooHuge := cost.AddOverflow(cost, t.value)
 	switch balance := s.GetBalance(t.Sender); {
 	case t.Gas < leastGas:
-		return refuse("intrinsic gas too low: it has %d, and needs %d", t.Gas, leastGas)
+		return invalidf("intrinsic gas too low: it has %d, and needs %d", t.Gas, leastGas)
 	case t.Creates && len(t.Data) > params.MaxInitCodeSize:
-		return refuse("max initcode size exceeded: it has %d bytes, and may have %d", len(t.Data), params.MaxInitCodeSize)
+		return invalidf("max initcode size exceeded: it has %d bytes, and may have %d", len(t.Data), params.MaxInitCodeSize)
 	case isHuge || isTooHuge || balance.Lt(cost):
-		return refuse("insufficient funds for gas * price + value: 0x%x has %s wei", t.Sender, balance.Dec())
+		return invalidf("insufficient funds for gas * price + value: 0x%x has %s wei", t.Sender, balance.Dec())
 	case t.nonce == math.MaxUint64:
-		return refuse("nonce has max value")
+		return invalidf("nonce has max value")
 	case t.job.Signed != nil && t.hasOwnCode(t.Sender), t.Sender == bridgeAddress: // the gate believes what that sends
-		return refuse("sender not an eoa: 0x%x has code", t.Sender)
+		return invalidf("sender not an eoa: 0x%x has code", t.Sender)
 	}
 	return nil
 }
@@ -118,7 +118,7 @@ func (t *transition) execute(gas uint64) *ipc.Result {
 	}
 
 	s.SetNonce(t.Sender, max(had, s.GetNonce(t.Sender)), tracing.NonceChangeEoACall)
-	r.Failure, r.Gas = failureOf(err), t.Gas-left.ExecutionGas
+	r.Failure, r.Gas = describeFailure(err), t.Gas-left.ExecutionGas
 	return &r
 }
 
@@ -162,8 +162,8 @@ func (t *transition) authorize(a *types.SetCodeAuthorization) {
 	s.SetCode(holder, code, tracing.CodeChangeAuthorization)
 }
 
-// settle works out the refund, gives the sender back what is not used, and pays the tip.
-func (t *transition) settle(r *ipc.Result, floor uint64) {
+// refundAndPayTip works out the refund, gives the sender back what is not used, and pays the tip.
+func (t *transition) refundAndPayTip(r *ipc.Result, floor uint64) {
 	used := max(r.Gas-min(t.state.refund, r.Gas/params.RefundQuotientEIP3529), floor)
 	r.Gas = max(r.Gas, floor)
 	r.Refund = r.Gas - used

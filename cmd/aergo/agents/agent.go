@@ -138,7 +138,7 @@ func (a *command) print(r agent.Report) {
 	if a.UI.JSON {
 		_ = a.UI.PrintJSON(r)
 	} else {
-		a.UI.Printf("%s\n", ui.Clean(wordsOf(r)))
+		a.UI.Printf("%s\n", ui.Clean(formatReport(r)))
 		if r.Hint != "" {
 			a.UI.Printf("hint: %s\n", ui.Clean(r.Hint))
 		}
@@ -146,7 +146,7 @@ func (a *command) print(r agent.Report) {
 	_ = a.UI.Flush()
 }
 
-func wordsOf(r agent.Report) string {
+func formatReport(r agent.Report) string {
 	id := cmp.Or(regexp.MustCompile(`([0-9a-f]{8})[0-9a-f]{56}`).ReplaceAllString(r.ID, "$1"), r.Job)
 
 	switch r.Outcome {

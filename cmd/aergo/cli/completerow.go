@@ -33,12 +33,12 @@ func (a *App) CompleteRow(fields int, behind string) cobra.CompletionFunc {
 			case 0:
 				words = TableNames(c.Context(), r)
 			case 1:
-				words = keysOf(c.Context(), r, args[0], begun)
+				words = completeKeys(c.Context(), r, args[0], begun)
 			default:
 				if fields >= 0 && len(args) >= 2+fields {
 					return nil
 				}
-				for _, name := range fieldsOf(c.Context(), r, args[0], args[1]) {
+				for _, name := range completeFields(c.Context(), r, args[0], args[1]) {
 					if given := slices.ContainsFunc(args[2:], func(arg string) bool { return arg == name || strings.HasPrefix(arg, name+"=") }); !given {
 						words = append(words, name+behind)
 					}
@@ -60,8 +60,8 @@ func isPlain(word string) bool {
 	})
 }
 
-// keysOf returns the keys of a table that have a prefix, as many as it finds within completionWait.
-func keysOf(ctx context.Context, r repo.Door, tableName, begun string) []string {
+// completeKeys returns the keys of a table that have a prefix, as many as it finds within completionWait.
+func completeKeys(ctx context.Context, r repo.Door, tableName, begun string) []string {
 	ctx, cancel := context.WithTimeout(ctx, completionWait)
 	defer cancel()
 	var keys []string
@@ -82,8 +82,8 @@ func keysOf(ctx context.Context, r repo.Door, tableName, begun string) []string 
 	return keys
 }
 
-// fieldsOf returns the fields that a row has, and those that its table has columns for.
-func fieldsOf(ctx context.Context, r repo.Door, tableName, key string) []string {
+// completeFields returns the fields that a row has, and those that its table has columns for.
+func completeFields(ctx context.Context, r repo.Door, tableName, key string) []string {
 	var names []string
 	if row, err := r.Get(ctx, tableName, key, ""); err == nil {
 		for _, f := range row.Fields {

@@ -45,15 +45,15 @@ func (a *App) AskMessage(ctx context.Context) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	message := messageOf(string(text))
+	message := stripComments(string(text))
 	if message == "" {
 		return "", Usagef(`aergo commit -m "what and why"`, "commit: the message is empty, so nothing was committed")
 	}
 	return message, nil
 }
 
-// messageOf returns what was written, without comments and the blank lines around it.
-func messageOf(text string) string {
+// stripComments returns what was written, without comments and the blank lines around it.
+func stripComments(text string) string {
 	var out strings.Builder
 	for line := range strings.Lines(text) {
 		if !strings.HasPrefix(line, "#") {

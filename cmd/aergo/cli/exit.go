@@ -12,8 +12,8 @@ import (
 	"aergo/repo/key"
 )
 
-// verdict is what an error means to the user.
-type verdict struct {
+// errorClass is what an error means to the user.
+type errorClass struct {
 	Exit    problem.Exit
 	Problem ui.Problem
 	Silent  bool // the answer is on stdout already
@@ -41,9 +41,9 @@ func LacksKey(err error) bool { return errors.Is(err, key.ErrNoKey) }
 
 // Classify turns an error into an exit code, a word for scripts and a hint, by the table of
 // internal/problem.
-func Classify(ctx context.Context, err error) verdict {
+func Classify(ctx context.Context, err error) errorClass {
 	if errors.Is(err, ErrNo) {
-		return verdict{Exit: problem.ExitNo, Silent: true}
+		return errorClass{Exit: problem.ExitNo, Silent: true}
 	}
 	k := problem.Of(ctx, err)
 	message := err.Error()
@@ -53,5 +53,5 @@ func Classify(ctx context.Context, err error) verdict {
 	p := ui.Problem{
 		Code: k.Code, Fault: string(branch.FaultOf(err)), Message: message, Hint: k.Hint, RetryAfterMillis: mempool.RetryAfter(err).Milliseconds(),
 	}
-	return verdict{Exit: k.Exit, Problem: addCompleted(p, err)}
+	return errorClass{Exit: k.Exit, Problem: addCompleted(p, err)}
 }

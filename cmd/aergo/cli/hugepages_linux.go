@@ -66,7 +66,7 @@ func ownBytes() int {
 // it.
 func (m *Memory) useHugePages() {
 	asks, err := os.ReadFile("/sys/kernel/mm/transparent_hugepage/enabled")
-	if err != nil || !bytes.Contains(asks, []byte("[madvise]")) || !mayReserve() {
+	if err != nil || !bytes.Contains(asks, []byte("[madvise]")) || !canOvercommit() {
 		return
 	}
 	m.pace.Lock()
@@ -81,9 +81,9 @@ func (m *Memory) useHugePages() {
 	debug.SetGCPercent(percent)
 }
 
-// mayReserve says whether memory that is not used counts for nothing: no limit is set, and the system
+// canOvercommit says whether memory that is not used counts for nothing: no limit is set, and the system
 // promises more than it has.
-func mayReserve() bool {
+func canOvercommit() bool {
 	var limit syscall.Rlimit
 	strict, err := os.ReadFile("/proc/sys/vm/overcommit_memory")
 	return err == nil && !bytes.HasPrefix(strict, []byte("2")) && syscall.Getrlimit(syscall.RLIMIT_AS, &limit) == nil && limit.Cur == math.MaxUint64 &&

@@ -16,7 +16,7 @@ import (
 // memory where something lay before, and a heap that works after it.
 func TestHugePagesKeepToLimits(t *testing.T) {
 	defer debug.SetMemoryLimit(debug.SetMemoryLimit(1 << 30))
-	if mayReserve() {
+	if canOvercommit() {
 		t.Error("memory is reserved beside a limit of it")
 	}
 	debug.SetMemoryLimit(math.MaxInt64)

@@ -127,12 +127,14 @@ func limitFor(live uint64) int64 {
 }
 
 // liveBytes returns what the last collection has left.
-func liveBytes() uint64 { return measured("/gc/heap/live:bytes") }
+func liveBytes() uint64 { return readMetric("/gc/heap/live:bytes") }
 
 // rootBytes returns the size of stacks and globals.
-func rootBytes() uint64 { return measured("/gc/scan/stack:bytes") + measured("/gc/scan/globals:bytes") }
+func rootBytes() uint64 {
+	return readMetric("/gc/scan/stack:bytes") + readMetric("/gc/scan/globals:bytes")
+}
 
-func measured(name string) uint64 {
+func readMetric(name string) uint64 {
 	sample := []metrics.Sample{{Name: name}}
 	metrics.Read(sample)
 	return sample[0].Value.Uint64()

@@ -28,7 +28,7 @@ func WriteFile(path string, fn func(io.Writer) error) error {
 	if err == nil {
 		mode = info.Mode().Perm()
 	}
-	if path, err = targetOf(path); err != nil {
+	if path, err = resolveLinks(path); err != nil {
 		return err
 	}
 	temp, err := os.CreateTemp(filepath.Dir(path), "."+filepath.Base(path)+".*")
@@ -40,7 +40,7 @@ func WriteFile(path string, fn func(io.Writer) error) error {
 		return err
 	}
 	defer os.Remove(temp.Name()) // does nothing after the rename
-	if err = buffered(temp, fn); err == nil {
+	if err = withBuffer(temp, fn); err == nil {
 		err = temp.Chmod(mode)
 	}
 	if err == nil {
@@ -60,8 +60,8 @@ func Replaceable(path string) bool {
 	return (err != nil || info.Mode().IsRegular()) && !isDescriptor(path)
 }
 
-// buffered runs fn with a large buffer in front of a file.
-func buffered(f *os.File, fn func(io.Writer) error) error {
+// withBuffer runs fn with a large buffer in front of a file.
+func withBuffer(f *os.File, fn func(io.Writer) error) error {
 	w := bufio.NewWriterSize(f, 1<<20)
 	if err := fn(w); err != nil {
 		return err
@@ -75,7 +75,7 @@ func writeThrough(path string, fn func(io.Writer) error) error {
 	if err != nil {
 		return err
 	}
-	err = buffered(f, fn)
+	err = withBuffer(f, fn)
 	return cmp.Or(err, f.Close())
 }
 
@@ -88,8 +88,8 @@ func isDescriptor(path string) bool {
 // maxLinks is how many links may lead to each other.
 const maxLinks = 40
 
-// targetOf follows the links that a path names, to a file that need not be there yet.
-func targetOf(path string) (string, error) {
+// resolveLinks follows the links that a path names, to a file that need not be there yet.
+func resolveLinks(path string) (string, error) {
 	for range maxLinks {
 		info, err := os.Lstat(path)
 		if errors.Is(err, fs.ErrNotExist) || err == nil && info.Mode()&fs.ModeSymlink == 0 {

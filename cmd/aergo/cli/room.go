@@ -37,13 +37,13 @@ func FitsMemory(fileBytes int64) error {
 func memoryFree(root string) int64 {
 	read := func(name string) string { return readText(root + name) }
 	free := int64(math.MaxInt64)
-	machine := fields(read("proc/meminfo"))
+	machine := parseFields(read("proc/meminfo"))
 	if available, ok := machine["MemAvailable"]; ok {
 		free = (available + machine["SwapFree"]) << 10
 	}
 	if most, err := strconv.ParseInt(strings.TrimSpace(read("sys/fs/cgroup/memory.max")), 10, 64); err == nil {
 		if taken, err := strconv.ParseInt(strings.TrimSpace(read("sys/fs/cgroup/memory.current")), 10, 64); err == nil {
-			cached := numbers(read("sys/fs/cgroup/memory.stat"))["file"]
+			cached := parseNumbers(read("sys/fs/cgroup/memory.stat"))["file"]
 			free = min(free, max(0, most-taken+cached))
 		}
 	}
@@ -56,7 +56,7 @@ func addressesFree(root string) int64 {
 	_, line, _ := strings.Cut(readText(root+"proc/self/limits"), "Max address space")
 	if limit := strings.Fields(line); len(limit) > 0 {
 		if most, err := strconv.ParseInt(limit[0], 10, 64); err == nil {
-			return max(0, most-fields(readText(root + "proc/self/status"))["VmSize"]<<10)
+			return max(0, most-parseFields(readText(root + "proc/self/status"))["VmSize"]<<10)
 		}
 	}
 	return math.MaxInt64
@@ -68,11 +68,13 @@ func readText(name string) string {
 	return string(text)
 }
 
-// fields reads lines such as "MemAvailable:   12345 kB".
-func fields(text string) map[string]int64 { return numbers(strings.ReplaceAll(text, ":", " ")) }
+// parseFields reads lines such as "MemAvailable:   12345 kB".
+func parseFields(text string) map[string]int64 {
+	return parseNumbers(strings.ReplaceAll(text, ":", " "))
+}
 
-// numbers reads lines of a name and a number.
-func numbers(text string) map[string]int64 {
+// parseNumbers reads lines of a name and a number.
+func parseNumbers(text string) map[string]int64 {
 	out := map[string]int64{}
 	for line := range strings.Lines(text) {
 		if words := strings.Fields(line); len(words) > 1 {

@@ -14,12 +14,12 @@ func Version() string {
 	if !ok {
 		info = &debug.BuildInfo{}
 	}
-	return versionOf(info)
+	return releaseTag(info)
 }
 
-// versionOf returns the tag of a release. Other builds come before the next version, by the rules of semantic
+// releaseTag returns the tag of a release. Other builds come before the next version, by the rules of semantic
 // versioning, in the order of their commits: package managers then take a later one for an upgrade.
-func versionOf(info *debug.BuildInfo) string {
+func releaseTag(info *debug.BuildInfo) string {
 	if tag, ok := strings.CutPrefix(info.Main.Version, "v"); ok && !strings.ContainsAny(tag, "-+") {
 		return tag
 	}
@@ -27,7 +27,7 @@ func versionOf(info *debug.BuildInfo) string {
 	for _, s := range info.Settings {
 		switch {
 		case s.Key == "vcs.time":
-			when = "." + strings.Map(digit, s.Value)
+			when = "." + strings.Map(keepDigit, s.Value)
 		case s.Key == "vcs.revision":
 			commit = "+" + s.Value[:min(len(s.Value), 8)]
 		case s.Key == "vcs.modified" && s.Value == "true":
@@ -37,8 +37,8 @@ func versionOf(info *debug.BuildInfo) string {
 	return nextVersion + "-dev" + when + commit + changed
 }
 
-// digit makes strings.Map keep only digits.
-func digit(r rune) rune {
+// keepDigit makes strings.Map keep only digits.
+func keepDigit(r rune) rune {
 	if r < '0' || r > '9' {
 		return -1
 	}

@@ -23,7 +23,7 @@ func TestVersionsAreNumbers(t *testing.T) {
 				{Key: "vcs.revision", Value: "1a2b3c4d5e6f7a8b"}, {Key: "vcs.time", Value: "2026-12-25T18:30:00Z"}, {Key: "vcs.modified", Value: c.modified},
 			}
 		}
-		if got := versionOf(info); got != c.want {
+		if got := releaseTag(info); got != c.want {
 			t.Errorf("%q is %s, want %s", c.module, got, c.want)
 		}
 	}

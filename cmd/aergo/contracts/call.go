@@ -53,7 +53,7 @@ type FILE write @PATH: the file's content is stored, and travels with the call.`
 func (a Commands) call(ctx context.Context, req repo.CallRequest, quotes bool) error {
 	return a.WithRepository(ctx, func(r repo.Door) error {
 		asksThePast := req.At != "" && !req.DryRun
-		if asksThePast && !onlyReads(ctx, r, req) {
+		if asksThePast && !isReadOnly(ctx, r, req) {
 			return errPast()
 		}
 		if err := a.storeFiles(ctx, r, &req); err != nil {
@@ -69,7 +69,7 @@ func (a Commands) call(ctx context.Context, req repo.CallRequest, quotes bool) e
 		asked.Trace = req.DryRun
 		done, err := r.Call(ctx, asked)
 		if done.Refusal != "" {
-			return a.refused(ctx, r, req, done)
+			return a.printRefusal(ctx, r, req, done)
 		}
 		if asksThePast && err == nil && !done.IsAnswer { // a contract that it calls writes
 			return errPast()
@@ -115,8 +115,8 @@ func errPast() error {
 	return cli.Usagef("add --dry-run to see what a call would have done then", "call: --at cannot change the past")
 }
 
-// onlyReads says whether a call is of a function that is there and writes nothing by itself.
-func onlyReads(ctx context.Context, r repo.Door, req repo.CallRequest) bool {
+// isReadOnly says whether a call is of a function that is there and writes nothing by itself.
+func isReadOnly(ctx context.Context, r repo.Door, req repo.CallRequest) bool {
 	c, err := r.Contract(ctx, req.Contract, req.At)
 	if err != nil || req.Record || c.Language == languages.First {
 		return false

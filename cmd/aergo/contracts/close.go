@@ -14,8 +14,8 @@ import (
 	"aergo/table"
 )
 
-// closing returns the command that closes a contract, or the one that opens it again.
-func (a Commands) closing(closed bool) *cobra.Command {
+// closeCommand returns the command that closes a contract, or the one that opens it again.
+func (a Commands) closeCommand(closed bool) *cobra.Command {
 	c := &cobra.Command{
 		Use: "open NAME", Short: "Let every writer change a contract again", Args: cli.Wants(1, 1),
 		RunE: a.InRepository(func(ctx context.Context, r repo.Door, args []string) error {
@@ -62,8 +62,8 @@ func (a Commands) close(ctx context.Context, r repo.Door, name string, closed bo
 	return nil
 }
 
-// kindOf returns what a list says of a contract.
-func kindOf(c repo.Contract) string {
+// describeKind returns what a list says of a contract.
+func describeKind(c repo.Contract) string {
 	kind := c.Kind
 	if c.IsProgram() && c.Language == languages.First {
 		kind += ", first edition"
@@ -80,8 +80,8 @@ func kindOf(c repo.Contract) string {
 	return kind
 }
 
-// closedOnes returns the names of the closed contracts.
-func closedOnes(ctx context.Context, r repo.Door) (names []string, err error) {
+// closedNames returns the names of the closed contracts.
+func closedNames(ctx context.Context, r repo.Door) (names []string, err error) {
 	err = r.Contracts(ctx, "", func(c repo.Contract) error {
 		if c.Closed {
 			names = append(names, c.Name)
@@ -93,7 +93,7 @@ func closedOnes(ctx context.Context, r repo.Door) (names []string, err error) {
 
 // noteClosed says which contracts have been closed along with one that calls them.
 func (a Commands) noteClosed(ctx context.Context, r repo.Door, caller string, before []string) error {
-	now, err := closedOnes(ctx, r)
+	now, err := closedNames(ctx, r)
 	for _, name := range now {
 		if name != caller && !slices.Contains(before, name) {
 			a.UI.Note("closed contract %s, which %s calls: only an administrator changes it", ui.Clean(name), ui.Clean(caller))

@@ -57,7 +57,7 @@ the contract is new, and its migrate if it replaces another module. Without one 
 			return a.setContract(c.Context(), args[0], args[1], cli.Arg(args, 2))
 		},
 	}
-	c.AddCommand(list, show, a.new(), set, a.test(), a.client(), a.contractInterface(), a.closing(true), a.closing(false))
+	c.AddCommand(list, show, a.new(), set, a.test(), a.client(), a.contractInterface(), a.closeCommand(true), a.closeCommand(false))
 	return c
 }
 
@@ -67,7 +67,7 @@ func (a Commands) listContracts(ctx context.Context, at string) error {
 		found := false
 		err := r.Contracts(ctx, at, func(c repo.Contract) error {
 			found = true
-			t.Item(shape.OfContract(c), c.Name, c.Hash.Short(), cli.Count(len(c.Source), "byte", ""), kindOf(c))
+			t.Item(shape.OfContract(c), c.Name, c.Hash.Short(), cli.Count(len(c.Source), "byte", ""), describeKind(c))
 			return nil
 		})
 		if err != nil {
@@ -107,7 +107,7 @@ func (a Commands) setContract(ctx context.Context, name, file, message string) e
 		return err
 	}
 	return a.WithRepository(ctx, func(r repo.Door) error {
-		before, err := closedOnes(ctx, r)
+		before, err := closedNames(ctx, r)
 		if err != nil {
 			return err
 		}

@@ -26,7 +26,7 @@ func (a Commands) readSource(file string) (include.Source, error) {
 		return include.Source{Text: string(text)}, nil
 	}
 	if hint := moduleHint(file); hint != "" {
-		return include.Source{}, cli.Hinted(hint, unsound{fmt.Errorf("%s is not a WebAssembly module in the binary format", file)})
+		return include.Source{}, cli.Hinted(hint, invalidSourceError{fmt.Errorf("%s is not a WebAssembly module in the binary format", file)})
 	}
 
 	source, err := include.Expand(filepath.Base(file), string(text), func(path string) ([]byte, error) {
@@ -38,16 +38,16 @@ func (a Commands) readSource(file string) (include.Source, error) {
 		return text, err
 	})
 	if err != nil {
-		return source, unsound{err}
+		return source, invalidSourceError{err}
 	}
 	return source, nil
 }
 
-// unsound says that a source is not a valid contract.
-type unsound struct{ error }
+// invalidSourceError says that a source is not a valid contract.
+type invalidSourceError struct{ error }
 
-func (e unsound) Error() string   { return "contract: " + e.error.Error() }
-func (e unsound) Unwrap() []error { return []error{e.error, resolver.ErrProgram} }
+func (e invalidSourceError) Error() string   { return "contract: " + e.error.Error() }
+func (e invalidSourceError) Unwrap() []error { return []error{e.error, resolver.ErrProgram} }
 
 // moduleHint says how to get a binary module from a file whose name suggests WebAssembly. It is empty for
 // other names.

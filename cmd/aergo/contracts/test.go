@@ -53,8 +53,8 @@ A case of a resolver:
 	return c
 }
 
-// nameOf returns the name of the contract that a file has.
-func nameOf(file string) string {
+// contractName returns the name of the contract that a file has.
+func contractName(file string) string {
 	name, _, _ := strings.Cut(filepath.Base(file), ".")
 	if name == "" || name == "-" {
 		return "contract"
@@ -67,13 +67,13 @@ func (a Commands) testContract(ctx context.Context, file string, with []string) 
 	if err != nil {
 		return err
 	}
-	req := contracts.TestRequest{Name: nameOf(file), Source: []byte(source.Text), With: map[string][]byte{}}
+	req := contracts.TestRequest{Name: contractName(file), Source: []byte(source.Text), With: map[string][]byte{}}
 	for _, other := range with {
 		s, err := a.readSource(other)
 		if err != nil {
 			return err
 		}
-		req.With[nameOf(other)] = []byte(s.Text)
+		req.With[contractName(other)] = []byte(s.Text)
 	}
 
 	var tested contracts.Tested

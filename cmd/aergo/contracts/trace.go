@@ -49,8 +49,8 @@ func (a Commands) printTrace(done repo.Called) {
 	a.UI.Printf("Trace:\n%s\n", strings.Join(out, "\n"))
 }
 
-// refused prints the trace of a dry run that is refused, and returns the error that the call would meet.
-func (a Commands) refused(ctx context.Context, r repo.Door, req repo.CallRequest, done repo.Called) error {
+// printRefusal prints the trace of a dry run that is refused, and returns the error that the call would meet.
+func (a Commands) printRefusal(ctx context.Context, r repo.Door, req repo.CallRequest, done repo.Called) error {
 	a.printTrace(done)
 	if _, err := r.Call(ctx, req); err != nil {
 		return err

@@ -11,18 +11,18 @@ import (
 // what the people made of it. Authors are numbered, as in the data; the keeper stands for
 // the maintainers.
 func Scenes() []Scene {
-	keeper, a012, a004 := in("keeper", "codecs"), in("a012", "zeronet"), in("a004", "formats")
+	keeper, a012, a004 := typistIn("keeper", "codecs"), typistIn("a012", "zeronet"), typistIn("a004", "formats")
 	return []Scene{
 		{`A table of codes that 105 people keep by pull requests, as it was on 9 June 2019 but for
    one name for a code that has two. A row is found by its code. Every row is a transaction,
    and all are signed at once.`, []Command{
-			in("keeper", ".")("init", "codecs"),
+			typistIn("keeper", ".")("init", "codecs"),
 			keeper("import", "../before.csv", "--table", "codecs", "--key", "code"),
 			keeper("commit", "-m", "The table on 9 June 2019"),
 		}},
 		{`Two contributors fork it. Each has a repository and a key of their own.`, []Command{
-			in("a012", ".")("clone", "codecs", "zeronet"),
-			in("a004", ".")("clone", "codecs", "formats"),
+			typistIn("a012", ".")("clone", "codecs", "zeronet"),
+			typistIn("a004", ".")("clone", "codecs", "formats"),
 		}},
 		{`In July one adds a code, and corrects it three days later.`, []Command{
 			a012("put", "codecs", "0x1000", "name=zeronet", "tag=multiaddr", "description=ZeroNet site address (old-style Bitcoin address)"),
@@ -79,7 +79,7 @@ func Scenes() []Scene {
 // typist returns the commands of somebody in a folder.
 type typist func(args ...string) Command
 
-func in(identity, folder string) typist {
+func typistIn(identity, folder string) typist {
 	return func(args ...string) Command { return Command{Identity: identity, Folder: folder, Args: args} }
 }
 

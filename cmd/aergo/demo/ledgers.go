@@ -39,13 +39,13 @@ END;
 
 // Ledgers is the story of three ledgers that trade.
 func Ledgers() []Scene {
-	farm, market, bakery := in("fay", "farm"), in("max", "market"), in("bea", "bakery")
+	farm, market, bakery := typistIn("fay", "farm"), typistIn("max", "market"), typistIn("bea", "bakery")
 	coin := func(at typist) []Command {
 		return []Command{at("contract", "new", "coin", "--template", "coin"), at("contract", "set", "coin", "coin.sql")}
 	}
 	return []Scene{
 		{`Each makes a ledger, with the same coin from the library.`, slices.Concat(
-			[]Command{in("fay", ".")("init", "farm"), in("max", ".")("init", "market"), in("bea", ".")("init", "bakery")},
+			[]Command{typistIn("fay", ".")("init", "farm"), typistIn("max", ".")("init", "market"), typistIn("bea", ".")("init", "bakery")},
 			coin(farm), coin(market), coin(bakery),
 		)},
 		{`The farm sells flour, and the bakery orders it. The market is a hub: it forwards their

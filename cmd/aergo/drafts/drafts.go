@@ -56,13 +56,13 @@ line, and aergo commit leaves it alone.`,
 	c.Example = "  aergo drafts\n  aergo drafts commit -m \"Prices of March\"\n  aergo drafts drop Bo"
 	c.PersistentFlags().StringVar(&a.branch, "branch", "", "look at `BRANCH` (default: the one that is checked out)")
 	c.RunE = func(c *cobra.Command, _ []string) error {
-		return a.withDesk(c.Context(), a.list)
+		return a.withSession(c.Context(), a.list)
 	}
 	return c
 }
 
-// withDesk runs fn with the desk of the user, and the drafts on its branch.
-func (a *commands) withDesk(ctx context.Context, fn func(d *sheet.Desk, all []sheet.Draft) error) error {
+// withSession runs fn with the desk of the user, and the drafts on its branch.
+func (a *commands) withSession(ctx context.Context, fn func(d *sheet.Desk, all []sheet.Draft) error) error {
 	return a.WithFolder(ctx, func(r *repo.Repo) error {
 		in := r.Inside()
 		me, err := in.Signer(ctx, in.Opts.Identity)
@@ -92,7 +92,7 @@ func (a *commands) withDesk(ctx context.Context, fn func(d *sheet.Desk, all []sh
 
 // withDraft runs fn at the desk of somebody who has a draft; without a name, of the user.
 func (a *commands) withDraft(ctx context.Context, name string, fn func(context.Context, *sheet.Desk, sheet.Draft) error) error {
-	return a.withDesk(ctx, func(d *sheet.Desk, all []sheet.Draft) error {
+	return a.withSession(ctx, func(d *sheet.Desk, all []sheet.Draft) error {
 		at := slices.IndexFunc(all, func(f sheet.Draft) bool { return name == "" && f.Mine || f.Name == name })
 		if at < 0 {
 			err := fmt.Errorf("%w: %s has no draft on %s", repo.ErrNothing, cmp.Or(name, d.Who.Name), d.Branch)
@@ -116,9 +116,9 @@ func Mention(ctx context.Context, app *cli.App) error {
 	}
 
 	var who []string
-	err = (&commands{App: app}).withDesk(ctx, func(_ *sheet.Desk, all []sheet.Draft) error {
+	err = (&commands{App: app}).withSession(ctx, func(_ *sheet.Desk, all []sheet.Draft) error {
 		for _, f := range all {
-			who = append(who, rows(len(f.Changes))+" of "+ui.Clean(f.Name))
+			who = append(who, countRows(len(f.Changes))+" of "+ui.Clean(f.Name))
 		}
 		return nil
 	})
@@ -149,7 +149,7 @@ func (a *commands) print(f sheet.Draft) error {
 		return a.UI.PrintJSON(f)
 	}
 
-	a.UI.Printf("%s, %s\n", a.UI.Strong(ui.Clean(f.Name)), rows(len(f.Changes)))
+	a.UI.Printf("%s, %s\n", a.UI.Strong(ui.Clean(f.Name)), countRows(len(f.Changes)))
 	for _, c := range f.Changes {
 		sign := map[sheet.Kind]string{sheet.Added: "+", sheet.Changed: "~", sheet.Deleted: "-"}[c.Kind]
 		a.UI.Printf("  %s %s", sign, ui.Clean(c.Table+"/"+c.Name))
@@ -172,7 +172,7 @@ func (a *commands) print(f sheet.Draft) error {
 	return nil
 }
 
-func rows(n int) string { return cli.Count(n, "row", "rows") }
+func countRows(n int) string { return cli.Count(n, "row", "rows") }
 
 func (a *commands) commit(ctx context.Context, d *sheet.Desk, of sheet.Draft) error {
 	return a.WithRepository(ctx, func(r repo.Door) error {
@@ -186,12 +186,12 @@ func (a *commands) commit(ctx context.Context, d *sheet.Desk, of sheet.Draft) er
 		case a.UI.JSON:
 			return a.UI.PrintJSON(out)
 		case out.Proposal > 0:
-			a.UI.Printf("Proposed %s of %s for %s: aergo proposals show %d\n", rows(out.Rows), ui.Clean(of.Name), d.Branch, out.Proposal)
+			a.UI.Printf("Proposed %s of %s for %s: aergo proposals show %d\n", countRows(out.Rows), ui.Clean(of.Name), d.Branch, out.Proposal)
 			return nil
 		case out.Excluded > 0:
-			a.UI.Note("somebody else changed %s first; aergo excluded lists what waits", rows(out.Excluded))
+			a.UI.Note("somebody else changed %s first; aergo excluded lists what waits", countRows(out.Excluded))
 		}
-		a.UI.Printf("Committed %s of %s on %s: %s\n", rows(out.Rows), ui.Clean(of.Name), d.Branch, out.Block.Short())
+		a.UI.Printf("Committed %s of %s on %s: %s\n", countRows(out.Rows), ui.Clean(of.Name), d.Branch, out.Block.Short())
 		return nil
 	})
 }
@@ -200,5 +200,5 @@ func (a *commands) drop(ctx context.Context, d *sheet.Desk, of sheet.Draft) erro
 	if err := d.Drop(ctx); err != nil {
 		return err
 	}
-	return a.UI.Result(DroppedJSON{of.Name, len(of.Changes)}, "Dropped %s of %s\n", rows(len(of.Changes)), ui.Clean(of.Name))
+	return a.UI.Result(DroppedJSON{of.Name, len(of.Changes)}, "Dropped %s of %s\n", countRows(len(of.Changes)), ui.Clean(of.Name))
 }

@@ -105,7 +105,7 @@ such as '*.tmp'. Earlier blocks still have them.`,
 			if err != nil {
 				return err
 			}
-			return a.tell(done, "Removed "+cli.Count(done.Removed, "file", "files"))
+			return a.printChanged(done, "Removed "+cli.Count(done.Removed, "file", "files"))
 		}),
 	}
 	a.tableFlag(c, &req.Table)
@@ -127,7 +127,7 @@ a slash. The contents are not stored a second time. With --at an earlier version
 			if err != nil {
 				return err
 			}
-			return a.tell(done, "Copied "+cli.Count(done.Files, "file", "files"))
+			return a.printChanged(done, "Copied "+cli.Count(done.Files, "file", "files"))
 		}),
 	}
 	a.tableFlag(c, &req.Table)
@@ -135,8 +135,8 @@ a slash. The contents are not stored a second time. With --at an earlier version
 	return c
 }
 
-// tell says what has become of files.
-func (a Commands) tell(done filetable.Changed, what string) error {
+// printChanged says what has become of files.
+func (a Commands) printChanged(done filetable.Changed, what string) error {
 	out := ChangedJSON{shape.OfPrepared(done.Prepared), done.Files, done.SizeBytes, done.Removed}
 	if done.Transactions == 0 {
 		return a.UI.Result(out, "%s, nothing changed\n", what)

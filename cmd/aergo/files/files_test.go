@@ -114,7 +114,7 @@ func TestPutNamesFiles(t *testing.T) {
 	for _, c := range []struct{ typed, to, want string }{
 		{"p/a", "", "p/a"}, {"p/a", "x", "x"}, {"p/a", "x/", "x/a"}, {"p", "x/", "x"}, {"p/a b", "x", "x/a x/b"}, {".", "", ""},
 	} {
-		sources, err := a.sources(strings.Fields(c.typed), putOptions{to: c.to})
+		sources, err := a.listSources(strings.Fields(c.typed), putOptions{to: c.to})
 		must.Do(t, err)
 		var got []string
 		for _, s := range sources {

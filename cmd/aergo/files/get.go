@@ -77,24 +77,24 @@ func (a Commands) getAll(ctx context.Context, r repo.Door, o getOptions) error {
 	if err != nil {
 		return err
 	}
-	if err := a.bring(ctx, r, all); err != nil {
+	if err := a.fetchMissing(ctx, r, all); err != nil {
 		return err
 	}
 	if o.to == "-" {
 		if len(all) != 1 {
 			return cli.Usagef("aergo file ls "+o.req.Path+" lists them", "standard output is for one file, and %s names %d", o.req.Path, len(all))
 		}
-		return read(ctx, r, &all[0].File, a.UI.Out)
+		return copyContent(ctx, r, &all[0].File, a.UI.Out)
 	}
-	folder, err := a.place(all, o)
+	folder, err := a.assignTargets(all, o)
 	if err != nil {
 		return err
 	}
 	return a.writeAll(ctx, r, folder, all, o.force)
 }
 
-// bring takes from the remotes what is not here.
-func (a Commands) bring(ctx context.Context, r repo.Door, all []target) error {
+// fetchMissing takes from the remotes what is not here.
+func (a Commands) fetchMissing(ctx context.Context, r repo.Door, all []target) error {
 	var req remote.FilesRequest
 	for i := range all {
 		if !all[i].Here {
@@ -111,8 +111,8 @@ func (a Commands) bring(ctx context.Context, r repo.Door, all []target) error {
 	return err
 }
 
-// place returns the folder that files are written below, and gives each its name there.
-func (a Commands) place(all []target, o getOptions) (string, error) {
+// assignTargets returns the folder that files are written below, and gives each its name there.
+func (a Commands) assignTargets(all []target, o getOptions) (string, error) {
 	folder, err := a.Path(cmp.Or(o.to, "."))
 	if err != nil {
 		return "", err
@@ -148,7 +148,7 @@ func (a Commands) writeAll(ctx context.Context, r repo.Door, folder string, all 
 	defer root.Close()
 	var missing []target
 	for i := range all {
-		same, err := isThere(root, &all[i])
+		same, err := isUpToDate(root, &all[i])
 		switch {
 		case err != nil:
 			return err
@@ -162,7 +162,7 @@ func (a Commands) writeAll(ctx context.Context, r repo.Door, folder string, all 
 	}
 	bytes := uint64(0)
 	for i := range missing {
-		if err := write(ctx, r, root, &missing[i]); err != nil {
+		if err := writeFile(ctx, r, root, &missing[i]); err != nil {
 			return fmt.Errorf("%s: %w", missing[i].Path, err)
 		}
 		bytes += missing[i].SizeBytes
@@ -182,8 +182,8 @@ type WrittenJSON struct {
 	Bytes     uint64 `json:"bytes"`
 }
 
-// isThere says whether a file on the disk holds what it should.
-func isThere(root *os.Root, t *target) (bool, error) {
+// isUpToDate says whether a file on the disk holds what it should.
+func isUpToDate(root *os.Root, t *target) (bool, error) {
 	info, err := root.Lstat(t.name)
 	if err != nil || !info.Mode().IsRegular() || uint64(info.Size()) != t.SizeBytes || info.Mode().Perm()&0o100 != 0 != t.Executable {
 		return false, nil
@@ -197,8 +197,8 @@ func isThere(root *os.Root, t *target) (bool, error) {
 	return ref == t.Ref(), err
 }
 
-// write writes a file, which appears whole or not at all.
-func write(ctx context.Context, r repo.Door, root *os.Root, t *target) (err error) {
+// writeFile writes a file, which appears whole or not at all.
+func writeFile(ctx context.Context, r repo.Door, root *os.Root, t *target) (err error) {
 	if dir := filepath.Dir(t.name); dir != "." {
 		if err := root.MkdirAll(dir, 0o755); err != nil {
 			return err
@@ -213,7 +213,7 @@ func write(ctx context.Context, r repo.Door, root *os.Root, t *target) (err erro
 	if err != nil {
 		return err
 	}
-	err = errors.Join(read(ctx, r, &t.File, f), f.Chmod(mode), f.Close())
+	err = errors.Join(copyContent(ctx, r, &t.File, f), f.Chmod(mode), f.Close())
 	if err == nil {
 		err = root.Rename(temp, t.name)
 	}
@@ -223,8 +223,8 @@ func write(ctx context.Context, r repo.Door, root *os.Root, t *target) (err erro
 	return err
 }
 
-// read copies the content of a file to a writer.
-func read(ctx context.Context, r repo.Door, f *filetable.File, to io.Writer) error {
+// copyContent copies the content of a file to a writer.
+func copyContent(ctx context.Context, r repo.Door, f *filetable.File, to io.Writer) error {
 	return r.ReadFile(ctx, filetable.ReadRequest{SizeBytes: f.SizeBytes, Hash: f.Hash, Count: f.SizeBytes}, func(part []byte) error {
 		_, err := to.Write(part)
 		return err

@@ -35,7 +35,7 @@ command resumes. SOURCE may be - for standard input, which needs --to.`,
   pg_dump sales | aergo file put - --to dumps/sales.sql`,
 		Args: cli.Wants(1, -1),
 		RunE: func(c *cobra.Command, args []string) error {
-			sources, err := a.sources(args, o)
+			sources, err := a.listSources(args, o)
 			if err != nil {
 				return err
 			}
@@ -55,8 +55,8 @@ type source struct {
 	folder bool
 }
 
-// sources finds out what goes where.
-func (a Commands) sources(args []string, o putOptions) ([]source, error) {
+// listSources finds out what goes where.
+func (a Commands) listSources(args []string, o putOptions) ([]source, error) {
 	var all []source
 	for _, typed := range args {
 		s := source{from: typed, to: o.to}
@@ -125,7 +125,7 @@ func (a Commands) putAll(ctx context.Context, sources []source, o putOptions) er
 		if done.Removed > 0 {
 			what += " and removed " + cli.Number(done.Removed)
 		}
-		return a.tell(done, what)
+		return a.printChanged(done, what)
 	})
 }
 

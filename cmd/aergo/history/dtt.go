@@ -74,7 +74,7 @@ func (a Commands) printSchedule(s repo.Schedule) {
 		return
 	}
 	if len(s.Root.Children) == 0 {
-		a.UI.Printf("\n%s\n", oneLeaf(s))
+		a.UI.Printf("\n%s\n", singleLeafReason(s))
 		return
 	}
 	v := diagram.NewView(s)
@@ -118,8 +118,8 @@ func (a Commands) printFigures(s repo.Schedule) {
 	t.Close()
 }
 
-// oneLeaf says why a block is not shared.
-func oneLeaf(s repo.Schedule) string {
+// singleLeafReason says why a block is not shared.
+func singleLeafReason(s repo.Schedule) string {
 	if s.Transactions == 1 {
 		return "There is only one transaction, so nothing runs in parallel."
 	}

@@ -16,7 +16,7 @@ import (
 // logGraph lists a block before all that it leads back to, later ones first, with lines
 // that show which leads to which.
 func (a Commands) logGraph(ctx context.Context, r repo.Door, o logOptions) error {
-	blocks, first, err := history(ctx, r, o.search.Rev)
+	blocks, first, err := loadHistory(ctx, r, o.search.Rev)
 	if err != nil {
 		return err
 	}
@@ -60,8 +60,8 @@ func (a Commands) logGraph(ctx context.Context, r repo.Door, o logOptions) error
 	return nil
 }
 
-// history returns everything that a revision leads back to, and its own block.
-func history(ctx context.Context, r repo.Door, rev string) (map[object.Hash]repo.Block, object.Hash, error) {
+// loadHistory returns everything that a revision leads back to, and its own block.
+func loadHistory(ctx context.Context, r repo.Door, rev string) (map[object.Hash]repo.Block, object.Hash, error) {
 	head, err := r.Show(ctx, rev)
 	if err != nil {
 		return nil, object.Hash{}, err

@@ -69,7 +69,7 @@ func (a Commands) importGit(ctx context.Context, req gitimport.Request) error {
 		a.noteLeftOut(done)
 		a.UI.Printf("Took in %s of git: %s with %s on %s; %s, %s\n%s%s", cli.Count(done.Commits, "commit", ""),
 			ui.Clean(cmp.Or(strings.Join(done.Tables, ", "), "no table")), cli.Count(done.Blocks, "block", ""), done.Branch,
-			cli.Count(done.Branches, "branch", "branches"), cli.Count(done.Tags, "tag", ""), otherNames(done), foundKeys(done.Keys))
+			cli.Count(done.Branches, "branch", "branches"), cli.Count(done.Tags, "tag", ""), renameLines(done), detectedKeyLines(done.Keys))
 		return nil
 	})
 }
@@ -104,9 +104,9 @@ func (a Commands) noteLeftOut(done *gitimport.Done) {
 	}
 }
 
-// otherNames returns the lines about tables that are not called like their files, and files that were
+// renameLines returns the lines about tables that are not called like their files, and files that were
 // renamed.
-func otherNames(done *gitimport.Done) string {
+func renameLines(done *gitimport.Done) string {
 	var lines strings.Builder
 	for _, k := range done.Keys {
 		if strings.TrimSuffix(path.Base(k.File), path.Ext(k.File)) != k.Table {
@@ -121,8 +121,8 @@ func otherNames(done *gitimport.Done) string {
 
 const keyOption = "aergo import-git PATH --key FILE=COLUMN"
 
-// foundKeys returns the lines that name the keys that were detected, not given.
-func foundKeys(all []gitimport.Key) string {
+// detectedKeyLines returns the lines that name the keys that were detected, not given.
+func detectedKeyLines(all []gitimport.Key) string {
 	var lines strings.Builder
 	for _, k := range all {
 		if k.Found {

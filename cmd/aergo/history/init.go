@@ -51,7 +51,7 @@ func (a Commands) init(ctx context.Context, dir, store string) error {
 		if err != nil {
 			return err
 		}
-		return errors.Join(a.initialised(ctx, r, dir, true, ""), r.Close())
+		return errors.Join(a.printInitialised(ctx, r, dir, true, ""), r.Close())
 	}
 
 	at, err := backend.Store(store, a.Env.Getenv)
@@ -62,11 +62,11 @@ func (a Commands) init(ctx context.Context, dir, store string) error {
 	if err != nil {
 		return err
 	}
-	return errors.Join(a.initialised(ctx, r, dir, made, at.String()), r.Close())
+	return errors.Join(a.printInitialised(ctx, r, dir, made, at.String()), r.Close())
 }
 
-// initialised says what a folder has become. store is where the files of the repository lie, if not there.
-func (a Commands) initialised(ctx context.Context, r repo.Door, dir string, made bool, store string) error {
+// printInitialised says what a folder has become. store is where the files of the repository lie, if not there.
+func (a Commands) printInitialised(ctx context.Context, r repo.Door, dir string, made bool, store string) error {
 	st, err := r.Status(ctx)
 	if err != nil {
 		return err

@@ -83,7 +83,7 @@ func (a Commands) log(ctx context.Context, args []string, o logOptions) error {
 		if err != nil {
 			return err
 		}
-		if err := o.read(ctx, r, args); err != nil {
+		if err := o.parseArgs(ctx, r, args); err != nil {
 			return err
 		}
 		if chosen := o.search; o.graph && (chosen.Table+chosen.Author+chosen.Without != "" || !chosen.Since.IsZero() || !chosen.Until.IsZero()) {
@@ -104,8 +104,8 @@ func (a Commands) log(ctx context.Context, args []string, o logOptions) error {
 	})
 }
 
-// read tells a revision from a table, which the first argument may be.
-func (o *logOptions) read(ctx context.Context, r repo.Door, args []string) error {
+// parseArgs tells a revision from a table, which the first argument may be.
+func (o *logOptions) parseArgs(ctx context.Context, r repo.Door, args []string) error {
 	if len(args) == 0 {
 		return nil
 	}
@@ -203,7 +203,7 @@ func logRow(b repo.Block) []string {
 }
 
 func logCells(b repo.Block) []string {
-	author, message := wordsOf(b)
+	author, message := authorAndMessage(b)
 	var n uint64
 	for _, x := range b.Batches {
 		n += x.Transactions
@@ -223,9 +223,9 @@ func mergedFrom(message string) (name string, found bool) {
 	return words[1], true
 }
 
-// wordsOf returns the author and the message that a log shows for a block. For a merge with the default
+// authorAndMessage returns the author and the message that a log shows for a block. For a merge with the default
 // message they are those of the merged commits.
-func wordsOf(b repo.Block) (author, message string) {
+func authorAndMessage(b repo.Block) (author, message string) {
 	if len(b.Parents) == 0 {
 		return b.Producer.Name, "root"
 	}

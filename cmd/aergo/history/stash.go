@@ -64,11 +64,11 @@ func popStash(r repo.Door, ctx context.Context, n uint64) (repo.Stash, error) {
 	if listErr != nil || at < 0 {
 		return s, err
 	}
-	return s, cli.Hinted(mergeStash(all[at]), fmt.Errorf("stash %d: %w", all[at].N, err))
+	return s, cli.Hinted(mergeStashHint(all[at]), fmt.Errorf("stash %d: %w", all[at].N, err))
 }
 
-// mergeStash says how to merge a stash that no longer applies, by way of a branch.
-func mergeStash(s repo.Stash) string {
+// mergeStashHint says how to merge a stash that no longer applies, by way of a branch.
+func mergeStashHint(s repo.Stash) string {
 	return fmt.Sprintf("merge it: aergo checkout -b stashed %s && aergo stash pop %d && aergo commit, then check out your branch, and aergo merge stashed; or forget it: aergo stash drop %d", s.Base.Short(), s.N, s.N)
 }
 
@@ -101,18 +101,18 @@ func (a Commands) changeStash(ctx context.Context, done string, call func(contex
 		if err != nil || s.Left == 0 {
 			return err
 		}
-		return cli.Hinted(mergeStash(s), &leftError{s})
+		return cli.Hinted(mergeStashHint(s), &partialStashError{s})
 	})
 }
 
-// leftError says that a part of a stash does not apply.
-type leftError struct{ repo.Stash }
+// partialStashError says that a part of a stash does not apply.
+type partialStashError struct{ repo.Stash }
 
-func (e *leftError) Error() string {
+func (e *partialStashError) Error() string {
 	return fmt.Sprintf("stash %d keeps %s: %s", e.N, cli.Transactions(e.Left), e.InTheWay)
 }
 
-func (e *leftError) Unwrap() error { return repo.ErrStale }
+func (e *partialStashError) Unwrap() error { return repo.ErrStale }
 
 func (a Commands) listStashes(ctx context.Context, r repo.Door, _ []string) error {
 	all, err := r.Stashes(ctx)

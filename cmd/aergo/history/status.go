@@ -57,7 +57,7 @@ func (a Commands) status(ctx context.Context, r repo.Door, _ []string) error {
 	if err != nil {
 		return err
 	}
-	standing, err := standingOf(ctx, r, st)
+	standing, err := networkStatusOf(ctx, r, st)
 	if err != nil {
 		return err
 	}
@@ -82,7 +82,7 @@ func (a Commands) status(ctx context.Context, r repo.Door, _ []string) error {
 		return a.UI.PrintJSON(out)
 	}
 	a.printStatus(st, out)
-	a.printStanding(st, standing)
+	a.printNetworkStatus(st, standing)
 	tables.Of(a.App).PrintFiles(files)
 	tables.Of(a.App).PrintBehind(behind, string(st.Branch))
 	if err := drafts.Mention(ctx, a.App); err != nil {
@@ -126,9 +126,9 @@ To make complete copies: aergo backup
 `, st.Branch+st.Tag, st.Head.Short())
 }
 
-// standingOf returns where the delegates of a repository have the branch that is checked out; nil if it has
+// networkStatusOf returns where the delegates of a repository have the branch that is checked out; nil if it has
 // none.
-func standingOf(ctx context.Context, r repo.Door, st repo.Status) (*shape.Standing, error) {
+func networkStatusOf(ctx context.Context, r repo.Door, st repo.Status) (*shape.Standing, error) {
 	n, err := r.Network(ctx)
 	if errors.Is(err, directory.ErrNoNetwork) {
 		return nil, nil
@@ -145,7 +145,7 @@ func standingOf(ctx context.Context, r repo.Door, st repo.Status) (*shape.Standi
 	return out, nil
 }
 
-func (a Commands) printStanding(st repo.Status, s *shape.Standing) {
+func (a Commands) printNetworkStatus(st repo.Status, s *shape.Standing) {
 	if s == nil {
 		return
 	}
@@ -159,8 +159,8 @@ func (a Commands) printStanding(st repo.Status, s *shape.Standing) {
 	}
 }
 
-// distanceWords says how far a remote is, and what to type.
-func distanceWords(d repo.Distance) string {
+// formatDistance says how far a remote is, and what to type.
+func formatDistance(d repo.Distance) string {
 	blocks := func(n uint64) string {
 		if n == repo.DistanceBlocks {
 			return cli.Number(n) + " blocks or more"
@@ -195,7 +195,7 @@ func (a Commands) printStatus(st repo.Status, more StatusJSON) {
 			"\nTo put what is pending aside: aergo stash. To drop it: aergo restore"
 	}
 	for _, d := range more.Remotes {
-		a.UI.Printf("%s\n", ui.Clean(distanceWords(d)))
+		a.UI.Printf("%s\n", ui.Clean(formatDistance(d)))
 	}
 	a.UI.Printf("%s\n", pending)
 	for _, t := range more.Tables {

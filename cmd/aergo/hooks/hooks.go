@@ -54,9 +54,9 @@ It posts to addresses that are not public only where its setting hook_allow name
 	below := []*cobra.Command{
 		{Use: "list REPOSITORY", Short: "List webhooks with their last deliveries", Args: c.Args, RunE: c.RunE},
 		a.add(),
-		a.onHook(outbox.Remove, "remove REPOSITORY ID", "Remove a webhook, and what waits for it", 2),
-		a.onHook(outbox.Test, "test REPOSITORY ID", "Queue a test for a webhook, and retry all waiting deliveries now", 2),
-		a.onHook(outbox.Redeliver, "redeliver REPOSITORY ID EVENT", "Queue one of a webhook's last deliveries again", 3),
+		a.hookCommand(outbox.Remove, "remove REPOSITORY ID", "Remove a webhook, and what waits for it", 2),
+		a.hookCommand(outbox.Test, "test REPOSITORY ID", "Queue a test for a webhook, and retry all waiting deliveries now", 2),
+		a.hookCommand(outbox.Redeliver, "redeliver REPOSITORY ID EVENT", "Queue one of a webhook's last deliveries again", 3),
 		{
 			Use: "watch REPOSITORY NAME LEVEL", Short: "Set what a person gets mail about: all, important, own or none", Args: cli.Wants(3, 3),
 			RunE: func(c *cobra.Command, args []string) error {
@@ -75,7 +75,7 @@ func (a *commands) add() *cobra.Command {
 		Use: "add REPOSITORY URL", Short: "Add a webhook, and print its secret", Args: cli.Wants(2, 2),
 		RunE: func(c *cobra.Command, args []string) error {
 			req.URL = args[1]
-			return a.do(c.Context(), args[0], req)
+			return a.updateHook(c.Context(), args[0], req)
 		},
 	}
 	c.Flags().StringSliceVar(&req.Events, "on", nil, "post only `EVENTS`: branch, proposal, rule, merge, schedule, or types such as proposal.merged")
@@ -83,8 +83,8 @@ func (a *commands) add() *cobra.Command {
 	return c
 }
 
-// onHook returns the command of a verb that needs a webhook, and perhaps an event.
-func (a *commands) onHook(verb outbox.Verb, use, short string, words int) *cobra.Command {
+// hookCommand returns the command of a verb that needs a webhook, and perhaps an event.
+func (a *commands) hookCommand(verb outbox.Verb, use, short string, words int) *cobra.Command {
 	return &cobra.Command{
 		Use: use, Short: short, Args: cli.Wants(words, words),
 		RunE: func(c *cobra.Command, args []string) error {
@@ -96,19 +96,19 @@ func (a *commands) onHook(verb outbox.Verb, use, short string, words int) *cobra
 			if verb == outbox.Redeliver {
 				req.Event = args[2]
 			}
-			return a.do(c.Context(), args[0], req)
+			return a.updateHook(c.Context(), args[0], req)
 		},
 	}
 }
 
-// place is a repository of a host.
-type place struct {
+// hostedRepo is a repository of a host.
+type hostedRepo struct {
 	root, name string
 	box        *outbox.Box
 	follow     func(*outbox.State) // makes a state that of the repository as it stands
 }
 
-func (a *commands) find(ctx context.Context, name string) (*place, error) {
+func (a *commands) find(ctx context.Context, name string) (*hostedRepo, error) {
 	root, err := a.findRoot(a.config, a.root)
 	if err != nil {
 		return nil, err
@@ -134,11 +134,11 @@ func (a *commands) find(ctx context.Context, name string) (*place, error) {
 		return nil, err
 	}
 	heads, err := notify.HeadsOf(ctx, r)
-	return &place{root, name, outbox.Open(daemon.FolderOf(root, outbox.Folder)), func(s *outbox.State) { s.Follow(d.Genesis, heads) }}, err
+	return &hostedRepo{root, name, outbox.Open(daemon.FolderOf(root, outbox.Folder)), func(s *outbox.State) { s.Follow(d.Genesis, heads) }}, err
 }
 
-// change changes the repository's state, and lets the daemon know.
-func (p *place) change(ctx context.Context, fn func(*outbox.State) error) error {
+// update changes the repository's state, and lets the daemon know.
+func (p *hostedRepo) update(ctx context.Context, fn func(*outbox.State) error) error {
 	_, err := p.box.Change(ctx, p.name, func(s *outbox.State) error {
 		p.follow(s)
 		return fn(s)
@@ -149,8 +149,8 @@ func (p *place) change(ctx context.Context, fn func(*outbox.State) error) error 
 	return p.box.Knock(p.name)
 }
 
-// do does something with a webhook, and says what has happened.
-func (a *commands) do(ctx context.Context, repository string, req outbox.Request) error {
+// updateHook does something with a webhook, and says what has happened.
+func (a *commands) updateHook(ctx context.Context, repository string, req outbox.Request) error {
 	at, err := a.find(ctx, repository)
 	if err != nil {
 		return err
@@ -161,7 +161,7 @@ func (a *commands) do(ctx context.Context, repository string, req outbox.Request
 	}
 
 	var h outbox.HookJSON
-	err = at.change(ctx, func(s *outbox.State) error {
+	err = at.update(ctx, func(s *outbox.State) error {
 		h, err = s.Do(req, by, a.Now().UTC())
 		return err
 	})
@@ -199,7 +199,7 @@ func (a *commands) watch(ctx context.Context, repository, name string, level out
 		return people.Unknown(name)
 	}
 
-	if err := at.change(ctx, func(s *outbox.State) error { return s.Watch(p.Name, level) }); err != nil {
+	if err := at.update(ctx, func(s *outbox.State) error { return s.Watch(p.Name, level) }); err != nil {
 		return err
 	}
 	if p.Email == "" {

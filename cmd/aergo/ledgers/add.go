@@ -68,8 +68,8 @@ func (f *policyFlags) apply(c *cobra.Command, p *link.Policy) error {
 	return nil
 }
 
-// adding is what aergo link add is told.
-type adding struct {
+// addOptions is what aergo link add is told.
+type addOptions struct {
 	link.Link
 	trust     trustFlags
 	policy    policyFlags
@@ -80,7 +80,7 @@ type adding struct {
 }
 
 func (a Commands) add() *cobra.Command {
-	var req adding
+	var req addOptions
 	c := &cobra.Command{
 		Use:   "add NAME [ADDRESS]",
 		Short: "Say whom to trust about another ledger",
@@ -96,7 +96,7 @@ node of Bitcoin (bitcoin:http://HOST:PORT) may have some.`,
 		Args: cli.Wants(1, 2),
 		RunE: func(c *cobra.Command, args []string) (err error) {
 			if req.Name = args[0]; len(args) > 1 {
-				if req.Address, err = a.address(args[1]); err != nil {
+				if req.Address, err = a.resolveAddress(args[1]); err != nil {
 					return err
 				}
 			}
@@ -119,12 +119,12 @@ node of Bitcoin (bitcoin:http://HOST:PORT) may have some.`,
 	return c
 }
 
-func (a Commands) addLink(ctx context.Context, c *links.Client, req *adding) error {
-	if err := a.meet(ctx, c, req); err != nil {
+func (a Commands) addLink(ctx context.Context, c *links.Client, req *addOptions) error {
+	if err := a.fillTrust(ctx, c, req); err != nil {
 		return err
 	}
 	if req.tree.index != "" {
-		return a.apply(ctx, c, req.tree.index, &req.Link)
+		return a.applyToIndex(ctx, c, req.tree.index, &req.Link)
 	}
 	l, err := c.Add(ctx, &req.Link)
 	if err != nil {
@@ -132,14 +132,14 @@ func (a Commands) addLink(ctx context.Context, c *links.Client, req *adding) err
 	}
 
 	if t, err := link.ParseTrust(l.Trust); err == nil && req.trust == (trustFlags{}) {
-		a.UI.Note("%s claims that %s: compare that with what you know", l.Name, vouching(t.Key, req.founders))
+		a.UI.Note("%s claims that %s: compare that with what you know", l.Name, describeTrust(t.Key, req.founders))
 	}
-	return a.printLink(ctx, c, l, "Linked %s%s", l.Name, at(l))
+	return a.printLink(ctx, c, l, "Linked %s%s", l.Name, formatPosition(l))
 }
 
-// meet fills in whom a new link trusts.
-func (a Commands) meet(ctx context.Context, c *links.Client, req *adding) error {
-	if is, err := a.meetWitnessed(ctx, c, req); is || err != nil {
+// fillTrust fills in whom a new link trusts.
+func (a Commands) fillTrust(ctx context.Context, c *links.Client, req *addOptions) error {
+	if is, err := a.fillWitnessTrust(ctx, c, req); is || err != nil {
 		return err
 	}
 
@@ -171,15 +171,15 @@ func (a Commands) meet(ctx context.Context, c *links.Client, req *adding) error 
 	return c.Meet(ctx, &req.Link, wanted)
 }
 
-func vouching(owner key.Public, founders object.Hash) string {
+func describeTrust(owner key.Public, founders object.Hash) string {
 	if owner.IsZero() {
 		return "its founding delegates are " + founders.String()
 	}
 	return "its owner has the key " + owner.String()
 }
 
-// at returns the words for where a link stands.
-func at(l *link.Link) string {
+// formatPosition returns the words for where a link stands.
+func formatPosition(l *link.Link) string {
 	if l.ID.IsZero() {
 		return "; no block is followed yet"
 	}

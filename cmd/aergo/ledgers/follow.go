@@ -67,9 +67,9 @@ func (a Commands) followOne(ctx context.Context, c *links.Client, name string) e
 		a.UI.Note("%s has changed, deleted or erased %s: aergo quote %[1]s", name, cli.Count(len(outdated), "quoted row", ""))
 	}
 	if l.Block == was.Block {
-		return a.printLink(ctx, c, l, "%s is current%s", name, at(l))
+		return a.printLink(ctx, c, l, "%s is current%s", name, formatPosition(l))
 	}
-	return a.printLink(ctx, c, l, "Followed %s from height %s, now%s", name, cli.Number(was.Height), at(l))
+	return a.printLink(ctx, c, l, "Followed %s from height %s, now%s", name, cli.Number(was.Height), formatPosition(l))
 }
 
 // ResumedJSON is a resumed link, with the messages that the other ledger has dropped.
@@ -100,7 +100,7 @@ them again, relays do not deliver it.`,
 			}
 			return a.withLink(ctx, args[0], func(client *links.Client, l *link.Link) error {
 				if !c.Flags().Changed("height") {
-					return lacksHeight(ctx, client, l)
+					return missingHeightError(ctx, client, l)
 				}
 				return a.resumeLink(ctx, client, l, height, wanted)
 			})
@@ -111,8 +111,8 @@ them again, relays do not deliver it.`,
 	return c
 }
 
-// lacksHeight returns the error that asks for a height, and proposes one if it can.
-func lacksHeight(ctx context.Context, c *links.Client, l *link.Link) error {
+// missingHeightError returns the error that asks for a height, and proposes one if it can.
+func missingHeightError(ctx context.Context, c *links.Client, l *link.Link) error {
 	hint := fmt.Sprintf("aergo link resume %s --height HEIGHT, at most %d", l.Name, l.Height)
 	if l.Kind == link.Aergo {
 		if kept, err := c.Kept(ctx, l); err == nil {
@@ -149,7 +149,7 @@ func (a Commands) resumeLink(ctx context.Context, c *links.Client, l *link.Link,
 	if a.UI.JSON {
 		return a.UI.PrintJSON(out)
 	}
-	a.UI.Printf("Resumed %s%s\n", l.Name, at(l))
+	a.UI.Printf("Resumed %s%s\n", l.Name, formatPosition(l))
 	a.printDropped(out.DroppedDeliveries, "Delivered from blocks that %s has dropped, and never delivered again:\n", l.Name)
 	a.printDropped(out.DroppedAnswers, "Answered in blocks that %s has dropped, so their effect there is lost:\n", l.Name)
 	return nil
@@ -174,7 +174,7 @@ func (a Commands) set() *cobra.Command {
 			return a.withLink(c.Context(), args[0], func(client *links.Client, l *link.Link) (err error) {
 				was := *l
 				if address != "" {
-					l.Address, err = a.address(address)
+					l.Address, err = a.resolveAddress(address)
 				}
 				if err := cmp.Or(err, policy.apply(c, &l.Policy)); err != nil {
 					return err

@@ -41,15 +41,15 @@ func TestQuoteTellsKeysFromAQuery(t *testing.T) {
 	const query = `select id FROM "big orders" WHERE 1`
 	for _, c := range []struct {
 		args []string
-		want quoting
+		want quoteOptions
 	}{
-		{[]string{"acme"}, quoting{link: "acme"}},
-		{[]string{"acme", "orders", "1", "select"}, quoting{link: "acme", table: "orders", keys: []string{"1", "select"}}},
-		{[]string{"acme", query}, quoting{link: "acme", table: "big orders", sql: query}},
-		{[]string{"acme", "lines", query}, quoting{link: "acme", table: "lines", keys: []string{}, sql: query}},
+		{[]string{"acme"}, quoteOptions{link: "acme"}},
+		{[]string{"acme", "orders", "1", "select"}, quoteOptions{link: "acme", table: "orders", keys: []string{"1", "select"}}},
+		{[]string{"acme", query}, quoteOptions{link: "acme", table: "big orders", sql: query}},
+		{[]string{"acme", "lines", query}, quoteOptions{link: "acme", table: "lines", keys: []string{}, sql: query}},
 	} {
-		var got quoting
-		if err := got.read(c.args); err != nil || !reflect.DeepEqual(got, c.want) {
+		var got quoteOptions
+		if err := got.parseArgs(c.args); err != nil || !reflect.DeepEqual(got, c.want) {
 			t.Errorf("%q is read as %+v, %v", c.args, got, err)
 		}
 	}
@@ -57,7 +57,7 @@ func TestQuoteTellsKeysFromAQuery(t *testing.T) {
 
 func TestSplitNamesItsTargets(t *testing.T) {
 	folder := t.TempDir()
-	all, err := Of(&cli.App{Folder: folder}).targets([]string{"West-EU=de,fr", "us"})
+	all, err := Of(&cli.App{Folder: folder}).parseTargets([]string{"West-EU=de,fr", "us"})
 	must.Do(t, err)
 	if eu, us := all[0], all[1]; eu.Name != "west_eu" || eu.Rows != "de,fr" || us.Rows != "us" || us.Address != filepath.Join(folder, "us") {
 		t.Errorf("targets are %+v", all)
@@ -66,7 +66,7 @@ func TestSplitNamesItsTargets(t *testing.T) {
 
 func TestDurationsAreWrittenAsOptionsTakeThem(t *testing.T) {
 	for millis, want := range map[uint64]string{0: "", 10_000: "10s", 600_000: "10m", 5_400_000: "1h30m", 86_400_000: "24h"} {
-		if got := span(millis); got != want {
+		if got := formatDuration(millis); got != want {
 			t.Errorf("%d ms are %q, want %q", millis, got, want)
 		}
 	}

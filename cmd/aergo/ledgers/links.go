@@ -115,8 +115,8 @@ type LinkJSON struct {
 func linkShape(ctx context.Context, c *links.Client, l *link.Link, s links.Status) (LinkJSON, error) {
 	out := LinkJSON{
 		Name: l.Name, Kind: l.Kind, Address: l.Address, Lineage: shape.Optional(l.Lineage), Branch: l.Branch, Trust: l.Trust,
-		Depth: l.Depth, Delay: span(l.DelayMillis), MaxAge: span(l.MaxAgeMillis),
-		Height: l.Height, Block: shape.Optional(l.ID), Time: moment(l.TimeMillis), Followed: moment(l.FollowedMillis),
+		Depth: l.Depth, Delay: formatDuration(l.DelayMillis), MaxAge: formatDuration(l.MaxAgeMillis),
+		Height: l.Height, Block: shape.Optional(l.ID), Time: timeFromMillis(l.TimeMillis), Followed: timeFromMillis(l.FollowedMillis),
 		Standing: string(s.Standing), There: s.Height, Why: s.Why,
 	}
 	quotes, err := c.Quotes(ctx, l.Name)
@@ -128,15 +128,15 @@ func linkShape(ctx context.Context, c *links.Client, l *link.Link, s links.Statu
 	return out, err
 }
 
-func moment(millis uint64) time.Time {
+func timeFromMillis(millis uint64) time.Time {
 	if millis == 0 {
 		return time.Time{}
 	}
 	return time.UnixMilli(int64(millis)).UTC()
 }
 
-// span returns a duration as options take it, and nothing for 0.
-func span(millis uint64) string {
+// formatDuration returns a duration as options take it, and nothing for 0.
+func formatDuration(millis uint64) string {
 	if millis == 0 {
 		return ""
 	}
@@ -190,10 +190,10 @@ func (a Commands) printList(all []LinkJSON) {
 		if l.Standing == string(links.Behind) {
 			standing = cli.Count(l.There-l.Height, "block", "") + " behind"
 		}
-		t.Item(l, l.Name, cli.Number(l.Height), since, policyWords(l), cli.Number(l.Quotes), standing)
+		t.Item(l, l.Name, cli.Number(l.Height), since, formatPolicy(l), cli.Number(l.Quotes), standing)
 
 		if l.Why != "" {
-			fmt.Fprintf(&below, "%s is stuck: %s%s\n", l.Name, ui.Clean(strings.TrimPrefix(l.Why, l.Name+": ")), remedy(l))
+			fmt.Fprintf(&below, "%s is stuck: %s%s\n", l.Name, ui.Clean(strings.TrimPrefix(l.Why, l.Name+": ")), stuckLinkHint(l))
 		}
 		if l.Dropped > 0 {
 			fmt.Fprintf(&below, "%s has %s from dropped blocks: aergo quote %[1]s\n", l.Name, cli.Count(l.Dropped, "quote", ""))
@@ -205,8 +205,8 @@ func (a Commands) printList(all []LinkJSON) {
 	}
 }
 
-// remedy returns what to type about a link that is stuck, if there is anything.
-func remedy(l LinkJSON) string {
+// stuckLinkHint returns what to type about a link that is stuck, if there is anything.
+func stuckLinkHint(l LinkJSON) string {
 	switch links.Standing(l.Standing) {
 	case links.Frozen:
 		return "; aergo link resume " + l.Name + " goes on"
@@ -218,7 +218,7 @@ func remedy(l LinkJSON) string {
 	return ""
 }
 
-func policyWords(l LinkJSON) string {
+func formatPolicy(l LinkJSON) string {
 	var waits []string
 	if l.Depth > 0 {
 		waits = append(waits, cli.Count(l.Depth, "block", ""))

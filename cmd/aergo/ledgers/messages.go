@@ -45,8 +45,8 @@ func messageShape(link string, r message.Row, isIncoming bool) MessageJSON {
 	e := message.EnvelopeOf(r)
 	m := MessageJSON{
 		ID: r.Text("id"), Incoming: isIncoming, Link: link, Number: e.Number, From: e.Sender, To: e.Contract, Function: e.Function,
-		Arguments: jsonOf(e.Row()["arguments"]), Time: moment(uint64(r.Int("sent_at") + r.Int("received_at"))),
-		Deadline: moment(uint64(e.LastTime)), LastHeight: e.LastHeight, State: cmp.Or(r.Text("state"), "under way"),
+		Arguments: jsonOf(e.Row()["arguments"]), Time: timeFromMillis(uint64(r.Int("sent_at") + r.Int("received_at"))),
+		Deadline: timeFromMillis(uint64(e.LastTime)), LastHeight: e.LastHeight, State: cmp.Or(r.Text("state"), "under way"),
 		Words: r.Text("words"), Place: r.Text("place"), Decider: r.Text("decider"), Carrier: r.Text("carrier"),
 	}
 	if m.State == message.Answered {
@@ -74,7 +74,7 @@ func jsonOf(v lang.Value) json.RawMessage {
 // shownBytes bounds the arguments and the answer in a line.
 const shownBytes = 40
 
-func shortened(text string) string {
+func truncate(text string) string {
 	if len(text) <= shownBytes {
 		return text
 	}
@@ -82,7 +82,7 @@ func shortened(text string) string {
 }
 
 func (m *MessageJSON) call() string {
-	return fmt.Sprintf("%s.%s(%s)", m.To, m.Function, shortened(string(m.Arguments[1:len(m.Arguments)-1])))
+	return fmt.Sprintf("%s.%s(%s)", m.To, m.Function, truncate(string(m.Arguments[1:len(m.Arguments)-1])))
 }
 
 func (m *MessageJSON) title() string { return fmt.Sprintf("%.8s %s -> %s", m.ID, m.From, m.call()) }
@@ -90,7 +90,7 @@ func (m *MessageJSON) title() string { return fmt.Sprintf("%.8s %s -> %s", m.ID,
 // outcome returns the state of the message, with where, by whom and why it has come to it.
 func (m *MessageJSON) outcome() string {
 	if m.State == message.Answered {
-		return strings.TrimSuffix(m.State+" "+shortened(string(m.Answer)), " null")
+		return strings.TrimSuffix(m.State+" "+truncate(string(m.Answer)), " null")
 	}
 
 	text := m.State

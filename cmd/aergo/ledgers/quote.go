@@ -21,8 +21,8 @@ import (
 	"aergo/repo/object"
 )
 
-// quoting is what aergo quote is told.
-type quoting struct {
+// quoteOptions is what aergo quote is told.
+type quoteOptions struct {
 	link, table, sql string
 	keys             []string
 	noRows           bool
@@ -31,7 +31,7 @@ type quoting struct {
 
 // Quote returns aergo quote.
 func (a Commands) Quote() *cobra.Command {
-	var req quoting
+	var req quoteOptions
 	c := &cobra.Command{
 		Use:   "quote LINK [TABLE] [KEY... | QUERY]",
 		Short: "Bring rows of a linked ledger here, with their proofs",
@@ -45,7 +45,7 @@ A proof shows some rows beside its own to everybody who can read this repository
 		Example: "  aergo quote acme orders 4711\n  aergo quote acme \"SELECT id FROM orders WHERE state = 'confirmed'\"\n  aergo quote acme --proof order.proof",
 		Args:    cli.Wants(1, -1),
 		RunE: func(c *cobra.Command, args []string) error {
-			if err := req.read(args); err != nil {
+			if err := req.parseArgs(args); err != nil {
 				return err
 			}
 			return a.WithClient(c.Context(), func(client *links.Client) error {
@@ -63,8 +63,8 @@ A proof shows some rows beside its own to everybody who can read this repository
 	return c
 }
 
-// read takes in the arguments.
-func (q *quoting) read(args []string) error {
+// parseArgs takes in the arguments.
+func (q *quoteOptions) parseArgs(args []string) error {
 	const usage = "usage: aergo quote LINK TABLE KEY..., or aergo quote LINK 'SELECT ... FROM TABLE ...'"
 	q.link, args = args[0], args[1:]
 	if n := len(args); n > 0 && n <= 2 && regexp.MustCompile(`(?i)^\s*(select|with)\s`).MatchString(args[n-1]) {
@@ -88,7 +88,7 @@ func (q *quoting) read(args []string) error {
 	return nil
 }
 
-func (a Commands) quote(ctx context.Context, c *links.Client, req quoting) (all []links.Quoted, err error) {
+func (a Commands) quote(ctx context.Context, c *links.Client, req quoteOptions) (all []links.Quoted, err error) {
 	switch {
 	case req.proof != "":
 		p, err := a.readProof(req.proof)
@@ -132,7 +132,7 @@ type QuotedJSON struct {
 
 // quotedShape returns what has become of the rows that were asked for.
 func quotedShape(ctx context.Context, c *links.Client, q links.Quoted) (QuotedJSON, error) {
-	out := QuotedJSON{Link: q.Link, Table: q.Table, Height: q.Height, Block: q.ID, Time: moment(q.TimeMillis), Neighbours: q.Neighbours}
+	out := QuotedJSON{Link: q.Link, Table: q.Table, Height: q.Height, Block: q.ID, Time: timeFromMillis(q.TimeMillis), Neighbours: q.Neighbours}
 	asked := map[string]bool{}
 	for _, key := range q.Keys {
 		asked[link.KeyOf(key).String()] = true
@@ -166,14 +166,14 @@ func (a Commands) printQuoted(ctx context.Context, c *links.Client, all []links.
 		}
 
 		a.noteQuoted(shown)
-		if err := a.UI.Result(shown, "Quoted %s: aergo commit\n", quotedWords(shown)); err != nil {
+		if err := a.UI.Result(shown, "Quoted %s: aergo commit\n", formatQuoted(shown)); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func quotedWords(q QuotedJSON) string {
+func formatQuoted(q QuotedJSON) string {
 	return fmt.Sprintf("%s of %s.%s at height %s, block %s", cli.Count(q.Rows, "row", ""), q.Link, ui.Clean(q.Table), cli.Number(q.Height), q.Block.Short())
 }
 
@@ -223,7 +223,7 @@ func (a Commands) Supply(ctx context.Context, r repo.Door, call repo.CallRequest
 			}
 			before = done.Refusal
 
-			all, err := a.quote(ctx, c, quoting{link: need.Link, table: need.Table, keys: need.Keys, noRows: need.Keys == nil})
+			all, err := a.quote(ctx, c, quoteOptions{link: need.Link, table: need.Table, keys: need.Keys, noRows: need.Keys == nil})
 			if errors.Is(err, links.ErrNoLink) {
 				return nil // the table has a dot in its name for another reason
 			}
@@ -231,7 +231,7 @@ func (a Commands) Supply(ctx context.Context, r repo.Door, call repo.CallRequest
 				return err
 			}
 			if shown, err := quotedShape(ctx, c, all[0]); err == nil && need.Keys != nil {
-				a.UI.Note("quoted %s", quotedWords(shown))
+				a.UI.Note("quoted %s", formatQuoted(shown))
 				a.noteQuoted(shown)
 			}
 		}

@@ -51,7 +51,7 @@ has to trust it. With folders it works for all those ledgers, until nothing more
 				return a.withLink(ctx, r.Link, func(client *links.Client, l *link.Link) error { return a.setAlways(ctx, client, l, always) })
 			case follow:
 				a.Daemon = true
-				return a.WithClient(ctx, func(client *links.Client) error { return a.keepRelaying(ctx, client, r.Link) })
+				return a.WithClient(ctx, func(client *links.Client) error { return a.relayLoop(ctx, client, r.Link) })
 			}
 			return a.withClients(ctx, folders, nil, func(clients []*links.Client) error {
 				r.Ledgers = clients
@@ -157,8 +157,8 @@ func (a Commands) printRelayed(ledger string, r relay.Report, isDry bool) error 
 	return a.UI.Flush()
 }
 
-// keepRelaying relays for a link, or for all, until it is interrupted, which is no failure.
-func (a Commands) keepRelaying(ctx context.Context, own *links.Client, name string) error {
+// relayLoop relays for a link, or for all, until it is interrupted, which is no failure.
+func (a Commands) relayLoop(ctx context.Context, own *links.Client, name string) error {
 	var only []string
 	if name != "" {
 		if _, err := own.Link(ctx, name); err != nil {

@@ -40,7 +40,7 @@ Without it, the name of the folder is the value. Rows that no --into names stay 
 		ValidArgsFunction: a.Complete(cli.TableNames),
 		RunE: func(c *cobra.Command, args []string) (err error) {
 			req.Table = args[0]
-			if req.Into, err = a.targets(into); err != nil {
+			if req.Into, err = a.parseTargets(into); err != nil {
 				return err
 			}
 			if req.Index != "" && link.CheckName(req.Index) != nil {
@@ -57,8 +57,8 @@ Without it, the name of the folder is the value. Rows that no --into names stay 
 	return c
 }
 
-// targets reads the value of each --into.
-func (a Commands) targets(texts []string) (all []split.Target, err error) {
+// parseTargets reads the value of each --into.
+func (a Commands) parseTargets(texts []string) (all []split.Target, err error) {
 	const usage = "as in aergo split orders --by region --into ../eu=de,fr"
 	if len(texts) == 0 {
 		return nil, cli.Usagef(usage, "say where the rows are to go")

@@ -37,8 +37,8 @@ func (f *treeFlags) routes(name string) (all []string) {
 	return all
 }
 
-// apply asks an index to keep a link.
-func (a Commands) apply(ctx context.Context, c *links.Client, index string, l *link.Link) error {
+// applyToIndex asks an index to keep a link.
+func (a Commands) applyToIndex(ctx context.Context, c *links.Client, index string, l *link.Link) error {
 	if err := c.Submit(ctx, "Apply for "+l.Name, links.ApplyCall(index, l)); err != nil {
 		return err
 	}

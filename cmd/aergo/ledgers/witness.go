@@ -46,9 +46,9 @@ func (f *witnessFlags) trust() (*witness.Trust, error) {
 	return t, nil
 }
 
-// address returns an address that is typed as a link holds it, with a whole path. It refuses one with a
+// resolveAddress returns an address that is typed as a link holds it, with a whole path. It refuses one with a
 // password.
-func (a Commands) address(typed string) (string, error) {
+func (a Commands) resolveAddress(typed string) (string, error) {
 	if path, ok := strings.CutPrefix(typed, attestor.SQLite); ok {
 		whole, err := a.Path(path)
 		return attestor.SQLite + whole, err
@@ -62,9 +62,9 @@ func (a Commands) address(typed string) (string, error) {
 	return a.Address(typed)
 }
 
-// meetWitnessed fills in whom a new link trusts, if it is to a database or to Bitcoin, and says whether it
+// fillWitnessTrust fills in whom a new link trusts, if it is to a database or to Bitcoin, and says whether it
 // is.
-func (a Commands) meetWitnessed(ctx context.Context, c *links.Client, req *adding) (bool, error) {
+func (a Commands) fillWitnessTrust(ctx context.Context, c *links.Client, req *addOptions) (bool, error) {
 	t, err := req.witnesses.trust()
 	switch isWitnessed := attestor.IsAddress(req.Address); {
 	case err != nil:
@@ -102,7 +102,7 @@ link's address or that in AERGO_LINK_NAME.`,
 				if len(reports) == 0 && err == nil {
 					a.UI.Note("there is nothing new to witness about %s", req.Link)
 				}
-				return errors.Join(a.printStatements(reports), aboutDatabase(err))
+				return errors.Join(a.printStatements(reports), withDatabaseHint(err))
 			})
 		},
 	}
@@ -110,8 +110,8 @@ link's address or that in AERGO_LINK_NAME.`,
 	return c
 }
 
-// aboutDatabase replaces the hints that are meant for a repository.
-func aboutDatabase(err error) error {
+// withDatabaseHint replaces the hints that are meant for a repository.
+func withDatabaseHint(err error) error {
 	if errors.Is(err, repo.ErrNoTable) || errors.Is(err, links.ErrNoKey) {
 		return cli.Hinted("name a table of the database that has a PRIMARY KEY", err)
 	}
@@ -134,9 +134,9 @@ func (a Commands) printStatements(reports []*attestor.Report) error {
 	for _, r := range reports {
 		s := StatementJSON{
 			Link: r.Link, Number: r.Number, ID: r.ID(), About: r.About, State: r.State,
-			Yes: r.Yes.String(), Quorum: r.Witnesses.Quorum().String(), Ripe: moment(r.RipeMillis),
+			Yes: r.Yes.String(), Quorum: r.Witnesses.Quorum().String(), Ripe: timeFromMillis(r.RipeMillis),
 		}
-		err := a.UI.Result(s, "Statement %s about %s (%s) %s\n", cli.Number(s.Number), s.Link, ui.Clean(s.About), s.standing())
+		err := a.UI.Result(s, "Statement %s about %s (%s) %s\n", cli.Number(s.Number), s.Link, ui.Clean(s.About), s.status())
 		if err != nil {
 			return err
 		}
@@ -144,7 +144,7 @@ func (a Commands) printStatements(reports []*attestor.Report) error {
 	return nil
 }
 
-func (s StatementJSON) standing() string {
+func (s StatementJSON) status() string {
 	switch {
 	case s.State == witness.Passed:
 		return "has passed"

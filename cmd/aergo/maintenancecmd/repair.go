@@ -29,7 +29,7 @@ func (a Commands) repair(ctx context.Context, from []string) error {
 			from[i] = path
 		}
 	}
-	settings, err := a.mendSettings(ctx, from)
+	settings, err := a.repairSettings(ctx, from)
 	if err != nil {
 		return err
 	}
@@ -58,9 +58,9 @@ func (a Commands) repair(ctx context.Context, from []string) error {
 	})
 }
 
-// mendSettings brings back a lost configuration, without which no repository can be opened. It returns a line
+// repairSettings brings back a lost configuration, without which no repository can be opened. It returns a line
 // for people if it did.
-func (a Commands) mendSettings(ctx context.Context, from []string) ([]string, error) {
+func (a Commands) repairSettings(ctx context.Context, from []string) ([]string, error) {
 	path, err := a.Find()
 	if err != nil {
 		return nil, err

@@ -55,12 +55,12 @@ func (a Commands) upgrade(ctx context.Context, req repo.UpgradeRequest) error {
 		if a.UI.JSON {
 			return a.UI.PrintJSON(UpgradedJSON{u.From, u.To, u.Already, u.DryRun, append([]ref.Name{}, u.Branches...), u.Voter, u.Missing})
 		}
-		lines := upgradeWords(u)
+		lines := describeUpgrade(u)
 		switch {
 		case u.From == u.To:
 			lines = []string{fmt.Sprintf("This repository is of edition %d already", u.To)}
 		case u.Network:
-			lines = voteWords(u)
+			lines = describeVote(u)
 		}
 		for _, line := range lines {
 			a.UI.Printf("%s\n", ui.Clean(line))
@@ -72,24 +72,24 @@ func (a Commands) upgrade(ctx context.Context, req repo.UpgradeRequest) error {
 // gainWords say what edition 2 changes.
 const gainWords = "an open conflict never loses a value, however many people merge"
 
-// upgradeWords says what an upgrade by the owner has done, or would do.
-func upgradeWords(u repo.Upgraded) []string {
+// describeUpgrade says what an upgrade by the owner has done, or would do.
+func describeUpgrade(u repo.Upgraded) []string {
 	did, has, reads := "Upgraded", "An empty block says so on ", "Version 0.2 can no longer read this repository; its clones upgrade before they pull again"
 	if u.DryRun {
 		did, has, reads = "Would upgrade", "An empty block would say so on ", "Version 0.2 could no longer read this repository; nothing was changed"
 	}
 	lines := []string{fmt.Sprintf("%s from edition %d to %d, in which %s", did, u.From, u.To, gainWords)}
 	if len(u.Branches) > 0 {
-		lines = append(lines, has+someOf(u.Branches))
+		lines = append(lines, has+listFirstFew(u.Branches))
 	}
 	if len(u.Remotes) > 0 {
-		lines = append(lines, "To take pushes from here, a remote has to be upgraded, too: "+someOf(u.Remotes))
+		lines = append(lines, "To take pushes from here, a remote has to be upgraded, too: "+listFirstFew(u.Remotes))
 	}
 	return append(lines, reads)
 }
 
-// voteWords says what a vote has done, or would do.
-func voteWords(u repo.Upgraded) []string {
+// describeVote says what a vote has done, or would do.
+func describeVote(u repo.Upgraded) []string {
 	did, goes := "has voted", "That was the last vote: new blocks are of that edition"
 	switch {
 	case u.Already:
@@ -106,8 +106,8 @@ func voteWords(u repo.Upgraded) []string {
 	}
 }
 
-// someOf lists the first few of some names.
-func someOf(names []ref.Name) string {
+// listFirstFew lists the first few of some names.
+func listFirstFew(names []ref.Name) string {
 	const few = 5
 	var words []string
 	for _, name := range names[:min(len(names), few)] {

@@ -88,9 +88,9 @@ Versions of aergo that lack this feature refuse the repository while its values 
 	}
 }
 
-// place returns the place that was typed: an absolute path, one in an object store with its server, or the
+// resolveLocation returns the place that was typed: an absolute path, one in an object store with its server, or the
 // repository's own folder.
-func (a Commands) place(typed string) (string, error) {
+func (a Commands) resolveLocation(typed string) (string, error) {
 	if typed == blobstore.OwnPlace {
 		return typed, nil
 	}
@@ -126,7 +126,7 @@ delete.`,
 func (a Commands) changeVolumes(c *cobra.Command, change func(r repo.Door, ctx context.Context, place string) error) *cobra.Command {
 	c.Args = cli.Wants(1, 1)
 	c.RunE = func(c *cobra.Command, args []string) error {
-		place, err := a.place(args[0])
+		place, err := a.resolveLocation(args[0])
 		if err != nil {
 			return err
 		}
@@ -153,7 +153,7 @@ original's volume is left alone, and the copy gets its own folder there.`,
 			place := ""
 			if len(args) > 0 {
 				var err error
-				if place, err = a.place(args[0]); err != nil {
+				if place, err = a.resolveLocation(args[0]); err != nil {
 					return err
 				}
 			}

@@ -109,7 +109,7 @@ func valueText(enc []byte) string {
 	if data, ok := value.AsBytes(enc); ok {
 		return "(" + cli.Count(len(data), "byte", "") + ")"
 	}
-	return cut(cli.Plain(enc))
+	return truncate(cli.Plain(enc))
 }
 
 // versionText is what one side has, for people. Text that is not a value is in parentheses.

@@ -55,11 +55,11 @@ func TestCellsInWords(t *testing.T) {
 		!strings.Contains(got, "    base    (a value that is not here)  bob  2026-01-02 03:04\n") {
 		t.Errorf("printed\n%s", got)
 	}
-	text := inTheWay(repo.Conflict{Cells: cells})
+	text := describeConflict(repo.Conflict{Cells: cells})
 	if !strings.HasSuffix(text, "  and 2 more in the way\n") {
 		t.Errorf("in the way:\n%s", text)
 	}
-	if text := inTheWay(repo.Conflict{Exclusion: repo.Exclusion{Reason: object.ReasonMalformed}}); text != "  the transaction cannot be read\n" {
+	if text := describeConflict(repo.Conflict{Exclusion: repo.Exclusion{Reason: object.ReasonMalformed}}); text != "  the transaction cannot be read\n" {
 		t.Errorf("in the way: %q", text)
 	}
 }

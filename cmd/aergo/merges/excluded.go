@@ -57,8 +57,8 @@ func newDrop(a Commands) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			about := account{what: cmp.Or(what, "what was excluded"), verb: dropping()}
-			return a.order(c.Context(), about, func(ctx context.Context, r repo.Door) (repo.Merged, error) {
+			about := mergeReport{what: cmp.Or(what, "what was excluded"), verb: dropWords()}
+			return a.runOrder(c.Context(), about, func(ctx context.Context, r repo.Door) (repo.Merged, error) {
 				return r.DropExcluded(ctx, what, message)
 			})
 		},

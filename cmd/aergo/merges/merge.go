@@ -48,7 +48,7 @@ func mergedShape(m repo.Merged) MergedJSON {
 		Block: m.Block, Applied: m.Applied, Excluded: shape.OfExclusions(m.Excluded), Already: m.Already, Inherited: m.Inherited,
 		Resolved: m.Resolved, FastForward: m.FastForward, Target: string(m.Target), Height: m.Height, Noop: m.Noop,
 		Dropped: m.Dropped, Forced: m.Forced, UpToDate: m.UpToDate, DryRun: m.DryRun, Overruled: shape.OfExclusions(m.Overruled),
-		Open: m.Open, LawJSON: lawShape(m),
+		Open: m.Open, LawJSON: cellReportShape(m),
 	}
 	if len(m.Needs) > 0 {
 		out.Needs = needShapes(m.Needs)
@@ -125,35 +125,35 @@ func (a Commands) merge(ctx context.Context, r repo.Door, req repo.MergeRequest,
 	if err != nil && !errors.Is(err, repo.ErrConflict) {
 		return cli.MeantName(ctx, r, req.Source, cli.RevisionNames, err)
 	}
-	about := account{what: req.Source, verb: merging(), refused: err != nil, into: into}
+	about := mergeReport{what: req.Source, verb: mergeWords(), refused: err != nil, into: into}
 	if a.UI.IsTerminal && !a.UI.JSON && len(m.Excluded) > 0 && len(m.Cells) == 0 {
-		return cmp.Or(a.tellMerged(ctx, r, m, about), refusedMerge(m, into, err))
+		return cmp.Or(a.printMergedWithConflicts(ctx, r, m, about), withStrictMergeHint(m, into, err))
 	}
 	shape.NameFields(ctx, r, m.Excluded)
 	// A merge that is refused for its conflicts has an account all the same.
-	return cmp.Or(a.printMerged(m, about), refusedMerge(m, into, err))
+	return cmp.Or(a.printMerged(m, about), withStrictMergeHint(m, into, err))
 }
 
-// account says what an account of transactions is about.
-type account struct {
+// mergeReport says what an account of transactions is about.
+type mergeReport struct {
 	what     string // where they come from, as typed
-	verb     verb
+	verb     actionWords
 	refused  bool   // nothing was changed
 	into     string // the branch, if it is named and not what is checked out
 	followed bool   // the branch here is at the answer of a push
 }
 
-// verb is a way to bring transactions to a branch, in words.
-type verb struct{ past, base, into string }
+// actionWords is a way to bring transactions to a branch, in words.
+type actionWords struct{ past, base, into string }
 
 // The verbs.
-func merging() verb   { return verb{"Merged", "merge", "into"} }
-func pushing() verb   { return verb{"Pushed", "push", "into"} }
-func picking() verb   { return verb{"Picked", "pick", "into"} }
-func replaying() verb { return verb{"Replayed", "replay", "on"} }
-func dropping() verb  { return verb{"Dropped", "drop", "on"} }
+func mergeWords() actionWords  { return actionWords{"Merged", "merge", "into"} }
+func pushWords() actionWords   { return actionWords{"Pushed", "push", "into"} }
+func pickWords() actionWords   { return actionWords{"Picked", "pick", "into"} }
+func replayWords() actionWords { return actionWords{"Replayed", "replay", "on"} }
+func dropWords() actionWords   { return actionWords{"Dropped", "drop", "on"} }
 
-func (a Commands) printMerged(m repo.Merged, about account) error {
+func (a Commands) printMerged(m repo.Merged, about mergeReport) error {
 	if a.UI.JSON {
 		return a.UI.PrintJSON(mergedShape(m))
 	}
@@ -164,12 +164,12 @@ func (a Commands) printMerged(m repo.Merged, about account) error {
 	}
 	cli.PrintExclusions(a.UI, list, cli.ExclusionRowsMax)
 	a.printNeeds(m.Needs)
-	a.printAftermath(m, about)
+	a.printDecidedAndOpen(m, about)
 	return nil
 }
 
-// printAftermath ends the account of a merge: what was decided, and what is still open.
-func (a Commands) printAftermath(m repo.Merged, about account) {
+// printDecidedAndOpen ends the account of a merge: what was decided, and what is still open.
+func (a Commands) printDecidedAndOpen(m repo.Merged, about mergeReport) {
 	a.noteDoubled(m)
 	a.printOverruled(m, about)
 	a.printDecided(m, about)
@@ -185,7 +185,7 @@ func (a Commands) noteDoubled(m repo.Merged) {
 }
 
 // printOpen says what is open on the target if that is more than the account has named.
-func (a Commands) printOpen(m repo.Merged, about account) {
+func (a Commands) printOpen(m repo.Merged, about mergeReport) {
 	named := uint64(len(m.Overruled))
 	for _, x := range m.Excluded {
 		if isOpen(x) {
@@ -196,7 +196,7 @@ func (a Commands) printOpen(m repo.Merged, about account) {
 		return
 	}
 	switch open := LeftOpen(m.Open); {
-	case about.verb == pushing():
+	case about.verb == pushWords():
 		a.UI.Printf("%s there\n", open)
 	case about.into != "":
 		a.UI.Printf("%s: aergo excluded list %s\n", open, about.into)
@@ -227,22 +227,22 @@ func LeftOpen(n uint64) string {
 	return cli.Number(n) + " changes are left open"
 }
 
-// tellMerged is printMerged for people at a terminal when something was left out: it says
+// printMergedWithConflicts is printMerged for people at a terminal when something was left out: it says
 // whose work stood in the way, and what to type next.
-func (a Commands) tellMerged(ctx context.Context, r repo.Door, m repo.Merged, about account) error {
+func (a Commands) printMergedWithConflicts(ctx context.Context, r repo.Door, m repo.Merged, about mergeReport) error {
 	a.UI.Printf("%s\n\n", mergedLine(m, about))
 	list, err := r.InTheWay(ctx, m, cli.ExclusionRowsMax)
 	if err != nil {
 		return err
 	}
 	printLeftOut(a.UI, list, len(m.Excluded))
-	a.printAftermath(m, about)
-	a.UI.Printf("\n%s\n", nextAfter(m, about))
+	a.printDecidedAndOpen(m, about)
+	a.UI.Printf("\n%s\n", nextStepHint(m, about))
 	return nil
 }
 
-// nextAfter is what to type after a merge that left something out.
-func nextAfter(m repo.Merged, about account) string {
+// nextStepHint is what to type after a merge that left something out.
+func nextStepHint(m repo.Merged, about mergeReport) string {
 	if m.DryRun || about.refused {
 		into := about.into
 		if into != "" {
@@ -254,7 +254,7 @@ func nextAfter(m repo.Merged, about account) string {
 }
 
 // mergedLine is the account in one line.
-func mergedLine(m repo.Merged, about account) string {
+func mergedLine(m repo.Merged, about mergeReport) string {
 	overruled := overruledPart(m, about)
 	if m.UpToDate {
 		if overruled != "" {
@@ -264,7 +264,7 @@ func mergedLine(m repo.Merged, about account) string {
 	}
 	nothingDone := m.DryRun || about.refused
 	n, done := m.Applied, about.verb.past
-	if about.verb == dropping() {
+	if about.verb == dropWords() {
 		n, m.Dropped = m.Dropped, 0
 	}
 	if nothingDone {

@@ -18,7 +18,7 @@ import (
 func cellTitle(c repo.OpenCell) string {
 	title := RowOf(c.Table, c.Key)
 	if c.Name != "" && !strings.HasSuffix(title, "/"+c.Name) {
-		title += " (" + cut(c.Name) + ")"
+		title += " (" + truncate(c.Name) + ")"
 	}
 	return strings.TrimSpace(title + " " + c.Field)
 }
@@ -26,7 +26,7 @@ func cellTitle(c repo.OpenCell) string {
 // briefMax bounds the characters of a value in the account of a merge.
 const briefMax = 60
 
-func cut(text string) string {
+func truncate(text string) string {
 	if r := []rune(text); len(r) > briefMax {
 		return string(r[:briefMax]) + "..."
 	}
@@ -68,8 +68,8 @@ func sameClaim(a, b repo.Claim) bool {
 	return reflect.DeepEqual(a, b)
 }
 
-// waysFor is what decides a cell, with the choices that there are.
-func waysFor(c repo.OpenCell) string {
+// resolveChoices is what decides a cell, with the choices that there are.
+func resolveChoices(c repo.OpenCell) string {
 	var others []repo.Claim
 	var authors []string
 	for _, x := range c.Others {
@@ -91,10 +91,10 @@ func waysFor(c repo.OpenCell) string {
 }
 
 // printOpenCells writes the cells that a merge leaves open: each value with who wrote it, and what to type.
-func (a Commands) printOpenCells(m repo.Merged, about account) {
+func (a Commands) printOpenCells(m repo.Merged, about mergeReport) {
 	shown, listed, before := "ours", "theirs", ""
 	switch {
-	case about.verb == pushing() && !about.followed:
+	case about.verb == pushWords() && !about.followed:
 		shown, listed = "shown there", "listed"
 		before = strings.TrimSuffix("aergo pull "+about.what, " origin") + ", then "
 	case about.into != "":
@@ -109,18 +109,18 @@ func (a Commands) printOpenCells(m repo.Merged, about account) {
 		a.UI.Printf("%s %s open:\n", a.UI.Strong(ui.Clean(cellTitle(c))), is)
 		t := a.UI.Table(ui.Column{}, ui.Column{}, ui.Column{}, ui.Column{}, ui.Column{})
 		author, at, tx := writerCells(c.Ours.By)
-		t.Row("  "+shown, cut(versionText(c.Ours, c.Field)), author, at, tx)
+		t.Row("  "+shown, truncate(versionText(c.Ours, c.Field)), author, at, tx)
 		for _, x := range c.Others[:min(len(c.Others), shownMax)] {
 			side := listed
 			if x.Waits {
 				side = "waits"
 			}
 			author, at, tx := writerCells(x.By)
-			t.Row("  "+side, cut(claimText(x, c.Field)), author, at, tx)
+			t.Row("  "+side, truncate(claimText(x, c.Field)), author, at, tx)
 		}
 		t.Close()
 		if is == "is" {
-			a.UI.Printf("  decide: %s%s\n", before, waysFor(c))
+			a.UI.Printf("  decide: %s%s\n", before, resolveChoices(c))
 		}
 	}
 	if more := m.CellCount - uint64(len(m.Cells)); more > 0 {
@@ -161,7 +161,7 @@ func (a Commands) printGivenUp(title string, cells []repo.OpenCell) {
 }
 
 // printDecided writes what an order has given up, and what a merge has made of what others gave up.
-func (a Commands) printDecided(m repo.Merged, about account) {
+func (a Commands) printDecided(m repo.Merged, about mergeReport) {
 	title := "Taken back"
 	if m.DryRun || about.refused {
 		title = "Would be taken back"
@@ -180,7 +180,7 @@ type LawJSON struct {
 	Staying   []shape.Claim    `json:"staying,omitempty"`
 }
 
-func lawShape(m repo.Merged) LawJSON {
+func cellReportShape(m repo.Merged) LawJSON {
 	return LawJSON{
 		Cells: shape.OfOpenCells(m.Cells), CellCount: m.CellCount, GivenUp: shape.OfOpenCells(m.GivenUp),
 		TakenBack: shape.OfClaims(m.TakenBack, ""), Staying: shape.OfClaims(m.Staying, ""),

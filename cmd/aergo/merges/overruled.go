@@ -42,8 +42,8 @@ func replayCommand(list []repo.Exclusion) string {
 	return "aergo excluded replay --all"
 }
 
-// settleCommands are the commands that decide what was left out, one way or the other.
-func settleCommands(list []repo.Exclusion, into string) string {
+// decideCommands are the commands that decide what was left out, one way or the other.
+func decideCommands(list []repo.Exclusion, into string) string {
 	what, first := "--all", "TX"
 	if len(list) == 1 {
 		first = list[0].Transaction.String()
@@ -68,27 +68,27 @@ func showCommand(list []repo.Exclusion, into string) string {
 }
 
 // overruledPart says in mergedLine what stays excluded on the target; empty if nothing does.
-func overruledPart(m repo.Merged, about account) string {
+func overruledPart(m repo.Merged, about mergeReport) string {
 	n := cli.Number(len(m.Overruled))
 	switch {
 	case len(m.Overruled) == 0:
 		return ""
-	case about.verb == pushing():
+	case about.verb == pushWords():
 		return n + " excluded there before"
 	}
 	return fmt.Sprintf("%s excluded before: %s", n, showCommand(m.Overruled, about.into))
 }
 
 // printOverruled lists what stays excluded on the target although the source applied it.
-func (a Commands) printOverruled(m repo.Merged, about account) {
+func (a Commands) printOverruled(m repo.Merged, about mergeReport) {
 	if len(m.Overruled) == 0 {
 		return
 	}
 	why := fmt.Sprintf("Applied by %s, and excluded on %s before:", ui.Clean(about.what), m.Target)
 	switch about.verb {
-	case picking():
+	case pickWords():
 		why = fmt.Sprintf("Excluded on %s before:", m.Target)
-	case pushing():
+	case pushWords():
 		why = fmt.Sprintf("Applied here, and excluded on %s there before:", m.Target)
 	}
 	a.UI.Printf("%s\n", why)
@@ -121,15 +121,15 @@ func orderHint(m repo.Merged) string {
 	return "aergo get TABLE KEY shows what is there now"
 }
 
-// refusedMerge gives a strict merge that was refused for what earlier decisions left out the
+// withStrictMergeHint gives a strict merge that was refused for what earlier decisions left out the
 // next command to type.
-func refusedMerge(m repo.Merged, into string, err error) error {
+func withStrictMergeHint(m repo.Merged, into string, err error) error {
 	switch {
 	case len(m.Excluded) > 0:
 	case len(m.Cells) > 0 && (m.UpToDate || len(m.Overruled) > 0) && into == "":
-		return cli.Hinted("decide it first: "+waysFor(m.Cells[0]), err)
+		return cli.Hinted("decide it first: "+resolveChoices(m.Cells[0]), err)
 	case len(m.Overruled) > 0:
-		return cli.Hinted(settleCommands(m.Overruled, into), err)
+		return cli.Hinted(decideCommands(m.Overruled, into), err)
 	case m.Inherited > 0:
 		return cli.Hinted("merge without --strict to leave out what the source has left out", err)
 	}

@@ -66,12 +66,12 @@ func (a Commands) replay(ctx context.Context, req repo.ReplayRequest) error {
 		if err != nil && !errors.Is(err, repo.ErrConflict) {
 			return err
 		}
-		about := account{what: cmp.Or(req.Name, "what was excluded"), verb: replaying(), refused: err != nil}
+		about := mergeReport{what: cmp.Or(req.Name, "what was excluded"), verb: replayWords(), refused: err != nil}
 		return cmp.Or(a.printReplayed(done, about), cli.Hinted(replayHint(done), err))
 	})
 }
 
-func (a Commands) printReplayed(done repo.Replayed, about account) error {
+func (a Commands) printReplayed(done repo.Replayed, about mergeReport) error {
 	if a.UI.JSON {
 		return a.UI.PrintJSON(replayedShape(done))
 	}
@@ -88,7 +88,7 @@ func (a Commands) printReplayed(done repo.Replayed, about account) error {
 
 // printRenewal says what a call that is signed anew answers, emits and changes, or who can sign it.
 func (a Commands) printRenewal(c *repo.Renewal, dryRun bool) error {
-	call, who := callWords(c), ui.Clean(c.Author.Name)
+	call, who := formatCall(c), ui.Clean(c.Author.Name)
 	switch {
 	case c.IsOthers:
 		a.UI.Printf("%s is %s's, who signs it anew by aergo excluded replay %s: %s\n", c.Original, who, c.Original, call)
@@ -117,8 +117,8 @@ func (a Commands) printRenewal(c *repo.Renewal, dryRun bool) error {
 	return nil
 }
 
-// callWords returns a call as it is typed.
-func callWords(c *repo.Renewal) string {
+// formatCall returns a call as it is typed.
+func formatCall(c *repo.Renewal) string {
 	return ui.Clean((&repo.Operation{Call: &c.Call}).CallText())
 }
 

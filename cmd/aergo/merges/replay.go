@@ -105,7 +105,7 @@ func (a Commands) readChanges(ctx context.Context, r repo.Door, story repo.Story
 	var out []repo.RowChange
 	typed := make([][]string, len(rows))
 	for _, arg := range set {
-		at, field := rowMeant(rows, arg)
+		at, field := matchRow(rows, arg)
 		switch {
 		case len(story.Operations) == 1 && story.Operations[0].Call != nil:
 			return nil, cli.Usagef("aergo "+story.Operations[0].CallText()+" calls it with other arguments, then aergo excluded drop gives this one up", "transaction %s calls a contract, and sets no fields itself", story.Transaction)
@@ -149,9 +149,9 @@ func changedRows(ops []repo.Operation) []changedRow {
 	return out
 }
 
-// rowMeant returns the row that an argument of --set is about, below 0 if that is not
+// matchRow returns the row that an argument of --set is about, below 0 if that is not
 // clear, and the argument without it.
-func rowMeant(rows []changedRow, arg string) (int, string) {
+func matchRow(rows []changedRow, arg string) (int, string) {
 	at, longest := -1, 0
 	for i, row := range rows {
 		if n := len(row.label) + 1; n > longest && strings.HasPrefix(arg, row.label+":") && !strings.HasPrefix(arg[n-1:], ":=") {

@@ -35,7 +35,7 @@ func TestRowsThatSetMeans(t *testing.T) {
 		{rows("a=1", "b"), "t/a=1:n=5", 0, "n=5"},
 		{nil, "n=5", -1, "n=5"},
 	} {
-		if at, rest := rowMeant(c.rows, c.arg); at != c.at || rest != c.rest {
+		if at, rest := matchRow(c.rows, c.arg); at != c.at || rest != c.rest {
 			t.Errorf("%q means row %d and %q, want %d and %q", c.arg, at, rest, c.at, c.rest)
 		}
 	}

@@ -45,7 +45,7 @@ With --schema there is no KEY, and FIELD is a column or a rule of the table.`,
 		ValidArgsFunction: a.CompleteRow(1, ""),
 		RunE: func(c *cobra.Command, args []string) error {
 			req.Side = sides.mode()
-			set, err := readResolve(c, args, &req)
+			set, err := parseResolveArgs(c, args, &req)
 			if err != nil {
 				return err
 			}
@@ -62,8 +62,8 @@ With --schema there is no KEY, and FIELD is a column or a rule of the table.`,
 	return c
 }
 
-// readResolve puts the arguments into a request, and returns those that set fields.
-func readResolve(c *cobra.Command, args []string, req *repo.ResolveRequest) (set []string, err error) {
+// parseResolveArgs puts the arguments into a request, and returns those that set fields.
+func parseResolveArgs(c *cobra.Command, args []string, req *repo.ResolveRequest) (set []string, err error) {
 	usage := func(text string) error { return cli.Usagef("usage: "+c.UseLine(), "%s: %s", c.CommandPath(), text) }
 	switch {
 	case req.Schema && len(args) > 0:
@@ -119,7 +119,7 @@ func (a Commands) printResolved(done repo.Decision) {
 		if c.Table == "" {
 			continue
 		}
-		a.UI.Printf("Resolved %s on %s as %s: %s\n", ui.Clean(cellTitle(c)), done.Branch, done.Block.Short(), ui.Clean(cut(versionText(c.Ours, c.Field))))
+		a.UI.Printf("Resolved %s on %s as %s: %s\n", ui.Clean(cellTitle(c)), done.Branch, done.Block.Short(), ui.Clean(truncate(versionText(c.Ours, c.Field))))
 	}
 	a.printClaims("Done", done.Done)
 	a.printGivenUp("Given up", done.Cells)

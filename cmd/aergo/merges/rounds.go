@@ -68,7 +68,7 @@ reported, and the rest is done. Conflicts are named and stay open: aergo resolve
 			if watch {
 				return s.watch(c.Context(), every)
 			}
-			return s.once(c.Context())
+			return s.runOnce(c.Context())
 		},
 	}
 	f := c.Flags()
@@ -78,9 +78,9 @@ reported, and the rest is done. Conflicts are named and stay open: aergo resolve
 	return c
 }
 
-// once makes one round. It ends with the last of its troubles, and says the others before.
-func (s *syncer) once(ctx context.Context) error {
-	if err := s.round(ctx); err != nil {
+// runOnce makes one round. It ends with the last of its troubles, and says the others before.
+func (s *syncer) runOnce(ctx context.Context) error {
+	if err := s.runRound(ctx); err != nil {
 		return err
 	}
 	if len(s.troubles) == 0 && !s.busy && !s.UI.JSON {
@@ -96,7 +96,7 @@ func (s *syncer) once(ctx context.Context) error {
 		last = failed[len(failed)-1]
 		s.troubles = slices.DeleteFunc(s.troubles, func(err error) bool { return err.Error() == last.Error() })
 	}
-	s.tell(ctx)
+	s.reportNewProblems(ctx)
 	return last
 }
 
@@ -112,7 +112,7 @@ func (s *syncer) watch(ctx context.Context, every time.Duration) error {
 	for {
 		if s.isQuiet(ctx, min(every, saveTime)) {
 			open := s.done.Open
-			if err := s.round(ctx); err != nil {
+			if err := s.runRound(ctx); err != nil {
 				s.troubles = append(s.troubles, err)
 			}
 			if ctx.Err() != nil {
@@ -121,7 +121,7 @@ func (s *syncer) watch(ctx context.Context, every time.Duration) error {
 			if err := errors.Join(s.printRound(s.busy || s.done.Open != open, open), s.UI.Flush()); err != nil {
 				return err
 			}
-			s.tell(ctx)
+			s.reportNewProblems(ctx)
 		}
 		if backoff.Sleep(ctx, every) != nil {
 			return nil
@@ -142,8 +142,8 @@ func (s *syncer) isQuiet(ctx context.Context, d time.Duration) bool {
 	return err != nil || maps.Equal(before, after)
 }
 
-// round does all that can be done now. It fails if there is no branch to do it on; all else is a trouble.
-func (s *syncer) round(ctx context.Context) error {
+// runRound does all that can be done now. It fails if there is no branch to do it on; all else is a trouble.
+func (s *syncer) runRound(ctx context.Context) error {
 	s.done, s.busy, s.troubles = SyncedJSON{Open: s.done.Open}, false, nil
 	return s.WithRepository(ctx, func(r repo.Door) error {
 		st, err := r.Status(ctx)
@@ -225,7 +225,7 @@ func (s *syncer) exchange(ctx context.Context, r repo.Door) error {
 		merged := mergedShape(pulled.Merged)
 		if s.done.Pulled, s.busy = &merged, true; !s.UI.JSON {
 			pulled.Open = 0 // the round ends with that
-			if err := s.printMerged(pulled.Merged, account{what: named(s.args), verb: merging()}); err != nil {
+			if err := s.printMerged(pulled.Merged, mergeReport{what: formatTarget(s.args), verb: mergeWords()}); err != nil {
 				return err
 			}
 		}
@@ -239,7 +239,7 @@ func (s *syncer) exchange(ctx context.Context, r repo.Door) error {
 		return hintOrigin(remote, err)
 	}
 	if pushed.Left != "" {
-		return waiting(pushed, named(s.args))
+		return pushWaitingError(pushed, formatTarget(s.args))
 	}
 	merged := mergedShape(pushed.Merged)
 	if s.done.Pushed, s.busy = &merged, true; s.UI.JSON {
@@ -247,10 +247,10 @@ func (s *syncer) exchange(ctx context.Context, r repo.Door) error {
 	}
 	isKnown := pushed.FastForward || len(pushed.Excluded) <= len(pulled.Excluded) // the pull has named what is open
 	if isKnown && !pushed.Created {
-		s.UI.Printf("Pushed to %s\n", named(s.args))
+		s.UI.Printf("Pushed to %s\n", formatTarget(s.args))
 		return nil
 	}
-	return s.printPushed(pushed, named(s.args), false)
+	return s.printPushed(pushed, formatTarget(s.args), false)
 }
 
 // printRound ends a round that is worth a word. open is how many changes were known to be open before it.
@@ -264,8 +264,8 @@ func (s *syncer) printRound(worth bool, open uint64) error {
 	return nil
 }
 
-// tell says the troubles that the last round did not have.
-func (s *syncer) tell(ctx context.Context) {
+// reportNewProblems says the troubles that the last round did not have.
+func (s *syncer) reportNewProblems(ctx context.Context) {
 	var now []string
 	for _, err := range s.troubles {
 		switch now = append(now, err.Error()); {

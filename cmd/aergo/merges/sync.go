@@ -173,7 +173,7 @@ func (a Commands) pull(ctx context.Context, r repo.Door, args []string, req repo
 	shape.NameFields(ctx, r, p.Excluded)
 	a.noteRepaired(p.Fetched)
 	a.noteConflicts(p.Fetched.Conflicts)
-	return cmp.Or(a.printMerged(p.Merged, account{what: named(args), verb: merging(), refused: err != nil}), refusedMerge(p.Merged, "", err))
+	return cmp.Or(a.printMerged(p.Merged, mergeReport{what: formatTarget(args), verb: mergeWords(), refused: err != nil}), withStrictMergeHint(p.Merged, "", err))
 }
 
 // hintOrigin says how a repository gets the remote that is meant when none is named.
@@ -184,8 +184,8 @@ func hintOrigin(remote string, err error) error {
 	return err
 }
 
-// named is a repository and branch as typed.
-func named(args []string) string { return ui.Clean(cmp.Or(strings.Join(args, " "), "origin")) }
+// formatTarget is a repository and branch as typed.
+func formatTarget(args []string) string { return ui.Clean(cmp.Or(strings.Join(args, " "), "origin")) }
 
 // PushedJSON is the account of a push.
 type PushedJSON struct {
@@ -225,7 +225,7 @@ waits there for somebody who may, and the command fails: see aergo share.`,
 }
 
 func (a Commands) push(ctx context.Context, r repo.Door, args []string, req repo.PushRequest) error {
-	done := a.UI.Waiting("waiting for " + named(args)) // which merges it; where delegates run it, they have to agree
+	done := a.UI.Waiting("waiting for " + formatTarget(args)) // which merges it; where delegates run it, they have to agree
 	p, err := r.Push(ctx, req)
 	done()
 	if errors.Is(err, context.Canceled) {
@@ -238,23 +238,23 @@ func (a Commands) push(ctx context.Context, r repo.Door, args []string, req repo
 		return hintOrigin(req.Remote, err)
 	}
 	if errors.Is(p.Behind, branch.ErrUpgrade) {
-		defer a.UI.Note("%s is of a later edition; to pull from it, the owner of this repository types: aergo upgrade", named(args))
+		defer a.UI.Note("%s is of a later edition; to pull from it, the owner of this repository types: aergo upgrade", formatTarget(args))
 	}
 	if a.UI.JSON {
 		out := PushedJSON{
 			mergedShape(p.Merged), string(p.Remote), p.Created, p.LocalMoved, cli.TagShapes(p.Tags), share.ConflictShapes(p.Conflicts), cli.TransferShape(p.Transfer), p.Left,
 		}
-		return cmp.Or(a.UI.PrintJSON(out), cmp.Or(err, waiting(p, named(args))))
+		return cmp.Or(a.UI.PrintJSON(out), cmp.Or(err, pushWaitingError(p, formatTarget(args))))
 	}
 	a.noteConflicts(p.Conflicts)
 	if p.Left != "" {
-		return waiting(p, named(args))
+		return pushWaitingError(p, formatTarget(args))
 	}
-	return cmp.Or(a.printPushed(p, named(args), err != nil), err)
+	return cmp.Or(a.printPushed(p, formatTarget(args), err != nil), err)
 }
 
-// waiting returns the error of a push that has arrived in a folder and not on its branch; nil for any other.
-func waiting(p repo.Pushed, where string) error {
+// pushWaitingError returns the error of a push that has arrived in a folder and not on its branch; nil for any other.
+func pushWaitingError(p repo.Pushed, where string) error {
 	if p.Left == "" {
 		return nil
 	}
@@ -264,7 +264,7 @@ func waiting(p repo.Pushed, where string) error {
 }
 
 func (a Commands) printPushed(p repo.Pushed, where string, refused bool) error {
-	about := account{what: where, verb: pushing(), refused: refused, followed: !refused && (p.LocalMoved || p.Block == p.Source)}
+	about := mergeReport{what: where, verb: pushWords(), refused: refused, followed: !refused && (p.LocalMoved || p.Block == p.Source)}
 	switch {
 	case p.Created && !refused:
 		if p.Remote != "" { // of which nothing else may have been typed

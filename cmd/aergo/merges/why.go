@@ -71,7 +71,7 @@ func (a Commands) printFates(s repo.Story, sides bool) {
 			printCells(a.UI, f.Conflict.Cells)
 			continue
 		}
-		a.UI.Printf("%s", inTheWay(*f.Conflict))
+		a.UI.Printf("%s", describeConflict(*f.Conflict))
 	}
 	switch {
 	case sides && decide != "":
@@ -115,8 +115,8 @@ func fateText(f repo.Fate) string {
 	return text.String()
 }
 
-// inTheWay says by which rule a transaction was excluded, and who wrote what it met.
-func inTheWay(c repo.Conflict) string {
+// describeConflict says by which rule a transaction was excluded, and who wrote what it met.
+func describeConflict(c repo.Conflict) string {
 	var text strings.Builder
 	if len(c.Cells) == 0 {
 		return fmt.Sprintf("  %s\n", ruleIn(c.Exclusion))

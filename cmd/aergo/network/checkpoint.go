@@ -133,7 +133,7 @@ func (a Commands) checkpoint(ctx context.Context, output, since string, request 
 			out.Note = string(data)
 			return a.UI.PrintJSON(out)
 		}
-		if out.File, err = a.handOver(output, data); err != nil || out.File == "" {
+		if out.File, err = a.writeOutput(output, data); err != nil || out.File == "" {
 			return err
 		}
 		return a.UI.Result(out, "Wrote a checkpoint of %s to %s\n", cli.Count(c.Log.Size, "block", ""), output)
@@ -147,11 +147,11 @@ func (a Commands) readCheckpoint(file string) (*lightclient.Request, *lightclien
 	}
 	q, err := lightclient.DecodeRequest(data)
 	if err != nil {
-		return nil, nil, notAsMade(file, err)
+		return nil, nil, unreadableFileError(file, err)
 	}
 	c, err := lightclient.ReadCheckpoint(q.Checkpoint)
 	if err != nil {
-		return nil, nil, notAsMade(file, err)
+		return nil, nil, unreadableFileError(file, err)
 	}
 	return q, c, nil
 }
@@ -218,7 +218,7 @@ func (a Commands) verifyCheckpoint(file, against string, known lightclient.Known
 		Finality: finalShape(c.Final), Witnesses: []CosignedJSON{}, Unknown: c.Unknown,
 	}
 	if against != "" {
-		if out.Since, err = a.goesOn(q, c, against, known); err != nil {
+		if out.Since, err = a.checkConsistency(q, c, against, known); err != nil {
 			return err
 		}
 	}
@@ -240,8 +240,8 @@ func (a Commands) verifyCheckpoint(file, against string, known lightclient.Known
 	return nil
 }
 
-// goesOn checks a checkpoint against an earlier one, whose size it returns.
-func (a Commands) goesOn(q *lightclient.Request, c *lightclient.Checkpoint, against string, known lightclient.Known) (*uint64, error) {
+// checkConsistency checks a checkpoint against an earlier one, whose size it returns.
+func (a Commands) checkConsistency(q *lightclient.Request, c *lightclient.Checkpoint, against string, known lightclient.Known) (*uint64, error) {
 	earlier, _, err := a.readCheckpoint(against)
 	if err != nil {
 		return nil, err

@@ -101,7 +101,7 @@ folder unless it is given.`,
 		}
 	}
 	c.AddCommand(newDaemonToken(a), newDaemonSchedules(a))
-	c.AddCommand(hostcmd.Commands(a.App, a.daemonPlace)...)
+	c.AddCommand(hostcmd.Commands(a.App, a.findHost)...)
 	c.Flags().StringVar(&config, "config", "", "read the settings in `FILE`")
 	c.Flags().BoolVar(&show, "show-config", false, "print the settings, and where each comes from, then exit")
 	c.Flags().BoolVar(&showPeer, "show-peer", false, "print PEER, the name of the daemon's key, then exit; the key is made if there is none")
@@ -164,8 +164,8 @@ func (a Commands) settingsFile(config string) (path string, stated bool, err err
 	return filepath.Join(home, daemonFile), false, err
 }
 
-// daemonPlace is an hostcmd.Finder.
-func (a Commands) daemonPlace(config, root string) (hostcmd.Place, error) {
+// findHost is an hostcmd.Finder.
+func (a Commands) findHost(config, root string) (hostcmd.Place, error) {
 	options := map[string][]string{}
 	if root != "" {
 		options["root"] = []string{root}

@@ -55,12 +55,12 @@ The host's people have tokens of their own, which --revoke leaves alone: see aer
 // DaemonRoot returns the absolute path of a daemon's root by the options --config and --root, which may be
 // empty.
 func (a Commands) DaemonRoot(config, root string) (string, error) {
-	place, err := a.daemonPlace(config, root)
+	place, err := a.findHost(config, root)
 	return place.Root, err
 }
 
-// record notes among the changes of a host's people what has happened to an identity.
-func (a Commands) record(ctx context.Context, root, name, words string) error {
+// recordIdentityChange notes among the changes of a host's people what has happened to an identity.
+func (a Commands) recordIdentityChange(ctx context.Context, root, name, words string) error {
 	book, by, err := peoplecmd.Open(a.App, root)
 	if err != nil {
 		return err
@@ -81,7 +81,7 @@ func (a Commands) addToken(ctx context.Context, root, name, publicKey string) er
 	}
 	token, err := daemon.TokensOf(root).Add(identity)
 	if err == nil {
-		err = a.record(ctx, root, name, "gets a token for the key "+key.Public(identity.Key).Short())
+		err = a.recordIdentityChange(ctx, root, name, "gets a token for the key "+key.Public(identity.Key).Short())
 	}
 	if err != nil {
 		return err
@@ -97,7 +97,7 @@ func (a Commands) addToken(ctx context.Context, root, name, publicKey string) er
 func (a Commands) revokeTokens(ctx context.Context, root, name string) error {
 	gone, err := daemon.TokensOf(root).Revoke(name)
 	if err == nil && gone > 0 {
-		err = a.record(ctx, root, name, "loses all tokens that aergo daemon token has made")
+		err = a.recordIdentityChange(ctx, root, name, "loses all tokens that aergo daemon token has made")
 	}
 	if err != nil {
 		return err

@@ -57,7 +57,7 @@ repository, which need not be on this machine; your key here signs the change.`,
 		Args: cli.Wants(0, 0),
 		RunE: func(c *cobra.Command, _ []string) error { return a.showDirectory(c.Context()) },
 	}
-	a.addOf(c)
+	a.addOfFlag(c)
 	aboutAny := []*cobra.Command{
 		{
 			Use: "show", Short: "Show identities and grants", Args: cli.Wants(0, 0), RunE: c.RunE,
@@ -69,7 +69,7 @@ repository, which need not be on this machine; your key here signs the change.`,
 		newDirectoryAdd(a), newDirectoryAdopt(a), newDirectoryGrant(a), newDirectoryRevoke(a), newDirectoryRotate(a), newDirectoryLimit(a),
 		newDirectoryAllot(a), newDirectoryVote(a), newDirectoryStake(a), newDirectoryCandidate(a), newDirectoryResign(a), newDirectoryName(a),
 	}
-	a.addOf(aboutAny...)
+	a.addOfFlag(aboutAny...)
 	c.AddCommand(aboutAny...)
 	c.AddCommand(newDirectoryEvidence(a), &cobra.Command{
 		Use: "key [NAME]", Short: "Print the public key of an identity of yours, to be added elsewhere", Args: cli.Wants(0, 1),
@@ -101,10 +101,10 @@ func newDirectoryAdd(a Commands) *cobra.Command {
 			if i.Key, err = a.publicKey(publicKey); err != nil {
 				return err
 			}
-			if i.Since, err = parseMoment(since); err != nil {
+			if i.Since, err = parseDateOrTime(since); err != nil {
 				return err
 			}
-			if i.Until, err = parseMoment(until); err != nil {
+			if i.Until, err = parseDateOrTime(until); err != nil {
 				return err
 			}
 			changes := []directory.Change{{Add: &i}}
@@ -154,7 +154,7 @@ branches. BRANCHES is a pattern with * and ?; without it, all branches are meant
 			if g.May == directory.None {
 				done = "Nothing is granted to " + g.Subject + " on " + g.Pattern + " any more"
 			}
-			return a.withDirectory(c.Context(), func(r governed) error {
+			return a.withDirectory(c.Context(), func(r directoryAPI) error {
 				if g.Subject, err = subjectOf(c.Context(), r, g.Subject); err != nil {
 					return err
 				}
@@ -212,7 +212,7 @@ identity seals blocks here from then on.`,
 }
 
 func (a Commands) showDirectory(ctx context.Context) error {
-	return a.withDirectory(ctx, func(r governed) error {
+	return a.withDirectory(ctx, func(r directoryAPI) error {
 		d, err := r.Directory(ctx)
 		if err != nil {
 			return err
@@ -236,7 +236,7 @@ func (a Commands) printDirectory(d repo.DirectoryInfo) {
 		t.Row(ui.Clean(d.Owner.Name), hex.EncodeToString(d.Owner.Key[:4]), "owner")
 	}
 	for _, i := range d.Identities {
-		t.Row(ui.Clean(i.Name), keyWord(i), ui.Clean(strings.Join(traits(i, d.Owner), ", ")))
+		t.Row(ui.Clean(i.Name), keyWord(i), ui.Clean(strings.Join(describeIdentity(i, d.Owner), ", ")))
 	}
 	t.Close()
 	a.printGrants(d.Grants)
@@ -277,8 +277,8 @@ func keyWord(i directory.Identity) string {
 	return hex.EncodeToString(i.Key[:4])
 }
 
-// traits are the words about an identity.
-func traits(i directory.Identity, owner object.Identity) []string {
+// describeIdentity are the words about an identity.
+func describeIdentity(i directory.Identity, owner object.Identity) []string {
 	var out []string
 	if i.Key == owner.Key {
 		out = append(out, "owner")
@@ -300,7 +300,7 @@ func traits(i directory.Identity, owner object.Identity) []string {
 }
 
 func (a Commands) exportDirectory(ctx context.Context) error {
-	return a.withDirectory(ctx, func(r governed) error {
+	return a.withDirectory(ctx, func(r directoryAPI) error {
 		d, err := r.Directory(ctx)
 		if err != nil {
 			return err
@@ -311,10 +311,10 @@ func (a Commands) exportDirectory(ctx context.Context) error {
 
 // changeDirectory makes a change and says what happened.
 func (a Commands) changeDirectory(ctx context.Context, req repo.DirectoryChange, done string) error {
-	return a.withDirectory(ctx, func(r governed) error { return a.changeDirectoryOf(ctx, r, req, done) })
+	return a.withDirectory(ctx, func(r directoryAPI) error { return a.changeDirectoryOf(ctx, r, req, done) })
 }
 
-func (a Commands) changeDirectoryOf(ctx context.Context, r governed, req repo.DirectoryChange, done string) error {
+func (a Commands) changeDirectoryOf(ctx context.Context, r directoryAPI, req repo.DirectoryChange, done string) error {
 	out, err := r.ChangeDirectory(ctx, req)
 	if a.DirectoryOf != "" && errors.Is(err, context.Canceled) {
 		return cli.Hinted("it may still happen there: aergo directory show --of "+a.DirectoryOf+" tells", err)
@@ -338,7 +338,7 @@ func (a Commands) rotate(ctx context.Context, name, publicKey, to string, grace 
 		return err
 	}
 	r.Until = uint64(max(a.Now().Add(grace).UnixMilli(), 0))
-	return a.withDirectory(ctx, func(door governed) error {
+	return a.withDirectory(ctx, func(door directoryAPI) error {
 		d, err := door.Directory(ctx)
 		if err != nil {
 			return err
@@ -394,8 +394,8 @@ func parseGrant(who, may, pattern string) (directory.Grant, error) {
 	return directory.Grant{Subject: who, Pattern: pattern, May: p}, nil
 }
 
-// parseMoment reads a date, which stands for its beginning, or a time.
-func parseMoment(typed string) (uint64, error) {
+// parseDateOrTime reads a date, which stands for its beginning, or a time.
+func parseDateOrTime(typed string) (uint64, error) {
 	if typed == "" {
 		return 0, nil
 	}

@@ -19,7 +19,7 @@ func newDirectoryAdopt(a Commands) *cobra.Command {
 were at the last fetch. Use this when a clone replaces a lost repository.`,
 		Args: cli.Wants(0, 0),
 		RunE: func(c *cobra.Command, _ []string) error {
-			return a.withDirectory(c.Context(), func(r governed) error {
+			return a.withDirectory(c.Context(), func(r directoryAPI) error {
 				d, err := r.Directory(c.Context())
 				if err != nil {
 					return err

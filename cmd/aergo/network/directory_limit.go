@@ -25,10 +25,10 @@ directory shows the limits, and aergo show the steps of a block.`,
 			req := repo.DirectoryChange{Message: message}
 			var done []string
 			if c.Flags().Changed("call-steps") {
-				req.Changes, done = append(req.Changes, directory.Change{Limit: &call}), append(done, limitWords(call.Steps, "a call"))
+				req.Changes, done = append(req.Changes, directory.Change{Limit: &call}), append(done, formatLimit(call.Steps, "a call"))
 			}
 			if c.Flags().Changed("block-steps") {
-				req.Changes, done = append(req.Changes, directory.Change{Limit: &block}), append(done, limitWords(block.Steps, "a block"))
+				req.Changes, done = append(req.Changes, directory.Change{Limit: &block}), append(done, formatLimit(block.Steps, "a block"))
 			}
 			if len(done) == 0 {
 				return cli.Usagef("give --call-steps or --block-steps; aergo directory shows the limits", "%s: no limit is named", c.CommandPath())
@@ -43,8 +43,8 @@ directory shows the limits, and aergo show the steps of a block.`,
 	return c
 }
 
-// limitWords names a new limit of something.
-func limitWords(steps uint64, of string) string {
+// formatLimit names a new limit of something.
+func formatLimit(steps uint64, of string) string {
 	if steps == 0 {
 		return "the usual limit for " + of
 	}

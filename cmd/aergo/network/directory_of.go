@@ -14,24 +14,24 @@ import (
 	"aergo/repo"
 )
 
-// governed is a Directory that a command reads and changes: a repository's door has one, and so has a
+// directoryAPI is a Directory that a command reads and changes: a repository's door has one, and so has a
 // repository elsewhere.
-type governed interface {
+type directoryAPI interface {
 	Directory(ctx context.Context) (repo.DirectoryInfo, error)
 	ChangeDirectory(ctx context.Context, req repo.DirectoryChange) (repo.DirectoryChanged, error)
 }
 
-// addOf gives commands the option to be about the Directory of another repository.
-func (a Commands) addOf(all ...*cobra.Command) {
+// addOfFlag gives commands the option to be about the Directory of another repository.
+func (a Commands) addOfFlag(all ...*cobra.Command) {
 	for _, c := range all {
 		c.Flags().StringVar(&a.DirectoryOf, "of", "", "the Directory of `REMOTE`, a remote's name or its address")
 	}
 }
 
 // withDirectory runs fn on the Directory that the command is about.
-func (a Commands) withDirectory(ctx context.Context, fn func(d governed) error) error {
+func (a Commands) withDirectory(ctx context.Context, fn func(d directoryAPI) error) error {
 	if a.DirectoryOf == "" {
-		return a.WithRepository(ctx, func(r repo.Door) error { return ofClone(ctx, r, fn(r)) })
+		return a.WithRepository(ctx, func(r repo.Door) error { return withCloneHint(ctx, r, fn(r)) })
 	}
 	address, err := a.remoteAddress(ctx, a.DirectoryOf)
 	if err != nil {
@@ -40,7 +40,7 @@ func (a Commands) withDirectory(ctx context.Context, fn func(d governed) error) 
 	if _, _, err := a.ownIdentity(ctx, ""); err != nil {
 		return err
 	}
-	return a.asking(func(folder string, opts repo.Options) (err error) {
+	return a.withTempFolder(func(folder string, opts repo.Options) (err error) {
 		d, err := repo.OpenRemoteDirectory(ctx, cli.OpenFolder(folder), opts, address)
 		if err != nil {
 			return err
@@ -52,7 +52,7 @@ func (a Commands) withDirectory(ctx context.Context, fn func(d governed) error) 
 
 // subjectOf returns the Directory's name for the subject of a grant. @NAME is a role, unless an identity is
 // called so.
-func subjectOf(ctx context.Context, r governed, typed string) (string, error) {
+func subjectOf(ctx context.Context, r directoryAPI, typed string) (string, error) {
 	team, isTeam := strings.CutPrefix(typed, "@")
 	if !isTeam {
 		return typed, nil
@@ -65,8 +65,8 @@ func subjectOf(ctx context.Context, r governed, typed string) (string, error) {
 	return directory.RolePrefix + team, err
 }
 
-// ofClone adds a hint if a network was asked for in a clone: the network is at the remote.
-func ofClone(ctx context.Context, r repo.Door, err error) error {
+// withCloneHint adds a hint if a network was asked for in a clone: the network is at the remote.
+func withCloneHint(ctx context.Context, r repo.Door, err error) error {
 	if !errors.Is(err, directory.ErrNoNetwork) {
 		return err
 	}

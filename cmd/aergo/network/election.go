@@ -110,7 +110,7 @@ which lineage it has, and anyone who clones YOU/NAME gets that repository or an 
 					return err
 				}
 			}
-			return a.name(c.Context(), n)
+			return a.setName(c.Context(), n)
 		},
 	}
 	c.Flags().StringVar(&lineage, "lineage", "", "`HASH` of the repository's lineage, as aergo directory shows it there")
@@ -118,15 +118,15 @@ which lineage it has, and anyone who clones YOU/NAME gets that repository or an 
 	return c
 }
 
-// name gives a repository a name in the Directory, or takes one without addresses back.
-func (a Commands) name(ctx context.Context, n directory.Name) error {
-	return a.withDirectory(ctx, func(r governed) error {
+// setName gives a repository a name in the Directory, or takes one without addresses back.
+func (a Commands) setName(ctx context.Context, n directory.Name) error {
+	return a.withDirectory(ctx, func(r directoryAPI) error {
 		if _, err := networkIn(ctx, r); err != nil {
 			return err
 		}
 		done := "Your " + n.Name + " is taken back"
 		if len(n.Addresses) > 0 {
-			if err := a.register(ctx, &n); err != nil {
+			if err := a.completeName(ctx, &n); err != nil {
 				return err
 			}
 			done = "Your " + n.Name + " is at " + strings.Join(n.Addresses, ", ")
@@ -145,7 +145,7 @@ func parseAmount(typed string) (uint64, error) {
 
 // vote changes the vote of the user.
 func (a Commands) vote(ctx context.Context, change func(v *directory.Vote, tokens uint64) error) error {
-	return a.withDirectory(ctx, func(r governed) error {
+	return a.withDirectory(ctx, func(r directoryAPI) error {
 		d, err := networkIn(ctx, r)
 		if err != nil {
 			return err

@@ -26,7 +26,7 @@ To see it at work on this machine: aergo network local DIR`,
 	for _, sub := range c.Commands() {
 		switch sub.Name() {
 		case "admit", "replace", "settings", "change", "changes", "approve", "reject":
-			a.addOf(sub)
+			a.addOfFlag(sub)
 		}
 	}
 	return c
@@ -45,8 +45,8 @@ func (a Commands) ownIdentity(ctx context.Context, name string) (string, key.Pri
 	return user.Identity, private, err
 }
 
-// trustWords say how the proofs of a network are checked, by the hash of its founding delegates.
-func trustWords(founders object.Hash) string {
+// describeTrust say how the proofs of a network are checked, by the hash of its founding delegates.
+func describeTrust(founders object.Hash) string {
 	return fmt.Sprintf("Proofs are checked with this hash, which never changes:\n  aergo verify-proof FILE --delegates %s\n", founders)
 }
 

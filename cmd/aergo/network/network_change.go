@@ -56,7 +56,7 @@ again, give --governor "".`,
 				return cli.Usagef("give a time such as --within 48h", "network change: the delegates need time to vote")
 			}
 			p := directory.Amendment{Settings: settings, At: at, Until: uint64(a.Now().Add(within).UnixMilli())}
-			return a.withDirectory(c.Context(), func(r governed) error { return a.propose(c.Context(), r, p, message) })
+			return a.withDirectory(c.Context(), func(r directoryAPI) error { return a.propose(c.Context(), r, p, message) })
 		},
 	}
 	f := c.Flags()
@@ -72,7 +72,7 @@ again, give --governor "".`,
 }
 
 // networkIn returns the Directory of a repository that a network runs.
-func networkIn(ctx context.Context, r governed) (repo.DirectoryInfo, error) {
+func networkIn(ctx context.Context, r directoryAPI) (repo.DirectoryInfo, error) {
 	d, err := r.Directory(ctx)
 	if err == nil && d.Network == nil {
 		err = directory.ErrNoNetwork
@@ -81,7 +81,7 @@ func networkIn(ctx context.Context, r governed) (repo.DirectoryInfo, error) {
 }
 
 // propose proposes those of some settings that are not in force already.
-func (a Commands) propose(ctx context.Context, r governed, p directory.Amendment, message string) error {
+func (a Commands) propose(ctx context.Context, r directoryAPI, p directory.Amendment, message string) error {
 	d, err := networkIn(ctx, r)
 	if err != nil {
 		return err
@@ -132,14 +132,14 @@ func (a Commands) voteOn(ctx context.Context, typed string, yes bool) error {
 		return cli.Usagef("aergo network changes lists them", "%q is not the number of a change", typed)
 	}
 
-	return a.withDirectory(ctx, func(r governed) error {
+	return a.withDirectory(ctx, func(r directoryAPI) error {
 		d, err := networkIn(ctx, r)
 		if err != nil {
 			return err
 		}
 		done := "Rejected"
 		if yes {
-			if done, err = "Approved", a.mayApprove(d, number); err != nil {
+			if done, err = "Approved", a.checkCanApprove(d, number); err != nil {
 				return err
 			}
 		}
@@ -158,8 +158,8 @@ func (a Commands) voteOn(ctx context.Context, typed string, yes bool) error {
 	})
 }
 
-// mayApprove refuses a vote that comes too late, and one for what this program could not follow.
-func (a Commands) mayApprove(d repo.DirectoryInfo, number uint64) error {
+// checkCanApprove refuses a vote that comes too late, and one for what this program could not follow.
+func (a Commands) checkCanApprove(d repo.DirectoryInfo, number uint64) error {
 	if number == 0 || number > uint64(len(d.Amendments)) {
 		return nil // the Directory refuses it
 	}
@@ -188,10 +188,10 @@ func (a Commands) printVoted(out repo.DirectoryChanged, m directory.Amendment, d
 	case directory.Rejected, directory.Expired:
 		next = "It is " + string(s.State)
 	}
-	return a.UI.Result(ChangeVotedJSON{DirectoryChangedShape(out), s}, "%s change %d: %s\n%s\n", done, s.Number, settingWords(m.Settings), next)
+	return a.UI.Result(ChangeVotedJSON{DirectoryChangedShape(out), s}, "%s change %d: %s\n%s\n", done, s.Number, formatSetting(m.Settings), next)
 }
 
-func settingWords(all []directory.Setting) string {
+func formatSetting(all []directory.Setting) string {
 	var texts []string
 	for _, s := range all {
 		texts = append(texts, s.String())
@@ -203,7 +203,7 @@ func newNetworkChanges(a Commands) *cobra.Command {
 	return &cobra.Command{
 		Use: "changes", Short: "List the proposed changes of the settings, with their votes", Args: cli.Wants(0, 0),
 		RunE: func(c *cobra.Command, _ []string) error {
-			return a.withDirectory(c.Context(), func(r governed) error {
+			return a.withDirectory(c.Context(), func(r directoryAPI) error {
 				d, err := networkIn(c.Context(), r)
 				if err != nil {
 					return err
@@ -227,7 +227,7 @@ func (a Commands) printChanges(all []directory.Amendment) {
 		if s.At > 0 {
 			at = cli.Number(s.At)
 		}
-		t.Item(s, cli.Number(s.Number), string(s.State), at, strconv.Itoa(s.Needs), strings.Join(s.Yes, ","), strings.Join(s.No, ","), settingWords(m.Settings))
+		t.Item(s, cli.Number(s.Number), string(s.State), at, strconv.Itoa(s.Needs), strings.Join(s.Yes, ","), strings.Join(s.No, ","), formatSetting(m.Settings))
 	}
 	t.Close()
 }

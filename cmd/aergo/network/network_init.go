@@ -24,15 +24,15 @@ type NetworkFoundedJSON struct {
 	Trust     object.Hash `json:"trust"` // for verify-proof --delegates
 }
 
-// founding is what was typed to found a network.
-type founding struct {
+// foundOptions is what was typed to found a network.
+type foundOptions struct {
 	repo.FoundRequest
 	root    string
 	tickets []string
 }
 
 func newNetworkInit(a Commands) *cobra.Command {
-	var req founding
+	var req foundOptions
 	var options settingOptions
 	c := &cobra.Command{
 		Use:   "init",
@@ -50,7 +50,7 @@ reached. It serves the folder around the repository, unless --root names another
 			if len(req.tickets) > 0 && len(req.Addresses) == 0 {
 				return cli.Usagef("aergo network init --address HOST:PORT", "network init: the other delegates have to reach your daemon, and --address is missing")
 			}
-			if req.Network, err = options.founding(a, c, foundSlot, 1+len(req.tickets)); err != nil {
+			if req.Network, err = options.foundingParams(a, c, foundSlot, 1+len(req.tickets)); err != nil {
 				return err
 			}
 			return a.foundNetwork(c.Context(), req)
@@ -70,7 +70,7 @@ reached. It serves the folder around the repository, unless --root names another
 	return c
 }
 
-func (a Commands) foundNetwork(ctx context.Context, req founding) error {
+func (a Commands) foundNetwork(ctx context.Context, req foundOptions) error {
 	path, err := a.Find()
 	if err != nil {
 		return err
@@ -82,7 +82,7 @@ func (a Commands) foundNetwork(ctx context.Context, req founding) error {
 	if store != nil {
 		return cli.Usagef("make a copy on a disk and hand that over: aergo clone "+store.String()+" DIR", "network: a repository in an object store cannot be handed over")
 	}
-	if err := a.place(&req, filepath.Dir(path)); err != nil {
+	if err := a.completeAddresses(&req, filepath.Dir(path)); err != nil {
 		return err
 	}
 
@@ -113,14 +113,14 @@ func (a Commands) foundNetwork(ctx context.Context, req founding) error {
 		if a.UI.JSON {
 			return a.UI.PrintJSON(NetworkFoundedJSON{DirectoryChangedShape(out), names, n.Trust})
 		}
-		a.printFounded(req, names, readersOnly(d, names[1:]), n.Trust)
+		a.printFounded(req, names, delegatesWithoutGrants(d, names[1:]), n.Trust)
 		return nil
 	})
 }
 
-// place completes the addresses of the owner and of the tickets for the repository in a folder, and finds its
+// completeAddresses completes the addresses of the owner and of the tickets for the repository in a folder, and finds its
 // daemon's root.
-func (a Commands) place(req *founding, dir string) (err error) {
+func (a Commands) completeAddresses(req *foundOptions, dir string) (err error) {
 	for _, text := range req.Addresses { // the name in a whole address tells the root
 		at, _ := peer.ParseAddress(text)
 		if root, named := strings.CutSuffix(dir, string(filepath.Separator)+filepath.FromSlash(at.Repository)); named && req.root == "" {
@@ -181,15 +181,15 @@ func foundersOf(owner directory.Identity, others []repo.Ticket) ([]string, error
 	return names, nil
 }
 
-// readersOnly are those of the delegates to whom nothing is granted: to make blocks is no permission to
+// delegatesWithoutGrants are those of the delegates to whom nothing is granted: to make blocks is no permission to
 // change rows.
-func readersOnly(d repo.DirectoryInfo, delegates []string) []string {
+func delegatesWithoutGrants(d repo.DirectoryInfo, delegates []string) []string {
 	return slices.DeleteFunc(slices.Clone(delegates), func(name string) bool {
 		return slices.ContainsFunc(d.Grants, func(g directory.Grant) bool { return g.Subject == name && g.May > directory.Read })
 	})
 }
 
-func (a Commands) printFounded(req founding, names, readers []string, trust object.Hash) {
+func (a Commands) printFounded(req foundOptions, names, readers []string, trust object.Hash) {
 	a.UI.Printf("From now on delegates run this repository: %s\n\n", ui.Clean(strings.Join(names, ", ")))
 	a.UI.Printf("It changes by their blocks only, so each needs a daemon. Yours:\n  %s\n", daemonCommand(req.root, req.Addresses))
 	if len(req.Addresses) > 0 {
@@ -202,5 +202,5 @@ func (a Commands) printFounded(req founding, names, readers []string, trust obje
 	for _, name := range readers {
 		a.UI.Printf("  aergo directory grant %s write\n", ui.Clean(name))
 	}
-	a.UI.Printf("Who is there, and what is final:\n  aergo network status\n%s", trustWords(trust))
+	a.UI.Printf("Who is there, and what is final:\n  aergo network status\n%s", describeTrust(trust))
 }

@@ -94,7 +94,7 @@ func (a Commands) joinNetwork(ctx context.Context, typed, dir string, depth uint
 	if !self.stands {
 		a.UI.Printf("To be elected, stand for it, and have others stake for you:\n  aergo directory candidate\n  aergo directory vote %s\n", self.name)
 	}
-	a.UI.Printf("%s", trustWords(trust))
+	a.UI.Printf("%s", describeTrust(trust))
 	return nil
 }
 

@@ -57,8 +57,8 @@ func (a Commands) knownNetworks() (*local.Networks, error) {
 	return n, err
 }
 
-// noNetwork is the error for a name that no network has, with the one that was probably meant.
-func noNetwork(k *local.Networks, name string) error {
+// unknownNetworkError is the error for a name that no network has, with the one that was probably meant.
+func unknownNetworkError(k *local.Networks, name string) error {
 	hint := "aergo network known add NAME ADDRESS gives a network a name; its address will do, too"
 	if meant, ok := ui.Suggest(name, k.Names()); ok {
 		hint = "did you mean " + meant + "?"
@@ -99,7 +99,7 @@ func (a Commands) addKnownNetwork(ctx context.Context, name, typed string) error
 	if err := ref.Name(name).CheckPart(); err != nil {
 		return err
 	}
-	address, err := a.placeOf(typed)
+	address, err := a.normalizeAddress(typed)
 	if err != nil {
 		return err
 	}
@@ -123,7 +123,7 @@ func (a Commands) removeKnownNetwork(ctx context.Context, name string) error {
 	var gone string
 	err := a.changeKnownNetworks(ctx, func(k *local.Networks) error {
 		if gone = k.At(name); gone == "" {
-			return noNetwork(k, name)
+			return unknownNetworkError(k, name)
 		}
 		k.Remove(name)
 		return nil

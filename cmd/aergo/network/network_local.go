@@ -71,10 +71,10 @@ started by itself, in its folder: AERGO_HOME=$PWD/.home aergo daemon`,
 			if req.data != localnet.Repository && req.data != "none" {
 				return cli.Usagef("use sample or none", "network local: there is no data %q", req.data)
 			}
-			if req.network, err = options.founding(a, c, localSlot, req.nodes); err != nil {
+			if req.network, err = options.foundingParams(a, c, localSlot, req.nodes); err != nil {
 				return err
 			}
-			return a.local(c.Context(), req)
+			return a.runLocal(c.Context(), req)
 		},
 	}
 	f := c.Flags()
@@ -86,8 +86,8 @@ started by itself, in its folder: AERGO_HOME=$PWD/.home aergo daemon`,
 	return c
 }
 
-// local runs a local network until ctx ends, which is no failure.
-func (a Commands) local(ctx context.Context, req localRequest) error {
+// runLocal runs a local network until ctx ends, which is no failure.
+func (a Commands) runLocal(ctx context.Context, req localRequest) error {
 	dir, err := a.Path(req.folder)
 	if err != nil {
 		return err
@@ -118,7 +118,7 @@ func (a Commands) local(ctx context.Context, req localRequest) error {
 	err = localnet.Start(ctx, by, nodes)
 	var trust object.Hash
 	if err == nil {
-		trust, err = a.agree(ctx, by, nodes)
+		trust, err = a.awaitConnected(ctx, by, nodes)
 	}
 	if err == nil {
 		err = a.announceLocal(dir, nodes, trust)
@@ -129,9 +129,9 @@ func (a Commands) local(ctx context.Context, req localRequest) error {
 	return errors.Join(err, localnet.Stop(context.WithoutCancel(ctx), nodes))
 }
 
-// agree waits until each node is in touch with the others, as far as there are enough of them. It returns the
+// awaitConnected waits until each node is in touch with the others, as far as there are enough of them. It returns the
 // hash of the founding delegates.
-func (a Commands) agree(ctx context.Context, by localnet.Program, nodes []*localnet.Node) (trust object.Hash, err error) {
+func (a Commands) awaitConnected(ctx context.Context, by localnet.Program, nodes []*localnet.Node) (trust object.Hash, err error) {
 	for _, n := range nodes {
 		r, err := a.Open(ctx, filepath.Join(n.Path(), cli.RepositoryFolder), n.User(by))
 		if err != nil {
@@ -140,7 +140,7 @@ func (a Commands) agree(ctx context.Context, by localnet.Program, nodes []*local
 		err = a.await(ctx, n.Name+" is ready", func() (bool, error) {
 			s, err := r.Network(ctx)
 			trust = s.Trust
-			return s.Ready() || s.Running && 3*len(nodes) <= 2*seated(s), err
+			return s.Ready() || s.Running && 3*len(nodes) <= 2*countSeated(s), err
 		})
 		if err = errors.Join(err, r.Close()); err != nil {
 			return trust, err
@@ -149,8 +149,8 @@ func (a Commands) agree(ctx context.Context, by localnet.Program, nodes []*local
 	return trust, nil
 }
 
-// seated returns how many delegates there are.
-func seated(n repo.NetworkInfo) int {
+// countSeated returns how many delegates there are.
+func countSeated(n repo.NetworkInfo) int {
 	seats := 0
 	for _, d := range n.Delegates {
 		if d.Sits {
@@ -174,7 +174,7 @@ func (a Commands) announceLocal(dir string, nodes []*localnet.Node, trust object
 	}
 	if len(nodes) > 0 {
 		first, last := out.Nodes[0], out.Nodes[len(nodes)-1]
-		a.UI.Printf(localNext, cli.Count(len(nodes), "daemon", ""), first.Address, last.Repository, dir, trustWords(trust))
+		a.UI.Printf(localNext, cli.Count(len(nodes), "daemon", ""), first.Address, last.Repository, dir, describeTrust(trust))
 	}
 	return a.UI.Flush()
 }

@@ -58,8 +58,8 @@ func daemonAddress(typed string) (peer.Address, error) {
 	return at, err
 }
 
-// placeOf is what is kept of a network's place: its address with a scheme, or an absolute path.
-func (a Commands) placeOf(typed string) (string, error) {
+// normalizeAddress is what is kept of a network's place: its address with a scheme, or an absolute path.
+func (a Commands) normalizeAddress(typed string) (string, error) {
 	if strings.HasPrefix(typed, peer.Scheme) {
 		at, err := daemonAddress(typed)
 		return at.String(), err
@@ -79,12 +79,12 @@ func (a Commands) networkAddress(typed string) (string, error) {
 	if at := k.At(typed); at != "" {
 		return at, nil
 	}
-	at, err := a.placeOf(typed)
+	at, err := a.normalizeAddress(typed)
 	if err != nil || strings.Contains(at, "://") {
 		return at, err
 	}
 	if _, err := os.Stat(at); err != nil {
-		return "", noNetwork(k, typed)
+		return "", unknownNetworkError(k, typed)
 	}
 	return at, nil
 }
@@ -96,7 +96,7 @@ func (a Commands) Resolve(ctx context.Context, n networkName) (*directory.Name, 
 		return nil, err
 	}
 	var found repo.Resolved
-	err = a.asking(func(folder string, opts repo.Options) error {
+	err = a.withTempFolder(func(folder string, opts repo.Options) error {
 		found, err = repo.ResolveName(ctx, cli.OpenFolder(folder), opts, network, n.String())
 		return err
 	})
@@ -129,8 +129,8 @@ func (a Commands) Resolve(ctx context.Context, n networkName) (*directory.Name, 
 // String writes the name as the network has it.
 func (n networkName) String() string { return n.identity + "/" + n.Name }
 
-// asking lends a folder to a command that asks repositories elsewhere, and needs none of its own.
-func (a Commands) asking(fn func(folder string, opts repo.Options) error) error {
+// withTempFolder lends a folder to a command that asks repositories elsewhere, and needs none of its own.
+func (a Commands) withTempFolder(fn func(folder string, opts repo.Options) error) error {
 	folder, err := os.MkdirTemp("", "aergo-asks-")
 	if err != nil {
 		return err
@@ -144,9 +144,9 @@ func (a Commands) asking(fn func(folder string, opts repo.Options) error) error 
 	return fn(folder, opts)
 }
 
-// register completes a name that a repository is to get: its addresses are written in full, and
+// completeName completes a name that a repository is to get: its addresses are written in full, and
 // unless a lineage is stated, the repositories there are asked for theirs.
-func (a Commands) register(ctx context.Context, n *directory.Name) error {
+func (a Commands) completeName(ctx context.Context, n *directory.Name) error {
 	for i, typed := range n.Addresses {
 		at, err := daemonAddress(typed)
 		if err != nil {
@@ -163,7 +163,7 @@ func (a Commands) register(ctx context.Context, n *directory.Name) error {
 	if len(n.Addresses) == 0 || n.Lineage != (object.Hash{}) {
 		return nil
 	}
-	return a.asking(func(_ string, opts repo.Options) (err error) {
+	return a.withTempFolder(func(_ string, opts repo.Options) (err error) {
 		n.Lineage, err = repo.LineageAt(ctx, opts, n.Addresses...)
 		if errors.Is(err, repo.ErrNoAnswer) {
 			err = cli.Hinted("start the daemon there first, or state the repository's lineage: --lineage HASH", err)

@@ -111,9 +111,9 @@ func (a Commands) readSettings(file string) (map[string]string, error) {
 	return values, nil
 }
 
-// founding returns the parameters of a new network of so many delegates. slot is the usual length for most
+// foundingParams returns the parameters of a new network of so many delegates. slot is the usual length for most
 // engines.
-func (o *settingOptions) founding(a Commands, c *cobra.Command, slot time.Duration, delegates int) (directory.Network, error) {
+func (o *settingOptions) foundingParams(a Commands, c *cobra.Command, slot time.Duration, delegates int) (directory.Network, error) {
 	settings, err := o.settings(a, c)
 	if err != nil {
 		return directory.Network{}, err
@@ -150,7 +150,7 @@ func newNetworkSettings(a Commands) *cobra.Command {
 		Use: "settings", Short: "Print the settings that are in force, as a file for --settings", Args: cli.Wants(0, 0),
 		Example: "  aergo network settings >next.toml\n  aergo network change --settings next.toml",
 		RunE: func(c *cobra.Command, _ []string) error {
-			return a.withDirectory(c.Context(), func(r governed) error {
+			return a.withDirectory(c.Context(), func(r directoryAPI) error {
 				d, err := networkIn(c.Context(), r)
 				if err != nil {
 					return err

@@ -49,7 +49,7 @@ that.`,
 			if watch {
 				return a.watchNetwork(c.Context())
 			}
-			n, err := a.networkNow(c.Context())
+			n, err := a.fetchNetworkStatus(c.Context())
 			if err != nil {
 				return err
 			}
@@ -61,12 +61,12 @@ that.`,
 	return c
 }
 
-// networkNow asks where the network stands. It opens the repository each time: a daemon may have come or
+// fetchNetworkStatus asks where the network stands. It opens the repository each time: a daemon may have come or
 // gone.
-func (a Commands) networkNow(ctx context.Context) (n repo.NetworkInfo, err error) {
+func (a Commands) fetchNetworkStatus(ctx context.Context) (n repo.NetworkInfo, err error) {
 	err = a.WithRepository(ctx, func(r repo.Door) error {
 		n, err = r.Network(ctx)
-		return ofClone(ctx, r, err)
+		return withCloneHint(ctx, r, err)
 	})
 	return n, err
 }
@@ -75,7 +75,7 @@ func (a Commands) networkNow(ctx context.Context) (n repo.NetworkInfo, err error
 func (a Commands) awaitNetwork(ctx context.Context, until string) error {
 	if until == untilReady || until == untilRunning {
 		return a.await(ctx, "the network is "+until, func() (bool, error) {
-			n, err := a.networkNow(ctx)
+			n, err := a.fetchNetworkStatus(ctx)
 			return n.Ready() || until == untilRunning && n.Running, err
 		})
 	}
@@ -101,7 +101,7 @@ func (a Commands) watchNetwork(ctx context.Context) error {
 	tick := time.NewTicker(watchEvery)
 	defer tick.Stop()
 	for {
-		n, err := a.networkNow(ctx)
+		n, err := a.fetchNetworkStatus(ctx)
 		if ctx.Err() != nil {
 			return nil
 		}
@@ -164,15 +164,15 @@ func heading(s *ui.Streams, n repo.NetworkInfo) string {
 	}
 
 	slot := time.Duration(n.Settings.SlotMillis) * time.Millisecond
-	text += fmt.Sprintf("%s\nSlot %s of %s, round %s, term %s", place(n), cli.Number(n.Slot), slot, cli.Number(n.Round), cli.Number(n.Term))
+	text += fmt.Sprintf("%s\nSlot %s of %s, round %s, term %s", describeLocalNode(n), cli.Number(n.Slot), slot, cli.Number(n.Round), cli.Number(n.Term))
 	if n.Settings.Engine != "" {
 		text += ", engine " + n.Settings.Engine
 	}
 	return text + "\n"
 }
 
-// place says what the node here is.
-func place(n repo.NetworkInfo) string {
+// describeLocalNode says what the node here is.
+func describeLocalNode(n repo.NetworkInfo) string {
 	switch {
 	case n.Self == "":
 		return "This node follows the delegates: the Directory does not know its key"

@@ -199,14 +199,14 @@ do this.`,
 		Example: "  aergo network admit cyd,4f0c...",
 		Args:    cli.Wants(1, 1),
 		RunE: func(c *cobra.Command, args []string) error {
-			return a.withDirectory(c.Context(), func(r governed) error { return a.admit(c.Context(), r, args[0], message) })
+			return a.withDirectory(c.Context(), func(r directoryAPI) error { return a.admit(c.Context(), r, args[0], message) })
 		},
 	}
 	c.Flags().StringVarP(&message, "message", "m", "", "`MESSAGE` of the change")
 	return c
 }
 
-func (a Commands) admit(ctx context.Context, r governed, ticket, message string) error {
+func (a Commands) admit(ctx context.Context, r directoryAPI, ticket, message string) error {
 	d, err := networkIn(ctx, r)
 	if err != nil {
 		return err
@@ -230,11 +230,11 @@ func (a Commands) admit(ctx context.Context, r governed, ticket, message string)
 	if !slices.ContainsFunc(d.Grants, func(g directory.Grant) bool { return g.Subject == t.Name }) {
 		changes = append(changes, directory.Change{Grant: &directory.Grant{Subject: t.Name, Pattern: "*", May: directory.Read}})
 	}
-	return a.letIn(ctx, r, repo.DirectoryChange{Changes: changes, Message: message}, "Admitted "+t.Name, from)
+	return a.admitMachine(ctx, r, repo.DirectoryChange{Changes: changes, Message: message}, "Admitted "+t.Name, from)
 }
 
-// letIn makes a change for a new machine, and says how that joins by another node.
-func (a Commands) letIn(ctx context.Context, r governed, req repo.DirectoryChange, done string, from peer.Address) error {
+// admitMachine makes a change for a new machine, and says how that joins by another node.
+func (a Commands) admitMachine(ctx context.Context, r directoryAPI, req repo.DirectoryChange, done string, from peer.Address) error {
 	if err := a.changeDirectoryOf(ctx, r, req, done); err != nil || a.UI.JSON {
 		return err
 	}
@@ -255,7 +255,7 @@ This needs an administrator, and enough other delegates to make a block final.`,
 		Example: "  aergo network replace dee --by dee,4f0c...",
 		Args:    cli.Wants(1, 1),
 		RunE: func(c *cobra.Command, args []string) error {
-			return a.withDirectory(c.Context(), func(r governed) error { return a.replace(c.Context(), r, args[0], ticket, message) })
+			return a.withDirectory(c.Context(), func(r directoryAPI) error { return a.replace(c.Context(), r, args[0], ticket, message) })
 		},
 	}
 	c.Flags().StringVar(&ticket, "by", "", "`TICKET` of the new machine")
@@ -264,7 +264,7 @@ This needs an administrator, and enough other delegates to make a block final.`,
 	return c
 }
 
-func (a Commands) replace(ctx context.Context, r governed, name, ticket, message string) error {
+func (a Commands) replace(ctx context.Context, r directoryAPI, name, ticket, message string) error {
 	d, err := networkIn(ctx, r)
 	if err != nil {
 		return err
@@ -279,7 +279,7 @@ func (a Commands) replace(ctx context.Context, r governed, name, ticket, message
 	if err != nil {
 		return err
 	}
-	return a.letIn(ctx, r, repo.DirectoryChange{Message: message, Changes: []directory.Change{
+	return a.admitMachine(ctx, r, repo.DirectoryChange{Message: message, Changes: []directory.Change{
 		{Replace: &directory.Identity{Name: name, Key: t.Key, Addresses: t.Addresses()}},
 		{Candidate: &directory.Candidate{Name: name, Anchor: t.Anchor, Resigned: d.Candidates[i].Resigned}},
 	}}, fmt.Sprintf("%s has the key %s", name, t.Key.Short()), from)

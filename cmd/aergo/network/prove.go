@@ -64,15 +64,15 @@ func (a Commands) prove(ctx context.Context, r repo.Door, rev string, what []str
 	if err != nil {
 		return cli.MeantName(ctx, r, rev, cli.RevisionNames, err)
 	}
-	path, err := a.handOver(output, proof)
+	path, err := a.writeOutput(output, proof)
 	if err != nil || path == "" {
 		return err
 	}
 	return a.UI.Result(ProvedJSON{path, len(proof)}, "Wrote a proof of %s to %s, %s\n", ui.Clean(strings.Join(what, "/")), output, ui.Bytes(int64(len(proof))))
 }
 
-// handOver writes what others are to have to a file, whose path it returns, or to standard output.
-func (a Commands) handOver(output string, data []byte) (path string, err error) {
+// writeOutput writes what others are to have to a file, whose path it returns, or to standard output.
+func (a Commands) writeOutput(output string, data []byte) (path string, err error) {
 	if output == "-" || output == "" {
 		_, err := a.UI.Out.Write(data)
 		return "", err
@@ -125,7 +125,7 @@ func (a Commands) verifyProof(file string, trust lightclient.Trust) error {
 	}
 	p, err := lightclient.DecodeProof(data)
 	if err != nil {
-		return notAsMade(file, err)
+		return unreadableFileError(file, err)
 	}
 	given := !trust.IsZero()
 	if !given {

@@ -99,8 +99,8 @@ func finalShape(f *lightclient.Final) *FinalJSON {
 	return &FinalJSON{f.ID, f.Height, len(f.Delegates), f.Signers}
 }
 
-// notAsMade is the error for a file that cannot be read.
-func notAsMade(file string, err error) error {
+// unreadableFileError is the error for a file that cannot be read.
+func unreadableFileError(file string, err error) error {
 	return cli.Hinted("ask for "+ui.Clean(file)+" again: it was damaged in transit, or is a different kind of file", err)
 }
 
@@ -132,7 +132,7 @@ type EvidenceJSON struct {
 func (a Commands) verifyEvidence(file string, data []byte, trust lightclient.Trust) error {
 	e, err := lightclient.DecodeEvidence(data)
 	if err != nil {
-		return notAsMade(file, err)
+		return unreadableFileError(file, err)
 	}
 	given := !trust.IsZero()
 	if !given {

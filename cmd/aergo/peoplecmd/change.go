@@ -10,14 +10,14 @@ import (
 	"aergo/server/people/dirsync"
 )
 
-// plain returns the command of a change that needs a person, and perhaps teams.
-func (a *commands) plain(verb people.Verb, use, short string, least, most int) *cobra.Command {
+// changeCommand returns the command of a change that needs a person, and perhaps teams.
+func (a *commands) changeCommand(verb people.Verb, use, short string, least, most int) *cobra.Command {
 	req := people.Request{Verb: verb}
 	c := &cobra.Command{
 		Use: use, Short: short, Args: cli.Wants(least, most),
 		RunE: func(c *cobra.Command, args []string) error {
 			req.Person, req.Teams = args[0], args[1:]
-			return a.do(c.Context(), req)
+			return a.applyChange(c.Context(), req)
 		},
 	}
 	c.Flags().StringVarP(&req.Label, "message", "m", "", "record `REASON` with the change")
@@ -34,7 +34,7 @@ not be added, unless they are to be in teams before their first sign-in: then us
 		Args:    cli.Wants(1, 1),
 		RunE: func(c *cobra.Command, args []string) error {
 			req.Person = args[0]
-			return a.do(c.Context(), req)
+			return a.applyChange(c.Context(), req)
 		},
 	}
 	c.Flags().StringSliceVar(&req.Teams, "team", nil, "put into `TEAM`; may be repeated")
@@ -47,7 +47,7 @@ func (a *commands) mail() *cobra.Command {
 	return &cobra.Command{
 		Use: "mail NAME ADDRESS", Short: "Set where a person gets mail, until a sign-in brings the account's address", Args: cli.Wants(2, 2),
 		RunE: func(c *cobra.Command, args []string) error {
-			return a.do(c.Context(), people.Request{Verb: people.SetMail, Person: args[0], Email: args[1]})
+			return a.applyChange(c.Context(), people.Request{Verb: people.SetMail, Person: args[0], Email: args[1]})
 		},
 	}
 }
@@ -68,7 +68,7 @@ their Account page. A repository that knows the key under the same name knows th
 			if req.Person, req.Key = args[0], args[1]; remove {
 				req.Verb = people.RemoveKey
 			}
-			return a.do(c.Context(), req)
+			return a.applyChange(c.Context(), req)
 		},
 	}
 	c.Flags().StringVar(&req.Label, "label", "", "`TEXT` that says which machine it is")
@@ -89,7 +89,7 @@ People can do it themselves, on their Account page.`,
 			if req.Person = args[0]; c.Flags().Changed("remove") {
 				req.Verb = people.RemoveToken
 			}
-			return a.do(c.Context(), req)
+			return a.applyChange(c.Context(), req)
 		},
 	}
 	c.Flags().StringVar(&req.Label, "label", "", "`TEXT` that says what it is for")

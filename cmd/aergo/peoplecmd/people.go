@@ -57,11 +57,11 @@ itself. All people are in @everyone; those in @aergo-admins can do the same as h
 			RunE: func(_ *cobra.Command, args []string) error { return a.log(args) },
 		},
 		a.add(), a.mail(), a.key(), a.token(), a.revoke(),
-		a.plain(people.Join, "join NAME TEAM...", "Put a person into teams", 2, people.MaxTeams+1),
-		a.plain(people.Leave, "leave NAME TEAM...", "Take a person out of teams", 2, people.MaxTeams+1),
-		a.plain(people.Invite, "invite NAME", "Let the next new account that signs in under this name be this person", 1, 1),
-		a.plain(people.SignOut, "sign-out NAME", "End all sessions of a person", 1, 1),
-		a.plain(people.Restore, "restore NAME", "Restore the access of a revoked person, with a new key and no teams", 1, 1),
+		a.changeCommand(people.Join, "join NAME TEAM...", "Put a person into teams", 2, people.MaxTeams+1),
+		a.changeCommand(people.Leave, "leave NAME TEAM...", "Take a person out of teams", 2, people.MaxTeams+1),
+		a.changeCommand(people.Invite, "invite NAME", "Let the next new account that signs in under this name be this person", 1, 1),
+		a.changeCommand(people.SignOut, "sign-out NAME", "End all sessions of a person", 1, 1),
+		a.changeCommand(people.Restore, "restore NAME", "Restore the access of a revoked person, with a new key and no teams", 1, 1),
 	}
 	cli.HostFlags(&a.config, &a.root, append(onHost, c)...)
 	c.AddCommand(append(onHost, a.prove())...)
@@ -101,8 +101,8 @@ func (a *commands) open() (book *people.Book, by string, err error) {
 	return Open(a.App, root)
 }
 
-// do makes a change, and says what has happened.
-func (a *commands) do(ctx context.Context, req people.Request) error {
+// applyChange makes a change, and says what has happened.
+func (a *commands) applyChange(ctx context.Context, req people.Request) error {
 	book, by, err := a.open()
 	if err != nil {
 		return err

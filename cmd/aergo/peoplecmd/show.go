@@ -10,7 +10,7 @@ import (
 	"aergo/server/people/dirsync"
 )
 
-func (a *commands) roll() (*people.Book, people.Roll, error) {
+func (a *commands) loadPeople() (*people.Book, people.Roll, error) {
 	book, _, err := a.open()
 	if err != nil {
 		return nil, people.Roll{}, err
@@ -20,7 +20,7 @@ func (a *commands) roll() (*people.Book, people.Roll, error) {
 }
 
 func (a *commands) list() error {
-	book, roll, err := a.roll()
+	book, roll, err := a.loadPeople()
 	if err != nil {
 		return err
 	}
@@ -31,7 +31,7 @@ func (a *commands) list() error {
 
 	t := a.UI.Table(ui.Column{Title: "NAME"}, ui.Column{Title: "STATE"}, ui.Column{Title: "TEAMS"})
 	for _, p := range roll.People {
-		t.Item(p.JSON(), p.Name, p.JSON().State, marked(p.Teams()))
+		t.Item(p.JSON(), p.Name, p.JSON().State, formatTeams(p.Teams()))
 	}
 	t.Close()
 
@@ -50,8 +50,8 @@ func (a *commands) noteLedgers(report dirsync.Report, last uint64) {
 	}
 }
 
-// marked writes teams as people do.
-func marked(teams []string) string {
+// formatTeams writes teams as people do.
+func formatTeams(teams []string) string {
 	if len(teams) == 0 {
 		return ""
 	}
@@ -59,7 +59,7 @@ func marked(teams []string) string {
 }
 
 func (a *commands) teams() error {
-	_, roll, err := a.roll()
+	_, roll, err := a.loadPeople()
 	if err != nil {
 		return err
 	}
@@ -96,8 +96,8 @@ func (a *commands) show(name string) error {
 	row("name", p.Name)
 	row("state", p.JSON().State)
 	row("mail", p.Email)
-	row("teams", marked(p.Joined))
-	row("by groups", marked(p.Groups))
+	row("teams", formatTeams(p.Joined))
+	row("by groups", formatTeams(p.Groups))
 	for _, account := range p.Accounts {
 		row("account", account)
 	}

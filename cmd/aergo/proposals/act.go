@@ -17,7 +17,7 @@ import (
 
 // Propose makes the command propose.
 func (a Commands) Propose() *cobra.Command {
-	w, req := where{offline: true}, proposal.Request{Kind: proposal.Open}
+	w, req := remoteFlags{offline: true}, proposal.Request{Kind: proposal.Open}
 	c := &cobra.Command{
 		Use:   "propose [BRANCH]",
 		Short: "Ask for your commits to be reviewed and merged",
@@ -37,22 +37,22 @@ that is there already.`,
 		},
 	}
 
-	w.flags(c)
+	w.add(c)
 	c.Flags().StringVarP(&req.Text, "message", "m", "", "`TEXT` with the title, and the reason on further lines (default: the first commit's message)")
 	c.Flags().StringVar((*string)(&req.Into), "into", "", "the `BRANCH` to merge it into")
 	c.Flags().StringVar(&req.As, "as", "", "sign as the identity `NAME`")
 	return c
 }
 
-// act makes the command for a kind of act.
-func (a Commands) act(kind proposal.Kind, short string) *cobra.Command {
+// actCommand makes the command for a kind of act.
+func (a Commands) actCommand(kind proposal.Kind, short string) *cobra.Command {
 	// A verdict is about the head that its signer has seen, so no fetch may come in between.
 	isVerdict := kind == proposal.Approve || kind == proposal.RequestChanges
-	w, req := where{offline: isVerdict}, proposal.Request{Kind: kind}
+	w, req := remoteFlags{offline: isVerdict}, proposal.Request{Kind: kind}
 	c := &cobra.Command{
 		Use: string(kind) + " NUMBER", Short: short, Args: cli.Wants(1, 1),
 		RunE: func(c *cobra.Command, args []string) (err error) {
-			if req.Number, err = numberOf(args[0]); err != nil {
+			if req.Number, err = parseNumber(args[0]); err != nil {
 				return err
 			}
 			req.Cell = proposal.Cell{Table: cli.Arg(args, 1), Row: cli.Arg(args, 2), Field: cli.Arg(args, 3)}
@@ -60,7 +60,7 @@ func (a Commands) act(kind proposal.Kind, short string) *cobra.Command {
 		},
 	}
 
-	w.flags(c)
+	w.add(c)
 	c.Flags().StringVarP(&req.Text, "message", "m", "", "the `TEXT` that goes with it")
 	c.Flags().StringVar(&req.As, "as", "", "sign as the identity `NAME`")
 	if isVerdict || kind == proposal.Merge {
@@ -75,8 +75,8 @@ func (a Commands) act(kind proposal.Kind, short string) *cobra.Command {
 	return c
 }
 
-func (a Commands) review(ctx context.Context, w where, req proposal.Request) error {
-	return a.with(ctx, w, func(r repo.Door, remote string) error {
+func (a Commands) review(ctx context.Context, w remoteFlags, req proposal.Request) error {
+	return a.withProposals(ctx, w, func(r repo.Door, remote string) error {
 		if req.Remote = remote; req.Kind == proposal.Open && req.From == "" {
 			a.notePending(ctx, r)
 		}
@@ -91,7 +91,7 @@ func (a Commands) review(ctx context.Context, w where, req proposal.Request) err
 		if err != nil {
 			return err
 		}
-		return a.UI.Result(shape.OfProposal(p), "%s\n", ui.Clean(outcome(req, &p)))
+		return a.UI.Result(shape.OfProposal(p), "%s\n", ui.Clean(describeOutcome(req, &p)))
 	})
 }
 
@@ -117,8 +117,8 @@ func (a Commands) notePending(ctx context.Context, r repo.Door) {
 	}
 }
 
-// outcome says what an act has done.
-func outcome(req proposal.Request, p *proposal.Proposal) string {
+// describeOutcome says what an act has done.
+func describeOutcome(req proposal.Request, p *proposal.Proposal) string {
 	switch req.Kind {
 	case proposal.Open:
 		return fmt.Sprintf("Proposal %d, %q, is at %s on %s, for %s: %s", p.Number, p.Title, p.Head.Short(), p.From, p.Into, p.Standing())

@@ -25,27 +25,27 @@ type Commands struct{ *cli.App }
 // Of returns the commands of an app.
 func Of(a *cli.App) Commands { return Commands{a} }
 
-// where says whose proposals are meant.
-type where struct {
+// remoteFlags says whose proposals are meant.
+type remoteFlags struct {
 	remote  string
 	here    bool
 	offline bool
 }
 
-func (w *where) flags(c *cobra.Command) {
+func (w *remoteFlags) add(c *cobra.Command) {
 	c.Flags().StringVar(&w.remote, "remote", "", "the proposals of `REMOTE`; a clone means origin")
 	c.Flags().BoolVar(&w.here, "here", false, "the proposals of this repository, even if it is a clone")
 	c.MarkFlagsMutuallyExclusive("remote", "here")
 }
 
-func (w *where) readFlags(c *cobra.Command) {
-	w.flags(c)
+func (w *remoteFlags) readFlags(c *cobra.Command) {
+	w.add(c)
 	c.Flags().BoolVar(&w.offline, "offline", false, "show what was fetched last")
 }
 
-// find returns the remote that has the proposals, and nothing for this repository: that is meant if it has
+// resolve returns the remote that has the proposals, and nothing for this repository: that is meant if it has
 // some, or no origin.
-func (w *where) find(ctx context.Context, r repo.Door) (string, error) {
+func (w *remoteFlags) resolve(ctx context.Context, r repo.Door) (string, error) {
 	remotes, err := r.Remotes(ctx)
 	if err != nil || w.here {
 		return "", err
@@ -64,11 +64,11 @@ func (w *where) find(ctx context.Context, r repo.Door) (string, error) {
 	return string(name), nil
 }
 
-// with calls fn with the repository and the remote that has the proposals, from which it has fetched unless
+// withProposals calls fn with the repository and the remote that has the proposals, from which it has fetched unless
 // that is not wanted.
-func (a Commands) with(ctx context.Context, w where, fn func(r repo.Door, remote string) error) error {
+func (a Commands) withProposals(ctx context.Context, w remoteFlags, fn func(r repo.Door, remote string) error) error {
 	return a.WithRepository(ctx, func(r repo.Door) error {
-		remote, err := w.find(ctx, r)
+		remote, err := w.resolve(ctx, r)
 		if err == nil && remote != "" && !w.offline {
 			_, err = r.Fetch(ctx, remote, "")
 		}
@@ -79,8 +79,8 @@ func (a Commands) with(ctx context.Context, w where, fn func(r repo.Door, remote
 	})
 }
 
-// numberOf reads the number of a proposal.
-func numberOf(arg string) (uint64, error) {
+// parseNumber reads the number of a proposal.
+func parseNumber(arg string) (uint64, error) {
 	n, err := strconv.ParseUint(strings.TrimPrefix(arg, "#"), 10, 63)
 	if err != nil || n == 0 {
 		return 0, cli.Usagef("aergo proposals lists them", "%q is not the number of a proposal", arg)
@@ -108,19 +108,19 @@ aergo proposals rule protects a branch, so that it moves by approved proposals a
 
 	c.AddCommand(
 		a.list("list"), a.show(), a.diff(),
-		a.act(proposal.Comment, "Comment on a proposal, or on a table, row or cell of it"),
-		a.act(proposal.Approve, "Approve a proposal at the head that you have seen"),
-		a.act(proposal.RequestChanges, "Ask for changes, and take your approval back"),
-		a.act(proposal.Merge, "Merge a proposal that has its approvals and no conflicts"),
-		a.act(proposal.Close, "Close a proposal without merging it"),
-		a.act(proposal.Reopen, "Open a closed proposal again"),
+		a.actCommand(proposal.Comment, "Comment on a proposal, or on a table, row or cell of it"),
+		a.actCommand(proposal.Approve, "Approve a proposal at the head that you have seen"),
+		a.actCommand(proposal.RequestChanges, "Ask for changes, and take your approval back"),
+		a.actCommand(proposal.Merge, "Merge a proposal that has its approvals and no conflicts"),
+		a.actCommand(proposal.Close, "Close a proposal without merging it"),
+		a.actCommand(proposal.Reopen, "Open a closed proposal again"),
 		a.rule(),
 	)
 	return c
 }
 
 func (a Commands) list(use string) *cobra.Command {
-	var w where
+	var w remoteFlags
 	var q proposal.Query
 	c := &cobra.Command{
 		Use: use, Short: "List the proposals that wait", Args: cli.Wants(0, 0),
@@ -128,7 +128,7 @@ func (a Commands) list(use string) *cobra.Command {
 			if q.Limit < 0 {
 				return cli.Usagef("aergo proposals -n 10", "the limit must be 0 or more")
 			}
-			return a.with(c.Context(), w, func(r repo.Door, remote string) error {
+			return a.withProposals(c.Context(), w, func(r repo.Door, remote string) error {
 				q.Remote = remote
 				all, err := r.Proposals(c.Context(), q)
 				if err != nil {

@@ -14,7 +14,7 @@ import (
 )
 
 func (a Commands) rule() *cobra.Command {
-	var w where
+	var w remoteFlags
 	var req proposal.RuleRequest
 	c := &cobra.Command{
 		Use:   "rule [BRANCH]",
@@ -37,7 +37,7 @@ of what is merged. --approvals 0 lifts the protection.`,
 				req.Approvals = uint64(len(req.From))
 			}
 
-			return a.with(c.Context(), w, func(r repo.Door, remote string) (err error) {
+			return a.withProposals(c.Context(), w, func(r repo.Door, remote string) (err error) {
 				var rules []directory.Protection
 				if req.Remote = remote; sets {
 					rules, err = r.SetRule(c.Context(), req)
@@ -52,7 +52,7 @@ of what is merged. --approvals 0 lifts the protection.`,
 		},
 	}
 
-	w.flags(c)
+	w.add(c)
 	c.Flags().Uint64Var(&req.Approvals, "approvals", 0, "`N` people have to approve")
 	c.Flags().StringArrayVar(&req.From, "from", nil, "one of them is `WHO`: a name, or a team such as @finance; may be repeated")
 	c.Flags().StringVar(&req.As, "as", "", "sign as the identity `NAME`")

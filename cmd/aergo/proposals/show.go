@@ -16,19 +16,19 @@ import (
 	"aergo/repo/shape"
 )
 
-// about makes a command that prints something of one proposal.
-func (a Commands) about(use, short string, most int, tell func(ctx context.Context, r repo.Door, d *proposal.Details, more []string) error) *cobra.Command {
-	var w where
+// proposalCommand makes a command that prints something of one proposal.
+func (a Commands) proposalCommand(use, short string, most int, tell func(ctx context.Context, r repo.Door, d *proposal.Details, more []string) error) *cobra.Command {
+	var w remoteFlags
 	c := &cobra.Command{
 		Use: use, Short: short, Args: cli.Wants(1, most),
 		RunE: func(c *cobra.Command, args []string) error {
 			ctx := c.Context()
-			number, err := numberOf(args[0])
+			number, err := parseNumber(args[0])
 			if err != nil {
 				return err
 			}
 
-			return a.with(ctx, w, func(r repo.Door, remote string) error {
+			return a.withProposals(ctx, w, func(r repo.Door, remote string) error {
 				d, err := r.Proposal(ctx, remote, number)
 				if err != nil {
 					return err
@@ -42,7 +42,7 @@ func (a Commands) about(use, short string, most int, tell func(ctx context.Conte
 }
 
 func (a Commands) diff() *cobra.Command {
-	return a.about("diff NUMBER [TABLE]", "Show which fields of which rows a proposal changes", 2,
+	return a.proposalCommand("diff NUMBER [TABLE]", "Show which fields of which rows a proposal changes", 2,
 		func(ctx context.Context, r repo.Door, d *proposal.Details, more []string) error {
 			each := repo.WholeDifferences(ctx, r, tables.Of(a.App).PrintDifference)
 			return r.Diff(ctx, d.Base.String(), d.Head.String(), cli.Arg(more, 0), each)
@@ -50,7 +50,7 @@ func (a Commands) diff() *cobra.Command {
 }
 
 func (a Commands) show() *cobra.Command {
-	return a.about("show NUMBER", "Show a proposal, its commits, and its discussion", 1,
+	return a.proposalCommand("show NUMBER", "Show a proposal, its commits, and its discussion", 1,
 		func(ctx context.Context, r repo.Door, d *proposal.Details, _ []string) error {
 			if a.UI.JSON {
 				return a.UI.PrintJSON(shape.OfProposalDetails(*d))

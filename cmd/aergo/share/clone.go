@@ -80,7 +80,7 @@ func (a Commands) Clone() *cobra.Command {
 			if !verify {
 				req.CopyFromBytes = copyFromBytes
 			}
-			return a.clone(c.Context(), args[0], cmp.Or(cli.Arg(args, 1), a.nameOf(args[0])), req, noFiles)
+			return a.clone(c.Context(), args[0], cmp.Or(cli.Arg(args, 1), a.defaultCloneName(args[0])), req, noFiles)
 		},
 	}
 	c.Flags().StringVarP(&branch, "branch", "b", "", "check out `BRANCH` (default: what is checked out there)")
@@ -94,8 +94,8 @@ func (a Commands) Clone() *cobra.Command {
 	return c
 }
 
-// nameOf returns what the clone of a repository is called if nobody says so.
-func (a Commands) nameOf(repository string) string {
+// defaultCloneName returns what the clone of a repository is called if nobody says so.
+func (a Commands) defaultCloneName(repository string) string {
 	if n, ok := network.Of(a.App).NetworkName(repository); ok {
 		return n.Name
 	}

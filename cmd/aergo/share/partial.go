@@ -16,7 +16,7 @@ func (a Commands) PrintLacking(p *repo.Partial) {
 		return
 	}
 	if len(p.Boundary) > 0 {
-		a.UI.Printf("Shallow clone: history up to %s is not here; aergo fetch --unshallow brings it\n", blocksNamed(p.Boundary))
+		a.UI.Printf("Shallow clone: history up to %s is not here; aergo fetch --unshallow brings it\n", formatBlocks(p.Boundary))
 	}
 	if len(p.Tables) > 0 {
 		a.UI.Printf("Filtered clone: it has %s and is read-only: %s\n", cli.Count(len(p.Tables), "table", ""), ui.Clean(strings.Join(p.Tables, ", ")))
@@ -35,8 +35,8 @@ func (a Commands) PrintUnexecuted(u *repo.Unexecuted) {
 	a.UI.Printf("Not executed yet: the history of this clone relies on %s; aergo verify executes it\n", word)
 }
 
-// blocksNamed names some blocks, and as many as a line has room for.
-func blocksNamed(all []object.Hash) string {
+// formatBlocks names some blocks, and as many as a line has room for.
+func formatBlocks(all []object.Hash) string {
 	const most = 3
 	if len(all) == 1 {
 		return "block " + all[0].Short()

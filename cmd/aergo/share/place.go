@@ -74,7 +74,7 @@ func (a Commands) Share() *cobra.Command {
 }
 
 func (a Commands) share(ctx context.Context, typed string, name ref.Name, groupName string) error {
-	if err := a.checkPlace(typed, groupName); err != nil {
+	if err := a.checkDestination(typed, groupName); err != nil {
 		return err
 	}
 
@@ -94,7 +94,7 @@ func (a Commands) share(ctx context.Context, typed string, name ref.Name, groupN
 	made, to := PlaceJSON{Place: address, Remote: string(name)}, sharedfolder.Place{Address: address, Remote: name}
 	err = a.WithFolder(ctx, func(r *repo.Repo) (err error) {
 		if isSame(own, filepath.Join(address, cli.RepositoryFolder)) {
-			made, err = stay(ctx, r, own, group)
+			made, err = shareInPlace(ctx, r, own, group)
 			return err
 		}
 		return a.move(ctx, r, to, group)
@@ -105,18 +105,18 @@ func (a Commands) share(ctx context.Context, typed string, name ref.Name, groupN
 
 	info, err := os.Stat(filepath.Join(made.Place, cli.RepositoryFolder))
 	if err != nil || durable.GroupOf(info) == durable.KeepGroup { // an object store, or a system without groups
-		return a.printPlace(made)
+		return a.printDestination(made)
 	}
 
 	made.Group = nameOfGroup(durable.GroupOf(info))
 	if groupName == "" && durable.GroupOf(info) == os.Getgid() {
 		defer a.UI.Note("if the others are not in the group %s, name one that they are in: aergo -C %s share . --group GROUP", made.Group, cli.ShellWord(made.Place))
 	}
-	return a.printPlace(made)
+	return a.printDestination(made)
 }
 
-// checkPlace refuses an argument that is unlikely to mean a place.
-func (a Commands) checkPlace(typed, groupName string) error {
+// checkDestination refuses an argument that is unlikely to mean a place.
+func (a Commands) checkDestination(typed, groupName string) error {
 	_, missing := a.Stat(typed)
 	switch isStore := backend.IsStore(typed); {
 	case isStore && groupName != "":
@@ -130,8 +130,8 @@ func (a Commands) checkPlace(typed, groupName string) error {
 	return nil
 }
 
-// stay shares a repository, whose own folder is at a path, where its files are.
-func stay(ctx context.Context, r *repo.Repo, own string, group int) (PlaceJSON, error) {
+// shareInPlace shares a repository, whose own folder is at a path, where its files are.
+func shareInPlace(ctx context.Context, r *repo.Repo, own string, group int) (PlaceJSON, error) {
 	if err := sharedfolder.InPlace(ctx, r.Inside()); err != nil {
 		return PlaceJSON{}, err
 	}
@@ -188,7 +188,7 @@ func (a Commands) moveToFolder(ctx context.Context, r *repo.Repo, to sharedfolde
 	_, err := os.Stat(to.Address)
 	isNew := errors.Is(err, fs.ErrNotExist)
 	files, err := a.InNewRepository(ctx, to.Address, func(files string, opts repo.Options) error {
-		if err := prepare(files, isNew, group); err != nil {
+		if err := restrictToGroup(files, isNew, group); err != nil {
 			return err
 		}
 		to.Files, to.Lock = cli.OpenFolder(files), opts.Lock
@@ -204,10 +204,10 @@ func (a Commands) moveToFolder(ctx context.Context, r *repo.Repo, to sharedfolde
 	return giveToGroup(files, group)
 }
 
-// prepare gives the empty folder of a repository to a group, and keeps others out. It does the same with the
+// restrictToGroup gives the empty folder of a repository to a group, and keeps others out. It does the same with the
 // parent folder if that is new. A folder that is not empty is left alone: the caller decides whether it can
 // be used.
-func prepare(files string, isNew bool, group int) error {
+func restrictToGroup(files string, isNew bool, group int) error {
 	if entries, err := os.ReadDir(files); err != nil || len(entries) > 0 {
 		return err
 	}
@@ -264,7 +264,7 @@ func nameOfGroup(group int) string {
 	return number
 }
 
-func (a Commands) printPlace(made PlaceJSON) error {
+func (a Commands) printDestination(made PlaceJSON) error {
 	if a.UI.JSON {
 		return a.UI.PrintJSON(made)
 	}

@@ -144,14 +144,14 @@ func (a Commands) submitAll(ctx context.Context, r repo.Door, in io.Reader, file
 	out, err := r.SubmitLines(ctx, in, f.SubmitRequest)
 	done()
 	if errors.Is(err, context.Canceled) && !out.Batch.IsZero() {
-		return cli.Hinted("the batch is accepted, and this shows what becomes of it: "+f.follow(out.Batch), err)
+		return cli.Hinted("the batch is accepted, and this shows what becomes of it: "+f.followCommand(out.Batch), err)
 	}
 	if err != nil {
-		return fetchFirst(f, cli.InFile(file, err))
+		return withFetchHint(f, cli.InFile(file, err))
 	}
 
 	if a.UI.JSON {
-		return cmp.Or(a.UI.PrintJSON(shape.OfSubmittedLines(out)), f.answer(out.Submitted))
+		return cmp.Or(a.UI.PrintJSON(shape.OfSubmittedLines(out)), f.exitError(out.Submitted))
 	}
 	cli.NoteGrown(a.UI, out.Grown)
 	cli.NoteExceptions(a.UI, out.Exceptions)
@@ -160,11 +160,11 @@ func (a Commands) submitAll(ctx context.Context, r repo.Door, in io.Reader, file
 	}
 	a.printSubmitted(out.Submitted)
 	a.UI.Printf("%s", cli.CounterLines(out.Counters))
-	return f.answer(out.Submitted)
+	return f.exitError(out.Submitted)
 }
 
-// follow is the command that says what became of a batch.
-func (f *submitFlags) follow(batch object.Hash) string {
+// followCommand is the command that says what became of a batch.
+func (f *submitFlags) followCommand(batch object.Hash) string {
 	command := "aergo submit --status " + batch.String()
 	if f.Remote != "" {
 		command += " --to " + f.Remote
@@ -175,8 +175,8 @@ func (f *submitFlags) follow(batch object.Hash) string {
 	return command
 }
 
-// fetchFirst gives an error a better hint if the branch is not known here.
-func fetchFirst(f submitFlags, err error) error {
+// withFetchHint gives an error a better hint if the branch is not known here.
+func withFetchHint(f submitFlags, err error) error {
 	if f.Remote != "" && errors.Is(err, ref.ErrNotFound) {
 		return cli.Hinted("aergo fetch "+f.Remote, err)
 	}
@@ -194,15 +194,15 @@ func (a Commands) followSubmission(ctx context.Context, f submitFlags) error {
 			return err
 		}
 		if a.UI.JSON {
-			return cmp.Or(a.UI.PrintJSON(shape.OfSubmitted(out)), f.answer(out))
+			return cmp.Or(a.UI.PrintJSON(shape.OfSubmitted(out)), f.exitError(out))
 		}
 		a.printSubmitted(out)
-		return f.answer(out)
+		return f.exitError(out)
 	})
 }
 
-// answer is no if a promise was not kept or, when that matters, something is left out.
-func (f *submitFlags) answer(out repo.Submitted) error {
+// exitError is no if a promise was not kept or, when that matters, something is left out.
+func (f *submitFlags) exitError(out repo.Submitted) error {
 	if out.Changed || f.strict && len(out.Exclusions()) > 0 {
 		return cli.ErrNo
 	}

@@ -63,10 +63,10 @@ func (a Commands) submitEach(ctx context.Context, r repo.Door, in io.Reader, f s
 
 		all, err := line.ticket.Wait(ctx, f.Wait)
 		if err != nil && len(all) > 0 {
-			return cli.Hinted("its batch is accepted, as later ones may be; this shows what becomes of it: "+f.follow(all[0].Batch.Batch), atLine(line.number, err))
+			return cli.Hinted("its batch is accepted, as later ones may be; this shows what becomes of it: "+f.followCommand(all[0].Batch.Batch), atLine(line.number, err))
 		}
 		if err != nil {
-			return fetchFirst(f, atLine(line.number, err))
+			return withFetchHint(f, atLine(line.number, err))
 		}
 
 		out := all[0]
@@ -138,12 +138,12 @@ func (a Commands) printLine(number int, out gather.Outcome, isFirst bool) error 
 		cli.NoteGrown(a.UI, out.Batch.Grown)
 		cli.NoteExceptions(a.UI, out.Batch.Exceptions)
 	}
-	a.UI.Printf("Line %d %s\n", number, wordsOf(out))
+	a.UI.Printf("Line %d %s\n", number, describeLine(out))
 	return a.UI.Failed()
 }
 
-// wordsOf says what has become of a line.
-func wordsOf(out gather.Outcome) string {
+// describeLine says what has become of a line.
+func describeLine(out gather.Outcome) string {
 	switch out.State {
 	case gather.Unchanged:
 		return "would change nothing"

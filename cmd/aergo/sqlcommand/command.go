@@ -55,18 +55,18 @@ prints the address that they connect to, with a password, and runs until Ctrl-C.
 			}
 			if len(args) == 1 && args[0] != "-" {
 				req.SQL = args[0]
-				return script(c.Context(), a, req, format)
+				return runScript(c.Context(), a, req, format)
 			}
 			if len(args) == 0 && a.UI.InIsTerminal && a.UI.IsTerminal && !a.UI.JSON && format == "" && req.At == "" && !req.DryRun && params == nil {
 				a.Interactive = true
-				return a.WithRepository(c.Context(), func(r repo.Door) error { return shell(c.Context(), a, r) })
+				return a.WithRepository(c.Context(), func(r repo.Door) error { return runShell(c.Context(), a, r) })
 			}
 			text, err := a.ReadInput("-", repo.MaxQueryBytes)
 			if err != nil {
 				return cli.InFile("-", err)
 			}
 			req.SQL = string(text)
-			return script(c.Context(), a, req, format)
+			return runScript(c.Context(), a, req, format)
 		},
 	}
 	f := c.Flags()
@@ -78,7 +78,7 @@ prints the address that they connect to, with a password, and runs until Ctrl-C.
 	return c
 }
 
-func script(ctx context.Context, a *cli.App, req repo.ExecuteRequest, format string) error {
+func runScript(ctx context.Context, a *cli.App, req repo.ExecuteRequest, format string) error {
 	return a.WithRepository(ctx, func(r repo.Door) error {
 		if !repo.IsQuery(req.SQL) { // others would wait until somebody has left the pager
 			err := run(ctx, r, a.UI, format, req)

@@ -43,7 +43,7 @@ func run(ctx context.Context, r repo.Door, to *ui.Streams, format string, req re
 	if format == "csv" {
 		return nil // what reads it counts on lines of a table
 	}
-	tell(to, done, req.DryRun)
+	printEffects(to, done, req.DryRun)
 	return nil
 }
 
@@ -77,8 +77,8 @@ func (c *cell) IsNull() bool                 { return value.KindOf(*c) == value.
 func (c *cell) AppendText(dst []byte) []byte { return value.AppendPlain(dst, *c) }
 func (c *cell) AppendJSON(dst []byte) []byte { return value.AppendJSON(dst, *c) }
 
-// tell says what has changed, a line for each statement, and how much is pending after the last.
-func tell(to *ui.Streams, done repo.Executed, dryRun bool) {
+// printEffects says what has changed, a line for each statement, and how much is pending after the last.
+func printEffects(to *ui.Streams, done repo.Executed, dryRun bool) {
 	cli.NoteGrown(to, done.Grown)
 	end := ""
 	if !dryRun && done.Branch != "" {
@@ -88,12 +88,12 @@ func tell(to *ui.Streams, done repo.Executed, dryRun bool) {
 		to.Printf("Prepared %s%s\n", cli.Count(done.Transactions, "transaction", ""), end)
 		return
 	}
-	effects := together(done.Effects)
+	effects := mergeEffects(done.Effects)
 	for i, e := range effects {
 		for _, lost := range e.Lost {
 			to.Note("%s", lost)
 		}
-		line := told(e)
+		line := describeEffect(e)
 		if i == len(effects)-1 {
 			line += end
 		}
@@ -102,8 +102,8 @@ func tell(to *ui.Streams, done repo.Executed, dryRun bool) {
 	to.Printf("%s", cli.CounterLines(done.Counters))
 }
 
-// together makes one effect of consecutive statements that do the same to a table, as a file of INSERTs does.
-func together(all []repo.Effect) []repo.Effect {
+// mergeEffects makes one effect of consecutive statements that do the same to a table, as a file of INSERTs does.
+func mergeEffects(all []repo.Effect) []repo.Effect {
 	var out []repo.Effect
 	for _, e := range all {
 		last := len(out) - 1
@@ -117,7 +117,7 @@ func together(all []repo.Effect) []repo.Effect {
 	return out
 }
 
-func told(e repo.Effect) string {
+func describeEffect(e repo.Effect) string {
 	name, rows := ui.Clean(e.Table), cli.Count(e.Rows, "row", "")
 	unchanged := ""
 	if e.Unchanged > 0 {

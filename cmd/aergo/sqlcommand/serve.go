@@ -23,7 +23,7 @@ type ServeJSON struct {
 
 // serve answers clients of Postgres until ctx ends. typed is where; if it is empty, any port will do.
 func serve(ctx context.Context, a *cli.App, typed string) error {
-	at, err := loopback(typed)
+	at, err := parseLoopback(typed)
 	if err != nil {
 		return err
 	}
@@ -58,8 +58,8 @@ func serve(ctx context.Context, a *cli.App, typed string) error {
 	return listen(ctx, a, own, at, filepath.Dir(path))
 }
 
-// loopback reads PORT or HOST:PORT, which has to be on this machine.
-func loopback(typed string) (netip.AddrPort, error) {
+// parseLoopback reads PORT or HOST:PORT, which has to be on this machine.
+func parseLoopback(typed string) (netip.AddrPort, error) {
 	text := strings.Replace(typed, "localhost:", "127.0.0.1:", 1)
 	if port := strings.TrimPrefix(typed, ":"); typed == "" {
 		text = "127.0.0.1:0"

@@ -19,17 +19,17 @@ import (
 	"aergo/repo"
 )
 
-// shell asks for statements on the terminal until somebody leaves.
-func shell(ctx context.Context, a *cli.App, r repo.Door) error {
+// runShell asks for statements on the terminal until somebody leaves.
+func runShell(ctx context.Context, a *cli.App, r repo.Door) error {
 	if err := a.UI.Flush(); err != nil {
 		return err
 	}
 	a.UI.Note("type .help for help, Ctrl-D to leave")
 	at := *a.UI
 	o := sqlshell.Options{
-		In: at.In, Out: flushed{&at}, HistoryFile: historyFile(a.Env),
+		In: at.In, Out: flushWriter{&at}, HistoryFile: historyFile(a.Env),
 		Run: func(ctx context.Context, out io.Writer, s sqlshell.Statement) error {
-			to := onto(&at, out)
+			to := streamsTo(&at, out)
 			err := cmp.Or(run(ctx, r, to, "", repo.ExecuteRequest{SQL: s.SQL, Before: s.Before, DryRun: s.Open}), to.Failed())
 			if err == nil && a.After != nil && !s.Open && !repo.IsQuery(s.SQL) {
 				a.After(ctx, r)
@@ -41,9 +41,9 @@ func shell(ctx context.Context, a *cli.App, r repo.Door) error {
 				_, _ = io.WriteString(out, "Interrupted\n")
 				return
 			}
-			onto(&at, out).Error(cli.Classify(ctx, err).Problem)
+			streamsTo(&at, out).Error(cli.Classify(ctx, err).Problem)
 		},
-		Tables: func(ctx context.Context) ([]sqlshell.Table, error) { return tables(ctx, r) },
+		Tables: func(ctx context.Context) ([]sqlshell.Table, error) { return listTables(ctx, r) },
 	}
 	if in, ok := at.In.(*os.File); ok {
 		before, err := term.MakeRaw(in.Fd())
@@ -55,37 +55,37 @@ func shell(ctx context.Context, a *cli.App, r repo.Door) error {
 			width, height, _ = term.GetSize(in.Fd())
 			return width, height
 		}
-		a.UI.Err = returning{at.Err} // notes and progress of what runs go there
+		a.UI.Err = crlfWriter{at.Err} // notes and progress of what runs go there
 		defer func() { a.UI.Err = at.Err }()
 	}
 	return sqlshell.Run(ctx, o)
 }
 
-// flushed writes to Out what the terminal has to show at once.
-type flushed struct{ to *ui.Streams }
+// flushWriter writes to Out what the terminal has to show at once.
+type flushWriter struct{ to *ui.Streams }
 
-func (f flushed) Write(b []byte) (int, error) {
+func (f flushWriter) Write(b []byte) (int, error) {
 	n, err := f.to.Out.Write(b)
 	return n, errors.Join(err, f.to.Flush())
 }
 
-// returning writes lines to a terminal in raw mode, where a line feed does not return the cursor.
-type returning struct{ to io.Writer }
+// crlfWriter writes lines to a terminal in raw mode, where a line feed does not return the cursor.
+type crlfWriter struct{ to io.Writer }
 
-func (r returning) Write(b []byte) (int, error) {
+func (r crlfWriter) Write(b []byte) (int, error) {
 	_, err := r.to.Write(bytes.ReplaceAll(b, []byte("\n"), []byte("\r\n")))
 	return len(b), err
 }
 
-// onto returns streams whose results and errors go to one writer.
-func onto(s *ui.Streams, out io.Writer) *ui.Streams {
+// streamsTo returns streams whose results and errors go to one writer.
+func streamsTo(s *ui.Streams, out io.Writer) *ui.Streams {
 	to := *s
 	to.Out, to.Err, to.Pager = out, out, ""
 	return &to
 }
 
-// tables returns the tables with the columns that they state, those of the key among them.
-func tables(ctx context.Context, r repo.Door) ([]sqlshell.Table, error) {
+// listTables returns the tables with the columns that they state, those of the key among them.
+func listTables(ctx context.Context, r repo.Door) ([]sqlshell.Table, error) {
 	all, err := r.Tables(ctx, "")
 	out := make([]sqlshell.Table, 0, len(all))
 	for _, t := range all {

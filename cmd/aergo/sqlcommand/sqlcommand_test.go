@@ -74,12 +74,12 @@ func TestOnlyLoopbackAddressesAreServed(t *testing.T) {
 	for typed, want := range map[string]string{
 		"": "127.0.0.1:0", "5432": "127.0.0.1:5432", ":5432": "127.0.0.1:5432", "localhost:1": "127.0.0.1:1", "[::1]:1": "[::1]:1",
 	} {
-		if at, err := loopback(typed); err != nil || at.String() != want {
+		if at, err := parseLoopback(typed); err != nil || at.String() != want {
 			t.Errorf("%q is %s, %v", typed, at, err)
 		}
 	}
 	for _, typed := range []string{"0.0.0.0:5432", "[::]:5432", "65536", "port"} {
-		if _, err := loopback(typed); !errors.Is(err, problem.ErrUsage) {
+		if _, err := parseLoopback(typed); !errors.Is(err, problem.ErrUsage) {
 			t.Errorf("%q: %v", typed, err)
 		}
 	}

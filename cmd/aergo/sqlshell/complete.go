@@ -36,13 +36,13 @@ func (s *shell) complete(line string, pos int, key rune) (string, int, bool) {
 	}
 	next := found[0]
 	for _, f := range found[1:] {
-		next = common(next, f)
+		next = commonPrefix(next, f)
 	}
 	switch {
 	case len(found) == 1 && pos == len(line):
 		next += " "
 	case len(next) <= len(word):
-		s.say("%s\n", strings.Join(found[:min(len(found), maxShown)], "  "))
+		s.printf("%s\n", strings.Join(found[:min(len(found), maxShown)], "  "))
 		return line, pos, true
 	}
 	return line[:from] + next + line[pos:], from + len(next), true
@@ -50,11 +50,11 @@ func (s *shell) complete(line string, pos int, key rune) (string, int, bool) {
 
 // candidates returns what a word may become, given the statement and what is before the word on its line.
 func (s *shell) candidates(statement, before, word string) []string {
-	tables := s.names()
+	tables := s.cachedTables()
 	var found []string
 	add := func(names ...string) {
 		for _, name := range names {
-			if name = quoted(name); hasPrefix(name, word) && !slices.Contains(found, name) {
+			if name = quoteName(name); hasPrefix(name, word) && !slices.Contains(found, name) {
 				found = append(found, name)
 			}
 		}
@@ -110,8 +110,8 @@ func hasPrefix(name, word string) bool {
 	return len(name) >= len(word) && strings.EqualFold(name[:len(word)], word)
 }
 
-// common returns what two names begin with, as the first writes it.
-func common(a, b string) string {
+// commonPrefix returns what two names begin with, as the first writes it.
+func commonPrefix(a, b string) string {
 	n := 0
 	for n < len(a) && n < len(b) && strings.EqualFold(a[:n+1], b[:n+1]) {
 		n++
@@ -119,8 +119,8 @@ func common(a, b string) string {
 	return strings.ToValidUTF8(a[:n], "")
 }
 
-// quoted returns a name as a statement can have it. Nested fields have points in them.
-func quoted(name string) string {
+// quoteName returns a name as a statement can have it. Nested fields have points in them.
+func quoteName(name string) string {
 	for i := range len(name) {
 		if !isNamePart(name[i]) && name[i] != '.' || name[i] == '"' {
 			return `"` + strings.ReplaceAll(name, `"`, `""`) + `"`

@@ -11,8 +11,8 @@ const ctrlC = 3
 // eraseLine are the keys that replace Ctrl-C: go to the end of the line, erase it, enter.
 const eraseLine = "\x05\x15\r"
 
-// keys reads what is typed, while a statement runs as well. It is an io.Reader for one goroutine.
-type keys struct {
+// keyReader reads what is typed, while a statement runs as well. It is an io.Reader for one goroutine.
+type keyReader struct {
 	ctx         context.Context
 	typed       chan []byte
 	failed      error // why typed was closed
@@ -20,8 +20,8 @@ type keys struct {
 	interrupted bool
 }
 
-func newKeys(ctx context.Context, in io.Reader) *keys {
-	k := &keys{ctx: ctx, typed: make(chan []byte)}
+func newKeyReader(ctx context.Context, in io.Reader) *keyReader {
+	k := &keyReader{ctx: ctx, typed: make(chan []byte)}
 	go func() {
 		defer close(k.typed)
 		for {
@@ -44,7 +44,7 @@ func newKeys(ctx context.Context, in io.Reader) *keys {
 }
 
 // Read implements io.Reader. It turns Ctrl-C into keys that clear and end the line; see tookInterrupt.
-func (k *keys) Read(p []byte) (int, error) {
+func (k *keyReader) Read(p []byte) (int, error) {
 	if len(k.rest) == 0 {
 		select {
 		case <-k.ctx.Done():
@@ -70,14 +70,14 @@ func (k *keys) Read(p []byte) (int, error) {
 }
 
 // tookInterrupt says whether Ctrl-C has ended the line.
-func (k *keys) tookInterrupt() bool {
+func (k *keyReader) tookInterrupt() bool {
 	was := k.interrupted
 	k.interrupted = false
 	return was
 }
 
-// during runs fn, whose context Ctrl-C ends. What else is typed meanwhile is for the next line.
-func (k *keys) during(ctx context.Context, fn func(ctx context.Context) error) error {
+// runInterruptible runs fn, whose context Ctrl-C ends. What else is typed meanwhile is for the next line.
+func (k *keyReader) runInterruptible(ctx context.Context, fn func(ctx context.Context) error) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	done := make(chan error, 1)

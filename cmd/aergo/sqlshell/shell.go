@@ -61,7 +61,7 @@ Tab completes a word, Ctrl-C ends a statement
 type shell struct {
 	Options
 	ctx     context.Context
-	keys    *keys
+	keys    *keyReader
 	term    *term.Terminal
 	history *history
 	known   []Table  // nil until somebody asks
@@ -72,7 +72,7 @@ type shell struct {
 // Run reads and runs statements until somebody leaves. It returns nil then, and an error if the terminal has
 // gone.
 func Run(ctx context.Context, o Options) error {
-	s := &shell{Options: o, ctx: ctx, keys: newKeys(ctx, o.In), history: readHistory(o.HistoryFile)}
+	s := &shell{Options: o, ctx: ctx, keys: newKeyReader(ctx, o.In), history: readHistory(o.HistoryFile)}
 	s.term = term.NewTerminal(struct {
 		io.Reader
 		io.Writer
@@ -82,13 +82,13 @@ func Run(ctx context.Context, o Options) error {
 	s.term.SetBracketedPasteMode(true)
 	defer s.term.SetBracketedPasteMode(false)
 	for {
-		line, err := s.read()
-		if err != nil || s.line(line) {
+		line, err := s.readLine()
+		if err != nil || s.handleLine(line) {
 			if len(s.open) > 0 {
-				s.say("The open transaction is taken back\n")
+				s.printf("The open transaction is taken back\n")
 			}
 			if errors.Is(err, io.EOF) {
-				s.say("\n")
+				s.printf("\n")
 				err = nil
 			}
 			return err
@@ -96,10 +96,10 @@ func Run(ctx context.Context, o Options) error {
 	}
 }
 
-func (s *shell) say(format string, args ...any) { _, _ = fmt.Fprintf(s.term, format, args...) }
+func (s *shell) printf(format string, args ...any) { _, _ = fmt.Fprintf(s.term, format, args...) }
 
-// read reads a line. Ctrl-C drops it, and the lines before.
-func (s *shell) read() (string, error) {
+// readLine reads a line. Ctrl-C drops it, and the lines before.
+func (s *shell) readLine() (string, error) {
 	if s.Size != nil {
 		if width, height := s.Size(); width > 0 {
 			_ = s.term.SetSize(width, height)
@@ -124,29 +124,29 @@ func (s *shell) read() (string, error) {
 	return line, err
 }
 
-// line takes a line in, and says whether somebody wants to leave.
-func (s *shell) line(line string) (leaves bool) {
+// handleLine takes a line in, and says whether somebody wants to leave.
+func (s *shell) handleLine(line string) (leaves bool) {
 	if s.text == "" {
 		switch word := strings.TrimSuffix(strings.TrimSpace(line), ";"); strings.ToLower(word) {
 		case ".quit", ".exit", "quit", "exit":
 			return true
 		case ".help", "help":
-			s.say("%s", help)
+			s.printf("%s", help)
 			return false
 		case ".tables":
-			s.tables()
+			s.printTables()
 			return false
 		case "":
 			return false
 		default:
 			if strings.HasPrefix(word, ".") {
-				s.say("There is no command %s; .help lists them\n", word)
+				s.printf("There is no command %s; .help lists them\n", word)
 				return false
 			}
 		}
 	}
 	s.text += line + "\n"
-	statements, rest := split(s.text)
+	statements, rest := splitStatements(s.text)
 	if s.text = rest; strings.TrimSpace(rest) == "" {
 		s.text = ""
 	}
@@ -174,7 +174,7 @@ func (s *shell) run(statement string) bool {
 	} else if word == "begin" || word == "start" {
 		out.Open = true
 	}
-	err := s.keys.during(s.ctx, func(ctx context.Context) error { return s.Run(ctx, s.term, out) })
+	err := s.keys.runInterruptible(s.ctx, func(ctx context.Context) error { return s.Run(ctx, s.term, out) })
 	if err != nil {
 		s.Problem(s.term, err)
 		return false
@@ -189,22 +189,22 @@ func (s *shell) run(statement string) bool {
 	return true
 }
 
-func (s *shell) tables() {
-	for _, t := range s.names() {
+func (s *shell) printTables() {
+	for _, t := range s.cachedTables() {
 		if len(t.Columns) == 0 {
-			s.say("%s, which states no columns\n", t.Name)
+			s.printf("%s, which states no columns\n", t.Name)
 			continue
 		}
-		s.say("%s (%s)\n", t.Name, strings.Join(t.Columns, ", "))
+		s.printf("%s (%s)\n", t.Name, strings.Join(t.Columns, ", "))
 	}
 }
 
-// names returns the tables, which are asked for again after each statement.
-func (s *shell) names() []Table {
+// cachedTables returns the tables, which are asked for again after each statement.
+func (s *shell) cachedTables() []Table {
 	if s.known != nil {
 		return s.known
 	}
-	err := s.keys.during(s.ctx, func(ctx context.Context) (err error) {
+	err := s.keys.runInterruptible(s.ctx, func(ctx context.Context) (err error) {
 		s.known, err = s.Tables(ctx)
 		return err
 	})

@@ -6,8 +6,8 @@ import (
 	"aergo/sql/lexer"
 )
 
-// split cuts a text into the statements that a semicolon has ended, and the rest.
-func split(text string) (statements []string, rest string) {
+// splitStatements cuts a text into the statements that a semicolon has ended, and the rest.
+func splitStatements(text string) (statements []string, rest string) {
 	from, isEmpty := 0, true
 	for t := range lexer.SQLite.Tokens(text) {
 		if t.Word != ";" {

@@ -3,9 +3,11 @@ package suggest
 import "slices"
 
 // Options returns the options that commands of the same name have elsewhere, and not here.
-func Options() []Habit { return slices.Concat(looking(), changing(), branching(), sharing()) }
+func Options() []Habit {
+	return slices.Concat(inspectOptions(), editOptions(), branchOptions(), remoteOptions())
+}
 
-func looking() []Habit {
+func inspectOptions() []Habit {
 	return []Habit{
 		{"status --porcelain, status --short, status -s, status -b", "aergo status --json is for programs"},
 		{"diff --cached, diff --staged", "aergo diff shows what is pending"},
@@ -28,7 +30,7 @@ func looking() []Habit {
 	}
 }
 
-func changing() []Habit {
+func editOptions() []Habit {
 	return []Habit{
 		{"init --initial-branch, init -b", "aergo init, then aergo branch -m NAME, gives the first branch another name"},
 		{"init --name, init --email", "AERGO_IDENTITY names who you are; aergo help environment tells the rest"},
@@ -54,7 +56,7 @@ func changing() []Habit {
 	}
 }
 
-func branching() []Habit {
+func branchOptions() []Habit {
 	return []Habit{
 		{"branch --list, branch -l", "aergo branch lists the branches, aergo branch -a those of remotes, too"},
 		{"branch --show-current", "aergo status names the branch; aergo status --json is for programs"},
@@ -80,7 +82,7 @@ func branching() []Habit {
 	}
 }
 
-func sharing() []Habit {
+func remoteOptions() []Habit {
 	return []Habit{
 		{"clone --bare, clone --mirror, clone --no-checkout", "aergo clone REPOSITORY DIR --no-files makes a copy to be served by aergo daemon"},
 		{"clone --single-branch", "aergo clone REPOSITORY --at REV brings what leads to one revision"},

@@ -3,9 +3,9 @@ package suggest
 import "slices"
 
 // Words returns the commands of other programs that aergo does not have.
-func Words() []Habit { return slices.Concat(ofGit(), ofDolt(), ofKart(), ofJujutsu()) }
+func Words() []Habit { return slices.Concat(gitHabits(), doltHabits(), kartHabits(), jujutsuHabits()) }
 
-func ofGit() []Habit {
+func gitHabits() []Habit {
 	return []Habit{
 		{"rebase", noRebase + "aergo merge BRANCH"},
 		{"config, whoami", "AERGO_IDENTITY names who you are; aergo help environment tells the rest"},
@@ -52,7 +52,7 @@ func ofGit() []Habit {
 	}
 }
 
-func ofDolt() []Habit {
+func doltHabits() []Habit {
 	return []Habit{
 		{"table", "aergo ls lists the tables; aergo import, aergo export and aergo schema work on one"},
 		{"table ls, table list", "aergo ls lists the tables"},
@@ -71,7 +71,7 @@ func ofDolt() []Habit {
 	}
 }
 
-func ofKart() []Habit {
+func kartHabits() []Habit {
 	return []Habit{
 		{"data, data ls", "aergo ls lists the tables"},
 		{"data rm", `aergo sql "DROP TABLE name" drops a table`},
@@ -81,7 +81,7 @@ func ofKart() []Habit {
 	}
 }
 
-func ofJujutsu() []Habit {
+func jujutsuHabits() []Habit {
 	return []Habit{
 		{"st", "aergo status says what is pending"},
 		{"new", "aergo commit -m MESSAGE ends a change; aergo checkout -b NAME begins one on a branch of its own"},

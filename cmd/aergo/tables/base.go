@@ -12,9 +12,9 @@ import (
 	"aergo/worktree"
 )
 
-// exported remembers the block from which a file was written, so that importing it later does not undo what
+// recordExport remembers the block from which a file was written, so that importing it later does not undo what
 // others have changed meanwhile. It is no failure if this user may not write there.
-func (a Commands) exported(ctx context.Context, r repo.Door, path string, o exportOptions) {
+func (a Commands) recordExport(ctx context.Context, r repo.Door, path string, o exportOptions) {
 	st, err := r.Status(ctx)
 	if err != nil || o.at == "" && st.Pending > 0 {
 		return

@@ -28,20 +28,20 @@ type column struct {
 func (a Commands) printColumns(d repo.Difference) {
 	a.UI.Printf("%s\n", a.UI.Strong("~ "+ui.Clean(d.Table)+": columns"))
 	for _, f := range d.Fields {
-		a.UI.Printf("    %s\n", ui.Clean(columnWords(f)))
+		a.UI.Printf("    %s\n", ui.Clean(describeColumnChange(f)))
 	}
 }
 
-// columnWords says what has become of a column, or of another field of a schema.
-func columnWords(f repo.FieldDifference) string {
+// describeColumnChange says what has become of a column, or of another field of a schema.
+func describeColumnChange(f repo.FieldDifference) string {
 	first, isColumn := strings.CutPrefix(f.Name, columnPrefix)
 	was, now := columnOf(first, f.Old), columnOf(first, f.New)
 	switch {
 	case !isColumn || was == nil && now == nil:
 		if len(f.Old) == 0 {
-			return f.Name + ": " + listWords(f.New)
+			return f.Name + ": " + formatList(f.New)
 		}
-		return fmt.Sprintf("%s: %s, was %s", f.Name, cmp.Or(listWords(f.New), "nothing"), listWords(f.Old))
+		return fmt.Sprintf("%s: %s, was %s", f.Name, cmp.Or(formatList(f.New), "nothing"), formatList(f.Old))
 	case now == nil || now.dropped && !(was != nil && was.dropped):
 		return "dropped " + first
 	case was == nil || was.dropped && !now.dropped:
@@ -92,8 +92,8 @@ func columnOf(first string, enc []byte) *column {
 	return c
 }
 
-// listWords is a value as people read it: the names in a list with commas between them.
-func listWords(enc []byte) string {
+// formatList is a value as people read it: the names in a list with commas between them.
+func formatList(enc []byte) string {
 	var names []string
 	text := cli.Plain(enc)
 	if json.Unmarshal([]byte(text), &names) != nil {

@@ -33,7 +33,7 @@ func (a Commands) updateDatabase(ctx context.Context, r repo.Door, db formats.Da
 	var all []formats.Updated
 	var err error
 	if o.stated = cli.Replaceable(path); !o.stated {
-		err = throughScratch(path, func(scratch string) (err error) {
+		err = writeViaTempFile(path, func(scratch string) (err error) {
 			all, err = update(scratch)
 			return err
 		})
@@ -58,8 +58,8 @@ func (a Commands) updateDatabase(ctx context.Context, r repo.Door, db formats.Da
 	return counts, nil
 }
 
-// throughScratch lets fn make a temporary file, and copies it into a pipe or a device.
-func throughScratch(path string, fn func(scratch string) error) error {
+// writeViaTempFile lets fn make a temporary file, and copies it into a pipe or a device.
+func writeViaTempFile(path string, fn func(scratch string) error) error {
 	folder, err := os.MkdirTemp("", "aergo-")
 	if err != nil {
 		return err
@@ -80,9 +80,9 @@ func throughScratch(path string, fn func(scratch string) error) error {
 	})
 }
 
-// committed opens a file that is imported. Of a database that is in use, or whose program has crashed, it
+// openCommitted opens a file that is imported. Of a database that is in use, or whose program has crashed, it
 // opens a copy of what is committed.
-func (a Commands) committed(ctx context.Context, name, formatName string) (io.ReadCloser, error) {
+func (a Commands) openCommitted(ctx context.Context, name, formatName string) (io.ReadCloser, error) {
 	db := formats.DatabaseNamed(cmp.Or(formatName, "sqlite")) // a database may have any name
 	if db == nil || name == "-" {
 		return a.Input(name)

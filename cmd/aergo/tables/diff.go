@@ -54,7 +54,7 @@ func (a Commands) diff(ctx context.Context, r repo.Door, o diffOptions) error {
 	if o.args, err = a.WithTables(ctx, r, o.args); err != nil {
 		return err
 	}
-	from, to, err := o.states(ctx, r)
+	from, to, err := o.parseArgs(ctx, r)
 	if err != nil {
 		return err
 	}
@@ -81,9 +81,9 @@ func (a Commands) diff(ctx context.Context, r repo.Door, o diffOptions) error {
 	return err
 }
 
-// states tells revisions from a table: the last argument is a table if there are three, or
+// parseArgs tells revisions from a table: the last argument is a table if there are three, or
 // if it is no revision but a table's name.
-func (o *diffOptions) states(ctx context.Context, r repo.Door) (from, to string, err error) {
+func (o *diffOptions) parseArgs(ctx context.Context, r repo.Door) (from, to string, err error) {
 	revs := o.args
 	if len(revs) > 0 {
 		if from, to, found := strings.Cut(revs[0], ".."); found { // A..B as in log
@@ -111,8 +111,8 @@ func (o *diffOptions) states(ctx context.Context, r repo.Door) (from, to string,
 		return "", "", cli.Usagef("name the table once", "diff: too many arguments")
 	}
 	if o.table != "" {
-		errFrom := tableMustExist(ctx, r, o.table, to)
-		if errFrom != nil && tableMustExist(ctx, r, o.table, cmp.Or(from, "HEAD")) != nil {
+		errFrom := checkTableExists(ctx, r, o.table, to)
+		if errFrom != nil && checkTableExists(ctx, r, o.table, cmp.Or(from, "HEAD")) != nil {
 			return "", "", errFrom
 		}
 	}
@@ -121,7 +121,7 @@ func (o *diffOptions) states(ctx context.Context, r repo.Door) (from, to string,
 
 // isTable says whether what is pending or the head has a table of this name.
 func isTable(ctx context.Context, r repo.Door, name string) bool {
-	return tableMustExist(ctx, r, name, "") == nil || tableMustExist(ctx, r, name, "HEAD") == nil
+	return checkTableExists(ctx, r, name, "") == nil || checkTableExists(ctx, r, name, "HEAD") == nil
 }
 
 // PrintDifferencesOf returns a function that prints differences of the row with a key alone, of all rows if
@@ -192,11 +192,11 @@ func CountChanges(ctx context.Context, r repo.Door, from, to, tableName string) 
 
 // RowsChanged says how many rows of a table were added, changed and removed.
 func RowsChanged(c shape.DiffStat) string {
-	return cmp.Or(changeWords(c.Added, c.Changed, c.Removed, cli.Number), "other columns")
+	return cmp.Or(formatCounts(c.Added, c.Changed, c.Removed, cli.Number), "other columns")
 }
 
-// changeWords lists those of three counts that are not 0, each as count writes it.
-func changeWords(added, changed, removed uint64, count func(uint64) string) string {
+// formatCounts lists those of three counts that are not 0, each as count writes it.
+func formatCounts(added, changed, removed uint64, count func(uint64) string) string {
 	var parts []string
 	for _, p := range []struct {
 		n    uint64

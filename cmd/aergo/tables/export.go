@@ -115,7 +115,7 @@ func (a Commands) export(ctx context.Context, o exportOptions) error {
 		if err != nil {
 			return err
 		}
-		a.exported(ctx, r, path, o)
+		a.recordExport(ctx, r, path, o)
 		return a.UI.Result(ExportedJSON{o.table, path, o.format, n}, "Wrote %s of %s to %s\n", cli.Count(n, "row", ""), o.table, o.output)
 	})
 }
@@ -129,7 +129,7 @@ func (a Commands) exportFile(ctx context.Context, r repo.Door, path string, o ex
 		}
 		return counts[0], nil
 	}
-	before, err := fileBefore(path)
+	before, err := openExisting(path)
 	if err != nil {
 		return 0, err
 	}
@@ -148,8 +148,8 @@ func (a Commands) exportFile(ctx context.Context, r repo.Door, path string, o ex
 	return n, err
 }
 
-// fileBefore opens the file that will be written anew, nil if there is none.
-func fileBefore(path string) (*os.File, error) {
+// openExisting opens the file that will be written anew, nil if there is none.
+func openExisting(path string) (*os.File, error) {
 	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() || info.Size() == 0 {
 		return nil, nil // writeFile will say what is wrong
 	}

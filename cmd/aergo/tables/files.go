@@ -100,11 +100,11 @@ func explainRead(err error) error {
 	if !errors.As(err, &file) || !errors.As(err, &at) || !errors.Is(err, format.ErrType) || at.Name == "" {
 		return err
 	}
-	return cli.Hinted(otherType(file.Table, at.Name, err), err)
+	return cli.Hinted(otherTypeHint(file.Table, at.Name, err), err)
 }
 
-// otherType is what to do about a value that does not fit a column.
-func otherType(tableName, column string, err error) string {
+// otherTypeHint is what to do about a value that does not fit a column.
+func otherTypeHint(tableName, column string, err error) string {
 	return "correct the input, or let the column have another type: aergo schema " + tableName + " " + column + "=" + format.WiderType(err).String()
 }
 
@@ -180,7 +180,7 @@ func (a Commands) noteColumns(done *worktree.Taken) {
 // rowsChanged says how many rows of a file were added, changed and removed.
 func rowsChanged(added, changed, removed uint64) string {
 	rows := func(n uint64) string { return cli.Count(n, "row", "") }
-	return cmp.Or(changeWords(added, changed, removed, rows), "no rows changed")
+	return cmp.Or(formatCounts(added, changed, removed, rows), "no rows changed")
 }
 
 // writesFiles are the commands after which tables may have other rows than their files.

@@ -88,18 +88,18 @@ func (a Commands) printField(ctx context.Context, r repo.Door, row repo.Row, nam
 		a.UI.Printf("%s\n", text)
 		return nil
 	}
-	return cli.Hinted("aergo get "+row.Table+" "+format.FormatKey(row.Key)+" shows its fields", errNoField{row, name})
+	return cli.Hinted("aergo get "+row.Table+" "+format.FormatKey(row.Key)+" shows its fields", noFieldError{row, name})
 }
 
-// errNoField says that a row has no such field.
-type errNoField struct {
+// noFieldError says that a row has no such field.
+type noFieldError struct {
 	row  repo.Row
 	name string
 }
 
-func (e errNoField) Error() string {
+func (e noFieldError) Error() string {
 	return "row " + cli.RowName(e.row.Table, e.row.Key) + " has no field " + e.name
 }
 
 // Is makes it a kind of row that is not there.
-func (e errNoField) Is(target error) bool { return target == repo.ErrNoRow }
+func (e noFieldError) Is(target error) bool { return target == repo.ErrNoRow }

@@ -65,13 +65,13 @@ key, which is found as by aergo add unless --key names it.`,
 		Args: cli.Wants(1, -1),
 		RunE: func(c *cobra.Command, args []string) error {
 			if o.files = args; o.Table == "" {
-				return noTable(c, args)
+				return noTableError(c, args)
 			}
 			if c.Flags().Changed("null") {
 				o.Null = &null
 			}
 			var err error
-			if o.Types, err = columnTypes(types); err != nil {
+			if o.Types, err = parseColumnTypes(types); err != nil {
 				return err
 			}
 			return a.importFile(c.Context(), o)
@@ -100,8 +100,8 @@ key, which is found as by aergo add unless --key names it.`,
 	return c
 }
 
-// noTable says that an import has no table, and what takes in a file without one.
-func noTable(c *cobra.Command, files []string) error {
+// noTableError says that an import has no table, and what takes in a file without one.
+func noTableError(c *cobra.Command, files []string) error {
 	hint := "usage: " + c.UseLine()
 	if plain := regexp.MustCompile(`^[\w./-]+$`); len(files) == 1 && files[0] != "-" && plain.MatchString(files[0]) { // a shell reads it as it is
 		hint = "aergo add " + files[0] + " makes a table of its name, and keeps both alike; or name one with --table"
@@ -109,8 +109,8 @@ func noTable(c *cobra.Command, files []string) error {
 	return cli.Usagef(hint, "%s: --table is missing", c.CommandPath())
 }
 
-// columnTypes reads COLUMN=TYPE words.
-func columnTypes(words []string) (map[string]value.Type, error) {
+// parseColumnTypes reads COLUMN=TYPE words.
+func parseColumnTypes(words []string) (map[string]value.Type, error) {
 	types := map[string]value.Type{}
 	for _, w := range words {
 		name, word, ok := strings.Cut(w, "=")
@@ -133,7 +133,7 @@ func (a Commands) importFile(ctx context.Context, o importOptions) error {
 	if o.Delimiter == "tab" || o.Delimiter == `\t` {
 		o.Delimiter = "\t"
 	}
-	if err := a.fits(o.files); err != nil {
+	if err := a.checkFitsMemory(o.files); err != nil {
 		return err
 	}
 	return a.WithRepository(ctx, func(r repo.Door) error {
@@ -148,7 +148,7 @@ func (a Commands) importFile(ctx context.Context, o importOptions) error {
 			done, err = r.Import(ctx, in, o.ImportRequest)
 		}
 		if o.Dates != "" && (err == nil || errors.Is(err, repo.ErrUnchanged)) {
-			err = settleDates(ctx, r, o, &done, err)
+			err = convertDates(ctx, r, o, &done, err)
 		}
 		if err != nil {
 			return explainImport(o, err)
@@ -158,9 +158,9 @@ func (a Commands) importFile(ctx context.Context, o importOptions) error {
 	})
 }
 
-// settleDates makes dates of columns that have waited for their order. unchanged is the import's error, which
+// convertDates makes dates of columns that have waited for their order. unchanged is the import's error, which
 // holds unless that changes something.
-func settleDates(ctx context.Context, r repo.Door, o importOptions, done *repo.Imported, unchanged error) error {
+func convertDates(ctx context.Context, r repo.Door, o importOptions, done *repo.Imported, unchanged error) error {
 	before := done.Changed
 	err := importer.SettleDates(ctx, r, o.ImportRequest, done)
 	if err == nil && done.Changed == before {
@@ -169,9 +169,9 @@ func settleDates(ctx context.Context, r repo.Door, o importOptions, done *repo.I
 	return err
 }
 
-// fits fails if the files are too large for the memory that is free. Files that cannot be read are reported
+// checkFitsMemory fails if the files are too large for the memory that is free. Files that cannot be read are reported
 // later.
-func (a Commands) fits(files []string) error {
+func (a Commands) checkFitsMemory(files []string) error {
 	total := int64(0)
 	for _, name := range files {
 		if info, err := a.Stat(name); err == nil && info.Mode().IsRegular() {
@@ -188,15 +188,15 @@ func (a Commands) importInput(ctx context.Context, o *importOptions) (io.ReadClo
 		if o.Format, err = fileFormat(o.Format, o.files[0], ""); err != nil {
 			return nil, err
 		}
-		return a.committed(ctx, o.files[0], o.Format)
+		return a.openCommitted(ctx, o.files[0], o.Format)
 	}
-	all := &inputs{}
+	all := &multiFileReader{}
 	var readers []io.Reader
 	for _, name := range o.files {
 		f, err := fileFormat(o.Format, name, "")
 		var in io.ReadCloser
 		if err == nil {
-			in, err = a.committed(ctx, name, f)
+			in, err = a.openCommitted(ctx, name, f)
 		}
 		if err == nil {
 			all.open = append(all.open, in)
@@ -214,13 +214,13 @@ func (a Commands) importInput(ctx context.Context, o *importOptions) (io.ReadClo
 	return all, nil
 }
 
-// inputs are files that are read as one.
-type inputs struct {
+// multiFileReader are files that are read as one.
+type multiFileReader struct {
 	io.Reader
 	open []io.Closer
 }
 
-func (i *inputs) Close() error {
+func (i *multiFileReader) Close() error {
 	var all error
 	for _, f := range i.open {
 		all = errors.Join(all, f.Close())
@@ -244,7 +244,7 @@ func (a Commands) showImported(o importOptions, done repo.Imported) error {
 	}
 	changes := fmt.Sprintf("%s added, %s changed, %s removed, %s unchanged", cli.Number(done.Added), cli.Number(done.Changed), cli.Number(done.Removed), cli.Number(done.Unchanged))
 	if !o.DryRun {
-		key := keyFound(done.FoundKey, "aergo undo, then import with")
+		key := detectedKeyLine(done.FoundKey, "aergo undo, then import with")
 		a.UI.Printf("Imported %s into %s on %s: %s; %s pending%s\n%s", cli.Count(done.Rows, "row", ""), o.Table, done.Branch, changes, cli.Number(done.Pending), key, cli.CounterLines(done.Counters))
 		return nil
 	}
@@ -252,7 +252,7 @@ func (a Commands) showImported(o importOptions, done repo.Imported) error {
 	for i, col := range done.Columns {
 		columns[i] = ui.Clean(col.Name) + " " + col.Type.String()
 	}
-	a.UI.Printf("Nothing is changed. %s would be: %s\nColumns: %s%s\n", cli.Count(done.Rows, "row", ""), changes, strings.Join(columns, ", "), keyFound(done.FoundKey, "import with"))
+	a.UI.Printf("Nothing is changed. %s would be: %s\nColumns: %s%s\n", cli.Count(done.Rows, "row", ""), changes, strings.Join(columns, ", "), detectedKeyLine(done.FoundKey, "import with"))
 	return nil
 }
 
@@ -281,7 +281,7 @@ func explainImport(o importOptions, err error) error {
 			err = cli.InFile(o.files[0], err)
 		}
 		if errors.Is(err, format.ErrType) && at.Name != "" {
-			return cli.Hinted(otherType(o.Table, at.Name, err), err)
+			return cli.Hinted(otherTypeHint(o.Table, at.Name, err), err)
 		}
 	}
 	return err

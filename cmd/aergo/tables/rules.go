@@ -25,7 +25,7 @@ func (o *ruleOptions) flags(c *cobra.Command) {
 	c.Flags().StringArrayVar(&o.drop, "drop-rule", nil, "remove a `RULE`, given as it is shown")
 }
 
-func (o *ruleOptions) none() bool {
+func (o *ruleOptions) isEmpty() bool {
 	return len(o.check)+len(o.unique)+len(o.required)+len(o.references)+len(o.defaults)+len(o.drop) == 0
 }
 

@@ -60,7 +60,7 @@ columns that are required, unique, or the key of a row in another table.`,
 			if o.dates != "" && (len(o.columns) == 0 || o.dates != "dmy" && o.dates != "mdy") {
 				return cli.Usagef("aergo schema "+o.table+" COLUMN=date --dates dmy", "schema: --dates takes dmy or mdy, and goes with a column that is converted to dates")
 			}
-			if len(o.columns)+len(o.key)+len(o.drop)+len(o.rename)+len(o.order)+len(o.counter)+len(o.plain) == 0 && !o.merge && o.rules.none() {
+			if len(o.columns)+len(o.key)+len(o.drop)+len(o.rename)+len(o.order)+len(o.counter)+len(o.plain) == 0 && !o.merge && o.rules.isEmpty() {
 				return a.showSchema(c.Context(), o.table, o.at)
 			}
 			if o.at != "" {
@@ -100,7 +100,7 @@ func (a Commands) showSchema(ctx context.Context, tableName, at string) error {
 			return err
 		}
 		if s == nil {
-			if err := tableMustExist(ctx, r, tableName, at); err != nil {
+			if err := checkTableExists(ctx, r, tableName, at); err != nil {
 				return err
 			}
 			s = &table.Schema{}
@@ -145,8 +145,8 @@ func (a Commands) showSchema(ctx context.Context, tableName, at string) error {
 	})
 }
 
-// tableMustExist is an error if a table has neither rows nor a schema.
-func tableMustExist(ctx context.Context, r repo.Door, name, at string) error {
+// checkTableExists is an error if a table has neither rows nor a schema.
+func checkTableExists(ctx context.Context, r repo.Door, name, at string) error {
 	tables, err := r.Tables(ctx, at)
 	if err != nil {
 		return err

@@ -151,7 +151,7 @@ func TestDiffTellsRevisionsFromATable(t *testing.T) {
 	} {
 		d := &door{}
 		o := diffOptions{args: strings.Fields(typed)}
-		from, to, err := o.states(t.Context(), d)
+		from, to, err := o.parseArgs(t.Context(), d)
 		if got := from + "|" + to + "|" + o.table; err != nil || got != want {
 			t.Errorf("diff %s compares %q, want %q: %v", typed, got, want, err)
 		}

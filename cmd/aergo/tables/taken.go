@@ -33,7 +33,7 @@ func (a Commands) printTaken(done *worktree.Taken, later []worktree.Taken) error
 		what = "new table " + done.Table + " of " + cli.Count(done.Added, "row", "")
 	}
 	if done.KeyFound {
-		what += keyFound(done.Key[0], undoBefore(later)+", then aergo add FILE")
+		what += detectedKeyLine(done.Key[0], undoCommand(later)+", then aergo add FILE")
 	}
 	for _, name := range done.MayCount {
 		what += "\n  if what several people add to or take from " + ui.Clean(name) + " is to add up: " + ui.Clean("aergo schema "+cli.ShellWord(done.Table)+" --counter "+cli.ShellWord(name))
@@ -42,9 +42,9 @@ func (a Commands) printTaken(done *worktree.Taken, later []worktree.Taken) error
 	return nil
 }
 
-// keyFound returns a further line that names the key which was found, if one was, and the command that takes
+// detectedKeyLine returns a further line that names the key which was found, if one was, and the command that takes
 // another.
-func keyFound(column, again string) string {
+func detectedKeyLine(column, again string) string {
 	switch column {
 	case "":
 		return ""
@@ -54,9 +54,9 @@ func keyFound(column, again string) string {
 	return "\n  its key is " + ui.Clean(column) + "; for another one: " + again + " --key COLUMN"
 }
 
-// undoBefore returns the command that takes back a new working file, and those that came after it: each is
+// undoCommand returns the command that takes back a new working file, and those that came after it: each is
 // an operation.
-func undoBefore(later []worktree.Taken) string {
+func undoCommand(later []worktree.Taken) string {
 	n := 1
 	for i := range later {
 		if later[i].Tied && later[i].Transactions > 0 {

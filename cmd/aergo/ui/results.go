@@ -49,7 +49,7 @@ func (r *Results) Begin(columns []Column) error {
 		r.line = append(r.line, '\n') // between two answers
 	}
 	r.begun, r.columns, r.names = true, columns, nil
-	names := distinct(columns)
+	names := uniqueNames(columns)
 	switch r.format {
 	case "csv":
 		for i, name := range names {
@@ -74,9 +74,9 @@ func (r *Results) Begin(columns []Column) error {
 	return nil
 }
 
-// distinct returns the names of columns with a number after each repeated one: a program finds a value by its
+// uniqueNames returns the names of columns with a number after each repeated one: a program finds a value by its
 // name.
-func distinct(columns []Column) []string {
+func uniqueNames(columns []Column) []string {
 	var names []string
 	for _, c := range columns {
 		name := c.Title
@@ -146,7 +146,7 @@ func (r *Results) Close() {
 		return
 	}
 	if len(r.table.sample) == 0 && r.table.widths == nil {
-		r.table.settle() // the names of the columns are an answer, too
+		r.table.fixWidths() // the names of the columns are an answer, too
 	}
 	r.table.Close()
 	r.table = nil

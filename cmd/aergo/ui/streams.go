@@ -90,7 +90,7 @@ func (s *Streams) FromEnvironment(getenv func(string) string) {
 // Flush writes out what is buffered, and returns the first error in writing a result.
 func (s *Streams) Flush() error {
 	if f, ok := s.Out.(interface{ Flush() error }); ok {
-		s.keep(f.Flush())
+		s.recordError(f.Flush())
 	}
 	return s.failed
 }
@@ -98,8 +98,8 @@ func (s *Streams) Flush() error {
 // Failed returns the first error in writing a result, without writing anything.
 func (s *Streams) Failed() error { return s.failed }
 
-// keep remembers an error, unless an earlier one is known.
-func (s *Streams) keep(err error) {
+// recordError remembers an error, unless an earlier one is known.
+func (s *Streams) recordError(err error) {
 	if err != nil && s.failed == nil {
 		s.failed = err
 	}
@@ -109,12 +109,12 @@ func (s *Streams) keep(err error) {
 func (s *Streams) Printf(format string, args ...any) {
 	s.bar.hide()
 	_, err := fmt.Fprintf(s.Out, format, args...)
-	s.keep(err)
+	s.recordError(err)
 }
 
 // PrintJSON writes v as one line of JSON, and returns Failed.
 func (s *Streams) PrintJSON(v any) error {
-	s.keep(writeJSON(s.Out, v))
+	s.recordError(writeJSON(s.Out, v))
 	return s.failed
 }
 

@@ -49,14 +49,14 @@ func (t *Table) Row(cells ...string) {
 	}
 	t.sample = append(t.sample, row)
 	if len(t.sample) == tableSampleRows {
-		t.settle()
+		t.fixWidths()
 	}
 }
 
 // Item adds a row or, if JSON is asked for, writes v as a line of JSON instead.
 func (t *Table) Item(v any, cells ...string) {
 	if t.streams.JSON {
-		t.streams.keep(writeJSON(t.streams.Out, v))
+		t.streams.recordError(writeJSON(t.streams.Out, v))
 		return
 	}
 	t.Row(cells...)
@@ -65,13 +65,13 @@ func (t *Table) Item(v any, cells ...string) {
 // Close writes the rows that are left. A table without rows writes nothing.
 func (t *Table) Close() {
 	if t.widths == nil && len(t.sample) > 0 {
-		t.settle()
+		t.fixWidths()
 	}
-	t.streams.keep(t.out.Flush())
+	t.streams.recordError(t.out.Flush())
 }
 
-// settle fixes the widths and writes the header and the rows so far.
-func (t *Table) settle() {
+// fixWidths fixes the widths and writes the header and the rows so far.
+func (t *Table) fixWidths() {
 	header := make([]string, len(t.columns))
 	titled := false
 	for i, c := range t.columns {
@@ -154,7 +154,7 @@ func (t *Table) write(row []string, paint func(string) string) {
 	}
 	line.WriteByte('\n')
 	_, err := t.out.WriteString(line.String())
-	t.streams.keep(err)
+	t.streams.recordError(err)
 }
 
 // displayWidth returns the columns that a cleaned cell takes on a terminal.

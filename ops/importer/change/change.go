@@ -92,7 +92,7 @@ func (all List) Then(next List) List {
 		c := both[i]
 		if i+1 < len(both) && bytes.Equal(c.Tuple, both[i+1].Tuple) {
 			i++
-			c = joined(&c, &both[i])
+			c = compose(&c, &both[i])
 		}
 		if IsSomething(&c) {
 			out = append(out, c)
@@ -101,8 +101,8 @@ func (all List) Then(next List) List {
 	return out
 }
 
-// joined returns what two changes of one row come to.
-func joined(a, b *format.Change) format.Change {
+// compose returns what two changes of one row come to.
+func compose(a, b *format.Change) format.Change {
 	if a.Added && b.Removed {
 		return format.Change{}
 	}

@@ -67,7 +67,7 @@ func Merge(mine, theirs List, add Counters) (m Merged) {
 		case own.Removed != c.Removed:
 			m.Disputed = append(m.Disputed, RowOf(c.Tuple, own.Removed, "changed"))
 		case !c.Removed:
-			m.cells(own, &c, add)
+			m.mergeCells(own, &c, add)
 		}
 	}
 	m.ForTable = mine
@@ -77,8 +77,8 @@ func Merge(mine, theirs List, add Counters) (m Merged) {
 	return m
 }
 
-// cells merges two changes that both leave their row there.
-func (m *Merged) cells(mine, theirs *format.Change, add Counters) {
+// mergeCells merges two changes that both leave their row there.
+func (m *Merged) mergeCells(mine, theirs *format.Change, add Counters) {
 	rest := format.Change{Tuple: theirs.Tuple}
 	for _, f := range theirs.Fields {
 		if own := FieldIn(mine, f.Name); own != nil {
@@ -109,7 +109,7 @@ type Cell struct {
 	Deleted string `json:"deleted,omitempty"`
 }
 
-func (c Cell) place() [2]string { return [2]string{c.Key, c.Field} }
+func (c Cell) location() [2]string { return [2]string{c.Key, c.Field} }
 
 // CellOf returns a cell with two encoded values.
 func CellOf(tuple []byte, field string, inFile, inTable []byte) Cell {
@@ -142,7 +142,7 @@ func (c Cell) String() string {
 
 // Without returns the changes except those to the given cells and rows.
 func (all List) Without(cells Cells) List {
-	at := cells.byPlace()
+	at := cells.byLocation()
 	rows := slices.DeleteFunc(slices.Clone(all), func(c format.Change) bool { return at[[2]string{KeyText(c.Tuple)}] != nil })
 	return rows.Where(func(c *format.Change, f *format.FieldChange) bool {
 		return at[[2]string{KeyText(c.Tuple), f.Name}] == nil
@@ -152,24 +152,24 @@ func (all List) Without(cells Cells) List {
 // Cells has each cell once.
 type Cells []Cell
 
-func (all Cells) byPlace() map[[2]string]*Cell {
+func (all Cells) byLocation() map[[2]string]*Cell {
 	at := make(map[[2]string]*Cell, len(all))
 	for i := range all {
-		at[all[i].place()] = &all[i]
+		at[all[i].location()] = &all[i]
 	}
 	return at
 }
 
 // With returns the cells and later ones, which replace those of the same places.
 func (all Cells) With(later Cells) Cells {
-	at := later.byPlace()
-	return append(slices.DeleteFunc(slices.Clone(all), func(c Cell) bool { return at[c.place()] != nil }), later...)
+	at := later.byLocation()
+	return append(slices.DeleteFunc(slices.Clone(all), func(c Cell) bool { return at[c.location()] != nil }), later...)
 }
 
 // Tell says whether all contains each of the others, with the same value in the table.
 func (all Cells) Tell(others Cells) bool {
-	at := all.byPlace()
-	return !slices.ContainsFunc(others, func(c Cell) bool { return at[c.place()] == nil || at[c.place()].Table != c.Table })
+	at := all.byLocation()
+	return !slices.ContainsFunc(others, func(c Cell) bool { return at[c.location()] == nil || at[c.location()].Table != c.Table })
 }
 
 // Some returns the first few cells, for display, and how many more there are.
