@@ -97,9 +97,7 @@ func (r *Repository) BeginPush(ctx context.Context) (b ref.Branch, withdraw func
 		if err != nil {
 			return edit, err
 		}
-		if !slices.ContainsFunc(known, func(p publication) bool { return p.branch == publicationKey(b) && p.head == b.Head }) {
-			edit.add = []publication{{branch: publicationKey(b), head: b.Head, pushing: true}}
-		}
+		edit.add = recordPush(known, b)
 		added = append(added, edit.add...)
 		return edit, nil
 	})
@@ -112,6 +110,7 @@ func (r *Repository) BeginPush(ctx context.Context) (b ref.Branch, withdraw func
 // EndPush forgets the earlier pushes of a branch, which the successful push of its head has superseded.
 func (r *Repository) EndPush(ctx context.Context, pushed ref.Branch) {
 	_ = r.editPublications(ctx, func(known []publication) (edit publicationEdit, _ error) {
+		edit.add = recordPush(known, pushed) // a concurrent push of the same head may have been withdrawn
 		for _, p := range known {
 			if !p.pushing || p.branch != publicationKey(pushed) || p.head == pushed.Head {
 				continue
@@ -124,10 +123,19 @@ func (r *Repository) EndPush(ctx context.Context, pushed ref.Branch) {
 	})
 }
 
+// recordPush returns the publication for a push of a branch, or nothing if its head is already recorded.
+func recordPush(known []publication, b ref.Branch) []publication {
+	if slices.ContainsFunc(known, func(p publication) bool { return p.branch == publicationKey(b) && p.head == b.Head }) {
+		return nil
+	}
+	return []publication{{branch: publicationKey(b), head: b.Head, pushing: true}}
+}
+
 type publicationEdit struct{ add, remove []publication }
 
 // editPublications calls plan as ReadConsistent does, and stores the edit that it returns. Storing is best
 // effort and its errors are ignored, so that a repository on a full or read-only disk can still be cloned.
+// Likewise a reader waits for a writer only as long as Limits.Patience allows.
 func (r *Repository) editPublications(ctx context.Context, plan func(known []publication) (publicationEdit, error)) error {
 	_, isObjectStore := r.FS.(transactionalFS)
 	needsLock := false

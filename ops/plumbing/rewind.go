@@ -156,8 +156,9 @@ func (g *rewindGuard) findLost(ctx context.Context, deleted ref.Branch) ([]branc
 	if err != nil {
 		return nil, nil // a damaged branch can always be deleted
 	}
-	if exchange, _ := g.describeExchange(ctx, state.EmptyRoot(), head.State); exchange == "" {
-		return nil, nil
+	exchange, err := g.describeExchange(ctx, state.EmptyRoot(), head.State)
+	if exchange == "" {
+		return nil, Ignore(err, store.ErrCorrupt)
 	}
 
 	holders, err := g.holders(ctx)
@@ -220,7 +221,16 @@ func (g *rewindGuard) check(ctx context.Context, w rewind, dropped []branch.Bloc
 	// Undoing a fast-forward drops blocks that were made elsewhere, and leaves them where they came from.
 	own := dropped
 	if w.undo || w.to.IsZero() {
-		own = slices.DeleteFunc(slices.Clone(dropped), func(b branch.Block) bool { return b.Branch != w.from.ID || !g.isMadeHere(ctx, b) })
+		own = nil
+		for _, b := range dropped {
+			madeHere, err := g.isMadeHere(ctx, b)
+			if err != nil {
+				return err
+			}
+			if madeHere && b.Branch == w.from.ID {
+				own = append(own, b)
+			}
+		}
 	}
 
 	for _, b := range own {
@@ -271,8 +281,9 @@ func (g *rewindGuard) findPublished(ctx context.Context, w rewind, dropped, own 
 		}
 	}
 	for _, b := range own {
-		if !g.isMadeHere(ctx, b) {
-			return b, "it was made in another repository", nil
+		madeHere, err := g.isMadeHere(ctx, b)
+		if err != nil || !madeHere {
+			return b, "it was made in another repository", err
 		}
 	}
 	return branch.Block{}, "", nil
@@ -318,7 +329,11 @@ func (c *Change) IsCommitShared(ctx context.Context, b ref.Branch, batch branch.
 		return false, err
 	}
 	head, err := g.chain.Block(ctx, b.Head)
-	if err != nil || !g.isMadeHere(ctx, head) {
+	if err != nil {
+		return false, err
+	}
+	madeHere, err := g.isMadeHere(ctx, head)
+	if err != nil || !madeHere {
 		return true, err
 	}
 	other, err := g.findBatch(ctx, b.Name, batch)
@@ -412,13 +427,13 @@ func isAbsent(err error) bool { return IsLacking(err) || errors.Is(err, store.Er
 
 // isMadeHere reports whether a block cites this repository's Directory, as it is before or after the change.
 // A clone has a Directory of its own.
-func (g *rewindGuard) isMadeHere(ctx context.Context, b branch.Block) bool {
+func (g *rewindGuard) isMadeHere(ctx context.Context, b branch.Block) (bool, error) {
 	cited, err := g.repo.Directories.At(ctx, g.chain.Objects, b.Directory)
 	if err != nil {
-		return false
+		return false, err
 	}
 	next := g.change.Config
-	return cited.Genesis == g.repo.Config().Directory || next != nil && cited.Genesis == next.Directory
+	return cited.Genesis == g.repo.Config().Directory || next != nil && cited.Genesis == next.Directory, nil
 }
 
 // The ways in which a block can affect another ledger.
@@ -435,7 +450,12 @@ func (g *rewindGuard) findExchange(ctx context.Context, b branch.Block) (string,
 	}
 	if !b.Absorbed.IsZero() {
 		// A pull only repeats the exchanges of the repository that it comes from.
-		if source, err := g.chain.Block(ctx, b.Absorbed); err != nil || !g.isMadeHere(ctx, source) {
+		source, err := g.chain.Block(ctx, b.Absorbed)
+		if err != nil {
+			return "", err
+		}
+		madeHere, err := g.isMadeHere(ctx, source)
+		if err != nil || !madeHere {
 			return "", err
 		}
 	}

@@ -166,7 +166,11 @@ func (g *rewindGuard) findPushed(ctx context.Context, ch oplog.Change) []branch.
 	var commits []branch.Block
 	for _, node := range slices.SortedFunc(maps.Values(gained), newestFirst) {
 		b, err := g.chain.Block(ctx, node.ID)
-		if err == nil && b.Absorbed.IsZero() && g.isMadeHere(ctx, b) {
+		if err != nil || !b.Absorbed.IsZero() {
+			continue
+		}
+		madeHere, _ := g.isMadeHere(ctx, b)
+		if madeHere {
 			commits = append(commits, b)
 		}
 	}
