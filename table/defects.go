@@ -30,7 +30,7 @@ func (e *SchemaError) Unwrap() error { return object.ErrMalformed }
 
 // Hint returns the command that repairs the schema.
 func (e *SchemaError) Hint() string {
-	return "a merge by an earlier version of aergo damaged this table's schema; run aergo fsck --repair"
+	return "a merge by an earlier version damaged this table's schema; run aergo fsck --repair"
 }
 
 // SchemaDefect is a field of a schema row that does not decode, or that contradicts the rest of the schema.

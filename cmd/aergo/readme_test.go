@@ -29,7 +29,7 @@ func TestMergingExamples(t *testing.T) {
 
 // TestResolverExamples runs those of contract/resolver/RESOLVERS.md.
 func TestResolverExamples(t *testing.T) {
-	runTour(t, "contract/sql/RESOLVERS.md", 20)
+	runTour(t, "contract/resolver/RESOLVERS.md", 20)
 }
 
 // TestFromGitExamples runs those of docs/from-git.md.

@@ -27,7 +27,7 @@ var layers = [][]string{
 	{"table"},
 	{"dtt"},
 	{"repo"},
-	{"internal", "."},
+	{"internal", "testdata/multicodec", "."},
 }
 
 // forwarders are the import paths that exist only for programs written against earlier releases.

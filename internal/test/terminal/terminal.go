@@ -20,6 +20,7 @@ import (
 	"aergo/internal/test/must"
 	"aergo/repo"
 	"aergo/repo/local"
+	"aergo/repo/oplog"
 )
 
 // Door is for a test's own door to embed. It can be closed; any other call that the test has not provided for
@@ -75,7 +76,7 @@ func (m *Terminal) Run(line string, more ...string) problem.Exit {
 			Getenv:     func(name string) string { return variables[name] },
 			WorkFolder: func() (string, error) { return m.Folder, nil },
 			Clock:      func() time.Time { return time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC) },
-			Open:       func(context.Context, string, local.User) (repo.Door, error) { return m.door, nil },
+			Open:       func(context.Context, string, local.User) (repo.Door, error) { return stub{m.door}, nil },
 		},
 	}
 
@@ -121,3 +122,8 @@ func (m *Terminal) Refuses(says map[string]string) {
 		m.Ends(problem.ExitUsage, text, line)
 	}
 }
+
+// stub completes a test's implementation of the API with the method that every failing command calls.
+type stub struct{ repo.Door }
+
+func (stub) CommandOperations(context.Context) ([]oplog.Entry, error) { return nil, nil }
