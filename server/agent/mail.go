@@ -90,8 +90,8 @@ func (m *mailing) act(ctx context.Context, t task) (any, error) {
 	return nil, err
 }
 
-// mayWriteTo says whether a text is an address of one of the domains. Some servers read % and ! as the way to
-// another one.
+// mayWriteTo reports whether a text is an address of one of the domains. Some servers read % and ! as the way
+// to another one.
 func (m *mailing) mayWriteTo(address string) bool {
 	_, domain, _ := strings.Cut(address, "@")
 	isListed := slices.ContainsFunc(m.Domains, func(d string) bool { return d == "*" || strings.EqualFold(d, domain) })

@@ -84,12 +84,12 @@ type Trail struct {
 
 // Read returns the events that a filter wants. Each repository is read back as far as the filter's times and
 // its limit reach. The error wraps problem.ErrUsage if the filter makes no sense.
-func Read(ctx context.Context, book *people.Book, from service.Repositories, f Filter) (Trail, error) {
+func Read(ctx context.Context, registry *people.Book, from service.Repositories, f Filter) (Trail, error) {
 	if err := f.check(); err != nil {
 		return Trail{}, err
 	}
 	g := &collector{Filter: f, Trail: Trail{Events: []Event{}}}
-	if err := g.collectPeople(book); err != nil {
+	if err := g.collectPeople(registry); err != nil {
 		return Trail{}, err
 	}
 	names, err := from.Names()
@@ -120,7 +120,7 @@ type collector struct {
 	oldest time.Time // that the limit still lets in
 }
 
-// isTooOld says whether nothing of a time, or before it, is wanted.
+// isTooOld reports whether nothing of a time, or before it, is wanted.
 func (g *collector) isTooOld(t time.Time) bool { return t.Before(g.Since) || t.Before(g.oldest) }
 
 func (g *collector) isTooNew(t time.Time) bool { return !g.Until.IsZero() && !t.Before(g.Until) }
@@ -151,13 +151,13 @@ func (g *collector) trim() {
 	}
 }
 
-func (g *collector) collectPeople(book *people.Book) error {
+func (g *collector) collectPeople(registry *people.Book) error {
 	if !g.wants(Access) || !g.covers("") {
 		return nil
 	}
 
 	var all []people.Entry
-	err := book.History(0, func(e people.Entry) error {
+	err := registry.History(0, func(e people.Entry) error {
 		all = append(all, e)
 		return nil
 	})

@@ -31,7 +31,7 @@ func (l repoCollector) collectDirectory(ctx context.Context) error {
 		return directory.ReadView(ctx, chain.State(block))
 	}
 
-	// A block is told when the one before it has been read.
+	// A block is emitted when the one before it has been read.
 	var later *Event
 	var after directory.View
 	err = l.repo.Log(ctx, chain.Directory.ID.String(), 0, func(b repo.Block) error {
@@ -67,31 +67,31 @@ func (l repoCollector) collectDirectory(ctx context.Context) error {
 // emitDifferences emits the differences between two consecutive states of a Directory. A change that affects
 // no rights, such as a network's votes, is described by the block's message.
 func (l repoCollector) emitDifferences(block Event, before, after *directory.View) {
-	told := false
-	tell := func(verb, subject, format string, args ...any) {
+	emitted := false
+	emit := func(verb, subject, format string, args ...any) {
 		e := block
-		e.Verb, e.Subject, told = verb, formatRole(subject), true
+		e.Verb, e.Subject, emitted = verb, formatRole(subject), true
 		e.What = e.Subject + " " + fmt.Sprintf(format, args...)
 		l.add(e)
 	}
 
 	for _, now := range after.Identities() {
-		identityDifferences(tell, before, after, now)
+		identityDifferences(emit, before, after, now)
 	}
-	grantDifferences(tell, before.Grants(), after.Grants())
+	grantDifferences(emit, before.Grants(), after.Grants())
 
 	for _, now := range after.Protections() {
 		if was := before.ProtectionOf(now.ID); was == nil || approval.Demand(was) != approval.Demand(now) {
-			tell("protect", now.Branch, "moves with %s", approval.Demand(now))
+			emit("protect", now.Branch, "moves with %s", approval.Demand(now))
 		}
 	}
 	for _, was := range before.Protections() {
 		if after.ProtectionOf(was.ID) == nil {
-			tell("protect", was.Branch, "is no longer protected")
+			emit("protect", was.Branch, "is no longer protected")
 		}
 	}
 
-	if !told {
+	if !emitted {
 		block.What = cmp.Or(block.What, "the Directory is changed")
 		l.add(block)
 	}
@@ -100,7 +100,7 @@ func (l repoCollector) emitDifferences(block Event, before, after *directory.Vie
 // emitFunc emits an event. The formatted text follows the subject in the event's sentence.
 type emitFunc func(verb, subject, format string, args ...any)
 
-func identityDifferences(tell emitFunc, before, after *directory.View, now *directory.Identity) {
+func identityDifferences(emit emitFunc, before, after *directory.View, now *directory.Identity) {
 	teams := "no team"
 	if len(now.Roles) > 0 {
 		teams = "@" + strings.Join(now.Roles, ", @")
@@ -109,30 +109,30 @@ func identityDifferences(tell emitFunc, before, after *directory.View, now *dire
 	was := before.Identity(now.Name)
 	switch {
 	case was == nil:
-		tell("add", now.Name, "is let in with the key %s, in %s", key.Public(now.Key).Short(), teams)
+		emit("add", now.Name, "is let in with the key %s, in %s", key.Public(now.Key).Short(), teams)
 		return
 	case now.Key == directory.Key{} && was.Key != now.Key:
-		tell("revoke", now.Name, "is revoked")
+		emit("revoke", now.Name, "is revoked")
 		return
 	case !slices.Equal(was.Roles, now.Roles):
-		tell("teams", now.Name, "is now in %s", teams)
+		emit("teams", now.Name, "is now in %s", teams)
 	}
 	if was.Since != now.Since || was.Until != now.Until {
-		tell("validity", now.Name, "is let in for another time")
+		emit("validity", now.Name, "is let in for another time")
 	}
 
 	for _, k := range after.Keys(now.Name) {
 		switch was := before.KeyState(k.Key); {
 		case was == k.State:
 		case k.State == directory.Current:
-			tell("add-key", now.Name, "gets the key %s", key.Public(k.Key).Short())
+			emit("add-key", now.Name, "gets the key %s", key.Public(k.Key).Short())
 		default:
-			tell("remove-key", now.Name, "loses the key %s", key.Public(k.Key).Short())
+			emit("remove-key", now.Name, "loses the key %s", key.Public(k.Key).Short())
 		}
 	}
 }
 
-func grantDifferences(tell emitFunc, before, after []directory.Grant) {
+func grantDifferences(emit emitFunc, before, after []directory.Grant) {
 	type place struct{ subject, pattern string }
 	had := map[place]directory.Permission{}
 	for _, g := range before {
@@ -142,13 +142,13 @@ func grantDifferences(tell emitFunc, before, after []directory.Grant) {
 	for _, g := range after {
 		at := place{g.Subject, g.Pattern}
 		if had[at] != g.May {
-			tell("grant", g.Subject, "may %s on %s", g.May, g.Pattern)
+			emit("grant", g.Subject, "may %s on %s", g.May, g.Pattern)
 		}
 		delete(had, at)
 	}
 	for _, g := range before {
 		if _, lost := had[place{g.Subject, g.Pattern}]; lost {
-			tell("grant", g.Subject, "may no longer %s on %s", g.May, g.Pattern)
+			emit("grant", g.Subject, "may no longer %s on %s", g.May, g.Pattern)
 		}
 	}
 }

@@ -35,9 +35,9 @@ func WriteCSV(to io.Writer, events []Event) error {
 	return out.Flush()
 }
 
-// escapeFormula returns a text on one line, with an apostrophe wherever a formula could begin. That is behind a
-// semicolon, too: a spreadsheet that is set to split there does not see the quotes of a cell in the middle of
-// a line.
+// escapeFormula returns a text on one line, with an apostrophe wherever a formula could begin. That is behind
+// a semicolon, too: a spreadsheet that is set to split there does not see the quotes of a cell in the middle
+// of a line.
 func escapeFormula(text string) string {
 	parts := strings.Split(words.Clean(text), ";")
 	for i, part := range parts {

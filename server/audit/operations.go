@@ -140,7 +140,7 @@ func (l repoCollector) collectBranch(ctx context.Context, e Event, from, to obje
 		})
 	}
 
-	// gc has taken the blocks of branches that are gone; that they moved is still told.
+	// gc has taken the blocks of branches that are gone; their moves are still reported.
 	if errors.Is(err, repo.ErrNoRevision) || errors.Is(err, store.ErrNotFound) {
 		if e.Verb == "commit" || e.Verb == "seal" {
 			l.add(describeMove(e, "branch", from, to))

@@ -26,13 +26,13 @@ const (
 // Service has the page and the route, for those in people.Admins and the daemon's own identity. It is a
 // service.Service.
 type Service struct {
-	host service.Host
-	book *people.Book
+	host     service.Host
+	registry *people.Book
 }
 
 // Start implements service.Service.
 func (s *Service) Start(host service.Host) error {
-	s.host, s.book = host, service.Find[*signin.Service](host.Services()).Book()
+	s.host, s.registry = host, service.Find[*signin.Service](host.Services()).Book()
 	host.Show(gateway.Part{
 		Routes: []gateway.Route{
 			{Name: "audit", Host: true, Params: append(filters(), "limit", "format"), Handle: s.route},
@@ -51,7 +51,7 @@ func (s *Service) allow(v gateway.Visit) error {
 		return err
 	}
 	who := v.Who()
-	p, err := s.book.WithKey(who.Key)
+	p, err := s.registry.WithKey(who.Key)
 	if err != nil || p != nil && p.Has(who.Key) && p.In(people.Admins) {
 		return err
 	}
@@ -80,7 +80,7 @@ func (s *Service) read(v gateway.Visit, limit int) (trail Trail, err error) {
 			return Trail{}, problem.Usagef("ask for limit=1000", "the limit is from 1 to %d", MaxEvents)
 		}
 	}
-	return Read(v.Context(), s.book, s.host, f)
+	return Read(v.Context(), s.registry, s.host, f)
 }
 
 func parseTime(typed string) (time.Time, error) {

@@ -15,18 +15,18 @@ import (
 	"aergo/server/people/signin"
 )
 
-// company is a host with people, and the book as a command on its machine has it.
+// company is a host with people, and the registry as a command on its machine has it.
 type company struct {
 	*world
-	d    *Daemon
-	book *people.Book
+	d        *Daemon
+	registry *people.Book
 }
 
 // newCompany starts a host with the repository shop, which @finance may write to.
 func newCompany(t testing.TB, configure func(*signin.Config)) *company {
 	t.Helper()
 	c := &company{world: newWorld(t)}
-	c.book = people.Open(c.root, people.Options{Own: c.ring})
+	c.registry = people.Open(c.root, people.Options{Own: c.ring})
 	c.init("shop")
 	c.open(configure)
 	c.grant("shop", "role:finance", directory.Write)
@@ -68,7 +68,7 @@ func (c *company) directory(repository string) (d *directory.Directory) {
 
 func (c *company) do(req people.Request) people.Done {
 	c.t.Helper()
-	done, err := c.book.Do(c.t.Context(), "operator:ada", req)
+	done, err := c.registry.Do(c.t.Context(), "operator:ada", req)
 	must.Do(c.t, err)
 	return done
 }
@@ -82,12 +82,12 @@ func (c *company) hire(name string, teams ...string) *visitor {
 	return v
 }
 
-// followed waits until all repositories have followed the book, and returns what they could not follow.
-func (c *company) followed() []dirsync.Trouble { return hosttest.Followed(c.t, c.book) }
+// followed waits until all repositories have followed the registry, and returns what they could not follow.
+func (c *company) followed() []dirsync.Trouble { return hosttest.Followed(c.t, c.registry) }
 
 func (c *company) person(name string) *people.Person {
 	c.t.Helper()
-	p, err := c.book.Named(name)
+	p, err := c.registry.Named(name)
 	must.Do(c.t, err)
 	return p
 }

@@ -30,12 +30,12 @@ import (
 // Options configure a Daemon.
 type Options struct {
 	Settings Settings // as Load returns them, with a root that is an absolute path
-	// Repository gives what the door needs to know about the repository in a folder. Its keys
+	// Repository returns the options for opening the repository in a folder. Its keys
 	// sign what a push makes.
 	Repository func(folder string) (repo.Options, error)
-	// Caller gives what the door of the repository in a folder needs to know to act for a
+	// Caller returns the options with which the repository in a folder acts for a
 	// caller on this machine; nil opens no sockets for them.
-	Caller func(caller rpc.Caller, folder string, tell rpc.Notes) repo.Options
+	Caller func(caller rpc.Caller, folder string, notes rpc.Notes) repo.Options
 	// Program is the program's name and version.
 	Program string
 	// Access says who may do what; nil is the repository's Directory, with Rights.
@@ -194,9 +194,9 @@ func (d *Daemon) start() error {
 	return err
 }
 
-// peerLimits returns what peers may take so that there can be as many conversations: a connection and a stream
-// each, and as many again that come and go. A stream counts with the buffer that it may fill, 256 KiB at
-// first.
+// peerLimits returns what peers may take so that there can be as many conversations: a connection and a
+// stream each, and as many again that come and go. A stream counts with the buffer that it may fill, 256 KiB
+// at first.
 func peerLimits(conversations int) peer.Limits {
 	return peer.Limits{Conns: max(512, 2*conversations), Streams: max(2048, 2*conversations), MemoryBytes: max(512<<20, int64(conversations)<<19)}
 }
@@ -282,7 +282,7 @@ func (d *Daemon) serveStream(ctx context.Context, from peer.ID, stream peer.Stre
 			}
 		}
 	}()
-	_ = d.transfers.Serve(withStream(ctx, w), w, string(from)) // report has been told
+	_ = d.transfers.Serve(withStream(ctx, w), w, string(from)) // reportTransfer has logged the error
 }
 
 // reportBug counts and logs a panic that was recovered. It is called from the deferred function, where the
@@ -333,7 +333,7 @@ func (d *Daemon) StatusURL() string { return d.status.url() }
 // GatewayURL returns where the HTTP gateway is, empty if nowhere.
 func (d *Daemon) GatewayURL() string { return d.gateway.url() }
 
-// Ready says whether peers are served.
+// Ready reports whether peers are served.
 func (d *Daemon) Ready() bool { return d.ready.Load() }
 
 // Stop refuses new conversations, waits for busy ones, and shuts the daemon down. The wait ends with ctx or
@@ -344,12 +344,12 @@ func (d *Daemon) Stop(ctx context.Context) error {
 	}
 	d.notifyManager(stateStopping)
 	d.log.Info("stopping", "conversations", d.talking.Load(), "merges", d.merging.Load())
-	var doors sync.WaitGroup
+	var stopping sync.WaitGroup
 	if d.sockets != nil {
-		doors.Go(d.sockets.stop)
+		stopping.Go(d.sockets.stop)
 	}
 	d.drain(ctx)
-	doors.Wait()
+	stopping.Wait()
 	err := d.close(ctx)
 	d.log.Info("stopped", "error", errorText(err))
 	return err

@@ -30,9 +30,9 @@ const (
 // pgDatabases are the repositories as clients of Postgres see them.
 type pgDatabases struct {
 	d *Daemon
-	// turns has a channel for each repository. It is the lock of writers, so that their transactions do not
+	// writeLocks holds one channel per repository. It serializes writers, so that their transactions do not
 	// overlap.
-	turns sync.Map
+	writeLocks sync.Map
 }
 
 // pgClient is a Postgres client that is connected to a repository. It implements database.Writer.
@@ -94,8 +94,8 @@ func (g *pgClient) identify(ctx context.Context) (object.Identity, error) {
 	return who, err
 }
 
-func (g *pgClient) allow(ctx context.Context, r *repo.Repo, verb transfer.Verb, branch ref.Name) error {
-	return g.d.allow(ctx, r, Request{Who: key.Public(g.who.Key), Repository: g.repository, Verb: verb, Branch: branch})
+func (g *pgClient) allow(ctx context.Context, r *repo.Repo, action transfer.Verb, branch ref.Name) error {
+	return g.d.allow(ctx, r, Request{Who: key.Public(g.who.Key), Repository: g.repository, Verb: action, Branch: branch})
 }
 
 // checkRead fails if the token has been revoked, or the right to read taken away.
@@ -190,7 +190,7 @@ const statementPatience = 10 * time.Second
 // submit signs what fn writes, and has the branch accept it. Several transactions go into a block at once, so
 // that none is applied without the others. The status is zero if nothing would change.
 func (g *pgClient) submit(ctx context.Context, r *repo.Repo, branch ref.Name, message string, fn func(*edit.Script) error) (repo.Prepared, repo.Submitted, error) {
-	found, _ := g.turns.LoadOrStore(g.repository, make(chan struct{}, 1))
+	found, _ := g.writeLocks.LoadOrStore(g.repository, make(chan struct{}, 1))
 	turn, _ := found.(chan struct{})
 	select {
 	case turn <- struct{}{}:

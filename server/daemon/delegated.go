@@ -28,10 +28,10 @@ var _ repo.Door = (*delegatedRepo)(nil)
 
 // runInTurn runs an operation in the node's turn to propose, with the identity of by, and returns the result
 // of the last attempt. If ctx ends first there is no result, since an attempt may still be running.
-func runInTurn[T any](ctx context.Context, m *membership, by *repo.Repo, verb func(r *repo.Repo) (T, error)) (T, error) {
+func runInTurn[T any](ctx context.Context, m *membership, by *repo.Repo, op func(r *repo.Repo) (T, error)) (T, error) {
 	var found, nothing T
 	err := m.node.Do(ctx, by, func(r *repo.Repo) (err error) {
-		found, err = verb(r)
+		found, err = op(r)
 		return err
 	})
 	if err != nil && (ctx.Err() != nil || errors.Is(err, replica.ErrStopped)) {
@@ -43,18 +43,18 @@ func runInTurn[T any](ctx context.Context, m *membership, by *repo.Repo, verb fu
 // writeInTurn is runInTurn for an operation that changes a branch or a tag; an empty name means the branch
 // that is checked out. The node signs blocks for every caller of its socket, so the caller needs the same
 // right as for a push.
-func writeInTurn[T any](ctx context.Context, d *delegatedRepo, name ref.Name, verb func(r *repo.Repo) (T, error)) (T, error) {
+func writeInTurn[T any](ctx context.Context, d *delegatedRepo, name ref.Name, op func(r *repo.Repo) (T, error)) (T, error) {
 	if err := d.checkWrite(ctx, name); err != nil {
 		var nothing T
 		return nothing, err
 	}
-	return runInTurn(ctx, d.member, d.Repo, verb)
+	return runInTurn(ctx, d.member, d.Repo, op)
 }
 
 // dryRun runs an operation on the node's state without waiting for a turn, and discards its changes.
-func dryRun[T any](ctx context.Context, d *delegatedRepo, verb func(r *repo.Repo) (T, error)) (out T, err error) {
+func dryRun[T any](ctx context.Context, d *delegatedRepo, op func(r *repo.Repo) (T, error)) (out T, err error) {
 	err = d.member.node.Try(ctx, d.Repo, func(r *repo.Repo) (err error) {
-		out, err = verb(r)
+		out, err = op(r)
 		return err
 	})
 	return out, err

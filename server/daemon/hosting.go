@@ -34,7 +34,7 @@ type serviceHost struct {
 
 // changeListener is a subscriber to changes.
 type changeListener struct {
-	changed []string // repositories that it has not heard of yet, each once
+	changed []string // repositories not yet reported to it, each once
 	wake    chan struct{}
 }
 
@@ -100,8 +100,8 @@ func (h *serviceHost) Use(ctx context.Context, repository string, fn func(*repo.
 }
 
 // UseAs implements service.Host.
-func (h *serviceHost) UseAs(ctx context.Context, who object.Identity, repository, verb string, fn func(*repo.Repo) error) error {
-	opts, err := h.d.optionsAs(ctx, who, repository, verb)
+func (h *serviceHost) UseAs(ctx context.Context, who object.Identity, repository, operation string, fn func(*repo.Repo) error) error {
+	opts, err := h.d.optionsAs(ctx, who, repository, operation)
 	if err != nil {
 		return err
 	}
@@ -119,10 +119,10 @@ func actAs(ctx context.Context, r *repo.Repo, opts repo.Options, fn func(*repo.R
 	return fn(as)
 }
 
-// DoorAs implements service.Host.
-func (h *serviceHost) DoorAs(ctx context.Context, who object.Identity, repository, verb string, fn func(*repo.Repo, repo.Door) error) error {
+// UseAPIAs implements service.Host.
+func (h *serviceHost) DoorAs(ctx context.Context, who object.Identity, repository, operation string, fn func(*repo.Repo, repo.Door) error) error {
 	m := h.d.networks.await(ctx, repository)
-	return h.UseAs(ctx, who, repository, verb, func(r *repo.Repo) error {
+	return h.UseAs(ctx, who, repository, operation, func(r *repo.Repo) error {
 		if m == nil {
 			return fn(r, r)
 		}
@@ -168,20 +168,20 @@ func (h *serviceHost) recoverPanic() {
 }
 
 // OnChange implements service.Host.
-func (h *serviceHost) OnChange(hear func(ctx context.Context, repository string)) {
+func (h *serviceHost) OnChange(onChange func(ctx context.Context, repository string)) {
 	l := &changeListener{wake: make(chan struct{}, 1)}
 	h.mu.Lock()
 	h.listeners = append(h.listeners, l)
 	h.mu.Unlock()
 
-	tell := func(ctx context.Context, repository string) {
+	deliver := func(ctx context.Context, repository string) {
 		defer h.recoverPanic()
-		hear(ctx, repository)
+		onChange(ctx, repository)
 	}
 	h.Go(func(ctx context.Context) {
 		for ctx.Err() == nil {
 			if repository, ok := h.nextChanged(l); ok {
-				tell(ctx, repository)
+				deliver(ctx, repository)
 				continue
 			}
 			select {

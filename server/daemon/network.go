@@ -174,8 +174,8 @@ func (n *networkSet) run(name string, r *repo.Repo, watcher *monitor.Monitor) er
 	return m.node.Run(n.ctx)
 }
 
-// announceEdition keeps the Directory saying that this delegate is ready for the network's edition, and for the
-// one that is adopted automatically. Only the delegate's owner votes for a later one.
+// announceEdition keeps the Directory saying that this delegate is ready for the network's edition, and for
+// the one that is adopted automatically. Only the delegate's owner votes for a later one.
 func (m *membership) announceEdition(ctx context.Context) {
 	for {
 		req, needed, err := m.repo.EditionToTell(ctx)
@@ -350,7 +350,7 @@ func (m *membership) gossipMembers() []gossip.Member {
 	return all
 }
 
-// isMember says whether a peer is a node of the network.
+// isMember reports whether a peer is a node of the network.
 func (m *membership) isMember(id peer.ID) bool {
 	if m == nil {
 		return false

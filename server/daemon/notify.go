@@ -5,7 +5,7 @@ import (
 	"net"
 )
 
-// What a service manager is told. See sd_notify(3).
+// The states that are sent to a service manager. See sd_notify(3).
 const (
 	stateReady    = "READY=1"
 	stateStopping = "STOPPING=1"

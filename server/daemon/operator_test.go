@@ -83,7 +83,7 @@ func TestSearchOverRepositories(t *testing.T) {
 func TestQuotas(t *testing.T) {
 	t.Parallel()
 	c := &company{world: newWorld(t)}
-	c.book = people.Open(c.root, people.Options{Own: c.ring})
+	c.registry = people.Open(c.root, people.Options{Own: c.ring})
 	c.init("shop")
 	c.d = c.start(func(o *Options) {
 		q := service.Find[*quota.Service](o.Settings.Services)

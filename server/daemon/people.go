@@ -16,7 +16,7 @@ import (
 	"aergo/server/people"
 )
 
-// The host's people, as far as the daemon's doors have to do with them. server/people/signin has the rest.
+// This file checks requests against the host's people. server/people/signin has the rest.
 
 // allow decides every request for a repository: first by the host's people, then by Options.Access.
 func (d *Daemon) allow(ctx context.Context, r *repo.Repo, req Request) error {
@@ -43,18 +43,18 @@ func (d *socketRepo) ChangeDirectory(ctx context.Context, req repo.DirectoryChan
 // syncDirectory waits until a repository's Directory is up to date with the host's people, so that signatures
 // of revoked people no longer count.
 func (d *Daemon) syncDirectory(ctx context.Context, repository string) error {
-	book := d.people.Book()
-	if _, err := book.Last(); err != nil || book.IsEmpty() {
+	registry := d.people.Book()
+	if _, err := registry.Last(); err != nil || registry.IsEmpty() {
 		return err
 	}
 	return d.hosting.Use(ctx, repository, func(r *repo.Repo) error { return d.people.Follower().Settle(ctx, repository, r) })
 }
 
-// identifyToken returns who a token stands for: one of the people, or an identity that the operator has made a
-// token for. The error wraps gateway.ErrBadToken if it is nobody.
+// identifyToken returns who a token stands for: one of the people, or an identity that the operator has made
+// a token for. The error wraps gateway.ErrBadToken if it is nobody.
 func (d *Daemon) identifyToken(token string) (object.Identity, error) {
-	book := d.people.Book()
-	p, err := book.WithToken(token)
+	registry := d.people.Book()
+	p, err := registry.WithToken(token)
 	if err != nil {
 		return object.Identity{}, err
 	}
@@ -64,7 +64,7 @@ func (d *Daemon) identifyToken(token string) (object.Identity, error) {
 
 	who, known, err := TokensOf(d.opts.Settings.Root).Find(token)
 	if err == nil && known {
-		p, err = book.Named(who.Name)
+		p, err = registry.Named(who.Name)
 	}
 	if err == nil && (!known || p != nil && p.Left || d.isRevoked(who.Key)) {
 		err = gateway.ErrBadToken

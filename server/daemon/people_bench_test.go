@@ -47,7 +47,7 @@ func timed(v *visitor, requests int) (t timings) {
 // largeCompany has repositories that grant three teams write each; every tenth lets everyone read, too.
 func largeCompany(b *testing.B) *company {
 	c := &company{world: newWorld(b)}
-	c.book = people.Open(c.root, people.Options{})
+	c.registry = people.Open(c.root, people.Options{})
 	c.d = c.start(func(o *Options) {
 		o.Settings.Gateway, o.Settings.Postgres, o.Settings.LogLevel = "127.0.0.1:0", "127.0.0.1:0", "warn"
 	})
@@ -79,9 +79,9 @@ func BenchmarkRevoke(b *testing.B) {
 	for n := range benchPeople {
 		staff = append(staff, c.hire(fmt.Sprint("p", n), benchTeam(n), benchTeam(n+1+n/benchTeams)))
 	}
-	last, err := c.book.Last()
+	last, err := c.registry.Last()
 	must.Do(b, err)
-	_, err = dirsync.Await(b.Context(), c.book, last)
+	_, err = dirsync.Await(b.Context(), c.registry, last)
 	must.Do(b, err)
 	c.followed()
 	quiet := timed(staff[0], 2000)
@@ -101,7 +101,7 @@ func BenchmarkRevoke(b *testing.B) {
 				cut = max(cut, time.Since(began))
 			}
 			meanwhile.ask(staff[0])
-			report, err = dirsync.ReadReport(c.book)
+			report, err = dirsync.ReadReport(c.registry)
 			must.Do(b, err)
 		}
 		followed = max(followed, time.Since(began))

@@ -221,7 +221,7 @@ func TestPeopleInANetwork(t *testing.T) {
 	t.Parallel()
 	l := newLeague(t, 1)
 	d := l.daemons["d0"]
-	c := &company{world: l.world, d: d, book: d.people.Book()}
+	c := &company{world: l.world, d: d, registry: d.people.Book()}
 	grant := directory.Change{Grant: &directory.Grant{Subject: "role:finance", Pattern: "*", May: directory.Write}}
 	_, err := d.hosting.Govern(t.Context(), object.Identity{}, "stock", repo.DirectoryChange{Changes: []directory.Change{grant}})
 	must.Do(t, err)

@@ -16,7 +16,7 @@ import (
 	"aergo/table/execution"
 )
 
-// What a rule refuses leaves no trace in a ledger, so each door of the daemon reports it to the services.
+// A change that a rule refuses leaves no trace in a ledger, so each entry point reports it to the services.
 
 func isRuleViolation(err error) bool {
 	return errors.Is(err, edit.ErrBreaksRule) || errors.Is(err, edit.ErrContractRefuses) ||

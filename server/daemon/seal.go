@@ -76,7 +76,7 @@ func (d *Daemon) sealLeftovers(ctx context.Context, names []string) {
 		if err != nil {
 			continue
 		}
-		store, err := backend.StoreOf(at) // which is asked, so that the log tells if it does not answer
+		store, err := backend.StoreOf(at) // query the store, so that a failure is logged
 		if err == nil && store == nil {
 			_, err := os.Stat(filepath.Join(at, repo.InboxesFolder))
 			_, unexecuted := os.Stat(filepath.Join(at, maintenance.UnexecutedFile))

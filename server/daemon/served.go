@@ -67,22 +67,22 @@ func (h transferHost) Repository(_ context.Context, name string) (transfer.Repos
 }
 
 // Allow implements transfer.Host. A repository that does not exist is denied like one that may not be read.
-func (h transferHost) Allow(ctx context.Context, from, name string, verb transfer.Verb, branch ref.Name) error {
+func (h transferHost) Allow(ctx context.Context, from, name string, action transfer.Verb, branch ref.Name) error {
 	who, err := keyOf(ctx, peer.ID(from))
 	if err != nil {
 		return err
 	}
 	// Nodes of a network read each other's copies, and bring each other files, for which they name no branch.
-	if (verb == transfer.Read || branch == "") && h.d.networks.lookup(name).isMember(peer.ID(from)) {
+	if (action == transfer.Read || branch == "") && h.d.networks.lookup(name).isMember(peer.ID(from)) {
 		return nil
 	}
-	err = h.d.allowByName(ctx, Request{who, name, verb, branch})
+	err = h.d.allowByName(ctx, Request{who, name, action, branch})
 	if errors.Is(err, repo.ErrNoRepository) {
 		err = fmt.Errorf("%w: there is no such repository", transfer.ErrDenied)
 	}
 	if errors.Is(err, transfer.ErrDenied) {
-		h.d.metrics.denials.WithLabelValues(string(verb)).Inc()
-		h.d.log.Warn("denied", "peer", from, "key", who.Short(), "repository", name, "verb", string(verb), "branch", string(branch), "reason", err.Error())
+		h.d.metrics.denials.WithLabelValues(string(action)).Inc()
+		h.d.log.Warn("denied", "peer", from, "key", who.Short(), "repository", name, "verb", string(action), "branch", string(branch), "reason", err.Error())
 	}
 	return err
 }
@@ -172,8 +172,8 @@ func (s servedRepo) receive(ctx context.Context, r *repo.Repo, pusher peer.ID, f
 	return out, explainNodeError(err)
 }
 
-// dropForbiddenTags takes those tags out of a push that are new here and that the pusher may not write, as if they were
-// branches. The tag of an erasure is judged by its signer.
+// dropForbiddenTags takes those tags out of a push that are new here and that the pusher may not write, as if
+// they were branches. The tag of an erasure is judged by its signer.
 func (s servedRepo) dropForbiddenTags(ctx context.Context, r *repo.Repo, pusher peer.ID, req *repo.RemoteMerge) (refused []repo.TagConflict, err error) {
 	who, err := pusher.Key()
 	if err != nil {
@@ -202,7 +202,8 @@ func (s servedRepo) dropForbiddenTags(ctx context.Context, r *repo.Repo, pusher 
 	return refused, nil
 }
 
-// explainNodeError says in a client's words why a daemon that stops, or a node of a network, has not done something.
+// explainNodeError says in a client's words why a daemon that stops, or a node of a network, has not done
+// something.
 func explainNodeError(err error) error {
 	switch {
 	case errors.Is(err, replica.ErrStopped), errors.Is(err, repo.ErrDelegated), // it is not there now

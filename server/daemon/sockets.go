@@ -83,9 +83,9 @@ func (s *socketSet) refresh() error {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for name, door := range s.open {
+	for name, sock := range s.open {
 		if _, there := slices.BinarySearch(names, name); !there {
-			door.end()
+			sock.end()
 			delete(s.open, name)
 		}
 	}
@@ -96,11 +96,11 @@ func (s *socketSet) refresh() error {
 func (s *socketSet) listen(name string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if door := s.open[name]; door != nil {
-		if rpc.Listens(door.listener) {
+	if sock := s.open[name]; sock != nil {
+		if rpc.Listens(sock.listener) {
 			return
 		}
-		door.end() // another repository is there now
+		sock.end() // another repository is there now
 	}
 	folder, err := s.d.repositories.folder(name)
 	if err != nil {
@@ -116,18 +116,18 @@ func (s *socketSet) listen(name string) {
 		return
 	}
 	ctx, end := context.WithCancel(s.ctx)
-	door := &socket{l, end}
-	s.open[name] = door
+	sock := &socket{l, end}
+	s.open[name] = sock
 	server := rpc.Server{
-		Open: func(ctx context.Context, caller rpc.Caller, tell rpc.Notes) (repo.Door, error) {
-			return s.d.openForSocket(ctx, name, folder, caller, tell)
+		Open: func(ctx context.Context, caller rpc.Caller, notes rpc.Notes) (repo.Door, error) {
+			return s.d.openForSocket(ctx, name, folder, caller, notes)
 		},
 		Program: s.d.opts.Program,
 		Grace:   s.d.opts.Settings.StopWait,
-		Called: func(_ rpc.Caller, verb string, took time.Duration, err error) {
-			s.d.metrics.calls.WithLabelValues(verb, outcomeLabel(err)).Observe(took.Seconds())
+		Called: func(_ rpc.Caller, operation string, took time.Duration, err error) {
+			s.d.metrics.calls.WithLabelValues(operation, outcomeLabel(err)).Observe(took.Seconds())
 			if err != nil && logLevel(s.ctx, err) == slog.LevelError {
-				s.d.log.Error("call", "repository", name, "verb", verb, "error", err.Error())
+				s.d.log.Error("call", "repository", name, "verb", operation, "error", err.Error())
 			}
 		},
 	}
@@ -138,7 +138,7 @@ func (s *socketSet) listen(name string) {
 		end()
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		if s.open[name] == door {
+		if s.open[name] == sock {
 			delete(s.open, name) // so that it is opened again, if it is still wanted
 		}
 	})
@@ -172,7 +172,7 @@ func (d *socketRepo) Close() error {
 
 // openForSocket opens a repository for a caller of its socket. If the repository has been replaced, it opens
 // the new one.
-func (d *Daemon) openForSocket(ctx context.Context, name, folder string, caller rpc.Caller, tell rpc.Notes) (repo.Door, error) {
+func (d *Daemon) openForSocket(ctx context.Context, name, folder string, caller rpc.Caller, notes rpc.Notes) (repo.Door, error) {
 	for {
 		if err := d.repositories.Check(name); err != nil {
 			return nil, err
@@ -181,7 +181,7 @@ func (d *Daemon) openForSocket(ctx context.Context, name, folder string, caller 
 		if err != nil {
 			return nil, err
 		}
-		as, err := o.repo.As(ctx, d.opts.Caller(caller, filepath.Clean(folder), tell))
+		as, err := o.repo.As(ctx, d.opts.Caller(caller, filepath.Clean(folder), notes))
 		if err == nil {
 			out := &socketRepo{
 				Repo: as, daemon: d, name: name, leave: sync.OnceFunc(func() { d.repositories.release(name, o) }),

@@ -25,8 +25,8 @@ func (d *Daemon) startStatus(at string) (*webServer, error) {
 	})
 }
 
-// answerReady says whether the daemon serves, and all its networks are healthy: or that of ?repository=NAME
-// alone. A line for each network follows the first.
+// answerReady reports whether the daemon serves, and all its networks are healthy: or that of
+// ?repository=NAME alone. A line for each network follows the first.
 func (d *Daemon) answerReady(w http.ResponseWriter, r *http.Request) {
 	if !d.Ready() {
 		http.Error(w, "stopping", http.StatusServiceUnavailable)

@@ -160,9 +160,9 @@ func (s gatewayRepos) Authenticate(ctx context.Context, token string) (object.Id
 }
 
 // Allow implements gateway.Access.
-func (s gatewayRepos) Allow(ctx context.Context, who object.Identity, name string, verb gateway.Verb, branch ref.Name) error {
+func (s gatewayRepos) Allow(ctx context.Context, who object.Identity, name string, action gateway.Verb, branch ref.Name) error {
 	req := Request{Who: key.Public(who.Key), Repository: name, Verb: transfer.Read, Branch: branch}
-	if verb != gateway.Read {
+	if action != gateway.Read {
 		req.Verb = transfer.Write
 	}
 	err := s.d.allowByName(ctx, req)

@@ -27,14 +27,14 @@ func (s gatewayRepos) HasKey(ctx context.Context, who object.Identity, repositor
 
 // optionsAs returns the options for running an operation on a repository as an identity, whose key the daemon
 // must hold. The Directory is up to date with the host's people when it returns.
-func (d *Daemon) optionsAs(ctx context.Context, who object.Identity, repository, verb string) (repo.Options, error) {
-	opts, err := d.optionsByName(repository, verb)
+func (d *Daemon) optionsAs(ctx context.Context, who object.Identity, repository, operation string) (repo.Options, error) {
+	opts, err := d.optionsByName(repository, operation)
 	if err != nil {
 		return opts, err
 	}
 
 	if opts.Keys, err = d.keysFor(ctx, who, opts.Keys); err != nil {
-		err := fmt.Errorf("%s as %s: %w: the daemon has no key to sign with", verb, who.Name, repo.ErrNotPermitted)
+		err := fmt.Errorf("%s as %s: %w: the daemon has no key to sign with", operation, who.Name, repo.ErrNotPermitted)
 		return opts, problem.WithHint("sign it yourself: aergo submit, with the address of the daemon", err)
 	}
 	opts.Identity, opts.Who = who.Name, who.Name

@@ -93,8 +93,8 @@ func (v *visit) getTransactionByIndex(p jsonrpc.Params) (any, error) {
 	})
 }
 
-// transactionMethod returns a method whose one parameter is the hash of a transaction. It answers with null if
-// the branch does not have it.
+// transactionMethod returns a method whose one parameter is the hash of a transaction. It answers with null
+// if the branch does not have it.
 func transactionMethod(fn func(r *receipts.Receipt) any) method {
 	return func(v *visit, p jsonrpc.Params) (any, error) {
 		var hash wire.Hash

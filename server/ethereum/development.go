@@ -82,8 +82,8 @@ func (s *Server) developmentBranch(path string) (name ref.Name, is bool) {
 	return ref.Name(rest), is && strings.HasPrefix(rest+"/", DevelopmentBranch+"/")
 }
 
-// createDevBranch makes the development branch of the one that is checked out, and funds the accounts there, as far
-// as that has not happened yet.
+// createDevBranch makes the development branch of the one that is checked out, and funds the accounts there,
+// as far as that has not happened yet.
 func (s *Server) createDevBranch(ctx context.Context) error {
 	s.dev = &devState{methods: developmentMethods(), accounts: wallet.Accounts(accountCount)}
 	at := endpoint{repository: s.opts.Development, branch: DevelopmentBranch, isDeveloper: true}
@@ -233,7 +233,8 @@ func (v *visit) mineBlocks(p jsonrpc.Params) (_ any, err error) {
 	return "0x0", err
 }
 
-// setterMethod returns a method whose parameters are an address and a value, and that calls a function with them.
+// setterMethod returns a method whose parameters are an address and a value, and that calls a function with
+// them.
 func setterMethod[T any](function string) method {
 	return func(v *visit, p jsonrpc.Params) (any, error) {
 		var address wire.Address

@@ -149,7 +149,7 @@ func (v *visit) getStorageAt(p jsonrpc.Params) (any, error) {
 // Bounds of eth_feeHistory, as go-ethereum has them.
 const maxFeeBlocks, maxPercentiles = 1024, 100
 
-// feeHistory says that no tip is needed, since nobody competes for the room in blocks.
+// feeHistory says that no tip is needed, since nobody competes for space in blocks.
 func (v *visit) feeHistory(p jsonrpc.Params) (any, error) {
 	var count wire.Uint
 	var n blockName

@@ -62,7 +62,7 @@ type Server struct {
 
 	filters filters
 	senders [64]sync.Mutex   // by the first byte of an address: held while submitting for those accounts
-	nonces  [maxKnown]signal // see reached
+	nonces  [maxKnown]signal // see nonceSignal
 	waiting atomic.Int64     // transactions, for their nonces
 	changes signal           // of branches
 
@@ -103,7 +103,7 @@ func (s *Server) HTTP() *http.Server {
 	}
 }
 
-// Changed tells the server that a repository has changed, so that subscribers hear of it at once.
+// Changed notifies the server, and through it the subscribers, that a repository has changed.
 func (s *Server) Changed() { s.changes.raise() }
 
 // Close ends the requests and connections that are open, and waits for them. Later ones are refused.

@@ -100,8 +100,8 @@ func (s *Server) serve(k *socket, r *http.Request, messages <-chan []byte) error
 	}
 }
 
-// notifySubscribers sends subscribers their news. It holds the repository only while it gathers the news of one
-// subscription.
+// notifySubscribers sends subscribers their news. It holds the repository only while it gathers the news of
+// one subscription.
 func (s *Server) notifySubscribers(k *socket, r *http.Request, at endpoint) error {
 	for id, w := range k.subscriptions {
 		var news []any

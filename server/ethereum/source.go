@@ -16,7 +16,7 @@ import (
 	"aergo/table/execution"
 )
 
-// receiptSource makes receipts of what the calls of a block tell when they run again. It implements receipts.Source.
+// receiptSource makes receipts by running a block's calls again. It implements receipts.Source.
 type receiptSource struct{ *visit }
 
 // Block implements receipts.Source.
@@ -57,18 +57,18 @@ func (s receiptSource) Receipts(ctx context.Context, b branch.Block) (all []rece
 	return all, err
 }
 
-// mayHaveRun says whether a block is worth running again: the contract has its tables, and a call has told
-// something.
+// mayHaveRun reports whether a block is worth running again: the contract has its tables, and a call has
+// returned something.
 func (s receiptSource) mayHaveRun(ctx context.Context, b branch.Block) (bool, error) {
 	schema, _ := rowkey.Schema(evm.AccountTable) // which is a valid name
 	if _, has, err := s.ledger.State(b).Get(ctx, schema); !has || err != nil {
 		return false, err
 	}
-	told, err := s.ledger.Receipts(ctx, b)
+	recorded, err := s.ledger.Receipts(ctx, b)
 	if err != nil {
 		return false, err
 	}
-	return slices.ContainsFunc(told.Runs, func(r object.ReceiptRun) bool { return !r.Receipt.Result.IsZero() }), nil
+	return slices.ContainsFunc(recorded.Runs, func(r object.ReceiptRun) bool { return !r.Receipt.Result.IsZero() }), nil
 }
 
 // receiptFrom returns the receipt of a call with all its logs. It describes the outermost run, which ends

@@ -23,7 +23,7 @@ var (
 // Action is the kind of access to a repository that a caller asks for.
 type Verb string
 
-// The verbs.
+// The actions.
 const (
 	Read    Verb = "read"
 	Propose Verb = "propose"
@@ -35,10 +35,10 @@ type Access interface {
 	// Authenticate returns the identity that a bearer token belongs to, or an error that
 	// wraps ErrBadToken.
 	Authenticate(ctx context.Context, token string) (object.Identity, error)
-	// Allow says whether an identity may do something with a branch of a repository, or with all
+	// Allow reports whether an identity may do something with a branch of a repository, or with all
 	// that it holds if branch is empty: nil if so, otherwise an error that wraps ErrDenied.
 	// The repository need not exist.
-	Allow(ctx context.Context, who object.Identity, repository string, verb Verb, branch ref.Name) error
+	Allow(ctx context.Context, who object.Identity, repository string, action Verb, branch ref.Name) error
 }
 
 // Repositories are those that a gateway shows. They are safe for concurrent use.
@@ -68,7 +68,7 @@ type LineSubmitter interface {
 	// SubmitLines reads operations as JSON lines, as of repo.Repo.ApplyLines. Access has allowed
 	// Propose. The error wraps repo.ErrNotPermitted if the key is not here.
 	SubmitLines(ctx context.Context, who object.Identity, repository string, branch ref.Name, in io.Reader) (repo.SubmittedLines, error)
-	// HasKey says whether the key of an identity is here, so that pages offer to call in its name.
+	// HasKey reports whether the key of an identity is here, so that pages offer to call in its name.
 	HasKey(ctx context.Context, who object.Identity, repository string) bool
 }
 

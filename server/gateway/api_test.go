@@ -91,7 +91,7 @@ func TestDocumentedExamples(t *testing.T) {
 	}
 }
 
-// TestVerbsAnswerInTheirShapes decodes what each verb answers into the shape of docs/json.md,
+// TestVerbsAnswerInTheirShapes decodes the answer of each route into the shape of docs/json.md,
 // and back to the same bytes.
 func TestVerbsAnswerInTheirShapes(t *testing.T) {
 	w := newWorld(t)

@@ -28,7 +28,7 @@ func editRoutes() []route {
 	return []route{form("edit", (*visit).editRow), form("settle", (*visit).resolveExcluded)}
 }
 
-// mayEdit says whether the caller is shown forms.
+// mayEdit reports whether the caller is shown forms.
 func (v *visit) mayEdit() bool {
 	return v.g.opts.Edit != nil && v.who != (object.Identity{}) && v.g.opts.Access.Allow(v.ctx, v.who, v.name, Edit, "") == nil
 }
@@ -65,8 +65,8 @@ func (v *visit) readForm() error {
 	return nil
 }
 
-// editRow sets the fields of a row that were changed in a form. They are signed and in a block at once, and what
-// is pending stays pending.
+// editRow sets the fields of a row that were changed in a form. They are signed and in a block at once, and
+// what is pending stays pending.
 func (v *visit) editRow() (answer, error) {
 	if err := v.readTrustedForm(); err != nil {
 		return answer{}, err
@@ -121,8 +121,8 @@ func (v *visit) redirectAfterPost(err error, to string) (answer, error) {
 	return answer{status: http.StatusSeeOther, contentType: pageType, transient: true, header: [][2]string{{"Location", to}}}, err
 }
 
-// resolveExcluded decides about an excluded transaction: to leave it out, to try it again, or to do it with the values
-// in the form.
+// resolveExcluded decides about an excluded transaction: to leave it out, to try it again, or to do it with
+// the values in the form.
 func (v *visit) resolveExcluded() (answer, error) {
 	if err := v.readTrustedForm(); err != nil {
 		return answer{}, err

@@ -72,8 +72,8 @@ func (v *visit) serveFieldFile(a answer, row repo.Row, enc []byte) (answer, erro
 	return v.serveContent(a, ref, v.query["key"], string(text))
 }
 
-// serveContent answers with what a file holds. Its tag is that of the content, so a cached copy stays valid across
-// new blocks.
+// serveContent answers with what a file holds. Its tag is that of the content, so a cached copy stays valid
+// across new blocks.
 func (v *visit) serveContent(a answer, ref object.FileRef, name, kind string) (answer, error) {
 	a.etag = `"` + ref.Hash.String() + `"`
 	if err := v.checkETag(a.etag); err != nil {

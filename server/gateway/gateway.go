@@ -33,7 +33,7 @@ type Options struct {
 	Submissions bool
 	// Lines signs and submits operations for identities whose keys it has. It may be nil.
 	Lines LineSubmitter
-	// Edit, unless it is nil, lets callers with the verb Edit change rows and settle exclusions on the pages.
+	// Edit, unless it is nil, lets callers who may Edit change rows and resolve exclusions on the pages.
 	Edit Editor
 	// Hosts are the host names that requests may be addressed to, without ports; if it is empty, any name is
 	// accepted. A gateway on a loopback address must list its names, to prevent DNS rebinding.
@@ -229,7 +229,7 @@ func (v *visit) answer(w http.ResponseWriter) (answer, error) {
 // clientOf returns the address that a request comes from.
 func (g *Gateway) clientOf(r *http.Request) string { return throttle.Client(r, g.opts.Proxies) }
 
-// isKnownHost says whether a request is addressed to a name of the gateway.
+// isKnownHost reports whether a request is addressed to a name of the gateway.
 func (g *Gateway) isKnownHost(r *http.Request) bool {
 	return len(g.opts.Hosts) == 0 || slices.Contains(g.opts.Hosts, hostName(r.Host))
 }

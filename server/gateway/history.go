@@ -100,8 +100,8 @@ func (v *visit) interfaceOf(name, at string) (shape.Interface, error) {
 	return shape.OfInterface(c)
 }
 
-// serveObject gives the bytes of an object, or a part of them. Objects know nothing of branches, so the caller
-// must be allowed to read all branches.
+// serveObject gives the bytes of an object, or a part of them. Objects know nothing of branches, so the
+// caller must be allowed to read all branches.
 func (v *visit) serveObject() (answer, error) {
 	h, err := object.ParseHash(v.rest)
 	if err != nil || !isHash(v.rest) {

@@ -173,13 +173,13 @@ func answerAt[S any](v *visit, param string, read func(at string) (S, error)) (a
 	return a, err
 }
 
-// wantsLines says whether JSON lines are asked for, rather than a page.
+// wantsLines reports whether JSON lines are asked for, rather than a page.
 func (v *visit) wantsLines() bool {
 	return strings.HasPrefix(strings.TrimSpace(v.req.Header.Get("Accept")), "application/x-ndjson")
 }
 
-// beginAnswer starts an answer about blocks, which never changes if they are named by their hashes. It returns
-// errNotModified if the caller's copy is current.
+// beginAnswer starts an answer about blocks, which never changes if they are named by their hashes. It
+// returns errNotModified if the caller's copy is current.
 func (v *visit) beginAnswer(forGood bool, version string) (answer, error) {
 	if v.wantsLines() {
 		version += "-lines"
@@ -216,7 +216,7 @@ func (v *visit) beginList(param string) (a answer, l *listPage, at, place string
 	return a, l, at, place, nil
 }
 
-// isHash says whether a text is a whole hash.
+// isHash reports whether a text is a whole hash.
 func isHash(s string) bool { return len(s) == 64 && strings.Trim(s, "0123456789abcdef") == "" }
 
 // parseOffset returns how many items precede the place of a list whose places are numbers.

@@ -51,8 +51,8 @@ func (v *visit) previewCallPage() (answer, error) {
 	return v.renderCallPreview(m)
 }
 
-// previewForm reads a form and runs its call. What is wrong with the arguments, or refuses them, is the Problem
-// of the result.
+// previewForm reads a form and runs its call. What is wrong with the arguments, or refuses them, is the
+// Problem of the result.
 func (v *visit) previewForm() (m callPreviewView, err error) {
 	if err := v.readForm(); err != nil {
 		return m, err
@@ -105,8 +105,8 @@ func (v *visit) renderCallPreview(m callPreviewView) (answer, error) {
 	return v.render(a, "tried", pageFrame{Title: cells.Line(m.Form.Contract + "." + m.Form.Name), At: m.At, Page: "contracts", Main: m})
 }
 
-// postCall signs the call of a form, waits for its block, and redirects to its transaction. Pending transactions
-// stay pending.
+// postCall signs the call of a form, waits for its block, and redirects to its transaction. Pending
+// transactions stay pending.
 func (v *visit) postCall() (answer, error) {
 	if err := v.checkOrigin(); err != nil {
 		return answer{}, err

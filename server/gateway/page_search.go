@@ -89,7 +89,7 @@ func (v *visit) searchNames(m *searchView) error {
 	return nil
 }
 
-// isBroken says whether an error is more than that something is not there.
+// isBroken reports whether an error is more than that something is not there.
 func isBroken(err error) bool {
 	return !errors.Is(err, repo.ErrNoRevision) && !errors.Is(err, repo.ErrAmbiguous) && !errors.Is(err, repo.ErrNothing)
 }

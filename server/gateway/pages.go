@@ -122,8 +122,8 @@ func (v *visit) beginPage() (answer, error) {
 	return v.beginAnswer(false, version)
 }
 
-// withCaching wraps the handler of a page that depends on nothing but what beginPage covers. The handler is not
-// called if the browser's copy is current. It may still mark its answer as transient.
+// withCaching wraps the handler of a page that depends on nothing but what beginPage covers. The handler is
+// not called if the browser's copy is current. It may still mark its answer as transient.
 func withCaching(page handler) handler {
 	return func(v *visit) (answer, error) {
 		begun, err := v.beginPage()

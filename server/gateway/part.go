@@ -68,7 +68,8 @@ func Refusal(status int, code, message, hint string) error {
 	return &requestError{status, code, message, hint}
 }
 
-// IsDenial says whether an error means that the caller lacks a right, rather than that something has failed.
+// IsDenial reports whether an error means that the caller lacks a right, rather than that something has
+// failed.
 func IsDenial(err error) bool {
 	var own *requestError
 	if errors.As(err, &own) {
@@ -124,15 +125,15 @@ func (v Visit) SignedIn() error {
 
 // Allow returns an error unless the caller may do something with a branch, or with all branches if name is
 // empty.
-func (v Visit) Allow(verb Verb, name ref.Name) error {
-	err := v.v.g.opts.Access.Allow(v.v.ctx, v.v.who, v.v.name, verb, name)
+func (v Visit) Allow(action Verb, name ref.Name) error {
+	err := v.v.g.opts.Access.Allow(v.v.ctx, v.v.who, v.v.name, action, name)
 	if errors.Is(err, ErrDenied) {
-		return cmp.Or(v.SignedIn(), v.v.errNotAllowed(string(verb)+" here"))
+		return cmp.Or(v.SignedIn(), v.v.errNotAllowed(string(action)+" here"))
 	}
 	return err
 }
 
-// MayEdit says whether the caller may use Edit.
+// MayEdit reports whether the caller may use Edit.
 func (v Visit) MayEdit() bool { return v.v.mayEdit() }
 
 // Edit opens the repository for a change in the name of its own user, which only aergo web offers.

@@ -58,8 +58,8 @@ func (v *visit) putFile() (answer, error) {
 	return answer{contentType: jsonType, body: encode(shape.OfFile(&p.File)), etag: `"` + stored.Hash.String() + `"`, transient: true}, nil
 }
 
-// parsePutTarget reads where a file is to go. It refuses conditional and partial requests, which would otherwise
-// be silently ignored.
+// parsePutTarget reads where a file is to go. It refuses conditional and partial requests, which would
+// otherwise be silently ignored.
 func (v *visit) parsePutTarget() (filetable.Placement, error) {
 	path, err := v.requireParam("path")
 	if err == nil {

@@ -57,7 +57,7 @@ func (v *visit) eachRepository(after string, fn func(name string) error) error {
 	return nil
 }
 
-// mayKnow says whether the caller may know of a repository. Only if they may not read all of it,
+// mayKnow reports whether the caller may know of a repository. Only if they may not read all of it,
 // it is opened.
 func (v *visit) mayKnow(name string) error {
 	if err := v.g.opts.Access.Allow(v.ctx, v.who, name, Read, ""); !errors.Is(err, ErrDenied) {
@@ -114,7 +114,7 @@ func (v *visit) listBranches() (answer, error) {
 	return v.answerList(a, l, nil)
 }
 
-// isHome says whether a branch is the repository's own.
+// isHome reports whether a branch is the repository's own.
 func (v *visit) isHome(b ref.Branch) bool {
 	if v.home != "HEAD" {
 		return string(b.Name) == v.home

@@ -16,7 +16,7 @@ const (
 
 // route is an address.
 type route struct {
-	name       string   // of the verb or page
+	name       string   // of the API route or page
 	page       bool     // for people
 	repository bool     // it is about one
 	post       bool     // it takes something in
@@ -96,8 +96,8 @@ func apiRoutes() []route {
 	}
 }
 
-// findRoute returns the route of a path, the repository that it names, and what stands behind. Where a path has
-// two routes, post says which.
+// findRoute returns the route of a path, the repository that it names, and what stands behind. Where a path
+// has two routes, post says which.
 func (g *Gateway) findRoute(path string, post bool) (rt route, repository, rest string, ok bool) {
 	at := routeKey{page: !strings.HasPrefix(path, apiPrefix), post: post}
 	switch {
@@ -131,7 +131,7 @@ func splitPath(path string) (repository, name, rest string) {
 // maxRepositoryParts bounds the parts of a repository's name.
 const maxRepositoryParts = 8
 
-// isRepositoryName says whether a name may be looked up: names with slashes between them.
+// isRepositoryName reports whether a name may be looked up: names with slashes between them.
 func isRepositoryName(name string) bool {
 	parts := strings.Split(name, "/")
 	for _, part := range parts {

@@ -107,7 +107,7 @@ func (v *visit) resolveBlock(rev string) (branch.Block, error) {
 		base = v.home
 		asked = base + rest
 	}
-	if strings.Contains(base, "/") { // for the door it may be a branch of a remote as well
+	if strings.Contains(base, "/") { // for the repository it may be a branch of a remote as well
 		head, known := v.headOf(ref.Name(base))
 		if !known {
 			return branch.Block{}, missing
@@ -144,7 +144,7 @@ func (v *visit) headOf(name ref.Name) (object.Hash, bool) {
 	return object.Hash{}, false
 }
 
-// isMissingFromClone says whether an error means that a partial clone lacks something.
+// isMissingFromClone reports whether an error means that a partial clone lacks something.
 func isMissingFromClone(err error) bool {
 	return errors.Is(err, repo.ErrBeyond) || errors.Is(err, repo.ErrLeftOut) || errors.Is(err, repo.ErrOtherTable)
 }
@@ -159,7 +159,7 @@ func (v *visit) resolveAt(param string) (object.Hash, string, error) {
 // that none of them has decided is not there, unless they may read everything.
 func (v *visit) visibleStory(what string) (repo.Story, error) {
 	missing := fmt.Errorf("%s: %w", quoteUntrusted(what), repo.ErrNoRevision)
-	// A batch or a block would do for the door, if it has one transaction.
+	// A batch or a block would do for the repository, if it has one transaction.
 	if prefix, _, found := strings.Cut(what, "."); !found || strings.Trim(prefix, "0123456789abcdef") != "" {
 		return repo.Story{}, missing
 	}

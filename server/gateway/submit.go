@@ -148,8 +148,8 @@ func (v *visit) submitBatch(to repo.Submitter, name ref.Name, until repo.Until) 
 	return submissionAnswer(out), asBadRequest(err)
 }
 
-// asBadRequest turns the errors of an invalid batch into a bad request, so that they are not taken for damage to
-// the repository.
+// asBadRequest turns the errors of an invalid batch into a bad request, so that they are not taken for damage
+// to the repository.
 func asBadRequest(err error) error {
 	for _, is := range []error{branch.ErrInvalid, object.ErrMalformed, key.ErrBadSignature, key.ErrBadPublic} {
 		if errors.Is(err, is) {

@@ -72,12 +72,12 @@ func TestAHostComesBack(t *testing.T) {
 		}
 	}
 
-	book := people.Open(root, people.Options{})
-	ben, err := book.Named("ben")
+	registry := people.Open(root, people.Options{})
+	ben, err := registry.Named("ben")
 	if err != nil || ben == nil {
 		t.Fatalf("ben is not back: %v", err)
 	}
-	_, err = book.PrivateKey(t.Context(), ben)
+	_, err = registry.PrivateKey(t.Context(), ben)
 	must.Do(t, err)
 
 	if files, _ := filepath.Glob(filepath.Join(home, "*", "*")); len(files) != 1 || filepath.Base(files[0]) != "ada.key" {

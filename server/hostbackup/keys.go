@@ -52,8 +52,8 @@ func findSigningKey(ctx context.Context, name string, r *repo.Repo) (requiredKey
 
 // checkPeopleKeys checks the keys that the host keeps for people, and adds the keys that people have in the
 // home to the required ones.
-func (c *backupJob) checkPeopleKeys(ctx context.Context, book *people.Book) error {
-	roll, err := book.Roll()
+func (c *backupJob) checkPeopleKeys(ctx context.Context, registry *people.Book) error {
+	roll, err := registry.Roll()
 	if err != nil {
 		return err
 	}
@@ -63,7 +63,7 @@ func (c *backupJob) checkPeopleKeys(ctx context.Context, book *people.Book) erro
 		case !person.Kept:
 			c.required = append(c.required, requireExactly(person.Name, person.Key, "the daemon signs with for that person"))
 		default:
-			if _, err := book.PrivateKey(ctx, person); err != nil {
+			if _, err := registry.PrivateKey(ctx, person); err != nil {
 				return problem.WithHint("restore an earlier backup into empty folders, and copy the key from its root",
 					fmt.Errorf("no backup was made: the key that the host keeps for %s: %w", person.Name, err))
 			}

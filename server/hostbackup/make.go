@@ -171,8 +171,8 @@ func (c *backupJob) note(format string, args ...any) {
 // repositories comes before those, so work is repeated rather than missed. People and keys come after them,
 // so each key that a repository knows is there, and anyone revoked meanwhile stays revoked.
 func (c *backupJob) run(ctx context.Context) error {
-	own, book := filepath.Join(c.Root, daemonFolder), people.Open(c.Root, people.Options{})
-	skipped := []string{book.Folder(), filepath.Join(own, "unfinished"), filepath.Join(own, "ethereum")} // the last one is derived
+	own, registry := filepath.Join(c.Root, daemonFolder), people.Open(c.Root, people.Options{})
+	skipped := []string{registry.Folder(), filepath.Join(own, "unfinished"), filepath.Join(own, "ethereum")} // the last one is derived
 	err := c.copyTree(daemonPart, own, func(at string) bool { return slices.Contains(skipped, at) })
 	if err != nil {
 		return err
@@ -181,11 +181,11 @@ func (c *backupJob) run(ctx context.Context) error {
 		return err
 	}
 
-	err = book.Still(ctx, func() error {
-		if err := c.checkPeopleKeys(ctx, book); err != nil {
+	err = registry.Still(ctx, func() error {
+		if err := c.checkPeopleKeys(ctx, registry); err != nil {
 			return err
 		}
-		return c.copyTree(path.Join(daemonPart, filepath.Base(book.Folder())), book.Folder(), nil)
+		return c.copyTree(path.Join(daemonPart, filepath.Base(registry.Folder())), registry.Folder(), nil)
 	})
 	if err != nil {
 		return err
@@ -243,7 +243,8 @@ func (c *backupJob) copyFile(name, at string) error {
 	return c.add(name, data)
 }
 
-// copySettings copies the files of settings that the caller names, and those that the daemon was started with.
+// copySettings copies the files of settings that the caller names, and those that the daemon was started
+// with.
 func (c *backupJob) copySettings() error {
 	all := slices.Clone(c.Settings)
 	for _, at := range c.daemon.Settings {

@@ -22,9 +22,9 @@ var ErrNotEmpty = errors.New("folder is not empty, and has no network")
 
 // Program is what runs the daemons.
 type Program struct {
-	Name   string                                                            // with its version
-	User   func(local.User) local.User                                       // adds clock, randomness and edition
-	Caller func(caller rpc.Caller, path string, tell rpc.Notes) repo.Options // see daemon.Options
+	Name   string                                                             // with its version
+	User   func(local.User) local.User                                        // adds clock, randomness and edition
+	Caller func(caller rpc.Caller, path string, notes rpc.Notes) repo.Options // see daemon.Options
 }
 
 // Request says what network to make.

@@ -239,9 +239,9 @@ func (a access) Authenticate(_ context.Context, token string) (object.Identity, 
 	return a.s.opts.Owner, nil
 }
 
-func (a access) Allow(_ context.Context, who object.Identity, _ string, verb gateway.Verb, _ ref.Name) error {
+func (a access) Allow(_ context.Context, who object.Identity, _ string, action gateway.Verb, _ ref.Name) error {
 	isGuest := slices.ContainsFunc(a.s.guests, func(g guest) bool { return g.who == who })
-	if isGuest && (verb == gateway.Read || verb == sheets.Edit || verb == sheets.Decide) {
+	if isGuest && (action == gateway.Read || action == sheets.Edit || action == sheets.Decide) {
 		return nil
 	}
 	if who != a.s.opts.Owner {

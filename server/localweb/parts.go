@@ -32,10 +32,10 @@ func (s *Server) network(v gateway.Visit) (n repo.NetworkInfo, err error) {
 
 // asOwner signs with the owner's key, also for a guest.
 func (s *Server) asOwner(v gateway.Visit, _ string, fn func(*plumbing.Repository, repo.Door) error) error {
-	return s.edit(v.Context(), v.Name(), func(door repo.Door) error {
-		err := fn(v.Repository().Inside(), door)
+	return s.edit(v.Context(), v.Name(), func(api repo.Door) error {
+		err := fn(v.Repository().Inside(), api)
 		if err == nil && s.opts.Committed != nil {
-			s.opts.Committed(context.WithoutCancel(v.Context()), door)
+			s.opts.Committed(context.WithoutCancel(v.Context()), api)
 		}
 		return err
 	})

@@ -64,7 +64,7 @@ func (s State) Open() (n uint64) {
 	return n
 }
 
-// isOf says whether two states are of one schedule, however often that runs.
+// isOf reports whether two states are of one schedule, however often that runs.
 func (s State) isOf(other State) bool {
 	return s.Repository == other.Repository && s.Into == other.Into && s.From == other.From
 }

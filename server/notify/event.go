@@ -64,7 +64,7 @@ func (t Type) Topic() string {
 	return topic
 }
 
-// Is says whether a name is the type's, or its topic's.
+// Is reports whether a name is the type's, or its topic's.
 func (t Type) Is(name string) bool { return name == string(t) || name == t.Topic() }
 
 // Event is something that has happened.

@@ -21,12 +21,12 @@ type Account struct {
 // Admit returns the person who holds an account, and sets their teams from its Groups. A new account gets a
 // new person, or the one who was invited under its name. The error wraps repo.ErrNotPermitted if the person
 // has left, or if the name is taken or invalid.
-func (b *Book) Admit(ctx context.Context, a Account) (*Person, error) {
+func (r *Book) Admit(ctx context.Context, a Account) (*Person, error) {
 	provider, _, _ := strings.Cut(a.ID, " ")
 	name := a.Name
 
-	_, err := b.write(ctx, "provider:"+provider, func() (Entry, error) {
-		p, err := b.findHolder(ctx, a)
+	_, err := r.write(ctx, "provider:"+provider, func() (Entry, error) {
+		p, err := r.findHolder(ctx, a)
 		if err != nil {
 			return Entry{}, err
 		}
@@ -37,7 +37,7 @@ func (b *Book) Admit(ctx context.Context, a Account) (*Person, error) {
 		case len(sortedSet(with(p.Joined, e.Teams...))) > MaxTeams:
 			return e, errNotPermitted("the operator can choose among them by the setting signin_groups", "%s is in more than %d groups", name, MaxTeams)
 		case p.Key.IsZero():
-			return e, b.assignKey(ctx, &e, false)
+			return e, r.assignKey(ctx, &e, false)
 		case slices.Contains(p.Accounts, a.ID) && p.Email == a.Email && slices.Equal(p.Groups, e.Teams):
 			return Entry{}, nil
 		}
@@ -46,15 +46,15 @@ func (b *Book) Admit(ctx context.Context, a Account) (*Person, error) {
 	if err != nil {
 		return nil, err
 	}
-	return b.Named(name)
+	return r.Named(name)
 }
 
 // findHolder returns the person who is going to hold an account. A new person has no key yet.
-func (b *Book) findHolder(ctx context.Context, a Account) (*Person, error) {
-	p, err := viewState(b, func(s *state) *Person { return s.person(s.accounts[a.ID]) })
+func (r *Book) findHolder(ctx context.Context, a Account) (*Person, error) {
+	p, err := viewState(r, func(s *state) *Person { return s.person(s.accounts[a.ID]) })
 	isNew := p == nil
 	if isNew && err == nil {
-		p, err = b.Named(a.Name)
+		p, err = r.Named(a.Name)
 	}
 
 	switch {
@@ -71,11 +71,11 @@ func (b *Book) findHolder(ctx context.Context, a Account) (*Person, error) {
 	if err := checkName(a.Name); err != nil {
 		return nil, errNotPermitted("the operator can have names taken from elsewhere, by oidc_name or ldap_name", "%v", err)
 	}
-	if b.opts.Own == nil {
+	if r.opts.Own == nil {
 		return &Person{Name: a.Name}, nil
 	}
 
-	own, err := b.opts.Own.List(ctx)
+	own, err := r.opts.Own.List(ctx)
 	if slices.ContainsFunc(own, func(name string) bool { return strings.EqualFold(name, a.Name) }) {
 		hint := "if that is you, the operator can say so: aergo people add " + a.Name + " --invite"
 		return nil, errNotPermitted(hint, "the name %s is that of a key of the daemon's user", a.Name)

@@ -29,7 +29,7 @@ type Request struct {
 	Person string   `json:"person"`
 	Teams  []string `json:"teams"`  // with Add, Join and Leave; each may begin with @
 	Invite bool     `json:"invite"` // with Add
-	Key    string   `json:"key"`    // with AddKey as Prove writes it; with RemoveKey a public key, or its first digits
+	Key    string   `json:"key"`    // with AddKey as NewKeyProof writes it; with RemoveKey a public key, or its first digits
 	Token  string   `json:"token"`  // with RemoveToken: its id
 	Email  string   `json:"email"`  // with SetMail
 	Days   int      `json:"days"`   // with AddToken: for how long it counts; 0 is for good
@@ -47,17 +47,17 @@ type Done struct {
 }
 
 // Do makes a change, and records who asked for it. The error wraps directory.ErrUnknown for a person who is
-// not there, directory.ErrNameTaken or ErrKeyTaken, repo.ErrNothing if the book says so already, or
+// not there, directory.ErrNameTaken or ErrKeyTaken, repo.ErrNothing if the registry says so already, or
 // problem.ErrUsage.
-func (b *Book) Do(ctx context.Context, by string, req Request) (Done, error) {
+func (r *Book) Do(ctx context.Context, by string, req Request) (Done, error) {
 	if len(req.Label) > maxLabelBytes || !utf8.ValidString(req.Label) || strings.ContainsFunc(req.Label, unicode.IsControl) {
 		return Done{}, problem.Usagef("make it shorter", "a label or reason is one line of at most %d bytes", maxLabelBytes)
 	}
 
 	var secret string
 	var before *Person
-	e, err := b.write(ctx, by, func() (e Entry, err error) {
-		if before, err = b.Named(req.Person); err != nil {
+	e, err := r.write(ctx, by, func() (e Entry, err error) {
+		if before, err = r.Named(req.Person); err != nil {
 			return e, err
 		}
 		if err := checkPresence(before, req); err != nil {
@@ -68,11 +68,11 @@ func (b *Book) Do(ctx context.Context, by string, req Request) (Done, error) {
 		if before != nil {
 			e.Person = before.Name
 		}
-		secret, err = b.complete(ctx, &e, before, req)
+		secret, err = r.complete(ctx, &e, before, req)
 		return e, err
 	})
 	if err == nil && e.Verb == Revoke && before.Kept { // what is not there cannot be stolen
-		_ = os.Remove(filepath.Join(b.folder, "keys", before.Key.String()+".key"))
+		_ = os.Remove(filepath.Join(r.folder, "keys", before.Key.String()+".key"))
 	}
 
 	e.Hash = ""
@@ -117,21 +117,21 @@ func checkName(name string) error {
 	return nil
 }
 
-// IsTeamName says whether people can be put into a team of this name.
+// IsTeamName reports whether people can be put into a team of this name.
 func IsTeamName(name string) bool { return name != Everyone && checkName(name) == nil }
 
 // complete runs the checks that are specific to the kind of change, and fills in the entry. It returns the
 // token, if it makes one.
-func (b *Book) complete(ctx context.Context, e *Entry, p *Person, req Request) (secret string, err error) {
+func (r *Book) complete(ctx context.Context, e *Entry, p *Person, req Request) (secret string, err error) {
 	switch req.Verb {
 	case Add:
 		if e.Teams, err = newTeams(&Person{Name: req.Person}, req.Teams); err != nil {
 			return "", err
 		}
 		e.Invited = req.Invite
-		return "", b.assignKey(ctx, e, req.ByOperator)
+		return "", r.assignKey(ctx, e, req.ByOperator)
 	case Restore:
-		return "", b.assignKey(ctx, e, req.ByOperator)
+		return "", r.assignKey(ctx, e, req.ByOperator)
 	case Join:
 		if e.Teams, err = newTeams(p, req.Teams); err == nil && len(e.Teams) == 0 {
 			err = errNoChange("%s is in these teams already", p.Name)
@@ -139,11 +139,11 @@ func (b *Book) complete(ctx context.Context, e *Entry, p *Person, req Request) (
 	case Leave:
 		e.Teams, err = ownTeams(p, req.Teams)
 	case AddKey:
-		e.Key, err = b.newMachine(p, req)
+		e.Key, err = r.newMachine(p, req)
 	case RemoveKey:
 		e.Key, err = ownMachine(p, req.Key)
 	case AddToken:
-		return b.newToken(e, p, req.Days)
+		return r.newToken(e, p, req.Days)
 	case RemoveToken:
 		if e.Token = req.Token; p.tokenIndex(req.Token) < 0 {
 			err = errNoChange("%s has no token with the id %.20q", p.Name, req.Token)
@@ -165,15 +165,15 @@ func (b *Book) complete(ctx context.Context, e *Entry, p *Person, req Request) (
 
 // assignKey finds the key with which the daemon is to sign for a person: the one that its user has under this
 // name, else a new one.
-func (b *Book) assignKey(ctx context.Context, e *Entry, byOperator bool) error {
-	if b.opts.Own != nil {
-		private, err := b.opts.Own.Load(ctx, e.Person)
+func (r *Book) assignKey(ctx context.Context, e *Entry, byOperator bool) error {
+	if r.opts.Own != nil {
+		private, err := r.opts.Own.Load(ctx, e.Person)
 		switch {
 		case err == nil && !byOperator:
 			return errOperatorsKey(e)
 		case err == nil:
 			e.Key, e.Own = private.Public(), true
-			return b.checkKeyUnused(e.Key, e.Person)
+			return r.checkKeyUnused(e.Key, e.Person)
 		case !errors.Is(err, key.ErrNoKey):
 			return err
 		}
@@ -184,7 +184,7 @@ func (b *Book) assignKey(ctx context.Context, e *Entry, byOperator bool) error {
 		return err
 	}
 	e.Key = private.Public()
-	return b.kept.Add(ctx, e.Key.String(), private)
+	return r.kept.Add(ctx, e.Key.String(), private)
 }
 
 func errOperatorsKey(e *Entry) error {
@@ -193,8 +193,8 @@ func errOperatorsKey(e *Entry) error {
 }
 
 // checkKeyUnused returns an error if a key is or was anybody's but the one who is named.
-func (b *Book) checkKeyUnused(k key.Public, but string) error {
-	holder, err := b.WithKey(k)
+func (r *Book) checkKeyUnused(k key.Public, but string) error {
+	holder, err := r.WithKey(k)
 	if err != nil || holder == nil || holder.Name == but {
 		return err
 	}
@@ -253,7 +253,7 @@ func errTooMany(name, what string, most int, hint string) error {
 	return problem.WithHint(hint, fmt.Errorf("%s: %w: a person has at most %d %s", name, repo.ErrTooLarge, most, what))
 }
 
-func (b *Book) newMachine(p *Person, req Request) (key.Public, error) {
+func (r *Book) newMachine(p *Person, req Request) (key.Public, error) {
 	if len(p.Machines) >= MaxMachines {
 		return key.Public{}, errTooMany(p.Name, "keys", MaxMachines, "aergo people key "+p.Name+" --remove KEY")
 	}
@@ -261,7 +261,7 @@ func (b *Book) newMachine(p *Person, req Request) (key.Public, error) {
 	if err != nil {
 		return k, err
 	}
-	return k, b.checkKeyUnused(k, "")
+	return k, r.checkKeyUnused(k, "")
 }
 
 // ownMachine returns the one key of a person's machines that begins with some digits.
@@ -273,14 +273,14 @@ func ownMachine(p *Person, digits string) (key.Public, error) {
 	return found[0].Key, nil
 }
 
-func (b *Book) newToken(e *Entry, p *Person, days int) (string, error) {
+func (r *Book) newToken(e *Entry, p *Person, days int) (string, error) {
 	switch {
 	case days < 0 || days > maxTokenDays:
 		return "", problem.Usagef("leave the days out for a token that does not end", "a token counts for 1 to %d days", maxTokenDays)
 	case len(p.Tokens) >= MaxTokens:
 		return "", errTooMany(p.Name, "tokens", MaxTokens, "aergo people token "+p.Name+" --remove ID")
 	case days > 0:
-		e.Until = b.now().AddDate(0, 0, days)
+		e.Until = r.now().AddDate(0, 0, days)
 	}
 
 	token := NewToken()
@@ -290,7 +290,7 @@ func (b *Book) newToken(e *Entry, p *Person, days int) (string, error) {
 }
 
 // Record notes a change of permissions that was made outside the book. words follow the name in a sentence.
-func (b *Book) Record(ctx context.Context, by, name, words string) error {
-	_, err := b.write(ctx, by, func() (Entry, error) { return Entry{Verb: Note, Person: name, Label: words}, nil })
+func (r *Book) Record(ctx context.Context, by, name, words string) error {
+	_, err := r.write(ctx, by, func() (Entry, error) { return Entry{Verb: Note, Person: name, Label: words}, nil })
 	return err
 }

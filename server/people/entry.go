@@ -31,7 +31,7 @@ const (
 // The changes that are recorded otherwise.
 const (
 	SignIn Verb = "sign-in" // has brought a new person, account, address or groups
-	Note   Verb = "note"    // of a change outside the book
+	Note   Verb = "note"    // of a change outside the registry
 )
 
 // Entry is a change as the journal has it.
@@ -141,7 +141,7 @@ func (s *state) apply(e Entry) error {
 	return nil
 }
 
-// apply applies an entry to a copy of a person, and returns false if its verb is unknown.
+// apply applies an entry to a copy of a person, and returns false if its kind is unknown.
 func (p *Person) apply(e Entry) bool {
 	switch e.Verb {
 	case Add:

@@ -19,8 +19,8 @@ import (
 // what a crash has left: it does not count, and the next change takes its place.
 
 // scanEntries calls fn with each entry from an offset on, and with the offset behind it.
-func (b *Book) scanEntries(offset int64, fn func(e Entry, end int64) error) error {
-	f, err := os.Open(b.journal)
+func (r *Book) scanEntries(offset int64, fn func(e Entry, end int64) error) error {
+	f, err := os.Open(r.journal)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
@@ -44,7 +44,7 @@ func (b *Book) scanEntries(offset int64, fn func(e Entry, end int64) error) erro
 
 		var e Entry
 		if err := json.Unmarshal(line, &e); err != nil {
-			return b.errDamaged(offset, err)
+			return r.errDamaged(offset, err)
 		}
 		offset += int64(len(line))
 		if err := fn(e, offset); err != nil {
@@ -53,49 +53,50 @@ func (b *Book) scanEntries(offset int64, fn func(e Entry, end int64) error) erro
 	}
 }
 
-func (b *Book) errDamaged(offset int64, err error) error {
+func (r *Book) errDamaged(offset int64, err error) error {
 	// What is wrong with the line is not wrapped: it would be taken for a mistake in the request.
-	err = fmt.Errorf("%s: %w: the entry at byte %d cannot be read: %s", b.journal, repo.ErrFormat, offset, err.Error())
+	err = fmt.Errorf("%s: %w: the entry at byte %d cannot be read: %s", r.journal, repo.ErrFormat, offset, err.Error())
 	return problem.WithHint("bring the file back from a backup, or use the aergo that has written it", err)
 }
 
 // refresh reads what has been written since the last time, by any process. If nothing has, that takes one
 // system call.
-func (b *Book) refresh() error {
-	info, err := os.Stat(b.journal)
+func (r *Book) refresh() error {
+	info, err := os.Stat(r.journal)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	b.mu.RLock()
-	fresh := info == nil && b.file == nil || info != nil && info.Size() == b.read && os.SameFile(info, b.file)
-	b.mu.RUnlock()
+	r.mu.RLock()
+	fresh := info == nil && r.file == nil || info != nil && info.Size() == r.read && os.SameFile(info, r.file)
+	r.mu.RUnlock()
 	if fresh {
 		return nil
 	}
 
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	b.roll.Store(nil)
-	if info, err = os.Stat(b.journal); err != nil { // an error: a lost journal must not readmit people who have left
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.roll.Store(nil)
+	if info, err = os.Stat(r.journal); err != nil { // an error: a lost journal must not readmit people who have left
 		return err
 	}
-	if !os.SameFile(info, b.file) || info.Size() < b.read { // a backup has taken its place
-		b.state, b.read, b.file = newState(), 0, info
+	if !os.SameFile(info, r.file) || info.Size() < r.read { // a backup has taken its place
+		r.state, r.read, r.file = newState(), 0, info
 	}
 
-	return b.scanEntries(b.read, func(e Entry, end int64) error {
-		if err := b.state.apply(e); err != nil {
-			return b.errDamaged(b.read, err)
+	return r.scanEntries(r.read, func(e Entry, end int64) error {
+		if err := r.state.apply(e); err != nil {
+			return r.errDamaged(r.read, err)
 		}
-		b.read = end
+		r.read = end
 		return nil
 	})
 }
 
-// write adds the entry that compose makes, unless that has no verb. Nobody else changes the book meanwhile.
-func (b *Book) write(ctx context.Context, by string, compose func() (Entry, error)) (written Entry, err error) {
-	err = b.Still(ctx, func() error {
-		if err := b.refresh(); err != nil {
+// write adds the entry that compose makes, unless its Verb is empty. Nobody else changes the registry
+// meanwhile.
+func (r *Book) write(ctx context.Context, by string, compose func() (Entry, error)) (written Entry, err error) {
+	err = r.Still(ctx, func() error {
+		if err := r.refresh(); err != nil {
 			return err
 		}
 		e, err := compose()
@@ -103,26 +104,26 @@ func (b *Book) write(ctx context.Context, by string, compose func() (Entry, erro
 			return err
 		}
 
-		b.mu.RLock()
-		end := b.read
-		e.N, e.Time, e.By = b.state.last+1, b.now(), by
-		b.mu.RUnlock()
+		r.mu.RLock()
+		end := r.read
+		e.N, e.Time, e.By = r.state.last+1, r.now(), by
+		r.mu.RUnlock()
 
-		if err := b.append(e, end); err != nil {
+		if err := r.append(e, end); err != nil {
 			return err
 		}
 		written = e
-		return b.refresh()
+		return r.refresh()
 	})
 	return written, err
 }
 
-// WithLock runs fn while nobody changes the book, so that a copy of its folder is of one moment.
-func (b *Book) Still(ctx context.Context, fn func() error) error {
-	if err := os.MkdirAll(b.folder, 0o700); err != nil {
+// WithLock runs fn while nobody changes the registry, so that a copy of its folder is of one moment.
+func (r *Book) Still(ctx context.Context, fn func() error) error {
+	if err := os.MkdirAll(r.folder, 0o700); err != nil {
 		return err
 	}
-	unlock, err := b.lock.Acquire(ctx, nil)
+	unlock, err := r.lock.Acquire(ctx, nil)
 	if err != nil {
 		return err
 	}
@@ -131,12 +132,12 @@ func (b *Book) Still(ctx context.Context, fn func() error) error {
 }
 
 // append writes an entry behind the last whole one, and returns when it is durable.
-func (b *Book) append(e Entry, end int64) error {
+func (r *Book) append(e Entry, end int64) error {
 	line, err := json.Marshal(e)
 	if err != nil {
 		return err
 	}
-	f, err := os.OpenFile(b.journal, os.O_WRONLY|os.O_CREATE, 0o600)
+	f, err := os.OpenFile(r.journal, os.O_WRONLY|os.O_CREATE, 0o600)
 	if err != nil {
 		return err
 	}
@@ -148,13 +149,13 @@ func (b *Book) append(e Entry, end int64) error {
 		return err
 	}
 
-	_ = durable.Folder(durable.Disk(b.folder), ".") // the file is new; not every system can sync a folder
+	_ = durable.Folder(durable.Disk(r.folder), ".") // the file is new; not every system can sync a folder
 	return nil
 }
 
 // History calls fn with each change whose number is above after, the oldest first.
-func (b *Book) History(after uint64, fn func(Entry) error) error {
-	return b.scanEntries(0, func(e Entry, _ int64) error {
+func (r *Book) History(after uint64, fn func(Entry) error) error {
+	return r.scanEntries(0, func(e Entry, _ int64) error {
 		if e.N <= after {
 			return nil
 		}

@@ -21,7 +21,7 @@ const (
 	MaxTokens   = 64
 )
 
-// Person is somebody in the book, or a program. It is immutable: a change makes another one.
+// Person is somebody in the registry, or a program. It is immutable: a change makes another one.
 type Person struct {
 	Name     string
 	Email    string
@@ -30,7 +30,7 @@ type Person struct {
 	Left     bool
 
 	Key      key.Public // the daemon signs with it; zero if the person has left
-	Kept     bool       // it is in the book's folder, and not among the keys of the daemon's user
+	Kept     bool       // it is in the registry's folder, and not among the keys of the daemon's user
 	Machines []Machine
 	Former   []key.Public // keys that count no more
 	Tokens   []Token
@@ -49,7 +49,7 @@ type Machine struct {
 	Added time.Time  `json:"added"`
 }
 
-// Token is what the book knows of a token, which is not the token itself.
+// Token is what the registry knows of a token, which is not the token itself.
 type Token struct {
 	ID    string    `json:"id"`
 	Label string    `json:"label"`
@@ -63,7 +63,7 @@ func (p *Person) Identity() object.Identity { return object.Identity{Name: p.Nam
 // Teams returns the person's teams but Everyone, ascending.
 func (p *Person) Teams() []string { return sortedSet(slices.Concat(p.Joined, p.Groups)) }
 
-// In says whether the person is in a team.
+// In reports whether the person is in a team.
 func (p *Person) In(team string) bool {
 	return !p.Left && (team == Everyone || slices.Contains(p.Joined, team) || slices.Contains(p.Groups, team))
 }
@@ -81,7 +81,7 @@ func (p *Person) Keys() []key.Public {
 	return keys
 }
 
-// Has says whether a key is one of the person's that count.
+// Has reports whether a key is one of the person's that count.
 func (p *Person) Has(k key.Public) bool { return !p.Left && (k == p.Key || p.machineIndex(k) >= 0) }
 
 func (p *Person) machineIndex(k key.Public) int {

@@ -14,12 +14,14 @@ import (
 
 const proofDomain key.Domain = "aergo/machine/v1"
 
-// NewKeyProof returns a public key together with its signature for the name of the person whose machine it is on.
+// NewKeyProof returns a public key together with its signature for the name of the person whose machine it is
+// on.
 func Prove(name string, private key.Private) string {
 	return private.Public().String() + "." + private.Sign(proofDomain, object.Hash{}, object.Sum([]byte(name))).String()
 }
 
-// readProof returns the key of what Prove has written for a name. One that is vouched for may come alone.
+// readProof returns the key of what NewKeyProof has written for a name. One that is vouched for may come
+// alone.
 func readProof(name, typed string, vouched bool) (key.Public, error) {
 	hint := "on the machine with the key, this prints what to give: aergo people prove " + name
 	public, signed, hasProof := strings.Cut(strings.TrimSpace(typed), ".")

@@ -94,7 +94,7 @@ func codeOfFormat(format copyformat.Format) int16 {
 	return pgproto3.TextFormat
 }
 
-// copyResponse tells a client the format of the columns of a query.
+// copyResponse sends a client the format of the columns of a query.
 func copyResponse(st *statement, format copyformat.Format) *pgproto3.CopyInResponse {
 	code := codeOfFormat(format)
 	return &pgproto3.CopyInResponse{OverallFormat: byte(code), ColumnFormatCodes: slices.Repeat([]uint16{uint16(code)}, len(st.columns))}

@@ -155,7 +155,7 @@ func codeOfExit(exit problem.Exit) string {
 	return codeInternal
 }
 
-// IsServerError says whether an SQLSTATE reports a failure of the server rather than a bad request.
+// IsServerError reports whether an SQLSTATE reports a failure of the server rather than a bad request.
 func IsServers(code string) bool {
 	return strings.HasPrefix(code, "XX") || strings.HasPrefix(code, "58")
 }
@@ -202,7 +202,7 @@ func hintOf(ctx context.Context, err error) string {
 	return ""
 }
 
-// errorResponse returns what a client is told of an error.
+// errorResponse returns the message that reports an error to the client.
 func (s *session) errorResponse(severity string, err error) *pgproto3.ErrorResponse {
 	out := &pgproto3.ErrorResponse{
 		Severity: severity, SeverityUnlocalized: severity, Code: codeOf(s.ctx, err), Message: err.Error(), Hint: hintOf(s.ctx, err),
@@ -229,7 +229,7 @@ func sanitize(text string) string {
 	return strings.ToValidUTF8(strings.ReplaceAll(text, "\x00", `\0`), "\ufffd")
 }
 
-// fail tells the client of an error, if there is one, and lets the transaction fail.
+// fail sends the client an error, if there is one, and lets the transaction fail.
 func (s *session) fail(err error) {
 	if err == nil {
 		return

@@ -117,7 +117,7 @@ func (s *session) bind(msg *pgproto3.Bind) error {
 	return nil
 }
 
-// describe tells the columns of a portal, or the parameters and columns of a statement.
+// describe sends the columns of a portal, or the parameters and columns of a statement.
 func (s *session) describe(msg *pgproto3.Describe) error {
 	var p *portal
 	var err error

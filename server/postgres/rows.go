@@ -66,8 +66,8 @@ func (r *rowEncoder) encode(values [][]byte) ([][]byte, error) {
 	return r.row.Values, nil
 }
 
-// recordMisfit records a value that does not fit its column's type. A text is sent as NULL; anything else is an
-// error.
+// recordMisfit records a value that does not fit its column's type. A text is sent as NULL; anything else is
+// an error.
 func (r *rowEncoder) recordMisfit(column int, enc []byte, why error) error {
 	text, isText := value.AsText(enc)
 	if !isText {

@@ -200,8 +200,8 @@ func (s *session) runSimple(sql string) (tag string, err error) {
 	return s.run(p, 0)
 }
 
-// runCancelable runs fn with a context that ends when the client cancels or the statement times out, and reports the
-// outcome.
+// runCancelable runs fn with a context that ends when the client cancels or the statement times out, and
+// reports the outcome.
 func (s *session) runCancelable(verb string, fn func(ctx context.Context) error) error {
 	ctx, cancel := context.WithCancelCause(s.ctx)
 	defer cancel(nil)
@@ -246,7 +246,7 @@ func (s *session) report(verb string, began time.Time, err error) {
 	s.server.opts.Report(r)
 }
 
-// sendReady tells the client what has changed in its settings, and that it may go on.
+// sendReady sends the changed settings, and then ReadyForQuery.
 func (s *session) sendReady() error {
 	for name, value := range s.settings.unreported() {
 		s.send(&pgproto3.ParameterStatus{Name: name, Value: value})

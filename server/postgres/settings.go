@@ -25,24 +25,24 @@ const messageSetting = "aergo.message"
 // setting is a setting of Postgres that clients rely on.
 type setting struct {
 	name, value string
-	isTold      bool     // the client hears of it unasked
+	isReported  bool     // changes are sent to the client as ParameterStatus
 	isFixed     bool     // it stays as it is
 	also        []string // what else a fixed one can be set to, in lower case
 }
 
 // known are the settings that there are before a client sets any.
 var known = [...]setting{
-	{name: "server_version", value: "15.0", isTold: true, isFixed: true},
+	{name: "server_version", value: "15.0", isReported: true, isFixed: true},
 	{name: "server_version_num", value: "150000", isFixed: true},
-	{name: "server_encoding", value: "UTF8", isTold: true, isFixed: true},
-	{name: "client_encoding", value: "UTF8", isTold: true, isFixed: true, also: []string{"utf-8", "'utf-8'", "unicode", "sql_ascii"}},
-	{name: "DateStyle", value: "ISO, MDY", isTold: true, isFixed: true, also: []string{"iso", "iso,mdy", "iso, dmy", "iso, ymd"}},
-	{name: "TimeZone", value: "UTC", isTold: true, isFixed: true, also: []string{"etc/utc", "gmt", "z", "0", "+00:00"}},
-	{name: "integer_datetimes", value: "on", isTold: true, isFixed: true},
-	{name: "standard_conforming_strings", value: "on", isTold: true, isFixed: true},
-	{name: "is_superuser", value: "off", isTold: true, isFixed: true},
-	{name: "in_hot_standby", value: "off", isTold: true, isFixed: true},
-	{name: "session_authorization", isTold: true, isFixed: true},
+	{name: "server_encoding", value: "UTF8", isReported: true, isFixed: true},
+	{name: "client_encoding", value: "UTF8", isReported: true, isFixed: true, also: []string{"utf-8", "'utf-8'", "unicode", "sql_ascii"}},
+	{name: "DateStyle", value: "ISO, MDY", isReported: true, isFixed: true, also: []string{"iso", "iso,mdy", "iso, dmy", "iso, ymd"}},
+	{name: "TimeZone", value: "UTC", isReported: true, isFixed: true, also: []string{"etc/utc", "gmt", "z", "0", "+00:00"}},
+	{name: "integer_datetimes", value: "on", isReported: true, isFixed: true},
+	{name: "standard_conforming_strings", value: "on", isReported: true, isFixed: true},
+	{name: "is_superuser", value: "off", isReported: true, isFixed: true},
+	{name: "in_hot_standby", value: "off", isReported: true, isFixed: true},
+	{name: "session_authorization", isReported: true, isFixed: true},
 	{name: "role", value: "none", isFixed: true},
 	{name: "bytea_output", value: "hex", isFixed: true},
 	{name: "lc_collate", value: "C", isFixed: true},
@@ -50,17 +50,17 @@ var known = [...]setting{
 	{name: "max_identifier_length", value: "63", isFixed: true},
 	{name: "max_index_keys", value: "32", isFixed: true},
 
-	{name: "application_name", isTold: true},
+	{name: "application_name", isReported: true},
 	{name: "client_min_messages", value: "notice"},
 	{name: "statement_timeout", value: "0"},
 	{name: "default_transaction_isolation", value: "repeatable read"},
-	{name: "default_transaction_read_only", value: "off", isTold: true},
+	{name: "default_transaction_read_only", value: "off", isReported: true},
 	{name: "transaction_isolation"},
 	{name: "transaction_read_only"},
 	{name: messageSetting},
 
 	// Tools set these as a matter of course, and nothing here depends on them.
-	{name: "IntervalStyle", value: "postgres", isTold: true},
+	{name: "IntervalStyle", value: "postgres", isReported: true},
 	{name: "search_path", value: `"$user", public`},
 	{name: "extra_float_digits", value: "1"},
 	{name: "synchronous_commit", value: "on"},
@@ -85,8 +85,8 @@ func canonicalName(name string) string {
 	return name
 }
 
-// settingValues are what a client has set, by names in lower case. The maps are replaced and never changed, so that
-// a copy is cheap.
+// settingValues are what a client has set, by names in lower case. The maps are replaced and never changed,
+// so that a copy is cheap.
 type settingValues struct {
 	session map[string]string
 	local   map[string]string // until the transaction ends
@@ -97,14 +97,14 @@ type settings struct {
 	settingValues
 	kept      map[string]string // session, as it was when the transaction began
 	initial   map[string]string // likewise, when the connection began
-	told      map[string]string
+	reported  map[string]string
 	user      string
 	onlyReads bool // whatever the client sets
 }
 
 // start takes the settings that a client has connected with.
 func (s *settings) start(given map[string]string, user string) error {
-	s.user, s.told = user, map[string]string{}
+	s.user, s.reported = user, map[string]string{}
 	given = maps.Clone(given)
 	for word := range strings.FieldsSeq(given["options"]) { // -c NAME=VALUE, or --NAME=VALUE
 		if name, value, ok := strings.Cut(strings.TrimPrefix(strings.TrimPrefix(word, "--"), "-c"), "="); ok {
@@ -179,12 +179,12 @@ func (s *settings) all() map[string]string {
 func (s *settings) unreported() iter.Seq2[string, string] {
 	return func(yield func(name, value string) bool) {
 		for _, k := range known {
-			was, isOld := s.told[k.name]
-			if !k.isTold || isOld && k.isFixed {
+			was, isOld := s.reported[k.name]
+			if !k.isReported || isOld && k.isFixed {
 				continue
 			}
 			if is, _ := s.get(k.name); !isOld || is != was {
-				if s.told[k.name] = is; !yield(k.name, is) {
+				if s.reported[k.name] = is; !yield(k.name, is) {
 					return
 				}
 			}

@@ -93,8 +93,8 @@ func (s *session) logIn(end context.CancelCauseFunc) error {
 	return s.conn.SetReadDeadline(time.Time{})
 }
 
-// readStartup returns the message that names user and database, with TLS from there on if the client has asked for
-// it.
+// readStartup returns the message that names user and database, with TLS from there on if the client has
+// asked for it.
 func (s *session) readStartup() (*pgproto3.StartupMessage, error) {
 	for range 3 { // GSS and TLS are asked for once
 		// A new reader drops what has come after a request for TLS, in clear.
@@ -172,7 +172,7 @@ func (s *session) askPassword() (string, error) {
 	return "", ErrPassword
 }
 
-// finishStartup looks at the database, and tells the client what it has to know.
+// finishStartup checks the database, and sends the messages that end the startup.
 func (s *session) finishStartup() error {
 	tx, err := s.db.Begin(s.ctx)
 	if err != nil {

@@ -74,8 +74,8 @@ func (s *session) receive() (pgproto3.FrontendMessage, error) {
 	return msg, s.lost
 }
 
-// inboundReader reads ahead of a session, so that a query ends when its client has gone. It also follows the bounds
-// of messages: the reader allocates a message as soon as it knows the length, so the header of a large
+// inboundReader reads ahead of a session, so that a query ends when its client has gone. It also follows the
+// bounds of messages: the reader allocates a message as soon as it knows the length, so the header of a large
 // message is held back until the server has memory for it.
 type inboundReader struct {
 	session *session

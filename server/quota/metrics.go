@@ -12,7 +12,7 @@ func (s *Service) Describe(to chan<- *prometheus.Desc) { to <- usedRatio() }
 // Collect implements prometheus.Collector.
 func (s *Service) Collect(to chan<- prometheus.Metric) {
 	desc := usedRatio()
-	tell := func(repository string, usedBytes, limitBytes int64) {
+	emit := func(repository string, usedBytes, limitBytes int64) {
 		if limitBytes > 0 {
 			to <- prometheus.MustNewConstMetric(desc, prometheus.GaugeValue, float64(usedBytes)/float64(limitBytes), repository)
 		}
@@ -23,7 +23,7 @@ func (s *Service) Collect(to chan<- prometheus.Metric) {
 	var total int64
 	for name, u := range s.usage {
 		total += u.bytes
-		tell(name, u.bytes, s.limitOf(name))
+		emit(name, u.bytes, s.limitOf(name))
 	}
-	tell("", total, s.hostBytes)
+	emit("", total, s.hostBytes)
 }

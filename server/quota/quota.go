@@ -157,8 +157,8 @@ func (s *Service) limitOf(repository string) (limit int64) {
 	return limit
 }
 
-// remaining returns how many more bytes a repository of a size may take, which can be below 0, and the refusal for
-// more.
+// remaining returns how many more bytes a repository of a size may take, which can be below 0, and the
+// refusal for more.
 func (s *Service) remaining(repository string, sizeBytes int64) (leftBytes int64, full error) {
 	leftBytes = math.MaxInt64
 	if limit := s.limitOf(repository); limit > 0 && repository != "" {
@@ -182,8 +182,8 @@ func (s *Service) remaining(repository string, sizeBytes int64) (leftBytes int64
 	return leftBytes, full
 }
 
-// Remaining returns how many more bytes a repository may take, and the error for exceeding that, which is nil if
-// no quota applies. The empty name stands for a new repository, to which only the host's quota applies.
+// Remaining returns how many more bytes a repository may take, and the error for exceeding that, which is nil
+// if no quota applies. The empty name stands for a new repository, to which only the host's quota applies.
 func (s *Service) Left(repository string) (leftBytes int64, full error) {
 	if !s.countsBytes() {
 		return math.MaxInt64, nil
@@ -214,8 +214,8 @@ func (s *Service) Room(repository string) func(moreBytes int64) error {
 	}
 }
 
-// cachedSize returns the last measurement of a repository, and whether it will do for so many bytes that are to
-// come.
+// cachedSize returns the last measurement of a repository, and whether it will do for so many bytes that are
+// to come.
 func (s *Service) cachedSize(repository string, moreBytes int64) (usedBytes int64, fresh bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -244,7 +244,7 @@ func (s *Service) RoomOfNew(repository, folder string) func(moreBytes int64) err
 	}
 }
 
-// fullError says that a repository is full, or the host if there is no name. It tells nothing of other
+// fullError says that a repository is full, or the host if there is no name. It reveals nothing of other
 // repositories.
 type fullError struct {
 	repository string

@@ -59,7 +59,8 @@ func TestRepositoriesShareTheQuotaOfTheHost(t *testing.T) {
 	wantRefusal(t, s.RoomOfNew("new", t.TempDir())(100_000), "1 MB together")
 }
 
-// Room reuses a measurement, but small requests must not add up to more than the quota without a new one.
+// SpaceCheck reuses a measurement, but small requests must not add up to more than the quota without a new
+// one.
 func TestSmallRequestsAreMeasuredAgain(t *testing.T) {
 	t.Parallel()
 	const piece, limit, slack = 10_000, 100_000, 64 << 10

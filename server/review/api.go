@@ -47,8 +47,8 @@ func (s server) ruleJSON(v gateway.Visit) (gateway.Answer, error) {
 }
 
 func (s server) setRule(v gateway.Visit, rule shape.Protection) (rules []directory.Protection, err error) {
-	err = s.withSigner(v, func(door repo.Door) (err error) {
-		rules, err = door.SetRule(v.Context(), proposal.RuleRequest{Branch: rule.Branch, Approvals: rule.Approvals, From: rule.From})
+	err = s.withSigner(v, func(api repo.Door) (err error) {
+		rules, err = api.SetRule(v.Context(), proposal.RuleRequest{Branch: rule.Branch, Approvals: rule.Approvals, From: rule.From})
 		return err
 	})
 	return rules, err

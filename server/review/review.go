@@ -136,8 +136,8 @@ func (s server) do(v gateway.Visit, d actRequest) (p proposal.Proposal, err erro
 		return p, usageError("head is missing: say which one you have seen")
 	}
 
-	err = s.withSigner(v, func(door repo.Door) (err error) {
-		p, err = door.Review(v.Context(), req)
+	err = s.withSigner(v, func(api repo.Door) (err error) {
+		p, err = api.Review(v.Context(), req)
 		return err
 	})
 	return p, err
@@ -160,7 +160,7 @@ type Service struct{}
 // Start implements service.Service.
 func (Service) Start(host service.Host) error {
 	host.Show(Part(func(v gateway.Visit, fn func(repo.Door) error) error {
-		return host.DoorAs(v.Context(), v.Who(), v.Name(), "proposals", func(_ *repo.Repo, door repo.Door) error { return fn(door) })
+		return host.DoorAs(v.Context(), v.Who(), v.Name(), "proposals", func(_ *repo.Repo, api repo.Door) error { return fn(api) })
 	}))
 	return nil
 }

@@ -36,7 +36,8 @@ type Request struct {
 	In    string // a pattern of repositories, as of path.Match; empty is all
 	After string // the repositories whose names follow this one
 
-	// MayRead says whether a repository is searched; nil searches all. Nothing is revealed about the others.
+	// MayRead reports whether a repository is searched; nil searches all. Nothing is revealed about the
+	// others.
 	MayRead func(name string, r *repo.Repo) (bool, error)
 }
 
@@ -99,11 +100,11 @@ func Find(ctx context.Context, in service.Repositories, req Request) (Result, er
 			}
 
 			last = name
-			room := MaxHitsOfOne
+			maxHits := MaxHitsOfOne
 			if req.In == name {
-				room = MaxHits
+				maxHits = MaxHits
 			}
-			return out.findIn(ctx, name, r, finder, room)
+			return out.findIn(ctx, name, r, finder, maxHits)
 		})
 
 		switch {
@@ -116,12 +117,12 @@ func Find(ctx context.Context, in service.Repositories, req Request) (Result, er
 	return out, nil
 }
 
-// findIn adds the hits of a repository, and fails if it has more than there is room for.
-func (out *Result) findIn(ctx context.Context, name string, r *repo.Repo, finder *fulltext.Finder, room int) error {
+// findIn adds the hits of a repository, and fails if it has more than maxHits.
+func (out *Result) findIn(ctx context.Context, name string, r *repo.Repo, finder *fulltext.Finder, maxHits int) error {
 	ctx, cancel := context.WithTimeout(ctx, MaxTime)
 	defer cancel()
 	found := func(tableName, key string, field value.Field) error {
-		if room--; room < 0 {
+		if maxHits--; maxHits < 0 {
 			return errEnough
 		}
 		out.Hits = append(out.Hits, Hit{name, tableName, key, field.Name, textOf(field)})

@@ -121,7 +121,7 @@ func (s *server) edit(v gateway.Visit) (gateway.Answer, error) {
 		return gateway.Answer{}, err
 	}
 
-	// What an edit says of a cell tells what it held then, so its block has to be one that may be read.
+	// What an edit says of a cell reveals what it held then, so its block has to be one that may be read.
 	readable := map[object.Hash]bool{{}: true}
 	for _, e := range in.Edits {
 		if !readable[e.At] {
@@ -145,13 +145,13 @@ func (s *server) drop(v gateway.Visit) (gateway.Answer, error) {
 }
 
 // withSigner calls fn with a desk that signs for the caller.
-func (s *server) withSigner(v gateway.Visit, seat sheet.Seat, verb string, fn func(*sheet.Desk, repo.Door) error) error {
-	return s.As(v, verb, func(signs *plumbing.Repository, door repo.Door) error {
+func (s *server) withSigner(v gateway.Visit, seat sheet.Seat, operation string, fn func(*sheet.Desk, repo.Door) error) error {
+	return s.As(v, operation, func(signs *plumbing.Repository, api repo.Door) error {
 		d, err := sheet.Open(v.Context(), signs, &s.cache, seat)
 		if err != nil {
 			return err
 		}
-		return fn(d, door)
+		return fn(d, api)
 	})
 }
 
@@ -168,8 +168,8 @@ func (s *server) commit(v gateway.Visit) (gateway.Answer, error) {
 	}
 
 	var out sheet.Committed
-	err = s.withSigner(v, seat, "commit", func(d *sheet.Desk, door repo.Door) (err error) {
-		out, err = d.Commit(v.Context(), door, in.Message)
+	err = s.withSigner(v, seat, "commit", func(d *sheet.Desk, api repo.Door) (err error) {
+		out, err = d.Commit(v.Context(), api, in.Message)
 		return err
 	})
 	return gateway.JSON(out), err
@@ -193,10 +193,10 @@ func (s *server) decide(v gateway.Visit) (gateway.Answer, error) {
 	}
 
 	var out repo.Decision
-	err = s.withSigner(v, seat, "resolve", func(d *sheet.Desk, door repo.Door) error {
+	err = s.withSigner(v, seat, "resolve", func(d *sheet.Desk, api repo.Door) error {
 		req, err := d.Request(v.Context(), table, in)
 		if err == nil {
-			out, err = door.Decide(v.Context(), req)
+			out, err = api.Decide(v.Context(), req)
 		}
 		return err
 	})

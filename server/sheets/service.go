@@ -13,8 +13,8 @@ type Service struct{}
 
 // Start implements service.Service.
 func (Service) Start(host service.Host) error {
-	as := func(v gateway.Visit, verb string, fn func(*plumbing.Repository, repo.Door) error) error {
-		return host.DoorAs(v.Context(), v.Who(), v.Name(), verb, func(r *repo.Repo, door repo.Door) error { return fn(r.Inside(), door) })
+	as := func(v gateway.Visit, operation string, fn func(*plumbing.Repository, repo.Door) error) error {
+		return host.DoorAs(v.Context(), v.Who(), v.Name(), operation, func(r *repo.Repo, api repo.Door) error { return fn(r.Inside(), api) })
 	}
 	signs := func(v gateway.Visit) error {
 		return as(v, "edit", func(*plumbing.Repository, repo.Door) error { return nil })

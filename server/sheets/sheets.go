@@ -30,9 +30,9 @@ const (
 
 // Options configure sheets.
 type Options struct {
-	// As calls fn with the repository as it signs for the caller, and with the door through which its
+	// As calls fn with the repository as it signs for the caller, and with the API through which its
 	// branches move.
-	As func(v gateway.Visit, verb string, fn func(signs *plumbing.Repository, door repo.Door) error) error
+	As func(v gateway.Visit, operation string, fn func(signs *plumbing.Repository, api repo.Door) error) error
 	// Signs returns an error if nothing can be signed for the caller. If it is nil, signing is always
 	// possible.
 	Signs func(v gateway.Visit) error
@@ -92,7 +92,7 @@ func (s *server) checkEdit(v gateway.Visit, name ref.Name) error {
 	return s.Signs(v)
 }
 
-// mayPropose says whether the caller may write branches of their own, and propose them for this one.
+// mayPropose reports whether the caller may write branches of their own, and propose them for this one.
 func mayPropose(v gateway.Visit, name ref.Name) bool {
 	r := v.Repository().Inside()
 	l, err := r.Ledger(v.Context())

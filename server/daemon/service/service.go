@@ -63,15 +63,15 @@ type Host interface {
 	// Use runs fn with a repository, which acts as its owner. It checks no rights. The error wraps
 	// repo.ErrNoRepository if there is none of this name.
 	Use(ctx context.Context, repository string, fn func(*repo.Repo) error) error
-	// MayRead says whether an identity may read all of a repository that Use or Peek has opened. The zero
+	// MayRead reports whether an identity may read all of a repository that Use or Peek has opened. The zero
 	// identity is an anonymous caller.
 	MayRead(ctx context.Context, who object.Identity, repository string, r *repo.Repo) (bool, error)
 	// Govern changes a repository's Directory, by its delegates if it has any. who signs, as with UseAs; the
 	// zero identity is the owner, or in a network the daemon's own.
 	Govern(ctx context.Context, who object.Identity, repository string, req repo.DirectoryChange) (repo.DirectoryChanged, error)
-	// UseAs is Use with a repository that signs as somebody, and records the verb in its log of operations.
+	// UseAs is Use with a repository that signs as somebody, and records operation in its operation log.
 	// It checks no rights. The error wraps repo.ErrNotPermitted if the daemon does not hold that key.
-	UseAs(ctx context.Context, who object.Identity, repository, verb string, fn func(*repo.Repo) error) error
+	UseAs(ctx context.Context, who object.Identity, repository, operation string, fn func(*repo.Repo) error) error
 
 	// Owner returns the daemon's own identity, which owns the repositories that it makes. The error wraps
 	// key.ErrNoKey if it has no key yet.
@@ -80,20 +80,20 @@ type Host interface {
 	// name. It checks no rights. If it fails, nothing is left. The error wraps transfer.ErrTaken if the name
 	// is not available.
 	Create(ctx context.Context, repository string, fill func(billy.Filesystem, repo.Options) error) error
-	// DoorAs is like UseAs, and also passes a door that can move branches even if delegates run the
+	// UseAPIAs is like UseAs, and also passes an API that can move branches even if delegates run the
 	// repository.
-	DoorAs(ctx context.Context, who object.Identity, repository, verb string, fn func(*repo.Repo, repo.Door) error) error
+	DoorAs(ctx context.Context, who object.Identity, repository, operation string, fn func(*repo.Repo, repo.Door) error) error
 
 	// Show adds routes and pages to the gateway, if the daemon has one. It is called from Start.
 	Show(part gateway.Part)
 	// Go runs work in the background, as soon as the daemon is ready. When the daemon stops, it ends ctx and
 	// waits for work to return. A panic is logged.
 	Go(work func(ctx context.Context))
-	// OnChange calls hear, in the background and for one repository at a time, after the daemon has changed a
-	// repository's refs, pending transactions or Directory. Changes that happen while hear is busy are
-	// coalesced into one call; Repo.Operations lists them, with numbers that survive a restart. Changes that
-	// other processes make in the folder, or in an object store, are not reported.
-	OnChange(hear func(ctx context.Context, repository string))
+	// OnChange calls onChange, in the background and for one repository at a time, after the daemon has
+	// changed a repository's refs, pending transactions or Directory. Changes that happen while onChange is
+	// busy are coalesced into one call; Repo.Operations lists them, with numbers that survive a restart.
+	// Changes that other processes make in the folder, or in an object store, are not reported.
+	OnChange(onChange func(ctx context.Context, repository string))
 }
 
 // Find returns the first service of a type, or the zero value if there is none.

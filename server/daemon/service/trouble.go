@@ -26,8 +26,8 @@ type Hearer interface{ Hear(t Trouble) }
 // Report notifies every TroubleListener among a host's services.
 func Report(host Host, t Trouble) {
 	for _, each := range host.Services() {
-		if h, hears := each.(Hearer); hears {
-			h.Hear(t)
+		if l, ok := each.(Hearer); ok {
+			l.Hear(t)
 		}
 	}
 }

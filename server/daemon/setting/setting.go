@@ -40,7 +40,7 @@ func (s Setting) Option() string { return strings.ReplaceAll(s.Name, "_", "-") }
 // Variable returns the name of a setting in the environment.
 func (s Setting) Variable() string { return "AERGO_DAEMON_" + strings.ToUpper(s.Name) }
 
-// IsSwitch says whether a setting is true or false.
+// IsSwitch reports whether a setting is true or false.
 func (s Setting) IsSwitch() bool { _, ok := s.Into.(*bool); return ok }
 
 // Value returns a string, a list of strings, a bool, an int or an int64.

@@ -64,7 +64,8 @@ func (c *Chain) linkFor(b branch.Block) (link, error) {
 	return own, err
 }
 
-// ancestorAt returns the block at a height among those that a block follows; the block itself if it is not higher.
+// ancestorAt returns the block at a height among those that a block follows; the block itself if it is not
+// higher.
 func (c *Chain) ancestorAt(at step, height uint64) (step, error) {
 	for at.Height > height {
 		l, err := c.link(at.ID)
@@ -84,7 +85,7 @@ func (c *Chain) At(height uint64) (object.Hash, error) {
 	return at.ID, err
 }
 
-// Has says whether a block is on the chain.
+// Has reports whether a block is on the chain.
 func (c *Chain) Has(id object.Hash) (bool, error) {
 	if _, has, err := c.db.Get(keyOf(keyLink, id[:])); !has || err != nil {
 		return false, err

@@ -74,8 +74,8 @@ const format = "1"
 
 // Index is the index of any number of repositories. It is safe for concurrent use.
 type Index struct {
-	db    *derived.Index
-	turns sync.Map // a semaphore for each lineage, held while adding blocks
+	db       *derived.Index
+	addLocks sync.Map // a semaphore for each lineage, held while adding blocks
 }
 
 // Open opens the index in a folder, and makes it if need be.
@@ -106,7 +106,7 @@ func (x *Index) catchUp(c *Chain, from Source) error {
 	if _, has, err := c.db.Get(keyOf(keyLink, c.head.ID[:])); has || err != nil {
 		return err
 	}
-	found, _ := x.turns.LoadOrStore(c.head.Lineage, make(chan struct{}, 1))
+	found, _ := x.addLocks.LoadOrStore(c.head.Lineage, make(chan struct{}, 1))
 	turn, _ := found.(chan struct{})
 	select {
 	case turn <- struct{}{}:

@@ -24,7 +24,7 @@ type Filter struct {
 	Topics    [][]wire.Hash // by position; a log has at least as many
 }
 
-// Matches says whether the filter picks a log.
+// Matches reports whether the filter picks a log.
 func (f Filter) Matches(l *Log) bool {
 	if len(f.Topics) > len(l.Topics) || len(f.Addresses) > 0 && !slices.Contains(f.Addresses, l.Address) {
 		return false

@@ -17,7 +17,8 @@ type History interface {
 	Events(ctx context.Context, req repo.EventsRequest, fn func(repo.TracedEvent) error) error
 }
 
-// Position is where a page of events begins: in a block, of whose events the first ones are still to be shown.
+// Position is where a page of events begins: in a block, of whose events the first ones are still to be
+// shown.
 type Place struct {
 	Block object.Hash
 	Left  int // 0 for all

@@ -33,7 +33,7 @@ func Parse(typed []string) (Origins, error) {
 	return all, nil
 }
 
-// Has says whether a request comes from a page of one of them.
+// Has reports whether a request comes from a page of one of them.
 func (o Origins) Has(r *http.Request) bool { return slices.Contains(o, r.Header.Get("Origin")) }
 
 // Admit lets the page that has sent a request read its answer, if that page is of one of them. If the request

@@ -48,8 +48,8 @@ func Text(enc []byte) string {
 	return string(value.AppendPlain(nil, enc))
 }
 
-// ParseInput returns the value of a text that was typed into a column of a table. A value that does not fit is
-// refused, since it would change the column's type for all rows. An empty text is null, unless the column
+// ParseInput returns the value of a text that was typed into a column of a table. A value that does not fit
+// is refused, since it would change the column's type for all rows. An empty text is null, unless the column
 // holds texts.
 func Typed(schema *table.Schema, column string, before []byte, text string) ([]byte, error) {
 	t := value.TypeAny
@@ -73,8 +73,8 @@ func Typed(schema *table.Schema, column string, before []byte, text string) ([]b
 	return enc, value.CheckGiven(enc)
 }
 
-// parseLike returns the value of a text that was typed in place of another: a text stays one, whatever it looks
-// like.
+// parseLike returns the value of a text that was typed in place of another: a text stays one, whatever it
+// looks like.
 func parseLike(before []byte, text string) ([]byte, error) {
 	t := value.TypeAny
 	if value.KindOf(before) == value.KindText {
@@ -87,8 +87,8 @@ func parseLike(before []byte, text string) ([]byte, error) {
 	return enc, err
 }
 
-// ColumnOrder returns the order of a table's columns by their names. The numbers are negative, so that unknown
-// fields sort last.
+// ColumnOrder returns the order of a table's columns by their names. The numbers are negative, so that
+// unknown fields sort last.
 func Places(schema *table.Schema) map[string]int {
 	place := map[string]int{}
 	for i := range schema.Columns {
@@ -97,8 +97,8 @@ func Places(schema *table.Schema) map[string]int {
 	return place
 }
 
-// RowFields returns the fields of a row's form in the order of the columns, with those that the row does not have
-// yet.
+// RowFields returns the fields of a row's form in the order of the columns, with those that the row does not
+// have yet.
 func Whole(inputs []Field, schema *table.Schema, row []value.Field) []Field {
 	for i := range schema.Columns {
 		name := schema.Columns[i].Name

@@ -1,6 +1,6 @@
-// Package dispatcher is the service that sends a daemon's notifications: it finds the events of its repositories,
-// and delivers them by webhooks and by mail, at least once and in order. It also has the routes and pages
-// that manage both.
+// Package dispatcher is the service that sends a daemon's notifications: it finds the events of its
+// repositories, and delivers them by webhooks and by mail, at least once and in order. It also has the routes
+// and pages that manage both.
 //
 // It never delays a change of a repository, and no receiver delays another. It writes nothing to a ledger,
 // and logs neither secrets nor the addresses of webhooks.

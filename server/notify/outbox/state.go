@@ -43,7 +43,7 @@ func (s *State) Follow(genesis object.Hash, heads notify.Heads) {
 	}
 }
 
-// HasAudience says whether anybody asks for more than the proposals that concern them.
+// HasAudience reports whether anybody asks for more than the proposals that concern them.
 func (s *State) HasAudience() bool {
 	return len(s.Hooks) > 0 || slices.ContainsFunc(s.Readers, func(r Reader) bool { return r.Level.Watches() })
 }
@@ -109,10 +109,10 @@ const (
 	None      Level = "none"
 )
 
-// Watches says whether a level has events that do not concern the person.
+// Watches reports whether a level has events that do not concern the person.
 func (l Level) Watches() bool { return l == All || l == Important }
 
-// Has says whether a level has an event.
+// Has reports whether a level has an event.
 func (l Level) Has(t notify.Type, isConcerned bool) bool {
 	return l == All || l == Important && t.Topic() != notify.BranchMoved.Topic() || l == Own && isConcerned
 }

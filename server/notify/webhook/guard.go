@@ -25,7 +25,7 @@ func ParseRanges(typed []string) (ranges []netip.Prefix, err error) {
 	return ranges, nil
 }
 
-// MayReach says whether an address is public, or in one of some ranges.
+// MayReach reports whether an address is public, or in one of some ranges.
 func MayReach(a netip.Addr, allowed []netip.Prefix) bool {
 	a = a.Unmap().WithZone("")
 	return isPublic(a) || slices.ContainsFunc(allowed, func(p netip.Prefix) bool { return p.Contains(a) })

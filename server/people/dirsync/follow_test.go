@@ -75,7 +75,7 @@ func (failing) Govern(context.Context, object.Identity, string, repo.DirectoryCh
 	return repo.DirectoryChanged{}, errors.New("the delegates are away")
 }
 
-// The book counts at once, even while a Directory is behind.
+// The registry counts at once, even while a Directory is behind.
 func TestAdmitRefusesWhatTheBookHasTakenAway(t *testing.T) {
 	t.Parallel()
 	h := hosttest.NewShop(t)

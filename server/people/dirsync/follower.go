@@ -33,8 +33,8 @@ const (
 
 // Follower keeps the Directories of a host in step with its book. It is safe for concurrent use.
 type Follower struct {
-	book *people.Book
-	host service.Host
+	registry *people.Book
+	host     service.Host
 
 	mu    sync.Mutex
 	known map[string]*repoState // by the repository's name
@@ -48,7 +48,7 @@ type repoState struct {
 
 // syncResult is the result of the last synchronization of a repository.
 type syncResult struct {
-	entry    uint64      // last one of the book
+	entry    uint64      // last one of the registry
 	block    object.Hash // of the Directory
 	granted  []string
 	troubles []string
@@ -56,8 +56,8 @@ type syncResult struct {
 }
 
 // New returns a follower. It works when it is asked to, and in the background from Run on.
-func New(book *people.Book, host service.Host) *Follower {
-	return &Follower{book: book, host: host, known: map[string]*repoState{}}
+func New(registry *people.Book, host service.Host) *Follower {
+	return &Follower{registry: registry, host: host, known: map[string]*repoState{}}
 }
 
 // lookup returns the lock of a repository, and how it was followed last.
@@ -83,16 +83,16 @@ func (f *Follower) planner(ctx context.Context, r *repo.Repo) (*planner, error) 
 	if err != nil {
 		return nil, err
 	}
-	return &planner{l.Directory, l.Edition, grantedTeams(l.Directory), f.book.IsTeam}, nil
+	return &planner{l.Directory, l.Edition, grantedTeams(l.Directory), f.registry.IsTeam}, nil
 }
 
 // Admit is called before a repository's Directory judges a key. It returns an error that wraps
-// repo.ErrNotPermitted if the book refuses the key. A reader waits only if the Directory is out of date about
-// that reader. A writer may bring work signed by others, and so waits until the Directory is fully up to
-// date.
+// repo.ErrNotPermitted if the registry refuses the key. A reader waits only if the Directory is out of date
+// about that reader. A writer may bring work signed by others, and so waits until the Directory is fully up
+// to date.
 func (f *Follower) Admit(ctx context.Context, name string, r *repo.Repo, k key.Public, writes bool) error {
-	p, err := f.book.WithKey(k)
-	if err != nil || p == nil && (!writes || f.book.IsEmpty()) {
+	p, err := f.registry.WithKey(k)
+	if err != nil || p == nil && (!writes || f.registry.IsEmpty()) {
 		return err
 	}
 	d, err := f.planner(ctx, r)
@@ -141,7 +141,7 @@ func (f *Follower) Introduce(ctx context.Context, r *repo.Repo, changes []direct
 			continue
 		}
 
-		p, err := f.book.Named(name)
+		p, err := f.registry.Named(name)
 		if err != nil {
 			return nil, err
 		}
@@ -152,7 +152,7 @@ func (f *Follower) Introduce(ctx context.Context, r *repo.Repo, changes []direct
 	return all, nil
 }
 
-// follow brings a repository's Directory up to the book, as far as it takes the changes, and returns it.
+// follow brings a repository's Directory up to the registry, as far as it takes the changes, and returns it.
 func (f *Follower) follow(ctx context.Context, name string, r *repo.Repo) (*planner, error) {
 	turn, _ := f.lookup(name)
 	unlock, err := turn.Acquire(ctx, nil)
@@ -162,16 +162,16 @@ func (f *Follower) follow(ctx context.Context, name string, r *repo.Repo) (*plan
 	defer unlock()
 
 	_, before := f.lookup(name)
-	last, err := f.book.Last()
+	last, err := f.registry.Last()
 	if err != nil {
 		return nil, err
 	}
 	d, err := f.planner(ctx, r)
-	if err != nil || f.book.IsEmpty() || before.entry == last && before.block == d.ID && !before.isDue() {
+	if err != nil || f.registry.IsEmpty() || before.entry == last && before.block == d.ID && !before.isDue() {
 		return d, err
 	}
 
-	roll, err := f.book.Roll()
+	roll, err := f.registry.Roll()
 	if err != nil {
 		return nil, err
 	}
@@ -189,7 +189,7 @@ func (f *Follower) follow(ctx context.Context, name string, r *repo.Repo) (*plan
 	return d, nil
 }
 
-// isDue says whether it is time to try again what has failed.
+// isDue reports whether it is time to try again what has failed.
 func (o syncResult) isDue() bool { return !o.failed.IsZero() && time.Since(o.failed) > retryAfter }
 
 // catchUp makes blocks until no step is left. It fails only if the Directory cannot be read, or ctx ends.
@@ -241,8 +241,8 @@ func (d *planner) plan(roll people.Roll, refused map[string]error) (steps []step
 	return steps, troubles
 }
 
-// applySteps makes steps in as few blocks as will do. Those that the Directory refuses are found by halving, so
-// that they hold up no others.
+// applySteps makes steps in as few blocks as will do. Those that the Directory refuses are found by halving,
+// so that they hold up no others.
 func (f *Follower) applySteps(ctx context.Context, name string, steps []step, entry uint64, refused map[string]error) {
 	if refused[""] != nil {
 		return
@@ -271,7 +271,7 @@ func (f *Follower) applySteps(ctx context.Context, name string, steps []step, en
 	f.applySteps(ctx, name, steps[len(steps)/2:], entry, refused)
 }
 
-// isChangeRejected says whether a Directory has refused what a change says, and might take another one.
+// isChangeRejected reports whether a Directory has refused what a change says, and might take another one.
 func isChangeRejected(err error) bool {
 	kinds := []error{directory.ErrBadChange, directory.ErrInvalid, directory.ErrKeyTaken, directory.ErrNameTaken, repo.ErrRefused}
 	return slices.ContainsFunc(kinds, func(kind error) bool { return errors.Is(err, kind) })

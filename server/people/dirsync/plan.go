@@ -112,7 +112,7 @@ func (d *planner) retire(p *people.Person) (directory.Change, bool) {
 	return directory.Change{}, false
 }
 
-// isSame says whether the identity with a person's name is that person: one key counts for both.
+// isSame reports whether the identity with a person's name is that person: one key counts for both.
 func (d *planner) isSame(p *people.Person) bool {
 	return slices.ContainsFunc(p.Keys(), func(k key.Public) bool {
 		record, _ := d.Record(k)
@@ -161,7 +161,7 @@ func (d *planner) restore(s step, p *people.Person) step {
 	return s
 }
 
-// grantsMore says whether the Directory has a person's key in a team that the person is not in.
+// grantsMore reports whether the Directory has a person's key in a team that the person is not in.
 func (d *planner) grantsMore(p *people.Person, k key.Public) bool {
 	record, _ := d.Record(k)
 	known := d.Identity(record.Identity)

@@ -19,7 +19,7 @@ import (
 // Files in the folder of the book.
 const (
 	reportFile  = "ledgers.json"
-	runningFile = "following" // locked while a daemon follows the book
+	runningFile = "following" // locked while a daemon follows the registry
 )
 
 // Report says how far the repositories have followed the book.
@@ -34,14 +34,14 @@ type Trouble struct {
 	What       string `json:"what"`
 }
 
-func runningLock(book *people.Book) *lock.File {
-	return lock.NewFile(filepath.Join(book.Folder(), runningFile), "aergo daemon")
+func runningLock(registry *people.Book) *lock.File {
+	return lock.NewFile(filepath.Join(registry.Folder(), runningFile), "aergo daemon")
 }
 
-// announce tells other processes that the book is followed.
+// announce tells other processes that the registry is followed.
 func (s *sweeper) announce(ctx context.Context) (err error) {
 	if s.release == nil {
-		s.release, err = runningLock(s.book).Acquire(ctx, nil)
+		s.release, err = runningLock(s.registry).Acquire(ctx, nil)
 	}
 	return err
 }
@@ -74,17 +74,17 @@ func (s *sweeper) publish() error {
 	if err != nil {
 		return err
 	}
-	if err := durable.Replace(durable.Disk(s.book.Folder()), reportFile, text, 0o600); err != nil {
+	if err := durable.Replace(durable.Disk(s.registry.Folder()), reportFile, text, 0o600); err != nil {
 		return err
 	}
 	s.report = report
 	return nil
 }
 
-// ReadReport returns what the daemon of a book has reported last, and an empty report if none has.
-func ReadReport(book *people.Book) (Report, error) {
+// ReadReport returns what the daemon of a registry has reported last, and an empty report if none has.
+func ReadReport(registry *people.Book) (Report, error) {
 	report := Report{Troubles: []Trouble{}}
-	text, err := os.ReadFile(filepath.Join(book.Folder(), reportFile))
+	text, err := os.ReadFile(filepath.Join(registry.Folder(), reportFile))
 	if errors.Is(err, fs.ErrNotExist) {
 		return report, nil
 	}
@@ -96,17 +96,17 @@ func ReadReport(book *people.Book) (Report, error) {
 
 // Await returns the report as soon as it includes a change, or an earlier one as soon as no daemon follows
 // the book.
-func Await(ctx context.Context, book *people.Book, entry uint64) (Report, error) {
+func Await(ctx context.Context, registry *people.Book, entry uint64) (Report, error) {
 	tick := time.NewTicker(lookEvery / 10)
 	defer tick.Stop()
 
-	// A daemon takes the lock when it finds the book's first entry, which may be this very moment.
+	// A daemon takes the lock when it finds the registry's first entry, which may be this very moment.
 	for absent := 0; ; {
-		report, err := ReadReport(book)
+		report, err := ReadReport(registry)
 		if err != nil || report.Followed >= entry || absent > 20 {
 			return report, err
 		}
-		if release, _, err := runningLock(book).Try(); err == nil {
+		if release, _, err := runningLock(registry).Try(); err == nil {
 			release()
 			absent++
 		} else if !errors.Is(err, lock.ErrBusy) {

@@ -12,10 +12,10 @@ import (
 	"aergo/server/people"
 )
 
-// lookEvery is how often the book is looked at. No request waits for that: see Admit.
+// lookEvery is how often the registry is looked at. No request waits for that: see Admit.
 const lookEvery = 200 * time.Millisecond
 
-// Run follows the book until ctx ends, one repository after the other, and keeps the report.
+// Run follows the registry until ctx ends, one repository after the other, and keeps the report.
 func (f *Follower) Run(ctx context.Context) {
 	s := sweeper{Follower: f}
 	defer s.resign()
@@ -30,14 +30,15 @@ func (f *Follower) Run(ctx context.Context) {
 	service.Every(ctx, lookEvery, sweep)
 }
 
-// Changed follows the book in a repository that has changed: its Directory may grant a team something now.
+// Changed follows the registry in a repository that has changed: its Directory may grant a team something
+// now.
 func (f *Follower) Changed(ctx context.Context, name string) {
-	if _, err := f.book.Last(); err == nil && !f.book.IsEmpty() {
+	if _, err := f.registry.Last(); err == nil && !f.registry.IsEmpty() {
 		f.syncRepository(ctx, name)
 	}
 }
 
-// syncRepository follows the book in one repository, and notes if that fails.
+// syncRepository follows the registry in one repository, and notes if that fails.
 func (f *Follower) syncRepository(ctx context.Context, name string) {
 	err := f.host.Peek(ctx, name, func(r *repo.Repo) error {
 		_, err := f.follow(ctx, name, r)
@@ -58,10 +59,11 @@ type sweeper struct {
 	release func()      // of the lock that says that it runs
 }
 
-// sweep visits the repositories that the book's news may be about, and those that are due for another try.
+// sweep visits the repositories that the registry's changes may affect, and those that are due for another
+// try.
 func (s *sweeper) sweep(ctx context.Context) error {
-	last, err := s.book.Last()
-	if err != nil || s.book.IsEmpty() {
+	last, err := s.registry.Last()
+	if err != nil || s.registry.IsEmpty() {
 		return err
 	}
 	if err := s.announce(ctx); err != nil {
@@ -71,7 +73,7 @@ func (s *sweeper) sweep(ctx context.Context) error {
 	names := s.due()
 	roll := s.roll
 	if last != roll.Last {
-		if roll, err = s.book.Roll(); err != nil {
+		if roll, err = s.registry.Roll(); err != nil {
 			return err
 		}
 		if names, err = s.affected(roll); err != nil {
@@ -130,8 +132,8 @@ func (s *sweeper) affected(now people.Roll) ([]string, error) {
 	return append(first, others...), nil
 }
 
-// changedTeams returns the teams, before and after, of those whose teams or keys have changed, and whether a key has
-// ended.
+// changedTeams returns the teams, before and after, of those whose teams or keys have changed, and whether a
+// key has ended.
 func changedTeams(before, now people.Roll) (teams map[string]bool, ended bool) {
 	earlier := map[string]*people.Person{}
 	for _, p := range before.People {

@@ -14,7 +14,7 @@ var ErrSearch = errors.New("the search is refused")
 // Escape returns a text as a value in a filter.
 func Escape(text string) string { return client.EscapeFilter(text) }
 
-// IsFilter says whether a text is a filter.
+// IsFilter reports whether a text is a filter.
 func IsFilter(text string) bool {
 	_, err := client.CompileFilter(text)
 	return err == nil

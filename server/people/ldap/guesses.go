@@ -13,8 +13,8 @@ const (
 	maxGuessed    = 1 << 16 // names that are remembered
 )
 
-// GuessLimiter counts the passwords that were tried, so that a service that checks them for others cannot be used
-// to guess one. The zero value is ready.
+// GuessLimiter counts the passwords that were tried, so that a service that checks them for others cannot be
+// used to guess one. The zero value is ready.
 type Guesses struct {
 	mu    sync.Mutex
 	names map[string]guessCount

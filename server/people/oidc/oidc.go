@@ -57,7 +57,7 @@ func New(c Config) *Provider {
 	return &Provider{config: c, client: &http.Client{Transport: safeTransport{transport}, Timeout: timeout}}
 }
 
-// IsSafe says whether secrets can be sent to an address: by HTTPS, or to this machine.
+// IsSafe reports whether secrets can be sent to an address: by HTTPS, or to this machine.
 func IsSafe(u *url.URL) bool {
 	at, err := netip.ParseAddr(u.Hostname())
 	return u.Scheme == "https" && u.Host != "" || u.Scheme == "http" && (u.Hostname() == "localhost" || err == nil && at.IsLoopback())
@@ -74,7 +74,7 @@ func (g safeTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	return g.next.RoundTrip(r)
 }
 
-// Attempt is what ties the end of a sign-in to its beginning. It is a secret of the browser that began it.
+// Attempt binds the end of a sign-in to its beginning. It is a secret of the browser that began it.
 type Attempt struct {
 	State, Nonce, Verifier string
 	Callback               string // where the provider sends the browser back to
@@ -102,7 +102,7 @@ func (p *Provider) flow(ctx context.Context, callback string) (*openid.Provider,
 		p.found.Store(found)
 	}
 
-	// Some providers tell groups only when asked, and others refuse a scope that they do not know.
+	// Some providers send groups only when asked, and others refuse a scope that they do not know.
 	scopes := []string{openid.ScopeOpenID, "profile", "email"}
 	var offers struct {
 		Scopes []string `json:"scopes_supported"`

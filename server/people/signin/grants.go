@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"aergo/consensus/directory"
-	govern "aergo/ops/admin"
+	"aergo/ops/admin"
 	"aergo/repo"
 	"aergo/repo/object"
 	"aergo/server/gateway"
@@ -37,23 +37,23 @@ func (s *Service) grantRoutes() []gateway.Route {
 }
 
 // directoryOf returns the Directory of a visit's repository, if the caller is signed in.
-func (s *Service) directoryOf(v gateway.Visit) (d *directory.Directory, admin bool, err error) {
+func (s *Service) directoryOf(v gateway.Visit) (d *directory.Directory, isAdmin bool, err error) {
 	if err := v.SignedIn(); err != nil {
 		return nil, false, err
 	}
 	err = s.host.Use(v.Context(), v.Name(), func(r *repo.Repo) error {
-		if d, err = govern.DirectoryNow(v.Context(), r.Inside()); err == nil {
-			admin = d.Permission(v.Who().Key, directory.AnyBranch, r.Inside().Now()) >= directory.Admin
+		if d, err = admin.DirectoryNow(v.Context(), r.Inside()); err == nil {
+			isAdmin = d.Permission(v.Who().Key, directory.AnyBranch, r.Inside().Now()) >= directory.Admin
 		}
 		return err
 	})
-	return d, admin, err
+	return d, isAdmin, err
 }
 
 // CheckRepositoryAdmin returns a refusal unless the caller administers the visited repository.
 func (s *Service) CheckRepositoryAdmin(v gateway.Visit) error {
-	_, admin, err := s.directoryOf(v)
-	if err == nil && !admin {
+	_, isAdmin, err := s.directoryOf(v)
+	if err == nil && !isAdmin {
 		return errNotRepositoryAdmin(v.Who().Name)
 	}
 	return err
@@ -65,12 +65,12 @@ func errNotRepositoryAdmin(name string) error {
 }
 
 func (s *Service) grantsOf(v gateway.Visit) (grantsJSON, error) {
-	d, admin, err := s.directoryOf(v)
+	d, isAdmin, err := s.directoryOf(v)
 	if err != nil {
 		return grantsJSON{}, err
 	}
 
-	out := grantsJSON{Owner: d.Owner.Name, Grants: []grantJSON{}, Admin: admin}
+	out := grantsJSON{Owner: d.Owner.Name, Grants: []grantJSON{}, Admin: isAdmin}
 	for _, g := range d.Grants() {
 		who := g.Subject
 		if team, isTeam := strings.CutPrefix(who, directory.RolePrefix); isTeam {
@@ -97,7 +97,7 @@ func (s *Service) accessPage(v gateway.Visit) (gateway.Answer, error) {
 	}
 
 	if _, refused := s.Asker(v); refused == nil && view.Admin {
-		roll, err := s.book.Roll()
+		roll, err := s.registry.Roll()
 		if err != nil {
 			return gateway.Answer{}, err
 		}
@@ -123,11 +123,11 @@ func (s *Service) grantByForm(v gateway.Visit) (gateway.Answer, error) {
 
 // applyGrant makes a grant, signed by the caller, and returns the block of the Directory that has it.
 func (s *Service) applyGrant(v gateway.Visit, asked grantJSON) (object.Hash, error) {
-	d, admin, err := s.directoryOf(v)
+	d, isAdmin, err := s.directoryOf(v)
 	if err != nil {
 		return object.Hash{}, err
 	}
-	if !admin {
+	if !isAdmin {
 		return object.Hash{}, errNotRepositoryAdmin(v.Who().Name)
 	}
 	may, ok := directory.ParsePermission(asked.May)

@@ -40,8 +40,8 @@ func (s *Service) requireSignIn(page func(gateway.Visit) (gateway.Answer, error)
 	}
 }
 
-// targetPerson returns the caller, and the person who is named: the caller, if none is. Only administrators name
-// others.
+// targetPerson returns the caller, and the person who is named: the caller, if none is. Only administrators
+// name others.
 func (s *Service) targetPerson(v gateway.Visit, name string) (asker, p *people.Person, err error) {
 	if asker, err = s.Asker(v); err != nil || name == "" || strings.EqualFold(name, asker.Name) {
 		return asker, asker, err
@@ -50,7 +50,7 @@ func (s *Service) targetPerson(v gateway.Visit, name string) (asker, p *people.P
 		return nil, nil, errNotAdmin(asker)
 	}
 
-	if p, err = s.book.Named(name); err == nil && p == nil {
+	if p, err = s.registry.Named(name); err == nil && p == nil {
 		err = people.Unknown(name)
 	}
 	return asker, p, err
@@ -76,7 +76,7 @@ func (s *Service) listPeople(v gateway.Visit) (listJSON, error) {
 	if err := s.checkAdmin(v); err != nil {
 		return listJSON{}, err
 	}
-	roll, err := s.book.Roll()
+	roll, err := s.registry.Roll()
 	if err != nil {
 		return listJSON{}, err
 	}
@@ -85,7 +85,7 @@ func (s *Service) listPeople(v gateway.Visit) (listJSON, error) {
 	for _, p := range roll.People {
 		out.People = append(out.People, p.JSON())
 	}
-	out.Ledgers, err = dirsync.ReadReport(s.book)
+	out.Ledgers, err = dirsync.ReadReport(s.registry)
 	return out, err
 }
 
@@ -99,7 +99,7 @@ func (s *Service) teams(v gateway.Visit) (gateway.Answer, error) {
 	if _, err := s.Asker(v); err != nil {
 		return gateway.Answer{}, err
 	}
-	roll, err := s.book.Roll()
+	roll, err := s.registry.Roll()
 	return gateway.JSON(map[string]any{"teams": roll.TeamsJSON()}), err
 }
 
@@ -113,7 +113,7 @@ func (s *Service) history(v gateway.Visit) (gateway.Answer, error) {
 	}
 
 	changes := []people.Entry{}
-	err = s.book.History(uint64(after), func(e people.Entry) error {
+	err = s.registry.History(uint64(after), func(e people.Entry) error {
 		if len(changes) < maxHistory {
 			changes = append(changes, e)
 		}
@@ -131,9 +131,9 @@ func parseNumber(name, typed string) (int, error) {
 	return int(n), nil
 }
 
-// applyChange makes a change, if the caller may: everybody looks after their own keys, tokens and sessions, and
-// administrators after all else. Administrators cannot make a token for a person with an account, since they
-// could then sign as that person.
+// applyChange makes a change, if the caller may: everybody looks after their own keys, tokens and sessions,
+// and administrators after all else. Administrators cannot make a token for a person with an account, since
+// they could then sign as that person.
 func (s *Service) applyChange(v gateway.Visit, req people.Request) (people.Done, error) {
 	req.Verb = people.Verb(v.Rest())
 	asker, err := s.Asker(v)
@@ -146,7 +146,7 @@ func (s *Service) applyChange(v gateway.Visit, req people.Request) (people.Done,
 		if !asker.In(people.Admins) {
 			return people.Done{}, errNotAdmin(asker)
 		}
-		return s.book.Do(v.Context(), asker.Name, req)
+		return s.registry.Do(v.Context(), asker.Name, req)
 	}
 
 	_, p, err := s.targetPerson(v, req.Person)
@@ -157,10 +157,10 @@ func (s *Service) applyChange(v gateway.Visit, req people.Request) (people.Done,
 		return people.Done{}, forbidden("only "+p.Name+" can add tokens and keys of "+p.Name, "the operator can: aergo people token "+p.Name)
 	}
 	req.Person = p.Name
-	return s.book.Do(v.Context(), asker.Name, req)
+	return s.registry.Do(v.Context(), asker.Name, req)
 }
 
-// isProgram says whether somebody has no way in but the tokens that administrators make.
+// isProgram reports whether somebody has no way in but the tokens that administrators make.
 func isProgram(p *people.Person) bool { return len(p.Accounts) == 0 && !p.Invited && p.Kept }
 
 func (s *Service) change(v gateway.Visit) (gateway.Answer, error) {

@@ -28,7 +28,7 @@ type Service struct {
 	Config
 
 	host     service.Host
-	book     *people.Book
+	registry *people.Book
 	follower *dirsync.Follower
 	provider *oidc.Provider // nil for none
 	cookies  *cookieCodec   // nil if nobody can sign in
@@ -44,8 +44,8 @@ func (s *Service) Start(host service.Host) error {
 	if err != nil {
 		return err
 	}
-	s.host, s.book = host, people.Open(host.Root(), people.Options{Own: own})
-	if _, err := s.book.Last(); err != nil {
+	s.host, s.registry = host, people.Open(host.Root(), people.Options{Own: own})
+	if _, err := s.registry.Last(); err != nil {
 		return err
 	}
 
@@ -56,7 +56,7 @@ func (s *Service) Start(host service.Host) error {
 	}
 	host.Show(gateway.Part{Routes: append(s.peopleRoutes(), s.grantRoutes()...), Tabs: s.tabs(), Files: files})
 
-	s.follower = dirsync.New(s.book, host)
+	s.follower = dirsync.New(s.registry, host)
 	host.Go(s.follower.Run)
 	host.OnChange(s.follower.Changed)
 	return nil
@@ -70,7 +70,7 @@ func (s *Service) startSignIn() (err error) {
 		s.provider = oidc.New(s.OIDC)
 	}
 
-	if s.cookies, err = openCookies(s.book.Folder(), s.URL); err != nil {
+	if s.cookies, err = openCookies(s.registry.Folder(), s.URL); err != nil {
 		return err
 	}
 	s.host.Show(gateway.Part{Routes: s.signInRoutes()})
@@ -92,24 +92,24 @@ func (s *Service) tabs() []gateway.Tab {
 }
 
 // Registry returns the people of the host.
-func (s *Service) Book() *people.Book { return s.book }
+func (s *Service) Book() *people.Book { return s.registry }
 
 // Follower returns what keeps the repositories up to the book.
 func (s *Service) Follower() *dirsync.Follower { return s.follower }
 
 // Creator returns the name of a key's holder, and whether they may make repositories, as all may who have not
-// left. The name is empty if the book does not know the key.
+// left. The name is empty if the registry does not know the key.
 func (s *Service) Creator(_ context.Context, k key.Public) (name string, may bool) {
-	p, err := s.book.WithKey(k)
+	p, err := s.registry.WithKey(k)
 	if err != nil || p == nil {
 		return "", false
 	}
 	return p.Name, p.Has(k)
 }
 
-// Keeps says whether a key is one that the host keeps for a person.
+// HoldsKey reports whether a key is one that the host keeps for a person.
 func (s *Service) Keeps(k key.Public) bool {
-	p, _ := s.book.WithKey(k)
+	p, _ := s.registry.WithKey(k)
 	return p != nil && p.Kept && p.Key == k
 }
 
@@ -118,7 +118,7 @@ func (s *Service) Asker(v gateway.Visit) (*people.Person, error) {
 	if err := v.SignedIn(); err != nil {
 		return nil, err
 	}
-	p, err := s.book.WithKey(v.Who().Key)
+	p, err := s.registry.WithKey(v.Who().Key)
 	if err != nil {
 		return nil, err
 	}

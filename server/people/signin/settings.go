@@ -162,7 +162,7 @@ func cutRule(rule string) (group, team string, maps bool) {
 	return rule[:at], rule[at+1:], true
 }
 
-// teamsOf returns the teams that groups stand for. A name that cannot be a team's is passed over, not mended:
+// teamsOf returns the teams that groups stand for. A name that cannot be a team's is skipped, not repaired:
 // two groups would come to one team.
 func (c *Config) teamsOf(groups []string) (teams []string) {
 	for _, g := range groups {
@@ -185,7 +185,7 @@ func (c *Config) teamsOf(groups []string) (teams []string) {
 	return teams
 }
 
-// allowsGroups says whether somebody with groups may sign in.
+// allowsGroups reports whether somebody with groups may sign in.
 func (c *Config) allowsGroups(groups []string) bool {
 	return c.Require == "" || slices.Contains(groups, c.Require) || slices.Contains(groups, "/"+c.Require)
 }

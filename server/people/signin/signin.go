@@ -52,7 +52,8 @@ func (s *Service) signInRoutes() []gateway.Route {
 	return routes
 }
 
-// localPath returns a path of this host that a browser is to go on to: the one that was asked for, if it is one.
+// localPath returns a path of this host that a browser is to go on to: the one that was asked for, if it is
+// one.
 func localPath(next string) string {
 	u, err := url.Parse(next)
 	if err != nil || len(next) > maxNextBytes || !strings.HasPrefix(next, "/") || strings.HasPrefix(u.Path, "//") || u.Host != "" ||
@@ -154,7 +155,7 @@ func (s *Service) checkPassword(v gateway.Visit) (gateway.Answer, error) {
 	return s.startSession(v, account, page.Next)
 }
 
-// reportFailure logs why a provider has let nobody in, and returns what the browser is told of it.
+// reportFailure logs why a sign-in at a provider has failed, and returns the error for the browser.
 func (s *Service) reportFailure(err error) error {
 	if errors.Is(err, oidc.ErrRefused) {
 		s.host.Log().Warn("sign-in refused", "reason", err.Error())
@@ -170,7 +171,7 @@ func (s *Service) startSession(v gateway.Visit, account people.Account, next str
 	err := forbidden(fmt.Sprintf("%.80q is not in the group %s", account.Name, s.Require), "ask the administrator of the accounts")
 	if s.allowsGroups(account.Groups) {
 		account.Groups = s.teamsOf(account.Groups)
-		p, err = s.book.Admit(v.Context(), account)
+		p, err = s.registry.Admit(v.Context(), account)
 	}
 	if err != nil {
 		s.host.Log().Warn("sign-in refused", "account", account.ID, "reason", err.Error())

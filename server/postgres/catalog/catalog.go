@@ -160,7 +160,7 @@ func hasCode(err error, code string) bool {
 	return errors.As(err, &e) && e.Code == code
 }
 
-// isSystem says whether a table is meant to be one of the catalog. As in Postgres, these hide the user's
+// isSystem reports whether a table is meant to be one of the catalog. As in Postgres, these hide the user's
 // tables of their names.
 func (d *database) isSystem(s *pgparse.Source) bool {
 	if s.Schema != "" {

@@ -294,8 +294,8 @@ func literal(enc []byte, t catalogexec.Type) string {
 	return lexer.Literal(text) + "::" + t.String()
 }
 
-// addConstraint adds a constraint to a table, with its index. Without a name it gets the one that Postgres would
-// give it.
+// addConstraint adds a constraint to a table, with its index. Without a name it gets the one that Postgres
+// would give it.
 func (d *database) addConstraint(r *relation, c *constraint, name string) {
 	switch columns := strings.Join(r.names(c.keys), "_"); {
 	case name != "":
@@ -342,8 +342,8 @@ func (d *database) addIndex(r *relation, name string, keys []int64, isUnique boo
 	return added
 }
 
-// linkReferences gives the references of a table the keys that they refer to. It drops those to tables that cannot be
-// seen.
+// linkReferences gives the references of a table the keys that they refer to. It drops those to tables that
+// cannot be seen.
 func (d *database) linkReferences(r *relation) {
 	r.constraints = slices.DeleteFunc(r.constraints, func(c *constraint) bool {
 		if c.kind != "f" {

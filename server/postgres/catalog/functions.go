@@ -203,8 +203,8 @@ func (d *database) isVisible(v []any) any {
 	return nil
 }
 
-// hasPrivilege answers has_table_privilege and the like, whose last argument lists rights of which one is enough.
-// What is in the catalog may be read.
+// hasPrivilege answers has_table_privilege and the like, whose last argument lists rights of which one is
+// enough. What is in the catalog may be read.
 func (d *database) hasPrivilege(v []any) any {
 	for right := range strings.SplitSeq(strings.ToLower(v[len(v)-1].(string)), ",") {
 		switch strings.TrimSpace(right) {

@@ -62,7 +62,7 @@ type function struct {
 	result        catalogexec.Type
 }
 
-// typeByName returns the type that clients are told for one that a contract names.
+// typeByName returns the Postgres type for a type name of a contract.
 func typeByName(name any) catalogexec.Type {
 	typ, _ := value.ParseType(text(name)) // what is not known is any
 	return catalogexec.Type(wiretype.Of(typ))
@@ -88,12 +88,12 @@ func (d *database) contractFunctions() []function {
 	return d.callable
 }
 
-// functionProperty returns a function of the catalog that tells something about the function with an OID.
-func (d *database) functionProperty(tell func(f function) any) catalogexec.Function {
+// functionProperty returns a function of the catalog that returns a property of the function with an OID.
+func (d *database) functionProperty(property func(f function) any) catalogexec.Function {
 	return catalogexec.Func(catalogexec.Text, func(v []any) any {
 		all := d.contractFunctions()
 		if at := slices.IndexFunc(all, func(f function) bool { return f.oid == v[0] }); at >= 0 {
-			return tell(all[at])
+			return property(all[at])
 		}
 		return nil
 	}, catalogexec.OID, catalogexec.Name).Omitting(1)

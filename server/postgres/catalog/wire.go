@@ -10,8 +10,8 @@ import (
 	"aergo/table/value"
 )
 
-// wireType returns the type that clients are told. What wiretype has no forms for, such as regclass, travels as
-// text.
+// wireType returns the type that is reported to clients. What wiretype has no forms for, such as regclass,
+// travels as text.
 func wireType(t catalogexec.Type) wiretype.OID {
 	oid := wiretype.OID(t)
 	switch {
@@ -25,7 +25,7 @@ func wireType(t catalogexec.Type) wiretype.OID {
 	return wiretype.Text
 }
 
-// isSentAsText says whether wiretype gets the values of a type as the texts that show them.
+// isSentAsText reports whether wiretype gets the values of a type as the texts that show them.
 func isSentAsText(t catalogexec.Type) bool {
 	return t == catalogexec.Int2Vector || wireType(t) == wiretype.Text
 }

@@ -42,7 +42,7 @@ func (c *compiler) coerce(e *expr, to Type) *expr {
 	return &out
 }
 
-// isBinaryCoercible says whether all values of a type are values of another one as they are.
+// isBinaryCoercible reports whether all values of a type are values of another one as they are.
 func isBinaryCoercible(from, to Type) bool {
 	if from.class() == texts && to.class() == texts {
 		return to != Char
@@ -151,7 +151,7 @@ func outOfRange(t Type) *pgparse.Error {
 	return pgparse.Errorf(pgparse.CodeOutOfRange, "a number is out of the range of %s", t)
 }
 
-// checkRange returns an integer if a type has room for it.
+// checkRange returns an integer if it is in the range of a type.
 func checkRange(n int64, t Type) int64 {
 	if t == Int2 && (n < math.MinInt16 || n > math.MaxInt16) || t == Int4 && (n < math.MinInt32 || n > math.MaxInt32) {
 		panic(outOfRange(t))

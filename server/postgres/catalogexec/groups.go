@@ -81,8 +81,8 @@ func (c *compiler) aggregate(e *pgparse.Expr, sc *scope) *expr {
 	return sc.phases.aggregates.add(result, a)
 }
 
-// prepareAggregate converts the arguments of an aggregate, says how it makes one value of them, and returns what that
-// is.
+// prepareAggregate converts the arguments of an aggregate, says how it makes one value of them, and returns
+// what that is.
 func (c *compiler) prepareAggregate(a *aggregate, name string) Column {
 	// over folds the values that are not NULL, if there are any.
 	over := func(t Type, fold func(values []any) any) Column {

@@ -90,7 +90,7 @@ func (c *compiler) comparison(operator string, a, b *expr) *expr {
 	})
 }
 
-// contains says whether an array has all elements of another one, or some.
+// contains reports whether an array has all elements of another one, or some.
 func (c *compiler) contains(array, wanted Array, some bool) any {
 	return evalLogical(some, len(wanted.Elements), func(i int) any {
 		c.spend(len(array.Elements))

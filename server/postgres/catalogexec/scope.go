@@ -107,7 +107,7 @@ func findColumn(bindings []binding, table, name string) (found *expr) {
 	return found
 }
 
-// hasTable says whether a table has a name here.
+// hasTable reports whether a table has a name here.
 func (sc *scope) hasTable(table string) bool {
 	has := func(b binding) bool { return b.table == table }
 	return sc != nil && (slices.ContainsFunc(sc.bindings, has) || sc.outer.hasTable(table))

@@ -203,7 +203,7 @@ func (t Type) class() class {
 	return opaque
 }
 
-// IsObject says whether values of a type are OIDs that are shown by the names of their objects.
+// IsObject reports whether values of a type are OIDs that are shown by the names of their objects.
 func (t Type) IsObject() bool { return t.class() == objects }
 
 func (t Type) isInteger() bool { return t.class() == integers || t.class() == objects }

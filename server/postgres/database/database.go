@@ -79,7 +79,7 @@ func (db *Database) Close() { db.spare.Close() }
 
 // Writer takes the changes of transactions. It is safe for concurrent use.
 type Writer interface {
-	// May says whether changes can go to a branch. If not, the error wraps ErrReadOnly.
+	// May reports whether changes can go to a branch. If not, the error wraps ErrReadOnly.
 	May(ctx context.Context, r *repo.Repo, branch ref.Name) error
 	// Write calls fn with a script on the current state of the branch, and keeps all that fn writes or
 	// nothing.
@@ -120,7 +120,8 @@ func (db *Database) Begin(ctx context.Context) (*Transaction, error) {
 	return t, nil
 }
 
-// resolveBase sets the branch of the transaction and the HEAD of its revisions, and returns what it begins on.
+// resolveBase sets the branch of the transaction and the HEAD of its revisions, and returns what it begins
+// on.
 func (t *Transaction) resolveBase(ctx context.Context, at *revisionResolver) (on edit.Base, err error) {
 	in := t.repo.Inside()
 	if err := in.RefreshConfig(); err != nil {
@@ -165,7 +166,7 @@ func (t *Transaction) MayRead(ctx context.Context) error {
 	return t.db.Allow(ctx, t.repo)
 }
 
-// MayWrite says whether the transaction can change something. If not, the error wraps ErrReadOnly and says
+// MayWrite reports whether the transaction can change something. If not, the error wraps ErrReadOnly and says
 // why.
 func (t *Transaction) MayWrite(ctx context.Context) error {
 	if t.branch == "" {

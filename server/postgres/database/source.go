@@ -11,8 +11,8 @@ import (
 	"aergo/repo/ref"
 )
 
-// revisionResolver resolves revisions for one transaction. Each stays the block that it was when first named, and
-// HEAD is the block of the database.
+// revisionResolver resolves revisions for one transaction. Each stays the block that it was when first named,
+// and HEAD is the block of the database.
 type revisionResolver struct {
 	repo   *repo.Repo
 	isOwn  bool
@@ -56,7 +56,7 @@ func beginsWithDate(text string) bool {
 	return err == nil
 }
 
-// hasRef says whether a name is that of a branch or a tag.
+// hasRef reports whether a name is that of a branch or a tag.
 func (s *revisionResolver) hasRef(ctx context.Context, name ref.Name) bool {
 	if name.Check() != nil {
 		return false

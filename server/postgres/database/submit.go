@@ -95,8 +95,8 @@ func NotOne(transactions uint64) error {
 	return problem.WithHint(hint, fmt.Errorf("%w: a network applies only one transaction of the ledger atomically, and these changes need %d", repo.ErrTooLarge, transactions))
 }
 
-// CheckApplied returns nil if a block has applied a submission, and otherwise an error that says what happened.
-// The submission must be a single transaction, or have been sealed as a whole.
+// CheckApplied returns nil if a block has applied a submission, and otherwise an error that says what
+// happened. The submission must be a single transaction, or have been sealed as a whole.
 func Outcome(s repo.Submitted) error {
 	if !s.Held() {
 		return fmt.Errorf("%w: no block holds the transaction: %s", sqledit.ErrOvertaken, s.Refusal)

@@ -314,7 +314,7 @@ func (p *parser) keyword() *Expr {
 	return nil
 }
 
-// isNiladic says whether a word is a call without brackets.
+// isNiladic reports whether a word is a call without brackets.
 func isNiladic(word string) bool {
 	return slices.Contains([]string{
 		"current_catalog", "current_date", "current_role", "current_schema", "current_time", "current_timestamp",

@@ -32,8 +32,8 @@ func Parse(source string) (st *Statement, err error) {
 	return p.found, nil
 }
 
-// LooksLikePostgres says whether a text contains something that only Postgres has: :: or the name of its catalog. If
-// such a text cannot be parsed, another parser's error would mislead.
+// LooksLikePostgres reports whether a text contains something that only Postgres has: :: or the name of its
+// catalog. If such a text cannot be parsed, another parser's error would mislead.
 func IsMeant(source string) bool {
 	var ignored error // what cannot be cut into tokens may be anybody's
 	defer Catch(&ignored)

@@ -6,12 +6,12 @@ import (
 	"aergo/sql/lexer"
 )
 
-// isQuery says whether a query begins at the next token.
+// isQuery reports whether a query begins at the next token.
 func (p *parser) isQuery() bool {
 	return p.Is("select", "with") || p.Is("values") && p.Peek(1).Word == "("
 }
 
-// continuesQuery says whether the next token goes on with a query that has stood in brackets.
+// continuesQuery reports whether the next token goes on with a query that has stood in brackets.
 func (p *parser) continuesQuery() bool {
 	return p.Is("union", "intersect", "except", "order", "limit", "offset", "fetch")
 }

@@ -37,8 +37,8 @@ func targetOf(all []pgparse.Piece) (found target) {
 	return found
 }
 
-// coerceAssignments returns a piece with the values that it gives to columns in the types of those. before are the
-// pieces before it.
+// coerceAssignments returns a piece with the values that it gives to columns in the types of those. before
+// are the pieces before it.
 func (t *translator) coerceAssignments(piece pgparse.Piece, before []pgparse.Piece, to target) pgparse.Piece {
 	if n := len(before); piece.Expr != nil && n > 2 && before[n-1].Word == "=" && before[n-3].Word != "." {
 		piece.Expr = t.coerceToColumn(piece.Expr, to.name, nameIn(before[n-2]))
@@ -67,8 +67,8 @@ func (t *translator) coerceAssignments(piece pgparse.Piece, before []pgparse.Pie
 	return piece
 }
 
-// coerceToColumn returns a value as Postgres stores it in a column. aergo would keep 't' among bools, or a moment
-// among dates, as an exception.
+// coerceToColumn returns a value as Postgres stores it in a column. aergo would keep 't' among bools, or a
+// moment among dates, as an exception.
 func (t *translator) coerceToColumn(e *pgparse.Expr, table, name string) *pgparse.Expr {
 	from := t.typeOf(e)
 	if e.Op != pgparse.String && !from.IsDate() {

@@ -248,7 +248,7 @@ func (t *translator) dateArithmetic(operator string, a, b *pgparse.Expr) string 
 	return "as_date(date_add(" + t.expr(a) + ", '1 day', " + operator + " " + t.parenthesize(b) + "))"
 }
 
-// isInterval says whether an expression is an interval, or a multiple of one.
+// isInterval reports whether an expression is an interval, or a multiple of one.
 func isInterval(e *pgparse.Expr) bool {
 	if e.Op == pgparse.Operator && (e.Text == "*" || e.Text == "-" && len(e.Args) == 1) {
 		return slices.ContainsFunc(e.Args, isInterval)

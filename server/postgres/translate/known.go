@@ -127,8 +127,8 @@ func (t *translator) isNumber(e *pgparse.Expr) bool {
 	return typ == value.TypeInteger || typ == value.TypeDecimal
 }
 
-// coerceLiteral returns an expression as it is compared with others. A string has no type in Postgres: beside a bool
-// 't' is true, and beside a number '2' is 2.
+// coerceLiteral returns an expression as it is compared with others. A string has no type in Postgres: beside
+// a bool 't' is true, and beside a number '2' is 2.
 func (t *translator) coerceLiteral(e *pgparse.Expr, others ...*pgparse.Expr) *pgparse.Expr {
 	if e.Op != pgparse.String {
 		return e

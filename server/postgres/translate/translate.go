@@ -22,7 +22,7 @@ type Context struct {
 	// Schema returns the schema of a table, or nil if it has none or does not exist. It is called only
 	// where a type matters.
 	Schema func(table string) *table.Schema
-	// IsForeign says whether a function is known to exist only for queries about the catalog.
+	// IsForeign reports whether a function is known to exist only for queries about the catalog.
 	IsForeign func(function string) bool
 }
 
@@ -119,8 +119,8 @@ func (t *translator) piece(piece pgparse.Piece) string {
 	return piece.Text
 }
 
-// simplifyDefinition returns the pieces of a CREATE or an ALTER without the words that mean nothing to aergo. A new
-// table without a key gets the same generated key as a file without one.
+// simplifyDefinition returns the pieces of a CREATE or an ALTER without the words that mean nothing to aergo.
+// A new table without a key gets the same generated key as a file without one.
 func simplifyDefinition(all []pgparse.Piece) (out []pgparse.Piece) {
 	is := func(at int, words ...string) bool {
 		return at+len(words) <= len(all) && slices.EqualFunc(all[at:at+len(words)], words,

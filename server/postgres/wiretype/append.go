@@ -91,7 +91,7 @@ func numberOf(enc []byte) (decimal.Number, bool) {
 	return decimal.Read(value.AppendPlain(nil, enc))
 }
 
-// holds says whether an integer is in the range of a type.
+// holds reports whether an integer is in the range of a type.
 func (o OID) holds(n int64) bool {
 	switch o {
 	case Int2:

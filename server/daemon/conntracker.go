@@ -15,8 +15,8 @@ import (
 // refused at once.
 const recheckEvery = 100 * time.Millisecond
 
-// connTracker tracks the open requests, streams and connections, so that each can be cut when its caller's access
-// ends. The zero value is ready, and safe for concurrent use.
+// connTracker tracks the open requests, streams and connections, so that each can be cut when its caller's
+// access ends. The zero value is ready, and safe for concurrent use.
 type connTracker struct {
 	mu  sync.Mutex
 	all map[*trackedConn]func() bool // whether each may go on

@@ -23,13 +23,13 @@ func PartOf(columns []format.Column, from string, most int) ([]format.Column, *P
 			all++
 		}
 	}
-	room := max(1, most-(len(columns)-all))
-	if skip = max(0, min(skip, all-1)); skip == 0 && all <= room {
+	perPage := max(1, most-(len(columns)-all))
+	if skip = max(0, min(skip, all-1)); skip == 0 && all <= perPage {
 		return columns, nil
 	}
-	p := &Part{First: skip + 1, Last: min(skip+room, all), All: all}
-	if skip > room {
-		p.Before = strconv.Itoa(skip - room)
+	p := &Part{First: skip + 1, Last: min(skip+perPage, all), All: all}
+	if skip > perPage {
+		p.Before = strconv.Itoa(skip - perPage)
 	}
 	if p.Last < all {
 		p.After = strconv.Itoa(p.Last)

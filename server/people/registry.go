@@ -23,7 +23,7 @@ import (
 type Options struct {
 	// Own are the keys of the daemon's user. Nobody can sign in under their names. It may be nil.
 	Own *key.Keyring
-	// Clock tells the time; nil is the system's.
+	// Clock returns the time; nil is the system's.
 	Clock func() time.Time
 }
 
@@ -43,7 +43,7 @@ type Book struct {
 	roll atomic.Pointer[Roll] // of state; nil until it is asked for
 }
 
-// Open returns the book of the host with a root. It reads and writes nothing yet.
+// Open returns the registry of the host with a root. It reads and writes nothing yet.
 func Open(root string, opts Options) *Book {
 	if opts.Clock == nil {
 		opts.Clock = time.Now
@@ -57,46 +57,46 @@ func Open(root string, opts Options) *Book {
 	}
 }
 
-// Folder returns the path of the book's folder, which is there once the book has an entry.
-func (b *Book) Folder() string { return b.folder }
+// Folder returns the path of the registry's folder, which is there once the registry has an entry.
+func (r *Book) Folder() string { return r.folder }
 
-func (b *Book) now() time.Time { return b.opts.Clock().UTC().Truncate(time.Second) }
+func (r *Book) now() time.Time { return r.opts.Clock().UTC().Truncate(time.Second) }
 
 // viewState returns what fn finds in the present state.
-func viewState[T any](b *Book, fn func(s *state) T) (found T, err error) {
-	if err := b.refresh(); err != nil {
+func viewState[T any](r *Book, fn func(s *state) T) (found T, err error) {
+	if err := r.refresh(); err != nil {
 		return found, err
 	}
 
-	b.mu.RLock()
-	defer b.mu.RUnlock()
-	return fn(&b.state), nil
+	r.mu.RLock()
+	defer r.mu.RUnlock()
+	return fn(&r.state), nil
 }
 
 // Last returns the number of the last change, 0 if there is none.
-func (b *Book) Last() (uint64, error) { return viewState(b, func(s *state) uint64 { return s.last }) }
+func (r *Book) Last() (uint64, error) { return viewState(r, func(s *state) uint64 { return s.last }) }
 
-// IsEmpty says whether nobody is in the book, as far as it has been read.
-func (b *Book) IsEmpty() bool {
-	b.mu.RLock()
-	defer b.mu.RUnlock()
-	return len(b.state.people) == 0
+// IsEmpty reports whether nobody is in the registry, as far as it has been read.
+func (r *Book) IsEmpty() bool {
+	r.mu.RLock()
+	defer r.mu.RUnlock()
+	return len(r.state.people) == 0
 }
 
 // ByName returns the person with a name, ignoring case, or nil. The person may have left.
-func (b *Book) Named(name string) (*Person, error) {
-	return viewState(b, func(s *state) *Person { return s.person(name) })
+func (r *Book) Named(name string) (*Person, error) {
+	return viewState(r, func(s *state) *Person { return s.person(name) })
 }
 
 // ByKey returns the person who has or had a key, or nil. Person.Has says whether the key is still valid.
-func (b *Book) WithKey(k key.Public) (*Person, error) {
-	return viewState(b, func(s *state) *Person { return s.person(s.keys[k]) })
+func (r *Book) WithKey(k key.Public) (*Person, error) {
+	return viewState(r, func(s *state) *Person { return s.person(s.keys[k]) })
 }
 
 // ByToken returns the person whose valid token this is, or nil.
-func (b *Book) WithToken(token string) (*Person, error) {
+func (r *Book) WithToken(token string) (*Person, error) {
 	hash := HashToken(token)
-	return viewState(b, func(s *state) *Person {
+	return viewState(r, func(s *state) *Person {
 		of := s.tokens[hash]
 		p := s.person(of.person)
 		if p == nil {
@@ -104,7 +104,7 @@ func (b *Book) WithToken(token string) (*Person, error) {
 		}
 
 		at := p.tokenIndex(of.id)
-		if at < 0 || !p.Tokens[at].Until.IsZero() && !b.now().Before(p.Tokens[at].Until) {
+		if at < 0 || !p.Tokens[at].Until.IsZero() && !r.now().Before(p.Tokens[at].Until) {
 			return nil
 		}
 		return p
@@ -129,27 +129,27 @@ type Roll struct {
 }
 
 // Snapshot returns everybody. The caller must not change the lists.
-func (b *Book) Roll() (Roll, error) {
-	return viewState(b, func(s *state) Roll {
-		if made := b.roll.Load(); made != nil {
+func (r *Book) Roll() (Roll, error) {
+	return viewState(r, func(s *state) Roll {
+		if made := r.roll.Load(); made != nil {
 			return *made
 		}
 
-		byName := func(a, b *Person) int { return strings.Compare(a.Name, b.Name) }
+		byName := func(a, r *Person) int { return strings.Compare(a.Name, r.Name) }
 		roll := Roll{s.last, slices.SortedFunc(maps.Values(s.people), byName), slices.Sorted(maps.Keys(s.teams))}
-		b.roll.Store(&roll)
+		r.roll.Store(&roll)
 		return roll
 	})
 }
 
-// IsTeam says whether anybody has ever been in a team, as far as the book has been read.
-func (b *Book) IsTeam(name string) bool {
-	b.mu.RLock()
-	defer b.mu.RUnlock()
-	return b.state.teams[name]
+// IsTeam reports whether anybody has ever been in a team, as far as the registry has been read.
+func (r *Book) IsTeam(name string) bool {
+	r.mu.RLock()
+	defer r.mu.RUnlock()
+	return r.state.teams[name]
 }
 
 // PrivateKey returns the key that is kept for a person. The error wraps key.ErrNoKey if there is none.
-func (b *Book) PrivateKey(ctx context.Context, p *Person) (key.Private, error) {
-	return b.kept.Load(ctx, p.Key.String())
+func (r *Book) PrivateKey(ctx context.Context, p *Person) (key.Private, error) {
+	return r.kept.Load(ctx, p.Key.String())
 }

@@ -1,5 +1,5 @@
-// Package txview prepares a transaction for display: its operations, and the cells in which it disagrees with a
-// branch. It reads no repository and decides nothing.
+// Package txview prepares a transaction for display: its operations, and the cells in which it disagrees with
+// a branch. It reads no repository and decides nothing.
 package txview
 
 import (

@@ -32,7 +32,7 @@ type People interface {
 	// Creator returns the name of a key's holder, empty if it is none of them, and whether they may make
 	// repositories.
 	Creator(ctx context.Context, k key.Public) (name string, may bool)
-	// Keeps says whether the host keeps a key for one of them.
+	// HoldsKey reports whether the host keeps a key for one of them.
 	Keeps(k key.Public) bool
 }
 

@@ -22,7 +22,7 @@ const patience = 2 * time.Second
 
 // Gate is a semaphore that limits concurrent requests, in total and per client.
 type Gate struct {
-	turns     chan struct{}
+	slots     chan struct{}
 	perClient int
 
 	mu      sync.Mutex
@@ -31,7 +31,7 @@ type Gate struct {
 
 // New returns a gate for so many requests at a time.
 func New(total, perClient int) *Gate {
-	return &Gate{turns: make(chan struct{}, total), perClient: perClient, clients: map[string]int{}}
+	return &Gate{slots: make(chan struct{}, total), perClient: perClient, clients: map[string]int{}}
 }
 
 // Enter waits briefly for a free slot. leave releases the slot.
@@ -42,8 +42,8 @@ func (g *Gate) Enter(ctx context.Context, client string) (leave func(), err erro
 	timeout := time.NewTimer(patience)
 	defer timeout.Stop()
 	select {
-	case g.turns <- struct{}{}:
-		return func() { <-g.turns; g.removeRequest(client) }, nil
+	case g.slots <- struct{}{}:
+		return func() { <-g.slots; g.removeRequest(client) }, nil
 	case <-timeout.C:
 		err = ErrBusy
 	case <-ctx.Done():

@@ -84,8 +84,8 @@ func Compile(ctx context.Context, st *pgparse.Statement, catalog Catalog, maxByt
 	return &Query{Columns: defaultColumnsToText(result.columns), Params: c.params, in: c, result: result}, nil
 }
 
-// Run returns the rows of the answer. Values are nil, bool, int64, decimal.Number, string, Array and Record. An
-// argument may be a string whatever the type of its parameter is.
+// Run returns the rows of the answer. Values are nil, bool, int64, decimal.Number, string, Array and Record.
+// An argument may be a string whatever the type of its parameter is.
 func (q *Query) Run(args []any) (rows [][]any, err error) {
 	defer func() {
 		if q.in.ctx.Err() != nil {

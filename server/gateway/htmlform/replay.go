@@ -14,7 +14,7 @@ type Sent struct {
 	ids []string
 }
 
-// Bounds of what a Sent holds.
+// Bounds of what a ReplayGuard holds.
 const (
 	sentForms  = 4096
 	maxIDBytes = 64
