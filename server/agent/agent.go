@@ -10,9 +10,11 @@ import (
 
 	"github.com/go-git/go-billy/v5"
 
+	"aergo/internal/backoff"
 	"aergo/internal/problem"
 	"aergo/ops/contracts"
 	"aergo/repo"
+	"aergo/server/jobs"
 )
 
 // A job looks for work twice a second. After an error it waits twice as long each time, up to lastRetry.
@@ -86,8 +88,8 @@ func (a *Agent) waits(ctx context.Context, job string, err error) {
 	a.report(r)
 }
 
-// jobs returns the jobs that follow events or a timer, each with its memory.
-func (a *Agent) jobs() (all []*job, err error) {
+// loadJobs returns the jobs that follow events or a timer, each with its memory.
+func (a *Agent) loadJobs() (all []*job, err error) {
 	for _, settings := range a.Settings.jobs {
 		if settings.SignIn {
 			continue
@@ -105,8 +107,8 @@ func (a *Agent) jobs() (all []*job, err error) {
 // Once runs what is due, one job after the other, and signs nobody in. A job that cannot go on is reported as
 // waiting, and is no error.
 func (a *Agent) Once(ctx context.Context) error {
-	jobs, err := a.jobs()
-	for _, j := range jobs {
+	loaded, err := a.loadJobs()
+	for _, j := range loaded {
 		err := j.round(ctx)
 		if j.close(); ctx.Err() != nil {
 			return ctx.Err()
@@ -120,7 +122,7 @@ func (a *Agent) Once(ctx context.Context) error {
 
 // Run runs all jobs concurrently until ctx ends, and then returns nil. Actions in progress finish first.
 func (a *Agent) Run(ctx context.Context) error {
-	jobs, err := a.jobs()
+	loaded, err := a.loadJobs()
 	if err != nil {
 		return err
 	}
@@ -138,7 +140,7 @@ func (a *Agent) Run(ctx context.Context) error {
 	if listener != nil {
 		all.Go(func() { cancel(a.serve(ctx, listener)) })
 	}
-	for _, j := range jobs {
+	for _, j := range loaded {
 		all.Go(func() { j.keepOn(ctx) })
 	}
 
@@ -152,18 +154,14 @@ func (a *Agent) Run(ctx context.Context) error {
 func (j *job) keepOn(ctx context.Context) {
 	defer j.close()
 
-	for pause := lookEvery; ; {
+	failures := 0
+	jobs.Repeat(ctx, 0, func() time.Duration {
 		if err := j.round(ctx); err == nil {
-			pause = lookEvery
+			failures = 0
 		} else if ctx.Err() == nil {
 			j.agent.waits(ctx, j.name, err)
-			pause = min(2*pause, lastRetry, j.GiveUp)
+			failures++
 		}
-
-		select {
-		case <-ctx.Done():
-			return
-		case <-time.After(pause):
-		}
-	}
+		return backoff.Delay(lookEvery, min(lastRetry, j.GiveUp), failures)
+	})
 }

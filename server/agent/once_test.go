@@ -247,7 +247,7 @@ func TestGroundIsTakenBack(t *testing.T) {
 	for f := w.mortal(); ; f.left = 0 {
 		f.left = 2
 		w.wants("a death", w.dies(), "true")
-		if jobs, _ := w.agent.jobs(); jobs[0].Signed != nil {
+		if jobs, _ := w.agent.loadJobs(); jobs[0].Signed != nil {
 			break
 		}
 	}

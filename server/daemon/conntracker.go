@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"aergo/net/peer"
-	"aergo/server/daemon/service"
+	"aergo/server/jobs"
 )
 
 // recheckEvery is how often open connections are checked for people who have left. Their new requests are
@@ -121,7 +121,7 @@ func (d *Daemon) cutRevoked(ctx context.Context) {
 	// Each change is checked twice, to catch a caller that was admitted just before it and registered just
 	// after.
 	var seen [2]uint64
-	service.Every(ctx, recheckEvery, func() {
+	jobs.Every(ctx, recheckEvery, func() {
 		if last, _ := d.people.Book().Last(); last != seen[0] {
 			d.present.cutInvalid()
 			d.dropTokensOfLeavers()

@@ -22,7 +22,7 @@ import (
 	"aergo/repo/durable"
 	"aergo/repo/key"
 	"aergo/repo/object"
-	"aergo/server/daemon/service"
+	"aergo/server/jobs"
 )
 
 // networkSet tracks the repositories below the root that several delegates run. The daemon is a node of each.
@@ -84,7 +84,7 @@ func (n *networkSet) start() error {
 	}
 
 	n.all.Go(func() {
-		service.Every(n.ctx, lookEvery, func() {
+		jobs.Every(n.ctx, lookEvery, func() {
 			if err := n.joinNew(); err != nil {
 				n.d.log.Warn("looking for networks", "error", err.Error())
 			}

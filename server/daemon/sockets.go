@@ -13,7 +13,7 @@ import (
 	"aergo/net/rpc"
 	"aergo/ops/maintenance"
 	"aergo/repo"
-	"aergo/server/daemon/service"
+	"aergo/server/jobs"
 )
 
 // socketSet serves the API of each repository to commands on this machine, by one socket in the repository's
@@ -48,7 +48,7 @@ func (d *Daemon) startSockets() error {
 	}
 	d.sockets = s
 	s.all.Go(func() {
-		service.Every(s.ctx, lookEvery, func() {
+		jobs.Every(s.ctx, lookEvery, func() {
 			if err := s.refresh(); err != nil {
 				d.log.Warn("looking for repositories", "error", err.Error())
 			}

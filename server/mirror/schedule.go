@@ -16,6 +16,7 @@ import (
 	"aergo/internal/problem"
 	"aergo/server/daemon/service"
 	"aergo/server/daemon/setting"
+	"aergo/server/jobs"
 )
 
 // maxRunning bounds how many schedules run at a time.
@@ -44,11 +45,11 @@ func (s *Service) Settings() []setting.Setting {
 
 // Check implements service.Configurable.
 func (s *Service) Check() error {
-	_, err := s.jobs()
+	_, err := s.parseJobs()
 	return err
 }
 
-func (s *Service) jobs() ([]job, error) {
+func (s *Service) parseJobs() ([]job, error) {
 	var all []job
 	for _, kind := range []struct {
 		name  string
@@ -71,7 +72,7 @@ func (s *Service) jobs() ([]job, error) {
 
 // Start implements service.Service.
 func (s *Service) Start(host service.Host) error {
-	jobs, err := s.jobs()
+	all, err := s.parseJobs()
 	if err != nil {
 		return err
 	}
@@ -85,21 +86,21 @@ func (s *Service) Start(host service.Host) error {
 	if err != nil { // the conflicts are in the repositories, and the next runs count them again
 		host.Log().Warn("schedules begin anew", "error", err.Error())
 	}
-	if len(jobs) == 0 && len(kept) == 0 && err == nil {
+	if len(all) == 0 && len(kept) == 0 && err == nil {
 		return nil
 	}
 
-	s.states = resume(jobs, kept, time.Now().UTC())
-	for i, j := range jobs {
+	s.states = resume(all, kept, time.Now().UTC())
+	for i, j := range all {
 		host.Go(func(ctx context.Context) { s.keep(ctx, i, j) })
 	}
 	return write(s.folder, s.states)
 }
 
 // resume returns the states of jobs, with what was kept of them.
-func resume(jobs []job, kept []State, now time.Time) []State {
-	states := make([]State, len(jobs))
-	for i, j := range jobs {
+func resume(all []job, kept []State, now time.Time) []State {
+	states := make([]State, len(all))
+	for i, j := range all {
 		states[i] = newState(j)
 		if at := slices.IndexFunc(kept, states[i].isOf); at >= 0 {
 			states[i] = kept[at]
@@ -119,19 +120,14 @@ func (s *Service) States() []State {
 
 // keep runs the job with an index whenever it is due, until ctx ends.
 func (s *Service) keep(ctx context.Context, i int, j job) {
-	for {
-		select {
-		case <-time.After(time.Until(s.States()[i].Next)):
-		case <-ctx.Done():
-			return
-		}
-
+	untilDue := func() time.Duration { return time.Until(s.States()[i].Next) }
+	jobs.Repeat(ctx, untilDue(), func() time.Duration {
 		branches, err := s.runInTurn(ctx, j)
-		if ctx.Err() != nil {
-			return // it is still due when the daemon starts again
+		if ctx.Err() == nil { // an interrupted run is still due when the daemon starts again
+			s.record(ctx, i, j, branches, err)
 		}
-		s.record(ctx, i, j, branches, err)
-	}
+		return untilDue()
+	})
 }
 
 func (s *Service) runInTurn(ctx context.Context, j job) ([]Branch, error) {

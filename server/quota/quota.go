@@ -20,6 +20,7 @@ import (
 	"aergo/ops/plumbing"
 	"aergo/server/daemon/service"
 	"aergo/server/daemon/setting"
+	"aergo/server/jobs"
 )
 
 const (
@@ -117,7 +118,7 @@ func (s *Service) folder(repository string) string {
 }
 
 func (s *Service) measureLoop(ctx context.Context) {
-	service.Every(ctx, surveyEvery, func() {
+	jobs.Every(ctx, surveyEvery, func() {
 		if err := s.measureAll(); err != nil {
 			s.host.Log().Warn("quota", "error", err.Error())
 		}

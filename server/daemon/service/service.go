@@ -7,7 +7,6 @@ package service
 import (
 	"context"
 	"log/slog"
-	"time"
 
 	"github.com/go-git/go-billy/v5"
 
@@ -105,18 +104,4 @@ func Find[T any](all []Service) T {
 	}
 	var none T
 	return none
-}
-
-// Every calls fn once per period until ctx ends. The first call comes after one period.
-func Every(ctx context.Context, period time.Duration, fn func()) {
-	tick := time.NewTicker(period)
-	defer tick.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick.C:
-			fn()
-		}
-	}
 }

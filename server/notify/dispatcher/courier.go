@@ -27,66 +27,23 @@ type route struct {
 func (s *Service) dispatch(state *outbox.State) {
 	for _, h := range state.Hooks {
 		if len(h.Waiting) > 0 {
-			s.wake(route{state.Repository, h.ID})
+			s.couriers.Wake(route{state.Repository, h.ID})
 		}
 	}
 	if s.mails() && slices.ContainsFunc(state.Readers, func(r outbox.Reader) bool { return len(r.Waiting) > 0 }) {
-		s.wake(route{repository: state.Repository})
+		s.couriers.Wake(route{repository: state.Repository})
 	}
 }
 
-func (s *Service) wake(r route) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-
-	woken, isAtWork := s.couriers[r]
-	if !isAtWork {
-		woken = make(chan struct{}, 1)
-		s.couriers[r] = woken
-		s.host.Go(func(ctx context.Context) { s.carry(ctx, r, woken) })
-		return
-	}
-	select {
-	case woken <- struct{}{}:
-	default:
-	}
-}
-
-// carry delivers until nothing waits, or ctx ends.
-func (s *Service) carry(ctx context.Context, r route, woken chan struct{}) {
+// deliver makes the next delivery on a route if that is due. It is the step of s.couriers.
+func (s *Service) deliver(ctx context.Context, r route) (pause time.Duration, more bool, err error) {
 	step := s.post
 	if r.hook == 0 {
 		step = s.mail
 	}
-
-	for ctx.Err() == nil {
-		pause, waits, err := step(ctx, r)
-		wake := woken
-		if err != nil { // what it could not note it will send again, so not at each new event
-			s.complain(ctx, r.repository, err)
-			pause, waits, wake = afterError, true, nil
-		}
-		if !waits && s.retire(r, woken) {
-			return
-		}
-
-		select {
-		case <-time.After(pause):
-		case <-wake:
-		case <-ctx.Done():
-		}
-	}
-}
-
-// retire ends the work of a courier, unless something has come since it has last looked.
-func (s *Service) retire(r route, woken chan struct{}) bool {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if len(woken) > 0 {
-		return false
-	}
-	delete(s.couriers, r)
-	return true
+	pause, more, err = step(ctx, r)
+	s.complain(ctx, r.repository, err)
+	return pause, more, err
 }
 
 // post tries the first event of a webhook, if that is due. It returns when to look again, and false if

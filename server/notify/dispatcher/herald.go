@@ -11,11 +11,11 @@ import (
 	"net/mail"
 	"os"
 	"strings"
-	"sync"
 	"time"
 
 	"aergo/server/daemon/service"
 	"aergo/server/daemon/setting"
+	"aergo/server/jobs"
 	"aergo/server/notify/mailer"
 	"aergo/server/notify/outbox"
 	"aergo/server/notify/webhook"
@@ -46,9 +46,7 @@ type Service struct {
 	sessions chan struct{}
 	troubles chan service.Trouble
 	metrics  metrics
-
-	mu       sync.Mutex
-	couriers map[route]chan struct{} // wake those that are at work
+	couriers *jobs.Drainer[route]
 }
 
 // Settings implements service.Configurable.
@@ -110,7 +108,7 @@ func (s *Service) Start(host service.Host) error {
 	s.host, s.box, s.url = host, outbox.Open(folder), strings.TrimSuffix(s.people.URL, "/")
 	s.poster = webhook.NewPoster(allowed, s.Redirects)
 	s.sessions, s.troubles = make(chan struct{}, maxSessions), make(chan service.Trouble, maxTroubles)
-	s.couriers = map[route]chan struct{}{}
+	s.couriers = &jobs.Drainer[route]{Go: host.Go, Step: s.deliver, ErrorPause: afterError}
 
 	host.Show(s.part())
 	host.OnChange(func(ctx context.Context, repository string) { s.look(ctx, repository, host.Use) })
@@ -156,7 +154,7 @@ func (s *Service) catchUp(ctx context.Context) {
 // answerKnocks takes up what commands have queued, until ctx ends.
 func (s *Service) answerKnocks(ctx context.Context) {
 	defer s.poster.Close()
-	service.Every(ctx, knockEvery, func() {
+	jobs.Every(ctx, knockEvery, func() {
 		names, err := s.box.Knocked()
 		s.complain(ctx, "", err)
 		for _, name := range names {

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"aergo/repo"
-	"aergo/server/daemon/service"
+	"aergo/server/jobs"
 	"aergo/server/people"
 )
 
@@ -27,7 +27,7 @@ func (f *Follower) Run(ctx context.Context) {
 		}
 	}
 	sweep()
-	service.Every(ctx, lookEvery, sweep)
+	jobs.Every(ctx, lookEvery, sweep)
 }
 
 // Changed follows the registry in a repository that has changed: its Directory may grant a team something
