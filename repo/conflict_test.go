@@ -150,7 +150,7 @@ var sidesByLaw = map[string]string{
 	"a row that one deletes":   `t/a  row-changed: {"l":["p"],"n":1,"s":"x"} {"l":["p"],"n":1,"s":"z"} -`,
 	"a sum where no row is":    `t/a  row-gone: {"l":["p"],"n":1,"s":"x"} - {"l":["p"],"n":6,"s":"x"}`,
 	"a sum where no number is": `t/a n field-changed: 1 "many" 6`,
-	// What waits is told by the rules of its operations.
+	// What waits is determined by the rules of its operations.
 	"several operations, each in the way": "t/a n field-changed: 1 9 2; t/b n row-exists: - 9 2",
 }
 
@@ -223,8 +223,8 @@ func TestOursIsWhatTheTargetHeld(t *testing.T) {
 	}
 }
 
-// By the law nothing is in the way there: an addition counts until somebody who has seen it writes the
-// number.
+// Under the cell merge rules nothing is in the way there: an addition counts until somebody who has seen it
+// writes the number.
 func TestAnUnseenAdditionOutlivesAWrite(t *testing.T) {
 	r := repotest.New(t, "bob")
 	if _, _, m := mergeAfterASum(t, r); m.Applied != 2 || len(m.Excluded) != 0 || m.Open != 0 {

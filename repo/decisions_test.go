@@ -56,7 +56,8 @@ func TestPartsAreDecided(t *testing.T) {
 	}
 }
 
-// By the law a replay chooses the listed value and a drop the one that is shown, for all who merge that.
+// Under the cell merge rules a replay chooses the listed value and a drop the one that is shown, for all who
+// merge that.
 func TestListedValuesAreChosen(t *testing.T) {
 	for _, c := range []struct {
 		name    string

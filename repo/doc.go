@@ -1,20 +1,23 @@
-// Package repo is the door to a repository: one method for each verb.
+// Package repo is the Go API of a repository, with one method for each operation.
 //
-// Commands, programs and remote requests all come in here. A call that returns no error is durable, and one
-// that returns an error has changed nothing. Package local opens a repository. These packages do the work:
+// Commands, Go programs and remote requests all use it. If a call returns no error, its change is durable; if
+// it returns an error, it has changed nothing. Package local opens a repository as the command line does. The
+// packages below aergo/ops implement the methods:
 //
-//	maintain    verify, fsck, gc
-//	remote      clone, fetch, pull, push, proofs
-//	govern      the Directory, and the network that it founds
-//	mempool     submissions, receipts and their blocks
-//	resolve     decisions about what merges leave open
-//	edit        verbs that make transactions and blocks
-//	explain     why a transaction is excluded
-//	query       rows, history, differences
-//	finality    what a network has agreed on for good
-//	walk        what blocks lead to, and whether they are valid
-//	plumbing    folder, lock, settings, changes that happen as a whole, revisions
-//	exchange    what repositories say to each other
+//	maintenance  verify, fsck, gc
+//	remote       clone, fetch, pull, push, proofs
+//	admin        the Directory, and founding a network
+//	mempool      submissions, receipts and their blocks
+//	resolve      deciding the conflicts that merges leave open
+//	rewrite      amend, reset, restore, stash
+//	edit         making transactions and blocks
+//	explain      why a transaction is excluded
+//	query        rows, history, differences
+//	finality     the blocks that a network has finalized
+//	walk         reachability and validation of blocks
+//	plumbing     folder, lock, settings, atomic changes, revisions
+//	exchange     the interface between repositories
 //
-// The package knows no terminals, arguments or environment variables (cmd/aergo), and no networks (Remote).
+// The package does not use the terminal, arguments or environment variables, and reaches other machines only
+// through a Remote.
 package repo

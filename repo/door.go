@@ -15,7 +15,7 @@ import (
 	"aergo/table"
 )
 
-// Door has all verbs of a repository. Repo implements it in this process, and a daemon's client over a
+// API has all operations of a repository. Repo implements it in this process, and a daemon's client over a
 // socket, so a command need not know where its repository is open. Repo documents the methods.
 type Door interface {
 	Reading
@@ -58,7 +58,7 @@ type Reading interface {
 
 // Working prepares transactions and signs them.
 type Working interface {
-	Apply(ctx context.Context, verb string, transactions [][]table.Spec) (Prepared, error)
+	Apply(ctx context.Context, operation string, transactions [][]table.Spec) (Prepared, error)
 	ApplyLines(ctx context.Context, in io.Reader) (Prepared, error)
 	Import(ctx context.Context, in io.Reader, req ImportRequest) (Imported, error)
 	ChangeSchema(ctx context.Context, req SchemaChange) (SchemaChanged, error)

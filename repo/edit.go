@@ -63,7 +63,7 @@ var (
 	ErrColumns = edit.ErrColumns
 	// ErrUnchanged says that an import would change nothing.
 	ErrUnchanged = importer.ErrUnchanged
-	// ErrConflict says that transactions conflict, in a verb that excludes none.
+	// ErrConflict says that transactions conflict, in an operation that excludes none.
 	ErrConflict = edit.ErrConflict
 	// ErrUnmerged says that a branch has blocks, transactions or submissions that would be lost with it.
 	ErrUnmerged = edit.ErrUnmerged
@@ -134,8 +134,8 @@ func (r *Repo) CheckoutNew(ctx context.Context, name ref.Name, at string) (Check
 }
 
 // Apply adds pending transactions to the checked out branch.
-func (r *Repo) Apply(ctx context.Context, verb string, transactions [][]table.Spec) (Prepared, error) {
-	return edit.Apply(ctx, r.in, verb, transactions)
+func (r *Repo) Apply(ctx context.Context, operation string, transactions [][]table.Spec) (Prepared, error) {
+	return edit.Apply(ctx, r.in, operation, transactions)
 }
 
 // ApplyLines is Apply for operations in the form of JSON lines.

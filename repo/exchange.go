@@ -38,7 +38,8 @@ type (
 	PackedSource = exchange.PackedSource
 	StoredSource = exchange.StoredSource // gives objects however they are compressed
 
-	// Gatherer is a Source with a high cost per request, which is told in advance which objects are needed.
+	// Gatherer is a Source with a high cost per request, which is notified in advance which objects are
+	// needed.
 	Gatherer = exchange.Gatherer
 
 	// Walk describes the objects that will be needed: the unknown ones that some objects lead to.

@@ -21,9 +21,9 @@ type (
 	Fate = explain.Fate
 	// Story describes a transaction, and its verdict on every branch.
 	Story = explain.Story
-	// Circumstances tell how a branch came to its verdict on a transaction.
+	// Circumstances describe how a branch came to its verdict on a transaction.
 	Circumstances = explain.Circumstances
-	// Settled is the block that has settled a dispute.
+	// Settled is the block that has resolved a dispute.
 	Settled = explain.Settled
 )
 

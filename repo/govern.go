@@ -125,7 +125,7 @@ func (r *Repo) NetworkFolder() (billy.Filesystem, error) {
 	return admin.NetworkFolder(r.in)
 }
 
-// IsDelegated says whether the delegates of a network run the repository.
+// IsDelegated reports whether the delegates of a network run the repository.
 func (r *Repo) IsDelegated() bool { return admin.IsDelegated(r.in) }
 
 // IsDelegatedAt is IsDelegated for the repository in a folder, without opening it.

@@ -87,7 +87,7 @@ func (tr *trial) randomOp() oracle.Op {
 	return op
 }
 
-// lineOf writes a transaction as the line that the door reads.
+// lineOf writes a transaction as the line that the API reads.
 func lineOf(ops []oracle.Op) string {
 	type line struct {
 		Op     oracle.Kind                `json:"op"`

@@ -48,8 +48,8 @@ func (tw *twin) set(name ref.Name, b *oracle.Block) {
 // mayStand says whose blocks may stand in the twin's chains.
 func (tw *twin) mayStand(producer string) bool { return tw.writers[producer] }
 
-// trial is one random history, done twice: by repositories, through the door, and by the
-// oracle. After every operation they are compared.
+// trial is one random history, done twice: by repositories, through the API, and by the oracle. After every
+// operation they are compared.
 type trial struct {
 	t      testing.TB
 	rng    *rand.Rand

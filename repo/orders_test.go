@@ -99,7 +99,8 @@ func listReplayAndDrop(t *testing.T, edition uint64) {
 	if err != nil || len(story.Fates) != 2 {
 		t.Fatalf("why says %+v, %v", story, err)
 	}
-	// A choice is a transaction of its own: the verdict stays, and names the block that has settled the cell.
+	// A choice is a transaction of its own: the verdict stays, and names the block that has resolved the
+	// cell.
 	f := story.Fates[1]
 	if edition == 1 && f.Verdict != object.VerdictApplied ||
 		edition > 1 && (f.Verdict != object.VerdictExcluded || f.Settled == nil || f.Settled.Block != replayed.Block) {

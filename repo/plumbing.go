@@ -82,7 +82,7 @@ func (r *Repo) Lacking() *Partial {
 	return r.in.Lacking()
 }
 
-// IsLacking says whether an error is about data that a partial clone lacks.
+// IsLacking reports whether an error is about data that a partial clone lacks.
 func IsLacking(err error) bool {
 	return plumbing.IsLacking(err)
 }

@@ -15,7 +15,7 @@ import (
 	"aergo/repo/ref"
 )
 
-// history drives random work on a few branches through the door.
+// history drives random work on a few branches through the API.
 type history struct {
 	t        *testing.T
 	r        *repo.Repo

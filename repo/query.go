@@ -25,7 +25,7 @@ type (
 	Difference = query.Difference
 	// FieldDifference has the old and the new value of a field.
 	FieldDifference = query.FieldDifference
-	// DifferenceKind says whether a row was added, removed or changed.
+	// DifferenceKind reports whether a row was added, removed or changed.
 	DifferenceKind = query.DifferenceKind
 	// Blamed is a field of a row with the block and batch that have set its value.
 	Blamed = query.Blamed
@@ -177,7 +177,7 @@ func (r *Repo) QueryWithin(ctx context.Context, view QueryView, req QueryRequest
 	return sqlquery.QueryView(ctx, querySource{r}, view, req, fn)
 }
 
-// IsQuery says whether an SQL script only reads, or is invalid. Query runs those, and waits for no lock.
+// IsQuery reports whether an SQL script only reads, or is invalid. Query runs those, and waits for no lock.
 func IsQuery(sql string) bool { return sqledit.IsQuery(sql) }
 
 // Execute runs SQL statements. It answers queries, and makes changes pending: all of them or none.

@@ -69,7 +69,8 @@ func TestRepairDoesWhatWasWanted(t *testing.T) {
 			`{"op":"put","table":"t","key":"a","fields":{"n":9}}`, setting("a", "n", 10), "12 1 -, - - -",
 		},
 	}
-	// By the law a choice of listed values comes first, and an addition is taken back before another is made.
+	// Under the cell merge rules a choice of listed values comes first, and an addition is taken back before
+	// another is made.
 	extra := map[string]uint64{"a field that it unset": 1, "a field that it did not": 1, "a put of a row gone": 1, "a replace": 1, "an incr of a row gone": 2}
 	for name, c := range cases {
 		t.Run(name, func(t *testing.T) {

@@ -21,7 +21,7 @@ import (
 	"aergo/repo/store"
 )
 
-// Repo is an open repository as one caller sees it. It is safe for concurrent use; changes take turns.
+// Repo is an open repository as one caller sees it. It is safe for concurrent use; changes are serialized.
 type Repo struct {
 	in *plumbing.Repository
 	rewriteService
@@ -39,13 +39,13 @@ type (
 	proposalService = proposal.Verbs
 )
 
-// Over returns the door to a repository that a package below has opened.
+// Over returns a Repo for a repository that a lower package has opened.
 func Over(in *plumbing.Repository) *Repo {
 	mempool.Of(in) // now, so that closing the repository ends it
 	return &Repo{in, rewrite.Of(in), resolve.Of(in), contracts.Of(in), finality.Of(in), remote.FilesOf(in), remote.ProofsOf(in), proposal.Of(in)}
 }
 
-// Inside returns the underlying repository, for the packages above the door.
+// Inside returns the underlying repository, for the packages above the API.
 func (r *Repo) Inside() *plumbing.Repository { return r.in }
 
 func wrap(in *plumbing.Repository, err error) (*Repo, error) {
@@ -61,7 +61,7 @@ type Options struct {
 	Keys *key.Keyring
 	// Identity is the name of the one that signs unless a request says otherwise.
 	Identity string
-	// Clock tells the time; nil is the system's.
+	// Clock returns the current time; nil is the system's.
 	Clock func() time.Time
 	// Random is where nonces come from; nil is the system's.
 	Random io.Reader

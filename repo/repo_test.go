@@ -105,5 +105,5 @@ func TestConflictIsExcludedWithItsReason(t *testing.T) {
 	}
 }
 
-// isRefusal says whether an error means that the rows do not allow an operation.
+// isRefusal reports whether an error means that the rows do not allow an operation.
 func isRefusal(err error) bool { return errors.Is(err, repo.ErrRefused) }

@@ -125,7 +125,7 @@ func TestNoRefLeadsToALaterEdition(t *testing.T) {
 	wantEdition(t, r, 1, 2)
 }
 
-// Settings from before an upgrade are mended to the edition of the blocks.
+// Settings from before an upgrade are repaired to the edition of the blocks.
 func TestMendedSettingsFitTheBlocks(t *testing.T) {
 	t.Parallel()
 	fs := faultfs.New()

@@ -1,4 +1,5 @@
-// Command aergo-evm is Ethereum's machine. aergo starts it when a call needs it; it is of no use by itself.
+// Command aergo-evm runs the Ethereum Virtual Machine for aergo, which starts it as a child process when a
+// contract call needs it. It is not meant to be run by hand.
 package main
 
 import (

@@ -1,5 +1,5 @@
-// Command aergo-s3 does nothing. Up to 0.2 it spoke to object stores for aergo, which does so itself now. It
-// stays for one release, so that scripts which build or copy it go on working.
+// Command aergo-s3 does nothing. Up to release 0.2 it accessed object stores on behalf of aergo, which now
+// does so itself. It stays for one release, so that scripts that build or copy it keep working.
 package main
 
 func main() {}

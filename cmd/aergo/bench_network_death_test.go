@@ -53,13 +53,13 @@ func (l *league) killLeader(b *testing.B) *death {
 // leader returns the node whose turn is next.
 func (l *league) leader(ctx context.Context) (int, error) {
 	n := &l.nodes[0]
-	door, err := rpc.Dial(ctx, n.repository(), rpc.Caller{Home: n.home, Identity: n.name, Folder: n.root, Verb: "benchmark", Process: os.Getpid(), Wait: -1}, rpc.Notes{})
+	api, err := rpc.Dial(ctx, n.repository(), rpc.Caller{Home: n.home, Identity: n.name, Folder: n.root, Verb: "benchmark", Process: os.Getpid(), Wait: -1}, rpc.Notes{})
 	if err != nil {
 		return 0, err
 	}
-	defer door.Close()
+	defer api.Close()
 
-	info, err := door.Network(ctx)
+	info, err := api.Network(ctx)
 	if err != nil || len(info.Coming) == 0 {
 		return 0, errors.Join(err, errors.New("nobody has the next turn"))
 	}

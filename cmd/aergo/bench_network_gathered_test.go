@@ -33,13 +33,13 @@ func (l *league) gathering(b *testing.B) *gathering {
 	g, owner := &gathering{league: l}, &l.nodes[0] // who alone may write
 	for _, n := range l.nodes {
 		caller := rpc.Caller{Home: owner.home, Identity: owner.name, Folder: n.root, Verb: "benchmark", Process: os.Getpid(), Wait: -1}
-		door, err := rpc.Dial(b.Context(), n.repository(), caller, rpc.Notes{})
+		api, err := rpc.Dial(b.Context(), n.repository(), caller, rpc.Notes{})
 		if err != nil {
 			b.Fatal(err)
 		}
-		b.Cleanup(func() { door.Close() })
+		b.Cleanup(func() { api.Close() })
 
-		g.clients = append(g.clients, gather.NewClient(notingDoor{door, l}, repo.SubmitRequest{Branch: leagueBranch, Patience: time.Minute}))
+		g.clients = append(g.clients, gather.NewClient(recordingAPI{api, l}, repo.SubmitRequest{Branch: leagueBranch, Patience: time.Minute}))
 	}
 	return g
 }
@@ -63,13 +63,13 @@ func (c gatheringClient) Submit(ctx context.Context, rows []networkRow) error {
 
 func (gatheringClient) Close() error { return nil }
 
-// notingDoor tells a league which rows are in each batch.
-type notingDoor struct {
+// recordingAPI records in a league which rows are in each batch.
+type recordingAPI struct {
 	repo.Door
 	league *league
 }
 
-func (d notingDoor) SubmitLines(ctx context.Context, in io.Reader, req repo.SubmitRequest) (repo.SubmittedLines, error) {
+func (d recordingAPI) SubmitLines(ctx context.Context, in io.Reader, req repo.SubmitRequest) (repo.SubmittedLines, error) {
 	text, err := io.ReadAll(in)
 	if err != nil {
 		return repo.SubmittedLines{}, err

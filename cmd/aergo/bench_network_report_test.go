@@ -171,7 +171,7 @@ many rows in one request, and signs them. CometBFT gets a request for each row.
 	}
 }
 
-// batched says whether a network was measured with batches.
+// batched reports whether a network was measured with batches.
 func (r *networkReport) batched(contestant string) bool {
 	return len(r.with(func(f *networkFigures) bool { return f.contestant == contestant && f.load == batchLoad })) > 0
 }

@@ -74,8 +74,8 @@ func (l *league) Final(ctx context.Context, above uint64) ([]finalBlock, error) 
 	}
 }
 
-// hasMoved says whether the first daemon has moved its branch, or what it has accepted, since the last call.
-// It takes two looks at files, so that watching costs the network next to nothing.
+// hasMoved reports whether the first daemon has moved its branch, or what it has accepted, since the last
+// call. It takes two looks at files, so that watching costs the network next to nothing.
 func (l *league) hasMoved() bool {
 	moved := false
 	for i, name := range [...]string{"branches", "remotes/network"} {

@@ -188,7 +188,7 @@ func (l *reportLine) write(out *bytes.Buffer, doltRan bool) {
 // mostMiB is how much memory no command is to take, on tables of up to ten million rows.
 const mostMiB = 512
 
-// met says whether a cost meets what is aimed at, and what stands against it.
+// met reports whether a cost meets what is aimed at, and what stands against it.
 func (a anchor) met(took cost) string {
 	var against []string
 	if a.targetMillis > 0 && millis(took.wall) > a.targetMillis {

@@ -2,7 +2,7 @@
 
 package main
 
-// With the tag counted the program tells TestStart how much work it has done.
+// With the tag counted the program reports to TestStart how much work it has done.
 
 import (
 	"fmt"

@@ -17,14 +17,14 @@ import (
 	"aergo/repo"
 )
 
-// TestLongStories tells of whole networks, and the stories of daemons that take longest.
+// TestLongStories runs the stories of whole networks, and the stories of daemons that take longest.
 func TestLongStories(t *testing.T) {
 	params := storyParams(t, false)
 	params.Dir = filepath.Join(storyFolder, "long")
 	testscript.Run(t, params)
 }
 
-// TestLongStoriesServed is TestStoriesServed for all stories. Between them they use every verb of the door.
+// TestLongStoriesServed is TestStoriesServed for all stories. Between them they use every method of the API.
 func TestLongStoriesServed(t *testing.T) {
 	t.Parallel()
 	var verbs sync.Map // that were called
@@ -35,7 +35,7 @@ func TestLongStoriesServed(t *testing.T) {
 	files = append(files, slices.DeleteFunc(long, func(f string) bool { return strings.HasPrefix(filepath.Base(f), "network") })...) // which have daemons
 	t.Run("stories", func(t *testing.T) { tellServed(t, files, &verbs) })
 	if strings.Contains(flag.Lookup("test.run").Value.String(), "/") {
-		return // only some were told
+		return // only some were run
 	}
 	for m := range reflect.TypeFor[repo.Door]().Methods() {
 		if _, called := verbs.Load(m.Name); !called && !slices.Contains(unheard, m.Name) {
@@ -44,8 +44,8 @@ func TestLongStoriesServed(t *testing.T) {
 	}
 }
 
-// unheard are the verbs that no story can come to: the end, what is shown on terminals only,
-// and what programs use.
+// unheard are the methods that no story can reach: the end, what is shown on terminals only, and what
+// programs use.
 var unheard = []string{"Close", "InTheWay", "ReplayExcluded", "Submit", "Submission"}
 
 // TestLongJobs has 50 jobs at once push into one ledger.

@@ -1,12 +1,11 @@
 // Command aergo is version control for tables that several people change.
 //
-// Each command is a thin layer in a file of its own, in one of the packages below this one: it
-// turns arguments into one call of the door, package aergo/repo, and what comes back into words or
-// JSON. What scripts may rely on is documented in docs/json.md.
+// Each command is a thin layer in one of the packages below this one. It turns its arguments into a call of
+// the API in package aergo/repo, and prints the result as text or JSON. docs/json.md describes the output
+// that scripts may rely on.
 //
-// The program refuses to do anything to a repository that the door has no method for, to
-// ask questions on a terminal, and to read streams, the clock or the environment anywhere
-// but here: run gets them from its caller, so that a test can bring its own.
+// Commands change a repository only through that API. They reach the standard streams, the clock and the
+// environment only through the values that run receives, so that tests can supply their own.
 package main
 
 import (
@@ -83,7 +82,8 @@ func commandWords(args []string) []string {
 	return words
 }
 
-// expandCountFlags returns arguments in which a number of blocks, as in log -3, is what cobra can read: log -n3.
+// expandCountFlags returns arguments in which a number of blocks, as in log -3, is what cobra can read: log
+// -n3.
 func expandCountFlags(args []string) []string {
 	out := append([]string{}, args...)
 	if !slices.Contains(out, "log") {
@@ -100,7 +100,7 @@ func expandCountFlags(args []string) []string {
 	return out
 }
 
-// wantsJSON says whether --json is among arguments that could not be parsed.
+// wantsJSON reports whether --json is among arguments that could not be parsed.
 func wantsJSON(args []string) bool {
 	for _, arg := range args {
 		switch arg {

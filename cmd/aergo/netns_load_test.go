@@ -44,7 +44,7 @@ type handed struct {
 	carry bool   // a later push of the same clone was a success, and brought it along
 }
 
-// owed says whether the network has to have it.
+// owed reports whether the network has to have it.
 func (h *handed) owed() bool { return h.err == nil || h.carry }
 
 // faultLoad is what clients do to a network, all at once.

@@ -54,13 +54,13 @@ func watchFinality(t *told, delegates []*delegate) *finality {
 // watch asks a daemon until it does not answer. A socket of a file can be reached from all
 // network namespaces.
 func (w *finality) watch(ctx context.Context, d *delegate) {
-	door, err := rpc.Dial(ctx, filepath.Join(d.repository(), rpc.RepositoryFolder), rpc.Caller{Home: d.home(), Identity: d.name, Folder: d.folder, Verb: "network status", Wait: -1}, rpc.Notes{})
+	api, err := rpc.Dial(ctx, filepath.Join(d.repository(), rpc.RepositoryFolder), rpc.Caller{Home: d.home(), Identity: d.name, Folder: d.folder, Verb: "network status", Wait: -1}, rpc.Notes{})
 	if err != nil {
 		return
 	}
-	defer door.Close()
+	defer api.Close()
 	for waitUntil(ctx, time.Now().Add(watchEvery)) == nil {
-		n, err := door.Network(ctx)
+		n, err := api.Network(ctx)
 		if err != nil {
 			return
 		}

@@ -66,8 +66,8 @@ func runWithProgram(m *testing.M) int {
 	return m.Run()
 }
 
-// storyEnvironment has a clock and randomness that are the same each time that a story is told:
-// the n-th command of a story runs n minutes after its beginning, from seed n.
+// storyEnvironment has a clock and randomness that are the same each time that a story is run: the n-th
+// command of a story runs n minutes after its beginning, from seed n.
 func storyEnvironment(getenv func(string) string) cli.Environment {
 	env := systemEnvironment()
 	env.Getenv = getenv

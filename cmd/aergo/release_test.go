@@ -13,8 +13,7 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 )
 
-// cmdUnpack unpacks the repositories of a release, with their keys, where the story is told:
-// unpack RELEASE
+// cmdUnpack unpacks the repositories of a release, with their keys, where the story is run: unpack RELEASE
 func cmdUnpack(ts *testscript.TestScript, neg bool, args []string) {
 	if neg || len(args) != 1 {
 		ts.Fatalf("usage: unpack RELEASE")

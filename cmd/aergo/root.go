@@ -52,12 +52,12 @@ aergo demo shows it all at work in a second.
 
 // Groups of commands in the help.
 const (
-	groupLook   = "look"
-	groupChange = "change"
-	groupBranch = "branch"
-	groupShare  = "share"
-	groupCare   = "care"
-	groupHelp   = "help"
+	groupLook        = "look"
+	groupChange      = "change"
+	groupBranch      = "branch"
+	groupShare       = "share"
+	groupMaintenance = "care"
+	groupHelp        = "help"
 )
 
 func newRoot(a *cli.App) *cobra.Command {
@@ -103,7 +103,7 @@ func newRoot(a *cli.App) *cobra.Command {
 	flags.Lookup("wait").DefValue = "0s" // which help leaves out
 	for _, g := range []cobra.Group{
 		{ID: groupLook, Title: "Look:"}, {ID: groupChange, Title: "Change:"}, {ID: groupBranch, Title: "Branch and merge:"},
-		{ID: groupShare, Title: "Share:"}, {ID: groupCare, Title: "Care:"}, {ID: groupHelp, Title: "Help:"},
+		{ID: groupShare, Title: "Share:"}, {ID: groupMaintenance, Title: "Care:"}, {ID: groupHelp, Title: "Help:"},
 	} {
 		root.AddGroup(&g)
 	}
@@ -195,19 +195,19 @@ func workFactories(a *cli.App) []commandFactory {
 func maintenanceFactories(a *cli.App) []commandFactory {
 	h, k, n := history.Of(a), maintenancecmd.Of(a), network.Of(a)
 	return []commandFactory{
-		{"verify", groupCare, k.Verify},
-		{"fsck", groupCare, k.Fsck},
-		{"gc", groupCare, k.GC},
-		{"erase", groupCare, k.Erase},
-		{"upgrade", groupCare, k.Upgrade},
-		{"doctor", groupCare, k.Doctor},
-		{"backup", groupCare, k.Backup},
-		{"bundle", groupCare, k.Bundle},
-		{"store", groupCare, k.Store},
-		{"dtt", groupCare, h.DTT},
-		{"prove", groupCare, n.Prove},
-		{"verify-proof", groupCare, n.VerifyProof},
-		{"checkpoint", groupCare, n.Checkpoint},
+		{"verify", groupMaintenance, k.Verify},
+		{"fsck", groupMaintenance, k.Fsck},
+		{"gc", groupMaintenance, k.GC},
+		{"erase", groupMaintenance, k.Erase},
+		{"upgrade", groupMaintenance, k.Upgrade},
+		{"doctor", groupMaintenance, k.Doctor},
+		{"backup", groupMaintenance, k.Backup},
+		{"bundle", groupMaintenance, k.Bundle},
+		{"store", groupMaintenance, k.Store},
+		{"dtt", groupMaintenance, h.DTT},
+		{"prove", groupMaintenance, n.Prove},
+		{"verify-proof", groupMaintenance, n.VerifyProof},
+		{"checkpoint", groupMaintenance, n.Checkpoint},
 		{"demo", groupHelp, func() *cobra.Command { return newDemo(a) }},
 		{"version", groupHelp, func() *cobra.Command { return newVersion(a) }},
 	}

@@ -34,8 +34,7 @@ func TestStories(t *testing.T) {
 	testscript.Run(t, storyParams(t, false))
 }
 
-// storyParams tells stories with or without servers behind the repositories, which is the
-// condition [served].
+// storyParams runs stories with or without servers behind the repositories, which is the condition [served].
 func storyParams(t *testing.T, served bool) testscript.Params {
 	t.Helper()
 	return testscript.Params{
@@ -78,7 +77,7 @@ func storyParams(t *testing.T, served bool) testscript.Params {
 
 type storyKey struct{}
 
-// story is what the commands below remember while a story is told.
+// story is what the commands below remember while a story is run.
 type story struct {
 	ctx      context.Context
 	locks    map[string]func()

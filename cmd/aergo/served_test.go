@@ -21,8 +21,8 @@ import (
 	"aergo/repo"
 )
 
-// TestStoriesServed tells the stories of merges again, with a server behind every repository: nobody can see
-// a difference. Stories to which a server makes no sense say [served] skip. TestLongStoriesServed tells all.
+// TestStoriesServed runs the stories of merges again, with a server behind every repository: nobody can see a
+// difference. Stories to which a server makes no sense say [served] skip. TestLongStoriesServed runs all.
 func TestStoriesServed(t *testing.T) {
 	t.Parallel()
 	files, err := filepath.Glob(filepath.Join(storyFolder, "merge*.txtar"))
@@ -54,8 +54,8 @@ func tellServed(t *testing.T, files []string, verbs *sync.Map) {
 	testscript.Run(t, params)
 }
 
-// arrive tells the servers of a story that a command is about to knock at a repository's
-// door, and waits until there is one behind it.
+// arrive tells the servers of a story that a command is about to open a repository, and waits until one of
+// them serves it.
 func arrive(control, repository string) {
 	conn, err := net.Dial("unix", control)
 	if err != nil {

@@ -95,7 +95,7 @@ func holdStart(t *testing.T, file, counted string) {
 	}
 }
 
-// countedProgram is the program, built so that it tells its work. This test's own binary would not do: it
+// countedProgram is the program, built so that it reports its work. This test's own binary would not do: it
 // starts the packages of tests, too.
 type countedProgram struct {
 	t            *testing.T

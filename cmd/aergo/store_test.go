@@ -26,7 +26,7 @@ func inStores(t *testing.T, test func(t *testing.T, d *overlay, store string)) {
 	})
 }
 
-// requests returns how many a command has made, which was told by -v.
+// requests returns how many a command has made, as -v reports it.
 func (d *overlay) requests() int {
 	d.t.Helper()
 	found := regexp.MustCompile(`(?m)^(\d+) requests to the object store`).FindStringSubmatch(d.err.String())

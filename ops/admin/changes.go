@@ -36,7 +36,7 @@ func SignDirectory(ctx context.Context, r *plumbing.Repository, req DirectoryCha
 	if err != nil {
 		return mempool.Submission{}, err
 	}
-	// A daemon signs what it tells by itself again after each other change, which may be its owner's vote.
+	// A daemon signs its automatic announcement again after each other change, which may be its owner's vote.
 	if slices.ContainsFunc(req.Changes, l.Directory.LowersEdition) {
 		return mempool.Submission{}, fmt.Errorf("directory: %w: it has a later edition already", plumbing.ErrNothing)
 	}

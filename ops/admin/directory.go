@@ -125,8 +125,8 @@ func formerGrants(d *directory.Directory) []directory.Change {
 	return nil
 }
 
-// DirectoryNow returns the present Directory, which another process may have changed since the repository was
-// opened.
+// CurrentDirectory returns the present Directory, which another process may have changed since the repository
+// was opened.
 func DirectoryNow(ctx context.Context, r *plumbing.Repository) (*directory.Directory, error) {
 	l, err := RefreshedLedger(ctx, r)
 	if err != nil {
@@ -246,8 +246,8 @@ func pendingDirectoryChanges(ctx context.Context, l *branch.Ledger, head branch.
 	return p, nil
 }
 
-// MayRead returns nil if the holder of a key may read the repository. Otherwise it returns ErrNoRepository,
-// which does not reveal that the repository exists.
+// CheckCanRead returns nil if the holder of a key may read the repository. Otherwise it returns
+// ErrNoRepository, which does not reveal that the repository exists.
 func MayRead(ctx context.Context, r *plumbing.Repository, k directory.Key) error {
 	d, err := DirectoryNow(ctx, r)
 	if err != nil {
@@ -259,8 +259,8 @@ func MayRead(ctx context.Context, r *plumbing.Repository, k directory.Key) error
 	return nil
 }
 
-// MayPush returns nil if the holder of a key may push to a branch. Otherwise the error wraps ErrNotPermitted,
-// or ErrNoRepository if the holder may not read the repository either.
+// CheckCanPush returns nil if the holder of a key may push to a branch. Otherwise the error wraps
+// ErrNotPermitted, or ErrNoRepository if the holder may not read the repository either.
 func MayPush(ctx context.Context, r *plumbing.Repository, k directory.Key, branchName string) error {
 	if err := MayRead(ctx, r, k); err != nil {
 		return err

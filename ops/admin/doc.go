@@ -1,5 +1,5 @@
-// Package admin reads and changes the repository's Directory: identities, roles, grants, and the network
-// whose delegates run the repository.
+// Package admin reads and changes a repository's Directory, the ledger of identities, roles, grants and
+// network settings. It also upgrades a repository to a newer edition.
 //
-// Package consensus/directory has the rules of a Directory.
+// Package consensus/directory defines which changes of a Directory are valid.
 package admin

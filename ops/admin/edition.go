@@ -12,9 +12,9 @@ import (
 	"aergo/repo/key"
 )
 
-// EditionToTell returns the change of the Directory that announces the edition that this node's candidate
-// is ready for without being asked: the network's own, or the one that comes by itself. needed is false if
-// that was announced before, or the identity here is no candidate.
+// EditionAnnouncement returns the change of the Directory that announces the edition that this node's
+// candidate is ready for without being asked: the network's own, or the one that comes by itself. needed is
+// false if that was announced before, or the identity here is no candidate.
 func EditionToTell(ctx context.Context, r *plumbing.Repository) (req DirectoryChange, needed bool, err error) {
 	l, err := RefreshedLedger(ctx, r)
 	if err != nil {

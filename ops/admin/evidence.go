@@ -36,7 +36,7 @@ type SealedHeader struct {
 	Seal   []byte
 }
 
-// KeepEvidence stores verified evidence against a delegate, unless some is stored already.
+// StoreEvidence stores verified evidence against a delegate, unless some is stored already.
 func KeepEvidence(_ context.Context, r *plumbing.Repository, delegate key.Public, e consensus.Evidence) error {
 	name := path.Join(evidenceFolder, fmt.Sprintf("%x", delegate[:]))
 	if _, err := r.FS.Stat(name); !errors.Is(err, os.ErrNotExist) {

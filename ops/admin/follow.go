@@ -15,16 +15,16 @@ import (
 // people who are added later, a fetch from there makes the clone's Directory absorb the newest block of the
 // source's.
 
-// MayFollow says whether the Directory of a ledger might follow the block that a remote shows as the newest
-// of its own. Follow can tell once the block is here.
+// CanFollow reports whether the Directory of a ledger might follow the block that a remote shows as the
+// newest of its own. Follow can tell once the block is here.
 func MayFollow(l *branch.Ledger, shown object.Hash) bool {
 	d := l.Directory
 	return editions.Of(l.Edition).FollowsUpstream && d.Network() == nil && d.Upstream != nil && d.Source().ID != shown
 }
 
-// Follow brings the Directory up to a block that a change has received and checked. It
-// does nothing if that block is of another repository than the clone's source, if it
-// tells contracts nothing new, or if the caller cannot make blocks here.
+// Follow brings the Directory up to a block that a change has received and checked. It does nothing if that
+// block is of another repository than the clone's source, if it gives contracts nothing new, or if the caller
+// cannot make blocks here.
 func Follow(ctx context.Context, c *plumbing.Change, shown object.Hash) error {
 	r, l := c.Repo, c.Ledger
 	source, err := r.Directories.At(ctx, c.Writer, shown)

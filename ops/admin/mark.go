@@ -12,7 +12,8 @@ import (
 	"aergo/repo/store"
 )
 
-// branchMarker puts empty blocks on branches, by which they go over to the edition and the Directory of a ledger.
+// branchMarker puts empty blocks on branches, by which they go over to the edition and the Directory of a
+// ledger.
 type branchMarker struct {
 	change *plumbing.Change
 	owner  branch.Signer
@@ -20,7 +21,8 @@ type branchMarker struct {
 	to     store.Writer
 }
 
-// appendEmptyBlock puts an empty block on a branch, and what is pending behind it. What no longer applies stays as it is.
+// appendEmptyBlock puts an empty block on a branch, and what is pending behind it. What no longer applies
+// stays as it is.
 func (m *branchMarker) appendEmptyBlock(ctx context.Context, b ref.Branch) error {
 	r := m.change.Repo
 	head, err := m.ledger.Block(ctx, b.Head)

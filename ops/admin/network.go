@@ -21,8 +21,8 @@ func NetworkFolder(r *plumbing.Repository) (billy.Filesystem, error) {
 	return r.FS.Chroot(plumbing.NetworkFolder)
 }
 
-// IsDelegated says whether the delegates of a network run the repository. Then only their blocks change its
-// branches, tags and Directory.
+// IsDelegated reports whether the delegates of a network run the repository. Then only their blocks change
+// its branches, tags and Directory.
 func IsDelegated(r *plumbing.Repository) bool { return r.Config().Network }
 
 // IsDelegatedAt is IsDelegated for the repository in a folder, without opening it.

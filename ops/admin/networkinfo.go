@@ -49,7 +49,7 @@ type NetworkInfo struct {
 	Queue           NetworkQueue
 
 	Behind    uint64        // blocks that are final at other delegates, and not here
-	BehindFor time.Duration // since the node has heard of a final block that it still lacks
+	BehindFor time.Duration // since the node has learned of a final block that it still lacks
 	Producers []string      // to whom the governing contract gives the next block of the default branch; nil for all
 }
 
@@ -61,9 +61,9 @@ type NetworkQueue struct {
 	Unsettled    bool          // an accepted block with changes is not final
 	Stalled      time.Duration // for which work has waited, with enough delegates there, and nothing has become final
 
-	Limit uint64  // of Transactions, at which submissions are told to wait; 0 while all are
+	Limit uint64  // of Transactions, at which submissions are asked to wait; 0 while all are
 	Rate  float64 // at which Transactions have lately become final, a second
-	Busy  bool    // a submission was told to wait a moment ago, since the limit was reached
+	Busy  bool    // a submission was asked to wait a moment ago, since the limit was reached
 }
 
 // NetworkBranch has the accepted and the final head of a branch.
@@ -109,7 +109,7 @@ type NetworkPeer struct {
 	Lags      bool          // it is connected, and has long lacked changes that are final here
 }
 
-// Ready says whether the node is connected to enough delegates to make blocks final.
+// Ready reports whether the node is connected to enough delegates to make blocks final.
 func (n NetworkInfo) Ready() bool {
 	there, _, needed := n.Presence()
 	return n.Running && there >= needed
@@ -129,7 +129,7 @@ func (n NetworkInfo) Presence() (there, seats, needed int) {
 	return there, seats, cmp.Or(n.Quorum, 2*seats/3+1)
 }
 
-// Reaches says whether the node is that of a delegate, or is connected to one of its nodes.
+// Reaches reports whether the node is that of a delegate, or is connected to one of its nodes.
 func (n NetworkInfo) Reaches(d NetworkDelegate) bool {
 	connected := func(p NetworkPeer) bool { return p.Connected && p.Name == d.Name }
 	return d.Name != "" && !d.Replaced && (d.Name == n.Self || slices.ContainsFunc(n.Peers, connected))

@@ -108,9 +108,9 @@ func upgrade(ctx context.Context, c *plumbing.Change, req UpgradeRequest) (Upgra
 	return out, nil
 }
 
-// checkReservedTables refuses a branch with a table that passes for one of a built-in contract. Before there were
-// any, any writer could make such a table, whose rows the contract and other ledgers would believe from now
-// on.
+// checkReservedTables refuses a branch with a table that passes for one of a built-in contract. Before there
+// were any, any writer could make such a table, whose rows the contract and other ledgers would believe from
+// now on.
 func checkReservedTables(ctx context.Context, r *plumbing.Repository, l *branch.Ledger) error {
 	branches, err := r.Refs.Branches(ctx)
 	if err != nil || r.IsFiltered() {
@@ -172,9 +172,9 @@ func (u *upgradeJob) run(ctx context.Context, next plumbing.Config, dry bool) (m
 	return marked, nil
 }
 
-// keepAtHead leaves a branch at its head if it has nothing of its own, and executes what is pending there again.
-// With a block, a branch that is merged would no longer be, and that of a clone could never again just move
-// forward to its remote's.
+// keepAtHead leaves a branch at its head if it has nothing of its own, and executes what is pending there
+// again. With a block, a branch that is merged would no longer be, and that of a clone could never again just
+// move forward to its remote's.
 func (u *upgradeJob) keepAtHead(ctx context.Context, b ref.Branch) (bool, error) {
 	r := u.change.Repo
 	if held, err := u.isHeldElsewhere(ctx, b); err != nil || !held {
@@ -188,8 +188,8 @@ func (u *upgradeJob) keepAtHead(ctx context.Context, b ref.Branch) (bool, error)
 	return err == nil, plumbing.Ignore(err, branch.ErrStale) // a new head voids what was executed of it
 }
 
-// isHeldElsewhere says whether the default branch has the head of another branch, or, in a clone, the branch
-// of that name at a remote has it.
+// isHeldElsewhere reports whether the default branch has the head of another branch, or, in a clone, the
+// branch of that name at a remote has it.
 func (u *upgradeJob) isHeldElsewhere(ctx context.Context, b ref.Branch) (bool, error) {
 	r := u.change.Repo
 	var heads []object.Hash

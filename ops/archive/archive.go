@@ -1,12 +1,12 @@
-// Package archive keeps a repository's folder as one file, or as a file beside packs that several such files
-// share. An archive can be read as a folder without unpacking it, so that others clone, fetch and repair from
-// it.
+// Package archive stores a repository's folder as a single file, or as a file plus packs that several
+// archives share. An archive can be read as a file system without unpacking it, so it can serve as the source
+// of a clone, a fetch or a repair.
 //
-// An archive is a tar file. Its last entry, manifest.json, names every file of the repository with its size
-// and its SHA-256, and says where a pack is that lies beside the archive. An archive without a manifest was
-// interrupted.
+// An archive is a tar file. Its last entry, manifest.json, lists every file of the repository with its size
+// and SHA-256, and gives the path of each pack that is stored outside the archive. An archive without a
+// manifest is incomplete.
 //
-// The package refuses to write into an archive that is complete, and does not interpret the files.
+// A complete archive is immutable. The package does not interpret the files in it.
 package archive
 
 import (
@@ -131,7 +131,7 @@ func (w *Writer) Add(name string, from io.Reader, sizeBytes int64) error {
 	return nil
 }
 
-// PutBeside writes a file that archives refer to, durably.
+// WriteSharedFile writes a file that archives refer to, durably.
 func PutBeside(fs billy.Filesystem, name string, from io.Reader, sizeBytes int64) (Entry, error) {
 	f, err := fs.OpenFile(name+partSuffix, os.O_RDWR|os.O_CREATE|os.O_TRUNC, 0o600)
 	if err != nil {
@@ -145,7 +145,7 @@ func PutBeside(fs billy.Filesystem, name string, from io.Reader, sizeBytes int64
 	return Entry{Beside: name, Bytes: sizeBytes, SHA256: hexSum(sum)}, nil
 }
 
-// Refer names a file that lies beside the archive.
+// AddReference names a file that lies beside the archive.
 func (w *Writer) Refer(e Entry) { w.manifest.Files = append(w.manifest.Files, e) }
 
 // Close completes the archive, durably.
@@ -164,7 +164,7 @@ func (w *Writer) Close() error {
 	return durable.Install(w.fs, w.name+partSuffix, w.name, durable.Close(w.file, err))
 }
 
-// Abandon removes an archive that is not complete.
+// Abort removes an archive that is not complete.
 func (w *Writer) Abandon() error { return errors.Join(w.file.Close(), w.fs.Remove(w.name+partSuffix)) }
 
 func hexSum(sum hash.Hash) string { return hex.EncodeToString(sum.Sum(nil)) }

@@ -173,7 +173,7 @@ func (i fileInfo) Mode() fs.FileMode {
 	return 0o444
 }
 
-// Only returns the folder with no other files than those for which keep is true.
+// Filter returns the folder with no other files than those for which keep is true.
 func (f *Folder) Only(keep func(name string) bool) *Folder {
 	out := *f.archiveData
 	out.files = map[string]fileLocation{}

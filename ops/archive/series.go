@@ -16,10 +16,10 @@ import (
 
 const seriesSuffix = ".tar"
 
-// Numbered returns the name of an archive of a series.
+// SeriesName returns the name of an archive of a series.
 func Numbered(n uint64) string { return fmt.Sprintf("%08d%s", n, seriesSuffix) }
 
-// Numbers returns the numbers of the archives in a folder, ascending.
+// SeriesNumbers returns the numbers of the archives in a folder, ascending.
 func Numbers(fs billy.Filesystem) ([]uint64, error) {
 	infos, err := durable.List(fs, ".")
 	if err != nil {
@@ -47,8 +47,8 @@ func OpenNewest(fs billy.Filesystem) (*Folder, error) {
 	return Open(fs, Numbered(all[len(all)-1]))
 }
 
-// At opens the archive at a path of the operating system, or the newest one if the path is the folder of a
-// series. It returns nil if the path is neither.
+// OpenPath opens the archive at a path of the operating system, or the newest one if the path is the folder
+// of a series. It returns nil if the path is neither.
 func At(path string) (*Folder, error) {
 	info, err := os.Stat(path)
 	if err != nil {

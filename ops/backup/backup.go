@@ -1,9 +1,10 @@
-// Package backup copies a repository that is in use, and restores it: history, Directory, grants, pending and
-// accepted work, drafts, settings and undo. Bundles hold only history, to be moved as a file.
+// Package backup backs up a repository while it is in use, and restores it. A backup holds the history, the
+// Directory, pending and accepted transactions, drafts, settings and the undo log. A bundle holds only
+// history, for transport as a file.
 //
-// It refuses to copy what is damaged, and to write over a repository. It copies no keys, which belong to
-// people, and not a delegate's journal of promises: a copy of that would be older than what other nodes have
-// heard.
+// Backing up a damaged repository fails, and a restore never overwrites an existing one. Private keys are not
+// copied. Neither is a delegate's record of its votes: a restored copy would lack votes that other nodes have
+// already received.
 package backup
 
 import (
@@ -33,7 +34,7 @@ import (
 // Kind is the kind of the archives that are backups.
 const Kind = archive.Backup
 
-// Made describes a backup.
+// Result describes a backup.
 type Made struct {
 	Archive     string // its name
 	Files       int
@@ -107,37 +108,37 @@ type openPack struct {
 	bytes int64
 }
 
-func (c *backupJob) run(ctx context.Context) error {
+func (j *backupJob) run(ctx context.Context) error {
 	var err error
-	if c.to, err = archive.Create(c.fs, c.out.Archive, Kind, c.repo.Opts.Clock()); err != nil {
+	if j.to, err = archive.Create(j.fs, j.out.Archive, Kind, j.repo.Opts.Clock()); err != nil {
 		return err
 	}
-	packs, err := c.snapshot(ctx)
+	packs, err := j.snapshot(ctx)
 	for _, p := range packs {
 		if err == nil {
 			err = ctx.Err()
 		}
 		if err == nil {
-			err = c.copyPack(p)
+			err = j.copyPack(p)
 		}
 		err = errors.Join(err, p.file.Close())
 	}
 	if err != nil {
-		return errors.Join(err, c.to.Abandon())
+		return errors.Join(err, j.to.Abandon())
 	}
-	if err := c.to.Close(); err != nil {
+	if err := j.to.Close(); err != nil {
 		return err
 	}
-	if err := c.verify(ctx); err != nil {
-		return errors.Join(err, c.fs.Remove(c.out.Archive))
+	if err := j.verify(ctx); err != nil {
+		return errors.Join(err, j.fs.Remove(j.out.Archive))
 	}
 	return nil
 }
 
 // snapshot copies the small files and the pack that still grows while nobody changes them, and opens the
 // other packs.
-func (c *backupJob) snapshot(ctx context.Context) (packs []openPack, err error) {
-	r := c.repo
+func (j *backupJob) snapshot(ctx context.Context) (packs []openPack, err error) {
+	r := j.repo
 	unlock, err := r.Acquire(ctx)
 	if err == nil {
 		defer unlock()
@@ -158,7 +159,7 @@ func (c *backupJob) snapshot(ctx context.Context) (packs []openPack, err error) 
 	if err := truncateTornTail(ctx, r); err != nil {
 		return nil, err
 	}
-	all, err := c.listSources(ctx)
+	all, err := j.listSources(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -177,7 +178,7 @@ func (c *backupJob) snapshot(ctx context.Context) (packs []openPack, err error) 
 			continue
 		}
 		if err == nil {
-			err = c.addFile(name, f, size)
+			err = j.addFile(name, f, size)
 		}
 		if err = errors.Join(err, f.Close()); err != nil {
 			return packs, err
@@ -187,8 +188,8 @@ func (c *backupJob) snapshot(ctx context.Context) (packs []openPack, err error) 
 		return nil, nil
 	}
 	last := packs[len(packs)-1]
-	c.last = last.name
-	return packs[:len(packs)-1], errors.Join(c.copyPack(last), last.file.Close())
+	j.last = last.name
+	return packs[:len(packs)-1], errors.Join(j.copyPack(last), last.file.Close())
 }
 
 // fileSize returns the size of a file that has just been opened, and leaves it at its start.
@@ -207,8 +208,8 @@ type sourceFile struct {
 
 // listSources returns the files that belong in a backup. File contents come from one of the volumes, and are
 // restored into the repository's own folder, since the volumes belong to the original.
-func (c *backupJob) listSources(ctx context.Context) ([]sourceFile, error) {
-	r := c.repo
+func (j *backupJob) listSources(ctx context.Context) ([]sourceFile, error) {
+	r := j.repo
 	names, err := listFiles(r.FS, "")
 	if err != nil {
 		return nil, err
@@ -293,11 +294,11 @@ func truncateTornTail(ctx context.Context, r *plumbing.Repository) error {
 	return w.Rollback()
 }
 
-func (c *backupJob) addFile(name string, from io.Reader, sizeBytes int64) error {
-	c.out.Files++
-	c.out.Bytes += sizeBytes
-	c.out.CopiedBytes += sizeBytes
-	return c.to.Add(name, from, sizeBytes)
+func (j *backupJob) addFile(name string, from io.Reader, sizeBytes int64) error {
+	j.out.Files++
+	j.out.Bytes += sizeBytes
+	j.out.CopiedBytes += sizeBytes
+	return j.to.Add(name, from, sizeBytes)
 }
 
 // packHeaderBytes is how much of a pack says which one it is.
@@ -305,10 +306,10 @@ const packHeaderBytes = 24
 
 // copyPack copies a pack, unless an earlier backup has an intact copy. Replacing a damaged copy repairs the
 // earlier backups, too.
-func (c *backupJob) copyPack(p openPack) error {
-	if !c.shares {
-		c.fresh = append(c.fresh, p.name)
-		return c.addFile(p.name, p.file, p.bytes)
+func (j *backupJob) copyPack(p openPack) error {
+	if !j.shares {
+		j.fresh = append(j.fresh, p.name)
+		return j.addFile(p.name, p.file, p.bytes)
 	}
 	head := make([]byte, packHeaderBytes)
 	if _, err := p.file.ReadAt(head, 0); err != nil {
@@ -316,38 +317,38 @@ func (c *backupJob) copyPack(p openPack) error {
 	}
 	// A pack only grows, so its number, its salt and its length say what is in it.
 	beside := fmt.Sprintf("%s-%s-%d", strings.TrimSuffix(p.name, path.Ext(p.name)), hex.EncodeToString(head[12:20]), p.bytes)
-	earlier, isShared := c.earlier[beside]
+	earlier, isShared := j.earlier[beside]
 	e := earlier.entry
-	if !isShared || c.verifier.VerifyFile(earlier.backup, e) != nil {
+	if !isShared || j.verifier.VerifyFile(earlier.backup, e) != nil {
 		var err error
-		if e, err = archive.PutBeside(c.fs, beside, p.file, p.bytes); err != nil {
+		if e, err = archive.PutBeside(j.fs, beside, p.file, p.bytes); err != nil {
 			return err
 		}
-		c.fresh = append(c.fresh, p.name)
-		c.out.CopiedBytes += p.bytes
+		j.fresh = append(j.fresh, p.name)
+		j.out.CopiedBytes += p.bytes
 	}
 	e.Name = p.name
-	c.to.Refer(e)
-	c.out.Files++
-	c.out.Bytes += p.bytes
+	j.to.Refer(e)
+	j.out.Files++
+	j.out.Bytes += p.bytes
 	return nil
 }
 
 // verify reads the backup again, and computes the hash of every object in the packs that were copied.
-func (c *backupJob) verify(ctx context.Context) error {
-	all, err := archive.Open(c.fs, c.out.Archive)
+func (j *backupJob) verify(ctx context.Context) error {
+	all, err := archive.Open(j.fs, j.out.Archive)
 	if err != nil {
 		return err
 	}
-	if err := c.verifier.Verify(all); err != nil {
+	if err := j.verifier.Verify(all); err != nil {
 		return err
 	}
 
 	for _, folder := range [...]string{plumbing.PacksFolder, plumbing.ContentsFolder} {
-		if !slices.ContainsFunc(c.fresh, func(name string) bool { return path.Dir(name) == folder }) {
+		if !slices.ContainsFunc(j.fresh, func(name string) bool { return path.Dir(name) == folder }) {
 			continue
 		}
-		packs, err := all.Only(func(name string) bool { return name == c.last || slices.Contains(c.fresh, name) }).Chroot(folder)
+		packs, err := all.Only(func(name string) bool { return name == j.last || slices.Contains(j.fresh, name) }).Chroot(folder)
 		if err != nil {
 			return err
 		}
@@ -357,7 +358,7 @@ func (c *backupJob) verify(ctx context.Context) error {
 		}
 		// A volume of contents can end with a write in progress, which the repository does not refer to yet.
 		if tornBytes > 0 && folder == plumbing.PacksFolder {
-			return &store.CorruptError{File: path.Base(c.last), Reason: fmt.Sprintf("%d bytes at the end are not a complete commit", tornBytes)}
+			return &store.CorruptError{File: path.Base(j.last), Reason: fmt.Sprintf("%d bytes at the end are not a complete commit", tornBytes)}
 		}
 	}
 	return nil
@@ -398,7 +399,8 @@ func listFiles(fs billy.Filesystem, folder string) ([]string, error) {
 	return out, nil
 }
 
-// isExcluded says whether a file or a folder can be made again, belongs to a process, or must not be copied.
+// isExcluded reports whether a file or a folder can be made again, belongs to a process, or must not be
+// copied.
 func isExcluded(name string) bool {
 	switch name {
 	case "lock", "intake", "incoming", "erasing", "spool", "derived", "files", plumbing.VolumesFolder, plumbing.OperationsNote, plumbing.IntentFile, plumbing.NetworkFolder + "/journal":

@@ -20,7 +20,7 @@ import (
 // BundleKind is the kind of the archives that are bundles.
 const BundleKind = "bundle"
 
-// Bundled describes a bundle.
+// BundleResult describes a bundle.
 type Bundled struct {
 	Branches []ref.Branch
 	Tags     []ref.Tag
@@ -158,8 +158,8 @@ func (b *bundleJob) selectBranches(ctx context.Context, names []ref.Name) ([]ref
 	return out, nil
 }
 
-// copyObjects copies what the branches, the Directory and the tags on their history lead to, and returns the set
-// of it.
+// copyObjects copies what the branches, the Directory and the tags on their history lead to, and returns the
+// set of it.
 func (b *bundleJob) copyObjects(ctx context.Context, directory object.Hash) (walk.HashSet, error) {
 	packs, err := b.to.Chroot(plumbing.PacksFolder)
 	if err != nil {

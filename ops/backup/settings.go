@@ -20,7 +20,7 @@ import (
 // damagedSuffix ends the name of a file that cannot be read and is kept.
 const damagedSuffix = ".damaged"
 
-// MendSettings replaces a lost or damaged configuration by the newest one in the operation log, or else by
+// RepairSettings replaces a lost or damaged configuration by the newest one in the operation log, or else by
 // that of a backup. It returns the source, empty if there was nothing to do. Until then such a repository
 // cannot be opened.
 func MendSettings(ctx context.Context, fs billy.Filesystem, from ...*archive.Folder) (source string, err error) {
@@ -61,8 +61,8 @@ func MendSettings(ctx context.Context, fs billy.Filesystem, from ...*archive.Fol
 	return source, errors.Join(plumbing.WriteConfig(fs, found), durable.Folder(fs, "."))
 }
 
-// withBlockEdition returns a configuration with the edition of the repository's blocks, which may have been upgraded
-// since. It fails if the repository does not have the Directory that the configuration names.
+// withBlockEdition returns a configuration with the edition of the repository's blocks, which may have been
+// upgraded since. It fails if the repository does not have the Directory that the configuration names.
 func withBlockEdition(ctx context.Context, fs billy.Filesystem, c plumbing.Config) (plumbing.Config, error) {
 	r, err := plumbing.OpenConfigured(fs, plumbing.Options{}, c)
 	if err != nil {
@@ -76,7 +76,7 @@ func withBlockEdition(ctx context.Context, fs billy.Filesystem, c plumbing.Confi
 		}
 	}
 	if err == nil {
-		_ = r.FitConfig(ctx, branch.Chain{Objects: objects}) // what else is damaged is mended afterwards
+		_ = r.FitConfig(ctx, branch.Chain{Objects: objects}) // what else is damaged is repaired afterwards
 	}
 	return r.Config(), errors.Join(err, r.Close())
 }

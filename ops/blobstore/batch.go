@@ -92,8 +92,8 @@ func (b *batch) drain() (some []piece, more bool) {
 	return some, !b.ended
 }
 
-// collect returns the objects, each once, until there are enough of them, no more come, or others have waited for
-// long enough.
+// collect returns the objects, each once, until there are enough of them, no more come, or others have waited
+// for long enough.
 func (b *batch) collect() iter.Seq[piece] {
 	return func(yield func(piece) bool) {
 		defer b.close()

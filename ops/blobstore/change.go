@@ -34,12 +34,12 @@ type Volume struct {
 func List(ctx context.Context, r *plumbing.Repository) ([]Volume, error) {
 	all := map[object.Hash]bool{}
 	var out []Volume
-	for _, place := range volumeLocations(r) {
-		v, err := openVolume(r, place)
+	for _, location := range volumeLocations(r) {
+		v, err := openVolume(r, location)
 		if err != nil {
 			return nil, err
 		}
-		d := Volume{Place: place, There: v.isPresent(), Values: r.Config().Values == plumbing.InVolumes}
+		d := Volume{Place: location, There: v.isPresent(), Values: r.Config().Values == plumbing.InVolumes}
 		if d.There {
 			err := v.disk.Each(ctx, func(i store.Info) error {
 				all[i.Hash] = true
@@ -48,12 +48,12 @@ func List(ctx context.Context, r *plumbing.Repository) ([]Volume, error) {
 			})
 			size, sizeErr := v.disk.StoredBytes()
 			if err := errors.Join(err, sizeErr); err != nil {
-				return nil, fmt.Errorf("volume %s: %w", place, err)
+				return nil, fmt.Errorf("volume %s: %w", location, err)
 			}
 			d.SizeBytes = uint64(max(size, 0))
 			may, err := accessTo(r, v)
 			if err != nil {
-				return nil, fmt.Errorf("volume %s: %w", place, err)
+				return nil, fmt.Errorf("volume %s: %w", location, err)
 			}
 			d.Shared = may != mayFree
 		}
@@ -67,26 +67,26 @@ func List(ctx context.Context, r *plumbing.Repository) ([]Volume, error) {
 	return out, nil
 }
 
-// Add makes a repository keep another copy of its contents at a place, and copies them there. Other commands
-// can run meanwhile.
-func Add(ctx context.Context, r *plumbing.Repository, place string) error {
-	if place != OwnPlace && !backend.IsStore(place) && !filepath.IsAbs(place) {
-		return fmt.Errorf("%w: %q is not an absolute path", ErrVolume, place)
+// Add makes a repository keep another copy of its contents at a location, and copies them there. Other
+// commands can run meanwhile.
+func Add(ctx context.Context, r *plumbing.Repository, location string) error {
+	if location != OwnPlace && !backend.IsStore(location) && !filepath.IsAbs(location) {
+		return fmt.Errorf("%w: %q is not an absolute path", ErrVolume, location)
 	}
-	if slices.Contains(volumeLocations(r), place) {
-		return fmt.Errorf("%w: %s is already a volume", ErrVolume, place)
+	if slices.Contains(volumeLocations(r), location) {
+		return fmt.Errorf("%w: %s is already a volume", ErrVolume, location)
 	}
-	if err := claimFolder(ctx, r, place); err != nil {
+	if err := claimFolder(ctx, r, location); err != nil {
 		return err
 	}
-	if err := setVolumeLocations(ctx, r, func(all []string) []string { return append(all, place) }); err != nil {
+	if err := setVolumeLocations(ctx, r, func(all []string) []string { return append(all, location) }); err != nil {
 		return err
 	}
 	_, err := fillAll(ctx, r)
 	return err
 }
 
-// create makes the folder of a volume, whose place has to be there, or notes its owner. An object store is
+// create makes the folder of a volume, whose location has to be there, or notes its owner. An object store is
 // tried before anything is trusted to it.
 func (v *volume) create(ctx context.Context, owner *fileIdentity) error {
 	text := []byte("contents of a repository of aergo\n")
@@ -97,24 +97,24 @@ func (v *volume) create(ctx context.Context, owner *fileIdentity) error {
 		}
 		return durable.Replace(v.fs, volumeFile, append(text, append(line, '\n')...), 0o644)
 	}
-	if backend.IsStore(v.place) {
-		if err := backend.TryPlace(ctx, v.place); err != nil {
+	if backend.IsStore(v.location) {
+		if err := backend.TryPlace(ctx, v.location); err != nil {
 			return err
 		}
-	} else if info, err := os.Stat(v.place); err != nil && !errors.Is(err, fs.ErrNotExist) {
+	} else if info, err := os.Stat(v.location); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	} else if err != nil || !info.IsDir() {
 		// It is not made here: the disk that belongs there may be absent.
-		return hint.With(fmt.Errorf("%w: %s is not a folder", ErrVolume, v.place), "mount the disk that belongs there, or make the folder: mkdir DIR")
+		return hint.With(fmt.Errorf("%w: %s is not a folder", ErrVolume, v.location), "mount the disk that belongs there, or make the folder: mkdir DIR")
 	}
 	return durable.Replace(v.fs, volumeFile, text, 0o644)
 }
 
-// Remove stops keeping a copy of the contents at a place. The files there are left for somebody to delete. It
-// fails if no other volume has everything.
-func Remove(ctx context.Context, r *plumbing.Repository, place string) error {
-	if !slices.Contains(volumeLocations(r), place) {
-		return fmt.Errorf("%w: %s is not one of %s", ErrVolume, place, strings.Join(volumeLocations(r), ", "))
+// Remove stops keeping a copy of the contents at a location. The files there are left for somebody to delete.
+// It fails if no other volume has everything.
+func Remove(ctx context.Context, r *plumbing.Repository, location string) error {
+	if !slices.Contains(volumeLocations(r), location) {
+		return fmt.Errorf("%w: %s is not one of %s", ErrVolume, location, strings.Join(volumeLocations(r), ", "))
 	}
 	if _, err := fillAll(ctx, r); err != nil {
 		return err
@@ -123,10 +123,12 @@ func Remove(ctx context.Context, r *plumbing.Repository, place string) error {
 	if err != nil {
 		return err
 	}
-	if !slices.ContainsFunc(all, func(v Volume) bool { return v.Place != place && v.There && v.Lacking == 0 }) {
-		return fmt.Errorf("%w: no other volume has all that %s has", ErrVolume, place)
+	if !slices.ContainsFunc(all, func(v Volume) bool { return v.Place != location && v.There && v.Lacking == 0 }) {
+		return fmt.Errorf("%w: no other volume has all that %s has", ErrVolume, location)
 	}
-	return setVolumeLocations(ctx, r, func(all []string) []string { return slices.DeleteFunc(all, func(p string) bool { return p == place }) })
+	return setVolumeLocations(ctx, r, func(all []string) []string {
+		return slices.DeleteFunc(all, func(p string) bool { return p == location })
+	})
 }
 
 func setVolumeLocations(ctx context.Context, r *plumbing.Repository, change func([]string) []string) error {
@@ -142,14 +144,14 @@ func setVolumeLocations(ctx context.Context, r *plumbing.Repository, change func
 }
 
 // Repair copies to each volume the objects that others have and that it lacks or has damaged, and returns how
-// many. If a place is named and was lost entirely, it is recreated. If it belongs to another copy of the
+// many. If a location is named and was lost entirely, it is recreated. If it belongs to another copy of the
 // repository, this one gets a folder of its own there.
-func Repair(ctx context.Context, r *plumbing.Repository, place string) (uint64, error) {
-	if place != "" {
-		if !slices.Contains(volumeLocations(r), place) {
-			return 0, fmt.Errorf("%w: %s is not one of %s", ErrVolume, place, strings.Join(volumeLocations(r), ", "))
+func Repair(ctx context.Context, r *plumbing.Repository, location string) (uint64, error) {
+	if location != "" {
+		if !slices.Contains(volumeLocations(r), location) {
+			return 0, fmt.Errorf("%w: %s is not one of %s", ErrVolume, location, strings.Join(volumeLocations(r), ", "))
 		}
-		if err := claimFolder(ctx, r, place); err != nil {
+		if err := claimFolder(ctx, r, location); err != nil {
 			return 0, err
 		}
 	}
@@ -162,7 +164,7 @@ func Repair(ctx context.Context, r *plumbing.Repository, place string) (uint64, 
 			continue // its owner repairs it
 		}
 		if err := s.repairPacks(ctx, v); err != nil {
-			return 0, fmt.Errorf("volume %s: %w", v.place, err)
+			return 0, fmt.Errorf("volume %s: %w", v.location, err)
 		}
 	}
 	return fillAll(ctx, r)
@@ -195,7 +197,7 @@ func fillAll(ctx context.Context, r *plumbing.Repository) (copied uint64, err er
 		}
 		n, err := s.fill(ctx, v, r.Acquire)
 		if copied += n; err != nil {
-			return copied, fmt.Errorf("volume %s: %w", v.place, err)
+			return copied, fmt.Errorf("volume %s: %w", v.location, err)
 		}
 	}
 	return copied, nil

@@ -102,18 +102,18 @@ func Collect(ctx context.Context, r *plumbing.Repository, live Set, others func(
 	for _, v := range own {
 		err := v.atomically(ctx, func() error { return errors.Join(v.recordLastObject(object.Hash{}), v.disk.Compact(ctx, needed)) })
 		if err != nil {
-			return fmt.Errorf("volume %s: %w", v.place, err)
+			return fmt.Errorf("volume %s: %w", v.location, err)
 		}
 	}
 	return nil
 }
 
-// findGarbage returns the volumes that belong to the repository alone, and whether they hold anything to remove.
-// It tells the user about garbage that stays in other volumes.
+// findGarbage returns the volumes that belong to the repository alone, and whether they hold anything to
+// remove. It tells the user about garbage that stays in other volumes.
 func (s *Volumes) findGarbage(ctx context.Context, kept func(object.Hash) bool) (own []*volume, found bool, err error) {
-	for _, place := range volumeLocations(s.repo) {
-		if !slices.ContainsFunc(s.all, func(v *volume) bool { return v.place == place }) {
-			s.repo.Opts.Note(fmt.Sprintf("volume %s is not there: removed or erased data stays in it until you reconnect it and run aergo gc", place))
+	for _, location := range volumeLocations(s.repo) {
+		if !slices.ContainsFunc(s.all, func(v *volume) bool { return v.location == location }) {
+			s.repo.Opts.Note(fmt.Sprintf("volume %s is not there: removed or erased data stays in it until you reconnect it and run aergo gc", location))
 		}
 	}
 	for _, v := range s.all {
@@ -128,13 +128,13 @@ func (s *Volumes) findGarbage(ctx context.Context, kept func(object.Hash) bool) 
 			})
 		}
 		if err != nil {
-			return nil, false, fmt.Errorf("volume %s: %w", v.place, err)
+			return nil, false, fmt.Errorf("volume %s: %w", v.location, err)
 		}
 		if may == mayFree {
 			own, found = append(own, v), found || n > 0
 		} else if n > 0 {
 			s.repo.Opts.Note(fmt.Sprintf("volume %s: %d unneeded objects are kept, since a copy of this repository may need them: "+
-				"aergo store repair %s gives this one its own folder there", v.place, n, v.place))
+				"aergo store repair %s gives this one its own folder there", v.location, n, v.location))
 		}
 	}
 	return own, found, nil

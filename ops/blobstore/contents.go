@@ -1,11 +1,12 @@
-// Package blobstore stores the contents of files: the pieces and the nodes above them, as package object cuts
-// them, in a store of their own beside the packs. So commands that need no file never open it, and a
-// repository is valid without it.
+// Package blobstore stores the contents of files, as the pieces and tree nodes into which package object
+// splits them. The store is separate from the packs, so commands that need no file never open it, and a
+// repository is valid without it. It consists of one or more volumes, each a copy in a folder or an object
+// store.
 //
-// Each object of a file is stored after all that it names. So one lookup tells whether a file is here, and an
-// interrupted transfer resumes with what is missing.
+// Every object is stored after all objects that it refers to. One lookup of the root therefore shows whether
+// a file is complete, and an interrupted transfer resumes with the missing objects.
 //
-// The package knows no rows. It refuses to say which files are needed: package walk finds them.
+// The package does not read rows. Package walk determines which files are still needed.
 package blobstore
 
 import (
@@ -53,8 +54,9 @@ func Copy(ctx context.Context, r *plumbing.Repository, to io.Writer, ref object.
 	return err
 }
 
-// Here returns a function for many lookups, which says whether an object of a file is here now. If the root
-// of a file is here, all of it is. A volume that cannot be read counts as empty, if there is another one.
+// PresenceFunc returns a function for many lookups, which says whether an object of a file is here now. If
+// the root of a file is here, all of it is. A volume that cannot be read counts as empty, if there is another
+// one.
 func Here(r *plumbing.Repository) (func(object.Hash) bool, error) {
 	volumes, err := Open(r)
 	if err != nil {
@@ -64,7 +66,7 @@ func Here(r *plumbing.Repository) (func(object.Hash) bool, error) {
 	for _, v := range volumes.all {
 		has, failed := v.disk.Holds()
 		if failed != nil {
-			err = errors.Join(err, fmt.Errorf("volume %s: %w", v.place, failed))
+			err = errors.Join(err, fmt.Errorf("volume %s: %w", v.location, failed))
 			continue
 		}
 		holds = append(holds, has)
@@ -100,8 +102,8 @@ func walkParts(ctx context.Context, from object.Getter, ref object.BlobRef, done
 	return fn(ref.Hash)
 }
 
-// Lacking returns the files of a set that are not complete here: true for those that are absent, false for
-// those that have lost a part.
+// FindIncomplete returns the files of a set that are not complete here: true for those that are absent, false
+// for those that have lost a part.
 func Lacking(ctx context.Context, r *plumbing.Repository, files Set) (map[object.FileRef]bool, error) {
 	disk, err := Open(r)
 	if err != nil {
@@ -138,7 +140,7 @@ func Lacking(ctx context.Context, r *plumbing.Repository, files Set) (map[object
 	return out, nil
 }
 
-// CheckNamed is CheckHere for the values of fields.
+// CheckNamed is CheckPresent for the values of fields.
 func CheckNamed(ctx context.Context, r *plumbing.Repository, fields []value.Field) error {
 	for i := range fields {
 		if err := CheckHere(ctx, r, fields[i].Enc); err != nil {
@@ -148,8 +150,8 @@ func CheckNamed(ctx context.Context, r *plumbing.Repository, fields []value.Fiel
 	return nil
 }
 
-// CheckHere fails with ErrNotHere if an encoded value names a file of which nothing is here, unless this is a
-// clone without some files. Its caller is about to store the value, and holds the lock.
+// CheckPresent fails with ErrNotHere if an encoded value names a file of which nothing is here, unless this
+// is a clone without some files. Its caller is about to store the value, and holds the lock.
 func CheckHere(ctx context.Context, r *plumbing.Repository, enc []byte) error {
 	ref, ok := value.AsFile(enc)
 	if !ok || r.Config().Files != "" {

@@ -50,7 +50,8 @@ func Fetch(ctx context.Context, r *plumbing.Repository, from exchange.Source, fi
 	return f.missing, errors.Join(err, w.Flush())
 }
 
-// checkQuota refuses files for which the repository has no room, before any is transferred.
+// checkQuota fails if the files would exceed the repository's quota. It runs before any of them is
+// transferred.
 func checkQuota(r *plumbing.Repository, files map[object.FileRef]bool) error {
 	if len(files) == 0 {
 		return nil
@@ -186,7 +187,7 @@ func (f *fetchJob) fetchParts(children []object.BlobRef) error {
 // clone.
 const incompleteFile = plumbing.ContentsFolder + "/incomplete"
 
-// IsIncomplete says whether file contents have yet to be fetched.
+// IsIncomplete reports whether file contents have yet to be fetched.
 func IsIncomplete(r *plumbing.Repository) bool {
 	_, err := r.FS.Stat(incompleteFile)
 	return err == nil

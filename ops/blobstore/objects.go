@@ -16,20 +16,20 @@ import (
 	"aergo/repo/store"
 )
 
-// objectStore are the objects of a repository. All are in its packs, except long values that were moved to the
-// volumes: those are looked for there, and only when the packs lack them. Each, Prefix and the methods that
-// change the packs ignore the volumes.
+// objectStore holds the objects of a repository. All are in its packs, except long values that were moved to
+// the volumes: those are looked for there, and only when the packs lack them. Each, Prefix and the methods
+// that change the packs ignore the volumes.
 type objectStore struct {
 	*store.Disk
 	repo *plumbing.Repository // with settings of its own, since any process may change where values are kept
 	now  atomic.Pointer[searchedVolumes]
 }
 
-// searchedVolumes are volumes in which objects were found last.
+// searchedVolumes are the volumes in which objects were found last.
 type searchedVolumes struct {
 	*Volumes
-	places []string
-	holds  []func(object.Hash) bool
+	locations []string
+	holds     []func(object.Hash) bool
 }
 
 // OpenObjects implements plumbing.Options.Objects.
@@ -45,15 +45,15 @@ func OpenObjects(r *plumbing.Repository, packs billy.Filesystem, opts store.Opti
 }
 
 // offlineError says that a value may be in a volume that is not there.
-type offlineError struct{ places []string }
+type offlineError struct{ locations []string }
 
 func (e *offlineError) Error() string {
-	return fmt.Sprintf("%v: long values of tables are kept in %s, which is not there", ErrVolume, strings.Join(e.places, ", "))
+	return fmt.Sprintf("%v: long values of tables are kept in %s, which is not there", ErrVolume, strings.Join(e.locations, ", "))
 }
 
 // Hint says what to type.
 func (e *offlineError) Hint() string {
-	return fmt.Sprintf("reconnect it, or start it afresh with aergo store repair %s; aergo fsck --repair then takes what it had from the remotes", e.places[0])
+	return fmt.Sprintf("reconnect it, or start it afresh with aergo store repair %s; aergo fsck --repair then takes what it had from the remotes", e.locations[0])
 }
 
 // Is makes errors.Is true for ErrVolume, and for store.ErrNotFound: a caller that can do without the object
@@ -66,7 +66,7 @@ func (o *objectStore) hasCached(h object.Hash) bool {
 	return now != nil && slices.ContainsFunc(now.holds, func(has func(object.Hash) bool) bool { return has(h) })
 }
 
-// valuesInVolumes says whether long values are in volumes now.
+// valuesInVolumes reports whether long values are in volumes now.
 func (o *objectStore) valuesInVolumes() (bool, error) {
 	err := o.repo.RefreshConfig()
 	return o.repo.Config().Values == plumbing.InVolumes, plumbing.Ignore(err, plumbing.ErrNoRepository) // which is being made
@@ -80,7 +80,7 @@ func (o *objectStore) volumes(fresh bool) (*searchedVolumes, error) {
 		return nil, err
 	}
 	all := volumeLocations(o.repo)
-	if now := o.now.Load(); now != nil && !fresh && slices.Equal(now.places, all) {
+	if now := o.now.Load(); now != nil && !fresh && slices.Equal(now.locations, all) {
 		return now, nil
 	}
 	found, err := Open(o.repo)
@@ -90,7 +90,7 @@ func (o *objectStore) volumes(fresh bool) (*searchedVolumes, error) {
 	if err != nil {
 		return nil, err
 	}
-	next := &searchedVolumes{Volumes: found, places: all}
+	next := &searchedVolumes{Volumes: found, locations: all}
 	for _, v := range found.all {
 		if has, err := v.disk.Holds(); err == nil { // else it is asked for each object
 			next.holds = append(next.holds, has)
@@ -100,18 +100,18 @@ func (o *objectStore) volumes(fresh bool) (*searchedVolumes, error) {
 	return next, nil
 }
 
-// offline returns the places of volumes that are not there.
+// offline returns the locations of volumes that are not there.
 func (s *searchedVolumes) offline() (all []string) {
-	for _, place := range s.places {
-		if !slices.ContainsFunc(s.all, func(v *volume) bool { return v.place == place && !v.isBackingOff() }) {
-			all = append(all, place)
+	for _, location := range s.locations {
+		if !slices.ContainsFunc(s.all, func(v *volume) bool { return v.location == location && !v.isBackingOff() }) {
+			all = append(all, location)
 		}
 	}
 	return all
 }
 
-// readWithFallback reads an object from the volumes if the packs have failed to give it because they lack it. If sure is
-// set and the volumes used last lack it, they are opened again.
+// readWithFallback reads an object from the volumes if the packs have failed to give it because they lack it.
+// If sure is set and the volumes used last lack it, they are opened again.
 func readWithFallback[T any](o *objectStore, h object.Hash, failed error, sure bool, read func(disk *store.Disk) (T, error)) (out T, err error) {
 	if !errors.Is(failed, store.ErrNotFound) {
 		return out, failed

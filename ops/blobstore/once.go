@@ -7,8 +7,8 @@ import (
 	"aergo/repo/store"
 )
 
-// sequentialGetter is an object.Getter for reading a file from start to end. A result is valid until the next call. While
-// the caller uses one object, the next is read and checked.
+// sequentialGetter is an object.Getter for reading a file from start to end. A result is valid until the next
+// call. While the caller uses one object, the next is read and checked.
 type sequentialGetter struct {
 	from   *Volumes
 	memory [2]store.Passage // of what was returned last, and of what is being read
@@ -21,7 +21,8 @@ type readResult struct {
 	err  error
 }
 
-// newSequentialGetter returns a getter for one file. Of a long one the volumes in object stores are told.
+// newSequentialGetter returns a getter for one file. For a long file it notifies the volumes in object
+// stores.
 func newSequentialGetter(from *Volumes, long bool) *sequentialGetter {
 	for _, v := range from.all {
 		if s := v.bucketFolder(); s != nil && long {
@@ -32,44 +33,44 @@ func newSequentialGetter(from *Volumes, long bool) *sequentialGetter {
 }
 
 // Get implements object.Getter.
-func (o *sequentialGetter) Get(ctx context.Context, h object.Hash) ([]byte, error) {
-	got, came := o.wait()
-	o.memory[0], o.memory[1] = o.memory[1], o.memory[0]
-	follows := len(o.rest) > 0 && o.rest[0].Hash == h
+func (g *sequentialGetter) Get(ctx context.Context, h object.Hash) ([]byte, error) {
+	got, came := g.wait()
+	g.memory[0], g.memory[1] = g.memory[1], g.memory[0]
+	follows := len(g.rest) > 0 && g.rest[0].Hash == h
 	if !came || !follows {
-		got = o.read(ctx, h, &o.memory[0])
+		got = g.read(ctx, h, &g.memory[0])
 	}
 	if got.err != nil {
 		return nil, got.err
 	}
 	if parts, err := object.FileParts(got.data); err == nil && len(parts) > 0 {
-		o.rest = parts
+		g.rest = parts
 		return got.data, nil
 	}
 	if follows {
-		o.rest = o.rest[1:]
+		g.rest = g.rest[1:]
 	} else {
-		o.rest = nil
+		g.rest = nil
 	}
-	if len(o.rest) > 0 {
-		next, memory := make(chan readResult, 1), &o.memory[1]
-		o.coming = next
-		go func(h object.Hash) { next <- o.read(ctx, h, memory) }(o.rest[0].Hash)
+	if len(g.rest) > 0 {
+		next, memory := make(chan readResult, 1), &g.memory[1]
+		g.coming = next
+		go func(h object.Hash) { next <- g.read(ctx, h, memory) }(g.rest[0].Hash)
 	}
 	return got.data, nil
 }
 
-func (o *sequentialGetter) read(ctx context.Context, h object.Hash, memory *store.Passage) readResult {
-	data, err := readFirst(o.from, func(disk *store.Disk) ([]byte, error) { return disk.GetOnce(ctx, h, memory) })
+func (g *sequentialGetter) read(ctx context.Context, h object.Hash, memory *store.Passage) readResult {
+	data, err := readFirst(g.from, func(disk *store.Disk) ([]byte, error) { return disk.GetOnce(ctx, h, memory) })
 	return readResult{data, err}
 }
 
 // wait returns what was being read, and whether anything was.
-func (o *sequentialGetter) wait() (got readResult, came bool) {
-	if o.coming == nil {
+func (g *sequentialGetter) wait() (got readResult, came bool) {
+	if g.coming == nil {
 		return readResult{}, false
 	}
-	got = <-o.coming
-	o.coming = nil
+	got = <-g.coming
+	g.coming = nil
 	return got, true
 }

@@ -34,26 +34,27 @@ const (
 	mayFree // and write
 )
 
-// claimFile has the end of the name of the repository's folder at a place. Backups leave it out.
-func claimFile(place string) string {
-	return path.Join(plumbing.VolumesFolder, object.Sum([]byte(place)).String()[:16])
+// claimFile has the end of the name of the repository's folder at a location. Backups leave it out.
+func claimFile(location string) string {
+	return path.Join(plumbing.VolumesFolder, object.Sum([]byte(location)).String()[:16])
 }
 
-// claimedSuffix returns the end of the name of a repository's folder at a place, which is empty for most.
-func claimedSuffix(r *plumbing.Repository, place string) (end string, err error) {
-	text, err := plumbing.ReadFile(r.FS, claimFile(place), 64)
+// claimedSuffix returns the end of the name of a repository's folder at a location, which is empty for most.
+func claimedSuffix(r *plumbing.Repository, location string) (end string, err error) {
+	text, err := plumbing.ReadFile(r.FS, claimFile(location), 64)
 	if errors.Is(err, os.ErrNotExist) {
 		return "", nil
 	}
 	end = strings.TrimSpace(string(text))
 	if err == nil && strings.ContainsAny(end, `/\.`) {
-		err = fmt.Errorf("%s: %w: %q is not a name", claimFile(place), object.ErrMalformed, end)
+		err = fmt.Errorf("%s: %w: %q is not a name", claimFile(location), object.ErrMalformed, end)
 	}
 	return end, err
 }
 
-// fileIdentity tells a file from its copies: two of its three parts differ in each copy, and at most one changes
-// when a repository is moved or gets another owner. A file in an object store is known by its path alone.
+// fileIdentity distinguishes a file from its copies: two of its three parts differ in each copy, and at most
+// one changes when a repository is moved or gets another owner. A file in an object store is known by its
+// path alone.
 type fileIdentity struct {
 	Path    string `json:"path"`
 	Inode   string `json:"inode"`
@@ -85,9 +86,9 @@ func identityOf(r *plumbing.Repository, file string) (fileIdentity, error) {
 	return id, nil
 }
 
-func (a fileIdentity) matches(b fileIdentity) bool {
+func (i fileIdentity) matches(b fileIdentity) bool {
 	same := 0
-	for _, equal := range [...]bool{a.Path == b.Path, a.Inode == b.Inode, a.Changed == b.Changed} {
+	for _, equal := range [...]bool{i.Path == b.Path, i.Inode == b.Inode, i.Changed == b.Changed} {
 		if equal {
 			same++
 		}
@@ -97,7 +98,7 @@ func (a fileIdentity) matches(b fileIdentity) bool {
 
 // accessTo returns what a repository may do with a volume that is there.
 func accessTo(r *plumbing.Repository, v *volume) (volumeAccess, error) {
-	if v.place == OwnPlace {
+	if v.location == OwnPlace {
 		return mayFree, nil
 	}
 	text, err := plumbing.ReadFile(v.fs, volumeFile, 1<<16)
@@ -113,7 +114,7 @@ func accessTo(r *plumbing.Repository, v *volume) (volumeAccess, error) {
 	if err := json.Unmarshal([]byte(line), &owner); err != nil {
 		return mayRead, fmt.Errorf("%s: %w: %w", volumeFile, object.ErrMalformed, err)
 	}
-	own, err := identityOf(r, claimFile(v.place))
+	own, err := identityOf(r, claimFile(v.location))
 	if err != nil || !own.matches(owner) {
 		return mayRead, plumbing.Ignore(err, os.ErrNotExist)
 	}
@@ -129,18 +130,18 @@ func (s *Volumes) checkWritable(v *volume) error {
 	return err
 }
 
-// claimFolder makes a repository the owner of its folder at a place, and recreates the folder if it is lost. If
-// that folder may serve copies of the repository as well, claim makes another one, and fills it from the
-// volumes.
-func claimFolder(ctx context.Context, r *plumbing.Repository, place string) error {
-	if place == OwnPlace {
+// claimFolder makes a repository the owner of its folder at a location, and recreates the folder if it is
+// lost. If that folder may serve copies of the repository as well, claim makes another one, and fills it from
+// the volumes.
+func claimFolder(ctx context.Context, r *plumbing.Repository, location string) error {
+	if location == OwnPlace {
 		return nil
 	}
-	v, err := openVolume(r, place)
+	v, err := openVolume(r, location)
 	if err != nil {
 		return err
 	}
-	end, err := claimedSuffix(r, place)
+	end, err := claimedSuffix(r, location)
 	if err != nil {
 		return err
 	}
@@ -155,7 +156,7 @@ func claimFolder(ctx context.Context, r *plumbing.Repository, place string) erro
 		}
 		end = object.Sum(n[:]).String()[:16]
 	}
-	next, err := reopenVolume(r, place, end)
+	next, err := reopenVolume(r, location, end)
 	if err != nil {
 		return err
 	}
@@ -163,7 +164,7 @@ func claimFolder(ctx context.Context, r *plumbing.Repository, place string) erro
 		return err
 	}
 	unlocked := func(context.Context) (func(), error) { return func() {}, nil }
-	used := there && slices.Contains(volumeLocations(r), place)
+	used := there && slices.Contains(volumeLocations(r), location)
 	if used {
 		if err := fillOne(ctx, r, next, r.Acquire); err != nil {
 			return err
@@ -179,11 +180,11 @@ func claimFolder(ctx context.Context, r *plumbing.Repository, place string) erro
 			return err
 		}
 	}
-	err = r.Together(ctx, func() error { return durable.Replace(r.FS, claimFile(place), []byte(end+"\n"), 0o644) })
+	err = r.Together(ctx, func() error { return durable.Replace(r.FS, claimFile(location), []byte(end+"\n"), 0o644) })
 	if err != nil {
 		return err
 	}
-	id, err := identityOf(r, claimFile(place))
+	id, err := identityOf(r, claimFile(location))
 	if err != nil {
 		return err
 	}
@@ -198,12 +199,13 @@ func fillOne(ctx context.Context, r *plumbing.Repository, v *volume, lock func(c
 	return err
 }
 
-// IsStored says whether a file in a repository's folder is one in which its own volume keeps objects.
+// IsStored reports whether a file in a repository's folder is one in which its own volume keeps objects.
 func IsStored(name string) bool {
 	return path.Dir(name) == plumbing.ContentsFolder && (path.Ext(name) != "" || path.Base(name) == lastFile)
 }
 
-// Cut removes what an interrupted command has left at the end of the volumes, and fails if they are damaged.
+// TruncateTornTails removes what an interrupted command has left at the end of the volumes, and fails if they
+// are damaged.
 func (s *Volumes) Cut(ctx context.Context) error {
 	for _, v := range s.all {
 		if s.checkWritable(v) != nil {
@@ -214,17 +216,18 @@ func (s *Volumes) Cut(ctx context.Context) error {
 			err = w.Rollback()
 		}
 		if err != nil {
-			return fmt.Errorf("volume %s: %w", v.place, err)
+			return fmt.Errorf("volume %s: %w", v.location, err)
 		}
 	}
 	return nil
 }
 
-// Fullest returns the place and the folder of the most complete volume, and how many objects it lacks.
-func (s *Volumes) Fullest(ctx context.Context) (place string, at billy.Filesystem, lacking uint64, err error) {
+// MostComplete returns the location and the folder of the most complete volume, and how many objects it
+// lacks.
+func (s *Volumes) Fullest(ctx context.Context) (location string, at billy.Filesystem, lacking uint64, err error) {
 	best := s.all[0]
 	if len(s.all) == 1 {
-		return best.place, best.fs, 0, nil
+		return best.location, best.fs, 0, nil
 	}
 	all, err := List(ctx, s.repo)
 	if err != nil {
@@ -235,9 +238,9 @@ func (s *Volumes) Fullest(ctx context.Context) (place string, at billy.Filesyste
 		lacks[d.Place] = d.Lacking
 	}
 	for _, v := range s.all {
-		if lacks[v.place] < lacks[best.place] {
+		if lacks[v.location] < lacks[best.location] {
 			best = v
 		}
 	}
-	return best.place, best.fs, lacks[best.place], nil
+	return best.location, best.fs, lacks[best.location], nil
 }

@@ -3,12 +3,12 @@ package blobstore
 import "sync"
 
 const (
-	// roomBytes is how much memory objects of files share. Small objects have their own.
-	roomBytes   = 4 << 20
+	// bufferBytes is how much memory objects of files share. Small objects have their own.
+	bufferBytes = 4 << 20
 	ownMaxBytes = 64 << 10
 )
 
-// bufferPool are memory for objects of files, that is used again when they are written: memory that a process has
+// bufferPool provides memory for file objects and reuses it once they are written: memory that a process has
 // not touched yet is slow.
 type bufferPool struct {
 	now  *sharedBuffer // where the next object lies
@@ -22,47 +22,47 @@ type bufferPool struct {
 type sharedBuffer struct {
 	of      *bufferPool
 	data    []byte
-	waiting int  // objects that are not written yet; guarded by mu of the rooms, as what follows
+	waiting int  // objects that are not written yet; this and full are guarded by the pool's mu
 	full    bool // no more come
 }
 
 // get implements object.FileCutter.Memory.
-func (r *bufferPool) get(sizeBytes int) []byte {
-	if sizeBytes <= ownMaxBytes || sizeBytes > roomBytes {
-		r.last = nil
+func (p *bufferPool) get(sizeBytes int) []byte {
+	if sizeBytes <= ownMaxBytes || sizeBytes > bufferBytes {
+		p.last = nil
 		return make([]byte, 0, sizeBytes)
 	}
-	if r.now == nil || cap(r.now.data)-len(r.now.data) < sizeBytes {
-		r.nextBuffer()
+	if p.now == nil || cap(p.now.data)-len(p.now.data) < sizeBytes {
+		p.nextBuffer()
 	}
-	at := len(r.now.data)
-	r.now.data = r.now.data[:at+sizeBytes]
-	r.mu.Lock()
-	r.now.waiting++
-	r.mu.Unlock()
-	r.last = r.now
-	return r.now.data[at : at : at+sizeBytes]
+	at := len(p.now.data)
+	p.now.data = p.now.data[:at+sizeBytes]
+	p.mu.Lock()
+	p.now.waiting++
+	p.mu.Unlock()
+	p.last = p.now
+	return p.now.data[at : at : at+sizeBytes]
 }
 
-// nextBuffer begins another room.
-func (r *bufferPool) nextBuffer() {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if r.now != nil {
-		r.now.full = true
-		r.now.reuse()
+// nextBuffer starts a new buffer.
+func (p *bufferPool) nextBuffer() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.now != nil {
+		p.now.full = true
+		p.now.reuse()
 	}
-	if n := len(r.free); n > 0 {
-		r.now, r.free = r.free[n-1], r.free[:n-1]
+	if n := len(p.free); n > 0 {
+		p.now, p.free = p.free[n-1], p.free[:n-1]
 		return
 	}
-	r.now = &sharedBuffer{of: r, data: make([]byte, 0, roomBytes)}
+	p.now = &sharedBuffer{of: p, data: make([]byte, 0, bufferBytes)}
 }
 
 // lastBuffer returns where the object lies that has got its memory last, once; nil if that is its own.
-func (r *bufferPool) lastBuffer() *sharedBuffer {
-	last := r.last
-	r.last = nil
+func (p *bufferPool) lastBuffer() *sharedBuffer {
+	last := p.last
+	p.last = nil
 	return last
 }
 
@@ -77,10 +77,10 @@ func (p *piece) release() {
 	p.in.reuse()
 }
 
-// reuse frees a room that nobody needs. The caller holds mu.
-func (r *sharedBuffer) reuse() {
-	if r.full && r.waiting == 0 {
-		r.data, r.full = r.data[:0], false
-		r.of.free = append(r.of.free, r)
+// reuse returns the buffer to the pool once it is no longer needed. The caller holds mu.
+func (b *sharedBuffer) reuse() {
+	if b.full && b.waiting == 0 {
+		b.data, b.full = b.data[:0], false
+		b.of.free = append(b.of.free, b)
 	}
 }

@@ -20,7 +20,7 @@ func spreaderOf(r *plumbing.Repository) *spreader {
 	return plumbing.Shared(r, func(*plumbing.Repository) *spreader { return &spreader{} })
 }
 
-// SpreadBy makes Spread call fn, until end is called.
+// SetSpreader makes Spread call fn, until end is called.
 func SpreadBy(r *plumbing.Repository, fn func(ctx context.Context, files []object.FileRef) error) (end func()) {
 	s := spreaderOf(r)
 	set := func(fn func(context.Context, []object.FileRef) error) {
@@ -46,7 +46,7 @@ func Spread(ctx context.Context, r *plumbing.Repository, files Set) error {
 	return fn(ctx, slices.Collect(maps.Keys(files)))
 }
 
-// Absent returns those of the files that are entirely missing.
+// FindAbsent returns those of the files that are entirely missing.
 func Absent(r *plumbing.Repository, files Set) ([]object.FileRef, error) {
 	if len(files) == 0 {
 		return nil, nil

@@ -15,7 +15,7 @@ import (
 // not there.
 var ErrNoVolume = fmt.Errorf("%w: none takes long values of tables", ErrVolume)
 
-// TakeValues copies objects of long values from the packs to the volumes, if they are to be kept there. It
+// CopyValues copies objects of long values from the packs to the volumes, if they are to be kept there. It
 // returns those that are now durable in a volume and may leave the packs, and whether long values belong in
 // volumes. In values each object follows those that it names. The caller holds the lock of the repository.
 func TakeValues(ctx context.Context, r *plumbing.Repository, values []object.Hash) (taken map[object.Hash]bool, inVolumes bool, err error) {
@@ -51,77 +51,77 @@ type valueCopier struct {
 	taken map[object.Hash]bool
 }
 
-func (t *valueCopier) copyObject(h object.Hash) error {
-	if t.to == nil {
-		if err := t.open(); err != nil {
+func (c *valueCopier) copyObject(h object.Hash) error {
+	if c.to == nil {
+		if err := c.open(); err != nil {
 			return err
 		}
 	}
-	switch _, err := t.to.Get(t.ctx, h); {
+	switch _, err := c.to.Get(c.ctx, h); {
 	case err == nil: // an earlier command was stopped, or a file holds the same
-		t.taken[h] = true
+		c.taken[h] = true
 		return nil
 	case errors.Is(err, store.ErrCorrupt):
 		return nil // it stays in the packs until the volume is repaired
 	case !errors.Is(err, store.ErrNotFound):
 		return err
 	}
-	data, err := t.repo.Store.Get(t.ctx, h)
+	data, err := c.repo.Store.Get(c.ctx, h)
 	if err != nil {
 		return err
 	}
-	t.next, t.bytes = append(t.next, piece{hash: h, data: data}), t.bytes+len(data)
-	if t.bytes < writeBytes {
+	c.next, c.bytes = append(c.next, piece{hash: h, data: data}), c.bytes+len(data)
+	if c.bytes < writeBytes {
 		return nil
 	}
-	return t.flush()
+	return c.flush()
 }
 
-func (t *valueCopier) open() error {
-	all, err := Open(t.repo)
+func (c *valueCopier) open() error {
+	all, err := Open(c.repo)
 	if err != nil {
 		return err
 	}
-	t.to = &Volumes{repo: t.repo}
+	c.to = &Volumes{repo: c.repo}
 	for _, v := range all.all {
 		if all.checkWritable(v) == nil {
 			v.disk.Forget() // another process may have removed something there
-			t.to.all = append(t.to.all, v)
+			c.to.all = append(c.to.all, v)
 		}
 	}
-	if len(t.to.all) == 0 {
+	if len(c.to.all) == 0 {
 		return ErrNoVolume
 	}
 	return nil
 }
 
-// TakesValues fails with ErrNoVolume if no volume can take long values now.
+// CheckCanStoreValues fails with ErrNoVolume if no volume can take long values now.
 func TakesValues(r *plumbing.Repository) error { return (&valueCopier{repo: r}).open() }
 
 // flush returns when what was taken is durable.
-func (t *valueCopier) flush() error {
-	if len(t.next) == 0 {
+func (c *valueCopier) flush() error {
+	if len(c.next) == 0 {
 		return nil
 	}
-	if err := t.to.put(t.ctx, slices.Values(t.next)); err != nil {
+	if err := c.to.put(c.ctx, slices.Values(c.next)); err != nil {
 		return err
 	}
-	for _, o := range t.next {
-		t.taken[o.hash] = true
+	for _, o := range c.next {
+		c.taken[o.hash] = true
 	}
-	t.next, t.bytes = nil, 0
+	c.next, c.bytes = nil, 0
 	return nil
 }
 
-// HasValues fails with ErrVolume if some objects of long values are neither in the packs nor in the volume at
-// a place.
-func (s *Volumes) HasValues(r *plumbing.Repository, place string, values []object.Hash) error {
+// CheckValues fails with ErrVolume if some objects of long values are neither in the packs nor in the volume
+// at a location.
+func (s *Volumes) HasValues(r *plumbing.Repository, location string, values []object.Hash) error {
 	missing, err := Unpacked(r, values)
 	if err != nil {
 		return err
 	}
 	for _, v := range s.all {
-		if v.place != place {
+		if v.location != location {
 			continue
 		}
 		has, err := v.disk.Holds()
@@ -131,7 +131,7 @@ func (s *Volumes) HasValues(r *plumbing.Repository, place string, values []objec
 		missing = slices.DeleteFunc(missing, has)
 	}
 	if len(missing) > 0 {
-		return fmt.Errorf("%w: %s lacks %d objects of long values", ErrVolume, place, len(missing))
+		return fmt.Errorf("%w: %s lacks %d objects of long values", ErrVolume, location, len(missing))
 	}
 	return nil
 }

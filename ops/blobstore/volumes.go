@@ -29,7 +29,7 @@ const OwnPlace = "own"
 // ErrVolume says that a volume is absent, or cannot be used as requested.
 var ErrVolume = problem.New("contents.volume", "volume not usable")
 
-// Volumes are the places that keep a repository's contents. Each has all of them, except what was stored
+// Volumes are the locations that keep a repository's contents. Each has all of them, except what was stored
 // while it was away.
 type Volumes struct {
 	repo *plumbing.Repository
@@ -37,10 +37,10 @@ type Volumes struct {
 }
 
 type volume struct {
-	place  string
-	fs     billy.Filesystem
-	disk   *store.Disk
-	failed atomic.Int64 // when it did not answer last, in nanoseconds since 1970
+	location string
+	fs       billy.Filesystem
+	disk     *store.Disk
+	failed   atomic.Int64 // when it did not answer last, in nanoseconds since 1970
 }
 
 // restTime is how long a volume that did not answer is taken for one that is not there: asking again takes
@@ -50,18 +50,18 @@ const restTime = 10 * time.Second
 // volumeFile lies in each volume beside the repository's own: a folder without it is an empty mount point.
 const volumeFile = "volume"
 
-// volumeCache are the volumes that an open repository has used.
+// volumeCache holds the volumes that an open repository has used.
 type volumeCache struct {
 	mu  sync.Mutex
 	all map[string]*volume // by place and the end of the folder's name
 }
 
 // Close implements io.Closer.
-func (o *volumeCache) Close() error {
-	o.mu.Lock()
-	defer o.mu.Unlock()
+func (c *volumeCache) Close() error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
 	var err error
-	for _, v := range o.all {
+	for _, v := range c.all {
 		err = errors.Join(err, v.close())
 	}
 	return err
@@ -69,7 +69,7 @@ func (o *volumeCache) Close() error {
 
 func (v *volume) close() error {
 	err := v.disk.Close()
-	if s := v.bucketFolder(); s != nil && v.place != OwnPlace {
+	if s := v.bucketFolder(); s != nil && v.location != OwnPlace {
 		err = errors.Join(err, s.Close())
 	}
 	return err
@@ -88,8 +88,8 @@ func Open(r *plumbing.Repository) (*Volumes, error) {
 	out := &Volumes{repo: r}
 	var far []*volume // which are read last
 	for _, rested := range [...]bool{false, true} {
-		for _, place := range volumeLocations(r) {
-			v, err := openVolume(r, place)
+		for _, location := range volumeLocations(r) {
+			v, err := openVolume(r, location)
 			switch {
 			case err != nil:
 				return nil, err
@@ -126,25 +126,25 @@ func volumeCacheOf(r *plumbing.Repository) *volumeCache {
 	return plumbing.Shared(r, func(*plumbing.Repository) *volumeCache { return &volumeCache{all: map[string]*volume{}} })
 }
 
-func openVolume(r *plumbing.Repository, place string) (*volume, error) {
+func openVolume(r *plumbing.Repository, location string) (*volume, error) {
 	end := ""
-	if place != OwnPlace {
+	if location != OwnPlace {
 		var err error
-		if end, err = claimedSuffix(r, place); err != nil {
+		if end, err = claimedSuffix(r, location); err != nil {
 			return nil, err
 		}
 	}
-	return openNamed(r, place, end)
+	return openNamed(r, location, end)
 }
 
-func openNamed(r *plumbing.Repository, place, end string) (*volume, error) {
+func openNamed(r *plumbing.Repository, location, end string) (*volume, error) {
 	o := volumeCacheOf(r)
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	if v := o.all[place+"\n"+end]; v != nil {
+	if v := o.all[location+"\n"+end]; v != nil {
 		return v, nil
 	}
-	fs, err := folderOf(r, place, end)
+	fs, err := folderOf(r, location, end)
 	if err != nil {
 		return nil, err
 	}
@@ -153,27 +153,27 @@ func openNamed(r *plumbing.Repository, place, end string) (*volume, error) {
 	if err != nil {
 		return nil, err
 	}
-	v := &volume{place: place, fs: fs, disk: disk}
-	o.all[place+"\n"+end] = v
+	v := &volume{location: location, fs: fs, disk: disk}
+	o.all[location+"\n"+end] = v
 	return v, nil
 }
 
 // cachesFolder holds what was read from volumes in object stores.
 const cachesFolder = "volumes"
 
-func folderOf(r *plumbing.Repository, place, end string) (billy.Filesystem, error) {
-	if place == OwnPlace {
+func folderOf(r *plumbing.Repository, location, end string) (billy.Filesystem, error) {
+	if location == OwnPlace {
 		return r.FS.Chroot(plumbing.ContentsFolder)
 	}
 	caches := r.Opts.DerivedPath
 	if caches != "" {
 		caches = filepath.Join(caches, cachesFolder)
 	}
-	name := "aergo-" + r.Config().Directory.String()[:16] // several repositories may share a place
+	name := "aergo-" + r.Config().Directory.String()[:16] // several repositories may share a location
 	if end != "" {
 		name += "-" + end
 	}
-	fs, err := backend.Below(place, name, caches)
+	fs, err := backend.Below(location, name, caches)
 	if s, ok := fs.(bucketFolder); ok {
 		s.Passing(".")
 	}
@@ -181,19 +181,19 @@ func folderOf(r *plumbing.Repository, place, end string) (billy.Filesystem, erro
 }
 
 // reopenVolume opens a volume again, so that its files are read afresh.
-func reopenVolume(r *plumbing.Repository, place, end string) (*volume, error) {
+func reopenVolume(r *plumbing.Repository, location, end string) (*volume, error) {
 	o := volumeCacheOf(r)
 	o.mu.Lock()
-	if v := o.all[place+"\n"+end]; v != nil {
+	if v := o.all[location+"\n"+end]; v != nil {
 		_ = v.close() // nothing is being written
-		delete(o.all, place+"\n"+end)
+		delete(o.all, location+"\n"+end)
 	}
 	o.mu.Unlock()
-	return openNamed(r, place, end)
+	return openNamed(r, location, end)
 }
 
 func (v *volume) isPresent() bool {
-	if v.place == OwnPlace {
+	if v.location == OwnPlace {
 		return true
 	}
 	_, err := v.fs.Stat(volumeFile)
@@ -201,20 +201,20 @@ func (v *volume) isPresent() bool {
 	return err == nil
 }
 
-// Away returns the places on this machine whose volumes are not there. It asks no object store.
+// OfflineVolumes returns the locations on this machine whose volumes are not there. It asks no object store.
 func Away(r *plumbing.Repository) (all []string) {
-	for _, place := range r.Config().Volumes {
-		if backend.IsStore(place) {
+	for _, location := range r.Config().Volumes {
+		if backend.IsStore(location) {
 			continue
 		}
-		if v, err := openVolume(r, place); err != nil || !v.isPresent() {
-			all = append(all, place)
+		if v, err := openVolume(r, location); err != nil || !v.isPresent() {
+			all = append(all, location)
 		}
 	}
 	return all
 }
 
-// isBackingOff says whether the volume did not answer a moment ago.
+// isBackingOff reports whether the volume did not answer a moment ago.
 func (v *volume) isBackingOff() bool { return time.Since(time.Unix(0, v.failed.Load())) < restTime }
 
 // recordResponse notes whether the volume has answered.
@@ -227,7 +227,7 @@ func (v *volume) recordResponse(err error) {
 // atomically runs fn so that what it changes in the volume happens as one change, where files can change so.
 func (v *volume) atomically(ctx context.Context, fn func() error) error {
 	s := v.bucketFolder()
-	if s == nil || v.place == OwnPlace { // whose changes belong to those of the repository
+	if s == nil || v.location == OwnPlace { // whose changes belong to those of the repository
 		return fn()
 	}
 	err := s.Whole(ctx, "", fn)
@@ -249,7 +249,7 @@ func readFirst[T any](s *Volumes, read func(disk *store.Disk) (T, error)) (T, er
 	for _, v := range s.all {
 		if v.isBackingOff() && len(s.all) > 1 {
 			if first == nil {
-				first = fmt.Errorf("%w: %s does not answer", ErrVolume, v.place)
+				first = fmt.Errorf("%w: %s does not answer", ErrVolume, v.location)
 			}
 			continue
 		}
@@ -265,7 +265,7 @@ func readFirst[T any](s *Volumes, read func(disk *store.Disk) (T, error)) (T, er
 	return none, first
 }
 
-// Has says whether a volume has an object.
+// Has reports whether a volume has an object.
 func (s *Volumes) Has(ctx context.Context, h object.Hash) (bool, error) {
 	var failed error
 	for _, v := range s.all {
@@ -288,10 +288,10 @@ func (s *Volumes) Each(ctx context.Context, fn func(store.Info) error) error {
 	return nil
 }
 
-// Disks calls fn for the store of each volume, with a name for people.
+// EachStore calls fn for the store of each volume, with a name for people.
 func (s *Volumes) Disks(fn func(name string, disk *store.Disk) error) error {
 	for _, v := range s.all {
-		name := v.place
+		name := v.location
 		if name == OwnPlace {
 			name = plumbing.ContentsFolder
 		}
@@ -306,7 +306,7 @@ func (s *Volumes) Disks(fn func(name string, disk *store.Disk) error) error {
 func (s *Volumes) Folders() []billy.Filesystem {
 	var all []billy.Filesystem
 	for _, v := range s.all {
-		if v.place != OwnPlace {
+		if v.location != OwnPlace {
 			all = append(all, v.fs)
 		}
 	}
@@ -340,7 +340,7 @@ func (s *Volumes) put(ctx context.Context, objects iter.Seq[piece]) error {
 			err = v.put(ctx, each)
 		}
 		if err != nil {
-			failed = errors.Join(failed, fmt.Errorf("volume %s: %w", v.place, err))
+			failed = errors.Join(failed, fmt.Errorf("volume %s: %w", v.location, err))
 			continue
 		}
 		taken++

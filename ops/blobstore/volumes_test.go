@@ -29,10 +29,10 @@ func lacks(t *testing.T, r *plumbing.Repository) map[string]uint64 {
 }
 
 func TestEachVolumeHasEverything(t *testing.T) {
-	folder, place := t.TempDir(), t.TempDir()
+	folder, location := t.TempDir(), t.TempDir()
 	r := create(t, durable.Disk(folder))
 	before := put(t, r, []byte("before"))
-	must.Do(t, blobstore.Add(t.Context(), r, place))
+	must.Do(t, blobstore.Add(t.Context(), r, location))
 	after := put(t, r, []byte("after"))
 	must.Do(t, r.Close())
 
@@ -48,33 +48,33 @@ func TestEachVolumeHasEverything(t *testing.T) {
 }
 
 func TestAVolumeCatchesUpWhenItIsBack(t *testing.T) {
-	r, place := create(t, durable.Disk(t.TempDir())), t.TempDir()
-	must.Do(t, blobstore.Add(t.Context(), r, place))
+	r, location := create(t, durable.Disk(t.TempDir())), t.TempDir()
+	must.Do(t, blobstore.Add(t.Context(), r, location))
 
-	must.Do(t, os.Rename(place, place+".away"))
+	must.Do(t, os.Rename(location, location+".away"))
 	put(t, r, []byte("meanwhile"))
-	if _, err := os.Stat(place); err == nil || len(blobstore.Away(r)) != 1 {
+	if _, err := os.Stat(location); err == nil || len(blobstore.Away(r)) != 1 {
 		t.Errorf("away are %q, and the mount point was written to or not: %v", blobstore.Away(r), err)
 	}
 	if err := blobstore.Remove(t.Context(), r, blobstore.OwnPlace); !errors.Is(err, blobstore.ErrVolume) {
 		t.Errorf("removing the only volume that is there: %v", err)
 	}
 
-	must.Do(t, os.Rename(place+".away", place))
-	if n := lacks(t, r)[place]; n != 1 {
+	must.Do(t, os.Rename(location+".away", location))
+	if n := lacks(t, r)[location]; n != 1 {
 		t.Errorf("it lacks %d objects, want 1", n)
 	}
 	must.Do(t, blobstore.Remove(t.Context(), r, blobstore.OwnPlace)) // which fills the other one first
-	if now := lacks(t, r); len(now) != 1 || now[place] != 0 {
+	if now := lacks(t, r); len(now) != 1 || now[location] != 0 {
 		t.Errorf("the volumes lack %v", now)
 	}
 }
 
 func TestPlacesThatAreRefused(t *testing.T) {
 	r := create(t, durable.Disk(t.TempDir()))
-	for _, place := range []string{"relative", blobstore.OwnPlace, filepath.Join(t.TempDir(), "unmounted")} {
-		if err := blobstore.Add(t.Context(), r, place); !errors.Is(err, blobstore.ErrVolume) {
-			t.Errorf("%s: %v", place, err)
+	for _, location := range []string{"relative", blobstore.OwnPlace, filepath.Join(t.TempDir(), "unmounted")} {
+		if err := blobstore.Add(t.Context(), r, location); !errors.Is(err, blobstore.ErrVolume) {
+			t.Errorf("%s: %v", location, err)
 		}
 	}
 	if all := r.Config().Volumes; len(all) > 0 {
@@ -84,9 +84,9 @@ func TestPlacesThatAreRefused(t *testing.T) {
 
 // A copy of a repository's folder names the same volume. It may read there, and must not change anything.
 func TestCopiesLeaveTheVolumeToItsOwner(t *testing.T) {
-	folder, copied, place := t.TempDir(), t.TempDir(), t.TempDir()
+	folder, copied, location := t.TempDir(), t.TempDir(), t.TempDir()
 	owner := create(t, durable.Disk(folder))
-	must.Do(t, blobstore.Add(t.Context(), owner, place))
+	must.Do(t, blobstore.Add(t.Context(), owner, location))
 	must.Do(t, blobstore.Remove(t.Context(), owner, blobstore.OwnPlace))
 	ref := put(t, owner, []byte("the owner's"))
 
@@ -102,7 +102,7 @@ func TestCopiesLeaveTheVolumeToItsOwner(t *testing.T) {
 	must.Do(t, blobstore.Collect(t.Context(), other, nil, nothingElse))
 
 	// With a folder of its own it is free.
-	_, err = blobstore.Repair(t.Context(), other, place)
+	_, err = blobstore.Repair(t.Context(), other, location)
 	must.Do(t, err)
 	wantContent(t, other, ref, []byte("the owner's"))
 	must.Do(t, blobstore.Collect(t.Context(), other, nil, nothingElse))

@@ -13,7 +13,7 @@ type Writer struct {
 	ctx     context.Context
 	repo    *plumbing.Repository
 	cutter  *object.FileCutter
-	rooms   bufferPool
+	buffers bufferPool
 	objects []piece    // for the next write
 	bytes   int        // of them
 	open    *batch     // that takes more; nil if there is none
@@ -33,13 +33,13 @@ type piece struct {
 func NewWriter(ctx context.Context, r *plumbing.Repository) (*Writer, error) {
 	_, err := Open(r)
 	w := &Writer{ctx: ctx, repo: r, cutter: object.NewFileCutter()}
-	w.cutter.Memory = w.rooms.get
+	w.cutter.Memory = w.buffers.get
 	return w, err
 }
 
 // Put implements object.PutBlob. The writer owns the data from then on.
 func (w *Writer) Put(h object.Hash, data []byte) error {
-	p := piece{h, data, w.rooms.lastBuffer()}
+	p := piece{h, data, w.buffers.lastBuffer()}
 	if w.open != nil && w.open.add(p) {
 		return nil
 	}

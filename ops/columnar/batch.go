@@ -78,7 +78,7 @@ func (b *Batch) add(from *Batch, row int) {
 	}
 }
 
-// IsIrregular says whether the value of a row in a column is irregular. The batch has been read with these
+// IsIrregular reports whether the value of a row in a column is irregular. The batch has been read with these
 // fields.
 func (b *Batch) IsIrregular(fields []Field, column, row int) bool {
 	v := &b.Columns[column]

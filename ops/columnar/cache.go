@@ -12,8 +12,8 @@ import (
 // CacheBytes bounds the columns that a process caches, over all its open repositories.
 const CacheBytes = 128 << 20
 
-// sharedCache keeps the columns of several caches within one bound. It has two generations: a column that is used
-// moves to the young one, which becomes the old one when it has half of the memory.
+// sharedCache keeps the columns of several caches within one bound. It has two generations: a column that is
+// used moves to the young one, which becomes the old one when it has half of the memory.
 type sharedCache struct {
 	maxBytes int
 
@@ -51,7 +51,7 @@ func cacheOf(r *plumbing.Repository) *cache {
 	return plumbing.Shared(r, func(*plumbing.Repository) *cache { return &cache{shelf: &processShelf} })
 }
 
-// Forget drops the columns that an open repository keeps.
+// DropCache drops the columns that an open repository keeps.
 func Forget(r *plumbing.Repository) { _ = cacheOf(r).Close() }
 
 // Close drops all columns. The repository calls it when it is closed. It never fails.

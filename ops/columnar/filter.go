@@ -24,7 +24,7 @@ func (o Operator) String() string { return operatorSigns[o] }
 // OperatorOf returns the operator for a sign, which must be one of = < <= > >=.
 func OperatorOf(sign string) Operator { return Operator(slices.Index(operatorSigns[:], sign)) }
 
-// IsLowerBound says whether the operator is > or >=.
+// IsLowerBound reports whether the operator is > or >=.
 func (o Operator) IsLowerBound() bool { return o == Greater || o == AtLeast }
 
 // Condition compares the values of a column with given ones. Null never satisfies it.
@@ -66,7 +66,8 @@ type filter struct {
 	key    []byte
 }
 
-// passes says whether a row satisfies all conditions, or has an irregular value in any column that is read.
+// passes reports whether a row satisfies all conditions, or has an irregular value in any column that is
+// read.
 func (f *filter) passes(b *Batch, row int) bool {
 	for column := range f.fields {
 		if b.IsIrregular(f.fields, column, row) {

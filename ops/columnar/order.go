@@ -16,13 +16,13 @@ type Field struct {
 	Type  value.Type
 }
 
-// IsNull says whether a value of a vector is null.
+// IsNull reports whether a value of a vector is null.
 func IsNull(enc []byte) bool {
 	k := value.KindOf(enc)
 	return k == value.KindNull || k == value.KindAbsent || k == value.KindInvalid
 }
 
-// isRegular says whether a value is null, or has its place in the order of the column.
+// isRegular reports whether a value is null, or has its place in the order of the column.
 func (f *Field) isRegular(enc []byte) bool {
 	switch kind := value.KindOf(enc); {
 	case kind == value.KindLong:
@@ -78,7 +78,7 @@ func (f *Field) AppendKey(dst, enc []byte) []byte {
 	return f.AppendTextKey(dst, value.AppendPlain(nil, enc))
 }
 
-// IsByAmount says whether the column sorts numbers numerically. False counts as 0, and true as 1.
+// IsByAmount reports whether the column sorts numbers numerically. False counts as 0, and true as 1.
 func (f *Field) IsByAmount() bool {
 	return f.Type.IsNumber() || f.Type == value.TypeAny || f.Type == value.TypeBool
 }
@@ -109,11 +109,11 @@ func appendAmount(dst, coefficient []byte, scale int) []byte {
 		tag, invert, coefficient = tagNegative, 0xff, coefficient[1:]
 	}
 
-	place := 1<<15 + len(coefficient) - scale
+	magnitude := 1<<15 + len(coefficient) - scale
 	for coefficient[len(coefficient)-1] == '0' {
 		coefficient = coefficient[:len(coefficient)-1]
 	}
-	dst = append(dst, tag, byte(place>>8)^invert, byte(place)^invert)
+	dst = append(dst, tag, byte(magnitude>>8)^invert, byte(magnitude)^invert)
 	for _, digit := range coefficient {
 		dst = append(dst, digit^invert)
 	}
@@ -132,7 +132,7 @@ func appendEscaped(dst, text []byte) []byte {
 	}
 }
 
-// MaxDateBytes is room for the canonical form of any date.
+// MaxDateBytes is the maximum length of the canonical form of any date.
 const MaxDateBytes = 40
 
 // SortableDate returns the shortest canonical form of a date in UTC, written into buf, and any other text as

@@ -72,7 +72,7 @@ type summary struct {
 	maxBytes int
 
 	firsts       *Batch
-	places       map[string]int // of groups among those, by their values
+	groupIndexes map[string]int // of groups among those, by their values
 	totals       []total        // for each group, one for each measure
 	extremeBytes int
 	key          []byte
@@ -90,13 +90,13 @@ type extremum struct{ key, enc []byte }
 func newSummary(fields []Field, by []int, measures []Measure, maxBytes int) *summary {
 	return &summary{
 		fields: fields, by: by, measures: measures, maxBytes: min(maxBytes, maxGroupBytes),
-		firsts: newBatch(len(fields) + len(measures)), places: map[string]int{},
+		firsts: newBatch(len(fields) + len(measures)), groupIndexes: map[string]int{},
 	}
 }
 
 func (s *summary) sizeBytes() int {
 	const placeBytes, totalBytes = 48, 40
-	return 2*s.firsts.SizeBytes() + placeBytes*len(s.places) + totalBytes*len(s.totals) + s.extremeBytes
+	return 2*s.firsts.SizeBytes() + placeBytes*len(s.groupIndexes) + totalBytes*len(s.totals) + s.extremeBytes
 }
 
 func (s *summary) add(b *Batch) error {
@@ -119,20 +119,20 @@ func (s *summary) add(b *Batch) error {
 	return nil
 }
 
-// groupIndex returns the place of a row's group, which may be a new one.
+// groupIndex returns the index of a row's group, which may be a new one.
 func (s *summary) groupIndex(b *Batch, row int) int {
 	s.key = s.key[:0]
 	for _, column := range s.by {
 		s.key = append(s.key, b.Columns[column].At(row)...)
 	}
-	place, ok := s.places[string(s.key)]
+	index, ok := s.groupIndexes[string(s.key)]
 	if !ok {
-		place = s.firsts.Len()
-		s.places[string(s.key)] = place
+		index = s.firsts.Len()
+		s.groupIndexes[string(s.key)] = index
 		s.firsts.add(b, row)
 		s.totals = append(s.totals, make([]total, len(s.measures))...)
 	}
-	return place
+	return index
 }
 
 // accumulate takes a row into a total.
@@ -201,8 +201,8 @@ func numberOf(enc []byte) (decimal.Number, bool) {
 	return decimal.OfBig(n.Coefficient, n.Scale), true
 }
 
-// hasTies says whether the least or greatest values of two groups are equal and written differently, as 1.1
-// and 1.10 are. Once the groups are taken together, nothing tells which of them came first.
+// hasTies reports whether the least or greatest values of two groups are equal and written differently, as
+// 1.1 and 1.10 are. Once the groups are taken together, nothing tells which of them came first.
 func (s *summary) hasTies() bool {
 	written := map[string]string{}
 	for i, t := range s.totals {

@@ -22,7 +22,7 @@ type CallRequest struct {
 	table.Call
 	Words  []string // arguments as people write them, in place of Args: the function says of which types they are
 	DryRun bool
-	// Trace makes it a dry run that tells its steps, and says by Called.Refusal that it is refused.
+	// Trace makes it a dry run that reports its steps, and says by Called.Refusal that it is refused.
 	Trace bool `json:",omitempty"`
 	// Record makes the call pending even if the function writes nothing, so that its answer can be proved.
 	Record bool `json:",omitempty"`
@@ -99,7 +99,7 @@ func (e upgradedError) Hint() string {
 	return "give it another name, and aergo contract set runs it"
 }
 
-// MayOnlyAnswer says whether a function, which may be nil, writes and emits nothing itself. The contracts
+// MayBeReadOnly reports whether a function, which may be nil, writes and emits nothing itself. The contracts
 // that it calls still may.
 func MayOnlyAnswer(f *lang.Function) bool { return f != nil && len(f.Writes) == 0 && !f.Tells }
 

@@ -45,13 +45,13 @@ func (v Verbs) Events(ctx context.Context, req EventsRequest, fn func(TracedEven
 	if err != nil {
 		return err
 	}
-	places, err := parsePositions(req.After)
+	positions, err := parsePositions(req.After)
 	if err != nil {
 		return err
 	}
 
 	t := &eventStream{EventsRequest: req, repo: v.in, ledger: v.in.Loaded(), fn: fn}
-	from, err := t.resumePosition(ctx, head, places)
+	from, err := t.resumePosition(ctx, head, positions)
 	if err != nil {
 		return err
 	}
@@ -61,11 +61,11 @@ func (v Verbs) Events(ctx context.Context, req EventsRequest, fn func(TracedEven
 	}
 
 	for _, b := range slices.Backward(blocks) {
-		told := 0
+		emitted := 0
 		if b.ID == from.block {
-			told = from.told
+			emitted = from.emitted
 		}
-		if err := t.emitBlock(ctx, b, told); err != nil {
+		if err := t.emitBlock(ctx, b, emitted); err != nil {
 			return err
 		}
 	}
@@ -81,39 +81,40 @@ type eventStream struct {
 	left   []mergedChain
 }
 
-// mergedChain is a chain whose events were told up to a place, and that the branch has merged since.
+// mergedChain is a chain whose events were emitted up to a position, and that the branch has merged since.
 type mergedChain struct {
 	eventPosition
-	before branch.Block          // the last block of which all was told
-	inPart map[exchange.TxID]int // how many events were told of the calls behind it
+	before branch.Block          // the last block of which all was emitted
+	inPart map[exchange.TxID]int // how many events were emitted of the calls behind it
 }
 
-// resumePosition returns the place on the chain of a head behind which events are new; zero for its beginning.
-func (t *eventStream) resumePosition(ctx context.Context, head branch.Block, places []eventPosition) (from eventPosition, err error) {
-	for i, at := range places {
-		isKnown, err := t.repo.IsAncestor(ctx, at.block, head.ID)
+// resumePosition returns the position on the chain of a head behind which events are new; zero for its
+// beginning.
+func (s *eventStream) resumePosition(ctx context.Context, head branch.Block, positions []eventPosition) (from eventPosition, err error) {
+	for i, at := range positions {
+		isKnown, err := s.repo.IsAncestor(ctx, at.block, head.ID)
 		if err != nil {
 			return from, err
 		}
 		if !isKnown {
 			return from, fmt.Errorf("block %s: %w", at.block.Short(), ErrPlace)
 		}
-		b, err := t.ledger.Block(ctx, at.block)
+		b, err := s.ledger.Block(ctx, at.block)
 		if err != nil {
 			return from, err
 		}
 
 		if i == 0 {
-			shared, err := lastCommonBlock(ctx, t.ledger, head, b)
+			shared, err := lastCommonBlock(ctx, s.ledger, head, b)
 			if err != nil {
 				return from, err
 			}
 			if from = at; shared == at.block {
 				continue
 			}
-			from = eventPosition{shared, allTold}
+			from = eventPosition{shared, allEmitted}
 		}
-		if err := t.recordMergedChain(ctx, b, at); err != nil {
+		if err := s.recordMergedChain(ctx, b, at); err != nil {
 			return from, err
 		}
 	}
@@ -136,36 +137,36 @@ func lastCommonBlock(ctx context.Context, l *branch.Ledger, a, b branch.Block) (
 	return a.ID, nil
 }
 
-// recordMergedChain notes what was told of the chain of a block.
-func (t *eventStream) recordMergedChain(ctx context.Context, b branch.Block, at eventPosition) (err error) {
+// recordMergedChain notes what was emitted of the chain of a block.
+func (s *eventStream) recordMergedChain(ctx context.Context, b branch.Block, at eventPosition) (err error) {
 	chain := mergedChain{eventPosition: at, before: b, inPart: map[exchange.TxID]int{}}
-	if at.told != allTold && !b.Parent.IsZero() {
-		if chain.before, err = t.ledger.Block(ctx, b.Parent); err != nil {
+	if at.emitted != allEmitted && !b.Parent.IsZero() {
+		if chain.before, err = s.ledger.Block(ctx, b.Parent); err != nil {
 			return err
 		}
-		err = eachEvent(ctx, t.ledger, b, func(n, _ int, e TracedEvent) error {
-			if n <= at.told {
+		err = eachEvent(ctx, s.ledger, b, func(n, _ int, e TracedEvent) error {
+			if n <= at.emitted {
 				chain.inPart[e.Transaction]++
 			}
 			return nil
 		})
 	}
-	t.left = append(t.left, chain)
+	s.left = append(s.left, chain)
 	return err
 }
 
-// blocksSince returns the blocks of a chain that may have events behind a place, the newest first.
-func (t *eventStream) blocksSince(ctx context.Context, b branch.Block, from eventPosition) (blocks []branch.Block, err error) {
-	boundary := t.repo.Boundary()
-	for !b.Parent.IsZero() && (b.ID != from.block || from.told != allTold) {
-		if boundary[b.ID] && t.Partly {
+// blocksSince returns the blocks of a chain that may have events behind a position, the newest first.
+func (s *eventStream) blocksSince(ctx context.Context, b branch.Block, from eventPosition) (blocks []branch.Block, err error) {
+	boundary := s.repo.Boundary()
+	for !b.Parent.IsZero() && (b.ID != from.block || from.emitted != allEmitted) {
+		if boundary[b.ID] && s.Partly {
 			break
 		}
 		if boundary[b.ID] {
 			err := fmt.Errorf("the events up to block %s at height %d: %w", b.ID.Short(), b.Height, plumbing.ErrBeyond)
 			return nil, hint.With(err, "aergo fetch --unshallow brings them; for the later ones: aergo events --after "+b.ID.String())
 		}
-		receipts, err := t.ledger.Receipts(ctx, b)
+		receipts, err := s.ledger.Receipts(ctx, b)
 		if err != nil {
 			return nil, err
 		}
@@ -176,7 +177,7 @@ func (t *eventStream) blocksSince(ctx context.Context, b branch.Block, from even
 		if b.ID == from.block {
 			break
 		}
-		if b, err = t.ledger.Block(ctx, b.Parent); err != nil {
+		if b, err = s.ledger.Block(ctx, b.Parent); err != nil {
 			return nil, err
 		}
 	}
@@ -184,10 +185,10 @@ func (t *eventStream) blocksSince(ctx context.Context, b branch.Block, from even
 }
 
 // emitBlock calls fn for the events of a block behind the first ones.
-func (t *eventStream) emitBlock(ctx context.Context, b branch.Block, told int) error {
+func (s *eventStream) emitBlock(ctx context.Context, b branch.Block, emitted int) error {
 	var left []mergedChain
-	for _, chain := range t.left {
-		isPassed, err := t.repo.IsAncestor(ctx, chain.block, b.Parent)
+	for _, chain := range s.left {
+		isPassed, err := s.repo.IsAncestor(ctx, chain.block, b.Parent)
 		if err != nil {
 			return err
 		}
@@ -195,28 +196,28 @@ func (t *eventStream) emitBlock(ctx context.Context, b branch.Block, told int) e
 			left = append(left, chain)
 		}
 	}
-	t.left = left
+	s.left = left
 
-	return eachEvent(ctx, t.ledger, b, func(n, ofCall int, e TracedEvent) error {
-		if n <= told || t.Contract != "" && e.Contract != t.Contract || t.Event != "" && e.Name != t.Event {
+	return eachEvent(ctx, s.ledger, b, func(n, ofCall int, e TracedEvent) error {
+		if n <= emitted || s.Contract != "" && e.Contract != s.Contract || s.Event != "" && e.Name != s.Event {
 			return nil
 		}
-		if was, err := t.wasEmitted(ctx, e.Transaction, ofCall); was || err != nil {
+		if was, err := s.wasEmitted(ctx, e.Transaction, ofCall); was || err != nil {
 			return err
 		}
-		e.Place = formatPositions(eventPosition{b.ID, n}, t.left)
-		return t.fn(e)
+		e.Place = formatPositions(eventPosition{b.ID, n}, s.left)
+		return s.fn(e)
 	})
 }
 
-// wasEmitted says whether the n-th event of a call was told on a chain that the branch has left.
-func (t *eventStream) wasEmitted(ctx context.Context, tx exchange.TxID, n int) (bool, error) {
-	for _, chain := range t.left {
-		batch, err := t.ledger.Batch(ctx, tx.Batch)
+// wasEmitted reports whether the n-th event of a call was emitted on a chain that the branch has left.
+func (s *eventStream) wasEmitted(ctx context.Context, tx exchange.TxID, n int) (bool, error) {
+	for _, chain := range s.left {
+		batch, err := s.ledger.Batch(ctx, tx.Batch)
 		if err != nil {
 			return false, err
 		}
-		runs, err := t.ledger.Account(chain.before).Runs(ctx, batch.Mark.Height, tx.Batch)
+		runs, err := s.ledger.Account(chain.before).Runs(ctx, batch.Mark.Height, tx.Batch)
 		if err != nil {
 			return false, err
 		}
@@ -227,8 +228,8 @@ func (t *eventStream) wasEmitted(ctx context.Context, tx exchange.TxID, n int) (
 	return false, nil
 }
 
-// eachEvent runs a block again and calls fn for its events, which have no place yet. Each is the n-th of the
-// block and the ofCall-th of its call, counted from 1.
+// eachEvent runs a block again and calls fn for its events, which have no position yet. Each is the n-th of
+// the block and the ofCall-th of its call, counted from 1.
 func eachEvent(ctx context.Context, l *branch.Ledger, b branch.Block, fn func(n, ofCall int, e TracedEvent) error) error {
 	n := 0
 	return l.Trace(ctx, b, func(t branch.Traced) error {

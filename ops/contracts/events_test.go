@@ -28,26 +28,26 @@ END;`, version))
 }
 
 // ring calls the bell, and returns what the call has emitted.
-func ring(t *testing.T, r *repo.Repo, n int) (told []string) {
+func ring(t *testing.T, r *repo.Repo, n int) (emitted []string) {
 	t.Helper()
 	did, err := r.Call(t.Context(), repo.CallRequest{Call: table.Call{Contract: "bell", Function: "ring", Args: [][]byte{number(n)}}})
 	must.Do(t, err)
 	for _, e := range did.Events {
-		told = append(told, eventText(e))
+		emitted = append(emitted, eventText(e))
 	}
-	return told
+	return emitted
 }
 
 func eventText(e repo.Event) string { return e.Name + string(value.AppendPlain(nil, e.Values[0])) }
 
-// eventsAfter returns the events behind a place, and their places.
-func eventsAfter(t *testing.T, r *repo.Repo, place string) (told, places []string) {
+// eventsAfter returns the events behind a position, and their positions.
+func eventsAfter(t *testing.T, r *repo.Repo, place string) (emitted, positions []string) {
 	t.Helper()
 	must.Do(t, r.Events(t.Context(), repo.EventsRequest{After: place}, func(e repo.TracedEvent) error {
-		told, places = append(told, eventText(e.Event)), append(places, e.Place)
+		emitted, positions = append(emitted, eventText(e.Event)), append(positions, e.Place)
 		return nil
 	}))
-	return told, places
+	return emitted, positions
 }
 
 // TestEventsLeaveOutNone does random work, and compares what is listed with what the calls have emitted: all
@@ -76,11 +76,11 @@ func TestEventsLeaveOutNone(t *testing.T) {
 	}
 	follow := func(most int) {
 		for range most {
-			told, places := eventsAfter(t, r, place)
-			if len(told) == 0 {
+			next, positions := eventsAfter(t, r, place)
+			if len(next) == 0 {
 				return
 			}
-			followed, place = append(followed, told[0]), places[0]
+			followed, place = append(followed, next[0]), positions[0]
 		}
 	}
 
@@ -122,7 +122,7 @@ func TestEventsLeaveOutNone(t *testing.T) {
 	}
 	follow(len(emitted))
 
-	all, places := eventsAfter(t, r, "")
+	all, positions := eventsAfter(t, r, "")
 	slices.Sort(emitted)
 	for what, got := range map[string][]string{"listed": all, "followed": followed} {
 		if got := slices.Sorted(slices.Values(got)); !slices.Equal(got, emitted) {
@@ -130,7 +130,7 @@ func TestEventsLeaveOutNone(t *testing.T) {
 		}
 	}
 	at := rng.IntN(len(all))
-	if rest, _ := eventsAfter(t, r, places[at]); !slices.Equal(rest, all[at+1:]) {
+	if rest, _ := eventsAfter(t, r, positions[at]); !slices.Equal(rest, all[at+1:]) {
 		t.Errorf("behind event %d: %v, of %v", at, rest, all)
 	}
 	repotest.Verify(t, r)

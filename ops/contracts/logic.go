@@ -51,8 +51,8 @@ type Contract struct {
 	Source []byte      // a text, or a module of WebAssembly
 	Hash   object.Hash // hash of the source
 
-	// Language is the one that the rules of a resolver are in, as contract/resolver counts, or that a program is
-	// in, as contract/languages does.
+	// Language is the one that the rules of a resolver are in, as contract/resolver counts, or that a program
+	// is in, as contract/languages does.
 	Language uint64
 	// Closed says that only an administrator changes the program.
 	Closed bool
@@ -60,7 +60,7 @@ type Contract struct {
 	Waits string `json:",omitempty"`
 }
 
-// IsProgram says whether the contract has functions.
+// IsProgram reports whether the contract has functions.
 func (c *Contract) IsProgram() bool { return c.Kind == vm.KindProgram }
 
 // Closing returns the edit that closes the program, so that only an administrator changes it, or opens it
@@ -88,8 +88,8 @@ type MergeLogic struct {
 	Source []byte // rules in SQL
 }
 
-// detectLanguage returns the language of a new program, and false if the source is not a program. A repository of
-// edition 0 stores programs, though it cannot call them.
+// detectLanguage returns the language of a new program, and false if the source is not a program. A
+// repository of edition 0 stores programs, though it cannot call them.
 func detectLanguage(source []byte, edition uint64) (languages.Language, bool) {
 	return languages.Of(max(edition, 1)).For(string(source))
 }

@@ -15,7 +15,7 @@ import (
 	"aergo/table/value"
 )
 
-// IsModule says whether the contract is a WebAssembly module, whose source is binary.
+// IsModule reports whether the contract is a WebAssembly module, whose source is binary.
 func (c *Contract) IsModule() bool { return c.IsProgram() && c.Language == languages.WebAssembly }
 
 // Text returns the source, or for a module a readable summary.

@@ -10,35 +10,35 @@ import (
 	"aergo/repo/object"
 )
 
-// ErrPlace says that a place is not one of an event of the branch.
+// ErrPlace says that a position is not one of an event of the branch.
 var ErrPlace = problem.New("repo.place", "no such place among the events")
 
-// eventPosition is a point among the events of a chain: BLOCK.N is behind the N-th event of a block, and BLOCK behind
-// all of them.
+// eventPosition is a point among the events of a chain: BLOCK.N is behind the N-th event of a block, and
+// BLOCK behind all of them.
 type eventPosition struct {
-	block object.Hash
-	told  int
+	block   object.Hash
+	emitted int
 }
 
-// allTold is the count of a place behind all events of its block.
-const allTold = math.MaxInt
+// allEmitted is the count of a position behind all events of its block.
+const allEmitted = math.MaxInt
 
 // A branch can move to a merge that has absorbed its head, as it does after a push. Its chain is then another
-// one, on which the calls that were told come again. Until that merge is passed, a place names where the
-// earlier chains were left, too: PLACE-PLACE.
+// one, on which the calls that were emitted come again. Until that merge is passed, a position names where
+// the earlier chains were left, too: PLACE-PLACE.
 const (
 	placeSeparator = "-"
-	maxPlaces      = 64
+	maxPositions   = 64
 )
 
 func (p eventPosition) String() string {
-	if p.told == allTold {
+	if p.emitted == allEmitted {
 		return p.block.String()
 	}
-	return fmt.Sprintf("%s.%d", p.block, p.told)
+	return fmt.Sprintf("%s.%d", p.block, p.emitted)
 }
 
-// formatPositions writes a place with those at which earlier chains were left.
+// formatPositions writes a position with those at which earlier chains were left.
 func formatPositions(at eventPosition, left []mergedChain) string {
 	parts := []string{at.String()}
 	for _, l := range left {
@@ -57,11 +57,11 @@ func parsePositions(text string) ([]eventPosition, error) {
 	for part := range strings.SplitSeq(text, placeSeparator) {
 		id, number, isCounted := strings.Cut(part, ".")
 		block, err := object.ParseHash(id)
-		at := eventPosition{block, allTold}
+		at := eventPosition{block, allEmitted}
 		if err == nil && isCounted {
-			at.told, err = strconv.Atoi(number)
+			at.emitted, err = strconv.Atoi(number)
 		}
-		if all = append(all, at); err != nil || at.told < 0 || len(all) > maxPlaces {
+		if all = append(all, at); err != nil || at.emitted < 0 || len(all) > maxPositions {
 			return nil, fmt.Errorf("%.80q: %w", text, ErrPlace)
 		}
 	}

@@ -12,20 +12,20 @@ import (
 )
 
 // outdated returns a repository of ada's in which a call is excluded because its function has changed.
-func outdated(t *testing.T, w *repotest.World) (r *repo.Repo, told []string) {
+func outdated(t *testing.T, w *repotest.World) (r *repo.Repo, emitted []string) {
 	t.Helper()
 	r = w.Init("town", "ada")
 	setBell(t, r, 1)
 	repotest.Commit(t, r, "A bell")
 	repotest.CheckoutNew(t, r, "side")
-	told = ring(t, r, 7)
+	emitted = ring(t, r, 7)
 	repotest.Commit(t, r, "Rings")
 	repotest.Checkout(t, r, "master")
 	setBell(t, r, 2)
 	repotest.Commit(t, r, "Mended")
 	_, err := r.Merge(t.Context(), repo.MergeRequest{Source: "side"})
 	must.Do(t, err)
-	return r, told
+	return r, emitted
 }
 
 // Two clones sign one call anew for two versions of its function, which makes two transactions.

@@ -17,7 +17,7 @@ import (
 	"aergo/table/value"
 )
 
-// deployment is a program on its way into the pending transactions.
+// deployment holds the state of adding a program to the pending transactions.
 type deployment struct {
 	ctx     context.Context
 	script  *edit.Script
@@ -80,8 +80,8 @@ func (s *deployment) findContract(name string) (c *vm.Contract, closed bool, err
 	return findProgram(s.ctx, now, name)
 }
 
-// runUpgrades calls the upgrade functions that have not run. They find the new columns, and fill them before the
-// new rules hold.
+// runUpgrades calls the upgrade functions that have not run. They find the new columns, and fill them before
+// the new rules hold.
 func (s *deployment) runUpgrades() error {
 	c, _, err := s.findContract(s.name)
 	if c == nil || len(c.Waits) == 0 {
@@ -120,8 +120,8 @@ func (s *deployment) makeTables(isWanted func(edit.Rule) bool) error {
 	return nil
 }
 
-// closeCallees makes sure that every contract that a closed one calls by name, directly or not, is closed too.
-// It closes those without tables, which affects nobody's rows, and refuses open ones with tables.
+// closeCallees makes sure that every contract that a closed one calls by name, directly or not, is closed
+// too. It closes those without tables, which affects nobody's rows, and refuses open ones with tables.
 func (s *deployment) closeCallees(name string, seen map[string]bool) error {
 	c, closed, err := s.findContract(name)
 	if !closed || seen[name] {

@@ -15,8 +15,8 @@ import (
 	"aergo/table/execution"
 )
 
-// TestTokenTransfersAreApart looks at what two transfers of the token template declare: all is foreseen, and
-// neither touches a row that the other writes.
+// TestTokenTransfersAreApart looks at what two transfers of the token template declare: all access is
+// predicted, and neither touches a row that the other writes.
 func TestTokenTransfersAreApart(t *testing.T) {
 	fs, objects := faultfs.New(), store.NewMemory()
 	r := repotest.Init(t, fs, repotest.Options(t))

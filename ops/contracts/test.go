@@ -27,19 +27,19 @@ type TestRequest struct {
 	With map[string][]byte
 }
 
-// Tested holds the results of a contract's cases, and the warnings of its language.
+// TestResult holds the results of a contract's cases, and the warnings of its language.
 type Tested struct {
 	cases.Result
 	Warnings []lang.Warning
 }
 
-// Surroundings is what cases see of a repository. Its door is one.
+// Surroundings is what cases see of a repository. repo.API implements it.
 type Surroundings interface {
 	Contracts(ctx context.Context, at string, fn func(Contract) error) error
 	Schema(ctx context.Context, tableName, at string) (*table.Schema, error)
 }
 
-// repoSurroundings is Surroundings behind the door.
+// repoSurroundings implements Surroundings for an open repository.
 type repoSurroundings struct{ Verbs }
 
 // Schema implements Surroundings.
@@ -106,7 +106,7 @@ func testAtEdition(ctx context.Context, in Surroundings, req TestRequest, editio
 	return out, programError(err)
 }
 
-// ownColumns returns what tells the columns of the tables that a program makes itself.
+// ownColumns returns a function that gives the columns of the tables that a program makes itself.
 func ownColumns(p *lang.Interface) func(name string) ([]string, error) {
 	return func(name string) (columns []string, _ error) {
 		for _, t := range p.Tables {
@@ -120,8 +120,8 @@ func ownColumns(p *lang.Interface) func(name string) ([]string, error) {
 	}
 }
 
-// loadSurroundings returns the programs and tables of a repository, which may be nil, and other programs on top of
-// them.
+// loadSurroundings returns the programs and tables of a repository, which may be nil, and other programs on
+// top of them.
 func loadSurroundings(ctx context.Context, in Surroundings, with map[string][]byte) (cases.Surroundings, error) {
 	var around cases.Surroundings
 	if in != nil {

@@ -175,7 +175,7 @@ func (m *market) on(processors, copies int, work func(l *branch.Ledger)) time.Du
 }
 
 // BenchmarkTransfersOfStrangers proposes and validates a block of transfers, on one processor and on two:
-// once by a function whose rows are foreseen, and once by one that has to find them by running.
+// once by a function whose rows are predicted, and once by one that has to find them by running.
 func BenchmarkTransfersOfStrangers(b *testing.B) {
 	defer debug.SetGCPercent(debug.SetGCPercent(400)) // as a process that has the memory would
 	m, table := newMarket(b), ""

@@ -1,7 +1,7 @@
-// Package draft keeps what people have typed into sheets and not committed: a file for each person and
-// branch, which is replaced as a whole. Package sheet says what a draft means.
+// Package draft stores the uncommitted edits that users have made in sheets. There is one file per user and
+// branch, which is replaced atomically. Reading a file that is damaged or has a newer format version fails.
 //
-// It knows no table and no rights, and refuses a file that is damaged or of a later version.
+// The package checks neither schemas nor permissions. Package sheet interprets drafts.
 package draft
 
 import (
@@ -53,7 +53,7 @@ func (d *Draft) Size() (n int) {
 	return n
 }
 
-// IsNew says whether the draft adds the row.
+// IsNew reports whether the draft adds the row.
 func (r *Row) IsNew() bool { return strings.HasPrefix(r.ID, NewPrefix) }
 
 // Cell returns what is typed into a field.

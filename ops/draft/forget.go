@@ -11,18 +11,18 @@ import (
 	"aergo/repo/object"
 )
 
-// Unwanted are values of one row that no draft may keep.
+// ErasedValues are values of one row that no draft may keep.
 type Unwanted struct {
 	Table string
 	Tuple []byte // the encoded key
 	Is    func(field string, enc []byte) bool
 }
 
-// patience is how long Forget waits for a draft. Its caller holds locks for which a commit of that draft may
+// patience is how long Erase waits for a draft. Its caller holds locks for which a commit of that draft may
 // be waiting.
 const patience = 5 * time.Second
 
-// Forget takes values out of all drafts, and returns the names of those who had typed them.
+// Erase takes values out of all drafts, and returns the names of those who had typed them.
 func (f Folder) Forget(ctx context.Context, u Unwanted) (whose []string, err error) {
 	names, err := f.Names(object.Hash{})
 	if err != nil {
@@ -62,7 +62,7 @@ func (f Folder) eraseIn(ctx context.Context, name Name, u Unwanted) error {
 	return f.Write(name, d)
 }
 
-// removeFrom takes the values out of a draft, and says whether it had any.
+// removeFrom takes the values out of a draft, and reports whether it had any.
 func (u Unwanted) removeFrom(d *Draft) (had bool) {
 	id := hex.EncodeToString(u.Tuple)
 	d.Rows = slices.DeleteFunc(d.Rows, func(r *Row) bool {

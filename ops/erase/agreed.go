@@ -99,7 +99,7 @@ func sortedRecord(r *erasure.Record) erasure.Record {
 	}
 }
 
-// isCoveredBy says whether what was found is what a record says. A partial clone may find fewer.
+// isCoveredBy reports whether what was found is what a record says. A partial clone may find fewer.
 func isCoveredBy[T comparable](record, found []T, whole bool) bool {
 	if whole {
 		return slices.Equal(record, found)
@@ -107,8 +107,8 @@ func isCoveredBy[T comparable](record, found []T, whole bool) bool {
 	return !slices.ContainsFunc(found, func(x T) bool { return !slices.Contains(record, x) })
 }
 
-// Agree adds to a change the erasures that the delegates have agreed on, in the history of some heads. Finish
-// has to follow.
+// ApplyAgreed adds to a change the erasures that the delegates have agreed on, in the history of some heads.
+// Finish has to follow.
 func Agree(ctx context.Context, c *plumbing.Change, fresh []erasure.Signed, heads []object.Hash) error {
 	l, w, err := c.Begin(ctx)
 	if err != nil {

@@ -117,7 +117,7 @@ func addObjects(ctx context.Context, c branch.Chain, b branch.Block, to map[obje
 	return nil
 }
 
-// canAdminister says whether a key may administer a repository, or one that it was cloned from.
+// canAdminister reports whether a key may administer a repository, or one that it was cloned from.
 func canAdminister(ours, cited *directory.Directory, k directory.Key, atMillis uint64) bool {
 	for at := cited; at != nil; at = at.Upstream {
 		newest := at

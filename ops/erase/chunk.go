@@ -16,8 +16,8 @@ type fixedNames map[string]int
 // Name implements table.Namer.
 func (n fixedNames) Name(name string) int { return n[name] }
 
-// redactChunk returns a chunk without the values, nil if it has none. Preconditions that named them name what is
-// in their places.
+// redactChunk returns a chunk without the values, nil if it has none. Preconditions that named them name what
+// is in their places.
 func (d *redaction) redactChunk(data []byte) ([]byte, error) {
 	c, err := object.DecodeChunk(data)
 	if err != nil {
@@ -69,7 +69,7 @@ func (d *redaction) redactChunk(data []byte) ([]byte, error) {
 	return c.Encode(), nil
 }
 
-// isArgument says whether a name is that of a file which a call of the chunk is given. Calls stay as they
+// isArgument reports whether a name is that of a file which a call of the chunk is given. Calls stay as they
 // are.
 func isArgument(c *object.Chunk, name string) bool {
 	ref, ok := object.ParseFileName(name)
@@ -78,7 +78,7 @@ func isArgument(c *object.Chunk, name string) bool {
 	})
 }
 
-// redactOperation takes the values out of an operation, and says whether that has changed it.
+// redactOperation takes the values out of an operation, and reports whether that has changed it.
 func (d *redaction) redactOperation(op *table.Op) bool {
 	if !bytes.Equal(op.Key, d.key) || op.Code == table.Define {
 		return false

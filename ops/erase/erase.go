@@ -124,8 +124,8 @@ func Erase(ctx context.Context, r *plumbing.Repository, req Request) (Erased, er
 	return out, errors.Join(err, unmarkErasing(r))
 }
 
-// eraseTypedValues takes what was found out of what people have typed: the arguments in the operation log, and the
-// drafts of sheets.
+// eraseTypedValues takes what was found out of what people have typed: the arguments in the operation log,
+// and the drafts of sheets.
 func eraseTypedValues(ctx context.Context, r *plumbing.Repository, found Found) error {
 	for _, want := range rowsWith(found.Record.Values, "") {
 		whose, err := draft.Of(r).Forget(ctx, draft.Unwanted{Table: want.Table, Tuple: want.Tuple, Is: want.Is})
@@ -139,7 +139,7 @@ func eraseTypedValues(ctx context.Context, r *plumbing.Repository, found Found) 
 	return r.Log.Forget(ctx, found.Words)
 }
 
-// hasNetwork says whether delegates run a repository, or one that it was cloned from.
+// hasNetwork reports whether delegates run a repository, or one that it was cloned from.
 func hasNetwork(d *directory.Directory) bool {
 	for ; d != nil; d = d.Upstream {
 		if d.Network() != nil {
@@ -204,7 +204,7 @@ func unmarkErasing(r *plumbing.Repository) error {
 	return plumbing.Ignore(r.FS.Remove(erasingFile), fs.ErrNotExist)
 }
 
-// IsInterrupted says whether an erasure has not yet removed all that it replaces. Purge completes it.
+// IsInterrupted reports whether an erasure has not yet removed all that it replaces. Purge completes it.
 func IsInterrupted(r *plumbing.Repository) bool {
 	_, err := r.FS.Stat(erasingFile)
 	return err == nil

@@ -17,7 +17,7 @@ import (
 // repositories, it has those of the earlier one still. A repository that gets both erases those values once
 // more, in a further record.
 
-// Together returns the erasures of a repository and further ones, in the order in which they count.
+// Combine returns the erasures of a repository and further ones, in the order in which they count.
 func Together(ctx context.Context, r *plumbing.Repository, fresh []erasure.Signed) (*erasure.Set, error) {
 	known, err := plumbing.ReadErasures(ctx, r)
 	all := slices.Concat(known, fresh)
@@ -26,8 +26,8 @@ func Together(ctx context.Context, r *plumbing.Repository, fresh []erasure.Signe
 	return none.With(all...), err
 }
 
-// Follow applies the erasures of others to blocks that only this repository has and that hold the same
-// values. Blocks from which its owner may not erase wait for somebody who may. Purge has to follow. It
+// ApplyToLocalBlocks applies the erasures of others to blocks that only this repository has and that hold the
+// same values. Blocks from which its owner may not erase wait for somebody who may. Purge has to follow. It
 // returns all erasures that count from then on.
 func Follow(ctx context.Context, c *plumbing.Change, fresh []erasure.Signed) (*erasure.Set, error) {
 	r := c.Repo
@@ -74,8 +74,8 @@ func Follow(ctx context.Context, c *plumbing.Change, fresh []erasure.Signed) (*e
 	return final, markErasing(r)
 }
 
-// reintroducedErasures returns those of the known erasures whose values are still in the final replacement of one of
-// their objects.
+// reintroducedErasures returns those of the known erasures whose values are still in the final replacement of
+// one of their objects.
 func reintroducedErasures(ctx context.Context, l *branch.Ledger, w store.Writer, final *erasure.Set, known []erasure.Signed) ([]erasure.Signed, error) {
 	var out []erasure.Signed
 	for _, e := range erasure.Join(known) {
@@ -94,7 +94,8 @@ func reintroducedErasures(ctx context.Context, l *branch.Ledger, w store.Writer,
 	return out, nil
 }
 
-// isInReplacements says whether one of the values is in what others have put in the places of a record's objects.
+// isInReplacements reports whether one of the values is in what others have put in the places of a record's
+// objects.
 func (d *redaction) isInReplacements(ctx context.Context, r *erasure.Record) (bool, error) {
 	others := func(list []erasure.Replaced, has func(object.Hash) (bool, error)) (bool, error) {
 		for _, p := range list {

@@ -1,8 +1,8 @@
-// Package erase removes values from a history: it rewrites the states and the chunks of transactions that
-// hold them, and says in a signed record which object replaces which. See package erasure.
+// Package erase removes values from a repository's history. It rewrites the states and transaction chunks
+// that hold them, and signs a record of which object replaces which (see package erasure).
 //
-// It refuses to erase what the signer may not: only an administrator of the repository that made a block, or
-// of one that it was cloned from, may erase from the block.
+// Only an administrator of the repository that made a block, or of a repository that it was cloned from, may
+// erase values from that block.
 package erase
 
 import (
@@ -29,11 +29,11 @@ import (
 // ErrNotYours says that a block is of a repository which the signer of an erasure may not administer.
 var ErrNotYours = problem.New("repo.not-yours", "only an administrator of the repository that made a block can erase from it")
 
-// Wanted says which values of a row are to be erased.
+// Target says which values of a row are to be erased.
 type Wanted struct {
 	Table string
 	Tuple []byte // the encoded key
-	// Is says whether an earlier value of a field is to be erased.
+	// Is reports whether an earlier value of a field is to be erased.
 	Is     func(field string, enc []byte) bool
 	Reason string
 	// Nulls are the fields that cannot hold text.
@@ -45,7 +45,7 @@ type Wanted struct {
 	Heads []object.Hash
 }
 
-// Found describes the values to be erased, and the objects that were rewritten without them.
+// Findings describes the values to be erased, and the objects that were rewritten without them.
 type Found struct {
 	Record erasure.Record
 	Words  []string // the values as people type them
@@ -68,8 +68,8 @@ type redaction struct {
 	short  bool              // nulls stand in the place of all values
 }
 
-// Row looks for the values in every block that refs lead to, and rewrites the objects that hold them. Known
-// is what other erasures say, whose objects are left as they are.
+// RewriteRow looks for the values in every block that refs lead to, and rewrites the objects that hold them.
+// Known is what other erasures say, whose objects are left as they are.
 func Row(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, w store.Writer, known *erasure.Set, want Wanted) (Found, error) {
 	d := newRedaction(l, w, known, want)
 	heads, err := walk.Heads(ctx, r)
@@ -134,8 +134,8 @@ func (d *redaction) rewriteState(ctx context.Context, b branch.Block) error {
 	return nil
 }
 
-// stateEdits returns the edits that take the values out of a state, in the order of keys: out of the row, out of
-// its open cells, and out of its fields if it is hidden.
+// stateEdits returns the edits that take the values out of a state, in the order of keys: out of the row, out
+// of its open cells, and out of its fields if it is hidden.
 func (d *redaction) stateEdits(ctx context.Context, from store.Reader, root object.Hash) ([]state.Edit, error) {
 	tree := state.New(from, root)
 	open, err := conflicts.Recorded(ctx, tree, string(d.key))
@@ -184,8 +184,8 @@ func (d *redaction) redactRow(row []byte) ([]byte, error) {
 	return out, err
 }
 
-// redactValue returns what stands in a field in the place of a value, which is that value itself unless it is to be
-// erased.
+// redactValue returns what stands in a field in the place of a value, which is that value itself unless it is
+// to be erased.
 func (d *redaction) redactValue(field string, enc []byte) []byte {
 	if value.Absent(enc) || value.KindOf(enc) == value.KindNull || d.isErasureText(enc) || !d.Is(field, enc) {
 		return enc
@@ -204,7 +204,7 @@ func (d *redaction) redactValue(field string, enc []byte) []byte {
 	return fresh
 }
 
-// isErasureText says whether a value is the text of an erasure.
+// isErasureText reports whether a value is the text of an erasure.
 func (d *redaction) isErasureText(enc []byte) bool {
 	text, ok := value.AsText(enc)
 	return ok && (string(text) == erasure.Text(d.Reason) || d.erased.IsText(string(text)))
@@ -224,7 +224,8 @@ func (d *redaction) replacementHash(seen []byte) []byte {
 	return seen
 }
 
-// rewriteTransactions rewrites the chunks of a block's batches, and notes whether the block can be executed again.
+// rewriteTransactions rewrites the chunks of a block's batches, and notes whether the block can be executed
+// again.
 func (d *redaction) rewriteTransactions(ctx context.Context, b branch.Block) error {
 	body, err := d.ledger.Body(ctx, b)
 	if err != nil {
@@ -266,8 +267,8 @@ func (d *redaction) rewriteTransactions(ctx context.Context, b branch.Block) err
 	return nil
 }
 
-// dropAccessLists puts an empty record in the place of a block's access lists, if it has any. Calls make keys of the
-// values that they read, in ways that nobody can tell from the keys.
+// dropAccessLists puts an empty record in the place of a block's access lists, if it has any. Calls make keys
+// of the values that they read, in ways that nobody can tell from the keys.
 func (d *redaction) dropAccessLists(h object.Hash) error {
 	if h.IsZero() || d.fresh[h] {
 		return nil

@@ -1,6 +1,6 @@
 // Package exchange defines the interface between two repositories: a Remote and its objects, the request to
-// merge a head, and the result of the merge with the status of each transaction.
+// merge a head, and the result of a merge with the status of each transaction.
 //
-// It holds data and interfaces only. net/transfer carries them over a network, and the packages above it
-// implement them.
+// It holds only data types and interfaces. Higher packages implement them, and net/transfer carries them over
+// a network.
 package exchange

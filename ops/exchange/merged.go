@@ -15,7 +15,7 @@ import (
 	"aergo/table/value"
 )
 
-// TxID names a transaction by its batch and its place in the batch.
+// TxID names a transaction by its batch and its index in the batch.
 type TxID struct {
 	Batch object.Hash
 	Index uint64
@@ -23,7 +23,7 @@ type TxID struct {
 
 func (t TxID) String() string { return fmt.Sprintf("%s.%d", t.Batch.Short(), t.Index) }
 
-// Compare orders transactions by batch, and within a batch by place.
+// Compare orders transactions by batch, and within a batch by index.
 func (t TxID) Compare(u TxID) int {
 	return cmp.Or(bytes.Compare(t.Batch[:], u.Batch[:]), cmp.Compare(t.Index, u.Index))
 }

@@ -80,13 +80,14 @@ type FrameSource interface {
 	Frames(ctx context.Context, heads []object.Hash, fromBytes int64, fn func(frame []byte) error) error
 }
 
-// Passing is a Source that keeps what it has received until the connection ends, in case it is asked again.
+// CachingSource is a Source that keeps what it has received until the connection ends, in case it is asked
+// again.
 type Passing interface {
 	// Pass calls fn, and then drops what was received meanwhile: the caller has stored it.
 	Pass(fn func() error) error
 }
 
-// Gatherer is a Source with a high cost for each request, such as one over a network. It is told before a
+// Gatherer is a Source with a high cost for each request, such as one over a network. It is notified before a
 // walk which objects the walk will need, so that it can fetch them ahead, many at a time.
 type Gatherer interface {
 	Source

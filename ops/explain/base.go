@@ -32,9 +32,9 @@ func (s *cellSearch) setBases(ctx context.Context, open []*conflictBuilder) erro
 	return nil
 }
 
-// setBatchBases sets the rows that the author of one batch saw: those of the block that the batch marks, changed by
-// the batch's own earlier transactions. If that is not the row that a transaction names, an ancestor of the
-// block may have it.
+// setBatchBases sets the rows that the author of one batch saw: those of the block that the batch marks,
+// changed by the batch's own earlier transactions. If that is not the row that a transaction names, an
+// ancestor of the block may have it.
 func (s *cellSearch) setBatchBases(ctx context.Context, batch branch.Batch, list []*conflictBuilder) error {
 	l := s.ledger
 	mark, err := l.Block(ctx, batch.Mark.Block)
@@ -173,8 +173,8 @@ func (s *cellSearch) searchBase(ctx context.Context, d *conflictBuilder, mark br
 	return nil
 }
 
-// matchesPreconditions says whether a row can be the one that the author of an operation saw, by the hashes in the
-// operation.
+// matchesPreconditions reports whether a row can be the one that the author of an operation saw, by the
+// hashes in the operation.
 func matchesPreconditions(op *table.Op, row []byte) bool {
 	switch {
 	case op.Flags&table.Force != 0:

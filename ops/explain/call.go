@@ -42,8 +42,8 @@ func addCalls(ctx context.Context, l *branch.Ledger, s *Story) error {
 	return nil
 }
 
-// callOutcome returns the outcome of a call in a block; nil if it did not run there, or if the outcome no longer
-// matches its receipt, as it may where a value has been erased.
+// callOutcome returns the outcome of a call in a block; nil if it did not run there, or if the outcome no
+// longer matches its receipt, as it may where a value has been erased.
 func callOutcome(ctx context.Context, l *branch.Ledger, block object.Hash, tx exchange.TxID) (*Ran, error) {
 	b, err := l.Block(ctx, block)
 	if err != nil {
@@ -81,12 +81,12 @@ func receiptOf(ctx context.Context, l *branch.Ledger, b branch.Block, tx exchang
 		return object.Receipt{}, false, err
 	}
 
-	place := newBlockOrder(body).position(tx)
+	position := newBlockOrder(body).position(tx)
 	for _, run := range receipts.Runs {
-		if place < int(run.Count) {
-			return run.Receipt, place >= 0, nil
+		if position < int(run.Count) {
+			return run.Receipt, position >= 0, nil
 		}
-		place -= int(run.Count)
+		position -= int(run.Count)
 	}
 	return object.Receipt{}, false, nil
 }

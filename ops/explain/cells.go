@@ -12,25 +12,25 @@ import (
 	"aergo/table/value"
 )
 
-// Place is a field, or a row as a whole, about which an operation and a branch disagree.
+// Location is a field, or a row as a whole, about which an operation and a branch disagree.
 type Place struct {
 	op     int    // number of the operation
 	Field  string // empty for the row as a whole
 	reason object.Reason
 }
 
-// findDisagreements returns every place in which the held rows contradict the operations of the transaction, by
-// the rules of table.Runner.Run. Of several operations on one row only the first counts, since the others
-// work on its result.
-func (d *conflictBuilder) findDisagreements() []Place {
+// findDisagreements returns every location in which the held rows contradict the operations of the
+// transaction, by the rules of table.Runner.Run. Of several operations on one row only the first counts,
+// since the others work on its result.
+func (b *conflictBuilder) findDisagreements() []Place {
 	var out []Place
-	lenient := len(d.ops) == 1 && d.ops[0].Flags&table.Exact == 0
-	for i := range d.ops {
-		op := &d.ops[i]
-		if d.first[string(op.Key)] != i {
+	lenient := len(b.ops) == 1 && b.ops[0].Flags&table.Exact == 0
+	for i := range b.ops {
+		op := &b.ops[i]
+		if b.first[string(op.Key)] != i {
 			continue
 		}
-		for _, p := range Disagreements(op, d.held[string(op.Key)].row, lenient) {
+		for _, p := range Disagreements(op, b.held[string(op.Key)].row, lenient) {
 			p.op = i
 			out = append(out, p)
 		}
@@ -38,7 +38,7 @@ func (d *conflictBuilder) findDisagreements() []Place {
 	return out
 }
 
-// Disagreements returns the places in which a row contradicts one operation. If lenient is set, a field in
+// Disagreements returns the locations in which a row contradicts one operation. If lenient is set, a field in
 // which another author has written the same value is no contradiction.
 func Disagreements(op *table.Op, row []byte, lenient bool) []Place {
 	exists := row != nil
@@ -79,7 +79,7 @@ func Disagreements(op *table.Op, row []byte, lenient bool) []Place {
 	return out
 }
 
-// exactDisagreements returns the places in which a row contradicts an exact append or remove.
+// exactDisagreements returns the locations in which a row contradicts an exact append or remove.
 func exactDisagreements(op *table.Op, row []byte) []Place {
 	if op.Code == table.Incr || op.Flags&table.Exact == 0 {
 		return nil
@@ -95,7 +95,7 @@ func exactDisagreements(op *table.Op, row []byte) []Place {
 	return out
 }
 
-// isValueHash says whether a hash is that of an encoded value. An empty hash stands for no value.
+// isValueHash reports whether a hash is that of an encoded value. An empty hash stands for no value.
 func isValueHash(hash, enc []byte) bool {
 	if len(hash) == 0 || value.Absent(enc) {
 		return len(hash) == 0 && value.Absent(enc)
@@ -104,26 +104,26 @@ func isValueHash(hash, enc []byte) bool {
 	return bytes.Equal(hash, h[:])
 }
 
-// isRowHash says whether a hash is that of a whole row.
+// isRowHash reports whether a hash is that of a whole row.
 func isRowHash(hash, row []byte) bool {
 	v := table.Version(row)
 	return row != nil && bytes.Equal(hash, v[:])
 }
 
-// conflictLocations returns the places in conflict. The first one is the place that the block names; the others are only
-// returned if all is set.
-func (d *conflictBuilder) conflictLocations(all bool) []Place {
-	if d.Op >= uint64(len(d.ops)) {
+// conflictLocations returns the locations in conflict. The first one is the location that the block names;
+// the others are only returned if all is set.
+func (b *conflictBuilder) conflictLocations(all bool) []Place {
+	if b.Op >= uint64(len(b.ops)) {
 		return nil
 	}
-	first := Place{op: int(d.Op), Field: d.Field, reason: d.Reason}
-	if d.compared {
-		return d.comparedLocations(first)
+	first := Place{op: int(b.Op), Field: b.Field, reason: b.Reason}
+	if b.compared {
+		return b.comparedLocations(first)
 	}
-	found := d.findDisagreements()
+	found := b.findDisagreements()
 	at := slices.IndexFunc(found, func(p Place) bool { return p.op == first.op && p.Field == first.Field })
 	if at >= 0 {
-		if !d.waits || first.reason != object.ReasonRowGone {
+		if !b.waits || first.reason != object.ReasonRowGone {
 			first = found[at] // has the reason of the rule, which an order may have replaced
 		}
 		found = slices.Delete(found, at, at+1)
@@ -134,7 +134,7 @@ func (d *conflictBuilder) conflictLocations(all bool) []Place {
 	return append([]Place{first}, found...)
 }
 
-// isCompared says whether a reason comes from comparing cells, in a merge that does so.
+// isCompared reports whether a reason comes from comparing cells, in a merge that does so.
 func isCompared(r object.Reason) bool {
 	switch r {
 	case object.ReasonFieldChanged, object.ReasonRowChanged, object.ReasonRowGone, object.ReasonOurs, object.ReasonSuperseded:
@@ -143,40 +143,40 @@ func isCompared(r object.Reason) bool {
 	return false
 }
 
-// comparedLocations is places for a merge that has compared cells: the cell that the block names, and the others
-// that it has left open. Cells in which the branch still holds what the author saw are no conflict: they were
-// only left open because the transaction is atomic.
-func (d *conflictBuilder) comparedLocations(first Place) []Place {
+// comparedLocations is conflictLocations for a merge that has compared cells: the cell that the block names,
+// and the others that it has left open. Cells in which the branch still holds what the author saw are no
+// conflict: they were only left open because the transaction is atomic.
+func (b *conflictBuilder) comparedLocations(first Place) []Place {
 	if first.reason == object.ReasonOurs || first.reason == object.ReasonSuperseded {
-		first.reason = d.changeReason(first.op, first.Field)
+		first.reason = b.changeReason(first.op, first.Field)
 	}
 	out := []Place{first}
-	for i := range d.disputes {
-		cell := &d.disputes[i]
-		op, touched := d.first[string(cell.Key)]
-		if !touched || cell.Field == first.Field && bytes.Equal(cell.Key, d.ops[first.op].Key) {
+	for i := range b.disputes {
+		cell := &b.disputes[i]
+		op, touched := b.first[string(cell.Key)]
+		if !touched || cell.Field == first.Field && bytes.Equal(cell.Key, b.ops[first.op].Key) {
 			continue
 		}
-		if seen := d.seen[string(cell.Key)]; seen != nil && sameCell(seen.row, d.held[string(cell.Key)].row, cell.Field) {
+		if seen := b.seen[string(cell.Key)]; seen != nil && sameCell(seen.row, b.held[string(cell.Key)].row, cell.Field) {
 			continue
 		}
-		for j := range d.ops {
-			if o := &d.ops[j]; bytes.Equal(o.Key, cell.Key) && argOf(o, cell.Field) != nil {
+		for j := range b.ops {
+			if o := &b.ops[j]; bytes.Equal(o.Key, cell.Key) && argOf(o, cell.Field) != nil {
 				op = j
 				break
 			}
 		}
-		out = append(out, Place{op: op, Field: cell.Field, reason: d.changeReason(op, cell.Field)})
+		out = append(out, Place{op: op, Field: cell.Field, reason: b.changeReason(op, cell.Field)})
 	}
 	return out
 }
 
 // changeReason returns the reason for a conflict about a cell that both sides have changed.
-func (d *conflictBuilder) changeReason(op int, field string) object.Reason {
+func (b *conflictBuilder) changeReason(op int, field string) object.Reason {
 	switch {
 	case field != "":
 		return object.ReasonFieldChanged
-	case d.held[string(d.ops[op].Key)].row == nil:
+	case b.held[string(b.ops[op].Key)].row == nil:
 		return object.ReasonRowGone
 	}
 	return object.ReasonRowChanged
@@ -190,35 +190,35 @@ func argOf(op *table.Op, field string) *table.Arg {
 	return nil
 }
 
-// addCells adds the cells at some places to the conflict, with all versions but without their writers.
-func (d *conflictBuilder) addCells(places []Place) error {
-	for _, p := range places {
-		op := &d.ops[p.op]
+// addCells adds the cells at some locations to the conflict, with all versions but without their writers.
+func (b *conflictBuilder) addCells(locations []Place) error {
+	for _, p := range locations {
+		op := &b.ops[p.op]
 		comps, err := keyOf(op)
 		if err != nil {
 			return err
 		}
-		for _, field := range d.shownFields(op, p) {
-			d.Cells = append(d.Cells, Cell{
+		for _, field := range b.shownFields(op, p) {
+			b.Cells = append(b.Cells, Cell{
 				Op: p.op, Table: op.Table, Key: comps, Field: field, Reason: p.reason,
-				Base: d.baseVersion(op, field), Ours: versionIn(d.held[string(op.Key)].row, field), Theirs: writtenVersion(op, field),
+				Base: b.baseVersion(op, field), Ours: versionIn(b.held[string(op.Key)].row, field), Theirs: writtenVersion(op, field),
 			})
 		}
 	}
 	return nil
 }
 
-// shownFields returns the names of the fields to show for a place. For a row that has changed these are the
-// fields that differ, if they are known; the empty name stands for the row as a whole.
-func (d *conflictBuilder) shownFields(op *table.Op, p Place) []string {
+// shownFields returns the names of the fields to show for a location. For a row that has changed these are
+// the fields that differ, if they are known; the empty name stands for the row as a whole.
+func (b *conflictBuilder) shownFields(op *table.Op, p Place) []string {
 	if p.Field != "" {
 		return []string{p.Field}
 	}
 	var fields []string
-	ours := d.held[string(op.Key)].row
+	ours := b.held[string(op.Key)].row
 	switch {
-	case p.reason == object.ReasonRowChanged && d.baseVersion(op, "").Known:
-		for _, f := range query.FieldDifferences(table.FieldList(d.seen[string(op.Key)].row), table.FieldList(ours)) {
+	case p.reason == object.ReasonRowChanged && b.baseVersion(op, "").Known:
+		for _, f := range query.FieldDifferences(table.FieldList(b.seen[string(op.Key)].row), table.FieldList(ours)) {
 			fields = append(fields, f.Name)
 		}
 	case p.reason == object.ReasonRowExists:
@@ -267,16 +267,16 @@ func writtenVersion(op *table.Op, field string) Version {
 	return v
 }
 
-// baseVersion returns the version of a field, or of the row as a whole, that the author of an operation saw before
-// the transaction. It is only known if the row found here has the hash that the operation names.
-func (d *conflictBuilder) baseVersion(op *table.Op, field string) Version {
-	held := d.seen[string(op.Key)]
+// baseVersion returns the version of a field, or of the row as a whole, that the author of an operation saw
+// before the transaction. It is only known if the row found here has the hash that the operation names.
+func (b *conflictBuilder) baseVersion(op *table.Op, field string) Version {
+	held := b.seen[string(op.Key)]
 	if held == nil {
 		return Version{}
 	}
 	v := versionIn(held.row, field)
 	fieldwise := op.Code == table.Put || op.Code == table.Define
-	switch first := &d.ops[d.first[string(op.Key)]]; {
+	switch first := &b.ops[b.first[string(op.Key)]]; {
 	case first != op:
 		// This operation names the result of an earlier one, which has started from the row that first names.
 		v.Known = matchesPreconditions(first, held.row)

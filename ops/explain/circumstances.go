@@ -13,19 +13,19 @@ import (
 	"aergo/repo/object"
 )
 
-// Circumstances tell how a branch came to its verdict on a transaction.
+// Circumstances describe how a branch came to its verdict on a transaction.
 type Circumstances struct {
 	Time  time.Time    // time of the deciding block
 	Order *query.Order // the order by which the block took the transaction; nil if its author may write on the branch
 	// Promised is the earlier verdict of a receipt; nil if there was none, or it is forgotten.
 	Promised *Promised
-	// Conflict tells why the transaction is excluded, or was before it was dropped or replayed.
+	// Conflict explains why the transaction is excluded, or was before it was dropped or replayed.
 	Conflict *Conflict
 	// Settled is the end of the transaction's dispute; nil if the dispute is open, or there was none.
 	Settled *Settled
 }
 
-// Settled is the block that has settled a dispute.
+// Settled is the block that has resolved a dispute.
 type Settled struct {
 	Block  object.Hash
 	Height uint64
@@ -33,8 +33,8 @@ type Settled struct {
 	By     object.Identity // author of the block's only batch, or else the producer of the block
 }
 
-// findResolution returns the block between a later head and an earlier block that has settled the dispute about
-// a transaction; nil if none has.
+// findResolution returns the block between a later head and an earlier block that has resolved the dispute
+// about a transaction; nil if none has.
 func findResolution(ctx context.Context, l *branch.Ledger, head, from branch.Block, tx exchange.TxID) (*Settled, error) {
 	for at := head; at.ID != from.ID && !at.Parent.IsZero(); {
 		parent, err := l.Block(ctx, at.Parent)
@@ -59,7 +59,7 @@ func findResolution(ctx context.Context, l *branch.Ledger, head, from branch.Blo
 	return nil, nil
 }
 
-// describeResolution describes the block that has settled a dispute.
+// describeResolution describes the block that has resolved a dispute.
 func describeResolution(ctx context.Context, l *branch.Ledger, b branch.Block) (*Settled, error) {
 	out := &Settled{Block: b.ID, Height: b.Height, Time: exchange.TimeOf(b.TimeMillis), By: b.Producer}
 	body, err := l.Body(ctx, b)
@@ -152,7 +152,7 @@ func formerReason(ctx context.Context, l *branch.Ledger, f *Fate, decided branch
 	return nil, nil
 }
 
-// entryDecides says whether an entry of a block decides a transaction.
+// entryDecides reports whether an entry of a block decides a transaction.
 func entryDecides(e *object.Entry, tx exchange.TxID) bool {
 	return e.Batch == tx.Batch && runset.Has(e.Runs, tx.Index)
 }

@@ -169,7 +169,7 @@ func conflictsOf(ctx context.Context, l *branch.Ledger, block object.Hash, list 
 		if len(group) == 0 {
 			continue
 		}
-		s := &cellSearch{ledger: l, block: b, body: body, deep: deep, within: within, byLaw: compares && editions.Of(edition).CellMerge}
+		s := &cellSearch{ledger: l, block: b, body: body, deep: deep, within: within, cellMerge: compares && editions.Of(edition).CellMerge}
 		if err := s.addCells(ctx, group); err != nil {
 			return nil, err
 		}
@@ -192,24 +192,24 @@ type conflictBuilder struct {
 	// transaction. disputes are the cells that it has left open.
 	compared bool
 	isOwn    bool // the block has excluded it; otherwise it would be excluded after it
-	waits    bool // by the law, whose reason stands
+	waits    bool // by the cell merge rules, whose reason is final
 	disputes []branch.Dispute
 	held     map[string]*heldRow // rows of the branch before the transaction, by state key
 	seen     map[string]*heldRow // rows that the author saw before the transaction, by state key
 }
 
 // load reads and decodes the transaction.
-func (d *conflictBuilder) load(ctx context.Context, read *OperationReader) (err error) {
-	if d.batch, err = read.chunks.Chain.Batch(ctx, d.Transaction.Batch); err != nil {
+func (b *conflictBuilder) load(ctx context.Context, read *OperationReader) (err error) {
+	if b.batch, err = read.chunks.Chain.Batch(ctx, b.Transaction.Batch); err != nil {
 		return err
 	}
-	d.Author, d.Written, d.Message = d.batch.Author, exchange.TimeOf(d.batch.TimeMillis), d.batch.Message
-	if d.ops, d.Operations, err = read.Read(ctx, d.batch, d.Transaction.Index); err != nil {
+	b.Author, b.Written, b.Message = b.batch.Author, exchange.TimeOf(b.batch.TimeMillis), b.batch.Message
+	if b.ops, b.Operations, err = read.Read(ctx, b.batch, b.Transaction.Index); err != nil {
 		return err
 	}
-	d.first = make(map[string]int, len(d.ops))
-	for i := len(d.ops) - 1; i >= 0; i-- {
-		d.first[string(d.ops[i].Key)] = i
+	b.first = make(map[string]int, len(b.ops))
+	for i := len(b.ops) - 1; i >= 0; i-- {
+		b.first[string(b.ops[i].Key)] = i
 	}
 	return nil
 }

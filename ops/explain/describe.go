@@ -216,7 +216,8 @@ func (r *lazyRecords) addListedCells(ctx context.Context, l *branch.Ledger, open
 	return d.resolveWriters(ctx)
 }
 
-// addListedCells gives a conflict the cells that list values of its transaction. Their fields keep the names of rows.
+// addListedCells gives a conflict the cells that list values of its transaction. Their fields keep the names
+// of rows.
 func (d *describer) addListedCells(ctx context.Context, c *conflictBuilder, cells []*Open) error {
 	c.IsListed, c.Cells = true, make([]Cell, len(cells))
 	for i, o := range cells {
@@ -253,8 +254,8 @@ func (d *describer) addListedCells(ctx context.Context, c *conflictBuilder, cell
 	return nil
 }
 
-// setBase sets a cell's value in the newest block that two authors have both seen: that of the shown value, and
-// that of the batch theirs.
+// setBase sets a cell's value in the newest block that two authors have both seen: that of the shown value,
+// and that of the batch theirs.
 func (d *describer) setBase(ctx context.Context, o *Open, theirs branch.Batch, to *Version) error {
 	common, err := d.ledger.Block(ctx, theirs.Mark.Block)
 	if err != nil {

@@ -1,5 +1,5 @@
-// Package explain tells why a transaction is excluded: the cells in conflict, their content on each side and
-// in the common state, the authors of that content, and the verdicts on other branches.
+// Package explain reports why a transaction was excluded: the conflicting cells, their values on each side
+// and in the common base, the authors of these values, and the transaction's verdicts on other branches.
 //
-// It only reads. Package resolve has the verbs that decide a conflict.
+// It only reads. Package resolve has the operations that decide a conflict.
 package explain

@@ -110,12 +110,12 @@ func LeftOutAt(ctx context.Context, l *branch.Ledger, b branch.Block) (all map[e
 	return all, disputed, err
 }
 
-// maxOpenBlocks bounds the blocks that countUndecided reads for exclusions without a dispute: those of edition 0, and
-// those that no row has caused.
+// maxOpenBlocks bounds the blocks that countUndecided reads for exclusions without a dispute: those of
+// edition 0, and those that no row has caused.
 const maxOpenBlocks = 1 << 8
 
-// countUndecided counts the excluded transactions at a block that wait for a decision. It ignores blocks that are not
-// here.
+// countUndecided counts the excluded transactions at a block that wait for a decision. It ignores blocks that
+// are not here.
 func countUndecided(ctx context.Context, chain branch.Chain, b branch.Block) (uint64, error) {
 	l := &branch.Ledger{Chain: chain}
 	open, disputed, err := LeftOutAt(ctx, l, b)
@@ -242,8 +242,8 @@ func takeExclusions(ctx context.Context, l *branch.Ledger, b branch.Block, open 
 	return list, nil
 }
 
-// describeExclusion describes an exclusion of a block in words. The row and field of an inherited exclusion come from
-// the block that decided first, if that is here.
+// describeExclusion describes an exclusion of a block in words. The row and field of an inherited exclusion
+// come from the block that decided first, if that is here.
 func describeExclusion(ctx context.Context, l *branch.Ledger, b branch.Block, id exchange.TxID, x object.Exclusion) (exchange.Exclusion, error) {
 	edition, err := branch.EditionOf(b)
 	if err != nil {
@@ -294,7 +294,7 @@ func exclusionIn(body *object.Body, id exchange.TxID) (reason *object.Exclusion,
 	return nil, false
 }
 
-// isPartial says whether an entry applies a transaction except for some cells.
+// isPartial reports whether an entry applies a transaction except for some cells.
 func isPartial(e *object.Entry, index uint64) bool {
 	verdict, _ := runset.VerdictOf(e.Runs, index)
 	return verdict == object.VerdictPartial

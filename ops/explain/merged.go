@@ -25,7 +25,7 @@ type Undecided struct {
 	Before    uint64 // as on the target before
 }
 
-// Merging names the blocks of a merge from edition 2 on. After may be Before or Source.
+// MergeBlocks names the blocks of a merge from edition 2 on. After may be Before or Source.
 type Merging struct{ Before, Source, After branch.Block }
 
 // Report adds to the report of a merge what is open because of it, and what it has taken back.
@@ -117,7 +117,7 @@ func verdictsAt(l *branch.Ledger, b branch.Block) verdictReader {
 	return verdictReader{l, b, map[object.Hash][]object.Run{}}
 }
 
-// has says whether the account has a transaction.
+// has reports whether the account has a transaction.
 func (v verdictReader) has(ctx context.Context, tx exchange.TxID) (bool, error) {
 	runs, known := v.byBatch[tx.Batch]
 	if !known && tx != (exchange.TxID{}) {

@@ -17,8 +17,8 @@ import (
 // fieldNamer gives fields the names that their columns have at a revision.
 type fieldNamer struct{ schemas *query.Schemas }
 
-// fieldNamerAt returns the names at a revision. The empty revision includes pending transactions. Where the state
-// is not here, as in a shallow clone, the names are those of the rows.
+// fieldNamerAt returns the names at a revision. The empty revision includes pending transactions. Where the
+// state is not here, as in a shallow clone, the names are those of the rows.
 func fieldNamerAt(ctx context.Context, r *plumbing.Repository, rev string) fieldNamer {
 	schemas, err := query.SchemasAt(ctx, r, rev)
 	if err != nil {

@@ -16,7 +16,7 @@ import (
 	"aergo/table/value"
 )
 
-// Open is what a state records about an undecided cell.
+// OpenRecord is what a state records about an undecided cell.
 type Open struct {
 	Row   string // state key; empty for transactions that wait though no row is in their way
 	Field string // as rows have it; empty for whether the row is there
@@ -37,7 +37,7 @@ type Option struct {
 	IsEarlier bool
 }
 
-// Same says whether two options are the same value of the cell, regardless of their authors.
+// Same reports whether two options are the same value of the cell, regardless of their authors.
 func (o *Open) Same(a, b Option) bool {
 	switch {
 	case a.Waits || b.Waits:
@@ -69,7 +69,7 @@ func (r *Records) Cell(row, field string) *Open {
 // Against returns the cells that do not show a transaction's value, or are in its way.
 func (r *Records) Against(tx exchange.TxID) []*Open { return r.byTx[tx] }
 
-// Listing returns the cells that list a value of a transaction by the law.
+// Listing returns the cells that list a value of a transaction under the cell merge rules.
 func (r *Records) Listing(tx exchange.TxID) []*Open {
 	return slices.DeleteFunc(slices.Clone(r.byTx[tx]), func(o *Open) bool {
 		x, _ := o.Of(tx)
@@ -88,15 +88,15 @@ func (o *Open) Of(tx exchange.TxID) (Option, bool) {
 // RecordsAt reads the records of a block, by whichever edition they were made.
 func RecordsAt(ctx context.Context, l *branch.Ledger, b branch.Block) (*Records, error) {
 	r := &Records{byCell: map[conflictsv1.Cell]*Open{}, byTx: map[exchange.TxID][]*Open{}}
-	book, err := conflicts.Open(ctx, l.State(b))
+	conflictSet, err := conflicts.Open(ctx, l.State(b))
 	if err != nil {
 		return nil, err
 	}
 	if r.Standings, err = conflicts.Standings(ctx, l.State(b)); err != nil {
 		return nil, err
 	}
-	for _, row := range book.Rows() {
-		for field, cell := range book.Row(row).Open {
+	for _, row := range conflictSet.Rows() {
+		for field, cell := range conflictSet.Row(row).Open {
 			o := r.cell(row, field)
 			o.Shown.Tx = exchange.TxID(cell[0].By)
 			for _, a := range cell.Listed() {
@@ -120,7 +120,7 @@ func RecordsAt(ctx context.Context, l *branch.Ledger, b branch.Block) (*Records,
 		return nil, err
 	}
 	for _, o := range r.Cells {
-		o.setRow(rows[o.Row], book.Row(o.Row))
+		o.setRow(rows[o.Row], conflictSet.Row(o.Row))
 		for _, x := range o.Others {
 			if list := r.byTx[x.Tx]; len(list) == 0 || list[len(list)-1] != o {
 				r.byTx[x.Tx] = append(list, o)
@@ -221,7 +221,7 @@ func (r *Records) addEarlier(ctx context.Context, l *branch.Ledger, b branch.Blo
 	return nil
 }
 
-// isAtomic says whether a transaction is done as a whole or not at all.
+// isAtomic reports whether a transaction is done as a whole or not at all.
 func isAtomic(ctx context.Context, read *OperationReader, tx exchange.TxID) (bool, error) {
 	batch, err := read.chunks.Chain.Batch(ctx, tx.Batch)
 	if err != nil {

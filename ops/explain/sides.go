@@ -41,12 +41,12 @@ func (h *heldRow) clone() *heldRow { return &heldRow{row: h.row, by: maps.Clone(
 
 // cellSearch finds the cells of conflicts that one block has decided.
 type cellSearch struct {
-	ledger *branch.Ledger
-	block  branch.Block
-	body   *object.Body
-	deep   bool // find all cells, and all three versions of each
-	within bool // the block has excluded the transactions; otherwise they would be excluded after it
-	byLaw  bool // the block is a merge in which no transaction has met what an earlier one has left
+	ledger    *branch.Ledger
+	block     branch.Block
+	body      *object.Body
+	deep      bool // find all cells, and all three versions of each
+	within    bool // the block has excluded the transactions; otherwise they would be excluded after it
+	cellMerge bool // the block is a merge in which no transaction has met what an earlier one has left
 }
 
 // addCells adds the cells to conflicts.
@@ -104,8 +104,8 @@ func rowsAt(ctx context.Context, l *branch.Ledger, b branch.Block, keys [][]byte
 	return rows, err
 }
 
-// setBranchRows sets the rows of the branch before each transaction. It returns the block whose state they come from,
-// except for writes of the deciding block itself.
+// setBranchRows sets the rows of the branch before each transaction. It returns the block whose state they
+// come from, except for writes of the deciding block itself.
 func (s *cellSearch) setBranchRows(ctx context.Context, open []*conflictBuilder) (branch.Block, error) {
 	from := s.block
 	if s.within {
@@ -121,7 +121,7 @@ func (s *cellSearch) setBranchRows(ctx context.Context, open []*conflictBuilder)
 	for _, d := range open {
 		d.captureRows(rows)
 	}
-	if !s.within || s.byLaw {
+	if !s.within || s.cellMerge {
 		return from, nil
 	}
 	if !s.deep && !slices.ContainsFunc(open, func(d *conflictBuilder) bool { return !d.matchesRecorded() }) {
@@ -137,27 +137,27 @@ func (s *cellSearch) setBranchRows(ctx context.Context, open []*conflictBuilder)
 }
 
 // captureRows copies the rows that the transaction has operations on.
-func (d *conflictBuilder) captureRows(rows map[string]*heldRow) {
-	for i := range d.ops {
-		key := string(d.ops[i].Key)
-		d.held[key] = rows[key].clone()
+func (b *conflictBuilder) captureRows(rows map[string]*heldRow) {
+	for i := range b.ops {
+		key := string(b.ops[i].Key)
+		b.held[key] = rows[key].clone()
 	}
 }
 
-// matchesRecorded says whether the held row has the conflicting content that the block states.
-func (d *conflictBuilder) matchesRecorded() bool {
-	if d.Op >= uint64(len(d.ops)) {
+// matchesRecorded reports whether the held row has the conflicting content that the block states.
+func (b *conflictBuilder) matchesRecorded() bool {
+	if b.Op >= uint64(len(b.ops)) {
 		return true
 	}
-	row := d.held[string(d.ops[d.Op].Key)].row
+	row := b.held[string(b.ops[b.Op].Key)].row
 	switch {
-	case d.Field != "":
-		current, _ := table.Lookup(row, d.Field)
-		return isValueHash(d.found, current)
-	case d.found != nil:
-		return isRowHash(d.found, row)
+	case b.Field != "":
+		current, _ := table.Lookup(row, b.Field)
+		return isValueHash(b.found, current)
+	case b.found != nil:
+		return isRowHash(b.found, row)
 	}
-	return (row != nil) == (d.Reason == object.ReasonRowExists)
+	return (row != nil) == (b.Reason == object.ReasonRowExists)
 }
 
 // replay executes the deciding block again, and copies the rows before each transaction that the block has
@@ -195,11 +195,11 @@ func (s *cellSearch) replay(ctx context.Context, open []*conflictBuilder, rows m
 	return nil
 }
 
-// captureRowsBefore copies the rows as they are before the transaction. A merge that compares cells does so before
-// it executes any transaction, so that the rows held already may be the right ones.
-func (d *conflictBuilder) captureRowsBefore(rows map[string]*heldRow) {
-	if !d.compared || !d.matchesRecorded() {
-		d.captureRows(rows)
+// captureRowsBefore copies the rows as they are before the transaction. A merge that compares cells does so
+// before it executes any transaction, so that the rows held already may be the right ones.
+func (b *conflictBuilder) captureRowsBefore(rows map[string]*heldRow) {
+	if !b.compared || !b.matchesRecorded() {
+		b.captureRows(rows)
 	}
 }
 
@@ -208,16 +208,16 @@ type blockOrder map[object.Hash][]positionedRun
 
 type positionedRun struct {
 	object.Run
-	place int // of its first transaction in the block
+	position int // of its first transaction in the block
 }
 
 func newBlockOrder(body *object.Body) blockOrder {
-	o, place := blockOrder{}, 0
+	o, position := blockOrder{}, 0
 	for i := range body.Entries {
 		e := &body.Entries[i]
 		for _, run := range e.Runs {
-			o[e.Batch] = append(o[e.Batch], positionedRun{run, place})
-			place += int(run.Count)
+			o[e.Batch] = append(o[e.Batch], positionedRun{run, position})
+			position += int(run.Count)
 		}
 	}
 	return o
@@ -227,7 +227,7 @@ func newBlockOrder(body *object.Body) blockOrder {
 func (o blockOrder) position(id exchange.TxID) int {
 	for _, r := range o[id.Batch] {
 		if id.Index >= r.First && id.Index-r.First < r.Count {
-			return r.place + int(id.Index-r.First)
+			return r.position + int(id.Index-r.First)
 		}
 	}
 	return -1

@@ -30,8 +30,8 @@ type openCell struct {
 	to    **Writer
 }
 
-// addCell adds a cell of a held row to the search, and sets its writer at once if a replayed transaction of block
-// has written it.
+// addCell adds a cell of a held row to the search, and sets its writer at once if a replayed transaction of
+// block has written it.
 func (s *writerSearch) addCell(ctx context.Context, key []byte, field string, held *heldRow, block *branch.Block, to **Writer) error {
 	tx, known := held.by[field]
 	if !known {
@@ -120,7 +120,7 @@ func (s *writerSearch) matchBlock(ctx context.Context, at branch.Block, before, 
 	})
 }
 
-// sameCell says whether two rows have the same value in a field, or as a whole if the field is empty.
+// sameCell reports whether two rows have the same value in a field, or as a whole if the field is empty.
 func sameCell(a, b []byte, field string) bool {
 	if field == "" {
 		return (a == nil) == (b == nil) && bytes.Equal(a, b)
@@ -128,7 +128,7 @@ func sameCell(a, b []byte, field string) bool {
 	return value.Same(cellOf(a, field), cellOf(b, field))
 }
 
-// writes says whether the write may change a field, or any field if the name is empty.
+// writes reports whether the write may change a field, or any field if the name is empty.
 func (t *declaredWrite) writes(field string) bool {
 	switch {
 	case field == "":

@@ -20,23 +20,23 @@ type declaredWrite struct {
 // errStop ends a replay or an iteration whose caller has seen enough. It does not leave the package.
 var errStop = errors.New("stop")
 
-// errUntold says that a call has no access list, and can tell only the tables that it may change.
-var errUntold = errors.New("a call may change any row")
+// errUnknownAccess says that a call has no access list, and declares only the tables that it may change.
+var errUnknownAccess = errors.New("a call may change any row")
 
 // eachWrite calls fn, in block order, for all writes to wanted rows that the applied transactions of a body
-// declare. At a call that cannot tell its rows it executes the block, and begins again with what that shows.
-// The access is valid until fn returns.
+// declare. At a call that does not declare its rows it executes the block, and begins again with what that
+// shows. The access is valid until fn returns.
 func eachWrite(ctx context.Context, l *branch.Ledger, in branch.Block, body *object.Body, wanted func(key []byte) bool, fn func(declaredWrite) error) error {
 	write := func(batch branch.Batch, index uint64, a execution.Access) error {
 		switch {
 		case a.Part == execution.PartAll && len(a.Key) > 0:
-			return errUntold
+			return errUnknownAccess
 		case a.Mode == execution.Read || !wanted(a.Key):
 			return nil
 		}
 		return fn(declaredWrite{batch, index, a})
 	}
-	if err := query.EachDeclared(ctx, l, in, body, write); !errors.Is(err, errUntold) {
+	if err := query.EachDeclared(ctx, l, in, body, write); !errors.Is(err, errUnknownAccess) {
 		return err
 	}
 

@@ -14,8 +14,8 @@ import (
 // ErrClash says that a path would name both a file and a folder, which no disk can hold.
 var ErrClash = problem.New("filetable.clash", "a file and a folder cannot have one path")
 
-// Clashes finds paths that would name both a file and a folder. Merges can bring them, since each side may
-// have chosen its own.
+// ClashDetector finds paths that would name both a file and a folder. Merges can bring them, since each side
+// may have chosen its own.
 type Clashes struct {
 	folders map[string]bool
 	files   []string

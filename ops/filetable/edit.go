@@ -112,10 +112,10 @@ type progressReader struct {
 }
 
 // Read implements io.Reader.
-func (c *progressReader) Read(p []byte) (int, error) {
-	n, err := c.from.Read(p)
-	if c.n += uint64(n); n > 0 {
-		c.report(c.n)
+func (r *progressReader) Read(p []byte) (int, error) {
+	n, err := r.from.Read(p)
+	if r.n += uint64(n); n > 0 {
+		r.report(r.n)
 	}
 	return n, err
 }

@@ -1,10 +1,9 @@
-// Package filetable keeps files as rows of a table. The key is the path, a column of type file names the
-// content, and other columns hold metadata. So files merge by path, and everything that works for rows works
+// Package filetable stores files as rows of a table. The key is the path, a column of type file refers to the
+// content, and other columns hold metadata. Files therefore merge by path, and every operation on rows works
 // for them.
 //
-// Any table with one text key and a column of type file will do. No times or owners are kept, so equal
-// folders make equal rows. The package refuses paths that would lead out of the folder that the files are
-// written to.
+// Any table with a single text key and a column of type file qualifies. Modification times and owners are not
+// stored, so equal folders produce equal rows. Paths that would escape the destination folder are rejected.
 package filetable
 
 import (
@@ -153,7 +152,8 @@ func (c fileColumns) editFor(f *File) (rowEdit, error) {
 
 func tupleOf(path string) []byte { return rowkey.Append(nil, rowkey.Text(path)) }
 
-// TypeOf returns the media type for a path's extension, or "". It uses a fixed list, so all machines agree.
+// MediaType returns the media type for a path's extension, or "". It uses a fixed list, so all machines
+// agree.
 func TypeOf(p string) string { return mediaTypes[strings.ToLower(path.Ext(p))] }
 
 var mediaTypes = map[string]string{
@@ -169,7 +169,7 @@ var mediaTypes = map[string]string{
 	".pptx": "application/vnd.openxmlformats-officedocument.presentationml.presentation",
 }
 
-// Door has the verbs of this package.
+// API lists the operations of this package.
 type Door interface {
 	PutFiles(ctx context.Context, in io.Reader, req PutRequest) (Changed, error)
 	StoreFile(ctx context.Context, in io.Reader) (object.FileRef, error)
@@ -178,15 +178,15 @@ type Door interface {
 	ListFiles(ctx context.Context, req ListRequest, fn func(File) error) error
 	ReadFile(ctx context.Context, req ReadRequest, fn func(part []byte) error) error
 	Volumes(ctx context.Context) ([]blobstore.Volume, error)
-	AddVolume(ctx context.Context, place string) error
-	RemoveVolume(ctx context.Context, place string) error
-	RepairVolumes(ctx context.Context, place string) (objects uint64, err error)
+	AddVolume(ctx context.Context, location string) error
+	RemoveVolume(ctx context.Context, location string) error
+	RepairVolumes(ctx context.Context, location string) (objects uint64, err error)
 }
 
-// Verbs are the verbs of this package on one repository.
+// Verbs implements API for one repository.
 type Verbs struct{ in *plumbing.Repository }
 
-// Of returns the verbs on a repository.
+// Of returns the operations for a repository.
 func Of(r *plumbing.Repository) Verbs { return Verbs{r} }
 
 // ListFiles is List.
@@ -194,15 +194,15 @@ func (v Verbs) ListFiles(ctx context.Context, req ListRequest, fn func(File) err
 	return List(ctx, v.in, req, fn)
 }
 
-// Volumes describes the places where contents are stored. A write in progress may have reached only some of
-// them, so if one seems incomplete they are listed again under the lock.
+// Volumes describes the locations where contents are stored. A write in progress may have reached only some
+// of them, so if one seems incomplete they are listed again under the lock.
 func (v Verbs) Volumes(ctx context.Context) ([]blobstore.Volume, error) {
 	all, err := blobstore.List(ctx, v.in)
 	if err != nil || !slices.ContainsFunc(all, func(at blobstore.Volume) bool { return at.Lacking > 0 }) {
 		return all, err
 	}
 	unlock, lockErr := v.in.Acquire(ctx)
-	if lockErr != nil { // a caller who may only read is told what is visible
+	if lockErr != nil { // a caller who may only read gets the visible volumes
 		return all, nil
 	}
 	defer unlock()
@@ -210,16 +210,16 @@ func (v Verbs) Volumes(ctx context.Context) ([]blobstore.Volume, error) {
 }
 
 // AddVolume is blobstore.Add.
-func (v Verbs) AddVolume(ctx context.Context, place string) error {
-	return blobstore.Add(ctx, v.in, place)
+func (v Verbs) AddVolume(ctx context.Context, location string) error {
+	return blobstore.Add(ctx, v.in, location)
 }
 
 // RemoveVolume is blobstore.Remove.
-func (v Verbs) RemoveVolume(ctx context.Context, place string) error {
-	return blobstore.Remove(ctx, v.in, place)
+func (v Verbs) RemoveVolume(ctx context.Context, location string) error {
+	return blobstore.Remove(ctx, v.in, location)
 }
 
 // RepairVolumes is blobstore.Repair.
-func (v Verbs) RepairVolumes(ctx context.Context, place string) (objects uint64, err error) {
-	return blobstore.Repair(ctx, v.in, place)
+func (v Verbs) RepairVolumes(ctx context.Context, location string) (objects uint64, err error) {
+	return blobstore.Repair(ctx, v.in, location)
 }

@@ -123,8 +123,8 @@ func eachWithin(ctx context.Context, r *plumbing.Repository, req ListRequest, fo
 	return nil
 }
 
-// Matches says whether a pattern of package path matches a path, one of its folders or, if the pattern has no
-// slash, its last element.
+// Matches reports whether a pattern of package path matches a path, one of its folders or, if the pattern has
+// no slash, its last element.
 func Matches(pattern, p string) bool {
 	if !strings.Contains(pattern, "/") {
 		if ok, _ := path.Match(pattern, path.Base(p)); ok {

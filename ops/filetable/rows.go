@@ -52,10 +52,10 @@ const fewRows = 256
 
 // editRows adds pending transactions to the checked out branch, one for each row that an edit changes. Either
 // all are added or none.
-func editRows(ctx context.Context, r *plumbing.Repository, verb string, req rowEdits) (edit.Prepared, error) {
+func editRows(ctx context.Context, r *plumbing.Repository, operation string, req rowEdits) (edit.Prepared, error) {
 	var out edit.Prepared
 	slices.SortFunc(req.rows, func(a, b rowEdit) int { return bytes.Compare(a.tuple, b.tuple) })
-	err := r.Update(ctx, verb, func(c *plumbing.Change) error {
+	err := r.Update(ctx, operation, func(c *plumbing.Change) error {
 		if req.check != nil {
 			if err := req.check(); err != nil {
 				return err

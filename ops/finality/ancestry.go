@@ -9,8 +9,7 @@ import (
 	"aergo/repo/ref"
 )
 
-// Ancestry tells final blocks from others on a walk towards the root, in a repository that delegates
-// run.
+// Ancestry determines which blocks are final on a walk towards the root, in a repository that delegates run.
 type Ancestry struct {
 	ledger *branch.Ledger
 	heads  []ref.Branch // their heads are final
@@ -30,8 +29,8 @@ func NewAncestry(ctx context.Context, r *plumbing.Repository) (*Ancestry, error)
 	return &Ancestry{ledger: l, heads: heads}, err
 }
 
-// IsFinal says whether the next block of the walk is final. It returns nil if a is nil: in a repository that
-// no network runs, no block is final.
+// IsFinal reports whether the next block of the walk is final. It returns nil if a is nil: in a repository
+// that no network runs, no block is final.
 func (a *Ancestry) IsFinal(ctx context.Context, b branch.Block) (*bool, error) {
 	if a == nil {
 		return nil, nil

@@ -1,5 +1,5 @@
-// Package finality stores, in a repository's folder, the blocks that its network has made final, with the
-// proof, and tells final blocks from others.
+// Package finality stores the IDs of the blocks that a repository's network has finalized, together with the
+// latest proof, and reports whether a block is final.
 //
-// It verifies no proof: consensus/lightclient does, before a proof comes here.
+// It does not verify proofs. Callers do so first, with package consensus/lightclient.
 package finality

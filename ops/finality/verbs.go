@@ -8,10 +8,10 @@ import (
 	"aergo/repo/object"
 )
 
-// Verbs are the verbs of this package on one repository.
+// Service provides the operations of this package for one repository.
 type Verbs struct{ in *plumbing.Repository }
 
-// Of returns the verbs for a repository.
+// Of returns the operations for a repository.
 func Of(r *plumbing.Repository) Verbs { return Verbs{r} }
 
 // SetFinality stores the proof that a block of the Tree of Life is final, in place of the earlier proof, and

@@ -14,7 +14,7 @@ type Finder struct {
 // NewFinder returns a Finder of a text.
 func NewFinder(text string) *Finder { return &Finder{wanted: AppendFolded(nil, []byte(text))} }
 
-// In says whether a text contains the one that is looked for.
+// In reports whether a text contains the one that is looked for.
 func (f *Finder) In(text []byte) bool {
 	f.folded = AppendFolded(f.folded[:0], text)
 	return bytes.Contains(f.folded, f.wanted)

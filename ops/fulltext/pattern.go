@@ -132,15 +132,15 @@ type phraseMatcher struct {
 	hits  float64
 }
 
-func (s *phraseMatcher) addWord(word []byte) {
-	due, last := s.begun<<1|1, len(s.Words)-1
-	s.begun = 0
-	for n, want := range s.Words {
-		if due&(1<<n) != 0 && (string(word) == want || s.IsOpen && n == last && bytes.HasPrefix(word, []byte(want))) {
-			s.begun |= 1 << n
+func (m *phraseMatcher) addWord(word []byte) {
+	due, last := m.begun<<1|1, len(m.Words)-1
+	m.begun = 0
+	for n, want := range m.Words {
+		if due&(1<<n) != 0 && (string(word) == want || m.IsOpen && n == last && bytes.HasPrefix(word, []byte(want))) {
+			m.begun |= 1 << n
 		}
 	}
-	if s.begun&(1<<last) != 0 {
-		s.hits++
+	if m.begun&(1<<last) != 0 {
+		m.hits++
 	}
 }

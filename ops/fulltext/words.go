@@ -1,7 +1,7 @@
-// Package fulltext finds words in texts, ignoring case and accents: whole, by prefix, and as phrases.
+// Package fulltext matches whole words, prefixes and phrases in text, ignoring case and accents.
 //
-// It knows neither tables nor languages: there is no stemming and there are no stop words. What it says of a
-// text depends on that text alone, so it is the same at every revision.
+// There is no stemming and there are no stop words. The rank of a text depends on that text alone, so it is
+// the same at every revision.
 package fulltext
 
 import (
@@ -61,7 +61,7 @@ func decompose(text []byte) []byte {
 	return norm.NFKD.Bytes(text)
 }
 
-// isAccent says whether a character is a mark of Latin, Greek or Cyrillic letters, or a soft hyphen. Other
+// isAccent reports whether a character is a mark of Latin, Greek or Cyrillic letters, or a soft hyphen. Other
 // scripts spell with theirs.
 func isAccent(r rune) bool { return r >= 0x300 && r <= 0x36f || r == 0xad }
 
@@ -69,7 +69,7 @@ func standsAlone(r rune) bool {
 	return r >= 0x2e80 && unicode.In(r, unicode.Han, unicode.Hiragana, unicode.Katakana)
 }
 
-// isVoicing says whether a character is one of the two marks that belong to the kana before it.
+// isVoicing reports whether a character is one of the two marks that belong to the kana before it.
 func isVoicing(r rune) bool { return r == 0x3099 || r == 0x309a }
 
 func isVoiced(rest []byte) bool {

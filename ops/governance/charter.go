@@ -1,12 +1,12 @@
-// Package governance says what governs the next block of a network: who can be elected, who may continue the
-// default branch, whose submissions come first, and which amendment is due. It reads that from the Directory
-// and from the contract that the Directory names as its governor.
+// Package governance computes the rules for a network's next block: who can be elected, who may extend the
+// default branch, whose submissions have priority, and which amendment is due. It reads them from the
+// Directory and from the contract that the Directory names as governor.
 //
-// Every answer is a function of two blocks, the newest of the Directory and the head of the default branch,
-// so all nodes come to the same one, whatever their engine is. A contract that gives no answer decides
-// nothing: the network goes on as without it, and Notices says why.
+// The result depends only on two blocks, the heads of the Directory and of the default branch, so all nodes
+// agree on it whatever their consensus engine. If the contract fails to answer, the network continues as if
+// there were no governor, and Notices gives the reason.
 //
-// The package changes nothing, and knows no turns.
+// The package only reads, and does not schedule block producers.
 package governance
 
 import (
@@ -175,8 +175,8 @@ func (c *Charter) findDue(ctx context.Context, height uint64) error {
 	return nil
 }
 
-// delayReason returns why an adopted amendment has to wait, and an empty string if it need not. The governor has no
-// say about who governs: so the delegates can always get rid of it.
+// delayReason returns why an adopted amendment has to wait, and an empty string if it need not. The governor
+// has no say about who governs: so the delegates can always get rid of it.
 func (c *Charter) delayReason(ctx context.Context, a *directory.Amendment) (string, error) {
 	if len(c.Directory.Ranking()) == 0 {
 		return "nobody can be elected", nil

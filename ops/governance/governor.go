@@ -115,8 +115,8 @@ func (g *governor) callBool(ctx context.Context, function string, args ...[]byte
 	return true, noAnswerError{function + " answers neither true nor false"}
 }
 
-// filterAllowed returns those for whose names a function says yes. All are allowed unless it answers about each, and
-// allows one.
+// filterAllowed returns those for whose names a function says yes. All are allowed unless it answers about
+// each, and allows one.
 func (g *governor) filterAllowed(ctx context.Context, function string, all []*directory.Identity, more ...[]byte) ([]*directory.Identity, error) {
 	var allowed []*directory.Identity
 	for _, who := range all {

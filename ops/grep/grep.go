@@ -1,6 +1,6 @@
 // Package grep finds the cells that contain a text.
 //
-// It keeps no index, and reads no table: its callers bring the rows.
+// It uses no index and reads no table: the caller supplies the rows.
 package grep
 
 import (

@@ -19,15 +19,15 @@ func Changes(n admin.NetworkInfo) []string {
 			settings = append(settings, s.String())
 		}
 
-		standing := "is adopted"
+		status := "is adopted"
 		switch {
 		case len(a.Yes) < a.Needs():
 			missing := slices.DeleteFunc(slices.Clone(a.Voters), func(name string) bool { return slices.Contains(a.Yes, name) || slices.Contains(a.No, name) })
-			standing = fmt.Sprintf("has %d of the %d votes that it needs; %s can type: aergo network approve %d", len(a.Yes), a.Needs(), strings.Join(missing, ", "), a.Number)
+			status = fmt.Sprintf("has %d of the %d votes that it needs; %s can type: aergo network approve %d", len(a.Yes), a.Needs(), strings.Join(missing, ", "), a.Number)
 		case a.At > 0:
-			standing += " for height " + formatNumber(a.At) + " of the default branch"
+			status += " for height " + formatNumber(a.At) + " of the default branch"
 		}
-		all = append(all, words.Clean(fmt.Sprintf("Change %d (%s) %s", a.Number, strings.Join(settings, " "), standing)))
+		all = append(all, words.Clean(fmt.Sprintf("Change %d (%s) %s", a.Number, strings.Join(settings, " "), status)))
 	}
 	return all
 }

@@ -1,7 +1,8 @@
-// Package health judges the health of a network from what one of its nodes knows. It is the only place that
-// does: /readyz, the metrics, the log, doctor, network status and the page Network all show its verdict.
+// Package health assesses the health of a network from the view of one node. /readyz, the metrics, the log,
+// doctor, network status and the Network page all show this one assessment.
 //
-// It knows no engine, reads no clock or file, and keeps no state: package net/monitor gathers the facts.
+// It is stateless, reads no clock or file, and is independent of the consensus engine. Package net/monitor
+// collects its input.
 package health
 
 import (
@@ -55,7 +56,7 @@ type Warning struct {
 // at a time.
 const Governance = "governance"
 
-// Green says whether what is submitted to the node can become final.
+// Green reports whether what is submitted to the node can become final.
 func (v Verdict) Green() bool { return v.State == AtRest || v.State == AtWork || v.State == Handover }
 
 // Details returns the summary and the warnings on one line.
@@ -148,8 +149,8 @@ func withoutQuorum(n admin.NetworkInfo) Verdict {
 	}
 }
 
-// describeBacklog lists what is not final. Blocks without content, which an engine makes for its own ends, are no
-// work once it rests.
+// describeBacklog lists what is not final. Blocks without content, which an engine makes for its own ends,
+// are no work once it rests.
 func describeBacklog(n admin.NetworkInfo) []string {
 	var work []string
 	if n.Height > n.Final && (!n.Rests || n.Queue.Unsettled) {
@@ -193,7 +194,8 @@ func peerWarnings(n admin.NetworkInfo) []Warning {
 	return all
 }
 
-// producerWarnings warns if the governing contract gives the next block only to delegates that cannot make it.
+// producerWarnings warns if the governing contract gives the next block only to delegates that cannot make
+// it.
 func producerWarnings(n admin.NetworkInfo) []Warning {
 	can := func(d admin.NetworkDelegate) bool {
 		return d.Sits && n.Reaches(d) && slices.Contains(n.Producers, d.Name)
@@ -207,8 +209,8 @@ func producerWarnings(n admin.NetworkInfo) []Warning {
 	return []Warning{{Code: Governance, Text: text}}
 }
 
-// workWarnings warns of what a green verdict does not tell. Submissions that no block takes do not make it red:
-// one for a branch that is gone would do so for good.
+// workWarnings warns of what a green verdict does not cover. Submissions that no block takes do not make it
+// red: one for a branch that is gone would do so for good.
 func workWarnings(n admin.NetworkInfo, v Verdict) []Warning {
 	var all []Warning
 	if v.Green() && n.Queue.Busy {

@@ -81,7 +81,7 @@ func describeNode(p admin.NetworkPeer) Node {
 	return out
 }
 
-// describeSeat says whether somebody makes blocks.
+// describeSeat reports whether somebody makes blocks.
 func describeSeat(d admin.NetworkDelegate) string {
 	switch {
 	case d.Jailed:

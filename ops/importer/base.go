@@ -15,8 +15,8 @@ import (
 // RunSince is like Run for a file that was exported at a revision. It keeps what others have changed since.
 // If they have changed the same cells, it fails with change.ErrDisputed and changes nothing. Counters are set
 // to the file's numbers, so importing it twice is harmless. name is the file's name in errors.
-func RunSince(ctx context.Context, door Door, name string, data []byte, rev string, req Request) (out Result, err error) {
-	e, v, err := copyAt(ctx, door, rev, req.Table, req.Format)
+func RunSince(ctx context.Context, api Door, name string, data []byte, rev string, req Request) (out Result, err error) {
+	e, v, err := copyAt(ctx, api, rev, req.Table, req.Format)
 	if err != nil {
 		return out, err
 	}
@@ -32,7 +32,7 @@ func RunSince(ctx context.Context, door Door, name string, data []byte, rev stri
 		return c.Removed || !isLostIn(req.Format, column.Type, f.Before, f.After)
 	})
 
-	since, _ := ChangedSince(ctx, door, req.Table, rev) // else all rows tell
+	since, _ := ChangedSince(ctx, api, req.Table, rev) // on an error, all rows are compared
 	m, err := e.Merge(ctx, since, change.Counters{})
 	if err != nil {
 		return out, err
@@ -52,7 +52,7 @@ func RunSince(ctx context.Context, door Door, name string, data []byte, rev stri
 	case req.IfChanged && len(transactions) == 0:
 		return out, fmt.Errorf("table %s: %w", req.Table, ErrUnchanged)
 	default:
-		out.Prepared, err = door.Apply(ctx, "import", transactions)
+		out.Prepared, err = api.Apply(ctx, "import", transactions)
 	}
 	out.Unchanged += out.Rows - out.Added - out.Changed
 	return out, err
@@ -60,13 +60,13 @@ func RunSince(ctx context.Context, door Door, name string, data []byte, rev stri
 
 // copyAt returns empty edits whose copy is the table at a revision, and the view of that copy. The copy is
 // written as a file and read back, so that columns whose types have changed since are read like the file's.
-func copyAt(ctx context.Context, door Door, rev, tableName, as string) (*Edits, *View, error) {
-	then, err := Open(ctx, door, tableName, rev)
+func copyAt(ctx context.Context, api Door, rev, tableName, as string) (*Edits, *View, error) {
+	then, err := Open(ctx, api, tableName, rev)
 	if err != nil {
 		return nil, nil, err
 	}
 	e := &Edits{}
-	if e.Table, err = Open(ctx, door, tableName, ""); err != nil {
+	if e.Table, err = Open(ctx, api, tableName, ""); err != nil {
 		return nil, nil, err
 	}
 	if !formats.CanEdit(as) {

@@ -50,8 +50,8 @@ func newComparison(f File, emit func(*format.Change) error, others ...File) *com
 	return c
 }
 
-// compareExisting compares the rows that the table has: first those whose keys the file writes alike or lacks, ascending,
-// then those that it spells in another way. check, which may be nil, is called in between.
+// compareExisting compares the rows that the table has: first those whose keys the file writes alike or
+// lacks, ascending, then those that it spells in another way. check, which may be nil, is called in between.
 func (c *comparison) compareExisting(ctx context.Context, t *Table, check func() error) error {
 	c.seen = make([]bool, c.file.Rows.Len())
 	next, stop := iter.Pull(c.fileRows)
@@ -98,7 +98,7 @@ func (c *comparison) fileRows(yield func(row) bool) {
 // errEnough ends a walk through rows.
 var errEnough = errors.New("enough rows")
 
-// addNewRows follows old, with the rows that only the file has.
+// addNewRows runs after compareExisting, and adds the rows that only the file has.
 func (c *comparison) addNewRows() (err error) {
 	for from := 0; from < len(c.seen) && err == nil; from++ {
 		if c.seen[from] {
@@ -152,7 +152,7 @@ func (c *comparison) emitChange(head format.Change, inTable, inFile []byte) erro
 	return c.emit(&c.change)
 }
 
-// Since holds a table's changes since a block. The zero value means that they are unknown.
+// TableChanges holds a table's changes since a block. The zero value means that they are unknown.
 type Since struct {
 	Changes change.List
 	IsAll   bool // the schema has not changed as well
@@ -160,12 +160,12 @@ type Since struct {
 
 // ChangedSince returns a table's changes since a block, which may be "". Callers may ignore the error and use
 // the result: the block can be gone after an undo and a garbage collection.
-func ChangedSince(ctx context.Context, door Door, tableName, block string) (s Since, err error) {
+func ChangedSince(ctx context.Context, api Door, tableName, block string) (s Since, err error) {
 	if block == "" {
 		return s, nil
 	}
 	isAll := true
-	err = door.Diff(ctx, block, "", tableName, query.WholeDifferences(ctx, door, func(d query.Difference) error {
+	err = api.Diff(ctx, block, "", tableName, query.WholeDifferences(ctx, api, func(d query.Difference) error {
 		if d.Schema {
 			isAll = false
 			return nil

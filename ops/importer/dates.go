@@ -18,13 +18,13 @@ import (
 // A column of cells like 01/02/2024 stays text until the user says whether the day or the month comes first.
 // Said of a file that is already imported, this applies to the table's whole column.
 
-// SettleDates converts the file's columns to dates if they are text only because req.Dates was unknown, and
+// ConvertDates converts the file's columns to dates if they are text only because req.Dates was unknown, and
 // adds the result to out. It is a separate operation that follows the import.
-func SettleDates(ctx context.Context, door Door, req Request, out *Result) error {
+func SettleDates(ctx context.Context, api Door, req Request, out *Result) error {
 	if req.Dates == "" {
 		return nil
 	}
-	t, err := Open(ctx, door, req.Table, "")
+	t, err := Open(ctx, api, req.Table, "")
 	if errors.Is(err, query.ErrNoTable) || errors.Is(err, ErrKey) { // after a dry run
 		return nil
 	} else if err != nil {
@@ -37,7 +37,7 @@ func SettleDates(ctx context.Context, door Door, req Request, out *Result) error
 	rows := out.Changed + out.Unchanged
 	changed := rows
 	if !req.DryRun {
-		done, err := door.ChangeSchema(ctx, edit.SchemaChange{Table: req.Table, Columns: columns, DateOrder: req.Dates})
+		done, err := api.ChangeSchema(ctx, edit.SchemaChange{Table: req.Table, Columns: columns, DateOrder: req.Dates})
 		if err != nil {
 			return fmt.Errorf("the file's rows are taken in, but its dates are still text: %w", err)
 		}
@@ -56,7 +56,8 @@ func SettleDates(ctx context.Context, door Door, req Request, out *Result) error
 	return nil
 }
 
-// ambiguousDateColumns returns those of a file's columns that the order of day and month makes dates, with their types.
+// ambiguousDateColumns returns those of a file's columns that the order of day and month makes dates, with
+// their types.
 func (t *Table) ambiguousDateColumns(ctx context.Context, order string, inFile []format.Column) (out []table.Column, err error) {
 	for _, k := range inFile {
 		c, _ := t.Schema.Column(k.Name)

@@ -6,6 +6,6 @@
 // compared with the table directly, so nothing needs merging and the comparison streams (import.go). In both
 // cases transactions.go makes the transactions.
 //
-// The package does not open files or parse their bytes, and refuses to guess when a file does not fit the
+// The package does not open files or parse their bytes, and returns an error when a file does not fit the
 // declared columns.
 package importer

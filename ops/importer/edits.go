@@ -88,8 +88,8 @@ func (e *Edits) find() (err error) {
 	return nil
 }
 
-// tableChanges returns the changes between copy and file by the table's names of columns. It adds those in the
-// columns that the copy has under another name, or not at all.
+// tableChanges returns the changes between copy and file by the table's names of columns. It adds those in
+// the columns that the copy has under another name, or not at all.
 func (e *Edits) tableChanges(all change.List) change.List {
 	before := e.Copy.Names.Reversed()
 	all = all.Where(func(c *format.Change, f *format.FieldChange) bool {
@@ -149,7 +149,7 @@ func (f File) withKeysOf(other File) (File, error) {
 	return wide.Again(f.Data)
 }
 
-// Question returns an error if the user has to confirm the edits before they are taken in.
+// CheckNeedsConfirmation returns an error if the user has to confirm the edits before they are taken in.
 func (e *Edits) Question() error {
 	var removed [][]byte
 	for i := range e.Changes {

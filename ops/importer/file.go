@@ -82,7 +82,7 @@ func (v *View) ReadOwn(t *Table, data []byte) (File, error) {
 }
 
 // ReadCopy is like ReadOwn for an old version. If a column of texts like 01/02/2024 has become one of dates
-// since, the table's rows settle the order of day and month.
+// since, the table's rows determine the order of day and month.
 func (v *View) ReadCopy(ctx context.Context, t *Table, data []byte) (File, error) {
 	r := v.Reading
 	r.Order = ""
@@ -107,8 +107,8 @@ func (v *View) readLoosely(t *Table, r Reading, data []byte, asks bool) (File, e
 	return v.readLoosely(t, r, data, asks)
 }
 
-// readWithEitherDateOrder reads a file. Where its cells do not show whether the day or the month comes first, it takes
-// the order in which fewer cells differ from what is known, and fails if there is none.
+// readWithEitherDateOrder reads a file. Where its cells do not show whether the day or the month comes first,
+// it takes the order in which fewer cells differ from what is known, and fails if there is none.
 func readWithEitherDateOrder(r Reading, read func(Reading) (File, error), differ func(File) (change.List, error)) (File, error) {
 	f, doubt := read(r)
 	if !errors.Is(doubt, format.ErrDateOrder) {
@@ -139,14 +139,14 @@ func readWithEitherDateOrder(r Reading, read func(Reading) (File, error), differ
 	return f, doubt
 }
 
-// Again reads other bytes of the same file, with its options.
+// Reread reads other bytes of the same file, with its options.
 func (f File) Again(data []byte) (File, error) {
 	out, err := f.Reading.readBytes(data, f.Options)
 	out.Names = f.Names
 	return out, err
 }
 
-// HidesKey says whether the rows have keys that the file does not show.
+// HidesKey reports whether the rows have keys that the file does not show.
 func (f File) HidesKey() bool { return f.Options.Heads != nil }
 
 // Within returns the changes without the columns that the file lacks, so that columns which the user has

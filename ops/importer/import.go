@@ -214,22 +214,22 @@ func (im *importer) addRow(c *format.Change) error {
 	return im.ingest.addRow(spec, c.Added)
 }
 
-// isSameCell says whether a cell of the file is the one that the table has.
+// isSameCell reports whether a cell of the file is the one that the table has.
 func (im *importer) isSameCell(f format.FieldChange) bool {
 	t, was, is := im.ingest.columns[f.Name].Type, f.Before, f.After
-	tells := im.req.Format == jsonName // types, and null from a missing field and an empty text
+	isTyped := im.req.Format == jsonName // types, and null from a missing field and an empty text
 	switch {
 	case is == nil:
-		return !tells
+		return !isTyped
 	case was == nil:
-		return !tells && normalize.SamePlain(nil, is)
+		return !isTyped && normalize.SamePlain(nil, is)
 	case value.HasChanges(was):
 		was, _ = im.before.ReadValue(im.ingest.ctx, was)
 	}
-	if value.Equal(was, is) || !tells && normalize.SamePlain(was, is) || isLostIn(im.req.Format, t, was, is) {
+	if value.Equal(was, is) || !isTyped && normalize.SamePlain(was, is) || isLostIn(im.req.Format, t, was, is) {
 		return true
 	}
-	if text, ok := value.AsText(was); ok && !tells && t == value.TypeAny && string(text) == "null" && value.KindOf(is) == value.KindNull {
+	if text, ok := value.AsText(was); ok && !isTyped && t == value.TypeAny && string(text) == "null" && value.KindOf(is) == value.KindNull {
 		return true // the text null and the value are one cell
 	}
 	a, _ := normalize.Fit(was, t, 0)
@@ -237,7 +237,7 @@ func (im *importer) isSameCell(f format.FieldChange) bool {
 	return value.Equal(a, b)
 }
 
-// isLostIn says whether a value of a column differs from the file's only by what a format cannot hold:
+// isLostIn reports whether a value of a column differs from the file's only by what a format cannot hold:
 // Parquet has null for an exception, and timestamps in UTC. That is no edit, with a base or without.
 func isLostIn(formatName string, t value.Type, inTable, inFile []byte) bool {
 	if formatName != "parquet" || value.Absent(inTable) {

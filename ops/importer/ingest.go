@@ -47,27 +47,27 @@ func newCurrentTable(ctx context.Context, r *plumbing.Repository, tableName stri
 }
 
 // Rows calls fn with the rows of the one table.
-func (p *currentTable) Rows(ctx context.Context, _, _ string, fn func(query.Row) error) error {
-	defer func() { p.atKey = nil }()
-	prefix := key.TablePrefix(p.Name)
-	return p.Tree.Range(ctx, prefix, key.PrefixEnd(prefix), func(k, row []byte) error {
-		p.atKey, p.atRow = k[len(prefix):], row
-		return fn(query.Row{Tuple: p.atKey, Data: p.Schema.Show(row)})
+func (t *currentTable) Rows(ctx context.Context, _, _ string, fn func(query.Row) error) error {
+	defer func() { t.atKey = nil }()
+	prefix := key.TablePrefix(t.Name)
+	return t.Tree.Range(ctx, prefix, key.PrefixEnd(prefix), func(k, row []byte) error {
+		t.atKey, t.atRow = k[len(prefix):], row
+		return fn(query.Row{Tuple: t.atKey, Data: t.Schema.Show(row)})
 	})
 }
 
 // storedRow returns a row as the state has it. That at which Rows is costs nothing.
-func (p *currentTable) storedRow(ctx context.Context, tuple []byte) ([]byte, error) {
-	if bytes.Equal(tuple, p.atKey) {
-		return p.atRow, nil
+func (t *currentTable) storedRow(ctx context.Context, tuple []byte) ([]byte, error) {
+	if bytes.Equal(tuple, t.atKey) {
+		return t.atRow, nil
 	}
-	row, _, err := p.Tree.Get(ctx, key.RowFromEncoded(p.Name, tuple))
+	row, _, err := t.Tree.Get(ctx, key.RowFromEncoded(t.Name, tuple))
 	return row, err
 }
 
 // ReadValue returns all that a long value holds, or the value itself if that is erased.
-func (p *currentTable) ReadValue(ctx context.Context, enc []byte) ([]byte, error) {
-	if whole, err := value.Whole(ctx, p.Ledger.Objects, enc); err == nil {
+func (t *currentTable) ReadValue(ctx context.Context, enc []byte) ([]byte, error) {
+	if whole, err := value.Whole(ctx, t.Ledger.Objects, enc); err == nil {
 		return whole, nil
 	}
 	return enc, nil
@@ -156,7 +156,8 @@ func (in *ingest) addOperation(spec table.Spec) error {
 	return in.add(in.writer().AppendPayload(nil, in.before.view, []table.Spec{spec}))
 }
 
-// canBulkInsert says whether the rows of a file can go into the table by all, which is faster than by row.
+// canBulkInsert reports whether the rows of a file can go into the table with bulkInsert, which is faster
+// than addRow.
 func (in *ingest) canBulkInsert(rows *format.Table) bool {
 	_, isUniform := rows.FieldNames()
 	return isUniform && in.asStored && len(in.defaults) == 0 && !in.before.texts && !in.before.integers

@@ -14,7 +14,7 @@ import (
 type keyMatcher struct {
 	rows    *format.Table
 	types   []key.Type     // of the key's columns; 0 for any
-	tag     byte           // begins the last key that had them, and tells the type of its first part
+	tag     byte           // begins the last key that had them, and gives the type of its first part
 	texts   bool           // keys may have texts
 	odd     map[string]int // rows whose keys are not written as most are, by normalize.Common
 	doubled [][2]int       // rows that name one row
@@ -46,50 +46,50 @@ func newKeyMatcher(rows *format.Table) *keyMatcher {
 }
 
 // findVariant returns the row that has a key in another spelling.
-func (s *keyMatcher) findVariant(tuple []byte) (i int, ok bool) {
-	if len(s.odd) == 0 && s.hasTypes(tuple) && (!s.texts || normalize.IsCommon(tuple)) {
+func (m *keyMatcher) findVariant(tuple []byte) (i int, ok bool) {
+	if len(m.odd) == 0 && m.hasTypes(tuple) && (!m.texts || normalize.IsCommon(tuple)) {
 		return 0, false
 	}
 	comps, err := key.Decode(tuple)
 	if err != nil {
 		return 0, false
 	}
-	if i, ok = s.odd[normalize.Common(comps)]; ok {
+	if i, ok = m.odd[normalize.Common(comps)]; ok {
 		return i, true
 	}
 	for _, other := range normalize.Others(comps) {
-		if i, ok = s.rows.Find(key.Append(nil, other...)); ok {
+		if i, ok = m.rows.Find(key.Append(nil, other...)); ok {
 			return i, true
 		}
 	}
 	return 0, false
 }
 
-// hasTypes says whether the parts of a key have the types that the file's have.
-func (s *keyMatcher) hasTypes(tuple []byte) bool {
-	if len(s.types) == 1 && tuple[0] == s.tag { // which spares most rows of a table the decoding
+// hasTypes reports whether the parts of a key have the types that the file's have.
+func (m *keyMatcher) hasTypes(tuple []byte) bool {
+	if len(m.types) == 1 && tuple[0] == m.tag { // which spares most rows of a table the decoding
 		return true
 	}
 	comps, _ := key.Decode(tuple)
-	has := slices.EqualFunc(comps, s.types, func(c key.Component, want key.Type) bool { return c.Type() == want })
+	has := slices.EqualFunc(comps, m.types, func(c key.Component, want key.Type) bool { return c.Type() == want })
 	if has {
-		s.tag = tuple[0]
+		m.tag = tuple[0]
 	}
 	return has
 }
 
-// keyForNewRow returns a key as a new row of the file has it: a text where its column has texts, though the key may
-// be an integer, and the other way round.
-func (s *keyMatcher) keyForNewRow(tuple []byte) []byte {
+// keyForNewRow returns a key as a new row of the file has it: a text where its column has texts, though the
+// key may be an integer, and the other way round.
+func (m *keyMatcher) keyForNewRow(tuple []byte) []byte {
 	comps, err := key.Decode(tuple)
-	if err != nil || len(comps) > len(s.types) {
+	if err != nil || len(comps) > len(m.types) {
 		return tuple
 	}
-	_, cells := s.rows.FieldNames() // which tell no types, unlike JSON
+	_, cells := m.rows.FieldNames() // which carry no types, unlike JSON
 	for i := range comps {
-		if n, ok := normalize.AsInteger(comps[i]); ok && s.types[i] == key.TypeInt {
+		if n, ok := normalize.AsInteger(comps[i]); ok && m.types[i] == key.TypeInt {
 			comps[i] = n
-		} else if comps[i].Type() == key.TypeInt && (s.types[i] != 0 || cells) {
+		} else if comps[i].Type() == key.TypeInt && (m.types[i] != 0 || cells) {
 			comps[i] = key.Text(comps[i].String())
 		}
 	}

@@ -25,8 +25,8 @@ const (
 	linesName = "jsonl"
 )
 
-// Reading holds the settings for reading a file that the file itself does not show. The zero value detects
-// everything (see format.Options).
+// ReadSettings holds the settings for reading a file that the file itself does not show. The zero value
+// detects everything (see format.Options).
 type Reading struct {
 	Format    string `json:"format,omitempty"` // csv if empty
 	Sheet     string `json:"sheet,omitempty"`
@@ -35,7 +35,7 @@ type Reading struct {
 	Decimal   string `json:"decimal,omitempty"`
 	HeaderRow int    `json:"header_row,omitempty"`
 	LastRow   int    `json:"-"`
-	// Order says whether the day or the month comes first in the file as it is now: dmy or mdy.
+	// Order reports whether the day or the month comes first in the file as it is now: dmy or mdy.
 	Order string `json:"-"`
 	// Layouts are the date formats that the file's columns had last.
 	Layouts map[string]locale.Layout `json:"layouts,omitempty"`
@@ -51,7 +51,7 @@ type Reading struct {
 	loose []string // columns that do not fit their types: named once they are read as found, twice as text
 }
 
-// IsText says whether the file is CSV or TSV.
+// IsText reports whether the file is CSV or TSV.
 func (r *Reading) IsText() bool { return r.Format == "" || formats.IsSeparated(r.Format) }
 
 // Request returns the import that reads the file in the same way.
@@ -103,9 +103,9 @@ func (req *Request) options(stated *table.Schema, edition uint64) (opt format.Op
 	if stated != nil {
 		opt.AnyCase = true
 		for _, c := range stated.Columns {
-			// A cell of CSV does not tell by itself that it is a list or bytes.
-			told := req.Format == jsonName || c.Type != value.TypeList && c.Type != value.TypeBytes && c.Type != value.TypeAny
-			if c.Found && told {
+			// A cell of CSV does not show by itself that it is a list or bytes.
+			keepsType := req.Format == jsonName || c.Type != value.TypeList && c.Type != value.TypeBytes && c.Type != value.TypeAny
+			if c.Found && keepsType {
 				opt.Found[c.Name] = c.Type
 			} else if !c.Open {
 				opt.Types[c.Name] = c.Type
@@ -240,7 +240,8 @@ func isKeyless(opt format.Options) bool { return keyless.Is(opt.Key) || opt.Head
 
 func isBlank(data []byte) bool { return len(bytes.TrimSpace(data)) == 0 }
 
-// ShowsUnicode says whether a text is valid UTF-8 beyond ASCII, or begins with the byte order mark of UTF-16.
+// ShowsUnicode reports whether a text is valid UTF-8 beyond ASCII, or begins with the byte order mark of
+// UTF-16.
 func ShowsUnicode(text []byte) bool {
 	return utf8.Valid(text) && utf8.RuneCount(text) < len(text) || bytes.HasPrefix(text, []byte("\xff\xfe")) || bytes.HasPrefix(text, []byte("\xfe\xff"))
 }

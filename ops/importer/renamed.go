@@ -78,7 +78,8 @@ func (f File) columnIndex(name string) int {
 	return columns[format.Place(columns, name)].Position
 }
 
-// columnsMissingFrom returns the columns that the table knows, or is to, and that another version does not have.
+// columnsMissingFrom returns the columns that the table knows, or is to, and that another version does not
+// have.
 func (f File) columnsMissingFrom(other File) (names []string) {
 	has := other.Names.Reversed()
 	for _, k := range f.Rows.Columns() {
@@ -89,15 +90,16 @@ func (f File) columnsMissingFrom(other File) (names []string) {
 	return names
 }
 
-// columnSimilarity counts the rows that have something in one of two columns, and those that have the same in both.
+// columnSimilarity counts the rows that have something in one of two columns, and those that have the same in
+// both.
 type columnSimilarity struct {
 	same, all int
 	first     string // value that both have
 	several   bool   // values that both have
 }
 
-// isSameColumn says whether two columns are likely to be one. One value in all rows tells nothing.
-func (n *columnSimilarity) isSameColumn() bool { return n.several && (n.all-n.same)*mostAlike <= n.all }
+// isSameColumn reports whether two columns are likely to be one. One value in all rows is no evidence.
+func (s *columnSimilarity) isSameColumn() bool { return s.several && (s.all-s.same)*mostAlike <= s.all }
 
 func compareColumns(a, b File, gone, fresh []string) [][]columnSimilarity {
 	out := make([][]columnSimilarity, len(gone))
@@ -117,17 +119,17 @@ func compareColumns(a, b File, gone, fresh []string) [][]columnSimilarity {
 	return out
 }
 
-func (n *columnSimilarity) observe(was, is string) {
+func (s *columnSimilarity) observe(was, is string) {
 	if was == "" && is == "" {
 		return
 	}
-	if n.all++; was != is {
+	if s.all++; was != is {
 		return
 	}
-	if n.same++; n.same == 1 {
-		n.first = is
+	if s.same++; s.same == 1 {
+		s.first = is
 	}
-	n.several = n.several || is != n.first
+	s.several = s.several || is != s.first
 }
 
 // detectRenames finds the columns that have another name in the file, and reads it again with their types.

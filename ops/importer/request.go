@@ -100,7 +100,7 @@ func CheckKey(tableName string, schema *table.Schema, asked []string) error {
 	return &otherKeyError{tableName, schema.Key}
 }
 
-// HasKey says whether a schema, which may be nil, has a key. That of a dropped table has none.
+// HasKey reports whether a schema, which may be nil, has a key. That of a dropped table has none.
 func HasKey(schema *table.Schema) bool { return schema != nil && len(schema.Key) > 0 }
 
 type otherKeyError struct {

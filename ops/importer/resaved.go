@@ -61,7 +61,8 @@ func countChangedCells(tally autoconvert.Tally, c *format.Change) {
 	}
 }
 
-// detectReformatting says whether a spreadsheet has reformatted a kind of text between a and b, and in which layout.
+// detectReformatting reports whether a spreadsheet has reformatted a kind of text between a and b, and in
+// which layout.
 func detectReformatting(a, b File, kind autoconvert.Kind, c *autoconvert.Count) (layout string, is bool) {
 	isOfKind := func(text string) bool { return slices.Contains(autoconvert.All(text), kind.Manner) }
 	switch kind.Manner {
@@ -74,12 +75,12 @@ func detectReformatting(a, b File, kind autoconvert.Kind, c *autoconvert.Count) 
 		layout = width.Layout()
 		return layout, (c.Same > 1 || layout != "" && codes > 2) && normalize.FewKept*b.countTexts(kind.Column, isOfKind) <= c.Same
 	}
-	telling := c.Same > 1 || slices.Contains([]autoconvert.Manner{autoconvert.LongNumber, autoconvert.LongDecimal, autoconvert.Formula}, kind.Manner)
+	isSignificant := c.Same > 1 || slices.Contains([]autoconvert.Manner{autoconvert.LongNumber, autoconvert.LongDecimal, autoconvert.Formula}, kind.Manner)
 	if kind.Manner == autoconvert.Moment { // only where the file has no place for what is lost
 		written := string(b.Reading.Layouts[kind.Column])
-		telling = strings.Contains(written, "%y") || strings.Contains(written, "%M") && !strings.Contains(written, "%S")
+		isSignificant = strings.Contains(written, "%y") || strings.Contains(written, "%M") && !strings.Contains(written, "%S")
 	}
-	return "", telling && 2*(a.countTexts(kind.Column, isOfKind)-c.Touched) <= c.Same
+	return "", isSignificant && 2*(a.countTexts(kind.Column, isOfKind)-c.Touched) <= c.Same
 }
 
 // countTexts counts the cells of a column whose plain forms are of some kind.
@@ -184,8 +185,8 @@ func (r Reading) codeWidths(columns []string) map[string]int {
 	return digits
 }
 
-// restoreKeyZeros restores the leading zeros that a spreadsheet has dropped from the keys since version a. It does so
-// only where all codes of a column had the same length.
+// restoreKeyZeros restores the leading zeros that a spreadsheet has dropped from the keys since version a. It
+// does so only where all codes of a column had the same length.
 func (f File) restoreKeyZeros(a File) File {
 	lost := normalize.FindLostZeros(2, a.Rows.Keys, a.hasRow, f.hasRow)
 	if lost == nil {

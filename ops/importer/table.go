@@ -20,13 +20,13 @@ import (
 	"aergo/table/value"
 )
 
-// Door is the part of repo.Door that files with a base need. The repository may be open in another process.
+// API is the part of repo.API that files with a base need. The repository may be open in another process.
 type Door interface {
 	rowReader
 	Status(ctx context.Context) (query.Status, error)
 	Schema(ctx context.Context, tableName, at string) (*table.Schema, error)
 	Diff(ctx context.Context, from, to, tableName string, fn func(query.Difference) error) error
-	Apply(ctx context.Context, verb string, transactions [][]table.Spec) (edit.Prepared, error)
+	Apply(ctx context.Context, operation string, transactions [][]table.Spec) (edit.Prepared, error)
 	ChangeSchema(ctx context.Context, req edit.SchemaChange) (edit.SchemaChanged, error)
 }
 
@@ -47,16 +47,16 @@ type Table struct {
 
 // Open returns a table at a revision, or with pending changes if rev is "". It fails with ErrKey if the table
 // has no key, since no file can show it then.
-func Open(ctx context.Context, door Door, name, rev string) (*Table, error) {
-	schema, err := door.Schema(ctx, name, rev)
+func Open(ctx context.Context, api Door, name, rev string) (*Table, error) {
+	schema, err := api.Schema(ctx, name, rev)
 	if err != nil {
 		return nil, err
 	}
 	if !HasKey(schema) || len(schema.Columns) == 0 {
 		return nil, fmt.Errorf("table %s: %w", name, ErrKey)
 	}
-	t := &Table{Name: name, Schema: schema, Edition: plumbing.NewEdition, from: door, rev: rev}
-	st, err := door.Status(ctx)
+	t := &Table{Name: name, Schema: schema, Edition: plumbing.NewEdition, from: api, rev: rev}
+	st, err := api.Status(ctx)
 	if st.Outdated != nil {
 		t.Edition = st.Outdated.Edition
 	}

@@ -30,7 +30,8 @@ func trackingPut(path string) table.Spec {
 	return table.Spec{Code: table.Put, Table: TiesTable, Key: []key.Component{key.Text(path)}}
 }
 
-// trackingTransaction returns the transaction that notes which file shows the table, and in which form; none if no file does.
+// trackingTransaction returns the transaction that notes which file shows the table, and in which form; none
+// if no file does.
 func (im *importer) trackingTransaction(schema *table.Schema) ([][]table.Spec, error) {
 	if im.req.File == "" {
 		return nil, nil

@@ -20,8 +20,8 @@ type schemaExtension struct {
 	grown  []edit.Grown // columns that have outgrown their types
 }
 
-// extendSchema returns the table's schema with some columns of a file. Types that somebody has stated stay, and those
-// in byHand count as stated from now on.
+// extendSchema returns the table's schema with some columns of a file. Types that somebody has stated stay,
+// and those in byHand count as stated from now on.
 func (t *Table) extendSchema(columns []format.Column, byHand map[string]value.Type) schemaExtension {
 	g, next := schemaExtension{schema: t.Schema.Copy()}, t.Schema.Next()
 	if !HasKey(t.Schema) {

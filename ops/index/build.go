@@ -63,11 +63,12 @@ func build(ctx context.Context, f folder, d *Definition, t *query.TableReader) e
 type sorter struct {
 	folder  folder
 	data    []byte
-	places  []entryOffset
+	offsets []entryOffset
 	spilled []*file
 }
 
-// entryOffset is where an entry lies in the data. Its first bytes decide most comparisons without a look there.
+// entryOffset is where an entry lies in the data. Its first bytes decide most comparisons without a look
+// there.
 type entryOffset struct {
 	head     [2]uint64
 	from, to uint32
@@ -78,7 +79,7 @@ func (s *sorter) add(data []byte) {
 	if len(data) > len(s.data) {
 		var head [16]byte
 		copy(head[:], data[len(s.data):])
-		s.places = append(s.places, entryOffset{
+		s.offsets = append(s.offsets, entryOffset{
 			head: [2]uint64{binary.BigEndian.Uint64(head[:]), binary.BigEndian.Uint64(head[8:])},
 			from: uint32(len(s.data)), to: uint32(len(data)),
 		})
@@ -86,7 +87,7 @@ func (s *sorter) add(data []byte) {
 	s.data = data
 }
 
-func (s *sorter) sizeBytes() int { return len(s.data) + 24*len(s.places) }
+func (s *sorter) sizeBytes() int { return len(s.data) + 24*len(s.offsets) }
 
 // all returns the entries, ascending.
 func (s *sorter) all() entryIterator {
@@ -101,7 +102,7 @@ func (s *sorter) all() entryIterator {
 func (s *sorter) sorted() entryIterator {
 	var sorting sync.WaitGroup
 	var halves []entryIterator
-	for _, half := range [][]entryOffset{s.places[:len(s.places)/2], s.places[len(s.places)/2:]} {
+	for _, half := range [][]entryOffset{s.offsets[:len(s.offsets)/2], s.offsets[len(s.offsets)/2:]} {
 		sorting.Go(func() { slices.SortFunc(half, s.compare) })
 		halves = append(halves, func() (entry, error) {
 			if len(half) == 0 {
@@ -126,7 +127,7 @@ func (s *sorter) compare(a, b entryOffset) int {
 	return bytes.Compare(s.data[a.from:a.to], s.data[b.from:b.to])
 }
 
-// spill moves the entries that are in memory into a draft.
+// spill moves the entries that are in memory into a temporary file.
 func (s *sorter) spill() error {
 	draft, err := s.folder.createTemp()
 	if err != nil {
@@ -141,7 +142,7 @@ func (s *sorter) spill() error {
 	if !run.readDirectory(object.Hash{}) {
 		return unavailableError(errDamaged)
 	}
-	s.data, s.places = s.data[:0], s.places[:0]
+	s.data, s.offsets = s.data[:0], s.offsets[:0]
 	return nil
 }
 

@@ -36,8 +36,8 @@ type entry struct {
 	gone  bool
 }
 
-// entryIterator returns the next of some ascending entries, which is valid until the next call. After the last one
-// its bytes are nil.
+// entryIterator yields entries in ascending order. Each is valid until the next call. After the last one its
+// bytes are nil.
 type entryIterator func() (entry, error)
 
 // writeFile writes a file, which is to be opened with the same seal.
@@ -126,7 +126,7 @@ func (f *file) close() {
 	}
 }
 
-// readDirectory says whether the directory and the trailer are sound.
+// readDirectory reports whether the directory and the trailer are sound.
 func (f *file) readDirectory(seal object.Hash) bool {
 	info, err := f.disk.Stat()
 	if err != nil || info.Size() < trailerBytes {

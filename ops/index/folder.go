@@ -82,7 +82,7 @@ func parseName(text string) (n fileName, ok bool) {
 
 func (f folder) pathOf(n fileName) string { return filepath.Join(f.path, n.String()) }
 
-// seal ties a file to its folder and its name.
+// seal binds a file to its folder and its name.
 func (f folder) seal(n fileName) object.Hash {
 	return object.Sum(slices.Concat(f.id[:], n.state[:], n.base[:]))
 }
@@ -127,7 +127,8 @@ func discard(draft *os.File) {
 	_ = os.Remove(draft.Name()) // or Sweep does
 }
 
-// write fills a draft and gives it a name. Then it removes the oldest files. It fails with ErrUnavailable.
+// write fills a temporary file and gives it a name. Then it removes the oldest files. It fails with
+// ErrUnavailable.
 func (f folder) write(ctx context.Context, draft *os.File, n fileName, all entryIterator) error {
 	err := errors.Join(writeFile(draft, f.seal(n), all), f.inheritPermissions(draft), draft.Close())
 	if err == nil {
@@ -149,7 +150,7 @@ func (f folder) write(ctx context.Context, draft *os.File, n fileName, all entry
 	return nil
 }
 
-// inheritPermissions lets those read a draft who may read its folder.
+// inheritPermissions lets those read a temporary file who may read its folder.
 func (f folder) inheritPermissions(draft *os.File) error {
 	info, err := os.Stat(f.path)
 	if err == nil {

@@ -25,8 +25,8 @@ func iterateFrom(all []entry, least []byte) entryIterator {
 	return iterate(all[at:])
 }
 
-// mergeRuns returns the entries of two runs in one. What both have has come in one and gone in the other, and is
-// left out.
+// mergeRuns returns the entries of two runs in one. What both have has come in one and gone in the other, and
+// is left out.
 func mergeRuns(a, b entryIterator) entryIterator {
 	runs := [2]entryIterator{a, b}
 	var heads [2]entry
@@ -58,7 +58,7 @@ func mergeRuns(a, b entryIterator) entryIterator {
 	}
 }
 
-// mergeAllRuns is merged for one run or more.
+// mergeAllRuns is mergeRuns for one run or more.
 func mergeAllRuns(runs []entryIterator) entryIterator {
 	if len(runs) == 1 {
 		return runs[0]
@@ -66,7 +66,7 @@ func mergeAllRuns(runs []entryIterator) entryIterator {
 	return mergeRuns(mergeAllRuns(runs[:len(runs)/2]), mergeAllRuns(runs[len(runs)/2:]))
 }
 
-// mergeLists is merged for lists.
+// mergeLists is mergeRuns for lists.
 func mergeLists(a, b []entry) []entry {
 	all := make([]entry, 0, len(a)+len(b))
 	next := mergeRuns(iterate(a), iterate(b))

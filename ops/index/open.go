@@ -29,8 +29,8 @@ const (
 	maxChangedEntries = 8 * maxChangedRows
 )
 
-// openIndex returns an index for the state of a table. It fails with ErrUnavailable, or because the table cannot
-// be read.
+// openIndex returns an index for the state of a table. It fails with ErrUnavailable, or because the table
+// cannot be read.
 func openIndex(ctx context.Context, f folder, d *Definition, t *query.TableReader) (*index, error) {
 	if !IsKept(f.repo) {
 		return nil, ErrUnavailable
@@ -240,7 +240,7 @@ func (o opener) save(ctx context.Context, x *index) *index {
 	return saved
 }
 
-// isStored says whether the packs of a repository have a state.
+// isStored reports whether the packs of a repository have a state.
 func isStored(ctx context.Context, r *plumbing.Repository, root object.Hash) (bool, error) {
 	chain, err := r.Chain()
 	if err != nil {
@@ -249,17 +249,17 @@ func isStored(ctx context.Context, r *plumbing.Repository, root object.Hash) (bo
 	return chain.Objects.Has(ctx, root)
 }
 
-// indexLocks has a channel for each definition, which is full while a caller of the open repository works on it.
+// indexLocks holds one lock per index definition, so that only one goroutine builds an index.
 type indexLocks struct{ sync.Map }
 
 // lockIndex waits until no other caller works on an index, and returns the function that lets the next one.
 func lockIndex(ctx context.Context, f folder) (done func(), err error) {
 	all := plumbing.Shared(f.repo, func(*plumbing.Repository) *indexLocks { return &indexLocks{} })
 	kept, _ := all.LoadOrStore(f.id, make(chan struct{}, 1))
-	turn := kept.(chan struct{})
+	sem := kept.(chan struct{})
 	select {
-	case turn <- struct{}{}:
-		return func() { <-turn }, nil
+	case sem <- struct{}{}:
+		return func() { <-sem }, nil
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}

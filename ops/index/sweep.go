@@ -51,8 +51,8 @@ func Sweep(ctx context.Context, r *plumbing.Repository) error {
 	})
 }
 
-// liveFolders returns the folders of the indexes that some branch has, or the present state. A state that cannot
-// be read has none.
+// liveFolders returns the folders of the indexes that some branch has, or the present state. A state that
+// cannot be read has none.
 func liveFolders(ctx context.Context, r *plumbing.Repository) (map[object.Hash]folder, error) {
 	branches, err := r.Refs.Branches(ctx)
 	if err != nil {
@@ -80,7 +80,7 @@ func liveFolders(ctx context.Context, r *plumbing.Repository) (map[object.Hash]f
 // usualDerivedFolder is where the command line keeps derived data, in the folder of a repository.
 const usualDerivedFolder = "derived"
 
-// Forget removes every value of the repository that queries have cached: all index files, and the columns
+// DropAll removes every value of the repository that queries have cached: all index files, and the columns
 // in memory. A query that runs meanwhile may create new ones.
 func Forget(r *plumbing.Repository) error {
 	columnar.Forget(r)

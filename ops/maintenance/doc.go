@@ -1,3 +1,3 @@
-// Package maintenance checks a repository and cleans it up: Verify executes its blocks again, Fsck reads
-// every file, GC removes unreachable objects, Mend repairs what is damaged.
+// Package maintenance checks and cleans up a repository. Verify executes its blocks again, Fsck reads every
+// file, GC removes unreachable objects, and Repair fixes damage.
 package maintenance

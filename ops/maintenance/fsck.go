@@ -184,11 +184,11 @@ func (f *fsck) checkPacks(ctx context.Context) error {
 
 // checkPacksIn reads the packs of a folder.
 func (f *fsck) checkPacksIn(ctx context.Context, folder string, disk plumbing.Store) error {
-	told := map[string]bool{}
+	reported := map[string]bool{}
 	stats, err := disk.Fsck(ctx, func(e *store.CorruptError) error {
 		p := Problem{File: path.Join(folder, e.File), Offset: e.Offset, What: e.Reason, Object: e.Object}
-		if !told[p.File] {
-			p.What, told[p.File] = p.What+f.describeSharers(p.File), true
+		if !reported[p.File] {
+			p.What, reported[p.File] = p.What+f.describeSharers(p.File), true
 		}
 		f.out.Problems = append(f.out.Problems, p)
 		return nil
@@ -304,23 +304,23 @@ func (f *fsck) checkInboxes() error {
 // checkReachable checks that all objects to which the roots lead are stored.
 func (f *fsck) checkReachable(ctx context.Context, roots *walk.Roots) error {
 	seen := walk.HashSet{}
-	told := map[string]bool{}
-	tell := func(err error) error {
+	reported := map[string]bool{}
+	report := func(err error) error {
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
-		if what := err.Error(); !told[what] {
-			told[what] = true
+		if what := err.Error(); !reported[what] {
+			reported[what] = true
 			f.report("", err)
 		}
 		return nil
 	}
 	files, w := blobstore.Set{}, seen.Stored(f.repo)
 	present := w.Found
-	w.Fault, w.File = tell, files.Add
+	w.Fault, w.File = report, files.Add
 	w.Found = func(ctx context.Context, kind object.Kind, h object.Hash) error {
 		if err := present(ctx, kind, h); err != nil {
-			return tell(err)
+			return report(err)
 		}
 		return nil
 	}

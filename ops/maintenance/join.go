@@ -15,9 +15,10 @@ const (
 	ManyPacks = 32
 )
 
-// JoinPacks merges the small packs into a few large ones if there are at least many, and says whether it did.
-// Small commits leave many packs over time, and reading everything opens as many files. Frames that were
-// compressed in a hurry are compressed well, and the rest are copied as they are. No object is removed.
+// JoinPacks merges the small packs into a few large ones if there are at least many, and reports whether it
+// did. Small commits leave many packs over time, and reading everything opens as many files. Frames that were
+// stored with fast compression are compressed well, and the rest are copied as they are. No object is
+// removed.
 func JoinPacks(ctx context.Context, r *plumbing.Repository, many int) (bool, error) {
 	infos, err := durable.List(r.FS, plumbing.PacksFolder)
 	if err != nil {

@@ -21,18 +21,18 @@ import (
 	"aergo/repo/store"
 )
 
-// MendReport says what Mend has done and what is still wrong.
+// RepairReport says what Repair has done and what is still wrong.
 type MendReport struct {
-	Done     []string // a line for each thing that was mended, or lost for good
+	Done     []string // a line for each thing that was repaired, or lost for good
 	Received uint64   // objects that came from remotes
 	Left     FsckReport
 }
 
-// Mend repairs a damaged repository: first the files, from what can be read of them, then lost refs, from the
-// operation log, then missing objects, from the remotes or from the repositories at the paths in from.
+// Repair repairs a damaged repository: first the files, from what can be read of them, then lost refs, from
+// the operation log, then missing objects, from the remotes or from the repositories at the paths in from.
 // Backups among those also restore lost pending work and stashes. Everything received is checked. A file that
-// could not be read in full is kept, with the ending .damaged. A crash loses nothing: the next Mend goes on.
-// Last, each branch with a damaged schema gets a commit that repairs it.
+// could not be read in full is kept, with the ending .damaged. A crash loses nothing: the next Repair goes
+// on. Last, each branch with a damaged schema gets a commit that repairs it.
 func Mend(ctx context.Context, r *plumbing.Repository, from ...string) (MendReport, error) {
 	m := repairJob{repo: r, from: from, cut: map[string]bool{}}
 	if r.Config().Values == plumbing.InVolumes { // what is damaged there may have to come from elsewhere
@@ -54,7 +54,7 @@ func Mend(ctx context.Context, r *plumbing.Repository, from ...string) (MendRepo
 	return m.out, err
 }
 
-// repairJob is a running Mend.
+// repairJob is a running Repair.
 type repairJob struct {
 	repo *plumbing.Repository
 	from []string
@@ -66,139 +66,139 @@ type repairJob struct {
 	cut         map[string]bool // the folders of pools of which this repair has dropped a part
 }
 
-func (m *repairJob) reportf(format string, args ...any) {
-	m.out.Done = append(m.out.Done, fmt.Sprintf(format, args...))
+func (rj *repairJob) reportf(format string, args ...any) {
+	rj.out.Done = append(rj.out.Done, fmt.Sprintf(format, args...))
 }
 
-func (m *repairJob) run(ctx context.Context) error {
-	r := m.repo
+func (rj *repairJob) run(ctx context.Context) error {
+	r := rj.repo
 	unlock, err := erase.AcquireAll(ctx, r)
 	if err != nil {
 		return err
 	}
 	defer unlock()
 
-	if err := m.repairLog(ctx); err != nil {
+	if err := rj.repairLog(ctx); err != nil {
 		return err
 	}
 	fixed, lost, err := r.Refs.Mend(ctx)
 	for _, file := range fixed {
-		m.reportf("%s: one bit corrected", path.Join(plumbing.RefsFolder, file))
+		rj.reportf("%s: one bit corrected", path.Join(plumbing.RefsFolder, file))
 	}
 	if err != nil {
 		return err
 	}
-	if err := m.restorePoolFiles(ctx); err != nil {
+	if err := rj.restorePoolFiles(ctx); err != nil {
 		return err
 	}
-	if err := m.repairPools(); err != nil {
+	if err := rj.repairPools(); err != nil {
 		return err
 	}
-	if err := m.repairPacks(ctx); err != nil {
+	if err := rj.repairPacks(ctx); err != nil {
 		return err
 	}
 	if err := r.Recover(ctx); err != nil {
 		return err
 	}
-	if err := m.restoreLostWork(ctx); err != nil {
+	if err := rj.restoreLostWork(ctx); err != nil {
 		return err
 	}
-	if err := m.restoreRefs(ctx, lost); err != nil {
+	if err := rj.restoreRefs(ctx, lost); err != nil {
 		return err
 	}
-	if err := m.fetchMissingObjects(ctx); err != nil {
+	if err := rj.fetchMissingObjects(ctx); err != nil {
 		return err
 	}
-	if err := m.rewindLostHeads(ctx); err != nil {
+	if err := rj.rewindLostHeads(ctx); err != nil {
 		return err
 	}
-	if err := m.recordVanished(ctx); err != nil || !erase.IsInterrupted(r) {
+	if err := rj.recordVanished(ctx); err != nil || !erase.IsInterrupted(r) {
 		return err
 	}
 	if err := erase.Purge(ctx, r); err != nil {
-		m.reportf("erasing: %v", err) // something is still missing, and fsck says what
+		rj.reportf("erasing: %v", err) // something is still missing, and fsck says what
 		return ctx.Err()
 	}
-	m.reportf("erasing: an interrupted erasure has been completed")
+	rj.reportf("erasing: an interrupted erasure has been completed")
 	return nil
 }
 
-func (m *repairJob) repairLog(ctx context.Context) error {
-	fixed, err := m.repo.Log.Mend(ctx)
+func (rj *repairJob) repairLog(ctx context.Context) error {
+	fixed, err := rj.repo.Log.Mend(ctx)
 	if err != nil || fixed == nil {
 		return err
 	}
 	if fixed.Lines > 0 {
-		m.reportf("%s: one bit corrected", plumbing.OperationsFile)
+		rj.reportf("%s: one bit corrected", plumbing.OperationsFile)
 	}
 	switch {
 	case fixed.Lost == 0:
 	case fixed.Kept == "":
-		m.reportf("%s: the file is gone; operations that cannot be undone: %d", plumbing.OperationsFile, fixed.Lost)
+		rj.reportf("%s: the file is gone; operations that cannot be undone: %d", plumbing.OperationsFile, fixed.Lost)
 	default:
-		m.reportf("%s: part could not be read, and is kept as %s; operations that cannot be undone: %d", plumbing.OperationsFile, fixed.Kept, fixed.Lost)
+		rj.reportf("%s: part could not be read, and is kept as %s; operations that cannot be undone: %d", plumbing.OperationsFile, fixed.Kept, fixed.Lost)
 	}
 	return nil
 }
 
-// repairPools mends the pending transactions and the accepted submissions.
-func (m *repairJob) repairPools() error {
-	pools, err := m.repo.PendingBranches()
+// repairPools repairs the pending transactions and the accepted submissions.
+func (rj *repairJob) repairPools() error {
+	pools, err := rj.repo.PendingBranches()
 	if err != nil {
 		return err
 	}
-	inboxes, err := mempool.Branches(m.repo)
+	inboxes, err := mempool.Branches(rj.repo)
 	if err != nil {
 		return err
 	}
-	var mend []func() (*wal.Mended, error)
+	var repairs []func() (*wal.Mended, error)
 	for _, name := range pools {
-		mend = append(mend, m.repo.PendingJournal(name).Mend)
+		repairs = append(repairs, rj.repo.PendingJournal(name).Mend)
 	}
 	for _, name := range inboxes {
-		mend = append(mend, m.repo.Inbox(name).Mend)
+		repairs = append(repairs, rj.repo.Inbox(name).Mend)
 	}
-	for _, fn := range mend {
+	for _, fn := range repairs {
 		fixed, err := fn()
 		if fixed != nil && fixed.LostBytes > 0 {
-			m.cut[path.Dir(fixed.File)] = true
+			rj.cut[path.Dir(fixed.File)] = true
 		}
 		switch {
 		case err != nil:
 			return err
 		case fixed == nil:
 		case fixed.LostBytes == 0:
-			m.reportf("%s: one bit corrected", fixed.File)
+			rj.reportf("%s: one bit corrected", fixed.File)
 		case fixed.Kept == "":
-			m.reportf("%s: the file is gone, and with it %d bytes", fixed.File, fixed.LostBytes)
+			rj.reportf("%s: the file is gone, and with it %d bytes", fixed.File, fixed.LostBytes)
 		default:
-			m.reportf("%s: %d bytes could not be read; the file is kept as %s", fixed.File, fixed.LostBytes, fixed.Kept)
+			rj.reportf("%s: %d bytes could not be read; the file is kept as %s", fixed.File, fixed.LostBytes, fixed.Kept)
 		}
 	}
 	return nil
 }
 
-func (m *repairJob) repairPacks(ctx context.Context) error {
-	disk, err := m.repo.OpenStore()
+func (rj *repairJob) repairPacks(ctx context.Context) error {
+	disk, err := rj.repo.OpenStore()
 	if err != nil {
 		return err
 	}
 	fixed, err := disk.Repair(ctx)
 	if fixed.Packs > 0 {
-		m.reportf("%s: %d packs rewritten with %d objects; %d bits corrected", plumbing.PacksFolder, fixed.Packs, fixed.Objects, fixed.Bits)
+		rj.reportf("%s: %d packs rewritten with %d objects; %d bits corrected", plumbing.PacksFolder, fixed.Packs, fixed.Objects, fixed.Bits)
 	}
 	for _, name := range fixed.Kept {
-		m.reportf("%s: part of it could not be read; the file is kept", path.Join(plumbing.PacksFolder, name))
+		rj.reportf("%s: part of it could not be read; the file is kept", path.Join(plumbing.PacksFolder, name))
 	}
 	return err
 }
 
-// restoreRefs sets the refs that are gone to what the newest operation on each says. lost are the files of those
-// that could not be read.
-func (m *repairJob) restoreRefs(ctx context.Context, lost []string) error {
-	r := m.repo
+// restoreRefs sets the refs that are gone to what the newest operation on each says. lost are the files of
+// those that could not be read.
+func (rj *repairJob) restoreRefs(ctx context.Context, lost []string) error {
+	r := rj.repo
 	if r.Config().Network {
-		return nil // the delegates tell what they are
+		return nil // the delegates determine them
 	}
 	seen := map[string]bool{}
 	for entry, err := range r.Log.List(ctx) {
@@ -217,7 +217,7 @@ func (m *repairJob) restoreRefs(ctx context.Context, lost []string) error {
 			if err := r.SetRecorded(ctx, oplog.Change{Name: ch.Name, Before: ch.After}); err != nil {
 				return err
 			}
-			m.reportf("%s: set to what it was after operation %d", file, entry.N)
+			rj.reportf("%s: set to what it was after operation %d", file, entry.N)
 		}
 	}
 	if _, err := r.Refs.Head(ctx); errors.Is(err, ref.ErrNotFound) {
@@ -225,23 +225,23 @@ func (m *repairJob) restoreRefs(ctx context.Context, lost []string) error {
 			return err
 		}
 		seen[plumbing.RefFile("HEAD")] = true
-		m.reportf("%s: set to %s", plumbing.RefFile("HEAD"), plumbing.DefaultBranch)
+		rj.reportf("%s: set to %s", plumbing.RefFile("HEAD"), plumbing.DefaultBranch)
 	}
 	for _, file := range lost {
 		if !seen[path.Join(plumbing.RefsFolder, file)] && !strings.HasPrefix(file, "remotes/") {
-			m.reportf("%s: could not be read, and no operation says what it was", path.Join(plumbing.RefsFolder, file))
+			rj.reportf("%s: could not be read, and no operation says what it was", path.Join(plumbing.RefsFolder, file))
 		}
 	}
 	return nil
 }
 
 // fetchMissingObjects takes missing objects from the remotes, until none is missing.
-func (m *repairJob) fetchMissingObjects(ctx context.Context) error {
-	r := m.repo
+func (rj *repairJob) fetchMissingObjects(ctx context.Context) error {
+	r := rj.repo
 	if _, err := r.OpenStore(); err != nil {
 		return err
 	}
-	from := m.from
+	from := rj.from
 	if len(from) == 0 {
 		remotes, err := remote.List(ctx, r)
 		if err != nil {
@@ -264,21 +264,21 @@ func (m *repairJob) fetchMissingObjects(ctx context.Context) error {
 			return err
 		}
 		if err != nil {
-			m.reportf("%s: nothing could be fetched: %v", name, err)
+			rj.reportf("%s: nothing could be fetched: %v", name, err)
 			continue
 		}
-		m.out.Received += got.Objects
+		rj.out.Received += got.Objects
 		if got.Objects > 0 {
-			m.reportf("%s: %d missing objects were fetched from there", name, got.Objects)
+			rj.reportf("%s: %d missing objects were fetched from there", name, got.Objects)
 		}
 	}
 	return nil
 }
 
-// rewindLostHeads sets branches whose newest block is lost for good back to the newest operation whose block is here. A
-// folder that was copied while it was in use has such branches.
-func (m *repairJob) rewindLostHeads(ctx context.Context) error {
-	r := m.repo
+// rewindLostHeads sets branches whose newest block is lost for good back to the newest operation whose block
+// is here. A folder that was copied while it was in use has such branches.
+func (rj *repairJob) rewindLostHeads(ctx context.Context) error {
+	r := rj.repo
 	branches, err := r.Refs.Branches(ctx)
 	if err != nil || r.Config().Network {
 		return err
@@ -314,7 +314,7 @@ func (m *repairJob) rewindLostHeads(ctx context.Context) error {
 				if err := r.SetRecorded(ctx, oplog.Change{Name: ch.Name, Before: state}); err != nil {
 					return err
 				}
-				m.reportf("%s: block %s is lost; set back to block %s", plumbing.RefFile(ch.Name), head, named.Head.Short())
+				rj.reportf("%s: block %s is lost; set back to block %s", plumbing.RefFile(ch.Name), head, named.Head.Short())
 				delete(lost, ch.Name)
 				break
 			}
@@ -323,12 +323,12 @@ func (m *repairJob) rewindLostHeads(ctx context.Context) error {
 	return nil
 }
 
-// recordVanished records in the operation log that pending work whose files are gone is lost, so that nobody looks
-// for them any more.
-func (m *repairJob) recordVanished(ctx context.Context) error {
-	gone := plumbing.NewVanishing(m.repo)
+// recordVanished records in the operation log that pending work whose files are gone is lost, so that nobody
+// looks for them any more.
+func (rj *repairJob) recordVanished(ctx context.Context) error {
+	gone := plumbing.NewVanishing(rj.repo)
 	var lost []plumbing.Vanished
-	for entry, err := range m.repo.Log.List(ctx) {
+	for entry, err := range rj.repo.Log.List(ctx) {
 		if err != nil {
 			return err
 		}
@@ -343,23 +343,23 @@ func (m *repairJob) recordVanished(ctx context.Context) error {
 			continue
 		}
 		// Operations name the files that are gone, so the pool must not use their numbers again.
-		if err := m.putPool(v.Pool, v.Last+1, nil, true); err != nil {
+		if err := rj.putPool(v.Pool, v.Last+1, nil, true); err != nil {
 			return err
 		}
-		err := m.repo.UpdateLocked(ctx, repairVerb, func(c *plumbing.Change) error {
-			contents, err := m.repo.PendingJournal(v.Pool).Load()
+		err := rj.repo.UpdateLocked(ctx, repairOperation, func(c *plumbing.Change) error {
+			contents, err := rj.repo.PendingJournal(v.Pool).Load()
 			c.Pools = append(c.Pools, plumbing.PoolEdit{Branch: v.Pool, From: contents})
 			return err
 		})
 		if err != nil {
 			return err
 		}
-		m.reportf("%s: %v; what was pending there, if anything, is lost", v.File, v.Err)
+		rj.reportf("%s: %v; what was pending there, if anything, is lost", v.File, v.Err)
 	}
 	return nil
 }
 
-// isMissingAny says whether the roots lead to an object that is not here.
+// isMissingAny reports whether the roots lead to an object that is not here.
 func isMissingAny(ctx context.Context, r *plumbing.Repository, roots *walk.Roots) (bool, error) {
 	err := roots.Walk(ctx, walk.HashSet{}.Stored(r))
 	if errors.Is(err, store.ErrCorrupt) || errors.Is(err, store.ErrNotFound) || errors.Is(err, object.ErrMalformed) {

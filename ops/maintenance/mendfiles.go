@@ -10,33 +10,33 @@ import (
 	"aergo/ops/remote"
 )
 
-// repairFiles repairs the contents of files, and fetches missing ones from the same sources as objects. What nobody
-// has stays missing, and Fsck reports it.
-func (m *repairJob) repairFiles(ctx context.Context) error {
-	r := m.repo
+// repairFiles repairs the contents of files, and fetches missing ones from the same sources as objects. What
+// nobody has stays missing, and Fsck reports it.
+func (rj *repairJob) repairFiles(ctx context.Context) error {
+	r := rj.repo
 	if _, err := r.FS.Stat(plumbing.ContentsFolder); err != nil && len(r.Config().Volumes) == 0 {
 		return nil //nolint:nilerr // there have never been any
 	}
-	if err := m.repairVolumes(ctx); err != nil {
+	if err := rj.repairVolumes(ctx); err != nil {
 		return err
 	}
-	for _, from := range append(slices.Clone(m.from), "") {
+	for _, from := range append(slices.Clone(rj.from), "") {
 		got, err := remote.FilesOf(r).FetchFiles(ctx, remote.FilesRequest{Remote: from})
 		if err == nil && got.Files > got.Missing {
-			m.reportf("%s: the contents of %d files were fetched", plumbing.ContentsFolder, got.Files-got.Missing)
+			rj.reportf("%s: the contents of %d files were fetched", plumbing.ContentsFolder, got.Files-got.Missing)
 		}
 	}
 	return ctx.Err()
 }
 
 // repairVolumes repairs the volumes, once.
-func (m *repairJob) repairVolumes(ctx context.Context) error {
-	if m.volumesDone {
+func (rj *repairJob) repairVolumes(ctx context.Context) error {
+	if rj.volumesDone {
 		return nil
 	}
-	if _, err := blobstore.Repair(ctx, m.repo, ""); err != nil {
+	if _, err := blobstore.Repair(ctx, rj.repo, ""); err != nil {
 		return fmt.Errorf("%s: %w", plumbing.ContentsFolder, err)
 	}
-	m.volumesDone = true
+	rj.volumesDone = true
 	return nil
 }

@@ -20,8 +20,8 @@ import (
 	"aergo/repo/words"
 )
 
-// repairVerb is what the operation log calls the changes of a repair.
-const repairVerb = "repair"
+// repairOperation is what the operation log calls the changes of a repair.
+const repairOperation = "repair"
 
 // patchedFile is a file of a pool, put together of a backup and of what is left here.
 type patchedFile struct {
@@ -31,17 +31,17 @@ type patchedFile struct {
 	from    *poolBackup
 }
 
-// restorePoolFiles puts the files of pools back that are damaged or gone, where a backup makes them whole. That
-// comes before any of them is given up, and leaves everything as it was, undo included.
-func (m *repairJob) restorePoolFiles(ctx context.Context) (err error) {
-	if m.backups = backupsAt(m.from); len(m.backups) == 0 {
+// restorePoolFiles puts the files of pools back that are damaged or gone, where a backup makes them whole.
+// That comes before any of them is given up, and leaves everything as it was, undo included.
+func (rj *repairJob) restorePoolFiles(ctx context.Context) (err error) {
+	if rj.backups = backupsAt(rj.from); len(rj.backups) == 0 {
 		return nil
 	}
-	if m.trails, err = poolHistories(ctx, m.repo.Log); err != nil {
+	if rj.trails, err = poolHistories(ctx, rj.repo.Log); err != nil {
 		return err
 	}
-	for _, t := range m.trails {
-		j := m.repo.PendingJournal(t.name)
+	for _, t := range rj.trails {
+		j := rj.repo.PendingJournal(t.name)
 		files, err := j.Files()
 		if err != nil {
 			return err
@@ -55,20 +55,20 @@ func (m *repairJob) restorePoolFiles(ctx context.Context) (err error) {
 			if c, err := j.At(at); err == nil && c.Place == at {
 				continue
 			}
-			p, err := m.patch(ctx, t, steps)
+			p, err := rj.patch(ctx, t, steps)
 			if err != nil {
 				return err
 			}
 			if !p.whole {
 				continue
 			}
-			if err := m.putPool(t.name, at.File, p.data, isCurrent); err != nil {
+			if err := rj.putPool(t.name, at.File, p.data, isCurrent); err != nil {
 				return err
 			}
 			if isCurrent {
-				m.reportf("%s: restored whole from %s, with %s", t.folder(), p.from, countTransactions(p.pending))
+				rj.reportf("%s: restored whole from %s, with %s", t.folder(), p.from, countTransactions(p.pending))
 			} else {
-				m.reportf("%s: restored whole from %s", j.Name(at.File), p.from)
+				rj.reportf("%s: restored whole from %s", j.Name(at.File), p.from)
 			}
 		}
 	}
@@ -76,21 +76,21 @@ func (m *repairJob) restorePoolFiles(ctx context.Context) (err error) {
 }
 
 // restoreLostWork gives pools what backups have of the work that this repair or an earlier one has given up.
-func (m *repairJob) restoreLostWork(ctx context.Context) error {
-	for _, t := range m.trails {
+func (rj *repairJob) restoreLostWork(ctx context.Context) error {
+	for _, t := range rj.trails {
 		if len(t.files) == 0 {
 			continue
 		}
-		if err := m.lostIn(ctx, t); err != nil {
+		if err := rj.lostIn(ctx, t); err != nil {
 			return err
 		}
-		m.reportSuperseded(ctx, t)
+		rj.reportSuperseded(ctx, t)
 	}
 	return nil
 }
 
-func (m *repairJob) lostIn(ctx context.Context, t *poolHistory) error {
-	j, at := m.repo.PendingJournal(t.name), t.files[0][0].place
+func (rj *repairJob) lostIn(ctx context.Context, t *poolHistory) error {
+	j, at := rj.repo.PendingJournal(t.name), t.files[0][0].place
 	n, now, err := j.Newest()
 	if n < at.File { // which is not the pool, but what it was earlier
 		now = nil
@@ -98,37 +98,37 @@ func (m *repairJob) lostIn(ctx context.Context, t *poolHistory) error {
 	if err != nil || int64(len(now)) >= at.LengthBytes {
 		return err
 	}
-	if _, err := m.repo.FS.Stat(j.Name(at.File)); err == nil && !m.cut[t.folder()] {
+	if _, err := rj.repo.FS.Stat(j.Name(at.File)); err == nil && !rj.cut[t.folder()] {
 		return nil // the pool has gone on from that file, and it is the log that has lost something
 	}
-	p, err := m.patch(ctx, t, t.files[0])
+	p, err := rj.patch(ctx, t, t.files[0])
 	switch {
 	case err != nil:
 		return err
 	case len(p.data) <= len(now):
-		for _, b := range m.backups {
-			m.reportf("%s: %s has nothing of what is lost%s", t.folder(), b, b.describePending(t))
+		for _, b := range rj.backups {
+			rj.reportf("%s: %s has nothing of what is lost%s", t.folder(), b, b.describePending(t))
 		}
 		return nil
-	case t.moved && !m.cut[t.folder()], !hasAllFrames(p.data, now):
-		m.reportf("%s: not restored, since the branch has changed after the loss%s", t.folder(), p.from.describePending(t))
+	case t.moved && !rj.cut[t.folder()], !hasAllFrames(p.data, now):
+		rj.reportf("%s: not restored, since the branch has changed after the loss%s", t.folder(), p.from.describePending(t))
 		return nil
 	}
-	if err := m.putPool(t.name, max(n, at.File)+1, p.data, true); err != nil { // no operation knows this number
+	if err := rj.putPool(t.name, max(n, at.File)+1, p.data, true); err != nil { // no operation knows this number
 		return err
 	}
 	if p.whole {
-		m.reportf("%s: restored whole from %s, with %s", t.folder(), p.from, countTransactions(p.pending))
+		rj.reportf("%s: restored whole from %s, with %s", t.folder(), p.from, countTransactions(p.pending))
 	} else {
-		m.reportf("%s: restored in part from %s, with %s; work that came after the backup is lost",
+		rj.reportf("%s: restored in part from %s, with %s; work that came after the backup is lost",
 			t.folder(), p.from, countTransactions(p.pending))
 	}
 	return nil
 }
 
 // reportSuperseded says where work is that an earlier repair has given up, if newer work has taken its place.
-func (m *repairJob) reportSuperseded(ctx context.Context, t *poolHistory) {
-	for _, b := range m.backups {
+func (rj *repairJob) reportSuperseded(ctx context.Context, t *poolHistory) {
+	for _, b := range rj.backups {
 		c, err := b.journal(t).Load()
 		if err != nil || plumbing.PendingIn(c) == nil {
 			continue
@@ -137,13 +137,14 @@ func (m *repairJob) reportSuperseded(ctx context.Context, t *poolHistory) {
 			next := t.files[i][len(t.files[i])-1] // which has found less than the backup has
 			at := slices.IndexFunc(steps, func(s poolWrite) bool { return s.place == c.Place })
 			if at >= 0 && next.before.LengthBytes < c.Place.LengthBytes && b.includes(ctx, steps[at]) {
-				m.reportf("%s: not restored, since newer work has taken its place%s", t.folder(), b.describePending(t))
+				rj.reportf("%s: not restored, since newer work has taken its place%s", t.folder(), b.describePending(t))
 			}
 		}
 	}
 }
 
-// describePending says how to get at what is pending in a backup, for the end of a line; nothing if nothing is.
+// describePending says how to get at what is pending in a backup, for the end of a line; nothing if nothing
+// is.
 func (b *poolBackup) describePending(t *poolHistory) string {
 	c, err := b.journal(t).Load()
 	p := plumbing.PendingIn(c)
@@ -159,17 +160,17 @@ func countTransactions(n uint64) string { return words.Count(int64(n), "transact
 const damagedEnding = ".damaged"
 
 // patch returns the most that a backup can make of a file: its own beginning, and what is here behind that.
-func (m *repairJob) patch(ctx context.Context, t *poolHistory, steps []poolWrite) (best patchedFile, err error) {
+func (rj *repairJob) patch(ctx context.Context, t *poolHistory, steps []poolWrite) (best patchedFile, err error) {
 	at := steps[0].place
-	name := m.repo.PendingJournal(t.name).Name(at.File)
-	here, err := util.ReadFile(m.repo.FS, name)
+	name := rj.repo.PendingJournal(t.name).Name(at.File)
+	here, err := util.ReadFile(rj.repo.FS, name)
 	if errors.Is(err, os.ErrNotExist) {
-		here, err = util.ReadFile(m.repo.FS, name+damagedEnding)
+		here, err = util.ReadFile(rj.repo.FS, name+damagedEnding)
 	}
 	if err := plumbing.Ignore(err, os.ErrNotExist); err != nil {
 		return best, err
 	}
-	for _, b := range m.backups {
+	for _, b := range rj.backups {
 		data := b.sharedPrefix(ctx, t, steps)
 		if same := min(len(data), intactBytes(here)); len(data) == 0 || !bytes.Equal(data[:same], here[:same]) {
 			continue
@@ -185,7 +186,7 @@ func (m *repairJob) patch(ctx context.Context, t *poolHistory, steps []poolWrite
 	return best, ctx.Err()
 }
 
-// salvage returns what a repair keeps of a file that should reach to a place.
+// salvage returns what a repair keeps of a file that should reach a given position.
 func salvage(at wal.Place, data []byte) (patchedFile, error) {
 	fs := memfs.New()
 	j := journal.New(fs, "pool")
@@ -223,7 +224,7 @@ func intactBytes(data []byte) (n int) {
 	}
 }
 
-// hasAllFrames says whether a file has every frame of another.
+// hasAllFrames reports whether a file has every frame of another.
 func hasAllFrames(data, other []byte) bool {
 	for {
 		payload, size := wal.Next(other)
@@ -239,8 +240,8 @@ func hasAllFrames(data, other []byte) bool {
 }
 
 // putPool writes a file of a pool as a whole, durably.
-func (m *repairJob) putPool(name ref.Name, file uint64, data []byte, isCurrent bool) error {
-	fs, j := m.repo.FS, m.repo.PendingJournal(name)
+func (rj *repairJob) putPool(name ref.Name, file uint64, data []byte, isCurrent bool) error {
+	fs, j := rj.repo.FS, rj.repo.PendingJournal(name)
 	folder := path.Dir(j.Name(file))
 	if err := fs.MkdirAll(folder, 0o755); err != nil {
 		return err

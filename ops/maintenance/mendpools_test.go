@@ -73,8 +73,9 @@ func damages() map[string]func(w *work, pool ref.Name) {
 	}
 }
 
-// mend repairs, and wants a sound repository and a report that has some words, or none about a backup.
-func (w *work) mend(words string, from ...string) {
+// repair runs a repair, and wants a sound repository and a report that has some words, or none about a
+// backup.
+func (w *work) repair(words string, from ...string) {
 	w.Helper()
 	m, err := w.Mend(w.Context(), from...)
 	must.Do(w.T, err)
@@ -112,10 +113,10 @@ func TestABackupGivesBackPendingWorkAndStashes(t *testing.T) {
 				damage(w, "master")
 				damage(w, "stash.1")
 				if givenUp {
-					w.mend("")
+					w.repair("")
 				}
-				w.mend("pools/stash.1: restored whole from the backup", from)
-				w.mend("", from)
+				w.repair("pools/stash.1: restored whole from the backup", from)
+				w.repair("", from)
 				_, err = w.PopStash(t.Context(), 1)
 				must.Do(t, err)
 				w.want("a", "b", "c")
@@ -133,11 +134,11 @@ func TestAnOlderBackupGivesBackWhatItHas(t *testing.T) {
 			w.put("b")
 			damage(w, "master")
 			if name == "overwritten" { // what came later can still be read
-				w.mend("pools/master: restored whole", from)
+				w.repair("pools/master: restored whole", from)
 				w.want("a", "b")
 				return
 			}
-			w.mend("pools/master: restored in part", from)
+			w.repair("pools/master: restored in part", from)
 			w.want("a")
 		})
 	}
@@ -151,9 +152,9 @@ func TestTheBackupThatHasMostCounts(t *testing.T) {
 	newer := w.backup()
 	w.put("c")
 	w.edit(w.file("master"), cut)
-	w.mend("with 1 transaction;", older)
-	w.mend("with 2 transactions;", older, newer, older)
-	w.mend("has nothing of what is lost", older)
+	w.repair("with 1 transaction;", older)
+	w.repair("with 2 transactions;", older, newer, older)
+	w.repair("has nothing of what is lost", older)
 	w.want("a", "b")
 }
 
@@ -166,7 +167,7 @@ func TestABackupDoesNotUndoWhatWasDoneSince(t *testing.T) {
 		must.Do(t, err)
 		w.put("b")
 		before := repotest.Snapshot(t, w.fs)
-		w.mend("", from)
+		w.repair("", from)
 		if repotest.Snapshot(t, w.fs) != before {
 			t.Error("the repair has changed a sound repository")
 		}
@@ -180,7 +181,7 @@ func TestABackupDoesNotUndoWhatWasDoneSince(t *testing.T) {
 		must.Do(t, err)
 		w.put("b")
 		w.edit(w.file("master"), cut)
-		w.mend("has nothing of what is lost; aergo backup restore "+from, from)
+		w.repair("has nothing of what is lost; aergo backup restore "+from, from)
 		w.want()
 	})
 	for name, damage := range damages() {
@@ -189,9 +190,9 @@ func TestABackupDoesNotUndoWhatWasDoneSince(t *testing.T) {
 			w.put("a", "c")
 			from := w.backup()
 			damage(w, "master")
-			w.mend("")
+			w.repair("")
 			w.put("b")
-			w.mend("not restored, since newer work has taken its place; aergo backup restore", from)
+			w.repair("not restored, since newer work has taken its place; aergo backup restore", from)
 			w.want("b")
 		})
 	}
@@ -202,7 +203,7 @@ func TestABackupDoesNotUndoWhatWasDoneSince(t *testing.T) {
 		log := repotest.ReadFile(t, w.fs, plumbing.OperationsFile)
 		repotest.Commit(t, w.Repo, "a")
 		repotest.WriteFile(t, w.fs, plumbing.OperationsFile, log)
-		w.mend("", from)
+		w.repair("", from)
 		if st, err := w.Status(t.Context()); err != nil || st.Pending > 0 {
 			t.Errorf("%d transactions are pending again, %v", st.Pending, err)
 		}
@@ -220,7 +221,7 @@ func TestOnlyASoundBackupOfThisRepositoryCounts(t *testing.T) {
 	pool := string(repotest.ReadFile(t, w.fs, w.file("master")))
 	must.Do(t, os.WriteFile(spoiled, []byte(strings.Replace(string(data), pool, string(smear([]byte(pool))), 1)), 0o644))
 	must.Do(t, w.fs.Remove(w.file("master")))
-	w.mend("has nothing of what is lost", other.backup(), spoiled)
+	w.repair("has nothing of what is lost", other.backup(), spoiled)
 	w.want()
 }
 
@@ -231,7 +232,7 @@ func TestABackupGivesBackWhatUndoNeeds(t *testing.T) {
 	repotest.Commit(t, w.Repo, "a")
 	from := w.backup()
 	w.edit(earlier, smear)
-	w.mend(earlier+": restored whole", from)
+	w.repair(earlier+": restored whole", from)
 	_, err := w.Undo(t.Context())
 	must.Do(t, err)
 	w.want("a")

@@ -48,10 +48,10 @@ func finishErasing(ctx context.Context, r *plumbing.Repository) error {
 	return erase.Finish(ctx, r)
 }
 
-// recoverFromDamage repairs the stored objects if an exchange with a remote has failed for damage to them: it takes
-// what is missing from that remote. It moves no refs, and returns what it has done, a line each; none if the
-// failure has another reason, or if the remote does not have all that is missing. Then Mend is left to the
-// user.
+// recoverFromDamage repairs the stored objects if an exchange with a remote has failed for damage to them: it
+// takes what is missing from that remote. It moves no refs, and returns what it has done, a line each; none
+// if the failure has another reason, or if the remote does not have all that is missing. Then Repair is left
+// to the user.
 func recoverFromDamage(ctx context.Context, r *plumbing.Repository, remoteName string, failure error) []string {
 	if !isDamage(failure) || ctx.Err() != nil {
 		return nil
@@ -76,7 +76,7 @@ func recoverFromDamage(ctx context.Context, r *plumbing.Repository, remoteName s
 	return m.out.Done
 }
 
-// isDamage says whether an error is one of stored objects that are missing or cannot be read.
+// isDamage reports whether an error is one of stored objects that are missing or cannot be read.
 func isDamage(err error) bool {
 	for _, kind := range [...]error{store.ErrCorrupt, store.ErrNotFound, wal.ErrDamaged, object.ErrMalformed} {
 		if errors.Is(err, kind) {

@@ -54,19 +54,19 @@ func (f *fsck) checkTables(ctx context.Context) error {
 
 // repairTables commits a repair to each branch that has damaged schemas. A branch that cannot take the commit
 // does not keep the others from getting theirs.
-func (m *repairJob) repairTables(ctx context.Context) error {
-	damaged, err := findDamagedBranches(ctx, m.repo)
+func (rj *repairJob) repairTables(ctx context.Context) error {
+	damaged, err := findDamagedBranches(ctx, rj.repo)
 	if err != nil {
 		return err
 	}
 	for _, b := range damaged {
-		if m.repo.Config().Network {
-			m.reportf("branch %s: not repaired, since delegates make its blocks; run aergo fsck --repair in a clone, and push", b.branch)
+		if rj.repo.Config().Network {
+			rj.reportf("branch %s: not repaired, since delegates make its blocks; run aergo fsck --repair in a clone, and push", b.branch)
 			continue
 		}
 
 		var repaired []edit.TableDefect
-		err := m.repo.Update(ctx, repairVerb, func(c *plumbing.Change) (err error) {
+		err := rj.repo.Update(ctx, repairOperation, func(c *plumbing.Change) (err error) {
 			repaired, err = edit.RepairTables(ctx, c, b.branch)
 			return err
 		})
@@ -74,12 +74,12 @@ func (m *repairJob) repairTables(ctx context.Context) error {
 		case ctx.Err() != nil:
 			return ctx.Err()
 		case errors.Is(err, plumbing.ErrProtected):
-			m.reportf("branch %s: not repaired, since it is protected; run aergo fsck --repair in a clone, and aergo propose", b.branch)
+			rj.reportf("branch %s: not repaired, since it is protected; run aergo fsck --repair in a clone, and aergo propose", b.branch)
 		case err != nil:
-			m.reportf("branch %s: not repaired: %v", b.branch, err)
+			rj.reportf("branch %s: not repaired: %v", b.branch, err)
 		default:
 			for _, d := range repaired {
-				m.reportf("branch %s, table %s: %s", b.branch, d.Table, describeRepair(d))
+				rj.reportf("branch %s, table %s: %s", b.branch, d.Table, describeRepair(d))
 			}
 		}
 	}

@@ -16,8 +16,8 @@ import (
 	"aergo/repo/ref"
 )
 
-// poolHistory is what the operation log says about the files of a pool. A file only grows, so a backup that has
-// one of these operations in its own log has the same bytes up to where that operation left the file.
+// poolHistory is what the operation log says about the files of a pool. A file only grows, so a backup that
+// has one of these operations in its own log has the same bytes up to where that operation left the file.
 type poolHistory struct {
 	name     ref.Name
 	files    [][]poolWrite // the newest first, each with its newest step first
@@ -33,9 +33,9 @@ type poolWrite struct {
 	place  wal.Place // where it has left the pool
 }
 
-func (t *poolHistory) folder() string { return path.Join(plumbing.PoolsFolder, t.name.File()) }
+func (h *poolHistory) folder() string { return path.Join(plumbing.PoolsFolder, h.name.File()) }
 
-// operationKey tells an operation from all others. Its number does not, since a repair may change that.
+// operationKey identifies an operation uniquely. Its number does not, since a repair may change that.
 func operationKey(e oplog.Entry) string {
 	pools, _ := json.Marshal(e.Pools) // which was read as JSON
 	return fmt.Sprintf("%d %q %q %s", e.Time.UnixNano(), e.Who, e.Verb, pools)
@@ -73,29 +73,29 @@ func poolHistories(ctx context.Context, log *oplog.Log) ([]*poolHistory, error) 
 }
 
 // addOlder adds the next older operation.
-func (t *poolHistory) addOlder(e oplog.Entry, ch oplog.Change, moved bool) {
+func (h *poolHistory) addOlder(e oplog.Entry, ch oplog.Change, moved bool) {
 	s := poolWrite{id: operationKey(e)}
 	_ = json.Unmarshal(ch.Before, &s.before) // there is none for a pool without files
-	last := len(t.files) - 1
+	last := len(h.files) - 1
 	switch {
-	case t.ended:
-	case e.Verb == repairVerb && last < 0:
-		t.repaired = true
-	case json.Unmarshal(ch.After, &s.place) != nil, last >= 0 && s.place.File > t.files[last][0].place.File:
-		t.ended = true
-	case last >= 0 && s.place.File == t.files[last][0].place.File:
-		t.files[last] = append(t.files[last], s)
+	case h.ended:
+	case e.Verb == repairOperation && last < 0:
+		h.repaired = true
+	case json.Unmarshal(ch.After, &s.place) != nil, last >= 0 && s.place.File > h.files[last][0].place.File:
+		h.ended = true
+	case last >= 0 && s.place.File == h.files[last][0].place.File:
+		h.files[last] = append(h.files[last], s)
 	default:
-		t.files = append(t.files, []poolWrite{s})
-		t.moved = t.moved || last < 0 && moved
+		h.files = append(h.files, []poolWrite{s})
+		h.moved = h.moved || last < 0 && moved
 	}
 }
 
-// poolBackup is a backup.
+// poolBackup is a backup from which pool files can be restored.
 type poolBackup struct {
 	*archive.Folder
 	path       string
-	operations map[string]bool // by identity; nil until they are needed
+	operations map[string]bool // by operationKey; nil until they are needed
 }
 
 // backupsAt returns the backups among the places that objects may come from.
@@ -120,7 +120,7 @@ func (b *poolBackup) journal(t *poolHistory) *journal.Journal {
 	return journal.New(b.Folder, t.folder())
 }
 
-// includes says whether the backup was made after an operation.
+// includes reports whether the backup was made after an operation.
 func (b *poolBackup) includes(ctx context.Context, s poolWrite) bool {
 	if b.operations == nil {
 		b.operations = map[string]bool{}

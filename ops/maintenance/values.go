@@ -37,8 +37,8 @@ func scheduleMoveToVolumes(_ context.Context, c *plumbing.Change) error {
 	return setValueLocation(c, plumbing.InVolumes)
 }
 
-// moveToRows copies the values that only the volumes have beside the rows, so that no row needs the volumes any
-// more.
+// moveToRows copies the values that only the volumes have beside the rows, so that no row needs the volumes
+// any more.
 func moveToRows(ctx context.Context, c *plumbing.Change) error {
 	r := c.Repo
 	if r.Config().Values == "" {

@@ -95,8 +95,8 @@ func Verify(ctx context.Context, r *plumbing.Repository, req VerifyRequest) (Ver
 	return v.out, walk.Executed(ctx, r, ids)
 }
 
-// checkProtectedHeads checks that the protected branches stand on blocks that were made under their rules. Those
-// of remotes are checked as they are fetched.
+// checkProtectedHeads checks that the protected branches stand on blocks that were made under their rules.
+// Those of remotes are checked as they are fetched.
 func checkProtectedHeads(ctx context.Context, r *plumbing.Repository, l *branch.Ledger) error {
 	for _, rule := range l.Directory.Protections() {
 		b, err := r.Refs.Branch(ctx, ref.Name(rule.Branch))
@@ -244,8 +244,8 @@ func (v *verification) checkRows(ctx context.Context, b walk.Classified) error {
 	return walk.InBlock(b.Block, c.States(ctx, b.Block))
 }
 
-// isValidElsewhere says whether a foreign block is valid under its own Directory. This repository does
-// not depend on the answer, since a merge ran the transactions again.
+// isValidElsewhere reports whether a foreign block is valid under its own Directory. This repository does not
+// depend on the answer, since a merge ran the transactions again.
 func (v *verification) isValidElsewhere(ctx context.Context, b walk.Classified) bool {
 	l := *v.validator.Ledger
 	l.Directory = b.Origin

@@ -31,8 +31,8 @@ type branchStatus struct {
 	from     statusInputs
 }
 
-// statusInputs are what a standing follows from. In a network, where only the node in this process moves branches,
-// a standing holds for as long as this stays the same.
+// statusInputs are the values from which a branchStatus is derived. In a network, where only the node in this
+// process moves branches, a branchStatus is valid while they stay the same.
 type statusInputs struct {
 	network   bool
 	sealer    bool   // a loop makes blocks
@@ -41,8 +41,8 @@ type statusInputs struct {
 	owner     string
 }
 
-// loadStatus looks up what a group needs. What was looked up for the one before holds while the branch ends where
-// it did: a batch may have been made on a block that is newer.
+// loadStatus looks up what a group needs. What was looked up for the one before holds while the branch ends
+// where it did: a batch may have been made on a block that is newer.
 func (p *Pool) loadStatus(ctx context.Context, name ref.Name, before branchStatus, group []*request) (at branchStatus, err error) {
 	r := p.home
 	if err := r.RefreshConfig(); err != nil {
@@ -207,7 +207,7 @@ func (q *queue) rehearse(ctx context.Context, at tip, more []*branch.Accepted) e
 	for _, a := range open {
 		runs, err := re.Admit(ctx, a.Batch)
 		if errors.Is(err, branch.ErrInvalid) {
-			continue // the next block settles it as refused
+			continue // the next block records it as refused
 		}
 		if err != nil {
 			return err
@@ -230,8 +230,8 @@ func (q *queue) rehearse(ctx context.Context, at tip, more []*branch.Accepted) e
 	return nil
 }
 
-// haveSameRules says whether transactions are known to come out alike under two ledgers. The Directory of a
-// network has a new block for each of a branch, and seldom a new state.
+// haveSameRules reports whether transactions are known to come out alike under two ledgers. The Directory of
+// a network has a new block for each of a branch, and seldom a new state.
 func haveSameRules(ctx context.Context, was, is *branch.Ledger) bool {
 	if was.Edition != is.Edition || was.Directory.Owner != is.Directory.Owner {
 		return false

@@ -37,8 +37,8 @@ func SignedAt(l *branch.Ledger, a *branch.Accepted) uint64 {
 	return latest
 }
 
-// earliestBlockTime returns the earliest time from now on at which a block can hold all calls of a batch. The error
-// wraps branch.ErrAhead if that is too far ahead.
+// earliestBlockTime returns the earliest time from now on at which a block can hold all calls of a batch. The
+// error wraps branch.ErrAhead if that is too far ahead.
 func earliestBlockTime(l *branch.Ledger, a *branch.Accepted, now uint64) (uint64, error) {
 	signed := SignedAt(l, a)
 	if branch.IsAhead(signed, now) {

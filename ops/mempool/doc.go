@@ -1,6 +1,6 @@
-// Package mempool accepts signed batches before a block holds them. It answers each with a receipt that says
-// how the batch will run, makes blocks of accepted batches, and tells authors what became of theirs. In a
-// network it also holds the batches that other nodes have accepted.
+// Package mempool holds signed batches until they are included in a block. It answers each submission with a
+// receipt that predicts its verdicts, builds blocks from accepted batches, and reports the outcome of a
+// submission. In a network it also holds the batches that other nodes have accepted.
 //
-// It signs nothing in the name of authors, and verifies whatever other nodes send.
+// It never signs on behalf of an author, and verifies all batches that other nodes send.
 package mempool

@@ -61,7 +61,7 @@ func writeEach(ctx context.Context, in io.Reader, begin func() (*lineWriter, err
 	}
 }
 
-// writePass writes the lines that have no refusal yet, and says whether none has got one.
+// writePass writes the lines that have no refusal yet, and reports whether none has got one.
 func (w *lineWriter) writePass(ctx context.Context, texts [][]byte, lines []Line) (clean bool, err error) {
 	clean = true
 	for i, text := range texts {

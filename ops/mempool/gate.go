@@ -55,8 +55,8 @@ type Flow struct {
 const (
 	// minWaiting transactions may wait whatever the rate is.
 	minWaiting = 1000
-	// A batch that has waited for so many windows takes no room from others. No block may ever hold it, as
-	// when its branch is gone, and it must not shut the gate for good.
+	// A batch that has waited for so many windows does not count against the limit. No block may ever hold
+	// it, as when its branch is gone, and it must not shut the gate for good.
 	staleWindows = 10
 	// Blocks keep up if they take batches within one part in promptShare of a window. What one node rehearses
 	// in that time takes the network no more than a few times as long.
@@ -105,7 +105,7 @@ func (g *Gate) advance() {
 	g.rate.advance(g.clock(), g.window, g.total.recent > 0 && g.halt == "")
 }
 
-// keepsUp says whether blocks keep up with the open batches of a branch, which are in the order of their
+// keepsUp reports whether blocks keep up with the open batches of a branch, which are in the order of their
 // receipts: all but the newest are in accepted blocks, and none has waited for finality for a whole window.
 // It calls isInBlock at most once.
 func (g *Gate) keepsUp(open []*branch.Accepted, nowMillis uint64, isInBlock func(*branch.Accepted) bool) bool {
@@ -137,7 +137,7 @@ func (g *Gate) admit(ahead uint64, keepsUp bool) error {
 	case g.window > 0 && waiting >= limit && !keepsUp:
 		g.lastBusy = g.clock()
 
-		// The limit is a window's work, which tells how long the excess takes. But it is too low when the
+		// The limit is a window's work, which shows how long the excess takes. But it is too low when the
 		// load has just risen, and blocks must not run empty while clients stay away.
 		excess := time.Duration(min(float64(waiting-limit)/float64(limit), 1.0/promptShare) * float64(g.window))
 		busy = BusyError{

@@ -10,21 +10,21 @@ import (
 	"aergo/repo/ref"
 )
 
-// Ground is the state on which operations are written: a block, and the changes of the batches that wait for
-// the next one.
+// BaseState is the state on which operations are written: a block, and the changes of the batches that wait
+// for the next one.
 type Ground struct {
 	Mark    branch.Block // that the batch names: nobody takes it back
 	Head    branch.Block
 	Changes *dirtyrows.Rows // nil for none
 }
 
-// publishedBase is the ground of the next operations, as far as it is known without the pool's lock.
+// publishedBase is the base state of the next operations, as far as it is known without the pool's lock.
 type publishedBase struct {
 	branch object.Hash
 	Ground
 }
 
-// GroundOf returns the present state of a branch of this repository. It includes every batch that has a
+// BaseStateOf returns the present state of a branch of this repository. It includes every batch that has a
 // receipt, so that a second write to a row builds on the first.
 func GroundOf(ctx context.Context, r *plumbing.Repository, name ref.Name) (Ground, error) {
 	p := Of(r)
@@ -47,7 +47,7 @@ func GroundOf(ctx context.Context, r *plumbing.Repository, name ref.Name) (Groun
 	}
 
 	err = p.withQueue(ctx, q, func() error {
-		// A block may have settled batches meanwhile, which would be neither open nor in the head that was
+		// A block may have decided batches meanwhile, which would be neither open nor in the head that was
 		// read.
 		if at, g, err = tipAndBase(ctx, r, l, name); err != nil {
 			return err
@@ -72,7 +72,7 @@ func loadTip(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, name
 	return at, err
 }
 
-// tipAndBase returns the tip of a branch, and its ground without the batches that wait for a block.
+// tipAndBase returns the tip of a branch, and its base state without the batches that wait for a block.
 func tipAndBase(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, name ref.Name) (tip, Ground, error) {
 	at, err := loadTip(ctx, r, l, name)
 	if err != nil {
@@ -82,12 +82,13 @@ func tipAndBase(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, n
 	return at, Ground{Mark: mark, Head: at.head}, err
 }
 
-// continuesFrom says whether the rehearsal continues from a tip.
+// continuesFrom reports whether the rehearsal continues from a tip.
 func (q *queue) continuesFrom(at tip) bool {
 	return q.rehearsal != nil && q.ledger == at.ledger && q.rehearsal.Head().ID == at.head.ID && q.rehearsal.Branch() == at.branch.ID
 }
 
-// publish publishes the changes that were accepted on a tip, for GroundOf. The caller holds the pool's lock.
+// publish publishes the changes that were accepted on a tip, for BaseStateOf. The caller holds the pool's
+// lock.
 func (q *queue) publish(at tip) *dirtyrows.Rows {
 	b, head := at.branch.ID, at.head
 	s := &publishedBase{branch: b, Ground: Ground{Head: head}}

@@ -15,7 +15,7 @@ const (
 	markBlocks = 64
 )
 
-// awaitMark says whether a branch has reached the height of a mark, or does in time.
+// awaitMark reports whether a branch has reached the height of a mark, or does in time.
 func (p *Pool) awaitMark(ctx context.Context, name ref.Name, mark object.Mark) bool {
 	ctx, cancel := context.WithTimeout(ctx, markWait)
 	defer cancel()

@@ -220,9 +220,9 @@ func (p *Pool) accept(ctx context.Context, name ref.Name, q *queue, group []*req
 	return more
 }
 
-// filterAdmitted returns the requests of a group that pass the gate, and sets the error of the others. It comes
-// before all that takes time, so that a node under overload works for those it accepts. A batch that has a
-// receipt always gets it again.
+// filterAdmitted returns the requests of a group that pass the gate, and sets the error of the others. It
+// comes before all that takes time, so that a node under overload works for those it accepts. A batch that
+// has a receipt always gets it again.
 func (p *Pool) filterAdmitted(ctx context.Context, at tip, q *queue, group []*request) []*request {
 	p.updateGate(q)
 	keepsUp := p.gate.keepsUp(q.contents.Open, p.home.Now(), func(a *branch.Accepted) bool {
@@ -256,7 +256,7 @@ func (p *Pool) answer(q *queue, group []*request, err error, panicked any) {
 	}
 }
 
-// hasLockWaiters says whether somebody waits for the lock.
+// hasLockWaiters reports whether somebody waits for the lock.
 func (p *Pool) hasLockWaiters() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -297,7 +297,7 @@ func (p *Pool) withQueue(ctx context.Context, q *queue, fn func() error) error {
 	return fn()
 }
 
-// updateGate tells the gate what is open in a queue. The caller holds the pool's lock.
+// updateGate reports the open batches of a queue to the gate. The caller holds the pool's lock.
 func (p *Pool) updateGate(q *queue) {
 	if q.contents != nil && p.home.Config().Network {
 		p.gate.recordOpen(q.name, q.contents.Open, p.home.Now())

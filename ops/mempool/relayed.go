@@ -79,7 +79,7 @@ func (m *Relayed) add(all []Submission, own bool) {
 	}
 }
 
-// IsEmpty says whether no batch is held. Batches stay until Forget, even if a block holds them by now.
+// IsEmpty reports whether no batch is held. Batches stay until Forget, even if a block holds them by now.
 func (m *Relayed) IsEmpty() bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()

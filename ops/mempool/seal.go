@@ -32,7 +32,7 @@ type SealedSubmissions struct {
 
 // SealSubmissions makes one block of the accepted batches of a branch, in the order of their receipts. If the
 // branch has moved since, all of them are executed again on the new head. Batches that can enter no block any
-// more are settled as refused, and do not hold up the others.
+// more are recorded as refused, and do not hold up the others.
 func SealSubmissions(ctx context.Context, r *plumbing.Repository, name ref.Name) (SealedSubmissions, error) {
 	out := SealedSubmissions{Branch: name}
 	p := Of(r)
@@ -50,7 +50,7 @@ func SealSubmissions(ctx context.Context, r *plumbing.Repository, name ref.Name)
 		if err != nil {
 			return err
 		}
-		// The next submission may see the new head before the inbox records that the batches are settled.
+		// The next submission may see the new head before the inbox records that the batches are decided.
 		return p.withQueue(ctx, q, func() error {
 			q.sealed, q.inSealed = out.Block, map[object.Hash]bool{}
 			for i := range settled {
@@ -99,8 +99,8 @@ func Seal(ctx context.Context, r *plumbing.Repository, c *plumbing.Change, name 
 	}
 }
 
-// sealAllOf is Seal that fails with a *branch.StepsError or governance.ErrGovernorInput if one block cannot hold
-// all the batches.
+// sealAllOf is Seal that fails with a *branch.StepsError or governance.ErrGovernorInput if one block cannot
+// hold all the batches.
 func sealAllOf(ctx context.Context, r *plumbing.Repository, c *plumbing.Change, name ref.Name, open []*branch.Accepted) (SealedSubmissions, []inbox.Settled, error) {
 	out := SealedSubmissions{Branch: name}
 	if err := r.RefreshConfig(); err != nil {

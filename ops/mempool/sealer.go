@@ -30,7 +30,7 @@ const (
 	lastSealWait = 5 * time.Second
 )
 
-// KeepSealing makes blocks of accepted batches until ctx ends, and once more then. It begins with batches
+// RunSealer makes blocks of accepted batches until ctx ends, and once more then. It begins with batches
 // that an earlier process has left. While it runs, callers who wait for a block do not make one themselves.
 func KeepSealing(ctx context.Context, r *plumbing.Repository, policy SealPolicy) error {
 	if policy.Interval <= 0 {
@@ -102,7 +102,7 @@ func (p *Pool) countSealers(change int) {
 	p.notifyOutcomes() // callers who wait have to look whether a sealer is left
 }
 
-// HasSealer says whether a loop makes blocks of accepted batches.
+// HasSealer reports whether a loop makes blocks of accepted batches.
 func (p *Pool) HasSealer() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()

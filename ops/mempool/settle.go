@@ -11,8 +11,8 @@ import (
 	"aergo/repo/ref"
 )
 
-// SettleFinal settles the batches that were accepted here for branches whose final heads have moved, if a
-// final block has decided them, or no later block can hold them.
+// RecordFinalOutcomes records the outcomes of the batches that were accepted here for branches whose final
+// heads have moved, if a final block has decided them, or no later block can hold them.
 func SettleFinal(ctx context.Context, r *plumbing.Repository, moved []ref.Name) error {
 	for _, name := range moved {
 		open, err := Of(r).OpenOn(ctx, name)

@@ -116,8 +116,8 @@ func SignLines(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, on
 		return s, out, err
 	}
 
-	out.Exceptions, out.Counters = w.speller.Exceptions(), w.counter.Take()
-	if out.Transactions, out.Unchanged, out.Grown = w.pending.Count(), w.unchanged, w.speller.Grown(); out.Transactions == 0 {
+	out.Exceptions, out.Counters = w.normalizer.Exceptions(), w.counter.Take()
+	if out.Transactions, out.Unchanged, out.Grown = w.pending.Count(), w.unchanged, w.normalizer.Grown(); out.Transactions == 0 {
 		return s, out, fmt.Errorf("submit: %w: no line would change anything", plumbing.ErrNothing)
 	}
 
@@ -153,21 +153,21 @@ func (w *lineWriter) sign(ctx context.Context, by branch.Signer, req SubmitReque
 
 // lineWriter makes transactions of operations. Each is executed on top of the ones before it.
 type lineWriter struct {
-	ledger    *branch.Ledger
-	overlay   *branch.Overlay
-	pending   *branch.Pending
-	scratch   *store.Scratch
-	state     state.Tree // beneath the overlay
-	schemas   *query.Schemas
-	author    *table.Author
-	speller   *edit.Speller
-	counter   *edit.Counter
-	calls     edit.CallWriter
-	sizeBytes int
-	unchanged uint64
+	ledger     *branch.Ledger
+	overlay    *branch.Overlay
+	pending    *branch.Pending
+	scratch    *store.Scratch
+	state      state.Tree // beneath the overlay
+	schemas    *query.Schemas
+	author     *table.Author
+	normalizer *edit.Speller
+	counter    *edit.Counter
+	calls      edit.CallWriter
+	sizeBytes  int
+	unchanged  uint64
 }
 
-// newLineWriter returns a writer on a ground, which has written the transactions of a request.
+// newLineWriter returns a writer on a base state, which has written the transactions of a request.
 func newLineWriter(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, on Ground, req SubmitRequest) (*lineWriter, error) {
 	scratch, err := store.NewScratch(ctx, l.Objects)
 	if err != nil {
@@ -195,8 +195,8 @@ func newLineWriter(ctx context.Context, r *plumbing.Repository, l *branch.Ledger
 // dropCaches drops what the writer has cached about tables.
 func (w *lineWriter) dropCaches(ctx context.Context) {
 	w.schemas = query.NewSchemas(ctx, w.overlay)
-	w.speller = edit.NewSpeller(ctx, w.ledger.Edition, w.state, w.overlay)
-	w.counter = edit.NewCounter(ctx, w.speller, w.state)
+	w.normalizer = edit.NewSpeller(ctx, w.ledger.Edition, w.state, w.overlay)
+	w.counter = edit.NewCounter(ctx, w.normalizer, w.state)
 }
 
 // writeAll writes lines up to the first that cannot be applied, which is a LineError.
@@ -217,7 +217,7 @@ func (w *lineWriter) write(specs []table.Spec) error {
 		}
 		return w.closeChunk(w.pending.Open.SizeBytes() - before)
 	}
-	before, specs, err := w.speller.Spell(specs)
+	before, specs, err := w.normalizer.Spell(specs)
 	if err != nil {
 		return err
 	}

@@ -91,7 +91,7 @@ type Submitted struct {
 	Refusal string // why no block can hold the batch
 }
 
-// Verdicts returns the verdicts of the block, or else those that the receipt promises.
+// Verdicts returns the verdicts of the block, or else those that the receipt predicts.
 func (s *Submitted) Verdicts() ([]object.Run, []object.Exclusion) {
 	if !s.Held() && s.Receipt != nil {
 		return s.Receipt.Runs, s.Receipt.Excluded
@@ -109,13 +109,13 @@ func (s *Submitted) Exclusions() []exchange.Exclusion {
 	return out
 }
 
-// Held says whether a block holds the batch.
+// Held reports whether a block holds the batch.
 func (s *Submitted) Held() bool { return s.State == SubmissionSealed || s.State == SubmissionFinal }
 
-// Settled says whether the batch no longer waits for a block: one holds it, or none can.
+// Settled reports whether the batch no longer waits for a block: one holds it, or none can.
 func (s *Submitted) Settled() bool { return s.State != SubmissionAccepted }
 
-// Reached says whether a wait is over. delegated says whether delegates run the repository.
+// Reached reports whether a wait is over. delegated says whether delegates run the repository.
 func (s *Submitted) Reached(until Until, delegated bool) bool {
 	switch until {
 	case UntilBlock:
@@ -290,8 +290,8 @@ func FilesOf(b *object.Batch, chunks [][]byte) (blobstore.Set, error) {
 	return files, nil
 }
 
-// checkQuota refuses a batch for which the repository has no room, unless it has been taken before: a client
-// that repeats a submission must not be told that it was refused.
+// checkQuota refuses a batch that would exceed the repository's quota, unless it has been taken before: a
+// client that repeats a submission must not be told that it was refused.
 func checkQuota(ctx context.Context, r *plumbing.Repository, s Submission, a *branch.Accepted) error {
 	full := r.Room(int64(s.SizeBytes()))
 	if full == nil {

@@ -13,7 +13,7 @@ import (
 // errNotWhole takes back a block that has not applied all of its batch.
 var errNotWhole = errors.New("not all of the batch applies")
 
-// SealWhole makes a block of one batch at once, behind the batches that are accepted, if all of its
+// SealAtomically makes a block of one batch at once, behind the batches that are accepted, if all of its
 // transactions apply there. Otherwise the status is SubmissionRefused, and nothing of the batch is kept. The
 // batch gets no receipt and never waits in the inbox, so that no crash can leave it to a later state. It is
 // for a repository whose owner makes the blocks.
@@ -51,7 +51,7 @@ func sealAlone(ctx context.Context, r *plumbing.Repository, c *plumbing.Change, 
 		return out, err
 	}
 
-	// A receipt that promises nothing has Seal tell all verdicts.
+	// With a receipt that predicts nothing, Seal reports all verdicts.
 	a.Receipt = branch.PoolReceipt{PoolReceipt: &object.PoolReceipt{Branch: b.ID, Batch: a.Batch.ID}}
 	_, settled, err := Seal(ctx, r, c, s.Branch, []*branch.Accepted{a})
 	if err != nil {

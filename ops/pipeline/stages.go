@@ -1,6 +1,6 @@
-// Package pipeline counts the work in each stage of the pipeline that leads from a submission to a final block.
+// Package pipeline counts the work done in each stage between a submission and its final block.
 //
-// It neither runs nor bounds that work, and knows no format of metrics.
+// It only counts: callers do the work and export the metrics.
 package pipeline
 
 import (

@@ -93,9 +93,9 @@ func checkEdition(l *branch.Ledger) error {
 	return nil
 }
 
-// findMember returns who has a key in the Directory of the place.
-func (at *origin) findMember(k directory.Key) (*directory.Identity, error) {
-	who := at.directory.Member(k, at.repo.Now())
+// findMember returns who has a key in the Directory of the origin.
+func (o *origin) findMember(k directory.Key) (*directory.Identity, error) {
+	who := o.directory.Member(k, o.repo.Now())
 	if who == nil {
 		return nil, plumbing.Ungranted("propose", fmt.Errorf("proposals: %w: key %x is not that of anybody who may read the repository", plumbing.ErrNotPermitted, k[:4]))
 	}
@@ -129,7 +129,8 @@ func (a *acceptance) open(ctx context.Context) (ref.Branch, error) {
 	return target, err
 }
 
-// checkProposable checks that a branch may be proposed for another one, which it returns, and sets the event's base.
+// checkProposable checks that a branch may be proposed for another one, which it returns, and sets the
+// event's base.
 func (a *acceptance) checkProposable(ctx context.Context, from, into ref.Name) (ref.Branch, error) {
 	target, err := a.requireBranch(ctx, into)
 	source, failed := a.requireBranch(ctx, from)
@@ -247,8 +248,8 @@ func (a *acceptance) merge(ctx context.Context, p *proposalState) error {
 	return a.deleteSourceBranch(ctx, p)
 }
 
-// deleteSourceBranch deletes the branch of a merged proposal if that was made for it, as ben+master is, and nobody works on
-// it.
+// deleteSourceBranch deletes the branch of a merged proposal if that was made for it, as ben+master is, and
+// nobody works on it.
 func (a *acceptance) deleteSourceBranch(ctx context.Context, p *proposalState) error {
 	r := a.repo
 	source, err := a.requireBranch(ctx, p.From)
@@ -274,8 +275,9 @@ func (a *acceptance) deleteSourceBranch(ctx context.Context, p *proposalState) e
 	return err
 }
 
-// explainRefusal says why the rule refuses the block of a merge that seemed to keep it. The law may take more than the
-// plan has shown, and the two sides may have keyed a table differently, which takes several blocks.
+// explainRefusal says why the rule refuses the block of a merge that seemed to keep it. The merge rules may
+// take more than the plan has shown, and the two sides may have keyed a table differently, which takes
+// several blocks.
 func (a *acceptance) explainRefusal(ctx context.Context, p *proposalState, made object.Hash) error {
 	if a.directory.ProtectionOf(p.target.ID) == nil {
 		return nil

@@ -52,7 +52,7 @@ type Cell struct {
 type Act struct {
 	Kind       Kind
 	Number     uint64      // of the proposal; 0 in the act that opens it
-	Target     object.Hash // id of the branch that is to take the merge, which tells the repository, too
+	Target     object.Hash // id of the branch that is to take the merge, which identifies the repository, too
 	Into, From ref.Name    // the branches, in the act that opens it
 	Head       object.Hash // of From, as the signer has seen it
 	Title      string      // in the act that opens it
@@ -112,8 +112,8 @@ func (a *Act) submission() mempool.Submission {
 	return mempool.Submission{Branch: Branch, Batch: a.encode(), Seal: a.Seal[:]}
 }
 
-// decodeAct reads what submission has made. It verifies no signature. The error wraps object.ErrMalformed, or is
-// one of check.
+// decodeAct reads what submission has made. It verifies no signature. The error wraps object.ErrMalformed, or
+// is one of check.
 func decodeAct(s mempool.Submission) (Act, error) {
 	var a Act
 	r := object.NewReader(s.Batch)

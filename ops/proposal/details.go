@@ -71,36 +71,36 @@ func (v Verbs) Proposal(ctx context.Context, remote string, number uint64) (Deta
 	return out, plumbing.Ignore(err, merge.ErrNothing)
 }
 
-func (at *origin) commitsOf(plan *merge.Plan) (out []Commit) {
-	places := map[object.Hash]int{}
+func (o *origin) commitsOf(plan *merge.Plan) (out []Commit) {
+	positions := map[object.Hash]int{}
 	for i := range plan.Spans {
 		s := &plan.Spans[i]
-		if _, known := places[s.Batch.ID]; !known {
-			places[s.Batch.ID] = len(out)
+		if _, known := positions[s.Batch.ID]; !known {
+			positions[s.Batch.ID] = len(out)
 			out = append(out, Commit{
-				Batch: s.Batch.ID, Author: s.Batch.Author, Signer: at.directory.PersonOf(s.Batch.Author.Key),
+				Batch: s.Batch.ID, Author: s.Batch.Author, Signer: o.directory.PersonOf(s.Batch.Author.Key),
 				Time: exchange.TimeOf(s.Batch.TimeMillis), Message: s.Batch.Message,
 			})
 		}
-		out[places[s.Batch.ID]].Transactions += s.Count
+		out[positions[s.Batch.ID]].Transactions += s.Count
 	}
 	return out
 }
 
-// findConflicts finds the conflicts of the merge. A partial clone cannot, and leaves that to the repository that
-// merges.
-func (at *origin) findConflicts(ctx context.Context, p *proposalState, out *Details) error {
-	if at.repo.Lacking() != nil {
+// findConflicts finds the conflicts of the merge. A partial clone cannot, and leaves that to the repository
+// that merges.
+func (o *origin) findConflicts(ctx context.Context, p *proposalState, out *Details) error {
+	if o.repo.Lacking() != nil {
 		return nil
 	}
-	l := at.ledger
+	l := o.ledger
 	scratch, err := store.NewScratch(ctx, l.Objects)
 	if err != nil {
 		return err
 	}
 
 	// Nobody sees the block, so any key will do for its seal.
-	req := merge.Request{Branch: p.target.ID, Now: at.repo.Now(), Signer: branch.Signer{Identity: at.directory.Owner, Private: key.FromSeed(p.Head)}}
+	req := merge.Request{Branch: p.target.ID, Now: o.repo.Now(), Signer: branch.Signer{Identity: o.directory.Owner, Private: key.FromSeed(p.Head)}}
 	if req.Logic, err = l.MergeLogic(ctx, p.plan.Target, p.target.ID); err != nil {
 		return err
 	}
@@ -154,8 +154,8 @@ func Between(ctx context.Context, r *plumbing.Repository, from, to object.Hash) 
 		if len(all) == 0 || all[0].Number != uint64(number) {
 			all, err = eventLog{&tree}.events(ctx, uint64(number))
 		}
-		if place, _ := d.Key[1].Int(); err == nil && place >= 0 && int(place) < len(all) {
-			out = append(out, all[place])
+		if position, _ := d.Key[1].Int(); err == nil && position >= 0 && int(position) < len(all) {
+			out = append(out, all[position])
 		}
 		return err
 	})

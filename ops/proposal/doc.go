@@ -1,13 +1,13 @@
-// Package proposal keeps the proposals of a repository: somebody asks for the merge of a branch, and others
-// comment, approve, merge or close.
+// Package proposal implements merge proposals: one user asks for a branch to be merged, and others comment,
+// approve, merge or close.
 //
-// All that people do is a signed Act. The repository that has the branches checks it (Accept), and appends it
-// to the tables of the branch aergo.proposals, which clones, bundles, backups and delegates have as they have
-// any other. A Proposal is what its acts and the present heads of its two branches come to. docs/proposals.md
-// specifies both.
+// Every user action is a signed Act. The repository that holds the branches checks it (Accept) and appends it
+// to the tables of the branch aergo.proposals, which is cloned, bundled, backed up and replicated like any
+// other branch. A Proposal is derived from its acts and the current heads of its two branches.
+// docs/proposals.md specifies both.
 //
-// The package does not decide whether a block is valid: a merge carries its approvals, and branch/approval
-// checks them.
+// Block validity does not depend on this package: a merge carries its approvals, and branch/approval checks
+// them.
 package proposal
 
 import (
@@ -31,7 +31,7 @@ var (
 	ErrBadAct = problem.New("proposal.bad-act", "invalid act")
 )
 
-// Door has the verbs of this package. Verbs documents them.
+// API lists the operations of this package. Service documents them.
 type Door interface {
 	Proposals(ctx context.Context, q Query) ([]Proposal, error)
 	Proposal(ctx context.Context, remote string, number uint64) (Details, error)
@@ -40,8 +40,8 @@ type Door interface {
 	SetRule(ctx context.Context, req RuleRequest) ([]directory.Protection, error)
 }
 
-// Verbs are the verbs of this package on one repository.
+// Service implements API for one repository.
 type Verbs struct{ in *plumbing.Repository }
 
-// Of returns the verbs on a repository.
+// Of returns the operations for a repository.
 func Of(r *plumbing.Repository) Verbs { return Verbs{r} }

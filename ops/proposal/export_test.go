@@ -24,8 +24,8 @@ func Fill(ctx context.Context, r *plumbing.Repository, number uint64, acts int) 
 		}
 
 		var rows []table.Spec
-		for place := len(p.events); place < acts; place++ {
-			rows = append(rows, appendEventSpecs(&Event{Act: Act{Kind: Comment, Number: number}, Time: p.Opened}, place, p.From)[0])
+		for position := len(p.events); position < acts; position++ {
+			rows = append(rows, appendEventSpecs(&Event{Act: Act{Kind: Comment, Number: number}, Time: p.Opened}, position, p.From)[0])
 		}
 		_, err = appendBlock(ctx, c, p.target, "Talk", slices.Collect(slices.Chunk(rows, 100)))
 		return err

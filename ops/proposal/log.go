@@ -111,12 +111,12 @@ func decodeEvent(number uint64, row []byte) Event {
 type eventLog struct{ tree *state.Tree }
 
 // readNumber returns the number that a row of a table has, and 0 if there is no such row.
-func (g eventLog) readNumber(ctx context.Context, name string, k rowkey.Component) (uint64, error) {
+func (l eventLog) readNumber(ctx context.Context, name string, k rowkey.Component) (uint64, error) {
 	stateKey, err := rowkey.Row(name, k)
-	if err != nil || g.tree == nil {
+	if err != nil || l.tree == nil {
 		return 0, err
 	}
-	row, _, err := g.tree.Get(ctx, stateKey)
+	row, _, err := l.tree.Get(ctx, stateKey)
 	return numberIn(row), err
 }
 
@@ -130,12 +130,12 @@ func numberIn(row []byte) (n uint64) {
 }
 
 // eachRow calls fn for the rows whose keys begin with a prefix.
-func (g eventLog) eachRow(ctx context.Context, prefix []byte, fn func(row []byte)) error {
-	if g.tree == nil {
+func (l eventLog) eachRow(ctx context.Context, prefix []byte, fn func(row []byte)) error {
+	if l.tree == nil {
 		return nil
 	}
 
-	c := g.tree.Cursor(ctx)
+	c := l.tree.Cursor(ctx)
 	for ok := c.Seek(prefix); ok && bytes.HasPrefix(c.Key(), prefix); ok = c.Next() {
 		fn(c.Value())
 	}
@@ -143,29 +143,30 @@ func (g eventLog) eachRow(ctx context.Context, prefix []byte, fn func(row []byte
 }
 
 // openNumbers returns the numbers of the proposals that no act has ended, the newest first.
-func (g eventLog) openNumbers(ctx context.Context) (numbers []uint64, err error) {
-	err = g.eachRow(ctx, rowkey.TablePrefix(tableWaiting), func(row []byte) { numbers = append(numbers, numberIn(row)) })
+func (l eventLog) openNumbers(ctx context.Context) (numbers []uint64, err error) {
+	err = l.eachRow(ctx, rowkey.TablePrefix(tableWaiting), func(row []byte) { numbers = append(numbers, numberIn(row)) })
 	slices.Sort(numbers)
 	slices.Reverse(numbers)
 	return numbers, err
 }
 
 // events returns those of a proposal in their order, unverified. The first one opens it.
-func (g eventLog) events(ctx context.Context, number uint64) (all []Event, err error) {
+func (l eventLog) events(ctx context.Context, number uint64) (all []Event, err error) {
 	prefix, err := rowkey.Row(tableActs, rowkey.Uint(number))
 	if err != nil {
 		return nil, err
 	}
 
-	err = g.eachRow(ctx, prefix, func(row []byte) { all = append(all, decodeEvent(number, row)) })
+	err = l.eachRow(ctx, prefix, func(row []byte) { all = append(all, decodeEvent(number, row)) })
 	if err == nil && (len(all) == 0 || all[0].Kind != Open) {
 		err = fmt.Errorf("%d: %w", number, ErrNotFound)
 	}
 	return all, err
 }
 
-// appendEventSpecs returns the operations that append an event to those of a proposal that comes from a branch.
-func appendEventSpecs(e *Event, place int, from ref.Name) []table.Spec {
+// appendEventSpecs returns the operations that append an event to those of a proposal that comes from a
+// branch.
+func appendEventSpecs(e *Event, position int, from ref.Name) []table.Spec {
 	set := func(name string, k rowkey.Component) table.Spec {
 		fields := []value.Field{{Name: fieldNumber, Enc: value.AppendUint(nil, e.Number)}}
 		return table.Spec{Code: table.Replace, Table: name, Key: []rowkey.Component{k}, Fields: fields}
@@ -173,7 +174,7 @@ func appendEventSpecs(e *Event, place int, from ref.Name) []table.Spec {
 
 	id := e.signed().id()
 	specs := []table.Spec{
-		{Code: table.Insert, Table: tableActs, Key: []rowkey.Component{rowkey.Uint(e.Number), rowkey.Int(int64(place))}, Fields: e.fields()},
+		{Code: table.Insert, Table: tableActs, Key: []rowkey.Component{rowkey.Uint(e.Number), rowkey.Int(int64(position))}, Fields: e.fields()},
 		set(tableSeen, rowkey.Bytes(id[:])),
 	}
 	switch source := rowkey.Text(string(from)); e.Kind {

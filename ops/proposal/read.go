@@ -93,7 +93,7 @@ type origin struct {
 	repo      *plumbing.Repository
 	remote    ref.Name // empty for itself
 	ledger    *branch.Ledger
-	directory *directory.Directory // the newest of the place that is known here
+	directory *directory.Directory // the newest of the origin that is known here
 	log       eventLog
 }
 
@@ -134,21 +134,21 @@ func originOf(ctx context.Context, r *plumbing.Repository, remote string) (*orig
 	return at, err
 }
 
-// branch returns a branch of the place, and false if it has none of that name.
-func (at *origin) branch(ctx context.Context, name ref.Name) (b ref.Branch, has bool, err error) {
-	if at.remote == "" {
-		b, err = at.repo.Refs.Branch(ctx, name)
+// branch returns a branch of the origin, and false if it has none of that name.
+func (o *origin) branch(ctx context.Context, name ref.Name) (b ref.Branch, has bool, err error) {
+	if o.remote == "" {
+		b, err = o.repo.Refs.Branch(ctx, name)
 	} else {
 		var seen ref.RemoteBranch
-		seen, err = at.repo.Refs.RemoteBranch(ctx, at.remote, name)
+		seen, err = o.repo.Refs.RemoteBranch(ctx, o.remote, name)
 		b = ref.Branch{Name: name, ID: seen.ID, Root: seen.Root, Head: seen.Head}
 	}
 	return b, err == nil, plumbing.Ignore(err, ref.ErrNotFound)
 }
 
 // requireBranch is branch that fails with ref.ErrNotFound.
-func (at *origin) requireBranch(ctx context.Context, name ref.Name) (ref.Branch, error) {
-	b, has, err := at.branch(ctx, name)
+func (o *origin) requireBranch(ctx context.Context, name ref.Name) (ref.Branch, error) {
+	b, has, err := o.branch(ctx, name)
 	if err == nil && (!has || name == Branch) {
 		err = fmt.Errorf("branch %s: %w", name, ref.ErrNotFound)
 	}
@@ -156,13 +156,13 @@ func (at *origin) requireBranch(ctx context.Context, name ref.Name) (ref.Branch,
 }
 
 // numbers returns those of all proposals, or of the ones that no act has ended; the newest first.
-func (at *origin) numbers(ctx context.Context, all bool) (numbers []uint64, err error) {
+func (o *origin) numbers(ctx context.Context, all bool) (numbers []uint64, err error) {
 	if !all {
-		return at.log.openNumbers(ctx)
+		return o.log.openNumbers(ctx)
 	}
 
-	last, err := at.log.readNumber(ctx, tableLast, rowkey.Text(lastKey))
-	if _, missing := at.log.events(ctx, last); err == nil && last > 0 && missing != nil {
+	last, err := o.log.readNumber(ctx, tableLast, rowkey.Text(lastKey))
+	if _, missing := o.log.events(ctx, last); err == nil && last > 0 && missing != nil {
 		return nil, missing
 	}
 	for n := min(last, maxListed); n > 0; n-- {
@@ -175,16 +175,16 @@ func (at *origin) numbers(ctx context.Context, all bool) (numbers []uint64, err 
 const maxListed = 1 << 20
 
 // planMerge returns what the merge of one head into another is about.
-func (at *origin) planMerge(ctx context.Context, target, source object.Hash) (*merge.Plan, error) {
-	into, err := at.ledger.Block(ctx, target)
+func (o *origin) planMerge(ctx context.Context, target, source object.Hash) (*merge.Plan, error) {
+	into, err := o.ledger.Block(ctx, target)
 	if err != nil {
 		return nil, err
 	}
-	from, err := at.ledger.Block(ctx, source)
+	from, err := o.ledger.Block(ctx, source)
 	if err != nil {
 		return nil, err
 	}
-	return merge.NewPlan(ctx, at.ledger.Chain, at.ledger.Edition, into, from)
+	return merge.NewPlan(ctx, o.ledger.Chain, o.ledger.Edition, into, from)
 }
 
 // proposalState is a proposal with what it was read from.
@@ -199,8 +199,8 @@ type proposalState struct {
 }
 
 // readProposal returns a proposal as it stands.
-func (at *origin) readProposal(ctx context.Context, number uint64) (*proposalState, error) {
-	events, err := at.log.events(ctx, number)
+func (o *origin) readProposal(ctx context.Context, number uint64) (*proposalState, error) {
+	events, err := o.log.events(ctx, number)
 	if err != nil {
 		return nil, err
 	}
@@ -213,13 +213,13 @@ func (at *origin) readProposal(ctx context.Context, number uint64) (*proposalSta
 		p.applyEvent(&events[i])
 	}
 	if p.ended = p.State != IsOpen; !p.ended {
-		err = at.updateHeads(ctx, p)
+		err = o.updateHeads(ctx, p)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("proposal %d: %w", number, err)
 	}
 
-	at.countReviews(p)
+	o.countReviews(p)
 	return p, nil
 }
 
@@ -239,9 +239,9 @@ func (p *proposalState) applyEvent(e *Event) {
 }
 
 // updateHeads brings a proposal that no act has ended up to its branches.
-func (at *origin) updateHeads(ctx context.Context, p *proposalState) error {
-	source, hasSource, err := at.branch(ctx, p.From)
-	target, _, failed := at.branch(ctx, p.Into)
+func (o *origin) updateHeads(ctx context.Context, p *proposalState) error {
+	source, hasSource, err := o.branch(ctx, p.From)
+	target, _, failed := o.branch(ctx, p.Into)
 	if err = errors.Join(err, failed); err != nil {
 		return err
 	}
@@ -251,9 +251,9 @@ func (at *origin) updateHeads(ctx context.Context, p *proposalState) error {
 	}
 
 	// Somebody may have merged the branch by hand, and deleted it.
-	isIn, err := at.repo.IsAncestor(ctx, p.Head, target.Head)
+	isIn, err := o.repo.IsAncestor(ctx, p.Head, target.Head)
 	if err == nil && isIn && hasSource {
-		isIn, err = at.repo.IsAncestor(ctx, source.Head, target.Head)
+		isIn, err = o.repo.IsAncestor(ctx, source.Head, target.Head)
 	}
 	if hasSource {
 		p.Head = source.Head
@@ -269,7 +269,7 @@ func (at *origin) updateHeads(ctx context.Context, p *proposalState) error {
 		return nil
 	}
 
-	if p.plan, err = at.planMerge(ctx, target.Head, source.Head); err != nil {
+	if p.plan, err = o.planMerge(ctx, target.Head, source.Head); err != nil {
 		return err
 	}
 	p.target, p.Base = target, mergeBase(p.plan)
@@ -291,7 +291,7 @@ func mergeBase(plan *merge.Plan) object.Hash {
 }
 
 // countReviews weighs the last verdict of each person, and says for what the proposal waits.
-func (at *origin) countReviews(p *proposalState) {
+func (o *origin) countReviews(p *proposalState) {
 	var verdicts []*Event
 	for i := range p.events {
 		if e := &p.events[i]; e.Kind == Approve || e.Kind == RequestChanges {
@@ -304,17 +304,17 @@ func (at *origin) countReviews(p *proposalState) {
 	}
 
 	rule := directory.Protection{Branch: string(p.Into)}
-	if set := at.directory.ProtectionOf(p.target.ID); set != nil {
+	if set := o.directory.ProtectionOf(p.target.ID); set != nil {
 		rule = *set
 	}
 	authors := []directory.Key{p.events[0].By}
 	for i := range p.plan.Spans {
 		authors = append(authors, p.plan.Spans[i].Batch.Author.Key)
 	}
-	p.tally = approval.NewTally(at.directory, rule, at.repo.Now(), authors)
+	p.tally = approval.NewTally(o.directory, rule, o.repo.Now(), authors)
 
 	for _, e := range verdicts {
-		if e.Stale || e.Target != p.target.ID || !at.verifyEvent(e) {
+		if e.Stale || e.Target != p.target.ID || !o.verifyEvent(e) {
 			continue
 		}
 		switch e.Weight = p.tally.Weigh(e.By); {
@@ -338,10 +338,10 @@ func (at *origin) countReviews(p *proposalState) {
 	}
 }
 
-// verifyEvent says whether the signatures of an event hold. An approval does not depend on its text, which may be
-// erased.
-func (at *origin) verifyEvent(e *Event) bool {
-	l := at.ledger
+// verifyEvent reports whether the signatures of an event hold. An approval does not depend on its text, which
+// may be erased.
+func (o *origin) verifyEvent(e *Event) bool {
+	l := o.ledger
 	if e.Kind == Approve {
 		return approval.Subject{Lineage: l.Directory.Lineage, Branch: e.Target, Head: e.Head}.Verify(l.Keys, e.approval()) == nil
 	}

@@ -230,26 +230,26 @@ func (v Verbs) completeOpenAct(ctx context.Context, req Request, act *Act) (isOp
 	return at.push(ctx, source, target, act)
 }
 
-// source returns the branch of the place with a name, or else the one that is checked out here.
-func (at *origin) source(ctx context.Context, name ref.Name) (ref.Branch, error) {
+// source returns the branch of the origin with a name, or else the one that is checked out here.
+func (o *origin) source(ctx context.Context, name ref.Name) (ref.Branch, error) {
 	if name == "" {
-		return at.repo.CurrentBranch(ctx)
+		return o.repo.CurrentBranch(ctx)
 	}
-	return at.requireBranch(ctx, name)
+	return o.requireBranch(ctx, name)
 }
 
 // target returns the branch that a proposal is for.
-func (at *origin) target(ctx context.Context, name, from ref.Name) (ref.Branch, error) {
+func (o *origin) target(ctx context.Context, name, from ref.Name) (ref.Branch, error) {
 	if name != "" {
-		return at.requireBranch(ctx, name)
+		return o.requireBranch(ctx, name)
 	}
 
-	if at.remote != "" && !strings.Contains(string(from), "+") {
-		if b, has, err := at.branch(ctx, from); err != nil || has && at.directory.ProtectionOf(b.ID) != nil {
+	if o.remote != "" && !strings.Contains(string(from), "+") {
+		if b, has, err := o.branch(ctx, from); err != nil || has && o.directory.ProtectionOf(b.ID) != nil {
 			return b, err
 		}
 	}
-	return at.requireBranch(ctx, plumbing.DefaultBranch)
+	return o.requireBranch(ctx, plumbing.DefaultBranch)
 }
 
 // titleOf returns the first line of the first message that a merge brings, cut to the length of a title.
@@ -264,8 +264,8 @@ func titleOf(plan *merge.Plan) string {
 
 // push brings a branch of this clone to one of the signer's own in the remote, which the act names
 // afterwards.
-func (at *origin) push(ctx context.Context, source, target ref.Branch, act *Act) (isOpen bool, err error) {
-	who, err := at.findMember(act.By)
+func (o *origin) push(ctx context.Context, source, target ref.Branch, act *Act) (isOpen bool, err error) {
+	who, err := o.findMember(act.By)
 	if err != nil {
 		return false, err
 	}
@@ -278,12 +278,12 @@ func (at *origin) push(ctx context.Context, source, target ref.Branch, act *Act)
 		if act.From = ref.Name(first); n > 1 {
 			act.From += ref.Name("+" + strconv.Itoa(n))
 		}
-		if fits, isOpen, err = at.acceptsPush(ctx, act.From, source.Head, target); err != nil {
+		if fits, isOpen, err = o.acceptsPush(ctx, act.From, source.Head, target); err != nil {
 			return false, err
 		}
 	}
 
-	pushed, err := remote.Push(ctx, at.repo, remote.PushRequest{Remote: string(at.remote), Branch: act.From})
+	pushed, err := remote.Push(ctx, o.repo, remote.PushRequest{Remote: string(o.remote), Branch: act.From})
 	if err == nil && pushed.Left != "" {
 		err = fmt.Errorf("the push waits as %s: %w", pushed.Left, folderError())
 	}
@@ -291,25 +291,25 @@ func (at *origin) push(ctx context.Context, source, target ref.Branch, act *Act)
 	return isOpen, errors.Join(err, pushed.Behind)
 }
 
-// acceptsPush says whether a head may be pushed to a branch of the place: that has an open proposal for the target,
-// or none and nothing that would come along unasked.
-func (at *origin) acceptsPush(ctx context.Context, name ref.Name, head object.Hash, target ref.Branch) (fits, isOpen bool, err error) {
-	number, err := at.log.readNumber(ctx, tableWaiting, rowkey.Text(string(name)))
+// acceptsPush reports whether a head may be pushed to a branch of the origin: that has an open proposal for
+// the target, or none and nothing that would come along unasked.
+func (o *origin) acceptsPush(ctx context.Context, name ref.Name, head object.Hash, target ref.Branch) (fits, isOpen bool, err error) {
+	number, err := o.log.readNumber(ctx, tableWaiting, rowkey.Text(string(name)))
 	if err != nil {
 		return false, false, err
 	}
 	if number > 0 {
-		p, err := at.readProposal(ctx, number)
+		p, err := o.readProposal(ctx, number)
 		isOpen = err == nil && p.State == IsOpen && p.Into == target.Name
 		return isOpen, isOpen, err
 	}
 
-	b, has, err := at.branch(ctx, name)
+	b, has, err := o.branch(ctx, name)
 	if err != nil || !has {
 		return err == nil, false, err
 	}
 	for _, known := range [...]object.Hash{target.Head, head} {
-		if plan, err := at.planMerge(ctx, known, b.Head); err != nil || len(plan.Spans) == 0 {
+		if plan, err := o.planMerge(ctx, known, b.Head); err != nil || len(plan.Spans) == 0 {
 			return err == nil, false, err
 		}
 	}

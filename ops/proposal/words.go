@@ -23,7 +23,7 @@ func (p *Proposal) Standing() string {
 	return "needs no approval"
 }
 
-// Mergeable says whether the merge would be made now.
+// Mergeable reports whether the merge would be made now.
 func (d *Details) Mergeable() bool { return d.State == IsOpen && d.Waits == "" && d.Conflicts == 0 }
 
 // Deed says what the signer has done, to follow their name.

@@ -1,4 +1,4 @@
 // Package query reads rows, schemas and history at any revision.
 //
-// It changes nothing and waits for no lock.
+// It never modifies the repository and takes no lock.
 package query

@@ -161,24 +161,24 @@ func describeBlock(ctx context.Context, r *plumbing.Repository, b branch.Block) 
 			ID: id, Kind: o.Kind, Signer: o.Signer, Source: o.Source, Mode: o.Mode, Message: o.Message, Time: exchange.TimeOf(o.TimeMillis),
 		})
 	}
-	places := map[object.Hash]int{}
+	positions := map[object.Hash]int{}
 	for i := range body.Entries {
-		if err := describeEntry(ctx, l, &out, &body.Entries[i], places); err != nil {
+		if err := describeEntry(ctx, l, &out, &body.Entries[i], positions); err != nil {
 			return Block{}, err
 		}
 	}
 	return out, nil
 }
 
-func describeEntry(ctx context.Context, l *branch.Ledger, out *Block, e *object.Entry, places map[object.Hash]int) error {
-	at, known := places[e.Batch]
+func describeEntry(ctx context.Context, l *branch.Ledger, out *Block, e *object.Entry, positions map[object.Hash]int) error {
+	at, known := positions[e.Batch]
 	if !known {
 		batch, err := l.Batch(ctx, e.Batch)
 		if err != nil {
 			return err
 		}
 		at = len(out.Batches)
-		places[e.Batch] = at
+		positions[e.Batch] = at
 		out.Batches = append(out.Batches, Batch{
 			ID: e.Batch, Author: batch.Author, Message: batch.Message, Time: exchange.TimeOf(batch.TimeMillis), Total: batch.Count,
 		})
@@ -196,7 +196,8 @@ func describeEntry(ctx context.Context, l *branch.Ledger, out *Block, e *object.
 	return nil
 }
 
-// upgradedEdition returns the edition of a block if that was chosen and its parent is of an earlier one; else 0.
+// upgradedEdition returns the edition of a block if that was chosen and its parent is of an earlier one; else
+// 0.
 func upgradedEdition(ctx context.Context, l *branch.Ledger, b branch.Block) uint64 {
 	edition, err := branch.EditionOf(b)
 	if err != nil || !editions.Of(edition).NeedsUpgrade {
@@ -227,7 +228,7 @@ type FieldDifference struct {
 	Old, New []byte // encoded; nil if the field does not exist
 }
 
-// DifferenceKind says whether a row was added, removed or changed.
+// DifferenceKind reports whether a row was added, removed or changed.
 type DifferenceKind string
 
 // The kinds of difference.
@@ -377,7 +378,7 @@ func withDeleter(ctx context.Context, r *plumbing.Repository, tableName, key, at
 	return cmp.Or(plumbing.Ignore(err, errEnough), missing)
 }
 
-// sameShown says whether a stored value is shown as another one, which may be its text.
+// sameShown reports whether a stored value is shown as another one, which may be its text.
 func sameShown(stored, shown []byte) bool {
 	return (value.KindOf(stored) == value.KindNull) == (value.KindOf(shown) == value.KindNull) && normalize.SamePlain(stored, shown)
 }

@@ -14,7 +14,7 @@ import (
 	"aergo/table/value"
 )
 
-// Keys finds rows by their keys, however these are written: see table/normalize.
+// KeyFinder finds rows by their keys, however these are written: see table/normalize.
 type Keys struct {
 	ctx     context.Context
 	tree    state.Tree
@@ -30,7 +30,7 @@ type keyKinds struct {
 	odd             bool // of those since, some are not written as most are
 }
 
-// NewKeys returns the keys of a view on a state. ctx bounds all reading.
+// NewKeyFinder returns the keys of a view on a state. ctx bounds all reading.
 func NewKeys(ctx context.Context, tree state.Tree, view *branch.Overlay, schemas *Schemas) *Keys {
 	return &Keys{ctx: ctx, tree: tree, view: view, schemas: schemas, kinds: map[string]*keyKinds{}}
 }
@@ -79,7 +79,7 @@ func (k keyKinds) has(c rowkey.Component) bool {
 	return c.Type() == rowkey.TypeText && k.texts || c.Type() == rowkey.TypeInt && k.integers || c.Type() == rowkey.TypeBytes
 }
 
-// Kinds says whether a table has rows whose keys begin with a text, and with an integer.
+// Kinds reports whether a table has rows whose keys begin with a text, and with an integer.
 func (k *Keys) Kinds(tableName string) (texts, integers bool, err error) {
 	kinds, err := k.kindsOf(tableName)
 	if err != nil {

@@ -77,7 +77,7 @@ func (b Block) Authored() time.Time {
 	return b.Time
 }
 
-// hasAuthor says whether somebody whose name has a text has signed something in a block.
+// hasAuthor reports whether somebody whose name has a text has signed something in a block.
 func (b Block) hasAuthor(text string) bool {
 	has := func(name string) bool { return strings.Contains(strings.ToLower(name), strings.ToLower(text)) }
 	if text == "" || has(b.Producer.Name) && len(b.Batches) == 0 {
@@ -86,7 +86,8 @@ func (b Block) hasAuthor(text string) bool {
 	return slices.ContainsFunc(b.Batches, func(x Batch) bool { return has(x.Author.Name) })
 }
 
-// ancestorFilter returns a function that says whether a block is among those that a revision leads back to.
+// ancestorFilter returns a function that reports whether a block is among those that a revision leads back
+// to.
 func ancestorFilter(ctx context.Context, r *plumbing.Repository, rev string) (func(object.Hash) (bool, error), error) {
 	if rev == "" {
 		return func(object.Hash) (bool, error) { return false, nil }, nil
@@ -98,7 +99,7 @@ func ancestorFilter(ctx context.Context, r *plumbing.Repository, rev string) (fu
 	return func(id object.Hash) (bool, error) { return r.IsAncestor(ctx, id, head.ID) }, nil
 }
 
-// changeFilter returns a function that says whether a block has changed the table or row of a request.
+// changeFilter returns a function that reports whether a block has changed the table or row of a request.
 func changeFilter(ctx context.Context, r *plumbing.Repository, req LogRequest) (func(branch.Block) (bool, error), error) {
 	if req.Table == "" {
 		return func(branch.Block) (bool, error) { return true, nil }, nil
@@ -145,7 +146,7 @@ func changeFilter(ctx context.Context, r *plumbing.Repository, req LogRequest) (
 	}, nil
 }
 
-// rowDiffers says whether a row differs between two states.
+// rowDiffers reports whether a row differs between two states.
 func rowDiffers(ctx context.Context, row *state.Tracker, before, after state.Tree) (bool, error) {
 	now, isThere, _, err := row.Get(ctx, after)
 	if err != nil {

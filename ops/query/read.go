@@ -47,8 +47,8 @@ type Snapshot struct {
 // currentStateKey is the key of a context's own present state.
 type currentStateKey struct{}
 
-// WithPresent returns a context in which the empty revision is the state that fn returns: one that is being
-// made.
+// WithCurrentState returns a context in which the empty revision is the state that fn returns: one that is
+// being made.
 func WithPresent(ctx context.Context, fn func() (Snapshot, error)) context.Context {
 	return context.WithValue(ctx, currentStateKey{}, fn)
 }
@@ -278,8 +278,8 @@ func tablesOf(ctx context.Context, tree state.Tree, kind rowkey.Kind) ([]string,
 	return names, c.Err()
 }
 
-// hasDeclaredColumns says whether a table has a schema with a column or a key. That of a table that was dropped has
-// neither.
+// hasDeclaredColumns reports whether a table has a schema with a column or a key. That of a table that was
+// dropped has neither.
 func hasDeclaredColumns(ctx context.Context, tree state.Tree, name string) (bool, error) {
 	k, err := rowkey.Schema(name)
 	if err != nil {

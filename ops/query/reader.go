@@ -30,7 +30,7 @@ func NewReader(r *plumbing.Repository) *Reader {
 	return &Reader{r: r, known: map[string]Snapshot{}}
 }
 
-// Resolving makes the reader pass each revision through resolve before it reads it.
+// SetResolver makes the reader pass each revision through resolve before it reads it.
 func (q *Reader) Resolving(resolve func(ctx context.Context, rev string) (string, error)) *Reader {
 	q.resolve = resolve
 	return q
@@ -147,8 +147,8 @@ type RowCursor struct {
 	back  bool
 }
 
-// Seek moves to the first row of a range of encoded keys, and says whether there is one. Next stays in that
-// range.
+// Seek moves to the first row of a range of encoded keys, and reports whether there is one. Next stays in
+// that range.
 func (c *RowCursor) Seek(from, to []byte) bool {
 	c.back = false
 	c.first, c.end = c.table.appendBounds(c.first[:0], c.end[:0], from, to)
@@ -163,7 +163,7 @@ func (c *RowCursor) SeekBack(from, to []byte) bool {
 	return c.Next()
 }
 
-// Next moves to the next row, and says whether there is one.
+// Next moves to the next row, and reports whether there is one.
 func (c *RowCursor) Next() bool {
 	if c.back {
 		return c.in.Prev() && string(c.in.Key()) >= string(c.first)

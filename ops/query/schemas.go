@@ -73,7 +73,7 @@ func (s *Schemas) NameOf(name, field string) string {
 	return sc.Names(field)[0]
 }
 
-// Forget makes the next call of Of read a table's schema again.
+// Invalidate makes the next call of Of read a table's schema again.
 func (s *Schemas) Forget(name string) { delete(s.known, name) }
 
 // KeyTypes implements oplines.KeyTypes.

@@ -36,7 +36,7 @@ func EachDeclared(
 			return err
 		}
 		for _, run := range body.Entries[i].Runs {
-			place := end
+			position := end
 			if end += int(run.Count); !run.Verdict.Applied() || run.Verdict == object.VerdictNoop {
 				continue
 			}
@@ -46,7 +46,7 @@ func EachDeclared(
 						err = fn(batch, index, a)
 					}
 				}
-				if list := lists.At(place + int(index-run.First)); list != nil {
+				if list := lists.At(position + int(index-run.First)); list != nil {
 					lists.Declare(list, add)
 					return err
 				}
@@ -70,23 +70,23 @@ type fieldWrite struct {
 	field string
 }
 
-// errUntold says that only running a block shows what its transactions change.
-var errUntold = errors.New("a transaction may change any row")
+// errUnknownAccess says that only running a block shows what its transactions change.
+var errUnknownAccess = errors.New("a transaction may change any row")
 
 // fieldWrites returns, in block order, how the transactions of a block change a row. It goes by what they
-// declare and by their access lists, and runs the block if those do not tell.
+// declare and by their access lists, and runs the block if these are not enough.
 func fieldWrites(ctx context.Context, l *branch.Ledger, b branch.Block, body *object.Body, row []byte) (touches []fieldWrite, err error) {
 	err = EachDeclared(ctx, l, b, body, func(batch branch.Batch, _ uint64, a execution.Access) error {
 		switch {
 		case a.Part == execution.PartAll && bytes.HasPrefix(row, a.Key):
-			return errUntold
+			return errUnknownAccess
 		case a.Mode == execution.Read || !bytes.Equal(a.Key, row):
 		case a.Part == execution.PartField || a.Part == execution.PartRow && a.Mode == execution.Write:
 			touches = append(touches, fieldWrite{batch, a.Field})
 		}
 		return nil
 	})
-	if !errors.Is(err, errUntold) {
+	if !errors.Is(err, errUnknownAccess) {
 		return touches, err
 	}
 

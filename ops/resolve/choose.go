@@ -117,8 +117,8 @@ func newPut(key []byte) (table.Spec, error) {
 	return table.Spec{Code: table.Put, Table: name, Key: comps}, nil
 }
 
-// writeChoices returns the transactions of some choices as pending ones. Unlike edits, they are written exactly as
-// recorded, even if they change nothing.
+// writeChoices returns the transactions of some choices as pending ones. Unlike edits, they are written
+// exactly as recorded, even if they change nothing.
 func (d *decisionBuilder) writeChoices(ctx context.Context, choices []choice) (*branch.Pending, error) {
 	l, p, overlay := d.ledger, branch.NewPending(d.at), d.view(ctx)
 	choices, err := withoutDropped(query.NewSchemas(ctx, overlay), choices)
@@ -254,9 +254,9 @@ func claimText(field string, c exchange.Claim) string {
 	return field + "=" + text
 }
 
-// decidedCells returns the cells in which something was decided since head, whose records are before. Each has
-// what it shows now, and the values and transactions that were given up. Transactions that were done are left
-// out.
+// decidedCells returns the cells in which something was decided since head, whose records are before. Each
+// has what it shows now, and the values and transactions that were given up. Transactions that were done are
+// left out.
 func (d *decisionBuilder) decidedCells(ctx context.Context, head branch.Block, before *explain.Records, isDone func(exchange.TxID) bool) ([]exchange.OpenCell, error) {
 	l, at := d.ledger, d.at
 	after, err := explain.RecordsAt(ctx, l, at)

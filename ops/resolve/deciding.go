@@ -15,8 +15,8 @@ import (
 	"aergo/table"
 )
 
-// decisionBuilder is a decision under way: the blocks that one verb adds to the checked out branch. Each step reads
-// the newest of them and builds on it.
+// decisionBuilder is a decision under way: the blocks that one operation adds to the checked out branch. Each
+// step reads the newest of them and builds on it.
 type decisionBuilder struct {
 	change   *plumbing.Change
 	ledger   *branch.Ledger // of the change; it also reads the blocks that are not committed yet
@@ -31,12 +31,12 @@ var errDryRun = errors.New("dry run")
 
 // update calls fn under the repository's lock, and moves the checked out branch to the last block that fn has
 // made. If it fails, nothing has changed.
-func (v Verbs) update(ctx context.Context, verb, message string, fn func(*decisionBuilder) error) error {
+func (v Verbs) update(ctx context.Context, operation, message string, fn func(*decisionBuilder) error) error {
 	if err := edit.CheckMessage(message); err != nil {
 		return err
 	}
 
-	err := v.in.Update(ctx, verb, func(c *plumbing.Change) error {
+	err := v.in.Update(ctx, operation, func(c *plumbing.Change) error {
 		if err := edit.MayAct(ctx, v.in); err != nil {
 			return err
 		}
@@ -79,7 +79,8 @@ func (d *decisionBuilder) signers(ctx context.Context) (sealer, author branch.Si
 	return edit.Signers(ctx, d.change.Repo, d.ledger, "")
 }
 
-// addTransactions adds transactions to p as if they had been typed, except that counters are set and not added to.
+// addTransactions adds transactions to p as if they had been typed, except that counters are set and not
+// added to.
 func (d *decisionBuilder) addTransactions(ctx context.Context, p *branch.Pending, transactions [][]table.Spec) error {
 	on := edit.Base{Ledger: d.ledger, Head: d.at, Pending: p}
 	err := edit.Author(ctx, d.change, on, edit.Literally(transactions), new(edit.Prepared))

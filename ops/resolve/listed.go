@@ -23,7 +23,8 @@ import (
 // From edition 2 on, a transaction can be excluded although the branch has seen it: a cell lists its value,
 // or did until somebody decided. No order may name such a transaction.
 
-// listedTransactions returns the transactions of a selection that cells list values of, and those that they used to.
+// listedTransactions returns the transactions of a selection that cells list values of, and those that they
+// used to.
 func (d *decisionBuilder) listedTransactions(ctx context.Context, records *explain.Records, items []object.Selection) (listed, decided []exchange.TxID, err error) {
 	candidates, err := explain.ExcludedAt(ctx, d.ledger, d.at)
 	if err != nil {

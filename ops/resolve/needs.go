@@ -22,9 +22,9 @@ const (
 	maxNeedBlocks = 1 << 10
 )
 
-// findDependencies returns the transactions that the excluded transactions of a pick depend on, and that are neither
-// applied at the head nor part of the pick. It searches their own batches, and the blocks before those were
-// signed. The search is bounded, so that dependencies may be missing.
+// findDependencies returns the transactions that the excluded transactions of a pick depend on, and that are
+// neither applied at the head nor part of the pick. It searches their own batches, and the blocks before
+// those were signed. The search is bounded, so that dependencies may be missing.
 func (d *decisionBuilder) findDependencies(ctx context.Context, items []object.Selection, excluded []merge.Excluded) ([]exchange.Need, error) {
 	l, named, names := d.ledger, runset.ByBatch(items), d.schemas(ctx)
 	var out []exchange.Need
@@ -185,7 +185,7 @@ func (s *writerSearch) searchRuns(ctx context.Context, batch branch.Batch, runs 
 	return at, found, nil
 }
 
-// matches says whether an access to the row may have written the row or field.
+// matches reports whether an access to the row may have written the row or field.
 func (s *writerSearch) matches(a *execution.Access) bool {
 	switch {
 	case a.Mode == execution.Read:

@@ -36,9 +36,9 @@ func (v Verbs) DropExcluded(ctx context.Context, name, message string) (exchange
 }
 
 // order makes the blocks for an order about the transactions that choose returns.
-func (v Verbs) order(ctx context.Context, verb, message string, kind object.OrderKind, choose func(*decisionBuilder) ([]object.Selection, error)) (exchange.Merged, error) {
+func (v Verbs) order(ctx context.Context, operation, message string, kind object.OrderKind, choose func(*decisionBuilder) ([]object.Selection, error)) (exchange.Merged, error) {
 	var out exchange.Merged
-	err := v.update(ctx, verb, message, func(d *decisionBuilder) error {
+	err := v.update(ctx, operation, message, func(d *decisionBuilder) error {
 		out = exchange.Merged{Target: d.branch.Name, Block: d.at.ID, Height: d.at.Height}
 		items, err := choose(d)
 		if err != nil {
@@ -181,8 +181,8 @@ func describeExcluded(list []exchange.Exclusion) string {
 	return fmt.Sprintf("%d transactions are excluded here already", len(list))
 }
 
-// selectExcluded returns the excluded transactions that a name stands for, or all that wait for a decision if it is
-// empty. They are in the order of the chain, since later ones may depend on earlier ones.
+// selectExcluded returns the excluded transactions that a name stands for, or all that wait for a decision if
+// it is empty. They are in the order of the chain, since later ones may depend on earlier ones.
 func (d *decisionBuilder) selectExcluded(ctx context.Context, name string) ([]object.Selection, error) {
 	if name != "" {
 		return explain.Select(ctx, d.change.Repo, d.ledger, name)

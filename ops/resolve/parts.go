@@ -132,7 +132,8 @@ func nameFields(schemas *query.Schemas, transactions [][]table.Spec) {
 	}
 }
 
-// keepSpec returns the operation that sets the cells to their values in a row, which is nil if it does not exist.
+// keepSpec returns the operation that sets the cells to their values in a row, which is nil if it does not
+// exist.
 func (p *openPart) keepSpec(row []byte) (table.Spec, error) {
 	s, err := newPut(p.cells[0].Key)
 	if err != nil {
@@ -155,8 +156,8 @@ func (p *openPart) keepSpec(row []byte) (table.Spec, error) {
 	return s, nil
 }
 
-// retrySpecs returns the transaction's operations on those cells that have the value that its author saw, and the
-// other cells.
+// retrySpecs returns the transaction's operations on those cells that have the value that its author saw, and
+// the other cells.
 func (p *openPart) retrySpecs(ctx context.Context, l *branch.Ledger, row []byte) ([]table.Spec, []branch.Dispute, error) {
 	batch, err := l.Batch(ctx, p.tx.Batch)
 	if err != nil {

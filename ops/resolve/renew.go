@@ -22,7 +22,7 @@ import (
 	"aergo/table"
 )
 
-// A call names its function by a digest, so it cannot run once the contract is mended. Its author can sign it
+// A call names its function by a digest, so it cannot run once the contract is fixed. Its author can sign it
 // again. The new batch depends only on the original, the present function and the key: two clones that sign
 // the same call again make the same batch, and a merge counts that once.
 
@@ -101,7 +101,7 @@ func functionAt(ctx context.Context, l *branch.Ledger, at branch.Block, c *vm.Ca
 	return found.Function(c.Function), nil
 }
 
-// isOutdated says whether a call needs another signature to run: its function has changed, or the usual
+// isOutdated reports whether a call needs another signature to run: its function has changed, or the usual
 // identity signed it with a key that is no longer valid.
 func (s *replayJob) isOutdated(ctx context.Context, call excludedCall) (bool, error) {
 	l := s.ledger
@@ -117,7 +117,7 @@ func (s *replayJob) isOutdated(ctx context.Context, call excludedCall) (bool, er
 	return err == nil && isEarlierKey(l.Directory, call.Caller, signer.Identity.Key), err
 }
 
-// isEarlierKey says whether other is a different key that has had the same name as own.
+// isEarlierKey reports whether other is a different key that has had the same name as own.
 func isEarlierKey(d *directory.Directory, other, own directory.Key) bool {
 	name := d.Bearer(own).Name
 	return other != own && name != "" && d.Bearer(other).Name == name
@@ -178,7 +178,7 @@ func (s *replayJob) recordObstacle(ctx context.Context, call excludedCall, out *
 		return nil
 	}
 
-	// Types tell that arguments no longer fit, unless parameters of one type have changed places.
+	// Types show that arguments no longer fit, unless parameters of one type have changed places.
 	mark, err := l.Block(ctx, call.batch.Mark.Block)
 	if err != nil {
 		return err
@@ -201,7 +201,8 @@ func parametersOf(f *lang.Function) (names []string) {
 	return names
 }
 
-// parametersMoved says whether there are more or fewer parameters than there were, or one is at another place.
+// parametersMoved reports whether there are more or fewer parameters than there were, or one is at another
+// place.
 func parametersMoved(were, are []string) bool {
 	for i, name := range were {
 		if at := slices.Index(are, name); at >= 0 && at != i {

@@ -68,7 +68,7 @@ func (v Verbs) ReplayExcluded(ctx context.Context, name, message string) (exchan
 }
 
 // replayJob is a replay under way. Transactions may build on earlier ones, so blocks of those that run as
-// they are take turns with blocks of calls that are signed again.
+// they are alternate with blocks of calls that are signed again.
 type replayJob struct {
 	*decisionBuilder
 	isNamed bool // the request names the transactions, rather than asking for all

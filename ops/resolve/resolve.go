@@ -130,7 +130,7 @@ func (s *rowResolver) cellsOf(row string) []*explain.Open {
 
 func (s *rowResolver) rowLabel() string { return rowName(s.Table, s.named[0].Key) }
 
-// isRequested says whether the request is about cell i.
+// isRequested reports whether the request is about cell i.
 func (s *rowResolver) isRequested(i int) bool {
 	field := s.named[i].Field
 	switch {
@@ -245,7 +245,7 @@ func (s *rowResolver) chooseIn(ctx context.Context, i int) ([]choice, error) {
 	return out, nil
 }
 
-// namesWriter says whether the request names a writer, or the writer's transaction.
+// namesWriter reports whether the request names a writer, or the writer's transaction.
 func (s *rowResolver) namesWriter(w *exchange.Writer) bool {
 	if w == nil || s.Of == "" {
 		return false
@@ -303,8 +303,8 @@ func (s *rowResolver) inExclusionOrder(ctx context.Context, txs map[exchange.TxI
 	return out, err
 }
 
-// applyWaiting applies a transaction that waits. If it has to run by its preconditions and they do not hold, the
-// same operations are signed again in its place.
+// applyWaiting applies a transaction that waits. If it has to run by its preconditions and they do not hold,
+// the same operations are signed again in its place.
 func (s *rowResolver) applyWaiting(ctx context.Context, item object.Selection) error {
 	var tried exchange.Merged
 	err := orderStep{s.decisionBuilder, object.OrderReplay, &tried}.decide(ctx, []object.Selection{item})

@@ -13,8 +13,8 @@ import (
 	"aergo/repo/store"
 )
 
-// concatPending returns the pending transactions of first, followed by those of second. One of them may be nil. The
-// result counts as not executed.
+// concatPending returns the pending transactions of first, followed by those of second. One of them may be
+// nil. The result counts as not executed.
 func concatPending(w store.Writer, first, second *branch.Pending) (*branch.Pending, error) {
 	if first == nil || second == nil {
 		out := plumbing.ClonePending(cmp.Or(first, second))

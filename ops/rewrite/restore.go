@@ -73,7 +73,7 @@ func (req RestoreRequest) String() string {
 	return req.Table + "/" + req.Key
 }
 
-// rowFilter returns a function that says whether an operation is on the rows of a request.
+// rowFilter returns a function that reports whether an operation is on the rows of a request.
 func rowFilter(ctx context.Context, r *plumbing.Repository, req RestoreRequest) (func(*table.Op) bool, error) {
 	if req.Key == "" {
 		return func(op *table.Op) bool { return op.Table == req.Table }, nil
@@ -133,8 +133,8 @@ func dropMatching(ctx context.Context, c *plumbing.Change, p *branch.Pending, he
 	})
 }
 
-// filterPending returns those of pending transactions for which stays is true. It gets the number of each, from 0,
-// and its chunk.
+// filterPending returns those of pending transactions for which stays is true. It gets the number of each,
+// from 0, and its chunk.
 func filterPending(ctx context.Context, c *plumbing.Change, p *branch.Pending, stays func(n uint64, tx *object.Transaction, in *object.Chunk) (bool, error)) (*branch.Pending, error) {
 	out := &branch.Pending{Base: p.Base, Open: object.NewChunkBuilder(), Values: p.Values, Calls: p.Calls, TimeMillis: p.TimeMillis}
 	n := uint64(0)
@@ -178,7 +178,7 @@ func filterPending(ctx context.Context, c *plumbing.Change, p *branch.Pending, s
 	return out, add(open)
 }
 
-// dropsCall says whether a call goes: it does as a whole, if its function changes the table that is meant
+// dropsCall reports whether a call goes: it does as a whole, if its function changes the table that is meant
 // and no other one.
 func dropsCall(l *branch.Ledger, view execution.Reader, req RestoreRequest, tx *object.Transaction, names []string) (bool, error) {
 	runtime, ok := l.Runtime.(*vm.Runtime)

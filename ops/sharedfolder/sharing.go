@@ -1,10 +1,9 @@
-// Package sharedfolder makes the place through which several people share a repository without a daemon, and
-// changes who may use it.
+// Package sharedfolder sets up a folder or object store through which several users share a repository
+// without a daemon, and manages who may use it.
 //
-// The place takes over the repository's Directory, and the repository becomes a clone of it like everybody
-// else's: so there is one list of people, and what any of them seals there is at home in all clones. The
-// package refuses to put a key there, and knows nothing of the rights of files, which are those of package
-// durable.
+// The shared copy takes over the repository's Directory, and the original becomes an ordinary clone of it. So
+// there is a single list of users, and a block that any of them seals there is valid in all clones. Private
+// keys are never copied to the shared location. Package durable handles file permissions.
 package sharedfolder
 
 import (
@@ -28,7 +27,7 @@ import (
 // ErrUnfit says that a repository cannot be shared in the way that was asked for.
 var ErrUnfit = problem.New("sharing.unfit", "the repository cannot be shared this way")
 
-// Place is where a repository is to be shared.
+// Destination is where a repository is to be shared.
 type Place struct {
 	Address string           // as others name it: an absolute path, or the address of an object store
 	Remote  ref.Name         // what the repository is to call it

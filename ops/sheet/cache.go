@@ -14,12 +14,12 @@ const (
 	cacheEntries = 64
 )
 
-// Cache is shared by the desks of a process. It holds the orders of views, the blocks without open cells, and
-// locks. The zero value is ready. It is safe for concurrent use, also across repositories.
+// Cache is shared by the sessions of a process. It holds the orders of views, the blocks without open cells,
+// and locks. The zero value is ready. It is safe for concurrent use, also across repositories.
 type Cache struct {
 	mu      sync.Mutex
 	entries []cacheEntry // the last used last
-	turns   map[object.Hash]chan struct{}
+	locks   map[object.Hash]chan struct{}
 }
 
 type cacheEntry struct {
@@ -53,21 +53,21 @@ func (c *Cache) put(e cacheEntry) {
 	c.entries = append(slices.Delete(c.entries, 0, first), e)
 }
 
-// lock waits until nobody else has the turn of a name. done gives it back.
+// lock acquires the lock for a name. done gives it back.
 func (c *Cache) lock(ctx context.Context, name object.Hash) (done func(), err error) {
 	c.mu.Lock()
-	if c.turns == nil {
-		c.turns = map[object.Hash]chan struct{}{}
+	if c.locks == nil {
+		c.locks = map[object.Hash]chan struct{}{}
 	}
-	if c.turns[name] == nil {
-		c.turns[name] = make(chan struct{}, 1)
+	if c.locks[name] == nil {
+		c.locks[name] = make(chan struct{}, 1)
 	}
-	turn := c.turns[name]
+	sem := c.locks[name]
 	c.mu.Unlock()
 
 	select {
-	case turn <- struct{}{}:
-		return func() { <-turn }, nil
+	case sem <- struct{}{}:
+		return func() { <-sem }, nil
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}

@@ -69,7 +69,7 @@ type CellChange struct {
 	value  []byte
 }
 
-// IsBlocked says whether the author has to look at the row before a commit.
+// IsBlocked reports whether the author has to look at the row before a commit.
 func (c *Change) IsBlocked() bool {
 	return c.Problem != "" || slices.ContainsFunc(c.Cells, func(x CellChange) bool { return x.Clash })
 }
@@ -83,7 +83,7 @@ type Draft struct {
 	Who object.Identity `json:"-"` // zero for the command line
 }
 
-// CommandLine is the name of the draft that Seat.Local adds.
+// CommandLine is the name of the draft that Viewer.Local adds.
 const CommandLine = "the command line"
 
 // Drafts returns the drafts on the branch that would change something, by name.
@@ -136,8 +136,8 @@ func (d *Desk) diffDraft(ctx context.Context, f *draft.Draft) ([]*Change, error)
 	return out, d.checkKeys(ctx, out)
 }
 
-// orphanedChange describes a row of a table that the head does not have, so that its author can still read what
-// they have typed.
+// orphanedChange describes a row of a table that the head does not have, so that its author can still read
+// what they have typed.
 func orphanedChange(r *draft.Row) *Change {
 	c := &Change{Table: r.Table, Row: r.ID, Kind: Changed, Problem: NoTable}
 	tuple, _ := hex.DecodeString(r.ID)
@@ -222,13 +222,13 @@ func (d *Desk) checkKeys(ctx context.Context, changes []*Change) error {
 	return nil
 }
 
-// describeEdited describes what happens to a row that its author saw in the table. It leaves Kind empty if that is
-// nothing.
+// describeEdited describes what happens to a row that its author saw in the table. It leaves Kind empty if
+// that is nothing.
 func (g *grid) describeEdited(ctx context.Context, c *Change, r *draft.Row) (err error) {
 	if c.tuple, err = tupleOf(r.ID); err != nil {
 		return err
 	}
-	if c.stored, err = g.storedRow(ctx, g.desk.head.ID, c.tuple); err != nil {
+	if c.stored, err = g.storedRow(ctx, g.session.head.ID, c.tuple); err != nil {
 		return err
 	}
 
@@ -254,7 +254,7 @@ func (g *grid) editedCells(ctx context.Context, c *Change, r *draft.Row) (err er
 			continue
 		}
 		then := atHead
-		if cell.At != g.desk.head.ID {
+		if cell.At != g.session.head.ID {
 			if then, err = g.storedRow(ctx, cell.At, c.tuple); err != nil {
 				return err
 			}
@@ -296,7 +296,7 @@ func (g *grid) rowName(tuple, row []byte) string { return "row " + format.Short(
 const maxLocalRows = 1000
 
 // localState returns the state with what is pending on the command line; ok is false if that is nothing to
-// the desk.
+// the session.
 func (d *Desk) localState(ctx context.Context) (_ state.Tree, ok bool, err error) {
 	if !d.Local {
 		return state.Tree{}, false, nil

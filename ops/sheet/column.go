@@ -30,7 +30,7 @@ func isBlank(enc []byte) bool {
 	return len(enc) == 0 || kind == value.KindNull || kind == value.KindAbsent
 }
 
-// sameValue says whether two cells hold the same. There is one way to be empty.
+// sameValue reports whether two cells hold the same. There is one way to be empty.
 func sameValue(a, b []byte) bool {
 	if isBlank(a) || isBlank(b) {
 		return isBlank(a) && isBlank(b)
@@ -38,7 +38,7 @@ func sameValue(a, b []byte) bool {
 	return bytes.Equal(a, b) || value.Equal(a, b)
 }
 
-// isTypable says whether the text of a value is all of it.
+// isTypable reports whether the text of a value is all of it.
 func isTypable(enc []byte) bool {
 	kind := value.KindOf(enc)
 	return kind != value.KindLong && kind != value.KindFile && len(enc) <= MaxCellBytes+8

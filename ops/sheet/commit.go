@@ -30,7 +30,7 @@ type Committed struct {
 	// Columns are those that somebody has removed since cells were typed into them, as TABLE.COLUMN. Those
 	// cells are left out.
 	Columns []string `json:"removed_columns,omitempty"`
-	// Proposal is the number of the one that was opened, whose branch has the block. See Desk.Proposes.
+	// Proposal is the number of the one that was opened, whose branch has the block. See Session.Proposes.
 	Proposal uint64 `json:"proposal,omitempty"`
 }
 
@@ -69,7 +69,7 @@ func (d *Desk) Commit(ctx context.Context, to Door, message string) (Committed, 
 	}
 
 	out.Block, out.Excluded = status.Block, len(status.Excluded)
-	err = d.updateDraft(ctx, func(*draft.Draft) error { return nil }) // which settles it
+	err = d.updateDraft(ctx, func(*draft.Draft) error { return nil }) // which resolves it
 	if err == nil && status.Branch != d.Branch {
 		out.Proposal, err = d.propose(ctx, to, status.Branch, message)
 	}
@@ -140,8 +140,8 @@ func (d *Desk) sign(ctx context.Context, f *draft.Draft, message string) (_ memp
 	return s, len(changes), err
 }
 
-// orderedChanges returns the changes of a draft in the order of their transactions, unless one is blocked. It marks
-// the rows that stay.
+// orderedChanges returns the changes of a draft in the order of their transactions, unless one is blocked. It
+// marks the rows that stay.
 func (d *Desk) orderedChanges(ctx context.Context, f *draft.Draft) ([]*Change, error) {
 	changes, err := d.diffDraft(ctx, f)
 	if err != nil {

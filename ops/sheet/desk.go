@@ -23,7 +23,7 @@ const (
 	MaxRows      = 1000     // of a window
 )
 
-// Seat says who looks at which branch.
+// Viewer says who looks at which branch.
 type Seat struct {
 	Branch ref.Name
 	// Who is the user, who has a draft and sees those of others. The zero identity sees only what is
@@ -33,7 +33,7 @@ type Seat struct {
 	Local bool
 }
 
-// Desk is a branch as it is at one moment, for one person. It is for one request and one goroutine.
+// Session is a branch as it is at one moment, for one person. It is for one request and one goroutine.
 type Desk struct {
 	Seat
 	r      *plumbing.Repository
@@ -47,13 +47,13 @@ type Desk struct {
 	states map[object.Hash]state.Tree // of the blocks in which authors saw rows
 }
 
-// Open returns a desk at the head of a branch.
+// Open returns a session at the head of a branch.
 func Open(ctx context.Context, r *plumbing.Repository, cache *Cache, seat Seat) (*Desk, error) {
 	d := &Desk{Seat: seat, r: r, folder: draft.Of(r), cache: cache, reader: query.NewReader(r), states: map[object.Hash]state.Tree{}}
 	return d, d.refresh(ctx)
 }
 
-// refresh moves the desk to the present head of its branch.
+// refresh moves the session to the present head of its branch.
 func (d *Desk) refresh(ctx context.Context) error {
 	b, err := d.r.Refs.Branch(ctx, d.Branch)
 	if err != nil {
@@ -68,7 +68,7 @@ func (d *Desk) refresh(ctx context.Context) error {
 	return err
 }
 
-// IsReserved says whether aergo keeps a table for itself, so that no sheet changes it.
+// IsReserved reports whether aergo keeps a table for itself, so that no sheet changes it.
 func IsReserved(table string) bool {
 	for _, prefix := range [...]string{"aergo.", "aergo-", "aergo_"} {
 		if strings.HasPrefix(table, prefix) {

@@ -1,12 +1,11 @@
-// Package sheet shows the tables of a branch as a spreadsheet does, and keeps what each person has typed into
-// them until they commit it.
+// Package sheet presents the tables of a branch as spreadsheets, and holds each user's edits in a draft until
+// they are committed.
 //
-// A person's draft lies beside the branch, in a file of its own, so that nobody waits for anybody. Each cell
-// of it names the block in which its author saw the table. A cell that somebody else has changed since is a
-// clash: the draft cannot be committed before its author has chosen. A commit is one signed batch, submitted
-// like any other.
+// Every draft is a separate file outside the branch, so users never wait for each other. Each cell of a draft
+// records the block at which its author saw the table. If another user has changed the cell since, the draft
+// cannot be committed until its author has chosen a value. A commit is one signed batch, submitted like any
+// other.
 //
-// Cells are texts in the notation of the table's working file. The package refuses to guess what a text
-// means, to overwrite what an author has not seen, and to change the tables that aergo keeps for itself. It
-// knows no rights.
+// Cells are text in the notation of the table's working file; ambiguous text is an error. The tables that
+// aergo reserves for itself cannot be edited. The caller checks permissions.
 package sheet

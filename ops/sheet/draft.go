@@ -26,8 +26,8 @@ func (d *Desk) visibleDrafts() ([]draft.Name, error) {
 	return d.folder.Names(d.id)
 }
 
-// loadDraft returns a draft without what the branch has accepted of it. A commit that stopped half way would else
-// count twice.
+// loadDraft returns a draft without what the branch has accepted of it. A commit that stopped half way would
+// else count twice.
 func (d *Desk) loadDraft(ctx context.Context, name draft.Name) (*draft.Draft, error) {
 	f, err := d.folder.Read(name)
 	if err != nil || f.Sent.IsZero() {

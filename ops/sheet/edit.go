@@ -13,10 +13,10 @@ import (
 	"aergo/table"
 )
 
-// Verb is what an edit does.
+// Action is what an edit does.
 type Verb string
 
-// The verbs of edits.
+// The actions of edits.
 const (
 	Set     Verb = "set"     // types into a cell; of a new row without a column, makes it empty
 	Revert  Verb = "revert"  // takes back what the draft has in a cell, or in a row if there is no column
@@ -91,7 +91,7 @@ func newEditor(g *grid, f *draft.Draft) *editor {
 	return e
 }
 
-// isVoid says whether a row of the draft has been taken back, or says nothing any more.
+// isVoid reports whether a row of the draft has been taken back, or says nothing any more.
 func (e *editor) isVoid(r *draft.Row) bool {
 	return r.Table == e.Name && (e.rows[r.ID] != r || !r.IsNew() && len(r.Cells) == 0 && r.Deleted.IsZero())
 }
@@ -101,7 +101,7 @@ func (e *editor) apply(ctx context.Context, edit Edit) error {
 	if err != nil {
 		return err
 	}
-	edit.At = cmp.Or(edit.At, e.desk.head.ID)
+	edit.At = cmp.Or(edit.At, e.session.head.ID)
 
 	switch {
 	case edit.Do == Set && edit.Column == "" && r.IsNew():

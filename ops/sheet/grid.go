@@ -23,10 +23,10 @@ import (
 // sampleRows are read to find the fields of a table that does not state them all.
 const sampleRows = 1000
 
-// grid is a table at the head of the desk's branch, with its columns as a sheet has them.
+// grid is a table at the head of the session's branch, with its columns as a sheet has them.
 type grid struct {
 	*query.TableReader
-	desk    *Desk
+	session *Desk
 	columns []*Column
 	parts   int // of the key, which are among them
 	keyless bool
@@ -41,7 +41,7 @@ func (d *Desk) openGrid(ctx context.Context, name string) (*grid, error) {
 		return nil, err
 	}
 
-	g := &grid{TableReader: t, desk: d}
+	g := &grid{TableReader: t, session: d}
 	found, err := g.findColumns(ctx)
 	if err != nil {
 		return nil, err
@@ -83,7 +83,7 @@ func (g *grid) findColumns(ctx context.Context) ([]format.Column, error) {
 
 // layoutOf returns how the working file of a table is written; the zero layout if there is none.
 func (d *Desk) layoutOf(ctx context.Context, name string) (form.Layout, error) {
-	ties, err := d.reader.Table(ctx, importer.TiesTable, d.head.ID.String())
+	tracked, err := d.reader.Table(ctx, importer.TiesTable, d.head.ID.String())
 	if errors.Is(err, query.ErrNoTable) || plumbing.IsLacking(err) {
 		return form.Layout{}, nil
 	}
@@ -91,12 +91,12 @@ func (d *Desk) layoutOf(ctx context.Context, name string) (form.Layout, error) {
 		return form.Layout{}, err
 	}
 
-	c := ties.Rows(ctx)
+	c := tracked.Rows(ctx)
 	for ok := c.Seek(nil, nil); ok; ok = c.Next() {
-		tied, _ := table.Lookup(c.Stored(), importer.TieField)
+		trackedTable, _ := table.Lookup(c.Stored(), importer.TieField)
 		_, hasLayout := table.Lookup(c.Stored(), form.LayoutField)
 		_, isWorkbook := table.Lookup(c.Stored(), form.WorkbookField)
-		if text, _ := value.AsText(tied); string(text) == name && hasLayout && !isWorkbook {
+		if text, _ := value.AsText(trackedTable); string(text) == name && hasLayout && !isWorkbook {
 			f, err := form.In(c.Stored(), func(enc []byte) ([]byte, error) { return d.reader.ReadValue(ctx, enc) })
 			return f.Layout, err
 		}
@@ -104,16 +104,16 @@ func (d *Desk) layoutOf(ctx context.Context, name string) (form.Layout, error) {
 	return form.Layout{}, c.Err()
 }
 
-// arrangeColumns makes the columns, in the order and the notation that they have in the file. Without one the key
-// comes first.
+// arrangeColumns makes the columns, in the order and the notation that they have in the file. Without one the
+// key comes first.
 func (g *grid) arrangeColumns(found []format.Column, layout form.Layout) {
 	comma := layout.Decimal == ","
-	notations, places := map[string]notation{}, map[string]int{} // by field
+	notations, positions := map[string]notation{}, map[string]int{} // by field
 	for name, w := range layout.Notations {
 		notations[cmp.Or(layout.Fields[name], name)], comma = w, comma || w.Decimal == ","
 	}
 	for i, name := range layout.Columns {
-		places[cmp.Or(layout.Fields[name], name)] = i - len(layout.Columns) // before those that the file does not have
+		positions[cmp.Or(layout.Fields[name], name)] = i - len(layout.Columns) // before those that the file does not have
 	}
 
 	schema := g.Schema.Copy()
@@ -145,7 +145,7 @@ func (g *grid) arrangeColumns(found []format.Column, layout form.Layout) {
 	}
 	g.parts = len(g.columns)
 	g.columns = append(g.columns, fields...)
-	slices.SortStableFunc(g.columns, func(a, b *Column) int { return cmp.Compare(places[a.field], places[b.field]) })
+	slices.SortStableFunc(g.columns, func(a, b *Column) int { return cmp.Compare(positions[a.field], positions[b.field]) })
 }
 
 func (g *grid) column(name string) (*Column, error) {
@@ -164,17 +164,17 @@ func (g *grid) tree() (state.Tree, []byte) {
 // storedRow returns the fields of a row as a block has them; nil if the row, or the block, is not there.
 func (g *grid) storedRow(ctx context.Context, at object.Hash, tuple []byte) ([]byte, error) {
 	tree, prefix := g.tree()
-	if then, known := g.desk.states[at]; known {
+	if then, known := g.session.states[at]; known {
 		tree = then
-	} else if at != g.desk.head.ID {
-		then, err := g.desk.reader.State(ctx, at.String())
+	} else if at != g.session.head.ID {
+		then, err := g.session.reader.State(ctx, at.String())
 		if errors.Is(err, plumbing.ErrNoRevision) || plumbing.IsLacking(err) {
 			return nil, nil // what the author saw is not known, so all of it clashes
 		}
 		if err != nil {
 			return nil, err
 		}
-		tree, g.desk.states[at] = then.Tree, then.Tree
+		tree, g.session.states[at] = then.Tree, then.Tree
 	}
 
 	row, _, err := tree.Get(ctx, append(prefix, tuple...))

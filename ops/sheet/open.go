@@ -29,7 +29,7 @@ const ours = "ours"
 
 // openRows returns the open cells of the table by the IDs of their rows.
 func (g *grid) openRows(ctx context.Context) (map[string][]*explain.Open, error) {
-	d := g.desk
+	d := g.session
 	name := "open " + d.head.ID.String()
 	records, known := d.cache.get(name).(*explain.Records)
 	if !known {
@@ -59,7 +59,7 @@ func (g *grid) markOpen(ctx context.Context, row *Row, cells []*explain.Open) er
 	if len(cells) == 0 {
 		return nil
 	}
-	described, err := explain.Describe(ctx, g.desk.ledger, g.desk.head, cells)
+	described, err := explain.Describe(ctx, g.session.ledger, g.session.head, cells)
 	if err != nil {
 		return err
 	}
@@ -76,8 +76,8 @@ func (g *grid) markOpen(ctx context.Context, row *Row, cells []*explain.Open) er
 	return nil
 }
 
-// cellOptions returns the values of an open cell, the shown one first. Without a column it is open whether the
-// row is there.
+// cellOptions returns the values of an open cell, the shown one first. Without a column it is open whether
+// the row is there.
 func cellOptions(cell exchange.OpenCell, c *Column) []Option {
 	var out []Option
 	for i, claim := range append([]exchange.Claim{{Version: cell.Ours}}, cell.Others...) {
@@ -127,7 +127,7 @@ type Decision struct {
 	Text   string `json:"text,omitempty"` // typed, if there is no Of
 }
 
-// Request translates a decision for the door, which applies it to the branch that is checked out.
+// Request translates a decision for the API, which applies it to the branch that is checked out.
 func (d *Desk) Request(ctx context.Context, tableName string, x Decision) (resolve.Request, error) {
 	req := resolve.Request{Table: tableName, Field: x.Column, Of: x.Of}
 	if IsReserved(tableName) {
@@ -162,7 +162,7 @@ func (g *grid) parseDecision(ctx context.Context, tuple []byte, x Decision) ([]v
 	if err != nil {
 		return nil, err
 	}
-	row, err := g.storedRow(ctx, g.desk.head.ID, tuple)
+	row, err := g.storedRow(ctx, g.session.head.ID, tuple)
 	if err != nil {
 		return nil, err
 	}

@@ -33,11 +33,11 @@ type span struct{ rank, key, end uint32 }
 func (o *rowOrder) tuple(s span) []byte { return o.data[s.key:s.end] }
 func (o *rowOrder) rank(s span) []byte  { return o.data[s.rank:s.key] }
 
-// sortedRows returns the rows of a view at the head. The first time it reads the whole table, and from then on
-// what has changed.
+// sortedRows returns the rows of a view at the head. The first time it reads the whole table, and from then
+// on what has changed.
 func (g *grid) sortedRows(ctx context.Context, v View) (*rowOrder, error) {
-	cache, root := g.desk.cache, g.desk.head.Header.State
-	about := fmt.Appendf(nil, "%s %q %#v", g.desk.id, g.Name, v)
+	cache, root := g.session.cache, g.session.head.Header.State
+	about := fmt.Appendf(nil, "%s %q %#v", g.session.id, g.Name, v)
 	for _, c := range g.columns {
 		about = fmt.Appendf(about, "%#v", *c)
 	}
@@ -184,7 +184,7 @@ func (s *sorter) updateOrder(ctx context.Context, old *rowOrder) error {
 
 	var gone, come []span
 	changed := 0
-	err := state.DiffWithin(ctx, state.New(s.grid.desk.ledger.Objects, old.root), now, rows, func(key, before, after []byte) (err error) {
+	err := state.DiffWithin(ctx, state.New(s.grid.session.ledger.Objects, old.root), now, rows, func(key, before, after []byte) (err error) {
 		if changed++; changed > maxFollowed {
 			return errEnough
 		}

@@ -12,14 +12,15 @@ import (
 	"aergo/repo/ref"
 )
 
-// Door is what a commit needs of the repository's door.
+// API is the part of repo.API that a commit needs.
 type Door interface {
 	mempool.Submitter
 	CreateBranch(ctx context.Context, name ref.Name, at string) (ref.Branch, error)
 	Review(ctx context.Context, req proposal.Request) (proposal.Proposal, error)
 }
 
-// Proposes says whether a commit becomes a proposal: the branch is protected, or the user may only propose.
+// Proposes reports whether a commit becomes a proposal: the branch is protected, or the user may only
+// propose.
 func (d *Desk) Proposes() bool {
 	dir := d.ledger.Directory
 	return dir.ProtectionOf(d.id) != nil || dir.Permission(d.Who.Key, string(d.Branch), d.r.Now()) == directory.Propose

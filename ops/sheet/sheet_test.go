@@ -47,7 +47,7 @@ func (s *shop) add(name, file string, key ...string) {
 	repotest.Commit(s.t, s.r, "Add "+name)
 }
 
-func (s *shop) desk(name string) *Desk {
+func (s *shop) session(name string) *Desk {
 	s.t.Helper()
 	d, err := Open(s.t.Context(), s.r.Inside(), &s.cache, Seat{Branch: "master", Who: repotest.Identity(name), Local: true})
 	must.Do(s.t, err)
@@ -60,7 +60,7 @@ func (s *shop) window(name string, req Request) Window {
 		req.Table = "prices"
 	}
 	req.Count = 100
-	w, err := s.desk(name).Window(s.t.Context(), req)
+	w, err := s.session(name).Window(s.t.Context(), req)
 	must.Do(s.t, err)
 	return w
 }
@@ -80,13 +80,13 @@ func (s *shop) set(key, column, text string) Edit {
 
 func (s *shop) edit(name string, edits ...Edit) (undo []Edit) {
 	s.t.Helper()
-	undo, err := s.desk(name).Edit(s.t.Context(), "prices", edits)
+	undo, err := s.session(name).Edit(s.t.Context(), "prices", edits)
 	must.Do(s.t, err)
 	return undo
 }
 
 func (s *shop) commit(name string) error {
-	_, err := s.desk(name).Commit(s.t.Context(), s.r, "By "+name)
+	_, err := s.session(name).Commit(s.t.Context(), s.r, "By "+name)
 	return err
 }
 
@@ -138,7 +138,7 @@ func TestWhatIsTypedIsReadAsTheFileWritesIt(t *testing.T) {
 		{"sku", "other", "refused"}, {"nothing", "1", "refused"}, {"left", "2,5", "2.5"},
 	} {
 		got := "refused"
-		if _, err := s.desk("Bo").Edit(t.Context(), "prices", []Edit{s.set("a1", c.column, c.typed)}); !errors.Is(err, repo.ErrRefused) {
+		if _, err := s.session("Bo").Edit(t.Context(), "prices", []Edit{s.set("a1", c.column, c.typed)}); !errors.Is(err, repo.ErrRefused) {
 			must.Do(t, errors.Join(err, s.commit("Bo")))
 			got = repotest.Field(t, s.r, "prices", "a1", c.column)
 		}
@@ -159,11 +159,11 @@ func TestEditsAreTakenWholeOrNotAtAll(t *testing.T) {
 		{{Do: Set, Row: "zz", Column: "name"}}, {{Do: "burn", Row: "new-1"}}, {{Do: Set, Row: "new-" + strings.Repeat("1", maxIDBytes)}},
 		many,
 	} {
-		if _, err := s.desk("Bo").Edit(t.Context(), "prices", edits); err == nil {
+		if _, err := s.session("Bo").Edit(t.Context(), "prices", edits); err == nil {
 			t.Errorf("%v is taken", edits[0])
 		}
 	}
-	if _, err := s.desk("Bo").Edit(t.Context(), repo.TiesTable, nil); !errors.Is(err, repo.ErrRefused) {
+	if _, err := s.session("Bo").Edit(t.Context(), repo.TiesTable, nil); !errors.Is(err, repo.ErrRefused) {
 		t.Errorf("a table of aergo's own: %v", err)
 	}
 	s.shows("Bo", Request{}, glue, eclair, bond)
@@ -255,7 +255,7 @@ func TestCountersAddUpAndCountOnce(t *testing.T) {
 		t.Errorf("Cy sees %s left", got)
 	}
 
-	if _, err := s.desk("Cy").Commit(t.Context(), lossy{s.r}, "Sold"); !errors.Is(err, context.Canceled) {
+	if _, err := s.session("Cy").Commit(t.Context(), lossy{s.r}, "Sold"); !errors.Is(err, context.Canceled) {
 		t.Fatal(err)
 	}
 	if err := s.commit("Cy"); !errors.Is(err, repo.ErrNothing) {
@@ -295,7 +295,7 @@ func TestViews(t *testing.T) {
 		{Count: MaxRows + 1}, {Only: "mine"},
 	} {
 		req.Table = "prices"
-		if _, err := s.desk("Bo").Window(t.Context(), req); err == nil {
+		if _, err := s.session("Bo").Window(t.Context(), req); err == nil {
 			t.Errorf("%+v is shown", req)
 		}
 	}
@@ -352,7 +352,7 @@ func TestTablesWithoutKeyOrSchema(t *testing.T) {
 		"bank": {s.set("new-1", "text", "Tea"), s.set("new-2", "text", "Bread"), {Do: Set, Row: "new-3"}},
 		"free": {s.set("new-1", "(key)", "b"), s.set("new-1", "n", "2"), s.set("new-1", "key", "008")},
 	} {
-		_, err := s.desk("Bo").Edit(t.Context(), name, edits)
+		_, err := s.session("Bo").Edit(t.Context(), name, edits)
 		must.Do(t, err)
 	}
 	must.Do(t, s.commit("Bo"))
@@ -363,11 +363,11 @@ func TestTablesWithoutKeyOrSchema(t *testing.T) {
 func TestColumnsStandAsInTheFile(t *testing.T) {
 	s := newShop(t)
 	s.add("stock", "count,shelf,hall\n5,2,east\n", "hall", "shelf")
-	_, err := s.desk("Bo").Edit(t.Context(), "stock", []Edit{s.set("new-1", "shelf", "1"), s.set("new-1", "hall", "west")})
+	_, err := s.session("Bo").Edit(t.Context(), "stock", []Edit{s.set("new-1", "shelf", "1"), s.set("new-1", "hall", "west")})
 	must.Do(t, err)
 
 	// A draft stays with its column under another name.
-	_, err = s.desk("Bo").Edit(t.Context(), "stock", []Edit{s.set("new-1", "count", "7")})
+	_, err = s.session("Bo").Edit(t.Context(), "stock", []Edit{s.set("new-1", "count", "7")})
 	must.Do(t, err)
 	_, err = s.r.ChangeSchema(t.Context(), repo.SchemaChange{Table: "stock", Rename: []repo.Renaming{{From: "count", To: "left"}}})
 	must.Do(t, err)
@@ -383,7 +383,7 @@ func TestABrokenRuleNamesItsRowAndKeepsTheDraft(t *testing.T) {
 	must.Do(t, err)
 	repotest.Commit(t, s.r, "Stock")
 
-	_, err = s.desk("Bo").Edit(t.Context(), "stock", []Edit{s.set("new-1", "sku", "ink"), s.set("new-2", "sku", "pen"), s.set("new-2", "n", "-1")})
+	_, err = s.session("Bo").Edit(t.Context(), "stock", []Edit{s.set("new-1", "sku", "ink"), s.set("new-2", "sku", "pen"), s.set("new-2", "n", "-1")})
 	must.Do(t, err)
 	if err := s.commit("Bo"); !errors.Is(err, repo.ErrRefused) || !strings.Contains(err.Error(), "pen") || !strings.Contains(err.Error(), "n >= 0") {
 		t.Errorf("the commit: %v", err)
@@ -432,7 +432,7 @@ func TestWhatAMergeLeavesOpenIsDecidedAtItsCell(t *testing.T) {
 		{Row: rows[1].ID, Column: "price", Text: "3,5"},
 		{Row: rows[2].ID, Of: chosen(rows[2].Open, "Keep the row")},
 	} {
-		req, err := s.desk("Bo").Request(t.Context(), "prices", x)
+		req, err := s.session("Bo").Request(t.Context(), "prices", x)
 		must.Do(t, err)
 		_, err = s.r.Decide(t.Context(), req)
 		must.Do(t, err)
@@ -449,7 +449,7 @@ func TestOnAProtectedBranchACommitIsAProposal(t *testing.T) {
 	must.Do(t, err)
 
 	s.edit("Bo", s.set("a1", "name", "Paste"))
-	out, err := s.desk("Bo").Commit(t.Context(), s.r, "Another name")
+	out, err := s.session("Bo").Commit(t.Context(), s.r, "Another name")
 	must.Do(t, err)
 	s.shows("Bo", Request{}, glue, eclair, bond)
 
@@ -462,7 +462,7 @@ func TestOnAProtectedBranchACommitIsAProposal(t *testing.T) {
 func TestWhatIsTypedIntoATableThatIsGoneStays(t *testing.T) {
 	s := newShop(t)
 	s.add("stock", "sku,n\nink,1\n", "sku")
-	_, err := s.desk("Bo").Edit(t.Context(), "stock", []Edit{s.set("new-1", "sku", "pen")})
+	_, err := s.session("Bo").Edit(t.Context(), "stock", []Edit{s.set("new-1", "sku", "pen")})
 	must.Do(t, err)
 	s.edit("Bo", s.set("a1", "name", "Paste"))
 
@@ -470,7 +470,7 @@ func TestWhatIsTypedIntoATableThatIsGoneStays(t *testing.T) {
 	must.Do(t, err)
 	repotest.Commit(t, s.r, "No stock")
 	must.Do(t, s.commit("Bo"))
-	drafts, err := s.desk("Bo").Drafts(t.Context())
+	drafts, err := s.session("Bo").Drafts(t.Context())
 	if err != nil || len(drafts) != 1 || len(drafts[0].Changes) != 1 || drafts[0].Changes[0].Problem != NoTable {
 		t.Errorf("pending is %s: %v", asJSON(t, drafts), err)
 	}
@@ -488,7 +488,7 @@ func TestACommitNamesTheColumnsThatAreGone(t *testing.T) {
 	must.Do(t, err)
 	repotest.Commit(t, s.r, "No names")
 
-	out, err := s.desk("Bo").Commit(t.Context(), s.r, "Counted")
+	out, err := s.session("Bo").Commit(t.Context(), s.r, "Counted")
 	if err != nil || out.Rows != 1 || !slices.Equal(out.Columns, []string{"prices.name"}) {
 		t.Errorf("the commit is %+v: %v", out, err)
 	}
@@ -512,7 +512,7 @@ func TestAnErasureTakesItsValuesOutOfDrafts(t *testing.T) {
 func TestReadersSeeNoDrafts(t *testing.T) {
 	s := newShop(t)
 	s.edit("Bo", s.set("a1", "name", "Secret"))
-	d := s.desk("Cy")
+	d := s.session("Cy")
 	d.Who = object.Identity{}
 
 	w, err := d.Window(t.Context(), Request{Table: "prices", Count: 10})

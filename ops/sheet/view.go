@@ -65,28 +65,28 @@ func (g *grid) newRowFilter(v View) (*rowFilter, error) {
 	return ch, nil
 }
 
-// searchPredicate returns the test for a word in any cell. It formats no number or date whose notation cannot spell
-// the word.
-func (ch *rowFilter) searchPredicate(word []byte) func(values [][]byte) bool {
-	spells := make([]bool, len(ch.columns))
-	for i, c := range ch.columns {
+// searchPredicate returns the test for a word in any cell. It formats no number or date whose notation cannot
+// spell the word.
+func (rf *rowFilter) searchPredicate(word []byte) func(values [][]byte) bool {
+	spells := make([]bool, len(rf.columns))
+	for i, c := range rf.columns {
 		letters := fulltext.AppendFolded(nil, fmt.Append([]byte("0123456789+-.: amptzuc"), c.written))
 		spells[i] = !bytes.ContainsFunc(word, func(r rune) bool { return !bytes.ContainsRune(letters, r) })
-		ch.reads[i] = true
+		rf.reads[i] = true
 	}
 
 	return func(values [][]byte) bool {
-		for i, c := range ch.columns {
+		for i, c := range rf.columns {
 			text, isText := value.AsText(values[i])
 			switch {
 			case spells[i] || !isText && !value.IsNumber(values[i]):
-				ch.foldedText(c, values[i])
+				rf.foldedText(c, values[i])
 			case isText:
-				ch.folded = fulltext.AppendFolded(ch.folded[:0], text)
+				rf.folded = fulltext.AppendFolded(rf.folded[:0], text)
 			default:
 				continue
 			}
-			if bytes.Contains(ch.folded, word) {
+			if bytes.Contains(rf.folded, word) {
 				return true
 			}
 		}
@@ -94,8 +94,8 @@ func (ch *rowFilter) searchPredicate(word []byte) func(values [][]byte) bool {
 	}
 }
 
-func (ch *rowFilter) matches(values [][]byte) bool {
-	for _, test := range ch.tests {
+func (rf *rowFilter) matches(values [][]byte) bool {
+	for _, test := range rf.tests {
 		if !test(values) {
 			return false
 		}
@@ -104,17 +104,17 @@ func (ch *rowFilter) matches(values [][]byte) bool {
 }
 
 // foldedText returns the folded text of a cell, which is valid until the next call.
-func (ch *rowFilter) foldedText(c *Column, enc []byte) []byte {
-	ch.text = c.appendText(ch.text[:0], enc)
-	ch.folded = fulltext.AppendFolded(ch.folded[:0], ch.text)
-	return ch.folded
+func (rf *rowFilter) foldedText(c *Column, enc []byte) []byte {
+	rf.text = c.appendText(rf.text[:0], enc)
+	rf.folded = fulltext.AppendFolded(rf.folded[:0], rf.text)
+	return rf.folded
 }
 
-func (ch *rowFilter) filterPredicate(c *Column, f Filter) (func(enc []byte) bool, error) {
+func (rf *rowFilter) filterPredicate(c *Column, f Filter) (func(enc []byte) bool, error) {
 	word := fulltext.AppendFolded(nil, []byte(f.Text))
 	switch f.Is {
 	case "contains", "lacks":
-		return func(enc []byte) bool { return bytes.Contains(ch.foldedText(c, enc), word) == (f.Is == "contains") }, nil
+		return func(enc []byte) bool { return bytes.Contains(rf.foldedText(c, enc), word) == (f.Is == "contains") }, nil
 	case "empty", "filled":
 		return func(enc []byte) bool { return isEmpty(enc) == (f.Is == "empty") }, nil
 	}
@@ -131,10 +131,10 @@ func (ch *rowFilter) filterPredicate(c *Column, f Filter) (func(enc []byte) bool
 		return nil, err
 	}
 
-	bound := ch.appendRank(nil, c, with)
+	bound := rf.appendRank(nil, c, with)
 	var rank []byte
 	return func(enc []byte) bool {
-		rank = ch.appendRank(rank[:0], c, enc)
+		rank = rf.appendRank(rank[:0], c, enc)
 		if rank[0] != bound[0] { // an empty cell, or a text among numbers, is neither less nor greater
 			return f.Is == "!="
 		}
@@ -156,7 +156,7 @@ const (
 
 // appendRank appends bytes that sort as people expect of a value: numbers by amount, dates by time, texts in
 // either case.
-func (ch *rowFilter) appendRank(dst []byte, c *Column, enc []byte) []byte {
+func (rf *rowFilter) appendRank(dst []byte, c *Column, enc []byte) []byte {
 	t := c.stated.Type
 	switch {
 	case isEmpty(enc):
@@ -166,5 +166,5 @@ func (ch *rowFilter) appendRank(dst []byte, c *Column, enc []byte) []byte {
 	case t.IsDate() && t.Fits(enc):
 		return (&columnar.Field{Type: t}).AppendKey(append(dst, rankOrdered), enc)
 	}
-	return append(append(dst, rankText), ch.foldedText(c, enc)...)
+	return append(append(dst, rankText), rf.foldedText(c, enc)...)
 }

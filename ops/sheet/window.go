@@ -134,7 +134,7 @@ func (d *Desk) Window(ctx context.Context, req Request) (Window, error) {
 
 // newWindowBuilder reads what drafts and merges say of the table, and counts it into a window.
 func (g *grid) newWindowBuilder(ctx context.Context, w *Window) (*windowBuilder, error) {
-	drafts, err := g.desk.Drafts(ctx)
+	drafts, err := g.session.Drafts(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -173,10 +173,10 @@ func (g *grid) newWindowBuilder(ctx context.Context, w *Window) (*windowBuilder,
 }
 
 // conflicts returns the IDs of the rows with something to decide.
-func (p *windowBuilder) conflicts() []string {
-	ids := slices.Collect(maps.Keys(p.open))
-	for id, c := range p.mine {
-		if c.IsBlocked() && p.open[id] == nil {
+func (b *windowBuilder) conflicts() []string {
+	ids := slices.Collect(maps.Keys(b.open))
+	for id, c := range b.mine {
+		if c.IsBlocked() && b.open[id] == nil {
 			ids = append(ids, id)
 		}
 	}
@@ -184,47 +184,47 @@ func (p *windowBuilder) conflicts() []string {
 }
 
 // selectRows returns the IDs of those rows of a window that the head has, and how many the view has there. It
-// settles the tail.
-func (p *windowBuilder) selectRows(ctx context.Context, req Request) (ids []string, inHead int, err error) {
+// determines the tail.
+func (b *windowBuilder) selectRows(ctx context.Context, req Request) (ids []string, inHead int, err error) {
 	switch req.Only {
 	case "":
 	case "conflicts":
-		p.tail = slices.Sorted(slices.Values(p.conflicts()))
+		b.tail = slices.Sorted(slices.Values(b.conflicts()))
 		return nil, 0, nil
 	case "pending":
-		p.tail = slices.AppendSeq(slices.Collect(maps.Keys(p.mine)), maps.Keys(p.others))
-		p.tail = slices.Compact(slices.Sorted(slices.Values(p.tail)))
+		b.tail = slices.AppendSeq(slices.Collect(maps.Keys(b.mine)), maps.Keys(b.others))
+		b.tail = slices.Compact(slices.Sorted(slices.Values(b.tail)))
 		return nil, 0, nil
 	default:
 		return nil, 0, userErrorf("only is pending or conflicts", "no rows are %.40q", req.Only)
 	}
 	if req.Sort == "" && !req.hasFilter() {
-		return p.selectByKey(ctx, req)
+		return b.selectByKey(ctx, req)
 	}
 
-	o, err := p.sortedRows(ctx, req.View)
+	o, err := b.sortedRows(ctx, req.View)
 	if err != nil {
 		return nil, 0, err
 	}
 	for i := req.From; i < len(o.rows) && len(ids) < req.Count; i++ {
 		ids = append(ids, hex.EncodeToString(o.tuple(o.rows[i])))
 	}
-	return ids, len(o.rows), p.addTyped(req.View)
+	return ids, len(o.rows), b.addTyped(req.View)
 }
 
-// selectByKey is choose for all rows in the order of their keys. It reads none before the window.
-func (p *windowBuilder) selectByKey(ctx context.Context, req Request) (ids []string, inHead int, err error) {
-	count, err := p.Count(ctx, nil, nil)
+// selectByKey is selectRows for all rows in the order of their keys. It reads none before the window.
+func (b *windowBuilder) selectByKey(ctx context.Context, req Request) (ids []string, inHead int, err error) {
+	count, err := b.Count(ctx, nil, nil)
 	if err != nil || uint64(req.From) >= count {
 		return nil, int(count), err
 	}
-	tree, prefix := p.tree()
+	tree, prefix := b.tree()
 	first, err := tree.KeyAfter(ctx, prefix, uint64(req.From))
 	if err != nil {
 		return nil, 0, err
 	}
 
-	c := p.Rows(ctx)
+	c := b.Rows(ctx)
 	for ok := c.Seek(first[len(prefix):], nil); ok && len(ids) < req.Count; ok = c.Next() {
 		ids = append(ids, hex.EncodeToString(c.Tuple()))
 	}
@@ -232,91 +232,91 @@ func (p *windowBuilder) selectByKey(ctx context.Context, req Request) (ids []str
 }
 
 // addTyped adds the rows to the tail that a view has only by what is typed into them.
-func (p *windowBuilder) addTyped(v View) error {
-	ch, err := p.newRowFilter(v)
+func (b *windowBuilder) addTyped(v View) error {
+	ch, err := b.newRowFilter(v)
 	if err != nil {
 		return err
 	}
 
 	var found []string
-	for id, c := range p.mine {
+	for id, c := range b.mine {
 		if c.Kind != Changed || c.Problem != "" {
 			continue
 		}
-		values, err := p.values(c.tuple, c.stored)
+		values, err := b.values(c.tuple, c.stored)
 		if err != nil {
 			return err
 		}
-		if !ch.matches(values) && ch.matches(p.overlay(values, c)) {
+		if !ch.matches(values) && ch.matches(b.overlay(values, c)) {
 			found = append(found, id)
 		}
 	}
 	slices.Sort(found)
-	p.tail = append(found, p.tail...)
+	b.tail = append(found, b.tail...)
 	return nil
 }
 
 // overlay puts the values of a change in place of those of its row.
-func (p *windowBuilder) overlay(values [][]byte, c *Change) [][]byte {
+func (b *windowBuilder) overlay(values [][]byte, c *Change) [][]byte {
 	for _, x := range c.Cells {
-		values[slices.Index(p.columns, x.column)] = x.value
+		values[slices.Index(b.columns, x.column)] = x.value
 	}
 	return values
 }
 
-func (p *windowBuilder) buildRow(ctx context.Context, id string) (*Row, error) {
+func (b *windowBuilder) buildRow(ctx context.Context, id string) (*Row, error) {
 	row := &Row{ID: id}
-	values, err := p.committedValues(ctx, row)
+	values, err := b.committedValues(ctx, row)
 	if err != nil {
 		return nil, err
 	}
 
-	if c := p.mine[id]; c != nil {
-		row.Kind, row.Problem, values = c.Kind, c.Problem, p.overlay(values, c)
+	if c := b.mine[id]; c != nil {
+		row.Kind, row.Problem, values = c.Kind, c.Problem, b.overlay(values, c)
 		for _, x := range c.Cells {
-			m := row.mark(slices.Index(p.columns, x.column))
+			m := row.mark(slices.Index(b.columns, x.column))
 			m.Was, m.Clash = &x.Was, x.Clash
 		}
 	}
-	for _, c := range p.others[id] {
+	for _, c := range b.others[id] {
 		if c.Kind == Deleted {
 			row.Deleter = c.name
 		}
 		for _, x := range c.Cells {
-			m := row.mark(slices.Index(p.columns, x.column))
+			m := row.mark(slices.Index(b.columns, x.column))
 			m.Others = append(m.Others, Other{c.name, x.Now})
 		}
 	}
 
-	for i, c := range p.columns {
+	for i, c := range b.columns {
 		text := c.text(values[i])
-		if p.spent += len(text); !isTypable(values[i]) || p.spent > windowBytes && len(text) > cutBytes {
+		if b.spent += len(text); !isTypable(values[i]) || b.spent > windowBytes && len(text) > cutBytes {
 			text, row.mark(i).Cut = strings.ToValidUTF8(text[:min(len(text), cutBytes)], "")+"…", true
 		}
 		row.Cells = append(row.Cells, text)
 	}
-	return row, p.markOpen(ctx, row, p.open[id])
+	return row, b.markOpen(ctx, row, b.open[id])
 }
 
 // committedValues returns the values of a row without the draft, and gives the row its key.
-func (p *windowBuilder) committedValues(ctx context.Context, row *Row) ([][]byte, error) {
+func (b *windowBuilder) committedValues(ctx context.Context, row *Row) ([][]byte, error) {
 	if strings.HasPrefix(row.ID, draft.NewPrefix) {
-		return make([][]byte, len(p.columns)), nil
+		return make([][]byte, len(b.columns)), nil
 	}
 	tuple, err := tupleOf(row.ID)
 	if err != nil {
 		return nil, err
 	}
-	stored, err := p.storedRow(ctx, p.desk.head.ID, tuple)
+	stored, err := b.storedRow(ctx, b.session.head.ID, tuple)
 	if err != nil {
 		return nil, err
 	}
 
-	if open := p.open[row.ID]; stored == nil && open != nil {
+	if open := b.open[row.ID]; stored == nil && open != nil {
 		stored, row.Hidden = open[0].Fields, true
-	} else if c := p.mine[row.ID]; stored == nil && c != nil {
+	} else if c := b.mine[row.ID]; stored == nil && c != nil {
 		stored = c.stored
 	}
 	row.Key = keyText(tuple)
-	return p.values(tuple, stored)
+	return b.values(tuple, stored)
 }

@@ -148,7 +148,7 @@ func removePools(r *plumbing.Repository, roots *Roots) (removed uint64, err erro
 			return removed, err
 		}
 		for i, n := range files {
-			if i == len(files)-1 || roots.places[name][n] {
+			if i == len(files)-1 || roots.poolFiles[name][n] {
 				continue
 			}
 			if err := j.Remove(n); err != nil {

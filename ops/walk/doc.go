@@ -1,6 +1,6 @@
-// Package walk traverses the objects that blocks lead to: all of them, or as far back as a shallow clone
-// goes. With it a repository finds missing objects, receives new ones, validates blocks that came from
-// elsewhere, and removes objects that are no longer reachable.
+// Package walk traverses the objects that are reachable from blocks, either fully or back to the boundary of
+// a shallow clone. A repository uses it to find missing objects, to receive new ones, to validate blocks from
+// other repositories, and to collect garbage.
 //
-// Only Collect changes the repository.
+// Only Collect removes objects.
 package walk

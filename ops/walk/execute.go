@@ -14,7 +14,7 @@ import (
 
 // executionLock lets one caller at a time execute what a clone has not executed yet; the others wait for the
 // result.
-type executionLock struct{ turn chan struct{} }
+type executionLock struct{ sem chan struct{} }
 
 // EnsureExecuted executes the blocks that a clone has taken on trust, unless that has been done. Code that
 // gives anything of this repository to others calls it first. The error wraps plumbing.ErrUnexecuted if a
@@ -28,8 +28,8 @@ func EnsureExecuted(ctx context.Context, r *plumbing.Repository) error {
 	}
 	e := plumbing.Shared(r, func(*plumbing.Repository) *executionLock { return &executionLock{make(chan struct{}, 1)} })
 	select {
-	case e.turn <- struct{}{}:
-		defer func() { <-e.turn }()
+	case e.sem <- struct{}{}:
+		defer func() { <-e.sem }()
 	case <-ctx.Done():
 		return ctx.Err()
 	}
@@ -55,7 +55,7 @@ func EnsureExecuted(ctx context.Context, r *plumbing.Repository) error {
 	return Executed(ctx, r, ids)
 }
 
-// Reporting returns a function for CheckAll that reports the progress through so many blocks.
+// ProgressFunc returns a function for CheckAll that reports the progress through so many blocks.
 func Reporting(r *plumbing.Repository, blocks int) func(Classified) error {
 	step := r.Counting("verifying", blocks)
 	return func(Classified) error {
@@ -64,7 +64,7 @@ func Reporting(r *plumbing.Repository, blocks int) func(Classified) error {
 	}
 }
 
-// Blame marks an error as coming from blocks that a clone took without executing them, if it does.
+// WrapUnexecuted marks an error as coming from blocks that a clone took without executing them, if it does.
 func Blame(ctx context.Context, u *plumbing.Unexecuted, err error) error {
 	if u == nil || err == nil || ctx.Err() != nil || !errors.Is(err, branch.ErrInvalid) {
 		return err
@@ -72,8 +72,8 @@ func Blame(ctx context.Context, u *plumbing.Unexecuted, err error) error {
 	return fmt.Errorf("remote %s: %w: %w", u.Remote, plumbing.ErrUnexecuted, err)
 }
 
-// Executed notes that blocks have been executed. The clone's note of unexecuted blocks is removed once these
-// are all that refs, and the operations that can be undone, lead to.
+// MarkExecuted notes that blocks have been executed. The clone's note of unexecuted blocks is removed once
+// these are all that refs, and the operations that can be undone, lead to.
 func Executed(ctx context.Context, r *plumbing.Repository, ids []object.Hash) error {
 	u, err := r.Unexecuted()
 	if err != nil || u == nil {

@@ -17,13 +17,14 @@ import (
 
 // From edition 2 on a merge or a replay may read more than the states of its two sides: those of their bases,
 // the transactions of the source's own chain, and all that leads to either side since the horizon that its
-// header names. These are its grounds. Headers tell them, so they can be fetched before anything is executed.
+// header names. These are its prerequisites. They follow from headers alone, so they can be fetched before
+// anything is executed.
 //
-// They are what it may read, and mostly more than it does. A shallow clone makes every merge for which it has
-// what is read. So grounds beyond the boundary are found as far as they are there, and none of them is
-// missed: executing the block tells whether they suffice.
+// The prerequisites are an upper bound: a merge usually reads less. A shallow clone makes every merge for
+// which it has what is read. So prerequisites beyond the boundary are found as far as they are present, and
+// none is reported as missing: executing the block shows whether they suffice.
 
-// prerequisites finds the grounds of blocks, each once.
+// prerequisites visits the prerequisites of merge blocks, each once.
 type prerequisites struct {
 	chain branch.Chain
 	// states is called for a block whose state and account may be read, body for one whose transactions may.
@@ -33,7 +34,7 @@ type prerequisites struct {
 	since              map[object.Hash]uint64 // the earliest horizon up to which a block's ancestors are found
 }
 
-// newPrerequisites returns grounds that pass over what a range has anyway.
+// newPrerequisites returns a visitor that skips the parts that a range already includes.
 func newPrerequisites(chain branch.Chain, s *Range) *prerequisites {
 	g := &prerequisites{chain: chain, hasStates: map[object.Hash]bool{}, hasBody: map[object.Hash]bool{}, since: map[object.Hash]uint64{}}
 	for _, b := range s.Boundary {
@@ -45,14 +46,15 @@ func newPrerequisites(chain branch.Chain, s *Range) *prerequisites {
 	return g
 }
 
-// visitBlock finds the grounds of a block that merges a source; one that merges nothing has its parent for a source.
-func (g *prerequisites) visitBlock(ctx context.Context, b branch.Block, source object.Hash) error {
+// visitBlock finds the prerequisites of a block that merges a source; one that merges nothing has its parent
+// for a source.
+func (p *prerequisites) visitBlock(ctx context.Context, b branch.Block, source object.Hash) error {
 	edition, err := branch.EditionOf(b)
 	if err != nil || !editions.Of(edition).CellMerge || b.Parent.IsZero() {
 		return err
 	}
 	if source != b.Parent {
-		if err := g.visitDivergence(ctx, b.Parent, source); err != nil {
+		if err := p.visitDivergence(ctx, b.Parent, source); err != nil {
 			return err
 		}
 	}
@@ -63,14 +65,14 @@ func (g *prerequisites) visitBlock(ctx context.Context, b branch.Block, source o
 	for open := []object.Hash{b.Parent, source}; len(open) > 0; {
 		id := open[len(open)-1]
 		open = open[:len(open)-1]
-		if since, is := g.since[id]; id.IsZero() || is && since <= horizon {
+		if since, is := p.since[id]; id.IsZero() || is && since <= horizon {
 			continue
 		}
-		g.since[id] = horizon
-		at, err := g.visitPart(ctx, id, g.hasStates, g.states)
+		p.since[id] = horizon
+		at, err := p.visitPart(ctx, id, p.hasStates, p.states)
 		if err == nil && at.TimeMillis >= horizon {
 			open = append(open, at.Parent, at.Absorbed)
-			_, err = g.visitPart(ctx, id, g.hasBody, g.body)
+			_, err = p.visitPart(ctx, id, p.hasBody, p.body)
 		}
 		if err != nil {
 			return err
@@ -80,25 +82,25 @@ func (g *prerequisites) visitBlock(ctx context.Context, b branch.Block, source o
 }
 
 // visitDivergence finds the bases of two heads, and the source with its own chain.
-func (g *prerequisites) visitDivergence(ctx context.Context, target, source object.Hash) error {
+func (p *prerequisites) visitDivergence(ctx context.Context, target, source object.Hash) error {
 	var heads [2]ancestry.Head
 	for i, id := range [...]object.Hash{target, source} {
 		var err error
-		if heads[i].Block, err = g.chain.Node(ctx, id); err != nil {
+		if heads[i].Block, err = p.chain.Node(ctx, id); err != nil {
 			return err
 		}
 	}
-	bases, alone, err := ancestry.Common(ctx, g.chain.Node, heads[0], heads[1])
+	bases, alone, err := ancestry.Common(ctx, p.chain.Node, heads[0], heads[1])
 	if err != nil {
 		return err
 	}
 	for _, base := range append(bases, heads[1].Block) {
-		if _, err := g.visitPart(ctx, base.ID, g.hasStates, g.states); err != nil {
+		if _, err := p.visitPart(ctx, base.ID, p.hasStates, p.states); err != nil {
 			return err
 		}
 	}
 	for at, is := alone[source]; is; at, is = alone[at.Parent] {
-		if _, err := g.visitPart(ctx, at.ID, g.hasBody, g.body); err != nil {
+		if _, err := p.visitPart(ctx, at.ID, p.hasBody, p.body); err != nil {
 			return err
 		}
 	}
@@ -106,8 +108,8 @@ func (g *prerequisites) visitDivergence(ctx context.Context, target, source obje
 }
 
 // visitPart reads a block, and finds a part of it unless that is done.
-func (g *prerequisites) visitPart(ctx context.Context, id object.Hash, done map[object.Hash]bool, part func(branch.Block) error) (branch.Block, error) {
-	b, err := g.chain.Block(ctx, id)
+func (p *prerequisites) visitPart(ctx context.Context, id object.Hash, done map[object.Hash]bool, part func(branch.Block) error) (branch.Block, error) {
+	b, err := p.chain.Block(ctx, id)
 	if err != nil || done[id] {
 		return b, err
 	}
@@ -115,7 +117,7 @@ func (g *prerequisites) visitPart(ctx context.Context, id object.Hash, done map[
 	return b, part(b)
 }
 
-// prerequisiteVisitor returns what finds the objects of the grounds of a range's blocks.
+// prerequisiteVisitor returns the visitor that finds the prerequisite objects of a range's blocks.
 func (w *Walker) prerequisiteVisitor(ctx context.Context, s *Range) *prerequisites {
 	g := newPrerequisites(w.Chain(), s)
 	g.states = func(b branch.Block) error { return InBlock(b, w.visitStatesIfPresent(ctx, g.chain, b)) }
@@ -123,7 +125,8 @@ func (w *Walker) prerequisiteVisitor(ctx context.Context, s *Range) *prerequisit
 	return g
 }
 
-// sourceHas says whether the source of the walk has an object. If so, it has all that the object refers to.
+// sourceHas reports whether the source of the walk has an object. If so, it has all that the object refers
+// to.
 func (w *Walker) sourceHas(ctx context.Context, h object.Hash) (bool, error) {
 	if known, err := w.Known(ctx, h); err != nil || known {
 		return known, err
@@ -135,8 +138,8 @@ func (w *Walker) sourceHas(ctx context.Context, h object.Hash) (bool, error) {
 	return err == nil, err
 }
 
-// visitStatesIfPresent finds the state and the account of a block among the grounds, and what the state's records
-// name.
+// visitStatesIfPresent finds the state and the account of a block among the prerequisites, and what the
+// state's records name.
 func (w *Walker) visitStatesIfPresent(ctx context.Context, chain branch.Chain, b branch.Block) error {
 	is, err := w.sourceHas(ctx, b.Header.Account)
 	if is {
@@ -163,7 +166,7 @@ func (w *Walker) visitStatesIfPresent(ctx context.Context, chain branch.Chain, b
 	return err
 }
 
-// visitBodyIfPresent finds the body of a block among the grounds with its orders and batches.
+// visitBodyIfPresent finds the body of a block among the prerequisites with its orders and batches.
 func (w *Walker) visitBodyIfPresent(ctx context.Context, chain branch.Chain, b branch.Block) error {
 	if is, err := w.sourceHas(ctx, b.Entries); !is {
 		return err

@@ -33,7 +33,7 @@ func HistoryOf(ctx context.Context, r *plumbing.Repository) (*History, error) {
 	return out, nil
 }
 
-// ExtentAt says whether a block that is neither whole nor new may belong to the boundary: only if it does
+// ExtentAt reports whether a block that is neither whole nor new may belong to the boundary: only if it does
 // already, or is an ancestor of the boundary. Any other header was received because a signer had seen the
 // block; the user has not agreed to trust the state that it names.
 func (h *History) ExtentAt(ctx context.Context, chain branch.Chain, id object.Hash) (Extent, error) {

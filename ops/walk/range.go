@@ -172,7 +172,7 @@ func (w *Walker) Range(ctx context.Context, s *Range) error {
 	return nil
 }
 
-// InBlock names the block in an error; nil stays nil.
+// WithBlock names the block in an error; nil stays nil.
 func InBlock(b branch.Block, err error) error {
 	if err != nil {
 		return fmt.Errorf("block %s: %w", b.ID.Short(), err)
@@ -180,10 +180,10 @@ func InBlock(b branch.Block, err error) error {
 	return nil
 }
 
-// visitWholeBlock finds all objects of a block, and those that executing it again takes beside its parent and the
-// head that it absorbed: the headers of the blocks that the signers of its batches and orders had seen, the
-// states and accounts of the heads that its orders merge, the states that a resolver read, its grounds, and
-// the contents of the blocks whose exclusions it repeats.
+// visitWholeBlock finds all objects of a block, and those that executing it again takes beside its parent and
+// the head that it absorbed: the headers of the blocks that the signers of its batches and orders had seen,
+// the states and accounts of the heads that its orders merge, the states that a resolver read, its
+// prerequisites, and the contents of the blocks whose exclusions it repeats.
 func (w *Walker) visitWholeBlock(ctx context.Context, g *prerequisites, b branch.Block) error {
 	chain, source := w.Chain(), cmp.Or(b.Absorbed, b.Parent)
 	body, err := chain.Body(ctx, b)
@@ -258,8 +258,8 @@ func comparedBlocks(ctx context.Context, chain branch.Chain, b branch.Block) ([]
 	return edition1.ComparedWith(ctx, chain, target, source)
 }
 
-// visitStatesAndRecords finds the state and the account of a block, and the transactions that its records of what is
-// open name: the next merge reads them again, however old they are.
+// visitStatesAndRecords finds the state and the account of a block, and the transactions that its records of
+// what is open name: the next merge reads them again, however old they are.
 func (w *Walker) visitStatesAndRecords(ctx context.Context, b branch.Block) error {
 	if err := w.States(ctx, b); err != nil || w.Rows != nil {
 		return err

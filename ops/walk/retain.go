@@ -9,9 +9,9 @@ import (
 	"aergo/repo/object"
 )
 
-// retainedTrees are the newest trees that delegates have proposed or accepted here. No ref keeps their objects:
-// refs lead to the blocks of the newest accepted tree only, and not to its tags or its Directory, and the
-// delegates may still agree on another tree, whose blocks no other node may have.
+// retainedTrees are the newest trees that delegates have proposed or accepted here. No ref keeps their
+// objects: refs lead to the blocks of the newest accepted tree only, and not to its tags or its Directory,
+// and the delegates may still agree on another tree, whose blocks no other node may have.
 type retainedTrees struct {
 	mu    sync.Mutex
 	trees []*directorytree.Tree // oldest first

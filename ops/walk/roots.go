@@ -20,10 +20,10 @@ import (
 
 // Roots are the blocks, tags and pools from which all objects that a repository needs can be reached.
 type Roots struct {
-	Blocks []object.Hash
-	tags   []object.Hash // the hashes of their records
-	Pools  []Pool
-	places map[ref.Name]map[uint64]bool // the files of each pool to which an undo may return
+	Blocks    []object.Hash
+	tags      []object.Hash // the hashes of their records
+	Pools     []Pool
+	poolFiles map[ref.Name]map[uint64]bool // the files of each pool to which an undo may return
 }
 
 // Pool is the pool of a branch, now or at an earlier time.
@@ -82,7 +82,7 @@ func (roots *Roots) AddRefs(ctx context.Context, r *plumbing.Repository, fault f
 // addOperations adds the blocks, tags and pools to which an undo of the newest operations would return, as
 // far as they are still here.
 func (roots *Roots) addOperations(ctx context.Context, r *plumbing.Repository) error {
-	roots.places = map[ref.Name]map[uint64]bool{}
+	roots.poolFiles = map[ref.Name]map[uint64]bool{}
 	left := plumbing.Undoable
 	for entry, err := range r.Log.List(ctx) {
 		if err != nil {
@@ -147,10 +147,10 @@ func (roots *Roots) addUndoPool(r *plumbing.Repository, name string, state json.
 	if err != nil { // the file was removed by an earlier garbage collection, or replaced by newer ones
 		return plumbing.Ignore(err, os.ErrNotExist)
 	}
-	if roots.places[branchName] == nil {
-		roots.places[branchName] = map[uint64]bool{}
+	if roots.poolFiles[branchName] == nil {
+		roots.poolFiles[branchName] = map[uint64]bool{}
 	}
-	roots.places[branchName][p.File] = true
+	roots.poolFiles[branchName][p.File] = true
 	roots.Pools = append(roots.Pools, Pool{branchName, c})
 	return nil
 }
@@ -201,7 +201,7 @@ func (w *Walker) visitPool(ctx context.Context, p *branch.Pending) error {
 // HashSet is the set of objects that a Walker has found. Has is its Known, and Add its Found.
 type HashSet map[object.Hash]struct{}
 
-// Has says whether the set contains an object.
+// Has reports whether the set contains an object.
 func (s HashSet) Has(_ context.Context, h object.Hash) (bool, error) {
 	return s.Contains(h), nil
 }

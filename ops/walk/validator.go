@@ -33,7 +33,7 @@ type Validator struct {
 	passed map[object.Hash]bool  // the blocks on those walks
 }
 
-// executes says whether a block of our own is executed again.
+// executes reports whether a block of our own is executed again.
 func (v *Validator) executes(id object.Hash) bool {
 	return !v.ByProof && (v.HeadersOnly == nil || !v.HeadersOnly(id))
 }
@@ -86,8 +86,8 @@ func withNodeCache(l *branch.Ledger) *branch.Ledger {
 	return &with
 }
 
-// onOwnChain says whether a block is on the chain of one of our branches. It walks the chains back
-// to the time of the block.
+// onOwnChain reports whether a block is on the chain of one of our branches. It walks the chains back to the
+// time of the block.
 func (v *Validator) onOwnChain(ctx context.Context, b branch.Block) (bool, error) {
 	if v.passed[b.ID] || slices.ContainsFunc(v.heads, func(t plumbing.DatedBlock) bool { return t.ID == b.ID }) {
 		return true, nil
@@ -122,7 +122,7 @@ func (v *Validator) onOwnChain(ctx context.Context, b branch.Block) (bool, error
 	return v.passed[b.ID], nil
 }
 
-// IsOwn says whether a block is our own: see Validator.
+// IsOwn reports whether a block is our own: see Validator.
 func (v *Validator) IsOwn(ctx context.Context, b branch.Block) (bool, error) {
 	var path []object.Hash
 	var verdict bool
@@ -156,9 +156,9 @@ func (v *Validator) IsOwn(ctx context.Context, b branch.Block) (bool, error) {
 	return verdict, nil
 }
 
-// MayStand says whether a branch may be moved to a block, or begin there: the block is our own, and no block
-// that would be new on our chains was sealed by a writer who may no longer seal. Such a block could have been
-// made after the right was taken away, so its transactions come in by a merge.
+// CanBeHead reports whether a branch may be moved to a block, or begin there: the block is our own, and no
+// block that would be new on our chains was sealed by a writer who may no longer seal. Such a block could
+// have been made after the right was taken away, so its transactions come in by a merge.
 func (v *Validator) MayStand(ctx context.Context, b branch.Block, now func() uint64) (bool, error) {
 	if own, err := v.IsOwn(ctx, b); err != nil || !own {
 		return false, err
@@ -182,7 +182,7 @@ func (v *Validator) MayStand(ctx context.Context, b branch.Block, now func() uin
 	}
 }
 
-// Classified is a block of which a Validator knows whether it is our own.
+// ClassifiedBlock is a block of which a Validator knows whether it is our own.
 type Classified struct {
 	branch.Block
 	Body   *object.Body

@@ -17,7 +17,7 @@ import (
 )
 
 // Long values are found by the dictionaries of the chunks that name them. A partial clone may have rows
-// without the batches that made them: there the rows tell.
+// without the batches that made them: there the rows are searched.
 
 // visitChunk finds a chunk of transactions; named says that its dictionary may name long values.
 func (w *Walker) visitChunk(ctx context.Context, h object.Hash, named bool) error {
@@ -126,7 +126,7 @@ func (w *Walker) visitRowLeaf(ctx context.Context, h object.Hash) error {
 	return w.Found(ctx, object.KindStateNode, h)
 }
 
-// inSpans says whether a key is in one of the spans.
+// inSpans reports whether a key is in one of the spans.
 func inSpans(spans []state.Span, k []byte) bool {
 	for _, s := range spans {
 		if string(k) >= string(s.From) && (s.To == nil || string(k) < string(s.To)) {

@@ -18,7 +18,7 @@ import (
 // Its memory grows with the number of blocks that it has to put aside, and not otherwise with the history.
 type Walker struct {
 	From exchange.Source
-	// Known says whether an object was found before, or need not be found.
+	// Known reports whether an object was found before, or need not be found.
 	Known func(ctx context.Context, h object.Hash) (bool, error)
 	// Found is called for each object that is not known, which is known afterwards.
 	Found func(ctx context.Context, kind object.Kind, h object.Hash) error
@@ -163,7 +163,7 @@ func (l *linkedBlocks) add(id object.Hash) {
 	}
 }
 
-// isNew says whether a record is neither known nor seen before in this block.
+// isNew reports whether a record is neither known nor seen before in this block.
 func (l *linkedBlocks) isNew(id object.Hash) bool {
 	if l.err != nil || l.seen[id] {
 		return false
@@ -275,8 +275,8 @@ func (w *Walker) visitStateLeaf(ctx context.Context, h object.Hash) error {
 	return w.Found(ctx, object.KindStateNode, h)
 }
 
-// visitContents finds the tree, the receipts, the access lists, the orders and the batches of a block, and the
-// body that names them.
+// visitContents finds the tree, the receipts, the access lists, the orders and the batches of a block, and
+// the body that names them.
 func (w *Walker) visitContents(ctx context.Context, chain branch.Chain, b branch.Block) error {
 	if w.Rows == nil {
 		for _, part := range b.Records() {
@@ -390,7 +390,7 @@ func (w *Walker) visitTree(ctx context.Context, root object.Hash) error {
 	return w.visitTreeWith(ctx, root, w.visitStateLeaf)
 }
 
-// visitTreeWith is tree with a function that finds a leaf.
+// visitTreeWith is visitTree with a function that finds a leaf.
 func (w *Walker) visitTreeWith(ctx context.Context, root object.Hash, leaf func(context.Context, object.Hash) error) error {
 	if known, err := w.Known(ctx, root); err != nil || known {
 		return err
@@ -401,7 +401,7 @@ func (w *Walker) visitTreeWith(ctx context.Context, root object.Hash, leaf func(
 		level int
 	}
 	var open []waiting
-	settle := func(level int) error {
+	flushLevel := func(level int) error {
 		for len(open) > 0 && open[len(open)-1].level <= level {
 			if err := w.Found(ctx, object.KindStateNode, open[len(open)-1].h); err != nil {
 				return err
@@ -413,7 +413,7 @@ func (w *Walker) visitTreeWith(ctx context.Context, root object.Hash, leaf func(
 	top := 0
 	err := state.New(w.From, root).Walk(ctx, func(h object.Hash, level int) (bool, error) {
 		top = max(top, level)
-		if err := settle(level); err != nil {
+		if err := flushLevel(level); err != nil {
 			return false, err
 		}
 		known, err := w.Known(ctx, h)
@@ -429,5 +429,5 @@ func (w *Walker) visitTreeWith(ctx context.Context, root object.Hash, leaf func(
 	if err != nil {
 		return nodeFault(err)
 	}
-	return settle(top)
+	return flushLevel(top)
 }

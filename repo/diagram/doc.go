@@ -1,7 +1,6 @@
-// Package diagram shows a block's Deterministic Transaction Tree: as lines of text, and as an SVG
-// in which time runs from left to right and each worker has a lane. Both are bounded, whatever
-// the block: what is too small to be seen is counted. It also draws
-// how the blocks of a history follow each other.
+// Package diagram draws a block's Deterministic Transaction Tree, as lines of text or as an SVG in which time
+// runs from left to right and each worker has a lane. The output has a bounded size for any block: parts that
+// are too small to see are only counted. The package also draws the graph of a history's blocks.
 //
-// It shows what repo.Schedule says and looks at no repository.
+// It renders a repo.Schedule and does not access a repository.
 package diagram

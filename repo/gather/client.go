@@ -12,7 +12,7 @@ import (
 	"aergo/table/value"
 )
 
-// Client submits single lines through a door. It is safe for concurrent use.
+// Client submits single lines through a repo.API. It is safe for concurrent use.
 type Client struct {
 	gatherer Gatherer
 	to       *apiTarget
@@ -22,8 +22,8 @@ type Client struct {
 //
 // Lines for a remote are written on what was fetched from there. So that each sees those before it, the
 // client waits until its last batch is final, and fetches, before it signs the next.
-func NewClient(door repo.Door, req repo.SubmitRequest) *Client {
-	return &Client{to: &apiTarget{door: door, req: req}}
+func NewClient(api repo.Door, req repo.SubmitRequest) *Client {
+	return &Client{to: &apiTarget{api: api, req: req}}
 }
 
 // Submit submits one line of operations, and waits as the client's request says. The error wraps
@@ -84,7 +84,7 @@ func (c *Client) Call(ctx context.Context, function, digest string, types, words
 
 // apiTarget is the author and the branch of a request.
 type apiTarget struct {
-	door  repo.Door
+	api   repo.Door
 	req   repo.SubmitRequest
 	stops atomic.Bool
 
@@ -94,41 +94,41 @@ type apiTarget struct {
 }
 
 // Submit implements Target.
-func (d *apiTarget) Submit(ctx context.Context, lines io.Reader) (out repo.SubmittedLines, err error) {
-	if d.failed != nil {
-		return out, d.failed
+func (t *apiTarget) Submit(ctx context.Context, lines io.Reader) (out repo.SubmittedLines, err error) {
+	if t.failed != nil {
+		return out, t.failed
 	}
 
-	if err = d.catchUp(ctx); err == nil {
-		req := d.req
+	if err = t.catchUp(ctx); err == nil {
+		req := t.req
 		req.Each, req.Wait, req.Transactions = true, repo.UntilNow, nil
-		out, err = d.door.SubmitLines(ctx, lines, req)
-		d.last = out.Batch
+		out, err = t.api.SubmitLines(ctx, lines, req)
+		t.last = out.Batch
 	}
 
-	if err != nil && d.stops.Load() && !IsTooMuch(err) {
-		d.failed = err
+	if err != nil && t.stops.Load() && !IsTooMuch(err) {
+		t.failed = err
 	}
 	return out, err
 }
 
 // catchUp fetches what the remote has made of the last batch.
-func (d *apiTarget) catchUp(ctx context.Context) error {
-	if d.req.Remote == "" {
+func (t *apiTarget) catchUp(ctx context.Context) error {
+	if t.req.Remote == "" {
 		return nil
 	}
 
-	if !d.last.IsZero() {
-		if _, err := d.Follow(ctx, d.last, repo.UntilFinal); err != nil {
+	if !t.last.IsZero() {
+		if _, err := t.Follow(ctx, t.last, repo.UntilFinal); err != nil {
 			return err
 		}
-		d.last = object.Hash{}
+		t.last = object.Hash{}
 	}
-	_, err := d.door.Fetch(ctx, d.req.Remote, d.req.Branch)
+	_, err := t.api.Fetch(ctx, t.req.Remote, t.req.Branch)
 	return err
 }
 
 // Follow implements Target.
-func (d *apiTarget) Follow(ctx context.Context, batch object.Hash, until repo.Until) (repo.Submitted, error) {
-	return d.door.Followed(ctx, d.req.Remote, d.req.Branch, batch, until)
+func (t *apiTarget) Follow(ctx context.Context, batch object.Hash, until repo.Until) (repo.Submitted, error) {
+	return t.api.Followed(ctx, t.req.Remote, t.req.Branch, batch, until)
 }

@@ -75,7 +75,7 @@ func TestLinesForARemoteSeeThoseBefore(t *testing.T) {
 	}
 }
 
-// failsOnce is a door whose first submission fails.
+// failsOnce is an API whose first submission fails.
 type failsOnce struct {
 	repo.Door
 	failed bool

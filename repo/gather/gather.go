@@ -1,8 +1,8 @@
-// Package gather makes single rows as cheap as batches. It collects the lines that one author sends to one
-// branch within a few milliseconds, submits them with one signature, and tells each caller the outcome of
-// their own lines.
+// Package gather makes submitting single rows as cheap as submitting batches. It collects the lines that one
+// author sends to one branch within a few milliseconds, submits them with one signature, and returns to each
+// caller the outcome of its own lines.
 //
-// It holds no key, and validates no line: the repository does that.
+// The repository signs and validates the lines; this package holds no key.
 package gather
 
 import (
@@ -35,7 +35,7 @@ const (
 	// pause lies between two batches of a target while lines come side by side. A caller who is alone never
 	// waits for it.
 	pause = 4 * time.Millisecond
-	// batchBytes of lines fill a batch. As transactions they may take more room, and a submission has four
+	// batchBytes of lines fill a batch. As transactions they may take more space, and a submission has four
 	// times as much.
 	batchBytes = mempool.MaxSubmissionBytes / 4
 )
@@ -150,7 +150,7 @@ func (g *Gatherer) takeBatch(to Target, q *queue) (group []*Ticket) {
 	return group
 }
 
-// IsTooMuch says whether an error is about the amount of lines, so that fewer of them may be accepted.
+// IsTooMuch reports whether an error is about the amount of lines, so that fewer of them may be accepted.
 func IsTooMuch(err error) bool {
 	return errors.Is(err, plumbing.ErrTooLarge) || errors.Is(err, branch.ErrSteps)
 }
@@ -169,7 +169,7 @@ func submit(to Target, group []*Ticket, answering func()) {
 	}
 
 	answering()
-	b := &batch{to: to, accepted: out, turn: make(chan struct{}, 1)}
+	b := &batch{to: to, accepted: out, sem: make(chan struct{}, 1)}
 	first := 0
 	for _, t := range group {
 		t.batch, t.first, t.err = b, first, err

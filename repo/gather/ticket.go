@@ -87,7 +87,7 @@ type batch struct {
 	to       Target
 	accepted mempool.SubmittedLines // as it came with the receipt
 
-	turn   chan struct{} // its holder asks for all tickets, and may use the fields below
+	sem    chan struct{} // its holder asks for all tickets, and may use the fields below
 	newest *mempool.SubmittedLines
 	waited mempool.Until
 }
@@ -100,8 +100,8 @@ func (b *batch) follow(ctx context.Context, until mempool.Until) (*mempool.Submi
 	}
 
 	select {
-	case b.turn <- struct{}{}:
-		defer func() { <-b.turn }()
+	case b.sem <- struct{}{}:
+		defer func() { <-b.sem }()
 	case <-ctx.Done():
 		return &b.accepted, ctx.Err()
 	}
@@ -148,17 +148,17 @@ func outcomeOf(line mempool.Line, s *mempool.SubmittedLines) Outcome {
 	if s.Changed && s.Receipt != nil {
 		record := *s.Receipt.PoolReceipt
 		record.Runs, record.Excluded = verdictsOf(line, record.Runs, record.Excluded)
-		promise := branch.PoolReceipt{PoolReceipt: &record}
-		out.Changed = !promise.Kept(runs, excluded)
+		receipt := branch.PoolReceipt{PoolReceipt: &record}
+		out.Changed = !receipt.Kept(runs, excluded)
 	}
 	return out
 }
 
 // verdictsOf returns those of a batch's verdicts that are about a line.
 func verdictsOf(line mempool.Line, runs []object.Run, excluded []object.Exclusion) ([]object.Run, []object.Exclusion) {
-	place := func(index uint64) int {
+	position := func(index uint64) int {
 		i, _ := slices.BinarySearchFunc(excluded, index, func(x object.Exclusion, index uint64) int { return cmp.Compare(x.Index, index) })
 		return i
 	}
-	return runset.Clip(runs, object.Run{First: line.First, Count: line.Count}), excluded[place(line.First):place(line.First+line.Count)]
+	return runset.Clip(runs, object.Run{First: line.First, Count: line.Count}), excluded[position(line.First):position(line.First+line.Count)]
 }

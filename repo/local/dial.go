@@ -42,7 +42,8 @@ func (c *connector) dial(ctx context.Context, typed string) (repo.Remote, error)
 	return &daemonRemote{Client: client, way: way, user: c.user, spool: c.spoolFolder()}, nil
 }
 
-// openStore opens a repository in an object store. Its cache is in the user's home, for all who fetch from it.
+// openStore opens a repository in an object store. Its cache is in the user's home, for all who fetch from
+// it.
 func (c *connector) openStore(typed string) (repo.Remote, error) {
 	at, err := bucket.ParseAddress(typed)
 	if err != nil {
@@ -62,7 +63,7 @@ func (c *connector) openStore(typed string) (repo.Remote, error) {
 	return repo.AsRemote(r), nil
 }
 
-// open begins a conversation with the repository at the end of a way.
+// open connects to a repository over a transport.
 func (c *connector) open(ctx context.Context, to transport) (*transfer.Client, error) {
 	if err := os.MkdirAll(c.spoolFolder(), 0o777); err != nil {
 		return nil, err

@@ -128,8 +128,8 @@ func TestOpenGoesThroughADaemon(t *testing.T) {
 	ctx, stop := context.WithCancel(context.Background())
 	served := make(chan error)
 	s := rpc.Server{
-		Open: func(ctx context.Context, caller rpc.Caller, tell rpc.Notes) (repo.Door, error) {
-			r, err := repo.Open(rpc.Folder(path), local.UserOf(caller, tell).Options(path))
+		Open: func(ctx context.Context, caller rpc.Caller, notes rpc.Notes) (repo.Door, error) {
+			r, err := repo.Open(rpc.Folder(path), local.UserOf(caller, notes).Options(path))
 			if err != nil {
 				return nil, err
 			}

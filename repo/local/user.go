@@ -38,11 +38,10 @@ type User struct {
 	// Folder is where relative paths begin; if it is empty, the working folder.
 	Folder string
 
-	// Program is the program's name, and its version if there is one; if it is empty, the name of
-	// its file. Verb is the command that it runs, if it has several. Others who wait for the
-	// repository are told both.
+	// Program is the program's name, and its version if there is one; if it is empty, the name of its file.
+	// Verb is the command that it runs, if it has several. Others who wait for the repository see both.
 	Program, Verb string
-	// Args are recorded in the operation log; without them, the door's verb is.
+	// Args are recorded in the operation log; without them, the name of the operation is.
 	Args []string
 	// Whole makes all changes until Close one operation, which Undo takes back as a whole.
 	Whole bool
@@ -153,8 +152,8 @@ func UsualIdentity(home string, userName func() (string, error)) (string, error)
 	return name, nil
 }
 
-// Options returns what the door needs to act for a user whose fields are all set, in the repository whose
-// folder is at an absolute path.
+// Options returns the options with which a repository acts for a user whose fields are all set, in the
+// repository whose folder is at an absolute path.
 func (u User) Options(path string) repo.Options {
 	opts := u.options(path)
 	opts.OpenPath = func(_ context.Context, typed string) (*repo.Repo, error) {
@@ -174,11 +173,11 @@ func (u User) options(path string) repo.Options {
 
 // UserOf returns the user who has called a daemon, with the callbacks that they asked for. It is only for
 // daemons, and may change.
-func UserOf(c rpc.Caller, tell rpc.Notes) User {
+func UserOf(c rpc.Caller, notes rpc.Notes) User {
 	u := User{
 		Home: c.Home, Identity: c.Identity, Folder: c.Folder, Program: c.Program, Verb: c.Verb, Args: c.Args, Process: c.Process,
 		Whole: c.Whole, Daemon: c.Daemon,
-		Waiting: tell.Waiting, Progress: tell.Progress, Note: tell.Note, Detail: tell.Detail,
+		Waiting: notes.Waiting, Progress: notes.Progress, Note: notes.Note, Detail: notes.Detail,
 	}
 	if c.Wait >= 0 {
 		u.Wait = new(time.Duration(c.Wait))
@@ -201,7 +200,7 @@ func (u User) notes() rpc.Notes {
 	return rpc.Notes{Waiting: u.Waiting, Progress: u.Progress, Note: u.Note, Detail: u.Detail}
 }
 
-// Key returns the key of the user's identity. If it has none, one is made, and the user is told.
+// Key returns the key of the user's identity. If it has none, one is made, and the user is notified.
 func (u User) Key(ctx context.Context) (key.Private, error) {
 	u, err := u.withDefaults()
 	if err != nil {

@@ -15,15 +15,15 @@ import (
 	"aergo/repo/key"
 )
 
-// transport leads to a repository of a daemon.
+// transport connects to a repository that a daemon serves.
 type transport interface {
 	// open opens a stream of a protocol, and returns it with the name that the repository has there.
 	open(ctx context.Context, protocol string) (s transfer.Stream, name string, err error)
 	Close() error
 }
 
-// transportFor returns the way to an address. The other end sees the key of the signing identity, so that it knows
-// whose rights apply, or a random key if the identity has none.
+// transportFor returns the transport for an address. The other end sees the key of the signing identity, so
+// that it knows whose rights apply, or a random key if the identity has none.
 func (c *connector) transportFor(ctx context.Context, typed string) (transport, error) {
 	private, err := c.keys.Load(ctx, c.user.Identity)
 	if errors.Is(err, key.ErrNoKey) {
@@ -44,7 +44,7 @@ func noRepositoryError(address fmt.Stringer) error {
 	return problem.Usagef("add its name to the address: "+address.String()+"/REPOSITORY", "%s: no repository is named", address)
 }
 
-// peerTransport leads over libp2p.
+// peerTransport connects over libp2p.
 type peerTransport struct {
 	*peer.Host
 	to   peer.Address
@@ -82,13 +82,13 @@ func (u User) noteNewHost(hostPort string, id peer.ID) error {
 	return nil
 }
 
-func (w peerTransport) open(ctx context.Context, protocol string) (transfer.Stream, string, error) {
-	s, _, err := w.Open(ctx, w.to, protocol)
+func (t peerTransport) open(ctx context.Context, protocol string) (transfer.Stream, string, error) {
+	s, _, err := t.Open(ctx, t.to, protocol)
 
 	// The error is to name the file of known peers by its path.
 	var changed *peer.ChangedKeyError
 	if errors.As(err, &changed) && changed.File != "" {
-		changed.File = filepath.Join(w.home, changed.File)
+		changed.File = filepath.Join(t.home, changed.File)
 	}
-	return s, w.to.Repository, err
+	return s, t.to.Repository, err
 }

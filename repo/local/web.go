@@ -22,7 +22,7 @@ const (
 	authoritiesVariable, authoritiesFile = "AERGO_AUTHORITIES", "authorities.pem"
 )
 
-// webTransport leads over HTTP, through whatever proxies there are.
+// webTransport connects over HTTP, through whatever proxies there are.
 type webTransport struct {
 	*tunnel.Client
 	to tunnel.Address

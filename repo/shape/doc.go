@@ -1,9 +1,9 @@
-// Package shape defines the JSON of results about rows and history, so that aergo --json and the HTTP gateway
-// give the same. All shapes are part of the interface, are documented in docs/json.md, and only ever gain
-// fields.
+// Package shape defines the JSON form of results about rows and history, so that aergo --json and the HTTP
+// gateway produce the same output. These types are a stable interface: they are documented in docs/json.md
+// and only ever gain fields.
 //
-// It converts the door's answers, and does not know where they are sent. The results of most commands that
-// change something are defined in cmd/aergo.
+// The package converts the results of package repo, and does no I/O. The results of most commands that modify
+// a repository are defined in cmd/aergo.
 package shape
 
 import (
@@ -52,7 +52,7 @@ func mapSlice[T, S any](list []T, shape func(T) S) []S {
 	return out
 }
 
-// mapOrNil is like all, but returns nil for an empty list.
+// mapOrNil is like mapSlice, but returns nil for an empty list.
 func mapOrNil[T, S any](list []T, shape func(T) S) []S {
 	if len(list) == 0 {
 		return nil

@@ -1,5 +1,4 @@
-// Package evmtest lets the program of a test stand in for aergo-evm, so that none has to be built. It is for
-// tests alone.
+// Package evmtest lets a test binary act as aergo-evm, so that tests need not build that program.
 package evmtest
 
 import (

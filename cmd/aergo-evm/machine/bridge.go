@@ -58,31 +58,31 @@ type hostPrecompile struct {
 
 func (*hostPrecompile) Name() string { return "AERGO" }
 
-// RequiredGas makes the call, since only that tells what it costs. If it is too much, the interpreter takes
-// it back.
-func (g *hostPrecompile) RequiredGas(input []byte) uint64 {
-	if !g.isOpen {
-		g.returned = ipc.Returned{Failure: ipc.Reverted}
+// RequiredGas makes the call, since its cost is not known beforehand. If it is too much, the interpreter
+// takes it back.
+func (p *hostPrecompile) RequiredGas(input []byte) uint64 {
+	if !p.isOpen {
+		p.returned = ipc.Returned{Failure: ipc.Reverted}
 		return 0
 	}
-	g.isOpen = false
+	p.isOpen = false
 
-	s := g.state
+	s := p.state
 	own := gateGas + entryGas*uint64(len(s.accounts.order)+len(s.slots.order)+len(s.logs)+len(s.transient))
 	gas := new(uint256.Int).SetBytes32(input).Uint64()
 	if gas -= gas / 64; gas <= own+passingGas {
 		return math.MaxUint64
 	}
 
-	g.returned = s.callHost(&ipc.Outcall{Caller: common.BytesToAddress(input[32:64]), Input: input[64:], Gas: gas - own - passingGas})
-	return own + g.returned.Gas
+	p.returned = s.callHost(&ipc.Outcall{Caller: common.BytesToAddress(input[32:64]), Input: input[64:], Gas: gas - own - passingGas})
+	return own + p.returned.Gas
 }
 
-func (g *hostPrecompile) Run([]byte) ([]byte, error) {
-	if g.returned.Failure != "" {
-		return g.returned.Output, vm.ErrExecutionReverted
+func (p *hostPrecompile) Run([]byte) ([]byte, error) {
+	if p.returned.Failure != "" {
+		return p.returned.Output, vm.ErrExecutionReverted
 	}
-	return g.returned.Output, nil
+	return p.returned.Output, nil
 }
 
 // callHost hands the host what the job has done so far, and has it make a call. That may change any account,

@@ -1,10 +1,10 @@
-// Package machine runs Ethereum's messages with go-ethereum's interpreter. No other package importer
-// go-ethereum, whose interfaces change from release to release.
+// Package machine executes Ethereum messages with go-ethereum's interpreter. It is the only package that
+// imports go-ethereum, whose interfaces change from release to release.
 //
-// What a job comes to is stored in blocks, words included: it follows from the job and from the host's
-// answers alone.
+// The result of a job, including its error text, is stored in blocks. It must therefore depend only on the
+// job and on the host's answers.
 //
-// The package refuses to know rows, branches and who may send what.
+// Rows, branches and permissions are the host's concern.
 package machine
 
 import (
@@ -44,7 +44,7 @@ func must[T any](answer T, err error) T {
 // invalidMessageError says why a message is invalid.
 type invalidMessageError string
 
-func (r invalidMessageError) Error() string { return string(r) }
+func (e invalidMessageError) Error() string { return string(e) }
 
 func invalidf(format string, args ...any) error {
 	return invalidMessageError(fmt.Sprintf(format, args...))

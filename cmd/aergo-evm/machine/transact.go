@@ -88,7 +88,7 @@ func (t *transition) precheck(leastGas uint64) error {
 	return nil
 }
 
-// hasOwnCode says whether an account has code other than a reference to that of another (EIP-7702).
+// hasOwnCode reports whether an account has code other than a reference to that of another (EIP-7702).
 func (t *transition) hasOwnCode(a common.Address) bool {
 	code := t.state.GetCode(a)
 	_, delegates := types.ParseDelegation(code)

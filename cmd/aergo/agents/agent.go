@@ -1,7 +1,5 @@
-// Package agents has aergo agent, which runs the jobs of a file of settings, and puts their reports into
-// words.
-//
-// It does none of the work: package aergo/server/agent does.
+// Package agents implements aergo agent, which runs the jobs in a settings file and prints their reports. The
+// jobs themselves are implemented in package aergo/server/agent.
 package agents
 
 import (

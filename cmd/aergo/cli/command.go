@@ -12,7 +12,8 @@ import (
 	"aergo/repo"
 )
 
-// Family returns a command that holds others. By itself it prints its help, unless it is given another RunE.
+// NewGroup returns a command that holds others. By itself it prints its help, unless it is given another
+// RunE.
 func Family(use, short, long string, children ...*cobra.Command) *cobra.Command {
 	c := &cobra.Command{Use: use, Short: short, Long: long, Args: WantsSubcommand}
 	c.RunE = func(c *cobra.Command, _ []string) error { return c.Help() }
@@ -20,7 +21,7 @@ func Family(use, short, long string, children ...*cobra.Command) *cobra.Command 
 	return c
 }
 
-// WantsSubcommand refuses any argument as an unknown subcommand.
+// ExpectSubcommand refuses any argument as an unknown subcommand.
 func WantsSubcommand(c *cobra.Command, args []string) error {
 	if len(args) > 0 {
 		return UnknownCommand(c, args[0])
@@ -61,7 +62,7 @@ func HostFlags(config, root *string, to ...*cobra.Command) {
 	}
 }
 
-// Wants checks the number of arguments. If most is negative there is no upper limit.
+// ExpectArgs checks the number of arguments. If most is negative there is no upper limit.
 func Wants(least, most int) cobra.PositionalArgs {
 	return func(c *cobra.Command, args []string) error {
 		hint := "usage: " + c.UseLine()

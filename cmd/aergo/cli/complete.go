@@ -17,10 +17,10 @@ type completer func(ctx context.Context, r repo.Door) []string
 
 // Complete makes a shell complete the arguments of a command, with one completer for each position. The last
 // one serves all further positions.
-func (a *App) Complete(places ...completer) cobra.CompletionFunc {
+func (a *App) Complete(completers ...completer) cobra.CompletionFunc {
 	return func(c *cobra.Command, args []string, _ string) ([]string, cobra.ShellCompDirective) {
 		var words []string
-		if at := places[min(len(args), len(places)-1)]; at != nil {
+		if at := completers[min(len(args), len(completers)-1)]; at != nil {
 			// A shell has no use for the error.
 			_ = a.WithRepository(c.Context(), func(r repo.Door) error {
 				words = at(c.Context(), r)
@@ -66,7 +66,7 @@ func TableNames(ctx context.Context, r repo.Door) []string {
 	return names
 }
 
-// MeantName suggests a similar name as the hint of an error about an unknown revision or table.
+// SuggestName suggests a similar name as the hint of an error about an unknown revision or table.
 func MeantName(ctx context.Context, r repo.Door, name string, names completer, err error) error {
 	if !errors.Is(err, repo.ErrNoRevision) && !errors.Is(err, ref.ErrNotFound) && !errors.Is(err, repo.ErrNoTable) {
 		return err

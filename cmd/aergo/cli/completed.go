@@ -54,8 +54,8 @@ func addCompleted(p ui.Problem, err error) ui.Problem {
 	if !errors.As(err, &partial) {
 		return p
 	}
-	const promise = "nothing was changed"
-	remove := strings.NewReplacer("; "+promise, "", ": "+promise, "", promise+"; ", "")
+	const unchangedNote = "nothing was changed"
+	remove := strings.NewReplacer("; "+unchangedNote, "", ": "+unchangedNote, "", unchangedNote+"; ", "")
 	p.Message = remove.Replace(p.Message)
 	p.Hint = remove.Replace(p.Hint)
 	p.Done = partial.done

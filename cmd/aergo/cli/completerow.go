@@ -53,7 +53,7 @@ func (a *App) CompleteRow(fields int, behind string) cobra.CompletionFunc {
 	}
 }
 
-// isPlain says whether a shell takes a word as it is.
+// isPlain reports whether a shell takes a word as it is.
 func isPlain(word string) bool {
 	return word != "" && !strings.ContainsFunc(word, func(c rune) bool {
 		return !unicode.IsLetter(c) && !unicode.IsDigit(c) && !strings.ContainsRune("-_.,:/@+%", c)

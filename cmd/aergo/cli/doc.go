@@ -1,6 +1,6 @@
-// Package cli is what the commands of the program share: the process around them, the repository that they
-// are about, their options, words and JSON, and what an error means for the terminal.
+// Package cli holds the code that all commands share: access to the process environment, finding and opening
+// the repository, common flags, text and JSON formatting, and the mapping of errors to exit codes and hints.
 //
-// It refuses to know any command, and reads streams, the clock and the environment only through what it is
-// given.
+// It does not depend on any command, and reaches the streams, the clock and the environment only through an
+// Environment.
 package cli

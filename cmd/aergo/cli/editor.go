@@ -16,7 +16,7 @@ const messageHelp = `
 # commits nothing.
 `
 
-// AsksMessage says whether an editor can ask for a message: on a terminal, or if AERGO_EDITOR is set.
+// AsksMessage reports whether an editor can ask for a message: on a terminal, or if AERGO_EDITOR is set.
 func (a *App) AsksMessage() bool {
 	return a.UI.InIsTerminal && a.UI.IsTerminal || a.Env.Getenv("AERGO_EDITOR") != ""
 }

@@ -206,8 +206,8 @@ func (e Environment) User(u local.User) local.User {
 }
 
 // Options returns the options with which the repository at a path acts for the caller of a daemon.
-func (e Environment) Options(caller rpc.Caller, path string, tell rpc.Notes) repo.Options {
-	return e.User(local.UserOf(caller, tell)).Options(path)
+func (e Environment) Options(caller rpc.Caller, path string, notes rpc.Notes) repo.Options {
+	return e.User(local.UserOf(caller, notes)).Options(path)
 }
 
 // Home returns the folder of the user's keys.
@@ -288,7 +288,7 @@ func (a *App) Input(name string) (io.ReadCloser, error) {
 }
 
 // ReadInput reads a file that was named, or standard input for "-". It stops one byte after maxBytes, so that
-// the caller can tell an input that is too long.
+// the caller can detect an input that is too long.
 func (a *App) ReadInput(name string, maxBytes int64) ([]byte, error) {
 	in, err := a.Input(name)
 	if err != nil {

@@ -25,10 +25,10 @@ var ErrNo = errors.New("no")
 // Usagef returns an error about a command line that makes no sense, with a hint.
 func Usagef(hint, format string, args ...any) error { return problem.Usagef(hint, format, args...) }
 
-// Hinted gives an error a better hint than its kind has.
+// WithHint gives an error a better hint than its kind has.
 func Hinted(hint string, err error) error { return problem.WithHint(hint, err) }
 
-// HintedAtLeast gives an error a hint, unless it has one already, as an error from a server may.
+// WithDefaultHint gives an error a hint, unless it has one already, as an error from a server may.
 func HintedAtLeast(hint string, err error) error {
 	if problem.HintOf(err) != "" {
 		return err
@@ -36,7 +36,7 @@ func HintedAtLeast(hint string, err error) error {
 	return Hinted(hint, err)
 }
 
-// LacksKey says whether an error is about a missing signing key.
+// LacksKey reports whether an error is about a missing signing key.
 func LacksKey(err error) bool { return errors.Is(err, key.ErrNoKey) }
 
 // Classify turns an error into an exit code, a word for scripts and a hint, by the table of

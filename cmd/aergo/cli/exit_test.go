@@ -31,7 +31,7 @@ func TestInterruptionIsTold(t *testing.T) {
 	}
 }
 
-// What is wrong with a block is told to scripts in one word, wherever it was found.
+// What is wrong with a block is reported to scripts in one word, wherever it was found.
 func TestFaultsAreTold(t *testing.T) {
 	for _, err := range []error{
 		fmt.Errorf("block: %w: height 9", branch.FaultHeight),

@@ -62,8 +62,8 @@ func ownBytes() int {
 	return (resident - files) * os.Getpagesize()
 }
 
-// useHugePages makes the heap large once, without touching it, and marks that room: what comes later lies in
-// it.
+// useHugePages makes the heap large once, without touching it, and advises the kernel to use huge pages for
+// that range, from which later allocations are served.
 func (m *Memory) useHugePages() {
 	asks, err := os.ReadFile("/sys/kernel/mm/transparent_hugepage/enabled")
 	if err != nil || !bytes.Contains(asks, []byte("[madvise]")) || !canOvercommit() {
@@ -71,18 +71,18 @@ func (m *Memory) useHugePages() {
 	}
 	m.pace.Lock()
 	defer m.pace.Unlock()
-	percent := debug.SetGCPercent(-1) // the room counts as garbage, which would be collected twice
-	var room strings.Builder          // which does not clear it, unlike a slice where something lay before
-	room.Grow(hugeBytes)
-	_ = room.WriteByte(0)
-	_ = syscall.Madvise(unsafe.Slice(unsafe.StringData(room.String()), hugeBytes), syscall.MADV_HUGEPAGE) // else it is as without
-	runtime.KeepAlive(&room)
+	percent := debug.SetGCPercent(-1) // the reserve counts as garbage, which would be collected twice
+	var reserve strings.Builder       // which does not clear it, unlike a slice where something lay before
+	reserve.Grow(hugeBytes)
+	_ = reserve.WriteByte(0)
+	_ = syscall.Madvise(unsafe.Slice(unsafe.StringData(reserve.String()), hugeBytes), syscall.MADV_HUGEPAGE) // else it is as without
+	runtime.KeepAlive(&reserve)
 	debug.FreeOSMemory()
 	debug.SetGCPercent(percent)
 }
 
-// canOvercommit says whether memory that is not used counts for nothing: no limit is set, and the system
-// promises more than it has.
+// canOvercommit reports whether memory that is not used counts for nothing: no limit is set, and the system
+// overcommits memory.
 func canOvercommit() bool {
 	var limit syscall.Rlimit
 	strict, err := os.ReadFile("/proc/sys/vm/overcommit_memory")

@@ -97,17 +97,18 @@ func steadyPercent(live, roots uint64) int {
 	return min(most, max(usual, int((steadyBytes-live)*100/max(live+roots, 1)/step*step)))
 }
 
-// roomyBytes is how much memory Go may use before it collects at any pace. With what it does not count, a
+// softLimitBytes is how much memory Go may use before it collects at any pace. With what it does not count, a
 // process stays below 512 MiB.
-const roomyBytes = 424 << 20
+const softLimitBytes = 424 << 20
 
-// boundMemory collects garbage, and gives memory back, when the process reaches roomyBytes, unless a limit is
-// set. The limit grows with the live heap: close to the limit, the process would do nothing but collect.
+// boundMemory collects garbage, and gives memory back, when the process reaches softLimitBytes, unless a
+// limit is set. The limit grows with the live heap: close to the limit, the process would do nothing but
+// collect.
 func boundMemory() {
 	if debug.SetMemoryLimit(-1) != math.MaxInt64 {
 		return
 	}
-	limit := int64(roomyBytes)
+	limit := int64(softLimitBytes)
 	debug.SetMemoryLimit(limit)
 	afterCollection(func() {
 		if next := limitFor(liveBytes()); next != limit { // setting one stops the world
@@ -117,13 +118,13 @@ func boundMemory() {
 	})
 }
 
-// limitFor returns the limit for a process that has so many bytes in use. One that needs more than roomyBytes
-// anyway is collected when it has grown by half, so that it does other things, too.
+// limitFor returns the limit for a process that has so many bytes in use. One that needs more than
+// softLimitBytes anyway is collected when it has grown by half, so that it does other things, too.
 func limitFor(live uint64) int64 {
-	if live > roomyBytes {
+	if live > softLimitBytes {
 		return int64(live + live/2)
 	}
-	return max(roomyBytes, int64(live+live/4))
+	return max(softLimitBytes, int64(live+live/4))
 }
 
 // liveBytes returns what the last collection has left.

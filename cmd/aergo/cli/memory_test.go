@@ -22,7 +22,7 @@ func TestMemoryIsBounded(t *testing.T) {
 	for _, c := range []struct {
 		live uint64
 		want int64
-	}{{0, roomyBytes}, {roomyBytes / 2, roomyBytes}, {roomyBytes, roomyBytes * 5 / 4}, {4 << 30, 6 << 30}} {
+	}{{0, softLimitBytes}, {softLimitBytes / 2, softLimitBytes}, {softLimitBytes, softLimitBytes * 5 / 4}, {4 << 30, 6 << 30}} {
 		if limit := limitFor(c.live); limit != c.want {
 			t.Errorf("with %d bytes in use the limit is %d, want %d", c.live, limit, c.want)
 		}

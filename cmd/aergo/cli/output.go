@@ -53,7 +53,7 @@ func WriteFile(path string, fn func(io.Writer) error) error {
 	return err
 }
 
-// Replaceable says whether WriteFile may fail and be called again without a trace: not with a pipe or a
+// Replaceable reports whether WriteFile may fail and be called again without a trace: not with a pipe or a
 // device.
 func Replaceable(path string) bool {
 	info, err := os.Stat(path)
@@ -79,7 +79,7 @@ func writeThrough(path string, fn func(io.Writer) error) error {
 	return cmp.Or(err, f.Close())
 }
 
-// isDescriptor says whether a path names an open file of a process, as /dev/stdout does. Such a file
+// isDescriptor reports whether a path names an open file of a process, as /dev/stdout does. Such a file
 // belongs to the process that opened it. /dev/shm is a folder of ordinary files.
 func isDescriptor(path string) bool {
 	return strings.HasPrefix(path, "/dev/") && !strings.HasPrefix(path, "/dev/shm/") || strings.HasPrefix(path, "/proc/")

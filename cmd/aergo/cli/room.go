@@ -19,8 +19,8 @@ func importBytes(fileBytes int64) int64 { return min(3*fileBytes, 256<<20+fileBy
 // count where addresses are limited, as do those of the file, which is mapped.
 const reservedBytes = 128 << 20
 
-// FitsMemory fails with ENOMEM if files of so many bytes are too large to be imported in the memory that is
-// free. Running out of memory later would end the process without any advice.
+// CheckFitsMemory fails with ENOMEM if files of so many bytes are too large to be imported in the memory that
+// is free. Running out of memory later would end the process without any advice.
 func FitsMemory(fileBytes int64) error {
 	needed, free := importBytes(fileBytes), memoryFree("/")
 	if addresses := addressesFree("/"); addresses < math.MaxInt64 {

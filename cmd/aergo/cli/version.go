@@ -17,8 +17,8 @@ func Version() string {
 	return releaseTag(info)
 }
 
-// releaseTag returns the tag of a release. Other builds come before the next version, by the rules of semantic
-// versioning, in the order of their commits: package managers then take a later one for an upgrade.
+// releaseTag returns the tag of a release. Other builds come before the next version, by the rules of
+// semantic versioning, in the order of their commits: package managers then take a later one for an upgrade.
 func releaseTag(info *debug.BuildInfo) string {
 	if tag, ok := strings.CutPrefix(info.Main.Version, "v"); ok && !strings.ContainsAny(tag, "-+") {
 		return tag

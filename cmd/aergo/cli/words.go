@@ -32,13 +32,13 @@ func RowName(table string, key []rowkey.Component) string { return table + "/" +
 // Plain returns an encoded value as text, without escapes.
 func Plain(enc []byte) string { return string(value.AppendPlain(nil, enc)) }
 
-// When is a time in the user's own zone.
+// FormatTime is a time in the user's own zone.
 func When(t time.Time) string { return t.Local().Format("2006-01-02 15:04") }
 
 // FirstLine returns the subject of a message.
 func FirstLine(message string) string { return words.FirstLine(message) }
 
-// Who is an identity for people: the name, and enough of the key to tell namesakes apart.
+// FormatIdentity is an identity for people: the name, and enough of the key to tell namesakes apart.
 func Who(id object.Identity) string { return fmt.Sprintf("%s (%x)", id.Name, id.Key[:4]) }
 
 // ExclusionRowsMax bounds the table of exclusions that a command shows unasked.

@@ -115,7 +115,7 @@ func errPast() error {
 	return cli.Usagef("add --dry-run to see what a call would have done then", "call: --at cannot change the past")
 }
 
-// isReadOnly says whether a call is of a function that is there and writes nothing by itself.
+// isReadOnly reports whether a call is of a function that is there and writes nothing by itself.
 func isReadOnly(ctx context.Context, r repo.Door, req repo.CallRequest) bool {
 	c, err := r.Contract(ctx, req.Contract, req.At)
 	if err != nil || req.Record || c.Language == languages.First {

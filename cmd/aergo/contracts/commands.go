@@ -1,6 +1,4 @@
-// Package contracts has the commands about contracts: contract, which keeps them, and call.
-//
-// It refuses to run one itself: the door does.
+// Package contracts implements aergo contract, which manages contracts, and aergo call.
 package contracts
 
 import "aergo/cmd/aergo/cli"
@@ -8,5 +6,5 @@ import "aergo/cmd/aergo/cli"
 // Commands are the commands of this package, for one process.
 type Commands struct{ *cli.App }
 
-// Of returns the commands that work with what a process has.
+// New returns the commands of this package for an app.
 func Of(a *cli.App) Commands { return Commands{a} }

@@ -18,29 +18,29 @@ import (
 	"aergo/table/value"
 )
 
-// door answers every call alike, and has one event.
-type door struct {
+// fakeAPI answers every call alike, and has one event.
+type fakeAPI struct {
 	terminal.Door
 	called repo.Called
 	asked  []repo.CallRequest
 	polled func() // is called each time that the head is looked at
 }
 
-func (d *door) Call(_ context.Context, req repo.CallRequest) (repo.Called, error) {
+func (d *fakeAPI) Call(_ context.Context, req repo.CallRequest) (repo.Called, error) {
 	d.asked = append(d.asked, req)
 	return d.called, nil
 }
 
-func (d *door) Contract(context.Context, string, string) (repo.Contract, error) {
+func (d *fakeAPI) Contract(context.Context, string, string) (repo.Contract, error) {
 	return repo.Contract{}, repo.ErrNoContract
 }
 
-func (d *door) Resolve(context.Context, string) (branch.Block, error) {
+func (d *fakeAPI) Resolve(context.Context, string) (branch.Block, error) {
 	d.polled()
 	return branch.Block{}, nil
 }
 
-func (d *door) Events(_ context.Context, _ repo.EventsRequest, fn func(repo.TracedEvent) error) error {
+func (d *fakeAPI) Events(_ context.Context, _ repo.EventsRequest, fn func(repo.TracedEvent) error) error {
 	return fn(repo.TracedEvent{Event: execution.Event{Contract: "bank", Name: "paid"}})
 }
 
@@ -60,7 +60,7 @@ func TestUsageErrorsNeedNoRepository(t *testing.T) {
 }
 
 func TestCall(t *testing.T) {
-	d := &door{called: repo.Called{Result: value.AppendInt(nil, 95), Events: []execution.Event{{Contract: "bank", Name: "paid"}}}}
+	d := &fakeAPI{called: repo.Called{Result: value.AppendInt(nil, 95), Events: []execution.Event{{Contract: "bank", Name: "paid"}}}}
 	d.called.Branch, d.called.Pending = "master", 2
 	m := open(t, d)
 
@@ -86,7 +86,7 @@ func TestCall(t *testing.T) {
 // TestFollowedEventsAreShownAtOnce has a reader see an event while the command waits for the next.
 func TestFollowedEventsAreShownAtOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		d := &door{}
+		d := &fakeAPI{}
 		m := open(t, d)
 		ctx, cancel := context.WithCancel(t.Context())
 		defer cancel()

@@ -1,5 +1,5 @@
-// Package demo has the stories that aergo demo tells: a piece of the real history of a public table, and
-// three ledgers that trade. It has the commands, and refuses to run them.
+// Package demo holds the scripts that aergo demo plays: an excerpt of the real history of a public table, and
+// three ledgers that trade with each other. It only lists the commands; the caller runs them.
 package demo
 
 import (

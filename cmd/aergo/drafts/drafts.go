@@ -1,5 +1,5 @@
-// Package drafts is aergo drafts: what people have typed into sheets in the browser, and not committed yet.
-// It changes no cell: that is aergo put.
+// Package drafts implements aergo drafts, which lists, commits and drops the uncommitted edits that users
+// have made in browser sheets. It does not edit cells.
 package drafts
 
 import (
@@ -61,7 +61,7 @@ line, and aergo commit leaves it alone.`,
 	return c
 }
 
-// withSession runs fn with the desk of the user, and the drafts on its branch.
+// withSession runs fn with the user's sheet session, and the drafts on its branch.
 func (a *commands) withSession(ctx context.Context, fn func(d *sheet.Desk, all []sheet.Draft) error) error {
 	return a.WithFolder(ctx, func(r *repo.Repo) error {
 		in := r.Inside()
@@ -90,7 +90,8 @@ func (a *commands) withSession(ctx context.Context, fn func(d *sheet.Desk, all [
 	})
 }
 
-// withDraft runs fn at the desk of somebody who has a draft; without a name, of the user.
+// withDraft runs fn in the session of the named author of a draft, or of the current user if the name is
+// empty.
 func (a *commands) withDraft(ctx context.Context, name string, fn func(context.Context, *sheet.Desk, sheet.Draft) error) error {
 	return a.withSession(ctx, func(d *sheet.Desk, all []sheet.Draft) error {
 		at := slices.IndexFunc(all, func(f sheet.Draft) bool { return name == "" && f.Mine || f.Name == name })

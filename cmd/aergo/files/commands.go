@@ -1,7 +1,7 @@
-// Package files has the commands that keep files beside tables: file put, get, ls, rm and cp.
+// Package files implements aergo file put, get, ls, rm and cp, which store files in tables.
 //
-// It refuses to write outside of the folder that was named, whatever the paths in a repository say. It
-// overwrites a file that differs only with --force.
+// It never writes outside the destination folder, whatever paths a repository contains, and overwrites a file
+// with different content only with --force.
 package files
 
 import (
@@ -19,7 +19,7 @@ import (
 // Commands are the commands of this package, for one process.
 type Commands struct{ *cli.App }
 
-// Of returns the commands that work with what a process has.
+// New returns the commands of this package for an app.
 func Of(a *cli.App) Commands { return Commands{a} }
 
 // ChangedJSON is what has become of files.

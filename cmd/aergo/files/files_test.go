@@ -17,13 +17,13 @@ import (
 	"aergo/repo/object"
 )
 
-// door has files by their paths. Each holds its own path.
-type door struct {
+// fakeAPI has files by their paths. Each holds its own path.
+type fakeAPI struct {
 	terminal.Door
 	paths []string
 }
 
-func (d door) ListFiles(_ context.Context, _ filetable.ListRequest, fn func(filetable.File) error) error {
+func (d fakeAPI) ListFiles(_ context.Context, _ filetable.ListRequest, fn func(filetable.File) error) error {
 	for _, path := range d.paths {
 		ref, err := object.CutFile(strings.NewReader(path), nil)
 		if err == nil {
@@ -36,7 +36,7 @@ func (d door) ListFiles(_ context.Context, _ filetable.ListRequest, fn func(file
 	return nil
 }
 
-func (d door) ReadFile(_ context.Context, req filetable.ReadRequest, fn func([]byte) error) error {
+func (d fakeAPI) ReadFile(_ context.Context, req filetable.ReadRequest, fn func([]byte) error) error {
 	at := slices.IndexFunc(d.paths, func(path string) bool {
 		ref, _ := object.CutFile(strings.NewReader(path), nil)
 		return ref.Hash == req.Hash
@@ -45,7 +45,7 @@ func (d door) ReadFile(_ context.Context, req filetable.ReadRequest, fn func([]b
 }
 
 func open(t *testing.T, paths ...string) *terminal.Terminal {
-	return terminal.New(t, door{paths: paths}, func(a *cli.App) []*cobra.Command { return []*cobra.Command{Of(a).File()} })
+	return terminal.New(t, fakeAPI{paths: paths}, func(a *cli.App) []*cobra.Command { return []*cobra.Command{Of(a).File()} })
 }
 
 // holds says what a file in the terminal's folder has to hold; "" for a file that must not exist.

@@ -182,7 +182,7 @@ type WrittenJSON struct {
 	Bytes     uint64 `json:"bytes"`
 }
 
-// isUpToDate says whether a file on the disk holds what it should.
+// isUpToDate reports whether a file on the disk holds what it should.
 func isUpToDate(root *os.Root, t *target) (bool, error) {
 	info, err := root.Lstat(t.name)
 	if err != nil || !info.Mode().IsRegular() || uint64(info.Size()) != t.SizeBytes || info.Mode().Perm()&0o100 != 0 != t.Executable {

@@ -1,7 +1,7 @@
-// Package history has the commands about blocks, branches and tags, and about what is pending: status, log,
+// Package history implements the commands for blocks, branches, tags and pending transactions: status, log,
 // show, commit, undo, branch, tag and checkout.
 //
-// It refuses to change rows or to merge; packages tables and merges do.
+// The commands that edit rows are in package tables, and those that merge are in package merges.
 package history
 
 import "aergo/cmd/aergo/cli"
@@ -9,5 +9,5 @@ import "aergo/cmd/aergo/cli"
 // Commands are the commands of this package, for one process.
 type Commands struct{ *cli.App }
 
-// Of returns the commands that work with what a process has.
+// New returns the commands of this package for an app.
 func Of(a *cli.App) Commands { return Commands{a} }

@@ -23,7 +23,7 @@ func (a Commands) logGraph(ctx context.Context, r repo.Door, o logOptions) error
 	t := a.UI.Table(append([]ui.Column{{}}, logColumns(blocks[first])...)...)
 	var lanes diagram.Lanes
 	var seen share.Boundary
-	settled := map[object.Hash]*bool{} // what a final block took in is as final as that
+	finalOf := map[object.Hash]*bool{} // what a final block took in is as final as that
 	for n, b := range diagram.Ordered(blocks, first) {
 		if o.search.Limit > 0 && n == o.search.Limit {
 			seen = share.Boundary{}
@@ -32,12 +32,12 @@ func (a Commands) logGraph(ctx context.Context, r repo.Door, o logOptions) error
 		if slices.ContainsFunc(b.Parents, func(p object.Hash) bool { return blocks[p].ID != p }) {
 			seen.Pass(b)
 		}
-		if final := settled[b.ID]; final != nil {
+		if final := finalOf[b.ID]; final != nil {
 			b.Final = final
 		}
 		if b.Final != nil && *b.Final {
 			for _, p := range b.Parents {
-				settled[p] = b.Final
+				finalOf[p] = b.Final
 			}
 		}
 		if a.UI.JSON {

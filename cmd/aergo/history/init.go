@@ -65,7 +65,8 @@ func (a Commands) init(ctx context.Context, dir, store string) error {
 	return errors.Join(a.printInitialised(ctx, r, dir, made, at.String()), r.Close())
 }
 
-// printInitialised says what a folder has become. store is where the files of the repository lie, if not there.
+// printInitialised says what a folder has become. store is where the files of the repository lie, if not
+// there.
 func (a Commands) printInitialised(ctx context.Context, r repo.Door, dir string, made bool, store string) error {
 	st, err := r.Status(ctx)
 	if err != nil {

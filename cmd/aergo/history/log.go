@@ -104,7 +104,7 @@ func (a Commands) log(ctx context.Context, args []string, o logOptions) error {
 	})
 }
 
-// parseArgs tells a revision from a table, which the first argument may be.
+// parseArgs reads the arguments, of which the first may be a revision or a table.
 func (o *logOptions) parseArgs(ctx context.Context, r repo.Door, args []string) error {
 	if len(args) == 0 {
 		return nil
@@ -223,8 +223,8 @@ func mergedFrom(message string) (name string, found bool) {
 	return words[1], true
 }
 
-// authorAndMessage returns the author and the message that a log shows for a block. For a merge with the default
-// message they are those of the merged commits.
+// authorAndMessage returns the author and the message that a log shows for a block. For a merge with the
+// default message they are those of the merged commits.
 func authorAndMessage(b repo.Block) (author, message string) {
 	if len(b.Parents) == 0 {
 		return b.Producer.Name, "root"

@@ -57,7 +57,7 @@ func (a Commands) status(ctx context.Context, r repo.Door, _ []string) error {
 	if err != nil {
 		return err
 	}
-	standing, err := networkStatusOf(ctx, r, st)
+	netStatus, err := networkStatusOf(ctx, r, st)
 	if err != nil {
 		return err
 	}
@@ -66,7 +66,7 @@ func (a Commands) status(ctx context.Context, r repo.Door, _ []string) error {
 		return stale
 	}
 	out := StatusJSON{Status: shape.OfStatus(st), Files: files, Behind: behind, Volumes: st.Volumes, Away: st.Away, Values: st.Values}
-	out.Network = standing
+	out.Network = netStatus
 	if out.Remotes, err = r.Distances(ctx); err != nil {
 		return err
 	}
@@ -82,7 +82,7 @@ func (a Commands) status(ctx context.Context, r repo.Door, _ []string) error {
 		return a.UI.PrintJSON(out)
 	}
 	a.printStatus(st, out)
-	a.printNetworkStatus(st, standing)
+	a.printNetworkStatus(st, netStatus)
 	tables.Of(a.App).PrintFiles(files)
 	tables.Of(a.App).PrintBehind(behind, string(st.Branch))
 	if err := drafts.Mention(ctx, a.App); err != nil {
@@ -126,8 +126,8 @@ To make complete copies: aergo backup
 `, st.Branch+st.Tag, st.Head.Short())
 }
 
-// networkStatusOf returns where the delegates of a repository have the branch that is checked out; nil if it has
-// none.
+// networkStatusOf returns where the delegates of a repository have the branch that is checked out; nil if it
+// has none.
 func networkStatusOf(ctx context.Context, r repo.Door, st repo.Status) (*shape.Standing, error) {
 	n, err := r.Network(ctx)
 	if errors.Is(err, directory.ErrNoNetwork) {

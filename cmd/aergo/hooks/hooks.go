@@ -1,6 +1,7 @@
-// Package hooks has aergo hooks: the commands by which a host's operator manages webhooks, and who gets mail.
+// Package hooks implements aergo hooks, with which the operator of a host manages webhooks and mail
+// subscriptions.
 //
-// It changes the outbox and sends nothing: the daemon does.
+// The commands only update the outbox; the daemon sends the notifications.
 package hooks
 
 import (
@@ -83,8 +84,8 @@ func (a *commands) add() *cobra.Command {
 	return c
 }
 
-// hookCommand returns the command of a verb that needs a webhook, and perhaps an event.
-func (a *commands) hookCommand(verb outbox.Verb, use, short string, words int) *cobra.Command {
+// hookCommand returns the command for an action that needs a webhook, and perhaps an event.
+func (a *commands) hookCommand(action outbox.Verb, use, short string, words int) *cobra.Command {
 	return &cobra.Command{
 		Use: use, Short: short, Args: cli.Wants(words, words),
 		RunE: func(c *cobra.Command, args []string) error {
@@ -92,8 +93,8 @@ func (a *commands) hookCommand(verb outbox.Verb, use, short string, words int) *
 			if err != nil {
 				return err
 			}
-			req := outbox.Request{Verb: verb, Hook: id}
-			if verb == outbox.Redeliver {
+			req := outbox.Request{Verb: action, Hook: id}
+			if action == outbox.Redeliver {
 				req.Event = args[2]
 			}
 			return a.updateHook(c.Context(), args[0], req)
@@ -101,7 +102,7 @@ func (a *commands) hookCommand(verb outbox.Verb, use, short string, words int) *
 	}
 }
 
-// hostedRepo is a repository of a host.
+// hostedRepo is a repository on a host.
 type hostedRepo struct {
 	root, name string
 	box        *outbox.Box
@@ -138,15 +139,15 @@ func (a *commands) find(ctx context.Context, name string) (*hostedRepo, error) {
 }
 
 // update changes the repository's state, and lets the daemon know.
-func (p *hostedRepo) update(ctx context.Context, fn func(*outbox.State) error) error {
-	_, err := p.box.Change(ctx, p.name, func(s *outbox.State) error {
-		p.follow(s)
+func (r *hostedRepo) update(ctx context.Context, fn func(*outbox.State) error) error {
+	_, err := r.box.Change(ctx, r.name, func(s *outbox.State) error {
+		r.follow(s)
 		return fn(s)
 	})
 	if err != nil {
 		return err
 	}
-	return p.box.Knock(p.name)
+	return r.box.Knock(r.name)
 }
 
 // updateHook does something with a webhook, and says what has happened.
@@ -187,11 +188,11 @@ func (a *commands) watch(ctx context.Context, repository, name string, level out
 	if err != nil {
 		return err
 	}
-	book, _, err := peoplecmd.Open(a.App, at.root)
+	users, _, err := peoplecmd.Open(a.App, at.root)
 	if err != nil {
 		return err
 	}
-	p, err := book.Named(name)
+	p, err := users.Named(name)
 	if err != nil {
 		return err
 	}

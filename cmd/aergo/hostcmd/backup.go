@@ -87,7 +87,7 @@ func (a *commands) restoreHost(ctx context.Context, typed string) error {
 	if err != nil {
 		return err
 	}
-	place, err := a.find(a.config, a.root)
+	location, err := a.find(a.config, a.root)
 	if err != nil {
 		return err
 	}
@@ -96,7 +96,7 @@ func (a *commands) restoreHost(ctx context.Context, typed string) error {
 		return err
 	}
 
-	out, err := hostbackup.Restore(ctx, from, place.Root, user.Home)
+	out, err := hostbackup.Restore(ctx, from, location.Root, user.Home)
 	if err != nil {
 		return err
 	}

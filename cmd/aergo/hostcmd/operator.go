@@ -1,8 +1,8 @@
-// Package hostcmd has the commands below aergo daemon that are about a whole host: audit, search, backup and
-// restore.
+// Package hostcmd implements the subcommands of aergo daemon that act on a whole host: audit, search, backup
+// and restore.
 //
-// They read the folders of the host themselves, whether its daemon runs or not, and check no rights: anyone
-// who can read those folders can read everything.
+// They read the host's folders directly, whether or not its daemon is running, and check no permissions:
+// anyone who can read these folders can read everything.
 package hostcmd
 
 import (
@@ -19,13 +19,13 @@ import (
 	"aergo/server/daemon"
 )
 
-// Place is where a host lies. Its paths are absolute.
+// HostLocation says where the files of a host are. Its paths are absolute.
 type Place struct {
 	Root     string
 	Settings []string // the file of settings, if there is one, and the files that it names
 }
 
-// Finder returns the place of a host by the options --config and --root, which may be empty.
+// Finder returns the location of a host by the options --config and --root, which may be empty.
 type Finder func(config, root string) (Place, error)
 
 // commands are those of this package, for one process.
@@ -58,12 +58,12 @@ func (h host) Peek(ctx context.Context, name string, fn func(*repo.Repo) error) 
 // open returns the host that the options mean. A user who is in the wrong folder must not get a backup of
 // that folder.
 func (a *commands) open() (host, error) {
-	place, err := a.find(a.config, a.root)
+	location, err := a.find(a.config, a.root)
 	if err != nil {
 		return host{}, err
 	}
-	if _, err := os.Stat(daemon.FolderOf(place.Root, "")); os.IsNotExist(err) {
-		return host{}, cli.Hinted("name the daemon's root: --root DIR", fmt.Errorf("no daemon has served %s: %w", place.Root, fs.ErrNotExist))
+	if _, err := os.Stat(daemon.FolderOf(location.Root, "")); os.IsNotExist(err) {
+		return host{}, cli.Hinted("name the daemon's root: --root DIR", fmt.Errorf("no daemon has served %s: %w", location.Root, fs.ErrNotExist))
 	} else if err != nil {
 		return host{}, err
 	}
@@ -76,5 +76,5 @@ func (a *commands) open() (host, error) {
 	user.Waiting, user.Progress = nil, nil
 
 	options := func(folder string) (repo.Options, error) { return user.Options(folder), nil }
-	return host{place, daemon.NewRepositories(place.Root, 0, options), user}, nil
+	return host{location, daemon.NewRepositories(location.Root, 0, options), user}, nil
 }

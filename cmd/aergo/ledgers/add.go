@@ -68,7 +68,7 @@ func (f *policyFlags) apply(c *cobra.Command, p *link.Policy) error {
 	return nil
 }
 
-// addOptions is what aergo link add is told.
+// addOptions holds the arguments and flags of aergo link add.
 type addOptions struct {
 	link.Link
 	trust     trustFlags

@@ -1,6 +1,7 @@
-// Package ledgers has the commands by which a repository relies on other ledgers: link, quote and split.
+// Package ledgers implements the commands that connect a repository to other ledgers: link, quote, messages,
+// relay and split.
 //
-// It neither fetches nor checks proofs: package links does.
+// Package bridge/links fetches and checks the proofs.
 package ledgers
 
 import (
@@ -25,7 +26,7 @@ import (
 // Commands are those of this package, for one process.
 type Commands struct{ *cli.App }
 
-// Of returns the commands of a process.
+// New returns the commands of this package for an app.
 func Of(a *cli.App) Commands { return Commands{a} }
 
 // Link returns aergo link.
@@ -183,14 +184,14 @@ func (a Commands) printList(all []LinkJSON) {
 	)
 	var below strings.Builder
 	for _, l := range all {
-		since, standing := "", l.Standing
+		since, status := "", l.Standing
 		if !l.Followed.IsZero() {
 			since = cli.When(l.Followed)
 		}
 		if l.Standing == string(links.Behind) {
-			standing = cli.Count(l.There-l.Height, "block", "") + " behind"
+			status = cli.Count(l.There-l.Height, "block", "") + " behind"
 		}
-		t.Item(l, l.Name, cli.Number(l.Height), since, formatPolicy(l), cli.Number(l.Quotes), standing)
+		t.Item(l, l.Name, cli.Number(l.Height), since, formatPolicy(l), cli.Number(l.Quotes), status)
 
 		if l.Why != "" {
 			fmt.Fprintf(&below, "%s is stuck: %s%s\n", l.Name, ui.Clean(strings.TrimPrefix(l.Why, l.Name+": ")), stuckLinkHint(l))

@@ -21,7 +21,7 @@ import (
 	"aergo/repo/object"
 )
 
-// quoteOptions is what aergo quote is told.
+// quoteOptions holds the arguments and flags of aergo quote.
 type quoteOptions struct {
 	link, table, sql string
 	keys             []string

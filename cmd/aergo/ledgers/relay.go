@@ -96,9 +96,9 @@ func (a Commands) relayOnce(ctx context.Context, r *relay.Relay, folders []strin
 		names[r.Ledgers[i]] = folder
 	}
 
-	told, stuck := 0, uint64(0)
+	reported, stuck := 0, uint64(0)
 	r.Tell = func(c *links.Client, report relay.Report) error {
-		if told++; report.Trouble != nil {
+		if reported++; report.Trouble != nil {
 			stuck++
 		}
 		return a.printRelayed(names[c], report, r.DryRun)
@@ -107,12 +107,12 @@ func (a Commands) relayOnce(ctx context.Context, r *relay.Relay, folders []strin
 		return err
 	}
 
-	if told == 0 && r.Link != "" {
+	if reported == 0 && r.Link != "" {
 		if _, err := r.Ledgers[0].Link(ctx, r.Link); err != nil {
 			return err
 		}
 	}
-	if told == 0 {
+	if reported == 0 {
 		a.UI.Note("there is nothing to carry")
 	}
 	if stuck > 0 {
@@ -171,7 +171,7 @@ func (a Commands) relayLoop(ctx context.Context, own *links.Client, name string)
 	defer stop()
 	var printing sync.Mutex
 	var failed error
-	tell := func(r relay.Report) {
+	report := func(r relay.Report) {
 		printing.Lock()
 		defer printing.Unlock()
 		if err := a.printRelayed("", r, false); err != nil {
@@ -181,7 +181,7 @@ func (a Commands) relayLoop(ctx context.Context, own *links.Client, name string)
 	}
 
 	loop := links.Loop{
-		Chores: []links.Chore{relay.Chore(tell)},
+		Chores: []links.Chore{relay.Chore(report)},
 		Client: func() *links.Client {
 			c := fetchers.Client(own.Door, own.Options)
 			c.Getenv = own.Getenv
@@ -190,7 +190,7 @@ func (a Commands) relayLoop(ctx context.Context, own *links.Client, name string)
 		Use: func(_ context.Context, _ *links.Client, fn func() error) error { return fn() },
 		Tell: func(name string, err error) {
 			if err != nil {
-				tell(relay.Report{Link: name, Trouble: err})
+				report(relay.Report{Link: name, Trouble: err})
 			}
 		},
 	}

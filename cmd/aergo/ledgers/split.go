@@ -101,11 +101,11 @@ func (a Commands) split(ctx context.Context, old *links.Client, req split.Reques
 	}()
 	req.Address = filepath.Dir(path)
 	req.Open = func(ctx context.Context, folder string, create bool) (*links.Client, error) {
-		door, err := a.openAt(ctx, folder, user, create)
+		api, err := a.openAt(ctx, folder, user, create)
 		if err != nil {
 			return nil, err
 		}
-		opened = append(opened, fetchers.Client(door, old.Options))
+		opened = append(opened, fetchers.Client(api, old.Options))
 		return opened[len(opened)-1], nil
 	}
 
@@ -117,16 +117,16 @@ func (a Commands) split(ctx context.Context, old *links.Client, req split.Reques
 }
 
 // openAt opens the repository in a folder, and none above it. It makes one if that is asked for.
-func (a Commands) openAt(ctx context.Context, folder string, user local.User, create bool) (door repo.Door, err error) {
+func (a Commands) openAt(ctx context.Context, folder string, user local.User, create bool) (api repo.Door, err error) {
 	if _, err = os.Stat(filepath.Join(folder, cli.RepositoryFolder)); err == nil {
-		door, err = a.Open(ctx, folder, user)
+		api, err = a.Open(ctx, folder, user)
 	} else if errors.Is(err, os.ErrNotExist) {
 		err = fmt.Errorf("%s: %w", folder, repo.ErrNoRepository)
 	}
 	if create && errors.Is(err, repo.ErrNoRepository) {
 		return local.Init(ctx, folder, user)
 	}
-	return door, err
+	return api, err
 }
 
 // SplitJSON is what a split has moved, or would.

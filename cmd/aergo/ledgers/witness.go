@@ -46,8 +46,8 @@ func (f *witnessFlags) trust() (*witness.Trust, error) {
 	return t, nil
 }
 
-// resolveAddress returns an address that is typed as a link holds it, with a whole path. It refuses one with a
-// password.
+// resolveAddress returns an address that is typed as a link holds it, with a whole path. It refuses one with
+// a password.
 func (a Commands) resolveAddress(typed string) (string, error) {
 	if path, ok := strings.CutPrefix(typed, attestor.SQLite); ok {
 		whole, err := a.Path(path)
@@ -62,8 +62,8 @@ func (a Commands) resolveAddress(typed string) (string, error) {
 	return a.Address(typed)
 }
 
-// fillWitnessTrust fills in whom a new link trusts, if it is to a database or to Bitcoin, and says whether it
-// is.
+// fillWitnessTrust fills in whom a new link trusts, if it is to a database or to Bitcoin, and reports whether
+// it is.
 func (a Commands) fillWitnessTrust(ctx context.Context, c *links.Client, req *addOptions) (bool, error) {
 	t, err := req.witnesses.trust()
 	switch isWitnessed := attestor.IsAddress(req.Address); {

@@ -17,8 +17,8 @@ import (
 	"aergo/repo/ref"
 )
 
-// door answers with what a test has put into it.
-type door struct {
+// fakeAPI answers with what a test has put into it.
+type fakeAPI struct {
 	terminal.Door
 	report   repo.FsckReport
 	verified repo.Verified
@@ -26,15 +26,15 @@ type door struct {
 	volumes  []blobstore.Volume
 }
 
-func (d door) Fsck(context.Context) (repo.FsckReport, error) { return d.report, nil }
+func (d fakeAPI) Fsck(context.Context) (repo.FsckReport, error) { return d.report, nil }
 
-func (d door) Volumes(context.Context) ([]blobstore.Volume, error) { return d.volumes, nil }
+func (d fakeAPI) Volumes(context.Context) ([]blobstore.Volume, error) { return d.volumes, nil }
 
-func (d door) Verify(context.Context, repo.VerifyRequest) (repo.Verified, error) {
+func (d fakeAPI) Verify(context.Context, repo.VerifyRequest) (repo.Verified, error) {
 	return d.verified, nil
 }
 
-func (d door) Upgrade(_ context.Context, req repo.UpgradeRequest) (repo.Upgraded, error) {
+func (d fakeAPI) Upgrade(_ context.Context, req repo.UpgradeRequest) (repo.Upgraded, error) {
 	d.upgraded.DryRun = req.DryRun
 	return d.upgraded, nil
 }
@@ -60,10 +60,10 @@ func TestUsageErrorsNeedNoRepository(t *testing.T) {
 
 func TestFsckFailsOnDamageInBothForms(t *testing.T) {
 	report := repo.FsckReport{Packs: 1, Objects: 1200, Bytes: 2500, Refs: 2, Operations: 1}
-	open(t, door{report: report}).Prints("Sound: 1,200 objects in 1 pack, 2.5 kB; 2 refs, 1 operation\n", "fsck")
+	open(t, fakeAPI{report: report}).Prints("Sound: 1,200 objects in 1 pack, 2.5 kB; 2 refs, 1 operation\n", "fsck")
 
 	report.Problems = []maintenance.Problem{{File: "packs/1", Offset: 7, What: "bad hash"}, {File: "HEAD", Offset: -1, What: "gone"}}
-	m := open(t, door{report: report})
+	m := open(t, fakeAPI{report: report})
 	m.Ends(problem.ExitIntegrity, "packs/1       7  bad hash\nHEAD             gone\nRead: ", "fsck")
 	m.Ends(problem.ExitIntegrity, `{"file":"packs/1","offset":7,"what":"bad hash"}`, "fsck --json")
 }
@@ -73,24 +73,24 @@ func TestVerifyClaimsNoMoreThanItDid(t *testing.T) {
 		"Good: 2 blocks with 1 transaction executed again, 3 signatures checked\n":                              {Blocks: 2, Transactions: 1, Signatures: 3},
 		"Good by proof: 4 blocks, not executed, 4 signatures checked; 9 blocks before the boundary by header\n": {Proved: 4, Signatures: 4, Beyond: 9},
 	} {
-		open(t, door{verified: verified}).Prints(want, "verify")
+		open(t, fakeAPI{verified: verified}).Prints(want, "verify")
 	}
 }
 
 func TestUpgradeSaysWhatHappened(t *testing.T) {
-	m := open(t, door{upgraded: repo.Upgraded{From: 1, To: 2, Branches: []ref.Name{"a", "b", "c", "d", "e", "f", "g"}}})
+	m := open(t, fakeAPI{upgraded: repo.Upgraded{From: 1, To: 2, Branches: []ref.Name{"a", "b", "c", "d", "e", "f", "g"}}})
 	m.Ends(problem.ExitDone, "says so on a, b, c, d, e and 2 more\n", "upgrade")
 	m.Ends(problem.ExitDone, "nothing was changed", "upgrade --dry-run")
 
-	open(t, door{upgraded: repo.Upgraded{From: 2, To: 2}}).Prints("This repository is of edition 2 already\n", "upgrade")
+	open(t, fakeAPI{upgraded: repo.Upgraded{From: 2, To: 2}}).Prints("This repository is of edition 2 already\n", "upgrade")
 
-	m = open(t, door{upgraded: repo.Upgraded{From: 1, To: 2, Network: true, Voter: "ada", Missing: []string{"ben", "cyd"}}})
+	m = open(t, fakeAPI{upgraded: repo.Upgraded{From: 1, To: 2, Network: true, Voter: "ada", Missing: []string{"ben", "cyd"}}})
 	m.Ends(problem.ExitDone, "too: ben, cyd\n", "upgrade")
 }
 
 func TestVolumes(t *testing.T) {
 	all := []blobstore.Volume{{Place: "own", There: true, Objects: 3}, {Place: "/b", There: true, Objects: 1, Lacking: 2}, {Place: "/c"}}
-	open(t, door{volumes: all}).Prints(`PLACE  OBJECTS  SIZE  STATE
+	open(t, fakeAPI{volumes: all}).Prints(`PLACE  OBJECTS  SIZE  STATE
 own          3   0 B  complete
 /b           1   0 B  lacks 2 objects
 /c           0   0 B  not there

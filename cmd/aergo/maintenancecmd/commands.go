@@ -1,7 +1,5 @@
-// Package maintenancecmd has the commands that check, tidy, mend and copy a repository: verify, fsck, gc, doctor,
-// backup and bundle.
-//
-// It refuses to change what a ledger says.
+// Package maintenancecmd implements the commands that check, clean up, repair and copy a repository: verify,
+// fsck, gc, doctor, backup, bundle, store, upgrade and erase.
 package maintenancecmd
 
 import "aergo/cmd/aergo/cli"
@@ -9,5 +7,5 @@ import "aergo/cmd/aergo/cli"
 // Commands are the commands of this package, for one process.
 type Commands struct{ *cli.App }
 
-// Of returns the commands that work with what a process has.
+// New returns the commands of this package for an app.
 func Of(a *cli.App) Commands { return Commands{a} }

@@ -103,7 +103,7 @@ func (a Commands) checkNetwork(ctx context.Context) (f FindingJSON, isNode bool)
 		isNode, err = repo.IsDelegatedAt(durable.Disk(path))
 	}
 	if err != nil || !isNode {
-		return f, false // the other checks have told of the error
+		return f, false // the other checks have reported the error
 	}
 
 	var n repo.NetworkInfo

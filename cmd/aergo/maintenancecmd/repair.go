@@ -12,9 +12,9 @@ import (
 	"aergo/repo"
 )
 
-// MendedJSON is the report of fsck --repair.
+// RepairedJSON is the report of fsck --repair.
 type MendedJSON struct {
-	Done     []string `json:"done"`     // a line for each thing that was mended, or is lost
+	Done     []string `json:"done"`     // a line for each thing that was repaired, or is lost
 	Received uint64   `json:"received"` // objects that came from remotes and backups
 	Left     FsckJSON `json:"left"`     // what fsck finds afterwards
 }
@@ -58,8 +58,8 @@ func (a Commands) repair(ctx context.Context, from []string) error {
 	})
 }
 
-// repairSettings brings back a lost configuration, without which no repository can be opened. It returns a line
-// for people if it did.
+// repairSettings brings back a lost configuration, without which no repository can be opened. It returns a
+// line for people if it did.
 func (a Commands) repairSettings(ctx context.Context, from []string) ([]string, error) {
 	path, err := a.Find()
 	if err != nil {

@@ -88,8 +88,8 @@ Versions of aergo that lack this feature refuse the repository while its values 
 	}
 }
 
-// resolveLocation returns the place that was typed: an absolute path, one in an object store with its server, or the
-// repository's own folder.
+// resolveLocation returns the place that was typed: an absolute path, one in an object store with its server,
+// or the repository's own folder.
 func (a Commands) resolveLocation(typed string) (string, error) {
 	if typed == blobstore.OwnPlace {
 		return typed, nil

@@ -1,7 +1,7 @@
-// Package merges has the commands that bring work together, and that show what a merge left out: merge,
-// fetch, pull, push, sync, cherry-pick, revert, excluded, resolve and why.
+// Package merges implements the commands that combine work and show the transactions that a merge excluded:
+// merge, fetch, pull, push, sync, cherry-pick, revert, excluded, resolve and why.
 //
-// It refuses to decide anything itself: what applies is the door's answer.
+// The repository decides which transactions apply; this package only reports the result.
 package merges
 
 import "aergo/cmd/aergo/cli"
@@ -9,5 +9,5 @@ import "aergo/cmd/aergo/cli"
 // Commands are the commands of this package, for one process.
 type Commands struct{ *cli.App }
 
-// Of returns the commands that work with what a process has.
+// New returns the commands of this package for an app.
 func Of(a *cli.App) Commands { return Commands{a} }

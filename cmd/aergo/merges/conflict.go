@@ -104,7 +104,7 @@ func writerCells(w *repo.Writer) (author, at, tx string) {
 	return w.Author.Name, cli.When(w.Time), tx
 }
 
-// valueText is a value in the account of a conflict: bytes by their size, and anything else cut.
+// valueText is a value in the report of a conflict: bytes by their size, and anything else cut.
 func valueText(enc []byte) string {
 	if data, ok := value.AsBytes(enc); ok {
 		return "(" + cli.Count(len(data), "byte", "") + ")"

@@ -57,7 +57,7 @@ func newDrop(a Commands) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			about := mergeReport{what: cmp.Or(what, "what was excluded"), verb: dropWords()}
+			about := mergeReport{what: cmp.Or(what, "what was excluded"), action: dropWords()}
 			return a.runOrder(c.Context(), about, func(ctx context.Context, r repo.Door) (repo.Merged, error) {
 				return r.DropExcluded(ctx, what, message)
 			})

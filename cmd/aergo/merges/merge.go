@@ -18,7 +18,7 @@ import (
 	"aergo/repo/shape"
 )
 
-// MergedJSON is the account of a merge.
+// MergedJSON is the report of a merge.
 type MergedJSON struct {
 	Block       object.Hash       `json:"block"`
 	Applied     uint64            `json:"applied"` // no-ops and resolved ones included
@@ -125,28 +125,28 @@ func (a Commands) merge(ctx context.Context, r repo.Door, req repo.MergeRequest,
 	if err != nil && !errors.Is(err, repo.ErrConflict) {
 		return cli.MeantName(ctx, r, req.Source, cli.RevisionNames, err)
 	}
-	about := mergeReport{what: req.Source, verb: mergeWords(), refused: err != nil, into: into}
+	about := mergeReport{what: req.Source, action: mergeWords(), refused: err != nil, into: into}
 	if a.UI.IsTerminal && !a.UI.JSON && len(m.Excluded) > 0 && len(m.Cells) == 0 {
 		return cmp.Or(a.printMergedWithConflicts(ctx, r, m, about), withStrictMergeHint(m, into, err))
 	}
 	shape.NameFields(ctx, r, m.Excluded)
-	// A merge that is refused for its conflicts has an account all the same.
+	// A merge that is refused for its conflicts has a report all the same.
 	return cmp.Or(a.printMerged(m, about), withStrictMergeHint(m, into, err))
 }
 
-// mergeReport says what an account of transactions is about.
+// mergeReport describes the operation whose result is being printed.
 type mergeReport struct {
 	what     string // where they come from, as typed
-	verb     actionWords
+	action   actionWords
 	refused  bool   // nothing was changed
 	into     string // the branch, if it is named and not what is checked out
 	followed bool   // the branch here is at the answer of a push
 }
 
-// actionWords is a way to bring transactions to a branch, in words.
+// actionWords holds the words with which a report describes a merge, push, pick, replay or drop.
 type actionWords struct{ past, base, into string }
 
-// The verbs.
+// The words for each kind of merge.
 func mergeWords() actionWords  { return actionWords{"Merged", "merge", "into"} }
 func pushWords() actionWords   { return actionWords{"Pushed", "push", "into"} }
 func pickWords() actionWords   { return actionWords{"Picked", "pick", "into"} }
@@ -168,7 +168,7 @@ func (a Commands) printMerged(m repo.Merged, about mergeReport) error {
 	return nil
 }
 
-// printDecidedAndOpen ends the account of a merge: what was decided, and what is still open.
+// printDecidedAndOpen ends the report of a merge: what was decided, and what is still open.
 func (a Commands) printDecidedAndOpen(m repo.Merged, about mergeReport) {
 	a.noteDoubled(m)
 	a.printOverruled(m, about)
@@ -184,7 +184,7 @@ func (a Commands) noteDoubled(m repo.Merged) {
 	}
 }
 
-// printOpen says what is open on the target if that is more than the account has named.
+// printOpen says what is open on the target if that is more than the report has named.
 func (a Commands) printOpen(m repo.Merged, about mergeReport) {
 	named := uint64(len(m.Overruled))
 	for _, x := range m.Excluded {
@@ -196,7 +196,7 @@ func (a Commands) printOpen(m repo.Merged, about mergeReport) {
 		return
 	}
 	switch open := LeftOpen(m.Open); {
-	case about.verb == pushWords():
+	case about.action == pushWords():
 		a.UI.Printf("%s there\n", open)
 	case about.into != "":
 		a.UI.Printf("%s: aergo excluded list %s\n", open, about.into)
@@ -205,13 +205,13 @@ func (a Commands) printOpen(m repo.Merged, about mergeReport) {
 	}
 }
 
-// isOpen says whether a merge leaves it to people to decide about what it has excluded.
+// isOpen reports whether a merge leaves it to people to decide about what it has excluded.
 func isOpen(x repo.Exclusion) bool {
 	return !x.Decided && x.Reason != object.ReasonOurs && x.Reason != object.ReasonSuperseded
 }
 
-// listCommand is the command that lists what an account leaves out: by a merge that said which side
-// is right it is decided.
+// listCommand is the command that lists what a report leaves out: by a merge that said which side is right it
+// is decided.
 func listCommand(list []repo.Exclusion) string {
 	if slices.ContainsFunc(list, isOpen) {
 		return "aergo excluded list"
@@ -253,7 +253,7 @@ func nextStepHint(m repo.Merged, about mergeReport) string {
 	return "next: aergo excluded show " + m.Excluded[0].Transaction.String()
 }
 
-// mergedLine is the account in one line.
+// mergedLine is the report in one line.
 func mergedLine(m repo.Merged, about mergeReport) string {
 	overruled := overruledPart(m, about)
 	if m.UpToDate {
@@ -263,14 +263,14 @@ func mergedLine(m repo.Merged, about mergeReport) string {
 		return fmt.Sprintf("Nothing to do: %s has all of %s", m.Target, about.what)
 	}
 	nothingDone := m.DryRun || about.refused
-	n, done := m.Applied, about.verb.past
-	if about.verb == dropWords() {
+	n, done := m.Applied, about.action.past
+	if about.action == dropWords() {
 		n, m.Dropped = m.Dropped, 0
 	}
 	if nothingDone {
-		done = "Would " + about.verb.base
+		done = "Would " + about.action.base
 	}
-	line := fmt.Sprintf("%s %s %s %s", done, cli.Transactions(n), about.verb.into, m.Target)
+	line := fmt.Sprintf("%s %s %s %s", done, cli.Transactions(n), about.action.into, m.Target)
 	switch {
 	case nothingDone:
 	case m.FastForward:

@@ -23,7 +23,7 @@ func cellTitle(c repo.OpenCell) string {
 	return strings.TrimSpace(title + " " + c.Field)
 }
 
-// briefMax bounds the characters of a value in the account of a merge.
+// briefMax bounds the characters of a value in the report of a merge.
 const briefMax = 60
 
 func truncate(text string) string {
@@ -62,7 +62,7 @@ func resolveCommand(tableName string, key []rowkey.Component, field, how string)
 	return ui.Clean("aergo resolve " + strings.Join(words, " ") + " " + how)
 }
 
-// sameClaim says whether two claims come to the same, whoever has made them.
+// sameClaim reports whether two claims come to the same, whoever has made them.
 func sameClaim(a, b repo.Claim) bool {
 	a.By, b.By = nil, nil
 	return reflect.DeepEqual(a, b)
@@ -94,7 +94,7 @@ func resolveChoices(c repo.OpenCell) string {
 func (a Commands) printOpenCells(m repo.Merged, about mergeReport) {
 	shown, listed, before := "ours", "theirs", ""
 	switch {
-	case about.verb == pushWords() && !about.followed:
+	case about.action == pushWords() && !about.followed:
 		shown, listed = "shown there", "listed"
 		before = strings.TrimSuffix("aergo pull "+about.what, " origin") + ", then "
 	case about.into != "":
@@ -171,7 +171,7 @@ func (a Commands) printDecided(m repo.Merged, about mergeReport) {
 	a.printClaims("Given up by somebody, but it cannot be taken back and stays", m.Staying)
 }
 
-// LawJSON is what the account of a merge has from edition 2 on.
+// CellReportJSON is what the report of a merge has from edition 2 on.
 type LawJSON struct {
 	Cells     []shape.OpenCell `json:"cells,omitempty"` // the first that are open afterwards
 	CellCount uint64           `json:"cell_count,omitempty"`

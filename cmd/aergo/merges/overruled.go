@@ -73,7 +73,7 @@ func overruledPart(m repo.Merged, about mergeReport) string {
 	switch {
 	case len(m.Overruled) == 0:
 		return ""
-	case about.verb == pushWords():
+	case about.action == pushWords():
 		return n + " excluded there before"
 	}
 	return fmt.Sprintf("%s excluded before: %s", n, showCommand(m.Overruled, about.into))
@@ -85,7 +85,7 @@ func (a Commands) printOverruled(m repo.Merged, about mergeReport) {
 		return
 	}
 	why := fmt.Sprintf("Applied by %s, and excluded on %s before:", ui.Clean(about.what), m.Target)
-	switch about.verb {
+	switch about.action {
 	case pickWords():
 		why = fmt.Sprintf("Excluded on %s before:", m.Target)
 	case pushWords():

@@ -26,7 +26,7 @@ is excluded there, nothing is taken.`,
 		Example: "  aergo cherry-pick 3f2a9c1e.17\n  aergo cherry-pick feature~1",
 		Args:    cli.Wants(1, 1),
 		RunE: func(c *cobra.Command, args []string) error {
-			return a.runOrder(c.Context(), mergeReport{what: args[0], verb: pickWords()}, func(ctx context.Context, r repo.Door) (repo.Merged, error) {
+			return a.runOrder(c.Context(), mergeReport{what: args[0], action: pickWords()}, func(ctx context.Context, r repo.Door) (repo.Merged, error) {
 				return r.CherryPick(ctx, args[0], message)
 			})
 		},
@@ -35,7 +35,7 @@ is excluded there, nothing is taken.`,
 	return c
 }
 
-// runOrder runs a call of the door that brings transactions to a branch, and prints its account.
+// runOrder runs an API call that brings transactions to a branch, and prints its report.
 func (a Commands) runOrder(ctx context.Context, about mergeReport, call func(context.Context, repo.Door) (repo.Merged, error)) error {
 	return a.WithRepository(ctx, func(r repo.Door) error {
 		m, err := call(ctx, r)

@@ -15,7 +15,7 @@ import (
 	"aergo/table/value"
 )
 
-// ReplayedJSON is the account of a replay.
+// ReplayedJSON is the report of a replay.
 type ReplayedJSON struct {
 	MergedJSON
 	Calls []RenewalJSON `json:"calls,omitempty"`
@@ -59,14 +59,14 @@ func replayedShape(done repo.Replayed) ReplayedJSON {
 	return out
 }
 
-// replay tries excluded transactions again, and prints the account.
+// replay tries excluded transactions again, and prints the report.
 func (a Commands) replay(ctx context.Context, req repo.ReplayRequest) error {
 	return a.WithRepository(ctx, func(r repo.Door) error {
 		done, err := r.Replay(ctx, req)
 		if err != nil && !errors.Is(err, repo.ErrConflict) {
 			return err
 		}
-		about := mergeReport{what: cmp.Or(req.Name, "what was excluded"), verb: replayWords(), refused: err != nil}
+		about := mergeReport{what: cmp.Or(req.Name, "what was excluded"), action: replayWords(), refused: err != nil}
 		return cmp.Or(a.printReplayed(done, about), cli.Hinted(replayHint(done), err))
 	})
 }

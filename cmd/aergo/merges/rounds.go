@@ -40,7 +40,7 @@ type syncer struct {
 	done     SyncedJSON // in this round
 	busy     bool       // this round has done something
 	troubles []error    // of this round
-	told     []string   // the troubles of the last one
+	reported []string   // the troubles of the last one
 }
 
 func (a Commands) Sync() *cobra.Command {
@@ -129,7 +129,7 @@ func (s *syncer) watch(ctx context.Context, every time.Duration) error {
 	}
 }
 
-// isQuiet says whether nobody is saving a working file: half of one would look as if rows were deleted.
+// isQuiet reports whether nobody is saving a working file: half of one would look as if rows were deleted.
 func (s *syncer) isQuiet(ctx context.Context, d time.Duration) bool {
 	before, err := tables.Of(s.App).TouchedFiles()
 	if err != nil || len(before) == 0 {
@@ -225,7 +225,7 @@ func (s *syncer) exchange(ctx context.Context, r repo.Door) error {
 		merged := mergedShape(pulled.Merged)
 		if s.done.Pulled, s.busy = &merged, true; !s.UI.JSON {
 			pulled.Open = 0 // the round ends with that
-			if err := s.printMerged(pulled.Merged, mergeReport{what: formatTarget(s.args), verb: mergeWords()}); err != nil {
+			if err := s.printMerged(pulled.Merged, mergeReport{what: formatTarget(s.args), action: mergeWords()}); err != nil {
 				return err
 			}
 		}
@@ -269,12 +269,12 @@ func (s *syncer) reportNewProblems(ctx context.Context) {
 	var now []string
 	for _, err := range s.troubles {
 		switch now = append(now, err.Error()); {
-		case slices.Contains(s.told, err.Error()):
+		case slices.Contains(s.reported, err.Error()):
 		case errors.Is(err, worktree.ErrOpen):
 			s.UI.Note("%v; aergo sync writes it once it is closed", err)
 		default:
 			s.UI.Error(cli.Classify(ctx, err).Problem)
 		}
 	}
-	s.told = now
+	s.reported = now
 }

@@ -135,7 +135,7 @@ func (a Commands) noteConflicts(list []repo.TagConflict) {
 	}
 }
 
-// PulledJSON is the account of a pull.
+// PulledJSON is the report of a pull.
 type PulledJSON struct {
 	MergedJSON
 	Fetched FetchedJSON `json:"fetched"`
@@ -173,7 +173,7 @@ func (a Commands) pull(ctx context.Context, r repo.Door, args []string, req repo
 	shape.NameFields(ctx, r, p.Excluded)
 	a.noteRepaired(p.Fetched)
 	a.noteConflicts(p.Fetched.Conflicts)
-	return cmp.Or(a.printMerged(p.Merged, mergeReport{what: formatTarget(args), verb: mergeWords(), refused: err != nil}), withStrictMergeHint(p.Merged, "", err))
+	return cmp.Or(a.printMerged(p.Merged, mergeReport{what: formatTarget(args), action: mergeWords(), refused: err != nil}), withStrictMergeHint(p.Merged, "", err))
 }
 
 // hintOrigin says how a repository gets the remote that is meant when none is named.
@@ -187,7 +187,7 @@ func hintOrigin(remote string, err error) error {
 // formatTarget is a repository and branch as typed.
 func formatTarget(args []string) string { return ui.Clean(cmp.Or(strings.Join(args, " "), "origin")) }
 
-// PushedJSON is the account of a push.
+// PushedJSON is the report of a push.
 type PushedJSON struct {
 	MergedJSON
 	Remote     string               `json:"remote"` // empty if it was named by its path
@@ -253,7 +253,8 @@ func (a Commands) push(ctx context.Context, r repo.Door, args []string, req repo
 	return cmp.Or(a.printPushed(p, formatTarget(args), err != nil), err)
 }
 
-// pushWaitingError returns the error of a push that has arrived in a folder and not on its branch; nil for any other.
+// pushWaitingError returns the error of a push that has arrived in a folder and not on its branch; nil for
+// any other.
 func pushWaitingError(p repo.Pushed, where string) error {
 	if p.Left == "" {
 		return nil
@@ -264,7 +265,7 @@ func pushWaitingError(p repo.Pushed, where string) error {
 }
 
 func (a Commands) printPushed(p repo.Pushed, where string, refused bool) error {
-	about := mergeReport{what: where, verb: pushWords(), refused: refused, followed: !refused && (p.LocalMoved || p.Block == p.Source)}
+	about := mergeReport{what: where, action: pushWords(), refused: refused, followed: !refused && (p.LocalMoved || p.Block == p.Source)}
 	switch {
 	case p.Created && !refused:
 		if p.Remote != "" { // of which nothing else may have been typed

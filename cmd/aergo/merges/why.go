@@ -26,8 +26,8 @@ whose order, by which rule, and who wrote what stood in its way.`,
 	}
 }
 
-// why tells the story of a transaction; with sides, where it is excluded, what it does and
-// what each side has in every cell.
+// why prints the history of a transaction; with sides, where it is excluded, what it does and what each side
+// has in every cell.
 func (a Commands) why(ctx context.Context, what string, sides bool) error {
 	return a.WithRepository(ctx, func(r repo.Door) error {
 		s, err := r.Why(ctx, what)

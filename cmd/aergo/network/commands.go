@@ -1,7 +1,6 @@
-// Package network has the commands for what several parties run together: daemon, directory, network, and
-// proofs and checkpoints for those who trust none of them.
-//
-// It refuses to change tables.
+// Package network implements the commands for repositories that several parties run together: daemon,
+// directory and network. It also has the commands for proofs and checkpoints, which let outsiders verify data
+// without trusting a single node.
 package network
 
 import "aergo/cmd/aergo/cli"
@@ -9,5 +8,5 @@ import "aergo/cmd/aergo/cli"
 // Commands are the commands of this package, for one process.
 type Commands struct{ *cli.App }
 
-// Of returns the commands that work with what a process has.
+// New returns the commands of this package for an app.
 func Of(a *cli.App) Commands { return Commands{a} }

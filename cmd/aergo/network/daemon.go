@@ -280,7 +280,7 @@ func (a Commands) joinStore(ctx context.Context, typed, root string) error {
 	return r.Close()
 }
 
-// servedOptions returns what the door needs to know about a repository that is served.
+// servedOptions returns the options for opening a repository that is served.
 func (a Commands) servedOptions(folder string) (repo.Options, error) {
 	user, err := a.SilentUser() // the daemon has a log instead
 	if err != nil {

@@ -55,17 +55,17 @@ The host's people have tokens of their own, which --revoke leaves alone: see aer
 // DaemonRoot returns the absolute path of a daemon's root by the options --config and --root, which may be
 // empty.
 func (a Commands) DaemonRoot(config, root string) (string, error) {
-	place, err := a.findHost(config, root)
-	return place.Root, err
+	location, err := a.findHost(config, root)
+	return location.Root, err
 }
 
 // recordIdentityChange notes among the changes of a host's people what has happened to an identity.
 func (a Commands) recordIdentityChange(ctx context.Context, root, name, words string) error {
-	book, by, err := peoplecmd.Open(a.App, root)
+	users, by, err := peoplecmd.Open(a.App, root)
 	if err != nil {
 		return err
 	}
-	return book.Record(ctx, by, name, words)
+	return users.Record(ctx, by, name, words)
 }
 
 func (a Commands) addToken(ctx context.Context, root, name, publicKey string) error {

@@ -338,8 +338,8 @@ func (a Commands) rotate(ctx context.Context, name, publicKey, to string, grace 
 		return err
 	}
 	r.Until = uint64(max(a.Now().Add(grace).UnixMilli(), 0))
-	return a.withDirectory(ctx, func(door directoryAPI) error {
-		d, err := door.Directory(ctx)
+	return a.withDirectory(ctx, func(api directoryAPI) error {
+		d, err := api.Directory(ctx)
 		if err != nil {
 			return err
 		}
@@ -350,7 +350,7 @@ func (a Commands) rotate(ctx context.Context, name, publicKey, to string, grace 
 			}
 			req.Owner = to
 		}
-		return a.changeDirectoryOf(ctx, door, req, name+" has the key "+hex.EncodeToString(r.Key[:4]))
+		return a.changeDirectoryOf(ctx, api, req, name+" has the key "+hex.EncodeToString(r.Key[:4]))
 	})
 }
 

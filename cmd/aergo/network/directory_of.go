@@ -14,8 +14,8 @@ import (
 	"aergo/repo"
 )
 
-// directoryAPI is a Directory that a command reads and changes: a repository's door has one, and so has a
-// repository elsewhere.
+// directoryAPI is a Directory that a command reads and changes: that of the local repository or of a remote
+// one.
 type directoryAPI interface {
 	Directory(ctx context.Context) (repo.DirectoryInfo, error)
 	ChangeDirectory(ctx context.Context, req repo.DirectoryChange) (repo.DirectoryChanged, error)

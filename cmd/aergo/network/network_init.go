@@ -118,10 +118,10 @@ func (a Commands) foundNetwork(ctx context.Context, req foundOptions) error {
 	})
 }
 
-// completeAddresses completes the addresses of the owner and of the tickets for the repository in a folder, and finds its
-// daemon's root.
+// completeAddresses completes the addresses of the owner and of the tickets for the repository in a folder,
+// and finds its daemon's root.
 func (a Commands) completeAddresses(req *foundOptions, dir string) (err error) {
-	for _, text := range req.Addresses { // the name in a whole address tells the root
+	for _, text := range req.Addresses { // the name in a whole address determines the root
 		at, _ := peer.ParseAddress(text)
 		if root, named := strings.CutSuffix(dir, string(filepath.Separator)+filepath.FromSlash(at.Repository)); named && req.root == "" {
 			req.root = root
@@ -181,8 +181,8 @@ func foundersOf(owner directory.Identity, others []repo.Ticket) ([]string, error
 	return names, nil
 }
 
-// delegatesWithoutGrants are those of the delegates to whom nothing is granted: to make blocks is no permission to
-// change rows.
+// delegatesWithoutGrants are those of the delegates to whom nothing is granted: to make blocks is no
+// permission to change rows.
 func delegatesWithoutGrants(d repo.DirectoryInfo, delegates []string) []string {
 	return slices.DeleteFunc(slices.Clone(delegates), func(name string) bool {
 		return slices.ContainsFunc(d.Grants, func(g directory.Grant) bool { return g.Subject == name && g.May > directory.Read })

@@ -129,8 +129,8 @@ func (a Commands) runLocal(ctx context.Context, req localRequest) error {
 	return errors.Join(err, localnet.Stop(context.WithoutCancel(ctx), nodes))
 }
 
-// awaitConnected waits until each node is in touch with the others, as far as there are enough of them. It returns the
-// hash of the founding delegates.
+// awaitConnected waits until each node is in touch with the others, as far as there are enough of them. It
+// returns the hash of the founding delegates.
 func (a Commands) awaitConnected(ctx context.Context, by localnet.Program, nodes []*localnet.Node) (trust object.Hash, err error) {
 	for _, n := range nodes {
 		r, err := a.Open(ctx, filepath.Join(n.Path(), cli.RepositoryFolder), n.User(by))

@@ -23,14 +23,14 @@ type networkName struct {
 	network        string // its name here, its address or its path
 }
 
-// parseNetworkName reads a repository's name, and says whether it is one. Whatever has a scheme is not.
+// parseNetworkName reads a repository's name, and reports whether it is one. Whatever has a scheme is not.
 func parseNetworkName(typed string) (n networkName, ok bool) {
 	n.identity, n.Name, _ = strings.Cut(typed, "/")
 	n.Name, n.network, _ = strings.Cut(n.Name, "@")
 	return n, n.network != "" && directory.CheckIdentity(n.identity) == nil && key.CheckName(n.Name) == nil
 }
 
-// NetworkName reads IDENTITY/NAME@NETWORK, and says whether typed is such a name. The path of an existing
+// NetworkName reads IDENTITY/NAME@NETWORK, and reports whether typed is such a name. The path of an existing
 // file is not.
 func (a Commands) NetworkName(typed string) (networkName, bool) {
 	n, ok := parseNetworkName(typed)
@@ -58,7 +58,7 @@ func daemonAddress(typed string) (peer.Address, error) {
 	return at, err
 }
 
-// normalizeAddress is what is kept of a network's place: its address with a scheme, or an absolute path.
+// normalizeAddress is what is kept of a network's location: its address with a scheme, or an absolute path.
 func (a Commands) normalizeAddress(typed string) (string, error) {
 	if strings.HasPrefix(typed, peer.Scheme) {
 		at, err := daemonAddress(typed)

@@ -18,7 +18,7 @@ import (
 	"aergo/repo/shape"
 )
 
-// What a network is founded with unless told otherwise.
+// What a network is founded with by default.
 const (
 	foundSlot     = 250 * time.Millisecond // several times what a message takes around the world
 	instantSlot   = 300 * time.Millisecond // that a leader of the engine instant has before the next one takes over
@@ -111,8 +111,8 @@ func (a Commands) readSettings(file string) (map[string]string, error) {
 	return values, nil
 }
 
-// foundingParams returns the parameters of a new network of so many delegates. slot is the usual length for most
-// engines.
+// foundingParams returns the parameters of a new network of so many delegates. slot is the usual length for
+// most engines.
 func (o *settingOptions) foundingParams(a Commands, c *cobra.Command, slot time.Duration, delegates int) (directory.Network, error) {
 	settings, err := o.settings(a, c)
 	if err != nil {

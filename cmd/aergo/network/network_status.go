@@ -20,7 +20,7 @@ import (
 
 const (
 	watchEvery   = 250 * time.Millisecond
-	comingMost   = 8 // slots that status tells of
+	comingMost   = 8 // slots that status shows
 	untilReady   = "ready"
 	untilRunning = "running"
 )
@@ -61,8 +61,8 @@ that.`,
 	return c
 }
 
-// fetchNetworkStatus asks where the network stands. It opens the repository each time: a daemon may have come or
-// gone.
+// fetchNetworkStatus asks where the network stands. It opens the repository each time: a daemon may have come
+// or gone.
 func (a Commands) fetchNetworkStatus(ctx context.Context) (n repo.NetworkInfo, err error) {
 	err = a.WithRepository(ctx, func(r repo.Door) error {
 		n, err = r.Network(ctx)

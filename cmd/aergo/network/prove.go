@@ -141,10 +141,10 @@ func (a Commands) verifyProof(file string, trust lightclient.Trust) error {
 	t := a.UI.Table(ui.Column{}, ui.Column{})
 	switch {
 	case shown.Told != nil:
-		told := shape.OfTold(shown.Told)
+		output := shape.OfTold(shown.Told)
 		t.Row("call", fmt.Sprintf("%s.%d", shown.Told.Batch, shown.Told.Index))
-		t.Row("  answered", ui.Clean(string(told.Answer)))
-		for _, e := range told.Events {
+		t.Row("  answered", ui.Clean(string(output.Answer)))
+		for _, e := range output.Events {
 			t.Row("  emitted", ui.Clean(e.String()))
 		}
 	case !shown.Exists:
@@ -183,8 +183,8 @@ func (a Commands) printProvenJSON(shown lightclient.Shown, trust TrustJSON) erro
 		out.Owner = &shape.Person{Name: shown.Owner.Name, Key: shape.PublicKey(shown.Owner)}
 	}
 	if shown.Told != nil {
-		told := shape.OfTold(shown.Told)
-		out.Call = &told
+		output := shape.OfTold(shown.Told)
+		out.Call = &output
 	}
 	if shown.Exists {
 		tuple, err := rowkey.Encode(shown.Key...)

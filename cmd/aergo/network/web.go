@@ -89,7 +89,7 @@ func (a Commands) web(ctx context.Context, o webOptions) error {
 	if ref.Name(name).CheckPart() != nil {
 		name = "ledger"
 	}
-	// Working files follow a change, and not each time that a page asks the door.
+	// Working files follow a change, and not each time that a page calls the API.
 	writeFiles := a.After
 	a.After = nil
 	a.Interactive = true

@@ -11,8 +11,8 @@ import (
 )
 
 // changeCommand returns the command of a change that needs a person, and perhaps teams.
-func (a *commands) changeCommand(verb people.Verb, use, short string, least, most int) *cobra.Command {
-	req := people.Request{Verb: verb}
+func (a *commands) changeCommand(action people.Verb, use, short string, least, most int) *cobra.Command {
+	req := people.Request{Verb: action}
 	c := &cobra.Command{
 		Use: use, Short: short, Args: cli.Wants(least, most),
 		RunE: func(c *cobra.Command, args []string) error {
@@ -126,11 +126,11 @@ name.`,
 }
 
 func (a *commands) putOut(ctx context.Context, req people.Request) error {
-	book, by, err := a.open()
+	users, by, err := a.open()
 	if err != nil {
 		return err
 	}
-	done, err := book.Do(ctx, by, req)
+	done, err := users.Do(ctx, by, req)
 	if err != nil {
 		return err
 	}
@@ -139,7 +139,7 @@ func (a *commands) putOut(ctx context.Context, req people.Request) error {
 		_ = a.UI.Flush() // what has happened is seen while the rest is awaited
 	}
 
-	report, err := dirsync.Await(ctx, book, done.N)
+	report, err := dirsync.Await(ctx, users, done.N)
 	switch {
 	case err != nil:
 		return cli.Hinted(done.Person+" is revoked regardless; aergo people tells whether the repositories have followed", err)

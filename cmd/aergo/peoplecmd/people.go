@@ -1,6 +1,7 @@
-// Package peoplecmd has aergo people: the commands by which a host's operator manages its people and teams.
+// Package peoplecmd implements aergo people, with which the operator of a host manages users and teams.
 //
-// It changes the book of server/people and no repository: the daemon brings those up to date.
+// The commands change only the host's user store (package server/people). The daemon then updates the
+// repositories.
 package peoplecmd
 
 import (
@@ -68,8 +69,8 @@ itself. All people are in @everyone; those in @aergo-admins can do the same as h
 	return c
 }
 
-// Open returns the book of the host with a root, and the name under which it records changes made here.
-func Open(a *cli.App, root string) (book *people.Book, by string, err error) {
+// Open returns the user store of the host with a root, and the name under which it records changes made here.
+func Open(a *cli.App, root string) (users *people.Book, by string, err error) {
 	user, done, err := a.User()
 	if err != nil {
 		return nil, "", err
@@ -82,7 +83,7 @@ func Open(a *cli.App, root string) (book *people.Book, by string, err error) {
 
 // open is Open for the root that the options mean. The working folder counts as the root only if a daemon has
 // served it: a user who is in the wrong folder must not add people there.
-func (a *commands) open() (book *people.Book, by string, err error) {
+func (a *commands) open() (users *people.Book, by string, err error) {
 	root, err := a.findRoot(a.config, a.root)
 	if err != nil {
 		return nil, "", err
@@ -103,12 +104,12 @@ func (a *commands) open() (book *people.Book, by string, err error) {
 
 // applyChange makes a change, and says what has happened.
 func (a *commands) applyChange(ctx context.Context, req people.Request) error {
-	book, by, err := a.open()
+	users, by, err := a.open()
 	if err != nil {
 		return err
 	}
 	req.ByOperator = true
-	done, err := book.Do(ctx, by, req)
+	done, err := users.Do(ctx, by, req)
 
 	switch {
 	case err != nil:

@@ -11,16 +11,16 @@ import (
 )
 
 func (a *commands) loadPeople() (*people.Book, people.Roll, error) {
-	book, _, err := a.open()
+	users, _, err := a.open()
 	if err != nil {
 		return nil, people.Roll{}, err
 	}
-	roll, err := book.Roll()
-	return book, roll, err
+	roll, err := users.Roll()
+	return users, roll, err
 }
 
 func (a *commands) list() error {
-	book, roll, err := a.loadPeople()
+	users, roll, err := a.loadPeople()
 	if err != nil {
 		return err
 	}
@@ -35,12 +35,12 @@ func (a *commands) list() error {
 	}
 	t.Close()
 
-	report, err := dirsync.ReadReport(book)
+	report, err := dirsync.ReadReport(users)
 	a.noteLedgers(report, roll.Last)
 	return err
 }
 
-// noteLedgers says where the repositories are behind the last change of the book.
+// noteLedgers says where the repositories are behind the last change of the user store.
 func (a *commands) noteLedgers(report dirsync.Report, last uint64) {
 	if report.Followed < last {
 		a.UI.Note("the Directories have not all followed yet: they do while the daemon runs")
@@ -73,11 +73,11 @@ func (a *commands) teams() error {
 }
 
 func (a *commands) show(name string) error {
-	book, _, err := a.open()
+	users, _, err := a.open()
 	if err != nil {
 		return err
 	}
-	p, err := book.Named(name)
+	p, err := users.Named(name)
 	switch {
 	case err != nil:
 		return err
@@ -118,13 +118,13 @@ func (a *commands) show(name string) error {
 }
 
 func (a *commands) log(names []string) error {
-	book, _, err := a.open()
+	users, _, err := a.open()
 	if err != nil {
 		return err
 	}
 
 	t := a.UI.Table(ui.Column{Title: "N"}, ui.Column{Title: "TIME"}, ui.Column{Title: "BY"}, ui.Column{Title: "WHAT"})
-	err = book.History(0, func(e people.Entry) error {
+	err = users.History(0, func(e people.Entry) error {
 		if len(names) == 0 || strings.EqualFold(names[0], e.Person) {
 			t.Item(e, strconv.FormatUint(e.N, 10), cli.When(e.Time), e.By, e.Words())
 		}

@@ -1,5 +1,4 @@
-// Package proposals has the commands propose and proposals. They turn arguments into calls of the door, and
-// its answers into words.
+// Package proposals implements aergo propose and aergo proposals.
 package proposals
 
 import (
@@ -22,7 +21,7 @@ import (
 // Commands are those of this package in one process.
 type Commands struct{ *cli.App }
 
-// Of returns the commands of an app.
+// New returns the commands of this package for an app.
 func Of(a *cli.App) Commands { return Commands{a} }
 
 // remoteFlags says whose proposals are meant.
@@ -32,40 +31,40 @@ type remoteFlags struct {
 	offline bool
 }
 
-func (w *remoteFlags) add(c *cobra.Command) {
-	c.Flags().StringVar(&w.remote, "remote", "", "the proposals of `REMOTE`; a clone means origin")
-	c.Flags().BoolVar(&w.here, "here", false, "the proposals of this repository, even if it is a clone")
+func (f *remoteFlags) add(c *cobra.Command) {
+	c.Flags().StringVar(&f.remote, "remote", "", "the proposals of `REMOTE`; a clone means origin")
+	c.Flags().BoolVar(&f.here, "here", false, "the proposals of this repository, even if it is a clone")
 	c.MarkFlagsMutuallyExclusive("remote", "here")
 }
 
-func (w *remoteFlags) readFlags(c *cobra.Command) {
-	w.add(c)
-	c.Flags().BoolVar(&w.offline, "offline", false, "show what was fetched last")
+func (f *remoteFlags) readFlags(c *cobra.Command) {
+	f.add(c)
+	c.Flags().BoolVar(&f.offline, "offline", false, "show what was fetched last")
 }
 
 // resolve returns the remote that has the proposals, and nothing for this repository: that is meant if it has
 // some, or no origin.
-func (w *remoteFlags) resolve(ctx context.Context, r repo.Door) (string, error) {
+func (f *remoteFlags) resolve(ctx context.Context, r repo.Door) (string, error) {
 	remotes, err := r.Remotes(ctx)
-	if err != nil || w.here {
+	if err != nil || f.here {
 		return "", err
 	}
-	name := ref.Name(cmp.Or(w.remote, string(repo.DefaultRemote)))
+	name := ref.Name(cmp.Or(f.remote, string(repo.DefaultRemote)))
 	isKnown := slices.ContainsFunc(remotes, func(i repo.RemoteInfo) bool { return i.Name == name })
-	if w.remote != "" && !isKnown {
-		return "", cli.Usagef("aergo remote lists them", "there is no remote %q", w.remote)
+	if f.remote != "" && !isKnown {
+		return "", cli.Usagef("aergo remote lists them", "there is no remote %q", f.remote)
 	}
 
 	branches, _, err := r.Branches(ctx)
 	hasOwn := slices.ContainsFunc(branches, func(b ref.Branch) bool { return b.Name == proposal.Branch })
-	if err != nil || w.remote == "" && (hasOwn || !isKnown) {
+	if err != nil || f.remote == "" && (hasOwn || !isKnown) {
 		return "", err
 	}
 	return string(name), nil
 }
 
-// withProposals calls fn with the repository and the remote that has the proposals, from which it has fetched unless
-// that is not wanted.
+// withProposals calls fn with the repository and the remote that has the proposals, from which it has fetched
+// unless that is not wanted.
 func (a Commands) withProposals(ctx context.Context, w remoteFlags, fn func(r repo.Door, remote string) error) error {
 	return a.WithRepository(ctx, func(r repo.Door) error {
 		remote, err := w.resolve(ctx, r)

@@ -17,8 +17,8 @@ import (
 	"aergo/repo/ref"
 )
 
-// door has one proposal, and notes what it is asked to do.
-type door struct {
+// fakeAPI has one proposal, and notes what it is asked to do.
+type fakeAPI struct {
 	terminal.Door
 	remotes  []repo.RemoteInfo
 	branches []ref.Branch
@@ -29,39 +29,39 @@ type door struct {
 	rule    proposal.RuleRequest
 }
 
-func newDoor() *door {
-	d := &door{remotes: []repo.RemoteInfo{{Name: "origin"}, {Name: "ben"}}}
+func newFakeAPI() *fakeAPI {
+	d := &fakeAPI{remotes: []repo.RemoteInfo{{Name: "origin"}, {Name: "ben"}}}
 	d.details.Proposal = proposal.Proposal{Number: 3, State: proposal.IsOpen, Head: object.Hash{1}}
 	d.details.Events = make([]proposal.Event, 1)
 	d.details.Events[0].Head = d.details.Head
 	return d
 }
 
-func (d *door) Remotes(context.Context) ([]repo.RemoteInfo, error) { return d.remotes, nil }
+func (d *fakeAPI) Remotes(context.Context) ([]repo.RemoteInfo, error) { return d.remotes, nil }
 
-func (d *door) Branches(context.Context) ([]ref.Branch, ref.Name, error) {
+func (d *fakeAPI) Branches(context.Context) ([]ref.Branch, ref.Name, error) {
 	return d.branches, "master", nil
 }
 
-func (d *door) Fetch(_ context.Context, remote string, _ ref.Name) (repo.Fetched, error) {
+func (d *fakeAPI) Fetch(_ context.Context, remote string, _ ref.Name) (repo.Fetched, error) {
 	d.fetched = append(d.fetched, remote)
 	return repo.Fetched{}, nil
 }
 
-func (d *door) Proposals(context.Context, proposal.Query) ([]proposal.Proposal, error) {
+func (d *fakeAPI) Proposals(context.Context, proposal.Query) ([]proposal.Proposal, error) {
 	return nil, nil
 }
 
-func (d *door) Proposal(context.Context, string, uint64) (proposal.Details, error) {
+func (d *fakeAPI) Proposal(context.Context, string, uint64) (proposal.Details, error) {
 	return d.details, nil
 }
 
-func (d *door) Review(_ context.Context, req proposal.Request) (proposal.Proposal, error) {
+func (d *fakeAPI) Review(_ context.Context, req proposal.Request) (proposal.Proposal, error) {
 	d.acts = append(d.acts, req)
 	return d.details.Proposal, nil
 }
 
-func (d *door) SetRule(_ context.Context, req proposal.RuleRequest) ([]directory.Protection, error) {
+func (d *fakeAPI) SetRule(_ context.Context, req proposal.RuleRequest) ([]directory.Protection, error) {
 	d.rule = req
 	return nil, nil
 }
@@ -90,7 +90,7 @@ func TestWhoseProposalsAreMeant(t *testing.T) {
 		{"proposals", false, "origin"}, {"proposals", true, ""}, {"proposals --here", false, ""},
 		{"proposals --remote ben", true, "ben"}, {"proposals --offline", false, ""},
 	} {
-		d := newDoor()
+		d := newFakeAPI()
 		if c.hasOwn {
 			d.branches = []ref.Branch{{Name: proposal.Branch}}
 		}
@@ -99,12 +99,12 @@ func TestWhoseProposalsAreMeant(t *testing.T) {
 			t.Errorf("%+v fetches from %q", c, got)
 		}
 	}
-	open(t, newDoor()).Prints("", "proposals --json")
-	open(t, newDoor()).Ends(problem.ExitUsage, `there is no remote "cyd"`, "proposals --remote cyd")
+	open(t, newFakeAPI()).Prints("", "proposals --json")
+	open(t, newFakeAPI()).Ends(problem.ExitUsage, `there is no remote "cyd"`, "proposals --remote cyd")
 }
 
 func TestAnApprovalIsForTheHeadThatWasSeen(t *testing.T) {
-	d := newDoor()
+	d := newFakeAPI()
 	m := open(t, d)
 	m.Ends(problem.ExitDone, "Approved proposal 3", "proposals approve #3")
 	if len(d.fetched) > 0 || d.acts[0].Head != d.details.Head.String() {
@@ -120,7 +120,7 @@ func TestAnApprovalIsForTheHeadThatWasSeen(t *testing.T) {
 }
 
 func TestArgumentsBecomeRequests(t *testing.T) {
-	d := newDoor()
+	d := newFakeAPI()
 	m := open(t, d)
 	m.Prints("Commented on proposal 3\n", "proposals comment 3 prices bolt -m Net?")
 	if got := d.acts[0]; got.Cell != (proposal.Cell{Table: "prices", Row: "bolt"}) || got.Text != "Net?" || got.Remote != "origin" {

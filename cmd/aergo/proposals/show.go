@@ -17,7 +17,7 @@ import (
 )
 
 // proposalCommand makes a command that prints something of one proposal.
-func (a Commands) proposalCommand(use, short string, most int, tell func(ctx context.Context, r repo.Door, d *proposal.Details, more []string) error) *cobra.Command {
+func (a Commands) proposalCommand(use, short string, most int, show func(ctx context.Context, r repo.Door, d *proposal.Details, more []string) error) *cobra.Command {
 	var w remoteFlags
 	c := &cobra.Command{
 		Use: use, Short: short, Args: cli.Wants(1, most),
@@ -33,7 +33,7 @@ func (a Commands) proposalCommand(use, short string, most int, tell func(ctx con
 				if err != nil {
 					return err
 				}
-				return a.Paged(ctx, func() error { return tell(ctx, r, &d, args[1:]) })
+				return a.Paged(ctx, func() error { return show(ctx, r, &d, args[1:]) })
 			})
 		},
 	}

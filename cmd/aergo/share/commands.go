@@ -1,7 +1,7 @@
-// Package share has the commands that copy a repository, share it, name others and hand transactions in:
-// clone, share, remote, submit.
+// Package share implements the commands that copy and share a repository, manage remotes and submit
+// transactions: clone, create, share, remote and submit.
 //
-// It refuses to merge; package merges does.
+// Fetch, pull and push are in package merges.
 package share
 
 import "aergo/cmd/aergo/cli"
@@ -9,5 +9,5 @@ import "aergo/cmd/aergo/cli"
 // Commands are the commands of this package, for one process.
 type Commands struct{ *cli.App }
 
-// Of returns the commands that work with what a process has.
+// New returns the commands of this package for an app.
 func Of(a *cli.App) Commands { return Commands{a} }

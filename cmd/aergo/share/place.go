@@ -38,7 +38,7 @@ is. Without --group it is the one that a new folder gets there.
 
 Without FOLDER it shows who may use the place.`
 
-// PlaceJSON is a place that was made.
+// LocationJSON is a place that was made.
 type PlaceJSON struct {
 	Place  string `json:"place"`
 	Remote string `json:"remote,omitempty"` // missing if the repository is shared where it is
@@ -204,9 +204,9 @@ func (a Commands) moveToFolder(ctx context.Context, r *repo.Repo, to sharedfolde
 	return giveToGroup(files, group)
 }
 
-// restrictToGroup gives the empty folder of a repository to a group, and keeps others out. It does the same with the
-// parent folder if that is new. A folder that is not empty is left alone: the caller decides whether it can
-// be used.
+// restrictToGroup gives the empty folder of a repository to a group, and keeps others out. It does the same
+// with the parent folder if that is new. A folder that is not empty is left alone: the caller decides whether
+// it can be used.
 func restrictToGroup(files string, isNew bool, group int) error {
 	if entries, err := os.ReadDir(files); err != nil || len(entries) > 0 {
 		return err

@@ -69,7 +69,7 @@ func remoteAndBranch(args []string, isFolder func(path string) bool) (remote str
 		if err != nil {
 			continue
 		}
-		// In a path, what goes on behind the colon may be folders: the disk tells.
+		// In a path, what goes on behind the colon may be folders: the file system decides.
 		isPath := first == 0 && strings.ContainsAny(typed[:at], `/\`) && strings.Contains(string(name), "/")
 		if !isPath || isFolder(typed[:at]) && !isFolder(typed) {
 			return typed[:at], name

@@ -33,7 +33,7 @@ const (
 // queuedLine is a line that waits for its answer, or what has ended the reading.
 type queuedLine struct {
 	number int
-	places int
+	slots  int
 	ticket *gather.Ticket
 	err    error
 }
@@ -45,11 +45,11 @@ func (a Commands) submitEach(ctx context.Context, r repo.Door, in io.Reader, f s
 
 	client := gather.NewClient(r, f.SubmitRequest)
 	client.StopAtFailure()
-	queued, places := make(chan queuedLine, aheadLines+1), make(chan struct{}, aheadLines)
-	go queueLines(ctx, in, client, queued, places)
+	queued, slots := make(chan queuedLine, aheadLines+1), make(chan struct{}, aheadLines)
+	go queueLines(ctx, in, client, queued, slots)
 
 	var answer error
-	var shown object.Hash // the batch of which all that its lines share has been told
+	var shown object.Hash // the last batch whose common details were printed
 	for {
 		var line queuedLine
 		select {
@@ -86,17 +86,17 @@ func (a Commands) submitEach(ctx context.Context, r repo.Door, in io.Reader, f s
 			answer = cli.ErrNo
 		}
 
-		for range line.places {
-			<-places
+		for range line.slots {
+			<-slots
 		}
 	}
 }
 
 func atLine(number int, err error) error { return fmt.Errorf("from line %d on: %w", number, err) }
 
-// queueLines hands the lines that are not blank to a client, as far as there are places. The last that it
+// queueLines hands the lines that are not blank to a client, while there are free slots. The last that it
 // queues has no ticket.
-func queueLines(ctx context.Context, in io.Reader, client *gather.Client, queued chan<- queuedLine, places chan<- struct{}) {
+func queueLines(ctx context.Context, in io.Reader, client *gather.Client, queued chan<- queuedLine, slots chan<- struct{}) {
 	lines := bufio.NewScanner(in)
 	lines.Buffer(make([]byte, 64<<10), repo.MaxSubmissionBytes)
 
@@ -106,10 +106,10 @@ func queueLines(ctx context.Context, in io.Reader, client *gather.Client, queued
 			continue
 		}
 
-		line := queuedLine{number: number, places: 1 + len(lines.Bytes())/aheadShare}
-		for range line.places {
+		line := queuedLine{number: number, slots: 1 + len(lines.Bytes())/aheadShare}
+		for range line.slots {
 			select {
-			case places <- struct{}{}:
+			case slots <- struct{}{}:
 			case <-ctx.Done():
 				return
 			}

@@ -1,5 +1,5 @@
-// Package sqlcommand runs SQL on a repository for people and scripts: it prints answers and what has changed,
-// and joins the prompt of package sqlshell to the terminal.
+// Package sqlcommand implements aergo sql. It runs statements against a repository, prints their results and
+// effects, and connects the interactive prompt of package sqlshell to the terminal.
 package sqlcommand
 
 import (
@@ -102,7 +102,8 @@ func printEffects(to *ui.Streams, done repo.Executed, dryRun bool) {
 	to.Printf("%s", cli.CounterLines(done.Counters))
 }
 
-// mergeEffects makes one effect of consecutive statements that do the same to a table, as a file of INSERTs does.
+// mergeEffects makes one effect of consecutive statements that do the same to a table, as a file of INSERTs
+// does.
 func mergeEffects(all []repo.Effect) []repo.Effect {
 	var out []repo.Effect
 	for _, e := range all {

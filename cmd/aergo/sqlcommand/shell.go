@@ -72,8 +72,8 @@ func (f flushWriter) Write(b []byte) (int, error) {
 // crlfWriter writes lines to a terminal in raw mode, where a line feed does not return the cursor.
 type crlfWriter struct{ to io.Writer }
 
-func (r crlfWriter) Write(b []byte) (int, error) {
-	_, err := r.to.Write(bytes.ReplaceAll(b, []byte("\n"), []byte("\r\n")))
+func (w crlfWriter) Write(b []byte) (int, error) {
+	_, err := w.to.Write(bytes.ReplaceAll(b, []byte("\n"), []byte("\r\n")))
 	return len(b), err
 }
 

@@ -15,20 +15,20 @@ import (
 	"aergo/table/value"
 )
 
-// door answers every query with one row, and every other script with some effects.
-type door struct {
+// fakeAPI answers every query with one row, and every other script with some effects.
+type fakeAPI struct {
 	terminal.Door
 	effects []repo.Effect
 	query   repo.QueryRequest
 }
 
-func (d *door) Query(_ context.Context, req repo.QueryRequest, fn func(repo.QueryRow) error) error {
+func (d *fakeAPI) Query(_ context.Context, req repo.QueryRequest, fn func(repo.QueryRow) error) error {
 	d.query = req
 	columns := []repo.QueryColumn{{Name: "n", Type: value.TypeInteger}, {Name: "n", Type: value.TypeText}}
 	return cmp.Or(fn(repo.QueryRow{Columns: columns}), fn(repo.QueryRow{Values: [][]byte{value.AppendInt(nil, 10), value.AppendText(nil, "a,b")}}))
 }
 
-func (d *door) Execute(context.Context, repo.ExecuteRequest, func(repo.QueryRow) error) (repo.Executed, error) {
+func (d *fakeAPI) Execute(context.Context, repo.ExecuteRequest, func(repo.QueryRow) error) (repo.Executed, error) {
 	return repo.Executed{Prepared: repo.Prepared{Branch: "master", Transactions: 3, Pending: 4}, Effects: d.effects}, nil
 }
 
@@ -37,7 +37,7 @@ func open(t *testing.T, d repo.Door) *terminal.Terminal {
 }
 
 func TestUsageErrors(t *testing.T) {
-	open(t, &door{}).Refuses(map[string]string{
+	open(t, &fakeAPI{}).Refuses(map[string]string{
 		"sql --serve --at v1":     "goes with no other option",
 		"sql --param id SELECT":   "--param id=5",
 		"sql --format xml SELECT": `no format is called "xml"`,
@@ -45,14 +45,14 @@ func TestUsageErrors(t *testing.T) {
 }
 
 func TestFormatsOfAnAnswer(t *testing.T) {
-	m := open(t, &door{})
+	m := open(t, &fakeAPI{})
 	m.Prints(" n  n\n10  a,b\n", "sql", "SELECT 1")
 	m.Prints("n,n:2\n10,\"a,b\"\n", "sql --format csv", "SELECT 1")
 	m.Prints(`{"n":10,"n:2":"a,b"}`+"\n", "sql --json", "SELECT 1")
 }
 
 func TestAStatementComesFromStandardInput(t *testing.T) {
-	d := &door{}
+	d := &fakeAPI{}
 	m := open(t, d)
 	m.In = "SELECT :id"
 	m.Ends(problem.ExitDone, "a,b", "sql --at v1 --param id=5")
@@ -63,7 +63,7 @@ func TestAStatementComesFromStandardInput(t *testing.T) {
 
 func TestChangesAreSummedUp(t *testing.T) {
 	insert := repo.Effect{Statement: "INSERT", Table: "t", Rows: 1}
-	m := open(t, &door{effects: []repo.Effect{insert, insert, {Statement: "UPDATE", Table: "t", Rows: 2, Unchanged: 1}}})
+	m := open(t, &fakeAPI{effects: []repo.Effect{insert, insert, {Statement: "UPDATE", Table: "t", Rows: 2, Unchanged: 1}}})
 	const script, done = "DELETE FROM t", "Inserted 2 rows into t\nUpdated 2 rows of t (1 unchanged)"
 	m.Prints(done+" on master, 4 pending\n", "sql", script)
 	m.Prints(done+"\n", "sql --dry-run", script)

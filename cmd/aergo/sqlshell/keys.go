@@ -69,7 +69,7 @@ func (k *keyReader) Read(p []byte) (int, error) {
 	return n, nil
 }
 
-// tookInterrupt says whether Ctrl-C has ended the line.
+// tookInterrupt reports whether Ctrl-C has ended the line.
 func (k *keyReader) tookInterrupt() bool {
 	was := k.interrupted
 	k.interrupted = false

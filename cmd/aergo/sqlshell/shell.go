@@ -1,9 +1,9 @@
-// Package sqlshell is a prompt for SQL on a terminal: with line editing, a history that outlives it, and
-// completion of keywords, tables and columns.
+// Package sqlshell is an interactive SQL prompt with line editing, a persistent history, and completion of
+// keywords, tables and columns.
 //
-// It knows no repository and no SQL beyond where a statement ends: the caller supplies what runs the
-// statements. The caller puts the terminal into raw mode, so the shell reads Ctrl-C itself, and cancels the
-// running statement.
+// It parses only enough SQL to find the end of a statement; the caller supplies the function that runs
+// statements. The caller also puts the terminal into raw mode, so the shell reads Ctrl-C itself and cancels
+// the running statement.
 package sqlshell
 
 import (
@@ -124,7 +124,7 @@ func (s *shell) readLine() (string, error) {
 	return line, err
 }
 
-// handleLine takes a line in, and says whether somebody wants to leave.
+// handleLine takes a line in, and reports whether somebody wants to leave.
 func (s *shell) handleLine(line string) (leaves bool) {
 	if s.text == "" {
 		switch word := strings.TrimSuffix(strings.TrimSpace(line), ";"); strings.ToLower(word) {
@@ -160,7 +160,7 @@ func (s *shell) handleLine(line string) (leaves bool) {
 	return false
 }
 
-// run runs a statement and says whether it has succeeded.
+// run runs a statement and reports whether it has succeeded.
 func (s *shell) run(statement string) bool {
 	out := Statement{SQL: statement}
 	word := firstWord(statement)

@@ -1,7 +1,7 @@
-// Package suggest says which command does here what people type from habit: the words and options of git, Dolt,
-// Kart and jj.
+// Package suggest maps commands and options that users know from git, Dolt, Kart and jj to their counterparts
+// in aergo.
 //
-// It only names that command, and never runs it instead: the two are seldom quite the same.
+// It returns a hint and never runs the counterpart, because the two seldom behave exactly alike.
 package suggest
 
 import (

@@ -12,8 +12,8 @@ import (
 	"aergo/worktree"
 )
 
-// recordExport remembers the block from which a file was written, so that importing it later does not undo what
-// others have changed meanwhile. It is no failure if this user may not write there.
+// recordExport remembers the block from which a file was written, so that importing it later does not undo
+// what others have changed meanwhile. It is no failure if this user may not write there.
 func (a Commands) recordExport(ctx context.Context, r repo.Door, path string, o exportOptions) {
 	st, err := r.Status(ctx)
 	if err != nil || o.at == "" && st.Pending > 0 {
@@ -28,7 +28,7 @@ func (a Commands) recordExport(ctx context.Context, r repo.Door, path string, o 
 	}
 }
 
-// importSince imports the differences between a file and the revision that it was written from, and says
+// importSince imports the differences between a file and the revision that it was written from, and reports
 // whether that revision is known.
 func (a Commands) importSince(ctx context.Context, r repo.Door, in io.Reader, o importOptions) (done repo.Imported, known bool, err error) {
 	file := o.files[0]

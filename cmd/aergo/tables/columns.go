@@ -24,7 +24,7 @@ type column struct {
 	counter  bool
 }
 
-// printColumns tells in words how the columns of a table have changed.
+// printColumns describes how the columns of a table have changed.
 func (a Commands) printColumns(d repo.Difference) {
 	a.UI.Printf("%s\n", a.UI.Strong("~ "+ui.Clean(d.Table)+": columns"))
 	for _, f := range d.Fields {

@@ -1,7 +1,7 @@
-// Package tables has the commands that read and change rows, tables and the files that show them: get, put,
-// import, export, schema, diff, blame, add.
+// Package tables implements the commands that read and edit rows, schemas and working files: get, put,
+// import, export, schema, diff, blame and add.
 //
-// It refuses to make blocks: what it changes is pending.
+// Edits become pending transactions; these commands do not commit them.
 package tables
 
 import "aergo/cmd/aergo/cli"
@@ -9,5 +9,5 @@ import "aergo/cmd/aergo/cli"
 // Commands are the commands of this package, for one process.
 type Commands struct{ *cli.App }
 
-// Of returns the commands that work with what a process has.
+// New returns the commands of this package for an app.
 func Of(a *cli.App) Commands { return Commands{a} }

@@ -81,8 +81,8 @@ func (a Commands) diff(ctx context.Context, r repo.Door, o diffOptions) error {
 	return err
 }
 
-// parseArgs tells revisions from a table: the last argument is a table if there are three, or
-// if it is no revision but a table's name.
+// parseArgs separates revisions from a table name: the last argument is a table if there are three, or if it
+// is no revision but a table's name.
 func (o *diffOptions) parseArgs(ctx context.Context, r repo.Door) (from, to string, err error) {
 	revs := o.args
 	if len(revs) > 0 {
@@ -119,7 +119,7 @@ func (o *diffOptions) parseArgs(ctx context.Context, r repo.Door) (from, to stri
 	return from, to, nil
 }
 
-// isTable says whether what is pending or the head has a table of this name.
+// isTable reports whether what is pending or the head has a table of this name.
 func isTable(ctx context.Context, r repo.Door, name string) bool {
 	return checkTableExists(ctx, r, name, "") == nil || checkTableExists(ctx, r, name, "HEAD") == nil
 }

@@ -87,13 +87,13 @@ func (a Commands) WithTables(ctx context.Context, r repo.Door, args []string) ([
 	return args, nil
 }
 
-// Edits says what TakeToDrop has found.
+// Edits says what StageToDrop has found.
 type Edits struct {
 	Taken bool // edits are pending now
 	Anew  bool // a file is written anew though nothing of it is pending: it is not there, or had edits in dispute
 }
 
-// TakeToDrop makes what was edited in the working files of a table pending, to be dropped; of all tables if
+// StageToDrop makes what was edited in the working files of a table pending, to be dropped; of all tables if
 // the name is empty.
 func (a Commands) TakeToDrop(ctx context.Context, r repo.Door, tableName string) (found Edits, err error) {
 	err = a.withFiles(r, func(t *worktree.Tree) error {

@@ -78,7 +78,7 @@ func formatNames() string {
 	return strings.Join(names[:len(names)-1], ", ") + " or " + names[len(names)-1]
 }
 
-// fileFormat is the format that was asked for, or that a file's name tells.
+// fileFormat is the format that was asked for, or that a file's name implies.
 func fileFormat(asked, file, otherwise string) (string, error) {
 	if asked == "" {
 		if f := formats.OfFile(file); f != nil {
@@ -169,7 +169,7 @@ func (a Commands) exportTo(ctx context.Context, r repo.Door, out io.Writer, befo
 		}
 	}
 	schema, err := r.Schema(ctx, o.table, o.at)
-	if err != nil && !errors.Is(err, repo.ErrNoTable) { // the rows tell that
+	if err != nil && !errors.Is(err, repo.ErrNoTable) { // the rows determine that
 		return 0, err
 	}
 	w, err := keyless.NewWriter(f, out, target)

@@ -140,7 +140,7 @@ func (a Commands) add(ctx context.Context, files []string, req worktree.Request)
 	})
 }
 
-// TakeAll takes in all files that somebody has edited.
+// StageAll takes in all files that somebody has edited.
 func (a Commands) TakeAll(ctx context.Context, r repo.Door) error {
 	return a.withFiles(r, func(t *worktree.Tree) error {
 		edited, err := t.Status(ctx)

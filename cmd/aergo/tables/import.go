@@ -158,8 +158,8 @@ func (a Commands) importFile(ctx context.Context, o importOptions) error {
 	})
 }
 
-// convertDates makes dates of columns that have waited for their order. unchanged is the import's error, which
-// holds unless that changes something.
+// convertDates makes dates of columns that have waited for their order. unchanged is the import's error,
+// which holds unless that changes something.
 func convertDates(ctx context.Context, r repo.Door, o importOptions, done *repo.Imported, unchanged error) error {
 	before := done.Changed
 	err := importer.SettleDates(ctx, r, o.ImportRequest, done)
@@ -169,8 +169,8 @@ func convertDates(ctx context.Context, r repo.Door, o importOptions, done *repo.
 	return err
 }
 
-// checkFitsMemory fails if the files are too large for the memory that is free. Files that cannot be read are reported
-// later.
+// checkFitsMemory fails if the files are too large for the memory that is free. Files that cannot be read are
+// reported later.
 func (a Commands) checkFitsMemory(files []string) error {
 	total := int64(0)
 	for _, name := range files {
@@ -220,9 +220,9 @@ type multiFileReader struct {
 	open []io.Closer
 }
 
-func (i *multiFileReader) Close() error {
+func (r *multiFileReader) Close() error {
 	var all error
-	for _, f := range i.open {
+	for _, f := range r.open {
 		all = errors.Join(all, f.Close())
 	}
 	return all

@@ -121,14 +121,14 @@ func statesColumns(s *table.Schema) bool { return s != nil && len(s.Columns) > 0
 
 func (a Commands) printRows(columns []format.Column, rows eachRow) error {
 	var titles []ui.Column
-	place := map[string]int{}
+	position := map[string]int{}
 	keys := 0
 	for i, c := range columns {
 		titles = append(titles, ui.Column{Title: c.Name, Right: c.Type == value.TypeInteger || c.Type == value.TypeDecimal})
 		if c.Key {
 			keys++
 		} else {
-			place[c.Name] = i
+			position[c.Name] = i
 		}
 	}
 	out := a.UI.Table(titles...)
@@ -145,7 +145,7 @@ func (a Commands) printRows(columns []format.Column, rows eachRow) error {
 			cells[i] = c.String()
 		}
 		for _, f := range table.FieldList(row.Data) {
-			if i, ok := place[f.Name]; ok {
+			if i, ok := position[f.Name]; ok {
 				cells[i] = cli.Plain(f.Enc)
 			}
 		}

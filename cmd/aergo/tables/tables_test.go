@@ -20,39 +20,41 @@ import (
 	"aergo/table/value"
 )
 
-// door has the table accounts with the row ada, and the revisions HEAD, v1 and v2. It notes what it is asked
-// to do.
-type door struct {
+// fakeAPI has the table accounts with the row ada, and the revisions HEAD, v1 and v2. It notes what it is
+// asked to do.
+type fakeAPI struct {
 	terminal.Door
 	applied []table.Spec
 	changed repo.SchemaChange
 	diffed  string
 }
 
-func (d *door) Tables(context.Context, string) ([]repo.Table, error) {
+func (d *fakeAPI) Tables(context.Context, string) ([]repo.Table, error) {
 	return []repo.Table{{Name: "accounts", Rows: 1}}, nil
 }
 
-func (d *door) Branches(context.Context) ([]ref.Branch, ref.Name, error) { return nil, "master", nil }
+func (d *fakeAPI) Branches(context.Context) ([]ref.Branch, ref.Name, error) {
+	return nil, "master", nil
+}
 
-func (d *door) Tags(context.Context) ([]ref.Tag, error) { return nil, nil }
+func (d *fakeAPI) Tags(context.Context) ([]ref.Tag, error) { return nil, nil }
 
-func (d *door) Schema(context.Context, string, string) (*table.Schema, error) { return nil, nil }
+func (d *fakeAPI) Schema(context.Context, string, string) (*table.Schema, error) { return nil, nil }
 
-func (d *door) ReadValue(_ context.Context, enc []byte) ([]byte, error) { return enc, nil }
+func (d *fakeAPI) ReadValue(_ context.Context, enc []byte) ([]byte, error) { return enc, nil }
 
-func (d *door) ParseKey(_ context.Context, _, typed string) ([]rowkey.Component, error) {
+func (d *fakeAPI) ParseKey(_ context.Context, _, typed string) ([]rowkey.Component, error) {
 	return []rowkey.Component{rowkey.Text(typed)}, nil
 }
 
-func (d *door) Resolve(_ context.Context, rev string) (branch.Block, error) {
+func (d *fakeAPI) Resolve(_ context.Context, rev string) (branch.Block, error) {
 	if rev != "HEAD" && rev != "v1" && rev != "v2" {
 		return branch.Block{}, repo.ErrNoRevision
 	}
 	return branch.Block{}, nil
 }
 
-func (d *door) Get(_ context.Context, tableName, _, _ string) (repo.Row, error) {
+func (d *fakeAPI) Get(_ context.Context, tableName, _, _ string) (repo.Row, error) {
 	if tableName != "accounts" {
 		return repo.Row{}, repo.ErrNoTable
 	}
@@ -60,17 +62,17 @@ func (d *door) Get(_ context.Context, tableName, _, _ string) (repo.Row, error) 
 	return repo.Row{Table: tableName, Key: []rowkey.Component{rowkey.Text("ada")}, Fields: fields}, nil
 }
 
-func (d *door) Apply(_ context.Context, _ string, transactions [][]table.Spec) (repo.Prepared, error) {
+func (d *fakeAPI) Apply(_ context.Context, _ string, transactions [][]table.Spec) (repo.Prepared, error) {
 	d.applied = append(d.applied, transactions[0]...)
 	return repo.Prepared{Branch: "master", Transactions: 1, Pending: 1}, nil
 }
 
-func (d *door) ChangeSchema(_ context.Context, req repo.SchemaChange) (repo.SchemaChanged, error) {
+func (d *fakeAPI) ChangeSchema(_ context.Context, req repo.SchemaChange) (repo.SchemaChanged, error) {
 	d.changed = req
 	return repo.SchemaChanged{}, nil
 }
 
-func (d *door) Diff(_ context.Context, from, to, tableName string, fn func(repo.Difference) error) error {
+func (d *fakeAPI) Diff(_ context.Context, from, to, tableName string, fn func(repo.Difference) error) error {
 	d.diffed = from + "|" + to + "|" + tableName
 	return cmp.Or(fn(repo.Difference{Table: "accounts", Kind: repo.Added}), fn(repo.Difference{Table: "accounts", Schema: true}))
 }
@@ -112,7 +114,7 @@ func TestChangesOfARow(t *testing.T) {
 		{"incr t a n=-3", "Added to", table.Incr, 0},
 		{"del t a --force", "Deleted", table.Del, table.Force},
 	} {
-		d := &door{}
+		d := &fakeAPI{}
 		open(t, d).Prints(c.says+" t/a on master, 1 pending\n", c.line)
 		if got := d.applied[0]; got.Code != c.code || got.Flags != c.flags {
 			t.Errorf("%s applies %+v", c.line, got)
@@ -121,7 +123,7 @@ func TestChangesOfARow(t *testing.T) {
 }
 
 func TestFieldsComeFromArgumentsAndFiles(t *testing.T) {
-	d := &door{}
+	d := &fakeAPI{}
 	m := open(t, d)
 	m.Write("letter.txt", "Dear")
 	m.In = `{"vip":true}`
@@ -135,7 +137,7 @@ func TestFieldsComeFromArgumentsAndFiles(t *testing.T) {
 }
 
 func TestGetAndLs(t *testing.T) {
-	m := open(t, &door{})
+	m := open(t, &fakeAPI{})
 	m.Prints("note  a\\tb\n", "get accounts ada")
 	m.Prints("a\tb\n", "get accounts ada note") // unescaped, for scripts
 	m.Ends(problem.ExitNotFound, "accounts/ada has no field n", "get accounts ada n")
@@ -149,7 +151,7 @@ func TestDiffTellsRevisionsFromATable(t *testing.T) {
 	for typed, want := range map[string]string{
 		"": "||", "v1": "v1||", "v1 v2": "v1|v2|", "v1..": "v1|HEAD|", "accounts": "||accounts", "v1..v2 accounts": "v1|v2|accounts",
 	} {
-		d := &door{}
+		d := &fakeAPI{}
 		o := diffOptions{args: strings.Fields(typed)}
 		from, to, err := o.parseArgs(t.Context(), d)
 		if got := from + "|" + to + "|" + o.table; err != nil || got != want {
@@ -157,7 +159,7 @@ func TestDiffTellsRevisionsFromATable(t *testing.T) {
 		}
 	}
 
-	d := &door{}
+	d := &fakeAPI{}
 	m := open(t, d)
 	m.Prints("TABLE     ADDED  REMOVED  CHANGED\naccounts      1        0        0\n", "diff v1 v2 --stat")
 	m.Ends(problem.ExitNo, "accounts", "diff v1 v2 --stat --exit-code -t accounts")
@@ -167,7 +169,7 @@ func TestDiffTellsRevisionsFromATable(t *testing.T) {
 }
 
 func TestRulesOfASchema(t *testing.T) {
-	d := &door{}
+	d := &fakeAPI{}
 	open(t, d).Prints("The schema of t is unchanged\n", "schema t a=b=text --unique a,b --required a,b --references c=customers")
 	if got := d.changed.Columns; len(got) != 1 || got[0].Name != "a=b" || got[0].Type != value.TypeText {
 		t.Errorf("columns are %+v", got)

@@ -42,8 +42,8 @@ func (a Commands) printTaken(done *worktree.Taken, later []worktree.Taken) error
 	return nil
 }
 
-// detectedKeyLine returns a further line that names the key which was found, if one was, and the command that takes
-// another.
+// detectedKeyLine returns a further line that names the key which was found, if one was, and the command that
+// takes another.
 func detectedKeyLine(column, again string) string {
 	switch column {
 	case "":

@@ -11,7 +11,8 @@ import (
 
 // What aergo sync does with working files. A problem with one file does not hold up the others.
 
-// TouchedFiles returns the working files that are not as aergo has left them. It needs no door.
+// TouchedFiles returns the working files that are not as aergo has left them. It does not need an open
+// repository.
 func (a Commands) TouchedFiles() (touched map[string]worktree.Stamp, err error) {
 	err = a.withFiles(nil, func(t *worktree.Tree) error {
 		touched = t.Touched()
@@ -23,14 +24,14 @@ func (a Commands) TouchedFiles() (touched map[string]worktree.Stamp, err error) 
 // HasUnclaimedEdits reports whether sync should pull before it takes in the files, to see whether another
 // clone has counted their edits.
 func (a Commands) HasUnclaimedEdits() (found bool) {
-	_ = a.withFiles(nil, func(t *worktree.Tree) error { // TakeEach reports the error
+	_ = a.withFiles(nil, func(t *worktree.Tree) error { // StageEach reports the error
 		found = t.HasUnclaimedEdits()
 		return nil
 	})
 	return found
 }
 
-// TakeEach takes in the files that somebody has edited, and returns an error for each file that it had to
+// StageEach takes in the files that somebody has edited, and returns an error for each file that it had to
 // skip.
 func (a Commands) TakeEach(ctx context.Context, r repo.Door) (taken []worktree.Taken, troubles []error) {
 	err := a.withFiles(r, func(t *worktree.Tree) error {

@@ -74,8 +74,8 @@ func (r *Results) Begin(columns []Column) error {
 	return nil
 }
 
-// uniqueNames returns the names of columns with a number after each repeated one: a program finds a value by its
-// name.
+// uniqueNames returns the names of columns with a number after each repeated one: a program finds a value by
+// its name.
 func uniqueNames(columns []Column) []string {
 	var names []string
 	for _, c := range columns {

@@ -1,17 +1,17 @@
-// Package ui is how the command line talks to people and to scripts: tables, colours,
-// progress, errors and JSON on three streams.
+// Package ui writes the output of the command line for users and for scripts: tables, colours, progress,
+// errors and JSON.
 //
-// Results go to Out, notes, progress and errors to Err. Colours, progress bars, cut-off
-// columns and the pager are for terminals only; everything else is the same bytes
-// wherever it goes. What comes out of a ledger was written by strangers: tables, diffs and
-// messages show control characters as escapes, so that no row can move the cursor, change
-// the window's title or pretend to be another row.
+// Results go to Out; notes, progress and errors go to Err. Colours, progress bars, truncated columns and the
+// pager are used only on terminals; all other output is the same wherever it goes. Ledger data is untrusted,
+// so tables, diffs and messages show control characters as escapes. No row can move the cursor, change the
+// window title or pose as another row.
 //
-// As with a bufio.Writer, the first error in writing a result is kept, and Flush returns it. So commands
-// print without checking each line; a loop that may print much ends when Failed returns an error.
+// As with a bufio.Writer, the first error in writing a result is kept, and Flush returns it. Commands
+// therefore print without checking each line; a loop that may print a lot should stop when Failed returns an
+// error.
 //
-// The package knows no ledger: it takes strings and numbers. It asks the terminal
-// nothing (no query whose answer it would have to wait for), and starts no goroutine.
+// The package takes only strings and numbers. It never queries the terminal, which would mean waiting for a
+// reply, and starts no goroutine.
 package ui
 
 import (
@@ -177,7 +177,7 @@ func newStyles(color bool) styles {
 		return styles{}
 	}
 	r := lipgloss.NewRenderer(io.Discard)
-	// Both are settled here, because the library would ask the terminal and wait.
+	// Both are fixed here, because the library would ask the terminal and wait.
 	r.SetColorProfile(termenv.ANSI)
 	r.SetHasDarkBackground(true)
 	return styles{renderer: r}

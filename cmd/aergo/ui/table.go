@@ -7,15 +7,15 @@ import (
 	"github.com/charmbracelet/x/ansi"
 )
 
-// Table writes rows in aligned columns. The widths are settled by the first rows, up to
-// tableSampleRows of them, so that a table of any length takes bounded memory; a later
-// cell that is wider than its column moves the rest of its row. On a terminal, columns
-// that do not fit are cut, the widest first; elsewhere nothing is cut.
+// Table writes rows in aligned columns. The widths are fixed by the first rows, up to tableSampleRows of
+// them, so that a table of any length takes bounded memory; a later cell that is wider than its column moves
+// the rest of its row. On a terminal, columns that do not fit are cut, the widest first; elsewhere nothing is
+// cut.
 type Table struct {
 	streams *Streams
 	columns []Column
 	sample  [][]string // rows that wait for the widths
-	widths  []int      // nil until they are settled
+	widths  []int      // nil until they are fixed
 	out     *bufio.Writer
 }
 

@@ -1,5 +1,6 @@
-// Package change has lists of changes between two versions of a table, and merges a file's changes with its
-// table's. It never chooses between two values: it reports the cell. It knows neither files nor repositories.
+// Package change represents the differences between two versions of a table, and merges the changes of a file
+// with those of its table. When both sides changed a cell, it reports the cell instead of choosing a value.
+// It accesses neither files nor repositories.
 package change
 
 import (
@@ -18,7 +19,7 @@ import (
 // column names are the table's present ones. No method modifies a list.
 type List []format.Change
 
-// IsSomething says whether a change has any effect on its row.
+// HasEffect reports whether a change has any effect on its row.
 func IsSomething(c *format.Change) bool { return c.Added || c.Removed || len(c.Fields) > 0 }
 
 // FieldIn returns what a change does to a column, nil if it does nothing. The change may be nil.

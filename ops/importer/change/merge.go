@@ -166,13 +166,13 @@ func (all Cells) With(later Cells) Cells {
 	return append(slices.DeleteFunc(slices.Clone(all), func(c Cell) bool { return at[c.location()] != nil }), later...)
 }
 
-// Tell says whether all contains each of the others, with the same value in the table.
+// Covers reports whether all contains each of the others, with the same value in the table.
 func (all Cells) Tell(others Cells) bool {
 	at := all.byLocation()
 	return !slices.ContainsFunc(others, func(c Cell) bool { return at[c.location()] == nil || at[c.location()].Table != c.Table })
 }
 
-// Some returns the first few cells, for display, and how many more there are.
+// FirstFew returns the first few cells, for display, and how many more there are.
 func (all Cells) Some() (some Cells, more int) {
 	const most = 10
 	return all[:min(len(all), most)], max(len(all)-most, 0)
@@ -181,7 +181,7 @@ func (all Cells) Some() (some Cells, more int) {
 // ErrDisputed says that cells have changed in the file and in the table.
 var ErrDisputed = problem.New("files.disputed", "cells have changed in the file and in the table")
 
-// Refusal returns the error that the cells of a file are in dispute. It wraps ErrDisputed.
+// ConflictError returns the error that the cells of a file are in dispute. It wraps ErrDisputed.
 func (all Cells) Refusal(file string) error {
 	var words []string
 	some, more := all.Some()
