@@ -29,7 +29,7 @@ END;`
 
 const staff = 300
 
-// lines returns a line for each number from first to last-1, which stands in the position of each #.
+// lines returns a line for each number from first to last-1, which stands in place of each #.
 func lines(pattern string, first, last int) (all []string) {
 	for i := first; i < last; i++ {
 		all = append(all, strings.ReplaceAll(pattern, "#", fmt.Sprint(i)))

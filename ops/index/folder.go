@@ -150,7 +150,7 @@ func (f folder) write(ctx context.Context, draft *os.File, n fileName, all entry
 	return nil
 }
 
-// inheritPermissions lets those read a temporary file who may read its folder.
+// inheritPermissions makes a temporary file readable for everyone who may read its folder.
 func (f folder) inheritPermissions(draft *os.File) error {
 	info, err := os.Stat(f.path)
 	if err == nil {

@@ -24,8 +24,8 @@ type eventPosition struct {
 const allEmitted = math.MaxInt
 
 // A branch can move to a merge that has absorbed its head, as it does after a push. Its chain is then another
-// one, on which the calls that were emitted come again. Until that merge is passed, a position names where
-// the earlier chains were left, too: PLACE-PLACE.
+// one, on which the calls whose events were already emitted appear again. Until that merge is passed, a
+// position names where the earlier chains were left, too: PLACE-PLACE.
 const (
 	placeSeparator = "-"
 	maxPositions   = 64
