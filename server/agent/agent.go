@@ -52,7 +52,7 @@ type Report struct {
 // Agent runs the jobs of its settings.
 type Agent struct {
 	Settings *Settings
-	// Open opens the repository. Each job has a door of its own, and closes it.
+	// Open opens the repository. Each job opens it separately, and closes it.
 	Open func(ctx context.Context) (repo.Door, error)
 	// State is the folder of Settings.State. No other agent may use it meanwhile.
 	State billy.Filesystem
@@ -75,12 +75,12 @@ func (a *Agent) report(r Report) {
 	a.reporting.Lock()
 	defer a.reporting.Unlock()
 
-	r.Error = a.Settings.hide(r.Error)
+	r.Error = a.Settings.redact(r.Error)
 	a.Report(r)
 }
 
-// waits reports that a job has to try again. The report has a hint only if waiting will not help.
-func (a *Agent) waits(ctx context.Context, job string, err error) {
+// reportWaiting reports that a job has to try again. The report has a hint only if waiting will not help.
+func (a *Agent) reportWaiting(ctx context.Context, job string, err error) {
 	r := Report{Job: job, Outcome: Waiting, Error: err.Error()}
 	if errors.Is(err, contracts.ErrPlace) || errors.Is(err, repo.ErrNotPermitted) {
 		r.Hint = problem.Of(ctx, err).Hint
@@ -88,7 +88,7 @@ func (a *Agent) waits(ctx context.Context, job string, err error) {
 	a.report(r)
 }
 
-// loadJobs returns the jobs that follow events or a timer, each with its memory.
+// loadJobs returns the jobs that follow events or a timer, each with its saved state.
 func (a *Agent) loadJobs() (all []*job, err error) {
 	for _, settings := range a.Settings.jobs {
 		if settings.SignIn {
@@ -96,7 +96,7 @@ func (a *Agent) loadJobs() (all []*job, err error) {
 		}
 
 		j := &job{jobSettings: settings, agent: a}
-		if err := j.recall(); err != nil {
+		if err := j.loadState(); err != nil {
 			return nil, err
 		}
 		all = append(all, j)
@@ -109,12 +109,12 @@ func (a *Agent) loadJobs() (all []*job, err error) {
 func (a *Agent) Once(ctx context.Context) error {
 	loaded, err := a.loadJobs()
 	for _, j := range loaded {
-		err := j.round(ctx)
+		err := j.runRound(ctx)
 		if j.close(); ctx.Err() != nil {
 			return ctx.Err()
 		}
 		if err != nil {
-			a.waits(ctx, j.name, err)
+			a.reportWaiting(ctx, j.name, err)
 		}
 	}
 	return err
@@ -141,7 +141,7 @@ func (a *Agent) Run(ctx context.Context) error {
 		all.Go(func() { cancel(a.serve(ctx, listener)) })
 	}
 	for _, j := range loaded {
-		all.Go(func() { j.keepOn(ctx) })
+		all.Go(func() { j.run(ctx) })
 	}
 
 	all.Wait()
@@ -151,15 +151,15 @@ func (a *Agent) Run(ctx context.Context) error {
 	return nil
 }
 
-func (j *job) keepOn(ctx context.Context) {
+func (j *job) run(ctx context.Context) {
 	defer j.close()
 
 	failures := 0
 	jobs.Repeat(ctx, 0, func() time.Duration {
-		if err := j.round(ctx); err == nil {
+		if err := j.runRound(ctx); err == nil {
 			failures = 0
 		} else if ctx.Err() == nil {
-			j.agent.waits(ctx, j.name, err)
+			j.agent.reportWaiting(ctx, j.name, err)
 			failures++
 		}
 		return backoff.Delay(lookEvery, min(lastRetry, j.GiveUp), failures)

@@ -14,7 +14,7 @@ import (
 // maxCallBytes bounds the line of a call, so that a batch of them is never too large.
 const maxCallBytes = 256 << 10
 
-// call is what a job tells the ledger: CONTRACT.FUNCTION(ARGUMENT, ...).
+// call is a contract call that a job makes, written CONTRACT.FUNCTION(ARGUMENT, ...).
 type call struct {
 	contract, function string
 	args               []func(values) (any, error)
@@ -63,8 +63,8 @@ func (j *jobSettings) parseCall(setting, typed string) (*call, error) {
 	return c, nil
 }
 
-// in returns the function that c calls, and checks the number of arguments.
-func (c *call) in(offered *lang.Interface) (*lang.Function, error) {
+// resolve returns the function that c calls, and checks the number of arguments.
+func (c *call) resolve(offered *lang.Interface) (*lang.Function, error) {
 	f := offered.Function(c.function)
 	if f == nil || f.Private {
 		return nil, fmt.Errorf("contract %s has no function %s", c.contract, c.function)

@@ -23,7 +23,7 @@ func (a *Agent) Check(ctx context.Context) error {
 
 	for _, j := range s.jobs {
 		if err := j.check(ctx, l); err != nil {
-			return s.bad(fmt.Errorf("job %s: %w", j.name, err))
+			return s.invalidf(fmt.Errorf("job %s: %w", j.name, err))
 		}
 	}
 	if !slices.ContainsFunc(s.jobs, func(j *jobSettings) bool { return j.answer != nil || j.failure != nil }) {
@@ -39,15 +39,15 @@ func (a *Agent) Check(ctx context.Context) error {
 // checkRemote does not guess which branch counts: a clone's local branch is not final, and nobody sees
 // answers there.
 func (a *Agent) checkRemote(ctx context.Context) error {
-	door, err := a.Open(ctx)
+	api, err := a.Open(ctx)
 	if err != nil {
 		return err
 	}
-	defer func() { _ = door.Close() }()
+	defer func() { _ = api.Close() }()
 
-	remotes, err := door.Remotes(ctx)
+	remotes, err := api.Remotes(ctx)
 	if err == nil && a.Settings.Remote == nil && len(remotes) > 0 {
-		return a.Settings.bad(fmt.Errorf(`say whose branch counts: remote = "%s", or remote = "" for this repository's`, remotes[0].Name))
+		return a.Settings.invalidf(fmt.Errorf(`say whose branch counts: remote = "%s", or remote = "" for this repository's`, remotes[0].Name))
 	}
 	return err
 }
@@ -96,7 +96,7 @@ func (j *jobSettings) names(ctx context.Context, l *ledger) ([]string, error) {
 		return []string{"@id", "@time", "@millis", "@missed", "@source"}, nil
 	}
 
-	offered, err := l.offered(ctx, j.contract, l.head.ID)
+	offered, err := l.interfaceAt(ctx, j.contract, l.head.ID)
 	if err != nil {
 		return nil, fmt.Errorf("on %s: %w", l.request.Branch, err)
 	}

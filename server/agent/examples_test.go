@@ -73,7 +73,7 @@ func (w *world) question(function string, words ...string) string {
 	return textOf(valueOf(out.Result))
 }
 
-// keepsSecret looks for texts in the ledger, the agent's memory and its reports.
+// keepsSecret looks for texts in the ledger, the agent's state and its reports.
 func (w *world) keepsSecret(secrets ...string) {
 	w.t.Helper()
 	for _, secret := range secrets {

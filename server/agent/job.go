@@ -34,18 +34,18 @@ type action interface {
 // job is a running job. It is not safe for concurrent use.
 type job struct {
 	*jobSettings
-	memory
+	jobState
 	agent  *Agent
 	ledger *ledger // nil while the repository is not open
-	saved  string  // the memory, as its file has it
+	saved  string  // the state, as its file has it
 	alone  bool    // each answer gets a batch of its own, since a batch of several was too large
 }
 
-// round does all that is due. After an error the next round resumes there and reopens the repository, since a
-// daemon may have started or stopped.
-func (j *job) round(ctx context.Context) (err error) {
+// runRound does all that is due. After an error the next round resumes there and reopens the repository,
+// since a daemon may have started or stopped.
+func (j *job) runRound(ctx context.Context) (err error) {
 	if j.Every != 0 && j.ledger != nil && len(j.Answers) == 0 {
-		if due, _ := j.ticks(); len(due) == 0 {
+		if due, _ := j.dueTicks(); len(due) == 0 {
 			return nil
 		}
 	}
@@ -53,13 +53,13 @@ func (j *job) round(ctx context.Context) (err error) {
 	if j.ledger == nil {
 		j.ledger, err = j.agent.open(ctx)
 	} else {
-		err = j.ledger.look(ctx)
+		err = j.ledger.refreshHead(ctx)
 	}
 	if err == nil {
-		err = j.write(ctx)
+		err = j.submitAnswers(ctx)
 	}
 	for more := true; more && err == nil; {
-		more, err = j.page(ctx)
+		more, err = j.runPage(ctx)
 	}
 
 	if err != nil {
@@ -75,12 +75,12 @@ func (j *job) close() {
 	}
 }
 
-// page does some tasks, and says whether more are due.
-func (j *job) page(ctx context.Context) (more bool, err error) {
+// runPage does some tasks, and says whether more are due.
+func (j *job) runPage(ctx context.Context) (more bool, err error) {
 	var due []task
 	if j.Every != 0 {
-		due, more = j.ticks()
-	} else if due, more, err = j.events(ctx); err != nil {
+		due, more = j.dueTicks()
+	} else if due, more, err = j.nextEvents(ctx); err != nil {
 		return false, err
 	}
 
@@ -90,33 +90,33 @@ func (j *job) page(ctx context.Context) (more bool, err error) {
 			t.pass()
 			continue
 		}
-		if err := j.do(ctx, t); err != nil {
-			return false, errors.Join(err, j.write(ctx)) // those before it need not wait
+		if err := j.runTask(ctx, t); err != nil {
+			return false, errors.Join(err, j.submitAnswers(ctx)) // those before it need not wait
 		}
 
 		if len(j.Answers) >= batchAnswers || len(j.saved) >= batchBytes || j.agent.now().Sub(began) >= batchWait {
-			if err := j.write(ctx); err != nil {
+			if err := j.submitAnswers(ctx); err != nil {
 				return false, err
 			}
 			began = j.agent.now()
 		}
 	}
-	return more, j.write(ctx)
+	return more, j.submitAnswers(ctx)
 }
 
-// do acts on a task, and remembers that together with its answer.
-func (j *job) do(ctx context.Context, t task) error {
-	told := j.answer
-	line, err := j.try(ctx, t)
-	failed := j.judge(ctx, err)
+// runTask runs the action of a task, and saves that it is done together with its answer.
+func (j *job) runTask(ctx context.Context, t task) error {
+	replyCall := j.answer
+	line, err := j.runAction(ctx, t)
+	failed := j.permanentFailure(ctx, err)
 	if err != nil && failed == nil {
-		return errors.Join(fmt.Errorf("%s: %w", j.Source, err), j.remember())
+		return errors.Join(fmt.Errorf("%s: %w", j.Source, err), j.saveState())
 	}
 
 	report := Report{Job: j.name, ID: t.id, Place: t.place, Source: j.Source, Outcome: Done}
 	if failed != nil {
-		told, report.Outcome, report.Error = j.failure, Failed, failed.Error()
-		if line, err = j.lineOf(ctx, told, t, "@error", failed.words); err != nil && !errors.As(err, &failed) {
+		replyCall, report.Outcome, report.Error = j.failure, Failed, failed.Error()
+		if line, err = j.answerLine(ctx, replyCall, t, "@error", failed.words); err != nil && !errors.As(err, &failed) {
 			return err
 		}
 		if err != nil {
@@ -125,11 +125,11 @@ func (j *job) do(ctx context.Context, t task) error {
 	}
 
 	if line != "" {
-		j.Answers = append(j.Answers, answer{ID: t.id, Place: t.place, Call: told.String(), Line: line})
+		j.Answers = append(j.Answers, answer{ID: t.id, Place: t.place, Call: replyCall.String(), Line: line})
 	}
 	t.pass()
 	j.Failing = time.Time{}
-	if err := j.remember(); err != nil {
+	if err := j.saveState(); err != nil {
 		return err
 	}
 
@@ -139,8 +139,8 @@ func (j *job) do(ctx context.Context, t task) error {
 	return nil
 }
 
-// try acts, and returns the line of the answer.
-func (j *job) try(ctx context.Context, t task) (line string, err error) {
+// runAction acts, and returns the line of the answer.
+func (j *job) runAction(ctx context.Context, t task) (line string, err error) {
 	var result any
 	if j.action != nil {
 		if j.answer != nil { // take no action whose result could not be written
@@ -161,11 +161,11 @@ func (j *job) try(ctx context.Context, t task) (line string, err error) {
 			return "", err
 		}
 	}
-	return j.lineOf(ctx, j.answer, t, "@result", result)
+	return j.answerLine(ctx, j.answer, t, "@result", result)
 }
 
-// lineOf returns the line of a call with one more value, and nothing if there is no call.
-func (j *job) lineOf(ctx context.Context, c *call, t task, name string, v any) (string, error) {
+// answerLine returns the line of a call with one more value, and nothing if there is no call.
+func (j *job) answerLine(ctx context.Context, c *call, t task, name string, v any) (string, error) {
 	if c == nil {
 		return "", nil
 	}
@@ -174,9 +174,9 @@ func (j *job) lineOf(ctx context.Context, c *call, t task, name string, v any) (
 	return j.ledger.line(ctx, j.agent.Settings, c, all)
 }
 
-// judge returns a failure if a task's error is one, or has lasted too long. Nil means that the task is tried
-// again.
-func (j *job) judge(ctx context.Context, err error) (failed *failure) {
+// permanentFailure returns a failure if a task's error is one, or has lasted too long. Nil means that the
+// task is tried again.
+func (j *job) permanentFailure(ctx context.Context, err error) (failed *failure) {
 	if err == nil || errors.As(err, &failed) || ctx.Err() != nil {
 		return failed
 	}
@@ -191,13 +191,13 @@ func (j *job) judge(ctx context.Context, err error) (failed *failure) {
 	return &failure{fmt.Sprintf("it has kept failing for %v", j.GiveUp), err}
 }
 
-// write submits the answers, and forgets them once they are final.
-func (j *job) write(ctx context.Context) error {
+// submitAnswers submits the answers, and forgets them once they are final.
+func (j *job) submitAnswers(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, writeTimeout)
 	defer cancel()
 
 	for {
-		if err := j.remember(); err != nil || len(j.Answers) == 0 {
+		if err := j.saveState(); err != nil || len(j.Answers) == 0 {
 			return err
 		}
 
@@ -213,7 +213,7 @@ func (j *job) write(ctx context.Context) error {
 
 // sign signs the next answers, or drops those among them that their contract refuses.
 func (j *job) sign(ctx context.Context) error {
-	if err := j.ledger.look(ctx); err != nil {
+	if err := j.ledger.refreshHead(ctx); err != nil {
 		return err
 	}
 	next := j.Answers
@@ -236,7 +236,7 @@ func (j *job) sign(ctx context.Context) error {
 	var left []answer
 	for i, a := range j.Answers {
 		if i < len(next) && out.Lines[i].Refusal != "" {
-			j.tell(a, Report{Outcome: Refused, Error: out.Lines[i].Refusal})
+			j.reportAnswer(a, Report{Outcome: Refused, Error: out.Lines[i].Refusal})
 		} else {
 			left = append(left, a)
 		}
@@ -264,7 +264,7 @@ func (j *job) submit(ctx context.Context) error {
 	case errors.Is(err, branch.ErrInvalid), err == nil && !out.Held():
 		// No block will ever hold it, as when the one that it was signed on is taken back.
 		j.Signed, j.InBatch = nil, 0
-		return errors.Join(fmt.Errorf("%w, and is signed anew: %s", repo.ErrRefused, out.Refusal), err, j.remember())
+		return errors.Join(fmt.Errorf("%w, and is signed anew: %s", repo.ErrRefused, out.Refusal), err, j.saveState())
 	case err != nil:
 		return err
 	}
@@ -274,17 +274,17 @@ func (j *job) submit(ctx context.Context) error {
 	}
 	for i, a := range j.Answers[:j.InBatch] {
 		if words, isRefused := refusals[i]; isRefused {
-			j.tell(a, Report{Outcome: Refused, Error: words})
+			j.reportAnswer(a, Report{Outcome: Refused, Error: words})
 		} else {
-			j.tell(a, Report{Outcome: Written, Block: out.Block.String()})
+			j.reportAnswer(a, Report{Outcome: Written, Block: out.Block.String()})
 		}
 	}
 	j.Answers, j.Signed, j.InBatch = j.Answers[j.InBatch:], nil, 0
 	return nil
 }
 
-// tell reports what has become of an answer.
-func (j *job) tell(a answer, r Report) {
+// reportAnswer reports what has become of an answer.
+func (j *job) reportAnswer(a answer, r Report) {
 	r.Job, r.ID, r.Place, r.Source, r.Call = j.name, a.ID, a.Place, j.Source, a.Call
 	j.agent.report(r)
 }

@@ -16,8 +16,8 @@ import (
 // maxEntries bounds what a search finds.
 const maxEntries = 500
 
-// directory searches an LDAP server, or signs people in there.
-type directory struct {
+// ldapAction searches an LDAP server, or signs people in there.
+type ldapAction struct {
 	URL, Bind, Password string
 	Base, Filter        string
 	Attributes          []string
@@ -28,7 +28,7 @@ type directory struct {
 	guesses ldap.Guesses
 }
 
-func (d *directory) readServer(s *Settings) error {
+func (d *ldapAction) readServer(s *Settings) error {
 	if err := ldap.CheckURL(d.URL); err != nil {
 		return fmt.Errorf("ldap.url: %w", err)
 	}
@@ -41,7 +41,7 @@ func (d *directory) readServer(s *Settings) error {
 	return err
 }
 
-func (d *directory) readForSignIn(s *Settings) (source string, err error) {
+func (d *ldapAction) readForSignIn(s *Settings) (source string, err error) {
 	if err := d.readServer(s); err != nil {
 		return "", err
 	}
@@ -60,7 +60,7 @@ func (d *directory) readForSignIn(s *Settings) (source string, err error) {
 	return d.URL, nil
 }
 
-func (d *directory) read(s *Settings, j *jobSettings) (source string, err error) {
+func (d *ldapAction) read(s *Settings, j *jobSettings) (source string, err error) {
 	if err := d.readServer(s); err != nil {
 		return "", err
 	}
@@ -73,7 +73,7 @@ func (d *directory) read(s *Settings, j *jobSettings) (source string, err error)
 		return strings.ContainsAny(name, "*+") || strings.HasSuffix(name, "password") || strings.HasSuffix(name, "pwd")
 	}
 	switch {
-	case !ldap.IsFilter(d.filter.with("x")):
+	case !ldap.IsFilter(d.filter.withPlaceholder("x")):
 		return "", errors.New("ldap.filter must be an LDAP filter, such as (uid={name})")
 	case len(d.Attributes) == 0 || slices.ContainsFunc(d.Attributes, isUnfit):
 		return "", errors.New("ldap.attributes must name each attribute to read, and no password")
@@ -84,7 +84,7 @@ func (d *directory) read(s *Settings, j *jobSettings) (source string, err error)
 }
 
 // act returns a list of entries. An attribute is null, its one value, or a list of them.
-func (d *directory) act(ctx context.Context, t task) (any, error) {
+func (d *ldapAction) act(ctx context.Context, t task) (any, error) {
 	filter, err := d.filter.fill(t.values, ldap.Escape)
 	if err != nil {
 		return nil, err

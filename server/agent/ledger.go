@@ -15,33 +15,33 @@ import (
 type ledger struct {
 	repo.Door
 	request repo.SubmitRequest // names the branch, the remote and the signer
-	head    branch.Block       // as of the last look
+	head    branch.Block       // as of the last refreshHead
 	offers  map[object.Hash]*lang.Interface
 }
 
 // open opens the repository, and looks at the branch.
 func (a *Agent) open(ctx context.Context) (*ledger, error) {
-	door, err := a.Open(ctx)
+	api, err := a.Open(ctx)
 	if err != nil {
 		return nil, err
 	}
 
 	s := a.Settings
-	l := &ledger{Door: door, offers: map[object.Hash]*lang.Interface{}}
+	l := &ledger{Door: api, offers: map[object.Hash]*lang.Interface{}}
 	l.request = repo.SubmitRequest{Branch: ref.Name(s.Branch), As: s.Identity, Wait: repo.UntilFinal}
 	if s.Remote != nil {
 		l.request.Remote = *s.Remote
 	}
 
-	if err := l.look(ctx); err != nil {
-		_ = door.Close()
+	if err := l.refreshHead(ctx); err != nil {
+		_ = api.Close()
 		return nil, err
 	}
 	return l, nil
 }
 
-// look finds the head of the branch. In a network that is final, at a node and in a clone alike.
-func (l *ledger) look(ctx context.Context) (err error) {
+// refreshHead finds the head of the branch. In a network that is final, at a node and in a clone alike.
+func (l *ledger) refreshHead(ctx context.Context) (err error) {
 	rev := string(l.request.Branch)
 	if remote := l.request.Remote; remote != "" {
 		if _, err := l.Fetch(ctx, remote, l.request.Branch); err != nil {
@@ -54,8 +54,8 @@ func (l *ledger) look(ctx context.Context) (err error) {
 	return err
 }
 
-// offered returns the interface that a contract has in a block.
-func (l *ledger) offered(ctx context.Context, name string, at object.Hash) (*lang.Interface, error) {
+// interfaceAt returns the interface that a contract has in a block.
+func (l *ledger) interfaceAt(ctx context.Context, name string, at object.Hash) (*lang.Interface, error) {
 	c, err := l.Contract(ctx, name, at.String())
 	if err != nil {
 		return nil, err
@@ -70,11 +70,11 @@ func (l *ledger) offered(ctx context.Context, name string, at object.Hash) (*lan
 
 // function returns what a call would run now.
 func (l *ledger) function(ctx context.Context, c *call) (*lang.Function, error) {
-	offered, err := l.offered(ctx, c.contract, l.head.ID)
+	offered, err := l.interfaceAt(ctx, c.contract, l.head.ID)
 	if err != nil {
 		return nil, fmt.Errorf("on %s: %w", l.request.Branch, err)
 	}
-	return c.in(offered)
+	return c.resolve(offered)
 }
 
 // line returns a call as a line to submit. The error is a failure if the values are to blame.
@@ -85,7 +85,7 @@ func (l *ledger) line(ctx context.Context, s *Settings, c *call, v values) (stri
 	}
 
 	line, err := c.line(f, v)
-	if s.hide(line) != line {
+	if s.redact(line) != line {
 		return "", failf("the answer has one of the agent's secrets in it")
 	}
 	return line, err

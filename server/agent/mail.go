@@ -12,8 +12,8 @@ import (
 	"aergo/server/notify/mailer"
 )
 
-// mailing sends one letter.
-type mailing struct {
+// mailAction sends one email.
+type mailAction struct {
 	Server, User, Password  string
 	Clear                   bool
 	From, To, Subject, Text string
@@ -24,7 +24,7 @@ type mailing struct {
 	to, subject, text pattern
 }
 
-func (m *mailing) read(s *Settings, j *jobSettings) (source string, err error) {
+func (m *mailAction) read(s *Settings, j *jobSettings) (source string, err error) {
 	m.server = mailer.Server{URL: m.Server, Clear: m.Clear, User: m.User}
 	if err := m.server.Check(); err != nil {
 		return "", fmt.Errorf("mail.server: %w", err)
@@ -47,7 +47,7 @@ func (m *mailing) read(s *Settings, j *jobSettings) (source string, err error) {
 		return "", err
 	}
 
-	switch to := m.to.with("\x00"); {
+	switch to := m.to.withPlaceholder("\x00"); {
 	case m.Subject == "":
 		return "", errors.New("mail.subject is missing")
 	case strings.Contains(to[strings.LastIndexByte(to, '@')+1:], "\x00"):
@@ -55,14 +55,14 @@ func (m *mailing) read(s *Settings, j *jobSettings) (source string, err error) {
 			return "", errors.New(`mail.to lets a value choose the domain: mail.domains says which there are, or is ["*"] for any`)
 		}
 	default:
-		if err := mailer.CheckAddress(m.to.with("x")); err != nil {
+		if err := mailer.CheckAddress(m.to.withPlaceholder("x")); err != nil {
 			return "", fmt.Errorf("mail.to: %w", err)
 		}
 	}
 	return m.Server, nil
 }
 
-func (m *mailing) act(ctx context.Context, t task) (any, error) {
+func (m *mailAction) act(ctx context.Context, t task) (any, error) {
 	l := &mailer.Letter{From: m.from, ID: t.id, Time: t.time}
 	var errs [3]error
 	l.To, errs[0] = m.to.fill(t.values, nil)
@@ -92,7 +92,7 @@ func (m *mailing) act(ctx context.Context, t task) (any, error) {
 
 // mayWriteTo reports whether a text is an address of one of the domains. Some servers read % and ! as the way
 // to another one.
-func (m *mailing) mayWriteTo(address string) bool {
+func (m *mailAction) mayWriteTo(address string) bool {
 	_, domain, _ := strings.Cut(address, "@")
 	isListed := slices.ContainsFunc(m.Domains, func(d string) bool { return d == "*" || strings.EqualFold(d, domain) })
 	return mailer.CheckAddress(address) == nil && !strings.ContainsAny(address, `%!["`) && (isListed || len(m.Domains) == 0)

@@ -59,7 +59,7 @@ answer = "tally.note({words})"
 failure = "tally.note({@error})"
 `
 
-// fuse kills the agent at its n-th step: before and after each change of its memory, and of the ledger.
+// fuse kills the agent at its n-th step: before and after each change of its state, and of the ledger.
 type fuse struct{ left int }
 
 var errDeath = errors.New("death")
@@ -81,13 +81,13 @@ func (m mortalFolder) Rename(from, to string) error {
 	return m.Filesystem.Rename(from, to)
 }
 
-type mortalDoor struct {
+type crashingRepo struct {
 	repo.Door
 	*fuse
 }
 
 // SubmitLines has a step between the receipt and the block, too.
-func (m mortalDoor) SubmitLines(ctx context.Context, in io.Reader, req repo.SubmitRequest) (repo.SubmittedLines, error) {
+func (m crashingRepo) SubmitLines(ctx context.Context, in io.Reader, req repo.SubmitRequest) (repo.SubmittedLines, error) {
 	if req.Signed != nil {
 		early := req
 		early.Wait = repo.UntilNow
@@ -103,7 +103,7 @@ func (m mortalDoor) SubmitLines(ctx context.Context, in io.Reader, req repo.Subm
 // mortal returns the fuse of the agent.
 func (w *world) mortal() *fuse {
 	f := new(fuse)
-	w.agent.State, w.door = mortalFolder{w.agent.State, f}, mortalDoor{w.door, f}
+	w.agent.State, w.api = mortalFolder{w.agent.State, f}, crashingRepo{w.api, f}
 	return f
 }
 
@@ -124,7 +124,7 @@ func TestDeathAtEveryStep(t *testing.T) {
 	for _, remote := range []string{"", "origin"} {
 		w, hook := newWorld(t), newReceiver(t)
 		if remote != "" {
-			w.door = w.Clone("shop", "clone", "ada")
+			w.api = w.Clone("shop", "clone", "ada")
 		}
 		db, err := sqlsource.Open(w.write("stock.db", ""), "")
 		must.Do(t, err)
@@ -159,7 +159,7 @@ func TestDeathAtEveryStep(t *testing.T) {
 		found, err := db.Select(t.Context(), 1<<10, "SELECT count(*) FROM rung")
 		must.Do(t, errors.Join(err, db.Close()))
 		w.wants("the rows", found.Rows[0][0], fmt.Sprint(len(want)))
-		if t.Logf("%d steps, %d repeated", steps, repeated); steps < 20 || repeated != 3 { // between each request and its memory
+		if t.Logf("%d steps, %d repeated", steps, repeated); steps < 20 || repeated != 3 { // between each request and its state
 			t.Errorf("%d steps, of which %d have repeated a request", steps, repeated)
 		}
 	}

@@ -152,8 +152,8 @@ func (p pattern) value(v values) (any, error) {
 	return p.fill(v, nil)
 }
 
-// with returns the text with the same placeholder for every value.
-func (p pattern) with(text string) string {
+// withPlaceholder returns the text with the same placeholder for every value.
+func (p pattern) withPlaceholder(text string) string {
 	var out strings.Builder
 	for _, each := range p {
 		if out.WriteString(each.text); each.name != "" {

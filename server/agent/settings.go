@@ -45,7 +45,7 @@ type Settings struct {
 	secrets []string
 }
 
-// jobSettings has one trigger, at most one action, and the calls that tell the ledger.
+// jobSettings configures a job: one trigger, at most one action, and the calls that report to the ledger.
 type jobSettings struct {
 	On     string
 	When   map[string]any
@@ -56,10 +56,10 @@ type jobSettings struct {
 
 	HTTP    *webRequest
 	Webhook *webRequest
-	Mail    *mailing
-	SQL     *statement
-	LDAP    *directory
-	OIDC    *provider
+	Mail    *mailAction
+	SQL     *sqlAction
+	LDAP    *ldapAction
+	OIDC    *oidcSource
 
 	Source          string
 	Answer, Failure string
@@ -68,11 +68,11 @@ type jobSettings struct {
 	name, contract, event string
 	action                action // nil if it only calls, or signs in
 	answer, failure       *call
-	uses                  []use
+	uses                  []placeholderUse
 }
 
-// use is a name in braces, and the setting that has it.
-type use struct{ setting, name string }
+// placeholderUse is a name in braces, and the setting that has it.
+type placeholderUse struct{ setting, name string }
 
 // Read reads the file at an absolute path, and the secrets that it names. It checks all that can be checked
 // without the ledger, and connects to nothing.
@@ -84,14 +84,14 @@ func Read(file string, getenv func(name string) string) (*Settings, error) {
 
 	s := &Settings{file: file, getenv: getenv, Branch: "master", State: strings.TrimSuffix(file, ".toml") + ".state"}
 	if err := s.read(string(text)); err != nil {
-		return nil, s.bad(err)
+		return nil, s.invalidf(err)
 	}
 	return s, nil
 }
 
-// bad returns the error for what is wrong with the file.
-func (s *Settings) bad(err error) error {
-	return problem.Usagef("aergo help agent lists the settings", "%s: %s", filepath.Base(s.file), s.hide(err.Error()))
+// invalidf returns the error for what is wrong with the file.
+func (s *Settings) invalidf(err error) error {
+	return problem.Usagef("aergo help agent lists the settings", "%s: %s", filepath.Base(s.file), s.redact(err.Error()))
 }
 
 func (s *Settings) read(text string) error {
@@ -192,8 +192,8 @@ func (s *Settings) secret(setting, typed string) (string, error) {
 	return secret, nil
 }
 
-// hide takes the secrets out of a text.
-func (s *Settings) hide(text string) string {
+// redact takes the secrets out of a text.
+func (s *Settings) redact(text string) string {
 	for _, secret := range s.secrets {
 		if len(secret) < minSecretBytes {
 			continue
@@ -233,7 +233,7 @@ func (j *jobSettings) readTrigger() error {
 	j.GiveUp = cmp.Or(j.GiveUp, defaultGiveUp)
 
 	switch {
-	case count(j.On != "", j.Every != 0, j.SignIn) != 1:
+	case countTrue(j.On != "", j.Every != 0, j.SignIn) != 1:
 		return errors.New(`it takes one of on = "CONTRACT.EVENT", every = "1h" and signin = true`)
 	case j.On != "" && (j.contract == "" || j.event == ""):
 		return errors.New(`on is written like "CONTRACT.EVENT"`)
@@ -250,7 +250,7 @@ func (j *jobSettings) readTrigger() error {
 	}
 
 	for name := range j.When {
-		j.uses = append(j.uses, use{"when", name})
+		j.uses = append(j.uses, placeholderUse{"when", name})
 	}
 	return nil
 }
@@ -258,7 +258,7 @@ func (j *jobSettings) readTrigger() error {
 func (j *jobSettings) readAction(s *Settings) (err error) {
 	source := "agent"
 	switch {
-	case count(j.HTTP != nil, j.Webhook != nil, j.Mail != nil, j.SQL != nil, j.LDAP != nil, j.OIDC != nil) > 1:
+	case countTrue(j.HTTP != nil, j.Webhook != nil, j.Mail != nil, j.SQL != nil, j.LDAP != nil, j.OIDC != nil) > 1:
 		return errors.New("it takes one of http, webhook, mail, sql, ldap and oidc, and no more")
 	case j.SignIn && j.LDAP == nil && j.OIDC == nil:
 		return errors.New("signin takes ldap or oidc")
@@ -302,7 +302,7 @@ func (j *jobSettings) pattern(setting, typed string, s *Settings) (pattern, erro
 			}
 			p[i] = piece{text: secret}
 		case each.name != "":
-			j.uses = append(j.uses, use{setting, each.name})
+			j.uses = append(j.uses, placeholderUse{setting, each.name})
 		}
 	}
 	return p, nil
@@ -314,7 +314,7 @@ func cutLast(typed string) (contract, name string) {
 	return typed[:max(at, 0)], typed[at+1:]
 }
 
-func count(holds ...bool) (n int) {
+func countTrue(holds ...bool) (n int) {
 	for _, h := range holds {
 		if h {
 			n++

@@ -61,7 +61,7 @@ func TestBadSettings(t *testing.T) {
 		}
 	}
 
-	w.door = w.Clone("shop", "clone", "ada")
+	w.api = w.Clone("shop", "clone", "ada")
 	if err := w.trySettings(on + "answer = 'tally.note(1)'"); err == nil || !strings.Contains(err.Error(), `remote = "origin"`) {
 		t.Errorf("in a clone: %v", err)
 	}
@@ -104,7 +104,7 @@ func FuzzAddress(f *testing.F) {
 		}
 
 		filled, err := w.fillAddress(values{"v": v})
-		plain, _ := url.Parse(w.address.with("x"))
+		plain, _ := url.Parse(w.address.withPlaceholder("x"))
 		if u, bad := url.Parse(filled); err == nil && bad == nil && (u.Host != host.Host || u.Scheme != host.Scheme ||
 			!strings.Contains(typed, "%") && strings.Count(u.Path, "/") != strings.Count(plain.Path, "/")) {
 			t.Errorf("%q with %q is %q", typed, v, filled)

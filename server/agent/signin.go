@@ -27,15 +27,15 @@ import (
 // signInWithin is how long somebody may stay at the provider.
 const signInWithin = 10 * time.Minute
 
-// provider signs people in by OpenID Connect.
-type provider struct {
+// oidcSource signs people in by OpenID Connect.
+type oidcSource struct {
 	Issuer, Client, Secret string
 	Name, Groups           string // the claims with these
 
 	at *oidc.Provider
 }
 
-func (p *provider) read(s *Settings, j *jobSettings) (source string, err error) {
+func (p *oidcSource) read(s *Settings, j *jobSettings) (source string, err error) {
 	if u, err := url.Parse(p.Issuer); err != nil || !oidc.IsSafe(u) || p.Client == "" || !j.SignIn {
 		return "", errors.New("oidc takes an issuer with https:// and a client, and is for a job with signin")
 	}
@@ -74,11 +74,11 @@ func (s *Settings) address(listener net.Listener) string {
 func (a *Agent) serve(ctx context.Context, listener net.Listener) error {
 	routes := http.NewServeMux()
 	for _, j := range a.Settings.jobs {
-		d := desk{jobSettings: j, agent: a, callback: a.Settings.address(listener) + "/" + j.name + "/callback"}
+		d := signInHandler{jobSettings: j, agent: a, callback: a.Settings.address(listener) + "/" + j.name + "/callback"}
 		switch {
 		case j.OIDC != nil:
-			routes.HandleFunc("GET /"+j.name, d.sendToProvider)
-			routes.HandleFunc("GET /"+j.name+"/callback", d.comeBack)
+			routes.HandleFunc("GET /"+j.name, d.redirectToProvider)
+			routes.HandleFunc("GET /"+j.name+"/callback", d.handleCallback)
 		case j.SignIn:
 			routes.HandleFunc("POST /"+j.name, d.checkPassword)
 		}
@@ -95,15 +95,15 @@ func (a *Agent) serve(ctx context.Context, listener net.Listener) error {
 	}
 }
 
-// desk answers the requests for one job. It keeps no state: a client that gets no token asks again, and a
-// hash that was written without an answer has a token that nobody holds.
-type desk struct {
+// signInHandler answers the requests for one job. It keeps no state: a client that gets no token asks again,
+// and a hash that was written without an answer has a token that nobody holds.
+type signInHandler struct {
 	*jobSettings
 	agent    *Agent
 	callback string
 }
 
-func (d desk) checkPassword(w http.ResponseWriter, r *http.Request) {
+func (d signInHandler) checkPassword(w http.ResponseWriter, r *http.Request) {
 	name, password, _ := r.BasicAuth()
 	if !d.LDAP.guesses.Try(name, d.agent.now()) {
 		reply(w, http.StatusTooManyRequests, "error", "too many passwords were tried for this name")
@@ -119,12 +119,12 @@ func (d desk) checkPassword(w http.ResponseWriter, r *http.Request) {
 	if err == nil {
 		d.LDAP.guesses.Forget(name)
 	}
-	d.admit(w, r, account, err)
+	d.issueToken(w, r, account, err)
 }
 
 // cookie returns the cookie in which a browser keeps its attempt. Its prefix stops other hosts from setting
 // it.
-func (d desk) cookie(text string, lasts time.Duration) *http.Cookie {
+func (d signInHandler) cookie(text string, lasts time.Duration) *http.Cookie {
 	c := &http.Cookie{Name: "aergo-agent-" + d.name, Value: text, Path: "/", MaxAge: int(lasts.Seconds()), HttpOnly: true, SameSite: http.SameSiteLaxMode}
 	if strings.HasPrefix(d.callback, "https:") {
 		c.Name, c.Secure = "__Host-"+c.Name, true
@@ -132,10 +132,10 @@ func (d desk) cookie(text string, lasts time.Duration) *http.Cookie {
 	return c
 }
 
-func (d desk) sendToProvider(w http.ResponseWriter, r *http.Request) {
+func (d signInHandler) redirectToProvider(w http.ResponseWriter, r *http.Request) {
 	to, attempt, err := d.OIDC.at.Begin(r.Context(), d.callback)
 	if err != nil {
-		d.admit(w, r, people.Account{}, err)
+		d.issueToken(w, r, people.Account{}, err)
 		return
 	}
 
@@ -143,7 +143,7 @@ func (d desk) sendToProvider(w http.ResponseWriter, r *http.Request) {
 	http.Redirect(w, r, to, http.StatusSeeOther)
 }
 
-func (d desk) comeBack(w http.ResponseWriter, r *http.Request) {
+func (d signInHandler) handleCallback(w http.ResponseWriter, r *http.Request) {
 	attempt, gone := oidc.Attempt{Callback: d.callback}, d.cookie("", -time.Second)
 	if kept, err := r.Cookie(gone.Name); err == nil && strings.Count(kept.Value, ".") == 2 {
 		parts := strings.Split(kept.Value, ".")
@@ -153,14 +153,15 @@ func (d desk) comeBack(w http.ResponseWriter, r *http.Request) {
 
 	account, err := d.OIDC.at.Finish(r.Context(), attempt, r.URL.Query())
 	if errors.Is(err, oidc.ErrRefused) {
-		reply(w, http.StatusForbidden, "error", d.agent.Settings.hide(err.Error()))
+		reply(w, http.StatusForbidden, "error", d.agent.Settings.redact(err.Error()))
 		return
 	}
-	d.admit(w, r, account, err)
+	d.issueToken(w, r, account, err)
 }
 
-// admit hands out a token once the call with its hash is final. err says that the source could not be asked.
-func (d desk) admit(w http.ResponseWriter, r *http.Request, account people.Account, err error) {
+// issueToken hands out a token once the call with its hash is final. err says that the source could not be
+// asked.
+func (d signInHandler) issueToken(w http.ResponseWriter, r *http.Request, account people.Account, err error) {
 	token := rand.Text()
 	sum := sha256.Sum256([]byte(token))
 	hash := hex.EncodeToString(sum[:])
@@ -187,7 +188,7 @@ func (d desk) admit(w http.ResponseWriter, r *http.Request, account people.Accou
 }
 
 // write makes the call, and returns its block once that is final.
-func (d desk) write(ctx context.Context, v values) (block string, err error) {
+func (d signInHandler) write(ctx context.Context, v values) (block string, err error) {
 	ctx, cancel := context.WithTimeout(ctx, writeTimeout)
 	defer cancel()
 	l, err := d.agent.open(ctx)

@@ -13,8 +13,8 @@ import (
 	"aergo/bridge/sqlsource"
 )
 
-// statement asks a database, or changes it.
-type statement struct {
+// sqlAction asks a database, or changes it.
+type sqlAction struct {
 	Database, Password string
 	Query, Execute     string
 	Done               string // the table with the ids of what is executed
@@ -24,9 +24,9 @@ type statement struct {
 	params []string // the names of their values
 }
 
-func (q *statement) read(s *Settings, j *jobSettings) (source string, err error) {
+func (q *sqlAction) read(s *Settings, j *jobSettings) (source string, err error) {
 	switch {
-	case count(q.Query != "", q.Execute != "") != 1:
+	case countTrue(q.Query != "", q.Execute != "") != 1:
 		return "", errors.New("sql takes a query or an execute")
 	case (q.Execute != "") != regexp.MustCompile(`^\w+(\.\w+)?$`).MatchString(q.Done):
 		return "", errors.New("sql.execute goes with sql.done, the name of a table (id TEXT PRIMARY KEY) by which it is done once")
@@ -49,7 +49,7 @@ func (q *statement) read(s *Settings, j *jobSettings) (source string, err error)
 	return q.db.Name, err
 }
 
-func (q *statement) open(s *Settings) error {
+func (q *sqlAction) open(s *Settings) error {
 	password, err := s.secret("sql.password", q.Password)
 	if err != nil {
 		return err
@@ -76,7 +76,7 @@ func (q *statement) open(s *Settings) error {
 	return nil
 }
 
-func (q *statement) act(ctx context.Context, t task) (result any, err error) {
+func (q *sqlAction) act(ctx context.Context, t task) (result any, err error) {
 	args := make([]any, len(q.params))
 	for i, name := range q.params {
 		v, err := t.values.get(name)
@@ -110,7 +110,7 @@ func parameterOf(v any) any {
 }
 
 // query returns a list of rows, each by the names of its columns.
-func (q *statement) query(ctx context.Context, args []any) ([]any, error) {
+func (q *sqlAction) query(ctx context.Context, args []any) ([]any, error) {
 	found, err := q.db.Select(ctx, maxResultBytes, q.text, args...)
 	rows := make([]any, len(found.Rows))
 	for i, row := range found.Rows {
@@ -127,7 +127,7 @@ func (q *statement) query(ctx context.Context, args []any) ([]any, error) {
 }
 
 // execute runs the statement and notes its id in one transaction, unless the id is there.
-func (q *statement) execute(ctx context.Context, id string, args []any) error {
+func (q *sqlAction) execute(ctx context.Context, id string, args []any) error {
 	tx, err := q.db.BeginTx(ctx, nil)
 	if err != nil {
 		return err

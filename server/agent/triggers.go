@@ -37,7 +37,7 @@ type task struct {
 	values values
 
 	isWanted bool   // by the job's when
-	pass     func() // moves the memory past it
+	pass     func() // moves the state past it
 }
 
 func (j *job) newTask(id string, at time.Time) task {
@@ -49,8 +49,8 @@ func (j *job) newTask(id string, at time.Time) task {
 
 func number(n int64) json.Number { return json.Number(strconv.FormatInt(n, 10)) }
 
-// ticks returns the ticks that are due. They lie at the multiples of the interval since 1970.
-func (j *job) ticks() (due []task, more bool) {
+// dueTicks returns the ticks that are due. They lie at the multiples of the interval since 1970.
+func (j *job) dueTicks() (due []task, more bool) {
 	every := int64(j.Every / time.Second)
 	last := j.agent.now().Unix() / every
 	first, missed := last, int64(0)
@@ -73,10 +73,10 @@ func (j *job) ticks() (due []task, more bool) {
 // errEnough ends the reading of events.
 var errEnough = errors.New("enough events")
 
-// events returns the next final events. If these are all that the branch has, a last task that nobody wants
-// leads to its head.
-func (j *job) events(ctx context.Context) (due []task, more bool, err error) {
-	if err := j.begin(ctx); err != nil {
+// nextEvents returns the next final events. If these are all that the branch has, a last task that nobody
+// wants leads to its head.
+func (j *job) nextEvents(ctx context.Context) (due []task, more bool, err error) {
+	if err := j.seekToStart(ctx); err != nil {
 		return nil, false, err
 	}
 	head := j.ledger.head.ID.String()
@@ -84,10 +84,10 @@ func (j *job) events(ctx context.Context) (due []task, more bool, err error) {
 		return nil, false, nil
 	}
 
-	found, isAll, err := j.read(ctx, cmp.Or(j.Seen, j.Acted))
+	found, isAll, err := j.readEvents(ctx, cmp.Or(j.Seen, j.Acted))
 	if errors.Is(err, contracts.ErrPlace) && j.Seen != "" { // a block is gone, and nothing was done for it
 		j.Seen = ""
-		found, isAll, err = j.read(ctx, j.Acted)
+		found, isAll, err = j.readEvents(ctx, j.Acted)
 	}
 	if errors.Is(err, contracts.ErrPlace) {
 		hint := fmt.Sprintf(`bring it back, or let the job go on behind a block of aergo log: after = "%s"`, j.ledger.head.ID.Short())
@@ -103,8 +103,8 @@ func (j *job) events(ctx context.Context) (due []task, more bool, err error) {
 	return due, !isAll && len(found) >= pageTasks, err
 }
 
-// begin moves the job to where its setting after says, once for each value of that.
-func (j *job) begin(ctx context.Context) error {
+// seekToStart moves the job to where its setting after says, once for each value of that.
+func (j *job) seekToStart(ctx context.Context) error {
 	after := j.After
 	if after == j.Began || after == "" {
 		return nil
@@ -115,11 +115,11 @@ func (j *job) begin(ctx context.Context) error {
 		return fmt.Errorf("after: %w", err)
 	}
 	j.Began, j.Acted, j.Seen, j.Done = after, b.ID.String(), "", nil
-	return j.remember()
+	return j.saveState()
 }
 
-// read returns a page of the final events after a place, and whether the branch has no others.
-func (j *job) read(ctx context.Context, after string) (found []repo.TracedEvent, isAll bool, err error) {
+// readEvents returns a page of the final events after a place, and whether the branch has no others.
+func (j *job) readEvents(ctx context.Context, after string) (found []repo.TracedEvent, isAll bool, err error) {
 	s, head := j.agent.Settings, j.ledger.head
 	req := repo.EventsRequest{At: head.ID.String(), After: after, Contract: j.contract, Event: j.event}
 
@@ -145,7 +145,7 @@ func (j *job) tasksOf(ctx context.Context, events []repo.TracedEvent) (tasks []t
 
 	for i, e := range events {
 		if e.Block != offeredIn {
-			if offered, err = j.offeredFor(ctx, e); err != nil {
+			if offered, err = j.interfaceFor(ctx, e); err != nil {
 				return nil, err
 			}
 			offeredIn = e.Block
@@ -162,23 +162,23 @@ func (j *job) tasksOf(ctx context.Context, events []repo.TracedEvent) (tasks []t
 		t.isWanted = j.wants(t.values) && !slices.Contains(j.Done, t.id)
 
 		endsCall := i+1 == len(events) || events[i+1].Transaction != e.Transaction
-		t.pass = func() { j.passEvent(t, e.Place, j.name+"."+call, endsCall) }
+		t.pass = func() { j.markEventDone(t, e.Place, j.name+"."+call, endsCall) }
 		tasks = append(tasks, t)
 	}
 	return tasks, nil
 }
 
-// offeredFor returns the interface that names the values of an event: that of its time.
-func (j *job) offeredFor(ctx context.Context, e repo.TracedEvent) (*lang.Interface, error) {
-	offered, err := j.ledger.offered(ctx, j.contract, e.Block)
+// interfaceFor returns the interface that names the values of an event: that of its time.
+func (j *job) interfaceFor(ctx context.Context, e repo.TracedEvent) (*lang.Interface, error) {
+	offered, err := j.ledger.interfaceAt(ctx, j.contract, e.Block)
 	if problem.Of(ctx, err).Exit == problem.ExitNotFound { // its block has removed the contract, too
-		return j.ledger.offered(ctx, j.contract, j.ledger.head.ID)
+		return j.ledger.interfaceAt(ctx, j.contract, j.ledger.head.ID)
 	}
 	return offered, err
 }
 
-// passEvent notes that an event needs nothing more. The ids of its call begin with prefix.
-func (j *job) passEvent(t task, place, prefix string, endsCall bool) {
+// markEventDone notes that an event needs nothing more. The ids of its call begin with prefix.
+func (j *job) markEventDone(t task, place, prefix string, endsCall bool) {
 	if t.isWanted {
 		j.Done = append(j.Done, t.id)
 	}

@@ -89,14 +89,14 @@ func (w *webRequest) read(s *Settings, j *jobSettings) (source string, err error
 // host returns the scheme and the host of the address, which no value can influence. Paths often hold a
 // token.
 func (w *webRequest) host() (*url.URL, error) {
-	if !regexp.MustCompile(`^[^/\x00]*//[^/?#\x00]*([/?]|$)`).MatchString(w.address.with("\x00")) {
+	if !regexp.MustCompile(`^[^/\x00]*//[^/?#\x00]*([/?]|$)`).MatchString(w.address.withPlaceholder("\x00")) {
 		return nil, errors.New("it begins with http:// or https:// and a host, and values may appear only after the next / or ?")
 	}
-	if err := webhook.CheckURL(w.address.with("x")); err != nil {
+	if err := webhook.CheckURL(w.address.withPlaceholder("x")); err != nil {
 		return nil, err
 	}
 
-	u, err := url.Parse(w.address.with("x"))
+	u, err := url.Parse(w.address.withPlaceholder("x"))
 	if err != nil {
 		return nil, err
 	}

@@ -24,7 +24,7 @@ type world struct {
 	*repotest.World
 	t      *testing.T
 	shop   *repo.Repo
-	door   repo.Door // of the agent
+	api    repo.Door // of the agent
 	folder string    // of its settings
 	agent  *Agent
 	now    time.Time
@@ -40,7 +40,7 @@ CREATE FUNCTION note(words TEXT) AS REQUIRE words <> 'rude' ELSE 'that is rude';
 
 const token = "the token of the rates"
 
-// kept is a door that stays open.
+// kept is a repository that stays open.
 type kept struct{ repo.Door }
 
 func (kept) Close() error { return nil }
@@ -49,7 +49,7 @@ func newWorld(t *testing.T) *world {
 	t.Helper()
 	w := &world{World: repotest.NewWorld(t), t: t, folder: t.TempDir(), now: time.Date(2030, 1, 1, 0, 30, 0, 0, time.UTC)}
 	w.shop = w.Init("shop", "ada")
-	w.door = w.shop
+	w.api = w.shop
 
 	oracle, _ := templates.Source("oracle", "oracle")
 	for name, source := range map[string]string{"oracle": oracle, "tally": tally} {
@@ -59,7 +59,7 @@ func newWorld(t *testing.T) *world {
 	repotest.Commit(t, w.shop, "contracts")
 
 	w.agent = &Agent{
-		Open:  func(context.Context) (repo.Door, error) { return kept{w.door}, nil },
+		Open:  func(context.Context) (repo.Door, error) { return kept{w.api}, nil },
 		State: faultfs.New(),
 		Now:   func() time.Time { return w.now },
 		Report: func(r Report) {
@@ -93,14 +93,14 @@ func (w *world) settings(format string, args ...any) {
 }
 
 // call commits calls, each a function and its arguments.
-func (w *world) call(door repo.Door, calls ...[]any) {
+func (w *world) call(api repo.Door, calls ...[]any) {
 	w.t.Helper()
 	for _, c := range calls {
 		line, err := json.Marshal(map[string]any{"call": c[0], "args": c[1:]})
 		must.Do(w.t, err)
-		repotest.Apply(w.t, door, string(line))
+		repotest.Apply(w.t, api, string(line))
 	}
-	repotest.Commit(w.t, door, "calls")
+	repotest.Commit(w.t, api, "calls")
 }
 
 func ring(words string, times int) []any { return []any{"tally.ring", words, times} }

@@ -10,13 +10,13 @@ import (
 	"aergo/server/daemon/service"
 )
 
-// hearing is a service that passes on what it hears, and then has a bug.
-type hearing struct {
+// changeRecorder is a service that passes on what it hears, and then has a bug.
+type changeRecorder struct {
 	heard chan string
 	ended bool
 }
 
-func (s *hearing) Start(host service.Host) error {
+func (s *changeRecorder) Start(host service.Host) error {
 	host.OnChange(func(_ context.Context, repository string) {
 		s.heard <- repository
 		panic("a bug of a service")
@@ -32,7 +32,7 @@ func TestServicesHearOfChanges(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	w.init("team/a")
-	s := &hearing{heard: make(chan string, 16)}
+	s := &changeRecorder{heard: make(chan string, 16)}
 	d := w.start(func(o *Options) { o.Settings.Services = append(o.Settings.Services, s) })
 	clone, err := w.clone(d, "ada", "team/a")
 	must.Do(t, err)

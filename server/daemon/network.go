@@ -167,9 +167,9 @@ func (n *networkSet) run(name string, r *repo.Repo, watcher *monitor.Monitor) er
 	n.set(name, m)
 	defer n.set(name, nil)
 	ctx, cancel := context.WithCancel(n.ctx)
-	var telling sync.WaitGroup
-	telling.Go(func() { m.announceEdition(ctx) })
-	defer telling.Wait()
+	var announcer sync.WaitGroup
+	announcer.Go(func() { m.announceEdition(ctx) })
+	defer announcer.Wait()
 	defer cancel()
 	return m.node.Run(n.ctx)
 }

@@ -46,15 +46,15 @@ func newReader(t *testing.T, w *world) *reader {
 	t.Cleanup(server.Close)
 	ctx := chromium.Start(t, os.Getenv("AERGO_CHROMIUM"))
 	r := &reader{t: t, base: server.URL}
-	if err := chromedp.Listen(ctx, r.hear); err != nil {
+	if err := chromedp.Listen(ctx, r.recordEvent); err != nil {
 		t.Fatal(err)
 	}
 	r.ctx = ctx
 	return r
 }
 
-// hear takes down what the browser complains of. Nobody answers a dialog: what opened it waits.
-func (r *reader) hear(event any) {
+// recordEvent takes down what the browser complains of. Nobody answers a dialog: what opened it waits.
+func (r *reader) recordEvent(event any) {
 	switch e := event.(type) {
 	case *runtime.EventExceptionThrown:
 		r.complain("exception: " + e.ExceptionDetails.Text)

@@ -37,8 +37,8 @@ func (j job) from() string {
 	return j.remote + ":" + string(j.source)
 }
 
-// split reads TARGET from SOURCE every DURATION.
-func split(line string) (target, source string, every time.Duration, err error) {
+// splitSchedule reads TARGET from SOURCE every DURATION.
+func splitSchedule(line string) (target, source string, every time.Duration, err error) {
 	words := strings.Fields(line)
 	if len(words) != 5 || words[1] != "from" || words[3] != "every" {
 		return "", "", 0, errors.New("it is not TARGET from SOURCE every DURATION")
@@ -51,7 +51,7 @@ func split(line string) (target, source string, every time.Duration, err error) 
 
 // parseMirror reads NAME from ADDRESS every DURATION.
 func parseMirror(line string) (job, error) {
-	name, address, every, err := split(line)
+	name, address, every, err := splitSchedule(line)
 	if err != nil {
 		return job{}, err
 	}
@@ -63,7 +63,7 @@ func parseMirror(line string) (job, error) {
 
 // parseMerge reads NAME:BRANCH from [REMOTE:]BRANCH every DURATION.
 func parseMerge(line string) (job, error) {
-	target, source, every, err := split(line)
+	target, source, every, err := splitSchedule(line)
 	if err != nil {
 		return job{}, err
 	}

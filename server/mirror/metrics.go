@@ -8,7 +8,7 @@ func (s *Service) Describe(to chan<- *prometheus.Desc) { prometheus.DescribeByCo
 // Collect implements prometheus.Collector. Each series is always there, so that a rule sees the first
 // failure.
 func (s *Service) Collect(to chan<- prometheus.Metric) {
-	standing := prometheus.NewDesc("aergo_schedules", "Mirrors and merges on a schedule, by how they stand.", []string{"state"}, nil)
+	byState := prometheus.NewDesc("aergo_schedules", "Mirrors and merges on a schedule, by how they stand.", []string{"state"}, nil)
 	runs := prometheus.NewDesc("aergo_schedule_runs_total", "Runs of schedules, by outcome.", []string{"outcome"}, nil)
 
 	s.mu.Lock()
@@ -19,7 +19,7 @@ func (s *Service) Collect(to chan<- prometheus.Metric) {
 	}
 
 	for _, o := range []Outcome{Waiting, Current, Conflicts, Failed} {
-		to <- prometheus.MustNewConstMetric(standing, prometheus.GaugeValue, float64(now[o]), string(o))
+		to <- prometheus.MustNewConstMetric(byState, prometheus.GaugeValue, float64(now[o]), string(o))
 		if o != Waiting {
 			to <- prometheus.MustNewConstMetric(runs, prometheus.CounterValue, float64(s.runs[o]), string(o))
 		}

@@ -17,20 +17,22 @@ type listJSON struct {
 }
 
 func (s *Service) part() gateway.Part {
-	list := func(v gateway.Visit) (gateway.Answer, error) { return gateway.JSON(listJSON{Items: s.shownTo(v)}), nil }
+	list := func(v gateway.Visit) (gateway.Answer, error) {
+		return gateway.JSON(listJSON{Items: s.visibleStates(v)}), nil
+	}
 	page := func(v gateway.Visit) (gateway.Answer, error) {
-		return v.Render(gateway.Page{Template: "schedules", Title: "Schedules", Main: s.shownTo(v)})
+		return v.Render(gateway.Page{Template: "schedules", Title: "Schedules", Main: s.visibleStates(v)})
 	}
 
 	return gateway.Part{
 		Routes: []gateway.Route{{Name: "schedules", Handle: list}, {Name: "schedules", Page: true, Handle: page}},
-		Tabs:   []gateway.Tab{{Title: "Schedules", Page: "schedules", Shown: func(v gateway.Visit) bool { return len(s.readable(v)) > 0 }}},
+		Tabs:   []gateway.Tab{{Title: "Schedules", Page: "schedules", Shown: func(v gateway.Visit) bool { return len(s.readableStates(v)) > 0 }}},
 		Files:  files,
 	}
 }
 
-// readable returns the schedules of a visit's repository, as far as the caller may read their branches.
-func (s *Service) readable(v gateway.Visit) []State {
+// readableStates returns the schedules of a visit's repository, as far as the caller may read their branches.
+func (s *Service) readableStates(v gateway.Visit) []State {
 	hidden := func(b Branch) bool {
 		_, ok := v.Branch(string(b.Name))
 		return !ok
@@ -48,10 +50,10 @@ func (s *Service) readable(v gateway.Visit) []State {
 	return out
 }
 
-// shownTo is like readable, but hides sources and errors from callers who may not write: those reveal other
-// hosts and branches.
-func (s *Service) shownTo(v gateway.Visit) []State {
-	out := s.readable(v)
+// visibleStates is like readable, but hides sources and errors from callers who may not write: those reveal
+// other hosts and branches.
+func (s *Service) visibleStates(v gateway.Visit) []State {
+	out := s.readableStates(v)
 	for i, state := range out {
 		if v.SignedIn() != nil || v.Allow(gateway.Propose, state.Into) != nil {
 			out[i].From, out[i].Error, out[i].Hint = "", "", ""

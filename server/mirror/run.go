@@ -29,7 +29,7 @@ func (s *Service) run(ctx context.Context, j job) (branches []Branch, err error)
 	}
 
 	err = s.use(ctx, j.repository, func(r *repo.Repo) error {
-		fetched, err := sources(ctx, r, j)
+		fetched, err := fetchSources(ctx, r, j)
 		if err != nil {
 			return err
 		}
@@ -40,7 +40,7 @@ func (s *Service) run(ctx context.Context, j job) (branches []Branch, err error)
 				continue
 			}
 			into := cmp.Or(j.into, from.Name)
-			b, failed := bring(ctx, r, j, from, into)
+			b, failed := mergeBranch(ctx, r, j, from, into)
 			if failed != nil && j.isMirror() {
 				failed = fmt.Errorf("branch %s: %w", into, failed)
 			}
@@ -80,8 +80,8 @@ func (s *Service) clone(ctx context.Context, j job) error {
 	})
 }
 
-// sources returns the branches that a job takes from, and fetches them if they are elsewhere.
-func sources(ctx context.Context, r *repo.Repo, j job) (repo.Fetched, error) {
+// fetchSources returns the branches that a job takes from, and fetches them if they are elsewhere.
+func fetchSources(ctx context.Context, r *repo.Repo, j job) (repo.Fetched, error) {
 	if j.remote == "" {
 		head, err := r.Resolve(ctx, string(j.source))
 		return repo.Fetched{Branches: []repo.FetchedBranch{{Name: j.source, Head: head.ID}}}, err
@@ -89,9 +89,9 @@ func sources(ctx context.Context, r *repo.Repo, j job) (repo.Fetched, error) {
 	return r.Fetch(ctx, j.remote, j.source)
 }
 
-// bring merges one branch into another, and returns the target's state afterwards, even if that fails. A
-// mirror makes the branches that it lacks.
-func bring(ctx context.Context, r *repo.Repo, j job, from repo.FetchedBranch, into ref.Name) (Branch, error) {
+// mergeBranch merges one branch into another, and returns the target's state afterwards, even if that fails.
+// A mirror makes the branches that it lacks.
+func mergeBranch(ctx context.Context, r *repo.Repo, j job, from repo.FetchedBranch, into ref.Name) (Branch, error) {
 	in := r.Inside()
 	target, err := in.Refs.Branch(ctx, into)
 	if j.isMirror() && errors.Is(err, ref.ErrNotFound) {

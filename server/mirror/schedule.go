@@ -1,10 +1,10 @@
 // Package mirror makes a daemon fetch and merge periodically: a mirror follows all branches of another
-// repository, and a merge brings one branch into another. The state of each is kept in a file, and shown by a
-// route and a page.
+// repository, and a merge brings one branch into another. The state of each schedule is stored in a file, and
+// shown by a route and a page.
 //
-// It decides no conflict, and removes no branch: a conflict is recorded in the branch, as by every merge, and
-// counted here until somebody settles it. Only the operator's settings make schedules, since they fetch with
-// the daemon's key.
+// The package resolves no conflict and removes no branch: a conflict is recorded in the branch, as by every
+// merge, and counted here until a user resolves it. Only the operator's settings create schedules, since they
+// fetch with the daemon's key.
 package mirror
 
 import (
@@ -61,7 +61,7 @@ func (s *Service) parseJobs() ([]job, error) {
 			if err != nil {
 				return nil, setting.Bad(kind.name, "rule %d: %v", i+1, err)
 			}
-			if slices.ContainsFunc(all, func(other job) bool { return newState(other).isOf(newState(j)) }) {
+			if slices.ContainsFunc(all, func(other job) bool { return newState(other).isSameSchedule(newState(j)) }) {
 				return nil, setting.Bad(kind.name, "rule %d repeats an earlier one", i+1)
 			}
 			all = append(all, j)
@@ -90,23 +90,23 @@ func (s *Service) Start(host service.Host) error {
 		return nil
 	}
 
-	s.states = resume(all, kept, time.Now().UTC())
+	s.states = restoreStates(all, kept, time.Now().UTC())
 	for i, j := range all {
-		host.Go(func(ctx context.Context) { s.keep(ctx, i, j) })
+		host.Go(func(ctx context.Context) { s.runSchedule(ctx, i, j) })
 	}
-	return write(s.folder, s.states)
+	return writeStates(s.folder, s.states)
 }
 
-// resume returns the states of jobs, with what was kept of them.
-func resume(all []job, kept []State, now time.Time) []State {
+// restoreStates returns the states of jobs, with what was kept of them.
+func restoreStates(all []job, kept []State, now time.Time) []State {
 	states := make([]State, len(all))
 	for i, j := range all {
 		states[i] = newState(j)
-		if at := slices.IndexFunc(kept, states[i].isOf); at >= 0 {
+		if at := slices.IndexFunc(kept, states[i].isSameSchedule); at >= 0 {
 			states[i] = kept[at]
 			states[i].Every = j.every.String()
 		}
-		states[i].plan(j.every, now)
+		states[i].planNextRun(j.every, now)
 	}
 	return states
 }
@@ -118,11 +118,11 @@ func (s *Service) States() []State {
 	return slices.Clone(s.states)
 }
 
-// keep runs the job with an index whenever it is due, until ctx ends.
-func (s *Service) keep(ctx context.Context, i int, j job) {
+// runSchedule runs the job with an index whenever it is due, until ctx ends.
+func (s *Service) runSchedule(ctx context.Context, i int, j job) {
 	untilDue := func() time.Duration { return time.Until(s.States()[i].Next) }
 	jobs.Repeat(ctx, untilDue(), func() time.Duration {
-		branches, err := s.runInTurn(ctx, j)
+		branches, err := s.runThrottled(ctx, j)
 		if ctx.Err() == nil { // an interrupted run is still due when the daemon starts again
 			s.record(ctx, i, j, branches, err)
 		}
@@ -130,7 +130,7 @@ func (s *Service) keep(ctx context.Context, i int, j job) {
 	})
 }
 
-func (s *Service) runInTurn(ctx context.Context, j job) ([]Branch, error) {
+func (s *Service) runThrottled(ctx context.Context, j job) ([]Branch, error) {
 	select {
 	case s.running <- struct{}{}:
 		defer func() { <-s.running }()
@@ -160,7 +160,7 @@ func (s *Service) record(ctx context.Context, i int, j job, branches []Branch, f
 	if failed == nil && state.Open() > 0 {
 		state.Outcome = Conflicts
 	}
-	state.plan(j.every, state.Tried)
+	state.planNextRun(j.every, state.Tried)
 
 	if s.runs[state.Outcome]++; state.Failures == 1 {
 		service.Report(s.host, service.Trouble{Kind: service.ScheduleFailed, Repository: j.repository, Branch: j.into, Err: failed})
@@ -172,7 +172,7 @@ func (s *Service) record(ctx context.Context, i int, j job, branches []Branch, f
 	case !slices.Equal(state.Branches, before.Branches):
 		log.Info("schedule has run", "open", state.Open())
 	}
-	if err := write(s.folder, s.states); err != nil {
+	if err := writeStates(s.folder, s.states); err != nil {
 		log.Error("schedule not noted", "error", err.Error())
 	}
 }

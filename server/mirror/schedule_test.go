@@ -53,7 +53,7 @@ func TestWhenAScheduleRunsNext(t *testing.T) {
 	} {
 		kept := newState(j)
 		kept.Tried, kept.Failures = now.Add(-c.ago), c.failures
-		if got := resume([]job{j}, []State{kept}, now)[0].Next.Sub(now); got != c.in {
+		if got := restoreStates([]job{j}, []State{kept}, now)[0].Next.Sub(now); got != c.in {
 			t.Errorf("%s: in %v, want %v", name, got, c.in)
 		}
 	}

@@ -64,8 +64,8 @@ func (s State) Open() (n uint64) {
 	return n
 }
 
-// isOf reports whether two states are of one schedule, however often that runs.
-func (s State) isOf(other State) bool {
+// isSameSchedule reports whether two states are of one schedule, however often that runs.
+func (s State) isSameSchedule(other State) bool {
 	return s.Repository == other.Repository && s.Into == other.Into && s.From == other.From
 }
 
@@ -80,8 +80,9 @@ func newState(j job) State {
 // firstRetry is how long after a failure a schedule runs again. It doubles, up to the schedule's own time.
 const firstRetry = 10 * time.Second
 
-// plan sets the time of the next run. It is never further away than one period, whatever the clock has done.
-func (s *State) plan(every time.Duration, now time.Time) {
+// planNextRun sets the time of the next run. It is never further away than one period, whatever the clock has
+// done.
+func (s *State) planNextRun(every time.Duration, now time.Time) {
 	if s.Failures > 0 {
 		every = backoff.Delay(firstRetry, every, s.Failures-1)
 	}
@@ -114,7 +115,7 @@ func Read(folder string) ([]State, error) {
 	return all, nil
 }
 
-func write(folder string, all []State) error {
+func writeStates(folder string, all []State) error {
 	text, err := json.MarshalIndent(all, "", "\t")
 	if err != nil {
 		return err

@@ -31,7 +31,7 @@ func HeadsOf(ctx context.Context, r repo.Branching) (Heads, error) {
 	return heads, err
 }
 
-// ButProposals returns a copy of h in which the branch of proposals is taken from later.
+// WithProposalsFrom returns a copy of h in which the branch of proposals is taken from later.
 func (h Heads) ButProposals(later Heads) Heads {
 	out := maps.Clone(h)
 	if head, has := later[proposal.Branch]; has {
@@ -40,9 +40,9 @@ func (h Heads) ButProposals(later Heads) Heads {
 	return out
 }
 
-// Between returns the events that lead from earlier heads to later ones, without ID, repository and URL:
-// those of branches by their names, then those of proposals by their times. A branch that has moved several
-// times has moved once. The cost follows the blocks in between.
+// EventsBetween returns the events that lead from earlier heads to later ones, without ID, repository and
+// URL: those of branches by their names, then those of proposals by their times. A branch that has moved
+// several times has moved once. The cost follows the blocks in between.
 func Between(ctx context.Context, r *repo.Repo, before, after Heads, now time.Time) ([]Event, error) {
 	all := maps.Clone(after)
 	maps.Copy(all, before)
@@ -59,7 +59,7 @@ func Between(ctx context.Context, r *repo.Repo, before, after Heads, now time.Ti
 			d.Summary = fmt.Sprintf("Branch %s is deleted", name)
 			events = append(events, Event{Type: BranchDeleted, Time: now, Data: d})
 		default:
-			m := move{Data: d}
+			m := branchMove{Data: d}
 			if err := m.read(ctx, r); err != nil {
 				return nil, fmt.Errorf("branch %s: %w", name, err)
 			}
@@ -67,12 +67,12 @@ func Between(ctx context.Context, r *repo.Repo, before, after Heads, now time.Ti
 		}
 	}
 
-	acts, err := ofProposals(ctx, r, before[proposal.Branch], after[proposal.Branch])
+	acts, err := proposalEvents(ctx, r, before[proposal.Branch], after[proposal.Branch])
 	return append(events, acts...), err
 }
 
-// move is what the blocks between two heads of a branch have brought.
-type move struct {
+// branchMove is what the blocks between two heads of a branch have brought.
+type branchMove struct {
 	Data
 	broken, conflicts Data // Count and LeftOut of each
 }
@@ -80,7 +80,7 @@ type move struct {
 // errReached ends a walk through the log.
 var errReached = errors.New("the earlier head is reached")
 
-func (m *move) read(ctx context.Context, r *repo.Repo) error {
+func (m *branchMove) read(ctx context.Context, r *repo.Repo) error {
 	descends, err := r.Inside().IsAncestor(ctx, m.Before, m.After)
 	if m.Rewound = !descends; err != nil || m.Rewound {
 		return err
@@ -101,23 +101,23 @@ func (m *move) read(ctx context.Context, r *repo.Repo) error {
 
 	// A conflict that a side has won leaves nothing to decide, and one of the branch that was merged is in no
 	// block here.
-	was, is := open(ctx, r, m.Before), open(ctx, r, m.After)
+	was, is := countOpen(ctx, r, m.Before), countOpen(ctx, r, m.After)
 	m.conflicts.Count = min(is, max(m.conflicts.Count, is-min(is, was+m.broken.Count)))
 	return nil
 }
 
-// open returns how many transactions wait for a decision at a block.
-func open(ctx context.Context, r *repo.Repo, at object.Hash) uint64 {
+// countOpen returns how many transactions wait for a decision at a block.
+func countOpen(ctx context.Context, r *repo.Repo, at object.Hash) uint64 {
 	counted := repo.Merged{Block: at}
 	explain.CountOpen(ctx, r.Inside(), &counted, nil)
 	return counted.Open
 }
 
-func (m *move) add(b repo.Block) {
+func (m *branchMove) add(b repo.Block) {
 	m.Blocks++
 	for _, batch := range slices.Backward(b.Batches) {
 		if len(m.Commits) < maxListed {
-			m.Commits = append(m.Commits, Commit{b.ID, batch.Author.Name, cut(words.FirstLine(batch.Message))})
+			m.Commits = append(m.Commits, Commit{b.ID, batch.Author.Name, truncate(words.FirstLine(batch.Message))})
 		}
 	}
 
@@ -130,13 +130,13 @@ func (m *move) add(b repo.Block) {
 			continue
 		}
 		if list.Count++; len(list.LeftOut) < maxListed {
-			cell := Cell{x.Table, cut(format.FormatKey(x.Key)), x.Field}
-			list.LeftOut = append(list.LeftOut, LeftOut{x.Transaction.String(), x.Reason.String(), cut(x.Words), cell})
+			cell := Cell{x.Table, truncate(format.FormatKey(x.Key)), x.Field}
+			list.LeftOut = append(list.LeftOut, LeftOut{x.Transaction.String(), x.Reason.String(), truncate(x.Words), cell})
 		}
 	}
 }
 
-func (m *move) events(now time.Time) []Event {
+func (m *branchMove) events(now time.Time) []Event {
 	m.Summary = fmt.Sprintf("Branch %s has moved to %s", m.Branch, m.After.Short())
 	if m.Rewound {
 		m.Summary = fmt.Sprintf("Branch %s is reset to %s", m.Branch, m.After.Short())

@@ -20,7 +20,7 @@ func TestWhatBranchesTell(t *testing.T) {
 		must.Do(t, err)
 		repotest.Commit(t, r, sql)
 	}
-	tells := func(do func(), want ...notify.Type) []notify.Event {
+	expectEvents := func(do func(), want ...notify.Type) []notify.Event {
 		t.Helper()
 		before, err := notify.HeadsOf(ctx, r)
 		must.Do(t, err)
@@ -35,7 +35,7 @@ func TestWhatBranchesTell(t *testing.T) {
 		return events
 	}
 
-	moved := tells(func() {
+	moved := expectEvents(func() {
 		commit("CREATE TABLE shelves (id TEXT PRIMARY KEY, nuts INTEGER, bolts INTEGER, CHECK (nuts + bolts <= 10))")
 		commit("INSERT INTO shelves VALUES ('full', 1, 1), ('disputed', 1, 1)")
 	}, notify.BranchMoved)[0]
@@ -43,13 +43,13 @@ func TestWhatBranchesTell(t *testing.T) {
 		t.Errorf("two commits are told as %+v", moved.Data)
 	}
 
-	tells(func() { repotest.CheckoutNew(t, r, "other") }, notify.BranchCreated)
+	expectEvents(func() { repotest.CheckoutNew(t, r, "other") }, notify.BranchCreated)
 	commit("UPDATE shelves SET nuts = 8 WHERE id = 'full'")
 	commit("UPDATE shelves SET nuts = 2 WHERE id = 'disputed'")
 	repotest.Checkout(t, r, "master")
 	commit("UPDATE shelves SET bolts = 8 WHERE id = 'full'")
 	commit("UPDATE shelves SET nuts = 3 WHERE id = 'disputed'")
-	merged := tells(func() {
+	merged := expectEvents(func() {
 		_, err := r.Merge(ctx, repo.MergeRequest{Source: "other"})
 		must.Do(t, err)
 	}, notify.BranchMoved, notify.RuleBroken, notify.MergeConflicts)
@@ -59,7 +59,7 @@ func TestWhatBranchesTell(t *testing.T) {
 		}
 	}
 
-	reset := tells(func() {
+	reset := expectEvents(func() {
 		_, err := r.Reset(ctx, repo.ResetRequest{To: "HEAD~1", Hard: true})
 		must.Do(t, err)
 	}, notify.BranchMoved)[0]
@@ -67,7 +67,7 @@ func TestWhatBranchesTell(t *testing.T) {
 		t.Errorf("a reset is told as %+v", reset.Data)
 	}
 
-	tells(func() {
+	expectEvents(func() {
 		_, err := r.DeleteBranch(ctx, "other", true)
 		must.Do(t, err)
 	}, notify.BranchDeleted)

@@ -1,7 +1,7 @@
-// Package notify describes what has happened in a repository, in the form that webhooks and mail deliver.
+// Package notify describes what has happened in a repository, as the events that webhooks and mail deliver.
 //
-// It finds events by comparing the heads of branches, so it misses nothing between two looks, and in a
-// network it sees only what is final. Storing and sending events is left to the packages below it.
+// It finds events by comparing the heads of branches, so it misses nothing between two scans, and in a
+// network it sees only final blocks. Its subpackages store and send the events.
 package notify
 
 import (
@@ -146,23 +146,23 @@ type LeftOut struct {
 // Body returns what a webhook posts.
 func (e *Event) Body() ([]byte, error) { return json.Marshal(e) }
 
-// Refused returns the event of a change that a rule has kept out. The branch may be unknown.
+// RefusalEvent returns the event of a change that a rule has kept out. The branch may be unknown.
 func Refused(at time.Time, by string, branch ref.Name, why string) Event {
 	summary := "A rule has refused a change by " + by
-	return Event{Type: RuleRefused, Time: at, Data: Data{Summary: words.Clean(summary), Branch: branch, By: by, Error: cut(why)}}
+	return Event{Type: RuleRefused, Time: at, Data: Data{Summary: words.Clean(summary), Branch: branch, By: by, Error: truncate(why)}}
 }
 
-// Failed returns the event of a schedule that has begun to fail. A mirror has no branch.
+// FailureEvent returns the event of a schedule that has begun to fail. A mirror has no branch.
 func Failed(at time.Time, branch ref.Name, why string) Event {
 	summary := "The mirror has failed"
 	if branch != "" {
 		summary = fmt.Sprintf("The scheduled merge into %s has failed", branch)
 	}
-	return Event{Type: ScheduleFailed, Time: at, Data: Data{Summary: summary, Branch: branch, Error: cut(why)}}
+	return Event{Type: ScheduleFailed, Time: at, Data: Data{Summary: summary, Branch: branch, Error: truncate(why)}}
 }
 
-// cut returns the beginning of a long text.
-func cut(text string) string {
+// truncate returns the beginning of a long text.
+func truncate(text string) string {
 	if len(text) <= maxLineBytes {
 		return text
 	}

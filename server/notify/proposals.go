@@ -11,8 +11,8 @@ import (
 	"aergo/repo/words"
 )
 
-// ofProposals returns an event for each act between two heads of the branch of proposals.
-func ofProposals(ctx context.Context, r *repo.Repo, before, after object.Hash) ([]Event, error) {
+// proposalEvents returns an event for each act between two heads of the branch of proposals.
+func proposalEvents(ctx context.Context, r *repo.Repo, before, after object.Hash) ([]Event, error) {
 	if before == after || after.IsZero() {
 		return nil, nil
 	}
@@ -34,19 +34,19 @@ func ofProposals(ctx context.Context, r *repo.Repo, before, after object.Hash) (
 			if p, err = r.Proposal(ctx, "", act.Number); err != nil {
 				return nil, err
 			}
-			if concerned, err = concernedBy(ctx, r, p); err != nil {
+			if concerned, err = participants(ctx, r, p); err != nil {
 				return nil, err
 			}
 		}
-		events = append(events, ofAct(act, p.Proposal, concerned))
+		events = append(events, actEvent(act, p.Proposal, concerned))
 	}
 
 	slices.SortStableFunc(events, func(a, b Event) int { return a.Time.Compare(b.Time) })
 	return events, nil
 }
 
-// concernedBy returns who has had a part in a proposal, and those whose approval its branch asks for.
-func concernedBy(ctx context.Context, r *repo.Repo, p proposal.Details) (subjects []string, err error) {
+// participants returns who has had a part in a proposal, and those whose approval its branch asks for.
+func participants(ctx context.Context, r *repo.Repo, p proposal.Details) (subjects []string, err error) {
 	for _, e := range p.Events {
 		subjects = append(subjects, e.Name)
 	}
@@ -61,7 +61,7 @@ func concernedBy(ctx context.Context, r *repo.Repo, p proposal.Details) (subject
 	return slices.Compact(subjects), err
 }
 
-func ofAct(act proposal.Event, p proposal.Proposal, concerned []string) Event {
+func actEvent(act proposal.Event, p proposal.Proposal, concerned []string) Event {
 	kind := map[proposal.Kind]struct {
 		Type
 		deed string

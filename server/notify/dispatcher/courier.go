@@ -30,7 +30,7 @@ func (s *Service) dispatch(state *outbox.State) {
 			s.couriers.Wake(route{state.Repository, h.ID})
 		}
 	}
-	if s.mails() && slices.ContainsFunc(state.Readers, func(r outbox.Reader) bool { return len(r.Waiting) > 0 }) {
+	if s.isMailEnabled() && slices.ContainsFunc(state.Readers, func(r outbox.Reader) bool { return len(r.Waiting) > 0 }) {
 		s.couriers.Wake(route{repository: state.Repository})
 	}
 }
@@ -42,7 +42,7 @@ func (s *Service) deliver(ctx context.Context, r route) (pause time.Duration, mo
 		step = s.mail
 	}
 	pause, more, err = step(ctx, r)
-	s.complain(ctx, r.repository, err)
+	s.logError(ctx, r.repository, err)
 	return pause, more, err
 }
 
@@ -104,7 +104,7 @@ func (s *Service) attempt(repository string, number uint64, send func(notify.Eve
 
 // report counts and logs an attempt.
 func (s *Service) report(channel string, a outbox.Attempt, about ...any) {
-	s.metrics.note(channel, a.Outcome, 1)
+	s.metrics.countAttempts(channel, a.Outcome, 1)
 
 	log := s.host.Log().With(about...).With("id", a.ID, "type", string(a.Type))
 	if a.Outcome == outbox.Delivered {

@@ -23,7 +23,7 @@ import (
 const (
 	// maxTroubles bounds those that wait to be queued.
 	maxTroubles = 256
-	// refusalEvery is how often the refusals of one person in one repository are told.
+	// refusalEvery is how often the refusals of one person in one repository are reported.
 	refusalEvery = time.Minute
 )
 
@@ -33,24 +33,23 @@ var errOvertaken = errors.New("the heads have changed")
 // opener is Host.Use or Host.Peek.
 type opener func(ctx context.Context, repository string, fn func(*repo.Repo) error) error
 
-// look queues what has happened in a repository since the last look. What it fails to queue, the next one
-// finds.
-func (s *Service) look(ctx context.Context, repository string, open opener) {
+// scan queues the events of a repository since the last scan. If that fails, the next scan finds them again.
+func (s *Service) scan(ctx context.Context, repository string, open opener) {
 	err := errOvertaken
 	for errors.Is(err, errOvertaken) {
 		var known *outbox.State
-		if known, err = s.box.Read(repository); err == nil && (known.HasAudience() || s.mails()) {
+		if known, err = s.box.Read(repository); err == nil && (known.HasAudience() || s.isMailEnabled()) {
 			err = open(ctx, repository, func(r *repo.Repo) error { return s.advance(ctx, r, known) })
 		}
 	}
 	if !errors.Is(err, repo.ErrNoRepository) {
-		s.complain(ctx, repository, err)
+		s.logError(ctx, repository, err)
 	}
 }
 
 // advance brings a state up to its repository.
 func (s *Service) advance(ctx context.Context, r *repo.Repo, known *outbox.State) error {
-	genesis, heads, err := standing(ctx, r)
+	genesis, heads, err := readHeads(ctx, r)
 	if err != nil {
 		return err
 	}
@@ -72,7 +71,7 @@ func (s *Service) advance(ctx context.Context, r *repo.Repo, known *outbox.State
 		return err
 	}
 
-	return s.queue(ctx, known.Repository, events, func(state *outbox.State) error {
+	return s.enqueue(ctx, known.Repository, events, func(state *outbox.State) error {
 		if !maps.Equal(state.Heads, known.Heads) {
 			return errOvertaken
 		}
@@ -81,8 +80,8 @@ func (s *Service) advance(ctx context.Context, r *repo.Repo, known *outbox.State
 	})
 }
 
-// standing returns the arguments of State.Follow.
-func standing(ctx context.Context, r *repo.Repo) (genesis object.Hash, heads notify.Heads, err error) {
+// readHeads returns the arguments of State.Follow.
+func readHeads(ctx context.Context, r *repo.Repo) (genesis object.Hash, heads notify.Heads, err error) {
 	d, err := admin.DirectoryNow(ctx, r.Inside())
 	if err != nil {
 		return object.Hash{}, nil, err
@@ -91,10 +90,10 @@ func standing(ctx context.Context, r *repo.Repo) (genesis object.Hash, heads not
 	return d.Genesis, heads, err
 }
 
-// queue queues events for all who ask for them, in one change with what first does.
-func (s *Service) queue(ctx context.Context, repository string, events []notify.Event, first func(*outbox.State) error) error {
+// enqueue queues events for all who ask for them, in one change with what first does.
+func (s *Service) enqueue(ctx context.Context, repository string, events []notify.Event, first func(*outbox.State) error) error {
 	var roll people.Roll
-	if s.mails() {
+	if s.isMailEnabled() {
 		var err error
 		if roll, err = s.people.Book().Roll(); err != nil {
 			return err
@@ -115,8 +114,8 @@ func (s *Service) queue(ctx context.Context, repository string, events []notify.
 	})
 
 	if err == nil && dropped != (outbox.Dropped{}) {
-		s.metrics.note(byWebhook, outbox.GivenUp, dropped.Hooks)
-		s.metrics.note(byMail, outbox.GivenUp, dropped.Readers)
+		s.metrics.countAttempts(byWebhook, outbox.GivenUp, dropped.Hooks)
+		s.metrics.countAttempts(byMail, outbox.GivenUp, dropped.Readers)
 		s.host.Log().Warn("queues are full", "repository", repository, "webhooks_dropped", dropped.Hooks, "mails_dropped", dropped.Readers)
 	}
 	return err
@@ -153,7 +152,7 @@ func (s *Service) pageOf(repository string, e notify.Event) string {
 	return s.url + gateway.Link(repository, "")
 }
 
-// Hear implements service.Hearer.
+// OnTrouble implements service.TroubleListener.
 func (s *Service) Hear(t service.Trouble) {
 	select {
 	case s.troubles <- t:
@@ -162,10 +161,10 @@ func (s *Service) Hear(t service.Trouble) {
 	}
 }
 
-// tellTroubles queues the events that no ledger has, until ctx ends.
-func (s *Service) tellTroubles(ctx context.Context) {
+// queueTroubles queues the events that no ledger has, until ctx ends.
+func (s *Service) queueTroubles(ctx context.Context) {
 	type refused struct{ repository, who string }
-	told := map[refused]time.Time{}
+	lastReported := map[refused]time.Time{}
 
 	for {
 		var t service.Trouble
@@ -178,23 +177,23 @@ func (s *Service) tellTroubles(ctx context.Context) {
 		now := time.Now()
 		e := notify.Failed(now.UTC(), t.Branch, t.Err.Error())
 		if t.Kind == service.Refused {
-			maps.DeleteFunc(told, func(_ refused, at time.Time) bool { return now.Sub(at) >= refusalEvery })
-			if _, has := told[refused{t.Repository, t.Who}]; has {
+			maps.DeleteFunc(lastReported, func(_ refused, at time.Time) bool { return now.Sub(at) >= refusalEvery })
+			if _, has := lastReported[refused{t.Repository, t.Who}]; has {
 				continue
 			}
-			told[refused{t.Repository, t.Who}] = now
+			lastReported[refused{t.Repository, t.Who}] = now
 			e = notify.Refused(now.UTC(), t.Who, t.Branch, t.Err.Error())
 		}
-		s.complain(ctx, t.Repository, s.tell(ctx, t.Repository, e))
+		s.logError(ctx, t.Repository, s.enqueueAfterScan(ctx, t.Repository, e))
 	}
 }
 
-// tell queues an event behind all that has happened before it.
-func (s *Service) tell(ctx context.Context, repository string, e notify.Event) error {
-	s.look(ctx, repository, s.host.Use)
+// enqueueAfterScan queues an event behind all that has happened before it.
+func (s *Service) enqueueAfterScan(ctx context.Context, repository string, e notify.Event) error {
+	s.scan(ctx, repository, s.host.Use)
 	known, err := s.box.Read(repository)
 	if err != nil || !known.HasAudience() {
 		return err
 	}
-	return s.queue(ctx, repository, []notify.Event{e}, func(*outbox.State) error { return nil })
+	return s.enqueue(ctx, repository, []notify.Event{e}, func(*outbox.State) error { return nil })
 }

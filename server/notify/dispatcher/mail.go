@@ -18,10 +18,10 @@ import (
 	"aergo/server/notify/outbox"
 )
 
-// maxRound bounds the letters that are sent before they are noted, and so those that a crash has sent twice.
+// maxRound bounds the messages that are sent before they are noted, and so those that a crash has sent twice.
 const maxRound = 50
 
-// mail tries the first letter of each reader to whom one is due. It returns what post does.
+// mail tries the first message of each reader to whom one is due. It returns what post does.
 func (s *Service) mail(ctx context.Context, r route) (pause time.Duration, waits bool, err error) {
 	select {
 	case s.sessions <- struct{}{}:
@@ -76,7 +76,7 @@ var errBarred = errors.New("the person has no address, or may not read the repos
 // sendRound returns the attempts by the names of readers: nil for a reader who is barred, and none where ctx
 // has ended.
 func (s *Service) sendRound(ctx context.Context, repository string, due []outbox.Reader) map[string]*outbox.Attempt {
-	line := line{server: &s.SMTP}
+	line := mailConn{server: &s.SMTP}
 	defer line.close()
 
 	sent := map[string]*outbox.Attempt{}
@@ -85,7 +85,7 @@ func (s *Service) sendRound(ctx context.Context, repository string, due []outbox
 		var err error
 		a := s.attempt(repository, reader.Waiting[0], func(e notify.Event, _ *outbox.Attempt) (bool, error) {
 			if to, err = s.addressOf(ctx, reader.Name, repository); err == nil {
-				err = line.send(ctx, s.letterOf(e, to))
+				err = line.send(ctx, s.composeMail(e, to))
 			}
 			return errors.Is(err, mailer.ErrRejected), err
 		})
@@ -125,14 +125,14 @@ func (s *Service) addressOf(ctx context.Context, name, repository string) (strin
 	return p.Email, err
 }
 
-// line is the connection of a round, which is made when it is needed.
-type line struct {
+// mailConn is the connection of a round, which is made when it is needed.
+type mailConn struct {
 	server  *mailer.Server
 	session *mailer.Session
 	down    error // why there is none; the round does not ask twice
 }
 
-func (l *line) send(ctx context.Context, what *mailer.Letter) error {
+func (l *mailConn) send(ctx context.Context, what *mailer.Letter) error {
 	if l.session == nil && l.down == nil {
 		l.session, l.down = l.server.Dial(ctx)
 	}
@@ -147,16 +147,16 @@ func (l *line) send(ctx context.Context, what *mailer.Letter) error {
 	return err
 }
 
-func (l *line) close() {
+func (l *mailConn) close() {
 	if l.session != nil {
 		l.session.Close()
 		l.session = nil
 	}
 }
 
-func (s *Service) letterOf(e notify.Event, to string) *mailer.Letter {
+func (s *Service) composeMail(e notify.Event, to string) *mailer.Letter {
 	d := e.Data
-	l := &mailer.Letter{From: s.from, To: to, ID: e.ID, Time: e.Time, Subject: "[" + d.Repository + "] " + d.Summary, Text: textOf(e)}
+	l := &mailer.Letter{From: s.from, To: to, ID: e.ID, Time: e.Time, Subject: "[" + d.Repository + "] " + d.Summary, Text: mailText(e)}
 	if d.Proposal != nil {
 		l.Thread = fmt.Sprintf("proposal.%d.%.16s", d.Proposal.Number, object.Sum([]byte(d.Repository)).String())
 	}
@@ -168,9 +168,9 @@ func (s *Service) letterOf(e notify.Event, to string) *mailer.Letter {
 	return l
 }
 
-// textOf writes an event for people. What users have written is indented or quoted, so that it cannot pass
+// mailText writes an event for people. What users have written is indented or quoted, so that it cannot pass
 // for the host's.
-func textOf(e notify.Event) string {
+func mailText(e notify.Event) string {
 	d := e.Data
 	var details []string
 	for _, c := range d.Commits {
@@ -185,7 +185,7 @@ func textOf(e notify.Event) string {
 	for line := range strings.Lines(d.Text) {
 		details = append(details, "> "+words.Clean(strings.TrimRight(line, "\r\n")))
 	}
-	if e.Type == notify.RuleRefused { // the error of a schedule tells of other hosts, and is not for all who may read
+	if e.Type == notify.RuleRefused { // the error of a schedule reveals other hosts, and is not for all who may read
 		details = append(details, "  "+words.Clean(d.Error))
 	}
 

@@ -26,7 +26,7 @@ type attemptKind struct {
 	outcome outbox.Outcome
 }
 
-func (m *metrics) note(channel string, outcome outbox.Outcome, n int) {
+func (m *metrics) countAttempts(channel string, outcome outbox.Outcome, n int) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.attempts == nil {
@@ -35,8 +35,8 @@ func (m *metrics) note(channel string, outcome outbox.Outcome, n int) {
 	m.attempts[attemptKind{channel, outcome}] += n
 }
 
-// count takes in what waits in a repository now.
-func (m *metrics) count(state *outbox.State) {
+// setQueued takes in what waits in a repository now.
+func (m *metrics) setQueued(state *outbox.State) {
 	now := map[string]int{}
 	for _, h := range state.Hooks {
 		now[byWebhook] += len(h.Waiting)

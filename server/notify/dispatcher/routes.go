@@ -23,7 +23,7 @@ func (s *Service) part() gateway.Part {
 			{Name: "hooks", Page: true, Handle: func(v gateway.Visit) (gateway.Answer, error) { return s.hooksPage(v, nil) }},
 			{Name: "hooks", Page: true, Post: true, Rest: true, Handle: s.changeHooksByForm},
 
-			{Name: "watch", Handle: s.watching},
+			{Name: "watch", Handle: s.showWatch},
 			{Name: "watch", Post: true, Handle: s.watch},
 			{Name: "watch", Page: true, Handle: s.watchPage},
 			{Name: "watch", Page: true, Post: true, Handle: s.watchByForm},
@@ -31,7 +31,7 @@ func (s *Service) part() gateway.Part {
 		Tabs: []gateway.Tab{
 			{Title: "Watch", Page: "watch", Shown: func(v gateway.Visit) bool {
 				_, err := s.people.Asker(v)
-				return s.mails() && err == nil
+				return s.isMailEnabled() && err == nil
 			}},
 			{Title: "Webhooks", Page: "hooks", Shown: func(v gateway.Visit) bool { return s.people.CheckRepositoryAdmin(v) == nil }},
 		},
@@ -39,10 +39,10 @@ func (s *Service) part() gateway.Part {
 	}
 }
 
-// following returns what makes a state that of a visit's repository as it stands.
-func (s *Service) following(v gateway.Visit) (follow func(*outbox.State), err error) {
+// syncToHeads returns what makes a state that of a visit's repository as it stands.
+func (s *Service) syncToHeads(v gateway.Visit) (follow func(*outbox.State), err error) {
 	err = s.host.Use(v.Context(), v.Name(), func(r *repo.Repo) error {
-		genesis, heads, err := standing(v.Context(), r)
+		genesis, heads, err := readHeads(v.Context(), r)
 		follow = func(state *outbox.State) { state.Follow(genesis, heads) }
 		return err
 	})
@@ -51,7 +51,7 @@ func (s *Service) following(v gateway.Visit) (follow func(*outbox.State), err er
 
 // read returns the state of a visit's repository.
 func (s *Service) read(v gateway.Visit) (*outbox.State, error) {
-	follow, err := s.following(v)
+	follow, err := s.syncToHeads(v)
 	if err != nil {
 		return nil, err
 	}
@@ -64,7 +64,7 @@ func (s *Service) read(v gateway.Visit) (*outbox.State, error) {
 
 // edit changes it.
 func (s *Service) edit(v gateway.Visit, fn func(*outbox.State) error) error {
-	follow, err := s.following(v)
+	follow, err := s.syncToHeads(v)
 	if err != nil {
 		return err
 	}
@@ -73,7 +73,7 @@ func (s *Service) edit(v gateway.Visit, fn func(*outbox.State) error) error {
 		return fn(state)
 	})
 	if err == nil { // a branch may have moved in between
-		s.look(v.Context(), v.Name(), s.host.Use)
+		s.scan(v.Context(), v.Name(), s.host.Use)
 	}
 	return err
 }
@@ -118,8 +118,8 @@ func (s *Service) hooksPage(v gateway.Visit, added *outbox.HookJSON) (gateway.An
 	}{all.Items, added, notify.Topics()}})
 }
 
-// do does what an administrator asks for. The verb is the rest of the path.
-func (s *Service) do(v gateway.Visit, read func(*outbox.Request) error) (h outbox.HookJSON, err error) {
+// applyHookRequest applies an administrator's change of the webhooks. The rest of the path names the action.
+func (s *Service) applyHookRequest(v gateway.Visit, read func(*outbox.Request) error) (h outbox.HookJSON, err error) {
 	if err := s.people.CheckRepositoryAdmin(v); err != nil {
 		return h, err
 	}
@@ -139,13 +139,13 @@ func (s *Service) do(v gateway.Visit, read func(*outbox.Request) error) (h outbo
 }
 
 func (s *Service) changeHooks(v gateway.Visit) (gateway.Answer, error) {
-	h, err := s.do(v, func(req *outbox.Request) error { return v.Decode(req) })
+	h, err := s.applyHookRequest(v, func(req *outbox.Request) error { return v.Decode(req) })
 	return gateway.JSON(h), err
 }
 
 func (s *Service) changeHooksByForm(v gateway.Visit) (gateway.Answer, error) {
 	form := v.Request().PostForm
-	h, err := s.do(v, func(req *outbox.Request) (err error) {
+	h, err := s.applyHookRequest(v, func(req *outbox.Request) (err error) {
 		req.URL, req.Events, req.Branch = strings.TrimSpace(form.Get("url")), form["events"], ref.Name(strings.TrimSpace(form.Get("branch")))
 		if req.Event = form.Get("event"); req.Verb != outbox.Add {
 			req.Hook, err = outbox.ParseID(form.Get("id"))
@@ -168,7 +168,7 @@ type watchJSON struct {
 	Address string       `json:"address"` // empty if the host knows none
 	Sends   bool         `json:"sends"`   // the host has a mail server
 	Waiting int          `json:"waiting"`
-	Failing bool         `json:"failing"` // the last letter was not taken
+	Failing bool         `json:"failing"` // the last message was not taken
 }
 
 func (s *Service) watchOf(v gateway.Visit) (watchJSON, error) {
@@ -181,14 +181,14 @@ func (s *Service) watchOf(v gateway.Visit) (watchJSON, error) {
 		return watchJSON{}, err
 	}
 
-	out := watchJSON{Level: state.LevelOf(p.Name), Address: p.Email, Sends: s.mails()}
+	out := watchJSON{Level: state.LevelOf(p.Name), Address: p.Email, Sends: s.isMailEnabled()}
 	if r := state.Reader(p.Name); r != nil {
 		out.Waiting, out.Failing = len(r.Waiting), len(r.Recent) > 0 && r.Recent[0].Outcome != outbox.Delivered
 	}
 	return out, nil
 }
 
-func (s *Service) watching(v gateway.Visit) (gateway.Answer, error) {
+func (s *Service) showWatch(v gateway.Visit) (gateway.Answer, error) {
 	w, err := s.watchOf(v)
 	return gateway.JSON(w), err
 }
@@ -219,7 +219,7 @@ func (s *Service) watch(v gateway.Visit) (gateway.Answer, error) {
 	if err := s.setLevel(v, req.Level); err != nil {
 		return gateway.Answer{}, err
 	}
-	return s.watching(v)
+	return s.showWatch(v)
 }
 
 func (s *Service) watchByForm(v gateway.Visit) (gateway.Answer, error) {

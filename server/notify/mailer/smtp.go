@@ -17,17 +17,17 @@ import (
 	"time"
 )
 
-// timeout bounds the making of a connection, and the sending of each letter.
+// timeout bounds the making of a connection, and the sending of each message.
 const timeout = time.Minute
 
 var (
-	// ErrRejected says that a letter will never be taken.
+	// ErrRejected says that a message will never be taken.
 	ErrRejected = errors.New("the letter is rejected")
 	// ErrClear says that a server could only be spoken to in the clear.
 	ErrClear = errors.New("the server offers no STARTTLS, and the daemon's setting smtp_clear is off")
 )
 
-// Server is a mail server that takes letters.
+// Server is a mail server that takes messages.
 type Server struct {
 	URL            string // smtps://HOST[:465] for TLS, smtp://HOST[:587] for STARTTLS
 	Clear          bool   // smtp:// does without STARTTLS
@@ -108,16 +108,16 @@ func (s *Server) greet(conn net.Conn, u *url.URL) (*smtp.Client, error) {
 
 	auth := smtp.PlainAuth("", s.User, s.Password, u.Hostname())
 	if _, offered := c.Extension("AUTH"); !slices.Contains(strings.Fields(strings.ToUpper(offered)), "PLAIN") {
-		auth = &login{[]string{s.User, s.Password}}
+		auth = &loginAuth{[]string{s.User, s.Password}}
 	}
 	return c, c.Auth(auth)
 }
 
-// login is the mechanism LOGIN, which some servers have in the place of PLAIN.
-type login struct{ answers []string }
+// loginAuth is the mechanism LOGIN, which some servers have in the place of PLAIN.
+type loginAuth struct{ answers []string }
 
 // Start implements smtp.Auth.
-func (*login) Start(server *smtp.ServerInfo) (string, []byte, error) {
+func (*loginAuth) Start(server *smtp.ServerInfo) (string, []byte, error) {
 	if !server.TLS {
 		return "", nil, errors.New("the connection is not encrypted")
 	}
@@ -125,7 +125,7 @@ func (*login) Start(server *smtp.ServerInfo) (string, []byte, error) {
 }
 
 // Next implements smtp.Auth.
-func (l *login) Next(_ []byte, more bool) ([]byte, error) {
+func (l *loginAuth) Next(_ []byte, more bool) ([]byte, error) {
 	if !more {
 		return nil, nil
 	}
@@ -137,7 +137,7 @@ func (l *login) Next(_ []byte, more bool) ([]byte, error) {
 	return []byte(answer), nil
 }
 
-// Send hands a letter over. The error wraps ErrRejected if trying again is of no use. After an error the
+// Send hands a message over. The error wraps ErrRejected if trying again is of no use. After an error the
 // session is only to be closed.
 func (s *Session) Send(l *Letter) error {
 	message, err := l.Bytes()

@@ -14,7 +14,7 @@ import (
 	"aergo/server/notify/webhook"
 )
 
-// Wish is the configuration of a webhook.
+// HookConfig is the configuration of a webhook.
 type Wish struct {
 	URL    string   `json:"url"`
 	Events []string `json:"events"`           // types and topics; empty for all
@@ -36,8 +36,8 @@ func (h *Hook) wants(e notify.Event) bool {
 	return ofBranch && (len(h.Events) == 0 || slices.ContainsFunc(h.Events, e.Type.Is))
 }
 
-// Note records an attempt of the first event that waits, and returns what has become of it.
-func (h *Hook) Note(a Attempt) Outcome { return h.note(a, maxRecent) }
+// RecordAttempt records an attempt of the first event that waits, and returns what has become of it.
+func (h *Hook) Note(a Attempt) Outcome { return h.recordAttempt(a, maxRecent) }
 
 // HookJSON is a webhook as commands, routes and pages show it.
 type HookJSON struct {
@@ -69,10 +69,10 @@ func (h *Hook) JSON() HookJSON {
 	return out
 }
 
-// Verb is something that is done with webhooks.
+// HookAction is a kind of change to a repository's webhooks.
 type Verb string
 
-// The verbs.
+// The actions.
 const (
 	Add       Verb = "add"
 	Remove    Verb = "remove"
@@ -110,7 +110,7 @@ func (s *State) Do(req Request, by string, now time.Time) (HookJSON, error) {
 	case Redeliver:
 		at := slices.IndexFunc(h.Recent, func(a Attempt) bool { return a.ID == req.Event })
 		if at < 0 {
-			return HookJSON{}, s.missing(fmt.Sprintf("%.80q is not among the last deliveries of webhook %d", req.Event, h.ID))
+			return HookJSON{}, s.errMissing(fmt.Sprintf("%.80q is not among the last deliveries of webhook %d", req.Event, h.ID))
 		}
 		number = h.Recent[at].Event
 	default:
@@ -165,10 +165,10 @@ func (s *State) Hook(id int) (*Hook, error) {
 	if at := slices.IndexFunc(s.Hooks, func(h Hook) bool { return h.ID == id }); at >= 0 {
 		return &s.Hooks[at], nil
 	}
-	return nil, s.missing(fmt.Sprintf("%s has no webhook %d", s.Repository, id))
+	return nil, s.errMissing(fmt.Sprintf("%s has no webhook %d", s.Repository, id))
 }
 
-func (s *State) missing(what string) error {
+func (s *State) errMissing(what string) error {
 	return problem.WithHint("aergo hooks "+s.Repository+" lists webhooks and their deliveries", missingError(what))
 }
 

@@ -40,14 +40,14 @@ type Box struct{ folder string }
 // Open returns the box in a folder, which need not be there.
 func Open(folder string) *Box { return &Box{folder} }
 
-// placeOf returns the name of a repository's folder. Its own name may be too long for that.
-func placeOf(repository string) string { return object.Sum([]byte(repository)).String()[:32] }
+// folderName returns the name of a repository's folder. Its own name may be too long for that.
+func folderName(repository string) string { return object.Sum([]byte(repository)).String()[:32] }
 
 func eventFile(number uint64) string { return strconv.FormatUint(number, 10) + ".json" }
 
 // Read returns the state of a repository, which is empty if it has none.
 func (b *Box) Read(repository string) (*State, error) {
-	s, err := b.read(placeOf(repository))
+	s, err := b.read(folderName(repository))
 	if errors.Is(err, fs.ErrNotExist) {
 		return &State{Version: version, Repository: repository}, nil
 	}
@@ -67,7 +67,7 @@ func (b *Box) read(place string) (*State, error) {
 
 // Event returns the event with a number, as long as a queue names it.
 func (b *Box) Event(repository string, number uint64) (e notify.Event, err error) {
-	err = readJSON(filepath.Join(b.folder, placeOf(repository), eventFile(number)), &e)
+	err = readJSON(filepath.Join(b.folder, folderName(repository), eventFile(number)), &e)
 	return e, err
 }
 
@@ -85,7 +85,7 @@ func readJSON(path string, into any) error {
 // Change calls fn to change the state of a repository, and returns the new state once it is durable. If it
 // fails, nothing has changed.
 func (b *Box) Change(ctx context.Context, repository string, fn func(*State) error) (*State, error) {
-	folder := filepath.Join(b.folder, placeOf(repository))
+	folder := filepath.Join(b.folder, folderName(repository))
 	if err := os.MkdirAll(folder, 0o700); err != nil {
 		return nil, err
 	}
@@ -99,13 +99,13 @@ func (b *Box) Change(ctx context.Context, repository string, fn func(*State) err
 	if err != nil {
 		return nil, err
 	}
-	isNew, before := s.Heads == nil, s.named()
+	isNew, before := s.Heads == nil, s.referencedEvents()
 	if err := fn(s); err != nil {
 		return nil, err
 	}
 
 	// Until the state names them, the files of events count for nothing, and are written over.
-	after := s.named()
+	after := s.referencedEvents()
 	for number, e := range s.fresh {
 		if after[number] {
 			err = errors.Join(err, writeJSON(folder, eventFile(number), e))
@@ -123,7 +123,7 @@ func (b *Box) Change(ctx context.Context, repository string, fn func(*State) err
 
 	for number := range before {
 		if !after[number] {
-			_ = os.Remove(filepath.Join(folder, eventFile(number))) // one that stays only takes room
+			_ = os.Remove(filepath.Join(folder, eventFile(number))) // one that stays only takes space
 		}
 	}
 	return s, nil
@@ -137,16 +137,17 @@ func writeJSON(folder, name string, what any) error {
 	return durable.Replace(durable.Disk(folder), name, text, 0o600)
 }
 
-// Knock notes for the daemon that another process has changed the state of a repository.
+// Signal notes for the daemon that another process has changed the state of a repository.
 func (b *Box) Knock(repository string) error {
 	folder := filepath.Join(b.folder, knockFolder)
 	if err := os.MkdirAll(folder, 0o700); err != nil {
 		return err
 	}
-	return os.WriteFile(filepath.Join(folder, placeOf(repository)), nil, 0o600)
+	return os.WriteFile(filepath.Join(folder, folderName(repository)), nil, 0o600)
 }
 
-// Knocked returns the repositories of the knocks since its last call, in spite of an error about others.
+// Signaled returns the repositories that were signaled since its last call, even if it returns an error about
+// others.
 func (b *Box) Knocked() (repositories []string, err error) {
 	knocks, err := os.ReadDir(filepath.Join(b.folder, knockFolder))
 	if errors.Is(err, fs.ErrNotExist) {

@@ -43,7 +43,7 @@ type Queue struct {
 	Waiting  []uint64  `json:"waiting,omitempty"`  // numbers of events, in the order of delivery
 	Failures int       `json:"failures,omitempty"` // of the first of them
 	Next     time.Time `json:"next,omitzero"`      // when that is due; zero for at once
-	Dropped  uint64    `json:"dropped,omitempty"`  // events for which there was no room
+	Dropped  uint64    `json:"dropped,omitempty"`  // events dropped because the queue was full
 	Recent   []Attempt `json:"recent,omitempty"`   // the newest first; of tries in a row the last
 }
 
@@ -56,8 +56,8 @@ func (q *Queue) Due(now time.Time) (in time.Duration, waits bool) {
 }
 
 // push adds an event, and returns false if the oldest that is not being tried has had to go for it.
-func (q *Queue) push(number uint64, room int) bool {
-	if q.Waiting = append(q.Waiting, number); len(q.Waiting) <= room {
+func (q *Queue) push(number uint64, capacity int) bool {
+	if q.Waiting = append(q.Waiting, number); len(q.Waiting) <= capacity {
 		return true
 	}
 	q.Waiting = slices.Delete(q.Waiting, 1, 2)
@@ -65,9 +65,9 @@ func (q *Queue) push(number uint64, room int) bool {
 	return false
 }
 
-// note records an attempt of the first event, keeps a number of attempts, and returns the outcome, which is
-// GivenUp for the last failure.
-func (q *Queue) note(a Attempt, keep int) Outcome {
+// recordAttempt records an attempt of the first event, keeps a number of attempts, and returns the outcome,
+// which is GivenUp for the last failure.
+func (q *Queue) recordAttempt(a Attempt, keep int) Outcome {
 	if len(q.Waiting) == 0 || q.Waiting[0] != a.Event {
 		return a.Outcome // the queue was emptied meanwhile
 	}

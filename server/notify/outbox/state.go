@@ -17,7 +17,7 @@ const (
 	maxRecent        = 20 // attempts of a webhook
 )
 
-// State is who is told of a repository's events, and how far that has come.
+// State holds the subscribers to a repository's events, and their queues.
 type State struct {
 	Version    int          `json:"version"`
 	Repository string       `json:"repository"`
@@ -48,7 +48,7 @@ func (s *State) HasAudience() bool {
 	return len(s.Hooks) > 0 || slices.ContainsFunc(s.Readers, func(r Reader) bool { return r.Level.Watches() })
 }
 
-// Dropped counts the events that have made room for a new one.
+// Dropped counts the events that were dropped to make space for a new event.
 type Dropped struct{ Hooks, Readers int }
 
 // Add gives an event its ID, and queues it for the webhooks that ask for it, and for the people with some
@@ -78,9 +78,9 @@ func (s *State) store(e notify.Event) (number uint64) {
 	return s.LastEvent
 }
 
-// named returns the numbers of the events that have to be kept: those that wait, and those that can be
-// delivered again.
-func (s *State) named() map[uint64]bool {
+// referencedEvents returns the numbers of the events that have to be kept: those that wait, and those that
+// can be delivered again.
+func (s *State) referencedEvents() map[uint64]bool {
 	numbers := map[uint64]bool{}
 	for _, h := range s.Hooks {
 		for _, number := range h.Waiting {
@@ -124,8 +124,8 @@ type Reader struct {
 	Queue
 }
 
-// Note records an attempt of the first event that waits, and returns what has become of it.
-func (r *Reader) Note(a Attempt) Outcome { return r.note(a, 1) }
+// RecordAttempt records an attempt of the first event that waits, and returns what has become of it.
+func (r *Reader) Note(a Attempt) Outcome { return r.recordAttempt(a, 1) }
 
 // Reader returns the person with a name, or nil. The pointer holds until somebody is added.
 func (s *State) Reader(name string) *Reader {

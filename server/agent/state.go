@@ -16,9 +16,9 @@ import (
 
 const memoryVersion = 1
 
-// memory is all that a job keeps. Its file is replaced as a whole, so what is done and what is still to be
-// written never disagree.
-type memory struct {
+// jobState is the durable state of a job. Its file is replaced as a whole, so the finished tasks and the
+// unsent answers never disagree.
+type jobState struct {
 	Version int `json:"version"`
 
 	Began string `json:"began,omitempty"` // the setting after, when it was last looked at
@@ -37,7 +37,7 @@ type memory struct {
 	InBatch int              `json:"in_batch,omitempty"`
 }
 
-// answer is a call that tells the ledger what has come of a task.
+// answer is a call that reports the result of a task to the ledger.
 type answer struct {
 	ID    string `json:"id"`
 	Place string `json:"place,omitempty"`
@@ -45,13 +45,13 @@ type answer struct {
 	Line  string `json:"line"`
 }
 
-func (j *job) file() string { return j.name + ".json" }
+func (j *job) stateFile() string { return j.name + ".json" }
 
-// recall reads the memory, which is empty if the job is new.
-func (j *job) recall() error {
-	j.memory = memory{Version: memoryVersion}
-	j.saved = jsonOf(j.memory)
-	text, err := util.ReadFile(j.agent.State, j.file())
+// loadState reads the job's state, which is empty if the job is new.
+func (j *job) loadState() error {
+	j.jobState = jobState{Version: memoryVersion}
+	j.saved = jsonOf(j.jobState)
+	text, err := util.ReadFile(j.agent.State, j.stateFile())
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
@@ -59,24 +59,24 @@ func (j *job) recall() error {
 		return err
 	}
 
-	if err := json.Unmarshal(text, &j.memory); err != nil || j.InBatch < 0 || j.InBatch > len(j.Answers) {
-		return fmt.Errorf("%s in %s: %w", j.file(), j.agent.Settings.State, object.ErrMalformed)
+	if err := json.Unmarshal(text, &j.jobState); err != nil || j.InBatch < 0 || j.InBatch > len(j.Answers) {
+		return fmt.Errorf("%s in %s: %w", j.stateFile(), j.agent.Settings.State, object.ErrMalformed)
 	}
 	if j.Version != memoryVersion {
-		return fmt.Errorf("%s in %s: %w", j.file(), j.agent.Settings.State, object.ErrLater)
+		return fmt.Errorf("%s in %s: %w", j.stateFile(), j.agent.Settings.State, object.ErrLater)
 	}
 	j.saved = string(text)
 	return nil
 }
 
-// remember makes the memory durable.
-func (j *job) remember() error {
-	text := jsonOf(j.memory)
+// saveState writes the job's state durably.
+func (j *job) saveState() error {
+	text := jsonOf(j.jobState)
 	if text == j.saved {
 		return nil
 	}
 
-	err := durable.Replace(j.agent.State, j.file(), []byte(text), 0o600)
+	err := durable.Replace(j.agent.State, j.stateFile(), []byte(text), 0o600)
 	if err == nil {
 		j.saved = text
 	}

@@ -122,7 +122,7 @@ func TestWebhooksOutlastADeadReceiverAndARestart(t *testing.T) {
 	}
 }
 
-// mailServer takes all letters, and returns them with its address.
+// mailServer takes all messages, and returns them with its address.
 func mailServer(t *testing.T) (address string, letters chan string) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	must.Do(t, err)
@@ -187,7 +187,7 @@ func TestProposalsAndRefusalsAreTold(t *testing.T) {
 		}
 	}
 
-	// One person's refusals are told once a minute.
+	// One person's refusals are reported once a minute.
 	for _, who := range []string{"ben", "ben", "fay"} {
 		service.Report(h, service.Trouble{Kind: service.Refused, Repository: "shop", Who: who, Err: plumbing.ErrProtected})
 	}

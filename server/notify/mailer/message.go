@@ -1,7 +1,7 @@
-// Package mailer writes a message of plain text, and hands it to a mail server by SMTP.
+// Package mailer composes plain-text email, and sends it to a mail server by SMTP.
 //
-// No text that it is given can add a header or be read as an encoded word. It sends no password in the clear
-// to another machine, and it does not try again.
+// No input can add a header or be read as an encoded word. The package sends no password in the clear to
+// another machine, and does not retry.
 package mailer
 
 import (
@@ -22,12 +22,12 @@ const (
 	wordBytes = 39
 )
 
-// Letter is a message to one person.
+// Message is a message to one person.
 type Letter struct {
 	From    mail.Address
 	To      string
 	ID      string // of letters, digits and _ . -; the sender's domain is added
-	Thread  string // like ID, and the same in letters that belong together; may be empty
+	Thread  string // like ID, and the same in messages that belong together; may be empty
 	Time    time.Time
 	Subject string
 	Text    string
@@ -54,7 +54,7 @@ func (l *Letter) Bytes() ([]byte, error) {
 
 	header("From", l.From.String())
 	header("To", "<"+l.To+">")
-	header("Subject", encode(l.Subject))
+	header("Subject", encodeHeader(l.Subject))
 	header("Date", l.Time.Format(time.RFC1123Z))
 	header("Message-Id", "<"+l.ID+"@"+domain+">")
 	if l.Thread != "" {
@@ -74,9 +74,9 @@ func (l *Letter) Bytes() ([]byte, error) {
 	return b.Bytes(), err
 }
 
-// encode returns the beginning of a text as the value of a header. Package mime would leave a text as it is
-// that looks like an encoded word, and would not fold a long one.
-func encode(text string) string {
+// encodeHeader returns the beginning of a text as the value of a header. Package mime would leave a text as
+// it is that looks like an encoded word, and would not fold a long one.
+func encodeHeader(text string) string {
 	if runes := []rune(text); len(runes) > maxSubjectRunes {
 		text = string(runes[:maxSubjectRunes]) + "..."
 	}

@@ -1,8 +1,8 @@
-// Package relayer lets a daemon look after the links of repositories: it follows each as its policy says,
-// freezes one whose ledger contradicts itself, and relays for those that say so.
+// Package relayer makes a daemon maintain the links of repositories: it follows each link according to its
+// policy, freezes a link whose ledger contradicts itself, and relays for the links that ask for it.
 //
-// It does so only for repositories that the operator names. Their administrators write the addresses, and the
-// daemon goes there with its own key and rights.
+// It does so only for repositories that the operator names, because their administrators write the addresses,
+// and the daemon connects to them with its own key and rights.
 package relayer
 
 import (
@@ -23,14 +23,14 @@ import (
 
 // chores returns what a daemon does for each link.
 func chores(log *slog.Logger) []links.Chore {
-	tell := func(r relay.Report) {
+	report := func(r relay.Report) {
 		if r.Trouble != nil {
 			log.Warn("message is stuck", "link", r.Link, "message", r.Message.Text("id"), "error", r.Trouble.Error())
 		}
 	}
 	return []links.Chore{
 		links.Keep,
-		relay.IfAlways(relay.Chore(tell)),
+		relay.IfAlways(relay.Chore(report)),
 	}
 }
 
@@ -129,8 +129,8 @@ func (s *Service) loop(repository string, addresses map[string]string) *links.Lo
 			if err != nil {
 				return err
 			}
-			return s.host.DoorAs(ctx, own, repository, "link follow", func(r *repo.Repo, door repo.Door) error {
-				c.Door, c.Options = door, reach(r)
+			return s.host.DoorAs(ctx, own, repository, "link follow", func(r *repo.Repo, api repo.Door) error {
+				c.Door, c.Options = api, linkOptions(r)
 				return fn()
 			})
 		},
@@ -145,8 +145,8 @@ func (s *Service) loop(repository string, addresses map[string]string) *links.Lo
 	}
 }
 
-// reach returns how a repository reaches others.
-func reach(r *repo.Repo) repo.Options {
+// linkOptions returns how a repository reaches others.
+func linkOptions(r *repo.Repo) repo.Options {
 	own := r.Inside().Opts
 	opts := repo.Options{Clock: own.Clock, Dial: own.Dial}
 	if own.OpenPath != nil {

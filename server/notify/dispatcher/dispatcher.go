@@ -67,7 +67,7 @@ func (s *Service) Check() error {
 	if _, err := webhook.ParseRanges(s.Allowed); err != nil {
 		return setting.Bad("hook_allow", "%v", err)
 	}
-	if !s.mails() {
+	if !s.isMailEnabled() {
 		if s.From != "" || s.SMTP.User != "" || s.PasswordFile != "" || s.SMTP.Clear {
 			return setting.Bad("smtp_url", "the other settings of mail need it")
 		}
@@ -88,7 +88,7 @@ func (s *Service) Check() error {
 	return nil
 }
 
-func (s *Service) mails() bool { return s.SMTP.URL != "" }
+func (s *Service) isMailEnabled() bool { return s.SMTP.URL != "" }
 
 // Start implements service.Service.
 func (s *Service) Start(host service.Host) error {
@@ -111,15 +111,15 @@ func (s *Service) Start(host service.Host) error {
 	s.couriers = &jobs.Drainer[route]{Go: host.Go, Step: s.deliver, ErrorPause: afterError}
 
 	host.Show(s.part())
-	host.OnChange(func(ctx context.Context, repository string) { s.look(ctx, repository, host.Use) })
+	host.OnChange(func(ctx context.Context, repository string) { s.scan(ctx, repository, host.Use) })
 	host.Go(s.catchUp)
-	host.Go(s.tellTroubles)
-	host.Go(s.answerKnocks)
+	host.Go(s.queueTroubles)
+	host.Go(s.pollSignals)
 	return nil
 }
 
 func (s *Service) readMailSettings() error {
-	if !s.mails() {
+	if !s.isMailEnabled() {
 		return nil
 	}
 	from, err := mail.ParseAddress(s.From)
@@ -141,25 +141,25 @@ func (s *Service) readMailSettings() error {
 // catchUp takes up what waited when the daemon stopped, and finds what has happened since.
 func (s *Service) catchUp(ctx context.Context) {
 	names, err := s.host.Names()
-	s.complain(ctx, "", err)
+	s.logError(ctx, "", err)
 
 	for _, name := range names {
 		if ctx.Err() == nil {
 			s.resume(ctx, name)
-			s.look(ctx, name, s.host.Peek)
+			s.scan(ctx, name, s.host.Peek)
 		}
 	}
 }
 
-// answerKnocks takes up what commands have queued, until ctx ends.
-func (s *Service) answerKnocks(ctx context.Context) {
+// pollSignals takes up what commands have queued, until ctx ends.
+func (s *Service) pollSignals(ctx context.Context) {
 	defer s.poster.Close()
 	jobs.Every(ctx, knockEvery, func() {
 		names, err := s.box.Knocked()
-		s.complain(ctx, "", err)
+		s.logError(ctx, "", err)
 		for _, name := range names {
 			s.resume(ctx, name)
-			s.look(ctx, name, s.host.Use) // a branch may have moved between the command's look and its change
+			s.scan(ctx, name, s.host.Use) // a branch may have moved between the command's look and its change
 		}
 	})
 }
@@ -167,8 +167,8 @@ func (s *Service) answerKnocks(ctx context.Context) {
 // resume starts to deliver all that waits in a repository's outbox.
 func (s *Service) resume(ctx context.Context, repository string) {
 	state, err := s.box.Read(repository)
-	if s.complain(ctx, repository, err); err == nil {
-		s.metrics.count(state)
+	if s.logError(ctx, repository, err); err == nil {
+		s.metrics.setQueued(state)
 		s.dispatch(state)
 	}
 }
@@ -178,7 +178,7 @@ func (s *Service) change(ctx context.Context, repository string, fn func(*outbox
 	state, err := s.box.Change(ctx, repository, func(state *outbox.State) error {
 		err := fn(state)
 		if err == nil {
-			s.metrics.count(state) // under the lock, so that no older count overtakes it
+			s.metrics.setQueued(state) // under the lock, so that no older count overtakes it
 		}
 		return err
 	})
@@ -188,8 +188,8 @@ func (s *Service) change(ctx context.Context, repository string, fn func(*outbox
 	return err
 }
 
-// complain logs an error, if there is one and the daemon does not stop.
-func (s *Service) complain(ctx context.Context, repository string, err error) {
+// logError logs an error, if there is one and the daemon does not stop.
+func (s *Service) logError(ctx context.Context, repository string, err error) {
 	if err != nil && ctx.Err() == nil {
 		s.host.Log().Error("notifications", "repository", repository, "error", err.Error())
 	}
