@@ -25,11 +25,11 @@ import (
 
 func main() {
 	env := systemEnvironment()
-	env.Memory = watchMemory()
+	env.Memory = cli.WatchMemory()
 	ctx, stop := interruptContext(context.Background())
 	code := run(ctx, os.Args[1:], ui.System(os.Getenv), env)
 	stop()
-	exit(code)
+	os.Exit(code)
 }
 
 func systemEnvironment() cli.Environment {
