@@ -11,6 +11,7 @@ import (
 
 	"aergo/internal/test/random"
 	"aergo/internal/test/repotest"
+	"aergo/internal/test/tier"
 	"aergo/repo"
 	"aergo/repo/object"
 	"aergo/table"
@@ -40,7 +41,7 @@ func TestConflictsAgreeWithTheBlock(t *testing.T) { sinceEdition(t, 0, compareRa
 func compareRandomConflicts(t *testing.T, edition uint64) {
 	random := random.New(t)
 	compared := 0
-	for range 25 {
+	for range tier.Rounds(t, 25) {
 		r := initEdition(t, edition)
 		change := func() {
 			for range 1 + random.IntN(8) {

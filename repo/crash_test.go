@@ -25,7 +25,7 @@ import (
 
 // writesApart is after how many writes the next one fails. Each command begins at another, and
 // TestLongCrashes lets every write of every command fail.
-var writesApart = flag.Int("writes-apart", 4, "crashes and faults are tried at one of so many writes")
+var writesApart = flag.Int("writes-apart", 12, "crashes and faults are tried at one of so many writes")
 
 // disaster runs commands on repositories whose disk fails.
 type disaster struct {

@@ -11,13 +11,14 @@ import (
 	"aergo/internal/test/random"
 	"aergo/internal/test/repotest"
 	"aergo/internal/test/stored"
+	"aergo/internal/test/tier"
 	"aergo/repo"
 	"aergo/table"
 )
 
 var editionSeed = flag.Uint64("edition-seed", 6, "of the history that -write-edition makes")
 
-var corpora = flag.Int("corpora", 3, "histories of TestRandomWork")
+var corpora = tier.Flag("corpora", 3, "histories of TestRandomWork")
 
 var writeEdition = flag.String("write-edition", "", "file for a random history of the newest edition: see testdata/editions")
 
@@ -108,8 +109,10 @@ func requireSchemas(t *testing.T, r *repo.Repo) {
 
 // TestRandomWork does work of every kind, from other numbers than the corpus. Whatever comes of it can be
 // read, merged and executed again.
-func TestRandomWork(t *testing.T) {
-	random.Each(t, *corpora, func(t *testing.T, seed uint64) {
+func TestRandomWork(t *testing.T) { randomWork(t, corpora.For(t)) }
+
+func randomWork(t *testing.T, histories int) {
+	random.Each(t, histories, func(t *testing.T, seed uint64) {
 		t.Parallel()
 		sinceEdition(t, 1, func(t *testing.T, edition uint64) {
 			w := repotest.NewWorld(t)

@@ -13,10 +13,7 @@ func TestLongCrashes(t *testing.T) {
 }
 
 // TestMoreRandomWork takes more histories than TestRandomWork.
-func TestMoreRandomWork(t *testing.T) {
-	*corpora = max(*corpora, 12)
-	TestRandomWork(t)
-}
+func TestMoreRandomWork(t *testing.T) { randomWork(t, max(corpora.For(t), 12)) }
 
 // TestMoreRandomHistoriesInPart takes more histories than TestRandomHistoriesInPart.
 func TestMoreRandomHistoriesInPart(t *testing.T) { historiesInPart(t, 3) }

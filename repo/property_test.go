@@ -10,6 +10,7 @@ import (
 	"aergo/internal/test/faultfs"
 	"aergo/internal/test/random"
 	"aergo/internal/test/repotest"
+	"aergo/internal/test/tier"
 	"aergo/repo"
 	"aergo/repo/object"
 	"aergo/repo/ref"
@@ -162,7 +163,7 @@ func runHistory(t *testing.T, seed uint64, steps, workers int) *history {
 // a head is what its execution gives, and the blocks are the same whatever the number of
 // workers that made them.
 func TestRandomHistories(t *testing.T) {
-	random.Each(t, 3, func(t *testing.T, seed uint64) {
+	random.Each(t, tier.Rounds(t, 3), func(t *testing.T, seed uint64) {
 		h := runHistory(t, seed, 60, 1)
 		if _, err := h.r.Verify(t.Context(), repo.VerifyRequest{All: true}); err != nil {
 			t.Fatal(err)

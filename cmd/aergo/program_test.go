@@ -21,6 +21,7 @@ import (
 	"aergo/branch"
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/ui"
+	"aergo/internal/test/tier"
 	"aergo/repo"
 	"aergo/repo/local"
 )
@@ -43,6 +44,7 @@ func TestMain(m *testing.M) {
 		return
 	}
 	time.Local = time.UTC // where stories take place
+	tier.NotShort(slowTests...)
 	code := runWithProgram(m)
 	pruneTestLog()
 	os.Exit(code)

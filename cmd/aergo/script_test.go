@@ -20,6 +20,7 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 
 	"aergo/internal/test/chains"
+	"aergo/internal/test/tier"
 	"aergo/net/rpc"
 	"aergo/repo/lock"
 	"aergo/repo/object"
@@ -31,7 +32,14 @@ const storyFolder = "../../testdata/script" // whose folder long has those that 
 
 func TestStories(t *testing.T) {
 	t.Parallel()
-	testscript.Run(t, storyParams(t, false))
+	files, err := filepath.Glob(filepath.Join(storyFolder, "*.txtar"))
+	if err != nil || len(files) == 0 {
+		t.Fatalf("no stories in %s: %v", storyFolder, err)
+	}
+	params := storyParams(t, false)
+	params.Dir = ""
+	params.Files = tier.Sample(t, files, 32)
+	testscript.Run(t, params)
 }
 
 // storyParams runs stories with or without servers behind the repositories, which is the condition [served].

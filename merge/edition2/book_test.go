@@ -2,7 +2,6 @@ package edition2_test
 
 import (
 	"bytes"
-	"flag"
 	"fmt"
 	"slices"
 	"strings"
@@ -14,6 +13,7 @@ import (
 	"aergo/internal/test/must"
 	"aergo/internal/test/random"
 	"aergo/internal/test/repotest"
+	"aergo/internal/test/tier"
 	"aergo/merge/edition2"
 	"aergo/repo"
 	"aergo/repo/object"
@@ -24,7 +24,7 @@ import (
 	"aergo/table/value"
 )
 
-var histories = flag.Int("histories", 67, "how many random histories of each kind")
+var histories = tier.Flag("histories", 67, "how many random histories of each kind")
 
 // TestHistories holds the product to the book: people edit, merge and decide through the door, and in the end
 // every block is executed again.
@@ -33,7 +33,7 @@ func TestHistories(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			first := random.Seed(t)
-			for seed := first; seed < first+uint64(*histories); seed++ {
+			for seed := first; seed < first+uint64(histories.For(t)); seed++ {
 				t.Run(fmt.Sprint(seed), func(t *testing.T) {
 					var p *product
 					_, err := book.Play(func() book.Subject {

@@ -46,7 +46,7 @@ func (p *product) withCalls() *product {
 func TestHistoriesBesideCalls(t *testing.T) {
 	first := random.Seed(t)
 	for _, opts := range []book.Options{{}, {Back: true}, {Groups: true}} {
-		for seed := first; seed < first+uint64(max(1, *histories/50)); seed++ {
+		for seed := first; seed < first+uint64(max(1, histories.For(t)/50)); seed++ {
 			var p *product
 			_, err := book.Play(func() book.Subject {
 				p = newProduct(t).withCalls()

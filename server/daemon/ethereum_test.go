@@ -8,8 +8,6 @@ import (
 	"strings"
 	"testing"
 
-	"aergo/cmd/aergo-evm/evmtest"
-	"aergo/cmd/aergo-evm/machine"
 	"aergo/consensus/directory"
 	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
@@ -32,8 +30,6 @@ func askEthereum(t *testing.T, url, method, params string) string {
 	must.Do(t, json.NewDecoder(got.Body).Decode(&answer))
 	return string(answer.Result) + answer.Error.Message
 }
-
-func TestMain(m *testing.M) { evmtest.Main(m, machine.Serve) }
 
 // A transaction goes to one delegate by the rights of the Directory, and the other one has its receipt.
 func TestEthereumInANetwork(t *testing.T) {

@@ -6,10 +6,11 @@ import (
 
 	"aergo/internal/test/book"
 	"aergo/internal/test/random"
+	"aergo/internal/test/tier"
 )
 
 var (
-	histories = flag.Int("histories", 6667, "how many random histories of each kind")
+	histories = tier.Flag("histories", 6667, "how many random histories of each kind")
 	shown     = flag.Int("shown", 3, "after how many histories with a fault a kind ends")
 	strict    = flag.Bool("strict", false, "a question too many is a fault, which shows its history")
 )
@@ -18,9 +19,9 @@ var (
 // people. In every eighth history each merge is also made in the other direction.
 func TestHistories(t *testing.T) {
 	for name, opts := range map[string]book.Options{"plain": {}, "back": {Back: true}, "groups": {Groups: true}} {
-		t.Run(name, func(t *testing.T) { play(t, opts, false, *histories, 500) })
+		t.Run(name, func(t *testing.T) { play(t, opts, false, histories.For(t), 500) })
 		// The effects of calls are not available as ops, so more cells stay open.
-		t.Run(name+" with calls", func(t *testing.T) { play(t, opts, true, *histories/20, 10) })
+		t.Run(name+" with calls", func(t *testing.T) { play(t, opts, true, histories.For(t)/20, 10) })
 	}
 }
 
@@ -46,8 +47,8 @@ func play(t *testing.T, opts book.Options, calls bool, count, rare int) {
 	}
 }
 
-// TestRareHistories plays those that make judge has found, and the usual ones do not reach. With calls, a row
-// that had come back lost its fields if what had brought it back was waiting.
+// TestRareHistories plays those that make stress SUITE=judge has found, and the usual ones do not reach. With
+// calls, a row that had come back lost its fields if what had brought it back was waiting.
 func TestRareHistories(t *testing.T) {
 	for _, seed := range []uint64{1001760, 1006319} {
 		opts := book.Options{Groups: true, Mirrored: true}

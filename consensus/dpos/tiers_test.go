@@ -1,0 +1,12 @@
+package dpos
+
+import (
+	"testing"
+
+	"aergo/internal/test/tier"
+)
+
+func TestMain(m *testing.M) {
+	tier.NotShort(TestRecordsStayShort, TestWithholdingBias)
+	m.Run()
+}

@@ -1,0 +1,12 @@
+package simulator_test
+
+import (
+	"testing"
+
+	"aergo/internal/test/tier"
+)
+
+func TestMain(m *testing.M) {
+	tier.NotShort(TestWithoutFaults, TestSizes)
+	m.Run()
+}

@@ -1,0 +1,77 @@
+package tier
+
+import (
+	"flag"
+	"slices"
+	"strconv"
+	"testing"
+
+	"aergo/internal/test/must"
+)
+
+// named is a test with another name.
+type named struct {
+	testing.TB
+	name string
+}
+
+func (n named) Name() string { return n.name }
+
+// setShort sets the flag -short until the test ends.
+func setShort(t *testing.T, short bool) {
+	before := strconv.FormatBool(testing.Short())
+	t.Cleanup(func() { must.Do(t, flag.Set("test.short", before)) })
+	must.Do(t, flag.Set("test.short", strconv.FormatBool(short)))
+}
+
+func TestSizes(t *testing.T) {
+	cases := []int{0, 1, 2, 3, 4}
+	for _, c := range []struct {
+		name   string
+		short  bool
+		rounds int
+		sample []int
+	}{
+		{"TestHistories", true, 4, []int{0, 3}},
+		{"TestHistories", false, 20, cases},
+		{"TestLongRounds/histories", false, 100, cases},
+		{"TestLongRounds/histories", true, 100, cases},
+		{"TestMoreHistories", false, 100, cases},
+	} {
+		setShort(t, c.short)
+		test := named{t, c.name}
+		if got := Rounds(test, 100); got != c.rounds {
+			t.Errorf("%+v: %d of 100 rounds", c, got)
+		}
+		if got := Rounds(test, 1); got != 1 {
+			t.Errorf("%+v: %d of 1 round", c, got)
+		}
+		if got := Sample(test, cases, 3); !slices.Equal(got, c.sample) {
+			t.Errorf("%+v: the sample is %v", c, got)
+		}
+	}
+}
+
+func TestFlagOverridesTheTier(t *testing.T) {
+	setShort(t, false)
+	all := flag.CommandLine
+	flag.CommandLine = flag.NewFlagSet("test", flag.ContinueOnError)
+	defer func() { flag.CommandLine = all }()
+	must.Do(t, flag.CommandLine.Parse(nil)) // testing.Short insists on it
+
+	rounds := Flag("rounds", 100, "how many")
+	if got := rounds.For(t); got != 20 {
+		t.Errorf("%d rounds by default, want 20", got)
+	}
+	must.Do(t, flag.Set("rounds", "100"))
+	if got := rounds.For(t); got != 100 {
+		t.Errorf("%d rounds with -rounds=100", got)
+	}
+}
+
+func TestPattern(t *testing.T) {
+	const want = "^(TestSizes|TestFlagOverridesTheTier)$"
+	if got := pattern([]func(*testing.T){TestSizes, TestFlagOverridesTheTier}); got != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
+}

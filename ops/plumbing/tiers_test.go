@@ -1,0 +1,12 @@
+package plumbing_test
+
+import (
+	"testing"
+
+	"aergo/internal/test/tier"
+)
+
+func TestMain(m *testing.M) {
+	tier.NotShort(TestReadersSeeOneTime)
+	m.Run()
+}

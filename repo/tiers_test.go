@@ -1,0 +1,45 @@
+package repo_test
+
+import (
+	"testing"
+
+	"aergo/internal/test/tier"
+)
+
+func TestMain(m *testing.M) {
+	tier.NotShort(
+		TestCloneThatEndsAtARevision,
+		TestConflictsAgreeWithTheBlock,
+		TestCrashAtEveryOperation,
+		TestCrashWhileValuesMove,
+		TestDamageComesBackFromTheOrigin,
+		TestDeepenCrash,
+		TestEditions,
+		TestFaultAtEveryOperation,
+		TestFilteredClone,
+		TestFlippedBytesAreRefused,
+		TestHistoriesAgainstTheOracle,
+		TestJoinPacks,
+		TestNamesAreHeldToWhatIsFinal,
+		TestOneChangedBitIsSetRight,
+		TestOracleExactlyOnce,
+		TestOracleOnePolicy,
+		TestOracleOrderOfDisjointBranches,
+		TestOraclePickSomeAndMergeTheRest,
+		TestOraclePullSignsNothingAnew,
+		TestRandomHistories,
+		TestRandomHistoriesInPart,
+		TestRandomWork,
+		TestReceiptsAreKept,
+		TestShallowMerges,
+		TestStatesDoNotTravel,
+		TestSubmissionsSurviveACrashAtEveryOperation,
+		TestSubmissionsSurviveAFaultAtEveryOperation,
+		TestSubmitOnTheNewestBlock,
+		TestTeamsInPart,
+		TestValuesAnswerWhereverTheyLie,
+		TestWhyWithAnIndexThatWasStopped,
+		TestWideRowsStoreShorterValuesInPieces,
+	)
+	m.Run()
+}
