@@ -1,10 +1,10 @@
-// Command tests runs go test with its arguments and says what it is doing: it names each package when it is
-// done, not when all before it in the alphabet are, what runs while nothing is done, and of tests that fail
-// all that they print.
+// Command tests runs go test with its arguments and reports progress. It prints each package's result line as
+// soon as the package ends, rather than in alphabetical order, the full output of failed tests, and the names
+// of the running packages when nothing has ended for a while.
 //
-// With -budget=DURATION as its first argument it is the run that people wait for. It then sets go test up to
-// be quick (see quick.go), says how long the run should take, and ends with how long it took and where the
-// time went. It never fails by the clock: that would depend on the machine and on what else runs there.
+// With -budget=DURATION as its first argument it also tunes go test for speed (see quick.go), and ends with
+// the slowest packages and the time used. Exceeding the budget is not a failure, because the time depends on
+// the machine and its load.
 package main
 
 import (
@@ -21,7 +21,7 @@ import (
 	"time"
 )
 
-// quiet is how long nothing may end before it is said what runs.
+// quiet is how long go test may be silent before the running packages are listed.
 const quiet = 15 * time.Second
 
 // event is what go test -json prints; see go doc test2json.
@@ -33,14 +33,14 @@ type event struct {
 	Elapsed float64
 }
 
-// report is of one run of go test.
+// report collects the events of one run of go test.
 type report struct {
 	out     io.Writer
 	began   time.Time
-	running map[string][]event // the output of each package that runs, but of tests that passed
+	running map[string][]event // the output of each running package, without that of passed tests
 	done    int
 	failed  []string
-	times   []event // the last event of each package that has run, and not come from the cache
+	times   []event // the last event of each package whose result was not cached
 	cached  int
 }
 
@@ -82,12 +82,12 @@ func run(args []string) (int, error) {
 		fmt.Print(allowed.verdict(r, r.took(), cmd.ProcessState.UserTime()+cmd.ProcessState.SystemTime()))
 	}
 	if cmd.ProcessState != nil && cmd.ProcessState.Exited() {
-		return cmd.ProcessState.ExitCode(), nil // go test has said why
+		return cmd.ProcessState.ExitCode(), nil // go test has printed the reason
 	}
 	return 1, err
 }
 
-// lines sends what a reader has, line by line.
+// lines returns a channel of the lines of a reader.
 func lines(from io.Reader) <-chan []byte {
 	c := make(chan []byte)
 	go func() {
@@ -113,18 +113,18 @@ func (r *report) follow(lines <-chan []byte) {
 				return
 			}
 			var e event
-			if json.Unmarshal(line, &e) != nil { // what the go command says for itself
+			if json.Unmarshal(line, &e) != nil { // a message of the go command itself
 				fmt.Fprintf(r.out, "%s", line)
 				continue
 			}
 			r.take(e)
 		case <-time.After(quiet):
-			r.say()
+			r.printRunning()
 		}
 	}
 }
 
-// take notes an event, and prints the outcome of a package.
+// take records an event, and prints the result of a package that has ended.
 func (r *report) take(e event) {
 	switch {
 	case e.Action == "build-output":
@@ -159,15 +159,15 @@ func (r *report) finish(e event) {
 		}
 		return
 	}
-	for _, o := range output { // the last word of a package, with its time, or that it is cached
+	for _, o := range output { // the result line
 		if strings.HasPrefix(o.Output, "ok  \t") {
 			fmt.Fprint(r.out, o.Output)
 		}
 	}
 }
 
-// say tells what runs.
-func (r *report) say() {
+// printRunning lists the packages that are running.
+func (r *report) printRunning() {
 	var names []string
 	for name := range r.running {
 		names = append(names, name)

@@ -77,7 +77,7 @@ func (r *faultReport) head(out *bytes.Buffer) {
 	ip, _ := exec.Command("ip", "-V").Output()
 	fmt.Fprintf(out, `# A network with faults
 
-Written by `+"`AERGO_FAULTS_REPORT=$PWD/docs/benchmarks/network-faults.md make netns ROUNDS=%[1]d`"+`, which needs root, iproute2 and nftables.
+Written by `+"`AERGO_FAULTS_REPORT=$PWD/docs/benchmarks/network-faults.md make stress SUITE=netns ROUNDS=%[1]d`"+`, which needs root, iproute2 and nftables.
 
 Four delegates run a repository. Each is a daemon of its own on a machine of its own: a network namespace with an address, and a
 folder with a home, a key and a root. They found the network by the commands that users have: `+"`aergo network init`, `ticket`, `join`"+` and

@@ -18,9 +18,9 @@ import (
 	"aergo/internal/test/must"
 )
 
-// These tests run the examples with real servers on the loopback: make agents. They need Debian's slapd,
-// postgresql and exim4-daemon-light, and node with the package oidc-provider in the folder that
-// AERGO_NODE_MODULES names.
+// These tests run the examples with real servers on the loopback: make interop SUITE=agents. They need
+// Debian's slapd, postgresql and exim4-daemon-light, and node with the package oidc-provider in the folder
+// that AERGO_NODE_MODULES names.
 
 const nobody = 65534
 

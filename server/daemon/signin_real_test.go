@@ -17,8 +17,8 @@ import (
 	"aergo/server/people/signin"
 )
 
-// These tests sign in at real servers on the loopback: make signin. They need Debian's slapd, in PATH or
-// /usr/sbin, and node with the package oidc-provider in the folder that AERGO_NODE_MODULES names.
+// These tests sign in at real servers on the loopback: make interop SUITE=signin. They need Debian's slapd,
+// in PATH or /usr/sbin, and node with the package oidc-provider in the folder that AERGO_NODE_MODULES names.
 
 func TestRealLDAP(t *testing.T) {
 	plain, secure, certificate, _ := accounts.RunSlapd(t, staffEntries()...)

@@ -2,8 +2,8 @@
 
 package gateway
 
-// These tests read the pages in a real browser: `make browser`. With AERGO_SCREENSHOTS=DIR they leave
-// pictures of what they see.
+// These tests read the pages in a real browser: `make interop SUITE=browser`. With AERGO_SCREENSHOTS=DIR they
+// leave pictures of what they see.
 
 import (
 	"context"

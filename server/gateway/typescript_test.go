@@ -2,7 +2,8 @@
 
 package gateway
 
-// This test runs the client of a contract in Node.js: `make node`. It needs node, npm and the npm registry.
+// This test runs the client of a contract in Node.js: `make interop SUITE=node`. It needs node, npm and the
+// npm registry.
 
 import (
 	"encoding/json"

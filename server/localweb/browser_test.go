@@ -2,8 +2,8 @@
 
 package localweb
 
-// This test works in a real browser: `make browser`. With AERGO_SCREENSHOTS=DIR it leaves pictures of what it
-// sees.
+// This test works in a real browser: `make interop SUITE=browser`. With AERGO_SCREENSHOTS=DIR it leaves
+// pictures of what it sees.
 
 import (
 	"context"

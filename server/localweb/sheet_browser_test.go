@@ -2,7 +2,8 @@
 
 package localweb
 
-// With AERGO_AXE=FILE, the source of axe-core, these stories also audit what they see: `make accessibility`.
+// With AERGO_AXE=FILE, the source of axe-core, these stories also audit what they see:
+// `make interop SUITE=accessibility`.
 
 import (
 	"fmt"

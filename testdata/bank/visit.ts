@@ -1,4 +1,5 @@
-// A program that uses the client of the bank, for the test of make node: it prints what it sees.
+// A program that uses the client of the bank, for the test of make interop SUITE=node: it prints what it
+// sees.
 import { Ledger, open, transfer, type AccountsRow } from "./bank.js";
 
 declare const process: { argv: string[] };

@@ -1,4 +1,5 @@
-// A program that submits calls with the client of the coin, for the test of make node. It prints what has become of them.
+// A program that submits calls with the client of the coin, for the test of make interop SUITE=node. It
+// prints what has become of them.
 import { Failure, Ledger, Submitter, mint } from "./coin.js";
 
 declare const process: { argv: string[] };

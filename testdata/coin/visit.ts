@@ -1,4 +1,5 @@
-// A program that uses the client of the coin, for the test of make node. It prints a call, or what it sees at an address.
+// A program that uses the client of the coin, for the test of make interop SUITE=node. It prints a call, or
+// what it sees at an address.
 import { Exact, Ledger, keep, mint, type CoinsRow, type Digits, type MintedEvent } from "./coin.js";
 
 declare const process: { argv: string[] };

@@ -64,7 +64,7 @@ func TestOfficial(t *testing.T) {
 	files, _ := filepath.Glob(filepath.Join(os.Getenv("AERGO_WASM_TESTS"), "*.json"))
 	files = slices.DeleteFunc(files, func(f string) bool { return strings.HasPrefix(filepath.Base(f), "simd_") })
 	if len(files) == 0 {
-		t.Fatal("there are no tests: make wasm finds them")
+		t.Fatal("there are no tests: make interop SUITE=wasm finds them")
 	}
 
 	var traces [2][]string

@@ -1,6 +1,6 @@
 // Package accounts has a provider of OpenID Connect and an LDAP server that run in a test's process, on the
-// loopback, and can be told to misbehave. They know as much of their protocols as a sign-in takes; make
-// signin has the real ones.
+// loopback, and can be told to misbehave. They know as much of their protocols as a sign-in takes;
+// `make interop SUITE=signin` has the real ones.
 package accounts
 
 import (

@@ -1,6 +1,7 @@
 //go:build browser
 
-// Package chromium starts a real browser for tests that read pages as people see them: `make browser`.
+// Package chromium starts a real browser for tests that read pages as people see them:
+// `make interop SUITE=browser`.
 //
 // It refuses to go on without one.
 package chromium

@@ -1,5 +1,5 @@
 ;; A contract with CosmWasm's interface that does what its message says: commands between semicolons, known by their
-;; first letters. What they find is its answer. After a change: make puppet
+;; first letters. What they find is its answer. After a change: wat2wasm puppet.wat -o puppet.wasm
 ;;
 ;;   put K V      del K        get K        inc K        which appends an x
 ;;   up FROM TO   back FROM TO              which find the keys and values between two bounds; _ is none

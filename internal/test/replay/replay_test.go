@@ -17,7 +17,7 @@ import (
 const shipped = "../../../testdata/multicodec"
 
 // casesVariable names the folder of the cases that are not shipped. They are replayed
-// only when it is set, see make replay.
+// only when it is set, see make stress SUITE=replay.
 const casesVariable = "AERGO_REPLAY_DATA"
 
 func load(t testing.TB, folder string) *History {
