@@ -36,7 +36,7 @@ type Upgraded struct {
 	Missing []string // candidates whose votes are missing besides
 }
 
-// upgradeDeniedError says that an upgrade is somebody else's to make.
+// upgradeDeniedError reports that the caller is not allowed to upgrade the repository.
 type upgradeDeniedError struct {
 	error
 	hint string

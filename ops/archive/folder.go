@@ -28,7 +28,7 @@ type archiveData struct {
 	files    map[string]fileLocation
 }
 
-// fileLocation is where the content of a file lies.
+// fileLocation locates the content of an archived file.
 type fileLocation struct {
 	file          string
 	offset, bytes int64

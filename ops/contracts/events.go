@@ -72,7 +72,7 @@ func (v Verbs) Events(ctx context.Context, req EventsRequest, fn func(TracedEven
 	return nil
 }
 
-// eventStream is a request for events that is being answered.
+// eventStream holds the state of one Events request.
 type eventStream struct {
 	EventsRequest
 	repo   *plumbing.Repository

@@ -67,7 +67,7 @@ type sorter struct {
 	spilled []*file
 }
 
-// entryOffset is where an entry lies in the data. Its first bytes decide most comparisons without a look
+// entryOffset locates an entry in the sorter's data. Its first bytes decide most comparisons without a look
 // there.
 type entryOffset struct {
 	head     [2]uint64

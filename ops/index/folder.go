@@ -50,7 +50,7 @@ func (f folder) removeErased() {
 	}
 }
 
-// fileName is what a file is called.
+// fileName is the parsed name of an index file.
 type fileName struct {
 	state object.Hash
 	base  object.Hash // zero if the file has all entries

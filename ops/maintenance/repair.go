@@ -21,7 +21,7 @@ import (
 	"aergo/repo/store"
 )
 
-// RepairReport says what Repair has done and what is still wrong.
+// RepairReport lists the repairs that Repair has made, and the damage that remains.
 type MendReport struct {
 	Done     []string // a line for each thing that was repaired, or lost for good
 	Received uint64   // objects that came from remotes
@@ -54,7 +54,7 @@ func Mend(ctx context.Context, r *plumbing.Repository, from ...string) (MendRepo
 	return m.out, err
 }
 
-// repairJob is a running Repair.
+// repairJob holds the state of one call of Repair.
 type repairJob struct {
 	repo *plumbing.Repository
 	from []string

@@ -23,7 +23,7 @@ type tip struct {
 	head   branch.Block
 }
 
-// branchStatus is what has to be known of a branch to accept batches for it.
+// branchStatus holds the facts about a branch that are needed to accept batches for it.
 type branchStatus struct {
 	tip
 	producer branch.Signer // who signs the receipts

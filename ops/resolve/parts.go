@@ -20,7 +20,7 @@ import (
 // order can decide it again. A decision about its cells is a new transaction that sets them, if need be to
 // the values that they have.
 
-// openPart is the open cells of such a transaction in one row.
+// openPart holds the open cells in one row of a transaction that is applied in part.
 type openPart struct {
 	tx    exchange.TxID
 	cells []branch.Dispute

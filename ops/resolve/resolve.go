@@ -49,7 +49,7 @@ type Decision struct {
 	Open  uint64           // transactions that are left to decide
 }
 
-// rowResolver is a decision about the open cells of one row.
+// rowResolver decides the open cells of one row.
 type rowResolver struct {
 	Request
 	*decisionBuilder

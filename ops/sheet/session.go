@@ -23,7 +23,7 @@ const (
 	MaxRows      = 1000     // of a window
 )
 
-// Viewer says who looks at which branch.
+// Viewer identifies the user of a Session and the branch that it shows.
 type Seat struct {
 	Branch ref.Name
 	// Who is the user, who has a draft and sees those of others. The zero identity sees only what is
@@ -33,7 +33,7 @@ type Seat struct {
 	Local bool
 }
 
-// Session is a branch as it is at one moment, for one person. It is for one request and one goroutine.
+// Session is one user's snapshot of a branch. It serves one request, and is not safe for concurrent use.
 type Desk struct {
 	Seat
 	r      *plumbing.Repository

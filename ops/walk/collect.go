@@ -59,7 +59,7 @@ func Collect(ctx context.Context, r *plumbing.Repository, keep ...object.Hash) (
 	return out, err
 }
 
-// liveSet is what a repository has to keep.
+// liveSet holds everything that garbage collection must keep.
 type liveSet struct {
 	roots  *Roots
 	live   HashSet

@@ -182,7 +182,7 @@ func (v *Validator) MayStand(ctx context.Context, b branch.Block, now func() uin
 	}
 }
 
-// ClassifiedBlock is a block of which a Validator knows whether it is our own.
+// ClassifiedBlock is a block that a Validator has classified as own or foreign.
 type Classified struct {
 	branch.Block
 	Body   *object.Body

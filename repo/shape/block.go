@@ -56,7 +56,7 @@ func OfLogic(l *repo.MergeLogic) *Logic {
 	return &Logic{l.Name, l.Hash}
 }
 
-// logicCache knows the merge logic of each branch.
+// logicCache caches the merge logic of each branch.
 type logicCache interface {
 	MergeLogic(ctx context.Context, name ref.Name) (*repo.MergeLogic, error)
 }

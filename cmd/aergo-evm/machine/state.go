@@ -36,10 +36,10 @@ type state struct {
 
 var _ vm.StateDB = (*state)(nil)
 
-// codeMap is code by its hash.
+// codeMap maps code hashes to contract code.
 type codeMap map[common.Hash][]byte
 
-// codeCache is the code that a process keeps between jobs.
+// codeCache caches contract code between jobs.
 type codeCache struct {
 	codes      codeMap // at most maxCodes
 	bridge     []byte
@@ -53,7 +53,7 @@ func newCodeCache() *codeCache {
 	return &codeCache{codeMap{}, bridge, crypto.Keccak256Hash(bridge)}
 }
 
-// storageSlot is where a word lies.
+// storageSlot identifies a word in an account's storage.
 type storageSlot struct {
 	address common.Address
 	key     common.Hash

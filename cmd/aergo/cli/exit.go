@@ -12,7 +12,7 @@ import (
 	"aergo/repo/key"
 )
 
-// errorClass is what an error means to the user.
+// errorClass describes how an error is presented to the user.
 type errorClass struct {
 	Exit    problem.Exit
 	Problem ui.Problem

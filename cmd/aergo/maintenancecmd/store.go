@@ -45,7 +45,7 @@ aergo init --store runs a shorter check before it makes a repository.`,
 	return c
 }
 
-// LocationsJSON are the places in object stores where a repository lies.
+// LocationsJSON lists the locations in object stores that hold a repository.
 type PlacesJSON struct {
 	Places []string `json:"places"` // new objects go to the last
 }

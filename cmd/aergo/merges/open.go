@@ -171,7 +171,7 @@ func (a Commands) printDecided(m repo.Merged, about mergeReport) {
 	a.printClaims("Given up by somebody, but it cannot be taken back and stays", m.Staying)
 }
 
-// CellReportJSON is what the report of a merge has from edition 2 on.
+// CellReportJSON holds the fields that the report of a merge has from edition 2 on.
 type LawJSON struct {
 	Cells     []shape.OpenCell `json:"cells,omitempty"` // the first that are open afterwards
 	CellCount uint64           `json:"cell_count,omitempty"`

@@ -24,7 +24,7 @@ type NetworkFoundedJSON struct {
 	Trust     object.Hash `json:"trust"` // for verify-proof --delegates
 }
 
-// foundOptions is what was typed to found a network.
+// foundOptions holds the arguments and flags for founding a network.
 type foundOptions struct {
 	repo.FoundRequest
 	root    string

@@ -24,7 +24,7 @@ type Commands struct{ *cli.App }
 // New returns the commands of this package for an app.
 func Of(a *cli.App) Commands { return Commands{a} }
 
-// remoteFlags says whose proposals are meant.
+// remoteFlags selects the repository whose proposals a command works on.
 type remoteFlags struct {
 	remote  string
 	here    bool

@@ -38,7 +38,7 @@ is. Without --group it is the one that a new folder gets there.
 
 Without FOLDER it shows who may use the place.`
 
-// LocationJSON is a place that was made.
+// LocationJSON describes the shared location that aergo share has created.
 type PlaceJSON struct {
 	Place  string `json:"place"`
 	Remote string `json:"remote,omitempty"` // missing if the repository is shared where it is

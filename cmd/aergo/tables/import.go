@@ -214,7 +214,7 @@ func (a Commands) importInput(ctx context.Context, o *importOptions) (io.ReadClo
 	return all, nil
 }
 
-// multiFileReader are files that are read as one.
+// multiFileReader reads several files as one stream.
 type multiFileReader struct {
 	io.Reader
 	open []io.Closer
