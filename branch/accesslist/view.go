@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"aergo/branch/dirtyrows"
-	"aergo/dtt/optimistic"
 	"aergo/repo/object"
 )
 
@@ -36,12 +35,21 @@ func index(keys []string, k []byte) int {
 	return slices.IndexFunc(keys, func(known string) bool { return known == string(k) })
 }
 
+// unitView is an *optimistic.KeyView[unit, content]. Behind an interface, the generic engine is compiled
+// once, and not again in each of the many packages whose types lead to View.
+type unitView interface {
+	Worker() int
+	Read(unit) (content, error)
+	Write(unit, content)
+	Delta(unit, content)
+}
+
 // View is the unconfined state that one execution of a transaction sees, including the changes of earlier
 // transactions as far as they are known. A transaction must do all reads before its writes. Returned rows are
 // never modified.
 type View struct {
 	before  *windowBase
-	units   *optimistic.KeyView[unit, content]
+	units   unitView
 	touched *Touched
 
 	// window holds all changes of the window so far, once the transaction's accesses are partial. From then
@@ -51,7 +59,7 @@ type View struct {
 }
 
 // begin resets the view for an execution whose accesses go to t.
-func (v *View) begin(units *optimistic.KeyView[unit, content], t *Touched) {
+func (v *View) begin(units unitView, t *Touched) {
 	*t = Touched{Read: t.Read[:0], Written: t.Written[:0], Below: t.Below[:0]}
 	*v = View{before: v.before, units: units, touched: t}
 }

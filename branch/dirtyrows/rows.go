@@ -116,21 +116,40 @@ func (w walk) scanFrom(start []byte, own iter.Seq[Entry], fn func(k, row []byte)
 
 // Rows is an ordered map of changed rows, with cheap copies. Get and Below treat a nil *Rows as empty. It
 // must not be read while it is modified.
-type Rows struct{ rows btree.Map[string, Row] }
+type Rows struct {
+	// tree is a *rowTree, or nil before the first Set. It is not declared as one, because the compiler would
+	// then compile the generic B-tree again in each of the many packages whose types lead to Rows.
+	tree any
+}
+
+type rowTree = btree.Map[string, Row]
+
+// treeOf returns the rows for reading. As a method, its signature would expose rowTree too.
+func treeOf(c *Rows) *rowTree {
+	if c.tree == nil {
+		return new(rowTree)
+	}
+	return c.tree.(*rowTree)
+}
 
 // Set records the new value of a row.
-func (c *Rows) Set(k string, r Row) { c.rows.Set(k, r) }
+func (c *Rows) Set(k string, r Row) {
+	if c.tree == nil {
+		c.tree = new(rowTree)
+	}
+	treeOf(c).Set(k, r)
+}
 
 // Get returns a row, and whether it has changed.
 func (c *Rows) Get(k string) (Row, bool) {
 	if c == nil {
 		return Row{}, false
 	}
-	return c.rows.Get(k)
+	return treeOf(c).Get(k)
 }
 
 // Copy returns a snapshot of the rows.
-func (c *Rows) Copy() *Rows { return &Rows{*c.rows.Copy()} }
+func (c *Rows) Copy() *Rows { return &Rows{treeOf(c).Copy()} }
 
 // Below returns the rows whose keys begin with prefix, ascending. Rows in above take precedence.
 func (c *Rows) Below(prefix []byte, above map[string]Row) []Entry {
@@ -141,7 +160,7 @@ func (c *Rows) Below(prefix []byte, above map[string]Row) []Entry {
 		}
 	}
 	if c != nil {
-		c.rows.Ascend(string(prefix), func(k string, r Row) bool {
+		treeOf(c).Ascend(string(prefix), func(k string, r Row) bool {
 			if !strings.HasPrefix(k, string(prefix)) {
 				return false
 			}
@@ -159,9 +178,9 @@ func (c *Rows) Below(prefix []byte, above map[string]Row) []Entry {
 // precedence.
 func (c *Rows) Each(prefix []byte, above []Entry) Changes {
 	return func(at execution.Seek) iter.Seq[Entry] {
-		along, before := c.rows.Ascend, -1
+		along, before := treeOf(c).Ascend, -1
 		if at.Back {
-			along, before = c.rows.Descend, 1
+			along, before = treeOf(c).Descend, 1
 		}
 
 		return func(yield func(Entry) bool) {
@@ -191,8 +210,8 @@ func (c *Rows) Each(prefix []byte, above []Entry) Changes {
 
 // Edits returns the rows as state edits, in key order.
 func (c *Rows) Edits() []state.Edit {
-	edits := make([]state.Edit, 0, c.rows.Len())
-	c.rows.Scan(func(k string, r Row) bool {
+	edits := make([]state.Edit, 0, treeOf(c).Len())
+	treeOf(c).Scan(func(k string, r Row) bool {
 		edits = append(edits, state.Edit{Key: []byte(k), Value: r.Data, Delete: !r.Exists})
 		return true
 	})

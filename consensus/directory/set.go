@@ -27,7 +27,12 @@ const keptDirectories = 256
 // It verifies the seal of a genesis. Later blocks were validated before they were stored
 // (branch.Ledger.Validate).
 type Set struct {
-	known *lru.Cache[object.Hash, *Directory]
+	// known is an *lru.Cache. Behind an interface, its generic code is compiled once, and not again in each
+	// of the many packages whose types lead to Set.
+	known interface {
+		Get(object.Hash) (*Directory, bool)
+		Add(object.Hash, *Directory) (evicted bool)
+	}
 }
 
 // NewSet returns an empty Set.

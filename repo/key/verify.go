@@ -42,8 +42,16 @@ func Verify(pub Public, d Domain, lineage, id object.Hash, sig Signature) error 
 // bounded and safe for concurrent use. Only keys that are points of the curve enter it.
 type Cache struct {
 	keys   cache.Cache
-	points *lru.Cache[Public, *curve.EdwardsPoint]
-	good   *lru.Cache[object.Hash, signedMessage] // by what they sign
+	points lruCache[Public, *curve.EdwardsPoint]
+	good   lruCache[object.Hash, signedMessage] // by what they sign
+}
+
+// lruCache is an *lru.Cache. Behind an interface, its generic code is compiled once, and not again in each of
+// the many packages whose types lead to Cache.
+type lruCache[K comparable, V any] interface {
+	Get(K) (V, bool)
+	Add(K, V) (evicted bool)
+	Purge()
 }
 
 // maxGood is the number of good signatures that one Verifier adds to a Cache, which holds twice as many.
