@@ -20,7 +20,6 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 
 	"aergo/internal/test/chains"
-	"aergo/internal/test/tier"
 	"aergo/net/rpc"
 	"aergo/repo/lock"
 	"aergo/repo/object"
@@ -32,13 +31,13 @@ const storyFolder = "../../testdata/script" // whose folder long has those that 
 
 func TestStories(t *testing.T) {
 	t.Parallel()
-	files, err := filepath.Glob(filepath.Join(storyFolder, "*.txtar"))
-	if err != nil || len(files) == 0 {
-		t.Fatalf("no stories in %s: %v", storyFolder, err)
-	}
 	params := storyParams(t, false)
-	params.Dir = ""
-	params.Files = tier.Sample(t, files, 32)
+	if testing.Short() {
+		params.Dir = ""
+		for _, name := range shortStories {
+			params.Files = append(params.Files, filepath.Join(storyFolder, name+".txtar"))
+		}
+	}
 	testscript.Run(t, params)
 }
 

@@ -1,6 +1,6 @@
 // Package tier sizes a test for the run that it is part of. There are three tiers:
 //
-//	short  go test -short, make quick   a smoke test: a few rounds, and a sample of the cases
+//	short  go test -short, make quick   a smoke test: a few rounds, without the slowest tests
 //	usual  go test, make test           every test, with some of its random rounds
 //	long   make long                    every round
 //
@@ -24,8 +24,8 @@ const (
 	usualDivisor = 5
 )
 
-// Pick returns the value for the tier that t runs in.
-func Pick[T any](t testing.TB, short, usual, long T) T {
+// pick returns the value for the tier that t runs in.
+func pick(t testing.TB, short, usual, long int) int {
 	switch name := t.Name(); {
 	case strings.HasPrefix(name, "TestLong"), strings.HasPrefix(name, "TestMore"):
 		return long
@@ -39,7 +39,7 @@ func Pick[T any](t testing.TB, short, usual, long T) T {
 // Rounds returns how many of a test's rounds t plays: all of them in the long tier, and otherwise a
 // fraction that is rounded up.
 func Rounds(t testing.TB, all int) int {
-	divisor := Pick(t, shortDivisor, usualDivisor, 1)
+	divisor := pick(t, shortDivisor, usualDivisor, 1)
 	return (all + divisor - 1) / divisor
 }
 
@@ -66,15 +66,6 @@ func (c *Count) For(t testing.TB) int {
 		return c.rounds
 	}
 	return Rounds(t, c.rounds)
-}
-
-// Sample returns every nth of the cases in the short tier, and all of them in the others.
-func Sample[T any](t testing.TB, cases []T, n int) []T {
-	var sample []T
-	for i := 0; i < len(cases); i += Pick(t, n, 1, 1) {
-		sample = append(sample, cases[i])
-	}
-	return sample
 }
 
 // NotShort leaves tests that cannot be made small out of the short tier, unless the command line selects

@@ -2,7 +2,6 @@ package tier
 
 import (
 	"flag"
-	"slices"
 	"strconv"
 	"testing"
 
@@ -25,18 +24,16 @@ func setShort(t *testing.T, short bool) {
 }
 
 func TestSizes(t *testing.T) {
-	cases := []int{0, 1, 2, 3, 4}
 	for _, c := range []struct {
 		name   string
 		short  bool
 		rounds int
-		sample []int
 	}{
-		{"TestHistories", true, 4, []int{0, 3}},
-		{"TestHistories", false, 20, cases},
-		{"TestLongRounds/histories", false, 100, cases},
-		{"TestLongRounds/histories", true, 100, cases},
-		{"TestMoreHistories", false, 100, cases},
+		{"TestHistories", true, 4},
+		{"TestHistories", false, 20},
+		{"TestLongRounds/histories", false, 100},
+		{"TestLongRounds/histories", true, 100},
+		{"TestMoreHistories", false, 100},
 	} {
 		setShort(t, c.short)
 		test := named{t, c.name}
@@ -45,9 +42,6 @@ func TestSizes(t *testing.T) {
 		}
 		if got := Rounds(test, 1); got != 1 {
 			t.Errorf("%+v: %d of 1 round", c, got)
-		}
-		if got := Sample(test, cases, 3); !slices.Equal(got, c.sample) {
-			t.Errorf("%+v: the sample is %v", c, got)
 		}
 	}
 }
