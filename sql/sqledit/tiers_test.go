@@ -1,0 +1,12 @@
+package sqledit_test
+
+import (
+	"testing"
+
+	"aergo/internal/test/tier"
+)
+
+func TestMain(m *testing.M) {
+	tier.NotShort(TestManyRows)
+	m.Run()
+}
