@@ -9,7 +9,7 @@ import (
 	"aergo/table/value"
 )
 
-// From KeepsNames on a client may have further keys beside the one in its row: one that a host keeps, and one
+// From edition 2 on a client may have further keys beside the one in its row: one that a host keeps, and one
 // for each machine. All stand for the same person, so people are counted by name.
 
 // KeyOf is a key of an identity.

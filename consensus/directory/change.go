@@ -58,7 +58,7 @@ func (c *Change) NeedsNetwork() bool {
 
 func (c *Change) isAmendment() bool { return c.Propose != nil || c.Ballot != nil || c.Enact != 0 }
 
-// Rotation replaces the key of an identity. From edition KeepsNames on that may be a revoked one.
+// Rotation replaces the key of an identity. From edition 2 on that may be a revoked one.
 type Rotation struct {
 	Name string
 	Key  Key

@@ -7,7 +7,7 @@ import (
 	"aergo/repo/editions"
 )
 
-// Contracts know people by their names, so a name carries all that it owns. From KeepsNames on a name
+// Contracts know people by their names, so a name carries all that it owns. From edition 2 on a name
 // stays with its first holder: it takes a rotation, or a further key beside one that counts, to give it
 // another key. Either is an administrator's word that the person is the same.
 

@@ -22,7 +22,7 @@ const DefaultBlockSteps = 10_000_000_000
 // maxSteps bounds a limit, so that every reader of JSON holds it exactly.
 const maxSteps = 1 << 53
 
-// Limits bound the work of contracts in blocks from edition KeepsNames on.
+// Limits bound the work of contracts in blocks from edition 2 on.
 type Limits struct {
 	CallSteps  uint64 // most steps of one call; 0 for the bounds of its language
 	BlockSteps uint64 // most steps of all calls of one block

@@ -9,7 +9,7 @@ import (
 	"aergo/repo/key"
 )
 
-// From KeepsNames on, contracts know people by the roster of the Directory that a block cites. A clone's
+// From edition 2 on, contracts know people by the roster of the Directory that a block cites. A clone's
 // roster is that of its source, with the identities that the clone has added itself. DIRECTORY.md has the
 // rules.
 

@@ -21,7 +21,7 @@ func (d *Directory) Produces(k Key, atMillis uint64) bool {
 }
 
 // Seals reports whether a key may seal blocks of branches that cite this Directory, at a time and by an
-// edition: a delegate's may, and from WritersSeal on a writer's.
+// edition: a delegate's may, and from edition 2 on a writer's.
 func (d *Directory) Seals(k Key, edition, atMillis uint64) bool {
 	return d.Produces(k, atMillis) || editions.Of(edition).WritersSeal && d.isWriter(k, atMillis)
 }

@@ -247,13 +247,21 @@ func (g *rewindGuard) check(ctx context.Context, w rewind, dropped []branch.Bloc
 	}
 
 	block, reason, err := g.findPublished(ctx, w, dropped, own)
-	if err == nil && reason == "" && !w.undo && !g.change.Discards {
-		block, reason, err = g.findDuplicate(ctx, w, dropped)
+	if err != nil {
+		return err
 	}
+	if reason != "" {
+		return refuse(block, reason, g.revertAdvice(ctx, w, dropped, own))
+	}
+	if w.undo || g.change.Discards {
+		return nil
+	}
+
+	block, reason, err = g.findDuplicate(ctx, w, dropped)
 	if err != nil || reason == "" {
 		return err
 	}
-	return refuse(block, reason, g.revertAdvice(ctx, w, dropped, own))
+	return refuse(block, reason, "use reset --hard or commit --amend, or "+g.revertAdvice(ctx, w, dropped, own))
 }
 
 // findPublished returns a dropped block that another repository may have, and the reason to believe so. The
