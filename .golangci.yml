@@ -1,5 +1,4 @@
-# golangci-lint v2. `make lint` runs it; what style_test.go and layers_test.go check is not
-# repeated here.
+# The configuration of golangci-lint, for `make lint`. internal/lint checks the rules that no linter has.
 version: "2"
 
 run:
@@ -14,14 +13,18 @@ linters:
     - copyloopvar
     - durationcheck
     - errorlint
+    - funlen
     - gocheckcompilerdirectives
     - gochecknoinits
+    - gocognit
     - intrange
+    - lll
     - makezero
     - misspell
     - modernize
     - nolintlint
     - reassign
+    - revive
     - unconvert
     - unparam
     - usestdlibvars
@@ -46,6 +49,19 @@ linters:
         - fmt.Fprint
         - fmt.Fprintf
         - fmt.Fprintln
+    funlen:
+      lines: 80
+      statements: -1
+    gocognit:
+      min-complexity: 40
+    lll:
+      line-length: 140
+    revive:
+      rules:
+        - name: argument-limit
+          arguments: [6]
+        - name: exported
+          arguments: [disableStutteringCheck]
     modernize:
       # Words that say no more than the ones they would replace.
       disable: [newexpr, errorsastype, slicesbackward, stringsseq]
@@ -53,14 +69,15 @@ linters:
       require-explanation: true
       require-specific: true
     staticcheck:
-      # All but suggestions (QF) and the rules of naming and of comments' form, which the
-      # house has its own words on.
-      checks: ["all", "-QF*", "-ST1000", "-ST1003", "-ST1016", "-ST1020", "-ST1021", "-ST1022"]
+      checks: ["all", "-QF*"] # all but the suggestions
   exclusions:
     rules:
       # A test says what it promises by its outcome, and may ask for one very error.
       - path: _test\.go
-        linters: [errcheck, errorlint, unparam]
+        linters: [errcheck, errorlint, unparam, funlen, gocognit, revive]
+      # A message stays on one line, so that it can be searched for.
+      - linters: [lll]
+        source: '"([^"\\]|\\.){60,}"|`[^`]{60,}'
 
 formatters:
   enable:
