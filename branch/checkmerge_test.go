@@ -1,0 +1,89 @@
+package branch
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"testing"
+
+	"aergo/repo/editions"
+	"aergo/repo/object"
+)
+
+// fixedMerger gives the same answer for every merge.
+type fixedMerger Reconciled
+
+func (m fixedMerger) Reconcile(context.Context, *Ledger, Sides) (*Reconciled, error) {
+	answer := Reconciled(m)
+	answer.Spans = slices.Clone(m.Spans)
+	return &answer, nil
+}
+
+// mergerCase is a block, the merger's answer for it, and the fault and words with which it is refused.
+type mergerCase struct {
+	name   string
+	plan   plan
+	answer fixedMerger
+	fault  Fault
+	says   string
+}
+
+func (b *book) validateMerges(t *testing.T, cases []mergerCase) {
+	t.Helper()
+	for _, c := range cases {
+		b.Mergers = func(uint64) Merger { return c.answer }
+		wantFault(t, c.name, b.Validate(t.Context(), b.make(c.plan)), c.fault, c.says)
+	}
+}
+
+func TestMergesOfEdition2FollowTheMerger(t *testing.T) {
+	b := newBook(t, 1)
+	b.Edition = editions.Edition2
+	target := b.commit(b.root, put("a", num("n", 1)))
+	source, theirs := b.commitOn(object.Hash{1}, b.root, b.ada, put("b", num("n", 1)), put("c", num("n", 1)))
+	first := Span{Batch: theirs, Order: 1, Count: 1, Merged: true}
+	second := Span{Batch: theirs, Order: 1, First: 1, Count: 1, Merged: true}
+	direct := Span{Batch: b.stranded(b.ada, target, nil, put("d", num("n", 1))), Count: 1}
+	order := b.order(target, object.OrderMerge, b.ada, from(source))
+	merge := func(spans ...Span) plan { return plan{parent: &target, orders: []object.Hash{order}, spans: spans} }
+	replay := b.order(target, object.OrderReplay, b.ada, items(object.Selection{Batch: theirs.ID, Count: 1}))
+	withReplay := merge(first, second)
+	withReplay.orders = append(withReplay.orders, replay)
+
+	all := fixedMerger{Spans: []Span{first, second}}
+	b.validateMerges(t, []mergerCase{
+		{"valid", merge(first, second), all, "", ""},
+		{"other work after the merge", merge(first, second, direct), all, "", ""},
+		{"other work before the merge", merge(direct, first, second), all, FaultEntryForm, "does not come first"},
+		{"a replay too", withReplay, all, FaultOrderSource, "a second order"},
+		{"one too few", merge(first), all, FaultUndecided, "the merge decides nothing of"},
+		{"one too many", merge(first, second), fixedMerger{Spans: []Span{first}}, FaultDecided, "transaction 1 is decided"},
+		{"reversed", merge(second, first), all, FaultEntryForm, "another order than the source"},
+		{"no horizon", merge(first, second), fixedMerger{Spans: all.Spans, HorizonMillis: 7}, FaultExtensionForm, "reads back to 7"},
+	})
+
+	b.Mergers = nil
+	err := b.Validate(t.Context(), b.make(merge(first, second)))
+	if err == nil || !strings.Contains(err.Error(), "no merger of edition 2") {
+		t.Errorf("without a merger: error is %v", err)
+	}
+}
+
+func TestMergesOfEdition1RetryWhatTheMergerNames(t *testing.T) {
+	w := newWorld(t)
+	w.Edition = editions.Edition1
+	retry := []Span{{Batch: w.theirsBatch, Order: 1, First: 1, Count: 1, Merged: true}}
+
+	// The first merge excluded this transaction, since it expects a to be 1.
+	target := w.commit(w.merged, put("a", num("n", 1)))
+	order := w.order(target, object.OrderMerge, w.ada, from(w.dropped))
+	merge := func(spans []Span) plan {
+		return plan{parent: &target, orders: []object.Hash{order}, spans: slices.Clone(spans)}
+	}
+	w.validateMerges(t, []mergerCase{
+		{"named and retried", merge(retry), fixedMerger{Again: retry}, "", ""},
+		{"neither", merge(nil), fixedMerger{}, "", ""},
+		{"only retried", merge(retry), fixedMerger{}, FaultDecided, "is excluded here already"},
+		{"only named", merge(nil), fixedMerger{Again: retry}, FaultUndecided, "the merge leaves it out"},
+	})
+}

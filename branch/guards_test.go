@@ -1,0 +1,451 @@
+package branch
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+	"testing"
+
+	"aergo/branch/ancestry"
+	"aergo/consensus/directory"
+	"aergo/dtt"
+	"aergo/internal/test/must"
+	"aergo/repo/editions"
+	"aergo/repo/object"
+	"aergo/repo/store"
+	"aergo/table"
+	"aergo/table/execution"
+	"aergo/table/value"
+)
+
+// wantFault checks that err has the given fault and words. The empty fault stands for no error.
+func wantFault(t *testing.T, name string, err error, fault Fault, says string) {
+	t.Helper()
+	switch {
+	case fault == "" && err != nil:
+		t.Errorf("%s: %v", name, err)
+	case fault != "" && (FaultOf(err) != fault || !strings.Contains(err.Error(), says)):
+		t.Errorf("%s: error is %v with fault %q, want fault %q and %q", name, err, string(FaultOf(err)), string(fault), says)
+	}
+}
+
+// faultCase is a block, and the fault and words with which it is refused.
+type faultCase struct {
+	name  string
+	block Block
+	fault Fault
+	says  string
+}
+
+func (b *book) validateCases(t *testing.T, cases []faultCase) {
+	t.Helper()
+	for _, c := range cases {
+		wantFault(t, c.name, b.Validate(t.Context(), c.block), c.fault, c.says)
+	}
+}
+
+// altered returns a changed copy of a block, sealed by ada.
+func (b *book) altered(block Block, change func(*draft)) Block {
+	b.t.Helper()
+	d := b.open(block)
+	change(d)
+	return b.seal(d, b.ada)
+}
+
+// newDirectory writes the genesis of a Directory. It forks upstream, or begins a lineage if that is nil.
+func (b *book) newDirectory(owner Signer, upstream *directory.Directory) (genesis Block, d *directory.Directory) {
+	b.t.Helper()
+	b.write(func(w store.Writer) {
+		var err error
+		genesis, err = PutGenesis(w, owner, [directory.NonceSize]byte{2}, b.tick(), upstream)
+		must.Do(b.t, err)
+		d, err = directory.Load(b.t.Context(), w, genesis.ID)
+		must.Do(b.t, err)
+	})
+	return genesis, d
+}
+
+func TestBranchesAndDirectoriesDoNotMix(t *testing.T) {
+	w := newTown(t)
+	genesis := w.head
+	change := w.change(w.add(w.ben))
+	order := w.order(genesis, object.OrderMerge, w.ada, func(o *object.Order) { o.Source, o.Branch = w.root.ID, object.Hash{} })
+	stranger, _ := w.newDirectory(w.ada, nil)
+	work := w.commit(w.root, put("a", num("n", 1)))
+
+	w.validateCases(t, []faultCase{
+		{"block of a branch", work, "", ""},
+		{"block of the Directory", change, "", ""},
+		{"branch absorbs the Directory", w.altered(work, func(d *draft) { d.header.Absorbed = genesis.ID }), FaultAbsorbedDirectory, ""},
+		{"branch follows the Directory", w.altered(work, func(d *draft) { d.header.Parent = genesis.ID }), FaultParent, ""},
+		{"Directory with an order", w.altered(change, func(d *draft) { d.body.Orders = []object.Hash{order} }), FaultOrderDirectory, ""},
+		{"Directory names other delegates", w.altered(change, func(d *draft) { d.header.Delegates = object.Hash{9} }), FaultDelegates, ""},
+		{"Directory of another lineage", w.altered(change, func(d *draft) {
+			d.header.Parent, d.header.Directory = stranger.ID, stranger.ID
+		}), FaultLineage, "its Directory is of lineage"},
+	})
+}
+
+func TestOnlyAClonesDirectoryFollowsItsUpstream(t *testing.T) {
+	w := newTown(t)
+	upstream := w.head
+	sibling, _ := w.newDirectory(w.ben, w.Directory)
+	w.head, w.Directory = w.newDirectory(w.ada, w.Directory)
+	follow := func(edition uint64, source Block) (block Block) {
+		w.Edition = edition
+		w.write(func(s store.Writer) {
+			var err error
+			block, err = w.FollowDirectory(t.Context(), s, w.head, source, w.tick(), w.ada)
+			must.Do(t, err)
+		})
+		return block
+	}
+
+	w.validateCases(t, []faultCase{
+		{"upstream", follow(editions.Edition2, upstream), "", ""},
+		{"another clone", follow(editions.Edition2, sibling), FaultDirectoryForm, "only a clone's follows"},
+		{"in edition 1", follow(editions.Edition1, upstream), FaultDirectoryForm, "only a clone's follows"},
+	})
+}
+
+func TestSizeOfADirectoryBlockIsCheckedEarly(t *testing.T) {
+	w, cleo := newNetwork(t)
+	scoped := func(b *object.Batch) { b.Scope = w.Directory.Genesis }
+	specs, err := w.Directory.Specs(directory.Change{Vote: &directory.Vote{Name: "cleo", Stake: 5, For: "ben"}})
+	must.Do(t, err)
+	vote := w.stranded(cleo, w.head, scoped, specs...)
+	wantFault(t, "one vote", w.CheckDirectory(t.Context(), w.scratch(), w.head, vote, w.tick()), "", "")
+
+	// The chunks do not hold this many transactions, so the batch must be refused before they are read.
+	long := w.stranded(cleo, w.head, func(b *object.Batch) {
+		scoped(b)
+		b.Count, b.Chunks[0].Count = MaxDirectoryTransactions+1, MaxDirectoryTransactions+1
+	}, specs...)
+	wantFault(t, "submitted", w.CheckDirectory(t.Context(), w.scratch(), w.head, long, w.tick()), FaultDirectorySize, "the block is full")
+
+	block := w.altered(w.blockOf(vote), func(d *draft) { d.body.Entries[0].Batch = long.ID })
+	wantFault(t, "in a block", w.Validate(t.Context(), block), FaultDirectorySize, "it has 1025 transactions")
+}
+
+func TestBatchesAreCheckedWithoutABlock(t *testing.T) {
+	b := newBook(t, 1)
+	head := b.commit(b.root, put("a", num("n", 1)))
+	stranger, _ := b.newDirectory(person("ben"), nil)
+	for _, test := range []struct {
+		name   string
+		change func(*object.Batch)
+		fault  Fault
+	}{
+		{"valid", nil, ""},
+		{"another lineage", func(r *object.Batch) { r.Lineage = stranger.ID }, FaultBatchLineage},
+		{"unknown extension", func(r *object.Batch) { r.Extensions = []object.Extension{{ID: 99, Critical: true}} }, FaultBatchExtension},
+		{"missing mark", func(r *object.Batch) { r.Mark.Block = object.Hash{9} }, FaultBatchMark},
+		{"mark of another height", func(r *object.Batch) { r.Mark.Height++ }, FaultBatchMark},
+		{"mark in another lineage", func(r *object.Batch) { r.Mark = stranger.Mark() }, FaultBatchMark},
+	} {
+		batch := b.stranded(b.ada, head, test.change, put("b", num("n", 1)))
+		_, err := b.CheckBatches(t.Context(), []object.Hash{batch.ID})
+		wantFault(t, test.name, err, test.fault, "")
+	}
+}
+
+func TestSubmittedBatchesComeWithTheirChunks(t *testing.T) {
+	b := newBook(t, 1)
+	valid := b.accepted(b.stranded(b.ada, b.root, nil, put("a", num("n", 1))))
+	other := b.accepted(b.stranded(b.ada, b.root, nil, put("b", num("n", 1))))
+	miscounted := b.stranded(b.ada, b.root, func(r *object.Batch) { r.Count, r.Chunks[0].Count = 2, 2 }, put("a", num("n", 1)))
+	for _, test := range []struct {
+		name   string
+		record []byte
+		chunks [][]byte
+		fault  Fault
+		says   string
+	}{
+		{"valid", valid.Record, valid.Data, "", ""},
+		{"no chunk", valid.Record, nil, FaultChunk, "0 chunks came"},
+		{"one chunk too many", valid.Record, slices.Concat(valid.Data, other.Data), FaultChunk, "2 chunks came"},
+		{"another chunk", valid.Record, other.Data, FaultChunk, "another one came"},
+		{"wrong count", miscounted.Encode(), valid.Data, FaultChunkCount, "holds 1"},
+	} {
+		_, err := ReadAccepted(test.record, valid.Seal[:], test.chunks)
+		wantFault(t, test.name, err, test.fault, test.says)
+	}
+}
+
+func TestOversizedRecordsAreNotSigned(t *testing.T) {
+	b := newBook(t, 1)
+	_, _, _, err := SignBatch(&object.Batch{Chunks: make([]object.ChunkRef, object.MaxChunks+1)}, b.ada)
+	wantFault(t, "batch", err, FaultBatchSize, "")
+
+	order := &object.Order{Kind: object.OrderPick, Items: make([]object.Selection, object.MaxOrderItems+1)}
+	_, err = PutOrder(b.scratch(), order, b.ada)
+	wantFault(t, "order", err, FaultOrderSize, "")
+}
+
+func TestCheckTextRefusesWhatCannotBeDecoded(t *testing.T) {
+	for text, want := range map[string]error{"four": nil, "five.": value.ErrLimit, "\xff": value.ErrSyntax} {
+		if err := CheckText("message", text, 4); !errors.Is(err, want) {
+			t.Errorf("%q: error is %v, want %v", text, err, want)
+		}
+	}
+}
+
+func TestPendingCallsAreSignedByTheirCaller(t *testing.T) {
+	b := newBook(t, 1)
+	p := NewPending(b.root)
+	p.Calls = &Callers{Key: b.ada.Identity.Key, Directory: b.Directory.ID}
+	for name, want := range map[string]error{"ada": nil, "ben": ErrCaller} {
+		c := Commitment{Branch: b.branch, Head: b.root, Author: person(name), Sealer: b.ada, Now: b.tick()}
+		if _, _, err := b.Commit(t.Context(), b.scratch(), p, c); !errors.Is(err, want) {
+			t.Errorf("commit by %s: error is %v, want %v", name, err, want)
+		}
+		if _, err := b.SignPending(b.scratch(), p, c, object.Hash{}); !errors.Is(err, want) {
+			t.Errorf("batch by %s: error is %v, want %v", name, err, want)
+		}
+	}
+}
+
+func TestSpansStayWithinTheirBatch(t *testing.T) {
+	b := newBook(t, 1)
+	batch := b.stranded(b.ada, b.root, nil, put("a", num("n", 1)), put("b", num("n", 1)))
+	for _, test := range []struct {
+		first, count uint64
+		fault        Fault
+	}{{0, 2, ""}, {1, 2, FaultNoTransaction}, {math.MaxUint64, 2, FaultNoTransaction}} {
+		err := b.executor(b.root, 1).Propose(t.Context(), []Span{{Batch: batch, First: test.first, Count: test.count}})
+		wantFault(t, fmt.Sprintf("%d from %d", test.count, test.first), err, test.fault, "it has 2 transactions")
+	}
+}
+
+func TestPublishedBodiesMatchExecutedBodies(t *testing.T) {
+	entry := func(batch byte, runs ...object.Run) object.Entry {
+		return object.Entry{Batch: object.Hash{batch}, Runs: runs}
+	}
+	first, third := object.Run{Count: 1}, object.Run{First: 2, Count: 1}
+	executed := &object.Body{Entries: []object.Entry{entry(1, first, third)}}
+	for _, test := range []struct {
+		name      string
+		published []object.Entry
+		fault     Fault
+		says      string
+	}{
+		{"the same", []object.Entry{entry(1, first, third)}, "", ""},
+		{"an entry more", []object.Entry{entry(1, first, third), entry(2, first)}, FaultEntryForm, "entry 1 takes what is no transaction"},
+		{"a run less", []object.Entry{entry(1, first)}, FaultEntryForm, "not in the form"},
+	} {
+		wantFault(t, test.name, compareBodies(&object.Body{Entries: test.published}, executed), test.fault, test.says)
+	}
+}
+
+func TestHeadersOfEdition2DescribeTheirBlock(t *testing.T) {
+	b := newBook(t, 1)
+	b.Edition = editions.Edition2
+	plain := b.commit(b.root, put("a", num("n", 1)))
+	opaque := b.commit(plain, one(table.Incr, "a", 0, num("n", 1)))
+	extended := func(block Block, id uint64, data ...byte) Block {
+		return b.altered(block, func(d *draft) {
+			d.header.Extensions = withEdition([]object.Extension{{ID: id, Critical: true, Data: data}}, b.Edition)
+		})
+	}
+	var noLists object.Hash
+	b.write(func(w store.Writer) {
+		var err error
+		noLists, err = putLarge(w, object.KindAccess, (&object.Access{}).Encode())
+		must.Do(t, err)
+	})
+
+	unmarked := b.altered(opaque, func(d *draft) { d.header.Extensions = plain.Extensions })
+
+	const notOpaque, noTime = "whether it adds, deletes or decides", "its horizon is no time"
+	b.validateCases(t, []faultCase{
+		{"plain", plain, "", ""},
+		{"opaque", opaque, "", ""},
+		{"plain but marked opaque", extended(plain, object.ExtensionOpaque), FaultExtensionForm, notOpaque},
+		{"opaque but not marked", unmarked, FaultExtensionForm, notOpaque},
+		{"opaque mark with data", extended(opaque, object.ExtensionOpaque, 1), FaultExtensionForm, notOpaque},
+		{"horizon without a merge", extended(plain, object.ExtensionHorizon, 5), FaultExtensionForm, "its horizon is 5"},
+		{"horizon of zero", extended(plain, object.ExtensionHorizon, 0), FaultExtensionForm, noTime},
+		{"horizon with a tail", extended(plain, object.ExtensionHorizon, 5, 5), FaultExtensionForm, noTime},
+		{"empty access lists", b.altered(plain, func(d *draft) { d.header.Access = noLists }), FaultAccess, "the record has none"},
+	})
+}
+
+func TestEdition0KnowsOneLanguageOfMergeLogic(t *testing.T) {
+	b := newBook(t, 1)
+	b.Logics = func(m MergeLogic) (Logic, error) { return sqlLogic(rules(string(m.Source))) }
+	logic := rules("ours")
+	logic.Language = 1
+	_, err := b.Found(t.Context(), b.scratch(), b.root, Founding{Name: "shop", Logic: logic}, b.tick(), b.ada)
+	if !errors.Is(err, ErrNoLogic) {
+		t.Errorf("error is %v, want %v", err, ErrNoLogic)
+	}
+
+	b.Edition = editions.Edition1
+	first := b.found(b.root, "shop", logic)
+	isEdition := func(e object.Extension) bool { return e.ID == object.ExtensionEdition }
+	b.validateCases(t, []faultCase{
+		{"edition 1", first, "", ""},
+		{"edition 0", b.altered(first, func(d *draft) {
+			d.header.Extensions = slices.DeleteFunc(d.header.Extensions, isEdition)
+		}), FaultFounding, "language"},
+	})
+}
+
+func TestResolversNeedAMergeOrder(t *testing.T) {
+	m := simple(t, "on *: sum;")
+	batch := m.stranded(m.ada, m.ours, nil, put("z", num("n", 1)))
+	order := m.order(m.ours, object.OrderPick, m.ada, func(o *object.Order) {
+		o.Branch, o.Mode, o.Items = m.base.Branch, object.ModeResolve, []object.Selection{{Batch: batch.ID, Count: 1}}
+	})
+	pick := m.make(plan{
+		parent: &m.ours, branch: m.base.Branch, orders: []object.Hash{order}, spans: []Span{{Batch: batch, Order: 1, Count: 1}},
+	})
+	pick = m.altered(pick, func(d *draft) { d.header.MergeMode, d.header.Resolver = object.ModeResolve, m.logic.Hash() })
+	wantFault(t, "pick", m.Validate(t.Context(), pick), FaultResolver, "no order merges anything")
+}
+
+func TestBlocksOfForksAreValidatedBeforeAMerge(t *testing.T) {
+	b := newBook(t, 1)
+	fork, ledger := *b, *b.Ledger
+	fork.Ledger, fork.ada = &ledger, person("ben")
+	_, fork.Directory = fork.newDirectory(fork.ada, b.Directory)
+	valid := fork.commit(b.root, put("a", num("n", 1)))
+	invalid := fork.altered(valid, func(d *draft) { d.header.State = b.root.Header.State })
+
+	for _, c := range []faultCase{{"valid", valid, "", ""}, {"wrong state", invalid, FaultSource, "state root"}} {
+		err := b.CheckForeign(t.Context(), []ancestry.Block{c.block.Node()}, nil)
+		wantFault(t, c.name+", as a base", err, c.fault, c.says)
+		err = b.CheckForeign(t.Context(), nil, map[object.Hash]ancestry.Block{c.block.ID: c.block.Node()})
+		wantFault(t, c.name+", on the source", err, c.fault, c.says)
+	}
+}
+
+func TestContentionNeedsATreeOfTheBlock(t *testing.T) {
+	b := newBook(t, 1)
+	block := b.commit(b.root, put("a", num("n", 1)), put("b", num("n", 1)))
+	spans, err := b.spansOf(t.Context(), block)
+	must.Do(t, err)
+	halves := dtt.Halves(dtt.Serial(1), dtt.Serial(1), []dtt.Claim{{Unit: maxClaimedAt, Value: []byte{1}}})
+	for _, test := range []struct {
+		name  string
+		tree  dtt.Tree
+		fault Fault
+	}{{"fits", dtt.Serial(2), ""}, {"too long", dtt.Serial(3), FaultTreeLength}, {"undeclared claim", halves, FaultTreeCut}} {
+		in := newFeed(b.Chain, b.Runtime, statelessDeclarer{b.Runtime}, spans, 1)
+		_, err := countContention(t.Context(), in, test.tree, 1, StageTransactions)
+		wantFault(t, test.name, err, test.fault, "")
+	}
+}
+
+func TestCutsClaimWhatTheStageDeclares(t *testing.T) {
+	b := newBook(t, 1)
+	batch := b.stranded(b.ada, b.root, nil, put("a", num("n", 1)), put("a", num("n", 2)))
+	claims := []dtt.Claim{{Unit: maxClaimedAt, Value: []byte{1}}}
+	for says, tree := range map[string]dtt.Tree{
+		"nothing is declared there": dtt.Halves(dtt.Serial(1), dtt.Serial(1), claims),
+		"of 3 transactions, not 2":  dtt.Halves(dtt.Serial(1), dtt.Serial(2), claims),
+	} {
+		err := b.executor(b.root, 1).Follow(t.Context(), []Span{{Batch: batch, Count: 2}}, tree)
+		wantFault(t, says, err, FaultTreeCut, says)
+	}
+}
+
+func TestACutClaimsOneValueForARow(t *testing.T) {
+	b := newBook(t, 1)
+	s := newStage(b.Runtime, 1)
+	batch := b.stranded(b.ada, b.root, nil, put("a", num("n", 1)), put("a", num("n", 2)))
+	b.fill(s, []Span{{Batch: batch, Count: 2}})
+	s.unitInfo = slices.Grow(s.unitInfo[:0], 2)[:2] // two units of the row in slot 0
+	c := s.newCheckpointer(nil, dtt.Serial(2), 0)
+
+	must.Do(t, c.Install(0, 0, []dtt.Claim{{Unit: 0, Value: []byte{1}}, {Unit: 1, Value: []byte{1}}}))
+	err := c.Install(0, 0, []dtt.Claim{{Unit: 0, Value: []byte{1}}, {Unit: 1, Value: []byte{2}}})
+	if err == nil || !strings.Contains(err.Error(), "two things at once") {
+		t.Errorf("error is %v", err)
+	}
+}
+
+// cancelling is a runtime that cancels a context when it runs a transaction, and counts the transactions.
+type cancelling struct {
+	Runtime
+	cancel func()
+	runs   int
+}
+
+func (r *cancelling) Run(tx *object.Transaction, dict any, view execution.View, m *execution.Merging, out *execution.Outcome) error {
+	r.cancel()
+	r.runs++
+	return r.Runtime.Run(tx, dict, view, m, out)
+}
+
+func TestLongLeavesCanBeCancelled(t *testing.T) {
+	const count = 1025 // a leaf looks at its context once in 1024 transactions
+	b := newBook(t, 1)
+	batch := b.stranded(b.ada, b.root, nil, slices.Repeat([][]table.Spec{one(table.Put, "a", table.Force, num("n", 1))}, count)...)
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	runtime := &cancelling{Runtime: b.Runtime, cancel: cancel}
+	b.Runtime = runtime
+
+	err := b.executor(b.root, 1).Follow(ctx, []Span{{Batch: batch, Count: count}}, dtt.Serial(count))
+	if !errors.Is(err, context.Canceled) || runtime.runs == count {
+		t.Errorf("%d of %d transactions ran, error is %v", runtime.runs, count, err)
+	}
+}
+
+// fixedCost is a runtime in which every transaction costs 600 steps.
+type fixedCost struct{ Runtime }
+
+func (r fixedCost) Run(tx *object.Transaction, dict any, view execution.View, m *execution.Merging, out *execution.Outcome) error {
+	err := r.Runtime.Run(tx, dict, view, m, out)
+	out.CostUnits = 600
+	return err
+}
+
+func TestCallsStayWithinTheStepLimit(t *testing.T) {
+	w := newTown(t)
+	w.Edition = editions.Edition2
+	w.change(directory.Change{Limit: &directory.Limit{Name: directory.BlockSteps, Steps: 1200}})
+	w.Runtime = fixedCost{w.Runtime}
+	p := NewPending(w.root)
+	for range 2 {
+		p.Open.Add(&object.Transaction{Kind: object.TransactionCall, Payload: []byte{0x80}})
+	}
+	calls := w.accepted(w.sign(w.ada, w.root, p, nil))
+	spans := []Span{{Batch: calls.Batch, Count: 2}}
+	rehearse := func() error {
+		r := w.Rehearse(t.Context(), w.branch, w.root)
+		_, _, err := r.Run(calls.Batch, calls.Chunks, []object.Run{{Count: 2}}, w.tick())
+		must.Do(t, err)
+		return r.CheckSteps()
+	}
+
+	must.Do(t, rehearse())
+	block := w.make(plan{parent: &w.root, spans: spans})
+	must.Do(t, w.Validate(t.Context(), block))
+
+	w.change(directory.Change{Limit: &directory.Limit{Name: directory.BlockSteps, Steps: 1199}})
+	if err := rehearse(); !errors.Is(err, ErrSteps) {
+		t.Errorf("rehearsal: error is %v, want %v", err, ErrSteps)
+	}
+	scratch := w.scratch()
+	x := w.NewExecutor(scratch, After(w.root, w.tick()))
+	must.Do(t, x.Propose(t.Context(), spans))
+	if _, err := w.Seal(t.Context(), scratch, Draft{Branch: w.branch, Run: x}, w.ada); !errors.Is(err, ErrSteps) {
+		t.Errorf("producer: error is %v, want %v", err, ErrSteps)
+	}
+	block = w.altered(block, func(d *draft) { d.header.Directory = w.Directory.ID })
+	wantFault(t, "validator", w.Validate(t.Context(), block), FaultSteps, "take 1200 steps")
+}
+
+func TestStepsNeedAReceiptForEachTransaction(t *testing.T) {
+	b := newBook(t, 1)
+	block := b.commit(b.root, put("a", num("n", 1)))
+	_, err := b.Steps(t.Context(), block)
+	wantFault(t, "valid", err, "", "")
+	_, err = b.Steps(t.Context(), b.altered(block, func(d *draft) { d.receipts = object.Receipts{} }))
+	wantFault(t, "no receipts", err, FaultReceipts, "more transactions than receipts")
+}
