@@ -1,0 +1,60 @@
+package inbox
+
+import (
+	"errors"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/go-git/go-billy/v5/memfs"
+
+	"aergo/branch"
+	"aergo/branch/wal"
+	"aergo/repo/object"
+)
+
+func TestMalformedRecordsAreRefused(t *testing.T) {
+	all := someSubmissions(t, 2)
+	accepted := func(change func(*branch.Accepted)) []byte {
+		a := *all[0]
+		change(&a)
+		return appendRecords(nil, acceptedRecord(&a))
+	}
+	decidedBy := func(block []byte) []byte {
+		receipt := all[0].Receipt
+		record := object.AppendBytes(object.AppendBytes(wal.Record(8, recordOutcome), receipt.Record), receipt.Seal[:])
+		record = object.AppendUint(object.AppendBytes(record, block), 1)
+		record = object.AppendExclusions(object.AppendRuns(record, receipt.Runs), nil)
+		return appendRecords(nil, object.AppendText(record, ""))
+	}
+	for _, test := range []struct {
+		name, says string // no words: the frame is valid
+		frame      []byte
+	}{
+		{"accepted", "", accepted(func(*branch.Accepted) {})},
+		{"decided", "", decidedBy(slices.Repeat([]byte{1}, object.HashSize))},
+		{"no records", "frame without records", appendRecords(nil)},
+		{"too few elements", "of 1 elements", appendRecords(nil, wal.Record(1, recordAccepted))},
+		{"another batch's chunk", "another one came", accepted(func(a *branch.Accepted) { a.Data = all[1].Data })},
+		{"another batch's receipt", "of another batch", accepted(func(a *branch.Accepted) { a.Receipt = all[1].Receipt })},
+		{"short block ID", "deciding block of 1 bytes", decidedBy([]byte{1})},
+		{"zero block ID", "or of zeros", decidedBy(make([]byte, object.HashSize))},
+	} {
+		_, err := parseInbox(1, test.frame)
+		switch {
+		case test.says == "" && err != nil:
+			t.Errorf("%s: %v", test.name, err)
+		case test.says != "" && (!errors.Is(err, wal.ErrDamaged) || !strings.Contains(err.Error(), test.says)):
+			t.Errorf("%s: error is %v, want %q", test.name, err, test.says)
+		}
+	}
+}
+
+// A reader would take a frame above the limit for damage, so none is written.
+func TestOversizedFramesAreNotWritten(t *testing.T) {
+	b := New(memfs.New(), "inboxes/master")
+	err := b.write(inboxOf(t, b), [][]byte{make([]byte, wal.MaxBytes)})
+	if err == nil || !strings.Contains(err.Error(), "more than it takes") {
+		t.Errorf("error is %v", err)
+	}
+}
