@@ -1,0 +1,212 @@
+package directory
+
+import (
+	"errors"
+	"slices"
+	"strings"
+	"testing"
+
+	"aergo/internal/test/must"
+	"aergo/repo/editions"
+	"aergo/repo/key"
+	"aergo/repo/object"
+)
+
+func wantRefusal(t *testing.T, name string, err, sentinel error, words string) {
+	t.Helper()
+	if !errors.Is(err, sentinel) || !strings.Contains(err.Error(), words) {
+		t.Errorf("%s: got %v, want %q with %q", name, err, sentinel, words)
+	}
+}
+
+func TestWhoMayNotAct(t *testing.T) {
+	d := town()
+	d.identities["gus"].Kind = Server
+	mayAct := func(k byte) error { return d.MayAct(keyOf(k), "somebody", func() uint64 { return 1000 }) }
+	must.Do(t, mayAct(2))
+
+	for k, words := range map[byte]string{
+		99: "does not know the key", 4: "is revoked", 3: "has been replaced", 7: "it is a server", 6: "is valid from", 5: "was valid until",
+	} {
+		wantRefusal(t, words, mayAct(k), ErrMayNotAct, words)
+	}
+}
+
+func TestChangeRefusals(t *testing.T) {
+	d := voting(t)
+	d.identities["hal"].Addresses = []string{"host:1"}
+	fresh, addresses := keyOf(50), []string{"host:1"}
+	protect := func(approvals uint64, from ...string) Change {
+		return Change{Protect: &Protection{Branch: "master", ID: object.Hash{1}, Head: object.Hash{2}, Approvals: approvals, From: from}}
+	}
+	settings := []Setting{{SettingSeats, "2"}}
+
+	for _, valid := range []Change{
+		{Add: &Identity{Name: "ivy", Kind: Server, Key: fresh, Addresses: []string{"host:2"}}},
+		{Attach: &KeyOf{"ben", fresh}}, {Rotate: &Rotation{Name: "ben", Key: fresh}}, {Replace: &Identity{Name: "hal", Key: fresh}},
+		{Revoke: "ben"}, {Grant: &Grant{"ben", "*", Read}}, {Limit: &Limit{CallSteps, maxSteps}}, protect(1, "ben"),
+		{Candidate: &Candidate{Name: "hal"}}, {Propose: &Amendment{By: "hal", Settings: settings}}, {Ballot: &Ballot{"hal", 1, true}},
+	} {
+		_, err := d.Specs(valid)
+		must.Do(t, err)
+	}
+
+	for _, c := range []struct {
+		name   string
+		change Change
+		want   error
+		words  string
+	}{
+		{"add without a key", Change{Add: &Identity{Name: "ivy"}}, ErrBadChange, "needs a key"},
+		{"add with a reserved name", Change{Add: &Identity{Name: Anyone, Key: fresh}}, key.ErrBadName, Anyone},
+		{"taken address", Change{Add: &Identity{Name: "ivy", Kind: Server, Key: fresh, Addresses: addresses}}, ErrBadChange, "of hal"},
+		{"the owner expires", Change{Add: &Identity{Name: "ada", Until: 1}}, ErrBadChange, "valid always"},
+		{"the owner begins later", Change{Add: &Identity{Name: "ada", Since: 1}}, ErrBadChange, "valid always"},
+		{"add again with another key", Change{Add: &Identity{Name: "ben", Key: fresh}}, ErrBadChange, "has another key"},
+		{"add with another's key", Change{Add: &Identity{Name: "ivy", Key: keyOf(2)}}, ErrKeyTaken, "of ben"},
+		{"attach no key", Change{Attach: &KeyOf{Name: "ben"}}, ErrBadChange, "needs a key"},
+		{"withdraw a missing grant", Change{Grant: &Grant{"ben", "*", None}}, ErrUnknown, "grant to ben"},
+		{"grant to a stranger", Change{Grant: &Grant{"ivy", "*", Read}}, ErrUnknown, "ivy"},
+		{"rotate a stranger", Change{Rotate: &Rotation{Name: "ivy", Key: fresh}}, ErrUnknown, "ivy"},
+		{"rotate to no key", Change{Rotate: &Rotation{Name: "ben"}}, ErrBadChange, "needs a key"},
+		{"rotate to the same key", Change{Rotate: &Rotation{Name: "ben", Key: keyOf(2)}}, ErrKeyTaken, "the key that ben has"},
+		{"replace a client", Change{Replace: &Identity{Name: "ben", Key: fresh}}, ErrBadChange, "no server"},
+		{"replace at a taken address", Change{Replace: &Identity{Name: "ada", Key: fresh, Addresses: addresses}}, ErrBadChange, "of hal"},
+		{"revoke the owner", Change{Revoke: "ada"}, ErrBadChange, "not revoked"},
+		{"revoke a stranger", Change{Revoke: "ivy"}, ErrUnknown, "ivy"},
+		{"revoke twice", Change{Revoke: "dan"}, ErrBadChange, "revoked already"},
+		{"unknown limit", Change{Limit: &Limit{"rows", 1}}, ErrBadChange, "no limit"},
+		{"limit too high", Change{Limit: &Limit{CallSteps, maxSteps + 1}}, ErrBadChange, "at most"},
+		{"too many approvals", protect(MaxApprovals + 1), ErrBadChange, "1 to 16 approvals"},
+		{"approval by a stranger", protect(1, "ivy"), ErrUnknown, "ivy"},
+		{"a client proposes", Change{Propose: &Amendment{By: "ben", Settings: settings}}, ErrBadChange, "ben is neither"},
+		{"a client votes", Change{Ballot: &Ballot{"ben", 1, true}}, ErrBadChange, "was no delegate"},
+		{"vote on amendment 0", Change{Ballot: &Ballot{"hal", 0, true}}, ErrBadChange, "nobody has proposed"},
+		{"enact an unknown amendment", Change{Enact: 2}, ErrBadChange, "nobody has proposed"},
+	} {
+		_, err := d.Specs(c.change)
+		wantRefusal(t, c.name, err, c.want, c.words)
+	}
+}
+
+func TestChangesThatTheStateRulesOut(t *testing.T) {
+	yes := Change{Ballot: &Ballot{"hal", 1, true}}
+	noCandidate := func(d *Directory) { delete(d.candidates, "hal") }
+	founding := Founding{
+		Network: Network{SlotMillis: 1000, Seats: 1, TermRounds: 1, WindowRounds: 1, CertifyEvery: 1, Governor: "council"},
+		Anchor:  object.Hash{1}, Tokens: 1,
+	}
+
+	for _, c := range []struct {
+		name    string
+		prepare func(*Directory)
+		change  Change
+		want    error
+		words   string
+	}{
+		{"vote after enactment", func(d *Directory) { d.amendments[0].Enacted = 9 }, yes, ErrBadChange, "in force already"},
+		{"yes after no", func(d *Directory) { d.amendments[0].No = []string{"hal"} }, yes, ErrBadChange, "has voted against"},
+		{"resign as no candidate", noCandidate, Change{Candidate: &Candidate{Name: "hal", Resigned: true}}, ErrBadChange, "no candidate"},
+		{"stand without an anchor", noCandidate, Change{Candidate: &Candidate{Name: "hal"}}, ErrBadChange, "needs an anchor"},
+		{"found with a governor", func(d *Directory) { d.network = nil }, Change{Found: &founding}, ErrBadChange, "without a governor"},
+		{
+			"the founder's key before it has a row", func(d *Directory) { delete(d.keys, d.Founder.Key) },
+			Change{Add: &Identity{Name: "ivy", Key: keyOf(1)}}, ErrKeyTaken, "it is the owner's",
+		},
+	} {
+		d := voting(t)
+		c.prepare(d)
+		_, err := d.Specs(c.change)
+		wantRefusal(t, c.name, err, c.want, c.words)
+	}
+}
+
+func TestReusingAnOwnKeyGetsAHint(t *testing.T) {
+	for name, want := range map[string]bool{"cleo": true, "ben": false} {
+		_, err := town().Specs(Change{Rotate: &Rotation{Name: name, Key: keyOf(3)}}) // the key that cleo had before
+		wantRefusal(t, name, err, ErrKeyTaken, "of cleo")
+		if hinted := errors.As(err, new(hintedError)); hinted != want {
+			t.Errorf("%s: hinted is %v, want %v", name, hinted, want)
+		}
+	}
+}
+
+func TestProtectionNeedsItsEdition(t *testing.T) {
+	d, after, p := town(), town(), &Protection{Branch: "master"}
+	after.protections = []*Protection{p}
+	must.Do(t, d.Allows(editions.Edition2, Change{Protect: p}))
+	must.Do(t, d.CheckEdition(editions.Edition2, &after.View))
+
+	wantRefusal(t, "change", d.Allows(editions.Edition1, Change{Protect: p}), ErrEdition, "rule of a branch")
+	wantRefusal(t, "block", d.CheckEdition(editions.Edition1, &after.View), ErrInvalid, "protects a branch")
+}
+
+func TestANetworkIsFoundedWithoutAmendments(t *testing.T) {
+	check := func(change func(*View)) error {
+		after := voting(t)
+		change(&after.View)
+		return town().CheckAmendments(editions.Edition2, 0, &after.View)
+	}
+	must.Do(t, check(func(v *View) { v.amendments = nil }))
+	wantRefusal(t, "amendment", check(func(*View) {}), ErrInvalid, "is founded without")
+	wantRefusal(t, "governor", check(func(v *View) { v.amendments, v.network.Governor = nil, "council" }), ErrInvalid, "is founded without")
+}
+
+func TestRowsThatContradictEachOther(t *testing.T) {
+	proposed := func(numbers ...uint64) map[uint64]*Amendment {
+		all := map[uint64]*Amendment{}
+		for _, n := range numbers {
+			all[n] = &Amendment{Number: n, Voters: []string{"ada"}}
+		}
+		return all
+	}
+	valid := func() *Directory {
+		d := networked()
+		d.amendmentRows = amendmentRows{proposed: proposed(1), ballots: []Ballot{{"ada", 1, true}}, enacted: map[uint64]uint64{1: 5}}
+		return d
+	}
+	must.Do(t, valid().check())
+
+	for _, c := range []struct {
+		name   string
+		change func(*Directory)
+		words  string
+	}{
+		{"key of a stranger", func(d *Directory) { delete(d.identities, "fay") }, `"fay", who is not known`},
+		{"key without a row", func(d *Directory) { delete(d.keys, keyOf(6)) }, "not among the keys"},
+		{"another's key", func(d *Directory) { d.identities["dan"].Key = keyOf(2) }, "not among the keys"},
+		{"too many seats", func(d *Directory) { d.settings[SettingSeats] = maxSeats + 1 }, "65 seats, at most 64"},
+		{"amendments without a network", func(d *Directory) { clear(d.settings) }, "amendments, and no network"},
+		{"ballot of a client", func(d *Directory) { d.amendmentRows.ballots[0].Name = "ben" }, "ben has no vote"},
+		{"ballot on no amendment", func(d *Directory) { d.amendmentRows.ballots[0].Number = 2 }, "ada has no vote"},
+		{"enactment of no amendment", func(d *Directory) { d.amendmentRows.enacted[2] = 6 }, "was not proposed"},
+		{"gap in the numbers", func(d *Directory) { d.amendmentRows.proposed = proposed(1, 3) }, "amendment 2 is missing"},
+	} {
+		d := valid()
+		c.change(d)
+		if err := d.check(); err == nil || !strings.Contains(err.Error(), c.words) {
+			t.Errorf("%s: got %v, want %q", c.name, err, c.words)
+		}
+	}
+}
+
+func TestProtectionRules(t *testing.T) {
+	for _, c := range []struct {
+		name   string
+		change func(*Protection)
+		words  string
+	}{
+		{"no name", func(p *Protection) { p.Branch = "" }, "it needs the name"},
+		{"long name", func(p *Protection) { p.Branch = strings.Repeat("a", maxBranchBytes+1) }, "it needs the name"},
+		{"no ID", func(p *Protection) { p.ID = object.Hash{} }, "it needs the name"},
+		{"no head", func(p *Protection) { p.Head = object.Hash{} }, "it needs the name"},
+		{"too many subjects", func(p *Protection) { p.From = slices.Repeat([]string{"ben"}, MaxApprovals+1) }, "more than 16"},
+		{"invalid subject", func(p *Protection) { p.From = []string{Anyone} }, "nobody's name"},
+	} {
+		p := Protection{Branch: "master", ID: object.Hash{1}, Head: object.Hash{2}, Approvals: 1}
+		c.change(&p)
+		if got := p.brokenRule(); !strings.Contains(got, c.words) {
+			t.Errorf("%s: got %q, want %q", c.name, got, c.words)
+		}
+	}
+}
