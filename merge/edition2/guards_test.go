@@ -1,0 +1,111 @@
+package edition2_test
+
+import (
+	"context"
+	"errors"
+	"testing"
+
+	"aergo/branch"
+	"aergo/internal/test/must"
+	"aergo/internal/test/repotest"
+	"aergo/merge/edition2"
+	"aergo/repo"
+	"aergo/repo/object"
+	"aergo/repo/store"
+	"aergo/table/execution"
+	"aergo/table/value"
+)
+
+// diverge returns the sides of a merge after each has run a statement. In the base, row a of table t has 0 in
+// the integer columns n and m. The target is checked out.
+func diverge(t *testing.T, ours, theirs string) (*product, branch.Sides) {
+	t.Helper()
+	p := newProduct(t)
+	commit := func(statements ...string) branch.Block {
+		for _, sql := range statements {
+			_, err := p.r.Execute(t.Context(), repo.ExecuteRequest{SQL: sql}, nil)
+			must.Do(t, err)
+		}
+		b, err := p.ledger.Block(t.Context(), repotest.Commit(t, p.r, "edit").Block)
+		must.Do(t, err)
+		return b
+	}
+
+	commit("CREATE TABLE t (id TEXT PRIMARY KEY, n INTEGER, m INTEGER)", "INSERT INTO t VALUES ('a', 0, 0)")
+	repotest.CheckoutNew(t, p.r, "source")
+	source := commit(theirs)
+	repotest.Checkout(t, p.r, "master")
+	target := commit(ours)
+	return p, branch.Sides{
+		Next:   branch.Next{Parent: &target, Absorbed: &source, Now: target.TimeMillis + 1},
+		Target: target, Source: source, Nodes: p.ledger.Objects, Directory: p.ledger.Directory,
+	}
+}
+
+func TestDropOfAnEditedColumnWaits(t *testing.T) {
+	for edit, want := range map[string]int{"UPDATE t SET m = 1": 0, "UPDATE t SET n = 1": 1} {
+		p, _ := diverge(t, edit, "ALTER TABLE t DROP COLUMN n")
+		m, err := p.r.Merge(t.Context(), repo.MergeRequest{Source: "source"})
+		must.Do(t, err)
+		if len(m.Excluded) != want || want > 0 && m.Excluded[0].Reason != object.ReasonFieldChanged {
+			t.Errorf("after %s the merge excludes %+v, want %d for a changed field", edit, m.Excluded, want)
+		}
+	}
+}
+
+// swappedObject reads one object in the place of another.
+type swappedObject struct {
+	store.Reader
+	asked, given object.Hash
+}
+
+func (s swappedObject) Get(ctx context.Context, id object.Hash) ([]byte, error) {
+	if id == s.asked {
+		id = s.given
+	}
+	return s.Reader.Get(ctx, id)
+}
+
+// The source's verdict tree has a batch that the body of its block lacks.
+func TestVerdictThatNoBlockGaveIsRefused(t *testing.T) {
+	p, sides := diverge(t, "UPDATE t SET m = 1", "UPDATE t SET n = 1")
+	_, err := edition2.Merger{}.Reconcile(t.Context(), p.ledger, sides)
+	must.Do(t, err)
+
+	spoiled := *p.ledger
+	spoiled.Objects = swappedObject{p.ledger.Objects, sides.Source.Entries, sides.Target.Entries}
+	_, err = edition2.Merger{}.Reconcile(t.Context(), &spoiled, sides)
+	if !errors.Is(err, branch.FaultAccountRoot) {
+		t.Errorf("got %v, want %v", err, branch.FaultAccountRoot)
+	}
+}
+
+// fixedAnswer is merge logic that answers every conflict with one encoded value.
+type fixedAnswer []byte
+
+func (fixedAnswer) Looks(string, string) ([]string, bool) { return nil, true }
+func (fixedAnswer) Mends(string) bool                     { return false }
+func (fixedAnswer) NeedsTimes() bool                      { return false }
+func (fixedAnswer) Close() error                          { return nil }
+
+func (a fixedAnswer) Resolve(*execution.Conflict) (execution.Resolution, error) {
+	return execution.Resolution{Value: a}, nil
+}
+
+func TestAnswerOfMergeLogicHasToFitItsColumn(t *testing.T) {
+	p, sides := diverge(t, "UPDATE t SET n = 1", "UPDATE t SET n = 2")
+	sides.Mode = object.ModeResolve
+	for name, test := range map[string]struct {
+		answer fixedAnswer
+		want   error
+	}{
+		"an integer": {value.AppendInt(nil, 3), nil},
+		"a text":     {value.AppendText(nil, "three"), execution.ErrResolver},
+	} {
+		sides.Resolving = &branch.Resolving{Logic: test.answer}
+		_, err := edition2.Merger{}.Reconcile(t.Context(), p.ledger, sides)
+		if !errors.Is(err, test.want) {
+			t.Errorf("%s: got %v, want %v", name, err, test.want)
+		}
+	}
+}
