@@ -52,7 +52,7 @@ func TestAcceptAll(t *testing.T) {
 	for range 9 {
 		author.write(func(inner store.Writer) {
 			w := &recorder{Writer: inner}
-			p := NewPending(head)
+			p := NewPendingBatch(head)
 			people.fill(author, w, p, head, 1+rng.IntN(60))
 			must.Do(t, p.CloseChunk(w, true))
 			batch, err := PutBatch(w, &object.Batch{

@@ -9,7 +9,7 @@ import (
 )
 
 // AcceptedBatch is a submitted batch with its chunks, its signature and the receipt that was given for it.
-type Accepted struct {
+type AcceptedBatch struct {
 	Batch   Batch
 	Record  []byte // the batch, encoded
 	Seal    key.Signature
@@ -20,12 +20,12 @@ type Accepted struct {
 
 // ReadAcceptedBatch decodes a batch and its chunks. data must hold all chunks of the batch, in order. No
 // signature is verified. The error wraps object.ErrMalformed or ErrInvalid.
-func ReadAccepted(record, seal []byte, data [][]byte) (*Accepted, error) {
+func ReadAcceptedBatch(record, seal []byte, data [][]byte) (*AcceptedBatch, error) {
 	batch, err := object.DecodeBatch(record)
 	if err != nil {
 		return nil, err
 	}
-	a := &Accepted{Batch: Batch{ID: object.Sum(record), Batch: batch}, Record: record, Data: data}
+	a := &AcceptedBatch{Batch: Batch{ID: object.Sum(record), Batch: batch}, Record: record, Data: data}
 	if a.Seal, err = key.SignatureFromBytes(seal); err != nil {
 		return nil, fmt.Errorf("batch %s: %w", a.Batch.ID.Short(), err)
 	}
@@ -54,7 +54,7 @@ func ReadAccepted(record, seal []byte, data [][]byte) (*Accepted, error) {
 }
 
 // SizeBytes returns the size of the batch with its chunks.
-func (a *Accepted) SizeBytes() int {
+func (a *AcceptedBatch) SizeBytes() int {
 	n := len(a.Record)
 	for _, d := range a.Data {
 		n += len(d)
@@ -63,7 +63,7 @@ func (a *Accepted) SizeBytes() int {
 }
 
 // Put writes the batch and its chunks.
-func (a *Accepted) Put(w store.Writer) error {
+func (a *AcceptedBatch) Put(w store.Writer) error {
 	for i, ref := range a.Batch.Batch.Chunks {
 		if err := w.Put(object.KindChunk, ref.Hash, a.Data[i]); err != nil {
 			return err

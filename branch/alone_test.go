@@ -30,7 +30,7 @@ func (w wanderer) Declare(tx *object.Transaction, dict any, resolver execution.R
 
 func (w wanderer) Declarer(execution.View) execution.Declarer { return statelessDeclarer{w} }
 
-func (w wanderer) Run(tx *object.Transaction, dict any, view execution.View, m *execution.Merging, out *execution.Outcome) error {
+func (w wanderer) Run(tx *object.Transaction, dict any, view execution.View, m *execution.MergeContext, out *execution.Outcome) error {
 	if tx.Kind != object.TransactionCall {
 		return w.Runtime.Run(tx, dict, view, m, out)
 	}
@@ -65,7 +65,7 @@ func TestTransactionsThatDeclareNothingRunAlone(t *testing.T) {
 	for _, calls := range []int{1, 10, 100} {
 		b, head := seeded(t, rng)
 		b.Runtime = wanderer{table.NewRuntime()}
-		p := NewPending(head)
+		p := NewPendingBatch(head)
 		b.write(func(w store.Writer) {
 			people := &crowd{rng: rng, rows: 60, hot: 2}
 			for range calls {

@@ -13,10 +13,10 @@ import (
 // AsyncExecutor executes transactions in the background while an author is still adding them to a
 // PendingBatch. It updates the state once per stage, which suits changes that are scattered over a table. For
 // changes in key order, see Ingest.
-type Ahead struct {
+type AsyncExecutor struct {
 	ledger     *Ledger
 	fresh      *chain.FreshChunks
-	pending    *Pending
+	pending    *PendingBatch
 	x          *Executor
 	before     state.Tree
 	sent       int // number of closed chunks that were sent
@@ -30,12 +30,12 @@ var errAborted = errors.New("author has given up")
 
 // NewAsyncExecutor executes the transactions already in p, and prepares for the given number of further ones.
 // The caller must call Finish or Abort.
-func (l *Ledger) NewAhead(ctx context.Context, w store.Writer, p *Pending, head Block, transactions int) (*Ahead, error) {
+func (l *Ledger) NewAsyncExecutor(ctx context.Context, w store.Writer, p *PendingBatch, head Block, transactions int) (*AsyncExecutor, error) {
 	x, err := l.resumePending(ctx, w, p, head)
 	if err != nil {
 		return nil, err
 	}
-	a := &Ahead{
+	a := &AsyncExecutor{
 		ledger:  l,
 		fresh:   chain.NewFreshChunks(w),
 		pending: p,
@@ -66,12 +66,12 @@ func (l *Ledger) NewAhead(ctx context.Context, w store.Writer, p *Pending, head 
 }
 
 // State returns the state before the new transactions. It shares its node cache with the execution.
-func (a *Ahead) State() state.Tree { return a.before }
+func (a *AsyncExecutor) State() state.Tree { return a.before }
 
 // Advance closes the open chunk if it is large enough, and queues it for execution.
-func (a *Ahead) Advance() error { return a.close(false) }
+func (a *AsyncExecutor) Advance() error { return a.close(false) }
 
-func (a *Ahead) close(all bool) error {
+func (a *AsyncExecutor) close(all bool) error {
 	if err := a.pending.CloseChunk(a.fresh, all); err != nil {
 		return err
 	}
@@ -88,7 +88,7 @@ func (a *Ahead) close(all bool) error {
 
 // Finish executes the remaining transactions and stores the result in the PendingBatch. If a transaction does
 // not apply, the error is an *ExcludedError and the PendingBatch must be discarded.
-func (a *Ahead) Finish() error {
+func (a *AsyncExecutor) Finish() error {
 	if err := a.close(true); err != nil {
 		return err
 	}
@@ -102,7 +102,7 @@ func (a *Ahead) Finish() error {
 
 // Abort stops the execution and waits for it. Unless Finish has succeeded, the PendingBatch must be
 // discarded.
-func (a *Ahead) Abort() {
+func (a *AsyncExecutor) Abort() {
 	if !a.isComplete {
 		close(a.chunks)
 	}

@@ -24,7 +24,7 @@ func bookOf(b *testing.B, rows, n int, tx func(i int) []table.Spec) (*book, Bloc
 		}
 		head = bk.commit(head, base...)
 	}
-	p := NewPending(head)
+	p := NewPendingBatch(head)
 	overlay := NewOverlay(b.Context(), bk.Runtime, bk.State(head))
 	bk.write(func(w store.Writer) {
 		for i := range n {
@@ -124,7 +124,7 @@ func BenchmarkIngest(b *testing.B) {
 	head := bk.commit(bk.root, put("count", num("n", 0)))
 	for b.Loop() {
 		s := bk.scratch()
-		p := NewPending(head)
+		p := NewPendingBatch(head)
 		in, err := bk.NewIngest(b.Context(), s, p, head)
 		must.Do(b, err)
 		bk.feed(in, n)

@@ -20,17 +20,17 @@ type (
 	// Batch is a batch with its ID.
 	Batch = chain.Batch
 	// VerdictTree holds the verdict of every transaction that a branch has seen.
-	Account = chain.Account
+	VerdictTree = chain.VerdictTree
 	// BatchVerdicts holds verdicts of one batch on a branch.
-	AccountEntry = chain.AccountEntry
+	BatchVerdicts = chain.BatchVerdicts
 )
 
 // EachMissing is chain.EachMissing.
-func Missing(ctx context.Context, target, source Account, fn func(AccountEntry) error) error {
-	return chain.Missing(ctx, target, source, fn)
+func EachMissing(ctx context.Context, target, source VerdictTree, fn func(BatchVerdicts) error) error {
+	return chain.EachMissing(ctx, target, source, fn)
 }
 
 // EachDecidedInBoth is chain.EachDecidedInBoth.
-func Decided(ctx context.Context, a, b Account, fn func(markHeight uint64, batch object.Hash, inA, inB []object.Run) error) error {
-	return chain.Decided(ctx, a, b, fn)
+func EachDecidedInBoth(ctx context.Context, a, b VerdictTree, fn func(markHeight uint64, batch object.Hash, inA, inB []object.Run) error) error {
+	return chain.EachDecidedInBoth(ctx, a, b, fn)
 }

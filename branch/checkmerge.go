@@ -31,7 +31,7 @@ func (p *preparedBlock) reconcileAndCheck(ctx context.Context, l *Ledger, m Side
 		return nil, err
 	}
 
-	all, found := m.Spans, &Reconciled{}
+	all, found := m.Spans, &Reconciliation{}
 	others := slices.IndexFunc(all, func(s Span) bool { return s.Order != order })
 	if others < 0 {
 		others = len(all)
@@ -143,7 +143,7 @@ func checkOpaque(b Block, want bool) error {
 }
 
 // Extensions returns the extensions that the merge's header must have.
-func (r *Reconciled) Extensions() []object.Extension {
+func (r *Reconciliation) Extensions() []object.Extension {
 	if r.HorizonMillis == 0 {
 		return nil
 	}

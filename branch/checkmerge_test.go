@@ -11,10 +11,10 @@ import (
 )
 
 // fixedMerger gives the same answer for every merge.
-type fixedMerger Reconciled
+type fixedMerger Reconciliation
 
-func (m fixedMerger) Reconcile(context.Context, *Ledger, Sides) (*Reconciled, error) {
-	answer := Reconciled(m)
+func (m fixedMerger) Reconcile(context.Context, *Ledger, Sides) (*Reconciliation, error) {
+	answer := Reconciliation(m)
 	answer.Spans = slices.Clone(m.Spans)
 	return &answer, nil
 }

@@ -33,7 +33,7 @@ func (r *trespasser) Declare(tx *object.Transaction, dict any, resolver executio
 
 func (r *trespasser) Declarer(execution.View) execution.Declarer { return statelessDeclarer{r} }
 
-func (r *trespasser) Run(tx *object.Transaction, dict any, view execution.View, m *execution.Merging, out *execution.Outcome) error {
+func (r *trespasser) Run(tx *object.Transaction, dict any, view execution.View, m *execution.MergeContext, out *execution.Outcome) error {
 	if err := r.Runtime.Run(tx, dict, view, m, out); err != nil {
 		return err
 	}
@@ -163,7 +163,7 @@ type failing struct {
 	why error
 }
 
-func (r failing) Run(tx *object.Transaction, dict any, view execution.View, m *execution.Merging, out *execution.Outcome) error {
+func (r failing) Run(tx *object.Transaction, dict any, view execution.View, m *execution.MergeContext, out *execution.Outcome) error {
 	if len(tx.Payload) == 0 {
 		return r.why
 	}
@@ -172,7 +172,7 @@ func (r failing) Run(tx *object.Transaction, dict any, view execution.View, m *e
 
 func TestFailureToExecuteIsNoVerdict(t *testing.T) {
 	b := newBook(t, 4)
-	p := NewPending(b.root)
+	p := NewPendingBatch(b.root)
 	var txs [][]table.Spec
 	for i := range 300 {
 		txs = append(txs, put(fmt.Sprint(i), num("a", 1)))

@@ -20,7 +20,7 @@ import (
 
 // SetReconciliation passes the Merger's result to the executor. It must be called before the merge's
 // transactions run.
-func (x *Executor) Merges(r *Reconciled) { x.reconciliation = r }
+func (x *Executor) SetReconciliation(r *Reconciliation) { x.reconciliation = r }
 
 // loadConflicts applies the edits of a pending reconciliation, and loads the conflict records.
 func (x *Executor) loadConflicts(ctx context.Context) (err error) {
@@ -69,7 +69,7 @@ func (x *Executor) applyEdits(ctx context.Context, edits []state.Edit) (err erro
 }
 
 // watchedEffects returns deep copies of the effects on rows that the conflict set watches.
-func watchedEffects(set *conflicts.Book, effects []execution.Effect) (out []execution.Effect) {
+func watchedEffects(set *conflicts.Set, effects []execution.Effect) (out []execution.Effect) {
 	if set == nil || !set.IsWatching() {
 		return nil
 	}
@@ -106,7 +106,7 @@ func (x *Executor) recordOutcome(span *Span, i int) {
 	case d.verdict == object.VerdictDropped:
 		x.conflicts.Decide(id, cellmerge.GivenUp)
 	case d.exclusion != nil:
-		waits := conflicts.Standing{Decision: x.conflicts.Standing(id).Decision, IsAbsent: true}
+		waits := conflicts.Status{Decision: x.conflicts.Status(id).Decision, IsAbsent: true}
 		if len(d.exclusion.Key) > 0 {
 			cell := s.conflictCells(i, d.exclusion)[0]
 			waits.Row = cell.Key
@@ -114,7 +114,7 @@ func (x *Executor) recordOutcome(span *Span, i int) {
 			waits.EndsByEdit = !span.Merged
 		}
 		if !span.Replayed {
-			x.conflicts.SetStanding(id, waits)
+			x.conflicts.SetStatus(id, waits)
 		}
 	case span.Replayed:
 		x.conflicts.Decide(id, cellmerge.Done)
@@ -122,8 +122,8 @@ func (x *Executor) recordOutcome(span *Span, i int) {
 
 	for j := range d.watched {
 		if it.tx.Kind == object.TransactionCall {
-			x.conflicts.Call(&d.watched[j])
-		} else if !span.Merged && x.conflicts.Edit(&d.watched[j]) {
+			x.conflicts.ApplyCall(&d.watched[j])
+		} else if !span.Merged && x.conflicts.ApplyEdit(&d.watched[j]) {
 			x.isOpaque = true
 		}
 	}

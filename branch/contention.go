@@ -16,12 +16,12 @@ import (
 // lists. It executes nothing and checks no signature. Only transactions of one stage count as conflicting,
 // since different stages never run in parallel. The result has the top rows for each node of tree, and
 // contention.RootRows for the whole block.
-func (l *Ledger) Hot(ctx context.Context, b Block, tree dtt.Tree, top int) (*contention.Hotness, error) {
+func (l *Ledger) Contention(ctx context.Context, b Block, tree dtt.Tree, top int) (*contention.Report, error) {
 	spans, err := l.spansOf(ctx, b)
 	if err != nil {
 		return nil, err
 	}
-	declarer, err := l.Touching(ctx, b)
+	declarer, err := l.DeclarerFor(ctx, b)
 	if err != nil {
 		return nil, err
 	}
@@ -36,7 +36,7 @@ func (l *Ledger) Hot(ctx context.Context, b Block, tree dtt.Tree, top int) (*con
 }
 
 // countContention implements Contention for the transactions of a feed, in stages of the given size.
-func countContention(ctx context.Context, in *feed, tree dtt.Tree, top, stageTransactions int) (*contention.Hotness, error) {
+func countContention(ctx context.Context, in *feed, tree dtt.Tree, top, stageTransactions int) (*contention.Report, error) {
 	s, counter, count := newStage(in.runtime, 1), contention.NewCounter(tree, top), 0
 	err := in.each(ctx, func(it *stageTx, declared []execution.Access) error {
 		s.add(*it, declared)

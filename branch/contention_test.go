@@ -88,7 +88,7 @@ func TestHotRowsAreWhereTransactionsMeet(t *testing.T) {
 	rng := random.New(t)
 	for range 6 {
 		b, head := seeded(t, rng)
-		p := NewPending(head)
+		p := NewPendingBatch(head)
 		c := &crowd{rng: rng, rows: 20 + rng.IntN(200), hot: rng.IntN(10), wild: rng.IntN(2) == 0, line: rng.IntN(3) == 0}
 		b.write(func(w store.Writer) { c.fill(b, w, p, head, 50+rng.IntN(150)) })
 		batch := b.sign(b.ada, head, p, nil)
@@ -134,7 +134,7 @@ func TestHotRowsAreWhereTransactionsMeet(t *testing.T) {
 
 // checkHot checks the counts of a node by the rows at which each of its transactions meets
 // others.
-func checkHot(t *testing.T, h *contention.Hotness, got []contention.HotCount, top int, rows []map[string]bool) {
+func checkHot(t *testing.T, h *contention.Report, got []contention.HotCount, top int, rows []map[string]bool) {
 	t.Helper()
 	want := map[string]int{}
 	for _, m := range rows {
@@ -216,12 +216,12 @@ func TestHotLeavesOutWhatIsDecided(t *testing.T) {
 	if h.Meeting != 2 || len(h.Counts[0]) != 1 || h.Counts[0][0].Transactions != 2 || !slices.Equal(h.Rows[0].Fields, []string{"n"}) {
 		t.Errorf("%+v", h)
 	}
-	h, err = b.Hot(t.Context(), first, dtt.Serial(1), 3)
+	h, err = b.Contention(t.Context(), first, dtt.Serial(1), 3)
 	must.Do(t, err)
 	if h.Meeting != 0 || len(h.Rows) != 0 || len(h.Counts) != 1 {
 		t.Errorf("of one transaction: %+v", h)
 	}
-	h, err = b.Hot(t.Context(), b.root, dtt.Tree{}, 3)
+	h, err = b.Contention(t.Context(), b.root, dtt.Tree{}, 3)
 	must.Do(t, err)
 	if len(h.Counts) != 0 {
 		t.Errorf("of the root: %+v", h)
@@ -232,7 +232,7 @@ func TestHotLeavesOutWhatIsDecided(t *testing.T) {
 func TestHotCountsWhatRunsAlone(t *testing.T) {
 	b := newBook(t, 1)
 	b.Runtime = wanderer{table.NewRuntime()}
-	p := NewPending(b.root)
+	p := NewPendingBatch(b.root)
 	b.author(p, NewOverlay(t.Context(), b.Runtime, b.State(b.root)), put("a", num("n", 1)), put("b", num("n", 1)))
 	p.Open.Add(&object.Transaction{Kind: object.TransactionCall, Payload: []byte("a")})
 	batch := b.sign(b.ada, b.root, p, nil)
@@ -254,7 +254,7 @@ func BenchmarkHot(bench *testing.B) {
 	tree, err := b.Tree(bench.Context(), block)
 	must.Do(bench, err)
 	for bench.Loop() {
-		_, err := b.Hot(bench.Context(), block, tree, 3)
+		_, err := b.Contention(bench.Context(), block, tree, 3)
 		must.Do(bench, err)
 	}
 	bench.ReportMetric(float64(bench.Elapsed().Nanoseconds())/float64(bench.N)/20_000, "ns/tx")

@@ -15,13 +15,13 @@ import (
 // a batch, and the delegate whose turn it is seals the batches that have arrived.
 
 // SignDirectory is SignPending for a batch that is scoped to the Directory. c.Head is the Directory's head.
-func (l *Ledger) SignDirectory(w store.Writer, p *Pending, c Commitment) (Batch, error) {
+func (l *Ledger) SignDirectory(w store.Writer, p *PendingBatch, c CommitRequest) (Batch, error) {
 	return l.SignPending(w, p, c, l.Directory.Genesis)
 }
 
 // SignPending signs the pending transactions as one batch and stores it, without making a block. c.Sealer is
 // not used. scope is the ID of the only branch that the batch may enter, or zero for any.
-func (l *Ledger) SignPending(w store.Writer, p *Pending, c Commitment, scope object.Hash) (Batch, error) {
+func (l *Ledger) SignPending(w store.Writer, p *PendingBatch, c CommitRequest, scope object.Hash) (Batch, error) {
 	if err := p.checkSigner(c.Author); err != nil {
 		return Batch{}, err
 	}

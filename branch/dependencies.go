@@ -69,7 +69,7 @@ func (x *Executor) checkUnseenDependencies(ctx context.Context, declared []execu
 // trackUnseen reads the transactions of the stored result, and records the dependencies that they may have
 // changed.
 func (x *Executor) trackUnseen(ctx context.Context) error {
-	declarer := DeclarerOver(ctx, x.runtime, x.resumed.parent, x.directory)
+	declarer := NewDeclarer(ctx, x.runtime, x.resumed.parent, x.directory)
 	in := newFeed(x.chain, x.runtime, declarer, []Span{x.resumed.unseen}, x.pool.Workers())
 	x.resumed.unseen = Span{}
 	return in.each(ctx, func(it *stageTx, declared []execution.Access) error {

@@ -71,7 +71,7 @@ func (l *Ledger) checkFollowed(ctx context.Context, p *preparedBlock) error {
 // upstream Directory. The ledger's edition must allow such blocks, and the repository must not be run by a
 // network.
 func (l *Ledger) FollowDirectory(ctx context.Context, w store.Writer, head, source Block, now uint64, owner Signer) (Block, error) {
-	x := l.NewExecutor(w, Next{Parent: &head, Absorbed: &source, Now: now})
+	x := l.NewExecutor(w, NextBlock{Parent: &head, Absorbed: &source, Now: now})
 	return l.Seal(ctx, w, Draft{Run: x, next: l.Directory.Owner}, owner)
 }
 
@@ -189,7 +189,7 @@ func readsSchema(a *execution.Access) bool {
 
 // CommitDirectory is Commit for the Directory, whose head is c.Head. The error wraps directory.ErrInvalid if
 // the transactions would make the Directory invalid.
-func (l *Ledger) CommitDirectory(ctx context.Context, w store.Writer, p *Pending, c Commitment) (Block, Batch, error) {
+func (l *Ledger) CommitDirectory(ctx context.Context, w store.Writer, p *PendingBatch, c CommitRequest) (Block, Batch, error) {
 	if p.Count() > MaxDirectoryTransactions {
 		return Block{}, Batch{}, fmt.Errorf("directory: %w: %d changes at once, at most %d",
 			FaultDirectorySize, p.Count(), MaxDirectoryTransactions)

@@ -42,9 +42,9 @@ func (w *town) tryChange(by Signer, changes ...directory.Change) (block Block, e
 	transactions, err := w.Directory.Specs(changes...)
 	must.Do(w.t, err)
 	w.write(func(s store.Writer) {
-		p := NewPending(w.head)
+		p := NewPendingBatch(w.head)
 		w.author(p, NewOverlay(w.t.Context(), w.Runtime, w.State(w.head)), transactions...)
-		block, _, err = w.CommitDirectory(w.t.Context(), s, p, Commitment{Head: w.head, Author: by, Sealer: w.ada, Now: w.tick()})
+		block, _, err = w.CommitDirectory(w.t.Context(), s, p, CommitRequest{Head: w.head, Author: by, Sealer: w.ada, Now: w.tick()})
 	})
 	if err == nil {
 		w.head = block
@@ -233,7 +233,7 @@ func TestRotatedAndRevokedKeys(t *testing.T) {
 		spans: []Span{{Batch: batch, Order: 1, Count: 1}},
 	}
 	wantRefusal(t, w.Validate(t.Context(), w.make(pick)), "its author's key is revoked")
-	w.LeaveOut(pick.spans)
+	w.ExcludeRevoked(pick.spans)
 	out := w.make(pick)
 	must.Do(t, w.Validate(t.Context(), out))
 	body, err := w.Body(t.Context(), out)

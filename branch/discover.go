@@ -53,7 +53,7 @@ func (l *Ledger) runAsPublished(ctx context.Context, x *Executor, p *preparedBlo
 	case p.lists != nil && len(p.lists.Lists) == 0:
 		return fmt.Errorf("access lists: %w: the record has none", FaultAccess)
 	}
-	x.Confine(p.lists)
+	x.SetAccessLists(p.lists)
 	return x.Follow(ctx, spans, p.tree)
 }
 
@@ -125,7 +125,7 @@ func (x *Executor) discover(ctx context.Context, spans []Span) error {
 // once it has run. A call is added with an access list of the rows that it touched; other transactions, and
 // calls that get no list, keep their declarations. The function modifies the slots, which discovery does not
 // read.
-func (x *Executor) relistStage(spans []Span) (*stage, func(i int, t *accesslist.Touched) error) {
+func (x *Executor) relistStage(spans []Span) (*stage, func(i int, t *accesslist.Accesses) error) {
 	s, listed := x.stage, *x.stage
 	listed.txs = make([]stageTx, 0, len(s.txs))
 	listed.starts = make([]uint32, 1, len(s.starts))
@@ -133,7 +133,7 @@ func (x *Executor) relistStage(spans []Span) (*stage, func(i int, t *accesslist.
 	listed.alone = 0
 
 	var declared []execution.Access
-	return &listed, func(i int, t *accesslist.Touched) error {
+	return &listed, func(i int, t *accesslist.Accesses) error {
 		it := s.txs[i]
 		if it.runsCall(&spans[it.span]) && !it.changesDependency { // a list would hide the dependency from later transactions
 			it.list = x.discovered.Add(x.count+i, t)
@@ -159,7 +159,7 @@ func (x *Executor) relistStage(spans []Span) (*stage, func(i int, t *accesslist.
 
 // checkTouched fails if transaction i has touched a row that it does not declare. Validators would reject
 // such a block.
-func (s *stage) checkTouched(i int, t *accesslist.Touched) error {
+func (s *stage) checkTouched(i int, t *accesslist.Accesses) error {
 	v := view{stage: s, declared: s.accesses[s.starts[i]:s.starts[i+1]], prefixes: s.txs[i].prefixes}
 	declares := func(k string, atLeast execution.Mode) bool {
 		id, ok := s.table.find([]byte(k))

@@ -43,7 +43,7 @@ type ramble struct {
 	seen []byte // a hash of all that it has read
 }
 
-func (r rambler) Run(tx *object.Transaction, dict any, view execution.View, m *execution.Merging, out *execution.Outcome) error {
+func (r rambler) Run(tx *object.Transaction, dict any, view execution.View, m *execution.MergeContext, out *execution.Outcome) error {
 	if tx.Kind != object.TransactionCall {
 		return r.Runtime.Run(tx, dict, view, m, out)
 	}
@@ -145,11 +145,11 @@ func (c *ramble) step() (err error) {
 
 // rambling returns a book of edition 2 with some rows, its head, and a pool of so many calls among
 // operations.
-func rambling(t *testing.T, rng *rand.Rand, rows, calls int) (*book, Block, *Pending) {
+func rambling(t *testing.T, rng *rand.Rand, rows, calls int) (*book, Block, *PendingBatch) {
 	t.Helper()
 	b, head := seeded(t, rng)
 	b.Edition, b.Runtime = editions.Edition2, rambler{table.RuntimeOf(editions.Edition2), rows}
-	p := NewPending(head)
+	p := NewPendingBatch(head)
 	b.write(func(w store.Writer) {
 		people := &crowd{rng: rng, rows: rows, hot: 1}
 		for range calls {
@@ -257,7 +257,7 @@ func checkDiscovery(t *testing.T, rng *rand.Rand, rows, calls int, workers ...in
 
 		follower := b.executor(head, workers[len(workers)-1-i])
 		follower.stageTransactions = x.stageTransactions
-		follower.Confine(x.Access())
+		follower.SetAccessLists(x.Access())
 		must.Do(t, follower.Follow(t.Context(), spans, x.Tree()))
 		if !resultOf(follower).equal(resultOf(alone)) {
 			t.Fatalf("%d rows, %d workers: who follows comes to another result", rows, n)
@@ -368,7 +368,7 @@ func TestWhoGetsLists(t *testing.T) {
 func TestRowsThatAListedCallWritesGrowInBlockOrder(t *testing.T) {
 	b, head, _ := rambling(t, random.New(t), 100, 0)
 	call := func() Span {
-		p := NewPending(head)
+		p := NewPendingBatch(head)
 		p.Open.Add(&object.Transaction{Kind: object.TransactionCall})
 		return Span{Batch: b.sign(b.ada, head, p, nil), Count: 1}
 	}
@@ -377,7 +377,7 @@ func TestRowsThatAListedCallWritesGrowInBlockOrder(t *testing.T) {
 	tree := dtt.Par(dtt.Seq(dtt.Serial(1), dtt.Even(2, 2)), dtt.Serial(1))
 
 	x := b.executor(head, 2)
-	x.Confine(&object.Access{Keys: [][]byte{keyIn("t", "r")}, Lists: []object.AccessList{{Written: []uint64{0}}, {Place: 3}}})
+	x.SetAccessLists(&object.Access{Keys: [][]byte{keyIn("t", "r")}, Lists: []object.AccessList{{Written: []uint64{0}}, {Place: 3}}})
 	if err := x.Follow(t.Context(), spans, tree); FaultOf(err) != FaultTreeConflict {
 		t.Errorf("error is %v", err)
 	}
@@ -407,7 +407,7 @@ func TestNoListsBesideDisputes(t *testing.T) {
 	}))
 	b.Runtime = idler{b.Runtime}
 	x := b.executor(head, 2)
-	x.Confine(&object.Access{Lists: []object.AccessList{{Place: place}}})
+	x.SetAccessLists(&object.Access{Lists: []object.AccessList{{Place: place}}})
 	if err := x.Follow(t.Context(), spans, dtt.Serial(int(batch.Count))); FaultOf(err) != FaultAccess {
 		t.Errorf("error is %v", err)
 	}
@@ -416,14 +416,14 @@ func TestNoListsBesideDisputes(t *testing.T) {
 // idler runs transactions that touch nothing.
 type idler struct{ Runtime }
 
-func (idler) Run(*object.Transaction, any, execution.View, *execution.Merging, *execution.Outcome) error {
+func (idler) Run(*object.Transaction, any, execution.View, *execution.MergeContext, *execution.Outcome) error {
 	return nil
 }
 
 // stray runs operations that read a row which they do not declare.
 type stray struct{ Runtime }
 
-func (s stray) Run(tx *object.Transaction, dict any, view execution.View, m *execution.Merging, out *execution.Outcome) error {
+func (s stray) Run(tx *object.Transaction, dict any, view execution.View, m *execution.MergeContext, out *execution.Outcome) error {
 	if tx.Kind != object.TransactionCall {
 		if _, _, err := view.Row(keyIn("elsewhere", "row")); err != nil {
 			return err

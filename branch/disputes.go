@@ -15,7 +15,7 @@ type (
 )
 
 // recordDisputes updates the conflicts of edition 1 with the outcome of transaction i.
-func (s *stage) recordDisputes(disputes *conflictsv1.Book, span *Span, i int) {
+func (s *stage) recordDisputes(disputes *conflictsv1.Set, span *Span, i int) {
 	it, d := &s.txs[i], &s.results[i]
 	id := TxID{Batch: span.Batch.ID, Index: it.index}
 	switch {

@@ -17,7 +17,7 @@ import (
 type admission struct {
 	*Ledger
 	*preparedBlock
-	verdicts   Account                        // at the parent
+	verdicts   VerdictTree                    // at the parent
 	admitted   []admittedBatch                // parallel to preparedBlock.batches
 	orderRuns  []map[object.Hash][]object.Run // per order, the transactions that it names by batch; nil for a merge
 	exclusions map[object.Hash]map[TxID]object.Reason
@@ -58,12 +58,12 @@ func batchesOf(body *object.Body) (ids []object.Hash, batchOf []int32) {
 func (l *Ledger) checkEntries(ctx context.Context, p *preparedBlock) ([]Span, error) {
 	body := p.body
 	a := admission{
-		Ledger: l, preparedBlock: p, verdicts: Account{Tree: state.New(l.Objects, state.EmptyRoot())},
+		Ledger: l, preparedBlock: p, verdicts: VerdictTree{Tree: state.New(l.Objects, state.EmptyRoot())},
 		admitted: make([]admittedBatch, len(p.batches)), exclusions: map[object.Hash]map[TxID]object.Reason{},
 		spans: make([]Span, 0, len(body.Entries)),
 	}
 	if p.parent != nil {
-		a.verdicts = l.AccountAt(*p.parent)
+		a.verdicts = l.CachedVerdicts(*p.parent)
 	}
 
 	if err := a.load(ctx); err != nil {
@@ -82,11 +82,11 @@ func (l *Ledger) checkEntries(ctx context.Context, p *preparedBlock) ([]Span, er
 }
 
 // CachedVerdicts is like Verdicts, but reads through the ledger's node cache.
-func (l *Ledger) AccountAt(b Block) Account {
+func (l *Ledger) CachedVerdicts(b Block) VerdictTree {
 	if l.Nodes == nil {
-		return l.Account(b)
+		return l.Verdicts(b)
 	}
-	return Account{Tree: state.New(l.Nodes.Over(l.Objects), b.Header.Account)}
+	return VerdictTree{Tree: state.New(l.Nodes.Over(l.Objects), b.Header.Account)}
 }
 
 // load looks up the earlier verdicts of the block's batches, and the transactions that each order covers.
@@ -96,7 +96,7 @@ func (a *admission) load(ctx context.Context) error {
 		return err
 	}
 	for i, batch := range a.batches {
-		if err := MayEnter(batch, a.scope(), a.Height); err != nil {
+		if err := CheckBatchScope(batch, a.scope(), a.Height); err != nil {
 			return err
 		}
 		a.admitted[i] = admittedBatch{Batch: batch, have: have[i]}
@@ -127,7 +127,7 @@ func (a *admission) load(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		runs, err := a.AccountAt(source).RunsOf(ctx, a.batches, a.Workers.Workers())
+		runs, err := a.CachedVerdicts(source).RunsOf(ctx, a.batches, a.Workers.Workers())
 		if err != nil {
 			return err
 		}
@@ -410,7 +410,7 @@ func (a *admission) add(s Span) { a.spans = AppendSpan(a.spans, s) }
 // AppendSpan appends s to spans, or extends the last span in place if s continues it.
 func AppendSpan(spans []Span, s Span) []Span {
 	n := len(spans)
-	if n > 0 && spans[n-1].GoesOn(&s) {
+	if n > 0 && spans[n-1].IsContinuedBy(&s) {
 		spans[n-1].Count += s.Count
 		return spans
 	}
@@ -418,7 +418,7 @@ func AppendSpan(spans []Span, s Span) []Span {
 }
 
 // IsContinuedBy reports whether next directly follows s in its batch and enters the block in the same way.
-func (s *Span) GoesOn(next *Span) bool {
+func (s *Span) IsContinuedBy(next *Span) bool {
 	return s.Batch.ID == next.Batch.ID && s.First+s.Count == next.First && s.Order == next.Order && s.Mode == next.Mode &&
 		s.Merged == next.Merged && s.Partly == next.Partly && s.Again == next.Again &&
 		s.Decided == next.Decided && s.Verdict == next.Verdict && s.Block == next.Block
@@ -426,7 +426,7 @@ func (s *Span) GoesOn(next *Span) bool {
 
 // CountTransactions returns the number of transactions in spans. The counts are not verified, so the result
 // is only fit for sizing buffers.
-func CountOf(spans []Span) int {
+func CountTransactions(spans []Span) int {
 	n := uint64(0)
 	for i := range spans {
 		n += min(spans[i].Count, object.MaxSizeBytes)
@@ -435,7 +435,7 @@ func CountOf(spans []Span) int {
 }
 
 // ExcludeRevoked marks the spans whose author's key is revoked as excluded.
-func (l *Ledger) LeaveOut(spans []Span) {
+func (l *Ledger) ExcludeRevoked(spans []Span) {
 	for i := range spans {
 		s := &spans[i]
 		if !s.Decided && l.Directory.KeyState(s.Batch.Author.Key) == directory.Revoked {

@@ -47,37 +47,37 @@ type Span struct {
 	Block   object.Hash
 	// Reconciled is the merge's comparison of its two sides, and Settled the counterpart in edition 0.
 	// Resolving is set if merge logic decides conflicts. Each may be nil.
-	Reconciled *Reconciled
+	Reconciled *Reconciliation
 	Settled    *execution.Settlement
-	Resolving  *Resolving
+	Resolving  *ResolverSession
 }
 
 // Executor runs the transactions of one block and collects the block's entries, transaction tree and
 // receipts. The result equals that of running the transactions one by one in block order, although they run
 // on many goroutines. An Executor itself is not safe for concurrent use.
 type Executor struct {
-	next              Next
+	next              NextBlock
 	chain             Chain
 	runtime           Runtime
 	pool              *dtt.Pool
 	nodes             *state.Cache
 	writer            state.NodeWriter
 	options           dtt.Options
-	declarer          execution.Declarer           // shared by the whole block
-	dependencies      map[string]execution.Premise // schema rows that earlier transactions may have changed; see dependencies.go
-	resumed           *resumeState                 // nil unless the executor runs pending transactions
-	directory         *directory.Directory         // identifies authors
-	stageTransactions int                          // StageTransactions, except in tests
-	cutTransactions   int                          // cutTransactions, except in tests
-	discoveryCalls    int                          // discoveryCalls, except in tests
+	declarer          execution.Declarer              // shared by the whole block
+	dependencies      map[string]execution.Dependency // schema rows that earlier transactions may have changed; see dependencies.go
+	resumed           *resumeState                    // nil unless the executor runs pending transactions
+	directory         *directory.Directory            // identifies authors
+	stageTransactions int                             // StageTransactions, except in tests
+	cutTransactions   int                             // cutTransactions, except in tests
+	discoveryCalls    int                             // discoveryCalls, except in tests
 
 	published  accesslist.Lists // access lists of the block being validated
 	discovered accesslist.Lists // access lists found for the block being produced
 
 	edition        uint64
-	disputes       *conflictsv1.Book // conflicts recorded by edition 1; nil in edition 0
-	conflicts      *conflicts.Book   // conflicts recorded by edition 2 and later; nil before
-	reconciliation *Reconciled       // set by SetReconciliation, consumed by loadConflicts
+	disputes       *conflictsv1.Set // conflicts recorded by edition 1; nil in edition 0
+	conflicts      *conflicts.Set   // conflicts recorded by edition 2 and later; nil before
+	reconciliation *Reconciliation  // set by SetReconciliation, consumed by loadConflicts
 	tree           state.Tree
 	entries        []object.Entry
 	receipts       object.Receipts
@@ -101,13 +101,13 @@ const executorCacheBytes = 192 << 20
 
 // NewExecutor returns an executor for the block next, starting from the parent's state. It reads and writes
 // through w, and runs on the ledger's workers.
-func (l *Ledger) NewExecutor(w store.Writer, next Next) *Executor {
+func (l *Ledger) NewExecutor(w store.Writer, next NextBlock) *Executor {
 	return l.newExecutor(Chain{Objects: w}, w, next, newStage(l.Runtime, l.Workers.Workers()))
 }
 
 // newExecutor is like NewExecutor, but reads transactions from chain and reuses scratch, which no other
 // executor may still be using.
-func (l *Ledger) newExecutor(chain Chain, w store.Writer, next Next, scratch *stage) *Executor {
+func (l *Ledger) newExecutor(chain Chain, w store.Writer, next NextBlock, scratch *stage) *Executor {
 	x := &Executor{
 		next:              next,
 		chain:             chain,
@@ -117,7 +117,7 @@ func (l *Ledger) newExecutor(chain Chain, w store.Writer, next Next, scratch *st
 		cutTransactions:   cutTransactions,
 		stage:             scratch,
 		marks:             map[object.Hash]uint64{},
-		dependencies:      map[string]execution.Premise{},
+		dependencies:      map[string]execution.Dependency{},
 		directory:         l.Directory,
 		discoveryCalls:    discoveryCalls,
 	}
@@ -134,8 +134,8 @@ func (l *Ledger) newExecutor(chain Chain, w store.Writer, next Next, scratch *st
 }
 
 // WriteVerdicts adds the verdicts so far to the verdict tree with the given root, and returns the new tree.
-func (x *Executor) Account(ctx context.Context, root object.Hash) (Account, error) {
-	base := Account{Tree: state.New(x.nodes, root)}
+func (x *Executor) WriteVerdicts(ctx context.Context, root object.Hash) (VerdictTree, error) {
+	base := VerdictTree{Tree: state.New(x.nodes, root)}
 	return base.Add(ctx, x.writer, x.entries, x.marks, x.pool.Workers())
 }
 
@@ -234,7 +234,7 @@ func (x *Executor) run(
 		return err
 	}
 	if x.declarer == nil { // declarations for the whole block are based on the state before it
-		x.declarer = DeclarerOver(ctx, x.runtime, x.tree, x.directory)
+		x.declarer = NewDeclarer(ctx, x.runtime, x.tree, x.directory)
 	}
 
 	s.declarer = x.declarer
@@ -249,7 +249,7 @@ func (x *Executor) run(
 	}
 	defer in.drain()
 
-	left := CountOf(spans)
+	left := CountTransactions(spans)
 	checksUnseen := x.resumed != nil && left >= minParallelTransactions // fewer run serially anyway
 	for {
 		p, err := in.next(ctx)

@@ -140,7 +140,7 @@ func TestEveryTreeAndNumberOfWorkersGivesTheSameBlock(t *testing.T) {
 		t.Run(test.name, func(t *testing.T) {
 			rng := random.New(t)
 			b, head := seeded(t, rng)
-			p := NewPending(head)
+			p := NewPendingBatch(head)
 			c := crowd{rng: rng, rows: test.rows, hot: test.hot, wild: test.wild, line: test.line}
 			var want []object.Verdict
 			b.write(func(w store.Writer) { want = c.fill(b, w, p, head, test.n) })
@@ -204,7 +204,7 @@ func cut(rng *rand.Rand, spans []Span) []Span {
 func TestProposingInPartsIsProposingAtOnce(t *testing.T) {
 	rng := random.New(t)
 	b, head := seeded(t, rng)
-	p := NewPending(head)
+	p := NewPendingBatch(head)
 	b.write(func(w store.Writer) {
 		(&crowd{rng: rng, rows: 100, hot: 2}).fill(b, w, p, head, 400)
 		(&crowd{rng: rng, rows: 100, hot: 9, line: true}).fill(b, w, p, head, 400)

@@ -12,7 +12,7 @@ import (
 )
 
 // SetAccessLists sets the block's published access lists, which may be nil. It must be called before Follow.
-func (x *Executor) Confine(lists *object.Access) { x.published = accesslist.ListsOf(lists) }
+func (x *Executor) SetAccessLists(lists *object.Access) { x.published = accesslist.ListsOf(lists) }
 
 // Follow runs spans as a validator: it checks the published tree and runs by it. It must be called once, with
 // all spans of the block.

@@ -21,7 +21,7 @@ import (
 
 // ForkCache remembers the blocks of forks that have been validated. It is safe for concurrent use. A nil
 // *ForkCache remembers nothing.
-type Executed struct {
+type ForkCache struct {
 	mu     sync.Mutex
 	blocks map[object.Hash]bool
 }
@@ -30,7 +30,7 @@ type Executed struct {
 const maxCachedForkBlocks = 1 << 16
 
 // Add records that the block id is valid.
-func (e *Executed) Add(id object.Hash) {
+func (e *ForkCache) Add(id object.Hash) {
 	if e == nil {
 		return
 	}
@@ -42,7 +42,7 @@ func (e *Executed) Add(id object.Hash) {
 	e.blocks[id] = true
 }
 
-func (e *Executed) has(id object.Hash) bool {
+func (e *ForkCache) has(id object.Hash) bool {
 	if e == nil {
 		return false
 	}

@@ -170,7 +170,7 @@ func TestSubmittedBatchesComeWithTheirChunks(t *testing.T) {
 		{"another chunk", valid.Record, other.Data, FaultChunk, "another one came"},
 		{"wrong count", miscounted.Encode(), valid.Data, FaultChunkCount, "holds 1"},
 	} {
-		_, err := ReadAccepted(test.record, valid.Seal[:], test.chunks)
+		_, err := ReadAcceptedBatch(test.record, valid.Seal[:], test.chunks)
 		wantFault(t, test.name, err, test.fault, test.says)
 	}
 }
@@ -195,10 +195,10 @@ func TestCheckTextRefusesWhatCannotBeDecoded(t *testing.T) {
 
 func TestPendingCallsAreSignedByTheirCaller(t *testing.T) {
 	b := newBook(t, 1)
-	p := NewPending(b.root)
+	p := NewPendingBatch(b.root)
 	p.Calls = &Callers{Key: b.ada.Identity.Key, Directory: b.Directory.ID}
 	for name, want := range map[string]error{"ada": nil, "ben": ErrCaller} {
-		c := Commitment{Branch: b.branch, Head: b.root, Author: person(name), Sealer: b.ada, Now: b.tick()}
+		c := CommitRequest{Branch: b.branch, Head: b.root, Author: person(name), Sealer: b.ada, Now: b.tick()}
 		if _, _, err := b.Commit(t.Context(), b.scratch(), p, c); !errors.Is(err, want) {
 			t.Errorf("commit by %s: error is %v, want %v", name, err, want)
 		}
@@ -278,7 +278,7 @@ func TestEdition0KnowsOneLanguageOfMergeLogic(t *testing.T) {
 	b.Logics = func(m MergeLogic) (Logic, error) { return sqlLogic(rules(string(m.Source))) }
 	logic := rules("ours")
 	logic.Language = 1
-	_, err := b.Found(t.Context(), b.scratch(), b.root, Founding{Name: "shop", Logic: logic}, b.tick(), b.ada)
+	_, err := b.FoundBranch(t.Context(), b.scratch(), b.root, FoundingRecord{Name: "shop", Logic: logic}, b.tick(), b.ada)
 	if !errors.Is(err, ErrNoLogic) {
 		t.Errorf("error is %v, want %v", err, ErrNoLogic)
 	}
@@ -375,7 +375,7 @@ type cancelling struct {
 	runs   int
 }
 
-func (r *cancelling) Run(tx *object.Transaction, dict any, view execution.View, m *execution.Merging, out *execution.Outcome) error {
+func (r *cancelling) Run(tx *object.Transaction, dict any, view execution.View, m *execution.MergeContext, out *execution.Outcome) error {
 	r.cancel()
 	r.runs++
 	return r.Runtime.Run(tx, dict, view, m, out)
@@ -399,7 +399,7 @@ func TestLongLeavesCanBeCancelled(t *testing.T) {
 // fixedCost is a runtime in which every transaction costs 600 steps.
 type fixedCost struct{ Runtime }
 
-func (r fixedCost) Run(tx *object.Transaction, dict any, view execution.View, m *execution.Merging, out *execution.Outcome) error {
+func (r fixedCost) Run(tx *object.Transaction, dict any, view execution.View, m *execution.MergeContext, out *execution.Outcome) error {
 	err := r.Runtime.Run(tx, dict, view, m, out)
 	out.CostUnits = 600
 	return err
@@ -410,7 +410,7 @@ func TestCallsStayWithinTheStepLimit(t *testing.T) {
 	w.Edition = editions.Edition2
 	w.change(directory.Change{Limit: &directory.Limit{Name: directory.BlockSteps, Steps: 1200}})
 	w.Runtime = fixedCost{w.Runtime}
-	p := NewPending(w.root)
+	p := NewPendingBatch(w.root)
 	for range 2 {
 		p.Open.Add(&object.Transaction{Kind: object.TransactionCall, Payload: []byte{0x80}})
 	}

@@ -96,10 +96,10 @@ func (b *book) commitOn(branch object.Hash, head Block, author Signer, transacti
 	var block Block
 	var batch Batch
 	b.write(func(w store.Writer) {
-		p := NewPending(head)
+		p := NewPendingBatch(head)
 		b.author(p, NewOverlay(b.t.Context(), b.Runtime, b.State(head)), transactions...)
 		var err error
-		block, batch, err = b.Commit(b.t.Context(), w, p, Commitment{
+		block, batch, err = b.Commit(b.t.Context(), w, p, CommitRequest{
 			Branch: branch, Head: head, Author: author, Sealer: b.ada, Message: "work", Authored: b.timeMillis, Now: b.tick(),
 		})
 		must.Do(b.t, err)
@@ -108,7 +108,7 @@ func (b *book) commitOn(branch object.Hash, head Block, author Signer, transacti
 }
 
 // author adds transactions to a pool.
-func (b *book) author(p *Pending, overlay *Overlay, transactions ...[]table.Spec) {
+func (b *book) author(p *PendingBatch, overlay *Overlay, transactions ...[]table.Spec) {
 	b.t.Helper()
 	author := table.NewAuthor(p.Open)
 	for _, specs := range transactions {
@@ -125,13 +125,13 @@ func (b *book) author(p *Pending, overlay *Overlay, transactions ...[]table.Spec
 // stranded signs a batch that no block takes yet.
 func (b *book) stranded(author Signer, mark Block, change func(*object.Batch), transactions ...[]table.Spec) Batch {
 	b.t.Helper()
-	p := NewPending(mark)
+	p := NewPendingBatch(mark)
 	b.author(p, NewOverlay(b.t.Context(), b.Runtime, b.State(mark)), transactions...)
 	return b.sign(author, mark, p, change)
 }
 
 // sign makes a batch of what is pending.
-func (b *book) sign(author Signer, mark Block, p *Pending, change func(*object.Batch)) (batch Batch) {
+func (b *book) sign(author Signer, mark Block, p *PendingBatch, change func(*object.Batch)) (batch Batch) {
 	b.t.Helper()
 	b.write(func(w store.Writer) {
 		must.Do(b.t, p.CloseChunk(w, true))
@@ -250,7 +250,7 @@ func (c *crowd) spec() table.Spec {
 // fill adds n transactions to a pool: some seen on top of the ones before, some as their
 // author saw the rows at first, so that they often conflict. It returns what the overlay
 // says becomes of each.
-func (c *crowd) fill(b *book, w store.Writer, p *Pending, head Block, n int) []object.Verdict {
+func (c *crowd) fill(b *book, w store.Writer, p *PendingBatch, head Block, n int) []object.Verdict {
 	b.t.Helper()
 	stale, live := NewOverlay(b.t.Context(), b.Runtime, b.State(head)), NewOverlay(b.t.Context(), b.Runtime, b.State(head))
 	var verdicts []object.Verdict

@@ -22,7 +22,7 @@ const ingestCacheBytes = 64 << 20
 type Ingest struct {
 	ledger  *Ledger
 	chunks  *chain.FreshChunks
-	pending *Pending
+	pending *PendingBatch
 	x       *Executor
 	queued  []object.ChunkRef
 	running chan error
@@ -30,7 +30,7 @@ type Ingest struct {
 
 // NewIngest returns an Ingest that adds to p on head and writes through w. It first executes the transactions
 // already in p.
-func (l *Ledger) NewIngest(ctx context.Context, w store.Writer, p *Pending, head Block) (*Ingest, error) {
+func (l *Ledger) NewIngest(ctx context.Context, w store.Writer, p *PendingBatch, head Block) (*Ingest, error) {
 	x, err := l.resumePending(ctx, w, p, head)
 	if err != nil {
 		return nil, err
@@ -151,11 +151,11 @@ func (in *Ingest) Abort() { _ = in.wait() }
 
 // pendingResult returns the result of the pending transactions so far. It is empty if execution cannot safely
 // resume from it; see dependencies.go.
-func (x *Executor) pendingResult() Done {
+func (x *Executor) pendingResult() PendingResult {
 	if x.resumed.isReverted {
-		return Done{}
+		return PendingResult{}
 	}
-	d := Done{Count: uint64(x.count), State: x.tree.Root(), Tree: x.Tree(), Access: x.Access(), Receipts: x.receipts, IsOpaque: x.isOpaque}
+	d := PendingResult{Count: uint64(x.count), State: x.tree.Root(), Tree: x.Tree(), Access: x.Access(), Receipts: x.receipts, IsOpaque: x.isOpaque}
 	for i := range x.entries {
 		d.Runs = append(d.Runs, x.entries[i].Runs...)
 	}

@@ -21,7 +21,7 @@ type workerState struct {
 	ids       []uint32 // slot of each effect
 	locked    []uint32 // ids in ascending order
 	cells     []*cell  // cell of each effect
-	merging   execution.Merging
+	merging   execution.MergeContext
 	exclusive *exclusiveView // replaces view for a transaction that runs alone
 	discovery discoveryView  // replaces both during access discovery
 	after     []dirtyrows.Row

@@ -17,7 +17,7 @@ import (
 // fields of their own, all authored on the same state.
 func (b *book) growing(head Block, n, sizeBytes int) Batch {
 	b.t.Helper()
-	p := NewPending(head)
+	p := NewPendingBatch(head)
 	for i := range n {
 		specs := put("r", text(fmt.Sprintf("f%05d", i), strings.Repeat("x", sizeBytes)))
 		if i%7 == 3 {
@@ -95,7 +95,7 @@ func TestRowsThatGrowInEveryPartOfABlock(t *testing.T) {
 	for _, parts := range []int{2, 3, 7} {
 		var block Block
 		b.write(func(w store.Writer) {
-			p := NewPending(head)
+			p := NewPendingBatch(head)
 			for range parts {
 				for range 600 { // 54 KB by declaration, a few bytes in truth
 					b.author(p, NewOverlay(t.Context(), b.Runtime, b.State(head)), one(table.Incr, "r", 0, num("n", 1)))
@@ -106,7 +106,7 @@ func TestRowsThatGrowInEveryPartOfABlock(t *testing.T) {
 				t.Fatalf("a tree of %d leaves: nothing runs side by side", p.Done.Tree.Leaves())
 			}
 			var err error
-			block, _, err = b.Commit(t.Context(), w, p, Commitment{Branch: b.branch, Head: head, Author: b.ada, Sealer: b.ada, Now: b.tick()})
+			block, _, err = b.Commit(t.Context(), w, p, CommitRequest{Branch: b.branch, Head: head, Author: b.ada, Sealer: b.ada, Now: b.tick()})
 			must.Do(t, err)
 		})
 		must.Do(t, b.Validate(t.Context(), block))
@@ -121,7 +121,7 @@ func TestRowsThatGrowInEveryPartOfABlock(t *testing.T) {
 func TestWhatDoesNotFitIsLeftOutAsAWhole(t *testing.T) {
 	b := newBook(t, 2)
 	head := b.commit(b.root, put("r", text("a", strings.Repeat("x", 40<<10))), put("small", num("n", 1)))
-	p := NewPending(head)
+	p := NewPendingBatch(head)
 	specs := []table.Spec{
 		spec(table.Put, "small", 0, num("n", 2)),
 		spec(table.Append, "r", 0, text("tags", strings.Repeat("y", 30<<10))),

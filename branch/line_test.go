@@ -33,7 +33,7 @@ func TestLineReadsBlocksOnce(t *testing.T) {
 	}
 	reads := map[object.Hash]int{}
 	head := blocks[len(blocks)-1]
-	l := chain.LineOf(Chain{Objects: counted{b.mem, reads}}, head)
+	l := chain.NewHeightIndex(Chain{Objects: counted{b.mem, reads}}, head)
 	random := random.New(t)
 	for range 400 {
 		want := blocks[random.IntN(len(blocks))]

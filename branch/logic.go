@@ -19,7 +19,7 @@ type (
 	// MergeLogic is the source of a program that decides the conflicts of merges into a branch.
 	MergeLogic = founding.Logic
 	// FoundingRecord is the record by which a branch's first block gives it merge logic.
-	Founding = founding.Record
+	FoundingRecord = founding.Record
 )
 
 // MaxLogicBytes bounds the source of a merge logic, and MaxLogicNameBytes its name.
@@ -69,7 +69,7 @@ func (l *Ledger) compile(m *MergeLogic) (Logic, error) {
 }
 
 // FoundBranch writes the founding block of a branch with merge logic, on top of parent.
-func (l *Ledger) Found(ctx context.Context, w store.Writer, parent Block, f Founding, now uint64, producer Signer) (Block, error) {
+func (l *Ledger) FoundBranch(ctx context.Context, w store.Writer, parent Block, f FoundingRecord, now uint64, producer Signer) (Block, error) {
 	logic := f.Logic
 	ready, err := l.compile(&logic)
 	if err != nil {
@@ -98,7 +98,7 @@ func (l *Ledger) Found(ctx context.Context, w store.Writer, parent Block, f Foun
 }
 
 // storeMergeLogic writes the merge logic into the state, which is the only change of a founding block.
-func (x *Executor) storeMergeLogic(ctx context.Context, branch object.Hash, f *Founding) (err error) {
+func (x *Executor) storeMergeLogic(ctx context.Context, branch object.Hash, f *FoundingRecord) (err error) {
 	x.tree, err = x.tree.Update(ctx, x.writer, []state.Edit{{Key: founding.Key(branch), Value: f.Logic.Row()}}, 1)
 	return err
 }
@@ -130,7 +130,7 @@ func CheckExtensions(b Block) error {
 }
 
 // checkFounding checks and returns the block's founding record, or nil if it has none.
-func (l *Ledger) checkFounding(p *preparedBlock) (*Founding, error) {
+func (l *Ledger) checkFounding(p *preparedBlock) (*FoundingRecord, error) {
 	data, ok := object.FindExtension(p.Extensions, object.ExtensionFounding)
 	if !ok {
 		return nil, nil

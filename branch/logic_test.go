@@ -39,7 +39,7 @@ func (b *book) found(parent Block, name string, logic MergeLogic) (block Block) 
 	b.t.Helper()
 	b.write(func(w store.Writer) {
 		var err error
-		block, err = b.Found(b.t.Context(), w, parent, Founding{Name: name, Nonce: 7, Logic: logic}, b.tick(), b.ada)
+		block, err = b.FoundBranch(b.t.Context(), w, parent, FoundingRecord{Name: name, Nonce: 7, Logic: logic}, b.tick(), b.ada)
 		must.Do(b.t, err)
 	})
 	return block
@@ -131,7 +131,7 @@ func TestLogicsThatAreNotFounded(t *testing.T) {
 		{"a ledger that runs none", &bare, rules("ours"), ErrNoLogic},
 	} {
 		s := b.scratch()
-		if _, err := test.ledger.Found(t.Context(), s, b.root, Founding{Name: "shop", Nonce: 1, Logic: test.logic}, b.tick(), b.ada); !errors.Is(err, test.kind) {
+		if _, err := test.ledger.FoundBranch(t.Context(), s, b.root, FoundingRecord{Name: "shop", Nonce: 1, Logic: test.logic}, b.tick(), b.ada); !errors.Is(err, test.kind) {
 			t.Errorf("%s: %v", test.name, err)
 		}
 	}
@@ -146,11 +146,11 @@ func TestFoundingsThatBreakARuleAreRefused(t *testing.T) {
 	next, _ := b.commitOn(first.Branch, first, b.ada, put("a", num("n", 2)))
 	work, _ := b.commitOn(first.Branch, base, b.ada, put("a", num("n", 2)))
 	order := b.order(base, object.OrderMerge, b.ada, func(o *object.Order) { o.Source, o.Branch = base.ID, first.Branch })
-	says := func(f Founding) func(*draft) {
+	says := func(f FoundingRecord) func(*draft) {
 		return func(d *draft) { d.header.Extensions[0].Data = f.Encode() }
 	}
-	own := Founding{Name: "shop", Nonce: 7, Logic: rules("ours")}
-	but := func(change func(*Founding)) func(*draft) {
+	own := FoundingRecord{Name: "shop", Nonce: 7, Logic: rules("ours")}
+	but := func(change func(*FoundingRecord)) func(*draft) {
 		f := own
 		change(&f)
 		return says(f)
@@ -161,8 +161,8 @@ func TestFoundingsThatBreakARuleAreRefused(t *testing.T) {
 		do         func(*draft)
 	}{
 		{"nothing", "", first, func(*draft) {}},
-		{"another name", "another branch", first, but(func(f *Founding) { f.Name = "shap" })},
-		{"another nonce", "another branch", first, but(func(f *Founding) { f.Nonce++ })},
+		{"another name", "another branch", first, but(func(f *FoundingRecord) { f.Name = "shap" })},
+		{"another nonce", "another branch", first, but(func(f *FoundingRecord) { f.Nonce++ })},
 		{"another branch", "another branch", first, func(d *draft) { d.header.Branch = object.Hash{9} }},
 		{"another parent", "another branch", first, func(d *draft) { d.header.Parent, d.header.Height = b.root.ID, 1 }},
 		{"a second time", "another branch", next, func(d *draft) {
@@ -173,17 +173,17 @@ func TestFoundingsThatBreakARuleAreRefused(t *testing.T) {
 		}},
 		{"with transactions", "takes transactions", work, func(d *draft) { d.header.Extensions = b.open(first).header.Extensions }},
 		{"with an order", "takes transactions", first, func(d *draft) { d.body.Orders = []object.Hash{order} }},
-		{"does not compile", "not a resolver", first, but(func(f *Founding) { f.Logic.Source = []byte("ours +") })},
-		{"too long", "founding", first, but(func(f *Founding) { f.Logic.Source = []byte("ours" + strings.Repeat(" ", MaxLogicBytes)) })},
-		{"name too long", "founding", first, but(func(f *Founding) { f.Logic.Name = strings.Repeat("n", founding.MaxNameBytes+1) })},
-		{"branch name too long", "founding", first, but(func(f *Founding) { f.Name = strings.Repeat("n", object.MaxNameBytes+1) })},
-		{"no name", "without a name", first, but(func(f *Founding) { f.Logic.Name = "" })},
-		{"no source", "without a name or a source", first, but(func(f *Founding) { f.Logic.Source = nil })},
+		{"does not compile", "not a resolver", first, but(func(f *FoundingRecord) { f.Logic.Source = []byte("ours +") })},
+		{"too long", "founding", first, but(func(f *FoundingRecord) { f.Logic.Source = []byte("ours" + strings.Repeat(" ", MaxLogicBytes)) })},
+		{"name too long", "founding", first, but(func(f *FoundingRecord) { f.Logic.Name = strings.Repeat("n", founding.MaxNameBytes+1) })},
+		{"branch name too long", "founding", first, but(func(f *FoundingRecord) { f.Name = strings.Repeat("n", object.MaxNameBytes+1) })},
+		{"no name", "without a name", first, but(func(f *FoundingRecord) { f.Logic.Name = "" })},
+		{"no source", "without a name or a source", first, but(func(f *FoundingRecord) { f.Logic.Source = nil })},
 		{"more than a founding", "founding", first, func(d *draft) { d.header.Extensions[0].Data = append(own.Encode(), 0) }},
 		{"nothing in it", "founding", first, func(d *draft) { d.header.Extensions[0].Data = nil }},
 		{"not critical", "not critical", first, func(d *draft) { d.header.Extensions[0].Critical = false }},
-		{"grounds", "names grounds", first, func(d *draft) { d.header.Extensions = append(d.header.Extensions, EncodeGrounds(nil)) }},
-		{"another logic in the state", "state root", first, but(func(f *Founding) { f.Logic = rules("theirs") })},
+		{"grounds", "names grounds", first, func(d *draft) { d.header.Extensions = append(d.header.Extensions, EncodeResolverBases(nil)) }},
+		{"another logic in the state", "state root", first, but(func(f *FoundingRecord) { f.Logic = rules("theirs") })},
 		{"no logic in the state", "state root", first, func(d *draft) { d.header.State = base.Header.State }},
 		{"a logic in the state alone", "state root", first, func(d *draft) { d.header.Extensions = nil }},
 	} {
@@ -215,8 +215,8 @@ func TestFoundingNeedsAProducer(t *testing.T) {
 }
 
 func FuzzFounding(f *testing.F) {
-	f.Add((&Founding{Name: "shop", Nonce: 7, Logic: rules("on *: ours")}).Encode())
-	f.Add((&Founding{Nonce: 1 << 60, Logic: rules("x")}).Encode())
+	f.Add((&FoundingRecord{Name: "shop", Nonce: 7, Logic: rules("on *: ours")}).Encode())
+	f.Add((&FoundingRecord{Nonce: 1 << 60, Logic: rules("x")}).Encode())
 	f.Add([]byte{0x84})
 	f.Fuzz(func(t *testing.T, data []byte) {
 		got, err := founding.Decode(data)

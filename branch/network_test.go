@@ -166,9 +166,9 @@ func TestSealDirectory(t *testing.T) {
 		transactions, err := w.Directory.Specs(changes...)
 		must.Do(t, err)
 		w.write(func(s store.Writer) {
-			p := NewPending(w.head)
+			p := NewPendingBatch(w.head)
 			w.author(p, NewOverlay(t.Context(), w.Runtime, w.State(w.head)), transactions...)
-			batch, err := w.SignDirectory(s, p, Commitment{Head: w.head, Author: who, Authored: w.tick()})
+			batch, err := w.SignDirectory(s, p, CommitRequest{Head: w.head, Author: who, Authored: w.tick()})
 			must.Do(t, err)
 			batches = append(batches, batch)
 		})

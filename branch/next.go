@@ -12,17 +12,17 @@ import (
 
 // NextBlock describes a block that is about to be made. Contract calls can read the block's height and time,
 // so both are fixed before the first transaction runs, and Ledger.Seal takes them from the executor.
-type Next struct {
+type NextBlock struct {
 	Parent   *Block // nil for a root block
 	Absorbed *Block // source head of a merge, or nil
 	Now      uint64 // the producer's clock, in milliseconds since the Unix epoch
 }
 
 // After describes the child of head that is made at time now and merges nothing.
-func After(head Block, now uint64) Next { return Next{Parent: &head, Now: now} }
+func After(head Block, now uint64) NextBlock { return NextBlock{Parent: &head, Now: now} }
 
 // Height returns the height of the block.
-func (n Next) Height() uint64 {
+func (n NextBlock) Height() uint64 {
 	if n.Parent == nil {
 		return 0
 	}
@@ -31,7 +31,7 @@ func (n Next) Height() uint64 {
 
 // TimeMillis returns the time of the block: Now, moved forward if necessary to be later than the parent and
 // the absorbed head.
-func (n Next) TimeMillis() uint64 {
+func (n NextBlock) TimeMillis() uint64 {
 	at := n.Now
 	for _, before := range [...]*Block{n.Parent, n.Absorbed} {
 		if before != nil {
@@ -42,10 +42,10 @@ func (n Next) TimeMillis() uint64 {
 }
 
 // Next returns the block that the executor runs.
-func (x *Executor) Next() Next { return x.next }
+func (x *Executor) Next() NextBlock { return x.next }
 
 // runtimeBlock returns the block's properties that transactions can read.
-func (n Next) runtimeBlock() execution.Block {
+func (n NextBlock) runtimeBlock() execution.Block {
 	b := execution.Block{Height: n.Height(), TimeMillis: n.TimeMillis()}
 	if n.Parent != nil {
 		b.Parent = n.Parent.ID
@@ -55,7 +55,7 @@ func (n Next) runtimeBlock() execution.Block {
 
 // CheckClock fails with ErrAhead if the parent or the absorbed head pushes the block's time more than
 // MaxAhead past the producer's clock. Calls must not read such a time: it would open time locks early.
-func (n Next) CheckClock() error {
+func (n NextBlock) CheckClock() error {
 	for _, before := range [...]*Block{n.Parent, n.Absorbed} {
 		if before == nil {
 			continue
@@ -68,7 +68,7 @@ func (n Next) CheckClock() error {
 }
 
 // parentState returns the root of the state before the block.
-func (n Next) parentState() object.Hash {
+func (n NextBlock) parentState() object.Hash {
 	if n.Parent == nil {
 		return state.EmptyRoot()
 	}

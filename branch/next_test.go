@@ -24,7 +24,7 @@ type clocked struct {
 	runs  atomic.Int64
 }
 
-func (c *clocked) Run(tx *object.Transaction, dict any, view execution.View, m *execution.Merging, out *execution.Outcome) error {
+func (c *clocked) Run(tx *object.Transaction, dict any, view execution.View, m *execution.MergeContext, out *execution.Outcome) error {
 	c.runs.Add(1)
 	if err := c.Runtime.Run(tx, dict, view, m, out); err != nil || !c.asks {
 		return err
@@ -41,21 +41,21 @@ func answerIn(b execution.Block) []byte { return object.AppendText(nil, fmt.Spri
 
 // clockedBook returns a book of the newest edition, and a pool with one transaction that was executed at its
 // time.
-func clockedBook(t *testing.T, asks bool) (*book, *clocked, *Pending) {
+func clockedBook(t *testing.T, asks bool) (*book, *clocked, *PendingBatch) {
 	b := newBook(t, 2)
 	c := &clocked{Runtime: b.Runtime, until: math.MaxUint64, asks: asks}
 	b.Edition, b.Runtime = Edition, c
 
-	p := NewPending(b.root)
+	p := NewPendingBatch(b.root)
 	b.SetTime(p, b.tick())
-	b.author(p, NewOverlay(t.Context(), c, b.State(b.root)).In(p.Next(b.root)), put("a", num("n", 1)))
+	b.author(p, NewOverlay(t.Context(), c, b.State(b.root)).WithBlock(p.Next(b.root)), put("a", num("n", 1)))
 	b.write(func(w store.Writer) { must.Do(t, b.Materialise(t.Context(), w, p, b.root)) })
 	return b, c, p
 }
 
-func (b *book) commitAt(p *Pending, head Block, now uint64) (block Block, err error) {
+func (b *book) commitAt(p *PendingBatch, head Block, now uint64) (block Block, err error) {
 	b.write(func(w store.Writer) {
-		block, _, err = b.Commit(b.t.Context(), w, p, Commitment{Branch: b.branch, Head: head, Author: b.ada, Sealer: b.ada, Now: now})
+		block, _, err = b.Commit(b.t.Context(), w, p, CommitRequest{Branch: b.branch, Head: head, Author: b.ada, Sealer: b.ada, Now: now})
 	})
 	return block, err
 }
@@ -74,7 +74,7 @@ func TestTransactionsSeeTheirBlock(t *testing.T) {
 		}
 
 		var got []byte
-		must.Do(t, b.Trace(t.Context(), block, func(tr Traced) error { got = tr.Told.Answer; return nil }))
+		must.Do(t, b.Trace(t.Context(), block, func(tr TxTrace) error { got = tr.Told.Answer; return nil }))
 		if want := answerIn(execution.Block{Height: 1, TimeMillis: block.TimeMillis, Parent: b.root.ID, Lineage: block.Lineage}); !bytes.Equal(got, want) {
 			t.Errorf("%s: it has seen %q, not %q", name, got, want)
 		}
@@ -121,7 +121,7 @@ func TestNoCallSeesATimeThatHasNotCome(t *testing.T) {
 
 	for _, asks := range []bool{true, false} {
 		b, _, p := clockedBook(t, asks)
-		ahead, err := b.commitAt(NewPending(b.root), b.root, b.timeMillis+year)
+		ahead, err := b.commitAt(NewPendingBatch(b.root), b.root, b.timeMillis+year)
 		must.Do(t, err)
 		if _, err := b.commitAt(p, ahead, b.tick()); errors.Is(err, ErrAhead) != asks || err != nil && !asks {
 			t.Errorf("asks %v: %v", asks, err)

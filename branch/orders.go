@@ -77,7 +77,7 @@ func (l *Ledger) checkOrder(ctx context.Context, p *preparedBlock, o *object.Ord
 }
 
 // checkMark checks that the mark m names a block of the chain on. The error wraps otherwise.
-func checkMark(ctx context.Context, on *chain.Line, m object.Mark, otherwise Fault) error {
+func checkMark(ctx context.Context, on *chain.HeightIndex, m object.Mark, otherwise Fault) error {
 	at, err := on.At(ctx, m.Height)
 	if err != nil {
 		return fmt.Errorf("%w: mark: %w", otherwise, err)
@@ -152,7 +152,7 @@ func (l *Ledger) checkBatchRecord(ctx context.Context, batch Batch, edition uint
 
 // CheckBatchScope checks that the batch's own restrictions, its expiry and its scope, allow it on the given
 // branch and height. No order overrides them.
-func MayEnter(batch Batch, branch object.Hash, height uint64) error {
+func CheckBatchScope(batch Batch, branch object.Hash, height uint64) error {
 	switch {
 	case batch.Expiry != 0 && height > batch.Expiry:
 		return fmt.Errorf("batch %s: %w: it expired at height %d", batch.ID.Short(), FaultBatchExpired, batch.Expiry)

@@ -25,7 +25,7 @@ type Overlay struct {
 	under   *dirtyrows.Rows  // layer between tree and rows; may be nil
 	changed *dirtyrows.Rows  // receives all changes; may be nil
 	trace   *dirtyrows.Trace // receives all reads and changes; may be nil
-	next    Next
+	next    NextBlock
 	txContext
 }
 
@@ -36,28 +36,28 @@ func NewOverlay(ctx context.Context, runtime Runtime, tree state.Tree) *Overlay 
 
 // WithRows inserts c as a layer between the stored state and the overlay's own changes. It must be called
 // before any read.
-func (d *Overlay) Over(c *dirtyrows.Rows) *Overlay {
+func (d *Overlay) WithRows(c *dirtyrows.Rows) *Overlay {
 	d.under = c
 	return d
 }
 
 // WithAuthor sets the signer of subsequent transactions, zero if not known yet, and the Directory that
 // identifies the signer.
-func (d *Overlay) By(author [object.PublicSize]byte, known *directory.Directory) *Overlay {
+func (d *Overlay) WithAuthor(author [object.PublicSize]byte, known *directory.Directory) *Overlay {
 	d.directory = known
 	d.author = author
 	return d
 }
 
 // WithBlock sets the block in which subsequent transactions run. Without it, calls see no height or time.
-func (d *Overlay) In(next Next) *Overlay {
+func (d *Overlay) WithBlock(next NextBlock) *Overlay {
 	d.next = next
 	d.block = next.runtimeBlock()
 	return d
 }
 
 // Next returns the block that was last passed to WithBlock.
-func (d *Overlay) Next() Next { return d.next }
+func (d *Overlay) Next() NextBlock { return d.next }
 
 // Prefetch loads the rows with the given ascending keys in one pass.
 func (d *Overlay) Prefetch(keys [][]byte, workers int) error {
@@ -129,8 +129,8 @@ func (d *Overlay) Row(k []byte) ([]byte, bool, error) {
 
 // Rows implements execution.View.
 func (d *Overlay) Rows(prefix []byte, fn func(k, row []byte) (bool, error)) error {
-	d.trace.Obscure()
-	return dirtyrows.Over(d.ctx, d.under.Below(prefix, d.rows), d.tree, prefix, fn)
+	d.trace.Invalidate()
+	return dirtyrows.Scan(d.ctx, d.under.Below(prefix, d.rows), d.tree, prefix, fn)
 }
 
 // Try runs a transaction, keeps its effects, and reports whether any row changed. If the transaction does not
@@ -176,7 +176,7 @@ func (d *Overlay) Edit(edits []state.Edit) {
 // Run runs a transaction of span as the span's block will, and keeps its effects if keep is set. The outcome
 // is valid until the next call.
 func (d *Overlay) Run(span *Span, index uint64, tx *object.Transaction, dict any, keep bool) (*execution.Outcome, error) {
-	err := d.run(tx, dict, span.mergeContext(index, &execution.Merging{}), &d.out)
+	err := d.run(tx, dict, span.mergeContext(index, &execution.MergeContext{}), &d.out)
 	if err == nil && keep && len(d.out.Effects) > 0 {
 		d.commitEffects(&d.out)
 	}
@@ -184,7 +184,7 @@ func (d *Overlay) Run(span *Span, index uint64, tx *object.Transaction, dict any
 }
 
 // run runs a transaction without keeping its effects. It leaves the resulting rows in d.after.
-func (d *Overlay) run(tx *object.Transaction, dict any, m *execution.Merging, out *execution.Outcome) error {
+func (d *Overlay) run(tx *object.Transaction, dict any, m *execution.MergeContext, out *execution.Outcome) error {
 	out.Reset()
 	d.after = d.after[:0]
 	if err := d.runtime.Run(tx, dict, d, m, out); err != nil || len(out.Effects) == 0 {

@@ -24,11 +24,11 @@ var ErrStale = problem.New("branch.stale", "pending transactions no longer apply
 
 // PendingBatch holds the uncommitted transactions of a branch, also called its pool. The next commit signs
 // them as one batch.
-type Pending struct {
+type PendingBatch struct {
 	Base   object.Hash       // head on which they were prepared
 	Closed []object.ChunkRef // chunks that are in the store
 	Open   *object.ChunkBuilder
-	Done   Done
+	Done   PendingResult
 	Values bool     // closed chunks refer to long values
 	Calls  *Callers // nil if there are no contract calls
 	// TimeMillis is the block time at which the transactions run until they are committed, usually that of
@@ -49,7 +49,7 @@ type Callers struct {
 var ErrCaller = problem.New("branch.caller", "pending calls of contracts are by another identity")
 
 // PendingResult is the result of executing the first Count pending transactions on PendingBatch.Base.
-type Done struct {
+type PendingResult struct {
 	Count    uint64
 	State    object.Hash
 	Tree     dtt.Tree
@@ -60,13 +60,13 @@ type Done struct {
 }
 
 // NewPendingBatch returns an empty PendingBatch on the head base.
-func NewPending(base Block) *Pending {
-	return &Pending{Base: base.ID, Open: object.NewChunkBuilder(), Done: Done{State: base.Header.State}}
+func NewPendingBatch(base Block) *PendingBatch {
+	return &PendingBatch{Base: base.ID, Open: object.NewChunkBuilder(), Done: PendingResult{State: base.Header.State}}
 }
 
 // SetTime makes the pending transactions run at now, which is also the signing time of calls that are added
 // next. A stored result is discarded if it may depend on the time.
-func (l *Ledger) SetTime(p *Pending, now uint64) {
+func (l *Ledger) SetTime(p *PendingBatch, now uint64) {
 	if editions.Of(l.Edition).BlockTime {
 		*p = *p.atTime(now)
 	}
@@ -74,24 +74,24 @@ func (l *Ledger) SetTime(p *Pending, now uint64) {
 
 // atTime returns a copy of p that runs at now. If the clock was set back by up to MaxAhead, the copy keeps
 // the later time, since a block must not be older than its calls.
-func (p *Pending) atTime(now uint64) *Pending {
+func (p *PendingBatch) atTime(now uint64) *PendingBatch {
 	out := *p
 	if now <= p.TimeMillis && !IsAhead(p.TimeMillis, now) {
 		return &out
 	}
 
 	if p.IsTimed || now < p.TimeMillis {
-		out.Done = Done{}
+		out.Done = PendingResult{}
 	}
 	out.TimeMillis = now
 	return &out
 }
 
 // Next describes the block in which the pending transactions run on head until they are committed.
-func (p *Pending) Next(head Block) Next { return After(head, p.TimeMillis) }
+func (p *PendingBatch) Next(head Block) NextBlock { return After(head, p.TimeMillis) }
 
 // Count returns the number of pending transactions.
-func (p *Pending) Count() uint64 {
+func (p *PendingBatch) Count() uint64 {
 	n := uint64(p.Open.Count())
 	for _, c := range p.Closed {
 		n += c.Count
@@ -101,7 +101,7 @@ func (p *Pending) Count() uint64 {
 
 // unsignedBatch returns the pending transactions as a batch without an ID, and the encoding of the open
 // chunk, which is not in the store yet, or nil.
-func (p *Pending) unsignedBatch() (Batch, []byte) {
+func (p *PendingBatch) unsignedBatch() (Batch, []byte) {
 	chunks := slices.Clone(p.Closed)
 	var open []byte
 	if p.Open.Count() > 0 {
@@ -114,7 +114,7 @@ func (p *Pending) unsignedBatch() (Batch, []byte) {
 // runPending executes the pending transactions on head, resuming from p.Done, and returns the executor. It
 // starts over if the head has moved, if the author is not an administrator (as unsigned runs assume), or if
 // there are calls and the Directory has changed.
-func (l *Ledger) runPending(ctx context.Context, p *Pending, head Block, w store.Writer, author object.Identity) (*Executor, error) {
+func (l *Ledger) runPending(ctx context.Context, p *PendingBatch, head Block, w store.Writer, author object.Identity) (*Executor, error) {
 	batch, open := p.unsignedBatch()
 	batch.Author = author
 	if open != nil {
@@ -126,7 +126,7 @@ func (l *Ledger) runPending(ctx context.Context, p *Pending, head Block, w store
 	done := p.Done
 	if p.Base != head.ID || !(&txContext{directory: l.Directory, author: author.Key}).Administers() ||
 		p.Calls != nil && p.Calls.Directory != l.Directory.ID {
-		done = Done{}
+		done = PendingResult{}
 	}
 	x := l.NewExecutor(w, p.Next(head))
 	x.resume(done, batch)
@@ -142,7 +142,7 @@ func (l *Ledger) runPending(ctx context.Context, p *Pending, head Block, w store
 
 // resumePending closes the open chunk, executes the pending transactions on head, and returns the executor
 // for further transactions.
-func (l *Ledger) resumePending(ctx context.Context, w store.Writer, p *Pending, head Block) (*Executor, error) {
+func (l *Ledger) resumePending(ctx context.Context, w store.Writer, p *PendingBatch, head Block) (*Executor, error) {
 	if err := p.CloseChunk(w, true); err != nil {
 		return nil, err
 	}
@@ -169,7 +169,7 @@ func (x *Executor) checkAllApplied() error {
 }
 
 // storeResult stores the result of x, which has executed all pending transactions.
-func (p *Pending) storeResult(x *Executor, l *Ledger) error {
+func (p *PendingBatch) storeResult(x *Executor, l *Ledger) error {
 	p.Done = x.pendingResult()
 	p.IsTimed = x.isTimed
 	if p.Calls != nil {
@@ -210,13 +210,13 @@ func (e *ExcludedError) Hint() string {
 }
 
 // Rows names the conflicting rows, each with the reason.
-func (e *ExcludedError) Rows() string { return conflictsv1.Rows(e.Exclusions) }
+func (e *ExcludedError) Rows() string { return conflictsv1.DescribeRows(e.Exclusions) }
 
 // Is makes errors.Is(err, ErrStale) true.
 func (e *ExcludedError) Is(target error) bool { return target == ErrStale }
 
 // resume restores the executor to the stored result d of the first transactions of batch.
-func (x *Executor) resume(d Done, batch Batch) {
+func (x *Executor) resume(d PendingResult, batch Batch) {
 	x.resumed = &resumeState{parent: x.tree, unseen: Span{Batch: batch, Count: d.Count}, unchanged: map[string]bool{}}
 	if d.Count == 0 {
 		return
@@ -244,7 +244,7 @@ func (x *Executor) setBatchID(batch Batch, order uint64) {
 }
 
 // PendingState returns the state with all pending transactions applied. It stores nothing.
-func (l *Ledger) PendingState(ctx context.Context, p *Pending, head Block) (state.Tree, error) {
+func (l *Ledger) PendingState(ctx context.Context, p *PendingBatch, head Block) (state.Tree, error) {
 	if p.Count() == 0 {
 		return l.State(head), nil
 	}
@@ -264,7 +264,7 @@ func (l *Ledger) PendingState(ctx context.Context, p *Pending, head Block) (stat
 
 // Materialise executes the pending transactions on head and stores the result in w and p, so that reads need
 // not execute them again.
-func (l *Ledger) Materialise(ctx context.Context, w store.Writer, p *Pending, head Block) error {
+func (l *Ledger) Materialise(ctx context.Context, w store.Writer, p *PendingBatch, head Block) error {
 	x, err := l.runPending(ctx, p, head, w, object.Identity{})
 	if err != nil {
 		return err
@@ -274,7 +274,7 @@ func (l *Ledger) Materialise(ctx context.Context, w store.Writer, p *Pending, he
 }
 
 // Extensions returns the extensions that a batch of the pending transactions needs.
-func (p *Pending) Extensions() []object.Extension {
+func (p *PendingBatch) Extensions() []object.Extension {
 	if p.Values || object.NameStored(p.Open.Names()) {
 		return []object.Extension{{ID: object.ExtensionValues, Critical: true}}
 	}
@@ -282,7 +282,7 @@ func (p *Pending) Extensions() []object.Extension {
 }
 
 // CloseChunk writes the open chunk to w if it has reached its target size, or if all is set.
-func (p *Pending) CloseChunk(w store.Writer, all bool) error {
+func (p *PendingBatch) CloseChunk(w store.Writer, all bool) error {
 	if p.Open.Count() == 0 || !all && p.Open.SizeBytes() < object.ChunkTargetBytes {
 		return nil
 	}
@@ -298,7 +298,7 @@ func (p *Pending) CloseChunk(w store.Writer, all bool) error {
 }
 
 // CommitRequest holds the parameters of a commit.
-type Commitment struct {
+type CommitRequest struct {
 	Branch   object.Hash
 	Head     Block
 	Author   Signer // signs the batch
@@ -313,7 +313,7 @@ type Commitment struct {
 
 // Commit signs the pending transactions as one batch and seals a block with it. If there are none, the batch
 // is empty and the block changes no rows.
-func (l *Ledger) Commit(ctx context.Context, w store.Writer, p *Pending, c Commitment) (Block, Batch, error) {
+func (l *Ledger) Commit(ctx context.Context, w store.Writer, p *PendingBatch, c CommitRequest) (Block, Batch, error) {
 	if err := p.checkSigner(c.Author); err != nil {
 		return Block{}, Batch{}, err
 	}
@@ -352,7 +352,7 @@ func (l *Ledger) Commit(ctx context.Context, w store.Writer, p *Pending, c Commi
 	return block, batch, err
 }
 
-func (p *Pending) checkSigner(author Signer) error {
+func (p *PendingBatch) checkSigner(author Signer) error {
 	if p.Calls != nil && p.Calls.Key != author.Identity.Key {
 		return fmt.Errorf("%w: key %x", ErrCaller, p.Calls.Key[:4])
 	}

@@ -19,9 +19,9 @@ import (
 	"aergo/table"
 )
 
-func (b *book) commitPool(w store.Writer, p *Pending, head Block) Block {
+func (b *book) commitPool(w store.Writer, p *PendingBatch, head Block) Block {
 	b.t.Helper()
-	block, _, err := b.Commit(b.t.Context(), w, p, Commitment{
+	block, _, err := b.Commit(b.t.Context(), w, p, CommitRequest{
 		Branch: b.branch, Head: head, Author: b.ada, Sealer: b.ada, Message: "pool", Authored: 1, Now: b.tick(),
 	})
 	must.Do(b.t, err)
@@ -48,7 +48,7 @@ func TestCommitDoesNotDependOnWhatWasDoneBefore(t *testing.T) {
 	type roots struct{ state, receipts object.Hash }
 	seen := map[roots]bool{}
 	for try := range 8 {
-		p := NewPending(b.root)
+		p := NewPendingBatch(b.root)
 		overlay := NewOverlay(t.Context(), b.Runtime, b.State(b.root))
 		for from := 0; from < len(txs); {
 			n := min(len(txs)-from, 1+rng.IntN(400))
@@ -87,7 +87,7 @@ func TestCommitDoesNotDependOnWhatWasDoneBefore(t *testing.T) {
 func TestPoolsMoveToAnotherHead(t *testing.T) {
 	b := newBook(t, 2)
 	base := b.commit(b.root, put("a", num("n", 1)), put("b", num("n", 1)))
-	p := NewPending(base)
+	p := NewPendingBatch(base)
 	b.author(p, NewOverlay(t.Context(), b.Runtime, b.State(base)), put("a", num("n", 2)), put("c", num("n", 2)))
 	b.write(func(w store.Writer) { must.Do(t, b.Materialise(t.Context(), w, p, base)) })
 	harmless, fatal := b.commit(base, put("b", num("n", 9))), b.commit(base, put("a", num("n", 9)))
@@ -104,7 +104,7 @@ func TestPoolsMoveToAnotherHead(t *testing.T) {
 		t.Errorf("error is %v", err)
 	}
 	b.write(func(w store.Writer) {
-		if _, _, err := b.Commit(t.Context(), w, p, Commitment{Branch: b.branch, Head: fatal, Author: b.ada, Sealer: b.ada}); !errors.Is(err, ErrStale) {
+		if _, _, err := b.Commit(t.Context(), w, p, CommitRequest{Branch: b.branch, Head: fatal, Author: b.ada, Sealer: b.ada}); !errors.Is(err, ErrStale) {
 			t.Errorf("commit: %v", err)
 		}
 	})
@@ -131,7 +131,7 @@ func TestIngestIsAuthoringOneByOne(t *testing.T) {
 	for _, n := range []int{0, 1, 300, 6000} {
 		b := newBook(t, 3)
 		head := b.commit(b.root, put("count", num("n", 0)))
-		p, q := NewPending(head), NewPending(head)
+		p, q := NewPendingBatch(head), NewPendingBatch(head)
 		b.author(p, NewOverlay(t.Context(), b.Runtime, b.State(head)), put("before", num("n", 1)))
 		b.author(q, NewOverlay(t.Context(), b.Runtime, b.State(head)), put("before", num("n", 1)))
 		var one, other Block
@@ -166,12 +166,12 @@ func TestAheadIsMaterialise(t *testing.T) {
 	for _, n := range []int{0, 1, 300, 6000} {
 		b := newBook(t, 3)
 		head := b.commit(b.root, put("count", num("n", 0)))
-		p, q := NewPending(head), NewPending(head)
+		p, q := NewPendingBatch(head), NewPendingBatch(head)
 		b.write(func(w store.Writer) {
-			for _, p := range []*Pending{p, q} {
+			for _, p := range []*PendingBatch{p, q} {
 				b.author(p, NewOverlay(t.Context(), b.Runtime, b.State(head)), put("before", num("n", 1)))
 			}
-			a, err := b.NewAhead(t.Context(), w, p, head, n/2) // more come than were expected
+			a, err := b.NewAsyncExecutor(t.Context(), w, p, head, n/2) // more come than were expected
 			must.Do(t, err)
 			if row, ok, err := a.State().Get(t.Context(), rowKey(t, "before")); err != nil || !ok {
 				t.Errorf("the state before has no row of what was pending: %x, %v", row, err)
@@ -193,7 +193,7 @@ func TestAheadIsMaterialise(t *testing.T) {
 }
 
 // write1by1 adds the transactions of an import to a pool, and calls added after each.
-func (b *book) write1by1(p *Pending, n int, added func() error) {
+func (b *book) write1by1(p *PendingBatch, n int, added func() error) {
 	b.t.Helper()
 	for i := range n {
 		p.Open.Add(&object.Transaction{Payload: payloadOf(b.t, p.Open, i)})
@@ -205,8 +205,8 @@ func TestAheadReportsWhatDoesNotApply(t *testing.T) {
 	b := newBook(t, 3)
 	head := b.commit(b.root, put("count", num("n", 0)), put("imported 0000005", num("n", 0)))
 	b.write(func(w store.Writer) {
-		p := NewPending(head)
-		a, err := b.NewAhead(t.Context(), w, p, head, 3000)
+		p := NewPendingBatch(head)
+		a, err := b.NewAsyncExecutor(t.Context(), w, p, head, 3000)
 		must.Do(t, err)
 		defer a.Abort()
 		b.write1by1(p, 3000, a.Advance)
@@ -222,8 +222,8 @@ func TestAheadCanBeAborted(t *testing.T) {
 	head := b.commit(b.root, put("count", num("n", 0)))
 	w, err := b.mem.Begin(t.Context())
 	must.Do(t, err)
-	p := NewPending(head)
-	a, err := b.NewAhead(t.Context(), w, p, head, 8000)
+	p := NewPendingBatch(head)
+	a, err := b.NewAsyncExecutor(t.Context(), w, p, head, 8000)
 	must.Do(t, err)
 	b.write1by1(p, 4000, a.Advance)
 	a.Abort()
@@ -266,7 +266,7 @@ func TestIngestReportsWhatDoesNotApply(t *testing.T) {
 	b := newBook(t, 3)
 	head := b.commit(b.root, put("count", num("n", 0)), put("imported 0000005", num("n", 0)))
 	b.write(func(w store.Writer) {
-		p := NewPending(head)
+		p := NewPendingBatch(head)
 		in, err := b.NewIngest(t.Context(), w, p, head)
 		must.Do(t, err)
 		b.feed(in, 7000)
@@ -295,7 +295,7 @@ func TestIngestCanBeAborted(t *testing.T) {
 	head := b.commit(b.root, put("count", num("n", 0)))
 	w, err := b.mem.Begin(t.Context())
 	must.Do(t, err)
-	in, err := b.NewIngest(t.Context(), w, NewPending(head), head)
+	in, err := b.NewIngest(t.Context(), w, NewPendingBatch(head), head)
 	must.Do(t, err)
 	b.feed(in, 8000)
 	in.Abort()
@@ -313,7 +313,7 @@ func TestIngestCanBeAborted(t *testing.T) {
 func TestTraceLeadsFromStateToState(t *testing.T) {
 	rng := random.New(t)
 	b, head := seeded(t, rng)
-	p := NewPending(head)
+	p := NewPendingBatch(head)
 	b.write(func(w store.Writer) { (&crowd{rng: rng, rows: 60, hot: 2, wild: true}).fill(b, w, p, head, 400) })
 	batch := b.sign(b.ada, head, p, nil)
 	block := b.make(plan{parent: &head, spans: []Span{{Batch: batch, Count: batch.Count}}})
@@ -332,7 +332,7 @@ func (b *book) traces(t *testing.T, parent, block Block) {
 	t.Helper()
 	rows := map[string][]byte{}
 	var applied []TxID
-	must.Do(t, b.Trace(t.Context(), block, func(tr Traced) error {
+	must.Do(t, b.Trace(t.Context(), block, func(tr TxTrace) error {
 		applied = append(applied, TxID{Batch: tr.Batch.ID, Index: tr.Index})
 		for i := range tr.Effects {
 			k := string(tr.Effects[i].Key)
@@ -405,12 +405,12 @@ func TestWhatIsExecutedAheadIsNotReadBack(t *testing.T) {
 	must.Do(t, err)
 	w := &chunkReads{Writer: inner}
 
-	a, err := b.NewAhead(t.Context(), w, NewPending(head), head, 6000)
+	a, err := b.NewAsyncExecutor(t.Context(), w, NewPendingBatch(head), head, 6000)
 	must.Do(t, err)
 	b.write1by1(a.pending, 6000, a.Advance)
 	must.Do(t, a.Finish())
 
-	p := NewPending(head)
+	p := NewPendingBatch(head)
 	in, err := b.NewIngest(t.Context(), w, p, head)
 	must.Do(t, err)
 	for i := range 6000 {

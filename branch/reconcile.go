@@ -17,18 +17,18 @@ import (
 // get the same answer, so it may depend only on the blocks. It is safe for concurrent use.
 type Merger interface {
 	// Reconcile compares the two sides of a merge.
-	Reconcile(ctx context.Context, l *Ledger, m Sides) (*Reconciled, error)
+	Reconcile(ctx context.Context, l *Ledger, m Sides) (*Reconciliation, error)
 }
 
 // Sides is the input of a Merger. From edition 2 on, a replay is a merge of the target with itself.
 type Sides struct {
-	Next           Next // the merge block, in which calls run
+	Next           NextBlock // the merge block, in which calls run
 	Target, Source Block
 	Mode           object.Mode
 	// Spans are the transactions of a replay or, in edition 1, of a merge, which the Merger annotates in
 	// place. Later editions find the transactions of a merge themselves.
 	Spans     []Span
-	Resolving *Resolving           // the target's merge logic, or nil
+	Resolving *ResolverSession     // the target's merge logic, or nil
 	Nodes     state.NodeReader     // reads states
 	Directory *directory.Directory // the version that the block cites
 	// OnListJoin lets the maker of a block observe the lists that edition 2 joins. Validators leave it nil.
@@ -36,7 +36,7 @@ type Sides struct {
 }
 
 // Reconcile compares the sides of a merge by the given edition. Edition 0 has no Merger; see SettleSpans.
-func (l *Ledger) Reconcile(ctx context.Context, edition uint64, m Sides) (*Reconciled, error) {
+func (l *Ledger) Reconcile(ctx context.Context, edition uint64, m Sides) (*Reconciliation, error) {
 	if l.Mergers == nil || l.Mergers(edition) == nil {
 		return nil, fmt.Errorf("the ledger has no merger of edition %d", edition)
 	}
@@ -51,7 +51,7 @@ func (l *Ledger) Reconcile(ctx context.Context, edition uint64, m Sides) (*Recon
 }
 
 // Reconciliation is a Merger's result: everything that is determined before the merge's transactions run.
-type Reconciled struct {
+type Reconciliation struct {
 	// Rulings prescribe the effects of transactions. A transaction without a ruling runs by its
 	// preconditions.
 	Rulings map[TxID]*execution.Ruling
@@ -84,26 +84,26 @@ type Reconciled struct {
 	// Disputes lists, for each excluded transaction, the cells whose conflicts stay open.
 	Disputes map[TxID][]conflictsv1.Cell
 	// Decided are the conflicts that the merge order resolves by choosing a side.
-	Decided []conflictsv1.At
+	Decided []conflictsv1.CellTx
 	// Over are removed from the target's conflict records without a decision, and Passed are added to them.
-	Over, Passed []conflictsv1.At
+	Over, Passed []conflictsv1.CellTx
 	// Said are the source's decisions that the target adopts, by cell.
 	Said map[conflictsv1.Cell][]LeftOut
 }
 
 // applyDisputes applies the merge's changes to the conflict records of edition 1.
-func (r *Reconciled) applyDisputes(book *conflictsv1.Book) {
+func (r *Reconciliation) applyDisputes(book *conflictsv1.Set) {
 	for _, p := range r.Decided {
-		book.Rule(p.Cell, p.LeftOut)
+		book.DecideByMerge(p.Cell, p.LeftOut)
 	}
 	for _, p := range r.Over {
-		book.Settle(p.Cell, func(l LeftOut) bool { return l == p.LeftOut })
+		book.Remove(p.Cell, func(l LeftOut) bool { return l == p.LeftOut })
 	}
 	for _, p := range r.Passed {
 		book.Add(p.Cell, p.LeftOut)
 	}
 	for c, disputes := range r.Said {
-		book.Said(c, disputes)
+		book.AdoptDecisions(c, disputes)
 	}
 }
 
@@ -117,7 +117,7 @@ func (s *Span) ruling(index uint64) *execution.Ruling {
 
 // Left returns the effects of a transaction that the merge has excluded, and whether the transaction has a
 // ruling. r may be nil.
-func (r *Reconciled) Left(batch object.Hash, index uint64) (left []execution.Effect, compared bool) {
+func (r *Reconciliation) Left(batch object.Hash, index uint64) (left []execution.Effect, compared bool) {
 	if r == nil || r.Rulings[TxID{Batch: batch, Index: index}] == nil {
 		return nil, false
 	}

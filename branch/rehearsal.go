@@ -20,7 +20,7 @@ type Rehearsal struct {
 	ledger  *Ledger
 	branch  object.Hash
 	head    Block
-	heights *chain.Line // the head and its parents
+	heights *chain.HeightIndex // the head and its parents
 	overlay *Overlay
 	marks   map[object.Mark]Block        // marks known to be on the head's chain
 	decided map[object.Hash][]object.Run // verdicts at the head, from LookUp
@@ -42,7 +42,7 @@ func (l *Ledger) Rehearse(ctx context.Context, branch object.Hash, head Block) *
 	overlay := NewOverlay(ctx, l.Runtime, tree)
 	overlay.changed = &dirtyrows.Rows{}
 	return &Rehearsal{
-		ledger: l, branch: branch, head: head, heights: chain.LineOf(l.Chain, head), overlay: overlay,
+		ledger: l, branch: branch, head: head, heights: chain.NewHeightIndex(l.Chain, head), overlay: overlay,
 		marks: map[object.Mark]Block{}, traces: map[object.Hash]*dirtyrows.Trace{},
 	}
 }
@@ -71,7 +71,7 @@ func (r *Rehearsal) Head() Block { return r.head }
 
 // LookUp prefetches the verdicts of batches for Admit, which is much faster than reading them one by one.
 func (r *Rehearsal) LookUp(ctx context.Context, batches []Batch) error {
-	runs, err := r.ledger.AccountAt(r.head).RunsOf(ctx, batches, r.ledger.Workers.Workers())
+	runs, err := r.ledger.CachedVerdicts(r.head).RunsOf(ctx, batches, r.ledger.Workers.Workers())
 	r.decided = make(map[object.Hash][]object.Run, len(runs))
 	for i := range runs {
 		r.decided[batches[i].ID] = runs[i]
@@ -87,7 +87,7 @@ func (r *Rehearsal) Admit(ctx context.Context, batch Batch) ([]object.Run, error
 	have, known := r.decided[batch.ID]
 	if !known {
 		var err error
-		if have, err = l.AccountAt(r.head).Runs(ctx, batch.Mark.Height, batch.ID); err != nil {
+		if have, err = l.CachedVerdicts(r.head).Runs(ctx, batch.Mark.Height, batch.ID); err != nil {
 			return nil, err
 		}
 	}
@@ -101,7 +101,7 @@ func (r *Rehearsal) Admit(ctx context.Context, batch Batch) ([]object.Run, error
 		scope = l.Directory.Genesis
 	}
 
-	if err := MayEnter(batch, scope, r.head.Height+1); err != nil {
+	if err := CheckBatchScope(batch, scope, r.head.Height+1); err != nil {
 		return nil, err
 	}
 	if MarkTooOld(batch.Mark.Height, r.head.Height+1) {
@@ -130,7 +130,7 @@ func (r *Rehearsal) Admit(ctx context.Context, batch Batch) ([]object.Run, error
 
 // MayEnterDirectly reports whether the author's own permission admits batch to a block sealed at now, so that
 // it needs no order.
-func (r *Rehearsal) Direct(ctx context.Context, batch Batch, now uint64) (bool, error) {
+func (r *Rehearsal) MayEnterDirectly(ctx context.Context, batch Batch, now uint64) (bool, error) {
 	err := r.checkAuthor(ctx, batch, now)
 	if errors.Is(err, ErrInvalid) {
 		return false, nil
@@ -149,7 +149,7 @@ func (r *Rehearsal) checkAuthor(ctx context.Context, batch Batch, now uint64) er
 
 // Undecided returns the transactions of a batch that have no verdict at a block, ascending.
 func (l *Ledger) Undecided(ctx context.Context, at Block, batch Batch) ([]object.Run, error) {
-	have, err := l.AccountAt(at).Runs(ctx, batch.Mark.Height, batch.ID)
+	have, err := l.CachedVerdicts(at).Runs(ctx, batch.Mark.Height, batch.ID)
 	return undecidedRuns(batch, have), err
 }
 
@@ -166,7 +166,7 @@ func undecidedRuns(batch Batch, have []object.Run) []object.Run {
 func (r *Rehearsal) Run(
 	batch Batch, chunks []*object.Chunk, which []object.Run, now uint64,
 ) (verdicts []object.Run, excluded []object.Exclusion, err error) {
-	r.overlay.By(batch.Author.Key, r.ledger.Directory).In(After(r.head, now))
+	r.overlay.WithAuthor(batch.Author.Key, r.ledger.Directory).WithBlock(After(r.head, now))
 	trace := &dirtyrows.Trace{}
 	if runset.Count(which) == batch.Count {
 		r.traces[batch.ID] = trace
@@ -188,7 +188,7 @@ func (r *Rehearsal) Run(
 				}
 				r.isTimed = r.isTimed || r.overlay.out.Timed
 				if r.overlay.out.Timed || exclusion != nil { // the outcome may depend on the time, so Repeat must not copy it
-					trace.Obscure()
+					trace.Invalidate()
 				}
 				if chunk.Transactions[i-first].Kind == object.TransactionCall {
 					r.steps += r.overlay.out.CostUnits

@@ -18,12 +18,12 @@ import (
 
 // submissions are batches of random transactions whose authors do not see each other, signed
 // by ada on a head.
-func submissions(b *book, rng *rand.Rand, head Block, n int) []*Accepted {
+func submissions(b *book, rng *rand.Rand, head Block, n int) []*AcceptedBatch {
 	b.t.Helper()
 	c := &crowd{rng: rng, rows: 40, hot: 4, wild: true}
-	var out []*Accepted
+	var out []*AcceptedBatch
 	for range n {
-		p := NewPending(head)
+		p := NewPendingBatch(head)
 		b.write(func(w store.Writer) { c.fill(b, w, p, head, 1+rng.IntN(30)) })
 		out = append(out, b.accepted(b.sign(b.ada, head, p, nil)))
 	}
@@ -31,7 +31,7 @@ func submissions(b *book, rng *rand.Rand, head Block, n int) []*Accepted {
 }
 
 // accepted reads a batch that is stored.
-func (b *book) accepted(batch Batch) *Accepted {
+func (b *book) accepted(batch Batch) *AcceptedBatch {
 	b.t.Helper()
 	ctx := context.Background()
 	record, err := b.mem.Get(ctx, batch.ID)
@@ -44,7 +44,7 @@ func (b *book) accepted(batch Batch) *Accepted {
 		must.Do(b.t, err)
 		data = append(data, chunk)
 	}
-	a, err := ReadAccepted(record, seal, data)
+	a, err := ReadAcceptedBatch(record, seal, data)
 	must.Do(b.t, err)
 	return a
 }
@@ -150,7 +150,7 @@ func TestRehearsalsTellWhoNeedsAnOrder(t *testing.T) {
 	head := b.commit(b.root, put("a", num("n", 1)))
 	re := b.Rehearse(t.Context(), b.branch, head)
 	for who, want := range map[string]bool{"ada": true, "eve": false} {
-		direct, err := re.Direct(t.Context(), b.stranded(person(who), head, nil, put("c", num("n", 1))), b.tick())
+		direct, err := re.MayEnterDirectly(t.Context(), b.stranded(person(who), head, nil, put("c", num("n", 1))), b.tick())
 		if err != nil || direct != want {
 			t.Errorf("%s: %v, %v", who, direct, err)
 		}

@@ -11,7 +11,7 @@ import (
 )
 
 // repeatAll repeats batches on a head, and returns how many had to be run.
-func repeatAll(t *testing.T, b *book, head Block, earlier *Rehearsal, all []*Accepted) (re *Rehearsal, runs int) {
+func repeatAll(t *testing.T, b *book, head Block, earlier *Rehearsal, all []*AcceptedBatch) (re *Rehearsal, runs int) {
 	t.Helper()
 	re = b.Rehearse(t.Context(), b.branch, head)
 
@@ -32,7 +32,7 @@ func repeatAll(t *testing.T, b *book, head Block, earlier *Rehearsal, all []*Acc
 func TestRepeatRunsWhatABlockHasTouched(t *testing.T) {
 	b := newBook(t, 1)
 	head := b.commit(b.root, put("a", num("n", 1)), put("b", num("n", 1)))
-	var all []*Accepted
+	var all []*AcceptedBatch
 	for _, key := range []string{"a", "b", "c"} {
 		all = append(all, b.accepted(b.stranded(b.ada, head, nil, put(key, num("m", 2)))))
 	}
@@ -53,9 +53,9 @@ func TestRepeatLeavesWhatRunLeaves(t *testing.T) {
 	rng := random.New(t)
 	b, head := seeded(t, rng)
 	c := &crowd{rng: rng, rows: 40, hot: 4, wild: true}
-	var all []*Accepted
+	var all []*AcceptedBatch
 	for range 40 {
-		p := NewPending(head)
+		p := NewPendingBatch(head)
 		b.write(func(w store.Writer) { c.fill(b, w, p, head, 1+rng.IntN(2)) })
 		all = append(all, b.accepted(b.sign(b.ada, head, p, nil)))
 	}

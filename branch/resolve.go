@@ -23,15 +23,15 @@ import (
 const maxResolverBases = 2
 
 // ResolverSession is compiled merge logic with the data that it needs for one merge.
-type Resolving struct {
+type ResolverSession struct {
 	Logic Logic
 	owner [object.PublicSize]byte
 	sides map[TxID][]execution.Side
 }
 
 // ResolverInput holds the parameters of OpenResolver.
-type Resolve struct {
-	Next           Next            // the merge block
+type ResolverInput struct {
+	Next           NextBlock       // the merge block
 	Logic          *MergeLogic     // of the target branch
 	Owner          object.Identity // of the repository that merges; see directory.Directory.OwnerFor
 	Target, Source Block
@@ -39,7 +39,7 @@ type Resolve struct {
 }
 
 // EncodeResolverBases returns the header extension that names the given resolver bases.
-func EncodeGrounds(bases []Block) object.Extension {
+func EncodeResolverBases(bases []Block) object.Extension {
 	ids := make([]object.Hash, len(bases))
 	for i := range bases {
 		ids[i] = bases[i].ID
@@ -69,7 +69,7 @@ func decodeHashes(data []byte, most int) ([]object.Hash, error) {
 }
 
 // ResolverBases returns the resolver bases that the header of b names, if any.
-func Grounds(b Block) ([]object.Hash, error) {
+func ResolverBases(b Block) ([]object.Hash, error) {
 	data, ok := object.FindExtension(b.Extensions, object.ExtensionGrounds)
 	if !ok {
 		return nil, nil
@@ -83,7 +83,7 @@ func Grounds(b Block) ([]object.Hash, error) {
 
 // loadResolverBases loads the block's resolver bases, and checks that they are on its parent's chain.
 func (l *Ledger) loadResolverBases(ctx context.Context, p *preparedBlock) ([]Block, error) {
-	ids, err := Grounds(p.Block)
+	ids, err := ResolverBases(p.Block)
 	if err != nil {
 		return nil, err
 	}
@@ -106,12 +106,12 @@ func (l *Ledger) loadResolverBases(ctx context.Context, p *preparedBlock) ([]Blo
 
 // OpenResolver compiles the merge logic and attaches the session to the spans that run as part of the merge.
 // The caller must close the session.
-func (l *Ledger) PrepareResolving(ctx context.Context, from Resolve, spans []Span) (*Resolving, error) {
+func (l *Ledger) OpenResolver(ctx context.Context, from ResolverInput, spans []Span) (*ResolverSession, error) {
 	logic, err := l.compile(from.Logic)
 	if err != nil {
 		return nil, err
 	}
-	r := &Resolving{Logic: logic, owner: from.Owner.Key, sides: map[TxID][]execution.Side{}}
+	r := &ResolverSession{Logic: logic, owner: from.Owner.Key, sides: map[TxID][]execution.Side{}}
 	if err := l.findSides(ctx, r, from, spans); err != nil {
 		return nil, errors.Join(err, logic.Close())
 	}
@@ -124,7 +124,7 @@ func (l *Ledger) PrepareResolving(ctx context.Context, from Resolve, spans []Spa
 }
 
 // Close releases the resolver. It does nothing on nil.
-func (r *Resolving) Close() error {
+func (r *ResolverSession) Close() error {
 	if r == nil {
 		return nil
 	}
@@ -133,12 +133,12 @@ func (r *Resolving) Close() error {
 
 // mergeContext fills m with the merge's information about a transaction of the span, and returns it. It
 // returns nil if the span is not part of a merge or replay.
-func (s *Span) mergeContext(index uint64, m *execution.Merging) *execution.Merging {
+func (s *Span) mergeContext(index uint64, m *execution.MergeContext) *execution.MergeContext {
 	isMoved := s.Merged || s.Replayed
 	if !isMoved && s.Settled == nil && s.Resolving == nil && s.Reconciled == nil {
 		return nil
 	}
-	*m = execution.Merging{IsMoved: isMoved, Ruling: s.ruling(index), Settled: s.Settled, TimeMillis: s.Batch.TimeMillis}
+	*m = execution.MergeContext{IsMoved: isMoved, Ruling: s.ruling(index), Settled: s.Settled, TimeMillis: s.Batch.TimeMillis}
 	r := s.Resolving
 	if r != nil {
 		m.Resolver = r.Logic
@@ -149,7 +149,7 @@ func (s *Span) mergeContext(index uint64, m *execution.Merging) *execution.Mergi
 }
 
 // Author returns the author of b as merge logic sees it.
-func (r *Resolving) Author(b *Batch) execution.Author {
+func (r *ResolverSession) Author(b *Batch) execution.Author {
 	who := execution.Author{Key: b.Author.Key, Name: b.Author.Name}
 	if who.Key == r.owner {
 		who.Roles = []string{"owner"}
@@ -158,7 +158,7 @@ func (r *Resolving) Author(b *Batch) execution.Author {
 }
 
 // findSides fills r.sides with the base and source versions of the rows that both sides have changed.
-func (l *Ledger) findSides(ctx context.Context, r *Resolving, from Resolve, spans []Span) error {
+func (l *Ledger) findSides(ctx context.Context, r *ResolverSession, from ResolverInput, spans []Span) error {
 	if len(from.Grounds) == 0 {
 		return nil
 	}
@@ -181,7 +181,7 @@ func (l *Ledger) findSides(ctx context.Context, r *Resolving, from Resolve, span
 	}
 
 	for _, base := range from.Grounds {
-		overlay := NewOverlay(ctx, l.Runtime, l.State(base)).In(from.Next)
+		overlay := NewOverlay(ctx, l.Runtime, l.State(base)).WithBlock(from.Next)
 		err := l.eachDeclared(ctx, merged, func(it *stageTx, _ []execution.Access) error {
 			out := &overlay.out
 			if err := overlay.run(it.tx, it.dict, nil, out); err != nil || !out.Verdict.Applied() {
@@ -262,7 +262,7 @@ func (l *Ledger) LastChanges(
 	ctx context.Context, target, source Block, contested map[string]bool, times map[string]map[string]uint64,
 ) error {
 	var spans []Span
-	err := Missing(ctx, l.Account(source), l.Account(target), func(e AccountEntry) error {
+	err := EachMissing(ctx, l.Verdicts(source), l.Verdicts(target), func(e BatchVerdicts) error {
 		batch, err := l.Batch(ctx, e.Batch)
 		for _, run := range e.Runs {
 			if run.Verdict.Applied() {

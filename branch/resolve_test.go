@@ -48,10 +48,10 @@ func (m *twoBranches) resolve(target, source Block, grounds ...Block) (block Blo
 		for i := range spans {
 			spans[i].Mode = object.ModeResolve
 		}
-		x := m.NewExecutor(w, Next{Parent: &target, Absorbed: &source, Now: m.tick()})
+		x := m.NewExecutor(w, NextBlock{Parent: &target, Absorbed: &source, Now: m.tick()})
 		must.Do(m.t, SettleSpans(m.t.Context(), Chain{Objects: w}, m.Runtime, x.State(), spans, 2))
-		var r *Resolving
-		r, err = m.PrepareResolving(m.t.Context(), Resolve{Logic: &m.logic, Owner: m.ada.Identity, Target: target, Source: source, Grounds: grounds}, spans)
+		var r *ResolverSession
+		r, err = m.OpenResolver(m.t.Context(), ResolverInput{Logic: &m.logic, Owner: m.ada.Identity, Target: target, Source: source, Grounds: grounds}, spans)
 		must.Do(m.t, err)
 		defer func() { must.Do(m.t, r.Close()) }()
 		if err = x.Propose(m.t.Context(), spans); err != nil {
@@ -59,7 +59,7 @@ func (m *twoBranches) resolve(target, source Block, grounds ...Block) (block Blo
 		}
 		block, err = m.Seal(m.t.Context(), w, Draft{
 			Branch: m.base.Branch, Mode: object.ModeResolve, Orders: []object.Hash{order}, Run: x,
-			Resolver: m.logic.Hash(), Extensions: []object.Extension{EncodeGrounds(grounds)},
+			Resolver: m.logic.Hash(), Extensions: []object.Extension{EncodeResolverBases(grounds)},
 		}, m.ada)
 	})
 	return block, err
@@ -92,7 +92,7 @@ func TestResolvedBlock(t *testing.T) {
 	if len(body.Entries) != 1 || fmt.Sprint(body.Entries[0].Runs) != fmt.Sprint(want) {
 		t.Errorf("the entries are %+v", body.Entries)
 	}
-	runs, err := m.Account(block).Runs(t.Context(), m.base.Height, body.Entries[0].Batch)
+	runs, err := m.Verdicts(block).Runs(t.Context(), m.base.Height, body.Entries[0].Batch)
 	must.Do(t, err)
 	for i := range uint64(4) {
 		if v, ok := runset.VerdictOf(runs, i); !ok || !v.Applied() {
@@ -136,7 +136,7 @@ func TestHeadersOfResolvedBlocks(t *testing.T) {
 		{"other grounds", "its verdict is not what execution gives", block, grounds(encodeHashes([]object.Hash{m.ours.ID}))},
 		{"no grounds", "its verdict is not what execution gives", block, func(d *draft) { d.header.Extensions = nil }},
 		{"grounds that are not critical", "not critical", block, func(d *draft) { d.header.Extensions[0].Critical = false }},
-		{"grounds of a plain merge", "names grounds", plain, func(d *draft) { d.header.Extensions = []object.Extension{EncodeGrounds([]Block{m.base})} }},
+		{"grounds of a plain merge", "names grounds", plain, func(d *draft) { d.header.Extensions = []object.Extension{EncodeResolverBases([]Block{m.base})} }},
 		{"another answer", "state root", block, func(d *draft) { d.header.State = plain.Header.State }},
 		{"plain verdicts", "its verdict is not", block, func(d *draft) { d.body.Entries = m.open(plain).body.Entries }},
 	} {
@@ -291,7 +291,7 @@ func TestResolvedHistoriesAreTheSameForAll(t *testing.T) {
 func (m *twoBranches) crowded(c *crowd, branch object.Hash, head Block, n int) (block Block) {
 	m.t.Helper()
 	m.write(func(w store.Writer) {
-		p := NewPending(head)
+		p := NewPendingBatch(head)
 		c.fill(m.book, w, p, head, n)
 		must.Do(m.t, p.CloseChunk(w, true))
 		batch, err := PutBatch(w, &object.Batch{

@@ -25,7 +25,7 @@ type Runtime interface {
 	RuleColumns(rule value.Field) []string
 	// Run executes tx against view and stores the verdict and the effects in out. m is nil outside merges. An
 	// error means that tx could not be executed; it is never a verdict.
-	Run(tx *object.Transaction, dict any, view execution.View, m *execution.Merging, out *execution.Outcome) error
+	Run(tx *object.Transaction, dict any, view execution.View, m *execution.MergeContext, out *execution.Outcome) error
 	// Lookup returns the encoded value of a field of a row.
 	Lookup(row []byte, name string) (value []byte, ok bool, err error)
 	// Apply returns a row after an effect. It fails with execution.ErrEffect if the effect does not fit the

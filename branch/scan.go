@@ -70,7 +70,7 @@ func (s *stage) eachRow(ctx context.Context, at dtt.Space, prefix []byte, fn fun
 	own := func(seek execution.Seek) iter.Seq[dirtyrows.Entry] {
 		return dirtyrows.From(seek, ids, func(id uint32) []byte { return s.slot(id).key }, rowOf)
 	}
-	return dirtyrows.OverEach(ctx, own, s.base, prefix, fn)
+	return dirtyrows.ScanLazy(ctx, own, s.base, prefix, fn)
 }
 
 // txContext implements the methods of execution.View that describe the signer and the block. author is zero
@@ -178,7 +178,7 @@ func (v *baseView) Row(k []byte) ([]byte, bool, error) { return v.tree.Get(v.ctx
 
 // Rows implements execution.View.
 func (v *baseView) Rows(prefix []byte, fn func(k, row []byte) (bool, error)) error {
-	return dirtyrows.Over(v.ctx, nil, v.tree, prefix, fn)
+	return dirtyrows.Scan(v.ctx, nil, v.tree, prefix, fn)
 }
 
 // statelessDeclarer declares only the accesses that follow from a transaction alone.
@@ -194,7 +194,7 @@ func (d statelessDeclarer) Declare(tx *object.Transaction, dict any, resolver ex
 func (d statelessDeclarer) DeclareRuled(*execution.Ruling, func(execution.Access)) error { return nil }
 
 // DeclarerFor returns the declarer for the transactions of b.
-func (l *Ledger) Touching(ctx context.Context, b Block) (execution.Declarer, error) {
+func (l *Ledger) DeclarerFor(ctx context.Context, b Block) (execution.Declarer, error) {
 	if b.Parent.IsZero() {
 		return statelessDeclarer{l.Runtime}, nil
 	}
@@ -203,10 +203,10 @@ func (l *Ledger) Touching(ctx context.Context, b Block) (execution.Declarer, err
 		return nil, err
 	}
 	known, err := l.DirectoryAt(ctx, b.Header.Directory)
-	return DeclarerOver(ctx, l.Runtime, l.State(parent), known), err
+	return NewDeclarer(ctx, l.Runtime, l.State(parent), known), err
 }
 
 // NewDeclarer returns the declarer for transactions that run on base. known identifies their authors.
-func DeclarerOver(ctx context.Context, runtime Runtime, base state.Tree, known *directory.Directory) execution.Declarer {
+func NewDeclarer(ctx context.Context, runtime Runtime, base state.Tree, known *directory.Directory) execution.Declarer {
 	return runtime.Declarer(&baseView{ctx: ctx, runtime: runtime, tree: base, txContext: txContext{directory: known}})
 }

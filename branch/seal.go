@@ -36,7 +36,7 @@ type Ledger struct {
 	// merges of edition 0.
 	Mergers func(edition uint64) Merger
 	// Executed caches validated blocks of forks. It may be nil.
-	Executed *Executed
+	Executed *ForkCache
 	// Logics compiles merge logic. If it is nil, merges that need merge logic fail.
 	Logics func(MergeLogic) (Logic, error)
 	// Nodes caches the nodes of states and verdict trees across blocks. If it is nil, each block starts with
@@ -46,8 +46,8 @@ type Ledger struct {
 }
 
 // ProtectionChecker returns the checker for the rules of protected branches.
-func (l *Ledger) Judge() approval.Judge {
-	return approval.Judge{Chain: l.Chain, Directories: l.Directories, Keys: l.Keys}
+func (l *Ledger) ProtectionChecker() approval.Checker {
+	return approval.Checker{Chain: l.Chain, Directories: l.Directories, Keys: l.Keys}
 }
 
 // Signer signs records in the name of an identity.
@@ -115,7 +115,7 @@ func (l *Ledger) Seal(ctx context.Context, w store.Writer, d Draft, producer Sig
 		h.Absorbed = absorbed.ID
 	}
 
-	verdicts, err := x.Account(ctx, base)
+	verdicts, err := x.WriteVerdicts(ctx, base)
 	if err != nil {
 		return Block{}, err
 	}
@@ -205,7 +205,7 @@ func (l *Ledger) PutRoot(ctx context.Context, w store.Writer, branch object.Hash
 	if _, err := putEmpty(w); err != nil {
 		return Block{}, err
 	}
-	x := l.NewExecutor(w, Next{Now: now})
+	x := l.NewExecutor(w, NextBlock{Now: now})
 	return l.Seal(ctx, w, Draft{Branch: branch, Run: x}, producer)
 }
 

@@ -19,7 +19,7 @@ func cutBlock(t *testing.T) (*book, Block, []Span, dtt.Tree) {
 	t.Helper()
 	rng := random.New(t)
 	b, head := seeded(t, rng)
-	p := NewPending(head)
+	p := NewPendingBatch(head)
 	b.write(func(w store.Writer) { (&crowd{rng: rng, rows: 50, hot: 10, line: true}).fill(b, w, p, head, 600) })
 	batch := b.sign(b.ada, head, p, nil)
 	spans := []Span{{Batch: batch, Count: batch.Count}}

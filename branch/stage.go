@@ -65,7 +65,7 @@ type stage struct {
 	published     *accesslist.Lists
 	directory     *directory.Directory
 	block         execution.Block
-	conflicts     *conflicts.Book // nil before edition 2
+	conflicts     *conflicts.Set // nil before edition 2
 	txs           []stageTx
 	results       []txResult
 	starts        []uint32 // transaction i has accesses[starts[i]:starts[i+1]]

@@ -11,18 +11,18 @@ import (
 )
 
 // TxTrace is an applied transaction with its effects on rows.
-type Traced struct {
+type TxTrace struct {
 	Batch   Batch
 	Index   uint64
 	Effects []execution.Effect
-	Before  [][]byte        // row before each effect; nil if absent
-	After   [][]byte        // row after each effect; nil if absent
-	Told    *execution.Told // result and events of a call, or nil
+	Before  [][]byte              // row before each effect; nil if absent
+	After   [][]byte              // row after each effect; nil if absent
+	Told    *execution.CallOutput // result and events of a call, or nil
 }
 
 // Trace executes the transactions of b again, serially, and calls fn for each that has effects, events or a
 // result. fn may retain its argument.
-func (l *Ledger) Trace(ctx context.Context, b Block, fn func(Traced) error) error {
+func (l *Ledger) Trace(ctx context.Context, b Block, fn func(TxTrace) error) error {
 	p, err := l.prepare(ctx, b)
 	if err != nil {
 		return err
@@ -42,7 +42,7 @@ func (l *Ledger) Trace(ctx context.Context, b Block, fn func(Traced) error) erro
 	}
 	defer func() { _ = resolving.Close() }()
 
-	overlay := NewOverlay(ctx, l.RuntimeOf(p.edition), base).In(p.next())
+	overlay := NewOverlay(ctx, l.RuntimeOf(p.edition), base).WithBlock(p.next())
 	if p.reconciliation != nil {
 		overlay.Edit(p.reconciliation.Edits)
 	}
@@ -50,7 +50,7 @@ func (l *Ledger) Trace(ctx context.Context, b Block, fn func(Traced) error) erro
 		if spans[i].Decided {
 			continue
 		}
-		overlay.By(spans[i].Batch.Author.Key, p.cited)
+		overlay.WithAuthor(spans[i].Batch.Author.Key, p.cited)
 		if err := l.traceSpan(ctx, overlay, &spans[i], fn); err != nil {
 			return err
 		}
@@ -58,16 +58,16 @@ func (l *Ledger) Trace(ctx context.Context, b Block, fn func(Traced) error) erro
 	return nil
 }
 
-func (l *Ledger) traceSpan(ctx context.Context, overlay *Overlay, span *Span, fn func(Traced) error) error {
+func (l *Ledger) traceSpan(ctx context.Context, overlay *Overlay, span *Span, fn func(TxTrace) error) error {
 	trace := func(index uint64, tx *object.Transaction, dict any) error {
 		out := &execution.Outcome{}
-		if err := overlay.run(tx, dict, span.mergeContext(index, &execution.Merging{}), out); err != nil {
+		if err := overlay.run(tx, dict, span.mergeContext(index, &execution.MergeContext{}), out); err != nil {
 			return fmt.Errorf("transaction %s.%d: %w", span.Batch.ID.Short(), index, err)
 		}
 		if len(out.Effects)+len(out.Events)+len(out.Result) == 0 {
 			return nil
 		}
-		t := Traced{Batch: span.Batch, Index: index, Effects: out.Effects, Told: out.Told()}
+		t := TxTrace{Batch: span.Batch, Index: index, Effects: out.Effects, Told: out.Told()}
 		for i := range out.Effects {
 			before := overlay.rows[string(out.Effects[i].Key)]
 			t.Before = append(t.Before, rowOrNil(before.Data, before.Exists))

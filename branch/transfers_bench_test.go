@@ -66,7 +66,7 @@ func newBank(b *testing.B) *bank {
 	k.book = newBookIn(b, disk, bankWorkers)
 	k.Edition, k.Runtime = Edition, table.RuntimeOf(Edition)
 	k.write(func(w store.Writer) {
-		p := NewPending(k.root)
+		p := NewPendingBatch(k.root)
 		in, err := k.NewIngest(b.Context(), w, p, k.root)
 		must.Do(b, err)
 		for i := range bankAccounts {
@@ -81,7 +81,7 @@ func newBank(b *testing.B) *bank {
 			must.Do(b, err)
 		}
 		must.Do(b, in.Finish(b.Context()))
-		k.parent, _, err = k.Commit(b.Context(), w, p, Commitment{Branch: k.branch, Head: k.root, Author: k.ada, Sealer: k.ada, Message: "open", Authored: 1, Now: k.tick()})
+		k.parent, _, err = k.Commit(b.Context(), w, p, CommitRequest{Branch: k.branch, Head: k.root, Author: k.ada, Sealer: k.ada, Message: "open", Authored: 1, Now: k.tick()})
 		must.Do(b, err)
 	})
 	must.Do(b, disk.Close())

@@ -129,7 +129,7 @@ type preparedBlock struct {
 	Block
 	cited          *directory.Directory // determines permissions for the block
 	parent         *Block
-	heights        *chain.Line // built on demand by ancestors
+	heights        *chain.HeightIndex // built on demand by ancestors
 	body           *object.Body
 	orders         []*object.Order
 	batches        []Batch
@@ -138,13 +138,13 @@ type preparedBlock struct {
 	lists          *object.Access // nil if the block publishes none
 	signatures     *signatureBatch
 	edition        uint64
-	reconciliation *Reconciled
+	reconciliation *Reconciliation
 }
 
 // ancestors returns the index of the block's parent chain. The block must have a parent.
-func (p *preparedBlock) ancestors(c Chain) *chain.Line {
+func (p *preparedBlock) ancestors(c Chain) *chain.HeightIndex {
 	if p.heights == nil {
-		p.heights = chain.LineOf(c, *p.parent)
+		p.heights = chain.NewHeightIndex(c, *p.parent)
 	}
 	return p.heights
 }
@@ -171,7 +171,7 @@ func (l *Ledger) prepare(ctx context.Context, b Block) (*preparedBlock, error) {
 	if p.batches, err = l.loadBatches(ctx, ids, p.edition, p.signatures); err != nil {
 		return nil, err
 	}
-	if err = l.Judge().Block(ctx, b, p.cited); err != nil {
+	if err = l.ProtectionChecker().CheckBlock(ctx, b, p.cited); err != nil {
 		return nil, err
 	}
 	if p.tree, err = l.Tree(ctx, b); err != nil {
@@ -206,7 +206,7 @@ func (l *Ledger) finishValidation(ctx context.Context, p *preparedBlock, executo
 // the block, and nodes reads other states.
 func (l *Ledger) prepareMerge(
 	ctx context.Context, p *preparedBlock, base state.Tree, nodes state.NodeReader, spans []Span,
-) ([]Span, *Resolving, error) {
+) ([]Span, *ResolverSession, error) {
 	resolving, err := l.prepareResolver(ctx, p, base, spans)
 	if err != nil || !editions.Of(p.edition).ComparesStates || p.parent == nil {
 		return spans, resolving, err
@@ -268,7 +268,7 @@ func checkRetried(want, spans []Span) error {
 
 // prepareResolver settles the spans of an edition 0 block, and opens the resolver session if the block merges
 // by merge logic.
-func (l *Ledger) prepareResolver(ctx context.Context, p *preparedBlock, base state.Tree, spans []Span) (*Resolving, error) {
+func (l *Ledger) prepareResolver(ctx context.Context, p *preparedBlock, base state.Tree, spans []Span) (*ResolverSession, error) {
 	if !editions.Of(p.edition).ComparesStates {
 		if err := SettleSpans(ctx, l.Chain, l.RuntimeOf(0), base, spans, l.Workers.Workers()); err != nil {
 			return nil, err
@@ -301,7 +301,7 @@ func (l *Ledger) prepareResolver(ctx context.Context, p *preparedBlock, base sta
 	}
 
 	owner := p.cited.OwnerFor(p.Producer, p.edition)
-	return l.PrepareResolving(ctx, Resolve{
+	return l.OpenResolver(ctx, ResolverInput{
 		Next:    p.next(),
 		Logic:   logic,
 		Owner:   owner,
@@ -323,7 +323,7 @@ func (l *Ledger) mergeSource(ctx context.Context, p *preparedBlock) (Block, erro
 
 // next describes the block as its producer began it. The absorbed head is not needed, since the block's time
 // has already been checked against it.
-func (p *preparedBlock) next() Next { return Next{Parent: p.parent, Now: p.TimeMillis} }
+func (p *preparedBlock) next() NextBlock { return NextBlock{Parent: p.parent, Now: p.TimeMillis} }
 
 // execute runs the spans of a block and compares the results with its header and body.
 func (l *Ledger) execute(ctx context.Context, x *Executor, p *preparedBlock, spans []Span) error {
@@ -353,13 +353,13 @@ func (l *Ledger) execute(ctx context.Context, x *Executor, p *preparedBlock, spa
 	}
 	defer func() { _ = resolving.Close() }()
 
-	x.Merges(p.reconciliation)
+	x.SetReconciliation(p.reconciliation)
 	// The verdict tree needs only the verdicts, so it is written concurrently with the last state update.
 	after := &verdictsFuture{done: make(chan struct{})}
 	begin := sync.OnceFunc(func() {
 		go func() {
 			defer close(after.done)
-			after.tree, after.err = x.Account(ctx, parentVerdicts)
+			after.tree, after.err = x.WriteVerdicts(ctx, parentVerdicts)
 		}()
 	})
 	x.onDecided = begin
@@ -382,7 +382,7 @@ func (l *Ledger) execute(ctx context.Context, x *Executor, p *preparedBlock, spa
 // verdictsFuture is a verdict tree that is being written. The other fields are valid once done is closed.
 type verdictsFuture struct {
 	done chan struct{}
-	tree Account
+	tree VerdictTree
 	err  error
 }
 
@@ -419,7 +419,7 @@ func (l *Ledger) compareResults(ctx context.Context, b Block, body *object.Body,
 	if err != nil {
 		return err
 	}
-	return Missing(ctx, made.tree, l.Account(source), func(e AccountEntry) error {
+	return EachMissing(ctx, made.tree, l.Verdicts(source), func(e BatchVerdicts) error {
 		return fmt.Errorf("%w: it absorbs %s but decides nothing of transaction %s.%d",
 			FaultUndecided, source.ID.Short(), e.Batch.Short(), e.Runs[0].First)
 	})

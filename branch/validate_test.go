@@ -375,7 +375,7 @@ func (w *world) again(kind object.OrderKind) plan {
 // boastful is a batch one of whose chunks holds a transaction less than the batch says.
 // Only what is there is asked for when the block is made.
 func (w *world) boastful() Batch {
-	p := NewPending(w.merged)
+	p := NewPendingBatch(w.merged)
 	w.author(p, NewOverlay(w.t.Context(), w.Runtime, w.State(w.merged)), put("boast", num("n", 1)))
 	batch := w.sign(w.ada, w.merged, p, func(b *object.Batch) { b.Count, b.Chunks[0].Count = 2, 2 })
 	honest := *batch.Batch
@@ -477,7 +477,7 @@ func TestModesOfMerges(t *testing.T) {
 		object.ModeExclude: object.ReasonFieldChanged, object.ModeOurs: object.ReasonOurs, object.ModeTheirs: object.ReasonSuperseded,
 	} {
 		w := newWorld(t)
-		pool := NewPending(w.base)
+		pool := NewPendingBatch(w.base)
 		builder := table.NewBuilder(pool.Open)
 		must.Do(t, builder.Add(&table.Op{Code: table.Append, Table: "t", Tuple: rowkey.Append(nil, rowkey.Text("a")), Fields: []table.Arg{{Name: "n", Value: []byte{1}}}}))
 		pool.Open.Add(&object.Transaction{Payload: builder.AppendPayload(nil)})

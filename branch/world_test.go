@@ -76,7 +76,7 @@ type plan struct {
 func (b *book) make(p plan) (block Block) {
 	b.t.Helper()
 	b.write(func(w store.Writer) {
-		x := b.NewExecutor(w, Next{Parent: p.parent, Absorbed: p.absorbed, Now: b.tick()})
+		x := b.NewExecutor(w, NextBlock{Parent: p.parent, Absorbed: p.absorbed, Now: b.tick()})
 		must.Do(b.t, SettleSpans(b.t.Context(), Chain{Objects: w}, b.Runtime, x.State(), p.spans, 2))
 		must.Do(b.t, x.Propose(b.t.Context(), p.spans))
 		if p.branch.IsZero() {
@@ -126,7 +126,7 @@ func (b *book) mergeSpans(target, source Block) []Span {
 		index uint64
 	}
 	open := map[tx]bool{}
-	must.Do(b.t, Missing(b.t.Context(), b.Account(target), b.Account(source), func(e AccountEntry) error {
+	must.Do(b.t, EachMissing(b.t.Context(), b.Verdicts(target), b.Verdicts(source), func(e BatchVerdicts) error {
 		for _, run := range e.Runs {
 			for i := range run.Count {
 				open[tx{e.Batch, run.First + i}] = true
@@ -263,7 +263,7 @@ func (w *world) replay(t *testing.T, head Block) {
 		t.Errorf("a is %d after the replay", n)
 	}
 	for batch, want := range map[*Batch]object.Verdict{&w.pickBatch: object.VerdictApplied, &w.theirsBatch: object.VerdictExcluded} {
-		runs, err := w.Account(again).Runs(t.Context(), batch.Mark.Height, batch.ID)
+		runs, err := w.Verdicts(again).Runs(t.Context(), batch.Mark.Height, batch.ID)
 		must.Do(t, err)
 		index := uint64(2)
 		if batch == &w.theirsBatch {

@@ -27,7 +27,7 @@ type Signed struct {
 
 // AttestationHash returns the hash that delegates sign to certify a final block. It omits the lineage, which
 // every signature covers anyway.
-func Statement(branch object.Hash, height uint64, id, delegates object.Hash) object.Hash {
+func AttestationHash(branch object.Hash, height uint64, id, delegates object.Hash) object.Hash {
 	b := object.AppendArray(make([]byte, 0, 128), 5)
 	b = object.AppendUint(b, Version)
 	b = object.AppendHash(b, branch)
@@ -38,13 +38,13 @@ func Statement(branch object.Hash, height uint64, id, delegates object.Hash) obj
 
 // Attest returns a delegate's attestation of a final block.
 func Attest(by Signer, b *Block) Attestation {
-	signature := by.Sign(DomainCertificate, b.Lineage, Statement(b.Branch, b.Height, b.ID, b.Delegates))
+	signature := by.Sign(DomainCertificate, b.Lineage, AttestationHash(b.Branch, b.Height, b.ID, b.Delegates))
 	return Attestation{Height: b.Height, ID: b.ID, Delegates: b.Delegates, Signer: by.Public(), Signature: signature}
 }
 
 // Verify verifies the signature of an attestation. It does not check that the signer is a delegate.
 func (a *Attestation) Verify(lineage, branch object.Hash, verifier Verifier) error {
-	return verifier.Verify(a.Signer, DomainCertificate, lineage, Statement(branch, a.Height, a.ID, a.Delegates), a.Signature)
+	return verifier.Verify(a.Signer, DomainCertificate, lineage, AttestationHash(branch, a.Height, a.ID, a.Delegates), a.Signature)
 }
 
 // Verify checks that a quorum of delegates has signed c. The delegates must be in ascending order. The error
@@ -58,7 +58,7 @@ func (c *Certificate) Verify(lineage object.Hash, delegates []key.Public, verifi
 		return fmt.Errorf("certificate of %s: %w: %d signatures, want %d", c.ID.Short(), ErrInvalid, len(c.Signed), quorum)
 	}
 
-	hash := Statement(c.Branch, c.Height, c.ID, c.Delegates)
+	hash := AttestationHash(c.Branch, c.Height, c.ID, c.Delegates)
 	next := 0
 	for _, s := range c.Signed {
 		for next < len(delegates) && delegates[next] != s.Key {
@@ -135,7 +135,7 @@ type LightClient struct {
 // Accept verifies that c certifies the header raw and is signed by the current delegates, whose keys must be
 // in ascending order. It returns the client's state after the header, and leaves l unchanged. A client may
 // skip headers, but no change of delegates; engines certify every such change.
-func (l LightClient) Accept(raw []byte, c *Certificate, keys []key.Public, read Reader, verifier Verifier) (LightClient, error) {
+func (l LightClient) Accept(raw []byte, c *Certificate, keys []key.Public, read HeaderDecoder, verifier Verifier) (LightClient, error) {
 	h, err := read(raw)
 	if err != nil {
 		return l, err

@@ -184,7 +184,7 @@ type Want struct {
 
 // PeerStatus announces the sender's head and final height. Nodes send it periodically, so that a peer that
 // has lost messages notices that it is behind.
-type Standing struct {
+type PeerStatus struct {
 	Head  object.Hash
 	Final uint64       // height
 	Vote  *Attestation // a recent attestation by the sender; may be nil
@@ -204,7 +204,7 @@ type Accuse struct{ Evidence Evidence }
 
 func (Announce) message()    {}
 func (Want) message()        {}
-func (Standing) message()    {}
+func (PeerStatus) message()  {}
 func (Attestation) message() {}
 func (Accuse) message()      {}
 func (Note) message()        {}

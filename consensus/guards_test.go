@@ -25,7 +25,7 @@ func TestBlockSizeLimits(t *testing.T) {
 		read := func([]byte) (*consensus.Header, error) {
 			return &consensus.Header{Operations: consensus.HashBody(body)}, nil
 		}
-		_, err := consensus.Open(read, make([]byte, rawBytes), key.Signature{}, body)
+		_, err := consensus.NewBlock(read, make([]byte, rawBytes), key.Signature{}, body)
 		return err
 	}
 	must.Do(t, open(consensus.MaxRawBytes, consensus.MaxBodyBytes))

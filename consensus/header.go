@@ -35,7 +35,7 @@ type Header struct {
 }
 
 // HeaderDecoder decodes a header from the bytes whose hash is the block's ID.
-type Reader func(raw []byte) (*Header, error)
+type HeaderDecoder func(raw []byte) (*Header, error)
 
 // Block is a header, its producer's signature on the ID (the seal, in key.DomainBlock), and a body with
 // operations on the set of delegates. It is immutable.
@@ -49,7 +49,7 @@ type Block struct {
 
 // NewBlock assembles a block from its parts, and retains the slices. It checks the sizes and the hash of the
 // body, but does not verify the seal.
-func Open(read Reader, raw []byte, seal key.Signature, body []byte) (*Block, error) {
+func NewBlock(read HeaderDecoder, raw []byte, seal key.Signature, body []byte) (*Block, error) {
 	if len(raw) > MaxRawBytes || len(body) > MaxBodyBytes {
 		return nil, fmt.Errorf("%w: block of %d and %d bytes", object.ErrMalformed, len(raw), len(body))
 	}
@@ -121,7 +121,7 @@ func (b *Block) Encode() []byte {
 }
 
 // DecodeBlock decodes a block written by Block.Encode. It does not verify the seal.
-func DecodeBlock(read Reader, data []byte) (*Block, error) {
+func DecodeBlock(read HeaderDecoder, data []byte) (*Block, error) {
 	r := object.NewReader(data)
 	r.ArrayOf(4)
 	ReadVersion(r)
@@ -129,7 +129,7 @@ func DecodeBlock(read Reader, data []byte) (*Block, error) {
 	if err := r.End(); err != nil {
 		return nil, err
 	}
-	return Open(read, raw, seal, body)
+	return NewBlock(read, raw, seal, body)
 }
 
 // ReadVersion reads and checks the version number at the beginning of a record.

@@ -22,7 +22,7 @@ func sample() (*consensus.Header, []byte) {
 
 func TestBlockRoundTrip(t *testing.T) {
 	h, body := sample()
-	b, err := consensus.Open(consensus.DecodeHeader, h.Encode(), key.Signature{7}, body)
+	b, err := consensus.NewBlock(consensus.DecodeHeader, h.Encode(), key.Signature{7}, body)
 	must.Do(t, err)
 	again, err := consensus.DecodeBlock(consensus.DecodeHeader, b.Encode())
 	if err != nil || again.ID != object.Sum(h.Encode()) || !bytes.Equal(again.Encode(), b.Encode()) || again.Producer != h.Producer || again.Seal != b.Seal {
@@ -42,7 +42,7 @@ func TestOpenRefuses(t *testing.T) {
 		"a byte missing":  {raw[:len(raw)-1], body},
 		"nothing":         {nil, nil},
 	} {
-		if _, err := consensus.Open(consensus.DecodeHeader, c.raw, key.Signature{}, c.body); !errors.Is(err, object.ErrMalformed) {
+		if _, err := consensus.NewBlock(consensus.DecodeHeader, c.raw, key.Signature{}, c.body); !errors.Is(err, object.ErrMalformed) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
@@ -50,7 +50,7 @@ func TestOpenRefuses(t *testing.T) {
 
 func FuzzBlock(f *testing.F) {
 	h, body := sample()
-	b, err := consensus.Open(consensus.DecodeHeader, h.Encode(), key.Signature{7}, body)
+	b, err := consensus.NewBlock(consensus.DecodeHeader, h.Encode(), key.Signature{7}, body)
 	must.Do(f, err)
 	f.Add(b.Encode())
 	f.Fuzz(func(t *testing.T, data []byte) {

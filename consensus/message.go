@@ -42,7 +42,7 @@ func EncodeMessage(m Message) []byte {
 			b = object.AppendHash(b, id)
 		}
 		return b
-	case Standing:
+	case PeerStatus:
 		b := object.AppendHash(begin(3, numberStanding), m.Head)
 		b = object.AppendUint(b, m.Final)
 		if m.Vote == nil {
@@ -76,7 +76,7 @@ func appendBlocks(b []byte, blocks []*Block) []byte {
 
 // DecodeMessage decodes a message of at most MaxMessageBytes. The result retains data. The error wraps
 // object.ErrMalformed.
-func DecodeMessage(read Reader, data []byte) (Message, error) {
+func DecodeMessage(read HeaderDecoder, data []byte) (Message, error) {
 	if len(data) > MaxMessageBytes {
 		return nil, fmt.Errorf("%w: message of %d bytes", object.ErrMalformed, len(data))
 	}
@@ -116,7 +116,7 @@ func DecodeMessage(read Reader, data []byte) (Message, error) {
 	return m, nil
 }
 
-func readAnnounce(read Reader, r *object.Reader) Announce {
+func readAnnounce(read HeaderDecoder, r *object.Reader) Announce {
 	a := Announce{Blocks: readBlocks(read, r)}
 	if len(a.Blocks) == 0 {
 		r.Fail("no blocks")
@@ -124,7 +124,7 @@ func readAnnounce(read Reader, r *object.Reader) Announce {
 	return a
 }
 
-func readBlocks(read Reader, r *object.Reader) []*Block {
+func readBlocks(read HeaderDecoder, r *object.Reader) []*Block {
 	var blocks []*Block
 	for range r.Array(MaxRun) {
 		data := r.Bytes(MaxBlockBytes)
@@ -149,8 +149,8 @@ func readWant(r *object.Reader) Want {
 	return w
 }
 
-func readStanding(r *object.Reader) Standing {
-	s := Standing{Head: r.Hash(), Final: r.Uint()}
+func readStanding(r *object.Reader) PeerStatus {
+	s := PeerStatus{Head: r.Hash(), Final: r.Uint()}
 	data := r.Bytes(512)
 	if r.Err() != nil || len(data) == 0 {
 		return s

@@ -20,7 +20,7 @@ func TestSetNamesItsQuorum(t *testing.T) {
 		holds          bool
 	}{{3, 3, true}, {3, 2, false}, {2, 2, true}, {2, 1, false}, {1, 1, false}, {1, 3, false}} {
 		cert := &consensus.Certificate{Height: 1, ID: object.Hash{1}, Delegates: consensus.HashSet(keys, c.quorum)}
-		what := consensus.Statement(cert.Branch, cert.Height, cert.ID, cert.Delegates)
+		what := consensus.AttestationHash(cert.Branch, cert.Height, cert.ID, cert.Delegates)
 		for _, s := range signers[:c.signed] {
 			cert.Signed = append(cert.Signed, consensus.Signed{Key: s.Public(), Signature: s.Sign(consensus.DomainCertificate, object.Hash{}, what)})
 		}

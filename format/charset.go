@@ -18,7 +18,7 @@ const UTF8 = "utf-8"
 var codePages = map[string]string{"cp932": "shift_jis", "cp936": "gbk", "cp949": "euc-kr", "cp950": "big5", "ansi": "windows-1252"}
 
 // LookupEncoding returns an encoding and its usual name, nil for UTF-8, and false if none is called so.
-func Named(name string) (e encoding.Encoding, usual string, ok bool) {
+func LookupEncoding(name string) (e encoding.Encoding, usual string, ok bool) {
 	label := strings.ToLower(strings.TrimSpace(name))
 	if usual, ok := codePages[label]; ok {
 		label = usual

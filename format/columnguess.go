@@ -18,7 +18,7 @@ type columnGuess struct {
 	*infer.Survey
 	at int // among the table's columns
 
-	exceptions, errors infer.Listed
+	exceptions, errors infer.CellList
 }
 
 // newColumnGuess returns the guess for column i, initialized from the options.
@@ -44,7 +44,7 @@ func (t *Table) eachCell(guesses []*columnGuess, fn func(s *columnGuess, line in
 	open := slices.Clone(guesses)
 	var plain []byte
 	for row := 0; row < t.Len() && len(open) > 0; row++ {
-		t.rows.Passed(row)
+		t.rows.ReleaseBehind(row)
 		line, rest := arena.TakeLine(t.rows.At(t.rows.Starts[row]))
 		if t.bodied {
 			open = slices.DeleteFunc(open, func(s *columnGuess) bool {
@@ -92,7 +92,7 @@ func (t *Table) resolveColumns(guesses []*columnGuess, e infer.Evidence) error {
 	for _, s := range guesses {
 		d, q := s.Decide(e)
 		if q != nil {
-			return t.cellError(q.Line, s.at, Because(sentinelOf(q), "%s", q.Text))
+			return t.cellError(q.Line, s.at, NewError(sentinelOf(q), "%s", q.Text))
 		}
 		if s.Plain && d.Way != locale.Comma {
 			continue
@@ -100,7 +100,7 @@ func (t *Table) resolveColumns(guesses []*columnGuess, e infer.Evidence) error {
 		if t.notes = append(t.notes, d.Notes...); d.Type == value.TypeText {
 			continue
 		}
-		t.setReading(s.at, d.Reading)
+		t.setReading(s.at, d.CellParser)
 		if t.columns[s.at].Type = d.Type; d.Blanks && d.Digits > 0 {
 			t.columns[s.at].Digits = d.Digits
 		}
@@ -143,7 +143,7 @@ func (t *Table) noteMisfits(guesses []*columnGuess) (err error) {
 		case r.Lenient:
 			s.exceptions.Add(line, cell)
 		default:
-			err = t.cellError(line, s.at, Misfit(r.Type, cell))
+			err = t.cellError(line, s.at, TypeError(r.Type, cell))
 		}
 		return true
 	})
@@ -158,19 +158,19 @@ func (t *Table) noteMisfits(guesses []*columnGuess) (err error) {
 	return err
 }
 
-func (t *Table) setReading(i int, r infer.Reading) {
+func (t *Table) setReading(i int, r infer.CellParser) {
 	if t.readings == nil {
-		t.readings = make([]infer.Reading, len(t.columns))
+		t.readings = make([]infer.CellParser, len(t.columns))
 	}
 	t.readings[i] = r
 }
 
-func (t *Table) setNotation(name string, w locale.Written) {
-	if w == (locale.Written{}) {
+func (t *Table) setNotation(name string, w locale.Style) {
+	if w == (locale.Style{}) {
 		return
 	}
 	if t.dialect.Notations == nil {
-		t.dialect.Notations = map[string]locale.Written{}
+		t.dialect.Notations = map[string]locale.Style{}
 	}
 	t.dialect.Notations[name] = w
 }
@@ -179,7 +179,7 @@ func (t *Table) setNotation(name string, w locale.Written) {
 type cellEncoder struct{ plain []byte }
 
 // appendFitting appends the value of a cell, and reports whether it has one of the column's type.
-func (e *cellEncoder) appendFitting(dst []byte, r *infer.Reading, cell []byte) ([]byte, bool) {
+func (e *cellEncoder) appendFitting(dst []byte, r *infer.CellParser, cell []byte) ([]byte, bool) {
 	if r.IsCanonical(cell) {
 		return value.AppendText(dst, string(cell)), true
 	}
@@ -195,7 +195,7 @@ func (e *cellEncoder) appendFitting(dst []byte, r *infer.Reading, cell []byte) (
 }
 
 // appendRead appends what a cell stands for: its value, null, or its text as an exception.
-func (e *cellEncoder) appendRead(dst []byte, r *infer.Reading, cell []byte) ([]byte, bool) {
+func (e *cellEncoder) appendRead(dst []byte, r *infer.CellParser, cell []byte) ([]byte, bool) {
 	if len(cell) == 0 && r.Type != value.TypeText {
 		return value.AppendNull(dst), true
 	}

@@ -26,7 +26,7 @@ func parseCell(dst []byte, t value.Type, c []byte) ([]byte, error) {
 	}
 	out, err := value.ParsePlain(dst, t, c)
 	if err != nil && t == value.TypeInteger {
-		if whole, ok := normalize.Whole(string(c)); ok {
+		if whole, ok := normalize.IntegerText(string(c)); ok {
 			return value.ParsePlain(dst, t, []byte(whole))
 		}
 	}
@@ -62,7 +62,7 @@ func parseComponent(t value.Type, c []byte) (key.Component, bool) {
 			return key.Int(n), true
 		}
 	}
-	if whole, ok := normalize.Whole(string(c)); ok && t == value.TypeInteger {
+	if whole, ok := normalize.IntegerText(string(c)); ok && t == value.TypeInteger {
 		c = []byte(whole)
 	}
 	enc, err := value.ParsePlain(nil, t, c)
@@ -123,10 +123,10 @@ func keyFromJSON(t value.Type, enc []byte) (key.Component, error) {
 		if c, ok := parseComponent(t, s); ok {
 			return c, nil
 		}
-		return key.Component{}, Misfit(t, s)
+		return key.Component{}, TypeError(t, s)
 	}
 	kind := value.KindOf(enc)
-	if n, ok := normalize.Whole(string(value.AppendPlain(nil, enc))); ok && (t == value.TypeInteger || t == value.TypeAny) && kind == value.KindDecimal {
+	if n, ok := normalize.IntegerText(string(value.AppendPlain(nil, enc))); ok && (t == value.TypeInteger || t == value.TypeAny) && kind == value.KindDecimal {
 		c, _ := parseComponent(value.TypeInteger, []byte(n))
 		return c, nil
 	}
@@ -138,7 +138,7 @@ func keyFromJSON(t value.Type, enc []byte) (key.Component, error) {
 	}
 	c, ok := componentOf(enc)
 	if !ok {
-		return c, Because(ErrType, "%.40s is not a key: want a text or an integer", value.AppendJSON(nil, enc))
+		return c, NewError(ErrType, "%.40s is not a key: want a text or an integer", value.AppendJSON(nil, enc))
 	}
 	return c, nil
 }
@@ -171,7 +171,7 @@ func describeType(t value.Type) string {
 }
 
 // TypeError returns the error for a cell that is not of its column's type. It wraps ErrType; see WiderType.
-func Misfit(t value.Type, c []byte) error {
+func TypeError(t value.Type, c []byte) error {
 	hint := ""
 	switch t {
 	case value.TypeBytes:
@@ -181,7 +181,7 @@ func Misfit(t value.Type, c []byte) error {
 	case value.TypeFile:
 		hint = ": want HASH/SIZE"
 	}
-	err := Because(ErrType, "%s is not %s%s", Short(fmt.Sprintf("%q", c)), describeType(t), hint)
+	err := NewError(ErrType, "%s is not %s%s", Abbreviate(fmt.Sprintf("%q", c)), describeType(t), hint)
 	return &misfitError{error: err, wider: t.Join(table.Infer(c))}
 }
 
@@ -207,12 +207,12 @@ func WiderType(err error) value.Type {
 
 // misfitJSON says that a JSON value is not of its column's type.
 func misfitJSON(t value.Type, enc []byte) error {
-	err := Because(ErrType, "%s is not %s", Short(string(value.AppendJSON(nil, enc))), describeType(t))
+	err := NewError(ErrType, "%s is not %s", Abbreviate(string(value.AppendJSON(nil, enc))), describeType(t))
 	return &misfitError{error: err, wider: t.Join(value.TypeOf(enc))}
 }
 
 // Abbreviate truncates a long text for an error message.
-func Short(s string) string {
+func Abbreviate(s string) string {
 	const most = 60
 	runes := 0
 	for i := range s {

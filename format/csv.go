@@ -19,7 +19,7 @@ import (
 // the input is not as it should be; an input without a header is one.
 func ReadCSV(r io.Reader, opt Options) (*Table, error) {
 	if opt.Delimiter >= utf8.RuneSelf || strings.IndexByte("\"\r\n", opt.Delimiter) >= 0 && opt.Delimiter != 0 {
-		return nil, Because(ErrSyntax, "%q cannot separate cells", opt.Delimiter)
+		return nil, NewError(ErrSyntax, "%q cannot separate cells", opt.Delimiter)
 	}
 	if err := opt.checkKey(); err != nil {
 		return nil, err
@@ -39,7 +39,7 @@ func ReadCSV(r io.Reader, opt Options) (*Table, error) {
 	if more, err := s.scan(); err != nil {
 		return nil, err
 	} else if !more {
-		return nil, &Error{Line: s.line, Err: Because(ErrHeader, "input is empty, want a header line with the columns' names")}
+		return nil, &Error{Line: s.line, Err: NewError(ErrHeader, "input is empty, want a header line with the columns' names")}
 	}
 	if err := c.readHeader(); err != nil {
 		return nil, err
@@ -63,7 +63,7 @@ func ReadCSV(r io.Reader, opt Options) (*Table, error) {
 // checkNull checks that a null word can stand in a cell without quotes.
 func checkNull(word string) error {
 	if strings.ContainsAny(word, "\",\n\r") || !utf8.ValidString(word) {
-		return Because(ErrSyntax, "null word %q would need quotes", word)
+		return NewError(ErrSyntax, "null word %q would need quotes", word)
 	}
 	return nil
 }
@@ -108,7 +108,7 @@ func (c *csvReader) readHeader() error {
 		}
 	}
 	if len(names) > table.MaxFields {
-		return &Error{Line: c.scanner.line, Err: Because(ErrLimit, "%d columns are above the limit of %d", len(names), table.MaxFields)}
+		return &Error{Line: c.scanner.line, Err: NewError(ErrLimit, "%d columns are above the limit of %d", len(names), table.MaxFields)}
 	}
 	c.scanner.names, c.width = names, len(names)
 	if c.opt.keyIsIndex(names) {
@@ -160,10 +160,10 @@ func checkColumns(names []string) error {
 // checkColumn checks that column i can have a name. first has the columns before it by their names.
 func checkColumn(name string, i int, first map[string]int) error {
 	if name == "" {
-		return Because(ErrSyntax, "column has no name")
+		return NewError(ErrSyntax, "column has no name")
 	}
 	if at, twice := first[name]; twice {
-		return Because(ErrSyntax, "column %q is already in column %d", name, at+1)
+		return NewError(ErrSyntax, "column %q is already in column %d", name, at+1)
 	}
 	first[name] = i
 	return value.CheckName(name)
@@ -227,7 +227,7 @@ func (c *csvReader) storeRow() error {
 			return err
 		}
 	}
-	dst := c.t.rows.Room(sizeBytes + 4*len(s.cells) + arena.MaxHead)
+	dst := c.t.rows.Reserve(sizeBytes + 4*len(s.cells) + arena.MaxHead)
 	dst = arena.AppendLine(dst, s.line)
 	for i, at := range c.order {
 		cell := s.cells[at]
@@ -238,7 +238,7 @@ func (c *csvReader) storeRow() error {
 		}
 		if (cell.isError || len(data) > 0 && data[0] == '#') && !null && c.isError(cell) {
 			if null = true; i < c.t.keys {
-				return s.cellError(at, Because(ErrType, "key is %s, an error of a spreadsheet", data))
+				return s.cellError(at, NewError(ErrType, "key is %s, an error of a spreadsheet", data))
 			}
 			c.seen[i].errors.Add(s.line, data)
 		}
@@ -265,10 +265,10 @@ func (c *csvReader) fitToHeader() (isRow bool, err error) {
 		return false, nil
 	}
 	if len(s.cells) == 1 && c.width > 1 && string(s.cells[0].data) == jsonscan.Fence {
-		return false, &Error{Line: s.line, Err: Because(ErrLayout, jsonscan.FenceCause)}
+		return false, &Error{Line: s.line, Err: NewError(ErrLayout, jsonscan.FenceCause)}
 	}
 	if len(s.cells) != c.width {
-		return false, &Error{Line: s.line, Err: Because(ErrLayout, "cells in the row: %d, in the header: %d", len(s.cells), c.width)}
+		return false, &Error{Line: s.line, Err: NewError(ErrLayout, "cells in the row: %d, in the header: %d", len(s.cells), c.width)}
 	}
 	if len(c.nameless) > 0 && c.nameless[0] == 0 && c.t.Len() == 0 && !blank(s.cells[0]) {
 		if err := c.nameIndex(); err != nil {
@@ -277,7 +277,7 @@ func (c *csvReader) fitToHeader() (isRow bool, err error) {
 	}
 	for _, i := range c.nameless {
 		if !blank(s.cells[i]) {
-			return false, s.cellError(i, Because(ErrHeader, "column has no name, and holds %s", Short(fmt.Sprintf("%q", s.cells[i].data))))
+			return false, s.cellError(i, NewError(ErrHeader, "column has no name, and holds %s", Abbreviate(fmt.Sprintf("%q", s.cells[i].data))))
 		}
 	}
 	return true, nil
@@ -295,5 +295,5 @@ func (c *csvReader) checkEmptyKey(sizeBytes int) (isRow bool, err error) {
 	if sizeBytes == 0 && !slices.ContainsFunc(s.cells, func(c cell) bool { return c.quoted }) {
 		return false, nil
 	}
-	return false, s.cellError(c.order[0], Because(ErrLayout, "key is empty"))
+	return false, s.cellError(c.order[0], NewError(ErrLayout, "key is empty"))
 }

@@ -25,7 +25,7 @@ type csvLineEncoder struct {
 	lineEnd   string
 	special   string // characters that a bare cell cannot have
 	order     []int  // of the columns in the file
-	notations []*locale.Written
+	notations []*locale.Style
 
 	null    *string
 	columns []Column
@@ -98,7 +98,7 @@ func (c *csvLineEncoder) header() []byte {
 // orderColumns puts the columns in the order of the dialect, new ones behind it. -1 has no name.
 func (c *csvLineEncoder) orderColumns() {
 	for _, name := range c.dialect.Columns {
-		i := Place(c.columns, name)
+		i := ColumnIndex(c.columns, name)
 		if i >= 0 || name == "" {
 			c.order = append(c.order, i)
 		}
@@ -108,7 +108,7 @@ func (c *csvLineEncoder) orderColumns() {
 			c.order = append(c.order, i)
 		}
 	}
-	c.notations = make([]*locale.Written, len(c.columns))
+	c.notations = make([]*locale.Style, len(c.columns))
 	for i, col := range c.columns {
 		if n, ok := c.dialect.Notations[col.Name]; ok {
 			if !col.Type.IsDate() { // it has become text, and is read letter by letter

@@ -251,7 +251,7 @@ func (s *csvScanner) syntaxError(before []byte, why string) error {
 	column := len(s.cells) + 1
 	return &Error{
 		Line: s.line + bytes.Count(before, []byte{s.lineEnd}), Column: column, Name: s.name(column - 1),
-		Err: Because(ErrSyntax, "%s", why),
+		Err: NewError(ErrSyntax, "%s", why),
 	}
 }
 
@@ -276,7 +276,7 @@ func (s *csvScanner) name(i int) string {
 func (s *csvScanner) checkSizes() error {
 	for i, c := range s.cells {
 		if len(c.data) > s.longest {
-			return s.cellError(i, Because(ErrLimit, "cell of %d bytes is above the limit of %d", len(c.data), s.longest))
+			return s.cellError(i, NewError(ErrLimit, "cell of %d bytes is above the limit of %d", len(c.data), s.longest))
 		}
 	}
 	return nil
@@ -289,7 +289,7 @@ func (s *csvScanner) encodingError() error {
 			return s.cellError(i, s.in.encodingError("cell", c.data))
 		}
 	}
-	return &Error{Line: s.line, Err: Because(ErrEncoding, "row is not valid UTF-8")}
+	return &Error{Line: s.line, Err: NewError(ErrEncoding, "row is not valid UTF-8")}
 }
 
 // overlongError tells why a record that begins with w does not end.
@@ -297,5 +297,5 @@ func (s *csvScanner) overlongError(w []byte) error {
 	if err := s.splitQuoted(w); err != nil {
 		return err
 	}
-	return &Error{Line: s.line, Err: Because(ErrLimit, "row is above the limit of %d bytes", s.in.limit-2)}
+	return &Error{Line: s.line, Err: NewError(ErrLimit, "row is above the limit of %d bytes", s.in.limit-2)}
 }

@@ -20,13 +20,13 @@ type csvColumn struct {
 	marked bool // a cell of a stated integer has a point
 	exact  bool // a sheet has a number with decimals in it
 	texts  int  // cells that the file says are texts, though they look like numbers
-	errors infer.Listed
+	errors infer.CellList
 }
 
 // observe checks a cell of a stated type, or learns from one whose type is to be inferred.
 func (c *csvReader) observe(i int, data []byte, null bool) error {
 	if null {
-		return Because(ErrType, "null has no place in a key")
+		return NewError(ErrType, "null has no place in a key")
 	}
 	col, isKey := &c.seen[i], i < c.t.keys
 	if !col.stated {
@@ -54,7 +54,7 @@ func (c *csvReader) observe(i int, data []byte, null bool) error {
 	if col.odd = t == value.TypeBool || t.IsNumber() && (bytes.ContainsAny(data, "0123456789-#") || len(bytes.TrimSpace(data)) == 0); col.odd {
 		return nil
 	}
-	return Misfit(t, data)
+	return TypeError(t, data)
 }
 
 // observeTypeHint learns from what the file says of a cell of column i, beside its text, and returns whether
@@ -130,11 +130,11 @@ func (c *csvReader) finishColumns(e infer.Evidence) {
 	for i, col := range t.columns {
 		t.types = append(t.types, col.Type)
 		if n := c.opt.Digits[col.Name]; n > 0 && col.Type == value.TypeText {
-			t.setReading(i, infer.Reading{Type: value.TypeText, Way: locale.Zeros(min(n, locale.MaxZeros))})
+			t.setReading(i, infer.CellParser{Type: value.TypeText, Way: locale.Zeros(min(n, locale.MaxZeros))})
 		}
 		// Whole numbers do not show the mark that the first one with decimals is to get.
 		if _, shown := t.dialect.Notations[col.Name]; !shown && e.HasComma() && col.Type.IsNumber() && !col.Key {
-			t.setNotation(col.Name, locale.Written{Decimal: ","})
+			t.setNotation(col.Name, locale.Style{Decimal: ","})
 		}
 		if errs := &c.seen[i].errors; errs.Len() > 0 {
 			t.notes = append(t.notes, errs.AsErrors(col.Name))
@@ -154,7 +154,7 @@ func (c *csvReader) checkTotal(guesses []*columnGuess) error {
 		return nil
 	}
 	if len(guesses) > 0 && guesses[0].at == 0 && guesses[0].IsNumbersButOne() {
-		return t.cellError(line, 0, Because(ErrLayout, "%q is below numbers, and seems to be their total", cell))
+		return t.cellError(line, 0, NewError(ErrLayout, "%q is below numbers, and seems to be their total", cell))
 	}
 	t.addNote("%s %q on line %d is a row of the table; if it sums up the others, line %d is the last", t.columns[0].Name, cell, line, line-1)
 	return nil

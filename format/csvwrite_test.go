@@ -19,7 +19,7 @@ func TestCSVManyRows(t *testing.T) {
 	columns := []Column{{Name: "k", Key: true}, {Name: "v"}}
 	const rows = 30000
 	write := func(w RowWriter, i int, field, text string) error {
-		row := largevalue.AppendGiven(nil, []value.Field{{Name: field, Enc: value.AppendText(nil, text)}})
+		row := largevalue.AppendInputRow(nil, []value.Field{{Name: field, Enc: value.AppendText(nil, text)}})
 		tuple, err := key.Encode(key.Int(int64(i)))
 		must.Do(t, err)
 		return w.WriteRow(tuple, row)

@@ -14,13 +14,13 @@ type Dialect struct {
 	Encoding string `json:"encoding,omitempty"` // UTF-8 if empty
 	Mark     bool   `json:"mark,omitempty"`     // it begins with a byte order mark
 
-	Delimiter     string  `json:"delimiter,omitempty"` // a comma if empty
-	LineEnd       string  `json:"line_end,omitempty"`  // a line feed if empty
-	Unended       bool    `json:"unended,omitempty"`   // the last line has none
-	SpaceAfter    bool    `json:"space_after,omitempty"`
-	Quotes        Quoting `json:"quotes,omitempty"`
-	SeparatorLine bool    `json:"separator_line,omitempty"` // it begins with sep= and the delimiter
-	Preamble      string  `json:"preamble,omitempty"`       // lines above the columns' names, ends included
+	Delimiter     string     `json:"delimiter,omitempty"` // a comma if empty
+	LineEnd       string     `json:"line_end,omitempty"`  // a line feed if empty
+	Unended       bool       `json:"unended,omitempty"`   // the last line has none
+	SpaceAfter    bool       `json:"space_after,omitempty"`
+	Quotes        QuoteStyle `json:"quotes,omitempty"`
+	SeparatorLine bool       `json:"separator_line,omitempty"` // it begins with sep= and the delimiter
+	Preamble      string     `json:"preamble,omitempty"`       // lines above the columns' names, ends included
 
 	// Columns are the names in the order of the file. Those that the file does not have follow.
 	Columns []string `json:"columns,omitempty"`
@@ -29,7 +29,7 @@ type Dialect struct {
 	Nameless    string `json:"nameless,omitempty"`
 	ShortHeader bool   `json:"short_header,omitempty"`
 	// Notations are how columns write numbers, booleans and dates, by name, where that is not the plain form.
-	Notations map[string]locale.Written `json:"notations,omitempty"`
+	Notations map[string]locale.Style `json:"notations,omitempty"`
 	// Unsorted says that the rows are not in the order of their keys.
 	Unsorted bool `json:"unsorted,omitempty"`
 }
@@ -49,14 +49,14 @@ func (d *Dialect) Layouts() map[string]locale.Layout {
 // others as they are.
 func (t *Table) InLayout(column string, enc []byte) []byte {
 	if w := t.dialect.Notations[column]; w.Date != "" && value.KindOf(enc) == value.KindText {
-		return value.AppendText(nil, string(appendFormatted(nil, &w, t.columns[Place(t.columns, column)].Type, enc)))
+		return value.AppendText(nil, string(appendFormatted(nil, &w, t.columns[ColumnIndex(t.columns, column)].Type, enc)))
 	}
 	return enc
 }
 
 // appendFormatted appends a value as a column writes it. An exception stays as it is; a timestamp among
 // dates is none, since the table has grown by it.
-func appendFormatted(dst []byte, w *locale.Written, t value.Type, enc []byte) []byte {
+func appendFormatted(dst []byte, w *locale.Style, t value.Type, enc []byte) []byte {
 	if text, isText := value.AsText(enc); isText && w.Date != "" && t.IsDate() && (t.Fits(enc) || t.Join(value.TypeTimestamp).IsDate() && value.TypeTimestamp.Fits(enc)) {
 		return w.Date.Append(dst, text)
 	}
@@ -67,7 +67,7 @@ func appendFormatted(dst []byte, w *locale.Written, t value.Type, enc []byte) []
 }
 
 // appendFormattedKey is appendFormatted for a component of a key.
-func appendFormattedKey(dst []byte, w *locale.Written, c key.Component) []byte {
+func appendFormattedKey(dst []byte, w *locale.Style, c key.Component) []byte {
 	switch {
 	case w != nil && c.Type() == key.TypeInt:
 		return w.Append(dst, []byte(c.String()))
@@ -78,17 +78,17 @@ func appendFormattedKey(dst []byte, w *locale.Written, c key.Component) []byte {
 }
 
 // QuoteStyle says which cells stand in quotes.
-type Quoting string
+type QuoteStyle string
 
 // The ways to quote. Cells that need quotes have them in each.
 const (
-	QuoteNeeded Quoting = ""
-	QuoteTexts  Quoting = "texts"
-	QuoteAll    Quoting = "all"
+	QuoteNeeded QuoteStyle = ""
+	QuoteTexts  QuoteStyle = "texts"
+	QuoteAll    QuoteStyle = "all"
 )
 
 // detectQuoting looks at the first rows of a text.
-func detectQuoting(text []byte, comma, lineEnd byte) Quoting {
+func detectQuoting(text []byte, comma, lineEnd byte) QuoteStyle {
 	s := scanText(text, comma, lineEnd)
 	bareNumbers, bareTexts, quotedTexts := 0, 0, 0
 	for range maxTitleLines {

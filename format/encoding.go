@@ -20,9 +20,9 @@ const (
 
 // encodingOf returns an encoding and its usual name; nil for UTF-8.
 func encodingOf(name string) (encoding.Encoding, string, error) {
-	e, usual, ok := Named(name)
+	e, usual, ok := LookupEncoding(name)
 	if !ok {
-		return nil, "", Because(ErrEncoding, "no encoding is called %q", name)
+		return nil, "", NewError(ErrEncoding, "no encoding is called %q", name)
 	}
 	return e, usual, nil
 }
@@ -62,7 +62,7 @@ func (in *input) detectEncoding(asked string) error {
 	}
 	if found != "" && found != name {
 		if asked != "" {
-			return &Error{Line: 1, Err: Because(ErrEncoding, "input begins with the mark of %s and is to be read as %s", strings.ToUpper(found), name)}
+			return &Error{Line: 1, Err: NewError(ErrEncoding, "input begins with the mark of %s and is to be read as %s", strings.ToUpper(found), name)}
 		}
 		name = found
 		enc = unicode.UTF16(unicode.LittleEndian, unicode.IgnoreBOM)
@@ -99,13 +99,13 @@ func detectUTF16(head []byte) string {
 // encodingError says what is wrong with bytes that are not UTF-8, or that the encoding does not have.
 func (in *input) encodingError(what string, text []byte) error {
 	if in.decoded {
-		return Because(ErrEncoding, "%s has bytes that %s does not have", what, in.encoding)
+		return NewError(ErrEncoding, "%s has bytes that %s does not have", what, in.encoding)
 	}
 	western, err := charmap.Windows1252.NewDecoder().Bytes(text)
 	if err != nil || bytes.Contains(western, replacement) {
-		return Because(ErrEncoding, "%s is not valid UTF-8", what)
+		return NewError(ErrEncoding, "%s is not valid UTF-8", what)
 	}
-	return Because(ErrEncoding, "%s is not valid UTF-8; as windows-1252 it is %s", what, Short(fmt.Sprintf("%q", western)))
+	return NewError(ErrEncoding, "%s is not valid UTF-8; as windows-1252 it is %s", what, Abbreviate(fmt.Sprintf("%q", western)))
 }
 
 // replacement is what decoders put where there is no character.

@@ -44,7 +44,7 @@ func (t *Table) InputOrder() []int {
 
 // DuplicateKeyError returns the error that two rows have one key, written differently: an *Error wrapping
 // ErrDuplicate, at the one that comes second in the input.
-func (t *Table) Twice(i, j int) error {
+func (t *Table) DuplicateKeyError(i, j int) error {
 	if t.Line(i) > t.Line(j) {
 		i, j = j, i
 	}
@@ -52,7 +52,7 @@ func (t *Table) Twice(i, j int) error {
 		_ = t.EachIn(row, row+1, func(_ int, tuple, _ []byte) error { key = describeKey(tuple); return nil })
 		return key
 	}
-	return &Error{Line: t.Line(j), Err: Because(ErrDuplicate, "key %s is already on line %d, written as %s", name(j), t.Line(i), name(i))}
+	return &Error{Line: t.Line(j), Err: NewError(ErrDuplicate, "key %s is already on line %d, written as %s", name(j), t.Line(i), name(i))}
 }
 
 // KeyOf returns the key component that a field's value is in a column of a type, and whether it can be one.

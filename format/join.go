@@ -27,7 +27,7 @@ func Join(parts []Part) (*Table, error) {
 			t.notes = append(t.notes, p.Name+": "+n)
 		}
 		for _, c := range p.Table.Columns() {
-			at := Place(t.columns, c.Name)
+			at := ColumnIndex(t.columns, c.Name)
 			if at < 0 {
 				c.Position = len(t.columns)
 				t.columns = append(t.columns, c)
@@ -44,7 +44,7 @@ func Join(parts []Part) (*Table, error) {
 		err := p.Table.Each(func(row int, tuple, body []byte) error {
 			line := p.Table.Line(row)
 			last = max(last, line)
-			dst := t.rows.Room(len(tuple) + len(body) + 3*arena.MaxHead)
+			dst := t.rows.Reserve(len(tuple) + len(body) + 3*arena.MaxHead)
 			dst = arena.AppendCell(arena.AppendLine(dst, p.from+line), tuple, false)
 			t.rows.Commit(arena.AppendCell(dst, body, false))
 			return nil
@@ -70,9 +70,9 @@ func (t *Table) locateLine(line int) (part string, number int) {
 // duplicateError says that the key on a line stands on an earlier one already.
 func (t *Table) duplicateError(line, first int, key, more string) error {
 	if t.parts == nil {
-		return &Error{Line: line, Err: Because(ErrDuplicate, "key %s is already on line %d%s", key, first, more)}
+		return &Error{Line: line, Err: NewError(ErrDuplicate, "key %s is already on line %d%s", key, first, more)}
 	}
 	name, line := t.locateLine(line)
 	other, first := t.locateLine(first)
-	return fmt.Errorf("%s: %w", name, &Error{Line: line, Err: Because(ErrDuplicate, "key %s is already on line %d of %s%s", key, first, other, more)})
+	return fmt.Errorf("%s: %w", name, &Error{Line: line, Err: NewError(ErrDuplicate, "key %s is already on line %d of %s%s", key, first, other, more)})
 }

@@ -123,10 +123,10 @@ func (j *jsonReader) readPlainRow(text []byte, at Position) error {
 		err = j.reader.End()
 	}
 	if err != nil {
-		return at.FaultJSON(text, err)
+		return at.WrapJSONError(text, err)
 	}
 	if j.t.Len() == 0 && len(j.opt.Key) == 0 && isColumnOriented(fields) {
-		return at.Fault("", errByColumns())
+		return at.WrapError("", errByColumns())
 	}
 	return j.readFieldsRow(text, at, fields)
 }
@@ -137,13 +137,13 @@ func (j *jsonReader) readFieldsRow(text []byte, at Position, fields []value.Fiel
 	for i, name := range j.opt.Key {
 		n, ok := slices.BinarySearchFunc(fields, name, func(f value.Field, name string) int { return strings.Compare(f.Name, name) })
 		if !ok && j.t.Len() == 0 && (isColumnOriented(fields) || hasColumn(fields, name)) {
-			return at.Fault("", errByColumns())
+			return at.WrapError("", errByColumns())
 		} else if !ok {
-			return at.Fault("", Because(ErrHeader, "object has no member %q, the key", name))
+			return at.WrapError("", NewError(ErrHeader, "object has no member %q, the key", name))
 		}
 		c, err := keyFromJSON(j.keyTypes[i], fields[n].Enc)
 		if err != nil {
-			return at.At(text, jsonscan.Locate(text, value.SplitPath(name)...)).Fault(name, err)
+			return at.At(text, jsonscan.Locate(text, value.SplitPath(name)...)).WrapError(name, err)
 		}
 		j.comps = append(j.comps, c)
 		fields = slices.Delete(fields, n, n+1)
@@ -151,7 +151,7 @@ func (j *jsonReader) readFieldsRow(text []byte, at Position, fields []value.Fiel
 	return j.storeRow(text, at, fields)
 }
 
-var errNotExported = Because(ErrSyntax, `object is not of the form {"key":K,"fields":{...}}, which the first is`)
+var errNotExported = NewError(ErrSyntax, `object is not of the form {"key":K,"fields":{...}}, which the first is`)
 
 // readExportedRow keeps a row of the form {"key":K,"fields":{...}}.
 func (j *jsonReader) readExportedRow(text []byte, at Position) error {
@@ -175,13 +175,13 @@ func (j *jsonReader) readExportedRow(text []byte, at Position) error {
 		err = j.reader.End()
 	}
 	if errors.Is(err, errNotExported) || err == nil && (keyAt < 0 || !hasFields) {
-		return at.Fault("", errNotExported)
+		return at.WrapError("", errNotExported)
 	}
 	if err != nil {
-		return at.FaultJSON(text, err)
+		return at.WrapJSONError(text, err)
 	}
 	if j.comps, err = KeyOfJSON(j.keyTypes, j.k); err != nil {
-		return at.At(text, keyAt).Fault("key", err)
+		return at.At(text, keyAt).WrapError("key", err)
 	}
 	return j.storeRow(text, at, fields)
 }
@@ -194,7 +194,7 @@ func (j *jsonReader) checkFields(text []byte, at Position, fields []value.Field)
 			if j.exported {
 				path = append([]string{"fields"}, path...)
 			}
-			return at.At(text, jsonscan.Locate(text, path...)).Fault(f.Name, misfitJSON(t, f.Enc))
+			return at.At(text, jsonscan.Locate(text, path...)).WrapError(f.Name, misfitJSON(t, f.Enc))
 		}
 		seen := j.columns[f.Name]
 		if seen == nil {
@@ -217,16 +217,16 @@ func (j *jsonReader) storeRow(text []byte, at Position, fields []value.Field) er
 		return err
 	}
 	if j.tuple, err = key.Encode(j.comps...); err != nil {
-		return at.Fault("", fmt.Errorf("key: %w", err))
+		return at.WrapError("", fmt.Errorf("key: %w", err))
 	}
-	j.body = largevalue.AppendGiven(j.body[:0], fields)
+	j.body = largevalue.AppendInputRow(j.body[:0], fields)
 	for i, c := range j.comps[:len(j.keyKinds)] { // exported rows have a key even where none is asked for
 		j.keyKinds[i].Add(kindOfComponent(c))
 		if s, ok := c.Text(); ok && j.keyTypes[i] == value.TypeAny {
 			j.guesses[i].Observe([]byte(s))
 		}
 	}
-	dst := j.t.rows.Room(len(j.tuple) + len(j.body) + 3*arena.MaxHead)
+	dst := j.t.rows.Reserve(len(j.tuple) + len(j.body) + 3*arena.MaxHead)
 	dst = arena.AppendLine(dst, at.Line)
 	dst = arena.AppendCell(dst, j.tuple, false)
 	j.t.rows.Commit(arena.AppendCell(dst, j.body, false))
@@ -302,6 +302,6 @@ func isAcceptable(t value.Type, enc []byte) bool {
 	if t.IsDate() && value.KindOf(enc) == value.KindText || t.Fits(enc) || t.Join(value.TypeOf(enc)) == t {
 		return true
 	}
-	_, isWhole := normalize.Whole(string(value.AppendPlain(nil, enc)))
+	_, isWhole := normalize.IntegerText(string(value.AppendPlain(nil, enc)))
 	return isWhole && t == value.TypeInteger && value.KindOf(enc) == value.KindDecimal
 }

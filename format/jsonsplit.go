@@ -77,7 +77,7 @@ func (s *jsonSplitter) next() ([]byte, Position, error) {
 	case s.array && c == ']':
 		return nil, s.at, s.end()
 	case s.begun && c != ',':
-		return nil, s.at, s.at.Fault("", Because(ErrSyntax, "want ',' or ']' after an object"))
+		return nil, s.at, s.at.WrapError("", NewError(ErrSyntax, "want ',' or ']' after an object"))
 	case s.begun:
 		s.consume(1)
 		if c, err = s.peek(); err != nil {
@@ -89,7 +89,7 @@ func (s *jsonSplitter) next() ([]byte, Position, error) {
 		}
 	}
 	if c != '{' {
-		return nil, s.at, s.at.Fault("", Because(ErrSyntax, "want an object"))
+		return nil, s.at, s.at.WrapError("", NewError(ErrSyntax, "want an object"))
 	}
 	s.begun = true
 	return s.element()
@@ -158,9 +158,9 @@ func (s *jsonSplitter) element() ([]byte, Position, error) {
 		scanned = len(w)
 		switch {
 		case s.in.eof:
-			return nil, s.at, s.at.Fault("", Because(ErrSyntax, "object has no end"))
+			return nil, s.at, s.at.WrapError("", NewError(ErrSyntax, "object has no end"))
 		case s.in.isFull():
-			return nil, s.at, s.at.Fault("", Because(ErrLimit, "object is above the limit of %d bytes", s.in.limit-1))
+			return nil, s.at, s.at.WrapError("", NewError(ErrLimit, "object is above the limit of %d bytes", s.in.limit-1))
 		}
 		if err := s.in.fill(); err != nil {
 			return nil, s.at, err
@@ -179,7 +179,7 @@ func (s *jsonSplitter) end() error {
 	if c, err := s.peek(); err != nil || c == 0 && len(s.in.window()) == 0 {
 		return err
 	}
-	return s.at.Fault("", Because(ErrSyntax, "text after the array"))
+	return s.at.WrapError("", NewError(ErrSyntax, "text after the array"))
 }
 
 var comma = []byte{','}

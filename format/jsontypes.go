@@ -89,7 +89,7 @@ func (e *rowEncoder) recast(dst, body []byte) []byte {
 			fields[at].Enc, _ = e.appendRead(nil, &e.t.readings[i], value.AppendPlain(nil, fields[at].Enc))
 		}
 	}
-	return largevalue.AppendGiven(dst, fields)
+	return largevalue.AppendInputRow(dst, fields)
 }
 
 // isColumnOriented reports whether the fields of a file's first object are whole columns, as pandas writes
@@ -110,5 +110,5 @@ func hasColumn(fields []value.Field, name string) bool {
 }
 
 func errByColumns() error {
-	return Because(ErrSyntax, `the object has columns, not rows; in pandas, to_json(orient="records") writes rows`)
+	return NewError(ErrSyntax, `the object has columns, not rows; in pandas, to_json(orient="records") writes rows`)
 }

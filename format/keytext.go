@@ -18,12 +18,12 @@ import (
 // an array if it is JSON of one that is not empty, whose numbers are integers, and otherwise one text.
 func ParseKey(text string, types []value.Type) ([]key.Component, error) {
 	if !utf8.ValidString(text) {
-		return nil, Because(ErrSyntax, "key is not valid UTF-8")
+		return nil, NewError(ErrSyntax, "key is not valid UTF-8")
 	}
 	if len(types) == 1 {
 		c, ok := parseComponent(types[0], []byte(text))
 		if !ok {
-			return nil, fmt.Errorf("key: %w", Misfit(types[0], []byte(text)))
+			return nil, fmt.Errorf("key: %w", TypeError(types[0], []byte(text)))
 		}
 		return []key.Component{c}, nil
 	}
@@ -36,7 +36,7 @@ func ParseKey(text string, types []value.Type) ([]key.Component, error) {
 		return []key.Component{key.Text(text)}, nil
 	}
 	if !isArray || err != nil {
-		return nil, Because(ErrSyntax, "key %s: want a JSON array of %d, as in '%s'", Short(text), len(types), sampleKey(len(types)))
+		return nil, NewError(ErrSyntax, "key %s: want a JSON array of %d, as in '%s'", Abbreviate(text), len(types), sampleKey(len(types)))
 	}
 	return KeyOfJSON(types, enc)
 }
@@ -68,10 +68,10 @@ func KeyOfJSON(types []value.Type, enc []byte) ([]key.Component, error) {
 		elements = slices.Collect(value.Elements(enc))
 	}
 	if len(elements) == 0 {
-		return nil, Because(ErrSyntax, "key is empty")
+		return nil, NewError(ErrSyntax, "key is empty")
 	}
 	if len(types) > 0 && len(elements) != len(types) {
-		return nil, Because(ErrType, "key has %d components, the table's keys have %d", len(elements), len(types))
+		return nil, NewError(ErrType, "key has %d components, the table's keys have %d", len(elements), len(types))
 	}
 	comps := make([]key.Component, len(elements))
 	for i, e := range elements {

@@ -23,12 +23,12 @@ const delimiters = ",;\t|"
 
 // ParseCharacter returns the single character in text, or 0 if text is empty. Unless allowed is empty, it
 // must contain the character. what names it in errors.
-func Character(what, text, allowed string) (byte, error) {
+func ParseCharacter(what, text, allowed string) (byte, error) {
 	switch {
 	case text == "":
 		return 0, nil
 	case len(text) > 1 || allowed != "" && !strings.Contains(allowed, text):
-		return 0, Because(ErrSyntax, "%q is not a valid %s", text, what)
+		return 0, NewError(ErrSyntax, "%q is not a valid %s", text, what)
 	}
 	return text[0], nil
 }
@@ -63,7 +63,7 @@ func (c *csvReader) detectLayout() error {
 	}
 	for s.next < opt.HeaderRow {
 		if _, more, err := s.in.line(s.lineEnd); err != nil || !more {
-			return cmp.Or[error](err, &Error{Line: opt.HeaderRow, Err: Because(ErrHeader, "input ends above, on line %d", s.next-1)})
+			return cmp.Or[error](err, &Error{Line: opt.HeaderRow, Err: NewError(ErrHeader, "input ends above, on line %d", s.next-1)})
 		}
 		s.next++
 	}
@@ -164,14 +164,14 @@ func (opt *Options) canonicalNames(names []string) []string {
 func missingKeyError(name string, names []string) error {
 	for _, n := range names {
 		if strings.EqualFold(strings.TrimSpace(n), name) {
-			return Because(ErrHeader, "no column is called %q, the key, but one is called %q", name, n)
+			return NewError(ErrHeader, "no column is called %q, the key, but one is called %q", name, n)
 		}
 	}
 	shown := fmt.Sprintf("%q", names)
 	if len(names) > maxShownNames {
 		shown = fmt.Sprintf("%q and %d more", names[:maxShownNames], len(names)-maxShownNames)
 	}
-	return Because(ErrHeader, "no column is called %q, the key: the columns are %s", name, shown)
+	return NewError(ErrHeader, "no column is called %q, the key: the columns are %s", name, shown)
 }
 
 const maxShownNames = 20

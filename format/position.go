@@ -87,7 +87,7 @@ func (r *sentinelError) Error() string { return r.text }
 func (r *sentinelError) Unwrap() error { return r.is }
 
 // NewError returns an error that wraps a sentinel without repeating its text.
-func Because(is error, format string, args ...any) error {
+func NewError(is error, format string, args ...any) error {
 	return &sentinelError{text: fmt.Sprintf(format, args...), is: is}
 }
 
@@ -109,6 +109,6 @@ func (p Position) At(text []byte, offset int) Position {
 var newline = []byte{'\n'}
 
 // WrapError returns an *Error at the position.
-func (p Position) Fault(name string, err error) error {
+func (p Position) WrapError(name string, err error) error {
 	return &Error{Line: p.Line, Column: p.Column, Name: name, Err: err}
 }

@@ -36,16 +36,16 @@ func (t *Table) SetKeys(name string, keys []string) {
 			_, _, rest = arena.TakeCell(rest)
 		}
 		all = all[:len(all)-len(rest)]
-		head := arena.AppendLine(rows.Room(len(first)+len(all)+2*arena.MaxHead), line)
+		head := arena.AppendLine(rows.Reserve(len(first)+len(all)+2*arena.MaxHead), line)
 		rows.Commit(append(arena.AppendCell(head, first, false), all...))
-		t.rows.Passed(i)
+		t.rows.ReleaseBehind(i)
 	}
 
 	t.rows, t.keys = rows, 1
 	t.columns = slices.Insert(t.columns, 0, Column{Name: name, Type: value.TypeText, Key: true, Position: -1})
 	t.types = slices.Insert(t.types, 0, value.TypeText)
 	if t.readings != nil {
-		t.readings = slices.Insert(t.readings, 0, infer.Reading{})
+		t.readings = slices.Insert(t.readings, 0, infer.CellParser{})
 	}
 	for i := range t.recast {
 		t.recast[i]++

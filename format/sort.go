@@ -27,5 +27,5 @@ func describeKey(tuple []byte) string {
 	if err != nil {
 		return fmt.Sprintf("%x", tuple)
 	}
-	return Short(FormatKey(comps))
+	return Abbreviate(FormatKey(comps))
 }

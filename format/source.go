@@ -7,7 +7,7 @@ import (
 )
 
 // Peek returns the first n bytes of an input, or as many as there are, and a reader of all of it.
-func Head(in io.Reader, n int) ([]byte, io.Reader, error) {
+func Peek(in io.Reader, n int) ([]byte, io.Reader, error) {
 	head := make([]byte, n)
 	if whole, ok := in.(randomAccess); ok {
 		if at, err := whole.Seek(0, io.SeekCurrent); err == nil {
@@ -31,7 +31,7 @@ type randomAccess interface {
 
 // OpenRandomAccess returns an input to be read at any place: the file itself, or what a pipe gives, in
 // memory.
-func Whole(in io.Reader) (*io.SectionReader, error) {
+func OpenRandomAccess(in io.Reader) (*io.SectionReader, error) {
 	if file, ok := in.(randomAccess); ok {
 		from, err := file.Seek(0, io.SeekCurrent)
 		if err == nil {

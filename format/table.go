@@ -91,7 +91,7 @@ type Table struct {
 	retyped []value.Type
 
 	// readings say how cells are read that are not in plain form; nil if all are.
-	readings []infer.Reading
+	readings []infer.CellParser
 	recast   []int // the columns in bodies that are not what they are read as
 	dialect  Dialect
 	blanks   bool // cells without content are empty in columns of text, and null in others
@@ -140,7 +140,7 @@ func (t *Table) Line(i int) int {
 }
 
 // Each calls fn for every row with its number, its encoded key (see key.Encode) and its
-// encoded fields (see largevalue.AppendGiven): in the order of the input, or of the keys after Sort.
+// encoded fields (see largevalue.AppendInputRow): in the order of the input, or of the keys after Sort.
 // Both slices are valid until fn returns. It stops at the first error and returns it.
 func (t *Table) Each(fn func(i int, tuple, row []byte) error) error {
 	return t.EachIn(0, t.Len(), fn)
@@ -169,7 +169,7 @@ func (t *Table) each(from, to int, e rowEncoder, fn func(i int, tuple, row []byt
 		if err := fn(i, tuple, row); err != nil {
 			return err
 		}
-		t.rows.Passed(i)
+		t.rows.ReleaseBehind(i)
 	}
 	return nil
 }
@@ -237,7 +237,7 @@ func (e *rowEncoder) appendRow(dst []byte, line int, rest []byte) ([]byte, error
 			ok = err == nil
 		}
 		if !ok {
-			return dst, t.cellError(line, t.keys+i, Misfit(t.types[t.keys+i], c))
+			return dst, t.cellError(line, t.keys+i, TypeError(t.types[t.keys+i], c))
 		}
 	}
 	return dst, nil
@@ -256,11 +256,11 @@ func (t *Table) appendTuple(dst []byte, line int, rest []byte) ([]byte, []byte, 
 		c, _, rest = arena.TakeCell(rest)
 		var ok bool
 		if dst, ok = appendComponent(dst, t.types[i], t.plainCell(i, c)); !ok {
-			return dst, rest, t.cellError(line, i, Misfit(t.types[i], c))
+			return dst, rest, t.cellError(line, i, TypeError(t.types[i], c))
 		}
 	}
 	if n := len(dst) - start; n > key.MaxTupleBytes {
-		return dst, rest, &Error{Line: line, Err: Because(ErrLimit, "key of %d bytes is above the limit of %d", n, key.MaxTupleBytes)}
+		return dst, rest, &Error{Line: line, Err: NewError(ErrLimit, "key of %d bytes is above the limit of %d", n, key.MaxTupleBytes)}
 	}
 	return dst, rest, nil
 }
@@ -281,7 +281,7 @@ func (t *Table) appendRetyped(dst []byte, line int, tuple []byte) ([]byte, error
 		var ok bool
 		s := comps[i].String()
 		if comps[i], ok = parseComponent(t.retyped[i], t.plainCell(i, []byte(s))); !ok {
-			return dst, t.cellError(line, i, Misfit(t.retyped[i], []byte(s)))
+			return dst, t.cellError(line, i, TypeError(t.retyped[i], []byte(s)))
 		}
 	}
 	return key.Append(dst, comps...), nil
@@ -301,11 +301,11 @@ func (t *Table) cellError(line, i int, err error) error {
 func (opt *Options) checkKey() error {
 	names := opt.Key
 	if len(names) == 0 && opt.Heads == nil {
-		return Because(ErrSyntax, "no key column is named")
+		return NewError(ErrSyntax, "no key column is named")
 	}
 	for i, name := range names {
 		if slices.Contains(names[:i], name) {
-			return Because(ErrSyntax, "key column %q is named twice", name)
+			return NewError(ErrSyntax, "key column %q is named twice", name)
 		}
 		if err := value.CheckName(name); err != nil {
 			return fmt.Errorf("key column: %w", err)

@@ -28,7 +28,7 @@ func fileOf(cells string) string {
 // columnV returns the type of column v, and its values as JSON.
 func columnV(t *testing.T, tab *Table) string {
 	t.Helper()
-	out := tab.Columns()[Place(tab.Columns(), "v")].Type.String()
+	out := tab.Columns()[ColumnIndex(tab.Columns(), "v")].Type.String()
 	must.Do(t, tab.Each(func(_ int, _, row []byte) error {
 		enc, _ := table.Lookup(row, "v")
 		out += " " + string(value.AppendJSON(nil, enc))

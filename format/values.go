@@ -41,7 +41,7 @@ func (v *Values) Of(tuple, row []byte) ([][]byte, error) {
 			continue
 		}
 		if next == len(comps) {
-			return nil, fmt.Errorf("key %s: %d components, and more key columns", Short(FormatKey(comps)), len(comps))
+			return nil, fmt.Errorf("key %s: %d components, and more key columns", Abbreviate(FormatKey(comps)), len(comps))
 		}
 		if v.out[i], err = ValueOf(nil, comps[next]); err != nil {
 			return nil, err
@@ -49,7 +49,7 @@ func (v *Values) Of(tuple, row []byte) ([][]byte, error) {
 		next++
 	}
 	if next < len(comps) {
-		return nil, fmt.Errorf("key %s: %d components for %d key columns", Short(FormatKey(comps)), len(comps), next)
+		return nil, fmt.Errorf("key %s: %d components for %d key columns", Abbreviate(FormatKey(comps)), len(comps), next)
 	}
 	for name, enc := range table.Fields(row) {
 		i, ok := v.places[string(name)]
@@ -62,14 +62,14 @@ func (v *Values) Of(tuple, row []byte) ([][]byte, error) {
 }
 
 // UnsupportedValueError says that a format cannot hold a value of a row.
-func Refuse(tuple []byte, column, why string, args ...any) error {
-	return Because(ErrRefused, "key %s, column %s: %s", describeKey(tuple), column, fmt.Sprintf(why, args...))
+func UnsupportedValueError(tuple []byte, column, why string, args ...any) error {
+	return NewError(ErrRefused, "key %s, column %s: %s", describeKey(tuple), column, fmt.Sprintf(why, args...))
 }
 
 // IsTotal reports whether the key of a row seems to sum up the others.
 func IsTotal(text string) bool { return locale.IsTotal([]byte(text)) }
 
 // ColumnIndex returns the number of the column with a name, -1 if there is none.
-func Place(columns []Column, name string) int {
+func ColumnIndex(columns []Column, name string) int {
 	return slices.IndexFunc(columns, func(c Column) bool { return c.Name == name })
 }

@@ -59,7 +59,7 @@ func (m *orderBuilder) mergeCells(ctx context.Context, p *Plan) error {
 }
 
 // reconcile calls the edition's Merger, and adds the extensions of its result to the block.
-func (m *orderBuilder) reconcile(ctx context.Context, sides branch.Sides) (*branch.Reconciled, error) {
+func (m *orderBuilder) reconcile(ctx context.Context, sides branch.Sides) (*branch.Reconciliation, error) {
 	reader, x := *m.ledger, m.draft.Run
 	if sides.Source.ID == sides.Target.ID { // a replay, whose target may not be committed yet
 		reader.Objects = m.writer
@@ -81,7 +81,7 @@ func (m *orderBuilder) reconcile(ctx context.Context, sides branch.Sides) (*bran
 }
 
 // runReconciled runs the transactions that the Merger has found, and then the signer's choices.
-func (m *orderBuilder) runReconciled(ctx context.Context, found *branch.Reconciled) error {
+func (m *orderBuilder) runReconciled(ctx context.Context, found *branch.Reconciliation) error {
 	if err := m.run(ctx, found, found.Spans); err != nil || len(found.Carried) == 0 {
 		return err
 	}

@@ -92,7 +92,7 @@ func (b *book) ancestors(of branch.Block, marked map[object.Hash]bool) {
 }
 
 // selected returns the transactions of entries of an account.
-func selected(entries []branch.AccountEntry) (out []txID) {
+func selected(entries []branch.BatchVerdicts) (out []txID) {
 	for _, e := range entries {
 		for _, run := range e.Runs {
 			for i := range run.Count {

@@ -85,7 +85,7 @@ func (l *line) commit(transactions ...[]table.Spec) branch.Batch {
 func (l *line) commitAs(author branch.Signer, change func(*object.Batch), transactions ...[]table.Spec) (batch branch.Batch) {
 	l.t.Helper()
 	l.write(func(w store.Writer) {
-		p := branch.NewPending(l.head)
+		p := branch.NewPendingBatch(l.head)
 		overlay := branch.NewOverlay(l.t.Context(), l.Runtime, l.State(l.head))
 		for _, specs := range transactions {
 			payload, err := table.NewAuthor(p.Open).Follow(l.Edition).AppendPayload(nil, overlay, specs)
@@ -147,7 +147,7 @@ func (l *line) order(kind object.OrderKind, items ...object.Selection) (*Result,
 	w, err := l.mem.Begin(l.t.Context())
 	must.Do(l.t, err)
 	defer func() { _ = w.Rollback() }()
-	res, err := Select(l.t.Context(), l.Ledger, w, Selected{l.head, kind, items}, l.request(0))
+	res, err := Select(l.t.Context(), l.Ledger, w, Selection{l.head, kind, items}, l.request(0))
 	if err != nil {
 		return res, err
 	}

@@ -165,7 +165,7 @@ func (d *columnDrop) hasValue(ctx context.Context, b branch.Block, row, v []byte
 
 // waitsOnSource reports whether a transaction that the target has applied waits on the source.
 func waitsOnSource(ctx context.Context, l *branch.Ledger, p *Plan) (bool, error) {
-	statuses, err := conflicts.Standings(ctx, l.State(p.Source))
+	statuses, err := conflicts.Statuses(ctx, l.State(p.Source))
 	if err != nil {
 		return false, err
 	}
@@ -177,7 +177,7 @@ func waitsOnSource(ctx context.Context, l *branch.Ledger, p *Plan) (bool, error)
 		if err != nil {
 			return false, err
 		}
-		runs, err := l.Account(p.Target).Runs(ctx, batch.Mark.Height, batch.ID)
+		runs, err := l.Verdicts(p.Target).Runs(ctx, batch.Mark.Height, batch.ID)
 		if err != nil {
 			return false, err
 		}

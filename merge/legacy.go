@@ -23,7 +23,7 @@ func (m *orderBuilder) mergeLegacy(ctx context.Context, p *Plan) error {
 		spans[i].Mode = m.Mode
 	}
 
-	l.LeaveOut(spans)
+	l.ExcludeRevoked(spans)
 
 	if !editions.Of(l.Edition).ComparesStates {
 		if err := branch.SettleSpans(ctx, l.Chain, l.Runtime, m.draft.Run.State(), spans, l.Workers.Workers()); err != nil {
@@ -35,7 +35,7 @@ func (m *orderBuilder) mergeLegacy(ctx context.Context, p *Plan) error {
 		return err
 	}
 	defer func() { _ = resolving.Close() }()
-	var found *branch.Reconciled
+	var found *branch.Reconciliation
 	if editions.Of(l.Edition).ComparesStates {
 		if spans, found, err = m.reconcileEdition1(ctx, p, spans, resolving); err != nil {
 			return err
@@ -60,8 +60,8 @@ func (m *orderBuilder) mergeLegacy(ctx context.Context, p *Plan) error {
 // reconcileEdition1 compares the two sides by the rules of edition 1, and returns the spans to run. It fails
 // with ErrNothing if the block would add nothing to the target.
 func (m *orderBuilder) reconcileEdition1(
-	ctx context.Context, p *Plan, spans []branch.Span, resolving *branch.Resolving,
-) ([]branch.Span, *branch.Reconciled, error) {
+	ctx context.Context, p *Plan, spans []branch.Span, resolving *branch.ResolverSession,
+) ([]branch.Span, *branch.Reconciliation, error) {
 	l, x := m.ledger, m.draft.Run
 	found, err := l.Reconcile(ctx, l.Edition, branch.Sides{
 		Next: x.Next(), Target: p.Target, Source: p.Source, Mode: m.Mode, Spans: spans, Resolving: resolving, Nodes: x.Nodes(l.Objects),
@@ -98,7 +98,7 @@ func settlementOf(spans []branch.Span) *execution.Settlement {
 // forceTheirs implements --theirs in editions 0 and 1. It runs a batch, signed by the merging user, that
 // repeats the conflicting transactions without their preconditions and without the changes that settled
 // cancels. The originals stay excluded as superseded.
-func (m *orderBuilder) forceTheirs(ctx context.Context, settled *execution.Settlement, found *branch.Reconciled) error {
+func (m *orderBuilder) forceTheirs(ctx context.Context, settled *execution.Settlement, found *branch.Reconciliation) error {
 	var superseded []object.Selection
 	if found != nil {
 		superseded = found.Kept
@@ -114,7 +114,7 @@ func (m *orderBuilder) forceTheirs(ctx context.Context, settled *execution.Settl
 		return nil
 	}
 
-	runtime, p := m.ledger.Runtime, branch.NewPending(m.target)
+	runtime, p := m.ledger.Runtime, branch.NewPendingBatch(m.target)
 	var from branch.Batch
 	rewrite := branch.WithNames(runtime, func(index uint64, tx *object.Transaction, dict any) (err error) {
 		if left, compared := found.Left(from.ID, index); compared {

@@ -26,7 +26,7 @@ type Plan struct {
 	// Overruled are the transactions that the source has applied and the target has excluded, in the order of
 	// the verdict tree. They are not counted in Already. In edition 0 they stay excluded; later editions may
 	// decide them again.
-	Overruled []branch.AccountEntry
+	Overruled []branch.BatchVerdicts
 }
 
 // Reopen makes a merge go ahead although it brings no transactions. A merge that chooses a side can still
@@ -48,7 +48,7 @@ func NewPlan(ctx context.Context, c branch.Chain, edition uint64, target, source
 		return nil, err
 	}
 	p.Bases = bases
-	disputed, err := findDisagreements(ctx, c.Account(target), c.Account(source))
+	disputed, err := findDisagreements(ctx, c.Verdicts(target), c.Verdicts(source))
 	if err != nil {
 		return nil, err
 	}
@@ -70,7 +70,7 @@ func NewPlan(ctx context.Context, c branch.Chain, edition uint64, target, source
 		chain: c, plan: p, missing: map[object.Hash][]object.Run{}, needed: map[object.Hash][]object.Run{},
 		counted: map[object.Hash][]object.Run{}, loaded: map[object.Hash]branch.Batch{},
 	}
-	err = branch.Missing(ctx, c.Account(target), c.Account(source), func(e branch.AccountEntry) error {
+	err = branch.EachMissing(ctx, c.Verdicts(target), c.Verdicts(source), func(e branch.BatchVerdicts) error {
 		g.missing[e.Batch] = e.Runs
 		g.needed[e.Batch] = e.Runs
 		return nil

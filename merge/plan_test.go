@@ -181,7 +181,7 @@ func (l *line) orderSomething(rng *rand.Rand, other *line) {
 			}
 		}
 	} else {
-		must.Do(l.t, l.Account(l.head).Excluded(l.t.Context(), func(batch object.Hash, index uint64) error {
+		must.Do(l.t, l.Verdicts(l.head).EachExcluded(l.t.Context(), func(batch object.Hash, index uint64) error {
 			if rng.IntN(2) == 0 {
 				items = append(items, object.Selection{Batch: batch, First: index, Count: 1})
 			}
@@ -207,17 +207,17 @@ func (l *line) accounts(p *Plan, res *Result, before branch.Block) {
 	if !again.UpToDate {
 		l.t.Fatal("after the merge something is left to merge")
 	}
-	must.Do(l.t, branch.Missing(l.t.Context(), l.Account(l.head), l.Account(p.Source), func(e branch.AccountEntry) error {
+	must.Do(l.t, branch.EachMissing(l.t.Context(), l.Verdicts(l.head), l.Verdicts(p.Source), func(e branch.BatchVerdicts) error {
 		return fmt.Errorf("%v of batch %s are missing", e.Runs, e.Batch.Short())
 	}))
 	// What the target decided before stays as it was.
-	must.Do(l.t, branch.Missing(l.t.Context(), l.Account(l.head), l.Account(before), func(e branch.AccountEntry) error {
+	must.Do(l.t, branch.EachMissing(l.t.Context(), l.Verdicts(l.head), l.Verdicts(before), func(e branch.BatchVerdicts) error {
 		return fmt.Errorf("%v of batch %s were lost", e.Runs, e.Batch.Short())
 	}))
 	for _, d := range l.decisions(before) {
 		batch, err := l.Batch(l.t.Context(), d.batch)
 		must.Do(l.t, err)
-		runs, err := l.Account(l.head).Runs(l.t.Context(), batch.Mark.Height, d.batch)
+		runs, err := l.Verdicts(l.head).Runs(l.t.Context(), batch.Mark.Height, d.batch)
 		must.Do(l.t, err)
 		if v, _ := runset.VerdictOf(runs, d.index); v != d.verdict {
 			l.t.Fatalf("transaction %s.%d was %s and is %s", d.batch.Short(), d.index, d.verdict, v)
@@ -291,7 +291,7 @@ func TestVerdictsStayWhereTheyWereGiven(t *testing.T) {
 		t.Fatalf("excluded are %+v", res.Excluded)
 	}
 	verdict := func(l *line) object.Verdict {
-		runs, err := l.Account(l.head).Runs(t.Context(), batch.Mark.Height, batch.ID)
+		runs, err := l.Verdicts(l.head).Runs(t.Context(), batch.Mark.Height, batch.ID)
 		must.Do(t, err)
 		v, _ := runset.VerdictOf(runs, 0)
 		return v

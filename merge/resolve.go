@@ -56,7 +56,7 @@ func (p *Plan) resolverBases(ctx context.Context, c branch.Chain) ([]branch.Bloc
 
 // openResolver opens the target's merge logic for spans, and names it in the block. It returns nil if the
 // merge uses none. The caller must close the result.
-func (m *orderBuilder) openResolver(ctx context.Context, p *Plan, spans []branch.Span) (*branch.Resolving, error) {
+func (m *orderBuilder) openResolver(ctx context.Context, p *Plan, spans []branch.Span) (*branch.ResolverSession, error) {
 	if m.Mode != object.ModeResolve {
 		return nil, nil
 	}
@@ -69,11 +69,11 @@ func (m *orderBuilder) openResolver(ctx context.Context, p *Plan, spans []branch
 		if bases, err = p.resolverBases(ctx, l.Chain); err != nil {
 			return nil, err
 		}
-		m.draft.Extensions = []object.Extension{branch.EncodeGrounds(bases)}
+		m.draft.Extensions = []object.Extension{branch.EncodeResolverBases(bases)}
 	}
 
 	owner := l.Directory.OwnerFor(m.Signer.Identity, l.Edition)
-	return l.PrepareResolving(ctx, branch.Resolve{
+	return l.OpenResolver(ctx, branch.ResolverInput{
 		Next: m.draft.Run.Next(), Logic: m.Logic, Owner: owner, Target: p.Target, Source: p.Source, Grounds: bases,
 	}, spans)
 }

@@ -38,7 +38,7 @@ func (b *book) found(name string, at branch.Block, source string) *line {
 	var block branch.Block
 	b.write(func(w store.Writer) {
 		var err error
-		block, err = b.Found(b.t.Context(), w, at, branch.Founding{Name: name, Nonce: 1, Logic: branch.MergeLogic{Name: "rules", Source: []byte(source)}}, b.tick(), b.ada)
+		block, err = b.FoundBranch(b.t.Context(), w, at, branch.FoundingRecord{Name: name, Nonce: 1, Logic: branch.MergeLogic{Name: "rules", Source: []byte(source)}}, b.tick(), b.ada)
 		must.Do(b.t, err)
 	})
 	must.Do(b.t, b.Validate(b.t.Context(), block))
@@ -258,7 +258,7 @@ func (g *growth) check(l *line) {
 	for id, all := range g.made {
 		batch, err := g.Batch(g.t.Context(), id)
 		must.Do(g.t, err)
-		runs, err := g.Account(l.head).Runs(g.t.Context(), batch.Mark.Height, id)
+		runs, err := g.Verdicts(l.head).Runs(g.t.Context(), batch.Mark.Height, id)
 		must.Do(g.t, err)
 		for i, grew := range all {
 			if v, ok := runset.VerdictOf(runs, uint64(i)); ok && v.Applied() {

@@ -51,7 +51,7 @@ type Result struct {
 	// the counts.
 	Again []object.Selection
 	// Overruled are transactions that a pick named and the target has excluded, in the pick's order.
-	Overruled []branch.AccountEntry
+	Overruled []branch.BatchVerdicts
 }
 
 // Excluded is an excluded transaction with the reason.
@@ -73,7 +73,7 @@ type orderBuilder struct {
 
 // newOrderBuilder starts the block that follows target. absorbed is the source of a merge, or nil.
 func newOrderBuilder(l *branch.Ledger, w store.Writer, target branch.Block, absorbed *branch.Block, req Request) *orderBuilder {
-	x := l.NewExecutor(w, branch.Next{Parent: &target, Absorbed: absorbed, Now: req.Now})
+	x := l.NewExecutor(w, branch.NextBlock{Parent: &target, Absorbed: absorbed, Now: req.Now})
 	return &orderBuilder{Request: req, ledger: l, writer: w, target: target, draft: branch.Draft{Branch: req.Branch, Run: x}}
 }
 
@@ -108,7 +108,7 @@ var errDecided = fmt.Errorf("merge: %w: the target has decided all of the source
 // checkScopes checks that the expiry and scope of each batch allow it on the target.
 func (m *orderBuilder) checkScopes(spans []branch.Span) error {
 	for i := range spans {
-		if err := branch.MayEnter(spans[i].Batch, m.Branch, m.target.Height+1); err != nil {
+		if err := branch.CheckBatchScope(spans[i].Batch, m.Branch, m.target.Height+1); err != nil {
 			return fmt.Errorf("merge: %w", err)
 		}
 	}
@@ -116,9 +116,9 @@ func (m *orderBuilder) checkScopes(spans []branch.Span) error {
 }
 
 // run executes the order's transactions. found is nil in a merge of edition 0.
-func (m *orderBuilder) run(ctx context.Context, found *branch.Reconciled, spans []branch.Span) error {
+func (m *orderBuilder) run(ctx context.Context, found *branch.Reconciliation, spans []branch.Span) error {
 	x := m.draft.Run
-	x.Merges(found)
+	x.SetReconciliation(found)
 	if err := x.Propose(ctx, spans); err != nil {
 		return err
 	}
@@ -128,7 +128,7 @@ func (m *orderBuilder) run(ctx context.Context, found *branch.Reconciled, spans 
 
 // runEffects runs a batch of the signer's with one transaction per effect; see branch.Reconciliation.Carried.
 func (m *orderBuilder) runEffects(ctx context.Context, effects []execution.Effect, message string) error {
-	p := branch.NewPending(m.target)
+	p := branch.NewPendingBatch(m.target)
 	for i := range effects {
 		if err := m.ledger.Runtime.ForceEffects(effects[i:i+1], p.Open); err != nil {
 			return err
@@ -142,8 +142,8 @@ func (m *orderBuilder) runEffects(ctx context.Context, effects []execution.Effec
 
 // signAndRun signs p as a batch of the order's signer, and runs it. Its applied transactions count as
 // Result.Forced.
-func (m *orderBuilder) signAndRun(ctx context.Context, p *branch.Pending, message string) error {
-	signed := branch.Commitment{
+func (m *orderBuilder) signAndRun(ctx context.Context, p *branch.PendingBatch, message string) error {
+	signed := branch.CommitRequest{
 		Head:      m.target,
 		Author:    m.Signer,
 		Message:   message,

@@ -13,7 +13,7 @@ import (
 )
 
 // Selection describes an order that names its transactions.
-type Selected struct {
+type Selection struct {
 	Target branch.Block
 	Kind   object.OrderKind // pick, replay or drop
 	Items  []object.Selection
@@ -22,7 +22,7 @@ type Selected struct {
 // Select carries out a pick, replay or drop, and seals the block. Transactions whose verdict the order cannot
 // change are skipped and counted in Result.Already. A pick of transactions that the target has excluded fails
 // with ErrExcluded, and Result.Overruled lists them.
-func Select(ctx context.Context, l *branch.Ledger, w store.Writer, s Selected, req Request) (*Result, error) {
+func Select(ctx context.Context, l *branch.Ledger, w store.Writer, s Selection, req Request) (*Result, error) {
 	spans, left, err := s.spans(ctx, branch.Chain{Objects: w}, req.Branch)
 	switch {
 	case err != nil:
@@ -39,9 +39,9 @@ func Select(ctx context.Context, l *branch.Ledger, w store.Writer, s Selected, r
 	}
 
 	m := newOrderBuilder(l, w, s.Target, nil, req)
-	found := &branch.Reconciled{Spans: spans}
+	found := &branch.Reconciliation{Spans: spans}
 	if s.Kind != object.OrderReplay || !editions.Of(l.Edition).CellMerge {
-		l.LeaveOut(spans)
+		l.ExcludeRevoked(spans)
 	} else if found, err = m.reconcile(ctx, branch.Sides{Target: s.Target, Source: s.Target, Spans: spans}); err != nil {
 		return nil, err
 	}
@@ -59,18 +59,18 @@ func Select(ctx context.Context, l *branch.Ledger, w store.Writer, s Selected, r
 
 // spans returns, without duplicates, the named transactions that the order may decide. left counts the
 // others.
-func (s Selected) spans(ctx context.Context, c branch.Chain, onBranch object.Hash) (spans []branch.Span, left Result, err error) {
+func (s Selection) spans(ctx context.Context, c branch.Chain, onBranch object.Hash) (spans []branch.Span, left Result, err error) {
 	taken := map[object.Hash][]object.Run{}
 	for _, item := range s.Items {
 		batch, err := c.Batch(ctx, item.Batch)
 		if err != nil {
 			return nil, left, err
 		}
-		have, err := c.Account(s.Target).Runs(ctx, batch.Mark.Height, batch.ID)
+		have, err := c.Verdicts(s.Target).Runs(ctx, batch.Mark.Height, batch.ID)
 		if err != nil {
 			return nil, left, err
 		}
-		if err := branch.MayEnter(batch, onBranch, s.Target.Height+1); err != nil {
+		if err := branch.CheckBatchScope(batch, onBranch, s.Target.Height+1); err != nil {
 			return nil, left, fmt.Errorf("%s: %w", s.Kind, err)
 		}
 
@@ -80,7 +80,7 @@ func (s Selected) spans(ctx context.Context, c branch.Chain, onBranch object.Has
 		left.Already += item.Count - runset.Count(open)
 		if s.Kind == object.OrderPick {
 			if len(open) > 0 {
-				left.Overruled = append(left.Overruled, branch.AccountEntry{MarkHeight: batch.Mark.Height, Batch: batch.ID, Runs: open})
+				left.Overruled = append(left.Overruled, branch.BatchVerdicts{MarkHeight: batch.Mark.Height, Batch: batch.ID, Runs: open})
 			}
 			open = runset.Subtract([]object.Run{named}, have)
 			left.Already -= runset.Count(open)
@@ -99,7 +99,7 @@ func (s Selected) spans(ctx context.Context, c branch.Chain, onBranch object.Has
 	return spans, left, nil
 }
 
-func countEntries(list []branch.AccountEntry) (n uint64) {
+func countEntries(list []branch.BatchVerdicts) (n uint64) {
 	for i := range list {
 		n += runset.Count(list[i].Runs)
 	}

@@ -12,14 +12,14 @@ import (
 // no-op count as the same.
 type disagreements struct {
 	any       bool
-	overruled []branch.AccountEntry // applied by the source, excluded on the target; in key order
+	overruled []branch.BatchVerdicts // applied by the source, excluded on the target; in key order
 }
 
 // findDisagreements compares the verdicts of the transactions that both trees have decided. The cost is
 // proportional to the difference between the trees.
-func findDisagreements(ctx context.Context, target, source branch.Account) (disagreements, error) {
+func findDisagreements(ctx context.Context, target, source branch.VerdictTree) (disagreements, error) {
 	var d disagreements
-	err := branch.Decided(ctx, target, source, func(mark uint64, batch object.Hash, ours, theirs []object.Run) error {
+	err := branch.EachDecidedInBoth(ctx, target, source, func(mark uint64, batch object.Hash, ours, theirs []object.Run) error {
 		for _, run := range ours {
 			for _, other := range runset.Clip(theirs, run) {
 				if kindOf(run.Verdict) == kindOf(other.Verdict) {
@@ -39,7 +39,7 @@ func findDisagreements(ctx context.Context, target, source branch.Account) (disa
 func (d *disagreements) add(mark uint64, batch object.Hash, run object.Run) {
 	n := len(d.overruled)
 	if n == 0 || d.overruled[n-1].Batch != batch {
-		d.overruled = append(d.overruled, branch.AccountEntry{MarkHeight: mark, Batch: batch})
+		d.overruled = append(d.overruled, branch.BatchVerdicts{MarkHeight: mark, Batch: batch})
 	}
 	last := &d.overruled[len(d.overruled)-1]
 	last.Runs = append(last.Runs, run)

@@ -71,7 +71,7 @@ func TestNoFastForwardOverAVerdict(t *testing.T) {
 func (l *line) orderAll(kind object.OrderKind) error {
 	l.t.Helper()
 	var items []object.Selection
-	must.Do(l.t, l.Account(l.head).Excluded(l.t.Context(), func(batch object.Hash, index uint64) error {
+	must.Do(l.t, l.Verdicts(l.head).EachExcluded(l.t.Context(), func(batch object.Hash, index uint64) error {
 		items = append(items, object.Selection{Batch: batch, First: index, Count: 1})
 		return nil
 	}))
@@ -132,7 +132,7 @@ func TestDisputesOfAMalformedAccount(t *testing.T) {
 	b := newBook(t)
 	l := b.line(1, b.root)
 	batch := l.commit(put("r", num("n", 1)))
-	good := l.Account(l.head)
+	good := l.Verdicts(l.head)
 	key := make([]byte, 8+object.HashSize+4)
 	copy(key[8:], batch.ID[:])
 	run := func(first, count uint64) object.Run { return object.Run{First: first, Count: count} }
@@ -149,7 +149,7 @@ func TestDisputesOfAMalformedAccount(t *testing.T) {
 			must.Do(t, err)
 			theirs, err := good.Update(t.Context(), w, []state.Edit{edit}, 1)
 			must.Do(t, err)
-			_, err = findDisagreements(t.Context(), branch.Account{Tree: state.New(w, ours.Root())}, branch.Account{Tree: state.New(w, theirs.Root())})
+			_, err = findDisagreements(t.Context(), branch.VerdictTree{Tree: state.New(w, ours.Root())}, branch.VerdictTree{Tree: state.New(w, theirs.Root())})
 			if !errors.Is(err, object.ErrMalformed) {
 				t.Errorf("%s: %v", name, err)
 			}

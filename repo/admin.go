@@ -58,12 +58,12 @@ func (r *Repo) ChangeDirectory(ctx context.Context, req DirectoryChange) (Direct
 
 // MayRead returns nil if the holder of a key may read the repository.
 func (r *Repo) MayRead(ctx context.Context, k directory.Key) error {
-	return admin.MayRead(ctx, r.in, k)
+	return admin.CheckCanRead(ctx, r.in, k)
 }
 
 // MayPush returns nil if the holder of a key may push to a branch.
 func (r *Repo) MayPush(ctx context.Context, k directory.Key, branchName string) error {
-	return admin.MayPush(ctx, r.in, k, branchName)
+	return admin.CheckCanPush(ctx, r.in, k, branchName)
 }
 
 // Upgrade brings the repository to the newest edition. In a network it is the vote of this node's candidate.
@@ -73,7 +73,7 @@ func (r *Repo) Upgrade(ctx context.Context, req UpgradeRequest) (Upgraded, error
 
 // EditionToTell returns the change by which this node's candidate announces the edition it accepts unvoted.
 func (r *Repo) EditionToTell(ctx context.Context) (req DirectoryChange, needed bool, err error) {
-	return admin.EditionToTell(ctx, r.in)
+	return admin.EditionAnnouncement(ctx, r.in)
 }
 
 // Evidence returns the stored evidence against delegates, by their keys, after verifying it again.

@@ -8,7 +8,7 @@ import (
 )
 
 type (
-	contractService = contracts.Verbs
+	contractService = contracts.Service
 	// Contract is a resolver or a program, and MergeLogic the resolver that decides a branch's conflicts.
 	Contract   = contracts.Contract
 	MergeLogic = contracts.MergeLogic

@@ -3,7 +3,7 @@ package repo
 import "aergo/ops/finality"
 
 type (
-	finalityService = finality.Verbs
+	finalityService = finality.Service
 	// AttestRequest asks a repository for its newest Finality, without the parts that the caller knows.
 	AttestRequest = finality.AttestRequest
 	// Attestation proves the newest final block of a repository's network.

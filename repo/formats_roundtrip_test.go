@@ -50,7 +50,7 @@ func TestTablesComeBackFromEveryFormat(t *testing.T) {
 }
 
 // written returns the table in a format, as an export has it.
-func written(ctx context.Context, t *testing.T, r repo.Door, as string) []byte {
+func written(ctx context.Context, t *testing.T, r repo.API, as string) []byte {
 	t.Helper()
 	schema, err := r.Schema(ctx, "t", "")
 	must.Do(t, err)

@@ -20,7 +20,7 @@ type (
 	// GCReport compares a repository before and after a garbage collection.
 	GCReport = walk.GCReport
 	// MendReport says what Mend has done and what is still wrong.
-	MendReport = maintenance.MendReport
+	MendReport = maintenance.RepairReport
 	// EraseRequest says what to erase, and Erased what was erased.
 	EraseRequest = erase.Request
 	Erased       = erase.Erased
@@ -33,7 +33,7 @@ func (r *Repo) Fsck(ctx context.Context) (FsckReport, error) {
 
 // Mend repairs a damaged repository, with missing objects from its remotes or from the given paths.
 func (r *Repo) Mend(ctx context.Context, from ...string) (MendReport, error) {
-	return maintenance.Mend(ctx, r.in, from...)
+	return maintenance.Repair(ctx, r.in, from...)
 }
 
 // GC removes unreachable objects, except those that an undo of the newest operations would need.

@@ -65,7 +65,7 @@ func (r *Repo) SealSubmissions(ctx context.Context, name ref.Name) (SealedSubmis
 
 // KeepSealing makes blocks of accepted batches until ctx ends, and once more then.
 func (r *Repo) KeepSealing(ctx context.Context, p SealPolicy) error {
-	return mempool.KeepSealing(ctx, r.in, p)
+	return mempool.RunSealer(ctx, r.in, p)
 }
 
 // Submit verifies a batch, and executes it on top of the branch's head and the batches accepted before it.

@@ -111,8 +111,8 @@ func (tr *trial) compareAccount(tw *twin, at object.Hash, want *oracle.Block) {
 	b, err := l.Block(tr.t.Context(), at)
 	tr.must(err)
 	account := want.Account()
-	nobody := branch.Account{Tree: state.New(l.Objects, state.EmptyRoot())}
-	tr.must(branch.Missing(tr.t.Context(), nobody, l.Account(b), func(e branch.AccountEntry) error {
+	nobody := branch.VerdictTree{Tree: state.New(l.Objects, state.EmptyRoot())}
+	tr.must(branch.EachMissing(tr.t.Context(), nobody, l.Verdicts(b), func(e branch.BatchVerdicts) error {
 		for _, run := range e.Runs {
 			for i := run.First; i < run.First+run.Count; i++ {
 				id := oracle.ID{Batch: e.Batch.String(), Index: int(i)}

@@ -79,7 +79,7 @@ var (
 
 // Lacking returns the part of the history to which this clone is restricted, nil if it has all of it.
 func (r *Repo) Lacking() *Partial {
-	return r.in.Lacking()
+	return r.in.Partial()
 }
 
 // IsLacking reports whether an error is about data that a partial clone lacks.

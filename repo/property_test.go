@@ -132,7 +132,7 @@ func (h *history) block(rev string) branch.Block {
 func (h *history) missing(target, source branch.Block) uint64 {
 	var n uint64
 	l := repotest.Chain(h.r)
-	err := branch.Missing(h.t.Context(), l.Account(target), l.Account(source), func(e branch.AccountEntry) error {
+	err := branch.EachMissing(h.t.Context(), l.Verdicts(target), l.Verdicts(source), func(e branch.BatchVerdicts) error {
 		for _, run := range e.Runs {
 			n += run.Count
 		}

@@ -34,9 +34,9 @@ type Repo struct {
 }
 
 type (
-	fileService     = remote.FileVerbs
+	fileService     = remote.Files
 	proofService    = remote.Proofs
-	proposalService = proposal.Verbs
+	proposalService = proposal.Service
 )
 
 // Over returns a Repo for a repository that a lower package has opened.

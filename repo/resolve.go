@@ -6,7 +6,7 @@ import (
 )
 
 type (
-	resolveService = resolve.Verbs
+	resolveService = resolve.Service
 	// ResolveRequest names open cells of a row and their new values, and Decision describes the result.
 	ResolveRequest = resolve.Request
 	Decision       = resolve.Decision

@@ -7,7 +7,7 @@ import (
 )
 
 type (
-	rewriteService = rewrite.Verbs
+	rewriteService = rewrite.Service
 	// UndoRequest says how many of the last operations to undo.
 	UndoRequest = rewrite.UndoRequest
 	// RestoreRequest says which pending transactions to drop.

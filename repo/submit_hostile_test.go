@@ -232,7 +232,7 @@ type trespasser struct{ branch.Runtime }
 
 const trespassing = 4711
 
-func (r trespasser) Run(tx *object.Transaction, dict any, view execution.View, m *execution.Merging, out *execution.Outcome) error {
+func (r trespasser) Run(tx *object.Transaction, dict any, view execution.View, m *execution.MergeContext, out *execution.Outcome) error {
 	if tx.CostLimit == trespassing {
 		k, err := rowkey.Row("t", rowkey.Text("elsewhere"))
 		if err == nil {

@@ -175,7 +175,7 @@ func forgeBatch(t *testing.T, w *repotest.World) object.Hash {
 		at, err := l.Block(ctx, repotest.Head(t, r))
 		must.Do(t, err)
 		impostor := branch.Signer{Identity: repotest.Identity("ada"), Private: repotest.Key("mallory")}
-		b, _, err = l.Commit(ctx, to, repotest.Pending(t, to, at, repotest.PutLine("b", 9)), branch.Commitment{
+		b, _, err = l.Commit(ctx, to, repotest.Pending(t, to, at, repotest.PutLine("b", 9)), branch.CommitRequest{
 			Branch: at.Branch, Head: at, Author: impostor, Sealer: repotest.Signer("ada"), Message: "forged", Now: at.TimeMillis + 1,
 		})
 		must.Do(t, err)

@@ -136,7 +136,7 @@ func TestMendedSettingsFitTheBlocks(t *testing.T) {
 	must.Do(t, r.Close())
 	repotest.WriteFile(t, fs, plumbing.OperationsFile, log)
 	must.Do(t, errors.Join(fs.Remove(plumbing.ConfigFile), fs.Remove(plumbing.OperationsNote)))
-	_, err := backup.MendSettings(t.Context(), fs)
+	_, err := backup.RepairSettings(t.Context(), fs)
 	must.Do(t, err)
 	if c, err := plumbing.ReadConfig(fs); err != nil || c.Edition != 2 || c.Version != 4 {
 		t.Errorf("%+v, %v", c, err)

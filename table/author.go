@@ -123,7 +123,7 @@ func addPreconditions(op *Op, view execution.Reader) error {
 		if err != nil {
 			return err
 		}
-		arg.Seen = operation.Found(current)
+		arg.Seen = operation.SeenHash(current)
 	}
 	return nil
 }
@@ -246,11 +246,11 @@ func DiffRows(table string, tuple, old, new []byte) (Op, bool) {
 		}
 		switch {
 		case order < 0:
-			op.Fields = append(op.Fields, Arg{Name: string(a.Name), Value: value.AppendAbsent(nil), Seen: operation.Found(a.Value)})
+			op.Fields = append(op.Fields, Arg{Name: string(a.Name), Value: value.AppendAbsent(nil), Seen: operation.SeenHash(a.Value)})
 		case order > 0:
 			op.Fields = append(op.Fields, Arg{Name: string(b.Name), Value: b.Value})
 		case !value.Equal(a.Value, b.Value):
-			op.Fields = append(op.Fields, Arg{Name: string(b.Name), Value: b.Value, Seen: operation.Found(a.Value)})
+			op.Fields = append(op.Fields, Arg{Name: string(b.Name), Value: b.Value, Seen: operation.SeenHash(a.Value)})
 		}
 		if order <= 0 {
 			inA = a.Next()

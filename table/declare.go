@@ -46,7 +46,7 @@ func Declare(ops []Op, dst []execution.Access) []execution.Access {
 			schema := op.SchemaKey()
 			dst = append(dst,
 				execution.Access{Key: schema, Part: execution.PartExistence, Mode: execution.Read},
-				execution.Access{Key: schema, Part: execution.PartRow, Mode: execution.Read, Premise: execution.PremiseRules})
+				execution.Access{Key: schema, Part: execution.PartRow, Mode: execution.Read, Premise: execution.DependsOnRules})
 		}
 		dst = declareOp(op, dst)
 	}
@@ -93,14 +93,14 @@ func declareOp(op *Op, dst []execution.Access) []execution.Access {
 
 // changedSchemaParts returns the parts of a schema that op changes. Other transactions' access lists may
 // depend on them.
-func changedSchemaParts(op *Op) execution.Premise {
+func changedSchemaParts(op *Op) execution.Dependency {
 	switch {
 	case op.Code != Define:
 		return 0
 	case slices.ContainsFunc(op.Fields, func(a Arg) bool { return strings.HasPrefix(a.Name, rulePrefix) }):
-		return execution.PremiseAll
+		return execution.DependsOnAll
 	}
-	return execution.PremiseColumns
+	return execution.DependsOnColumns
 }
 
 func declareField(op *Op, arg *Arg, dst []execution.Access) []execution.Access {

@@ -241,7 +241,7 @@ func (f *pendingField) isRelative() bool {
 
 // applyTo returns the field's value, given the underlying value below, which is nil if absent.
 func (f *pendingField) applyTo(name string, below []byte) ([]byte, bool, error) {
-	return fieldeffect.Value(nil, below, f.appendEffects(name, nil))
+	return fieldeffect.Apply(nil, below, f.appendEffects(name, nil))
 }
 
 // appendEffects appends the field's effects, in the order that execution.Effect requires.
@@ -261,7 +261,7 @@ func (f *pendingField) appendEffects(name string, dst []execution.FieldEffect) [
 	}
 	if f.kind != execution.FieldAdd {
 		// The list was set by this transaction, so fold the element changes into that write.
-		v, _, err := fieldeffect.Value(nil, f.value, dst[from:])
+		v, _, err := fieldeffect.Apply(nil, f.value, dst[from:])
 		if err != nil {
 			v = f.value
 		}

@@ -89,7 +89,7 @@ func sides(t testing.TB, rt *Runtime, tx *object.Transaction, dict any, made sta
 }
 
 // merged runs a transaction on a target, within what it declares, and applies it.
-func merged(t testing.TB, rt *Runtime, tx *object.Transaction, dict any, m *execution.Merging, target state) (*execution.Outcome, error) {
+func merged(t testing.TB, rt *Runtime, tx *object.Transaction, dict any, m *execution.MergeContext, target state) (*execution.Outcome, error) {
 	t.Helper()
 	var list []execution.Access
 	rt.Declare(tx, dict, m.Resolver, func(a execution.Access) { list = append(list, a) })
@@ -211,7 +211,7 @@ func TestWhatAResolverDecides(t *testing.T) {
 			rt, saw, target := NewRuntime(), stateOf(t, test.saw), stateOf(t, test.runs)
 			names, payload := author(t, saw, test.do...)
 			tx, dict := &object.Transaction{Payload: payload}, rt.Prepare(names)
-			m := &execution.Merging{Resolver: rule, Sides: sides(t, rt, tx, dict, saw)}
+			m := &execution.MergeContext{Resolver: rule, Sides: sides(t, rt, tx, dict, saw)}
 			out, err := merged(t, rt, tx, dict, m, target)
 			must.Do(t, err)
 			if out.Verdict != test.verdict || strings.Join(rule.asked, " ") != test.asked {
@@ -237,7 +237,7 @@ func changedBoth(t *testing.T, r *ruled, target string, change func(*execution.S
 	rt, saw := NewRuntime(), stateOf(t, rows{"k": `{"a":10}`})
 	names, payload := author(t, saw, spec(t, Put, "k", `{"a":13}`, 0))
 	tx, dict := &object.Transaction{Payload: payload}, rt.Prepare(names)
-	m := &execution.Merging{Resolver: r, Sides: sides(t, rt, tx, dict, saw)}
+	m := &execution.MergeContext{Resolver: r, Sides: sides(t, rt, tx, dict, saw)}
 	if change != nil {
 		change(&m.Sides[0])
 	}
@@ -313,9 +313,9 @@ func TestResolverLeavesTheRestAlone(t *testing.T) {
 		long := value.AppendText(nil, strings.Repeat("long ", 1+i%50))
 		r := &ruled{looks: []string{"a"}, rule: func(_, _, _ []byte) (execution.Resolution, error) { return execution.Resolution{Value: long}, nil }}
 		plain, target := at.state(t), at.state(t)
-		want, err := merged(t, rt, tx, dict, &execution.Merging{}, plain)
+		want, err := merged(t, rt, tx, dict, &execution.MergeContext{}, plain)
 		must.Do(t, err)
-		got, err := merged(t, rt, tx, dict, &execution.Merging{Resolver: r, Sides: sides(t, rt, tx, dict, saw.state(t))}, target)
+		got, err := merged(t, rt, tx, dict, &execution.MergeContext{Resolver: r, Sides: sides(t, rt, tx, dict, saw.state(t))}, target)
 		if errors.Is(err, execution.ErrResolver) { // the answer does not fit the column
 			continue
 		}

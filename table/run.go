@@ -14,11 +14,11 @@ type Runner struct {
 	schemas  schemaCache
 	base     viewSource
 	overlay  overlay
-	steps    execution.Outcome  // the effects of single operations, for the overlay
-	merge    *execution.Merging // nil outside merges
-	resolved bool               // the resolver has decided some cell
-	waived   bool               // a failed precondition was waived without asking the resolver
-	hasRules bool               // a touched table has rules, or gets some
+	steps    execution.Outcome       // the effects of single operations, for the overlay
+	merge    *execution.MergeContext // nil outside merges
+	resolved bool                    // the resolver has decided some cell
+	waived   bool                    // a failed precondition was waived without asking the resolver
+	hasRules bool                    // a touched table has rules, or gets some
 }
 
 // NewRunner returns a runner.

@@ -50,7 +50,7 @@ func newRuntime(rules operation.Rules) *Runtime {
 func (rt *Runtime) Edition() uint64 { return rt.rules.Edition }
 
 // Prepare returns a chunk's dictionary in the form that the other methods take.
-func (rt *Runtime) Prepare(names []string) any { return operation.DictOf(names, rt.rules) }
+func (rt *Runtime) Prepare(names []string) any { return operation.NewDictWithRules(names, rt.rules) }
 
 // decode returns the operations of a transaction, nil if it is malformed.
 func (buf *scratch) decode(tx *object.Transaction, dict any) []Op {
@@ -109,7 +109,7 @@ func (d declarer) DeclareRuled(*execution.Ruling, func(execution.Access)) error 
 // Run executes tx on view and fills in out: see Runner.Run. m is nil outside merges. If m has a ruling, its
 // effects replace the operations. Otherwise operations on settled cells are dropped first, and the
 // transaction is a no-op if none remains.
-func (rt *Runtime) Run(tx *object.Transaction, dict any, view execution.View, m *execution.Merging, out *execution.Outcome) error {
+func (rt *Runtime) Run(tx *object.Transaction, dict any, view execution.View, m *execution.MergeContext, out *execution.Outcome) error {
 	buf := rt.scratch.Get().(*scratch)
 	defer rt.scratch.Put(buf)
 	ops := buf.decode(tx, dict)

@@ -65,7 +65,7 @@ func (s *Settler) Count(tx *object.Transaction, dict any) {
 }
 
 // Repeats reports whether any row may have been touched twice.
-func (s *Settler) Repeats() bool { return s.touched.Any() }
+func (s *Settler) Repeats() bool { return s.touched.MayHaveDuplicates() }
 
 // Observe adds tx to the net changes of its rows. Call it in the order of the merge.
 func (s *Settler) Observe(tx *object.Transaction, dict any) {
@@ -74,7 +74,7 @@ func (s *Settler) Observe(tx *object.Transaction, dict any) {
 	ops := buf.decode(tx, dict)
 	for i := range ops {
 		op := &ops[i]
-		if !s.touched.Twice(op.Key) {
+		if !s.touched.MayBeDuplicate(op.Key) {
 			continue
 		}
 		c := s.changes[string(op.Key)]

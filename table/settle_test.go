@@ -36,7 +36,7 @@ func (s *story) does(specs ...Spec) {
 func (s *story) run(tx *object.Transaction, dict any, view execution.View, settled *execution.Settlement) *execution.Outcome {
 	s.t.Helper()
 	out := &execution.Outcome{}
-	if err := s.rt.Run(tx, dict, view, &execution.Merging{Settled: settled}, out); err != nil {
+	if err := s.rt.Run(tx, dict, view, &execution.MergeContext{Settled: settled}, out); err != nil {
 		s.t.Fatal(err)
 	}
 	return out

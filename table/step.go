@@ -88,7 +88,7 @@ func (r *Runner) stepFieldwise(op *Op, schema *Schema, src source, m checkMode, 
 			continue
 		}
 		if m == strict || !equal {
-			fail := failure{reason: object.ReasonFieldChanged, field: arg.Name, found: operation.Found(current), precondition: true}
+			fail := failure{reason: object.ReasonFieldChanged, field: arg.Name, found: operation.SeenHash(current), precondition: true}
 			enc, fail, err := r.resolveField(op, schema, arg, src, fail)
 			if err != nil || fail.failed() {
 				return fail, err
@@ -246,7 +246,7 @@ func (r *Runner) checkDelta(op *Op, schema *Schema, src source, arg *Arg) (failu
 	} else if err == nil && present == (op.Code == Append) {
 		fail.reason = object.ReasonFieldChanged
 		if present {
-			fail.found = operation.Found(arg.Value)
+			fail.found = operation.SeenHash(arg.Value)
 		}
 	}
 	return fail, err

@@ -31,14 +31,14 @@ func (t *Tree) newFileState(ctx context.Context, name, tableName string) (*impor
 
 // create writes a working file for the first time. An existing file is adopted if it matches the table, and
 // is otherwise left alone.
-func (t *Tree) create(ctx context.Context, out Written) (Written, error) {
+func (t *Tree) create(ctx context.Context, out WriteResult) (WriteResult, error) {
 	shown, w, err := t.newFileState(ctx, out.Path, out.Table)
 	if err != nil {
 		return out, err
 	}
 	data, err := t.read(out.Path)
 	if err == nil && !t.isTable(ctx, w, shown, data) {
-		return out, fmt.Errorf("%w: another file of that name already exists", ErrUntied)
+		return out, fmt.Errorf("%w: another file of that name already exists", ErrUntracked)
 	}
 	if err != nil {
 		if data, err = t.firstFile(ctx, &out, w, shown); err != nil {
@@ -68,18 +68,18 @@ func (t *Tree) isTable(ctx context.Context, w *fileState, shown *importer.Table,
 	if err != nil || len(file.Rows.Columns()) != len(shown.Schema.Columns) || len(file.UnknownTo(shown.Schema)) > 0 {
 		return false
 	}
-	differ, err := shown.Beyond(ctx, file, importer.Since{})
+	differ, err := shown.Beyond(ctx, file, importer.TableChanges{})
 	return err == nil && len(differ) == 0
 }
 
 // formOf returns a file's shared form.
 func (t *Tree) formOf(ctx context.Context, name string) (form.Form, error) {
-	return form.In(t.trackingRows[name], func(enc []byte) ([]byte, error) { return t.api.ReadValue(ctx, enc) })
+	return form.FromRow(t.trackingRows[name], func(enc []byte) ([]byte, error) { return t.api.ReadValue(ctx, enc) })
 }
 
 // firstFile returns the table's file for a new clone, and records in w how to read it. If the table does not
 // fit the shared form, the file is a plain one and out gets a note.
-func (t *Tree) firstFile(ctx context.Context, out *Written, w *fileState, shown *importer.Table) (data []byte, err error) {
+func (t *Tree) firstFile(ctx context.Context, out *WriteResult, w *fileState, shown *importer.Table) (data []byte, err error) {
 	w.Form.Shared = t.sharedForm(out.Path)
 	if w.Form.Shared != t.sharedForm("") && form.Has(w.Reading.Format) {
 		f, err := t.formOf(ctx, out.Path)
@@ -141,7 +141,7 @@ func (t *Tree) fill(ctx context.Context, w *fileState, shown *importer.Table, f 
 		return c, err
 	}
 	// The results of formulas in a workbook are the spreadsheet's to compute.
-	differ, err := shown.Beyond(ctx, c, importer.Since{})
+	differ, err := shown.Beyond(ctx, c, importer.TableChanges{})
 	if added, changed, removed := differ.Count(); err == nil && (added+removed > 0 || changed > 0 && f.Workbook == nil) {
 		err = fmt.Errorf("row %s would not be read as the table has it", change.KeyText(differ[0].Tuple))
 	}
@@ -172,7 +172,7 @@ func rewrite(shown *importer.Table, f form.Form, c importer.File) ([]byte, error
 
 // applySharedForm gives a file that has its table's rows the form that other clones have given it. It does
 // nothing while the file has unstaged edits, or a conflicting form of its own.
-func (t *Tree) applySharedForm(ctx context.Context, out *Written) error {
+func (t *Tree) applySharedForm(ctx context.Context, out *WriteResult) error {
 	w := t.record.Files[out.Path]
 	if w == nil || !t.hasNewerForm(out.Path, w) {
 		return nil
@@ -229,7 +229,7 @@ func (t *Tree) inNewForm(ctx context.Context, name string, w *fileState, e *edit
 	if w.Reading.Below > 0 {
 		return importer.File{}, errors.New("the lines below its table would be lost")
 	}
-	own, err := form.Of(e.Copy.File, e.Table.Schema)
+	own, err := form.FromFile(e.Copy.File, e.Table.Schema)
 	if err != nil {
 		return importer.File{}, err
 	}

@@ -19,7 +19,7 @@ var (
 	// ErrOpen says that a file was not written because a spreadsheet has it open, and would save over it.
 	ErrOpen = problem.New("files.open", "file is open in a spreadsheet")
 	// ErrTruncated is wrapped when a file seems to be only partly saved.
-	ErrCut = problem.New("files.cut", "file ends in the middle of a line")
+	ErrTruncated = problem.New("files.cut", "file ends in the middle of a line")
 )
 
 // openError names who has a file open. It matches ErrOpen.
@@ -61,7 +61,7 @@ func (t *Tree) Touched() map[string]Stamp {
 
 // CheckWhole fails with ErrTruncated if an edited CSV or TSV file has lost both rows and its final line end.
 // Truncated files of other formats fail to parse anyway.
-func (t *Tree) CheckWhole(e *Edited) error {
+func (t *Tree) CheckWhole(e *FileStatus) error {
 	w := t.record.Files[e.Path]
 	if w == nil || e.Removed == 0 || !w.Reading.IsText() {
 		return nil
@@ -72,7 +72,7 @@ func (t *Tree) CheckWhole(e *Edited) error {
 	}
 	data, err := t.read(e.Path)
 	if err == nil && isEnded(copied) && !isEnded(data) {
-		err = fmt.Errorf("%s: %w, and lacks rows", e.Path, ErrCut)
+		err = fmt.Errorf("%s: %w, and lacks rows", e.Path, ErrTruncated)
 	}
 	return err
 }

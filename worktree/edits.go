@@ -111,7 +111,7 @@ func (t *Tree) storeRowKeys(w *fileState, copied importer.File) (err error) {
 	if w.Rows = ""; !copied.HidesKey() {
 		return nil
 	}
-	if w.Reading.Known, err = keyless.Remember(copied.Rows); err == nil {
+	if w.Reading.Known, err = keyless.TakeSnapshot(copied.Rows); err == nil {
 		w.Rows, err = t.storeContent(w.Reading.Known.Bytes())
 	}
 	return err

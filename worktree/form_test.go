@@ -44,12 +44,12 @@ func (c *clone) has(sheet string, cells map[string]string) {
 func (c *clone) commitBook(side worktree.Side) (form bool, err error) {
 	c.t.Helper()
 	err = c.tree(func(w *worktree.Tree) error {
-		taken, err := w.Take(c.t.Context(), []string{workbook}, worktree.Request{Form: side})
+		taken, err := w.Stage(c.t.Context(), []string{workbook}, worktree.Request{Form: side})
 		form = err == nil && taken[0].Form
 		return err
 	})
 	if err == nil {
-		_, err = c.door.Commit(c.t.Context(), repo.CommitRequest{Message: "edit"})
+		_, err = c.api.Commit(c.t.Context(), repo.CommitRequest{Message: "edit"})
 		c.writeBook()
 	}
 	return form, err
@@ -68,7 +68,7 @@ func (c *clone) writeBook() {
 
 func (c *clone) pullBook(from *clone) {
 	c.t.Helper()
-	pulled, err := c.door.Pull(c.t.Context(), repo.PullRequest{Remote: filepath.Join(from.folder, ".aergo")})
+	pulled, err := c.api.Pull(c.t.Context(), repo.PullRequest{Remote: filepath.Join(from.folder, ".aergo")})
 	if err != nil || len(pulled.Excluded) > 0 {
 		c.t.Fatalf("the pull leaves out %v: %v", pulled.Excluded, err)
 	}
@@ -82,7 +82,7 @@ func twoWithBook(t *testing.T, rows ...[]any) (ada, ben *clone) {
 	user := func(name string) local.User { return local.User{Home: t.TempDir(), Identity: name} }
 	ada, ben = &clone{t: t, folder: filepath.Join(t.TempDir(), "ada")}, &clone{t: t, folder: filepath.Join(t.TempDir(), "ben")}
 	var err error
-	ada.door, err = local.Init(t.Context(), ada.folder, user("ada"))
+	ada.api, err = local.Init(t.Context(), ada.folder, user("ada"))
 	must.Do(t, err)
 	book := excelize.NewFile()
 	_, err = book.NewSheet("Sums")
@@ -94,9 +94,9 @@ func twoWithBook(t *testing.T, rows ...[]any) (ada, ben *clone) {
 	_, err = ada.commitBook("")
 	must.Do(t, err)
 
-	ben.door, _, err = local.Clone(t.Context(), ben.folder, user("ben"), repo.CloneRequest{From: filepath.Join(ada.folder, ".aergo")})
+	ben.api, _, err = local.Clone(t.Context(), ben.folder, user("ben"), repo.CloneRequest{From: filepath.Join(ada.folder, ".aergo")})
 	must.Do(t, err)
-	t.Cleanup(func() { must.Do(t, errors.Join(ada.door.Close(), ben.door.Close())) })
+	t.Cleanup(func() { must.Do(t, errors.Join(ada.api.Close(), ben.api.Close())) })
 	ben.writeBook()
 	return ada, ben
 }

@@ -13,28 +13,28 @@ import (
 	"aergo/worktree"
 )
 
-// applying is a door that does something more behind each Apply.
+// applying is an API that does something more behind each Apply.
 type applying struct {
-	repo.Door
+	repo.API
 	then func() error
 }
 
 func (d applying) Apply(ctx context.Context, verb string, transactions [][]table.Spec) (repo.Prepared, error) {
-	done, err := d.Door.Apply(ctx, verb, transactions)
+	done, err := d.API.Apply(ctx, verb, transactions)
 	return done, errors.Join(err, d.then())
 }
 
 // TestAnAddThatIsCutOffCountsOnce ends an add between the table and the record.
 func TestAnAddThatIsCutOffCountsOnce(t *testing.T) {
 	s := newShop(t, items{1: {"a", "x", 100}})
-	sold, door, cut := items{1: {"a", "x", 95}}, s.door, errors.New("cut off")
+	sold, api, cut := items{1: {"a", "x", 95}}, s.api, errors.New("cut off")
 	s.save(sold)
-	s.door = applying{door, func() error { return cut }}
+	s.api = applying{api, func() error { return cut }}
 	if err := s.add(worktree.Request{}); !errors.Is(err, cut) {
 		t.Fatalf("got %v", err)
 	}
 
-	s.door = door
+	s.api = api
 	must.Do(t, s.add(worktree.Request{}))
 	s.write()
 	s.want("then", "table", s.inTable(), sold)
@@ -53,17 +53,17 @@ func TestAWriteThatIsCutOffCountsOnce(t *testing.T) {
 	// A second working file is looked at after the first is written, and before the record is.
 	must.Do(t, os.WriteFile(filepath.Join(s.folder, "zoo.csv"), []byte("id,n\n1,a\n"), 0o644))
 	must.Do(t, s.tree(func(w *worktree.Tree) error {
-		_, err := w.Take(t.Context(), []string{"zoo.csv"}, worktree.Request{})
+		_, err := w.Stage(t.Context(), []string{"zoo.csv"}, worktree.Request{})
 		return err
 	}))
-	door := s.door
-	s.door = placing{door, func() {
+	api := s.api
+	s.api = placing{api, func() {
 		if _, err := os.Stat(then); err != nil && s.inFile()[1].left == 95 {
 			must.Do(t, os.CopyFS(then, os.DirFS(own)))
 		}
 	}}
 	s.write()
-	s.door = door
+	s.api = api
 	must.Do(t, os.RemoveAll(own))
 	must.Do(t, os.CopyFS(own, os.DirFS(then)))
 
@@ -73,26 +73,26 @@ func TestAWriteThatIsCutOffCountsOnce(t *testing.T) {
 	s.want("then", "file", s.inFile(), sold)
 }
 
-// placing is a door that does something before each Status.
+// placing is an API that does something before each Status.
 type placing struct {
-	repo.Door
+	repo.API
 	first func()
 }
 
 func (d placing) Status(ctx context.Context) (repo.Status, error) {
 	d.first()
-	return d.Door.Status(ctx)
+	return d.API.Status(ctx)
 }
 
 // TestWhatIsSavedDuringAnAddIsAnEdit has somebody save the file after it has been read.
 func TestWhatIsSavedDuringAnAddIsAnEdit(t *testing.T) {
 	s := newShop(t, items{1: {"a", "x", 100}})
 	s.save(items{1: {"b", "x", 100}})
-	later, door := items{1: {"b", "there", 100}}, s.door
-	s.door = applying{door, func() error { s.save(later); return nil }}
+	later, api := items{1: {"b", "there", 100}}, s.api
+	s.api = applying{api, func() error { s.save(later); return nil }}
 	must.Do(t, s.add(worktree.Request{}))
 
-	s.door = door
+	s.api = api
 	must.Do(t, s.add(worktree.Request{}))
 	s.want("then", "table", s.inTable(), later)
 }

@@ -180,7 +180,7 @@ func (t *Tree) checkUncounted(ctx context.Context, name string) error {
 	if err != nil || len(e.Changes) == 0 {
 		return err
 	}
-	theirs, err := e.Table.Beyond(ctx, e.Copy, importer.Since{})
+	theirs, err := e.Table.Beyond(ctx, e.Copy, importer.TableChanges{})
 	if err != nil {
 		return err
 	}

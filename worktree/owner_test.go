@@ -15,7 +15,7 @@ import (
 
 func (s *shop) take(name string, req worktree.Request) error {
 	return s.tree(func(w *worktree.Tree) error {
-		_, err := w.Take(s.t.Context(), []string{name}, req)
+		_, err := w.Stage(s.t.Context(), []string{name}, req)
 		return err
 	})
 }
@@ -26,9 +26,9 @@ func (s *shop) branchOff() *shop {
 	other := &shop{clone{t: s.t, folder: filepath.Join(s.t.TempDir(), "ben")}}
 	user := local.User{Home: s.t.TempDir(), Identity: "ben"}
 	var err error
-	other.door, _, err = local.Clone(s.t.Context(), other.folder, user, repo.CloneRequest{From: filepath.Join(s.folder, ".aergo")})
+	other.api, _, err = local.Clone(s.t.Context(), other.folder, user, repo.CloneRequest{From: filepath.Join(s.folder, ".aergo")})
 	must.Do(s.t, err)
-	s.t.Cleanup(func() { must.Do(s.t, other.door.Close()) })
+	s.t.Cleanup(func() { must.Do(s.t, other.api.Close()) })
 	return other
 }
 
@@ -129,7 +129,7 @@ func TestAFileNamedTwiceCountsOnce(t *testing.T) {
 	s := newShop(t, pens(100))
 	s.save(pens(95))
 	must.Do(t, s.tree(func(w *worktree.Tree) error {
-		_, err := w.Take(t.Context(), []string{file, file}, worktree.Request{})
+		_, err := w.Stage(t.Context(), []string{file, file}, worktree.Request{})
 		return err
 	}))
 	s.want("at last", "table", s.inTable(), pens(95))
@@ -138,7 +138,7 @@ func TestAFileNamedTwiceCountsOnce(t *testing.T) {
 func TestSyncDoesNotBringADroppedColumnBack(t *testing.T) {
 	s := newShop(t, pens(100))
 	s.save(items{1: {"pen", "edited", 100}})
-	_, err := s.door.ChangeSchema(t.Context(), repo.SchemaChange{Table: "people", Drop: []string{"place"}})
+	_, err := s.api.ChangeSchema(t.Context(), repo.SchemaChange{Table: "people", Drop: []string{"place"}})
 	must.Do(t, err)
 
 	for range 2 { // before the file is written, and after

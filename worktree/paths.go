@@ -65,7 +65,7 @@ func formatOf(name string) string {
 	if strings.EqualFold(path.Ext(name), ".txt") {
 		return "csv"
 	}
-	if f := formats.OfFile(name); f != nil && formats.CanEdit(f.Name()) {
+	if f := formats.ByFileName(name); f != nil && formats.CanEdit(f.Name()) {
 		return f.Name()
 	}
 	return ""

@@ -230,8 +230,8 @@ func (t *Tree) Forget() error {
 
 // PurgeErased discards the stored history of the files, which may hold erased values, if the tags of erasures
 // have changed. Call it after Write.
-func (t *Tree) Erased(tags []string) error {
-	if !t.Known() || slices.Equal(t.record.Erased, tags) {
+func (t *Tree) PurgeErased(tags []string) error {
+	if !t.HasFiles() || slices.Equal(t.record.Erased, tags) {
 		return nil
 	}
 	return t.update(context.Background(), func() error {
@@ -244,7 +244,7 @@ func (t *Tree) Erased(tags []string) error {
 }
 
 // RecordExport records the table and the block from which the file at an absolute path was exported.
-func (t *Tree) Exported(absolute, tableName, block string) error {
+func (t *Tree) RecordExport(absolute, tableName, block string) error {
 	return t.update(context.Background(), func() error {
 		if t.record.Exports == nil {
 			t.record.Exports = map[string]export{}

@@ -58,7 +58,7 @@ func anchorLastRow(r *Reading, data []byte) error {
 }
 
 // StageResult describes the outcome of staging a file.
-type Taken struct {
+type StageResult struct {
 	Path         string             `json:"file"`
 	Table        string             `json:"table"`
 	Made         bool               `json:"made"` // the table is new
@@ -71,7 +71,7 @@ type Taken struct {
 	KeyFound     bool               `json:"key_found,omitempty"` // nobody has stated it
 	MayCount     []string           `json:"may_count,omitempty"` // columns of a new table that seem to be counters
 	Notes        []string           `json:"notes,omitempty"`     // what people should know of how the file was read
-	Grown        []Grown            `json:"grown,omitempty"`
+	Grown        []WidenedColumn    `json:"grown,omitempty"`
 	Renamed      []importer.Renamed `json:"renamed,omitempty"`
 	Form         bool               `json:"form,omitempty"` // others get the file's new form
 	FormDropped  bool               `json:"-"`              // the file loses a change of its form
@@ -80,7 +80,7 @@ type Taken struct {
 }
 
 // WidenedColumn is a column whose type was widened to fit a value of the file.
-type Grown struct {
+type WidenedColumn struct {
 	Table  string `json:"table"`
 	Column string `json:"column"`
 	From   string `json:"from"`
@@ -100,7 +100,7 @@ func (e *ReadError) Unwrap() error { return e.Err }
 
 // plan describes how a file will be staged.
 type plan struct {
-	Taken
+	StageResult
 	written      *fileState // nil for a file that is not tracked yet
 	edits        *edits     // nil if there is nothing to remember
 	then         fileState  // what is to be remembered
@@ -112,7 +112,7 @@ type plan struct {
 
 // Stage turns the edits in files into pending transactions: for all files, or for none if any is rejected. An
 // untracked file becomes a working file, and its table is created if necessary.
-func (t *Tree) Take(ctx context.Context, names []string, req Request) (out []Taken, err error) {
+func (t *Tree) Stage(ctx context.Context, names []string, req Request) (out []StageResult, err error) {
 	names = withoutRepeats(names)
 	for _, name := range names {
 		if err := t.checkTrackable(name); err != nil {
@@ -126,7 +126,7 @@ func (t *Tree) Take(ctx context.Context, names []string, req Request) (out []Tak
 		}
 		for i := 0; err == nil && i < len(plans); i++ {
 			if err = t.finish(ctx, &plans[i], req); err == nil {
-				out = append(out, plans[i].Taken)
+				out = append(out, plans[i].StageResult)
 			}
 		}
 		return err
@@ -167,7 +167,7 @@ func (t *Tree) planAll(ctx context.Context, names []string, req Request) ([]plan
 		case !p.Tied:
 			err = t.plan(ctx, p, req)
 		case len(names) > 1: // look before anything is changed
-			_, err = t.importFile(ctx, &Taken{Path: p.Path}, req, true)
+			_, err = t.importFile(ctx, &StageResult{Path: p.Path}, req, true)
 		}
 	}
 	return plans, err
@@ -177,7 +177,7 @@ func (t *Tree) planAll(ctx context.Context, names []string, req Request) ([]plan
 func (t *Tree) finish(ctx context.Context, p *plan, req Request) (err error) {
 	switch {
 	case p.Tied:
-		p.Taken = Taken{Path: p.Path, Tied: true}
+		p.StageResult = StageResult{Path: p.Path, Tied: true}
 		err = t.trackNew(ctx, p, req)
 	case p.edits != nil:
 		err = t.recordStagedEdits(ctx, p)
@@ -222,11 +222,11 @@ func (t *Tree) apply(ctx context.Context, plans []plan) error {
 }
 
 // note says which columns of the table have got another type, and what has become of its counters.
-func (out *Taken) note(done repo.Prepared) {
+func (out *StageResult) note(done repo.Prepared) {
 	out.Counters = slices.DeleteFunc(slices.Clone(done.Counters), func(c table.Tally) bool { return c.Table != out.Table })
 	for _, g := range done.Grown {
 		if g.Table == out.Table {
-			out.Grown = append(out.Grown, Grown{g.Table, g.Column, g.From.String(), g.To.String()})
+			out.Grown = append(out.Grown, WidenedColumn{g.Table, g.Column, g.From.String(), g.To.String()})
 		}
 	}
 }
@@ -293,7 +293,7 @@ func (t *Tree) planTransactions(ctx context.Context, p *plan, req Request) error
 	if conflict := e.droppedColumns(p.Path, p.Table); conflict != nil && req.Unattended {
 		return fmt.Errorf("%s: %w", p.Path, conflict)
 	}
-	if err := e.Question(); err != nil && !req.AsIs {
+	if err := e.CheckNeedsConfirmation(); err != nil && !req.AsIs {
 		// The answer may be to take the file as it is, which is not to be said of keys that have lost their
 		// zeros.
 		w.Reading.Dates = e.File.Reading.Dates
@@ -305,12 +305,12 @@ func (t *Tree) planTransactions(ctx context.Context, p *plan, req Request) error
 		return err
 	}
 	// Naming a file decides disputes in its favour, once the user has been shown the table's values.
-	unreported := !w.Disputed.Tell(m.Disputed)
+	unreported := !w.Disputed.Covers(m.Disputed)
 	w.Disputed = w.Disputed.With(m.Disputed)
 	if req.Drops {
 		p.Dropped, m.ForTable = len(w.Disputed), m.ForTable.Without(w.Disputed)
 	} else if unreported || req.Unasked && len(w.Disputed) > 0 {
-		return w.Disputed.Refusal(p.Path)
+		return w.Disputed.ConflictError(p.Path)
 	}
 
 	var grown []repo.Grown
@@ -338,7 +338,7 @@ func (t *Tree) merge(ctx context.Context, w *fileState, e *edits) (m change.Merg
 	if at, err = t.position(ctx); err != nil {
 		return m, at, err
 	}
-	since := importer.Since{}
+	since := importer.TableChanges{}
 	if since.IsAll, err = t.isCurrent(ctx, w.Shows, at); err != nil {
 		return m, at, err
 	}
@@ -396,7 +396,7 @@ func (t *Tree) recordStagedDates(ctx context.Context, p *plan, order string) err
 	}
 	done := repo.Imported{Columns: e.Copy.Rows.Columns()}
 	done.Unchanged = uint64(e.Copy.Rows.Len())
-	if err := importer.SettleDates(ctx, t.api, repo.ImportRequest{Table: p.Table, Dates: order}, &done); err != nil || done.Transactions == 0 {
+	if err := importer.ConvertDates(ctx, t.api, repo.ImportRequest{Table: p.Table, Dates: order}, &done); err != nil || done.Transactions == 0 {
 		return err
 	}
 	done.Counters = p.Counters

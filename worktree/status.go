@@ -13,7 +13,7 @@ import (
 )
 
 // FileStatus describes the user's changes to a file since it was written.
-type Edited struct {
+type FileStatus struct {
 	Path     string             `json:"file"`
 	Table    string             `json:"table"`
 	Added    uint64             `json:"added"` // rows
@@ -38,15 +38,15 @@ type Edited struct {
 }
 
 // IsEdited reports whether there is anything to stage.
-func (e *Edited) IsEdited() bool {
+func (e *FileStatus) IsEdited() bool {
 	return e.Added+e.Changed+e.Removed > 0 || len(e.Columns)+len(e.Renamed) > 0 || e.Form || e.Unread != ""
 }
 
 // IsUsable reports whether the file exists, has a table and belongs to this clone.
-func (e *Edited) IsUsable() bool { return !e.Missing && !e.TableDropped && e.NotOwned == "" }
+func (e *FileStatus) IsUsable() bool { return !e.Missing && !e.TableDropped && e.NotOwned == "" }
 
 // Status returns the working files that somebody has changed, and those that are missing, by path.
-func (t *Tree) Status(ctx context.Context) (out []Edited, err error) {
+func (t *Tree) Status(ctx context.Context) (out []FileStatus, err error) {
 	err = t.readConsistent(ctx, func() (bool, error) {
 		out, err = t.status(ctx)
 		return len(out) == 0, err
@@ -54,20 +54,20 @@ func (t *Tree) Status(ctx context.Context) (out []Edited, err error) {
 	return out, err
 }
 
-func (t *Tree) status(ctx context.Context) ([]Edited, error) {
-	var out []Edited
+func (t *Tree) status(ctx context.Context) ([]FileStatus, error) {
+	var out []FileStatus
 	for _, name := range sortedPaths(t.record.Files) {
 		if dropped, err := t.isDropped(ctx, t.record.Files[name].Table); err != nil || dropped {
 			if err != nil {
 				return nil, err
 			}
 			if conflict := t.droppedTable(name); conflict != nil {
-				out = append(out, Edited{Path: name, Table: conflict.Table, TableDropped: true})
+				out = append(out, FileStatus{Path: name, Table: conflict.Table, TableDropped: true})
 			}
 			continue
 		}
 		if err := t.checkOwner(name); errors.Is(err, ErrOwned) {
-			out = append(out, Edited{Path: name, Table: t.record.Files[name].Table, NotOwned: err.Error()})
+			out = append(out, FileStatus{Path: name, Table: t.record.Files[name].Table, NotOwned: err.Error()})
 			continue
 		}
 		e, err := t.edits(ctx, name)
@@ -92,8 +92,8 @@ func (t *Tree) isDropped(ctx context.Context, tableName string) (bool, error) {
 }
 
 // summary says in short what somebody has edited.
-func (e *edits) summary(name string, w *fileState) Edited {
-	out := Edited{Path: name, Table: w.Table, Columns: e.Fresh, Renamed: e.Renamed, Form: e.hasNewForm || e.hasOldForm, Missing: e.missing}
+func (e *edits) summary(name string, w *fileState) FileStatus {
+	out := FileStatus{Path: name, Table: w.Table, Columns: e.Fresh, Renamed: e.Renamed, Form: e.hasNewForm || e.hasOldForm, Missing: e.missing}
 	out.Added, out.Changed, out.Removed = e.count(e.Changes)
 	out.DroppedColumns = e.kept
 	out.Disputed = w.Disputed.With(e.disputed)
@@ -116,7 +116,7 @@ func (t *Tree) Changes(ctx context.Context, name string, fn func(format.Change) 
 	var e *edits
 	err := t.readConsistent(ctx, func() (_ bool, err error) {
 		if t.record.Files[name] == nil {
-			return false, fmt.Errorf("%s: %w", name, ErrUntied)
+			return false, fmt.Errorf("%s: %w", name, ErrUntracked)
 		}
 		e, err = t.edits(ctx, name)
 		return err == nil && len(e.Changes) == 0, err
@@ -133,7 +133,7 @@ func (t *Tree) Changes(ctx context.Context, name string, fn func(format.Change) 
 }
 
 // StaleFile is a file that does not show the changes that others have made to its table yet.
-type Behind struct {
+type StaleFile struct {
 	Path  string `json:"file"`
 	Table string `json:"table"`
 	Rows  uint64 `json:"rows"` // that have changed; 0 if only the columns have
@@ -141,7 +141,7 @@ type Behind struct {
 
 // StaleFiles returns the files, sorted by path, that have not been written since others moved the branch, for
 // example by a push. It returns none while changes are pending, since the next commit updates the files.
-func (t *Tree) Behind(ctx context.Context) (out []Behind, err error) {
+func (t *Tree) StaleFiles(ctx context.Context) (out []StaleFile, err error) {
 	if len(t.record.Files) == 0 {
 		return nil, nil
 	}
@@ -166,7 +166,7 @@ func (t *Tree) Behind(ctx context.Context) (out []Behind, err error) {
 		}
 		since, err := importer.ChangedSince(ctx, t.api, w.Table, w.Shows.Block)
 		if err == nil && (len(since.Changes) > 0 || !since.IsAll) { // else the block may be gone, after an undo
-			out = append(out, Behind{name, w.Table, uint64(len(since.Changes))})
+			out = append(out, StaleFile{name, w.Table, uint64(len(since.Changes))})
 		}
 	}
 	return out, nil

@@ -16,15 +16,15 @@ import (
 
 // beside makes a repository with a working file, and returns a function that does something to its files as a
 // process of its own.
-func beside(t *testing.T) (r repo.Door, folder string, process func(door repo.Door, fn func(w *worktree.Tree) error)) {
+func beside(t *testing.T) (r repo.API, folder string, process func(api repo.API, fn func(w *worktree.Tree) error)) {
 	t.Helper()
 	folder = t.TempDir()
 	r, err := local.Init(t.Context(), folder, local.User{Home: t.TempDir(), Identity: "ada"})
 	must.Do(t, err)
 	t.Cleanup(func() { must.Do(t, r.Close()) })
-	process = func(door repo.Door, fn func(w *worktree.Tree) error) {
+	process = func(api repo.API, fn func(w *worktree.Tree) error) {
 		t.Helper()
-		w, err := worktree.Open(door, filepath.Join(folder, ".aergo"), "test")
+		w, err := worktree.Open(api, filepath.Join(folder, ".aergo"), "test")
 		must.Do(t, err)
 		must.Do(t, fn(w))
 		must.Do(t, w.Close())
@@ -33,11 +33,11 @@ func beside(t *testing.T) (r repo.Door, folder string, process func(door repo.Do
 	return r, folder, process
 }
 
-func add(t *testing.T, r repo.Door, folder string, process func(repo.Door, func(*worktree.Tree) error), name string) {
+func add(t *testing.T, r repo.API, folder string, process func(repo.API, func(*worktree.Tree) error), name string) {
 	t.Helper()
 	must.Do(t, os.WriteFile(filepath.Join(folder, name), []byte("id,n\na,1\nb,1\n"), 0o644))
 	process(r, func(w *worktree.Tree) error {
-		_, err := w.Take(t.Context(), []string{name}, worktree.Request{})
+		_, err := w.Stage(t.Context(), []string{name}, worktree.Request{})
 		return err
 	})
 }
@@ -61,14 +61,14 @@ func TestWhatAnotherProcessWritesIsNoEdit(t *testing.T) {
 	})
 }
 
-// meanwhile is a door behind which something happens after the first look at which files show tables.
+// meanwhile is an API behind which something happens after the first look at which files show tables.
 type meanwhile struct {
-	repo.Door
+	repo.API
 	do func()
 }
 
 func (m *meanwhile) Rows(ctx context.Context, table, at string, fn func(repo.Row) error) error {
-	err := m.Door.Rows(ctx, table, at, fn)
+	err := m.API.Rows(ctx, table, at, fn)
 	if do := m.do; do != nil && table == repo.TiesTable {
 		m.do = nil
 		do()

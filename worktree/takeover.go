@@ -157,7 +157,7 @@ func (t *Tree) rebuildBase(ctx context.Context, name, tableName string, last mar
 		return nil, err
 	}
 
-	back, err := then.Beyond(ctx, file, importer.Since{})
+	back, err := then.Beyond(ctx, file, importer.TableChanges{})
 	if err != nil {
 		return nil, err
 	}
@@ -206,11 +206,11 @@ func (t *Tree) Untrack(ctx context.Context, names []string) error {
 		}
 		for _, name := range names {
 			if tracked[name] == "" {
-				return fmt.Errorf("%s: %w", name, ErrUntied)
+				return fmt.Errorf("%s: %w", name, ErrUntracked)
 			}
 			if !isExternal(name) {
 				if !errors.Is(t.checkOwner(name), ErrOwned) {
-					return fmt.Errorf("%s: %w", name, ErrSharedTie)
+					return fmt.Errorf("%s: %w", name, ErrTrackedByAll)
 				}
 				t.setClaim(name, claim{Lost: true, Untracked: true})
 			}
@@ -221,4 +221,4 @@ func (t *Tree) Untrack(ctx context.Context, names []string) error {
 }
 
 // ErrTrackedByAll reports that a file cannot be untracked in one clone, because all clones track it.
-var ErrSharedTie = problem.New("files.shared-tie", "it is a working file of every clone")
+var ErrTrackedByAll = problem.New("files.shared-tie", "it is a working file of every clone")

@@ -40,7 +40,7 @@ func (t *Tree) adopt(ctx context.Context, name, tableName string) error {
 
 // trackNew makes a working file of an untracked file. It has no copy yet, so it is imported without a base.
 func (t *Tree) trackNew(ctx context.Context, p *plan, req Request) error {
-	file, err := t.importFile(ctx, &p.Taken, req, false)
+	file, err := t.importFile(ctx, &p.StageResult, req, false)
 	if err != nil {
 		return err
 	}
@@ -79,7 +79,7 @@ type importedFile struct {
 }
 
 // importFile imports a file into its table and tracks it, or only checks that it could.
-func (t *Tree) importFile(ctx context.Context, out *Taken, req Request, look bool) (file importedFile, err error) {
+func (t *Tree) importFile(ctx context.Context, out *StageResult, req Request, look bool) (file importedFile, err error) {
 	out.Table, file.reading = cmp.Or(req.Table, tableNameOf(out.Path)), req.readingOf(out.Path)
 	if file.data, err = t.read(out.Path); errors.Is(err, fs.ErrNotExist) {
 		return file, fmt.Errorf("%s: %w", out.Path, fs.ErrNotExist)
@@ -150,7 +150,7 @@ func mayCount(t *importer.Table) (names []string) {
 }
 
 // noteSheets says what becomes of the sheets of a workbook that has several. asked is the one that was named.
-func (out *Taken) noteSheets(file importedFile, asked string) {
+func (out *StageResult) noteSheets(file importedFile, asked string) {
 	if sheets, err := formats.Headings(file.reading.Format, file.data); err != nil || len(sheets) < 2 {
 		return
 	}

@@ -26,7 +26,7 @@ var (
 	// ErrPath is wrapped when a file cannot be tracked because of its location.
 	ErrPath = problem.New("files.path", "file cannot be a working file")
 	// ErrUntracked is wrapped when a file is not tracked.
-	ErrUntied = problem.New("files.untied", "file is not a working file")
+	ErrUntracked = problem.New("files.untied", "file is not a working file")
 )
 
 // Errors about files that come from package importer.
@@ -38,12 +38,12 @@ var (
 )
 
 // Reading holds the settings for reading a file.
-type Reading = importer.Reading
+type Reading = importer.ReadSettings
 
 // Tree is the working files of one repository. It is not safe for concurrent use; several processes
 // wait for each other.
 type Tree struct {
-	api    repo.Door
+	api    repo.API
 	root   *os.Root // the folder that holds the repository
 	own    *os.Root // what is remembered of the files
 	lock   lock.Lock
@@ -60,7 +60,7 @@ type Tree struct {
 
 // Open returns the working files beside a repository, given the open repository and its folder. command is
 // shown to processes that wait for the lock.
-func Open(api repo.Door, repository, command string) (*Tree, error) {
+func Open(api repo.API, repository, command string) (*Tree, error) {
 	root, err := os.OpenRoot(filepath.Dir(repository))
 	if err != nil {
 		return nil, err
@@ -93,7 +93,7 @@ func (t *Tree) Close() error {
 }
 
 // HasFiles reports whether the clone has a record of any file.
-func (t *Tree) Known() bool { return len(t.record.Files) > 0 }
+func (t *Tree) HasFiles() bool { return len(t.record.Files) > 0 }
 
 // update runs fn behind the lock, with which nobody else changes the record. It reads that again before, and
 // saves it afterwards unless fn fails.

@@ -14,7 +14,7 @@ import (
 
 // Unstage calls drop, which discards the pending changes of one row. Changes that came from a file stay in
 // it, as unstaged edits. No file is written.
-func (t *Tree) LeaveOut(ctx context.Context, tableName string, row []key.Component, drop func() error) error {
+func (t *Tree) Unstage(ctx context.Context, tableName string, row []key.Component, drop func() error) error {
 	return t.update(ctx, func() error {
 		since, _ := importer.ChangedSince(ctx, t.api, tableName, "HEAD") // else drop fails
 		tuple := key.Append(nil, row...)
@@ -40,7 +40,7 @@ func (t *Tree) unstageRow(ctx context.Context, w *fileState, dropped change.List
 	if err := t.readCopy(ctx, w, e); err != nil {
 		return err
 	}
-	back, err := e.Table.Beyond(ctx, e.Copy, importer.Since{Changes: dropped.Inverse(), IsAll: true})
+	back, err := e.Table.Beyond(ctx, e.Copy, importer.TableChanges{Changes: dropped.Inverse(), IsAll: true})
 	if err != nil || len(back) == 0 {
 		return err
 	}

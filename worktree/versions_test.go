@@ -46,12 +46,12 @@ func newShop(t *testing.T, rows items) *shop {
 	t.Helper()
 	s := &shop{clone{t: t, folder: filepath.Join(t.TempDir(), "ada")}}
 	var err error
-	s.door, err = local.Init(t.Context(), s.folder, local.User{Home: t.TempDir(), Identity: "ada"})
+	s.api, err = local.Init(t.Context(), s.folder, local.User{Home: t.TempDir(), Identity: "ada"})
 	must.Do(t, err)
-	t.Cleanup(func() { must.Do(t, s.door.Close()) })
+	t.Cleanup(func() { must.Do(t, s.api.Close()) })
 	s.save(rows)
 	must.Do(t, s.add(worktree.Request{}))
-	schema, err := s.door.Schema(t.Context(), "people", "")
+	schema, err := s.api.Schema(t.Context(), "people", "")
 	must.Do(t, err)
 	left, _ := schema.Column("left")
 	left.Counter = true
@@ -68,7 +68,7 @@ func (s *shop) save(rows items) {
 
 func (s *shop) add(req worktree.Request) error {
 	return s.tree(func(w *worktree.Tree) error {
-		_, err := w.Take(s.t.Context(), []string{file}, req)
+		_, err := w.Stage(s.t.Context(), []string{file}, req)
 		return err
 	})
 }
@@ -86,14 +86,14 @@ func (s *shop) write() {
 
 func (s *shop) commit() {
 	s.t.Helper()
-	if _, err := s.door.Commit(s.t.Context(), repo.CommitRequest{Message: "edit"}); !errors.Is(err, repo.ErrNothing) {
+	if _, err := s.api.Commit(s.t.Context(), repo.CommitRequest{Message: "edit"}); !errors.Is(err, repo.ErrNothing) {
 		must.Do(s.t, err)
 	}
 }
 
 func (s *shop) apply(specs ...table.Spec) {
 	s.t.Helper()
-	_, err := s.door.Apply(s.t.Context(), "put", slices.Collect(slices.Chunk(specs, 1)))
+	_, err := s.api.Apply(s.t.Context(), "put", slices.Collect(slices.Chunk(specs, 1)))
 	must.Do(s.t, err)
 }
 
@@ -136,7 +136,7 @@ func (s *shop) inFile() items {
 
 func (s *shop) inTable() items {
 	all := items{}
-	must.Do(s.t, s.door.Rows(s.t.Context(), "people", "", func(row repo.Row) error {
+	must.Do(s.t, s.api.Rows(s.t.Context(), "people", "", func(row repo.Row) error {
 		cell := func(name string) string {
 			enc, _ := table.Lookup(row.Data, name)
 			return string(value.AppendPlain(nil, enc))

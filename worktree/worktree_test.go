@@ -28,13 +28,13 @@ const file = "people.csv"
 type clone struct {
 	t      *testing.T
 	folder string
-	door   repo.Door
+	api    repo.API
 	edited map[string]string // cells that are changed in the file and not taken in, as "row/column"
 }
 
 func (c *clone) tree(fn func(w *worktree.Tree) error) error {
 	c.t.Helper()
-	w, err := worktree.Open(c.door, filepath.Join(c.folder, ".aergo"), "test")
+	w, err := worktree.Open(c.api, filepath.Join(c.folder, ".aergo"), "test")
 	must.Do(c.t, err)
 	err = fn(w)
 	must.Do(c.t, w.Close())
@@ -67,7 +67,7 @@ func (c *clone) edit(r *rand.Rand, what string) {
 func (c *clone) take() {
 	c.t.Helper()
 	one := func(w *worktree.Tree) error {
-		_, err := w.Take(c.t.Context(), []string{file}, worktree.Request{AsIs: true})
+		_, err := w.Stage(c.t.Context(), []string{file}, worktree.Request{AsIs: true})
 		return err
 	}
 	err := c.tree(one)
@@ -82,7 +82,7 @@ func (c *clone) take() {
 func (c *clone) check(step string) {
 	c.t.Helper()
 	want := map[string]string{}
-	must.Do(c.t, c.door.Rows(c.t.Context(), "people", "", func(row repo.Row) error {
+	must.Do(c.t, c.api.Rows(c.t.Context(), "people", "", func(row repo.Row) error {
 		comps, err := key.Decode(row.Tuple)
 		for _, f := range table.FieldList(row.Data) {
 			want[comps[0].String()+"/"+f.Name] = string(value.AppendPlain(nil, f.Enc))
@@ -111,7 +111,7 @@ func TestNoEditIsLostOrTakesAnotherBack(t *testing.T) {
 	ada := &clone{t: t, folder: filepath.Join(t.TempDir(), "ada"), edited: map[string]string{}}
 	ben := &clone{t: t, folder: filepath.Join(t.TempDir(), "ben"), edited: map[string]string{}}
 	var err error
-	ada.door, err = local.Init(t.Context(), ada.folder, user("ada"))
+	ada.api, err = local.Init(t.Context(), ada.folder, user("ada"))
 	must.Do(t, err)
 	rows := []string{"id,name,city"}
 	for _, i := range r.Perm(8) {
@@ -119,9 +119,9 @@ func TestNoEditIsLostOrTakesAnotherBack(t *testing.T) {
 	}
 	must.Do(t, os.WriteFile(filepath.Join(ada.folder, file), []byte(strings.Join(rows, "\n")+"\n"), 0o644))
 	ada.take()
-	_, err = ada.door.Commit(t.Context(), repo.CommitRequest{Message: "begin"})
+	_, err = ada.api.Commit(t.Context(), repo.CommitRequest{Message: "begin"})
 	must.Do(t, err)
-	ben.door, _, err = local.Clone(t.Context(), ben.folder, user("ben"), repo.CloneRequest{From: filepath.Join(ada.folder, ".aergo")})
+	ben.api, _, err = local.Clone(t.Context(), ben.folder, user("ben"), repo.CloneRequest{From: filepath.Join(ada.folder, ".aergo")})
 	must.Do(t, err)
 	people := []*clone{ada, ben}
 	write := func(c *clone) {
@@ -138,11 +138,11 @@ func TestNoEditIsLostOrTakesAnotherBack(t *testing.T) {
 			c.edit(r, fmt.Sprint("v", i))
 		case 2:
 			c.take()
-			if _, err := c.door.Commit(t.Context(), repo.CommitRequest{Message: "edit"}); err != nil && !errors.Is(err, repo.ErrNothing) {
+			if _, err := c.api.Commit(t.Context(), repo.CommitRequest{Message: "edit"}); err != nil && !errors.Is(err, repo.ErrNothing) {
 				t.Fatal(err)
 			}
 		case 3:
-			_, err := c.door.Pull(t.Context(), repo.PullRequest{Remote: filepath.Join(other.folder, ".aergo")})
+			_, err := c.api.Pull(t.Context(), repo.PullRequest{Remote: filepath.Join(other.folder, ".aergo")})
 			must.Do(t, err)
 			write(c)
 		}

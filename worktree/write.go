@@ -18,7 +18,7 @@ import (
 )
 
 // WriteResult describes the outcome of updating a file from its table.
-type Written struct {
+type WriteResult struct {
 	Path, Table string
 	Rows        uint64 // that have changed in the file
 	Created     bool
@@ -31,7 +31,7 @@ type Written struct {
 
 // Write updates the files to match their tables, preserving unstaged edits. It returns the files that it has
 // changed or had to skip.
-func (t *Tree) Write(ctx context.Context) (out []Written, err error) {
+func (t *Tree) Write(ctx context.Context) (out []WriteResult, err error) {
 	if t.record.None {
 		return nil, nil
 	}
@@ -50,7 +50,7 @@ func (t *Tree) Write(ctx context.Context) (out []Written, err error) {
 			if t.record.Claims[name].Untracked {
 				continue
 			}
-			w := Written{Path: name, Table: tracked[name]}
+			w := WriteResult{Path: name, Table: tracked[name]}
 			err := t.checkPath(name)
 			if err == nil {
 				err = t.acquire(ctx, name, false)
@@ -64,7 +64,7 @@ func (t *Tree) Write(ctx context.Context) (out []Written, err error) {
 			if t.record.Files[name] != nil && (errors.Is(err, repo.ErrNoTable) || errors.Is(err, ErrKey)) {
 				// This branch has other tables, or the table has been dropped.
 				if conflict := t.droppedTable(name); conflict != nil && errors.Is(err, ErrKey) {
-					out = append(out, Written{Path: name, Table: tracked[name], Left: conflict})
+					out = append(out, WriteResult{Path: name, Table: tracked[name], Left: conflict})
 				}
 				continue
 			}
@@ -79,7 +79,7 @@ func (t *Tree) Write(ctx context.Context) (out []Written, err error) {
 
 // write brings one file to what its table has now. If the file's encoding does not have a character of it,
 // the file is in UTF-8 from then on.
-func (t *Tree) write(ctx context.Context, name, tableName string) (out Written, err error) {
+func (t *Tree) write(ctx context.Context, name, tableName string) (out WriteResult, err error) {
 	out, err = t.writeAs(ctx, name, tableName)
 	w := t.record.Files[name]
 	if w == nil || w.Reading.Encoding == "" || !errors.Is(err, format.ErrEncoding) {
@@ -96,7 +96,7 @@ func (t *Tree) write(ctx context.Context, name, tableName string) (out Written, 
 
 // recode writes a file, and the copy of it, in UTF-8 with a mark by which spreadsheets know it.
 func (t *Tree) recode(name string, w *fileState) error {
-	enc, _, _ := format.Named(w.Reading.Encoding)
+	enc, _, _ := format.LookupEncoding(w.Reading.Encoding)
 	if enc == nil {
 		return fmt.Errorf("%w: %s", format.ErrEncoding, w.Reading.Encoding)
 	}
@@ -131,8 +131,8 @@ func (t *Tree) recode(name string, w *fileState) error {
 	return t.store(name, w, copied, data)
 }
 
-func (t *Tree) writeAs(ctx context.Context, name, tableName string) (out Written, err error) {
-	out = Written{Path: name, Table: tableName}
+func (t *Tree) writeAs(ctx context.Context, name, tableName string) (out WriteResult, err error) {
+	out = WriteResult{Path: name, Table: tableName}
 	if err := t.checkPath(name); err != nil {
 		return out, err
 	}
@@ -167,7 +167,7 @@ func (t *Tree) writeAs(ctx context.Context, name, tableName string) (out Written
 
 // catchUp brings a file and its copy to what the table has at a block, which is empty if something is
 // pending.
-func (t *Tree) catchUp(ctx context.Context, out *Written, w *fileState, block string, since importer.Since) error {
+func (t *Tree) catchUp(ctx context.Context, out *WriteResult, w *fileState, block string, since importer.TableChanges) error {
 	e, err := t.edits(ctx, out.Path)
 	if err != nil {
 		return err
@@ -299,7 +299,7 @@ func edit(c importer.File, all change.List) (data []byte, notes []string, err er
 	if err != nil || len(all) == 0 || c.Reading.IsText() {
 		return data, notes, err
 	}
-	now, err := c.Again(data)
+	now, err := c.Reread(data)
 	if err != nil {
 		return nil, nil, err
 	}

@@ -53,7 +53,7 @@ const recordBytes, keyHeadBytes, listBytes, indexBytes = 16, 3, 20, 5
 
 // Add adds and returns the list for the call at the given position, which must be after all others. It
 // returns nil if t is partial or the record is full.
-func (l *Lists) Add(position int, t *Touched) *object.AccessList {
+func (l *Lists) Add(position int, t *Accesses) *object.AccessList {
 	if l.indices == nil {
 		l.buildIndex()
 	}

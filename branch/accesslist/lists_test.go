@@ -13,14 +13,14 @@ import (
 )
 
 // run runs transactions on an empty state, and returns what each has touched.
-func run(t *testing.T, n int, execute func(i int, v *View) error) (touched []Touched, err error) {
+func run(t *testing.T, n int, execute func(i int, v *View) error) (touched []Accesses, err error) {
 	t.Helper()
 	nodes := state.NewOverlay(nil)
 	root, err := state.WriteEmpty(nodes)
 	must.Do(t, err)
 	pool := dtt.NewPool(3)
 	defer pool.Close()
-	_, err = Run(t.Context(), pool, state.New(nodes, root), n, execute, func(_ int, t *Touched) error {
+	_, err = Run(t.Context(), pool, state.New(nodes, root), n, execute, func(_ int, t *Accesses) error {
 		touched = append(touched, *t)
 		return nil
 	})

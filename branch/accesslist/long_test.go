@@ -16,7 +16,7 @@ func TestLongAFullRecord(t *testing.T) {
 	place, long := 0, strings.Repeat("k", object.MaxAccessKeyBytes-8)
 	add := func(to *Lists) bool {
 		place++
-		return to.Add(place, &Touched{Written: []string{long + fmt.Sprintf("%08d", place)}}) != nil
+		return to.Add(place, &Accesses{Written: []string{long + fmt.Sprintf("%08d", place)}}) != nil
 	}
 	for add(&lists) {
 	}

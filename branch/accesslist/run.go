@@ -37,7 +37,7 @@ const (
 // note is called with the accesses of each transaction, in order, while later ones execute. If it fails, so
 // does Run.
 func Run(
-	ctx context.Context, pool *dtt.Pool, base state.Tree, n int, execute func(i int, v *View) error, note func(i int, t *Touched) error,
+	ctx context.Context, pool *dtt.Pool, base state.Tree, n int, execute func(i int, v *View) error, note func(i int, t *Accesses) error,
 ) (*dirtyrows.Rows, error) {
 	before := &windowBase{ctx: ctx, base: base, rows: &dirtyrows.Rows{}, lengths: []int{0}}
 	engine := optimistic.NewDiscoverer[unit, content](before)
@@ -49,7 +49,7 @@ func Run(
 	defer func() { _ = noting.Wait() }() // on an early return, the error that caused it takes precedence
 
 	for first, size := 0, firstWindow; first < n; first, size = first+size, min(2*size, largestWindow) {
-		window := make([]Touched, min(size, n-first))
+		window := make([]Accesses, min(size, n-first))
 		result, err := engine.Run(ctx, pool, len(window), func(_ context.Context, i int, units *optimistic.KeyView[unit, content]) error {
 			v := views[units.Worker()]
 			v.begin(units, &window[i])
@@ -124,7 +124,7 @@ type windowBase struct {
 }
 
 // advance applies the result of a finished window.
-func (s *windowBase) advance(result *optimistic.Discovered[unit, content], window []Touched) {
+func (s *windowBase) advance(result *optimistic.Discovered[unit, content], window []Accesses) {
 	for _, c := range result.Changes {
 		if u := result.Keys[c.Unit]; !u.isPrefix {
 			s.rows.Set(u.key, c.Value.row)

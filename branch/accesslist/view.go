@@ -9,7 +9,7 @@ import (
 )
 
 // Accesses holds the distinct keys that a transaction has touched, in order of first use.
-type Touched struct {
+type Accesses struct {
 	Read    []string // rows that it has read but not written
 	Written []string
 	Below   []string // prefixes that it has scanned
@@ -19,7 +19,7 @@ type Touched struct {
 }
 
 // add adds k to keys, which is one of the slices of t, unless t is partial. It returns k as a string.
-func (t *Touched) add(keys *[]string, k []byte) string {
+func (t *Accesses) add(keys *[]string, k []byte) string {
 	if t.IsPartial {
 		return string(k)
 	}
@@ -50,7 +50,7 @@ type unitView interface {
 type View struct {
 	before  *windowBase
 	units   unitView
-	touched *Touched
+	touched *Accesses
 
 	// window holds all changes of the window so far, once the transaction's accesses are partial. From then
 	// on it reads the unit for all rows instead of single rows, which bounds the engine's memory.
@@ -59,8 +59,8 @@ type View struct {
 }
 
 // begin resets the view for an execution whose accesses go to t.
-func (v *View) begin(units unitView, t *Touched) {
-	*t = Touched{Read: t.Read[:0], Written: t.Written[:0], Below: t.Below[:0]}
+func (v *View) begin(units unitView, t *Accesses) {
+	*t = Accesses{Read: t.Read[:0], Written: t.Written[:0], Below: t.Below[:0]}
 	*v = View{before: v.before, units: units, touched: t}
 }
 
@@ -100,7 +100,7 @@ func (v *View) Rows(prefix []byte, fn func(k, row []byte) (bool, error)) error {
 	if err != nil {
 		return err
 	}
-	return dirtyrows.OverEach(v.before.ctx, v.before.rows.Each(prefix, own), v.before.base, prefix, fn)
+	return dirtyrows.ScanLazy(v.before.ctx, v.before.rows.Each(prefix, own), v.before.base, prefix, fn)
 }
 
 // changesBelow returns the rows below a prefix that earlier transactions of the window have changed,

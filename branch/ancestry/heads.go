@@ -15,7 +15,7 @@ func Sorted(set map[object.Hash]bool) []object.Hash {
 }
 
 // SetKey returns a map key for a set of blocks. Equal sets have equal keys.
-func NameOf(set map[object.Hash]bool) string {
+func SetKey(set map[object.Hash]bool) string {
 	var b strings.Builder
 	for _, h := range Sorted(set) {
 		b.Write(h[:])

@@ -18,7 +18,7 @@ import (
 
 // Checker checks blocks and branches against the protection rules of Directories. Its errors wrap
 // chain.FaultProtected or chain.FaultUnapproved, unless an object could not be read.
-type Judge struct {
+type Checker struct {
 	chain.Chain
 	Directories *directory.Set
 	Keys        *key.Cache
@@ -26,7 +26,7 @@ type Judge struct {
 
 // CheckBlock checks b if cited, the Directory that it cites, protects its branch. It executes nothing:
 // ordinary validation checks the block's transactions and state.
-func (j Judge) Block(ctx context.Context, b chain.Block, cited *directory.Directory) error {
+func (j Checker) CheckBlock(ctx context.Context, b chain.Block, cited *directory.Directory) error {
 	rule := cited.ProtectionOf(b.Branch)
 	if rule == nil {
 		return nil
@@ -55,7 +55,7 @@ func (j Judge) Block(ctx context.Context, b chain.Block, cited *directory.Direct
 }
 
 // checkMerge checks that b consists of exactly one approved merge.
-func (j Judge) checkMerge(ctx context.Context, b chain.Block, body *object.Body, cited *directory.Directory, rule *directory.Protection) error {
+func (j Checker) checkMerge(ctx context.Context, b chain.Block, body *object.Body, cited *directory.Directory, rule *directory.Protection) error {
 	isBeside := func(e object.Entry) bool { return e.Order == 0 }
 	if len(body.Orders) != 1 || b.Absorbed.IsZero() || slices.ContainsFunc(body.Entries, isBeside) {
 		return fmt.Errorf("%w: branch %s takes nothing but approved merges", chain.FaultUnapproved, rule.Branch)
@@ -99,7 +99,7 @@ func (j Judge) checkMerge(ctx context.Context, b chain.Block, body *object.Body,
 
 // CheckHead checks the head of a branch that d protects by rule. id is the ID of the branch that has the
 // rule's name, or zero if there is none. The head must have passed CheckBlock.
-func (j Judge) Head(ctx context.Context, d *directory.Directory, rule *directory.Protection, id, head object.Hash) error {
+func (j Checker) CheckHead(ctx context.Context, d *directory.Directory, rule *directory.Protection, id, head object.Hash) error {
 	if id != rule.ID {
 		return fmt.Errorf("%w: the protected branch %s is gone, or another one has its name", chain.FaultProtected, rule.Branch)
 	}
@@ -112,7 +112,7 @@ func (j Judge) Head(ctx context.Context, d *directory.Directory, rule *directory
 }
 
 // checkUnderRule checks that b is the block at which rule took effect, or was made under it.
-func (j Judge) checkUnderRule(ctx context.Context, b chain.Block, d *directory.Directory, rule *directory.Protection) error {
+func (j Checker) checkUnderRule(ctx context.Context, b chain.Block, d *directory.Directory, rule *directory.Protection) error {
 	if b.ID == rule.Head {
 		return nil
 	}
@@ -129,7 +129,7 @@ func (j Judge) checkUnderRule(ctx context.Context, b chain.Block, d *directory.D
 
 // CheckAdvertised is CheckHead for a branch that a remote has advertised after its Directory d, which may
 // have changed in between. It accepts branches that d does not protect.
-func (j Judge) Shown(ctx context.Context, d *directory.Directory, name string, id, head object.Hash) error {
+func (j Checker) CheckAdvertised(ctx context.Context, d *directory.Directory, name string, id, head object.Hash) error {
 	at := slices.IndexFunc(d.Protections(), func(p *directory.Protection) bool { return p.Branch == name })
 	if at < 0 {
 		return nil
@@ -147,5 +147,5 @@ func (j Judge) Shown(ctx context.Context, d *directory.Directory, name string, i
 	if cited.Genesis == d.Genesis && cited.Height > d.Height && !rule.Equal(cited.ProtectionOf(rule.ID)) {
 		return nil // an administrator has changed the rule since
 	}
-	return j.Head(ctx, d, rule, id, head)
+	return j.CheckHead(ctx, d, rule, id, head)
 }

@@ -22,7 +22,7 @@ import (
 
 // protectedBranch is a ledger of ada's in which master needs one approval. Ben may write.
 type protectedBranch struct {
-	approval.Judge
+	approval.Checker
 	t       *testing.T
 	objects store.Writer
 	ada     object.Identity
@@ -37,8 +37,8 @@ func newProtectedBranch(t *testing.T) *protectedBranch {
 	objects, err := store.NewMemory().Begin(t.Context())
 	must.Do(t, err)
 	p := &protectedBranch{
-		Judge: approval.Judge{Chain: chain.Chain{Objects: objects}, Directories: directory.NewSet(), Keys: key.NewCache(4)},
-		t:     t, objects: objects, ada: object.Identity{Name: "ada", Key: keyOf("ada").Public()},
+		Checker: approval.Checker{Chain: chain.Chain{Objects: objects}, Directories: directory.NewSet(), Keys: key.NewCache(4)},
+		t:       t, objects: objects, ada: object.Identity{Name: "ada", Key: keyOf("ada").Public()},
 	}
 	p.before = p.putGenesis(1)
 	p.start = p.putHeader(&object.Header{Lineage: p.before.Lineage, Branch: object.Hash{1}, Directory: p.before.ID, Producer: p.ada})
@@ -177,7 +177,7 @@ func TestProtectedBranchesTakeOnlyApprovedMerges(t *testing.T) {
 
 		m.body.Orders = slices.Repeat([]object.Hash{p.put(object.KindOrder, m.order.Encode())}, m.orders)
 		m.Entries = p.put(object.KindBody, m.body.Encode())
-		wantFault(t, test.name, p.Judge.Block(t.Context(), chain.Block{Header: m.Header}, p.now), test.fault, test.says)
+		wantFault(t, test.name, p.Checker.CheckBlock(t.Context(), chain.Block{Header: m.Header}, p.now), test.fault, test.says)
 	}
 }
 
@@ -197,8 +197,8 @@ func TestHeadsOfProtectedBranchesAreMadeUnderTheRule(t *testing.T) {
 		{"under the rule of another Directory", notUnderRule, p.rule.ID, citing(p.putRule(p.putGenesis(2), 1)), protected, protected},
 		{"another branch has the name", "is gone", object.Hash{9}, p.start.ID, protected, protected},
 	} {
-		wantFault(t, test.name, p.Head(t.Context(), p.now, p.rule, test.id, test.head), test.held, test.says)
-		wantFault(t, test.name+", advertised", p.Shown(t.Context(), p.now, "master", test.id, test.head), test.advertised, test.says)
+		wantFault(t, test.name, p.CheckHead(t.Context(), p.now, p.rule, test.id, test.head), test.held, test.says)
+		wantFault(t, test.name+", advertised", p.CheckAdvertised(t.Context(), p.now, "master", test.id, test.head), test.advertised, test.says)
 	}
 }
 

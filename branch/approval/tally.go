@@ -92,18 +92,18 @@ func (t *Tally) String() string {
 		text += "s"
 	}
 	if len(t.Lacking) > 0 {
-		text += ", waits for " + Subjects(t.Lacking)
+		text += ", waits for " + FormatSubjects(t.Lacking)
 	}
 	return text
 }
 
 // FormatSubjects formats identities and roles for users, as in "ben and @finance".
-func Subjects(all []string) string {
+func FormatSubjects(all []string) string {
 	return strings.ReplaceAll(strings.Join(all, " and "), directory.RolePrefix, "@")
 }
 
 // DescribeRule describes what a rule requires, as in "2 approvals, from @finance among them".
-func Demand(rule *directory.Protection) string {
+func DescribeRule(rule *directory.Protection) string {
 	text := "1 approval"
 	if rule.Approvals != 1 {
 		text = strconv.FormatUint(rule.Approvals, 10) + " approvals"
@@ -113,7 +113,7 @@ func Demand(rule *directory.Protection) string {
 	case len(rule.From) == 0:
 		return text
 	case rule.Approvals <= uint64(len(rule.From)):
-		return text + " from " + Subjects(rule.From)
+		return text + " from " + FormatSubjects(rule.From)
 	}
-	return text + ", from " + Subjects(rule.From) + " among them"
+	return text + ", from " + FormatSubjects(rule.From) + " among them"
 }

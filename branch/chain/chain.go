@@ -222,7 +222,9 @@ func (r *ChunkReader) read(ctx context.Context, b Batch, i int, ahead *chunkRead
 func (c Chain) State(b Block) state.Tree { return state.New(c.Objects, b.Header.State) }
 
 // Verdicts returns the verdict tree after b.
-func (c Chain) Account(b Block) Account { return Account{state.New(c.Objects, b.Header.Account)} }
+func (c Chain) Verdicts(b Block) VerdictTree {
+	return VerdictTree{state.New(c.Objects, b.Header.Account)}
+}
 
 // Disputes returns the cells with open conflicts after a block, recorded by any edition, sorted by row and
 // field.

@@ -102,7 +102,7 @@ func TestWalksEndAtTheHeadAndTheRoot(t *testing.T) {
 	if got, err := c.AtHeight(ctx, root, 0); err != nil || got.ID != root.ID {
 		t.Errorf("AtHeight(0) = %v, %v", got.ID, err)
 	}
-	if got, err := LineOf(c, root).At(ctx, 0); err != nil || got != root.ID {
+	if got, err := NewHeightIndex(c, root).At(ctx, 0); err != nil || got != root.ID {
 		t.Errorf("At(0) = %v, %v", got, err)
 	}
 
@@ -112,7 +112,7 @@ func TestWalksEndAtTheHeadAndTheRoot(t *testing.T) {
 		err        error
 	}{
 		{"above the head", "the head is at 0", errorOf(c.AtHeight(ctx, root, 1))},
-		{"above the head of an index", "the head is at 0", errorOf(LineOf(c, root).At(ctx, 1))},
+		{"above the head of an index", "the head is at 0", errorOf(NewHeightIndex(c, root).At(ctx, 1))},
 		{"before the root", "it is the root", errorOf(c.Back(ctx, root, 1))},
 	} {
 		if !errors.Is(test.err, store.ErrNotFound) || !strings.Contains(test.err.Error(), test.says) {

@@ -10,7 +10,7 @@ import (
 
 // HeightIndex finds the blocks on a head's parent chain by height. It walks back on demand, and reads each
 // block at most once. It is not safe for concurrent use.
-type Line struct {
+type HeightIndex struct {
 	chain  Chain
 	ids    []object.Hash // IDs of the head, its parent and so on, down to lowest
 	head   uint64        // height of the head
@@ -18,12 +18,12 @@ type Line struct {
 }
 
 // NewHeightIndex returns the index of the chain that ends with head.
-func LineOf(c Chain, head Block) *Line {
-	return &Line{chain: c, ids: []object.Hash{head.ID}, head: head.Height, lowest: head}
+func NewHeightIndex(c Chain, head Block) *HeightIndex {
+	return &HeightIndex{chain: c, ids: []object.Hash{head.ID}, head: head.Height, lowest: head}
 }
 
 // At returns the ID of the block at the given height, or an error that wraps store.ErrNotFound.
-func (l *Line) At(ctx context.Context, height uint64) (object.Hash, error) {
+func (l *HeightIndex) At(ctx context.Context, height uint64) (object.Hash, error) {
 	if height > l.head {
 		return object.Hash{}, fmt.Errorf("height %d: %w: the head is at %d", height, store.ErrNotFound, l.head)
 	}

@@ -18,7 +18,7 @@ import (
 // A batch is cut into spans of verdictSpan transactions, so that values stay small. A key is the batch's mark
 // height (8 bytes, big-endian), its ID, and the span's number (4 bytes, big-endian). The value is the span's
 // runs in ascending order. A transaction that is in no run is undecided on the branch.
-type Account struct{ state.Tree }
+type VerdictTree struct{ state.Tree }
 
 const (
 	verdictSpan    = 4096
@@ -91,7 +91,7 @@ func decodeRuns(value []byte, span uint64) ([]object.Run, error) {
 
 // Runs returns the verdicts of a batch's transactions in ascending order, or nil if the branch has not seen
 // the batch.
-func (a Account) Runs(ctx context.Context, markHeight uint64, batch object.Hash) ([]object.Run, error) {
+func (a VerdictTree) Runs(ctx context.Context, markHeight uint64, batch object.Hash) ([]object.Run, error) {
 	var all []object.Run
 	from := verdictKey(markHeight, batch, 0)
 	to := append(verdictKey(markHeight, batch, 1<<32-1), 0)
@@ -108,7 +108,7 @@ func (a Account) Runs(ctx context.Context, markHeight uint64, batch object.Hash)
 }
 
 // RunsOf returns Runs for each batch, looking most of them up in one pass.
-func (a Account) RunsOf(ctx context.Context, batches []Batch, workers int) ([][]object.Run, error) {
+func (a VerdictTree) RunsOf(ctx context.Context, batches []Batch, workers int) ([][]object.Run, error) {
 	out := make([][]object.Run, len(batches))
 	var small []int // indices of batches with a single span
 	for i, b := range batches {
@@ -142,7 +142,7 @@ func (a Account) RunsOf(ctx context.Context, batches []Batch, workers int) ([][]
 }
 
 // BatchVerdicts holds verdicts of one batch on a branch.
-type AccountEntry struct {
+type BatchVerdicts struct {
 	MarkHeight uint64
 	Batch      object.Hash
 	Runs       []object.Run // ascending
@@ -151,8 +151,8 @@ type AccountEntry struct {
 // EachMissing calls fn, in key order, for every batch with transactions that source has decided and target
 // has not. The runs carry the source's verdicts. The cost is proportional to the difference between the
 // trees.
-func Missing(ctx context.Context, target, source Account, fn func(AccountEntry) error) error {
-	var last AccountEntry
+func EachMissing(ctx context.Context, target, source VerdictTree, fn func(BatchVerdicts) error) error {
+	var last BatchVerdicts
 	flush := func() error {
 		if len(last.Runs) == 0 {
 			return nil
@@ -184,7 +184,7 @@ func Missing(ctx context.Context, target, source Account, fn func(AccountEntry) 
 			if err := flush(); err != nil {
 				return err
 			}
-			last = AccountEntry{MarkHeight: mark, Batch: batch}
+			last = BatchVerdicts{MarkHeight: mark, Batch: batch}
 		}
 		last.Runs = append(last.Runs, runs...)
 		return nil
@@ -197,9 +197,9 @@ func Missing(ctx context.Context, target, source Account, fn func(AccountEntry) 
 
 // Add returns the tree with the verdicts of a block's entries added. marks maps each batch to its mark
 // height.
-func (a Account) Add(
+func (a VerdictTree) Add(
 	ctx context.Context, w state.NodeWriter, entries []object.Entry, marks map[object.Hash]uint64, workers int,
-) (Account, error) {
+) (VerdictTree, error) {
 	changes := make([]verdictChange, 0, len(entries))
 	memory := make([]byte, 0, len(entries)*(verdictKeySize+usualValueBytes)) // arena for keys and values
 	for i := range entries {
@@ -230,7 +230,7 @@ func (a Account) Add(
 		return nil
 	})
 	if err != nil {
-		return Account{}, err
+		return VerdictTree{}, err
 	}
 
 	for i := range changes {
@@ -240,9 +240,9 @@ func (a Account) Add(
 	}
 	tree, err := a.Tree.Update(ctx, w, edits, workers)
 	if err != nil {
-		return Account{}, err
+		return VerdictTree{}, err
 	}
-	return Account{tree}, nil
+	return VerdictTree{tree}, nil
 }
 
 // verdictChange holds the new verdicts for one span of a batch.
@@ -254,7 +254,7 @@ type verdictChange struct {
 
 // EachDecidedInBoth calls fn, in key order, for every span of a batch for which both trees have verdicts,
 // unless they are identical. The runs ascend. The cost is proportional to the difference between the trees.
-func Decided(ctx context.Context, a, b Account, fn func(markHeight uint64, batch object.Hash, inA, inB []object.Run) error) error {
+func EachDecidedInBoth(ctx context.Context, a, b VerdictTree, fn func(markHeight uint64, batch object.Hash, inA, inB []object.Run) error) error {
 	return state.Diff(ctx, a.Tree, b.Tree, func(k, inA, inB []byte) error {
 		if inA == nil || inB == nil {
 			return nil
@@ -323,7 +323,7 @@ func joinChanges(changes []verdictChange) []verdictChange {
 }
 
 // EachExcluded calls fn for every excluded transaction, in key order.
-func (a Account) Excluded(ctx context.Context, fn func(batch object.Hash, index uint64) error) error {
+func (a VerdictTree) EachExcluded(ctx context.Context, fn func(batch object.Hash, index uint64) error) error {
 	return a.Range(ctx, nil, nil, func(k, value []byte) error {
 		_, batch, span, err := splitVerdictKey(k)
 		if err != nil {

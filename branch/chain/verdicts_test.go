@@ -17,7 +17,7 @@ import (
 
 // decided is an account, and what it stands for.
 type decided struct {
-	account Account
+	account VerdictTree
 	model   map[object.Hash]model
 }
 
@@ -26,14 +26,14 @@ func newDecided(t *testing.T) decided {
 	nodes := state.NewOverlay(nil)
 	root, err := state.WriteEmpty(nodes)
 	must.Do(t, err)
-	return decided{Account{state.New(nodes, root)}, map[object.Hash]model{}}
+	return decided{VerdictTree{state.New(nodes, root)}, map[object.Hash]model{}}
 }
 
 // take adds entries to the account, over the nodes of all accounts.
 func (d *decided) take(t *testing.T, nodes *state.Overlay, entries []object.Entry, marks map[object.Hash]uint64, workers int) {
 	t.Helper()
 	var err error
-	d.account, err = Account{state.New(nodes, d.account.Root())}.Add(t.Context(), nodes, entries, marks, workers)
+	d.account, err = VerdictTree{state.New(nodes, d.account.Root())}.Add(t.Context(), nodes, entries, marks, workers)
 	must.Do(t, err)
 	for _, e := range entries {
 		if d.model[e.Batch] == nil {
@@ -84,7 +84,7 @@ func TestAccountIsATableOfVerdicts(t *testing.T) {
 		}
 		excluded := 0
 		for id, want := range a.model {
-			got, err := Account{state.New(nodes, a.account.Root())}.Runs(t.Context(), marks[id], id)
+			got, err := VerdictTree{state.New(nodes, a.account.Root())}.Runs(t.Context(), marks[id], id)
 			must.Do(t, err)
 			if !slices.Equal(got, want.runs()) {
 				t.Fatalf("account says %v, want %v", got, want.runs())
@@ -95,7 +95,7 @@ func TestAccountIsATableOfVerdicts(t *testing.T) {
 				}
 			}
 		}
-		must.Do(t, a.account.Excluded(t.Context(), func(batch object.Hash, index uint64) error {
+		must.Do(t, a.account.EachExcluded(t.Context(), func(batch object.Hash, index uint64) error {
 			if v, ok := a.model[batch][index]; !ok || v != object.VerdictExcluded {
 				t.Errorf("transaction %d is %v, but listed as excluded", index, v)
 			}
@@ -145,8 +145,8 @@ func TestMissingIsWhatTheTargetHasNotDecided(t *testing.T) {
 				want[id][i] = v
 			}
 		}
-		target, source := Account{state.New(nodes, a.account.Root())}, Account{state.New(nodes, b.account.Root())}
-		must.Do(t, Missing(t.Context(), target, source, func(e AccountEntry) error {
+		target, source := VerdictTree{state.New(nodes, a.account.Root())}, VerdictTree{state.New(nodes, b.account.Root())}
+		must.Do(t, EachMissing(t.Context(), target, source, func(e BatchVerdicts) error {
 			if e.MarkHeight != marks[e.Batch] || !slices.Equal(e.Runs, want[e.Batch].runs()) {
 				t.Errorf("missing are %v at mark %d, want %v at %d", e.Runs, e.MarkHeight, want[e.Batch].runs(), marks[e.Batch])
 			}
@@ -176,14 +176,14 @@ func TestDamagedAccountsAreReported(t *testing.T) {
 			nodes := state.NewOverlay(nil)
 			root, err := state.WriteEmpty(nodes)
 			must.Do(t, err)
-			empty := Account{state.New(nodes, root)}
+			empty := VerdictTree{state.New(nodes, root)}
 			tree, err := empty.Update(t.Context(), nodes, []state.Edit{{Key: row[0], Value: row[1]}}, 1)
 			must.Do(t, err)
-			bad := Account{tree}
-			if err := Missing(t.Context(), empty, bad, func(AccountEntry) error { return nil }); !errors.Is(err, object.ErrMalformed) {
+			bad := VerdictTree{tree}
+			if err := EachMissing(t.Context(), empty, bad, func(BatchVerdicts) error { return nil }); !errors.Is(err, object.ErrMalformed) {
 				t.Errorf("missing: %v", err)
 			}
-			if err := bad.Excluded(t.Context(), func(object.Hash, uint64) error { return nil }); !errors.Is(err, object.ErrMalformed) {
+			if err := bad.EachExcluded(t.Context(), func(object.Hash, uint64) error { return nil }); !errors.Is(err, object.ErrMalformed) {
 				t.Errorf("excluded: %v", err)
 			}
 			if _, err := bad.Runs(t.Context(), 1, object.Hash{1}); name != "short key" && !errors.Is(err, object.ErrMalformed) {

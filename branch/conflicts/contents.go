@@ -15,7 +15,7 @@ import (
 
 // Batches returns the distinct batches that the records of a state refer to.
 func Batches(ctx context.Context, tree state.Tree) ([]object.Hash, error) {
-	statuses, err := Standings(ctx, tree)
+	statuses, err := Statuses(ctx, tree)
 	if err != nil {
 		return nil, err
 	}
@@ -34,7 +34,7 @@ func Batches(ctx context.Context, tree state.Tree) ([]object.Hash, error) {
 
 // HoldsValues reports whether the state entry with key k is a record that contains values of a row, and
 // returns that row's state key. The key is nil for a hidden row, whose record does not contain it.
-func Holds(k, record []byte) (row []byte, holds bool) {
+func HoldsValues(k, record []byte) (row []byte, holds bool) {
 	if !bytes.HasPrefix(k, []byte(cellPrefix)) {
 		return nil, bytes.HasPrefix(k, []byte(hidePrefix))
 	}
@@ -43,7 +43,7 @@ func Holds(k, record []byte) (row []byte, holds bool) {
 }
 
 // RecordedRow returns the open cells of a row and, if it is hidden, its fields.
-func Recorded(ctx context.Context, tree state.Tree, row string) (r cellmerge.Row, err error) {
+func RecordedRow(ctx context.Context, tree state.Tree, row string) (r cellmerge.Row, err error) {
 	if r.Open, err = Cells(ctx, tree, row); err != nil || !r.IsHidden() {
 		return r, err
 	}
@@ -69,7 +69,7 @@ func Replace(row string, was cellmerge.Row, hidden []byte, by func(field string,
 		}
 	}
 
-	k := Book{rows: map[string]cellmerge.Row{row: was}, stored: map[string][]state.Edit{}}
+	k := Set{rows: map[string]cellmerge.Row{row: was}, stored: map[string][]state.Edit{}}
 	k.SetRow(row, is)
 	return k.Edits()
 }

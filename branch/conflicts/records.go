@@ -129,7 +129,7 @@ func RowOf(ctx context.Context, tree state.Tree, row string, shown []byte, open 
 	}
 	for field, cell := range open {
 		if v, _ := rowcodec.Lookup(shown, field); field != cellmerge.Existence && !value.Equal(v, cell.Shown()) {
-			out.Open = cellmerge.Restated(out.Open, field, v)
+			out.Open = cellmerge.ReplaceShown(out.Open, field, v)
 		}
 	}
 	return out, nil
@@ -185,7 +185,7 @@ func Differing(ctx context.Context, a, b state.Tree) (rows []string, err error) 
 }
 
 // Status is the state on a branch of a transaction that waits, or has waited on some branch.
-type Standing struct {
+type Status struct {
 	cellmerge.Decision
 	// IsAbsent is set if the transaction is not in effect.
 	IsAbsent bool
@@ -196,13 +196,13 @@ type Standing struct {
 }
 
 // Waits reports whether the transaction awaits a decision.
-func (s Standing) Waits() bool { return s.IsAbsent && s.Said != cellmerge.GivenUp }
+func (s Status) Waits() bool { return s.IsAbsent && s.Said != cellmerge.GivenUp }
 
 func waitKey(tx cellmerge.Tx) []byte {
 	return binary.BigEndian.AppendUint64(append([]byte(waitPrefix), tx.Batch[:]...), tx.Index)
 }
 
-func (s Standing) encode() []byte {
+func (s Status) encode() []byte {
 	flags := uint64(0)
 	for bit, is := range [...]bool{s.IsAbsent, s.EndsByEdit} {
 		if is {
@@ -214,12 +214,12 @@ func (s Standing) encode() []byte {
 }
 
 // Statuses returns all transaction statuses that a state records.
-func Standings(ctx context.Context, tree state.Tree) (map[cellmerge.Tx]Standing, error) {
-	out := map[cellmerge.Tx]Standing{}
+func Statuses(ctx context.Context, tree state.Tree) (map[cellmerge.Tx]Status, error) {
+	out := map[cellmerge.Tx]Status{}
 	return out, each(ctx, tree, waitPrefix, func(k, record []byte) error {
 		r := object.NewReader(record)
 		r.ArrayOf(5)
-		s := Standing{Decision: cellmerge.Decision{Round: r.Uint(), Said: cellmerge.Said(r.UintMax(uint64(cellmerge.GivenUp)))}}
+		s := Status{Decision: cellmerge.Decision{Round: r.Uint(), Said: cellmerge.DecisionKind(r.UintMax(uint64(cellmerge.GivenUp)))}}
 		flags := r.UintMax(3)
 		s.IsAbsent, s.EndsByEdit = flags&1 != 0, flags&2 != 0
 		s.Row, s.Field = string(r.Bytes(object.MaxStateKeyBytes)), r.Text(object.MaxNameBytes)

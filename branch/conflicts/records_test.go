@@ -44,7 +44,7 @@ func openIn(numbers ...int64) cellmerge.Row {
 
 // hidden returns a row that batch 8 has deleted and batch 9 has edited.
 func hidden(fields []byte) cellmerge.Row {
-	return cellmerge.Row{Fields: fields, Open: map[string]cellmerge.Cell{cellmerge.Existence: {{By: tx(8, 0)}, {Value: cellmerge.There(), By: tx(9, 0)}}}}
+	return cellmerge.Row{Fields: fields, Open: map[string]cellmerge.Cell{cellmerge.Existence: {{By: tx(8, 0)}, {Value: cellmerge.Present(), By: tx(9, 0)}}}}
 }
 
 // snapshot is a state tree with its store.
@@ -69,7 +69,7 @@ func (s snapshot) with(t testing.TB, edits ...state.Edit) snapshot {
 	return snapshot{tree, s.nodes}
 }
 
-func (s snapshot) book(t testing.TB) *conflicts.Book {
+func (s snapshot) book(t testing.TB) *conflicts.Set {
 	t.Helper()
 	k, err := conflicts.Open(t.Context(), s.Tree)
 	must.Do(t, err)
@@ -98,7 +98,7 @@ func oneOfEach(t testing.TB) []state.Edit {
 	t.Helper()
 	k := empty(t).book(t)
 	k.SetRow("row", hidden(rowWith(t, 7)))
-	k.SetStanding(tx(0x11, 258), conflicts.Standing{Decision: cellmerge.Decision{Round: 3, Said: cellmerge.Done}, IsAbsent: true, Row: "row", Field: "n"})
+	k.SetStatus(tx(0x11, 258), conflicts.Status{Decision: cellmerge.Decision{Round: 3, Said: cellmerge.Done}, IsAbsent: true, Row: "row", Field: "n"})
 	return k.Edits()
 }
 
@@ -150,7 +150,7 @@ func TestRowsRoundTrip(t *testing.T) {
 	for row, want := range rows {
 		wantEqual(t, row+" in the book", k.Row(row), want)
 		wantEqual(t, row+" is watched", k.Watches([]byte(row)), want.Open != nil)
-		got, err := conflicts.Recorded(ctx, s.Tree, row)
+		got, err := conflicts.RecordedRow(ctx, s.Tree, row)
 		must.Do(t, err)
 		wantEqual(t, row+" as recorded", got, want)
 		if want.Open != nil && !want.IsHidden() {
@@ -172,7 +172,7 @@ func TestTheTableSaysWhatIsShown(t *testing.T) {
 }
 
 func TestStandingsRoundTrip(t *testing.T) {
-	want := map[cellmerge.Tx]conflicts.Standing{
+	want := map[cellmerge.Tx]conflicts.Status{
 		tx(1, 0):   {IsAbsent: true},
 		tx(1, 300): {IsAbsent: true, EndsByEdit: true, Row: "row", Field: "n"},
 		tx(2, 0):   {Decision: cellmerge.Decision{Round: 1, Said: cellmerge.Done}},
@@ -181,9 +181,9 @@ func TestStandingsRoundTrip(t *testing.T) {
 	s := empty(t)
 	k := s.book(t)
 	for tx, standing := range want {
-		k.SetStanding(tx, standing)
+		k.SetStatus(tx, standing)
 	}
-	got, err := conflicts.Standings(t.Context(), s.with(t, k.Edits()...).Tree)
+	got, err := conflicts.Statuses(t.Context(), s.with(t, k.Edits()...).Tree)
 	must.Do(t, err)
 	wantEqual(t, "standings", got, want)
 }
@@ -262,9 +262,9 @@ func FuzzRecords(f *testing.F) {
 		}
 		ctx, before := t.Context(), empty(t).with(t, good...)
 		s := before.with(t, state.Edit{Key: key, Value: record})
-		conflicts.Holds(key, record)
+		conflicts.HoldsValues(key, record)
 		_, _ = conflicts.Row(ctx, s.Tree, "row")
-		_, _ = conflicts.Recorded(ctx, s.Tree, "row")
+		_, _ = conflicts.RecordedRow(ctx, s.Tree, "row")
 		_, _ = conflicts.Differing(ctx, before.Tree, s.Tree)
 		_, _ = conflicts.Disputes(ctx, s.Tree)
 		_, failed := conflicts.Batches(ctx, s.Tree)

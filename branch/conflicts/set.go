@@ -14,9 +14,9 @@ import (
 
 // Set holds the conflict records of a state in memory, and keeps them up to date while transactions run. It
 // is not safe for concurrent use, except for calls of Watches while nothing modifies it.
-type Book struct {
+type Set struct {
 	rows     map[string]cellmerge.Row // rows with open cells; Fields is set only for hidden rows
-	statuses map[cellmerge.Tx]Standing
+	statuses map[cellmerge.Tx]Status
 	ending   map[string][]cellmerge.Tx // by row, the transactions that an edit gives up; fixed by Open
 
 	stored  map[string][]state.Edit // for each modified row, its records in the state
@@ -24,8 +24,8 @@ type Book struct {
 }
 
 // Open loads the conflict records of a state.
-func Open(ctx context.Context, tree state.Tree) (*Book, error) {
-	k := &Book{rows: map[string]cellmerge.Row{}, ending: map[string][]cellmerge.Tx{}, stored: map[string][]state.Edit{}, changed: map[cellmerge.Tx]bool{}}
+func Open(ctx context.Context, tree state.Tree) (*Set, error) {
+	k := &Set{rows: map[string]cellmerge.Row{}, ending: map[string][]cellmerge.Tx{}, stored: map[string][]state.Edit{}, changed: map[cellmerge.Tx]bool{}}
 	err := each(ctx, tree, cellPrefix, func(_, record []byte) error {
 		a, err := decodeAlternative(record)
 		if k.rows[a.row].Open == nil {
@@ -42,7 +42,7 @@ func Open(ctx context.Context, tree state.Tree) (*Book, error) {
 	if err != nil {
 		return nil, err
 	}
-	k.statuses, err = Standings(ctx, tree)
+	k.statuses, err = Statuses(ctx, tree)
 	for tx, s := range k.statuses {
 		if s.Waits() && s.EndsByEdit {
 			k.ending[s.Row] = append(k.ending[s.Row], tx)
@@ -52,24 +52,24 @@ func Open(ctx context.Context, tree state.Tree) (*Book, error) {
 }
 
 // Rows returns the state keys of the rows with open cells, ascending.
-func (k *Book) Rows() []string { return slices.Sorted(maps.Keys(k.rows)) }
+func (k *Set) Rows() []string { return slices.Sorted(maps.Keys(k.rows)) }
 
 // Row returns the open cells of a row, and its fields if it is hidden.
-func (k *Book) Row(row string) cellmerge.Row { return k.rows[row] }
+func (k *Set) Row(row string) cellmerge.Row { return k.rows[row] }
 
 // Status returns the status of tx, or the zero value if it has never waited.
-func (k *Book) Standing(tx cellmerge.Tx) Standing { return k.statuses[tx] }
+func (k *Set) Status(tx cellmerge.Tx) Status { return k.statuses[tx] }
 
 // IsWatching reports whether Watches is true for any row.
-func (k *Book) IsWatching() bool { return len(k.rows)+len(k.ending) > 0 }
+func (k *Set) IsWatching() bool { return len(k.rows)+len(k.ending) > 0 }
 
 // Watches reports whether effects on row must be passed to ApplyEdit or ApplyCall.
-func (k *Book) Watches(row []byte) bool {
+func (k *Set) Watches(row []byte) bool {
 	return k.rows[string(row)].Open != nil || k.ending[string(row)] != nil
 }
 
 // SetRow replaces the open cells of a row.
-func (k *Book) SetRow(row string, r cellmerge.Row) {
+func (k *Set) SetRow(row string, r cellmerge.Row) {
 	if _, known := k.stored[row]; !known {
 		k.stored[row] = Records(row, k.rows[row])
 	}
@@ -82,9 +82,9 @@ func (k *Book) SetRow(row string, r cellmerge.Row) {
 }
 
 // SetStatus sets the status of tx. The blocking cell is kept only if tx waits.
-func (k *Book) SetStanding(tx cellmerge.Tx, s Standing) {
+func (k *Set) SetStatus(tx cellmerge.Tx, s Status) {
 	if !s.Waits() {
-		s = Standing{Decision: s.Decision, IsAbsent: s.IsAbsent}
+		s = Status{Decision: s.Decision, IsAbsent: s.IsAbsent}
 	}
 	if k.statuses[tx] != s {
 		k.statuses[tx], k.changed[tx] = s, true
@@ -92,14 +92,14 @@ func (k *Book) SetStanding(tx cellmerge.Tx, s Standing) {
 }
 
 // Decide records a decision on tx, if tx is not in effect.
-func (k *Book) Decide(tx cellmerge.Tx, kind cellmerge.Said) {
+func (k *Set) Decide(tx cellmerge.Tx, kind cellmerge.DecisionKind) {
 	if s := k.statuses[tx]; s.IsAbsent && (s.Waits() || kind == cellmerge.Done) {
-		k.SetStanding(tx, Standing{Decision: s.Next(kind), IsAbsent: kind == cellmerge.GivenUp})
+		k.SetStatus(tx, Status{Decision: s.Next(kind), IsAbsent: kind == cellmerge.GivenUp})
 	}
 }
 
 // ApplyEdit updates the records for an effect of a user's edit, and reports whether that resolves a conflict.
-func (k *Book) Edit(e *execution.Effect) (decides bool) {
+func (k *Set) ApplyEdit(e *execution.Effect) (decides bool) {
 	row := string(e.Key)
 	for _, tx := range k.ending[row] {
 		field := k.statuses[tx].Field
@@ -110,7 +110,7 @@ func (k *Book) Edit(e *execution.Effect) (decides bool) {
 		}
 	}
 	if open := k.rows[row].Open; open != nil {
-		k.SetRow(row, cellmerge.Row{Open: cellmerge.Edited(open, e)})
+		k.SetRow(row, cellmerge.Row{Open: cellmerge.OpenAfterEdit(open, e)})
 		decides = decides || len(k.rows[row].Open) < len(open)
 	}
 	return decides
@@ -118,14 +118,14 @@ func (k *Book) Edit(e *execution.Effect) (decides bool) {
 
 // ApplyCall updates the records for an effect of a contract call. A call resolves nothing, since it has not
 // seen the listed values.
-func (k *Book) Call(e *execution.Effect) {
+func (k *Set) ApplyCall(e *execution.Effect) {
 	if open := k.rows[string(e.Key)].Open; open != nil {
-		k.SetRow(string(e.Key), cellmerge.Row{Open: cellmerge.Called(open, e)})
+		k.SetRow(string(e.Key), cellmerge.Row{Open: cellmerge.OpenAfterCall(open, e)})
 	}
 }
 
 // Edits returns the changes to the records since the last call, in key order.
-func (k *Book) Edits() []state.Edit {
+func (k *Set) Edits() []state.Edit {
 	var edits []state.Edit
 	for row, was := range k.stored {
 		gone := make(map[string][]byte, len(was))
@@ -143,7 +143,7 @@ func (k *Book) Edits() []state.Edit {
 		}
 	}
 	for tx := range k.changed {
-		if s := k.statuses[tx]; s == (Standing{}) {
+		if s := k.statuses[tx]; s == (Status{}) {
 			edits = append(edits, state.Edit{Key: waitKey(tx), Delete: true})
 		} else {
 			edits = append(edits, state.Edit{Key: waitKey(tx), Value: s.encode()})

@@ -25,28 +25,28 @@ func brief(edits []state.Edit) (out string) {
 }
 
 func TestEditsAreWhatHasChanged(t *testing.T) {
-	waits := conflicts.Standing{IsAbsent: true, Row: "open", Field: "n"}
+	waits := conflicts.Status{IsAbsent: true, Row: "open", Field: "n"}
 	s := empty(t).withRows(t, map[string]cellmerge.Row{"open": openIn(1, 2, 3), "hidden": hidden(rowWith(t, 1))})
 	k := s.book(t)
-	k.SetStanding(tx(4, 0), waits)
+	k.SetStatus(tx(4, 0), waits)
 	s = s.with(t, k.Edits()...)
 	for name, c := range map[string]struct {
-		do   func(*conflicts.Book)
+		do   func(*conflicts.Set)
 		want string
 	}{
-		"nothing":           {func(*conflicts.Book) {}, ""},
-		"the same row":      {func(k *conflicts.Book) { k.SetRow("open", openIn(1, 2, 3)) }, ""},
-		"a closed row":      {func(k *conflicts.Book) { k.SetRow("closed", cellmerge.Row{Fields: rowWith(t, 1)}) }, ""},
-		"there and back":    {func(k *conflicts.Book) { k.SetRow("open", cellmerge.Row{}); k.SetRow("open", openIn(1, 2, 3)) }, ""},
-		"one value":         {func(k *conflicts.Book) { k.SetRow("open", openIn(1, 5, 3)) }, "+cell"},
-		"one value fewer":   {func(k *conflicts.Book) { k.SetRow("open", openIn(1, 2)) }, "-cell"},
-		"a decision":        {func(k *conflicts.Book) { k.SetRow("open", cellmerge.Row{}) }, "-cell-cell-cell"},
-		"hidden fields":     {func(k *conflicts.Book) { k.SetRow("hidden", hidden(rowWith(t, 2))) }, "+hide"},
-		"a deletion stands": {func(k *conflicts.Book) { k.SetRow("hidden", cellmerge.Row{}) }, "-cell-cell-hide"},
-		"the same standing": {func(k *conflicts.Book) { k.SetStanding(tx(4, 0), waits) }, ""},
-		"no standing":       {func(k *conflicts.Book) { k.SetStanding(tx(4, 0), conflicts.Standing{}) }, "-wait"},
-		"giving up":         {func(k *conflicts.Book) { k.Decide(tx(4, 0), cellmerge.GivenUp) }, "+wait"},
-		"what never waited": {func(k *conflicts.Book) { k.Decide(tx(5, 0), cellmerge.GivenUp) }, ""},
+		"nothing":           {func(*conflicts.Set) {}, ""},
+		"the same row":      {func(k *conflicts.Set) { k.SetRow("open", openIn(1, 2, 3)) }, ""},
+		"a closed row":      {func(k *conflicts.Set) { k.SetRow("closed", cellmerge.Row{Fields: rowWith(t, 1)}) }, ""},
+		"there and back":    {func(k *conflicts.Set) { k.SetRow("open", cellmerge.Row{}); k.SetRow("open", openIn(1, 2, 3)) }, ""},
+		"one value":         {func(k *conflicts.Set) { k.SetRow("open", openIn(1, 5, 3)) }, "+cell"},
+		"one value fewer":   {func(k *conflicts.Set) { k.SetRow("open", openIn(1, 2)) }, "-cell"},
+		"a decision":        {func(k *conflicts.Set) { k.SetRow("open", cellmerge.Row{}) }, "-cell-cell-cell"},
+		"hidden fields":     {func(k *conflicts.Set) { k.SetRow("hidden", hidden(rowWith(t, 2))) }, "+hide"},
+		"a deletion stands": {func(k *conflicts.Set) { k.SetRow("hidden", cellmerge.Row{}) }, "-cell-cell-hide"},
+		"the same standing": {func(k *conflicts.Set) { k.SetStatus(tx(4, 0), waits) }, ""},
+		"no standing":       {func(k *conflicts.Set) { k.SetStatus(tx(4, 0), conflicts.Status{}) }, "-wait"},
+		"giving up":         {func(k *conflicts.Set) { k.Decide(tx(4, 0), cellmerge.GivenUp) }, "+wait"},
+		"what never waited": {func(k *conflicts.Set) { k.Decide(tx(5, 0), cellmerge.GivenUp) }, ""},
 	} {
 		k := s.book(t)
 		c.do(k)
@@ -58,28 +58,28 @@ func TestEditsAreWhatHasChanged(t *testing.T) {
 		for _, row := range k.Rows() {
 			wantEqual(t, name+", "+row, again.Row(row), k.Row(row))
 		}
-		wantEqual(t, name+", standing", again.Standing(tx(4, 0)), k.Standing(tx(4, 0)))
+		wantEqual(t, name+", standing", again.Status(tx(4, 0)), k.Status(tx(4, 0)))
 	}
 }
 
 func TestWhatIsGivenUpCanStillBeDone(t *testing.T) {
 	k := empty(t).book(t)
-	k.SetStanding(tx(1, 0), conflicts.Standing{IsAbsent: true, EndsByEdit: true, Row: "row", Field: "n"})
-	givenUp := conflicts.Standing{Decision: cellmerge.Decision{Round: 1, Said: cellmerge.GivenUp}, IsAbsent: true}
-	done := conflicts.Standing{Decision: cellmerge.Decision{Round: 2, Said: cellmerge.Done}}
+	k.SetStatus(tx(1, 0), conflicts.Status{IsAbsent: true, EndsByEdit: true, Row: "row", Field: "n"})
+	givenUp := conflicts.Status{Decision: cellmerge.Decision{Round: 1, Said: cellmerge.GivenUp}, IsAbsent: true}
+	done := conflicts.Status{Decision: cellmerge.Decision{Round: 2, Said: cellmerge.Done}}
 	for i, step := range []struct {
-		said cellmerge.Said
-		want conflicts.Standing
+		said cellmerge.DecisionKind
+		want conflicts.Status
 	}{{cellmerge.GivenUp, givenUp}, {cellmerge.GivenUp, givenUp}, {cellmerge.Done, done}, {cellmerge.GivenUp, done}} {
 		k.Decide(tx(1, 0), step.said)
-		wantEqual(t, fmt.Sprint("step ", i), k.Standing(tx(1, 0)), step.want)
+		wantEqual(t, fmt.Sprint("step ", i), k.Status(tx(1, 0)), step.want)
 	}
 }
 
 func TestWritesDecideAndCallsDoNot(t *testing.T) {
 	s := empty(t).withRows(t, map[string]cellmerge.Row{"row": openIn(1, 2)})
 	k := s.book(t)
-	k.SetStanding(tx(4, 0), conflicts.Standing{IsAbsent: true, EndsByEdit: true, Row: "row", Field: "n"})
+	k.SetStatus(tx(4, 0), conflicts.Status{IsAbsent: true, EndsByEdit: true, Row: "row", Field: "n"})
 	s = s.with(t, k.Edits()...)
 	effect := func(field string, kind execution.FieldEffectKind) *execution.Effect {
 		return &execution.Effect{Key: []byte("row"), Fields: []execution.FieldEffect{{Name: field, Kind: kind, Value: number(10)}}}
@@ -97,16 +97,16 @@ func TestWritesDecideAndCallsDoNot(t *testing.T) {
 	} {
 		k := s.book(t)
 		if c.isCall {
-			k.Call(c.effect)
+			k.ApplyCall(c.effect)
 		} else {
-			wantEqual(t, name+" decides", k.Edit(c.effect), c.left == nil)
+			wantEqual(t, name+" decides", k.ApplyEdit(c.effect), c.left == nil)
 		}
 		var left [][]byte
 		for _, a := range k.Row("row").Open["n"] {
 			left = append(left, a.Value)
 		}
 		wantEqual(t, name+" leaves", left, c.left)
-		wantEqual(t, name+" leaves it waiting", k.Standing(tx(4, 0)).Waits(), c.left != nil)
+		wantEqual(t, name+" leaves it waiting", k.Status(tx(4, 0)).Waits(), c.left != nil)
 	}
 }
 
@@ -115,8 +115,8 @@ func TestDisputesAndBatches(t *testing.T) {
 	open.Open["n"] = append(open.Open["n"], cellmerge.Alternative{Value: number(9)}) // by nobody in particular
 	s := empty(t).withRows(t, map[string]cellmerge.Row{"a": open, "b": hidden(rowWith(t, 1))})
 	k := s.book(t)
-	k.SetStanding(tx(4, 0), conflicts.Standing{IsAbsent: true, Row: "a", Field: "n"})
-	k.SetStanding(tx(5, 0), conflicts.Standing{Decision: cellmerge.Decision{Round: 1, Said: cellmerge.GivenUp}, IsAbsent: true, Row: "a", Field: "n"})
+	k.SetStatus(tx(4, 0), conflicts.Status{IsAbsent: true, Row: "a", Field: "n"})
+	k.SetStatus(tx(5, 0), conflicts.Status{Decision: cellmerge.Decision{Round: 1, Said: cellmerge.GivenUp}, IsAbsent: true, Row: "a", Field: "n"})
 	s = s.with(t, k.Edits()...)
 
 	list, err := conflicts.Disputes(t.Context(), s.Tree)
@@ -141,7 +141,7 @@ func TestDisputesAndBatches(t *testing.T) {
 func TestHolds(t *testing.T) {
 	var got []string
 	for _, e := range append(oneOfEach(t), state.Edit{Key: []byte("row"), Value: rowWith(t, 1)}) {
-		row, holds := conflicts.Holds(e.Key, e.Value)
+		row, holds := conflicts.HoldsValues(e.Key, e.Value)
 		got = append(got, fmt.Sprintf("%s %v", row, holds))
 	}
 	wantEqual(t, "held", got, []string{"row true", "row true", " true", " false", " false"})
@@ -169,7 +169,7 @@ func TestReplace(t *testing.T) {
 		"a hidden row": {hidden(rowWith(t, 7)), hidden(rowWith(t, 0)), zero, "+hide"},
 	} {
 		s := empty(t).withRows(t, map[string]cellmerge.Row{"row": c.was})
-		was, err := conflicts.Recorded(t.Context(), s.Tree, "row")
+		was, err := conflicts.RecordedRow(t.Context(), s.Tree, "row")
 		must.Do(t, err)
 		edits := conflicts.Replace("row", was, c.want.Fields, c.by)
 		wantEqual(t, name, brief(edits), c.edits)

@@ -63,13 +63,13 @@ func (l LeftOut) Compare(other LeftOut) int {
 }
 
 // CellTx is a transaction with a cell at which it was left out.
-type At struct {
+type CellTx struct {
 	Cell
 	LeftOut
 }
 
 // Compare orders by cell, and then by transaction.
-func (a At) Compare(other At) int {
+func (a CellTx) Compare(other CellTx) int {
 	return cmp.Or(a.Cell.Compare(other.Cell), a.LeftOut.Compare(other.LeftOut))
 }
 
@@ -206,14 +206,14 @@ func decodeDecisions(data []byte) (decisionRecord, error) {
 }
 
 // CellRecords holds the records of one cell, combined over several states.
-type Known struct {
+type CellRecords struct {
 	Said []LeftOut // decided disputes, ascending; Head is the hash of the dispute's record
 	Open []LeftOut // transactions in open disputes
 }
 
 // Lookup returns the combined records of c in the given states.
-func Look(ctx context.Context, c Cell, trees ...state.Tree) (Known, error) {
-	var k Known
+func Lookup(ctx context.Context, c Cell, trees ...state.Tree) (CellRecords, error) {
+	var k CellRecords
 	for _, tree := range trees {
 		data, ok, err := tree.Get(ctx, c.stateKey(decisionPrefix))
 		if err == nil && ok {
@@ -239,12 +239,12 @@ func Look(ctx context.Context, c Cell, trees ...state.Tree) (Known, error) {
 }
 
 // HasMore reports whether k has decisions that than lacks.
-func (k Known) HasMore(than Known) bool {
+func (k CellRecords) HasMore(than CellRecords) bool {
 	return slices.ContainsFunc(k.Said, func(d LeftOut) bool { return !slices.Contains(than.Said, d) })
 }
 
 // DecidedSince returns the cells whose decisions in tree differ from those in earlier.
-func SaidSince(ctx context.Context, earlier, tree state.Tree) ([]Cell, error) {
+func DecidedSince(ctx context.Context, earlier, tree state.Tree) ([]Cell, error) {
 	var out []Cell
 	within := state.Span{From: []byte(decisionPrefix), To: prefixEnd(decisionPrefix)}
 	err := state.DiffWithin(ctx, earlier, tree, within, func(_, _, now []byte) error {

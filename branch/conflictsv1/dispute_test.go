@@ -32,7 +32,7 @@ func FuzzDispute(f *testing.F) {
 
 // TestDisputesAreKept opens disputes, decides some in each way, and compares what is left.
 func TestDisputesAreKept(t *testing.T) {
-	k := NewBook()
+	k := NewSet()
 	tx := LeftOut{Head: object.Hash{1}, Batch: object.Hash{2}, Index: 3}
 	for _, c := range []Cell{{"a", "v"}, {"a", "w"}, {"a", ""}, {"b", "v"}, {"c", "v"}} {
 		k.Add(c, tx)

@@ -14,7 +14,7 @@ const namedRows = 5
 
 // DescribeRows names, for an error message, the rows at which transactions are excluded, each with the
 // reason.
-func Rows(excluded []object.Exclusion) string {
+func DescribeRows(excluded []object.Exclusion) string {
 	var all []string
 	for i := range excluded {
 		x := &excluded[i]

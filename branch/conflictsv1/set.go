@@ -13,7 +13,7 @@ import (
 
 // Set holds the disputes of a state in memory, and keeps them up to date while transactions run. It is not
 // safe for concurrent use.
-type Book struct {
+type Set struct {
 	open      map[Cell]*Dispute
 	rows      map[string]int // number of disputes per row
 	changed   map[Cell]bool
@@ -21,14 +21,14 @@ type Book struct {
 }
 
 // NewSet returns a Set without disputes.
-func NewBook() *Book {
-	return &Book{open: map[Cell]*Dispute{}, rows: map[string]int{}, changed: map[Cell]bool{}, decisions: map[Cell][]LeftOut{}}
+func NewSet() *Set {
+	return &Set{open: map[Cell]*Dispute{}, rows: map[string]int{}, changed: map[Cell]bool{}, decisions: map[Cell][]LeftOut{}}
 }
 
 // Open loads the disputes of a state.
-func Open(ctx context.Context, tree state.Tree) (*Book, error) {
+func Open(ctx context.Context, tree state.Tree) (*Set, error) {
 	list, err := List(ctx, tree)
-	k := NewBook()
+	k := NewSet()
 	for i := range list {
 		k.open[list[i].Cell()] = &list[i]
 		k.rows[string(list[i].Key)]++
@@ -37,10 +37,10 @@ func Open(ctx context.Context, tree state.Tree) (*Book, error) {
 }
 
 // Count returns how many cells are in open dispute.
-func (k *Book) Count() int { return len(k.open) }
+func (k *Set) Count() int { return len(k.open) }
 
 // Add notes that a transaction was left out at a cell.
-func (k *Book) Add(c Cell, left LeftOut) {
+func (k *Set) Add(c Cell, left LeftOut) {
 	d := k.open[c]
 	if d == nil {
 		d = &Dispute{Key: []byte(c.Key), Field: c.Field}
@@ -54,10 +54,10 @@ func (k *Book) Add(c Cell, left LeftOut) {
 }
 
 // Remove removes the transactions for which over is true from the dispute at c, without recording a decision.
-func (k *Book) Settle(c Cell, over func(LeftOut) bool) { k.remove(c, over) }
+func (k *Set) Remove(c Cell, over func(LeftOut) bool) { k.remove(c, over) }
 
 // remove implements Remove, and reports whether that closed the dispute.
-func (k *Book) remove(c Cell, over func(LeftOut) bool) bool {
+func (k *Set) remove(c Cell, over func(LeftOut) bool) bool {
 	d := k.open[c]
 	if d == nil {
 		return false
@@ -76,7 +76,7 @@ func (k *Book) remove(c Cell, over func(LeftOut) bool) bool {
 }
 
 // decide is like Remove, but records a decision if that closes the dispute.
-func (k *Book) decide(c Cell, over func(LeftOut) bool) {
+func (k *Set) decide(c Cell, over func(LeftOut) bool) {
 	d := k.open[c]
 	if d == nil {
 		return
@@ -91,17 +91,17 @@ func (k *Book) decide(c Cell, over func(LeftOut) bool) {
 func everything(LeftOut) bool { return true }
 
 // DecideByMerge records that a merge decides the cell c, at which it would otherwise leave out a transaction.
-func (k *Book) Rule(c Cell, left LeftOut) {
+func (k *Set) DecideByMerge(c Cell, left LeftOut) {
 	k.Add(c, left)
 	k.decideAll(c)
 }
 
 // decideAll records a decision on c and, if c is a whole row, on all its cells. If the row's existence was in
 // dispute, the disputes of its cells are removed without a decision on their values.
-func (k *Book) decideAll(c Cell) {
+func (k *Set) decideAll(c Cell) {
 	end := k.decide
 	if k.open[c] != nil {
-		end = k.Settle
+		end = k.Remove
 	}
 	k.decide(c, everything)
 	for other := range k.open {
@@ -112,13 +112,13 @@ func (k *Book) decideAll(c Cell) {
 }
 
 // AdoptDecisions records decisions on c that were made on another branch.
-func (k *Book) Said(c Cell, disputes []LeftOut) {
+func (k *Set) AdoptDecisions(c Cell, disputes []LeftOut) {
 	k.decisions[c] = disputes[:min(len(disputes), maxDecisions)]
 }
 
 // Replay records an access of tx, a transaction that was left out and is now applied. That decides its cells,
 // even if its own branch has since taken it back.
-func (k *Book) Replay(row []byte, part execution.Part, field string, mode execution.Mode, tx LeftOut) {
+func (k *Set) Replay(row []byte, part execution.Part, field string, mode execution.Mode, tx LeftOut) {
 	whole := part == execution.PartRow && mode == execution.Write
 	if !whole && (part != execution.PartField || mode == execution.Read) {
 		return
@@ -133,7 +133,7 @@ func (k *Book) Replay(row []byte, part execution.Part, field string, mode execut
 
 // Touch records an access of a user's edit. Writing a disputed cell decides it. If the row's existence is in
 // dispute, any change decides the whole row.
-func (k *Book) Touch(row []byte, part execution.Part, field string, mode execution.Mode) {
+func (k *Set) Touch(row []byte, part execution.Part, field string, mode execution.Mode) {
 	if mode == execution.Read || k.rows[string(row)] == 0 {
 		return
 	}
@@ -147,14 +147,14 @@ func (k *Book) Touch(row []byte, part execution.Part, field string, mode executi
 }
 
 // Drop notes that a transaction has been given up.
-func (k *Book) Drop(batch object.Hash, index uint64) {
+func (k *Set) Drop(batch object.Hash, index uint64) {
 	for c := range k.open {
 		k.decide(c, func(l LeftOut) bool { return l.Batch == batch && l.Index == index })
 	}
 }
 
 // Edits returns what has changed since the last call, in the order of keys.
-func (k *Book) Edits() []state.Edit {
+func (k *Set) Edits() []state.Edit {
 	var edits []state.Edit
 	for c := range k.changed {
 		if d := k.open[c]; d != nil {

@@ -14,20 +14,20 @@ type Declarer interface {
 }
 
 // DecisionFinder finds the transactions that decide open disputes, and so matter even if they change no row.
-type Undecided struct {
+type DecisionFinder struct {
 	declarer Declarer
-	disputes *Book
+	disputes *Set
 }
 
 // NewDecisionFinder returns a DecisionFinder for the open disputes of a state.
-func NewUndecided(ctx context.Context, declarer Declarer, tree state.Tree) (*Undecided, error) {
+func NewDecisionFinder(ctx context.Context, declarer Declarer, tree state.Tree) (*DecisionFinder, error) {
 	book, err := Open(ctx, tree)
-	return &Undecided{declarer: declarer, disputes: book}, err
+	return &DecisionFinder{declarer: declarer, disputes: book}, err
 }
 
 // Decides reports whether tx writes a disputed cell, even with its current value. The cell then counts as
 // decided for later calls.
-func (u *Undecided) Decides(tx *object.Transaction, dict any) bool {
+func (u *DecisionFinder) Decides(tx *object.Transaction, dict any) bool {
 	before := u.disputes.Count()
 	if before > 0 {
 		u.declarer.Declare(tx, dict, nil, func(a execution.Access) { u.disputes.Touch(a.Key, a.Part, a.Field, a.Mode) })

@@ -60,7 +60,7 @@ type HotCount struct {
 }
 
 // Report describes the conflicts among the transactions of a block.
-type Hotness struct {
+type Report struct {
 	Meeting int // number of transactions with any conflict
 	Rows    []HotRow
 	Counts  [][]HotCount  // per node of the tree in depth-first order; highest count first

@@ -12,7 +12,7 @@ import (
 
 // Counter builds a Report, one stage at a time.
 type Counter struct {
-	report Hotness
+	report Report
 	stage  *Stage
 	nodes  []dtt.Node
 	top    int
@@ -239,7 +239,7 @@ func (h *Counter) nameFields() {
 }
 
 // Result returns the report for all stages that were added.
-func (h *Counter) Result() *Hotness {
+func (h *Counter) Result() *Report {
 	if len(h.nodes) == 0 {
 		return &h.report
 	}

@@ -28,7 +28,7 @@ func stage(transactions ...string) *contention.Stage {
 }
 
 // rowsAt writes the rows at which the transactions of a node meet, with their fields and counts.
-func rowsAt(h *contention.Hotness, node int) string {
+func rowsAt(h *contention.Report, node int) string {
 	var rows []string
 	for _, c := range h.Counts[node] {
 		rows = append(rows, fmt.Sprintf("%s%v %d", h.Rows[c.Row].Key, h.Rows[c.Row].Fields, c.Transactions))

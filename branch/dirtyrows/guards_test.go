@@ -12,7 +12,7 @@ import (
 // A scan that cannot read the tree must not pass off the changed rows as the next ones.
 func TestScansStopAtAMissingNode(t *testing.T) {
 	own := []Entry{{Key: []byte("b"), Row: Row{Exists: true}}}
-	err := Over(t.Context(), own, state.New(store.NewMemory(), object.Hash{1}), nil, func(k, _ []byte) (bool, error) {
+	err := Scan(t.Context(), own, state.New(store.NewMemory(), object.Hash{1}), nil, func(k, _ []byte) (bool, error) {
 		t.Errorf("the scan yields row %q", k)
 		return false, nil
 	})

@@ -55,13 +55,13 @@ func fromEntries(at execution.Seek, sorted []Entry) iter.Seq[Entry] {
 
 // Scan calls fn for the rows of tree whose keys begin with prefix, with the ascending changes in own laid on
 // top.
-func Over(ctx context.Context, own []Entry, tree state.Tree, prefix []byte, fn func(k, row []byte) (bool, error)) error {
-	return OverEach(ctx, func(at execution.Seek) iter.Seq[Entry] { return fromEntries(at, own) }, tree, prefix, fn)
+func Scan(ctx context.Context, own []Entry, tree state.Tree, prefix []byte, fn func(k, row []byte) (bool, error)) error {
+	return ScanLazy(ctx, func(at execution.Seek) iter.Seq[Entry] { return fromEntries(at, own) }, tree, prefix, fn)
 }
 
 // ScanLazy is like Scan, but reads only the changed rows that the scan reaches. fn may return a
 // *execution.Seek, once, to restart the scan elsewhere.
-func OverEach(ctx context.Context, own Changes, tree state.Tree, prefix []byte, fn func(k, row []byte) (bool, error)) error {
+func ScanLazy(ctx context.Context, own Changes, tree state.Tree, prefix []byte, fn func(k, row []byte) (bool, error)) error {
 	c := tree.Cursor(ctx)
 	err := walk{c, prefix, false}.scanFrom(prefix, own(execution.Seek{Key: prefix}), fn)
 	if seek, ok := errors.AsType[*execution.Seek](err); ok {

@@ -35,7 +35,7 @@ func (t *Trace) Write(k []byte, r Row) {
 }
 
 // Invalidate records that the transactions depend on more than single rows, so that they cannot be replayed.
-func (t *Trace) Obscure() {
+func (t *Trace) Invalidate() {
 	if t != nil {
 		t.opaque = true
 	}

@@ -24,7 +24,7 @@ func FuzzRecord(f *testing.F) {
 	for _, r := range []Record{
 		{},
 		{Values: []Value{{Table: "people", Key: "ada", Field: "mail", Hash: a}, {Hash: b, Empty: true}}},
-		{States: []Replaced{{a, b}, {b, a}}, Chunks: []Replaced{{a, b}}, Blocks: []object.Hash{a, b}},
+		{States: []Replacement{{a, b}, {b, a}}, Chunks: []Replacement{{a, b}}, Blocks: []object.Hash{a, b}},
 	} {
 		f.Add(joined(&r), uint(3))
 	}

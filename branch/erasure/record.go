@@ -35,13 +35,13 @@ type Value struct {
 }
 
 // Replacement names an object and the object that is stored in its place.
-type Replaced struct{ Object, By object.Hash }
+type Replacement struct{ Object, By object.Hash }
 
 // Record describes an erasure.
 type Record struct {
 	Values []Value
-	States []Replaced    // state roots
-	Chunks []Replaced    // chunks, and access lists, which NoLists replaces
+	States []Replacement // state roots
+	Chunks []Replacement // chunks, and access lists, which NoLists replaces
 	Blocks []object.Hash // blocks that were made with the values
 }
 
@@ -70,7 +70,7 @@ func (r *Record) Extensions() []object.Extension {
 		b = object.AppendText(object.AppendBytes(object.AppendText(object.AppendArray(b, 5), v.Table), []byte(v.Key)), v.Field)
 		b = object.AppendUint(object.AppendHash(b, v.Hash), empty[v.Empty])
 	}
-	for _, list := range [...][]Replaced{r.States, r.Chunks} {
+	for _, list := range [...][]Replacement{r.States, r.Chunks} {
 		b = object.AppendArray(b, len(list))
 		for _, p := range list {
 			b = object.AppendHash(object.AppendHash(object.AppendArray(b, 2), p.Object), p.By)
@@ -116,10 +116,10 @@ func Of(t *object.Tag) (*Record, error) {
 		}
 		out.Values = append(out.Values, v)
 	}
-	for _, list := range [...]*[]Replaced{&out.States, &out.Chunks} {
+	for _, list := range [...]*[]Replacement{&out.States, &out.Chunks} {
 		for n := r.Array(len(data) / minPairBytes); n > 0 && r.Err() == nil; n-- {
 			r.ArrayOf(2)
-			*list = append(*list, Replaced{r.Hash(), r.Hash()})
+			*list = append(*list, Replacement{r.Hash(), r.Hash()})
 		}
 	}
 	for n := r.Array(len(data) / object.HashSize); n > 0 && r.Err() == nil; n-- {
@@ -149,10 +149,10 @@ func (r *Record) Split() []Record {
 }
 
 // Join is the inverse of Split: it combines the erasures with the same signer, time and reason.
-func Join(all []Signed) []Signed {
-	var out []Signed
+func Join(all []SignedRecord) []SignedRecord {
+	var out []SignedRecord
 	for _, e := range all {
-		at := slices.IndexFunc(out, func(o Signed) bool {
+		at := slices.IndexFunc(out, func(o SignedRecord) bool {
 			return o.Tagger.Key == e.Tagger.Key && o.TimeMillis == e.TimeMillis && o.Message == e.Message
 		})
 		if at < 0 {

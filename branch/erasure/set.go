@@ -10,15 +10,15 @@ import (
 )
 
 // SignedRecord is an erasure's tag with its decoded record.
-type Signed struct {
+type SignedRecord struct {
 	ID object.Hash // hash of the tag
 	*object.Tag
 	Record *Record
 }
 
 // Sort sorts erasures by time. If two replace the same object, the later one wins.
-func Sort(all []Signed) {
-	slices.SortFunc(all, func(a, b Signed) int {
+func Sort(all []SignedRecord) {
+	slices.SortFunc(all, func(a, b SignedRecord) int {
 		return cmp.Or(cmp.Compare(a.TimeMillis, b.TimeMillis), cmp.Compare(a.Name, b.Name))
 	})
 }
@@ -36,7 +36,7 @@ type Set struct {
 }
 
 // With returns a set that also has the given erasures, which must be later than those of s.
-func (s *Set) With(more ...Signed) *Set {
+func (s *Set) With(more ...SignedRecord) *Set {
 	if len(more) == 0 {
 		return s
 	}
@@ -52,7 +52,7 @@ func (s *Set) With(more ...Signed) *Set {
 		out.tags[e.ID] = true
 		out.newest = max(out.newest, e.TimeMillis)
 		out.texts[Text(e.Message)] = true
-		for _, list := range [...][]Replaced{e.Record.States, e.Record.Chunks} {
+		for _, list := range [...][]Replacement{e.Record.States, e.Record.Chunks} {
 			for _, p := range list {
 				out.replaced[p.Object] = p.By
 			}
@@ -92,7 +92,7 @@ func (s *Set) After(now uint64) uint64 {
 }
 
 // Contains reports whether the set has the erasure whose tag has the hash id.
-func (s *Set) Holds(id object.Hash) bool { return s != nil && s.tags[id] }
+func (s *Set) Contains(id object.Hash) bool { return s != nil && s.tags[id] }
 
 // Of returns the tag of the erasure that affects block, or nil.
 func (s *Set) Of(block object.Hash) *object.Tag {

@@ -15,7 +15,7 @@ import (
 
 func TestMalformedRecordsAreRefused(t *testing.T) {
 	all := someSubmissions(t, 2)
-	accepted := func(change func(*branch.Accepted)) []byte {
+	accepted := func(change func(*branch.AcceptedBatch)) []byte {
 		a := *all[0]
 		change(&a)
 		return appendRecords(nil, acceptedRecord(&a))
@@ -31,12 +31,12 @@ func TestMalformedRecordsAreRefused(t *testing.T) {
 		name, says string // no words: the frame is valid
 		frame      []byte
 	}{
-		{"accepted", "", accepted(func(*branch.Accepted) {})},
+		{"accepted", "", accepted(func(*branch.AcceptedBatch) {})},
 		{"decided", "", decidedBy(slices.Repeat([]byte{1}, object.HashSize))},
 		{"no records", "frame without records", appendRecords(nil)},
 		{"too few elements", "of 1 elements", appendRecords(nil, wal.Record(1, recordAccepted))},
-		{"another batch's chunk", "another one came", accepted(func(a *branch.Accepted) { a.Data = all[1].Data })},
-		{"another batch's receipt", "of another batch", accepted(func(a *branch.Accepted) { a.Receipt = all[1].Receipt })},
+		{"another batch's chunk", "another one came", accepted(func(a *branch.AcceptedBatch) { a.Data = all[1].Data })},
+		{"another batch's receipt", "of another batch", accepted(func(a *branch.AcceptedBatch) { a.Receipt = all[1].Receipt })},
 		{"short block ID", "deciding block of 1 bytes", decidedBy([]byte{1})},
 		{"zero block ID", "or of zeros", decidedBy(make([]byte, object.HashSize))},
 	} {

@@ -49,7 +49,7 @@ func New(fs billy.Filesystem, folder string) *Inbox {
 }
 
 // Outcome is the final result of an accepted batch.
-type Settled struct {
+type Outcome struct {
 	Receipt branch.PoolReceipt
 	Block   object.Hash // block that decided the batch; zero if it was refused
 	Height  uint64
@@ -60,16 +60,16 @@ type Settled struct {
 }
 
 // Changed reports whether the outcome differs from the receipt.
-func (s *Settled) Changed() bool { return s.Block.IsZero() || len(s.Runs) > 0 }
+func (s *Outcome) Changed() bool { return s.Block.IsZero() || len(s.Runs) > 0 }
 
 // Contents is the decoded state of an inbox.
 type Contents struct {
-	Open    []*branch.Accepted // in order of acceptance
-	Settled []Settled          // recent outcomes, oldest first
+	Open    []*branch.AcceptedBatch // in order of acceptance
+	Settled []Outcome               // recent outcomes, oldest first
 
 	OpenBytes    int
 	outcomeBytes int
-	position     wal.Place
+	position     wal.Position
 	known        map[object.Hash]receiptRef // by batch
 }
 
@@ -102,7 +102,7 @@ func (c *Contents) addRef(batch object.Hash, times int, last *branch.PoolReceipt
 
 // Load reads the current file.
 func (b *Inbox) Load() (*Contents, error) {
-	check := b.files.Wholeness()
+	check := b.files.TruncationCheck()
 	n, data, err := b.files.Newest()
 	if err != nil {
 		return nil, err
@@ -121,9 +121,9 @@ func (b *Inbox) Load() (*Contents, error) {
 
 // Repair salvages the readable part of an inbox whose Load fails with wal.ErrDamaged. It returns nil if the
 // inbox is not damaged.
-func (b *Inbox) Mend() (*wal.Mended, error) {
+func (b *Inbox) Repair() (*wal.RepairReport, error) {
 	_, err := b.Load()
-	return b.files.Mend(err, func(n uint64, data []byte) error { _, err := parseInbox(n, data); return err })
+	return b.files.Repair(err, func(n uint64, data []byte) error { _, err := parseInbox(n, data); return err })
 }
 
 // TornBytes returns the length of the current file's torn tail, which an interrupted write leaves.
@@ -141,16 +141,16 @@ func (b *Inbox) TornBytes(c *Contents) (int64, error) {
 // parseInbox decodes a file up to its end or a torn tail.
 func parseInbox(file uint64, data []byte) (*Contents, error) {
 	c := &Contents{}
-	length, err := wal.Take(data, c.applyFrame)
+	length, err := wal.EachFrame(data, c.applyFrame)
 	if err != nil {
 		return nil, err
 	}
-	c.position = wal.Place{File: file, LengthBytes: length}
+	c.position = wal.Position{File: file, LengthBytes: length}
 	return c, nil
 }
 
 // IsCurrent reports whether c is still up to date. Another process may have written since it was loaded.
-func (b *Inbox) Current(c *Contents) (bool, error) {
+func (b *Inbox) IsCurrent(c *Contents) (bool, error) {
 	if c.position.File == 0 {
 		n, err := b.files.Current()
 		return n == 0, err
@@ -171,7 +171,7 @@ func ignoreMissing(err error) error {
 }
 
 // Accept adds batches, durably and atomically. The caller must hold the intake's lock.
-func (b *Inbox) Accept(c *Contents, batches []*branch.Accepted) error {
+func (b *Inbox) Accept(c *Contents, batches []*branch.AcceptedBatch) error {
 	records := make([][]byte, len(batches))
 	for i, a := range batches {
 		records[i] = acceptedRecord(a)
@@ -186,7 +186,7 @@ func (b *Inbox) Accept(c *Contents, batches []*branch.Accepted) error {
 }
 
 // RecordOutcomes records the outcomes of batches, and compacts the file if it has grown large.
-func (b *Inbox) Settle(c *Contents, outcomes []Settled) error {
+func (b *Inbox) RecordOutcomes(c *Contents, outcomes []Outcome) error {
 	records := make([][]byte, len(outcomes))
 	for i := range outcomes {
 		records[i] = outcomeRecord(&outcomes[i])
@@ -198,11 +198,11 @@ func (b *Inbox) Settle(c *Contents, outcomes []Settled) error {
 	if c.position.LengthBytes < int64(max(compactBytes, 2*(c.OpenBytes+c.outcomeBytes))) {
 		return nil
 	}
-	return b.Condense(c)
+	return b.Compact(c)
 }
 
 // Compact rewrites the inbox into a new file with only the contents c. A file must already exist.
-func (b *Inbox) Condense(c *Contents) error {
+func (b *Inbox) Compact(c *Contents) error {
 	var data []byte
 	for i := range c.Settled {
 		data = appendRecords(data, outcomeRecord(&c.Settled[i]))
@@ -269,7 +269,7 @@ func appendRecords(data []byte, records ...[]byte) []byte {
 	return wal.Append(data, payload)
 }
 
-func acceptedRecord(a *branch.Accepted) []byte {
+func acceptedRecord(a *branch.AcceptedBatch) []byte {
 	f := make([]byte, 0, a.SizeBytes()+len(a.Receipt.Record)+256)
 	f = object.AppendUint(object.AppendArray(f, 6), recordAccepted)
 	f = object.AppendBytes(f, a.Record)
@@ -282,7 +282,7 @@ func acceptedRecord(a *branch.Accepted) []byte {
 	return object.AppendBytes(f, a.Receipt.Seal[:])
 }
 
-func outcomeRecord(s *Settled) []byte {
+func outcomeRecord(s *Outcome) []byte {
 	f := wal.Record(8, recordOutcome)
 	f = object.AppendBytes(f, s.Receipt.Record)
 	f = object.AppendBytes(f, s.Receipt.Seal[:])
@@ -310,7 +310,7 @@ func (c *Contents) applyFrame(payload []byte) error {
 	if r.Err() == nil && n == 0 {
 		r.Fail("frame without records")
 	}
-	var outcomes []Settled // consecutive outcomes, which are faster to apply together
+	var outcomes []Outcome // consecutive outcomes, which are faster to apply together
 	for ; n > 0 && r.Err() == nil; n-- {
 		elements := r.Array(8)
 		kind := r.UintMax(recordOutcome)
@@ -343,7 +343,7 @@ func (c *Contents) applyAccepted(r *object.Reader) {
 	if r.Err() != nil {
 		return
 	}
-	a, err := branch.ReadAccepted(record, seal, data)
+	a, err := branch.ReadAcceptedBatch(record, seal, data)
 	if err != nil {
 		r.Fail("%v", err)
 		return
@@ -355,8 +355,8 @@ func (c *Contents) applyAccepted(r *object.Reader) {
 	c.accept(a)
 }
 
-func readOutcome(r *object.Reader) Settled {
-	s := Settled{Receipt: readReceipt(r)}
+func readOutcome(r *object.Reader) Outcome {
+	s := Outcome{Receipt: readReceipt(r)}
 	if block := r.Bytes(object.HashSize); len(block) > 0 && r.Err() == nil {
 		h, err := object.HashFromBytes(block)
 		if err != nil || h.IsZero() {
@@ -382,14 +382,14 @@ func readReceipt(r *object.Reader) branch.PoolReceipt {
 	return receipt
 }
 
-func (c *Contents) accept(a *branch.Accepted) {
+func (c *Contents) accept(a *branch.AcceptedBatch) {
 	c.Open = append(c.Open, a)
 	c.OpenBytes += a.SizeBytes()
 	c.addRef(a.Batch.ID, 1, &a.Receipt)
 }
 
 // applyOutcomes moves batches from Open to Settled.
-func (c *Contents) applyOutcomes(all []Settled) {
+func (c *Contents) applyOutcomes(all []Outcome) {
 	if len(all) == 0 {
 		return
 	}
@@ -397,7 +397,7 @@ func (c *Contents) applyOutcomes(all []Settled) {
 	for i := range all {
 		gone[all[i].Receipt.Batch] = true
 	}
-	var open []*branch.Accepted // a new slice, since callers may still hold the old one
+	var open []*branch.AcceptedBatch // a new slice, since callers may still hold the old one
 	for _, a := range c.Open {
 		if !gone[a.Batch.ID] {
 			open = append(open, a)
@@ -415,7 +415,7 @@ func (c *Contents) applyOutcomes(all []Settled) {
 	for len(c.Settled) > maxOutcomes || c.outcomeBytes > maxOutcomeBytes && len(c.Settled) > 1 {
 		c.outcomeBytes -= len(outcomeRecord(&c.Settled[0]))
 		c.addRef(c.Settled[0].Receipt.Batch, -1, nil)
-		c.Settled[0] = Settled{} // release its memory; the array stays alive
+		c.Settled[0] = Outcome{} // release its memory; the array stays alive
 		c.Settled = c.Settled[1:]
 	}
 }

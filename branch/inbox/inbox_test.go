@@ -27,20 +27,20 @@ func inboxOf(t testing.TB, b *Inbox) *Contents {
 
 // sameInbox says whether two inboxes hold the same.
 func sameInbox(a, b *Contents) bool {
-	return slices.EqualFunc(a.Open, b.Open, func(x, y *branch.Accepted) bool {
+	return slices.EqualFunc(a.Open, b.Open, func(x, y *branch.AcceptedBatch) bool {
 		return bytes.Equal(acceptedRecord(x), acceptedRecord(y))
-	}) && slices.EqualFunc(a.Settled, b.Settled, func(x, y Settled) bool {
+	}) && slices.EqualFunc(a.Settled, b.Settled, func(x, y Outcome) bool {
 		return bytes.Equal(outcomeRecord(&x), outcomeRecord(&y))
 	}) && a.OpenBytes == b.OpenBytes && a.outcomeBytes == b.outcomeBytes
 }
 
 // someSubmissions are a few small batches with receipts.
-func someSubmissions(t testing.TB, n int) []*branch.Accepted {
+func someSubmissions(t testing.TB, n int) []*branch.AcceptedBatch {
 	t.Helper()
 	private := key.FromSeed([32]byte{1})
 	ada := branch.Signer{Identity: object.Identity{Key: private.Public()}, Private: private}
 
-	all := make([]*branch.Accepted, n)
+	all := make([]*branch.AcceptedBatch, n)
 	for i := range all {
 		chunk := object.NewChunkBuilder()
 		for j := range i + 1 {
@@ -53,7 +53,7 @@ func someSubmissions(t testing.TB, n int) []*branch.Accepted {
 			Chunks: []object.ChunkRef{{Hash: object.Sum(data), Count: count}},
 		}, ada)
 		must.Do(t, err)
-		all[i], err = branch.ReadAccepted(record, seal[:], [][]byte{data})
+		all[i], err = branch.ReadAcceptedBatch(record, seal[:], [][]byte{data})
 		must.Do(t, err)
 
 		all[i].Receipt, err = branch.SignPoolReceipt(&object.PoolReceipt{
@@ -71,7 +71,7 @@ func TestInboxesKeepWhatIsAccepted(t *testing.T) {
 	c := inboxOf(t, b)
 	must.Do(t, b.Accept(c, all[:2]))
 	must.Do(t, b.Accept(c, all[2:5]))
-	must.Do(t, b.Settle(c, []Settled{
+	must.Do(t, b.RecordOutcomes(c, []Outcome{
 		{Receipt: all[1].Receipt, Block: object.Hash{5}, Height: 3},
 		{Receipt: all[3].Receipt, Block: object.Hash{5}, Height: 3, Runs: []object.Run{{Count: 1, Verdict: object.VerdictNoop}}},
 		{Receipt: all[4].Receipt, Refusal: "too late"},
@@ -86,7 +86,7 @@ func TestInboxesKeepWhatIsAccepted(t *testing.T) {
 	if !sameInbox(inboxOf(t, b), c) {
 		t.Error("loaded, it holds something else")
 	}
-	must.Do(t, b.Condense(c))
+	must.Do(t, b.Compact(c))
 	if !sameInbox(inboxOf(t, b), c) {
 		t.Error("written anew, it holds something else")
 	}
@@ -102,7 +102,7 @@ func TestInboxesOfManyProcesses(t *testing.T) {
 	ours, theirs := New(fs, "inboxes/master"), New(fs, "inboxes/master")
 	before := inboxOf(t, ours)
 	current := func(c *Contents) bool {
-		yes, err := ours.Current(c)
+		yes, err := ours.IsCurrent(c)
 		must.Do(t, err)
 		return yes
 	}
@@ -120,7 +120,7 @@ func TestInboxesOfManyProcesses(t *testing.T) {
 		t.Error("another frame is not seen")
 	}
 	before = inboxOf(t, ours)
-	must.Do(t, theirs.Condense(c))
+	must.Do(t, theirs.Compact(c))
 	if current(before) || !current(c) {
 		t.Error("another file is not seen")
 	}
@@ -130,8 +130,8 @@ func TestInboxesForgetWhatIsSettled(t *testing.T) {
 	all := someSubmissions(t, 1)
 	c := &Contents{}
 	for i := range maxOutcomes + 10 {
-		s := Settled{Receipt: all[0].Receipt, Height: uint64(i), Block: object.Hash{1}}
-		c.applyOutcomes([]Settled{s})
+		s := Outcome{Receipt: all[0].Receipt, Height: uint64(i), Block: object.Hash{1}}
+		c.applyOutcomes([]Outcome{s})
 	}
 	if len(c.Settled) != maxOutcomes || c.Settled[0].Height != 10 {
 		t.Errorf("%d are kept, from %d on", len(c.Settled), c.Settled[0].Height)
@@ -154,16 +154,16 @@ func TestInboxesKnowReceipts(t *testing.T) {
 		return branch.PoolReceipt{PoolReceipt: &object.PoolReceipt{Batch: of, Position: uint64(n)}}
 	}
 	isOpen := func(id object.Hash) bool {
-		return slices.ContainsFunc(c.Open, func(a *branch.Accepted) bool { return a.Batch.ID == id })
+		return slices.ContainsFunc(c.Open, func(a *branch.AcceptedBatch) bool { return a.Batch.ID == id })
 	}
 	for n := range 20_000 {
 		if id := batch(); random.IntN(2) == 0 && !isOpen(id) {
-			c.accept(&branch.Accepted{Batch: branch.Batch{ID: id}, Receipt: receipt(id, n)})
+			c.accept(&branch.AcceptedBatch{Batch: branch.Batch{ID: id}, Receipt: receipt(id, n)})
 		}
 		if random.IntN(20) == 0 {
-			var settled []Settled
+			var settled []Outcome
 			for _, a := range c.Open[:random.IntN(len(c.Open)+1)] {
-				settled = append(settled, Settled{Receipt: a.Receipt})
+				settled = append(settled, Outcome{Receipt: a.Receipt})
 			}
 			c.applyOutcomes(settled)
 		}
@@ -198,7 +198,7 @@ func TestDamagedInboxesAreReported(t *testing.T) {
 	b := New(fs, "inboxes/master")
 	c := inboxOf(t, b)
 	must.Do(t, b.Accept(c, all[:1]))
-	must.Do(t, b.Settle(c, []Settled{{Receipt: all[0].Receipt, Block: object.Hash{5}, Height: 3}}))
+	must.Do(t, b.RecordOutcomes(c, []Outcome{{Receipt: all[0].Receipt, Block: object.Hash{5}, Height: 3}}))
 	last := c.position.LengthBytes
 	must.Do(t, b.Accept(c, all[1:]))
 	name := b.files.Name(1)
@@ -251,19 +251,19 @@ func TestInboxesSurviveCrashes(t *testing.T) {
 
 // crashing accepts and settles batches until something fails, and says how many were accepted
 // as far as it was told, and as far as it may be.
-func crashing(fs *faultfs.FS, all []*branch.Accepted) (told, handed int) {
+func crashing(fs *faultfs.FS, all []*branch.AcceptedBatch) (told, handed int) {
 	b := New(fs, "inboxes/master")
 	c, err := b.Load()
 	if err != nil {
 		return 0, 0
 	}
-	for _, group := range [][]*branch.Accepted{all[:1], all[1:3], all[3:4]} {
+	for _, group := range [][]*branch.AcceptedBatch{all[:1], all[1:3], all[3:4]} {
 		handed += len(group)
 		if b.Accept(c, group) != nil {
 			return told, handed
 		}
 		told = handed
-		if b.Settle(c, []Settled{{Receipt: group[0].Receipt, Block: object.Hash{5}, Height: 3}}) != nil || b.Condense(c) != nil {
+		if b.RecordOutcomes(c, []Outcome{{Receipt: group[0].Receipt, Block: object.Hash{5}, Height: 3}}) != nil || b.Compact(c) != nil {
 			return told, handed
 		}
 	}
@@ -276,9 +276,9 @@ func FuzzInbox(f *testing.F) {
 	for _, a := range all {
 		payload = append(payload, acceptedRecord(a)...)
 	}
-	payload = append(payload, outcomeRecord(&Settled{Receipt: all[1].Receipt, Block: object.Hash{5}, Height: 3, Runs: []object.Run{{Count: 1}}})...)
+	payload = append(payload, outcomeRecord(&Outcome{Receipt: all[1].Receipt, Block: object.Hash{5}, Height: 3, Runs: []object.Run{{Count: 1}}})...)
 	f.Add(payload)
-	f.Add(append(object.AppendArray(nil, 1), outcomeRecord(&Settled{Receipt: all[0].Receipt, Refusal: "late"})...))
+	f.Add(append(object.AppendArray(nil, 1), outcomeRecord(&Outcome{Receipt: all[0].Receipt, Refusal: "late"})...))
 	f.Fuzz(func(t *testing.T, payload []byte) {
 		c, err := parseInbox(1, wal.Append(nil, payload))
 		if err != nil {
@@ -291,7 +291,7 @@ func FuzzInbox(f *testing.F) {
 		if len(c.Open)+len(c.Settled) == 0 {
 			return
 		}
-		must.Do(t, b.Condense(c))
+		must.Do(t, b.Compact(c))
 		if !sameInbox(inboxOf(t, b), c) {
 			t.Error("written anew it holds something else")
 		}

@@ -7,7 +7,7 @@ import (
 )
 
 // At returns the contents that the journal had at position p.
-func (j *Journal) At(p wal.Place) (Contents, error) {
+func (j *Journal) At(p wal.Position) (Contents, error) {
 	if p.File == 0 {
 		return Contents{}, nil
 	}
@@ -28,7 +28,7 @@ func (j *Journal) At(p wal.Place) (Contents, error) {
 // Check reads a file as Load does, and also returns the length of its torn tail, which an interrupted update
 // leaves.
 func (j *Journal) Check(file uint64) (c Contents, tornBytes int64, err error) {
-	check := j.Wholeness()
+	check := j.TruncationCheck()
 	data, err := j.Read(file)
 	if err == nil {
 		c, err = parse(file, data)
@@ -46,7 +46,7 @@ func (j *Journal) Check(file uint64) (c Contents, tornBytes int64, err error) {
 
 // Repair salvages the readable part of a journal whose Load fails with wal.ErrDamaged. It returns nil if the
 // journal is not damaged.
-func (j *Journal) Mend() (*wal.Mended, error) {
+func (j *Journal) Repair() (*wal.RepairReport, error) {
 	_, err := j.Load()
-	return j.Log.Mend(err, func(n uint64, data []byte) error { _, err := parse(n, data); return err })
+	return j.Log.Repair(err, func(n uint64, data []byte) error { _, err := parse(n, data); return err })
 }

@@ -14,14 +14,14 @@ import (
 
 func TestPositionsLieWithinTheirFile(t *testing.T) {
 	j := &Journal{Log: wal.NewLog(memfs.New(), "pool")}
-	end, err := j.write(wal.Place{}, true, [][]byte{object.AppendHash(wal.Record(2, recordStart), object.Hash{1})})
+	end, err := j.write(wal.Position{}, true, [][]byte{object.AppendHash(wal.Record(2, recordStart), object.Hash{1})})
 	must.Do(t, err)
 	for beyond, want := range []error{nil, wal.ErrDamaged} {
-		at := wal.Place{File: end.File, LengthBytes: end.LengthBytes + int64(beyond)}
+		at := wal.Position{File: end.File, LengthBytes: end.LengthBytes + int64(beyond)}
 		if _, err := j.At(at); !errors.Is(err, want) {
 			t.Errorf("reading %d bytes beyond the end: error is %v, want %v", beyond, err, want)
 		}
-		if _, err := j.Return(at); !errors.Is(err, want) {
+		if _, err := j.Restore(at); !errors.Is(err, want) {
 			t.Errorf("restoring %d bytes beyond the end: error is %v, want %v", beyond, err, want)
 		}
 	}

@@ -53,18 +53,18 @@ func New(fs billy.Filesystem, folder string) *Journal {
 }
 
 // Commit identifies the batch and the block into which a journal's transactions were committed.
-type Sealed struct{ Batch, Block object.Hash }
+type Commit struct{ Batch, Block object.Hash }
 
 // Contents is the decoded state of a journal.
 type Contents struct {
-	Pending *branch.Pending // nil if there is no file
-	Sealed  *Sealed         // set if the last record says that the transactions were committed
-	Place   wal.Place
+	Pending *branch.PendingBatch // nil if there is no file
+	Sealed  *Commit              // set if the last record says that the transactions were committed
+	Place   wal.Position
 }
 
 // Load reads the current file.
 func (j *Journal) Load() (Contents, error) {
-	check := j.Wholeness()
+	check := j.TruncationCheck()
 	n, data, err := j.Newest()
 	if err != nil {
 		return Contents{}, err
@@ -84,11 +84,11 @@ func (j *Journal) Load() (Contents, error) {
 // parse decodes a file up to its end or a torn tail.
 func parse(file uint64, data []byte) (Contents, error) {
 	c := Contents{}
-	length, err := wal.Take(data, c.applyFrame)
+	length, err := wal.EachFrame(data, c.applyFrame)
 	if err != nil {
 		return Contents{}, err
 	}
-	c.Place = wal.Place{File: file, LengthBytes: length}
+	c.Place = wal.Position{File: file, LengthBytes: length}
 	return c, nil
 }
 
@@ -132,7 +132,7 @@ func (c *Contents) applyRecord(r *object.Reader) {
 	c.Sealed = nil
 	switch p := c.Pending; kind {
 	case recordStart:
-		c.Pending = &branch.Pending{Base: r.Hash(), Open: object.NewChunkBuilder()}
+		c.Pending = &branch.PendingBatch{Base: r.Hash(), Open: object.NewChunkBuilder()}
 	case recordAdd:
 		readAdd(r, p)
 	case recordChunk:
@@ -145,9 +145,9 @@ func (c *Contents) applyRecord(r *object.Reader) {
 			readLists(r, &p.Done)
 		}
 	case recordMove:
-		p.Base, p.Done = r.Hash(), branch.Done{}
+		p.Base, p.Done = r.Hash(), branch.PendingResult{}
 	case recordSealed:
-		c.Sealed = &Sealed{Batch: r.Hash(), Block: r.Hash()}
+		c.Sealed = &Commit{Batch: r.Hash(), Block: r.Hash()}
 	case recordTime:
 		p.TimeMillis, p.IsTimed = r.Uint(), r.UintMax(1) == 1
 	case recordValues:
@@ -157,7 +157,7 @@ func (c *Contents) applyRecord(r *object.Reader) {
 	}
 }
 
-func readAdd(r *object.Reader, p *branch.Pending) {
+func readAdd(r *object.Reader, p *branch.PendingBatch) {
 	for n := r.Array(object.MaxChunkNames); n > 0 && r.Err() == nil; n-- {
 		names := len(p.Open.Names())
 		if p.Open.Name(r.Text(object.MaxNameBytes)) != names {
@@ -171,8 +171,8 @@ func readAdd(r *object.Reader, p *branch.Pending) {
 	}
 }
 
-func readResult(r *object.Reader, p *branch.Pending) {
-	d := branch.Done{Count: r.Uint(), State: r.Hash()}
+func readResult(r *object.Reader, p *branch.PendingBatch) {
+	d := branch.PendingResult{Count: r.Uint(), State: r.Hash()}
 	tree, err := dtt.Decode(r.Bytes(wal.MaxBytes))
 	if r.Err() == nil && err != nil {
 		r.Fail("%v", err)
@@ -197,7 +197,7 @@ func readResult(r *object.Reader, p *branch.Pending) {
 	p.Done = d
 }
 
-func readLists(r *object.Reader, d *branch.Done) {
+func readLists(r *object.Reader, d *branch.PendingResult) {
 	lists, err := object.DecodeAccess(r.Bytes(object.MaxAccessBytes))
 	switch {
 	case r.Err() != nil:

@@ -23,7 +23,7 @@ import (
 )
 
 // clone returns a copy of a pool that can be changed by itself.
-func clone(p *branch.Pending) *branch.Pending {
+func clone(p *branch.PendingBatch) *branch.PendingBatch {
 	out := *p
 	out.Closed = slices.Clone(p.Closed)
 	out.Open = p.Open.Clone()
@@ -31,7 +31,7 @@ func clone(p *branch.Pending) *branch.Pending {
 }
 
 // samePool says whether two pools hold the same.
-func samePool(a, b *branch.Pending) bool {
+func samePool(a, b *branch.PendingBatch) bool {
 	if a == nil || b == nil {
 		return a == b
 	}
@@ -40,19 +40,19 @@ func samePool(a, b *branch.Pending) bool {
 		slices.Equal(a.Done.Runs, b.Done.Runs) && bytes.Equal(a.Done.Receipts.Encode(), b.Done.Receipts.Encode()))
 }
 
-func emptyPool(base byte) *branch.Pending {
-	return &branch.Pending{Base: object.Hash{base}, Open: object.NewChunkBuilder()}
+func emptyPool(base byte) *branch.PendingBatch {
+	return &branch.PendingBatch{Base: object.Hash{base}, Open: object.NewChunkBuilder()}
 }
 
-func addTo(p *branch.Pending, name string, payload ...byte) {
+func addTo(p *branch.PendingBatch, name string, payload ...byte) {
 	p.Open.Name(name)
 	p.Open.Add(&object.Transaction{Payload: payload})
 }
 
 // execute notes everything in a pool as done.
-func execute(p *branch.Pending, state byte) {
+func execute(p *branch.PendingBatch, state byte) {
 	n := p.Count()
-	p.Done = branch.Done{Count: n, State: object.Hash{state}, Tree: dtt.Serial(int(n)), Runs: []object.Run{{Count: n}}}
+	p.Done = branch.PendingResult{Count: n, State: object.Hash{state}, Tree: dtt.Serial(int(n)), Runs: []object.Run{{Count: n}}}
 	p.Done.Receipts.Add(n, object.Receipt{Cost: uint64(state)})
 }
 
@@ -78,13 +78,13 @@ func TestJournalKeepsThePool(t *testing.T) {
 	rng := random.New(t)
 	for range 60 {
 		j := New(memfs.New(), "pools/master")
-		if c := load(t, j); c.Pending != nil || c.Place != (wal.Place{}) {
+		if c := load(t, j); c.Pending != nil || c.Place != (wal.Position{}) {
 			t.Fatalf("a journal that is not there holds %+v", c)
 		}
 		type moment struct {
-			place  wal.Place
-			pool   *branch.Pending
-			sealed *Sealed
+			place  wal.Position
+			pool   *branch.PendingBatch
+			sealed *Commit
 		}
 		past := []moment{{}}
 		for range 25 {
@@ -108,11 +108,11 @@ func TestJournalKeepsThePool(t *testing.T) {
 				now.place, err = j.Update(c, p)
 			case 2:
 				if base := (object.Hash{byte(rng.IntN(3))}); base != p.Base {
-					p.Base, p.Done = base, branch.Done{}
+					p.Base, p.Done = base, branch.PendingResult{}
 				}
 				now.place, err = j.Update(c, p)
 			case 3:
-				now.sealed = &Sealed{Batch: object.Hash{1}, Block: object.Hash{byte(rng.IntN(9))}}
+				now.sealed = &Commit{Batch: object.Hash{1}, Block: object.Hash{byte(rng.IntN(9))}}
 				if c.Pending == nil || c.Sealed != nil {
 					continue
 				}
@@ -121,7 +121,7 @@ func TestJournalKeepsThePool(t *testing.T) {
 			case 4, 5: // only some files stay
 				back := past[max(0, len(past)-wal.KeptFiles/2)+rng.IntN(min(len(past), wal.KeptFiles/2))]
 				now.pool, now.sealed = back.pool, back.sealed
-				now.place, err = j.Return(back.place)
+				now.place, err = j.Restore(back.place)
 			default:
 				for range 1 + rng.IntN(3) {
 					addTo(p, fmt.Sprint("name", rng.IntN(4)), byte(rng.IntN(256)))
@@ -151,7 +151,7 @@ func TestJournalKeepsThePool(t *testing.T) {
 }
 
 // written is a journal whose file has so many updates, and the lengths after each.
-func written(t testing.TB, fs billy.Filesystem) (j *Journal, lengths []int64, pools []*branch.Pending) {
+func written(t testing.TB, fs billy.Filesystem) (j *Journal, lengths []int64, pools []*branch.PendingBatch) {
 	t.Helper()
 	j = New(fs, "pool")
 	p := emptyPool(7)
@@ -240,11 +240,11 @@ func TestDamagedJournalsAreReported(t *testing.T) {
 			}
 		}
 	}
-	_, err := j.At(wal.Place{File: 1, LengthBytes: int64(len(data)) + 1})
+	_, err := j.At(wal.Position{File: 1, LengthBytes: int64(len(data)) + 1})
 	if !errors.Is(err, wal.ErrDamaged) {
 		t.Errorf("a place beyond the end: %v", err)
 	}
-	if _, err := j.Return(wal.Place{File: 1, LengthBytes: int64(len(data)) + 1}); !errors.Is(err, wal.ErrDamaged) {
+	if _, err := j.Restore(wal.Position{File: 1, LengthBytes: int64(len(data)) + 1}); !errors.Is(err, wal.ErrDamaged) {
 		t.Errorf("return beyond the end: %v", err)
 	}
 }
@@ -254,7 +254,7 @@ func TestSenselessRecordsAreRefused(t *testing.T) {
 	start := object.AppendHash(wal.Record(2, recordStart), object.Hash{1})
 	add := append(object.AppendArray(wal.Record(3, recordAdd), 1), object.AppendArray(object.AppendText(nil, "n"), 0)...)
 	done := func(count uint64, tree int, runs, receipts uint64) []byte {
-		d := branch.Done{Count: count, Tree: dtt.Serial(tree)}
+		d := branch.PendingResult{Count: count, Tree: dtt.Serial(tree)}
 		if runs > 0 {
 			d.Runs = []object.Run{{Count: runs}}
 		}
@@ -315,16 +315,16 @@ func TestAppendingDoesNotRewrite(t *testing.T) {
 
 // A pool that is not what it was with something added begins a new file.
 func TestAPoolThatIsAnotherBeginsAnew(t *testing.T) {
-	for name, change := range map[string]func(p *branch.Pending){
-		"fewer transactions": func(p *branch.Pending) { p.Open = object.NewChunkBuilder(); addTo(p, "x", 1) },
-		"other names": func(p *branch.Pending) {
+	for name, change := range map[string]func(p *branch.PendingBatch){
+		"fewer transactions": func(p *branch.PendingBatch) { p.Open = object.NewChunkBuilder(); addTo(p, "x", 1) },
+		"other names": func(p *branch.PendingBatch) {
 			p.Open = object.NewChunkBuilder()
 			addTo(p, "x", 1)
 			addTo(p, "y", 1)
 			addTo(p, "z", 1)
 		},
-		"fewer chunks": func(p *branch.Pending) { p.Closed, p.Done = nil, branch.Done{} },
-		"other chunks": func(p *branch.Pending) { p.Closed = []object.ChunkRef{{Hash: object.Hash{9}, Count: 3}} },
+		"fewer chunks": func(p *branch.PendingBatch) { p.Closed, p.Done = nil, branch.PendingResult{} },
+		"other chunks": func(p *branch.PendingBatch) { p.Closed = []object.ChunkRef{{Hash: object.Hash{9}, Count: 3}} },
 	} {
 		fs := memfs.New()
 		j, _, _ := written(t, fs)
@@ -346,7 +346,7 @@ func TestFramesHaveALimit(t *testing.T) {
 	j := New(fs, "pool")
 	start := object.AppendHash(wal.Record(2, recordStart), object.Hash{1})
 	huge := make([]byte, wal.MaxBytes)
-	_, err := j.write(wal.Place{}, true, [][]byte{start, append(wal.Record(6, recordDone), huge...)})
+	_, err := j.write(wal.Position{}, true, [][]byte{start, append(wal.Record(6, recordDone), huge...)})
 	must.Do(t, err)
 	before := load(t, j)
 	if !samePool(before.Pending, emptyPool(1)) {
@@ -366,18 +366,18 @@ func TestFramesHaveALimit(t *testing.T) {
 // An update that fails half-way has changed nothing, whether it goes on with a file or
 // begins one.
 func TestFailedWritesChangeNothing(t *testing.T) {
-	for what, act := range map[string]func(j *Journal, c Contents, to wal.Place) error{
-		"write to update": func(j *Journal, c Contents, _ wal.Place) error {
+	for what, act := range map[string]func(j *Journal, c Contents, to wal.Position) error{
+		"write to update": func(j *Journal, c Contents, _ wal.Position) error {
 			p := clone(c.Pending)
 			addTo(p, "more", 1)
 			_, err := j.Update(c, p)
 			return err
 		},
-		"write to seal":    func(j *Journal, c Contents, _ wal.Place) error { return j.MarkSealed(c, Sealed{}) },
-		"write to return":  func(j *Journal, _ Contents, to wal.Place) error { _, err := j.Return(to); return err },
-		"rename to return": func(j *Journal, _ Contents, to wal.Place) error { _, err := j.Return(to); return err },
-		"rename to empty":  func(j *Journal, _ Contents, _ wal.Place) error { _, err := j.Return(wal.Place{}); return err },
-		"rename to begin anew": func(j *Journal, c Contents, _ wal.Place) error {
+		"write to seal":    func(j *Journal, c Contents, _ wal.Position) error { return j.MarkSealed(c, Commit{}) },
+		"write to return":  func(j *Journal, _ Contents, to wal.Position) error { _, err := j.Restore(to); return err },
+		"rename to return": func(j *Journal, _ Contents, to wal.Position) error { _, err := j.Restore(to); return err },
+		"rename to empty":  func(j *Journal, _ Contents, _ wal.Position) error { _, err := j.Restore(wal.Position{}); return err },
+		"rename to begin anew": func(j *Journal, c Contents, _ wal.Position) error {
 			_, err := j.Update(c, emptyPool(3))
 			return err
 		},
@@ -386,7 +386,7 @@ func TestFailedWritesChangeNothing(t *testing.T) {
 		j, lengths, pools := written(t, fs)
 		c := load(t, j)
 		fs.fail, _, _ = strings.Cut(what, " ")
-		err := act(j, c, wal.Place{File: 1, LengthBytes: lengths[1]})
+		err := act(j, c, wal.Position{File: 1, LengthBytes: lengths[1]})
 		fs.fail = ""
 		if !errors.Is(err, io.ErrShortWrite) {
 			t.Errorf("%s: error is %v", what, err)

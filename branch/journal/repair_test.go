@@ -23,20 +23,20 @@ func TestMend(t *testing.T) {
 		bad := slices.Clone(data)
 		bad[bit/8] ^= 1 << (bit % 8)
 		must.Do(t, util.WriteFile(fs, name, bad, 0o644))
-		m, err := j.Mend()
+		m, err := j.Repair()
 		must.Do(t, err)
 		if m == nil || m.LostBytes != 0 || !samePool(load(t, j).Pending, pools[len(pools)-1]) {
 			t.Fatalf("bit %d: %+v", bit, m)
 		}
 	}
-	if m, err := j.Mend(); m != nil || err != nil {
+	if m, err := j.Repair(); m != nil || err != nil {
 		t.Fatalf("a sound pool is mended: %+v, %v", m, err)
 	}
 	for n := int(lengths[0]); n < len(data); n++ {
 		fs := memfs.New()
 		j, _, _ := written(t, fs)
 		must.Do(t, util.WriteFile(fs, name, data[:n], 0o644))
-		m, err := j.Mend()
+		m, err := j.Repair()
 		must.Do(t, err)
 		whole := before(lengths, n)
 		if m == nil || m.LostBytes != int64(len(data))-lengths[whole-1] || !samePool(load(t, j).Pending, pools[whole-1]) {
@@ -50,7 +50,7 @@ func TestMend(t *testing.T) {
 	if _, err := j.Load(); !errors.Is(err, wal.ErrDamaged) {
 		t.Fatalf("a pool without its file: %v", err)
 	}
-	if m, err := j.Mend(); err != nil || m.LostBytes != int64(len(data)) || load(t, j).Pending != nil {
+	if m, err := j.Repair(); err != nil || m.LostBytes != int64(len(data)) || load(t, j).Pending != nil {
 		t.Fatalf("a pool without its file becomes %+v, %v", m, err)
 	}
 }

@@ -12,21 +12,21 @@ import (
 
 // Update durably appends the difference between c, the loaded contents, and p, and returns the new position.
 // The caller must hold the repository's lock.
-func (j *Journal) Update(c Contents, p *branch.Pending) (wal.Place, error) {
+func (j *Journal) Update(c Contents, p *branch.PendingBatch) (wal.Position, error) {
 	var records [][]byte
 	before := c.Pending
 	p.Values = p.Values || object.NameStored(p.Open.Names())
 	fresh := before == nil || c.Sealed != nil || !extends(p, before)
 	if fresh {
 		records = append(records, object.AppendHash(wal.Record(2, recordStart), p.Base))
-		before = &branch.Pending{Base: p.Base, Open: object.NewChunkBuilder()}
+		before = &branch.PendingBatch{Base: p.Base, Open: object.NewChunkBuilder()}
 	}
 	done := before.Done
 	// A move record discards the stored result. That is also needed if the time has changed, unless p has
 	// kept the result.
 	if before.Base != p.Base || before.TimeMillis != p.TimeMillis && done.Count > 0 && (before.IsTimed || p.Done.Count != done.Count) {
 		records = append(records, object.AppendHash(wal.Record(2, recordMove), p.Base))
-		done = branch.Done{}
+		done = branch.PendingResult{}
 	}
 	if before.TimeMillis != p.TimeMillis || before.IsTimed != p.IsTimed {
 		records = append(records, timeRecord(p))
@@ -51,7 +51,7 @@ func (j *Journal) Update(c Contents, p *branch.Pending) (wal.Place, error) {
 }
 
 // extends reports whether p equals before or only adds to it.
-func extends(p *branch.Pending, before *branch.Pending) bool {
+func extends(p *branch.PendingBatch, before *branch.PendingBatch) bool {
 	n := len(before.Closed)
 	if n > len(p.Closed) || !slices.Equal(p.Closed[:n], before.Closed) || before.Values && !p.Values || before.Calls != nil && p.Calls == nil {
 		return false
@@ -63,7 +63,7 @@ func extends(p *branch.Pending, before *branch.Pending) bool {
 
 // write appends records as one frame. A result record is only a cache, and is omitted if it would make the
 // frame too large.
-func (j *Journal) write(at wal.Place, fresh bool, records [][]byte) (wal.Place, error) {
+func (j *Journal) write(at wal.Position, fresh bool, records [][]byte) (wal.Position, error) {
 	if len(records) == 0 {
 		return j.Append(at, fresh, nil)
 	}
@@ -79,7 +79,7 @@ func (j *Journal) write(at wal.Place, fresh bool, records [][]byte) (wal.Place, 
 		return j.write(at, fresh, records[:len(records)-1])
 	}
 	if sizeBytes+wal.HeadBytes > wal.MaxBytes || len(records) > maxRecords {
-		return wal.Place{}, fmt.Errorf("pool: %d records of %d bytes at once are more than it takes", len(records), sizeBytes)
+		return wal.Position{}, fmt.Errorf("pool: %d records of %d bytes at once are more than it takes", len(records), sizeBytes)
 	}
 	payload := object.AppendArray(make([]byte, 0, sizeBytes+9), len(records))
 	for _, r := range records {
@@ -95,7 +95,7 @@ func needsVersion2(record []byte) bool {
 
 // addRecord returns the record for the open transactions and names that p has and before lacks, or nil if
 // there are none.
-func addRecord(before, p *branch.Pending) []byte {
+func addRecord(before, p *branch.PendingBatch) []byte {
 	names, count := before.Open.Names(), before.Open.Count()
 	if len(p.Closed) > len(before.Closed) {
 		names, count = nil, 0
@@ -117,7 +117,7 @@ func addRecord(before, p *branch.Pending) []byte {
 	return f
 }
 
-func timeRecord(p *branch.Pending) []byte {
+func timeRecord(p *branch.PendingBatch) []byte {
 	timed := uint64(0)
 	if p.IsTimed {
 		timed = 1
@@ -125,7 +125,7 @@ func timeRecord(p *branch.Pending) []byte {
 	return object.AppendUint(object.AppendUint(wal.Record(3, recordTime), p.TimeMillis), timed)
 }
 
-func doneRecord(d *branch.Done) []byte {
+func doneRecord(d *branch.PendingResult) []byte {
 	kind := recordDone
 	if d.IsOpaque {
 		kind = recordDoneOpaque
@@ -147,7 +147,7 @@ func doneRecord(d *branch.Done) []byte {
 
 // MarkSealed records that all transactions of c went into a block. It is called before the branch moves to
 // the block, and the record has no effect until the branch has moved.
-func (j *Journal) MarkSealed(c Contents, s Sealed) error {
+func (j *Journal) MarkSealed(c Contents, s Commit) error {
 	if c.Pending == nil || c.Sealed != nil {
 		return nil
 	}
@@ -158,20 +158,20 @@ func (j *Journal) MarkSealed(c Contents, s Sealed) error {
 
 // Restore starts a new file with the contents that the journal had at position to. Later updates stay in the
 // old file, and can be restored in turn.
-func (j *Journal) Return(to wal.Place) (wal.Place, error) {
+func (j *Journal) Restore(to wal.Position) (wal.Position, error) {
 	now, err := j.Current()
 	if err != nil || to.File == 0 && now == 0 {
-		return wal.Place{}, err
+		return wal.Position{}, err
 	}
 	var data []byte
 	if to.File != 0 {
 		if data, err = j.Read(to.File); err != nil {
-			return wal.Place{}, err
+			return wal.Position{}, err
 		}
 		if int64(len(data)) < to.LengthBytes {
-			return wal.Place{}, fmt.Errorf("%s: %w: it is shorter than it was", j.Name(to.File), wal.ErrDamaged)
+			return wal.Position{}, fmt.Errorf("%s: %w: it is shorter than it was", j.Name(to.File), wal.ErrDamaged)
 		}
 		data = data[:to.LengthBytes]
 	}
-	return j.Append(wal.Place{File: now}, true, data)
+	return j.Append(wal.Position{File: now}, true, data)
 }

@@ -48,7 +48,7 @@ func Append(dst, payload []byte) []byte {
 }
 
 // FindNextFrame returns the offset of the first intact frame after the first byte of data, or -1.
-func Following(data []byte) int {
+func FindNextFrame(data []byte) int {
 	for i := 1; i < len(data)-HeadBytes; i++ {
 		// Every payload begins with an array, so most offsets need no checksum.
 		if data[i+HeadBytes]&majorArray != majorArray {

@@ -33,7 +33,7 @@ func TestDamageIsToldFromATornTail(t *testing.T) {
 		{"malformed payload", nil, object.ErrMalformed, 0, wal.ErrDamaged},
 		{"payload of a later version", nil, object.ErrLater, 0, object.ErrLater},
 	} {
-		got, err := wal.Take(slices.Concat(frame, test.second), func([]byte) error { return test.refusal })
+		got, err := wal.EachFrame(slices.Concat(frame, test.second), func([]byte) error { return test.refusal })
 		isDamage := errors.Is(test.want, wal.ErrDamaged)
 		if got != int64(test.lengthBytes) || !errors.Is(err, test.want) || errors.Is(err, wal.ErrDamaged) != isDamage {
 			t.Errorf("%s: %d bytes, %v, want %d, %v", test.name, got, err, test.lengthBytes, test.want)
@@ -54,13 +54,13 @@ func TestReadsReachTheDurableLength(t *testing.T) {
 	log := wal.NewLog(memfs.New(), "pool")
 	end, err := log.Begin(wal.Append(nil, wal.Record(1, 1)))
 	must.Do(t, err)
-	for read, want := range map[wal.Place]error{
+	for read, want := range map[wal.Position]error{
 		end:                  nil,
 		{File: end.File + 1}: nil,
 		{File: end.File, LengthBytes: end.LengthBytes - 1}: wal.ErrDamaged,
 		{}: wal.ErrDamaged,
 	} {
-		if err := log.Wholeness()(read); !errors.Is(err, want) {
+		if err := log.TruncationCheck()(read); !errors.Is(err, want) {
 			t.Errorf("read up to %+v: error is %v, want %v", read, err, want)
 		}
 	}
@@ -79,7 +79,7 @@ func TestOnlyDamageIsRepaired(t *testing.T) {
 	log := wal.NewLog(memfs.New(), "pool")
 	_, err := log.Begin(wal.Append(nil, wal.Record(1, 1)))
 	must.Do(t, err)
-	report, err := log.Mend(object.ErrLater, func(uint64, []byte) error { return nil })
+	report, err := log.Repair(object.ErrLater, func(uint64, []byte) error { return nil })
 	if report != nil || !errors.Is(err, object.ErrLater) {
 		t.Errorf("report is %+v, error is %v, want %v", report, err, object.ErrLater)
 	}

@@ -28,7 +28,7 @@ type Log struct {
 func NewLog(fs billy.Filesystem, folder string) Log { return Log{fs: fs, folder: folder} }
 
 // Position is the end of a frame in a log. The zero Position is the empty log.
-type Place struct {
+type Position struct {
 	File        uint64 `json:"file"`
 	LengthBytes int64  `json:"length"`
 }
@@ -69,7 +69,7 @@ func (l Log) Newest() (n uint64, data []byte, err error) {
 }
 
 // Append durably writes the frames in data at position at or, if fresh is set, into a new file.
-func (l Log) Append(at Place, fresh bool, data []byte) (Place, error) {
+func (l Log) Append(at Position, fresh bool, data []byte) (Position, error) {
 	if fresh {
 		return l.Begin(data)
 	}
@@ -78,7 +78,7 @@ func (l Log) Append(at Place, fresh bool, data []byte) (Place, error) {
 	}
 	f, err := l.fs.OpenFile(l.Name(at.File), os.O_RDWR, 0o644)
 	if err != nil {
-		return Place{}, err
+		return Position{}, err
 	}
 	defer f.Close()
 	end, err := f.Seek(0, io.SeekEnd)
@@ -88,12 +88,12 @@ func (l Log) Append(at Place, fresh bool, data []byte) (Place, error) {
 		}
 	}
 	if err != nil {
-		return Place{}, err
+		return Position{}, err
 	}
 	if err := write(f, data); err != nil {
 		// Readers would treat the partial write as a torn tail, but try to remove it now.
 		_ = f.Truncate(at.LengthBytes)
-		return Place{}, err
+		return Position{}, err
 	}
 	at.LengthBytes += int64(len(data))
 	l.NoteDurable(at.File, at.LengthBytes)
@@ -104,22 +104,22 @@ func (l Log) Append(at Place, fresh bool, data []byte) (Place, error) {
 const KeptFiles = 16
 
 // Begin atomically creates a new current file with the frames in data.
-func (l Log) Begin(data []byte) (Place, error) {
+func (l Log) Begin(data []byte) (Position, error) {
 	newest, err := l.Current()
 	if err != nil {
-		return Place{}, err
+		return Position{}, err
 	}
 	if err := l.fs.MkdirAll(l.folder, 0o755); err != nil {
-		return Place{}, err
+		return Position{}, err
 	}
-	at := Place{File: newest + 1, LengthBytes: int64(len(data))}
+	at := Position{File: newest + 1, LengthBytes: int64(len(data))}
 	name := l.Name(at.File)
 	if err = create(l.fs, name+tempSuffix, data); err == nil {
 		err = l.fs.Rename(name+tempSuffix, name)
 	}
 	if err != nil {
 		_ = l.fs.Remove(name + tempSuffix)
-		return Place{}, err
+		return Position{}, err
 	}
 	if at.File > KeptFiles {
 		_ = l.fs.Remove(l.Name(at.File - KeptFiles)) // already gone, or left for a later clean-up
@@ -148,12 +148,12 @@ func (l Log) Remove(file uint64) error {
 
 // EachFrame calls take with the payload of each frame, up to the end or a torn tail, and returns the length
 // of these frames. An error from take is reported as ErrDamaged, unless it wraps object.ErrLater.
-func Take(data []byte, take func(payload []byte) error) (lengthBytes int64, err error) {
+func EachFrame(data []byte, take func(payload []byte) error) (lengthBytes int64, err error) {
 	for {
 		rest := data[lengthBytes:]
 		payload, size := Next(rest)
 		if payload == nil {
-			if Following(rest) >= 0 {
+			if FindNextFrame(rest) >= 0 {
 				return 0, fmt.Errorf("%w at byte %d: a frame cannot be read, and others follow", ErrDamaged, lengthBytes)
 			}
 			return lengthBytes, nil

@@ -9,7 +9,7 @@ import (
 )
 
 // RepairReport describes the repair of a damaged log.
-type Mended struct {
+type RepairReport struct {
 	File      string // the damaged file
 	LostBytes int64  // unreadable bytes; 0 if correcting flipped bits was enough
 	Kept      string // new name of the damaged file, if anything was lost
@@ -17,7 +17,7 @@ type Mended struct {
 
 // Repair repairs the current file if fault wraps ErrDamaged, and otherwise returns fault. It keeps the
 // longest prefix of the readable frames that check accepts.
-func (l Log) Mend(fault error, check func(file uint64, data []byte) error) (*Mended, error) {
+func (l Log) Repair(fault error, check func(file uint64, data []byte) error) (*RepairReport, error) {
 	if !errors.Is(fault, ErrDamaged) {
 		return nil, fault
 	}
@@ -29,14 +29,14 @@ func (l Log) Mend(fault error, check func(file uint64, data []byte) error) (*Men
 	if file > n { // the whole file is missing
 		err := create(l.fs, l.Name(file+1), nil) // the operation log has no position in this file
 		l.NoteDurable(file+1, 0)
-		return &Mended{File: l.Name(file), LostBytes: length}, err
+		return &RepairReport{File: l.Name(file), LostBytes: length}, err
 	}
 	data, err := l.Read(n)
 	if err != nil {
 		return nil, err
 	}
-	out := &Mended{File: l.Name(n)}
-	readable, _, lost := Readable(data)
+	out := &RepairReport{File: l.Name(n)}
+	readable, _, lost := Salvage(data)
 	for len(readable) > 0 && check(n, bytes.Join(readable, nil)) != nil { // the last frame depends on a lost one
 		last := len(readable) - 1
 		readable, lost = readable[:last], lost+int64(len(readable[last]))
@@ -57,9 +57,9 @@ func (l Log) Mend(fault error, check func(file uint64, data []byte) error) (*Men
 
 // TruncationCheck reads the log's durable length, and returns a function that fails with ErrDamaged if a read
 // ends before it. It must be called before the read, since another process may append meanwhile.
-func (l Log) Wholeness() func(read Place) error {
+func (l Log) TruncationCheck() func(read Position) error {
 	file, length := l.durable()
-	return func(read Place) error {
+	return func(read Position) error {
 		if file < read.File || file == read.File && length <= read.LengthBytes {
 			return nil
 		}

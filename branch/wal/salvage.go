@@ -9,7 +9,7 @@ import (
 
 // Salvage returns the readable frames of a damaged file. bits counts the frames in which it has corrected a
 // flipped bit, and lostBytes the bytes that it has skipped.
-func Readable(data []byte) (frames [][]byte, bits int, lostBytes int64) {
+func Salvage(data []byte) (frames [][]byte, bits int, lostBytes int64) {
 	for len(data) > 0 {
 		if payload, size := Next(data); payload != nil {
 			frames, data = append(frames, data[:size]), data[size:]
@@ -20,7 +20,7 @@ func Readable(data []byte) (frames [][]byte, bits int, lostBytes int64) {
 			frames, data = append(frames, frame), data[len(frame):]
 			continue
 		}
-		next := Following(data)
+		next := FindNextFrame(data)
 		if next < 0 {
 			next = len(data)
 		}

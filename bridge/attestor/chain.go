@@ -30,7 +30,7 @@ func openChain(ctx context.Context, r *round, req Request) (subject, error) {
 }
 
 // verify checks the last header, whose hash covers all before it. The contract checks that they form a chain.
-func (c chain) verify(ctx context.Context, body []byte) (witness.Word, error) {
+func (c chain) verify(ctx context.Context, body []byte) (witness.VoteKind, error) {
 	if len(body) == 0 || len(body)%block.HeaderBytes != 0 {
 		return witness.No, nil
 	}
@@ -51,7 +51,7 @@ func (c chain) verify(ctx context.Context, body []byte) (witness.Word, error) {
 }
 
 func (c chain) newStatements(ctx context.Context, _ Request) ([][]byte, error) {
-	headers, last, err := c.node.News(ctx)
+	headers, last, err := c.node.NewHeaders(ctx)
 	if last == nil {
 		return nil, err
 	}

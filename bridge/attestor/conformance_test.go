@@ -69,9 +69,9 @@ func TestEveryKindConforms(t *testing.T) {
 	}
 }
 
-// tapped is a door that remembers the proof of the last quote.
+// tapped is an API that remembers the proof of the last quote.
 type tapped struct {
-	repo.Door
+	repo.API
 	proof []byte
 }
 
@@ -79,19 +79,19 @@ func (d *tapped) SubmitLines(ctx context.Context, in io.Reader, req repo.SubmitR
 	if call := req.Transactions[0][0].Call; call.Function == "quote" {
 		d.proof, _ = value.AsBytes(call.Args[1])
 	}
-	return d.Door.SubmitLines(ctx, in, req)
+	return d.API.SubmitLines(ctx, in, req)
 }
 
 func conform(t *testing.T, s *shop, o other) {
-	door, quoted := &tapped{Door: s.Client.Door}, o.link+"."+o.table
-	s.Client.Door = door
+	api, quoted := &tapped{API: s.Client.API}, o.link+"."+o.table
+	s.Client.API = api
 	again := func(proof []byte) error {
 		return s.Client.Submit(t.Context(), "Again", links.CallOf("quote", o.link, proof))
 	}
 
 	// A row lands in a table that contracts read and nobody writes, with the block that it is from.
 	o.quote(7)
-	first, proof := s.Linked(o.link), door.proof
+	first, proof := s.Linked(o.link), api.proof
 	s.Set("reader", "CREATE FUNCTION total() AS RETURN (SELECT sum("+o.column+") FROM \""+quoted+"\"); END;")
 	total := func() string {
 		answer, err := s.Do("reader.total")

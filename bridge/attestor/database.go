@@ -32,7 +32,7 @@ func openDatabase(r *round) (subject, error) {
 }
 
 // verify reads the same rows, and compares the statement that it would make of them.
-func (d database) verify(ctx context.Context, body []byte) (witness.Word, error) {
+func (d database) verify(ctx context.Context, body []byte) (witness.VoteKind, error) {
 	stated, err := witness.DecodeRows(body)
 	if err != nil {
 		return witness.No, nil
@@ -46,7 +46,7 @@ func (d database) verify(ctx context.Context, body []byte) (witness.Word, error)
 	switch {
 	case err == nil && bytes.Equal(seen, body):
 		return witness.Yes, nil
-	case err == nil, errors.Is(err, repo.ErrNoTable), errors.Is(err, links.ErrNoKey), errors.Is(err, ErrValue), sqlsource.IsAboutValues(err):
+	case err == nil, errors.Is(err, repo.ErrNoTable), errors.Is(err, links.ErrNoKey), errors.Is(err, ErrValue), sqlsource.IsDataError(err):
 		return witness.No, nil
 	}
 	return "", err

@@ -39,13 +39,13 @@ func IsAddress(address string) bool {
 
 // Discover fills in the kind, the lineage and the trust of a link to the database or the Bitcoin node at an
 // address. It asks a node for the tip of its chain; a database need not be reachable.
-func Meet(ctx context.Context, address string, l *link.Link, t *witness.Trust) error {
+func Discover(ctx context.Context, address string, l *link.Link, t *witness.Trust) error {
 	if !IsDatabase(address) {
-		node, err := bitcoinnode.At(address)
+		node, err := bitcoinnode.New(address)
 		if err != nil {
 			return err
 		}
-		return node.Meet(ctx, l, t)
+		return node.Discover(ctx, l, t)
 	}
 
 	// A database has no lineage. This one stays if the link is removed and added again, and so do the ids of

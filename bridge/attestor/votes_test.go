@@ -34,13 +34,13 @@ func (s *shop) lineage() object.Hash {
 }
 
 // sign returns the key of somebody, and their signature of a word.
-func (s *shop) sign(who string, word witness.Word, about *witness.Statement) (key, signature lang.Value) {
-	signed := repotest.Key(who).Sign(witness.Domain, s.lineage(), word.About(about.ID()))
+func (s *shop) sign(who string, word witness.VoteKind, about *witness.Statement) (key, signature lang.Value) {
+	signed := repotest.Key(who).Sign(witness.Domain, s.lineage(), word.SigningHash(about.ID()))
 	return link.Text(repotest.Key(who).Public().String()), lang.OfBytes(string(signed[:]))
 }
 
 // say hands in a word without a look.
-func (s *shop) say(who string, word witness.Word, about *witness.Statement) error {
+func (s *shop) say(who string, word witness.VoteKind, about *witness.Statement) error {
 	key, signature := s.sign(who, word, about)
 	call := links.Call{Function: "vote", Args: []lang.Value{link.Text(about.Link), link.Hex(about.ID()), key, link.Text(string(word)), signature}}
 	if word == witness.Proposed {
@@ -60,7 +60,7 @@ func TestTwoThirdsAreNotEnough(t *testing.T) {
 	wantError(t, s.say("mallory", witness.Yes, b.Statement), "not a witness")
 	wantError(t, s.Client.Submit(t.Context(), "Early", links.CallOf("quote", "bank", b.Encode())), "have not passed")
 	carol, _ := s.sign("carol", witness.Yes, b.Statement)
-	for who, word := range map[string]witness.Word{"ada": witness.Yes, "carol": witness.No} {
+	for who, word := range map[string]witness.VoteKind{"ada": witness.Yes, "carol": witness.No} {
 		_, signature := s.sign(who, word, b.Statement)
 		args := []lang.Value{link.Text("bank"), link.Hex(b.ID()), carol, link.Text("yes"), signature}
 		wantError(t, s.Client.Submit(t.Context(), "Forged", links.Call{Function: "vote", Args: args}), "is not valid")

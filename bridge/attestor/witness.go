@@ -52,7 +52,7 @@ type Report struct {
 // subject is the other ledger of a link, as a witness sees it.
 type subject interface {
 	// verify returns the witness's vote on the body of a statement, or no vote if it cannot be decided yet.
-	verify(ctx context.Context, body []byte) (witness.Word, error)
+	verify(ctx context.Context, body []byte) (witness.VoteKind, error)
 	// newStatements returns the bodies of true statements that the link lacks.
 	newStatements(ctx context.Context, req Request) ([][]byte, error)
 	// callsFor returns the calls that act on a statement which has passed.
@@ -83,7 +83,7 @@ func Witness(ctx context.Context, c *links.Client, req Request) (_ []*Report, er
 	if r.key, err = c.Options.Keys.Load(ctx, c.Options.Identity); err != nil {
 		return nil, err
 	}
-	info, err := c.Door.Directory(ctx)
+	info, err := c.API.Directory(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -124,7 +124,7 @@ func (r *round) load(ctx context.Context, name string) (err error) {
 
 	if r.trust.Registry != "" {
 		question := table.Call{Contract: link.Contract, Function: "witnesses", Args: [][]byte{value.AppendText(nil, name)}}
-		answer, err := r.client.Door.Call(ctx, repo.CallRequest{Call: question, DryRun: true, At: r.client.Revision()})
+		answer, err := r.client.API.Call(ctx, repo.CallRequest{Call: question, DryRun: true, At: r.client.Revision()})
 		if err != nil {
 			return err
 		}
@@ -133,7 +133,7 @@ func (r *round) load(ctx context.Context, name string) (err error) {
 			return fmt.Errorf("the witnesses of %s: %w", name, object.ErrMalformed)
 		}
 	}
-	if !r.trust.Counts(r.key.Public()) {
+	if !r.trust.IsActive(r.key.Public()) {
 		return fmt.Errorf("%s is %w of link %s", r.client.Options.Identity, ErrNoWitness, name)
 	}
 	return nil
@@ -168,10 +168,10 @@ func (r *round) vote(ctx context.Context, _ Request) error {
 	var calls []links.Call
 	for _, b := range pending {
 		r.report(b)
-		if slices.Contains(append(b.Said(witness.Yes), b.Said(witness.No)...), r.key.Public()) {
+		if slices.Contains(append(b.Signers(witness.Yes), b.Signers(witness.No)...), r.key.Public()) {
 			continue
 		}
-		isRipe := r.client.NowMillis() >= b.RipeMillis(r.link) // before the look
+		isRipe := r.client.NowMillis() >= b.EffectiveMillis(r.link) // before the look
 		word, err := r.subject.verify(ctx, b.Body)
 		if err != nil {
 			return err
@@ -195,7 +195,7 @@ func (r *round) propose(ctx context.Context, req Request) error {
 	}
 
 	me := []key.Public{r.key.Public()}
-	waits := (&witness.Ballot{}).RipeMillis(r.link) > 0
+	waits := (&witness.Ballot{}).EffectiveMillis(r.link) > 0
 	isEnough := !waits && r.trust.Witnesses.Weight(me).Cmp(r.trust.Witnesses.Quorum()) >= 0
 	earlier, limit := len(r.reports), witness.MaxOpen
 	for _, report := range r.reports {
@@ -228,12 +228,12 @@ func (r *round) report(b *witness.Ballot) {
 	r.reports = append(r.reports, &Report{Ballot: b, About: r.subject.describe(b.Body), Yes: new(big.Int)})
 }
 
-func (r *round) sign(s *witness.Statement, word witness.Word) lang.Value {
-	signature := r.key.Sign(witness.Domain, r.lineage, word.About(s.ID()))
+func (r *round) sign(s *witness.Statement, word witness.VoteKind) lang.Value {
+	signature := r.key.Sign(witness.Domain, r.lineage, word.SigningHash(s.ID()))
 	return lang.OfBytes(string(signature[:]))
 }
 
-func (r *round) voteCall(s *witness.Statement, word witness.Word) links.Call {
+func (r *round) voteCall(s *witness.Statement, word witness.VoteKind) links.Call {
 	return links.Call{Function: "vote", Args: []lang.Value{
 		link.Text(s.Link), link.Hex(s.ID()), link.Text(r.key.Public().String()), link.Text(string(word)), r.sign(s, word),
 	}}
@@ -280,8 +280,8 @@ func (r *round) update(ctx context.Context, report *Report) error {
 		if report.Ballot, err = witness.BallotOf(row); err != nil {
 			return err
 		}
-		report.Yes = report.Witnesses.Weight(report.Said(witness.Yes, r.trust.Struck...))
-		if ripe := report.Ballot.RipeMillis(r.link); report.State == witness.Open && ripe > r.client.NowMillis() && r.link.DelayMillis > 0 {
+		report.Yes = report.Witnesses.Weight(report.Signers(witness.Yes, r.trust.Struck...))
+		if ripe := report.Ballot.EffectiveMillis(r.link); report.State == witness.Open && ripe > r.client.NowMillis() && r.link.DelayMillis > 0 {
 			report.RipeMillis = ripe
 		}
 	}

@@ -52,7 +52,7 @@ func panel(weights ...int64) *witness.Trust {
 
 func (s *shop) tryLink(name, address string, policy link.Policy, trust *witness.Trust) error {
 	l := &link.Link{Name: name, Address: address, Policy: policy}
-	must.Do(s.t, attestor.Meet(s.t.Context(), address, l, trust))
+	must.Do(s.t, attestor.Discover(s.t.Context(), address, l, trust))
 	_, err := s.Client.Add(s.t.Context(), l)
 	return err
 }

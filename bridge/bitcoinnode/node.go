@@ -41,7 +41,7 @@ const Prefix = "bitcoin:"
 
 // New returns the node at bitcoin:http://USER:PASSWORD@HOST:PORT, or at such an address with https. It does
 // not connect yet.
-func At(address string) (*Node, error) {
+func New(address string) (*Node, error) {
 	rest, isNode := strings.CutPrefix(address, Prefix)
 	u, err := url.Parse(rest) // whose error would repeat the password
 	if err != nil || !isNode || u.Scheme != "http" && u.Scheme != "https" {

@@ -32,11 +32,11 @@ func serve(t *testing.T, handler http.Handler) string {
 func linked(t *testing.T, node *miner.Node, depth uint64) *linktest.Ledger {
 	shop := linktest.New(t).Ledger("shop")
 	shop.Client.From = map[string]string{"btc": serve(t, node)}
-	at, err := bitcoinnode.At(shop.Client.From["btc"])
+	at, err := bitcoinnode.New(shop.Client.From["btc"])
 	must.Do(t, err)
 
 	l := &link.Link{Name: "btc", Policy: link.Policy{Depth: depth}}
-	must.Do(t, at.Meet(t.Context(), l, &witness.Trust{}))
+	must.Do(t, at.Discover(t.Context(), l, &witness.Trust{}))
 	_, err = shop.Client.Add(t.Context(), l)
 	must.Do(t, err)
 	return shop
@@ -66,7 +66,7 @@ func TestBadAnswersAreErrorsWithoutThePassword(t *testing.T) {
 		{http.StatusOK, `{"result":"00"}`, "a header of 1 bytes"},
 		{http.StatusOK, `{"result":"` + strings.Repeat("0", 16<<20) + `"}`, "no valid answer"},
 	} {
-		node, err := bitcoinnode.At(serve(t, http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		node, err := bitcoinnode.New(serve(t, http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 			w.Header().Set("Location", elsewhere.URL)
 			w.WriteHeader(c.status)
 			_, _ = io.WriteString(w, c.body)
@@ -80,7 +80,7 @@ func TestBadAnswersAreErrorsWithoutThePassword(t *testing.T) {
 	}
 
 	for _, address := range []string{"http://ada:%s@node", "bitcoin:ftp://ada:%s@node", "bitcoin:http://ada:%s@no de"} {
-		_, err := bitcoinnode.At(strings.Replace(address, "%s", password, 1))
+		_, err := bitcoinnode.New(strings.Replace(address, "%s", password, 1))
 		if !errors.Is(err, bitcoinnode.ErrNode) || strings.Contains(err.Error(), password) {
 			t.Errorf("%s: %v", address, err)
 		}
@@ -95,7 +95,7 @@ func TestNewsBeginsWhereTheChainsDiverge(t *testing.T) {
 	for _, dropped := range []int{0, 1, 4, 9} {
 		_, err := shop.Follow("btc")
 		must.Do(t, err)
-		if headers, last, err := dial(t, shop).News(t.Context()); headers != nil || last != nil || err != nil {
+		if headers, last, err := dial(t, shop).NewHeaders(t.Context()); headers != nil || last != nil || err != nil {
 			t.Fatalf("a link that has all headers gets %d bytes: %v", len(headers), err)
 		}
 
@@ -107,7 +107,7 @@ func TestNewsBeginsWhereTheChainsDiverge(t *testing.T) {
 			want = append(want, b.Header...)
 		}
 
-		headers, last, err := dial(t, shop).News(t.Context())
+		headers, last, err := dial(t, shop).NewHeaders(t.Context())
 		must.Do(t, err)
 		if !slices.Equal(headers, want) || last.Height != uint64(len(node.Chain())-1) {
 			t.Errorf("after %d dropped blocks: %d bytes up to height %d, want %d", dropped, len(headers), last.Height, len(want))

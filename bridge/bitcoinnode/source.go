@@ -20,7 +20,7 @@ var ErrNoTransaction = problem.New("witness.transaction", "of Bitcoin only outpu
 
 // Discover fills in the kind, the lineage and the trust of a link, trusting the node. The link starts at the
 // last block that is deep enough and begins a difficulty period.
-func (n *Node) Meet(ctx context.Context, l *link.Link, t *witness.Trust) error {
+func (n *Node) Discover(ctx context.Context, l *link.Link, t *witness.Trust) error {
 	genesis, err := n.Header(ctx, 0)
 	if err != nil {
 		return err
@@ -32,7 +32,7 @@ func (n *Node) Meet(ctx context.Context, l *link.Link, t *witness.Trust) error {
 
 	height = (height - min(height, l.Depth)) / block.Period * block.Period
 	start, err := n.Header(ctx, height)
-	l.Kind, l.Lineage = bitcoin.Name, genesis.Hash().Shown()
+	l.Kind, l.Lineage = bitcoin.Name, genesis.Hash().Reversed()
 	l.Trust = bitcoin.Chain{Start: hex.EncodeToString(start[:]), Height: height}.Within(t)
 	return err
 }
@@ -50,12 +50,12 @@ type Source struct {
 
 // Dial returns the source of a link, which brings no headers yet.
 func Dial(ctx context.Context, c *links.Client, l *link.Link) (*Source, error) {
-	node, err := At(c.Address(l))
+	node, err := New(c.Address(l))
 	if err != nil {
 		return nil, err
 	}
 	genesis, err := node.Header(ctx, 0)
-	if err == nil && genesis.Hash().Shown() != l.Lineage {
+	if err == nil && genesis.Hash().Reversed() != l.Lineage {
 		err = fmt.Errorf("the node has another chain than link %s: %w", l.Name, links.ErrUntrusted)
 	}
 	return &Source{Node: node, client: c, link: l, block: l.Block, found: map[string]*transaction{}}, err
@@ -75,7 +75,7 @@ func Open(ctx context.Context, c *links.Client, l *link.Link) (links.Source, err
 		return s, err
 	}
 
-	headers, last, err := s.News(ctx)
+	headers, last, err := s.NewHeaders(ctx)
 	if last != nil {
 		s.headers, s.block = headers, last.Block()
 		s.block.Height = max(last.Height, l.Height) // a heavier chain can be shorter
@@ -112,7 +112,7 @@ func (s *Source) advanceIfConfirmable(ctx context.Context) error {
 
 // NewHeaders returns the headers of the node's best chain that the link lacks, as many as fit a proof, and
 // the last of them, which is nil if there are none.
-func (s *Source) News(ctx context.Context) (headers []byte, last *bitcoin.Entry, err error) {
+func (s *Source) NewHeaders(ctx context.Context) (headers []byte, last *bitcoin.Entry, err error) {
 	best, err := s.Height(ctx)
 	if err != nil {
 		return nil, nil, err

@@ -17,8 +17,8 @@ import (
 )
 
 // Client returns a client that knows all kinds. The caller closes it.
-func Client(api repo.Door, opts repo.Options) *links.Client {
-	return &links.Client{Door: api, Options: opts, Kinds: map[string]links.Opener{
+func Client(api repo.API, opts repo.Options) *links.Client {
+	return &links.Client{API: api, Options: opts, Kinds: map[string]links.Opener{
 		link.Aergo:           links.OpenLedger,
 		witness.DatabaseKind: openWitnessed,
 		bitcoin.Name:         bitcoinnode.Open,

@@ -14,7 +14,7 @@ import (
 // Discover asks the repository at a link's address who vouches for it, and fills in kind, lineage, branch and
 // trust. Any of these that the link or wanted already states must match, or the error wraps ErrUntrusted;
 // wanted may have the key of the owner, or the founding delegates. The rest is trusted on first use.
-func (c *Client) Meet(ctx context.Context, l *link.Link, wanted link.Trust) error {
+func (c *Client) Discover(ctx context.Context, l *link.Link, wanted link.Trust) error {
 	s, err := dialLedger(ctx, c, l, link.Trust{})
 	if err != nil {
 		return err
@@ -74,7 +74,7 @@ func ApplyCall(index string, l *link.Link) Call {
 // Discover first. It returns the link as it is stored.
 func (c *Client) Add(ctx context.Context, l *link.Link) (*link.Link, error) {
 	if l.Kind == "" {
-		if err := c.Meet(ctx, l, link.Trust{}); err != nil {
+		if err := c.Discover(ctx, l, link.Trust{}); err != nil {
 			return nil, err
 		}
 	}

@@ -27,7 +27,7 @@ var ErrNoLink = problem.New("links.no-link", "no such link")
 // Client works with the links of one repository. It is not safe for concurrent use. Package fetchers makes
 // one that knows all kinds.
 type Client struct {
-	Door repo.Door
+	API repo.API
 	// Options say how other repositories are reached, and what time it is: only OpenPath, Dial and Clock are
 	// used.
 	Options repo.Options
@@ -65,12 +65,12 @@ func (c *Client) NowMillis() uint64 {
 // Records returns the rows of a table of this repository, or none if there is no such table.
 func (c *Client) Records(ctx context.Context, name string) (all []link.Record, err error) {
 	at := c.Revision()
-	schema, err := c.Door.Schema(ctx, name, at)
+	schema, err := c.API.Schema(ctx, name, at)
 	if err != nil || schema == nil {
 		return nil, err
 	}
 
-	err = c.Door.Rows(ctx, name, at, func(row repo.Row) error {
+	err = c.API.Rows(ctx, name, at, func(row repo.Row) error {
 		r, err := recordOf(name, schema, row.Tuple, row.Data)
 		all = append(all, r)
 		return err
@@ -137,7 +137,7 @@ func (c *Client) Submit(ctx context.Context, message string, calls ...Call) erro
 // submitAfter is Submit with edits of tables that come before the calls, in the same batch.
 func (c *Client) submitAfter(ctx context.Context, message string, edits [][]table.Spec, calls []Call) error {
 	if c.Pending && len(edits) > 0 {
-		if _, err := c.Door.Apply(ctx, "link", edits); err != nil {
+		if _, err := c.API.Apply(ctx, "link", edits); err != nil {
 			return err
 		}
 	}
@@ -145,7 +145,7 @@ func (c *Client) submitAfter(ctx context.Context, message string, edits [][]tabl
 	for _, call := range calls {
 		encoded, err := call.Encode()
 		if err == nil && c.Pending {
-			_, err = c.Door.Call(ctx, repo.CallRequest{Call: *encoded})
+			_, err = c.API.Call(ctx, repo.CallRequest{Call: *encoded})
 		}
 		if err != nil {
 			return err
@@ -156,7 +156,7 @@ func (c *Client) submitAfter(ctx context.Context, message string, edits [][]tabl
 		return nil
 	}
 
-	done, err := c.Door.SubmitLines(ctx, strings.NewReader(""), req)
+	done, err := c.API.SubmitLines(ctx, strings.NewReader(""), req)
 	switch excluded := done.Exclusions(); {
 	case err != nil:
 		return err

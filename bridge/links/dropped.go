@@ -81,7 +81,7 @@ func (c *Client) recordDropped(ctx context.Context, l *link.Link) ([][]table.Spe
 	if err != nil || len(found.Deliveries) == 0 {
 		return nil, err
 	}
-	existing, err := c.Door.Schema(ctx, DroppedTable, c.Revision())
+	existing, err := c.API.Schema(ctx, DroppedTable, c.Revision())
 	if err != nil {
 		return nil, err
 	}

@@ -30,7 +30,7 @@ func (c *Client) Follow(ctx context.Context, l *link.Link) (*link.Link, error) {
 
 // FollowTask is the Task that follows a link. It skips blocks that do nothing but follow. Otherwise two
 // ledgers that link each other would answer each other's blocks for ever.
-func Keep(ctx context.Context, c *Client, l *link.Link) error {
+func FollowTask(ctx context.Context, c *Client, l *link.Link) error {
 	if err := c.follow(ctx, l, true); !errors.Is(err, ErrTooEarly) && !errors.Is(err, errors.ErrUnsupported) {
 		return err
 	}
@@ -108,23 +108,23 @@ func (c *Client) Convict(ctx context.Context, err error) error {
 }
 
 // Condition is the state of a link in relation to its ledger.
-type Standing string
+type Condition string
 
 // The conditions. A link is stuck in all but the first three.
 const (
-	Current      Standing = "current"      // there is no later block that it may follow
-	Behind       Standing = "behind"       // there is one
-	Unasked      Standing = "unasked"      // nobody has looked
-	Frozen       Standing = "frozen"       // until an administrator resumes it
-	Contradicted Standing = "contradicted" // following will freeze it
-	Untrusted    Standing = "untrusted"    // another repository answers, or somebody else vouches for it
-	Unreachable  Standing = "unreachable"
-	Waiting      Standing = "waiting" // its ledger has no block yet that it may follow
+	Current      Condition = "current"      // there is no later block that it may follow
+	Behind       Condition = "behind"       // there is one
+	Unasked      Condition = "unasked"      // nobody has looked
+	Frozen       Condition = "frozen"       // until an administrator resumes it
+	Contradicted Condition = "contradicted" // following will freeze it
+	Untrusted    Condition = "untrusted"    // another repository answers, or somebody else vouches for it
+	Unreachable  Condition = "unreachable"
+	Waiting      Condition = "waiting" // its ledger has no block yet that it may follow
 )
 
 // Status is the condition of a link, and the reason for it.
 type Status struct {
-	Standing Standing
+	Standing Condition
 	Height   uint64 // of the newest block that it may follow; 0 if that is not known
 	Why      string // empty unless it is stuck
 }

@@ -34,7 +34,7 @@ func headerOf(raw []byte) (h header, err error) {
 }
 
 // DiscoverFromProof is like Client.Discover for a ledger that is unreachable, but has supplied a proof.
-func MeetProof(l *link.Link, wanted link.Trust, p *lightclient.Proof) error {
+func DiscoverFromProof(l *link.Link, wanted link.Trust, p *lightclient.Proof) error {
 	s, err := ledgerFromProof(p)
 	if err != nil {
 		return err
@@ -48,31 +48,31 @@ func MeetProof(l *link.Link, wanted link.Trust, p *lightclient.Proof) error {
 // QuoteProof quotes the row or the call of a proof that the other ledger has handed over. It contacts that
 // ledger only if the link does not accept the proof's block as it is, to fetch a later block that leads
 // there.
-func (c *Client) QuoteProof(ctx context.Context, name string, p *lightclient.Proof) (Quoted, error) {
+func (c *Client) QuoteProof(ctx context.Context, name string, p *lightclient.Proof) (QuoteResult, error) {
 	l, err := c.Link(ctx, name)
 	if err != nil {
-		return Quoted{}, err
+		return QuoteResult{}, err
 	}
 	s, err := ledgerFromProof(p)
 	if err != nil {
-		return Quoted{}, err
+		return QuoteResult{}, err
 	}
 	facts, err := s.proof.Open(s.block.id, s.block.Header)
 	if err != nil || facts.Table.Key == nil {
-		return Quoted{}, fmt.Errorf("%w: it shows no call, and no row of a table that states a key", lightclient.ErrUnproven)
+		return QuoteResult{}, fmt.Errorf("%w: it shows no call, and no row of a table that states a key", lightclient.ErrUnproven)
 	}
 
-	out := Quoted{Link: name, Table: facts.Table.Name, Block: facts.Block, Neighbours: neighbours(p.State, p.Table, s.proof.Keys)}
+	out := QuoteResult{Link: name, Table: facts.Table.Name, Block: facts.Block, Neighbours: neighbours(p.State, p.Table, s.proof.Keys)}
 	for _, row := range facts.Rows {
 		out.Keys = append(out.Keys, row.Key)
 	}
 
 	proof, err := c.linkProof(ctx, l, s)
 	if err != nil {
-		return Quoted{}, c.Convict(ctx, err)
+		return QuoteResult{}, c.Convict(ctx, err)
 	}
 	if len(proof) > link.MaxProofBytes {
-		return Quoted{}, tooLarge(proof)
+		return QuoteResult{}, tooLarge(proof)
 	}
 	return out, c.Submit(ctx, fmt.Sprintf("Quote %s at height %d", name, out.Height), CallOf("quote", name, proof))
 }

@@ -62,7 +62,7 @@ func TestTheNameOfTheBranchVouchesForNothing(t *testing.T) {
 	repotest.CheckoutNew(t, acme, "side")
 	acme.SQL("UPDATE orders SET state = 'planned'")
 	side := &link.Link{Name: "acme", Address: acme.Address, Branch: "side"}
-	must.Do(t, shop.Client.Meet(t.Context(), side, link.Trust{}))
+	must.Do(t, shop.Client.Discover(t.Context(), side, link.Trust{}))
 	proof, _, err := shop.Client.Prove(t.Context(), side, "orders", []lang.Value{lang.OfInt(1)})
 	must.Do(t, err)
 

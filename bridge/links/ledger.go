@@ -237,7 +237,7 @@ func (s *Ledger) descend(ctx context.Context, l *link.Link, nowMillis uint64) (e
 
 // checkContradiction returns a *Contradiction if the block of the source is evidence against a link.
 func (s *Ledger) checkContradiction(l *link.Link) error {
-	why := l.Against(s.Block())
+	why := l.ConflictWith(s.Block())
 	if s.block.Height == l.Height && !l.ID.IsZero() && s.block.id != l.ID {
 		why = fmt.Sprintf("it has block %s at height %d, in place of %s", s.block.id.Short(), l.Height, l.ID.Short())
 	}

@@ -265,7 +265,7 @@ func TestNoChangedProofIsTaken(t *testing.T) {
 		repotest.CheckoutNew(t, acme, "side")
 		acme.SQL("UPDATE orders SET state = 'planned'")
 		side := &link.Link{Name: "acme", Address: acme.Address, Branch: "side"}
-		must.Do(t, shop.Client.Meet(t.Context(), side, link.Trust{}))
+		must.Do(t, shop.Client.Discover(t.Context(), side, link.Trust{}))
 		planned, _, err := shop.Client.Prove(t.Context(), side, "")
 		if must.Do(t, err); !errors.Is(submit(t, shop, "follow", planned), repo.ErrRefused) {
 			t.Error("a block of another branch is followed")
@@ -280,8 +280,8 @@ func TestLedgersThatLinkEachOtherComeToRest(t *testing.T) {
 	shop.Link(acme)
 	acme.Link(shop)
 	round := func() [2]object.Hash {
-		must.Do(t, links.Keep(t.Context(), shop.Client, shop.Linked("acme")))
-		must.Do(t, links.Keep(t.Context(), acme.Client, acme.Linked("shop")))
+		must.Do(t, links.FollowTask(t.Context(), shop.Client, shop.Linked("acme")))
+		must.Do(t, links.FollowTask(t.Context(), acme.Client, acme.Linked("shop")))
 		return [2]object.Hash{repotest.Head(t, acme), repotest.Head(t, shop)}
 	}
 	if first := round(); round() != first {
@@ -320,16 +320,16 @@ func followedBytes(t *testing.T, blocks, changes int) (size int) {
 	}
 	acme.SQL("DELETE FROM orders")
 
-	shop.Client.Door = counting{shop.Repo, &size}
+	shop.Client.API = counting{shop.Repo, &size}
 	if l, err := shop.Follow("acme"); err != nil || l.Height != 2 {
 		t.Fatalf("%+v, %v", l, err)
 	}
 	return size
 }
 
-// counting is a door that adds up the arguments of the calls that are submitted.
+// counting is an API that adds up the arguments of the calls that are submitted.
 type counting struct {
-	repo.Door
+	repo.API
 	size *int
 }
 
@@ -337,7 +337,7 @@ func (c counting) SubmitLines(ctx context.Context, in io.Reader, req repo.Submit
 	for _, tx := range req.Transactions {
 		*c.size += len(bytes.Join(tx[0].Call.Args, nil))
 	}
-	return c.Door.SubmitLines(ctx, in, req)
+	return c.API.SubmitLines(ctx, in, req)
 }
 
 func TestFollowingCostsNothingForTheBlocksBetween(t *testing.T) { followOver(t, 20_000) }

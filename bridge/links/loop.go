@@ -12,7 +12,7 @@ import (
 )
 
 // Task is work that is done for a link whenever its ledger may have changed.
-type Chore func(ctx context.Context, c *Client, l *link.Link) error
+type Task func(ctx context.Context, c *Client, l *link.Link) error
 
 // Loop runs tasks for the links of one repository until it is stopped. Each task has a goroutine for each
 // link, so a slow one holds up no other. Frozen links are skipped.
@@ -21,7 +21,7 @@ type Loop struct {
 	Client func() *Client
 	// Use attaches a client to the open repository for the duration of fn.
 	Use    func(ctx context.Context, c *Client, fn func() error) error
-	Chores []Chore
+	Chores []Task
 	// Changed signals that the set of links may have changed. Without it the loop notices within seconds.
 	Changed <-chan struct{}
 	// Tell is called when a link gets stuck or its error changes, and with nil when it recovers. The name is
@@ -102,7 +102,7 @@ func (p *Loop) report(ctx context.Context, name, before string, err error) (now 
 }
 
 // repeat runs a task whenever the ledger of a link changes.
-func (p *Loop) repeat(ctx context.Context, name string, task Chore) {
+func (p *Loop) repeat(ctx context.Context, name string, task Task) {
 	c := p.Client()
 	defer func() { _ = c.Close() }() // nothing was written over its connections
 

@@ -12,7 +12,7 @@ import (
 )
 
 // QuoteResult describes the quotes from one table.
-type Quoted struct {
+type QuoteResult struct {
 	Link, Table string
 	link.Block
 	Keys [][]lang.Value // that were asked for
@@ -26,25 +26,25 @@ type Choice func(s Source) (map[string][][]lang.Value, error)
 // Quote quotes the rows of a table that words name, as Source.Keys takes them; without words, every row that
 // it has or that was quoted from it.
 func (c *Client) Quote(ctx context.Context, name, table string, words ...string) error {
-	_, err := c.QuoteChosen(ctx, name, c.Named(ctx, name, table, words...))
+	_, err := c.QuoteChosen(ctx, name, c.ChooseNamed(ctx, name, table, words...))
 	return err
 }
 
 // ChooseNamed returns the Choice that Quote uses.
-func (c *Client) Named(ctx context.Context, name, table string, words ...string) Choice {
+func (c *Client) ChooseNamed(ctx context.Context, name, table string, words ...string) Choice {
 	return func(s Source) (map[string][][]lang.Value, error) {
 		keys, err := s.Keys(ctx, table, words...)
 		if err != nil || len(words) > 0 {
 			return map[string][][]lang.Value{table: keys}, err
 		}
-		again, err := c.Again(ctx, name, table)(s)
+		again, err := c.ChooseQuoted(ctx, name, table)(s)
 		return map[string][][]lang.Value{table: append(keys, again[table]...)}, err
 	}
 }
 
 // ChooseQuoted returns the Choice of all rows already quoted from a link: from the named tables, or from all
 // if none is named.
-func (c *Client) Again(ctx context.Context, name string, tables ...string) Choice {
+func (c *Client) ChooseQuoted(ctx context.Context, name string, tables ...string) Choice {
 	return func(s Source) (map[string][][]lang.Value, error) {
 		quotes, err := c.Quotes(ctx, name)
 		if err != nil {
@@ -80,7 +80,7 @@ func (c *Client) Quotes(ctx context.Context, name string) (all []link.Quote, err
 
 // QuoteChosen quotes some rows of a link's ledger, all at the newest block that it may follow. A table
 // without keys gets its columns alone. If the ledger contradicts itself, the error is that of Convict.
-func (c *Client) QuoteChosen(ctx context.Context, name string, choose Choice) (all []Quoted, err error) {
+func (c *Client) QuoteChosen(ctx context.Context, name string, choose Choice) (all []QuoteResult, err error) {
 	l, err := c.Link(ctx, name)
 	if err != nil {
 		return nil, err
@@ -107,7 +107,7 @@ func (c *Client) QuoteChosen(ctx context.Context, name string, choose Choice) (a
 			calls = append(calls, CallOf("quote", name, proof))
 		}
 
-		q := Quoted{Link: name, Table: table, Block: s.Block(), Keys: keys}
+		q := QuoteResult{Link: name, Table: table, Block: s.Block(), Keys: keys}
 		if ledger, ok := s.(*Ledger); ok {
 			if q.Neighbours, err = ledger.Neighbours(ctx, table, keys); err != nil {
 				return nil, err
@@ -165,7 +165,7 @@ func (c *Client) Outdated(ctx context.Context, l *link.Link) (outdated []link.Qu
 				return nil, err
 			}
 		}
-		if !maps.EqualFunc(here, there, func(a, b lang.Value) bool { return lang.Compare(a, link.Named(b)) == 0 }) {
+		if !maps.EqualFunc(here, there, func(a, b lang.Value) bool { return lang.Compare(a, link.QuotedValue(b)) == 0 }) {
 			outdated = append(outdated, q)
 		}
 	}

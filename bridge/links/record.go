@@ -21,12 +21,12 @@ func (c *Client) Revision() string {
 
 // Record returns a row of a table of this repository; nil if there is none, or no such table.
 func (c *Client) Record(ctx context.Context, name string, key ...lang.Value) (link.Record, error) {
-	schema, err := c.Door.Schema(ctx, name, c.Revision())
+	schema, err := c.API.Schema(ctx, name, c.Revision())
 	if err != nil || schema == nil {
 		return nil, err
 	}
 
-	row, err := c.Door.Get(ctx, name, link.KeyOf(key).Plain(), c.Revision())
+	row, err := c.API.Get(ctx, name, link.KeyOf(key).Plain(), c.Revision())
 	if errors.Is(err, repo.ErrNoRow) {
 		return nil, nil
 	}

@@ -34,7 +34,7 @@ func (c *Client) Resume(ctx context.Context, l *link.Link, height uint64, wanted
 		}
 		call.Args[2] = link.Text(next.Trust)
 
-		kept, err := c.Kept(ctx, l)
+		kept, err := c.IntactHeight(ctx, l)
 		if err != nil && !errors.Is(err, ErrNoAddress) {
 			return nil, err
 		}
@@ -59,7 +59,7 @@ func (c *Client) rediscover(ctx context.Context, l, next *link.Link, wanted link
 		next.Trust = wanted.String()
 		return nil
 	}
-	if err := c.Meet(ctx, next, wanted); err != nil {
+	if err := c.Discover(ctx, next, wanted); err != nil {
 		return err
 	}
 
@@ -75,7 +75,7 @@ func (c *Client) rediscover(ctx context.Context, l, next *link.Link, wanted link
 
 // IntactHeight returns the greatest height up to which the repository of a link of the kind link.Aergo still
 // has all blocks that were followed or quoted.
-func (c *Client) Kept(ctx context.Context, l *link.Link) (height uint64, err error) {
+func (c *Client) IntactHeight(ctx context.Context, l *link.Link) (height uint64, err error) {
 	quotes, err := c.Quotes(ctx, l.Name)
 	if err != nil {
 		return 0, err

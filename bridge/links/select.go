@@ -17,7 +17,7 @@ var ErrSelect = problem.New("links.select", "the query names no rows")
 
 // ChooseByQuery returns the Choice of the rows of a table whose keys a query returns. The query is about the
 // tables of the other ledger, and runs here, in a repository that supplies only the SQL engine.
-func Selected(ctx context.Context, in *repo.Repo, table, sql string) Choice {
+func ChooseByQuery(ctx context.Context, in *repo.Repo, table, sql string) Choice {
 	return func(source Source) (map[string][][]lang.Value, error) {
 		s, ok := source.(*Ledger)
 		if !ok {
@@ -34,7 +34,7 @@ func Selected(ctx context.Context, in *repo.Repo, table, sql string) Choice {
 
 		var words []string
 		var places []int
-		there := query.WithPresent(ctx, func() (query.Snapshot, error) { return query.Snapshot{Ledger: l, Tree: s.tree}, nil })
+		there := query.WithCurrentState(ctx, func() (query.Snapshot, error) { return query.Snapshot{Ledger: l, Tree: s.tree}, nil })
 		err = in.Query(there, repo.QueryRequest{SQL: sql}, func(row repo.QueryRow) (err error) {
 			if row.Values == nil {
 				places, err = keyPositions(t.Table, row)

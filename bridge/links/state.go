@@ -147,7 +147,7 @@ func (s State) Keys(ctx context.Context, name string, words ...string) (keys [][
 
 // storedKey returns the encoded key as its row has it, or as given if there is no such row.
 func (s State) storedKey(ctx context.Context, name string, comps []rowkey.Component) ([]byte, error) {
-	for _, other := range append([][]rowkey.Component{comps}, normalize.Others(comps)...) {
+	for _, other := range append([][]rowkey.Component{comps}, normalize.KeyVariants(comps)...) {
 		tuple := rowkey.Append(nil, other...)
 		if _, exists, err := s.tree.Get(ctx, rowkey.RowFromEncoded(name, tuple)); err != nil || exists {
 			return tuple, err

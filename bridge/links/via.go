@@ -156,7 +156,7 @@ func (s *Ledger) Held() string {
 // DiscoverVia makes a link use the given routes, each written as main/child/leaf, and fills in its missing
 // lineage, branch and address. A route may begin with a link that has routes itself. The error wraps
 // ErrUntrusted unless all lead to one ledger.
-func (c *Client) MeetVia(ctx context.Context, l *link.Link, texts ...string) error {
+func (c *Client) DiscoverVia(ctx context.Context, l *link.Link, texts ...string) error {
 	texts, err := c.expandRoutes(ctx, texts)
 	if err != nil {
 		return err

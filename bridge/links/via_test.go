@@ -30,7 +30,7 @@ func newFamily(t *testing.T, w *linktest.World, main *linktest.Ledger) family {
 
 func linkVia(t *testing.T, at *linktest.Ledger, name string, routes ...string) error {
 	l := &link.Link{Name: name}
-	err := at.Client.MeetVia(t.Context(), l, routes...)
+	err := at.Client.DiscoverVia(t.Context(), l, routes...)
 	if err == nil {
 		_, err = at.Client.Add(t.Context(), l)
 	}

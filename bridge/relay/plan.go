@@ -243,7 +243,7 @@ func (p *plan) addHeld(ctx context.Context, l *link.Link, e *message.Envelope, h
 	if here.Text("state") != message.Received {
 		return nil
 	}
-	head, err := p.c.Door.Resolve(ctx, p.c.Revision())
+	head, err := p.c.API.Resolve(ctx, p.c.Revision())
 	if err != nil {
 		return err
 	}

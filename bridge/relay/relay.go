@@ -187,6 +187,6 @@ func (r *Relay) wake(ctx context.Context, row message.Row) (bool, error) {
 }
 
 func lineageOf(ctx context.Context, c *links.Client) (string, error) {
-	info, err := c.Door.Directory(ctx)
+	info, err := c.API.Directory(ctx)
 	return info.Lineage.String(), err
 }

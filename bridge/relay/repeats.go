@@ -146,7 +146,7 @@ func (p *plan) followsDropped(ctx context.Context, from Reader) (bool, error) {
 
 	missing := false
 	search := repo.LogRequest{Rev: followed.String(), Without: p.c.Revision(), Limit: 1}
-	err = p.c.Door.SearchLog(ctx, search, func(repo.Block) error {
+	err = p.c.API.SearchLog(ctx, search, func(repo.Block) error {
 		missing = true
 		return nil
 	})

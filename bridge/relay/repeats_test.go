@@ -13,12 +13,12 @@ import (
 // sendTwice delivers a message, drops its block by force, and sends it again under another id.
 func sendTwice(t *testing.T) (shop, acme *ledger, kept uint64) {
 	_, shop, acme = pair(t)
-	head, err := shop.Client.Door.Resolve(t.Context(), "HEAD")
+	head, err := shop.Client.API.Resolve(t.Context(), "HEAD")
 	must.Do(t, err)
 	do(t, shop, "post.queue acme 4 5")
 	carry(t, acme)
 
-	_, err = shop.Client.Door.Reset(t.Context(), repo.ResetRequest{To: head.ID.String(), Hard: true, Force: true})
+	_, err = shop.Client.API.Reset(t.Context(), repo.ResetRequest{To: head.ID.String(), Hard: true, Force: true})
 	must.Do(t, err)
 	do(t, shop, "post.queue acme 4 5")
 	return shop, acme, head.Height
@@ -49,7 +49,7 @@ func TestResumeListsAnswersThatTheTargetHasDropped(t *testing.T) {
 	_, shop, acme := pair(t)
 	do(t, shop, "post.queue acme 4 5")
 	carry(t, shop, acme)
-	_, err := acme.Client.Door.Reset(t.Context(), repo.ResetRequest{To: "HEAD^", Hard: true, Force: true})
+	_, err := acme.Client.API.Reset(t.Context(), repo.ResetRequest{To: "HEAD^", Hard: true, Force: true})
 	must.Do(t, err)
 
 	dropped, err := shop.Client.FindDropped(t.Context(), shop.Linked("acme"))

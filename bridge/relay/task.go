@@ -13,7 +13,7 @@ import (
 
 // Task returns the task that relays for a link in a links.Loop. emit is called, never concurrently, for each
 // message that is carried and each report that is new.
-func Chore(emit func(Report)) links.Chore {
+func Task(emit func(Report)) links.Task {
 	var mu sync.Mutex
 	before := map[string]map[string]bool{} // what stands for the reports of the last round, by link
 
@@ -38,7 +38,7 @@ func Chore(emit func(Report)) links.Chore {
 }
 
 // IfAlways wraps a task so that it runs only for the links that daemons are to relay for.
-func IfAlways(task links.Chore) links.Chore {
+func IfAlways(task links.Task) links.Task {
 	return func(ctx context.Context, c *links.Client, l *link.Link) error {
 		channel, err := c.Record(ctx, message.Channels, lang.OfText(l.Name))
 		if err != nil || !channel["relayed"].IsTrue() {

@@ -48,7 +48,7 @@ const simulated = "simulated"
 func newWorld() *world {
 	w := &world{runtime: vm.New(), blocks: map[uint64]*block{}, tables: map[string]*relation.Table{}}
 	kinds := link.Kinds{simulated: w}
-	w.runtime.StandIn(languages.Builtin{Name: link.Contract, New: func(name string) *builtin.Contract {
+	w.runtime.ReplaceBuiltin(languages.Builtin{Name: link.Contract, New: func(name string) *builtin.Contract {
 		return builtin.New(name, "", kinds.Part(), message.Part(kinds))
 	}})
 	return w
@@ -219,9 +219,9 @@ func (w *world) Check(_ *builtin.Call, l *link.Link, proof []byte) (*link.Facts,
 	})
 }
 
-// simChain is a ledger whose blocks behind the final one may still be dropped. It is the door of its relays.
+// simChain is a ledger whose blocks behind the final one may still be dropped. It is the API of its relays.
 type simChain struct {
-	repo.Door // what no relay asks
+	repo.API // what no relay asks
 
 	w           *world
 	name        string
@@ -254,7 +254,7 @@ func (c *simChain) client(isHasty bool) *links.Client {
 		return source{block: c.w.chain(l.Address).final}, nil
 	}
 	clock := func() time.Time { return time.UnixMilli(int64(c.w.millis)) }
-	return &links.Client{Door: c, Options: repo.Options{Clock: clock}, Kinds: map[string]links.Opener{simulated: open}}
+	return &links.Client{API: c, Options: repo.Options{Clock: clock}, Kinds: map[string]links.Opener{simulated: open}}
 }
 
 func (w *world) chain(name string) *simChain {

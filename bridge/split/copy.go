@@ -28,13 +28,13 @@ func (s *source) copyRows(ctx context.Context, p *Part) error {
 	var portion [][]table.Spec
 	size := 0
 	flush := func() error {
-		_, err := p.ledger.Door.Apply(ctx, "split", portion)
+		_, err := p.ledger.API.Apply(ctx, "split", portion)
 		portion, size = nil, 0
 		return err
 	}
 
 	err := s.eachRow(ctx, []*Part{p}, func(_ *Part, row repo.Row) error {
-		spec, err := s.insertOf(ctx, row, p.ledger.Door)
+		spec, err := s.insertOf(ctx, row, p.ledger.API)
 		if err != nil {
 			return err
 		}
@@ -57,7 +57,7 @@ func (s *source) copyRows(ctx context.Context, p *Part) error {
 
 // insertOf returns what inserts a row into another ledger, with its long values whole. It stores the row's
 // files there.
-func (s *source) insertOf(ctx context.Context, row repo.Row, to repo.Door) (table.Spec, error) {
+func (s *source) insertOf(ctx context.Context, row repo.Row, to repo.API) (table.Spec, error) {
 	key, err := rowkey.Decode(slices.Clone(row.Tuple))
 	spec := table.Spec{Code: table.Insert, Table: row.Table, Key: key, Fields: table.FieldList(slices.Clone(row.Data))}
 	for i, f := range spec.Fields {
@@ -70,7 +70,7 @@ func (s *source) insertOf(ctx context.Context, row repo.Row, to repo.Door) (tabl
 	return spec, err
 }
 
-func (s *source) copyFile(ctx context.Context, file object.FileRef, to repo.Door) error {
+func (s *source) copyFile(ctx context.Context, file object.FileRef, to repo.API) error {
 	in, out := io.Pipe()
 	read := make(chan error)
 	go func() {
@@ -93,7 +93,7 @@ func (s *source) copyFile(ctx context.Context, file object.FileRef, to repo.Door
 
 // copyContracts makes the contracts pending that come along. Their rows say which upgrade functions have run,
 // so that none runs again.
-func (s *source) copyContracts(ctx context.Context, to repo.Door) error {
+func (s *source) copyContracts(ctx context.Context, to repo.API) error {
 	for _, name := range s.contracts {
 		row, err := s.api.Get(ctx, vm.ContractTable, name, s.at)
 		if err != nil {
@@ -115,7 +115,7 @@ func (s *source) copyContracts(ctx context.Context, to repo.Door) error {
 }
 
 // copyPeople adds the old ledger's people to a new one, under the names that rows and contracts know them by.
-func copyPeople(ctx context.Context, old, now *repo.DirectoryInfo, to repo.Door) error {
+func copyPeople(ctx context.Context, old, now *repo.DirectoryInfo, to repo.API) error {
 	if now.Height > 0 {
 		return nil
 	}

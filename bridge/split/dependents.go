@@ -23,10 +23,10 @@ func (s *source) findDependents(ctx context.Context) error {
 		case err != nil || r.Kind == rule.HandedOver || r.Kind == rule.Referenced:
 			continue
 		case r.Kind == lang.RuleReferences:
-			s.note("the rule that %s stays behind, as the rows that it names may be in another ledger", r.Says(s.schema))
+			s.note("the rule that %s stays behind, as the rows that it names may be in another ledger", r.Describe(s.schema))
 			continue
 		case r.Kind == lang.RuleUnique:
-			s.note("the rule %s holds within each ledger, and no longer among them", r.Says(s.schema))
+			s.note("the rule %s holds within each ledger, and no longer among them", r.Describe(s.schema))
 		}
 		s.rules = append(s.rules, r)
 	}
@@ -78,7 +78,7 @@ func (s *source) findContract(ctx context.Context, name string) error {
 
 // needsOf returns the tables and contracts that a contract names, in words.
 func needsOf(c *repo.Contract) (needs []string, err error) {
-	language, ok := languages.Of(repo.NewEdition).Numbered(c.Language)
+	language, ok := languages.Of(repo.NewEdition).ByNumber(c.Language)
 	if !ok {
 		return nil, fmt.Errorf("there is no language %d", c.Language)
 	}
@@ -121,7 +121,7 @@ func (s *source) schemaOf(p *Part, all []*Part) ([]value.Field, error) {
 	if set := rule.Of(s.table, s.schema); set != nil {
 		for _, h := range set.Handovers {
 			if !slices.ContainsFunc(all, func(o *Part) bool { return o.Name == h.Ledger }) {
-				own = append(own, lang.Rule{Kind: lang.RuleCheck, Check: "NOT (" + h.Says(s.schema) + ")"})
+				own = append(own, lang.Rule{Kind: lang.RuleCheck, Check: "NOT (" + h.Describe(s.schema) + ")"})
 			}
 		}
 	}
@@ -168,7 +168,7 @@ func (s *source) referencedRows(ctx context.Context) (map[string]string, error) 
 			err := s.api.Rows(ctx, other.Name, s.at, func(row repo.Row) error {
 				key := make([]lang.Value, len(r.Columns))
 				for i, id := range r.Columns {
-					key[i], _ = (&relation.Row{Table: shown, Tuple: row.Tuple, Data: row.Data}).Value(set.Place(id)) // as the rule has
+					key[i], _ = (&relation.Row{Table: shown, Tuple: row.Tuple, Data: row.Data}).Value(set.IndexOfID(id)) // as the rule has
 				}
 				tuple, isKey, err := ours.Tuple(key)
 				if isKey {

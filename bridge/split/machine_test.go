@@ -86,8 +86,8 @@ func (m *machine) rows(table string, ledgers ...string) (all []string) {
 	for _, name := range ledgers {
 		c, err := m.client(m.T.Context(), name, false)
 		if err == nil {
-			err = c.Door.Rows(m.T.Context(), table, "HEAD", func(row repo.Row) error {
-				all = append(all, m.line(c.Door, row))
+			err = c.API.Rows(m.T.Context(), table, "HEAD", func(row repo.Row) error {
+				all = append(all, m.line(c.API, row))
 				return nil
 			})
 		}
@@ -99,7 +99,7 @@ func (m *machine) rows(table string, ledgers ...string) (all []string) {
 	return all
 }
 
-func (m *machine) line(r repo.Door, row repo.Row) string {
+func (m *machine) line(r repo.API, row repo.Row) string {
 	line := fmt.Sprintf("%x", row.Tuple)
 	for _, f := range row.Fields {
 		whole, err := r.ReadValue(m.T.Context(), f.Enc)

@@ -54,7 +54,7 @@ func (j *job) prepare(ctx context.Context, p *Part) (err error) {
 
 // sealSubmitted puts into a block the batches that an interrupted run has submitted. A daemon does so by
 // itself.
-func sealSubmitted(ctx context.Context, api repo.Door) error {
+func sealSubmitted(ctx context.Context, api repo.API) error {
 	r, isHere := api.(*repo.Repo)
 	if !isHere {
 		return nil
@@ -68,10 +68,10 @@ func sealSubmitted(ctx context.Context, api repo.Door) error {
 
 // linkBack links the ledger of a part to the old one, unless it is linked already.
 func (j *job) linkBack(ctx context.Context, p *Part) error {
-	if err := sealSubmitted(ctx, p.ledger.Door); err != nil {
+	if err := sealSubmitted(ctx, p.ledger.API); err != nil {
 		return err
 	}
-	old, err := j.old.Door.Directory(ctx)
+	old, err := j.old.API.Directory(ctx)
 	if err != nil {
 		return err
 	}
@@ -83,11 +83,11 @@ func (j *job) linkBack(ctx context.Context, p *Part) error {
 		return err
 	}
 
-	now, err := p.ledger.Door.Directory(ctx)
+	now, err := p.ledger.API.Directory(ctx)
 	if err != nil {
 		return err
 	}
-	status, err := p.ledger.Door.Status(ctx)
+	status, err := p.ledger.API.Status(ctx)
 	if err != nil {
 		return err
 	}
@@ -95,7 +95,7 @@ func (j *job) linkBack(ctx context.Context, p *Part) error {
 		return refuse("name a folder without a repository", "there is a repository at %s, which this one has not made", p.Address)
 	}
 
-	if err := copyPeople(ctx, &old, &now, p.ledger.Door); err != nil {
+	if err := copyPeople(ctx, &old, &now, p.ledger.API); err != nil {
 		return err
 	}
 	p.parent = Parent
@@ -106,7 +106,7 @@ func (j *job) linkBack(ctx context.Context, p *Part) error {
 // linkForth links the old ledger to a part's ledger, unless it is linked already.
 func (j *job) linkForth(ctx context.Context, p *Part) error {
 	met := &link.Link{Name: p.Name, Address: p.Address}
-	if err := j.old.Meet(ctx, met, link.Trust{}); err != nil {
+	if err := j.old.Discover(ctx, met, link.Trust{}); err != nil {
 		return err
 	}
 	l, err := j.old.Link(ctx, p.Name)
@@ -134,13 +134,13 @@ func (j *job) linkForth(ctx context.Context, p *Part) error {
 
 // enlist applies for a ledger at the index, and votes for it. It sets the index if there is none.
 func (j *job) enlist(ctx context.Context, l *link.Link) error {
-	_, err := j.old.Door.Contract(ctx, j.Index, "")
+	_, err := j.old.API.Contract(ctx, j.Index, "")
 	if errors.Is(err, repo.ErrNoContract) {
 		source, _ := templates.Source("index", j.Index)
-		_, err = j.old.Door.SetContract(ctx, j.Index, []byte(source))
+		_, err = j.old.API.SetContract(ctx, j.Index, []byte(source))
 	}
 	if err == nil {
-		_, err = j.old.Door.Commit(ctx, repo.CommitRequest{Message: "Keep an index of ledgers"})
+		_, err = j.old.API.Commit(ctx, repo.CommitRequest{Message: "Keep an index of ledgers"})
 	}
 	if err != nil && !errors.Is(err, repo.ErrNothing) {
 		return err
@@ -154,7 +154,7 @@ func (j *job) enlist(ctx context.Context, l *link.Link) error {
 // checkTargetEmpty rejects a ledger that has the table, or unrelated pending work. It discards the pending
 // work of an earlier run, which it recognises by the table.
 func (j *job) checkTargetEmpty(ctx context.Context, p *Part) error {
-	api := p.ledger.Door
+	api := p.ledger.API
 	tables, err := api.Tables(ctx, "HEAD")
 	if err != nil {
 		return err
@@ -176,7 +176,7 @@ func (j *job) checkTargetEmpty(ctx context.Context, p *Part) error {
 
 // checkPending refuses pending transactions unless they are what a split has left: they change a table that
 // it writes, and no other one but some that go with that.
-func checkPending(ctx context.Context, api repo.Door, isWritten func(table string) bool, beside ...string) error {
+func checkPending(ctx context.Context, api repo.API, isWritten func(table string) bool, beside ...string) error {
 	isBegun, isOther := false, false
 	err := api.Diff(ctx, "", "", "", func(d repo.Difference) error {
 		isBegun = isBegun || isWritten(d.Table)
@@ -192,7 +192,7 @@ func checkPending(ctx context.Context, api repo.Door, isWritten func(table strin
 // fill makes the rows of a part pending in its ledger, with their table and contracts, and checks that they
 // match their originals.
 func (j *job) fill(ctx context.Context, p *Part) error {
-	api := p.ledger.Door
+	api := p.ledger.API
 	schema, err := p.from.schemaOf(p, j.Parts)
 	if err != nil {
 		return err

@@ -18,7 +18,7 @@ import (
 
 // source is the table that is split, as it is at one block.
 type source struct {
-	api    repo.Door
+	api    repo.API
 	at     string
 	table  string
 	by     string // the column
@@ -32,7 +32,7 @@ type source struct {
 }
 
 // sourceAt reads the table of a request at a block.
-func sourceAt(ctx context.Context, api repo.Door, req *Request, block object.Hash) (*source, error) {
+func sourceAt(ctx context.Context, api repo.API, req *Request, block object.Hash) (*source, error) {
 	s := &source{api: api, at: block.String(), table: req.Table, by: req.By}
 	tables, err := api.Tables(ctx, s.at)
 	if err != nil {
@@ -116,7 +116,7 @@ func (s *source) eachRow(ctx context.Context, parts []*Part, fn func(*Part, repo
 	return s.api.Rows(ctx, s.table, s.at, func(row repo.Row) error {
 		seen := &relation.Row{Table: t, Tuple: row.Tuple, Data: row.Data}
 		for i, p := range parts {
-			switch takes, err := conditions[i].Takes(seen); {
+			switch takes, err := conditions[i].Matches(seen); {
 			case err != nil:
 				return refuse("give the row another value, or split by another column",
 					"row %s of %s: it cannot be told whether %s: %v", keyOf(row), s.table, p.Condition, err)

@@ -141,7 +141,7 @@ func (j *job) plan(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	now, err := sourceAt(ctx, j.old.Door, j.Request, status.Head)
+	now, err := sourceAt(ctx, j.old.API, j.Request, status.Head)
 	if err != nil {
 		return err
 	}
@@ -159,7 +159,7 @@ func (j *job) plan(ctx context.Context) error {
 		isOfIndex := func(table string) bool {
 			return j.Index != "" && strings.HasPrefix(table, j.Index+"_") && table != j.Table
 		}
-		if err := checkPending(ctx, j.old.Door, isOfIndex, vm.ContractTable); err != nil {
+		if err := checkPending(ctx, j.old.API, isOfIndex, vm.ContractTable); err != nil {
 			return err
 		}
 	}
@@ -177,11 +177,11 @@ func (j *job) plan(ctx context.Context) error {
 // status returns the old ledger's status, once all is in a block that an earlier run has submitted. It
 // refuses a clone: its origin would keep the rows.
 func (j *job) status(ctx context.Context) (status repo.Status, err error) {
-	remotes, err := j.old.Door.Remotes(ctx)
+	remotes, err := j.old.API.Remotes(ctx)
 	if err != nil {
 		return status, err
 	}
-	d, err := j.old.Door.Directory(ctx)
+	d, err := j.old.API.Directory(ctx)
 	if err != nil {
 		return status, err
 	}
@@ -190,11 +190,11 @@ func (j *job) status(ctx context.Context) (status repo.Status, err error) {
 	}
 
 	if !j.DryRun {
-		if err := sealSubmitted(ctx, j.old.Door); err != nil {
+		if err := sealSubmitted(ctx, j.old.API); err != nil {
 			return status, err
 		}
 	}
-	return j.old.Door.Status(ctx)
+	return j.old.API.Status(ctx)
 }
 
 // resume notes how far the handover of a part has come, and where its rows are read.
@@ -211,7 +211,7 @@ func (j *job) resume(ctx context.Context, p *Part, now *source) error {
 	}
 
 	if p.Before, p.Count, p.digest = h.State, h.Rows, h.Digest; h.State == handover.Sent {
-		p.from, err = sourceAt(ctx, j.old.Door, j.Request, h.Block)
+		p.from, err = sourceAt(ctx, j.old.API, j.Request, h.Block)
 	}
 	return err
 }
@@ -258,7 +258,7 @@ func (j *job) takeOver(ctx context.Context, p *Part) (links.Call, error) {
 			err = pending.Submit(ctx, "", call)
 		}
 		if err == nil {
-			_, err = p.ledger.Door.Commit(ctx, repo.CommitRequest{Message: "Take over the rows of " + j.Table + " with " + p.Condition})
+			_, err = p.ledger.API.Commit(ctx, repo.CommitRequest{Message: "Take over the rows of " + j.Table + " with " + p.Condition})
 		}
 		if err != nil {
 			return links.Call{}, err
@@ -286,7 +286,7 @@ func (j *job) prove(ctx context.Context, function string, to, from side) (links.
 	if err != nil {
 		return links.Call{}, err
 	}
-	noted, err := from.Door.Status(ctx)
+	noted, err := from.API.Status(ctx)
 	if err != nil {
 		return links.Call{}, err
 	}

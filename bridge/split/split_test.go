@@ -242,7 +242,7 @@ func TestVerifiersHoldBothSidesToTheRows(t *testing.T) {
 	}
 	bob, err := shop.As(t.Context(), m.Options("bob"))
 	must.Do(t, err)
-	refused(t, give(&links.Client{Door: bob}, d.Sum()), "only an administrator")
+	refused(t, give(&links.Client{API: bob}, d.Sum()), "only an administrator")
 	refused(t, give(shop.Client, object.Sum(nil)), handover.HaveChanged)
 	must.Do(t, give(shop.Client, d.Sum()))
 	refused(t, give(shop.Client, d.Sum()), "sent by link eu already")

@@ -24,7 +24,7 @@ import (
 )
 
 // ErrTooLarge is wrapped when a result exceeds its limit.
-var ErrTooMuch = errors.New("the answer is too large")
+var ErrTooLarge = errors.New("the answer is too large")
 
 // Database is a pool of connections. It is safe for concurrent use.
 type Database struct {
@@ -115,7 +115,7 @@ func read(rows *sql.Rows, limitBytes int) (out Result, err error) {
 			left -= sizeOf(row[i])
 		}
 		if left < 0 {
-			return Result{}, fmt.Errorf("%w: it has more than %d bytes", ErrTooMuch, limitBytes)
+			return Result{}, fmt.Errorf("%w: it has more than %d bytes", ErrTooLarge, limitBytes)
 		}
 		out.Rows = append(out.Rows, row)
 	}
@@ -163,11 +163,11 @@ func sizeOf(v any) int {
 
 // IsDataError reports whether an error was caused by the values of a statement, so that a retry would fail
 // again.
-func IsAboutValues(err error) bool {
+func IsDataError(err error) bool {
 	if said := pq.As(err); said != nil {
 		const badData, brokenConstraint, pastLimit, raised = "22", "23", "54", "P0"
 		class := said.Code.Class()
 		return class == badData || class == brokenConstraint || class == pastLimit || class == raised
 	}
-	return errors.Is(err, ErrTooMuch) || errors.Is(err, sqlite3.CONSTRAINT) || errors.Is(err, sqlite3.MISMATCH) || errors.Is(err, sqlite3.TOOBIG)
+	return errors.Is(err, ErrTooLarge) || errors.Is(err, sqlite3.CONSTRAINT) || errors.Is(err, sqlite3.MISMATCH) || errors.Is(err, sqlite3.TOOBIG)
 }

@@ -33,13 +33,13 @@ func TestFile(t *testing.T) {
 		t.Errorf("found %s", got)
 	}
 
-	if _, err := db.Select(t.Context(), 20, "SELECT * FROM t"); !errors.Is(err, sqlsource.ErrTooMuch) {
+	if _, err := db.Select(t.Context(), 20, "SELECT * FROM t"); !errors.Is(err, sqlsource.ErrTooLarge) {
 		t.Errorf("past the limit: %v", err)
 	}
-	if _, err := db.Select(t.Context(), 99, "DELETE FROM t RETURNING id"); err == nil || sqlsource.IsAboutValues(err) {
+	if _, err := db.Select(t.Context(), 99, "DELETE FROM t RETURNING id"); err == nil || sqlsource.IsDataError(err) {
 		t.Errorf("a query that writes: %v", err)
 	}
-	if _, err := db.Exec("INSERT INTO t (id) VALUES (9007199254740993)"); !sqlsource.IsAboutValues(err) {
+	if _, err := db.Exec("INSERT INTO t (id) VALUES (9007199254740993)"); !sqlsource.IsDataError(err) {
 		t.Errorf("a key twice: %v", err)
 	}
 }

@@ -56,7 +56,7 @@ func (d *servedBench) raw() {
 func (d *servedBench) host(listen ...string) *peer.Host {
 	id, err := peer.NewIdentity(nil)
 	d.fail(err)
-	h, err := peer.New(peer.Options{Identity: id, Listen: listen, Known: peer.OpenKnown(memfs.New(), "known")})
+	h, err := peer.New(peer.Options{Identity: id, Listen: listen, Known: peer.OpenKnownPeers(memfs.New(), "known")})
 	d.fail(err)
 	return h
 }

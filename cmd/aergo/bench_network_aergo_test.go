@@ -269,7 +269,7 @@ func (l *league) Dial(ctx context.Context, client int) (submitter, error) {
 	if err != nil {
 		return nil, err
 	}
-	h, err := peer.New(peer.Options{Identity: identity, Known: peer.OpenKnown(memfs.New(), "known")})
+	h, err := peer.New(peer.Options{Identity: identity, Known: peer.OpenKnownPeers(memfs.New(), "known")})
 	if err != nil {
 		return nil, err
 	}

@@ -62,7 +62,7 @@ func measureAgreement(b *testing.B, delegates int) agreement {
 	a := &agreeing{b: b, cost: agreement{delegates: delegates}}
 	for i, k := range keys {
 		engine, err := dpos.New(dpos.Config{
-			Genesis: g, Read: consensus.DecodeHeader, Verifier: key.NewCache(2 * delegates), Signer: k, Chains: hashchain.List(chains[i]),
+			Genesis: g, Read: consensus.DecodeHeader, Verifier: key.NewCache(2 * delegates), Signer: k, Chains: hashchain.FixedChains(chains[i]),
 		}, nil)
 		if err != nil {
 			b.Fatal(err)

@@ -65,7 +65,7 @@ func (gatheringClient) Close() error { return nil }
 
 // recordingAPI records in a league which rows are in each batch.
 type recordingAPI struct {
-	repo.Door
+	repo.API
 	league *league
 }
 
@@ -86,5 +86,5 @@ func (d recordingAPI) SubmitLines(ctx context.Context, in io.Reader, req repo.Su
 	d.league.mu.Lock()
 	d.league.gathered[req.Message] = keys
 	d.league.mu.Unlock()
-	return d.Door.SubmitLines(ctx, bytes.NewReader(text), req)
+	return d.API.SubmitLines(ctx, bytes.NewReader(text), req)
 }

@@ -40,7 +40,7 @@ folder, and removes it at the end. Your own keys and repositories are left alone
 
 aergo demo ledgers shows three ledgers that trade by messages. A folder of that name is ./ledgers.`,
 		Example: "  aergo demo\n  aergo demo play\n  aergo demo ledgers",
-		Args:    cli.Wants(0, 2),
+		Args:    cli.ExpectArgs(0, 2),
 		RunE: func(c *cobra.Command, args []string) error {
 			p := codecsPlay()
 			if len(args) > 0 && args[0] == "ledgers" {

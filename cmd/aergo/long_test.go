@@ -37,7 +37,7 @@ func TestLongStoriesServed(t *testing.T) {
 	if strings.Contains(flag.Lookup("test.run").Value.String(), "/") {
 		return // only some were run
 	}
-	for m := range reflect.TypeFor[repo.Door]().Methods() {
+	for m := range reflect.TypeFor[repo.API]().Methods() {
 		if _, called := verbs.Load(m.Name); !called && !slices.Contains(unheard, m.Name) {
 			t.Errorf("no story comes to %s through a socket", m.Name)
 		}

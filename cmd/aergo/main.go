@@ -50,7 +50,7 @@ func systemEnvironment() cli.Environment {
 // run executes one command and returns the exit code of the process.
 func run(ctx context.Context, args []string, streams *ui.Streams, env cli.Environment) int {
 	a := &cli.App{UI: streams, Env: env, Args: args}
-	a.After = tables.Of(a).WriteFiles
+	a.After = tables.New(a).WriteFiles
 	root := newRoot(a)
 	root.SetArgs(expandCountFlags(args)) // of nil, cobra would take the process's own
 	root.SetIn(streams.In)

@@ -80,7 +80,7 @@ func storyEnvironment(getenv func(string) string) cli.Environment {
 	}
 	env.Edition = storyEdition(getenv)
 	if control := getenv("STORY_SERVER"); control != "" {
-		env.Open = func(ctx context.Context, path string, by local.User) (repo.Door, error) {
+		env.Open = func(ctx context.Context, path string, by local.User) (repo.API, error) {
 			arrive(control, path)
 			return local.Open(ctx, path, by)
 		}

@@ -124,7 +124,7 @@ func commandFactories(a *cli.App) []commandFactory {
 }
 
 func workFactories(a *cli.App) []commandFactory {
-	c, h, m, n, s, t := contracts.Of(a), history.Of(a), merges.Of(a), network.Of(a), share.Of(a), tables.Of(a)
+	c, h, m, n, s, t := contracts.New(a), history.New(a), merges.New(a), network.New(a), share.New(a), tables.New(a)
 	return []commandFactory{
 		{"status", groupLook, h.Status},
 		{"log", groupLook, h.Log},
@@ -148,7 +148,7 @@ func workFactories(a *cli.App) []commandFactory {
 		{"incr", groupChange, t.Incr},
 		{"del", groupChange, t.Del},
 		{"import", groupChange, t.Import},
-		{"file", groupChange, files.Of(a).File},
+		{"file", groupChange, files.New(a).File},
 		{"import-git", groupChange, h.ImportGit},
 		{"apply", groupChange, t.Apply},
 		{"schema", groupChange, t.Schema},
@@ -175,14 +175,14 @@ func workFactories(a *cli.App) []commandFactory {
 		{"pull", groupShare, m.Pull},
 		{"push", groupShare, m.Push},
 		{"sync", groupShare, m.Sync},
-		{"propose", groupShare, proposals.Of(a).Propose},
-		{"proposals", groupShare, proposals.Of(a).Proposals},
+		{"propose", groupShare, proposals.New(a).Propose},
+		{"proposals", groupShare, proposals.New(a).Proposals},
 		{"submit", groupShare, s.Submit},
-		{"link", groupShare, ledgers.Of(a).Link},
-		{"quote", groupShare, ledgers.Of(a).Quote},
-		{"split", groupShare, ledgers.Of(a).Split},
-		{"relay", groupShare, ledgers.Of(a).Relay},
-		{"messages", groupShare, ledgers.Of(a).Messages},
+		{"link", groupShare, ledgers.New(a).Link},
+		{"quote", groupShare, ledgers.New(a).Quote},
+		{"split", groupShare, ledgers.New(a).Split},
+		{"relay", groupShare, ledgers.New(a).Relay},
+		{"messages", groupShare, ledgers.New(a).Messages},
 		{"daemon", groupShare, n.Daemon},
 		{"directory", groupShare, n.Directory},
 		{"people", groupShare, func() *cobra.Command { return peoplecmd.Command(a, n.DaemonRoot) }},
@@ -193,7 +193,7 @@ func workFactories(a *cli.App) []commandFactory {
 }
 
 func maintenanceFactories(a *cli.App) []commandFactory {
-	h, k, n := history.Of(a), maintenancecmd.Of(a), network.Of(a)
+	h, k, n := history.New(a), maintenancecmd.New(a), network.New(a)
 	return []commandFactory{
 		{"verify", groupMaintenance, k.Verify},
 		{"fsck", groupMaintenance, k.Fsck},

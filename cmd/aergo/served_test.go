@@ -141,7 +141,7 @@ func (v *servers) serve(path string) {
 	v.open = append(v.open, r)
 	v.served.Add(1)
 	s := rpc.Server{
-		Open: func(ctx context.Context, caller rpc.Caller, tell rpc.Notes) (repo.Door, error) {
+		Open: func(ctx context.Context, caller rpc.Caller, tell rpc.Notes) (repo.API, error) {
 			env := v.environment()
 			return r.As(ctx, env.Options(caller, path, tell))
 		},

@@ -27,7 +27,7 @@ func TestLongDraftsOfARepositoryInAStore(t *testing.T) {
 		must.Do(t, err)
 		r, err := repo.Open(files, repo.Options{DerivedPath: filepath.Join(path, "derived")})
 		must.Do(t, err)
-		desk, err := sheet.Open(t.Context(), r.Inside(), new(sheet.Cache), sheet.Seat{Branch: "master", Who: repotest.Identity("Bo")})
+		desk, err := sheet.Open(t.Context(), r.Inside(), new(sheet.Cache), sheet.Viewer{Branch: "master", Who: repotest.Identity("Bo")})
 		must.Do(t, err)
 		_, err = desk.Edit(t.Context(), "prices", []sheet.Edit{{Do: sheet.Set, Row: "new-1", Column: "key", Text: "eggs"}})
 		must.Do(t, err)

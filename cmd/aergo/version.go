@@ -21,7 +21,7 @@ func newVersion(a *cli.App) *cobra.Command {
 		Short: "Print the version of this program",
 		Long: `Print the version of this program: 0.4.0 for a release, and before that 0.4.0-dev, with
 the time and the hash of the commit that it was built from.`,
-		Args: cli.Wants(0, 0),
+		Args: cli.ExpectArgs(0, 0),
 		RunE: func(*cobra.Command, []string) error {
 			if a.UI.JSON {
 				out := versionJSON{Version: cli.Version(), Format: repo.FormatVersion}

@@ -14,7 +14,7 @@ import (
 // Config holds the dependencies of an Engine.
 type Config struct {
 	Genesis  *Genesis
-	Read     consensus.Reader
+	Read     consensus.HeaderDecoder
 	Verifier consensus.Verifier
 	Signer   consensus.Signer  // nil for a node that only follows
 	Chains   *hashchain.Chains // the source of the delegate's in-values; nil for a node that only follows
@@ -113,7 +113,7 @@ func New(cfg Config, records []consensus.Record) (*Engine, error) {
 	}
 
 	if c, known := e.head.state.ledger.candidates[e.self]; known && cfg.Signer != nil {
-		e.Chains.With(c.anchor) // computing a hash chain is slow, so do it before the delegate's first slot
+		e.Chains.Find(c.anchor) // computing a hash chain is slow, so do it before the delegate's first slot
 	}
 	e.out.Take() // discard the outputs: the driver already has the restored blocks
 	return e, nil
@@ -275,13 +275,13 @@ const renewThreshold = hashchain.Length / 8
 // nextInValue returns the in-value to reveal after last, or false if the hash chain is used up. When the
 // chain runs low, it asks the driver to register the next chain.
 func (e *Engine) nextInValue(last object.Hash) (object.Hash, bool) {
-	number := e.Chains.With(last)
+	number := e.Chains.Find(last)
 	if number < 0 {
 		return object.Hash{}, false
 	}
-	chain := e.Chains.Number(number)
-	if chain.Left(last) <= renewThreshold && e.head.state.ledger.candidates[e.self].anchor == chain.Anchor() {
-		if next := e.Chains.Number(number + 1); next != nil {
+	chain := e.Chains.At(number)
+	if chain.Remaining(last) <= renewThreshold && e.head.state.ledger.candidates[e.self].anchor == chain.Anchor() {
+		if next := e.Chains.At(number + 1); next != nil {
 			e.out.Emit(consensus.Renew{Anchor: next.Anchor()})
 		}
 	}
@@ -297,7 +297,7 @@ func (e *Engine) sealBuilt(in consensus.Built) {
 		return
 	}
 
-	b, err := consensus.Open(e.Read, in.Raw, key.Signature{}, in.Body)
+	b, err := consensus.NewBlock(e.Read, in.Raw, key.Signature{}, in.Body)
 	if err != nil {
 		return
 	}

@@ -73,7 +73,7 @@ func TestIncompleteConfiguration(t *testing.T) {
 		"no header decoder":     func(cfg *Config) { cfg.Read = nil },
 		"no verifier":           func(cfg *Config) { cfg.Verifier = nil },
 		"signer without chains": func(cfg *Config) { cfg.Signer = signer },
-		"chains without signer": func(cfg *Config) { cfg.Chains = hashchain.Of(signer, c.Lineage, 2) },
+		"chains without signer": func(cfg *Config) { cfg.Chains = hashchain.NewChains(signer, c.Lineage, 2) },
 	} {
 		cfg := c.followerConfig()
 		change(&cfg)

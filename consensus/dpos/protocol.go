@@ -37,7 +37,7 @@ func (p *Protocol) Genesis() consensus.Genesis {
 func (p *Protocol) NewEngine(signer consensus.Signer, records []consensus.Record) (consensus.Engine, error) {
 	cfg := Config{Genesis: p.genesis, Read: consensus.DecodeHeader, Verifier: key.NewCache(1 << 8), Signer: signer}
 	if signer != nil {
-		cfg.Chains = hashchain.Of(signer, p.genesis.Lineage, p.ChainLength)
+		cfg.Chains = hashchain.NewChains(signer, p.genesis.Lineage, p.ChainLength)
 	}
 	e, err := New(cfg, records)
 	if err != nil {

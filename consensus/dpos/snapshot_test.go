@@ -28,7 +28,7 @@ func newSingle(t *testing.T) *single {
 	k := c.Candidates[0].Key
 	c.chains[k] = hashchain.New(object.Sum([]byte("core")), 100_000)
 	c.Candidates[0].Anchor = c.chains[k].Anchor()
-	cfg := Config{Genesis: c.Genesis, Read: consensus.DecodeHeader, Verifier: key.NewCache(4), Signer: c.keys[k], Chains: hashchain.List(c.chains[k])}
+	cfg := Config{Genesis: c.Genesis, Read: consensus.DecodeHeader, Verifier: key.NewCache(4), Signer: c.keys[k], Chains: hashchain.FixedChains(c.chains[k])}
 	s := &single{T: t, cfg: cfg, work: true}
 	s.start()
 	return s
@@ -179,7 +179,7 @@ func TestNextHashChain(t *testing.T) {
 	s.Genesis.Params.TermRounds = 4
 	short, next := hashchain.New(object.Sum([]byte("short")), 20), hashchain.New(object.Sum([]byte("next")), 1000)
 	s.Genesis.Candidates[0].Anchor = short.Anchor()
-	s.cfg.Chains = hashchain.List(short, next)
+	s.cfg.Chains = hashchain.FixedChains(short, next)
 	s.start()
 	s.slots(1, 10)
 	ops := []Operation{{Kind: OpRegister, Key: s.self, Anchor: s.renew}}
@@ -191,7 +191,7 @@ func TestNextHashChain(t *testing.T) {
 		}
 	}
 	s.slots(12, 100)
-	if v := s.View(); s.Status().HeadSlot != 100 || next.Left(v.Seats[0].In) < 0 || v.Era != 1 {
+	if v := s.View(); s.Status().HeadSlot != 100 || next.Remaining(v.Seats[0].In) < 0 || v.Era != 1 {
 		t.Errorf("%+v, %+v", s.Status(), v)
 	}
 }

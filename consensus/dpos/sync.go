@@ -26,7 +26,7 @@ func (e *Engine) receive(from consensus.Peer, m consensus.Message) {
 		e.requestMore(from, m.Blocks)
 	case consensus.Want:
 		e.serveBlocks(from, m)
-	case consensus.Standing:
+	case consensus.PeerStatus:
 		if m.Vote != nil {
 			e.collectAttestation(*m.Vote)
 		}
@@ -135,12 +135,12 @@ func (e *Engine) broadcastStatus() {
 	e.out.Send(consensus.Everyone, e.peerStatus())
 }
 
-func (e *Engine) peerStatus() consensus.Standing {
+func (e *Engine) peerStatus() consensus.PeerStatus {
 	turn := e.slot
 	if e.head.state.isIdle() {
 		turn, _ = e.Genesis.Params.RoundOf(max(e.slot, 1))
 	}
-	return consensus.Standing{Head: e.head.state.id, Final: e.root.state.height, Vote: e.certifier.attestationToRepeat(turn)}
+	return consensus.PeerStatus{Head: e.head.state.id, Final: e.root.state.height, Vote: e.certifier.attestationToRepeat(turn)}
 }
 
 // isStatusDue reports whether to call broadcastStatus: once per slot, or once per round while the chain is

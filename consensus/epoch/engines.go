@@ -21,7 +21,7 @@ import (
 
 // FoundingProtocol returns the protocol of a network. founded is the Directory at the block that founds the
 // network, and timeMillis is the time of that block.
-func Of(founded *directory.Directory, timeMillis uint64) (consensus.Protocol, error) {
+func FoundingProtocol(founded *directory.Directory, timeMillis uint64) (consensus.Protocol, error) {
 	n := founded.Network()
 	if n == nil {
 		return nil, directory.ErrNoNetwork
@@ -30,13 +30,13 @@ func Of(founded *directory.Directory, timeMillis uint64) (consensus.Protocol, er
 		return nil, fmt.Errorf("%w: it is founded at height %d of the Directory, not %d", directory.ErrNoNetwork, n.Founded, founded.Height)
 	}
 	g := consensus.Genesis{Lineage: founded.Lineage, ID: founded.ID, TimeMillis: timeMillis}
-	return From(*n, g, founded.Electorate(), founded.Owner.Key)
+	return NewProtocol(*n, g, founded.Electorate(), founded.Owner.Key)
 }
 
 // NewProtocol returns the protocol that continues with the given parameters from a block, whose lineage, id,
 // height and time are in g. The height is 0 at the founding. The first delegates are elected by e; where a
 // tie is left, owner wins.
-func From(n directory.Network, g consensus.Genesis, e consensus.Electorate, owner key.Public) (consensus.Protocol, error) {
+func NewProtocol(n directory.Network, g consensus.Genesis, e consensus.Electorate, owner key.Public) (consensus.Protocol, error) {
 	g.SlotMillis = n.SlotMillis
 	switch n.EngineName() {
 	case directory.DPoS:
@@ -65,7 +65,7 @@ func VerifyEvidence(founded *directory.Directory, e consensus.Evidence) (key.Pub
 	n, g := *founded.Network(), consensus.Genesis{Lineage: founded.Lineage, ID: founded.ID}
 	var refusals []error
 	for _, n.Engine = range directory.Engines() {
-		p, err := From(n, g, founded.Electorate(), founded.Owner.Key)
+		p, err := NewProtocol(n, g, founded.Electorate(), founded.Owner.Key)
 		if err != nil {
 			return key.Public{}, err
 		}

@@ -38,7 +38,7 @@ type Terms struct {
 
 // NewOpening returns the opening after the last block of an epoch. content is the hash of its content, and d
 // the Directory that the terms name.
-func Open(last *consensus.Header, id, content object.Hash, d *directory.Directory, t Terms) (*Opening, error) {
+func NewOpening(last *consensus.Header, id, content object.Hash, d *directory.Directory, t Terms) (*Opening, error) {
 	t.Convicted, t.Denied = asSet(t.Convicted), asSet(t.Denied)
 	body := t.encode()
 	h := consensus.Header{
@@ -53,7 +53,7 @@ func Open(last *consensus.Header, id, content object.Hash, d *directory.Director
 	}
 	h.NextDelegates = p.Genesis().Delegates
 
-	b, err := consensus.Open(consensus.DecodeHeader, h.Encode(), key.Signature{}, body)
+	b, err := consensus.NewBlock(consensus.DecodeHeader, h.Encode(), key.Signature{}, body)
 	if err != nil {
 		return nil, err
 	}
@@ -72,12 +72,12 @@ func (o *Opening) Protocol(d *directory.Directory) (consensus.Protocol, error) {
 		return nil, fmt.Errorf("opening at height %d: %w: its block of the Directory enacts nothing", o.Height, consensus.ErrInvalid)
 	}
 	g := consensus.Genesis{Lineage: o.Lineage, Branch: o.Branch, ID: o.ID, Height: o.Height, TimeMillis: o.TimeMillis}
-	return From(*n, g, Without(Without(d.Electorate(), o.Denied), o.Convicted), d.Owner.Key)
+	return NewProtocol(*n, g, ExcludeCandidates(ExcludeCandidates(d.Electorate(), o.Denied), o.Convicted), d.Owner.Key)
 }
 
 // ExcludeCandidates returns an electorate in which some candidates have resigned, unless nobody could be
 // elected then.
-func Without(e consensus.Electorate, barred []key.Public) consensus.Electorate {
+func ExcludeCandidates(e consensus.Electorate, barred []key.Public) consensus.Electorate {
 	if len(barred) == 0 {
 		return e
 	}
@@ -99,7 +99,7 @@ func (t *Terms) encode() []byte {
 }
 
 // DecodeOpening decodes what Opening.Encode has written. The error wraps object.ErrMalformed.
-func Decode(data []byte) (*Opening, error) {
+func DecodeOpening(data []byte) (*Opening, error) {
 	b, err := consensus.DecodeBlock(consensus.DecodeHeader, data)
 	if err != nil {
 		return nil, err

@@ -25,7 +25,7 @@ func sample(t testing.TB) (*Opening, []key.Private, []key.Public) {
 
 	terms := Terms{Directory: object.Hash{1}, Convicted: set[:1]}
 	h := consensus.Header{Lineage: object.Hash{2}, Height: 7, Operations: consensus.HashBody(terms.encode()), Delegates: consensus.HashKeys(set)}
-	b, err := consensus.Open(consensus.DecodeHeader, h.Encode(), key.Signature{}, terms.encode())
+	b, err := consensus.NewBlock(consensus.DecodeHeader, h.Encode(), key.Signature{}, terms.encode())
 	must.Do(t, err)
 	return &Opening{b, terms}, signers, set
 }
@@ -33,10 +33,10 @@ func sample(t testing.TB) (*Opening, []key.Private, []key.Public) {
 func TestTally(t *testing.T) {
 	o, signers, set := sample(t)
 	theirs, ours := NewTally(o), NewTally(o)
-	if theirs.Learn(set[1:]); theirs.Sign(signers[0]) != nil {
+	if theirs.SetDelegates(set[1:]); theirs.Sign(signers[0]) != nil {
 		t.Error("it has taken another list for the delegates")
 	}
-	if theirs.Learn(set); theirs.Sign(signers[4]) != nil {
+	if theirs.SetDelegates(set); theirs.Sign(signers[4]) != nil {
 		t.Error("a stranger signs")
 	}
 
@@ -67,10 +67,10 @@ func TestWithout(t *testing.T) {
 		Candidates: []consensus.Eligible{{Key: a}, {Key: b}},
 		Accounts:   []consensus.Account{{Key: a, Stake: 2, For: a}, {Key: b, Stake: 1, For: b}},
 	}
-	if got := Without(e, []key.Public{a}).Elect(2); !slices.Equal(got, []key.Public{b}) || e.Candidates[0].Resigned {
+	if got := ExcludeCandidates(e, []key.Public{a}).Elect(2); !slices.Equal(got, []key.Public{b}) || e.Candidates[0].Resigned {
 		t.Errorf("without one: %v", got)
 	}
-	if got := Without(e, []key.Public{a, b}).Elect(2); len(got) != 2 {
+	if got := ExcludeCandidates(e, []key.Public{a, b}).Elect(2); len(got) != 2 {
 		t.Errorf("without all: %v", got)
 	}
 }
@@ -81,7 +81,7 @@ func FuzzDecode(f *testing.F) {
 	f.Add((&Vote{consensus.Signed{Key: signers[0].Public()}, set}).Encode())
 
 	f.Fuzz(func(t *testing.T, data []byte) {
-		if o, err := Decode(data); err == nil && (!bytes.Equal(o.Encode(), data) || !bytes.Equal(o.encode(), o.Body)) {
+		if o, err := DecodeOpening(data); err == nil && (!bytes.Equal(o.Encode(), data) || !bytes.Equal(o.encode(), o.Body)) {
 			t.Error("an opening has two encodings")
 		}
 		if v, err := DecodeVote(data); err == nil && !bytes.Equal(v.Encode(), data) {

@@ -60,7 +60,7 @@ func TestTheFirstProtocolNeedsTheFoundingBlock(t *testing.T) {
 	} {
 		d := foundedDirectory(t)
 		c.change(d)
-		if _, err := Of(d, 1000); !errors.Is(err, c.want) {
+		if _, err := FoundingProtocol(d, 1000); !errors.Is(err, c.want) {
 			t.Errorf("%s: got %v, want %v", name, err, c.want)
 		}
 	}
@@ -80,7 +80,7 @@ func TestAnOpeningNeedsTheEnactingBlock(t *testing.T) {
 		d.Height, d.Network().Amended = 2, 2
 		terms := Terms{Directory: d.ID}
 		c.change(d)
-		if _, err := Open(&consensus.Header{Height: 1}, object.Hash{3}, object.Hash{4}, d, terms); !errors.Is(err, c.want) {
+		if _, err := NewOpening(&consensus.Header{Height: 1}, object.Hash{3}, object.Hash{4}, d, terms); !errors.Is(err, c.want) {
 			t.Errorf("%s: got %v, want %v", name, err, c.want)
 		}
 	}
@@ -97,7 +97,7 @@ func TestOnlyAnOpeningDecodes(t *testing.T) {
 		"with a producer": {consensus.Header{Height: 2, Producer: key.Public{1}}, object.ErrMalformed},
 	} {
 		c.header.Operations = consensus.HashBody(body)
-		if _, err := Decode((&consensus.Block{Raw: c.header.Encode(), Body: body}).Encode()); !errors.Is(err, c.want) {
+		if _, err := DecodeOpening((&consensus.Block{Raw: c.header.Encode(), Body: body}).Encode()); !errors.Is(err, c.want) {
 			t.Errorf("%s: got %v, want %v", name, err, c.want)
 		}
 	}

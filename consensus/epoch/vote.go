@@ -51,14 +51,14 @@ func NewTally(o *Opening) *Tally { return &Tally{Opening: o, signed: map[key.Pub
 
 // SetDelegates gives the tally the keys of the delegates that certify the opening. It ignores a list that
 // does not match the opening's hash of them.
-func (t *Tally) Learn(set []key.Public) {
+func (t *Tally) SetDelegates(set []key.Public) {
 	if quorum, is := consensus.QuorumOf(t.Delegates, set); is && t.set == nil {
 		t.set, t.quorum = set, quorum
 	}
 }
 
 func (t *Tally) statement() object.Hash {
-	return consensus.Statement(t.Branch, t.Height, t.ID, t.Delegates)
+	return consensus.AttestationHash(t.Branch, t.Height, t.ID, t.Delegates)
 }
 
 // Sign counts and returns the vote of a delegate; nil unless it is known to be one of those who certify the
@@ -74,7 +74,7 @@ func (t *Tally) Sign(by consensus.Signer) *Vote {
 
 // Add counts the vote of another node if it is valid, and reports whether it is new.
 func (t *Tally) Add(v *Vote) bool {
-	t.Learn(v.Set)
+	t.SetDelegates(v.Set)
 	if _, known := t.signed[v.Key]; known || !slices.Contains(t.set, v.Key) {
 		return false
 	}

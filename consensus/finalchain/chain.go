@@ -89,10 +89,10 @@ const maxBlockBytes = 512 + consensus.MaxDelegates*(key.PublicSize+2)
 
 // CopyBlock returns a copy of another node's block, and nil if the block cannot be valid. The original would
 // keep its whole message in memory.
-func CopyOf(b *consensus.Block) *consensus.Block {
+func CopyBlock(b *consensus.Block) *consensus.Block {
 	if b == nil || len(b.Raw)+len(b.Body) > maxBlockBytes {
 		return nil
 	}
-	c, _ := consensus.Open(consensus.DecodeHeader, bytes.Clone(b.Raw), b.Seal, bytes.Clone(b.Body)) // nil with an error
+	c, _ := consensus.NewBlock(consensus.DecodeHeader, bytes.Clone(b.Raw), b.Seal, bytes.Clone(b.Body)) // nil with an error
 	return c
 }

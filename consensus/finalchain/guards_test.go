@@ -59,7 +59,7 @@ func TestOnlyPlausibleBlocksAreCopied(t *testing.T) {
 		"too large":    b.block(make([]byte, maxBlockBytes), nil),
 		"another body": otherBody,
 	} {
-		if copied := CopyOf(block) != nil; copied != (name == "valid") {
+		if copied := CopyBlock(block) != nil; copied != (name == "valid") {
 			t.Errorf("%s: copied is %v", name, copied)
 		}
 	}
@@ -98,10 +98,10 @@ func TestAStrangerAttestsNothing(t *testing.T) {
 func TestTheFirstVerdictStands(t *testing.T) {
 	b := newBench(t)
 	block := b.block(nil, nil)
-	b.Executed(consensus.Executed{ID: block.ID, Valid: true}) // not requested yet
+	b.HandleExecuted(consensus.Executed{ID: block.ID, Valid: true}) // not requested yet
 	b.Examine(block)
-	b.Executed(consensus.Executed{ID: block.ID})
-	b.Executed(consensus.Executed{ID: block.ID, Valid: true})
+	b.HandleExecuted(consensus.Executed{ID: block.ID})
+	b.HandleExecuted(consensus.Executed{ID: block.ID, Valid: true})
 	if _, known := b.State(block.ID); known || b.Examine(block) != Invalid {
 		t.Errorf("verdict %d; has a state: %v", b.Examine(block), known)
 	}

@@ -116,7 +116,7 @@ func (n *Node[S]) Examine(b *consensus.Block) Verdict {
 }
 
 // HandleExecuted notes the driver's verdict on a candidate.
-func (n *Node[S]) Executed(in consensus.Executed) {
+func (n *Node[S]) HandleExecuted(in consensus.Executed) {
 	c := n.Candidates[in.ID]
 	if c == nil || c.verdict != Executing {
 		return

@@ -62,7 +62,7 @@ func (b *bench) block(body []byte, change func(*consensus.Header)) *consensus.Bl
 	if change != nil {
 		change(&h)
 	}
-	block, err := consensus.Open(consensus.DecodeHeader, h.Encode(), key.Signature{}, body)
+	block, err := consensus.NewBlock(consensus.DecodeHeader, h.Encode(), key.Signature{}, body)
 	must.Do(b.t, err)
 	return block
 }
@@ -118,8 +118,8 @@ func TestAFinalBlockWaitsForItsExecution(t *testing.T) {
 			t.Fatalf("it is final at once, or executed %d times", len(asked))
 		}
 
-		b.Executed(consensus.Executed{ID: block.ID, Valid: valid})
-		b.Executed(consensus.Executed{ID: block.ID, Valid: !valid}) // the first verdict stays
+		b.HandleExecuted(consensus.Executed{ID: block.ID, Valid: valid})
+		b.HandleExecuted(consensus.Executed{ID: block.ID, Valid: !valid}) // the first verdict stays
 		_, hasState := b.State(block.ID)
 		if d, _ := b.NextFinal(); (d != nil) != valid || hasState != valid {
 			t.Errorf("valid %t: final %t, has a state %t", valid, d != nil, hasState)
@@ -188,8 +188,8 @@ func TestCatchingUp(t *testing.T) {
 		ahead.grow(nil)
 	}
 
-	behind.ReceiveStanding(7, ahead.peerStatus())
-	behind.ReceiveStanding(7, ahead.peerStatus())
+	behind.ReceiveStatus(7, ahead.peerStatus())
+	behind.ReceiveStatus(7, ahead.peerStatus())
 	asked := taken[consensus.Send](behind)
 	if len(asked) != 1 || asked[0].To != 7 {
 		t.Fatalf("within one slot it asks %+v", asked)
@@ -208,7 +208,7 @@ func TestStandingAtRest(t *testing.T) {
 		b := newBench(t)
 		for tick := range uint64(8 * 4) {
 			b.Tick(1 + tick*3_600_000)
-			b.TellStanding(rests)
+			b.BroadcastStatus(rests)
 		}
 		if got := len(b.Take()); got != want {
 			t.Errorf("rests %t: %d standings in eight slots", rests, got)

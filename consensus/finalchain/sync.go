@@ -19,7 +19,7 @@ type syncState struct {
 
 // BroadcastStatus sends this node's head to all peers once per slot, or once per round of slots while the
 // chain is idle. An engine calls it at every tick.
-func (n *Node[S]) TellStanding(rests bool) {
+func (n *Node[S]) BroadcastStatus(rests bool) {
 	p, standing := &n.peers, n.peerStatus()
 	slot := n.Clock/n.Genesis.SlotMillis + 1
 	if slot == p.slots {
@@ -39,14 +39,14 @@ func (n *Node[S]) TellStanding(rests bool) {
 	n.Send(consensus.Everyone, standing)
 }
 
-func (n *Node[S]) peerStatus() consensus.Standing {
+func (n *Node[S]) peerStatus() consensus.PeerStatus {
 	head := n.Head.tip()
-	return consensus.Standing{Head: head.ID, Final: head.Height}
+	return consensus.PeerStatus{Head: head.ID, Final: head.Height}
 }
 
 // ReceiveStatus handles a peer's status. It requests blocks from a peer that is ahead, and answers a peer
 // that is behind with this node's status.
-func (n *Node[S]) ReceiveStanding(from consensus.Peer, s consensus.Standing) {
+func (n *Node[S]) ReceiveStatus(from consensus.Peer, s consensus.PeerStatus) {
 	switch own := n.peerStatus(); {
 	case s.Final > own.Final:
 		n.CatchUp(from, s.Final)
@@ -56,7 +56,7 @@ func (n *Node[S]) ReceiveStanding(from consensus.Peer, s consensus.Standing) {
 }
 
 // MarkPeerAhead notes that a peer has the final block at a height above the head, for ContinueCatchUp.
-func (n *Node[S]) NoteAhead(from consensus.Peer, height uint64) {
+func (n *Node[S]) MarkPeerAhead(from consensus.Peer, height uint64) {
 	n.peers.ahead, n.peers.aheadAt = from, height
 }
 
@@ -66,7 +66,7 @@ func (n *Node[S]) IsCatchingUp() bool { return len(n.peers.asked) > 0 }
 // CatchUp is MarkPeerAhead that also asks the peer for the blocks above the head, unless the next one is
 // here.
 func (n *Node[S]) CatchUp(from consensus.Peer, height uint64) {
-	n.NoteAhead(from, height)
+	n.MarkPeerAhead(from, height)
 	if n.peers.asked[from] || n.Decided[n.Height()] != nil {
 		return
 	}
@@ -75,7 +75,7 @@ func (n *Node[S]) CatchUp(from consensus.Peer, height uint64) {
 }
 
 // ContinueCatchUp asks for more blocks after the head has moved, if a peer has a final one above a height.
-func (n *Node[S]) GoOnCatchingUp(above uint64) {
+func (n *Node[S]) ContinueCatchUp(above uint64) {
 	p := &n.peers
 	clear(p.asked)
 	if p.aheadAt > above {

@@ -42,7 +42,7 @@ func (c *Chain) Anchor() object.Hash { return c.kept[0] }
 
 // Remaining returns the number of values after a known one: the anchor or the value revealed last. It
 // returns -1 if the chain does not contain the value.
-func (c *Chain) Left(known object.Hash) int {
+func (c *Chain) Remaining(known object.Hash) int {
 	for back := range step {
 		if i, ok := c.number[known]; ok {
 			return c.length - i - back
@@ -54,7 +54,7 @@ func (c *Chain) Left(known object.Hash) int {
 
 // Next returns the value after a known one, and false if there is none.
 func (c *Chain) Next(known object.Hash) (object.Hash, bool) {
-	left := c.Left(known)
+	left := c.Remaining(known)
 	if left <= 0 {
 		return object.Hash{}, false
 	}

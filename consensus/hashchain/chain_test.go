@@ -14,15 +14,15 @@ func TestEachValueHashesToTheOneBefore(t *testing.T) {
 		at := c.Anchor()
 		for left := length; left > 0; left-- {
 			next, ok := c.Next(at)
-			if left%97 == 0 && c.Left(at) != left || !ok || object.Sum(next[:]) != at {
-				t.Fatalf("length %d: %d left: %v, Left says %d", length, left, ok, c.Left(at))
+			if left%97 == 0 && c.Remaining(at) != left || !ok || object.Sum(next[:]) != at {
+				t.Fatalf("length %d: %d left: %v, Left says %d", length, left, ok, c.Remaining(at))
 			}
 			at = next
 		}
-		if _, more := c.Next(at); more || at != seed || c.Left(seed) != 0 {
+		if _, more := c.Next(at); more || at != seed || c.Remaining(seed) != 0 {
 			t.Errorf("length %d: there is a value behind the seed", length)
 		}
-		if c.Left(object.Hash{1}) != -1 {
+		if c.Remaining(object.Hash{1}) != -1 {
 			t.Errorf("length %d: it knows a value that it does not have", length)
 		}
 	}
@@ -62,15 +62,15 @@ func TestAnchorsAreFoundAgain(t *testing.T) {
 
 func TestChainsAreMadeWhenTheyAreNeeded(t *testing.T) {
 	private, lineage := key.FromSeed([key.SeedSize]byte{3}), object.Hash{1}
-	all := Of(private, lineage, 100)
+	all := NewChains(private, lineage, 100)
 	value, _ := New(Seed(private, lineage, 2), 100).Next(New(Seed(private, lineage, 2), 100).Anchor())
-	if n := all.With(value); n != 2 || len(all.all) != 3 {
+	if n := all.Find(value); n != 2 || len(all.all) != 3 {
 		t.Errorf("a value of chain 2 is found in chain %d of %d", n, len(all.all))
 	}
-	if n := all.With(object.Hash{9}); n != -1 || all.Number(maxChains) != nil {
+	if n := all.Find(object.Hash{9}); n != -1 || all.At(maxChains) != nil {
 		t.Errorf("a value of no chain is found in chain %d", n)
 	}
-	if list := List(all.Number(2)); list.With(value) != 0 || list.Number(1) != nil {
+	if list := FixedChains(all.At(2)); list.Find(value) != 0 || list.At(1) != nil {
 		t.Error("a list has the chains that it was given, and no more")
 	}
 }

@@ -60,7 +60,7 @@ type Chains struct {
 //
 // A machine that has never seen the repository does not know its lineage. So the first chain may also be that
 // of the zero lineage.
-func Of(signer consensus.Signer, lineage object.Hash, length int) *Chains {
+func NewChains(signer consensus.Signer, lineage object.Hash, length int) *Chains {
 	return &Chains{
 		make:  func(number int) *Chain { return New(Seed(signer, lineage, uint64(number)), length) },
 		spare: sync.OnceValue(func() *Chain { return New(Seed(signer, object.Hash{}, 0), length) }),
@@ -68,10 +68,10 @@ func Of(signer consensus.Signer, lineage object.Hash, length int) *Chains {
 }
 
 // FixedChains returns a fixed list of chains.
-func List(all ...*Chain) *Chains { return &Chains{all: all} }
+func FixedChains(all ...*Chain) *Chains { return &Chains{all: all} }
 
 // At returns the chain of a number, from 0; nil if there is none.
-func (s *Chains) Number(n int) *Chain {
+func (s *Chains) At(n int) *Chain {
 	for s.make != nil && len(s.all) <= n && n < maxChains {
 		s.all = append(s.all, s.make(len(s.all)))
 	}
@@ -82,12 +82,12 @@ func (s *Chains) Number(n int) *Chain {
 }
 
 // Find returns the number of the chain that contains a value, and -1 if none does.
-func (s *Chains) With(value object.Hash) int {
-	for n := 0; s.Number(n) != nil; n++ {
-		if s.all[n].Left(value) >= 0 {
+func (s *Chains) Find(value object.Hash) int {
+	for n := 0; s.At(n) != nil; n++ {
+		if s.all[n].Remaining(value) >= 0 {
 			return n
 		}
-		if n == 0 && s.spare != nil && s.spare().Left(value) >= 0 {
+		if n == 0 && s.spare != nil && s.spare().Remaining(value) >= 0 {
 			other := s.all[0]
 			s.all[0], s.spare = s.spare(), func() *Chain { return other }
 			return 0

@@ -40,7 +40,7 @@ func (e *engine) Step(in consensus.Input) []consensus.Output {
 	case consensus.Tick:
 		e.Tick(in.NowMillis)
 		e.rebroadcast()
-		e.TellStanding(e.isIdle())
+		e.BroadcastStatus(e.isIdle())
 	case consensus.Work:
 		e.work = in
 		e.NowMillis = in.NowMillis
@@ -53,7 +53,7 @@ func (e *engine) Step(in consensus.Input) []consensus.Output {
 	case consensus.Built:
 		e.proposeBuilt(in)
 	case consensus.Executed:
-		e.Executed(in)
+		e.HandleExecuted(in)
 	}
 
 	e.advance()
@@ -91,8 +91,8 @@ func (e *engine) receive(from consensus.Peer, m consensus.Message) bool {
 		return true
 	case consensus.Attestation:
 		e.receiveAttestation(m)
-	case consensus.Standing:
-		e.ReceiveStanding(from, m)
+	case consensus.PeerStatus:
+		e.ReceiveStatus(from, m)
 	case consensus.Want:
 		e.Serve(from, m)
 	case consensus.Accuse:
@@ -143,7 +143,7 @@ func (e *engine) handleVote(s statement, n consensus.Note) {
 		if len(n.Blocks) != 1 {
 			return
 		}
-		signed.block = finalchain.CopyOf(n.Blocks[0])
+		signed.block = finalchain.CopyBlock(n.Blocks[0])
 		if signed.block == nil || signed.block.ID != s.subject || !e.IsSealed(signed.block) {
 			return
 		}

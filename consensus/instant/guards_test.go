@@ -29,7 +29,7 @@ func (b *bench) sealedBlock(by int, round uint64, change func(*consensus.Header)
 		change(&h)
 	}
 	seal := b.signers[by].Sign(key.DomainBlock, h.Lineage, object.Sum(h.Encode()))
-	block, err := consensus.Open(consensus.DecodeHeader, h.Encode(), seal, nil)
+	block, err := consensus.NewBlock(consensus.DecodeHeader, h.Encode(), seal, nil)
 	must.Do(b.t, err)
 	return block
 }

@@ -31,7 +31,7 @@ func (e *engine) finalizeNext() bool {
 	}
 	e.Certify(d)
 
-	e.GoOnCatchingUp(e.Height()) // if only the next block is missing, its votes are probably under way
+	e.ContinueCatchUp(e.Height()) // if only the next block is missing, its votes are probably under way
 	return true
 }
 

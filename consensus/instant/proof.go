@@ -58,7 +58,7 @@ func decodeProofs(n consensus.Note) []*proof {
 	var proofs []*proof
 	for _, b := range n.Blocks {
 		p := readProof(r)
-		p.block = finalchain.CopyOf(b)
+		p.block = finalchain.CopyBlock(b)
 		if p.block == nil || r.Err() != nil {
 			return nil
 		}

@@ -18,7 +18,7 @@ func (e *engine) receiveProofs(from consensus.Peer, proofs []*proof) {
 			e.adoptPolka(p)
 		case p.kind == precommit && height >= e.Height() && height <= e.Head.Height+finalchain.MaxAhead && e.Decided[height] == nil:
 			if !e.verifyProof(p, e.delegatesAt(height)) {
-				e.NoteAhead(from, height+1)
+				e.MarkPeerAhead(from, height+1)
 				return
 			}
 			e.decide(p)

@@ -92,7 +92,7 @@ func (e *engine) proposeBuilt(in consensus.Built) {
 		return
 	}
 
-	b, err := consensus.Open(consensus.DecodeHeader, in.Raw, key.Signature{}, in.Body)
+	b, err := consensus.NewBlock(consensus.DecodeHeader, in.Raw, key.Signature{}, in.Body)
 	if err != nil || !e.mayPropose() || b.Producer != e.Self || roundOf(b) != e.round {
 		return
 	}

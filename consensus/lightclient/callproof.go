@@ -11,23 +11,23 @@ import (
 // CallProof proves the result and events of a contract call in a block. The block's header commits to its
 // body, which gives the call's position, and to its receipts, which hold the hash of the call's output at
 // that position.
-type ToldProof struct {
+type CallProof struct {
 	Batch    object.Hash
 	Index    uint64 // of the transaction in its batch
-	Told     []byte // encoded execution.Told
+	Told     []byte // encoded execution.CallOutput
 	Body     []byte // encoded object.Body of the block
 	Receipts []byte // encoded object.Receipts of the block
 }
 
 // ShownCall is a proven call with its result and events.
 type ShownCall struct {
-	execution.Told
+	execution.CallOutput
 	Batch object.Hash
 	Index uint64
 }
 
 // Verify verifies a call against the header of its block.
-func (t *ToldProof) Verify(at *object.Header) (*ShownCall, error) {
+func (t *CallProof) Verify(at *object.Header) (*ShownCall, error) {
 	for _, part := range []struct {
 		kind object.Kind
 		data []byte
@@ -53,7 +53,7 @@ func (t *ToldProof) Verify(at *object.Header) (*ShownCall, error) {
 	if !found || resultAt(receipts, place) != object.Sum(t.Told) {
 		return nil, fmt.Errorf("transaction %s.%d has not told that in the block", t.Batch.Short(), t.Index)
 	}
-	told, err := execution.DecodeTold(t.Told)
+	told, err := execution.DecodeCallOutput(t.Told)
 	if err != nil {
 		return nil, err
 	}
@@ -69,7 +69,7 @@ func (t *ToldProof) Verify(at *object.Header) (*ShownCall, error) {
 			return nil, fmt.Errorf("%w: %w", object.ErrMalformed, err)
 		}
 	}
-	return &ShownCall{Told: *told, Batch: t.Batch, Index: t.Index}, nil
+	return &ShownCall{CallOutput: *told, Batch: t.Batch, Index: t.Index}, nil
 }
 
 // findTransaction returns the position of a transaction in a block, and whether the block contains it.
@@ -97,15 +97,15 @@ func resultAt(receipts *object.Receipts, place uint64) object.Hash {
 }
 
 // Encode returns the canonical encoding of t.
-func (t *ToldProof) Encode() []byte {
+func (t *CallProof) Encode() []byte {
 	b := object.AppendUint(object.AppendHash(object.AppendArray(nil, 5), t.Batch), t.Index)
 	return object.AppendBytes(object.AppendBytes(object.AppendBytes(b, t.Told), t.Body), t.Receipts)
 }
 
 // DecodeCallProof decodes a proof without verifying it. It keeps data.
-func DecodeToldProof(data []byte) (*ToldProof, error) {
+func DecodeCallProof(data []byte) (*CallProof, error) {
 	r := object.NewReader(data)
 	r.ArrayOf(5)
-	t := &ToldProof{Batch: r.Hash(), Index: r.Uint(), Told: r.Bytes(len(data)), Body: r.Bytes(len(data)), Receipts: r.Bytes(len(data))}
+	t := &CallProof{Batch: r.Hash(), Index: r.Uint(), Told: r.Bytes(len(data)), Body: r.Bytes(len(data)), Receipts: r.Bytes(len(data))}
 	return t, r.End()
 }

@@ -37,7 +37,7 @@ type Checkpoint struct {
 	// Final is set if a certificate of the delegates proves size and root. It has no tree.
 	Final *Final
 	// Witnesses are the known witnesses with a valid signature.
-	Witnesses []Cosigned
+	Witnesses []Cosignature
 	Unknown   int // number of signatures by unknown keys
 	// Claim is the trust that a verifier needs for the delegates' signature line; zero if there is no
 	// such line.
@@ -46,7 +46,7 @@ type Checkpoint struct {
 
 // Cosignature is the signature of a witness. It states that the log extends all those the witness saw
 // before.
-type Cosigned struct {
+type Cosignature struct {
 	Name        string
 	TimeSeconds uint64 // since 1970; 0 if the signature has none
 }
@@ -76,7 +76,7 @@ func SignCheckpoint(f *Finality, s Signer) ([]byte, error) {
 }
 
 // KnownKeys is the keys whose signatures a verifier of checkpoints accepts.
-type Known struct {
+type KnownKeys struct {
 	Trust     Trust        // trust in the delegates
 	Nodes     []key.Public // keys of nodes
 	Witnesses []Witness
@@ -85,7 +85,7 @@ type Known struct {
 // OpenCheckpoint decodes a checkpoint and verifies the signatures of known keys. The error wraps
 // ErrUnproven if one of them is invalid or there is none, and object.ErrMalformed if data is not
 // the checkpoint of a ledger.
-func OpenCheckpoint(data []byte, known Known) (*Checkpoint, error) {
+func OpenCheckpoint(data []byte, known KnownKeys) (*Checkpoint, error) {
 	c, err := ReadCheckpoint(data)
 	if err != nil {
 		return nil, err
@@ -121,7 +121,7 @@ func OpenCheckpoint(data []byte, known Known) (*Checkpoint, error) {
 }
 
 // addSigner adds the signer of a valid signature to c.
-func (c *Checkpoint) addSigner(s note.Signature, known Known) {
+func (c *Checkpoint) addSigner(s note.Signature, known KnownKeys) {
 	for _, k := range known.Nodes {
 		if s.Name == Origin(c.Lineage) && s.Hash == keyID(s.Name, algorithmEd25519, k[:]) {
 			c.Nodes = append(c.Nodes, k)
@@ -130,7 +130,7 @@ func (c *Checkpoint) addSigner(s note.Signature, known Known) {
 	}
 	for _, w := range known.Witnesses {
 		if s.Name == w.verifier.Name() && s.Hash == w.verifier.KeyHash() {
-			c.Witnesses = append(c.Witnesses, Cosigned{Name: s.Name, TimeSeconds: w.timeOf(s)})
+			c.Witnesses = append(c.Witnesses, Cosignature{Name: s.Name, TimeSeconds: w.timeOf(s)})
 			return
 		}
 	}

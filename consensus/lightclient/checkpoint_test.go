@@ -69,17 +69,17 @@ func TestWhoHasSignedACheckpoint(t *testing.T) {
 	w, err := lightclient.ParseWitness(vkey)
 	must.Do(t, err)
 	founding := lightclient.TrustKeys(c.Lineage, chains.Keys(founders)...)
-	got, err := lightclient.OpenCheckpoint(data, lightclient.Known{Trust: founding, Nodes: []key.Public{node.Public()}, Witnesses: []lightclient.Witness{w}})
+	got, err := lightclient.OpenCheckpoint(data, lightclient.KnownKeys{Trust: founding, Nodes: []key.Public{node.Public()}, Witnesses: []lightclient.Witness{w}})
 	must.Do(t, err)
 	if got.Lineage != c.Lineage || got.Log != f.Log() || len(got.Nodes) != 1 || got.Final == nil || got.Final.ID != f.ID() || got.Unknown != 0 ||
-		len(got.Witnesses) != 1 || got.Witnesses[0] != (lightclient.Cosigned{Name: "witness.example/w1", TimeSeconds: 1679315147}) {
+		len(got.Witnesses) != 1 || got.Witnesses[0] != (lightclient.Cosignature{Name: "witness.example/w1", TimeSeconds: 1679315147}) {
 		t.Errorf("%+v", got)
 	}
-	if got, err := lightclient.OpenCheckpoint(data, lightclient.Known{Witnesses: []lightclient.Witness{w}}); err != nil || got.Unknown != 2 || got.Final != nil {
+	if got, err := lightclient.OpenCheckpoint(data, lightclient.KnownKeys{Witnesses: []lightclient.Witness{w}}); err != nil || got.Unknown != 2 || got.Final != nil {
 		t.Errorf("known to the witness alone: %+v, %v", got, err)
 	}
 	stranger := lightclient.TrustKeys(c.Lineage, chains.Keys(privates(90, 1))...)
-	for name, known := range map[string]lightclient.Known{
+	for name, known := range map[string]lightclient.KnownKeys{
 		"nobody": {}, "another node": {Nodes: []key.Public{founders[0].Public()}}, "other delegates": {Trust: stranger, Nodes: []key.Public{node.Public()}},
 	} {
 		if _, err := lightclient.OpenCheckpoint(data, known); !errors.Is(err, lightclient.ErrUnproven) {
@@ -88,7 +88,7 @@ func TestWhoHasSignedACheckpoint(t *testing.T) {
 	}
 	// No signature may be valid for another size.
 	forged := bytes.Replace(data, []byte("\n7\n"), []byte("\n8\n"), 1)
-	for name, known := range map[string]lightclient.Known{
+	for name, known := range map[string]lightclient.KnownKeys{
 		"delegates": {Trust: founding}, "node": {Nodes: []key.Public{node.Public()}}, "witness": {Witnesses: []lightclient.Witness{w}},
 	} {
 		if _, err := lightclient.OpenCheckpoint(forged, known); !errors.Is(err, lightclient.ErrUnproven) {
@@ -119,10 +119,10 @@ func TestWitnessByMLDSA(t *testing.T) {
 	id := object.Sum(append([]byte(name+"\n\x06"), public.Bytes()...))
 	w, err := lightclient.ParseWitness(fmt.Sprintf("%s+%x+%s", name, id[:4], base64.StdEncoding.EncodeToString(append([]byte{6}, public.Bytes()...))))
 	must.Do(t, err)
-	known := lightclient.Known{Witnesses: []lightclient.Witness{w}}
+	known := lightclient.KnownKeys{Witnesses: []lightclient.Witness{w}}
 	got, err := lightclient.OpenCheckpoint(append(slices.Clone(data), sign(f.Log().Size)...), known)
 	must.Do(t, err)
-	if len(got.Witnesses) != 1 || got.Witnesses[0] != (lightclient.Cosigned{Name: name, TimeSeconds: 1679315147}) {
+	if len(got.Witnesses) != 1 || got.Witnesses[0] != (lightclient.Cosignature{Name: name, TimeSeconds: 1679315147}) {
 		t.Errorf("%+v", got.Witnesses)
 	}
 	if _, err := lightclient.OpenCheckpoint(append(slices.Clone(data), sign(f.Log().Size+1)...), known); !errors.Is(err, lightclient.ErrUnproven) {

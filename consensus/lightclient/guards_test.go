@@ -133,11 +133,11 @@ func TestConsistencyOfAnOversizedLog(t *testing.T) {
 }
 
 func TestACallNeedsTheBodyAndReceiptsOfItsBlock(t *testing.T) {
-	output := (&execution.Told{}).Encode()
+	output := (&execution.CallOutput{}).Encode()
 	body := &object.Body{Entries: []object.Entry{{Batch: object.Hash{1}, Runs: []object.Run{{Count: 1}}}}}
 	receipts := &object.Receipts{}
 	receipts.Add(1, object.Receipt{Result: object.Sum(output)})
-	p := lightclient.ToldProof{Batch: object.Hash{1}, Told: output, Body: body.Encode(), Receipts: receipts.Encode()}
+	p := lightclient.CallProof{Batch: object.Hash{1}, Told: output, Body: body.Encode(), Receipts: receipts.Encode()}
 	_, err := p.Verify(&object.Header{Entries: object.Sum(p.Body), Receipts: object.Sum(p.Receipts)})
 	must.Do(t, err)
 

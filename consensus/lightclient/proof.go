@@ -35,7 +35,7 @@ type Proof struct {
 	Table   string
 	Key     []byte // encoded tuple: see repo/state/key
 	State   state.Proof
-	Told    *ToldProof // in place of a row; then Table, Key and State are empty
+	Told    *CallProof // in place of a row; then Table, Key and State are empty
 }
 
 // Ownership proves that the owner of a repository has sealed a block.
@@ -48,7 +48,7 @@ type Ownership struct {
 }
 
 // ProofResult is the facts that a Proof proves.
-type Shown struct {
+type ProofResult struct {
 	Lineage    object.Hash
 	Branch     ref.Name // or tag; empty if it is unknown
 	Block      object.Hash
@@ -67,22 +67,22 @@ type Shown struct {
 }
 
 // Verify verifies p and returns the facts that it proves. The error wraps ErrUnproven.
-func (p *Proof) Verify(t Trust) (Shown, error) {
+func (p *Proof) Verify(t Trust) (ProofResult, error) {
 	out, err := p.verify(t)
 	if err != nil && !errors.Is(err, ErrUnproven) {
 		err = fmt.Errorf("%w: %w", ErrUnproven, err)
 	}
 	switch {
 	case err != nil && p.Told != nil:
-		return Shown{}, fmt.Errorf("call: %w", err)
+		return ProofResult{}, fmt.Errorf("call: %w", err)
 	case err != nil:
-		return Shown{}, fmt.Errorf("row of table %q: %w", p.Table, err)
+		return ProofResult{}, fmt.Errorf("row of table %q: %w", p.Table, err)
 	}
 	return out, nil
 }
 
-func (p *Proof) verify(t Trust) (Shown, error) {
-	var out Shown
+func (p *Proof) verify(t Trust) (ProofResult, error) {
+	var out ProofResult
 	head := object.Sum(p.Headers[0])
 	if p.Finality != nil {
 		final, err := p.Finality.Verify(t)
@@ -147,7 +147,7 @@ func (p *Proof) verifyHeaderChain() (*object.Header, error) {
 }
 
 // verifyRow verifies the row against the state root and fills it in.
-func (p *Proof) verifyRow(out *Shown, last *object.Header) error {
+func (p *Proof) verifyRow(out *ProofResult, last *object.Header) error {
 	if err := rowkey.CheckTable(p.Table); err != nil {
 		return err
 	}

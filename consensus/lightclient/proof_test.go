@@ -208,7 +208,7 @@ func FuzzRecords(f *testing.F) {
 		if x, err := lightclient.DecodeEvidence(data); err == nil && string(x.Encode()) != string(data) {
 			t.Errorf("evidence has two encodings")
 		}
-		if _, err := lightclient.OpenCheckpoint(data, lightclient.Known{Trust: trust}); err == nil {
+		if _, err := lightclient.OpenCheckpoint(data, lightclient.KnownKeys{Trust: trust}); err == nil {
 			t.Errorf("a checkpoint of nobody holds")
 		}
 	})
@@ -217,7 +217,7 @@ func FuzzRecords(f *testing.F) {
 // TestCallsAreProved has what a call has told, and lies about it.
 func TestCallsAreProved(t *testing.T) {
 	b := newBook(t, 2)
-	told := &execution.Told{Answer: value.AppendUint(nil, 5), Events: []execution.Event{{Contract: "bank", Name: "paid", Values: [][]byte{value.AppendText(nil, "ada")}}}}
+	told := &execution.CallOutput{Answer: value.AppendUint(nil, 5), Events: []execution.Event{{Contract: "bank", Name: "paid", Values: [][]byte{value.AppendText(nil, "ada")}}}}
 	body := &object.Body{Entries: []object.Entry{
 		{Batch: object.Hash{1}, Runs: []object.Run{{First: 7, Count: 2}}}, {Batch: object.Hash{2}, Runs: []object.Run{{First: 6, Count: 2}}},
 	}}
@@ -234,14 +234,14 @@ func TestCallsAreProved(t *testing.T) {
 		p.Headers = [][]byte{h.Encode()}
 		p.Owner.Seal = b.owner.Sign(key.DomainBlock, b.lineage, object.Sum(p.Headers[0]))
 		p.Table, p.Key, p.State = "", nil, state.Proof{}
-		p.Told = &lightclient.ToldProof{Batch: object.Hash{2}, Index: 7, Told: told.Encode(), Body: body.Encode(), Receipts: receipts.Encode()}
+		p.Told = &lightclient.CallProof{Batch: object.Hash{2}, Index: 7, Told: told.Encode(), Body: body.Encode(), Receipts: receipts.Encode()}
 		return p
 	}
 	trust := lightclient.Trust{Lineage: b.lineage}
 	p, err := lightclient.DecodeProof(prove().Encode())
 	must.Do(t, err)
 	got, err := p.Verify(trust)
-	if err != nil || got.Told == nil || string(got.Told.Told.Encode()) != string(told.Encode()) || got.Told.Index != 7 || got.Exists {
+	if err != nil || got.Told == nil || string(got.Told.CallOutput.Encode()) != string(told.Encode()) || got.Told.Index != 7 || got.Exists {
 		t.Errorf("%+v, %v", got, err)
 	}
 	bad := *told

@@ -165,7 +165,7 @@ func DecodeProof(data []byte) (*Proof, error) {
 	}
 	p.Table, p.Key = r.Text(object.MaxNameBytes), r.Bytes(object.MaxStateKeyBytes)
 	if p.Table == "" && len(p.Key) == 0 {
-		p.Told = readNested(r, MaxProofBytes, DecodeToldProof)
+		p.Told = readNested(r, MaxProofBytes, DecodeCallProof)
 	} else {
 		p.State = readNested(r, state.MaxProofBytes, state.DecodeProof)
 	}

@@ -48,6 +48,6 @@ func (e *engine) finalizeNext() bool {
 		e.rebuildGroup()
 	}
 
-	e.GoOnCatchingUp(e.Head.Height)
+	e.ContinueCatchUp(e.Head.Height)
 	return true
 }

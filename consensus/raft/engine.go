@@ -45,7 +45,7 @@ func (e *engine) Step(in consensus.Input) []consensus.Output {
 	case consensus.Built:
 		e.proposeBuilt(in)
 	case consensus.Executed:
-		e.Executed(in)
+		e.HandleExecuted(in)
 	}
 
 	for e.flush(); e.applyNextAppend() || e.finalizeNext() || e.stepDelegate(); {
@@ -58,7 +58,7 @@ func (e *engine) Step(in consensus.Input) []consensus.Output {
 func (e *engine) tick(nowMillis uint64) {
 	rests := e.isIdle()
 	e.Tick(nowMillis)
-	e.TellStanding(rests)
+	e.BroadcastStatus(rests)
 	if rests {
 		e.restartTimeout()
 	}
@@ -77,8 +77,8 @@ func (e *engine) receive(from consensus.Peer, m consensus.Message) {
 		}
 	case consensus.Attestation:
 		e.receiveAttestation(from, m)
-	case consensus.Standing:
-		e.ReceiveStanding(from, m)
+	case consensus.PeerStatus:
+		e.ReceiveStatus(from, m)
 	case consensus.Want:
 		e.Serve(from, m)
 	}

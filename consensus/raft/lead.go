@@ -120,7 +120,7 @@ func (e *engine) proposeBuilt(in consensus.Built) {
 		return
 	}
 
-	b, err := consensus.Open(consensus.DecodeHeader, in.Raw, key.Signature{}, in.Body)
+	b, err := consensus.NewBlock(consensus.DecodeHeader, in.Raw, key.Signature{}, in.Body)
 	if err != nil {
 		t.asked, t.retryAt, e.work.inVain = false, e.Clock+1, true
 		return

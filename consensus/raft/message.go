@@ -127,7 +127,7 @@ func readEntries(r *object.Reader, at logPosition, term uint64, blocks []*consen
 		at = logPosition{term: x.term, index: at.index + 1}
 		if !id.IsZero() {
 			if len(blocks) > 0 {
-				x.block, blocks = finalchain.CopyOf(blocks[0]), blocks[1:]
+				x.block, blocks = finalchain.CopyBlock(blocks[0]), blocks[1:]
 			}
 			if x.block == nil || x.block.ID != id || logPositionOf(x.block) != at {
 				r.Fail("entry %d lacks its block", at.index)

@@ -29,7 +29,7 @@ func (e *engine) receiveAttestation(from consensus.Peer, a consensus.Attestation
 // been asked.
 func (e *engine) notePeerAhead(from consensus.Peer, height uint64) {
 	if e.IsCatchingUp() {
-		e.NoteAhead(from, height)
+		e.MarkPeerAhead(from, height)
 		return
 	}
 	e.CatchUp(from, height)
@@ -43,7 +43,7 @@ func (e *engine) receiveFinalBlocks(n consensus.Note) {
 
 	at := e.Head
 	for _, b := range n.Blocks {
-		signed, d := consensus.ReadSigned(r), &finalchain.Decision{Block: finalchain.CopyOf(b), Delegates: at.Delegates}
+		signed, d := consensus.ReadSigned(r), &finalchain.Decision{Block: finalchain.CopyBlock(b), Delegates: at.Delegates}
 		if r.Err() != nil || d.Block == nil {
 			return
 		}

@@ -17,7 +17,7 @@ func (l *lab) firstBlock(by consensus.Signer, change func(*consensus.Header)) *c
 	if change != nil {
 		change(&h)
 	}
-	b, err := consensus.Open(consensus.DecodeHeader, h.Encode(), by.Sign(key.DomainBlock, h.Lineage, object.Sum(h.Encode())), nil)
+	b, err := consensus.NewBlock(consensus.DecodeHeader, h.Encode(), by.Sign(key.DomainBlock, h.Lineage, object.Sum(h.Encode())), nil)
 	must.Do(l, err)
 	return b
 }

@@ -26,7 +26,7 @@ type Config struct {
 	Genesis      consensus.Genesis
 	Leader       key.Public // first leader
 	CertifyEvery uint64     // the leader certifies each block whose height is a multiple, and each change of the leader
-	Read         consensus.Reader
+	Read         consensus.HeaderDecoder
 	Verifier     consensus.Verifier
 	Signer       consensus.Signer // nil for a node that only follows
 }
@@ -163,7 +163,7 @@ func recordOf(b *consensus.Block) consensus.Record {
 func (e *Engine) tick(nowMillis uint64) {
 	before := e.slot
 	if e.slot = e.Genesis.SlotAt(nowMillis); e.slot != before {
-		s := consensus.Standing{Head: e.head.id, Final: e.head.height}
+		s := consensus.PeerStatus{Head: e.head.id, Final: e.head.height}
 		if n := uint64(len(e.votes)); n > 0 {
 			s.Vote = e.votes[e.slot%n]
 		}
@@ -187,7 +187,7 @@ func (e *Engine) tick(nowMillis uint64) {
 func (e *Engine) sealBuilt(in consensus.Built) {
 	due := e.proposal
 	e.proposal = nil
-	b, err := consensus.Open(e.Read, in.Raw, key.Signature{}, in.Body)
+	b, err := consensus.NewBlock(e.Read, in.Raw, key.Signature{}, in.Body)
 	if due == nil || err != nil || b.Slot != due.Slot {
 		return
 	}

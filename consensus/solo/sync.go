@@ -16,7 +16,7 @@ func (e *Engine) receive(from consensus.Peer, m consensus.Message) {
 				e.ahead[b.Parent] = b
 			}
 		}
-	case consensus.Standing:
+	case consensus.PeerStatus:
 		if m.Final > e.head.height {
 			e.out.Send(from, consensus.Want{ID: m.Head, Have: []object.Hash{e.head.id}})
 		}

@@ -131,7 +131,7 @@ func TestWhatACallTouchesIsKnownBeforeItRuns(t *testing.T) {
 				args[i] = lang.OfInt(int64(a.(int)))
 			}
 		}
-		known, _, err := l.Foresee(c.name, args)
+		known, _, err := l.Predict(c.name, args)
 		if got := touched(l); got != c.want || !known {
 			t.Errorf("%s%v touches %s (%v, %v), want %s", c.name, c.args, got, known, err, c.want)
 		}

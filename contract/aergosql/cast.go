@@ -35,7 +35,7 @@ func (m *machine) evalCast(x *syntax.Cast) (lang.Value, error) {
 			v = lang.OfExact(v.Number())
 		}
 		if v.Kind() == lang.Text {
-			n, ok := decimal.Read([]byte(v.Text()))
+			n, ok := decimal.ParseLenient([]byte(v.Text()))
 			if !ok {
 				return v, lang.Refuse("%.40s is no number", v)
 			}
@@ -71,7 +71,7 @@ func roundToSize(s *syntax.Size, v lang.Value) (lang.Value, error) {
 		return v, nil
 	}
 	n := v.Number().Round(s.Scale)
-	if most, _ := decimal.Read([]byte(s.Bound())); n.Abs().Cmp(most) >= 0 {
+	if most, _ := decimal.ParseLenient([]byte(s.Bound())); n.Abs().Cmp(most) >= 0 {
 		return v, lang.Refuse("%.40s does not fit DECIMAL(%d,%d)", v, s.Digits, s.Scale)
 	}
 	return lang.OfNumber(n)

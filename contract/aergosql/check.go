@@ -32,7 +32,7 @@ func (c *Check) Never(typeOf func(name string) string) string {
 			case "text":
 				return lang.OfText(try.text), nil
 			case "integer", "decimal":
-				n, _ := decimal.Read([]byte(strings.TrimPrefix(try.number, "-")))
+				n, _ := decimal.ParseLenient([]byte(strings.TrimPrefix(try.number, "-")))
 				if try.number[0] == '-' {
 					n = n.Neg()
 				}

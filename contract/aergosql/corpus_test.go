@@ -108,7 +108,7 @@ func answersTo(t *testing.T, p *Program, l *programs.Ledger, request string) (ou
 	if p.Function(name) == nil {
 		t.Fatalf("the corpus calls %s, which is not there", name)
 	}
-	known, foreseen, err := l.Foresee(name, args)
+	known, foreseen, err := l.Predict(name, args)
 	touches := touched(l)
 	if !known {
 		touches = "what only running it tells"

@@ -64,7 +64,7 @@ func tryProgram(t *testing.T, edition Edition, source string) *Program {
 				args[i] = lang.OfText(c.Name)
 			}
 		}
-		_, _, unforeseen := l.Foresee(fn.Name, args)
+		_, _, unforeseen := l.Predict(fn.Name, args)
 		_, steps, err := l.Run(fn.Name, args, 20_000)
 		for _, err := range []error{unforeseen, err} {
 			if err != nil && refusalOf(err) == nil {

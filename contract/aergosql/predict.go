@@ -17,7 +17,7 @@ import (
 // the prediction of its function.
 
 // Predict implements lang.Predictor.
-func (p *Program) Foresee(l lang.Ledger, in lang.Invocation) (known bool, steps int, err error) {
+func (p *Program) Predict(l lang.Ledger, in lang.Invocation) (known bool, steps int, err error) {
 	m := p.machine(l, in)
 	m.predicting, m.cautious = true, m.isSecondEdition() || editions.Of(in.Edition).CautiousPrediction
 	_, err = m.enterFunction(p.tree.Function(in.Function.Name), in.Args)

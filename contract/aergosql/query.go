@@ -150,7 +150,7 @@ func (m *machine) orderOf(q *syntax.Query, values []lang.Value) []lang.Value {
 type selectRun struct {
 	*syntax.Query
 	level int
-	order []lang.Sorting // in which the ledger gives the rows of its one table; nil for that of their keys
+	order []lang.SortKey // in which the ledger gives the rows of its one table; nil for that of their keys
 }
 
 // runSelect calls fn for the rows of one SELECT, each with what it is to be sorted by.

@@ -94,9 +94,9 @@ func (m *machine) rowByKey(r *tableScan, fn func(lang.Row) (bool, error)) error 
 // placeholderRow returns the row that represents, during prediction, every row that a search may find.
 func (m *machine) placeholderRow(r *tableScan) lang.Row {
 	if m.cautious && r.Left { // and for none, where all is NULL
-		return lang.Foreseen{Table: r.table}
+		return lang.PredictedRow{Table: r.table}
 	}
-	return lang.Foreseen{Table: r.table, Key: r.search.Key}
+	return lang.PredictedRow{Table: r.table, Key: r.search.Key}
 }
 
 // checkComparable refuses a value that a column has none to compare with.

@@ -225,13 +225,13 @@ func (s *scope) has(c *syntax.Column) bool {
 
 // searchOrder returns the order in which the ledger is to give the rows of a query so that its answer needs
 // no sorting; nil if there is none.
-func (m *machine) searchOrder(q *syntax.Query) ([]lang.Sorting, error) {
+func (m *machine) searchOrder(q *syntax.Query) ([]lang.SortKey, error) {
 	isPlain := len(q.From) == 1 && !q.Distinct && q.Union == nil && len(q.Group)+len(q.Aggregates) == 0
 	if !m.isSecondEdition() || !isPlain || len(q.Order) == 0 {
 		return nil, nil
 	}
 
-	order := make([]lang.Sorting, len(q.Order))
+	order := make([]lang.SortKey, len(q.Order))
 	for i, o := range q.Order {
 		if o.Item >= 0 {
 			o.X = q.Items[o.Item].X
@@ -248,7 +248,7 @@ func (m *machine) searchOrder(q *syntax.Query) ([]lang.Sorting, error) {
 
 // extremeOrder returns the order in which the first row that has a value answers a query for the min or max
 // of a column; nil for other queries.
-func (m *machine) extremeOrder(q *syntax.Query) ([]lang.Sorting, error) {
+func (m *machine) extremeOrder(q *syntax.Query) ([]lang.SortKey, error) {
 	if !m.isSecondEdition() || len(q.From) != 1 || len(q.Group) > 0 || len(q.Aggregates) != 1 {
 		return nil, nil
 	}
@@ -262,12 +262,12 @@ func (m *machine) extremeOrder(q *syntax.Query) ([]lang.Sorting, error) {
 		return nil, err
 	}
 	column.Descending = a.Name == "max"
-	return []lang.Sorting{*column}, nil
+	return []lang.SortKey{*column}, nil
 }
 
 // plainColumn returns the sorting by the column of a query's one table that an expression is; nil if it is
 // none.
-func (m *machine) plainColumn(q *syntax.Query, x syntax.Expr) (*lang.Sorting, error) {
+func (m *machine) plainColumn(q *syntax.Query, x syntax.Expr) (*lang.SortKey, error) {
 	c, ok := x.(*syntax.Column)
 	if !ok || c.Table != "" && c.Table != q.From[0].Alias {
 		return nil, nil
@@ -276,5 +276,5 @@ func (m *machine) plainColumn(q *syntax.Query, x syntax.Expr) (*lang.Sorting, er
 	if err != nil || t.Place(c.Name) < 0 {
 		return nil, err
 	}
-	return &lang.Sorting{Column: t.Place(c.Name)}, nil
+	return &lang.SortKey{Column: t.Place(c.Name)}, nil
 }

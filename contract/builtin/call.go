@@ -40,7 +40,7 @@ type Call struct {
 
 // Pay counts steps, and refuses when they are more than the call may take.
 func (c *Call) Pay(steps int) error {
-	if steps > c.Left() {
+	if steps > c.StepsLeft() {
 		c.steps = c.limit
 		return lang.Refuse("%s %d steps", lang.TooManySteps, c.limit)
 	}
@@ -49,7 +49,7 @@ func (c *Call) Pay(steps int) error {
 }
 
 // StepsLeft returns how many steps the call may still take.
-func (c *Call) Left() int { return c.limit - c.steps }
+func (c *Call) StepsLeft() int { return c.limit - c.steps }
 
 // Open returns a table of the contract. It refuses if a contract calls before any transaction has.
 func (c *Call) Open(name string) (*lang.Table, error) {

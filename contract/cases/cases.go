@@ -32,7 +32,7 @@ type Source struct {
 }
 
 // Environment is what cases may reach beside their own contract. The zero value has nothing.
-type Surroundings struct {
+type Environment struct {
 	Contracts []Source
 	// Schema returns the columns and rules of a table that no contract makes, nil if there is none. It may be
 	// nil itself.
@@ -60,7 +60,7 @@ type Result struct {
 
 // Run runs the cases of a contract. The error is an *lang.Error if the contract does not compile, if a
 // comment looks like a line of a case but is malformed, or if the given state is invalid.
-func Run(c Source, around Surroundings) (Result, error) {
+func Run(c Source, around Environment) (Result, error) {
 	start, err := newWorld(c, around)
 	if err != nil {
 		return Result{}, lineError(0, err)

@@ -31,7 +31,7 @@ CREATE FUNCTION size(f FILE) AS RETURN file_size(f); END;
 
 func run(lines string) (cases.Result, error) {
 	fees := cases.Source{Name: "fees", Language: 2, Text: `CREATE FUNCTION rate(n INTEGER) AS RETURN floor(n / 10); END;`}
-	return cases.Run(cases.Source{Name: "safe", Language: 2, Text: lines + safe}, cases.Surroundings{Contracts: []cases.Source{fees}})
+	return cases.Run(cases.Source{Name: "safe", Language: 2, Text: lines + safe}, cases.Environment{Contracts: []cases.Source{fees}})
 }
 
 // TestLines runs cases whose lines say behind a bar what they get, if they do not hold.

@@ -111,6 +111,6 @@ func (w *testLedger) givenContract(name, template string) error {
 	if name == w.tested {
 		return fmt.Errorf("the contract under test is itself called %s", name)
 	}
-	language, _ := w.runtime.Languages().For(text)
+	language, _ := w.runtime.Languages().ForSource(text)
 	return w.install(Source{Name: name, Text: text, Language: language.Number})
 }

@@ -33,7 +33,7 @@ func fakeLinks() languages.Builtin {
 		}),
 		function(callBack, 3, func(c *builtin.Call) (lang.Value, error) {
 			contract, function, args := c.Args[0].Text(), c.Args[1].Text(), c.Args[2]
-			answer, _, err := c.CallAs("contract:"+contract, contract, function, elementsOf(args), c.Left())
+			answer, _, err := c.CallAs("contract:"+contract, contract, function, elementsOf(args), c.StepsLeft())
 			return answer, err
 		}),
 	}}

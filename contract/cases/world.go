@@ -40,12 +40,12 @@ type coverage struct {
 }
 
 // newWorld returns a world with a contract and those around it, their tables without rows.
-func newWorld(tested Source, around Surroundings) (*testLedger, error) {
+func newWorld(tested Source, around Environment) (*testLedger, error) {
 	w := &testLedger{
 		runtime: vm.New(), tested: tested.Name, schema: around.Schema, coverage: &coverage{missed: map[int]bool{}},
 		rows: map[string][]byte{}, members: map[string]execution.Member{},
 	}
-	w.runtime.StandIn(fakeLinks())
+	w.runtime.ReplaceBuiltin(fakeLinks())
 	for _, c := range around.Contracts {
 		if c.Name != tested.Name {
 			_ = w.install(c) // one that is unsound is missed by the cases that call it, and by no other

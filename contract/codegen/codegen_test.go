@@ -196,7 +196,7 @@ func TestAClientTakesEveryNumber(t *testing.T) {
 	}
 }
 
-func commit(ctx context.Context, t *testing.T, r repo.Door) {
+func commit(ctx context.Context, t *testing.T, r repo.API) {
 	t.Helper()
 	_, err := r.Commit(ctx, repo.CommitRequest{Message: "step"})
 	must.Do(t, err)

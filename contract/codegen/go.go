@@ -69,7 +69,7 @@ import (
 const contract = %q
 
 // Client works with the contract in a repository.
-type Client struct{ Repo repo.Door }
+type Client struct{ Repo repo.API }
 
 // Submitter submits calls to a branch, each for a verdict of its own. Calls at the same time are signed together.
 type Submitter struct{ To *gather.Client }

@@ -199,7 +199,7 @@ func (l ledger) apply(c *ipc.Changes) error {
 	return nil
 }
 
-func (l ledger) putAccount(c *ipc.Changed) error {
+func (l ledger) putAccount(c *ipc.AccountChange) error {
 	if err := l.putCode(c.CodeHash, c.Code); err != nil {
 		return err
 	}

@@ -51,7 +51,7 @@ func (l ledger) newRun(m ipc.Message) (*run, error) {
 	}
 
 	if m.Gas == 0 {
-		r.job.Gas = min(chain.GasLimit, uint64(max(0, l.Left()-stepsToSpare))*GasPerStep)
+		r.job.Gas = min(chain.GasLimit, uint64(max(0, l.StepsLeft()-stepsToSpare))*GasPerStep)
 	}
 	return r, err
 }
@@ -105,8 +105,8 @@ func (r *run) Admit(m *ipc.Admission) (both [2]ipc.Account, err error) {
 	if m.Gas > r.job.GasLimit {
 		return both, lang.Refuse("exceeds block gas limit: it asks for %d, and may have %d", m.Gas, r.job.GasLimit)
 	}
-	if m.Gas > uint64(r.Left())*GasPerStep {
-		return both, lang.Refuse("exceeds block gas limit: it asks for %d, and the steps of the call cover %d", m.Gas, uint64(r.Left())*GasPerStep)
+	if m.Gas > uint64(r.StepsLeft())*GasPerStep {
+		return both, lang.Refuse("exceeds block gas limit: it asks for %d, and the steps of the call cover %d", m.Gas, uint64(r.StepsLeft())*GasPerStep)
 	}
 
 	if both[0], err = r.Account(m.Sender); err == nil && !m.Creates {
@@ -125,10 +125,10 @@ func (r *run) Admit(m *ipc.Admission) (both [2]ipc.Account, err error) {
 }
 
 // Call implements ipc.Host.
-func (r *run) Call(c *ipc.Outcall) (ipc.Returned, error) {
+func (r *run) Call(c *ipc.Outcall) (ipc.CallResult, error) {
 	r.marks, r.transient = append(r.marks, r.Mark()), c.Transient
 	if err := r.apply(&c.Changes); err != nil {
-		return ipc.Returned{}, err
+		return ipc.CallResult{}, err
 	}
 
 	if outer, ok := r.waiting.Swap(r.Host, r); ok {
@@ -138,7 +138,7 @@ func (r *run) Call(c *ipc.Outcall) (ipc.Returned, error) {
 	}
 	output, steps, err := r.serveBridge(c)
 
-	returned := ipc.Returned{Output: output, Gas: uint64(steps) * GasPerStep}
+	returned := ipc.CallResult{Output: output, Gas: uint64(steps) * GasPerStep}
 	if refused, ok := errors.AsType[*lang.Refusal](err); ok {
 		returned.Failure, returned.Output, err = ipc.Reverted, abi.Revert(refused.Words), nil
 		returned.Gas += uint64(len(refused.Words)+refused.ShownBytes) * GasPerStep / bytesPerStep

@@ -28,14 +28,14 @@ func quantityValue(w ipc.Word) lang.Value {
 }
 
 func weiValue(w ipc.Word) lang.Value {
-	return lang.OfExact(decimal.OfBig(new(big.Int).SetBytes(w[:]), 0))
+	return lang.OfExact(decimal.NewFromBig(new(big.Int).SetBytes(w[:]), 0))
 }
 
 func uintValue(n uint64) lang.Value {
 	if n <= math.MaxInt64 {
 		return lang.OfInt(int64(n))
 	}
-	return lang.OfExact(decimal.OfBig(new(big.Int).SetUint64(n), 0))
+	return lang.OfExact(decimal.NewFromBig(new(big.Int).SetUint64(n), 0))
 }
 
 // orNull returns a value if there is one.

@@ -40,11 +40,11 @@ type Named interface {
 
 // Predictor is a Program that can predict the rows that a call accesses. For other programs, the executor
 // finds the rows by running the call.
-type Foreseer interface {
+type Predictor interface {
 	// Predict calls the ledger's methods for everything that a function may read or write, whichever rows
 	// exist. A *Refusal means that the call is certain to stop there, having accessed nothing more. known is
 	// false if the prediction cannot be completed within the step limit.
-	Foresee(l Ledger, in Invocation) (known bool, steps int, err error)
+	Predict(l Ledger, in Invocation) (known bool, steps int, err error)
 }
 
 // Inspector is a Program that can find likely mistakes in its source without running it.
@@ -74,9 +74,9 @@ type Invocation struct {
 
 // Bounds of the steps of a call.
 const (
-	DefaultSteps  = 1_000_000 // where nobody has stated a limit
-	MaxSteps      = 100_000_000
-	ForeseenSteps = 20_000 // the limit for predicting its accesses
+	DefaultSteps    = 1_000_000 // where nobody has stated a limit
+	MaxSteps        = 100_000_000
+	PredictionSteps = 20_000 // the limit for predicting its accesses
 )
 
 // TooManySteps begins the words about a call that takes more steps than it may.

@@ -73,13 +73,13 @@ type Row interface {
 }
 
 // PredictedRow represents, during prediction, all rows whose key begins with Key.
-type Foreseen struct {
+type PredictedRow struct {
 	Table *Table
 	Key   []Value
 }
 
 // Value implements Row.
-func (f Foreseen) Value(column int) (Value, error) {
+func (f PredictedRow) Value(column int) (Value, error) {
 	for i, k := range f.Key {
 		if f.Table.Key[i] == f.Table.Columns[column].Name {
 			return k, nil

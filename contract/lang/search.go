@@ -9,7 +9,7 @@ type Search struct {
 	// Where are conditions that each row meets.
 	Where []Condition
 	// Order sorts the rows, as Compare does. Rows that it finds equal come in the order of their keys.
-	Order []Sorting
+	Order []SortKey
 }
 
 // Relation is how a column stands to a value.
@@ -32,7 +32,7 @@ type Condition struct {
 }
 
 // SortKey sorts by a column, by its index in the table.
-type Sorting struct {
+type SortKey struct {
 	Column     int
 	Descending bool
 }

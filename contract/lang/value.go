@@ -108,7 +108,7 @@ func (v Value) IsTrue() bool { return v.kind == Bool && v.number.Sign() != 0 }
 // is stored by itself for its length: a node that executes blocks need not have it.
 func Of(enc []byte) (Value, error) {
 	if small, scale, ok := value.AsSmall(enc); ok {
-		return Value{kind: Number, number: decimal.Of(small, scale)}, nil
+		return Value{kind: Number, number: decimal.New(small, scale)}, nil
 	}
 	switch value.KindOf(enc) {
 	case value.KindInvalid, value.KindAbsent, value.KindNull:
@@ -118,7 +118,7 @@ func Of(enc []byte) (Value, error) {
 		return OfBool(b), nil
 	case value.KindInteger, value.KindDecimal:
 		n, _ := value.AsNumber(enc)
-		return Value{kind: Number, number: decimal.OfBig(n.Coefficient, n.Scale)}, nil
+		return Value{kind: Number, number: decimal.NewFromBig(n.Coefficient, n.Scale)}, nil
 	case value.KindText:
 		s, _ := value.AsText(enc)
 		return OfText(string(s)), nil

@@ -36,11 +36,11 @@ func (l Language) CompileAs(name, source string) (lang.Program, error) {
 }
 
 // Registry is languages, by ascending number.
-type Register []Language
+type Registry []Language
 
 // Of returns the languages that blocks of an edition know.
-func Of(edition uint64) Register {
-	all := Register{
+func Of(edition uint64) Registry {
+	all := Registry{
 		{Number: First, Name: "AERGOSQL 1", Edition: 1, Language: aergosql.Edition(1)},
 		{Number: 2, Name: "AERGOSQL 2", Edition: 2, Language: aergosql.Edition(2)},
 		{Number: WebAssembly, Name: "WebAssembly", Edition: 2, Language: &wasm.Language{}},
@@ -49,7 +49,7 @@ func Of(edition uint64) Register {
 }
 
 // ByNumber returns the language of a number, and false if there is none.
-func (r Register) Numbered(number uint64) (Language, bool) {
+func (r Registry) ByNumber(number uint64) (Language, bool) {
 	at := slices.IndexFunc(r, func(l Language) bool { return l.Number == number })
 	if at < 0 {
 		return Language{}, false
@@ -58,7 +58,7 @@ func (r Register) Numbered(number uint64) (Language, bool) {
 }
 
 // ForSource returns the newest language that a source is meant to be in, and false if there is none.
-func (r Register) For(source string) (Language, bool) {
+func (r Registry) ForSource(source string) (Language, bool) {
 	for _, l := range slices.Backward(r) {
 		if l.Recognizes(source) {
 			return l, true

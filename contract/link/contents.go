@@ -33,7 +33,7 @@ type Contents struct {
 	Table string
 	Keys  [][]byte    // encoded tuples, ascending
 	State state.Proof // of the table's schema, and of the rows
-	Told  *lightclient.ToldProof
+	Told  *lightclient.CallProof
 
 	// The encoding repeats the schema, so that the table is known without the work of opening the state.
 	schema []byte
@@ -80,7 +80,7 @@ func ReadContents(r *object.Reader) (p Contents) {
 	case len(p.Keys)+len(p.schema) > 0:
 		err = errors.New("it has keys or a schema but no table")
 	case len(data) > 0:
-		p.Told, err = lightclient.DecodeToldProof(data)
+		p.Told, err = lightclient.DecodeCallProof(data)
 	}
 	if err != nil {
 		r.Fail("%v", err)
@@ -236,7 +236,7 @@ func rowOf(rows state.Tree, there *relation.Table, tuple []byte) (Row, error) {
 		if err != nil { // it is so long that it is stored by itself
 			out.Omitted = append(out.Omitted, c.Name)
 		}
-		out.Values[c.Name] = Named(v)
+		out.Values[c.Name] = QuotedValue(v)
 	}
 	for name := range table.Fields(there.Schema.Show(data)) {
 		if _, isColumn := out.Values[string(name)]; !isColumn {
@@ -248,7 +248,7 @@ func rowOf(rows state.Tree, there *relation.Table, tuple []byte) (Row, error) {
 }
 
 // QuotedValue returns a value as it is quoted: a file as the text HASH/SIZE, and any other value as it is.
-func Named(v lang.Value) lang.Value {
+func QuotedValue(v lang.Value) lang.Value {
 	if hash, size, isFile := v.AsFile(); isFile {
 		return lang.OfText(object.Hash([]byte(hash)).String() + "/" + lang.OfInt(size).Plain())
 	}

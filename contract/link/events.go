@@ -24,7 +24,7 @@ func eventRows(call *lightclient.ShownCall) (rows []Row, err error) {
 			if values[i], err = lang.OfAny(enc); err != nil {
 				return err
 			}
-			values[i] = Named(values[i])
+			values[i] = QuotedValue(values[i])
 		}
 
 		args, err := lang.OfList(values)

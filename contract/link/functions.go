@@ -80,7 +80,7 @@ func CheckClosed(c *builtin.Call, contract string) error {
 
 // GetManaged returns the link of a name, and refuses unless an administrator calls, or the keeper who has
 // added it.
-func Kept(c *builtin.Call, name string) (*Link, error) {
+func GetManaged(c *builtin.Call, name string) (*Link, error) {
 	caller, err := requireKeeper(c)
 	if err != nil {
 		return nil, err
@@ -161,7 +161,7 @@ func policyOf(args []lang.Value) (Policy, error) {
 }
 
 func changeLink(c *builtin.Call) error {
-	l, err := Kept(c, c.Args[0].Text())
+	l, err := GetManaged(c, c.Args[0].Text())
 	if err != nil {
 		return err
 	}
@@ -190,7 +190,7 @@ func (k Kinds) follow(c *builtin.Call) error {
 }
 
 func freeze(c *builtin.Call) error {
-	l, err := Kept(c, c.Args[0].Text())
+	l, err := GetManaged(c, c.Args[0].Text())
 	why := strings.TrimSpace(c.Args[1].Text())
 	switch {
 	case err != nil || l.Frozen != "":
@@ -202,7 +202,7 @@ func freeze(c *builtin.Call) error {
 }
 
 func (k Kinds) resume(c *builtin.Call) error {
-	l, err := Kept(c, c.Args[0].Text())
+	l, err := GetManaged(c, c.Args[0].Text())
 	if err != nil {
 		return err
 	}
@@ -231,7 +231,7 @@ func (k Kinds) resume(c *builtin.Call) error {
 }
 
 func remove(c *builtin.Call) error {
-	l, err := Kept(c, c.Args[0].Text())
+	l, err := GetManaged(c, c.Args[0].Text())
 	if err != nil {
 		return err
 	}

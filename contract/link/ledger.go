@@ -105,7 +105,7 @@ func (Ledger) Check(c *builtin.Call, l *Link, proof []byte) (*Facts, error) {
 	if err != nil {
 		return nil, err
 	}
-	f.Contradiction = cmp.Or(contradiction, l.Against(b))
+	f.Contradiction = cmp.Or(contradiction, l.ConflictWith(b))
 	return f, nil
 }
 
@@ -146,7 +146,7 @@ func Descend(headers [][]byte, lineage object.Hash) (top, last *object.Header, e
 
 // ConflictWith says why b and another block of an aergo ledger cannot be of one chain, in which times rise
 // with heights. It says nothing if they can, or b is zero.
-func (b Block) Against(other Block) string {
+func (b Block) ConflictWith(other Block) string {
 	if b.Height > other.Height {
 		b, other = other, b
 	}

@@ -199,7 +199,7 @@ func TestOpenRefusesContents(t *testing.T) {
 		}
 	})
 	check("call of another block", "does not have that call", func(f *contentsFixture) {
-		f.spoil = func(c *link.Contents, _ *object.Header) { *c = link.Contents{Told: &lightclient.ToldProof{}} }
+		f.spoil = func(c *link.Contents, _ *object.Header) { *c = link.Contents{Told: &lightclient.CallProof{}} }
 	})
 }
 

@@ -53,7 +53,7 @@ func TestPoliciesKeepToTheirBounds(t *testing.T) {
 func TestTimesRiseWithHeights(t *testing.T) {
 	followed := Block{Height: 5, ID: object.Sum(nil), TimeMillis: 50}
 	for other, contradicts := range map[[2]uint64]bool{{4, 40}: false, {6, 60}: false, {4, 60}: true, {6, 50}: true} {
-		if why := followed.Against(Block{Height: other[0], ID: object.Hash{1}, TimeMillis: other[1]}); (why != "") != contradicts {
+		if why := followed.ConflictWith(Block{Height: other[0], ID: object.Hash{1}, TimeMillis: other[1]}); (why != "") != contradicts {
 			t.Errorf("%v: %q", other, why)
 		}
 	}

@@ -226,7 +226,7 @@ func readLinkRows(c *builtin.Call, table, name string) ([]Record, error) {
 
 // forget deletes all that is quoted of a table. The table itself goes with the call.
 func forget(c *builtin.Call) error {
-	l, err := Kept(c, c.Args[0].Text())
+	l, err := GetManaged(c, c.Args[0].Text())
 	if err != nil {
 		return err
 	}

@@ -54,7 +54,7 @@ func Of(name string, s *table.Schema) *Table {
 }
 
 // IndexOfID returns where the column of an ID stands, -1 if there is none.
-func (t *Table) Place(id string) int { return slices.Index(t.fields, id) }
+func (t *Table) IndexOfID(id string) int { return slices.Index(t.fields, id) }
 
 // ID returns the ID of the column of a name, and whether there is one.
 func (t *Table) ID(name string) (string, bool) {

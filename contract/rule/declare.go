@@ -24,7 +24,7 @@ func (s *Set) Declare(op *table.Op, add func(execution.Access)) bool {
 	add(execution.Access{Key: op.Key, Part: execution.PartExistence, Mode: execution.Write})
 	add(execution.Access{Key: op.Key, Part: execution.PartRow, Mode: execution.Write})
 	if op.Code == table.Del {
-		s.DeclareEnd(op.Key, add)
+		s.DeclareDelete(op.Key, add)
 	} else {
 		s.declareGone(op.Key, add)
 	}
@@ -81,18 +81,18 @@ func declareWrite(k []byte, add func(execution.Access)) {
 // opAffectsEntries reports whether an operation may change what lies beside its row.
 func (s *Set) opAffectsEntries(op *table.Op, isNew bool) bool {
 	if isNew || op.Code.IsWholeRow() {
-		return s.Keeps(nil)
+		return s.AffectsEntries(nil)
 	}
 	var names []string
 	for i := range op.Fields {
 		names = append(names, op.Fields[i].Name)
 	}
-	return len(names) > 0 && s.Keeps(names)
+	return len(names) > 0 && s.AffectsEntries(names)
 }
 
 // AffectsEntries reports whether a change of some columns of a row, or with none its end, may change what
 // lies beside it.
-func (s *Set) Keeps(columns []string) bool {
+func (s *Set) AffectsEntries(columns []string) bool {
 	for _, r := range s.Rules {
 		if r.Kind != lang.RuleUnique && r.Kind != lang.RuleReferences {
 			continue
@@ -108,7 +108,7 @@ func (s *Set) Keeps(columns []string) bool {
 }
 
 // DeclareDelete calls add for what is looked at when a row goes.
-func (s *Set) DeclareEnd(row []byte, add func(execution.Access)) {
+func (s *Set) DeclareDelete(row []byte, add func(execution.Access)) {
 	if s.Referenced {
 		add(execution.Access{Key: refCountKey(row), Part: execution.PartExistence, Mode: execution.Read})
 		add(execution.Access{Key: refCountKey(row), Part: execution.PartRow, Mode: execution.Read})

@@ -17,7 +17,7 @@ import (
 )
 
 // Violation describes which rule a transaction would break, and where.
-type Broken struct {
+type Violation struct {
 	Op    uint64 // the last operation that had a part in it
 	Key   []byte // state key of the row
 	Field string // its column, if the rule is about a single one
@@ -34,7 +34,7 @@ const Anyone = "*"
 
 // Enforcer checks transactions against the rules of tables, and caches the parsed rules. It is safe for
 // concurrent use.
-type Book struct {
+type Enforcer struct {
 	// AllowsMixed lets one transaction change tables with and without rules. Before edition 2 such a
 	// transaction fails to execute, so aergo 0.2 would refuse a block that has one.
 	AllowsMixed bool
@@ -49,7 +49,7 @@ type cacheEntry struct {
 }
 
 // Table returns a table and its rules by its schema row; nil for what it has not.
-func (b *Book) Table(name string, schema []byte) (*relation.Table, *Set, error) {
+func (b *Enforcer) Table(name string, schema []byte) (*relation.Table, *Set, error) {
 	if had, ok := b.sets.Load(name); ok {
 		if k := had.(*cacheEntry); bytes.Equal(k.schema, schema) {
 			return k.table, k.set, nil
@@ -77,12 +77,12 @@ type rowChange struct {
 
 // checker holds the state of checking one outcome.
 type checker struct {
-	enforcer *Book
+	enforcer *Enforcer
 	view     execution.View
 	by       string
 	changes  []rowChange
 	schemas  map[string]*rowChange
-	broken   *Broken
+	broken   *Violation
 
 	taken  map[string]*uniqueClaim // unique entries, by their keys
 	refers map[string]*refCountDelta
@@ -113,7 +113,7 @@ type refCountDelta struct {
 // Enforce checks that an outcome satisfies the rules of all tables, and adds the changes of the rules'
 // entries to it. by names the contract that made the outcome, and is empty if none did. Enforce returns the
 // violation, or nil.
-func (b *Book) Hold(view execution.View, out *execution.Outcome, by string) (*Broken, error) {
+func (b *Enforcer) Enforce(view execution.View, out *execution.Outcome, by string) (*Violation, error) {
 	h := &checker{enforcer: b, view: view, by: by, schemas: map[string]*rowChange{}, taken: map[string]*uniqueClaim{}, refers: map[string]*refCountDelta{}}
 	if err := h.collectChanges(out); err != nil {
 		return nil, err
@@ -218,7 +218,7 @@ func (h *checker) ruleSets(name string) (before, after *Set, err error) {
 
 func (h *checker) reportViolation(c *rowChange, columns []string, format string, args ...any) {
 	if h.broken == nil {
-		h.broken = &Broken{Op: c.op, Key: bytes.Clone(c.key), Columns: columns, Words: truncateReason(c.table + ": " + fmt.Sprintf(format, args...))}
+		h.broken = &Violation{Op: c.op, Key: bytes.Clone(c.key), Columns: columns, Words: truncateReason(c.table + ": " + fmt.Sprintf(format, args...))}
 		if len(columns) == 1 {
 			h.broken.Field = columns[0]
 		}
@@ -281,7 +281,7 @@ func (h *checker) checkRow(c *rowChange) error {
 // columnReader returns what reads the columns of a row by their IDs. One that is gone is NULL.
 func columnReader(row *relation.Row) func(id string) (lang.Value, error) {
 	return func(id string) (lang.Value, error) {
-		at := row.Table.Place(id)
+		at := row.Table.IndexOfID(id)
 		if at < 0 {
 			return lang.Value{}, nil
 		}
@@ -314,7 +314,7 @@ func (h *checker) checkRowRules(set *Set, rules []*Rule, c *rowChange, row *rela
 				if err != nil {
 					return err
 				}
-				if v.Kind() == lang.Null && set.Place(id) >= 0 {
+				if v.Kind() == lang.Null && set.IndexOfID(id) >= 0 {
 					h.reportViolation(c, []string{id}, "%s is required", set.Schema.Names(id)[0])
 					return nil
 				}
@@ -340,7 +340,7 @@ func (h *checker) checkRowRules(set *Set, rules []*Rule, c *rowChange, row *rela
 // label returns what a rule is called in an exclusion: its name, if somebody gave it one.
 func (r *Rule) label(s *table.Schema) string {
 	if strings.HasPrefix(r.ID, string(r.Kind)+" ") {
-		return r.Says(s)
+		return r.Describe(s)
 	}
 	return r.ID
 }

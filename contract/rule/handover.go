@@ -42,19 +42,19 @@ func NewHandover(t *relation.Table, ledger, condition string) (Handover, error) 
 
 // Matches reports whether a row meets the condition. The error is a *lang.Refusal if the condition cannot be
 // evaluated.
-func (h Handover) Takes(row *relation.Row) (bool, error) {
+func (h Handover) Matches(row *relation.Row) (bool, error) {
 	return h.Condition.IsTrue(columnReader(row))
 }
 
 // Describe returns the condition with the names that columns have now.
-func (h Handover) Says(s *table.Schema) string {
+func (h Handover) Describe(s *table.Schema) string {
 	return h.Condition.Renamed(func(id string) string { return s.Names(id)[0] })
 }
 
 // isByKey reports whether a row's key alone shows that the row was handed over. If not, an entry beside the
 // rows has to.
 func (h Handover) isByKey(t *relation.Table) bool {
-	return !slices.ContainsFunc(h.Condition.Columns(), func(id string) bool { return t.Place(id) < 0 || !t.InKey(t.Place(id)) })
+	return !slices.ContainsFunc(h.Condition.Columns(), func(id string) bool { return t.IndexOfID(id) < 0 || !t.InKey(t.IndexOfID(id)) })
 }
 
 // HandoverRule returns the rule of a table that has made some handovers.
@@ -92,7 +92,7 @@ func parseHandovers(says [][]byte) (all []Handover) {
 func formatHandovers(all []Handover, s *table.Schema) string {
 	var parts []string
 	for _, h := range all {
-		parts = append(parts, fmt.Sprintf("%s (%s)", h.Ledger, h.Says(s)))
+		parts = append(parts, fmt.Sprintf("%s (%s)", h.Ledger, h.Describe(s)))
 	}
 	return HasGone + " " + strings.Join(parts, ", ")
 }
@@ -132,14 +132,14 @@ func (h *checker) checkHandovers(before, after *Set, c *rowChange) error {
 	}
 
 	for _, to := range after.Handovers {
-		takes, err := to.Takes(rowOf(after, c, c.after))
+		takes, err := to.Matches(rowOf(after, c, c.after))
 		switch refused := new(lang.Refusal); {
 		case errors.As(err, &refused):
 			h.reportViolation(c, nil, "it cannot be told whether the row has been %s %s: %s", HasGone, to.Ledger, refused.Words)
 		case err != nil:
 			return err
 		case takes:
-			h.reportViolation(c, nil, "rows with %s have been %s %s", to.Says(after.Schema), HasGone, to.Ledger)
+			h.reportViolation(c, nil, "rows with %s have been %s %s", to.Describe(after.Schema), HasGone, to.Ledger)
 		}
 	}
 	return nil

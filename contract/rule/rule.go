@@ -222,7 +222,7 @@ func Parse(f value.Field) (*Rule, error) {
 }
 
 // Describe returns the rule as people read it, with the names that columns have now.
-func (r *Rule) Says(s *table.Schema) string {
+func (r *Rule) Describe(s *table.Schema) string {
 	name := func(id string) string { return s.Names(id)[0] }
 	var names []string
 	for _, c := range r.Columns {
@@ -289,7 +289,7 @@ func Of(name string, s *table.Schema) *Set {
 func (s *Set) values(r *Rule, row *relation.Row) ([]lang.Value, bool, error) {
 	out := make([]lang.Value, len(r.Columns))
 	for i, id := range r.Columns {
-		at := s.Place(id)
+		at := s.IndexOfID(id)
 		if at < 0 {
 			return nil, false, nil // its column is gone
 		}

@@ -35,7 +35,7 @@ func schema() *table.Schema {
 type ledger struct {
 	execution.View
 	t    *testing.T
-	book rule.Book
+	book rule.Enforcer
 	rows map[string][]byte
 }
 
@@ -62,7 +62,7 @@ func (l *ledger) Rows(prefix []byte, fn func(k, row []byte) (bool, error)) error
 // hold applies effects that keep the rules, and otherwise returns the words about what they break.
 func (l *ledger) hold(by string, effects ...execution.Effect) string {
 	out := execution.Outcome{Effects: effects}
-	broken, err := l.book.Hold(l, &out, by)
+	broken, err := l.book.Enforce(l, &out, by)
 	must.Do(l.t, err)
 	if broken != nil {
 		return broken.Words

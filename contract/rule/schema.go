@@ -46,7 +46,7 @@ func (h *checker) checkSchema(c *rowChange) error {
 			continue
 		}
 		if _, other, err := h.ruleSets(r.Table); err != nil || other == nil || !other.Referenced || len(other.Key) != len(r.Columns) {
-			h.reportViolation(c, []string{"rule." + r.ID}, "%s, which is no table with a key of as many columns", r.Says(after.Schema))
+			h.reportViolation(c, []string{"rule." + r.ID}, "%s, which is no table with a key of as many columns", r.Describe(after.Schema))
 			return err
 		}
 	}

@@ -16,7 +16,7 @@ import (
 // hold runs the cases of a source beside other contracts, and reports those that do not hold.
 func hold(t *testing.T, name, source string, others ...cases.Source) cases.Result {
 	t.Helper()
-	result, err := cases.Run(cases.Source{Name: name, Text: source, Language: 2}, cases.Surroundings{Contracts: others})
+	result, err := cases.Run(cases.Source{Name: name, Text: source, Language: 2}, cases.Environment{Contracts: others})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -39,7 +39,7 @@ func sourceOf(t *testing.T, template, name string) string {
 
 func compile(t *testing.T, source string) lang.Program {
 	t.Helper()
-	language, _ := languages.Of(2).For(source)
+	language, _ := languages.Of(2).ForSource(source)
 	p, err := language.Compile(source)
 	if err != nil {
 		t.Fatal(err)

@@ -53,7 +53,7 @@ func withNotary(t *testing.T) *world {
 		{
 			Function: lang.Function{Name: "relay"},
 			Run: func(c *builtin.Call) (lang.Value, error) {
-				answer, _, err := c.CallAs("far:away", "open", "who", nil, c.Left())
+				answer, _, err := c.CallAs("far:away", "open", "who", nil, c.StepsLeft())
 				return answer, err
 			},
 		},
@@ -75,7 +75,7 @@ func TestABuiltinContractMakesItsTablesOnce(t *testing.T) {
 	premises := func() (n int) {
 		tx, dict := w.draft("notary.into", texts("a", "more", "id")...)
 		must.Do(t, w.rt.Declarer(w).Declare(tx, dict, nil, func(a execution.Access) {
-			if a.Mode == execution.Write && a.Premise == execution.PremiseAll {
+			if a.Mode == execution.Write && a.Premise == execution.DependsOnAll {
 				n++
 			}
 		}))
@@ -92,7 +92,7 @@ func TestABuiltinContractMakesItsTablesOnce(t *testing.T) {
 	}
 	w.refuses("cannot get", "notary.into", texts("c", "more", "other")...)
 
-	written, err := w.rt.Written(w)
+	written, err := w.rt.WrittenTables(w)
 	if slices.Sort(written); err != nil || !slices.Equal(written, []string{"more", "notes"}) {
 		t.Errorf("calls write %q, %v", written, err)
 	}

@@ -88,7 +88,7 @@ func (rt *Runtime) compile(name string, row []byte) *Contract {
 	if enc, ok := table.Lookup(row, LanguageField); ok && editions.Of(rt.Edition()).ContractLanguages {
 		number, _ = value.AsUint(enc)
 	}
-	language, known := rt.languages.Numbered(number)
+	language, known := rt.languages.ByNumber(number)
 	if !known || !isProgram(row) {
 		return c
 	}

@@ -82,14 +82,14 @@ func (d *declarer) Declare(tx *object.Transaction, dict any, resolver execution.
 	d.rt.Runtime.Declare(tx, dict, resolver, func(a execution.Access) {
 		switch {
 		case a.Part != execution.PartRow:
-		case a.Premise == execution.PremiseRules && !ruled && err == nil:
+		case a.Premise == execution.DependsOnRules && !ruled && err == nil:
 			var s *rule.Set
 			s, err = d.ruleSet(a.Key)
 			ruled = s != nil
-		case a.Premise == execution.PremiseAll:
+		case a.Premise == execution.DependsOnAll:
 			ruled = true
 		case a.Mode != execution.Read && strings.HasPrefix(string(a.Key), d.contracts):
-			a.Premise = execution.PremiseAll
+			a.Premise = execution.DependsOnAll
 			add(execution.Access{Part: execution.PartAll}) // it depends on all tables whether that may be
 		}
 		if a.Part == execution.PartRow && a.Mode != execution.Read && isSchema(a.Key) {
@@ -124,7 +124,7 @@ func (d *declarer) DeclareRuled(ruling *execution.Ruling, add func(execution.Acc
 		if err != nil {
 			return err
 		}
-		if s != nil && s.Keeps(nil) {
+		if s != nil && s.AffectsEntries(nil) {
 			add(execution.Access{Part: execution.PartAll})
 			return nil
 		}
@@ -147,12 +147,12 @@ func (d *declarer) declareRules(ops []table.Op, resolver execution.Resolver, add
 		if s == nil {
 			continue
 		}
-		add(execution.Access{Key: schema, Part: execution.PartRow, Mode: execution.Read, Premise: execution.PremiseAll})
+		add(execution.Access{Key: schema, Part: execution.PartRow, Mode: execution.Read, Premise: execution.DependsOnAll})
 		repairs := resolver != nil && resolver.Mends(ops[i].Table)
 		if repairs { // an answer may be longer than what it answers
 			add(execution.Access{Key: ops[i].Key, Part: execution.PartRow, Mode: execution.Write, GrowBytes: table.MaxRowBytes})
 		}
-		if !s.Declare(&ops[i], add) || repairs && s.Keeps(nil) {
+		if !s.Declare(&ops[i], add) || repairs && s.AffectsEntries(nil) {
 			add(execution.Access{Part: execution.PartAll})
 		}
 	}

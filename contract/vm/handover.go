@@ -42,7 +42,7 @@ func (w *callState) HandOver(of *lang.Table, ledger, condition string, visit fun
 	}
 
 	err = w.scan(t, key.TablePrefix(t.Name), func(row *relation.Row) (bool, error) {
-		leaves, err := to.Takes(row)
+		leaves, err := to.Matches(row)
 		if err != nil {
 			return false, err
 		}

@@ -16,7 +16,7 @@ import (
 // columns that they set equal to something, then by their order, or else by a column of which they want a
 // range.
 type index struct {
-	columns  []lang.Sorting
+	columns  []lang.SortKey
 	equal    int  // how many of them are set equal
 	hasRange bool // the one behind those is not of the order
 
@@ -45,12 +45,12 @@ func (all *indexCache) get(below []byte, s lang.Search) *index {
 	x := &index{}
 	for _, c := range s.Where {
 		if c.Relation == lang.Equal {
-			x.columns = append(x.columns, lang.Sorting{Column: c.Column})
+			x.columns = append(x.columns, lang.SortKey{Column: c.Column})
 		}
 	}
 	x.equal, x.columns = len(x.columns), append(x.columns, s.Order...)
 	if at := slices.IndexFunc(s.Where, isRange); at >= 0 && len(s.Order) == 0 {
-		x.columns, x.hasRange = append(x.columns, lang.Sorting{Column: s.Where[at].Column}), true
+		x.columns, x.hasRange = append(x.columns, lang.SortKey{Column: s.Where[at].Column}), true
 	}
 
 	form := fmt.Sprint(x.columns, x.equal, x.hasRange, string(below))

@@ -50,10 +50,10 @@ func (w *callState) enforceRulesSince(since int) (steps int, err error) {
 }
 
 // firstViolation returns the first rule that changed rows break, nil for none.
-func (w *callState) firstViolation(rows []*stagedRow) (*rule.Broken, error) {
+func (w *callState) firstViolation(rows []*stagedRow) (*rule.Violation, error) {
 	var out execution.Outcome
 	addEffects(&out, rows)
-	return w.rt.enforcer.Hold(w.view, &out, rule.Anyone)
+	return w.rt.enforcer.Enforce(w.view, &out, rule.Anyone)
 }
 
 // Revert implements lang.Ledger.

@@ -28,7 +28,7 @@ var _ lang.Packer = (*unpacking)(nil)
 // A change of a few bytes must not have all who verify it read a module of megabytes.
 func TestAModuleIsReadOnlyForWhoeverSendsIt(t *testing.T) {
 	rt, reads := New(), &unpacking{Language: &wasm.Language{}}
-	rt.languages = languages.Register{{Number: languages.WebAssembly, Language: reads}}
+	rt.languages = languages.Registry{{Number: languages.WebAssembly, Language: reads}}
 	source, err := SourceFields(modules.Puppet, rt.languages[0])
 	must.Do(t, err)
 	row := func(kind, note string) []byte {

@@ -29,14 +29,14 @@ type dependencyReader struct {
 
 // Row implements execution.Reader.
 func (p dependencyReader) Row(k []byte) ([]byte, bool, error) {
-	p.f.declareRead(k, execution.PremiseAll)
+	p.f.declareRead(k, execution.DependsOnAll)
 	return p.Reader.Row(k)
 }
 
 // predict declares the accesses of a call that may take limit steps. It returns errAnything if they cannot be
 // predicted.
 func (d *declarer) predict(call *Call, limit int, add func(execution.Access)) error {
-	f := &accessRecorder{base: d.base, add: add, steps: min(limit, lang.ForeseenSteps), tables: map[*lang.Table]*openTable{}}
+	f := &accessRecorder{base: d.base, add: add, steps: min(limit, lang.PredictionSteps), tables: map[*lang.Table]*openTable{}}
 	f.callStack = callStack{rt: d.rt, reader: dependencyReader{d.base, f}}
 	c, fn, err := f.rt.findFunction(f.reader, call.Contract, call.Function)
 	if err != nil {
@@ -44,7 +44,7 @@ func (d *declarer) predict(call *Call, limit int, add func(execution.Access)) er
 	}
 	if fn.Upgrade { // calls behind it find the contract ready
 		k, _ := contractKey(c.Name)
-		add(execution.Access{Key: k, Part: execution.PartRow, Mode: execution.Write, Premise: execution.PremiseAll})
+		add(execution.Access{Key: k, Part: execution.PartRow, Mode: execution.Write, Premise: execution.DependsOnAll})
 		return errAnything
 	}
 
@@ -61,11 +61,11 @@ func (d *declarer) predict(call *Call, limit int, add func(execution.Access)) er
 		return err
 	}
 	for _, t := range lacks { // transactions behind it find the table made
-		add(execution.Access{Key: t.key, Part: execution.PartRow, Mode: execution.Write, Premise: execution.PremiseAll})
+		add(execution.Access{Key: t.key, Part: execution.PartRow, Mode: execution.Write, Premise: execution.DependsOnAll})
 	}
 
 	if k, err := key.Schema(c.handoverTable(fn, args)); err == nil { // and find its new rule
-		add(execution.Access{Key: k, Part: execution.PartRow, Mode: execution.Write, Premise: execution.PremiseAll})
+		add(execution.Access{Key: k, Part: execution.PartRow, Mode: execution.Write, Premise: execution.DependsOnAll})
 		add(execution.Access{Part: execution.PartAll})
 	}
 
@@ -75,18 +75,18 @@ func (d *declarer) predict(call *Call, limit int, add func(execution.Access)) er
 
 // run predicts a function of the topmost contract.
 func (f *accessRecorder) run(fn *lang.Function, args []lang.Value) error {
-	p, ok := f.top().program.(lang.Foreseer)
+	p, ok := f.top().program.(lang.Predictor)
 	if !ok {
 		return errAnything
 	}
-	known, steps, err := p.Foresee(f, f.invocation(fn, args, f.steps))
+	known, steps, err := p.Predict(f, f.invocation(fn, args, f.steps))
 	if f.steps -= steps; !known {
 		return errAnything
 	}
 	return err
 }
 
-func (f *accessRecorder) declareRead(k []byte, premise execution.Premise) {
+func (f *accessRecorder) declareRead(k []byte, premise execution.Dependency) {
 	f.add(execution.Access{Key: k, Part: execution.PartExistence, Mode: execution.Read})
 	f.add(execution.Access{Key: k, Part: execution.PartRow, Mode: execution.Read, Premise: premise})
 }
@@ -151,7 +151,7 @@ func (f *accessRecorder) Insert(of *lang.Table, columns []string, values []lang.
 	if t.set == nil {
 		return nil
 	}
-	if !known && t.set.Keeps(columns) || !t.set.DeclareNew(tuple, data, f.add) {
+	if !known && t.set.AffectsEntries(columns) || !t.set.DeclareNew(tuple, data, f.add) {
 		return errAnything
 	}
 	return nil
@@ -191,8 +191,8 @@ func (f *accessRecorder) Update(of *lang.Table, row lang.Row, columns []string, 
 }
 
 func (f *accessRecorder) change(t *openTable, row lang.Row, ids []string, grows int) error {
-	at := row.(lang.Foreseen)
-	if len(at.Key) < len(t.Table.Key) || t.set != nil && t.set.Keeps(ids) {
+	at := row.(lang.PredictedRow)
+	if len(at.Key) < len(t.Table.Key) || t.set != nil && t.set.AffectsEntries(ids) {
 		return errAnything
 	}
 	tuple, ok, err := t.Tuple(at.Key)
@@ -202,7 +202,7 @@ func (f *accessRecorder) change(t *openTable, row lang.Row, ids []string, grows 
 	k := key.RowFromEncoded(t.Name, tuple)
 	f.declareWrite(k, grows)
 	if len(ids) == 0 && t.set != nil {
-		t.set.DeclareEnd(k, f.add)
+		t.set.DeclareDelete(k, f.add)
 	}
 	return nil
 }

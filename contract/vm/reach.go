@@ -58,7 +58,7 @@ func (rt *Runtime) Reach(view execution.Reader, call *Call) (Reach, error) {
 
 // WrittenTables returns the tables whose rows the functions of any contract may change, in any order and
 // perhaps repeatedly.
-func (rt *Runtime) Written(view execution.View) (tables []string, err error) {
+func (rt *Runtime) WrittenTables(view execution.View) (tables []string, err error) {
 	if tables, err = rt.BuiltinTables(view); err != nil {
 		return nil, err
 	}

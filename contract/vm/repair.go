@@ -18,11 +18,11 @@ const maxRepairs = 64
 
 // enforceRules checks a transaction's outcome against the rules of tables. In a merge, the target's merge
 // logic may replace a field value that violates a rule. It returns the violation that remains, or nil.
-func (rt *Runtime) enforceRules(view execution.View, m *execution.Merging, out *execution.Outcome) (*rule.Broken, error) {
+func (rt *Runtime) enforceRules(view execution.View, m *execution.MergeContext, out *execution.Outcome) (*rule.Violation, error) {
 	made := len(out.Effects)
 	var asked []string
 	for {
-		broken, err := rt.enforcer.Hold(view, out, "")
+		broken, err := rt.enforcer.Enforce(view, out, "")
 		if err != nil || broken == nil || m == nil || m.Resolver == nil || len(asked) == maxRepairs {
 			return broken, err
 		}

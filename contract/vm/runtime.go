@@ -19,8 +19,8 @@ import (
 // Runtime runs all transactions of a block of edition 1 or later. It is safe for concurrent use.
 type Runtime struct {
 	*table.Runtime
-	enforcer  rule.Book
-	languages languages.Register
+	enforcer  rule.Enforcer
+	languages languages.Registry
 	builtins  []languages.Builtin
 	compiled  contractCache
 	// made has the built-in contracts, as *Contract by name. None is ever dropped or replaced: Ethereum's
@@ -38,15 +38,15 @@ func newRuntime(tables *table.Runtime) *Runtime {
 	edition := tables.Edition()
 	return &Runtime{
 		Runtime: tables, languages: languages.Of(edition), builtins: languages.Builtins(edition),
-		enforcer: rule.Book{AllowsMixed: editions.Of(edition).MixedTransactions},
+		enforcer: rule.Enforcer{AllowsMixed: editions.Of(edition).MixedTransactions},
 	}
 }
 
 // Languages returns those that the runtime knows.
-func (rt *Runtime) Languages() languages.Register { return rt.languages }
+func (rt *Runtime) Languages() languages.Registry { return rt.languages }
 
 // Run decides a transaction on a view.
-func (rt *Runtime) Run(tx *object.Transaction, dict any, view execution.View, m *execution.Merging, out *execution.Outcome) error {
+func (rt *Runtime) Run(tx *object.Transaction, dict any, view execution.View, m *execution.MergeContext, out *execution.Outcome) error {
 	if tx.Kind == object.TransactionCall {
 		if m != nil && m.Ruling != nil && m.Ruling.Exclusion != nil { // the merge has found that it waits
 			out.Reset()
@@ -95,7 +95,7 @@ func (w *callState) decide(tx *object.Transaction, dict any, out *execution.Outc
 	err = w.call(c, w.rt.stepLimit(tx, w.view), out)
 	if refused := new(lang.Refusal); errors.As(err, &refused) {
 		out.Exclude(object.Exclusion{Reason: object.ReasonContract, Found: []byte(refusalText(c, refused.Words))})
-		out.Place = execution.Place{Contract: cmp.Or(refused.Contract, c.Contract), Line: refused.Line}
+		out.Place = execution.SourceLine{Contract: cmp.Or(refused.Contract, c.Contract), Line: refused.Line}
 		return nil
 	}
 	return err
@@ -176,7 +176,7 @@ func (w *callState) finish(answer lang.Value, out *execution.Outcome) (err error
 	out.Events = w.events
 	addEffects(out, w.changes.order)
 
-	broken, err := w.rt.enforcer.Hold(w.view, out, rule.Anyone)
+	broken, err := w.rt.enforcer.Enforce(w.view, out, rule.Anyone)
 	if err == nil && broken != nil {
 		out.Exclude(object.Exclusion{Reason: object.ReasonRule, Found: []byte(broken.Words)})
 	}

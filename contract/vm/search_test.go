@@ -57,7 +57,7 @@ func (w *walk) search() {
 	}
 	if column := w.rand.IntN(3); column > 0 {
 		sign := 1 - 2*w.rand.IntN(2)
-		s.Order = []lang.Sorting{{Column: column, Descending: sign < 0}}
+		s.Order = []lang.SortKey{{Column: column, Descending: sign < 0}}
 		slices.SortStableFunc(want, func(x, y int) int { return sign * cmp.Compare(w.rows[x][column], w.rows[y][column]) })
 	}
 

@@ -21,7 +21,7 @@ import (
 // Install returns the rows, by state key, that store a contract and make its tables. The error is an
 // *lang.Error if the source does not compile.
 func (rt *Runtime) Install(name, source string, language uint64, closed bool) (map[string][]byte, error) {
-	in, ok := rt.languages.Numbered(language)
+	in, ok := rt.languages.ByNumber(language)
 	if !ok {
 		return nil, fmt.Errorf("there is no language %d", language)
 	}
@@ -111,7 +111,7 @@ func (rt *Runtime) Seed(view execution.View, name string, columns []string, valu
 
 	var out execution.Outcome
 	out.Add(key.RowFromEncoded(name, tuple), execution.EffectPut).Row = data
-	broken, err := rt.enforcer.Hold(view, &out, rule.Anyone)
+	broken, err := rt.enforcer.Enforce(view, &out, rule.Anyone)
 	if err == nil && broken != nil {
 		err = errors.New(broken.Words)
 	}
@@ -146,6 +146,6 @@ func (rt *Runtime) Select(view execution.View, name string, columns []string, fn
 
 // ReplaceBuiltin gives the runtime a contract in place of the built-in one of its name, before anything has
 // run.
-func (rt *Runtime) StandIn(b languages.Builtin) {
+func (rt *Runtime) ReplaceBuiltin(b languages.Builtin) {
 	rt.builtins = append([]languages.Builtin{b}, rt.builtins...)
 }

@@ -24,7 +24,7 @@ func (k coin) amount() (lang.Value, error) {
 	isNamed := k.Denom != "" && strings.TrimLeft(k.Denom, digits) == k.Denom && !strings.Contains(k.Denom, ",")
 	if isWhole && isNamed {
 		if n, _ := new(big.Int).SetString(k.Amount, 10); n.BitLen() <= bits {
-			return lang.OfExact(decimal.OfBig(n, 0)), nil
+			return lang.OfExact(decimal.NewFromBig(n, 0)), nil
 		}
 	}
 	return lang.Value{}, lang.Refuse("a coin is a whole number below 2^128 and the name of a token's contract, such as 5gold")

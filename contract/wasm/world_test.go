@@ -33,7 +33,7 @@ type world struct {
 
 func newWorld(t testing.TB, engine interp.Engine) *world {
 	w := &world{t: t, rt: vm.New(), rows: map[string][]byte{}, caller: "ada", each: func(*execution.Outcome) {}}
-	language, _ := w.rt.Languages().Numbered(languages.WebAssembly)
+	language, _ := w.rt.Languages().ByNumber(languages.WebAssembly)
 	language.Language.(*wasm.Language).Machine.Engine = engine
 	return w
 }
@@ -91,7 +91,7 @@ func (w *world) Member(name string) (execution.Member, bool) {
 // set stores a closed contract of any language, and makes its tables.
 func (w *world) set(name, source string) {
 	w.t.Helper()
-	language, _ := w.rt.Languages().For(source)
+	language, _ := w.rt.Languages().ForSource(source)
 	rows, err := w.rt.Install(name, source, language.Number, true)
 	must.Do(w.t, err)
 	maps.Copy(w.rows, rows)

@@ -29,7 +29,7 @@ type Ref uint64
 
 // Reserve returns a slice of length 0 and a capacity of at least n, where the next row is put by appending.
 // Nothing is kept before Commit. A row that is longer than a piece gets one of its own.
-func (a *Rows) Room(n int) []byte {
+func (a *Rows) Reserve(n int) []byte {
 	last := len(a.pieces) - 1
 	if last < 0 || cap(a.pieces[last])-len(a.pieces[last]) < n || len(a.pieces[last]) >= pieceBytes {
 		a.pieces = append(a.pieces, a.allocPiece(max(pieceBytes, n)))
@@ -55,7 +55,7 @@ func (a *Rows) allocPiece(n int) []byte {
 
 // ReleaseBehind is called after row i was read, counted from 0: now and then it gives the memory back that
 // this took.
-func (a *Rows) Passed(i int) {
+func (a *Rows) ReleaseBehind(i int) {
 	if i%restRows == restRows-1 && a.spill != nil {
 		a.spill.releasePages()
 	}

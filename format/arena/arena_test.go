@@ -13,7 +13,7 @@ func TestRows(t *testing.T) {
 	const rows, rowBytes = 3000, 30_000 // 90 MB, of which 64 MiB are in memory
 	cell := func(i int) []byte { return bytes.Repeat([]byte{byte(i)}, rowBytes) }
 	for i := range rows {
-		row := AppendCell(AppendLine(a.Room(rowBytes+2*MaxHead), i), cell(i), false)
+		row := AppendCell(AppendLine(a.Reserve(rowBytes+2*MaxHead), i), cell(i), false)
 		a.Commit(AppendCell(row, nil, true))
 	}
 	if runtime.GOOS == "linux" && (a.spill == nil || a.spill.file.bytes == 0) {
@@ -27,7 +27,7 @@ func TestRows(t *testing.T) {
 		if line != i || null || !empty || !bytes.Equal(c, cell(i)) {
 			t.Fatalf("row %d is not as it was: line %d, %d bytes", i, line, len(c))
 		}
-		a.Passed(n)
+		a.ReleaseBehind(n)
 	}
 }
 
@@ -38,7 +38,7 @@ func TestDiskIsFull(t *testing.T) {
 		t.Error("a full disk has room")
 	}
 	a := Rows{spill: s, pieces: make([][]byte, memoryPieces)}
-	a.Commit(AppendCell(a.Room(10), []byte("cell"), false))
+	a.Commit(AppendCell(a.Reserve(10), []byte("cell"), false))
 	if c, _, _ := TakeCell(a.At(a.Starts[0])); string(c) != "cell" {
 		t.Errorf("the row holds %q", c)
 	}

@@ -11,14 +11,14 @@ import (
 type AppendKey func(dst []byte, line int, row []byte) ([]byte, error)
 
 // Duplicate is a duplicate key. Of several, it is the one whose second row comes first.
-type Twice struct {
+type Duplicate struct {
 	Key         []byte
 	Line, First int // of the second row, and of the first
 }
 
 // Sort puts the rows in the order of their keys, and reports whether they had another one. Of rows in order
 // already it reads the keys once. If a key stands twice it returns that, and leaves the rows as they are.
-func (a *Rows) Sort(key AppendKey) (sorted bool, twice *Twice, err error) {
+func (a *Rows) Sort(key AppendKey) (sorted bool, twice *Duplicate, err error) {
 	total, common, ascending, err := a.measureKeys(key)
 	if err != nil || ascending {
 		return false, nil, err
@@ -55,7 +55,7 @@ func (a *Rows) measureKeys(key AppendKey) (total, common int, ascending bool, er
 			common = commonPrefix(first[:common], next)
 		}
 		last, next = next, last
-		a.Passed(i)
+		a.ReleaseBehind(i)
 	}
 	return total, common, ascending, nil
 }
@@ -94,7 +94,7 @@ func (a *Rows) sortedOrder(key AppendKey, total, common int) ([]keyOrder, []byte
 		order[i] = keyOrder{binary.BigEndian.Uint64(head[:]), uint64(len(keys)), ref}
 		keys = binary.AppendUvarint(keys, uint64(len(next)))
 		keys = append(keys, next...)
-		a.Passed(i)
+		a.ReleaseBehind(i)
 	}
 	slices.SortFunc(order, func(a, b keyOrder) int {
 		if a.prefix != b.prefix {
@@ -116,7 +116,7 @@ func (o keyOrder) key(keys []byte) []byte {
 
 // findDuplicate returns, of the keys that stand twice, the one whose second place comes first in the input;
 // nil if there is none.
-func (a *Rows) findDuplicate(order []keyOrder, keys []byte) *Twice {
+func (a *Rows) findDuplicate(order []keyOrder, keys []byte) *Duplicate {
 	second := -1
 	for i := 1; i < len(order); i++ {
 		a, b := order[i-1], order[i]
@@ -132,5 +132,5 @@ func (a *Rows) findDuplicate(order []keyOrder, keys []byte) *Twice {
 	}
 	first, _ := TakeLine(a.At(order[second-1].ref))
 	line, _ := TakeLine(a.At(order[second].ref))
-	return &Twice{Key: order[second].key(keys), Line: line, First: first}
+	return &Duplicate{Key: order[second].key(keys), Line: line, First: first}
 }

@@ -15,23 +15,23 @@ import (
 )
 
 // Conversion is the way in which a spreadsheet reinterprets a text.
-type Manner uint8
+type Conversion uint8
 
 const (
-	AsIs        Manner = iota
-	LongNumber         // 9783161484100 as 9.78316E+12
-	PhoneNumber        // +4930123456 as 4930123456
-	Percentage         // 5% as 5.00%
-	Exponent           // 1E5 as 1.00E+05
-	Decimal            // 1.10 as 1.1, among texts
-	TimeOfDay          // 08:30 as 08:30:00 or 8:30 AM
-	Truth              // true as TRUE
-	DayOrMonth         // 1-2 as 02.01.2026, Jan 2024 as 01/01/24
-	Formula            // =see B7 as #NAME?
-	LongDecimal        // 0.12345678901234567 as 0.123456789012346
-	Moment             // 1950-03-01 without its century, 2024-01-13T08:30:15 without its seconds
-	Code               // 00150 as 150
-	Date               // 2024-01-13 as 13.01.2024 or 45304
+	AsIs        Conversion = iota
+	LongNumber             // 9783161484100 as 9.78316E+12
+	PhoneNumber            // +4930123456 as 4930123456
+	Percentage             // 5% as 5.00%
+	Exponent               // 1E5 as 1.00E+05
+	Decimal                // 1.10 as 1.1, among texts
+	TimeOfDay              // 08:30 as 08:30:00 or 8:30 AM
+	Truth                  // true as TRUE
+	DayOrMonth             // 1-2 as 02.01.2026, Jan 2024 as 01/01/24
+	Formula                // =see B7 as #NAME?
+	LongDecimal            // 0.12345678901234567 as 0.123456789012346
+	Moment                 // 1950-03-01 without its century, 2024-01-13T08:30:15 without its seconds
+	Code                   // 00150 as 150
+	Date                   // 2024-01-13 as 13.01.2024 or 45304
 )
 
 // longDigits is from how many digits on spreadsheets shorten whole numbers.
@@ -41,7 +41,7 @@ const longDigits = 12
 const knownDigits = 15
 
 // Classify returns the conversion that a spreadsheet may apply to a text.
-func Of(text string) Manner {
+func Classify(text string) Conversion {
 	if text == "" || len(text) > 40 {
 		return AsIs
 	}
@@ -75,11 +75,11 @@ func Of(text string) Manner {
 
 // Conversions returns all conversions that may apply to a text: that of Classify unless it is AsIs, and Code
 // or Date.
-func All(text string) (all []Manner) {
-	if m := Of(text); m != AsIs {
+func Conversions(text string) (all []Conversion) {
+	if m := Classify(text); m != AsIs {
 		all = append(all, m)
 	}
-	if _, hasZeros := normalize.Bare(text); hasZeros {
+	if _, hasZeros := normalize.StripZeros(text); hasZeros {
 		all = append(all, Code)
 	} else if len(text) == len(time.DateOnly) && IsDate(text) {
 		all = append(all, Date)
@@ -89,13 +89,13 @@ func All(text string) (all []Manner) {
 
 func isNumber(text string) bool { _, ok := parseNumber(text); return ok }
 
-func isBoolean(text string) bool { _, ok := locale.Truth([]byte(text)); return ok }
+func isBoolean(text string) bool { _, ok := locale.ParseBool([]byte(text)); return ok }
 
 // IsSame reports whether after can result from applying this conversion to before.
-func (m Manner) IsSame(before, after string) bool {
+func (m Conversion) IsSame(before, after string) bool {
 	switch m {
 	case Code:
-		text, lost := normalize.Bare(before)
+		text, lost := normalize.StripZeros(before)
 		return lost && text == after
 	case Date:
 		return len(layoutsOf(before, after)) > 0
@@ -119,8 +119,8 @@ func (m Manner) IsSame(before, after string) bool {
 		b, ok := clock(after)
 		return ok && a.Equal(b)
 	case Truth:
-		a, _ := locale.Truth([]byte(before))
-		b, ok := locale.Truth([]byte(after))
+		a, _ := locale.ParseBool([]byte(before))
+		b, ok := locale.ParseBool([]byte(after))
 		return ok && a == b
 	case DayOrMonth:
 		now := possibleDates(after)

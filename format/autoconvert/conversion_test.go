@@ -6,7 +6,7 @@ import "testing"
 func TestWhatSpreadsheetsWrite(t *testing.T) {
 	for _, c := range []struct {
 		before string
-		want   Manner
+		want   Conversion
 		same   []string
 		edits  []string
 	}{
@@ -28,7 +28,7 @@ func TestWhatSpreadsheetsWrite(t *testing.T) {
 		{"Ada", AsIs, nil, []string{"ADA"}},
 		{"", AsIs, nil, []string{"0"}},
 	} {
-		m := Of(c.before)
+		m := Classify(c.before)
 		if m != c.want {
 			t.Errorf("%q is in manner %d, want %d", c.before, m, c.want)
 		}

@@ -35,11 +35,11 @@ func Plain(layout, text string) (string, bool) {
 }
 
 // Format returns a date or a code in a layout, and any other text as it is.
-func In(layout, plain string) string {
+func Format(layout, plain string) string {
 	at, err := time.Parse(time.DateOnly, plain)
 	switch {
 	case IsCodes(layout):
-		plain, _ = normalize.Bare(plain)
+		plain, _ = normalize.StripZeros(plain)
 		return plain
 	case err != nil:
 		return plain
@@ -53,7 +53,7 @@ func In(layout, plain string) string {
 type Width int
 
 // Observe looks at a text, which may be a code.
-func (w *Width) See(text string) {
+func (w *Width) Observe(text string) {
 	switch {
 	case !normalize.IsCode(text):
 	case *w == 0:

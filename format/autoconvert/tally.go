@@ -10,7 +10,7 @@ import (
 // Kind identifies the texts of one column that are subject to one conversion.
 type Kind struct {
 	Column string
-	Manner Manner
+	Manner Conversion
 }
 
 // Count is what has become of the texts of a kind.
@@ -29,8 +29,8 @@ type Tally map[Kind]*Count
 const someDates = 100
 
 // Observe counts a cell that has changed. after is empty if it is gone.
-func (t Tally) See(column, before, after string) {
-	for _, m := range All(before) {
+func (t Tally) Observe(column, before, after string) {
+	for _, m := range Conversions(before) {
 		c := t[Kind{column, m}]
 		if c == nil {
 			c = &Count{layouts: map[string]int{}}
@@ -75,5 +75,5 @@ func layoutsOf(date, text string) []string {
 	if text == "" || IsDate(text) {
 		return nil
 	}
-	return slices.DeleteFunc(append(slices.Clone(Dates), inDays), func(layout string) bool { return In(layout, date) != text })
+	return slices.DeleteFunc(append(slices.Clone(Dates), inDays), func(layout string) bool { return Format(layout, date) != text })
 }

@@ -9,7 +9,7 @@ import (
 func TestTallyTellsMannersFromEdits(t *testing.T) {
 	for _, c := range []struct {
 		before, after string
-		want          autoconvert.Manner // AsIs for an edit
+		want          autoconvert.Conversion // AsIs for an edit
 	}{
 		{"00150", "150", autoconvert.Code},
 		{"00150", "151", autoconvert.AsIs},
@@ -27,7 +27,7 @@ func TestTallyTellsMannersFromEdits(t *testing.T) {
 		{"00150", "", autoconvert.AsIs},
 	} {
 		tally, got := autoconvert.Tally{}, autoconvert.AsIs
-		tally.See("a", c.before, c.after)
+		tally.Observe("a", c.before, c.after)
 		for _, kind := range tally.Kinds() {
 			got = kind.Manner
 		}
@@ -39,9 +39,9 @@ func TestTallyTellsMannersFromEdits(t *testing.T) {
 
 func TestLayoutIsThatOfMostDates(t *testing.T) {
 	tally := autoconvert.Tally{}
-	tally.See("a", "2024-01-02", "01/02/2024")
-	tally.See("a", "2024-03-03", "03/03/2024")
-	tally.See("a", "2024-05-06", "05/07/2024") // an edit
+	tally.Observe("a", "2024-01-02", "01/02/2024")
+	tally.Observe("a", "2024-03-03", "03/03/2024")
+	tally.Observe("a", "2024-05-06", "05/07/2024") // an edit
 	layout := tally[autoconvert.Kind{Column: "a", Manner: autoconvert.Date}].Layout()
 	if got, ok := autoconvert.Plain(layout, "05/07/2024"); !ok || got != "2024-05-07" {
 		t.Errorf("layout %q reads %s", layout, got)

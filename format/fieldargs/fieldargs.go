@@ -29,7 +29,7 @@ func ParseField(arg string, typeOf func(name string) (value.Type, bool)) ([]valu
 		return nil, err
 	}
 	if !utf8.ValidString(text) {
-		return nil, format.Because(format.ErrSyntax, "field %s: value is not valid UTF-8", name)
+		return nil, format.NewError(format.ErrSyntax, "field %s: value is not valid UTF-8", name)
 	}
 	if isJSON {
 		return jsonFields(name, []byte(text))
@@ -42,7 +42,7 @@ func ParseField(arg string, typeOf func(name string) (value.Type, bool)) ([]valu
 	}
 	enc, err := value.ParsePlain(nil, t, []byte(text))
 	if err != nil {
-		return nil, fmt.Errorf("field %s: %w", name, format.Misfit(t, []byte(text)))
+		return nil, fmt.Errorf("field %s: %w", name, format.TypeError(t, []byte(text)))
 	}
 	if err := value.CheckGiven(enc); err != nil {
 		return nil, fmt.Errorf("field %s: %w", name, err)
@@ -58,7 +58,7 @@ func ReadField(name string, in io.Reader, typeOf func(name string) (value.Type, 
 		return nil, err
 	}
 	if len(content) > value.MaxLongBytes {
-		return nil, fmt.Errorf("field %s: %w", name, format.Because(format.ErrLimit, "value is above the limit of %d bytes", value.MaxLongBytes))
+		return nil, fmt.Errorf("field %s: %w", name, format.NewError(format.ErrLimit, "value is above the limit of %d bytes", value.MaxLongBytes))
 	}
 	enc := value.AppendText(nil, string(content))
 	if t, _ := typeOf(name); t == value.TypeBytes || !utf8.Valid(content) {
@@ -74,7 +74,7 @@ func ParseFields(text []byte) ([]value.Field, error) { return parseFields(text, 
 func parseFields(text []byte, most int) ([]value.Field, error) {
 	at := format.Position{Line: 1, Column: 1}
 	if len(text) > most {
-		return nil, &format.Error{Err: format.Because(format.ErrLimit, "object of %d bytes is above the limit of %d", len(text), most)}
+		return nil, &format.Error{Err: format.NewError(format.ErrLimit, "object of %d bytes is above the limit of %d", len(text), most)}
 	}
 	var r value.JSONReader
 	r.Begin(text)
@@ -82,7 +82,7 @@ func parseFields(text []byte, most int) ([]value.Field, error) {
 	if err == nil {
 		err = r.End()
 	}
-	return fields, at.FaultJSON(text, err)
+	return fields, at.WrapJSONError(text, err)
 }
 
 // cutField splits an argument at the first '=' that no '\' stands before.
@@ -102,7 +102,7 @@ func cutField(arg string) (name, text string, isJSON bool, err error) {
 		}
 		b.WriteByte(arg[i])
 	}
-	return "", "", false, format.Because(format.ErrSyntax, "%s: want FIELD=VALUE or FIELD:=JSON", format.Short(fmt.Sprintf("%q", arg)))
+	return "", "", false, format.NewError(format.ErrSyntax, "%s: want FIELD=VALUE or FIELD:=JSON", format.Abbreviate(fmt.Sprintf("%q", arg)))
 }
 
 // jsonFields reads the JSON of a field, or of the fields below a path.
@@ -110,7 +110,7 @@ func jsonFields(name string, text []byte) ([]value.Field, error) {
 	if !bytes.HasPrefix(bytes.TrimLeft(text, " \t\r\n"), []byte("{")) {
 		enc, err := value.ParseJSON(text)
 		if err != nil {
-			return nil, fmt.Errorf("field %s: %w", name, format.Position{Line: 1, Column: 1}.FaultJSON(text, err))
+			return nil, fmt.Errorf("field %s: %w", name, format.Position{Line: 1, Column: 1}.WrapJSONError(text, err))
 		}
 		return []value.Field{{Name: name, Enc: enc}}, nil
 	}
@@ -119,7 +119,7 @@ func jsonFields(name string, text []byte) ([]value.Field, error) {
 	wrapped := append(append([]byte(before), text...), '}')
 	fields, err := value.ParseJSONObject(wrapped)
 	if err != nil {
-		return nil, fmt.Errorf("field %s: %w", name, format.Position{Line: 1, Column: 1 - len(before)}.FaultJSON(wrapped, err))
+		return nil, fmt.Errorf("field %s: %w", name, format.Position{Line: 1, Column: 1 - len(before)}.WrapJSONError(wrapped, err))
 	}
 	for i := range fields {
 		fields[i].Name = name + strings.TrimPrefix(fields[i].Name, "v")

@@ -19,7 +19,7 @@ import (
 )
 
 // Result is the key of a file.
-type Found struct {
+type Result struct {
 	Key   string // keyless.Column if no column fits
 	Sheet string // that has the table, in a workbook
 	Named bool   // the column is called like a key
@@ -33,16 +33,16 @@ type Found struct {
 // Find finds the key of a file that is to become the table tableName. opt.Key is ignored. Of several sheets
 // it takes the first with a column named like a key, or else the largest. It fails only if the file cannot be
 // read.
-func In(formatName string, data []byte, opt format.Options, tableName string) (Found, error) {
+func Find(formatName string, data []byte, opt format.Options, tableName string) (Result, error) {
 	sheets, err := formats.Headings(formatName, data)
 	if err != nil {
-		return Found{}, err
+		return Result{}, err
 	}
 	if opt.Sheet != "" || len(sheets) == 0 {
 		return inSheet(formatName, data, opt, tableName)
 	}
 
-	var best Found
+	var best Result
 	var fault error
 	for _, s := range sheets {
 		opt.Sheet = s.Sheet
@@ -61,7 +61,7 @@ func In(formatName string, data []byte, opt format.Options, tableName string) (F
 	return best, nil
 }
 
-func inSheet(formatName string, data []byte, opt format.Options, tableName string) (Found, error) {
+func inSheet(formatName string, data []byte, opt format.Options, tableName string) (Result, error) {
 	opt.Types, opt.Found, opt.Null = map[string]value.Type{}, nil, nil
 	opt, header := keyless.Options(formatName, data, opt)
 	for _, name := range header {
@@ -69,11 +69,11 @@ func inSheet(formatName string, data []byte, opt format.Options, tableName strin
 	}
 	t, err := formats.Read(formatName, bytes.NewReader(data), opt)
 	if err != nil {
-		return Found{}, err
+		return Result{}, err
 	}
 
 	names := namesOf(t, data, header == nil && (formatName == "" || formats.IsJSON(formatName)))
-	out := Found{Key: keyless.Column, Sheet: opt.Sheet, cells: len(names) * t.Len()}
+	out := Result{Key: keyless.Column, Sheet: opt.Sheet, cells: len(names) * t.Len()}
 	if keyless.IsExported(t) {
 		out.Key, out.Named = "id", true
 		return out, nil
@@ -93,7 +93,7 @@ func inSheet(formatName string, data []byte, opt format.Options, tableName strin
 		}
 		c, err := surveyColumn(t, name)
 		if err != nil {
-			return Found{}, err
+			return Result{}, err
 		}
 		why := c.rejectReason(r, name == first)
 		if why == "" {

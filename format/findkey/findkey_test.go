@@ -64,7 +64,7 @@ func TestTheKeyIsFound(t *testing.T) {
 		{"jsonl", "parts", `{"id":0.5,"n":1}` + "\n" + `{"id":1.5,"n":1}` + "\n", none},
 		{"csv", "bank", "day,text,amount\n2026-03-01,coffee,-3\n2026-03-01,coffee,-3\n", none},
 	} {
-		got, err := In(c.format, []byte(c.data), format.Options{}, c.table)
+		got, err := Find(c.format, []byte(c.data), format.Options{}, c.table)
 		if got.Key != c.want || err != nil {
 			t.Errorf("%q: the key is %q, want %q: %v", c.data, got.Key, c.want, err)
 		}
@@ -72,18 +72,18 @@ func TestTheKeyIsFound(t *testing.T) {
 }
 
 func TestItIsSaidWhyANameWasPassedOver(t *testing.T) {
-	got, err := In("csv", []byte("id,what\n7,tea\n7,rye\n"), format.Options{}, "x")
+	got, err := Find("csv", []byte("id,what\n7,tea\n7,rye\n"), format.Options{}, "x")
 	if want := `id is not the key: line 3 has "7" again`; got.Note != want || err != nil {
 		t.Errorf("it says %q, want %q: %v", got.Note, want, err)
 	}
 }
 
 func TestTotalsAreNoRowInSilence(t *testing.T) {
-	got, err := In("csv", []byte("what,sku\na,1\nb,2\nc,3\nTotal,\n"), format.Options{}, "x")
+	got, err := Find("csv", []byte("what,sku\na,1\nb,2\nc,3\nTotal,\n"), format.Options{}, "x")
 	if got.Key != "sku" || err != nil { // whose reader refuses the line
 		t.Errorf("the key is %q: %v", got.Key, err)
 	}
-	got, err = In("csv", []byte("what,n\na,1\na,1\nTotal,2\n"), format.Options{}, "x")
+	got, err = Find("csv", []byte("what,n\na,1\na,1\nTotal,2\n"), format.Options{}, "x")
 	if !strings.HasPrefix(got.Note, `"Total" on line 4`) || err != nil {
 		t.Errorf("it says %q: %v", got.Note, err)
 	}
@@ -91,7 +91,7 @@ func TestTotalsAreNoRowInSilence(t *testing.T) {
 
 // One row that is too wide is a mistake, and not the header below a title.
 func TestAWideRowMakesNoTitles(t *testing.T) {
-	_, err := In("csv", []byte("who,n\nada,1\nbo,2,3\ncy,4\n"), format.Options{}, "x")
+	_, err := Find("csv", []byte("who,n\nada,1\nbo,2,3\ncy,4\n"), format.Options{}, "x")
 	if !errors.Is(err, format.ErrLayout) {
 		t.Errorf("the error is %v", err)
 	}
@@ -113,7 +113,7 @@ func TestTheSheetIsFound(t *testing.T) {
 		must.Do(t, errors.Join(err, book.SetSheetRow(c.sheet, "A1", &c.rows[0]), book.SetSheetRow(c.sheet, "A2", &c.rows[1])))
 		var file bytes.Buffer
 		must.Do(t, book.Write(&file))
-		found, err := In("xlsx", file.Bytes(), format.Options{}, "prices")
+		found, err := Find("xlsx", file.Bytes(), format.Options{}, "prices")
 		if got := found.Sheet + "/" + found.Key; got != c.want || err != nil {
 			t.Errorf("the key is %s, want %s: %v", got, c.want, err)
 		}

@@ -48,8 +48,8 @@ func surveyColumn(t *format.Table, name string) (c columnStats, err error) {
 		}
 		c.count(cell)
 		name := key.Text(string(cell))
-		if tuple = key.Append(tuple[:0], name); !normalize.IsCommon(tuple) { // two spellings name one row
-			tuple = append(tuple[:0], normalize.Common([]key.Component{name})...)
+		if tuple = key.Append(tuple[:0], name); !normalize.IsCanonicalKey(tuple) { // two spellings name one row
+			tuple = append(tuple[:0], normalize.CanonicalKey([]key.Component{name})...)
 		}
 		seen[maphash.Bytes(seed, tuple)] = struct{}{}
 		switch kind := value.KindOf(enc); {

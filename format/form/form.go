@@ -56,7 +56,7 @@ func Has(formatName string) bool {
 }
 
 // FromFile returns the form of a file, whose columns have the names of the schema.
-func Of(file File, schema *table.Schema) (f Form, err error) {
+func FromFile(file File, schema *table.Schema) (f Form, err error) {
 	switch opt := file.Options; {
 	case formats.IsSeparated(file.Format):
 		f.Dialect, f.Unsorted = file.Rows.Dialect(), false
@@ -145,7 +145,7 @@ func (f *Form) Store(put *table.Spec, row []byte) error {
 }
 
 // FromRow returns the form that a row holds. whole returns all of a value that may be a long one.
-func In(row []byte, whole func(enc []byte) ([]byte, error)) (f Form, err error) {
+func FromRow(row []byte, whole func(enc []byte) ([]byte, error)) (f Form, err error) {
 	for _, name := range []string{LayoutField, WorkbookField} {
 		enc, there := table.Lookup(row, name)
 		if !there {

@@ -32,7 +32,7 @@ func schema() *table.Schema {
 // stored returns the row that holds the form of a file.
 func stored(t *testing.T, file form.File) []byte {
 	t.Helper()
-	f, err := form.Of(file, schema())
+	f, err := form.FromFile(file, schema())
 	must.Do(t, err)
 	var put table.Spec
 	must.Do(t, f.Store(&put, nil))
@@ -55,7 +55,7 @@ func TestEveryCloneWritesTheFileAsItsAuthorKnowsIt(t *testing.T) {
 			t.Errorf("of %q is stored %q", text, row)
 		}
 
-		f, err := form.In(row, func(enc []byte) ([]byte, error) { return enc, nil })
+		f, err := form.FromRow(row, func(enc []byte) ([]byte, error) { return enc, nil })
 		must.Do(t, err)
 		var out strings.Builder
 		columns := func() ([]format.Column, error) { return format.SchemaColumns(schema()), nil }

@@ -21,7 +21,7 @@ func (f *Form) NewWriter(formatName string, out io.Writer, t format.Output, sche
 			return formats.Fill(formatName, out, f.Workbook, t, f.renamedColumns(schema))
 		}
 		if !formats.IsSeparated(formatName) {
-			plain, err := formats.Named(formatName)
+			plain, err := formats.ByName(formatName)
 			if err != nil {
 				return nil, err
 			}
@@ -58,7 +58,7 @@ func (f *Form) renamedColumns(schema *table.Schema) map[string]string {
 // dialect returns how CSV is written, by the present names of columns.
 func (f *Form) dialect(schema *table.Schema) format.Dialect {
 	d, renamed := f.Dialect, f.renamedColumns(schema)
-	d.Columns, d.Notations = slices.Clone(d.Columns), map[string]locale.Written{}
+	d.Columns, d.Notations = slices.Clone(d.Columns), map[string]locale.Style{}
 	for i, name := range d.Columns {
 		d.Columns[i] = cmp.Or(renamed[name], name)
 	}

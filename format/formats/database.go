@@ -20,7 +20,7 @@ type Database interface {
 type Updated = sqlite.Updated
 
 // DatabaseByName returns the format of a name if its files are changed where they lie, else nil.
-func DatabaseNamed(name string) Database {
+func DatabaseByName(name string) Database {
 	if f := (sqlite.Format{}); name == f.Name() {
 		return f
 	}

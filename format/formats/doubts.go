@@ -21,7 +21,7 @@ const (
 
 // DateWarnings returns notes on columns that are named like dates and hold numbers, which may be a
 // spreadsheet's serial days.
-func Doubts(t *format.Table) (notes []string) {
+func DateWarnings(t *format.Table) (notes []string) {
 	for _, c := range t.Columns() {
 		if !c.Key && isDateName(c.Name) {
 			if days, ok := hasOnlyDays(t, c.Name); ok {

@@ -17,7 +17,7 @@ type editor interface {
 
 // formatAs returns the format of a name if it can do what T asks.
 func formatAs[T any](name string) (can T, ok bool) {
-	f, _ := Named(name)
+	f, _ := ByName(name)
 	can, ok = f.(T)
 	return can, ok
 }
@@ -65,7 +65,7 @@ func CanEdit(name string) bool {
 }
 
 func notEditableError(name string) error {
-	return format.Because(format.ErrRefused, "files of format %s are written as a whole", name)
+	return format.NewError(format.ErrRefused, "files of format %s are written as a whole", name)
 }
 
 // Edit returns a file with some rows changed, and notes for the user. Everything else stays as it is. rows is

@@ -33,17 +33,17 @@ func Names() []string {
 }
 
 // ByName returns the format of a name.
-func Named(name string) (format.Format, error) {
+func ByName(name string) (format.Format, error) {
 	for _, f := range All() {
 		if f.Name() == name {
 			return f, nil
 		}
 	}
-	return nil, format.Because(format.ErrFormat, "no format is called %q", name)
+	return nil, format.NewError(format.ErrFormat, "no format is called %q", name)
 }
 
 // ByFileName returns the format that a file's name tells, nil if it tells none.
-func OfFile(name string) format.Format {
+func ByFileName(name string) format.Format {
 	name = strings.ToLower(name)
 	for _, f := range All() {
 		if slices.ContainsFunc(f.Suffixes(), func(s string) bool { return strings.HasSuffix(name, s) }) {
@@ -58,15 +58,15 @@ const headBytes = 96
 
 // Read reads a table in the format of a name, or in the one that the input begins like if that is empty.
 func Read(name string, in io.Reader, opt format.Options) (*format.Table, error) {
-	head, in, err := format.Head(in, headBytes)
+	head, in, err := format.Peek(in, headBytes)
 	if err != nil {
 		return nil, err
 	}
 	if kind := detectUnsupported(string(head)); kind != "" {
-		return nil, &format.Error{Err: format.Because(format.ErrForeign, "file is %s, which is not read", kind)}
+		return nil, &format.Error{Err: format.NewError(format.ErrForeign, "file is %s, which is not read", kind)}
 	}
 	if strings.HasPrefix(string(head), "version https://git-lfs.github.com/spec/") {
-		return nil, &format.Error{Line: 1, Err: format.Because(format.ErrSyntax, "file is a pointer of Git LFS; git lfs pull fetches its content")}
+		return nil, &format.Error{Line: 1, Err: format.NewError(format.ErrSyntax, "file is a pointer of Git LFS; git lfs pull fetches its content")}
 	}
 	shown := detectFormat(head)
 	if name == "" && shown != nil {
@@ -75,15 +75,15 @@ func Read(name string, in io.Reader, opt format.Options) (*format.Table, error) 
 	if name == "" {
 		name = All()[0].Name()
 	}
-	f, err := Named(name)
+	f, err := ByName(name)
 	if err != nil {
 		return nil, err
 	}
 	if !IsSeparated(name) && len(head) < headBytes && strings.Trim(string(head), "\ufeff \t\r\n") == "" {
-		return nil, &format.Error{Line: 1, Err: format.Because(format.ErrFormat, "input is empty, so it is not a table")}
+		return nil, &format.Error{Line: 1, Err: format.NewError(format.ErrFormat, "input is empty, so it is not a table")}
 	}
 	if shown != nil && shown.Begins(head) && shown.Name() != name {
-		return nil, &format.Error{Line: 1, Err: format.Because(format.ErrFormat, "file is of format %s, not %s", shown.Name(), name)}
+		return nil, &format.Error{Line: 1, Err: format.NewError(format.ErrFormat, "file is of format %s, not %s", shown.Name(), name)}
 	}
 	return f.Read(in, opt)
 }

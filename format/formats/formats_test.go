@@ -108,7 +108,7 @@ func TestFormatsAreFound(t *testing.T) {
 	tab := read(t, "json", `[{"id":1,"v":"x"}]`, format.Options{})
 	for _, f := range All() {
 		for _, suffix := range f.Suffixes() {
-			if got := OfFile("A.B" + strings.ToUpper(suffix)); got == nil || got.Name() != f.Name() {
+			if got := ByFileName("A.B" + strings.ToUpper(suffix)); got == nil || got.Name() != f.Name() {
 				t.Errorf("%s is %v, want %s", suffix, got, f.Name())
 			}
 		}
@@ -131,10 +131,10 @@ func TestFormatsAreFound(t *testing.T) {
 			}
 		}
 	}
-	if OfFile("people.xls") != nil || OfFile("people") != nil {
+	if ByFileName("people.xls") != nil || ByFileName("people") != nil {
 		t.Error("a format is made up")
 	}
-	if _, err := Named("xml"); !errors.Is(err, format.ErrFormat) {
+	if _, err := ByName("xml"); !errors.Is(err, format.ErrFormat) {
 		t.Error(err)
 	}
 }
@@ -146,7 +146,7 @@ func TestWhatAFormatCannotHoldIsRefused(t *testing.T) {
 		"ods":     {`[{"id":1,"v":"a\u0001"}]`, "key 1, column v: text has a control character, which a spreadsheet cannot hold"},
 		"xlsx":    {`[{"id":1,"v":"` + strings.Repeat("x", 40000) + `"}]`, "key 1, column v: text is longer than the 32767 characters of a cell"},
 	} {
-		f, err := Named(name)
+		f, err := ByName(name)
 		must.Do(t, err)
 		tab := read(t, "json", c.in, format.Options{})
 		w, err := f.NewWriter(io.Discard, format.Output{

@@ -6,10 +6,10 @@ import (
 )
 
 // CellSet is a set of changed cells, by lower-case sheet name, column and row.
-type Touched map[string]map[int]map[int]bool
+type CellSet map[string]map[int]map[int]bool
 
 // Add adds a cell. A nil CellSet takes none.
-func (t Touched) Add(sheet string, column, row int) {
+func (t CellSet) Add(sheet string, column, row int) {
 	if t == nil {
 		return
 	}
@@ -24,7 +24,7 @@ func (t Touched) Add(sheet string, column, row int) {
 }
 
 // intersects reports whether one of the cells lies in an area.
-func (t Touched) intersects(a Ref) bool {
+func (t CellSet) intersects(a Ref) bool {
 	for column, rows := range t[strings.ToLower(a.Sheet)] {
 		if !a.HasColumn(column) {
 			continue
@@ -47,7 +47,7 @@ func (t Touched) intersects(a Ref) bool {
 }
 
 // Has reports whether a cell is among them.
-func (t Touched) Has(sheet string, column, row int) bool {
+func (t CellSet) Has(sheet string, column, row int) bool {
 	return t[strings.ToLower(sheet)][column][row]
 }
 
@@ -95,7 +95,7 @@ const (
 
 // AddDependents adds the cells of all formulas that depend on a touched cell, directly or not. It modifies
 // all.
-func (t Touched) Spread(all []*Dependent) {
+func (t CellSet) AddDependents(all []*Dependent) {
 	for pass, before := 0, 0; len(t) > 0 && before != len(all); pass++ {
 		before = len(all)
 		all = slices.DeleteFunc(all, func(d *Dependent) bool {

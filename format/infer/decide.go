@@ -34,11 +34,11 @@ func newQuestion(about error, line int, text string, args ...any) *Question {
 
 // Decision is how a column is read.
 type Decision struct {
-	Reading
+	CellParser
 	// Digits is how many decimals all numbers have, 0 if that differs.
 	Digits int
 	// Written is how the column writes its values.
-	Written locale.Written
+	Written locale.Style
 	// Odd says that some cells may not fit.
 	Odd bool
 	// Notes are what people should know. Those on how cells are read begin with the column's name and a
@@ -52,7 +52,7 @@ func (d *Decision) addNote(text string, args ...any) {
 
 // Decide returns how the column is read, after all cells that Observe has asked for; or else a question.
 func (s *Survey) Decide(e Evidence) (Decision, *Question) {
-	d := Decision{Reading: Reading{Type: value.TypeText}}
+	d := Decision{CellParser: CellParser{Type: value.TypeText}}
 	_, dates := s.dates.Type()
 	var q *Question
 	switch {
@@ -91,7 +91,7 @@ func (s *Survey) decideBooleans(d *Decision) {
 	}
 	d.Type, d.Way = value.TypeBool, locale.Words
 	if yes, no := locale.WordsOf(s.words); yes != "true" {
-		d.Written = locale.Written{True: yes, False: no}
+		d.Written = locale.Style{True: yes, False: no}
 	}
 	if first := s.truths.First.Text; s.truths.N > 0 && !value.IsBool([]byte(first)) {
 		plain, _ := d.AppendPlain(nil, []byte(first))
@@ -123,8 +123,8 @@ func (s *Survey) decideNumbers(d *Decision, e Evidence) *Question {
 	if typ == value.TypeText {
 		return q
 	}
-	d.Reading = Reading{Type: typ, Way: way, Unit: unit, Exact: s.Exact, Either: either}
-	if d.Written = c.Written(way); typ == value.TypeDecimal {
+	d.CellParser = CellParser{Type: typ, Way: way, Unit: unit, Exact: s.Exact, Either: either}
+	if d.Written = c.Style(way); typ == value.TypeDecimal {
 		_, _, d.Digits = c.Decimals(way)
 	}
 	s.noteNumbers(d)
@@ -132,7 +132,7 @@ func (s *Survey) decideNumbers(d *Decision, e Evidence) *Question {
 }
 
 // numberNotation returns the mark with which the numbers are read.
-func (s *Survey) numberNotation(e Evidence) (locale.Way, *Question) {
+func (s *Survey) numberNotation(e Evidence) (locale.Notation, *Question) {
 	only := &s.numbers.Only
 	most, fewest := locale.Point, locale.Comma
 	if only[fewest].N > only[most].N {
@@ -144,7 +144,7 @@ func (s *Survey) numberNotation(e Evidence) (locale.Way, *Question) {
 	case s.rules.Decimal == ',':
 		return locale.Comma, nil
 	case only[fewest].N > 0 && s.rules.Typed && !s.Key:
-		odd, names := only[fewest].First, map[locale.Way]string{locale.Point: "point", locale.Comma: "comma"}
+		odd, names := only[fewest].First, map[locale.Notation]string{locale.Point: "point", locale.Comma: "comma"}
 		return 0, newQuestion(ErrMarks, odd.Line, "%q has a decimal %s, and %q on line %d a decimal %s",
 			odd.Text, names[fewest], only[most].First.Text, only[most].First.Line, names[most])
 	case only[most].N > 0:
@@ -161,7 +161,7 @@ func (s *Survey) numberNotation(e Evidence) (locale.Way, *Question) {
 }
 
 // numberType returns the type of a column of numbers; text where they are better kept as they are written.
-func (s *Survey) numberType(d *Decision, way locale.Way) (value.Type, *Question) {
+func (s *Survey) numberType(d *Decision, way locale.Notation) (value.Type, *Question) {
 	c := &s.numbers
 	decimals, fraction, _ := c.Decimals(way)
 	switch {
@@ -245,7 +245,7 @@ func (s *Survey) decideDates(d *Decision, e Evidence) *Question {
 		return nil
 	}
 
-	d.Type, d.Dates = typ, s.dates.Reading(typ, order)
+	d.Type, d.Dates = typ, s.dates.Parser(typ, order)
 	d.Canonical = !d.Odd && s.counted == 0 && s.dates.AllCanonical(typ)
 	d.Odd = d.Odd || s.Type.IsDate() && !d.Canonical
 	if d.Written.Date = d.Dates.Layout; values == 0 {

@@ -9,10 +9,10 @@ import (
 )
 
 // CellParser is how the cells of a column become values. The zero value takes them in plain form.
-type Reading struct {
+type CellParser struct {
 	Type  value.Type
-	Way   locale.Way
-	Dates locale.DateReading
+	Way   locale.Notation
+	Dates locale.DateParser
 	// Unit is the currency of the column. An amount in another one does not fit.
 	Unit string
 	// Exact says that a number in plain form is what it seems, Either that a decimal point is taken where a
@@ -25,10 +25,10 @@ type Reading struct {
 }
 
 // IsCanonical reports whether a cell is known to be a date in its canonical form.
-func (r *Reading) IsCanonical(cell []byte) bool { return r.Canonical && !isBlank(cell) }
+func (r *CellParser) IsCanonical(cell []byte) bool { return r.Canonical && !isBlank(cell) }
 
 // AppendPlain appends the plain form of a cell, and reports whether it has one.
-func (r *Reading) AppendPlain(dst, cell []byte) ([]byte, bool) {
+func (r *CellParser) AppendPlain(dst, cell []byte) ([]byte, bool) {
 	switch {
 	case r.Type.IsDate() && !r.IsCanonical(cell):
 		return r.Dates.AppendISO(dst, cell)
@@ -49,19 +49,19 @@ func (r *Reading) AppendPlain(dst, cell []byte) ([]byte, bool) {
 
 // IsNothing reports whether a cell that has no plain form stands for null: spaces, or an error of a
 // spreadsheet.
-func (r *Reading) IsNothing(cell []byte) bool {
+func (r *CellParser) IsNothing(cell []byte) bool {
 	return r.Blanks && (isBlank(cell) || locale.IsError(cell))
 }
 
 // CellList counts cells, and keeps the first few for a note.
-type Listed struct {
+type CellList struct {
 	n     int
 	first []locale.Cell
 	gaps  int // that are the same as the first
 }
 
 // Add counts a cell. It keeps no reference to it.
-func (l *Listed) Add(line int, cell []byte) {
+func (l *CellList) Add(line int, cell []byte) {
 	const named = 3
 	if l.n++; l.n <= named {
 		l.first = append(l.first, locale.Cell{Line: line, Text: string(cell)})
@@ -72,10 +72,10 @@ func (l *Listed) Add(line int, cell []byte) {
 }
 
 // Len returns how many cells were counted.
-func (l *Listed) Len() int { return l.n }
+func (l *CellList) Len() int { return l.n }
 
 // String names the cells: "n/a" on line 3, "?" on line 9, "?" on line 12 and 2 more.
-func (l *Listed) String() string {
+func (l *CellList) String() string {
 	var names []string
 	for _, c := range l.first {
 		names = append(names, fmt.Sprintf("%s on line %d", quoteCell(c.Text), c.Line))
@@ -90,7 +90,7 @@ func (l *Listed) String() string {
 }
 
 // AsExceptions says that the cells are exceptions in a column of a type.
-func (l *Listed) AsExceptions(name string, t value.Type) string {
+func (l *CellList) AsExceptions(name string, t value.Type) string {
 	if l.n == 1 {
 		return fmt.Sprintf("%s: %s is an exception in a column of type %v", name, l, t)
 	}
@@ -102,7 +102,7 @@ func (l *Listed) AsExceptions(name string, t value.Type) string {
 }
 
 // AsErrors says that the cells are errors of a spreadsheet.
-func (l *Listed) AsErrors(name string) string {
+func (l *CellList) AsErrors(name string) string {
 	if l.n == 1 {
 		return fmt.Sprintf("%s: %s is an error of a spreadsheet, and is read as empty", name, l)
 	}

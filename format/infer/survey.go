@@ -124,7 +124,7 @@ func (s *Survey) observeValue(line int, cell []byte) bool {
 	case mayBeDate && !datesFirst && s.dates.Observe(line, cell):
 		return true
 	}
-	_, isTruth := locale.Truth(cell)
+	_, isTruth := locale.ParseBool(cell)
 	if !isTruth || s.Type.IsNumber() {
 		return false
 	}

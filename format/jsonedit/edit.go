@@ -80,7 +80,7 @@ type editor struct {
 // newEditor finds the rows in a file: they are as many as the table has, on the same lines.
 func newEditor(file []byte, rows *format.Table, opt format.Options) (*editor, error) {
 	if !utf8.Valid(file) {
-		return nil, format.Because(format.ErrEncoding, "a JSON file is changed in UTF-8 only")
+		return nil, format.NewError(format.ErrEncoding, "a JSON file is changed in UTF-8 only")
 	}
 	order := rows.InputOrder()
 	e := &editor{opt: opt, rows: rows, file: file, added: map[int][][]byte{}, ordered: slices.IsSorted(order), objectOf: make([]int, len(order))}
@@ -101,7 +101,7 @@ func newEditor(file []byte, rows *format.Table, opt format.Options) (*editor, er
 		e.array, e.begin, e.objects = s.array, s.begin, s.objects
 	}
 	if !found {
-		return nil, format.Because(format.ErrSyntax, "the rows are not in one place in the file")
+		return nil, format.NewError(format.ErrSyntax, "the rows are not in one place in the file")
 	}
 	for _, o := range e.objects {
 		e.texts = append(e.texts, file[o.from:o.to])
@@ -165,7 +165,7 @@ func (e *editor) insertRow(next int, c *format.Change) error {
 	r.Begin(rounded)
 	fields, err := r.Fields()
 	if err != nil { // a comma too many, which only this row would repeat
-		return format.Because(format.ErrSyntax, "line %d: %v", model.line, err)
+		return format.NewError(format.ErrSyntax, "line %d: %v", model.line, err)
 	}
 	for _, f := range fields {
 		if !e.exported || len(f.Name) > 7 && f.Name[:7] == "fields." {
@@ -199,7 +199,7 @@ func (e *editor) firstRow(c *format.Change) ([]byte, error) {
 	}
 	var out bytes.Buffer
 	w := format.NewJSONWriter(&out, e.opt.Key)
-	if err := w.WriteRow(c.Tuple, largevalue.AppendGiven(nil, fields)); err != nil {
+	if err := w.WriteRow(c.Tuple, largevalue.AppendInputRow(nil, fields)); err != nil {
 		return nil, err
 	}
 	err := w.Close()

@@ -176,7 +176,7 @@ const (
 
 // DescribeInvalid says what a text begins with that people and programs take for JSON; empty if it is nothing
 // of the kind.
-func Foreign(text []byte) string {
+func DescribeInvalid(text []byte) string {
 	for _, word := range []string{"NaN", "Infinity", "-Infinity"} {
 		if bytes.HasPrefix(text, []byte(word)) {
 			return word + " is not a JSON number: write null"

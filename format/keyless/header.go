@@ -163,7 +163,7 @@ func Read(formatName string, data []byte, opt format.Options) (*format.Table, fo
 		return t, bare, err
 	}
 	t, err := formats.Read(formatName, bytes.NewReader(data), bare)
-	if err != nil || format.Place(t.Columns(), Column) < 0 && !IsExported(t) {
+	if err != nil || format.ColumnIndex(t.Columns(), Column) < 0 && !IsExported(t) {
 		return t, bare, err
 	}
 	opt.Key = []string{Column}

@@ -26,7 +26,7 @@ const (
 // Identify gives keys to the rows that Read has returned: to each that of the known row which it was, or a
 // new one. known is nil for a new table, whose keys follow from the file alone, so that the same file
 // imported on two branches is the same rows. All later keys differ from those that anybody else makes.
-func Identify(t *format.Table, known *Known, extent Extent) error {
+func Identify(t *format.Table, known *Snapshot, extent Extent) error {
 	if Is(format.KeyNames(t.Columns())) {
 		return nil
 	}
@@ -37,7 +37,7 @@ func Identify(t *format.Table, known *Known, extent Extent) error {
 	mark := rand.Text()
 	if known == nil {
 		sum := sha256.Sum256(file.Bytes())
-		known, mark = &Known{}, base32.StdEncoding.EncodeToString(sum[:])
+		known, mark = &Snapshot{}, base32.StdEncoding.EncodeToString(sum[:])
 	}
 
 	keys := make([]string, t.Len())
@@ -52,7 +52,7 @@ func Identify(t *format.Table, known *Known, extent Extent) error {
 }
 
 // KeysAfter returns a generator of globally unique keys that sort after last, which is "" for an empty table.
-func Behind(last string) func() string {
+func KeysAfter(last string) func() string {
 	place, mark := keyPosition(last)/unit*unit, strings.ToLower(rand.Text()[:markLength])
 	return func() string {
 		place += unit

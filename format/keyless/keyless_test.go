@@ -20,13 +20,13 @@ import (
 const header = "day,payee,amount,note,currency\n"
 
 // read returns the keys of lines, and what is known of them afterwards, by way of its bytes.
-func read(t *testing.T, lines []string, known *Known, extent Extent) ([]string, *Known) {
+func read(t *testing.T, lines []string, known *Snapshot, extent Extent) ([]string, *Snapshot) {
 	t.Helper()
 	rows, _, err := Read("csv", []byte(header+strings.Join(lines, "\n")), format.Options{})
 	must.Do(t, err)
 	must.Do(t, Identify(rows, known, extent))
 	must.Do(t, rows.Sort()) // which refuses a key that stands twice
-	now, err := Remember(rows)
+	now, err := TakeSnapshot(rows)
 	must.Do(t, err)
 	now, err = Parse(now.Bytes())
 	must.Do(t, err)
@@ -47,7 +47,7 @@ func TestRowsKeepTheirKeys(t *testing.T) {
 		rnd, words := rand.New(rand.NewPCG(seed, 0)), 0
 		word := func() string { words++; return fmt.Sprint("w", words) }
 		var rows []row
-		var known *Known
+		var known *Snapshot
 		ever := map[string]bool{}
 		for range 15 {
 			before := map[string]string{}
@@ -157,13 +157,13 @@ func TestFilesDoNotShowTheKey(t *testing.T) {
 	rows, _, err := Read("csv", []byte("payee,n\ncafe,3\ncafe,3\n"), format.Options{})
 	must.Do(t, err)
 	must.Do(t, Identify(rows, nil, Whole))
-	known, err := Remember(rows)
+	known, err := TakeSnapshot(rows)
 	must.Do(t, err)
 	all := func(fn func(tuple, row []byte) error) error {
 		return rows.Each(func(_ int, tuple, row []byte) error { return fn(tuple, row) })
 	}
 	for _, name := range []string{"csv", "tsv", "json", "xlsx", "ods", "parquet"} {
-		f, err := formats.Named(name)
+		f, err := formats.ByName(name)
 		must.Do(t, err)
 		var file bytes.Buffer
 		w, err := NewWriter(f, &file, format.Output{Table: "t", Rows: all, Columns: func() ([]format.Column, error) { return rows.Columns(), nil }})
@@ -193,7 +193,7 @@ func TestFilesDoNotShowTheKey(t *testing.T) {
 
 // Parquet writes an exception as null, and the user has to be told, whether the table shows a key or not.
 func TestWritersWithoutAKeyKeepTheirNotes(t *testing.T) {
-	parquet, err := formats.Named("parquet")
+	parquet, err := formats.ByName("parquet")
 	must.Do(t, err)
 	columns := []format.Column{{Name: Column, Type: value.TypeText, Key: true}, {Name: "n", Type: value.TypeInteger, Position: 1}}
 	row, err := table.AppendRow(nil, []value.Field{{Name: "n", Enc: value.AppendText(nil, "n/a")}})

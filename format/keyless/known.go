@@ -15,14 +15,14 @@ import (
 
 // Snapshot is rows with their keys, in an order, and with a hash of each cell in place of the cell. The zero
 // value has no rows.
-type Known struct {
+type Snapshot struct {
 	keys    []string
 	columns []string
 	cells   [][]uint64 // by column, then by row; 0 for an empty one
 }
 
 // TakeSnapshot returns the rows of a table that Identify has seen, in the order of its file.
-func Remember(t *format.Table) (*Known, error) {
+func TakeSnapshot(t *format.Table) (*Snapshot, error) {
 	order := make([]int, t.Len())
 	for i := range order {
 		order[i] = i
@@ -38,10 +38,10 @@ func Remember(t *format.Table) (*Known, error) {
 }
 
 // NewSnapshot returns an empty Snapshot for a table's columns.
-func Of(schema *table.Schema) *Known { return withColumns(format.SchemaColumns(schema)) }
+func NewSnapshot(schema *table.Schema) *Snapshot { return withColumns(format.SchemaColumns(schema)) }
 
-func withColumns(columns []format.Column) *Known {
-	k := &Known{}
+func withColumns(columns []format.Column) *Snapshot {
+	k := &Snapshot{}
 	for _, c := range columns {
 		if !c.Key {
 			k.columns = append(k.columns, c.Name)
@@ -52,7 +52,7 @@ func withColumns(columns []format.Column) *Known {
 }
 
 // Add appends a row, given by its encoded key and its fields with their long values read. It keeps neither.
-func (k *Known) Add(tuple, row []byte) error {
+func (k *Snapshot) Add(tuple, row []byte) error {
 	name, err := nameIn(tuple)
 	if err != nil {
 		return err
@@ -71,7 +71,7 @@ func (k *Known) Add(tuple, row []byte) error {
 
 // After returns the rows as they are after some changes. An added row stands behind the one with the next
 // lower key.
-func (k *Known) After(changes []format.Change) (*Known, error) {
+func (k *Snapshot) After(changes []format.Change) (*Snapshot, error) {
 	changed := make(map[string]*format.Change, len(changes))
 	sorted, behind := slices.Sorted(slices.Values(k.keys)), map[string][]string{}
 	for i := range changes {
@@ -89,7 +89,7 @@ func (k *Known) After(changes []format.Change) (*Known, error) {
 		}
 	}
 
-	out := &Known{columns: k.columns, cells: make([][]uint64, len(k.columns))}
+	out := &Snapshot{columns: k.columns, cells: make([][]uint64, len(k.columns))}
 	add := func(name string, was int) {
 		change := changed[name]
 		if change != nil && change.Removed {
@@ -149,7 +149,7 @@ func hashOf(enc []byte) uint64 {
 }
 
 // Bytes returns what Parse reads.
-func (k *Known) Bytes() (out []byte) {
+func (k *Snapshot) Bytes() (out []byte) {
 	for _, texts := range [][]string{k.columns, k.keys} {
 		out = binary.AppendUvarint(out, uint64(len(texts)))
 		for _, s := range texts {
@@ -167,8 +167,8 @@ func (k *Known) Bytes() (out []byte) {
 var errDamaged = errors.New("the list of a file's rows is damaged")
 
 // Parse reads the result of Bytes.
-func Parse(data []byte) (*Known, error) {
-	k := &Known{}
+func Parse(data []byte) (*Snapshot, error) {
+	k := &Snapshot{}
 	next := func() (int, bool) {
 		n, size := binary.Uvarint(data)
 		data = data[max(size, 0):]

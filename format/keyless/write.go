@@ -41,7 +41,7 @@ func clearWorkbook(formatName string, t format.Output, columns []format.Column) 
 		opt.Types[c.Name] = value.TypeText
 	}
 	rows, opt, err := Read(formatName, data, opt)
-	isKnown := func(c format.Column) bool { return format.Place(columns, c.Name) >= 0 }
+	isKnown := func(c format.Column) bool { return format.ColumnIndex(columns, c.Name) >= 0 }
 	if err != nil || len(opt.Key) > 0 || !slices.ContainsFunc(rows.Columns(), isKnown) || Identify(rows, nil, Whole) != nil {
 		return nil
 	}

@@ -39,7 +39,7 @@ func TestDatesAreReadAndWrittenBack(t *testing.T) {
 		}
 		typ, n := d.Type()
 		order, agreed := d.Order()
-		r := d.Reading(typ, order)
+		r := d.Parser(typ, order)
 		if typ != c.typ || n != len(cells) || !agreed || r.Layout != c.layout {
 			t.Errorf("%s: %d of type %v in layout %q, agreed: %t; want %v and %q", c.cells, n, typ, r.Layout, agreed, c.typ, c.layout)
 		}
@@ -73,7 +73,7 @@ func TestOrderIsNotGuessed(t *testing.T) {
 			t.Errorf("%s: agreed on %q", cells, order)
 		}
 	}
-	if iso, ok := (DateReading{Type: value.TypeDate}).AppendISO(nil, []byte("01/02/2024")); ok {
+	if iso, ok := (DateParser{Type: value.TypeDate}).AppendISO(nil, []byte("01/02/2024")); ok {
 		t.Errorf("01/02/2024 is read as %s without an order", iso)
 	}
 }
@@ -120,7 +120,7 @@ func FuzzDatesComeBack(f *testing.F) {
 		if !agreed {
 			order = MonthFirst
 		}
-		r := d.Reading(typ, order)
+		r := d.Parser(typ, order)
 		iso, ok := r.AppendISO(nil, []byte(cell))
 		back, _ := r.AppendISO(nil, r.Layout.Append(nil, iso))
 		if !ok || !typ.Fits(value.AppendText(nil, string(iso))) || string(back) != string(iso) {

@@ -128,8 +128,8 @@ func (d *Dates) ObserveNumber(line int, cell []byte) bool {
 }
 
 // Parser returns how the cells are read as dates of a type, in an order.
-func (d *Dates) Reading(t value.Type, order Order) DateReading {
-	return DateReading{Type: t, Order: order, Layout: d.Layout(order)}
+func (d *Dates) Parser(t value.Type, order Order) DateParser {
+	return DateParser{Type: t, Order: order, Layout: d.Layout(order)}
 }
 
 // Len returns how many cells Observe has taken for dates or times.

@@ -39,7 +39,7 @@ func (l Layout) Resembles(cell string) bool {
 }
 
 // DateParser is how the cells of a column are read as dates.
-type DateReading struct {
+type DateParser struct {
 	Type  value.Type
 	Order Order
 	// Layout is that of most cells. Cells of other layouts are read as well, but numbers only if it is
@@ -48,7 +48,7 @@ type DateReading struct {
 }
 
 // AppendISO appends the canonical text of a cell, and reports whether it has one in the column.
-func (r DateReading) AppendISO(dst, cell []byte) ([]byte, bool) {
+func (r DateParser) AppendISO(dst, cell []byte) ([]byte, bool) {
 	var s dateScanner
 	if !s.scan(cell) {
 		at, layout := parseDayNumber(cell)

@@ -4,12 +4,12 @@ import "testing"
 
 // What a column writes is read as what it stands for.
 func TestWrittenNumbersAreRead(t *testing.T) {
-	euros := Written{Decimal: ",", Group: ".", After: " €"}
-	dollars := Written{Group: ",", Before: "$"}
-	german := Written{True: "WAHR", False: "FALSCH"}
+	euros := Style{Decimal: ",", Group: ".", After: " €"}
+	dollars := Style{Group: ",", Before: "$"}
+	german := Style{True: "WAHR", False: "FALSCH"}
 	for _, c := range []struct {
-		w          Written
-		way        Way
+		w          Style
+		way        Notation
 		plain, out string
 	}{
 		{euros, Comma, "1234567.50", "1.234.567,50 €"}, {euros, Comma, "-7", "-7 €"}, {euros, Comma, "0.05", "0,05 €"}, {euros, Comma, "100", "100 €"},

@@ -117,7 +117,7 @@ func (c *Numbers) observePlain(line int, cell []byte) bool {
 }
 
 // read returns the number that a cell is in one way, if a column like this one holds it.
-func (c *Numbers) read(cell []byte, way Way) (Numeral, bool) {
+func (c *Numbers) read(cell []byte, way Notation) (Numeral, bool) {
 	const usual = 60
 	n, ok := ReadNumeral(cell, way.Mark())
 	if ok && c.Whole && (!n.IsWhole() || n.Scale == 3) {
@@ -177,7 +177,7 @@ func (c *Numbers) Unit() (unit string, others int) {
 
 // Decimals says, of the numbers as they are read in a way, whether one has decimals, whether one is not
 // whole, and how many decimals each has; 0 if that differs.
-func (c *Numbers) Decimals(way Way) (some, fraction bool, digits int) {
+func (c *Numbers) Decimals(way Notation) (some, fraction bool, digits int) {
 	s := c.ways[way]
 	return s.most > 0 || s.fraction, s.fraction, s.most * count(s.least == s.most)
 }
@@ -189,8 +189,8 @@ func (c *Numbers) MayBeTexts() bool {
 }
 
 // Style returns how most of the numbers are written, if that is the way to read them.
-func (c *Numbers) Written(way Way) Written {
-	w := Written{Plus: 2*c.plus > c.positive, Zero: c.dash.First.Text}
+func (c *Numbers) Style(way Notation) Style {
+	w := Style{Plus: 2*c.plus > c.positive, Zero: c.dash.First.Text}
 	if way == Comma {
 		w.Decimal = ","
 	}

@@ -11,15 +11,15 @@ import (
 )
 
 // Notation is how the cells of a column say numbers and booleans that are not in plain form.
-type Way uint8
+type Notation uint8
 
 const (
-	Plain Way = iota
-	Point     // numbers with a decimal point: 1,234.50 or 2.4E+03 or $5
-	Comma     // numbers with a decimal comma: 1.234,50
-	Words     // booleans as spreadsheets say them: TRUE, WAHR
+	Plain Notation = iota
+	Point          // numbers with a decimal point: 1,234.50 or 2.4E+03 or $5
+	Comma          // numbers with a decimal comma: 1.234,50
+	Words          // booleans as spreadsheets say them: TRUE, WAHR
 
-	zeros Way = 0x80 // with a number of digits: see Zeros
+	zeros Notation = 0x80 // with a number of digits: see Zeros
 )
 
 // MaxZeros is the largest number of digits that Zeros takes.
@@ -27,10 +27,10 @@ const MaxZeros = int(zeros) - 1
 
 // Zeros is the way of a column of codes that have as many digits, and have lost the zeros in front, as in
 // spreadsheets.
-func Zeros(digits int) Way { return zeros | Way(digits) }
+func Zeros(digits int) Notation { return zeros | Notation(digits) }
 
 // AppendPlain appends the plain form of a cell, and reports whether there is one.
-func (w Way) AppendPlain(dst, cell []byte) ([]byte, bool) {
+func (w Notation) AppendPlain(dst, cell []byte) ([]byte, bool) {
 	if missing := int(w&^zeros) - len(cell); w&zeros != 0 {
 		if missing <= 0 || len(cell) == 0 || !onlyDigits(string(cell)) {
 			return dst, false
@@ -42,7 +42,7 @@ func (w Way) AppendPlain(dst, cell []byte) ([]byte, bool) {
 		n, ok := ReadNumeral(cell, w.Mark())
 		return n.AppendPlain(dst), ok
 	case Words:
-		yes, ok := Truth(cell)
+		yes, ok := ParseBool(cell)
 		if yes {
 			return append(dst, "true"...), ok
 		}
@@ -52,7 +52,7 @@ func (w Way) AppendPlain(dst, cell []byte) ([]byte, bool) {
 }
 
 // Mark returns what stands before decimals.
-func (w Way) Mark() byte {
+func (w Notation) Mark() byte {
 	if w == Comma {
 		return ','
 	}
@@ -68,7 +68,7 @@ var pairs = []string{
 }
 
 // ParseBool returns the boolean that a cell says, and whether it says one.
-func Truth(cell []byte) (yes, ok bool) {
+func ParseBool(cell []byte) (yes, ok bool) {
 	const longest = 20
 	if len(cell) > longest {
 		return false, false

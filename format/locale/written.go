@@ -7,7 +7,7 @@ import (
 )
 
 // Style is how a column writes numbers, booleans or dates. The zero value is the plain form.
-type Written struct {
+type Style struct {
 	Decimal string `json:"decimal,omitempty"` // mark before decimals; a point if empty
 	Group   string `json:"group,omitempty"`   // between thousands
 	Before  string `json:"before,omitempty"`  // such as a currency
@@ -25,7 +25,7 @@ type Written struct {
 }
 
 // Append appends a number or boolean, which is given in plain form.
-func (n Written) Append(dst, plain []byte) []byte {
+func (n Style) Append(dst, plain []byte) []byte {
 	switch string(plain) {
 	case "true":
 		return append(dst, cmp.Or(n.True, "true")...)

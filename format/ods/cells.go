@@ -46,10 +46,10 @@ func readRows(d *xml.Decoder, fn workbook.Row) error {
 				continue
 			}
 			if number+times > workbook.MaxRows {
-				return &format.Error{Line: number + 1, Err: format.Because(format.ErrLimit, "sheet has more than %d rows", workbook.MaxRows)}
+				return &format.Error{Line: number + 1, Err: format.NewError(format.ErrLimit, "sheet has more than %d rows", workbook.MaxRows)}
 			}
 			if budget -= (times - 1) * len(cells); budget < 0 {
-				return &format.Error{Line: number + 1, Err: format.Because(format.ErrDuplicate, "row occurs on the sheet %d times", times)}
+				return &format.Error{Line: number + 1, Err: format.NewError(format.ErrDuplicate, "row occurs on the sheet %d times", times)}
 			}
 			for i := 1; i <= times; i++ {
 				if more, err := fn(number+i, slices.Clone(cells)); err != nil || !more {
@@ -117,7 +117,7 @@ func readRow(d *xml.Decoder, number int, arrays *[]formula.Ref) (cells []workboo
 				continue
 			}
 			if len(cells)+empty+times > workbook.MaxColumns {
-				return nil, &format.Error{Line: number, Err: format.Because(format.ErrLimit, "row has more than %d columns", workbook.MaxColumns)}
+				return nil, &format.Error{Line: number, Err: format.NewError(format.ErrLimit, "row has more than %d columns", workbook.MaxColumns)}
 			}
 			for ; empty > 0; empty-- {
 				cells = append(cells, workbook.Empty())
@@ -142,7 +142,7 @@ func readCell(d *xml.Decoder, e xml.StartElement) (c workbook.Cell, err error) {
 		return c, damagedError(err)
 	}
 	if c.SheetCell, err = cellOf(e, text); err != nil {
-		return c, format.Because(format.ErrSyntax, "%v", err)
+		return c, format.NewError(format.ErrSyntax, "%v", err)
 	}
 	kind := attribute(e, "value-type")
 	c.IsMoment = (kind == "date" || kind == "time") && !c.IsError

@@ -19,7 +19,7 @@ import (
 func (*document) Check(tuple []byte, column string, enc []byte) error {
 	text, _ := value.AsText(enc)
 	if bytes.ContainsFunc(text, func(r rune) bool { return r < ' ' && r != '\t' && r != '\n' || r == 0xfffe || r == 0xffff }) {
-		return format.Refuse(tuple, column, "text has a control character, which a spreadsheet cannot hold")
+		return format.UnsupportedValueError(tuple, column, "text has a control character, which a spreadsheet cannot hold")
 	}
 	return nil
 }

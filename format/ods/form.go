@@ -123,7 +123,7 @@ func (d *digester) look(style string, isFormula bool) string {
 }
 
 func (d *digester) formula(text, on string, row int) string {
-	return workbook.Alike(formula.Rewrite(formula.FromODF(text), func(r formula.Ref) string { return d.Ref(r, on, row) }))
+	return workbook.NormalizeFormula(formula.Rewrite(formula.FromODF(text), func(r formula.Ref) string { return d.Ref(r, on, row) }))
 }
 
 // digestColumns is how many columns of a sheet have their widths in the digest.
@@ -149,7 +149,7 @@ func (d *digester) sheet(sheet *xmledit.Node) {
 		return d.look(style, formulaOf(c) != "")
 	}
 
-	formulas, looks := workbook.Usual{}, workbook.Usual{}
+	formulas, looks := workbook.ColumnTraits{}, workbook.ColumnTraits{}
 	for row, r := range rowsIn(sheet) {
 		inTable := sheet == d.own && row > d.Header && row <= d.Last
 		for column := d.Left; column <= d.Right && inTable && d.Marks[row] != ""; column++ {
@@ -167,7 +167,7 @@ func (d *digester) sheet(sheet *xmledit.Node) {
 				d.Look(name, column, d.Position(name, d.Left, row), e.Name, e.Find("p").Text())
 			}
 			if !isBlank(c) && (!inTable || !d.Within(column)) {
-				d.Gist(name, column, times(c, columnsRepeated), place, workbook.Typed(cellValue(c), d.formula(formulaOf(c), name, 0)))
+				d.Gist(name, column, times(c, columnsRepeated), place, workbook.CellInput(cellValue(c), d.formula(formulaOf(c), name, 0)))
 				d.Look(name, column, place, lookAt(c, column), c.Get("number-columns-spanned"))
 			}
 		}

@@ -93,13 +93,13 @@ func checkUnencrypted(manifest *zip.File) error {
 		return damagedError(err)
 	}
 	if strings.Contains(string(text), "encryption-data") {
-		return &format.Error{Err: format.Because(format.ErrForeign, "spreadsheet needs a password: save it without one")}
+		return &format.Error{Err: format.NewError(format.ErrForeign, "spreadsheet needs a password: save it without one")}
 	}
 	return nil
 }
 
 func damagedError(err error) error {
-	return &format.Error{Err: format.Because(format.ErrFormat, "spreadsheet cannot be read: %v", err)}
+	return &format.Error{Err: format.NewError(format.ErrFormat, "spreadsheet cannot be read: %v", err)}
 }
 
 // locateSheets notes where the sheets begin. It looks at few tags, and leaves the rest to whoever reads a

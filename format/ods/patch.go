@@ -40,7 +40,7 @@ func (b *document) Apply(e *workbook.Edits) (notes []string, err error) {
 		p.moveRows()
 	}
 	if len(formulasIn(p.all)) > 0 {
-		p.Touched = formula.Touched{}
+		p.Touched = formula.CellSet{}
 	}
 	p.SetCells(p.renameColumn, p.setRow)
 	p.invalidateResults()
@@ -93,7 +93,7 @@ func (p *patch) checkCapacity() error {
 	for column, name := range p.Renamed {
 		for row := p.Header + 1; row <= p.Last && (column > len(p.Names) || p.Names[column-1] == ""); row++ {
 			if !isBlank(peekCell(p.rows[row], column)) {
-				return workbook.NoRoom(name, column, row)
+				return workbook.ColumnBlockedError(name, column, row)
 			}
 		}
 	}
@@ -148,7 +148,7 @@ func (p *patch) setRow(number int, values workbook.Values) {
 func (p *patch) setCell(row, column int, enc []byte) {
 	c := cellAt(p.rows[row], column)
 	if p.isFormula(c, column, row) {
-		p.Wishes = append(p.Wishes, workbook.Wish{Column: column, Row: row, Enc: enc})
+		p.Wishes = append(p.Wishes, workbook.PendingValue{Column: column, Row: row, Enc: enc})
 		return
 	}
 	like, dates := c, false
@@ -156,7 +156,7 @@ func (p *patch) setCell(row, column int, enc []byte) {
 		like = p.pattern.columns[column].like
 	}
 	if kind := like.Get("office:value-type"); row > p.Header {
-		enc, dates = p.Written(column, enc)
+		enc, dates = p.FormatValue(column, enc)
 		dates = dates || kind == "date" || kind == "time"
 	}
 	if t := setCellValue(c, enc, dates, like); t.IsDate() {
@@ -175,9 +175,9 @@ func (p *patch) invalidateResults() {
 		formula.Scan(formula.FromODF(formulaOf(c.Node)), d.Read, func(n formula.Name) { d.ReadName(n, nil) })
 		all = append(all, d)
 	}
-	p.Touched.Spread(all)
+	p.Touched.AddDependents(all)
 
-	var kept workbook.Kept
+	var kept workbook.FormulaNotes
 	for _, w := range p.Wishes {
 		c, stale := cellAt(p.rows[w.Row], w.Column), p.Touched.Has(p.SheetName, w.Column, w.Row)
 		if !stale {

@@ -152,7 +152,7 @@ func (p *patch) extraContent(row int) (why string) {
 // retainRow empties a row in place of taking it out. Without a reason it keeps the formulas of its columns,
 // for the next row that comes.
 func (p *patch) retainRow(row int, why string) {
-	p.Keep(row, why)
+	p.RetainRow(row, why)
 	for column := p.Left; column <= p.Right; column++ {
 		c := cellAt(p.rows[row], column)
 		if p.isFormula(c, column, row) && !p.Columns[column].Key && (why == "" || !p.isPatterned(c, column, row)) {

@@ -74,13 +74,13 @@ func Line(text []byte, keyTypes KeyTypes) ([]table.Spec, error) {
 		return nil, nil
 	}
 	if !utf8.Valid(text) {
-		return nil, format.Because(format.ErrSyntax, "the line is not in UTF-8")
+		return nil, format.NewError(format.ErrSyntax, "the line is not in UTF-8")
 	}
 
 	p := opParser{keyTypes: keyTypes, text: text, at: format.Position{Line: 1, Column: 1}}
 	specs, err := p.parseLine()
 	if err != nil {
-		return nil, lineError{p.at.FaultJSON(text, err)}
+		return nil, lineError{p.at.WrapJSONError(text, err)}
 	}
 	return specs, nil
 }
@@ -147,7 +147,7 @@ func (b *opBatch) read(keyTypes KeyTypes) {
 		p.text, p.at = b.text[from:end], b.at[i]
 		specs, err := p.parseLine()
 		if err != nil {
-			b.err = p.at.FaultJSON(p.text, err)
+			b.err = p.at.WrapJSONError(p.text, err)
 			return
 		}
 		b.specs, from = append(b.specs, specs), end
@@ -175,7 +175,7 @@ func (p *opParser) errorAt(offset int, name string, err error) error {
 	if err == nil {
 		return nil
 	}
-	return p.at.At(p.text, offset).Fault(name, err)
+	return p.at.At(p.text, offset).WrapError(name, err)
 }
 
 // begin begins an operation.
@@ -191,7 +191,7 @@ func (p *opParser) parseLine() (specs []table.Spec, err error) {
 	members, isTx := 0, false
 	err = p.reader.Members(func(name []byte, at int) error {
 		if members++; isTx {
-			return p.errorAt(at, "", format.Because(format.ErrSyntax, "member %q stands beside tx", name))
+			return p.errorAt(at, "", format.NewError(format.ErrSyntax, "member %q stands beside tx", name))
 		}
 		if isTx = members == 1 && string(name) == "tx"; isTx {
 			specs, err = p.parseTransaction()
@@ -221,7 +221,7 @@ func (p *opParser) parseTransaction() ([]table.Spec, error) {
 			}
 			err := p.finish()
 			if p.spec.Call != nil {
-				err = p.errorAt(p.begins, "", format.Because(format.ErrSyntax, "a call is a transaction of its own"))
+				err = p.errorAt(p.begins, "", format.NewError(format.ErrSyntax, "a call is a transaction of its own"))
 			}
 			specs = append(specs, p.spec)
 			return err
@@ -231,7 +231,7 @@ func (p *opParser) parseTransaction() ([]table.Spec, error) {
 		}
 	}
 	if len(specs) == 0 {
-		return nil, p.errorAt(at, "tx", format.Because(format.ErrSyntax, "want an array of one or more operations"))
+		return nil, p.errorAt(at, "tx", format.NewError(format.ErrSyntax, "want an array of one or more operations"))
 	}
 	return specs, nil
 }
@@ -248,7 +248,7 @@ func (p *opParser) parseMember(name []byte, at int) error {
 		}
 		p.hasOp = true
 		if p.spec.Code, err = table.ParseCode(word); err != nil || p.spec.Code == table.Define {
-			return p.errorAt(p.reader.Last(), "op", format.Because(format.ErrSyntax, "no operation is called %.40q: want put, insert, replace, del, incr, append or remove", word))
+			return p.errorAt(p.reader.Last(), "op", format.NewError(format.ErrSyntax, "no operation is called %.40q: want put, insert, replace, del, incr, append or remove", word))
 		}
 		return nil
 	case "table":
@@ -283,14 +283,14 @@ func (p *opParser) parseMember(name []byte, at int) error {
 	case "force":
 		return p.parseFlag("force", table.Force)
 	}
-	return p.errorAt(at, "", format.Because(format.ErrSyntax, "unknown member %q", name))
+	return p.errorAt(at, "", format.NewError(format.ErrSyntax, "unknown member %q", name))
 }
 
 // parseText reads a text that belongs to a member.
 func (p *opParser) parseText(name string) (string, error) {
 	text, ok, err := p.reader.Text()
 	if err == nil && !ok {
-		err = p.errorAt(p.reader.Last(), name, format.Because(format.ErrSyntax, "want a text"))
+		err = p.errorAt(p.reader.Last(), name, format.NewError(format.ErrSyntax, "want a text"))
 	}
 	return string(text), err
 }
@@ -302,7 +302,7 @@ func (p *opParser) parseFlag(name string, f table.Flags) error {
 	}
 	set, ok := value.AsBool(p.scratch)
 	if !ok {
-		return p.errorAt(p.reader.Last(), name, format.Because(format.ErrSyntax, "want true or false"))
+		return p.errorAt(p.reader.Last(), name, format.NewError(format.ErrSyntax, "want true or false"))
 	}
 	if set {
 		p.spec.Flags |= f
@@ -313,12 +313,12 @@ func (p *opParser) parseFlag(name string, f table.Flags) error {
 func (p *opParser) parseUnset() error {
 	at := p.reader.At()
 	if p.reader.Kind() != '[' {
-		return p.errorAt(at, "unset", format.Because(format.ErrSyntax, "want an array of field names"))
+		return p.errorAt(at, "unset", format.NewError(format.ErrSyntax, "want an array of field names"))
 	}
 	p.spec.Unset = []string{}
 	return p.reader.Elements(func() error {
 		if len(p.spec.Unset) == table.MaxFields {
-			return p.errorAt(at, "unset", format.Because(format.ErrLimit, "more than %d fields", table.MaxFields))
+			return p.errorAt(at, "unset", format.NewError(format.ErrLimit, "more than %d fields", table.MaxFields))
 		}
 		name, err := p.parseText("unset")
 		if err != nil {
@@ -333,7 +333,7 @@ func (p *opParser) parseUnset() error {
 func (p *opParser) finish() error {
 	if c := p.spec.Call; c != nil {
 		if p.hasOp || p.hasTable || p.hasFields || p.keyAt >= 0 || c.Function == "" {
-			return p.errorAt(p.begins, "", format.Because(format.ErrSyntax, "a call has the members call, args and steps alone"))
+			return p.errorAt(p.begins, "", format.NewError(format.ErrSyntax, "a call has the members call, args and steps alone"))
 		}
 		return nil
 	}
@@ -347,7 +347,7 @@ func (p *opParser) finish() error {
 		missing = "key"
 	}
 	if missing != "" {
-		return p.errorAt(p.begins, "", format.Because(format.ErrSyntax, "operation has no member %q", missing))
+		return p.errorAt(p.begins, "", format.NewError(format.ErrSyntax, "operation has no member %q", missing))
 	}
 	var types []value.Type
 	var err error
@@ -371,23 +371,23 @@ func checkSpec(s *table.Spec, hasFields bool) error {
 	delta := s.Code == table.Incr || s.Code == table.Append || s.Code == table.Remove
 	switch {
 	case s.Code == table.Del && hasFields:
-		return format.Because(format.ErrSyntax, "del takes no fields")
+		return format.NewError(format.ErrSyntax, "del takes no fields")
 	case delta && len(s.Fields) == 0:
-		return format.Because(format.ErrSyntax, "%v needs fields", s.Code)
+		return format.NewError(format.ErrSyntax, "%v needs fields", s.Code)
 	case s.Code != table.Put && len(s.Unset) > 0:
-		return format.Because(format.ErrSyntax, "unset goes with put only")
+		return format.NewError(format.ErrSyntax, "unset goes with put only")
 	case s.Code != table.Put && s.Code != table.Replace && len(s.Saw) > 0:
-		return format.Because(format.ErrSyntax, "saw goes with put and replace only")
+		return format.NewError(format.ErrSyntax, "saw goes with put and replace only")
 	case !delta && s.Flags&table.Create != 0:
-		return format.Because(format.ErrSyntax, "create goes with incr, append and remove only")
+		return format.NewError(format.ErrSyntax, "create goes with incr, append and remove only")
 	case delta && s.Flags&table.Force != 0:
-		return format.Because(format.ErrSyntax, "force does not go with %v, which has no preconditions", s.Code)
+		return format.NewError(format.ErrSyntax, "force does not go with %v, which has no preconditions", s.Code)
 	case s.Flags&table.Exact != 0 && s.Flags&table.Force != 0:
-		return format.Because(format.ErrSyntax, "exact and force do not go together")
+		return format.NewError(format.ErrSyntax, "exact and force do not go together")
 	}
 	for _, f := range s.Fields {
 		if s.Code == table.Incr && !value.IsNumber(f.Enc) {
-			return format.Because(format.ErrType, "incr: field %q: %s is not a number", f.Name, format.Short(string(value.AppendJSON(nil, f.Enc))))
+			return format.NewError(format.ErrType, "incr: field %q: %s is not a number", f.Name, format.Abbreviate(string(value.AppendJSON(nil, f.Enc))))
 		}
 	}
 	return checkUnset(s)
@@ -405,7 +405,7 @@ func checkUnset(s *table.Spec) error {
 	slices.SortFunc(names, strings.Compare)
 	for i := 1; i < len(names); i++ {
 		if names[i-1] == names[i] {
-			return format.Because(format.ErrSyntax, "field %q stands twice", names[i])
+			return format.NewError(format.ErrSyntax, "field %q stands twice", names[i])
 		}
 	}
 	return nil
@@ -423,7 +423,7 @@ func (p *opParser) parseCall(name string) error {
 		dot := strings.LastIndexByte(word, '.') // built-in contracts have one in their names
 		contract, function := word[:max(dot, 0)], word[dot+1:]
 		if err == nil && (contract == "" || function == "") {
-			err = p.errorAt(p.reader.Last(), name, format.Because(format.ErrSyntax, "want CONTRACT.FUNCTION"))
+			err = p.errorAt(p.reader.Last(), name, format.NewError(format.ErrSyntax, "want CONTRACT.FUNCTION"))
 		}
 		c.Contract, c.Function = contract, function
 		return err
@@ -433,7 +433,7 @@ func (p *opParser) parseCall(name string) error {
 		return err
 	case "args":
 		if p.reader.Kind() != '[' {
-			return p.errorAt(p.reader.At(), name, format.Because(format.ErrSyntax, "want an array of arguments"))
+			return p.errorAt(p.reader.At(), name, format.NewError(format.ErrSyntax, "want an array of arguments"))
 		}
 		return p.reader.Elements(func() error {
 			enc, err := p.reader.Value(nil)
@@ -444,7 +444,7 @@ func (p *opParser) parseCall(name string) error {
 	enc, err := p.reader.Value(nil)
 	steps, ok := value.AsUint(enc)
 	if err == nil && (!ok || steps == 0) {
-		err = p.errorAt(p.reader.Last(), name, format.Because(format.ErrSyntax, "want a number of steps"))
+		err = p.errorAt(p.reader.Last(), name, format.NewError(format.ErrSyntax, "want a number of steps"))
 	}
 	c.Steps = steps
 	return err

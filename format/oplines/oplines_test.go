@@ -121,11 +121,11 @@ func TestReadRefuses(t *testing.T) {
 	} {
 		err := Read(strings.NewReader(in), testKeyTypes, func(int, []table.Spec) error { return nil })
 		if err == nil || err.Error() != want {
-			t.Errorf("%s\n%v\nwant %s", format.Short(in), err, want)
+			t.Errorf("%s\n%v\nwant %s", format.Abbreviate(in), err, want)
 		}
 		var place *format.Error
 		if !errors.As(err, &place) || place.Line == 0 {
-			t.Errorf("%s: %v has no place", format.Short(in), err)
+			t.Errorf("%s: %v has no place", format.Abbreviate(in), err)
 		}
 	}
 }

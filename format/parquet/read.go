@@ -30,7 +30,7 @@ func (Format) Begins(head []byte) bool { return strings.HasPrefix(string(head), 
 const rowsAtOnce = 1024
 
 func damagedError(err any) error {
-	return &format.Error{Err: format.Because(format.ErrFormat, "Parquet file cannot be read: %v", err)}
+	return &format.Error{Err: format.NewError(format.ErrFormat, "Parquet file cannot be read: %v", err)}
 }
 
 // Read implements format.Format.
@@ -40,7 +40,7 @@ func (Format) Read(in io.Reader, opt format.Options) (t *format.Table, err error
 			t, err = nil, damagedError(fault)
 		}
 	}()
-	whole, err := format.Whole(in)
+	whole, err := format.OpenRandomAccess(in)
 	if err != nil {
 		return nil, err
 	}
@@ -187,7 +187,7 @@ func (r *reader) sort() error {
 	slices.SortFunc(r.fields, func(a, b value.Field) int { return strings.Compare(a.Name, b.Name) })
 	for i := 1; i < len(r.fields); i++ {
 		if name := r.fields[i].Name; name == r.fields[i-1].Name {
-			return &format.Error{Line: r.number, Name: name, Err: format.Because(format.ErrType, "a map has this name twice")}
+			return &format.Error{Line: r.number, Name: name, Err: format.NewError(format.ErrType, "a map has this name twice")}
 		}
 	}
 	return nil

@@ -52,14 +52,14 @@ func (s *columnStats) observe(enc []byte) error {
 		all := len(new(big.Int).Abs(n.Coefficient).String())
 		s.scale, s.digits = max(s.scale, n.Scale), max(s.digits, all-n.Scale, 1)
 		const sureDigits = 15 // that floating point keeps of any number
-		s.notFloat = s.notFloat || all > sureDigits && !typed.Keeps(floatOf(enc), enc)
+		s.notFloat = s.notFloat || all > sureDigits && !typed.RoundTrips(floatOf(enc), enc)
 		if s.kind == value.KindDecimal {
 			kind = value.KindDecimal
 		} else if s.kind == value.KindInteger && kind == value.KindDecimal {
 			s.kind = value.KindDecimal
 		}
 		if s.isFloat() && s.notFloat {
-			return format.Because(format.ErrRefused, "number needs more than %d digits", maxDigits)
+			return format.NewError(format.ErrRefused, "number needs more than %d digits", maxDigits)
 		}
 	}
 	if s.kind != 0 && s.kind != kind {

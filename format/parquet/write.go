@@ -35,7 +35,7 @@ func (Format) NewWriter(out io.Writer, t format.Output) (format.RowWriter, error
 				continue
 			}
 			if err := w.shapes[i].observe(enc); err != nil {
-				return format.Refuse(tuple, columns[i].Name, "%v", err)
+				return format.UnsupportedValueError(tuple, columns[i].Name, "%v", err)
 			}
 		}
 		return nil

@@ -33,14 +33,14 @@ func bind(st *sqlite3.Stmt, i int, tuple []byte, f field, enc []byte) error {
 	case f.affinity == "TEXT", !isNumber && (f.affinity == "BLOB" || !isRounded(plain, f.affinity)):
 		return st.BindText(i, plain)
 	case isNumber:
-		if n, err := strconv.ParseInt(plain, 10, 64); err == nil && (f.affinity != "REAL" || typed.Keeps(float64(n), enc)) {
+		if n, err := strconv.ParseInt(plain, 10, 64); err == nil && (f.affinity != "REAL" || typed.RoundTrips(float64(n), enc)) {
 			return st.BindInt64(i, n)
 		}
-		if n, err := strconv.ParseFloat(plain, 64); err == nil && typed.Keeps(n, enc) {
+		if n, err := strconv.ParseFloat(plain, 64); err == nil && typed.RoundTrips(n, enc) {
 			return st.BindFloat(i, n)
 		}
 	}
-	return format.Refuse(tuple, f.Name, "%s would be rounded", plain)
+	return format.UnsupportedValueError(tuple, f.Name, "%s would be rounded", plain)
 }
 
 // isRounded reports whether a column for numbers makes another number of a text than it says.

@@ -25,9 +25,9 @@ func (t *table) learnDates(i int, f field) error {
 	if err != nil {
 		return err
 	}
-	reading := locale.DateReading{Type: f.Type}
+	reading := locale.DateParser{Type: f.Type}
 	if order, agreed := dates.Order(); agreed {
-		reading = dates.Reading(f.Type, order)
+		reading = dates.Parser(f.Type, order)
 	}
 	err = t.defineFunction(fmt.Sprint("fresh_", i), func(text []byte) ([]byte, bool) { return reading.AppendISO(nil, text) })
 	if err != nil {

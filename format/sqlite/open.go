@@ -130,7 +130,7 @@ func checkKind(path string) error {
 }
 
 var errNoDatabase = hintError{
-	format.Because(format.ErrFormat, "the existing file is not a database"),
+	format.NewError(format.ErrFormat, "the existing file is not a database"),
 	"name another file: aergo export TABLE -o NEW.sqlite",
 }
 
@@ -153,7 +153,7 @@ const diskFullHint = "the rows need room beside the database and in the folder f
 
 // refusalError says why the table that is there cannot have the rows.
 func refusalError(table, why string, args ...any) error {
-	return hintError{format.Because(format.ErrRefused, "table %s: %s", table, fmt.Sprintf(why, args...)), besideHint}
+	return hintError{format.NewError(format.ErrRefused, "table %s: %s", table, fmt.Sprintf(why, args...)), besideHint}
 }
 
 // statementMessage returns what SQLite says in an error that is about a statement or its values, not about
@@ -207,5 +207,5 @@ func recoverOutOfMemory(err *error) {
 	if !strings.Contains(fmt.Sprint(cause), "sqlite3: out of memory") {
 		panic(cause)
 	}
-	*err = hintError{format.Because(format.ErrLimit, "a row is too large for the memory that SQLite has"), besideHint}
+	*err = hintError{format.NewError(format.ErrLimit, "a row is too large for the memory that SQLite has"), besideHint}
 }

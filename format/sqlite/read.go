@@ -29,7 +29,7 @@ func (Format) Suffixes() []string { return []string{".sqlite", ".sqlite3", ".db"
 func (Format) Begins(head []byte) bool { return strings.HasPrefix(string(head), "SQLite format 3\x00") }
 
 func damagedError(err error) error {
-	return &format.Error{Err: format.Because(format.ErrFormat, "database cannot be read: %v", err)}
+	return &format.Error{Err: format.NewError(format.ErrFormat, "database cannot be read: %v", err)}
 }
 
 // sizedFile is a file as the library wants it.
@@ -39,7 +39,7 @@ func (s sizedFile) Size() (int64, error) { return s.SectionReader.Size(), nil }
 
 // Read implements format.Format.
 func (Format) Read(in io.Reader, opt format.Options) (*format.Table, error) {
-	file, err := format.Whole(in)
+	file, err := format.OpenRandomAccess(in)
 	if err != nil {
 		return nil, err
 	}
@@ -140,11 +140,11 @@ func chooseTable(db *sqlite3.Conn, opt format.Options) (string, []column, error)
 	}
 	switch {
 	case len(found) == 0 && opt.Sheet != "":
-		return "", nil, format.Because(format.ErrSheet, "no table is called %q: there are %q", opt.Sheet, all)
+		return "", nil, format.NewError(format.ErrSheet, "no table is called %q: there are %q", opt.Sheet, all)
 	case len(found) == 0:
-		return "", nil, format.Because(format.ErrSheet, "no table has the columns %q, the key: there are %q", opt.Key, all)
+		return "", nil, format.NewError(format.ErrSheet, "no table has the columns %q, the key: there are %q", opt.Key, all)
 	case len(found) > 1:
-		return "", nil, format.Because(format.ErrSheet, "the table may be %q or %q", found[0], found[1])
+		return "", nil, format.NewError(format.ErrSheet, "the table may be %q or %q", found[0], found[1])
 	}
 	columns, err := columnsOf(db, found[0])
 	return found[0], columns, err

@@ -167,10 +167,10 @@ func (t *table) checkNames(columns []format.Column) error {
 	seen := map[string]string{}
 	for _, c := range columns {
 		if strings.ContainsRune(t.name+c.Name, 0) {
-			return format.Because(format.ErrRefused, "table %q, column %q: a name has a zero byte", t.name, c.Name)
+			return format.NewError(format.ErrRefused, "table %q, column %q: a name has a zero byte", t.name, c.Name)
 		}
 		if other, ok := seen[foldName(c.Name)]; ok {
-			return format.Because(format.ErrRefused, "table %s: SQLite takes the columns %s and %s for one", t.name, other, c.Name)
+			return format.NewError(format.ErrRefused, "table %s: SQLite takes the columns %s and %s for one", t.name, other, c.Name)
 		}
 		seen[foldName(c.Name)] = c.Name
 	}
@@ -300,9 +300,9 @@ func (t *table) add(tuple, row []byte) error {
 	case !ok:
 		return err
 	case errors.Is(err, sqlite3.CONSTRAINT):
-		return format.Refuse(tuple, t.fields[0].Name, "the database takes it for the key of another row")
+		return format.UnsupportedValueError(tuple, t.fields[0].Name, "the database takes it for the key of another row")
 	}
-	return format.Refuse(tuple, t.fields[0].Name, "%s", said)
+	return format.UnsupportedValueError(tuple, t.fields[0].Name, "%s", said)
 }
 
 // eachRow calls fn for each row of an answer. Errors are SQLite's own.

@@ -55,7 +55,7 @@ func (r *Floats) Value(column string, f float64, bits int) ([]byte, error) {
 		if r.Null != nil && *r.Null == text {
 			return value.AppendNull(nil), nil
 		}
-		return nil, format.Because(format.ErrType, "%s is not a number; if it marks a missing value, state %s as the null word", text, text)
+		return nil, format.NewError(format.ErrType, "%s is not a number; if it marks a missing value, state %s as the null word", text, text)
 	}
 	if _, decimals, _ := strings.Cut(text, "."); len(decimals) > value.MaxScale {
 		text = strings.TrimSuffix(strings.TrimRight(strconv.FormatFloat(f, 'f', value.MaxScale, 64), "0"), ".")
@@ -66,7 +66,7 @@ func (r *Floats) Value(column string, f float64, bits int) ([]byte, error) {
 	}
 	enc, err := value.ParsePlain(nil, value.TypeDecimal, []byte(text))
 	if err != nil {
-		return nil, format.Because(format.ErrType, "%g is too large: a number has at most 77 digits", f)
+		return nil, format.NewError(format.ErrType, "%g is too large: a number has at most 77 digits", f)
 	}
 	return enc, nil
 }
@@ -107,7 +107,7 @@ func (t *Tally) Notes(noun, treated string) []string {
 }
 
 // RoundTrips reports whether a floating-point number reads back as exactly the value enc.
-func Keeps(f float64, enc []byte) bool {
+func RoundTrips(f float64, enc []byte) bool {
 	back, err := value.ParsePlain(nil, value.TypeDecimal, strconv.AppendFloat(nil, f, 'f', -1, 64))
 	return err == nil && value.Equal(back, enc)
 }

@@ -92,7 +92,7 @@ func (u *updater) recordRow(n int, cells []Cell) (bool, error) {
 		}
 		cell := cellAt(cells, u.places[i])
 		if cell.NoResult {
-			why := format.Because(ErrNoResult, "the formula in %s has no result", formula.Cell(u.places[i], n))
+			why := format.NewError(ErrNoResult, "the formula in %s has no result", formula.Cell(u.places[i], n))
 			return false, &format.Error{Line: n, Column: u.places[i], Name: c.Name, Err: why}
 		}
 		parts = append(parts, u.isoOf(u.places[i], cell))
@@ -104,7 +104,7 @@ func (u *updater) recordRow(n int, cells []Cell) (bool, error) {
 		u.sums = n
 	}
 	if _, twice := u.old[id]; twice && !isSum {
-		return false, &format.Error{Line: n, Err: format.Because(format.ErrDuplicate, "key %s occurs twice on the sheet", parts)}
+		return false, &format.Error{Line: n, Err: format.NewError(format.ErrDuplicate, "key %s occurs twice on the sheet", parts)}
 	} else if !twice && strings.Trim(id, "\x00") != "" {
 		u.old[id] = oldRow{n, slices.Clone(cells), isSum}
 	}

@@ -71,7 +71,7 @@ func needsText(text string) bool {
 }
 
 // FormatValue returns a value as its column writes it, and whether that has real dates.
-func (e *Edits) Written(column int, enc []byte) (_ []byte, dates bool) {
+func (e *Edits) FormatValue(column int, enc []byte) (_ []byte, dates bool) {
 	layout, asText := e.TextDates[column]
 	if text, ok := value.AsText(enc); ok && asText {
 		return value.AppendText(nil, string(layout.Append(nil, text))), false
@@ -94,7 +94,7 @@ func (e *Edits) isoOf(column int, c Cell) string {
 	if layout, ok := e.TextDates[column]; ok && !agreed {
 		order, agreed = layout.Order(), true
 	}
-	reading := one.Reading(t, order)
+	reading := one.Parser(t, order)
 	if iso, ok := reading.AppendISO(nil, []byte(c.Text)); ok && agreed {
 		return string(iso)
 	}

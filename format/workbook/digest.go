@@ -117,10 +117,10 @@ func (l Look) Beyond(plain Look, isFormula bool) string {
 }
 
 // ColumnTraits says what the cells of a table have: by column and by what they have, the marks of their rows.
-type Usual map[int]map[string][]string
+type ColumnTraits map[int]map[string][]string
 
 // Add adds a cell.
-func (u Usual) Add(column int, has, mark string) {
+func (u ColumnTraits) Add(column int, has, mark string) {
 	if u[column] == nil {
 		u[column] = map[string][]string{}
 	}
@@ -128,7 +128,7 @@ func (u Usual) Add(column int, has, mark string) {
 }
 
 // each gives what most cells of a column have, without a mark, and what each of the others has.
-func (u Usual) each(fn func(column int, has, mark string)) {
+func (u ColumnTraits) each(fn func(column int, has, mark string)) {
 	for column, all := range u {
 		most := slices.MaxFunc(slices.Collect(maps.Keys(all)), func(a, b string) int {
 			if n := len(all[a]) - len(all[b]); n != 0 {
@@ -149,7 +149,7 @@ func (u Usual) each(fn func(column int, has, mark string)) {
 
 // Columns adds the formulas and the looks of a table's cells. It is no fact that a cell has none: a row that
 // is typed below the others often has no looks, and a value may be typed over a formula.
-func (d *Digester) Columns(formulas, looks Usual) {
+func (d *Digester) Columns(formulas, looks ColumnTraits) {
 	formulas.each(func(column int, has, mark string) {
 		if has != "" {
 			d.Gist("column", column, has, mark)
@@ -163,7 +163,7 @@ func (d *Digester) Columns(formulas, looks Usual) {
 }
 
 // NormalizeFormula returns a formula without what programs write in different ways.
-func Alike(text string) string {
+func NormalizeFormula(text string) string {
 	text = strings.ToLower(text)
 	for _, other := range []string{" ", "'", "_xlfn.", "_xlws.", "()"} {
 		text = strings.ReplaceAll(text, other, "")
@@ -173,7 +173,7 @@ func Alike(text string) string {
 
 // CellInput returns what somebody has typed into a cell: its formula, which NormalizeFormula has made, or its
 // value.
-func Typed(c Cell, alike string) string {
+func CellInput(c Cell, alike string) string {
 	if alike == "" {
 		return c.Text
 	}

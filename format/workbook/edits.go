@@ -16,7 +16,7 @@ type Values map[int][]byte
 
 // Edits are what is to change in a table that stands on a sheet.
 type Edits struct {
-	*Place
+	*Location
 	Last    int                   // the table's last row
 	Columns map[int]format.Column // of the table, by their places
 	Cells   map[int]Values        // by row
@@ -28,9 +28,9 @@ type Edits struct {
 }
 
 // newEdits returns those of a table without rows, in which nothing is to change.
-func newEdits(p *Place) *Edits {
+func newEdits(p *Location) *Edits {
 	return &Edits{
-		Place: p, Last: p.Header, Columns: map[int]format.Column{},
+		Location: p, Last: p.Header, Columns: map[int]format.Column{},
 		Cells: map[int]Values{}, Gone: map[int]bool{}, Renamed: map[int]string{}, TextDates: map[int]locale.Layout{},
 	}
 }
@@ -76,7 +76,7 @@ func Find(all []Sheet, rows *format.Table, opt format.Options) (*Edits, error) {
 }
 
 func noHeaderError(s Sheet) error {
-	return format.Because(format.ErrSheet, "sheet %q has no row with the names of the key's columns", s.Name)
+	return format.NewError(format.ErrSheet, "sheet %q has no row with the names of the key's columns", s.Name)
 }
 
 // columnsByName returns the columns by their names. Those that Read has left out are among them.
@@ -107,7 +107,7 @@ func (e *Edits) addRowChanges(b Book, rows *format.Table, changes []format.Chang
 		cells := Values{}
 		for _, f := range c.Fields {
 			if places[f.Name] == 0 {
-				return format.Because(format.ErrHeader, "no column is called %q", f.Name)
+				return format.NewError(format.ErrHeader, "no column is called %q", f.Name)
 			}
 			if err := b.Check(c.Tuple, f.Name, f.After); err != nil {
 				return err
@@ -194,7 +194,7 @@ func (e *Edits) addColumn(c format.Column) (column int, err error) {
 		column = len(e.Names) + 1
 	}
 	if column > MaxColumns {
-		return 0, NoRoom(c.Name, column-1, e.Header)
+		return 0, ColumnBlockedError(c.Name, column-1, e.Header)
 	}
 	e.Columns[column], e.Renamed[column] = c, c.Name
 	return column, nil
@@ -209,8 +209,8 @@ func (e *Edits) Heading(column int) []byte {
 }
 
 // ColumnBlockedError says that a new column cannot stand behind the others, since a cell is in the way.
-func NoRoom(name string, column, row int) error {
-	return format.Because(format.ErrRefused, "sheet has no room for a column %q: %s is in the way", name, formula.Cell(column, row))
+func ColumnBlockedError(name string, column, row int) error {
+	return format.NewError(format.ErrRefused, "sheet has no room for a column %q: %s is in the way", name, formula.Cell(column, row))
 }
 
 // ColumnName returns what a column is called.
@@ -223,14 +223,14 @@ func (e *Edits) ColumnName(column int) string {
 
 // FormulaNotes gathers notes on formulas that stand where the table has other values. The zero value has
 // none.
-type Kept struct {
+type FormulaNotes struct {
 	columns, first []string
 	counts         []int
 }
 
 // Add notes a formula's cell unless it holds the table's value. valid says that a spreadsheet has calculated
 // it.
-func (k *Kept) Add(column string, place formula.Ref, c Cell, valid bool, enc []byte) {
+func (k *FormulaNotes) Add(column string, place formula.Ref, c Cell, valid bool, enc []byte) {
 	if c.NoResult || c.Holds(enc) {
 		return
 	}
@@ -248,7 +248,7 @@ func (k *Kept) Add(column string, place formula.Ref, c Cell, valid bool, enc []b
 }
 
 // Notes returns one for each column.
-func (k *Kept) Notes() (notes []string) {
+func (k *FormulaNotes) Notes() (notes []string) {
 	for i, column := range k.columns {
 		note := column + ": " + k.first[i]
 		if k.counts[i] > 1 {

@@ -182,7 +182,7 @@ func (u *updater) updateColumns(g *Gap, renamed map[string]string) error {
 		if now := renamed[name]; now != "" && now != name {
 			name, u.Renamed[at] = now, now
 		}
-		if format.Place(u.columns, name) >= 0 && (places[name] == 0 || u.Renamed[at] != "") {
+		if format.ColumnIndex(u.columns, name) >= 0 && (places[name] == 0 || u.Renamed[at] != "") {
 			places[name] = at
 		}
 	}

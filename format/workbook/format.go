@@ -51,7 +51,7 @@ type Format struct{ Kind }
 
 // Read implements format.Format.
 func (f Format) Read(in io.Reader, opt format.Options) (*format.Table, error) {
-	file, err := format.Whole(in)
+	file, err := format.OpenRandomAccess(in)
 	if err != nil {
 		return nil, err
 	}
@@ -93,7 +93,7 @@ func columnsOf(t format.Output) ([]format.Column, *format.Values, error) {
 		return nil, nil, err
 	}
 	if len(columns) > MaxColumns {
-		return nil, nil, format.Because(format.ErrRefused, "%d columns are more than the %d that a sheet has", len(columns), MaxColumns)
+		return nil, nil, format.NewError(format.ErrRefused, "%d columns are more than the %d that a sheet has", len(columns), MaxColumns)
 	}
 	values, err := format.NewValues(columns)
 	return columns, values, err

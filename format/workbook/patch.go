@@ -15,15 +15,15 @@ type Patch struct {
 	SheetName   string
 	Left, Right int // the table's columns, with those next to them that belong to its rows
 	Move        formula.Move
-	Touched     formula.Touched // nil if the workbook has no formulas
-	Wishes      []Wish
+	Touched     formula.CellSet // nil if the workbook has no formulas
+	Wishes      []PendingValue
 	Notes       []string
 
 	emptied []int // deleted rows that stay as empty ones, numbered as before the move
 }
 
 // PendingValue is a value that the table has for a cell with a formula.
-type Wish struct {
+type PendingValue struct {
 	Column, Row int
 	Enc         []byte
 }
@@ -45,14 +45,14 @@ func (p *Patch) Within(column int) bool { return column >= p.Left && column <= p
 // CheckLength refuses a move that would push the last used row off the sheet.
 func (p *Patch) CheckLength(lastUsed int) error {
 	if p.Move.Row(max(lastUsed, p.Last)+1) > MaxRows+1 {
-		return format.Because(format.ErrRefused, "table has more rows than a sheet holds")
+		return format.NewError(format.ErrRefused, "table has more rows than a sheet holds")
 	}
 	return nil
 }
 
 // RetainRow leaves a deleted row on the sheet, for the caller to empty. A reason, if there is one, becomes a
 // note.
-func (p *Patch) Keep(row int, why string) {
+func (p *Patch) RetainRow(row int, why string) {
 	p.Move.Gone = slices.DeleteFunc(p.Move.Gone, func(n int) bool { return n == row })
 	p.emptied = append(p.emptied, row)
 	if why != "" {

@@ -12,7 +12,7 @@ import (
 )
 
 // Location is where a table stands on its sheet. Rows and columns are counted from 1.
-type Place struct {
+type Location struct {
 	Sheet  int      // among those of the workbook, from 0
 	Header int      // the row with the columns' names; 0 if there is none
 	Names  []string // what stands there, by column from 0
@@ -23,15 +23,15 @@ type Place struct {
 }
 
 // Column returns the column with a name, 0 if there is none.
-func (p *Place) Column(name string) int { return slices.Index(p.Names, name) + 1 }
+func (p *Location) Column(name string) int { return slices.Index(p.Names, name) + 1 }
 
 // locateHeader finds the columns' names among the first rows of a sheet.
-func locateHeader(all []Sheet, chosen int, opt format.Options, rows int) (*Place, error) {
+func locateHeader(all []Sheet, chosen int, opt format.Options, rows int) (*Location, error) {
 	probe, err := format.NewSheet(opt)
 	if err != nil {
 		return nil, err
 	}
-	p := &Place{Sheet: chosen, left: 1, right: MaxColumns, end: MaxRows + 1}
+	p := &Location{Sheet: chosen, left: 1, right: MaxColumns, end: MaxRows + 1}
 	err = all[chosen].Each(func(n int, cells []Cell) (bool, error) {
 		if n < opt.HeaderRow || n > opt.HeaderRow && !probe.HasKey(appendSheetCells(nil, cells)) {
 			return n <= max(rows, opt.HeaderRow), nil
@@ -50,7 +50,7 @@ func locateHeader(all []Sheet, chosen int, opt format.Options, rows int) (*Place
 
 // findNativeTable finds the spreadsheet's own table that has the key. Only its totals and another table end
 // the rows, and columns next to it count: not every program lets a table grow with what is typed at its edge.
-func (p *Place) findNativeTable(tables []Table, key []string) {
+func (p *Location) findNativeTable(tables []Table, key []string) {
 	for i, t := range tables {
 		names := p.Names[min(t.Area.Left.N-1, len(p.Names)):min(t.Area.Right.N, len(p.Names))]
 		hasKey := len(key) == 0 || slices.ContainsFunc(names, func(n string) bool { return strings.EqualFold(n, key[0]) })
@@ -83,7 +83,7 @@ func (p *Place) findNativeTable(tables []Table, key []string) {
 }
 
 // widenColumns returns some columns with those next to them that have names.
-func (p *Place) widenColumns(left, right int) (int, int) {
+func (p *Location) widenColumns(left, right int) (int, int) {
 	for left > 1 && left-1 <= len(p.Names) && p.Names[left-2] != "" {
 		left--
 	}
@@ -95,7 +95,7 @@ func (p *Place) widenColumns(left, right int) (int, int) {
 
 // eachRow gives the rows of a sheet without what stands beside and below the spreadsheet's own table. It
 // returns the first cell that it has left out, if that is not among the totals.
-func (p *Place) eachRow(s Sheet, fn Row) (outside string, err error) {
+func (p *Location) eachRow(s Sheet, fn Row) (outside string, err error) {
 	err = s.Each(func(n int, cells []Cell) (bool, error) {
 		if p.Own == nil || n < p.Header {
 			return fn(n, cells)
@@ -119,7 +119,7 @@ func (p *Place) eachRow(s Sheet, fn Row) (outside string, err error) {
 
 // isSpare reports whether a row is none of the table, but formulas that wait for one, or that sum up the
 // others.
-func (p *Place) isSpare(cells []Cell, key []string) bool {
+func (p *Location) isSpare(cells []Cell, key []string) bool {
 	for i := range cells {
 		if !cells[i].IsFormula && cells[i].Text != "" {
 			return false
@@ -149,7 +149,7 @@ func Read(all []Sheet, opt format.Options) (*format.Table, error) {
 		return nil, err
 	}
 
-	r := reader{Place: p, sheet: all[chosen], opt: opt}
+	r := reader{Location: p, sheet: all[chosen], opt: opt}
 	if opt.Sheet == "" && len(all) > 1 {
 		r.notes = []string{fmt.Sprintf("the table is on sheet %q", r.sheet.Name)}
 	}
@@ -165,7 +165,7 @@ func Read(all []Sheet, opt format.Options) (*format.Table, error) {
 
 // reader reads the table of a sheet.
 type reader struct {
-	*Place
+	*Location
 	sheet   Sheet
 	opt     format.Options
 	notes   []string
@@ -263,7 +263,7 @@ func (r *reader) findUnknown() error {
 		}
 		name, cell := r.Names[i], formula.Cell(i+1, c.first)
 		if c.typed || slices.ContainsFunc(r.opt.Key, func(k string) bool { return strings.EqualFold(k, name) }) {
-			why := format.Because(ErrNoResult, "the formula in %s has no result", cell)
+			why := format.NewError(ErrNoResult, "the formula in %s has no result", cell)
 			return &format.Error{Line: c.first, Column: i + 1, Name: name, Err: why}
 		}
 		r.unknown = append(r.unknown, i+1)

@@ -54,7 +54,7 @@ func TestTheTableIsFoundByItsKey(t *testing.T) {
 	edits, err := workbook.Find(book, rows, opt)
 	must.Do(t, err)
 	if rows.Len() != 2 || edits.Sheet != 1 || edits.Header != 3 || edits.Last != 5 || edits.Column("n") != 3 {
-		t.Errorf("%d rows are at %+v, down to row %d", rows.Len(), edits.Place, edits.Last)
+		t.Errorf("%d rows are at %+v, down to row %d", rows.Len(), edits.Location, edits.Last)
 	}
 
 	book = append(book, sheet("last year", "id|n", "a|0"))
@@ -110,7 +110,7 @@ func TestCellsHoldValuesAsExactlyAsTheyCan(t *testing.T) {
 }
 
 func TestFormulasThatDifferFromTheTableAreNamedOnceAColumn(t *testing.T) {
-	var kept workbook.Kept
+	var kept workbook.FormulaNotes
 	for i, result := range []string{"9", "=", "10", "11"} {
 		kept.Add("sum", formula.Cell(3, i+2), cell(result), true, encoded(t, "9"))
 	}

@@ -73,7 +73,7 @@ func parseCells(cells []cell, row []byte, number int) ([]cell, error) {
 				c.column = n
 			}
 			if c.column > sheets.MaxColumns {
-				return nil, &format.Error{Line: number, Err: format.Because(format.ErrLimit, "row has more than %d columns", sheets.MaxColumns)}
+				return nil, &format.Error{Line: number, Err: format.NewError(format.ErrLimit, "row has more than %d columns", sheets.MaxColumns)}
 			}
 			c.takeFormula(number)
 			cells, sorted, column = append(cells, c), sorted && c.column > column, c.column

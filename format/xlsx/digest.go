@@ -107,7 +107,7 @@ func (d *digester) look(c *cell) string {
 }
 
 func (d *digester) formula(text, on string, row int) string {
-	return sheets.Alike(formula.Rewrite(text, func(r formula.Ref) string { return d.Ref(r, on, row) }))
+	return sheets.NormalizeFormula(formula.Rewrite(text, func(r formula.Ref) string { return d.Ref(r, on, row) }))
 }
 
 // addOtherCells adds those that are not the table's.
@@ -122,7 +122,7 @@ func (d *digester) addOtherCells(g *grid) {
 				continue
 			}
 			read, _ := d.book.readCell(&c) // a cell that is damaged stays as it is
-			text, place := sheets.Typed(read, d.formula(read.Formula, g.name, 0)), d.Position(g.name, c.column, r.number)
+			text, place := sheets.CellInput(read, d.formula(read.Formula, g.name, 0)), d.Position(g.name, c.column, r.number)
 			if text != "" {
 				d.Gist(g.name, c.column, place, text)
 			}
@@ -140,7 +140,7 @@ func rounded(number string) float64 {
 
 // addTableBody adds the looks and formulas of the table's columns.
 func (d *digester) addTableBody() {
-	formulas, looks := sheets.Usual{}, sheets.Usual{}
+	formulas, looks := sheets.ColumnTraits{}, sheets.ColumnTraits{}
 	for _, r := range d.own.between(d.Header+1, d.Last) {
 		mark, cells := d.Marks[r.number], d.own.peek(r)
 		for column := d.Left; column <= d.Right && mark != ""; column++ {

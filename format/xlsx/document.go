@@ -46,7 +46,7 @@ func openDocument(in *io.SectionReader) (*document, error) {
 		if b.File("xl/workbook.bin") != nil {
 			what = "a binary workbook (XLSB), which is not read"
 		}
-		return nil, &format.Error{Err: format.Because(format.ErrForeign, "file is %s", what)}
+		return nil, &format.Error{Err: format.NewError(format.ErrForeign, "file is %s", what)}
 	}
 
 	top := b.Tree(bookPart)
@@ -74,7 +74,7 @@ func openDocument(in *io.SectionReader) (*document, error) {
 func isTrue(attribute string) bool { return attribute == "1" || attribute == "true" }
 
 func damagedError(err error) error {
-	return &format.Error{Err: format.Because(format.ErrFormat, "workbook cannot be read: %v", err)}
+	return &format.Error{Err: format.NewError(format.ErrFormat, "workbook cannot be read: %v", err)}
 }
 
 // readTexts reads the texts that cells refer to.
@@ -83,7 +83,7 @@ func (b *document) readTexts() {
 		return
 	}
 	if b.File(textsPart).UncompressedSize64 > zipedit.MaxBytes {
-		b.Fail(format.Because(format.ErrLimit, "texts of the workbook are above the limit of %d bytes", zipedit.MaxBytes))
+		b.Fail(format.NewError(format.ErrLimit, "texts of the workbook are above the limit of %d bytes", zipedit.MaxBytes))
 		return
 	}
 	b.Fail(b.Elements(textsPart, "si", func(_, inner []byte) (bool, error) {

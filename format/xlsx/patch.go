@@ -27,7 +27,7 @@ func (b *document) Apply(e *sheets.Edits) (notes []string, err error) {
 	p.planMove()
 	p.findPattern()
 	if p.chooseRetainedRows(); p.Touched == nil && p.nativeTable().Find("calculatedColumnFormula") != nil {
-		p.Touched = formula.Touched{}
+		p.Touched = formula.CellSet{}
 	}
 	if err := p.CheckLength(p.lastUsed()); err != nil {
 		return nil, err
@@ -51,7 +51,7 @@ func (b *document) newPatch(e *sheets.Edits) *patch {
 	for _, s := range b.sheets {
 		g := b.readGrid(s)
 		for range g.calculatedCells() {
-			p.Touched = formula.Touched{}
+			p.Touched = formula.CellSet{}
 			break
 		}
 		p.grids = append(p.grids, g)
@@ -89,7 +89,7 @@ func (p *patch) checkCapacity() error {
 		for _, r := range p.own.between(p.Header, p.Last) {
 			for _, c := range p.own.peek(r) {
 				if read, _ := p.book.readCell(&c); c.column == column && (read.IsFormula || r.number > p.Header && read.Text != "") {
-					return sheets.NoRoom(name, column, r.number)
+					return sheets.ColumnBlockedError(name, column, r.number)
 				}
 			}
 		}
@@ -213,10 +213,10 @@ func (p *patch) setRow(number int, values sheets.Values) {
 	for _, column := range slices.Sorted(maps.Keys(values)) {
 		c := p.own.cell(r, column, p.pattern.column(column).style)
 		if c.isFormula() {
-			p.Wishes = append(p.Wishes, sheets.Wish{Column: column, Row: number, Enc: values[column]})
+			p.Wishes = append(p.Wishes, sheets.PendingValue{Column: column, Row: number, Enc: values[column]})
 			continue
 		}
-		enc, dates := p.Written(column, values[column])
+		enc, dates := p.FormatValue(column, values[column])
 		p.book.setCellValue(c, enc, dates)
 		p.Touched.Add(p.own.name, column, number)
 	}
@@ -240,7 +240,7 @@ func (p *patch) renameColumn(column int) {
 		}
 	}
 	if c := p.own.cell(r, column, style); c.isFormula() {
-		p.Wishes = append(p.Wishes, sheets.Wish{Column: column, Row: p.Header, Enc: p.Heading(column)})
+		p.Wishes = append(p.Wishes, sheets.PendingValue{Column: column, Row: p.Header, Enc: p.Heading(column)})
 	} else {
 		p.book.setCellValue(c, p.Heading(column), false)
 	}

@@ -74,7 +74,7 @@ func (b *document) rows(s sheet, fn sheets.Row) error {
 			c := &parsed[i]
 			read, err := b.readCell(c)
 			if err != nil {
-				return false, &format.Error{Line: number, Column: c.column, Err: format.Because(format.ErrSyntax, "%v", err)}
+				return false, &format.Error{Line: number, Column: c.column, Err: format.NewError(format.ErrSyntax, "%v", err)}
 			}
 			if read.IsEmpty && !read.IsFormula {
 				continue

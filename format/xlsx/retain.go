@@ -68,7 +68,7 @@ func (p *patch) isPatterned(c *cell, row int) bool {
 // retainRow empties a row in place of taking it out. Without a reason it keeps the formulas of its columns,
 // for the next row that comes.
 func (p *patch) retainRow(number int, why string) {
-	p.Keep(number, why)
+	p.RetainRow(number, why)
 	r := p.own.row(number)
 	for i := range r.cells {
 		switch c := &r.cells[i]; {

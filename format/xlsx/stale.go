@@ -20,7 +20,7 @@ func (p *patch) invalidateResults() {
 		p.book.forceRecalculation()
 	}
 	p.book.removePart(chainPart)
-	p.Touched.Spread(all)
+	p.Touched.AddDependents(all)
 	p.assumeResults()
 	for _, g := range p.grids {
 		for r, c := range g.calculatedCells() {
@@ -85,7 +85,7 @@ func (p *patch) names() map[string]formula.Ref {
 // assumeResults has formulas without a valid result read as the table's values. It names those that are not
 // changed by what they read: there the table has a value that the formula will not come to.
 func (p *patch) assumeResults() {
-	var kept sheets.Kept
+	var kept sheets.FormulaNotes
 	for _, w := range p.Wishes {
 		c := p.own.cell(p.own.row(w.Row), w.Column, 0)
 		read, _ := p.book.readCell(c) // a result that is damaged is not the table's

@@ -47,7 +47,7 @@ func (Kind) New() sheets.Book {
 // registerSheet adds a sheet to the workbook's lists, and returns the name of its file.
 func (b *document) registerSheet(name string) (file string, err error) {
 	if name == "" || strings.ContainsAny(name, `:\/?*[]`) || strings.HasPrefix(name, "'") || strings.HasSuffix(name, "'") {
-		return "", format.Because(format.ErrSheet, "no sheet can be called %q: name another with --sheet", name)
+		return "", format.NewError(format.ErrSheet, "no sheet can be called %q: name another with --sheet", name)
 	}
 	for n := len(b.sheets) + 1; file == "" || b.File(file) != nil; n++ {
 		file = fmt.Sprintf("xl/worksheets/sheet%d.xml", n)

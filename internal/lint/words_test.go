@@ -107,7 +107,7 @@ func glossary(t *testing.T) (terms []string, instead map[string]string) {
 }
 
 // spaced returns the words of a text in lower case, each between single spaces. Names such as ops/edit and
-// repo.Door are one word.
+// repo.API are one word.
 func spaced(text string) string {
 	words := strings.FieldsFunc(strings.ToLower(text), func(r rune) bool {
 		return (r < 'a' || r > 'z') && !strings.ContainsRune("/._", r)

@@ -6,7 +6,7 @@
 // the wire, too: net/rpc sends those of all sentinels that an error wraps, and the other side
 // makes an error that wraps the same.
 //
-// Each package declares its sentinels with New, under the ID of a kind. So this package importer none of
+// Each package declares its sentinels with New, under the ID of a kind. So this package imports none of
 // them, and every layer can use it.
 //
 // The package does not write error messages: the code where an error happens does.

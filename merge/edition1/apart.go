@@ -66,7 +66,7 @@ func (r *comparison) findDisputes(ctx context.Context) (err error) {
 				continue
 			}
 			c.open = true
-			r.passed = append(r.passed, conflictsv1.At{Cell: d.Cell(), LeftOut: left})
+			r.passed = append(r.passed, conflictsv1.CellTx{Cell: d.Cell(), LeftOut: left})
 		}
 	}
 	return r.findRetries(ctx)
@@ -92,7 +92,7 @@ func (r *comparison) findDecisions(ctx context.Context) error {
 				return err
 			}
 			for _, side := range []branch.Block{r.target, r.source} {
-				cells, err := conflictsv1.SaidSince(ctx, r.common.state(b), r.common.state(side))
+				cells, err := conflictsv1.DecidedSince(ctx, r.common.state(b), r.common.state(side))
 				if err != nil {
 					return err
 				}
@@ -139,7 +139,7 @@ func (r *comparison) findRetries(ctx context.Context) error {
 			var verdicts [2]object.Verdict
 			decided := true
 			for i, side := range []branch.Block{r.target, r.source} {
-				runs, err := r.Chain.Account(side).Runs(ctx, batch.Mark.Height, id.Batch)
+				runs, err := r.Chain.Verdicts(side).Runs(ctx, batch.Mark.Height, id.Batch)
 				if err != nil {
 					return err
 				}
@@ -194,7 +194,7 @@ func inheritRowHeads(rows map[string]map[string]*cellHistory) {
 }
 
 // setCellBases fills rows[i].Apart with the bases of the cells that have a history of their own.
-func (r *comparison) setCellBases(ctx context.Context, keys [][]byte, rows []execution.Compared) error {
+func (r *comparison) setCellBases(ctx context.Context, keys [][]byte, rows []execution.RowVersions) error {
 	type cellRef struct {
 		row   int
 		field string
@@ -203,7 +203,7 @@ func (r *comparison) setCellBases(ctx context.Context, keys [][]byte, rows []exe
 	groups := map[string][]cellRef{}
 	for i, k := range keys {
 		for field, c := range r.apart[string(k)] {
-			id := ancestry.NameOf(c.without[0]) + "/" + ancestry.NameOf(c.without[1])
+			id := ancestry.SetKey(c.without[0]) + "/" + ancestry.SetKey(c.without[1])
 			groups[id] = append(groups[id], cellRef{i, field, c})
 		}
 	}
@@ -224,10 +224,10 @@ func (r *comparison) setCellBases(ctx context.Context, keys [][]byte, rows []exe
 		for i, p := range group {
 			row, b, cells := &rows[p.row], base[at[i]], r.apart[string(keys[p.row])]
 			if row.Apart == nil {
-				row.Apart = map[string]execution.Apart{}
+				row.Apart = map[string]execution.CellBase{}
 			}
 			if p.field == "" { // the other fields use the same base
-				maps.DeleteFunc(row.Apart, func(field string, _ execution.Apart) bool { return cells[field] == nil })
+				maps.DeleteFunc(row.Apart, func(field string, _ execution.CellBase) bool { return cells[field] == nil })
 			}
 			if row.Apart[p.field], err = r.cellBase(ctx, conflictsv1.Cell{Key: string(keys[p.row]), Field: p.field}, p.cell, b); err != nil {
 				return err
@@ -243,9 +243,9 @@ func (r *comparison) setCellBases(ctx context.Context, keys [][]byte, rows []exe
 }
 
 // cellBase returns the base of a cell, given the row of the cell's common state.
-func (r *comparison) cellBase(ctx context.Context, at conflictsv1.Cell, c *cellHistory, base execution.Compared) (out execution.Apart, err error) {
+func (r *comparison) cellBase(ctx context.Context, at conflictsv1.Cell, c *cellHistory, base execution.RowVersions) (out execution.CellBase, err error) {
 	_, clashed := base.Apart[at.Field]
-	out = execution.Apart{Base: base.Base, Clashed: clashed, Open: c.open, Left: len(c.without[0]) > 0}
+	out = execution.CellBase{Base: base.Base, Clashed: clashed, Open: c.open, Left: len(c.without[0]) > 0}
 	if !c.open {
 		field, heads := at.Field, c.ours
 		if row := r.apart[at.Key][""]; row != nil && len(row.ours) > 0 {
@@ -255,11 +255,11 @@ func (r *comparison) cellBase(ctx context.Context, at conflictsv1.Cell, c *cellH
 			return out, err
 		}
 	}
-	ours, err := conflictsv1.Look(ctx, at, r.common.state(r.target))
+	ours, err := conflictsv1.Lookup(ctx, at, r.common.state(r.target))
 	if err != nil {
 		return out, err
 	}
-	theirs, err := conflictsv1.Look(ctx, at, r.common.state(r.source))
+	theirs, err := conflictsv1.Lookup(ctx, at, r.common.state(r.source))
 	if err != nil || len(ours.Said)+len(theirs.Said) == 0 {
 		return out, err
 	}
@@ -307,7 +307,7 @@ func (r *comparison) stillHolds(ctx context.Context, row []byte, field string, h
 
 // passUnknownHeads adds to the target's continuing dispute at c the heads that the source has left out there,
 // so that merging the source does not make them count as merged.
-func (r *comparison) passUnknownHeads(ctx context.Context, c conflictsv1.Cell, out *branch.Reconciled) error {
+func (r *comparison) passUnknownHeads(ctx context.Context, c conflictsv1.Cell, out *branch.Reconciliation) error {
 	for i := range r.theirs {
 		if at := r.theirs[i].Cell(); at != c && at != c.Row() {
 			continue
@@ -329,7 +329,7 @@ func (r *comparison) passUnknownHeads(ctx context.Context, c conflictsv1.Cell, o
 // transaction produced the source's value, the one from an earlier dispute. If there is neither, as after
 // picks and reverts on both sides, the merge's last transaction stands in, preferably on the same row. The
 // result is false if the merge has no transactions.
-func (r *comparison) leftAt(c conflictsv1.Cell, d execution.Disputed) (branch.LeftOut, bool) {
+func (r *comparison) leftAt(c conflictsv1.Cell, d execution.DisputedCell) (branch.LeftOut, bool) {
 	left := branch.LeftOut{Head: r.source.ID}
 	name := func(number int) (branch.LeftOut, bool) {
 		left.Batch, left.Index = r.ids[number].Batch, r.ids[number].Index
@@ -358,11 +358,11 @@ func (r *comparison) leftAt(c conflictsv1.Cell, d execution.Disputed) (branch.Le
 
 // remainingCells returns the cells in which the merged row still conflicts with the transaction left out at
 // p.
-func (r *comparison) remainingCells(ctx context.Context, p conflictsv1.At, rowsAfter map[string][]byte) ([]conflictsv1.Cell, error) {
+func (r *comparison) remainingCells(ctx context.Context, p conflictsv1.CellTx, rowsAfter map[string][]byte) ([]conflictsv1.Cell, error) {
 	if p.Head.IsZero() {
 		return []conflictsv1.Cell{p.Cell}, nil
 	}
-	id := conflictsv1.At{Cell: p.Cell, LeftOut: branch.LeftOut{Head: p.Head}}
+	id := conflictsv1.CellTx{Cell: p.Cell, LeftOut: branch.LeftOut{Head: p.Head}}
 	if open, found := r.wanted[id]; found {
 		return open, nil
 	}
@@ -378,7 +378,7 @@ func (r *comparison) remainingCells(ctx context.Context, p conflictsv1.At, rowsA
 // disputeUpdate computes the merge's changes to the dispute records; see updateDisputes.
 type disputeUpdate struct {
 	*comparison
-	out         *branch.Reconciled
+	out         *branch.Reconciliation
 	choosesSide bool // the merge chooses a side
 	cells       map[conflictsv1.Cell]bool
 	rows        map[string]bool   // rows of cells, which are the new disputes
@@ -386,14 +386,14 @@ type disputeUpdate struct {
 }
 
 // addNew handles a new dispute between the two sides.
-func (s *disputeUpdate) addNew(d execution.Disputed) {
+func (s *disputeUpdate) addNew(d execution.DisputedCell) {
 	c := conflictsv1.Cell{Key: string(d.Key), Field: d.Field}
 	left, named := s.leftAt(c, d)
 	if !named {
 		return
 	}
 	s.cells[c], s.rows[c.Key] = true, true
-	p, out := conflictsv1.At{Cell: c, LeftOut: left}, s.out
+	p, out := conflictsv1.CellTx{Cell: c, LeftOut: left}, s.out
 	switch {
 	case s.choosesSide:
 		out.Decided = append(out.Decided, p)
@@ -408,7 +408,7 @@ func (s *disputeUpdate) addNew(d execution.Disputed) {
 func (s *disputeUpdate) updateTarget(ctx context.Context, d *branch.Dispute) error {
 	goesOn := false
 	for _, left := range d.Left {
-		p := conflictsv1.At{Cell: d.Cell(), LeftOut: left}
+		p := conflictsv1.CellTx{Cell: d.Cell(), LeftOut: left}
 		var open []conflictsv1.Cell
 		known, err := s.common.includes(ctx, s.source, s.cell(p.Cell).without[1], left.Head)
 		if err == nil && !known {
@@ -436,7 +436,7 @@ func (s *disputeUpdate) updateTarget(ctx context.Context, d *branch.Dispute) err
 }
 
 // updateSource handles a dispute that comes with the source.
-func (s *disputeUpdate) updateSource(ctx context.Context, p conflictsv1.At) error {
+func (s *disputeUpdate) updateSource(ctx context.Context, p conflictsv1.CellTx) error {
 	between := s.cells[p.Cell] || s.cells[p.Cell.Row()] || p.Cell.Field == "" && s.rows[p.Cell.Key]
 	if between && s.choosesSide {
 		return nil

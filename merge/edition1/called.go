@@ -46,7 +46,7 @@ func (r *comparison) readIncoming(ctx context.Context, spans []branch.Span) erro
 	calls := false
 	isAgain := func(s branch.Span) bool { return s.Again }
 	spans = slices.DeleteFunc(slices.Clone(spans), isAgain)
-	r.incoming = make([]incomingTx, 0, min(branch.CountOf(spans), branch.StageTransactions))
+	r.incoming = make([]incomingTx, 0, min(branch.CountTransactions(spans), branch.StageTransactions))
 	err := branch.EachMerged(ctx, r.Chain, r.Runtime, spans, func(s *branch.Span, index uint64, tx *object.Transaction, dict any) {
 		calls = calls || tx.Kind == object.TransactionCall
 		r.incoming = append(r.incoming, incomingTx{span: s, index: index, tx: tx, dict: dict})
@@ -55,7 +55,7 @@ func (r *comparison) readIncoming(ctx context.Context, spans []branch.Span) erro
 		return err
 	}
 	r.called.keys = map[string]bool{}
-	touches := branch.DeclarerOver(ctx, r.Runtime, r.common.state(r.target), r.Directory)
+	touches := branch.NewDeclarer(ctx, r.Runtime, r.common.state(r.target), r.Directory)
 	for i := range r.incoming {
 		t := &r.incoming[i]
 		if t.apart = t.tx.Kind == object.TransactionCall; !t.apart {

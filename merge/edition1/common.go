@@ -96,7 +96,7 @@ func (c *baseFinder) mergeBases(ctx context.Context, without [2]map[object.Hash]
 
 // walk is a cached ancestry.Common.
 func (c *baseFinder) walk(ctx context.Context, ours, theirs ancestry.Head) ([]ancestry.Block, map[object.Hash]ancestry.Block, error) {
-	id := ours.ID.String() + ancestry.NameOf(ours.Without) + "/" + theirs.ID.String() + ancestry.NameOf(theirs.Without)
+	id := ours.ID.String() + ancestry.SetKey(ours.Without) + "/" + theirs.ID.String() + ancestry.SetKey(theirs.Without)
 	w, known := c.found[id]
 	if !known {
 		var err error
@@ -131,7 +131,7 @@ func (c *baseFinder) unresolvedCells(ctx context.Context, cell conflictsv1.Cell,
 		return nil, err
 	}
 	joined, changed, clashes := roweffect.Join(base[0].Base, row, then[0])
-	sums, err := c.missingSums(ctx, left, key[0], execution.Compared{Base: base[0].Base, Ours: row, Theirs: then[0]})
+	sums, err := c.missingSums(ctx, left, key[0], execution.RowVersions{Base: base[0].Base, Ours: row, Theirs: then[0]})
 	if err != nil {
 		return nil, err
 	}
@@ -165,7 +165,7 @@ func (c *baseFinder) unresolvedCells(ctx context.Context, cell conflictsv1.Cell,
 
 // missingSums returns the fields in which the row has the same value as the additions in left would give, but
 // without them.
-func (c *baseFinder) missingSums(ctx context.Context, left []branch.LeftOut, key []byte, row execution.Compared) ([]string, error) {
+func (c *baseFinder) missingSums(ctx context.Context, left []branch.LeftOut, key []byte, row execution.RowVersions) ([]string, error) {
 	with := newReconciler(c.Runtime)
 	for _, l := range left {
 		batch, err := c.Batch(ctx, l.Batch)
@@ -186,7 +186,7 @@ func (c *baseFinder) missingSums(ctx context.Context, left []branch.LeftOut, key
 // decidedOtherwise reports whether a dispute on cell was decided after the blocks before and up to b, for
 // another value than row has.
 func (c *baseFinder) decidedOtherwise(ctx context.Context, cell conflictsv1.Cell, b branch.Block, row []byte, before []ancestry.Block) (bool, error) {
-	then, err := conflictsv1.Look(ctx, cell, c.state(b))
+	then, err := conflictsv1.Lookup(ctx, cell, c.state(b))
 	if err != nil || len(then.Said) == 0 {
 		return false, err
 	}
@@ -199,16 +199,16 @@ func (c *baseFinder) decidedOtherwise(ctx context.Context, cell conflictsv1.Cell
 }
 
 // recordsAt returns the combined records of cell in the given blocks.
-func (c *baseFinder) recordsAt(ctx context.Context, cell conflictsv1.Cell, blocks []ancestry.Block) (conflictsv1.Known, error) {
+func (c *baseFinder) recordsAt(ctx context.Context, cell conflictsv1.Cell, blocks []ancestry.Block) (conflictsv1.CellRecords, error) {
 	trees := make([]state.Tree, len(blocks))
 	for i := range blocks {
 		b, err := c.Chain.Block(ctx, blocks[i].ID)
 		if err != nil {
-			return conflictsv1.Known{}, err
+			return conflictsv1.CellRecords{}, err
 		}
 		trees[i] = c.state(b)
 	}
-	return conflictsv1.Look(ctx, cell, trees...)
+	return conflictsv1.Lookup(ctx, cell, trees...)
 }
 
 // sharedWith returns the newest blocks that cell reflects both at head and on either side.
@@ -270,7 +270,7 @@ func (c *baseFinder) authorBases(ctx context.Context) (map[object.Hash]execution
 	}
 	// If the source has changed a verdict of the merge base, the two have conflicted in some row.
 	met := false
-	err = branch.Decided(ctx, c.Chain.Account(*base), c.Chain.Account(c.source), func(_ uint64, _ object.Hash, ours, theirs []object.Run) error {
+	err = branch.EachDecidedInBoth(ctx, c.Chain.Verdicts(*base), c.Chain.Verdicts(c.source), func(_ uint64, _ object.Hash, ours, theirs []object.Run) error {
 		for _, run := range ours {
 			met = met || slices.ContainsFunc(runset.Clip(theirs, run), func(other object.Run) bool { return other.Verdict != run.Verdict })
 		}
@@ -289,7 +289,7 @@ func (c *baseFinder) authorBases(ctx context.Context) (map[object.Hash]execution
 
 // baseRows returns rows of the common state, when each side ignores the given absorbed heads. Cells on which
 // several bases disagree are listed in Apart.
-func (c *baseFinder) baseRows(ctx context.Context, keys [][]byte, without [2]map[object.Hash]bool) ([]execution.Compared, error) {
+func (c *baseFinder) baseRows(ctx context.Context, keys [][]byte, without [2]map[object.Hash]bool) ([]execution.RowVersions, error) {
 	blocks, _, err := c.mergeBases(ctx, without)
 	if err != nil {
 		return nil, err
@@ -303,8 +303,8 @@ const deepestBase = 8
 
 // rowsOf returns the rows of blocks merged with each other. A change by one of them since their own base
 // counts, and different changes by several are a conflict.
-func (c *baseFinder) rowsOf(ctx context.Context, keys [][]byte, blocks []ancestry.Block, depth int) ([]execution.Compared, error) {
-	out := make([]execution.Compared, len(keys))
+func (c *baseFinder) rowsOf(ctx context.Context, keys [][]byte, blocks []ancestry.Block, depth int) ([]execution.RowVersions, error) {
+	out := make([]execution.RowVersions, len(keys))
 	if len(keys) == 0 {
 		return out, nil
 	}
@@ -333,7 +333,7 @@ func (c *baseFinder) rowsOf(ctx context.Context, keys [][]byte, blocks []ancestr
 }
 
 // join merges the rows of one more common block into those of the others.
-func (c *baseFinder) join(ctx context.Context, keys [][]byte, out []execution.Compared, rows [][]byte, pair [2]branch.Block, depth int) error {
+func (c *baseFinder) join(ctx context.Context, keys [][]byte, out []execution.RowVersions, rows [][]byte, pair [2]branch.Block, depth int) error {
 	first, next := pair[0], pair[1]
 	differ := map[string][]int{} // row indices, grouped by their bases
 	before := map[string][]ancestry.Block{}
@@ -421,7 +421,7 @@ func (c *baseFinder) includes(ctx context.Context, side branch.Block, without ma
 	if head.IsZero() {
 		return true, nil
 	}
-	id := side.ID.String() + head.String() + ancestry.NameOf(without)
+	id := side.ID.String() + head.String() + ancestry.SetKey(without)
 	if known, ok := c.ancestors[id]; ok {
 		return known, nil
 	}

@@ -33,11 +33,11 @@ type comparison struct {
 	called         calledRows
 	open           []branch.Dispute                   // of the target
 	theirs         []branch.Dispute                   // of the source
-	passed         []conflictsv1.At                   // disputes of the source that are new to the target
+	passed         []conflictsv1.CellTx               // disputes of the source that are new to the target
 	apart          map[string]map[string]*cellHistory // by row and field
 	common         *baseFinder
-	wanted         map[conflictsv1.At][]conflictsv1.Cell // cache of remainingCells, by cell and head
-	sourceDecided  bool                                  // the source has decided disputes since the common state
+	wanted         map[conflictsv1.CellTx][]conflictsv1.Cell // cache of remainingCells, by cell and head
+	sourceDecided  bool                                      // the source has decided disputes since the common state
 }
 
 // cellHistory describes a cell that needs a base of its own.
@@ -54,11 +54,11 @@ type cellHistory struct {
 type Merger struct{}
 
 // Reconcile implements branch.Merger.
-func (Merger) Reconcile(ctx context.Context, l *branch.Ledger, m branch.Sides) (*branch.Reconciled, error) {
+func (Merger) Reconcile(ctx context.Context, l *branch.Ledger, m branch.Sides) (*branch.Reconciliation, error) {
 	nodes, target, source, mode, spans, resolving := m.Nodes, m.Target, m.Source, m.Mode, m.Spans, m.Resolving
 	r := &comparison{
 		Ledger: l, target: target, source: source, reconciler: newReconciler(l.RuntimeOf(1)),
-		apart: map[string]map[string]*cellHistory{}, common: newBaseFinder(l, nodes, target, source), wanted: map[conflictsv1.At][]conflictsv1.Cell{},
+		apart: map[string]map[string]*cellHistory{}, common: newBaseFinder(l, nodes, target, source), wanted: map[conflictsv1.CellTx][]conflictsv1.Cell{},
 	}
 	blocks, alone, err := r.common.mergeBases(ctx, [2]map[object.Hash]bool{})
 	if err != nil {
@@ -117,7 +117,7 @@ func (Merger) Reconcile(ctx context.Context, l *branch.Ledger, m branch.Sides) (
 }
 
 // compareRows compares the rows that need it, and returns the result.
-func (r *comparison) compareRows(ctx context.Context, mode object.Mode, spans []branch.Span, resolving *branch.Resolving) (*branch.Reconciled, error) {
+func (r *comparison) compareRows(ctx context.Context, mode object.Mode, spans []branch.Span, resolving *branch.ResolverSession) (*branch.Reconciliation, error) {
 	if err := r.watchCrissCross(ctx); err != nil {
 		return nil, err
 	}
@@ -142,7 +142,7 @@ func (r *comparison) compareRows(ctx context.Context, mode object.Mode, spans []
 	}
 	contested := r.reconciler.Contest(theirs)
 	compared := keysAt(keys, contested)
-	rows := make([]execution.Compared, len(contested))
+	rows := make([]execution.RowVersions, len(contested))
 	for i, row := range contested {
 		at, _ := slices.BinarySearch(doubtful, row)
 		rows[i] = base[at]
@@ -160,7 +160,7 @@ func (r *comparison) compareRows(ctx context.Context, mode object.Mode, spans []
 	if err != nil {
 		return nil, err
 	}
-	out := &branch.Reconciled{
+	out := &branch.Reconciliation{
 		Carried: r.reconciler.Carried(mode == object.ModeTheirs), Source: r.source,
 		Rulings: map[branch.TxID]*execution.Ruling{}, Disputes: map[branch.TxID][]conflictsv1.Cell{}, Said: map[conflictsv1.Cell][]branch.LeftOut{},
 	}
@@ -194,7 +194,7 @@ func (r *comparison) bringsAll(ctx context.Context, spans []branch.Span) (bool, 
 			brought += spans[i].Count
 		}
 	}
-	err = branch.Missing(ctx, r.Chain.Account(*base), r.Chain.Account(r.source), func(e branch.AccountEntry) error {
+	err = branch.EachMissing(ctx, r.Chain.Verdicts(*base), r.Chain.Verdicts(r.source), func(e branch.BatchVerdicts) error {
 		since += runset.Count(e.Runs)
 		return nil
 	})
@@ -211,7 +211,7 @@ func keysAt(keys [][]byte, indices []int) [][]byte {
 }
 
 // resolverFunc returns the function that asks the target's merge logic, or nil if it has none.
-func (r *comparison) resolverFunc(ctx context.Context, resolving *branch.Resolving, rows [][]byte) (func(int, *execution.Conflict) (execution.Resolution, bool, error), error) {
+func (r *comparison) resolverFunc(ctx context.Context, resolving *branch.ResolverSession, rows [][]byte) (func(int, *execution.Conflict) (execution.Resolution, bool, error), error) {
 	if resolving == nil {
 		return nil, nil
 	}
@@ -251,7 +251,7 @@ func (r *comparison) resolverFunc(ctx context.Context, resolving *branch.Resolvi
 // updateDisputes computes the merge's changes to the dispute records. New disputes between the sides stay
 // open, unless the merge chooses a side. A dispute of the target ends if the target now reflects its
 // transactions. The source's disputes pass to the target, as far as anything is left to decide.
-func (r *comparison) updateDisputes(ctx context.Context, keys, ours [][]byte, choosesSide bool, disputes []execution.Disputed, out *branch.Reconciled) error {
+func (r *comparison) updateDisputes(ctx context.Context, keys, ours [][]byte, choosesSide bool, disputes []execution.DisputedCell, out *branch.Reconciliation) error {
 	after, err := r.rowsAfter(keys, ours, out)
 	if err != nil {
 		return err
@@ -274,23 +274,23 @@ func (r *comparison) updateDisputes(ctx context.Context, keys, ours [][]byte, ch
 			return err
 		}
 	}
-	slices.SortFunc(out.Decided, conflictsv1.At.Compare)
-	slices.SortFunc(out.Passed, conflictsv1.At.Compare)
-	out.Decides = r.sourceDecided || len(out.Decided)+len(out.Over) > 0 || slices.ContainsFunc(out.Passed, func(p conflictsv1.At) bool {
+	slices.SortFunc(out.Decided, conflictsv1.CellTx.Compare)
+	slices.SortFunc(out.Passed, conflictsv1.CellTx.Compare)
+	out.Decides = r.sourceDecided || len(out.Decided)+len(out.Over) > 0 || slices.ContainsFunc(out.Passed, func(p conflictsv1.CellTx) bool {
 		return !slices.ContainsFunc(r.open, func(d branch.Dispute) bool { return d.Cell() == p.Cell })
 	})
 	return r.adoptDecisions(ctx, keys, out)
 }
 
 // passDispute records that a dispute continues in the given cells.
-func passDispute(out *branch.Reconciled, left branch.LeftOut, cells []conflictsv1.Cell) {
+func passDispute(out *branch.Reconciliation, left branch.LeftOut, cells []conflictsv1.Cell) {
 	for _, c := range cells {
-		out.Passed = append(out.Passed, conflictsv1.At{Cell: c, LeftOut: left})
+		out.Passed = append(out.Passed, conflictsv1.CellTx{Cell: c, LeftOut: left})
 	}
 }
 
 // rowsAfter returns the merged values of the rows with disputes, nil for absent ones.
-func (r *comparison) rowsAfter(keys, ours [][]byte, out *branch.Reconciled) (map[string][]byte, error) {
+func (r *comparison) rowsAfter(keys, ours [][]byte, out *branch.Reconciliation) (map[string][]byte, error) {
 	rows := map[string][]byte{}
 	for i, k := range keys {
 		if r.apart[string(k)] != nil {
@@ -325,18 +325,18 @@ func (r *comparison) rowsAfter(keys, ours [][]byte, out *branch.Reconciled) (map
 }
 
 // adoptDecisions finds the source's decisions that the target adopts.
-func (r *comparison) adoptDecisions(ctx context.Context, keys [][]byte, out *branch.Reconciled) error {
+func (r *comparison) adoptDecisions(ctx context.Context, keys [][]byte, out *branch.Reconciliation) error {
 	for row, cells := range r.apart {
 		for field := range cells {
 			c := conflictsv1.Cell{Key: row, Field: field}
 			if r.status(keys, c) == execution.CellDisputed {
 				continue
 			}
-			ours, err := conflictsv1.Look(ctx, c, r.common.state(r.target))
+			ours, err := conflictsv1.Lookup(ctx, c, r.common.state(r.target))
 			if err != nil {
 				return err
 			}
-			all, err := conflictsv1.Look(ctx, c, r.common.state(r.target), r.common.state(r.source))
+			all, err := conflictsv1.Lookup(ctx, c, r.common.state(r.target), r.common.state(r.source))
 			if err != nil {
 				return err
 			}

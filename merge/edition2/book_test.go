@@ -26,7 +26,7 @@ import (
 
 var histories = tier.Flag("histories", 67, "how many random histories of each kind")
 
-// TestHistories holds the product to the book: people edit, merge and decide through the door, and in the end
+// TestHistories holds the product to the book: people edit, merge and decide through the API, and in the end
 // every block is executed again.
 func TestHistories(t *testing.T) {
 	for name, opts := range map[string]book.Options{"plain": {}, "back": {Back: true}, "groups": {Groups: true}} {
@@ -223,7 +223,7 @@ func (p *product) view(head object.Hash) *book.View {
 	b, err := chain.Block(ctx, head)
 	p.must(err)
 	v := &book.View{Head: head}
-	standings, err := conflicts.Standings(ctx, chain.State(b))
+	standings, err := conflicts.Statuses(ctx, chain.State(b))
 	p.must(err)
 	for tx, s := range standings {
 		if s.Waits() {

@@ -17,8 +17,8 @@ type batchOps struct{ txs []txOps }
 // txOps holds the cell operations of a transaction that some block has applied. byRow is nil for a call.
 type txOps struct {
 	cellmerge.Tx
-	position cellmerge.Place
-	byRow    map[string][]*cellmerge.Act
+	position cellmerge.Position
+	byRow    map[string][]*cellmerge.CellOp
 }
 
 // within returns the transactions that lie in run.
@@ -78,7 +78,7 @@ func (h *history) loadBatchOps(id object.Hash) *batchOps {
 			}
 			t := txOps{Tx: id, position: place}
 			if ops != nil {
-				t.byRow = cellOpsOf(cellmerge.Act{Tx: id, Place: place, Whole: groupHash(id, batch, ops), Chooses: batch.ByMerge() && h.origins.choosing[place.Block]}, ops, isWanted)
+				t.byRow = cellOpsOf(cellmerge.CellOp{Tx: id, Place: place, Whole: groupHash(id, batch, ops), Chooses: batch.ByMerge() && h.origins.choosing[place.Block]}, ops, isWanted)
 			}
 			out.txs = append(out.txs, t)
 		})
@@ -88,23 +88,23 @@ func (h *history) loadBatchOps(id object.Hash) *batchOps {
 
 // cellOpsOf converts the table operations that pass keep into cell operations, by row: one on the row's
 // existence, and one per field. like is the template for their common fields.
-func cellOpsOf(like cellmerge.Act, ops []operation.Op, keep func(operation.Op) bool) map[string][]*cellmerge.Act {
+func cellOpsOf(like cellmerge.CellOp, ops []operation.Op, keep func(operation.Op) bool) map[string][]*cellmerge.CellOp {
 	kinds := [...]cellmerge.Kind{operation.Incr: cellmerge.Add, operation.Append: cellmerge.Append, operation.Remove: cellmerge.Remove, operation.Define: cellmerge.Write}
-	byRow := map[string][]*cellmerge.Act{}
+	byRow := map[string][]*cellmerge.CellOp{}
 	for _, op := range ops {
 		if !keep(op) {
 			continue
 		}
 		like.Exact, like.Replaces = op.Flags&operation.Exact != 0, op.Code == operation.Replace
 		like.Makes = op.Code != operation.Del && makesRow(&op)
-		cellOps := make([]cellmerge.Act, 1+len(op.Fields))
+		cellOps := make([]cellmerge.CellOp, 1+len(op.Fields))
 		for i := range cellOps {
 			like.Place.Number++
 			cellOps[i] = like
 			if i > 0 {
 				cellOps[i].Field, cellOps[i].Kind, cellOps[i].Value = op.Fields[i-1].Name, kinds[op.Code], nilIfAbsent(op.Fields[i-1].Value)
 			} else if op.Code != operation.Del {
-				cellOps[i].Value = cellmerge.There()
+				cellOps[i].Value = cellmerge.Present()
 			}
 			byRow[string(op.Key)] = append(byRow[string(op.Key)], &cellOps[i])
 		}

@@ -21,7 +21,7 @@ func (h *history) convertEdition1(b *blockView) {
 		return
 	}
 	b.converted = map[string]cellmerge.Row{}
-	var parts []conflictsv1.At
+	var parts []conflictsv1.CellTx
 	rows := map[string]bool{}
 	for _, d := range list {
 		for _, left := range d.Left {
@@ -29,7 +29,7 @@ func (h *history) convertEdition1(b *blockView) {
 			if verdict, _ := h.verdict(b, tx); verdict == object.VerdictExcluded {
 				h.convertExcluded(b, d.Cell(), tx)
 			} else if !left.Head.IsZero() {
-				parts, rows[string(d.Key)] = append(parts, conflictsv1.At{Cell: d.Cell(), LeftOut: left}), true
+				parts, rows[string(d.Key)] = append(parts, conflictsv1.CellTx{Cell: d.Cell(), LeftOut: left}), true
 			}
 		}
 	}
@@ -55,7 +55,7 @@ func (h *history) convertExcluded(b *blockView, cell conflictsv1.Cell, tx cellme
 	}
 	ops, _ := h.operations(tx)
 	isSingle := len(ops) == 1 && ops[0].Flags&operation.Exact == 0
-	b.statuses[tx] = conflicts.Standing{IsAbsent: true, EndsByEdit: isSingle, Row: cell.Key, Field: cell.Field}
+	b.statuses[tx] = conflicts.Status{IsAbsent: true, EndsByEdit: isSingle, Row: cell.Key, Field: cell.Field}
 }
 
 // convertPartial lists head's value in the cell, unless b has overwritten it. Edition 1 does not record the
@@ -75,7 +75,7 @@ func (h *history) convertPartial(b *blockView, cell conflictsv1.Cell, tx cellmer
 		other.By = by
 	}
 	own := h.opsOnCell(b.ID, head, cell)
-	replaces := func(a *cellmerge.Act) bool { return a.Kind == cellmerge.Write && h.Saw(a.Tx, other.By) }
+	replaces := func(a *cellmerge.CellOp) bool { return a.Kind == cellmerge.Write && h.Saw(a.Tx, other.By) }
 	if cell.Field != cellmerge.Existence && slices.ContainsFunc(own, replaces) {
 		return
 	}
@@ -94,20 +94,20 @@ func (h *history) convertPartial(b *blockView, cell conflictsv1.Cell, tx cellmer
 }
 
 // opsOnCell returns the operations on cell that the block in has and notIn lacks, latest first.
-func (h *history) opsOnCell(in, notIn cellmerge.Block, cell conflictsv1.Cell) []*cellmerge.Act {
-	cellOps := slices.DeleteFunc(slices.Clone(h.Only(in, notIn, cell.Key)), func(a *cellmerge.Act) bool { return a.Field != cell.Field })
-	slices.SortFunc(cellOps, func(a, b *cellmerge.Act) int { return b.Place.Compare(a.Place) })
+func (h *history) opsOnCell(in, notIn cellmerge.Block, cell conflictsv1.Cell) []*cellmerge.CellOp {
+	cellOps := slices.DeleteFunc(slices.Clone(h.Only(in, notIn, cell.Key)), func(a *cellmerge.CellOp) bool { return a.Field != cell.Field })
+	slices.SortFunc(cellOps, func(a, b *cellmerge.CellOp) int { return b.Place.Compare(a.Place) })
 	return cellOps
 }
 
 // writerOf returns the transaction to which the value v is attributed, given the operations on its cell,
 // latest first: the latest write of v, else the latest write, else the latest operation. It is zero if there
 // are none.
-func writerOf(cellOps []*cellmerge.Act, v []byte) cellmerge.Tx {
-	for _, fits := range [...]func(*cellmerge.Act) bool{
-		func(a *cellmerge.Act) bool { return a.Kind == cellmerge.Write && value.Equal(a.Value, v) },
-		func(a *cellmerge.Act) bool { return a.Kind == cellmerge.Write },
-		func(*cellmerge.Act) bool { return true },
+func writerOf(cellOps []*cellmerge.CellOp, v []byte) cellmerge.Tx {
+	for _, fits := range [...]func(*cellmerge.CellOp) bool{
+		func(a *cellmerge.CellOp) bool { return a.Kind == cellmerge.Write && value.Equal(a.Value, v) },
+		func(a *cellmerge.CellOp) bool { return a.Kind == cellmerge.Write },
+		func(*cellmerge.CellOp) bool { return true },
 	} {
 		if at := slices.IndexFunc(cellOps, fits); at >= 0 {
 			return cellOps[at].Tx

@@ -37,7 +37,7 @@ func diverge(t *testing.T, ours, theirs string) (*product, branch.Sides) {
 	repotest.Checkout(t, p.r, "master")
 	target := commit(ours)
 	return p, branch.Sides{
-		Next:   branch.Next{Parent: &target, Absorbed: &source, Now: target.TimeMillis + 1},
+		Next:   branch.NextBlock{Parent: &target, Absorbed: &source, Now: target.TimeMillis + 1},
 		Target: target, Source: source, Nodes: p.ledger.Objects, Directory: p.ledger.Directory,
 	}
 }
@@ -102,7 +102,7 @@ func TestAnswerOfMergeLogicHasToFitItsColumn(t *testing.T) {
 		"an integer": {value.AppendInt(nil, 3), nil},
 		"a text":     {value.AppendText(nil, "three"), execution.ErrResolver},
 	} {
-		sides.Resolving = &branch.Resolving{Logic: test.answer}
+		sides.Resolving = &branch.ResolverSession{Logic: test.answer}
 		_, err := edition2.Merger{}.Reconcile(t.Context(), p.ledger, sides)
 		if !errors.Is(err, test.want) {
 			t.Errorf("%s: got %v, want %v", name, err, test.want)

@@ -40,17 +40,17 @@ type history struct {
 type blockView struct {
 	branch.Block
 	state       state.Tree
-	verdictTree branch.Account
+	verdictTree branch.VerdictTree
 	verdicts    map[object.Hash][]object.Run
 	rows        map[string][]byte // shown values
-	statuses    map[cellmerge.Tx]conflicts.Standing
+	statuses    map[cellmerge.Tx]conflicts.Status
 	anyOpen     bool
 	converted   map[string]cellmerge.Row // open conflicts of edition 1; see convertEdition1
 }
 
 // difference holds the cell operations, by row, and the latest call that one block has and another lacks.
 type difference struct {
-	ops  map[string][]*cellmerge.Act
+	ops  map[string][]*cellmerge.CellOp
 	call cellmerge.Tx
 }
 
@@ -107,10 +107,10 @@ func (h *history) view(id object.Hash) *blockView {
 	if b.verdicts != nil {
 		return b
 	}
-	b.state, b.verdictTree = state.New(h.nodes, b.Header.State), branch.Account{Tree: state.New(h.nodes, b.Header.Account)}
+	b.state, b.verdictTree = state.New(h.nodes, b.Header.State), branch.VerdictTree{Tree: state.New(h.nodes, b.Header.Account)}
 	b.verdicts, b.rows = map[object.Hash][]object.Run{}, map[string][]byte{}
 	var err error
-	b.statuses, err = conflicts.Standings(h.ctx, b.state)
+	b.statuses, err = conflicts.Statuses(h.ctx, b.state)
 	h.fail(err)
 	b.anyOpen, err = conflicts.AnyOpen(h.ctx, b.state)
 	h.fail(err)
@@ -226,7 +226,7 @@ func (h *history) Bases(a, b cellmerge.Block) []cellmerge.Block {
 }
 
 // Only implements cellmerge.History.
-func (h *history) Only(in, notIn cellmerge.Block, row string) []*cellmerge.Act {
+func (h *history) Only(in, notIn cellmerge.Block, row string) []*cellmerge.CellOp {
 	return h.difference(in, notIn).ops[row]
 }
 
@@ -236,10 +236,10 @@ func (h *history) difference(in, notIn cellmerge.Block) *difference {
 	if d := h.diffs[[2]cellmerge.Block{in, notIn}]; d != nil {
 		return d
 	}
-	d := &difference{ops: map[string][]*cellmerge.Act{}}
+	d := &difference{ops: map[string][]*cellmerge.CellOp{}}
 	h.diffs[[2]cellmerge.Block{in, notIn}] = d
 	a, b := h.view(in), h.view(notIn)
-	var last cellmerge.Place
+	var last cellmerge.Position
 	add := func(batch object.Hash, run object.Run) {
 		for _, t := range h.loadBatchOps(batch).within(run) {
 			if a.statuses[t.Tx].IsAbsent {
@@ -253,7 +253,7 @@ func (h *history) difference(in, notIn cellmerge.Block) *difference {
 			}
 		}
 	}
-	h.fail(branch.Missing(h.ctx, b.verdictTree, a.verdictTree, func(e branch.AccountEntry) error {
+	h.fail(branch.EachMissing(h.ctx, b.verdictTree, a.verdictTree, func(e branch.BatchVerdicts) error {
 		for _, run := range e.Runs {
 			if run.Verdict != object.VerdictDropped {
 				add(e.Batch, run)

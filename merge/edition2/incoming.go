@@ -55,7 +55,7 @@ type touchedRow struct {
 // decided them.
 func (p *planner) findIncoming() []branch.Span {
 	needed := map[object.Hash][]object.Run{}
-	p.fail(branch.Missing(p.ctx, p.ours.verdictTree, p.theirs.verdictTree, func(e branch.AccountEntry) error {
+	p.fail(branch.EachMissing(p.ctx, p.ours.verdictTree, p.theirs.verdictTree, func(e branch.BatchVerdicts) error {
 		needed[e.Batch] = e.Runs
 		p.undecidedCount += runset.Count(e.Runs)
 		return nil
@@ -122,7 +122,7 @@ func (p *planner) decidedBy(b branch.Block, e *object.Entry, wanted []object.Run
 
 // readIncoming loads the transactions of spans into p.txs, and their rows into p.touched.
 func (p *planner) readIncoming(spans []branch.Span) {
-	count := min(branch.CountOf(spans), branch.StageTransactions)
+	count := min(branch.CountTransactions(spans), branch.StageTransactions)
 	p.txs, p.touched = make([]incomingTx, 0, count), make(map[string]*touchedRow, count)
 	var rows []touchedRow
 	var lists []*touchedRow

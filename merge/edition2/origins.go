@@ -29,7 +29,7 @@ type originIndex struct {
 // originRun is a run of transactions that a block has applied other than by a merge.
 type originRun struct {
 	object.Run
-	position cellmerge.Place // of the first transaction; Number counts transactions, not cell operations
+	position cellmerge.Position // of the first transaction; Number counts transactions, not cell operations
 }
 
 // cellOpBits is the number of low bits in a position's Number that count the cell operations of one
@@ -86,7 +86,7 @@ func (h *history) indexBlock(b branch.Block) error {
 			h.origins.choosing[b.ID] = true
 		}
 	}
-	pos := cellmerge.Place{TimeMillis: b.TimeMillis, Block: b.ID}
+	pos := cellmerge.Position{TimeMillis: b.TimeMillis, Block: b.ID}
 	for _, e := range body.Entries {
 		for _, run := range e.Runs {
 			if !merges[e.Order] && run.Verdict.Applied() {
@@ -99,21 +99,21 @@ func (h *history) indexBlock(b branch.Block) error {
 }
 
 // positionOf returns the position of the transaction with the given index, and whether the run contains it.
-func (r *originRun) positionOf(index uint64) (cellmerge.Place, bool) {
+func (r *originRun) positionOf(index uint64) (cellmerge.Position, bool) {
 	pos := r.position
 	pos.Number = (pos.Number + index - r.First) << cellOpBits
 	return pos, index >= r.First && index < runset.End(r.Run)
 }
 
 // origin returns the position at which tx was first applied, and whether it ever was.
-func (h *history) origin(tx cellmerge.Tx) (first cellmerge.Place, is bool) {
+func (h *history) origin(tx cellmerge.Tx) (first cellmerge.Position, is bool) {
 	h.indexBackTo(h.header(h.batch(tx.Batch).Mark.Block).TimeMillis)
 	for _, run := range slices.Backward(h.origins.runs[tx.Batch]) {
 		if pos, in := run.positionOf(tx.Index); in {
 			return pos, true
 		}
 	}
-	return cellmerge.Place{}, false
+	return cellmerge.Position{}, false
 }
 
 // Before implements cellmerge.History.

@@ -177,7 +177,7 @@ func (p *planner) descendantsOfBase() map[object.Hash]bool {
 		return nil
 	}
 	base, since := p.common[0].ID, uint64(0)
-	p.fail(branch.Missing(p.ctx, p.view(base).verdictTree, p.theirs.verdictTree, func(e branch.AccountEntry) error {
+	p.fail(branch.EachMissing(p.ctx, p.view(base).verdictTree, p.theirs.verdictTree, func(e branch.BatchVerdicts) error {
 		since += runset.Count(e.Runs)
 		return nil
 	}))
@@ -205,7 +205,7 @@ func (row *touchedRow) applyIfPlain(op *operation.Op) bool {
 	for i := range op.Fields {
 		f := &op.Fields[i]
 		switch now, _ := fields.Lookup(row.now, f.Name); {
-		case op.Code == operation.Incr && !fieldeffect.AddsTo(true, now):
+		case op.Code == operation.Incr && !fieldeffect.CanAdd(true, now):
 			return false
 		case op.Code.IsFieldwise() && !operation.SeenMatches(f.Seen, now):
 			return false

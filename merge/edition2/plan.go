@@ -52,8 +52,8 @@ type planner struct {
 	ours, theirs *blockView
 	common       []ancestry.Block               // merge bases
 	sourceOnly   map[object.Hash]ancestry.Block // blocks that only the source has
-	conflicts    *conflicts.Book                // starts as the target's, and ends as the result's
-	found        *branch.Reconciled
+	conflicts    *conflicts.Set                 // starts as the target's, and ends as the result's
+	found        *branch.Reconciliation
 
 	txs            []incomingTx
 	undecidedCount uint64 // number of txs without a verdict on the target
@@ -63,7 +63,7 @@ type planner struct {
 	sortedRows     []*touchedRow
 	contested      map[string]bool
 
-	decided   []cellmerge.Decided
+	decided   []cellmerge.DecidedTx
 	decisions map[cellmerge.Tx]cellmerge.Decision
 	undone    map[cellmerge.Tx][]string // given up but in effect on the target, with their rows
 	kept      map[cellmerge.Tx]bool     // given up but impossible to undo
@@ -74,7 +74,7 @@ type planner struct {
 }
 
 // Reconcile implements branch.Merger.
-func (Merger) Reconcile(ctx context.Context, l *branch.Ledger, m branch.Sides) (*branch.Reconciled, error) {
+func (Merger) Reconcile(ctx context.Context, l *branch.Ledger, m branch.Sides) (*branch.Reconciliation, error) {
 	p, err := newPlanner(ctx, l, m)
 	if err != nil {
 		return nil, err
@@ -108,7 +108,7 @@ func (Merger) Reconcile(ctx context.Context, l *branch.Ledger, m branch.Sides) (
 func newPlanner(ctx context.Context, l *branch.Ledger, m branch.Sides) (*planner, error) {
 	p := &planner{
 		history: newHistory(ctx, l, m.Nodes, m.Target, m.Source), Sides: m, contested: map[string]bool{}, kept: map[cellmerge.Tx]bool{},
-		found: &branch.Reconciled{Source: m.Source, Rulings: map[branch.TxID]*execution.Ruling{}},
+		found: &branch.Reconciliation{Source: m.Source, Rulings: map[branch.TxID]*execution.Ruling{}},
 	}
 	p.ours, p.theirs = p.view(m.Target.ID), p.view(m.Source.ID)
 	var err error
@@ -128,7 +128,7 @@ func (p *planner) choosesSide() bool { return p.Mode == object.ModeOurs || p.Mod
 // needsRuling reports whether cellmerge determines the effects of t. In a replay, a transaction that does not
 // wait or was never applied anywhere runs by its preconditions instead.
 func (p *planner) needsRuling(t *incomingTx) bool {
-	return t.ops != nil && (!p.isReplay() || p.merge.Insisted[t.Tx])
+	return t.ops != nil && (!p.isReplay() || p.merge.Forced[t.Tx])
 }
 
 // contestWaiting marks the rows of the waiting transactions that a replay names.
@@ -157,7 +157,7 @@ func (p *planner) findDecided() {
 		if ours.Round+theirs.Round == 0 || ours.Decision == theirs.Decision && ours.IsAbsent == theirs.IsAbsent {
 			continue
 		}
-		d := cellmerge.Decided{Incoming: cellmerge.Incoming{Tx: tx}, Ours: ours.Decision, Theirs: theirs.Decision}
+		d := cellmerge.DecidedTx{IncomingTx: cellmerge.IncomingTx{Tx: tx}, Ours: ours.Decision, Theirs: theirs.Decision}
 		if has := p.Has(p.ours.ID, tx); has != p.Has(p.theirs.ID, tx) {
 			ops, isCall := p.operations(tx)
 			p.kept[tx] = isCall && has // a call cannot be undone
@@ -175,7 +175,7 @@ func (p *planner) mergeContested(t *trial) {
 	t.mustRestart, t.late, t.refusals = false, nil, map[cellmerge.Tx]*object.Exclusion{}
 	t.byRow, t.byTx = p.spreadContested(), map[cellmerge.Tx]*incomingTx{}
 	p.resetMerge()
-	var all []cellmerge.Incoming
+	var all []cellmerge.IncomingTx
 	for i := range p.txs {
 		in := &p.txs[i]
 		switch {
@@ -185,7 +185,7 @@ func (p *planner) mergeContested(t *trial) {
 		case p.merge.Left[in.Tx] || p.isInherited(in) || p.hasOriginal(in):
 		case in.ops != nil || t.includesPlain:
 			t.byTx[in.Tx] = in
-			all = append(all, cellmerge.Incoming{Tx: in.Tx})
+			all = append(all, cellmerge.IncomingTx{Tx: in.Tx})
 			if p.needsRuling(in) {
 				all[len(all)-1].Rows = in.rowKeys()
 			}
@@ -195,11 +195,11 @@ func (p *planner) mergeContested(t *trial) {
 		return
 	}
 
-	p.waiting = p.merge.Hold(all, t)
+	p.waiting = p.merge.FindBlocked(all, t)
 	// --theirs forces the transactions that only conflicts block. That may unblock or block others.
 	for p.Mode == object.ModeTheirs && !t.mustRestart && p.forceBlocked(t) {
 		t.late = nil
-		p.waiting = p.merge.Hold(all, t)
+		p.waiting = p.merge.FindBlocked(all, t)
 	}
 }
 
@@ -218,7 +218,7 @@ func (p *planner) resetMerge() {
 	p.setWantedRows(maps.Clone(p.contested))
 	p.resolver = &resolver{planner: p, answers: map[[2]string]answer{}, resolved: map[string][]string{}}
 	p.merge = &cellmerge.Merge{
-		History: p, Ours: p.ours.ID, Theirs: p.theirs.ID, Join: p.resolver.join, Left: map[cellmerge.Tx]bool{}, Insisted: map[cellmerge.Tx]bool{},
+		History: p, Ours: p.ours.ID, Theirs: p.theirs.ID, Join: p.resolver.join, Left: map[cellmerge.Tx]bool{}, Forced: map[cellmerge.Tx]bool{},
 		OnListJoin: p.OnListJoin,
 	}
 	if rows := slices.Sorted(maps.Keys(p.contested)); len(rows) > 0 {
@@ -227,10 +227,10 @@ func (p *planner) resetMerge() {
 		}
 	}
 
-	p.decisions, p.undone = p.merge.Agree(p.decided), map[cellmerge.Tx][]string{}
+	p.decisions, p.undone = p.merge.MergeDecisions(p.decided), map[cellmerge.Tx][]string{}
 	for _, d := range p.decided {
 		if p.kept[d.Tx] {
-			p.merge.Leave(d.Tx, d.Rows, false)
+			p.merge.SetExcluded(d.Tx, d.Rows, false)
 		} else if p.merge.Left[d.Tx] && p.Has(p.ours.ID, d.Tx) {
 			p.undone[d.Tx] = d.Rows
 		}
@@ -238,10 +238,10 @@ func (p *planner) resetMerge() {
 	if !p.isReplay() {
 		return
 	}
-	p.merge.Done = map[string][]*cellmerge.Act{}
+	p.merge.Done = map[string][]*cellmerge.CellOp{}
 	for i := range p.txs {
 		if t := &p.txs[i]; t.ops != nil && p.hasWaited(t) {
-			p.merge.Insisted[t.Tx] = true
+			p.merge.Forced[t.Tx] = true
 			for _, done := range p.loadBatchOps(t.Batch).within(object.Run{First: t.Index, Count: 1}) {
 				for row, cellOps := range done.byRow {
 					p.merge.Done[row] = append(p.merge.Done[row], cellOps...)
@@ -255,13 +255,13 @@ func (p *planner) resetMerge() {
 // new ones. If so, all waiting transactions get another try.
 func (p *planner) forceBlocked(t *trial) (more bool) {
 	for tx := range p.waiting {
-		if p.isInConflict(t, tx) && !p.merge.Insisted[tx] {
-			p.merge.Insisted[tx], more = true, true
+		if p.isInConflict(t, tx) && !p.merge.Forced[tx] {
+			p.merge.Forced[tx], more = true, true
 		}
 	}
 	for tx := range p.waiting {
 		if more {
-			p.merge.Leave(tx, t.byTx[tx].rowKeys(), false)
+			p.merge.SetExcluded(tx, t.byTx[tx].rowKeys(), false)
 		}
 	}
 	return more

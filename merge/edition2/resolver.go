@@ -31,7 +31,7 @@ type answer struct {
 }
 
 // join implements cellmerge.Merge.Join.
-func (r *resolver) join(c cellmerge.Clash) ([]byte, bool) {
+func (r *resolver) join(c cellmerge.Conflict) ([]byte, bool) {
 	kind, name, tuple, err := key.Split([]byte(c.Row))
 	if r.fail(err) {
 		return nil, false
@@ -70,7 +70,7 @@ func (r *resolver) join(c cellmerge.Clash) ([]byte, bool) {
 
 // hasException reports whether the base or a side of c holds an exception: a value that does not fit the
 // column's type.
-func hasException(schemaRow []byte, c cellmerge.Clash) bool {
+func hasException(schemaRow []byte, c cellmerge.Conflict) bool {
 	schema, err := table.ParseSchema(schemaRow)
 	if err != nil {
 		return false

@@ -87,7 +87,7 @@ func (p *planner) cellExclusion(in *incomingTx, row, field string) *object.Exclu
 		x.Reason, x.Found = object.ReasonRowChanged, rowcodec.VersionOf(shown)
 	default:
 		v, _ := rowcodec.Lookup(shown, field)
-		x.Found = operation.Found(v)
+		x.Found = operation.SeenHash(v)
 	}
 	isOnRow := func(op operation.Op) bool { return string(op.Key) == row }
 	at := slices.IndexFunc(in.ops, func(op operation.Op) bool { return isOnRow(op) && slices.Contains(op.Names(), x.Field) })
@@ -101,14 +101,14 @@ func (p *planner) cellExclusion(in *incomingTx, row, field string) *object.Exclu
 // addChoices adds the choices in row that the merge's author has to sign: the values of forced transactions
 // and, with --ours or --theirs, that side's value wherever the two sides show different ones. Conflicts
 // between third parties stay open.
-func (p *planner) addChoices(row string, merged *cellmerge.Merged) {
+func (p *planner) addChoices(row string, merged *cellmerge.RowResult) {
 	chosen := map[string][]byte{}
 	for field, cell := range merged.Open {
-		if slices.Contains(merged.Insisted, field) {
+		if slices.Contains(merged.Forced, field) {
 			chosen[field] = cell.Shown()
 		} else if p.choosesSide() {
-			ours, isOurs := merged.Of(0, field)
-			theirs, isTheirs := merged.Of(1, field)
+			ours, isOurs := merged.SideValue(0, field)
+			theirs, isTheirs := merged.SideValue(1, field)
 			if isOurs && isTheirs && !value.Equal(ours, theirs) {
 				chosen[field] = map[object.Mode][]byte{object.ModeOurs: ours, object.ModeTheirs: theirs}[p.Mode]
 			}
@@ -139,22 +139,22 @@ func (p *planner) addChoices(row string, merged *cellmerge.Merged) {
 func (p *planner) recordStatuses(t *trial) {
 	all := maps.Clone(p.theirs.statuses)
 	maps.Copy(all, p.ours.statuses)
-	for _, tx := range slices.Concat(sortedTxs(all), sortedTxs(p.merge.Left), sortedTxs(p.merge.Insisted)) {
+	for _, tx := range slices.Concat(sortedTxs(all), sortedTxs(p.merge.Left), sortedTxs(p.merge.Forced)) {
 		s := all[tx]
 		if d, is := p.decisions[tx]; is {
 			s.Decision = d
 		}
 		isNowhere := p.ours.statuses[tx].IsAbsent && !p.Has(p.theirs.ID, tx) || p.theirs.statuses[tx].IsAbsent && !p.Has(p.ours.ID, tx)
 		s.IsAbsent = isNowhere || p.merge.Left[tx]
-		p.conflicts.SetStanding(tx, p.completeStatus(t, tx, s))
+		p.conflicts.SetStatus(tx, p.completeStatus(t, tx, s))
 	}
 }
 
 // completeStatus adds to s the cell that blocks tx in this merge, and the decision of the merge's author, if
 // any.
-func (p *planner) completeStatus(t *trial, tx cellmerge.Tx, s conflicts.Standing) conflicts.Standing {
+func (p *planner) completeStatus(t *trial, tx cellmerge.Tx, s conflicts.Status) conflicts.Status {
 	if _, waits := p.waiting[tx]; !waits {
-		if p.merge.Insisted[tx] {
+		if p.merge.Forced[tx] {
 			s.Decision, s.IsAbsent = s.Next(cellmerge.Done), false
 		}
 		return s
@@ -201,7 +201,7 @@ func (p *planner) orderSpans(t *trial) {
 }
 
 func (p *planner) isGivenUp(tx cellmerge.Tx) bool {
-	s := p.conflicts.Standing(tx)
+	s := p.conflicts.Status(tx)
 	return s.IsAbsent && s.Said == cellmerge.GivenUp
 }
 
@@ -216,7 +216,7 @@ func (p *planner) addTx(in *incomingTx) {
 			return
 		}
 	}
-	isIdle := !waits && !s.Again && ruling != nil && len(ruling.Effects) == 0 && !p.merge.Insisted[in.Tx]
+	isIdle := !waits && !s.Again && ruling != nil && len(ruling.Effects) == 0 && !p.merge.Forced[in.Tx]
 	switch excludedThere := s.Merged && in.span.Verdict == object.VerdictExcluded; {
 	case s.Merged && in.span.Verdict == object.VerdictDropped:
 		s.Decided, s.Verdict = true, object.VerdictDropped

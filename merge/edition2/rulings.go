@@ -22,7 +22,7 @@ import (
 type rowSplit struct {
 	key      string
 	from, to []byte // row before and after the merge; nil if absent
-	merged   *cellmerge.Merged
+	merged   *cellmerge.RowResult
 	txs      []*incomingTx // the merge's transactions on the row, in order
 	shares   map[*incomingTx]*execution.Effect
 	// rest is the part that no transaction accounts for, or nil. It is applied before all transactions.
@@ -164,7 +164,7 @@ func applyAdditions(v []byte, steps []step) ([]byte, bool) {
 			continue
 		}
 		var fits bool
-		if v, fits = cellmerge.Plus(v, steps[i].effect); !fits {
+		if v, fits = cellmerge.ApplyAddition(v, steps[i].effect); !fits {
 			return nil, false
 		}
 	}
@@ -186,7 +186,7 @@ func undoAdditions(v, guess []byte, steps []step) ([]byte, bool) {
 		if err != nil {
 			return nil, false
 		}
-		before, _ = cellmerge.Plus(before, execution.FieldEffect{Kind: execution.FieldIncr, Value: negated})
+		before, _ = cellmerge.ApplyAddition(before, execution.FieldEffect{Kind: execution.FieldIncr, Value: negated})
 	}
 	sum, fits := applyAdditions(before, steps)
 	return before, fits && value.Same(sum, v)
@@ -246,7 +246,7 @@ func (s *rowSplit) consistentSteps(name string, now []byte, steps []step) (out [
 		if !x.adds() && !isListed && operation.SeenMatches(x.seen, now) {
 			now, out = nilIfAbsent(x.effect.Value), append(out, x)
 		} else if x.adds() {
-			if sum, fits := cellmerge.Plus(now, x.effect); fits {
+			if sum, fits := cellmerge.ApplyAddition(now, x.effect); fits {
 				now, out = sum, append(out, x)
 			}
 		}
@@ -262,7 +262,7 @@ func (s *rowSplit) assignSteps(now []byte, steps []step) {
 		var effects []execution.FieldEffect
 		for ; len(steps) > 0 && steps[0].tx == t; steps = steps[1:] {
 			if effects = append(effects, steps[0].effect); steps[0].adds() {
-				now, _ = cellmerge.Plus(now, steps[0].effect)
+				now, _ = cellmerge.ApplyAddition(now, steps[0].effect)
 			} else {
 				now, onlyAdds = nilIfAbsent(steps[0].effect.Value), false
 			}

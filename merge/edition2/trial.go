@@ -41,7 +41,7 @@ func (t *trial) All() (refused []cellmerge.Tx) {
 	if t.mustRestart || t.err != nil {
 		return nil
 	}
-	t.overlay = branch.NewOverlay(t.ctx, t.ledger.Runtime, t.ours.state).In(t.Next)
+	t.overlay = branch.NewOverlay(t.ctx, t.ledger.Runtime, t.ours.state).WithBlock(t.Next)
 	clear(t.found.Rulings)
 	if t.runRest(t.makeRulings()); t.mustRestart {
 		return nil
@@ -105,7 +105,7 @@ const restRows = 64
 // runRest applies the effects that no transaction accounts for, subject to the rules of their tables.
 func (t *trial) runRest(effects []execution.Effect) {
 	t.rest = map[string]state.Edit{}
-	t.overlay.By([object.PublicSize]byte{}, t.Directory)
+	t.overlay.WithAuthor([object.PublicSize]byte{}, t.Directory)
 	for queue := slices.Collect(slices.Chunk(effects, restRows)); len(queue) > 0 && t.err == nil && !t.mustRestart; queue = queue[1:] {
 		part, chunk := queue[0], object.NewChunkBuilder()
 		err := t.ledger.Runtime.ForceEffects(part, chunk)
@@ -162,7 +162,7 @@ func (t *trial) run(in *incomingTx, keep bool) bool {
 	}
 	span := *in.span
 	span.Reconciled, span.Resolving = t.found, t.Resolving
-	out, err := t.overlay.By(span.Batch.Author.Key, t.Directory).Run(&span, in.Index, in.tx, in.dict, keep)
+	out, err := t.overlay.WithAuthor(span.Batch.Author.Key, t.Directory).Run(&span, in.Index, in.tx, in.dict, keep)
 	switch {
 	case errors.Is(err, table.ErrNoRow):
 		t.refusals[in.Tx] = &object.Exclusion{Reason: object.ReasonRowGone, Key: in.ops[0].Key}
@@ -180,7 +180,7 @@ var errEdited = errors.New("edited")
 // checkColumnDrop returns an exclusion if the transaction drops a column in which the target has changed
 // values since the merge base, and nil otherwise.
 func (t *trial) checkColumnDrop(in *incomingTx) *object.Exclusion {
-	if len(t.common) == 0 || t.merge.Insisted[in.Tx] {
+	if len(t.common) == 0 || t.merge.Forced[in.Tx] {
 		return nil
 	}
 	for i, op := range in.ops {
@@ -199,7 +199,7 @@ func (t *trial) checkColumnDrop(in *incomingTx) *object.Exclusion {
 			})
 			ours, _ := rowcodec.Lookup(t.shownRow(t.ours, string(op.Key)), f.Name)
 			if _, isToo := table.DroppedColumn(f.Name, ours); errors.Is(err, errEdited) && !isToo {
-				return &object.Exclusion{Reason: object.ReasonFieldChanged, Op: uint64(i), Key: op.Key, Field: f.Name, Found: operation.Found(ours)}
+				return &object.Exclusion{Reason: object.ReasonFieldChanged, Op: uint64(i), Key: op.Key, Field: f.Name, Found: operation.SeenHash(ours)}
 			}
 			if !errors.Is(err, errEdited) {
 				t.fail(err)
@@ -211,7 +211,7 @@ func (t *trial) checkColumnDrop(in *incomingTx) *object.Exclusion {
 
 // Might implements cellmerge.Trial. A transaction that only adds is tried directly, without merging its rows.
 // Otherwise a thousand overdrafts of one account would merge that row a thousand times.
-func (t *trial) Might(id cellmerge.Incoming) bool {
+func (t *trial) Might(id cellmerge.IncomingTx) bool {
 	in := t.byTx[id.Tx]
 	if t.mustRestart || t.err != nil {
 		return false
@@ -227,7 +227,7 @@ func (t *trial) Might(id cellmerge.Incoming) bool {
 }
 
 // Late implements cellmerge.Trial.
-func (t *trial) Late(id cellmerge.Incoming, before []*cellmerge.Merged) bool {
+func (t *trial) Late(id cellmerge.IncomingTx, before []*cellmerge.RowResult) bool {
 	in := t.byTx[id.Tx]
 	if t.mustRestart || t.err != nil {
 		return false

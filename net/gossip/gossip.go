@@ -32,13 +32,13 @@ var (
 )
 
 // Verdict is the receiver's assessment of a message.
-type Worth int
+type Verdict int
 
 // The possible values of Worth.
 const (
-	Stale  Worth = iota // known or not usable yet; not forwarded
-	Useful              // forwarded
-	Bad                 // invalid; counts against the sender
+	Stale  Verdict = iota // known or not usable yet; not forwarded
+	Useful                // forwarded
+	Bad                   // invalid; counts against the sender
 )
 
 // Handler handles messages and requests of members. Its methods are called concurrently. They must
@@ -47,7 +47,7 @@ type Handler interface {
 	// Receive handles a message to this node or to all members. from is the member that has sent or
 	// forwarded it, and Bad counts against that one. No other message of that member is read until
 	// Receive returns. The handler may keep the message but not change it.
-	Receive(from peer.ID, message []byte) Worth
+	Receive(from peer.ID, message []byte) Verdict
 	// Answer answers a request. The sender gets the text of an error.
 	Answer(ctx context.Context, from peer.ID, request []byte) ([]byte, error)
 }
@@ -162,7 +162,7 @@ func (n *Net) SetMembers(now []Member) {
 		}
 		m := n.newMember(is)
 		n.members[is.ID] = m
-		n.host.Keep(is.ID, n.name)
+		n.host.Protect(is.ID, n.name)
 		n.running.Go(m.run)
 	}
 	var out []*member
@@ -181,8 +181,8 @@ func (n *Net) SetMembers(now []Member) {
 // disconnect disconnects a removed member.
 func (n *Net) disconnect(m *member) {
 	m.leave()
-	n.topic.Forget(m.id)
-	if n.host.Release(m.id, n.name) {
+	n.topic.RemovePeer(m.id)
+	if n.host.Unprotect(m.id, n.name) {
 		return // it is a member of another network
 	}
 	if err := n.host.Disconnect(m.id); err != nil {

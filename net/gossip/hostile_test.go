@@ -49,7 +49,7 @@ func TestFloodsAreBounded(t *testing.T) {
 	limits := Limits{QueueBytes: 4 << 20}
 	victim, flooder, honest := newNode(t), newNode(t), newNode(t)
 	release := make(chan struct{})
-	victim.worth = func(text string) Worth {
+	victim.worth = func(text string) Verdict {
 		if text[0] == 'f' {
 			<-release
 		}

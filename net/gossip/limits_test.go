@@ -105,13 +105,13 @@ func TestFaultsMuteForLonger(t *testing.T) {
 func TestBadMessagesMute(t *testing.T) {
 	nodes := start(t, 3, Limits{})
 	settled(t, nodes)
-	nodes[0].worth = func(text string) Worth {
+	nodes[0].worth = func(text string) Verdict {
 		if text == "honest" {
 			return Useful
 		}
 		return Bad
 	}
-	nodes[1].worth = func(string) Worth { return Stale }
+	nodes[1].worth = func(string) Verdict { return Stale }
 	bad := nodes[2]
 	for i := range 12 {
 		text := fmt.Sprintf("bad %d", i)

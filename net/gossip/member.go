@@ -157,7 +157,7 @@ func (m *member) runStream() error {
 	}
 	m.setConnected(true)
 	defer m.setConnected(false)
-	m.net.topic.Meet(m.id)
+	m.net.topic.AddPeer(m.id)
 	heard := make(chan error, 1)
 	m.net.running.Go(func() { heard <- m.receiveLoop(s, 0) })
 	return m.sendLoop(s, heard)
@@ -196,7 +196,7 @@ func (m *member) sendLoop(s peer.Stream, heard <-chan error) error {
 				return err
 			}
 		case <-meetings.C:
-			m.net.topic.Meet(m.id)
+			m.net.topic.AddPeer(m.id)
 		}
 	}
 }

@@ -117,7 +117,7 @@ func TestHandlerChangesMembers(t *testing.T) {
 	nodes := start(t, 3, Limits{})
 	settled(t, nodes)
 	changed := make(chan struct{})
-	nodes[0].worth = func(text string) Worth {
+	nodes[0].worth = func(text string) Verdict {
 		if text == "I go" {
 			nodes[0].net.SetMembers(members(nodes[:2]...))
 			close(changed)

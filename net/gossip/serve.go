@@ -34,7 +34,7 @@ func (n *Net) receiveSpread(from peer.ID, data []byte) bool {
 }
 
 // receive passes a message to the handler.
-func (m *member) receive(message []byte) Worth {
+func (m *member) receive(message []byte) Verdict {
 	m.received.Add(1)
 	m.heard.Store(time.Now().UnixNano())
 	worth := m.net.handler.Receive(m.id, message)
@@ -42,7 +42,7 @@ func (m *member) receive(message []byte) Worth {
 	return worth
 }
 
-func (m *member) score(worth Worth) {
+func (m *member) score(worth Verdict) {
 	if worth != Bad {
 		return
 	}
@@ -107,7 +107,7 @@ func (c *inboundStream) serve(ctx context.Context) error {
 		}
 		if first {
 			m.retryNow() // the member is online
-			m.net.topic.Meet(m.id)
+			m.net.topic.AddPeer(m.id)
 		}
 		wait, heard := m.account.admit(time.Now(), 1, headBytes+len(f.data))
 		switch {

@@ -39,7 +39,7 @@ type node struct {
 	complaints complaints
 
 	quiet  func(text string) // takes messages instead of got
-	worth  func(text string) Worth
+	worth  func(text string) Verdict
 	answer func(ctx context.Context, request []byte) ([]byte, error)
 }
 
@@ -61,7 +61,7 @@ func (c *complaints) String() string {
 	return c.text.String()
 }
 
-func (n *node) Receive(from peer.ID, message []byte) Worth {
+func (n *node) Receive(from peer.ID, message []byte) Verdict {
 	if n.quiet != nil {
 		n.quiet(string(message))
 		return Useful
@@ -131,7 +131,7 @@ func (n *node) has(text string) bool {
 
 func newHost(t testing.TB, identity peer.Identity, limits peer.Limits) *peer.Host {
 	t.Helper()
-	h, err := peer.New(peer.Options{Identity: identity, Known: peer.OpenKnown(memfs.New(), "known"), Listen: []string{"127.0.0.1:0"}, Limits: limits})
+	h, err := peer.New(peer.Options{Identity: identity, Known: peer.OpenKnownPeers(memfs.New(), "known"), Listen: []string{"127.0.0.1:0"}, Limits: limits})
 	must.Do(t, err)
 	t.Cleanup(func() { must.Do(t, h.Close()) })
 	return h

@@ -24,7 +24,7 @@ func start(t testing.TB, opts Options) *Host {
 		opts.Identity = newIdentity(t)
 	}
 	if opts.Known == nil {
-		opts.Known = OpenKnown(memfs.New(), "known")
+		opts.Known = OpenKnownPeers(memfs.New(), "known")
 	}
 	h, err := New(opts)
 	must.Do(t, err)

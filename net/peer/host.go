@@ -40,7 +40,7 @@ type Options struct {
 	// Public allows addresses in Listen that other machines can reach.
 	Public bool
 	// Known is the file of known peers.
-	Known *Known
+	Known *KnownPeers
 	// Trust is asked before a peer that is met for the first time, at an address that does
 	// not state its key, is noted as known; nil trusts.
 	Trust func(hostPort string, id ID) error
@@ -248,14 +248,14 @@ func (h *Host) handle(id protocol.ID, fn func(ctx context.Context, s network.Str
 func (h *Host) Unhandle(name string) { h.net.protocols.RemoveHandler(protocol.ID(name)) }
 
 // Protect protects the connections to a peer, for a named reason, from being closed when there are too many.
-func (h *Host) Keep(id ID, reason string) {
+func (h *Host) Protect(id ID, reason string) {
 	if p, err := id.raw(); err == nil {
 		h.net.trimmer.Protect(p, reason)
 	}
 }
 
 // Unprotect removes a reason given to Protect, and reports whether another reason remains.
-func (h *Host) Release(id ID, reason string) (kept bool) {
+func (h *Host) Unprotect(id ID, reason string) (kept bool) {
 	p, err := id.raw()
 	return err == nil && h.net.trimmer.Unprotect(p, reason)
 }

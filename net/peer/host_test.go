@@ -68,7 +68,7 @@ func TestChangedKeyIsRefused(t *testing.T) {
 	t.Parallel()
 	first := startEcho(t, Options{})
 	at := first.Addresses()[0].HostPort
-	known := OpenKnown(memfs.New(), "known")
+	known := OpenKnownPeers(memfs.New(), "known")
 	client := start(t, Options{Known: known})
 	if _, err := says(t, client, Address{HostPort: at}); err != nil {
 		t.Fatal(err)
@@ -179,7 +179,7 @@ func TestSilentHost(t *testing.T) {
 func TestListensToThisMachineOnly(t *testing.T) {
 	t.Parallel()
 	for _, at := range []string{"0.0.0.0:0", "[::]:0", "192.0.2.1:0"} {
-		_, err := New(Options{Identity: newIdentity(t), Known: OpenKnown(memfs.New(), "known"), Listen: []string{at}})
+		_, err := New(Options{Identity: newIdentity(t), Known: OpenKnownPeers(memfs.New(), "known"), Listen: []string{at}})
 		if !errors.Is(err, ErrNotLoopback) {
 			t.Errorf("%s: %v", at, err)
 		}
@@ -193,7 +193,7 @@ func TestListensToThisMachineOnly(t *testing.T) {
 			t.Errorf("%s is no address to go to", a)
 		}
 	}
-	if _, err := New(Options{Identity: newIdentity(t), Known: OpenKnown(memfs.New(), "known"), Listen: []string{"nonsense"}}); !errors.Is(err, ErrBadAddress) {
+	if _, err := New(Options{Identity: newIdentity(t), Known: OpenKnownPeers(memfs.New(), "known"), Listen: []string{"nonsense"}}); !errors.Is(err, ErrBadAddress) {
 		t.Errorf("nonsense: %v", err)
 	}
 }
@@ -328,9 +328,9 @@ func TestTryingAgainAtOnce(t *testing.T) {
 func TestReasonsToKeepConnections(t *testing.T) {
 	t.Parallel()
 	h, id := start(t, Options{}), newIdentity(t).ID()
-	h.Keep(id, "one")
-	h.Keep(id, "two")
-	if !h.Release(id, "one") || h.Release(id, "two") || h.Release(id, "two") {
+	h.Protect(id, "one")
+	h.Protect(id, "two")
+	if !h.Unprotect(id, "one") || h.Unprotect(id, "two") || h.Unprotect(id, "two") {
 		t.Error("reasons are not counted")
 	}
 }

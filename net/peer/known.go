@@ -19,7 +19,7 @@ import (
 // KnownPeers is the file of peers that were met: lines of HOST:PORT, a space, and the peer's ID,
 // in the order in which they were met. Empty lines and lines that begin with # are left
 // alone. The first line about a HOST:PORT counts. Several processes may use one file.
-type Known struct {
+type KnownPeers struct {
 	fs   billy.Filesystem
 	name string
 	mu   sync.Mutex
@@ -61,7 +61,9 @@ func (e *ChangedKeyError) Hint() string {
 }
 
 // OpenKnownPeers returns the file by this name in fs, which need not be there yet.
-func OpenKnown(fs billy.Filesystem, name string) *Known { return &Known{fs: fs, name: name} }
+func OpenKnownPeers(fs billy.Filesystem, name string) *KnownPeers {
+	return &KnownPeers{fs: fs, name: name}
+}
 
 // entry is a line of the file.
 type entry struct {
@@ -74,7 +76,7 @@ const maxKnownBytes = 4 << 20
 
 // read returns the entries, the first one for each HOST:PORT, and the length of the lines
 // that are whole. A last line without an end is being written, or was when it was stopped.
-func (k *Known) read() (all []entry, whole int64, err error) {
+func (k *KnownPeers) read() (all []entry, whole int64, err error) {
 	f, err := k.fs.Open(k.name)
 	if errors.Is(err, os.ErrNotExist) {
 		return nil, 0, nil
@@ -121,7 +123,7 @@ func parseKnown(name, text string) (all []entry, whole int64, err error) {
 }
 
 // lookup returns the entry of a HOST:PORT, one without an ID if there is none.
-func (k *Known) lookup(hostPort string) (entry, error) {
+func (k *KnownPeers) lookup(hostPort string) (entry, error) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	all, _, err := k.read()
@@ -135,13 +137,13 @@ func (k *Known) lookup(hostPort string) (entry, error) {
 }
 
 // Peer returns the peer that is pinned at a HOST:PORT, and an empty ID for none.
-func (k *Known) Peer(hostPort string) (ID, error) {
+func (k *KnownPeers) Peer(hostPort string) (ID, error) {
 	e, err := k.lookup(hostPort)
 	return e.id, err
 }
 
 // Addresses returns the endpoints at which a peer was met, most recent first.
-func (k *Known) Addresses(id ID) ([]string, error) {
+func (k *KnownPeers) Addresses(id ID) ([]string, error) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	all, _, err := k.read()
@@ -156,7 +158,7 @@ func (k *Known) Addresses(id ID) ([]string, error) {
 
 // Pin notes, durably, who was met at a HOST:PORT. If somebody else is known there the error
 // is a *ChangedKeyError, and nothing is noted.
-func (k *Known) Pin(hostPort string, id ID) error {
+func (k *KnownPeers) Pin(hostPort string, id ID) error {
 	if clean, err := cleanHostPort(hostPort); err != nil || clean != hostPort {
 		return fmt.Errorf("%q: %w", hostPort, ErrBadAddress)
 	}
@@ -175,7 +177,7 @@ func (k *Known) Pin(hostPort string, id ID) error {
 }
 
 // pin says that nothing is left to do, or appends a line.
-func (k *Known) pin(hostPort string, id ID) (done bool, err error) {
+func (k *KnownPeers) pin(hostPort string, id ID) (done bool, err error) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	all, whole, err := k.read()
@@ -194,7 +196,7 @@ func (k *Known) pin(hostPort string, id ID) (done bool, err error) {
 }
 
 // append appends a line, in one piece, so that lines of several processes do not mix.
-func (k *Known) append(whole int64, line string) error {
+func (k *KnownPeers) append(whole int64, line string) error {
 	if err := k.truncateTornLine(whole); err != nil {
 		return err
 	}
@@ -213,7 +215,7 @@ func (k *Known) append(whole int64, line string) error {
 
 // truncateTornLine removes what a process left of a line when it was stopped, behind the lines that
 // were whole. What ends like a line has been appended by another process meanwhile.
-func (k *Known) truncateTornLine(whole int64) error {
+func (k *KnownPeers) truncateTornLine(whole int64) error {
 	f, err := k.fs.OpenFile(k.name, os.O_RDWR, 0o600)
 	if errors.Is(err, os.ErrNotExist) {
 		return nil
@@ -232,7 +234,7 @@ func (k *Known) truncateTornLine(whole int64) error {
 }
 
 // changedKeyError is the error of an entry with another ID.
-func (k *Known) changedKeyError(e entry, found ID) error {
+func (k *KnownPeers) changedKeyError(e entry, found ID) error {
 	if e.id == found {
 		return nil
 	}

@@ -17,7 +17,7 @@ import (
 
 func TestKnownPeers(t *testing.T) {
 	everywhere(t, func(t *testing.T, fs billy.Filesystem) {
-		k := OpenKnown(fs, "known")
+		k := OpenKnownPeers(fs, "known")
 		a, b := newIdentity(t).ID(), newIdentity(t).ID()
 		if id, err := k.Peer("h:1"); id != "" || err != nil {
 			t.Errorf("nothing there: %q, %v", id, err)
@@ -26,7 +26,7 @@ func TestKnownPeers(t *testing.T) {
 		must.Do(t, k.Pin("h:1", a))
 		must.Do(t, k.Pin("h:2", a))
 		must.Do(t, k.Pin("[::1]:3", b))
-		again := OpenKnown(fs, "known")
+		again := OpenKnownPeers(fs, "known")
 		var changed *ChangedKeyError
 		if err := again.Pin("h:2", b); !errors.As(err, &changed) || changed.Line != 2 || changed.Known != a || changed.Found != b {
 			t.Errorf("another key: %v", err)
@@ -57,7 +57,7 @@ func TestKnownPeersByHand(t *testing.T) {
 	a, b := newIdentity(t).ID(), newIdentity(t).ID()
 	fs := memfs.New()
 	must.Do(t, util.WriteFile(fs, "known", fmt.Appendf(nil, "# ours\r\n\nh:1 %s\nh:1 %s\nh:2 %s", a, b, b), 0o600))
-	k := OpenKnown(fs, "known")
+	k := OpenKnownPeers(fs, "known")
 	if id, err := k.Peer("h:1"); id != a || err != nil {
 		t.Errorf("%s, %v: what stands first holds", id, err)
 	}
@@ -72,7 +72,7 @@ func TestKnownPeersByHand(t *testing.T) {
 	for _, bad := range []string{"x\n", "h:1\n", "h:1  " + string(a) + "\n", "h:1 " + string(a) + " \n", "H:1 " + string(a) + "\n", "h:1 " + string(a[1:]) + "\n",
 		strings.Repeat("#", maxKnownBytes+1)} {
 		must.Do(t, util.WriteFile(fs, "bad", []byte(bad), 0o600))
-		k := OpenKnown(fs, "bad")
+		k := OpenKnownPeers(fs, "bad")
 		if _, err := k.Peer("h:1"); !errors.Is(err, ErrBadKnown) {
 			t.Errorf("%.40q: %v", bad, err)
 		}
@@ -93,10 +93,10 @@ func TestOnePinWins(t *testing.T) {
 	errs := make([]error, n)
 	var all sync.WaitGroup
 	for i := range n {
-		all.Go(func() { errs[i] = OpenKnown(fs, "known").Pin("h:1", ids[i]) })
+		all.Go(func() { errs[i] = OpenKnownPeers(fs, "known").Pin("h:1", ids[i]) })
 	}
 	all.Wait()
-	winner, err := OpenKnown(fs, "known").Peer("h:1")
+	winner, err := OpenKnownPeers(fs, "known").Peer("h:1")
 	must.Do(t, err)
 	for i, err := range errs {
 		if won := ids[i] == winner; won != (err == nil) || !won && !errors.Is(err, ErrChangedKey) {

@@ -176,14 +176,14 @@ func (t *Topic) Peers() []ID {
 
 // AddPeer tells the router that a member is connected, and takes part in the topic. Saying so
 // again does no harm, and helps if the streams with it are lost.
-func (t *Topic) Meet(id ID) {
+func (t *Topic) AddPeer(id ID) {
 	if p, err := id.raw(); err == nil {
 		t.view.addPeer(p)
 	}
 }
 
 // RemovePeer ends the streams with a peer that is no member any more.
-func (t *Topic) Forget(id ID) {
+func (t *Topic) RemovePeer(id ID) {
 	if p, err := id.raw(); err == nil {
 		t.view.names.Delete(p)
 		t.view.resetStreams(func(who libpeer.ID) bool { return who == p })

@@ -20,7 +20,7 @@ const farBehind = 500
 var errLaterRules = errors.New("the network uses rules that this version of aergo does not know")
 
 // catchUpIfBehind starts to catch up from a peer's snapshot if the peer is far ahead.
-func (n *Node) catchUpIfBehind(from peer.ID, s consensus.Standing) {
+func (n *Node) catchUpIfBehind(from peer.ID, s consensus.PeerStatus) {
 	if s.Final >= n.final.height+n.farBehind {
 		n.catchUp(from, s.Final)
 	}

@@ -146,7 +146,7 @@ func (n *Node) storeEvidence(e consensus.Evidence) {
 	}
 	n.log.Warn("a delegate has contradicted itself", "key", h.Producer.Short(), "slot", h.Slot)
 	n.worker.enqueue(func(ctx context.Context) func() {
-		if err := n.opts.Repo.KeepEvidence(ctx, h.Producer, e); err != nil {
+		if err := n.opts.Repo.StoreEvidence(ctx, h.Producer, e); err != nil {
 			n.log.Error("evidence not kept", "error", err.Error())
 		}
 		return nil
@@ -198,7 +198,7 @@ func (n *Node) receiveConsensus(from peer.ID, m *peerMessage) {
 			n.pacemaker.endBusyPause(at, n.opts.Clock())
 		}
 	}
-	if s, ok := m.consensus.(consensus.Standing); ok {
+	if s, ok := m.consensus.(consensus.PeerStatus); ok {
 		n.peerFinals[from] = s.Final
 		n.catchUpIfBehind(from, s)
 	}

@@ -95,7 +95,7 @@ func (n *Node) electorateChange(ctx context.Context, before, after *directorytre
 	}
 
 	convicted := n.rules.Load().convicted
-	return consensus.Change{Before: epoch.Without(old.Electorate(), convicted), After: epoch.Without(now.Electorate(), convicted)}, now, nil
+	return consensus.Change{Before: epoch.ExcludeCandidates(old.Electorate(), convicted), After: epoch.ExcludeCandidates(now.Electorate(), convicted)}, now, nil
 }
 
 // loadCharters loads the charters of the block states that were restored from the journal.
@@ -150,7 +150,7 @@ func (n *Node) startTransitionIfClosed() {
 		}
 	}
 	content := &directorytree.Content{Tree: last.tree.Hash(), History: last.history.Root()}
-	opening, err := epoch.Open(h, last.id, object.Sum(content.Encode()), c.Directory, terms)
+	opening, err := epoch.NewOpening(h, last.id, object.Sum(content.Encode()), c.Directory, terms)
 	if err != nil {
 		n.failure = err
 		return
@@ -175,10 +175,10 @@ func (n *Node) voteForOpening(now time.Time) {
 		seats = append(seats, s.Key)
 	}
 	for _, set := range [][]key.Public{seats, view.Next, n.proofs.proof.Keys} {
-		c.Learn(set)
+		c.SetDelegates(set)
 	}
 	for _, change := range n.proofs.changes {
-		c.Learn(change.Keys)
+		c.SetDelegates(change.Keys)
 	}
 
 	if vote := c.Sign(n.opts.Signer); vote != nil {

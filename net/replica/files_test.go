@@ -187,7 +187,7 @@ func TestFilesOfAMerge(t *testing.T) {
 		must.Do(t, (statemachine.Machine{Repo: here}).SpreadMerged(t.Context(), head.ID))
 		holders := 0
 		for _, name := range w.names {
-			lacking, err := stored.Lacking(t.Context(), w.member(name).repo.Inside(), stored.SetOf(f))
+			lacking, err := stored.FindIncomplete(t.Context(), w.member(name).repo.Inside(), stored.SetOf(f))
 			if err == nil && len(lacking) == 0 {
 				holders++
 			}

@@ -13,12 +13,12 @@ func someEntries() []journalEntry { return []journalEntry{entryNamed("a"), entry
 // FuzzMessage decodes messages of other nodes.
 func FuzzMessage(f *testing.F) {
 	header := &consensus.Header{Height: 1, Slot: 1}
-	block, err := consensus.Open(consensus.DecodeHeader, header.Encode(), [64]byte{}, nil)
+	block, err := consensus.NewBlock(consensus.DecodeHeader, header.Encode(), [64]byte{}, nil)
 	if err != nil {
 		f.Fatal(err)
 	}
 	f.Add(consensusMessage(consensus.Announce{Blocks: []*consensus.Block{block}}, [][]byte{[]byte("content")}))
-	f.Add(consensusMessage(consensus.Standing{Final: 7}, nil))
+	f.Add(consensusMessage(consensus.PeerStatus{Final: 7}, nil))
 	f.Add(submissionsMessage([]repo.Submission{{Branch: "master", Batch: []byte("batch"), Seal: make([]byte, object.SealSize), Chunks: [][]byte{[]byte("chunk")}}}))
 	f.Add(busyMessage(9))
 	f.Fuzz(func(t *testing.T, data []byte) {

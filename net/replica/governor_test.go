@@ -161,7 +161,7 @@ func TestGovernorOrders(t *testing.T) {
 		leader.stop()
 		stopped, err := repo.Open(leader.disk, leader.options())
 		must.Do(t, err)
-		rest := (statemachine.Machine{Repo: stopped}).LeaveSealing()
+		rest := (statemachine.Machine{Repo: stopped}).SuspendSealing()
 		for n, author := range []string{"d1", "d2"} {
 			_, err := stopped.SubmitLines(t.Context(), strings.NewReader(repotest.PutLine(author, n)), repo.SubmitRequest{As: author, Branch: "master"})
 			must.Do(t, err)

@@ -103,7 +103,7 @@ func (l *liar) make(m *member, b *consensus.Block) {
 	h := b.Header
 	h.Content, h.Operations = object.Sum(x.data), consensus.HashBody(body)
 	raw := h.Encode()
-	bent, err := consensus.Open(consensus.DecodeHeader, raw, m.key.Sign(key.DomainBlock, h.Lineage, object.Sum(raw)), body)
+	bent, err := consensus.NewBlock(consensus.DecodeHeader, raw, m.key.Sign(key.DomainBlock, h.Lineage, object.Sum(raw)), body)
 	must.Do(m.w.t, err)
 	if l.bent == nil {
 		l.bent, l.data = map[object.Hash]*consensus.Block{}, map[object.Hash][]byte{}

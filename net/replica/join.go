@@ -46,7 +46,7 @@ func (s *startingPoint) entries() []journalEntry {
 // storeSnapshot saves a peer's snapshot and its block IDs, unless this node has already saved a later
 // finality proof. Later proofs depend on the changes of delegates in the snapshot.
 func (n *Node) storeSnapshot(ctx context.Context, s *startingPoint) error {
-	if err := n.opts.Repo.KeepFinalBlocks(ctx, s.blocks); err != nil || s.finality == nil {
+	if err := n.opts.Repo.StoreFinalBlocks(ctx, s.blocks); err != nil || s.finality == nil {
 		return err
 	}
 	if saved, err := n.opts.Repo.Finality(ctx); err != nil || saved != nil && saved.Height() >= s.finality.Height() {

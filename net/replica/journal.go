@@ -113,7 +113,7 @@ func readBase(payload []byte) (*journalBase, error) {
 	}
 	base.history, err = directorytree.DecodeHistory(history)
 	if err == nil && items == 4 {
-		base.opening, err = epoch.Decode(opening)
+		base.opening, err = epoch.DecodeOpening(opening)
 	}
 	return base, err
 }

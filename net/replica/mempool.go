@@ -60,7 +60,7 @@ func (p *mempool) take() []repo.Submission {
 }
 
 // Receive implements gossip.Handler.
-func (n *Node) Receive(from peer.ID, message []byte) gossip.Worth {
+func (n *Node) Receive(from peer.ID, message []byte) gossip.Verdict {
 	m, err := readMessage(consensus.DecodeHeader, message)
 	if err != nil {
 		n.log.Debug("bad message", "peer", string(from), "error", err.Error())

@@ -195,7 +195,7 @@ func (n *Node) Run(ctx context.Context) error {
 		close(n.ended)
 	}()
 
-	defer n.opts.Repo.LeaveSealing()() // takes effect now, even while the node is starting
+	defer n.opts.Repo.SuspendSealing()() // takes effect now, even while the node is starting
 	defer n.opts.Repo.SpreadFilesBy(n.replicateFiles)()
 	n.failure = n.start(ctx)
 	if n.failure != nil {

@@ -109,13 +109,13 @@ func appendByteStrings(b []byte, list [][]byte) []byte {
 }
 
 // readMessage decodes a message. The result retains data. The error wraps object.ErrMalformed.
-func readMessage(read consensus.Reader, data []byte) (*peerMessage, error) {
+func readMessage(read consensus.HeaderDecoder, data []byte) (*peerMessage, error) {
 	return readInEpoch(read, data, 0)
 }
 
 // readInEpoch decodes the message inside the envelope of the epoch opened at height, or a top-level message
 // if height is 0.
-func readInEpoch(read consensus.Reader, data []byte, height uint64) (*peerMessage, error) {
+func readInEpoch(read consensus.HeaderDecoder, data []byte, height uint64) (*peerMessage, error) {
 	if len(data) > maxMessageBytes {
 		return nil, fmt.Errorf("%w: message of %d bytes", object.ErrMalformed, len(data))
 	}

@@ -70,7 +70,7 @@ func (n *Node) sweep(now time.Time) {
 // sweepTask drops the submissions that final blocks have decided. A turn does that too, but a node may go
 // without a turn for a long time.
 func (n *Node) sweepTask(ctx context.Context) func() {
-	err := n.opts.Repo.ForgetDecided(ctx)
+	err := n.opts.Repo.DropDecided(ctx)
 	if err == nil {
 		_, err = n.openSubmissions(ctx)
 	}

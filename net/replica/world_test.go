@@ -183,7 +183,7 @@ func (m *member) start() {
 	w.mu.Lock()
 	m.repo, m.node, m.end, m.ended = r, node, cancel, make(chan error, 1)
 	w.mu.Unlock()
-	rest := (statemachine.Machine{Repo: r}).LeaveSealing() // so that callers can submit at once
+	rest := (statemachine.Machine{Repo: r}).SuspendSealing() // so that callers can submit at once
 	go func() {
 		defer rest()
 		m.ended <- node.Run(ctx)

@@ -12,7 +12,7 @@ import (
 )
 
 // benchmark serves an API for a benchmark and returns a client of it.
-func benchmark(b *testing.B, door repo.Door) *Client {
+func benchmark(b *testing.B, api repo.API) *Client {
 	b.Helper()
 	folder := b.TempDir()
 	l, err := Listen(folder)
@@ -21,7 +21,7 @@ func benchmark(b *testing.B, door repo.Door) *Client {
 	ended := make(chan struct{})
 	go func() {
 		defer close(ended)
-		s := &Server{Open: func(context.Context, Caller, Notes) (repo.Door, error) { return door, nil }}
+		s := &Server{Open: func(context.Context, Caller, Notes) (repo.API, error) { return api, nil }}
 		_ = s.Serve(ctx, l)
 	}()
 	b.Cleanup(func() {

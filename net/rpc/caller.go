@@ -132,7 +132,7 @@ func (c Caller) OpenPath(typed string, options func(path string) repo.Options) (
 
 // openAt opens the folder of a repository, or a backup or a bundle, which are not changed.
 func openAt(path string, opts repo.Options) (*repo.Repo, error) {
-	held, err := archive.At(path)
+	held, err := archive.OpenPath(path)
 	if err != nil {
 		return nil, err
 	}

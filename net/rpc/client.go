@@ -29,7 +29,7 @@ type Client struct {
 	idle   []*connection
 }
 
-var _ repo.Door = (*Client)(nil)
+var _ repo.API = (*Client)(nil)
 
 // Dial returns the API of the repository at an absolute path, on behalf of a caller. The error wraps
 // ErrNoServer unless a server of this user answers in time and speaks this version of the protocol; the

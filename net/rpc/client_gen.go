@@ -21,594 +21,594 @@ import (
 	"aergo/table"
 )
 
-// AddRemote implements repo.Door.
+// AddRemote implements repo.API.
 func (c *Client) AddRemote(ctx context.Context, name ref.Name, url string) error {
 	return c.do(ctx, request{verb: "AddRemote", args: []any{name, url}})
 }
 
-// AddVolume implements repo.Door.
-func (c *Client) AddVolume(ctx context.Context, place string) error {
-	return c.do(ctx, request{verb: "AddVolume", args: []any{place}})
+// AddVolume implements repo.API.
+func (c *Client) AddVolume(ctx context.Context, location string) error {
+	return c.do(ctx, request{verb: "AddVolume", args: []any{location}})
 }
 
-// Amend implements repo.Door.
+// Amend implements repo.API.
 func (c *Client) Amend(ctx context.Context, req repo.CommitRequest, force bool) (out repo.Committed, err error) {
 	err = c.do(ctx, request{verb: "Amend", args: []any{req, force}, out: []any{&out}})
 	return out, err
 }
 
-// Apply implements repo.Door.
-func (c *Client) Apply(ctx context.Context, verb string, transactions [][]table.Spec) (out repo.Prepared, err error) {
-	err = c.do(ctx, request{verb: "Apply", args: []any{verb, transactions}, out: []any{&out}})
+// Apply implements repo.API.
+func (c *Client) Apply(ctx context.Context, operation string, transactions [][]table.Spec) (out repo.Prepared, err error) {
+	err = c.do(ctx, request{verb: "Apply", args: []any{operation, transactions}, out: []any{&out}})
 	return out, err
 }
 
-// ApplyLines implements repo.Door.
+// ApplyLines implements repo.API.
 func (c *Client) ApplyLines(ctx context.Context, in io.Reader) (out repo.Prepared, err error) {
 	err = c.do(ctx, request{verb: "ApplyLines", in: in, out: []any{&out}})
 	return out, err
 }
 
-// Blame implements repo.Door.
+// Blame implements repo.API.
 func (c *Client) Blame(ctx context.Context, tableName string, key string, at string) (out []repo.Blamed, err error) {
 	err = c.do(ctx, request{verb: "Blame", args: []any{tableName, key, at}, out: []any{&out}})
 	return out, err
 }
 
-// Branches implements repo.Door.
+// Branches implements repo.API.
 func (c *Client) Branches(ctx context.Context) (all []ref.Branch, current ref.Name, err error) {
 	err = c.do(ctx, request{verb: "Branches", out: []any{&all, &current}})
 	return all, current, err
 }
 
-// Call implements repo.Door.
+// Call implements repo.API.
 func (c *Client) Call(ctx context.Context, req repo.CallRequest) (out repo.Called, err error) {
 	err = c.do(ctx, request{verb: "Call", args: []any{req}, out: []any{&out}})
 	return out, err
 }
 
-// ChangeDirectory implements repo.Door.
+// ChangeDirectory implements repo.API.
 func (c *Client) ChangeDirectory(ctx context.Context, req repo.DirectoryChange) (out repo.DirectoryChanged, err error) {
 	err = c.do(ctx, request{verb: "ChangeDirectory", args: []any{req}, out: []any{&out}})
 	return out, err
 }
 
-// ChangeSchema implements repo.Door.
+// ChangeSchema implements repo.API.
 func (c *Client) ChangeSchema(ctx context.Context, req repo.SchemaChange) (out repo.SchemaChanged, err error) {
 	err = c.do(ctx, request{verb: "ChangeSchema", args: []any{req}, out: []any{&out}})
 	return out, err
 }
 
-// Checkout implements repo.Door.
+// Checkout implements repo.API.
 func (c *Client) Checkout(ctx context.Context, name ref.Name) (out repo.Checkout, err error) {
 	err = c.do(ctx, request{verb: "Checkout", args: []any{name}, out: []any{&out}})
 	return out, err
 }
 
-// CheckoutNew implements repo.Door.
+// CheckoutNew implements repo.API.
 func (c *Client) CheckoutNew(ctx context.Context, name ref.Name, at string) (out repo.Checkout, err error) {
 	err = c.do(ctx, request{verb: "CheckoutNew", args: []any{name, at}, out: []any{&out}})
 	return out, err
 }
 
-// Checkpoint implements repo.Door.
+// Checkpoint implements repo.API.
 func (c *Client) Checkpoint(ctx context.Context, since uint64) (out []byte, err error) {
 	err = c.do(ctx, request{verb: "Checkpoint", args: []any{since}, out: []any{&out}})
 	return out, err
 }
 
-// CherryPick implements repo.Door.
+// CherryPick implements repo.API.
 func (c *Client) CherryPick(ctx context.Context, name string, message string) (out repo.Merged, err error) {
 	err = c.do(ctx, request{verb: "CherryPick", args: []any{name, message}, out: []any{&out}})
 	return out, err
 }
 
-// CommandOperations implements repo.Door.
+// CommandOperations implements repo.API.
 func (c *Client) CommandOperations(ctx context.Context) (out []oplog.Entry, err error) {
 	err = c.do(ctx, request{verb: "CommandOperations", out: []any{&out}})
 	return out, err
 }
 
-// Commit implements repo.Door.
+// Commit implements repo.API.
 func (c *Client) Commit(ctx context.Context, req repo.CommitRequest) (out repo.Committed, err error) {
 	err = c.do(ctx, request{verb: "Commit", args: []any{req}, out: []any{&out}})
 	return out, err
 }
 
-// Conflicts implements repo.Door.
+// Conflicts implements repo.API.
 func (c *Client) Conflicts(ctx context.Context, rev string, fn func(repo.Conflict) error) error {
 	return c.do(ctx, request{verb: "Conflicts", items: itemsFor(fn), args: []any{rev}})
 }
 
-// Contract implements repo.Door.
+// Contract implements repo.API.
 func (c *Client) Contract(ctx context.Context, name string, at string) (out repo.Contract, err error) {
 	err = c.do(ctx, request{verb: "Contract", args: []any{name, at}, out: []any{&out}})
 	return out, err
 }
 
-// Contracts implements repo.Door.
+// Contracts implements repo.API.
 func (c *Client) Contracts(ctx context.Context, at string, fn func(repo.Contract) error) error {
 	return c.do(ctx, request{verb: "Contracts", items: itemsFor(fn), args: []any{at}})
 }
 
-// CopyFiles implements repo.Door.
+// CopyFiles implements repo.API.
 func (c *Client) CopyFiles(ctx context.Context, req filetable.CopyRequest) (out filetable.Changed, err error) {
 	err = c.do(ctx, request{verb: "CopyFiles", args: []any{req}, out: []any{&out}})
 	return out, err
 }
 
-// CreateBranch implements repo.Door.
+// CreateBranch implements repo.API.
 func (c *Client) CreateBranch(ctx context.Context, name ref.Name, at string) (out ref.Branch, err error) {
 	err = c.do(ctx, request{verb: "CreateBranch", args: []any{name, at}, out: []any{&out}})
 	return out, err
 }
 
-// CreateTag implements repo.Door.
+// CreateTag implements repo.API.
 func (c *Client) CreateTag(ctx context.Context, name ref.Name, at string, message string) (out ref.Tag, err error) {
 	err = c.do(ctx, request{verb: "CreateTag", args: []any{name, at, message}, out: []any{&out}})
 	return out, err
 }
 
-// Decide implements repo.Door.
+// Decide implements repo.API.
 func (c *Client) Decide(ctx context.Context, req repo.ResolveRequest) (out repo.Decision, err error) {
 	err = c.do(ctx, request{verb: "Decide", args: []any{req}, out: []any{&out}})
 	return out, err
 }
 
-// Deepen implements repo.Door.
+// Deepen implements repo.API.
 func (c *Client) Deepen(ctx context.Context, req repo.DeepenRequest) (out repo.Fetched, err error) {
 	err = c.do(ctx, request{verb: "Deepen", args: []any{req}, out: []any{&out}})
 	return out, err
 }
 
-// DeleteBranch implements repo.Door.
+// DeleteBranch implements repo.API.
 func (c *Client) DeleteBranch(ctx context.Context, name ref.Name, force bool) (out ref.Branch, err error) {
 	err = c.do(ctx, request{verb: "DeleteBranch", args: []any{name, force}, out: []any{&out}})
 	return out, err
 }
 
-// DeleteTag implements repo.Door.
+// DeleteTag implements repo.API.
 func (c *Client) DeleteTag(ctx context.Context, name ref.Name) (out ref.Tag, err error) {
 	err = c.do(ctx, request{verb: "DeleteTag", args: []any{name}, out: []any{&out}})
 	return out, err
 }
 
-// Diff implements repo.Door.
+// Diff implements repo.API.
 func (c *Client) Diff(ctx context.Context, from string, to string, tableName string, fn func(repo.Difference) error) error {
 	return c.do(ctx, request{verb: "Diff", items: itemsFor(fn), args: []any{from, to, tableName}})
 }
 
-// Directory implements repo.Door.
+// Directory implements repo.API.
 func (c *Client) Directory(ctx context.Context) (out repo.DirectoryInfo, err error) {
 	err = c.do(ctx, request{verb: "Directory", out: []any{&out}})
 	return out, err
 }
 
-// Distances implements repo.Door.
+// Distances implements repo.API.
 func (c *Client) Distances(ctx context.Context) (out []repo.Distance, err error) {
 	err = c.do(ctx, request{verb: "Distances", out: []any{&out}})
 	return out, err
 }
 
-// DoubledKeys implements repo.Door.
+// DoubledKeys implements repo.API.
 func (c *Client) DoubledKeys(ctx context.Context, tableName string, at string) (out [][]key.Component, err error) {
 	err = c.do(ctx, request{verb: "DoubledKeys", args: []any{tableName, at}, out: []any{&out}})
 	return out, err
 }
 
-// DropExcluded implements repo.Door.
+// DropExcluded implements repo.API.
 func (c *Client) DropExcluded(ctx context.Context, name string, message string) (out repo.Merged, err error) {
 	err = c.do(ctx, request{verb: "DropExcluded", args: []any{name, message}, out: []any{&out}})
 	return out, err
 }
 
-// DropStash implements repo.Door.
+// DropStash implements repo.API.
 func (c *Client) DropStash(ctx context.Context, n uint64) (out repo.Stash, err error) {
 	err = c.do(ctx, request{verb: "DropStash", args: []any{n}, out: []any{&out}})
 	return out, err
 }
 
-// Erase implements repo.Door.
+// Erase implements repo.API.
 func (c *Client) Erase(ctx context.Context, req repo.EraseRequest) (out repo.Erased, err error) {
 	err = c.do(ctx, request{verb: "Erase", args: []any{req}, out: []any{&out}})
 	return out, err
 }
 
-// Events implements repo.Door.
+// Events implements repo.API.
 func (c *Client) Events(ctx context.Context, req repo.EventsRequest, fn func(repo.TracedEvent) error) error {
 	return c.do(ctx, request{verb: "Events", items: itemsFor(fn), args: []any{req}})
 }
 
-// Evidence implements repo.Door.
+// Evidence implements repo.API.
 func (c *Client) Evidence(ctx context.Context) (out []repo.Contradiction, err error) {
 	err = c.do(ctx, request{verb: "Evidence", out: []any{&out}})
 	return out, err
 }
 
-// Excluded implements repo.Door.
+// Excluded implements repo.API.
 func (c *Client) Excluded(ctx context.Context, rev string, fn func(repo.Exclusion) error) error {
 	return c.do(ctx, request{verb: "Excluded", items: itemsFor(fn), args: []any{rev}})
 }
 
-// Execute implements repo.Door.
+// Execute implements repo.API.
 func (c *Client) Execute(ctx context.Context, req repo.ExecuteRequest, fn func(repo.QueryRow) error) (out repo.Executed, err error) {
 	err = c.do(ctx, request{verb: "Execute", items: itemsFor(fn), args: []any{req}, out: []any{&out}})
 	return out, err
 }
 
-// Fetch implements repo.Door.
+// Fetch implements repo.API.
 func (c *Client) Fetch(ctx context.Context, remote string, branch ref.Name) (out repo.Fetched, err error) {
 	err = c.do(ctx, request{verb: "Fetch", args: []any{remote, branch}, out: []any{&out}})
 	return out, err
 }
 
-// FetchFiles implements repo.Door.
+// FetchFiles implements repo.API.
 func (c *Client) FetchFiles(ctx context.Context, req remote.FilesRequest) (out remote.FilesFetched, err error) {
 	err = c.do(ctx, request{verb: "FetchFiles", args: []any{req}, out: []any{&out}})
 	return out, err
 }
 
-// Followed implements repo.Door.
+// Followed implements repo.API.
 func (c *Client) Followed(ctx context.Context, remote string, name ref.Name, batch object.Hash, until repo.Until) (out repo.Submitted, err error) {
 	err = c.do(ctx, request{verb: "Followed", args: []any{remote, name, batch, until}, out: []any{&out}})
 	return out, err
 }
 
-// FoundBranch implements repo.Door.
+// FoundBranch implements repo.API.
 func (c *Client) FoundBranch(ctx context.Context, name ref.Name, at string, logic string) (out ref.Branch, err error) {
 	err = c.do(ctx, request{verb: "FoundBranch", args: []any{name, at, logic}, out: []any{&out}})
 	return out, err
 }
 
-// Fsck implements repo.Door.
+// Fsck implements repo.API.
 func (c *Client) Fsck(ctx context.Context) (out repo.FsckReport, err error) {
 	err = c.do(ctx, request{verb: "Fsck", out: []any{&out}})
 	return out, err
 }
 
-// GC implements repo.Door.
+// GC implements repo.API.
 func (c *Client) GC(ctx context.Context) (out repo.GCReport, err error) {
 	err = c.do(ctx, request{verb: "GC", out: []any{&out}})
 	return out, err
 }
 
-// Get implements repo.Door.
+// Get implements repo.API.
 func (c *Client) Get(ctx context.Context, tableName string, key string, at string) (out repo.Row, err error) {
 	err = c.do(ctx, request{verb: "Get", args: []any{tableName, key, at}, out: []any{&out}})
 	return out, err
 }
 
-// Import implements repo.Door.
+// Import implements repo.API.
 func (c *Client) Import(ctx context.Context, in io.Reader, req repo.ImportRequest) (out repo.Imported, err error) {
 	err = c.do(ctx, request{verb: "Import", in: in, args: []any{req}, out: []any{&out}})
 	return out, err
 }
 
-// InTheWay implements repo.Door.
+// InTheWay implements repo.API.
 func (c *Client) InTheWay(ctx context.Context, m repo.Merged, limit int) (out []repo.Conflict, err error) {
 	err = c.do(ctx, request{verb: "InTheWay", args: []any{m, limit}, out: []any{&out}})
 	return out, err
 }
 
-// ListFiles implements repo.Door.
+// ListFiles implements repo.API.
 func (c *Client) ListFiles(ctx context.Context, req filetable.ListRequest, fn func(filetable.File) error) error {
 	return c.do(ctx, request{verb: "ListFiles", items: itemsFor(fn), args: []any{req}})
 }
 
-// Log implements repo.Door.
+// Log implements repo.API.
 func (c *Client) Log(ctx context.Context, rev string, limit int, fn func(repo.Block) error) error {
 	return c.do(ctx, request{verb: "Log", items: itemsFor(fn), args: []any{rev, limit}})
 }
 
-// Merge implements repo.Door.
+// Merge implements repo.API.
 func (c *Client) Merge(ctx context.Context, req repo.MergeRequest) (out repo.Merged, err error) {
 	err = c.do(ctx, request{verb: "Merge", args: []any{req}, out: []any{&out}})
 	return out, err
 }
 
-// MergeLogic implements repo.Door.
+// MergeLogic implements repo.API.
 func (c *Client) MergeLogic(ctx context.Context, name ref.Name) (out *repo.MergeLogic, err error) {
 	err = c.do(ctx, request{verb: "MergeLogic", args: []any{name}, out: []any{&out}})
 	return out, err
 }
 
-// MoveValues implements repo.Door.
+// MoveValues implements repo.API.
 func (c *Client) MoveValues(ctx context.Context, toVolumes bool) (out repo.GCReport, err error) {
 	err = c.do(ctx, request{verb: "MoveValues", args: []any{toVolumes}, out: []any{&out}})
 	return out, err
 }
 
-// Network implements repo.Door.
+// Network implements repo.API.
 func (c *Client) Network(ctx context.Context) (out repo.NetworkInfo, err error) {
 	err = c.do(ctx, request{verb: "Network", out: []any{&out}})
 	return out, err
 }
 
-// ParseKey implements repo.Door.
+// ParseKey implements repo.API.
 func (c *Client) ParseKey(ctx context.Context, tableName string, key string) (out []key.Component, err error) {
 	err = c.do(ctx, request{verb: "ParseKey", args: []any{tableName, key}, out: []any{&out}})
 	return out, err
 }
 
-// PopStash implements repo.Door.
+// PopStash implements repo.API.
 func (c *Client) PopStash(ctx context.Context, n uint64) (out repo.Stash, err error) {
 	err = c.do(ctx, request{verb: "PopStash", args: []any{n}, out: []any{&out}})
 	return out, err
 }
 
-// Proposal implements repo.Door.
+// Proposal implements repo.API.
 func (c *Client) Proposal(ctx context.Context, remote string, number uint64) (out proposal.Details, err error) {
 	err = c.do(ctx, request{verb: "Proposal", args: []any{remote, number}, out: []any{&out}})
 	return out, err
 }
 
-// Proposals implements repo.Door.
+// Proposals implements repo.API.
 func (c *Client) Proposals(ctx context.Context, q proposal.Query) (out []proposal.Proposal, err error) {
 	err = c.do(ctx, request{verb: "Proposals", args: []any{q}, out: []any{&out}})
 	return out, err
 }
 
-// Prove implements repo.Door.
+// Prove implements repo.API.
 func (c *Client) Prove(ctx context.Context, rev string, tableName string, key string) (out []byte, err error) {
 	err = c.do(ctx, request{verb: "Prove", args: []any{rev, tableName, key}, out: []any{&out}})
 	return out, err
 }
 
-// ProveCall implements repo.Door.
+// ProveCall implements repo.API.
 func (c *Client) ProveCall(ctx context.Context, rev string, tx string) (out []byte, err error) {
 	err = c.do(ctx, request{verb: "ProveCall", args: []any{rev, tx}, out: []any{&out}})
 	return out, err
 }
 
-// Pull implements repo.Door.
+// Pull implements repo.API.
 func (c *Client) Pull(ctx context.Context, req repo.PullRequest) (out repo.Pulled, err error) {
 	err = c.do(ctx, request{verb: "Pull", args: []any{req}, out: []any{&out}})
 	return out, err
 }
 
-// PutFiles implements repo.Door.
+// PutFiles implements repo.API.
 func (c *Client) PutFiles(ctx context.Context, in io.Reader, req filetable.PutRequest) (out filetable.Changed, err error) {
 	err = c.do(ctx, request{verb: "PutFiles", in: in, args: []any{req}, out: []any{&out}})
 	return out, err
 }
 
-// Query implements repo.Door.
+// Query implements repo.API.
 func (c *Client) Query(ctx context.Context, req repo.QueryRequest, fn func(repo.QueryRow) error) error {
 	return c.do(ctx, request{verb: "Query", items: itemsFor(fn), args: []any{req}})
 }
 
-// ReadFile implements repo.Door.
+// ReadFile implements repo.API.
 func (c *Client) ReadFile(ctx context.Context, req filetable.ReadRequest, fn func(part []byte) error) error {
 	return c.do(ctx, request{verb: "ReadFile", items: itemsFor(fn), args: []any{req}})
 }
 
-// ReadValue implements repo.Door.
+// ReadValue implements repo.API.
 func (c *Client) ReadValue(ctx context.Context, enc []byte) (out []byte, err error) {
 	err = c.do(ctx, request{verb: "ReadValue", args: []any{enc}, out: []any{&out}})
 	return out, err
 }
 
-// Remotes implements repo.Door.
+// Remotes implements repo.API.
 func (c *Client) Remotes(ctx context.Context) (out []repo.RemoteInfo, err error) {
 	err = c.do(ctx, request{verb: "Remotes", out: []any{&out}})
 	return out, err
 }
 
-// RemoveFiles implements repo.Door.
+// RemoveFiles implements repo.API.
 func (c *Client) RemoveFiles(ctx context.Context, req filetable.Selection) (out filetable.Changed, err error) {
 	err = c.do(ctx, request{verb: "RemoveFiles", args: []any{req}, out: []any{&out}})
 	return out, err
 }
 
-// RemoveRemote implements repo.Door.
+// RemoveRemote implements repo.API.
 func (c *Client) RemoveRemote(ctx context.Context, name ref.Name) (out repo.RemoteInfo, err error) {
 	err = c.do(ctx, request{verb: "RemoveRemote", args: []any{name}, out: []any{&out}})
 	return out, err
 }
 
-// RemoveVolume implements repo.Door.
-func (c *Client) RemoveVolume(ctx context.Context, place string) error {
-	return c.do(ctx, request{verb: "RemoveVolume", args: []any{place}})
+// RemoveVolume implements repo.API.
+func (c *Client) RemoveVolume(ctx context.Context, location string) error {
+	return c.do(ctx, request{verb: "RemoveVolume", args: []any{location}})
 }
 
-// RenameBranch implements repo.Door.
+// RenameBranch implements repo.API.
 func (c *Client) RenameBranch(ctx context.Context, old ref.Name, name ref.Name) (out ref.Branch, err error) {
 	err = c.do(ctx, request{verb: "RenameBranch", args: []any{old, name}, out: []any{&out}})
 	return out, err
 }
 
-// Repair implements repo.Door.
+// Repair implements repo.API.
 func (c *Client) Repair(ctx context.Context, req repo.RepairRequest) (out repo.Repaired, err error) {
 	err = c.do(ctx, request{verb: "Repair", args: []any{req}, out: []any{&out}})
 	return out, err
 }
 
-// RepairVolumes implements repo.Door.
-func (c *Client) RepairVolumes(ctx context.Context, place string) (objects uint64, err error) {
-	err = c.do(ctx, request{verb: "RepairVolumes", args: []any{place}, out: []any{&objects}})
+// RepairVolumes implements repo.API.
+func (c *Client) RepairVolumes(ctx context.Context, location string) (objects uint64, err error) {
+	err = c.do(ctx, request{verb: "RepairVolumes", args: []any{location}, out: []any{&objects}})
 	return objects, err
 }
 
-// Replay implements repo.Door.
+// Replay implements repo.API.
 func (c *Client) Replay(ctx context.Context, req repo.ReplayRequest) (out repo.Replayed, err error) {
 	err = c.do(ctx, request{verb: "Replay", args: []any{req}, out: []any{&out}})
 	return out, err
 }
 
-// ReplayExcluded implements repo.Door.
+// ReplayExcluded implements repo.API.
 func (c *Client) ReplayExcluded(ctx context.Context, name string, message string) (out repo.Merged, err error) {
 	err = c.do(ctx, request{verb: "ReplayExcluded", args: []any{name, message}, out: []any{&out}})
 	return out, err
 }
 
-// Reset implements repo.Door.
+// Reset implements repo.API.
 func (c *Client) Reset(ctx context.Context, req repo.ResetRequest) (out repo.ResetDone, err error) {
 	err = c.do(ctx, request{verb: "Reset", args: []any{req}, out: []any{&out}})
 	return out, err
 }
 
-// Resolve implements repo.Door.
+// Resolve implements repo.API.
 func (c *Client) Resolve(ctx context.Context, rev string) (out branch.Block, err error) {
 	err = c.do(ctx, request{verb: "Resolve", args: []any{rev}, out: []any{&out}})
 	return out, err
 }
 
-// Restore implements repo.Door.
+// Restore implements repo.API.
 func (c *Client) Restore(ctx context.Context, req repo.RestoreRequest) (out repo.Restored, err error) {
 	err = c.do(ctx, request{verb: "Restore", args: []any{req}, out: []any{&out}})
 	return out, err
 }
 
-// Revert implements repo.Door.
+// Revert implements repo.API.
 func (c *Client) Revert(ctx context.Context, name string, message string) (out repo.Committed, err error) {
 	err = c.do(ctx, request{verb: "Revert", args: []any{name, message}, out: []any{&out}})
 	return out, err
 }
 
-// RevertUnchanged implements repo.Door.
+// RevertUnchanged implements repo.API.
 func (c *Client) RevertUnchanged(ctx context.Context, name string, message string) (out repo.Reverted, err error) {
 	err = c.do(ctx, request{verb: "RevertUnchanged", args: []any{name, message}, out: []any{&out}})
 	return out, err
 }
 
-// Review implements repo.Door.
+// Review implements repo.API.
 func (c *Client) Review(ctx context.Context, req proposal.Request) (out proposal.Proposal, err error) {
 	err = c.do(ctx, request{verb: "Review", args: []any{req}, out: []any{&out}})
 	return out, err
 }
 
-// Rules implements repo.Door.
+// Rules implements repo.API.
 func (c *Client) Rules(ctx context.Context, remote string) (out []directory.Protection, err error) {
 	err = c.do(ctx, request{verb: "Rules", args: []any{remote}, out: []any{&out}})
 	return out, err
 }
 
-// Schema implements repo.Door.
+// Schema implements repo.API.
 func (c *Client) Schema(ctx context.Context, tableName string, at string) (out *table.Schema, err error) {
 	err = c.do(ctx, request{verb: "Schema", args: []any{tableName, at}, out: []any{&out}})
 	return out, err
 }
 
-// SearchLog implements repo.Door.
+// SearchLog implements repo.API.
 func (c *Client) SearchLog(ctx context.Context, req repo.LogRequest, fn func(repo.Block) error) error {
 	return c.do(ctx, request{verb: "SearchLog", items: itemsFor(fn), args: []any{req}})
 }
 
-// SetContract implements repo.Door.
+// SetContract implements repo.API.
 func (c *Client) SetContract(ctx context.Context, name string, source []byte) (out repo.Prepared, err error) {
 	err = c.do(ctx, request{verb: "SetContract", args: []any{name, source}, out: []any{&out}})
 	return out, err
 }
 
-// SetContractWith implements repo.Door.
+// SetContractWith implements repo.API.
 func (c *Client) SetContractWith(ctx context.Context, name string, source []byte, message string) (out repo.Prepared, err error) {
 	err = c.do(ctx, request{verb: "SetContractWith", args: []any{name, source, message}, out: []any{&out}})
 	return out, err
 }
 
-// SetRule implements repo.Door.
+// SetRule implements repo.API.
 func (c *Client) SetRule(ctx context.Context, req proposal.RuleRequest) (out []directory.Protection, err error) {
 	err = c.do(ctx, request{verb: "SetRule", args: []any{req}, out: []any{&out}})
 	return out, err
 }
 
-// Show implements repo.Door.
+// Show implements repo.API.
 func (c *Client) Show(ctx context.Context, rev string) (out repo.Block, err error) {
 	err = c.do(ctx, request{verb: "Show", args: []any{rev}, out: []any{&out}})
 	return out, err
 }
 
-// StashPending implements repo.Door.
+// StashPending implements repo.API.
 func (c *Client) StashPending(ctx context.Context) (out repo.Stash, err error) {
 	err = c.do(ctx, request{verb: "StashPending", out: []any{&out}})
 	return out, err
 }
 
-// Stashes implements repo.Door.
+// Stashes implements repo.API.
 func (c *Client) Stashes(ctx context.Context) (out []repo.Stash, err error) {
 	err = c.do(ctx, request{verb: "Stashes", out: []any{&out}})
 	return out, err
 }
 
-// Status implements repo.Door.
+// Status implements repo.API.
 func (c *Client) Status(ctx context.Context) (out repo.Status, err error) {
 	err = c.do(ctx, request{verb: "Status", out: []any{&out}})
 	return out, err
 }
 
-// StoreFile implements repo.Door.
+// StoreFile implements repo.API.
 func (c *Client) StoreFile(ctx context.Context, in io.Reader) (out object.FileRef, err error) {
 	err = c.do(ctx, request{verb: "StoreFile", in: in, out: []any{&out}})
 	return out, err
 }
 
-// Submission implements repo.Door.
+// Submission implements repo.API.
 func (c *Client) Submission(ctx context.Context, name ref.Name, batch object.Hash, until mempool.Until) (out mempool.Submitted, err error) {
 	err = c.do(ctx, request{verb: "Submission", args: []any{name, batch, until}, out: []any{&out}})
 	return out, err
 }
 
-// Submit implements repo.Door.
+// Submit implements repo.API.
 func (c *Client) Submit(ctx context.Context, s mempool.Submission) (out mempool.Submitted, err error) {
 	err = c.do(ctx, request{verb: "Submit", args: []any{s}, out: []any{&out}})
 	return out, err
 }
 
-// SubmitLines implements repo.Door.
+// SubmitLines implements repo.API.
 func (c *Client) SubmitLines(ctx context.Context, in io.Reader, req repo.SubmitRequest) (out repo.SubmittedLines, err error) {
 	err = c.do(ctx, request{verb: "SubmitLines", in: in, args: []any{req}, out: []any{&out}})
 	return out, err
 }
 
-// Tables implements repo.Door.
+// Tables implements repo.API.
 func (c *Client) Tables(ctx context.Context, at string) (out []repo.Table, err error) {
 	err = c.do(ctx, request{verb: "Tables", args: []any{at}, out: []any{&out}})
 	return out, err
 }
 
-// Tags implements repo.Door.
+// Tags implements repo.API.
 func (c *Client) Tags(ctx context.Context) (out []ref.Tag, err error) {
 	err = c.do(ctx, request{verb: "Tags", out: []any{&out}})
 	return out, err
 }
 
-// Transaction implements repo.Door.
+// Transaction implements repo.API.
 func (c *Client) Transaction(ctx context.Context, name string) (out repo.Story, err error) {
 	err = c.do(ctx, request{verb: "Transaction", args: []any{name}, out: []any{&out}})
 	return out, err
 }
 
-// Undo implements repo.Door.
+// Undo implements repo.API.
 func (c *Client) Undo(ctx context.Context) (out oplog.Entry, err error) {
 	err = c.do(ctx, request{verb: "Undo", out: []any{&out}})
 	return out, err
 }
 
-// UndoMany implements repo.Door.
+// UndoMany implements repo.API.
 func (c *Client) UndoMany(ctx context.Context, req repo.UndoRequest) (out []oplog.Entry, err error) {
 	err = c.do(ctx, request{verb: "UndoMany", args: []any{req}, out: []any{&out}})
 	return out, err
 }
 
-// Upgrade implements repo.Door.
+// Upgrade implements repo.API.
 func (c *Client) Upgrade(ctx context.Context, req repo.UpgradeRequest) (out repo.Upgraded, err error) {
 	err = c.do(ctx, request{verb: "Upgrade", args: []any{req}, out: []any{&out}})
 	return out, err
 }
 
-// Verify implements repo.Door.
+// Verify implements repo.API.
 func (c *Client) Verify(ctx context.Context, req repo.VerifyRequest) (out repo.Verified, err error) {
 	err = c.do(ctx, request{verb: "Verify", args: []any{req}, out: []any{&out}})
 	return out, err
 }
 
-// Volumes implements repo.Door.
+// Volumes implements repo.API.
 func (c *Client) Volumes(ctx context.Context) (out []blobstore.Volume, err error) {
 	err = c.do(ctx, request{verb: "Volumes", out: []any{&out}})
 	return out, err
 }
 
-// Why implements repo.Door.
+// Why implements repo.API.
 func (c *Client) Why(ctx context.Context, name string) (out repo.Story, err error) {
 	err = c.do(ctx, request{verb: "Why", args: []any{name}, out: []any{&out}})
 	return out, err

@@ -32,8 +32,8 @@ var errStopped = errors.New("rpc: stopped")
 // dispatch calls the method of an API that a call names. Besides a context, the method may take
 // one reader and one function that is called for each item, both of which are the caller's.
 // The values are in JSON.
-func dispatch(ctx context.Context, door repo.Door, c call, x *exchange) (values [][]byte, err error) {
-	method, known := reflect.TypeFor[repo.Door]().MethodByName(c.Verb)
+func dispatch(ctx context.Context, api repo.API, c call, x *exchange) (values [][]byte, err error) {
+	method, known := reflect.TypeFor[repo.API]().MethodByName(c.Verb)
 	if !known || c.Verb == "Close" {
 		return nil, problem.Usagef("use the same version of aergo on both sides", "rpc: no verb %q", c.Verb)
 	}
@@ -41,7 +41,7 @@ func dispatch(ctx context.Context, door repo.Door, c call, x *exchange) (values 
 	if err != nil {
 		return nil, err
 	}
-	results := reflect.ValueOf(door).MethodByName(c.Verb).Call(in)
+	results := reflect.ValueOf(api).MethodByName(c.Verb).Call(in)
 	for i, v := range results {
 		switch t := method.Type.Out(i); {
 		case t == reflect.TypeFor[error]():

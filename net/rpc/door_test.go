@@ -15,13 +15,13 @@ import (
 	"aergo/repo"
 )
 
-// TestClientHasEveryVerb calls every method of the door on a client, whose other side
+// TestClientHasEveryVerb calls every method of the API on a client, whose other side
 // checks what arrives and answers something: verb, arguments, items and results are the
 // same on both sides, whatever the verb.
 func TestClientHasEveryVerb(t *testing.T) {
 	f := newFiller(t)
-	door := reflect.TypeFor[repo.Door]()
-	for m := range door.Methods() {
+	api := reflect.TypeFor[repo.API]()
+	for m := range api.Methods() {
 		if m.Name == "Close" {
 			continue
 		}
@@ -51,7 +51,7 @@ func callOne(t *testing.T, f filler, m reflect.Method) {
 			}))
 		default:
 			typed := f
-			typed.notUTF8 = true // it is for the door to say what is wrong with it
+			typed.notUTF8 = true // it is for the api to say what is wrong with it
 			v := typed.value(p)
 			in = append(in, v)
 			far.args = append(far.args, v.Interface())
@@ -186,12 +186,12 @@ func (o *otherSide) readBytes(conn net.Conn, out *sender, id uint32) bool {
 	}
 }
 
-// TestServerHasEveryVerb looks at the shape of every method of the door: context, then
+// TestServerHasEveryVerb looks at the shape of every method of the API: context, then
 // plain values, at most one reader and one function of one item, and an error at the end.
 // That is what dispatch serves.
 func TestServerHasEveryVerb(t *testing.T) {
-	door := reflect.TypeFor[repo.Door]()
-	for m := range door.Methods() {
+	api := reflect.TypeFor[repo.API]()
+	for m := range api.Methods() {
 		if m.Name == "Close" {
 			continue
 		}

@@ -18,7 +18,7 @@ import (
 func TestSilenceEndsConnections(t *testing.T) {
 	for name, speak := range map[string]func(t *testing.T, conn net.Conn) error{
 		"caller": func(t *testing.T, conn net.Conn) error {
-			s := &Server{Open: func(context.Context, Caller, Notes) (repo.Door, error) { return &fake{}, nil }}
+			s := &Server{Open: func(context.Context, Caller, Notes) (repo.API, error) { return &fake{}, nil }}
 			s.serve(t.Context(), conn)
 			return nil
 		},
@@ -98,10 +98,10 @@ func TestCallersWaitForEachOther(t *testing.T) {
 
 // A result that is too large is an error of its call, and the connection goes on.
 func TestLargeResultsAreRefused(t *testing.T) {
-	door := &fake{merge: func(context.Context) (repo.Merged, error) {
+	api := &fake{merge: func(context.Context) (repo.Merged, error) {
 		return repo.Merged{Target: "master", Excluded: []repo.Exclusion{{Table: strings.Repeat("t", 10000)}}}, nil
 	}}
-	folder, _, _ := start(t, door, func(s *Server) { s.valueBytes = 10000 })
+	folder, _, _ := start(t, api, func(s *Server) { s.valueBytes = 10000 })
 	c := dial(t, folder, Notes{})
 	if _, err := c.Merge(t.Context(), repo.MergeRequest{}); !errors.Is(err, repo.ErrTooLarge) {
 		t.Errorf("%v", err)
@@ -117,7 +117,7 @@ func TestAnEarlyCancellationIsNotLost(t *testing.T) {
 	go func() { _, _ = io.Copy(io.Discard, here) }()
 
 	var seen error
-	server := &Server{Open: func(ctx context.Context, _ Caller, _ Notes) (repo.Door, error) {
+	server := &Server{Open: func(ctx context.Context, _ Caller, _ Notes) (repo.API, error) {
 		seen = ctx.Err()
 		return nil, repo.ErrClosed
 	}}

@@ -29,19 +29,19 @@ func itemsFor[T any](fn func(T) error) func(payload []byte) error {
 	}
 }
 
-// Rows implements repo.Door.
+// Rows implements repo.API.
 func (c *Client) Rows(ctx context.Context, tableName, at string, fn func(repo.Row) error) error {
 	return c.do(ctx, request{verb: "Rows", args: []any{tableName, at}, items: func(payload []byte) error { return eachRow(payload, fn) }})
 }
 
-// Schedule implements repo.Door.
+// Schedule implements repo.API.
 func (c *Client) Schedule(ctx context.Context, rev string) (out repo.Schedule, err error) {
 	err = c.do(ctx, request{verb: "Schedule", args: []any{rev}, out: []any{&out}})
 	shareRows(&out)
 	return out, err
 }
 
-// Operations implements repo.Door.
+// Operations implements repo.API.
 func (c *Client) Operations(ctx context.Context) iter.Seq2[oplog.Entry, error] {
 	return func(yield func(oplog.Entry, error) bool) {
 		items := itemsFor(func(e oplog.Entry) error {
@@ -57,7 +57,7 @@ func (c *Client) Operations(ctx context.Context) iter.Seq2[oplog.Entry, error] {
 	}
 }
 
-// Push implements repo.Door.
+// Push implements repo.API.
 func (c *Client) Push(ctx context.Context, req repo.PushRequest) (repo.Pushed, error) {
 	var out pushed
 	err := c.do(ctx, request{verb: "Push", args: []any{req}, out: []any{&out}})

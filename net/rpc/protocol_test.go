@@ -48,7 +48,7 @@ func verbsAndTypes() string {
 	structs := map[string]reflect.Type{}
 	var b strings.Builder
 	b.WriteString("| verb | arguments | items | values |\n|---|---|---|---|\n")
-	for m := range reflect.TypeFor[repo.Door]().Methods() {
+	for m := range reflect.TypeFor[repo.API]().Methods() {
 		if m.Name == "Close" {
 			continue
 		}

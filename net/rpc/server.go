@@ -17,7 +17,7 @@ type Server struct {
 	// Open gives the API of a caller, once for each connection; the server closes it when
 	// the caller leaves. The callbacks in tell reach the caller. repo.Repo.As returns such an API, given the
 	// result of Caller.Options.
-	Open func(ctx context.Context, caller Caller, tell Notes) (repo.Door, error)
+	Open func(ctx context.Context, caller Caller, tell Notes) (repo.API, error)
 	// Program is the server's name and version, for display.
 	Program string
 	// Grace is how long callers may go on when the server is told to stop.

@@ -24,7 +24,7 @@ import (
 
 // fake is an API whose few methods are functions.
 type fake struct {
-	repo.Door
+	repo.API
 	rows       func(ctx context.Context, fn func(repo.Row) error) error
 	importing  func(ctx context.Context, in io.Reader) (repo.Imported, error)
 	merge      func(ctx context.Context) (repo.Merged, error)
@@ -60,12 +60,12 @@ func (f *fake) Close() error {
 
 // start serves an API on a socket in a new folder and returns the folder, what tells the
 // server to stop, and what says when it has.
-func start(t *testing.T, door repo.Door, with func(*Server)) (folder string, stop func(), stopped <-chan error) {
+func start(t *testing.T, api repo.API, with func(*Server)) (folder string, stop func(), stopped <-chan error) {
 	t.Helper()
 	folder = t.TempDir()
 	l, err := Listen(folder)
 	must.Do(t, err)
-	s := &Server{Open: func(context.Context, Caller, Notes) (repo.Door, error) { return door, nil }}
+	s := &Server{Open: func(context.Context, Caller, Notes) (repo.API, error) { return api, nil }}
 	if with != nil {
 		with(s)
 	}
@@ -153,13 +153,13 @@ func TestCancelledCallEndsOnBothSides(t *testing.T) {
 
 func TestCallEndsWithItsCaller(t *testing.T) {
 	begun, ended := make(chan struct{}), make(chan struct{})
-	door := &fake{closed: make(chan struct{}), status: func(ctx context.Context) (repo.Status, error) {
+	api := &fake{closed: make(chan struct{}), status: func(ctx context.Context) (repo.Status, error) {
 		close(begun)
 		<-ctx.Done()
 		close(ended)
 		return repo.Status{}, ctx.Err()
 	}}
-	folder, _, _ := start(t, door, nil)
+	folder, _, _ := start(t, api, nil)
 	c := dial(t, folder, Notes{})
 	conn := c.idle[0].conn
 	failed := make(chan error, 1)
@@ -170,7 +170,7 @@ func TestCallEndsWithItsCaller(t *testing.T) {
 	<-begun
 	conn.Close()
 	<-ended
-	<-door.closed
+	<-api.closed
 	if err := <-failed; !errors.Is(err, problem.ErrLost) {
 		t.Errorf("the caller hears %v", err)
 	}
@@ -182,7 +182,7 @@ func TestSlowCallersHoldWalksUp(t *testing.T) {
 	const rows, rowBytes = 2000, 1 << 10
 	const ahead = 2 * (itemsBytes/rowBytes + 1) // one message is read, another one is written
 	var got atomic.Int64
-	door := &fake{rows: func(_ context.Context, fn func(repo.Row) error) error {
+	api := &fake{rows: func(_ context.Context, fn func(repo.Row) error) error {
 		for sent := range int64(rows) {
 			if taken := got.Load(); sent > taken+ahead {
 				t.Errorf("row %d is written when %d were taken", sent, taken)
@@ -194,7 +194,7 @@ func TestSlowCallersHoldWalksUp(t *testing.T) {
 		return nil
 	}}
 	here, there := net.Pipe()
-	s := &Server{Open: func(context.Context, Caller, Notes) (repo.Door, error) { return door, nil }}
+	s := &Server{Open: func(context.Context, Caller, Notes) (repo.API, error) { return api, nil }}
 	served := make(chan struct{})
 	go func() {
 		defer close(served)
@@ -227,13 +227,13 @@ func (r *countingReader) Read(b []byte) (int, error) {
 
 func TestReadersAreReadOnDemand(t *testing.T) {
 	errBad := fmt.Errorf("line 1: %w", repo.ErrColumns)
-	door := &fake{importing: func(_ context.Context, in io.Reader) (repo.Imported, error) {
+	api := &fake{importing: func(_ context.Context, in io.Reader) (repo.Imported, error) {
 		if _, err := io.ReadFull(in, make([]byte, 10)); err != nil {
 			return repo.Imported{}, err
 		}
 		return repo.Imported{Rows: 3}, errBad
 	}}
-	folder, _, _ := start(t, door, nil)
+	folder, _, _ := start(t, api, nil)
 	c := dial(t, folder, Notes{})
 	in := &countingReader{Reader: strings.NewReader(strings.Repeat("0123456789", 1<<20))}
 	out, err := c.Import(t.Context(), in, repo.ImportRequest{})
@@ -241,7 +241,7 @@ func TestReadersAreReadOnDemand(t *testing.T) {
 		t.Errorf("%+v, %v after %d reads", out, err, in.reads)
 	}
 	alive(t, c)
-	door.importing = func(_ context.Context, in io.Reader) (repo.Imported, error) {
+	api.importing = func(_ context.Context, in io.Reader) (repo.Imported, error) {
 		n, err := io.Copy(io.Discard, in)
 		return repo.Imported{Rows: uint64(n)}, err
 	}
@@ -262,7 +262,7 @@ func (f *failing) Read([]byte) (int, error) { return 0, f.err }
 
 func TestNotesComeBeforeTheAnswer(t *testing.T) {
 	var tell Notes
-	door := &fake{status: func(context.Context) (repo.Status, error) {
+	api := &fake{status: func(context.Context) (repo.Status, error) {
 		tell.Waiting("aergo import (process 7)")
 		tell.Progress(repo.Progress{Phase: "merging", Done: 1, Total: 2})
 		tell.Progress(repo.Progress{Phase: "merging", Done: 2, Total: 2})
@@ -270,10 +270,10 @@ func TestNotesComeBeforeTheAnswer(t *testing.T) {
 		tell.Detail("more")
 		return repo.Status{Height: 7}, nil
 	}}
-	folder, _, _ := start(t, door, func(s *Server) {
-		s.Open = func(_ context.Context, _ Caller, notes Notes) (repo.Door, error) {
+	folder, _, _ := start(t, api, func(s *Server) {
+		s.Open = func(_ context.Context, _ Caller, notes Notes) (repo.API, error) {
 			tell = notes
-			return door, nil
+			return api, nil
 		}
 	})
 	var got []string
@@ -305,7 +305,7 @@ func TestPanicIsAnErrorOfOneCall(t *testing.T) {
 }
 
 func TestCallsInsideOfCalls(t *testing.T) {
-	door := &fake{operations: func(yield func(oplog.Entry, error) bool) {
+	api := &fake{operations: func(yield func(oplog.Entry, error) bool) {
 		for n := range uint64(3) {
 			if !yield(oplog.Entry{N: n}, nil) {
 				return
@@ -313,7 +313,7 @@ func TestCallsInsideOfCalls(t *testing.T) {
 		}
 		yield(oplog.Entry{}, oplog.ErrDamaged)
 	}}
-	folder, _, _ := start(t, door, nil)
+	folder, _, _ := start(t, api, nil)
 	c := dial(t, folder, Notes{})
 	n := uint64(0)
 	var last error
@@ -350,12 +350,12 @@ func TestNobodyServesARepositoryThatHasMoved(t *testing.T) {
 
 func TestStoppingServer(t *testing.T) {
 	begun := make(chan struct{})
-	door := &fake{merge: func(ctx context.Context) (repo.Merged, error) {
+	api := &fake{merge: func(ctx context.Context) (repo.Merged, error) {
 		close(begun)
 		<-ctx.Done()
 		return repo.Merged{}, ctx.Err()
 	}}
-	folder, stop, stopped := start(t, door, nil)
+	folder, stop, stopped := start(t, api, nil)
 	c := dial(t, folder, Notes{})
 	failed := make(chan error, 1)
 	go func() {
@@ -381,12 +381,12 @@ func TestStoppingServer(t *testing.T) {
 // TestGrace lets a call end that runs when the server is told to stop.
 func TestGrace(t *testing.T) {
 	begun, end := make(chan struct{}), make(chan struct{})
-	door := &fake{merge: func(context.Context) (repo.Merged, error) {
+	api := &fake{merge: func(context.Context) (repo.Merged, error) {
 		close(begun)
 		<-end
 		return repo.Merged{Applied: 1}, nil
 	}}
-	folder, stop, stopped := start(t, door, func(s *Server) { s.Grace = time.Hour })
+	folder, stop, stopped := start(t, api, func(s *Server) { s.Grace = time.Hour })
 	c := dial(t, folder, Notes{})
 	merged := make(chan error, 1)
 	go func() {
@@ -416,7 +416,7 @@ func TestCallerArrives(t *testing.T) {
 	var got Caller
 	var called string
 	folder, _, _ := start(t, nil, func(s *Server) {
-		s.Open = func(_ context.Context, c Caller, _ Notes) (repo.Door, error) {
+		s.Open = func(_ context.Context, c Caller, _ Notes) (repo.API, error) {
 			got = c
 			return nil, fmt.Errorf("opening: %w", lock.ErrBusy)
 		}

@@ -29,7 +29,7 @@ type session struct {
 	work   context.Context // ends when the caller is gone, or the server stops
 	calls  chan message    // what receive hands to answer; closed when the caller is gone
 
-	door repo.Door // opened with the first call
+	api repo.API // opened with the first call
 
 	mu  sync.Mutex
 	now *activeCall // the call under way
@@ -197,20 +197,20 @@ func (n *session) perform(ctx context.Context, now *activeCall, c call) (values 
 			values, err = nil, fmt.Errorf("rpc: panic in %s: %v\n%s", c.Verb, p, debug.Stack())
 		}
 	}()
-	if n.door == nil {
-		door, err := n.server.Open(ctx, n.caller, n.notes())
+	if n.api == nil {
+		api, err := n.server.Open(ctx, n.caller, n.notes())
 		if err != nil {
 			return nil, err // API may be a nil *repo.Repo, which nobody can close
 		}
-		n.door = door
+		n.api = api
 	}
-	return dispatch(ctx, n.door, c, &exchange{out: n.out, now: now, valueBytes: cmp.Or(n.server.valueBytes, maxValueBytes)})
+	return dispatch(ctx, n.api, c, &exchange{out: n.out, now: now, valueBytes: cmp.Or(n.server.valueBytes, maxValueBytes)})
 }
 
 // close gives the caller's API back.
 func (n *session) close() {
-	if n.door != nil {
-		_ = n.door.Close() // it has nothing to say that a call has not said
+	if n.api != nil {
+		_ = n.api.Close() // it has nothing to say that a call has not said
 	}
 }
 

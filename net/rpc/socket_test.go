@@ -113,7 +113,7 @@ func TestSocketOfAnother(t *testing.T) {
 // understands, and then what has no place in a conversation.
 func TestStrangersAreTurnedAway(t *testing.T) {
 	opened := false
-	s := &Server{Open: func(context.Context, Caller, Notes) (repo.Door, error) {
+	s := &Server{Open: func(context.Context, Caller, Notes) (repo.API, error) {
 		opened = true
 		return &fake{}, nil
 	}}

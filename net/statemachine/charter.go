@@ -47,7 +47,7 @@ func (s *Sandbox) Enact(ctx context.Context, amendment uint64) (*directorytree.T
 	}
 
 	err = s.repo.Update(ctx, "directory", func(c *plumbing.Change) error {
-		refused, err := admin.SealDirectory(ctx, c, []*branch.Accepted{a})
+		refused, err := admin.SealDirectory(ctx, c, []*branch.AcceptedBatch{a})
 		return errors.Join(append(refused, err)...)
 	})
 	if err != nil {
@@ -112,7 +112,7 @@ func (s *Sandbox) checkGovernorInputs(ctx context.Context, before, after *direct
 
 // prioritise sorts batches by the priorities that the governor gives their authors. Those of equal ones keep
 // their order.
-func prioritise(ctx context.Context, c *governance.Charter, batches []*branch.Accepted) error {
+func prioritise(ctx context.Context, c *governance.Charter, batches []*branch.AcceptedBatch) error {
 	if c.Directory.Network().Governor == "" {
 		return nil
 	}
@@ -123,7 +123,9 @@ func prioritise(ctx context.Context, c *governance.Charter, batches []*branch.Ac
 
 	of, err := c.Priorities(ctx, authors)
 	if of != nil {
-		slices.SortStableFunc(batches, func(a, b *branch.Accepted) int { return cmp.Compare(of[b.Batch.Author.Key], of[a.Batch.Author.Key]) })
+		slices.SortStableFunc(batches, func(a, b *branch.AcceptedBatch) int {
+			return cmp.Compare(of[b.Batch.Author.Key], of[a.Batch.Author.Key])
+		})
 	}
 	return err
 }

@@ -32,7 +32,7 @@ func TestDelegatesWaitForTheTime(t *testing.T) {
 	must.Do(t, err)
 	sandbox, err := machine(r).Sandbox(ctx, at)
 	must.Do(t, err)
-	defer machine(r).LeaveSealing()()
+	defer machine(r).SuspendSealing()()
 
 	now = now.Add(time.Hour)
 	opts := w.Options("ada", "origin")

@@ -28,8 +28,8 @@ import (
 var ErrUnsettled = errors.New("an erasure is not final here yet")
 
 // erasuresIn returns the erasures among some tags, whose records are here.
-func erasuresIn(ctx context.Context, objects object.Getter, tags []ref.Tag) ([]erasure.Signed, error) {
-	var all []erasure.Signed
+func erasuresIn(ctx context.Context, objects object.Getter, tags []ref.Tag) ([]erasure.SignedRecord, error) {
+	var all []erasure.SignedRecord
 	for _, t := range tags {
 		if !strings.HasPrefix(string(t.Name), erasure.Prefix) || t.Object.IsZero() {
 			continue
@@ -46,7 +46,7 @@ func erasuresIn(ctx context.Context, objects object.Getter, tags []ref.Tag) ([]e
 }
 
 // checkErasureAlone checks that an erasure comes with nothing else.
-func checkErasureAlone(change *directorytree.Change, erased []erasure.Signed) error {
+func checkErasureAlone(change *directorytree.Change, erased []erasure.SignedRecord) error {
 	if len(erased) == 0 || len(erased) == len(change.Tags) && len(change.Branches)+len(change.Removed) == 0 && change.Service.IsZero() {
 		return nil
 	}
@@ -91,7 +91,7 @@ func (s *Sandbox) checkErasures(ctx context.Context, c *plumbing.Change, objects
 func (s *Sandbox) IsErasing(ctx context.Context) (bool, error) {
 	left := s.erasing[:0]
 	for _, t := range s.erasing {
-		if now, known := s.at.Tag(t.Name); !known || now != t || s.home.Erasures().Holds(t.Object) {
+		if now, known := s.at.Tag(t.Name); !known || now != t || s.home.Erasures().Contains(t.Object) {
 			continue
 		}
 		erased, err := erasuresIn(ctx, s.home.Store, []ref.Tag{t})
@@ -117,9 +117,9 @@ func erase(ctx context.Context, r *plumbing.Repository, c *plumbing.Change, tags
 	if err != nil {
 		return false, err
 	}
-	var fresh []erasure.Signed
+	var fresh []erasure.SignedRecord
 	for _, e := range all {
-		if !r.Erasures().Holds(e.ID) {
+		if !r.Erasures().Contains(e.ID) {
 			fresh = append(fresh, e)
 		}
 	}
@@ -130,7 +130,7 @@ func erase(ctx context.Context, r *plumbing.Repository, c *plumbing.Change, tags
 	for b := range final.Branches() {
 		heads = append(heads, b.Head)
 	}
-	return true, redact.Agree(ctx, c, fresh, heads)
+	return true, redact.ApplyAgreed(ctx, c, fresh, heads)
 }
 
 // CheckNonePending fails if transactions are pending here, which could hold what is to be erased.

@@ -24,7 +24,7 @@ var ErrAbsent = errors.New("blocks are not here")
 func (m Machine) FetchTree(ctx context.Context, t *directorytree.Tree, from exchange.Source) error {
 	r := m.Inside()
 	all := directorytree.Change{Service: t.Service, Branches: slices.Collect(t.Branches()), Tags: slices.Collect(t.Tags())}
-	if err := remote.GatherAhead(ctx, r, from, headsOf(&all)...); err != nil {
+	if err := remote.Prefetch(ctx, r, from, headsOf(&all)...); err != nil {
 		return err
 	}
 	return remote.UpdateReceived(ctx, r, "network", func(c *plumbing.Change) error {
@@ -33,7 +33,7 @@ func (m Machine) FetchTree(ctx context.Context, t *directorytree.Tree, from exch
 			_, err = receiveTags(ctx, rc, &all)
 		}
 		if err == nil {
-			err = rc.LeaveFiles(r)
+			err = rc.DeferFiles(r)
 		}
 		return err
 	})
@@ -60,10 +60,10 @@ func receiveTags(ctx context.Context, rc *remote.Receiver, change *directorytree
 // wait for them. They are neither verified nor stored yet. Only the contents of files are, here and at other
 // delegates.
 func (m Machine) PrefetchPush(ctx context.Context, from exchange.Source, head object.Hash) error {
-	if err := remote.GatherOfEdition(ctx, m.Inside(), from, head); err != nil {
+	if err := remote.PrefetchChecked(ctx, m.Inside(), from, head); err != nil {
 		return err
 	}
-	return remote.TakePushed(ctx, m.Inside(), from, head)
+	return remote.FetchPushedFiles(ctx, m.Inside(), from, head)
 }
 
 // PrefetchProposal has a source load the objects that ProcessProposal will ask it for on the way from one
@@ -78,7 +78,7 @@ func (m Machine) PrefetchProposal(ctx context.Context, at, next *directorytree.T
 		return err
 	}
 	change := directorytree.Diff(at, next)
-	w := exchange.Walk{Heads: headsOf(&change), Rebuilt: r.Lacking() == nil, Known: func(ctx context.Context, h object.Hash) (bool, error) {
+	w := exchange.Walk{Heads: headsOf(&change), Rebuilt: r.Partial() == nil, Known: func(ctx context.Context, h object.Hash) (bool, error) {
 		progress()
 		return l.Objects.Has(ctx, h)
 	}}

@@ -24,8 +24,8 @@ var ErrNetworkFiles = remote.ErrNetworkFiles
 
 // partitionByFiles returns the batches whose files are here, and the others, which are left to delegates that
 // have theirs.
-func partitionByFiles(r *plumbing.Repository, all []*branch.Accepted) (ready, others []*branch.Accepted, err error) {
-	if !slices.ContainsFunc(all, func(a *branch.Accepted) bool { return a.Batch.NamesValues() }) {
+func partitionByFiles(r *plumbing.Repository, all []*branch.AcceptedBatch) (ready, others []*branch.AcceptedBatch, err error) {
+	if !slices.ContainsFunc(all, func(a *branch.AcceptedBatch) bool { return a.Batch.NamesValues() }) {
 		return all, nil, nil
 	}
 	for _, a := range all {
@@ -33,7 +33,7 @@ func partitionByFiles(r *plumbing.Repository, all []*branch.Accepted) (ready, ot
 		if err != nil {
 			continue // the node that accepted it informs its author
 		}
-		absent, err := blobstore.Absent(r, files)
+		absent, err := blobstore.FindAbsent(r, files)
 		switch {
 		case err != nil:
 			return nil, nil, err
@@ -55,7 +55,7 @@ func (m Machine) SpreadMerged(ctx context.Context, source object.Hash) error {
 // of this node names them. The function returns when enough delegates have them. The node calls end when it
 // stops.
 func (m Machine) SpreadFilesBy(fn func(ctx context.Context, files []object.FileRef) error) (end func()) {
-	return blobstore.SpreadBy(m.Inside(), fn)
+	return blobstore.SetSpreader(m.Inside(), fn)
 }
 
 // TakeFiles fetches the contents of files from another node. After an error a later call resumes.
@@ -65,7 +65,7 @@ func (m Machine) TakeFiles(ctx context.Context, from exchange.Source, files []ob
 
 // FindLackingFiles looks for contents that an earlier version did not fetch, so that LacksFiles reports them.
 func (m Machine) FindLackingFiles(ctx context.Context) error {
-	return remote.FindLacking(ctx, m.Inside())
+	return remote.MarkLackingFiles(ctx, m.Inside())
 }
 
 // LacksFiles reports whether final blocks name files whose contents are still missing.

@@ -401,7 +401,7 @@ func TestCheckpointsGoOn(t *testing.T) {
 	must.Do(t, err)
 	q, err := lightclient.DecodeRequest(data)
 	must.Do(t, err)
-	known := lightclient.Known{Trust: lightclient.Trust{Lineage: n.chain.Lineage}, Nodes: []key.Public{repotest.Key("ada").Public()}}
+	known := lightclient.KnownKeys{Trust: lightclient.Trust{Lineage: n.chain.Lineage}, Nodes: []key.Public{repotest.Key("ada").Public()}}
 	now, err := lightclient.OpenCheckpoint(q.Checkpoint, known)
 	must.Do(t, err)
 	if len(now.Nodes) != 1 || now.Final == nil || now.Log.Size != 3 || string(q.Encode()) != string(data) {

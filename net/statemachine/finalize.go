@@ -124,7 +124,7 @@ func moveRefs(ctx context.Context, r *plumbing.Repository, now *refTrees, accept
 	if reached {
 		knownRefs(r).Store(&refTrees{accepted, final})
 	}
-	return mempool.SettleFinal(ctx, r, moved)
+	return mempool.RecordFinalOutcomes(ctx, r, moved)
 }
 
 // moveFinal moves branches, tags and Directory from one tree to another. It reports whether they have reached
@@ -154,7 +154,7 @@ func moveFinal(ctx context.Context, r *plumbing.Repository, c *plumbing.Change, 
 		if b, known := now.Branch(name); known {
 			c.SetBranch(b, ref.Branch{})
 		}
-		if t, known := now.Tag(name); known && r.Erasures().Holds(t.Object) {
+		if t, known := now.Tag(name); known && r.Erasures().Contains(t.Object) {
 			reached = false
 		} else if known {
 			c.SetTag(t, ref.Tag{})
@@ -238,7 +238,7 @@ func moveAcceptedRefs(ctx context.Context, r *plumbing.Repository, now, next *re
 	if err := checkPresent(ctx, r, &diff); err != nil {
 		return err
 	}
-	if err := r.ShowAccepted(ctx, acceptedEdits(now.accepted, next.accepted)); err != nil {
+	if err := r.SetAcceptedHeads(ctx, acceptedEdits(now.accepted, next.accepted)); err != nil {
 		return err
 	}
 	knownRefs(r).Store(next)

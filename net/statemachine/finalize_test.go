@@ -224,7 +224,7 @@ func TestOnlyFinalBlocksAreOperations(t *testing.T) {
 // A delegate accepts submissions on top of its newest block, though it does not look for that each time.
 func TestReceiptsFollowTheHead(t *testing.T) {
 	f := newFollower(t, memfs.New(), 1)
-	defer machine(f.repo).LeaveSealing()()
+	defer machine(f.repo).SuspendSealing()()
 	for i := range 4 {
 		before, _ := f.at.Branch("master")
 		if out := f.make(2 + i); out.Receipt.Base.Block != before.Head {

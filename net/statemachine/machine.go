@@ -23,7 +23,7 @@ type Machine struct{ *repo.Repo }
 // Tree returns the tree that the repository's refs stand for.
 func (m Machine) Tree(ctx context.Context) (*directorytree.Tree, error) {
 	r := m.Inside()
-	d, err := admin.DirectoryNow(ctx, r)
+	d, err := admin.CurrentDirectory(ctx, r)
 	if err != nil {
 		return nil, err
 	}
@@ -46,7 +46,7 @@ func (m Machine) Tree(ctx context.Context) (*directorytree.Tree, error) {
 // repository and has no final block yet.
 func (m Machine) FirstTree(ctx context.Context) (*directorytree.Tree, error) {
 	r := m.Inside()
-	d, err := admin.DirectoryNow(ctx, r)
+	d, err := admin.CurrentDirectory(ctx, r)
 	if err != nil {
 		return nil, err
 	}
@@ -97,7 +97,7 @@ func (m Machine) AddRelayed(all []repo.Submission) { mempool.RelayedTo(m.Inside(
 func (m Machine) HasRelayed() bool { return !mempool.RelayedTo(m.Inside()).IsEmpty() }
 
 // DropDecided drops the batches of other nodes that final blocks have decided, or whose branch is gone.
-func (m Machine) ForgetDecided(ctx context.Context) error {
+func (m Machine) DropDecided(ctx context.Context) error {
 	r := m.Inside()
 	l, err := r.Ledger(ctx)
 	if err != nil {
@@ -109,7 +109,7 @@ func (m Machine) ForgetDecided(ctx context.Context) error {
 	}
 
 	for name, all := range relayed {
-		var undecided []*branch.Accepted
+		var undecided []*branch.AcceptedBatch
 		b, head, err := mempool.SealingHead(ctx, r, l, name)
 		if err == nil && b.Name != "" {
 			undecided, err = mempool.Undecided(ctx, l, head, all)
@@ -124,7 +124,7 @@ func (m Machine) ForgetDecided(ctx context.Context) error {
 
 // SuspendSealing leaves it to the network to make blocks of accepted batches: until end is called, callers
 // that wait for a block do not make one themselves.
-func (m Machine) LeaveSealing() (end func()) { return mempool.Of(m.Inside()).AddSealer() }
+func (m Machine) SuspendSealing() (end func()) { return mempool.Of(m.Inside()).AddSealer() }
 
 // CheckDirectoryChange returns nil if the next block of the Directory could hold a signed change, and else
 // why it could not.
@@ -136,13 +136,13 @@ func (m Machine) CheckDirectoryChange(ctx context.Context, s repo.Submission) er
 }
 
 // StoreEvidence stores verified evidence against a delegate, once.
-func (m Machine) KeepEvidence(ctx context.Context, delegate key.Public, e consensus.Evidence) error {
-	return admin.KeepEvidence(ctx, m.Inside(), delegate, e)
+func (m Machine) StoreEvidence(ctx context.Context, delegate key.Public, e consensus.Evidence) error {
+	return admin.StoreEvidence(ctx, m.Inside(), delegate, e)
 }
 
 // StoreFinalBlocks stores the ids of all blocks of the delegates' chain up to a height, from height 1 on, for
 // a node that has joined later.
-func (m Machine) KeepFinalBlocks(ctx context.Context, ids []object.Hash) error {
+func (m Machine) StoreFinalBlocks(ctx context.Context, ids []object.Hash) error {
 	return finality.SetBlocks(ctx, m.Inside(), ids)
 }
 

@@ -198,7 +198,7 @@ func (s *Sandbox) sealBatches(ctx context.Context, within time.Duration) (batche
 // and in the order in which they came here: if blocks are full, nobody's batches wait longer than those of
 // others. A batch that was accepted here is among the relayed ones, too, unless that was long ago or just
 // now. Those keep the order of their receipts in any case, since each may be written on the one before.
-func mergeByArrival(accepted, relayed []*branch.Accepted) []*branch.Accepted {
+func mergeByArrival(accepted, relayed []*branch.AcceptedBatch) []*branch.AcceptedBatch {
 	places := make(map[object.Hash]int, len(accepted))
 	for i, a := range accepted {
 		places[a.Batch.ID] = i
@@ -223,8 +223,8 @@ func mergeByArrival(accepted, relayed []*branch.Accepted) []*branch.Accepted {
 }
 
 // sealOn makes a block of batches on one branch, up to the limit of transactions.
-func (s *Sandbox) sealOn(ctx context.Context, name ref.Name, open []*branch.Accepted, room *uint64) (uint64, error) {
-	var postponed []*branch.Accepted
+func (s *Sandbox) sealOn(ctx context.Context, name ref.Name, open []*branch.AcceptedBatch, room *uint64) (uint64, error) {
+	var postponed []*branch.AcceptedBatch
 	defer func() { mempool.RelayedTo(s.home).Forget(open, postponed) }()
 	l, err := s.repo.Ledger(ctx)
 	if err != nil {
@@ -245,7 +245,7 @@ func (s *Sandbox) sealOn(ctx context.Context, name ref.Name, open []*branch.Acce
 	early := earlyCalls{ledger: l, now: s.repo.Now, authors: map[[object.PublicSize]byte]bool{}}
 	var out repo.SealedSubmissions
 	for len(undecided) > 0 && out.Batches == 0 && err == nil { // batches that no block can hold do not count against the limit
-		var batches []*branch.Accepted
+		var batches []*branch.AcceptedBatch
 		left := *room
 		for ; len(undecided) > 0 && (undecided[0].Batch.Count <= left || len(batches) == 0); undecided = undecided[1:] {
 			switch a := withReceipt(undecided[0], b); {
@@ -268,11 +268,11 @@ func (s *Sandbox) sealOn(ctx context.Context, name ref.Name, open []*branch.Acce
 
 // withReceipt returns a batch as the mempool seals it on a branch, and nil for a relayed one that cannot be
 // read.
-func withReceipt(a *branch.Accepted, on ref.Branch) *branch.Accepted {
+func withReceipt(a *branch.AcceptedBatch, on ref.Branch) *branch.AcceptedBatch {
 	if a.Receipt.PoolReceipt != nil {
 		return a
 	}
-	a, err := branch.ReadAccepted(a.Record, a.Seal[:], a.Data)
+	a, err := branch.ReadAcceptedBatch(a.Record, a.Seal[:], a.Data)
 	if err != nil {
 		return nil
 	}
@@ -281,7 +281,7 @@ func withReceipt(a *branch.Accepted, on ref.Branch) *branch.Accepted {
 }
 
 // seal makes a block of batches, if there are any, and notes how long that takes.
-func (s *Sandbox) seal(ctx context.Context, name ref.Name, batches []*branch.Accepted) (out repo.SealedSubmissions, err error) {
+func (s *Sandbox) seal(ctx context.Context, name ref.Name, batches []*branch.AcceptedBatch) (out repo.SealedSubmissions, err error) {
 	if len(batches) == 0 {
 		return out, nil
 	}
@@ -308,7 +308,7 @@ type earlyCalls struct {
 }
 
 // holdsBack reports whether a batch waits. Its author's later ones do, too: they may build on it.
-func (e *earlyCalls) holdsBack(a *branch.Accepted) bool {
+func (e *earlyCalls) holdsBack(a *branch.AcceptedBatch) bool {
 	if e.authors[a.Batch.Author.Key] {
 		return true
 	}
@@ -322,7 +322,7 @@ func (e *earlyCalls) holdsBack(a *branch.Accepted) bool {
 
 // sealDirectory makes a block of the Directory of the signed changes that are valid.
 func (s *Sandbox) sealDirectory(ctx context.Context, changes []repo.Submission) error {
-	var open []*branch.Accepted
+	var open []*branch.AcceptedBatch
 	for _, c := range changes {
 		if c.Branch != "" || mayEnact(c) {
 			continue

@@ -43,15 +43,15 @@ func TestPaceOfTurns(t *testing.T) {
 
 // Own batches and those of others are taken in the order in which they came.
 func TestOrderOfTurns(t *testing.T) {
-	batch := func(id byte, own bool) *branch.Accepted {
-		a := &branch.Accepted{Batch: branch.Batch{ID: object.Hash{id}}}
+	batch := func(id byte, own bool) *branch.AcceptedBatch {
+		a := &branch.AcceptedBatch{Batch: branch.Batch{ID: object.Hash{id}}}
 		if own {
 			a.Receipt.PoolReceipt = &object.PoolReceipt{}
 		}
 		return a
 	}
 	var got []string
-	for _, a := range mergeByArrival([]*branch.Accepted{batch(1, true), batch(2, true), batch(3, true)}, []*branch.Accepted{batch(7, false), batch(2, false), batch(8, false), batch(3, false)}) {
+	for _, a := range mergeByArrival([]*branch.AcceptedBatch{batch(1, true), batch(2, true), batch(3, true)}, []*branch.AcceptedBatch{batch(7, false), batch(2, false), batch(8, false), batch(3, false)}) {
 		got = append(got, fmt.Sprint(a.Batch.ID[0], a.Receipt.PoolReceipt != nil))
 	}
 	if want := []string{"1 true", "7 false", "2 true", "8 false", "3 true"}; !slices.Equal(got, want) {

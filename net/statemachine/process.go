@@ -40,7 +40,7 @@ func (s *Sandbox) ProcessProposal(ctx context.Context, next *directorytree.Tree,
 // ProcessFinal is ProcessProposal for a proposal that other nodes have made final without this one. It is
 // taken whatever the clock here says, and the contents of files may come later: see Machine.CompleteFiles.
 func (s *Sandbox) ProcessFinal(ctx context.Context, next *directorytree.Tree, producer key.Public, from exchange.Source) error {
-	return s.process(ctx, next, producer, from, func(rc *remote.Receiver, _ []object.Hash) error { return rc.LeaveFiles(s.home) })
+	return s.process(ctx, next, producer, from, func(rc *remote.Receiver, _ []object.Hash) error { return rc.DeferFiles(s.home) })
 }
 
 // process checks a proposal. ready reports whether what has come, up to its heads, can be taken now.
@@ -63,7 +63,7 @@ func (s *Sandbox) process(ctx context.Context, next *directorytree.Tree, produce
 		return err
 	}
 	from = mempool.RelayedTo(r).Over(from)
-	if err := remote.GatherAhead(ctx, r, from, headsOf(&change)...); err != nil {
+	if err := remote.Prefetch(ctx, r, from, headsOf(&change)...); err != nil {
 		return sourceError(err)
 	}
 	var rc *remote.Receiver

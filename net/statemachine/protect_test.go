@@ -67,7 +67,7 @@ func TestDelegatesKeepProtectedBranches(t *testing.T) {
 		must.Do(t, err)
 
 		ada := repotest.Signer("ada")
-		block, _, err := l.Commit(t.Context(), w, repotest.Pending(t, w, head, repotest.PutLine("m", 1)), branch.Commitment{
+		block, _, err := l.Commit(t.Context(), w, repotest.Pending(t, w, head, repotest.PutLine("m", 1)), branch.CommitRequest{
 			Branch: b.ID, Head: head, Author: ada, Sealer: ada, Now: x.ada.Inside().Now(),
 		})
 		must.Do(t, err)

@@ -23,7 +23,7 @@ func TestDelegatesKeepToTheLimitOfSteps(t *testing.T) {
 	one, err := r.Show(ctx, "")
 	must.Do(t, err)
 
-	defer machine(r).LeaveSealing()()
+	defer machine(r).SuspendSealing()()
 	for i, calls := range []int{1100, 1, 1, 1} {
 		lines := make([]string, calls)
 		for j := range lines {

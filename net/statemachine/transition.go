@@ -72,7 +72,7 @@ func (t *transition) checkProtected(ctx context.Context) error {
 
 	for _, rule := range d.Protections() {
 		b, _ := t.to.Branch(ref.Name(rule.Branch))
-		if err := t.ledger.Judge().Head(ctx, d, rule, b.ID, b.Head); err != nil {
+		if err := t.ledger.ProtectionChecker().CheckHead(ctx, d, rule, b.ID, b.Head); err != nil {
 			return err
 		}
 	}
@@ -107,7 +107,7 @@ func (t *transition) checkNewBranch(ctx context.Context, b ref.Branch) error {
 	if root.Branch.IsZero() {
 		return fmt.Errorf("%w: it begins with a block of the Directory", directorytree.ErrInvalid)
 	}
-	native, err := edit.AllNative(ctx, t.repo, t.ledger, root)
+	native, err := edit.CanAdopt(ctx, t.repo, t.ledger, root)
 	if err != nil {
 		return err
 	}

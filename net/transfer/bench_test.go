@@ -81,7 +81,7 @@ func rawStream(b *testing.B, w *world, server *peer.Host, size int64) float64 {
 	b.Helper()
 	id, err := peer.NewIdentity(nil)
 	must.Do(b, err)
-	h, err := peer.New(peer.Options{Identity: id, Known: peer.OpenKnown(faultfs.New(), "known")})
+	h, err := peer.New(peer.Options{Identity: id, Known: peer.OpenKnownPeers(faultfs.New(), "known")})
 	must.Do(b, err)
 	defer h.Close()
 	s, _, err := h.Open(b.Context(), server.Addresses()[0], zeros)

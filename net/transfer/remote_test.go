@@ -44,7 +44,7 @@ func (w *world) overLibp2p(limits peer.Limits) *peer.Host {
 	start := func(listen ...string) *peer.Host {
 		id, err := peer.NewIdentity(nil)
 		must.Do(w.T, err)
-		h, err := peer.New(peer.Options{Identity: id, Listen: listen, Known: peer.OpenKnown(faultfs.New(), "known"), Limits: limits})
+		h, err := peer.New(peer.Options{Identity: id, Listen: listen, Known: peer.OpenKnownPeers(faultfs.New(), "known"), Limits: limits})
 		must.Do(w.T, err)
 		w.T.Cleanup(func() { must.Do(w.T, h.Close()) })
 		return h

@@ -17,12 +17,12 @@ import (
 )
 
 // Action is what a peer wants to do with a repository.
-type Verb string
+type Action string
 
 // The actions.
 const (
-	Read  Verb = "read"  // its refs and all its objects
-	Write Verb = "write" // merge into its branches
+	Read  Action = "read"  // its refs and all its objects
+	Write Action = "write" // merge into its branches
 )
 
 // Host provides the repositories that a Server serves.
@@ -33,7 +33,7 @@ type Host interface {
 	// Allow reports whether a peer may do something with a repository: nil if so, otherwise an
 	// error that wraps ErrDenied. A peer that may not read is told that there is no such repository.
 	// Writing is about a branch; reading is about none.
-	Allow(ctx context.Context, peer, name string, verb Verb, branch ref.Name) error
+	Allow(ctx context.Context, peer, name string, verb Action, branch ref.Name) error
 }
 
 // Repository is a repo.Remote without Close, and is safe for concurrent use. If it is also a repo.Submitter

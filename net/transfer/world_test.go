@@ -94,7 +94,7 @@ func (w *world) Repository(_ context.Context, name string) (Repository, error) {
 func (w *world) lie(name string, as func(Repository) Repository) { w.lies[name] = as }
 
 // Allow implements Host.
-func (w *world) Allow(_ context.Context, peer, name string, verb Verb, _ ref.Name) error {
+func (w *world) Allow(_ context.Context, peer, name string, verb Action, _ ref.Name) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return w.denied[fmt.Sprint(peer, " ", name, " ", verb)]

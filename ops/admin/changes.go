@@ -57,7 +57,7 @@ func SignDirectory(ctx context.Context, r *plumbing.Repository, req DirectoryCha
 	if err != nil {
 		return mempool.Submission{}, err
 	}
-	batch, err := l.SignDirectory(scratch, p, branch.Commitment{Head: head, Author: author, Message: req.Message, Authored: now, Now: now})
+	batch, err := l.SignDirectory(scratch, p, branch.CommitRequest{Head: head, Author: author, Message: req.Message, Authored: now, Now: now})
 	if err != nil {
 		return mempool.Submission{}, err
 	}
@@ -78,7 +78,7 @@ func permissionError(err error, author object.Identity) error {
 }
 
 func notAdminError(who object.Identity) error {
-	return plumbing.Ungranted("admin", fmt.Errorf("directory: %w: %s may not administer it", plumbing.ErrNotPermitted, who.Name))
+	return plumbing.WithGrantHint("admin", fmt.Errorf("directory: %w: %s may not administer it", plumbing.ErrNotPermitted, who.Name))
 }
 
 // CheckSigned returns nil if the next block of the Directory could hold a signed change, and else why it
@@ -110,7 +110,7 @@ func CheckSigned(ctx context.Context, r *plumbing.Repository, s mempool.Submissi
 
 // checkGovernorVotes fails with governance.ErrOpenGovernor if a signed change proposes or approves a governor
 // that writers can change.
-func checkGovernorVotes(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, a *branch.Accepted) error {
+func checkGovernorVotes(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, a *branch.AcceptedBatch) error {
 	votes := func(c *object.Chunk) bool {
 		return slices.Contains(c.Names, directory.TableAmendments) || slices.Contains(c.Names, directory.TableBallots)
 	}
@@ -175,7 +175,7 @@ func DirectoryDecided(ctx context.Context, r *plumbing.Repository, s mempool.Sub
 
 // SealDirectory makes a block of the Directory with those of the signed changes that are valid, and no block
 // if none is. refused has the reason for each change that is left out, and nil for the others.
-func SealDirectory(ctx context.Context, c *plumbing.Change, all []*branch.Accepted) (refused []error, err error) {
+func SealDirectory(ctx context.Context, c *plumbing.Change, all []*branch.AcceptedBatch) (refused []error, err error) {
 	r := c.Repo
 	l, w, err := c.Begin(ctx)
 	if err != nil {
@@ -223,7 +223,7 @@ func Govern(ctx context.Context, r *plumbing.Repository, s mempool.Submission) (
 		if _, done, err := DirectoryDecided(ctx, r, s); done || err != nil {
 			return err // the caller has lost the first answer
 		}
-		refused, err := SealDirectory(ctx, c, []*branch.Accepted{a})
+		refused, err := SealDirectory(ctx, c, []*branch.AcceptedBatch{a})
 		if err == nil {
 			err = permissionError(refused[0], a.Batch.Author)
 		}

@@ -127,7 +127,7 @@ func formerGrants(d *directory.Directory) []directory.Change {
 
 // CurrentDirectory returns the present Directory, which another process may have changed since the repository
 // was opened.
-func DirectoryNow(ctx context.Context, r *plumbing.Repository) (*directory.Directory, error) {
+func CurrentDirectory(ctx context.Context, r *plumbing.Repository) (*directory.Directory, error) {
 	l, err := RefreshedLedger(ctx, r)
 	if err != nil {
 		return nil, err
@@ -188,7 +188,7 @@ func ChangeDirectory(ctx context.Context, r *plumbing.Repository, req DirectoryC
 		if err != nil {
 			return err
 		}
-		block, batch, err := l.CommitDirectory(ctx, w, p, branch.Commitment{
+		block, batch, err := l.CommitDirectory(ctx, w, p, branch.CommitRequest{
 			Head: head, Author: author, Sealer: sealer, Message: req.Message, Authored: now, Now: now,
 		})
 		if err != nil {
@@ -211,7 +211,7 @@ func ChangeDirectory(ctx context.Context, r *plumbing.Repository, req DirectoryC
 }
 
 // pendingDirectoryChanges returns pending transactions with changes on top of the Directory's head.
-func pendingDirectoryChanges(ctx context.Context, l *branch.Ledger, head branch.Block, changes []directory.Change) (*branch.Pending, error) {
+func pendingDirectoryChanges(ctx context.Context, l *branch.Ledger, head branch.Block, changes []directory.Change) (*branch.PendingBatch, error) {
 	for _, c := range changes {
 		if err := l.Directory.Allows(l.Edition, c); err != nil {
 			return nil, err
@@ -221,13 +221,13 @@ func pendingDirectoryChanges(ctx context.Context, l *branch.Ledger, head branch.
 	if err != nil {
 		return nil, err
 	}
-	p := branch.NewPending(head)
+	p := branch.NewPendingBatch(head)
 	overlay := branch.NewOverlay(ctx, l.Runtime, l.State(head))
 	author := table.NewAuthor(p.Open)
 	for i, specs := range transactions {
 		payload, err := author.AppendPayload(nil, overlay, specs)
 		if err != nil {
-			return nil, &edit.ApplyError{Index: i, Err: edit.RefusalOf(err)}
+			return nil, &edit.ApplyError{Index: i, Err: edit.WrapRefusal(err)}
 		}
 		tx := object.Transaction{Payload: payload}
 		changed, excluded, err := overlay.Try(&tx, l.Runtime.Prepare(p.Open.Names()))
@@ -248,8 +248,8 @@ func pendingDirectoryChanges(ctx context.Context, l *branch.Ledger, head branch.
 
 // CheckCanRead returns nil if the holder of a key may read the repository. Otherwise it returns
 // ErrNoRepository, which does not reveal that the repository exists.
-func MayRead(ctx context.Context, r *plumbing.Repository, k directory.Key) error {
-	d, err := DirectoryNow(ctx, r)
+func CheckCanRead(ctx context.Context, r *plumbing.Repository, k directory.Key) error {
+	d, err := CurrentDirectory(ctx, r)
 	if err != nil {
 		return err
 	}
@@ -261,11 +261,11 @@ func MayRead(ctx context.Context, r *plumbing.Repository, k directory.Key) error
 
 // CheckCanPush returns nil if the holder of a key may push to a branch. Otherwise the error wraps
 // ErrNotPermitted, or ErrNoRepository if the holder may not read the repository either.
-func MayPush(ctx context.Context, r *plumbing.Repository, k directory.Key, branchName string) error {
-	if err := MayRead(ctx, r, k); err != nil {
+func CheckCanPush(ctx context.Context, r *plumbing.Repository, k directory.Key, branchName string) error {
+	if err := CheckCanRead(ctx, r, k); err != nil {
 		return err
 	}
-	d, err := DirectoryNow(ctx, r)
+	d, err := CurrentDirectory(ctx, r)
 	if err != nil {
 		return err
 	}

@@ -15,7 +15,7 @@ import (
 // EditionAnnouncement returns the change of the Directory that announces the edition that this node's
 // candidate is ready for without being asked: the network's own, or the one that comes by itself. needed is
 // false if that was announced before, or the identity here is no candidate.
-func EditionToTell(ctx context.Context, r *plumbing.Repository) (req DirectoryChange, needed bool, err error) {
+func EditionAnnouncement(ctx context.Context, r *plumbing.Repository) (req DirectoryChange, needed bool, err error) {
 	l, err := RefreshedLedger(ctx, r)
 	if err != nil {
 		return req, false, err
@@ -75,7 +75,7 @@ func VoteForEdition(ctx context.Context, r *plumbing.Repository, req UpgradeRequ
 		if _, err := govern(ctx, editionChange(r, out.Voter, out.To)); err != nil {
 			return Upgraded{}, err
 		}
-		if d, err = DirectoryNow(ctx, r); err != nil {
+		if d, err = CurrentDirectory(ctx, r); err != nil {
 			return Upgraded{}, err
 		}
 	}

@@ -37,7 +37,7 @@ type SealedHeader struct {
 }
 
 // StoreEvidence stores verified evidence against a delegate, unless some is stored already.
-func KeepEvidence(_ context.Context, r *plumbing.Repository, delegate key.Public, e consensus.Evidence) error {
+func StoreEvidence(_ context.Context, r *plumbing.Repository, delegate key.Public, e consensus.Evidence) error {
 	name := path.Join(evidenceFolder, fmt.Sprintf("%x", delegate[:]))
 	if _, err := r.FS.Stat(name); !errors.Is(err, os.ErrNotExist) {
 		return err

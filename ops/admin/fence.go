@@ -32,7 +32,7 @@ func fenceRevokedSealers(ctx context.Context, c *plumbing.Change, owner branch.S
 		return err
 	}
 
-	m := branchMarker{change: c, owner: owner, ledger: edit.Through(c.Ledger, c.Writer), to: c.Writer}
+	m := branchMarker{change: c, owner: owner, ledger: edit.WithWriter(c.Ledger, c.Writer), to: c.Writer}
 	m.ledger.Directory = after
 	for _, b := range branches {
 		if err := m.appendEmptyBlock(ctx, b); err != nil {

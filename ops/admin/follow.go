@@ -17,7 +17,7 @@ import (
 
 // CanFollow reports whether the Directory of a ledger might follow the block that a remote shows as the
 // newest of its own. Follow can tell once the block is here.
-func MayFollow(l *branch.Ledger, shown object.Hash) bool {
+func CanFollow(l *branch.Ledger, shown object.Hash) bool {
 	d := l.Directory
 	return editions.Of(l.Edition).FollowsUpstream && d.Network() == nil && d.Upstream != nil && d.Source().ID != shown
 }
@@ -28,7 +28,7 @@ func MayFollow(l *branch.Ledger, shown object.Hash) bool {
 func Follow(ctx context.Context, c *plumbing.Change, shown object.Hash) error {
 	r, l := c.Repo, c.Ledger
 	source, err := r.Directories.At(ctx, c.Writer, shown)
-	if err != nil || !MayFollow(l, shown) || r.IsFiltered() || !l.Directory.MayFollow(source) || source.TellsContractsAs(l.Directory.Source()) {
+	if err != nil || !CanFollow(l, shown) || r.IsFiltered() || !l.Directory.MayFollow(source) || source.TellsContractsAs(l.Directory.Source()) {
 		return err
 	}
 

@@ -57,7 +57,7 @@ func ParseTicket(s string) (Ticket, error) {
 
 // TicketOf returns the ticket of a key for the networks of this repository's lineage.
 func TicketOf(ctx context.Context, r *plumbing.Repository, name string, signer consensus.Signer, address string) (Ticket, error) {
-	d, err := DirectoryNow(ctx, r)
+	d, err := CurrentDirectory(ctx, r)
 	if err != nil {
 		return Ticket{}, err
 	}
@@ -82,7 +82,7 @@ type FoundRequest struct {
 // FoundNetwork hands a repository over to a network of delegates, with the owner as one of them. From then on
 // only blocks of the delegates' daemons change its branches.
 func FoundNetwork(ctx context.Context, r *plumbing.Repository, req FoundRequest) (DirectoryChanged, error) {
-	d, err := DirectoryNow(ctx, r)
+	d, err := CurrentDirectory(ctx, r)
 	if err != nil {
 		return DirectoryChanged{}, err
 	}

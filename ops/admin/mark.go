@@ -30,7 +30,7 @@ func (m *branchMarker) appendEmptyBlock(ctx context.Context, b ref.Branch) error
 		return err
 	}
 	now := r.Now()
-	block, _, err := m.ledger.Commit(ctx, m.to, branch.NewPending(head), branch.Commitment{
+	block, _, err := m.ledger.Commit(ctx, m.to, branch.NewPendingBatch(head), branch.CommitRequest{
 		Branch: b.ID, Head: head, Author: m.owner, Sealer: m.owner, Authored: now, Now: now,
 	})
 	if err != nil {

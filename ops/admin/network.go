@@ -59,7 +59,7 @@ func ProtocolOf(ctx context.Context, l *branch.Ledger, d *directory.Directory) (
 	if err != nil {
 		return nil, err
 	}
-	return epoch.Of(founded, at.TimeMillis)
+	return epoch.FoundingProtocol(founded, at.TimeMillis)
 }
 
 // SealAs makes another identity of the keyring the sealer of new blocks. A copy of a repository needs that to
@@ -90,7 +90,7 @@ func ThisDelegate(ctx context.Context, r *plumbing.Repository) (branch.Signer, e
 
 // Servers returns the servers in the Directory. Their nodes may take part in the repository's network.
 func Servers(ctx context.Context, r *plumbing.Repository) ([]directory.Identity, error) {
-	d, err := DirectoryNow(ctx, r)
+	d, err := CurrentDirectory(ctx, r)
 	if err != nil {
 		return nil, err
 	}

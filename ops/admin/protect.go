@@ -13,7 +13,7 @@ import (
 
 // CheckRules fails with directory.ErrBadChange if a signed change protects a branch that has moved since. A
 // delegate has to know that of each change beforehand, or one of them would spoil the block of all.
-func CheckRules(ctx context.Context, r *plumbing.Repository, a *branch.Accepted) error {
+func CheckRules(ctx context.Context, r *plumbing.Repository, a *branch.AcceptedBatch) error {
 	protects := func(c *object.Chunk) bool { return slices.Contains(c.Names, directory.TableProtections) }
 	if !slices.ContainsFunc(a.Chunks, protects) {
 		return nil
@@ -27,11 +27,11 @@ func CheckRules(ctx context.Context, r *plumbing.Repository, a *branch.Accepted)
 	if err != nil {
 		return plumbing.Ignore(err, directory.ErrInvalid) // which the ledger refuses
 	}
-	return r.CheckNewRules(ctx, l.Judge(), l.Directory, after.Protections())
+	return r.CheckNewRules(ctx, l.ProtectionChecker(), l.Directory, after.Protections())
 }
 
 // previewDirectory returns the Directory as it would be after a signed change.
-func previewDirectory(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, a *branch.Accepted) (directory.View, error) {
+func previewDirectory(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, a *branch.AcceptedBatch) (directory.View, error) {
 	head, err := l.Block(ctx, l.Directory.ID)
 	if err != nil {
 		return directory.View{}, err

@@ -132,7 +132,7 @@ func (w *Writer) Add(name string, from io.Reader, sizeBytes int64) error {
 }
 
 // WriteSharedFile writes a file that archives refer to, durably.
-func PutBeside(fs billy.Filesystem, name string, from io.Reader, sizeBytes int64) (Entry, error) {
+func WriteSharedFile(fs billy.Filesystem, name string, from io.Reader, sizeBytes int64) (Entry, error) {
 	f, err := fs.OpenFile(name+partSuffix, os.O_RDWR|os.O_CREATE|os.O_TRUNC, 0o600)
 	if err != nil {
 		return Entry{}, err
@@ -146,7 +146,7 @@ func PutBeside(fs billy.Filesystem, name string, from io.Reader, sizeBytes int64
 }
 
 // AddReference names a file that lies beside the archive.
-func (w *Writer) Refer(e Entry) { w.manifest.Files = append(w.manifest.Files, e) }
+func (w *Writer) AddReference(e Entry) { w.manifest.Files = append(w.manifest.Files, e) }
 
 // Close completes the archive, durably.
 func (w *Writer) Close() error {
@@ -165,7 +165,7 @@ func (w *Writer) Close() error {
 }
 
 // Abort removes an archive that is not complete.
-func (w *Writer) Abandon() error { return errors.Join(w.file.Close(), w.fs.Remove(w.name+partSuffix)) }
+func (w *Writer) Abort() error { return errors.Join(w.file.Close(), w.fs.Remove(w.name+partSuffix)) }
 
 func hexSum(sum hash.Hash) string { return hex.EncodeToString(sum.Sum(nil)) }
 

@@ -22,13 +22,13 @@ import (
 // write makes an archive with a ref inside and a pack beside it, and returns its bytes.
 func write(t *testing.T, folder billy.Filesystem, name, head string) []byte {
 	t.Helper()
-	pack, err := archive.PutBeside(folder, "shared", strings.NewReader("objects"), 7)
+	pack, err := archive.WriteSharedFile(folder, "shared", strings.NewReader("objects"), 7)
 	must.Do(t, err)
 	pack.Name = "packs/1"
 
 	w, err := archive.Create(folder, name, archive.Backup, time.Unix(0, 0))
 	must.Do(t, err)
-	w.Refer(pack)
+	w.AddReference(pack)
 	must.Do(t, errors.Join(w.Add("refs/head", strings.NewReader(head), int64(len(head))), w.Close()))
 
 	data, err := util.ReadFile(folder, name)
@@ -102,20 +102,20 @@ func TestOnlyACompleteArchiveReplacesAnotherAndNothingElse(t *testing.T) {
 	second := write(t, disk, "a.tar", "second")
 	w, err := archive.Create(disk, "a.tar", archive.Backup, time.Time{})
 	must.Do(t, err)
-	must.Do(t, w.Abandon())
+	must.Do(t, w.Abort())
 	wantFile(t, disk, "a.tar", string(second))
 }
 
 func TestASeriesEndsWithItsHighestNumber(t *testing.T) {
 	disk := memfs.New()
-	for _, name := range []string{archive.Numbered(10), archive.Numbered(9), "11.tar"} {
+	for _, name := range []string{archive.SeriesName(10), archive.SeriesName(9), "11.tar"} {
 		write(t, disk, name, name)
 	}
-	if got, err := archive.Numbers(disk); err != nil || !slices.Equal(got, []uint64{9, 10}) {
+	if got, err := archive.SeriesNumbers(disk); err != nil || !slices.Equal(got, []uint64{9, 10}) {
 		t.Errorf("the numbers are %v, %v", got, err)
 	}
 
 	newest, err := archive.OpenNewest(disk)
 	must.Do(t, err)
-	wantFile(t, newest, "refs/head", archive.Numbered(10))
+	wantFile(t, newest, "refs/head", archive.SeriesName(10))
 }

@@ -174,7 +174,7 @@ func (i fileInfo) Mode() fs.FileMode {
 }
 
 // Filter returns the folder with no other files than those for which keep is true.
-func (f *Folder) Only(keep func(name string) bool) *Folder {
+func (f *Folder) Filter(keep func(name string) bool) *Folder {
 	out := *f.archiveData
 	out.files = map[string]fileLocation{}
 	for name, at := range f.files {

@@ -17,10 +17,10 @@ import (
 const seriesSuffix = ".tar"
 
 // SeriesName returns the name of an archive of a series.
-func Numbered(n uint64) string { return fmt.Sprintf("%08d%s", n, seriesSuffix) }
+func SeriesName(n uint64) string { return fmt.Sprintf("%08d%s", n, seriesSuffix) }
 
 // SeriesNumbers returns the numbers of the archives in a folder, ascending.
-func Numbers(fs billy.Filesystem) ([]uint64, error) {
+func SeriesNumbers(fs billy.Filesystem) ([]uint64, error) {
 	infos, err := durable.List(fs, ".")
 	if err != nil {
 		return nil, err
@@ -28,7 +28,7 @@ func Numbers(fs billy.Filesystem) ([]uint64, error) {
 	var all []uint64
 	for _, info := range infos { // sorted by name, and all numbers have 8 digits
 		digits, ok := strings.CutSuffix(info.Name(), seriesSuffix)
-		if n, err := strconv.ParseUint(digits, 10, 64); ok && err == nil && Numbered(n) == info.Name() {
+		if n, err := strconv.ParseUint(digits, 10, 64); ok && err == nil && SeriesName(n) == info.Name() {
 			all = append(all, n)
 		}
 	}
@@ -37,19 +37,19 @@ func Numbers(fs billy.Filesystem) ([]uint64, error) {
 
 // OpenNewest opens the newest archive of a series. The error wraps ErrIncomplete if there is none.
 func OpenNewest(fs billy.Filesystem) (*Folder, error) {
-	all, err := Numbers(fs)
+	all, err := SeriesNumbers(fs)
 	if err != nil {
 		return nil, err
 	}
 	if len(all) == 0 {
 		return nil, fmt.Errorf("%w: no archive is in the folder", ErrIncomplete)
 	}
-	return Open(fs, Numbered(all[len(all)-1]))
+	return Open(fs, SeriesName(all[len(all)-1]))
 }
 
 // OpenPath opens the archive at a path of the operating system, or the newest one if the path is the folder
 // of a series. It returns nil if the path is neither.
-func At(path string) (*Folder, error) {
+func OpenPath(path string) (*Folder, error) {
 	info, err := os.Stat(path)
 	if err != nil {
 		return nil, nil // for others to judge
@@ -57,7 +57,7 @@ func At(path string) (*Folder, error) {
 	if info.Mode().IsRegular() {
 		return Open(durable.Disk(filepath.Dir(path)), filepath.Base(path))
 	}
-	all, err := Numbers(durable.Disk(path))
+	all, err := SeriesNumbers(durable.Disk(path))
 	if err != nil || len(all) == 0 {
 		return nil, nil
 	}

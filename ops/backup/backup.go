@@ -35,7 +35,7 @@ import (
 const Kind = archive.Backup
 
 // Result describes a backup.
-type Made struct {
+type Result struct {
 	Archive     string // its name
 	Files       int
 	Bytes       int64 // of all of them
@@ -44,28 +44,28 @@ type Made struct {
 }
 
 // ToFile copies a repository into one file. Others wait only while its small files are copied.
-func ToFile(ctx context.Context, r *plumbing.Repository, fs billy.Filesystem, name string) (Made, error) {
-	c := backupJob{repo: r, fs: fs, out: Made{Archive: name}}
+func ToFile(ctx context.Context, r *plumbing.Repository, fs billy.Filesystem, name string) (Result, error) {
+	c := backupJob{repo: r, fs: fs, out: Result{Archive: name}}
 	err := c.run(ctx)
 	return c.out, err
 }
 
 // ToFolder copies a repository into a folder beside earlier backups. It copies only the packs that those
 // lack, or that are damaged there. It removes the backups before the newest keep intact ones; 0 keeps all.
-func ToFolder(ctx context.Context, r *plumbing.Repository, fs billy.Filesystem, keep int) (Made, error) {
-	numbers, err := archive.Numbers(fs)
+func ToFolder(ctx context.Context, r *plumbing.Repository, fs billy.Filesystem, keep int) (Result, error) {
+	numbers, err := archive.SeriesNumbers(fs)
 	if err != nil {
-		return Made{}, err
+		return Result{}, err
 	}
-	c := backupJob{repo: r, fs: fs, shares: true, earlier: map[string]sharedPack{}, out: Made{Archive: archive.Numbered(1)}}
+	c := backupJob{repo: r, fs: fs, shares: true, earlier: map[string]sharedPack{}, out: Result{Archive: archive.SeriesName(1)}}
 	for _, n := range numbers {
-		c.out.Archive = archive.Numbered(n + 1)
-		before, err := archive.Open(fs, archive.Numbered(n))
+		c.out.Archive = archive.SeriesName(n + 1)
+		before, err := archive.Open(fs, archive.SeriesName(n))
 		if archive.IsBroken(err) {
 			continue
 		}
 		if err != nil {
-			return Made{}, err
+			return Result{}, err
 		}
 		for _, e := range before.Manifest.Files {
 			if e.Beside != "" {
@@ -98,7 +98,7 @@ type backupJob struct {
 	verifier archive.Verifier
 	fresh    []string // packs that have been copied
 	last     string   // the pack that may still grow
-	out      Made
+	out      Result
 }
 
 // openPack is a pack that is to be copied: what it holds stays, even if its name is removed meanwhile.
@@ -124,7 +124,7 @@ func (j *backupJob) run(ctx context.Context) error {
 		err = errors.Join(err, p.file.Close())
 	}
 	if err != nil {
-		return errors.Join(err, j.to.Abandon())
+		return errors.Join(err, j.to.Abort())
 	}
 	if err := j.to.Close(); err != nil {
 		return err
@@ -222,7 +222,7 @@ func (j *backupJob) listSources(ctx context.Context) ([]sourceFile, error) {
 		if err != nil {
 			return nil, err
 		}
-		place, from, lacking, err := held.Fullest(ctx)
+		place, from, lacking, err := held.MostComplete(ctx)
 		if err != nil {
 			return nil, err
 		}
@@ -271,7 +271,7 @@ func checkLargeValues(ctx context.Context, r *plumbing.Repository, held *blobsto
 	if err != nil {
 		return err
 	}
-	return held.HasValues(r, place, values)
+	return held.CheckValues(r, place, values)
 }
 
 // truncateTornTail removes what an interrupted command has left in the packs, and fails if they are damaged.
@@ -284,7 +284,7 @@ func truncateTornTail(ctx context.Context, r *plumbing.Repository) error {
 	if err != nil {
 		return err
 	}
-	if err := held.Cut(ctx); err != nil {
+	if err := held.TruncateTornTails(ctx); err != nil {
 		return err
 	}
 	w, err := disk.Begin(ctx)
@@ -321,14 +321,14 @@ func (j *backupJob) copyPack(p openPack) error {
 	e := earlier.entry
 	if !isShared || j.verifier.VerifyFile(earlier.backup, e) != nil {
 		var err error
-		if e, err = archive.PutBeside(j.fs, beside, p.file, p.bytes); err != nil {
+		if e, err = archive.WriteSharedFile(j.fs, beside, p.file, p.bytes); err != nil {
 			return err
 		}
 		j.fresh = append(j.fresh, p.name)
 		j.out.CopiedBytes += p.bytes
 	}
 	e.Name = p.name
-	j.to.Refer(e)
+	j.to.AddReference(e)
 	j.out.Files++
 	j.out.Bytes += p.bytes
 	return nil
@@ -348,7 +348,7 @@ func (j *backupJob) verify(ctx context.Context) error {
 		if !slices.ContainsFunc(j.fresh, func(name string) bool { return path.Dir(name) == folder }) {
 			continue
 		}
-		packs, err := all.Only(func(name string) bool { return name == j.last || slices.Contains(j.fresh, name) }).Chroot(folder)
+		packs, err := all.Filter(func(name string) bool { return name == j.last || slices.Contains(j.fresh, name) }).Chroot(folder)
 		if err != nil {
 			return err
 		}

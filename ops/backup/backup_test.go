@@ -94,16 +94,16 @@ func TestBackupsWhileInUse(t *testing.T) {
 	working.Wait()
 	last, err := backup.ToFolder(t.Context(), other.Inside(), to, 8)
 	must.Do(t, err)
-	numbers, err := archive.Numbers(to)
+	numbers, err := archive.SeriesNumbers(to)
 	must.Do(t, err)
 	if len(numbers) != 8 {
 		t.Errorf("%d backups are kept", len(numbers))
 	}
 	for _, n := range numbers {
-		from, err := archive.Open(to, archive.Numbered(n))
+		from, err := archive.Open(to, archive.SeriesName(n))
 		must.Do(t, err)
 		again := restored(t, w.Options("ada"), from)
-		if archive.Numbered(n) == last.Archive {
+		if archive.SeriesName(n) == last.Archive {
 			repotest.WantField(t, again, fmt.Sprint("row ", rounds-1), "n", fmt.Sprint(rounds-1))
 		}
 		must.Do(t, again.Close())
@@ -271,7 +271,7 @@ func TestNamesMayLookLikeLeftovers(t *testing.T) {
 // damagePack changes a byte of the first pack that a backup of a folder refers to.
 func damagePack(t *testing.T, fs billy.Filesystem, number uint64) {
 	t.Helper()
-	a, err := archive.Open(fs, archive.Numbered(number))
+	a, err := archive.Open(fs, archive.SeriesName(number))
 	must.Do(t, err)
 	at := slices.IndexFunc(a.Manifest.Files, func(e archive.Entry) bool { return e.Beside != "" })
 	name := a.Manifest.Files[at].Beside
@@ -292,7 +292,7 @@ func TestBackupRepairsTheSharedPacks(t *testing.T) {
 	_, err = backup.ToFolder(t.Context(), r.Inside(), to, 0)
 	must.Do(t, err)
 	for _, n := range []uint64{1, 2} {
-		from, err := archive.Open(to, archive.Numbered(n))
+		from, err := archive.Open(to, archive.SeriesName(n))
 		must.Do(t, err)
 		must.Do(t, restored(t, w.Options("ada"), from).Close())
 	}
@@ -311,14 +311,14 @@ func TestDamagedBackupsDoNotCountAsKept(t *testing.T) {
 	backUp(2)
 	damagePack(t, to, 2)
 	backUp(3)
-	repotest.WriteFile(t, to, archive.Numbered(3), []byte("cut off"))
+	repotest.WriteFile(t, to, archive.SeriesName(3), []byte("cut off"))
 	backUp(4)
-	if numbers, _ := archive.Numbers(to); len(numbers) != 4 {
+	if numbers, _ := archive.SeriesNumbers(to); len(numbers) != 4 {
 		t.Fatalf("backups %v are left, want all, since only two are intact", numbers)
 	}
 
 	backUp(5)
-	if numbers, _ := archive.Numbers(to); !slices.Equal(numbers, []uint64{4, 5}) {
+	if numbers, _ := archive.SeriesNumbers(to); !slices.Equal(numbers, []uint64{4, 5}) {
 		t.Errorf("backups %v are left, want 4 and 5", numbers)
 	}
 }

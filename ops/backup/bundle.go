@@ -21,7 +21,7 @@ import (
 const BundleKind = "bundle"
 
 // BundleResult describes a bundle.
-type Bundled struct {
+type BundleResult struct {
 	Branches []ref.Branch
 	Tags     []ref.Tag
 	Objects  uint64
@@ -30,7 +30,7 @@ type Bundled struct {
 
 // Bundle writes branches and all tags on their history into one file, from which others clone, fetch and
 // pull. If no branch is named, it takes all.
-func Bundle(ctx context.Context, r *plumbing.Repository, fs billy.Filesystem, name string, branches ...ref.Name) (out Bundled, err error) {
+func Bundle(ctx context.Context, r *plumbing.Repository, fs billy.Filesystem, name string, branches ...ref.Name) (out BundleResult, err error) {
 	const suffix = ".objects" // of the folder in which it is put together
 	defer func() { err = errors.Join(err, util.RemoveAll(fs, name+suffix)) }()
 	if err := util.RemoveAll(fs, name+suffix); err != nil {
@@ -56,7 +56,7 @@ func Bundle(ctx context.Context, r *plumbing.Repository, fs billy.Filesystem, na
 		}
 	}
 	if err != nil {
-		return b.out, errors.Join(err, w.Abandon())
+		return b.out, errors.Join(err, w.Abort())
 	}
 	return b.out, w.Close()
 }
@@ -65,7 +65,7 @@ func Bundle(ctx context.Context, r *plumbing.Repository, fs billy.Filesystem, na
 type bundleJob struct {
 	repo *plumbing.Repository
 	to   billy.Filesystem
-	out  Bundled
+	out  BundleResult
 }
 
 func (b *bundleJob) addFile(w *archive.Writer, name string) error {

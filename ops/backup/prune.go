@@ -15,7 +15,7 @@ import (
 // prune removes the backups of a folder that are older than the newest keep intact ones. A damaged backup
 // does not count, so that it never takes the place of one that can be restored.
 func prune(fs billy.Filesystem, keep int, verifier *archive.Verifier) (removed int, err error) {
-	numbers, err := archive.Numbers(fs)
+	numbers, err := archive.SeriesNumbers(fs)
 	if err != nil {
 		return 0, err
 	}
@@ -24,7 +24,7 @@ func prune(fs billy.Filesystem, keep int, verifier *archive.Verifier) (removed i
 	}
 
 	for _, n := range slices.Backward(numbers) {
-		a, err := archive.Open(fs, archive.Numbered(n))
+		a, err := archive.Open(fs, archive.SeriesName(n))
 		if err == nil {
 			err = verifier.Verify(a)
 		}
@@ -36,7 +36,7 @@ func prune(fs billy.Filesystem, keep int, verifier *archive.Verifier) (removed i
 		}
 		keep--
 		if keep == 0 {
-			return RemoveBefore(fs, archive.Numbered(n))
+			return RemoveBefore(fs, archive.SeriesName(n))
 		}
 	}
 	return RemoveBefore(fs, "")
@@ -45,20 +45,20 @@ func prune(fs billy.Filesystem, keep int, verifier *archive.Verifier) (removed i
 // RemoveBefore removes the backups of a folder that are older than the archive of a name, and the packs that
 // the remaining backups do not need.
 func RemoveBefore(fs billy.Filesystem, oldest string) (removed int, err error) {
-	numbers, err := archive.Numbers(fs)
+	numbers, err := archive.SeriesNumbers(fs)
 	if err != nil {
 		return 0, err
 	}
 	needed := map[string]bool{}
 	for _, n := range numbers {
-		if archive.Numbered(n) < oldest {
-			if err := fs.Remove(archive.Numbered(n)); err != nil {
+		if archive.SeriesName(n) < oldest {
+			if err := fs.Remove(archive.SeriesName(n)); err != nil {
 				return removed, err
 			}
 			removed++
 			continue
 		}
-		a, err := archive.Open(fs, archive.Numbered(n))
+		a, err := archive.Open(fs, archive.SeriesName(n))
 		if archive.IsBroken(err) {
 			continue // nothing can be restored from it
 		}

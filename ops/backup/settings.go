@@ -23,7 +23,7 @@ const damagedSuffix = ".damaged"
 // RepairSettings replaces a lost or damaged configuration by the newest one in the operation log, or else by
 // that of a backup. It returns the source, empty if there was nothing to do. Until then such a repository
 // cannot be opened.
-func MendSettings(ctx context.Context, fs billy.Filesystem, from ...*archive.Folder) (source string, err error) {
+func RepairSettings(ctx context.Context, fs billy.Filesystem, from ...*archive.Folder) (source string, err error) {
 	_, fault := plumbing.ReadConfig(fs)
 	if _, err := fs.Stat(plumbing.OperationsFile); fault == nil || errors.Is(fault, object.ErrLater) || err != nil {
 		return "", nil //nolint:nilerr // opening the repository reports it

@@ -57,7 +57,7 @@ func Copy(ctx context.Context, r *plumbing.Repository, to io.Writer, ref object.
 // PresenceFunc returns a function for many lookups, which says whether an object of a file is here now. If
 // the root of a file is here, all of it is. A volume that cannot be read counts as empty, if there is another
 // one.
-func Here(r *plumbing.Repository) (func(object.Hash) bool, error) {
+func PresenceFunc(r *plumbing.Repository) (func(object.Hash) bool, error) {
 	volumes, err := Open(r)
 	if err != nil {
 		return nil, err
@@ -104,7 +104,7 @@ func walkParts(ctx context.Context, from object.Getter, ref object.BlobRef, done
 
 // FindIncomplete returns the files of a set that are not complete here: true for those that are absent, false
 // for those that have lost a part.
-func Lacking(ctx context.Context, r *plumbing.Repository, files Set) (map[object.FileRef]bool, error) {
+func FindIncomplete(ctx context.Context, r *plumbing.Repository, files Set) (map[object.FileRef]bool, error) {
 	disk, err := Open(r)
 	if err != nil {
 		return nil, err
@@ -113,7 +113,7 @@ func Lacking(ctx context.Context, r *plumbing.Repository, files Set) (map[object
 	if len(files) == 0 {
 		return out, nil
 	}
-	here, err := Here(r)
+	here, err := PresenceFunc(r)
 	if err != nil {
 		return nil, err
 	}
@@ -143,7 +143,7 @@ func Lacking(ctx context.Context, r *plumbing.Repository, files Set) (map[object
 // CheckNamed is CheckPresent for the values of fields.
 func CheckNamed(ctx context.Context, r *plumbing.Repository, fields []value.Field) error {
 	for i := range fields {
-		if err := CheckHere(ctx, r, fields[i].Enc); err != nil {
+		if err := CheckPresent(ctx, r, fields[i].Enc); err != nil {
 			return fmt.Errorf("field %s: %w", fields[i].Name, err)
 		}
 	}
@@ -152,7 +152,7 @@ func CheckNamed(ctx context.Context, r *plumbing.Repository, fields []value.Fiel
 
 // CheckPresent fails with ErrNotHere if an encoded value names a file of which nothing is here, unless this
 // is a clone without some files. Its caller is about to store the value, and holds the lock.
-func CheckHere(ctx context.Context, r *plumbing.Repository, enc []byte) error {
+func CheckPresent(ctx context.Context, r *plumbing.Repository, enc []byte) error {
 	ref, ok := value.AsFile(enc)
 	if !ok || r.Config().Files != "" {
 		return nil

@@ -98,7 +98,7 @@ func (v *volume) create(ctx context.Context, owner *fileIdentity) error {
 		return durable.Replace(v.fs, volumeFile, append(text, append(line, '\n')...), 0o644)
 	}
 	if backend.IsStore(v.location) {
-		if err := backend.TryPlace(ctx, v.location); err != nil {
+		if err := backend.CheckAddress(ctx, v.location); err != nil {
 			return err
 		}
 	} else if info, err := os.Stat(v.location); err != nil && !errors.Is(err, fs.ErrNotExist) {

@@ -117,15 +117,15 @@ func TestRowsMayNameOnlyFilesThatAreHere(t *testing.T) {
 	absent, err := object.CutFile(bytes.NewReader([]byte("absent")), nil)
 	must.Do(t, err)
 
-	must.Do(t, blobstore.CheckHere(t.Context(), r, value.AppendFile(nil, here)))
-	if err := blobstore.CheckHere(t.Context(), r, value.AppendFile(nil, absent)); !errors.Is(err, blobstore.ErrNotHere) {
+	must.Do(t, blobstore.CheckPresent(t.Context(), r, value.AppendFile(nil, here)))
+	if err := blobstore.CheckPresent(t.Context(), r, value.AppendFile(nil, absent)); !errors.Is(err, blobstore.ErrNotHere) {
 		t.Errorf("a file that is absent: %v", err)
 	}
 
 	without := r.Config()
 	without.Files = plumbing.NoFiles
 	r.SetConfig(without)
-	must.Do(t, blobstore.CheckHere(t.Context(), r, value.AppendFile(nil, absent)))
+	must.Do(t, blobstore.CheckPresent(t.Context(), r, value.AppendFile(nil, absent)))
 }
 
 func TestCollectKeepsWhatIsNeeded(t *testing.T) {
@@ -198,7 +198,7 @@ func TestFetchResumes(t *testing.T) {
 	if _, err := blobstore.Fetch(t.Context(), r, from, files); !errors.Is(err, errCut) {
 		t.Fatalf("a fetch that is cut: %v", err)
 	}
-	if absent, err := blobstore.Absent(r, files); err != nil || len(absent) != 1 {
+	if absent, err := blobstore.FindAbsent(r, files); err != nil || len(absent) != 1 {
 		t.Errorf("half a file counts as here: %v", err)
 	}
 
@@ -263,7 +263,7 @@ func TestFetchRestoresALostPiece(t *testing.T) {
 	lost := from.order[0]
 	must.Do(t, blobstore.Collect(t.Context(), r, nil, func(h object.Hash) bool { return h != lost }))
 
-	lacking, err := blobstore.Lacking(t.Context(), r, blobstore.SetOf(ref))
+	lacking, err := blobstore.FindIncomplete(t.Context(), r, blobstore.SetOf(ref))
 	if isAbsent, lacks := lacking[ref]; err != nil || !lacks || isAbsent {
 		t.Errorf("a file that has lost a piece is %v: %v", lacking, err)
 	}

@@ -20,7 +20,7 @@ func Fetch(ctx context.Context, r *plumbing.Repository, from exchange.Source, fi
 	if len(files) == 0 {
 		return nil, nil
 	}
-	here, err := Here(r)
+	here, err := PresenceFunc(r)
 	if err != nil {
 		return nil, err
 	}
@@ -30,7 +30,7 @@ func Fetch(ctx context.Context, r *plumbing.Repository, from exchange.Source, fi
 	}
 	defer w.Close()
 	f := fetchJob{ctx: ctx, repo: r, from: from, writer: w, here: here, came: map[object.Hash]struct{}{}}
-	lacking, err := Lacking(ctx, r, files)
+	lacking, err := FindIncomplete(ctx, r, files)
 	if err != nil {
 		return nil, err
 	}
@@ -62,7 +62,7 @@ func checkQuota(r *plumbing.Repository, files map[object.FileRef]bool) error {
 	for ref := range files {
 		sum = min(sum+min(ref.SizeBytes, most), most)
 	}
-	return r.Room(int64(sum))
+	return r.CheckQuota(int64(sum))
 }
 
 // groupBytes is how much is requested together.
@@ -122,7 +122,7 @@ func (f *fetchJob) withPrefetch(ahead exchange.Walk, fn func() error) error {
 		}
 		return fn()
 	}
-	if p, ok := f.from.(exchange.Passing); ok {
+	if p, ok := f.from.(exchange.CachingSource); ok {
 		return p.Pass(run)
 	}
 	return run()

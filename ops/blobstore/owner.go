@@ -180,7 +180,7 @@ func claimFolder(ctx context.Context, r *plumbing.Repository, location string) e
 			return err
 		}
 	}
-	err = r.Together(ctx, func() error { return durable.Replace(r.FS, claimFile(location), []byte(end+"\n"), 0o644) })
+	err = r.Atomically(ctx, func() error { return durable.Replace(r.FS, claimFile(location), []byte(end+"\n"), 0o644) })
 	if err != nil {
 		return err
 	}
@@ -206,7 +206,7 @@ func IsStored(name string) bool {
 
 // TruncateTornTails removes what an interrupted command has left at the end of the volumes, and fails if they
 // are damaged.
-func (s *Volumes) Cut(ctx context.Context) error {
+func (s *Volumes) TruncateTornTails(ctx context.Context) error {
 	for _, v := range s.all {
 		if s.checkWritable(v) != nil {
 			continue // its owner may be writing
@@ -224,7 +224,7 @@ func (s *Volumes) Cut(ctx context.Context) error {
 
 // MostComplete returns the location and the folder of the most complete volume, and how many objects it
 // lacks.
-func (s *Volumes) Fullest(ctx context.Context) (location string, at billy.Filesystem, lacking uint64, err error) {
+func (s *Volumes) MostComplete(ctx context.Context) (location string, at billy.Filesystem, lacking uint64, err error) {
 	best := s.all[0]
 	if len(s.all) == 1 {
 		return best.location, best.fs, 0, nil

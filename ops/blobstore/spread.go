@@ -21,7 +21,7 @@ func spreaderOf(r *plumbing.Repository) *spreader {
 }
 
 // SetSpreader makes Spread call fn, until end is called.
-func SpreadBy(r *plumbing.Repository, fn func(ctx context.Context, files []object.FileRef) error) (end func()) {
+func SetSpreader(r *plumbing.Repository, fn func(ctx context.Context, files []object.FileRef) error) (end func()) {
 	s := spreaderOf(r)
 	set := func(fn func(context.Context, []object.FileRef) error) {
 		s.mu.Lock()
@@ -47,11 +47,11 @@ func Spread(ctx context.Context, r *plumbing.Repository, files Set) error {
 }
 
 // FindAbsent returns those of the files that are entirely missing.
-func Absent(r *plumbing.Repository, files Set) ([]object.FileRef, error) {
+func FindAbsent(r *plumbing.Repository, files Set) ([]object.FileRef, error) {
 	if len(files) == 0 {
 		return nil, nil
 	}
-	here, err := Here(r)
+	here, err := PresenceFunc(r)
 	if err != nil {
 		return nil, err
 	}

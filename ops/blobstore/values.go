@@ -18,7 +18,7 @@ var ErrNoVolume = fmt.Errorf("%w: none takes long values of tables", ErrVolume)
 // CopyValues copies objects of long values from the packs to the volumes, if they are to be kept there. It
 // returns those that are now durable in a volume and may leave the packs, and whether long values belong in
 // volumes. In values each object follows those that it names. The caller holds the lock of the repository.
-func TakeValues(ctx context.Context, r *plumbing.Repository, values []object.Hash) (taken map[object.Hash]bool, inVolumes bool, err error) {
+func CopyValues(ctx context.Context, r *plumbing.Repository, values []object.Hash) (taken map[object.Hash]bool, inVolumes bool, err error) {
 	if r.Config().Values != plumbing.InVolumes {
 		return nil, false, nil
 	}
@@ -96,7 +96,7 @@ func (c *valueCopier) open() error {
 }
 
 // CheckCanStoreValues fails with ErrNoVolume if no volume can take long values now.
-func TakesValues(r *plumbing.Repository) error { return (&valueCopier{repo: r}).open() }
+func CheckCanStoreValues(r *plumbing.Repository) error { return (&valueCopier{repo: r}).open() }
 
 // flush returns when what was taken is durable.
 func (c *valueCopier) flush() error {
@@ -115,7 +115,7 @@ func (c *valueCopier) flush() error {
 
 // CheckValues fails with ErrVolume if some objects of long values are neither in the packs nor in the volume
 // at a location.
-func (s *Volumes) HasValues(r *plumbing.Repository, location string, values []object.Hash) error {
+func (s *Volumes) CheckValues(r *plumbing.Repository, location string, values []object.Hash) error {
 	missing, err := Unpacked(r, values)
 	if err != nil {
 		return err

@@ -173,7 +173,7 @@ func folderOf(r *plumbing.Repository, location, end string) (billy.Filesystem, e
 	if end != "" {
 		name += "-" + end
 	}
-	fs, err := backend.Below(location, name, caches)
+	fs, err := backend.OpenBelow(location, name, caches)
 	if s, ok := fs.(bucketFolder); ok {
 		s.Passing(".")
 	}
@@ -202,7 +202,7 @@ func (v *volume) isPresent() bool {
 }
 
 // OfflineVolumes returns the locations on this machine whose volumes are not there. It asks no object store.
-func Away(r *plumbing.Repository) (all []string) {
+func OfflineVolumes(r *plumbing.Repository) (all []string) {
 	for _, location := range r.Config().Volumes {
 		if backend.IsStore(location) {
 			continue
@@ -289,7 +289,7 @@ func (s *Volumes) Each(ctx context.Context, fn func(store.Info) error) error {
 }
 
 // EachStore calls fn for the store of each volume, with a name for people.
-func (s *Volumes) Disks(fn func(name string, disk *store.Disk) error) error {
+func (s *Volumes) EachStore(fn func(name string, disk *store.Disk) error) error {
 	for _, v := range s.all {
 		name := v.location
 		if name == OwnPlace {

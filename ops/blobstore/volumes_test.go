@@ -53,8 +53,8 @@ func TestAVolumeCatchesUpWhenItIsBack(t *testing.T) {
 
 	must.Do(t, os.Rename(location, location+".away"))
 	put(t, r, []byte("meanwhile"))
-	if _, err := os.Stat(location); err == nil || len(blobstore.Away(r)) != 1 {
-		t.Errorf("away are %q, and the mount point was written to or not: %v", blobstore.Away(r), err)
+	if _, err := os.Stat(location); err == nil || len(blobstore.OfflineVolumes(r)) != 1 {
+		t.Errorf("away are %q, and the mount point was written to or not: %v", blobstore.OfflineVolumes(r), err)
 	}
 	if err := blobstore.Remove(t.Context(), r, blobstore.OwnPlace); !errors.Is(err, blobstore.ErrVolume) {
 		t.Errorf("removing the only volume that is there: %v", err)
@@ -122,7 +122,7 @@ func TestLongValuesAreReadFromVolumes(t *testing.T) {
 		return w.Put(object.KindBlob, h, data)
 	}))
 
-	taken, _, err := blobstore.TakeValues(ctx, r, []object.Hash{h})
+	taken, _, err := blobstore.CopyValues(ctx, r, []object.Hash{h})
 	if err != nil || !taken[h] {
 		t.Fatalf("taken are %v: %v", taken, err)
 	}

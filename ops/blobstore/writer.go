@@ -54,7 +54,7 @@ func (w *Writer) Put(h object.Hash, data []byte) error {
 // Store cuts a file and stores it.
 func (w *Writer) Store(from io.Reader) (object.FileRef, error) {
 	return w.cutter.Cut(from, func(h object.Hash, data []byte) error {
-		if err := w.repo.Room(int64(w.bytes + len(data))); err != nil {
+		if err := w.repo.CheckQuota(int64(w.bytes + len(data))); err != nil {
 			return err
 		}
 		return w.Put(h, data)
@@ -121,5 +121,5 @@ func (w *Writer) commit(b *batch) (err error) {
 	if err != nil {
 		return err
 	}
-	return w.repo.Together(w.ctx, func() error { return to.put(w.ctx, b.collect()) })
+	return w.repo.Atomically(w.ctx, func() error { return to.put(w.ctx, b.collect()) })
 }

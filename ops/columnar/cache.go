@@ -52,7 +52,7 @@ func cacheOf(r *plumbing.Repository) *cache {
 }
 
 // DropCache drops the columns that an open repository keeps.
-func Forget(r *plumbing.Repository) { _ = cacheOf(r).Close() }
+func DropCache(r *plumbing.Repository) { _ = cacheOf(r).Close() }
 
 // Close drops all columns. The repository calls it when it is closed. It never fails.
 func (c *cache) Close() error {

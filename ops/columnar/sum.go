@@ -192,13 +192,13 @@ func (f *Formula) eval(b *Batch, row int) (decimal.Number, bool) {
 
 func numberOf(enc []byte) (decimal.Number, bool) {
 	if coefficient, scale, ok := value.AsSmall(enc); ok {
-		return decimal.Of(coefficient, scale), true
+		return decimal.New(coefficient, scale), true
 	}
 	n, ok := value.AsNumber(enc)
 	if !ok {
 		return decimal.Number{}, false
 	}
-	return decimal.OfBig(n.Coefficient, n.Scale), true
+	return decimal.NewFromBig(n.Coefficient, n.Scale), true
 }
 
 // hasTies reports whether the least or greatest values of two groups are equal and written differently, as

@@ -36,7 +36,7 @@ var ErrArguments = problem.New("repo.arguments", "wrong arguments")
 
 // Call calls a function of a contract, and makes the call pending, unless it is a dry run or the function
 // only answers. The error wraps edit.ErrRefused if the contract or a rule refuses it.
-func (v Verbs) Call(ctx context.Context, req CallRequest) (edit.Called, error) {
+func (v Service) Call(ctx context.Context, req CallRequest) (edit.Called, error) {
 	s, err := query.StateNow(ctx, v.in, req.At)
 	if err != nil {
 		return edit.Called{}, err
@@ -50,7 +50,7 @@ func (v Verbs) Call(ctx context.Context, req CallRequest) (edit.Called, error) {
 }
 
 // call is Call on a state that has the contract c, or with nil none of its name.
-func (v Verbs) call(ctx context.Context, s query.Snapshot, c *vm.Contract, req CallRequest) (out edit.Called, err error) {
+func (v Service) call(ctx context.Context, s query.Snapshot, c *vm.Contract, req CallRequest) (out edit.Called, err error) {
 	if c != nil && c.Function(req.Function) != nil && c.HasRun(c.Function(req.Function)) {
 		return edit.Called{}, upgradedError{req.Contract, req.Function, c.Language.Number == languages.WebAssembly}
 	}
@@ -63,7 +63,7 @@ func (v Verbs) call(ctx context.Context, s query.Snapshot, c *vm.Contract, req C
 	if req.Trace {
 		return edit.TraceCall(ctx, v.in, s, &req.Call, req.Caller)
 	}
-	if req.DryRun || !req.Record && c != nil && MayOnlyAnswer(c.Function(req.Function)) { // which takes no lock
+	if req.DryRun || !req.Record && c != nil && MayBeReadOnly(c.Function(req.Function)) { // which takes no lock
 		if out, err := edit.TryCall(ctx, v.in, s, &req.Call, req.Caller); err != nil || req.DryRun || out.IsAnswer {
 			return out, err
 		}
@@ -101,7 +101,7 @@ func (e upgradedError) Hint() string {
 
 // MayBeReadOnly reports whether a function, which may be nil, writes and emits nothing itself. The contracts
 // that it calls still may.
-func MayOnlyAnswer(f *lang.Function) bool { return f != nil && len(f.Writes) == 0 && !f.Tells }
+func MayBeReadOnly(f *lang.Function) bool { return f != nil && len(f.Writes) == 0 && !f.Tells }
 
 // parseArguments reads arguments as the parameters of a function say. The contract is nil if it is not a
 // program.

@@ -40,7 +40,7 @@ type TracedEvent struct {
 // Events calls fn for events, in the order in which they were emitted. The blocks with calls run again for
 // that. The error wraps plumbing.ErrBeyond, before any event, if a shallow clone lacks blocks that may have
 // some, unless the request says Partly.
-func (v Verbs) Events(ctx context.Context, req EventsRequest, fn func(TracedEvent) error) error {
+func (v Service) Events(ctx context.Context, req EventsRequest, fn func(TracedEvent) error) error {
 	head, err := v.in.Resolve(ctx, plumbing.RevisionOrHead(req.At))
 	if err != nil {
 		return err
@@ -217,7 +217,7 @@ func (s *eventStream) wasEmitted(ctx context.Context, tx exchange.TxID, n int) (
 		if err != nil {
 			return false, err
 		}
-		runs, err := s.ledger.Account(chain.before).Runs(ctx, batch.Mark.Height, tx.Batch)
+		runs, err := s.ledger.Verdicts(chain.before).Runs(ctx, batch.Mark.Height, tx.Batch)
 		if err != nil {
 			return false, err
 		}
@@ -232,7 +232,7 @@ func (s *eventStream) wasEmitted(ctx context.Context, tx exchange.TxID, n int) (
 // the block and the ofCall-th of its call, counted from 1.
 func eachEvent(ctx context.Context, l *branch.Ledger, b branch.Block, fn func(n, ofCall int, e TracedEvent) error) error {
 	n := 0
-	return l.Trace(ctx, b, func(t branch.Traced) error {
+	return l.Trace(ctx, b, func(t branch.TxTrace) error {
 		if t.Told == nil {
 			return nil
 		}

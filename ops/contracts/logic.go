@@ -73,7 +73,7 @@ func (c *Contract) Describe() (*lang.Interface, error) {
 	if b, ok := lookupBuiltin(c.Name); ok && c.Kind == kindBuiltin {
 		return b.New(b.Name).Describe(), nil
 	}
-	if language, ok := languages.Of(branch.Edition).Numbered(c.Language); ok && c.IsProgram() {
+	if language, ok := languages.Of(branch.Edition).ByNumber(c.Language); ok && c.IsProgram() {
 		if p, err := language.CompileAs(c.Name, string(c.Source)); err == nil {
 			return p.Describe(), nil
 		}
@@ -91,7 +91,7 @@ type MergeLogic struct {
 // detectLanguage returns the language of a new program, and false if the source is not a program. A
 // repository of edition 0 stores programs, though it cannot call them.
 func detectLanguage(source []byte, edition uint64) (languages.Language, bool) {
-	return languages.Of(max(edition, 1)).For(string(source))
+	return languages.Of(max(edition, 1)).ForSource(string(source))
 }
 
 // languageOfRules returns the language for new rules: the delegates of a network may not know the newest one
@@ -105,14 +105,14 @@ func languageOfRules(edition uint64) uint64 {
 
 // SetContract adds pending transactions that store a contract under a name, and make the tables of a program.
 // The source must compile and pass the test cases in its comments.
-func (v Verbs) SetContract(ctx context.Context, name string, source []byte) (edit.Prepared, error) {
+func (v Service) SetContract(ctx context.Context, name string, source []byte) (edit.Prepared, error) {
 	return v.SetContractWith(ctx, name, source, "")
 }
 
 // SetContractWith is SetContract with the message for a module's instantiate, if the contract is new, or else
 // for its migrate. The empty one stands for {}. The error wraps ErrArguments if there is a message and
 // nothing takes it.
-func (v Verbs) SetContractWith(ctx context.Context, name string, source []byte, message string) (edit.Prepared, error) {
+func (v Service) SetContractWith(ctx context.Context, name string, source []byte, message string) (edit.Prepared, error) {
 	if _, builtin := resolver.BuiltinSource(name); builtin {
 		return edit.Prepared{}, fmt.Errorf("contract %q: %w: a built-in contract has this name", name, ref.ErrBadName)
 	}
@@ -163,7 +163,7 @@ func contractRow(name, kind string, source ...value.Field) table.Spec {
 }
 
 // Contract returns a contract at a revision. The empty revision includes pending transactions.
-func (v Verbs) Contract(ctx context.Context, name, at string) (Contract, error) {
+func (v Service) Contract(ctx context.Context, name, at string) (Contract, error) {
 	if b, ok := lookupBuiltin(name); ok {
 		return builtinContract(b), nil
 	}
@@ -222,7 +222,7 @@ func contractOf(name string, row query.Row) (Contract, error) {
 	var in languages.Language
 	if string(word) == vm.KindProgram {
 		language = max(language, languages.First)
-		in, _ = languages.Of(branch.Edition).Numbered(language)
+		in, _ = languages.Of(branch.Edition).ByNumber(language)
 	}
 
 	text, ok := vm.SourceIn(row.Data, in)
@@ -234,7 +234,7 @@ func contractOf(name string, row query.Row) (Contract, error) {
 }
 
 // Contracts calls fn for every contract, by name.
-func (v Verbs) Contracts(ctx context.Context, at string, fn func(Contract) error) error {
+func (v Service) Contracts(ctx context.Context, at string, fn func(Contract) error) error {
 	now, err := query.StateAt(ctx, v.in, at)
 	if err != nil {
 		return err
@@ -264,11 +264,11 @@ func (v Verbs) Contracts(ctx context.Context, at string, fn func(Contract) error
 
 // FoundBranch makes a branch with a merge logic: a built-in one, or a contract as it is at the start of the
 // branch. The branch begins with a block of its own, which fixes the logic for good.
-func (v Verbs) FoundBranch(ctx context.Context, name ref.Name, at, logic string) (ref.Branch, error) {
+func (v Service) FoundBranch(ctx context.Context, name ref.Name, at, logic string) (ref.Branch, error) {
 	r := v.in
 	var b ref.Branch
 	err := r.Update(ctx, "branch", func(c *plumbing.Change) (err error) {
-		if b, err = edit.DraftBranch(ctx, r, name, at); err != nil {
+		if b, err = edit.PrepareBranch(ctx, r, name, at); err != nil {
 			return err
 		}
 		l, w, err := c.Begin(ctx)
@@ -292,7 +292,7 @@ func (v Verbs) FoundBranch(ctx context.Context, name ref.Name, at, logic string)
 		if err != nil {
 			return err
 		}
-		founding, err := l.Found(ctx, w, parent, branch.Founding{Name: string(name), Nonce: b.Nonce, Logic: chosen}, r.Now(), signer)
+		founding, err := l.FoundBranch(ctx, w, parent, branch.FoundingRecord{Name: string(name), Nonce: b.Nonce, Logic: chosen}, r.Now(), signer)
 		if err != nil {
 			return err
 		}
@@ -325,6 +325,6 @@ func MergeLogicOf(ctx context.Context, r *plumbing.Repository, name ref.Name) (*
 }
 
 // MergeLogic returns the merge logic of a branch; nil if the branch has none.
-func (v Verbs) MergeLogic(ctx context.Context, name ref.Name) (*MergeLogic, error) {
+func (v Service) MergeLogic(ctx context.Context, name ref.Name) (*MergeLogic, error) {
 	return MergeLogicOf(ctx, v.in, name)
 }

@@ -41,7 +41,7 @@ func (c *Contract) Text() string {
 
 // checkModule refuses a module that blocks of an edition would not take. It has no cases.
 func checkModule(source string, edition uint64) error {
-	language, ok := languages.Of(edition).Numbered(languages.WebAssembly)
+	language, ok := languages.Of(edition).ByNumber(languages.WebAssembly)
 	if !ok {
 		return &ProgramError{&lang.Error{
 			Message: fmt.Sprintf("edition %d does not support WebAssembly", edition), Help: "aergo upgrade brings the repository to the newest edition",

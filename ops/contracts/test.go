@@ -28,7 +28,7 @@ type TestRequest struct {
 }
 
 // TestResult holds the results of a contract's cases, and the warnings of its language.
-type Tested struct {
+type TestResult struct {
 	cases.Result
 	Warnings []lang.Warning
 }
@@ -40,7 +40,7 @@ type Surroundings interface {
 }
 
 // repoSurroundings implements Surroundings for an open repository.
-type repoSurroundings struct{ Verbs }
+type repoSurroundings struct{ Service }
 
 // Schema implements Surroundings.
 func (s repoSurroundings) Schema(ctx context.Context, tableName, at string) (*table.Schema, error) {
@@ -48,7 +48,7 @@ func (s repoSurroundings) Schema(ctx context.Context, tableName, at string) (*ta
 }
 
 // Test compiles a contract and runs its cases, which reach the contracts of a repository, if that is not nil.
-func Test(ctx context.Context, in Surroundings, req TestRequest) (Tested, error) {
+func Test(ctx context.Context, in Surroundings, req TestRequest) (TestResult, error) {
 	return testAtEdition(ctx, in, req, branch.Edition)
 }
 
@@ -73,12 +73,12 @@ func Plain(t cases.Tried) sql.Tried {
 }
 
 // testAtEdition is Test for a repository of an edition.
-func testAtEdition(ctx context.Context, in Surroundings, req TestRequest, edition uint64) (Tested, error) {
+func testAtEdition(ctx context.Context, in Surroundings, req TestRequest, edition uint64) (TestResult, error) {
 	if wasm.IsModule(string(req.Source)) {
-		return Tested{}, checkModule(string(req.Source), edition)
+		return TestResult{}, checkModule(string(req.Source), edition)
 	}
 	if len(req.Source) > MaxBytes {
-		return Tested{}, fmt.Errorf("contract: %w: %d bytes of at most %d", plumbing.ErrTooLarge, len(req.Source), MaxBytes)
+		return TestResult{}, fmt.Errorf("contract: %w: %d bytes of at most %d", plumbing.ErrTooLarge, len(req.Source), MaxBytes)
 	}
 	language, isProgram := detectLanguage(req.Source, edition)
 	if !isProgram {
@@ -88,17 +88,17 @@ func testAtEdition(ctx context.Context, in Surroundings, req TestRequest, editio
 	source := string(req.Source)
 	p, err := language.Compile(source)
 	if err != nil {
-		return Tested{}, programError(err)
+		return TestResult{}, programError(err)
 	}
 	if err := checkNames(p, source, ownColumns(p.Describe())); err != nil {
-		return Tested{}, err
+		return TestResult{}, err
 	}
 	around, err := loadSurroundings(ctx, in, req.With)
 	if err != nil {
-		return Tested{}, err
+		return TestResult{}, err
 	}
 
-	var out Tested
+	var out TestResult
 	if inspector, ok := p.(lang.Inspector); ok {
 		out.Warnings = inspector.Inspect()
 	}
@@ -122,8 +122,8 @@ func ownColumns(p *lang.Interface) func(name string) ([]string, error) {
 
 // loadSurroundings returns the programs and tables of a repository, which may be nil, and other programs on
 // top of them.
-func loadSurroundings(ctx context.Context, in Surroundings, with map[string][]byte) (cases.Surroundings, error) {
-	var around cases.Surroundings
+func loadSurroundings(ctx context.Context, in Surroundings, with map[string][]byte) (cases.Environment, error) {
+	var around cases.Environment
 	if in != nil {
 		around.Schema = func(name string) (*table.Schema, error) { return in.Schema(ctx, name, "") }
 		err := in.Contracts(ctx, "", func(c Contract) error {
@@ -158,14 +158,14 @@ func compiledLanguage(source []byte) (languages.Language, error) {
 }
 
 // testRules runs the cases in the comments of a resolver.
-func testRules(ctx context.Context, source []byte, language uint64) (Tested, error) {
+func testRules(ctx context.Context, source []byte, language uint64) (TestResult, error) {
 	resolver, err := sql.CompileIn(language, source)
 	if err != nil {
-		return Tested{}, err
+		return TestResult{}, err
 	}
 	tried, err := resolver.Try(ctx)
 
-	var out Tested
+	var out TestResult
 	for _, t := range tried {
 		out.Tried = append(out.Tried, cases.Tried{Line: t.Line, Case: t.Case, Want: "answers " + t.Want, Got: "answers " + t.Got, Steps: t.Steps, Holds: t.Holds()})
 	}

@@ -12,7 +12,7 @@ import (
 )
 
 // ErasedValues are values of one row that no draft may keep.
-type Unwanted struct {
+type ErasedValues struct {
 	Table string
 	Tuple []byte // the encoded key
 	Is    func(field string, enc []byte) bool
@@ -23,7 +23,7 @@ type Unwanted struct {
 const patience = 5 * time.Second
 
 // Erase takes values out of all drafts, and returns the names of those who had typed them.
-func (f Folder) Forget(ctx context.Context, u Unwanted) (whose []string, err error) {
+func (f Folder) Erase(ctx context.Context, u ErasedValues) (whose []string, err error) {
 	names, err := f.Names(object.Hash{})
 	if err != nil {
 		return nil, err
@@ -45,7 +45,7 @@ func (f Folder) Forget(ctx context.Context, u Unwanted) (whose []string, err err
 	return whose, nil
 }
 
-func (f Folder) eraseIn(ctx context.Context, name Name, u Unwanted) error {
+func (f Folder) eraseIn(ctx context.Context, name Name, u ErasedValues) error {
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
 	unlock, err := f.Lock(ctx, name)
@@ -63,7 +63,7 @@ func (f Folder) eraseIn(ctx context.Context, name Name, u Unwanted) error {
 }
 
 // removeFrom takes the values out of a draft, and reports whether it had any.
-func (u Unwanted) removeFrom(d *Draft) (had bool) {
+func (u ErasedValues) removeFrom(d *Draft) (had bool) {
 	id := hex.EncodeToString(u.Tuple)
 	d.Rows = slices.DeleteFunc(d.Rows, func(r *Row) bool {
 		if r.Table != u.Table || r.ID != id && !bytes.Equal(r.Key, u.Tuple) {

@@ -49,8 +49,8 @@ type Prepared struct {
 func Apply(ctx context.Context, r *plumbing.Repository, op string, transactions [][]table.Spec) (Prepared, error) {
 	var out Prepared
 	err := r.Update(ctx, op, func(c *plumbing.Change) error {
-		return Prepare(ctx, r, c, &out, func(l *branch.Ledger, p *branch.Pending, head branch.Block) error {
-			return Author(ctx, c, Base{Ledger: l, Head: head, Pending: p}, transactions, &out)
+		return UpdatePending(ctx, r, c, &out, func(l *branch.Ledger, p *branch.PendingBatch, head branch.Block) error {
+			return AddTransactions(ctx, c, Base{Ledger: l, Head: head, Pending: p}, transactions, &out)
 		})
 	})
 	return out, err
@@ -77,11 +77,11 @@ func (e *ApplyError) Unwrap() error { return e.Err }
 // UpdatePending calls fn with a copy of the checked-out branch's pending transactions, and adds the extended
 // pool to c. It fills in the counts of out. A large pool is executed and its state stored, so that later
 // commands need not execute it again.
-func Prepare(
+func UpdatePending(
 	ctx context.Context, r *plumbing.Repository, c *plumbing.Change, out *Prepared,
-	fn func(*branch.Ledger, *branch.Pending, branch.Block) error,
+	fn func(*branch.Ledger, *branch.PendingBatch, branch.Block) error,
 ) error {
-	if err := r.MayExecute(); err != nil {
+	if err := r.CheckCanExecute(); err != nil {
 		return err
 	}
 	b, err := r.CurrentBranch(ctx)
@@ -136,7 +136,7 @@ func Prepare(
 
 // checkMixedRules refuses, in edition 1, a transaction that changes both a table with rules and a table
 // without. Only execution detects that, and once such a transaction was pending, every read would fail.
-func checkMixedRules(ctx context.Context, l *branch.Ledger, p *branch.Pending, head branch.Block) error {
+func checkMixedRules(ctx context.Context, l *branch.Ledger, p *branch.PendingBatch, head branch.Block) error {
 	rules := editions.Of(l.Edition)
 	if !rules.TableRules || rules.MixedTransactions || p.Count()-p.Done.Count > branch.MaterialiseTransactions || len(p.Closed) > 0 {
 		return nil // UpdatePending executes larger pools anyway
@@ -151,7 +151,7 @@ func checkMixedRules(ctx context.Context, l *branch.Ledger, p *branch.Pending, h
 
 // AddTransactions adds transactions to on.Pending, which must not be nil. It skips transactions that change
 // nothing, and counts them in out.
-func Author(ctx context.Context, c *plumbing.Change, on Base, transactions [][]table.Spec, out *Prepared) error {
+func AddTransactions(ctx context.Context, c *plumbing.Change, on Base, transactions [][]table.Spec, out *Prepared) error {
 	r := c.Repo
 	l := on.Ledger
 	p := on.Pending
@@ -177,7 +177,7 @@ func Author(ctx context.Context, c *plumbing.Change, on Base, transactions [][]t
 		return err
 	}
 	store.Hurry(w)
-	ahead, err := l.NewAhead(ctx, w, p, head, len(transactions))
+	ahead, err := l.NewAsyncExecutor(ctx, w, p, head, len(transactions))
 	if err != nil {
 		return err
 	}
@@ -199,19 +199,19 @@ func isCall(specs []table.Spec) bool { return len(specs) == 1 && specs[0].Call !
 // Normalizer fits it to its table, the CounterWriter turns edits of counters into additions, and the
 // specWriter encodes it and tries it out.
 type specAuthor struct {
-	normalizer *Speller
-	counter    *Counter
+	normalizer *Normalizer
+	counter    *CounterWriter
 	writer     *specWriter
 	out        *Prepared
 }
 
 // newAuthor returns a specAuthor for on, whose pending state is tree.
 func newAuthor(ctx context.Context, c *plumbing.Change, on Base, tree state.Tree, out *Prepared) (*specAuthor, error) {
-	overlay := branch.NewOverlay(ctx, on.Ledger.Runtime, tree).In(on.Pending.Next(on.Head))
+	overlay := branch.NewOverlay(ctx, on.Ledger.Runtime, tree).WithBlock(on.Pending.Next(on.Head))
 	write, err := newSpecWriter(ctx, c, on, tree, overlay)
-	normalizer := NewSpeller(ctx, on.Ledger.Edition, tree, overlay)
+	normalizer := NewNormalizer(ctx, on.Ledger.Edition, tree, overlay)
 	normalizer.exceptions = out.Exceptions
-	return &specAuthor{normalizer: normalizer, counter: NewCounter(ctx, normalizer, tree), out: out, writer: write}, err
+	return &specAuthor{normalizer: normalizer, counter: NewCounterWriter(ctx, normalizer, tree), out: out, writer: write}, err
 }
 
 // addAll adds the transactions in order, after prefetching their rows in parallel.
@@ -230,7 +230,7 @@ func (a *specAuthor) addAll(transactions [][]table.Spec, workers int) error {
 
 // add adds one transaction. i is its index in the request, for errors.
 func (a *specAuthor) add(i int, specs []table.Spec) error {
-	before, specs, err := a.normalizer.Spell(specs)
+	before, specs, err := a.normalizer.Normalize(specs)
 	if errors.Is(err, ErrColumns) || errors.Is(err, ErrComma) {
 		return &ApplyError{Index: i, Err: err}
 	}
@@ -263,12 +263,12 @@ type specWriter struct {
 	ctx         context.Context
 	change      *plumbing.Change
 	ledger      *branch.Ledger
-	pending     *branch.Pending
+	pending     *branch.PendingBatch
 	overlay     *branch.Overlay
 	conflicts   *openConflicts
-	largeValues Shortener
+	largeValues LargeValueWriter
 
-	ahead   *branch.Ahead // executes closed chunks early; nil for small requests
+	ahead   *branch.AsyncExecutor // executes closed chunks early; nil for small requests
 	author  *table.Author
 	names   int // number of names in the chunk when dict was built
 	dict    any
@@ -286,7 +286,7 @@ func newSpecWriter(ctx context.Context, c *plumbing.Change, on Base, tree state.
 		pending:     on.Pending,
 		overlay:     overlay,
 		conflicts:   open,
-		largeValues: NewShortener(ctx, c, l.Edition),
+		largeValues: NewLargeValueWriter(ctx, c, l.Edition),
 	}, err
 }
 
@@ -330,7 +330,7 @@ func (w *specWriter) write(i int, specs []table.Spec) (changed bool, err error) 
 	}
 	w.payload, err = w.author.AppendUntried(w.payload[:0], w.overlay, specs)
 	if err != nil {
-		return false, &ApplyError{Index: i, Err: RefusalOf(NameRow(specs, err))}
+		return false, &ApplyError{Index: i, Err: WrapRefusal(WithRowName(specs, err))}
 	}
 	if n := len(p.Open.Names()); w.dict == nil || n != w.names {
 		w.dict = l.Runtime.Prepare(p.Open.Names())
@@ -338,7 +338,7 @@ func (w *specWriter) write(i int, specs []table.Spec) (changed bool, err error) 
 	}
 	if specs[0].Code == table.Define || specs[0].Table == vm.ContractTable { // these may require an administrator
 		if k, err := w.callWriter().caller(); err == nil {
-			w.overlay.By(k, l.Directory)
+			w.overlay.WithAuthor(k, l.Directory)
 		}
 	}
 
@@ -346,7 +346,7 @@ func (w *specWriter) write(i int, specs []table.Spec) (changed bool, err error) 
 	changed, excluded, err := w.overlay.Try(&tx, w.dict)
 	if err != nil || excluded != nil { // AppendPayload gives a better explanation
 		if _, err := w.author.AppendPayload(nil, w.overlay, specs); err != nil {
-			return false, &ApplyError{Index: i, Err: RefusalOf(NameRow(specs, err))}
+			return false, &ApplyError{Index: i, Err: WrapRefusal(WithRowName(specs, err))}
 		}
 	}
 	switch {
@@ -391,7 +391,7 @@ func (w *specWriter) callWriter() *CallWriter {
 }
 
 // WithRowName adds the table and key to an error about a row that is too large.
-func NameRow(specs []table.Spec, err error) error {
+func WithRowName(specs []table.Spec, err error) error {
 	if len(specs) != 1 || specs[0].Code == table.Define || !errors.Is(err, table.ErrRowTooLarge) {
 		return err
 	}
@@ -400,7 +400,7 @@ func NameRow(specs []table.Spec, err error) error {
 
 // WrapRefusal wraps err in ErrRefused if the transaction is at fault, so that users get one error code for
 // all such cases.
-func RefusalOf(err error) error {
+func WrapRefusal(err error) error {
 	var refusal *table.RefusedError
 	if errors.As(err, &refusal) || errors.Is(err, table.ErrNoRow) || errors.Is(err, table.ErrRowExists) {
 		return fmt.Errorf("%w: %w", ErrRefused, err)

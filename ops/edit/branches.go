@@ -22,7 +22,7 @@ var (
 
 // Branches returns all branches sorted by name, and the name of the checked-out branch.
 func Branches(ctx context.Context, r *plumbing.Repository) (all []ref.Branch, current ref.Name, err error) {
-	err = r.Steady(ctx, func() error {
+	err = r.ReadConsistent(ctx, func() error {
 		all, err = r.Refs.Branches(ctx)
 		if err != nil {
 			return err
@@ -47,7 +47,7 @@ func CreateBranch(ctx context.Context, r *plumbing.Repository, name ref.Name, at
 
 // CheckIdentity fails if the Directory forbids the caller's identity to make any change. It skips the check
 // for the owner, so that creating a branch need not read the Directory.
-func MayAct(ctx context.Context, r *plumbing.Repository) error {
+func CheckIdentity(ctx context.Context, r *plumbing.Repository) error {
 	who := r.Opts.Identity
 	if who == "" || who == r.Config().Owner {
 		return nil
@@ -70,10 +70,10 @@ func MayAct(ctx context.Context, r *plumbing.Repository) error {
 }
 
 func newBranch(ctx context.Context, r *plumbing.Repository, c *plumbing.Change, name ref.Name, at string) (ref.Branch, error) {
-	if err := MayAct(ctx, r); err != nil {
+	if err := CheckIdentity(ctx, r); err != nil {
 		return ref.Branch{}, err
 	}
-	b, err := DraftBranch(ctx, r, name, at)
+	b, err := PrepareBranch(ctx, r, name, at)
 	if err == nil {
 		c.SetBranch(ref.Branch{}, b)
 	}
@@ -81,7 +81,7 @@ func newBranch(ctx context.Context, r *plumbing.Repository, c *plumbing.Change, 
 }
 
 // PrepareBranch returns the record of a new branch without storing it.
-func DraftBranch(ctx context.Context, r *plumbing.Repository, name ref.Name, at string) (ref.Branch, error) {
+func PrepareBranch(ctx context.Context, r *plumbing.Repository, name ref.Name, at string) (ref.Branch, error) {
 	if err := checkNameFree(ctx, r, name); err != nil {
 		return ref.Branch{}, err
 	}
@@ -132,7 +132,7 @@ func resolveStart(ctx context.Context, r *plumbing.Repository, at string) (start
 func DeleteBranch(ctx context.Context, r *plumbing.Repository, name ref.Name, force bool) (ref.Branch, error) {
 	var b ref.Branch
 	err := r.Update(ctx, "branch", func(c *plumbing.Change) (err error) {
-		if err := MayAct(ctx, r); err != nil {
+		if err := CheckIdentity(ctx, r); err != nil {
 			return err
 		}
 		b, err = r.Refs.Branch(ctx, name)
@@ -227,7 +227,7 @@ func CreateTag(ctx context.Context, r *plumbing.Repository, name ref.Name, at, m
 		}
 		tagger, err := r.Signer(ctx, r.Opts.Identity)
 		if err == nil {
-			err = MayAct(ctx, r)
+			err = CheckIdentity(ctx, r)
 		}
 		if err != nil {
 			return err
@@ -258,7 +258,7 @@ func CreateTag(ctx context.Context, r *plumbing.Repository, name ref.Name, at, m
 func DeleteTag(ctx context.Context, r *plumbing.Repository, name ref.Name) (ref.Tag, error) {
 	var t ref.Tag
 	err := r.Update(ctx, "tag", func(c *plumbing.Change) (err error) {
-		if err := MayAct(ctx, r); err != nil {
+		if err := CheckIdentity(ctx, r); err != nil {
 			return err
 		}
 		t, err = r.Refs.Tag(ctx, name)

@@ -49,7 +49,7 @@ func TryCall(
 		Ctx:       ctx,
 		Repo:      r,
 		Ledger:    s.Ledger,
-		Overlay:   branch.NewOverlay(ctx, s.Ledger.Runtime, s.Tree).In(s.Next),
+		Overlay:   branch.NewOverlay(ctx, s.Ledger.Runtime, s.Tree).WithBlock(s.Next),
 	}
 	_, out, err := w.try(c, object.NewChunkBuilder())
 	return out, err
@@ -68,7 +68,7 @@ func TraceCall(
 		Ctx:       ctx,
 		Repo:      r,
 		Ledger:    s.Ledger,
-		Overlay:   branch.NewOverlay(ctx, s.Ledger.Runtime, s.Tree).In(s.Next),
+		Overlay:   branch.NewOverlay(ctx, s.Ledger.Runtime, s.Tree).WithBlock(s.Next),
 	}
 	w.trace = func(step vm.Step) {
 		if len(trace) < MaxTraced {
@@ -105,7 +105,7 @@ type CallWriter struct {
 	Repo    *plumbing.Repository
 	Ledger  *branch.Ledger
 	Overlay *branch.Overlay // the state that the calls read and change
-	Pending *branch.Pending
+	Pending *branch.PendingBatch
 	As      string // identity that will sign; empty for the default
 	// SignedAt is the time that the calls carry, in Unix milliseconds. 0 means now.
 	SignedAt uint64
@@ -123,7 +123,7 @@ func (w *CallWriter) Write(c *table.Call) (Called, error) {
 		return out, err
 	}
 	for i, arg := range c.Args {
-		if err := blobstore.CheckHere(w.Ctx, w.Repo, arg); err != nil {
+		if err := blobstore.CheckPresent(w.Ctx, w.Repo, arg); err != nil {
 			return out, fmt.Errorf("argument %d: %w", i+1, err)
 		}
 	}
@@ -191,7 +191,7 @@ func (w *CallWriter) try(c *table.Call, names table.Namer) (object.Transaction, 
 	}
 
 	var outcome execution.Outcome
-	view := w.Overlay.By(caller, w.Ledger.Directory)
+	view := w.Overlay.WithAuthor(caller, w.Ledger.Directory)
 	if err := runtime.Trace(&tx, runtime.Prepare(builder.Names()), view, &outcome, w.trace); err != nil {
 		return tx, out, err
 	}

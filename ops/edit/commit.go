@@ -62,8 +62,8 @@ func CheckMessage(message string) error {
 type Current struct {
 	Branch  ref.Branch
 	Head    branch.Block
-	Pool    journal.Contents // the pool as stored
-	Pending *branch.Pending  // nil if no transactions are pending
+	Pool    journal.Contents     // the pool as stored
+	Pending *branch.PendingBatch // nil if no transactions are pending
 }
 
 // ReadCurrent begins a change of the checked-out branch or its pool.
@@ -88,9 +88,9 @@ func Commit(ctx context.Context, r *plumbing.Repository, req CommitRequest) (Com
 		}
 		if on.Pending == nil {
 			if !req.AllowEmpty {
-				return cmp.Or(r.VanishedLately(ctx), fmt.Errorf("commit: %w: no transactions are pending", plumbing.ErrNothing))
+				return cmp.Or(r.CheckVanishedLocked(ctx), fmt.Errorf("commit: %w: no transactions are pending", plumbing.ErrNothing))
 			}
-			on.Pending = branch.NewPending(on.Head)
+			on.Pending = branch.NewPendingBatch(on.Head)
 		}
 		out, err = Seal(ctx, c, on, req)
 		return err
@@ -110,7 +110,7 @@ func Seal(ctx context.Context, c *plumbing.Change, on Current, req CommitRequest
 	moved.Head = block.ID
 	c.SetBranch(on.Branch, moved)
 	if on.Pool.Pending != nil {
-		sealed := &journal.Sealed{Batch: batch.ID, Block: block.ID}
+		sealed := &journal.Commit{Batch: batch.ID, Block: block.ID}
 		c.Pools = append(c.Pools, plumbing.PoolEdit{Branch: moved.Name, From: on.Pool, Sealed: sealed})
 	}
 	return CommittedAs(moved.Name, block, batch), nil
@@ -128,7 +128,7 @@ func commit(ctx context.Context, c *plumbing.Change, on Current, req CommitReque
 	author.Identity.Name = cmp.Or(req.Author, author.Identity.Name)
 
 	now := c.Repo.Now()
-	return c.Ledger.Commit(ctx, c.Writer, on.Pending, branch.Commitment{
+	return c.Ledger.Commit(ctx, c.Writer, on.Pending, branch.CommitRequest{
 		Branch: on.Branch.ID, Head: on.Head, Author: author, Sealer: sealer, Message: req.Message, Authored: req.TimeMillis(now), Now: now,
 	})
 }

@@ -141,7 +141,7 @@ func (ch *schemaChanger) convertValue(c table.Column, enc []byte) (now []byte, f
 	if len(text) == 0 {
 		return value.AppendNull(nil), true
 	}
-	if whole, ok := normalize.Whole(string(text)); ok && t == value.TypeInteger {
+	if whole, ok := normalize.IntegerText(string(text)); ok && t == value.TypeInteger {
 		text = []byte(whole)
 	}
 	out, err := value.ParsePlain(nil, t, text)

@@ -12,14 +12,14 @@ import (
 
 // A CounterWriter rewrites edits of counter columns as additions, so that concurrent edits add up in a merge.
 // For example, changing a stock of 20 to 18 is written as "add -2".
-type Counter struct {
+type CounterWriter struct {
 	counting table.Counting
 	last     [][]table.Spec // the rewritten last transaction; nil if it gained no additions
 }
 
 // NewCounterWriter returns a CounterWriter for the output of s. tree is the state under s's overlay.
-func NewCounter(ctx context.Context, s *Speller, tree state.Tree) *Counter {
-	var openCells *conflicts.Book // loaded when the first counter is edited
+func NewCounterWriter(ctx context.Context, s *Normalizer, tree state.Tree) *CounterWriter {
+	var openCells *conflicts.Set // loaded when the first counter is edited
 	isOpen := func(row []byte, field string) (is bool, err error) {
 		if openCells == nil {
 			openCells, err = conflicts.Open(ctx, tree)
@@ -29,7 +29,7 @@ func NewCounter(ctx context.Context, s *Speller, tree state.Tree) *Counter {
 		}
 		return openCells.Row(string(row)).Open[field] != nil, nil
 	}
-	return &Counter{counting: table.Counting{View: s.view, Schema: s.schemas.Of, IsOpen: isOpen}}
+	return &CounterWriter{counting: table.Counting{View: s.view, Schema: s.schemas.Of, IsOpen: isOpen}}
 }
 
 // Write rewrites a normalized transaction, and calls write with each resulting transaction. It reports
@@ -38,7 +38,7 @@ func NewCounter(ctx context.Context, s *Speller, tree state.Tree) *Counter {
 // A merge applies a transaction of several operations entirely or not at all, but merges a single put field
 // by field. So when a single put turns into a put and an addition, they are written as two transactions,
 // unless a rule needs both at once.
-func (c *Counter) Write(specs []table.Spec, write func([]table.Spec) (changed bool, err error)) (bool, error) {
+func (c *CounterWriter) Write(specs []table.Spec, write func([]table.Spec) (changed bool, err error)) (bool, error) {
 	counted, err := c.counting.Count(specs)
 	c.last = nil
 	if err != nil || len(counted) == 0 && len(specs) > 0 {
@@ -69,7 +69,7 @@ func countAdditions(specs []table.Spec) (n int) {
 
 // lastWritten returns the last transaction as it was rewritten, with column names in place of stored field
 // names. If it was not rewritten, the result is asked.
-func (c *Counter) lastWritten(asked []table.Spec) [][]table.Spec {
+func (c *CounterWriter) lastWritten(asked []table.Spec) [][]table.Spec {
 	if c.last == nil {
 		return [][]table.Spec{asked}
 	}
@@ -87,7 +87,7 @@ func (c *Counter) lastWritten(asked []table.Spec) [][]table.Spec {
 
 // MarkLiteral makes the transactions set counters instead of adding to them, as conflict resolutions must. It
 // modifies its argument, and returns it.
-func Literally(transactions [][]table.Spec) [][]table.Spec {
+func MarkLiteral(transactions [][]table.Spec) [][]table.Spec {
 	for _, specs := range transactions {
 		for i := range specs {
 			specs[i].Literal = true
@@ -97,7 +97,7 @@ func Literally(transactions [][]table.Spec) [][]table.Spec {
 }
 
 // Take returns the tallies of counter edits since the last call, and resets them.
-func (c *Counter) Take() (done table.Tallies) {
+func (c *CounterWriter) Take() (done table.Tallies) {
 	done = c.counting.Tallies
 	c.counting.Tallies = nil
 	return done

@@ -17,7 +17,7 @@ import (
 type dateColumn struct {
 	seen    locale.Dates
 	example []byte // a cell that is not in ISO 8601
-	reading locale.DateReading
+	reading locale.DateParser
 }
 
 // inferDateLayouts determines how the dates are written in each column that becomes a date column. It fails
@@ -75,7 +75,7 @@ func (ch *schemaChanger) chooseDateLayout(name string, order locale.Order) error
 		}
 	}
 	c, _ := ch.next.Column(name)
-	d.reading = d.seen.Reading(c.Type, order)
+	d.reading = d.seen.Parser(c.Type, order)
 
 	if only[locale.NoOrder].N > 0 { // prefer an ambiguous date, which would reveal a wrong order
 		d.example = []byte(only[locale.NoOrder].First.Text)

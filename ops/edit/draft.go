@@ -16,7 +16,7 @@ import (
 type Base struct {
 	Ledger  *branch.Ledger
 	Head    branch.Block
-	Pending *branch.Pending // nil if there are none
+	Pending *branch.PendingBatch // nil if there are none
 }
 
 // Base returns the script's current state, for a draft to build on.
@@ -39,7 +39,7 @@ type Draft struct {
 
 // NewDraft returns a draft on top of on, which it does not modify. ctx applies to all of the draft's work.
 func NewDraft(ctx context.Context, r *plumbing.Repository, on Base) (*Draft, error) {
-	if err := r.MayExecute(); err != nil {
+	if err := r.CheckCanExecute(); err != nil {
 		return nil, err
 	}
 	scratch, err := store.NewScratch(ctx, on.Ledger.Objects)
@@ -47,7 +47,7 @@ func NewDraft(ctx context.Context, r *plumbing.Repository, on Base) (*Draft, err
 		return nil, err
 	}
 
-	pending := branch.NewPending(on.Head)
+	pending := branch.NewPendingBatch(on.Head)
 	if on.Pending != nil {
 		pending = plumbing.ClonePending(on.Pending)
 	}
@@ -61,7 +61,7 @@ func NewDraft(ctx context.Context, r *plumbing.Repository, on Base) (*Draft, err
 
 // Savepoint returns a savepoint for RollbackTo. Only writes after the first savepoint are recorded. Columns
 // may change right after a savepoint, even if rows changed before it.
-func (d *Draft) Mark() int {
+func (d *Draft) Savepoint() int {
 	t := d.top()
 	if len(d.levels) == 1 || t.hasWrites() {
 		d.Begin()
@@ -71,14 +71,14 @@ func (d *Draft) Mark() int {
 }
 
 // RollbackTo discards all writes after a savepoint. The savepoint remains valid.
-func (d *Draft) Return(savepoint int) {
+func (d *Draft) RollbackTo(savepoint int) {
 	d.levels = d.levels[:savepoint]
 	d.Begin()
 }
 
 // ReleaseAfter releases the savepoints after the given one, and keeps their writes. It stops at a savepoint
 // that was followed by a schema change.
-func (d *Draft) Forget(savepoint int) {
+func (d *Draft) ReleaseAfter(savepoint int) {
 	for n := len(d.levels); n-1 > savepoint && len(d.top().schemas) == 0; n-- {
 		t, below := d.levels[n-1], d.levels[n-2]
 		t.schemas = below.schemas
@@ -101,7 +101,7 @@ func isSchemaOrCall(specs []table.Spec) bool { return len(specs[0].Key) == 0 }
 // IsUnaffected reports whether two states agree on the rows that the draft changes or rewrites, and on the
 // schemas of their tables. It returns false if the draft changes columns or calls a contract, since those may
 // depend on any row.
-func (d *Draft) FindsSame(before, now query.Snapshot) (bool, error) {
+func (d *Draft) IsUnaffected(before, now query.Snapshot) (bool, error) {
 	if d.rewriteCount > maxRewrites {
 		return false, nil
 	}
@@ -167,7 +167,7 @@ func writeAsOne(s *Script, all [][]table.Spec) error {
 }
 
 // Close returns the pending transactions of a draft that has no savepoints, and their encoded chunks.
-func (d *Draft) Close() (p *branch.Pending, chunks [][]byte, out Prepared, err error) {
+func (d *Draft) Close() (p *branch.PendingBatch, chunks [][]byte, out Prepared, err error) {
 	t := d.top()
 	if err := t.pending.CloseChunk(d.scratch, true); err != nil {
 		return nil, nil, out, err

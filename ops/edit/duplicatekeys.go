@@ -30,7 +30,7 @@ const (
 func findDuplicateKeys(ctx context.Context, runtime branch.Runtime, workers int, before, after state.Tree) ([]exchange.RowKey, error) {
 	view := branch.NewOverlay(ctx, runtime, after)
 	schemas := query.NewSchemas(ctx, view)
-	s := &duplicateSearch{ctx: ctx, after: after, workers: workers, schemas: schemas, keys: query.NewKeys(ctx, after, view, schemas)}
+	s := &duplicateSearch{ctx: ctx, after: after, workers: workers, schemas: schemas, keys: query.NewKeyFinder(ctx, after, view, schemas)}
 	within := state.Span{From: []byte{byte(rowkey.KindRow)}, To: []byte{byte(rowkey.KindRow) + 1}}
 	var tablePrefix []byte // key prefix of the current table
 	err := errNextTable
@@ -78,7 +78,7 @@ type duplicateSearch struct {
 	after   state.Tree
 	workers int
 	schemas *query.Schemas
-	keys    *query.Keys
+	keys    *query.KeyFinder
 
 	rows   []exchange.RowKey // added rows whose keys have other spellings
 	others []otherKey
@@ -106,7 +106,7 @@ func (s *duplicateSearch) add(k []byte) error {
 		return err
 	}
 	from := len(s.others)
-	for _, other := range normalize.Others(comps) {
+	for _, other := range normalize.KeyVariants(comps) {
 		if other[0].Type() == rowkey.TypeText && !texts || other[0].Type() == rowkey.TypeInt && !integers {
 			continue
 		}

@@ -29,15 +29,15 @@ type Grown struct {
 }
 
 // Grown returns the columns that have been widened.
-func (s *Speller) Grown() []Grown { return s.grown }
+func (s *Normalizer) Grown() []Grown { return s.grown }
 
 // Exceptions returns the values that were written as exceptions.
-func (s *Speller) Exceptions() []table.Exceptions { return s.exceptions }
+func (s *Normalizer) Exceptions() []table.Exceptions { return s.exceptions }
 
 // fit converts a value to its column's type. If the value does not fit an inferred type, the column is
 // widened or the value becomes an exception. Any other misfit is returned unchanged, and is refused when the
 // transaction runs.
-func (s *Speller) fit(spec *table.Spec, column table.Column, enc []byte) ([]byte, error) {
+func (s *Normalizer) fit(spec *table.Spec, column table.Column, enc []byte) ([]byte, error) {
 	if spec.Code == table.Append || spec.Code == table.Remove {
 		return enc, nil
 	}
@@ -96,7 +96,7 @@ func isoReadings(column table.Column, text []byte) (iso []string) {
 	}
 	t, _ := seen.Type()
 	for _, order := range orders {
-		if date, ok := seen.Reading(t, order).AppendISO(nil, text); ok {
+		if date, ok := seen.Parser(t, order).AppendISO(nil, text); ok {
 			iso = append(iso, string(date))
 		}
 	}
@@ -125,7 +125,7 @@ func parseAs(t value.Type, text, enc []byte) []byte {
 // widenDateType returns the date type that a column of type t needs for a value, or other if there is none.
 // Dates widen to timestamps. The first row of a table may select any date type, because CREATE TABLE has one
 // name for several of them.
-func (s *Speller) widenDateType(t value.Type, enc []byte, other value.Type) value.Type {
+func (s *Normalizer) widenDateType(t value.Type, enc []byte, other value.Type) value.Type {
 	text, _ := value.AsText(enc)
 	if _, is, ok := value.ParseDate(text); ok && (s.firstRow || t.Join(is) == is) {
 		return is
@@ -135,7 +135,7 @@ func (s *Speller) widenDateType(t value.Type, enc []byte, other value.Type) valu
 
 // fitKey rewrites the dates in a key in canonical form. Keys cannot be exceptions: if a component is not a
 // date, an inferred column is widened to text, and a declared column refuses it.
-func (s *Speller) fitKey(spec *table.Spec, schema *table.Schema) error {
+func (s *Normalizer) fitKey(spec *table.Spec, schema *table.Schema) error {
 	if schema == nil || len(schema.Key) != len(spec.Key) {
 		return nil
 	}
@@ -162,7 +162,7 @@ func (s *Speller) fitKey(spec *table.Spec, schema *table.Schema) error {
 }
 
 // widen queues a change of a column's type, which runs before the current transaction.
-func (s *Speller) widen(tableName string, column table.Column, to value.Type) error {
+func (s *Normalizer) widen(tableName string, column table.Column, to value.Type) error {
 	schema, err := s.schemas.Of(tableName)
 	if err != nil {
 		return err

@@ -18,19 +18,19 @@ import (
 )
 
 // A LargeValueWriter stores long values outside their rows, and replaces them with references.
-type Shortener struct {
+type LargeValueWriter struct {
 	ctx     context.Context
 	change  *plumbing.Change
 	edition uint64 // the edition that will execute the transactions
 }
 
 // NewLargeValueWriter returns a LargeValueWriter that stores its objects as part of c.
-func NewShortener(ctx context.Context, c *plumbing.Change, edition uint64) Shortener {
-	return Shortener{ctx: ctx, change: c, edition: edition}
+func NewLargeValueWriter(ctx context.Context, c *plumbing.Change, edition uint64) LargeValueWriter {
+	return LargeValueWriter{ctx: ctx, change: c, edition: edition}
 }
 
 // put stores one piece of a long value.
-func (s *Shortener) put(h object.Hash, data []byte) error {
+func (s *LargeValueWriter) put(h object.Hash, data []byte) error {
 	_, w, err := s.change.Begin(s.ctx)
 	if err != nil {
 		return err
@@ -40,7 +40,7 @@ func (s *Shortener) put(h object.Hash, data []byte) error {
 
 // shortenAll returns the operations with long values replaced by references. It also checks that the file
 // contents which they refer to are present.
-func (s *Shortener) shortenAll(overlay *branch.Overlay, specs []table.Spec) ([]table.Spec, error) {
+func (s *LargeValueWriter) shortenAll(overlay *branch.Overlay, specs []table.Spec) ([]table.Spec, error) {
 	copied := false
 	for i := range specs {
 		if err := blobstore.CheckNamed(s.ctx, s.change.Repo, specs[i].Fields); err != nil {
@@ -74,7 +74,7 @@ func (s *Shortener) shortenAll(overlay *branch.Overlay, specs []table.Spec) ([]t
 
 // compactLists returns a put that rewrites the long lists that spec appends to or removes from, or nil if
 // none needs it.
-func (s *Shortener) compactLists(overlay *branch.Overlay, spec *table.Spec) (*table.Spec, error) {
+func (s *LargeValueWriter) compactLists(overlay *branch.Overlay, spec *table.Spec) (*table.Spec, error) {
 	if !editions.Of(s.edition).LongValues || spec.Code != table.Append && spec.Code != table.Remove {
 		return nil, nil
 	}
@@ -86,7 +86,7 @@ func (s *Shortener) compactLists(overlay *branch.Overlay, spec *table.Spec) (*ta
 	if err != nil {
 		return nil, err
 	}
-	fields := largevalue.Grown(spec, row)
+	fields := largevalue.FieldsToRepack(spec, row)
 	for i := range fields {
 		_, w, err := s.change.Begin(s.ctx)
 		if err != nil {
@@ -123,7 +123,7 @@ func fieldsBytes(fields []value.Field) int {
 }
 
 // checkRowSize refuses a row that is too large for edition 0, which has no long values.
-func (s *Shortener) checkRowSize(sizeBytes int) error {
+func (s *LargeValueWriter) checkRowSize(sizeBytes int) error {
 	if editions.Of(s.edition).LongValues || sizeBytes <= table.ShortRowBytes {
 		return nil
 	}
@@ -132,7 +132,7 @@ func (s *Shortener) checkRowSize(sizeBytes int) error {
 }
 
 // Shorten replaces the long values that spec sets with references. row is the current row, or nil.
-func (s *Shortener) Spec(spec *table.Spec, row []byte) error {
+func (s *LargeValueWriter) Shorten(spec *table.Spec, row []byte) error {
 	if !hasLong(spec.Fields) {
 		return nil
 	}

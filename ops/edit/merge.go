@@ -65,7 +65,7 @@ func strictMergeError(left explain.Undecided) error {
 func Merge(ctx context.Context, r *plumbing.Repository, req MergeRequest) (exchange.Merged, error) {
 	var out exchange.Merged
 	err := r.Update(ctx, "merge", func(c *plumbing.Change) error {
-		if err := MayAct(ctx, r); err != nil {
+		if err := CheckIdentity(ctx, r); err != nil {
 			return err
 		}
 		source, err := r.Resolve(ctx, req.Source)
@@ -183,7 +183,7 @@ func (m *mergeJob) makePlan(ctx context.Context, source branch.Block) error {
 
 // run fast-forwards or makes the merge block, and records the new head in the report.
 func (m *mergeJob) run(ctx context.Context, sameBranch bool) (err error) {
-	if err := plumbing.MayTake(m.ledger.Directory, m.target); err != nil && len(m.Approvals) == 0 && !m.DryRun {
+	if err := plumbing.CheckUnprotected(m.ledger.Directory, m.target); err != nil && len(m.Approvals) == 0 && !m.DryRun {
 		return err
 	}
 	if m.DryRun {
@@ -212,7 +212,7 @@ func (m *mergeJob) run(ctx context.Context, sameBranch bool) (err error) {
 func (m *mergeJob) finishReport(ctx context.Context) error {
 	l, out := m.ledger, m.out
 	if !m.plan.UpToDate && !out.FastForward {
-		l = Through(l, m.writer)
+		l = WithWriter(l, m.writer)
 	}
 
 	left := explain.Undecided{Fresh: uint64(len(out.Excluded)), Inherited: out.Inherited, Before: uint64(len(out.Overruled))}
@@ -221,7 +221,7 @@ func (m *mergeJob) finishReport(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		left, err = explain.Merging{Before: m.plan.Target, Source: m.plan.Source, After: after}.Report(ctx, l, out)
+		left, err = explain.MergeBlocks{Before: m.plan.Target, Source: m.plan.Source, After: after}.Report(ctx, l, out)
 		// A partial clone may lack the objects that the report describes.
 		if err != nil && (m.Strict || !plumbing.IsLacking(err) && !errors.Is(err, store.ErrNotFound)) {
 			return err
@@ -258,7 +258,7 @@ func (m *mergeJob) makeBlocks(ctx context.Context) error {
 		return err
 	}
 
-	made := Through(l, m.writer)
+	made := WithWriter(l, m.writer)
 	if len(out.Overruled) > 0 { // the merge may have resolved some of them
 		out.Overruled, err = explain.Overruled(ctx, made, res.Block, m.plan.Overruled)
 		if err != nil {
@@ -305,7 +305,7 @@ func (m *mergeJob) canFastForward(ctx context.Context, sameBranch bool) (bool, e
 			return false, err
 		}
 	}
-	return AllNative(ctx, r, l, source)
+	return CanAdopt(ctx, r, l, source)
 }
 
 // sharesConflicts reports whether every open conflict of source is also open on target, with the same row.

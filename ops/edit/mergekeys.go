@@ -183,7 +183,7 @@ func (m mergeJob) mergeByBaseKeys(ctx context.Context, tables []keyChange) error
 		return fmt.Errorf("table %s: %w on one side, and rows on both", tables[0].table, ErrKeyChanged)
 	}
 
-	l := Through(m.ledger, m.writer) // also reads the intermediate blocks
+	l := WithWriter(m.ledger, m.writer) // also reads the intermediate blocks
 	k := keySetter{ctx: ctx, repo: m.repo, ledger: l, writer: m.writer, tables: tables}
 	head, err := k.setKeys(m.target.ID, m.plan.Target, false)
 	if err != nil {
@@ -227,7 +227,7 @@ type keySetter struct {
 // setKeys makes a block on top of head that gives the tables their final keys if isMerged is set, and their
 // base keys otherwise. It returns head if they have those keys already.
 func (k *keySetter) setKeys(onBranch object.Hash, head branch.Block, isMerged bool) (branch.Block, error) {
-	p := branch.NewPending(head)
+	p := branch.NewPendingBatch(head)
 	change := &plumbing.Change{Repo: k.repo, Ledger: k.ledger, Writer: k.writer}
 	message := ""
 	for _, t := range k.tables {
@@ -297,13 +297,13 @@ func (k *keySetter) checkNoConflicts(head branch.Block, name string) error {
 
 // seal makes a block of p. Its batch is marked as made by a merge, so that later merges treat it cell by
 // cell.
-func (k *keySetter) seal(onBranch object.Hash, head branch.Block, p *branch.Pending, message string) (branch.Block, error) {
+func (k *keySetter) seal(onBranch object.Hash, head branch.Block, p *branch.PendingBatch, message string) (branch.Block, error) {
 	signer, err := k.repo.Sealer(k.ctx, k.ledger)
 	if err != nil {
 		return head, err
 	}
 	now := k.repo.Now()
-	signed := branch.Commitment{Head: head, Author: signer, Message: message, Authored: now, IsByMerge: true}
+	signed := branch.CommitRequest{Head: head, Author: signer, Message: message, Authored: now, IsByMerge: true}
 	batch, err := k.ledger.SignPending(k.writer, p, signed, object.Hash{})
 	if err != nil {
 		return head, err

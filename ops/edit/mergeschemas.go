@@ -38,12 +38,12 @@ func (m mergeJob) mergeSchemaConflicts(ctx context.Context, refused *merge.Schem
 		m.resolvedFields[c.SchemaField] = true
 	}
 
-	l := Through(m.ledger, m.writer)
+	l := WithWriter(m.ledger, m.writer)
 	signer, err := m.repo.Sealer(ctx, l)
 	if err != nil {
 		return err
 	}
-	commit := branch.Commitment{Branch: m.target.ID, Head: m.plan.Target, Author: signer, Sealer: signer, Now: m.repo.Now()}
+	commit := branch.CommitRequest{Branch: m.target.ID, Head: m.plan.Target, Author: signer, Sealer: signer, Now: m.repo.Now()}
 	commit.Message = "Prepare schemas for a merge"
 	head, err := commitSchemaEdits(ctx, l, m.writer, before, commit)
 	if err != nil {
@@ -82,7 +82,7 @@ func (m mergeJob) mergeSchemaConflicts(ctx context.Context, refused *merge.Schem
 // planSchemaEdits returns the edits to commit before and after the merge. Its error lists the conflicts that
 // the user must resolve.
 func (m *mergeJob) planSchemaEdits(refused *merge.SchemaConflictError) (before, after schemaEdits, err error) {
-	if len(m.Approvals) > 0 || plumbing.MayTake(m.ledger.Directory, m.target) != nil {
+	if len(m.Approvals) > 0 || plumbing.CheckUnprotected(m.ledger.Directory, m.target) != nil {
 		return nil, nil, refused // a protected branch takes the approved merge and no other block
 	}
 
@@ -136,7 +136,7 @@ func (m *mergeJob) checkSourceApplied(ctx context.Context, merged state.Tree, re
 // commitSchemaEdits makes a block on top of c.Head with one transaction for each table that the edits change.
 // It returns c.Head if they change nothing. It does not parse the schemas, so it works on damaged ones.
 func commitSchemaEdits(
-	ctx context.Context, l *branch.Ledger, w store.Writer, edits schemaEdits, c branch.Commitment,
+	ctx context.Context, l *branch.Ledger, w store.Writer, edits schemaEdits, c branch.CommitRequest,
 ) (branch.Block, error) {
 	byTable := map[string]map[string][]byte{}
 	for f, enc := range edits {
@@ -148,7 +148,7 @@ func commitSchemaEdits(
 
 	// Use preconditions instead of forcing the writes. Merging a forced write parses the target's schema, so
 	// a repair could not be merged into a branch that is still damaged.
-	p := branch.NewPending(c.Head)
+	p := branch.NewPendingBatch(c.Head)
 	author := table.NewAuthor(p.Open).Follow(l.Edition)
 	view := branch.NewOverlay(ctx, l.Runtime, l.State(c.Head))
 	for _, name := range slices.Sorted(maps.Keys(byTable)) {

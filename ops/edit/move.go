@@ -38,7 +38,7 @@ func MoveBranch(ctx context.Context, c *plumbing.Change, l *branch.Ledger, w sto
 // pending. The error wraps branch.ErrStale if they no longer apply.
 func rebasePending(
 	ctx context.Context, r *plumbing.Repository, l *branch.Ledger, w store.Writer, b ref.Branch, to object.Hash,
-) (journal.Contents, *branch.Pending, error) {
+) (journal.Contents, *branch.PendingBatch, error) {
 	contents, err := r.LoadPending(ctx, b)
 	p := plumbing.PendingIn(contents)
 	if err != nil || p == nil {
@@ -51,7 +51,7 @@ func rebasePending(
 	}
 	// Executing the pending transactions again on the new head also checks that they still apply.
 	moved.Base = head.ID
-	moved.Done = branch.Done{}
+	moved.Done = branch.PendingResult{}
 	if err := l.Materialise(ctx, w, moved, head); err != nil {
 		return contents, nil, fmt.Errorf("branch %s: %w", b.Name, err)
 	}
@@ -60,16 +60,16 @@ func rebasePending(
 
 // CanAdopt reports whether a branch of this repository may be moved to source. Otherwise its transactions
 // must come in by a merge. See walk.Validator.
-func AllNative(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, source branch.Block) (bool, error) {
+func CanAdopt(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, source branch.Block) (bool, error) {
 	v, err := walk.NewValidator(ctx, r, l)
 	if err != nil {
 		return false, err
 	}
-	return v.MayStand(ctx, source, r.Now)
+	return v.CanBeHead(ctx, source, r.Now)
 }
 
 // WithWriter returns a copy of l that also reads the uncommitted objects of w.
-func Through(l *branch.Ledger, w store.Writer) *branch.Ledger {
+func WithWriter(l *branch.Ledger, w store.Writer) *branch.Ledger {
 	with := *l
 	with.Chain = branch.Chain{Objects: w}
 	with.Nodes = nil

@@ -22,9 +22,9 @@ import (
 //   - Values are converted to their column's type. If a value does not fit an inferred type, the column is
 //     widened or takes the value as an exception.
 //   - New rows get their columns' defaults.
-type Speller struct {
+type Normalizer struct {
 	edition uint64
-	keys    *query.Keys
+	keys    *query.KeyFinder
 	schemas *query.Schemas
 	view    *branch.Overlay
 	defines []table.Spec // schema changes that must precede the current transaction
@@ -36,14 +36,14 @@ type Speller struct {
 
 // NewNormalizer returns a Normalizer for operations on view, an overlay of tree. ctx applies to all its
 // reads.
-func NewSpeller(ctx context.Context, edition uint64, tree state.Tree, view *branch.Overlay) *Speller {
+func NewNormalizer(ctx context.Context, edition uint64, tree state.Tree, view *branch.Overlay) *Normalizer {
 	schemas := query.NewSchemas(ctx, view)
-	return &Speller{edition: edition, keys: query.NewKeys(ctx, tree, view, schemas), schemas: schemas, view: view}
+	return &Normalizer{edition: edition, keys: query.NewKeyFinder(ctx, tree, view, schemas), schemas: schemas, view: view}
 }
 
 // Normalize returns the normalized operations of a transaction, and the schema changes that must precede it.
 // It does not modify specs.
-func (s *Speller) Spell(specs []table.Spec) (before, out []table.Spec, err error) {
+func (s *Normalizer) Normalize(specs []table.Spec) (before, out []table.Spec, err error) {
 	s.defines = nil
 	out = slices.Clone(specs)
 	var touched map[string]touchedRow
@@ -75,7 +75,7 @@ type touchedRow struct {
 
 // normalizeDefine maps the column names in a Define operation to the existing columns, preserving the
 // attributes that the author does not write, such as column IDs.
-func (s *Speller) normalizeDefine(spec *table.Spec) error {
+func (s *Normalizer) normalizeDefine(spec *table.Spec) error {
 	if rowkey.CheckTable(spec.Table) != nil {
 		return nil // refused later
 	}
@@ -83,7 +83,7 @@ func (s *Speller) normalizeDefine(spec *table.Spec) error {
 	if err != nil {
 		return err
 	}
-	s.schemas.Forget(spec.Table)
+	s.schemas.Invalidate(spec.Table)
 	if schema == nil || !editions.Of(s.edition).ColumnMetadata {
 		return nil
 	}
@@ -103,7 +103,7 @@ func (s *Speller) normalizeDefine(spec *table.Spec) error {
 
 // normalizeOp normalizes one operation. touched holds the rows of the transaction's earlier operations, and
 // is nil if it has only one.
-func (s *Speller) normalizeOp(spec *table.Spec, touched map[string]touchedRow) error {
+func (s *Normalizer) normalizeOp(spec *table.Spec, touched map[string]touchedRow) error {
 	if len(spec.Key) == 0 || rowkey.CheckTable(spec.Table) != nil {
 		return nil // refused later
 	}
@@ -127,7 +127,7 @@ func (s *Speller) normalizeOp(spec *table.Spec, touched map[string]touchedRow) e
 	}
 	isNew := !exists
 	if touched != nil {
-		row := spec.Table + "\x00" + normalize.Common(key)
+		row := spec.Table + "\x00" + normalize.CanonicalKey(key)
 		if exists {
 			row = spec.Table + "\x00" + string(rowkey.Append(nil, key...)) // two existing rows may be spellings of the same key
 		}
@@ -162,7 +162,7 @@ func (s *Speller) normalizeOp(spec *table.Spec, touched map[string]touchedRow) e
 
 // normalizeFields normalizes the names and values of an operation's fields. row is the current row, or nil if
 // its values do not matter.
-func (s *Speller) normalizeFields(spec *table.Spec, row []byte) error {
+func (s *Normalizer) normalizeFields(spec *table.Spec, row []byte) error {
 	fields := slices.Clone(spec.Fields)
 	for i := range fields {
 		f := &fields[i]
@@ -198,7 +198,7 @@ func (s *Speller) normalizeFields(spec *table.Spec, row []byte) error {
 
 // columnOf returns the column for a field name, and whether there is one. The old name of a renamed column is
 // an error. The name of a dropped column gets a new column if the table accepts any field.
-func (s *Speller) columnOf(tableName, name string) (table.Column, bool, error) {
+func (s *Normalizer) columnOf(tableName, name string) (table.Column, bool, error) {
 	schema, err := s.schemas.Of(tableName)
 	if err != nil {
 		return table.Column{}, false, err
@@ -217,7 +217,7 @@ func (s *Speller) columnOf(tableName, name string) (table.Column, bool, error) {
 	return column, true, nil
 }
 
-func (s *Speller) define(tableName string, schema *table.Schema, column table.Column) {
+func (s *Normalizer) define(tableName string, schema *table.Schema, column table.Column) {
 	s.defines = append(s.defines, table.Spec{Code: table.Define, Table: tableName, Fields: []value.Field{column.Cell()}})
 	s.schemas.Set(tableName, schema.With(column))
 }

@@ -18,12 +18,12 @@ import (
 // openConflicts holds the open conflicts of the state that is being edited, in the formats of both edition 1
 // and edition 2.
 type openConflicts struct {
-	edition1 *conflictsv1.Undecided
-	edition2 *conflicts.Book
+	edition1 *conflictsv1.DecisionFinder
+	edition2 *conflicts.Set
 }
 
 func loadOpenConflicts(ctx context.Context, l *branch.Ledger, tree state.Tree) (*openConflicts, error) {
-	disputes, err := conflictsv1.NewUndecided(ctx, l.Runtime, tree)
+	disputes, err := conflictsv1.NewDecisionFinder(ctx, l.Runtime, tree)
 	if err != nil {
 		return nil, err
 	}
@@ -36,7 +36,7 @@ func loadOpenConflicts(ctx context.Context, l *branch.Ledger, tree state.Tree) (
 func (u *openConflicts) resolve(tx *object.Transaction, dict any, effects []execution.Effect) bool {
 	resolves := u.edition1.Decides(tx, dict)
 	for i := range effects {
-		resolves = u.edition2.Watches(effects[i].Key) && u.edition2.Edit(&effects[i]) || resolves
+		resolves = u.edition2.Watches(effects[i].Key) && u.edition2.ApplyEdit(&effects[i]) || resolves
 	}
 	return resolves
 }

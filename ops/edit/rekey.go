@@ -112,7 +112,7 @@ func (ch *schemaChanger) moveRows(old []string) ([][]table.Spec, error) {
 			bad.add(tuple, nil)
 			return nil
 		}
-		canonical := normalize.Common(key)
+		canonical := normalize.CanonicalKey(key)
 		if other, twice := taken[canonical]; twice {
 			return fmt.Errorf("table %s: %w: rows %s and %s would have the same key, %s",
 				ch.req.Table, ErrColumns, format.FormatKey(other), format.FormatKey(comps), format.FormatKey(key))
@@ -215,7 +215,7 @@ func (ch *schemaChanger) mergeKeys() ([][]table.Spec, error) {
 		if err != nil {
 			return err
 		}
-		canonical := normalize.Common(comps)
+		canonical := normalize.CanonicalKey(comps)
 		one, seen := first[canonical]
 		if !seen {
 			first[canonical] = slices.Clone(tuple)
@@ -299,7 +299,7 @@ func (ch *schemaChanger) keyPenalty(tuple []byte) int {
 			n += 2
 		}
 	}
-	if !normalize.IsCommon(tuple) {
+	if !normalize.IsCanonicalKey(tuple) {
 		n++
 	}
 	return n

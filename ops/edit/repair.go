@@ -53,7 +53,7 @@ func RepairTables(ctx context.Context, c *plumbing.Change, name ref.Name) ([]Tab
 	if err != nil || len(defects) == 0 {
 		return nil, err
 	}
-	if err := plumbing.MayTake(l.Directory, b); err != nil {
+	if err := plumbing.CheckUnprotected(l.Directory, b); err != nil {
 		return nil, err
 	}
 
@@ -73,7 +73,7 @@ func RepairTables(ctx context.Context, c *plumbing.Change, name ref.Name) ([]Tab
 	if err != nil {
 		return nil, err
 	}
-	block, err := commitSchemaEdits(ctx, l, w, edits, branch.Commitment{
+	block, err := commitSchemaEdits(ctx, l, w, edits, branch.CommitRequest{
 		Branch: b.ID, Head: head, Author: author, Sealer: sealer, Message: "Repair schemas that a merge damaged", Now: c.Repo.Now(),
 	})
 	if err != nil {

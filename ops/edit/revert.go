@@ -78,7 +78,7 @@ func revert(ctx context.Context, r *plumbing.Repository, name, message string, s
 		if err != nil {
 			return err
 		}
-		p := branch.NewPending(head)
+		p := branch.NewPendingBatch(head)
 		u := reverter{ctx: ctx, ledger: l, overlay: branch.NewOverlay(ctx, l.Runtime, l.State(head)), pending: p}
 		for i := len(applied) - 1; i >= 0; i-- {
 			err := u.revert(&applied[i])
@@ -110,7 +110,7 @@ func revert(ctx context.Context, r *plumbing.Repository, name, message string, s
 	return out, err
 }
 
-func newKept(t *branch.Traced, why error) Kept {
+func newKept(t *branch.TxTrace, why error) Kept {
 	out := Kept{Transaction: exchange.TxID{Batch: t.Batch.ID, Index: t.Index}, Why: why.Error()}
 	if changed := new(ChangedError); errors.As(why, &changed) {
 		out.Why = "changed since"
@@ -138,9 +138,9 @@ func revertMessage(ctx context.Context, l *branch.Ledger, id object.Hash) (strin
 
 // traceItems returns the effects of the selected transactions, oldest first. Blocks do not store effects, so
 // it re-executes the blocks that applied them.
-func traceItems(ctx context.Context, l *branch.Ledger, head branch.Block, items []object.Selection) ([]branch.Traced, error) {
+func traceItems(ctx context.Context, l *branch.Ledger, head branch.Block, items []object.Selection) ([]branch.TxTrace, error) {
 	open := runset.ByBatch(items)
-	var blocks [][]branch.Traced
+	var blocks [][]branch.TxTrace
 	for b := head; len(open) > 0; {
 		body, err := l.Body(ctx, b)
 		if err != nil {
@@ -158,9 +158,9 @@ func traceItems(ctx context.Context, l *branch.Ledger, head branch.Block, items 
 				}
 			}
 		}
-		var traced []branch.Traced
+		var traced []branch.TxTrace
 		if slices.ContainsFunc(body.Entries, func(e object.Entry) bool { return len(chosen[e.Batch]) > 0 }) {
-			err = l.Trace(ctx, b, func(t branch.Traced) error {
+			err = l.Trace(ctx, b, func(t branch.TxTrace) error {
 				if runset.Has(chosen[t.Batch.ID], t.Index) {
 					traced = append(traced, t)
 				}
@@ -191,10 +191,10 @@ type reverter struct {
 	ctx     context.Context
 	ledger  *branch.Ledger
 	overlay *branch.Overlay
-	pending *branch.Pending
+	pending *branch.PendingBatch
 }
 
-func (u *reverter) revert(t *branch.Traced) error {
+func (u *reverter) revert(t *branch.TxTrace) error {
 	builder := table.NewBuilder(u.pending.Open)
 	for i := len(t.Effects) - 1; i >= 0; i-- {
 		if rowkey.Kind(t.Effects[i].Key[0]) == rowkey.KindSystem {

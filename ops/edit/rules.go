@@ -52,7 +52,7 @@ func (ch *schemaChanger) changeRules() error {
 	for _, name := range ch.req.DropRules {
 		at := slices.IndexFunc(ch.next.Rules, func(f value.Field) bool {
 			r, err := rule.Parse(f)
-			return f.Name == name || err == nil && slices.Contains([]string{name, "check (" + name + ")"}, r.Says(ch.next))
+			return f.Name == name || err == nil && slices.Contains([]string{name, "check (" + name + ")"}, r.Describe(ch.next))
 		})
 		if at < 0 {
 			return fmt.Errorf("table %s: %w: it has no rule %q", ch.req.Table, ErrRule, name)
@@ -137,7 +137,7 @@ func (ch *schemaChanger) markReferenced(want Rule) error {
 	}
 	f.Name = table.RuleField(f.Name)
 	_, err = ch.write(0, []table.Spec{{Code: table.Define, Table: name, Fields: []value.Field{f}}})
-	ch.schemas.Forget(name)
+	ch.schemas.Invalidate(name)
 	return err
 }
 
@@ -157,7 +157,7 @@ var (
 // refusedError is the error for a transaction that would be excluded from its block.
 type refusedError struct {
 	*object.Exclusion
-	at execution.Place // the statement that refused a call
+	at execution.SourceLine // the statement that refused a call
 }
 
 // Refusal returns the error for a transaction that would be excluded. It wraps ErrRefused.

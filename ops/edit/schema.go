@@ -63,7 +63,7 @@ type SchemaChanged struct {
 func ChangeSchema(ctx context.Context, r *plumbing.Repository, req SchemaChange) (SchemaChanged, error) {
 	var out SchemaChanged
 	err := r.Update(ctx, "schema", func(c *plumbing.Change) error {
-		return Prepare(ctx, r, c, &out.Prepared, func(l *branch.Ledger, p *branch.Pending, head branch.Block) error {
+		return UpdatePending(ctx, r, c, &out.Prepared, func(l *branch.Ledger, p *branch.PendingBatch, head branch.Block) error {
 			tree, err := l.PendingState(ctx, p, head)
 			if err != nil {
 				return err

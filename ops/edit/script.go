@@ -37,7 +37,7 @@ type Script struct {
 // A level is one nesting level of a script: a list of pending transactions, and the writes requested at this
 // level.
 type level struct {
-	pending   *branch.Pending
+	pending   *branch.PendingBatch
 	out       *Prepared
 	author    *specAuthor // nil until the first write
 	written   int         // operations since author was created
@@ -62,7 +62,7 @@ var errDryRun = errors.New("dry run")
 func RunScript(ctx context.Context, r *plumbing.Repository, op string, dryRun bool, fn func(s *Script) error) (Prepared, error) {
 	var out Prepared
 	err := r.Update(ctx, op, func(c *plumbing.Change) error {
-		return Prepare(ctx, r, c, &out, func(l *branch.Ledger, p *branch.Pending, head branch.Block) error {
+		return UpdatePending(ctx, r, c, &out, func(l *branch.Ledger, p *branch.PendingBatch, head branch.Block) error {
 			err := fn(&Script{ctx: ctx, repo: r, change: c, ledger: l, head: head, levels: []*level{{pending: p, out: &out}}})
 			if err == nil && dryRun {
 				err = errDryRun

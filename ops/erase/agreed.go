@@ -23,7 +23,7 @@ var ErrOther = errors.New("it replaces something other than the values that it n
 // Check fails if delegates may not agree on an erasure, which another one proposes: its signer may not erase
 // the values, or its record is not the one that they lead to. r is the repository as it is without the
 // erasure.
-func Check(ctx context.Context, r *plumbing.Repository, w store.Writer, e erasure.Signed, nowMillis uint64) error {
+func Check(ctx context.Context, r *plumbing.Repository, w store.Writer, e erasure.SignedRecord, nowMillis uint64) error {
 	l, err := r.Ledger(ctx)
 	if err != nil {
 		return err
@@ -33,10 +33,10 @@ func Check(ctx context.Context, r *plumbing.Repository, w store.Writer, e erasur
 	}
 	dated := *e.Tag
 	dated.TimeMillis = max(dated.TimeMillis, nowMillis) // an expired key cannot backdate the tag
-	if err := Authorize(ctx, r, l, erasure.Signed{ID: e.ID, Tag: &dated, Record: e.Record}); err != nil {
+	if err := Authorize(ctx, r, l, erasure.SignedRecord{ID: e.ID, Tag: &dated, Record: e.Record}); err != nil {
 		return err
 	}
-	if r.Erasures().Holds(e.ID) {
+	if r.Erasures().Contains(e.ID) {
 		return nil // the values are gone here
 	}
 	found, err := recomputeErasure(ctx, r, l, w, e)
@@ -44,7 +44,7 @@ func Check(ctx context.Context, r *plumbing.Repository, w store.Writer, e erasur
 		return err
 	}
 	want, got := sortedRecord(e.Record), sortedRecord(&found.Record)
-	whole := r.Lacking() == nil
+	whole := r.Partial() == nil
 	if !isCoveredBy(want.Values, got.Values, whole) || !isCoveredBy(want.States, got.States, whole) || !isCoveredBy(want.Chunks, got.Chunks, whole) || !isCoveredBy(want.Blocks, got.Blocks, whole) {
 		return ErrOther
 	}
@@ -52,43 +52,43 @@ func Check(ctx context.Context, r *plumbing.Repository, w store.Writer, e erasur
 }
 
 // recomputeErasure looks for the values of an erasure of one row, and rewrites the objects that hold them.
-func recomputeErasure(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, w store.Writer, e erasure.Signed, heads ...object.Hash) (Found, error) {
+func recomputeErasure(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, w store.Writer, e erasure.SignedRecord, heads ...object.Hash) (Findings, error) {
 	rows := rowTargets(e)
 	if len(rows) != 1 {
-		return Found{}, fmt.Errorf("%w: it is about %d rows", ErrOther, len(rows))
+		return Findings{}, fmt.Errorf("%w: it is about %d rows", ErrOther, len(rows))
 	}
 	rows[0].Heads = heads
-	return Row(ctx, r, l, w, r.Erasures(), rows[0])
+	return RewriteRow(ctx, r, l, w, r.Erasures(), rows[0])
 }
 
 // rowTargets returns what an erasure wants of each row.
-func rowTargets(e erasure.Signed) []Wanted { return rowsWith(e.Record.Values, e.Message) }
+func rowTargets(e erasure.SignedRecord) []Target { return rowsWith(e.Record.Values, e.Message) }
 
-func rowsWith(erased []erasure.Value, reason string) []Wanted {
+func rowsWith(erased []erasure.Value, reason string) []Target {
 	type row struct{ table, key string }
 	type cell struct {
 		field string
 		hash  object.Hash
 	}
 	values := map[row]map[cell]bool{}
-	var all []Wanted
+	var all []Target
 	for _, v := range erased {
 		at := row{v.Table, v.Key}
 		if values[at] == nil {
 			values[at] = map[cell]bool{}
-			all = append(all, Wanted{
+			all = append(all, Target{
 				Table: v.Table, Tuple: []byte(v.Key), Reason: reason, Nulls: map[string]bool{},
 				Is: func(field string, enc []byte) bool { return values[at][cell{field, object.Sum(enc)}] },
 			})
 		}
 		values[at][cell{v.Field, v.Hash}] = true
-		all[slices.IndexFunc(all, func(w Wanted) bool { return w.Table == v.Table && string(w.Tuple) == v.Key })].Nulls[v.Field] = v.Empty
+		all[slices.IndexFunc(all, func(w Target) bool { return w.Table == v.Table && string(w.Tuple) == v.Key })].Nulls[v.Field] = v.Empty
 	}
 	return all
 }
 
 func sortedRecord(r *erasure.Record) erasure.Record {
-	byObject := func(a, b erasure.Replaced) int { return a.Object.Compare(b.Object) }
+	byObject := func(a, b erasure.Replacement) int { return a.Object.Compare(b.Object) }
 	return erasure.Record{
 		Values: slices.SortedFunc(slices.Values(r.Values), func(a, b erasure.Value) int {
 			return cmp.Or(cmp.Compare(a.Field, b.Field), a.Hash.Compare(b.Hash))
@@ -109,7 +109,7 @@ func isCoveredBy[T comparable](record, found []T, whole bool) bool {
 
 // ApplyAgreed adds to a change the erasures that the delegates have agreed on, in the history of some heads.
 // Finish has to follow.
-func Agree(ctx context.Context, c *plumbing.Change, fresh []erasure.Signed, heads []object.Hash) error {
+func ApplyAgreed(ctx context.Context, c *plumbing.Change, fresh []erasure.SignedRecord, heads []object.Hash) error {
 	l, w, err := c.Begin(ctx)
 	if err != nil {
 		return err

@@ -17,7 +17,7 @@ import (
 // Authorize fails with ErrNotYours if the signer of an erasure may not erase what one of its blocks holds, or
 // if it replaces what another block holds. It looks at the blocks and objects that are here, which are those
 // that refs lead to, and received.
-func Authorize(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, e erasure.Signed, received ...object.Hash) error {
+func Authorize(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, e erasure.SignedRecord, received ...object.Hash) error {
 	known := map[object.Hash]bool{}         // by Directory
 	holds := map[object.Hash]bool{{}: true} // states and chunks of the blocks
 	whole := true                           // not a partial clone, which lacks some of them
@@ -54,7 +54,7 @@ func Authorize(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, e 
 		return nil // what was replaced otherwise, executing the blocks that are here finds out
 	}
 	var others map[object.Hash]bool
-	for _, list := range [...][]erasure.Replaced{e.Record.States, e.Record.Chunks} {
+	for _, list := range [...][]erasure.Replacement{e.Record.States, e.Record.Chunks} {
 		for _, p := range list {
 			if holds[p.Object] {
 				continue
@@ -133,17 +133,17 @@ func canAdminister(ours, cited *directory.Directory, k directory.Key, atMillis u
 
 // Sign puts the tags of an erasure into a change, which name the newest block of the Directory. It counts
 // after those that are known.
-func Sign(ctx context.Context, c *plumbing.Change, known *erasure.Set, signer branch.Signer, reason string, all erasure.Record) ([]erasure.Signed, error) {
+func Sign(ctx context.Context, c *plumbing.Change, known *erasure.Set, signer branch.Signer, reason string, all erasure.Record) ([]erasure.SignedRecord, error) {
 	l, w, err := c.Begin(ctx)
 	if err != nil {
 		return nil, err
 	}
 	now := known.After(c.Repo.Now())
-	signed := erasure.Signed{Tag: &object.Tag{Tagger: signer.Identity, TimeMillis: now}, Record: &all}
+	signed := erasure.SignedRecord{Tag: &object.Tag{Tagger: signer.Identity, TimeMillis: now}, Record: &all}
 	if err := Authorize(ctx, c.Repo, l, signed); err != nil {
 		return nil, err
 	}
-	var out []erasure.Signed
+	var out []erasure.SignedRecord
 	for _, part := range all.Split() {
 		t := object.Tag{Lineage: l.Directory.Lineage, Block: l.Directory.ID, Tagger: signer.Identity, Message: reason, TimeMillis: now, Extensions: part.Extensions()}
 		t.Name = erasure.Prefix + object.Sum(t.Encode()).Short()
@@ -154,7 +154,7 @@ func Sign(ctx context.Context, c *plumbing.Change, known *erasure.Set, signer br
 			return nil, err
 		}
 		c.SetTag(ref.Tag{}, ref.Tag{Name: ref.Name(t.Name), Object: id, Block: t.Block})
-		out = append(out, erasure.Signed{ID: id, Tag: &t, Record: &part})
+		out = append(out, erasure.SignedRecord{ID: id, Tag: &t, Record: &part})
 	}
 	return out, nil
 }

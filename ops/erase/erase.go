@@ -72,8 +72,8 @@ func Erase(ctx context.Context, r *plumbing.Repository, req Request) (Erased, er
 	switch {
 	case r.Config().Network && r.Lower == nil:
 		return out, fmt.Errorf("erase: %w", plumbing.ErrDelegated)
-	case r.MayExecute() != nil:
-		return out, r.MayExecute()
+	case r.CheckCanExecute() != nil:
+		return out, r.CheckCanExecute()
 	case r.Boundary() != nil:
 		return out, fmt.Errorf("erase: some of the history is %w", plumbing.ErrBeyond)
 	}
@@ -126,9 +126,9 @@ func Erase(ctx context.Context, r *plumbing.Repository, req Request) (Erased, er
 
 // eraseTypedValues takes what was found out of what people have typed: the arguments in the operation log,
 // and the drafts of sheets.
-func eraseTypedValues(ctx context.Context, r *plumbing.Repository, found Found) error {
+func eraseTypedValues(ctx context.Context, r *plumbing.Repository, found Findings) error {
 	for _, want := range rowsWith(found.Record.Values, "") {
-		whose, err := draft.Of(r).Forget(ctx, draft.Unwanted{Table: want.Table, Tuple: want.Tuple, Is: want.Is})
+		whose, err := draft.Of(r).Erase(ctx, draft.ErasedValues{Table: want.Table, Tuple: want.Tuple, Is: want.Is})
 		for _, name := range whose {
 			r.Opts.Note(fmt.Sprintf("the draft of %q had an erased value, and has lost that cell", name))
 		}
@@ -164,16 +164,16 @@ func AcquireAll(ctx context.Context, r *plumbing.Repository) (unlock func(), err
 }
 
 // findAndRewrite looks for what is to be erased, and rewrites the objects that hold it.
-func findAndRewrite(ctx context.Context, c *plumbing.Change, req Request) (Found, error) {
+func findAndRewrite(ctx context.Context, c *plumbing.Change, req Request) (Findings, error) {
 	want, err := resolveTarget(ctx, c.Repo, req)
 	if err != nil {
-		return Found{}, err
+		return Findings{}, err
 	}
 	l, w, err := c.Begin(ctx)
 	if err != nil {
-		return Found{}, err
+		return Findings{}, err
 	}
-	found, err := Row(ctx, c.Repo, l, w, c.Repo.Erasures(), want)
+	found, err := RewriteRow(ctx, c.Repo, l, w, c.Repo.Erasures(), want)
 	if err == nil && len(found.Record.Values) == 0 {
 		err = hint.With(fmt.Errorf("erase: %w: row %s of table %s has no earlier value", plumbing.ErrNothing, req.Key, req.Table),
 			"current values are never erased: change the row with aergo put, or delete it, run aergo commit, and then erase")
@@ -211,8 +211,8 @@ func IsInterrupted(r *plumbing.Repository) bool {
 }
 
 // resolveTarget finds the row and its present values.
-func resolveTarget(ctx context.Context, r *plumbing.Repository, req Request) (Wanted, error) {
-	out := Wanted{Table: req.Table, Reason: req.Reason, Nulls: map[string]bool{}}
+func resolveTarget(ctx context.Context, r *plumbing.Repository, req Request) (Target, error) {
+	out := Target{Table: req.Table, Reason: req.Reason, Nulls: map[string]bool{}}
 	now, err := query.StateAt(ctx, r, "HEAD")
 	if err != nil {
 		return out, err
@@ -349,12 +349,12 @@ func Purge(ctx context.Context, r *plumbing.Repository, keep ...object.Hash) err
 		}
 	}
 	condense := func(box *inbox.Inbox, contents *inbox.Contents, _ string) error {
-		return box.Condense(contents)
+		return box.Compact(contents)
 	}
 	if err := eachInbox(r, condense); err != nil {
 		return err
 	}
-	if err := errors.Join(util.RemoveAll(r.FS, "spool"), index.Forget(r)); err != nil {
+	if err := errors.Join(util.RemoveAll(r.FS, "spool"), index.DropAll(r)); err != nil {
 		return err
 	}
 	err = util.Walk(r.FS, ".", func(name string, info fs.FileInfo, err error) error {

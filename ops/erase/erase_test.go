@@ -55,7 +55,7 @@ func erase(t *testing.T, r *repo.Repo) repo.Erased {
 	return out
 }
 
-func wantNote(t *testing.T, r repo.Door, at, want string) {
+func wantNote(t *testing.T, r repo.API, at, want string) {
 	t.Helper()
 	row, err := r.Get(t.Context(), "t", "x", at)
 	must.Do(t, err)
@@ -287,7 +287,7 @@ func TestForgedErasures(t *testing.T) {
 	must.Do(t, b.Close())
 
 	other := (&object.Chunk{Names: append(chunk.Names, "another"), Transactions: chunk.Transactions}).Encode()
-	record := erasure.Record{Chunks: []erasure.Replaced{{Object: batch.Chunks[0].Hash, By: object.Sum(other)}}}
+	record := erasure.Record{Chunks: []erasure.Replacement{{Object: batch.Chunks[0].Hash, By: object.Sum(other)}}}
 	forged := object.Tag{
 		Lineage: home.Lineage, Name: erasure.Prefix + "forged", Block: home.Directory, Tagger: repotest.Identity("bob"), Message: "x", TimeMillis: 1, Extensions: record.Extensions(),
 	}

@@ -18,7 +18,7 @@ import (
 // more, in a further record.
 
 // Combine returns the erasures of a repository and further ones, in the order in which they count.
-func Together(ctx context.Context, r *plumbing.Repository, fresh []erasure.Signed) (*erasure.Set, error) {
+func Combine(ctx context.Context, r *plumbing.Repository, fresh []erasure.SignedRecord) (*erasure.Set, error) {
 	known, err := plumbing.ReadErasures(ctx, r)
 	all := slices.Concat(known, fresh)
 	erasure.Sort(all)
@@ -29,13 +29,13 @@ func Together(ctx context.Context, r *plumbing.Repository, fresh []erasure.Signe
 // ApplyToLocalBlocks applies the erasures of others to blocks that only this repository has and that hold the
 // same values. Blocks from which its owner may not erase wait for somebody who may. Purge has to follow. It
 // returns all erasures that count from then on.
-func Follow(ctx context.Context, c *plumbing.Change, fresh []erasure.Signed) (*erasure.Set, error) {
+func ApplyToLocalBlocks(ctx context.Context, c *plumbing.Change, fresh []erasure.SignedRecord) (*erasure.Set, error) {
 	r := c.Repo
 	l, w, err := c.Begin(ctx)
 	if err != nil {
 		return nil, err
 	}
-	final, err := Together(ctx, r, fresh)
+	final, err := Combine(ctx, r, fresh)
 	if err != nil {
 		return nil, err
 	}
@@ -50,7 +50,7 @@ func Follow(ctx context.Context, c *plumbing.Change, fresh []erasure.Signed) (*e
 	for _, e := range slices.Concat(erasure.Join(fresh), back) {
 		for _, want := range rowTargets(e) {
 			want.Done = final
-			found, err := Row(ctx, r, l, w, final, want)
+			found, err := RewriteRow(ctx, r, l, w, final, want)
 			if err != nil {
 				return nil, err
 			}
@@ -76,8 +76,8 @@ func Follow(ctx context.Context, c *plumbing.Change, fresh []erasure.Signed) (*e
 
 // reintroducedErasures returns those of the known erasures whose values are still in the final replacement of
 // one of their objects.
-func reintroducedErasures(ctx context.Context, l *branch.Ledger, w store.Writer, final *erasure.Set, known []erasure.Signed) ([]erasure.Signed, error) {
-	var out []erasure.Signed
+func reintroducedErasures(ctx context.Context, l *branch.Ledger, w store.Writer, final *erasure.Set, known []erasure.SignedRecord) ([]erasure.SignedRecord, error) {
+	var out []erasure.SignedRecord
 	for _, e := range erasure.Join(known) {
 		for _, want := range rowTargets(e) {
 			d := newRedaction(l, w, final, want)
@@ -97,7 +97,7 @@ func reintroducedErasures(ctx context.Context, l *branch.Ledger, w store.Writer,
 // isInReplacements reports whether one of the values is in what others have put in the places of a record's
 // objects.
 func (d *redaction) isInReplacements(ctx context.Context, r *erasure.Record) (bool, error) {
-	others := func(list []erasure.Replaced, has func(object.Hash) (bool, error)) (bool, error) {
+	others := func(list []erasure.Replacement, has func(object.Hash) (bool, error)) (bool, error) {
 		for _, p := range list {
 			by := d.erased.InPlaceOf(p.Object)
 			if by == p.By {

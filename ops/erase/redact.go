@@ -30,7 +30,7 @@ import (
 var ErrNotYours = problem.New("repo.not-yours", "only an administrator of the repository that made a block can erase from it")
 
 // Target says which values of a row are to be erased.
-type Wanted struct {
+type Target struct {
 	Table string
 	Tuple []byte // the encoded key
 	// Is reports whether an earlier value of a field is to be erased.
@@ -46,7 +46,7 @@ type Wanted struct {
 }
 
 // Findings describes the values to be erased, and the objects that were rewritten without them.
-type Found struct {
+type Findings struct {
 	Record erasure.Record
 	Words  []string // the values as people type them
 }
@@ -56,10 +56,10 @@ type redaction struct {
 	ledger *branch.Ledger
 	writer store.Writer
 	erased *erasure.Set
-	Wanted
+	Target
 	key []byte
 
-	out    Found
+	out    Findings
 	states map[object.Hash]object.Hash // roots that have been looked at, with what is in their places
 	chunks map[object.Hash]object.Hash
 	fresh  map[object.Hash]bool // states, chunks and access lists that the record replaces
@@ -70,7 +70,7 @@ type redaction struct {
 
 // RewriteRow looks for the values in every block that refs lead to, and rewrites the objects that hold them.
 // Known is what other erasures say, whose objects are left as they are.
-func Row(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, w store.Writer, known *erasure.Set, want Wanted) (Found, error) {
+func RewriteRow(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, w store.Writer, known *erasure.Set, want Target) (Findings, error) {
 	d := newRedaction(l, w, known, want)
 	heads, err := walk.Heads(ctx, r)
 	if err != nil {
@@ -81,7 +81,7 @@ func Row(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, w store.
 		return d.out, err
 	}
 	for _, pass := range [...]func(context.Context, branch.Block) error{d.rewriteState, d.rewriteTransactions} {
-		step := r.Counting("erasing", len(ids))
+		step := r.CountProgress("erasing", len(ids))
 		for _, id := range ids {
 			b, err := l.Block(ctx, id)
 			if err == nil && !b.Branch.IsZero() {
@@ -96,9 +96,9 @@ func Row(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, w store.
 	return d.out, nil
 }
 
-func newRedaction(l *branch.Ledger, w store.Writer, known *erasure.Set, want Wanted) *redaction {
+func newRedaction(l *branch.Ledger, w store.Writer, known *erasure.Set, want Target) *redaction {
 	return &redaction{
-		ledger: l, writer: w, erased: known, Wanted: want, key: rowkey.RowFromEncoded(want.Table, want.Tuple),
+		ledger: l, writer: w, erased: known, Target: want, key: rowkey.RowFromEncoded(want.Table, want.Tuple),
 		states: map[object.Hash]object.Hash{}, chunks: map[object.Hash]object.Hash{}, fresh: map[object.Hash]bool{},
 		values: map[erasure.Value]bool{}, seen: map[string][]byte{},
 	}
@@ -130,7 +130,7 @@ func (d *redaction) rewriteState(ctx context.Context, b branch.Block) error {
 		return err
 	}
 	d.states[root], d.fresh[root] = next.Root(), true
-	d.out.Record.States = append(d.out.Record.States, erasure.Replaced{Object: root, By: next.Root()})
+	d.out.Record.States = append(d.out.Record.States, erasure.Replacement{Object: root, By: next.Root()})
 	return nil
 }
 
@@ -138,7 +138,7 @@ func (d *redaction) rewriteState(ctx context.Context, b branch.Block) error {
 // of its open cells, and out of its fields if it is hidden.
 func (d *redaction) stateEdits(ctx context.Context, from store.Reader, root object.Hash) ([]state.Edit, error) {
 	tree := state.New(from, root)
-	open, err := conflicts.Recorded(ctx, tree, string(d.key))
+	open, err := conflicts.RecordedRow(ctx, tree, string(d.key))
 	if err != nil {
 		return nil, err
 	}
@@ -276,7 +276,7 @@ func (d *redaction) dropAccessLists(h object.Hash) error {
 	by, data := erasure.NoLists()
 	if d.Done.InPlaceOf(h) == h && d.erased.InPlaceOf(h) == h {
 		d.fresh[h] = true
-		d.out.Record.Chunks = append(d.out.Record.Chunks, erasure.Replaced{Object: h, By: by})
+		d.out.Record.Chunks = append(d.out.Record.Chunks, erasure.Replacement{Object: h, By: by})
 	}
 	return d.writer.Put(object.KindAccess, by, data)
 }
@@ -309,7 +309,7 @@ func (d *redaction) rewriteChunk(ctx context.Context, h object.Hash) (object.Has
 		return object.Hash{}, err
 	}
 	d.chunks[h], d.fresh[h] = by, true
-	d.out.Record.Chunks = append(d.out.Record.Chunks, erasure.Replaced{Object: h, By: by})
+	d.out.Record.Chunks = append(d.out.Record.Chunks, erasure.Replacement{Object: h, By: by})
 	return by, nil
 }
 

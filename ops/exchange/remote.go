@@ -82,7 +82,7 @@ type FrameSource interface {
 
 // CachingSource is a Source that keeps what it has received until the connection ends, in case it is asked
 // again.
-type Passing interface {
+type CachingSource interface {
 	// Pass calls fn, and then drops what was received meanwhile: the caller has stored it.
 	Pass(fn func() error) error
 }

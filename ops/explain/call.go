@@ -58,7 +58,7 @@ func callOutcome(ctx context.Context, l *branch.Ledger, block object.Hash, tx ex
 	}
 
 	var ran *Ran
-	err = l.Trace(ctx, b, func(t branch.Traced) error {
+	err = l.Trace(ctx, b, func(t branch.TxTrace) error {
 		if t.Batch.ID != tx.Batch || t.Index != tx.Index {
 			return nil
 		}

@@ -13,7 +13,7 @@ import (
 )
 
 // Location is a field, or a row as a whole, about which an operation and a branch disagree.
-type Place struct {
+type Location struct {
 	op     int    // number of the operation
 	Field  string // empty for the row as a whole
 	reason object.Reason
@@ -22,8 +22,8 @@ type Place struct {
 // findDisagreements returns every location in which the held rows contradict the operations of the
 // transaction, by the rules of table.Runner.Run. Of several operations on one row only the first counts,
 // since the others work on its result.
-func (b *conflictBuilder) findDisagreements() []Place {
-	var out []Place
+func (b *conflictBuilder) findDisagreements() []Location {
+	var out []Location
 	lenient := len(b.ops) == 1 && b.ops[0].Flags&table.Exact == 0
 	for i := range b.ops {
 		op := &b.ops[i]
@@ -40,23 +40,23 @@ func (b *conflictBuilder) findDisagreements() []Place {
 
 // Disagreements returns the locations in which a row contradicts one operation. If lenient is set, a field in
 // which another author has written the same value is no contradiction.
-func Disagreements(op *table.Op, row []byte, lenient bool) []Place {
+func Disagreements(op *table.Op, row []byte, lenient bool) []Location {
 	exists := row != nil
 	switch op.Code {
 	case table.Incr, table.Append, table.Remove:
 		if !exists && op.Flags&table.Create == 0 {
-			return []Place{{reason: object.ReasonRowMissing}}
+			return []Location{{reason: object.ReasonRowMissing}}
 		}
 		return exactDisagreements(op, row)
 	case table.Insert, table.Replace, table.Del:
 		switch {
 		case op.Flags&table.Force != 0:
 		case op.Code == table.Insert && exists:
-			return []Place{{reason: object.ReasonRowExists}}
+			return []Location{{reason: object.ReasonRowExists}}
 		case op.Code != table.Insert && !exists:
-			return []Place{{reason: object.ReasonRowGone}}
+			return []Location{{reason: object.ReasonRowGone}}
 		case op.Code != table.Insert && !isRowHash(op.RowSeen, row):
-			return []Place{{reason: object.ReasonRowChanged}}
+			return []Location{{reason: object.ReasonRowChanged}}
 		}
 		return nil
 	}
@@ -64,32 +64,32 @@ func Disagreements(op *table.Op, row []byte, lenient bool) []Place {
 	case op.Flags&table.Force != 0:
 		return nil
 	case op.SawRow && !exists:
-		return []Place{{reason: object.ReasonRowGone}}
+		return []Location{{reason: object.ReasonRowGone}}
 	case !op.SawRow && exists && !lenient:
-		return []Place{{reason: object.ReasonRowExists}}
+		return []Location{{reason: object.ReasonRowExists}}
 	}
-	var out []Place
+	var out []Location
 	for i := range op.Fields {
 		arg := &op.Fields[i]
 		current, _ := table.Lookup(row, arg.Name)
 		if !isValueHash(arg.Seen, current) && !(lenient && value.Same(current, arg.Value)) {
-			out = append(out, Place{Field: arg.Name, reason: object.ReasonFieldChanged})
+			out = append(out, Location{Field: arg.Name, reason: object.ReasonFieldChanged})
 		}
 	}
 	return out
 }
 
 // exactDisagreements returns the locations in which a row contradicts an exact append or remove.
-func exactDisagreements(op *table.Op, row []byte) []Place {
+func exactDisagreements(op *table.Op, row []byte) []Location {
 	if op.Code == table.Incr || op.Flags&table.Exact == 0 {
 		return nil
 	}
-	var out []Place
+	var out []Location
 	for i := range op.Fields {
 		arg := &op.Fields[i]
 		list, _ := table.Lookup(row, arg.Name)
 		if value.Contains(list, arg.Value) == (op.Code == table.Append) {
-			out = append(out, Place{Field: arg.Name, reason: object.ReasonFieldChanged})
+			out = append(out, Location{Field: arg.Name, reason: object.ReasonFieldChanged})
 		}
 	}
 	return out
@@ -112,16 +112,16 @@ func isRowHash(hash, row []byte) bool {
 
 // conflictLocations returns the locations in conflict. The first one is the location that the block names;
 // the others are only returned if all is set.
-func (b *conflictBuilder) conflictLocations(all bool) []Place {
+func (b *conflictBuilder) conflictLocations(all bool) []Location {
 	if b.Op >= uint64(len(b.ops)) {
 		return nil
 	}
-	first := Place{op: int(b.Op), Field: b.Field, reason: b.Reason}
+	first := Location{op: int(b.Op), Field: b.Field, reason: b.Reason}
 	if b.compared {
 		return b.comparedLocations(first)
 	}
 	found := b.findDisagreements()
-	at := slices.IndexFunc(found, func(p Place) bool { return p.op == first.op && p.Field == first.Field })
+	at := slices.IndexFunc(found, func(p Location) bool { return p.op == first.op && p.Field == first.Field })
 	if at >= 0 {
 		if !b.waits || first.reason != object.ReasonRowGone {
 			first = found[at] // has the reason of the rule, which an order may have replaced
@@ -129,9 +129,9 @@ func (b *conflictBuilder) conflictLocations(all bool) []Place {
 		found = slices.Delete(found, at, at+1)
 	}
 	if !all {
-		return []Place{first}
+		return []Location{first}
 	}
-	return append([]Place{first}, found...)
+	return append([]Location{first}, found...)
 }
 
 // isCompared reports whether a reason comes from comparing cells, in a merge that does so.
@@ -146,11 +146,11 @@ func isCompared(r object.Reason) bool {
 // comparedLocations is conflictLocations for a merge that has compared cells: the cell that the block names,
 // and the others that it has left open. Cells in which the branch still holds what the author saw are no
 // conflict: they were only left open because the transaction is atomic.
-func (b *conflictBuilder) comparedLocations(first Place) []Place {
+func (b *conflictBuilder) comparedLocations(first Location) []Location {
 	if first.reason == object.ReasonOurs || first.reason == object.ReasonSuperseded {
 		first.reason = b.changeReason(first.op, first.Field)
 	}
-	out := []Place{first}
+	out := []Location{first}
 	for i := range b.disputes {
 		cell := &b.disputes[i]
 		op, touched := b.first[string(cell.Key)]
@@ -166,7 +166,7 @@ func (b *conflictBuilder) comparedLocations(first Place) []Place {
 				break
 			}
 		}
-		out = append(out, Place{op: op, Field: cell.Field, reason: b.changeReason(op, cell.Field)})
+		out = append(out, Location{op: op, Field: cell.Field, reason: b.changeReason(op, cell.Field)})
 	}
 	return out
 }
@@ -191,7 +191,7 @@ func argOf(op *table.Op, field string) *table.Arg {
 }
 
 // addCells adds the cells at some locations to the conflict, with all versions but without their writers.
-func (b *conflictBuilder) addCells(locations []Place) error {
+func (b *conflictBuilder) addCells(locations []Location) error {
 	for _, p := range locations {
 		op := &b.ops[p.op]
 		comps, err := keyOf(op)
@@ -210,7 +210,7 @@ func (b *conflictBuilder) addCells(locations []Place) error {
 
 // shownFields returns the names of the fields to show for a location. For a row that has changed these are
 // the fields that differ, if they are known; the empty name stands for the row as a whole.
-func (b *conflictBuilder) shownFields(op *table.Op, p Place) []string {
+func (b *conflictBuilder) shownFields(op *table.Op, p Location) []string {
 	if p.Field != "" {
 		return []string{p.Field}
 	}

@@ -42,12 +42,12 @@ func newDescriber(ctx context.Context, l *branch.Ledger, at branch.Block) *descr
 }
 
 // Describe returns cells of a block with their present column names, and the author and time of each value.
-func Describe(ctx context.Context, l *branch.Ledger, at branch.Block, cells []*Open) ([]exchange.OpenCell, error) {
+func Describe(ctx context.Context, l *branch.Ledger, at branch.Block, cells []*OpenRecord) ([]exchange.OpenCell, error) {
 	return DescribeSince(ctx, l, at, at, cells)
 }
 
 // DescribeSince is Describe for cells of a later block whose other values come from an earlier one.
-func DescribeSince(ctx context.Context, l *branch.Ledger, earlier, at branch.Block, cells []*Open) ([]exchange.OpenCell, error) {
+func DescribeSince(ctx context.Context, l *branch.Ledger, earlier, at branch.Block, cells []*OpenRecord) ([]exchange.OpenCell, error) {
 	d := newDescriber(ctx, l, at)
 	d.earlier = earlier
 	out := make([]exchange.OpenCell, len(cells))
@@ -59,7 +59,7 @@ func DescribeSince(ctx context.Context, l *branch.Ledger, earlier, at branch.Blo
 	return out, d.resolveWriters(ctx)
 }
 
-func (d *describer) describeCell(ctx context.Context, o *Open, to *exchange.OpenCell) (err error) {
+func (d *describer) describeCell(ctx context.Context, o *OpenRecord, to *exchange.OpenCell) (err error) {
 	to.Table, to.Key = splitStateKey(o.Row)
 	to.Field = o.Field
 	to.Others = make([]exchange.Claim, len(o.Others))
@@ -96,7 +96,7 @@ func splitStateKey(row string) (string, []rowkey.Component) {
 	return x.Table, x.Key
 }
 
-func (d *describer) describeClaim(ctx context.Context, o *Open, x Option) (c exchange.Claim, err error) {
+func (d *describer) describeClaim(ctx context.Context, o *OpenRecord, x Option) (c exchange.Claim, err error) {
 	if !x.Waits {
 		c.Version = versionOf(o.Field, x.Value)
 	}
@@ -113,7 +113,7 @@ func (d *describer) describeClaim(ctx context.Context, o *Open, x Option) (c exc
 }
 
 // setShown sets the version that a cell shows. It may lack its writer until finish.
-func (d *describer) setShown(ctx context.Context, o *Open, to *Version) (err error) {
+func (d *describer) setShown(ctx context.Context, o *OpenRecord, to *Version) (err error) {
 	*to = versionOf(o.Field, o.Shown.Value)
 	if to.By, err = d.findWriter(ctx, o.Shown.Tx); err == nil && o.Shown.Tx == (exchange.TxID{}) {
 		d.queueWriterSearch(d.at, o, &to.By)
@@ -144,7 +144,7 @@ func (d *describer) findWriter(ctx context.Context, tx exchange.TxID) (*Writer, 
 	return writerOf(batch, tx.Index), nil
 }
 
-func (d *describer) queueWriterSearch(from branch.Block, o *Open, to **Writer) {
+func (d *describer) queueWriterSearch(from branch.Block, o *OpenRecord, to **Writer) {
 	if d.searches[from.ID] == nil {
 		d.searches[from.ID] = &writerSearch{ledger: d.ledger, from: from}
 	}
@@ -182,7 +182,7 @@ type lazyRecords struct {
 }
 
 // cellsListing returns the cells that list values of a transaction.
-func (r *lazyRecords) cellsListing(ctx context.Context, l *branch.Ledger, tx exchange.TxID) ([]*Open, error) {
+func (r *lazyRecords) cellsListing(ctx context.Context, l *branch.Ledger, tx exchange.TxID) ([]*OpenRecord, error) {
 	if r.records == nil {
 		r.records = &Records{}
 		edition, err := branch.EditionOf(r.block)
@@ -218,7 +218,7 @@ func (r *lazyRecords) addListedCells(ctx context.Context, l *branch.Ledger, open
 
 // addListedCells gives a conflict the cells that list values of its transaction. Their fields keep the names
 // of rows.
-func (d *describer) addListedCells(ctx context.Context, c *conflictBuilder, cells []*Open) error {
+func (d *describer) addListedCells(ctx context.Context, c *conflictBuilder, cells []*OpenRecord) error {
 	c.IsListed, c.Cells = true, make([]Cell, len(cells))
 	for i, o := range cells {
 		x, _ := o.Of(c.Transaction)
@@ -256,7 +256,7 @@ func (d *describer) addListedCells(ctx context.Context, c *conflictBuilder, cell
 
 // setBase sets a cell's value in the newest block that two authors have both seen: that of the shown value,
 // and that of the batch theirs.
-func (d *describer) setBase(ctx context.Context, o *Open, theirs branch.Batch, to *Version) error {
+func (d *describer) setBase(ctx context.Context, o *OpenRecord, theirs branch.Batch, to *Version) error {
 	common, err := d.ledger.Block(ctx, theirs.Mark.Block)
 	if err != nil {
 		return err

@@ -91,7 +91,7 @@ func DisputedAt(ctx context.Context, l *branch.Ledger, b branch.Block) (map[exch
 // ExcludedAt returns the transactions that are excluded at a block.
 func ExcludedAt(ctx context.Context, l *branch.Ledger, b branch.Block) (map[exchange.TxID]bool, error) {
 	open := map[exchange.TxID]bool{}
-	return open, l.Account(b).Excluded(ctx, func(batch object.Hash, index uint64) error {
+	return open, l.Verdicts(b).EachExcluded(ctx, func(batch object.Hash, index uint64) error {
 		open[exchange.TxID{Batch: batch, Index: index}] = true
 		return nil
 	})
@@ -186,7 +186,7 @@ func MarkPartial(ctx context.Context, r *plumbing.Repository, m *exchange.Merged
 }
 
 // Overruled is ExclusionsOf without the transactions that have been decided since.
-func Overruled(ctx context.Context, l *branch.Ledger, at branch.Block, entries []branch.AccountEntry) ([]exchange.Exclusion, error) {
+func Overruled(ctx context.Context, l *branch.Ledger, at branch.Block, entries []branch.BatchVerdicts) ([]exchange.Exclusion, error) {
 	list, err := ExclusionsOf(ctx, l, at, entries)
 	return slices.DeleteFunc(list, func(x exchange.Exclusion) bool { return x.Decided }), err
 }
@@ -302,7 +302,7 @@ func isPartial(e *object.Entry, index uint64) bool {
 
 // ExclusionsOf returns the reasons why the transactions of account entries are excluded, the oldest decision
 // first.
-func ExclusionsOf(ctx context.Context, l *branch.Ledger, at branch.Block, entries []branch.AccountEntry) ([]exchange.Exclusion, error) {
+func ExclusionsOf(ctx context.Context, l *branch.Ledger, at branch.Block, entries []branch.BatchVerdicts) ([]exchange.Exclusion, error) {
 	open := map[exchange.TxID]bool{}
 	for i := range entries {
 		for _, run := range entries[i].Runs {

@@ -26,10 +26,10 @@ type Undecided struct {
 }
 
 // MergeBlocks names the blocks of a merge from edition 2 on. After may be Before or Source.
-type Merging struct{ Before, Source, After branch.Block }
+type MergeBlocks struct{ Before, Source, After branch.Block }
 
 // Report adds to the report of a merge what is open because of it, and what it has taken back.
-func (g Merging) Report(ctx context.Context, l *branch.Ledger, m *exchange.Merged) (Undecided, error) {
+func (g MergeBlocks) Report(ctx context.Context, l *branch.Ledger, m *exchange.Merged) (Undecided, error) {
 	var u Undecided
 	after, err := RecordsAt(ctx, l, g.After)
 	if err != nil {
@@ -69,7 +69,7 @@ func (g Merging) Report(ctx context.Context, l *branch.Ledger, m *exchange.Merge
 			u.Fresh++
 		}
 	}
-	cells := slices.DeleteFunc(slices.Clone(after.Cells), func(o *Open) bool {
+	cells := slices.DeleteFunc(slices.Clone(after.Cells), func(o *OpenRecord) bool {
 		return o.Row == "" || !slices.ContainsFunc(o.Others, func(x Option) bool { return concerned[x.Tx] })
 	})
 	m.CellCount = uint64(len(cells))
@@ -80,7 +80,7 @@ func (g Merging) Report(ctx context.Context, l *branch.Ledger, m *exchange.Merge
 }
 
 // reportGivenUp adds the transactions that the target had, and that somebody has given up.
-func (g Merging) reportGivenUp(ctx context.Context, l *branch.Ledger, before, after *Records, m *exchange.Merged) error {
+func (g MergeBlocks) reportGivenUp(ctx context.Context, l *branch.Ledger, before, after *Records, m *exchange.Merged) error {
 	d, onTarget := newDescriber(ctx, l, g.After), verdictsAt(l, g.Before)
 	for _, id := range slices.SortedFunc(maps.Keys(after.Standings), cellmerge.Tx.Compare) {
 		was, is, tx := before.Standings[id], after.Standings[id], exchange.TxID(id)
@@ -125,7 +125,7 @@ func (v verdictReader) has(ctx context.Context, tx exchange.TxID) (bool, error) 
 		if err != nil {
 			return true, ignoreMissing(err) // it is older than a shallow clone, and so than both sides
 		}
-		if runs, err = v.ledger.Account(v.block).Runs(ctx, batch.Mark.Height, batch.ID); err != nil {
+		if runs, err = v.ledger.Verdicts(v.block).Runs(ctx, batch.Mark.Height, batch.ID); err != nil {
 			return false, err
 		}
 		v.byBatch[tx.Batch] = runs
@@ -149,14 +149,14 @@ func ReportPush(ctx context.Context, r *plumbing.Repository, head object.Hash, h
 	if err != nil {
 		return
 	}
-	g := Merging{Before: after, Source: pushed, After: after}
+	g := MergeBlocks{Before: after, Source: pushed, After: after}
 	if after.Absorbed == pushed.ID && !m.UpToDate {
 		if g.Before, err = l.Block(ctx, after.Parent); err != nil {
 			return
 		}
 	}
 	if hasFollowed {
-		_, _ = Merging{Before: pushed, Source: after, After: after}.Report(ctx, l, m)
+		_, _ = MergeBlocks{Before: pushed, Source: after, After: after}.Report(ctx, l, m)
 	}
 	_, _ = g.Report(ctx, l, m)
 }

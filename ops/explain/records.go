@@ -17,7 +17,7 @@ import (
 )
 
 // OpenRecord is what a state records about an undecided cell.
-type Open struct {
+type OpenRecord struct {
 	Row   string // state key; empty for transactions that wait though no row is in their way
 	Field string // as rows have it; empty for whether the row is there
 	// Fields is the encoded row as the branch shows it, or would if it were not hidden; nil if there is none.
@@ -38,7 +38,7 @@ type Option struct {
 }
 
 // Same reports whether two options are the same value of the cell, regardless of their authors.
-func (o *Open) Same(a, b Option) bool {
+func (o *OpenRecord) Same(a, b Option) bool {
 	switch {
 	case a.Waits || b.Waits:
 		return a.Tx == b.Tx
@@ -49,36 +49,36 @@ func (o *Open) Same(a, b Option) bool {
 }
 
 // Compare orders cells by their rows and fields.
-func (o *Open) Compare(other *Open) int {
+func (o *OpenRecord) Compare(other *OpenRecord) int {
 	return cmp.Or(cmp.Compare(o.Row, other.Row), cmp.Compare(o.Field, other.Field))
 }
 
 // Records are the open cells and waiting transactions of a block.
 type Records struct {
-	Cells     []*Open // in the order of rows and fields
-	Standings map[cellmerge.Tx]conflicts.Standing
-	byCell    map[conflictsv1.Cell]*Open
-	byTx      map[exchange.TxID][]*Open
+	Cells     []*OpenRecord // in the order of rows and fields
+	Standings map[cellmerge.Tx]conflicts.Status
+	byCell    map[conflictsv1.Cell]*OpenRecord
+	byTx      map[exchange.TxID][]*OpenRecord
 }
 
 // Cell returns what is open in a cell, nil if nothing is.
-func (r *Records) Cell(row, field string) *Open {
+func (r *Records) Cell(row, field string) *OpenRecord {
 	return r.byCell[conflictsv1.Cell{Key: row, Field: field}]
 }
 
 // Against returns the cells that do not show a transaction's value, or are in its way.
-func (r *Records) Against(tx exchange.TxID) []*Open { return r.byTx[tx] }
+func (r *Records) Against(tx exchange.TxID) []*OpenRecord { return r.byTx[tx] }
 
 // Listing returns the cells that list a value of a transaction under the cell merge rules.
-func (r *Records) Listing(tx exchange.TxID) []*Open {
-	return slices.DeleteFunc(slices.Clone(r.byTx[tx]), func(o *Open) bool {
+func (r *Records) Listing(tx exchange.TxID) []*OpenRecord {
+	return slices.DeleteFunc(slices.Clone(r.byTx[tx]), func(o *OpenRecord) bool {
 		x, _ := o.Of(tx)
 		return x.Waits || x.IsEarlier
 	})
 }
 
 // Of returns a transaction's alternative to the shown value, and false if it has none.
-func (o *Open) Of(tx exchange.TxID) (Option, bool) {
+func (o *OpenRecord) Of(tx exchange.TxID) (Option, bool) {
 	if at := slices.IndexFunc(o.Others, func(x Option) bool { return x.Tx == tx }); at >= 0 {
 		return o.Others[at], true
 	}
@@ -87,12 +87,12 @@ func (o *Open) Of(tx exchange.TxID) (Option, bool) {
 
 // RecordsAt reads the records of a block, by whichever edition they were made.
 func RecordsAt(ctx context.Context, l *branch.Ledger, b branch.Block) (*Records, error) {
-	r := &Records{byCell: map[conflictsv1.Cell]*Open{}, byTx: map[exchange.TxID][]*Open{}}
+	r := &Records{byCell: map[conflictsv1.Cell]*OpenRecord{}, byTx: map[exchange.TxID][]*OpenRecord{}}
 	conflictSet, err := conflicts.Open(ctx, l.State(b))
 	if err != nil {
 		return nil, err
 	}
-	if r.Standings, err = conflicts.Standings(ctx, l.State(b)); err != nil {
+	if r.Standings, err = conflicts.Statuses(ctx, l.State(b)); err != nil {
 		return nil, err
 	}
 	for _, row := range conflictSet.Rows() {
@@ -114,7 +114,7 @@ func RecordsAt(ctx context.Context, l *branch.Ledger, b branch.Block) (*Records,
 		return nil, err
 	}
 
-	r.Cells = slices.SortedFunc(maps.Values(r.byCell), (*Open).Compare)
+	r.Cells = slices.SortedFunc(maps.Values(r.byCell), (*OpenRecord).Compare)
 	rows, err := readCellRows(ctx, l, b, r.Cells)
 	if err != nil {
 		return nil, err
@@ -130,24 +130,24 @@ func RecordsAt(ctx context.Context, l *branch.Ledger, b branch.Block) (*Records,
 	return r, nil
 }
 
-func (r *Records) cell(row, field string) *Open {
+func (r *Records) cell(row, field string) *OpenRecord {
 	at := conflictsv1.Cell{Key: row, Field: field}
 	if r.byCell[at] == nil {
-		r.byCell[at] = &Open{Row: row, Field: field}
+		r.byCell[at] = &OpenRecord{Row: row, Field: field}
 	}
 	return r.byCell[at]
 }
 
 // CellAt returns a cell in which nothing is open, as a block shows it.
-func CellAt(ctx context.Context, l *branch.Ledger, b branch.Block, row, field string) (*Open, error) {
-	o := &Open{Row: row, Field: field}
-	rows, err := readCellRows(ctx, l, b, []*Open{o})
+func CellAt(ctx context.Context, l *branch.Ledger, b branch.Block, row, field string) (*OpenRecord, error) {
+	o := &OpenRecord{Row: row, Field: field}
+	rows, err := readCellRows(ctx, l, b, []*OpenRecord{o})
 	o.setRow(rows[row], cellmerge.Row{})
 	return o, err
 }
 
 // readCellRows reads the rows of some cells, which ascend, in one pass.
-func readCellRows(ctx context.Context, l *branch.Ledger, b branch.Block, cells []*Open) (map[string][]byte, error) {
+func readCellRows(ctx context.Context, l *branch.Ledger, b branch.Block, cells []*OpenRecord) (map[string][]byte, error) {
 	var keys [][]byte
 	for i, o := range cells {
 		if o.Row != "" && (i == 0 || o.Row != cells[i-1].Row) {
@@ -163,7 +163,7 @@ func readCellRows(ctx context.Context, l *branch.Ledger, b branch.Block, cells [
 }
 
 // setRow completes a cell by its row: as the table has it, and as it is recorded.
-func (o *Open) setRow(shown []byte, recorded cellmerge.Row) {
+func (o *OpenRecord) setRow(shown []byte, recorded cellmerge.Row) {
 	if o.Row == "" {
 		return
 	}

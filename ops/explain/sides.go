@@ -169,7 +169,7 @@ func (s *cellSearch) replay(ctx context.Context, open []*conflictBuilder, rows m
 		return cmp.Compare(order.position(a.Transaction), order.position(b.Transaction))
 	})
 
-	err := s.ledger.Trace(ctx, s.block, func(t branch.Traced) error {
+	err := s.ledger.Trace(ctx, s.block, func(t branch.TxTrace) error {
 		id := exchange.TxID{Batch: t.Batch.ID, Index: t.Index}
 		now := order.position(id)
 		for len(waiting) > 0 && order.position(waiting[0].Transaction) < now {

@@ -21,7 +21,7 @@ var ErrNewest = problem.New("repo.newest", "the newest of")
 // repository.
 func Status(ctx context.Context, r *plumbing.Repository) (query.Status, error) {
 	var st query.Status
-	err := r.Steady(ctx, func() (err error) {
+	err := r.ReadConsistent(ctx, func() (err error) {
 		st, err = tryStatus(ctx, r)
 		return err
 	})
@@ -38,8 +38,8 @@ func tryStatus(ctx context.Context, r *plumbing.Repository) (query.Status, error
 	if err != nil {
 		return st, err
 	}
-	st.Branch, st.Tag, st.Lacking, st.Volumes = h.Branch, h.Tag, r.Lacking(), r.Config().Volumes
-	st.Away, st.Values = blobstore.Away(r), r.Config().Values == plumbing.InVolumes
+	st.Branch, st.Tag, st.Lacking, st.Volumes = h.Branch, h.Tag, r.Partial(), r.Config().Volumes
+	st.Away, st.Values = blobstore.OfflineVolumes(r), r.Config().Values == plumbing.InVolumes
 	if st.Unexecuted, err = r.Unexecuted(); err != nil {
 		return st, err
 	}

@@ -248,7 +248,7 @@ func verdictOn(ctx context.Context, l *branch.Ledger, b ref.Branch, batch branch
 	if err != nil {
 		return Fate{}, false, err
 	}
-	runs, err := l.Account(at).Runs(ctx, batch.Mark.Height, batch.ID)
+	runs, err := l.Verdicts(at).Runs(ctx, batch.Mark.Height, batch.ID)
 	if err != nil {
 		return Fate{}, false, err
 	}

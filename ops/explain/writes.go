@@ -40,7 +40,7 @@ func eachWrite(ctx context.Context, l *branch.Ledger, in branch.Block, body *obj
 		return err
 	}
 
-	return l.Trace(ctx, in, func(t branch.Traced) error {
+	return l.Trace(ctx, in, func(t branch.TxTrace) error {
 		for i := range t.Effects {
 			for _, a := range effectWrites(&t.Effects[i]) {
 				if err := write(t.Batch, t.Index, a); err != nil {

@@ -16,13 +16,13 @@ var ErrClash = problem.New("filetable.clash", "a file and a folder cannot have o
 
 // ClashDetector finds paths that would name both a file and a folder. Merges can bring them, since each side
 // may have chosen its own.
-type Clashes struct {
+type ClashDetector struct {
 	folders map[string]bool
 	files   []string
 }
 
 // Add takes in a file.
-func (c *Clashes) Add(path string) {
+func (c *ClashDetector) Add(path string) {
 	if c.folders == nil {
 		c.folders = map[string]bool{}
 	}
@@ -36,7 +36,7 @@ func (c *Clashes) Add(path string) {
 }
 
 // Err fails with ErrClash if a file has the path of a folder in which others are.
-func (c *Clashes) Err() error {
+func (c *ClashDetector) Err() error {
 	for _, f := range c.files {
 		if c.folders[f] {
 			return fmt.Errorf("%s: %w", f, ErrClash)
@@ -80,7 +80,7 @@ func (req *rowEdits) checkClashes(there *state.Cursor) error {
 		}
 		return false
 	}
-	var added Clashes
+	var added ClashDetector
 	looked := map[string]bool{}
 	for _, row := range req.rows {
 		if row.data == nil || isFile(row.tuple) {

@@ -154,7 +154,7 @@ func tupleOf(path string) []byte { return rowkey.Append(nil, rowkey.Text(path)) 
 
 // MediaType returns the media type for a path's extension, or "". It uses a fixed list, so all machines
 // agree.
-func TypeOf(p string) string { return mediaTypes[strings.ToLower(path.Ext(p))] }
+func MediaType(p string) string { return mediaTypes[strings.ToLower(path.Ext(p))] }
 
 var mediaTypes = map[string]string{
 	".avif": "image/avif", ".bmp": "image/bmp", ".gif": "image/gif", ".ico": "image/vnd.microsoft.icon", ".jpeg": "image/jpeg", ".jpg": "image/jpeg",
@@ -170,7 +170,7 @@ var mediaTypes = map[string]string{
 }
 
 // API lists the operations of this package.
-type Door interface {
+type API interface {
 	PutFiles(ctx context.Context, in io.Reader, req PutRequest) (Changed, error)
 	StoreFile(ctx context.Context, in io.Reader) (object.FileRef, error)
 	RemoveFiles(ctx context.Context, req Selection) (Changed, error)

@@ -26,7 +26,7 @@ func put(t *testing.T, r *repo.Repo, req filetable.PutRequest, files map[string]
 	var in bytes.Buffer
 	p := filetable.NewPacker(&in)
 	for _, name := range slices.Sorted(maps.Keys(files)) {
-		must.Do(t, p.Add(filetable.Header{Path: name, Type: filetable.TypeOf(name)}, strings.NewReader(files[name])))
+		must.Do(t, p.Add(filetable.Header{Path: name, Type: filetable.MediaType(name)}, strings.NewReader(files[name])))
 	}
 	must.Do(t, p.Close())
 	out, err := r.PutFiles(t.Context(), &in, req)

@@ -29,7 +29,7 @@ func List(ctx context.Context, r *plumbing.Repository, req ListRequest, fn func(
 	here := func(object.Hash) bool { return false }
 	if req.Here {
 		var err error
-		if here, err = blobstore.Here(r); err != nil {
+		if here, err = blobstore.PresenceFunc(r); err != nil {
 			return err
 		}
 	}

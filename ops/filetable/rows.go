@@ -69,9 +69,9 @@ func editRows(ctx context.Context, r *plumbing.Repository, operation string, req
 		if err != nil {
 			return err
 		}
-		return edit.Prepare(ctx, r, c, &out, func(l *branch.Ledger, p *branch.Pending, head branch.Block) error {
+		return edit.UpdatePending(ctx, r, c, &out, func(l *branch.Ledger, p *branch.PendingBatch, head branch.Block) error {
 			if len(req.rows) <= fewRows {
-				return edit.Author(ctx, c, edit.Base{Ledger: l, Head: head, Pending: p}, req.transactions(there), &out)
+				return edit.AddTransactions(ctx, c, edit.Base{Ledger: l, Head: head, Pending: p}, req.transactions(there), &out)
 			}
 			_, w, err := c.Begin(ctx)
 			if err != nil {

@@ -111,7 +111,7 @@ func getAlone(b *testing.B, client *s3.Client, files [][]byte) {
 func machine(b *testing.B, at bucket.Address, open func(fs *bucket.FS) (*repo.Repo, error)) *repo.Repo {
 	b.Helper()
 	at.Path += "/repository"
-	r, err := open(backend.In(at, b.TempDir(), nil))
+	r, err := open(backend.OpenBucket(at, b.TempDir(), nil))
 	must.Do(b, err)
 	return r
 }

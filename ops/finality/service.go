@@ -9,24 +9,26 @@ import (
 )
 
 // Service provides the operations of this package for one repository.
-type Verbs struct{ in *plumbing.Repository }
+type Service struct{ in *plumbing.Repository }
 
 // Of returns the operations for a repository.
-func Of(r *plumbing.Repository) Verbs { return Verbs{r} }
+func Of(r *plumbing.Repository) Service { return Service{r} }
 
 // SetFinality stores the proof that a block of the Tree of Life is final, in place of the earlier proof, and
 // the ids of the final blocks up to that one, which is the last of newBlocks.
-func (v Verbs) SetFinality(ctx context.Context, f *lightclient.Finality, newBlocks []object.Hash) error {
+func (v Service) SetFinality(ctx context.Context, f *lightclient.Finality, newBlocks []object.Hash) error {
 	return Set(ctx, v.in, f, newBlocks)
 }
 
 // Finality returns the proof that SetFinality has stored last, nil if there is none.
-func (v Verbs) Finality(ctx context.Context) (*lightclient.Finality, error) { return Newest(ctx, v.in) }
+func (v Service) Finality(ctx context.Context) (*lightclient.Finality, error) {
+	return Newest(ctx, v.in)
+}
 
 // FinalBlocks returns the stored ids of the final blocks of the Tree of Life, the block of height 1 first.
-func (v Verbs) FinalBlocks(ctx context.Context) ([]object.Hash, error) { return Blocks(ctx, v.in) }
+func (v Service) FinalBlocks(ctx context.Context) ([]object.Hash, error) { return Blocks(ctx, v.in) }
 
 // Attest returns the newest Finality for a caller who may know an earlier one.
-func (v Verbs) Attest(ctx context.Context, known AttestRequest) (Attestation, error) {
+func (v Service) Attest(ctx context.Context, known AttestRequest) (Attestation, error) {
 	return Attest(ctx, v.in, known)
 }

@@ -202,7 +202,7 @@ func (c *Charter) delayReason(ctx context.Context, a *directory.Amendment) (stri
 
 // Electorate returns the candidates and votes. Anybody whom the governor denies has resigned there.
 func (c *Charter) Electorate() consensus.Electorate {
-	return epoch.Without(c.Directory.Electorate(), c.Denied)
+	return epoch.ExcludeCandidates(c.Directory.Electorate(), c.Denied)
 }
 
 // MayProduce returns nil if the holder of a key may make the block of the default branch at a height.

@@ -77,7 +77,7 @@ func (n network) change(as string, c directory.Change) {
 
 	must.Do(n.t, r.Update(ctx, "directory", func(c *plumbing.Change) error {
 		c.Delegated = true
-		refused, err := admin.SealDirectory(ctx, c, []*branch.Accepted{batch})
+		refused, err := admin.SealDirectory(ctx, c, []*branch.AcceptedBatch{batch})
 		return errors.Join(append(refused, err)...)
 	}))
 }

@@ -203,7 +203,7 @@ func TestAnOpenGovernorStillDecides(t *testing.T) {
 func TestSubmissionsCannotChangeAGovernor(t *testing.T) {
 	n := found(t, "", barredTable+";"+readsBarred)
 	n.addWriter("mallory")
-	defer statemachine.Machine{Repo: n.Repo}.LeaveSealing()()
+	defer statemachine.Machine{Repo: n.Repo}.SuspendSealing()()
 	submit := func(line string) error {
 		_, err := n.SubmitLines(t.Context(), strings.NewReader(line), repo.SubmitRequest{As: "mallory", Branch: "master"})
 		return err

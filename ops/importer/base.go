@@ -15,12 +15,12 @@ import (
 // RunSince is like Run for a file that was exported at a revision. It keeps what others have changed since.
 // If they have changed the same cells, it fails with change.ErrDisputed and changes nothing. Counters are set
 // to the file's numbers, so importing it twice is harmless. name is the file's name in errors.
-func RunSince(ctx context.Context, api Door, name string, data []byte, rev string, req Request) (out Result, err error) {
+func RunSince(ctx context.Context, api API, name string, data []byte, rev string, req Request) (out Result, err error) {
 	e, v, err := copyAt(ctx, api, rev, req.Table, req.Format)
 	if err != nil {
 		return out, err
 	}
-	if err := e.Find(v, Reading{Format: req.Format, Order: req.Dates, Known: v.Reading.Known, once: &req}, data, false); err != nil {
+	if err := e.Find(v, ReadSettings{Format: req.Format, Order: req.Dates, Known: v.Reading.Known, once: &req}, data, false); err != nil {
 		return out, fmt.Errorf("%s: %w", name, err)
 	}
 	if len(e.Fresh) > 0 && !req.AddColumns {
@@ -38,7 +38,7 @@ func RunSince(ctx context.Context, api Door, name string, data []byte, rev strin
 		return out, err
 	}
 	if len(m.Disputed) > 0 {
-		return out, m.Disputed.Refusal(name)
+		return out, m.Disputed.ConflictError(name)
 	}
 	transactions, _, err := e.Transactions(m.ForTable, change.Counters{})
 	if err != nil {
@@ -60,7 +60,7 @@ func RunSince(ctx context.Context, api Door, name string, data []byte, rev strin
 
 // copyAt returns empty edits whose copy is the table at a revision, and the view of that copy. The copy is
 // written as a file and read back, so that columns whose types have changed since are read like the file's.
-func copyAt(ctx context.Context, api Door, rev, tableName, as string) (*Edits, *View, error) {
+func copyAt(ctx context.Context, api API, rev, tableName, as string) (*Edits, *View, error) {
 	then, err := Open(ctx, api, tableName, rev)
 	if err != nil {
 		return nil, nil, err
@@ -77,7 +77,7 @@ func copyAt(ctx context.Context, api Door, rev, tableName, as string) (*Edits, *
 		return nil, nil, err
 	}
 
-	v := &View{Columns: change.NamesIn(then.Schema), Reading: Reading{Format: as}}
+	v := &View{Columns: change.NamesIn(then.Schema), Reading: ReadSettings{Format: as}}
 	if v.Reading.Known, err = then.Known(ctx, rev, ""); err != nil { // the file may have been imported before
 		return nil, nil, err
 	}

@@ -153,14 +153,14 @@ func (c *comparison) emitChange(head format.Change, inTable, inFile []byte) erro
 }
 
 // TableChanges holds a table's changes since a block. The zero value means that they are unknown.
-type Since struct {
+type TableChanges struct {
 	Changes change.List
 	IsAll   bool // the schema has not changed as well
 }
 
 // ChangedSince returns a table's changes since a block, which may be "". Callers may ignore the error and use
 // the result: the block can be gone after an undo and a garbage collection.
-func ChangedSince(ctx context.Context, api Door, tableName, block string) (s Since, err error) {
+func ChangedSince(ctx context.Context, api API, tableName, block string) (s TableChanges, err error) {
 	if block == "" {
 		return s, nil
 	}
@@ -184,7 +184,7 @@ func ChangedSince(ctx context.Context, api Door, tableName, block string) (s Sin
 
 // Beyond returns the changes that lead from a version of the file to the table, with keys spelled as in that
 // version. It covers the columns of f and of others. If since.IsAll, it reads no rows of the table.
-func (t *Table) Beyond(ctx context.Context, f File, since Since, others ...File) (all change.List, err error) {
+func (t *Table) Beyond(ctx context.Context, f File, since TableChanges, others ...File) (all change.List, err error) {
 	c := newComparison(f, func(back *format.Change) (err error) {
 		c := format.Change{Tuple: bytes.Clone(back.Tuple), Added: back.Removed, Removed: back.Added}
 		for _, cell := range back.Fields {
@@ -197,7 +197,7 @@ func (t *Table) Beyond(ctx context.Context, f File, since Since, others ...File)
 				c.Fields = append(c.Fields, format.FieldChange{Name: cell.Name, Before: bytes.Clone(before), After: bytes.Clone(after)})
 			}
 		}
-		if change.IsSomething(&c) {
+		if change.HasEffect(&c) {
 			all = append(all, c)
 		}
 		return nil

@@ -20,7 +20,7 @@ import (
 
 // ConvertDates converts the file's columns to dates if they are text only because req.Dates was unknown, and
 // adds the result to out. It is a separate operation that follows the import.
-func SettleDates(ctx context.Context, api Door, req Request, out *Result) error {
+func ConvertDates(ctx context.Context, api API, req Request, out *Result) error {
 	if req.Dates == "" {
 		return nil
 	}
@@ -47,7 +47,7 @@ func SettleDates(ctx context.Context, api Door, req Request, out *Result) error 
 	}
 
 	for _, c := range columns {
-		out.Columns[format.Place(out.Columns, c.Name)].Type = c.Type
+		out.Columns[format.ColumnIndex(out.Columns, c.Name)].Type = c.Type
 		if !req.DryRun {
 			out.Grown = append(out.Grown, edit.Grown{Table: req.Table, Column: c.Name, From: value.TypeText, To: c.Type})
 		}
@@ -66,7 +66,7 @@ func (t *Table) ambiguousDateColumns(ctx context.Context, order string, inFile [
 		}
 		// The first rows spare ordinary texts a reading of the whole table.
 		var types [3]value.Type
-		for i, try := range []Reading{{LastRow: sampled}, {LastRow: sampled, Order: order}, {Order: order}} {
+		for i, try := range []ReadSettings{{LastRow: sampled}, {LastRow: sampled, Order: order}, {Order: order}} {
 			if types[i], err = t.inferType(ctx, c.Name, try); err != nil {
 				return nil, err
 			}
@@ -83,7 +83,7 @@ func (t *Table) ambiguousDateColumns(ctx context.Context, order string, inFile [
 
 // inferType returns the type that a column would get if its cells were a new file, and any if that were
 // refused.
-func (t *Table) inferType(ctx context.Context, column string, r Reading) (value.Type, error) {
+func (t *Table) inferType(ctx context.Context, column string, r ReadSettings) (value.Type, error) {
 	opt, err := r.options(nil, t.Edition)
 	if err != nil {
 		return value.TypeAny, err

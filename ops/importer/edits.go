@@ -29,8 +29,8 @@ type Edits struct {
 
 // Find reads a file and compares it with the copy. With asIs it looks neither for renamed columns nor for
 // keys that have lost their leading zeros. Any error is about the file.
-func (e *Edits) Find(v *View, r Reading, data []byte, asIs bool) (err error) {
-	e.File, err = readWithEitherDateOrder(r, func(r Reading) (File, error) { return v.Read(e.Table, r, data) }, func(f File) (change.List, error) {
+func (e *Edits) Find(v *View, r ReadSettings, data []byte, asIs bool) (err error) {
+	e.File, err = readWithEitherDateOrder(r, func(r ReadSettings) (File, error) { return v.Read(e.Table, r, data) }, func(f File) (change.List, error) {
 		return Between(e.Copy, f)
 	})
 	if err == nil && !asIs {
@@ -53,7 +53,7 @@ func (e *Edits) MatchWith(version change.List) (err error) {
 	if e.File.Reading.Known, err = e.Copy.Reading.Known.After(e.Copy.AsWritten(version)); err != nil {
 		return err
 	}
-	if e.File, err = e.File.Again(e.File.Data); err != nil {
+	if e.File, err = e.File.Reread(e.File.Data); err != nil {
 		return err
 	}
 	return e.find()
@@ -125,7 +125,7 @@ func (e *Edits) tableChanges(all change.List) change.List {
 func Between(a, b File) (all change.List, err error) {
 	err = format.Changes(a.Rows, b.Rows, func(c format.Change) error {
 		c.Fields = slices.DeleteFunc(c.Fields, func(f format.FieldChange) bool { return normalize.SamePlain(f.Before, f.After) })
-		if change.IsSomething(&c) {
+		if change.HasEffect(&c) {
 			all = append(all, c)
 		}
 		return nil
@@ -146,11 +146,11 @@ func (f File) withKeysOf(other File) (File, error) {
 	if maps.Equal(wide.Options.Types, f.Options.Types) {
 		return f, nil
 	}
-	return wide.Again(f.Data)
+	return wide.Reread(f.Data)
 }
 
 // CheckNeedsConfirmation returns an error if the user has to confirm the edits before they are taken in.
-func (e *Edits) Question() error {
+func (e *Edits) CheckNeedsConfirmation() error {
 	var removed [][]byte
 	for i := range e.Changes {
 		if e.Changes[i].Removed {
@@ -173,7 +173,7 @@ func zerosError(lost *normalize.LostZeros) error {
 }
 
 // Merge merges the edits with what the table has changed since the copy.
-func (e *Edits) Merge(ctx context.Context, since Since, add change.Counters) (change.Merged, error) {
+func (e *Edits) Merge(ctx context.Context, since TableChanges, add change.Counters) (change.Merged, error) {
 	since.IsAll = since.IsAll && len(e.File.columnsMissingFrom(e.Copy)) == 0
 	theirs, err := e.Table.Beyond(ctx, e.Copy, since, e.File)
 	return change.Merge(e.Changes, theirs, add), err

@@ -18,7 +18,7 @@ import (
 // File is a parsed version of a file. The zero value is unread, and has no Rows.
 type File struct {
 	form.File
-	Reading Reading // its Dates and Layouts are the file's own
+	Reading ReadSettings // its Dates and Layouts are the file's own
 	// Names maps the file's column names to the table's. It lacks key columns and dropped ones. A column that
 	// is new to the table maps to itself.
 	Names change.Names
@@ -30,13 +30,13 @@ type File struct {
 type View struct {
 	// Columns maps the table's fields to their names in the file.
 	Columns change.Names `json:"columns"`
-	Reading Reading      `json:"reading"`
+	Reading ReadSettings `json:"reading"`
 	// Was holds the column names as of the user's last save, for columns that aergo has renamed since.
 	Was change.Names `json:"was,omitempty"`
 }
 
 // Read parses a version of the file as r says.
-func (v *View) Read(t *Table, r Reading, data []byte) (File, error) {
+func (v *View) Read(t *Table, r ReadSettings, data []byte) (File, error) {
 	then, names := &table.Schema{Key: slices.Clone(t.Schema.Key)}, change.Names{}
 	for _, name := range v.Columns {
 		names[name] = "" // unless the table still has it
@@ -86,8 +86,8 @@ func (v *View) ReadOwn(t *Table, data []byte) (File, error) {
 func (v *View) ReadCopy(ctx context.Context, t *Table, data []byte) (File, error) {
 	r := v.Reading
 	r.Order = ""
-	f, err := readWithEitherDateOrder(r, func(r Reading) (File, error) { return v.readLoosely(t, r, data, true) }, func(f File) (change.List, error) {
-		return t.Beyond(ctx, f, Since{})
+	f, err := readWithEitherDateOrder(r, func(r ReadSettings) (File, error) { return v.readLoosely(t, r, data, true) }, func(f File) (change.List, error) {
+		return t.Beyond(ctx, f, TableChanges{})
 	})
 	if err != nil {
 		return v.ReadOwn(t, data)
@@ -97,7 +97,7 @@ func (v *View) ReadCopy(ctx context.Context, t *Table, data []byte) (File, error
 
 // readLoosely reads a column that does not fit its type by a wider one. With asks, it fails instead where
 // dates do not show their order.
-func (v *View) readLoosely(t *Table, r Reading, data []byte, asks bool) (File, error) {
+func (v *View) readLoosely(t *Table, r ReadSettings, data []byte, asks bool) (File, error) {
 	f, err := v.Read(t, r, data)
 	var at *format.Error
 	if !errors.As(err, &at) || at.Name == "" || len(r.loose) > 2*len(t.Schema.Columns) || asks && errors.Is(err, format.ErrDateOrder) {
@@ -109,7 +109,7 @@ func (v *View) readLoosely(t *Table, r Reading, data []byte, asks bool) (File, e
 
 // readWithEitherDateOrder reads a file. Where its cells do not show whether the day or the month comes first,
 // it takes the order in which fewer cells differ from what is known, and fails if there is none.
-func readWithEitherDateOrder(r Reading, read func(Reading) (File, error), differ func(File) (change.List, error)) (File, error) {
+func readWithEitherDateOrder(r ReadSettings, read func(ReadSettings) (File, error), differ func(File) (change.List, error)) (File, error) {
 	f, doubt := read(r)
 	if !errors.Is(doubt, format.ErrDateOrder) {
 		return f, doubt
@@ -140,7 +140,7 @@ func readWithEitherDateOrder(r Reading, read func(Reading) (File, error), differ
 }
 
 // Reread reads other bytes of the same file, with its options.
-func (f File) Again(data []byte) (File, error) {
+func (f File) Reread(data []byte) (File, error) {
 	out, err := f.Reading.readBytes(data, f.Options)
 	out.Names = f.Names
 	return out, err

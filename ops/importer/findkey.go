@@ -26,7 +26,7 @@ func (im *importer) findKey(in io.Reader) (io.Reader, error) {
 	if len(req.Parts) > 0 {
 		first = req.Parts[0]
 	}
-	found, err := findkey.In(first.Format, data[:min(max(first.Bytes, 0), int64(len(data)))], opt, req.Table)
+	found, err := findkey.Find(first.Format, data[:min(max(first.Bytes, 0), int64(len(data)))], opt, req.Table)
 	if err != nil && first.Name != "" {
 		err = fmt.Errorf("%s: %w", first.Name, err)
 	}

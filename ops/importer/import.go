@@ -32,7 +32,7 @@ func Run(ctx context.Context, r *plumbing.Repository, in io.Reader, req Request)
 	if err := key.CheckTable(req.Table); err != nil {
 		return im.out, err
 	}
-	if err := r.MayExecute(); err != nil {
+	if err := r.CheckCanExecute(); err != nil {
 		return im.out, err
 	}
 	err := r.Update(ctx, "import", func(c *plumbing.Change) (err error) {
@@ -42,7 +42,7 @@ func Run(ctx context.Context, r *plumbing.Repository, in io.Reader, req Request)
 		if err := im.read(ctx, in); err != nil {
 			return err
 		}
-		return edit.Prepare(ctx, r, c, &im.out.Prepared, func(_ *branch.Ledger, p *branch.Pending, head branch.Block) error {
+		return edit.UpdatePending(ctx, r, c, &im.out.Prepared, func(_ *branch.Ledger, p *branch.PendingBatch, head branch.Block) error {
 			return im.run(ctx, c, p, head)
 		})
 	})
@@ -100,7 +100,7 @@ func (im *importer) read(ctx context.Context, in io.Reader) (err error) {
 		return err
 	}
 
-	r := Reading{Format: req.Format, once: req}
+	r := ReadSettings{Format: req.Format, once: req}
 	if r.Known, err = t.Known(ctx, ""); err == nil {
 		im.file, err = r.buildFile(data, rows, opt)
 	}
@@ -108,11 +108,11 @@ func (im *importer) read(ctx context.Context, in io.Reader) (err error) {
 }
 
 // run adds the transactions to those that are pending.
-func (im *importer) run(ctx context.Context, c *plumbing.Change, p *branch.Pending, head branch.Block) (err error) {
+func (im *importer) run(ctx context.Context, c *plumbing.Change, p *branch.PendingBatch, head branch.Block) (err error) {
 	t, rows, pending := &im.before.Table, im.file.Rows, p.Count()
 	g := t.extendSchema(rows.Columns(), im.req.Types)
 	im.out.Rows, im.out.Columns, im.out.Grown = uint64(rows.Len()), rows.Columns(), g.grown
-	im.out.Notes = slices.Concat(im.out.Notes, rows.Notes(), formats.Doubts(rows))
+	im.out.Notes = slices.Concat(im.out.Notes, rows.Notes(), formats.DateWarnings(rows))
 	if len(g.fresh) > 0 && !t.Schema.IsOpen() && !im.req.AddColumns {
 		return &UnknownColumnsError{Table: t.Name, Columns: g.fresh}
 	}
@@ -182,7 +182,7 @@ func (im *importer) checkKeys(ctx context.Context, c *comparison) error {
 
 	for _, two := range im.file.keys().doubled {
 		if !c.seen[two[0]] || !c.seen[two[1]] {
-			return im.file.Rows.Twice(two[0], two[1])
+			return im.file.Rows.DuplicateKeyError(two[0], two[1])
 		}
 	}
 	return nil

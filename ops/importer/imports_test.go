@@ -200,7 +200,7 @@ func TestAColumnIsRenamedOnlyIfItKeepsItsValues(t *testing.T) {
 func TestLosingMostRowsNeedsConfirmation(t *testing.T) {
 	l := begin(t, stock)
 	for file, want := range map[string]error{"id,name,n\n1,nut,10\n2,bolt,20\n": nil, "id,name,n\n1,nut,10\n": imports.ErrMostRows} {
-		if err := editsOf(t, l, file).Question(); !errors.Is(err, want) {
+		if err := editsOf(t, l, file).CheckNeedsConfirmation(); !errors.Is(err, want) {
 			t.Errorf("%q: %v, want %v", file, err, want)
 		}
 	}

@@ -24,7 +24,7 @@ type currentTable struct {
 	Table
 	query.Snapshot
 	view            *branch.Overlay
-	keys            *query.Keys
+	keys            *query.KeyFinder
 	texts, integers bool // it has rows whose keys begin with such
 
 	atKey, atRow []byte // what Rows is at, as it is stored
@@ -41,7 +41,7 @@ func newCurrentTable(ctx context.Context, r *plumbing.Repository, tableName stri
 	if p.Schema, err = schemas.Of(tableName); err != nil {
 		return nil, err
 	}
-	p.keys = query.NewKeys(ctx, s.Tree, p.view, schemas)
+	p.keys = query.NewKeyFinder(ctx, s.Tree, p.view, schemas)
 	p.texts, p.integers, err = p.keys.Kinds(tableName)
 	return p, err
 }
@@ -83,7 +83,7 @@ type ingest struct {
 	defaults []value.Field           // of new rows, in columns that the file does not have
 	asStored bool                    // rows of the file are fields and values as the table has them
 	isMixed  bool                    // the table has keys of other types than the file
-	short    edit.Shortener
+	short    edit.LargeValueWriter
 
 	tx object.Transaction
 	// Both are nil when a chunk begins, which has a new dictionary of names.
@@ -93,13 +93,13 @@ type ingest struct {
 
 // newIngest returns the ingest of the file. schema is the table's new one, which has all of the file's
 // columns.
-func (im *importer) newIngest(ctx context.Context, c *plumbing.Change, p *branch.Pending, head branch.Block, schema *table.Schema) (*ingest, error) {
+func (im *importer) newIngest(ctx context.Context, c *plumbing.Change, p *branch.PendingBatch, head branch.Block, schema *table.Schema) (*ingest, error) {
 	before, columns := im.before, im.file.Rows.Columns()
 	_, w, err := c.Begin(ctx)
 	if err != nil {
 		return nil, err
 	}
-	in := &ingest{ctx: ctx, before: before, columns: map[string]table.Column{}, asStored: true, short: edit.NewShortener(ctx, c, before.Edition)}
+	in := &ingest{ctx: ctx, before: before, columns: map[string]table.Column{}, asStored: true, short: edit.NewLargeValueWriter(ctx, c, before.Edition)}
 	byField := map[string]bool{}
 	for _, c := range columns {
 		if column, _ := schema.Column(c.Name); !c.Key {
@@ -137,7 +137,7 @@ func (in *ingest) addRow(spec table.Spec, isNew bool) (err error) {
 		spec.Key, _, err = in.before.keys.Find(spec.Table, spec.Key)
 	}
 	if err == nil {
-		err = in.short.Spec(&spec, old)
+		err = in.short.Shorten(&spec, old)
 	}
 	if err == nil {
 		err = in.add(in.writer().AppendUntried(in.tx.Payload[:0], old, []table.Spec{spec}))
@@ -150,7 +150,7 @@ func (in *ingest) addRow(spec table.Spec, isNew bool) (err error) {
 
 // addOperation adds an operation that is no row of the file.
 func (in *ingest) addOperation(spec table.Spec) error {
-	if err := in.short.Spec(&spec, nil); err != nil {
+	if err := in.short.Shorten(&spec, nil); err != nil {
 		return err
 	}
 	return in.add(in.writer().AppendPayload(nil, in.before.view, []table.Spec{spec}))

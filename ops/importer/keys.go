@@ -16,7 +16,7 @@ type keyMatcher struct {
 	types   []key.Type     // of the key's columns; 0 for any
 	tag     byte           // begins the last key that had them, and gives the type of its first part
 	texts   bool           // keys may have texts
-	odd     map[string]int // rows whose keys are not written as most are, by normalize.Common
+	odd     map[string]int // rows whose keys are not written as most are, by normalize.CanonicalKey
 	doubled [][2]int       // rows that name one row
 }
 
@@ -33,31 +33,31 @@ func newKeyMatcher(rows *format.Table) *keyMatcher {
 
 	i := -1
 	for tuple := range rows.Keys {
-		if i++; normalize.IsCommon(tuple) {
+		if i++; normalize.IsCanonicalKey(tuple) {
 			continue
 		}
 		if j, twice := s.findVariant(tuple); twice {
 			s.doubled = append(s.doubled, [2]int{i, j})
 		}
 		comps, _ := key.Decode(tuple) // as IsCommon has done
-		s.odd[normalize.Common(comps)] = i
+		s.odd[normalize.CanonicalKey(comps)] = i
 	}
 	return s
 }
 
 // findVariant returns the row that has a key in another spelling.
 func (m *keyMatcher) findVariant(tuple []byte) (i int, ok bool) {
-	if len(m.odd) == 0 && m.hasTypes(tuple) && (!m.texts || normalize.IsCommon(tuple)) {
+	if len(m.odd) == 0 && m.hasTypes(tuple) && (!m.texts || normalize.IsCanonicalKey(tuple)) {
 		return 0, false
 	}
 	comps, err := key.Decode(tuple)
 	if err != nil {
 		return 0, false
 	}
-	if i, ok = m.odd[normalize.Common(comps)]; ok {
+	if i, ok = m.odd[normalize.CanonicalKey(comps)]; ok {
 		return i, true
 	}
-	for _, other := range normalize.Others(comps) {
+	for _, other := range normalize.KeyVariants(comps) {
 		if i, ok = m.rows.Find(key.Append(nil, other...)); ok {
 			return i, true
 		}

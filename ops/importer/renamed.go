@@ -75,7 +75,7 @@ func (e *Edits) noteOnColumns() string {
 // columnIndex returns where a column stands.
 func (f File) columnIndex(name string) int {
 	columns := f.Rows.Columns()
-	return columns[format.Place(columns, name)].Position
+	return columns[format.ColumnIndex(columns, name)].Position
 }
 
 // columnsMissingFrom returns the columns that the table knows, or is to, and that another version does not

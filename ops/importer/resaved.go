@@ -26,7 +26,7 @@ func userEdits(a, b File, all change.List) (change.List, []string) {
 		countChangedCells(tally, &all[i])
 	}
 	var notes []string
-	spoilt := map[string][]autoconvert.Manner{}
+	spoilt := map[string][]autoconvert.Conversion{}
 	for _, kind := range tally.Kinds() {
 		layout, is := detectReformatting(a, b, kind, tally[kind])
 		switch {
@@ -43,9 +43,9 @@ func userEdits(a, b File, all change.List) (change.List, []string) {
 	}
 
 	return all.Where(func(_ *format.Change, f *format.FieldChange) bool {
-		isSpoilt := slices.ContainsFunc(spoilt[f.Name], func(m autoconvert.Manner) bool {
+		isSpoilt := slices.ContainsFunc(spoilt[f.Name], func(m autoconvert.Conversion) bool {
 			before := change.PlainText(f.Before)
-			return slices.Contains(autoconvert.All(before), m) && m.IsSame(before, change.PlainText(f.After))
+			return slices.Contains(autoconvert.Conversions(before), m) && m.IsSame(before, change.PlainText(f.After))
 		})
 		f.Before, f.After = a.plainValue(f.Name, f.Before), b.plainValue(f.Name, f.After)
 		return !isSpoilt && !normalize.SamePlain(f.Before, f.After)
@@ -56,7 +56,7 @@ func userEdits(a, b File, all change.List) (change.List, []string) {
 func countChangedCells(tally autoconvert.Tally, c *format.Change) {
 	for _, f := range c.Fields {
 		if f.Before != nil {
-			tally.See(f.Name, change.PlainText(f.Before), change.PlainText(f.After))
+			tally.Observe(f.Name, change.PlainText(f.Before), change.PlainText(f.After))
 		}
 	}
 }
@@ -64,18 +64,18 @@ func countChangedCells(tally autoconvert.Tally, c *format.Change) {
 // detectReformatting reports whether a spreadsheet has reformatted a kind of text between a and b, and in
 // which layout.
 func detectReformatting(a, b File, kind autoconvert.Kind, c *autoconvert.Count) (layout string, is bool) {
-	isOfKind := func(text string) bool { return slices.Contains(autoconvert.All(text), kind.Manner) }
+	isOfKind := func(text string) bool { return slices.Contains(autoconvert.Conversions(text), kind.Manner) }
 	switch kind.Manner {
 	case autoconvert.Date:
 		layout = c.Layout()
 		return layout, layout != "" && 2*c.Touched > a.countTexts(kind.Column, isOfKind)
 	case autoconvert.Code:
 		var width autoconvert.Width
-		codes := a.countTexts(kind.Column, func(text string) bool { width.See(text); return normalize.IsCode(text) })
+		codes := a.countTexts(kind.Column, func(text string) bool { width.Observe(text); return normalize.IsCode(text) })
 		layout = width.Layout()
 		return layout, (c.Same > 1 || layout != "" && codes > 2) && normalize.FewKept*b.countTexts(kind.Column, isOfKind) <= c.Same
 	}
-	isSignificant := c.Same > 1 || slices.Contains([]autoconvert.Manner{autoconvert.LongNumber, autoconvert.LongDecimal, autoconvert.Formula}, kind.Manner)
+	isSignificant := c.Same > 1 || slices.Contains([]autoconvert.Conversion{autoconvert.LongNumber, autoconvert.LongDecimal, autoconvert.Formula}, kind.Manner)
 	if kind.Manner == autoconvert.Moment { // only where the file has no place for what is lost
 		written := string(b.Reading.Layouts[kind.Column])
 		isSignificant = strings.Contains(written, "%y") || strings.Contains(written, "%M") && !strings.Contains(written, "%S")
@@ -109,7 +109,7 @@ func (f File) plainValue(column string, enc []byte) []byte {
 func (f File) AsWritten(all change.List) change.List {
 	return f.Keyed(all).Named(f.Names.Reversed()).Where(func(_ *format.Change, cell *format.FieldChange) bool {
 		if text, ok := value.AsText(cell.After); ok && f.Reading.Dates[cell.Name] != "" {
-			cell.After = value.AppendText(nil, autoconvert.In(f.Reading.Dates[cell.Name], string(text)))
+			cell.After = value.AppendText(nil, autoconvert.Format(f.Reading.Dates[cell.Name], string(text)))
 		}
 		return true
 	})
@@ -122,7 +122,7 @@ func (f File) styles() (notes []string) {
 		if autoconvert.IsCodes(layout) {
 			plain, _ = autoconvert.Plain(layout, "1")
 		}
-		notes = append(notes, fmt.Sprintf("%s: %s is read as %s", name, autoconvert.In(layout, plain), plain))
+		notes = append(notes, fmt.Sprintf("%s: %s is read as %s", name, autoconvert.Format(layout, plain), plain))
 	}
 	return notes
 }
@@ -175,7 +175,7 @@ func (e *Edits) notesOnDates() (notes []string) {
 }
 
 // codeWidths returns how many digits the codes of columns have that the file writes without zeros in front.
-func (r Reading) codeWidths(columns []string) map[string]int {
+func (r ReadSettings) codeWidths(columns []string) map[string]int {
 	digits := map[string]int{}
 	for _, name := range columns {
 		if layout := r.Dates[name]; autoconvert.IsCodes(layout) {
@@ -198,7 +198,7 @@ func (f File) restoreKeyZeros(a File) File {
 		var width autoconvert.Width
 		for tuple := range a.Rows.Keys {
 			if comps, err := key.Decode(tuple); err == nil && i < len(comps) {
-				width.See(comps[i].String())
+				width.Observe(comps[i].String())
 			}
 		}
 		if as.Reading.Dates[f.Options.Key[i]] = width.Layout(); width.Layout() == "" {
@@ -206,7 +206,7 @@ func (f File) restoreKeyZeros(a File) File {
 		}
 	}
 	as.Options.Digits = as.Reading.codeWidths(f.Options.Key)
-	if again, err := as.Again(f.Data); err == nil { // else two rows would have one key
+	if again, err := as.Reread(f.Data); err == nil { // else two rows would have one key
 		return again
 	}
 	return f

@@ -27,7 +27,7 @@ const (
 
 // ReadSettings holds the settings for reading a file that the file itself does not show. The zero value
 // detects everything (see format.Options).
-type Reading struct {
+type ReadSettings struct {
 	Format    string `json:"format,omitempty"` // csv if empty
 	Sheet     string `json:"sheet,omitempty"`
 	Encoding  string `json:"encoding,omitempty"`
@@ -45,17 +45,17 @@ type Reading struct {
 	// Below counts the lines below the table. Unlike LastRow it stays right when rows are added.
 	Below int `json:"below,omitempty"`
 	// Known has the rows of the base, if the file shows no key.
-	Known *keyless.Known `json:"-"`
+	Known *keyless.Snapshot `json:"-"`
 
 	once  *Request // the import that reads the file; nil for a working file
 	loose []string // columns that do not fit their types: named once they are read as found, twice as text
 }
 
 // IsText reports whether the file is CSV or TSV.
-func (r *Reading) IsText() bool { return r.Format == "" || formats.IsSeparated(r.Format) }
+func (r *ReadSettings) IsText() bool { return r.Format == "" || formats.IsSeparated(r.Format) }
 
 // Request returns the import that reads the file in the same way.
-func (r *Reading) Request() Request {
+func (r *ReadSettings) Request() Request {
 	req := Request{
 		Format: r.Format, Sheet: r.Sheet, Encoding: r.Encoding, Delimiter: r.Delimiter, Decimal: r.Decimal,
 		HeaderRow: r.HeaderRow, LastRow: r.LastRow,
@@ -68,7 +68,7 @@ func (r *Reading) Request() Request {
 }
 
 // Renamed returns a copy for the file after some of its columns have got new names.
-func (r Reading) Renamed(names map[string]string) Reading {
+func (r ReadSettings) Renamed(names map[string]string) ReadSettings {
 	r.Dates, r.Layouts = renameKeys(r.Dates, names), renameKeys(r.Layouts, names)
 	return r
 }
@@ -91,10 +91,10 @@ func (req *Request) options(stated *table.Schema, edition uint64) (opt format.Op
 	}
 	var ok bool
 	if opt.DateOrder, ok = locale.ParseOrder(req.Dates); !ok {
-		return opt, format.Because(format.ErrDateOrder, "%q is not an order of day and month", req.Dates)
+		return opt, format.NewError(format.ErrDateOrder, "%q is not an order of day and month", req.Dates)
 	}
-	if opt.Delimiter, err = format.Character("delimiter", req.Delimiter, ""); err == nil {
-		opt.Decimal, err = format.Character("decimal mark", req.Decimal, ".,")
+	if opt.Delimiter, err = format.ParseCharacter("delimiter", req.Delimiter, ""); err == nil {
+		opt.Decimal, err = format.ParseCharacter("decimal mark", req.Decimal, ".,")
 	}
 	if err != nil {
 		return opt, err
@@ -132,7 +132,7 @@ func (req *Request) options(stated *table.Schema, edition uint64) (opt format.Op
 }
 
 // options says how a file is read that has a base. The schema may be nil.
-func (r *Reading) options(schema *table.Schema, edition uint64) (format.Options, error) {
+func (r *ReadSettings) options(schema *table.Schema, edition uint64) (format.Options, error) {
 	req, empty := r.Request(), "" // an empty cell is nothing, whatever the column holds
 	opt, err := req.options(schema, edition)
 	opt.Null, opt.AnyCase = cmp.Or(opt.Null, &empty), r.once != nil // other capitals rename a working file's column
@@ -149,7 +149,7 @@ func (r *Reading) options(schema *table.Schema, edition uint64) (format.Options,
 }
 
 // readBytes reads a file that is in memory.
-func (r Reading) readBytes(data []byte, opt format.Options) (f File, err error) {
+func (r ReadSettings) readBytes(data []byte, opt format.Options) (f File, err error) {
 	r = r.Renamed(nil)
 	r.Format, r.Order = cmp.Or(r.Format, csvName), ""
 	if r.Below > 0 {
@@ -178,7 +178,7 @@ func (r Reading) readBytes(data []byte, opt format.Options) (f File, err error) 
 }
 
 // buildFile gives the rows that have been read their keys, if the file shows none, and sorts them.
-func (r Reading) buildFile(data []byte, rows *format.Table, opt format.Options) (File, error) {
+func (r ReadSettings) buildFile(data []byte, rows *format.Table, opt format.Options) (File, error) {
 	f := File{File: form.File{Format: r.Format, Data: data, Rows: rows, Options: opt}, Reading: r, Names: map[string]string{}}
 	f.keys = sync.OnceValue(func() *keyMatcher { return newKeyMatcher(rows) })
 	for _, c := range rows.Columns() {

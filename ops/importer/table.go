@@ -21,7 +21,7 @@ import (
 )
 
 // API is the part of repo.API that files with a base need. The repository may be open in another process.
-type Door interface {
+type API interface {
 	rowReader
 	Status(ctx context.Context) (query.Status, error)
 	Schema(ctx context.Context, tableName, at string) (*table.Schema, error)
@@ -47,7 +47,7 @@ type Table struct {
 
 // Open returns a table at a revision, or with pending changes if rev is "". It fails with ErrKey if the table
 // has no key, since no file can show it then.
-func Open(ctx context.Context, api Door, name, rev string) (*Table, error) {
+func Open(ctx context.Context, api API, name, rev string) (*Table, error) {
 	schema, err := api.Schema(ctx, name, rev)
 	if err != nil {
 		return nil, err
@@ -65,11 +65,11 @@ func Open(ctx context.Context, api Door, name, rev string) (*Table, error) {
 
 // Known returns the rows of a keyless table at some revisions, each as of the first revision that has it. It
 // returns nil for a table with a key.
-func (t *Table) Known(ctx context.Context, revs ...string) (*keyless.Known, error) {
+func (t *Table) Known(ctx context.Context, revs ...string) (*keyless.Snapshot, error) {
 	if t.Schema == nil || !keyless.Is(t.Schema.Key) {
 		return nil, nil
 	}
-	known, seen := keyless.Of(t.Schema), map[string]bool{}
+	known, seen := keyless.NewSnapshot(t.Schema), map[string]bool{}
 	for i, rev := range revs {
 		err := t.from.Rows(ctx, t.Name, rev, query.WholeRows(ctx, t.from, func(row query.Row) error {
 			if seen[string(row.Tuple)] {
@@ -142,6 +142,6 @@ func fillNulls(columns []format.Column) func(row []byte) []byte {
 			}
 			all = append(all, f)
 		}
-		return largevalue.AppendGiven(nil, all)
+		return largevalue.AppendInputRow(nil, all)
 	}
 }

@@ -19,7 +19,7 @@ const (
 // The put has no fields if the form is unchanged.
 func FormPut(path string, row []byte, file form.File, schema *table.Schema) (table.Spec, error) {
 	put := trackingPut(path)
-	f, err := form.Of(file, schema)
+	f, err := form.FromFile(file, schema)
 	if err == nil {
 		err = f.Store(&put, row)
 	}

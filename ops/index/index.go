@@ -20,7 +20,7 @@ var ErrUnavailable = errors.New("the index is not available")
 func unavailableError(cause error) error { return fmt.Errorf("%w: %w", ErrUnavailable, cause) }
 
 // IsSupported reports whether a repository has a place for indexes.
-func IsKept(r *plumbing.Repository) bool { return r.Opts.DerivedPath != "" }
+func IsSupported(r *plumbing.Repository) bool { return r.Opts.DerivedPath != "" }
 
 // Finder searches indexes, and keeps them open. It is for one goroutine. The zero Finder is ready to use.
 type Finder struct {

@@ -32,7 +32,7 @@ const (
 // openIndex returns an index for the state of a table. It fails with ErrUnavailable, or because the table
 // cannot be read.
 func openIndex(ctx context.Context, f folder, d *Definition, t *query.TableReader) (*index, error) {
-	if !IsKept(f.repo) {
+	if !IsSupported(f.repo) {
 		return nil, ErrUnavailable
 	}
 	o := opener{folder: f, def: d}

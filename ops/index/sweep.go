@@ -19,7 +19,7 @@ import (
 // and drafts. What it cannot remove stays.
 func Sweep(ctx context.Context, r *plumbing.Repository) error {
 	root := filepath.Join(r.Opts.DerivedPath, indexesFolder)
-	if _, err := os.Stat(root); err != nil || !IsKept(r) {
+	if _, err := os.Stat(root); err != nil || !IsSupported(r) {
 		return nil //nolint:nilerr // there is nothing to remove
 	}
 	folders, err := liveFolders(ctx, r)
@@ -82,10 +82,10 @@ const usualDerivedFolder = "derived"
 
 // DropAll removes every value of the repository that queries have cached: all index files, and the columns
 // in memory. A query that runs meanwhile may create new ones.
-func Forget(r *plumbing.Repository) error {
-	columnar.Forget(r)
+func DropAll(r *plumbing.Repository) error {
+	columnar.DropCache(r)
 
-	if IsKept(r) {
+	if IsSupported(r) {
 		// Folders stay, since such a query may be about to fill one.
 		err := filepath.WalkDir(filepath.Join(r.Opts.DerivedPath, indexesFolder), func(at string, e fs.DirEntry, err error) error {
 			if err == nil && !e.IsDir() {

@@ -176,7 +176,7 @@ func (f *fsck) checkPacks(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return held.Disks(func(name string, disk *store.Disk) error {
+	return held.EachStore(func(name string, disk *store.Disk) error {
 		disk.Forget()
 		return f.checkPacksIn(ctx, name, disk)
 	})
@@ -214,14 +214,14 @@ func (f *fsck) describeSharers(file string) string {
 
 // checkOperations reads the operation log, and looks for the branches, tags and pools that it left.
 func (f *fsck) checkOperations(ctx context.Context) error {
-	gone := plumbing.NewVanishing(f.repo)
+	gone := plumbing.NewVanishedFinder(f.repo)
 	for entry, err := range f.repo.Log.List(ctx) {
 		if err != nil {
 			f.report(plumbing.OperationsFile, err)
 			return ctx.Err()
 		}
 		f.out.Operations++
-		files, err := gone.See(ctx, entry)
+		files, err := gone.Find(ctx, entry)
 		if err != nil {
 			return err
 		}
@@ -335,7 +335,7 @@ func (f *fsck) checkReachable(ctx context.Context, roots *walk.Roots) error {
 // checkFiles checks that the contents of all files are here, unless this is a clone without some of them.
 func (f *fsck) checkFiles(ctx context.Context, files blobstore.Set) error {
 	f.out.Files = uint64(len(files))
-	lacking, err := blobstore.Lacking(ctx, f.repo, files)
+	lacking, err := blobstore.FindIncomplete(ctx, f.repo, files)
 	if err != nil {
 		return err
 	}

@@ -29,8 +29,8 @@ type poolHistory struct {
 // poolWrite is an operation that has written to a pool.
 type poolWrite struct {
 	id     string
-	before wal.Place // where it has found the pool
-	place  wal.Place // where it has left the pool
+	before wal.Position // where it has found the pool
+	place  wal.Position // where it has left the pool
 }
 
 func (h *poolHistory) folder() string { return path.Join(plumbing.PoolsFolder, h.name.File()) }
@@ -105,7 +105,7 @@ func backupsAt(from []string) []*poolBackup {
 		if !filepath.IsAbs(place) { // the name of a remote, or an address
 			continue
 		}
-		if a, err := archive.At(place); err == nil && a != nil && a.Manifest.Kind == archive.Backup {
+		if a, err := archive.OpenPath(place); err == nil && a != nil && a.Manifest.Kind == archive.Backup {
 			all = append(all, &poolBackup{Folder: a, path: place})
 		}
 	}

@@ -22,7 +22,7 @@ import (
 )
 
 // RepairReport lists the repairs that Repair has made, and the damage that remains.
-type MendReport struct {
+type RepairReport struct {
 	Done     []string // a line for each thing that was repaired, or lost for good
 	Received uint64   // objects that came from remotes
 	Left     FsckReport
@@ -33,7 +33,7 @@ type MendReport struct {
 // Backups among those also restore lost pending work and stashes. Everything received is checked. A file that
 // could not be read in full is kept, with the ending .damaged. A crash loses nothing: the next Repair goes
 // on. Last, each branch with a damaged schema gets a commit that repairs it.
-func Mend(ctx context.Context, r *plumbing.Repository, from ...string) (MendReport, error) {
+func Repair(ctx context.Context, r *plumbing.Repository, from ...string) (RepairReport, error) {
 	m := repairJob{repo: r, from: from, cut: map[string]bool{}}
 	if r.Config().Values == plumbing.InVolumes { // what is damaged there may have to come from elsewhere
 		if err := plumbing.Ignore(m.repairVolumes(ctx), blobstore.ErrVolume); err != nil {
@@ -58,7 +58,7 @@ func Mend(ctx context.Context, r *plumbing.Repository, from ...string) (MendRepo
 type repairJob struct {
 	repo *plumbing.Repository
 	from []string
-	out  MendReport
+	out  RepairReport
 
 	volumesDone bool
 	backups     []*poolBackup
@@ -151,12 +151,12 @@ func (rj *repairJob) repairPools() error {
 	if err != nil {
 		return err
 	}
-	var repairs []func() (*wal.Mended, error)
+	var repairs []func() (*wal.RepairReport, error)
 	for _, name := range pools {
-		repairs = append(repairs, rj.repo.PendingJournal(name).Mend)
+		repairs = append(repairs, rj.repo.PendingJournal(name).Repair)
 	}
 	for _, name := range inboxes {
-		repairs = append(repairs, rj.repo.Inbox(name).Mend)
+		repairs = append(repairs, rj.repo.Inbox(name).Repair)
 	}
 	for _, fn := range repairs {
 		fixed, err := fn()
@@ -214,7 +214,7 @@ func (rj *repairJob) restoreRefs(ctx context.Context, lost []string) error {
 			if _, err := r.FS.Stat(file); ch.After == nil || err == nil {
 				continue
 			}
-			if err := r.SetRecorded(ctx, oplog.Change{Name: ch.Name, Before: ch.After}); err != nil {
+			if err := r.RestoreRef(ctx, oplog.Change{Name: ch.Name, Before: ch.After}); err != nil {
 				return err
 			}
 			rj.reportf("%s: set to what it was after operation %d", file, entry.N)
@@ -304,14 +304,14 @@ func (rj *repairJob) rewindLostHeads(ctx context.Context) error {
 				continue
 			}
 			for _, state := range [...]json.RawMessage{ch.After, ch.Before} {
-				named, err := plumbing.NamedByRef(ch.Name, state)
+				named, err := plumbing.ObjectsOfRef(ch.Name, state)
 				if err != nil {
 					return err
 				}
 				if has, err := r.Store.Has(ctx, named.Head); err != nil || !has {
 					continue
 				}
-				if err := r.SetRecorded(ctx, oplog.Change{Name: ch.Name, Before: state}); err != nil {
+				if err := r.RestoreRef(ctx, oplog.Change{Name: ch.Name, Before: state}); err != nil {
 					return err
 				}
 				rj.reportf("%s: block %s is lost; set back to block %s", plumbing.RefFile(ch.Name), head, named.Head.Short())
@@ -326,13 +326,13 @@ func (rj *repairJob) rewindLostHeads(ctx context.Context) error {
 // recordVanished records in the operation log that pending work whose files are gone is lost, so that nobody
 // looks for them any more.
 func (rj *repairJob) recordVanished(ctx context.Context) error {
-	gone := plumbing.NewVanishing(rj.repo)
+	gone := plumbing.NewVanishedFinder(rj.repo)
 	var lost []plumbing.Vanished
 	for entry, err := range rj.repo.Log.List(ctx) {
 		if err != nil {
 			return err
 		}
-		files, err := gone.See(ctx, entry)
+		files, err := gone.Find(ctx, entry)
 		if err != nil {
 			return err
 		}

@@ -187,13 +187,13 @@ func (rj *repairJob) patch(ctx context.Context, t *poolHistory, steps []poolWrit
 }
 
 // salvage returns what a repair keeps of a file that should reach a given position.
-func salvage(at wal.Place, data []byte) (patchedFile, error) {
+func salvage(at wal.Position, data []byte) (patchedFile, error) {
 	fs := memfs.New()
 	j := journal.New(fs, "pool")
 	if err := util.WriteFile(fs, j.Name(at.File), data, 0o644); err != nil {
 		return patchedFile{}, err
 	}
-	if _, err := j.Mend(); err != nil {
+	if _, err := j.Repair(); err != nil {
 		return patchedFile{}, err
 	}
 	c, err := j.Load()

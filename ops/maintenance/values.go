@@ -31,7 +31,7 @@ func MoveValues(ctx context.Context, r *plumbing.Repository, toVolumes bool) (wa
 
 // scheduleMoveToVolumes makes the next GC move long values to the volumes.
 func scheduleMoveToVolumes(_ context.Context, c *plumbing.Change) error {
-	if err := blobstore.TakesValues(c.Repo); err != nil {
+	if err := blobstore.CheckCanStoreValues(c.Repo); err != nil {
 		return err
 	}
 	return setValueLocation(c, plumbing.InVolumes)
@@ -55,7 +55,7 @@ func moveToRows(ctx context.Context, c *plumbing.Change) error {
 	if err != nil {
 		return err
 	}
-	step := r.Counting("moving values", len(values))
+	step := r.CountProgress("moving values", len(values))
 	for _, h := range values {
 		data, err := l.Objects.Get(ctx, h)
 		if err == nil {

@@ -56,7 +56,7 @@ func Verify(ctx context.Context, r *plumbing.Repository, req VerifyRequest) (Ver
 	if err != nil {
 		return v.out, err
 	}
-	r.ErasedMeanwhile(ctx)
+	r.RefreshErasures(ctx)
 	r.Store.Forget() // only what is on the disk counts
 	heads, err := v.startBlocks(ctx, req)
 	if err != nil {
@@ -81,18 +81,18 @@ func Verify(ctx context.Context, r *plumbing.Repository, req VerifyRequest) (Ver
 	if err := v.setLimits(ctx); err != nil {
 		return v.out, err
 	}
-	step := r.Counting("verifying", len(ids))
-	err = v.validator.CheckAll(ctx, ids, func(b walk.Classified) error {
+	step := r.CountProgress("verifying", len(ids))
+	err = v.validator.CheckAll(ctx, ids, func(b walk.ClassifiedBlock) error {
 		step()
 		return v.countBlock(ctx, b)
 	})
 	if err != nil {
-		return v.out, walk.Blame(ctx, taken, err)
+		return v.out, walk.WrapUnexecuted(ctx, taken, err)
 	}
 	if err := checkProtectedHeads(ctx, r, l); err != nil {
 		return v.out, err
 	}
-	return v.out, walk.Executed(ctx, r, ids)
+	return v.out, walk.MarkExecuted(ctx, r, ids)
 }
 
 // checkProtectedHeads checks that the protected branches stand on blocks that were made under their rules.
@@ -104,7 +104,7 @@ func checkProtectedHeads(ctx context.Context, r *plumbing.Repository, l *branch.
 			continue
 		}
 		if err == nil {
-			err = l.Judge().Shown(ctx, l.Directory, rule.Branch, b.ID, b.Head)
+			err = l.ProtectionChecker().CheckAdvertised(ctx, l.Directory, rule.Branch, b.ID, b.Head)
 		}
 		if err != nil {
 			return err
@@ -190,7 +190,7 @@ func (v *verification) checkTag(ctx context.Context, t ref.Tag) error {
 }
 
 // countBlock counts a block that has been checked.
-func (v *verification) countBlock(ctx context.Context, b walk.Classified) error {
+func (v *verification) countBlock(ctx context.Context, b walk.ClassifiedBlock) error {
 	switch {
 	case b.Branch.IsZero():
 		v.out.Signatures++
@@ -218,14 +218,14 @@ func (v *verification) countBlock(ctx context.Context, b walk.Classified) error 
 }
 
 // checkHeader checks the signature of a block that is not executed.
-func (v *verification) checkHeader(ctx context.Context, b walk.Classified) error {
+func (v *verification) checkHeader(ctx context.Context, b walk.ClassifiedBlock) error {
 	l := v.validator.Ledger
 	data, err := l.Objects.Get(ctx, b.ID)
 	if err != nil {
 		return err
 	}
 	if err := remote.CheckSeal(ctx, l, object.KindHeader, b.ID, data); err != nil {
-		return walk.InBlock(b.Block, err)
+		return walk.WithBlock(b.Block, err)
 	}
 	v.out.Signatures++
 	return nil
@@ -233,20 +233,20 @@ func (v *verification) checkHeader(ctx context.Context, b walk.Classified) error
 
 // checkRows reads what a filtered clone has of a block's state and account: nodes whose hashes lead
 // up to the roots in the header.
-func (v *verification) checkRows(ctx context.Context, b walk.Classified) error {
+func (v *verification) checkRows(ctx context.Context, b walk.ClassifiedBlock) error {
 	objects := v.validator.Ledger.Objects
-	c := walk.Walker{From: objects, Rows: v.repo.Lacking().Rows(), Known: v.nodes.Has}
+	c := walk.Walker{From: objects, Rows: v.repo.Partial().Rows(), Known: v.nodes.Has}
 	c.Found = func(ctx context.Context, _ object.Kind, h object.Hash) error {
 		v.nodes[h] = struct{}{}
 		_, err := objects.Get(ctx, h)
 		return err
 	}
-	return walk.InBlock(b.Block, c.States(ctx, b.Block))
+	return walk.WithBlock(b.Block, c.States(ctx, b.Block))
 }
 
 // isValidElsewhere reports whether a foreign block is valid under its own Directory. This repository does not
 // depend on the answer, since a merge ran the transactions again.
-func (v *verification) isValidElsewhere(ctx context.Context, b walk.Classified) bool {
+func (v *verification) isValidElsewhere(ctx context.Context, b walk.ClassifiedBlock) bool {
 	l := *v.validator.Ledger
 	l.Directory = b.Origin
 	return l.Validate(ctx, b.Block) == nil

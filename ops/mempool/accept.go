@@ -107,7 +107,7 @@ func acceptGroup(ctx context.Context, r *plumbing.Repository, at branchStatus, q
 
 // rehearseGroup runs the batches of a group behind the open ones, and sets the answer or the error of each
 // request. It returns the batches that have a new receipt, which is not durable yet.
-func rehearseGroup(ctx context.Context, r *plumbing.Repository, at branchStatus, q *queue, group []*request) ([]*branch.Accepted, error) {
+func rehearseGroup(ctx context.Context, r *plumbing.Repository, at branchStatus, q *queue, group []*request) ([]*branch.AcceptedBatch, error) {
 	defer pipeline.Of(r).Begin(pipeline.Rehearse)()
 
 	b := at.branch
@@ -117,7 +117,7 @@ func rehearseGroup(ctx context.Context, r *plumbing.Repository, at branchStatus,
 		}
 	}
 
-	var fresh []*branch.Accepted
+	var fresh []*branch.AcceptedBatch
 	var freshBytes int
 	for _, req := range group {
 		if req.err != nil {
@@ -130,8 +130,8 @@ func rehearseGroup(ctx context.Context, r *plumbing.Repository, at branchStatus,
 			req.err = fmt.Errorf("branch %s: %w: %d bytes wait for a block", b.Name, ErrFull, q.contents.OpenBytes+freshBytes)
 			continue
 		}
-		var accepted *branch.Accepted
-		accepted, req.err = accept(ctx, r, q, b, at.producer, req.Accepted)
+		var accepted *branch.AcceptedBatch
+		accepted, req.err = accept(ctx, r, q, b, at.producer, req.AcceptedBatch)
 		if req.err == nil && accepted == nil {
 			req.out, req.err = at.status(ctx, q.contents, req.Batch.ID, &req.Batch)
 			continue
@@ -169,7 +169,7 @@ func receiptSigner(ctx context.Context, r *plumbing.Repository, l *branch.Ledger
 
 // earlierAnswer returns the status of a batch that was submitted before. The status has no state if the batch
 // is new, or may enter again. fresh are the batches of the same group that were accepted before it.
-func (t tip) earlierAnswer(ctx context.Context, c *inbox.Contents, fresh []*branch.Accepted, batch branch.Batch) (Submitted, error) {
+func (t tip) earlierAnswer(ctx context.Context, c *inbox.Contents, fresh []*branch.AcceptedBatch, batch branch.Batch) (Submitted, error) {
 	for _, a := range fresh {
 		if a.Batch.ID == batch.ID {
 			return Submitted{Branch: t.branch.Name, Batch: batch.ID, State: SubmissionAccepted, Receipt: &a.Receipt}, nil
@@ -187,10 +187,10 @@ func (t tip) earlierAnswer(ctx context.Context, c *inbox.Contents, fresh []*bran
 
 // rehearse begins a new rehearsal on a head, and runs the open batches in it, followed by more. Those whose
 // rows are as the rehearsal before has found them are not executed again.
-func (q *queue) rehearse(ctx context.Context, at tip, more []*branch.Accepted) error {
+func (q *queue) rehearse(ctx context.Context, at tip, more []*branch.AcceptedBatch) error {
 	l, b, head, earlier := at.ledger, at.branch, at.head, q.rehearsal
 	q.rehearsal, q.rehearsed, q.last = nil, 0, object.Hash{}
-	var open []*branch.Accepted
+	var open []*branch.AcceptedBatch
 	for _, a := range slices.Concat(q.contents.Open, more) {
 		if a.Receipt.Branch == b.ID && (head.ID != q.sealed || !q.inSealed[a.Batch.ID]) {
 			open = append(open, a)
@@ -248,7 +248,7 @@ func haveSameRules(ctx context.Context, was, is *branch.Ledger) bool {
 	return err == nil && before.Header.State == now.Header.State && is.Directory.Upstream == nil
 }
 
-func batchesOf(all []*branch.Accepted) []branch.Batch {
+func batchesOf(all []*branch.AcceptedBatch) []branch.Batch {
 	out := make([]branch.Batch, len(all))
 	for i, a := range all {
 		out[i] = a.Batch
@@ -263,15 +263,15 @@ func checkAuthor(ctx context.Context, l *branch.Ledger, re *branch.Rehearsal, b 
 	if err := l.Directory.MayAct(batch.Author.Key, batch.Author.Name, func() uint64 { return now }); err != nil && l.Directory.Holder(batch.Author.Key, now) != nil {
 		return false, fmt.Errorf("batch %s: %w: %w", batch.ID.Short(), plumbing.ErrNotPermitted, err) // a server
 	}
-	if err := plumbing.MayTake(l.Directory, b); err != nil {
+	if err := plumbing.CheckUnprotected(l.Directory, b); err != nil {
 		return false, err
 	}
-	direct, err := re.Direct(ctx, batch, now)
+	direct, err := re.MayEnterDirectly(ctx, batch, now)
 	if err != nil || direct {
 		return false, err
 	}
 	if !l.Directory.MayPush(batch.Author.Key, string(b.Name), max(now, re.Head().TimeMillis+1)) {
-		return false, plumbing.Ungranted("write", fmt.Errorf("batch %s: %w: %s (%x) may not write on branch %s",
+		return false, plumbing.WithGrantHint("write", fmt.Errorf("batch %s: %w: %s (%x) may not write on branch %s",
 			batch.ID.Short(), plumbing.ErrNotPermitted, batch.Author.Name, batch.Author.Key[:4], b.Name))
 	}
 	return true, nil
@@ -279,7 +279,7 @@ func checkAuthor(ctx context.Context, l *branch.Ledger, re *branch.Rehearsal, b 
 
 // accept runs a batch in the rehearsal and signs its receipt. It returns nil if a block has decided the
 // batch. After an error the rehearsal is nil if it has to begin anew.
-func accept(ctx context.Context, r *plumbing.Repository, q *queue, b ref.Branch, producer branch.Signer, a *branch.Accepted) (*branch.Accepted, error) {
+func accept(ctx context.Context, r *plumbing.Repository, q *queue, b ref.Branch, producer branch.Signer, a *branch.AcceptedBatch) (*branch.AcceptedBatch, error) {
 	re, now := q.rehearsal, r.Now()
 	if _, err := checkAuthor(ctx, q.ledger, re, b, a.Batch, now); err != nil {
 		return nil, err

@@ -17,7 +17,7 @@ var errNotWhole = errors.New("not all of the batch applies")
 // transactions apply there. Otherwise the status is SubmissionRefused, and nothing of the batch is kept. The
 // batch gets no receipt and never waits in the inbox, so that no crash can leave it to a later state. It is
 // for a repository whose owner makes the blocks.
-func SealWhole(ctx context.Context, r *plumbing.Repository, s Submission) (Submitted, error) {
+func SealAtomically(ctx context.Context, r *plumbing.Repository, s Submission) (Submitted, error) {
 	a, err := ReadBatch(ctx, r, s)
 	if err == nil {
 		err = checkFiles(ctx, r, a)
@@ -44,7 +44,7 @@ func SealWhole(ctx context.Context, r *plumbing.Repository, s Submission) (Submi
 
 // sealAlone adds a block of one batch to a change. The status is SubmissionRefused if the block leaves
 // something out.
-func sealAlone(ctx context.Context, r *plumbing.Repository, c *plumbing.Change, s Submission, a *branch.Accepted) (Submitted, error) {
+func sealAlone(ctx context.Context, r *plumbing.Repository, c *plumbing.Change, s Submission, a *branch.AcceptedBatch) (Submitted, error) {
 	out := Submitted{Branch: s.Branch, Batch: a.Batch.ID, State: SubmissionRefused}
 	b, err := r.Refs.Branch(ctx, s.Branch)
 	if err != nil {
@@ -53,7 +53,7 @@ func sealAlone(ctx context.Context, r *plumbing.Repository, c *plumbing.Change, 
 
 	// With a receipt that predicts nothing, Seal reports all verdicts.
 	a.Receipt = branch.PoolReceipt{PoolReceipt: &object.PoolReceipt{Branch: b.ID, Batch: a.Batch.ID}}
-	_, settled, err := Seal(ctx, r, c, s.Branch, []*branch.Accepted{a})
+	_, settled, err := Seal(ctx, r, c, s.Branch, []*branch.AcceptedBatch{a})
 	if err != nil {
 		return out, err
 	}

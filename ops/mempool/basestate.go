@@ -12,7 +12,7 @@ import (
 
 // BaseState is the state on which operations are written: a block, and the changes of the batches that wait
 // for the next one.
-type Ground struct {
+type BaseState struct {
 	Mark    branch.Block // that the batch names: nobody takes it back
 	Head    branch.Block
 	Changes *dirtyrows.Rows // nil for none
@@ -21,19 +21,19 @@ type Ground struct {
 // publishedBase is the base state of the next operations, as far as it is known without the pool's lock.
 type publishedBase struct {
 	branch object.Hash
-	Ground
+	BaseState
 }
 
 // BaseStateOf returns the present state of a branch of this repository. It includes every batch that has a
 // receipt, so that a second write to a row builds on the first.
-func GroundOf(ctx context.Context, r *plumbing.Repository, name ref.Name) (Ground, error) {
+func BaseStateOf(ctx context.Context, r *plumbing.Repository, name ref.Name) (BaseState, error) {
 	p := Of(r)
 	if err := p.home.RefreshConfig(); err != nil { // somebody may have upgraded the repository
-		return Ground{}, err
+		return BaseState{}, err
 	}
 	l, err := p.home.Ledger(ctx)
 	if err != nil {
-		return Ground{}, err
+		return BaseState{}, err
 	}
 	at, g, err := tipAndBase(ctx, r, l, name)
 	if err != nil {
@@ -73,13 +73,13 @@ func loadTip(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, name
 }
 
 // tipAndBase returns the tip of a branch, and its base state without the batches that wait for a block.
-func tipAndBase(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, name ref.Name) (tip, Ground, error) {
+func tipAndBase(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, name ref.Name) (tip, BaseState, error) {
 	at, err := loadTip(ctx, r, l, name)
 	if err != nil {
-		return at, Ground{}, err
+		return at, BaseState{}, err
 	}
 	mark, err := l.Block(ctx, at.branch.Head)
-	return at, Ground{Mark: mark, Head: at.head}, err
+	return at, BaseState{Mark: mark, Head: at.head}, err
 }
 
 // continuesFrom reports whether the rehearsal continues from a tip.
@@ -91,7 +91,7 @@ func (q *queue) continuesFrom(at tip) bool {
 // lock.
 func (q *queue) publish(at tip) *dirtyrows.Rows {
 	b, head := at.branch.ID, at.head
-	s := &publishedBase{branch: b, Ground: Ground{Head: head}}
+	s := &publishedBase{branch: b, BaseState: BaseState{Head: head}}
 	switch {
 	case q.rehearsal != nil && q.rehearsal.Branch() == b && q.rehearsal.Head().ID == head.ID:
 		s.Changes = q.rehearsal.Changes()

@@ -13,7 +13,7 @@ import (
 
 // SignedAt returns the latest time at which a call of a batch says that it was signed, in milliseconds since
 // the Unix epoch. It is 0 if the batch has no call, or if the ledger's blocks do not look at that time.
-func SignedAt(l *branch.Ledger, a *branch.Accepted) uint64 {
+func SignedAt(l *branch.Ledger, a *branch.AcceptedBatch) uint64 {
 	if !editions.Of(l.Edition).BlockTime {
 		return 0
 	}
@@ -39,7 +39,7 @@ func SignedAt(l *branch.Ledger, a *branch.Accepted) uint64 {
 
 // earliestBlockTime returns the earliest time from now on at which a block can hold all calls of a batch. The
 // error wraps branch.ErrAhead if that is too far ahead.
-func earliestBlockTime(l *branch.Ledger, a *branch.Accepted, now uint64) (uint64, error) {
+func earliestBlockTime(l *branch.Ledger, a *branch.AcceptedBatch, now uint64) (uint64, error) {
 	signed := SignedAt(l, a)
 	if branch.IsAhead(signed, now) {
 		return 0, branch.AheadError("a call of batch "+a.Batch.ID.Short(), a.Batch.Author, signed, now)
@@ -48,7 +48,7 @@ func earliestBlockTime(l *branch.Ledger, a *branch.Accepted, now uint64) (uint64
 }
 
 // blockTime returns the time of a block of accepted batches that is made at now.
-func blockTime(l *branch.Ledger, open []*branch.Accepted, now uint64) uint64 {
+func blockTime(l *branch.Ledger, open []*branch.AcceptedBatch, now uint64) uint64 {
 	at := now
 	for _, a := range open {
 		// It is too far ahead only if the clock was set back since. Then the block leaves its calls out.

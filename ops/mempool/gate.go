@@ -108,7 +108,7 @@ func (g *Gate) advance() {
 // keepsUp reports whether blocks keep up with the open batches of a branch, which are in the order of their
 // receipts: all but the newest are in accepted blocks, and none has waited for finality for a whole window.
 // It calls isInBlock at most once.
-func (g *Gate) keepsUp(open []*branch.Accepted, nowMillis uint64, isInBlock func(*branch.Accepted) bool) bool {
+func (g *Gate) keepsUp(open []*branch.AcceptedBatch, nowMillis uint64, isInBlock func(*branch.AcceptedBatch) bool) bool {
 	g.mu.Lock()
 	window := g.window
 	g.mu.Unlock()
@@ -153,7 +153,7 @@ func (g *Gate) admit(ahead uint64, keepsUp bool) error {
 }
 
 // recordOpen notes the open batches of a branch. nowMillis is by the clock of their receipts.
-func (g *Gate) recordOpen(name ref.Name, open []*branch.Accepted, nowMillis uint64) {
+func (g *Gate) recordOpen(name ref.Name, open []*branch.AcceptedBatch, nowMillis uint64) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 
@@ -176,7 +176,7 @@ func (g *Gate) recordOpen(name ref.Name, open []*branch.Accepted, nowMillis uint
 }
 
 // recordOutcomes notes the outcomes of batches, which had so many transactions.
-func (g *Gate) recordOutcomes(outcomes []inbox.Settled, transactions uint64) {
+func (g *Gate) recordOutcomes(outcomes []inbox.Outcome, transactions uint64) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 

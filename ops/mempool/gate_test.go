@@ -25,7 +25,7 @@ type line struct {
 	obedient  bool // clients that are turned away stay away for as long as they are told
 
 	now, away time.Time
-	open      []*branch.Accepted
+	open      []*branch.AcceptedBatch
 	finalAt   []time.Time // of the first open batches, which are in blocks
 	final     int
 	longest   time.Duration // that a batch has waited
@@ -39,12 +39,12 @@ const (
 func (l *line) millis() uint64 { return uint64(l.now.UnixMilli()) }
 
 func (l *line) offer(transactions uint64) error {
-	keepsUp := l.keepsUp(l.open, l.millis(), func(a *branch.Accepted) bool { return slices.Index(l.open, a) < len(l.finalAt) })
+	keepsUp := l.keepsUp(l.open, l.millis(), func(a *branch.AcceptedBatch) bool { return slices.Index(l.open, a) < len(l.finalAt) })
 	if err := l.admit(0, keepsUp); err != nil {
 		return err
 	}
 
-	a := &branch.Accepted{Batch: branch.Batch{Batch: &object.Batch{Count: transactions}}}
+	a := &branch.AcceptedBatch{Batch: branch.Batch{Batch: &object.Batch{Count: transactions}}}
 	a.Receipt.PoolReceipt = &object.PoolReceipt{TimeMillis: l.millis()}
 	l.open = append(l.open, a)
 	l.recordOpen("master", l.open, l.millis())
@@ -189,7 +189,7 @@ func TestGateBehindAStuckBatch(t *testing.T) {
 func TestGateCountsOutcomes(t *testing.T) {
 	g := newLine()
 	block := object.Hash{1}
-	g.recordOutcomes([]inbox.Settled{{Block: block}, {Block: block}, {Block: block, Runs: make([]object.Run, 1)}, {Refusal: "too old"}}, 4)
+	g.recordOutcomes([]inbox.Outcome{{Block: block}, {Block: block}, {Block: block, Runs: make([]object.Run, 1)}, {Refusal: "too old"}}, 4)
 
 	if got := g.Flow().Counts; got != (Counts{Kept: 2, Changed: 1, Refused: 1}) {
 		t.Errorf("%+v", got)

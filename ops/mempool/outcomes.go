@@ -13,7 +13,7 @@ import (
 
 // RecordFinalOutcomes records the outcomes of the batches that were accepted here for branches whose final
 // heads have moved, if a final block has decided them, or no later block can hold them.
-func SettleFinal(ctx context.Context, r *plumbing.Repository, moved []ref.Name) error {
+func RecordFinalOutcomes(ctx context.Context, r *plumbing.Repository, moved []ref.Name) error {
 	for _, name := range moved {
 		open, err := Of(r).OpenOn(ctx, name)
 		if err != nil {
@@ -41,7 +41,7 @@ func SettleFinal(ctx context.Context, r *plumbing.Repository, moved []ref.Name) 
 
 // outcomesOn returns the final outcomes of batches on a branch. It leaves out those that may still enter a
 // block.
-func outcomesOn(ctx context.Context, r *plumbing.Repository, name ref.Name, open []*branch.Accepted) ([]inbox.Settled, error) {
+func outcomesOn(ctx context.Context, r *plumbing.Repository, name ref.Name, open []*branch.AcceptedBatch) ([]inbox.Outcome, error) {
 	l, err := r.Ledger(ctx)
 	if err != nil {
 		return nil, err
@@ -62,12 +62,12 @@ func outcomesOn(ctx context.Context, r *plumbing.Repository, name ref.Name, open
 	for _, a := range left {
 		undecided[a.Batch.ID] = true
 	}
-	var out []inbox.Settled
+	var out []inbox.Outcome
 	search := &decisionSearch{ledger: l, head: head, maxBlocks: r.Opts.Limits.TurnBlocks}
 	for _, a := range open {
 		if undecided[a.Batch.ID] {
 			if reason := checkEntry(b, head, a); reason != nil {
-				out = append(out, inbox.Settled{Receipt: a.Receipt, Refusal: reason.Error()})
+				out = append(out, inbox.Outcome{Receipt: a.Receipt, Refusal: reason.Error()})
 			}
 			continue
 		}
@@ -81,11 +81,11 @@ func outcomesOn(ctx context.Context, r *plumbing.Repository, name ref.Name, open
 }
 
 // checkEntry returns why no later block of a branch can hold a batch; nil if one can.
-func checkEntry(b ref.Branch, head branch.Block, a *branch.Accepted) error {
+func checkEntry(b ref.Branch, head branch.Block, a *branch.AcceptedBatch) error {
 	if a.Receipt.Branch != b.ID {
 		return errBranchGone
 	}
-	return branch.MayEnter(a.Batch, b.ID, head.Height+1)
+	return branch.CheckBatchScope(a.Batch, b.ID, head.Height+1)
 }
 
 var errBranchGone = errors.New("its branch is gone")
@@ -97,11 +97,11 @@ type decisionSearch struct {
 	head      branch.Block
 	maxBlocks int           // to read for one batch
 	at        *branch.Block // the block read last; nil before the first
-	found     map[object.Hash]inbox.Settled
+	found     map[object.Hash]inbox.Outcome
 }
 
 // find returns the outcome of a batch that the head or a block before it has decided.
-func (d *decisionSearch) find(ctx context.Context, a *branch.Accepted) (inbox.Settled, error) {
+func (d *decisionSearch) find(ctx context.Context, a *branch.AcceptedBatch) (inbox.Outcome, error) {
 	for range d.maxBlocks {
 		if s, known := d.found[a.Batch.ID]; known {
 			s.Receipt = a.Receipt
@@ -111,7 +111,7 @@ func (d *decisionSearch) find(ctx context.Context, a *branch.Accepted) (inbox.Se
 			return s, nil
 		}
 		if err := d.next(ctx); err != nil {
-			return inbox.Settled{}, err
+			return inbox.Outcome{}, err
 		}
 		if d.at.Parent.IsZero() {
 			break
@@ -129,7 +129,7 @@ func (d *decisionSearch) next(ctx context.Context) error {
 			return err
 		}
 	} else {
-		d.found = map[object.Hash]inbox.Settled{}
+		d.found = map[object.Hash]inbox.Outcome{}
 	}
 	d.at = &at
 	body, err := d.ledger.Body(ctx, at)
@@ -138,7 +138,7 @@ func (d *decisionSearch) next(ctx context.Context) error {
 	}
 	for _, e := range joinEntries(body.Entries) {
 		if _, later := d.found[e.Batch]; !later {
-			d.found[e.Batch] = inbox.Settled{Block: at.ID, Height: at.Height, Runs: e.Runs, Excluded: e.Excluded}
+			d.found[e.Batch] = inbox.Outcome{Block: at.ID, Height: at.Height, Runs: e.Runs, Excluded: e.Excluded}
 		}
 	}
 	return nil

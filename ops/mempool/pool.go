@@ -83,7 +83,7 @@ type queue struct {
 
 // request is a submission that waits for its answer.
 type request struct {
-	*branch.Accepted
+	*branch.AcceptedBatch
 	by       *plumbing.Repository
 	out      Submitted
 	err      error
@@ -92,10 +92,10 @@ type request struct {
 }
 
 // submit queues a batch and waits for the answer. If ctx ends before, the batch may still be accepted.
-func (p *Pool) submit(ctx context.Context, by *plumbing.Repository, name ref.Name, a *branch.Accepted) (Submitted, error) {
+func (p *Pool) submit(ctx context.Context, by *plumbing.Repository, name ref.Name, a *branch.AcceptedBatch) (Submitted, error) {
 	defer pipeline.Of(p.home).Begin(pipeline.Intake)()
 
-	req := &request{Accepted: a, by: by, done: make(chan struct{})}
+	req := &request{AcceptedBatch: a, by: by, done: make(chan struct{})}
 	p.mu.Lock()
 	if p.closed {
 		p.mu.Unlock()
@@ -225,7 +225,7 @@ func (p *Pool) accept(ctx context.Context, name ref.Name, q *queue, group []*req
 // has a receipt always gets it again.
 func (p *Pool) filterAdmitted(ctx context.Context, at tip, q *queue, group []*request) []*request {
 	p.updateGate(q)
-	keepsUp := p.gate.keepsUp(q.contents.Open, p.home.Now(), func(a *branch.Accepted) bool {
+	keepsUp := p.gate.keepsUp(q.contents.Open, p.home.Now(), func(a *branch.AcceptedBatch) bool {
 		undecided, err := at.ledger.Undecided(ctx, at.head, a.Batch)
 		return err == nil && len(undecided) == 0 // the rehearsal reports an error
 	})
@@ -281,7 +281,7 @@ func (p *Pool) withQueue(ctx context.Context, q *queue, fn func() error) error {
 	defer unlock()
 	current := false
 	if q.contents != nil {
-		if current, err = q.inbox.Current(q.contents); err != nil {
+		if current, err = q.inbox.IsCurrent(q.contents); err != nil {
 			return err
 		}
 	}
@@ -305,10 +305,10 @@ func (p *Pool) updateGate(q *queue) {
 }
 
 // recordOutcomes records the outcomes of open batches, durably.
-func (p *Pool) recordOutcomes(ctx context.Context, q *queue, outcomes []inbox.Settled) error {
+func (p *Pool) recordOutcomes(ctx context.Context, q *queue, outcomes []inbox.Outcome) error {
 	return p.withQueue(ctx, q, func() error {
 		before := transactionsOf(q.contents.Open)
-		if err := q.inbox.Settle(q.contents, outcomes); err != nil {
+		if err := q.inbox.RecordOutcomes(q.contents, outcomes); err != nil {
 			return err
 		}
 
@@ -317,7 +317,7 @@ func (p *Pool) recordOutcomes(ctx context.Context, q *queue, outcomes []inbox.Se
 	})
 }
 
-func transactionsOf(batches []*branch.Accepted) (count uint64) {
+func transactionsOf(batches []*branch.AcceptedBatch) (count uint64) {
 	for _, a := range batches {
 		count += a.Batch.Count
 	}
@@ -325,12 +325,12 @@ func transactionsOf(batches []*branch.Accepted) (count uint64) {
 }
 
 // Open returns the accepted batches that wait for a block, by branch.
-func (p *Pool) Open(ctx context.Context) (map[ref.Name][]*branch.Accepted, error) {
+func (p *Pool) Open(ctx context.Context) (map[ref.Name][]*branch.AcceptedBatch, error) {
 	names, err := Branches(p.home)
 	if err != nil {
 		return nil, err
 	}
-	open := map[ref.Name][]*branch.Accepted{}
+	open := map[ref.Name][]*branch.AcceptedBatch{}
 	for _, name := range names {
 		batches, err := p.OpenOn(ctx, name)
 		if err != nil {
@@ -344,9 +344,9 @@ func (p *Pool) Open(ctx context.Context) (map[ref.Name][]*branch.Accepted, error
 }
 
 // OpenOn returns the accepted batches that wait for a block of one branch, in the order of their receipts.
-func (p *Pool) OpenOn(ctx context.Context, name ref.Name) ([]*branch.Accepted, error) {
+func (p *Pool) OpenOn(ctx context.Context, name ref.Name) ([]*branch.AcceptedBatch, error) {
 	q := p.lookupQueue(name)
-	var open []*branch.Accepted
+	var open []*branch.AcceptedBatch
 	err := p.withQueue(ctx, q, func() error {
 		open = slices.Clone(q.contents.Open)
 		return nil

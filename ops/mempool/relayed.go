@@ -152,23 +152,23 @@ func (m *Relayed) Verify(ctx context.Context, l *branch.Ledger) error {
 
 // Open returns the verified batches by branch, oldest first. They have no receipts, and their chunks are not
 // decoded.
-func (m *Relayed) Open(ctx context.Context, l *branch.Ledger) (map[ref.Name][]*branch.Accepted, error) {
+func (m *Relayed) Open(ctx context.Context, l *branch.Ledger) (map[ref.Name][]*branch.AcceptedBatch, error) {
 	if err := m.Verify(ctx, l); err != nil {
 		return nil, err
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	out := map[ref.Name][]*branch.Accepted{}
+	out := map[ref.Name][]*branch.AcceptedBatch{}
 	for _, b := range m.order {
 		if b.verified { // otherwise it was added since Verify
-			out[b.Submission.Branch] = append(out[b.Submission.Branch], &branch.Accepted{Batch: b.Batch, Record: b.Submission.Batch, Seal: b.seal, Data: b.Submission.Chunks})
+			out[b.Submission.Branch] = append(out[b.Submission.Branch], &branch.AcceptedBatch{Batch: b.Batch, Record: b.Submission.Batch, Seal: b.seal, Data: b.Submission.Chunks})
 		}
 	}
 	return out, nil
 }
 
 // Forget drops batches, except for those that are postponed to a later block.
-func (m *Relayed) Forget(batches, postponed []*branch.Accepted) {
+func (m *Relayed) Forget(batches, postponed []*branch.AcceptedBatch) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	gone := make(map[object.Hash]bool, len(batches))

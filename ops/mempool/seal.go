@@ -40,7 +40,7 @@ func SealSubmissions(ctx context.Context, r *plumbing.Repository, name ref.Name)
 		return out, err
 	}
 	q := p.lookupQueue(name)
-	var settled []inbox.Settled
+	var settled []inbox.Outcome
 	err := r.Update(ctx, "seal", func(c *plumbing.Change) error {
 		open, err := p.OpenOn(ctx, name) // again, now that the repository is locked
 		if err != nil || len(open) == 0 {
@@ -70,8 +70,8 @@ func SealSubmissions(ctx context.Context, r *plumbing.Repository, name ref.Name)
 // Seal adds a block of accepted batches to a change of the repository. It returns the outcome of each batch,
 // which holds once the change is made. The block ends before the batch with which calls would take too many
 // steps; one that takes too many by itself is refused. So is a writer's batch that changes the governor.
-func Seal(ctx context.Context, r *plumbing.Repository, c *plumbing.Change, name ref.Name, open []*branch.Accepted) (SealedSubmissions, []inbox.Settled, error) {
-	var refused []inbox.Settled
+func Seal(ctx context.Context, r *plumbing.Repository, c *plumbing.Change, name ref.Name, open []*branch.AcceptedBatch) (SealedSubmissions, []inbox.Outcome, error) {
+	var refused []inbox.Outcome
 	for count := len(open); ; { // the block takes open[:count]
 		out, settled, err := sealAllOf(ctx, r, c, name, open[:count])
 		var many *branch.StepsError
@@ -79,16 +79,16 @@ func Seal(ctx context.Context, r *plumbing.Repository, c *plumbing.Change, name 
 		case errors.Is(err, governance.ErrGovernorInput) && count > 1:
 			count /= 2 // until the batch that changes the governor is alone, or waits for a later block
 		case errors.Is(err, governance.ErrGovernorInput):
-			refused = append(refused, inbox.Settled{Receipt: open[0].Receipt, Refusal: err.Error()})
+			refused = append(refused, inbox.Outcome{Receipt: open[0].Receipt, Refusal: err.Error()})
 			open = open[1:]
 			count = len(open)
 		case errors.As(err, &many):
-			at := slices.IndexFunc(open, func(a *branch.Accepted) bool { return a.Batch.ID == many.Batch })
+			at := slices.IndexFunc(open, func(a *branch.AcceptedBatch) bool { return a.Batch.ID == many.Batch })
 			if many.Before > 0 && at > 0 {
 				count = at
 				continue
 			}
-			refused = append(refused, inbox.Settled{Receipt: open[at].Receipt, Refusal: branch.ErrSteps.Error()})
+			refused = append(refused, inbox.Outcome{Receipt: open[at].Receipt, Refusal: branch.ErrSteps.Error()})
 			open = slices.Delete(slices.Clone(open), at, at+1)
 			count--
 		default:
@@ -101,7 +101,7 @@ func Seal(ctx context.Context, r *plumbing.Repository, c *plumbing.Change, name 
 
 // sealAllOf is Seal that fails with a *branch.StepsError or governance.ErrGovernorInput if one block cannot
 // hold all the batches.
-func sealAllOf(ctx context.Context, r *plumbing.Repository, c *plumbing.Change, name ref.Name, open []*branch.Accepted) (SealedSubmissions, []inbox.Settled, error) {
+func sealAllOf(ctx context.Context, r *plumbing.Repository, c *plumbing.Change, name ref.Name, open []*branch.AcceptedBatch) (SealedSubmissions, []inbox.Outcome, error) {
 	out := SealedSubmissions{Branch: name}
 	if err := r.RefreshConfig(); err != nil {
 		return out, nil, err
@@ -142,7 +142,7 @@ func sealAllOf(ctx context.Context, r *plumbing.Repository, c *plumbing.Change, 
 	}
 	guard, err := at.findCharter(ctx, r)
 	if err == nil && guard != nil {
-		err = guard.CheckBlocks(ctx, edit.Through(l, w), head, block, now)
+		err = guard.CheckBlocks(ctx, edit.WithWriter(l, w), head, block, now)
 	}
 	if err != nil {
 		return out, nil, err
@@ -182,14 +182,14 @@ func SealingHead(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, 
 
 // outcomesIn returns the outcomes of the batches in a new block, with those verdicts that differ from the
 // receipts.
-func outcomesIn(block branch.Block, x *branch.Executor, open []*branch.Accepted) []inbox.Settled {
+func outcomesIn(block branch.Block, x *branch.Executor, open []*branch.AcceptedBatch) []inbox.Outcome {
 	receipts := make(map[object.Hash]branch.PoolReceipt, len(open))
 	for _, a := range open {
 		receipts[a.Batch.ID] = a.Receipt
 	}
-	var out []inbox.Settled
+	var out []inbox.Outcome
 	for _, e := range joinEntries(x.Entries()) {
-		s := inbox.Settled{Receipt: receipts[e.Batch], Block: block.ID, Height: block.Height}
+		s := inbox.Outcome{Receipt: receipts[e.Batch], Block: block.ID, Height: block.Height}
 		if !s.Receipt.Kept(e.Runs, e.Excluded) {
 			s.Runs, s.Excluded = e.Runs, e.Excluded
 		}
@@ -200,7 +200,7 @@ func outcomesIn(block branch.Block, x *branch.Executor, open []*branch.Accepted)
 
 // executeAccepted executes the transactions of a new block. Batches that no block can hold are left out, and
 // returned as refused.
-func executeAccepted(ctx context.Context, l *branch.Ledger, w store.Writer, next branch.Next, spans []branch.Span, open []*branch.Accepted) (*branch.Executor, []inbox.Settled, error) {
+func executeAccepted(ctx context.Context, l *branch.Ledger, w store.Writer, next branch.NextBlock, spans []branch.Span, open []*branch.AcceptedBatch) (*branch.Executor, []inbox.Outcome, error) {
 	x := l.NewExecutor(w, next)
 	err := x.Propose(ctx, spans)
 	if !errors.Is(err, execution.ErrUndeclared) {
@@ -216,7 +216,7 @@ func executeAccepted(ctx context.Context, l *branch.Ledger, w store.Writer, next
 
 // withoutUndeclared finds batches with a transaction that reads or writes more than it declares. No block can
 // hold it, and it must not hold up other batches. withoutUndeclared returns the spans of the other batches.
-func withoutUndeclared(ctx context.Context, l *branch.Ledger, next branch.Next, spans []branch.Span, open []*branch.Accepted) (rest []branch.Span, refused []inbox.Settled, err error) {
+func withoutUndeclared(ctx context.Context, l *branch.Ledger, next branch.NextBlock, spans []branch.Span, open []*branch.AcceptedBatch) (rest []branch.Span, refused []inbox.Outcome, err error) {
 	fault := fmt.Errorf("no transaction does so by itself: %w", execution.ErrUndeclared)
 	for _, a := range open {
 		var own []branch.Span
@@ -236,7 +236,7 @@ func withoutUndeclared(ctx context.Context, l *branch.Ledger, next branch.Next, 
 		switch {
 		case errors.Is(err, execution.ErrUndeclared):
 			fault = nil
-			refused = append(refused, inbox.Settled{Receipt: a.Receipt, Refusal: err.Error()})
+			refused = append(refused, inbox.Outcome{Receipt: a.Receipt, Refusal: err.Error()})
 		case err != nil:
 			return nil, nil, err
 		default:
@@ -289,7 +289,7 @@ func (t tip) orderSpans(w store.Writer, signer branch.Signer, spans []branch.Spa
 
 // admit stores the accepted batches that may enter the next block, and returns the spans of their undecided
 // transactions. It returns the outcomes of the other batches.
-func (t tip) admit(ctx context.Context, w store.Writer, open []*branch.Accepted, now uint64) (spans []branch.Span, settled []inbox.Settled, err error) {
+func (t tip) admit(ctx context.Context, w store.Writer, open []*branch.AcceptedBatch, now uint64) (spans []branch.Span, settled []inbox.Outcome, err error) {
 	l, b, head := t.ledger, t.branch, t.head
 	var re *branch.Rehearsal
 	if b.Name != "" {
@@ -300,7 +300,7 @@ func (t tip) admit(ctx context.Context, w store.Writer, open []*branch.Accepted,
 	}
 	for _, a := range open {
 		if re == nil || a.Receipt.Branch != b.ID {
-			settled = append(settled, inbox.Settled{Receipt: a.Receipt, Refusal: errBranchGone.Error()})
+			settled = append(settled, inbox.Outcome{Receipt: a.Receipt, Refusal: errBranchGone.Error()})
 			continue
 		}
 		order := uint64(0)
@@ -312,7 +312,7 @@ func (t tip) admit(ctx context.Context, w store.Writer, open []*branch.Accepted,
 			}
 		}
 		if errors.Is(err, branch.ErrInvalid) || errors.Is(err, plumbing.ErrNotPermitted) || errors.Is(err, plumbing.ErrProtected) {
-			settled = append(settled, inbox.Settled{Receipt: a.Receipt, Refusal: err.Error()})
+			settled = append(settled, inbox.Outcome{Receipt: a.Receipt, Refusal: err.Error()})
 			continue
 		}
 		if err != nil {

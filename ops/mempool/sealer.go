@@ -32,7 +32,7 @@ const (
 
 // RunSealer makes blocks of accepted batches until ctx ends, and once more then. It begins with batches
 // that an earlier process has left. While it runs, callers who wait for a block do not make one themselves.
-func KeepSealing(ctx context.Context, r *plumbing.Repository, policy SealPolicy) error {
+func RunSealer(ctx context.Context, r *plumbing.Repository, policy SealPolicy) error {
 	if policy.Interval <= 0 {
 		policy.Interval = defaultSealInterval
 	}
@@ -110,7 +110,7 @@ func (p *Pool) HasSealer() bool {
 }
 
 // notifyAccepted wakes the loops that seal and relay new batches.
-func (p *Pool) notifyAccepted(name ref.Name, batches []*branch.Accepted) {
+func (p *Pool) notifyAccepted(name ref.Name, batches []*branch.AcceptedBatch) {
 	p.mu.Lock()
 	p.unsealed += len(batches)
 	if p.relaying {

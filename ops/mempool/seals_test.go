@@ -25,7 +25,7 @@ func TestSealsOfAGroup(t *testing.T) {
 				if i == bad {
 					seal[0] ^= 1
 				}
-				group = append(group, &request{Accepted: &branch.Accepted{Batch: batch, Seal: seal}})
+				group = append(group, &request{AcceptedBatch: &branch.AcceptedBatch{Batch: batch, Seal: seal}})
 			}
 			must.Do(t, checkSeals(t.Context(), keys, 2, group))
 			for i, req := range group {

@@ -91,7 +91,7 @@ func (e *LineError) Unwrap() error { return e.Err }
 
 // SignLines makes a signed batch of operations, one on each line. out has the counts, and no status yet. It
 // also comes with an error that wraps ErrNothing.
-func SignLines(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, on Ground, in io.Reader, req SubmitRequest) (s Submission, out SubmittedLines, err error) {
+func SignLines(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, on BaseState, in io.Reader, req SubmitRequest) (s Submission, out SubmittedLines, err error) {
 	if req.Signed != nil {
 		return *req.Signed, out, nil
 	}
@@ -155,29 +155,29 @@ func (w *lineWriter) sign(ctx context.Context, by branch.Signer, req SubmitReque
 type lineWriter struct {
 	ledger     *branch.Ledger
 	overlay    *branch.Overlay
-	pending    *branch.Pending
+	pending    *branch.PendingBatch
 	scratch    *store.Scratch
 	state      state.Tree // beneath the overlay
 	schemas    *query.Schemas
 	author     *table.Author
-	normalizer *edit.Speller
-	counter    *edit.Counter
+	normalizer *edit.Normalizer
+	counter    *edit.CounterWriter
 	calls      edit.CallWriter
 	sizeBytes  int
 	unchanged  uint64
 }
 
 // newLineWriter returns a writer on a base state, which has written the transactions of a request.
-func newLineWriter(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, on Ground, req SubmitRequest) (*lineWriter, error) {
+func newLineWriter(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, on BaseState, req SubmitRequest) (*lineWriter, error) {
 	scratch, err := store.NewScratch(ctx, l.Objects)
 	if err != nil {
 		return nil, err
 	}
-	p := branch.NewPending(on.Mark)
+	p := branch.NewPendingBatch(on.Mark)
 	l.SetTime(p, r.Now())
 
 	tree := l.State(on.Head)
-	overlay := branch.NewOverlay(ctx, l.Runtime, tree).Over(on.Changes).In(p.Next(on.Head))
+	overlay := branch.NewOverlay(ctx, l.Runtime, tree).WithRows(on.Changes).WithBlock(p.Next(on.Head))
 	w := &lineWriter{
 		ledger: l, overlay: overlay, pending: p, scratch: scratch, state: tree, author: table.NewAuthor(p.Open).Follow(l.Edition),
 		calls: edit.CallWriter{Ctx: ctx, Repo: r, Ledger: l, Overlay: overlay, Pending: p, As: req.As},
@@ -195,8 +195,8 @@ func newLineWriter(ctx context.Context, r *plumbing.Repository, l *branch.Ledger
 // dropCaches drops what the writer has cached about tables.
 func (w *lineWriter) dropCaches(ctx context.Context) {
 	w.schemas = query.NewSchemas(ctx, w.overlay)
-	w.normalizer = edit.NewSpeller(ctx, w.ledger.Edition, w.state, w.overlay)
-	w.counter = edit.NewCounter(ctx, w.normalizer, w.state)
+	w.normalizer = edit.NewNormalizer(ctx, w.ledger.Edition, w.state, w.overlay)
+	w.counter = edit.NewCounterWriter(ctx, w.normalizer, w.state)
 }
 
 // writeAll writes lines up to the first that cannot be applied, which is a LineError.
@@ -217,7 +217,7 @@ func (w *lineWriter) write(specs []table.Spec) error {
 		}
 		return w.closeChunk(w.pending.Open.SizeBytes() - before)
 	}
-	before, specs, err := w.normalizer.Spell(specs)
+	before, specs, err := w.normalizer.Normalize(specs)
 	if err != nil {
 		return err
 	}
@@ -238,10 +238,10 @@ func (w *lineWriter) add(specs []table.Spec) (changed bool, err error) {
 	p := w.pending
 	payload, err := w.author.AppendPayload(nil, w.overlay, specs)
 	if errors.Is(err, table.ErrRowTooLarge) {
-		return false, fmt.Errorf("%w in a submission; aergo apply, aergo commit and aergo push take longer values", edit.NameRow(specs, err))
+		return false, fmt.Errorf("%w in a submission; aergo apply, aergo commit and aergo push take longer values", edit.WithRowName(specs, err))
 	}
 	if err != nil {
-		return false, edit.RefusalOf(err)
+		return false, edit.WrapRefusal(err)
 	}
 	tx := object.Transaction{Payload: payload}
 	changed, excluded, err := w.overlay.Try(&tx, w.ledger.Runtime.Prepare(p.Open.Names()))

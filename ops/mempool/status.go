@@ -18,9 +18,9 @@ import (
 
 // Undecided returns the batches of which no block up to a head has decided all transactions. It returns each
 // batch once, even if its author has submitted it to several nodes.
-func Undecided(ctx context.Context, l *branch.Ledger, head branch.Block, all []*branch.Accepted) ([]*branch.Accepted, error) {
+func Undecided(ctx context.Context, l *branch.Ledger, head branch.Block, all []*branch.AcceptedBatch) ([]*branch.AcceptedBatch, error) {
 	seen := make(map[object.Hash]bool, len(all))
-	var once []*branch.Accepted
+	var once []*branch.AcceptedBatch
 	var batches []branch.Batch
 	for _, a := range all {
 		if !seen[a.Batch.ID] {
@@ -28,7 +28,7 @@ func Undecided(ctx context.Context, l *branch.Ledger, head branch.Block, all []*
 			once, batches = append(once, a), append(batches, a.Batch)
 		}
 	}
-	runs, err := l.AccountAt(head).RunsOf(ctx, batches, l.Workers.Workers())
+	runs, err := l.CachedVerdicts(head).RunsOf(ctx, batches, l.Workers.Workers())
 	if err != nil {
 		return nil, err
 	}
@@ -44,29 +44,29 @@ func Undecided(ctx context.Context, l *branch.Ledger, head branch.Block, all []*
 // FindDecision returns the outcome of a batch that a head or a block before it has decided, with the newest
 // block that has decided a part of it. If a receipt is given, verdicts are only returned if they differ from
 // it.
-func FindDecision(ctx context.Context, l *branch.Ledger, head branch.Block, batch branch.Batch, receipt *branch.PoolReceipt) (inbox.Settled, error) {
-	runs, err := l.Account(head).Runs(ctx, batch.Mark.Height, batch.ID)
+func FindDecision(ctx context.Context, l *branch.Ledger, head branch.Block, batch branch.Batch, receipt *branch.PoolReceipt) (inbox.Outcome, error) {
+	runs, err := l.Verdicts(head).Runs(ctx, batch.Mark.Height, batch.ID)
 	if err != nil {
-		return inbox.Settled{}, err
+		return inbox.Outcome{}, err
 	}
 	at := head
 	for !at.Parent.IsZero() {
 		parent, err := l.Block(ctx, at.Parent)
 		if err != nil {
-			return inbox.Settled{}, err
+			return inbox.Outcome{}, err
 		}
-		before, err := l.Account(parent).Runs(ctx, batch.Mark.Height, batch.ID)
+		before, err := l.Verdicts(parent).Runs(ctx, batch.Mark.Height, batch.ID)
 		if err != nil {
-			return inbox.Settled{}, err
+			return inbox.Outcome{}, err
 		}
 		if !slices.Equal(before, runs) {
 			break
 		}
 		at = parent
 	}
-	s := inbox.Settled{Block: at.ID, Height: at.Height, Runs: runs}
+	s := inbox.Outcome{Block: at.ID, Height: at.Height, Runs: runs}
 	if s.Excluded, err = exclusionsFrom(ctx, l, at, batch.ID, runs); err != nil {
-		return inbox.Settled{}, err
+		return inbox.Outcome{}, err
 	}
 	if receipt == nil {
 		return s, nil
@@ -118,7 +118,7 @@ func exclusionsFrom(ctx context.Context, l *branch.Ledger, at branch.Block, batc
 // knows the batch. The batch itself is nil if it is not stored here.
 func (t tip) status(ctx context.Context, c *inbox.Contents, id object.Hash, batch *branch.Batch) (Submitted, error) {
 	out := Submitted{Branch: t.branch.Name, Batch: id}
-	var settled *inbox.Settled
+	var settled *inbox.Outcome
 	for _, a := range c.Open {
 		if a.Batch.ID == id {
 			out.State, out.Receipt = SubmissionAccepted, &a.Receipt
@@ -154,7 +154,7 @@ func (t tip) status(ctx context.Context, c *inbox.Contents, id object.Hash, batc
 
 // decisionOn returns the outcome of a decided batch: the recorded one if its block is an ancestor of the
 // head, and else that of FindDecision.
-func decisionOn(ctx context.Context, l *branch.Ledger, head branch.Block, batch branch.Batch, receipt *branch.PoolReceipt, recorded *inbox.Settled) (inbox.Settled, error) {
+func decisionOn(ctx context.Context, l *branch.Ledger, head branch.Block, batch branch.Batch, receipt *branch.PoolReceipt, recorded *inbox.Outcome) (inbox.Outcome, error) {
 	if recorded != nil && !recorded.Block.IsZero() && recorded.Height <= head.Height {
 		at, err := l.AtHeight(ctx, head, recorded.Height)
 		if err != nil || at.ID == recorded.Block {

@@ -48,7 +48,7 @@ func (s *Submission) SizeBytes() int {
 }
 
 // submissionOf returns an accepted batch as it was submitted.
-func submissionOf(to ref.Name, a *branch.Accepted) Submission {
+func submissionOf(to ref.Name, a *branch.AcceptedBatch) Submission {
 	return Submission{Branch: to, Batch: a.Record, Seal: a.Seal[:], Chunks: a.Data}
 }
 
@@ -165,7 +165,7 @@ func Submit(ctx context.Context, r *plumbing.Repository, s Submission) (Submitte
 
 // readSubmission decodes a submission to a branch, and checks what ReadBatch does. The signature is checked
 // with those of others, in checkSeals, unless more than the batch depends on it.
-func readSubmission(ctx context.Context, r *plumbing.Repository, s Submission) (*branch.Accepted, error) {
+func readSubmission(ctx context.Context, r *plumbing.Repository, s Submission) (*branch.AcceptedBatch, error) {
 	defer pipeline.Of(r).Begin(pipeline.Decode)()
 
 	if err := s.Branch.Check(); err != nil {
@@ -180,7 +180,7 @@ func readSubmission(ctx context.Context, r *plumbing.Repository, s Submission) (
 
 // ReadBatch decodes a submission, which may be a change of the Directory. It checks size, lineage and
 // signature, but not whether the batch may enter a block.
-func ReadBatch(ctx context.Context, r *plumbing.Repository, s Submission) (*branch.Accepted, error) {
+func ReadBatch(ctx context.Context, r *plumbing.Repository, s Submission) (*branch.AcceptedBatch, error) {
 	a, l, err := readUnverified(ctx, r, s)
 	if err == nil {
 		err = checkSeal(l.Keys, a)
@@ -189,7 +189,7 @@ func ReadBatch(ctx context.Context, r *plumbing.Repository, s Submission) (*bran
 }
 
 // checkSeal checks the signature of a batch.
-func checkSeal(keys *key.Cache, a *branch.Accepted) error {
+func checkSeal(keys *key.Cache, a *branch.AcceptedBatch) error {
 	if err := keys.Verify(key.Public(a.Batch.Author.Key), key.DomainBatch, a.Batch.Lineage, a.Batch.ID, a.Seal); err != nil {
 		return fmt.Errorf("batch %s: %w: %w", a.Batch.ID.Short(), branch.FaultBatchSeal, err)
 	}
@@ -209,17 +209,17 @@ func checkSeals(ctx context.Context, keys *key.Cache, workers int, group []*requ
 		}
 	}
 	for _, req := range group {
-		req.err = checkSeal(keys, req.Accepted)
+		req.err = checkSeal(keys, req.AcceptedBatch)
 	}
 	return nil
 }
 
 // readUnverified is ReadBatch, but for the signature.
-func readUnverified(ctx context.Context, r *plumbing.Repository, s Submission) (*branch.Accepted, *branch.Ledger, error) {
+func readUnverified(ctx context.Context, r *plumbing.Repository, s Submission) (*branch.AcceptedBatch, *branch.Ledger, error) {
 	if size := s.SizeBytes(); size > MaxSubmissionBytes {
 		return nil, nil, fmt.Errorf("%d bytes: %w: at most %d", size, plumbing.ErrTooLarge, MaxSubmissionBytes)
 	}
-	a, err := branch.ReadAccepted(s.Batch, s.Seal, s.Chunks)
+	a, err := branch.ReadAcceptedBatch(s.Batch, s.Seal, s.Chunks)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -242,7 +242,7 @@ func readUnverified(ctx context.Context, r *plumbing.Repository, s Submission) (
 
 // checkStored refuses a batch that names long values, which nothing would bring, or says so and names
 // nothing.
-func checkStored(a *branch.Accepted) error {
+func checkStored(a *branch.AcceptedBatch) error {
 	if !a.Batch.NamesValues() {
 		return nil
 	}
@@ -257,12 +257,12 @@ func checkStored(a *branch.Accepted) error {
 
 // checkFiles refuses a batch that names files whose contents are not here, and sends the contents to other
 // delegates.
-func checkFiles(ctx context.Context, r *plumbing.Repository, a *branch.Accepted) error {
+func checkFiles(ctx context.Context, r *plumbing.Repository, a *branch.AcceptedBatch) error {
 	files, err := FilesOf(a.Batch.Batch, a.Data)
 	if err != nil {
 		return err
 	}
-	absent, err := blobstore.Absent(r, files)
+	absent, err := blobstore.FindAbsent(r, files)
 	if err != nil {
 		return err
 	}
@@ -292,8 +292,8 @@ func FilesOf(b *object.Batch, chunks [][]byte) (blobstore.Set, error) {
 
 // checkQuota refuses a batch that would exceed the repository's quota, unless it has been taken before: a
 // client that repeats a submission must not be told that it was refused.
-func checkQuota(ctx context.Context, r *plumbing.Repository, s Submission, a *branch.Accepted) error {
-	full := r.Room(int64(s.SizeBytes()))
+func checkQuota(ctx context.Context, r *plumbing.Repository, s Submission, a *branch.AcceptedBatch) error {
+	full := r.CheckQuota(int64(s.SizeBytes()))
 	if full == nil {
 		return nil
 	}

@@ -52,9 +52,9 @@ type RefEdit[T any] struct{ Old, New T }
 type PoolEdit struct {
 	Branch   ref.Name
 	From     journal.Contents
-	Pending  *branch.Pending // the new pool; nil to empty it
-	Sealed   *journal.Sealed // set if a commit empties the pool
-	position *wal.Place      // the earlier journal position that an undo restores
+	Pending  *branch.PendingBatch // the new pool; nil to empty it
+	Sealed   *journal.Commit      // set if a commit empties the pool
+	position *wal.Position        // the earlier journal position that an undo restores
 }
 
 // Update takes the repository lock, calls fn to prepare a change, and applies it. The change is recorded in
@@ -113,7 +113,7 @@ func (c *Change) Begin(ctx context.Context) (*branch.Ledger, store.Writer, error
 	if err != nil {
 		return nil, nil, err
 	}
-	if c.Repo.Lacking() != nil {
+	if c.Repo.Partial() != nil {
 		w = partialWriter{w, partialReader{w, c.Repo}}
 	}
 	c.Ledger = l
@@ -124,7 +124,7 @@ func (c *Change) Begin(ctx context.Context) (*branch.Ledger, store.Writer, error
 // OnCurrentBranch calls Begin for a change that adds a block to the checked-out branch. It returns that
 // branch and its head block.
 func (c *Change) OnCurrentBranch(ctx context.Context) (ref.Branch, branch.Block, error) {
-	if err := c.Repo.MayExecute(); err != nil {
+	if err := c.Repo.CheckCanExecute(); err != nil {
 		return ref.Branch{}, branch.Block{}, err
 	}
 	b, err := c.Repo.CurrentBranch(ctx)
@@ -176,7 +176,7 @@ func (c *Change) MovePending(from ref.Name, contents journal.Contents, to ref.Na
 	if err != nil {
 		return err
 	}
-	stale.Sealed = &journal.Sealed{}
+	stale.Sealed = &journal.Commit{}
 	c.Pools = append(c.Pools, PoolEdit{Branch: to, From: stale, Pending: contents.Pending}, PoolEdit{Branch: from, From: contents})
 	return nil
 }
@@ -363,13 +363,13 @@ func (c *Change) applyPools(entry *oplog.Entry, sealed bool) error {
 	return nil
 }
 
-func (c *Change) applyPool(p *PoolEdit) (wal.Place, error) {
+func (c *Change) applyPool(p *PoolEdit) (wal.Position, error) {
 	j := c.Repo.PendingJournal(p.Branch)
 	switch {
 	case p.position != nil:
-		return j.Return(*p.position)
+		return j.Restore(*p.position)
 	case p.Pending == nil:
-		return j.Return(wal.Place{})
+		return j.Restore(wal.Position{})
 	}
 	return j.Update(p.From, p.Pending)
 }

@@ -31,7 +31,7 @@ const (
 // ReadConsistent calls read, and repeats it until the refs, pools and configuration that it has read belong
 // to one point in time. Each call of read must replace the results of the previous call. After
 // Limits.Patience, it accepts the last read even if an operation overlapped it.
-func (r *Repository) Steady(ctx context.Context, read func() error) error {
+func (r *Repository) ReadConsistent(ctx context.Context, read func() error) error {
 	if r.Lower != nil { // an overlay has a single user
 		return read()
 	}
@@ -106,7 +106,7 @@ func (r *Repository) waitOrRecover(ctx context.Context, notify func(holder strin
 	switch {
 	case err == nil:
 		defer unlock()
-		r.ErasedMeanwhile(ctx)
+		r.RefreshErasures(ctx)
 		return r.Recover(ctx)
 	case waiting.Err() != nil && ctx.Err() == nil:
 		return nil

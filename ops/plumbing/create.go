@@ -24,7 +24,7 @@ func Init(ctx context.Context, fs billy.Filesystem, opts Options) (*Repository, 
 const DefaultBranch ref.Name = "master"
 
 // An Initializer writes the initial contents of a repository: an empty ledger, a clone or a replica.
-type Creation interface {
+type Initializer interface {
 	// Genesis writes the first block of the Directory.
 	Genesis(ctx context.Context, r *Repository, w store.Writer, owner branch.Signer) (branch.Block, error)
 	// Fill writes the other objects, commits w, and sets the refs.
@@ -35,7 +35,7 @@ type Creation interface {
 
 // Create creates a repository in fs. It writes the configuration last, so an interrupted Create leaves no
 // repository.
-func Create(ctx context.Context, fs billy.Filesystem, opts Options, initializer Creation) (_ *Repository, err error) {
+func Create(ctx context.Context, fs billy.Filesystem, opts Options, initializer Initializer) (_ *Repository, err error) {
 	if err := CheckUnused(fs); err != nil {
 		return nil, err
 	}
@@ -59,7 +59,7 @@ func Create(ctx context.Context, fs billy.Filesystem, opts Options, initializer 
 	return r, nil
 }
 
-func (r *Repository) create(ctx context.Context, initializer Creation) error {
+func (r *Repository) create(ctx context.Context, initializer Initializer) error {
 	if err := CheckUnused(r.FS); err != nil { // again, now under the lock
 		return err
 	}

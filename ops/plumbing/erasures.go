@@ -69,13 +69,13 @@ func (r *Repository) erasureTags(ctx context.Context) (records []object.Hash, er
 
 // ReadErasures returns the erasures of r in the order in which they apply. It skips unreadable erasures,
 // which fsck reports.
-func ReadErasures(ctx context.Context, r *Repository) ([]erasure.Signed, error) {
+func ReadErasures(ctx context.Context, r *Repository) ([]erasure.SignedRecord, error) {
 	records, err := r.erasureTags(ctx)
 	if err != nil || len(records) == 0 {
 		return nil, err
 	}
 
-	var all []erasure.Signed
+	var all []erasure.SignedRecord
 	for _, id := range records {
 		if e, err := ReadErasure(ctx, r.Store, id); err == nil && e.Record != nil {
 			all = append(all, e)
@@ -86,7 +86,7 @@ func ReadErasures(ctx context.Context, r *Repository) ([]erasure.Signed, error) 
 }
 
 // RefreshErasures reloads the erasures if another process has added one, and reports whether it did so.
-func (r *Repository) ErasedMeanwhile(ctx context.Context) bool {
+func (r *Repository) RefreshErasures(ctx context.Context) bool {
 	r.storeMu.Lock()
 	opened := r.Store != nil
 	r.storeMu.Unlock()
@@ -96,7 +96,7 @@ func (r *Repository) ErasedMeanwhile(ctx context.Context) bool {
 
 	records, _ := r.erasureTags(ctx)
 	for _, id := range records {
-		if !r.Erasures().Holds(id) {
+		if !r.Erasures().Contains(id) {
 			e, err := ReadErasure(ctx, r.Store, id)
 			return err == nil && e.Record != nil && r.LoadErasures(ctx) == nil
 		}
@@ -105,17 +105,17 @@ func (r *Repository) ErasedMeanwhile(ctx context.Context) bool {
 }
 
 // ReadErasure reads a tag object. The result's Record is nil if the tag is not an erasure.
-func ReadErasure(ctx context.Context, objects object.Getter, id object.Hash) (erasure.Signed, error) {
+func ReadErasure(ctx context.Context, objects object.Getter, id object.Hash) (erasure.SignedRecord, error) {
 	data, err := objects.Get(ctx, id)
 	if err != nil {
-		return erasure.Signed{}, err
+		return erasure.SignedRecord{}, err
 	}
 	t, err := object.DecodeTag(data)
 	if err != nil {
-		return erasure.Signed{}, err
+		return erasure.SignedRecord{}, err
 	}
 	e, err := erasure.Of(t)
-	return erasure.Signed{ID: id, Tag: t, Record: e}, err
+	return erasure.SignedRecord{ID: id, Tag: t, Record: e}, err
 }
 
 // checkErasureTags fails with ErrErasure if the change deletes an erasure tag.
@@ -127,7 +127,7 @@ func (c *Change) checkErasureTags() error {
 		if _, err := c.Repo.Chain(); err != nil { // opening the store loads the erasures
 			return err
 		}
-		if c.Repo.Erasures().Holds(e.Old.Object) {
+		if c.Repo.Erasures().Contains(e.Old.Object) {
 			return fmt.Errorf("tag %s: %w", e.Old.Name, ErrErasure)
 		}
 	}

@@ -31,7 +31,7 @@ var (
 )
 
 // WithGrantHint adds a hint on how to grant the permission to err, which should wrap ErrNotPermitted.
-func Ungranted(permission string, err error) error {
+func WithGrantHint(permission string, err error) error {
 	return hint.With(err, "an administrator gives the permission: aergo directory grant NAME "+permission)
 }
 

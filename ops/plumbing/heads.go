@@ -39,7 +39,7 @@ func (r *Repository) Tip(ctx context.Context, l *branch.Ledger, b ref.Branch) (b
 
 // SetAcceptedHeads moves the branches of NetworkRemote. It bypasses the operation log, and a crash may leave
 // the old heads: a node sets them again when it starts, and they are never undone.
-func (r *Repository) ShowAccepted(ctx context.Context, edits []RefEdit[ref.RemoteBranch]) error {
+func (r *Repository) SetAcceptedHeads(ctx context.Context, edits []RefEdit[ref.RemoteBranch]) error {
 	if len(edits) == 0 {
 		return nil
 	}
@@ -48,7 +48,7 @@ func (r *Repository) ShowAccepted(ctx context.Context, edits []RefEdit[ref.Remot
 		return err
 	}
 	defer unlock()
-	return r.Together(ctx, func() error {
+	return r.Atomically(ctx, func() error {
 		for _, e := range edits {
 			if err := applyRefEdit(ctx, e, r.Refs.ShowRemoteBranch, r.Refs.DeleteRemoteBranch); err != nil {
 				return err
@@ -61,7 +61,7 @@ func (r *Repository) ShowAccepted(ctx context.Context, edits []RefEdit[ref.Remot
 // CurrentBranch returns the branch that is checked out.
 func (r *Repository) CurrentBranch(ctx context.Context) (ref.Branch, error) {
 	var b ref.Branch
-	err := r.Steady(ctx, func() error {
+	err := r.ReadConsistent(ctx, func() error {
 		h, err := r.Refs.Head(ctx)
 		switch {
 		case err != nil:
@@ -95,7 +95,7 @@ func (r *Repository) PreviousHead(ctx context.Context) (ref.Name, error) {
 // CheckedOut returns the block that HEAD points to.
 func (r *Repository) CheckedOut(ctx context.Context) (object.Hash, error) {
 	var at object.Hash
-	err := r.Steady(ctx, func() error {
+	err := r.ReadConsistent(ctx, func() error {
 		h, err := r.Refs.Head(ctx)
 		if err == nil {
 			at, err = r.headOf(ctx, h)
@@ -130,17 +130,17 @@ func (r *Repository) BranchHeads(ctx context.Context) (heads []object.Hash, err 
 }
 
 // CheckoutState is a consistent snapshot of HEAD, its branch and the branch's pending transactions.
-type Present struct {
+type CheckoutState struct {
 	Head    ref.Head
-	Branch  ref.Branch      // zero if a tag is checked out
-	Pending *branch.Pending // nil if no transactions are pending
+	Branch  ref.Branch           // zero if a tag is checked out
+	Pending *branch.PendingBatch // nil if no transactions are pending
 }
 
 // CheckoutState returns a snapshot of the current checkout.
-func (r *Repository) Present(ctx context.Context) (Present, error) {
-	var p Present
-	err := r.Steady(ctx, func() (err error) {
-		p = Present{}
+func (r *Repository) CheckoutState(ctx context.Context) (CheckoutState, error) {
+	var p CheckoutState
+	err := r.ReadConsistent(ctx, func() (err error) {
+		p = CheckoutState{}
 		p.Head, err = r.Refs.Head(ctx)
 		if err != nil || p.Head.Tag != "" {
 			return err

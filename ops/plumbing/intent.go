@@ -112,7 +112,7 @@ func (r *Repository) undoIntent(ctx context.Context, entry *oplog.Entry) error {
 	ctx = context.WithoutCancel(ctx)
 	var errs []error
 	for _, ch := range entry.Refs {
-		if err := r.SetRecorded(ctx, ch); err != nil {
+		if err := r.RestoreRef(ctx, ch); err != nil {
 			errs = append(errs, fmt.Errorf("%s: %w", ch.Name, err))
 		}
 	}
@@ -126,7 +126,7 @@ func (r *Repository) undoIntent(ctx context.Context, entry *oplog.Entry) error {
 
 // RestoreRef sets a ref, or the configuration, to ch.Before, regardless of its current value. The caller must
 // hold the lock.
-func (r *Repository) SetRecorded(ctx context.Context, ch oplog.Change) error {
+func (r *Repository) RestoreRef(ctx context.Context, ch oplog.Change) error {
 	refs := r.Refs
 	switch kind, _, _ := strings.Cut(ch.Name, "/"); kind {
 	case "branches":
@@ -170,7 +170,7 @@ func restore[T comparable](ctx context.Context, ch oplog.Change,
 }
 
 func (r *Repository) restorePool(ch oplog.Change) error {
-	before, _, err := decodeChange[wal.Place](ch)
+	before, _, err := decodeChange[wal.Position](ch)
 	if err != nil {
 		return err
 	}
@@ -182,6 +182,6 @@ func (r *Repository) restorePool(ch oplog.Change) error {
 	if err == nil && now.Place == before {
 		return nil
 	}
-	_, err = r.PendingJournal(name).Return(before)
+	_, err = r.PendingJournal(name).Restore(before)
 	return err
 }

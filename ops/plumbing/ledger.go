@@ -197,7 +197,7 @@ func (r *Repository) Sealer(ctx context.Context, l *branch.Ledger) (branch.Signe
 // Delegate loads the key that may seal any block, including blocks of the Directory: the owner's key or, in a
 // network, a candidate's.
 func (r *Repository) Delegate(ctx context.Context, l *branch.Ledger) (branch.Signer, error) {
-	if err := r.MayExecute(); err != nil {
+	if err := r.CheckCanExecute(); err != nil {
 		return branch.Signer{}, err
 	}
 	r.storeMu.Lock()

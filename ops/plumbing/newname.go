@@ -38,7 +38,7 @@ func (r *Repository) CheckNewName(ctx context.Context, name ref.Name) error {
 		}
 	}
 	l, err := r.Ledger(ctx)
-	if err == nil && !KnowsSlashes(l) {
+	if err == nil && !SupportsSlashes(l) {
 		err = &ref.NameError{
 			Name: string(name),
 			Rule: "must not contain '/': some delegates of this network run a version that does not know such names",
@@ -49,4 +49,4 @@ func (r *Repository) CheckNewName(ctx context.Context, name ref.Name) error {
 
 // SupportsSlashes reports whether every node that runs the repository supports ref names with a slash. It
 // infers the delegates' version from the network's edition.
-func KnowsSlashes(l *branch.Ledger) bool { return editions.Of(l.Directory.Edition()).SlashInNames }
+func SupportsSlashes(l *branch.Ledger) bool { return editions.Of(l.Directory.Edition()).SlashInNames }

@@ -104,7 +104,7 @@ func (p *Partial) BoundarySet() map[object.Hash]bool {
 
 // Boundary returns the blocks at which history walks must stop, or nil if the clone is not shallow.
 func (r *Repository) Boundary() map[object.Hash]bool {
-	if boundary := r.Lacking().BoundarySet(); len(boundary) > 0 {
+	if boundary := r.Partial().BoundarySet(); len(boundary) > 0 {
 		return boundary
 	}
 	return nil
@@ -128,15 +128,15 @@ func (p *Partial) With(boundary map[object.Hash]bool) (*Partial, error) {
 
 // Partial returns the restrictions of a partial clone, or nil for a complete repository. The caller must not
 // modify the result.
-func (r *Repository) Lacking() *Partial { return r.config.Load().Partial }
+func (r *Repository) Partial() *Partial { return r.config.Load().Partial }
 
 // IsFiltered reports whether the repository is a filtered clone.
-func (r *Repository) IsFiltered() bool { return r.Lacking().Rows() != nil }
+func (r *Repository) IsFiltered() bool { return r.Partial().Rows() != nil }
 
 // CheckCanExecute fails with ErrFiltered in a filtered clone.
-func (r *Repository) MayExecute() error {
+func (r *Repository) CheckCanExecute() error {
 	if r.IsFiltered() {
-		return fmt.Errorf("%w: it has %s only", ErrFiltered, tableList(r.Lacking().Tables))
+		return fmt.Errorf("%w: it has %s only", ErrFiltered, tableList(r.Partial().Tables))
 	}
 	return nil
 }
@@ -149,8 +149,8 @@ func tableList(names []string) string {
 }
 
 // CheckCanRead fails with ErrOtherTable if the table is excluded by the clone's filter.
-func (r *Repository) MayRead(tableName string) error {
-	p := r.Lacking()
+func (r *Repository) CheckCanRead(tableName string) error {
+	p := r.Partial()
 	if p.Rows() == nil || slices.Contains(p.Tables, tableName) {
 		return nil
 	}
@@ -173,7 +173,7 @@ type partialReader struct {
 // Get implements store.Reader.
 func (p partialReader) Get(ctx context.Context, h object.Hash) ([]byte, error) {
 	data, err := p.Reader.Get(ctx, h)
-	if errors.Is(err, store.ErrNotFound) && p.repo.ErasedMeanwhile(ctx) {
+	if errors.Is(err, store.ErrNotFound) && p.repo.RefreshErasures(ctx) {
 		data, err = p.Reader.Get(ctx, h)
 	}
 	return data, p.explain(h, err)
@@ -197,7 +197,7 @@ func (p partialReader) explain(h object.Hash, err error) error {
 	if !errors.Is(err, store.ErrNotFound) {
 		return err
 	}
-	switch lacks := p.repo.Lacking(); {
+	switch lacks := p.repo.Partial(); {
 	case lacks == nil:
 		return err
 	case len(lacks.Tables) > 0:
@@ -247,7 +247,7 @@ func BeyondError(b branch.Block) error {
 
 // SetBoundary replaces the boundary of a shallow clone as part of the change.
 func (c *Change) SetBoundary(boundary map[object.Hash]bool) error {
-	if maps.Equal(boundary, c.Repo.Lacking().BoundarySet()) {
+	if maps.Equal(boundary, c.Repo.Partial().BoundarySet()) {
 		return nil
 	}
 	next, err := c.Repo.FreshConfig()

@@ -40,7 +40,7 @@ func (r *Repository) LoadPending(ctx context.Context, b ref.Branch) (journal.Con
 }
 
 // PendingIn returns the pending transactions in c, or nil if there are none.
-func PendingIn(c journal.Contents) *branch.Pending {
+func PendingIn(c journal.Contents) *branch.PendingBatch {
 	if c.Pending == nil || c.Sealed != nil || c.Pending.Count() == 0 {
 		return nil
 	}
@@ -48,15 +48,15 @@ func PendingIn(c journal.Contents) *branch.Pending {
 }
 
 // PendingOrNew returns the pending transactions in c, or an empty list based on head.
-func PendingOrNew(c journal.Contents, head branch.Block) *branch.Pending {
+func PendingOrNew(c journal.Contents, head branch.Block) *branch.PendingBatch {
 	if p := PendingIn(c); p != nil {
 		return p
 	}
-	return branch.NewPending(head)
+	return branch.NewPendingBatch(head)
 }
 
 // ClonePending returns a copy of p that can be modified without affecting p.
-func ClonePending(p *branch.Pending) *branch.Pending {
+func ClonePending(p *branch.PendingBatch) *branch.PendingBatch {
 	out := *p
 	out.Closed = slices.Clone(p.Closed)
 	out.Open = p.Open.Clone()

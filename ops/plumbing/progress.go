@@ -18,7 +18,7 @@ type Progress struct {
 
 // CountProgress returns a function that reports one more step of a phase on each call. That function is not
 // safe for concurrent use.
-func (r *Repository) Counting(phase string, total int) (step func()) {
+func (r *Repository) CountProgress(phase string, total int) (step func()) {
 	p := Progress{Phase: phase, Total: uint64(total)}
 	return func() {
 		p.Done++
@@ -58,7 +58,7 @@ type progressCounter struct {
 }
 
 // Run implements branch.Runtime.
-func (c *countingRuntime) Run(tx *object.Transaction, dict any, view execution.View, m *execution.Merging, out *execution.Outcome) error {
+func (c *countingRuntime) Run(tx *object.Transaction, dict any, view execution.View, m *execution.MergeContext, out *execution.Outcome) error {
 	if n := c.done.Add(1); n%progressEvery == 0 {
 		c.emit(n)
 	}

@@ -21,14 +21,14 @@ const ProposalsBranch ref.Name = "aergo.proposals"
 var ErrProtected = problem.New("repo.protected", "is protected")
 
 // ProtectedError returns the error for a change that violates a branch's protection.
-func Protected(rule *directory.Protection) error {
-	return fmt.Errorf("branch %s %w: it moves by proposals alone, with %s", rule.Branch, ErrProtected, approval.Demand(rule))
+func ProtectedError(rule *directory.Protection) error {
+	return fmt.Errorf("branch %s %w: it moves by proposals alone, with %s", rule.Branch, ErrProtected, approval.DescribeRule(rule))
 }
 
 // CheckUnprotected fails if b is protected or is ProposalsBranch, and so accepts no direct changes.
-func MayTake(d *directory.Directory, b ref.Branch) error {
+func CheckUnprotected(d *directory.Directory, b ref.Branch) error {
 	if rule := d.ProtectionOf(b.ID); rule != nil {
-		return Protected(rule)
+		return ProtectedError(rule)
 	}
 	if b.Name == ProposalsBranch {
 		return proposalsBranchError()
@@ -63,7 +63,7 @@ func (c *Change) checkProtections(ctx context.Context, op string) error {
 	if err != nil {
 		return err
 	}
-	judge := l.Judge()
+	judge := l.ProtectionChecker()
 	if c.Writer != nil {
 		judge.Objects = r.Reader(c.Writer)
 	}
@@ -86,13 +86,13 @@ func (c *Change) checkProtections(ctx context.Context, op string) error {
 
 // checkProtectedMove allows a protected branch to advance only by a single block that satisfies its rule in
 // d, the newest Directory.
-func checkProtectedMove(ctx context.Context, judge approval.Judge, d *directory.Directory, e RefEdit[ref.Branch]) error {
+func checkProtectedMove(ctx context.Context, judge approval.Checker, d *directory.Directory, e RefEdit[ref.Branch]) error {
 	rule := d.ProtectionOf(e.Old.ID)
 	if rule == nil || e.Old == e.New {
 		return nil
 	}
 	if e.New.ID != rule.ID {
-		return Protected(rule)
+		return ProtectedError(rule)
 	}
 
 	b, err := judge.Chain.Block(ctx, e.New.Head)
@@ -100,10 +100,10 @@ func checkProtectedMove(ctx context.Context, judge approval.Judge, d *directory.
 		return err
 	}
 	if b.Parent != e.Old.Head || b.Branch != rule.ID || b.Directory != d.ID {
-		return Protected(rule)
+		return ProtectedError(rule)
 	}
-	if err = judge.Block(ctx, b, d); errors.Is(err, branch.ErrInvalid) {
-		return Protected(rule)
+	if err = judge.CheckBlock(ctx, b, d); errors.Is(err, branch.ErrInvalid) {
+		return ProtectedError(rule)
 	}
 	return err
 }
@@ -111,7 +111,7 @@ func checkProtectedMove(ctx context.Context, judge approval.Judge, d *directory.
 // CheckNewRules checks the protection rules that d does not have yet. It fails with directory.ErrBadChange if
 // a rule's branch does not exist, or has moved since the rule was signed: such a branch could never move
 // again.
-func (r *Repository) CheckNewRules(ctx context.Context, judge approval.Judge, d *directory.Directory, rules []*directory.Protection) error {
+func (r *Repository) CheckNewRules(ctx context.Context, judge approval.Checker, d *directory.Directory, rules []*directory.Protection) error {
 	for _, rule := range rules {
 		if rule.Equal(d.ProtectionOf(rule.ID)) {
 			continue
@@ -122,7 +122,7 @@ func (r *Repository) CheckNewRules(ctx context.Context, judge approval.Judge, d 
 			return fmt.Errorf("directory: %w: there is no branch %q to protect", directory.ErrBadChange, rule.Branch)
 		}
 		if err == nil {
-			err = judge.Head(ctx, d, rule, b.ID, b.Head)
+			err = judge.CheckHead(ctx, d, rule, b.ID, b.Head)
 		}
 		if errors.Is(err, branch.ErrInvalid) {
 			return fmt.Errorf("directory: %w: branch %s has moved meanwhile; ask for its rule again", directory.ErrBadChange, rule.Branch)

@@ -151,7 +151,7 @@ func (r *Repository) editPublications(ctx context.Context, plan func(known []pub
 		}
 		return nil
 	}
-	if err := r.Steady(ctx, func() error { return run(!isObjectStore) }); err != nil || !needsLock {
+	if err := r.ReadConsistent(ctx, func() error { return run(!isObjectStore) }); err != nil || !needsLock {
 		return err
 	}
 
@@ -164,7 +164,7 @@ func (r *Repository) editPublications(ctx context.Context, plan func(known []pub
 		return ctx.Err()
 	}
 	defer unlock()
-	_ = r.Together(ctx, func() error {
+	_ = r.Atomically(ctx, func() error {
 		err = run(true)
 		return err
 	})

@@ -12,7 +12,7 @@ var ErrQuota = problem.New("repo.quota", "the quota is used up")
 
 // CheckQuota fails with ErrQuota if the repository may not grow by moreBytes. Passing 0 measures the folder
 // again. An overlay has no quota, since the delegates decide what is stored.
-func (r *Repository) Room(moreBytes int64) error {
+func (r *Repository) CheckQuota(moreBytes int64) error {
 	if room := r.opener.Opts.Room; room != nil && r.Lower == nil {
 		return room(moreBytes)
 	}
@@ -38,10 +38,10 @@ func (c *Change) checkQuota(op string) error {
 	if c.Delegated || !moves && !addsPending {
 		return nil
 	}
-	if err := c.Repo.Room(0); err != nil || !addsPending {
+	if err := c.Repo.CheckQuota(0); err != nil || !addsPending {
 		return err
 	}
-	return c.Repo.Room(c.pendingBytes())
+	return c.Repo.CheckQuota(c.pendingBytes())
 }
 
 // pendingBytes estimates how much the change adds to pools, which are written after the quota check.

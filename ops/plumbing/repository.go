@@ -48,7 +48,7 @@ type shared struct {
 	values sync.Map    // the values of Shared, keyed by type
 
 	keys      *key.Cache
-	executed  branch.Executed // blocks of forks that have been executed
+	executed  branch.ForkCache // blocks of forks that have been executed
 	erased    atomic.Pointer[erasure.Set]
 	abandoned atomic.Uint64               // number of an interrupted operation that cannot be rolled back on a read-only disk
 	nodeCache atomic.Pointer[state.Cache] // tree nodes that consecutive blocks reuse; only in a network
@@ -165,7 +165,7 @@ func Shared[T any](r *Repository, create func(opener *Repository) *T) *T {
 func (r *Repository) Acquire(ctx context.Context) (func(), error) {
 	unlock, err := r.Opts.Lock.Acquire(ctx, r.Opts.Waiting)
 	if err == nil {
-		r.ErasedMeanwhile(ctx)
+		r.RefreshErasures(ctx)
 	}
 	return unlock, err
 }

@@ -17,12 +17,12 @@ import (
 func threeBlocks(t *testing.T) (r *plumbing.Repository, first, second, third object.Hash) {
 	t.Helper()
 	folder, opts := faultfs.New(), repotest.Options(t)
-	door := repotest.Init(t, folder, opts)
-	first = repotest.Put(t, door, "a", "n", 1)
-	_, err := door.CreateBranch(t.Context(), "old", "")
+	api := repotest.Init(t, folder, opts)
+	first = repotest.Put(t, api, "a", "n", 1)
+	_, err := api.CreateBranch(t.Context(), "old", "")
 	must.Do(t, err)
-	second, third = repotest.Put(t, door, "a", "n", 2), repotest.Put(t, door, "a", "n", 3)
-	must.Do(t, door.Close())
+	second, third = repotest.Put(t, api, "a", "n", 2), repotest.Put(t, api, "a", "n", 3)
+	must.Do(t, api.Close())
 
 	r, err = plumbing.Open(folder, plumbing.Options{Keys: opts.Keys, Identity: opts.Identity, Clock: opts.Clock})
 	must.Do(t, err)

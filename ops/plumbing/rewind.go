@@ -367,7 +367,7 @@ func (g *rewindGuard) findBatch(ctx context.Context, except ref.Name, batch bran
 }
 
 func (g *rewindGuard) hasBatch(ctx context.Context, head branch.Block, batch branch.Batch) (bool, error) {
-	runs, err := g.chain.Account(head).Runs(ctx, batch.Mark.Height, batch.ID)
+	runs, err := g.chain.Verdicts(head).Runs(ctx, batch.Mark.Height, batch.ID)
 	if isAbsent(err) { // a partial clone has only the headers of old heads
 		return false, nil
 	}

@@ -16,7 +16,7 @@ import (
 )
 
 // MaxUndoable is the number of recent operations that can still be undone after a garbage collection.
-const Undoable = 1000
+const MaxUndoable = 1000
 
 // findTailReference describes a reference to an object in the unreadable tail of a pack, or returns "" if
 // there is none. The store calls it before truncating a tail: an unreferenced tail is left over from an
@@ -105,7 +105,7 @@ func (r *Repository) findTailInPools(_ context.Context, t *store.Tail) (string, 
 	return "", nil
 }
 
-func poolRefersTo(p *branch.Pending, t *store.Tail) bool {
+func poolRefersTo(p *branch.PendingBatch, t *store.Tail) bool {
 	if t.MayHold(p.Base) || p.Done.Count > 0 && t.MayHold(p.Done.State) {
 		return true
 	}
@@ -132,7 +132,7 @@ func (r *Repository) findTailInLog(ctx context.Context, t *store.Tail) (string, 
 		return IntentFile, nil
 	}
 	holds := t.MayHold // for the newest operation only: the objects of older ones may have been collected
-	left := Undoable
+	left := MaxUndoable
 	for entry, err := range r.Log.List(ctx) {
 		if err != nil {
 			return "", err
@@ -153,7 +153,7 @@ func (r *Repository) findTailInLog(ctx context.Context, t *store.Tail) (string, 
 func entryRefersTo(entry *oplog.Entry, holds func(object.Hash) bool) bool {
 	for _, ch := range entry.Refs {
 		for _, state := range [...]json.RawMessage{ch.Before, ch.After} {
-			named, err := NamedByRef(ch.Name, state)
+			named, err := ObjectsOfRef(ch.Name, state)
 			for _, h := range named.All() {
 				if err == nil && holds(h) {
 					return true
@@ -177,7 +177,7 @@ func (o RefObjects) All() []object.Hash {
 
 // ObjectsOfRef decodes the objects that a branch, tag, remote-tracking branch or the configuration pointed
 // to, given its name and record in the operation log.
-func NamedByRef(name string, state json.RawMessage) (out RefObjects, err error) {
+func ObjectsOfRef(name string, state json.RawMessage) (out RefObjects, err error) {
 	switch kind, _, _ := strings.Cut(name, "/"); kind {
 	case "branches", "tags", "remotes", ConfigFile:
 	default:

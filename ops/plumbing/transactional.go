@@ -48,7 +48,7 @@ func (r *Repository) IsDurableWhenSynced() bool {
 
 // Atomically calls fn and, if the file system supports it, publishes its writes as one change. The caller
 // must hold the lock, and must release it afterwards.
-func (r *Repository) Together(ctx context.Context, fn func() error) error {
+func (r *Repository) Atomically(ctx context.Context, fn func() error) error {
 	return r.atomically(ctx, changeLock, fn)
 }
 

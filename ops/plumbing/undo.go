@@ -174,7 +174,7 @@ func decodeChange[T any](ch oplog.Change) (before, after T, err error) {
 }
 
 func (r *Repository) undoPool(c *Change, ch oplog.Change) error {
-	before, _, err := decodeChange[wal.Place](ch)
+	before, _, err := decodeChange[wal.Position](ch)
 	if err != nil {
 		return err
 	}

@@ -28,17 +28,17 @@ type Vanished struct {
 }
 
 // A VanishedFinder finds missing refs and pools by comparing the operation log with the disk.
-type Vanishing struct {
+type VanishedFinder struct {
 	repo *Repository
 	seen map[string]bool // refs and pools that a newer operation has changed
 }
 
 // NewVanishedFinder returns a VanishedFinder. The caller must pass it the operations newest first.
-func NewVanishing(r *Repository) *Vanishing { return &Vanishing{r, map[string]bool{}} }
+func NewVanishedFinder(r *Repository) *VanishedFinder { return &VanishedFinder{r, map[string]bool{}} }
 
 // Find returns the files that entry was the last to write and that are now missing. In a network it ignores
 // branches and tags, which delegates move without the operation log.
-func (v *Vanishing) See(ctx context.Context, entry oplog.Entry) (gone []Vanished, err error) {
+func (v *VanishedFinder) Find(ctx context.Context, entry oplog.Entry) (gone []Vanished, err error) {
 	for _, c := range entry.Refs {
 		kind, name, _ := strings.Cut(c.Name, "/")
 		if v.seen[c.Name] || kind != "branches" && kind != "tags" || v.repo.Config().Network {
@@ -65,7 +65,7 @@ func (v *Vanishing) See(ctx context.Context, entry oplog.Entry) (gone []Vanished
 			continue
 		}
 		v.seen["pool of "+c.Name] = true
-		var left wal.Place
+		var left wal.Position
 		name, err := ref.ParseName(c.Name)
 		if err != nil || len(c.After) == 0 || json.Unmarshal(c.After, &left) != nil || left.File == 0 {
 			continue
@@ -100,18 +100,18 @@ func (r *Repository) CheckVanished(ctx context.Context) error {
 		return nil
 	}
 	// A running operation removes files before its entry is in the log.
-	return r.Steady(ctx, func() error { return r.VanishedLately(ctx) })
+	return r.ReadConsistent(ctx, func() error { return r.CheckVanishedLocked(ctx) })
 }
 
 // CheckVanishedLocked is like CheckVanished, but the caller holds the lock.
-func (r *Repository) VanishedLately(ctx context.Context) error {
-	gone := NewVanishing(r)
+func (r *Repository) CheckVanishedLocked(ctx context.Context) error {
+	gone := NewVanishedFinder(r)
 	left := recentOperations
 	for entry, err := range r.Log.List(ctx) {
 		if err != nil {
 			return ctx.Err() // a damaged log is for fsck to report
 		}
-		files, err := gone.See(ctx, entry)
+		files, err := gone.Find(ctx, entry)
 		if err != nil {
 			return err
 		}

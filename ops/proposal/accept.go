@@ -97,7 +97,7 @@ func checkEdition(l *branch.Ledger) error {
 func (o *origin) findMember(k directory.Key) (*directory.Identity, error) {
 	who := o.directory.Member(k, o.repo.Now())
 	if who == nil {
-		return nil, plumbing.Ungranted("propose", fmt.Errorf("proposals: %w: key %x is not that of anybody who may read the repository", plumbing.ErrNotPermitted, k[:4]))
+		return nil, plumbing.WithGrantHint("propose", fmt.Errorf("proposals: %w: key %x is not that of anybody who may read the repository", plumbing.ErrNotPermitted, k[:4]))
 	}
 	return who, nil
 }
@@ -106,7 +106,7 @@ func (o *origin) findMember(k directory.Key) (*directory.Identity, error) {
 func (a *acceptance) checkPermission(may directory.Permission, on ref.Name) error {
 	if has := a.directory.Permission(a.event.By, string(on), a.repo.Now()); has < may {
 		err := fmt.Errorf("branch %s: %w: %s has the permission %s, and needs %s", on, plumbing.ErrNotPermitted, a.event.Name, has, may)
-		return plumbing.Ungranted(may.String(), err)
+		return plumbing.WithGrantHint(may.String(), err)
 	}
 	return nil
 }
@@ -283,7 +283,7 @@ func (a *acceptance) explainRefusal(ctx context.Context, p *proposalState, made 
 		return nil
 	}
 
-	l := edit.Through(a.ledger, a.change.Writer)
+	l := edit.WithWriter(a.ledger, a.change.Writer)
 	block, err := l.Block(ctx, made)
 	if err != nil {
 		return err
@@ -291,7 +291,7 @@ func (a *acceptance) explainRefusal(ctx context.Context, p *proposalState, made 
 	if block.Parent != p.target.Head || block.Absorbed != p.Head {
 		return edit.ErrKeyChanged
 	}
-	if err = l.Judge().Block(ctx, block, a.directory); errors.Is(err, branch.ErrInvalid) {
+	if err = l.ProtectionChecker().CheckBlock(ctx, block, a.directory); errors.Is(err, branch.ErrInvalid) {
 		return refusedf(p.Number, "%v", err)
 	}
 	return err
@@ -300,7 +300,7 @@ func (a *acceptance) explainRefusal(ctx context.Context, p *proposalState, made 
 func mergeMessage(p *proposalState, e *Event) string {
 	message := fmt.Sprintf("Merge proposal %d: %s\n\nProposed by %s, merged by %s.", p.Number, p.Title, p.Author, e.Name)
 	if len(p.Approved) > 0 {
-		message += " Approved by " + approval.Subjects(p.Approved) + "."
+		message += " Approved by " + approval.FormatSubjects(p.Approved) + "."
 	}
 	if e.Text != "" {
 		message += "\n\n" + e.Text

@@ -45,7 +45,7 @@ type Commit struct {
 
 // Proposal returns one proposal of this repository, or of a remote as of the last fetch. It tries the merge
 // of an open one, which takes no lock and no key, and stores nothing.
-func (v Verbs) Proposal(ctx context.Context, remote string, number uint64) (Details, error) {
+func (v Service) Proposal(ctx context.Context, remote string, number uint64) (Details, error) {
 	at, err := originOf(ctx, v.in, remote)
 	if err != nil {
 		return Details{}, err
@@ -90,7 +90,7 @@ func (o *origin) commitsOf(plan *merge.Plan) (out []Commit) {
 // findConflicts finds the conflicts of the merge. A partial clone cannot, and leaves that to the repository
 // that merges.
 func (o *origin) findConflicts(ctx context.Context, p *proposalState, out *Details) error {
-	if o.repo.Lacking() != nil {
+	if o.repo.Partial() != nil {
 		return nil
 	}
 	l := o.ledger
@@ -119,7 +119,7 @@ func (o *origin) findConflicts(ctx context.Context, p *proposalState, out *Detai
 
 	var report exchange.Merged
 	edit.AddResult(&report, made)
-	left, err := explain.Merging{Before: p.plan.Target, Source: p.plan.Source, After: made.Block}.Report(ctx, edit.Through(l, scratch), &report)
+	left, err := explain.MergeBlocks{Before: p.plan.Target, Source: p.plan.Source, After: made.Block}.Report(ctx, edit.WithWriter(l, scratch), &report)
 	out.Conflicts, out.Cells = left.Fresh+left.Inherited+left.Before, report.Cells
 	return err
 }

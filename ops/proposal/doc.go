@@ -32,7 +32,7 @@ var (
 )
 
 // API lists the operations of this package. Service documents them.
-type Door interface {
+type API interface {
 	Proposals(ctx context.Context, q Query) ([]Proposal, error)
 	Proposal(ctx context.Context, remote string, number uint64) (Details, error)
 	Review(ctx context.Context, req Request) (Proposal, error)
@@ -41,7 +41,7 @@ type Door interface {
 }
 
 // Service implements API for one repository.
-type Verbs struct{ in *plumbing.Repository }
+type Service struct{ in *plumbing.Repository }
 
 // Of returns the operations for a repository.
-func Of(r *plumbing.Repository) Verbs { return Verbs{r} }
+func Of(r *plumbing.Repository) Service { return Service{r} }

@@ -214,7 +214,7 @@ func appendBlock(ctx context.Context, c *plumbing.Change, beside ref.Branch, mes
 	if err != nil {
 		return branch.Block{}, err
 	}
-	block, _, err := l.Commit(ctx, c.Writer, p, branch.Commitment{
+	block, _, err := l.Commit(ctx, c.Writer, p, branch.CommitRequest{
 		Branch: next.ID, Head: head, Author: sealer, Sealer: sealer, Message: message, Authored: now, Now: now,
 	})
 	if err != nil {
@@ -240,8 +240,8 @@ func newBranch(ctx context.Context, l *branch.Ledger, beside ref.Branch, nonce u
 }
 
 // buildPending writes transactions, each on what those before it have left.
-func buildPending(ctx context.Context, l *branch.Ledger, head branch.Block, transactions [][]table.Spec) (*branch.Pending, error) {
-	p, overlay := branch.NewPending(head), branch.NewOverlay(ctx, l.Runtime, l.State(head))
+func buildPending(ctx context.Context, l *branch.Ledger, head branch.Block, transactions [][]table.Spec) (*branch.PendingBatch, error) {
+	p, overlay := branch.NewPendingBatch(head), branch.NewOverlay(ctx, l.Runtime, l.State(head))
 	author := table.NewAuthor(p.Open)
 
 	for _, specs := range transactions {

@@ -59,7 +59,7 @@ type Query struct {
 
 // Proposals lists proposals, the newest first. Its cost follows those that are listed, and what the open ones
 // bring.
-func (v Verbs) Proposals(ctx context.Context, q Query) ([]Proposal, error) {
+func (v Service) Proposals(ctx context.Context, q Query) ([]Proposal, error) {
 	at, err := originOf(ctx, v.in, q.Remote)
 	if err != nil {
 		return nil, err
@@ -332,7 +332,7 @@ func (o *origin) countReviews(p *proposalState) {
 	case p.plan.UpToDate:
 		p.Waits = "it brings nothing"
 	case len(p.Objecting) > 0:
-		p.Waits = "changes requested by " + approval.Subjects(p.Objecting)
+		p.Waits = "changes requested by " + approval.FormatSubjects(p.Objecting)
 	case !p.tally.Met():
 		p.Waits = p.tally.String()
 	}

@@ -45,7 +45,7 @@ type Request struct {
 // Review signs an act, has the repository or its remote accept it, and returns the proposal afterwards. From
 // a remote it fetches then. To open a proposal of what is checked out there it pushes first; if the signer
 // has one of that branch open, the push is all. The errors are those of Accept.
-func (v Verbs) Review(ctx context.Context, req Request) (Proposal, error) {
+func (v Service) Review(ctx context.Context, req Request) (Proposal, error) {
 	r := v.in
 	signer, err := r.Signer(ctx, cmp.Or(req.As, r.Opts.Identity))
 	if err != nil {
@@ -82,7 +82,7 @@ func (v Verbs) Review(ctx context.Context, req Request) (Proposal, error) {
 }
 
 // reload returns the proposal that a row names.
-func (v Verbs) reload(ctx context.Context, remote, table string, k rowkey.Component) (Proposal, error) {
+func (v Service) reload(ctx context.Context, remote, table string, k rowkey.Component) (Proposal, error) {
 	at, err := originOf(ctx, v.in, remote)
 	if err != nil {
 		return Proposal{}, err
@@ -100,11 +100,11 @@ func (v Verbs) reload(ctx context.Context, remote, table string, k rowkey.Compon
 
 // folderError is for those who cannot seal a block, where no daemon does it for them.
 func folderError() error {
-	return plumbing.Ungranted("write", fmt.Errorf("%w: in a folder that no daemon serves, proposals are for those who may write", plumbing.ErrNotPermitted))
+	return plumbing.WithGrantHint("write", fmt.Errorf("%w: in a folder that no daemon serves, proposals are for those who may write", plumbing.ErrNotPermitted))
 }
 
 // deliver submits an act, and fetches the result.
-func (v Verbs) deliver(ctx context.Context, to string, s mempool.Submission) error {
+func (v Service) deliver(ctx context.Context, to string, s mempool.Submission) error {
 	if to == "" {
 		_, err := Accept(ctx, v.in, s)
 		return err
@@ -127,7 +127,7 @@ func (v Verbs) deliver(ctx context.Context, to string, s mempool.Submission) err
 }
 
 // completeAct completes an act about a proposal that is there.
-func (v Verbs) completeAct(ctx context.Context, req Request, act *Act) error {
+func (v Service) completeAct(ctx context.Context, req Request, act *Act) error {
 	at, err := originOf(ctx, v.in, req.Remote)
 	if err != nil {
 		return err
@@ -160,7 +160,7 @@ const minHeadDigits = 7
 
 // findCell returns a cell with the key of its row as pages write it. It has to be there after the change, or
 // before it.
-func (v Verbs) findCell(ctx context.Context, p *proposalState, c Cell) (Cell, error) {
+func (v Service) findCell(ctx context.Context, p *proposalState, c Cell) (Cell, error) {
 	found, err := v.findCellAt(ctx, p.Head, c)
 	if err == nil {
 		return found, nil
@@ -171,7 +171,7 @@ func (v Verbs) findCell(ctx context.Context, p *proposalState, c Cell) (Cell, er
 	return c, err
 }
 
-func (v Verbs) findCellAt(ctx context.Context, block object.Hash, c Cell) (Cell, error) {
+func (v Service) findCellAt(ctx context.Context, block object.Hash, c Cell) (Cell, error) {
 	if c.Row == "" {
 		tables, err := query.Tables(ctx, v.in, block.String())
 		if err == nil && !slices.ContainsFunc(tables, func(t query.Table) bool { return t.Name == c.Table }) {
@@ -192,7 +192,7 @@ func (v Verbs) findCellAt(ctx context.Context, block object.Hash, c Cell) (Cell,
 }
 
 // completeOpenAct completes an act that opens a proposal, unless that is open already.
-func (v Verbs) completeOpenAct(ctx context.Context, req Request, act *Act) (isOpen bool, err error) {
+func (v Service) completeOpenAct(ctx context.Context, req Request, act *Act) (isOpen bool, err error) {
 	if req.Remote != "" {
 		if _, err := remote.Fetch(ctx, v.in, req.Remote, ""); err != nil {
 			return false, err

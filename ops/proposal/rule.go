@@ -27,7 +27,7 @@ type RuleRequest struct {
 }
 
 // Rules returns the protections of this repository, or of a remote as of the last fetch.
-func (v Verbs) Rules(ctx context.Context, remote string) (out []directory.Protection, err error) {
+func (v Service) Rules(ctx context.Context, remote string) (out []directory.Protection, err error) {
 	at, err := originOf(ctx, v.in, remote)
 	if err != nil {
 		return nil, err
@@ -41,7 +41,7 @@ func (v Verbs) Rules(ctx context.Context, remote string) (out []directory.Protec
 
 // SetRule protects a branch from its present head on, or lifts that, and returns the rules afterwards. The
 // errors are those of admin.ChangeDirectory.
-func (v Verbs) SetRule(ctx context.Context, req RuleRequest) ([]directory.Protection, error) {
+func (v Service) SetRule(ctx context.Context, req RuleRequest) ([]directory.Protection, error) {
 	change, err := RuleChange(ctx, v.in, req)
 	switch {
 	case err != nil:
@@ -57,7 +57,7 @@ func (v Verbs) SetRule(ctx context.Context, req RuleRequest) ([]directory.Protec
 }
 
 // changeRemote changes the Directory of a remote, and fetches it.
-func (v Verbs) changeRemote(ctx context.Context, name string, change admin.DirectoryChange) error {
+func (v Service) changeRemote(ctx context.Context, name string, change admin.DirectoryChange) error {
 	config, err := v.in.FreshConfig()
 	if err != nil {
 		return err
@@ -94,7 +94,7 @@ func RuleChange(ctx context.Context, r *plumbing.Repository, req RuleRequest) (a
 		}
 	}
 
-	message := fmt.Sprintf("Protect %s: %s", b.Name, approval.Demand(&rule))
+	message := fmt.Sprintf("Protect %s: %s", b.Name, approval.DescribeRule(&rule))
 	if rule.Approvals == 0 {
 		message = "Lift the protection of " + req.Branch
 	}

@@ -18,7 +18,7 @@ func (p *Proposal) Standing() string {
 	case p.Waits != "":
 		return p.Waits
 	case len(p.Approved) > 0:
-		return "approved by " + approval.Subjects(p.Approved)
+		return "approved by " + approval.FormatSubjects(p.Approved)
 	}
 	return "needs no approval"
 }

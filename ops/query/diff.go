@@ -15,7 +15,7 @@ import (
 // of differences, not with the size of the tables.
 func Diff(ctx context.Context, r *plumbing.Repository, from, to, tableName string, fn func(Difference) error) error {
 	var a, b Snapshot
-	err := r.Steady(ctx, func() (err error) { // a commit in between would be a difference
+	err := r.ReadConsistent(ctx, func() (err error) { // a commit in between would be a difference
 		if a, err = StateAt(ctx, r, plumbing.RevisionOrHead(from)); err == nil {
 			b, err = StateAt(ctx, r, to)
 		}
@@ -25,7 +25,7 @@ func Diff(ctx context.Context, r *plumbing.Repository, from, to, tableName strin
 		return err
 	}
 	if tableName != "" {
-		if err := r.MayRead(tableName); err != nil {
+		if err := r.CheckCanRead(tableName); err != nil {
 			return err
 		}
 	}
@@ -33,7 +33,7 @@ func Diff(ctx context.Context, r *plumbing.Repository, from, to, tableName strin
 
 	// A damaged block stays in the history after its repair, and must not stop a log.
 	schemas.parse = table.ParseRepairedSchema
-	spans := r.Lacking().Rows()
+	spans := r.Partial().Rows()
 	if spans == nil {
 		spans = []state.Span{{}}
 	}
@@ -43,7 +43,7 @@ func Diff(ctx context.Context, r *plumbing.Repository, from, to, tableName strin
 				return nil // not a row, but for example the merge logic of a branch
 			}
 			d, err := DifferenceOf(schemas, k, old, new)
-			if err != nil || tableName != "" && d.Table != tableName || r.MayRead(d.Table) != nil || d.Kind == "" {
+			if err != nil || tableName != "" && d.Table != tableName || r.CheckCanRead(d.Table) != nil || d.Kind == "" {
 				return err
 			}
 			return fn(d)

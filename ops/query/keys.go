@@ -15,7 +15,7 @@ import (
 )
 
 // KeyFinder finds rows by their keys, however these are written: see table/normalize.
-type Keys struct {
+type KeyFinder struct {
 	ctx     context.Context
 	tree    state.Tree
 	view    *branch.Overlay // of the tree, with what has been changed since
@@ -31,13 +31,13 @@ type keyKinds struct {
 }
 
 // NewKeyFinder returns the keys of a view on a state. ctx bounds all reading.
-func NewKeys(ctx context.Context, tree state.Tree, view *branch.Overlay, schemas *Schemas) *Keys {
-	return &Keys{ctx: ctx, tree: tree, view: view, schemas: schemas, kinds: map[string]*keyKinds{}}
+func NewKeyFinder(ctx context.Context, tree state.Tree, view *branch.Overlay, schemas *Schemas) *KeyFinder {
+	return &KeyFinder{ctx: ctx, tree: tree, view: view, schemas: schemas, kinds: map[string]*keyKinds{}}
 }
 
 // Find returns the key of the row that comps name, as the row has it, and true. Without such a row it
 // returns the key that a new one is to have.
-func (k *Keys) Find(tableName string, comps []rowkey.Component) ([]rowkey.Component, bool, error) {
+func (k *KeyFinder) Find(tableName string, comps []rowkey.Component) ([]rowkey.Component, bool, error) {
 	if exists, err := k.has(tableName, comps); err != nil || exists {
 		return comps, exists, err
 	}
@@ -47,8 +47,8 @@ func (k *Keys) Find(tableName string, comps []rowkey.Component) ([]rowkey.Compon
 	}
 	var others [][]rowkey.Component
 	isText := comps[0].Type() == rowkey.TypeText
-	if kinds.rows || kinds.odd || isText && kinds.integers || !isText && kinds.texts || len(comps) > 1 || !normalize.IsCommon(rowkey.Append(nil, comps...)) {
-		others = normalize.Others(comps)
+	if kinds.rows || kinds.odd || isText && kinds.integers || !isText && kinds.texts || len(comps) > 1 || !normalize.IsCanonicalKey(rowkey.Append(nil, comps...)) {
+		others = normalize.KeyVariants(comps)
 	}
 	for _, other := range others {
 		if !kinds.has(other[0]) {
@@ -60,14 +60,14 @@ func (k *Keys) Find(tableName string, comps []rowkey.Component) ([]rowkey.Compon
 	}
 	comps, err = k.keyForNewRow(tableName, comps, *kinds)
 	if err == nil && comps[0].Type() != rowkey.TypeBytes {
-		kinds.odd = kinds.odd || !normalize.IsCommon(rowkey.Append(nil, comps...))
+		kinds.odd = kinds.odd || !normalize.IsCanonicalKey(rowkey.Append(nil, comps...))
 		kinds.texts = kinds.texts || comps[0].Type() == rowkey.TypeText
 		kinds.integers = kinds.integers || comps[0].Type() == rowkey.TypeInt
 	}
 	return comps, false, err
 }
 
-func (k *Keys) has(tableName string, comps []rowkey.Component) (bool, error) {
+func (k *KeyFinder) has(tableName string, comps []rowkey.Component) (bool, error) {
 	key, err := rowkey.Row(tableName, comps...)
 	if err != nil {
 		return false, nil // there is no such row, and none can be made
@@ -80,7 +80,7 @@ func (k keyKinds) has(c rowkey.Component) bool {
 }
 
 // Kinds reports whether a table has rows whose keys begin with a text, and with an integer.
-func (k *Keys) Kinds(tableName string) (texts, integers bool, err error) {
+func (k *KeyFinder) Kinds(tableName string) (texts, integers bool, err error) {
 	kinds, err := k.kindsOf(tableName)
 	if err != nil {
 		return false, false, err
@@ -90,7 +90,7 @@ func (k *Keys) Kinds(tableName string) (texts, integers bool, err error) {
 
 // kindsOf counts the rows of the state whose keys begin with a text, and with an integer: these are two
 // ranges of keys.
-func (k *Keys) kindsOf(tableName string) (*keyKinds, error) {
+func (k *KeyFinder) kindsOf(tableName string) (*keyKinds, error) {
 	if known := k.kinds[tableName]; known != nil {
 		return known, nil
 	}
@@ -113,7 +113,7 @@ const maxDoubled = 10
 // DoubledKeys returns the first few keys that two rows of a table have, once as a text and once as an
 // integer. It reads no row unless the table has keys of both types.
 func DoubledKeys(ctx context.Context, r *plumbing.Repository, tableName, at string) ([][]rowkey.Component, error) {
-	if err := r.MayRead(tableName); err != nil {
+	if err := r.CheckCanRead(tableName); err != nil {
 		return nil, err
 	}
 	s, err := StateAt(ctx, r, at)
@@ -121,7 +121,7 @@ func DoubledKeys(ctx context.Context, r *plumbing.Repository, tableName, at stri
 		return nil, err
 	}
 	view := branch.NewOverlay(ctx, s.Ledger.Runtime, s.Tree)
-	k := NewKeys(ctx, s.Tree, view, NewSchemas(ctx, view))
+	k := NewKeyFinder(ctx, s.Tree, view, NewSchemas(ctx, view))
 	if kinds, err := k.kindsOf(tableName); err != nil || !kinds.texts || !kinds.integers {
 		return nil, err
 	}
@@ -133,7 +133,7 @@ func DoubledKeys(ctx context.Context, r *plumbing.Repository, tableName, at stri
 		if err != nil || comps[0].Type() == rowkey.TypeInt {
 			return out, err // texts come first
 		}
-		for _, other := range normalize.Others(comps) {
+		for _, other := range normalize.KeyVariants(comps) {
 			key, err := rowkey.Row(tableName, other...)
 			if err != nil {
 				continue
@@ -151,7 +151,7 @@ func DoubledKeys(ctx context.Context, r *plumbing.Repository, tableName, at stri
 
 // keyForNewRow returns the key as a new row is to have it: of the types that the schema states, else like the
 // keys that are there.
-func (k *Keys) keyForNewRow(tableName string, comps []rowkey.Component, kinds keyKinds) ([]rowkey.Component, error) {
+func (k *KeyFinder) keyForNewRow(tableName string, comps []rowkey.Component, kinds keyKinds) ([]rowkey.Component, error) {
 	types, err := k.schemas.KeyTypes(tableName)
 	if err != nil {
 		return nil, err

@@ -41,7 +41,7 @@ type Row struct {
 type Snapshot struct {
 	Ledger *branch.Ledger
 	Tree   state.Tree
-	Next   branch.Next // the block in which a call on it runs; of StateNow
+	Next   branch.NextBlock // the block in which a call on it runs; of StateNow
 }
 
 // currentStateKey is the key of a context's own present state.
@@ -49,7 +49,7 @@ type currentStateKey struct{}
 
 // WithCurrentState returns a context in which the empty revision is the state that fn returns: one that is
 // being made.
-func WithPresent(ctx context.Context, fn func() (Snapshot, error)) context.Context {
+func WithCurrentState(ctx context.Context, fn func() (Snapshot, error)) context.Context {
 	return context.WithValue(ctx, currentStateKey{}, fn)
 }
 
@@ -84,7 +84,7 @@ func stateAt(ctx context.Context, r *plumbing.Repository, rev string, millis uin
 		}
 		return ViewOf(ctx, r, l, b)
 	}
-	now, err := r.Present(ctx)
+	now, err := r.CheckoutState(ctx)
 	if err != nil {
 		return Snapshot{}, err
 	}
@@ -121,7 +121,7 @@ func ViewOf(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, b bra
 
 // Get returns one row. The key is in the text form of format.ParseKey.
 func Get(ctx context.Context, r *plumbing.Repository, tableName, key, at string) (Row, error) {
-	if err := r.MayRead(tableName); err != nil {
+	if err := r.CheckCanRead(tableName); err != nil {
 		return Row{}, err
 	}
 	s, err := StateAt(ctx, r, at)
@@ -167,7 +167,7 @@ func ParseKeyAt(ctx context.Context, r *plumbing.Repository, s Snapshot, tableNa
 	if _, err := rowkey.Row(tableName, comps...); err != nil {
 		return nil, nil, err
 	}
-	if comps, _, err = NewKeys(ctx, s.Tree, view, sc).Find(tableName, comps); err != nil {
+	if comps, _, err = NewKeyFinder(ctx, s.Tree, view, sc).Find(tableName, comps); err != nil {
 		return nil, nil, err
 	}
 	k, err := rowkey.Row(tableName, comps...)
@@ -187,7 +187,7 @@ func ParseKey(ctx context.Context, r *plumbing.Repository, tableName, key string
 // Schema returns a table's schema at a revision; nil if the table has none. The empty revision includes
 // pending transactions.
 func Schema(ctx context.Context, r *plumbing.Repository, tableName, at string) (*table.Schema, error) {
-	if err := r.MayRead(tableName); err != nil {
+	if err := r.CheckCanRead(tableName); err != nil {
 		return nil, err
 	}
 	s, err := SchemasAt(ctx, r, at)
@@ -222,7 +222,7 @@ func Tables(ctx context.Context, r *plumbing.Repository, at string) ([]Table, er
 
 	var out []Table
 	for _, n := range slices.Compact(names) {
-		if r.MayRead(n) != nil {
+		if r.CheckCanRead(n) != nil {
 			continue
 		}
 		count, err := countRows(ctx, s.Tree, n)
@@ -247,7 +247,7 @@ func nonEmptyTables(ctx context.Context, r *plumbing.Repository, tree state.Tree
 		return tablesOf(ctx, tree, rowkey.KindRow)
 	}
 	var names []string
-	for _, n := range r.Lacking().Tables {
+	for _, n := range r.Partial().Tables {
 		count, err := countRows(ctx, tree, n)
 		if err != nil {
 			return nil, err
@@ -327,7 +327,7 @@ func RowsFrom(ctx context.Context, r *plumbing.Repository, tableName, at string,
 	if err := rowkey.CheckTable(tableName); err != nil {
 		return err
 	}
-	if err := r.MayRead(tableName); err != nil {
+	if err := r.CheckCanRead(tableName); err != nil {
 		return err
 	}
 	if err := checkTable(ctx, s.Tree, tableName); err != nil {

@@ -31,7 +31,7 @@ func NewReader(r *plumbing.Repository) *Reader {
 }
 
 // SetResolver makes the reader pass each revision through resolve before it reads it.
-func (q *Reader) Resolving(resolve func(ctx context.Context, rev string) (string, error)) *Reader {
+func (q *Reader) SetResolver(resolve func(ctx context.Context, rev string) (string, error)) *Reader {
 	q.resolve = resolve
 	return q
 }
@@ -69,7 +69,7 @@ func (q *Reader) Table(ctx context.Context, name, rev string) (*TableReader, err
 	if err := rowkey.CheckTable(name); err != nil {
 		return nil, fmt.Errorf("table %q: %w", name, ErrNoTable)
 	}
-	if err := q.r.MayRead(name); err != nil {
+	if err := q.r.CheckCanRead(name); err != nil {
 		return nil, err
 	}
 	if err := checkTable(ctx, s.Tree, name); err != nil {

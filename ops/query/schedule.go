@@ -91,7 +91,7 @@ func ReadSchedule(ctx context.Context, r *plumbing.Repository, rev string) (Sche
 			costs = append(costs, uint32(min(max(run.Receipt.Cost, 1), 1<<31)))
 		}
 	}
-	hot, err := r.Loaded().Hot(ctx, b, tree, maxNodeHotRows)
+	hot, err := r.Loaded().Contention(ctx, b, tree, maxNodeHotRows)
 	if err != nil {
 		return Schedule{}, err
 	}
@@ -128,7 +128,7 @@ func scheduleRows(rows []contention.HotRow) []ScheduleRow {
 // nodeBuilder makes the nodes of a schedule, in depth-first order.
 type nodeBuilder struct {
 	costs []uint32
-	hot   *contention.Hotness
+	hot   *contention.Report
 	rows  []ScheduleRow
 	count int // number of nodes so far
 }

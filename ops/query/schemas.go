@@ -74,7 +74,7 @@ func (s *Schemas) NameOf(name, field string) string {
 }
 
 // Invalidate makes the next call of Of read a table's schema again.
-func (s *Schemas) Forget(name string) { delete(s.known, name) }
+func (s *Schemas) Invalidate(name string) { delete(s.known, name) }
 
 // KeyTypes implements oplines.KeyTypes.
 func (s *Schemas) KeyTypes(name string) ([]value.Type, error) {

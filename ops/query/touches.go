@@ -18,7 +18,7 @@ import (
 func EachDeclared(
 	ctx context.Context, l *branch.Ledger, b branch.Block, body *object.Body, fn func(batch branch.Batch, index uint64, a execution.Access) error,
 ) error {
-	declarer, err := l.Touching(ctx, b)
+	declarer, err := l.DeclarerFor(ctx, b)
 	if err != nil {
 		return err
 	}
@@ -91,7 +91,7 @@ func fieldWrites(ctx context.Context, l *branch.Ledger, b branch.Block, body *ob
 	}
 
 	touches = nil
-	err = l.Trace(ctx, b, func(t branch.Traced) error {
+	err = l.Trace(ctx, b, func(t branch.TxTrace) error {
 		for _, e := range t.Effects {
 			if !bytes.Equal(e.Key, row) {
 				continue

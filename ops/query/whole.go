@@ -59,7 +59,7 @@ func WholeRow(ctx context.Context, from ValueReader, row Row) (Row, error) {
 			return row, fmt.Errorf("table %s: field %s: %w", row.Table, fields[i].Name, err)
 		}
 	}
-	row.Data = largevalue.AppendGiven(nil, fields)
+	row.Data = largevalue.AppendInputRow(nil, fields)
 	if row.Fields != nil {
 		row.Fields = fields
 	}

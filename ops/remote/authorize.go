@@ -26,7 +26,7 @@ func authorizePush(ctx context.Context, r *plumbing.Repository, req *exchange.Re
 		return nil, nil
 	}
 
-	d, err := admin.DirectoryNow(ctx, r)
+	d, err := admin.CurrentDirectory(ctx, r)
 	if err != nil {
 		return nil, err
 	}
@@ -37,7 +37,7 @@ func authorizePush(ctx context.Context, r *plumbing.Repository, req *exchange.Re
 
 	k := by.Identity.Key
 	now := r.Now()
-	if err := admin.MayPush(ctx, r, k, string(req.Branch)); err != nil {
+	if err := admin.CheckCanPush(ctx, r, k, string(req.Branch)); err != nil {
 		return nil, pushDeniedError(d, by.Identity.Name, k, err)
 	}
 

@@ -102,7 +102,7 @@ func Clone(ctx context.Context, fs billy.Filesystem, opts plumbing.Options, req 
 // create creates the repository in a prepared folder, and then fetches its file contents. initializer is cl
 // itself, or a type that embeds it.
 func (cl *cloneJob) create(
-	ctx context.Context, fs billy.Filesystem, opts plumbing.Options, initializer plumbing.Creation,
+	ctx context.Context, fs billy.Filesystem, opts plumbing.Options, initializer plumbing.Initializer,
 ) (*plumbing.Repository, Cloned, error) {
 	r, err := plumbing.Create(ctx, fs, opts, initializer)
 	if err != nil {
@@ -332,7 +332,7 @@ func (cl *cloneJob) commit(ctx context.Context, r *plumbing.Repository, rc *Rece
 	}
 	cl.files = rc.files
 	cl.out = Cloned{
-		Branch: start.Name, Head: head.ID, Height: head.Height, Branches: cl.refs.Branches, Lacking: r.Lacking(),
+		Branch: start.Name, Head: head.ID, Height: head.Height, Branches: cl.refs.Branches, Lacking: r.Partial(),
 		Tags: tags, Transfer: rc.Transfer, Unexecuted: cl.out.Unexecuted,
 	}
 	return rc.to.Commit(ctx)

@@ -46,7 +46,7 @@ func Complete(ctx context.Context, r *plumbing.Repository, remote string, roots 
 	rc.begin = func() error { return nil } // no incomingFile: each object is worth keeping even if the rest fails
 
 	seen := walk.HashSet{}
-	to := walk.Walker{From: localFirst{w, rc.From}, Known: seen.Has, Rows: r.Lacking().Rows(), Boundary: r.Boundary()}
+	to := walk.Walker{From: localFirst{w, rc.From}, Known: seen.Has, Rows: r.Partial().Rows(), Boundary: r.Boundary()}
 	to.Found = func(ctx context.Context, kind object.Kind, h object.Hash) error {
 		has, err := w.Has(ctx, h)
 		if err == nil && !has {

@@ -26,7 +26,7 @@ import (
 // been checked and the exchange has succeeded.
 type incomingErasures struct {
 	repo   *plumbing.Repository
-	fresh  []erasure.Signed
+	fresh  []erasure.SignedRecord
 	stored []erasure.Record // for each of fresh, the replacements of objects that are stored here
 	final  *erasure.Set     // fresh combined with the repository's own erasures
 }
@@ -42,7 +42,7 @@ func readIncomingErasures(
 	e := &incomingErasures{repo: r}
 	rc := Receiver{Ledger: l, From: CheckedSource{From: from}}
 	for _, t := range tags {
-		if !isErasure(t) || t.Object.IsZero() || r.Erasures().Holds(t.Object) {
+		if !isErasure(t) || t.Object.IsZero() || r.Erasures().Contains(t.Object) {
 			continue
 		}
 		signed, err := plumbing.ReadErasure(ctx, rc.From, t.Object)
@@ -63,12 +63,12 @@ func readIncomingErasures(
 
 	erasure.Sort(e.fresh)
 	var err error
-	e.final, err = erase.Together(ctx, r, e.fresh)
+	e.final, err = erase.Combine(ctx, r, e.fresh)
 	if err != nil {
 		return nil, err
 	}
 
-	var absent []erasure.Signed
+	var absent []erasure.SignedRecord
 	for _, signed := range e.fresh {
 		here := erasure.Record{}
 		rest := erasure.Record{Blocks: signed.Record.Blocks}
@@ -81,14 +81,14 @@ func readIncomingErasures(
 			return nil, err
 		}
 		e.stored = append(e.stored, here)
-		absent = append(absent, erasure.Signed{ID: signed.ID, Tag: signed.Tag, Record: &rest})
+		absent = append(absent, erasure.SignedRecord{ID: signed.ID, Tag: signed.Tag, Record: &rest})
 	}
 	r.SetErasures(r.Erasures().With(absent...))
 	return e, nil
 }
 
 // partitionStored splits replacements by whether the replaced object is stored.
-func partitionStored(ctx context.Context, objects store.Reader, all []erasure.Replaced) (here, rest []erasure.Replaced, err error) {
+func partitionStored(ctx context.Context, objects store.Reader, all []erasure.Replacement) (here, rest []erasure.Replacement, err error) {
 	for _, p := range all {
 		switch has, err := objects.Has(ctx, p.Object); {
 		case err != nil:
@@ -173,11 +173,11 @@ func (e *incomingErasures) admit(ctx context.Context, c *plumbing.Change, l *bra
 			return fmt.Errorf("tag %s: %w", signed.Name, err)
 		}
 	}
-	if c == nil || e.repo.MayExecute() != nil {
+	if c == nil || e.repo.CheckCanExecute() != nil {
 		return nil
 	}
 	var err error
-	e.final, err = erase.Follow(ctx, c, e.fresh)
+	e.final, err = erase.ApplyToLocalBlocks(ctx, c, e.fresh)
 	return err
 }
 
@@ -200,7 +200,7 @@ func (e *incomingErasures) finish(ctx context.Context, failure error, received .
 // withoutErasures splits off the erasure tags that are unknown here, and returns them as conflicts.
 func withoutErasures(r *plumbing.Repository, tags []ref.Tag) (others []ref.Tag, erasures []exchange.TagConflict) {
 	for _, t := range tags {
-		if isErasure(t) && !r.Erasures().Holds(t.Object) {
+		if isErasure(t) && !r.Erasures().Contains(t.Object) {
 			erasures = append(erasures, exchange.TagConflict{Name: t.Name, Theirs: t.Block})
 		} else {
 			others = append(others, t)

@@ -116,7 +116,7 @@ func (f *fetchJob) transfer(ctx context.Context, from exchange.Source) (err erro
 	if err != nil {
 		return err
 	}
-	f.followsDirectory = admin.MayFollow(l, f.refs.Directory)
+	f.followsDirectory = admin.CanFollow(l, f.refs.Directory)
 	if f.followsDirectory {
 		f.heads = append(f.heads, f.refs.Directory)
 	}
@@ -126,7 +126,7 @@ func (f *fetchJob) transfer(ctx context.Context, from exchange.Source) (err erro
 	}
 	defer func() { err = f.erased.finish(ctx, err, f.heads...) }()
 
-	if err := GatherOfEdition(ctx, r, from, f.heads...); err != nil {
+	if err := PrefetchChecked(ctx, r, from, f.heads...); err != nil {
 		return err
 	}
 	if err := prefetchFiles(ctx, r, from, false, f.heads...); err != nil {

@@ -41,22 +41,22 @@ type FilesFetched struct {
 }
 
 // FileAPI stores files as rows of tables, and fetches their contents.
-type Filing interface {
-	filetable.Door
+type FileAPI interface {
+	filetable.API
 	FetchFiles(ctx context.Context, req FilesRequest) (FilesFetched, error)
 }
 
 // Files implements FileAPI for one repository.
-type FileVerbs struct {
+type Files struct {
 	filetable.Verbs
 	repo *plumbing.Repository
 }
 
 // FilesOf returns the file operations of r.
-func FilesOf(r *plumbing.Repository) FileVerbs { return FileVerbs{filetable.Of(r), r} }
+func FilesOf(r *plumbing.Repository) Files { return Files{filetable.Of(r), r} }
 
 // FetchFiles fetches the contents of files from remotes.
-func (v FileVerbs) FetchFiles(ctx context.Context, req FilesRequest) (FilesFetched, error) {
+func (v Files) FetchFiles(ctx context.Context, req FilesRequest) (FilesFetched, error) {
 	var out FilesFetched
 	wanted := blobstore.SetOf(req.Files...)
 	if len(req.Files) == 0 {
@@ -66,7 +66,7 @@ func (v FileVerbs) FetchFiles(ctx context.Context, req FilesRequest) (FilesFetch
 			return out, err
 		}
 	}
-	lacking, err := blobstore.Lacking(ctx, v.repo, wanted)
+	lacking, err := blobstore.FindIncomplete(ctx, v.repo, wanted)
 	if err != nil {
 		return out, err
 	}
@@ -109,7 +109,7 @@ func (v FileVerbs) FetchFiles(ctx context.Context, req FilesRequest) (FilesFetch
 }
 
 // fetchFrom fetches files from one remote, and returns the files that it lacks.
-func (v FileVerbs) fetchFrom(ctx context.Context, name string, files blobstore.Set) ([]object.FileRef, error) {
+func (v Files) fetchFrom(ctx context.Context, name string, files blobstore.Set) ([]object.FileRef, error) {
 	other, _, err := dial(ctx, v.repo, name)
 	if err != nil {
 		return nil, err
@@ -188,7 +188,7 @@ func baseRepository(r *plumbing.Repository) *plumbing.Repository {
 
 // FetchPushedFiles fetches the file contents that a pushed head refers to, and spreads them to the other
 // delegates. It runs before the delegate's turn to merge the head, because a turn blocks all other work.
-func TakePushed(ctx context.Context, r *plumbing.Repository, from exchange.Source, head object.Hash) error {
+func FetchPushedFiles(ctx context.Context, r *plumbing.Repository, from exchange.Source, head object.Hash) error {
 	return prefetchFiles(ctx, r, from, true, head)
 }
 
@@ -212,7 +212,7 @@ func SpreadMerged(ctx context.Context, r *plumbing.Repository, source object.Has
 		return err
 	}
 	var batches []object.Hash
-	err = branch.Missing(ctx, l.Account(target), l.Account(from), func(e branch.AccountEntry) error {
+	err = branch.EachMissing(ctx, l.Verdicts(target), l.Verdicts(from), func(e branch.BatchVerdicts) error {
 		batches = append(batches, e.Batch)
 		return nil
 	})
@@ -223,7 +223,7 @@ func SpreadMerged(ctx context.Context, r *plumbing.Repository, source object.Has
 	if err != nil {
 		return err
 	}
-	absent, err := blobstore.Absent(r, files)
+	absent, err := blobstore.FindAbsent(r, files)
 	if err == nil && len(absent) > 0 {
 		err = &AbsentFilesError{absent}
 	}
@@ -235,7 +235,7 @@ func SpreadMerged(ctx context.Context, r *plumbing.Repository, source object.Has
 
 // CheckFiles fails with an *AbsentFilesError if the received blocks refer to file contents that are absent.
 func (rc *Receiver) CheckFiles(r *plumbing.Repository) error {
-	absent, err := blobstore.Absent(baseRepository(r), rc.files)
+	absent, err := blobstore.FindAbsent(baseRepository(r), rc.files)
 	if err == nil && len(absent) > 0 {
 		return &AbsentFilesError{absent}
 	}
@@ -244,7 +244,7 @@ func (rc *Receiver) CheckFiles(r *plumbing.Repository) error {
 
 // DeferFiles marks the repository as incomplete if the received blocks refer to absent file contents, so that
 // they are fetched later.
-func (rc *Receiver) LeaveFiles(r *plumbing.Repository) error {
+func (rc *Receiver) DeferFiles(r *plumbing.Repository) error {
 	err := rc.CheckFiles(r)
 	if errors.Is(err, blobstore.ErrNotHere) {
 		err = blobstore.SetIncomplete(baseRepository(r), true)
@@ -263,7 +263,7 @@ func CompleteFiles(ctx context.Context, r *plumbing.Repository, from exchange.So
 
 // MarkLackingFiles marks a repository as incomplete if it needs file contents. It is a one-time migration for
 // repositories from a version that stored no contents.
-func FindLacking(ctx context.Context, r *plumbing.Repository) error {
+func MarkLackingFiles(ctx context.Context, r *plumbing.Repository) error {
 	if _, err := r.FS.Stat(plumbing.ContentsFolder); err == nil || !errors.Is(err, os.ErrNotExist) {
 		return err
 	}
@@ -294,7 +294,7 @@ func (a *AbsentFilesError) Unwrap() error { return blobstore.ErrNotHere }
 // Otherwise missing contents are left to later fetches.
 func prefetchFiles(ctx context.Context, r *plumbing.Repository, from exchange.Source, all bool, heads ...object.Hash) error {
 	home := baseRepository(r)
-	if c := home.Config(); c.Files != "" || r.Lacking() != nil && !c.Network {
+	if c := home.Config(); c.Files != "" || r.Partial() != nil && !c.Network {
 		return nil
 	}
 	l, err := r.Ledger(ctx)
@@ -327,7 +327,7 @@ func missingError(missing []object.FileRef) error {
 // clone, in a clone of only some files, or after an incomplete transfer.
 func fetchRemainingFiles(ctx context.Context, r *plumbing.Repository, from exchange.Source) error {
 	c := r.Config()
-	if c.Files == plumbing.NoFiles || c.Files == "" && r.Lacking() == nil && !blobstore.IsIncomplete(r) {
+	if c.Files == plumbing.NoFiles || c.Files == "" && r.Partial() == nil && !blobstore.IsIncomplete(r) {
 		return nil
 	}
 	_, err := CompleteFiles(ctx, r, from)

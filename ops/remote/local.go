@@ -175,7 +175,7 @@ func (o localSource) packs(ctx context.Context, fromBytes int64) (store.FrameRea
 		return nil, err
 	}
 	packs := o.repo.Store
-	if o.repo.Lacking() != nil {
+	if o.repo.Partial() != nil {
 		return nil, nil
 	}
 	if stored, err := packs.StoredBytes(); err != nil || stored < fromBytes {

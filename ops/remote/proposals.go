@@ -28,7 +28,7 @@ func (rc *Receiver) checkHeads(ctx context.Context, certified *verifiedFinality,
 	}
 
 	for _, b := range branches {
-		if err := rc.Ledger.Judge().Shown(ctx, d, string(b.Name), b.ID, b.Head); err != nil {
+		if err := rc.Ledger.ProtectionChecker().CheckAdvertised(ctx, d, string(b.Name), b.ID, b.Head); err != nil {
 			return fmt.Errorf("remote: %w", err)
 		}
 	}

@@ -31,7 +31,7 @@ func ProofsOf(r *plumbing.Repository) Proofs { return Proofs{r} }
 // finality.ErrNoFinality if it is not final. Otherwise the block's producer vouches for it.
 func (v Proofs) Prove(ctx context.Context, rev, tableName, key string) ([]byte, error) {
 	r := v.repo
-	if err := r.MayRead(tableName); err != nil {
+	if err := r.CheckCanRead(tableName); err != nil {
 		return nil, err
 	}
 	b, err := r.Resolve(ctx, rev)
@@ -71,7 +71,7 @@ func (v Proofs) Prove(ctx context.Context, rev, tableName, key string) ([]byte, 
 // execution in the history of rev. The block is vouched for as in Prove.
 func (v Proofs) ProveCall(ctx context.Context, rev, tx string) ([]byte, error) {
 	r := v.repo
-	if err := r.MayExecute(); err != nil {
+	if err := r.CheckCanExecute(); err != nil {
 		return nil, err
 	}
 	head, err := r.Resolve(ctx, rev)
@@ -93,9 +93,9 @@ func (v Proofs) ProveCall(ctx context.Context, rev, tx string) ([]byte, error) {
 		if err != nil {
 			return nil, err
 		}
-		err = l.Trace(ctx, b, func(t branch.Traced) error {
+		err = l.Trace(ctx, b, func(t branch.TxTrace) error {
 			if t.Batch.ID == id.Batch && t.Index == id.Index && t.Told != nil {
-				p.Told = &lightclient.ToldProof{Batch: id.Batch, Index: id.Index, Told: t.Told.Encode()}
+				p.Told = &lightclient.CallProof{Batch: id.Batch, Index: id.Index, Told: t.Told.Encode()}
 			}
 			return nil
 		})

@@ -26,7 +26,7 @@ import (
 // this repository if that is partial, and the remote otherwise.
 func lackingPushError(r *plumbing.Repository, err error) error {
 	switch {
-	case r.Lacking() == nil:
+	case r.Partial() == nil:
 		return fmt.Errorf("remote: %w: %w", plumbing.ErrRemotePartial, err)
 	case errors.Is(err, plumbing.ErrLeftOut):
 		return fmt.Errorf("push: the remote lacks objects %w", plumbing.ErrLeftOut)
@@ -175,7 +175,7 @@ func isRefusal(err error) bool {
 func describeRefusal(
 	ctx context.Context, r *plumbing.Repository, from exchange.Source, pushed object.Hash, theirs ref.Branch, m *exchange.Merged,
 ) {
-	if theirs.Head.IsZero() || GatherOfEdition(ctx, r, from, theirs.Head) != nil {
+	if theirs.Head.IsZero() || PrefetchChecked(ctx, r, from, theirs.Head) != nil {
 		return
 	}
 	_ = receiveFrom(ctx, r, from, "push", func(c *plumbing.Change, rc *Receiver) (err error) {
@@ -203,7 +203,7 @@ func fetchPushResult(
 		return false, nil
 	}
 	from := other.Objects()
-	if err := GatherOfEdition(ctx, r, from, theirs.Head); err != nil {
+	if err := PrefetchChecked(ctx, r, from, theirs.Head); err != nil {
 		return false, err
 	}
 	if err := prefetchFiles(ctx, r, from, false, theirs.Head); err != nil { // files of other people's commits, merged in by the remote
@@ -269,7 +269,7 @@ func followRemote(
 			return false, err
 		}
 	}
-	own, err := edit.AllNative(ctx, r, rc.Ledger, head)
+	own, err := edit.CanAdopt(ctx, r, rc.Ledger, head)
 	if err != nil || !own {
 		return false, err
 	}

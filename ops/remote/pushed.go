@@ -44,7 +44,7 @@ func Receive(
 	}
 	defer func() { err = erased.finish(ctx, err) }()
 
-	if err := GatherOfEdition(ctx, r, from, req.Head); err != nil {
+	if err := PrefetchChecked(ctx, r, from, req.Head); err != nil {
 		return out, err
 	}
 	if r.Lower == nil { // for an overlay, FetchPushedFiles has already run
@@ -108,7 +108,7 @@ func recordPushed(ctx context.Context, c *plumbing.Change, rc *Receiver, req exc
 	if err := mergeReceived(ctx, r, c, out, head, req); err != nil {
 		return err
 	}
-	if !plumbing.KnowsSlashes(rc.Ledger) { // a later push brings these tags
+	if !plumbing.SupportsSlashes(rc.Ledger) { // a later push brings these tags
 		req.Tags = slices.DeleteFunc(slices.Clone(req.Tags), func(t ref.Tag) bool { return strings.Contains(string(t.Name), "/") })
 	}
 	out.Tags, out.Refused, err = rc.setTags(ctx, c, req.Tags)
@@ -198,7 +198,7 @@ func pushTarget(
 	}
 	start := head
 	for {
-		own, err := validator.MayStand(ctx, start, r.Now)
+		own, err := validator.CanBeHead(ctx, start, r.Now)
 		if err != nil {
 			return b, false, err
 		}

@@ -28,10 +28,10 @@ type rebuilder struct {
 	rc        *Receiver
 	to        store.Writer // receives the results of execution
 	erased    *erasure.Set
-	remaining []object.Hash    // blocks still to validate, ancestors first
-	foreign   *walk.Classified // the foreign block that ended the current run
-	done      func()           // reports progress after each block
-	running   blockQueue       // blocks in the pipeline, oldest first
+	remaining []object.Hash         // blocks still to validate, ancestors first
+	foreign   *walk.ClassifiedBlock // the foreign block that ended the current run
+	done      func()                // reports progress after each block
+	running   blockQueue            // blocks in the pipeline, oldest first
 }
 
 // blockQueue is shared by the goroutine that reads blocks ahead and the goroutine that executes them.
@@ -74,7 +74,7 @@ func rebuildAll(ctx context.Context, r *plumbing.Repository, rc *Receiver) error
 		to:        to,
 		erased:    cmp.Or(rc.erasures, r.Erasures()),
 		remaining: rc.blocks,
-		done:      r.Counting("verifying", len(rc.blocks)),
+		done:      r.CountProgress("verifying", len(rc.blocks)),
 	}
 	return b.run(ctx)
 }
@@ -125,7 +125,7 @@ func (b *rebuilder) next(ctx context.Context) (branch.Block, bool, error) {
 }
 
 // checkForeign validates a block that cannot go through the pipeline.
-func (b *rebuilder) checkForeign(ctx context.Context, other walk.Classified) error {
+func (b *rebuilder) checkForeign(ctx context.Context, other walk.ClassifiedBlock) error {
 	if other.Branch.IsZero() { // a Directory block, which was received with its state
 		return b.validator.Check(ctx, other)
 	}
@@ -143,7 +143,7 @@ func (b *rebuilder) checkForeign(ctx context.Context, other walk.Classified) err
 		return err
 	}
 	if err := b.fetchTrees(ctx, other.Block); err != nil {
-		return walk.InBlock(other.Block, err)
+		return walk.WithBlock(other.Block, err)
 	}
 	return b.validator.Check(ctx, other)
 }

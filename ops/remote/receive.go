@@ -47,7 +47,7 @@ func NewReceiver(r *plumbing.Repository, l *branch.Ledger, w store.Writer, from 
 		to:       w,
 		progress: r.Opts.Progress,
 		begin:    func() error { return durable.Touch(r.FS, incomingFile) },
-		rows:     r.Lacking().Rows(),
+		rows:     r.Partial().Rows(),
 		files:    blobstore.Set{},
 	}
 }
@@ -115,12 +115,12 @@ func (rc *Receiver) prefetch(ctx context.Context, w exchange.Walk) error {
 
 // Prefetch asks a source to download the objects that are reachable from heads. Callers use it before they
 // take the lock, so that other commands do not wait for a slow network.
-func GatherAhead(ctx context.Context, r *plumbing.Repository, from exchange.Source, heads ...object.Hash) error {
+func Prefetch(ctx context.Context, r *plumbing.Repository, from exchange.Source, heads ...object.Hash) error {
 	l, err := r.Ledger(ctx)
 	if err != nil {
 		return err
 	}
-	p := r.Lacking()
+	p := r.Partial()
 	return exchange.Gather(ctx, from, exchange.Walk{
 		Heads:     heads,
 		Known:     l.Objects.Has,
@@ -133,8 +133,8 @@ func GatherAhead(ctx context.Context, r *plumbing.Repository, from exchange.Sour
 
 // PrefetchChecked is like Prefetch, but then fails with branch.ErrUpgrade if a head has a later edition than
 // the repository. Nothing has been stored at that point.
-func GatherOfEdition(ctx context.Context, r *plumbing.Repository, from exchange.Source, heads ...object.Hash) error {
-	if err := GatherAhead(ctx, r, from, heads...); err != nil {
+func PrefetchChecked(ctx context.Context, r *plumbing.Repository, from exchange.Source, heads ...object.Hash) error {
+	if err := Prefetch(ctx, r, from, heads...); err != nil {
 		return err
 	}
 	chain, err := r.Chain()

@@ -122,5 +122,5 @@ func validateAll(ctx context.Context, r *plumbing.Repository, rc *Receiver, ids 
 	}
 	validator.HeadersOnly = headersOnly
 	validator.ByProof = rc.rows != nil
-	return validator.CheckAll(ctx, ids, walk.Reporting(r, len(ids)))
+	return validator.CheckAll(ctx, ids, walk.ProgressFunc(r, len(ids)))
 }

@@ -126,9 +126,9 @@ func Submission(
 // the destination.
 func openSubmitTarget(
 	ctx context.Context, r *plumbing.Repository, l *branch.Ledger, remote string, name ref.Name,
-) (to mempool.Submitter, on mempool.Ground, done func(), err error) {
+) (to mempool.Submitter, on mempool.BaseState, done func(), err error) {
 	if remote == "" {
-		on, err = mempool.GroundOf(ctx, r, name)
+		on, err = mempool.BaseStateOf(ctx, r, name)
 		return localRemote{r}, on, func() {}, err
 	}
 	tracked, _, err := lookUp(r, remote)

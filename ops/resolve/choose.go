@@ -25,12 +25,12 @@ var ErrSeveral = problem.New("resolve.several", "several values could be meant")
 
 // choice is the value that an open cell is to have.
 type choice struct {
-	cell *explain.Open
+	cell *explain.OpenRecord
 	explain.Option
 }
 
 // keepShown returns the choice of what a cell shows. Of a hidden row that is its deletion.
-func keepShown(records *explain.Records, o *explain.Open) choice {
+func keepShown(records *explain.Records, o *explain.OpenRecord) choice {
 	if o.IsHidden {
 		o = records.Cell(o.Row, cellmerge.Existence)
 	}
@@ -119,8 +119,8 @@ func newPut(key []byte) (table.Spec, error) {
 
 // writeChoices returns the transactions of some choices as pending ones. Unlike edits, they are written
 // exactly as recorded, even if they change nothing.
-func (d *decisionBuilder) writeChoices(ctx context.Context, choices []choice) (*branch.Pending, error) {
-	l, p, overlay := d.ledger, branch.NewPending(d.at), d.view(ctx)
+func (d *decisionBuilder) writeChoices(ctx context.Context, choices []choice) (*branch.PendingBatch, error) {
+	l, p, overlay := d.ledger, branch.NewPendingBatch(d.at), d.view(ctx)
 	choices, err := withoutDropped(query.NewSchemas(ctx, overlay), choices)
 	if err != nil {
 		return nil, err
@@ -134,7 +134,7 @@ func (d *decisionBuilder) writeChoices(ctx context.Context, choices []choice) (*
 		return nil, err
 	}
 
-	overlay.By(signer.Identity.Key, l.Directory)
+	overlay.WithAuthor(signer.Identity.Key, l.Directory)
 	var author *table.Author
 	for i := range specs {
 		if author == nil {
@@ -142,7 +142,7 @@ func (d *decisionBuilder) writeChoices(ctx context.Context, choices []choice) (*
 		}
 		var tx object.Transaction
 		if tx.Payload, err = author.AppendUntried(nil, overlay, specs[i:i+1]); err != nil {
-			return nil, edit.RefusalOf(err)
+			return nil, edit.WrapRefusal(err)
 		}
 		_, excluded, err := overlay.Try(&tx, l.Runtime.Prepare(p.Open.Names()))
 		if err != nil {
@@ -190,7 +190,7 @@ func rowName(tableName string, key []rowkey.Component) string {
 
 // checkAgree fails if choices ask for two values in a cell, or for a value in a row and for its deletion.
 func (d *decisionBuilder) checkAgree(ctx context.Context, choices []choice) error {
-	first, deleted := map[*explain.Open]choice{}, map[string]choice{}
+	first, deleted := map[*explain.OpenRecord]choice{}, map[string]choice{}
 	for _, c := range choices {
 		if c.deletes() {
 			deleted[c.cell.Row] = c
@@ -215,7 +215,7 @@ func (d *decisionBuilder) checkAgree(ctx context.Context, choices []choice) erro
 const maxNamed, maxNamedBytes = 8, 60
 
 // ambiguityError returns the error that names the other values of some cells of a row.
-func (d *decisionBuilder) ambiguityError(ctx context.Context, cells ...*explain.Open) error {
+func (d *decisionBuilder) ambiguityError(ctx context.Context, cells ...*explain.OpenRecord) error {
 	list, err := explain.Describe(ctx, d.ledger, d.at, cells)
 	if err != nil {
 		return err
@@ -263,7 +263,7 @@ func (d *decisionBuilder) decidedCells(ctx context.Context, head branch.Block, b
 	if err != nil {
 		return nil, err
 	}
-	var cells []*explain.Open
+	var cells []*explain.OpenRecord
 	for _, was := range before.Cells {
 		now := after.Cell(was.Row, was.Field)
 		stays := func(x explain.Option) bool {

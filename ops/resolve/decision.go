@@ -31,13 +31,13 @@ var errDryRun = errors.New("dry run")
 
 // update calls fn under the repository's lock, and moves the checked out branch to the last block that fn has
 // made. If it fails, nothing has changed.
-func (v Verbs) update(ctx context.Context, operation, message string, fn func(*decisionBuilder) error) error {
+func (v Service) update(ctx context.Context, operation, message string, fn func(*decisionBuilder) error) error {
 	if err := edit.CheckMessage(message); err != nil {
 		return err
 	}
 
 	err := v.in.Update(ctx, operation, func(c *plumbing.Change) error {
-		if err := edit.MayAct(ctx, v.in); err != nil {
+		if err := edit.CheckIdentity(ctx, v.in); err != nil {
 			return err
 		}
 		b, head, err := c.OnCurrentBranch(ctx)
@@ -45,7 +45,7 @@ func (v Verbs) update(ctx context.Context, operation, message string, fn func(*d
 			return err
 		}
 
-		l := edit.Through(c.Ledger, c.Writer)
+		l := edit.WithWriter(c.Ledger, c.Writer)
 		d := &decisionBuilder{change: &plumbing.Change{Repo: c.Repo, Ledger: l, Writer: c.Writer}, ledger: l, branch: b, at: head, message: message}
 		if err := fn(d); err != nil || d.at.ID == head.ID {
 			return err
@@ -81,9 +81,9 @@ func (d *decisionBuilder) signers(ctx context.Context) (sealer, author branch.Si
 
 // addTransactions adds transactions to p as if they had been typed, except that counters are set and not
 // added to.
-func (d *decisionBuilder) addTransactions(ctx context.Context, p *branch.Pending, transactions [][]table.Spec) error {
+func (d *decisionBuilder) addTransactions(ctx context.Context, p *branch.PendingBatch, transactions [][]table.Spec) error {
 	on := edit.Base{Ledger: d.ledger, Head: d.at, Pending: p}
-	err := edit.Author(ctx, d.change, on, edit.Literally(transactions), new(edit.Prepared))
+	err := edit.AddTransactions(ctx, d.change, on, edit.MarkLiteral(transactions), new(edit.Prepared))
 	if at := (*edit.ApplyError)(nil); errors.As(err, &at) {
 		return at.Err
 	}
@@ -116,7 +116,7 @@ func selectOne(tx exchange.TxID) object.Selection {
 
 // commit signs pending transactions as a batch, and makes the next block of it. The same block drops a
 // transaction unless drop is nil. If the author may not write here, the batch enters by an order.
-func (d *decisionBuilder) commit(ctx context.Context, p *branch.Pending, message string, drop *originalTx) (branch.Batch, error) {
+func (d *decisionBuilder) commit(ctx context.Context, p *branch.PendingBatch, message string, drop *originalTx) (branch.Batch, error) {
 	if err := edit.CheckMessage(message); err != nil {
 		return branch.Batch{}, err
 	}
@@ -126,7 +126,7 @@ func (d *decisionBuilder) commit(ctx context.Context, p *branch.Pending, message
 	}
 
 	next := branch.After(d.at, d.change.Repo.Now())
-	signed := branch.Commitment{Head: d.at, Author: author, Message: message, Authored: next.Now}
+	signed := branch.CommitRequest{Head: d.at, Author: author, Message: message, Authored: next.Now}
 	batch, err := d.ledger.SignPending(d.change.Writer, p, signed, object.Hash{})
 	if err != nil {
 		return batch, err
@@ -148,7 +148,7 @@ func (d *decisionBuilder) commit(ctx context.Context, p *branch.Pending, message
 }
 
 // seal makes the next block of spans, and signs the orders that they name for its branch and its time.
-func (d *decisionBuilder) seal(ctx context.Context, next branch.Next, orders []object.Order, spans []branch.Span, sealer branch.Signer) (err error) {
+func (d *decisionBuilder) seal(ctx context.Context, next branch.NextBlock, orders []object.Order, spans []branch.Span, sealer branch.Signer) (err error) {
 	l, w := d.ledger, d.change.Writer
 	draft := branch.Draft{Branch: d.branch.ID, Run: l.NewExecutor(w, next)}
 	if err := draft.Run.Propose(ctx, spans); err != nil {

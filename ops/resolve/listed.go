@@ -79,7 +79,7 @@ func excludedSinceEdition2(ctx context.Context, l *branch.Ledger, head branch.Bl
 
 // rewrite returns a transaction that writes the values of one whose cells have been decided since, with the
 // changes in set. All other cells have to be as its author saw them, or as it would leave them.
-func (d *decisionBuilder) rewrite(ctx context.Context, tx exchange.TxID, set []RowChange) (*branch.Pending, error) {
+func (d *decisionBuilder) rewrite(ctx context.Context, tx exchange.TxID, set []RowChange) (*branch.PendingBatch, error) {
 	from, err := d.load(ctx, tx)
 	if err != nil {
 		return nil, err
@@ -99,7 +99,7 @@ func (d *decisionBuilder) rewrite(ctx context.Context, tx exchange.TxID, set []R
 		if err != nil {
 			return nil, err
 		}
-		isKept := func(at explain.Place) bool {
+		isKept := func(at explain.Location) bool {
 			return !slices.ContainsFunc(set, func(c RowChange) bool {
 				isNamed := func(f value.Field) bool { return f.Name == names.NameOf(c.Table, at.Field) }
 				return exchange.RowLabel(c.Table, c.Key) == exchange.RowLabel(words[i].Table, words[i].Key) && slices.ContainsFunc(c.Fields, isNamed)
@@ -126,7 +126,7 @@ func (o orderStep) decideListed(ctx context.Context, records *explain.Records, i
 	}
 	rest := runset.Without(items, seen)
 
-	var p *branch.Pending
+	var p *branch.PendingBatch
 	switch {
 	case len(listed) > 0:
 		p, err = o.chooseListed(ctx, records, listed)
@@ -145,7 +145,7 @@ func (o orderStep) decideListed(ctx context.Context, records *explain.Records, i
 }
 
 // chooseListed returns the transactions that decide the cells that list values of some transactions.
-func (o orderStep) chooseListed(ctx context.Context, records *explain.Records, listed []exchange.TxID) (*branch.Pending, error) {
+func (o orderStep) chooseListed(ctx context.Context, records *explain.Records, listed []exchange.TxID) (*branch.PendingBatch, error) {
 	var choices []choice
 	for _, tx := range listed {
 		for _, cell := range records.Listing(tx) {
@@ -165,7 +165,7 @@ func (o orderStep) chooseListed(ctx context.Context, records *explain.Records, l
 
 // repairListed returns the transactions that choose the listed values of a transaction, except for the fields
 // in set. If it added to a field, the new addition replaces its own.
-func (d *decisionBuilder) repairListed(ctx context.Context, cells []*explain.Open, tx exchange.TxID, set []RowChange) (*branch.Pending, error) {
+func (d *decisionBuilder) repairListed(ctx context.Context, cells []*explain.OpenRecord, tx exchange.TxID, set []RowChange) (*branch.PendingBatch, error) {
 	story, err := explain.Transaction(ctx, d.change.Repo, fmt.Sprintf("%s.%d", tx.Batch, tx.Index))
 	if err != nil {
 		return nil, err
@@ -176,7 +176,7 @@ func (d *decisionBuilder) repairListed(ctx context.Context, cells []*explain.Ope
 	}
 	var choices []choice
 	var typed [][]table.Spec
-	isSet := map[*explain.Open]bool{}
+	isSet := map[*explain.OpenRecord]bool{}
 	for _, change := range set {
 		row := exchange.RowLabel(change.Table, change.Key)
 		put := -1 // where the fields are set, all at once

@@ -26,7 +26,7 @@ func TestRepairRefusesAMalformedTransaction(t *testing.T) {
 	must.Do(t, err)
 	defer func() { _ = w.Rollback() }()
 
-	p := branch.NewPending(branch.Block{Header: &object.Header{}})
+	p := branch.NewPendingBatch(branch.Block{Header: &object.Header{}})
 	p.Open.Add(&object.Transaction{Kind: object.TransactionOperations, Payload: []byte{0xff}})
 	must.Do(t, p.CloseChunk(w, true))
 	batch := branch.Batch{Batch: &object.Batch{Count: p.Count(), Chunks: p.Closed}}

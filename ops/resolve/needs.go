@@ -49,7 +49,7 @@ func (d *decisionBuilder) findDependencies(ctx context.Context, items []object.S
 		if err != nil {
 			return nil, err
 		}
-		runs, err := l.Account(d.at).Runs(ctx, batch.Mark.Height, on.Batch)
+		runs, err := l.Verdicts(d.at).Runs(ctx, batch.Mark.Height, on.Batch)
 		if err != nil {
 			return nil, err
 		}

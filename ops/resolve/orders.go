@@ -21,7 +21,7 @@ import (
 // applied (see explain.Select). Each keeps its author's signature. If one of them conflicts, or is excluded
 // here, nothing changes and the error is ErrConflict. The report then names the row or field in conflict and,
 // if it is easily found, the missing transaction that has written it.
-func (v Verbs) CherryPick(ctx context.Context, name, message string) (exchange.Merged, error) {
+func (v Service) CherryPick(ctx context.Context, name, message string) (exchange.Merged, error) {
 	return v.order(ctx, "cherry-pick", cmp.Or(message, "Cherry-pick "+name), object.OrderPick, func(d *decisionBuilder) ([]object.Selection, error) {
 		return explain.Select(ctx, v.in, d.ledger, name)
 	})
@@ -29,14 +29,14 @@ func (v Verbs) CherryPick(ctx context.Context, name, message string) (exchange.M
 
 // DropExcluded drops excluded transactions for good: those that a name stands for, or all if it is empty. A
 // cell that lists the value of one keeps the value that it shows.
-func (v Verbs) DropExcluded(ctx context.Context, name, message string) (exchange.Merged, error) {
+func (v Service) DropExcluded(ctx context.Context, name, message string) (exchange.Merged, error) {
 	return v.order(ctx, "excluded drop", cmp.Or(message, "Drop excluded transactions"), object.OrderDrop, func(d *decisionBuilder) ([]object.Selection, error) {
 		return d.selectExcluded(ctx, name)
 	})
 }
 
 // order makes the blocks for an order about the transactions that choose returns.
-func (v Verbs) order(ctx context.Context, operation, message string, kind object.OrderKind, choose func(*decisionBuilder) ([]object.Selection, error)) (exchange.Merged, error) {
+func (v Service) order(ctx context.Context, operation, message string, kind object.OrderKind, choose func(*decisionBuilder) ([]object.Selection, error)) (exchange.Merged, error) {
 	var out exchange.Merged
 	err := v.update(ctx, operation, message, func(d *decisionBuilder) error {
 		out = exchange.Merged{Target: d.branch.Name, Block: d.at.ID, Height: d.at.Height}
@@ -144,7 +144,7 @@ func (o orderStep) decideWhole(ctx context.Context, items []object.Selection) er
 		return err
 	}
 
-	named := merge.Selected{Target: o.at, Kind: o.kind, Items: items}
+	named := merge.Selection{Target: o.at, Kind: o.kind, Items: items}
 	res, err := merge.Select(ctx, o.ledger, o.change.Writer, named, merge.Request{Branch: o.branch.ID, Message: o.message, Signer: signer, Now: r.Now()})
 	switch {
 	case errors.Is(err, merge.ErrNothing):

@@ -93,7 +93,7 @@ func (o orderStep) decideParts(ctx context.Context, parts []openPart) error {
 	}
 
 	nameFields(o.schemas(ctx), transactions)
-	p := branch.NewPending(o.at)
+	p := branch.NewPendingBatch(o.at)
 	if err := o.addTransactions(ctx, p, transactions); err != nil || p.Count() == 0 {
 		return err
 	}
@@ -171,7 +171,7 @@ func (p *openPart) retrySpecs(ctx context.Context, l *branch.Ledger, row []byte)
 	conflicts := explain.Disagreements(&ops[0], row, true)
 	for _, cell := range p.cells {
 		// A transaction can stand for a cell of its row that it says nothing about.
-		if !ops[0].Writes(cell.Field) || slices.ContainsFunc(conflicts, func(at explain.Place) bool { return at.Field == "" || at.Field == cell.Field }) {
+		if !ops[0].Writes(cell.Field) || slices.ContainsFunc(conflicts, func(at explain.Location) bool { return at.Field == "" || at.Field == cell.Field }) {
 			left = append(left, cell)
 			continue
 		}

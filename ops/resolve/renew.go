@@ -138,7 +138,7 @@ func (s *replayJob) renew(ctx context.Context, call excludedCall) error {
 		if err != nil {
 			return err
 		}
-		overlay := s.view(ctx).In(branch.After(s.at, s.change.Repo.Now()))
+		overlay := s.view(ctx).WithBlock(branch.After(s.at, s.change.Repo.Now()))
 		s.renewing = &renewalBlock{sealer: sealer, author: author, overlay: overlay}
 	}
 
@@ -215,7 +215,7 @@ func parametersMoved(were, are []string) bool {
 // sign runs a call with the present function and stores its batch, or notes why it is refused.
 func (s *replayJob) sign(ctx context.Context, call excludedCall, out *Renewal) error {
 	c, block := s.change, s.renewing
-	p := branch.NewPending(s.at)
+	p := branch.NewPendingBatch(s.at)
 	w := edit.CallWriter{
 		Ctx: ctx, Repo: c.Repo, Ledger: c.Ledger, Overlay: block.overlay, Pending: p,
 		SignedAt: min(call.TimeMillis, block.overlay.Next().Now),

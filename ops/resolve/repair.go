@@ -54,7 +54,7 @@ type Repaired struct {
 // The operations are adapted to the present rows: an insert of an existing row sets its fields, a row that
 // was deleted here is restored as the other side has it, and a delete or remove on a missing row is left out.
 // If the original was applied except for some cells, the new transaction only writes those cells.
-func (v Verbs) Repair(ctx context.Context, req RepairRequest) (Repaired, error) {
+func (v Service) Repair(ctx context.Context, req RepairRequest) (Repaired, error) {
 	var out Repaired
 	err := v.update(ctx, "excluded replay", req.Message, func(d *decisionBuilder) error {
 		story, signed, err := explain.FindTransaction(ctx, v.in, req.Transaction)
@@ -82,7 +82,7 @@ func (v Verbs) Repair(ctx context.Context, req RepairRequest) (Repaired, error) 
 }
 
 // buildReplacement returns the replacement of a transaction, and whether it replaces only some of its cells.
-func (d *decisionBuilder) buildReplacement(ctx context.Context, from originalTx, set []RowChange) (*branch.Pending, bool, error) {
+func (d *decisionBuilder) buildReplacement(ctx context.Context, from originalTx, set []RowChange) (*branch.PendingBatch, bool, error) {
 	l, tx, items := d.ledger, from.id(), []object.Selection{selectOne(from.id())}
 	if editions.Of(l.Edition).CellMerge {
 		records, err := explain.RecordsAt(ctx, l, d.at)
@@ -104,7 +104,7 @@ func (d *decisionBuilder) buildReplacement(ctx context.Context, from originalTx,
 		}
 	}
 
-	runs, err := l.Account(d.at).Runs(ctx, from.batch.Mark.Height, tx.Batch)
+	runs, err := l.Verdicts(d.at).Runs(ctx, from.batch.Mark.Height, tx.Batch)
 	if err != nil {
 		return nil, false, err
 	}
@@ -132,7 +132,7 @@ func repairMessage(message string, from originalTx) string {
 }
 
 // authorRepair returns the new transaction as a pending one.
-func (d *decisionBuilder) authorRepair(ctx context.Context, from originalTx, cells []branch.Dispute, set []RowChange) (*branch.Pending, error) {
+func (d *decisionBuilder) authorRepair(ctx context.Context, from originalTx, cells []branch.Dispute, set []RowChange) (*branch.PendingBatch, error) {
 	ops, words, err := explain.NewOperationReader(d.ledger).Read(ctx, from.batch, from.index)
 	if err != nil {
 		return nil, err
@@ -162,7 +162,7 @@ func (d *decisionBuilder) authorRepair(ctx context.Context, from originalTx, cel
 		return nil, fmt.Errorf("transaction: %w: everything that it deletes is deleted already", plumbing.ErrNothing)
 	}
 
-	p := branch.NewPending(d.at)
+	p := branch.NewPendingBatch(d.at)
 	if err = d.addTransactions(ctx, p, [][]table.Spec{specs}); err == nil && p.Count() == 0 {
 		err = sameError()
 	}

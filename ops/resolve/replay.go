@@ -34,7 +34,7 @@ type Replayed struct {
 // From edition 2 on, a call by the repository's usual identity whose function has changed is signed again for
 // the present function, and the same block drops the original. So is a call by an earlier key of that
 // identity, but only if it is named: the key may have been stolen. Other people's calls are never signed.
-func (v Verbs) Replay(ctx context.Context, req ReplayRequest) (Replayed, error) {
+func (v Service) Replay(ctx context.Context, req ReplayRequest) (Replayed, error) {
 	var out Replayed
 	err := v.update(ctx, "excluded replay", cmp.Or(req.Message, "Replay excluded transactions"), func(d *decisionBuilder) error {
 		d.isDryRun = req.DryRun
@@ -62,7 +62,7 @@ func (v Verbs) Replay(ctx context.Context, req ReplayRequest) (Replayed, error) 
 }
 
 // ReplayExcluded is Replay of the transactions that a name stands for, or of all if it is empty.
-func (v Verbs) ReplayExcluded(ctx context.Context, name, message string) (exchange.Merged, error) {
+func (v Service) ReplayExcluded(ctx context.Context, name, message string) (exchange.Merged, error) {
 	out, err := v.Replay(ctx, ReplayRequest{Name: name, Message: message})
 	return out.Merged, err
 }

@@ -53,9 +53,9 @@ type Decision struct {
 type rowResolver struct {
 	Request
 	*decisionBuilder
-	records *explain.Records    // before the decision
-	cells   []*explain.Open     // that are open in the row
-	named   []exchange.OpenCell // the same, as people know them
+	records *explain.Records      // before the decision
+	cells   []*explain.OpenRecord // that are open in the row
+	named   []exchange.OpenCell   // the same, as people know them
 
 	choices  []choice
 	do, drop map[exchange.TxID]bool
@@ -64,7 +64,7 @@ type rowResolver struct {
 // Decide decides open cells of a row on the checked out branch, and the transactions that wait because of
 // them: a chosen one is applied as a whole, the others are given up. The decision is committed at once;
 // pending transactions stay pending.
-func (v Verbs) Decide(ctx context.Context, req Request) (Decision, error) {
+func (v Service) Decide(ctx context.Context, req Request) (Decision, error) {
 	var out Decision
 	ways := []bool{req.Side == object.ModeOurs || req.Side == object.ModeTheirs, req.Of != "", len(req.Set) > 0}
 	if len(slices.DeleteFunc(ways, func(is bool) bool { return !is })) != 1 {
@@ -111,7 +111,7 @@ func (s *rowResolver) findRow(ctx context.Context) (err error) {
 	}
 	s.cells = s.cellsOf(string(row))
 	if !isThere && !s.Schema { // a row that is not shown may have its key written in another way
-		for _, other := range normalize.Others(key) {
+		for _, other := range normalize.KeyVariants(key) {
 			if k, err := rowkey.Row(s.Table, other...); err == nil && len(s.cells) == 0 {
 				s.cells = s.cellsOf(string(k))
 			}
@@ -124,8 +124,8 @@ func (s *rowResolver) findRow(ctx context.Context) (err error) {
 	return err
 }
 
-func (s *rowResolver) cellsOf(row string) []*explain.Open {
-	return slices.DeleteFunc(slices.Clone(s.records.Cells), func(o *explain.Open) bool { return o.Row != row })
+func (s *rowResolver) cellsOf(row string) []*explain.OpenRecord {
+	return slices.DeleteFunc(slices.Clone(s.records.Cells), func(o *explain.OpenRecord) bool { return o.Row != row })
 }
 
 func (s *rowResolver) rowLabel() string { return rowName(s.Table, s.named[0].Key) }

@@ -75,7 +75,7 @@ func readCommit(ctx context.Context, l *branch.Ledger, b branch.Block) (commit, 
 // Normally the old and the new transactions are signed as one new batch. If another branch, a tag or a remote
 // has the old batch, a merge would then count its transactions twice. In that case the new block keeps the
 // old batch as it is, so that every merge recognizes it.
-func (v Verbs) Amend(ctx context.Context, req edit.CommitRequest, force bool) (edit.Committed, error) {
+func (v Service) Amend(ctx context.Context, req edit.CommitRequest, force bool) (edit.Committed, error) {
 	var out edit.Committed
 	err := v.in.Update(ctx, "commit", func(c *plumbing.Change) error {
 		c.Force = force
@@ -134,7 +134,7 @@ func amendKeepingBatches(ctx context.Context, c *plumbing.Change, on edit.Curren
 	now := c.Repo.Now()
 	batches := old.batches
 	if on.Pending != nil {
-		signed := branch.Commitment{Head: on.Head, Author: author, Message: req.Message, Authored: req.TimeMillis(now)}
+		signed := branch.CommitRequest{Head: on.Head, Author: author, Message: req.Message, Authored: req.TimeMillis(now)}
 		added, err := c.Ledger.SignPending(c.Writer, on.Pending, signed, object.Hash{})
 		if err != nil {
 			return edit.Committed{}, err
@@ -142,7 +142,7 @@ func amendKeepingBatches(ctx context.Context, c *plumbing.Change, on edit.Curren
 		batches = append(batches, added)
 	}
 
-	pick := merge.Selected{Target: on.Head, Kind: object.OrderPick}
+	pick := merge.Selection{Target: on.Head, Kind: object.OrderPick}
 	for _, batch := range batches {
 		pick.Items = append(pick.Items, object.Selection{Batch: batch.ID, Count: batch.Count})
 	}
@@ -160,7 +160,7 @@ func amendKeepingBatches(ctx context.Context, c *plumbing.Change, on edit.Curren
 	out := edit.CommittedAs(moved.Name, res.Block, batches[len(batches)-1])
 	out.Transactions = res.Applied
 	if on.Pool.Pending != nil {
-		sealed := &journal.Sealed{Batch: out.Batch, Block: out.Block}
+		sealed := &journal.Commit{Batch: out.Batch, Block: out.Block}
 		c.Pools = append(c.Pools, plumbing.PoolEdit{Branch: moved.Name, From: on.Pool, Sealed: sealed})
 	}
 	return out, nil

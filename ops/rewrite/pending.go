@@ -15,10 +15,10 @@ import (
 
 // concatPending returns the pending transactions of first, followed by those of second. One of them may be
 // nil. The result counts as not executed.
-func concatPending(w store.Writer, first, second *branch.Pending) (*branch.Pending, error) {
+func concatPending(w store.Writer, first, second *branch.PendingBatch) (*branch.PendingBatch, error) {
 	if first == nil || second == nil {
 		out := plumbing.ClonePending(cmp.Or(first, second))
-		out.Done = branch.Done{}
+		out.Done = branch.PendingResult{}
 		return out, nil
 	}
 	out := plumbing.ClonePending(first)
@@ -26,19 +26,19 @@ func concatPending(w store.Writer, first, second *branch.Pending) (*branch.Pendi
 		return nil, err
 	}
 	out.Closed = append(out.Closed, second.Closed...)
-	out.Open, out.Values, out.Done = second.Open.Clone(), first.Values || second.Values, branch.Done{}
+	out.Open, out.Values, out.Done = second.Open.Clone(), first.Values || second.Values, branch.PendingResult{}
 	out.Calls, out.TimeMillis = cmp.Or(first.Calls, second.Calls), max(first.TimeMillis, second.TimeMillis)
 	return out, nil
 }
 
 // pendingFromBatch returns the transactions of a batch as pending ones.
-func pendingFromBatch(b branch.Batch) *branch.Pending {
-	return &branch.Pending{Closed: slices.Clone(b.Chunks), Open: object.NewChunkBuilder(), Values: b.NamesValues()}
+func pendingFromBatch(b branch.Batch) *branch.PendingBatch {
+	return &branch.PendingBatch{Closed: slices.Clone(b.Chunks), Open: object.NewChunkBuilder(), Values: b.NamesValues()}
 }
 
 // setPending makes p, on top of head, the pending transactions of the checked out branch. The error wraps
 // branch.ErrStale if they do not apply there.
-func setPending(ctx context.Context, c *plumbing.Change, on edit.Current, p *branch.Pending, head branch.Block) error {
+func setPending(ctx context.Context, c *plumbing.Change, on edit.Current, p *branch.PendingBatch, head branch.Block) error {
 	name, from := on.Branch.Name, on.Pool
 	if p == nil || p.Count() == 0 {
 		if from.Pending != nil {
@@ -50,7 +50,7 @@ func setPending(ctx context.Context, c *plumbing.Change, on edit.Current, p *bra
 	if err != nil {
 		return err
 	}
-	p.Base, p.Done = head.ID, branch.Done{}
+	p.Base, p.Done = head.ID, branch.PendingResult{}
 	l.SetTime(p, c.Repo.Now())
 	if err := l.Materialise(ctx, w, p, head); err != nil {
 		return fmt.Errorf("branch %s: %w", name, err)

@@ -14,7 +14,7 @@ import (
 // derived from its name, so this makes a new branch with the head and the pending transactions of the old
 // one. The rules of a branch's merge logic belong to its identity: such a branch keeps its name, with
 // ErrShared.
-func (v Verbs) RenameBranch(ctx context.Context, old, name ref.Name) (ref.Branch, error) {
+func (v Service) RenameBranch(ctx context.Context, old, name ref.Name) (ref.Branch, error) {
 	var out ref.Branch
 	r := v.in
 	err := r.Update(ctx, "branch", func(c *plumbing.Change) error {
@@ -42,7 +42,7 @@ func (v Verbs) RenameBranch(ctx context.Context, old, name ref.Name) (ref.Branch
 		if n := len(inbox.Open); n > 0 {
 			return fmt.Errorf("branch %s: %w: submissions wait for a block of it (%d)", old, ErrShared, n)
 		}
-		if out, err = edit.DraftBranch(ctx, r, name, was.Head.String()); err != nil {
+		if out, err = edit.PrepareBranch(ctx, r, name, was.Head.String()); err != nil {
 			return err
 		}
 		out.Parent = was.Parent

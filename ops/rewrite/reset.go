@@ -39,7 +39,7 @@ type ResetDone struct {
 
 // Reset moves the checked out branch back to an earlier block of its chain. What was committed since becomes
 // pending again, unless the request is hard.
-func (v Verbs) Reset(ctx context.Context, req ResetRequest) (ResetDone, error) {
+func (v Service) Reset(ctx context.Context, req ResetRequest) (ResetDone, error) {
 	var out ResetDone
 	r := v.in
 	err := r.Update(ctx, "reset", func(c *plumbing.Change) error {
@@ -138,7 +138,7 @@ func blocksSince(ctx context.Context, l *branch.Ledger, to, head branch.Block) (
 
 // uncommit returns as pending what blocks, given newest first, have committed, followed by what is pending
 // already.
-func uncommit(ctx context.Context, c *plumbing.Change, blocks []branch.Block, pending *branch.Pending) (*branch.Pending, error) {
+func uncommit(ctx context.Context, c *plumbing.Change, blocks []branch.Block, pending *branch.PendingBatch) (*branch.PendingBatch, error) {
 	for _, b := range blocks {
 		old, err := readCommit(ctx, c.Ledger, b)
 		if err != nil {

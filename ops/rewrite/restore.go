@@ -35,7 +35,7 @@ type Restored struct {
 // Restore drops pending transactions of the checked out branch, so that its rows become what they were at the
 // last commit. It fails with ErrShared if a transaction also changes other rows, and with branch.ErrStale if
 // the remaining transactions depend on a dropped one.
-func (v Verbs) Restore(ctx context.Context, req RestoreRequest) (Restored, error) {
+func (v Service) Restore(ctx context.Context, req RestoreRequest) (Restored, error) {
 	var out Restored
 	r := v.in
 	meant, err := rowFilter(ctx, r, req)
@@ -51,7 +51,7 @@ func (v Verbs) Restore(ctx context.Context, req RestoreRequest) (Restored, error
 		if p == nil {
 			return fmt.Errorf("restore: %w: no transactions are pending", plumbing.ErrNothing)
 		}
-		left := &branch.Pending{Base: on.Head.ID, Open: object.NewChunkBuilder()}
+		left := &branch.PendingBatch{Base: on.Head.ID, Open: object.NewChunkBuilder()}
 		if req.Table != "" {
 			if left, err = dropMatching(ctx, c, p, on.Head, req, meant); err != nil {
 				return err
@@ -97,7 +97,7 @@ func rowFilter(ctx context.Context, r *plumbing.Repository, req RestoreRequest) 
 }
 
 // dropMatching returns pending transactions without those that meant is true for.
-func dropMatching(ctx context.Context, c *plumbing.Change, p *branch.Pending, head branch.Block, req RestoreRequest, meant func(*table.Op) bool) (*branch.Pending, error) {
+func dropMatching(ctx context.Context, c *plumbing.Change, p *branch.PendingBatch, head branch.Block, req RestoreRequest, meant func(*table.Op) bool) (*branch.PendingBatch, error) {
 	tree, err := c.Ledger.PendingState(ctx, p, head)
 	if errors.Is(err, branch.ErrStale) { // what goes may be what stands in the way
 		tree, err = c.Ledger.State(head), nil
@@ -135,8 +135,8 @@ func dropMatching(ctx context.Context, c *plumbing.Change, p *branch.Pending, he
 
 // filterPending returns those of pending transactions for which stays is true. It gets the number of each,
 // from 0, and its chunk.
-func filterPending(ctx context.Context, c *plumbing.Change, p *branch.Pending, stays func(n uint64, tx *object.Transaction, in *object.Chunk) (bool, error)) (*branch.Pending, error) {
-	out := &branch.Pending{Base: p.Base, Open: object.NewChunkBuilder(), Values: p.Values, Calls: p.Calls, TimeMillis: p.TimeMillis}
+func filterPending(ctx context.Context, c *plumbing.Change, p *branch.PendingBatch, stays func(n uint64, tx *object.Transaction, in *object.Chunk) (bool, error)) (*branch.PendingBatch, error) {
+	out := &branch.PendingBatch{Base: p.Base, Open: object.NewChunkBuilder(), Values: p.Values, Calls: p.Calls, TimeMillis: p.TimeMillis}
 	n := uint64(0)
 	add := func(chunk *object.Chunk) error {
 		// Transactions name things by the dictionary of their chunk.

@@ -34,7 +34,7 @@ const stashPrefix = "stash."
 func stashName(n uint64) ref.Name { return ref.Name(stashPrefix + strconv.FormatUint(n, 10)) }
 
 // Stashes returns what is stashed, newest first.
-func (v Verbs) Stashes(ctx context.Context) ([]Stash, error) {
+func (v Service) Stashes(ctx context.Context) ([]Stash, error) {
 	names, err := v.in.PendingBranches()
 	if err != nil {
 		return nil, err
@@ -62,7 +62,7 @@ func (v Verbs) Stashes(ctx context.Context) ([]Stash, error) {
 }
 
 // StashPending moves the pending transactions of the checked out branch aside.
-func (v Verbs) StashPending(ctx context.Context) (Stash, error) {
+func (v Service) StashPending(ctx context.Context) (Stash, error) {
 	var out Stash
 	err := v.in.Update(ctx, "stash", func(c *plumbing.Change) error {
 		on, err := edit.ReadCurrent(ctx, c)
@@ -83,7 +83,7 @@ func (v Verbs) StashPending(ctx context.Context) (Stash, error) {
 }
 
 // nextStash returns a stash with the next number that neither a stash nor a branch has.
-func (v Verbs) nextStash(ctx context.Context) (Stash, error) {
+func (v Service) nextStash(ctx context.Context) (Stash, error) {
 	all, err := v.Stashes(ctx)
 	if err != nil {
 		return Stash{}, err
@@ -104,9 +104,9 @@ func (v Verbs) nextStash(ctx context.Context) (Stash, error) {
 // PopStash makes a stash pending on the checked out branch, after what is pending there; 0 is the newest.
 // Transactions that do not apply there stay in the stash. If none applies, nothing changes and the error
 // wraps branch.ErrStale.
-func (v Verbs) PopStash(ctx context.Context, n uint64) (Stash, error) {
+func (v Service) PopStash(ctx context.Context, n uint64) (Stash, error) {
 	var way string
-	out, err := v.consumeStash(ctx, n, func(c *plumbing.Change, stashed *branch.Pending) (left *branch.Pending, err error) {
+	out, err := v.consumeStash(ctx, n, func(c *plumbing.Change, stashed *branch.PendingBatch) (left *branch.PendingBatch, err error) {
 		on, err := edit.ReadCurrent(ctx, c)
 		if err != nil {
 			return nil, err
@@ -154,12 +154,12 @@ func (v Verbs) PopStash(ctx context.Context, n uint64) (Stash, error) {
 }
 
 // DropStash forgets a stash; 0 is the newest.
-func (v Verbs) DropStash(ctx context.Context, n uint64) (Stash, error) {
-	return v.consumeStash(ctx, n, func(*plumbing.Change, *branch.Pending) (*branch.Pending, error) { return nil, nil })
+func (v Service) DropStash(ctx context.Context, n uint64) (Stash, error) {
+	return v.consumeStash(ctx, n, func(*plumbing.Change, *branch.PendingBatch) (*branch.PendingBatch, error) { return nil, nil })
 }
 
 // consumeStash calls fn with a stash, and removes the stash except for the transactions that fn returns.
-func (v Verbs) consumeStash(ctx context.Context, n uint64, fn func(*plumbing.Change, *branch.Pending) (left *branch.Pending, err error)) (Stash, error) {
+func (v Service) consumeStash(ctx context.Context, n uint64, fn func(*plumbing.Change, *branch.PendingBatch) (left *branch.PendingBatch, err error)) (Stash, error) {
 	var out Stash
 	err := v.in.Update(ctx, "stash", func(c *plumbing.Change) error {
 		all, err := v.Stashes(ctx)

@@ -12,12 +12,12 @@ type UndoRequest = plumbing.UndoRequest
 
 // UndoMany takes back several commands as one operation, so that an undo brings all of them back. It returns
 // one entry per command, newest first.
-func (v Verbs) UndoMany(ctx context.Context, req UndoRequest) ([]oplog.Entry, error) {
+func (v Service) UndoMany(ctx context.Context, req UndoRequest) ([]oplog.Entry, error) {
 	return v.in.Undo(ctx, req)
 }
 
 // CommandOperations returns the log entries that the command in Options.Command has written so far, newest
 // first. After a failure they show which part of the command is done.
-func (v Verbs) CommandOperations(ctx context.Context) ([]oplog.Entry, error) {
+func (v Service) CommandOperations(ctx context.Context) ([]oplog.Entry, error) {
 	return v.in.CommandOperations(ctx)
 }

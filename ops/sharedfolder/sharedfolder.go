@@ -28,7 +28,7 @@ import (
 var ErrUnfit = problem.New("sharing.unfit", "the repository cannot be shared this way")
 
 // Destination is where a repository is to be shared.
-type Place struct {
+type Destination struct {
 	Address string           // as others name it: an absolute path, or the address of an object store
 	Remote  ref.Name         // what the repository is to call it
 	Files   billy.Filesystem // an empty folder, or what an interrupted Move has made of one
@@ -64,7 +64,7 @@ func checkShareable(ctx context.Context, r *plumbing.Repository) error {
 		return err
 	case l.Directory.Network() != nil:
 		return hint.With(fmt.Errorf("%w: a network runs it", ErrUnfit), "others clone it from a daemon; aergo directory add NAME --key KEY --grant write lets them in")
-	case r.Lacking() != nil:
+	case r.Partial() != nil:
 		return hint.With(fmt.Errorf("%w: it is a partial clone", ErrUnfit), "share a whole clone; aergo fetch --unshallow makes one of a shallow one")
 	case !editions.Of(l.Edition).WritersSeal:
 		return fmt.Errorf("only the owner can merge in a repository of edition %d: %w", l.Edition, branch.ErrUpgrade)
@@ -80,7 +80,7 @@ func checkShareable(ctx context.Context, r *plumbing.Repository) error {
 // Move copies a repository to a place, with its Directory and all that is committed, and makes it a clone of
 // that one. If it is interrupted the repository is as before, and the same call goes on. It needs the owner's
 // key.
-func Move(ctx context.Context, r *plumbing.Repository, to Place) error {
+func Move(ctx context.Context, r *plumbing.Repository, to Destination) error {
 	if err := CheckMove(ctx, r, to.Remote); err != nil {
 		return err
 	}
@@ -101,7 +101,7 @@ func Move(ctx context.Context, r *plumbing.Repository, to Place) error {
 
 // becomeClone adds to a change a fork of the Directory, which the place has from now on, and the place as a
 // remote.
-func becomeClone(ctx context.Context, c *plumbing.Change, place *plumbing.Repository, to Place) error {
+func becomeClone(ctx context.Context, c *plumbing.Change, place *plumbing.Repository, to Destination) error {
 	r := c.Repo
 	next, err := r.FreshConfig()
 	if err != nil {

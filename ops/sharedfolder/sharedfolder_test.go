@@ -54,8 +54,8 @@ func newTeam(t *testing.T, writers ...string) *team {
 	return w
 }
 
-func (w *team) place() sharedfolder.Place {
-	return sharedfolder.Place{Address: "place", Remote: "origin", Files: w.Paths["place"]}
+func (w *team) place() sharedfolder.Destination {
+	return sharedfolder.Destination{Address: "place", Remote: "origin", Files: w.Paths["place"]}
 }
 
 func (w *team) people() *sharedfolder.People {
@@ -125,7 +125,7 @@ func (w *team) sealUnder(d *directory.Directory) error {
 
 	bob, then := repotest.Signer("bob"), l
 	then.Directory = d
-	block, _, err := then.Commit(ctx, to, branch.NewPending(head), branch.Commitment{Branch: head.Branch, Head: head, Author: bob, Sealer: bob})
+	block, _, err := then.Commit(ctx, to, branch.NewPendingBatch(head), branch.CommitRequest{Branch: head.Branch, Head: head, Author: bob, Sealer: bob})
 	must.Do(w.t, err)
 
 	l.Chain = branch.Chain{Objects: to}

@@ -87,7 +87,7 @@ type Draft struct {
 const CommandLine = "the command line"
 
 // Drafts returns the drafts on the branch that would change something, by name.
-func (d *Desk) Drafts(ctx context.Context) ([]Draft, error) {
+func (d *Session) Drafts(ctx context.Context) ([]Draft, error) {
 	names, err := d.visibleDrafts()
 	if err != nil {
 		return nil, err
@@ -113,7 +113,7 @@ func (d *Desk) Drafts(ctx context.Context) ([]Draft, error) {
 }
 
 // diffDraft sets a draft against the head. What the head has already is left out.
-func (d *Desk) diffDraft(ctx context.Context, f *draft.Draft) ([]*Change, error) {
+func (d *Session) diffDraft(ctx context.Context, f *draft.Draft) ([]*Change, error) {
 	var out []*Change
 	for _, r := range f.Rows {
 		c := &Change{Table: r.Table, Row: r.ID}
@@ -183,10 +183,10 @@ func (g *grid) describeAdded(r *draft.Row) *Change {
 }
 
 // checkKeys finds the new rows whose keys others have, however they are written.
-func (d *Desk) checkKeys(ctx context.Context, changes []*Change) error {
+func (d *Session) checkKeys(ctx context.Context, changes []*Change) error {
 	tree := d.ledger.State(d.head)
 	view := branch.NewOverlay(ctx, d.ledger.Runtime, tree)
-	keys := query.NewKeys(ctx, tree, view, query.NewSchemas(ctx, view))
+	keys := query.NewKeyFinder(ctx, tree, view, query.NewSchemas(ctx, view))
 
 	type row struct{ table, key string }
 	deleted, added := map[row]bool{}, map[row]bool{}
@@ -213,7 +213,7 @@ func (d *Desk) checkKeys(ctx context.Context, changes []*Change) error {
 		if err != nil {
 			return err
 		}
-		spelled := row{c.Table, normalize.Common(key)}
+		spelled := row{c.Table, normalize.CanonicalKey(key)}
 		if added[spelled] || exists && !deleted[row{c.Table, string(rowkey.Append(nil, key...))}] {
 			c.Problem = KeyTaken
 		}
@@ -290,18 +290,20 @@ func (g *grid) label(tuple, row []byte) string {
 	return g.columns[0].text(first)
 }
 
-func (g *grid) rowName(tuple, row []byte) string { return "row " + format.Short(g.label(tuple, row)) }
+func (g *grid) rowName(tuple, row []byte) string {
+	return "row " + format.Abbreviate(g.label(tuple, row))
+}
 
 // maxLocalRows bounds what is shown of what is pending on the command line.
 const maxLocalRows = 1000
 
 // localState returns the state with what is pending on the command line; ok is false if that is nothing to
 // the session.
-func (d *Desk) localState(ctx context.Context) (_ state.Tree, ok bool, err error) {
+func (d *Session) localState(ctx context.Context) (_ state.Tree, ok bool, err error) {
 	if !d.Local {
 		return state.Tree{}, false, nil
 	}
-	now, err := d.r.Present(ctx)
+	now, err := d.r.CheckoutState(ctx)
 	if err != nil || now.Pending == nil || now.Branch.ID != d.id || now.Branch.Head != d.head.ID {
 		return state.Tree{}, false, err
 	}
@@ -311,7 +313,7 @@ func (d *Desk) localState(ctx context.Context) (_ state.Tree, ok bool, err error
 }
 
 // localChanges returns the first rows that are changed on the command line, in tables that the head has.
-func (d *Desk) localChanges(ctx context.Context, most int) (out []*Change, err error) {
+func (d *Session) localChanges(ctx context.Context, most int) (out []*Change, err error) {
 	pending, ok, err := d.localState(ctx)
 	if !ok {
 		return nil, err

@@ -10,7 +10,7 @@ import (
 	"aergo/table/value"
 )
 
-type notation = locale.Written
+type notation = locale.Style
 
 // Column is a column of a sheet.
 type Column struct {
@@ -146,7 +146,7 @@ func (c *Column) isoDate(text []byte) []byte {
 	if seen.Observe(0, text) && order == locale.NoOrder {
 		order, known = seen.Order()
 	}
-	reading := locale.DateReading{Type: c.stated.Type, Order: order, Layout: c.written.Date}
+	reading := locale.DateParser{Type: c.stated.Type, Order: order, Layout: c.written.Date}
 	if iso, ok := reading.AppendISO(nil, text); ok && known {
 		return iso
 	}

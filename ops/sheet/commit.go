@@ -36,7 +36,7 @@ type Committed struct {
 
 // Commit signs the user's draft, submits it to a branch, and waits for its block. The repository's own
 // identity signs, with the user as the author. The error wraps edit.ErrConflict while a row is blocked.
-func (d *Desk) Commit(ctx context.Context, to Door, message string) (Committed, error) {
+func (d *Session) Commit(ctx context.Context, to API, message string) (Committed, error) {
 	if len(message) > object.MaxMessageBytes {
 		return Committed{}, fmt.Errorf("message of %d bytes: %w: at most %d", len(message), plumbing.ErrTooLarge, object.MaxMessageBytes)
 	}
@@ -78,7 +78,7 @@ func (d *Desk) Commit(ctx context.Context, to Door, message string) (Committed, 
 
 // removedColumns returns the columns that a draft has cells of, and their tables no longer have. Those have
 // been read before.
-func (d *Desk) removedColumns(f *draft.Draft) []string {
+func (d *Session) removedColumns(f *draft.Draft) []string {
 	removed := map[string]bool{}
 	for _, r := range f.Rows {
 		g := d.grids[r.Table]
@@ -92,7 +92,7 @@ func (d *Desk) removedColumns(f *draft.Draft) []string {
 }
 
 // submit signs a draft, notes its batch in it, and hands that to a branch.
-func (d *Desk) submit(ctx context.Context, to Door, f *draft.Draft, message string) (status mempool.Submitted, rows int, err error) {
+func (d *Session) submit(ctx context.Context, to API, f *draft.Draft, message string) (status mempool.Submitted, rows int, err error) {
 	s, rows, err := d.sign(ctx, f, message)
 	if err != nil {
 		return status, 0, err
@@ -117,7 +117,7 @@ func (d *Desk) submit(ctx context.Context, to Door, f *draft.Draft, message stri
 }
 
 // sign makes a batch of a draft, on the very head that its cells are compared with.
-func (d *Desk) sign(ctx context.Context, f *draft.Draft, message string) (_ mempool.Submission, rows int, err error) {
+func (d *Session) sign(ctx context.Context, f *draft.Draft, message string) (_ mempool.Submission, rows int, err error) {
 	if err := d.refresh(ctx); err != nil {
 		return mempool.Submission{}, 0, err
 	}
@@ -130,19 +130,19 @@ func (d *Desk) sign(ctx context.Context, f *draft.Draft, message string) (_ memp
 		return mempool.Submission{}, 0, err
 	}
 
-	on := mempool.Ground{Mark: d.head, Head: d.head}
+	on := mempool.BaseState{Mark: d.head, Head: d.head}
 	req := mempool.SubmitRequest{Branch: d.Branch, Message: message, Author: d.Who.Name}
 	s, _, err := mempool.SignLines(ctx, d.r, d.ledger, on, bytes.NewReader(lines), req)
 	if at := new(mempool.LineError); errors.As(err, &at) {
 		c := changes[at.Line-1]
-		err = fmt.Errorf("row %s of %s: %w", format.Short(c.Name), c.Table, at.Err)
+		err = fmt.Errorf("row %s of %s: %w", format.Abbreviate(c.Name), c.Table, at.Err)
 	}
 	return s, len(changes), err
 }
 
 // orderedChanges returns the changes of a draft in the order of their transactions, unless one is blocked. It
 // marks the rows that stay.
-func (d *Desk) orderedChanges(ctx context.Context, f *draft.Draft) ([]*Change, error) {
+func (d *Session) orderedChanges(ctx context.Context, f *draft.Draft) ([]*Change, error) {
 	changes, err := d.diffDraft(ctx, f)
 	if err != nil {
 		return nil, err
@@ -166,7 +166,7 @@ func (d *Desk) orderedChanges(ctx context.Context, f *draft.Draft) ([]*Change, e
 			if c.Problem != "" {
 				why = string(c.Problem)
 			}
-			return nil, userError{edit.ErrConflict, fmt.Sprintf("row %s of %s: %s", format.Short(c.Name), c.Table, why), "decide it in the sheet: aergo web"}
+			return nil, userError{edit.ErrConflict, fmt.Sprintf("row %s of %s: %s", format.Abbreviate(c.Name), c.Table, why), "decide it in the sheet: aergo web"}
 		}
 
 		// A row has to go before another one takes its key.
@@ -181,7 +181,7 @@ func (d *Desk) orderedChanges(ctx context.Context, f *draft.Draft) ([]*Change, e
 }
 
 // checkLocal refuses changes of what is pending on the command line, which could not be committed afterwards.
-func (d *Desk) checkLocal(ctx context.Context, changes []*Change) error {
+func (d *Session) checkLocal(ctx context.Context, changes []*Change) error {
 	pending, ok, err := d.localState(ctx)
 	if !ok {
 		return err
@@ -201,7 +201,7 @@ func (d *Desk) checkLocal(ctx context.Context, changes []*Change) error {
 			})
 		}
 		if meets {
-			message := fmt.Sprintf("row %s of %s is also changed on the command line, and pending there", format.Short(c.Name), c.Table)
+			message := fmt.Sprintf("row %s of %s is also changed on the command line, and pending there", format.Abbreviate(c.Name), c.Table)
 			return userError{edit.ErrConflict, message, "aergo commit or aergo restore settles that first"}
 		}
 	}
@@ -209,14 +209,14 @@ func (d *Desk) checkLocal(ctx context.Context, changes []*Change) error {
 }
 
 // encodeLines writes changes as aergo apply reads them, one on each line.
-func (d *Desk) encodeLines(ctx context.Context, changes []*Change) ([]byte, error) {
+func (d *Session) encodeLines(ctx context.Context, changes []*Change) ([]byte, error) {
 	var out []byte
 	nextKey := map[string]func() string{} // of tables that show none
 	for _, c := range changes {
 		key, err := rowkey.Decode(c.tuple)
 		if g := d.grids[c.Table]; g.keyless && c.Kind == Added {
 			if nextKey[c.Table] == nil {
-				nextKey[c.Table] = keyless.Behind(g.lastKey(ctx))
+				nextKey[c.Table] = keyless.KeysAfter(g.lastKey(ctx))
 			}
 			key, err = []rowkey.Component{rowkey.Text(nextKey[c.Table]())}, nil
 		}

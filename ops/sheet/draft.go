@@ -16,10 +16,10 @@ import (
 )
 
 // ownDraftName names the user's draft.
-func (d *Desk) ownDraftName() draft.Name { return draft.NameOf(d.id, d.Who) }
+func (d *Session) ownDraftName() draft.Name { return draft.NameOf(d.id, d.Who) }
 
 // visibleDrafts names the drafts that the user may see.
-func (d *Desk) visibleDrafts() ([]draft.Name, error) {
+func (d *Session) visibleDrafts() ([]draft.Name, error) {
 	if d.Who == (object.Identity{}) {
 		return nil, nil
 	}
@@ -28,7 +28,7 @@ func (d *Desk) visibleDrafts() ([]draft.Name, error) {
 
 // loadDraft returns a draft without what the branch has accepted of it. A commit that stopped half way would
 // else count twice.
-func (d *Desk) loadDraft(ctx context.Context, name draft.Name) (*draft.Draft, error) {
+func (d *Session) loadDraft(ctx context.Context, name draft.Name) (*draft.Draft, error) {
 	f, err := d.folder.Read(name)
 	if err != nil || f.Sent.IsZero() {
 		return f, err
@@ -43,7 +43,7 @@ func (d *Desk) loadDraft(ctx context.Context, name draft.Name) (*draft.Draft, er
 }
 
 // updateDraft lets fn change the user's draft, and makes the result durable. If fn fails, nothing changes.
-func (d *Desk) updateDraft(ctx context.Context, fn func(f *draft.Draft) error) error {
+func (d *Session) updateDraft(ctx context.Context, fn func(f *draft.Draft) error) error {
 	name := d.ownDraftName()
 	done, err := d.cache.lock(ctx, object.Sum([]byte(name)))
 	if err != nil {
@@ -68,7 +68,7 @@ func (d *Desk) updateDraft(ctx context.Context, fn func(f *draft.Draft) error) e
 }
 
 // Drop discards the user's draft.
-func (d *Desk) Drop(ctx context.Context) error {
+func (d *Session) Drop(ctx context.Context) error {
 	return d.updateDraft(ctx, func(f *draft.Draft) error {
 		f.Rows = nil
 		return nil
@@ -76,7 +76,7 @@ func (d *Desk) Drop(ctx context.Context) error {
 }
 
 // Stamp changes whenever the branch or a draft does. It costs less than a window.
-func (d *Desk) Stamp(ctx context.Context) (string, error) {
+func (d *Session) Stamp(ctx context.Context) (string, error) {
 	names, err := d.visibleDrafts()
 	if err != nil {
 		return "", err
@@ -93,8 +93,8 @@ func (d *Desk) Stamp(ctx context.Context) (string, error) {
 	}
 
 	if d.Local {
-		var now plumbing.Present
-		if now, err = d.r.Present(ctx); err == nil && now.Pending != nil {
+		var now plumbing.CheckoutState
+		if now, err = d.r.CheckoutState(ctx); err == nil && now.Pending != nil {
 			fmt.Fprint(sum, now.Pending.Count())
 		}
 	}

@@ -14,19 +14,19 @@ import (
 )
 
 // Action is what an edit does.
-type Verb string
+type Action string
 
 // The actions of edits.
 const (
-	Set     Verb = "set"     // types into a cell; of a new row without a column, makes it empty
-	Revert  Verb = "revert"  // takes back what the draft has in a cell, or in a row if there is no column
-	Delete  Verb = "delete"  // deletes a row
-	Restore Verb = "restore" // takes the deletion of a row back, and leaves its cells as they are typed
+	Set     Action = "set"     // types into a cell; of a new row without a column, makes it empty
+	Revert  Action = "revert"  // takes back what the draft has in a cell, or in a row if there is no column
+	Delete  Action = "delete"  // deletes a row
+	Restore Action = "restore" // takes the deletion of a row back, and leaves its cells as they are typed
 )
 
 // Edit is one change of a draft.
 type Edit struct {
-	Do     Verb   `json:"do"`
+	Do     Action `json:"do"`
 	Row    string `json:"row"` // Row.ID; for a new row, new- and any word
 	Column string `json:"column,omitempty"`
 	Text   string `json:"text,omitempty"`
@@ -39,7 +39,7 @@ const maxIDBytes = 64
 
 // Edit applies edits to the user's draft, all or none, and makes them durable. It returns the edits that undo
 // them.
-func (d *Desk) Edit(ctx context.Context, tableName string, edits []Edit) (undo []Edit, err error) {
+func (d *Session) Edit(ctx context.Context, tableName string, edits []Edit) (undo []Edit, err error) {
 	if IsReserved(tableName) {
 		return nil, userErrorf("aergo help lists the commands that change it", "table %s is kept by the program itself", tableName)
 	}

@@ -26,13 +26,13 @@ const sampleRows = 1000
 // grid is a table at the head of the session's branch, with its columns as a sheet has them.
 type grid struct {
 	*query.TableReader
-	session *Desk
+	session *Session
 	columns []*Column
 	parts   int // of the key, which are among them
 	keyless bool
 }
 
-func (d *Desk) openGrid(ctx context.Context, name string) (*grid, error) {
+func (d *Session) openGrid(ctx context.Context, name string) (*grid, error) {
 	if g, known := d.grids[name]; known {
 		return g, nil
 	}
@@ -82,7 +82,7 @@ func (g *grid) findColumns(ctx context.Context) ([]format.Column, error) {
 }
 
 // layoutOf returns how the working file of a table is written; the zero layout if there is none.
-func (d *Desk) layoutOf(ctx context.Context, name string) (form.Layout, error) {
+func (d *Session) layoutOf(ctx context.Context, name string) (form.Layout, error) {
 	tracked, err := d.reader.Table(ctx, importer.TiesTable, d.head.ID.String())
 	if errors.Is(err, query.ErrNoTable) || plumbing.IsLacking(err) {
 		return form.Layout{}, nil
@@ -97,7 +97,7 @@ func (d *Desk) layoutOf(ctx context.Context, name string) (form.Layout, error) {
 		_, hasLayout := table.Lookup(c.Stored(), form.LayoutField)
 		_, isWorkbook := table.Lookup(c.Stored(), form.WorkbookField)
 		if text, _ := value.AsText(trackedTable); string(text) == name && hasLayout && !isWorkbook {
-			f, err := form.In(c.Stored(), func(enc []byte) ([]byte, error) { return d.reader.ReadValue(ctx, enc) })
+			f, err := form.FromRow(c.Stored(), func(enc []byte) ([]byte, error) { return d.reader.ReadValue(ctx, enc) })
 			return f.Layout, err
 		}
 	}

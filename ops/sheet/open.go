@@ -28,14 +28,14 @@ type Option struct {
 const ours = "ours"
 
 // openRows returns the open cells of the table by the IDs of their rows.
-func (g *grid) openRows(ctx context.Context) (map[string][]*explain.Open, error) {
+func (g *grid) openRows(ctx context.Context) (map[string][]*explain.OpenRecord, error) {
 	d := g.session
 	name := "open " + d.head.ID.String()
 	records, known := d.cache.get(name).(*explain.Records)
 	if !known {
 		var err error
 		if records, err = explain.RecordsAt(ctx, d.ledger, d.head); plumbing.IsLacking(err) {
-			return map[string][]*explain.Open{}, nil
+			return map[string][]*explain.OpenRecord{}, nil
 		} else if err != nil {
 			return nil, err
 		}
@@ -44,7 +44,7 @@ func (g *grid) openRows(ctx context.Context) (map[string][]*explain.Open, error)
 		}
 	}
 
-	rows := map[string][]*explain.Open{}
+	rows := map[string][]*explain.OpenRecord{}
 	for _, o := range records.Cells {
 		if kind, name, tuple, err := rowkey.Split([]byte(o.Row)); err == nil && kind == rowkey.KindRow && name == g.Name {
 			id := hex.EncodeToString(tuple)
@@ -55,7 +55,7 @@ func (g *grid) openRows(ctx context.Context) (map[string][]*explain.Open, error)
 }
 
 // markOpen adds to a row what is to be decided in it.
-func (g *grid) markOpen(ctx context.Context, row *Row, cells []*explain.Open) error {
+func (g *grid) markOpen(ctx context.Context, row *Row, cells []*explain.OpenRecord) error {
 	if len(cells) == 0 {
 		return nil
 	}
@@ -128,7 +128,7 @@ type Decision struct {
 }
 
 // Request translates a decision for the API, which applies it to the branch that is checked out.
-func (d *Desk) Request(ctx context.Context, tableName string, x Decision) (resolve.Request, error) {
+func (d *Session) Request(ctx context.Context, tableName string, x Decision) (resolve.Request, error) {
 	req := resolve.Request{Table: tableName, Field: x.Column, Of: x.Of}
 	if IsReserved(tableName) {
 		return req, userErrorf("aergo resolve decides it", "table %s is kept by the program itself", tableName)

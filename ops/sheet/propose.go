@@ -13,7 +13,7 @@ import (
 )
 
 // API is the part of repo.API that a commit needs.
-type Door interface {
+type API interface {
 	mempool.Submitter
 	CreateBranch(ctx context.Context, name ref.Name, at string) (ref.Branch, error)
 	Review(ctx context.Context, req proposal.Request) (proposal.Proposal, error)
@@ -21,7 +21,7 @@ type Door interface {
 
 // Proposes reports whether a commit becomes a proposal: the branch is protected, or the user may only
 // propose.
-func (d *Desk) Proposes() bool {
+func (d *Session) Proposes() bool {
 	dir := d.ledger.Directory
 	return dir.ProtectionOf(d.id) != nil || dir.Permission(d.Who.Key, string(d.Branch), d.r.Now()) == directory.Propose
 }
@@ -35,12 +35,12 @@ func checkTitle(message string) error {
 }
 
 // branchFor makes a branch of the signer's own at the head, for a batch that is to be proposed.
-func (d *Desk) branchFor(ctx context.Context, to Door, batch object.Hash) (ref.Name, error) {
+func (d *Session) branchFor(ctx context.Context, to API, batch object.Hash) (ref.Name, error) {
 	b, err := to.CreateBranch(ctx, ref.Name(d.r.Opts.Identity+"+sheet-"+batch.Short()), d.head.ID.String())
 	return b.Name, err
 }
 
-func (d *Desk) propose(ctx context.Context, to Door, from ref.Name, title string) (number uint64, err error) {
+func (d *Session) propose(ctx context.Context, to API, from ref.Name, title string) (number uint64, err error) {
 	p, err := to.Review(ctx, proposal.Request{Kind: proposal.Open, From: from, Into: d.Branch, Title: title})
 	if err != nil {
 		return 0, fmt.Errorf("the draft is committed on branch %s, which could not be proposed: %w", from, err)

@@ -24,7 +24,7 @@ const (
 )
 
 // Viewer identifies the user of a Session and the branch that it shows.
-type Seat struct {
+type Viewer struct {
 	Branch ref.Name
 	// Who is the user, who has a draft and sees those of others. The zero identity sees only what is
 	// committed.
@@ -34,8 +34,8 @@ type Seat struct {
 }
 
 // Session is one user's snapshot of a branch. It serves one request, and is not safe for concurrent use.
-type Desk struct {
-	Seat
+type Session struct {
+	Viewer
 	r      *plumbing.Repository
 	folder draft.Folder
 	cache  *Cache
@@ -48,13 +48,13 @@ type Desk struct {
 }
 
 // Open returns a session at the head of a branch.
-func Open(ctx context.Context, r *plumbing.Repository, cache *Cache, seat Seat) (*Desk, error) {
-	d := &Desk{Seat: seat, r: r, folder: draft.Of(r), cache: cache, reader: query.NewReader(r), states: map[object.Hash]state.Tree{}}
+func Open(ctx context.Context, r *plumbing.Repository, cache *Cache, seat Viewer) (*Session, error) {
+	d := &Session{Viewer: seat, r: r, folder: draft.Of(r), cache: cache, reader: query.NewReader(r), states: map[object.Hash]state.Tree{}}
 	return d, d.refresh(ctx)
 }
 
 // refresh moves the session to the present head of its branch.
-func (d *Desk) refresh(ctx context.Context) error {
+func (d *Session) refresh(ctx context.Context) error {
 	b, err := d.r.Refs.Branch(ctx, d.Branch)
 	if err != nil {
 		return err

@@ -47,9 +47,9 @@ func (s *shop) add(name, file string, key ...string) {
 	repotest.Commit(s.t, s.r, "Add "+name)
 }
 
-func (s *shop) session(name string) *Desk {
+func (s *shop) session(name string) *Session {
 	s.t.Helper()
-	d, err := Open(s.t.Context(), s.r.Inside(), &s.cache, Seat{Branch: "master", Who: repotest.Identity(name), Local: true})
+	d, err := Open(s.t.Context(), s.r.Inside(), &s.cache, Viewer{Branch: "master", Who: repotest.Identity(name), Local: true})
 	must.Do(s.t, err)
 	return d
 }
@@ -235,10 +235,10 @@ func TestAKeyIsTakenOverFromADeletedRow(t *testing.T) {
 }
 
 // lossy accepts a batch, and its answer does not arrive.
-type lossy struct{ Door }
+type lossy struct{ API }
 
 func (l lossy) Submit(ctx context.Context, s mempool.Submission) (mempool.Submitted, error) {
-	_, err := l.Door.Submit(ctx, s)
+	_, err := l.API.Submit(ctx, s)
 	return mempool.Submitted{}, errors.Join(err, context.Canceled)
 }
 

@@ -87,7 +87,7 @@ type windowBuilder struct {
 	*grid
 	mine   map[string]*Change // by ID
 	others map[string][]authoredChange
-	open   map[string][]*explain.Open
+	open   map[string][]*explain.OpenRecord
 	tail   []string // IDs of the rows behind those of the head
 	spent  int      // bytes of text
 }
@@ -99,7 +99,7 @@ type authoredChange struct {
 
 // Window returns rows of a sheet by position. Without a view, its cost is proportional to the rows in the
 // window and in drafts.
-func (d *Desk) Window(ctx context.Context, req Request) (Window, error) {
+func (d *Session) Window(ctx context.Context, req Request) (Window, error) {
 	if req.From < 0 || req.Count < 0 || req.Count > MaxRows {
 		return Window{}, userError{plumbing.ErrTooLarge, fmt.Sprintf("a window has at most %d rows", MaxRows), "ask for fewer"}
 	}

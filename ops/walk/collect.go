@@ -37,7 +37,7 @@ func Collect(ctx context.Context, r *plumbing.Repository, keep ...object.Hash) (
 		return out, err
 	}
 	// A value is durable in a volume before it leaves the packs.
-	moved, inVolumes, err := blobstore.TakeValues(ctx, r, all.values)
+	moved, inVolumes, err := blobstore.CopyValues(ctx, r, all.values)
 	if err != nil {
 		return out, err
 	}

@@ -49,23 +49,23 @@ func EnsureExecuted(ctx context.Context, r *plumbing.Repository) error {
 	if err != nil {
 		return err
 	}
-	if err := NewFullValidator(l).CheckAll(ctx, ids, Reporting(r, len(ids))); err != nil {
-		return Blame(ctx, u, err)
+	if err := NewFullValidator(l).CheckAll(ctx, ids, ProgressFunc(r, len(ids))); err != nil {
+		return WrapUnexecuted(ctx, u, err)
 	}
-	return Executed(ctx, r, ids)
+	return MarkExecuted(ctx, r, ids)
 }
 
 // ProgressFunc returns a function for CheckAll that reports the progress through so many blocks.
-func Reporting(r *plumbing.Repository, blocks int) func(Classified) error {
-	step := r.Counting("verifying", blocks)
-	return func(Classified) error {
+func ProgressFunc(r *plumbing.Repository, blocks int) func(ClassifiedBlock) error {
+	step := r.CountProgress("verifying", blocks)
+	return func(ClassifiedBlock) error {
 		step()
 		return nil
 	}
 }
 
 // WrapUnexecuted marks an error as coming from blocks that a clone took without executing them, if it does.
-func Blame(ctx context.Context, u *plumbing.Unexecuted, err error) error {
+func WrapUnexecuted(ctx context.Context, u *plumbing.Unexecuted, err error) error {
 	if u == nil || err == nil || ctx.Err() != nil || !errors.Is(err, branch.ErrInvalid) {
 		return err
 	}
@@ -74,7 +74,7 @@ func Blame(ctx context.Context, u *plumbing.Unexecuted, err error) error {
 
 // MarkExecuted notes that blocks have been executed. The clone's note of unexecuted blocks is removed once
 // these are all that refs, and the operations that can be undone, lead to.
-func Executed(ctx context.Context, r *plumbing.Repository, ids []object.Hash) error {
+func MarkExecuted(ctx context.Context, r *plumbing.Repository, ids []object.Hash) error {
 	u, err := r.Unexecuted()
 	if err != nil || u == nil {
 		return err
@@ -96,7 +96,7 @@ func Executed(ctx context.Context, r *plumbing.Repository, ids []object.Hash) er
 		return err
 	}
 	left = slices.DeleteFunc(left, done.Contains)
-	if len(left) > 0 && NewFullValidator(l).CheckAll(ctx, left, func(Classified) error { return nil }) != nil {
+	if len(left) > 0 && NewFullValidator(l).CheckAll(ctx, left, func(ClassifiedBlock) error { return nil }) != nil {
 		return ctx.Err() // no ref leads there; if one is restored, the block is executed then
 	}
 	if u.Unchecked {

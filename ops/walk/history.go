@@ -22,7 +22,7 @@ func HistoryOf(ctx context.Context, r *plumbing.Repository) (*History, error) {
 	if err != nil {
 		return nil, err
 	}
-	out := &History{Whole: map[object.Hash]bool{}, Boundary: r.Lacking().BoundarySet()}
+	out := &History{Whole: map[object.Hash]bool{}, Boundary: r.Partial().BoundarySet()}
 	s, err := (&Walker{From: r.Store}).Survey(ctx, heads, extentUpTo(out.Boundary))
 	if err != nil {
 		return nil, err

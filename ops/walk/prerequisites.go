@@ -120,8 +120,8 @@ func (p *prerequisites) visitPart(ctx context.Context, id object.Hash, done map[
 // prerequisiteVisitor returns the visitor that finds the prerequisite objects of a range's blocks.
 func (w *Walker) prerequisiteVisitor(ctx context.Context, s *Range) *prerequisites {
 	g := newPrerequisites(w.Chain(), s)
-	g.states = func(b branch.Block) error { return InBlock(b, w.visitStatesIfPresent(ctx, g.chain, b)) }
-	g.body = func(b branch.Block) error { return InBlock(b, w.visitBodyIfPresent(ctx, g.chain, b)) }
+	g.states = func(b branch.Block) error { return WithBlock(b, w.visitStatesIfPresent(ctx, g.chain, b)) }
+	g.body = func(b branch.Block) error { return WithBlock(b, w.visitBodyIfPresent(ctx, g.chain, b)) }
 	return g
 }
 

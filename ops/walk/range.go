@@ -42,7 +42,7 @@ func (s *Range) AsWalk(ctx context.Context, chain branch.Chain, filtered bool) (
 	for _, at := range s.Whole {
 		b, err := chain.Block(ctx, at.ID)
 		if err == nil && !filtered {
-			err = InBlock(b, g.visitBlock(ctx, b, cmp.Or(b.Absorbed, b.Parent)))
+			err = WithBlock(b, g.visitBlock(ctx, b, cmp.Or(b.Absorbed, b.Parent)))
 		}
 		if err != nil {
 			return w, err
@@ -153,7 +153,7 @@ func (w *Walker) Range(ctx context.Context, s *Range) error {
 	w = &scanning
 	g := w.prerequisiteVisitor(ctx, s)
 	for _, b := range s.Boundary {
-		if err := w.handleFault(InBlock(b, w.visitStatesAndRecords(ctx, b))); err != nil {
+		if err := w.handleFault(WithBlock(b, w.visitStatesAndRecords(ctx, b))); err != nil {
 			return err
 		}
 	}
@@ -163,7 +163,7 @@ func (w *Walker) Range(ctx context.Context, s *Range) error {
 		}
 		b, err := w.Chain().Block(ctx, at.ID)
 		if err == nil {
-			err = InBlock(b, w.visitWholeBlock(ctx, g, b))
+			err = WithBlock(b, w.visitWholeBlock(ctx, g, b))
 		}
 		if err := w.handleFault(err); err != nil {
 			return err
@@ -173,7 +173,7 @@ func (w *Walker) Range(ctx context.Context, s *Range) error {
 }
 
 // WithBlock names the block in an error; nil stays nil.
-func InBlock(b branch.Block, err error) error {
+func WithBlock(b branch.Block, err error) error {
 	if err != nil {
 		return fmt.Errorf("block %s: %w", b.ID.Short(), err)
 	}
@@ -211,7 +211,7 @@ func (w *Walker) visitWholeBlock(ctx context.Context, g *prerequisites, b branch
 			return err
 		}
 	}
-	readByResolver, err := branch.Grounds(b)
+	readByResolver, err := branch.ResolverBases(b)
 	if err != nil {
 		return err
 	}

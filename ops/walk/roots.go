@@ -83,7 +83,7 @@ func (roots *Roots) AddRefs(ctx context.Context, r *plumbing.Repository, fault f
 // far as they are still here.
 func (roots *Roots) addOperations(ctx context.Context, r *plumbing.Repository) error {
 	roots.poolFiles = map[ref.Name]map[uint64]bool{}
-	left := plumbing.Undoable
+	left := plumbing.MaxUndoable
 	for entry, err := range r.Log.List(ctx) {
 		if err != nil {
 			return err
@@ -111,7 +111,7 @@ func (roots *Roots) addOperations(ctx context.Context, r *plumbing.Repository) e
 
 // addUndoRef adds the block or tag that the record of a ref names.
 func (roots *Roots) addUndoRef(ctx context.Context, r *plumbing.Repository, name string, state json.RawMessage) error {
-	v, err := plumbing.NamedByRef(name, state)
+	v, err := plumbing.ObjectsOfRef(name, state)
 	if err != nil {
 		return err
 	}
@@ -139,7 +139,7 @@ func (roots *Roots) addUndoPool(r *plumbing.Repository, name string, state json.
 	if err != nil {
 		return err
 	}
-	var p wal.Place
+	var p wal.Position
 	if err := json.Unmarshal(state, &p); err != nil {
 		return fmt.Errorf("%w: %w", oplog.ErrDamaged, err)
 	}
@@ -174,7 +174,7 @@ func (roots *Roots) Walk(ctx context.Context, w *Walker) error {
 }
 
 // visitPool finds the objects to which a pool leads.
-func (w *Walker) visitPool(ctx context.Context, p *branch.Pending) error {
+func (w *Walker) visitPool(ctx context.Context, p *branch.PendingBatch) error {
 	if p == nil {
 		return nil
 	}
@@ -221,7 +221,7 @@ func (s HashSet) Contains(h object.Hash) bool {
 // Stored returns a Walker over the objects of a repository, as far as a partial clone has them. It adds each
 // to the set, and fails with a MissingError for one that the store lacks. The store has to be open.
 func (s HashSet) Stored(r *plumbing.Repository) *Walker {
-	return &Walker{From: r.Store, Known: s.Has, Found: s.addStored(r.Store), Rows: r.Lacking().Rows(), Boundary: r.Boundary()}
+	return &Walker{From: r.Store, Known: s.Has, Found: s.addStored(r.Store), Rows: r.Partial().Rows(), Boundary: r.Boundary()}
 }
 
 // addStored returns a function that adds an object to the set, and fails with a MissingError if the store

@@ -159,7 +159,7 @@ func (v *Validator) IsOwn(ctx context.Context, b branch.Block) (bool, error) {
 // CanBeHead reports whether a branch may be moved to a block, or begin there: the block is our own, and no
 // block that would be new on our chains was sealed by a writer who may no longer seal. Such a block could
 // have been made after the right was taken away, so its transactions come in by a merge.
-func (v *Validator) MayStand(ctx context.Context, b branch.Block, now func() uint64) (bool, error) {
+func (v *Validator) CanBeHead(ctx context.Context, b branch.Block, now func() uint64) (bool, error) {
 	if own, err := v.IsOwn(ctx, b); err != nil || !own {
 		return false, err
 	}
@@ -183,7 +183,7 @@ func (v *Validator) MayStand(ctx context.Context, b branch.Block, now func() uin
 }
 
 // ClassifiedBlock is a block that a Validator has classified as own or foreign.
-type Classified struct {
+type ClassifiedBlock struct {
 	branch.Block
 	Body   *object.Body
 	Own    bool
@@ -194,9 +194,9 @@ type Classified struct {
 // in that order. Executing a block takes the states that the headers before it name, and not that those
 // blocks have been checked; so CheckAll executes as many small blocks at once as there are workers. It
 // returns the error of the first invalid block.
-func (v *Validator) CheckAll(ctx context.Context, ids []object.Hash, fn func(Classified) error) error {
+func (v *Validator) CheckAll(ctx context.Context, ids []object.Hash, fn func(ClassifiedBlock) error) error {
 	type task struct {
-		Classified
+		ClassifiedBlock
 		err  error
 		done chan struct{}
 	}
@@ -216,12 +216,12 @@ func (v *Validator) CheckAll(ctx context.Context, ids []object.Hash, fn func(Cla
 			return t.err
 		}
 		transactions -= t.Body.Transactions()
-		return fn(t.Classified)
+		return fn(t.ClassifiedBlock)
 	}
 	for _, id := range ids {
 		t := &task{done: make(chan struct{})}
 		var err error
-		if t.Classified, err = v.Classify(ctx, id); err != nil {
+		if t.ClassifiedBlock, err = v.Classify(ctx, id); err != nil {
 			for len(running) > 0 { // the error of an earlier block comes first
 				if earlier := first(); earlier != nil {
 					return earlier
@@ -239,7 +239,7 @@ func (v *Validator) CheckAll(ctx context.Context, ids []object.Hash, fn func(Cla
 		running = append(running, t)
 		go func() {
 			defer close(t.done)
-			t.err = v.Check(ctx, t.Classified)
+			t.err = v.Check(ctx, t.ClassifiedBlock)
 		}()
 	}
 	for len(running) > 0 {
@@ -252,7 +252,7 @@ func (v *Validator) CheckAll(ctx context.Context, ids []object.Hash, fn func(Cla
 
 // Classify reads a block and finds out whether it is our own. It fails if a foreign block was not sealed as
 // its Directory allows.
-func (v *Validator) Classify(ctx context.Context, id object.Hash) (out Classified, err error) {
+func (v *Validator) Classify(ctx context.Context, id object.Hash) (out ClassifiedBlock, err error) {
 	if out.Block, err = v.Ledger.Block(ctx, id); err != nil {
 		return out, err
 	}
@@ -272,7 +272,7 @@ func (v *Validator) Classify(ctx context.Context, id object.Hash) (out Classifie
 }
 
 // Check checks a block that has been classified. It may run for several blocks at once.
-func (v *Validator) Check(ctx context.Context, b Classified) error {
+func (v *Validator) Check(ctx context.Context, b ClassifiedBlock) error {
 	switch {
 	case b.Branch.IsZero() && b.Parent.IsZero(): // the first block of a Directory, which names its owner
 		return v.checkGenesis(ctx, b.ID)
@@ -298,7 +298,7 @@ func (v *Validator) checkGenesis(ctx context.Context, id object.Hash) error {
 }
 
 // checkForeign checks what a merge relies on.
-func (v *Validator) checkForeign(ctx context.Context, b Classified) error {
+func (v *Validator) checkForeign(ctx context.Context, b ClassifiedBlock) error {
 	if err := branch.CheckExtensions(b.Block); err != nil {
 		return err
 	}
@@ -334,7 +334,7 @@ func (v *Validator) checkForeign(ctx context.Context, b Classified) error {
 	if err != nil {
 		return err
 	}
-	return v.Ledger.Judge().Block(ctx, b.Block, cited)
+	return v.Ledger.ProtectionChecker().CheckBlock(ctx, b.Block, cited)
 }
 
 // checkProducer returns the Directory of a foreign block, and checks that it lets the producer seal

@@ -104,7 +104,7 @@ func (w *Walker) visitRowLeaf(ctx context.Context, h object.Hash) error {
 	var refs []object.BlobRef
 	var files []object.FileRef
 	err := state.New(w.From, h).Range(ctx, nil, nil, func(k, row []byte) error {
-		if of, holds := conflicts.Holds(k, row); holds {
+		if of, holds := conflicts.HoldsValues(k, row); holds {
 			if k = of; k == nil && w.Rows == nil { // a filtered clone cannot tell the table of a hidden row
 				k = []byte{byte(key.KindRow)}
 			}

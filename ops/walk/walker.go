@@ -206,7 +206,7 @@ func (w *Walker) visitBlock(ctx context.Context, id object.Hash) error {
 	if err != nil {
 		return w.handleFault(err)
 	}
-	in := func(err error) error { return w.handleFault(InBlock(b, err)) }
+	in := func(err error) error { return w.handleFault(WithBlock(b, err)) }
 	of := w
 	if b.Branch.IsZero() { // a block of a Directory, which every repository has whole
 		all := *w

@@ -22,7 +22,7 @@ type Client struct {
 //
 // Lines for a remote are written on what was fetched from there. So that each sees those before it, the
 // client waits until its last batch is final, and fetches, before it signs the next.
-func NewClient(api repo.Door, req repo.SubmitRequest) *Client {
+func NewClient(api repo.API, req repo.SubmitRequest) *Client {
 	return &Client{to: &apiTarget{api: api, req: req}}
 }
 
@@ -84,7 +84,7 @@ func (c *Client) Call(ctx context.Context, function, digest string, types, words
 
 // apiTarget is the author and the branch of a request.
 type apiTarget struct {
-	api   repo.Door
+	api   repo.API
 	req   repo.SubmitRequest
 	stops atomic.Bool
 

@@ -77,7 +77,7 @@ func TestLinesForARemoteSeeThoseBefore(t *testing.T) {
 
 // failsOnce is an API whose first submission fails.
 type failsOnce struct {
-	repo.Door
+	repo.API
 	failed bool
 }
 
@@ -86,12 +86,12 @@ func (d *failsOnce) SubmitLines(ctx context.Context, in io.Reader, req repo.Subm
 		d.failed = true
 		return repo.SubmittedLines{}, mempool.ErrBusy
 	}
-	return d.Door.SubmitLines(ctx, in, req)
+	return d.API.SubmitLines(ctx, in, req)
 }
 
 func TestAStreamGetsNoGap(t *testing.T) {
 	for _, stops := range []bool{false, true} {
-		c := gather.NewClient(&failsOnce{Door: repotest.New(t)}, repo.SubmitRequest{})
+		c := gather.NewClient(&failsOnce{API: repotest.New(t)}, repo.SubmitRequest{})
 		if stops {
 			c.StopAtFailure()
 		}

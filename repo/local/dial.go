@@ -49,11 +49,11 @@ func (c *connector) openStore(typed string) (repo.Remote, error) {
 	if err != nil {
 		return nil, err
 	}
-	cache := backend.CacheIn(filepath.Join(c.user.Home, storesFolder), at)
+	cache := backend.CachePath(filepath.Join(c.user.Home, storesFolder), at)
 	if err := os.MkdirAll(cache, 0o700); err != nil {
 		return nil, err
 	}
-	files := backend.In(at, cache, c.user.Detail)
+	files := backend.OpenBucket(at, cache, c.user.Detail)
 	other := c.user
 	other.Progress = nil // which is about this repository
 	r, err := repo.Open(files, other.options(cache))

@@ -17,7 +17,7 @@ import (
 
 // Open opens the repository that a folder is in: the one at its path, or else the nearest one in
 // the folders above. The error wraps repo.ErrNoRepository if there is none.
-func Open(ctx context.Context, dir string, by User) (repo.Door, error) {
+func Open(ctx context.Context, dir string, by User) (repo.API, error) {
 	by, err := by.withDefaults()
 	if err != nil {
 		return nil, err
@@ -67,7 +67,7 @@ func Find(path string) (string, error) {
 
 // Init makes an empty repository in a folder, and the folder if it is missing. The user's identity
 // owns it, and gets a key if it has none.
-func Init(ctx context.Context, folder string, by User) (repo.Door, error) {
+func Init(ctx context.Context, folder string, by User) (repo.API, error) {
 	var made *repo.Repo
 	_, err := Make(ctx, folder, by, func(path string, opts repo.Options) (err error) {
 		made, err = repo.Init(ctx, durable.Disk(path), opts)
@@ -81,17 +81,17 @@ func Init(ctx context.Context, folder string, by User) (repo.Door, error) {
 
 // Join connects a folder to an existing repository in an object store. It checks the server before writing
 // anything.
-func Join(ctx context.Context, at bucket.Address, dir string, by User) (repo.Door, error) {
+func Join(ctx context.Context, at bucket.Address, dir string, by User) (repo.API, error) {
 	r, _, err := join(ctx, at, dir, by, false)
 	return r, err
 }
 
 // InitIn is like Join, but creates the repository as Init does if there is none yet; made is then true.
-func InitIn(ctx context.Context, at bucket.Address, dir string, by User) (r repo.Door, made bool, err error) {
+func InitIn(ctx context.Context, at bucket.Address, dir string, by User) (r repo.API, made bool, err error) {
 	return join(ctx, at, dir, by, true)
 }
 
-func join(ctx context.Context, at bucket.Address, dir string, by User, mayMake bool) (r repo.Door, made bool, err error) {
+func join(ctx context.Context, at bucket.Address, dir string, by User, mayMake bool) (r repo.API, made bool, err error) {
 	_, err = Make(ctx, dir, by, func(path string, opts repo.Options) error {
 		there, err := backend.StoreOf(path)
 		if err != nil {
@@ -102,7 +102,7 @@ func join(ctx context.Context, at bucket.Address, dir string, by User, mayMake b
 		} else if there != nil || !errors.Is(err, repo.ErrNoRepository) {
 			return repo.ErrExists
 		}
-		if err := backend.Try(ctx, at); err != nil {
+		if err := backend.CheckServer(ctx, at); err != nil {
 			return err
 		}
 		if err := backend.SetStore(path, at); err != nil {
@@ -128,7 +128,7 @@ func join(ctx context.Context, at bucket.Address, dir string, by User, mayMake b
 
 // Clone makes a repository in a folder, as Init does, from the one that a request names by its
 // path or address.
-func Clone(ctx context.Context, folder string, by User, req repo.CloneRequest) (repo.Door, repo.Cloned, error) {
+func Clone(ctx context.Context, folder string, by User, req repo.CloneRequest) (repo.API, repo.Cloned, error) {
 	var made *repo.Repo
 	var cloned repo.Cloned
 	_, err := Make(ctx, folder, by, func(path string, opts repo.Options) (err error) {

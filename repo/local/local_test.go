@@ -128,7 +128,7 @@ func TestOpenGoesThroughADaemon(t *testing.T) {
 	ctx, stop := context.WithCancel(context.Background())
 	served := make(chan error)
 	s := rpc.Server{
-		Open: func(ctx context.Context, caller rpc.Caller, notes rpc.Notes) (repo.Door, error) {
+		Open: func(ctx context.Context, caller rpc.Caller, notes rpc.Notes) (repo.API, error) {
 			r, err := repo.Open(rpc.Folder(path), local.UserOf(caller, notes).Options(path))
 			if err != nil {
 				return nil, err

@@ -44,7 +44,7 @@ func OfExceptions(list []table.Exceptions) []Exceptions {
 
 // FindExceptions returns the exceptions of a table at a revision. It reads all rows, unless no column can
 // have any.
-func FindExceptions(ctx context.Context, r repo.Reading, tableName, at string, s *table.Schema) ([]table.Exceptions, error) {
+func FindExceptions(ctx context.Context, r repo.Reader, tableName, at string, s *table.Schema) ([]table.Exceptions, error) {
 	finder := NewExceptionFinder(tableName, s)
 	if len(finder.columns) == 0 {
 		return nil, nil

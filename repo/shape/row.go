@@ -45,7 +45,7 @@ func Rules(s *table.Schema) []TableRule {
 		if err != nil || r.Kind == rule.Referenced {
 			continue
 		}
-		out = append(out, TableRule{Name: r.ID, Kind: string(r.Kind), Columns: columnNames(s, r.Columns), Says: r.Says(s)})
+		out = append(out, TableRule{Name: r.ID, Kind: string(r.Kind), Columns: columnNames(s, r.Columns), Says: r.Describe(s)})
 	}
 	return out
 }

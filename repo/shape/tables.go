@@ -49,7 +49,7 @@ func OfPrepared(p repo.Prepared) Prepared {
 func ofGrown(g repo.Grown) Grown { return Grown{g.Table, g.Column, g.From.String(), g.To.String()} }
 
 // SchemaNotes returns what is wrong with a table that two people have changed, in words with a way out.
-func SchemaNotes(ctx context.Context, r repo.Reading, tableName, at string, s *table.Schema) ([]string, error) {
+func SchemaNotes(ctx context.Context, r repo.Reader, tableName, at string, s *table.Schema) ([]string, error) {
 	var notes []string
 	for _, c := range s.Columns {
 		if c.Wants != "" {
@@ -65,7 +65,7 @@ func SchemaNotes(ctx context.Context, r repo.Reading, tableName, at string, s *t
 }
 
 // NameFields gives fields in exclusions the names that their columns have by now.
-func NameFields(ctx context.Context, r repo.Reading, list []repo.Exclusion) {
+func NameFields(ctx context.Context, r repo.Reader, list []repo.Exclusion) {
 	schemas := map[string]*table.Schema{}
 	for i := range list {
 		x := &list[i]

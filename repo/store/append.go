@@ -45,14 +45,14 @@ func (g *packAppend) complete() {
 	if !g.fresh {
 		count += g.pack.index.Count()
 	}
-	all := make([]packfile.Indexed, 0, count)
+	all := make([]packfile.IndexedObject, 0, count)
 	if !g.fresh {
 		g.pack.each(func(h object.Hash, e packfile.Entry) bool {
-			all = append(all, packfile.Indexed{Hash: h, Entry: e})
+			all = append(all, packfile.IndexedObject{Hash: h, Entry: e})
 			return true
 		})
 	}
-	g.objects(func(h object.Hash, e packfile.Entry) { all = append(all, packfile.Indexed{Hash: h, Entry: e}) })
+	g.objects(func(h object.Hash, e packfile.Entry) { all = append(all, packfile.IndexedObject{Hash: h, Entry: e}) })
 	g.table = packfile.NewTable(g.pack.number, g.pack.salt, g.end, extentsOf(g.slots), all)
 	g.frames = nil
 }
@@ -229,7 +229,7 @@ func (w *diskWriter) startAppend(last *pack) *packAppend {
 	if n := len(w.grown); n > 0 {
 		number = w.grown[n-1].pack.number + 1
 	}
-	p := &pack{number: number, name: packName(number), version: w.d.opt.packVersion(), index: &packfile.Scanned{}}
+	p := &pack{number: number, name: packName(number), version: w.d.opt.packVersion(), index: &packfile.LazyIndex{}}
 	_, _ = rand.Read(p.salt[:]) // never fails
 	w.grown = append(w.grown, &packAppend{pack: p, fresh: true})
 	return w.grown[len(w.grown)-1]
@@ -358,7 +358,7 @@ func (w *diskWriter) publish() {
 		if g.table != nil {
 			p.index, p.sealed, p.wantsIndex = g.table, true, true
 		} else {
-			objects := p.index.(*packfile.Scanned)
+			objects := p.index.(*packfile.LazyIndex)
 			for _, f := range g.frames {
 				objects.Add(int(f.number), packfile.AppendDirectory(nil, f.entries))
 			}

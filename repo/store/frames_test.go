@@ -69,7 +69,7 @@ func TestFramesGoFromStoreToStore(t *testing.T) {
 		t.Errorf("%d objects are here, %d came", here, objects)
 	}
 	for _, p := range to.packs {
-		if _, ok := p.index.(*packfile.Scanned); ok && p.sealed {
+		if _, ok := p.index.(*packfile.LazyIndex); ok && p.sealed {
 			t.Errorf("%s has no good index", p.name)
 		}
 	}

@@ -74,7 +74,7 @@ func FuzzFrame(f *testing.F) {
 
 // FuzzIndex: an index that is accepted is what newTable makes of its contents.
 func FuzzIndex(f *testing.F) {
-	objects := packfile.Growing{}
+	objects := packfile.MapIndex{}
 	for i := range 9 {
 		objects[object.Sum([]byte{byte(i)})] = packfile.Entry{Frame: uint32(i % 2), Pos: uint16(i), Kind: object.KindBlob, Size: 5, SealBytes: 64}
 	}
@@ -92,7 +92,7 @@ func FuzzIndex(f *testing.F) {
 		for i := range table.Frames() {
 			extents = append(extents, table.Extent(i))
 		}
-		objects := packfile.Growing{}
+		objects := packfile.MapIndex{}
 		low, high, _ := packfile.PrefixRange("")
 		table.Scan(low, high, func(h object.Hash, e packfile.Entry) bool {
 			objects[h] = e

@@ -178,7 +178,7 @@ func (p *pack) scan(dir *packDir) error {
 	p.mu.Lock()
 	p.file, p.checked = file, true
 	p.mu.Unlock()
-	p.index, p.slots = &packfile.Scanned{}, slots{}
+	p.index, p.slots = &packfile.LazyIndex{}, slots{}
 	p.applyScan(s)
 	p.salt, p.version = s.salt, s.version
 	if p.sealed && p.damage == nil {
@@ -223,11 +223,11 @@ func (p *pack) applyScan(s *scanner) {
 	if len(s.damage) > 0 {
 		p.damage = s.damage[0]
 	}
-	addFrames(p.index.(*packfile.Scanned), &p.slots.made, s.frames)
+	addFrames(p.index.(*packfile.LazyIndex), &p.slots.made, s.frames)
 }
 
 // addFrames adds frames to the index of an unsealed pack.
-func addFrames(objects *packfile.Scanned, slots *[]*slot, frames []scannedFrame) {
+func addFrames(objects *packfile.LazyIndex, slots *[]*slot, frames []scannedFrame) {
 	made := make([]slot, len(frames))
 	*slots = slices.Grow(*slots, len(frames))
 	for i, f := range frames {
@@ -239,7 +239,7 @@ func addFrames(objects *packfile.Scanned, slots *[]*slot, frames []scannedFrame)
 
 // seal turns the index of a complete pack into its final form, and keeps cached frames.
 func (p *pack) seal() {
-	if objects, ok := p.index.(*packfile.Scanned); ok {
+	if objects, ok := p.index.(*packfile.LazyIndex); ok {
 		p.index = packfile.NewTable(p.number, p.salt, p.end, extentsOf(p.slots.made), objects.Whole().All())
 		p.wantsIndex = true
 	}

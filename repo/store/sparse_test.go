@@ -77,15 +77,15 @@ func TestFewLookupsReadLittle(t *testing.T) {
 
 // A look-up reads the hashes around the place where one belongs, and finds each one all the same.
 func TestEachHashIsFoundInPartsOfAnIndex(t *testing.T) {
-	var objects []packfile.Indexed
+	var objects []packfile.IndexedObject
 	for i := range 1 << 15 {
-		objects = append(objects, packfile.Indexed{
+		objects = append(objects, packfile.IndexedObject{
 			Hash: object.Sum(binary.BigEndian.AppendUint32(nil, uint32(i))), Entry: packfile.Entry{Kind: object.KindBlob, Size: uint32(i + 1)},
 		})
 	}
 	for i := range 300 { // the worst that an author can do: many that are not where they belong
 		h := object.Hash{0x80, byte(i / 100), byte(i)}
-		objects = append(objects, packfile.Indexed{Hash: h, Entry: packfile.Entry{Kind: object.KindBlob, Size: uint32(i + 1)}})
+		objects = append(objects, packfile.IndexedObject{Hash: h, Entry: packfile.Entry{Kind: object.KindBlob, Size: uint32(i + 1)}})
 	}
 	table := packfile.NewTable(1, packfile.Salt{}, 1<<20, []packfile.Extent{{Offset: 24, Bytes: 1 << 10}}, objects)
 	fs := faultfs.New()

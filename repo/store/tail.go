@@ -12,7 +12,7 @@ import (
 // Tail is the data after the last commit of the last pack. It may be an interrupted commit, the work of a
 // running writer, or a damaged commit. Only the code that refers to objects can tell which.
 type Tail struct {
-	index  *packfile.Scanned
+	index  *packfile.LazyIndex
 	slots  []*slot
 	broken *CorruptError // where it stops being a commit
 	hidden bool          // part of it cannot be read, and may hold more objects
@@ -33,7 +33,7 @@ func (s *scanner) tail() *Tail {
 	if s.broken == nil {
 		return nil
 	}
-	t := &Tail{index: &packfile.Scanned{}, broken: s.broken, hidden: s.hidden}
+	t := &Tail{index: &packfile.LazyIndex{}, broken: s.broken, hidden: s.hidden}
 	addFrames(t.index, &t.slots, s.behind)
 	return t
 }

@@ -12,7 +12,7 @@ import (
 )
 
 // compressors is how many frames are compressed at the same time.
-const compressors = compress.AtOnce
+const compressors = compress.Concurrency
 
 // diskWriter is the Writer of a Disk. Put fills a frame; full frames are compressed by
 // workers in the background, which append them to the packs. The queue is short, so a
@@ -302,7 +302,7 @@ func (w *diskWriter) store(f *pendingFrame, scratch []byte, turn <-chan struct{}
 	how, stored := f.codec, f.stored
 	if stored == nil {
 		if fast {
-			how, stored = w.d.codec.Quickly(f.plain, scratch)
+			how, stored = w.d.codec.CompressFast(f.plain, scratch)
 		} else {
 			how, stored, err = w.d.codec.Compress(f.plain, scratch)
 		}

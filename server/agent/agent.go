@@ -53,7 +53,7 @@ type Report struct {
 type Agent struct {
 	Settings *Settings
 	// Open opens the repository. Each job opens it separately, and closes it.
-	Open func(ctx context.Context) (repo.Door, error)
+	Open func(ctx context.Context) (repo.API, error)
 	// State is the folder of Settings.State. No other agent may use it meanwhile.
 	State billy.Filesystem
 	// Report is called for each step, one at a time.

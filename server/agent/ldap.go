@@ -25,7 +25,7 @@ type ldapAction struct {
 
 	server  ldap.Server
 	filter  pattern
-	guesses ldap.Guesses
+	guesses ldap.GuessLimiter
 }
 
 func (d *ldapAction) readServer(s *Settings) error {

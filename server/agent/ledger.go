@@ -13,7 +13,7 @@ import (
 
 // ledger is the branch that an agent follows and writes to. It is not safe for concurrent use.
 type ledger struct {
-	repo.Door
+	repo.API
 	request repo.SubmitRequest // names the branch, the remote and the signer
 	head    branch.Block       // as of the last refreshHead
 	offers  map[object.Hash]*lang.Interface
@@ -27,7 +27,7 @@ func (a *Agent) open(ctx context.Context) (*ledger, error) {
 	}
 
 	s := a.Settings
-	l := &ledger{Door: api, offers: map[object.Hash]*lang.Interface{}}
+	l := &ledger{API: api, offers: map[object.Hash]*lang.Interface{}}
 	l.request = repo.SubmitRequest{Branch: ref.Name(s.Branch), As: s.Identity, Wait: repo.UntilFinal}
 	if s.Remote != nil {
 		l.request.Remote = *s.Remote

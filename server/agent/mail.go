@@ -63,7 +63,7 @@ func (m *mailAction) read(s *Settings, j *jobSettings) (source string, err error
 }
 
 func (m *mailAction) act(ctx context.Context, t task) (any, error) {
-	l := &mailer.Letter{From: m.from, ID: t.id, Time: t.time}
+	l := &mailer.Message{From: m.from, ID: t.id, Time: t.time}
 	var errs [3]error
 	l.To, errs[0] = m.to.fill(t.values, nil)
 	l.Subject, errs[1] = m.subject.fill(t.values, nil)

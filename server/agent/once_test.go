@@ -82,7 +82,7 @@ func (m mortalFolder) Rename(from, to string) error {
 }
 
 type crashingRepo struct {
-	repo.Door
+	repo.API
 	*fuse
 }
 
@@ -91,13 +91,13 @@ func (m crashingRepo) SubmitLines(ctx context.Context, in io.Reader, req repo.Su
 	if req.Signed != nil {
 		early := req
 		early.Wait = repo.UntilNow
-		if out, err := m.Door.SubmitLines(ctx, strings.NewReader(""), early); err != nil {
+		if out, err := m.API.SubmitLines(ctx, strings.NewReader(""), early); err != nil {
 			return out, err
 		}
 		m.step()
 		defer m.step()
 	}
-	return m.Door.SubmitLines(ctx, in, req)
+	return m.API.SubmitLines(ctx, in, req)
 }
 
 // mortal returns the fuse of the agent.

@@ -202,7 +202,7 @@ func (d signInHandler) write(ctx context.Context, v values) (block string, err e
 		return "", err
 	}
 	l.request.Message = fmt.Sprintf("Job %s, from %s", d.name, d.Source)
-	out, err := gather.NewClient(l.Door, l.request).Submit(ctx, []byte(line))
+	out, err := gather.NewClient(l.API, l.request).Submit(ctx, []byte(line))
 	switch {
 	case err != nil:
 		return "", err

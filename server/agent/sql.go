@@ -91,7 +91,7 @@ func (q *sqlAction) act(ctx context.Context, t task) (result any, err error) {
 	} else {
 		result, err = q.query(ctx, args)
 	}
-	if sqlsource.IsAboutValues(err) {
+	if sqlsource.IsDataError(err) {
 		return nil, &failure{"the database refuses these values, or answers too much", err}
 	}
 	return result, err

@@ -24,8 +24,8 @@ type world struct {
 	*repotest.World
 	t      *testing.T
 	shop   *repo.Repo
-	api    repo.Door // of the agent
-	folder string    // of its settings
+	api    repo.API // of the agent
+	folder string   // of its settings
 	agent  *Agent
 	now    time.Time
 
@@ -41,7 +41,7 @@ CREATE FUNCTION note(words TEXT) AS REQUIRE words <> 'rude' ELSE 'that is rude';
 const token = "the token of the rates"
 
 // kept is a repository that stays open.
-type kept struct{ repo.Door }
+type kept struct{ repo.API }
 
 func (kept) Close() error { return nil }
 
@@ -59,7 +59,7 @@ func newWorld(t *testing.T) *world {
 	repotest.Commit(t, w.shop, "contracts")
 
 	w.agent = &Agent{
-		Open:  func(context.Context) (repo.Door, error) { return kept{w.api}, nil },
+		Open:  func(context.Context) (repo.API, error) { return kept{w.api}, nil },
 		State: faultfs.New(),
 		Now:   func() time.Time { return w.now },
 		Report: func(r Report) {
@@ -93,7 +93,7 @@ func (w *world) settings(format string, args ...any) {
 }
 
 // call commits calls, each a function and its arguments.
-func (w *world) call(api repo.Door, calls ...[]any) {
+func (w *world) call(api repo.API, calls ...[]any) {
 	w.t.Helper()
 	for _, c := range calls {
 		line, err := json.Marshal(map[string]any{"call": c[0], "args": c[1:]})

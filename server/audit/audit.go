@@ -84,7 +84,7 @@ type Trail struct {
 
 // Read returns the events that a filter wants. Each repository is read back as far as the filter's times and
 // its limit reach. The error wraps problem.ErrUsage if the filter makes no sense.
-func Read(ctx context.Context, registry *people.Book, from service.Repositories, f Filter) (Trail, error) {
+func Read(ctx context.Context, registry *people.Registry, from service.Repositories, f Filter) (Trail, error) {
 	if err := f.check(); err != nil {
 		return Trail{}, err
 	}
@@ -151,7 +151,7 @@ func (g *collector) trim() {
 	}
 }
 
-func (g *collector) collectPeople(registry *people.Book) error {
+func (g *collector) collectPeople(registry *people.Registry) error {
 	if !g.wants(Access) || !g.covers("") {
 		return nil
 	}

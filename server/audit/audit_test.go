@@ -31,13 +31,13 @@ func TestAudit(t *testing.T) {
 	cyd := h.Hire("cyd", people.Admins)
 	h.Hire("ben", "finance")
 	hosttest.Followed(t, h.Book)
-	ben, err := h.Book.Named("ben")
+	ben, err := h.Book.ByName("ben")
 	must.Do(t, err)
 	must.Do(t, h.UseAs(t.Context(), ben.Identity(), "shop", "commit", func(r *repo.Repo) error {
 		repotest.Put(t, r, "a", "n", 1)
 		return nil
 	}))
-	must.Do(t, quota.NoteMaker(h.Init("own").Inside().FS, "ben"))
+	must.Do(t, quota.RecordCreator(h.Init("own").Inside().FS, "ben"))
 	h.Do(people.Request{Verb: people.Revoke, Person: "ben", Label: "a;=1+1"})
 	hosttest.Followed(t, h.Book)
 	h.Grant("shop", "role:finance", directory.None)

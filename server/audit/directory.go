@@ -51,7 +51,7 @@ func (l repoCollector) collectDirectory(ctx context.Context) error {
 
 		e := Event{Time: b.Time, Who: b.Producer.Name, Kind: Access, Verb: "directory", Repository: l.name, Block: b.ID.String()}
 		if b.ID == chain.Directory.Genesis {
-			e.Who, e.Verb, e.What = cmp.Or(quota.Maker(l.repo.Inside().FS), e.Who), "create", l.name+" is made, and "+e.Who+" owns it"
+			e.Who, e.Verb, e.What = cmp.Or(quota.Creator(l.repo.Inside().FS), e.Who), "create", l.name+" is made, and "+e.Who+" owns it"
 			l.add(e)
 			return errReached
 		}
@@ -81,8 +81,8 @@ func (l repoCollector) emitDifferences(block Event, before, after *directory.Vie
 	grantDifferences(emit, before.Grants(), after.Grants())
 
 	for _, now := range after.Protections() {
-		if was := before.ProtectionOf(now.ID); was == nil || approval.Demand(was) != approval.Demand(now) {
-			emit("protect", now.Branch, "moves with %s", approval.Demand(now))
+		if was := before.ProtectionOf(now.ID); was == nil || approval.DescribeRule(was) != approval.DescribeRule(now) {
+			emit("protect", now.Branch, "moves with %s", approval.DescribeRule(now))
 		}
 	}
 	for _, was := range before.Protections() {

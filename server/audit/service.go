@@ -27,12 +27,12 @@ const (
 // service.Service.
 type Service struct {
 	host     service.Host
-	registry *people.Book
+	registry *people.Registry
 }
 
 // Start implements service.Service.
 func (s *Service) Start(host service.Host) error {
-	s.host, s.registry = host, service.Find[*signin.Service](host.Services()).Book()
+	s.host, s.registry = host, service.Find[*signin.Service](host.Services()).Registry()
 	host.Show(gateway.Part{
 		Routes: []gateway.Route{
 			{Name: "audit", Host: true, Params: append(filters(), "limit", "format"), Handle: s.route},
@@ -47,18 +47,18 @@ func (s *Service) Start(host service.Host) error {
 func filters() []string { return []string{"who", "repository", "kind", "verb", "since", "until"} }
 
 func (s *Service) allow(v gateway.Visit) error {
-	if err := v.SignedIn(); err != nil {
+	if err := v.RequireSignIn(); err != nil {
 		return err
 	}
 	who := v.Who()
-	p, err := s.registry.WithKey(who.Key)
+	p, err := s.registry.ByKey(who.Key)
 	if err != nil || p != nil && p.Has(who.Key) && p.In(people.Admins) {
 		return err
 	}
 	if owner, err := s.host.Owner(v.Context()); err == nil && owner.Key == who.Key {
 		return nil
 	}
-	return gateway.Refusal(http.StatusForbidden, "not-permitted", who.Name+" does not manage this host",
+	return gateway.NewError(http.StatusForbidden, "not-permitted", who.Name+" does not manage this host",
 		"the operator can change that: aergo people join "+who.Name+" "+people.Admins)
 }
 

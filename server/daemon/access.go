@@ -16,7 +16,7 @@ import (
 type Request struct {
 	Who        key.Public // the key that the peer has proved to hold
 	Repository string
-	Verb       transfer.Verb
+	Verb       transfer.Action
 	Branch     ref.Name // that is to be written to
 }
 

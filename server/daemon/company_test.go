@@ -19,7 +19,7 @@ import (
 type company struct {
 	*world
 	d        *Daemon
-	registry *people.Book
+	registry *people.Registry
 }
 
 // newCompany starts a host with the repository shop, which @finance may write to.
@@ -60,13 +60,13 @@ func (c *company) grant(repository, subject string, may directory.Permission) {
 func (c *company) directory(repository string) (d *directory.Directory) {
 	c.t.Helper()
 	must.Do(c.t, c.d.hosting.Use(c.t.Context(), repository, func(r *repo.Repo) (err error) {
-		d, err = admin.DirectoryNow(c.t.Context(), r.Inside())
+		d, err = admin.CurrentDirectory(c.t.Context(), r.Inside())
 		return err
 	}))
 	return d
 }
 
-func (c *company) do(req people.Request) people.Done {
+func (c *company) do(req people.Request) people.Result {
 	c.t.Helper()
 	done, err := c.registry.Do(c.t.Context(), "operator:ada", req)
 	must.Do(c.t, err)
@@ -87,7 +87,7 @@ func (c *company) followed() []dirsync.Trouble { return hosttest.Followed(c.t, c
 
 func (c *company) person(name string) *people.Person {
 	c.t.Helper()
-	p, err := c.registry.Named(name)
+	p, err := c.registry.ByName(name)
 	must.Do(c.t, err)
 	return p
 }

@@ -122,7 +122,7 @@ func (d *Daemon) cutRevoked(ctx context.Context) {
 	// after.
 	var seen [2]uint64
 	jobs.Every(ctx, recheckEvery, func() {
-		if last, _ := d.people.Book().Last(); last != seen[0] {
+		if last, _ := d.people.Registry().Last(); last != seen[0] {
 			d.present.cutInvalid()
 			d.dropTokensOfLeavers()
 			seen = [2]uint64{seen[1], last}

@@ -59,7 +59,7 @@ func (h *serviceHost) Create(ctx context.Context, name string, fill func(billy.F
 		return err
 	}
 	opts.Changed = nil // nobody knows of it yet
-	opts.Room = h.d.quotas.RoomOfNew(name, folder)
+	opts.Room = h.d.quotas.SpaceCheckForNew(name, folder)
 	if _, err = opts.Keys.Load(ctx, opts.Identity); errors.Is(err, key.ErrNoKey) { // on a new host
 		_, err = opts.Keys.Create(ctx, opts.Identity, opts.Random)
 	}

@@ -146,7 +146,7 @@ func (d *Daemon) start() error {
 		return err
 	}
 	d.transfers, err = transfer.NewServer(transfer.ServerOptions{
-		Host: transferHost{d}, Spool: transferHost{d}.spoolDir, Room: d.quotas.Left, Report: d.reportTransfer,
+		Host: transferHost{d}, Spool: transferHost{d}.spoolDir, Room: d.quotas.Remaining, Report: d.reportTransfer,
 		MaxPushBytes: d.opts.Settings.PushBytes, MaxConversations: d.opts.Settings.Conversations,
 		MaxPerPeer: max(d.opts.Settings.Conversations/2, 1),
 	})
@@ -154,7 +154,7 @@ func (d *Daemon) start() error {
 		return err
 	}
 	d.peers, err = peer.New(peer.Options{
-		Identity: identity, Known: peer.OpenKnown(folder, knownFile), Listen: d.opts.Settings.Listen, Public: d.opts.Settings.Public,
+		Identity: identity, Known: peer.OpenKnownPeers(folder, knownFile), Listen: d.opts.Settings.Listen, Public: d.opts.Settings.Public,
 		Log: d.log.WithGroup("libp2p").Handler(), Limits: peerLimits(d.opts.Settings.Conversations),
 	})
 	if err != nil {
@@ -208,7 +208,7 @@ func (d *Daemon) repositoryOptions(folder string) (repo.Options, error) {
 	opts.Changed = func() { d.hosting.markChanged(folder) }
 	opts.Command = ""
 	opts.Daemon = true
-	opts.Room = d.quotas.Room(d.hosting.nameAt(folder))
+	opts.Room = d.quotas.SpaceCheck(d.hosting.nameAt(folder))
 	return opts, err
 }
 

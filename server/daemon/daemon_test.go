@@ -113,10 +113,10 @@ func TestSockets(t *testing.T) {
 		}
 	})
 	call := func() (repo.Status, error) {
-		door, err := rpc.Dial(t.Context(), folder, rpc.Caller{Home: w.root, Folder: w.root, Verb: "status"}, rpc.Notes{})
+		api, err := rpc.Dial(t.Context(), folder, rpc.Caller{Home: w.root, Folder: w.root, Verb: "status"}, rpc.Notes{})
 		must.Do(t, err)
-		defer door.Close()
-		return door.Status(t.Context())
+		defer api.Close()
+		return api.Status(t.Context())
 	}
 	if st, err := call(); err != nil || st.Height != 1 {
 		t.Errorf("%+v, %v", st, err)

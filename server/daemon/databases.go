@@ -53,7 +53,7 @@ func (all *pgDatabases) connect(ctx context.Context, login postgres.Login) (*dat
 		return nil, err
 	}
 
-	for _, name := range database.Readings(login.Database) {
+	for _, name := range database.ParseName(login.Database) {
 		if all.d.repositories.Check(name.Repository) != nil {
 			continue
 		}
@@ -94,7 +94,7 @@ func (g *pgClient) identify(ctx context.Context) (object.Identity, error) {
 	return who, err
 }
 
-func (g *pgClient) allow(ctx context.Context, r *repo.Repo, action transfer.Verb, branch ref.Name) error {
+func (g *pgClient) allow(ctx context.Context, r *repo.Repo, action transfer.Action, branch ref.Name) error {
 	return g.d.allow(ctx, r, Request{Who: key.Public(g.who.Key), Repository: g.repository, Verb: action, Branch: branch})
 }
 
@@ -144,20 +144,20 @@ func (g *pgClient) readableRepositories(ctx context.Context) ([]string, error) {
 // May implements database.Writer.
 func (g *pgClient) May(ctx context.Context, r *repo.Repo, branch ref.Name) error {
 	if g.token == "" {
-		return database.ReadOnly("connect with your name, and a token for the password", "it has no token")
+		return database.ReadOnlyError("connect with your name, and a token for the password", "it has no token")
 	}
 	if _, err := g.identify(ctx); err != nil {
 		return err
 	}
 	if err := g.allow(ctx, r, transfer.Write, branch); errors.Is(err, transfer.ErrDenied) {
-		return database.ReadOnly("an administrator can change that: aergo directory grant "+g.who.Name+" write", "%s may not write on branch %s", g.who.Name, branch)
+		return database.ReadOnlyError("an administrator can change that: aergo directory grant "+g.who.Name+" write", "%s may not write on branch %s", g.who.Name, branch)
 	} else if err != nil {
 		return err
 	}
 
 	if signer, err := r.Inside().Signer(ctx, r.Inside().Opts.Identity); err != nil || signer.Identity != g.who {
 		const hint = "the operator can give you an identity whose key the daemon holds: aergo daemon token --help"
-		return database.ReadOnly(hint, "the daemon holds no key of %s to sign changes with", g.who.Name)
+		return database.ReadOnlyError(hint, "the daemon holds no key of %s to sign changes with", g.who.Name)
 	}
 	return nil
 }
@@ -169,7 +169,7 @@ func (g *pgClient) Write(ctx context.Context, r *repo.Repo, branch ref.Name, mes
 		return out, err
 	}
 	if submitted.Settled() && !r.IsDelegated() {
-		return out, database.Outcome(submitted)
+		return out, database.CheckApplied(submitted)
 	}
 
 	if !r.IsDelegated() { // the client waits, so the block does not wait for more batches
@@ -180,7 +180,7 @@ func (g *pgClient) Write(ctx context.Context, r *repo.Repo, branch ref.Name, mes
 		err = fmt.Errorf("%w: %w", database.ErrUnknown, err)
 		return out, problem.WithHint("SELECT * FROM aergo_log shows whether it has happened", err)
 	}
-	return out, database.Outcome(submitted)
+	return out, database.CheckApplied(submitted)
 }
 
 // statementPatience is how long a statement waits for a busy network. Clients of Postgres know no time to
@@ -212,7 +212,7 @@ func (g *pgClient) submit(ctx context.Context, r *repo.Repo, branch ref.Name, me
 			return err
 		})
 	case r.IsDelegated(): // its blocks decide each transaction by itself, on a state that nobody knows yet
-		return out, submitted, database.NotOne(out.Transactions)
+		return out, submitted, database.NotAtomicError(out.Transactions)
 	default:
 		submitted, err = g.d.sealAtomically(ctx, g.repository, s)
 	}

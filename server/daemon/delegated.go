@@ -24,7 +24,7 @@ type delegatedRepo struct {
 	member *membership
 }
 
-var _ repo.Door = (*delegatedRepo)(nil)
+var _ repo.API = (*delegatedRepo)(nil)
 
 // runInTurn runs an operation in the node's turn to propose, with the identity of by, and returns the result
 // of the last attempt. If ctx ends first there is no result, since an attempt may still be running.
@@ -90,7 +90,7 @@ func withUndecidedHint(err error) error {
 	return err
 }
 
-// Merge implements repo.Door. A dry run waits for nobody.
+// Merge implements repo.API. A dry run waits for nobody.
 func (d *delegatedRepo) Merge(ctx context.Context, req repo.MergeRequest) (repo.Merged, error) {
 	if req.DryRun {
 		return dryRun(ctx, d, func(r *repo.Repo) (repo.Merged, error) { return r.Merge(ctx, req) })
@@ -109,7 +109,7 @@ func (d *delegatedRepo) Merge(ctx context.Context, req repo.MergeRequest) (repo.
 	return writeInTurn(ctx, d, "", func(r *repo.Repo) (repo.Merged, error) { return r.Merge(ctx, req) })
 }
 
-// Commit implements repo.Door: what is pending goes to the delegates as a submission does.
+// Commit implements repo.API: what is pending goes to the delegates as a submission does.
 func (d *delegatedRepo) Commit(ctx context.Context, req repo.CommitRequest) (repo.Committed, error) {
 	var accepted repo.Submitted
 	var transactions uint64
@@ -130,37 +130,37 @@ func (d *delegatedRepo) Commit(ctx context.Context, req repo.CommitRequest) (rep
 	return repo.Committed{Branch: s.Branch, Block: s.Block, Height: s.Height, Batch: s.Batch, Transactions: transactions, Excluded: s.Exclusions()}, nil
 }
 
-// CherryPick implements repo.Door.
+// CherryPick implements repo.API.
 func (d *delegatedRepo) CherryPick(ctx context.Context, what, message string) (repo.Merged, error) {
 	return writeInTurn(ctx, d, "", func(r *repo.Repo) (repo.Merged, error) { return r.CherryPick(ctx, what, message) })
 }
 
-// Revert implements repo.Door.
+// Revert implements repo.API.
 func (d *delegatedRepo) Revert(ctx context.Context, what, message string) (repo.Committed, error) {
 	return writeInTurn(ctx, d, "", func(r *repo.Repo) (repo.Committed, error) { return r.Revert(ctx, what, message) })
 }
 
-// RevertUnchanged implements repo.Door.
+// RevertUnchanged implements repo.API.
 func (d *delegatedRepo) RevertUnchanged(ctx context.Context, what, message string) (repo.Reverted, error) {
 	return writeInTurn(ctx, d, "", func(r *repo.Repo) (repo.Reverted, error) { return r.RevertUnchanged(ctx, what, message) })
 }
 
-// ReplayExcluded implements repo.Door.
+// ReplayExcluded implements repo.API.
 func (d *delegatedRepo) ReplayExcluded(ctx context.Context, what, message string) (repo.Merged, error) {
 	return writeInTurn(ctx, d, "", func(r *repo.Repo) (repo.Merged, error) { return r.ReplayExcluded(ctx, what, message) })
 }
 
-// DropExcluded implements repo.Door.
+// DropExcluded implements repo.API.
 func (d *delegatedRepo) DropExcluded(ctx context.Context, what, message string) (repo.Merged, error) {
 	return writeInTurn(ctx, d, "", func(r *repo.Repo) (repo.Merged, error) { return r.DropExcluded(ctx, what, message) })
 }
 
-// Decide implements repo.Door.
+// Decide implements repo.API.
 func (d *delegatedRepo) Decide(ctx context.Context, req repo.ResolveRequest) (repo.Decision, error) {
 	return writeInTurn(ctx, d, "", func(r *repo.Repo) (repo.Decision, error) { return r.Decide(ctx, req) })
 }
 
-// Replay implements repo.Door.
+// Replay implements repo.API.
 func (d *delegatedRepo) Replay(ctx context.Context, req repo.ReplayRequest) (repo.Replayed, error) {
 	replay := func(r *repo.Repo) (repo.Replayed, error) { return r.Replay(ctx, req) }
 	if req.DryRun {
@@ -169,12 +169,12 @@ func (d *delegatedRepo) Replay(ctx context.Context, req repo.ReplayRequest) (rep
 	return writeInTurn(ctx, d, "", replay)
 }
 
-// Repair implements repo.Door.
+// Repair implements repo.API.
 func (d *delegatedRepo) Repair(ctx context.Context, req repo.RepairRequest) (repo.Repaired, error) {
 	return writeInTurn(ctx, d, "", func(r *repo.Repo) (repo.Repaired, error) { return r.Repair(ctx, req) })
 }
 
-// Erase implements repo.Door. Every node erases the values once the delegates have agreed on it.
+// Erase implements repo.API. Every node erases the values once the delegates have agreed on it.
 func (d *delegatedRepo) Erase(ctx context.Context, req repo.EraseRequest) (repo.Erased, error) {
 	if err := (statemachine.Machine{Repo: d.Repo}).CheckNonePending(); err != nil {
 		return repo.Erased{}, err
@@ -190,28 +190,28 @@ func (d *delegatedRepo) Erase(ctx context.Context, req repo.EraseRequest) (repo.
 	return out, nil
 }
 
-// CreateBranch implements repo.Door.
+// CreateBranch implements repo.API.
 func (d *delegatedRepo) CreateBranch(ctx context.Context, name ref.Name, at string) (ref.Branch, error) {
 	return writeInTurn(ctx, d, name, func(r *repo.Repo) (ref.Branch, error) { return r.CreateBranch(ctx, name, at) })
 }
 
-// FoundBranch implements repo.Door.
+// FoundBranch implements repo.API.
 func (d *delegatedRepo) FoundBranch(ctx context.Context, name ref.Name, at, logic string) (ref.Branch, error) {
 	return writeInTurn(ctx, d, name, func(r *repo.Repo) (ref.Branch, error) { return r.FoundBranch(ctx, name, at, logic) })
 }
 
-// DeleteBranch implements repo.Door. Delegates refuse if that would lose blocks that no other branch or tag
+// DeleteBranch implements repo.API. Delegates refuse if that would lose blocks that no other branch or tag
 // has.
 func (d *delegatedRepo) DeleteBranch(ctx context.Context, name ref.Name, force bool) (ref.Branch, error) {
 	return writeInTurn(ctx, d, name, func(r *repo.Repo) (ref.Branch, error) { return r.DeleteBranch(ctx, name, force) })
 }
 
-// CreateTag implements repo.Door.
+// CreateTag implements repo.API.
 func (d *delegatedRepo) CreateTag(ctx context.Context, name ref.Name, at, message string) (ref.Tag, error) {
 	return writeInTurn(ctx, d, name, func(r *repo.Repo) (ref.Tag, error) { return r.CreateTag(ctx, name, at, message) })
 }
 
-// CheckoutNew implements repo.Door.
+// CheckoutNew implements repo.API.
 func (d *delegatedRepo) CheckoutNew(ctx context.Context, name ref.Name, at string) (repo.Checkout, error) {
 	if _, err := d.CreateBranch(ctx, name, at); err != nil {
 		return repo.Checkout{}, err
@@ -219,7 +219,7 @@ func (d *delegatedRepo) CheckoutNew(ctx context.Context, name ref.Name, at strin
 	return d.Checkout(ctx, name)
 }
 
-// ChangeDirectory implements repo.Door. It needs no turn of this node's: others take it, too.
+// ChangeDirectory implements repo.API. It needs no turn of this node's: others take it, too.
 func (d *delegatedRepo) ChangeDirectory(ctx context.Context, req repo.DirectoryChange) (done repo.DirectoryChanged, err error) {
 	if req.Changes, err = d.daemon.people.Follower().Introduce(ctx, d.Repo, req.Changes); err != nil {
 		return done, err
@@ -228,7 +228,7 @@ func (d *delegatedRepo) ChangeDirectory(ctx context.Context, req repo.DirectoryC
 	return done, withUndecidedHint(err)
 }
 
-// Upgrade implements repo.Door: it is the vote of this node's candidate.
+// Upgrade implements repo.API: it is the vote of this node's candidate.
 func (d *delegatedRepo) Upgrade(ctx context.Context, req repo.UpgradeRequest) (repo.Upgraded, error) {
 	return admin.VoteForEdition(ctx, d.Inside(), req, d.ChangeDirectory)
 }

@@ -54,10 +54,10 @@ func TestEthereumInANetwork(t *testing.T) {
 		t.Errorf("before bob is let in: %s", got)
 	}
 
-	door, err := l.daemons["d0"].openForSocket(t.Context(), "stock", l.folder("d0"), rpc.Caller{Identity: "d0"}, rpc.Notes{})
+	api, err := l.daemons["d0"].openForSocket(t.Context(), "stock", l.folder("d0"), rpc.Caller{Identity: "d0"}, rpc.Notes{})
 	must.Do(t, err)
-	defer door.Close()
-	_, err = door.ChangeDirectory(t.Context(), letIn("bob", directory.Write))
+	defer api.Close()
+	_, err = api.ChangeDirectory(t.Context(), letIn("bob", directory.Write))
 	must.Do(t, err)
 
 	hash := send()

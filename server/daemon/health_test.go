@@ -43,10 +43,10 @@ func TestHealth(t *testing.T) {
 	}
 
 	t.Log("nothing is accepted, and each way tells how long to wait")
-	door, err := rpc.Dial(t.Context(), l.folder("d0"), rpc.Caller{Identity: "d0"}, rpc.Notes{})
+	api, err := rpc.Dial(t.Context(), l.folder("d0"), rpc.Caller{Identity: "d0"}, rpc.Notes{})
 	must.Do(t, err)
-	defer door.Close()
-	_, bySocket := door.SubmitLines(t.Context(), strings.NewReader(aRow), repo.SubmitRequest{})
+	defer api.Close()
+	_, bySocket := api.SubmitLines(t.Context(), strings.NewReader(aRow), repo.SubmitRequest{})
 	_, byPeer := clone.SubmitLines(t.Context(), strings.NewReader(aRow), repo.SubmitRequest{Remote: "origin"})
 	for _, err := range []error{bySocket, byPeer} {
 		if err == nil || problem.Of(t.Context(), err).Code != "busy" || mempool.RetryAfter(err) != 2*time.Second {
@@ -84,7 +84,7 @@ func (l *league) submitFirst(d *Daemon) func() (repo.Submitted, error) {
 	must.Do(t, d.repositories.Use(ctx, "stock", func(r *repo.Repo) error {
 		ledger, err := r.Inside().Ledger(ctx)
 		must.Do(t, err)
-		on, err := mempool.GroundOf(ctx, r.Inside(), "master")
+		on, err := mempool.BaseStateOf(ctx, r.Inside(), "master")
 		must.Do(t, err)
 
 		in := strings.NewReader(strings.Replace(aRow, "late", "early", 1))

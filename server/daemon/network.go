@@ -158,7 +158,7 @@ func (n *networkSet) run(name string, r *repo.Repo, watcher *monitor.Monitor) er
 		return err
 	}
 	defer func() { _ = m.net.Close() }()
-	defer statemachine.Machine{Repo: r}.LeaveSealing()() // callers may submit as soon as they see the node, before it runs
+	defer statemachine.Machine{Repo: r}.SuspendSealing()() // callers may submit as soon as they see the node, before it runs
 	stopWatching, err := watcher.Watch(n.ctx, monitor.Node{Repo: r, Status: m.node.Status, Peers: m.peers})
 	if err != nil {
 		return err

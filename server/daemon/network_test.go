@@ -278,27 +278,27 @@ func (l *league) workAt(at string) {
 	if _, err := reader.CreateBranch(t.Context(), "mine", ""); !errors.Is(err, repo.ErrNotPermitted) {
 		t.Errorf("who may only read makes a branch: %v", err)
 	}
-	door, err := l.daemons[at].openForSocket(t.Context(), "stock", l.folder(at), rpc.Caller{Identity: "d0"}, rpc.Notes{})
+	api, err := l.daemons[at].openForSocket(t.Context(), "stock", l.folder(at), rpc.Caller{Identity: "d0"}, rpc.Notes{})
 	must.Do(t, err)
-	defer door.Close()
-	_, err = door.CreateBranch(t.Context(), "august", "")
+	defer api.Close()
+	_, err = api.CreateBranch(t.Context(), "august", "")
 	must.Do(t, err)
-	_, err = door.CreateTag(t.Context(), "v1", "master", "")
+	_, err = api.CreateTag(t.Context(), "v1", "master", "")
 	must.Do(t, err)
-	changed, err := door.ChangeDirectory(t.Context(), repo.DirectoryChange{As: "d0", Changes: []directory.Change{
+	changed, err := api.ChangeDirectory(t.Context(), repo.DirectoryChange{As: "d0", Changes: []directory.Change{
 		{Grant: &directory.Grant{Subject: directory.Anyone, Pattern: "*", May: directory.Read}},
 	}})
 	must.Do(t, err)
-	_, err = door.DeleteBranch(t.Context(), "august", false)
+	_, err = api.DeleteBranch(t.Context(), "august", false)
 	must.Do(t, err)
-	_, err = door.ApplyLines(t.Context(), strings.NewReader(`{"op":"put","table":"t","key":"at the node","fields":{"n":1}}`))
+	_, err = api.ApplyLines(t.Context(), strings.NewReader(`{"op":"put","table":"t","key":"at the node","fields":{"n":1}}`))
 	must.Do(t, err)
-	committed, err := door.Commit(t.Context(), repo.CommitRequest{As: "d0", Message: "At the node"})
+	committed, err := api.Commit(t.Context(), repo.CommitRequest{As: "d0", Message: "At the node"})
 	must.Do(t, err)
-	if s, err := door.Status(t.Context()); err != nil || s.Pending != 0 || committed.Transactions != 1 {
+	if s, err := api.Status(t.Context()); err != nil || s.Pending != 0 || committed.Transactions != 1 {
 		t.Errorf("committed %+v, then %+v, %v", committed, s, err)
 	}
-	if _, err := door.Undo(t.Context()); !errors.Is(err, repo.ErrDelegated) {
+	if _, err := api.Undo(t.Context()); !errors.Is(err, repo.ErrDelegated) {
 		t.Errorf("what delegates have agreed on is undone: %v", err)
 	}
 	for _, name := range l.names {

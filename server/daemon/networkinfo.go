@@ -39,7 +39,7 @@ func (d *Daemon) networkSamples() map[string]monitor.Sample {
 	return all
 }
 
-// visitedNetwork implements networkpage.Ask.
+// visitedNetwork implements networkpage.InfoFunc.
 func (d *Daemon) visitedNetwork(v gateway.Visit) (repo.NetworkInfo, error) {
 	return withRepo(v.Context(), servedRepo{d, v.Name()}, func(r *repo.Repo) (repo.NetworkInfo, error) {
 		return d.networks.info(v.Context(), v.Name(), r)

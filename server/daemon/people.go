@@ -31,7 +31,7 @@ func (d *Daemon) allowByName(ctx context.Context, req Request) error {
 	return d.hosting.Use(ctx, req.Repository, func(r *repo.Repo) error { return d.allow(ctx, r, req) })
 }
 
-// ChangeDirectory implements repo.Door. A grant may name one of the host's people whom the Directory does not
+// ChangeDirectory implements repo.API. A grant may name one of the host's people whom the Directory does not
 // list yet.
 func (d *socketRepo) ChangeDirectory(ctx context.Context, req repo.DirectoryChange) (out repo.DirectoryChanged, err error) {
 	if req.Changes, err = d.daemon.people.Follower().Introduce(ctx, d.Repo, req.Changes); err != nil {
@@ -43,18 +43,18 @@ func (d *socketRepo) ChangeDirectory(ctx context.Context, req repo.DirectoryChan
 // syncDirectory waits until a repository's Directory is up to date with the host's people, so that signatures
 // of revoked people no longer count.
 func (d *Daemon) syncDirectory(ctx context.Context, repository string) error {
-	registry := d.people.Book()
+	registry := d.people.Registry()
 	if _, err := registry.Last(); err != nil || registry.IsEmpty() {
 		return err
 	}
-	return d.hosting.Use(ctx, repository, func(r *repo.Repo) error { return d.people.Follower().Settle(ctx, repository, r) })
+	return d.hosting.Use(ctx, repository, func(r *repo.Repo) error { return d.people.Follower().Sync(ctx, repository, r) })
 }
 
 // identifyToken returns who a token stands for: one of the people, or an identity that the operator has made
 // a token for. The error wraps gateway.ErrBadToken if it is nobody.
 func (d *Daemon) identifyToken(token string) (object.Identity, error) {
-	registry := d.people.Book()
-	p, err := registry.WithToken(token)
+	registry := d.people.Registry()
+	p, err := registry.ByToken(token)
 	if err != nil {
 		return object.Identity{}, err
 	}
@@ -64,7 +64,7 @@ func (d *Daemon) identifyToken(token string) (object.Identity, error) {
 
 	who, known, err := TokensOf(d.opts.Settings.Root).Find(token)
 	if err == nil && known {
-		p, err = registry.Named(who.Name)
+		p, err = registry.ByName(who.Name)
 	}
 	if err == nil && (!known || p != nil && p.Left || d.isRevoked(who.Key)) {
 		err = gateway.ErrBadToken
@@ -75,7 +75,7 @@ func (d *Daemon) identifyToken(token string) (object.Identity, error) {
 // isRevoked reports whether a key belonged to one of the host's people and has been revoked. If the registry
 // of people cannot be read, every key counts as revoked.
 func (d *Daemon) isRevoked(k key.Public) bool {
-	p, err := d.people.Book().WithKey(k)
+	p, err := d.people.Registry().ByKey(k)
 	return err != nil || p != nil && !p.Has(k)
 }
 
@@ -110,7 +110,7 @@ func (d *Daemon) session(r *http.Request) (object.Identity, error) {
 // person does not revive them.
 func (d *Daemon) dropTokensOfLeavers() {
 	_, err := TokensOf(d.opts.Settings.Root).remove(func(who object.Identity) bool {
-		p, _ := d.people.Book().Named(who.Name)
+		p, _ := d.people.Registry().ByName(who.Name)
 		return p != nil && p.Left
 	})
 	if err != nil {
@@ -121,12 +121,12 @@ func (d *Daemon) dropTokensOfLeavers() {
 // keysFor returns keys among which is that of an identity. The error wraps key.ErrNoKey if the daemon does
 // not hold it.
 func (d *Daemon) keysFor(ctx context.Context, who object.Identity, own *key.Keyring) (*key.Keyring, error) {
-	p, err := d.people.Book().WithKey(who.Key)
+	p, err := d.people.Registry().ByKey(who.Key)
 	if err != nil {
 		return nil, err
 	}
 	if isHostHeldKey(p, who) {
-		private, err := d.people.Book().PrivateKey(ctx, p)
+		private, err := d.people.Registry().PrivateKey(ctx, p)
 		return own.With(who.Name, private), err
 	}
 

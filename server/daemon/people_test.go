@@ -27,7 +27,7 @@ const submitToShop = shopAPI + "submit?branch=master&wait=block"
 // withMachine gives somebody a machine, whose identity is called as the test's keyring has it.
 func (c *company) withMachine(v *visitor, name, identity string) key.Public {
 	c.t.Helper()
-	v.Wants(200, "add-key", "/api/v1/people/add-key", people.Request{Key: people.Prove(name, repotest.Key(identity))})
+	v.Wants(200, "add-key", "/api/v1/people/add-key", people.Request{Key: people.NewKeyProof(name, repotest.Key(identity))})
 	return repotest.Key(identity).Public()
 }
 
@@ -221,7 +221,7 @@ func TestPeopleInANetwork(t *testing.T) {
 	t.Parallel()
 	l := newLeague(t, 1)
 	d := l.daemons["d0"]
-	c := &company{world: l.world, d: d, registry: d.people.Book()}
+	c := &company{world: l.world, d: d, registry: d.people.Registry()}
 	grant := directory.Change{Grant: &directory.Grant{Subject: "role:finance", Pattern: "*", May: directory.Write}}
 	_, err := d.hosting.Govern(t.Context(), object.Identity{}, "stock", repo.DirectoryChange{Changes: []directory.Change{grant}})
 	must.Do(t, err)

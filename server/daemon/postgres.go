@@ -73,7 +73,7 @@ func postgresTLS(settings Settings, own string) (*tls.Config, error) {
 	if err != nil {
 		return nil, err
 	}
-	config, err := postgres.TLSOf(certificate, key)
+	config, err := postgres.TLSConfig(certificate, key)
 	if err != nil {
 		return nil, problem.Usagef("name a certificate and its key, both in PEM", "%s and %s: %v", certificatePath, keyPath, err)
 	}
@@ -102,7 +102,7 @@ func (d *Daemon) reportStatement(r postgres.Report) {
 		result = r.Code
 	}
 	switch {
-	case postgres.IsServers(r.Code):
+	case postgres.IsServerError(r.Code):
 		level = slog.LevelError
 	case r.Verb == postgres.VerbConnect:
 		level = slog.LevelInfo

@@ -176,10 +176,10 @@ func TestPostgresWritersTakeTurns(t *testing.T) {
 func TestPostgresInANetwork(t *testing.T) {
 	t.Parallel()
 	l := newLeague(t, 2)
-	door, err := l.daemons["d0"].openForSocket(t.Context(), "stock", l.folder("d0"), rpc.Caller{Identity: "d0"}, rpc.Notes{})
+	api, err := l.daemons["d0"].openForSocket(t.Context(), "stock", l.folder("d0"), rpc.Caller{Identity: "d0"}, rpc.Notes{})
 	must.Do(t, err)
-	defer door.Close()
-	_, err = door.ChangeDirectory(t.Context(), letIn("bob", directory.Write))
+	defer api.Close()
+	_, err = api.ChangeDirectory(t.Context(), letIn("bob", directory.Write))
 	must.Do(t, err)
 
 	l.root = l.roots["d1"]

@@ -8,7 +8,7 @@ import (
 	"aergo/repo"
 )
 
-// Review implements repo.Door. The act is signed, so that the rights of its signer count.
+// Review implements repo.API. The act is signed, so that the rights of its signer count.
 func (d *delegatedRepo) Review(ctx context.Context, req proposal.Request) (proposal.Proposal, error) {
 	if req.Remote != "" {
 		return d.socketRepo.Review(ctx, req)
@@ -32,7 +32,7 @@ func (s servedRepo) review(ctx context.Context, act repo.Submission) (out repo.S
 	return out, err
 }
 
-// SetRule implements repo.Door. Like every change of the Directory it needs no turn of this node's.
+// SetRule implements repo.API. Like every change of the Directory it needs no turn of this node's.
 func (d *delegatedRepo) SetRule(ctx context.Context, req proposal.RuleRequest) ([]directory.Protection, error) {
 	if req.Remote != "" {
 		return d.socketRepo.SetRule(ctx, req)

@@ -49,7 +49,7 @@ func (d *Daemon) reportStatementRefusal(r postgres.Report) {
 	if !isRuleViolation(r.Err) {
 		return
 	}
-	for _, name := range database.Readings(r.Database) {
+	for _, name := range database.ParseName(r.Database) {
 		if d.repositories.Check(name.Repository) == nil {
 			service.Report(d.hosting, service.Trouble{Kind: service.Refused, Repository: name.Repository, Branch: name.Branch, Who: r.User, Err: r.Err})
 			return

@@ -60,7 +60,7 @@ func (d *Daemon) sealNow(ctx context.Context, name string, branch ref.Name) {
 // sealAtomically makes a block that applies all of a submission, or none.
 func (d *Daemon) sealAtomically(ctx context.Context, name string, s repo.Submission) (repo.Submitted, error) {
 	out, err := withRepo(ctx, servedRepo{d, name}, func(r *repo.Repo) (repo.Submitted, error) {
-		return mempool.SealWhole(ctx, r.Inside(), s)
+		return mempool.SealAtomically(ctx, r.Inside(), s)
 	})
 	if err == nil && out.Held() {
 		d.reportSeal(name, repo.SealedSubmissions{Branch: s.Branch, Block: out.Block, Height: out.Height, Batches: 1}, nil)

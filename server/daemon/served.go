@@ -67,7 +67,7 @@ func (h transferHost) Repository(_ context.Context, name string) (transfer.Repos
 }
 
 // Allow implements transfer.Host. A repository that does not exist is denied like one that may not be read.
-func (h transferHost) Allow(ctx context.Context, from, name string, action transfer.Verb, branch ref.Name) error {
+func (h transferHost) Allow(ctx context.Context, from, name string, action transfer.Action, branch ref.Name) error {
 	who, err := keyOf(ctx, peer.ID(from))
 	if err != nil {
 		return err
@@ -222,7 +222,7 @@ func peerName(ctx context.Context, r *repo.Repo, id peer.ID) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	d, err := admin.DirectoryNow(ctx, r.Inside())
+	d, err := admin.CurrentDirectory(ctx, r.Inside())
 	if err != nil {
 		return "", err
 	}

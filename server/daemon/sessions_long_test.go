@@ -33,7 +33,7 @@ func TestLongManySessions(t *testing.T) {
 	for i := range peers {
 		identity, err := peer.IdentityOf(repotest.Key(fmt.Sprint("peer", i)))
 		must.Do(t, err)
-		h, err := peer.New(peer.Options{Identity: identity, Known: peer.OpenKnown(faultfs.New(), "known")})
+		h, err := peer.New(peer.Options{Identity: identity, Known: peer.OpenKnownPeers(faultfs.New(), "known")})
 		must.Do(t, err)
 		defer h.Close()
 		all.Go(func() {

@@ -139,7 +139,7 @@ func (s Settings) check() error {
 		return err
 	}
 	if _, err := cors.Parse(s.Origins); err != nil {
-		return setting.Bad("origins", "%v", err)
+		return setting.Invalidf("origins", "%v", err)
 	}
 	if _, err := s.proxies(); err != nil {
 		return err

@@ -119,7 +119,7 @@ func (s *socketSet) listen(name string) {
 	sock := &socket{l, end}
 	s.open[name] = sock
 	server := rpc.Server{
-		Open: func(ctx context.Context, caller rpc.Caller, notes rpc.Notes) (repo.Door, error) {
+		Open: func(ctx context.Context, caller rpc.Caller, notes rpc.Notes) (repo.API, error) {
 			return s.d.openForSocket(ctx, name, folder, caller, notes)
 		},
 		Program: s.d.opts.Program,
@@ -172,7 +172,7 @@ func (d *socketRepo) Close() error {
 
 // openForSocket opens a repository for a caller of its socket. If the repository has been replaced, it opens
 // the new one.
-func (d *Daemon) openForSocket(ctx context.Context, name, folder string, caller rpc.Caller, notes rpc.Notes) (repo.Door, error) {
+func (d *Daemon) openForSocket(ctx context.Context, name, folder string, caller rpc.Caller, notes rpc.Notes) (repo.API, error) {
 	for {
 		if err := d.repositories.Check(name); err != nil {
 			return nil, err

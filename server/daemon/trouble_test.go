@@ -16,7 +16,7 @@ type troubles chan service.Trouble
 
 func (troubles) Start(service.Host) error { return nil }
 
-func (all troubles) Hear(t service.Trouble) { all <- t }
+func (all troubles) OnTrouble(t service.Trouble) { all <- t }
 
 // What no ledger shows reaches the services that listen: server/notify/dispatcher tests what becomes of it.
 func TestTroublesAreReported(t *testing.T) {

@@ -20,12 +20,12 @@ func TestDelegatesVoteForAnEdition(t *testing.T) {
 	t.Parallel()
 	l, ctx := newLeagueOf(t, 3, 1), t.Context()
 	l.together()
-	doors := map[string]repo.Door{}
+	doors := map[string]repo.API{}
 	for _, name := range l.names {
-		door, err := l.daemons[name].openForSocket(ctx, "stock", l.folder(name), rpc.Caller{Identity: name}, rpc.Notes{})
+		api, err := l.daemons[name].openForSocket(ctx, "stock", l.folder(name), rpc.Caller{Identity: name}, rpc.Notes{})
 		must.Do(t, err)
-		defer door.Close()
-		doors[name] = door
+		defer api.Close()
+		doors[name] = api
 	}
 	_, err := doors["d2"].ChangeDirectory(ctx, repo.DirectoryChange{Changes: []directory.Change{{Candidate: &directory.Candidate{Resigned: true}}}})
 	must.Do(t, err)
@@ -60,12 +60,12 @@ func TestDelegatesVoteForAnEdition(t *testing.T) {
 
 // wantEdition checks the edition of the head and the version of the folder at every node, once it has what
 // one has.
-func (l *league) wantEdition(doors map[string]repo.Door, newest string, edition uint64, version int) {
+func (l *league) wantEdition(doors map[string]repo.API, newest string, edition uint64, version int) {
 	t := l.t
 	t.Helper()
-	for name, door := range doors {
+	for name, api := range doors {
 		must.Become(t, "the same heads at "+name, func() bool { return l.heads(name) == l.heads(newest) })
-		head, err := door.Resolve(t.Context(), "master")
+		head, err := api.Resolve(t.Context(), "master")
 		must.Do(t, err)
 		made, err := branch.EditionOf(head)
 		must.Do(t, err)

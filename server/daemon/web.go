@@ -160,7 +160,7 @@ func (s gatewayRepos) Authenticate(ctx context.Context, token string) (object.Id
 }
 
 // Allow implements gateway.Access.
-func (s gatewayRepos) Allow(ctx context.Context, who object.Identity, name string, action gateway.Verb, branch ref.Name) error {
+func (s gatewayRepos) Allow(ctx context.Context, who object.Identity, name string, action gateway.Action, branch ref.Name) error {
 	req := Request{Who: key.Public(who.Key), Repository: name, Verb: transfer.Read, Branch: branch}
 	if action != gateway.Read {
 		req.Verb = transfer.Write

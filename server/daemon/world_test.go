@@ -101,7 +101,7 @@ func (w *world) connect(d *Daemon, who, name string) (*transfer.Client, error) {
 	w.t.Helper()
 	identity, err := peer.IdentityOf(repotest.Key(who))
 	must.Do(w.t, err)
-	h, err := peer.New(peer.Options{Identity: identity, Known: peer.OpenKnown(faultfs.New(), "known")})
+	h, err := peer.New(peer.Options{Identity: identity, Known: peer.OpenKnownPeers(faultfs.New(), "known")})
 	must.Do(w.t, err)
 	w.t.Cleanup(func() { _ = h.Close() })
 	c, err := transfer.Open(w.t.Context(), func(ctx context.Context) (transfer.Stream, error) {

@@ -79,7 +79,7 @@ func (v *visit) call(p jsonrpc.Params) (any, error) {
 }
 
 // nextBlock returns the block that would follow that of a state.
-func (v *visit) nextBlock(s *state) branch.Next {
+func (v *visit) nextBlock(s *state) branch.NextBlock {
 	now := v.repo.Inside().Now()
 	if planned := v.plannedTime(); planned > s.seconds() {
 		now = uint64(int64(planned)-s.timeOffset) * 1000

@@ -36,7 +36,7 @@ func (s receiptSource) Receipts(ctx context.Context, b branch.Block) (all []rece
 	}
 
 	calls := &callReader{chunks: chain.ChunkReader{Chain: s.ledger.Chain}, runtime: s.ledger.Runtime}
-	err = s.ledger.Trace(ctx, b, func(t branch.Traced) error {
+	err = s.ledger.Trace(ctx, b, func(t branch.TxTrace) error {
 		if t.Told == nil {
 			return nil
 		}
@@ -102,7 +102,7 @@ type callReader struct {
 }
 
 // complete fills in a transaction from the arguments of its call.
-func (c *callReader) complete(ctx context.Context, t branch.Traced, tx *wire.Transaction) error {
+func (c *callReader) complete(ctx context.Context, t branch.TxTrace, tx *wire.Transaction) error {
 	return c.chunks.Transactions(ctx, t.Batch, t.Index, 1, func(_ uint64, stored *object.Transaction, chunk *object.Chunk) error {
 		if chunk != c.last {
 			c.last, c.names = chunk, c.runtime.Prepare(chunk.Names)

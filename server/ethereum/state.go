@@ -50,13 +50,13 @@ func (v *visit) pendingState() (*state, error) {
 	if _, err := v.head(); err != nil {
 		return nil, err
 	}
-	on, err := mempool.GroundOf(v.ctx, v.repo.Inside(), v.branch)
+	on, err := mempool.BaseStateOf(v.ctx, v.repo.Inside(), v.branch)
 	if err != nil {
 		return nil, err
 	}
 	s, err := v.stateOf(on.Head)
 	if err == nil {
-		s.rows.Over(on.Changes)
+		s.rows.WithRows(on.Changes)
 	}
 	return s, err
 }

@@ -76,7 +76,7 @@ func (w *world) Authenticate(_ context.Context, token string) (object.Identity, 
 	return repotest.Identity(token), nil
 }
 
-func (w *world) Allow(_ context.Context, who object.Identity, name string, verb gateway.Verb, _ ref.Name) error {
+func (w *world) Allow(_ context.Context, who object.Identity, name string, verb gateway.Action, _ ref.Name) error {
 	if name == "team/shop" && (who.Name == "ada" || verb == gateway.Read && (who.Name == "bob" || w.isOpen.Load())) {
 		return nil
 	}

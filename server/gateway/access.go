@@ -21,13 +21,13 @@ var (
 )
 
 // Action is the kind of access to a repository that a caller asks for.
-type Verb string
+type Action string
 
 // The actions.
 const (
-	Read    Verb = "read"
-	Propose Verb = "propose"
-	Edit    Verb = "edit" // by forms on pages; see Editor
+	Read    Action = "read"
+	Propose Action = "propose"
+	Edit    Action = "edit" // by forms on pages; see Editor
 )
 
 // Access decides who may do what. It is safe for concurrent use. The zero identity is an anonymous caller.
@@ -38,7 +38,7 @@ type Access interface {
 	// Allow reports whether an identity may do something with a branch of a repository, or with all
 	// that it holds if branch is empty: nil if so, otherwise an error that wraps ErrDenied.
 	// The repository need not exist.
-	Allow(ctx context.Context, who object.Identity, repository string, action Verb, branch ref.Name) error
+	Allow(ctx context.Context, who object.Identity, repository string, action Action, branch ref.Name) error
 }
 
 // Repositories are those that a gateway shows. They are safe for concurrent use.
@@ -53,7 +53,7 @@ type Repositories interface {
 // Repository is the repository API, plus the methods that need the repository open in this process. repo.Repo
 // implements it. It is safe for concurrent use.
 type Repository interface {
-	repo.Door
+	repo.API
 	Inside() *plumbing.Repository
 	Object(ctx context.Context, h object.Hash) ([]byte, error)
 	RowsFrom(ctx context.Context, tableName, at string, tuple []byte, fn func(repo.Row) error) error

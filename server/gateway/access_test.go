@@ -251,7 +251,7 @@ func (f faulty) Open(context.Context, string) (Repository, func(), error) {
 }
 
 func TestWhatWentWrongInsideStaysInside(t *testing.T) {
-	w := &world{t: t, may: func(object.Identity, string, Verb, ref.Name) bool { return true }}
+	w := &world{t: t, may: func(object.Identity, string, Action, ref.Name) bool { return true }}
 	g := w.gateway(func(o *Options) { o.Repositories = faulty{w} })
 	for _, target := range []string{"/api/v1/repositories/broken/-/log", "/r/broken"} {
 		out := ask(t, g, "", target)

@@ -40,14 +40,14 @@ func SafeType(kind string) (shown string, inline bool) {
 const readBytes = 1 << 20
 
 // FileSource reads the contents of files. A repository implements it.
-type Files interface {
+type FileSource interface {
 	ReadFile(ctx context.Context, req filetable.ReadRequest, fn func(part []byte) error) error
 }
 
 // FileReader is an io.ReadSeeker over the content of a file, for http.ServeContent.
-type Reader struct {
+type FileReader struct {
 	ctx  context.Context
-	repo Files
+	repo FileSource
 	ref  object.FileRef
 	at   uint64
 	from uint64 // of buf
@@ -56,18 +56,18 @@ type Reader struct {
 }
 
 // NewFileReader returns a reader of a file.
-func NewReader(ctx context.Context, from Files, ref object.FileRef) *Reader {
-	return &Reader{ctx: ctx, repo: from, ref: ref}
+func NewFileReader(ctx context.Context, from FileSource, ref object.FileRef) *FileReader {
+	return &FileReader{ctx: ctx, repo: from, ref: ref}
 }
 
 // Begin reads the beginning, and fails if what the file holds is not here.
-func (c *Reader) Begin() error {
+func (c *FileReader) Begin() error {
 	_, err := c.fill(0)
 	return err
 }
 
 // fill reads what stands from an offset on.
-func (c *Reader) fill(from uint64) (int, error) {
+func (c *FileReader) fill(from uint64) (int, error) {
 	c.from, c.buf = from, c.buf[:0]
 	err := c.repo.ReadFile(c.ctx, filetable.ReadRequest{SizeBytes: c.ref.SizeBytes, Hash: c.ref.Hash, From: from, Count: readBytes}, func(part []byte) error {
 		c.buf = append(c.buf, part...)
@@ -77,7 +77,7 @@ func (c *Reader) fill(from uint64) (int, error) {
 }
 
 // Read implements io.Reader.
-func (c *Reader) Read(p []byte) (int, error) {
+func (c *FileReader) Read(p []byte) (int, error) {
 	if c.at >= c.ref.SizeBytes {
 		return 0, io.EOF
 	}
@@ -95,7 +95,7 @@ func (c *Reader) Read(p []byte) (int, error) {
 }
 
 // Seek implements io.Seeker.
-func (c *Reader) Seek(offset int64, whence int) (int64, error) {
+func (c *FileReader) Seek(offset int64, whence int) (int64, error) {
 	switch whence {
 	case io.SeekCurrent:
 		offset += int64(c.at)
@@ -111,22 +111,22 @@ func (c *Reader) Seek(offset int64, whence int) (int64, error) {
 
 // Serve sends the file, or the range that is asked for. There is no limit on the total time, but each part
 // must be sent within each.
-func (c *Reader) Serve(w http.ResponseWriter, control *http.ResponseController, req *http.Request, each time.Duration) {
+func (c *FileReader) Serve(w http.ResponseWriter, control *http.ResponseController, req *http.Request, each time.Duration) {
 	c.more = func() { _ = control.SetWriteDeadline(time.Now().Add(each)) } // a writer that knows none has none
 	http.ServeContent(w, req, "", time.Time{}, c)
 }
 
 // JoinFiles returns a reader of several files, one after the other.
-func Join(ctx context.Context, from Files, refs []object.FileRef) io.Reader {
+func JoinFiles(ctx context.Context, from FileSource, refs []object.FileRef) io.Reader {
 	all := make([]io.Reader, len(refs))
 	for i, ref := range refs {
-		all[i] = NewReader(ctx, from, ref)
+		all[i] = NewFileReader(ctx, from, ref)
 	}
 	return io.MultiReader(all...)
 }
 
 // ReadTextPrefix returns the beginning of a text, of so many bytes at most, and whether there is more.
-func Text(ctx context.Context, from Files, ref object.FileRef, most uint64) (text string, cut bool, err error) {
+func ReadTextPrefix(ctx context.Context, from FileSource, ref object.FileRef, most uint64) (text string, cut bool, err error) {
 	var b []byte
 	err = from.ReadFile(ctx, filetable.ReadRequest{SizeBytes: ref.SizeBytes, Hash: ref.Hash, Count: most}, func(part []byte) error {
 		b = append(b, part...)

@@ -45,7 +45,7 @@ const (
 func farm(t *testing.T) (*world, *story) {
 	t.Helper()
 	w := &world{t: t, repos: map[string]*repo.Repo{"farm": repotest.New(t)}}
-	w.may = func(who object.Identity, _ string, verb Verb, _ ref.Name) bool {
+	w.may = func(who object.Identity, _ string, verb Action, _ ref.Name) bool {
 		return verb == Read || who.Name == "ada"
 	}
 	s := &story{t: t, r: w.repos["farm"]}
@@ -138,7 +138,7 @@ func TestContractsAreTried(t *testing.T) {
 func TestContractsAreCalled(t *testing.T) {
 	for name, options := range map[string]func(w *world, o *Options){
 		"by the owner": func(w *world, o *Options) {
-			o.Edit = func(_ context.Context, name string, fn func(repo.Door) error) error { return fn(w.repos[name]) }
+			o.Edit = func(_ context.Context, name string, fn func(repo.API) error) error { return fn(w.repos[name]) }
 		},
 		"by a key of the daemon": func(w *world, o *Options) { o.Submissions, o.Lines = true, sealingScribe{scribe{w}} },
 	} {

@@ -18,7 +18,7 @@ import (
 
 // Editor opens a repository for a change made on its pages, signed by the repository's own user. It is safe
 // for concurrent use.
-type Editor func(ctx context.Context, repository string, fn func(r repo.Door) error) error
+type Editor func(ctx context.Context, repository string, fn func(r repo.API) error) error
 
 // editRoutes are the addresses to which the forms on pages are sent.
 func editRoutes() []route {
@@ -80,7 +80,7 @@ func (v *visit) editRow() (answer, error) {
 	if n := len(f["field"]); name == "" || key == "" || n != len(f["was"]) || n != len(f["value"]) {
 		return answer{}, usageError("the form is incomplete")
 	}
-	err := v.g.opts.Edit(v.ctx, v.name, func(r repo.Door) error {
+	err := v.g.opts.Edit(v.ctx, v.name, func(r repo.API) error {
 		row, err := r.Get(v.ctx, name, key, at.Head.String())
 		if err != nil {
 			return err
@@ -104,7 +104,7 @@ func (v *visit) editRow() (answer, error) {
 		line = append(format.AppendKeyJSON(line, row.Key), `,"fields":`...)
 		line = append(value.AppendJSONObject(line, fields), `,"saw":`...)
 		line = append(value.AppendJSONObject(line, saw), "}\n"...)
-		out, err := r.SubmitLines(v.ctx, bytes.NewReader(line), repo.SubmitRequest{Branch: branch, Message: htmlform.Posted(f.Get("message")), Wait: repo.UntilBlock})
+		out, err := r.SubmitLines(v.ctx, bytes.NewReader(line), repo.SubmitRequest{Branch: branch, Message: htmlform.PostedText(f.Get("message")), Wait: repo.UntilBlock})
 		if errors.Is(err, repo.ErrRefused) {
 			v.g.sent.Forget(f.Get("form"))
 		}
@@ -128,8 +128,8 @@ func (v *visit) resolveExcluded() (answer, error) {
 		return answer{}, err
 	}
 	f := v.req.PostForm
-	tx, message := f.Get("tx"), htmlform.Posted(f.Get("message"))
-	err := v.g.opts.Edit(v.ctx, v.name, func(r repo.Door) error {
+	tx, message := f.Get("tx"), htmlform.PostedText(f.Get("message"))
+	err := v.g.opts.Edit(v.ctx, v.name, func(r repo.API) error {
 		switch f.Get("how") {
 		case "drop":
 			_, err := r.DropExcluded(v.ctx, tx, message)
@@ -157,7 +157,7 @@ func (v *visit) resolveExcluded() (answer, error) {
 }
 
 // repairsFromForm returns the changes of rows that the cells of a form stand for.
-func (v *visit) repairsFromForm(r repo.Door, story repo.Story, cells, values []string) ([]repo.RowChange, error) {
+func (v *visit) repairsFromForm(r repo.API, story repo.Story, cells, values []string) ([]repo.RowChange, error) {
 	if len(cells) != len(values) || len(cells) == 0 {
 		return nil, usageError("the form is incomplete")
 	}
@@ -173,7 +173,7 @@ func (v *visit) repairsFromForm(r repo.Door, story repo.Story, cells, values []s
 		if err != nil {
 			return nil, err
 		}
-		enc, err := htmlform.Typed(schema, field.Name, field.Enc, htmlform.Posted(values[i]))
+		enc, err := htmlform.ParseInput(schema, field.Name, field.Enc, htmlform.PostedText(values[i]))
 		if err != nil {
 			return nil, &requestError{http.StatusBadRequest, "usage", fmt.Sprintf("field %s: %v", quoteUntrusted(field.Name), err), "go back, and type another value"}
 		}

@@ -20,7 +20,7 @@ import (
 // editable is a gateway on whose pages ada may change repositories.
 func (w *world) editable() *Gateway {
 	return w.gateway(func(o *Options) {
-		o.Edit = func(_ context.Context, name string, fn func(repo.Door) error) error { return fn(w.repos[name]) }
+		o.Edit = func(_ context.Context, name string, fn func(repo.API) error) error { return fn(w.repos[name]) }
 	})
 }
 

@@ -27,7 +27,7 @@ func (w *world) pictures(name string) []byte {
 	var in bytes.Buffer
 	p := filetable.NewPacker(&in)
 	for _, path := range slices.Sorted(maps.Keys(files)) {
-		must.Do(w.t, p.Add(filetable.Header{Path: path, Type: filetable.TypeOf(path)}, strings.NewReader(files[path])))
+		must.Do(w.t, p.Add(filetable.Header{Path: path, Type: filetable.MediaType(path)}, strings.NewReader(files[path])))
 	}
 	must.Do(w.t, p.Close())
 	_, err := s.r.PutFiles(w.t.Context(), &in, filetable.PutRequest{})

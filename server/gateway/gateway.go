@@ -91,7 +91,7 @@ type Gateway struct {
 	gate   *throttle.Gate
 	asking *throttle.Gate // queries in SQL
 	reach  *reachCache
-	sent   htmlform.Sent // forms that have added to counters, or called a contract
+	sent   htmlform.ReplayGuard // forms that have added to counters, or called a contract
 }
 
 // New returns a gateway.

@@ -86,7 +86,7 @@ func (v *visit) previewForm() (m callPreviewView, err error) {
 	if p.Status >= http.StatusInternalServerError {
 		return m, err
 	}
-	m.Problem, m.Refusing = &p, callform.Refusing(err, func(name string) []byte {
+	m.Problem, m.Refusing = &p, callform.FailedLine(err, func(name string) []byte {
 		c, _ := v.repo.Contract(v.ctx, name, b.ID.String()) // the words of the refusal do without it
 		return c.Source
 	})
@@ -145,7 +145,7 @@ func (v *visit) submitCall(branch ref.Name, call table.Call) (object.Hash, error
 	var out repo.SubmittedLines
 	line := strings.NewReader(callform.Line(call) + "\n")
 	if v.mayEdit() {
-		err := v.g.opts.Edit(v.ctx, v.name, func(r repo.Door) (err error) {
+		err := v.g.opts.Edit(v.ctx, v.name, func(r repo.API) (err error) {
 			message := fmt.Sprintf("Call %s.%s", call.Contract, call.Function)
 			out, err = r.SubmitLines(v.ctx, line, repo.SubmitRequest{Branch: branch, Message: message, Wait: repo.UntilBlock})
 			return err

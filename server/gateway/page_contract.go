@@ -77,7 +77,7 @@ func (v *visit) contractPage() (answer, error) {
 
 	m := contractView{Contract: c, Source: callform.Source(name, []byte(c.Text())), At: v.query["at"]}
 	if m.Offers, _ = shape.OfInterface(c); len(m.Offers.Events) > 0 { // a resolver offers nothing
-		m.Events, err = v.newestEvents(callform.Request{Contract: m.Offers, From: callform.Place{Block: id}, Events: latestEvents, Blocks: latestBlocks})
+		m.Events, err = v.newestEvents(callform.Request{Contract: m.Offers, From: callform.Position{Block: id}, Events: latestEvents, Blocks: latestBlocks})
 		if err != nil {
 			return answer{}, err
 		}
@@ -123,21 +123,21 @@ func (v *visit) eventsPage() (answer, error) {
 }
 
 // eventsFrom returns the place of the cursor, or else the end of a block.
-func (v *visit) eventsFrom(head object.Hash) (callform.Place, error) {
+func (v *visit) eventsFrom(head object.Hash) (callform.Position, error) {
 	c, goesOn, err := v.readCursor(1)
 	if err != nil || !goesOn {
-		return callform.Place{Block: head}, err
+		return callform.Position{Block: head}, err
 	}
 	b, err := v.resolveBlock(c.Blocks[0])
 	if err != nil {
-		return callform.Place{}, err
+		return callform.Position{}, err
 	}
 	left, err := parseOffset(c.Place)
-	return callform.Place{Block: b.ID, Left: left}, err
+	return callform.Position{Block: b.ID, Left: left}, err
 }
 
 func (v *visit) newestEvents(req callform.Request) (eventsView, error) {
-	page, err := callform.Newest(v.ctx, v.repo, req)
+	page, err := callform.NewestEvents(v.ctx, v.repo, req)
 	m := eventsView{Page: page, Contract: req.Contract.Name, At: v.query["at"]}
 	if next := page.Next; next != nil {
 		m.Cursor = cursor{[]string{next.Block.String()}, strconv.Itoa(next.Left)}.String()

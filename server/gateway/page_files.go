@@ -80,7 +80,7 @@ func (v *visit) showFile(m *filesView, f filetable.File) error {
 	if item.Image || !item.Here {
 		return nil
 	}
-	text, cut, err := Text(v.ctx, v.repo, f.Ref(), previewBytes)
+	text, cut, err := ReadTextPrefix(v.ctx, v.repo, f.Ref(), previewBytes)
 	if kind, _ := SafeType(f.Type); kind == textType || !strings.ContainsAny(text, "\x00\uFFFD") {
 		m.Text, m.Cut = text, cut
 	}

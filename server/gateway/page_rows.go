@@ -244,10 +244,10 @@ func (v *visit) rowPage() (answer, error) {
 		}
 	}
 	if schema, err := v.schemaOf(name, at); err == nil { // which a partial clone may lack
-		place := htmlform.Places(schema)
+		place := htmlform.ColumnOrder(schema)
 		slices.SortStableFunc(m.Fields, func(a, b blameItem) int { return place[a.Field] - place[b.Field] })
 		if m.Branch != "" {
-			m.Inputs = htmlform.Whole(m.Inputs, schema, row.Fields)
+			m.Inputs = htmlform.RowFields(m.Inputs, schema, row.Fields)
 		}
 	}
 	if slices.ContainsFunc(m.Inputs, func(f htmlform.Field) bool { return f.Counts }) {

@@ -64,7 +64,7 @@ func SeeOther(to string) Answer {
 }
 
 // NewError returns an error that is sent exactly as given. Other errors are classified by internal/problem.
-func Refusal(status int, code, message, hint string) error {
+func NewError(status int, code, message, hint string) error {
 	return &requestError{status, code, message, hint}
 }
 
@@ -94,7 +94,7 @@ func (v Visit) Who() object.Identity { return v.v.who }
 func (v Visit) Param(name string) string { return v.v.query[name] }
 
 // RequireParam returns a parameter that must be there.
-func (v Visit) Need(name string) (string, error) { return v.v.requireParam(name) }
+func (v Visit) RequireParam(name string) (string, error) { return v.v.requireParam(name) }
 
 // Rest is the path behind the route's name.
 func (v Visit) Rest() string { return v.v.rest }
@@ -116,7 +116,7 @@ func (v Visit) Branch(name string) (ref.Branch, bool) { return v.v.branchOrHome(
 func (v Visit) Branches() []ref.Branch { return v.v.branches }
 
 // RequireSignIn returns an error for an anonymous caller, which makes a browser ask for a token.
-func (v Visit) SignedIn() error {
+func (v Visit) RequireSignIn() error {
 	if v.v.who == (object.Identity{}) {
 		return errNoToken
 	}
@@ -125,10 +125,10 @@ func (v Visit) SignedIn() error {
 
 // Allow returns an error unless the caller may do something with a branch, or with all branches if name is
 // empty.
-func (v Visit) Allow(action Verb, name ref.Name) error {
+func (v Visit) Allow(action Action, name ref.Name) error {
 	err := v.v.g.opts.Access.Allow(v.v.ctx, v.v.who, v.v.name, action, name)
 	if errors.Is(err, ErrDenied) {
-		return cmp.Or(v.SignedIn(), v.v.errNotAllowed(string(action)+" here"))
+		return cmp.Or(v.RequireSignIn(), v.v.errNotAllowed(string(action)+" here"))
 	}
 	return err
 }
@@ -137,7 +137,7 @@ func (v Visit) Allow(action Verb, name ref.Name) error {
 func (v Visit) MayEdit() bool { return v.v.mayEdit() }
 
 // Edit opens the repository for a change in the name of its own user, which only aergo web offers.
-func (v Visit) Edit(fn func(r repo.Door) error) error {
+func (v Visit) Edit(fn func(r repo.API) error) error {
 	if !v.MayEdit() {
 		return v.v.errNotAllowed("change anything here")
 	}
@@ -151,7 +151,7 @@ func (v Visit) Decode(shape any) error {
 
 	err := dec.Decode(shape)
 	if tooLarge := new(http.MaxBytesError); err != nil && !errors.As(err, &tooLarge) {
-		return Refusal(http.StatusBadRequest, "usage", "the body cannot be read: "+err.Error(), "send one JSON object")
+		return NewError(http.StatusBadRequest, "usage", "the body cannot be read: "+err.Error(), "send one JSON object")
 	}
 	return err
 }

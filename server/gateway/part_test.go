@@ -16,7 +16,7 @@ func notes() Part {
 	add := func(v Visit) (Answer, error) {
 		return SeeOther(Link(v.Name(), "notes", "say", v.Request().PostForm.Get("say"))), v.Allow(Propose, "master")
 	}
-	who := func(v Visit) (Answer, error) { return JSON(v.Who().Name + " " + v.Rest()), v.SignedIn() }
+	who := func(v Visit) (Answer, error) { return JSON(v.Who().Name + " " + v.Rest()), v.RequireSignIn() }
 
 	return Part{
 		Routes: []Route{

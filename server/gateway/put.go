@@ -79,6 +79,6 @@ func (v *visit) parsePutTarget() (filetable.Placement, error) {
 	if kind == bytesType || kind == "application/x-www-form-urlencoded" { // which curl says of whatever it is given
 		kind = ""
 	}
-	file := filetable.File{Path: path, Type: cmp.Or(filetable.TypeOf(path), kind)}
+	file := filetable.File{Path: path, Type: cmp.Or(filetable.MediaType(path), kind)}
 	return filetable.Placement{File: file, Table: v.query["table"], IsNew: unless == "*"}, nil
 }

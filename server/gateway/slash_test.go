@@ -17,7 +17,7 @@ import (
 func TestNamesWithSlashes(t *testing.T) {
 	w := newWorld(t)
 	may := w.may
-	w.may = func(who object.Identity, repository string, verb Verb, branch ref.Name) bool {
+	w.may = func(who object.Identity, repository string, verb Action, branch ref.Name) bool {
 		if repository != "slashes" || who.Name == "ada" {
 			return may(who, repository, verb, branch)
 		}

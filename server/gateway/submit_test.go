@@ -89,7 +89,7 @@ func (s scribe) SubmitLines(ctx context.Context, who object.Identity, repository
 // TestSubmittingLines has operations signed, where somebody has the key.
 func TestSubmittingLines(t *testing.T) {
 	w := newWorld(t)
-	w.may = func(object.Identity, string, Verb, ref.Name) bool { return true }
+	w.may = func(object.Identity, string, Action, ref.Name) bool { return true }
 	send := func(g http.Handler, who, mediaType string) *httptest.ResponseRecorder {
 		r := httptest.NewRequest(http.MethodPost, submitTo, strings.NewReader(`{"op":"put","table":"t","key":"web","fields":{"n":1}}`))
 		r.Header.Set("Authorization", "Bearer token-of-"+who)

@@ -26,7 +26,7 @@ func (v *visit) joinUploads() (answer, error) {
 	for i, p := range parts {
 		refs[i] = object.FileRef{SizeBytes: p.Size, Hash: p.Hash}
 	}
-	return v.store(Join(v.sending, v.repo, refs))
+	return v.store(JoinFiles(v.sending, v.repo, refs))
 }
 
 func (v *visit) store(from io.Reader) (answer, error) {
@@ -39,7 +39,7 @@ func (v *visit) store(from io.Reader) (answer, error) {
 
 // storeFile stores what a file holds. A body that is known to be too much for the quota is not read.
 func (v *visit) storeFile(from io.Reader) (object.FileRef, error) {
-	if err := v.repo.Inside().Room(max(v.req.ContentLength, 0)); err != nil {
+	if err := v.repo.Inside().CheckQuota(max(v.req.ContentLength, 0)); err != nil {
 		return object.FileRef{}, err
 	}
 	return v.repo.StoreFile(v.sending, from)

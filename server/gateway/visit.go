@@ -127,7 +127,7 @@ type answer struct {
 	contentType string
 	body        []byte
 	stream      func(w io.Writer) error // writes what comes behind the body; nil if that is all
-	content     *Reader                 // a file that is sent instead; nil for none
+	content     *FileReader             // a file that is sent instead; nil for none
 	etag        string                  // with quotes; none if it is empty
 	immutable   bool                    // it is so for good
 	transient   bool                    // nobody may keep it

@@ -38,7 +38,7 @@ type world struct {
 	repos   map[string]*repo.Repo
 	folders map[string]billy.Filesystem
 	// may answers Allow; a private repository's branches are those of its readers.
-	may func(who object.Identity, repository string, verb Verb, branch ref.Name) bool
+	may func(who object.Identity, repository string, verb Action, branch ref.Name) bool
 
 	mu      sync.Mutex
 	reports []Report
@@ -74,7 +74,7 @@ func (w *world) Authenticate(_ context.Context, token string) (object.Identity, 
 	return repotest.Identity(name), nil
 }
 
-func (w *world) Allow(_ context.Context, who object.Identity, repository string, verb Verb, branch ref.Name) error {
+func (w *world) Allow(_ context.Context, who object.Identity, repository string, verb Action, branch ref.Name) error {
 	if w.may(who, repository, verb, branch) {
 		return nil
 	}
@@ -86,7 +86,7 @@ func (w *world) Allow(_ context.Context, who object.Identity, repository string,
 func newWorld(t testing.TB) *world {
 	t.Helper()
 	w := &world{t: t, repos: map[string]*repo.Repo{}, folders: map[string]billy.Filesystem{}}
-	w.may = func(who object.Identity, repository string, verb Verb, branch ref.Name) bool {
+	w.may = func(who object.Identity, repository string, verb Action, branch ref.Name) bool {
 		switch {
 		case who.Name == "ada":
 			return true

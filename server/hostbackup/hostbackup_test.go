@@ -34,7 +34,7 @@ func newHost(t *testing.T) (*hosttest.Host, hostbackup.Host) {
 	return h, hostbackup.Host{Root: h.Root(), Home: home, Identity: hosttest.Owner, Repositories: h}
 }
 
-func backUp(t *testing.T, h hostbackup.Host, into string, keep int) hostbackup.Made {
+func backUp(t *testing.T, h hostbackup.Host, into string, keep int) hostbackup.Backup {
 	t.Helper()
 	made, err := hostbackup.Make(t.Context(), h, into, keep, time.Now())
 	must.Do(t, err)
@@ -73,7 +73,7 @@ func TestAHostComesBack(t *testing.T) {
 	}
 
 	registry := people.Open(root, people.Options{})
-	ben, err := registry.Named("ben")
+	ben, err := registry.ByName("ben")
 	if err != nil || ben == nil {
 		t.Fatalf("ben is not back: %v", err)
 	}
@@ -90,7 +90,7 @@ func TestTheBackupsThatAreKeptStayWhole(t *testing.T) {
 	h, copied := newHost(t)
 	backups := t.TempDir()
 
-	var made []hostbackup.Made
+	var made []hostbackup.Backup
 	var heads []object.Hash
 	for n := range 3 {
 		heads = append(heads, repotest.Put(t, h.Repository("shop"), "a", "n", n))

@@ -38,7 +38,7 @@ func requireExactly(name string, public key.Public, purpose string) requiredKey 
 // findSigningKey returns the key that signs the blocks of a repository: its owner's, or in a network its
 // delegate's.
 func findSigningKey(ctx context.Context, name string, r *repo.Repo) (requiredKey, error) {
-	d, err := admin.DirectoryNow(ctx, r.Inside())
+	d, err := admin.CurrentDirectory(ctx, r.Inside())
 	if err != nil {
 		return requiredKey{}, err
 	}
@@ -52,8 +52,8 @@ func findSigningKey(ctx context.Context, name string, r *repo.Repo) (requiredKey
 
 // checkPeopleKeys checks the keys that the host keeps for people, and adds the keys that people have in the
 // home to the required ones.
-func (c *backupJob) checkPeopleKeys(ctx context.Context, registry *people.Book) error {
-	roll, err := registry.Roll()
+func (c *backupJob) checkPeopleKeys(ctx context.Context, registry *people.Registry) error {
+	roll, err := registry.Snapshot()
 	if err != nil {
 		return err
 	}

@@ -35,7 +35,7 @@ type Host struct {
 }
 
 // Backup describes a backup.
-type Made struct {
+type Backup struct {
 	Path         string `json:"path"` // of the host's archive; empty if none was made
 	Repositories int    `json:"repositories"`
 	Bytes        int64  `json:"bytes"`        // of the repositories
@@ -48,43 +48,43 @@ type Made struct {
 //
 // If a repository cannot be copied, the others still are. The backup then refers to that repository's last
 // copy, if there is one, nothing is removed, and the error names the repository.
-func Make(ctx context.Context, h Host, into string, keep int, now time.Time) (Made, error) {
+func Make(ctx context.Context, h Host, into string, keep int, now time.Time) (Backup, error) {
 	if err := os.MkdirAll(into, 0o700); err != nil {
-		return Made{}, err
+		return Backup{}, err
 	}
 	unlock, err := lock.NewFile(filepath.Join(into, "lock"), "aergo daemon backup").Acquire(ctx, nil)
 	if err != nil {
-		return Made{}, err
+		return Backup{}, err
 	}
 	defer unlock()
 
 	name, err := nextName(into)
 	if err != nil {
-		return Made{}, err
+		return Backup{}, err
 	}
 	c := backupJob{Host: h, into: into}
 	if c.daemon, err = readRecord(h.Root); err != nil {
-		return Made{}, err
+		return Backup{}, err
 	}
 	c.index = index{Identity: cmp.Or(c.daemon.Identity, h.Identity), Settings: map[string]string{}, KeysChecked: true}
 	earlier, err := readNewestKeys(ctx, into)
 	if err != nil {
-		return Made{}, err
+		return Backup{}, err
 	}
 
 	// Until it is checked the archive has a name that is not part of the series, so that no restore takes it.
 	disk := durable.Disk(into)
 	if c.to, err = archive.Create(disk, uncheckedFile, Kind, now); err != nil {
-		return Made{}, err
+		return Backup{}, err
 	}
 	if err := c.run(ctx); err != nil {
-		return Made{}, errors.Join(err, c.to.Abandon())
+		return Backup{}, errors.Join(err, c.to.Abort())
 	}
 	if err := c.to.Close(); err != nil {
-		return Made{}, err
+		return Backup{}, err
 	}
 	if err := durable.Install(disk, uncheckedFile, name, c.check(ctx, earlier)); err != nil {
-		return Made{}, err
+		return Backup{}, err
 	}
 
 	c.out.Path = filepath.Join(into, name)
@@ -115,13 +115,13 @@ func (c *backupJob) check(ctx context.Context, earlier keySet) error {
 // readNewestKeys returns the keys of the newest backup in a folder that can be read, and none if there is no
 // such backup.
 func readNewestKeys(ctx context.Context, folder string) (keySet, error) {
-	numbers, err := archive.Numbers(durable.Disk(folder))
+	numbers, err := archive.SeriesNumbers(durable.Disk(folder))
 	if err != nil {
 		return keySet{}, err
 	}
 	for _, n := range slices.Backward(numbers) {
 		var keys keySet
-		held, _, err := openArchive(folder, archive.Numbered(n))
+		held, _, err := openArchive(folder, archive.SeriesName(n))
 		if err == nil {
 			keys, err = readKeys(ctx, held)
 		}
@@ -134,17 +134,17 @@ func readNewestKeys(ctx context.Context, folder string) (keySet, error) {
 
 // nextName returns the name of the next archive in a folder, which has no backups of another kind.
 func nextName(into string) (string, error) {
-	numbers, err := archive.Numbers(durable.Disk(into))
+	numbers, err := archive.SeriesNumbers(durable.Disk(into))
 	if err != nil || len(numbers) == 0 {
-		return archive.Numbered(1), err
+		return archive.SeriesName(1), err
 	}
 
 	last := numbers[len(numbers)-1]
-	newest, err := archive.Open(durable.Disk(into), archive.Numbered(last))
+	newest, err := archive.Open(durable.Disk(into), archive.SeriesName(last))
 	if err == nil && newest.Manifest.Kind != Kind {
 		err = fmt.Errorf("%s has the backups of one repository: %w", into, archive.ErrTaken)
 	}
-	return archive.Numbered(last + 1), ignoreBroken(err)
+	return archive.SeriesName(last + 1), ignoreBroken(err)
 }
 
 // backupJob holds the state of a backup in progress.
@@ -153,7 +153,7 @@ type backupJob struct {
 	into   string
 	to     *archive.Writer
 	index  index
-	out    Made
+	out    Backup
 	failed error // of repositories
 
 	daemon   daemonRecord
@@ -181,7 +181,7 @@ func (c *backupJob) run(ctx context.Context) error {
 		return err
 	}
 
-	err = registry.Still(ctx, func() error {
+	err = registry.WithLock(ctx, func() error {
 		if err := c.checkPeopleKeys(ctx, registry); err != nil {
 			return err
 		}
@@ -286,11 +286,11 @@ func (c *backupJob) copyRepositories(ctx context.Context) error {
 
 		if err != nil {
 			c.failed = errors.Join(c.failed, fmt.Errorf("%s is not copied: %w", name, err))
-			earlier, _ := archive.Numbers(durable.Disk(seriesDir(c.into, name)))
+			earlier, _ := archive.SeriesNumbers(durable.Disk(seriesDir(c.into, name)))
 			if len(earlier) == 0 {
 				continue
 			}
-			held.Archive = archive.Numbered(earlier[len(earlier)-1])
+			held.Archive = archive.SeriesName(earlier[len(earlier)-1])
 		} else {
 			c.out.Repositories++
 		}

@@ -18,7 +18,7 @@ import (
 // checked.
 func (c *backupJob) prune(ctx context.Context, keep int) (removed int, err error) {
 	disk := durable.Disk(c.into)
-	numbers, err := archive.Numbers(disk)
+	numbers, err := archive.SeriesNumbers(disk)
 	if err != nil || keep == 0 || len(numbers) <= keep {
 		return 0, err
 	}
@@ -27,7 +27,7 @@ func (c *backupJob) prune(ctx context.Context, keep int) (removed int, err error
 	first := len(numbers) - 1 // the oldest backup that stays
 	for kept := 1; kept < keep && first > 0; {
 		first--
-		isRestorable, err := c.isRestorable(ctx, archive.Numbered(numbers[first]), &verifier)
+		isRestorable, err := c.isRestorable(ctx, archive.SeriesName(numbers[first]), &verifier)
 		if err != nil {
 			return 0, err
 		}
@@ -41,7 +41,7 @@ func (c *backupJob) prune(ctx context.Context, keep int) (removed int, err error
 	}
 
 	for _, n := range numbers[:first] {
-		if err := disk.Remove(archive.Numbered(n)); err != nil {
+		if err := disk.Remove(archive.SeriesName(n)); err != nil {
 			return removed, err
 		}
 		removed++
@@ -93,7 +93,7 @@ func ignoreBroken(err error) error {
 func findOldestNeeded(folder string, numbers []uint64) (map[string]string, error) {
 	oldest := map[string]string{}
 	for _, n := range slices.Backward(numbers) {
-		_, held, err := openArchive(folder, archive.Numbered(n))
+		_, held, err := openArchive(folder, archive.SeriesName(n))
 		if ignoreBroken(err) != nil {
 			return nil, err
 		}

@@ -27,7 +27,7 @@ import (
 const stageFolder = ".restoring"
 
 // RestoreResult describes a host that is back.
-type Restored struct {
+type RestoreResult struct {
 	Root         string            `json:"root"`
 	Made         time.Time         `json:"made"` // when the backup began
 	Identity     string            `json:"identity"`
@@ -38,47 +38,47 @@ type Restored struct {
 // Restore brings a host back into a root, which is empty or not there, and its keys into a home. from is a
 // folder of backups, of which the newest is taken, or an archive in it. Every file is checked before any is
 // moved into place.
-func Restore(ctx context.Context, from, root, home string) (Restored, error) {
+func Restore(ctx context.Context, from, root, home string) (RestoreResult, error) {
 	backups, name := from, ""
 	if info, err := os.Stat(from); err != nil {
-		return Restored{}, err
+		return RestoreResult{}, err
 	} else if !info.IsDir() {
 		backups, name = filepath.Split(from)
 	}
 	held, all, err := openArchive(backups, name)
 	if err != nil {
-		return Restored{}, err
+		return RestoreResult{}, err
 	}
 
 	ofDaemon, ofHome, err := unpack(held)
 	if err != nil {
-		return Restored{}, err
+		return RestoreResult{}, err
 	}
 	if err := errors.Join(checkEmpty(root), checkHome(home, ofHome)); err != nil {
-		return Restored{}, err
+		return RestoreResult{}, err
 	}
 
 	stage := filepath.Join(root, stageFolder)
 	if err := os.RemoveAll(stage); err != nil { // of a restore that was killed
-		return Restored{}, err
+		return RestoreResult{}, err
 	}
 	defer func() { _ = os.RemoveAll(stage) }()
 	if err := writeFiles(filepath.Join(stage, daemonFolder), ofDaemon); err != nil {
-		return Restored{}, err
+		return RestoreResult{}, err
 	}
 	for _, r := range all.Repositories {
 		if err := restoreRepository(ctx, backups, stage, r); err != nil {
 			if archive.IsBroken(err) {
 				err = problem.WithHint("restore an earlier backup: aergo daemon restore "+filepath.Join(backups, "NUMBER.tar"), err)
 			}
-			return Restored{}, fmt.Errorf("%s: %w", r.Name, err)
+			return RestoreResult{}, fmt.Errorf("%s: %w", r.Name, err)
 		}
 	}
 	if err := writeFiles(home, ofHome); err != nil {
-		return Restored{}, err
+		return RestoreResult{}, err
 	}
 
-	out := Restored{Root: root, Made: held.Manifest.Made, Identity: all.Identity, Repositories: len(all.Repositories), Settings: map[string]string{}}
+	out := RestoreResult{Root: root, Made: held.Manifest.Made, Identity: all.Identity, Repositories: len(all.Repositories), Settings: map[string]string{}}
 	for name, was := range all.Settings {
 		out.Settings[filepath.Join(home, settingsPart, name)] = was
 	}

@@ -42,9 +42,9 @@ type Options struct {
 	// Open opens the repository for one answer. The server closes it.
 	Open func(ctx context.Context) (*repo.Repo, error)
 	// Edit opens it for a change. It is called for one change after the other.
-	Edit func(ctx context.Context, fn func(r repo.Door) error) error
+	Edit func(ctx context.Context, fn func(r repo.API) error) error
 	// Committed is called within Edit when a sheet has moved a branch. It may be nil.
-	Committed func(ctx context.Context, r repo.Door)
+	Committed func(ctx context.Context, r repo.API)
 	// Guests are the names of others who may read, and edit sheets. They come at GuestsAt, IP or IP:PORT.
 	Guests   []string
 	GuestsAt string
@@ -98,7 +98,7 @@ func Listen(opts Options) (*Server, error) {
 }
 
 // edit is a gateway.Editor.
-func (s *Server) edit(ctx context.Context, _ string, fn func(r repo.Door) error) error {
+func (s *Server) edit(ctx context.Context, _ string, fn func(r repo.API) error) error {
 	s.editing.Lock()
 	defer s.editing.Unlock()
 	return s.opts.Edit(ctx, fn)
@@ -239,7 +239,7 @@ func (a access) Authenticate(_ context.Context, token string) (object.Identity, 
 	return a.s.opts.Owner, nil
 }
 
-func (a access) Allow(_ context.Context, who object.Identity, _ string, action gateway.Verb, _ ref.Name) error {
+func (a access) Allow(_ context.Context, who object.Identity, _ string, action gateway.Action, _ ref.Name) error {
 	isGuest := slices.ContainsFunc(a.s.guests, func(g guest) bool { return g.who == who })
 	if isGuest && (action == gateway.Read || action == sheets.Edit || action == sheets.Decide) {
 		return nil

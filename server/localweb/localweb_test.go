@@ -48,7 +48,7 @@ func serveTo(t *testing.T, r *repo.Repo, guests ...string) *Server {
 	s, err := Listen(Options{
 		Guests: guests, GuestsAt: "127.0.0.1",
 		Name: "shop", Owner: repotest.Identity("ada"), Open: func(ctx context.Context) (*repo.Repo, error) { return r.As(ctx, opts) },
-		Edit: func(_ context.Context, fn func(repo.Door) error) error { return fn(r) },
+		Edit: func(_ context.Context, fn func(repo.API) error) error { return fn(r) },
 	})
 	must.Do(t, err)
 	ctx, stop := context.WithCancel(context.Background())
@@ -91,7 +91,7 @@ func ask(t *testing.T, method, address, body string, headers ...string) *http.Re
 	return r
 }
 
-func wantCount(t *testing.T, r repo.Door, want string) {
+func wantCount(t *testing.T, r repo.API, want string) {
 	t.Helper()
 	if got := repotest.Field(t, r, "stock", "apple", "count"); got != want {
 		t.Errorf("there are %s apples, want %s", got, want)

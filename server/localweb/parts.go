@@ -23,7 +23,7 @@ func (s *Server) parts() []gateway.Part {
 // network returns the network's status through the API that commands use, which reaches the daemon of a node.
 // It changes nothing, so guests may call it.
 func (s *Server) network(v gateway.Visit) (n repo.NetworkInfo, err error) {
-	err = s.edit(v.Context(), v.Name(), func(r repo.Door) error {
+	err = s.edit(v.Context(), v.Name(), func(r repo.API) error {
 		n, err = r.Network(v.Context())
 		return err
 	})
@@ -31,8 +31,8 @@ func (s *Server) network(v gateway.Visit) (n repo.NetworkInfo, err error) {
 }
 
 // asOwner signs with the owner's key, also for a guest.
-func (s *Server) asOwner(v gateway.Visit, _ string, fn func(*plumbing.Repository, repo.Door) error) error {
-	return s.edit(v.Context(), v.Name(), func(api repo.Door) error {
+func (s *Server) asOwner(v gateway.Visit, _ string, fn func(*plumbing.Repository, repo.API) error) error {
+	return s.edit(v.Context(), v.Name(), func(api repo.API) error {
 		err := fn(v.Repository().Inside(), api)
 		if err == nil && s.opts.Committed != nil {
 			s.opts.Committed(context.WithoutCancel(v.Context()), api)

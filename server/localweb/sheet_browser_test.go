@@ -22,7 +22,7 @@ const priceList = "sku;name;price;left\n" +
 	"c3;<img src=x onerror=alert(1)>;0,99;\n" +
 	"d4;Twine, 50 m;4,00;120\n"
 
-func wantField(t *testing.T, r repo.Door, key, field, want string) {
+func wantField(t *testing.T, r repo.API, key, field, want string) {
 	t.Helper()
 	if got := repotest.Field(t, r, "prices", key, field); got != want {
 		t.Errorf("%s of %s is %s, want %s", field, key, got, want)

@@ -55,7 +55,7 @@ func (s *Service) readableStates(v gateway.Visit) []State {
 func (s *Service) visibleStates(v gateway.Visit) []State {
 	out := s.readableStates(v)
 	for i, state := range out {
-		if v.SignedIn() != nil || v.Allow(gateway.Propose, state.Into) != nil {
+		if v.RequireSignIn() != nil || v.Allow(gateway.Propose, state.Into) != nil {
 			out[i].From, out[i].Error, out[i].Hint = "", "", ""
 		}
 	}

@@ -59,10 +59,10 @@ func (s *Service) parseJobs() ([]job, error) {
 		for i, line := range kind.lines {
 			j, err := kind.parse(line)
 			if err != nil {
-				return nil, setting.Bad(kind.name, "rule %d: %v", i+1, err)
+				return nil, setting.Invalidf(kind.name, "rule %d: %v", i+1, err)
 			}
 			if slices.ContainsFunc(all, func(other job) bool { return newState(other).isSameSchedule(newState(j)) }) {
-				return nil, setting.Bad(kind.name, "rule %d repeats an earlier one", i+1)
+				return nil, setting.Invalidf(kind.name, "rule %d repeats an earlier one", i+1)
 			}
 			all = append(all, j)
 		}

@@ -22,7 +22,7 @@ import (
 type Heads map[ref.Name]object.Hash
 
 // HeadsOf returns the present heads.
-func HeadsOf(ctx context.Context, r repo.Branching) (Heads, error) {
+func HeadsOf(ctx context.Context, r repo.Brancher) (Heads, error) {
 	all, _, err := r.Branches(ctx)
 	heads := Heads{}
 	for _, b := range all {
@@ -32,7 +32,7 @@ func HeadsOf(ctx context.Context, r repo.Branching) (Heads, error) {
 }
 
 // WithProposalsFrom returns a copy of h in which the branch of proposals is taken from later.
-func (h Heads) ButProposals(later Heads) Heads {
+func (h Heads) WithProposalsFrom(later Heads) Heads {
 	out := maps.Clone(h)
 	if head, has := later[proposal.Branch]; has {
 		out[proposal.Branch] = head
@@ -43,7 +43,7 @@ func (h Heads) ButProposals(later Heads) Heads {
 // EventsBetween returns the events that lead from earlier heads to later ones, without ID, repository and
 // URL: those of branches by their names, then those of proposals by their times. A branch that has moved
 // several times has moved once. The cost follows the blocks in between.
-func Between(ctx context.Context, r *repo.Repo, before, after Heads, now time.Time) ([]Event, error) {
+func EventsBetween(ctx context.Context, r *repo.Repo, before, after Heads, now time.Time) ([]Event, error) {
 	all := maps.Clone(after)
 	maps.Copy(all, before)
 

@@ -27,7 +27,7 @@ func TestWhatBranchesTell(t *testing.T) {
 		do()
 		after, err := notify.HeadsOf(ctx, r)
 		must.Do(t, err)
-		events, err := notify.Between(ctx, r, before, after, time.Time{})
+		events, err := notify.EventsBetween(ctx, r, before, after, time.Time{})
 		must.Do(t, err)
 		if !slices.EqualFunc(events, want, func(e notify.Event, want notify.Type) bool { return e.Type == want }) {
 			t.Fatalf("want %v, got %+v", want, events)

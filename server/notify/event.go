@@ -147,13 +147,13 @@ type LeftOut struct {
 func (e *Event) Body() ([]byte, error) { return json.Marshal(e) }
 
 // RefusalEvent returns the event of a change that a rule has kept out. The branch may be unknown.
-func Refused(at time.Time, by string, branch ref.Name, why string) Event {
+func RefusalEvent(at time.Time, by string, branch ref.Name, why string) Event {
 	summary := "A rule has refused a change by " + by
 	return Event{Type: RuleRefused, Time: at, Data: Data{Summary: words.Clean(summary), Branch: branch, By: by, Error: truncate(why)}}
 }
 
 // FailureEvent returns the event of a schedule that has begun to fail. A mirror has no branch.
-func Failed(at time.Time, branch ref.Name, why string) Event {
+func FailureEvent(at time.Time, branch ref.Name, why string) Event {
 	summary := "The mirror has failed"
 	if branch != "" {
 		summary = fmt.Sprintf("The scheduled merge into %s has failed", branch)

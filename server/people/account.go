@@ -21,7 +21,7 @@ type Account struct {
 // Admit returns the person who holds an account, and sets their teams from its Groups. A new account gets a
 // new person, or the one who was invited under its name. The error wraps repo.ErrNotPermitted if the person
 // has left, or if the name is taken or invalid.
-func (r *Book) Admit(ctx context.Context, a Account) (*Person, error) {
+func (r *Registry) Admit(ctx context.Context, a Account) (*Person, error) {
 	provider, _, _ := strings.Cut(a.ID, " ")
 	name := a.Name
 
@@ -46,15 +46,15 @@ func (r *Book) Admit(ctx context.Context, a Account) (*Person, error) {
 	if err != nil {
 		return nil, err
 	}
-	return r.Named(name)
+	return r.ByName(name)
 }
 
 // findHolder returns the person who is going to hold an account. A new person has no key yet.
-func (r *Book) findHolder(ctx context.Context, a Account) (*Person, error) {
+func (r *Registry) findHolder(ctx context.Context, a Account) (*Person, error) {
 	p, err := viewState(r, func(s *state) *Person { return s.person(s.accounts[a.ID]) })
 	isNew := p == nil
 	if isNew && err == nil {
-		p, err = r.Named(a.Name)
+		p, err = r.ByName(a.Name)
 	}
 
 	switch {

@@ -25,15 +25,15 @@ const (
 
 // Request asks for a change.
 type Request struct {
-	Verb   Verb     `json:"-"`
-	Person string   `json:"person"`
-	Teams  []string `json:"teams"`  // with Add, Join and Leave; each may begin with @
-	Invite bool     `json:"invite"` // with Add
-	Key    string   `json:"key"`    // with AddKey as NewKeyProof writes it; with RemoveKey a public key, or its first digits
-	Token  string   `json:"token"`  // with RemoveToken: its id
-	Email  string   `json:"email"`  // with SetMail
-	Days   int      `json:"days"`   // with AddToken: for how long it counts; 0 is for good
-	Label  string   `json:"label"`  // of a key or token; else why the change is made
+	Verb   ChangeKind `json:"-"`
+	Person string     `json:"person"`
+	Teams  []string   `json:"teams"`  // with Add, Join and Leave; each may begin with @
+	Invite bool       `json:"invite"` // with Add
+	Key    string     `json:"key"`    // with AddKey as NewKeyProof writes it; with RemoveKey a public key, or its first digits
+	Token  string     `json:"token"`  // with RemoveToken: its id
+	Email  string     `json:"email"`  // with SetMail
+	Days   int        `json:"days"`   // with AddToken: for how long it counts; 0 is for good
+	Label  string     `json:"label"`  // of a key or token; else why the change is made
 
 	// ByOperator says that the request comes from the daemon's operator. Nobody else can add a key without
 	// its proof, or hand out one of the daemon's own.
@@ -41,7 +41,7 @@ type Request struct {
 }
 
 // Result describes a change that was made.
-type Done struct {
+type Result struct {
 	Entry
 	Secret string `json:"secret,omitempty"` // the token that was made, which cannot be shown again
 }
@@ -49,15 +49,15 @@ type Done struct {
 // Do makes a change, and records who asked for it. The error wraps directory.ErrUnknown for a person who is
 // not there, directory.ErrNameTaken or ErrKeyTaken, repo.ErrNothing if the registry says so already, or
 // problem.ErrUsage.
-func (r *Book) Do(ctx context.Context, by string, req Request) (Done, error) {
+func (r *Registry) Do(ctx context.Context, by string, req Request) (Result, error) {
 	if len(req.Label) > maxLabelBytes || !utf8.ValidString(req.Label) || strings.ContainsFunc(req.Label, unicode.IsControl) {
-		return Done{}, problem.Usagef("make it shorter", "a label or reason is one line of at most %d bytes", maxLabelBytes)
+		return Result{}, problem.Usagef("make it shorter", "a label or reason is one line of at most %d bytes", maxLabelBytes)
 	}
 
 	var secret string
 	var before *Person
 	e, err := r.write(ctx, by, func() (e Entry, err error) {
-		if before, err = r.Named(req.Person); err != nil {
+		if before, err = r.ByName(req.Person); err != nil {
 			return e, err
 		}
 		if err := checkPresence(before, req); err != nil {
@@ -76,7 +76,7 @@ func (r *Book) Do(ctx context.Context, by string, req Request) (Done, error) {
 	}
 
 	e.Hash = ""
-	return Done{e, secret}, err
+	return Result{e, secret}, err
 }
 
 // checkPresence returns an error if a request does not fit whether its person is there.
@@ -87,7 +87,7 @@ func checkPresence(p *Person, req Request) error {
 	case req.Verb == Add:
 		return checkName(req.Person)
 	case p == nil:
-		return Unknown(req.Person)
+		return UnknownError(req.Person)
 	case req.Verb == Restore && !p.Left:
 		return errNoChange("%s has not left", p.Name)
 	case req.Verb != Restore && p.Left:
@@ -97,7 +97,7 @@ func checkPresence(p *Person, req Request) error {
 }
 
 // UnknownError returns the error for a name that nobody has.
-func Unknown(name string) error {
+func UnknownError(name string) error {
 	return problem.WithHint("aergo people lists who is known", fmt.Errorf("%.80q: %w", name, directory.ErrUnknown))
 }
 
@@ -122,7 +122,7 @@ func IsTeamName(name string) bool { return name != Everyone && checkName(name) =
 
 // complete runs the checks that are specific to the kind of change, and fills in the entry. It returns the
 // token, if it makes one.
-func (r *Book) complete(ctx context.Context, e *Entry, p *Person, req Request) (secret string, err error) {
+func (r *Registry) complete(ctx context.Context, e *Entry, p *Person, req Request) (secret string, err error) {
 	switch req.Verb {
 	case Add:
 		if e.Teams, err = newTeams(&Person{Name: req.Person}, req.Teams); err != nil {
@@ -165,7 +165,7 @@ func (r *Book) complete(ctx context.Context, e *Entry, p *Person, req Request) (
 
 // assignKey finds the key with which the daemon is to sign for a person: the one that its user has under this
 // name, else a new one.
-func (r *Book) assignKey(ctx context.Context, e *Entry, byOperator bool) error {
+func (r *Registry) assignKey(ctx context.Context, e *Entry, byOperator bool) error {
 	if r.opts.Own != nil {
 		private, err := r.opts.Own.Load(ctx, e.Person)
 		switch {
@@ -193,8 +193,8 @@ func errOperatorsKey(e *Entry) error {
 }
 
 // checkKeyUnused returns an error if a key is or was anybody's but the one who is named.
-func (r *Book) checkKeyUnused(k key.Public, but string) error {
-	holder, err := r.WithKey(k)
+func (r *Registry) checkKeyUnused(k key.Public, but string) error {
+	holder, err := r.ByKey(k)
 	if err != nil || holder == nil || holder.Name == but {
 		return err
 	}
@@ -253,7 +253,7 @@ func errTooMany(name, what string, most int, hint string) error {
 	return problem.WithHint(hint, fmt.Errorf("%s: %w: a person has at most %d %s", name, repo.ErrTooLarge, most, what))
 }
 
-func (r *Book) newMachine(p *Person, req Request) (key.Public, error) {
+func (r *Registry) newMachine(p *Person, req Request) (key.Public, error) {
 	if len(p.Machines) >= MaxMachines {
 		return key.Public{}, errTooMany(p.Name, "keys", MaxMachines, "aergo people key "+p.Name+" --remove KEY")
 	}
@@ -273,7 +273,7 @@ func ownMachine(p *Person, digits string) (key.Public, error) {
 	return found[0].Key, nil
 }
 
-func (r *Book) newToken(e *Entry, p *Person, days int) (string, error) {
+func (r *Registry) newToken(e *Entry, p *Person, days int) (string, error) {
 	switch {
 	case days < 0 || days > maxTokenDays:
 		return "", problem.Usagef("leave the days out for a token that does not end", "a token counts for 1 to %d days", maxTokenDays)
@@ -290,7 +290,7 @@ func (r *Book) newToken(e *Entry, p *Person, days int) (string, error) {
 }
 
 // Record notes a change of permissions that was made outside the book. words follow the name in a sentence.
-func (r *Book) Record(ctx context.Context, by, name, words string) error {
+func (r *Registry) Record(ctx context.Context, by, name, words string) error {
 	_, err := r.write(ctx, by, func() (Entry, error) { return Entry{Verb: Note, Person: name, Label: words}, nil })
 	return err
 }

@@ -10,37 +10,37 @@ import (
 )
 
 // ChangeKind is the kind of a change to the registry.
-type Verb string
+type ChangeKind string
 
 // The changes that can be asked for.
 const (
-	Add         Verb = "add"
-	Invite      Verb = "invite"
-	Join        Verb = "join"
-	Leave       Verb = "leave"
-	AddKey      Verb = "add-key"
-	RemoveKey   Verb = "remove-key"
-	AddToken    Verb = "add-token"
-	RemoveToken Verb = "remove-token"
-	SetMail     Verb = "mail"
-	SignOut     Verb = "sign-out"
-	Revoke      Verb = "revoke"
-	Restore     Verb = "restore"
+	Add         ChangeKind = "add"
+	Invite      ChangeKind = "invite"
+	Join        ChangeKind = "join"
+	Leave       ChangeKind = "leave"
+	AddKey      ChangeKind = "add-key"
+	RemoveKey   ChangeKind = "remove-key"
+	AddToken    ChangeKind = "add-token"
+	RemoveToken ChangeKind = "remove-token"
+	SetMail     ChangeKind = "mail"
+	SignOut     ChangeKind = "sign-out"
+	Revoke      ChangeKind = "revoke"
+	Restore     ChangeKind = "restore"
 )
 
 // The changes that are recorded otherwise.
 const (
-	SignIn Verb = "sign-in" // has brought a new person, account, address or groups
-	Note   Verb = "note"    // of a change outside the registry
+	SignIn ChangeKind = "sign-in" // has brought a new person, account, address or groups
+	Note   ChangeKind = "note"    // of a change outside the registry
 )
 
 // Entry is a change as the journal has it.
 type Entry struct {
-	N      uint64    `json:"n"` // from 1
-	Time   time.Time `json:"time"`
-	By     string    `json:"by"`
-	Verb   Verb      `json:"verb"`
-	Person string    `json:"person"`
+	N      uint64     `json:"n"` // from 1
+	Time   time.Time  `json:"time"`
+	By     string     `json:"by"`
+	Verb   ChangeKind `json:"verb"`
+	Person string     `json:"person"`
 
 	Teams   []string   `json:"teams,omitempty"`
 	Key     key.Public `json:"key,omitzero"`
@@ -61,7 +61,7 @@ func (e Entry) Words() string {
 		teams = "@" + strings.Join(e.Teams, ", @")
 	}
 
-	what := map[Verb]string{
+	what := map[ChangeKind]string{
 		Add: "is added, in " + teams, Invite: "is invited to sign in", SignIn: "signs in, with " + teams,
 		Join: "joins " + teams, Leave: "leaves " + teams,
 		AddKey: "gets the key " + e.Key.Short(), RemoveKey: "loses the key " + e.Key.Short(),

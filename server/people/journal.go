@@ -19,7 +19,7 @@ import (
 // what a crash has left: it does not count, and the next change takes its place.
 
 // scanEntries calls fn with each entry from an offset on, and with the offset behind it.
-func (r *Book) scanEntries(offset int64, fn func(e Entry, end int64) error) error {
+func (r *Registry) scanEntries(offset int64, fn func(e Entry, end int64) error) error {
 	f, err := os.Open(r.journal)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
@@ -53,7 +53,7 @@ func (r *Book) scanEntries(offset int64, fn func(e Entry, end int64) error) erro
 	}
 }
 
-func (r *Book) errDamaged(offset int64, err error) error {
+func (r *Registry) errDamaged(offset int64, err error) error {
 	// What is wrong with the line is not wrapped: it would be taken for a mistake in the request.
 	err = fmt.Errorf("%s: %w: the entry at byte %d cannot be read: %s", r.journal, repo.ErrFormat, offset, err.Error())
 	return problem.WithHint("bring the file back from a backup, or use the aergo that has written it", err)
@@ -61,7 +61,7 @@ func (r *Book) errDamaged(offset int64, err error) error {
 
 // refresh reads what has been written since the last time, by any process. If nothing has, that takes one
 // system call.
-func (r *Book) refresh() error {
+func (r *Registry) refresh() error {
 	info, err := os.Stat(r.journal)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
@@ -94,8 +94,8 @@ func (r *Book) refresh() error {
 
 // write adds the entry that compose makes, unless its Verb is empty. Nobody else changes the registry
 // meanwhile.
-func (r *Book) write(ctx context.Context, by string, compose func() (Entry, error)) (written Entry, err error) {
-	err = r.Still(ctx, func() error {
+func (r *Registry) write(ctx context.Context, by string, compose func() (Entry, error)) (written Entry, err error) {
+	err = r.WithLock(ctx, func() error {
 		if err := r.refresh(); err != nil {
 			return err
 		}
@@ -119,7 +119,7 @@ func (r *Book) write(ctx context.Context, by string, compose func() (Entry, erro
 }
 
 // WithLock runs fn while nobody changes the registry, so that a copy of its folder is of one moment.
-func (r *Book) Still(ctx context.Context, fn func() error) error {
+func (r *Registry) WithLock(ctx context.Context, fn func() error) error {
 	if err := os.MkdirAll(r.folder, 0o700); err != nil {
 		return err
 	}
@@ -132,7 +132,7 @@ func (r *Book) Still(ctx context.Context, fn func() error) error {
 }
 
 // append writes an entry behind the last whole one, and returns when it is durable.
-func (r *Book) append(e Entry, end int64) error {
+func (r *Registry) append(e Entry, end int64) error {
 	line, err := json.Marshal(e)
 	if err != nil {
 		return err
@@ -154,7 +154,7 @@ func (r *Book) append(e Entry, end int64) error {
 }
 
 // History calls fn with each change whose number is above after, the oldest first.
-func (r *Book) History(after uint64, fn func(Entry) error) error {
+func (r *Registry) History(after uint64, fn func(Entry) error) error {
 	return r.scanEntries(0, func(e Entry, _ int64) error {
 		if e.N <= after {
 			return nil

@@ -16,7 +16,7 @@ const proofDomain key.Domain = "aergo/machine/v1"
 
 // NewKeyProof returns a public key together with its signature for the name of the person whose machine it is
 // on.
-func Prove(name string, private key.Private) string {
+func NewKeyProof(name string, private key.Private) string {
 	return private.Public().String() + "." + private.Sign(proofDomain, object.Hash{}, object.Sum([]byte(name))).String()
 }
 

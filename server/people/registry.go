@@ -29,7 +29,7 @@ type Options struct {
 
 // Registry stores the people of one host. Each answer includes all changes that any process has made until
 // then. It is safe for concurrent use.
-type Book struct {
+type Registry struct {
 	opts            Options
 	folder, journal string
 	kept            *key.Keyring // by the public keys, in hex
@@ -40,17 +40,17 @@ type Book struct {
 	file  fs.FileInfo // the journal that state is from; nil as long as there is none
 	read  int64       // bytes of it
 
-	roll atomic.Pointer[Roll] // of state; nil until it is asked for
+	roll atomic.Pointer[Snapshot] // of state; nil until it is asked for
 }
 
 // Open returns the registry of the host with a root. It reads and writes nothing yet.
-func Open(root string, opts Options) *Book {
+func Open(root string, opts Options) *Registry {
 	if opts.Clock == nil {
 		opts.Clock = time.Now
 	}
 
 	folder := filepath.Join(root, ".daemon", "people")
-	return &Book{
+	return &Registry{
 		opts: opts, folder: folder, journal: filepath.Join(folder, "journal"), state: newState(),
 		kept: key.NewKeyring(durable.Disk(filepath.Join(folder, "keys"))),
 		lock: lock.NewFile(filepath.Join(folder, "lock"), "aergo people"),
@@ -58,12 +58,12 @@ func Open(root string, opts Options) *Book {
 }
 
 // Folder returns the path of the registry's folder, which is there once the registry has an entry.
-func (r *Book) Folder() string { return r.folder }
+func (r *Registry) Folder() string { return r.folder }
 
-func (r *Book) now() time.Time { return r.opts.Clock().UTC().Truncate(time.Second) }
+func (r *Registry) now() time.Time { return r.opts.Clock().UTC().Truncate(time.Second) }
 
 // viewState returns what fn finds in the present state.
-func viewState[T any](r *Book, fn func(s *state) T) (found T, err error) {
+func viewState[T any](r *Registry, fn func(s *state) T) (found T, err error) {
 	if err := r.refresh(); err != nil {
 		return found, err
 	}
@@ -74,27 +74,29 @@ func viewState[T any](r *Book, fn func(s *state) T) (found T, err error) {
 }
 
 // Last returns the number of the last change, 0 if there is none.
-func (r *Book) Last() (uint64, error) { return viewState(r, func(s *state) uint64 { return s.last }) }
+func (r *Registry) Last() (uint64, error) {
+	return viewState(r, func(s *state) uint64 { return s.last })
+}
 
 // IsEmpty reports whether nobody is in the registry, as far as it has been read.
-func (r *Book) IsEmpty() bool {
+func (r *Registry) IsEmpty() bool {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
 	return len(r.state.people) == 0
 }
 
 // ByName returns the person with a name, ignoring case, or nil. The person may have left.
-func (r *Book) Named(name string) (*Person, error) {
+func (r *Registry) ByName(name string) (*Person, error) {
 	return viewState(r, func(s *state) *Person { return s.person(name) })
 }
 
 // ByKey returns the person who has or had a key, or nil. Person.Has says whether the key is still valid.
-func (r *Book) WithKey(k key.Public) (*Person, error) {
+func (r *Registry) ByKey(k key.Public) (*Person, error) {
 	return viewState(r, func(s *state) *Person { return s.person(s.keys[k]) })
 }
 
 // ByToken returns the person whose valid token this is, or nil.
-func (r *Book) WithToken(token string) (*Person, error) {
+func (r *Registry) ByToken(token string) (*Person, error) {
 	hash := HashToken(token)
 	return viewState(r, func(s *state) *Person {
 		of := s.tokens[hash]
@@ -122,34 +124,34 @@ func NewToken() string {
 func HashToken(token string) string { return object.Sum([]byte(token)).String() }
 
 // Snapshot is the whole registry at one moment.
-type Roll struct {
+type Snapshot struct {
 	Last   uint64    // number of the last change
 	People []*Person // by name, those who have left among them
 	Teams  []string  // all that anybody has ever been in, ascending
 }
 
 // Snapshot returns everybody. The caller must not change the lists.
-func (r *Book) Roll() (Roll, error) {
-	return viewState(r, func(s *state) Roll {
+func (r *Registry) Snapshot() (Snapshot, error) {
+	return viewState(r, func(s *state) Snapshot {
 		if made := r.roll.Load(); made != nil {
 			return *made
 		}
 
 		byName := func(a, r *Person) int { return strings.Compare(a.Name, r.Name) }
-		roll := Roll{s.last, slices.SortedFunc(maps.Values(s.people), byName), slices.Sorted(maps.Keys(s.teams))}
+		roll := Snapshot{s.last, slices.SortedFunc(maps.Values(s.people), byName), slices.Sorted(maps.Keys(s.teams))}
 		r.roll.Store(&roll)
 		return roll
 	})
 }
 
 // IsTeam reports whether anybody has ever been in a team, as far as the registry has been read.
-func (r *Book) IsTeam(name string) bool {
+func (r *Registry) IsTeam(name string) bool {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
 	return r.state.teams[name]
 }
 
 // PrivateKey returns the key that is kept for a person. The error wraps key.ErrNoKey if there is none.
-func (r *Book) PrivateKey(ctx context.Context, p *Person) (key.Private, error) {
+func (r *Registry) PrivateKey(ctx context.Context, p *Person) (key.Private, error) {
 	return r.kept.Load(ctx, p.Key.String())
 }

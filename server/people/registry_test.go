@@ -17,16 +17,16 @@ import (
 	"aergo/repo/key"
 )
 
-func do(t testing.TB, b *Book, req Request) Done {
+func do(t testing.TB, b *Registry, req Request) Result {
 	t.Helper()
 	done, err := b.Do(t.Context(), "ada", req)
 	must.Do(t, err)
 	return done
 }
 
-func named(t *testing.T, b *Book, name string) *Person {
+func named(t *testing.T, b *Registry, name string) *Person {
 	t.Helper()
-	p, err := b.Named(name)
+	p, err := b.ByName(name)
 	must.Do(t, err)
 	return p
 }
@@ -46,11 +46,11 @@ func TestChangesThatAreRefused(t *testing.T) {
 	for _, name := range []string{"ben", "cyd", "gone"} {
 		do(t, b, Request{Verb: Add, Person: name})
 	}
-	do(t, b, Request{Verb: AddKey, Person: "gone", Key: Prove("gone", machine(0))})
+	do(t, b, Request{Verb: AddKey, Person: "gone", Key: NewKeyProof("gone", machine(0))})
 	do(t, b, Request{Verb: Revoke, Person: "gone"})
 	do(t, b, Request{Verb: Join, Person: "cyd", Teams: numbered(MaxTeams)})
 	for n := range MaxMachines {
-		do(t, b, Request{Verb: AddKey, Person: "cyd", Key: Prove("cyd", machine(n+1))})
+		do(t, b, Request{Verb: AddKey, Person: "cyd", Key: NewKeyProof("cyd", machine(n+1))})
 	}
 	for range MaxTokens {
 		do(t, b, Request{Verb: AddToken, Person: "cyd"})
@@ -74,10 +74,10 @@ func TestChangesThatAreRefused(t *testing.T) {
 		{Request{Verb: Join, Person: "cyd", Teams: []string{"a"}}, repo.ErrTooLarge},
 		{Request{Verb: Join, Person: "gone", Teams: []string{"a"}}, repo.ErrNothing},
 		{Request{Verb: Leave, Person: "cyd", Teams: []string{"t1", "a"}}, repo.ErrNothing},
-		{Request{Verb: AddKey, Person: "cyd", Key: Prove("cyd", machine(99))}, repo.ErrTooLarge},
-		{Request{Verb: AddKey, Person: "ben", Key: Prove("cyd", machine(99))}, problem.ErrUsage},
-		{Request{Verb: AddKey, Person: "ben", Key: Prove("ben", machine(1))}, directory.ErrKeyTaken},
-		{Request{Verb: AddKey, Person: "ben", Key: Prove("ben", machine(0))}, directory.ErrKeyTaken},
+		{Request{Verb: AddKey, Person: "cyd", Key: NewKeyProof("cyd", machine(99))}, repo.ErrTooLarge},
+		{Request{Verb: AddKey, Person: "ben", Key: NewKeyProof("cyd", machine(99))}, problem.ErrUsage},
+		{Request{Verb: AddKey, Person: "ben", Key: NewKeyProof("ben", machine(1))}, directory.ErrKeyTaken},
+		{Request{Verb: AddKey, Person: "ben", Key: NewKeyProof("ben", machine(0))}, directory.ErrKeyTaken},
 		{Request{Verb: RemoveKey, Person: "ben", Key: machine(1).Public().String()}, repo.ErrNothing},
 		{Request{Verb: AddToken, Person: "cyd"}, repo.ErrTooLarge},
 		{Request{Verb: AddToken, Person: "ben", Days: maxTokenDays + 1}, problem.ErrUsage},
@@ -102,7 +102,7 @@ func TestTokensEnd(t *testing.T) {
 	count := func(when string, want ...bool) {
 		t.Helper()
 		for i, token := range []string{short.Secret, long.Secret, ""} {
-			if p, err := b.WithToken(token); err != nil || (p != nil) != want[i] {
+			if p, err := b.ByToken(token); err != nil || (p != nil) != want[i] {
 				t.Errorf("%s: token %d stands for %v: %v", when, i, p, err)
 			}
 		}
@@ -167,7 +167,7 @@ func TestSeveralWriteAtOnce(t *testing.T) {
 	}
 	writers.Wait()
 
-	if roll, err := Open(root, Options{}).Roll(); err != nil || roll.Last != 5 || len(roll.People[0].Teams()) != 4 {
+	if roll, err := Open(root, Options{}).Snapshot(); err != nil || roll.Last != 5 || len(roll.People[0].Teams()) != 4 {
 		t.Errorf("%+v: %v", roll, err)
 	}
 }
@@ -193,21 +193,21 @@ func TestWhatHappensToAJournal(t *testing.T) {
 
 	for _, line := range []string{"rot", `{"n":3,"verb":"revoke","person":"ben"}`, `{"n":2,"verb":"suspend","person":"ben"}`} {
 		replace(line + "\n")
-		if _, err := b.Named("ben"); !errors.Is(err, repo.ErrFormat) {
+		if _, err := b.ByName("ben"); !errors.Is(err, repo.ErrFormat) {
 			t.Errorf("%s: error is %v", line, err)
 		}
 	}
 	must.Do(t, os.Remove(b.journal))
-	if _, err := b.Named("ben"); err == nil {
+	if _, err := b.ByName("ben"); err == nil {
 		t.Error("a journal vanishes in silence")
 	}
 }
 
 // FuzzProof: nothing but a proof for this very name passes.
 func FuzzProof(f *testing.F) {
-	good := Prove("ben", machine(1))
+	good := NewKeyProof("ben", machine(1))
 	f.Add(good)
-	f.Add(Prove("cyd", machine(1)))
+	f.Add(NewKeyProof("cyd", machine(1)))
 	f.Add(good[:65])
 	f.Fuzz(func(t *testing.T, typed string) {
 		if k, err := readProof("ben", typed, false); err == nil && k != machine(1).Public() || err != nil && !errors.Is(err, problem.ErrUsage) {

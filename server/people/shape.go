@@ -35,7 +35,7 @@ func (p *Person) JSON() PersonJSON {
 }
 
 // TeamsJSON returns the teams that have members, but Everyone, by name.
-func (r Roll) TeamsJSON() []TeamJSON {
+func (r Snapshot) TeamsJSON() []TeamJSON {
 	members := map[string][]string{}
 	for _, p := range r.People {
 		for _, team := range p.Teams() {

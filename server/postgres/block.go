@@ -104,7 +104,7 @@ func (s *session) commit(ctx context.Context) error {
 	s.closePortals()
 	if tx := s.block.tx; tx != nil {
 		message, _ := s.settings.get(messageSetting)
-		done, err := tx.Commit(ctx, sqledit.Ending{AsOne: s.block.isExplicit, Serializable: s.settings.modes().Isolation == "serializable"}, message)
+		done, err := tx.Commit(ctx, sqledit.WriteOptions{AsOne: s.block.isExplicit, Serializable: s.settings.modes().Isolation == "serializable"}, message)
 		if err != nil {
 			return err
 		}
@@ -114,7 +114,7 @@ func (s *session) commit(ctx context.Context) error {
 	return nil
 }
 
-func (s *session) reportCommit(done database.Committed) {
+func (s *session) reportCommit(done database.CommitResult) {
 	for _, g := range done.Grown {
 		s.notice(levelNotice, errorf(codeDone, "", "column %s of %s is of type %s now, not %s", g.Column, g.Table, g.To, g.From))
 	}
@@ -198,7 +198,7 @@ func (s *session) rollbackTo(name string) error {
 		}
 	}
 	if b.tx != nil {
-		b.tx.Return(b.savepoints[i].at)
+		b.tx.RollbackTo(b.savepoints[i].at)
 	}
 	return nil
 }

@@ -37,7 +37,7 @@ func NewCertificate() (certificate, key []byte, err error) {
 }
 
 // TLSConfig returns the value for Options.TLS that presents a certificate.
-func TLSOf(certificate, key []byte) (*tls.Config, error) {
+func TLSConfig(certificate, key []byte) (*tls.Config, error) {
 	pair, err := tls.X509KeyPair(certificate, key)
 	if err != nil {
 		return nil, err

@@ -156,7 +156,7 @@ func codeOfExit(exit problem.Exit) string {
 }
 
 // IsServerError reports whether an SQLSTATE reports a failure of the server rather than a bad request.
-func IsServers(code string) bool {
+func IsServerError(code string) bool {
 	return strings.HasPrefix(code, "XX") || strings.HasPrefix(code, "58")
 }
 
@@ -194,7 +194,7 @@ func hintOf(ctx context.Context, err error) string {
 	switch kind := problem.Of(ctx, err); {
 	case errors.Is(err, sqledit.ErrOvertaken) && !errors.As(err, &own):
 		return "run the transaction again"
-	case kind.Exit != problem.ExitBug || IsServers(codeOf(ctx, err)):
+	case kind.Exit != problem.ExitBug || IsServerError(codeOf(ctx, err)):
 		return kind.Hint
 	case errors.As(err, &own):
 		return own.Hint()
@@ -216,7 +216,7 @@ func (s *session) errorResponse(severity string, err error) *pgproto3.ErrorRespo
 	if errors.Is(err, errStale) {
 		out.Routine = "RevalidateCachedQuery" // by which pgjdbc knows to prepare it again
 	}
-	if IsServers(out.Code) && (s.db == nil || !s.db.IsOwn) {
+	if IsServerError(out.Code) && (s.db == nil || !s.db.IsOwn) {
 		out.Message, out.Hint = "the server has failed", "its log says why"
 	}
 

@@ -21,7 +21,7 @@ const (
 )
 
 // LocalRepository is a repository that is served to its owner.
-type Own struct {
+type LocalRepository struct {
 	Name, User string
 	Open       func(ctx context.Context) (r *repo.Repo, release func(), err error)
 	Report     func(Report)
@@ -29,12 +29,12 @@ type Own struct {
 
 // NewLocalServer returns a server of one repository for a local listener, and the URL for clients, which
 // contains a new random password. Changes become pending.
-func NewOwnServer(own Own, at net.Addr) (*Server, string, error) {
+func NewLocalServer(own LocalRepository, at net.Addr) (*Server, string, error) {
 	certificate, key, err := NewCertificate() // some drivers insist on TLS
 	if err != nil {
 		return nil, "", err
 	}
-	config, err := TLSOf(certificate, key)
+	config, err := TLSConfig(certificate, key)
 	if err != nil {
 		return nil, "", err
 	}
@@ -50,11 +50,11 @@ func NewOwnServer(own Own, at net.Addr) (*Server, string, error) {
 	return NewServer(Options{Connect: connect, TLS: config, Connections: ownConnections, Report: own.Report}), address.String(), nil
 }
 
-func (own Own) database(name string) (*database.Database, error) {
-	for _, reading := range database.Readings(name) {
+func (own LocalRepository) database(name string) (*database.Database, error) {
+	for _, reading := range database.ParseName(name) {
 		if reading.Repository == own.Name {
 			return &database.Database{
-				Name: reading, User: own.User, Open: own.Open, Writer: database.Pending{}, IsOwn: true,
+				Name: reading, User: own.User, Open: own.Open, Writer: database.PendingWriter{}, IsOwn: true,
 				Others:      func(context.Context) ([]string, error) { return []string{own.Name}, nil },
 				MemoryBytes: ownMemoryBytes, WriteBytes: ownWriteBytes,
 			}, nil

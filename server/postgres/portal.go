@@ -164,7 +164,7 @@ func (s *session) runChange(ctx context.Context, p *portal, fn func(values [][]b
 		return "", err
 	}
 	if p.changes && s.settings.wantsReadOnly() {
-		return "", database.ReadOnly("write BEGIN READ WRITE", "the transaction is READ ONLY")
+		return "", database.ReadOnlyError("write BEGIN READ WRITE", "the transaction is READ ONLY")
 	}
 
 	var effect sqledit.Effect

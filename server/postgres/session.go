@@ -82,7 +82,7 @@ func (s *session) newCatalog() *catalog.Catalog {
 			if err != nil {
 				return err
 			}
-			return tx.Look(ctx, sql, fn)
+			return tx.QueryUntracked(ctx, sql, fn)
 		},
 	})
 }

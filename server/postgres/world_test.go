@@ -38,7 +38,7 @@ func newWorld(t testing.TB, tune ...func(*Options)) *world {
 
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	must.Do(t, err)
-	w.server, w.address, err = NewOwnServer(w.own(), l.Addr())
+	w.server, w.address, err = NewLocalServer(w.own(), l.Addr())
 	must.Do(t, err)
 	for _, fn := range tune {
 		fn(&w.server.opts)
@@ -70,11 +70,11 @@ func (c unhurriedConn) SetWriteDeadline(at time.Time) error {
 	return c.Conn.SetWriteDeadline(at.Add(time.Minute))
 }
 
-func (w *world) own() Own {
-	return Own{
+func (w *world) own() LocalRepository {
+	return LocalRepository{
 		Name: "shop", User: "ada", Open: func(context.Context) (*repo.Repo, func(), error) { return w.repo, func() {}, nil },
 		Report: func(r Report) {
-			if IsServers(r.Code) {
+			if IsServerError(r.Code) {
 				w.t.Errorf("%s: %v", r.Verb, r.Err)
 			}
 		},

@@ -36,7 +36,7 @@ func (s *Service) part() gateway.Part {
 
 // allow returns an error unless the caller may make repositories.
 func (s *Service) allow(v gateway.Visit) error {
-	if err := v.SignedIn(); err != nil {
+	if err := v.RequireSignIn(); err != nil {
 		return err
 	}
 	_, err := s.creator(v.Context(), v.Who().Key)

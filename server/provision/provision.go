@@ -33,7 +33,7 @@ type People interface {
 	// repositories.
 	Creator(ctx context.Context, k key.Public) (name string, may bool)
 	// HoldsKey reports whether the host keeps a key for one of them.
-	Keeps(k key.Public) bool
+	HoldsKey(k key.Public) bool
 }
 
 // Service makes repositories. It is a service.Service.
@@ -52,7 +52,7 @@ func (s *Service) Settings() []setting.Setting {
 func (s *Service) Check() error {
 	for _, typed := range s.Creators {
 		if _, err := parseCreator(typed); err != nil {
-			return setting.Bad("creators", "%q is not NAME=KEY, with a key as aergo directory key prints it: %v", typed, err)
+			return setting.Invalidf("creators", "%q is not NAME=KEY, with a key as aergo directory key prints it: %v", typed, err)
 		}
 	}
 	return nil
@@ -99,7 +99,7 @@ func (s *Service) creator(ctx context.Context, k key.Public) (object.Identity, e
 
 func (s *Service) holdsKey(k key.Public) bool {
 	people := service.Find[People](s.host.Services())
-	return people != nil && people.Keeps(k)
+	return people != nil && people.HoldsKey(k)
 }
 
 // Create makes a repository for the holder of a key: a clone of another one, with all of its branches, tags
@@ -133,7 +133,7 @@ func (s *Service) createFor(ctx context.Context, who object.Identity, name strin
 		if err := populate(ctx, folder, opts, who, s.holdsKey(who.Key), from); err != nil {
 			return err
 		}
-		return quota.NoteMaker(folder, who.Name)
+		return quota.RecordCreator(folder, who.Name)
 	})
 }
 

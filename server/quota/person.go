@@ -25,7 +25,7 @@ func (s *Service) Reserve(person string) (done func(), err error) {
 
 	names, err := s.host.Names()
 	for _, name := range names {
-		if Maker(durable.Disk(s.folder(name))) == person {
+		if Creator(durable.Disk(s.folder(name))) == person {
 			count++
 		}
 	}
@@ -47,12 +47,12 @@ func (s *Service) addPending(person string, change int) int {
 }
 
 // Creator returns who asked the host to make the repository in a folder, or "" if it was made in another way.
-func Maker(folder billy.Filesystem) string {
+func Creator(folder billy.Filesystem) string {
 	name, _ := util.ReadFile(folder, makerFile)
 	return string(name)
 }
 
 // RecordCreator notes in the folder of a new repository who has made it.
-func NoteMaker(folder billy.Filesystem, person string) error {
+func RecordCreator(folder billy.Filesystem, person string) error {
 	return durable.Replace(folder, makerFile, []byte(person), 0o666)
 }

@@ -80,21 +80,21 @@ func (s *Service) Check() (err error) {
 		}
 
 		if _, err := path.Match(r.pattern, ""); err != nil {
-			return setting.Bad("quota_repository", "%q is not a valid pattern", r.pattern)
+			return setting.Invalidf("quota_repository", "%q is not a valid pattern", r.pattern)
 		}
 		if r.bytes, err = parseSize(size); err != nil {
-			return setting.Bad("quota_repository", "%v", err)
+			return setting.Invalidf("quota_repository", "%v", err)
 		}
 		s.rules = append(s.rules, r)
 	}
 
 	if s.Host != "" {
 		if s.hostBytes, err = parseSize(s.Host); err != nil {
-			return setting.Bad("quota_host", "%v", err)
+			return setting.Invalidf("quota_host", "%v", err)
 		}
 	}
 	if s.PerPerson < 0 {
-		return setting.Bad("quota_person", "it must not be negative")
+		return setting.Invalidf("quota_person", "it must not be negative")
 	}
 	return nil
 }
@@ -185,7 +185,7 @@ func (s *Service) remaining(repository string, sizeBytes int64) (leftBytes int64
 
 // Remaining returns how many more bytes a repository may take, and the error for exceeding that, which is nil
 // if no quota applies. The empty name stands for a new repository, to which only the host's quota applies.
-func (s *Service) Left(repository string) (leftBytes int64, full error) {
+func (s *Service) Remaining(repository string) (leftBytes int64, full error) {
 	if !s.countsBytes() {
 		return math.MaxInt64, nil
 	}
@@ -193,7 +193,7 @@ func (s *Service) Left(repository string) (leftBytes int64, full error) {
 }
 
 // SpaceCheck returns plumbing.Options.Room for a repository, which is nil without quotas.
-func (s *Service) Room(repository string) func(moreBytes int64) error {
+func (s *Service) SpaceCheck(repository string) func(moreBytes int64) error {
 	if !s.countsBytes() {
 		return nil
 	}
@@ -232,7 +232,7 @@ func (s *Service) cachedSize(repository string, moreBytes int64) (usedBytes int6
 
 // SpaceCheckForNew is SpaceCheck for a repository that is being created in a folder, and does not have its
 // name yet.
-func (s *Service) RoomOfNew(repository, folder string) func(moreBytes int64) error {
+func (s *Service) SpaceCheckForNew(repository, folder string) func(moreBytes int64) error {
 	if !s.countsBytes() {
 		return nil
 	}

@@ -39,12 +39,12 @@ func TestTheLastRuleThatMatchesCounts(t *testing.T) {
 	fill(t, h, "shop", "derived/index", 9000)
 
 	for name, want := range map[string]int64{"shop": 500, "stock": 5000, "other": 1024, "": math.MaxInt64} {
-		if got, _ := s.Left(name); got != want {
+		if got, _ := s.Remaining(name); got != want {
 			t.Errorf("%q has %d bytes left, want %d", name, got, want)
 		}
 	}
-	must.Do(t, s.Room("shop")(500))
-	wantRefusal(t, s.Room("shop")(501), "shop may take 2 kB")
+	must.Do(t, s.SpaceCheck("shop")(500))
+	wantRefusal(t, s.SpaceCheck("shop")(501), "shop may take 2 kB")
 }
 
 func TestRepositoriesShareTheQuotaOfTheHost(t *testing.T) {
@@ -54,9 +54,9 @@ func TestRepositoriesShareTheQuotaOfTheHost(t *testing.T) {
 	fill(t, h, "large", "pack", 900_000)
 	h.Start(s)
 
-	must.Do(t, s.Room("small")(50_000))
-	wantRefusal(t, s.Room("small")(100_000), "1 MB together")
-	wantRefusal(t, s.RoomOfNew("new", t.TempDir())(100_000), "1 MB together")
+	must.Do(t, s.SpaceCheck("small")(50_000))
+	wantRefusal(t, s.SpaceCheck("small")(100_000), "1 MB together")
+	wantRefusal(t, s.SpaceCheckForNew("new", t.TempDir())(100_000), "1 MB together")
 }
 
 // SpaceCheck reuses a measurement, but small requests must not add up to more than the quota without a new
@@ -67,7 +67,7 @@ func TestSmallRequestsAreMeasuredAgain(t *testing.T) {
 	h, s := hosttest.New(t), &quota.Service{Repository: []string{"100kB"}}
 	h.Start(s)
 
-	for taken := 0; s.Room("shop")(piece) == nil; taken += piece {
+	for taken := 0; s.SpaceCheck("shop")(piece) == nil; taken += piece {
 		if taken > limit+slack {
 			t.Fatalf("there is room after %d bytes", taken)
 		}
@@ -78,7 +78,7 @@ func TestSmallRequestsAreMeasuredAgain(t *testing.T) {
 func TestRepositoriesUnderWayCountForTheirMaker(t *testing.T) {
 	t.Parallel()
 	h, s := hosttest.New(t), &quota.Service{PerPerson: 2}
-	must.Do(t, quota.NoteMaker(h.Init("first").Inside().FS, "ben"))
+	must.Do(t, quota.RecordCreator(h.Init("first").Inside().FS, "ben"))
 	h.Start(s)
 
 	abandon, err := s.Reserve("ben")

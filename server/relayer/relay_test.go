@@ -34,7 +34,7 @@ const echo = `CREATE FUNCTION ask(n INTEGER) AS SEND other.echo.answer(n) WITHIN
 type network struct {
 	node   *localnet.Node
 	client *links.Client // of the node's repository
-	clone  repo.Door
+	clone  repo.API
 }
 
 func newNetwork(t testing.TB, nodes int, parameters directory.Network) *network {
@@ -61,10 +61,10 @@ func newNetwork(t testing.TB, nodes int, parameters directory.Network) *network 
 
 	n.clone, _, err = local.Clone(ctx, "clone", ada, repo.CloneRequest{From: n.node.Address()})
 	must.Do(t, err)
-	door, err := local.Open(ctx, n.node.Path(), ada)
+	api, err := local.Open(ctx, n.node.Path(), ada)
 	must.Do(t, err)
-	n.client = fetchers.Client(door, ada.Options(filepath.Join(dir, "clone", rpc.RepositoryFolder)))
-	t.Cleanup(func() { _, _, _ = n.client.Close(), door.Close(), n.clone.Close() })
+	n.client = fetchers.Client(api, ada.Options(filepath.Join(dir, "clone", rpc.RepositoryFolder)))
+	t.Cleanup(func() { _, _, _ = n.client.Close(), api.Close(), n.clone.Close() })
 
 	_, err = n.clone.SetContract(ctx, "echo", []byte(echo))
 	must.Do(t, err)
@@ -99,7 +99,7 @@ func linkedNetworks(t testing.TB, nodes int, parameters directory.Network) *netw
 		to := both[1-i]
 		to.until(t, func() bool { // its delegates have certified a block
 			l := &link.Link{Address: to.node.Address()}
-			return to.client.Meet(t.Context(), l, link.Trust{}) == nil && strings.Contains(l.Trust, "delegates")
+			return to.client.Discover(t.Context(), l, link.Trust{}) == nil && strings.Contains(l.Trust, "delegates")
 		})
 		_, err := n.client.Add(t.Context(), &link.Link{Name: "other", Address: to.node.Address()})
 		must.Do(t, err)
@@ -111,7 +111,7 @@ func linkedNetworks(t testing.TB, nodes int, parameters directory.Network) *netw
 // ask sends the message of a number, and returns how long it takes until its answer is final.
 func (n *network) ask(t testing.TB, number int) time.Duration {
 	began := time.Now()
-	_, err := n.client.Door.SubmitLines(t.Context(), strings.NewReader(fmt.Sprintf(`{"call":"echo.ask","args":[%d]}`, number)), repo.SubmitRequest{})
+	_, err := n.client.API.SubmitLines(t.Context(), strings.NewReader(fmt.Sprintf(`{"call":"echo.ask","args":[%d]}`, number)), repo.SubmitRequest{})
 	must.Do(t, err)
 
 	var sent link.Record

@@ -22,15 +22,15 @@ import (
 )
 
 // chores returns what a daemon does for each link.
-func chores(log *slog.Logger) []links.Chore {
+func chores(log *slog.Logger) []links.Task {
 	report := func(r relay.Report) {
 		if r.Trouble != nil {
 			log.Warn("message is stuck", "link", r.Link, "message", r.Message.Text("id"), "error", r.Trouble.Error())
 		}
 	}
-	return []links.Chore{
-		links.Keep,
-		relay.IfAlways(relay.Chore(report)),
+	return []links.Task{
+		links.FollowTask,
+		relay.IfAlways(relay.Task(report)),
 	}
 }
 
@@ -54,7 +54,7 @@ func (s *Service) Settings() []setting.Setting {
 func (s *Service) Check() error {
 	for _, name := range s.Repositories {
 		if transfer.CheckRepository(name) != nil {
-			return setting.Bad("links", "%q is not a repository name", name)
+			return setting.Invalidf("links", "%q is not a repository name", name)
 		}
 	}
 	return nil
@@ -106,7 +106,7 @@ func (s *Service) addresses() (map[string]map[string]string, error) {
 		case len(words) == 0:
 			continue
 		case len(words) != 3:
-			return nil, setting.Bad("links_at", "line %d is not REPOSITORY LINK ADDRESS", i+1)
+			return nil, setting.Invalidf("links_at", "line %d is not REPOSITORY LINK ADDRESS", i+1)
 		case all[words[0]] == nil:
 			all[words[0]] = map[string]string{}
 		}
@@ -129,8 +129,8 @@ func (s *Service) loop(repository string, addresses map[string]string) *links.Lo
 			if err != nil {
 				return err
 			}
-			return s.host.DoorAs(ctx, own, repository, "link follow", func(r *repo.Repo, api repo.Door) error {
-				c.Door, c.Options = api, linkOptions(r)
+			return s.host.UseAPIAs(ctx, own, repository, "link follow", func(r *repo.Repo, api repo.API) error {
+				c.API, c.Options = api, linkOptions(r)
 				return fn()
 			})
 		},

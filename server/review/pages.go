@@ -69,7 +69,7 @@ func listPage(v gateway.Visit) (_ gateway.Answer, err error) {
 		return gateway.Answer{}, err
 	}
 	for i := range rules {
-		m.Rules = append(m.Rules, rules[i].Branch+" takes "+approval.Demand(&rules[i]))
+		m.Rules = append(m.Rules, rules[i].Branch+" takes "+approval.DescribeRule(&rules[i]))
 	}
 	for _, b := range v.Branches() {
 		if b.Name != proposal.Branch {

@@ -23,12 +23,12 @@ var files embed.FS
 
 // ActFunc calls fn with a repository that signs for the caller. It returns an error if nothing can be signed
 // for the caller.
-type Act func(v gateway.Visit, fn func(repo.Door) error) error
+type ActFunc func(v gateway.Visit, fn func(repo.API) error) error
 
-type server struct{ act Act }
+type server struct{ act ActFunc }
 
 // Part returns the pages and the routes.
-func Part(act Act) gateway.Part {
+func Part(act ActFunc) gateway.Part {
 	s := server{act}
 	return gateway.Part{
 		Files: files,
@@ -74,7 +74,7 @@ func readHandler(list func(gateway.Visit) (gateway.Answer, error), one func(gate
 }
 
 func usageError(message string) error {
-	return gateway.Refusal(http.StatusBadRequest, "usage", message, "")
+	return gateway.NewError(http.StatusBadRequest, "usage", message, "")
 }
 
 // parseNumber reads a number, and 0 from nothing.
@@ -136,7 +136,7 @@ func (s server) do(v gateway.Visit, d actRequest) (p proposal.Proposal, err erro
 		return p, usageError("head is missing: say which one you have seen")
 	}
 
-	err = s.withSigner(v, func(api repo.Door) (err error) {
+	err = s.withSigner(v, func(api repo.API) (err error) {
 		p, err = api.Review(v.Context(), req)
 		return err
 	})
@@ -144,8 +144,8 @@ func (s server) do(v gateway.Visit, d actRequest) (p proposal.Proposal, err erro
 }
 
 // withSigner calls fn for somebody who is signed in, and may read all.
-func (s server) withSigner(v gateway.Visit, fn func(repo.Door) error) error {
-	if err := v.SignedIn(); err != nil {
+func (s server) withSigner(v gateway.Visit, fn func(repo.API) error) error {
+	if err := v.RequireSignIn(); err != nil {
 		return err
 	}
 	if err := v.Allow(gateway.Read, ""); err != nil {
@@ -159,8 +159,8 @@ type Service struct{}
 
 // Start implements service.Service.
 func (Service) Start(host service.Host) error {
-	host.Show(Part(func(v gateway.Visit, fn func(repo.Door) error) error {
-		return host.DoorAs(v.Context(), v.Who(), v.Name(), "proposals", func(_ *repo.Repo, api repo.Door) error { return fn(api) })
+	host.Show(Part(func(v gateway.Visit, fn func(repo.API) error) error {
+		return host.UseAPIAs(v.Context(), v.Who(), v.Name(), "proposals", func(_ *repo.Repo, api repo.API) error { return fn(api) })
 	}))
 	return nil
 }

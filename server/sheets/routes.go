@@ -44,15 +44,15 @@ func (s *server) window(v gateway.Visit) (gateway.Answer, error) {
 }
 
 // anyDesk is desk for readers, too, who see what is committed. It says why they cannot edit.
-func (s *server) anyDesk(v gateway.Visit) (d *sheet.Desk, readOnly string, err error) {
+func (s *server) anyDesk(v gateway.Visit) (d *sheet.Session, readOnly string, err error) {
 	seat, err := s.seat(v)
 	switch {
 	case seat.Branch == "":
 		return nil, "", err
 	case v.Who() == object.Identity{}:
-		seat, readOnly = sheet.Seat{Branch: seat.Branch}, "sign in to edit"
+		seat, readOnly = sheet.Viewer{Branch: seat.Branch}, "sign in to edit"
 	case gateway.IsDenial(err):
-		seat, readOnly = sheet.Seat{Branch: seat.Branch}, err.Error()
+		seat, readOnly = sheet.Viewer{Branch: seat.Branch}, err.Error()
 	case err != nil:
 		return nil, "", err
 	}
@@ -62,8 +62,8 @@ func (s *server) anyDesk(v gateway.Visit) (d *sheet.Desk, readOnly string, err e
 }
 
 func parseRequest(v gateway.Visit) (req sheet.Request, err error) {
-	usage := func(message string) error { return gateway.Refusal(http.StatusBadRequest, "usage", message, "") }
-	if req.Table, err = v.Need("table"); err != nil {
+	usage := func(message string) error { return gateway.NewError(http.StatusBadRequest, "usage", message, "") }
+	if req.Table, err = v.RequireParam("table"); err != nil {
 		return req, err
 	}
 
@@ -106,7 +106,7 @@ func (s *server) drafts(v gateway.Visit) (gateway.Answer, error) {
 }
 
 func (s *server) edit(v gateway.Visit) (gateway.Answer, error) {
-	table, err := v.Need("table")
+	table, err := v.RequireParam("table")
 	if err != nil {
 		return gateway.Answer{}, err
 	}
@@ -145,8 +145,8 @@ func (s *server) drop(v gateway.Visit) (gateway.Answer, error) {
 }
 
 // withSigner calls fn with a desk that signs for the caller.
-func (s *server) withSigner(v gateway.Visit, seat sheet.Seat, operation string, fn func(*sheet.Desk, repo.Door) error) error {
-	return s.As(v, operation, func(signs *plumbing.Repository, api repo.Door) error {
+func (s *server) withSigner(v gateway.Visit, seat sheet.Viewer, operation string, fn func(*sheet.Session, repo.API) error) error {
+	return s.As(v, operation, func(signs *plumbing.Repository, api repo.API) error {
 		d, err := sheet.Open(v.Context(), signs, &s.cache, seat)
 		if err != nil {
 			return err
@@ -168,7 +168,7 @@ func (s *server) commit(v gateway.Visit) (gateway.Answer, error) {
 	}
 
 	var out sheet.Committed
-	err = s.withSigner(v, seat, "commit", func(d *sheet.Desk, api repo.Door) (err error) {
+	err = s.withSigner(v, seat, "commit", func(d *sheet.Session, api repo.API) (err error) {
 		out, err = d.Commit(v.Context(), api, in.Message)
 		return err
 	})
@@ -176,7 +176,7 @@ func (s *server) commit(v gateway.Visit) (gateway.Answer, error) {
 }
 
 func (s *server) decide(v gateway.Visit) (gateway.Answer, error) {
-	table, err := v.Need("table")
+	table, err := v.RequireParam("table")
 	if err != nil {
 		return gateway.Answer{}, err
 	}
@@ -193,7 +193,7 @@ func (s *server) decide(v gateway.Visit) (gateway.Answer, error) {
 	}
 
 	var out repo.Decision
-	err = s.withSigner(v, seat, "resolve", func(d *sheet.Desk, api repo.Door) error {
+	err = s.withSigner(v, seat, "resolve", func(d *sheet.Session, api repo.API) error {
 		req, err := d.Request(v.Context(), table, in)
 		if err == nil {
 			out, err = api.Decide(v.Context(), req)

@@ -13,11 +13,11 @@ type Service struct{}
 
 // Start implements service.Service.
 func (Service) Start(host service.Host) error {
-	as := func(v gateway.Visit, operation string, fn func(*plumbing.Repository, repo.Door) error) error {
-		return host.DoorAs(v.Context(), v.Who(), v.Name(), operation, func(r *repo.Repo, api repo.Door) error { return fn(r.Inside(), api) })
+	as := func(v gateway.Visit, operation string, fn func(*plumbing.Repository, repo.API) error) error {
+		return host.UseAPIAs(v.Context(), v.Who(), v.Name(), operation, func(r *repo.Repo, api repo.API) error { return fn(r.Inside(), api) })
 	}
 	signs := func(v gateway.Visit) error {
-		return as(v, "edit", func(*plumbing.Repository, repo.Door) error { return nil })
+		return as(v, "edit", func(*plumbing.Repository, repo.API) error { return nil })
 	}
 
 	host.Show(Part(Options{As: as, Signs: signs}))

@@ -24,15 +24,15 @@ var files embed.FS
 
 // What the gateway's Access is asked, about a branch.
 const (
-	Edit   gateway.Verb = "edit sheets"
-	Decide gateway.Verb = "decide conflicts"
+	Edit   gateway.Action = "edit sheets"
+	Decide gateway.Action = "decide conflicts"
 )
 
 // Options configure sheets.
 type Options struct {
 	// As calls fn with the repository as it signs for the caller, and with the API through which its
 	// branches move.
-	As func(v gateway.Visit, operation string, fn func(signs *plumbing.Repository, api repo.Door) error) error
+	As func(v gateway.Visit, operation string, fn func(signs *plumbing.Repository, api repo.API) error) error
 	// Signs returns an error if nothing can be signed for the caller. If it is nil, signing is always
 	// possible.
 	Signs func(v gateway.Visit) error
@@ -68,18 +68,18 @@ func Part(opts Options) gateway.Part {
 func branchOf(v gateway.Visit) (ref.Branch, error) {
 	b, known := v.Branch(v.Param("branch"))
 	if !known {
-		return b, gateway.Refusal(http.StatusNotFound, "no-revision", "there is no such branch", "a sheet shows a branch; the overview lists them")
+		return b, gateway.NewError(http.StatusNotFound, "no-revision", "there is no such branch", "a sheet shows a branch; the overview lists them")
 	}
 	return b, nil
 }
 
 // checkEdit returns an error unless the caller may have a draft on a branch.
 func (s *server) checkEdit(v gateway.Visit, name ref.Name) error {
-	if err := v.SignedIn(); err != nil {
+	if err := v.RequireSignIn(); err != nil {
 		return err
 	}
 	if name == plumbing.ProposalsBranch {
-		return gateway.Refusal(http.StatusForbidden, "not-permitted", "this branch is kept by the program itself", "aergo proposals changes it")
+		return gateway.NewError(http.StatusForbidden, "not-permitted", "this branch is kept by the program itself", "aergo proposals changes it")
 	}
 
 	err := v.Allow(Edit, name)
@@ -101,16 +101,16 @@ func mayPropose(v gateway.Visit, name ref.Name) bool {
 }
 
 // seat returns the place of the caller, who has to be allowed to edit.
-func (s *server) seat(v gateway.Visit) (sheet.Seat, error) {
+func (s *server) seat(v gateway.Visit) (sheet.Viewer, error) {
 	b, err := branchOf(v)
 	if err != nil {
-		return sheet.Seat{}, err
+		return sheet.Viewer{}, err
 	}
-	return sheet.Seat{Branch: b.Name, Who: v.Who(), Local: s.Local}, s.checkEdit(v, b.Name)
+	return sheet.Viewer{Branch: b.Name, Who: v.Who(), Local: s.Local}, s.checkEdit(v, b.Name)
 }
 
 // desk returns the desk of the caller, who has to be allowed to edit.
-func (s *server) desk(v gateway.Visit) (*sheet.Desk, error) {
+func (s *server) desk(v gateway.Visit) (*sheet.Session, error) {
 	seat, err := s.seat(v)
 	if err != nil {
 		return nil, err
@@ -132,7 +132,7 @@ func (s *server) uncommittedTables(v gateway.Visit, b ref.Branch, committed []re
 	if !s.Local {
 		return nil, nil
 	}
-	now, err := v.Repository().Inside().Present(v.Context())
+	now, err := v.Repository().Inside().CheckoutState(v.Context())
 	if err != nil || now.Pending == nil || now.Branch.ID != b.ID {
 		return nil, err
 	}

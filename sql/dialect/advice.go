@@ -27,12 +27,12 @@ var elsewhere = map[string]string{
 
 // AdviceForWord returns the advice for the lower-case word at which parsing has failed, or "" if there is
 // none.
-func OnWord(word string) string { return elsewhere[word] }
+func AdviceForWord(word string) string { return elsewhere[word] }
 
 const numberHelp = "rows are not numbered automatically: (SELECT coalesce(max(id), 0) + 1 FROM t) is the next one"
 
 // AdviceForLimit is the advice for an UPDATE or a DELETE with ORDER BY or LIMIT.
-const OnLimit = "WHERE id IN (SELECT id FROM t ORDER BY ... LIMIT 10) selects the rows"
+const AdviceForLimit = "WHERE id IN (SELECT id FROM t ORDER BY ... LIMIT 10) selects the rows"
 
 // functionsElsewhere maps functions of other databases to their equivalents here.
 var functionsElsewhere = map[string]string{
@@ -45,7 +45,7 @@ var functionsElsewhere = map[string]string{
 }
 
 // AdviceForFunction says what to call instead of a function that does not exist.
-func OnFunction(name string) string {
+func AdviceForFunction(name string) string {
 	if instead, ok := functionsElsewhere[strings.ToLower(name)]; ok {
 		return instead + " does that"
 	}
@@ -62,7 +62,7 @@ var ruleHelp = map[string]string{
 
 // AdviceForRule returns the advice for a word that begins a constraint in other databases, or "" for other
 // words.
-func OnRule(word string) string { return ruleHelp[word] }
+func AdviceForRule(word string) string { return ruleHelp[word] }
 
 // typeHelp says what to write instead of types of other databases.
 var typeHelp = map[string]string{
@@ -74,6 +74,6 @@ var typeHelp = map[string]string{
 const jsonHelp = "LIST holds a list; members of an object are columns: address.city TEXT"
 
 // AdviceForType says what to write instead of a type that does not exist.
-func OnType(name string) string {
+func AdviceForType(name string) string {
 	return cmp.Or(typeHelp[name], "types are integer, decimal, text, date, time, timestamp, timestamptz, bool, bytes, list and any")
 }

@@ -259,7 +259,7 @@ func (s *Statement) Conflict() Conflict { return s.change.conflict }
 func (s *Statement) IsConditional() bool { return s.change.where != nil }
 
 // WithRows returns the same INSERT with other rows, whose values are given as SQL literals.
-func (s *Statement) Of(rows [][]string) (_ *Statement, err error) {
+func (s *Statement) WithRows(rows [][]string) (_ *Statement, err error) {
 	defer catch(&err)
 
 	lists := make([]string, len(rows))
@@ -290,7 +290,7 @@ func nameStrings(names []name) []string {
 }
 
 // AssignedColumns returns the columns that the statement sets in existing rows.
-func (s *Statement) Sets() []string {
+func (s *Statement) AssignedColumns() []string {
 	var names []string
 	for _, a := range s.change.sets {
 		names = append(names, a.column.text)

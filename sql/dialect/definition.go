@@ -160,7 +160,7 @@ func (p *parser) parseColumnDefinition(d *Definition) {
 // PRIMARY KEY was among them.
 func (p *parser) skipRules() (isKey bool) {
 	for depth := 0; p.Next().Kind != lexer.End; p.Pos++ {
-		help := OnRule(p.Next().Word)
+		help := AdviceForRule(p.Next().Word)
 		switch {
 		case depth == 0 && p.Is(",", ")"):
 			return isKey
@@ -191,7 +191,7 @@ func (p *parser) parseColumnType(d *Definition) Kind {
 	written := strings.Join(words, " ")
 	kind, known := kindOfType(written)
 	if !known {
-		p.refuseAt(first, OnType(written), "no type is called %s", written)
+		p.refuseAt(first, AdviceForType(written), "no type is called %s", written)
 	}
 	if kind.isDate() {
 		d.dates = append(d.dates, [2]int{first.At, p.Peek(-1).After()})

@@ -20,7 +20,7 @@ func write(sql string, values ...any) (*Query, error) {
 	if err != nil {
 		return nil, err
 	}
-	script[0].Give(params)
+	script[0].SetParameters(params)
 	return script[0].Write(anyTable{}, false)
 }
 

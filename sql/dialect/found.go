@@ -20,7 +20,7 @@ func FoundSet(set, what int) int { return 1 + set*foundPerSet + what }
 
 // TargetRowsQuery returns the query that finds the rows which an UPDATE or a DELETE changes. Its first column
 // is the encoded key of a row; see FoundSet for those that follow.
-func (s *Statement) Found() *Statement {
+func (s *Statement) TargetRowsQuery() *Statement {
 	c := s.change
 	p := &selectCore{items: []*item{keyOf(c.target)}, from: []*source{c.target}, where: c.where}
 	a := incrementFinder{target: c.target, others: c.from}
@@ -39,7 +39,7 @@ func (s *Statement) Found() *Statement {
 // InsertedRowsQuery returns the query for the rows that an INSERT writes. If it updates existing rows, each
 // row goes on with whether to update, and then the columns of TargetRowsQuery. The key is NULL if there is no
 // existing row.
-func (s *Statement) Inserted(columns, key []string) *Statement {
+func (s *Statement) InsertedRowsQuery(columns, key []string) *Statement {
 	c := s.change
 	if c.conflict != ConflictUpdates {
 		rows := *c.rows

@@ -31,7 +31,7 @@ func (anyTable) Function(name string) (*Table, error) {
 
 func (anyTable) Count(_ *Table, all []Condition) (uint64, bool, error) { return 2, len(all) < 2, nil }
 
-func (anyTable) Narrow(t *Table, _ Reading) (*Table, error) { return t, nil }
+func (anyTable) Narrow(t *Table, _ ScanRequest) (*Table, error) { return t, nil }
 
 func (anyTable) Routine(_, _, _ string) (Routine, error) {
 	return Routine{Parameters: []Kind{Text}, Result: Number}, nil
@@ -72,9 +72,9 @@ func FuzzScripts(f *testing.F) {
 			switch s.Verb() {
 			case Select:
 			case Insert:
-				s = s.Inserted(append(s.Columns(), "id"), []string{"id"})
+				s = s.InsertedRowsQuery(append(s.Columns(), "id"), []string{"id"})
 			case Update, Delete:
-				s = s.Found()
+				s = s.TargetRowsQuery()
 			default:
 				continue
 			}

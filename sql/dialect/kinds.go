@@ -201,7 +201,7 @@ func (r *resolver) resolveLiteral(e *expr) {
 			return
 		}
 		e.as = strings.ReplaceAll(e.token.Text, "_", "") // 1_000
-		n, ok := decimal.Read([]byte(e.as))
+		n, ok := decimal.ParseLenient([]byte(e.as))
 		if !ok {
 			r.refuse(e.token, "", "%s is not a number", e.token.Text)
 		}

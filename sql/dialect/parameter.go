@@ -115,7 +115,7 @@ func (s *Statement) Parameters() []string {
 
 // SetParameters sets the values of the statement's parameters, ignoring names that it lacks and clearing
 // those not given. A statement with missing values can be written, to learn its columns, but must not run.
-func (s *Statement) Give(params []param.Param) {
+func (s *Statement) SetParameters(params []param.Param) {
 	for _, p := range s.parameters {
 		p.given, p.literals = nil, nil
 	}
@@ -136,7 +136,7 @@ func (s *Statement) ParameterKind(name string) Kind {
 }
 
 // SetTargetKinds tells an INSERT the kinds of the columns that it fills, for the parameters among its values.
-func (s *Statement) Into(kinds []Kind) {
+func (s *Statement) SetTargetKinds(kinds []Kind) {
 	for _, p := range s.change.rows.parts {
 		p.into = kinds
 	}

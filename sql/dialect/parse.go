@@ -75,7 +75,7 @@ func (p *parser) parseStatement() *Statement {
 	case s.explain != "" && s.verb != Select && !s.verb.ChangesRows(), s.explain == "EXPLAIN QUERY PLAN" && s.verb != Select:
 		p.refuseAt(first, "", "%s does not work with %s", s.explain, s.verb)
 	case s.verb != Select && p.Is("order", "limit"):
-		p.refuse(OnLimit, "%s is not expected here", p.describeNext())
+		p.refuse(AdviceForLimit, "%s is not expected here", p.describeNext())
 	case !p.atEnd():
 		p.fail("%s is not expected here", p.describeNext())
 	}

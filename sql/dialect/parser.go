@@ -59,7 +59,7 @@ func (p *parser) failExpected(what string) { p.fail("%s is missing before %s", w
 
 // fail fails at the next token, with any advice that there is for that word.
 func (p *parser) fail(format string, args ...any) {
-	p.refuse(OnWord(p.Next().Word), format, args...)
+	p.refuse(AdviceForWord(p.Next().Word), format, args...)
 }
 
 // refuse fails at the next token, with a hint.

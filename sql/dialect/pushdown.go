@@ -11,7 +11,7 @@ import (
 )
 
 // ScanRequest is what one use of a table in a statement needs from it, besides its columns.
-type Reading struct {
+type ScanRequest struct {
 	// Conditions hold for all rows that count. They compare values of the column's own kind. Without measures
 	// the statement looks at the rows again, so that the table may give others too.
 	Conditions []Condition
@@ -20,7 +20,7 @@ type Reading struct {
 	// Keys are the encoded keys of the only rows that it wants, ascending; nil for all.
 	Keys [][]byte
 	// WordSearch are in all rows that count, which the statement looks at again.
-	Words *Words
+	Words *WordSearch
 }
 
 // pushDown tells the catalogue what a resolved query wants of each of its tables.
@@ -55,7 +55,7 @@ func (r *resolver) pushDownCore(p *selectCore, q *query) {
 			continue
 		}
 		if conditions != nil || words != nil {
-			t, err := r.catalogue.Narrow(s.table, Reading{Conditions: conditions, Words: words})
+			t, err := r.catalogue.Narrow(s.table, ScanRequest{Conditions: conditions, Words: words})
 			check(err)
 			s.table = cmp.Or(t, s.table)
 		}
@@ -197,5 +197,5 @@ func (e *expr) number() (decimal.Number, bool) {
 	if e.token.Kind != lexer.Number {
 		return decimal.Number{}, false
 	}
-	return decimal.Read([]byte(strings.ReplaceAll(e.token.Text, "_", "")))
+	return decimal.ParseLenient([]byte(strings.ReplaceAll(e.token.Text, "_", "")))
 }

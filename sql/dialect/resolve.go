@@ -43,7 +43,7 @@ type Catalogue interface {
 	Count(t *Table, all []Condition) (n uint64, known bool, err error)
 	// Narrow returns a table of the repository that gives what one place of a statement wants of it, nil if
 	// it cannot.
-	Narrow(t *Table, want Reading) (*Table, error)
+	Narrow(t *Table, want ScanRequest) (*Table, error)
 	// Routine returns a function of a contract at a revision, as for Table.
 	Routine(contract, name, revision string) (Routine, error)
 }
@@ -302,7 +302,7 @@ func (r *resolver) resolveTable(s *source, sc *scope) {
 	case s.table.View != "":
 		r.resolveView(s, revision)
 	case s.keys != nil:
-		s.table, err = r.catalogue.Narrow(s.table, Reading{Keys: s.keys})
+		s.table, err = r.catalogue.Narrow(s.table, ScanRequest{Keys: s.keys})
 		check(err)
 	}
 }

@@ -99,7 +99,7 @@ func (r *resolver) summarize(p *selectCore, q *query, s *source, conditions []Co
 		return false
 	}
 
-	t, err := r.catalogue.Narrow(s.table, Reading{Conditions: conditions, Measures: m.measures})
+	t, err := r.catalogue.Narrow(s.table, ScanRequest{Conditions: conditions, Measures: m.measures})
 	if check(err); t == nil {
 		return false
 	}

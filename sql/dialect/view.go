@@ -45,7 +45,7 @@ func (p *parser) parseCreateView() (*Definition, *query) {
 }
 
 // ViewQuery returns the query of a CREATE VIEW, which must not refer to the view itself.
-func (s *Statement) Viewed() *Statement {
+func (s *Statement) ViewQuery() *Statement {
 	q := s.withQuery(s.query)
 	q.view = s.Target()
 	return q

@@ -6,7 +6,7 @@ import (
 )
 
 // WordSearch asks for rows that have the words of a pattern in some columns.
-type Words struct {
+type WordSearch struct {
 	Columns []string
 	Pattern string
 }
@@ -41,7 +41,7 @@ func (e *expr) expandSearchColumns(sc *scope) {
 func (k Kind) HasWords() bool { return k == Text || k == Any || k == JSON }
 
 // wordsOn returns what a WHERE wants all rows of a table to match, nil if nothing.
-func (p *selectCore) wordsOn(s *source) *Words {
+func (p *selectCore) wordsOn(s *source) *WordSearch {
 	for _, e := range conjuncts(p.where, nil) {
 		if !e.isSearch() || e.word != "matches" {
 			continue
@@ -49,7 +49,7 @@ func (p *selectCore) wordsOn(s *source) *Words {
 		texts, pattern := e.args[:len(e.args)-1], e.args[len(e.args)-1]
 		isOther := func(a *expr) bool { return a.does != opColumn || a.source != s || !a.kind.HasWords() }
 		if pattern.isString() && !slices.ContainsFunc(texts, isOther) {
-			want := &Words{Pattern: pattern.token.Unquoted()}
+			want := &WordSearch{Pattern: pattern.token.Unquoted()}
 			for _, a := range texts {
 				want.Columns = append(want.Columns, a.as)
 			}

@@ -78,7 +78,7 @@ func TestChangesAgreeWithSQLite(t *testing.T) {
 	repotest.Verify(t, r)
 }
 
-func rowsOf(t *testing.T, r repo.Door, tableName string) string {
+func rowsOf(t *testing.T, r repo.API, tableName string) string {
 	t.Helper()
 	var rows [][]string
 	must.Do(t, r.Query(t.Context(), repo.QueryRequest{SQL: "SELECT * FROM " + tableName}, func(row repo.QueryRow) error {

@@ -92,7 +92,7 @@ func Execute(ctx context.Context, r *plumbing.Repository, source sqlquery.Source
 	var out Executed
 	out.Prepared, err = edit.RunScript(ctx, r, "sql", req.DryRun, func(s *edit.Script) error {
 		x := newExecutor(s, source)
-		x.ctx = query.WithPresent(ctx, x.state)
+		x.ctx = query.WithCurrentState(ctx, x.state)
 		session := sqlquery.NewSession(x.ctx, source, names)
 		defer session.Close()
 		x.queries = session
@@ -129,7 +129,7 @@ func (x *executor) runAll(script []*dialect.Statement) error {
 		if x.leftOut {
 			emit = x.fn
 		}
-		if err := x.queries.TellLeftOut(emit); err != nil {
+		if err := x.queries.ReportLeftOut(emit); err != nil {
 			return err
 		}
 	}
@@ -163,7 +163,7 @@ type executor struct {
 // answerer is a sqlquery.Session.
 type answerer interface {
 	Answer(st *dialect.Statement, fn func(sqlquery.Row) error) error
-	TellLeftOut(fn func(sqlquery.Row) error) error
+	ReportLeftOut(fn func(sqlquery.Row) error) error
 	Describe(st *dialect.Statement) ([]sqlquery.Column, error)
 	ViewName(name string) (string, error)
 	Refresh()
@@ -274,7 +274,7 @@ func (x *executor) withPosition(st *dialect.Statement, err error) error {
 	switch {
 	case errors.Is(err, table.ErrRowExists):
 		help = "INSERT ... ON CONFLICT DO UPDATE SET ... updates existing rows, and DO NOTHING skips them"
-	case st.Verb() == dialect.Insert && st.Conflict() == dialect.ConflictIgnores && errors.Is(edit.RefusalOf(err), edit.ErrBreaksRule):
+	case st.Verb() == dialect.Insert && st.Conflict() == dialect.ConflictIgnores && errors.Is(edit.WrapRefusal(err), edit.ErrBreaksRule):
 		help = "only rows with an existing key are ignored; skip others with SELECT ... WHERE NOT EXISTS (...)"
 	case errors.Is(err, table.ErrTooManyOps):
 		help = "without BEGIN and COMMIT each row is a transaction of its own, and the script still happens as a whole"
@@ -284,7 +284,7 @@ func (x *executor) withPosition(st *dialect.Statement, err error) error {
 		help = "CREATE TABLE makes a table; SELECT * FROM aergo_tables lists them"
 	}
 	e := st.ErrorAt(help, "%s: %v", st.Verb(), err)
-	e.Err = edit.RefusalOf(err)
+	e.Err = edit.WrapRefusal(err)
 	return e
 }
 

@@ -15,7 +15,7 @@ import (
 )
 
 // run returns what a script answers, a line for each row with | between values, and what it has changed.
-func run(t testing.TB, r repo.Door, sql string) string {
+func run(t testing.TB, r repo.API, sql string) string {
 	t.Helper()
 	var lines []string
 	done, err := r.Execute(t.Context(), repo.ExecuteRequest{SQL: sql}, func(row repo.QueryRow) error {
@@ -40,7 +40,7 @@ func run(t testing.TB, r repo.Door, sql string) string {
 
 type steps [][2]string
 
-func (all steps) check(t *testing.T, r repo.Door) {
+func (all steps) check(t *testing.T, r repo.API) {
 	t.Helper()
 	for _, c := range all {
 		if got := run(t, r, c[0]); got != c[1] {
@@ -49,7 +49,7 @@ func (all steps) check(t *testing.T, r repo.Door) {
 	}
 }
 
-func pending(t *testing.T, r repo.Door) uint64 {
+func pending(t *testing.T, r repo.API) uint64 {
 	t.Helper()
 	s, err := r.Status(t.Context())
 	must.Do(t, err)

@@ -14,7 +14,7 @@ func (x *executor) newKey(t target) ([]rowkey.Component, error) {
 		if err != nil {
 			return nil, err
 		}
-		x.keys[t.name] = keyless.Behind(last)
+		x.keys[t.name] = keyless.KeysAfter(last)
 	}
 	return []rowkey.Component{rowkey.Text(x.keys[t.name]())}, nil
 }

@@ -14,7 +14,7 @@ import (
 )
 
 // runWith returns the rows that a script answers with parameters.
-func runWith(t *testing.T, r repo.Door, script string, params []param.Param) string {
+func runWith(t *testing.T, r repo.API, script string, params []param.Param) string {
 	t.Helper()
 	var lines []string
 	_, err := r.Execute(t.Context(), repo.ExecuteRequest{SQL: script, Params: params}, func(row repo.QueryRow) error {

@@ -32,7 +32,7 @@ func (x *executor) insert(st *dialect.Statement, effect *Effect) error {
 	if err != nil {
 		return err
 	}
-	sets, err := t.resolveColumns(st, st.Sets())
+	sets, err := t.resolveColumns(st, st.AssignedColumns())
 	if err != nil {
 		return err
 	}
@@ -44,7 +44,7 @@ func (x *executor) insert(st *dialect.Statement, effect *Effect) error {
 			return t.errMissingKey(st, name)
 		}
 	}
-	st.Into(t.kinds(columns))
+	st.SetTargetKinds(t.kinds(columns))
 	if st.Conflict() == dialect.ConflictUpdates {
 		u := &upsert{x: x, st: st, t: t, columns: columns, sets: sets, effect: effect, met: map[string]bool{}}
 		return u.run()
@@ -59,7 +59,9 @@ func (x *executor) insert(st *dialect.Statement, effect *Effect) error {
 		}
 		return nil
 	}
-	return x.eachBatch(st, func(batch *dialect.Statement) error { return x.queries.Answer(batch.Inserted(columns, t.key), take) })
+	return x.eachBatch(st, func(batch *dialect.Statement) error {
+		return x.queries.Answer(batch.InsertedRowsQuery(columns, t.key), take)
+	})
 }
 
 // eachBatch calls fn with each batch of an INSERT. All of them see the state before the statement.
@@ -169,7 +171,7 @@ func (x *executor) update(st *dialect.Statement, effect *Effect) error {
 		return err
 	}
 	effect.Table = t.name
-	sets, err := t.resolveColumns(st, st.Sets())
+	sets, err := t.resolveColumns(st, st.AssignedColumns())
 	if err != nil {
 		return err
 	}
@@ -177,7 +179,7 @@ func (x *executor) update(st *dialect.Statement, effect *Effect) error {
 	if st.IsJoined() {
 		seen = map[string]bool{}
 	}
-	return x.queries.Answer(st.Found(), func(row sqlquery.Row) error {
+	return x.queries.Answer(st.TargetRowsQuery(), func(row sqlquery.Row) error {
 		if row.Columns != nil {
 			return nil
 		}

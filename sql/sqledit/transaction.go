@@ -23,9 +23,9 @@ var ErrOvertaken = errors.New("others have changed rows since the transaction be
 // Options say what a transaction works on, and how much it may take.
 type Options struct {
 	Repo   *plumbing.Repository
-	Source sqlquery.Source // whose empty revision comes from the context: see query.WithPresent
+	Source sqlquery.Source // whose empty revision comes from the context: see query.WithCurrentState
 	Base   edit.Base
-	Spare  *sqlquery.Spare // of the client, whose transactions follow each other
+	Spare  *sqlquery.SessionCache // of the client, whose transactions follow each other
 	// MayWrite is asked before the first change.
 	MayWrite func(ctx context.Context) error
 	// MemoryBytes bounds each query, and WriteBytes the changes of all statements.
@@ -58,7 +58,7 @@ func Begin(ctx context.Context, opts Options) (*Transaction, error) {
 }
 
 // Context returns a context in which the empty revision is what the transaction sees now.
-func (t *Transaction) Seeing(ctx context.Context) (context.Context, error) {
+func (t *Transaction) Context(ctx context.Context) (context.Context, error) {
 	now := t.begun
 	if t.draft != nil {
 		var err error
@@ -66,7 +66,7 @@ func (t *Transaction) Seeing(ctx context.Context) (context.Context, error) {
 			return nil, err
 		}
 	}
-	return query.WithPresent(ctx, func() (query.Snapshot, error) { return now, nil }), nil
+	return query.WithCurrentState(ctx, func() (query.Snapshot, error) { return now, nil }), nil
 }
 
 // statement is one that has been read.
@@ -90,7 +90,7 @@ func parseOne(sql string, params []param.Param) (statement, error) {
 	if verb := st.Verb(); verb == dialect.Begin || verb == dialect.Commit || verb == dialect.Rollback {
 		return statement{}, st.ErrorAt("", "%s is not allowed inside a transaction", verb)
 	}
-	st.Give(params)
+	st.SetParameters(params)
 	return statement{st, names}, nil
 }
 
@@ -163,7 +163,7 @@ func (t *Transaction) Run(ctx context.Context, sql string, params []param.Param,
 			if err := s.Answer(st.Statement, record); err != nil {
 				return err
 			}
-			return s.TellLeftOut(fn)
+			return s.ReportLeftOut(fn)
 		})
 	} else {
 		effect, err = t.change(ctx, st, false, record)
@@ -173,7 +173,7 @@ func (t *Transaction) Run(ctx context.Context, sql string, params []param.Param,
 }
 
 // QueryUntracked answers a query that the client did not send, and that the transaction does not depend on.
-func (t *Transaction) Look(ctx context.Context, sql string, fn func(sqlquery.Row) error) error {
+func (t *Transaction) QueryUntracked(ctx context.Context, sql string, fn func(sqlquery.Row) error) error {
 	st, err := parseOne(sql, nil)
 	if err != nil {
 		return err
@@ -186,7 +186,7 @@ func (t *Transaction) Look(ctx context.Context, sql string, fn func(sqlquery.Row
 
 // withSession calls fn with a session that keeps seeing what the transaction sees now.
 func (t *Transaction) withSession(ctx context.Context, st statement, fn func(s *sqlquery.Session) error) error {
-	ctx, err := t.Seeing(ctx)
+	ctx, err := t.Context(ctx)
 	if err != nil {
 		return err
 	}
@@ -199,11 +199,11 @@ func (t *Transaction) change(ctx context.Context, st statement, describe bool, f
 		return Effect{}, err
 	}
 	if !st.Verb().ChangesRows() {
-		t.draft.Mark()
+		t.draft.Savepoint()
 	}
 
 	x := t.x
-	x.ctx, x.fn, x.leftOut, x.effects, x.pinned = query.WithPresent(ctx, x.state), fn, !describe, nil, false
+	x.ctx, x.fn, x.leftOut, x.effects, x.pinned = query.WithCurrentState(ctx, x.state), fn, !describe, nil, false
 	err := t.opts.Spare.Use(x.ctx, t.opts.Source, st.names, t.opts.MemoryBytes, func(s *sqlquery.Session) error {
 		if x.queries = s; describe {
 			x.queries = describer{s}
@@ -228,7 +228,7 @@ func (t *Transaction) openDraft(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	draft.Mark()
+	draft.Savepoint()
 	t.draft, t.x = draft, newExecutor(draft.Script, t.opts.Source)
 	t.x.draft = draft
 	t.x.mostBytes = t.opts.WriteBytes
@@ -242,17 +242,17 @@ type Savepoint struct{ mark, steps int }
 func (t *Transaction) Save() Savepoint {
 	at := Savepoint{steps: len(t.history.steps)}
 	if t.draft != nil {
-		at.mark = t.draft.Mark()
+		at.mark = t.draft.Savepoint()
 	}
 	return at
 }
 
 // RollbackTo rolls back the changes since a savepoint. They still count towards WriteBytes. Later savepoints
 // become invalid.
-func (t *Transaction) Return(to Savepoint) {
+func (t *Transaction) RollbackTo(to Savepoint) {
 	t.history.truncate(to.steps)
 	if t.draft != nil {
-		t.draft.Return(max(to.mark, 1))
+		t.draft.RollbackTo(max(to.mark, 1))
 		clear(t.x.tables)
 	}
 }
@@ -260,7 +260,7 @@ func (t *Transaction) Return(to Savepoint) {
 // Release frees all savepoints after the given one.
 func (t *Transaction) Release(behind Savepoint) {
 	if t.draft != nil {
-		t.draft.Forget(max(behind.mark, 1))
+		t.draft.ReleaseAfter(max(behind.mark, 1))
 	}
 }
 
@@ -277,7 +277,7 @@ func (t *Transaction) WrittenKeys() [][]byte {
 }
 
 // WriteOptions says how the changes of a transaction are written.
-type Ending struct {
+type WriteOptions struct {
 	AsOne bool // as one transaction of aergo's, and not as one for each row
 	// Serializable requires everything that was read to be unchanged, not only the rows that are written.
 	Serializable bool
@@ -289,14 +289,14 @@ type Ending struct {
 // same rows meanwhile, the statements run again on that state, and the error wraps ErrOvertaken unless each
 // gives the same answer as before. split says that the changes did not fit in one aergo transaction. No
 // statement may run afterwards.
-func (t *Transaction) WriteTo(ctx context.Context, s *edit.Script, how Ending) (split bool, err error) {
+func (t *Transaction) WriteTo(ctx context.Context, s *edit.Script, how WriteOptions) (split bool, err error) {
 	now, err := s.State()
 	if err != nil {
 		return false, err
 	}
 	same := now.Tree.Root() == t.begun.Tree.Root()
 	if !same && !how.Serializable {
-		if same, err = t.draft.FindsSame(t.begun, now); err != nil {
+		if same, err = t.draft.IsUnaffected(t.begun, now); err != nil {
 			return false, err
 		}
 	}

@@ -41,7 +41,7 @@ func (u *upsert) run() error {
 		clear(u.met)
 		u.x.refresh()
 		var again *dialect.Statement
-		if again, err = u.st.Of(literals(now)); err == nil {
+		if again, err = u.st.WithRows(literals(now)); err == nil {
 			err = u.runQuery(again)
 		}
 		u.later = append(u.later, rest...)
@@ -50,7 +50,7 @@ func (u *upsert) run() error {
 }
 
 func (u *upsert) runQuery(st *dialect.Statement) error {
-	return u.x.queries.Answer(st.Inserted(u.columns, u.t.key), func(row sqlquery.Row) error {
+	return u.x.queries.Answer(st.InsertedRowsQuery(u.columns, u.t.key), func(row sqlquery.Row) error {
 		if row.Columns != nil {
 			return nil
 		}
@@ -65,7 +65,7 @@ func (u *upsert) applyRow(values, found [][]byte) error {
 	if err != nil {
 		return err
 	}
-	name := normalize.Common(key)
+	name := normalize.CanonicalKey(key)
 	canAdd, met := u.met[name]
 	if met && !canAdd {
 		u.deferRow(values)

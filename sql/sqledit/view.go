@@ -36,7 +36,7 @@ func (x *executor) createView(st *dialect.Statement, effect *Effect) error {
 		return st.ErrorAt("CREATE OR REPLACE VIEW gives it another query", "there is a view %s already", had)
 	}
 
-	columns, err := x.queries.Describe(st.Viewed())
+	columns, err := x.queries.Describe(st.ViewQuery())
 	if err != nil {
 		return err
 	}

@@ -52,7 +52,7 @@ func timeUnitOf(word string) timeUnit {
 }
 
 // TruncateTime returns the start of the unit that contains a time in UTC. Weeks start on Monday.
-func Truncate(at time.Time, unit string) (time.Time, error) {
+func TruncateTime(at time.Time, unit string) (time.Time, error) {
 	switch u := timeUnitOf(unit); {
 	case u.fixed > 0:
 		return at.Truncate(u.fixed), nil // counts from 1 January of the year 1, a Monday
@@ -64,13 +64,13 @@ func Truncate(at time.Time, unit string) (time.Time, error) {
 }
 
 // TimeField returns a field of a time, such as its year, or with epoch the seconds since 1970.
-func Part(at time.Time, field string) (decimal.Number, error) {
+func TimeField(at time.Time, field string) (decimal.Number, error) {
 	seconds := func(whole int64) decimal.Number {
 		fraction, digits := int64(at.Nanosecond()), 9
 		for ; digits > 0 && fraction%10 == 0; digits-- {
 			fraction /= 10
 		}
-		return decimal.Int(whole).Add(decimal.Of(fraction, digits))
+		return decimal.Int(whole).Add(decimal.New(fraction, digits))
 	}
 
 	var n int
@@ -108,11 +108,11 @@ func Part(at time.Time, field string) (decimal.Number, error) {
 }
 
 // ErrDateRange is returned for a date outside the years 1 to 9999.
-var ErrRange = errors.New("a date lies outside the years 1 to 9999")
+var ErrDateRange = errors.New("a date lies outside the years 1 to 9999")
 
 // AddInterval adds a multiple of an interval such as "1 month 2 days". If the new month lacks the day, its
 // last day is used.
-func Add(at time.Time, interval string, times decimal.Number) (time.Time, error) {
+func AddInterval(at time.Time, interval string, times decimal.Number) (time.Time, error) {
 	months, nanoseconds, ok := parseInterval(interval)
 	if !ok {
 		return at, fmt.Errorf("%.40q is not an interval", interval)
@@ -122,21 +122,21 @@ func Add(at time.Time, interval string, times decimal.Number) (time.Time, error)
 	}
 	n, fits := months.Truncate().Int64()
 	if !fits || n < -120_000 || n > 120_000 {
-		return at, ErrRange
+		return at, ErrDateRange
 	}
 
 	last := time.Date(at.Year(), at.Month()+time.Month(n)+1, 0, 0, 0, 0, 0, time.UTC).Day()
 	at = at.AddDate(0, int(n), min(at.Day(), last)-at.Day())
-	seconds, _ := Part(at, "epoch")
-	return FromEpoch(seconds.Add(nanoseconds.Mul(times).Mul(decimal.Of(1, 9))))
+	seconds, _ := TimeField(at, "epoch")
+	return TimeFromEpoch(seconds.Add(nanoseconds.Mul(times).Mul(decimal.New(1, 9))))
 }
 
 // TimeFromEpoch returns the time in UTC at a number of seconds since the start of 1970.
-func FromEpoch(seconds decimal.Number) (time.Time, error) {
+func TimeFromEpoch(seconds decimal.Number) (time.Time, error) {
 	const first, last = -62_135_596_800, 253_402_300_799
 	whole, fits := seconds.Floor().Int64()
 	if !fits || whole < first || whole > last {
-		return time.Time{}, ErrRange
+		return time.Time{}, ErrDateRange
 	}
 	nanoseconds, _ := seconds.Sub(decimal.Int(whole)).Mul(decimal.Int(1e9)).Floor().Int64()
 	return time.Unix(whole, nanoseconds).UTC(), nil
@@ -163,7 +163,7 @@ func parseInterval(text string) (months, nanoseconds decimal.Number, ok bool) {
 		}
 
 		for i, amount := range amounts {
-			n, isNumber := decimal.Read([]byte(amount))
+			n, isNumber := decimal.ParseLenient([]byte(amount))
 			u := timeUnitOf(units[i])
 			if !isNumber || u.months == 0 && u.fixed == 0 {
 				return months, nanoseconds, false

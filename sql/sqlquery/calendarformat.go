@@ -8,7 +8,7 @@ import (
 
 // FormatTime formats a time by a pattern of Postgres' to_char, such as YYYY-MM-DD HH24:MI. Literal letters go
 // in double quotes.
-func Format(at time.Time, pattern string) (string, error) {
+func FormatTime(at time.Time, pattern string) (string, error) {
 	var b strings.Builder
 	for pattern != "" {
 		if pattern[0] == '"' {

@@ -75,7 +75,7 @@ func appendNumber(dst, digits []byte) ([]byte, bool) {
 	if out, err := value.ParsePlain(dst, value.TypeDecimal, digits); err == nil {
 		return out, true
 	}
-	n, ok := decimal.Read(digits)
+	n, ok := decimal.ParseLenient(digits)
 	if !ok {
 		return dst, false
 	}

@@ -55,7 +55,7 @@ func TestQueriesAgreeWithSQLite(t *testing.T) {
 	}
 }
 
-func rowsOf(t *testing.T, r repo.Door, sql string) (string, error) {
+func rowsOf(t *testing.T, r repo.API, sql string) (string, error) {
 	t.Helper()
 	var rows [][]string
 	err := r.Query(t.Context(), repo.QueryRequest{SQL: sql}, func(row repo.QueryRow) error {

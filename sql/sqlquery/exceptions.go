@@ -84,7 +84,7 @@ func (s *Session) skipException(marked []byte) bool {
 }
 
 // ReportLeftOut calls fn with the exceptions that were left out since the last call, if there are any.
-func (s *Session) TellLeftOut(fn func(Row) error) error {
+func (s *Session) ReportLeftOut(fn func(Row) error) error {
 	var out []table.Exceptions
 	for _, o := range s.odd {
 		for _, tuple := range slices.Sorted(maps.Keys(o.read)) {

@@ -86,11 +86,11 @@ func numberOf(v sqlite3.Value) (decimal.Number, error) {
 	case sqlite3.INTEGER:
 		return decimal.Int(v.Int64()), nil
 	case sqlite3.FLOAT: // the shortest digits that mean it
-		if n, ok := decimal.Read(strconv.AppendFloat(nil, v.Float(), 'g', -1, 64)); ok {
+		if n, ok := decimal.ParseLenient(strconv.AppendFloat(nil, v.Float(), 'g', -1, 64)); ok {
 			return n, nil
 		}
 	case sqlite3.TEXT:
-		if n, ok := decimal.Read(v.RawText()); ok {
+		if n, ok := decimal.ParseLenient(v.RawText()); ok {
 			return n, nil
 		}
 	}

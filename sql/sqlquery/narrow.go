@@ -11,7 +11,7 @@ import (
 )
 
 // Narrow implements dialect.Catalogue. The table that it returns is valid for one attempt at an answer.
-func (s *Session) Narrow(described *dialect.Table, want dialect.Reading) (*dialect.Table, error) {
+func (s *Session) Narrow(described *dialect.Table, want dialect.ScanRequest) (*dialect.Table, error) {
 	whole := s.modules[described.Name]
 	if whole == nil || want.Measures != nil && s.rowByRow[whole.ref.name] {
 		return nil, nil

@@ -32,16 +32,16 @@ func (s *Session) registerPostgres() (err error) {
 		}))
 	}
 	add("date_trunc", 2, withTimeArgument(1, func(at time.Time, is value.Type, args []sqlite3.Value) (any, error) {
-		at, err := Truncate(at, args[0].Text())
+		at, err := TruncateTime(at, args[0].Text())
 		return formatTimeResult(at, withTime(is), err)
 	}))
 	add("date_add", 3, withTimeArgument(0, sqlAddInterval))
 	add("date_part", 2, withTimeArgument(1, func(at time.Time, _ value.Type, args []sqlite3.Value) (any, error) {
-		n, err := Part(at, args[0].Text())
+		n, err := TimeField(at, args[0].Text())
 		return string(n.Append(nil)), err
 	}))
 	add("to_char", 2, withTimeArgument(0, func(at time.Time, _ value.Type, args []sqlite3.Value) (any, error) {
-		return Format(at, args[1].Text())
+		return FormatTime(at, args[1].Text())
 	}))
 	add("timezone", 2, withTimeArgument(1, inZone()))
 	add("to_timestamp", 1, sqlFromEpoch)
@@ -85,7 +85,7 @@ func withTimeArgument(argument int, do dateFunction) func(args []sqlite3.Value) 
 
 func formatTimeResult(at time.Time, t value.Type, err error) (any, error) {
 	if err == nil && (at.Year() < 1 || at.Year() > 9999) {
-		err = ErrRange
+		err = ErrDateRange
 	}
 	return string(value.AppendDate(nil, t, at)), err
 }
@@ -101,7 +101,7 @@ func withTime(t value.Type) value.Type {
 func sqlAddInterval(at time.Time, is value.Type, args []sqlite3.Value) (any, error) {
 	times, err := numberOf(args[2])
 	if err == nil {
-		at, err = Add(at, args[1].Text(), times)
+		at, err = AddInterval(at, args[1].Text(), times)
 	}
 	return formatTimeResult(at, withTime(is), err)
 }
@@ -110,7 +110,7 @@ func sqlFromEpoch(args []sqlite3.Value) (any, error) {
 	var at time.Time
 	seconds, err := numberOf(args[0])
 	if err == nil {
-		at, err = FromEpoch(seconds)
+		at, err = TimeFromEpoch(seconds)
 	}
 	return formatTimeResult(at, value.TypeTimestampZ, err)
 }

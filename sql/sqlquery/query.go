@@ -56,7 +56,7 @@ func queryWithLimits(ctx context.Context, most limits, source Source, req Reques
 		}
 		err = NoteCut(fn, func(fn func(Row) error) error { return s.Answer(st, fn) })
 		if err == nil && req.LeftOut {
-			err = s.TellLeftOut(fn)
+			err = s.ReportLeftOut(fn)
 		}
 		if err != nil {
 			return err
@@ -224,7 +224,7 @@ func (s *Session) translateError(q *dialect.Query, err error) error {
 		help = q.Help(name)
 		detail, _, _ = strings.Cut(detail, " - ") // with SQLite's own hint
 	} else if name, ok := strings.CutPrefix(detail, "no such function: "); ok {
-		help = dialect.OnFunction(name)
+		help = dialect.AdviceForFunction(name)
 	} else if strings.HasSuffix(detail, notNumber) {
 		help = "leave such rows out with WHERE"
 	} else if word, ok := strings.CutSuffix(strings.TrimPrefix(detail, `near "`), `": syntax error`); ok && s.words[strings.ToLower(word)] {

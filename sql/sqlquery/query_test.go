@@ -12,7 +12,7 @@ import (
 )
 
 // answer returns the rows of an answer, a line for each, with | between the values.
-func answer(t testing.TB, r repo.Door, at, sql string) string {
+func answer(t testing.TB, r repo.API, at, sql string) string {
 	t.Helper()
 	var lines []string
 	err := r.Query(t.Context(), repo.QueryRequest{SQL: sql, At: at}, func(row repo.QueryRow) error {
@@ -35,7 +35,7 @@ func answer(t testing.TB, r repo.Door, at, sql string) string {
 // cases are statements and their answers.
 type cases [][2]string
 
-func (all cases) check(t *testing.T, r repo.Door, at string) {
+func (all cases) check(t *testing.T, r repo.API, at string) {
 	t.Helper()
 	for _, c := range all {
 		if got := answer(t, r, at, c[0]); got != strings.ReplaceAll(c[1], "; ", "\n") {
@@ -45,7 +45,7 @@ func (all cases) check(t *testing.T, r repo.Door, at string) {
 }
 
 // load makes tables of files whose first column is the key.
-func load(t testing.TB, r repo.Door, tables map[string]string) {
+func load(t testing.TB, r repo.API, tables map[string]string) {
 	t.Helper()
 	for name, csv := range tables {
 		key, _, _ := strings.Cut(csv, ",")

@@ -72,7 +72,7 @@ func (s shop) insert(table string, from, to int) string {
 
 // create makes the tables t and u. The types of some columns are found in a file, so that they take
 // exceptions.
-func (s shop) create(t *testing.T, rows int, all ...repo.Door) {
+func (s shop) create(t *testing.T, rows int, all ...repo.API) {
 	script := ""
 	for _, table := range []string{"t", "u"} {
 		for _, r := range all {

@@ -27,12 +27,12 @@ import (
 const StatementSteps = 1_000_000_000
 
 // ErrStepBudget says that the calls of a statement have used up its steps.
-var ErrBudget = errors.New("the functions of contracts take too many steps")
+var ErrStepBudget = errors.New("the functions of contracts take too many steps")
 
 // CallError says why a query cannot call a function.
-type Refusal struct{ Words, Help string }
+type CallError struct{ Words, Help string }
 
-func (r *Refusal) Error() string { return r.Words }
+func (r *CallError) Error() string { return r.Words }
 
 // Contracts are the contracts of a state.
 type Contracts struct {
@@ -44,21 +44,21 @@ type Contracts struct {
 }
 
 // ContractsAt returns the contracts at a revision. ctx bounds all that is done with them.
-func At(ctx context.Context, reader *query.Reader, revision string) (*Contracts, error) {
+func ContractsAt(ctx context.Context, reader *query.Reader, revision string) (*Contracts, error) {
 	state, err := reader.State(ctx, revision)
 	if err != nil {
 		return nil, err
 	}
 	c := &Contracts{ctx: ctx, repo: reader.Repository(), state: state, view: branch.NewOverlay(ctx, state.Ledger.Runtime, state.Tree)}
 	c.state.Next.Now = max(state.Next.Now, c.repo.Now())
-	if c.repo.MayExecute() == nil {
+	if c.repo.CheckCanExecute() == nil {
 		c.runtime, _ = state.Ledger.Runtime.(*vm.Runtime)
 	}
 	return c, nil
 }
 
 // ContractFunction is a function that a query may call.
-type Function struct {
+type ContractFunction struct {
 	*lang.Function
 	Contract string
 
@@ -66,7 +66,7 @@ type Function struct {
 }
 
 // All returns the functions that a query may call, by the names of their contracts.
-func (c *Contracts) All() (all []Function, err error) {
+func (c *Contracts) All() (all []ContractFunction, err error) {
 	names, err := c.names()
 	if err != nil {
 		return nil, err
@@ -82,7 +82,7 @@ func (c *Contracts) All() (all []Function, err error) {
 		for _, declared := range found.Functions {
 			if f, err := c.Find(name, declared.Name); err == nil {
 				all = append(all, f)
-			} else if !errors.As(err, new(*Refusal)) {
+			} else if !errors.As(err, new(*CallError)) {
 				return nil, err
 			}
 		}
@@ -106,13 +106,13 @@ func (c *Contracts) names() (names []string, err error) {
 
 // Find returns a function, ignoring the case of the names. The error is a *Refusal if queries cannot call
 // it.
-func (c *Contracts) Find(contract, name string) (Function, error) {
-	if err := c.repo.MayExecute(); err != nil {
-		return Function{}, err
+func (c *Contracts) Find(contract, name string) (ContractFunction, error) {
+	if err := c.repo.CheckCanExecute(); err != nil {
+		return ContractFunction{}, err
 	}
 	names, err := c.names()
 	if err != nil {
-		return Function{}, err
+		return ContractFunction{}, err
 	}
 	if c.runtime != nil && c.runtime.IsBuiltin(contract) {
 		names = append(names, contract)
@@ -120,12 +120,12 @@ func (c *Contracts) Find(contract, name string) (Function, error) {
 	var found *vm.Contract
 	if at := indexFold(contract, names); at >= 0 {
 		if found, err = c.runtime.Find(c.view, names[at]); err != nil {
-			return Function{}, err
+			return ContractFunction{}, err
 		}
 	}
 	const list = "SELECT * FROM aergo_functions shows those that a query may call"
 	if found == nil {
-		return Function{}, &Refusal{"there is no contract " + contract, list}
+		return ContractFunction{}, &CallError{"there is no contract " + contract, list}
 	}
 
 	names = nil
@@ -134,10 +134,10 @@ func (c *Contracts) Find(contract, name string) (Function, error) {
 	}
 	at := indexFold(name, names)
 	if at < 0 || found.Functions[at].Private {
-		return Function{}, &Refusal{fmt.Sprintf("contract %s has no function %s that others may call", found.Name, name), list}
+		return ContractFunction{}, &CallError{fmt.Sprintf("contract %s has no function %s that others may call", found.Name, name), list}
 	}
 
-	f := Function{Function: found.Functions[at], Contract: found.Name, in: c}
+	f := ContractFunction{Function: found.Functions[at], Contract: found.Name, in: c}
 	reach, err := c.runtime.Reach(c.view, &vm.Call{Contract: f.Contract, Function: f.Name})
 	if err == nil && (len(reach.Writes) > 0 || reach.Tells || f.Upgrade) {
 		err = f.refuseWriting()
@@ -153,17 +153,17 @@ func indexFold(name string, names []string) int {
 	return slices.IndexFunc(names, func(other string) bool { return strings.EqualFold(other, name) })
 }
 
-func (f Function) refuseWriting() error {
+func (f ContractFunction) refuseWriting() error {
 	command := []string{"aergo call", f.Contract + "." + f.Name}
 	for _, p := range f.Parameters {
 		command = append(command, strings.ToUpper(p.Name))
 	}
-	return &Refusal{fmt.Sprintf("%s.%s writes, and a query changes nothing", f.Contract, f.Name), strings.Join(command, " ") + " calls it"}
+	return &CallError{fmt.Sprintf("%s.%s writes, and a query changes nothing", f.Contract, f.Name), strings.Join(command, " ") + " calls it"}
 }
 
 // Call calls the function with encoded arguments, and subtracts its steps from leftSteps. The error wraps
 // edit.ErrRefused if the function refuses, and is a *CallError if it turns out to write.
-func (f Function) Call(args [][]byte, leftSteps *int64) ([]byte, error) {
+func (f ContractFunction) Call(args [][]byte, leftSteps *int64) ([]byte, error) {
 	c := f.in
 	if err := c.ctx.Err(); err != nil {
 		return nil, err
@@ -178,7 +178,7 @@ func (f Function) Call(args [][]byte, leftSteps *int64) ([]byte, error) {
 		return nil, f.refuseWriting()
 	}
 	if *leftSteps -= int64(out.Steps); *leftSteps < 0 {
-		return nil, ErrBudget
+		return nil, ErrStepBudget
 	}
 	return out.Result, nil
 }

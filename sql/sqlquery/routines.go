@@ -14,7 +14,7 @@ import (
 
 // Routine implements dialect.Catalogue. The number that it gives serves one attempt at an answer.
 func (s *Session) Routine(contract, name, revision string) (dialect.Routine, error) {
-	contracts, err := At(s.ctx, s.reader, s.revision(revision))
+	contracts, err := ContractsAt(s.ctx, s.reader, s.revision(revision))
 	if err != nil {
 		return dialect.Routine{}, err
 	}
@@ -36,7 +36,7 @@ func (s *Session) Routine(contract, name, revision string) (dialect.Routine, err
 
 // callErrorWithHint turns a refusal to call a function into an error about the statement.
 func callErrorWithHint(err error) error {
-	if refusal := new(Refusal); errors.As(err, &refusal) {
+	if refusal := new(CallError); errors.As(err, &refusal) {
 		return &dialect.Error{Detail: refusal.Words, Help: refusal.Help}
 	}
 	return err
@@ -59,7 +59,7 @@ func (s *Session) callRoutine(to sqlite3.Context, args ...sqlite3.Value) {
 	}
 
 	answer, err := f.Call(values, &s.leftSteps)
-	if errors.Is(err, ErrBudget) {
+	if errors.Is(err, ErrStepBudget) {
 		err = fmt.Errorf("%w: the functions of contracts take more than %d steps", ErrLimit, s.steps)
 	}
 	if e := new(dialect.Error); errors.As(callErrorWithHint(err), &e) {
@@ -110,7 +110,7 @@ func argumentOf(v sqlite3.Value, kind dialect.Kind, typ value.Type) []byte {
 
 // routineRows gives the rows of aergo_functions.
 func (s *Session) routineRows(arguments []string, yield func(...any) error) error {
-	contracts, err := At(s.ctx, s.reader, s.revision(arguments[0]))
+	contracts, err := ContractsAt(s.ctx, s.reader, s.revision(arguments[0]))
 	if err != nil {
 		return err
 	}

@@ -70,8 +70,8 @@ type attempt struct {
 	cursors     map[*rowsCursor]bool // that are open
 	hashBytes   int
 	medianBytes int64
-	routines    []Function // by their numbers
-	leftSteps   int64      // for these
+	routines    []ContractFunction // by their numbers
+	leftSteps   int64              // for these
 }
 
 func (l limits) newAttempt() attempt {

@@ -8,7 +8,7 @@ import (
 // SessionCache keeps an SQLite from one short session for the next, since starting one takes longer than
 // finding a row. No data is carried over. The zero SessionCache is ready to use. It is for one goroutine,
 // whose sessions may overlap.
-type Spare struct{ kept *Session }
+type SessionCache struct{ kept *Session }
 
 // briefly is how long a session may last for its SQLite to be kept. SQLite never returns memory, but cannot
 // have taken much in that time.
@@ -16,7 +16,7 @@ const briefly = 10 * time.Millisecond
 
 // Use calls fn with a session like those of NewSession. memoryBytes is as in View, and must be the same in
 // every call.
-func (p *Spare) Use(ctx context.Context, source Source, names map[string]bool, memoryBytes int64, fn func(s *Session) error) (err error) {
+func (p *SessionCache) Use(ctx context.Context, source Source, names map[string]bool, memoryBytes int64, fn func(s *Session) error) (err error) {
 	s := newSession(ctx, limitsOf(memoryBytes), source, "", names)
 	if old := p.kept; old != nil {
 		s.conn, s.files = old.conn, old.files
@@ -42,7 +42,7 @@ func (p *Spare) Use(ctx context.Context, source Source, names map[string]bool, m
 }
 
 // Close frees the SQLite that is kept.
-func (p *Spare) Close() {
+func (p *SessionCache) Close() {
 	if p.kept != nil {
 		p.kept.Close()
 		p.kept = nil

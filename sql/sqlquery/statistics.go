@@ -76,7 +76,7 @@ func rootOfQuotient(a, b decimal.Number, least int) decimal.Number {
 	// A root that is cut one digit later rounds as the whole one does.
 	square := new(big.Int).Mul(a.Coefficient(), power(2*(digits+1)))
 	square.Quo(square, new(big.Int).Mul(b.Coefficient(), power(a.Scale())))
-	root := decimal.OfBig(square.Sqrt(square), digits+1).Round(digits)
+	root := decimal.NewFromBig(square.Sqrt(square), digits+1).Round(digits)
 
 	for ; digits > least && root.Round(digits-1).Cmp(root) == 0; digits-- {
 		root = root.Round(digits - 1)

@@ -27,7 +27,7 @@ type storedView struct{ name, definition string }
 // viewsAt returns the views at a revision, by their names.
 func (s *Session) viewsAt(revision string) (all []storedView, err error) {
 	t, err := s.reader.Table(s.ctx, ViewTable, revision)
-	if errors.Is(err, query.ErrNoTable) || err != nil && s.reader.Repository().MayRead(ViewTable) != nil {
+	if errors.Is(err, query.ErrNoTable) || err != nil && s.reader.Repository().CheckCanRead(ViewTable) != nil {
 		return nil, nil // a clone of some tables has none
 	}
 	if err != nil {

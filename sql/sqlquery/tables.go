@@ -78,7 +78,7 @@ func (s *Session) newTable(ref tableRef) (*rowsTable, error) {
 		t.columns[i].read = t.columns[i].asField(t.isShown)
 	}
 	t.data = columnar.NewTable(rows, t.isShown)
-	if !t.isShown && index.IsKept(rows.Repository()) {
+	if !t.isShown && index.IsSupported(rows.Repository()) {
 		t.indexes = index.Of(ref.name, rows.Schema)
 	}
 	t.count, err = rows.Count(s.ctx, nil, nil)

@@ -16,7 +16,7 @@ import (
 )
 
 // execute runs statements, and returns how many exceptions of which columns they have left out.
-func execute(t testing.TB, r repo.Door, sql string) string {
+func execute(t testing.TB, r repo.API, sql string) string {
 	t.Helper()
 	var told []string
 	_, err := r.Execute(t.Context(), repo.ExecuteRequest{SQL: sql, LeftOut: true}, func(row repo.QueryRow) error {
@@ -30,7 +30,7 @@ func execute(t testing.TB, r repo.Door, sql string) string {
 }
 
 // oddTable has exceptions among decimals, integers, bools and dates.
-func oddTable(t *testing.T) repo.Door {
+func oddTable(t *testing.T) repo.API {
 	r := repotest.New(t)
 	load(t, r, map[string]string{"t": "id,kind,price,n,paid\n1,a,9.10,1,true\n2,a,1.00,1,true\n3,b,10.50,10,false\n4,b,1.00,2,true\n5,b,,3,false\n"})
 	execute(t, r, `ALTER TABLE t ADD day DATE;

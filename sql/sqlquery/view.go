@@ -30,7 +30,7 @@ func QueryView(ctx context.Context, source Source, view View, req Request, fn fu
 	if len(script) != 1 {
 		return dialect.ErrorAt(req.SQL, 0, "send a single SELECT", "there are %d statements", len(script))
 	}
-	return queryWithLimits(ctx, limitsOf(view.MemoryBytes), viewSource{Resolving(source, view.Resolve, view.Resolve), view}, req, fn)
+	return queryWithLimits(ctx, limitsOf(view.MemoryBytes), viewSource{WithResolver(source, view.Resolve, view.Resolve), view}, req, fn)
 }
 
 // viewSource is a source that lists only the branches and tags of a view.
@@ -52,7 +52,7 @@ type Resolver func(ctx context.Context, rev string) (string, error)
 
 // WithResolver returns a source that passes each revision through a resolver: through state where rows are
 // read, which may include pending changes, and through block where history is read.
-func Resolving(source Source, block, state Resolver) Source {
+func WithResolver(source Source, block, state Resolver) Source {
 	return resolvedSource{source, block, state}
 }
 
@@ -62,7 +62,7 @@ type resolvedSource struct {
 }
 
 // Reader implements Source.
-func (v resolvedSource) Reader() *query.Reader { return v.Source.Reader().Resolving(v.state) }
+func (v resolvedSource) Reader() *query.Reader { return v.Source.Reader().SetResolver(v.state) }
 
 // Tables implements Source.
 func (v resolvedSource) Tables(ctx context.Context, at string) ([]query.Table, error) {

@@ -68,9 +68,9 @@ const (
 // wordSearch returns a function that finds the rows which may contain some words, or nil if all rows have
 // to be read. There is one index per column and one for all columns together, so queries cannot create more
 // than these.
-func (t *rowsTable) wordSearch(want *dialect.Words) func() ([][]byte, bool, error) {
+func (t *rowsTable) wordSearch(want *dialect.WordSearch) func() ([][]byte, bool, error) {
 	pattern, err := fulltext.Parse(want.Pattern)
-	if err != nil || t.isShown || t.part || t.count < leastWordRows || !index.IsKept(t.rows.Repository()) {
+	if err != nil || t.isShown || t.part || t.count < leastWordRows || !index.IsSupported(t.rows.Repository()) {
 		return nil
 	}
 

@@ -26,7 +26,7 @@ func (t Tx) Compare(u Tx) int {
 const Existence = ""
 
 // Present returns the value of Existence in a row that exists.
-func There() []byte { return value.AppendBool(nil, true) }
+func Present() []byte { return value.AppendBool(nil, true) }
 
 // Alternative is one value of a cell, with all additions that count for it already applied.
 type Alternative struct {
@@ -106,7 +106,7 @@ func (r Row) Cell(field string) Cell {
 		return c
 	}
 	if field == Existence && r.Fields != nil {
-		return Cell{{Value: There()}}
+		return Cell{{Value: Present()}}
 	}
 	v, _ := rowcodec.Lookup(r.Fields, field)
 	return Cell{{Value: v}}

@@ -25,13 +25,13 @@ const (
 
 // CellOp is the change that a transaction makes to one cell. Each row operation yields one CellOp on
 // Existence, which asserts that the row is present or absent, and one for each field that it names.
-type Act struct {
+type CellOp struct {
 	Tx
 	Field string
 	Kind  Kind
 	Value []byte // encoded; nil is absent
 	// Place orders all ops so that each comes after the ops that its author had seen.
-	Place Place
+	Place Position
 	// Whole is zero unless the transaction is atomic (rule 8). Transactions with the same hash make the same
 	// changes, so either can stand for the other.
 	Whole object.Hash
@@ -46,50 +46,50 @@ type Act struct {
 
 // Position locates an op in the block that first applied it: the block's time and hash, and the op's number
 // within the block.
-type Place struct {
+type Position struct {
 	TimeMillis uint64
 	Block      Block
 	Number     uint64
 }
 
 // Compare orders positions by time, then block, then number.
-func (p Place) Compare(q Place) int {
+func (p Position) Compare(q Position) int {
 	return cmp.Or(cmp.Compare(p.TimeMillis, q.TimeMillis), bytes.Compare(p.Block[:], q.Block[:]), cmp.Compare(p.Number, q.Number))
 }
 
-func compareOps(a, b *Act) int { return a.Place.Compare(b.Place) }
+func compareOps(a, b *CellOp) int { return a.Place.Compare(b.Place) }
 
 // sortedOps returns the ops of all lists, sorted by position and without duplicates.
-func sortedOps(lists ...[]*Act) []*Act {
+func sortedOps(lists ...[]*CellOp) []*CellOp {
 	all := slices.Concat(lists...)
 	if len(all) < 2 {
 		return all
 	}
 	slices.SortStableFunc(all, compareOps)
-	return slices.CompactFunc(all, func(a, b *Act) bool { return a.Place == b.Place && a.Tx == b.Tx })
+	return slices.CompactFunc(all, func(a, b *CellOp) bool { return a.Place == b.Place && a.Tx == b.Tx })
 }
 
-func (a *Act) isAddition() bool { return a.Kind == Add || a.Kind == Append || a.Kind == Remove }
-func (a *Act) deletesRow() bool { return a.Field == Existence && a.Value == nil }
+func (a *CellOp) isAddition() bool { return a.Kind == Add || a.Kind == Append || a.Kind == Remove }
+func (a *CellOp) deletesRow() bool { return a.Field == Existence && a.Value == nil }
 
 // resetsRow reports whether the op may change fields that its row operation does not name.
-func (a *Act) resetsRow() bool {
+func (a *CellOp) resetsRow() bool {
 	return a.Field == Existence && (a.deletesRow() || a.Makes || a.Replaces)
 }
 
 // fieldEffect converts an addition to the equivalent field effect.
-func (a *Act) fieldEffect() execution.FieldEffect {
+func (a *CellOp) fieldEffect() execution.FieldEffect {
 	kinds := [...]execution.FieldEffectKind{Add: execution.FieldIncr, Append: execution.FieldAdd, Remove: execution.FieldRemove}
 	return execution.FieldEffect{Name: a.Field, Kind: kinds[a.Kind], Value: a.Value}
 }
 
 // ApplyAddition returns v with the addition applied. If the addition does not fit v, as when a number is
 // added to a text, it returns v and false.
-func Plus(v []byte, addition execution.FieldEffect) ([]byte, bool) {
-	if !fieldeffect.AddsTo(addition.Kind == execution.FieldIncr, v) {
+func ApplyAddition(v []byte, addition execution.FieldEffect) ([]byte, bool) {
+	if !fieldeffect.CanAdd(addition.Kind == execution.FieldIncr, v) {
 		return v, false
 	}
-	sum, there, err := fieldeffect.Value(nil, v, []execution.FieldEffect{addition})
+	sum, there, err := fieldeffect.Apply(nil, v, []execution.FieldEffect{addition})
 	if err != nil {
 		return v, false
 	}
@@ -101,13 +101,13 @@ func Plus(v []byte, addition execution.FieldEffect) ([]byte, bool) {
 
 // applyAdditions applies the additions among ops to v, and ignores the other ops. misfit is the last addition
 // that was skipped because it did not fit, or nil.
-func applyAdditions(v []byte, ops []*Act) (sum []byte, misfit *Act) {
+func applyAdditions(v []byte, ops []*CellOp) (sum []byte, misfit *CellOp) {
 	for _, a := range ops {
 		if !a.isAddition() {
 			continue
 		}
 		var fits bool
-		v, fits = Plus(v, a.fieldEffect())
+		v, fits = ApplyAddition(v, a.fieldEffect())
 		if !fits {
 			misfit = a
 		}
@@ -116,8 +116,8 @@ func applyAdditions(v []byte, ops []*Act) (sum []byte, misfit *Act) {
 }
 
 // withAdditions returns the cell with the additions among ops applied to each of its values.
-func (c Cell) withAdditions(ops []*Act) Cell {
-	if !slices.ContainsFunc(ops, (*Act).isAddition) {
+func (c Cell) withAdditions(ops []*CellOp) Cell {
+	if !slices.ContainsFunc(ops, (*CellOp).isAddition) {
 		return c
 	}
 	c = slices.Clone(c)
@@ -128,8 +128,8 @@ func (c Cell) withAdditions(ops []*Act) Cell {
 }
 
 // filterOps returns the ops for which keep is true, or nil if there are none.
-func filterOps(ops []*Act, keep func(*Act) bool) []*Act {
-	var out []*Act
+func filterOps(ops []*CellOp, keep func(*CellOp) bool) []*CellOp {
+	var out []*CellOp
 	for _, a := range ops {
 		if keep(a) {
 			out = append(out, a)
@@ -140,6 +140,6 @@ func filterOps(ops []*Act, keep func(*Act) bool) []*Act {
 
 // repacksList reports whether the op only rewrites the long list before in a new stored form, with the same
 // elements.
-func (a *Act) repacksList(before []byte) bool {
+func (a *CellOp) repacksList(before []byte) bool {
 	return a.Kind == Write && value.IsAnew(a.Value, before)
 }

@@ -10,12 +10,12 @@ import (
 
 // cellSide is one side of a cell that is merged by value.
 type cellSide struct {
-	number int    // 0 for ours, 1 for theirs
-	ops    []*Act // on the cell, that only this side has
+	number int       // 0 for ours, 1 for theirs
+	ops    []*CellOp // on the cell, that only this side has
 	// cell is the side's cell, with the writers filled in that the other side may not have seen.
 	cell Cell
 	// misfit is the side's last addition that does not fit a value of the other side.
-	misfit *Act
+	misfit *CellOp
 	// isExplained is set if the side's values follow from the base and its ops. If not, a contract call or an
 	// earlier join produced them.
 	isExplained bool
@@ -41,7 +41,7 @@ type cellBase struct {
 // written 50, neither would be unchanged, both writes would survive, and the cell would be open with 50 and
 // 100.
 func (c *cellMerge) mergeByValue() Cell {
-	ops := [2][]*Act{c.cellOps(c.own[0]), c.cellOps(c.own[1])}
+	ops := [2][]*CellOp{c.cellOps(c.own[0]), c.cellOps(c.own[1])}
 	ourCell := c.rowAt(c.Ours).cell(c.field)
 	theirCell := c.rowAt(c.Theirs).cell(c.field)
 	isUntouched := len(ops[0])+len(ops[1]) == 0
@@ -95,10 +95,10 @@ func (c *cellMerge) withCoauthors(cell, other Cell, of Block) Cell {
 func (c *cellMerge) findBase() cellBase {
 	var out cellBase
 	for _, b := range c.Bases(c.Ours, c.Theirs) {
-		since := filterOps(c.cellOps(c.opsOnlyIn(c.Ours, b)), func(a *Act) bool { return c.Has(c.Theirs, a.Tx) })
+		since := filterOps(c.cellOps(c.opsOnlyIn(c.Ours, b)), func(a *CellOp) bool { return c.Has(c.Theirs, a.Tx) })
 		cell := c.rowAt(b).cell(c.field).withAdditions(since)
 		isAhead := len(c.cellOps(c.opsOnlyIn(b, c.Ours)))+len(c.cellOps(c.opsOnlyIn(b, c.Theirs))) > 0
-		if !isAhead && c.isUsableBase(b) && !slices.ContainsFunc(since, func(a *Act) bool { return !a.isAddition() || c.Lacks(b, a.Tx) }) {
+		if !isAhead && c.isUsableBase(b) && !slices.ContainsFunc(since, func(a *CellOp) bool { return !a.isAddition() || c.Lacks(b, a.Tx) }) {
 			return cellBase{cell: cell, block: b, isSingle: true}
 		}
 		_, written := c.liveWrites(since)
@@ -123,7 +123,7 @@ func (c *cellMerge) isUsableBase(b Block) bool {
 }
 
 // loadSide returns one side of the cell. ops are the ops on the cell that only that side has.
-func (c *cellMerge) loadSide(number int, ops []*Act, base cellBase) *cellSide {
+func (c *cellMerge) loadSide(number int, ops []*CellOp, base cellBase) *cellSide {
 	s := &cellSide{number: number, ops: ops, cell: c.rowAt(c.sides[number]).cell(c.field)}
 	written := c.writtenValues(c.sides[number], ops)
 	isExplained := func(a Alternative) bool { return written.Has(a.Value) || base.cell.withAdditions(ops).Has(a.Value) }
@@ -136,13 +136,13 @@ func (c *cellMerge) loadSide(number int, ops []*Act, base cellBase) *cellSide {
 
 // writtenValues returns the live writes among ops, each with the value that it has in block b after
 // additions.
-func (c *cellMerge) writtenValues(b Block, ops []*Act) Cell {
+func (c *cellMerge) writtenValues(b Block, ops []*CellOp) Cell {
 	writes, written := c.liveWrites(ops)
 	if writes == nil || written.Has(c.rowAt(b).cell(c.field).Shown()) {
 		return written
 	}
 	for _, w := range writes { // their authors may have missed additions that are not in ops
-		ops = sortedOps(ops, filterOps(c.opsOnlyIn(b, c.Before(w.Tx)).forField(c.field), (*Act).isAddition))
+		ops = sortedOps(ops, filterOps(c.opsOnlyIn(b, c.Before(w.Tx)).forField(c.field), (*CellOp).isAddition))
 	}
 	_, written = c.liveWrites(ops)
 	return written
@@ -172,7 +172,7 @@ func (s *cellSide) onlyAdds(base cellBase) bool {
 			v = a.Value
 			continue
 		}
-		v, _ = applyAdditions(v, []*Act{a})
+		v, _ = applyAdditions(v, []*CellOp{a})
 		if !a.isAddition() {
 			return false
 		}
@@ -184,7 +184,7 @@ func (s *cellSide) onlyAdds(base cellBase) bool {
 // misfit in from. It skips elements whose membership from has not changed on balance, such as one that it
 // appended and removed again.
 func (c *cellMerge) withOtherAdditions(to, from *cellSide, base cellBase) Cell {
-	additions := filterOps(from.ops, func(a *Act) bool {
+	additions := filterOps(from.ops, func(a *CellOp) bool {
 		if !base.isSingle || a.Kind != Append && a.Kind != Remove {
 			return a.isAddition()
 		}
@@ -194,7 +194,7 @@ func (c *cellMerge) withOtherAdditions(to, from *cellSide, base cellBase) Cell {
 	})
 	out := slices.Clone(to.cell)
 	for i := range out {
-		var misfit *Act
+		var misfit *CellOp
 		out[i].Value, misfit = applyAdditions(out[i].Value, additions)
 		if misfit != nil {
 			from.misfit = misfit
@@ -223,7 +223,7 @@ func (c *cellMerge) isEdited(s *cellSide, base cellBase) bool {
 		return false
 	}
 	return !bytes.Equal(was.Fields, is.Fields) || !maps.EqualFunc(was.Open, is.Open, Cell.sameValues) ||
-		slices.ContainsFunc(c.own[s.number].all, func(a *Act) bool { return a.Kind == Add })
+		slices.ContainsFunc(c.own[s.number].all, func(a *CellOp) bool { return a.Kind == Add })
 }
 
 // attributeChange fills in the writer of a side's value that is new although no write explains it: a call
@@ -295,17 +295,17 @@ func (c *cellMerge) survivors(s, other *cellSide, mine, theirs Cell) Cell {
 //
 // Suppose a cell is open with 15 and 24. Ann chooses 24 while Bob, who has seen 24, writes 30. Ann only
 // endorsed a value that Bob has knowingly replaced, so the result is 30 and nothing is open.
-func (c *cellMerge) choiceYields(a Alternative, ops, others []*Act) bool {
-	at := slices.IndexFunc(ops, func(w *Act) bool { return w.Tx == a.By && w.Kind == Write })
+func (c *cellMerge) choiceYields(a Alternative, ops, others []*CellOp) bool {
+	at := slices.IndexFunc(ops, func(w *CellOp) bool { return w.Tx == a.By && w.Kind == Write })
 	if c.field == Existence || at < 0 || !c.isChoice(ops[at]) {
 		return false
 	}
 	choice := ops[at]
-	return slices.ContainsFunc(others, func(w *Act) bool {
+	return slices.ContainsFunc(others, func(w *CellOp) bool {
 		if w.Kind != Write || c.isChoice(w) || c.sawOp(choice, w) {
 			return false
 		}
-		isUnknown := func(x *Act) bool {
+		isUnknown := func(x *CellOp) bool {
 			return x.Kind == Write && !c.sawOp(w, x) && !c.isChoice(x) && c.isChosenBy(choice, x)
 		}
 		return !slices.ContainsFunc(c.cellOps(c.opsOnlyIn(choice.Place.Block, c.Before(w.Tx))), isUnknown)
@@ -313,12 +313,12 @@ func (c *cellMerge) choiceYields(a Alternative, ops, others []*Act) bool {
 }
 
 // isChosenBy reports whether choice picked the value of write, allowing for the additions in between.
-func (r *rowMerge) isChosenBy(choice, write *Act) bool {
+func (r *rowMerge) isChosenBy(choice, write *CellOp) bool {
 	if !r.sawOp(choice, write) {
 		return false
 	}
 	since := r.opsOnlyIn(choice.Place.Block, r.Before(write.Tx)).forField(write.Field)
-	isBetween := func(a *Act) bool { return a.isAddition() && r.sawOp(choice, a) && !r.sawOp(write, a) }
+	isBetween := func(a *CellOp) bool { return a.isAddition() && r.sawOp(choice, a) && !r.sawOp(write, a) }
 	v, _ := applyAdditions(write.Value, filterOps(since, isBetween))
 	return value.Equal(v, choice.Value)
 }
@@ -330,7 +330,7 @@ func (c *cellMerge) joinValues(base cellBase, ours, theirs *cellSide, o, t []byt
 	if !base.isSingle {
 		base.block, from = c.joinBases()
 	}
-	isExact := func(a *Act) bool { return a.Exact }
+	isExact := func(a *CellOp) bool { return a.Exact }
 	if !base.cell.IsOpen() || !base.isSingle {
 		both, _ := applyAdditions(from, sortedOps(ours.ops, theirs.ops))
 		if v, ok := joinLists(both, o, t); ok && !slices.ContainsFunc(theirs.ops, isExact) {
@@ -347,7 +347,7 @@ func (c *cellMerge) joinValues(base cellBase, ours, theirs *cellSide, o, t []byt
 	if c.Join == nil {
 		return nil, false
 	}
-	conflict := Clash{Row: c.key, Field: c.field, Ours: c.rowAt(c.Ours).Fields, Theirs: c.rowAt(c.Theirs).Fields}
+	conflict := Conflict{Row: c.key, Field: c.field, Ours: c.rowAt(c.Ours).Fields, Theirs: c.rowAt(c.Theirs).Fields}
 	if base.block != (Block{}) {
 		conflict.Base = c.rowAt(base.block).Fields
 	}

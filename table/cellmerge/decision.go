@@ -6,21 +6,21 @@ import "slices"
 type Decision struct {
 	// Round is a logical clock: the author of a decision has seen a decision of each earlier round.
 	Round uint64
-	Said  Said
+	Said  DecisionKind
 }
 
 // DecisionKind is the content of a Decision.
-type Said uint8
+type DecisionKind uint8
 
 // The kinds of decision. The numbers are part of the stored format.
 const (
-	Undecided Said = iota // the transaction applies where it can, and waits elsewhere
-	Done                  // a user has forced it in spite of its obstacle
-	GivenUp               // it applies on no branch
+	Undecided DecisionKind = iota // the transaction applies where it can, and waits elsewhere
+	Done                          // a user has forced it in spite of its obstacle
+	GivenUp                       // it applies on no branch
 )
 
 // Next returns the decision that supersedes d.
-func (d Decision) Next(said Said) Decision { return Decision{d.Round + 1, said} }
+func (d Decision) Next(said DecisionKind) Decision { return Decision{d.Round + 1, said} }
 
 // Join merges the decisions of two branches. The higher round wins. Different decisions of the same round
 // were made independently, and cancel out to Undecided in the next round.
@@ -35,8 +35,8 @@ func (d Decision) Join(other Decision) Decision {
 }
 
 // DecidedTx is a transaction on which at least one side of a merge has a decision.
-type Decided struct {
-	Incoming
+type DecidedTx struct {
+	IncomingTx
 	Ours, Theirs Decision
 }
 
@@ -45,7 +45,7 @@ type Decided struct {
 //
 // If each side has given up a transaction of the other on the same row, each meant to keep its own. Honoring
 // both decisions would lose both transactions, so they become Undecided again.
-func (m *Merge) Agree(decided []Decided) map[Tx]Decision {
+func (m *Merge) MergeDecisions(decided []DecidedTx) map[Tx]Decision {
 	out := make(map[Tx]Decision, len(decided))
 	var undone [2]map[string][]Tx // per side, by row: its transactions that the other side gave up
 	for _, d := range decided {
@@ -71,7 +71,7 @@ func (m *Merge) Agree(decided []Decided) map[Tx]Decision {
 	}
 	for _, d := range decided {
 		if out[d.Tx].Said == GivenUp && m.Has(m.Ours, d.Tx) != m.Has(m.Theirs, d.Tx) {
-			m.Leave(d.Tx, d.Rows, true)
+			m.SetExcluded(d.Tx, d.Rows, true)
 		}
 	}
 	return out

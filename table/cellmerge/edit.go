@@ -12,7 +12,7 @@ import (
 // OpenAfterEdit returns the cells of a row that are still open after a user's edit e (rule 5). A write
 // resolves its cell, an addition applies to all values and resolves nothing, and any edit resolves the row's
 // existence. Recreating a hidden row does not resolve the fields that come back unchanged.
-func Edited(open map[string]Cell, e *execution.Effect) map[string]Cell {
+func OpenAfterEdit(open map[string]Cell, e *execution.Effect) map[string]Cell {
 	isHidden := Row{Open: open}.IsHidden()
 	if e.Kind == execution.EffectDelete || e.Kind == execution.EffectPut && !isHidden {
 		return nil
@@ -49,9 +49,9 @@ func Edited(open map[string]Cell, e *execution.Effect) map[string]Cell {
 
 // OpenAfterCall is like OpenAfterEdit for an effect of a contract call. A contract cannot see that a cell is
 // open, so its write replaces the shown value and leaves the listed values in place.
-func Called(open map[string]Cell, e *execution.Effect) map[string]Cell {
+func OpenAfterCall(open map[string]Cell, e *execution.Effect) map[string]Cell {
 	if e.Kind == execution.EffectDelete || (Row{Open: open}).IsHidden() {
-		return Edited(open, e)
+		return OpenAfterEdit(open, e)
 	}
 	for field, cell := range open {
 		shown := cell.Shown()
@@ -73,7 +73,7 @@ func Called(open map[string]Cell, e *execution.Effect) map[string]Cell {
 
 // ReplaceShown returns a copy of open in which the cell of field shows a new value in place of the old one.
 // The cell is dropped if it is no longer open.
-func Restated(open map[string]Cell, field string, shown []byte) map[string]Cell {
+func ReplaceShown(open map[string]Cell, field string, shown []byte) map[string]Cell {
 	return withCell(open, field, open[field].replaceShown(shown))
 }
 
@@ -102,7 +102,7 @@ func (c Cell) withEffects(additions []execution.FieldEffect) Cell {
 	out := make(Cell, len(c))
 	for i, a := range c {
 		for _, f := range additions {
-			a.Value, _ = Plus(a.Value, f)
+			a.Value, _ = ApplyAddition(a.Value, f)
 		}
 		out[i] = a
 	}

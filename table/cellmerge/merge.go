@@ -21,7 +21,7 @@ type History interface {
 	Row(at Block, row string) Row
 	Open(at Block, row string) map[string]Cell
 	// Only returns the ops on a row that block in has and block notIn does not, in any order.
-	Only(in, notIn Block, row string) []*Act
+	Only(in, notIn Block, row string) []*CellOp
 	// Call returns the last contract call that block in has and block notIn does not. It returns the zero Tx
 	// if there is none, or if no call can change the row. The effects of calls are not available as ops.
 	Call(in, notIn Block, row string) Tx
@@ -38,12 +38,12 @@ type History interface {
 }
 
 // Conflict is a field that was not open before, and to which the two sides have given different values.
-type Clash struct {
+type Conflict struct {
 	Row, Field string
 	// Base, Ours and Theirs are the encoded rows, nil if absent.
 	Base, Ours, Theirs []byte
 	// Writer is the op that wrote the source's value, or nil if the merge brings no such op.
-	Writer *Act
+	Writer *CellOp
 }
 
 // ListJoin describes a list that both sides have changed, and the result of merging it by element.
@@ -60,45 +60,45 @@ type Merge struct {
 	Ours, Theirs Block
 	// Done holds, by row, the ops of waiting transactions that a user now forces. It is used when Ours equals
 	// Theirs, and takes the place of the source's ops.
-	Done map[string][]*Act
+	Done map[string][]*CellOp
 	// Join, which may be nil, can resolve a conflict. If it returns false, the field is left open.
-	Join func(Clash) (joined []byte, ok bool)
+	Join func(Conflict) (joined []byte, ok bool)
 	// OnListJoin, which may be nil, observes each join of two lists. It has no effect on the result.
 	OnListJoin func(ListJoin)
 	// Left holds the transactions of either side that are excluded from the merge, because they wait or were
 	// given up. It must not be nil if MergeDecisions or FindBlocked is called, since both add to it.
 	Left map[Tx]bool
-	// Insisted holds the forced transactions, which a user applies in spite of obstacles. They never wait,
-	// and their values are shown: see RowResult.Insisted.
-	Insisted map[Tx]bool
+	// Forced holds the forced transactions, which a user applies in spite of obstacles. They never wait,
+	// and their values are shown: see RowResult.Forced.
+	Forced map[Tx]bool
 
-	rows map[string]*Merged
+	rows map[string]*RowResult
 }
 
 // RowResult is the result of merging one row.
-type Merged struct {
+type RowResult struct {
 	Row
 	// Cells holds every merged cell by field, open or not. Writers are filled in only where the merge needed
 	// them.
 	Cells map[string]Cell
-	// Insisted lists, in ascending order, the open fields that show the value of a forced transaction. The
+	// Forced lists, in ascending order, the open fields that show the value of a forced transaction. The
 	// user who forces it must sign a choice of these values.
-	Insisted []string
+	Forced []string
 	// Ours and Theirs are the row on each side before the merge.
 	Ours, Theirs Row
 
-	byTx  map[Tx][]*Act // built on demand by opsOf
+	byTx  map[Tx][]*CellOp // built on demand by opsOf
 	merge *rowMerge
 }
 
 // opsOf returns the ops of tx on the row. It finds only transactions that exactly one side has.
-func (r *Merged) opsOf(tx Tx) []*Act {
-	own := [2][]*Act{r.merge.ownOps(0).all, r.merge.ownOps(1).all}
+func (r *RowResult) opsOf(tx Tx) []*CellOp {
+	own := [2][]*CellOp{r.merge.ownOps(0).all, r.merge.ownOps(1).all}
 	if len(own[0])+len(own[1]) <= maxScannedOps {
-		return filterOps(slices.Concat(own[0], own[1]), func(a *Act) bool { return a.Tx == tx })
+		return filterOps(slices.Concat(own[0], own[1]), func(a *CellOp) bool { return a.Tx == tx })
 	}
 	if r.byTx == nil {
-		r.byTx = map[Tx][]*Act{}
+		r.byTx = map[Tx][]*CellOp{}
 		for _, a := range slices.Concat(own[0], own[1]) {
 			r.byTx[a.Tx] = append(r.byTx[a.Tx], a)
 		}
@@ -108,7 +108,7 @@ func (r *Merged) opsOf(tx Tx) []*Act {
 
 // SideValue returns the value that a side (0 for ours, 1 for theirs) showed in a field, with the other side's
 // additions applied, and reports whether the merged cell still has that value.
-func (r *Merged) Of(side int, field string) ([]byte, bool) {
+func (r *RowResult) SideValue(side int, field string) ([]byte, bool) {
 	c := cellMerge{rowMerge: r.merge, field: field, own: [2]*opList{r.merge.ownOps(0), r.merge.ownOps(1)}}
 	row := c.rowAt(c.sides[side])
 	v := c.mergedValue(row.cell(field), r.Cells[field], 1-side)
@@ -117,10 +117,10 @@ func (r *Merged) Of(side int, field string) ([]byte, bool) {
 
 // Row returns the merged row, leaving out the transactions now in m.Left. The result is cached until
 // Invalidate or SetExcluded names the row.
-func (m *Merge) Row(row string) *Merged {
+func (m *Merge) Row(row string) *RowResult {
 	if m.rows[row] == nil {
 		if m.rows == nil {
-			m.rows = map[string]*Merged{}
+			m.rows = map[string]*RowResult{}
 		}
 		r := m.newRowMerge(row)
 		m.rows[row] = r.run()
@@ -131,7 +131,7 @@ func (m *Merge) Row(row string) *Merged {
 
 // sawOp reports whether the author of op by had seen op. Within one transaction, an op sees the ops before
 // it.
-func (m *Merge) sawOp(by, op *Act) bool {
+func (m *Merge) sawOp(by, op *CellOp) bool {
 	if by.Tx == op.Tx {
 		return by.Place.Number > op.Place.Number
 	}
@@ -140,18 +140,18 @@ func (m *Merge) sawOp(by, op *Act) bool {
 
 // isOverwritten reports whether a later author saw ops[at] and overwrote the cell. The ops must be on one
 // cell, and sorted.
-func (m *Merge) isOverwritten(ops []*Act, at int) bool {
-	return slices.ContainsFunc(ops[at+1:], func(w *Act) bool { return !w.isAddition() && m.sawOp(w, ops[at]) })
+func (m *Merge) isOverwritten(ops []*CellOp, at int) bool {
+	return slices.ContainsFunc(ops[at+1:], func(w *CellOp) bool { return !w.isAddition() && m.sawOp(w, ops[at]) })
 }
 
 // overwrites reports whether one of ops, which are on one cell, overwrites it after having seen tx.
-func (m *Merge) overwrites(ops []*Act, tx Tx) bool {
-	return slices.ContainsFunc(ops, func(w *Act) bool { return !w.isAddition() && w.Tx != tx && (tx == Tx{} || m.Saw(w.Tx, tx)) })
+func (m *Merge) overwrites(ops []*CellOp, tx Tx) bool {
+	return slices.ContainsFunc(ops, func(w *CellOp) bool { return !w.isAddition() && w.Tx != tx && (tx == Tx{} || m.Saw(w.Tx, tx)) })
 }
 
 // liveWrites returns the writes among ops that have not been overwritten, and their values, each with the
 // additions that its author had not seen. The ops must be on one cell, and sorted.
-func (r *rowMerge) liveWrites(ops []*Act) (writes []*Act, values Cell) {
+func (r *rowMerge) liveWrites(ops []*CellOp) (writes []*CellOp, values Cell) {
 	for i, w := range ops {
 		if w.Kind == Write && !r.isOverwritten(ops, i) {
 			v, _ := applyAdditions(w.Value, r.missedAdditions(w, ops))
@@ -167,8 +167,8 @@ func (r *rowMerge) liveWrites(ops []*Act) (writes []*Act, values Cell) {
 //
 // An addition that was waiting on the author's branch needs care. If w chose a value whose own writer had
 // seen the addition, the value contains it already, and it must not count twice.
-func (r *rowMerge) missedAdditions(w *Act, ops []*Act) []*Act {
-	return filterOps(ops, func(d *Act) bool {
+func (r *rowMerge) missedAdditions(w *CellOp, ops []*CellOp) []*CellOp {
+	return filterOps(ops, func(d *CellOp) bool {
 		if !d.isAddition() || r.sawOp(w, d) {
 			return false
 		}
@@ -193,16 +193,16 @@ type rowMerge struct {
 // opList holds the ops on a row that block in has and block notIn does not, sorted by position.
 type opList struct {
 	in, notIn Block
-	all       []*Act
-	byField   map[string][]*Act // nil for up to maxScannedOps ops
+	all       []*CellOp
+	byField   map[string][]*CellOp // nil for up to maxScannedOps ops
 }
 
 // maxScannedOps is the number of ops up to which a scan is cheaper than an index.
 const maxScannedOps = 32
 
-func (l *opList) forField(field string) []*Act {
+func (l *opList) forField(field string) []*CellOp {
 	if l.byField == nil {
-		return filterOps(l.all, func(a *Act) bool { return a.Field == field })
+		return filterOps(l.all, func(a *CellOp) bool { return a.Field == field })
 	}
 	return l.byField[field]
 }
@@ -234,7 +234,7 @@ func (r *rowMerge) opsOnlyIn(in, notIn Block) *opList {
 	}
 	ops := r.Only(in, notIn, r.key)
 	if r.void != nil {
-		ops = filterOps(ops, func(a *Act) bool { return !r.void[a.Tx] })
+		ops = filterOps(ops, func(a *CellOp) bool { return !r.void[a.Tx] })
 	}
 	l := newOpList(ops)
 	l.in, l.notIn = in, notIn
@@ -242,10 +242,10 @@ func (r *rowMerge) opsOnlyIn(in, notIn Block) *opList {
 	return l
 }
 
-func newOpList(ops ...[]*Act) *opList {
+func newOpList(ops ...[]*CellOp) *opList {
 	l := &opList{all: sortedOps(ops...)}
 	if len(l.all) > maxScannedOps {
-		l.byField = map[string][]*Act{}
+		l.byField = map[string][]*CellOp{}
 		for _, a := range l.all {
 			l.byField[a.Field] = append(l.byField[a.Field], a)
 		}
@@ -266,8 +266,8 @@ func (r *rowMerge) ownOps(side int) *opList {
 }
 
 // run merges the row's existence and then, unless the row is absent beyond dispute, its fields.
-func (r *rowMerge) run() *Merged {
-	out := &Merged{Cells: map[string]Cell{}, Ours: r.rowAt(r.Ours).Row, Theirs: r.rowAt(r.Theirs).Row, merge: r}
+func (r *rowMerge) run() *RowResult {
+	out := &RowResult{Cells: map[string]Cell{}, Ours: r.rowAt(r.Ours).Row, Theirs: r.rowAt(r.Theirs).Row, merge: r}
 	r.findVoid()
 	own := [2]*opList{r.ownOps(0), r.ownOps(1)}
 
@@ -282,7 +282,7 @@ func (r *rowMerge) run() *Merged {
 		cell := c.run(all || mustReplay[field])
 		if v, ok := c.forcedValue(cell); ok {
 			cell = cell.withShown(v)
-			out.Insisted = append(out.Insisted, field)
+			out.Forced = append(out.Forced, field)
 		}
 		out.Cells[field] = cell
 		if cell.IsOpen() {
@@ -293,7 +293,7 @@ func (r *rowMerge) run() *Merged {
 		}
 		return cell
 	}
-	if !merge(Existence).Has(There()) {
+	if !merge(Existence).Has(Present()) {
 		return out
 	}
 
@@ -324,7 +324,7 @@ func (r *rowMerge) findVoid() {
 			continue // the other side has kept an older row
 		}
 		bases := r.Bases(r.Ours, r.Theirs)
-		needsReplay := func(a *Act) bool { return r.needsReplay(a, side) }
+		needsReplay := func(a *CellOp) bool { return r.needsReplay(a, side) }
 		if len(bases) != 1 || r.rowAt(bases[0]).Fields != nil || slices.ContainsFunc(ops, needsReplay) {
 			continue
 		}
@@ -340,7 +340,7 @@ func (r *rowMerge) findVoid() {
 
 // needsReplay reports whether a, which only the given side has, makes the sides' values incomparable: the
 // merge excludes it, or the other side knows it and has continued without it.
-func (r *rowMerge) needsReplay(a *Act, side int) bool {
+func (r *rowMerge) needsReplay(a *CellOp, side int) bool {
 	return r.Left[a.Tx] || r.Lacks(r.sides[1-side], a.Tx)
 }
 

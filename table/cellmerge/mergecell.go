@@ -53,7 +53,7 @@ func (c *cellMerge) shownCandidates(cell Cell) [][]byte {
 	}
 
 	// If the target's own write is excluded, it prefers the value that it showed before that write.
-	undone := filterOps(c.own[0].forField(c.field), func(a *Act) bool { return c.Left[a.Tx] && !a.isAddition() })
+	undone := filterOps(c.own[0].forField(c.field), func(a *CellOp) bool { return c.Left[a.Tx] && !a.isAddition() })
 	if undone != nil {
 		before := c.mergedValue(c.rowAt(c.Before(undone[0].Tx)).cell(c.field), cell, 1)
 		ours = append(ours, before)
@@ -71,12 +71,12 @@ func (c *cellMerge) shownCandidates(cell Cell) [][]byte {
 
 // forcedValue returns the value that the latest forced transaction wrote to an open cell, if there is one.
 func (c *cellMerge) forcedValue(cell Cell) ([]byte, bool) {
-	if len(c.Insisted) == 0 || !cell.IsOpen() {
+	if len(c.Forced) == 0 || !cell.IsOpen() {
 		return nil, false
 	}
 	ops := sortedOps(c.own[0].forField(c.field), c.own[1].forField(c.field))
 	for i, w := range slices.Backward(ops) {
-		if !c.Insisted[w.Tx] {
+		if !c.Forced[w.Tx] {
 			continue
 		}
 		if at := slices.IndexFunc(cell, func(a Alternative) bool { return a.By == w.Tx }); at >= 0 {
@@ -84,7 +84,7 @@ func (c *cellMerge) forcedValue(cell Cell) ([]byte, bool) {
 		}
 		// On Existence a later edit of the row stands for the earlier ones, so w may be missing from the cell
 		// although its value holds.
-		isOverruled := func(x *Act) bool { return !c.Left[x.Tx] && x.deletesRow() != w.deletesRow() && c.sawOp(x, w) }
+		isOverruled := func(x *CellOp) bool { return !c.Left[x.Tx] && x.deletesRow() != w.deletesRow() && c.sawOp(x, w) }
 		if c.field == Existence && !slices.ContainsFunc(ops[i+1:], isOverruled) {
 			return w.Value, true
 		}
@@ -95,11 +95,11 @@ func (c *cellMerge) forcedValue(cell Cell) ([]byte, bool) {
 // supersedesOurs reports whether a is a write by the source whose author had seen all the target's writes to
 // the cell. The target then has no value of its own, even if a third branch wrote an equal one.
 func (c *cellMerge) supersedesOurs(a Alternative) bool {
-	if !slices.ContainsFunc(c.cellOps(c.own[1]), func(w *Act) bool { return w.Tx == a.By }) {
+	if !slices.ContainsFunc(c.cellOps(c.own[1]), func(w *CellOp) bool { return w.Tx == a.By }) {
 		return false
 	}
 	before := c.Before(a.By)
-	isUnseen := func(w *Act) bool { return !w.isAddition() && !c.Saw(a.By, w.Tx) }
+	isUnseen := func(w *CellOp) bool { return !w.isAddition() && !c.Saw(a.By, w.Tx) }
 	return c.lastCall(c.Ours, before) == Tx{} && !slices.ContainsFunc(c.cellOpsWithClears(c.opsOnlyIn(c.Ours, before)), isUnseen)
 }
 
@@ -109,7 +109,7 @@ func (c *cellMerge) mergedValue(was, merged Cell, other int) []byte {
 	if at := slices.IndexFunc(merged, func(a Alternative) bool { return a.By == was[0].By }); at >= 0 && was[0].By != (Tx{}) {
 		return merged[at].Value
 	}
-	added := filterOps(c.own[other].forField(c.field), func(a *Act) bool { return !c.Left[a.Tx] })
+	added := filterOps(c.own[other].forField(c.field), func(a *CellOp) bool { return !c.Left[a.Tx] })
 	if v, _ := applyAdditions(was.Shown(), added); merged.Has(v) {
 		return v
 	}
@@ -127,18 +127,18 @@ func (c *cellMerge) mergedValue(was, merged Cell, other int) []byte {
 
 // cellOps returns the ops of l on this cell, including the writes that operations on the whole row imply. It
 // leaves out writes that only restore a field of a hidden row.
-func (c *cellMerge) cellOps(l *opList) []*Act {
+func (c *cellMerge) cellOps(l *opList) []*CellOp {
 	ops := l.forField(c.field)
 	if c.field == Existence {
 		return ops
 	}
-	var implied []*Act
+	var implied []*CellOp
 	for _, a := range l.forField(Existence) {
 		if w := c.impliedWrite(a, ops); w != nil {
 			implied = append(implied, w)
 		}
 	}
-	ops = filterOps(ops, func(a *Act) bool { return !c.restoresField(a) })
+	ops = filterOps(ops, func(a *CellOp) bool { return !c.restoresField(a) })
 	if implied == nil {
 		return ops
 	}
@@ -148,12 +148,12 @@ func (c *cellMerge) cellOps(l *opList) []*Act {
 // impliedWrite returns the write that a, an op on Existence, makes to this cell without naming it, or nil.
 // Deleting a row chooses the shown value of each open cell. Replacing a row, or creating it while it is
 // hidden, unsets the fields that are left out. named are the ops that do name the cell.
-func (c *cellMerge) impliedWrite(a *Act, named []*Act) *Act {
+func (c *cellMerge) impliedWrite(a *CellOp, named []*CellOp) *CellOp {
 	if !a.deletesRow() && (a.Chooses || !a.Replaces && !c.unhidesRow(a)) {
 		return nil
 	}
-	isEdited := slices.ContainsFunc(named, func(b *Act) bool { return b.Place.Block == a.Place.Block && compareOps(b, a) < 0 })
-	w := &Act{Tx: a.Tx, Field: c.field, Place: a.Place}
+	isEdited := slices.ContainsFunc(named, func(b *CellOp) bool { return b.Place.Block == a.Place.Block && compareOps(b, a) < 0 })
+	w := &CellOp{Tx: a.Tx, Field: c.field, Place: a.Place}
 	if a.deletesRow() {
 		open := c.Open(c.Before(a.Tx), c.key)[c.field]
 		if open == nil || isEdited {
@@ -162,7 +162,7 @@ func (c *cellMerge) impliedWrite(a *Act, named []*Act) *Act {
 		w.Value, w.Chooses = open.Shown(), true
 		return w
 	}
-	if slices.ContainsFunc(named, func(b *Act) bool { return b.Tx == a.Tx && b.Kind == Write }) {
+	if slices.ContainsFunc(named, func(b *CellOp) bool { return b.Tx == a.Tx && b.Kind == Write }) {
 		return nil
 	}
 	saw := c.rowAt(c.Before(a.Tx)).cell(c.field)
@@ -173,7 +173,7 @@ func (c *cellMerge) impliedWrite(a *Act, named []*Act) *Act {
 }
 
 // restoresField reports whether a only repeats a field of the hidden row that its operation restores.
-func (r *rowMerge) restoresField(a *Act) bool {
+func (r *rowMerge) restoresField(a *CellOp) bool {
 	if a.Kind != Write || a.Field == Existence {
 		return false
 	}
@@ -181,15 +181,15 @@ func (r *rowMerge) restoresField(a *Act) bool {
 }
 
 // unhidesRow reports whether a's operation creates a row that was hidden.
-func (r *rowMerge) unhidesRow(a *Act) bool {
+func (r *rowMerge) unhidesRow(a *CellOp) bool {
 	return a.Makes && Row{Open: r.Open(r.Before(a.Tx), r.key)}.IsHidden()
 }
 
 // createsRow reports whether a's operation creates a row of which its author had nothing, not even a hidden
 // version.
-func (r *rowMerge) createsRow(a *Act) bool { return a.Makes && !a.Chooses && !r.unhidesRow(a) }
+func (r *rowMerge) createsRow(a *CellOp) bool { return a.Makes && !a.Chooses && !r.unhidesRow(a) }
 
 // isChoice reports whether a resolved an open cell by writing one of its values.
-func (r *rowMerge) isChoice(a *Act) bool {
+func (r *rowMerge) isChoice(a *CellOp) bool {
 	return a.Kind == Write && (a.Chooses || r.Open(r.Before(a.Tx), r.key)[a.Field].Has(a.Value))
 }

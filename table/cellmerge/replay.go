@@ -29,7 +29,7 @@ func (c *cellMerge) replay() Cell {
 
 	concurrent := c.concurrentOps(start, missing)
 	if len(cell) == 1 {
-		isOld := slices.ContainsFunc(missing, func(w *Act) bool { return !w.isAddition() && c.authorView(w, concurrent).Has(cell.Shown()) })
+		isOld := slices.ContainsFunc(missing, func(w *CellOp) bool { return !w.isAddition() && c.authorView(w, concurrent).Has(cell.Shown()) })
 		cell = attribute(cell.Shown(), c.writtenValues(start, concurrent), isOld)
 	}
 
@@ -65,12 +65,12 @@ func (c *cellMerge) replay() Cell {
 }
 
 // missedByValue is like missedAdditions for a value that is stored in block b, whose write is not at hand.
-func (c *cellMerge) missedByValue(b Block, a Alternative, ops []*Act) []*Act {
+func (c *cellMerge) missedByValue(b Block, a Alternative, ops []*CellOp) []*CellOp {
 	if a.By == (Tx{}) {
 		return ops
 	}
-	ops = filterOps(ops, func(d *Act) bool { return d.isAddition() && !c.Saw(a.By, d.Tx) })
-	if !slices.ContainsFunc(ops, func(d *Act) bool { return c.Lacks(c.Before(a.By), d.Tx) }) {
+	ops = filterOps(ops, func(d *CellOp) bool { return d.isAddition() && !c.Saw(a.By, d.Tx) })
+	if !slices.ContainsFunc(ops, func(d *CellOp) bool { return c.Lacks(c.Before(a.By), d.Tx) }) {
 		return ops
 	}
 	for _, w := range c.cellOps(c.opsOnlyIn(b, c.Before(a.By))) {
@@ -84,9 +84,9 @@ func (c *cellMerge) missedByValue(b Block, a Alternative, ops []*Act) []*Act {
 // replayExistence finishes replay for the Existence cell. Only a deletion overwrites an edit, and only an
 // edit overwrites a deletion. An edit does not overwrite earlier edits, because the author of a deletion may
 // have seen it while the earlier ones were waiting.
-func (c *cellMerge) replayExistence(start Block, cell Cell, concurrent, missing []*Act) (out Cell) {
+func (c *cellMerge) replayExistence(start Block, cell Cell, concurrent, missing []*CellOp) (out Cell) {
 	all := sortedOps(concurrent, missing)
-	against := [2][]*Act{filterOps(all, (*Act).deletesRow), filterOps(all, func(a *Act) bool { return !a.deletesRow() })}
+	against := [2][]*CellOp{filterOps(all, (*CellOp).deletesRow), filterOps(all, func(a *CellOp) bool { return !a.deletesRow() })}
 	survives := func(a Alternative) bool {
 		if a.Value == nil {
 			return !c.overwrites(against[1], a.By)
@@ -102,7 +102,7 @@ func (c *cellMerge) replayExistence(start Block, cell Cell, concurrent, missing 
 		}
 	}
 
-	var kept []*Act
+	var kept []*CellOp
 	for i, w := range all {
 		isUndone := i+1 < len(all) && all[i+1].Tx == w.Tx // by its own transaction
 		if (!c.Has(start, w.Tx) || cell.Has(w.Value)) && !isUndone && survives(Alternative{w.Value, w.Tx}) {
@@ -115,7 +115,7 @@ func (c *cellMerge) replayExistence(start Block, cell Cell, concurrent, missing 
 
 // sumOrSplit returns a cell of a with the additions among ops applied. An addition that does not fit becomes
 // a second alternative, so that it is not lost.
-func sumOrSplit(a Alternative, ops []*Act) Cell {
+func sumOrSplit(a Alternative, ops []*CellOp) Cell {
 	v, misfit := applyAdditions(a.Value, ops)
 	if misfit != nil {
 		return Cell{{v, a.By}, {misfit.Value, misfit.Tx}}
@@ -125,7 +125,7 @@ func sumOrSplit(a Alternative, ops []*Act) Cell {
 
 // liveAdditions returns the additions among ops that have not been overwritten. The ops must be on one cell,
 // and sorted.
-func (m *Merge) liveAdditions(ops []*Act) (out []*Act) {
+func (m *Merge) liveAdditions(ops []*CellOp) (out []*CellOp) {
 	for i, a := range ops {
 		if a.isAddition() && !m.isOverwritten(ops, i) {
 			out = append(out, a)
@@ -146,10 +146,10 @@ func (c *cellMerge) attributeStart(start Block, cell Cell) Cell {
 
 // concurrentOps returns the sorted ops that start has and that the author of some missing op had not seen. If
 // such an op was waiting on that author's branch, the ops that may have overwritten it are included too.
-func (c *cellMerge) concurrentOps(start Block, missing []*Act) []*Act {
-	var lists [][]*Act
+func (c *cellMerge) concurrentOps(start Block, missing []*CellOp) []*CellOp {
+	var lists [][]*CellOp
 	done := map[Block]bool{}
-	since := func(tx Tx) (Block, []*Act) {
+	since := func(tx Tx) (Block, []*CellOp) {
 		before := c.Before(tx)
 		if done[before] {
 			return before, nil
@@ -172,7 +172,7 @@ func (c *cellMerge) concurrentOps(start Block, missing []*Act) []*Act {
 // findCall returns the contract call that may have produced a, a value in start without a writer. It returns
 // the zero Tx if the author of a missing write had seen the value, which is then overwritten like any old
 // value. concurrent is the result of concurrentOps.
-func (c *cellMerge) findCall(start Block, a Alternative, missing, concurrent []*Act) Tx {
+func (c *cellMerge) findCall(start Block, a Alternative, missing, concurrent []*CellOp) Tx {
 	var call Tx
 	for _, w := range missing {
 		if w.isAddition() {
@@ -213,38 +213,38 @@ func (c *cellMerge) isExplainedByOps(in, other Block, v []byte) bool {
 
 // authorView returns the cell as the author of w saw it, plus the additions among ops that the author had not
 // seen.
-func (c *cellMerge) authorView(w *Act, ops []*Act) Cell {
-	isMissed := func(d *Act) bool { return d.isAddition() && !c.sawOp(w, d) }
+func (c *cellMerge) authorView(w *CellOp, ops []*CellOp) Cell {
+	isMissed := func(d *CellOp) bool { return d.isAddition() && !c.sawOp(w, d) }
 	return c.rowAt(c.Before(w.Tx)).cell(c.field).withAdditions(filterOps(ops, isMissed))
 }
 
 // missingOps returns the sorted ops on the cell that the merge includes and block b does not have.
-func (c *cellMerge) missingOps(b Block) []*Act {
+func (c *cellMerge) missingOps(b Block) []*CellOp {
 	done := newOpList(c.Done[c.key])
 	all := sortedOps(c.cellOpsWithClears(c.opsOnlyIn(c.Ours, b)), c.cellOpsWithClears(c.opsOnlyIn(c.Theirs, b)), c.cellOpsWithClears(done))
-	return filterOps(all, func(a *Act) bool { return !c.Left[a.Tx] && !c.Has(b, a.Tx) })
+	return filterOps(all, func(a *CellOp) bool { return !c.Left[a.Tx] && !c.Has(b, a.Tx) })
 }
 
 // cellOpsWithClears is like cellOps, but adds a clearCell op for each operation that replaces or recreates
 // the row without writing this field.
-func (c *cellMerge) cellOpsWithClears(l *opList) []*Act {
+func (c *cellMerge) cellOpsWithClears(l *opList) []*CellOp {
 	if c.field == Existence {
 		return c.cellOps(l)
 	}
-	var cleared []*Act
+	var cleared []*CellOp
 	rows, named := l.forField(Existence), c.cellOps(l)
 	for i, a := range rows {
 		if a.deletesRow() || !a.resetsRow() || a.Chooses || c.unhidesRow(a) {
 			continue
 		}
-		var last *Act // the previous op on the row, if in the same block
+		var last *CellOp // the previous op on the row, if in the same block
 		if i > 0 && rows[i-1].Place.Block == a.Place.Block {
 			last = rows[i-1]
 		}
-		isOwnWrite := func(w *Act) bool { return w.Tx == a.Tx && w.Kind == Write }
+		isOwnWrite := func(w *CellOp) bool { return w.Tx == a.Tx && w.Kind == Write }
 		isNamed := slices.ContainsFunc(slices.Concat(named, l.forField(c.field)), isOwnWrite)
 		if !isNamed && (a.Replaces || last != nil && last.deletesRow() || last == nil && c.rowAt(c.Before(a.Tx)).Shown() == nil) {
-			cleared = append(cleared, &Act{Tx: a.Tx, Field: c.field, Kind: clearCell, Place: a.Place})
+			cleared = append(cleared, &CellOp{Tx: a.Tx, Field: c.field, Kind: clearCell, Place: a.Place})
 		}
 	}
 	if cleared == nil {
@@ -334,7 +334,7 @@ func (r *rowMerge) olderBlocks(own [2]*opList) (blocks []Block) {
 		blocks = append(blocks, r.Before(a.Tx))
 	}
 	if len(ops) > 0 {
-		for _, d := range filterOps(r.opsOnlyIn(r.Ours, blocks[0]).forField(Existence), (*Act).deletesRow) {
+		for _, d := range filterOps(r.opsOnlyIn(r.Ours, blocks[0]).forField(Existence), (*CellOp).deletesRow) {
 			blocks = append(blocks, r.Before(d.Tx))
 		}
 	}
@@ -351,12 +351,12 @@ func (c *cellMerge) rewindSurplus(b Block) Block {
 
 // firstSurplus returns the oldest surplus op of block b, or nil. An op is surplus if b has it, the merge
 // excludes it, and it may have changed the cell.
-func (c *cellMerge) firstSurplus(b Block) *Act {
+func (c *cellMerge) firstSurplus(b Block) *CellOp {
 	for _, a := range sortedOps(c.opsOnlyIn(b, c.Ours).all, c.opsOnlyIn(b, c.Theirs).all) {
 		if a.Field != c.field && !a.resetsRow() {
 			continue
 		}
-		if c.Left[a.Tx] || !c.Has(c.Ours, a.Tx) && !c.Has(c.Theirs, a.Tx) && !c.Insisted[a.Tx] {
+		if c.Left[a.Tx] || !c.Has(c.Ours, a.Tx) && !c.Has(c.Theirs, a.Tx) && !c.Forced[a.Tx] {
 			return a
 		}
 	}

@@ -9,7 +9,7 @@ import (
 )
 
 // IncomingTx is a transaction that a merge brings to the target.
-type Incoming struct {
+type IncomingTx struct {
 	Tx
 	Rows []string // the state keys of the rows that it changes
 }
@@ -27,10 +27,10 @@ type Trial interface {
 	// All runs the transactions that are not excluded, in order, and returns the ones that are refused.
 	All() []Tx
 	// Might reports whether a refused transaction is worth retrying after all the others.
-	Might(t Incoming) bool
+	Might(t IncomingTx) bool
 	// Late runs t after all the others, and reports whether it is accepted. before holds t's rows as merged
 	// without it.
-	Late(t Incoming, before []*Merged) bool
+	Late(t IncomingTx, before []*RowResult) bool
 }
 
 // FindBlocked finds the transactions that must wait (rule 8) and adds them to m.Left. It returns the obstacle
@@ -44,9 +44,9 @@ type Trial interface {
 // Suppose ours sets r.price=15, and theirs sets r.price=24 and s.price=24 in one transaction. Row r would
 // show 15 and only list 24, while s would show 24: half of the transaction. It therefore waits with the
 // obstacle r.price, and s keeps its old price.
-func (m *Merge) Hold(incoming []Incoming, trial Trial) map[Tx]*Obstacle {
+func (m *Merge) FindBlocked(incoming []IncomingTx, trial Trial) map[Tx]*Obstacle {
 	waiting := map[Tx]*Obstacle{}
-	byRow, byTx := map[string][]Incoming{}, map[Tx]Incoming{}
+	byRow, byTx := map[string][]IncomingTx{}, map[Tx]IncomingTx{}
 	for _, t := range incoming {
 		byTx[t.Tx] = t
 		for _, row := range t.Rows {
@@ -57,7 +57,7 @@ func (m *Merge) Hold(incoming []Incoming, trial Trial) map[Tx]*Obstacle {
 	for toCheck := incoming; ; {
 		found := map[Tx]*Obstacle{}
 		for _, t := range toCheck {
-			if o := m.Obstacle(t); o != nil {
+			if o := m.FindObstacle(t); o != nil {
 				found[t.Tx] = o
 			}
 		}
@@ -73,7 +73,7 @@ func (m *Merge) Hold(incoming []Incoming, trial Trial) map[Tx]*Obstacle {
 		changed := map[string]bool{}
 		for tx, o := range found {
 			waiting[tx] = o
-			m.Leave(tx, byTx[tx].Rows, true)
+			m.SetExcluded(tx, byTx[tx].Rows, true)
 			for _, row := range byTx[tx].Rows {
 				changed[row] = true
 			}
@@ -95,16 +95,16 @@ func (m *Merge) Hold(incoming []Incoming, trial Trial) map[Tx]*Obstacle {
 }
 
 // SetExcluded excludes a transaction from the merge or includes it again, and invalidates its rows.
-func (m *Merge) Leave(tx Tx, rows []string, excluded bool) {
+func (m *Merge) SetExcluded(tx Tx, rows []string, excluded bool) {
 	m.Left[tx] = excluded
 	if !excluded {
 		delete(m.Left, tx)
 	}
-	m.Forget(rows)
+	m.Invalidate(rows)
 }
 
 // Invalidate discards the cached results for rows, so that Row merges them again.
-func (m *Merge) Forget(rows []string) {
+func (m *Merge) Invalidate(rows []string) {
 	for _, row := range rows {
 		delete(m.rows, row)
 	}
@@ -112,16 +112,16 @@ func (m *Merge) Forget(rows []string) {
 
 // retry includes the waiting transaction t again if it has no obstacle, blocks no other transaction and
 // passes the trial. It reports whether it did.
-func (m *Merge) retry(t Incoming, byRow map[string][]Incoming, trial Trial) bool {
-	before := make([]*Merged, len(t.Rows))
+func (m *Merge) retry(t IncomingTx, byRow map[string][]IncomingTx, trial Trial) bool {
+	before := make([]*RowResult, len(t.Rows))
 	for i, row := range t.Rows {
 		before[i] = m.Row(row)
 	}
-	m.Leave(t.Tx, t.Rows, false)
+	m.SetExcluded(t.Tx, t.Rows, false)
 	hasBlockedTx := func(row string) bool {
-		return slices.ContainsFunc(byRow[row], func(other Incoming) bool { return m.Obstacle(other) != nil })
+		return slices.ContainsFunc(byRow[row], func(other IncomingTx) bool { return m.FindObstacle(other) != nil })
 	}
-	if m.Obstacle(t) == nil && !slices.ContainsFunc(t.Rows, hasBlockedTx) && trial.Late(t, before) {
+	if m.FindObstacle(t) == nil && !slices.ContainsFunc(t.Rows, hasBlockedTx) && trial.Late(t, before) {
 		return true
 	}
 
@@ -134,8 +134,8 @@ func (m *Merge) retry(t Incoming, byRow map[string][]Incoming, trial Trial) bool
 
 // FindObstacle returns the cell that keeps t from arriving whole. It returns nil if there is none, or if t is
 // excluded or forced.
-func (m *Merge) Obstacle(t Incoming) *Obstacle {
-	if m.Left[t.Tx] || m.Insisted[t.Tx] {
+func (m *Merge) FindObstacle(t IncomingTx) *Obstacle {
+	if m.Left[t.Tx] || m.Forced[t.Tx] {
 		return nil
 	}
 	for _, key := range t.Rows {
@@ -158,13 +158,13 @@ func (m *Merge) Obstacle(t Incoming) *Obstacle {
 
 // choosesExcluded reports whether a chooses a value that an excluded transaction wrote or added to. Including
 // a would bring in a part of that transaction.
-func (r *Merged) choosesExcluded(a *Act) bool {
+func (r *RowResult) choosesExcluded(a *CellOp) bool {
 	m := r.merge
 	if len(m.Left) == 0 || a.Kind != Write {
 		return false
 	}
 	if a.deletesRow() {
-		isExcludedAddition := func(d *Act) bool { return d.isAddition() && m.Left[d.Tx] && m.sawOp(a, d) }
+		isExcludedAddition := func(d *CellOp) bool { return d.isAddition() && m.Left[d.Tx] && m.sawOp(a, d) }
 		for field, cell := range m.Open(m.Before(a.Tx), m.key) {
 			if m.Left[cell[0].By] || slices.ContainsFunc(m.ownOps(1).forField(field), isExcludedAddition) {
 				return true
@@ -176,7 +176,7 @@ func (r *Merged) choosesExcluded(a *Act) bool {
 	if a.Field == Existence && (!a.Chooses || len(r.opsOf(a.Tx)) > 1 && !a.Makes) {
 		return false
 	}
-	return slices.ContainsFunc(m.ownOps(1).forField(a.Field), func(w *Act) bool {
+	return slices.ContainsFunc(m.ownOps(1).forField(a.Field), func(w *CellOp) bool {
 		if !m.Left[w.Tx] || !m.isChoice(a) || m.restoresField(a) {
 			return false
 		}
@@ -190,12 +190,12 @@ func (r *Merged) choosesExcluded(a *Act) bool {
 // blockingField returns the field that blocks a, an op of an atomic transaction. The op is blocked if its row
 // would be hidden, its value would not be shown, it is exact and the cell differs from the source's, or the
 // target has made the same change as part of a different transaction.
-func (r *Merged) blockingField(a *Act) (field string, blocked bool) {
+func (r *RowResult) blockingField(a *CellOp) (field string, blocked bool) {
 	m := r.merge
 	cell := r.Cells[a.Field]
 	at := slices.IndexFunc(cell, func(x Alternative) bool { return x.By == a.Tx })
 	counts := func() bool {
-		isLater := func(w *Act) bool { // a chosen number includes its additions
+		isLater := func(w *CellOp) bool { // a chosen number includes its additions
 			return w.Kind == Write && !m.Left[w.Tx] && m.sawOp(w, a) && !(a.isAddition() && m.isChoice(w))
 		}
 		return !slices.ContainsFunc(m.ownOps(1).forField(a.Field), isLater)
@@ -233,8 +233,8 @@ func (r *Merged) blockingField(a *Act) (field string, blocked bool) {
 
 // matchesSource reports whether the merged cell of the exact op a has the same values as on the source. It is
 // false if the target has itself appended or removed the same element.
-func (r *Merged) matchesSource(a *Act) bool {
-	isSame := func(b *Act) bool { return !r.merge.Left[b.Tx] && b.Kind == a.Kind && value.Equal(b.Value, a.Value) }
+func (r *RowResult) matchesSource(a *CellOp) bool {
+	isSame := func(b *CellOp) bool { return !r.merge.Left[b.Tx] && b.Kind == a.Kind && value.Equal(b.Value, a.Value) }
 	if a.Kind != Add && a.isAddition() && slices.ContainsFunc(r.merge.ownOps(0).forField(a.Field), isSame) {
 		return false
 	}

@@ -39,7 +39,7 @@ type block struct {
 type transaction struct {
 	block, before *block
 	saw           uint64
-	acts          map[string][]*cellmerge.Act
+	acts          map[string][]*cellmerge.CellOp
 }
 
 func newWorld(calls bool) *world { return &world{txs: []*transaction{nil}, calls: calls} }
@@ -81,7 +81,7 @@ func (w *world) Open(at cellmerge.Block, row string) map[string]cellmerge.Cell {
 	return w.Row(at, row).Open
 }
 
-func (w *world) Only(in, notIn cellmerge.Block, row string) (acts []*cellmerge.Act) {
+func (w *world) Only(in, notIn cellmerge.Block, row string) (acts []*cellmerge.CellOp) {
 	for _, n := range numbers(w.block(in).has &^ w.block(notIn).has) {
 		acts = append(acts, w.txs[n].acts[row]...)
 	}
@@ -141,7 +141,7 @@ func (b *block) edit(row string, e *execution.Effect) {
 	if !exists {
 		fields = nil
 	}
-	b.rows[row] = cellmerge.Row{Fields: fields, Open: cellmerge.Edited(was.Open, e)}
+	b.rows[row] = cellmerge.Row{Fields: fields, Open: cellmerge.OpenAfterEdit(was.Open, e)}
 }
 
 // op is an operation on a row: a deletion if it has no effects on fields and does not keep the row.
@@ -178,8 +178,8 @@ func (w *world) Do(on *book.View, _ int, acts []book.Act) *book.View {
 // commit returns a block with one more transaction.
 func (w *world) commit(parent *block, ops ...op) *block {
 	b := w.next(parent)
-	t := &transaction{block: b, before: parent, saw: parent.has, acts: map[string][]*cellmerge.Act{}}
-	like := cellmerge.Act{Tx: txOf(len(w.txs)), Place: cellmerge.Place{TimeMillis: uint64(len(w.blocks)), Block: b.id}}
+	t := &transaction{block: b, before: parent, saw: parent.has, acts: map[string][]*cellmerge.CellOp{}}
+	like := cellmerge.CellOp{Tx: txOf(len(w.txs)), Place: cellmerge.Position{TimeMillis: uint64(len(w.blocks)), Block: b.id}}
 	b.has |= 1 << len(w.txs)
 	w.txs = append(w.txs, t)
 	if len(ops) > 1 || ops[0].exact {
@@ -207,7 +207,7 @@ func (w *world) commit(parent *block, ops ...op) *block {
 			b.edit(o.row, &execution.Effect{Kind: execution.EffectDelete})
 			continue
 		}
-		add(cellmerge.Existence, cellmerge.Write, cellmerge.There())
+		add(cellmerge.Existence, cellmerge.Write, cellmerge.Present())
 		for _, f := range o.fields {
 			kinds := map[execution.FieldEffectKind]cellmerge.Kind{execution.FieldIncr: cellmerge.Add, execution.FieldAdd: cellmerge.Append, execution.FieldRemove: cellmerge.Remove}
 			add(f.Name, kinds[f.Kind], f.Value)
@@ -236,8 +236,8 @@ func signature(tx cellmerge.Tx, ops []op) object.Hash {
 	return object.Sum(said)
 }
 
-func (w *world) incoming(n int) cellmerge.Incoming {
-	return cellmerge.Incoming{Tx: txOf(n), Rows: slices.Sorted(maps.Keys(w.txs[n].acts))}
+func (w *world) incoming(n int) cellmerge.IncomingTx {
+	return cellmerge.IncomingTx{Tx: txOf(n), Rows: slices.Sorted(maps.Keys(w.txs[n].acts))}
 }
 
 func (w *world) Merge(ours, theirs *book.View) *book.View {
@@ -246,18 +246,18 @@ func (w *world) Merge(ours, theirs *book.View) *book.View {
 
 func (w *world) merge(ours, theirs *block) *block {
 	m := &cellmerge.Merge{History: w, Ours: ours.id, Theirs: theirs.id, Left: map[cellmerge.Tx]bool{}}
-	var decided []cellmerge.Decided
+	var decided []cellmerge.DecidedTx
 	for n := 1; n < len(w.txs); n++ {
 		if o, t := ours.decisions[n], theirs.decisions[n]; o.Round+t.Round > 0 {
-			decided = append(decided, cellmerge.Decided{Incoming: w.incoming(n), Ours: o, Theirs: t})
+			decided = append(decided, cellmerge.DecidedTx{IncomingTx: w.incoming(n), Ours: o, Theirs: t})
 		}
 	}
-	decisions := m.Agree(decided)
-	var incoming []cellmerge.Incoming
+	decisions := m.MergeDecisions(decided)
+	var incoming []cellmerge.IncomingTx
 	for _, n := range numbers(theirs.has &^ ours.has) {
 		incoming = append(incoming, w.incoming(n))
 	}
-	m.Hold(incoming, &trial{w, m, incoming})
+	m.FindBlocked(incoming, &trial{w, m, incoming})
 
 	b := w.next(ours, theirs)
 	for tx, d := range decisions {
@@ -279,10 +279,10 @@ func (w *world) merge(ours, theirs *block) *block {
 type trial struct {
 	*world
 	merge    *cellmerge.Merge
-	incoming []cellmerge.Incoming
+	incoming []cellmerge.IncomingTx
 }
 
-func (t *trial) breaks(in cellmerge.Incoming) bool {
+func (t *trial) breaks(in cellmerge.IncomingTx) bool {
 	return t.refuses != nil && slices.ContainsFunc(in.Rows, func(row string) bool { return t.refuses(t.merge.Row(row).Row) })
 }
 
@@ -295,9 +295,9 @@ func (t *trial) All() []cellmerge.Tx {
 	return nil
 }
 
-func (t *trial) Might(cellmerge.Incoming) bool { return true }
+func (t *trial) Might(cellmerge.IncomingTx) bool { return true }
 
-func (t *trial) Late(in cellmerge.Incoming, _ []*cellmerge.Merged) bool { return !t.breaks(in) }
+func (t *trial) Late(in cellmerge.IncomingTx, _ []*cellmerge.RowResult) bool { return !t.breaks(in) }
 
 func (w *world) Decide(on *book.View, tx int, do bool) *book.View {
 	txs := len(w.txs)
@@ -332,20 +332,20 @@ func (w *world) decide(on *block, tx int, do bool) *block {
 		return b
 	}
 	b.decisions[tx], b.has, b.lacks = on.decisions[tx].Next(cellmerge.Done), b.has|1<<tx, b.lacks&^(1<<tx)
-	m := &cellmerge.Merge{History: w, Ours: on.id, Theirs: on.id, Done: w.txs[tx].acts, Insisted: map[cellmerge.Tx]bool{txOf(tx): true}}
+	m := &cellmerge.Merge{History: w, Ours: on.id, Theirs: on.id, Done: w.txs[tx].acts, Forced: map[cellmerge.Tx]bool{txOf(tx): true}}
 	var choices []op
 	for _, name := range w.incoming(tx).Rows {
 		row := m.Row(name)
 		b.rows[name] = row.Row
 		choice := op{row: name, keeps: row.Shown() != nil, chooses: true}
-		for _, field := range row.Insisted {
+		for _, field := range row.Forced {
 			if field != cellmerge.Existence && choice.keeps {
 				e := execution.Effect{Fields: choice.fields}
 				roweffect.AddField(&e, field, row.Cell(field).Shown())
 				choice.fields = e.Fields
 			}
 		}
-		if row.Insisted != nil && (choice.keeps || row.Insisted[0] == cellmerge.Existence) {
+		if row.Forced != nil && (choice.keeps || row.Forced[0] == cellmerge.Existence) {
 			choices = append(choices, choice)
 		}
 	}

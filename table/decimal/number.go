@@ -93,7 +93,7 @@ func Parse(s []byte) (Number, bool) {
 
 // ParseLenient reads a number as people write it: Parse, and with a plus, zeros in front, an exponent or
 // spaces around.
-func Read(s []byte) (Number, bool) {
+func ParseLenient(s []byte) (Number, bool) {
 	if n, ok := Parse(s); ok {
 		return n, true
 	}
@@ -232,11 +232,11 @@ func (a Number) Mul(b Number) Number {
 }
 
 // New returns coefficient / 10^scale.
-func Of(coefficient int64, scale int) Number {
+func New(coefficient int64, scale int) Number {
 	n := Int(coefficient)
 	n.scale = scale
 	return n
 }
 
 // NewFromBig returns coefficient / 10^scale. It keeps the coefficient, which must not change any more.
-func OfBig(coefficient *big.Int, scale int) Number { return newNumber(coefficient, scale) }
+func NewFromBig(coefficient *big.Int, scale int) Number { return newNumber(coefficient, scale) }

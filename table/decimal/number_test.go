@@ -87,12 +87,12 @@ func TestWhatIsANumber(t *testing.T) {
 	for text, want := range map[string]string{
 		"007": "7", "+5": "5", " 5 ": "5", ".5": "0.5", "5.": "5", "1e3": "1000", "-1.5E-2": "-0.015", "1.25e1": "12.5", "2.5e+00": "2.5",
 	} {
-		if n, ok := Read([]byte(text)); !ok || string(n.Append(nil)) != want {
+		if n, ok := ParseLenient([]byte(text)); !ok || string(n.Append(nil)) != want {
 			t.Errorf("%q is %s, %v", text, n.Append(nil), ok)
 		}
 	}
 	for _, text := range []string{"", "-", ".", "1.2.3", "0x10", "--1", "five", "1-2", "1.-5", "1_000", "1e", "1e99999999999", "1e5000", "e5", "1 2"} {
-		if n, ok := Read([]byte(text)); ok {
+		if n, ok := ParseLenient([]byte(text)); ok {
 			t.Errorf("%q is %s", text, n.Append(nil))
 		}
 	}

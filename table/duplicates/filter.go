@@ -46,7 +46,7 @@ func (f *Filter) Add(key []byte) {
 }
 
 // MayBeDuplicate reports whether a key may have been added twice.
-func (f *Filter) Twice(key []byte) bool {
+func (f *Filter) MayBeDuplicate(key []byte) bool {
 	return f.repeats && f.places[f.findSlot(f.hash(key))]&1 == 1
 }
 
@@ -61,4 +61,4 @@ func (f *Filter) grow() {
 }
 
 // MayHaveDuplicates reports whether any key may have been added twice.
-func (f *Filter) Any() bool { return f.repeats }
+func (f *Filter) MayHaveDuplicates() bool { return f.repeats }

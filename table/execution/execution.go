@@ -62,7 +62,7 @@ type Access struct {
 	// start of the block, from which the transaction's other accesses were derived. On a Delta or Write, it
 	// marks the parts that change. If a reader follows a writer with a bit in common, the reader's
 	// declaration may be stale, so it runs alone.
-	Premise Premise
+	Premise Dependency
 	// GrowBytes is an upper bound on the bytes by which the access lengthens the row. The bounds of PartRow
 	// accesses add up; of all PartField accesses to one field only the largest counts.
 	//
@@ -72,14 +72,14 @@ type Access struct {
 	GrowBytes int
 }
 
-// Premise is a set of parts of a row, usually a schema, from which access lists are derived.
-type Premise uint8
+// Dependency is a set of parts of a row, usually a schema, from which access lists are derived.
+type Dependency uint8
 
 // The parts on which an access list can depend.
 const (
-	PremiseRules   Premise = 1 << iota // the table's rules
-	PremiseColumns                     // the columns and the key
-	PremiseAll     = PremiseRules | PremiseColumns
+	DependsOnRules   Dependency = 1 << iota // the table's rules
+	DependsOnColumns                        // the columns and the key
+	DependsOnAll     = DependsOnRules | DependsOnColumns
 )
 
 // View is the state as a transaction sees it. Everything that it returns is immutable, and valid while the
@@ -213,7 +213,7 @@ type Outcome struct {
 	Result []byte
 	Events []Event
 	// Place locates the statement that refused a call. It serves messages, and is not stored.
-	Place Place
+	Place SourceLine
 	// Ruled is set if the transaction touches a table that has rules, or gives rules to a table.
 	Ruled bool
 	// Timed is set if a call has read facts about its block, so that the outcome may differ in another block.
@@ -225,8 +225,8 @@ type Outcome struct {
 	Memory []byte
 }
 
-// Place is a line of a contract's source. Lines count from 1; 0 means unknown.
-type Place struct {
+// SourceLine is a line of a contract's source. Lines count from 1; 0 means unknown.
+type SourceLine struct {
 	Contract string
 	Line     int
 }
@@ -245,7 +245,7 @@ func (o *Outcome) Reset() {
 	o.CostUnits = 0
 	o.Ruled, o.Timed = false, false
 	o.Result, o.Events = nil, nil
-	o.Place = Place{}
+	o.Place = SourceLine{}
 	o.Memory = o.Memory[:0]
 }
 

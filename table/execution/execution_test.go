@@ -32,19 +32,19 @@ func TestGrowthAddsUpRowsAndTakesTheGreatestOfAField(t *testing.T) {
 }
 
 func TestToldComesBackOrIsMalformed(t *testing.T) {
-	told := &execution.Told{Answer: []byte{1}, Events: []execution.Event{{Contract: "c", Name: "paid", Values: [][]byte{{2}, {3}}}}}
+	told := &execution.CallOutput{Answer: []byte{1}, Events: []execution.Event{{Contract: "c", Name: "paid", Values: [][]byte{{2}, {3}}}}}
 	data := told.Encode()
-	got, err := execution.DecodeTold(data)
+	got, err := execution.DecodeCallOutput(data)
 	must.Do(t, err)
 	if !reflect.DeepEqual(got, told) {
 		t.Errorf("read %+v, want %+v", got, told)
 	}
 
-	tooMany := &execution.Told{Events: make([]execution.Event, execution.MaxEvents+1)}
+	tooMany := &execution.CallOutput{Events: make([]execution.Event, execution.MaxEvents+1)}
 	for name, bad := range map[string][]byte{
 		"empty": nil, "cut off": data[:len(data)-1], "goes on": append(data, 0), "too many events": tooMany.Encode(),
 	} {
-		if _, err := execution.DecodeTold(bad); !errors.Is(err, object.ErrMalformed) {
+		if _, err := execution.DecodeCallOutput(bad); !errors.Is(err, object.ErrMalformed) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}

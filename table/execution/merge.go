@@ -11,9 +11,9 @@ import (
 // that the field cannot hold. The merge then stops, and the transaction gets no verdict.
 var ErrResolver = problem.New("contract.resolver", "merge logic")
 
-// Merging holds the information that a merge passes along with a transaction that it runs on the target.
+// MergeContext holds the information that a merge passes along with a transaction that it runs on the target.
 // It is nil for a transaction that does not come from a merge.
-type Merging struct {
+type MergeContext struct {
 	// IsMoved is set if a merge or replay brought the transaction from the block that first decided it.
 	IsMoved bool
 	// Ruling, if not nil, replaces the transaction's operations with precomputed effects.
@@ -46,7 +46,7 @@ type Author struct {
 }
 
 // Side returns the source's version of a row, or nil if it is unknown or there is no resolver. m may be nil.
-func (m *Merging) Side(key []byte) *Side {
+func (m *MergeContext) Side(key []byte) *Side {
 	if m == nil || m.Resolver == nil {
 		return nil
 	}

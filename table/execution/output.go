@@ -2,9 +2,9 @@ package execution
 
 import "aergo/repo/object"
 
-// Told is the return value and the events of a contract call. The block's receipts hold its hash, so
+// CallOutput is the return value and the events of a contract call. The block's receipts hold its hash, so
 // that it can be proven without a copy of the repository.
-type Told struct {
+type CallOutput struct {
 	Answer []byte // encoded; nil for none
 	Events []Event
 }
@@ -20,7 +20,7 @@ const (
 //	[answer, [[contract, name, [value, ...]], ...]]
 //
 // Values are byte strings in the encoding of package value. A missing answer is the empty string.
-func (t *Told) Encode() []byte {
+func (t *CallOutput) Encode() []byte {
 	b := object.AppendBytes(object.AppendArray(nil, 2), t.Answer)
 	b = object.AppendArray(b, len(t.Events))
 	for _, e := range t.Events {
@@ -33,12 +33,12 @@ func (t *Told) Encode() []byte {
 	return b
 }
 
-// DecodeTold is the inverse of Encode. It does not validate the encoded values, so the caller must do
+// DecodeCallOutput is the inverse of Encode. It does not validate the encoded values, so the caller must do
 // that before showing them. Errors wrap object.ErrMalformed.
-func DecodeTold(data []byte) (*Told, error) {
+func DecodeCallOutput(data []byte) (*CallOutput, error) {
 	r := object.NewReader(data)
 	r.ArrayOf(2)
-	t := &Told{Answer: r.Bytes(maxOutputBytes)}
+	t := &CallOutput{Answer: r.Bytes(maxOutputBytes)}
 	for n := r.Array(MaxEvents); n > 0 && r.Err() == nil; n-- {
 		r.ArrayOf(3)
 		e := Event{Contract: r.Text(object.MaxNameBytes), Name: r.Text(object.MaxNameBytes)}
@@ -51,9 +51,9 @@ func DecodeTold(data []byte) (*Told, error) {
 }
 
 // Told returns the output of an applied call, or nil if there is none.
-func (o *Outcome) Told() *Told {
+func (o *Outcome) Told() *CallOutput {
 	if !o.Verdict.Applied() || len(o.Events) == 0 && len(o.Result) == 0 {
 		return nil
 	}
-	return &Told{Answer: o.Result, Events: o.Events}
+	return &CallOutput{Answer: o.Result, Events: o.Events}
 }

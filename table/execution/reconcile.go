@@ -10,16 +10,16 @@ type Reconciler interface {
 	Watch(key []byte)
 	Keys() [][]byte
 	Doubt(ours [][]byte, sole bool) []int
-	Question(common []Compared) (rows []int, expected [][]byte)
+	Question(common []RowVersions) (rows []int, expected [][]byte)
 	Contest(theirs [][]byte) []int
-	Decide(rows []Compared, ask func(number int, c *Conflict) (Resolution, bool, error)) ([]*Ruling, []Disputed, error)
+	Decide(rows []RowVersions, ask func(number int, c *Conflict) (Resolution, bool, error)) ([]*Ruling, []DisputedCell, error)
 	Carried(disputed bool) []Effect
-	MissingSums(key []byte, row Compared) []string
+	MissingSums(key []byte, row RowVersions) []string
 	Status(row int, field string) CellStatus
 }
 
-// Compared holds the versions of a row that a merge of edition 1 compares. A nil row is absent.
-type Compared struct {
+// RowVersions holds the versions of a row that a merge of edition 1 compares. A nil row is absent.
+type RowVersions struct {
 	// Base is the row in the common state, from which both sides derive.
 	Base, Ours, Theirs []byte
 	// Changes calls fn for each row with the key prefix that the target has changed since the common state.
@@ -28,18 +28,18 @@ type Compared struct {
 	Joined bool
 	// Apart holds, by field, the cells that are compared with a base of their own. The empty name stands for
 	// the whole row, and so for all its fields.
-	Apart map[string]Apart
+	Apart map[string]CellBase
 }
 
 // Join sets the base to row, which was combined from several merge bases. clashes lists the fields in which
 // those bases disagree.
-func (c *Compared) Join(row []byte, clashes []string) {
+func (c *RowVersions) Join(row []byte, clashes []string) {
 	c.Base = row
 	for _, field := range clashes {
 		if c.Apart == nil {
-			c.Apart = map[string]Apart{}
+			c.Apart = map[string]CellBase{}
 		}
-		c.Apart[field] = Apart{Clashed: true}
+		c.Apart[field] = CellBase{Clashed: true}
 	}
 	for field, at := range c.Apart {
 		at.Base = row
@@ -47,8 +47,8 @@ func (c *Compared) Join(row []byte, clashes []string) {
 	}
 }
 
-// Apart is the base of a cell whose history differs from its row's, because of earlier conflicts.
-type Apart struct {
+// CellBase is the base of a cell whose history differs from its row's, because of earlier conflicts.
+type CellBase struct {
 	Base []byte // the encoded row that holds the base value
 	// Clashed is set if several merge bases disagree on the cell. It then counts as changed by both sides.
 	Clashed bool
@@ -66,7 +66,7 @@ type Apart struct {
 }
 
 // IsNews reports whether the source has a resolution that the target has not already excluded.
-func (a Apart) IsNews() bool { return a.Decided && !a.Known }
+func (a CellBase) IsNews() bool { return a.Decided && !a.Known }
 
 // CellStatus is the fate of a cell in a merge of edition 1.
 type CellStatus uint8
@@ -79,10 +79,10 @@ const (
 	CellDisputed                   // both changed it: the target's value stays until a user decides
 )
 
-// Disputed is a cell that a merge of edition 1 leaves in conflict. Number is the index of the source's
+// DisputedCell is a cell that a merge of edition 1 leaves in conflict. Number is the index of the source's
 // transaction that the target excludes there, or -1 if no transaction in the merge produced the source's
 // value.
-type Disputed struct {
+type DisputedCell struct {
 	Key    []byte // of the row
 	Field  string // empty for the row as a whole
 	Number int

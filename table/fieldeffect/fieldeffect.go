@@ -14,7 +14,7 @@ import (
 
 // Apply appends what effects of one name make of a field's value, nil if it is absent, and reports whether
 // the field is there then.
-func Value(dst, current []byte, effects []execution.FieldEffect) ([]byte, bool, error) {
+func Apply(dst, current []byte, effects []execution.FieldEffect) ([]byte, bool, error) {
 	e := effects[0]
 	switch {
 	case e.Kind >= execution.FieldAdd:
@@ -93,7 +93,7 @@ func SameSet(a, b []byte) bool {
 }
 
 // CanAdd reports whether a sum, or an element, can be added to a value, nil for none.
-func AddsTo(sum bool, v []byte) bool {
+func CanAdd(sum bool, v []byte) bool {
 	if value.Absent(v) {
 		return true
 	}
@@ -112,7 +112,7 @@ func JoinSet(list []execution.FieldEffect) []execution.FieldEffect {
 	if list[0].Kind == execution.FieldSet {
 		from = list[0].Value
 	}
-	if v, there, err := Value(nil, from, list[1:]); err == nil && there {
+	if v, there, err := Apply(nil, from, list[1:]); err == nil && there {
 		list[0].Kind, list[0].Value = execution.FieldSet, v
 	}
 	return list[:1]

@@ -97,7 +97,7 @@ const maxChangesBytes = 16 << 10
 // FieldsToRepack returns the fields of a row that an operation adds to, or takes from, and that are better
 // stored anew before it: lists that would make the row long, and long ones that have changed a lot. The row
 // is nil for none.
-func Grown(s *table.Spec, row []byte) []value.Field {
+func FieldsToRepack(s *table.Spec, row []byte) []value.Field {
 	if s.Code != table.Append && s.Code != table.Remove || len(row) < maxChangesBytes {
 		return nil
 	}
@@ -125,7 +125,7 @@ func JoinFields(names []string, values []byte) []value.Field {
 
 // AppendInputRow is table.AppendRow for fields as somebody gives them, some of whose values may be too long
 // for a row.
-func AppendGiven(dst []byte, fields []value.Field) []byte {
+func AppendInputRow(dst []byte, fields []value.Field) []byte {
 	dst = object.AppendArray(dst, 2*len(fields))
 	for _, f := range fields {
 		dst = append(object.AppendText(dst, f.Name), f.Enc...)

@@ -16,7 +16,7 @@ var ErrZeros = problem.New("files.zeros", "keys have lost zeros in front, as in 
 func IsCode(text string) bool { return text != "" && strings.Trim(text, "0123456789") == "" }
 
 // StripZeros returns a code as a spreadsheet saves it, 00150 as 150, and reports whether that drops zeros.
-func Bare(text string) (string, bool) {
+func StripZeros(text string) (string, bool) {
 	if len(text) < 2 || text[0] != '0' || !IsCode(text) {
 		return text, false
 	}
@@ -85,7 +85,7 @@ func stripKeyZeros(comps []key.Component) (bare []key.Component, changed []int) 
 	bare = slices.Clone(comps)
 	for i := range bare {
 		text, isText := bare[i].Text()
-		if text, lost := Bare(text); isText && lost {
+		if text, lost := StripZeros(text); isText && lost {
 			bare[i] = key.Text(text)
 			changed = append(changed, i)
 		}

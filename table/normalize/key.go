@@ -16,7 +16,7 @@ const maxOthers = 64
 
 // KeyVariants returns the other spellings of a row's key that a row may have been made with, none if there is
 // one only. Of a key with many columns they are the first maxOthers.
-func Others(comps []key.Component) [][]key.Component {
+func KeyVariants(comps []key.Component) [][]key.Component {
 	all := [][]key.Component{nil}
 	for _, c := range comps {
 		var next [][]key.Component
@@ -41,7 +41,7 @@ func componentVariants(c key.Component) []key.Component {
 	case c.Type() == key.TypeText && !isASCII(text):
 		return distinctOthers(text, norm.NFC.String(text), norm.NFD.String(text))
 	}
-	whole, ok := Whole(text)
+	whole, ok := IntegerText(text)
 	if !ok {
 		return nil
 	}
@@ -71,7 +71,7 @@ func parseInteger(text string) key.Component {
 
 // IntegerText returns the plain form of the integer that a text is, which may have zeros behind a point: 101
 // for 101.0. It is false for all other texts, such as 0101.
-func Whole(text string) (string, bool) {
+func IntegerText(text string) (string, bool) {
 	whole, fraction, _ := strings.Cut(text, ".")
 	if strings.Trim(fraction, "0") != "" || len(whole) == len(text)-1 || !value.IsInteger([]byte(whole)) {
 		return "", false
@@ -94,7 +94,7 @@ func AsInteger(c key.Component) (key.Component, bool) {
 	if !ok {
 		return c, c.Type() == key.TypeInt
 	}
-	whole, ok := Whole(text)
+	whole, ok := IntegerText(text)
 	if !ok {
 		return c, false
 	}
@@ -103,7 +103,7 @@ func AsInteger(c key.Component) (key.Component, bool) {
 
 // CanonicalKey returns what all spellings of a key have in common: two keys name the same row if and only if
 // it is equal.
-func Common(comps []key.Component) string {
+func CanonicalKey(comps []key.Component) string {
 	plain := make([]key.Component, len(comps))
 	for i, c := range comps {
 		plain[i] = c
@@ -111,7 +111,7 @@ func Common(comps []key.Component) string {
 			continue
 		}
 		text := c.String()
-		if whole, ok := Whole(text); ok {
+		if whole, ok := IntegerText(text); ok {
 			text = whole
 		} else if !isASCII(text) {
 			text = norm.NFC.String(text)
@@ -123,7 +123,7 @@ func Common(comps []key.Component) string {
 
 // IsCanonicalKey reports whether an encoded key is written as CanonicalKey writes it, integers aside: then
 // another key of the same types that is not written so is another spelling of it.
-func IsCommon(tuple []byte) bool {
+func IsCanonicalKey(tuple []byte) bool {
 	if !slices.ContainsFunc(tuple, func(b byte) bool { return b >= 0x80 || b == '.' }) {
 		return true
 	}
@@ -136,7 +136,7 @@ func IsCommon(tuple []byte) bool {
 		if !ok {
 			continue
 		}
-		if whole, ok := Whole(text); ok && whole != text || !norm.NFC.IsNormalString(text) {
+		if whole, ok := IntegerText(text); ok && whole != text || !norm.NFC.IsNormalString(text) {
 			return false
 		}
 	}

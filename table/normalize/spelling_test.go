@@ -21,10 +21,10 @@ func TestKeysThatAreOne(t *testing.T) {
 	} {
 		for _, a := range same {
 			for _, b := range same {
-				if Common([]key.Component{a}) != Common([]key.Component{b}) {
+				if CanonicalKey([]key.Component{a}) != CanonicalKey([]key.Component{b}) {
 					t.Errorf("%v and %v have nothing in common", a, b)
 				}
-				if a != b && !slices.ContainsFunc(Others([]key.Component{a}), func(o []key.Component) bool { return o[0] == b }) {
+				if a != b && !slices.ContainsFunc(KeyVariants([]key.Component{a}), func(o []key.Component) bool { return o[0] == b }) {
 					t.Errorf("%v is no other spelling of %v", b, a)
 				}
 			}
@@ -39,7 +39,7 @@ func TestKeysThatAreNotOne(t *testing.T) {
 	}
 	for i, a := range all {
 		for _, b := range all[:i] {
-			if Common([]key.Component{a}) == Common([]key.Component{b}) {
+			if CanonicalKey([]key.Component{a}) == CanonicalKey([]key.Component{b}) {
 				t.Errorf("%v and %v are taken for one", a, b)
 			}
 		}
@@ -51,17 +51,17 @@ func TestOthersAreTheSame(t *testing.T) {
 	r := random.New(t)
 	for range 2000 {
 		comps := randomKey(r)
-		others := Others(comps)
+		others := KeyVariants(comps)
 		if len(others) > maxOthers {
 			t.Fatalf("%v has %d other spellings", comps, len(others))
 		}
 		for _, other := range append(others, comps) {
-			if Common(other) != Common(comps) {
+			if CanonicalKey(other) != CanonicalKey(comps) {
 				t.Fatalf("%v and %v have nothing in common", comps, other)
 			}
 			allTexts := !slices.ContainsFunc(other, func(c key.Component) bool { return c.Type() != key.TypeText })
-			if tuple := key.Append(nil, other...); allTexts && IsCommon(tuple) != (string(tuple) == Common(comps)) {
-				t.Fatalf("%v is common: %v", other, IsCommon(tuple))
+			if tuple := key.Append(nil, other...); allTexts && IsCanonicalKey(tuple) != (string(tuple) == CanonicalKey(comps)) {
+				t.Fatalf("%v is common: %v", other, IsCanonicalKey(tuple))
 			}
 		}
 	}

@@ -64,7 +64,7 @@ func Fit(enc []byte, t value.Type, digits int) ([]byte, bool) {
 	case t == value.TypeText && (k == value.KindInteger || k == value.KindDecimal || k == value.KindBool):
 		return value.AppendText(nil, string(value.AppendPlain(nil, enc))), true
 	case t == value.TypeInteger && k == value.KindDecimal:
-		whole, ok := Whole(string(value.AppendPlain(nil, enc)))
+		whole, ok := IntegerText(string(value.AppendPlain(nil, enc)))
 		if !ok {
 			return enc, false
 		}

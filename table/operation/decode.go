@@ -253,7 +253,7 @@ func SeenMatches(seen, current []byte) bool {
 
 // SeenHash returns the hash by which preconditions and exclusions refer to a value, or nil if the value is
 // absent.
-func Found(enc []byte) []byte {
+func SeenHash(enc []byte) []byte {
 	if value.Absent(enc) {
 		return nil
 	}

@@ -174,10 +174,10 @@ type entry struct {
 
 // NewDict prepares the names of a chunk for decoding by the newest rules. An invalid name causes an error
 // only when an operation uses it.
-func NewDict(names []string) *Dict { return DictOf(names, Newest()) }
+func NewDict(names []string) *Dict { return NewDictWithRules(names, Newest()) }
 
 // NewDictWithRules is like NewDict, but decodes by the given rules.
-func DictOf(names []string, by Rules) *Dict {
+func NewDictWithRules(names []string, by Rules) *Dict {
 	d := &Dict{entries: make([]entry, len(names)), rules: by}
 	for i, name := range names {
 		e := &d.entries[i]

@@ -129,7 +129,7 @@ func TestLimitsAreThoseOfTheEdition(t *testing.T) {
 		{1, 10, 63<<10 + 1, true}, {1, 10, 448 << 10, true}, {1, 10, 448<<10 + 1, false}, {1, 16384, 400 << 10, true}, {1, 16385, 400 << 10, false},
 	} {
 		payload, names := insertion(t, test.fields, test.rowBytes)
-		ops, err := NewDecoder(DictOf(names, RulesOf(test.edition))).Decode(payload)
+		ops, err := NewDecoder(NewDictWithRules(names, RulesOf(test.edition))).Decode(payload)
 		if (err == nil) != test.fits {
 			t.Errorf("edition %d, %d fields in %d bytes: %v", test.edition, test.fields, test.rowBytes, err)
 		}
@@ -152,7 +152,7 @@ func TestLongValuesNeedAName(t *testing.T) {
 	if _, err := NewDecoder(NewDict(chunk.Names())).Decode(payload); err != nil {
 		t.Errorf("a long value with a name is refused: %v", err)
 	}
-	if _, err := NewDecoder(DictOf(chunk.Names(), RulesOf(0))).Decode(payload); err == nil {
+	if _, err := NewDecoder(NewDictWithRules(chunk.Names(), RulesOf(0))).Decode(payload); err == nil {
 		t.Error("edition 0 has long values")
 	}
 	names := append([]string{}, chunk.Names()...)

@@ -16,10 +16,10 @@ import (
 // transactions, nil for those without one, and what stays in dispute. ask, which may be nil, is
 // asked what becomes of a field that both sides have changed; it learns which transaction set
 // the source's value, and answers false if there is no rule. Its error stops the merge.
-func (r *Reconciler) Decide(rows []execution.Compared, ask func(int, *execution.Conflict) (execution.Resolution, bool, error)) (
-	[]*execution.Ruling, []execution.Disputed, error) {
+func (r *Reconciler) Decide(rows []execution.RowVersions, ask func(int, *execution.Conflict) (execution.Resolution, bool, error)) (
+	[]*execution.Ruling, []execution.DisputedCell, error) {
 	for i, row := range r.compared {
-		row.Compared = rows[i]
+		row.RowVersions = rows[i]
 	}
 	for _, row := range r.compared {
 		r.compare(row)
@@ -46,14 +46,14 @@ func (r *Reconciler) Decide(rows []execution.Compared, ask func(int, *execution.
 func (r *Reconciler) compare(row *mergedRow) {
 	all, apart := row.Apart[""]
 	if !apart {
-		all = execution.Apart{Base: row.Base}
+		all = execution.CellBase{Base: row.Base}
 	}
 	ours, theirs := row.Ours, row.Theirs
-	changed := row.isChanged(theirs, func(at execution.Apart) bool { return at.Decided })
-	moved := row.isChanged(ours, func(at execution.Apart) bool { return at.Kept })
+	changed := row.isChanged(theirs, func(at execution.CellBase) bool { return at.Decided })
+	moved := row.isChanged(ours, func(at execution.CellBase) bool { return at.Kept })
 	c := &mergedCell{row: row, status: execution.CellKept, moved: moved, writer: -1}
 	switch {
-	case ours != nil && theirs != nil && (!all.Open || roweffect.Same(ours, theirs)):
+	case ours != nil && theirs != nil && (!all.Open || roweffect.Equal(ours, theirs)):
 		r.compareFields(row, all)
 		return
 	case ours == nil && theirs == nil:
@@ -81,9 +81,9 @@ func (r *Reconciler) compare(row *mergedRow) {
 
 // isChanged reports whether a side has changed any cell of a row since the common state, or has decided a
 // dispute about it.
-func (row *mergedRow) isChanged(side []byte, decided func(execution.Apart) bool) bool {
+func (row *mergedRow) isChanged(side []byte, decided func(execution.CellBase) bool) bool {
 	if len(row.Apart) == 0 {
-		return !roweffect.Same(side, row.Base)
+		return !roweffect.Equal(side, row.Base)
 	}
 	rows := [][]byte{side, row.Base}
 	for _, at := range row.Apart {
@@ -95,7 +95,7 @@ func (row *mergedRow) isChanged(side []byte, decided func(execution.Apart) bool)
 	isOther := func(name string) bool {
 		return !value.Equal(roweffect.Value(side, name), roweffect.Value(row.baseOf(name), name))
 	}
-	return (side == nil) != (row.baseOf("") == nil) || slices.ContainsFunc(roweffect.Names(rows...), isOther)
+	return (side == nil) != (row.baseOf("") == nil) || slices.ContainsFunc(roweffect.FieldNames(rows...), isOther)
 }
 
 // isOld reports whether the target has left out all that the source has done to a cell. That stays so until
@@ -114,7 +114,7 @@ func (r *Reconciler) isOld(row *mergedRow, field string, left, isNew bool) bool 
 
 // carryDisputes leaves in dispute what is so on the source of a row that comes without it.
 func (r *Reconciler) carryDisputes(row *mergedRow) {
-	for _, name := range roweffect.Names(row.Theirs) {
+	for _, name := range roweffect.FieldNames(row.Theirs) {
 		if row.Apart[name].Open {
 			c := &mergedCell{row: row, field: name, status: execution.CellDisputed, reason: object.ReasonFieldChanged, writer: -1}
 			row.cells = append(row.cells, c)
@@ -124,8 +124,8 @@ func (r *Reconciler) carryDisputes(row *mergedRow) {
 }
 
 // compareFields decides the fields of a row that both sides have.
-func (r *Reconciler) compareFields(row *mergedRow, all execution.Apart) {
-	for _, name := range roweffect.Names(all.Base, row.Base, row.Ours, row.Theirs) {
+func (r *Reconciler) compareFields(row *mergedRow, all execution.CellBase) {
+	for _, name := range roweffect.FieldNames(all.Base, row.Base, row.Ours, row.Theirs) {
 		at, apart := row.Apart[name]
 		if !apart {
 			at = all
@@ -158,7 +158,7 @@ func (r *Reconciler) compareFields(row *mergedRow, all execution.Apart) {
 // in it.
 func (row *mergedRow) withoutOpen() []byte {
 	e := execution.Effect{Kind: execution.EffectFields}
-	for _, name := range roweffect.Names(row.Theirs) {
+	for _, name := range roweffect.FieldNames(row.Theirs) {
 		if row.Apart[name].Open {
 			roweffect.AddField(&e, name, nil)
 		}
@@ -174,7 +174,7 @@ func (row *mergedRow) withoutOpen() []byte {
 }
 
 // compare decides a field by its three values.
-func (c *mergedCell) compare(tables Schemas, at execution.Apart, base, ours, theirs []byte) {
+func (c *mergedCell) compare(tables Schemas, at execution.CellBase, base, ours, theirs []byte) {
 	c.moved = at.Clashed || at.Kept || !isUnchanged(ours, base)
 	c.agreed = value.Equal(ours, theirs)
 	switch {

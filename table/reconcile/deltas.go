@@ -29,7 +29,7 @@ func (r *Reconciler) findDeltas(c *mergedCell) {
 				from = op.ValueOf(c.field)
 			}
 			stored, behind = from, i+1
-		case !fieldeffect.AddsTo(op.Code == operation.Incr, roweffect.Value(c.row.Ours, c.field)) && c.moved:
+		case !fieldeffect.CanAdd(op.Code == operation.Incr, roweffect.Value(c.row.Ours, c.field)) && c.moved:
 			return
 		default:
 			found, sums = true, sums || op.Code == operation.Incr
@@ -154,6 +154,6 @@ func (r *Reconciler) applyDeltas(c *mergedCell, from []byte, ops []opPosition) (
 	if len(e.Fields) == 0 {
 		return from, true
 	}
-	v, _, err := fieldeffect.Value(nil, from, fieldeffect.Join(e.Fields))
+	v, _, err := fieldeffect.Apply(nil, from, fieldeffect.Join(e.Fields))
 	return v, err == nil
 }

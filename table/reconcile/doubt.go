@@ -57,7 +57,7 @@ const doubtShare = 1 << 12
 
 // Question returns which of the rows that Doubt named have to be looked up on the source, given
 // their common state, and what they would be there by the transactions alone.
-func (r *Reconciler) Question(common []execution.Compared) (rows []int, expected [][]byte) {
+func (r *Reconciler) Question(common []execution.RowVersions) (rows []int, expected [][]byte) {
 	var found []int
 	for i, row := range r.order {
 		if row.doubt < doubtful {
@@ -160,7 +160,7 @@ func (r *Reconciler) appliesOnTarget(row *mergedRow) bool {
 func (r *Reconciler) isPlain(row *mergedRow) bool {
 	s := r.summarizeOps(row)
 	addsUp := s.adds && !s.mayCancel && s.flags&operation.Exact == 0 && row.Ours != nil && row.Base != nil && r.changesSets(row)
-	return s.basis < execution.BasisOther && !r.dropsColumn(row) && (addsUp || roweffect.Same(row.Ours, row.Base) && r.allPreconditionsHold(row))
+	return s.basis < execution.BasisOther && !r.dropsColumn(row) && (addsUp || roweffect.Equal(row.Ours, row.Base) && r.allPreconditionsHold(row))
 }
 
 // changesSets reports whether each element that the source's operations put in, or take out, was not there,
@@ -177,7 +177,7 @@ func (r *Reconciler) changesSets(row *mergedRow) bool {
 
 // isAsExpected says the same, given what the source has as well.
 func (r *Reconciler) isAsExpected(row *mergedRow) bool {
-	return roweffect.Same(row.Ours, row.Base) && roweffect.Same(row.expected, row.Theirs) && !r.dropsColumn(row) && r.allPreconditionsHold(row)
+	return roweffect.Equal(row.Ours, row.Base) && roweffect.Equal(row.expected, row.Theirs) && !r.dropsColumn(row) && r.allPreconditionsHold(row)
 }
 
 // allPreconditionsHold reports whether each operation on a row finds what its author saw, beginning with the

@@ -81,7 +81,7 @@ type mergedRow struct {
 	key   []byte
 	place int // among all rows, by key
 	ops   []opPosition
-	execution.Compared
+	execution.RowVersions
 	watched  bool // compared whatever the transactions do
 	doubt    scrutiny
 	clashes  bool        // there are several common states, which differ in the row

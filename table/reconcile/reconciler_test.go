@@ -19,7 +19,7 @@ func TestReconcileStillComparesRows(t *testing.T) {
 	}
 	k, err := key.Row("t", key.Text("a"))
 	must.Do(t, err)
-	sides := []execution.Compared{{Base: row(1), Ours: row(2), Theirs: row(3)}}
+	sides := []execution.RowVersions{{Base: row(1), Ours: row(2), Theirs: row(3)}}
 
 	r := table.NewRuntime().Reconcile() //nolint:staticcheck // the deprecated method is under test
 	r.Watch(k)

@@ -14,8 +14,8 @@ import (
 )
 
 // disputes returns what is left in dispute.
-func (r *Reconciler) disputes() []execution.Disputed {
-	var out []execution.Disputed
+func (r *Reconciler) disputes() []execution.DisputedCell {
+	var out []execution.DisputedCell
 	for _, row := range r.compared {
 		beside := -1
 		if n := len(row.ops); n > 0 {
@@ -23,14 +23,14 @@ func (r *Reconciler) disputes() []execution.Disputed {
 		}
 		for _, c := range row.decidedCells() {
 			if c.status == execution.CellDisputed {
-				out = append(out, execution.Disputed{Key: row.key, Field: c.field, Number: int(c.writer), Beside: beside})
+				out = append(out, execution.DisputedCell{Key: row.key, Field: c.field, Number: int(c.writer), Beside: beside})
 			}
 		}
 	}
 	for _, row := range r.compared {
 		for _, at := range row.ops {
 			if r.isLost(row, at.tx) {
-				out = append(out, execution.Disputed{Key: row.key, Number: int(at.tx)})
+				out = append(out, execution.DisputedCell{Key: row.key, Number: int(at.tx)})
 			}
 		}
 	}
@@ -39,7 +39,7 @@ func (r *Reconciler) disputes() []execution.Disputed {
 		if t := &r.txs[i]; t.bad != nil && t.needsRuling() {
 			for _, c := range r.cellsOf(t) {
 				if c.deltas && t.isMissing(c) {
-					out = append(out, execution.Disputed{Key: c.row.key, Field: c.field, Number: i})
+					out = append(out, execution.DisputedCell{Key: c.row.key, Field: c.field, Number: i})
 				}
 			}
 		}
@@ -78,12 +78,12 @@ func (t *mergedTx) isMissing(c *mergedCell) bool {
 // MissingSums returns the fields in which the target's row has the same number as the source's, which has
 // it by what the transactions add. It is asked of transactions passed to Add alone, instead of all that
 // follows there.
-func (r *Reconciler) MissingSums(key []byte, row execution.Compared) (fields []string) {
+func (r *Reconciler) MissingSums(key []byte, row execution.RowVersions) (fields []string) {
 	at := r.row(key)
-	at.Compared = row
-	r.compareFields(at, execution.Apart{Base: row.Base})
+	at.RowVersions = row
+	r.compareFields(at, execution.CellBase{Base: row.Base})
 	for _, c := range at.cells {
-		if ours := roweffect.Value(row.Ours, c.field); c.deltas && value.Same(ours, roweffect.Value(row.Theirs, c.field)) && fieldeffect.AddsTo(true, ours) {
+		if ours := roweffect.Value(row.Ours, c.field); c.deltas && value.Same(ours, roweffect.Value(row.Theirs, c.field)) && fieldeffect.CanAdd(true, ours) {
 			fields = append(fields, c.field)
 		}
 	}
@@ -254,7 +254,7 @@ func (t *mergedTx) exclusion(c *mergedCell) *object.Exclusion {
 	if c.words != "" {
 		x.Found = []byte(c.words)
 	} else if c.field != "" {
-		x.Found = operation.Found(roweffect.Value(c.row.Ours, c.field))
+		x.Found = operation.SeenHash(roweffect.Value(c.row.Ours, c.field))
 	} else if c.row.Ours != nil {
 		x.Found = rowcodec.VersionOf(c.row.Ours)
 	}

@@ -17,14 +17,14 @@ import (
 // all the same.
 func Join(from, a, b []byte) (row []byte, changed, clashes []string) {
 	switch {
-	case Same(a, b), Same(b, from):
+	case Equal(a, b), Equal(b, from):
 		return a, nil, nil
-	case (a == nil || b == nil) && Same(a, from):
+	case (a == nil || b == nil) && Equal(a, from):
 		return b, []string{""}, nil
 	case a == nil || b == nil:
 		clashes = []string{""}
 	}
-	names := Names(from, a, b)
+	names := FieldNames(from, a, b)
 	e := execution.Effect{Kind: execution.EffectFields, Ensure: true}
 	for _, name := range names {
 		before, x, y := Value(from, name), Value(a, name), Value(b, name)
@@ -42,7 +42,7 @@ func Join(from, a, b []byte) (row []byte, changed, clashes []string) {
 			clashes = append(clashes, name)
 		}
 	}
-	if Same(a, from) {
+	if Equal(a, from) {
 		return b, changed, clashes
 	}
 	row, _, err := Apply(nil, a, a != nil, &e)
@@ -61,7 +61,7 @@ func WithField(row, other []byte, field string) ([]byte, error) {
 }
 
 // FieldNames returns the names of the fields of rows, ascending.
-func Names(rows ...[]byte) []string {
+func FieldNames(rows ...[]byte) []string {
 	var names []string
 	for _, row := range rows {
 		for name := range rowcodec.Fields(row) {
@@ -82,4 +82,4 @@ func Value(row []byte, field string) []byte {
 }
 
 // Equal reports whether two rows are equal; nil is none.
-func Same(a, b []byte) bool { return (a == nil) == (b == nil) && bytes.Equal(a, b) }
+func Equal(a, b []byte) bool { return (a == nil) == (b == nil) && bytes.Equal(a, b) }

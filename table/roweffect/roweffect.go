@@ -118,7 +118,7 @@ func (w *rowWriter) copyField(entry []byte) {
 func (w *rowWriter) changeField(name string, current []byte, effects []execution.FieldEffect) error {
 	before := len(w.buf)
 	w.buf = object.AppendText(w.buf, name)
-	buf, ok, err := fieldeffect.Value(w.buf, current, effects)
+	buf, ok, err := fieldeffect.Apply(w.buf, current, effects)
 	w.buf = buf
 	if !ok || err != nil {
 		w.buf = w.buf[:before]

@@ -16,7 +16,7 @@ import (
 )
 
 // Client works with the contract in a repository.
-type Client struct{ Repo repo.Door }
+type Client struct{ Repo repo.API }
 
 // call makes a call pending. The error says so if the function is another one than this client was written for.
 func (c Client) call(ctx context.Context, function, digest string, words ...string) (repo.Called, error) {

@@ -52,7 +52,7 @@ func (s *source) resolveSelection(req Request) selection {
 
 // isRelevant reports whether a file can be a data file, or an earlier name of one.
 func (w selection) isRelevant(file string) bool {
-	return formats.OfFile(file) != nil || strings.EqualFold(path.Ext(file), ".txt") || w.keys[file] != nil || slices.Contains(w.files, file)
+	return formats.ByFileName(file) != nil || strings.EqualFold(path.Ext(file), ".txt") || w.keys[file] != nil || slices.Contains(w.files, file)
 }
 
 // choose decides which files become which tables, and records their locations in the newest commit.
@@ -82,7 +82,7 @@ func (im *importer) choose(w selection, commits []*commit, newest *commit) error
 			return fmt.Errorf("%s: %w", f.path, err)
 		default:
 			fault = errors.Join(fault, fmt.Errorf("%s: %w", f.path, err))
-			im.done.LeftOut = append(im.done.LeftOut, LeftOut{File: f.path, Reason: err.Error(), NeedsKey: errors.Is(err, worktree.ErrKey)})
+			im.done.LeftOut = append(im.done.LeftOut, SkippedFile{File: f.path, Reason: err.Error(), NeedsKey: errors.Is(err, worktree.ErrKey)})
 		}
 	}
 	if len(im.files) == 0 {
@@ -123,7 +123,7 @@ func (im *importer) candidates(w selection, newest *commit) ([]*dataFile, error)
 		case !strings.HasPrefix(p.path, im.git.prefix):
 		case isText(p.path) || w.keys[p.path] != nil:
 			all = append(all, &dataFile{location: p, key: w.keys[p.path]})
-		case formats.OfFile(p.path) != nil:
+		case formats.ByFileName(p.path) != nil:
 			im.leaveOut(p.path, "only CSV, TSV and JSON files are imported by default; naming it as a FILE takes it in")
 		}
 	}
@@ -144,7 +144,7 @@ func (im *importer) findKey(f *dataFile, revision blob, isAskedFor bool) error {
 	if err != nil {
 		return err
 	}
-	found, err := findkey.In(formatOf(f.path), data, format.Options{}, f.table)
+	found, err := findkey.Find(formatOf(f.path), data, format.Options{}, f.table)
 	if err != nil {
 		return err
 	}
@@ -180,7 +180,7 @@ func (im *importer) leaveOutGone(commits []*commit) {
 
 // formatOf returns the format of a file by its name; empty if only its content can tell.
 func formatOf(name string) string {
-	if f := formats.OfFile(name); f != nil {
+	if f := formats.ByFileName(name); f != nil {
 		return f.Name()
 	}
 	return ""

@@ -24,9 +24,9 @@ type importer struct {
 	ctx    context.Context
 	from   string // the git repository, as it was named
 	git    *source
-	api    repo.Door
+	api    repo.API
 	files  []*dataFile
-	done   Done
+	done   Result
 	lines  map[string]ref.Name    // branch that each commit becomes a part of
 	blocks map[string]object.Hash // that each commit has become; the root for the empty id
 	at     ref.Name               // branch that is checked out
@@ -34,7 +34,7 @@ type importer struct {
 }
 
 // Import turns a git repository into the history of an empty ledger.
-func Import(ctx context.Context, api repo.Door, req Request) (*Done, error) {
+func Import(ctx context.Context, api repo.API, req Request) (*Result, error) {
 	st, err := api.Status(ctx)
 	if err != nil {
 		return nil, err
@@ -49,7 +49,7 @@ func Import(ctx context.Context, api repo.Door, req Request) (*Done, error) {
 	defer git.close()
 	im := &importer{
 		ctx: ctx, from: req.Folder, api: api, git: git,
-		done:   Done{Skipped: []Skip{}, LeftOut: []LeftOut{}, Notes: []string{}, Shallow: git.shallow},
+		done:   Result{Skipped: []Skip{}, LeftOut: []SkippedFile{}, Notes: []string{}, Shallow: git.shallow},
 		blocks: map[string]object.Hash{"": st.Head}, at: st.Branch, made: map[ref.Name]bool{st.Branch: true},
 	}
 

@@ -118,7 +118,7 @@ func sameNames(merge, second, first [fileCount]file) bool {
 }
 
 // firstRow returns the file and the edition that a table has at a revision; nothing if it has no rows.
-func firstRow(t *testing.T, r repo.Door, name, at string) string {
+func firstRow(t *testing.T, r repo.API, name, at string) string {
 	t.Helper()
 	row, err := r.Get(t.Context(), name, "0", at)
 	if errors.Is(err, repo.ErrNoRow) || errors.Is(err, repo.ErrNoTable) {

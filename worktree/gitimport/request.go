@@ -27,19 +27,19 @@ type Request struct {
 }
 
 // Result describes the outcome of an import.
-type Done struct {
-	Commits  int       `json:"commits"` // of git
-	Blocks   uint64    `json:"blocks"`  // on the branch that is checked out
-	Branches int       `json:"branches"`
-	Tags     int       `json:"tags"`
-	Tables   []string  `json:"tables"`
-	Branch   string    `json:"branch"`
-	Skipped  []Skip    `json:"skipped"`
-	Keys     []Key     `json:"keys"` // in the order of the tables
-	LeftOut  []LeftOut `json:"left_out"`
-	Renamed  []Renamed `json:"renamed"`
-	Shallow  bool      `json:"shallow"` // git lacks the oldest commits
-	Notes    []string  `json:"notes"`   // for people: about branches, tags and keys that were not taken as they are
+type Result struct {
+	Commits  int           `json:"commits"` // of git
+	Blocks   uint64        `json:"blocks"`  // on the branch that is checked out
+	Branches int           `json:"branches"`
+	Tags     int           `json:"tags"`
+	Tables   []string      `json:"tables"`
+	Branch   string        `json:"branch"`
+	Skipped  []Skip        `json:"skipped"`
+	Keys     []Key         `json:"keys"` // in the order of the tables
+	LeftOut  []SkippedFile `json:"left_out"`
+	Renamed  []RenamedFile `json:"renamed"`
+	Shallow  bool          `json:"shallow"` // git lacks the oldest commits
+	Notes    []string      `json:"notes"`   // for people: about branches, tags and keys that were not taken as they are
 }
 
 // Key says which columns name the rows of a table.
@@ -51,14 +51,14 @@ type Key struct {
 }
 
 // SkippedFile is a file that did not become a table.
-type LeftOut struct {
+type SkippedFile struct {
 	File     string `json:"file"`
 	Reason   string `json:"reason"`
 	NeedsKey bool   `json:"needs_key,omitempty"` // it can be read, and no column was found to be its key
 }
 
 // RenamedFile has the other paths of a file, by which its history was followed.
-type Renamed struct {
+type RenamedFile struct {
 	File string   `json:"file"`
 	Was  []string `json:"was"` // the oldest first
 }
@@ -77,13 +77,13 @@ func (im *importer) note(format string, args ...any) {
 }
 
 func (im *importer) leaveOut(file, reason string) {
-	im.done.LeftOut = append(im.done.LeftOut, LeftOut{File: file, Reason: reason})
+	im.done.LeftOut = append(im.done.LeftOut, SkippedFile{File: file, Reason: reason})
 }
 
 // report notes what has become of each data file.
 func (im *importer) report(commits []*commit) {
 	out := &im.done
-	out.Commits, out.Tables, out.Keys, out.Renamed = len(commits), []string{}, []Key{}, []Renamed{}
+	out.Commits, out.Tables, out.Keys, out.Renamed = len(commits), []string{}, []Key{}, []RenamedFile{}
 	for i, f := range im.files {
 		if f.skip != nil {
 			f.skip.Revisions, f.skip.Newest = len(f.skipped), f.skipped[f.blob.id]
@@ -102,7 +102,7 @@ func (im *importer) report(commits []*commit) {
 			}
 		}
 		if len(was) > 0 {
-			out.Renamed = append(out.Renamed, Renamed{f.path, was})
+			out.Renamed = append(out.Renamed, RenamedFile{f.path, was})
 		}
 	}
 }

@@ -53,7 +53,7 @@ func bridgeCode() []byte {
 type hostPrecompile struct {
 	state    *state
 	isOpen   bool // the bridge has just called it
-	returned ipc.Returned
+	returned ipc.CallResult
 }
 
 func (*hostPrecompile) Name() string { return "AERGO" }
@@ -62,7 +62,7 @@ func (*hostPrecompile) Name() string { return "AERGO" }
 // takes it back.
 func (p *hostPrecompile) RequiredGas(input []byte) uint64 {
 	if !p.isOpen {
-		p.returned = ipc.Returned{Failure: ipc.Reverted}
+		p.returned = ipc.CallResult{Failure: ipc.Reverted}
 		return 0
 	}
 	p.isOpen = false
@@ -87,7 +87,7 @@ func (p *hostPrecompile) Run([]byte) ([]byte, error) {
 
 // callHost hands the host what the job has done so far, and has it make a call. That may change any account,
 // so the job goes on as if it had read none.
-func (s *state) callHost(c *ipc.Outcall) ipc.Returned {
+func (s *state) callHost(c *ipc.Outcall) ipc.CallResult {
 	c.Changes = s.changes(false)
 	for p, value := range s.transient {
 		c.Transient = append(c.Transient, ipc.Slot{Address: p.address, Key: p.key, Value: value})

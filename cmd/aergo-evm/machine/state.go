@@ -126,11 +126,11 @@ func (s *state) changes(isEnd bool) ipc.Changes {
 	for _, a := range s.accounts.order {
 		switch account := s.accounts.byKey[a]; {
 		case isEnd && s.destroyed[a]:
-			c.Accounts = append(c.Accounts, ipc.Changed{Address: a, IsDestroyed: true})
+			c.Accounts = append(c.Accounts, ipc.AccountChange{Address: a, IsDestroyed: true})
 		case account.now.CodeHash != account.was.CodeHash:
-			c.Accounts = append(c.Accounts, ipc.Changed{Address: a, Account: account.now, Code: s.GetCode(a)})
+			c.Accounts = append(c.Accounts, ipc.AccountChange{Address: a, Account: account.now, Code: s.GetCode(a)})
 		case account.now != account.was:
-			c.Accounts = append(c.Accounts, ipc.Changed{Address: a, Account: account.now})
+			c.Accounts = append(c.Accounts, ipc.AccountChange{Address: a, Account: account.now})
 		}
 	}
 

@@ -62,7 +62,7 @@ func Command(app *cli.App) *cobra.Command {
 		Short:   "Act on the events of contracts: mail, webhooks, databases, LDAP, timers",
 		Long:    help,
 		Example: "  aergo agent --check\n  aergo agent --once\n  aergo agent /etc/aergo/agent.toml",
-		Args:    cli.Wants(0, 1),
+		Args:    cli.ExpectArgs(0, 1),
 		RunE: func(c *cobra.Command, args []string) error {
 			return a.run(c.Context(), cmp.Or(cli.Arg(args, 0), "agent.toml"))
 		},
@@ -92,7 +92,7 @@ func (a *command) run(ctx context.Context, file string) error {
 	}
 	release, holder, err := lock.NewFile(filepath.Join(state, "lock"), "aergo agent").Try()
 	if err != nil {
-		return cli.Hinted("one agent at a time runs a file: let that one end", fmt.Errorf("%s: %w", cmp.Or(holder, state), err))
+		return cli.WithHint("one agent at a time runs a file: let that one end", fmt.Errorf("%s: %w", cmp.Or(holder, state), err))
 	}
 	defer release()
 	worker.State = cli.OpenFolder(state)
@@ -113,7 +113,7 @@ func (a *command) newAgent(file string) (*agent.Agent, error) {
 	}
 	settings, err := agent.Read(path, a.Env.Getenv)
 	if err != nil {
-		return nil, cli.HintedAtLeast("aergo help agent shows such a file", err)
+		return nil, cli.WithDefaultHint("aergo help agent shows such a file", err)
 	}
 
 	repository, err := a.Find()
@@ -126,7 +126,7 @@ func (a *command) newAgent(file string) (*agent.Agent, error) {
 		return nil, err
 	}
 
-	open := func(ctx context.Context) (repo.Door, error) { return a.Open(ctx, repository, user) }
+	open := func(ctx context.Context) (repo.API, error) { return a.Open(ctx, repository, user) }
 	return &agent.Agent{Settings: settings, Open: open, Report: a.print, Now: a.Env.Clock}, nil
 }
 

@@ -14,15 +14,15 @@ import (
 
 // NewGroup returns a command that holds others. By itself it prints its help, unless it is given another
 // RunE.
-func Family(use, short, long string, children ...*cobra.Command) *cobra.Command {
-	c := &cobra.Command{Use: use, Short: short, Long: long, Args: WantsSubcommand}
+func NewGroup(use, short, long string, children ...*cobra.Command) *cobra.Command {
+	c := &cobra.Command{Use: use, Short: short, Long: long, Args: ExpectSubcommand}
 	c.RunE = func(c *cobra.Command, _ []string) error { return c.Help() }
 	c.AddCommand(children...)
 	return c
 }
 
 // ExpectSubcommand refuses any argument as an unknown subcommand.
-func WantsSubcommand(c *cobra.Command, args []string) error {
+func ExpectSubcommand(c *cobra.Command, args []string) error {
 	if len(args) > 0 {
 		return UnknownCommand(c, args[0])
 	}
@@ -39,9 +39,9 @@ func Arg(args []string, i int) string {
 
 // InRepository returns the RunE of a command that does all its work in the repository. A command that checks
 // its arguments first calls WithRepository afterwards, so that a usage error needs no repository.
-func (a *App) InRepository(fn func(ctx context.Context, r repo.Door, args []string) error) func(*cobra.Command, []string) error {
+func (a *App) InRepository(fn func(ctx context.Context, r repo.API, args []string) error) func(*cobra.Command, []string) error {
 	return func(c *cobra.Command, args []string) error {
-		return a.WithRepository(c.Context(), func(r repo.Door) error { return fn(c.Context(), r, args) })
+		return a.WithRepository(c.Context(), func(r repo.API) error { return fn(c.Context(), r, args) })
 	}
 }
 
@@ -63,7 +63,7 @@ func HostFlags(config, root *string, to ...*cobra.Command) {
 }
 
 // ExpectArgs checks the number of arguments. If most is negative there is no upper limit.
-func Wants(least, most int) cobra.PositionalArgs {
+func ExpectArgs(least, most int) cobra.PositionalArgs {
 	return func(c *cobra.Command, args []string) error {
 		hint := "usage: " + c.UseLine()
 		switch {

@@ -13,7 +13,7 @@ import (
 )
 
 // completer lists the possible values of an argument. A nil completer offers none.
-type completer func(ctx context.Context, r repo.Door) []string
+type completer func(ctx context.Context, r repo.API) []string
 
 // Complete makes a shell complete the arguments of a command, with one completer for each position. The last
 // one serves all further positions.
@@ -22,7 +22,7 @@ func (a *App) Complete(completers ...completer) cobra.CompletionFunc {
 		var words []string
 		if at := completers[min(len(args), len(completers)-1)]; at != nil {
 			// A shell has no use for the error.
-			_ = a.WithRepository(c.Context(), func(r repo.Door) error {
+			_ = a.WithRepository(c.Context(), func(r repo.API) error {
 				words = at(c.Context(), r)
 				return nil
 			})
@@ -32,7 +32,7 @@ func (a *App) Complete(completers ...completer) cobra.CompletionFunc {
 }
 
 // BranchNames completes the names of branches.
-func BranchNames(ctx context.Context, r repo.Door) []string {
+func BranchNames(ctx context.Context, r repo.API) []string {
 	var names []string
 	all, _, _ := r.Branches(ctx)
 	for _, b := range all {
@@ -42,7 +42,7 @@ func BranchNames(ctx context.Context, r repo.Door) []string {
 }
 
 // TagNames completes the names of tags.
-func TagNames(ctx context.Context, r repo.Door) []string {
+func TagNames(ctx context.Context, r repo.API) []string {
 	var names []string
 	all, _ := r.Tags(ctx)
 	for _, t := range all {
@@ -52,12 +52,12 @@ func TagNames(ctx context.Context, r repo.Door) []string {
 }
 
 // RevisionNames completes the names of branches and tags.
-func RevisionNames(ctx context.Context, r repo.Door) []string {
+func RevisionNames(ctx context.Context, r repo.API) []string {
 	return append(BranchNames(ctx, r), TagNames(ctx, r)...)
 }
 
 // TableNames completes the names of tables.
-func TableNames(ctx context.Context, r repo.Door) []string {
+func TableNames(ctx context.Context, r repo.API) []string {
 	var names []string
 	all, _ := r.Tables(ctx, "")
 	for _, t := range all {
@@ -67,7 +67,7 @@ func TableNames(ctx context.Context, r repo.Door) []string {
 }
 
 // SuggestName suggests a similar name as the hint of an error about an unknown revision or table.
-func MeantName(ctx context.Context, r repo.Door, name string, names completer, err error) error {
+func SuggestName(ctx context.Context, r repo.API, name string, names completer, err error) error {
 	if !errors.Is(err, repo.ErrNoRevision) && !errors.Is(err, ref.ErrNotFound) && !errors.Is(err, repo.ErrNoTable) {
 		return err
 	}
@@ -76,7 +76,7 @@ func MeantName(ctx context.Context, r repo.Door, name string, names completer, e
 		return err
 	}
 	if meant, ok := ui.Suggest(name, candidates); ok {
-		return Hinted("did you mean "+meant+"?", err)
+		return WithHint("did you mean "+meant+"?", err)
 	}
 	return err
 }

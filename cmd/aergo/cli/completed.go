@@ -27,7 +27,7 @@ type partialError struct {
 func (e *partialError) Unwrap() error { return e.error }
 
 // WithCompleted attaches to an error the changes that the command has already made in a repository.
-func WithCompleted(ctx context.Context, r repo.Door, err error) error {
+func WithCompleted(ctx context.Context, r repo.API, err error) error {
 	// An interrupted command needs the answer most, but must not wait long for a daemon.
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 2*time.Second)
 	defer cancel()

@@ -28,7 +28,7 @@ func (a *App) CompleteRow(fields int, behind string) cobra.CompletionFunc {
 		var words []string
 		directive := cobra.ShellCompDirectiveNoFileComp
 		// A shell has no use for the error.
-		_ = a.WithRepository(c.Context(), func(r repo.Door) error {
+		_ = a.WithRepository(c.Context(), func(r repo.API) error {
 			switch len(args) {
 			case 0:
 				words = TableNames(c.Context(), r)
@@ -61,7 +61,7 @@ func isPlain(word string) bool {
 }
 
 // completeKeys returns the keys of a table that have a prefix, as many as it finds within completionWait.
-func completeKeys(ctx context.Context, r repo.Door, tableName, begun string) []string {
+func completeKeys(ctx context.Context, r repo.API, tableName, begun string) []string {
 	ctx, cancel := context.WithTimeout(ctx, completionWait)
 	defer cancel()
 	var keys []string
@@ -83,7 +83,7 @@ func completeKeys(ctx context.Context, r repo.Door, tableName, begun string) []s
 }
 
 // completeFields returns the fields that a row has, and those that its table has columns for.
-func completeFields(ctx context.Context, r repo.Door, tableName, key string) []string {
+func completeFields(ctx context.Context, r repo.API, tableName, key string) []string {
 	var names []string
 	if row, err := r.Get(ctx, tableName, key, ""); err == nil {
 		for _, f := range row.Fields {

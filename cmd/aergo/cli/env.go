@@ -39,11 +39,11 @@ type App struct {
 
 	DirectoryOf string // --of, for commands about a Directory
 
-	After func(ctx context.Context, r repo.Door) // follows each command that has done its work in a repository
+	After func(ctx context.Context, r repo.API) // follows each command that has done its work in a repository
 }
 
 // WithRepository runs fn on the repository that the command is about.
-func (a *App) WithRepository(ctx context.Context, fn func(r repo.Door) error) error {
+func (a *App) WithRepository(ctx context.Context, fn func(r repo.API) error) error {
 	if err := ctx.Err(); err != nil {
 		return err
 	}
@@ -110,7 +110,7 @@ func (a *App) Stat(typed string) (os.FileInfo, error) {
 }
 
 // Open opens a repository, the folder at a path.
-func (a *App) Open(ctx context.Context, path string, by local.User) (repo.Door, error) {
+func (a *App) Open(ctx context.Context, path string, by local.User) (repo.API, error) {
 	if a.Env.Open != nil {
 		return a.Env.Open(ctx, path, by)
 	}
@@ -249,13 +249,13 @@ type Environment struct {
 	Memory     *Memory          // nil leaves the memory as it is
 	Edition    *uint64          // that new repositories begin with; nil is repo.NewEdition
 	// Open opens a repository in place of local.Open. It is nil in the program.
-	Open func(ctx context.Context, path string, by local.User) (repo.Door, error)
+	Open func(ctx context.Context, path string, by local.User) (repo.API, error)
 }
 
 // Address returns a repository's location as it is stored: an absolute path, or a URL as it is.
 func (a *App) Address(typed string) (string, error) {
 	if strings.HasPrefix(typed, backend.StoreScheme) {
-		at, err := backend.Store(typed, a.Env.Getenv)
+		at, err := backend.ParseAddress(typed, a.Env.Getenv)
 		return at.String(), err
 	}
 	if strings.Contains(typed, "://") {

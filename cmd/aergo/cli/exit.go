@@ -26,14 +26,14 @@ var ErrNo = errors.New("no")
 func Usagef(hint, format string, args ...any) error { return problem.Usagef(hint, format, args...) }
 
 // WithHint gives an error a better hint than its kind has.
-func Hinted(hint string, err error) error { return problem.WithHint(hint, err) }
+func WithHint(hint string, err error) error { return problem.WithHint(hint, err) }
 
 // WithDefaultHint gives an error a hint, unless it has one already, as an error from a server may.
-func HintedAtLeast(hint string, err error) error {
+func WithDefaultHint(hint string, err error) error {
 	if problem.HintOf(err) != "" {
 		return err
 	}
-	return Hinted(hint, err)
+	return WithHint(hint, err)
 }
 
 // LacksKey reports whether an error is about a missing signing key.

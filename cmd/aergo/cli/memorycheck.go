@@ -21,7 +21,7 @@ const reservedBytes = 128 << 20
 
 // CheckFitsMemory fails with ENOMEM if files of so many bytes are too large to be imported in the memory that
 // is free. Running out of memory later would end the process without any advice.
-func FitsMemory(fileBytes int64) error {
+func CheckFitsMemory(fileBytes int64) error {
 	needed, free := importBytes(fileBytes), memoryFree("/")
 	if addresses := addressesFree("/"); addresses < math.MaxInt64 {
 		needed, free = needed+fileBytes+reservedBytes, min(free, addresses)

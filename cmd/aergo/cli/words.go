@@ -33,13 +33,13 @@ func RowName(table string, key []rowkey.Component) string { return table + "/" +
 func Plain(enc []byte) string { return string(value.AppendPlain(nil, enc)) }
 
 // FormatTime is a time in the user's own zone.
-func When(t time.Time) string { return t.Local().Format("2006-01-02 15:04") }
+func FormatTime(t time.Time) string { return t.Local().Format("2006-01-02 15:04") }
 
 // FirstLine returns the subject of a message.
 func FirstLine(message string) string { return words.FirstLine(message) }
 
 // FormatIdentity is an identity for people: the name, and enough of the key to tell namesakes apart.
-func Who(id object.Identity) string { return fmt.Sprintf("%s (%x)", id.Name, id.Key[:4]) }
+func FormatIdentity(id object.Identity) string { return fmt.Sprintf("%s (%x)", id.Name, id.Key[:4]) }
 
 // ExclusionRowsMax bounds the table of exclusions that a command shows unasked.
 const ExclusionRowsMax = 20
@@ -90,7 +90,7 @@ func InFile(name string, err error) error {
 
 // PrintSigned prints what somebody signed, with the message below.
 func (a *App) PrintSigned(what string, by object.Identity, at time.Time, message string) {
-	a.UI.Printf("\n%s by %s, %s\n", what, ui.Clean(Who(by)), When(at))
+	a.UI.Printf("\n%s by %s, %s\n", what, ui.Clean(FormatIdentity(by)), FormatTime(at))
 	for line := range strings.Lines(message) {
 		a.UI.Printf("    %s\n", ui.Clean(strings.TrimRight(line, "\r\n")))
 	}

@@ -30,7 +30,7 @@ table refuses there is left out, and named.
 A function that writes nothing prints its answer, and leaves nothing pending. For a parameter of
 type FILE write @PATH: the file's content is stored, and travels with the call.`,
 		Example: "  aergo call bank.transfer a c 50\n  aergo call --dry-run bank.transfer a c 50\n  aergo call --dry-run --at v1 bank.interest 2.5",
-		Args:    cli.Wants(1, -1),
+		Args:    cli.ExpectArgs(1, -1),
 		RunE: func(c *cobra.Command, args []string) error {
 			contract, function, ok := languages.CutName(args[0])
 			if !ok || contract == "" || function == "" {
@@ -51,7 +51,7 @@ type FILE write @PATH: the file's content is stored, and travels with the call.`
 }
 
 func (a Commands) call(ctx context.Context, req repo.CallRequest, quotes bool) error {
-	return a.WithRepository(ctx, func(r repo.Door) error {
+	return a.WithRepository(ctx, func(r repo.API) error {
 		asksThePast := req.At != "" && !req.DryRun
 		if asksThePast && !isReadOnly(ctx, r, req) {
 			return errPast()
@@ -60,7 +60,7 @@ func (a Commands) call(ctx context.Context, req repo.CallRequest, quotes bool) e
 			return err
 		}
 		if quotes {
-			if err := ledgers.Of(a.App).Supply(ctx, r, req); err != nil {
+			if err := ledgers.New(a.App).Supply(ctx, r, req); err != nil {
 				return err
 			}
 		}
@@ -102,7 +102,7 @@ func (a Commands) printCalled(req repo.CallRequest, done repo.Called) error {
 	}
 	if req.DryRun || a.UI.Verbose {
 		for _, d := range done.Changes {
-			if err := tables.Of(a.App).PrintDifference(d); err != nil {
+			if err := tables.New(a.App).PrintDifference(d); err != nil {
 				return err
 			}
 		}
@@ -116,11 +116,11 @@ func errPast() error {
 }
 
 // isReadOnly reports whether a call is of a function that is there and writes nothing by itself.
-func isReadOnly(ctx context.Context, r repo.Door, req repo.CallRequest) bool {
+func isReadOnly(ctx context.Context, r repo.API, req repo.CallRequest) bool {
 	c, err := r.Contract(ctx, req.Contract, req.At)
 	if err != nil || req.Record || c.Language == languages.First {
 		return false
 	}
 	offered, err := c.Describe()
-	return err == nil && contracts.MayOnlyAnswer(offered.Function(req.Function))
+	return err == nil && contracts.MayBeReadOnly(offered.Function(req.Function))
 }

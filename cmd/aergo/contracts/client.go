@@ -19,8 +19,8 @@ func (a Commands) client() *cobra.Command {
 the repository, in TypeScript for those that read it over HTTP. A client that was written for
 another version of a function is told so.`,
 		Example: "  aergo contract client bank --lang go > bank/bank.go\n  aergo contract client bank --lang ts > bank.ts",
-		Args:    cli.Wants(1, 1),
-		RunE: a.InRepository(func(ctx context.Context, r repo.Door, args []string) error {
+		Args:    cli.ExpectArgs(1, 1),
+		RunE: a.InRepository(func(ctx context.Context, r repo.API, args []string) error {
 			found, err := r.Contract(ctx, args[0], at)
 			if err != nil {
 				return err

@@ -17,8 +17,8 @@ import (
 // closeCommand returns the command that closes a contract, or the one that opens it again.
 func (a Commands) closeCommand(closed bool) *cobra.Command {
 	c := &cobra.Command{
-		Use: "open NAME", Short: "Let every writer change a contract again", Args: cli.Wants(1, 1),
-		RunE: a.InRepository(func(ctx context.Context, r repo.Door, args []string) error {
+		Use: "open NAME", Short: "Let every writer change a contract again", Args: cli.ExpectArgs(1, 1),
+		RunE: a.InRepository(func(ctx context.Context, r repo.API, args []string) error {
 			return a.close(ctx, r, args[0], closed)
 		}),
 	}
@@ -28,7 +28,7 @@ func (a Commands) closeCommand(closed bool) *cobra.Command {
 	return c
 }
 
-func (a Commands) close(ctx context.Context, r repo.Door, name string, closed bool) error {
+func (a Commands) close(ctx context.Context, r repo.API, name string, closed bool) error {
 	c, err := r.Contract(ctx, name, "")
 	if err != nil {
 		return err
@@ -81,7 +81,7 @@ func describeKind(c repo.Contract) string {
 }
 
 // closedNames returns the names of the closed contracts.
-func closedNames(ctx context.Context, r repo.Door) (names []string, err error) {
+func closedNames(ctx context.Context, r repo.API) (names []string, err error) {
 	err = r.Contracts(ctx, "", func(c repo.Contract) error {
 		if c.Closed {
 			names = append(names, c.Name)
@@ -92,7 +92,7 @@ func closedNames(ctx context.Context, r repo.Door) (names []string, err error) {
 }
 
 // noteClosed says which contracts have been closed along with one that calls them.
-func (a Commands) noteClosed(ctx context.Context, r repo.Door, caller string, before []string) error {
+func (a Commands) noteClosed(ctx context.Context, r repo.API, caller string, before []string) error {
 	now, err := closedNames(ctx, r)
 	for _, name := range now {
 		if name != caller && !slices.Contains(before, name) {

@@ -29,17 +29,17 @@ A branch takes its resolver when it is made, for good: aergo branch NAME --merge
 
   on stock.count: ours + theirs - base;`,
 		Example: "  aergo contract new bank\n  aergo contract test bank.sql\n  aergo contract set bank bank.sql\n  aergo commit -m 'A bank'",
-		Args:    cli.Wants(0, 0),
+		Args:    cli.ExpectArgs(0, 0),
 		RunE:    func(c *cobra.Command, _ []string) error { return a.listContracts(c.Context(), "") },
 	}
 	var at string
 	list := &cobra.Command{
-		Use: "list", Short: "List the contracts", Args: cli.Wants(0, 0),
+		Use: "list", Short: "List the contracts", Args: cli.ExpectArgs(0, 0),
 		RunE: func(c *cobra.Command, _ []string) error { return a.listContracts(c.Context(), at) },
 	}
 	var raw bool
 	show := &cobra.Command{
-		Use: "show NAME", Short: "Show the source of a contract", Args: cli.Wants(1, 1),
+		Use: "show NAME", Short: "Show the source of a contract", Args: cli.ExpectArgs(1, 1),
 		RunE: func(c *cobra.Command, args []string) error { return a.showContract(c.Context(), args[0], at, raw) },
 	}
 	show.Flags().BoolVar(&raw, "raw", false, "write the file that was set, byte for byte")
@@ -47,7 +47,7 @@ A branch takes its resolver when it is made, for good: aergo branch NAME --merge
 		a.RevisionFlag(sub, &at, "as of `REV`")
 	}
 	set := &cobra.Command{
-		Use: "set NAME FILE [MESSAGE]", Short: "Store a contract under a name, if it is sound and its cases hold", Args: cli.Wants(2, 3),
+		Use: "set NAME FILE [MESSAGE]", Short: "Store a contract under a name, if it is sound and its cases hold", Args: cli.ExpectArgs(2, 3),
 		Long: `Store a contract under a name, if it is sound and its cases hold.
 
 The file may be a WebAssembly module with CosmWasm's interface. Its instantiate gets the message if
@@ -62,7 +62,7 @@ the contract is new, and its migrate if it replaces another module. Without one 
 }
 
 func (a Commands) listContracts(ctx context.Context, at string) error {
-	return a.WithRepository(ctx, func(r repo.Door) error {
+	return a.WithRepository(ctx, func(r repo.API) error {
 		t := a.UI.Table(ui.Column{}, ui.Column{}, ui.Column{}, ui.Column{})
 		found := false
 		err := r.Contracts(ctx, at, func(c repo.Contract) error {
@@ -82,7 +82,7 @@ func (a Commands) listContracts(ctx context.Context, at string) error {
 }
 
 func (a Commands) showContract(ctx context.Context, name, at string, raw bool) error {
-	return a.WithRepository(ctx, func(r repo.Door) error {
+	return a.WithRepository(ctx, func(r repo.API) error {
 		c, err := r.Contract(ctx, name, at)
 		if err != nil {
 			return err
@@ -106,7 +106,7 @@ func (a Commands) setContract(ctx context.Context, name, file, message string) e
 	if err != nil {
 		return err
 	}
-	return a.WithRepository(ctx, func(r repo.Door) error {
+	return a.WithRepository(ctx, func(r repo.API) error {
 		before, err := closedNames(ctx, r)
 		if err != nil {
 			return err

@@ -20,7 +20,7 @@ import (
 
 // fakeAPI answers every call alike, and has one event.
 type fakeAPI struct {
-	terminal.Door
+	terminal.API
 	called repo.Called
 	asked  []repo.CallRequest
 	polled func() // is called each time that the head is looked at
@@ -44,9 +44,9 @@ func (d *fakeAPI) Events(_ context.Context, _ repo.EventsRequest, fn func(repo.T
 	return fn(repo.TracedEvent{Event: execution.Event{Contract: "bank", Name: "paid"}})
 }
 
-func open(t *testing.T, d repo.Door) *terminal.Terminal {
+func open(t *testing.T, d repo.API) *terminal.Terminal {
 	return terminal.New(t, d, func(app *cli.App) []*cobra.Command {
-		a := Of(app)
+		a := New(app)
 		return []*cobra.Command{a.Call(), a.Contract(), a.Events()}
 	})
 }

@@ -25,8 +25,8 @@ func (a Commands) Events() *cobra.Command {
 place: --after PLACE resumes after it, so that a program which has stopped misses none and gets
 none twice. PLACE may be the id of a block. A shallow clone begins at its boundary, and says so.`,
 		Example: "  aergo events bank.transferred\n  aergo events --follow --json",
-		Args:    cli.Wants(0, 1),
-		RunE: a.InRepository(func(ctx context.Context, r repo.Door, args []string) error {
+		Args:    cli.ExpectArgs(0, 1),
+		RunE: a.InRepository(func(ctx context.Context, r repo.API, args []string) error {
 			if len(args) > 0 {
 				req.Contract, req.Event, _ = languages.CutName(args[0])
 			}
@@ -42,7 +42,7 @@ none twice. PLACE may be the id of a block. A shallow clone begins at its bounda
 // followEvery is how often --follow checks for new blocks.
 const followEvery = 500 * time.Millisecond
 
-func (a Commands) events(ctx context.Context, r repo.Door, req repo.EventsRequest, follow bool) error {
+func (a Commands) events(ctx context.Context, r repo.API, req repo.EventsRequest, follow bool) error {
 	head := ""
 	for {
 		now, err := r.Resolve(ctx, cmp.Or(req.At, "HEAD"))
@@ -66,10 +66,10 @@ func (a Commands) events(ctx context.Context, r repo.Door, req repo.EventsReques
 
 // printEvents prints the events that are asked for, and advances the request past them. A caller who has
 // named a place must miss none after it; without a place, a shallow clone prints those that it has.
-func (a Commands) printEvents(ctx context.Context, r repo.Door, req *repo.EventsRequest) error {
+func (a Commands) printEvents(ctx context.Context, r repo.API, req *repo.EventsRequest) error {
 	each := func(e repo.TracedEvent) error {
 		req.After = e.Place
-		return a.UI.Result(shape.OfTracedEvent(e), "%s  %s  %s\n", cli.When(e.Time), e.Transaction, cli.EventLine(e.Event))
+		return a.UI.Result(shape.OfTracedEvent(e), "%s  %s  %s\n", cli.FormatTime(e.Time), e.Transaction, cli.EventLine(e.Event))
 	}
 	err := r.Events(ctx, *req, each)
 	if req.After != "" || !errors.Is(err, repo.ErrBeyond) {

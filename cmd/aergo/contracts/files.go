@@ -12,7 +12,7 @@ import (
 
 // storeFiles stores the file of each argument @PATH for a parameter of type file, and replaces the argument
 // by the file's reference. A dry run stores nothing.
-func (a Commands) storeFiles(ctx context.Context, r repo.Door, req *repo.CallRequest) error {
+func (a Commands) storeFiles(ctx context.Context, r repo.API, req *repo.CallRequest) error {
 	if !slices.ContainsFunc(req.Words, func(word string) bool { return strings.HasPrefix(word, "@") }) {
 		return nil
 	}
@@ -43,7 +43,7 @@ func (a Commands) storeFiles(ctx context.Context, r repo.Door, req *repo.CallReq
 	return nil
 }
 
-func (a Commands) storeFile(ctx context.Context, r repo.Door, path string, isDry bool) (object.FileRef, error) {
+func (a Commands) storeFile(ctx context.Context, r repo.API, path string, isDry bool) (object.FileRef, error) {
 	in, err := a.Input(path)
 	if err != nil {
 		return object.FileRef{}, err

@@ -18,8 +18,8 @@ func (a Commands) contractInterface() *cobra.Command {
 		Long: `Print what a contract offers, as JSON: its tables with their rules, the functions that others may
 call with their comments, and its events. With --json it is one line.`,
 		Example: "  aergo contract interface bank > bank.json",
-		Args:    cli.Wants(1, 1),
-		RunE: a.InRepository(func(ctx context.Context, r repo.Door, args []string) error {
+		Args:    cli.ExpectArgs(1, 1),
+		RunE: a.InRepository(func(ctx context.Context, r repo.API, args []string) error {
 			found, err := r.Contract(ctx, args[0], at)
 			if err != nil {
 				return err

@@ -21,7 +21,7 @@ type WrittenJSON struct {
 func (a Commands) new() *cobra.Command {
 	var template string
 	c := &cobra.Command{
-		Use: "new NAME", Short: "Write NAME.sql, a contract to start from", Args: cli.Wants(1, 1),
+		Use: "new NAME", Short: "Write NAME.sql, a contract to start from", Args: cli.ExpectArgs(1, 1),
 		Example: "  aergo contract new shop\n  aergo contract new coin --template token",
 		RunE: func(_ *cobra.Command, args []string) error {
 			return a.writeContract(strings.TrimSuffix(args[0], ".sql"), template)

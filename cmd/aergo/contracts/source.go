@@ -26,7 +26,7 @@ func (a Commands) readSource(file string) (include.Source, error) {
 		return include.Source{Text: string(text)}, nil
 	}
 	if hint := moduleHint(file); hint != "" {
-		return include.Source{}, cli.Hinted(hint, invalidSourceError{fmt.Errorf("%s is not a WebAssembly module in the binary format", file)})
+		return include.Source{}, cli.WithHint(hint, invalidSourceError{fmt.Errorf("%s is not a WebAssembly module in the binary format", file)})
 	}
 
 	source, err := include.Expand(filepath.Base(file), string(text), func(path string) ([]byte, error) {

@@ -46,7 +46,7 @@ case reaches, and likely mistakes.
 A case of a resolver:
 
   -- case: stock.count  base {"count":10}  ours {"count":8}  theirs {"count":13}  answers 11`,
-		Args: cli.Wants(1, 1),
+		Args: cli.ExpectArgs(1, 1),
 		RunE: func(c *cobra.Command, args []string) error { return a.testContract(c.Context(), args[0], with) },
 	}
 	c.Flags().StringArrayVar(&with, "with", nil, "`FILE` of another contract that the cases call, under the name of the file")
@@ -76,10 +76,10 @@ func (a Commands) testContract(ctx context.Context, file string, with []string) 
 		req.With[contractName(other)] = []byte(s.Text)
 	}
 
-	var tested contracts.Tested
-	test := func(r repo.Door) (err error) {
+	var tested contracts.TestResult
+	test := func(r repo.API) (err error) {
 		if tested, err = contracts.Test(ctx, r, req); err != nil {
-			return cli.HintedAtLeast("aergo contract new NAME writes a contract that is sound, to compare with", source.Explain(err))
+			return cli.WithDefaultHint("aergo contract new NAME writes a contract that is sound, to compare with", source.Explain(err))
 		}
 		return nil
 	}
@@ -98,7 +98,7 @@ func (a Commands) testContract(ctx context.Context, file string, with []string) 
 	return a.printTested(source, tested)
 }
 
-func (a Commands) printTested(source include.Source, tested contracts.Tested) error {
+func (a Commands) printTested(source include.Source, tested contracts.TestResult) error {
 	wrong := 0
 	hasSteps := slices.ContainsFunc(tested.Tried, func(c cases.Tried) bool { return c.IsCall }) // a resolver has none
 	columns := []ui.Column{{}, {}, {}}
@@ -117,7 +117,7 @@ func (a Commands) printTested(source include.Source, tested contracts.Tested) er
 			steps = cli.Count(c.Steps, "step", "")
 		}
 
-		row := []string{ui.Clean(source.Place(c.Line)), ui.Clean(strings.TrimSpace(c.Case + "  " + c.Want)), ui.Clean(word)}
+		row := []string{ui.Clean(source.DescribeLine(c.Line)), ui.Clean(strings.TrimSpace(c.Case + "  " + c.Want)), ui.Clean(word)}
 		if hasSteps {
 			row = slices.Insert(row, 2, steps)
 		}
@@ -127,7 +127,7 @@ func (a Commands) printTested(source include.Source, tested contracts.Tested) er
 	t.Close()
 
 	for _, w := range tested.Warnings {
-		a.UI.Note("warning: %s: %s", ui.Clean(source.Place(w.Line)), ui.Clean(strings.TrimSuffix(w.Message+"; "+w.Help, "; ")))
+		a.UI.Note("warning: %s: %s", ui.Clean(source.DescribeLine(w.Line)), ui.Clean(strings.TrimSuffix(w.Message+"; "+w.Help, "; ")))
 	}
 	a.noteCoverage(source, tested)
 	a.UI.Note("the rules are sound: %s, %s not as stated", cli.Count(len(tested.Tried), "case", ""), cli.Number(wrong))
@@ -140,14 +140,14 @@ func (a Commands) printTested(source include.Source, tested contracts.Tested) er
 // namedLines is how many of the lines that no case reaches are named.
 const namedLines = 20
 
-func (a Commands) noteCoverage(source include.Source, tested contracts.Tested) {
+func (a Commands) noteCoverage(source include.Source, tested contracts.TestResult) {
 	if tested.Lines == 0 {
 		return
 	}
 
 	var places []string
 	for _, line := range tested.Missed[:min(len(tested.Missed), namedLines)] {
-		places = append(places, source.Place(line))
+		places = append(places, source.DescribeLine(line))
 	}
 	missed := ""
 	if len(places) > 0 {

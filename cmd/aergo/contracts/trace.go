@@ -50,7 +50,7 @@ func (a Commands) printTrace(done repo.Called) {
 }
 
 // printRefusal prints the trace of a dry run that is refused, and returns the error that the call would meet.
-func (a Commands) printRefusal(ctx context.Context, r repo.Door, req repo.CallRequest, done repo.Called) error {
+func (a Commands) printRefusal(ctx context.Context, r repo.API, req repo.CallRequest, done repo.Called) error {
 	a.printTrace(done)
 	if _, err := r.Call(ctx, req); err != nil {
 		return err

@@ -37,9 +37,9 @@ type commands struct {
 // Command returns aergo drafts.
 func Command(app *cli.App) *cobra.Command {
 	a := &commands{App: app}
-	one := func(use, short string, run func(ctx context.Context, d *sheet.Desk, of sheet.Draft) error) *cobra.Command {
+	one := func(use, short string, run func(ctx context.Context, d *sheet.Session, of sheet.Draft) error) *cobra.Command {
 		return &cobra.Command{
-			Use: use, Short: short, Args: cli.Wants(0, 1),
+			Use: use, Short: short, Args: cli.ExpectArgs(0, 1),
 			RunE: func(c *cobra.Command, args []string) error {
 				return a.withDraft(c.Context(), cli.Arg(args, 0), run)
 			},
@@ -48,7 +48,7 @@ func Command(app *cli.App) *cobra.Command {
 	commit := one("commit [NAME]", "Commit your draft, or sign that of NAME under their name", a.commit)
 	commit.Flags().StringVarP(&a.message, "message", "m", "", "what has changed, and why, as `TEXT`")
 
-	c := cli.Family("drafts", "Show what is pending in the browser's sheets",
+	c := cli.NewGroup("drafts", "Show what is pending in the browser's sheets",
 		`Show what people have typed into the sheets of aergo web, or of a daemon's pages, and not committed
 yet. Each person has a draft on each branch. It is separate from what is pending on the command
 line, and aergo commit leaves it alone.`,
@@ -62,14 +62,14 @@ line, and aergo commit leaves it alone.`,
 }
 
 // withSession runs fn with the user's sheet session, and the drafts on its branch.
-func (a *commands) withSession(ctx context.Context, fn func(d *sheet.Desk, all []sheet.Draft) error) error {
+func (a *commands) withSession(ctx context.Context, fn func(d *sheet.Session, all []sheet.Draft) error) error {
 	return a.WithFolder(ctx, func(r *repo.Repo) error {
 		in := r.Inside()
 		me, err := in.Signer(ctx, in.Opts.Identity)
 		if err != nil {
 			return err
 		}
-		seat := sheet.Seat{Branch: ref.Name(a.branch), Who: me.Identity, Local: true}
+		seat := sheet.Viewer{Branch: ref.Name(a.branch), Who: me.Identity, Local: true}
 		if seat.Branch == "" {
 			b, err := in.CurrentBranch(ctx)
 			if err != nil {
@@ -92,12 +92,12 @@ func (a *commands) withSession(ctx context.Context, fn func(d *sheet.Desk, all [
 
 // withDraft runs fn in the session of the named author of a draft, or of the current user if the name is
 // empty.
-func (a *commands) withDraft(ctx context.Context, name string, fn func(context.Context, *sheet.Desk, sheet.Draft) error) error {
-	return a.withSession(ctx, func(d *sheet.Desk, all []sheet.Draft) error {
+func (a *commands) withDraft(ctx context.Context, name string, fn func(context.Context, *sheet.Session, sheet.Draft) error) error {
+	return a.withSession(ctx, func(d *sheet.Session, all []sheet.Draft) error {
 		at := slices.IndexFunc(all, func(f sheet.Draft) bool { return name == "" && f.Mine || f.Name == name })
 		if at < 0 {
 			err := fmt.Errorf("%w: %s has no draft on %s", repo.ErrNothing, cmp.Or(name, d.Who.Name), d.Branch)
-			return cli.Hinted("aergo drafts lists who has one", err)
+			return cli.WithHint("aergo drafts lists who has one", err)
 		}
 
 		d.Who = all[at].Who
@@ -117,7 +117,7 @@ func Mention(ctx context.Context, app *cli.App) error {
 	}
 
 	var who []string
-	err = (&commands{App: app}).withSession(ctx, func(_ *sheet.Desk, all []sheet.Draft) error {
+	err = (&commands{App: app}).withSession(ctx, func(_ *sheet.Session, all []sheet.Draft) error {
 		for _, f := range all {
 			who = append(who, countRows(len(f.Changes))+" of "+ui.Clean(f.Name))
 		}
@@ -133,7 +133,7 @@ func Mention(ctx context.Context, app *cli.App) error {
 	return nil
 }
 
-func (a *commands) list(d *sheet.Desk, all []sheet.Draft) error {
+func (a *commands) list(d *sheet.Session, all []sheet.Draft) error {
 	if len(all) == 0 {
 		a.UI.Note("nobody has a draft on %s", d.Branch)
 	}
@@ -175,8 +175,8 @@ func (a *commands) print(f sheet.Draft) error {
 
 func countRows(n int) string { return cli.Count(n, "row", "rows") }
 
-func (a *commands) commit(ctx context.Context, d *sheet.Desk, of sheet.Draft) error {
-	return a.WithRepository(ctx, func(r repo.Door) error {
+func (a *commands) commit(ctx context.Context, d *sheet.Session, of sheet.Draft) error {
+	return a.WithRepository(ctx, func(r repo.API) error {
 		out, err := d.Commit(ctx, r, a.message)
 		if len(out.Columns) > 0 {
 			a.UI.Note("somebody has removed %s; what was typed there is left out", ui.Clean(strings.Join(out.Columns, ", ")))
@@ -197,7 +197,7 @@ func (a *commands) commit(ctx context.Context, d *sheet.Desk, of sheet.Draft) er
 	})
 }
 
-func (a *commands) drop(ctx context.Context, d *sheet.Desk, of sheet.Draft) error {
+func (a *commands) drop(ctx context.Context, d *sheet.Session, of sheet.Draft) error {
 	if err := d.Drop(ctx); err != nil {
 		return err
 	}

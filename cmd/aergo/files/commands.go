@@ -20,7 +20,7 @@ import (
 type Commands struct{ *cli.App }
 
 // New returns the commands of this package for an app.
-func Of(a *cli.App) Commands { return Commands{a} }
+func New(a *cli.App) Commands { return Commands{a} }
 
 // ChangedJSON is what has become of files.
 type ChangedJSON struct {
@@ -38,7 +38,7 @@ type FileJSON struct {
 
 // File returns the family of commands.
 func (a Commands) File() *cobra.Command {
-	c := cli.Family("file", "Keep files beside tables", `Pictures, documents and whatever else belongs to the data live in the same branches, and arrive
+	c := cli.NewGroup("file", "Keep files beside tables", `Pictures, documents and whatever else belongs to the data live in the same branches, and arrive
 with the same commits. They are rows of the table files: the path is the key, and what a file
 holds stands apart, so that it is stored once however often it is named.`, a.put(), a.get(), a.ls(), a.rm(), a.cp())
 	c.Example = "  aergo file put pictures\n  aergo commit -m \"Add pictures\"\n  aergo file ls pictures\n  aergo file get pictures --to /tmp/pictures"
@@ -58,8 +58,8 @@ func (a Commands) ls() *cobra.Command {
 		Long: `List the files, or those that PATH names: a file, a folder, or a pattern such as '*.png'. Files
 whose content is not in this repository are marked.`,
 		Example: "  aergo file ls\n  aergo file ls pictures --at v1\n  aergo file ls '*.pdf' --json",
-		Args:    cli.Wants(0, 1),
-		RunE: a.InRepository(func(ctx context.Context, r repo.Door, args []string) error {
+		Args:    cli.ExpectArgs(0, 1),
+		RunE: a.InRepository(func(ctx context.Context, r repo.API, args []string) error {
 			req.Here, req.Path = true, cli.Arg(args, 0)
 			return a.list(ctx, r, req)
 		}),
@@ -69,7 +69,7 @@ whose content is not in this repository are marked.`,
 	return c
 }
 
-func (a Commands) list(ctx context.Context, r repo.Door, req filetable.ListRequest) error {
+func (a Commands) list(ctx context.Context, r repo.API, req filetable.ListRequest) error {
 	return a.Paged(ctx, func() error {
 		out := a.UI.Table(ui.Column{Title: "BYTES", Right: true}, ui.Column{Title: "TYPE"}, ui.Column{Title: "PATH"}, ui.Column{})
 		found := false
@@ -98,8 +98,8 @@ func (a Commands) rm() *cobra.Command {
 		Long: `Remove files from the next block on. PATH is a file, a folder with all that is in it, or a pattern
 such as '*.tmp'. Earlier blocks still have them.`,
 		Example: "  aergo file rm pictures/old.png\n  aergo file rm drafts '*.tmp'",
-		Args:    cli.Wants(1, -1),
-		RunE: a.InRepository(func(ctx context.Context, r repo.Door, args []string) error {
+		Args:    cli.ExpectArgs(1, -1),
+		RunE: a.InRepository(func(ctx context.Context, r repo.API, args []string) error {
 			req.Paths = args
 			done, err := r.RemoveFiles(ctx, req)
 			if err != nil {
@@ -120,8 +120,8 @@ func (a Commands) cp() *cobra.Command {
 		Long: `Copy a file or a whole folder to another path. A file goes into TO if that is a folder or ends in
 a slash. The contents are not stored a second time. With --at an earlier version comes back.`,
 		Example: "  aergo file cp pictures archive/pictures\n  aergo file cp report.pdf report.pdf --at v1",
-		Args:    cli.Wants(2, 2),
-		RunE: a.InRepository(func(ctx context.Context, r repo.Door, args []string) error {
+		Args:    cli.ExpectArgs(2, 2),
+		RunE: a.InRepository(func(ctx context.Context, r repo.API, args []string) error {
 			req.From, req.To = args[0], args[1]
 			done, err := r.CopyFiles(ctx, req)
 			if err != nil {

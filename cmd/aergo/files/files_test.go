@@ -19,7 +19,7 @@ import (
 
 // fakeAPI has files by their paths. Each holds its own path.
 type fakeAPI struct {
-	terminal.Door
+	terminal.API
 	paths []string
 }
 
@@ -45,7 +45,7 @@ func (d fakeAPI) ReadFile(_ context.Context, req filetable.ReadRequest, fn func(
 }
 
 func open(t *testing.T, paths ...string) *terminal.Terminal {
-	return terminal.New(t, fakeAPI{paths: paths}, func(a *cli.App) []*cobra.Command { return []*cobra.Command{Of(a).File()} })
+	return terminal.New(t, fakeAPI{paths: paths}, func(a *cli.App) []*cobra.Command { return []*cobra.Command{New(a).File()} })
 }
 
 // holds says what a file in the terminal's folder has to hold; "" for a file that must not exist.
@@ -110,7 +110,7 @@ func TestPutNamesFiles(t *testing.T) {
 	m := open(t)
 	m.Write("p/a", "1")
 	m.Write("b", "2")
-	a := Of(&cli.App{Folder: m.Folder})
+	a := New(&cli.App{Folder: m.Folder})
 	for _, c := range []struct{ typed, to, want string }{
 		{"p/a", "", "p/a"}, {"p/a", "x", "x"}, {"p/a", "x/", "x/a"}, {"p", "x/", "x"}, {"p/a b", "x", "x/a x/b"}, {".", "", ""},
 	} {

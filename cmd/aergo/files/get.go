@@ -40,8 +40,8 @@ for one file.`,
   aergo file get reports/2026.pdf --to report.pdf
   aergo file get pictures --at v1 --to /tmp/before
   aergo file get dumps/sales.sql --to - | psql sales`,
-		Args: cli.Wants(1, 1),
-		RunE: a.InRepository(func(ctx context.Context, r repo.Door, args []string) error {
+		Args: cli.ExpectArgs(1, 1),
+		RunE: a.InRepository(func(ctx context.Context, r repo.API, args []string) error {
 			o.req.Here = true
 			o.req.Path = strings.TrimSuffix(args[0], "/")
 			if o.req.Path == "." {
@@ -63,9 +63,9 @@ type target struct {
 	name string // below the root, as the system has it
 }
 
-func (a Commands) getAll(ctx context.Context, r repo.Door, o getOptions) error {
+func (a Commands) getAll(ctx context.Context, r repo.API, o getOptions) error {
 	var all []target
-	var clashes filetable.Clashes
+	var clashes filetable.ClashDetector
 	err := r.ListFiles(ctx, o.req, func(f filetable.File) error {
 		all = append(all, target{File: f})
 		clashes.Add(f.Path)
@@ -94,7 +94,7 @@ func (a Commands) getAll(ctx context.Context, r repo.Door, o getOptions) error {
 }
 
 // fetchMissing takes from the remotes what is not here.
-func (a Commands) fetchMissing(ctx context.Context, r repo.Door, all []target) error {
+func (a Commands) fetchMissing(ctx context.Context, r repo.API, all []target) error {
 	var req remote.FilesRequest
 	for i := range all {
 		if !all[i].Here {
@@ -137,7 +137,7 @@ func (a Commands) assignTargets(all []target, o getOptions) (string, error) {
 	return folder, nil
 }
 
-func (a Commands) writeAll(ctx context.Context, r repo.Door, folder string, all []target, force bool) error {
+func (a Commands) writeAll(ctx context.Context, r repo.API, folder string, all []target, force bool) error {
 	if err := os.MkdirAll(folder, 0o755); err != nil {
 		return err
 	}
@@ -156,7 +156,7 @@ func (a Commands) writeAll(ctx context.Context, r repo.Door, folder string, all 
 			continue
 		}
 		if _, err := root.Lstat(all[i].name); err == nil && !force {
-			return cli.Hinted("--force writes over it, --to writes elsewhere", fmt.Errorf("%s is there, and differs: %w", filepath.Join(folder, all[i].name), fs.ErrExist))
+			return cli.WithHint("--force writes over it, --to writes elsewhere", fmt.Errorf("%s is there, and differs: %w", filepath.Join(folder, all[i].name), fs.ErrExist))
 		}
 		missing = append(missing, all[i])
 	}
@@ -198,7 +198,7 @@ func isUpToDate(root *os.Root, t *target) (bool, error) {
 }
 
 // writeFile writes a file, which appears whole or not at all.
-func writeFile(ctx context.Context, r repo.Door, root *os.Root, t *target) (err error) {
+func writeFile(ctx context.Context, r repo.API, root *os.Root, t *target) (err error) {
 	if dir := filepath.Dir(t.name); dir != "." {
 		if err := root.MkdirAll(dir, 0o755); err != nil {
 			return err
@@ -224,7 +224,7 @@ func writeFile(ctx context.Context, r repo.Door, root *os.Root, t *target) (err 
 }
 
 // copyContent copies the content of a file to a writer.
-func copyContent(ctx context.Context, r repo.Door, f *filetable.File, to io.Writer) error {
+func copyContent(ctx context.Context, r repo.API, f *filetable.File, to io.Writer) error {
 	return r.ReadFile(ctx, filetable.ReadRequest{SizeBytes: f.SizeBytes, Hash: f.Hash, Count: f.SizeBytes}, func(part []byte) error {
 		_, err := to.Write(part)
 		return err

@@ -33,7 +33,7 @@ command resumes. SOURCE may be - for standard input, which needs --to.`,
   aergo file put /mnt/scans --to scans --mirror
   aergo file put report.pdf --to reports/2026.pdf
   pg_dump sales | aergo file put - --to dumps/sales.sql`,
-		Args: cli.Wants(1, -1),
+		Args: cli.ExpectArgs(1, -1),
 		RunE: func(c *cobra.Command, args []string) error {
 			sources, err := a.listSources(args, o)
 			if err != nil {
@@ -99,7 +99,7 @@ func (a Commands) listSources(args []string, o putOptions) ([]source, error) {
 }
 
 func (a Commands) putAll(ctx context.Context, sources []source, o putOptions) error {
-	return a.WithRepository(ctx, func(r repo.Door) error {
+	return a.WithRepository(ctx, func(r repo.API) error {
 		req := filetable.PutRequest{Table: o.table}
 		if o.mirror {
 			req.Mirror = &sources[0].to
@@ -169,7 +169,7 @@ func (a Commands) pack(ctx context.Context, p *filetable.Packer, sources []sourc
 }
 
 func (a Commands) packFile(p *filetable.Packer, from, to string) error {
-	h := filetable.Header{Path: to, Type: filetable.TypeOf(to)}
+	h := filetable.Header{Path: to, Type: filetable.MediaType(to)}
 	if err := filetable.CheckPath(to); err != nil {
 		return err
 	}

@@ -28,7 +28,7 @@ With --merge-logic, cells that both sides of a merge into the branch have change
 by a contract (aergo contract) or by ours, theirs, newest, sum, union, min or max. The logic is
 fixed for good, and everyone who verifies a merge runs it.`,
 		Example: "  aergo branch\n  aergo branch feature\n  aergo branch old 1f3a9c2e\n  aergo branch stock --merge-logic=sum\n  aergo branch -d feature\n  aergo branch -m feature prices",
-		Args:    cli.Wants(0, 2),
+		Args:    cli.ExpectArgs(0, 2),
 		RunE: func(c *cobra.Command, args []string) error {
 			switch {
 			case (remotes || all) && (len(args) > 0 || rename || block != "" || logic != "" || remove != "" || removeAnyway != ""):
@@ -69,7 +69,7 @@ fixed for good, and everyone who verifies a merge runs it.`,
 }
 
 func (a Commands) createBranch(ctx context.Context, name, at, logic string) error {
-	return a.WithRepository(ctx, func(r repo.Door) error {
+	return a.WithRepository(ctx, func(r repo.API) error {
 		parsed, err := ref.ParseName(name)
 		if err != nil {
 			return err
@@ -85,7 +85,7 @@ func (a Commands) createBranch(ctx context.Context, name, at, logic string) erro
 	})
 }
 
-func (a Commands) foundBranch(ctx context.Context, r repo.Door, name ref.Name, at, logic string) error {
+func (a Commands) foundBranch(ctx context.Context, r repo.API, name ref.Name, at, logic string) error {
 	b, err := r.FoundBranch(ctx, name, at, logic)
 	if err != nil {
 		return err
@@ -100,7 +100,7 @@ func (a Commands) foundBranch(ctx context.Context, r repo.Door, name ref.Name, a
 
 // renameBranch renames the first of two branches to the second, or the one that is checked out.
 func (a Commands) renameBranch(ctx context.Context, args []string) error {
-	return a.WithRepository(ctx, func(r repo.Door) error {
+	return a.WithRepository(ctx, func(r repo.API) error {
 		names := make([]ref.Name, len(args))
 		for i, arg := range args {
 			var err error
@@ -114,7 +114,7 @@ func (a Commands) renameBranch(ctx context.Context, args []string) error {
 		}
 		b, err := r.RenameBranch(ctx, old, name)
 		if err != nil {
-			return cli.MeantName(ctx, r, string(old), cli.BranchNames, err)
+			return cli.SuggestName(ctx, r, string(old), cli.BranchNames, err)
 		}
 		return a.UI.Result(shape.Name{Name: string(b.Name), Block: b.Head},
 			"The branch is called %s now, at block %s\n", b.Name, b.Head.Short())
@@ -122,14 +122,14 @@ func (a Commands) renameBranch(ctx context.Context, args []string) error {
 }
 
 func (a Commands) deleteBranch(ctx context.Context, name string, anyway bool) error {
-	return a.WithRepository(ctx, func(r repo.Door) error {
+	return a.WithRepository(ctx, func(r repo.API) error {
 		parsed, err := ref.ParseName(name)
 		if err != nil {
 			return err
 		}
 		b, err := r.DeleteBranch(ctx, parsed, anyway)
 		if err != nil {
-			return cli.MeantName(ctx, r, name, cli.BranchNames, err)
+			return cli.SuggestName(ctx, r, name, cli.BranchNames, err)
 		}
 		return a.UI.Result(shape.Name{Name: name, Block: b.Head, Deleted: true},
 			"Deleted branch %s, which was at block %s\n", b.Name, b.Head.Short())
@@ -137,7 +137,7 @@ func (a Commands) deleteBranch(ctx context.Context, name string, anyway bool) er
 }
 
 func (a Commands) listBranches(ctx context.Context, own, remotes bool) error {
-	return a.WithRepository(ctx, func(r repo.Door) error {
+	return a.WithRepository(ctx, func(r repo.API) error {
 		var list []shape.Name
 		if own {
 			var err error
@@ -161,7 +161,7 @@ func (a Commands) listBranches(ctx context.Context, own, remotes bool) error {
 	})
 }
 
-func ownBranches(ctx context.Context, r repo.Door) ([]shape.Name, error) {
+func ownBranches(ctx context.Context, r repo.API) ([]shape.Name, error) {
 	all, current, err := r.Branches(ctx)
 	if err == nil {
 		if _, statusErr := r.Status(ctx); errors.Is(statusErr, repo.ErrVanished) { // some would be missing in the list

@@ -70,7 +70,7 @@ func (a Commands) Switch() *cobra.Command {
 }
 
 func (a Commands) checkout(ctx context.Context, name string) error {
-	return a.WithRepository(ctx, func(r repo.Door) error {
+	return a.WithRepository(ctx, func(r repo.API) error {
 		var done repo.Checkout
 		parsed, err := ref.ParseName(name)
 		if name == string(repo.Previous) {
@@ -90,19 +90,19 @@ func (a Commands) checkout(ctx context.Context, name string) error {
 				return cli.Usagef("make a branch there: aergo checkout -b NAME "+name, "%q is a block, not a branch or tag", name)
 			}
 		}
-		if shown, fault := tables.Of(a.App).TableOf(ctx, r, name); fault == nil && shown != name {
-			return cli.Hinted("this drops what you have edited in the file: aergo restore "+ui.Clean(name), err)
+		if shown, fault := tables.New(a.App).TableOf(ctx, r, name); fault == nil && shown != name {
+			return cli.WithHint("this drops what you have edited in the file: aergo restore "+ui.Clean(name), err)
 		}
 		if name == "." {
-			return cli.Hinted("aergo restore drops all that is pending or edited", err)
+			return cli.WithHint("aergo restore drops all that is pending or edited", err)
 		}
-		return cli.MeantName(ctx, r, name, cli.RevisionNames, err)
+		return cli.SuggestName(ctx, r, name, cli.RevisionNames, err)
 	})
 }
 
 // checkoutOfRemote makes a branch here that a remote has, and checks it out. If none has it, or several do,
 // it fails as before.
-func (a Commands) checkoutOfRemote(ctx context.Context, r repo.Door, name ref.Name, before error) (repo.Checkout, error) {
+func (a Commands) checkoutOfRemote(ctx context.Context, r repo.API, name ref.Name, before error) (repo.Checkout, error) {
 	remotes, err := r.Remotes(ctx)
 	if err != nil {
 		return repo.Checkout{}, err
@@ -122,11 +122,11 @@ func (a Commands) checkoutOfRemote(ctx context.Context, r repo.Door, name ref.Na
 		a.UI.Note("%s starts where %s is", name, there[0])
 		return r.CheckoutNew(ctx, name, there[0])
 	}
-	return repo.Checkout{}, cli.Hinted("several remotes have it: aergo checkout -b "+string(name)+" "+there[0], before)
+	return repo.Checkout{}, cli.WithHint("several remotes have it: aergo checkout -b "+string(name)+" "+there[0], before)
 }
 
 func (a Commands) checkoutNew(ctx context.Context, name, at string) error {
-	return a.WithRepository(ctx, func(r repo.Door) error {
+	return a.WithRepository(ctx, func(r repo.API) error {
 		parsed, err := ref.ParseName(name)
 		if err != nil {
 			return err

@@ -30,7 +30,7 @@ linked ledger, or that carries a message.
 After commit -a an undo takes back the commit, and what came from files stays pending.`,
 		Example: `  aergo commit -m "Import the accounts of March"
   aergo commit --amend`,
-		Args: cli.Wants(0, 0),
+		Args: cli.ExpectArgs(0, 0),
 		RunE: func(c *cobra.Command, _ []string) error {
 			if !c.Flags().Changed("message") && !amend {
 				if !a.AsksMessage() {
@@ -48,7 +48,7 @@ After commit -a an undo takes back the commit, and what came from files stays pe
 			if req.Date, err = a.ParseTime(date); err != nil {
 				return err
 			}
-			return a.commit(c.Context(), all, func(ctx context.Context, r repo.Door) (repo.Committed, error) {
+			return a.commit(c.Context(), all, func(ctx context.Context, r repo.API) (repo.Committed, error) {
 				if amend {
 					return r.Amend(ctx, req, force)
 				}
@@ -67,18 +67,18 @@ After commit -a an undo takes back the commit, and what came from files stays pe
 	return c
 }
 
-func (a Commands) commit(ctx context.Context, all bool, seal func(context.Context, repo.Door) (repo.Committed, error)) error {
-	return a.WithRepository(ctx, func(r repo.Door) error {
+func (a Commands) commit(ctx context.Context, all bool, seal func(context.Context, repo.API) (repo.Committed, error)) error {
+	return a.WithRepository(ctx, func(r repo.API) error {
 		if all {
-			if err := tables.Of(a.App).TakeAll(ctx, r); err != nil {
+			if err := tables.New(a.App).StageAll(ctx, r); err != nil {
 				return err
 			}
 		}
 		done, err := seal(ctx, r)
 		if errors.Is(err, repo.ErrNothing) && !all {
-			files, _, fault := tables.Of(a.App).EditedFiles(ctx, r)
+			files, _, fault := tables.New(a.App).EditedFiles(ctx, r)
 			if fault == nil && len(files) > 0 && files[0].NotOwned == "" && !files[0].TableDropped {
-				return cli.Hinted(`aergo commit -a -m "what and why" takes in what you have edited in `+ui.Clean(files[0].Path), err)
+				return cli.WithHint(`aergo commit -a -m "what and why" takes in what you have edited in `+ui.Clean(files[0].Path), err)
 			}
 		}
 		if err != nil {

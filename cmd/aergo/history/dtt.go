@@ -28,7 +28,7 @@ the other touches, so that their order matters; a cut claims what a row will be,
 what waits for the row begins at once. --svg draws time from left to right, one lane for
 each worker.`,
 		Example:           "  aergo dtt\n  aergo dtt master~1 --svg tree.svg --workers 4",
-		Args:              cli.Wants(0, 1),
+		Args:              cli.ExpectArgs(0, 1),
 		ValidArgsFunction: a.Complete(cli.RevisionNames),
 		RunE: func(c *cobra.Command, args []string) error {
 			if workers < 1 || workers > diagram.WorkersMax {
@@ -43,7 +43,7 @@ each worker.`,
 }
 
 func (a Commands) dtt(ctx context.Context, rev, svg string, workers int) error {
-	return a.WithRepository(ctx, func(r repo.Door) error {
+	return a.WithRepository(ctx, func(r repo.API) error {
 		s, err := r.Schedule(ctx, rev)
 		if err != nil {
 			return err

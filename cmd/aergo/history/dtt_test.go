@@ -98,6 +98,6 @@ func printed(t *testing.T, s repo.Schedule, width int) string {
 	t.Helper()
 	var out bytes.Buffer
 	a := &cli.App{UI: &ui.Streams{Out: &out, IsTerminal: width > 0, Width: width}}
-	Of(a).printSchedule(s)
+	New(a).printSchedule(s)
 	return out.String()
 }

@@ -15,7 +15,7 @@ import (
 
 // logGraph lists a block before all that it leads back to, later ones first, with lines
 // that show which leads to which.
-func (a Commands) logGraph(ctx context.Context, r repo.Door, o logOptions) error {
+func (a Commands) logGraph(ctx context.Context, r repo.API, o logOptions) error {
 	blocks, first, err := loadHistory(ctx, r, o.search.Rev)
 	if err != nil {
 		return err
@@ -56,12 +56,12 @@ func (a Commands) logGraph(ctx context.Context, r repo.Door, o logOptions) error
 		}
 	}
 	t.Close()
-	share.Of(a.App).NoteBoundary(seen, 0)
+	share.New(a.App).NoteBoundary(seen, 0)
 	return nil
 }
 
 // loadHistory returns everything that a revision leads back to, and its own block.
-func loadHistory(ctx context.Context, r repo.Door, rev string) (map[object.Hash]repo.Block, object.Hash, error) {
+func loadHistory(ctx context.Context, r repo.API, rev string) (map[object.Hash]repo.Block, object.Hash, error) {
 	head, err := r.Show(ctx, rev)
 	if err != nil {
 		return nil, object.Hash{}, err

@@ -31,7 +31,7 @@ history, and files with the same name get a table each.
 A table's key is given by --key, or else found as by aergo add. The output says which it is,
 names the files that were left out, and says if the history in git is shallow.`,
 		Example: "  aergo init prices && cd prices\n  aergo import-git ../prices-in-git\n  aergo import-git ../codes table.csv --key table.csv=name",
-		Args:    cli.Wants(1, -1),
+		Args:    cli.ExpectArgs(1, -1),
 		RunE: func(c *cobra.Command, args []string) error {
 			req := gitimport.Request{Folder: args[0], Files: args[1:], Keys: map[string][]string{}, Environment: os.Environ()}
 			for _, k := range keys {
@@ -52,13 +52,13 @@ names the files that were left out, and says if the history in git is shallow.`,
 }
 
 func (a Commands) importGit(ctx context.Context, req gitimport.Request) error {
-	return a.WithRepository(ctx, func(r repo.Door) error {
+	return a.WithRepository(ctx, func(r repo.API) error {
 		bars := a.UI.Bars()
 		req.Progress = func(done, total int) { bars.Show("taking in commits", uint64(done), uint64(total)) }
 		done, err := gitimport.Import(ctx, r, req)
 		bars.Done()
 		if errors.Is(err, worktree.ErrKey) {
-			return cli.Hinted("name the column whose values name the rows: "+keyOption, err)
+			return cli.WithHint("name the column whose values name the rows: "+keyOption, err)
 		}
 		if err != nil {
 			return err
@@ -78,7 +78,7 @@ func (a Commands) importGit(ctx context.Context, req gitimport.Request) error {
 const leftOutLines = 20
 
 // noteLeftOut says what git has that was not imported.
-func (a Commands) noteLeftOut(done *gitimport.Done) {
+func (a Commands) noteLeftOut(done *gitimport.Result) {
 	for _, s := range done.Skipped {
 		a.UI.Note("%s: left as it was by %s that cannot be read; the first is commit %.8s: %s",
 			ui.Clean(s.File), cli.Count(s.Revisions, "revision", ""), s.Commit, ui.Clean(s.Reason))
@@ -106,7 +106,7 @@ func (a Commands) noteLeftOut(done *gitimport.Done) {
 
 // renameLines returns the lines about tables that are not called like their files, and files that were
 // renamed.
-func renameLines(done *gitimport.Done) string {
+func renameLines(done *gitimport.Result) string {
 	var lines strings.Builder
 	for _, k := range done.Keys {
 		if strings.TrimSuffix(path.Base(k.File), path.Ext(k.File)) != k.Table {

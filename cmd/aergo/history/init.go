@@ -29,7 +29,7 @@ With --store the repository lives in an object store, and DIR has only its addre
 If the repository exists already, DIR is connected to it, so several machines can work in the
 same one. See aergo help object-stores.`,
 		Example: "  aergo init\n  aergo init ledger && cd ledger\n  aergo init --store s3://ledgers/prices prices",
-		Args:    cli.Wants(0, 1),
+		Args:    cli.ExpectArgs(0, 1),
 		RunE: func(c *cobra.Command, args []string) error {
 			return a.init(c.Context(), cmp.Or(cli.Arg(args, 0), "."), store)
 		},
@@ -54,7 +54,7 @@ func (a Commands) init(ctx context.Context, dir, store string) error {
 		return errors.Join(a.printInitialised(ctx, r, dir, true, ""), r.Close())
 	}
 
-	at, err := backend.Store(store, a.Env.Getenv)
+	at, err := backend.ParseAddress(store, a.Env.Getenv)
 	if err != nil {
 		return err
 	}
@@ -67,7 +67,7 @@ func (a Commands) init(ctx context.Context, dir, store string) error {
 
 // printInitialised says what a folder has become. store is where the files of the repository lie, if not
 // there.
-func (a Commands) printInitialised(ctx context.Context, r repo.Door, dir string, made bool, store string) error {
+func (a Commands) printInitialised(ctx context.Context, r repo.API, dir string, made bool, store string) error {
 	st, err := r.Status(ctx)
 	if err != nil {
 		return err

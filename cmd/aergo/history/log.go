@@ -47,7 +47,7 @@ have only accepted is under network/BRANCH.`,
   aergo log accounts ada
   aergo log master..feature --author ben --since "2 weeks ago"
   aergo log --graph -n 20`,
-		Args:              cli.Wants(0, 3),
+		Args:              cli.ExpectArgs(0, 3),
 		ValidArgsFunction: a.Complete(cli.RevisionNames, cli.TableNames),
 		RunE: func(c *cobra.Command, args []string) error {
 			if o.search.Limit < 0 {
@@ -78,8 +78,8 @@ have only accepted is under network/BRANCH.`,
 }
 
 func (a Commands) log(ctx context.Context, args []string, o logOptions) error {
-	return a.WithRepository(ctx, func(r repo.Door) error {
-		args, err := tables.Of(a.App).WithTables(ctx, r, args)
+	return a.WithRepository(ctx, func(r repo.API) error {
+		args, err := tables.New(a.App).WithTables(ctx, r, args)
 		if err != nil {
 			return err
 		}
@@ -100,12 +100,12 @@ func (a Commands) log(ctx context.Context, args []string, o logOptions) error {
 			}
 			return a.logChain(ctx, r, o)
 		})
-		return cli.MeantName(ctx, r, o.search.Rev, cli.RevisionNames, err)
+		return cli.SuggestName(ctx, r, o.search.Rev, cli.RevisionNames, err)
 	})
 }
 
 // parseArgs reads the arguments, of which the first may be a revision or a table.
-func (o *logOptions) parseArgs(ctx context.Context, r repo.Door, args []string) error {
+func (o *logOptions) parseArgs(ctx context.Context, r repo.API, args []string) error {
 	if len(args) == 0 {
 		return nil
 	}
@@ -117,7 +117,7 @@ func (o *logOptions) parseArgs(ctx context.Context, r repo.Door, args []string) 
 	} else if all := cli.TableNames(ctx, r); slices.Contains(all, args[0]) {
 		rest = args
 	} else {
-		return cli.MeantName(ctx, r, args[0], func(ctx context.Context, r repo.Door) []string { return append(cli.RevisionNames(ctx, r), all...) }, err)
+		return cli.SuggestName(ctx, r, args[0], func(ctx context.Context, r repo.API) []string { return append(cli.RevisionNames(ctx, r), all...) }, err)
 	}
 	switch len(rest) {
 	case 3:
@@ -132,7 +132,7 @@ func (o *logOptions) parseArgs(ctx context.Context, r repo.Door, args []string) 
 }
 
 // logChain lists the blocks of one chain, and says where it ends if that is not the root.
-func (a Commands) logChain(ctx context.Context, r repo.Door, o logOptions) error {
+func (a Commands) logChain(ctx context.Context, r repo.API, o logOptions) error {
 	var seen share.Boundary
 	var t *ui.Table
 	err := r.SearchLog(ctx, o.search, func(b repo.Block) error {
@@ -154,13 +154,13 @@ func (a Commands) logChain(ctx context.Context, r repo.Door, o logOptions) error
 		t.Close()
 	}
 	if err == nil && o.search == (repo.LogRequest{Rev: o.search.Rev, Limit: o.search.Limit}) {
-		share.Of(a.App).NoteBoundary(seen, o.search.Limit)
+		share.New(a.App).NoteBoundary(seen, o.search.Limit)
 	}
 	return err
 }
 
 // logChanges lists blocks, each with the rows that it has changed or with their number.
-func (a Commands) logChanges(ctx context.Context, r repo.Door, o logOptions) error {
+func (a Commands) logChanges(ctx context.Context, r repo.API, o logOptions) error {
 	n := 0
 	return r.SearchLog(ctx, o.search, func(b repo.Block) error {
 		n++
@@ -174,10 +174,10 @@ func (a Commands) logChanges(ctx context.Context, r repo.Door, o logOptions) err
 		}
 		before, after := b.Parents[0].String(), b.ID.String()
 		if o.stat {
-			_, err := tables.Of(a.App).DiffStat(ctx, r, before, after, o.search.Table)
+			_, err := tables.New(a.App).DiffStat(ctx, r, before, after, o.search.Table)
 			return err
 		}
-		return r.Diff(ctx, before, after, o.search.Table, repo.WholeDifferences(ctx, r, tables.Of(a.App).PrintDifferencesOf(o.search.Key)))
+		return r.Diff(ctx, before, after, o.search.Table, repo.WholeDifferences(ctx, r, tables.New(a.App).PrintDifferencesOf(o.search.Key)))
 	})
 }
 
@@ -211,7 +211,7 @@ func logCells(b repo.Block) []string {
 	if len(b.Excluded) > 0 {
 		message += " (" + cli.Number(len(b.Excluded)) + " excluded)"
 	}
-	return []string{b.ID.Short(), cli.Number(b.Height), cli.When(b.Authored()), author, cli.Number(n), message}
+	return []string{b.ID.Short(), cli.Number(b.Height), cli.FormatTime(b.Authored()), author, cli.Number(n), message}
 }
 
 // mergedFrom returns what a merge took in, if its message is the default one: "Merge feature into master".
@@ -267,7 +267,7 @@ func authorAndMessage(b repo.Block) (author, message string) {
 func isHash(name string) bool { return len(name) >= 8 && strings.Trim(name, "0123456789abcdef") == "" }
 
 // logExcluded lists the blocks that excluded something, each with what.
-func (a Commands) logExcluded(ctx context.Context, r repo.Door, o logOptions) error {
+func (a Commands) logExcluded(ctx context.Context, r repo.API, o logOptions) error {
 	n := 0
 	var seen share.Boundary
 	err := r.Log(ctx, o.search.Rev, 0, func(b repo.Block) error {
@@ -289,7 +289,7 @@ func (a Commands) logExcluded(ctx context.Context, r repo.Door, o logOptions) er
 		return nil
 	}
 	if err == nil {
-		share.Of(a.App).NoteBoundary(seen, 0)
+		share.New(a.App).NoteBoundary(seen, 0)
 	}
 	if err == nil && n == 0 && !a.UI.JSON {
 		a.UI.Note("no block here excluded anything")

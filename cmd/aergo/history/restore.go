@@ -29,9 +29,9 @@ file stays there, for a later commit. Without one it is dropped as well, and fil
 missing are written again. aergo undo brings it back, except for edits of cells that others have
 changed as well.`,
 		Example:           "  aergo restore\n  aergo restore accounts\n  aergo restore accounts.csv\n  aergo restore accounts ada",
-		Args:              cli.Wants(0, 2),
+		Args:              cli.ExpectArgs(0, 2),
 		ValidArgsFunction: a.CompleteRow(0, ""),
-		RunE: a.InRepository(func(ctx context.Context, r repo.Door, args []string) error {
+		RunE: a.InRepository(func(ctx context.Context, r repo.API, args []string) error {
 			req := repo.RestoreRequest{Table: cli.Arg(args, 0), Key: cli.Arg(args, 1)}
 			if req.Table == "." { // everything, as in git
 				req.Table = ""
@@ -41,7 +41,7 @@ changed as well.`,
 	}
 }
 
-func (a Commands) restore(ctx context.Context, r repo.Door, req repo.RestoreRequest) error {
+func (a Commands) restore(ctx context.Context, r repo.API, req repo.RestoreRequest) error {
 	done, err := a.dropEdited(ctx, r, req)
 	if err != nil {
 		return err
@@ -52,8 +52,8 @@ func (a Commands) restore(ctx context.Context, r repo.Door, req repo.RestoreRequ
 
 // dropEdited drops pending transactions, and with them what was edited in the working files of the same
 // tables: that becomes pending first, so that an undo finds it.
-func (a Commands) dropEdited(ctx context.Context, r repo.Door, req repo.RestoreRequest) (repo.Restored, error) {
-	files := tables.Of(a.App)
+func (a Commands) dropEdited(ctx context.Context, r repo.API, req repo.RestoreRequest) (repo.Restored, error) {
+	files := tables.New(a.App)
 	var err error
 	if req.Table, err = files.TableOf(ctx, r, req.Table); err != nil {
 		return repo.Restored{}, err
@@ -61,7 +61,7 @@ func (a Commands) dropEdited(ctx context.Context, r repo.Door, req repo.RestoreR
 	if req.Key != "" {
 		return files.LeaveOut(ctx, r, req)
 	}
-	edits, err := files.TakeToDrop(ctx, r, req.Table)
+	edits, err := files.StageToDrop(ctx, r, req.Table)
 	if err != nil && !errors.Is(err, repo.ErrStale) {
 		return repo.Restored{}, err
 	}
@@ -99,9 +99,9 @@ A published commit is not taken back, since it would count twice when it came ba
 revert, or --force. A commit is published once it was pushed, cloned or followed by a linked
 ledger, or if it carries a message. Only --hard takes back a commit that another branch has.`,
 		Example:           "  aergo reset HEAD~1\n  aergo reset --hard v1",
-		Args:              cli.Wants(0, 1),
+		Args:              cli.ExpectArgs(0, 1),
 		ValidArgsFunction: a.Complete(cli.RevisionNames),
-		RunE: a.InRepository(func(ctx context.Context, r repo.Door, args []string) error {
+		RunE: a.InRepository(func(ctx context.Context, r repo.API, args []string) error {
 			req.To = cli.Arg(args, 0)
 			return a.reset(ctx, r, req)
 		}),
@@ -111,10 +111,10 @@ ledger, or if it carries a message. Only --hard takes back a commit that another
 	return c
 }
 
-func (a Commands) reset(ctx context.Context, r repo.Door, req repo.ResetRequest) error {
+func (a Commands) reset(ctx context.Context, r repo.API, req repo.ResetRequest) error {
 	done, err := r.Reset(ctx, req)
 	if err != nil {
-		return cli.MeantName(ctx, r, req.To, cli.RevisionNames, err)
+		return cli.SuggestName(ctx, r, req.To, cli.RevisionNames, err)
 	}
 	return a.UI.Result(ResetJSON{string(done.Branch), done.Block, done.Height, done.Dropped, done.Pending},
 		"Branch %s is at block %s, height %s: %s taken back, %s pending\n", done.Branch, done.Block.Short(), cli.Number(done.Height),

@@ -21,9 +21,9 @@ func (a Commands) Show() *cobra.Command {
 		Use:               "show [REV]",
 		Short:             "Show one block: batches, orders and what was excluded",
 		Example:           "  aergo show\n  aergo show master~1 -p",
-		Args:              cli.Wants(0, 1),
+		Args:              cli.ExpectArgs(0, 1),
 		ValidArgsFunction: a.Complete(cli.RevisionNames),
-		RunE: a.InRepository(func(ctx context.Context, r repo.Door, args []string) error {
+		RunE: a.InRepository(func(ctx context.Context, r repo.API, args []string) error {
 			return a.show(ctx, r, cli.Arg(args, 0), patch)
 		}),
 	}
@@ -31,10 +31,10 @@ func (a Commands) Show() *cobra.Command {
 	return c
 }
 
-func (a Commands) show(ctx context.Context, r repo.Door, rev string, patch bool) error {
+func (a Commands) show(ctx context.Context, r repo.API, rev string, patch bool) error {
 	b, err := r.Show(ctx, rev)
 	if err != nil {
-		return cli.MeantName(ctx, r, rev, cli.RevisionNames, err)
+		return cli.SuggestName(ctx, r, rev, cli.RevisionNames, err)
 	}
 	return a.Paged(ctx, func() error {
 		if a.UI.JSON {
@@ -45,7 +45,7 @@ func (a Commands) show(ctx context.Context, r repo.Door, rev string, patch bool)
 		if err != nil || !patch || len(b.Parents) == 0 {
 			return err
 		}
-		return r.Diff(ctx, b.Parents[0].String(), b.ID.String(), "", repo.WholeDifferences(ctx, r, tables.Of(a.App).PrintDifference))
+		return r.Diff(ctx, b.Parents[0].String(), b.ID.String(), "", repo.WholeDifferences(ctx, r, tables.New(a.App).PrintDifference))
 	})
 }
 
@@ -59,7 +59,7 @@ func (a Commands) printBlock(b repo.Block) {
 	t.Row("height", cli.Number(b.Height))
 	t.Row("parents", strings.Join(parents, " "))
 	t.Row("time", b.Time.Format(time.RFC3339))
-	t.Row("producer", cli.Who(b.Producer))
+	t.Row("producer", cli.FormatIdentity(b.Producer))
 	t.Row("state", b.State.String())
 	t.Row("applied", cli.Number(b.Applied))
 	t.Row("excluded", cli.Number(len(b.Excluded)))

@@ -28,23 +28,23 @@ type StashJSON struct {
 func stashShape(s repo.Stash) StashJSON { return StashJSON{s.N, s.Transactions, s.Base, s.Left} }
 
 func (a Commands) Stash() *cobra.Command {
-	c := cli.Family("stash", "Put what is pending aside, and take it back later",
+	c := cli.NewGroup("stash", "Put what is pending aside, and take it back later",
 		`Put what is pending aside, and what you have edited in working files, so that the branch is as it
 was at the last commit. aergo stash pop makes it pending again, on whatever branch is checked out
 then. Stashes stay in this repository.`,
 		a.stashCommand("pop [N]", "Make a stash pending again, the newest or stash N", "Unstashed", popStash),
-		a.stashCommand("drop [N]", "Forget a stash, the newest or stash N", "Dropped", repo.Door.DropStash),
+		a.stashCommand("drop [N]", "Forget a stash, the newest or stash N", "Dropped", repo.API.DropStash),
 		&cobra.Command{
 			Use:   "list",
 			Short: "List what is stashed, newest first",
-			Args:  cli.Wants(0, 0),
+			Args:  cli.ExpectArgs(0, 0),
 			RunE:  a.InRepository(a.listStashes),
 		})
 	c.Example = "  aergo stash\n  aergo stash pop"
 	c.RunE = func(c *cobra.Command, _ []string) error {
-		return a.changeStash(c.Context(), "Stashed", func(ctx context.Context, r repo.Door) (repo.Stash, error) {
+		return a.changeStash(c.Context(), "Stashed", func(ctx context.Context, r repo.API) (repo.Stash, error) {
 			// What no longer applies goes aside without what was edited in files, which stays there.
-			if err := tables.Of(a.App).TakeAll(ctx, r); err != nil && !errors.Is(err, repo.ErrStale) {
+			if err := tables.New(a.App).StageAll(ctx, r); err != nil && !errors.Is(err, repo.ErrStale) {
 				return repo.Stash{}, err
 			}
 			return r.StashPending(ctx)
@@ -54,7 +54,7 @@ then. Stashes stay in this repository.`,
 }
 
 // popStash is PopStash with a way out for what no longer applies.
-func popStash(r repo.Door, ctx context.Context, n uint64) (repo.Stash, error) {
+func popStash(r repo.API, ctx context.Context, n uint64) (repo.Stash, error) {
 	s, err := r.PopStash(ctx, n)
 	if !errors.Is(err, repo.ErrStale) {
 		return s, err
@@ -64,7 +64,7 @@ func popStash(r repo.Door, ctx context.Context, n uint64) (repo.Stash, error) {
 	if listErr != nil || at < 0 {
 		return s, err
 	}
-	return s, cli.Hinted(mergeStashHint(all[at]), fmt.Errorf("stash %d: %w", all[at].N, err))
+	return s, cli.WithHint(mergeStashHint(all[at]), fmt.Errorf("stash %d: %w", all[at].N, err))
 }
 
 // mergeStashHint says how to merge a stash that no longer applies, by way of a branch.
@@ -73,11 +73,11 @@ func mergeStashHint(s repo.Stash) string {
 }
 
 // stashCommand is a command on one stash.
-func (a Commands) stashCommand(use, short, done string, call func(repo.Door, context.Context, uint64) (repo.Stash, error)) *cobra.Command {
+func (a Commands) stashCommand(use, short, done string, call func(repo.API, context.Context, uint64) (repo.Stash, error)) *cobra.Command {
 	return &cobra.Command{
 		Use:   use,
 		Short: short,
-		Args:  cli.Wants(0, 1),
+		Args:  cli.ExpectArgs(0, 1),
 		RunE: func(c *cobra.Command, args []string) error {
 			n := uint64(0)
 			if len(args) == 1 {
@@ -86,13 +86,13 @@ func (a Commands) stashCommand(use, short, done string, call func(repo.Door, con
 					return cli.Usagef("aergo stash list shows the numbers", "%q is not the number of a stash", args[0])
 				}
 			}
-			return a.changeStash(c.Context(), done, func(ctx context.Context, r repo.Door) (repo.Stash, error) { return call(r, ctx, n) })
+			return a.changeStash(c.Context(), done, func(ctx context.Context, r repo.API) (repo.Stash, error) { return call(r, ctx, n) })
 		},
 	}
 }
 
-func (a Commands) changeStash(ctx context.Context, done string, call func(context.Context, repo.Door) (repo.Stash, error)) error {
-	return a.WithRepository(ctx, func(r repo.Door) error {
+func (a Commands) changeStash(ctx context.Context, done string, call func(context.Context, repo.API) (repo.Stash, error)) error {
+	return a.WithRepository(ctx, func(r repo.API) error {
 		s, err := call(ctx, r)
 		if err != nil {
 			return err
@@ -101,7 +101,7 @@ func (a Commands) changeStash(ctx context.Context, done string, call func(contex
 		if err != nil || s.Left == 0 {
 			return err
 		}
-		return cli.Hinted(mergeStashHint(s), &partialStashError{s})
+		return cli.WithHint(mergeStashHint(s), &partialStashError{s})
 	})
 }
 
@@ -114,7 +114,7 @@ func (e *partialStashError) Error() string {
 
 func (e *partialStashError) Unwrap() error { return repo.ErrStale }
 
-func (a Commands) listStashes(ctx context.Context, r repo.Door, _ []string) error {
+func (a Commands) listStashes(ctx context.Context, r repo.API, _ []string) error {
 	all, err := r.Stashes(ctx)
 	if err != nil {
 		return err

@@ -27,7 +27,7 @@ func (a Commands) Status() *cobra.Command {
 		Use:     "status",
 		Short:   "Show what is checked out and what is pending",
 		Aliases: []string{"st"},
-		Args:    cli.Wants(0, 0),
+		Args:    cli.ExpectArgs(0, 0),
 		RunE:    a.InRepository(a.status),
 	}
 }
@@ -35,21 +35,21 @@ func (a Commands) Status() *cobra.Command {
 // StatusJSON is the state of a repository and of the working files beside it.
 type StatusJSON struct {
 	shape.Status
-	Files   []worktree.Edited `json:"files,omitempty"`
-	Behind  []worktree.Behind `json:"files_behind,omitempty"` // that do not show yet what others have changed
-	Tables  []shape.DiffStat  `json:"tables,omitempty"`       // that pending transactions change
-	Stale   string            `json:"stale,omitempty"`        // why the pending transactions no longer apply
-	Remotes []repo.Distance   `json:"remotes,omitempty"`      // whose branch of this name is elsewhere, as last seen
-	Missing bool              `json:"missing,omitempty"`      // the block at head is not here, and no more than its name is known
-	Volumes []string          `json:"volumes,omitempty"`      // where file contents are stored, if not in the repository's own folder alone
-	Away    []string          `json:"volumes_away,omitempty"` // of these, those on this machine that are not there
-	Values  bool              `json:"values_in_volumes,omitempty"`
+	Files   []worktree.FileStatus `json:"files,omitempty"`
+	Behind  []worktree.StaleFile  `json:"files_behind,omitempty"` // that do not show yet what others have changed
+	Tables  []shape.DiffStat      `json:"tables,omitempty"`       // that pending transactions change
+	Stale   string                `json:"stale,omitempty"`        // why the pending transactions no longer apply
+	Remotes []repo.Distance       `json:"remotes,omitempty"`      // whose branch of this name is elsewhere, as last seen
+	Missing bool                  `json:"missing,omitempty"`      // the block at head is not here, and no more than its name is known
+	Volumes []string              `json:"volumes,omitempty"`      // where file contents are stored, if not in the repository's own folder alone
+	Away    []string              `json:"volumes_away,omitempty"` // of these, those on this machine that are not there
+	Values  bool                  `json:"values_in_volumes,omitempty"`
 }
 
 // statusTransactions is how many pending transactions status looks at to count the rows that they change.
 const statusTransactions = 10_000
 
-func (a Commands) status(ctx context.Context, r repo.Door, _ []string) error {
+func (a Commands) status(ctx context.Context, r repo.API, _ []string) error {
 	st, err := r.Status(ctx)
 	if errors.Is(err, repo.ErrNewest) && !st.Head.IsZero() { // a daemon that is asked says the error alone
 		return a.printMissing(st)
@@ -61,7 +61,7 @@ func (a Commands) status(ctx context.Context, r repo.Door, _ []string) error {
 	if err != nil {
 		return err
 	}
-	files, behind, stale := tables.Of(a.App).EditedFiles(ctx, r)
+	files, behind, stale := tables.New(a.App).EditedFiles(ctx, r)
 	if stale != nil && !errors.Is(stale, repo.ErrStale) {
 		return stale
 	}
@@ -83,18 +83,18 @@ func (a Commands) status(ctx context.Context, r repo.Door, _ []string) error {
 	}
 	a.printStatus(st, out)
 	a.printNetworkStatus(st, netStatus)
-	tables.Of(a.App).PrintFiles(files)
-	tables.Of(a.App).PrintBehind(behind, string(st.Branch))
+	tables.New(a.App).PrintFiles(files)
+	tables.New(a.App).PrintBehind(behind, string(st.Branch))
 	if err := drafts.Mention(ctx, a.App); err != nil {
 		return err
 	}
 	if st.Height == 0 && st.Pending == 0 {
-		if err := tables.Of(a.App).PrintNew(ctx, r); err != nil {
+		if err := tables.New(a.App).PrintNew(ctx, r); err != nil {
 			return err
 		}
 	}
-	share.Of(a.App).PrintUnexecuted(st.Unexecuted)
-	share.Of(a.App).PrintLacking(st.Lacking)
+	share.New(a.App).PrintUnexecuted(st.Unexecuted)
+	share.New(a.App).PrintLacking(st.Lacking)
 	a.printOutdated(st)
 	return nil
 }
@@ -128,7 +128,7 @@ To make complete copies: aergo backup
 
 // networkStatusOf returns where the delegates of a repository have the branch that is checked out; nil if it
 // has none.
-func networkStatusOf(ctx context.Context, r repo.Door, st repo.Status) (*shape.Standing, error) {
+func networkStatusOf(ctx context.Context, r repo.API, st repo.Status) (*shape.Standing, error) {
 	n, err := r.Network(ctx)
 	if errors.Is(err, directory.ErrNoNetwork) {
 		return nil, nil

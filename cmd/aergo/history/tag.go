@@ -19,7 +19,7 @@ func (a Commands) Tag() *cobra.Command {
 		Short:   "List tags, or name a block",
 		Long:    "List the tags, or name a block for good, in a record that you sign. A tag never moves.",
 		Example: "  aergo tag\n  aergo tag v1 -m \"As reported to the board\"\n  aergo tag old 1f3a9c2e\n  aergo tag -d old",
-		Args:    cli.Wants(0, 2),
+		Args:    cli.ExpectArgs(0, 2),
 		RunE: func(c *cobra.Command, args []string) error {
 			switch {
 			case remove != "":
@@ -47,7 +47,7 @@ func (a Commands) Tag() *cobra.Command {
 }
 
 func (a Commands) createTag(ctx context.Context, name, at, message string) error {
-	return a.WithRepository(ctx, func(r repo.Door) error {
+	return a.WithRepository(ctx, func(r repo.API) error {
 		parsed, err := ref.ParseName(name)
 		if err != nil {
 			return err
@@ -61,14 +61,14 @@ func (a Commands) createTag(ctx context.Context, name, at, message string) error
 }
 
 func (a Commands) deleteTag(ctx context.Context, name string) error {
-	return a.WithRepository(ctx, func(r repo.Door) error {
+	return a.WithRepository(ctx, func(r repo.API) error {
 		parsed, err := ref.ParseName(name)
 		if err != nil {
 			return err
 		}
 		t, err := r.DeleteTag(ctx, parsed)
 		if err != nil {
-			return cli.MeantName(ctx, r, name, cli.TagNames, err)
+			return cli.SuggestName(ctx, r, name, cli.TagNames, err)
 		}
 		return a.UI.Result(shape.Name{Name: name, Block: t.Block, Deleted: true},
 			"Deleted tag %s, which named block %s\n", t.Name, t.Block.Short())
@@ -76,7 +76,7 @@ func (a Commands) deleteTag(ctx context.Context, name string) error {
 }
 
 func (a Commands) listTags(ctx context.Context) error {
-	return a.WithRepository(ctx, func(r repo.Door) error {
+	return a.WithRepository(ctx, func(r repo.API) error {
 		all, err := r.Tags(ctx)
 		if err != nil {
 			return err

@@ -66,7 +66,7 @@ aergo op log. Undoing once more brings all of them back.
 A push, a block that others may have, and the work of a daemon cannot be undone. The error
 names the aergo revert that reverses the change instead.`,
 		Example: "  aergo undo\n  aergo undo 3\n  aergo undo --to 12",
-		Args:    cli.Wants(0, 1),
+		Args:    cli.ExpectArgs(0, 1),
 		RunE: func(c *cobra.Command, args []string) error {
 			req := repo.UndoRequest{To: to}
 			switch given := c.Flags().Changed("to"); {
@@ -89,7 +89,7 @@ names the aergo revert that reverses the change instead.`,
 }
 
 func (a Commands) undo(ctx context.Context) error {
-	return a.WithRepository(ctx, func(r repo.Door) error {
+	return a.WithRepository(ctx, func(r repo.API) error {
 		e, err := r.Undo(ctx)
 		if err != nil {
 			return err
@@ -99,7 +99,7 @@ func (a Commands) undo(ctx context.Context) error {
 }
 
 func (a Commands) undoMany(ctx context.Context, req repo.UndoRequest) error {
-	return a.WithRepository(ctx, func(r repo.Door) error {
+	return a.WithRepository(ctx, func(r repo.API) error {
 		undone, err := r.UndoMany(ctx, req)
 		if err != nil {
 			return err
@@ -141,15 +141,15 @@ func (a Commands) Op() *cobra.Command {
 		Use:     "log",
 		Short:   "List the operations, newest first",
 		Example: "  aergo op log -n 5",
-		Args:    cli.Wants(0, 0),
+		Args:    cli.ExpectArgs(0, 0),
 		RunE:    func(c *cobra.Command, _ []string) error { return a.operations(c.Context(), limit) },
 	}
 	list.Flags().Uint64VarP(&limit, "limit", "n", 0, "list at most `N` operations")
-	return cli.Family("op", "Look at what was done to the repository", "", list)
+	return cli.NewGroup("op", "Look at what was done to the repository", "", list)
 }
 
 func (a Commands) operations(ctx context.Context, limit uint64) error {
-	return a.WithRepository(ctx, func(r repo.Door) error {
+	return a.WithRepository(ctx, func(r repo.API) error {
 		return a.Paged(ctx, func() error {
 			t := a.UI.Table(ui.Column{Title: "N", Right: true}, ui.Column{Title: "TIME"}, ui.Column{Title: "WHO"}, ui.Column{Title: "COMMAND"})
 			n := uint64(0)
@@ -160,7 +160,7 @@ func (a Commands) operations(ctx context.Context, limit uint64) error {
 				if n++; limit > 0 && n > limit {
 					break
 				}
-				t.Item(operationShape(e), cli.Number(e.N), cli.When(e.Time), e.Who, commandLine(e))
+				t.Item(operationShape(e), cli.Number(e.N), cli.FormatTime(e.Time), e.Who, commandLine(e))
 			}
 			t.Close()
 			return nil

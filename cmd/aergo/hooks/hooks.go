@@ -48,7 +48,7 @@ the repository can do the same on its Webhooks page.
 The daemon posts each event as JSON, signed as Standard Webhooks says, in order and at least once.
 It posts to addresses that are not public only where its setting hook_allow names them.`,
 		Example: "  aergo hooks add prices https://ci.example.org/aergo --on proposal --root /srv/ledgers\n  aergo hooks test prices 1\n  aergo hooks prices",
-		Args:    cli.Wants(1, 1),
+		Args:    cli.ExpectArgs(1, 1),
 		RunE:    func(c *cobra.Command, args []string) error { return a.list(c.Context(), args[0]) },
 	}
 
@@ -59,7 +59,7 @@ It posts to addresses that are not public only where its setting hook_allow name
 		a.hookCommand(outbox.Test, "test REPOSITORY ID", "Queue a test for a webhook, and retry all waiting deliveries now", 2),
 		a.hookCommand(outbox.Redeliver, "redeliver REPOSITORY ID EVENT", "Queue one of a webhook's last deliveries again", 3),
 		{
-			Use: "watch REPOSITORY NAME LEVEL", Short: "Set what a person gets mail about: all, important, own or none", Args: cli.Wants(3, 3),
+			Use: "watch REPOSITORY NAME LEVEL", Short: "Set what a person gets mail about: all, important, own or none", Args: cli.ExpectArgs(3, 3),
 			RunE: func(c *cobra.Command, args []string) error {
 				return a.watch(c.Context(), args[0], args[1], outbox.Level(args[2]))
 			},
@@ -73,7 +73,7 @@ It posts to addresses that are not public only where its setting hook_allow name
 func (a *commands) add() *cobra.Command {
 	req := outbox.Request{Verb: outbox.Add}
 	c := &cobra.Command{
-		Use: "add REPOSITORY URL", Short: "Add a webhook, and print its secret", Args: cli.Wants(2, 2),
+		Use: "add REPOSITORY URL", Short: "Add a webhook, and print its secret", Args: cli.ExpectArgs(2, 2),
 		RunE: func(c *cobra.Command, args []string) error {
 			req.URL = args[1]
 			return a.updateHook(c.Context(), args[0], req)
@@ -85,9 +85,9 @@ func (a *commands) add() *cobra.Command {
 }
 
 // hookCommand returns the command for an action that needs a webhook, and perhaps an event.
-func (a *commands) hookCommand(action outbox.Verb, use, short string, words int) *cobra.Command {
+func (a *commands) hookCommand(action outbox.HookAction, use, short string, words int) *cobra.Command {
 	return &cobra.Command{
-		Use: use, Short: short, Args: cli.Wants(words, words),
+		Use: use, Short: short, Args: cli.ExpectArgs(words, words),
 		RunE: func(c *cobra.Command, args []string) error {
 			id, err := outbox.ParseID(args[1])
 			if err != nil {
@@ -116,7 +116,7 @@ func (a *commands) find(ctx context.Context, name string) (*hostedRepo, error) {
 	}
 	folder := filepath.Join(root, filepath.FromSlash(name), ".aergo")
 	if _, err := os.Stat(folder); err != nil || transfer.CheckRepository(name) != nil {
-		return nil, cli.Hinted("use the name that the daemon uses, and give the daemon's root with --root DIR", fmt.Errorf("%q in %s: %w", name, root, repo.ErrNoRepository))
+		return nil, cli.WithHint("use the name that the daemon uses, and give the daemon's root with --root DIR", fmt.Errorf("%q in %s: %w", name, root, repo.ErrNoRepository))
 	}
 
 	user, done, err := a.User()
@@ -147,7 +147,7 @@ func (r *hostedRepo) update(ctx context.Context, fn func(*outbox.State) error) e
 	if err != nil {
 		return err
 	}
-	return r.box.Knock(r.name)
+	return r.box.Signal(r.name)
 }
 
 // updateHook does something with a webhook, and says what has happened.
@@ -192,12 +192,12 @@ func (a *commands) watch(ctx context.Context, repository, name string, level out
 	if err != nil {
 		return err
 	}
-	p, err := users.Named(name)
+	p, err := users.ByName(name)
 	if err != nil {
 		return err
 	}
 	if p == nil || p.Left {
-		return people.Unknown(name)
+		return people.UnknownError(name)
 	}
 
 	if err := at.update(ctx, func(s *outbox.State) error { return s.Watch(p.Name, level) }); err != nil {

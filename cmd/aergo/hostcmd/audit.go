@@ -27,7 +27,7 @@ func (a *commands) audit() *cobra.Command {
 --csv writes a file in which a spreadsheet takes nothing for a formula, --json one line for each
 event. It exits with 1 if the record of a repository cannot be read; an event says which.`,
 		Example: "  aergo daemon audit --who ben --since '2 weeks ago'\n  aergo daemon audit --kind access --csv >access.csv",
-		Args:    cli.Wants(0, 0),
+		Args:    cli.ExpectArgs(0, 0),
 		RunE: func(c *cobra.Command, _ []string) (err error) {
 			if csv && a.UI.JSON || f.Limit < 0 {
 				return cli.Usagef("aergo daemon audit --limit 100 --csv", "audit: choose --csv or --json, and a limit of 0 or more")

@@ -27,7 +27,7 @@ AERGO_HOME. --keep counts only the backups that can be restored.
 
 Anyone with DIR can sign as the host and as all its people: keep it as secret as the host itself.`,
 		Example: "  aergo daemon backup /var/backups/aergo --keep 30",
-		Args:    cli.Wants(1, 1),
+		Args:    cli.ExpectArgs(1, 1),
 		RunE: func(c *cobra.Command, args []string) error {
 			if keep < 0 {
 				return cli.Usagef("aergo daemon backup DIR --keep 30 keeps the newest 30", "backup: --keep is 0 or more")
@@ -77,7 +77,7 @@ and the output says where they belong.
 Anybody who was revoked after the backup has access again: revoke them before you start the
 daemon.`,
 		Example: "  aergo daemon restore /var/backups/aergo\n  aergo daemon restore /var/backups/aergo/00000017.tar --root /srv/ledgers",
-		Args:    cli.Wants(1, 1),
+		Args:    cli.ExpectArgs(1, 1),
 		RunE:    func(c *cobra.Command, args []string) error { return a.restoreHost(c.Context(), args[0]) },
 	}
 }

@@ -20,13 +20,13 @@ import (
 )
 
 // HostLocation says where the files of a host are. Its paths are absolute.
-type Place struct {
+type HostLocation struct {
 	Root     string
 	Settings []string // the file of settings, if there is one, and the files that it names
 }
 
 // Finder returns the location of a host by the options --config and --root, which may be empty.
-type Finder func(config, root string) (Place, error)
+type Finder func(config, root string) (HostLocation, error)
 
 // commands are those of this package, for one process.
 type commands struct {
@@ -45,7 +45,7 @@ func Commands(app *cli.App, find Finder) []*cobra.Command {
 
 // host is one that a command works with. It keeps no repository open between two uses.
 type host struct {
-	Place
+	HostLocation
 	*daemon.Repositories
 	user local.User
 }
@@ -63,7 +63,7 @@ func (a *commands) open() (host, error) {
 		return host{}, err
 	}
 	if _, err := os.Stat(daemon.FolderOf(location.Root, "")); os.IsNotExist(err) {
-		return host{}, cli.Hinted("name the daemon's root: --root DIR", fmt.Errorf("no daemon has served %s: %w", location.Root, fs.ErrNotExist))
+		return host{}, cli.WithHint("name the daemon's root: --root DIR", fmt.Errorf("no daemon has served %s: %w", location.Root, fs.ErrNotExist))
 	} else if err != nil {
 		return host{}, err
 	}

@@ -17,7 +17,9 @@ import (
 // open returns a terminal beside the root of a host, which is the folder "root" unless --root names another.
 func open(t *testing.T) (m *terminal.Terminal) {
 	m = terminal.New(t, nil, func(a *cli.App) []*cobra.Command {
-		return Commands(a, func(_, root string) (Place, error) { return Place{Root: m.Path(cmp.Or(root, "root"))}, nil })
+		return Commands(a, func(_, root string) (HostLocation, error) {
+			return HostLocation{Root: m.Path(cmp.Or(root, "root"))}, nil
+		})
 	})
 	must.Do(t, os.MkdirAll(daemon.FolderOf(m.Path("root"), ""), 0o700))
 	return m

@@ -19,7 +19,7 @@ func (a *commands) search() *cobra.Command {
 accents, on the branch that each repository has checked out. It exits with 1 if there are none.
 It shows the first hits of each repository; aergo search in its folder shows all.`,
 		Example: "  aergo daemon search glue\n  aergo daemon search 4711 --in 'finance/*'",
-		Args:    cli.Wants(1, 1),
+		Args:    cli.ExpectArgs(1, 1),
 		RunE: func(c *cobra.Command, args []string) error {
 			req.Text = args[0]
 			return a.printHits(c.Context(), req)

@@ -93,7 +93,7 @@ A database (sqlite:PATH, postgres://USER@HOST/DATABASE) proves nothing, and need
 node of Bitcoin (bitcoin:http://HOST:PORT) may have some.`,
 		Example: "  aergo link add acme aergo://acme.example/orders\n  aergo link add prices ../prices --delay 10m --max-age 24h\n  aergo link add leaf --via main/child\n" +
 			"  aergo link add bank sqlite:bank.db --witness ada --witness ben",
-		Args: cli.Wants(1, 2),
+		Args: cli.ExpectArgs(1, 2),
 		RunE: func(c *cobra.Command, args []string) (err error) {
 			if req.Name = args[0]; len(args) > 1 {
 				if req.Address, err = a.resolveAddress(args[1]); err != nil {
@@ -148,7 +148,7 @@ func (a Commands) fillTrust(ctx context.Context, c *links.Client, req *addOption
 	case err != nil:
 		return err
 	case len(req.tree.via) > 0:
-		return c.MeetVia(ctx, &req.Link, req.tree.routes(req.Name)...)
+		return c.DiscoverVia(ctx, &req.Link, req.tree.routes(req.Name)...)
 	case req.tree.called != "":
 		return cli.Usagef("as in aergo link add leaf --via main --called twig", "--called goes with --via")
 	case req.proof != "":
@@ -159,7 +159,7 @@ func (a Commands) fillTrust(ctx context.Context, c *links.Client, req *addOption
 		if p.Finality != nil {
 			req.founders = p.Finality.Claim().Delegates
 		}
-		return links.MeetProof(&req.Link, wanted, p)
+		return links.DiscoverFromProof(&req.Link, wanted, p)
 	case req.Address == "":
 		return cli.Usagef("aergo link add NAME ADDRESS, or aergo link add NAME --proof FILE", "say where the other ledger is")
 	case wanted == link.Trust{}:
@@ -168,7 +168,7 @@ func (a Commands) fillTrust(ctx context.Context, c *links.Client, req *addOption
 		}
 		wanted.Delegates = req.founders
 	}
-	return c.Meet(ctx, &req.Link, wanted)
+	return c.Discover(ctx, &req.Link, wanted)
 }
 
 func describeTrust(owner key.Public, founders object.Hash) string {
@@ -194,7 +194,7 @@ func (a Commands) readProof(file string) (*lightclient.Proof, error) {
 	}
 	p, err := lightclient.DecodeProof(data)
 	if err != nil {
-		return nil, cli.Hinted("aergo prove makes such a file in the other ledger", cli.InFile(file, err))
+		return nil, cli.WithHint("aergo prove makes such a file in the other ledger", cli.InFile(file, err))
 	}
 	return p, nil
 }

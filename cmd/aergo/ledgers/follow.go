@@ -91,7 +91,7 @@ it are marked as dropped, and calls refuse them until they are renewed. It takes
 Messages that were delivered from dropped blocks are listed. If the other ledger sends one of
 them again, relays do not deliver it.`,
 		Example: "  aergo link resume acme --height 41",
-		Args:    cli.Wants(1, 1),
+		Args:    cli.ExpectArgs(1, 1),
 		RunE: func(c *cobra.Command, args []string) error {
 			ctx := c.Context()
 			wanted, err := flags.trust()
@@ -115,7 +115,7 @@ them again, relays do not deliver it.`,
 func missingHeightError(ctx context.Context, c *links.Client, l *link.Link) error {
 	hint := fmt.Sprintf("aergo link resume %s --height HEIGHT, at most %d", l.Name, l.Height)
 	if l.Kind == link.Aergo {
-		if kept, err := c.Kept(ctx, l); err == nil {
+		if kept, err := c.IntactHeight(ctx, l); err == nil {
 			hint = fmt.Sprintf("all that is quoted up to height %d still holds: aergo link resume %s --height %[1]d", kept, l.Name)
 		}
 	}
@@ -168,7 +168,7 @@ func (a Commands) set() *cobra.Command {
 	var address string
 	var policy policyFlags
 	c := &cobra.Command{
-		Use: "set NAME", Short: "Give a link another address, or change when it follows", Args: cli.Wants(1, 1),
+		Use: "set NAME", Short: "Give a link another address, or change when it follows", Args: cli.ExpectArgs(1, 1),
 		Example: "  aergo link set acme --address aergo://new.acme.example/orders --max-age 1h",
 		RunE: func(c *cobra.Command, args []string) error {
 			return a.withLink(c.Context(), args[0], func(client *links.Client, l *link.Link) (err error) {
@@ -197,7 +197,7 @@ func (a Commands) set() *cobra.Command {
 
 func (a Commands) remove() *cobra.Command {
 	return &cobra.Command{
-		Use: "remove NAME [TABLE...]", Short: "Remove a link with all that is quoted from it, or only some quoted tables", Args: cli.Wants(1, -1),
+		Use: "remove NAME [TABLE...]", Short: "Remove a link with all that is quoted from it, or only some quoted tables", Args: cli.ExpectArgs(1, -1),
 		RunE: func(c *cobra.Command, args []string) error {
 			return a.withLink(c.Context(), args[0], func(client *links.Client, l *link.Link) error {
 				if err := client.Forget(c.Context(), l.Name, args[1:]...); err != nil {

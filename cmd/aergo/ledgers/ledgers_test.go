@@ -18,7 +18,7 @@ import (
 
 func TestUsageErrorsNeedNoRepository(t *testing.T) {
 	m := terminal.New(t, nil, func(app *cli.App) []*cobra.Command {
-		a := Of(app)
+		a := New(app)
 		return []*cobra.Command{a.Link(), a.Quote(), a.Split(), a.Relay()}
 	})
 	m.Refuses(map[string]string{
@@ -57,7 +57,7 @@ func TestQuoteTellsKeysFromAQuery(t *testing.T) {
 
 func TestSplitNamesItsTargets(t *testing.T) {
 	folder := t.TempDir()
-	all, err := Of(&cli.App{Folder: folder}).parseTargets([]string{"West-EU=de,fr", "us"})
+	all, err := New(&cli.App{Folder: folder}).parseTargets([]string{"West-EU=de,fr", "us"})
 	must.Do(t, err)
 	if eu, us := all[0], all[1]; eu.Name != "west_eu" || eu.Rows != "de,fr" || us.Rows != "us" || us.Address != filepath.Join(folder, "us") {
 		t.Errorf("targets are %+v", all)
@@ -78,7 +78,7 @@ func TestAListSaysWhyALinkIsStuck(t *testing.T) {
 		{Name: "bank", Standing: string(links.Frozen), Why: "bank: it forked", Dropped: 2},
 	}
 	var out strings.Builder
-	a := Of(&cli.App{UI: &ui.Streams{Out: &out}})
+	a := New(&cli.App{UI: &ui.Streams{Out: &out}})
 	a.printList(all)
 	for _, want := range []string{"after 1 block", "2 blocks behind\n", "bank is stuck: it forked; aergo link resume bank", "bank has 2 quotes from dropped"} {
 		if !strings.Contains(out.String(), want) {

@@ -27,7 +27,7 @@ import (
 type Commands struct{ *cli.App }
 
 // New returns the commands of this package for an app.
-func Of(a *cli.App) Commands { return Commands{a} }
+func New(a *cli.App) Commands { return Commands{a} }
 
 // Link returns aergo link.
 func (a Commands) Link() *cobra.Command {
@@ -41,7 +41,7 @@ Each ledger is asked where it stands, and nothing changes.
 A link says whom to trust about another ledger. aergo quote brings rows of that one here, with
 proofs that everybody with the block checks. The commands below commit at once.`,
 		Example: "  aergo link add acme aergo://acme.example/orders\n  aergo quote acme orders 4711\n  aergo link",
-		Args:    cli.WantsSubcommand,
+		Args:    cli.ExpectSubcommand,
 		RunE: func(c *cobra.Command, _ []string) error {
 			return a.WithClient(c.Context(), func(client *links.Client) error { return a.list(c.Context(), client, offline) })
 		},
@@ -60,10 +60,10 @@ proofs that everybody with the block checks. The commands below commit at once.`
 
 // WithClient runs fn with a client for the links of the repository that the command is about.
 func (a Commands) WithClient(ctx context.Context, fn func(*links.Client) error) error {
-	return a.WithRepository(ctx, func(r repo.Door) error { return a.withClientOf(r, fn) })
+	return a.WithRepository(ctx, func(r repo.API) error { return a.withClientOf(r, fn) })
 }
 
-func (a Commands) withClientOf(r repo.Door, fn func(*links.Client) error) error {
+func (a Commands) withClientOf(r repo.API, fn func(*links.Client) error) error {
 	path, err := a.Find()
 	if err != nil {
 		return err
@@ -186,7 +186,7 @@ func (a Commands) printList(all []LinkJSON) {
 	for _, l := range all {
 		since, status := "", l.Standing
 		if !l.Followed.IsZero() {
-			since = cli.When(l.Followed)
+			since = cli.FormatTime(l.Followed)
 		}
 		if l.Standing == string(links.Behind) {
 			status = cli.Count(l.There-l.Height, "block", "") + " behind"
@@ -208,7 +208,7 @@ func (a Commands) printList(all []LinkJSON) {
 
 // stuckLinkHint returns what to type about a link that is stuck, if there is anything.
 func stuckLinkHint(l LinkJSON) string {
-	switch links.Standing(l.Standing) {
+	switch links.Condition(l.Standing) {
 	case links.Frozen:
 		return "; aergo link resume " + l.Name + " goes on"
 	case links.Untrusted:

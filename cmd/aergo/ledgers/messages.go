@@ -115,7 +115,7 @@ func (a Commands) Messages() *cobra.Command {
 		Long: `List the messages that this ledger has sent, received or forwarded, the earliest first, or those
 whose ids begin with ID. No other ledger is asked: aergo relay --dry-run says what each awaits.`,
 		Example: "  aergo messages --open\n  aergo messages 3f2a9c1e --json",
-		Args:    cli.Wants(0, 1),
+		Args:    cli.ExpectArgs(0, 1),
 		RunE: func(c *cobra.Command, args []string) error {
 			return a.WithClient(c.Context(), func(client *links.Client) error {
 				all, err := messagesOf(c.Context(), client)
@@ -155,7 +155,7 @@ func (a Commands) printMessages(all []MessageJSON) {
 
 	t := a.UI.Table(ui.Column{Title: "id"}, ui.Column{Title: "time"}, ui.Column{Title: "from"}, ui.Column{Title: "call"}, ui.Column{Title: "state"})
 	for _, m := range all {
-		t.Item(m, fmt.Sprintf("%.8s", m.ID), cli.When(m.Time), m.From, m.call(), m.outcome())
+		t.Item(m, fmt.Sprintf("%.8s", m.ID), cli.FormatTime(m.Time), m.From, m.call(), m.outcome())
 	}
 	t.Close()
 }

@@ -43,7 +43,7 @@ query is about the other ledger, and returns keys of the table after its first F
 
 A proof shows some rows beside its own to everybody who can read this repository.`,
 		Example: "  aergo quote acme orders 4711\n  aergo quote acme \"SELECT id FROM orders WHERE state = 'confirmed'\"\n  aergo quote acme --proof order.proof",
-		Args:    cli.Wants(1, -1),
+		Args:    cli.ExpectArgs(1, -1),
 		RunE: func(c *cobra.Command, args []string) error {
 			if err := req.parseArgs(args); err != nil {
 				return err
@@ -88,7 +88,7 @@ func (q *quoteOptions) parseArgs(args []string) error {
 	return nil
 }
 
-func (a Commands) quote(ctx context.Context, c *links.Client, req quoteOptions) (all []links.Quoted, err error) {
+func (a Commands) quote(ctx context.Context, c *links.Client, req quoteOptions) (all []links.QuoteResult, err error) {
 	switch {
 	case req.proof != "":
 		p, err := a.readProof(req.proof)
@@ -96,12 +96,12 @@ func (a Commands) quote(ctx context.Context, c *links.Client, req quoteOptions) 
 			return nil, err
 		}
 		one, err := c.QuoteProof(ctx, req.link, p)
-		return []links.Quoted{one}, err
+		return []links.QuoteResult{one}, err
 	case req.sql != "":
 		return c.QuoteChosen(ctx, req.link, func(s links.Source) (keys map[string][][]lang.Value, err error) {
 			err = a.WithFolder(ctx, func(r *repo.Repo) (err error) {
 				r.Inside().Opts.DerivedPath = "" // nothing of the other ledger is to stay here
-				keys, err = links.Selected(ctx, r, req.table, req.sql)(s)
+				keys, err = links.ChooseByQuery(ctx, r, req.table, req.sql)(s)
 				return err
 			})
 			return keys, err
@@ -111,9 +111,9 @@ func (a Commands) quote(ctx context.Context, c *links.Client, req quoteOptions) 
 			return map[string][][]lang.Value{req.table: nil}, nil
 		})
 	case req.table == "":
-		return c.QuoteChosen(ctx, req.link, c.Again(ctx, req.link))
+		return c.QuoteChosen(ctx, req.link, c.ChooseQuoted(ctx, req.link))
 	}
-	return c.QuoteChosen(ctx, req.link, c.Named(ctx, req.link, req.table, req.keys...))
+	return c.QuoteChosen(ctx, req.link, c.ChooseNamed(ctx, req.link, req.table, req.keys...))
 }
 
 // QuotedJSON is what was quoted of one table.
@@ -131,7 +131,7 @@ type QuotedJSON struct {
 }
 
 // quotedShape returns what has become of the rows that were asked for.
-func quotedShape(ctx context.Context, c *links.Client, q links.Quoted) (QuotedJSON, error) {
+func quotedShape(ctx context.Context, c *links.Client, q links.QuoteResult) (QuotedJSON, error) {
 	out := QuotedJSON{Link: q.Link, Table: q.Table, Height: q.Height, Block: q.ID, Time: timeFromMillis(q.TimeMillis), Neighbours: q.Neighbours}
 	asked := map[string]bool{}
 	for _, key := range q.Keys {
@@ -155,7 +155,7 @@ func quotedShape(ctx context.Context, c *links.Client, q links.Quoted) (QuotedJS
 	return out, err
 }
 
-func (a Commands) printQuoted(ctx context.Context, c *links.Client, all []links.Quoted) error {
+func (a Commands) printQuoted(ctx context.Context, c *links.Client, all []links.QuoteResult) error {
 	if len(all) == 0 {
 		a.UI.Note("nothing is quoted that could be renewed: aergo quote LINK TABLE KEY...")
 	}
@@ -210,7 +210,7 @@ const maxNeeds = 1000
 
 // Supply quotes what a call needs, until a dry run is not refused for the lack of a quote. The quotes are
 // pending.
-func (a Commands) Supply(ctx context.Context, r repo.Door, call repo.CallRequest) error {
+func (a Commands) Supply(ctx context.Context, r repo.API, call repo.CallRequest) error {
 	call.DryRun, call.Trace = true, true
 	return a.withClientOf(r, func(c *links.Client) error {
 		c.Pending = true

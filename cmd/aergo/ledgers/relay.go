@@ -87,7 +87,7 @@ func (a Commands) withClients(ctx context.Context, folders []string, open []*lin
 		}
 		folders = folders[1:]
 	}
-	return Of(&there).WithClient(ctx, func(c *links.Client) error { return a.withClients(ctx, folders, append(open, c), fn) })
+	return New(&there).WithClient(ctx, func(c *links.Client) error { return a.withClients(ctx, folders, append(open, c), fn) })
 }
 
 func (a Commands) relayOnce(ctx context.Context, r *relay.Relay, folders []string) error {
@@ -181,9 +181,9 @@ func (a Commands) relayLoop(ctx context.Context, own *links.Client, name string)
 	}
 
 	loop := links.Loop{
-		Chores: []links.Chore{relay.Chore(report)},
+		Chores: []links.Task{relay.Task(report)},
 		Client: func() *links.Client {
-			c := fetchers.Client(own.Door, own.Options)
+			c := fetchers.Client(own.API, own.Options)
 			c.Getenv = own.Getenv
 			return c
 		},

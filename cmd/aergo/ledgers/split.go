@@ -36,7 +36,7 @@ ROWS is VALUE,VALUE... or FROM..TO, which includes FROM but not TO; either may b
 Without it, the name of the folder is the value. Rows that no --into names stay here.`,
 		Example: "  aergo split orders --by region --into ../eu=de,fr --into ../us --dry-run\n" +
 			"  aergo split accounts --into ../low=..m --into ../high=m.. --index ledgers",
-		Args:              cli.Wants(1, 1),
+		Args:              cli.ExpectArgs(1, 1),
 		ValidArgsFunction: a.Complete(cli.TableNames),
 		RunE: func(c *cobra.Command, args []string) (err error) {
 			req.Table = args[0]
@@ -96,7 +96,7 @@ func (a Commands) split(ctx context.Context, old *links.Client, req split.Reques
 	var opened []*links.Client
 	defer func() {
 		for _, c := range opened {
-			err = errors.Join(err, c.Close(), c.Door.Close())
+			err = errors.Join(err, c.Close(), c.API.Close())
 		}
 	}()
 	req.Address = filepath.Dir(path)
@@ -117,7 +117,7 @@ func (a Commands) split(ctx context.Context, old *links.Client, req split.Reques
 }
 
 // openAt opens the repository in a folder, and none above it. It makes one if that is asked for.
-func (a Commands) openAt(ctx context.Context, folder string, user local.User, create bool) (api repo.Door, err error) {
+func (a Commands) openAt(ctx context.Context, folder string, user local.User, create bool) (api repo.API, err error) {
 	if _, err = os.Stat(filepath.Join(folder, cli.RepositoryFolder)); err == nil {
 		api, err = a.Open(ctx, folder, user)
 	} else if errors.Is(err, os.ErrNotExist) {

@@ -79,7 +79,7 @@ func (a Commands) fillWitnessTrust(ctx context.Context, c *links.Client, req *ad
 	case attestor.IsDatabase(req.Address) && !t.NeedsWitnesses():
 		return false, cli.Usagef("add --witness NAME for each witness who may state what it holds", "a database proves nothing, so its link needs witnesses")
 	}
-	return true, attestor.Meet(ctx, c.Address(&req.Link), &req.Link, t)
+	return true, attestor.Discover(ctx, c.Address(&req.Link), &req.Link, t)
 }
 
 func (a Commands) witness() *cobra.Command {
@@ -92,7 +92,7 @@ that differ from their quotes, those of some keys, or the headers of Bitcoin. A 
 with more than two thirds of the weight, and is then quoted. Each witness takes a look, at the
 link's address or that in AERGO_LINK_NAME.`,
 		Example: "  aergo link witness bank accounts\n  aergo link witness bank --messages\n  aergo link witness btc",
-		Args:    cli.Wants(1, -1),
+		Args:    cli.ExpectArgs(1, -1),
 		RunE: func(c *cobra.Command, args []string) error {
 			if req.Link = args[0]; len(args) > 1 {
 				req.Table, req.Keys = args[1], args[2:]
@@ -113,7 +113,7 @@ link's address or that in AERGO_LINK_NAME.`,
 // withDatabaseHint replaces the hints that are meant for a repository.
 func withDatabaseHint(err error) error {
 	if errors.Is(err, repo.ErrNoTable) || errors.Is(err, links.ErrNoKey) {
-		return cli.Hinted("name a table of the database that has a PRIMARY KEY", err)
+		return cli.WithHint("name a table of the database that has a PRIMARY KEY", err)
 	}
 	return err
 }
@@ -151,7 +151,7 @@ func (s StatementJSON) status() string {
 	case s.State == witness.Rejected:
 		return "is rejected"
 	case !s.Ripe.IsZero():
-		return "waits until " + cli.When(s.Ripe) + ": witness again then"
+		return "waits until " + cli.FormatTime(s.Ripe) + ": witness again then"
 	}
 	return fmt.Sprintf("has a weight of %s, and needs %s", s.Yes, s.Quorum)
 }

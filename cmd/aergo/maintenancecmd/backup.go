@@ -44,7 +44,7 @@ that holds the whole backup; write DIR/ to create a folder.
 
 Keys are not copied: back up AERGO_HOME/keys separately.`,
 		Example: "  aergo backup /media/usb/ledger.backup\n  aergo backup /srv/backups/ledger/ --keep 30",
-		Args:    cli.Wants(1, 1),
+		Args:    cli.ExpectArgs(1, 1),
 		RunE: func(c *cobra.Command, args []string) error {
 			if keep < 0 {
 				return cli.Usagef("aergo backup DIR/ --keep 30 keeps the newest 30", "backup: --keep is 0 or more")
@@ -71,7 +71,7 @@ func (a Commands) backup(ctx context.Context, typed string, keep int) error {
 		return cli.Usagef("aergo backup "+typed+"/ --keep "+fmt.Sprint(keep), "backup: --keep is for folders")
 	}
 	return a.WithFolder(ctx, func(r *repo.Repo) error {
-		var made backup.Made
+		var made backup.Result
 		folder := path
 		if isFolder {
 			if err := os.MkdirAll(path, 0o700); err != nil {
@@ -106,7 +106,7 @@ folder of backups, of which the newest is used. Every file is checked.
 
 Nothing is overwritten: move a damaged repository away first.`,
 		Example: "  aergo backup restore /media/usb/ledger.backup ledger\n  aergo backup restore /srv/backups/ledger\n  aergo backup restore /srv/backups/ledger/00000017.tar ledger",
-		Args:    cli.Wants(1, 2),
+		Args:    cli.ExpectArgs(1, 2),
 		RunE: func(c *cobra.Command, args []string) error {
 			return a.restore(c.Context(), args[0], cmp.Or(cli.Arg(args, 1), "."))
 		},
@@ -129,7 +129,7 @@ func (a Commands) restore(ctx context.Context, typed, dir string) error {
 		return err
 	}
 	if err := os.Mkdir(path, 0o777); errors.Is(err, os.ErrExist) {
-		return cli.Hinted("move it away first, or repair it: aergo fsck --repair --from "+typed, fmt.Errorf("%s: %w", path, repo.ErrExists))
+		return cli.WithHint("move it away first, or repair it: aergo fsck --repair --from "+typed, fmt.Errorf("%s: %w", path, repo.ErrExists))
 	} else if err != nil {
 		return err
 	}
@@ -149,7 +149,7 @@ func (a Commands) openArchive(typed string) (*archive.Folder, error) {
 	if _, err := os.Stat(path); err != nil {
 		return nil, err
 	}
-	from, err := archive.At(path)
+	from, err := archive.OpenPath(path)
 	if err == nil && from == nil {
 		err = fmt.Errorf("%s: %w", typed, archive.ErrIncomplete)
 	}
@@ -172,7 +172,7 @@ func (a Commands) Bundle() *cobra.Command {
 		Long: `Write all branches, or those that are named, with their history and its tags into a file. Others
 clone, fetch and pull from the file as from a repository.`,
 		Example:           "  aergo bundle create ledger.bundle\n  aergo bundle create ledger.bundle master\n  aergo clone ledger.bundle",
-		Args:              cli.Wants(1, -1),
+		Args:              cli.ExpectArgs(1, -1),
 		ValidArgsFunction: a.Complete(cli.RevisionNames),
 		RunE:              func(c *cobra.Command, args []string) error { return a.bundle(c.Context(), args[0], args[1:]) },
 	}
@@ -182,10 +182,10 @@ clone, fetch and pull from the file as from a repository.`,
 		Long: `Read a bundle or a backup, execute every block in it again and check every signature, as
 aergo verify --all does.`,
 		Example: "  aergo bundle verify ledger.bundle",
-		Args:    cli.Wants(1, 1),
+		Args:    cli.ExpectArgs(1, 1),
 		RunE:    func(c *cobra.Command, args []string) error { return a.verifyBundle(c.Context(), args[0]) },
 	}
-	return cli.Family("bundle", "Move history by file", `Move history by file, without a network: a bundle holds branches, their history and its tags.`, create, verify)
+	return cli.NewGroup("bundle", "Move history by file", `Move history by file, without a network: a bundle holds branches, their history and its tags.`, create, verify)
 }
 
 func (a Commands) bundle(ctx context.Context, typed string, names []string) error {

@@ -42,7 +42,7 @@ A shallow clone is executed from its oldest whole blocks on, with the states tha
 name, and older blocks are checked by header. In a filtered clone nothing is executed, and rows
 are checked by proof.`,
 		Example:           "  aergo verify\n  aergo verify v1\n  aergo verify --all",
-		Args:              cli.Wants(0, 1),
+		Args:              cli.ExpectArgs(0, 1),
 		ValidArgsFunction: a.Complete(cli.RevisionNames),
 		RunE: func(c *cobra.Command, args []string) error {
 			req.Rev = cli.Arg(args, 0)
@@ -58,10 +58,10 @@ are checked by proof.`,
 
 func (a Commands) verify(ctx context.Context, req repo.VerifyRequest) error {
 	a.CollectAt(cli.ThriftyGCPercent)
-	return a.WithRepository(ctx, func(r repo.Door) error { return a.verifyIn(ctx, r, req) })
+	return a.WithRepository(ctx, func(r repo.API) error { return a.verifyIn(ctx, r, req) })
 }
 
-func (a Commands) verifyIn(ctx context.Context, r repo.Door, req repo.VerifyRequest) error {
+func (a Commands) verifyIn(ctx context.Context, r repo.API, req repo.VerifyRequest) error {
 	v, err := r.Verify(ctx, req)
 	if err != nil {
 		return err
@@ -124,7 +124,7 @@ are kept, with the extension .damaged.
 It also checks the schemas on every branch. If a merge by an earlier version has damaged one,
 --repair adds a commit that makes the table readable again.`,
 		Example: "  aergo fsck\n  aergo fsck --repair\n  aergo fsck --repair --from /media/usb/ledger.backup",
-		Args:    cli.Wants(0, 0),
+		Args:    cli.ExpectArgs(0, 0),
 		RunE: func(c *cobra.Command, _ []string) error {
 			if repair {
 				return a.repair(c.Context(), from)
@@ -141,7 +141,7 @@ It also checks the schemas on every branch. If a merge by an earlier version has
 }
 
 func (a Commands) fsck(ctx context.Context) error {
-	return a.WithRepository(ctx, func(r repo.Door) error {
+	return a.WithRepository(ctx, func(r repo.API) error {
 		f, err := r.Fsck(ctx)
 		if err != nil {
 			return err
@@ -149,7 +149,7 @@ func (a Commands) fsck(ctx context.Context) error {
 		if err := a.printFsck(f); err != nil || len(f.Problems) == 0 {
 			return err
 		}
-		return cli.Hinted("aergo fsck --repair repairs what it can, and takes the rest from the remotes", &damagedError{len(f.Problems)})
+		return cli.WithHint("aergo fsck --repair repairs what it can, and takes the rest from the remotes", &damagedError{len(f.Problems)})
 	})
 }
 
@@ -213,12 +213,12 @@ func (a Commands) GC() *cobra.Command {
 		Short: "Remove unreachable data, and pack the rest",
 		Long: `Remove everything that no branch, tag, remote, pending transaction or undoable operation leads
 to, and pack the rest. A second run changes nothing.`,
-		Args: cli.Wants(0, 0),
+		Args: cli.ExpectArgs(0, 0),
 		RunE: a.InRepository(a.gc),
 	}
 }
 
-func (a Commands) gc(ctx context.Context, r repo.Door, _ []string) error {
+func (a Commands) gc(ctx context.Context, r repo.API, _ []string) error {
 	g, err := r.GC(ctx)
 	if err != nil {
 		return err

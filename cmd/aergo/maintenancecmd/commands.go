@@ -8,4 +8,4 @@ import "aergo/cmd/aergo/cli"
 type Commands struct{ *cli.App }
 
 // New returns the commands of this package for an app.
-func Of(a *cli.App) Commands { return Commands{a} }
+func New(a *cli.App) Commands { return Commands{a} }

@@ -34,7 +34,7 @@ func (a Commands) Doctor() *cobra.Command {
 		Long: `Look for anything that stops commands from working: the key of your identity, the repository's
 folder, whether it can be written, what is stored and, at a node, the network. It changes nothing.
 Exits with 1 if anything is wrong.`,
-		Args: cli.Wants(0, 0),
+		Args: cli.ExpectArgs(0, 0),
 		RunE: func(c *cobra.Command, _ []string) error { return a.doctor(c.Context()) },
 	}
 }
@@ -107,7 +107,7 @@ func (a Commands) checkNetwork(ctx context.Context) (f FindingJSON, isNode bool)
 	}
 
 	var n repo.NetworkInfo
-	err = a.WithRepository(ctx, func(r repo.Door) (err error) {
+	err = a.WithRepository(ctx, func(r repo.API) (err error) {
 		n, err = r.Network(ctx)
 		return err
 	})
@@ -170,7 +170,7 @@ func (a Commands) checkRepository(ctx context.Context) error {
 		if n := len(f.Problems) - 1; n > 0 {
 			more = fmt.Sprintf(", and %s", cli.Count(n, "other problem", ""))
 		}
-		return cli.Hinted("aergo fsck --repair", fmt.Errorf("%s: %s%s", filepath.Join(cli.RepositoryFolder, p.File), p.What, more))
+		return cli.WithHint("aergo fsck --repair", fmt.Errorf("%s: %s%s", filepath.Join(cli.RepositoryFolder, p.File), p.What, more))
 	})
 }
 
@@ -178,12 +178,12 @@ func (a Commands) checkRepository(ctx context.Context) error {
 func volumeFault(all []blobstore.Volume) error {
 	for _, v := range all {
 		if !v.There {
-			return cli.Hinted("bring it back, or rebuild it in an empty folder: aergo store repair "+v.Place, fmt.Errorf("%w: %s is not there", blobstore.ErrVolume, v.Place))
+			return cli.WithHint("bring it back, or rebuild it in an empty folder: aergo store repair "+v.Place, fmt.Errorf("%w: %s is not there", blobstore.ErrVolume, v.Place))
 		}
 	}
 	for _, v := range all {
 		if v.Lacking > 0 {
-			return cli.Hinted("aergo store repair "+v.Place, fmt.Errorf("%w: %s lacks %s", blobstore.ErrVolume, v.Place, cli.Count(v.Lacking, "object", "")))
+			return cli.WithHint("aergo store repair "+v.Place, fmt.Errorf("%w: %s lacks %s", blobstore.ErrVolume, v.Place, cli.Count(v.Lacking, "object", "")))
 		}
 	}
 	return nil

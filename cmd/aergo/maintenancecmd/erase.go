@@ -32,8 +32,8 @@ This cannot be undone. A signed tag says what was erased, when, by whom and why;
 the reason replace the value. Its hash stays, and a short value can be guessed from that, so
 change a leaked password anyway.`,
 		Example: "  aergo put accounts ada note='call back' && aergo commit -m 'No password here'\n  aergo erase accounts ada note --reason 'a password was pasted'",
-		Args:    cli.Wants(2, -1),
-		RunE: a.InRepository(func(ctx context.Context, r repo.Door, args []string) error {
+		Args:    cli.ExpectArgs(2, -1),
+		RunE: a.InRepository(func(ctx context.Context, r repo.API, args []string) error {
 			return a.erase(ctx, r, repo.EraseRequest{Table: args[0], Key: args[1], Fields: args[2:], Reason: reason})
 		}),
 	}
@@ -42,7 +42,7 @@ change a leaked password anyway.`,
 	return c
 }
 
-func (a Commands) erase(ctx context.Context, r repo.Door, req repo.EraseRequest) error {
+func (a Commands) erase(ctx context.Context, r repo.API, req repo.EraseRequest) error {
 	e, err := r.Erase(ctx, req)
 	if err != nil {
 		return err

@@ -19,7 +19,7 @@ import (
 
 // fakeAPI answers with what a test has put into it.
 type fakeAPI struct {
-	terminal.Door
+	terminal.API
 	report   repo.FsckReport
 	verified repo.Verified
 	upgraded repo.Upgraded
@@ -39,9 +39,9 @@ func (d fakeAPI) Upgrade(_ context.Context, req repo.UpgradeRequest) (repo.Upgra
 	return d.upgraded, nil
 }
 
-func open(t *testing.T, d repo.Door) *terminal.Terminal {
+func open(t *testing.T, d repo.API) *terminal.Terminal {
 	return terminal.New(t, d, func(app *cli.App) []*cobra.Command {
-		a := Of(app)
+		a := New(app)
 		return []*cobra.Command{a.Verify(), a.Fsck(), a.Erase(), a.Upgrade(), a.Backup(), a.Store()}
 	})
 }

@@ -13,7 +13,7 @@ import (
 )
 
 // RepairedJSON is the report of fsck --repair.
-type MendedJSON struct {
+type RepairedJSON struct {
 	Done     []string `json:"done"`     // a line for each thing that was repaired, or is lost
 	Received uint64   `json:"received"` // objects that came from remotes and backups
 	Left     FsckJSON `json:"left"`     // what fsck finds afterwards
@@ -40,7 +40,7 @@ func (a Commands) repair(ctx context.Context, from []string) error {
 		}
 		m.Done = append(settings, m.Done...)
 		if a.UI.JSON {
-			err = a.UI.PrintJSON(MendedJSON{append([]string{}, m.Done...), m.Received, fsckShape(m.Left)})
+			err = a.UI.PrintJSON(RepairedJSON{append([]string{}, m.Done...), m.Received, fsckShape(m.Left)})
 		} else {
 			for _, line := range m.Done {
 				a.UI.Printf("%s\n", line)
@@ -54,7 +54,7 @@ func (a Commands) repair(ctx context.Context, from []string) error {
 		if !slices.ContainsFunc(m.Left.Problems, func(p repo.Problem) bool { return p.Table == "" }) {
 			advice = "run aergo fsck --repair in a clone, then aergo push or aergo propose"
 		}
-		return cli.Hinted(advice, &damagedError{len(m.Left.Problems)})
+		return cli.WithHint(advice, &damagedError{len(m.Left.Problems)})
 	})
 }
 
@@ -71,11 +71,11 @@ func (a Commands) repairSettings(ctx context.Context, from []string) ([]string, 
 	}
 	var backups []*archive.Folder
 	for _, name := range from {
-		if b, err := archive.At(name); err == nil && b != nil && b.Manifest.Kind == backup.Kind {
+		if b, err := archive.OpenPath(name); err == nil && b != nil && b.Manifest.Kind == backup.Kind {
 			backups = append(backups, b)
 		}
 	}
-	source, err := backup.MendSettings(ctx, files, backups...)
+	source, err := backup.RepairSettings(ctx, files, backups...)
 	if c, ok := files.(io.Closer); ok {
 		err = errors.Join(err, c.Close())
 	}

@@ -26,7 +26,7 @@ func (a Commands) Store() *cobra.Command {
 		Long: `The contents of a repository's files are stored in volumes, each of which has a full copy. The
 first is the repository's own folder. Long values of tables can be stored there too.`,
 		Example: "  aergo store volumes\n  aergo store add /mnt/b\n  aergo store repair",
-		Args:    cli.Wants(0, 0),
+		Args:    cli.ExpectArgs(0, 0),
 		RunE:    func(c *cobra.Command, _ []string) error { return c.Help() },
 	}
 	c.AddCommand(a.volumes(), a.addVolume(), a.removeVolume(), a.repairVolumes(), a.moveValues(), a.extendStore(), &cobra.Command{
@@ -39,14 +39,14 @@ rights to put and get, writes to one small object of its own, and removes that i
 
 aergo init --store runs a shorter check before it makes a repository.`,
 		Example: "  aergo store check s3://ledgers/prices\n  aergo store check 's3://ledgers/prices?endpoint=https://s3.example:9000'",
-		Args:    cli.Wants(1, 1),
+		Args:    cli.ExpectArgs(1, 1),
 		RunE:    func(c *cobra.Command, args []string) error { return a.checkStore(c.Context(), args[0]) },
 	})
 	return c
 }
 
 // LocationsJSON lists the locations in object stores that hold a repository.
-type PlacesJSON struct {
+type LocationsJSON struct {
 	Places []string `json:"places"` // new objects go to the last
 }
 
@@ -59,13 +59,13 @@ it has outgrown the first. Existing data stays where it is, and new data goes to
 From then on both addresses lead to the same repository, and both places are needed. Others may
 work meanwhile. Versions of aergo that lack this feature refuse the repository afterwards.`,
 		Example: "  aergo store extend s3://more/prices\n  aergo store extend 's3://more/prices?endpoint=https://s3.example:9000'",
-		Args:    cli.Wants(1, 1),
+		Args:    cli.ExpectArgs(1, 1),
 		RunE:    func(c *cobra.Command, args []string) error { return a.extendTo(c.Context(), args[0]) },
 	}
 }
 
 func (a Commands) extendTo(ctx context.Context, typed string) error {
-	to, err := backend.Store(typed, a.Env.Getenv)
+	to, err := backend.ParseAddress(typed, a.Env.Getenv)
 	if err != nil {
 		return err
 	}
@@ -77,12 +77,12 @@ func (a Commands) extendTo(ctx context.Context, typed string) error {
 	if err != nil {
 		return err
 	}
-	return a.UI.Result(PlacesJSON{places},
+	return a.UI.Result(LocationsJSON{places},
 		"The repository continues in %s; it still needs %s\n", to, strings.Join(places[:len(places)-1], " and "))
 }
 
 func (a Commands) checkStore(ctx context.Context, typed string) error {
-	at, err := backend.Store(typed, a.Env.Getenv)
+	at, err := backend.ParseAddress(typed, a.Env.Getenv)
 	if err != nil {
 		return err
 	}

@@ -39,7 +39,7 @@ each clone is then told to upgrade when it pulls. aergo undo takes it back.
 Where delegates run the repository, this is the vote of the node in whose folder it is run, and
 cannot be taken back. The network upgrades when everybody who can be elected has voted.`,
 		Example: "  aergo upgrade --dry-run\n  aergo upgrade",
-		Args:    cli.Wants(0, 0),
+		Args:    cli.ExpectArgs(0, 0),
 		RunE:    func(c *cobra.Command, _ []string) error { return a.upgrade(c.Context(), req) },
 	}
 	c.Flags().BoolVarP(&req.DryRun, "dry-run", "n", false, "say what would happen, and change nothing")
@@ -47,7 +47,7 @@ cannot be taken back. The network upgrades when everybody who can be elected has
 }
 
 func (a Commands) upgrade(ctx context.Context, req repo.UpgradeRequest) error {
-	return a.WithRepository(ctx, func(r repo.Door) error {
+	return a.WithRepository(ctx, func(r repo.API) error {
 		u, err := r.Upgrade(ctx, req)
 		if err != nil {
 			return err

@@ -27,14 +27,14 @@ func (a Commands) volumes() *cobra.Command {
 	return &cobra.Command{
 		Use:   "volumes",
 		Short: "List the volumes that store file contents",
-		Args:  cli.Wants(0, 0),
-		RunE: a.InRepository(func(ctx context.Context, r repo.Door, _ []string) error {
+		Args:  cli.ExpectArgs(0, 0),
+		RunE: a.InRepository(func(ctx context.Context, r repo.API, _ []string) error {
 			return a.listVolumes(ctx, r)
 		}),
 	}
 }
 
-func (a Commands) listVolumes(ctx context.Context, r repo.Door) error {
+func (a Commands) listVolumes(ctx context.Context, r repo.API) error {
 	all, err := r.Volumes(ctx)
 	if err != nil {
 		return err
@@ -72,13 +72,13 @@ them. With the argument rows they move back, and stay there.
 
 Versions of aergo that lack this feature refuse the repository while its values are in volumes.`,
 		Example:   "  aergo store add /mnt/b\n  aergo store remove own\n  aergo store values volumes\n  aergo store values rows",
-		Args:      cli.Wants(1, 1),
+		Args:      cli.ExpectArgs(1, 1),
 		ValidArgs: []string{inVolumes, besideRows},
 		RunE: func(c *cobra.Command, args []string) error {
 			if args[0] != inVolumes && args[0] != besideRows {
 				return cli.Usagef("aergo store values volumes, or aergo store values rows", "store values: %q is neither %s nor %s", args[0], inVolumes, besideRows)
 			}
-			return a.WithRepository(c.Context(), func(r repo.Door) error {
+			return a.WithRepository(c.Context(), func(r repo.API) error {
 				if _, err := r.MoveValues(c.Context(), args[0] == inVolumes); err != nil {
 					return err
 				}
@@ -95,7 +95,7 @@ func (a Commands) resolveLocation(typed string) (string, error) {
 		return typed, nil
 	}
 	if backend.IsStore(typed) {
-		at, err := backend.Store(typed, a.Env.Getenv)
+		at, err := backend.ParseAddress(typed, a.Env.Getenv)
 		return at.String(), err
 	}
 	return a.Path(typed)
@@ -109,7 +109,7 @@ func (a Commands) addVolume() *cobra.Command {
 object store. Existing contents are copied; others may work meanwhile. own is the repository's
 own folder.`,
 		Example: "  aergo store add /mnt/b\n  aergo store add s3://ledgers/files\n  aergo store remove own",
-	}, repo.Door.AddVolume)
+	}, repo.API.AddVolume)
 }
 
 func (a Commands) removeVolume() *cobra.Command {
@@ -119,18 +119,18 @@ func (a Commands) removeVolume() *cobra.Command {
 		Long: `Stop using a volume, once another one has everything that it holds. Its files stay for you to
 delete.`,
 		Example: "  aergo store remove /mnt/b",
-	}, repo.Door.RemoveVolume)
+	}, repo.API.RemoveVolume)
 }
 
 // changeVolumes completes a command that changes the volumes by one place, and lists them then.
-func (a Commands) changeVolumes(c *cobra.Command, change func(r repo.Door, ctx context.Context, place string) error) *cobra.Command {
-	c.Args = cli.Wants(1, 1)
+func (a Commands) changeVolumes(c *cobra.Command, change func(r repo.API, ctx context.Context, place string) error) *cobra.Command {
+	c.Args = cli.ExpectArgs(1, 1)
 	c.RunE = func(c *cobra.Command, args []string) error {
 		place, err := a.resolveLocation(args[0])
 		if err != nil {
 			return err
 		}
-		return a.WithRepository(c.Context(), func(r repo.Door) error {
+		return a.WithRepository(c.Context(), func(r repo.API) error {
 			if err := change(r, c.Context(), place); err != nil {
 				return err
 			}
@@ -148,7 +148,7 @@ func (a Commands) repairVolumes() *cobra.Command {
 that was lost with its disk, name its place. If this repository is a copy of another, the
 original's volume is left alone, and the copy gets its own folder there.`,
 		Example: "  aergo store repair\n  aergo store repair /mnt/b",
-		Args:    cli.Wants(0, 1),
+		Args:    cli.ExpectArgs(0, 1),
 		RunE: func(c *cobra.Command, args []string) error {
 			place := ""
 			if len(args) > 0 {
@@ -157,7 +157,7 @@ original's volume is left alone, and the copy gets its own folder there.`,
 					return err
 				}
 			}
-			return a.WithRepository(c.Context(), func(r repo.Door) error {
+			return a.WithRepository(c.Context(), func(r repo.API) error {
 				n, err := r.RepairVolumes(c.Context(), place)
 				if err != nil {
 					return err

@@ -101,7 +101,7 @@ func writerCells(w *repo.Writer) (author, at, tx string) {
 	if w.Transaction != (repo.TxID{}) {
 		tx = w.Transaction.String()
 	}
-	return w.Author.Name, cli.When(w.Time), tx
+	return w.Author.Name, cli.FormatTime(w.Time), tx
 }
 
 // valueText is a value in the report of a conflict: bytes by their size, and anything else cut.
@@ -139,7 +139,7 @@ func versionText(v repo.Version, field string) string {
 }
 
 // listConflicts lists what is excluded with what stood in its way; with all also what has been decided since.
-func (a Commands) listConflicts(ctx context.Context, r repo.Door, at string, all bool) error {
+func (a Commands) listConflicts(ctx context.Context, r repo.API, at string, all bool) error {
 	n := 0
 	err := r.Conflicts(ctx, at, func(c repo.Conflict) error {
 		if c.Exclusion.Decided && !all {
@@ -152,9 +152,9 @@ func (a Commands) listConflicts(ctx context.Context, r repo.Door, at string, all
 		if n > 1 {
 			a.UI.Printf("\n")
 		}
-		a.UI.Printf("%s by %s, %s: %s\n%s", a.UI.Strong(c.Transaction.String()), ui.Clean(cli.Who(c.Author)), cli.When(c.Written),
+		a.UI.Printf("%s by %s, %s: %s\n%s", a.UI.Strong(c.Transaction.String()), ui.Clean(cli.FormatIdentity(c.Author)), cli.FormatTime(c.Written),
 			ui.Clean(cli.FirstLine(c.Message)), operationLines(c.Operations))
-		a.UI.Printf("excluded by block %s at height %s, %s: %s\n", c.Block.Short(), cli.Number(c.Height), cli.When(c.Decided), cli.ReasonText(c.Exclusion))
+		a.UI.Printf("excluded by block %s at height %s, %s: %s\n", c.Block.Short(), cli.Number(c.Height), cli.FormatTime(c.Decided), cli.ReasonText(c.Exclusion))
 		printCells(a.UI, c.Cells)
 		return a.UI.Failed()
 	})

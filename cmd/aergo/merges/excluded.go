@@ -17,9 +17,9 @@ func (a Commands) Excluded() *cobra.Command {
 	list := &cobra.Command{
 		Use:               "list [REV]",
 		Short:             "List what merges left out and nobody has decided; with -v what stood in the way",
-		Args:              cli.Wants(0, 1),
+		Args:              cli.ExpectArgs(0, 1),
 		ValidArgsFunction: a.Complete(cli.RevisionNames),
-		RunE: a.InRepository(func(ctx context.Context, r repo.Door, args []string) error {
+		RunE: a.InRepository(func(ctx context.Context, r repo.API, args []string) error {
 			return a.listExcluded(ctx, r, cli.Arg(args, 0), all)
 		}),
 	}
@@ -30,10 +30,10 @@ func (a Commands) Excluded() *cobra.Command {
 base is what it was before both changed it, ours what the branch holds against it, theirs
 what the transaction wants, each with who wrote it. The rule that decided comes first.`,
 		Example: "  aergo excluded show 3f2a9c1e.17",
-		Args:    cli.Wants(1, 1),
+		Args:    cli.ExpectArgs(1, 1),
 		RunE:    func(c *cobra.Command, args []string) error { return a.why(c.Context(), args[0], true) },
 	}
-	c := cli.Family("excluded", "List, replay or drop what merges left out", `List the transactions that merges left out and that are still open, try them again, or give
+	c := cli.NewGroup("excluded", "List, replay or drop what merges left out", `List the transactions that merges left out and that are still open, try them again, or give
 them up for good. Without a subcommand it lists them. replay --set changes a transaction that
 cannot be replayed as it is. Where a cell lists the value of a transaction, replay chooses
 that value and drop the one that is shown; aergo resolve does the same by row and field.`, list, show, newReplay(a), newDrop(a))
@@ -51,14 +51,14 @@ func newDrop(a Commands) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "drop TX|BATCH | --all",
 		Short: "Give up excluded transactions",
-		Args:  cli.Wants(0, 1),
+		Args:  cli.ExpectArgs(0, 1),
 		RunE: func(c *cobra.Command, args []string) error {
 			what, err := namedOrAll(c, args, all)
 			if err != nil {
 				return err
 			}
 			about := mergeReport{what: cmp.Or(what, "what was excluded"), action: dropWords()}
-			return a.runOrder(c.Context(), about, func(ctx context.Context, r repo.Door) (repo.Merged, error) {
+			return a.runOrder(c.Context(), about, func(ctx context.Context, r repo.API) (repo.Merged, error) {
 				return r.DropExcluded(ctx, what, message)
 			})
 		},
@@ -79,7 +79,7 @@ func namedOrAll(c *cobra.Command, args []string, all bool) (string, error) {
 	return args[0], nil
 }
 
-func (a Commands) listExcluded(ctx context.Context, r repo.Door, at string, all bool) error {
+func (a Commands) listExcluded(ctx context.Context, r repo.API, at string, all bool) error {
 	return a.Paged(ctx, func() error {
 		if a.UI.Verbose {
 			return a.listConflicts(ctx, r, at, all)

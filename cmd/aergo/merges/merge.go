@@ -40,7 +40,7 @@ type MergedJSON struct {
 	Open        uint64            `json:"open,omitempty"` // left out afterwards, and not decided
 	// Doubled are rows that came though the target has them, under keys that are written differently.
 	Doubled []shape.RowKey `json:"doubled,omitempty"`
-	LawJSON
+	CellReportJSON
 }
 
 func mergedShape(m repo.Merged) MergedJSON {
@@ -48,7 +48,7 @@ func mergedShape(m repo.Merged) MergedJSON {
 		Block: m.Block, Applied: m.Applied, Excluded: shape.OfExclusions(m.Excluded), Already: m.Already, Inherited: m.Inherited,
 		Resolved: m.Resolved, FastForward: m.FastForward, Target: string(m.Target), Height: m.Height, Noop: m.Noop,
 		Dropped: m.Dropped, Forced: m.Forced, UpToDate: m.UpToDate, DryRun: m.DryRun, Overruled: shape.OfExclusions(m.Overruled),
-		Open: m.Open, LawJSON: cellReportShape(m),
+		Open: m.Open, CellReportJSON: cellReportShape(m),
 	}
 	if len(m.Needs) > 0 {
 		out.Needs = needShapes(m.Needs)
@@ -98,9 +98,9 @@ different fields of a row both apply, and equal changes agree. Where both have w
 different values the branch goes on showing its own, and the cell is open: aergo excluded
 lists it, and aergo resolve decides.`,
 		Example:           "  aergo merge feature\n  aergo merge feature --dry-run\n  aergo merge master --into feature --strict",
-		Args:              cli.Wants(1, 1),
+		Args:              cli.ExpectArgs(1, 1),
 		ValidArgsFunction: a.Complete(cli.RevisionNames),
-		RunE: a.InRepository(func(ctx context.Context, r repo.Door, args []string) error {
+		RunE: a.InRepository(func(ctx context.Context, r repo.API, args []string) error {
 			req.Source, req.Mode, req.Strict, req.Message = args[0], flags.mode(), flags.strict, flags.message
 			return a.merge(ctx, r, req, into)
 		}),
@@ -112,7 +112,7 @@ lists it, and aergo resolve decides.`,
 	return c
 }
 
-func (a Commands) merge(ctx context.Context, r repo.Door, req repo.MergeRequest, into string) error {
+func (a Commands) merge(ctx context.Context, r repo.API, req repo.MergeRequest, into string) error {
 	if into != "" {
 		name, err := ref.ParseName(into)
 		if err != nil {
@@ -123,7 +123,7 @@ func (a Commands) merge(ctx context.Context, r repo.Door, req repo.MergeRequest,
 	a.CollectAt(cli.LavishGCPercent)
 	m, err := r.Merge(ctx, req)
 	if err != nil && !errors.Is(err, repo.ErrConflict) {
-		return cli.MeantName(ctx, r, req.Source, cli.RevisionNames, err)
+		return cli.SuggestName(ctx, r, req.Source, cli.RevisionNames, err)
 	}
 	about := mergeReport{what: req.Source, action: mergeWords(), refused: err != nil, into: into}
 	if a.UI.IsTerminal && !a.UI.JSON && len(m.Excluded) > 0 && len(m.Cells) == 0 {
@@ -229,7 +229,7 @@ func LeftOpen(n uint64) string {
 
 // printMergedWithConflicts is printMerged for people at a terminal when something was left out: it says
 // whose work stood in the way, and what to type next.
-func (a Commands) printMergedWithConflicts(ctx context.Context, r repo.Door, m repo.Merged, about mergeReport) error {
+func (a Commands) printMergedWithConflicts(ctx context.Context, r repo.API, m repo.Merged, about mergeReport) error {
 	a.UI.Printf("%s\n\n", mergedLine(m, about))
 	list, err := r.InTheWay(ctx, m, cli.ExclusionRowsMax)
 	if err != nil {

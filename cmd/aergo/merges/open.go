@@ -172,7 +172,7 @@ func (a Commands) printDecided(m repo.Merged, about mergeReport) {
 }
 
 // CellReportJSON holds the fields that the report of a merge has from edition 2 on.
-type LawJSON struct {
+type CellReportJSON struct {
 	Cells     []shape.OpenCell `json:"cells,omitempty"` // the first that are open afterwards
 	CellCount uint64           `json:"cell_count,omitempty"`
 	GivenUp   []shape.OpenCell `json:"given_up,omitempty"`
@@ -180,8 +180,8 @@ type LawJSON struct {
 	Staying   []shape.Claim    `json:"staying,omitempty"`
 }
 
-func cellReportShape(m repo.Merged) LawJSON {
-	return LawJSON{
+func cellReportShape(m repo.Merged) CellReportJSON {
+	return CellReportJSON{
 		Cells: shape.OfOpenCells(m.Cells), CellCount: m.CellCount, GivenUp: shape.OfOpenCells(m.GivenUp),
 		TakenBack: shape.OfClaims(m.TakenBack, ""), Staying: shape.OfClaims(m.Staying, ""),
 	}

@@ -127,11 +127,11 @@ func withStrictMergeHint(m repo.Merged, into string, err error) error {
 	switch {
 	case len(m.Excluded) > 0:
 	case len(m.Cells) > 0 && (m.UpToDate || len(m.Overruled) > 0) && into == "":
-		return cli.Hinted("decide it first: "+resolveChoices(m.Cells[0]), err)
+		return cli.WithHint("decide it first: "+resolveChoices(m.Cells[0]), err)
 	case len(m.Overruled) > 0:
-		return cli.Hinted(decideCommands(m.Overruled, into), err)
+		return cli.WithHint(decideCommands(m.Overruled, into), err)
 	case m.Inherited > 0:
-		return cli.Hinted("merge without --strict to leave out what the source has left out", err)
+		return cli.WithHint("merge without --strict to leave out what the source has left out", err)
 	}
 	return err
 }

@@ -24,9 +24,9 @@ func (a Commands) CherryPick() *cobra.Command {
 the branch that is checked out, with its author's signature. If any of it conflicts, or
 is excluded there, nothing is taken.`,
 		Example: "  aergo cherry-pick 3f2a9c1e.17\n  aergo cherry-pick feature~1",
-		Args:    cli.Wants(1, 1),
+		Args:    cli.ExpectArgs(1, 1),
 		RunE: func(c *cobra.Command, args []string) error {
-			return a.runOrder(c.Context(), mergeReport{what: args[0], action: pickWords()}, func(ctx context.Context, r repo.Door) (repo.Merged, error) {
+			return a.runOrder(c.Context(), mergeReport{what: args[0], action: pickWords()}, func(ctx context.Context, r repo.API) (repo.Merged, error) {
 				return r.CherryPick(ctx, args[0], message)
 			})
 		},
@@ -36,14 +36,14 @@ is excluded there, nothing is taken.`,
 }
 
 // runOrder runs an API call that brings transactions to a branch, and prints its report.
-func (a Commands) runOrder(ctx context.Context, about mergeReport, call func(context.Context, repo.Door) (repo.Merged, error)) error {
-	return a.WithRepository(ctx, func(r repo.Door) error {
+func (a Commands) runOrder(ctx context.Context, about mergeReport, call func(context.Context, repo.API) (repo.Merged, error)) error {
+	return a.WithRepository(ctx, func(r repo.API) error {
 		m, err := call(ctx, r)
 		if err != nil && !errors.Is(err, repo.ErrConflict) {
 			return err
 		}
 		about.refused = err != nil
-		return cmp.Or(a.printMerged(m, about), cli.Hinted(orderHint(m), err))
+		return cmp.Or(a.printMerged(m, about), cli.WithHint(orderHint(m), err))
 	})
 }
 
@@ -74,8 +74,8 @@ since, nothing happens; with --keep-changed that stays, and the rest is taken ba
 
 FROM..TO names the blocks after FROM, up to and including TO.`,
 		Example: "  aergo revert master~2\n  aergo revert 3f2a9c1e.17 -m \"Paid twice\"\n  aergo revert 3f2a9c1e --keep-changed",
-		Args:    cli.Wants(1, 1),
-		RunE: a.InRepository(func(ctx context.Context, r repo.Door, args []string) error {
+		Args:    cli.ExpectArgs(1, 1),
+		RunE: a.InRepository(func(ctx context.Context, r repo.API, args []string) error {
 			if !keep {
 				return a.revert(ctx, r, args[0], message)
 			}
@@ -91,10 +91,10 @@ FROM..TO names the blocks after FROM, up to and including TO.`,
 	return c
 }
 
-func (a Commands) revert(ctx context.Context, r repo.Door, what, message string) error {
+func (a Commands) revert(ctx context.Context, r repo.API, what, message string) error {
 	done, err := r.Revert(ctx, what, message)
 	if errors.Is(err, repo.ErrConflict) {
-		err = cli.Hinted("aergo blame TABLE KEY shows who has changed it since; aergo revert --keep-changed "+what+" takes back the rest", err)
+		err = cli.WithHint("aergo blame TABLE KEY shows who has changed it since; aergo revert --keep-changed "+what+" takes back the rest", err)
 	}
 	if err != nil {
 		return err

@@ -61,13 +61,13 @@ func replayedShape(done repo.Replayed) ReplayedJSON {
 
 // replay tries excluded transactions again, and prints the report.
 func (a Commands) replay(ctx context.Context, req repo.ReplayRequest) error {
-	return a.WithRepository(ctx, func(r repo.Door) error {
+	return a.WithRepository(ctx, func(r repo.API) error {
 		done, err := r.Replay(ctx, req)
 		if err != nil && !errors.Is(err, repo.ErrConflict) {
 			return err
 		}
 		about := mergeReport{what: cmp.Or(req.Name, "what was excluded"), action: replayWords(), refused: err != nil}
-		return cmp.Or(a.printReplayed(done, about), cli.Hinted(replayHint(done), err))
+		return cmp.Or(a.printReplayed(done, about), cli.WithHint(replayHint(done), err))
 	})
 }
 
@@ -110,7 +110,7 @@ func (a Commands) printRenewal(c *repo.Renewal, dryRun bool) error {
 		a.UI.Printf("%s\n", cli.EventLine(e))
 	}
 	for _, d := range c.Did.Changes {
-		if err := tables.Of(a.App).PrintDifference(d); err != nil {
+		if err := tables.New(a.App).PrintDifference(d); err != nil {
 			return err
 		}
 	}

@@ -52,7 +52,7 @@ or remove the value is what is added or taken away.`,
 				return a.repair(c.Context(), args[0], slices.Concat(set, args[1:]), req.Message)
 			}
 
-			err := cli.Wants(0, 1)(c, args)
+			err := cli.ExpectArgs(0, 1)(c, args)
 			if err == nil {
 				req.Name, err = namedOrAll(c, args, all)
 			}
@@ -72,7 +72,7 @@ or remove the value is what is added or taken away.`,
 }
 
 func (a Commands) repair(ctx context.Context, what string, set []string, message string) error {
-	return a.WithRepository(ctx, func(r repo.Door) error {
+	return a.WithRepository(ctx, func(r repo.API) error {
 		story, err := r.Transaction(ctx, what)
 		if err != nil {
 			return hintTransaction("aergo excluded names transactions, as in 3f2a9c1e.17", err)
@@ -100,7 +100,7 @@ func (a Commands) repair(ctx context.Context, what string, set []string, message
 
 // readChanges reads FIELD=VALUE, or TABLE/KEY:FIELD=VALUE, by the rows that the transaction
 // changes: so neither keys nor names need quotes.
-func (a Commands) readChanges(ctx context.Context, r repo.Door, story repo.Story, set []string) ([]repo.RowChange, error) {
+func (a Commands) readChanges(ctx context.Context, r repo.API, story repo.Story, set []string) ([]repo.RowChange, error) {
 	rows := changedRows(story.Operations)
 	var out []repo.RowChange
 	typed := make([][]string, len(rows))
@@ -122,7 +122,7 @@ func (a Commands) readChanges(ctx context.Context, r repo.Door, story repo.Story
 		if len(typed[i]) == 0 {
 			continue
 		}
-		fields, err := tables.Of(a.App).ReadFields(ctx, r, row.Table, typed[i])
+		fields, err := tables.New(a.App).ReadFields(ctx, r, row.Table, typed[i])
 		if err != nil {
 			return nil, err
 		}

@@ -94,9 +94,9 @@ func parseResolveArgs(c *cobra.Command, args []string, req *repo.ResolveRequest)
 }
 
 func (a Commands) resolve(ctx context.Context, req repo.ResolveRequest, set []string) error {
-	return a.WithRepository(ctx, func(r repo.Door) (err error) {
+	return a.WithRepository(ctx, func(r repo.API) (err error) {
 		if len(set) > 0 {
-			if req.Set, err = tables.Of(a.App).ReadFields(ctx, r, req.Table, set); err != nil {
+			if req.Set, err = tables.New(a.App).ReadFields(ctx, r, req.Table, set); err != nil {
 				return err
 			}
 		}

@@ -23,12 +23,12 @@ import (
 
 // SyncedJSON is what one round of aergo sync did.
 type SyncedJSON struct {
-	Taken     []worktree.Taken   `json:"taken,omitempty"`
-	Committed *cli.CommittedJSON `json:"committed,omitempty"`
-	Pulled    *MergedJSON        `json:"pulled,omitempty"`
-	Pushed    *MergedJSON        `json:"pushed,omitempty"`
-	Written   []string           `json:"written,omitempty"` // working files
-	Open      uint64             `json:"open"`              // changes that wait for a decision
+	Taken     []worktree.StageResult `json:"taken,omitempty"`
+	Committed *cli.CommittedJSON     `json:"committed,omitempty"`
+	Pulled    *MergedJSON            `json:"pulled,omitempty"`
+	Pushed    *MergedJSON            `json:"pushed,omitempty"`
+	Written   []string               `json:"written,omitempty"` // working files
+	Open      uint64                 `json:"open"`              // changes that wait for a decision
 }
 
 // syncer runs the rounds of aergo sync, and remembers which problems it has reported.
@@ -58,7 +58,7 @@ A file that cannot be taken in, one that a spreadsheet has open, or an unreachab
 reported, and the rest is done. Conflicts are named and stay open: aergo resolve decides. With
 --watch it runs until you stop it, and retries what it had to skip.`,
 		Example:           "  aergo sync -m \"Count the stock\"\n  aergo sync --watch",
-		Args:              cli.Wants(0, 1),
+		Args:              cli.ExpectArgs(0, 1),
 		ValidArgsFunction: a.Complete(share.RemoteNames),
 		RunE: func(c *cobra.Command, args []string) error {
 			s.args = args
@@ -131,21 +131,21 @@ func (s *syncer) watch(ctx context.Context, every time.Duration) error {
 
 // isQuiet reports whether nobody is saving a working file: half of one would look as if rows were deleted.
 func (s *syncer) isQuiet(ctx context.Context, d time.Duration) bool {
-	before, err := tables.Of(s.App).TouchedFiles()
+	before, err := tables.New(s.App).TouchedFiles()
 	if err != nil || len(before) == 0 {
 		return true // the round says what is wrong
 	}
 	if backoff.Sleep(ctx, d) != nil {
 		return false
 	}
-	after, err := tables.Of(s.App).TouchedFiles()
+	after, err := tables.New(s.App).TouchedFiles()
 	return err != nil || maps.Equal(before, after)
 }
 
 // runRound does all that can be done now. It fails if there is no branch to do it on; all else is a trouble.
 func (s *syncer) runRound(ctx context.Context) error {
 	s.done, s.busy, s.troubles = SyncedJSON{Open: s.done.Open}, false, nil
-	return s.WithRepository(ctx, func(r repo.Door) error {
+	return s.WithRepository(ctx, func(r repo.API) error {
 		st, err := r.Status(ctx)
 		if err == nil && st.Branch == "" {
 			err = repo.ErrDetached
@@ -153,11 +153,11 @@ func (s *syncer) runRound(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		files := tables.Of(s.App)
+		files := tables.New(s.App)
 		if files.HasUnclaimedEdits() {
 			_ = s.exchange(ctx, r) // the exchange below reports the error
 		}
-		s.done.Taken, s.troubles = files.TakeEach(ctx, r)
+		s.done.Taken, s.troubles = files.StageEach(ctx, r)
 		if err = s.commit(ctx, r, st.Pending > 0); err == nil {
 			err = s.exchange(ctx, r)
 		}
@@ -178,7 +178,7 @@ func (s *syncer) runRound(ctx context.Context) error {
 }
 
 // commit seals what was pending, and what has been taken in.
-func (s *syncer) commit(ctx context.Context, r repo.Door, wasPending bool) error {
+func (s *syncer) commit(ctx context.Context, r repo.API, wasPending bool) error {
 	if !wasPending && len(s.done.Taken) == 0 {
 		return nil
 	}
@@ -186,7 +186,7 @@ func (s *syncer) commit(ctx context.Context, r repo.Door, wasPending bool) error
 	var names []string
 	for i := range s.done.Taken {
 		if names = append(names, s.done.Taken[i].Path); !s.UI.JSON {
-			if err := tables.Of(s.App).PrintTaken(&s.done.Taken[i]); err != nil {
+			if err := tables.New(s.App).PrintTaken(&s.done.Taken[i]); err != nil {
 				return err
 			}
 		}
@@ -210,8 +210,8 @@ func (s *syncer) commit(ctx context.Context, r repo.Door, wasPending bool) error
 
 // exchange pulls, and pushes if the remote lacks something. A repository without remotes is one that others
 // push to.
-func (s *syncer) exchange(ctx context.Context, r repo.Door) error {
-	remote, branch := share.Of(s.App).RemoteAndBranch(s.args)
+func (s *syncer) exchange(ctx context.Context, r repo.API) error {
+	remote, branch := share.New(s.App).RemoteAndBranch(s.args)
 	if remotes, err := r.Remotes(ctx); err != nil || remote == "" && len(remotes) == 0 {
 		return err
 	}

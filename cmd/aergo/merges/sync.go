@@ -59,15 +59,15 @@ merge take what was fetched as remote/branch. Without a repository it is origin.
 
 In a shallow clone, --depth and --unshallow also bring older blocks.`,
 		Example:           "  aergo fetch\n  aergo fetch ada:feature && aergo diff master ada/feature\n  aergo fetch --unshallow",
-		Args:              cli.Wants(0, 1),
+		Args:              cli.ExpectArgs(0, 1),
 		ValidArgsFunction: a.Complete(share.RemoteNames),
 		RunE: func(c *cobra.Command, args []string) error {
-			remote, branch := share.Of(a.App).RemoteAndBranch(args)
+			remote, branch := share.New(a.App).RemoteAndBranch(args)
 			deeper := all || c.Flags().Changed("depth")
 			if deeper && branch != "" {
 				return cli.Usagef("leave out :"+string(branch), "fetch: --depth and --unshallow are about all branches of a remote")
 			}
-			return a.fetch(c.Context(), func(ctx context.Context, r repo.Door) (repo.Fetched, error) {
+			return a.fetch(c.Context(), func(ctx context.Context, r repo.API) (repo.Fetched, error) {
 				switch {
 				case all:
 					return r.Deepen(ctx, repo.DeepenRequest{Remote: remote, Depth: repo.Unshallow})
@@ -84,8 +84,8 @@ In a shallow clone, --depth and --unshallow also bring older blocks.`,
 	return c
 }
 
-func (a Commands) fetch(ctx context.Context, fetch func(context.Context, repo.Door) (repo.Fetched, error)) error {
-	return a.WithRepository(ctx, func(r repo.Door) error {
+func (a Commands) fetch(ctx context.Context, fetch func(context.Context, repo.API) (repo.Fetched, error)) error {
+	return a.WithRepository(ctx, func(r repo.API) error {
 		f, err := fetch(ctx, r)
 		if err != nil {
 			return hintOrigin("", err)
@@ -150,10 +150,10 @@ func (a Commands) Pull() *cobra.Command {
 the branch that is checked out. Without a repository it is origin, without a branch the one
 of the same name.`,
 		Example:           "  aergo pull origin:master\n  aergo pull ../ada:feature\n  aergo pull",
-		Args:              cli.Wants(0, 2),
+		Args:              cli.ExpectArgs(0, 2),
 		ValidArgsFunction: a.Complete(share.RemoteNames),
-		RunE: a.InRepository(func(ctx context.Context, r repo.Door, args []string) error {
-			remote, branch := share.Of(a.App).RemoteAndBranch(args)
+		RunE: a.InRepository(func(ctx context.Context, r repo.API, args []string) error {
+			remote, branch := share.New(a.App).RemoteAndBranch(args)
 			return a.pull(ctx, r, args, repo.PullRequest{Remote: remote, Branch: branch, Mode: flags.mode(), Strict: flags.strict, Message: flags.message})
 		}),
 	}
@@ -161,7 +161,7 @@ of the same name.`,
 	return c
 }
 
-func (a Commands) pull(ctx context.Context, r repo.Door, args []string, req repo.PullRequest) error {
+func (a Commands) pull(ctx context.Context, r repo.API, args []string, req repo.PullRequest) error {
 	a.CollectAt(cli.LavishGCPercent)
 	p, err := r.Pull(ctx, req)
 	if err != nil && !errors.Is(err, repo.ErrConflict) {
@@ -179,7 +179,7 @@ func (a Commands) pull(ctx context.Context, r repo.Door, args []string, req repo
 // hintOrigin says how a repository gets the remote that is meant when none is named.
 func hintOrigin(remote string, err error) error {
 	if (remote == "" || remote == "origin") && errors.Is(err, repo.ErrNoRepository) {
-		return cli.HintedAtLeast("aergo remote lists the remotes; aergo remote add origin REPOSITORY names one, by its path or address", err)
+		return cli.WithDefaultHint("aergo remote lists the remotes; aergo remote add origin REPOSITORY names one, by its path or address", err)
 	}
 	return err
 }
@@ -211,10 +211,10 @@ repository it is origin, without a branch the one of the same name.
 In a shared folder your own key seals the merge, if you may write on every branch. Any other push
 waits there for somebody who may, and the command fails: see aergo share.`,
 		Example:           "  aergo push origin:master\n  aergo push ../ada:from-bob --strict\n  aergo push",
-		Args:              cli.Wants(0, 2),
+		Args:              cli.ExpectArgs(0, 2),
 		ValidArgsFunction: a.Complete(share.RemoteNames),
-		RunE: a.InRepository(func(ctx context.Context, r repo.Door, args []string) error {
-			remote, branch := share.Of(a.App).RemoteAndBranch(args)
+		RunE: a.InRepository(func(ctx context.Context, r repo.API, args []string) error {
+			remote, branch := share.New(a.App).RemoteAndBranch(args)
 			return a.push(ctx, r, args, repo.PushRequest{Remote: remote, Branch: branch, Mode: flags.mode(), Strict: flags.strict, Message: flags.message})
 		}),
 	}
@@ -224,15 +224,15 @@ waits there for somebody who may, and the command fails: see aergo share.`,
 	return c
 }
 
-func (a Commands) push(ctx context.Context, r repo.Door, args []string, req repo.PushRequest) error {
+func (a Commands) push(ctx context.Context, r repo.API, args []string, req repo.PushRequest) error {
 	done := a.UI.Waiting("waiting for " + formatTarget(args)) // which merges it; where delegates run it, they have to agree
 	p, err := r.Push(ctx, req)
 	done()
 	if errors.Is(err, context.Canceled) {
-		return cli.Hinted("the remote may have merged it: aergo fetch shows that, and pushing again does no harm", err)
+		return cli.WithHint("the remote may have merged it: aergo fetch shows that, and pushing again does no harm", err)
 	}
 	if errors.Is(err, repo.ErrNotPermitted) && cli.LacksKey(err) { // the owner's, which only the owner has
-		return cli.Hinted("aergo directory key prints your key; with it the owner lets you push: aergo directory add NAME --key KEY --grant write", err)
+		return cli.WithHint("aergo directory key prints your key; with it the owner lets you push: aergo directory add NAME --key KEY --grant write", err)
 	}
 	if err != nil && !errors.Is(err, repo.ErrConflict) {
 		return hintOrigin(req.Remote, err)
@@ -261,7 +261,7 @@ func pushWaitingError(p repo.Pushed, where string) error {
 	}
 
 	hint := fmt.Sprintf("the owner types there: aergo merge %s; after aergo upgrade there, pushes by people who may write on every branch are merged at once", p.Left)
-	return cli.Hinted(hint, fmt.Errorf("%w %s: it waits in %s as %s, since your key may not seal there", remote.ErrWaits, p.Branch, where, p.Left))
+	return cli.WithHint(hint, fmt.Errorf("%w %s: it waits in %s as %s, since your key may not seal there", remote.ErrWaits, p.Branch, where, p.Left))
 }
 
 func (a Commands) printPushed(p repo.Pushed, where string, refused bool) error {

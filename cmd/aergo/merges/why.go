@@ -21,7 +21,7 @@ func (a Commands) Why() *cobra.Command {
 		Long: `Show what became of a transaction (as in 3f2a9c1e.17) on each branch: in which block, by
 whose order, by which rule, and who wrote what stood in its way.`,
 		Example: "  aergo why 3f2a9c1e.17",
-		Args:    cli.Wants(1, 1),
+		Args:    cli.ExpectArgs(1, 1),
 		RunE:    func(c *cobra.Command, args []string) error { return a.why(c.Context(), args[0], false) },
 	}
 }
@@ -29,7 +29,7 @@ whose order, by which rule, and who wrote what stood in its way.`,
 // why prints the history of a transaction; with sides, where it is excluded, what it does and what each side
 // has in every cell.
 func (a Commands) why(ctx context.Context, what string, sides bool) error {
-	return a.WithRepository(ctx, func(r repo.Door) error {
+	return a.WithRepository(ctx, func(r repo.API) error {
 		s, err := r.Why(ctx, what)
 		if err != nil {
 			return hintTransaction("aergo excluded and aergo merge name transactions, as in 3f2a9c1e.17", err)
@@ -49,7 +49,7 @@ func hintTransaction(hint string, err error) error {
 	if errors.Is(err, repo.ErrLeftOut) || errors.Is(err, repo.ErrBeyond) {
 		return err
 	}
-	return cli.Hinted(hint, err)
+	return cli.WithHint(hint, err)
 }
 
 func (a Commands) printFates(s repo.Story, sides bool) {
@@ -101,16 +101,16 @@ func fateText(f repo.Fate) string {
 		}
 	}
 	if o := f.Order; o != nil {
-		fmt.Fprintf(&text, "\n  ordered by %s, %s: %s", ui.Clean(cli.Who(o.Signer)), cli.When(o.Time), o.Kind)
+		fmt.Fprintf(&text, "\n  ordered by %s, %s: %s", ui.Clean(cli.FormatIdentity(o.Signer)), cli.FormatTime(o.Time), o.Kind)
 		if subject := cli.FirstLine(o.Message); subject != "" {
 			fmt.Fprintf(&text, ", %s", ui.Clean(subject))
 		}
 	}
 	if x := f.Settled; x != nil {
-		fmt.Fprintf(&text, "\n  decided since by %s, %s: block %s at height %s", ui.Clean(cli.Who(x.By)), cli.When(x.Time), x.Block.Short(), cli.Number(x.Height))
+		fmt.Fprintf(&text, "\n  decided since by %s, %s: block %s at height %s", ui.Clean(cli.FormatIdentity(x.By)), cli.FormatTime(x.Time), x.Block.Short(), cli.Number(x.Height))
 	}
 	if p := f.Promised; p != nil && (p.Verdict != f.Verdict || (p.Reason == nil) != (f.Reason == nil)) {
-		fmt.Fprintf(&text, "\n  receipt %s of %s promised that it is %s", p.Receipt.Short(), cli.When(p.Time), p.Verdict)
+		fmt.Fprintf(&text, "\n  receipt %s of %s promised that it is %s", p.Receipt.Short(), cli.FormatTime(p.Time), p.Verdict)
 	}
 	return text.String()
 }
@@ -133,7 +133,7 @@ func describeConflict(c repo.Conflict) string {
 		fmt.Fprintf(&text, "  %s: %s\n", ui.Clean(cell), shape.Rule(x.Reason))
 		fmt.Fprintf(&text, "    held %s", ui.Clean(versionText(x.Ours, x.Field)))
 		if w := x.Ours.By; w != nil {
-			fmt.Fprintf(&text, ", by %s, %s", ui.Clean(cli.Who(w.Author)), cli.When(w.Time))
+			fmt.Fprintf(&text, ", by %s, %s", ui.Clean(cli.FormatIdentity(w.Author)), cli.FormatTime(w.Time))
 			if w.Transaction != (repo.TxID{}) {
 				fmt.Fprintf(&text, ", in %s", w.Transaction)
 			}

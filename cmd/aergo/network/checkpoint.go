@@ -58,7 +58,7 @@ With --since, the file also proves that history goes on from an earlier checkpoi
 the network can do that. It is then what a witness takes at add-checkpoint (c2sp.org/tlog-witness);
 for a witness that has not seen any checkpoint yet, --request writes that.`,
 		Example: "  aergo checkpoint -o monday.checkpoint\n  aergo checkpoint --since monday.checkpoint -o tuesday.checkpoint\n  aergo checkpoint verify tuesday.checkpoint --against monday.checkpoint",
-		Args:    cli.Wants(0, 0),
+		Args:    cli.ExpectArgs(0, 0),
 		RunE:    func(c *cobra.Command, _ []string) error { return a.checkpoint(c.Context(), output, since, request) },
 	}
 	c.Flags().StringVarP(&output, "output", "o", "", "write to `FILE`, not to standard output")
@@ -82,12 +82,12 @@ func newCheckpointKey(a Commands) *cobra.Command {
 (c2sp.org/signed-note). A witness answers a checkpoint with lines of its own: add them to the end
 of the file, and aergo checkpoint verify --witness checks them.`,
 		Example: "  aergo checkpoint key\n  cat answer >> tuesday.checkpoint",
-		Args:    cli.Wants(0, 0),
+		Args:    cli.ExpectArgs(0, 0),
 		RunE:    a.InRepository(a.checkpointKey),
 	}
 }
 
-func (a Commands) checkpointKey(ctx context.Context, r repo.Door, _ []string) error {
+func (a Commands) checkpointKey(ctx context.Context, r repo.API, _ []string) error {
 	d, err := r.Directory(ctx)
 	if err != nil {
 		return err
@@ -112,7 +112,7 @@ func (a Commands) checkpoint(ctx context.Context, output, since string, request 
 		}
 		size = old.Log.Size
 	}
-	return a.WithRepository(ctx, func(r repo.Door) error {
+	return a.WithRepository(ctx, func(r repo.API) error {
 		data, err := r.Checkpoint(ctx, size)
 		if err != nil {
 			return err
@@ -170,13 +170,13 @@ written with --since the earlier one.
 
 Exits with 5 if a signature does not hold, or if history was rolled back or split.`,
 		Example: "  aergo checkpoint verify tuesday.checkpoint --against monday.checkpoint",
-		Args:    cli.Wants(1, 1),
+		Args:    cli.ExpectArgs(1, 1),
 		RunE: func(_ *cobra.Command, args []string) error {
 			trust, err := trusted.trust()
 			if err != nil {
 				return err
 			}
-			known := lightclient.Known{Trust: trust}
+			known := lightclient.KnownKeys{Trust: trust}
 			for _, w := range witnesses {
 				parsed, err := lightclient.ParseWitness(w)
 				if err != nil {
@@ -193,7 +193,7 @@ Exits with 5 if a signature does not hold, or if history was rolled back or spli
 	return c
 }
 
-func (a Commands) verifyCheckpoint(file, against string, known lightclient.Known) error {
+func (a Commands) verifyCheckpoint(file, against string, known lightclient.KnownKeys) error {
 	q, claim, err := a.readCheckpoint(file)
 	if err != nil {
 		return err
@@ -241,7 +241,7 @@ func (a Commands) verifyCheckpoint(file, against string, known lightclient.Known
 }
 
 // checkConsistency checks a checkpoint against an earlier one, whose size it returns.
-func (a Commands) checkConsistency(q *lightclient.Request, c *lightclient.Checkpoint, against string, known lightclient.Known) (*uint64, error) {
+func (a Commands) checkConsistency(q *lightclient.Request, c *lightclient.Checkpoint, against string, known lightclient.KnownKeys) (*uint64, error) {
 	earlier, _, err := a.readCheckpoint(against)
 	if err != nil {
 		return nil, err

@@ -78,7 +78,7 @@ such as listen = ["..."]; they take precedence in that order. The file is the on
 by --config, else AERGO_DAEMON_CONFIG, else daemon.toml in AERGO_HOME. The root is the working
 folder unless it is given.`,
 		Example: "  aergo daemon --root /srv/ledgers\n  aergo daemon --listen 0.0.0.0:7846 --public --readable 'open/*'\n  aergo daemon --store s3://ledgers/prices\n  aergo daemon --show-config",
-		Args:    cli.Wants(0, 0),
+		Args:    cli.ExpectArgs(0, 0),
 		RunE: func(c *cobra.Command, _ []string) error {
 			settings, all, err := a.daemonSettings(config, typed)
 			if err != nil {
@@ -165,17 +165,17 @@ func (a Commands) settingsFile(config string) (path string, stated bool, err err
 }
 
 // findHost is an hostcmd.Finder.
-func (a Commands) findHost(config, root string) (hostcmd.Place, error) {
+func (a Commands) findHost(config, root string) (hostcmd.HostLocation, error) {
 	options := map[string][]string{}
 	if root != "" {
 		options["root"] = []string{root}
 	}
 	settings, _, err := a.daemonSettings(config, options)
 	if err != nil {
-		return hostcmd.Place{}, err
+		return hostcmd.HostLocation{}, err
 	}
 
-	out := hostcmd.Place{Root: settings.Root, Settings: namedFiles(settings)}
+	out := hostcmd.HostLocation{Root: settings.Root, Settings: namedFiles(settings)}
 	if file, stated, _ := a.settingsFile(config); stated { // else it is among the files of the home
 		out.Settings = slices.Insert(out.Settings, 0, file)
 	}
@@ -256,7 +256,7 @@ func (a Commands) serve(ctx context.Context, settings daemon.Settings, config st
 // joinStore connects a folder below the root to a repository in an object store, unless it is connected
 // already.
 func (a Commands) joinStore(ctx context.Context, typed, root string) error {
-	at, err := backend.Store(typed, a.Env.Getenv)
+	at, err := backend.ParseAddress(typed, a.Env.Getenv)
 	if err != nil {
 		return err
 	}
@@ -272,7 +272,7 @@ func (a Commands) joinStore(ctx context.Context, typed, root string) error {
 	defer done()
 	r, err := local.Join(ctx, at, dir, user)
 	if errors.Is(err, repo.ErrNoRepository) {
-		return cli.HintedAtLeast("make one there: aergo init --store "+at.String()+" DIR", fmt.Errorf("%s: %w", at, err))
+		return cli.WithDefaultHint("make one there: aergo init --store "+at.String()+" DIR", fmt.Errorf("%s: %w", at, err))
 	}
 	if err != nil {
 		return err

@@ -20,7 +20,7 @@ func newDaemonSchedules(a Commands) *cobra.Command {
 		Long: `Show each rule of the settings mirror and merge, as the daemon has last noted it: whether it is ok,
 has failed or has left conflicts, when it was last done, and when it runs next.`,
 		Example: "  aergo daemon schedules --root /srv/ledgers",
-		Args:    cli.Wants(0, 0),
+		Args:    cli.ExpectArgs(0, 0),
 		RunE: func(*cobra.Command, []string) error {
 			at, err := a.DaemonRoot(config, root)
 			if err != nil {

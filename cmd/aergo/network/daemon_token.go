@@ -34,7 +34,7 @@ key of NAME is among yours, so that the daemon can sign with it. aergo directory
 
 The host's people have tokens of their own, which --revoke leaves alone: see aergo people token.`,
 		Example: "  aergo daemon token ben --key 4f0c... --root /srv/ledgers\n  aergo daemon token ben --revoke",
-		Args:    cli.Wants(1, 1),
+		Args:    cli.ExpectArgs(1, 1),
 		RunE: func(c *cobra.Command, args []string) error {
 			at, err := a.DaemonRoot(config, root)
 			if err != nil {

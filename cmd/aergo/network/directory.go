@@ -54,16 +54,16 @@ repository that it came from. With --of the commands are about the Directory of 
 repository, which need not be on this machine; your key here signs the change.`,
 		Example: "  aergo directory key\n  aergo directory add ben --key 4f0c...\n  aergo directory grant ben write 'release-*'\n" +
 			"  aergo directory grant anyone read\n  aergo directory revoke ben\n  aergo directory grant cyd propose --of origin",
-		Args: cli.Wants(0, 0),
+		Args: cli.ExpectArgs(0, 0),
 		RunE: func(c *cobra.Command, _ []string) error { return a.showDirectory(c.Context()) },
 	}
 	a.addOfFlag(c)
 	aboutAny := []*cobra.Command{
 		{
-			Use: "show", Short: "Show identities and grants", Args: cli.Wants(0, 0), RunE: c.RunE,
+			Use: "show", Short: "Show identities and grants", Args: cli.ExpectArgs(0, 0), RunE: c.RunE,
 		},
 		{
-			Use: "export", Short: "Write the whole Directory as JSON", Args: cli.Wants(0, 0),
+			Use: "export", Short: "Write the whole Directory as JSON", Args: cli.ExpectArgs(0, 0),
 			RunE: func(c *cobra.Command, _ []string) error { return a.exportDirectory(c.Context()) },
 		},
 		newDirectoryAdd(a), newDirectoryAdopt(a), newDirectoryGrant(a), newDirectoryRevoke(a), newDirectoryRotate(a), newDirectoryLimit(a),
@@ -72,7 +72,7 @@ repository, which need not be on this machine; your key here signs the change.`,
 	a.addOfFlag(aboutAny...)
 	c.AddCommand(aboutAny...)
 	c.AddCommand(newDirectoryEvidence(a), &cobra.Command{
-		Use: "key [NAME]", Short: "Print the public key of an identity of yours, to be added elsewhere", Args: cli.Wants(0, 1),
+		Use: "key [NAME]", Short: "Print the public key of an identity of yours, to be added elsewhere", Args: cli.ExpectArgs(0, 1),
 		RunE: func(c *cobra.Command, args []string) error { return a.printKey(c.Context(), cli.Arg(args, 0)) },
 	})
 	return c
@@ -86,7 +86,7 @@ func newDirectoryAdd(a Commands) *cobra.Command {
 	c := &cobra.Command{
 		Use: "add NAME", Short: "Add an identity, or change its roles, addresses and validity",
 		Example: "  aergo directory add ben --key 4f0c... --grant write\n  aergo directory add ci --key 90ab... --role jobs --until 2027-01-01",
-		Args:    cli.Wants(1, 1),
+		Args:    cli.ExpectArgs(1, 1),
 		RunE: func(c *cobra.Command, args []string) error {
 			i.Name, i.Kind = args[0], directory.Client
 			if server {
@@ -140,7 +140,7 @@ by itself, and a person who is named here on its machine: aergo people.
 PERMISSION is read, propose, write or admin; none takes back what was granted on the same
 branches. BRANCHES is a pattern with * and ?; without it, all branches are meant.`,
 		Example: "  aergo directory grant @finance write\n  aergo directory grant ben write 'release-*'\n  aergo directory grant anyone none",
-		Args:    cli.Wants(2, 3),
+		Args:    cli.ExpectArgs(2, 3),
 		RunE: func(c *cobra.Command, args []string) error {
 			pattern := "*"
 			if len(args) == 3 {
@@ -176,7 +176,7 @@ transactions are excluded, with this reason. What is in blocks already stays the
 The name stays that person's, with all that it owns in contracts: nobody else can be added under
 it. If the same person comes back, or the key was stolen, aergo directory rotate gives the name
 a new key.`,
-		Args: cli.Wants(1, 1),
+		Args: cli.ExpectArgs(1, 1),
 		RunE: func(c *cobra.Command, args []string) error {
 			return a.changeDirectory(c.Context(), repo.DirectoryChange{Changes: []directory.Change{{Revoke: args[0]}}, Message: message}, "Revoked the key of "+args[0])
 		},
@@ -196,7 +196,7 @@ for the same person. The old key may be a revoked one, and stays revoked. With -
 is that of an identity of yours, which is made if it is not there; if NAME is the owner, that
 identity seals blocks here from then on.`,
 		Example: "  aergo directory rotate ben --key 77d1...\n  aergo directory rotate ada --to ada-2027",
-		Args:    cli.Wants(1, 1),
+		Args:    cli.ExpectArgs(1, 1),
 		RunE: func(c *cobra.Command, args []string) error {
 			return a.rotate(c.Context(), args[0], publicKey, to, grace, message)
 		},
@@ -317,7 +317,7 @@ func (a Commands) changeDirectory(ctx context.Context, req repo.DirectoryChange,
 func (a Commands) changeDirectoryOf(ctx context.Context, r directoryAPI, req repo.DirectoryChange, done string) error {
 	out, err := r.ChangeDirectory(ctx, req)
 	if a.DirectoryOf != "" && errors.Is(err, context.Canceled) {
-		return cli.Hinted("it may still happen there: aergo directory show --of "+a.DirectoryOf+" tells", err)
+		return cli.WithHint("it may still happen there: aergo directory show --of "+a.DirectoryOf+" tells", err)
 	}
 	if err != nil {
 		return err

@@ -17,7 +17,7 @@ func newDirectoryAdopt(a Commands) *cobra.Command {
 		Use: "adopt", Short: "Copy the access rights of the repository that this one was cloned from",
 		Long: `Copy the identities and grants of a repository of yours that this one was cloned from, as they
 were at the last fetch. Use this when a clone replaces a lost repository.`,
-		Args: cli.Wants(0, 0),
+		Args: cli.ExpectArgs(0, 0),
 		RunE: func(c *cobra.Command, _ []string) error {
 			return a.withDirectory(c.Context(), func(r directoryAPI) error {
 				d, err := r.Directory(c.Context())
@@ -25,7 +25,7 @@ were at the last fetch. Use this when a clone replaces a lost repository.`,
 					return err
 				}
 				if len(d.Former) == 0 {
-					return cli.Hinted("aergo directory add NAME --key KEY --grant write lets somebody in",
+					return cli.WithHint("aergo directory add NAME --key KEY --grant write lets somebody in",
 						fmt.Errorf("%w: somebody is known here already, or the repository that this one was cloned from had another owner's key, or let nobody in", repo.ErrNothing))
 				}
 				return a.changeDirectoryOf(c.Context(), r, repo.DirectoryChange{Changes: d.Former, Message: "As before the clone"}, "Let in "+formerNames(d.Former))

@@ -34,12 +34,12 @@ func newDirectoryEvidence(a Commands) *cobra.Command {
 		Long: `Show the delegates that have contradicted themselves: each has sealed two blocks where an honest
 delegate makes only one. They take no more turns, and their stake is locked. --json includes the
 headers and seals, with which anybody can check that.`,
-		Args: cli.Wants(0, 0),
+		Args: cli.ExpectArgs(0, 0),
 		RunE: a.InRepository(a.showEvidence),
 	}
 }
 
-func (a Commands) showEvidence(ctx context.Context, r repo.Door, _ []string) error {
+func (a Commands) showEvidence(ctx context.Context, r repo.API, _ []string) error {
 	all, err := r.Evidence(ctx)
 	if err != nil {
 		return err

@@ -20,7 +20,7 @@ counts steps alike, and refuses a block that has too many. 0 removes a limit: th
 the limit of the repository that it came from, and any other repository the default. aergo
 directory shows the limits, and aergo show the steps of a block.`,
 		Example: "  aergo directory limit --call-steps 50000 --block-steps 5000000\n  aergo directory limit --call-steps 0",
-		Args:    cli.Wants(0, 0),
+		Args:    cli.ExpectArgs(0, 0),
 		RunE: func(c *cobra.Command, _ []string) error {
 			req := repo.DirectoryChange{Message: message}
 			var done []string

@@ -31,7 +31,7 @@ func (a Commands) addOfFlag(all ...*cobra.Command) {
 // withDirectory runs fn on the Directory that the command is about.
 func (a Commands) withDirectory(ctx context.Context, fn func(d directoryAPI) error) error {
 	if a.DirectoryOf == "" {
-		return a.WithRepository(ctx, func(r repo.Door) error { return withCloneHint(ctx, r, fn(r)) })
+		return a.WithRepository(ctx, func(r repo.API) error { return withCloneHint(ctx, r, fn(r)) })
 	}
 	address, err := a.remoteAddress(ctx, a.DirectoryOf)
 	if err != nil {
@@ -66,12 +66,12 @@ func subjectOf(ctx context.Context, r directoryAPI, typed string) (string, error
 }
 
 // withCloneHint adds a hint if a network was asked for in a clone: the network is at the remote.
-func withCloneHint(ctx context.Context, r repo.Door, err error) error {
+func withCloneHint(ctx context.Context, r repo.API, err error) error {
 	if !errors.Is(err, directory.ErrNoNetwork) {
 		return err
 	}
 	if all, failed := r.Remotes(ctx); failed == nil && len(all) > 0 {
-		return cli.Hinted("no network runs a clone; for the Directory that it was cloned from: aergo directory show --of "+string(all[0].Name), err)
+		return cli.WithHint("no network runs a clone; for the Directory that it was cloned from: aergo directory show --of "+string(all[0].Name), err)
 	}
 	return err
 }
@@ -81,7 +81,7 @@ func withCloneHint(ctx context.Context, r repo.Door, err error) error {
 func (a Commands) remoteAddress(ctx context.Context, typed string) (string, error) {
 	if _, err := a.Find(); err == nil {
 		found := ""
-		err := a.WithRepository(ctx, func(r repo.Door) error {
+		err := a.WithRepository(ctx, func(r repo.API) error {
 			all, err := r.Remotes(ctx)
 			for _, known := range all {
 				if string(known.Name) == typed {

@@ -19,7 +19,7 @@ import (
 func newDirectoryAllot(a Commands) *cobra.Command {
 	var message string
 	c := &cobra.Command{
-		Use: "allot NAME AMOUNT", Short: "Give an identity tokens to stake in a network", Args: cli.Wants(2, 2),
+		Use: "allot NAME AMOUNT", Short: "Give an identity tokens to stake in a network", Args: cli.ExpectArgs(2, 2),
 		RunE: func(c *cobra.Command, args []string) error {
 			n, err := parseAmount(args[1])
 			if err != nil {
@@ -40,7 +40,7 @@ func newDirectoryVote(a Commands) *cobra.Command {
 		Use: "vote CANDIDATE", Short: "Vote for a candidate of a network, by staking tokens",
 		Long: `Vote for a candidate of a network, by staking tokens for it. Without --stake the stake that you have
 moves to the candidate; if you have none, all your tokens are staked.`,
-		Args: cli.Wants(1, 1),
+		Args: cli.ExpectArgs(1, 1),
 		RunE: func(c *cobra.Command, args []string) error {
 			return a.vote(c.Context(), func(v *directory.Vote, tokens uint64) (err error) {
 				if v.For = args[0]; stake != "" {
@@ -58,7 +58,7 @@ moves to the candidate; if you have none, all your tokens are staked.`,
 
 func newDirectoryStake(a Commands) *cobra.Command {
 	return &cobra.Command{
-		Use: "stake AMOUNT", Short: "Change how many tokens you stake for your candidate", Args: cli.Wants(1, 1),
+		Use: "stake AMOUNT", Short: "Change how many tokens you stake for your candidate", Args: cli.ExpectArgs(1, 1),
 		RunE: func(c *cobra.Command, args []string) error {
 			return a.vote(c.Context(), func(v *directory.Vote, _ uint64) (err error) {
 				v.Stake, err = parseAmount(args[0])
@@ -70,7 +70,7 @@ func newDirectoryStake(a Commands) *cobra.Command {
 
 func newDirectoryCandidate(a Commands) *cobra.Command {
 	return &cobra.Command{
-		Use: "candidate", Short: "Stand for election to make blocks of a network", Args: cli.Wants(0, 0),
+		Use: "candidate", Short: "Stand for election to make blocks of a network", Args: cli.ExpectArgs(0, 0),
 		RunE: func(c *cobra.Command, _ []string) error {
 			return a.changeDirectory(c.Context(), repo.DirectoryChange{Changes: []directory.Change{{Candidate: &directory.Candidate{}}}}, "You stand for election")
 		},
@@ -79,7 +79,7 @@ func newDirectoryCandidate(a Commands) *cobra.Command {
 
 func newDirectoryResign(a Commands) *cobra.Command {
 	return &cobra.Command{
-		Use: "resign", Short: "Give up your candidacy", Args: cli.Wants(0, 0),
+		Use: "resign", Short: "Give up your candidacy", Args: cli.ExpectArgs(0, 0),
 		RunE: func(c *cobra.Command, _ []string) error {
 			return a.changeDirectory(c.Context(), repo.DirectoryChange{Changes: []directory.Change{{Candidate: &directory.Candidate{Resigned: true}}}},
 				"You will not be elected again")
@@ -98,7 +98,7 @@ belongs to one lineage; take it back with --remove before you give it to another
 An ADDRESS is that of a daemon that serves the repository. Without --lineage, aergo asks the daemons
 which lineage it has, and anyone who clones YOU/NAME gets that repository or an error.`,
 		Example: "  aergo directory name stock aergo://PEER@shop.example:7846/stock\n  aergo directory name stock --remove",
-		Args:    cli.Wants(1, -1),
+		Args:    cli.ExpectArgs(1, -1),
 		RunE: func(c *cobra.Command, args []string) error {
 			n := directory.Name{Name: args[0], Addresses: args[1:]}
 			if remove != (len(n.Addresses) == 0) {

@@ -14,7 +14,7 @@ import (
 )
 
 func (a Commands) Network() *cobra.Command {
-	c := cli.Family("network", "Run a repository together with others",
+	c := cli.NewGroup("network", "Run a repository together with others",
 		`Run a repository together with others. Its owner hands it over to delegates, each with a daemon:
 they take turns to make blocks, and what most of them agree on is final. It is never taken back,
 and goes on as long as two thirds of them are there. Clones pull from and push to any of them.

@@ -44,7 +44,7 @@ first, and which settings may change; aergo contract new NAME --template council
 to be closed, with the contracts that it calls and the tables that it reads. To do without one
 again, give --governor "".`,
 		Example: "  aergo network change --engine instant\n  aergo network change --slot 500ms --seats 9 --at 1200\n  aergo network change --governor council",
-		Args:    cli.Wants(0, 0),
+		Args:    cli.ExpectArgs(0, 0),
 		RunE: func(c *cobra.Command, _ []string) error {
 			settings, err := options.settings(a, c)
 			switch {
@@ -91,7 +91,7 @@ func (a Commands) propose(ctx context.Context, r directoryAPI, p directory.Amend
 	}
 	p.Settings = slices.DeleteFunc(p.Settings, func(s directory.Setting) bool { return slices.Contains(d.Network.Settings(), s) })
 	if len(p.Settings) == 0 {
-		return cli.Hinted("aergo network settings shows them", fmt.Errorf("network change: %w: these are its settings already", repo.ErrNothing))
+		return cli.WithHint("aergo network settings shows them", fmt.Errorf("network change: %w: these are its settings already", repo.ErrNothing))
 	}
 
 	out, err := r.ChangeDirectory(ctx, repo.DirectoryChange{Changes: []directory.Change{{Propose: &p}}, Message: message})
@@ -111,7 +111,7 @@ func (a Commands) propose(ctx context.Context, r directoryAPI, p directory.Amend
 
 func newNetworkApprove(a Commands) *cobra.Command {
 	return &cobra.Command{
-		Use: "approve CHANGE", Short: "Vote for a change of the settings, as a delegate", Args: cli.Wants(1, 1),
+		Use: "approve CHANGE", Short: "Vote for a change of the settings, as a delegate", Args: cli.ExpectArgs(1, 1),
 		Example: "  aergo network changes\n  aergo network approve 1",
 		RunE:    func(c *cobra.Command, args []string) error { return a.voteOn(c.Context(), args[0], true) },
 	}
@@ -119,7 +119,7 @@ func newNetworkApprove(a Commands) *cobra.Command {
 
 func newNetworkReject(a Commands) *cobra.Command {
 	return &cobra.Command{
-		Use: "reject CHANGE", Short: "Vote against a change of the settings, as a delegate", Args: cli.Wants(1, 1),
+		Use: "reject CHANGE", Short: "Vote against a change of the settings, as a delegate", Args: cli.ExpectArgs(1, 1),
 		Long: `Vote against a change of the settings, as a delegate. Until the change is in force this also takes
 an approval back. It cannot be taken back itself.`,
 		RunE: func(c *cobra.Command, args []string) error { return a.voteOn(c.Context(), args[0], false) },
@@ -166,10 +166,10 @@ func (a Commands) checkCanApprove(d repo.DirectoryInfo, number uint64) error {
 
 	m := d.Amendments[number-1]
 	if stage := m.Stage(uint64(a.Now().UnixMilli())); stage == directory.Expired || stage == directory.Rejected {
-		return cli.Hinted("propose it again: aergo network change", fmt.Errorf("change %d: %w: it is %s", number, repo.ErrNothing, stage))
+		return cli.WithHint("propose it again: aergo network change", fmt.Errorf("change %d: %w: it is %s", number, repo.ErrNothing, stage))
 	}
 	if _, err := d.Network.With(m.Settings...); errors.Is(err, directory.ErrUnknownSetting) {
-		return cli.Hinted("install a later version first: with this one your node would stop at the change", fmt.Errorf("change %d: %w", number, err))
+		return cli.WithHint("install a later version first: with this one your node would stop at the change", fmt.Errorf("change %d: %w", number, err))
 	}
 	return nil
 }
@@ -201,7 +201,7 @@ func formatSetting(all []directory.Setting) string {
 
 func newNetworkChanges(a Commands) *cobra.Command {
 	return &cobra.Command{
-		Use: "changes", Short: "List the proposed changes of the settings, with their votes", Args: cli.Wants(0, 0),
+		Use: "changes", Short: "List the proposed changes of the settings, with their votes", Args: cli.ExpectArgs(0, 0),
 		RunE: func(c *cobra.Command, _ []string) error {
 			return a.withDirectory(c.Context(), func(r directoryAPI) error {
 				d, err := networkIn(c.Context(), r)

@@ -45,7 +45,7 @@ Others who are to be delegates from the beginning send you their tickets: aergo 
 Later delegates are elected. With others you need an address at which your own daemon will be
 reached. It serves the folder around the repository, unless --root names another.`,
 		Example: "  aergo network init\n  aergo network init --address ada.example:7846 --delegate ben,4f0c... --engine instant",
-		Args:    cli.Wants(0, 0),
+		Args:    cli.ExpectArgs(0, 0),
 		RunE: func(c *cobra.Command, _ []string) (err error) {
 			if len(req.tickets) > 0 && len(req.Addresses) == 0 {
 				return cli.Usagef("aergo network init --address HOST:PORT", "network init: the other delegates have to reach your daemon, and --address is missing")
@@ -86,7 +86,7 @@ func (a Commands) foundNetwork(ctx context.Context, req foundOptions) error {
 		return err
 	}
 
-	return a.WithRepository(ctx, func(r repo.Door) error {
+	return a.WithRepository(ctx, func(r repo.API) error {
 		d, err := r.Directory(ctx)
 		if err != nil {
 			return err

@@ -31,7 +31,7 @@ serves it, and makes blocks itself if you are elected. To work on the repository
 Every block is executed again. With --snapshot only the newest one of each branch is, from states
 that the delegates' blocks prove; older blocks have only their headers.`,
 		Example: "  aergo network join aergo://12D3KooW...@ada.example:7846/stock\n  aergo network join /srv/ada/stock ben/stock --snapshot",
-		Args:    cli.Wants(1, 2),
+		Args:    cli.ExpectArgs(1, 2),
 		RunE: func(c *cobra.Command, args []string) error {
 			dir := filepath.Base(strings.TrimSuffix(strings.TrimSuffix(args[0], "/"), "/"+cli.RepositoryFolder))
 			if len(args) == 2 {
@@ -59,7 +59,7 @@ func (a Commands) joinNetwork(ctx context.Context, typed, dir string, depth uint
 	path, err := a.InNewRepository(ctx, dir, func(path string, opts repo.Options) error {
 		r, out, err := repo.Replicate(ctx, cli.OpenFolder(path), opts, from, depth)
 		if errors.Is(err, directory.ErrNoNetwork) {
-			err = cli.Hinted("clone it instead: aergo clone REPOSITORY; or its owner hands it over to delegates: aergo network init", err)
+			err = cli.WithHint("clone it instead: aergo clone REPOSITORY; or its owner hands it over to delegates: aergo network init", err)
 		}
 		if err != nil {
 			return err

@@ -24,21 +24,21 @@ type KnownNetworkJSON struct {
 
 func newNetworkKnown(a Commands) *cobra.Command {
 	list := &cobra.Command{
-		Use: "list", Short: "List the names that networks have here", Args: cli.Wants(0, 0),
+		Use: "list", Short: "List the names that networks have here", Args: cli.ExpectArgs(0, 0),
 		RunE: func(*cobra.Command, []string) error { return a.listKnownNetworks() },
 	}
 	add := &cobra.Command{
-		Use: "add NAME ADDRESS", Short: "Give a network a name", Args: cli.Wants(2, 2),
+		Use: "add NAME ADDRESS", Short: "Give a network a name", Args: cli.ExpectArgs(2, 2),
 		RunE: func(c *cobra.Command, args []string) error { return a.addKnownNetwork(c.Context(), args[0], args[1]) },
 	}
 	rm := &cobra.Command{
-		Use: "rm NAME", Short: "Forget the name of a network", Args: cli.Wants(1, 1),
+		Use: "rm NAME", Short: "Forget the name of a network", Args: cli.ExpectArgs(1, 1),
 		ValidArgsFunction: func(*cobra.Command, []string, string) ([]string, cobra.ShellCompDirective) {
 			return a.knownNetworkNames(), cobra.ShellCompDirectiveNoFileComp
 		},
 		RunE: func(c *cobra.Command, args []string) error { return a.removeKnownNetwork(c.Context(), args[0]) },
 	}
-	c := cli.Family("known", "List, add or forget names of networks", `A name stands for the address of a network, whose Directory says where other repositories are. You
+	c := cli.NewGroup("known", "List, add or forget names of networks", `A name stands for the address of a network, whose Directory says where other repositories are. You
 keep the names for all your repositories. Without a subcommand it lists them.`, list, add, rm)
 	c.Example = "  aergo network known add shops aergo://shop.example:7846/registry\n  aergo clone ben/stock@shops\n  aergo network known rm shops"
 	c.RunE = list.RunE
@@ -63,7 +63,7 @@ func unknownNetworkError(k *local.Networks, name string) error {
 	if meant, ok := ui.Suggest(name, k.Names()); ok {
 		hint = "did you mean " + meant + "?"
 	}
-	return cli.Hinted(hint, fmt.Errorf("network %q: %w", name, ref.ErrNotFound))
+	return cli.WithHint(hint, fmt.Errorf("network %q: %w", name, ref.ErrNotFound))
 }
 
 func (a Commands) knownNetworkNames() []string {
@@ -108,7 +108,7 @@ func (a Commands) addKnownNetwork(ctx context.Context, name, typed string) error
 	}
 	err = a.changeKnownNetworks(ctx, func(k *local.Networks) error {
 		if k.At(name) != "" {
-			return cli.Hinted("choose another name, or forget the old one: aergo network known rm "+name, fmt.Errorf("network %s: %w", name, ref.ErrExists))
+			return cli.WithHint("choose another name, or forget the old one: aergo network known rm "+name, fmt.Errorf("network %s: %w", name, ref.ErrExists))
 		}
 		k.Add(name, address)
 		return nil

@@ -62,7 +62,7 @@ network.
 With --without some daemons stay away: see what happens when delegates fail. Each can also be
 started by itself, in its folder: AERGO_HOME=$PWD/.home aergo daemon`,
 		Example: "  aergo network local try\n  aergo network local try --without d4",
-		Args:    cli.Wants(1, 1),
+		Args:    cli.ExpectArgs(1, 1),
 		RunE: func(c *cobra.Command, args []string) (err error) {
 			req.folder = args[0]
 			if req.nodes < 1 || req.nodes > localMost {

@@ -104,10 +104,10 @@ func (a Commands) Resolve(ctx context.Context, n networkName) (*directory.Name, 
 	switch {
 	case errors.As(err, &unknown):
 		if meant, ok := ui.Suggest(unknown.Name, unknown.Known); ok {
-			err = cli.Hinted("did you mean "+meant+"@"+n.network+"?", err)
+			err = cli.WithHint("did you mean "+meant+"@"+n.network+"?", err)
 		}
 	case errors.Is(err, directory.ErrNoNetwork):
-		err = cli.Hinted("names are in the Directory of a repository that delegates run; a clone of it has none", err)
+		err = cli.WithHint("names are in the Directory of a repository that delegates run; a clone of it has none", err)
 	}
 	if err != nil {
 		return nil, err
@@ -166,7 +166,7 @@ func (a Commands) completeName(ctx context.Context, n *directory.Name) error {
 	return a.withTempFolder(func(_ string, opts repo.Options) (err error) {
 		n.Lineage, err = repo.LineageAt(ctx, opts, n.Addresses...)
 		if errors.Is(err, repo.ErrNoAnswer) {
-			err = cli.Hinted("start the daemon there first, or state the repository's lineage: --lineage HASH", err)
+			err = cli.WithHint("start the daemon there first, or state the repository's lineage: --lineage HASH", err)
 		}
 		return err
 	})

@@ -133,7 +133,7 @@ func (o *settingOptions) foundingParams(a Commands, c *cobra.Command, slot time.
 // withKnownSettings gives an error of Network.With its hint.
 func withKnownSettings(err error) error {
 	if errors.Is(err, directory.ErrBadChange) {
-		return cli.Hinted("give a value within these bounds", err)
+		return cli.WithHint("give a value within these bounds", err)
 	}
 	if !errors.Is(err, directory.ErrUnknownSetting) {
 		return err
@@ -147,7 +147,7 @@ func withKnownSettings(err error) error {
 
 func newNetworkSettings(a Commands) *cobra.Command {
 	return &cobra.Command{
-		Use: "settings", Short: "Print the settings that are in force, as a file for --settings", Args: cli.Wants(0, 0),
+		Use: "settings", Short: "Print the settings that are in force, as a file for --settings", Args: cli.ExpectArgs(0, 0),
 		Example: "  aergo network settings >next.toml\n  aergo network change --settings next.toml",
 		RunE: func(c *cobra.Command, _ []string) error {
 			return a.withDirectory(c.Context(), func(r directoryAPI) error {

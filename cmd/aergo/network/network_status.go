@@ -39,7 +39,7 @@ With --until it waits first: until a daemon runs the node (running), until that 
 enough delegates to make something final (ready), or until a block is final here. --wait limits
 that.`,
 		Example: "  aergo network status\n  aergo network status --watch\n  aergo network status --until ready --wait 1m",
-		Args:    cli.Wants(0, 0),
+		Args:    cli.ExpectArgs(0, 0),
 		RunE: func(c *cobra.Command, _ []string) error {
 			if until != "" {
 				if err := a.awaitNetwork(c.Context(), until); err != nil {
@@ -64,7 +64,7 @@ that.`,
 // fetchNetworkStatus asks where the network stands. It opens the repository each time: a daemon may have come
 // or gone.
 func (a Commands) fetchNetworkStatus(ctx context.Context) (n repo.NetworkInfo, err error) {
-	err = a.WithRepository(ctx, func(r repo.Door) error {
+	err = a.WithRepository(ctx, func(r repo.API) error {
 		n, err = r.Network(ctx)
 		return withCloneHint(ctx, r, err)
 	})
@@ -80,7 +80,7 @@ func (a Commands) awaitNetwork(ctx context.Context, until string) error {
 		})
 	}
 	return a.await(ctx, until+" is final", func() (final bool, err error) {
-		err = a.WithRepository(ctx, func(r repo.Door) error {
+		err = a.WithRepository(ctx, func(r repo.API) error {
 			b, err := r.Show(ctx, until)
 			if errors.Is(err, repo.ErrNoRevision) {
 				return nil // it has not come yet

@@ -46,7 +46,7 @@ The machine needs nothing yet. Your key and that of your daemon are made if ther
 daemon's is kept in the folder that it is going to serve: --root, or else the one that you are in.
 Join the network there.`,
 		Example: "  aergo network ticket --address ben.example:7846\n  aergo network ticket --address 10.0.0.2:7846 --root /srv/aergo --name ben",
-		Args:    cli.Wants(0, 0),
+		Args:    cli.ExpectArgs(0, 0),
 		RunE: func(c *cobra.Command, _ []string) error {
 			return a.ticket(c.Context(), name, root, addresses)
 		},
@@ -197,7 +197,7 @@ func newNetworkAdmit(a Commands) *cobra.Command {
 follows the delegates, and makes blocks only if its owner is elected. Only an administrator can
 do this.`,
 		Example: "  aergo network admit cyd,4f0c...",
-		Args:    cli.Wants(1, 1),
+		Args:    cli.ExpectArgs(1, 1),
 		RunE: func(c *cobra.Command, args []string) error {
 			return a.withDirectory(c.Context(), func(r directoryAPI) error { return a.admit(c.Context(), r, args[0], message) })
 		},
@@ -221,7 +221,7 @@ func (a Commands) admit(ctx context.Context, r directoryAPI, ticket, message str
 	if i := slices.IndexFunc(d.Identities, func(i directory.Identity) bool { return i.Name == t.Name }); i >= 0 {
 		if who = d.Identities[i]; who.Key != t.Key {
 			hint := "ask for another ticket: aergo network ticket --name NAME; for a lost key: aergo network replace"
-			return cli.Hinted(hint, fmt.Errorf("identity %s: %w: it has another key", t.Name, directory.ErrNameTaken))
+			return cli.WithHint(hint, fmt.Errorf("identity %s: %w: it has another key", t.Name, directory.ErrNameTaken))
 		}
 	}
 	who.Kind, who.Addresses = directory.Server, t.Addresses()
@@ -253,7 +253,7 @@ and the old key stops counting at once. The new one gets the seat at the next el
 
 This needs an administrator, and enough other delegates to make a block final.`,
 		Example: "  aergo network replace dee --by dee,4f0c...",
-		Args:    cli.Wants(1, 1),
+		Args:    cli.ExpectArgs(1, 1),
 		RunE: func(c *cobra.Command, args []string) error {
 			return a.withDirectory(c.Context(), func(r directoryAPI) error { return a.replace(c.Context(), r, args[0], ticket, message) })
 		},
@@ -271,7 +271,7 @@ func (a Commands) replace(ctx context.Context, r directoryAPI, name, ticket, mes
 	}
 	i := slices.IndexFunc(d.Candidates, func(c directory.Candidate) bool { return c.Name == name })
 	if i < 0 {
-		return cli.Hinted("aergo network status lists the delegates", fmt.Errorf("candidate %q: %w", name, directory.ErrUnknown))
+		return cli.WithHint("aergo network status lists the delegates", fmt.Errorf("candidate %q: %w", name, directory.ErrUnknown))
 	}
 
 	from := otherNode(d, name)

@@ -42,9 +42,9 @@ as they have certified it.
 A proof holds parts of the state as they are stored: anyone who reads it can see some rows beside
 the one that it is about.`,
 		Example:           "  aergo prove master accounts ada -o ada.proof\n  aergo prove master 3f2a9c1e.17 -o paid.proof\n  aergo verify-proof ada.proof",
-		Args:              cli.Wants(2, 3),
+		Args:              cli.ExpectArgs(2, 3),
 		ValidArgsFunction: a.Complete(cli.RevisionNames, cli.TableNames),
-		RunE: a.InRepository(func(ctx context.Context, r repo.Door, args []string) error {
+		RunE: a.InRepository(func(ctx context.Context, r repo.API, args []string) error {
 			return a.prove(ctx, r, args[0], args[1:], output)
 		}),
 	}
@@ -54,7 +54,7 @@ the one that it is about.`,
 }
 
 // prove writes the proof of a transaction, or of a row that is named by its table and key.
-func (a Commands) prove(ctx context.Context, r repo.Door, rev string, what []string, output string) (err error) {
+func (a Commands) prove(ctx context.Context, r repo.API, rev string, what []string, output string) (err error) {
 	var proof []byte
 	if len(what) == 1 {
 		proof, err = r.ProveCall(ctx, rev, what[0])
@@ -62,7 +62,7 @@ func (a Commands) prove(ctx context.Context, r repo.Door, rev string, what []str
 		proof, err = r.Prove(ctx, rev, what[0], what[1])
 	}
 	if err != nil {
-		return cli.MeantName(ctx, r, rev, cli.RevisionNames, err)
+		return cli.SuggestName(ctx, r, rev, cli.RevisionNames, err)
 	}
 	path, err := a.writeOutput(output, proof)
 	if err != nil || path == "" {
@@ -102,7 +102,7 @@ have to compare. Exits with 5 if the proof does not hold.
 It also checks evidence that delegates have certified two histories. A clone keeps such evidence
 in its repository's evidence folder when a remote shows it a different history from before.`,
 		Example: "  aergo verify-proof ada.proof\n  aergo verify-proof ada.proof --lineage 3f2a...",
-		Args:    cli.Wants(1, 1),
+		Args:    cli.ExpectArgs(1, 1),
 		RunE: func(_ *cobra.Command, args []string) error {
 			trust, err := trusted.trust()
 			if err != nil {
@@ -166,7 +166,7 @@ func (a Commands) verifyProof(file string, trust lightclient.Trust) error {
 	if f := shown.Final; f != nil {
 		t.Row("shown by", fmt.Sprintf("%d of %s, who have agreed on it", f.Signers, cli.Count(len(f.Delegates), "delegate", "")))
 	} else {
-		t.Row("shown by", "the seal of "+cli.Who(shown.Owner))
+		t.Row("shown by", "the seal of "+cli.FormatIdentity(shown.Owner))
 	}
 	printTrust(t, trust, given)
 	t.Close()
@@ -174,7 +174,7 @@ func (a Commands) verifyProof(file string, trust lightclient.Trust) error {
 	return nil
 }
 
-func (a Commands) printProvenJSON(shown lightclient.Shown, trust TrustJSON) error {
+func (a Commands) printProvenJSON(shown lightclient.ProofResult, trust TrustJSON) error {
 	out := ProvenJSON{
 		Trust: trust, Lineage: shown.Lineage, Table: shown.Table, Key: shape.Key(shown.Key), Exists: shown.Exists, Branch: string(shown.Branch),
 		Block: shown.Block, Height: shown.Height, Time: time.UnixMilli(int64(shown.TimeMillis)).UTC(), Finality: finalShape(shown.Final),

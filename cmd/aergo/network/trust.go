@@ -101,7 +101,7 @@ func finalShape(f *lightclient.Final) *FinalJSON {
 
 // unreadableFileError is the error for a file that cannot be read.
 func unreadableFileError(file string, err error) error {
-	return cli.Hinted("ask for "+ui.Clean(file)+" again: it was damaged in transit, or is a different kind of file", err)
+	return cli.WithHint("ask for "+ui.Clean(file)+" again: it was damaged in transit, or is a different kind of file", err)
 }
 
 // ProvenJSON is what a valid proof shows.

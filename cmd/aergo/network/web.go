@@ -42,7 +42,7 @@ With --guest and --listen, others edit with you. Each guest gets a personal addr
 whole repository and edits its sheets. Your key signs what they commit, under their names.
 Nothing is encrypted on the way: use a network that you trust, or a VPN.`,
 		Example: "  aergo web\n  aergo web --no-browser\n  aergo web --listen 192.168.1.20 --guest Bo --guest Cy",
-		Args:    cli.Wants(0, 0),
+		Args:    cli.ExpectArgs(0, 0),
 		RunE:    func(c *cobra.Command, _ []string) error { return a.web(c.Context(), o) },
 	}
 	c.Flags().BoolVar(&o.noBrowser, "no-browser", false, "print the address, and open nothing")

@@ -11,10 +11,10 @@ import (
 )
 
 // changeCommand returns the command of a change that needs a person, and perhaps teams.
-func (a *commands) changeCommand(action people.Verb, use, short string, least, most int) *cobra.Command {
+func (a *commands) changeCommand(action people.ChangeKind, use, short string, least, most int) *cobra.Command {
 	req := people.Request{Verb: action}
 	c := &cobra.Command{
-		Use: use, Short: short, Args: cli.Wants(least, most),
+		Use: use, Short: short, Args: cli.ExpectArgs(least, most),
 		RunE: func(c *cobra.Command, args []string) error {
 			req.Person, req.Teams = args[0], args[1:]
 			return a.applyChange(c.Context(), req)
@@ -31,7 +31,7 @@ func (a *commands) add() *cobra.Command {
 		Long: `Add a person or a program, for whom the daemon keeps a key from now on. Those who sign in need
 not be added, unless they are to be in teams before their first sign-in: then use --invite.`,
 		Example: "  aergo people add ada --team aergo-admins --invite\n  aergo people add nightly --team jobs",
-		Args:    cli.Wants(1, 1),
+		Args:    cli.ExpectArgs(1, 1),
 		RunE: func(c *cobra.Command, args []string) error {
 			req.Person = args[0]
 			return a.applyChange(c.Context(), req)
@@ -45,7 +45,7 @@ not be added, unless they are to be in teams before their first sign-in: then us
 
 func (a *commands) mail() *cobra.Command {
 	return &cobra.Command{
-		Use: "mail NAME ADDRESS", Short: "Set where a person gets mail, until a sign-in brings the account's address", Args: cli.Wants(2, 2),
+		Use: "mail NAME ADDRESS", Short: "Set where a person gets mail, until a sign-in brings the account's address", Args: cli.ExpectArgs(2, 2),
 		RunE: func(c *cobra.Command, args []string) error {
 			return a.applyChange(c.Context(), people.Request{Verb: people.SetMail, Person: args[0], Email: args[1]})
 		},
@@ -63,7 +63,7 @@ their Account page. A repository that knows the key under the same name knows th
 
 --remove revokes the key, here and in all Directories; its first eight digits will do.`,
 		Example: "  aergo people key ben 4f0c... --label laptop\n  aergo people key ben 4f0c81d2 --remove",
-		Args:    cli.Wants(2, 2),
+		Args:    cli.ExpectArgs(2, 2),
 		RunE: func(c *cobra.Command, args []string) error {
 			if req.Person, req.Key = args[0], args[1]; remove {
 				req.Verb = people.RemoveKey
@@ -84,7 +84,7 @@ func (a *commands) token() *cobra.Command {
 for Postgres, and for clone and push over HTTPS. It is printed once; the host keeps its hash.
 People can do it themselves, on their Account page.`,
 		Example: "  aergo people token nightly --days 90 --label prices\n  aergo people token nightly --remove 3fa1c09b77d2",
-		Args:    cli.Wants(1, 1),
+		Args:    cli.ExpectArgs(1, 1),
 		RunE: func(c *cobra.Command, args []string) error {
 			if req.Person = args[0]; c.Flags().Changed("remove") {
 				req.Verb = people.RemoveToken
@@ -101,7 +101,7 @@ People can do it themselves, on their Account page.`,
 
 // RevokedJSON is a revocation, and how far the repositories have followed it.
 type RevokedJSON struct {
-	people.Done
+	people.Result
 	Ledgers dirsync.Report `json:"ledgers"`
 }
 
@@ -115,7 +115,7 @@ The command then waits until the daemon has revoked the keys in the Directories 
 repositories, and says where it could not. What the person has written stays, and so does the
 name.`,
 		Example: "  aergo people revoke ben -m 'has left the company'",
-		Args:    cli.Wants(1, 1),
+		Args:    cli.ExpectArgs(1, 1),
 		RunE: func(c *cobra.Command, args []string) error {
 			req.Person = args[0]
 			return a.putOut(c.Context(), req)
@@ -142,7 +142,7 @@ func (a *commands) putOut(ctx context.Context, req people.Request) error {
 	report, err := dirsync.Await(ctx, users, done.N)
 	switch {
 	case err != nil:
-		return cli.Hinted(done.Person+" is revoked regardless; aergo people tells whether the repositories have followed", err)
+		return cli.WithHint(done.Person+" is revoked regardless; aergo people tells whether the repositories have followed", err)
 	case a.UI.JSON:
 		return a.UI.PrintJSON(RevokedJSON{done, report})
 	case report.Followed >= done.N && len(report.Troubles) == 0:
@@ -164,7 +164,7 @@ func (a *commands) prove() *cobra.Command {
 		Use: "prove NAME", Short: "Print your key on this machine, to register it on a host where you are NAME",
 		Long: `Print the public key of your identity on this machine, with a signature that proves that you hold
 it. Paste that into the Account page of a host where you are NAME. It has no secret in it.`,
-		Args: cli.Wants(1, 1),
+		Args: cli.ExpectArgs(1, 1),
 		RunE: func(c *cobra.Command, args []string) error {
 			user, done, err := a.User()
 			if err != nil {
@@ -179,7 +179,7 @@ it. Paste that into the Account page of a host where you are NAME. It has no sec
 			if user.Identity != args[0] {
 				a.UI.Note("this is the key of your identity %s: it will count as %s, and log shows its commits as by %[1]s", user.Identity, args[0])
 			}
-			proof := people.Prove(args[0], private)
+			proof := people.NewKeyProof(args[0], private)
 			return a.UI.Result(ProofJSON{args[0], proof}, "%s\n", proof)
 		},
 	}

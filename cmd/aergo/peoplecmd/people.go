@@ -42,19 +42,19 @@ for each, and signs with it what they do on its pages and with their tokens. A r
 to a team by aergo directory grant @TEAM PERMISSION, and its Directory then lists the members by
 itself. All people are in @everyone; those in @aergo-admins can do the same as here on the pages.`,
 		Example: "  aergo people --root /srv/ledgers\n  aergo people add ben --team finance --invite\n  aergo people token ben\n  aergo people revoke ben -m 'has left'",
-		Args:    cli.Wants(0, 0),
+		Args:    cli.ExpectArgs(0, 0),
 		RunE:    func(*cobra.Command, []string) error { return a.list() },
 	}
 
 	onHost := []*cobra.Command{
-		{Use: "list", Short: "List people with their teams", Args: cli.Wants(0, 0), RunE: c.RunE},
-		{Use: "teams", Short: "List teams with their members", Args: cli.Wants(0, 0), RunE: func(*cobra.Command, []string) error { return a.teams() }},
+		{Use: "list", Short: "List people with their teams", Args: cli.ExpectArgs(0, 0), RunE: c.RunE},
+		{Use: "teams", Short: "List teams with their members", Args: cli.ExpectArgs(0, 0), RunE: func(*cobra.Command, []string) error { return a.teams() }},
 		{
-			Use: "show NAME", Short: "Show a person's teams, accounts, keys and tokens", Args: cli.Wants(1, 1),
+			Use: "show NAME", Short: "Show a person's teams, accounts, keys and tokens", Args: cli.ExpectArgs(1, 1),
 			RunE: func(_ *cobra.Command, args []string) error { return a.show(args[0]) },
 		},
 		{
-			Use: "log [NAME]", Short: "Show who has changed what, the oldest first", Args: cli.Wants(0, 1),
+			Use: "log [NAME]", Short: "Show who has changed what, the oldest first", Args: cli.ExpectArgs(0, 1),
 			RunE: func(_ *cobra.Command, args []string) error { return a.log(args) },
 		},
 		a.add(), a.mail(), a.key(), a.token(), a.revoke(),
@@ -70,7 +70,7 @@ itself. All people are in @everyone; those in @aergo-admins can do the same as h
 }
 
 // Open returns the user store of the host with a root, and the name under which it records changes made here.
-func Open(a *cli.App, root string) (users *people.Book, by string, err error) {
+func Open(a *cli.App, root string) (users *people.Registry, by string, err error) {
 	user, done, err := a.User()
 	if err != nil {
 		return nil, "", err
@@ -83,7 +83,7 @@ func Open(a *cli.App, root string) (users *people.Book, by string, err error) {
 
 // open is Open for the root that the options mean. The working folder counts as the root only if a daemon has
 // served it: a user who is in the wrong folder must not add people there.
-func (a *commands) open() (users *people.Book, by string, err error) {
+func (a *commands) open() (users *people.Registry, by string, err error) {
 	root, err := a.findRoot(a.config, a.root)
 	if err != nil {
 		return nil, "", err
@@ -97,7 +97,7 @@ func (a *commands) open() (users *people.Book, by string, err error) {
 		return nil, "", err
 	}
 	if _, err := os.Stat(filepath.Join(root, ".daemon")); err != nil && a.root == "" && root == here {
-		return nil, "", cli.Hinted("name the daemon's root: aergo people --root DIR", fmt.Errorf("no daemon has served this folder: %w", fs.ErrNotExist))
+		return nil, "", cli.WithHint("name the daemon's root: aergo people --root DIR", fmt.Errorf("no daemon has served this folder: %w", fs.ErrNotExist))
 	}
 	return Open(a.App, root)
 }

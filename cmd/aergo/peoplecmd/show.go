@@ -10,12 +10,12 @@ import (
 	"aergo/server/people/dirsync"
 )
 
-func (a *commands) loadPeople() (*people.Book, people.Roll, error) {
+func (a *commands) loadPeople() (*people.Registry, people.Snapshot, error) {
 	users, _, err := a.open()
 	if err != nil {
-		return nil, people.Roll{}, err
+		return nil, people.Snapshot{}, err
 	}
-	roll, err := users.Roll()
+	roll, err := users.Snapshot()
 	return users, roll, err
 }
 
@@ -77,12 +77,12 @@ func (a *commands) show(name string) error {
 	if err != nil {
 		return err
 	}
-	p, err := users.Named(name)
+	p, err := users.ByName(name)
 	switch {
 	case err != nil:
 		return err
 	case p == nil:
-		return people.Unknown(name)
+		return people.UnknownError(name)
 	case a.UI.JSON:
 		return a.UI.PrintJSON(p.JSON())
 	}
@@ -110,7 +110,7 @@ func (a *commands) show(name string) error {
 		if token.Until.IsZero() {
 			row("token", token.ID, token.Label)
 		} else {
-			row("token", token.ID, "until", cli.When(token.Until), token.Label)
+			row("token", token.ID, "until", cli.FormatTime(token.Until), token.Label)
 		}
 	}
 	t.Close()
@@ -126,7 +126,7 @@ func (a *commands) log(names []string) error {
 	t := a.UI.Table(ui.Column{Title: "N"}, ui.Column{Title: "TIME"}, ui.Column{Title: "BY"}, ui.Column{Title: "WHAT"})
 	err = users.History(0, func(e people.Entry) error {
 		if len(names) == 0 || strings.EqualFold(names[0], e.Person) {
-			t.Item(e, strconv.FormatUint(e.N, 10), cli.When(e.Time), e.By, e.Words())
+			t.Item(e, strconv.FormatUint(e.N, 10), cli.FormatTime(e.Time), e.By, e.Words())
 		}
 		return a.UI.Failed()
 	})

@@ -28,7 +28,7 @@ enough. Run it again after more commits to add them to the proposal.
 In the repository itself it proposes the branch that is checked out. BRANCH names another one
 that is there already.`,
 		Example: "  aergo propose\n  aergo propose -m 'Prices for 2027' --into release",
-		Args:    cli.Wants(0, 1),
+		Args:    cli.ExpectArgs(0, 1),
 		RunE: func(c *cobra.Command, args []string) error {
 			req.From = ref.Name(cli.Arg(args, 0))
 			title, text, _ := strings.Cut(strings.TrimSpace(req.Text), "\n")
@@ -50,7 +50,7 @@ func (a Commands) actCommand(kind proposal.Kind, short string) *cobra.Command {
 	isVerdict := kind == proposal.Approve || kind == proposal.RequestChanges
 	w, req := remoteFlags{offline: isVerdict}, proposal.Request{Kind: kind}
 	c := &cobra.Command{
-		Use: string(kind) + " NUMBER", Short: short, Args: cli.Wants(1, 1),
+		Use: string(kind) + " NUMBER", Short: short, Args: cli.ExpectArgs(1, 1),
 		RunE: func(c *cobra.Command, args []string) (err error) {
 			if req.Number, err = parseNumber(args[0]); err != nil {
 				return err
@@ -67,7 +67,7 @@ func (a Commands) actCommand(kind proposal.Kind, short string) *cobra.Command {
 		c.Flags().StringVar(&req.Head, "head", "", "refuse if the proposal has moved on from `BLOCK`, as show prints it")
 	}
 	if kind == proposal.Comment {
-		c.Use, c.Args = c.Use+" [TABLE [KEY [FIELD]]]", cli.Wants(1, 4)
+		c.Use, c.Args = c.Use+" [TABLE [KEY [FIELD]]]", cli.ExpectArgs(1, 4)
 	}
 	if kind == proposal.Comment || kind == proposal.RequestChanges {
 		_ = c.MarkFlagRequired("message") // the option is there
@@ -76,7 +76,7 @@ func (a Commands) actCommand(kind proposal.Kind, short string) *cobra.Command {
 }
 
 func (a Commands) review(ctx context.Context, w remoteFlags, req proposal.Request) error {
-	return a.withProposals(ctx, w, func(r repo.Door, remote string) error {
+	return a.withProposals(ctx, w, func(r repo.API, remote string) error {
 		if req.Remote = remote; req.Kind == proposal.Open && req.From == "" {
 			a.notePending(ctx, r)
 		}
@@ -97,7 +97,7 @@ func (a Commands) review(ctx context.Context, w remoteFlags, req proposal.Reques
 
 // onlyHead returns the head of a proposal that has had no other. If it has had several, nobody can tell which
 // one a reviewer has seen: any fetch since, even that of their comment, may have brought the next.
-func onlyHead(ctx context.Context, r repo.Door, req proposal.Request) (string, error) {
+func onlyHead(ctx context.Context, r repo.API, req proposal.Request) (string, error) {
 	d, err := r.Proposal(ctx, req.Remote, req.Number)
 	if err != nil {
 		return "", err
@@ -105,13 +105,13 @@ func onlyHead(ctx context.Context, r repo.Door, req proposal.Request) (string, e
 
 	if d.State == proposal.IsOpen && d.Head != d.Events[0].Head {
 		hint := fmt.Sprintf("aergo proposals show %d shows it as it is now, and how to approve that", d.Number)
-		return "", cli.Hinted(hint, fmt.Errorf("proposal %d: %w: it has changed since it was opened, and no --head says what you have seen", d.Number, proposal.ErrRefused))
+		return "", cli.WithHint(hint, fmt.Errorf("proposal %d: %w: it has changed since it was opened, and no --head says what you have seen", d.Number, proposal.ErrRefused))
 	}
 	return d.Head.String(), nil
 }
 
 // notePending says that what is not committed stays here.
-func (a Commands) notePending(ctx context.Context, r repo.Door) {
+func (a Commands) notePending(ctx context.Context, r repo.API) {
 	if s, err := r.Status(ctx); err == nil && s.Pending > 0 {
 		a.UI.Note("what is pending is not proposed: aergo commit comes first")
 	}

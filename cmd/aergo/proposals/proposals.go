@@ -22,7 +22,7 @@ import (
 type Commands struct{ *cli.App }
 
 // New returns the commands of this package for an app.
-func Of(a *cli.App) Commands { return Commands{a} }
+func New(a *cli.App) Commands { return Commands{a} }
 
 // remoteFlags selects the repository whose proposals a command works on.
 type remoteFlags struct {
@@ -44,7 +44,7 @@ func (f *remoteFlags) readFlags(c *cobra.Command) {
 
 // resolve returns the remote that has the proposals, and nothing for this repository: that is meant if it has
 // some, or no origin.
-func (f *remoteFlags) resolve(ctx context.Context, r repo.Door) (string, error) {
+func (f *remoteFlags) resolve(ctx context.Context, r repo.API) (string, error) {
 	remotes, err := r.Remotes(ctx)
 	if err != nil || f.here {
 		return "", err
@@ -65,8 +65,8 @@ func (f *remoteFlags) resolve(ctx context.Context, r repo.Door) (string, error) 
 
 // withProposals calls fn with the repository and the remote that has the proposals, from which it has fetched
 // unless that is not wanted.
-func (a Commands) withProposals(ctx context.Context, w remoteFlags, fn func(r repo.Door, remote string) error) error {
-	return a.WithRepository(ctx, func(r repo.Door) error {
+func (a Commands) withProposals(ctx context.Context, w remoteFlags, fn func(r repo.API, remote string) error) error {
+	return a.WithRepository(ctx, func(r repo.API) error {
 		remote, err := w.resolve(ctx, r)
 		if err == nil && remote != "" && !w.offline {
 			_, err = r.Fetch(ctx, remote, "")
@@ -103,7 +103,7 @@ aergo proposals rule protects a branch, so that it moves by approved proposals a
   aergo proposals approve 3
   aergo proposals merge 3
   aergo proposals rule master --approvals 2 --from @finance`
-	c.Args = cli.WantsSubcommand
+	c.Args = cli.ExpectSubcommand
 
 	c.AddCommand(
 		a.list("list"), a.show(), a.diff(),
@@ -122,12 +122,12 @@ func (a Commands) list(use string) *cobra.Command {
 	var w remoteFlags
 	var q proposal.Query
 	c := &cobra.Command{
-		Use: use, Short: "List the proposals that wait", Args: cli.Wants(0, 0),
+		Use: use, Short: "List the proposals that wait", Args: cli.ExpectArgs(0, 0),
 		RunE: func(c *cobra.Command, _ []string) error {
 			if q.Limit < 0 {
 				return cli.Usagef("aergo proposals -n 10", "the limit must be 0 or more")
 			}
-			return a.withProposals(c.Context(), w, func(r repo.Door, remote string) error {
+			return a.withProposals(c.Context(), w, func(r repo.API, remote string) error {
 				q.Remote = remote
 				all, err := r.Proposals(c.Context(), q)
 				if err != nil {

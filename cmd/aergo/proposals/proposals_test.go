@@ -19,7 +19,7 @@ import (
 
 // fakeAPI has one proposal, and notes what it is asked to do.
 type fakeAPI struct {
-	terminal.Door
+	terminal.API
 	remotes  []repo.RemoteInfo
 	branches []ref.Branch
 	details  proposal.Details
@@ -66,8 +66,8 @@ func (d *fakeAPI) SetRule(_ context.Context, req proposal.RuleRequest) ([]direct
 	return nil, nil
 }
 
-func open(t *testing.T, d repo.Door) *terminal.Terminal {
-	return terminal.New(t, d, func(a *cli.App) []*cobra.Command { return []*cobra.Command{Of(a).Propose(), Of(a).Proposals()} })
+func open(t *testing.T, d repo.API) *terminal.Terminal {
+	return terminal.New(t, d, func(a *cli.App) []*cobra.Command { return []*cobra.Command{New(a).Propose(), New(a).Proposals()} })
 }
 
 func TestUsageErrorsNeedNoRepository(t *testing.T) {

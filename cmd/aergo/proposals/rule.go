@@ -26,7 +26,7 @@ options the command shows the rules.
 An approval counts if its signer may write on the branch, or is named by --from, and wrote none
 of what is merged. --approvals 0 lifts the protection.`,
 		Example: "  aergo proposals rule master --approvals 2 --from @finance\n  aergo proposals rule",
-		Args:    cli.Wants(0, 1),
+		Args:    cli.ExpectArgs(0, 1),
 		RunE: func(c *cobra.Command, args []string) error {
 			req.Branch = cli.Arg(args, 0)
 			sets := c.Flags().Changed("approvals") || c.Flags().Changed("from")
@@ -37,7 +37,7 @@ of what is merged. --approvals 0 lifts the protection.`,
 				req.Approvals = uint64(len(req.From))
 			}
 
-			return a.withProposals(c.Context(), w, func(r repo.Door, remote string) (err error) {
+			return a.withProposals(c.Context(), w, func(r repo.API, remote string) (err error) {
 				var rules []directory.Protection
 				if req.Remote = remote; sets {
 					rules, err = r.SetRule(c.Context(), req)

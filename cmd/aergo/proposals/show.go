@@ -17,10 +17,10 @@ import (
 )
 
 // proposalCommand makes a command that prints something of one proposal.
-func (a Commands) proposalCommand(use, short string, most int, show func(ctx context.Context, r repo.Door, d *proposal.Details, more []string) error) *cobra.Command {
+func (a Commands) proposalCommand(use, short string, most int, show func(ctx context.Context, r repo.API, d *proposal.Details, more []string) error) *cobra.Command {
 	var w remoteFlags
 	c := &cobra.Command{
-		Use: use, Short: short, Args: cli.Wants(1, most),
+		Use: use, Short: short, Args: cli.ExpectArgs(1, most),
 		RunE: func(c *cobra.Command, args []string) error {
 			ctx := c.Context()
 			number, err := parseNumber(args[0])
@@ -28,7 +28,7 @@ func (a Commands) proposalCommand(use, short string, most int, show func(ctx con
 				return err
 			}
 
-			return a.withProposals(ctx, w, func(r repo.Door, remote string) error {
+			return a.withProposals(ctx, w, func(r repo.API, remote string) error {
 				d, err := r.Proposal(ctx, remote, number)
 				if err != nil {
 					return err
@@ -43,15 +43,15 @@ func (a Commands) proposalCommand(use, short string, most int, show func(ctx con
 
 func (a Commands) diff() *cobra.Command {
 	return a.proposalCommand("diff NUMBER [TABLE]", "Show which fields of which rows a proposal changes", 2,
-		func(ctx context.Context, r repo.Door, d *proposal.Details, more []string) error {
-			each := repo.WholeDifferences(ctx, r, tables.Of(a.App).PrintDifference)
+		func(ctx context.Context, r repo.API, d *proposal.Details, more []string) error {
+			each := repo.WholeDifferences(ctx, r, tables.New(a.App).PrintDifference)
 			return r.Diff(ctx, d.Base.String(), d.Head.String(), cli.Arg(more, 0), each)
 		})
 }
 
 func (a Commands) show() *cobra.Command {
 	return a.proposalCommand("show NUMBER", "Show a proposal, its commits, and its discussion", 1,
-		func(ctx context.Context, r repo.Door, d *proposal.Details, _ []string) error {
+		func(ctx context.Context, r repo.API, d *proposal.Details, _ []string) error {
 			if a.UI.JSON {
 				return a.UI.PrintJSON(shape.OfProposalDetails(*d))
 			}
@@ -83,7 +83,7 @@ func (a Commands) printParagraphs(all ...[]string) {
 }
 
 // changeLines lists the commits that a proposal brings, and counts its rows.
-func changeLines(ctx context.Context, r repo.Door, d *proposal.Details) (lines []string, err error) {
+func changeLines(ctx context.Context, r repo.API, d *proposal.Details) (lines []string, err error) {
 	if _, err := r.Resolve(ctx, d.Head.String()); err != nil {
 		return []string{"Its blocks are not here: " + err.Error()}, ctx.Err()
 	}
@@ -115,7 +115,7 @@ func conflictLines(d *proposal.Details) []string {
 func eventLines(d *proposal.Details) (lines []string) {
 	for i := range d.Events {
 		e := &d.Events[i]
-		line := fmt.Sprintf("%s  %s %s", cli.When(e.Time), e.Name, e.Deed())
+		line := fmt.Sprintf("%s  %s %s", cli.FormatTime(e.Time), e.Name, e.Deed())
 		if caveat := e.Caveat(); caveat != "" {
 			line += " (" + caveat + ")"
 		}

@@ -60,8 +60,8 @@ func (a Commands) Clone() *cobra.Command {
   aergo clone ../ledger recent --depth 10
   aergo clone ../ledger old --at v1
   aergo clone ../ledger some --filter table=accounts,rates`,
-		Args:              cli.Wants(1, 2),
-		ValidArgsFunction: network.Of(a.App).CompleteNetworkName,
+		Args:              cli.ExpectArgs(1, 2),
+		ValidArgsFunction: network.New(a.App).CompleteNetworkName,
 		RunE: func(c *cobra.Command, args []string) error {
 			if c.Flags().Changed("depth") && req.Depth == 0 {
 				return cli.Usagef("aergo clone --depth 1 takes the newest block", "clone: --depth is 1 or more")
@@ -96,7 +96,7 @@ func (a Commands) Clone() *cobra.Command {
 
 // defaultCloneName returns what the clone of a repository is called if nobody says so.
 func (a Commands) defaultCloneName(repository string) string {
-	if n, ok := network.Of(a.App).NetworkName(repository); ok {
+	if n, ok := network.New(a.App).NetworkName(repository); ok {
 		return n.Name
 	}
 	name := filepath.Base(strings.TrimSuffix(strings.TrimSuffix(repository, "/"), "/"+cli.RepositoryFolder))
@@ -128,8 +128,8 @@ func (a Commands) clone(ctx context.Context, from, dir string, req repo.CloneReq
 		}
 	}
 	var err error
-	if n, ok := network.Of(a.App).NetworkName(from); ok {
-		req.Named, err = network.Of(a.App).Resolve(ctx, n)
+	if n, ok := network.New(a.App).NetworkName(from); ok {
+		req.Named, err = network.New(a.App).Resolve(ctx, n)
 	} else {
 		req.From, err = a.Address(from)
 	}
@@ -140,7 +140,7 @@ func (a Commands) clone(ctx context.Context, from, dir string, req repo.CloneReq
 	path, err := a.InNewRepository(ctx, dir, func(path string, opts repo.Options) error {
 		r, cloned, err := repo.Clone(ctx, cli.OpenFolder(path), opts, req)
 		if errors.Is(err, repo.ErrNoRepository) {
-			return cli.HintedAtLeast("name the folder that has the repository, or its address; aergo init DIR makes a new one", err)
+			return cli.WithDefaultHint("name the folder that has the repository, or its address; aergo init DIR makes a new one", err)
 		}
 		if err != nil {
 			return err
@@ -151,7 +151,7 @@ func (a Commands) clone(ctx context.Context, from, dir string, req repo.CloneReq
 	if err != nil {
 		return err
 	}
-	if err := tables.Of(a.App).CloneFiles(ctx, path, noFiles); err != nil {
+	if err := tables.New(a.App).CloneFiles(ctx, path, noFiles); err != nil {
 		return err
 	}
 	if a.UI.JSON {

@@ -37,7 +37,7 @@ func (a Commands) Create() *cobra.Command {
 		Short:   "Make a repository on a host, from this one",
 		Long:    aboutCreate,
 		Example: "  aergo create https://tables.example.org/prices\n  aergo create aergo://shop.example:7846/team/stock --empty",
-		Args:    cli.Wants(1, 1),
+		Args:    cli.ExpectArgs(1, 1),
 		RunE: func(c *cobra.Command, args []string) error {
 			address := args[0]
 			switch scheme, _, _ := strings.Cut(address, "://"); {
@@ -77,14 +77,14 @@ func (a Commands) createEmpty(ctx context.Context, address string) error {
 
 func (a Commands) createFromHere(ctx context.Context, address string, origin ref.Name) error {
 	if _, err := a.Find(); errors.Is(err, repo.ErrNoRepository) {
-		return cli.HintedAtLeast("run this in the repository that the host should get, or make an empty one: aergo create --empty "+address, err)
+		return cli.WithDefaultHint("run this in the repository that the host should get, or make an empty one: aergo create --empty "+address, err)
 	}
 
 	err := a.WithFolder(ctx, func(r *repo.Repo) error {
 		// The name is taken first, so that nothing is made on the host if it cannot be had.
 		err := r.AddRemote(ctx, origin, address)
 		if errors.Is(err, repo.ErrRemoteExists) {
-			return cli.HintedAtLeast("give the new one another name: aergo create --origin NAME "+address, err)
+			return cli.WithDefaultHint("give the new one another name: aergo create --origin NAME "+address, err)
 		}
 		if err != nil {
 			return err

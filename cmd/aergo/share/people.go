@@ -30,7 +30,7 @@ func (a Commands) addPerson(remote *string) *cobra.Command {
 somebody who is known there. With write their pushes are merged at once. With propose they push
 to branches of their own, NAME and NAME+..., where the push waits for somebody who may write.`,
 		Example: "  aergo share add ben 4f0c...\n  aergo share add cyd 90ab... --grant propose",
-		Args:    cli.Wants(1, 2),
+		Args:    cli.ExpectArgs(1, 2),
 		RunE: func(c *cobra.Command, args []string) error {
 			may, ok := directory.ParsePermission(grant)
 			if !ok {
@@ -62,7 +62,7 @@ func (a Commands) removePerson(remote *string) *cobra.Command {
 		Short:   "Revoke somebody's key: nothing more that it signs comes in",
 		Long: `Revoke somebody's key. What they have pushed stays; nothing else that the key signs or seals comes
 in. They can read the folder, and damage it, as long as they are in its Unix group.`,
-		Args: cli.Wants(1, 1),
+		Args: cli.ExpectArgs(1, 1),
 		RunE: func(c *cobra.Command, args []string) error {
 			done := "Revoked the key of " + args[0] + ", who can read the folder until they leave its Unix group"
 			return a.changePeople(c.Context(), *remote, done, func(p *sharedfolder.People) (repo.DirectoryChanged, error) {

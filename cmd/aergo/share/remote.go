@@ -82,31 +82,31 @@ func (a Commands) Remote() *cobra.Command {
 	list := &cobra.Command{
 		Use:   "list",
 		Short: "List the remotes",
-		Args:  cli.Wants(0, 0),
+		Args:  cli.ExpectArgs(0, 0),
 		RunE:  a.InRepository(a.listRemotes),
 	}
 	add := &cobra.Command{
 		Use:   "add NAME REPOSITORY",
 		Short: "Add a remote: a name for another repository",
-		Args:  cli.Wants(2, 2),
+		Args:  cli.ExpectArgs(2, 2),
 		RunE:  func(c *cobra.Command, args []string) error { return a.addRemote(c.Context(), args[0], args[1]) },
 	}
 	rm := &cobra.Command{
 		Use:               "rm NAME",
 		Aliases:           []string{"remove"},
 		Short:             "Forget a remote",
-		Args:              cli.Wants(1, 1),
+		Args:              cli.ExpectArgs(1, 1),
 		ValidArgsFunction: a.Complete(RemoteNames),
 		RunE:              func(c *cobra.Command, args []string) error { return a.removeRemote(c.Context(), args[0]) },
 	}
-	c := cli.Family("remote", "List, add or forget remotes", "Without a subcommand it lists them.", list, add, rm)
+	c := cli.NewGroup("remote", "List, add or forget remotes", "Without a subcommand it lists them.", list, add, rm)
 	c.Example = "  aergo remote\n  aergo remote add ada ../ada\n  aergo remote rm ada"
 	c.RunE = list.RunE
 	return c
 }
 
 // RemoteNames completes the names of remotes.
-func RemoteNames(ctx context.Context, r repo.Door) []string {
+func RemoteNames(ctx context.Context, r repo.API) []string {
 	var names []string
 	all, _ := r.Remotes(ctx)
 	for _, x := range all {
@@ -115,7 +115,7 @@ func RemoteNames(ctx context.Context, r repo.Door) []string {
 	return names
 }
 
-func (a Commands) listRemotes(ctx context.Context, r repo.Door, _ []string) error {
+func (a Commands) listRemotes(ctx context.Context, r repo.API, _ []string) error {
 	all, err := r.Remotes(ctx)
 	if err != nil {
 		return err
@@ -137,7 +137,7 @@ func remoteShape(x repo.RemoteInfo) RemoteJSON {
 }
 
 func (a Commands) addRemote(ctx context.Context, name, typed string) error {
-	return a.WithRepository(ctx, func(r repo.Door) error {
+	return a.WithRepository(ctx, func(r repo.API) error {
 		parsed, err := ref.ParseName(name)
 		if err != nil {
 			return err
@@ -154,7 +154,7 @@ func (a Commands) addRemote(ctx context.Context, name, typed string) error {
 }
 
 func (a Commands) removeRemote(ctx context.Context, name string) error {
-	return a.WithRepository(ctx, func(r repo.Door) error {
+	return a.WithRepository(ctx, func(r repo.API) error {
 		parsed, err := ref.ParseName(name)
 		if err != nil {
 			return err

@@ -39,7 +39,7 @@ is. Without --group it is the one that a new folder gets there.
 Without FOLDER it shows who may use the place.`
 
 // LocationJSON describes the shared location that aergo share has created.
-type PlaceJSON struct {
+type LocationJSON struct {
 	Place  string `json:"place"`
 	Remote string `json:"remote,omitempty"` // missing if the repository is shared where it is
 	Group  string `json:"group,omitempty"`  // missing where files have none
@@ -56,7 +56,7 @@ func (a Commands) Share() *cobra.Command {
   aergo share add ben 4f0c...
   aergo share remove ben
   aergo share`,
-		Args: cli.Wants(0, 1),
+		Args: cli.ExpectArgs(0, 1),
 		RunE: func(c *cobra.Command, args []string) error {
 			switch {
 			case len(args) == 0 && group != "":
@@ -91,7 +91,7 @@ func (a Commands) share(ctx context.Context, typed string, name ref.Name, groupN
 		return err
 	}
 
-	made, to := PlaceJSON{Place: address, Remote: string(name)}, sharedfolder.Place{Address: address, Remote: name}
+	made, to := LocationJSON{Place: address, Remote: string(name)}, sharedfolder.Destination{Address: address, Remote: name}
 	err = a.WithFolder(ctx, func(r *repo.Repo) (err error) {
 		if isSame(own, filepath.Join(address, cli.RepositoryFolder)) {
 			made, err = shareInPlace(ctx, r, own, group)
@@ -131,37 +131,37 @@ func (a Commands) checkDestination(typed, groupName string) error {
 }
 
 // shareInPlace shares a repository, whose own folder is at a path, where its files are.
-func shareInPlace(ctx context.Context, r *repo.Repo, own string, group int) (PlaceJSON, error) {
+func shareInPlace(ctx context.Context, r *repo.Repo, own string, group int) (LocationJSON, error) {
 	if err := sharedfolder.InPlace(ctx, r.Inside()); err != nil {
-		return PlaceJSON{}, err
+		return LocationJSON{}, err
 	}
 
 	switch at, err := backend.StoreOf(own); {
 	case err != nil:
-		return PlaceJSON{}, err
+		return LocationJSON{}, err
 	case at != nil:
-		return PlaceJSON{Place: at.String()}, nil
+		return LocationJSON{Place: at.String()}, nil
 	}
-	return PlaceJSON{Place: filepath.Dir(own)}, giveToGroup(own, group)
+	return LocationJSON{Place: filepath.Dir(own)}, giveToGroup(own, group)
 }
 
 // moveToStore checks an object store, and moves the repository there.
-func moveToStore(ctx context.Context, r *repo.Repo, to sharedfolder.Place) error {
+func moveToStore(ctx context.Context, r *repo.Repo, to sharedfolder.Destination) error {
 	at, err := bucket.ParseAddress(to.Address)
 	if err != nil {
 		return err
 	}
-	if err := backend.Try(ctx, at); err != nil {
+	if err := backend.CheckServer(ctx, at); err != nil {
 		return err
 	}
 
-	files := backend.In(at, "", nil)
+	files := backend.OpenBucket(at, "", nil)
 	to.Files = files
 	return errors.Join(sharedfolder.Move(ctx, r.Inside(), to), files.Close())
 }
 
 // move moves the repository to a place.
-func (a Commands) move(ctx context.Context, r *repo.Repo, to sharedfolder.Place, group int) error {
+func (a Commands) move(ctx context.Context, r *repo.Repo, to sharedfolder.Destination, group int) error {
 	if err := sharedfolder.CheckMove(ctx, r.Inside(), to.Remote); err != nil {
 		return err
 	}
@@ -184,7 +184,7 @@ func (a Commands) move(ctx context.Context, r *repo.Repo, to sharedfolder.Place,
 
 // moveToFolder makes the folder of a place, and moves the repository there. If that fails, the new folder is
 // removed.
-func (a Commands) moveToFolder(ctx context.Context, r *repo.Repo, to sharedfolder.Place, group int) error {
+func (a Commands) moveToFolder(ctx context.Context, r *repo.Repo, to sharedfolder.Destination, group int) error {
 	_, err := os.Stat(to.Address)
 	isNew := errors.Is(err, fs.ErrNotExist)
 	files, err := a.InNewRepository(ctx, to.Address, func(files string, opts repo.Options) error {
@@ -198,7 +198,7 @@ func (a Commands) moveToFolder(ctx context.Context, r *repo.Repo, to sharedfolde
 		return err
 	}
 
-	if err := tables.Of(a.App).CloneFiles(ctx, files, true); err != nil {
+	if err := tables.New(a.App).CloneFiles(ctx, files, true); err != nil {
 		return err
 	}
 	return giveToGroup(files, group)
@@ -224,7 +224,7 @@ func restrictToGroup(files string, isNew bool, group int) error {
 func giveToGroup(folder string, group int) error {
 	err := durable.GiveToGroup(folder, group)
 	if errors.Is(err, fs.ErrPermission) {
-		return cli.Hinted("the files have to be yours, and the group one of yours: id lists those", err)
+		return cli.WithHint("the files have to be yours, and the group one of yours: id lists those", err)
 	}
 	return err
 }
@@ -264,7 +264,7 @@ func nameOfGroup(group int) string {
 	return number
 }
 
-func (a Commands) printDestination(made PlaceJSON) error {
+func (a Commands) printDestination(made LocationJSON) error {
 	if a.UI.JSON {
 		return a.UI.PrintJSON(made)
 	}

@@ -103,9 +103,9 @@ func (a Commands) Submit() *cobra.Command {
   aergo submit --status 3f2a9c1e... --to origin`,
 		Args: func(c *cobra.Command, args []string) error {
 			if f.status != "" {
-				return cli.Wants(0, 0)(c, args)
+				return cli.ExpectArgs(0, 0)(c, args)
 			}
-			return cli.Wants(1, 1)(c, args)
+			return cli.ExpectArgs(1, 1)(c, args)
 		},
 		RunE: func(c *cobra.Command, args []string) error {
 			if err := f.complete(); err != nil {
@@ -124,7 +124,7 @@ func (a Commands) Submit() *cobra.Command {
 }
 
 func (a Commands) submit(ctx context.Context, file string, f submitFlags) error {
-	return a.WithRepository(ctx, func(r repo.Door) error {
+	return a.WithRepository(ctx, func(r repo.API) error {
 		in, err := a.Input(file)
 		if err != nil {
 			return err
@@ -139,12 +139,12 @@ func (a Commands) submit(ctx context.Context, file string, f submitFlags) error 
 }
 
 // submitAll submits all lines of a file as one batch.
-func (a Commands) submitAll(ctx context.Context, r repo.Door, in io.Reader, file string, f submitFlags) error {
+func (a Commands) submitAll(ctx context.Context, r repo.API, in io.Reader, file string, f submitFlags) error {
 	done := a.UI.Waiting("waiting for an answer")
 	out, err := r.SubmitLines(ctx, in, f.SubmitRequest)
 	done()
 	if errors.Is(err, context.Canceled) && !out.Batch.IsZero() {
-		return cli.Hinted("the batch is accepted, and this shows what becomes of it: "+f.followCommand(out.Batch), err)
+		return cli.WithHint("the batch is accepted, and this shows what becomes of it: "+f.followCommand(out.Batch), err)
 	}
 	if err != nil {
 		return withFetchHint(f, cli.InFile(file, err))
@@ -178,7 +178,7 @@ func (f *submitFlags) followCommand(batch object.Hash) string {
 // withFetchHint gives an error a better hint if the branch is not known here.
 func withFetchHint(f submitFlags, err error) error {
 	if f.Remote != "" && errors.Is(err, ref.ErrNotFound) {
-		return cli.Hinted("aergo fetch "+f.Remote, err)
+		return cli.WithHint("aergo fetch "+f.Remote, err)
 	}
 	return err
 }
@@ -188,7 +188,7 @@ func (a Commands) followSubmission(ctx context.Context, f submitFlags) error {
 	if err != nil {
 		return err
 	}
-	return a.WithRepository(ctx, func(r repo.Door) error {
+	return a.WithRepository(ctx, func(r repo.API) error {
 		out, err := r.Followed(ctx, f.Remote, f.Branch, batch, f.Wait)
 		if err != nil {
 			return err
@@ -232,7 +232,7 @@ func (a Commands) printSubmitted(s repo.Submitted) {
 	}
 	a.UI.Printf("%s\n", line)
 	if r := s.Receipt; r != nil {
-		a.UI.Detail("receipt %s by %s, on block %s behind %s", r.ID.Short(), ui.Clean(cli.Who(r.Producer)), r.Base.Block.Short(), cli.Count(r.Position, "batch", "batches"))
+		a.UI.Detail("receipt %s by %s, on block %s behind %s", r.ID.Short(), ui.Clean(cli.FormatIdentity(r.Producer)), r.Base.Block.Short(), cli.Count(r.Position, "batch", "batches"))
 		switch applied := cli.Transactions(shape.OfSubmitted(s).Receipt.Applied); {
 		case s.Changed && r.IsTimed():
 			a.UI.Note("at the time of its receipt the outcome was different: %s applied", applied)

@@ -39,7 +39,7 @@ type queuedLine struct {
 }
 
 // submitEach submits lines as they come, and answers each in their order.
-func (a Commands) submitEach(ctx context.Context, r repo.Door, in io.Reader, f submitFlags) error {
+func (a Commands) submitEach(ctx context.Context, r repo.API, in io.Reader, f submitFlags) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 
@@ -63,7 +63,7 @@ func (a Commands) submitEach(ctx context.Context, r repo.Door, in io.Reader, f s
 
 		all, err := line.ticket.Wait(ctx, f.Wait)
 		if err != nil && len(all) > 0 {
-			return cli.Hinted("its batch is accepted, as later ones may be; this shows what becomes of it: "+f.followCommand(all[0].Batch.Batch), atLine(line.number, err))
+			return cli.WithHint("its batch is accepted, as later ones may be; this shows what becomes of it: "+f.followCommand(all[0].Batch.Batch), atLine(line.number, err))
 		}
 		if err != nil {
 			return withFetchHint(f, atLine(line.number, err))

@@ -38,7 +38,7 @@ prints the address that they connect to, with a password, and runs until Ctrl-C.
   aergo sql "SELECT * FROM accounts WHERE owner = :who" --param who="O'Neil"
   aergo sql --at v1 --format csv < report.sql
   aergo sql --serve 5432`,
-		Args: cli.Wants(0, 1),
+		Args: cli.ExpectArgs(0, 1),
 		RunE: func(c *cobra.Command, args []string) error {
 			if serves {
 				if req.At != "" || req.DryRun || format != "" || params != nil {
@@ -59,7 +59,7 @@ prints the address that they connect to, with a password, and runs until Ctrl-C.
 			}
 			if len(args) == 0 && a.UI.InIsTerminal && a.UI.IsTerminal && !a.UI.JSON && format == "" && req.At == "" && !req.DryRun && params == nil {
 				a.Interactive = true
-				return a.WithRepository(c.Context(), func(r repo.Door) error { return runShell(c.Context(), a, r) })
+				return a.WithRepository(c.Context(), func(r repo.API) error { return runShell(c.Context(), a, r) })
 			}
 			text, err := a.ReadInput("-", repo.MaxQueryBytes)
 			if err != nil {
@@ -79,7 +79,7 @@ prints the address that they connect to, with a password, and runs until Ctrl-C.
 }
 
 func runScript(ctx context.Context, a *cli.App, req repo.ExecuteRequest, format string) error {
-	return a.WithRepository(ctx, func(r repo.Door) error {
+	return a.WithRepository(ctx, func(r repo.API) error {
 		if !repo.IsQuery(req.SQL) { // others would wait until somebody has left the pager
 			err := run(ctx, r, a.UI, format, req)
 			if err == nil && req.DryRun {

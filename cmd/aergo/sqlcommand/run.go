@@ -15,7 +15,7 @@ import (
 )
 
 // run runs a script and prints its results as table, csv or jsonl; an empty format is what suits the streams.
-func run(ctx context.Context, r repo.Door, to *ui.Streams, format string, req repo.ExecuteRequest) error {
+func run(ctx context.Context, r repo.API, to *ui.Streams, format string, req repo.ExecuteRequest) error {
 	out, err := to.Results(format)
 	if err != nil {
 		return cli.Usagef("use table, csv or jsonl", "%v", err)

@@ -51,7 +51,7 @@ func serve(ctx context.Context, a *cli.App, typed string) error {
 	if ref.Name(name).CheckPart() != nil {
 		name = "ledger"
 	}
-	own := postgres.Own{Name: name, User: opts.Identity, Open: func(ctx context.Context) (*repo.Repo, func(), error) {
+	own := postgres.LocalRepository{Name: name, User: opts.Identity, Open: func(ctx context.Context) (*repo.Repo, func(), error) {
 		as, err := r.As(ctx, user.Options(path)) // with a lock of its own, and what other commands have changed
 		return as, func() { _ = as.Close() }, err
 	}}
@@ -77,14 +77,14 @@ func parseLoopback(typed string) (netip.AddrPort, error) {
 	return at, nil
 }
 
-func listen(ctx context.Context, a *cli.App, own postgres.Own, at netip.AddrPort, folder string) error {
+func listen(ctx context.Context, a *cli.App, own postgres.LocalRepository, at netip.AddrPort, folder string) error {
 	l, err := net.Listen("tcp", at.String())
 	if err != nil {
 		return cli.Usagef("aergo sql --serve takes any port that is free", "%v", err)
 	}
 	defer func() { _ = l.Close() }() // serving closes it, too
 
-	server, address, err := postgres.NewOwnServer(own, l.Addr())
+	server, address, err := postgres.NewLocalServer(own, l.Addr())
 	if err != nil {
 		return err
 	}

@@ -20,7 +20,7 @@ import (
 )
 
 // runShell asks for statements on the terminal until somebody leaves.
-func runShell(ctx context.Context, a *cli.App, r repo.Door) error {
+func runShell(ctx context.Context, a *cli.App, r repo.API) error {
 	if err := a.UI.Flush(); err != nil {
 		return err
 	}
@@ -85,7 +85,7 @@ func streamsTo(s *ui.Streams, out io.Writer) *ui.Streams {
 }
 
 // listTables returns the tables with the columns that they state, those of the key among them.
-func listTables(ctx context.Context, r repo.Door) ([]sqlshell.Table, error) {
+func listTables(ctx context.Context, r repo.API) ([]sqlshell.Table, error) {
 	all, err := r.Tables(ctx, "")
 	out := make([]sqlshell.Table, 0, len(all))
 	for _, t := range all {

@@ -17,7 +17,7 @@ import (
 
 // fakeAPI answers every query with one row, and every other script with some effects.
 type fakeAPI struct {
-	terminal.Door
+	terminal.API
 	effects []repo.Effect
 	query   repo.QueryRequest
 }
@@ -32,7 +32,7 @@ func (d *fakeAPI) Execute(context.Context, repo.ExecuteRequest, func(repo.QueryR
 	return repo.Executed{Prepared: repo.Prepared{Branch: "master", Transactions: 3, Pending: 4}, Effects: d.effects}, nil
 }
 
-func open(t *testing.T, d repo.Door) *terminal.Terminal {
+func open(t *testing.T, d repo.API) *terminal.Terminal {
 	return terminal.New(t, d, func(a *cli.App) []*cobra.Command { return []*cobra.Command{Command(a)} })
 }
 

@@ -11,7 +11,7 @@ import (
 // explainFile adds a hint to an error about a working file.
 func explainFile(err error) error {
 	if advice := fileAdvice(err); advice != "" {
-		return cli.Hinted(advice, err)
+		return cli.WithHint(advice, err)
 	}
 	return explainRead(err)
 }

@@ -26,13 +26,13 @@ All lines are added or none.
 A put of a counter adds the difference to the present number, or to that in "saw":{FIELD:NUMBER};
 with "exact":true it writes the number itself.`,
 		Example: "  aergo apply changes.jsonl\n  generate | aergo apply -",
-		Args:    cli.Wants(1, 1),
+		Args:    cli.ExpectArgs(1, 1),
 		RunE:    func(c *cobra.Command, args []string) error { return a.apply(c.Context(), args[0]) },
 	}
 }
 
 func (a Commands) apply(ctx context.Context, file string) error {
-	return a.WithRepository(ctx, func(r repo.Door) error {
+	return a.WithRepository(ctx, func(r repo.API) error {
 		in, err := a.Input(file)
 		if err != nil {
 			return err

@@ -14,14 +14,14 @@ import (
 
 // recordExport remembers the block from which a file was written, so that importing it later does not undo
 // what others have changed meanwhile. It is no failure if this user may not write there.
-func (a Commands) recordExport(ctx context.Context, r repo.Door, path string, o exportOptions) {
+func (a Commands) recordExport(ctx context.Context, r repo.API, path string, o exportOptions) {
 	st, err := r.Status(ctx)
 	if err != nil || o.at == "" && st.Pending > 0 {
 		return
 	}
 	b, err := r.Resolve(ctx, cmp.Or(o.at, "HEAD"))
 	if err == nil {
-		err = a.withFiles(r, func(t *worktree.Tree) error { return t.Exported(path, o.table, b.ID.String()) })
+		err = a.withFiles(r, func(t *worktree.Tree) error { return t.RecordExport(path, o.table, b.ID.String()) })
 	}
 	if err != nil {
 		a.UI.Detail("%v", err)
@@ -30,7 +30,7 @@ func (a Commands) recordExport(ctx context.Context, r repo.Door, path string, o 
 
 // importSince imports the differences between a file and the revision that it was written from, and reports
 // whether that revision is known.
-func (a Commands) importSince(ctx context.Context, r repo.Door, in io.Reader, o importOptions) (done repo.Imported, known bool, err error) {
+func (a Commands) importSince(ctx context.Context, r repo.API, in io.Reader, o importOptions) (done repo.Imported, known bool, err error) {
 	file := o.files[0]
 	path, err := a.Path(file)
 	if err != nil || len(o.files) > 1 || file == "-" || o.Format == "" {

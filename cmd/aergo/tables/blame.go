@@ -18,7 +18,7 @@ func (a Commands) Blame() *cobra.Command {
 		Use:               "blame TABLE KEY",
 		Short:             "Show who gave each field of a row its value",
 		Example:           "  aergo blame accounts ada",
-		Args:              cli.Wants(2, 2),
+		Args:              cli.ExpectArgs(2, 2),
 		ValidArgsFunction: a.CompleteRow(0, ""),
 		RunE:              func(c *cobra.Command, args []string) error { return a.blame(c.Context(), args[0], args[1], at) },
 	}
@@ -27,13 +27,13 @@ func (a Commands) Blame() *cobra.Command {
 }
 
 func (a Commands) blame(ctx context.Context, tableName, key, at string) error {
-	return a.WithRepository(ctx, func(r repo.Door) error {
+	return a.WithRepository(ctx, func(r repo.API) error {
 		list, err := r.Blame(ctx, tableName, key, at)
 		if errors.Is(err, repo.ErrNoRow) {
-			return cli.Hinted("aergo log "+ui.Clean(tableName)+" -p shows the rows that have changed", err)
+			return cli.WithHint("aergo log "+ui.Clean(tableName)+" -p shows the rows that have changed", err)
 		}
 		if err != nil {
-			return cli.MeantName(ctx, r, tableName, cli.TableNames, err)
+			return cli.SuggestName(ctx, r, tableName, cli.TableNames, err)
 		}
 		t := a.UI.Table(ui.Column{Title: "FIELD"}, ui.Column{Title: "VALUE"}, ui.Column{Title: "BLOCK"},
 			ui.Column{Title: "TIME"}, ui.Column{Title: "AUTHOR"}, ui.Column{Title: "MESSAGE"})
@@ -42,7 +42,7 @@ func (a Commands) blame(ctx context.Context, tableName, key, at string) error {
 			if b.SignedByHost {
 				author += " (signed by the host)"
 			}
-			t.Item(shape.OfBlamed(b), b.Field, cli.Plain(b.Value), b.Block.Short(), cli.When(b.Time), author, cli.FirstLine(b.Note))
+			t.Item(shape.OfBlamed(b), b.Field, cli.Plain(b.Value), b.Block.Short(), cli.FormatTime(b.Time), author, cli.FirstLine(b.Note))
 		}
 		t.Close()
 		return nil

@@ -15,7 +15,7 @@ import (
 )
 
 // updateDatabase writes tables into the database at a path, and returns how many rows each has.
-func (a Commands) updateDatabase(ctx context.Context, r repo.Door, db formats.Database, path string, names []string, o exportOptions) ([]uint64, error) {
+func (a Commands) updateDatabase(ctx context.Context, r repo.API, db formats.Database, path string, names []string, o exportOptions) ([]uint64, error) {
 	update := func(path string) ([]formats.Updated, error) {
 		var tables []format.Output
 		for _, o.table = range names {
@@ -83,7 +83,7 @@ func writeViaTempFile(path string, fn func(scratch string) error) error {
 // openCommitted opens a file that is imported. Of a database that is in use, or whose program has crashed, it
 // opens a copy of what is committed.
 func (a Commands) openCommitted(ctx context.Context, name, formatName string) (io.ReadCloser, error) {
-	db := formats.DatabaseNamed(cmp.Or(formatName, "sqlite")) // a database may have any name
+	db := formats.DatabaseByName(cmp.Or(formatName, "sqlite")) // a database may have any name
 	if db == nil || name == "-" {
 		return a.Input(name)
 	}

@@ -35,9 +35,9 @@ differences, however large the tables.`,
 		Example: `  aergo diff
   aergo diff master feature accounts
   aergo diff v1 v2 --stat`,
-		Args:              cli.Wants(0, 3),
+		Args:              cli.ExpectArgs(0, 3),
 		ValidArgsFunction: a.Complete(cli.RevisionNames, cli.RevisionNames, cli.TableNames),
-		RunE: a.InRepository(func(ctx context.Context, r repo.Door, args []string) error {
+		RunE: a.InRepository(func(ctx context.Context, r repo.API, args []string) error {
 			o.args = args
 			return a.diff(ctx, r, o)
 		}),
@@ -49,7 +49,7 @@ differences, however large the tables.`,
 	return c
 }
 
-func (a Commands) diff(ctx context.Context, r repo.Door, o diffOptions) error {
+func (a Commands) diff(ctx context.Context, r repo.API, o diffOptions) error {
 	var err error
 	if o.args, err = a.WithTables(ctx, r, o.args); err != nil {
 		return err
@@ -83,7 +83,7 @@ func (a Commands) diff(ctx context.Context, r repo.Door, o diffOptions) error {
 
 // parseArgs separates revisions from a table name: the last argument is a table if there are three, or if it
 // is no revision but a table's name.
-func (o *diffOptions) parseArgs(ctx context.Context, r repo.Door) (from, to string, err error) {
+func (o *diffOptions) parseArgs(ctx context.Context, r repo.API) (from, to string, err error) {
 	revs := o.args
 	if len(revs) > 0 {
 		if from, to, found := strings.Cut(revs[0], ".."); found { // A..B as in log
@@ -97,7 +97,7 @@ func (o *diffOptions) parseArgs(ctx context.Context, r repo.Door) (from, to stri
 		case n == 3, errors.Is(err, repo.ErrNoRevision) && isTable(ctx, r, last):
 			o.table, revs = last, revs[:n-1]
 		case err != nil:
-			return "", "", cli.MeantName(ctx, r, last, func(ctx context.Context, r repo.Door) []string {
+			return "", "", cli.SuggestName(ctx, r, last, func(ctx context.Context, r repo.API) []string {
 				return append(cli.RevisionNames(ctx, r), cli.TableNames(ctx, r)...)
 			}, err)
 		}
@@ -120,7 +120,7 @@ func (o *diffOptions) parseArgs(ctx context.Context, r repo.Door) (from, to stri
 }
 
 // isTable reports whether what is pending or the head has a table of this name.
-func isTable(ctx context.Context, r repo.Door, name string) bool {
+func isTable(ctx context.Context, r repo.API, name string) bool {
 	return checkTableExists(ctx, r, name, "") == nil || checkTableExists(ctx, r, name, "HEAD") == nil
 }
 
@@ -164,7 +164,7 @@ func (a Commands) PrintDifference(d repo.Difference) error {
 }
 
 // CountChanges counts the rows that differ between two revisions, by table.
-func CountChanges(ctx context.Context, r repo.Door, from, to, tableName string) ([]shape.DiffStat, error) {
+func CountChanges(ctx context.Context, r repo.API, from, to, tableName string) ([]shape.DiffStat, error) {
 	counts := map[string]*shape.DiffStat{}
 	err := r.Diff(ctx, from, to, tableName, func(d repo.Difference) error {
 		c := counts[d.Table]
@@ -210,7 +210,7 @@ func formatCounts(added, changed, removed uint64, count func(uint64) string) str
 }
 
 // DiffStat prints what CountChanges has counted.
-func (a Commands) DiffStat(ctx context.Context, r repo.Door, from, to, tableName string) (differ bool, err error) {
+func (a Commands) DiffStat(ctx context.Context, r repo.API, from, to, tableName string) (differ bool, err error) {
 	counts, err := CountChanges(ctx, r, from, to, tableName)
 	if err != nil {
 		return false, err

@@ -27,7 +27,7 @@ func filesAt(ctx context.Context, t *worktree.Tree, at string) ([]string, error)
 const newNamed = 10
 
 // PrintNew names the files of this folder that could become working files. It is meant for a new repository.
-func (a Commands) PrintNew(ctx context.Context, r repo.Door) error {
+func (a Commands) PrintNew(ctx context.Context, r repo.API) error {
 	here, err := a.Path(".")
 	if err != nil {
 		return err
@@ -55,7 +55,7 @@ func (a Commands) PrintNew(ctx context.Context, r repo.Door) error {
 }
 
 // TableOf returns the table that a working file shows, and any other name as it was typed.
-func (a Commands) TableOf(ctx context.Context, r repo.Door, typed string) (name string, err error) {
+func (a Commands) TableOf(ctx context.Context, r repo.API, typed string) (name string, err error) {
 	if typed == "" {
 		return "", nil
 	}
@@ -71,7 +71,7 @@ func (a Commands) TableOf(ctx context.Context, r repo.Door, typed string) (name 
 }
 
 // WithTables replaces the first argument that is not a revision by its table, if it names a working file.
-func (a Commands) WithTables(ctx context.Context, r repo.Door, args []string) ([]string, error) {
+func (a Commands) WithTables(ctx context.Context, r repo.API, args []string) ([]string, error) {
 	for i, arg := range args {
 		if strings.Contains(arg, "..") {
 			continue
@@ -95,7 +95,7 @@ type Edits struct {
 
 // StageToDrop makes what was edited in the working files of a table pending, to be dropped; of all tables if
 // the name is empty.
-func (a Commands) TakeToDrop(ctx context.Context, r repo.Door, tableName string) (found Edits, err error) {
+func (a Commands) StageToDrop(ctx context.Context, r repo.API, tableName string) (found Edits, err error) {
 	err = a.withFiles(r, func(t *worktree.Tree) error {
 		edited, err := t.Status(ctx)
 		if err != nil {
@@ -112,7 +112,7 @@ func (a Commands) TakeToDrop(ctx context.Context, r repo.Door, tableName string)
 				names = append(names, e.Path)
 			}
 		}
-		taken, err := t.Take(ctx, names, worktree.Request{AsIs: true, Drops: true})
+		taken, err := t.Stage(ctx, names, worktree.Request{AsIs: true, Drops: true})
 		for i := range taken {
 			if n := taken[i].Dropped; n > 0 { // an undo would take back what others have changed
 				a.UI.Note("%s gets the table's value where both had changed it, in %s; aergo undo does not bring that edit back", taken[i].Path, cli.Count(n, "place", ""))
@@ -126,23 +126,23 @@ func (a Commands) TakeToDrop(ctx context.Context, r repo.Door, tableName string)
 	})
 	var unread *worktree.ReadError
 	if errors.As(err, &unread) {
-		err = cli.Hinted("delete the file, and this writes it again: aergo restore "+ui.Clean(unread.Path), err)
+		err = cli.WithHint("delete the file, and this writes it again: aergo restore "+ui.Clean(unread.Path), err)
 	}
 	return found, err
 }
 
 // LeaveOut drops what is pending on one row. What was edited of it in a working file stays there.
-func (a Commands) LeaveOut(ctx context.Context, r repo.Door, req repo.RestoreRequest) (done repo.Restored, err error) {
+func (a Commands) LeaveOut(ctx context.Context, r repo.API, req repo.RestoreRequest) (done repo.Restored, err error) {
 	drop := func() (err error) {
 		done, err = r.Restore(ctx, req)
 		return err
 	}
 	err = a.withFiles(r, func(t *worktree.Tree) error {
 		row, err := r.ParseKey(ctx, req.Table, req.Key)
-		if err != nil || !t.Known() {
+		if err != nil || !t.HasFiles() {
 			return drop() // which says what is wrong with the key
 		}
-		return t.LeaveOut(ctx, req.Table, row, drop)
+		return t.Unstage(ctx, req.Table, row, drop)
 	})
 	return done, err
 }

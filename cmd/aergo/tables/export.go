@@ -51,7 +51,7 @@ has it open.`,
   aergo export accounts -o books.xlsx
   aergo export accounts --at v1 --format jsonl | grep vip
   aergo export accounts orders -o shop.sqlite`,
-		Args:              cli.Wants(0, -1),
+		Args:              cli.ExpectArgs(0, -1),
 		ValidArgsFunction: a.Complete(cli.TableNames),
 		RunE: func(c *cobra.Command, args []string) error {
 			if len(args) != 1 {
@@ -81,12 +81,12 @@ func formatNames() string {
 // fileFormat is the format that was asked for, or that a file's name implies.
 func fileFormat(asked, file, otherwise string) (string, error) {
 	if asked == "" {
-		if f := formats.OfFile(file); f != nil {
+		if f := formats.ByFileName(file); f != nil {
 			return f.Name(), nil
 		}
 		return otherwise, nil
 	}
-	if _, err := formats.Named(asked); err != nil {
+	if _, err := formats.ByName(asked); err != nil {
 		return "", cli.Usagef("use "+formatNames(), "no format is called %q", asked)
 	}
 	return asked, nil
@@ -102,7 +102,7 @@ func (a Commands) export(ctx context.Context, o exportOptions) error {
 	if o.format, err = fileFormat(o.format, o.output, usual); err != nil {
 		return err
 	}
-	return a.WithRepository(ctx, func(r repo.Door) error {
+	return a.WithRepository(ctx, func(r repo.API) error {
 		if o.output == "" || o.output == "-" {
 			_, err := a.exportTo(ctx, r, a.UI.Out, nil, o)
 			return err
@@ -121,8 +121,8 @@ func (a Commands) export(ctx context.Context, o exportOptions) error {
 }
 
 // exportFile writes the table to a file, and returns how many rows it has.
-func (a Commands) exportFile(ctx context.Context, r repo.Door, path string, o exportOptions) (n uint64, err error) {
-	if db := formats.DatabaseNamed(o.format); db != nil {
+func (a Commands) exportFile(ctx context.Context, r repo.API, path string, o exportOptions) (n uint64, err error) {
+	if db := formats.DatabaseByName(o.format); db != nil {
 		counts, err := a.updateDatabase(ctx, r, db, path, []string{o.table}, o)
 		if err != nil {
 			return 0, err
@@ -157,14 +157,14 @@ func openExisting(path string) (*os.File, error) {
 }
 
 // exportTo writes the table to out. before is the file that was there, nil if there was none.
-func (a Commands) exportTo(ctx context.Context, r repo.Door, out io.Writer, before *os.File, o exportOptions) (n uint64, err error) {
-	f, err := formats.Named(o.format)
+func (a Commands) exportTo(ctx context.Context, r repo.API, out io.Writer, before *os.File, o exportOptions) (n uint64, err error) {
+	f, err := formats.ByName(o.format)
 	if err != nil {
 		return 0, err
 	}
 	rows, target := outputOf(ctx, r, o)
 	if before != nil {
-		if target.Before, err = format.Whole(before); err != nil {
+		if target.Before, err = format.OpenRandomAccess(before); err != nil {
 			return 0, err
 		}
 	}
@@ -202,7 +202,7 @@ func (a Commands) exportTo(ctx context.Context, r repo.Door, out io.Writer, befo
 const namedCells = 3
 
 // outputOf returns the rows of a table, and what a format asks of it.
-func outputOf(ctx context.Context, r repo.Door, o exportOptions) (eachRow, format.Output) {
+func outputOf(ctx context.Context, r repo.API, o exportOptions) (eachRow, format.Output) {
 	rows := rowsOf(ctx, r, o.table, o.at, 0)
 	return rows, format.Output{
 		Table: o.table, Null: o.null, Sheet: o.sheet,

@@ -21,7 +21,7 @@ func (a Commands) exportSeries(ctx context.Context, names []string, o exportOpti
 	if o.format, err = fileFormat(o.format, o.output, ""); err != nil {
 		return err
 	}
-	db := formats.DatabaseNamed(o.format)
+	db := formats.DatabaseByName(o.format)
 	if db == nil {
 		return cli.Usagef(hint, "export: %s is not a database, so it cannot hold several tables", o.output)
 	}
@@ -29,7 +29,7 @@ func (a Commands) exportSeries(ctx context.Context, names []string, o exportOpti
 	if err != nil {
 		return err
 	}
-	return a.WithRepository(ctx, func(r repo.Door) error {
+	return a.WithRepository(ctx, func(r repo.API) error {
 		if len(names) == 0 {
 			all, err := r.Tables(ctx, o.at)
 			if err != nil {

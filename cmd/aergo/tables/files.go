@@ -44,7 +44,7 @@ for example after the other one was deleted; the other clone then stops using it
   aergo add .
   aergo add prices.csv --table price_list --key region,sku
   aergo add prices.xlsx --sheet 2026 --last-row 40`,
-		Args: cli.Wants(1, -1),
+		Args: cli.ExpectArgs(1, -1),
 		RunE: func(c *cobra.Command, args []string) error {
 			for _, name := range []string{"encoding", "delimiter", "decimal", "dates", "header-row", "last-row", "sheet"} {
 				if c.Flags().Changed(name) {
@@ -81,7 +81,7 @@ for example after the other one was deleted; the other clone then stops using it
 }
 
 // withFiles runs fn on the working files beside the repository.
-func (a Commands) withFiles(r repo.Door, fn func(t *worktree.Tree) error) error {
+func (a Commands) withFiles(r repo.API, fn func(t *worktree.Tree) error) error {
 	path, err := a.Find()
 	if err != nil {
 		return err
@@ -100,7 +100,7 @@ func explainRead(err error) error {
 	if !errors.As(err, &file) || !errors.As(err, &at) || !errors.Is(err, format.ErrType) || at.Name == "" {
 		return err
 	}
-	return cli.Hinted(otherTypeHint(file.Table, at.Name, err), err)
+	return cli.WithHint(otherTypeHint(file.Table, at.Name, err), err)
 }
 
 // otherTypeHint is what to do about a value that does not fit a column.
@@ -109,7 +109,7 @@ func otherTypeHint(tableName, column string, err error) string {
 }
 
 func (a Commands) add(ctx context.Context, files []string, req worktree.Request) error {
-	return a.WithRepository(ctx, func(r repo.Door) error {
+	return a.WithRepository(ctx, func(r repo.API) error {
 		return a.withFiles(r, func(t *worktree.Tree) error {
 			var names []string
 			for _, typed := range files {
@@ -126,7 +126,7 @@ func (a Commands) add(ctx context.Context, files []string, req worktree.Request)
 			if len(names) > 1 && (req.Table != "" || len(req.Key) > 0) {
 				return cli.Usagef("aergo add FILE --table NAME, one file at a time", "add: --table and --key are for one file")
 			}
-			taken, err := t.Take(ctx, names, req)
+			taken, err := t.Stage(ctx, names, req)
 			if err != nil {
 				return err
 			}
@@ -141,7 +141,7 @@ func (a Commands) add(ctx context.Context, files []string, req worktree.Request)
 }
 
 // StageAll takes in all files that somebody has edited.
-func (a Commands) TakeAll(ctx context.Context, r repo.Door) error {
+func (a Commands) StageAll(ctx context.Context, r repo.API) error {
 	return a.withFiles(r, func(t *worktree.Tree) error {
 		edited, err := t.Status(ctx)
 		if err != nil {
@@ -153,7 +153,7 @@ func (a Commands) TakeAll(ctx context.Context, r repo.Door) error {
 				names = append(names, edited[i].Path)
 			}
 		}
-		taken, err := t.Take(ctx, names, worktree.Request{Unasked: true})
+		taken, err := t.Stage(ctx, names, worktree.Request{Unasked: true})
 		for i := range taken {
 			for _, n := range taken[i].Notes {
 				a.UI.Note("%s: %s", ui.Clean(taken[i].Path), n)
@@ -168,7 +168,7 @@ func (a Commands) TakeAll(ctx context.Context, r repo.Door) error {
 }
 
 // noteColumns says which columns of a table have followed its file to another type or another name.
-func (a Commands) noteColumns(done *worktree.Taken) {
+func (a Commands) noteColumns(done *worktree.StageResult) {
 	for _, g := range done.Grown {
 		a.UI.Note("column %s of %s is of type %s now, not %s", g.Column, g.Table, g.To, g.From)
 	}
@@ -191,7 +191,7 @@ var writesFiles = map[string]bool{
 
 // WriteFiles brings the working files up to date after a command. The command has succeeded, so a failure
 // here is only a note.
-func (a Commands) WriteFiles(ctx context.Context, r repo.Door) {
+func (a Commands) WriteFiles(ctx context.Context, r repo.API) {
 	if !writesFiles[a.Verb] {
 		return
 	}
@@ -208,7 +208,7 @@ func (a Commands) WriteFiles(ctx context.Context, r repo.Door) {
 }
 
 // forgetErased applies the repository's erasures to what is remembered of working files.
-func forgetErased(ctx context.Context, r repo.Door, t *worktree.Tree) error {
+func forgetErased(ctx context.Context, r repo.API, t *worktree.Tree) error {
 	tags, err := r.Tags(ctx)
 	var erased []string
 	for _, tag := range tags {
@@ -216,7 +216,7 @@ func forgetErased(ctx context.Context, r repo.Door, t *worktree.Tree) error {
 			erased = append(erased, string(tag.Name))
 		}
 	}
-	return errors.Join(err, t.Erased(erased))
+	return errors.Join(err, t.PurgeErased(erased))
 }
 
 func (a Commands) write(ctx context.Context, t *worktree.Tree) error {
@@ -228,7 +228,7 @@ func (a Commands) write(ctx context.Context, t *worktree.Tree) error {
 }
 
 // noteWritten says what has become of a file when its table had changed.
-func (a Commands) noteWritten(f *worktree.Written) {
+func (a Commands) noteWritten(f *worktree.WriteResult) {
 	if f.Recoded != "" {
 		a.UI.Note("%s is in UTF-8 now: %s does not have all characters of the table", f.Path, f.Recoded)
 	}
@@ -250,7 +250,7 @@ func (a Commands) noteWritten(f *worktree.Written) {
 	if f.Dropped != nil {
 		a.UI.Note("%s: %v; %s", f.Path, f.Dropped, dropAdvice(f.Dropped))
 	}
-	some, more := f.Disputed.Some()
+	some, more := f.Disputed.FirstFew()
 	for _, c := range some {
 		a.UI.Note("%s: %s; the file keeps its value", f.Path, c)
 	}
@@ -265,10 +265,10 @@ func moreDisputed(n int) string {
 }
 
 // EditedFiles returns the working files that somebody has edited.
-func (a Commands) EditedFiles(ctx context.Context, r repo.Door) (edited []worktree.Edited, behind []worktree.Behind, err error) {
+func (a Commands) EditedFiles(ctx context.Context, r repo.API) (edited []worktree.FileStatus, behind []worktree.StaleFile, err error) {
 	err = a.withFiles(r, func(t *worktree.Tree) error {
 		if edited, err = t.Status(ctx); err == nil {
-			behind, err = t.Behind(ctx)
+			behind, err = t.StaleFiles(ctx)
 		}
 		return err
 	})
@@ -276,7 +276,7 @@ func (a Commands) EditedFiles(ctx context.Context, r repo.Door) (edited []worktr
 }
 
 // PrintBehind says which files do not show yet what others have changed on a branch.
-func (a Commands) PrintBehind(behind []worktree.Behind, branch string) {
+func (a Commands) PrintBehind(behind []worktree.StaleFile, branch string) {
 	if len(behind) == 0 {
 		return
 	}
@@ -291,7 +291,7 @@ func (a Commands) PrintBehind(behind []worktree.Behind, branch string) {
 }
 
 // PrintFiles says what has been edited in working files.
-func (a Commands) PrintFiles(edited []worktree.Edited) {
+func (a Commands) PrintFiles(edited []worktree.FileStatus) {
 	if len(edited) == 0 {
 		return
 	}
@@ -324,7 +324,7 @@ func (a Commands) PrintFiles(edited []worktree.Edited) {
 		if e.Back > 0 {
 			a.UI.Printf("    was saved over %s, which aergo add brings back: %s\n", cli.Count(e.Back, "newer value", ""), e.Example)
 		}
-		some, more := e.Disputed.Some()
+		some, more := e.Disputed.FirstFew()
 		for _, c := range some {
 			a.UI.Printf("    changed in both: %s; aergo add takes the file's\n", c)
 		}
@@ -335,7 +335,7 @@ func (a Commands) PrintFiles(edited []worktree.Edited) {
 }
 
 // diffFiles shows what somebody has edited in the working files, and returns whether there is anything.
-func (a Commands) diffFiles(ctx context.Context, r repo.Door, tableName string) (differ bool, err error) {
+func (a Commands) diffFiles(ctx context.Context, r repo.API, tableName string) (differ bool, err error) {
 	err = a.withFiles(r, func(t *worktree.Tree) error {
 		edited, err := t.Status(ctx)
 		if err != nil {

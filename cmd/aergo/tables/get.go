@@ -23,9 +23,9 @@ func (a Commands) Get() *cobra.Command {
 		Long: `Print one row, with what is pending on it, or as it was at a revision. With FIELD, print
 that field's value alone.`,
 		Example:           "  aergo get accounts ada\n  aergo get accounts ada balance --at master~3",
-		Args:              cli.Wants(2, 3),
+		Args:              cli.ExpectArgs(2, 3),
 		ValidArgsFunction: a.CompleteRow(1, ""),
-		RunE: a.InRepository(func(ctx context.Context, r repo.Door, args []string) error {
+		RunE: a.InRepository(func(ctx context.Context, r repo.API, args []string) error {
 			return a.get(ctx, r, args[0], args[1], cli.Arg(args, 2), at)
 		}),
 	}
@@ -33,13 +33,13 @@ that field's value alone.`,
 	return c
 }
 
-func (a Commands) get(ctx context.Context, r repo.Door, tableName, key, field, at string) error {
+func (a Commands) get(ctx context.Context, r repo.API, tableName, key, field, at string) error {
 	row, err := r.Get(ctx, tableName, key, at)
 	if errors.Is(err, repo.ErrNoRow) {
-		return cli.Hinted("aergo ls "+ui.Clean(tableName)+" shows the rows", err)
+		return cli.WithHint("aergo ls "+ui.Clean(tableName)+" shows the rows", err)
 	}
 	if err != nil {
-		return cli.MeantName(ctx, r, tableName, cli.TableNames, err)
+		return cli.SuggestName(ctx, r, tableName, cli.TableNames, err)
 	}
 	if field != "" {
 		return a.printField(ctx, r, row, field)
@@ -68,7 +68,7 @@ func (a Commands) get(ctx context.Context, r repo.Door, tableName, key, field, a
 }
 
 // printField prints a value as it is, for scripts: nothing is escaped.
-func (a Commands) printField(ctx context.Context, r repo.Door, row repo.Row, name string) error {
+func (a Commands) printField(ctx context.Context, r repo.API, row repo.Row, name string) error {
 	for _, f := range row.Fields {
 		if f.Name != name {
 			continue
@@ -88,7 +88,7 @@ func (a Commands) printField(ctx context.Context, r repo.Door, row repo.Row, nam
 		a.UI.Printf("%s\n", text)
 		return nil
 	}
-	return cli.Hinted("aergo get "+row.Table+" "+format.FormatKey(row.Key)+" shows its fields", noFieldError{row, name})
+	return cli.WithHint("aergo get "+row.Table+" "+format.FormatKey(row.Key)+" shows its fields", noFieldError{row, name})
 }
 
 // noFieldError says that a row has no such field.

@@ -62,7 +62,7 @@ key, which is found as by aergo add unless --key names it.`,
   aergo import january.csv february.xlsx --table sales --key id
   aergo import prices.csv --table prices --key region,sku --delete-missing
   aergo export accounts --at v1 --format jsonl | aergo import - --format jsonl --table old --key id`,
-		Args: cli.Wants(1, -1),
+		Args: cli.ExpectArgs(1, -1),
 		RunE: func(c *cobra.Command, args []string) error {
 			if o.files = args; o.Table == "" {
 				return noTableError(c, args)
@@ -136,7 +136,7 @@ func (a Commands) importFile(ctx context.Context, o importOptions) error {
 	if err := a.checkFitsMemory(o.files); err != nil {
 		return err
 	}
-	return a.WithRepository(ctx, func(r repo.Door) error {
+	return a.WithRepository(ctx, func(r repo.API) error {
 		in, err := a.importInput(ctx, &o)
 		if err != nil {
 			return err
@@ -160,9 +160,9 @@ func (a Commands) importFile(ctx context.Context, o importOptions) error {
 
 // convertDates makes dates of columns that have waited for their order. unchanged is the import's error,
 // which holds unless that changes something.
-func convertDates(ctx context.Context, r repo.Door, o importOptions, done *repo.Imported, unchanged error) error {
+func convertDates(ctx context.Context, r repo.API, o importOptions, done *repo.Imported, unchanged error) error {
 	before := done.Changed
-	err := importer.SettleDates(ctx, r, o.ImportRequest, done)
+	err := importer.ConvertDates(ctx, r, o.ImportRequest, done)
 	if err == nil && done.Changed == before {
 		return unchanged
 	}
@@ -178,7 +178,7 @@ func (a Commands) checkFitsMemory(files []string) error {
 			total += info.Size()
 		}
 	}
-	return cli.FitsMemory(total)
+	return cli.CheckFitsMemory(total)
 }
 
 // importInput opens the file, or all of them one after the other.
@@ -201,7 +201,7 @@ func (a Commands) importInput(ctx context.Context, o *importOptions) (io.ReadClo
 		if err == nil {
 			all.open = append(all.open, in)
 			var whole *io.SectionReader
-			if whole, err = format.Whole(in); err == nil {
+			if whole, err = format.OpenRandomAccess(in); err == nil {
 				readers = append(readers, whole)
 				o.Parts = append(o.Parts, repo.ImportPart{Name: name, Format: f, Bytes: whole.Size()})
 			}
@@ -261,19 +261,19 @@ func explainImport(o importOptions, err error) error {
 	var unknown *repo.UnknownColumnsError
 	switch {
 	case errors.As(err, &unknown):
-		return cli.Hinted("add them with --add-columns, or state them: aergo schema "+o.Table+" COLUMN=TYPE", err)
+		return cli.WithHint("add them with --add-columns, or state them: aergo schema "+o.Table+" COLUMN=TYPE", err)
 	case errors.Is(err, repo.ErrColumns) && len(o.Types) > 0:
 		var words []string
 		for _, name := range slices.Sorted(maps.Keys(o.Types)) {
 			words = append(words, name+"="+o.Types[name].String())
 		}
-		return cli.Hinted("state the type of what is there, too: aergo schema "+o.Table+" "+strings.Join(words, " "), err)
+		return cli.WithHint("state the type of what is there, too: aergo schema "+o.Table+" "+strings.Join(words, " "), err)
 	case errors.Is(err, worktree.ErrDisputed):
-		return cli.Hinted("put the table's value into the file, or the file's into the table with aergo put, and import again; --base HEAD takes the file as it is, and undoes what others have changed since", err)
+		return cli.WithHint("put the table's value into the file, or the file's into the table with aergo put, and import again; --base HEAD takes the file as it is, and undoes what others have changed since", err)
 	case errors.Is(err, worktree.ErrZeros) && len(o.files) == 1:
-		return cli.Hinted("--base HEAD matches the keys to the old ones, and imports only the edits; --type COLUMN=text makes new rows of them", cli.InFile(o.files[0], err))
+		return cli.WithHint("--base HEAD matches the keys to the old ones, and imports only the edits; --type COLUMN=text makes new rows of them", cli.InFile(o.files[0], err))
 	case errors.Is(err, repo.ErrColumns) && len(o.Key) == 0:
-		return cli.Hinted("name the key's columns: --key COLUMN,...", err)
+		return cli.WithHint("name the key's columns: --key COLUMN,...", err)
 	}
 	var at *format.Error
 	if errors.As(err, &at) {
@@ -281,7 +281,7 @@ func explainImport(o importOptions, err error) error {
 			err = cli.InFile(o.files[0], err)
 		}
 		if errors.Is(err, format.ErrType) && at.Name != "" {
-			return cli.Hinted(otherTypeHint(o.Table, at.Name, err), err)
+			return cli.WithHint(otherTypeHint(o.Table, at.Name, err), err)
 		}
 	}
 	return err

@@ -24,9 +24,9 @@ func (a Commands) Ls() *cobra.Command {
 		Use:               "ls [TABLE]",
 		Short:             "List the tables, or a table's rows",
 		Example:           "  aergo ls\n  aergo ls accounts -n 10\n  aergo ls accounts --at v1",
-		Args:              cli.Wants(0, 1),
+		Args:              cli.ExpectArgs(0, 1),
 		ValidArgsFunction: a.Complete(cli.TableNames),
-		RunE: a.InRepository(func(ctx context.Context, r repo.Door, args []string) error {
+		RunE: a.InRepository(func(ctx context.Context, r repo.API, args []string) error {
 			if len(args) == 0 {
 				return a.listTables(ctx, r, at)
 			}
@@ -38,7 +38,7 @@ func (a Commands) Ls() *cobra.Command {
 	return c
 }
 
-func (a Commands) listTables(ctx context.Context, r repo.Door, at string) error {
+func (a Commands) listTables(ctx context.Context, r repo.API, at string) error {
 	tables, err := r.Tables(ctx, at)
 	if err != nil {
 		return err
@@ -61,7 +61,7 @@ var errEnough = errors.New("enough")
 type eachRow func(fn func(repo.Row) error) error
 
 // rowsOf is a walk over a table, or its first rows if limit is above 0.
-func rowsOf(ctx context.Context, r repo.Door, tableName, at string, limit uint64) eachRow {
+func rowsOf(ctx context.Context, r repo.API, tableName, at string, limit uint64) eachRow {
 	return func(fn func(repo.Row) error) error {
 		n := uint64(0)
 		err := r.Rows(ctx, tableName, at, func(row repo.Row) error {
@@ -73,11 +73,11 @@ func rowsOf(ctx context.Context, r repo.Door, tableName, at string, limit uint64
 		if errors.Is(err, errEnough) {
 			return nil
 		}
-		return cli.MeantName(ctx, r, tableName, cli.TableNames, err)
+		return cli.SuggestName(ctx, r, tableName, cli.TableNames, err)
 	}
 }
 
-func (a Commands) listRows(ctx context.Context, r repo.Door, tableName, at string, limit uint64) error {
+func (a Commands) listRows(ctx context.Context, r repo.API, tableName, at string, limit uint64) error {
 	return a.Paged(ctx, func() error {
 		rows := rowsOf(ctx, r, tableName, at, limit)
 		if a.UI.JSON {
@@ -91,14 +91,14 @@ func (a Commands) listRows(ctx context.Context, r repo.Door, tableName, at strin
 	})
 }
 
-func writeRows(ctx context.Context, r repo.Door, w format.RowWriter, rows eachRow) error {
+func writeRows(ctx context.Context, r repo.API, w format.RowWriter, rows eachRow) error {
 	err := rows(repo.WholeRows(ctx, r, func(row repo.Row) error { return w.WriteRow(row.Tuple, row.Data) }))
 	return cmp.Or(err, w.Close())
 }
 
 // columnsOf returns a table's columns, those of the key first: what the schema states, or else what the rows
 // have.
-func columnsOf(ctx context.Context, r repo.Door, tableName, at string, rows eachRow) ([]format.Column, error) {
+func columnsOf(ctx context.Context, r repo.API, tableName, at string, rows eachRow) ([]format.Column, error) {
 	schema, err := r.Schema(ctx, tableName, at)
 	if err != nil {
 		return nil, err

@@ -50,7 +50,7 @@ to the old one, so that two such edits both hold after a merge. --exact writes t
   aergo put prices '["eu","42"]' amount=9.90
   aergo put accounts ada @row.json
   aergo put letters 1871-03-02 text:=@letter.txt scan:=@letter.png`,
-		Args:              cli.Wants(2, -1),
+		Args:              cli.ExpectArgs(2, -1),
 		ValidArgsFunction: a.CompleteRow(-1, "="),
 		RunE: func(c *cobra.Command, args []string) error {
 			o.table, o.key, o.fields = args[0], args[1], args[2:]
@@ -90,7 +90,7 @@ func (a Commands) put(ctx context.Context, o putOptions) error {
 
 // changeRow adds one transaction of one operation.
 func (a Commands) changeRow(ctx context.Context, tableName, key string, fields []string, spec table.Spec) error {
-	return a.WithRepository(ctx, func(r repo.Door) error {
+	return a.WithRepository(ctx, func(r repo.API) error {
 		var err error
 		spec.Table = tableName
 		if spec.Key, err = r.ParseKey(ctx, tableName, key); err != nil {
@@ -104,7 +104,7 @@ func (a Commands) changeRow(ctx context.Context, tableName, key string, fields [
 		}
 		p, err := r.Apply(ctx, a.Verb, [][]table.Spec{{spec}})
 		if errors.Is(err, repo.ErrColumns) {
-			return cli.Hinted("aergo schema "+tableName+" shows the columns", unwrapSingle(err))
+			return cli.WithHint("aergo schema "+tableName+" shows the columns", unwrapSingle(err))
 		}
 		if err != nil {
 			return unwrapSingle(err)
@@ -124,7 +124,7 @@ func (a Commands) changeRow(ctx context.Context, tableName, key string, fields [
 }
 
 // ReadFields reads what was typed, or the file that was named.
-func (a Commands) ReadFields(ctx context.Context, r repo.Door, tableName string, args []string) ([]value.Field, error) {
+func (a Commands) ReadFields(ctx context.Context, r repo.API, tableName string, args []string) ([]value.Field, error) {
 	schema, err := r.Schema(ctx, tableName, "")
 	if err != nil {
 		return nil, err
@@ -167,7 +167,7 @@ func (a Commands) ReadFields(ctx context.Context, r repo.Door, tableName string,
 }
 
 // readField returns the field that holds what was read. For a column of type file it is stored by itself.
-func readField(ctx context.Context, r repo.Door, name string, in io.Reader, typeOf func(string) (value.Type, bool)) ([]value.Field, error) {
+func readField(ctx context.Context, r repo.API, name string, in io.Reader, typeOf func(string) (value.Type, bool)) ([]value.Field, error) {
 	if t, _ := typeOf(name); t != value.TypeFile {
 		return fieldargs.ReadField(name, in, typeOf)
 	}
@@ -192,7 +192,7 @@ func (a Commands) fieldsFrom(name string) ([]value.Field, error) {
 const nearRows = 500
 
 // noteNew tells a person that a table or row is new, with the one that may have been meant.
-func (a Commands) noteNew(ctx context.Context, r repo.Door, spec table.Spec, key string) {
+func (a Commands) noteNew(ctx context.Context, r repo.API, spec table.Spec, key string) {
 	names := cli.TableNames(ctx, r)
 	what, word, near := "new table "+spec.Table, spec.Table, names
 	if slices.Contains(names, spec.Table) {

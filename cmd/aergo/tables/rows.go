@@ -48,7 +48,7 @@ func (a Commands) Incr() *cobra.Command {
 		Long: `Add N, which may be negative or a decimal, to each field. A field that is not there
 counts as 0. Additions on different branches add up when the branches are merged.`,
 		Example:           "  aergo incr accounts ada balance=5\n  aergo incr stock '[\"eu\",\"42\"]' count=-3 reserved=3",
-		Args:              cli.Wants(3, -1),
+		Args:              cli.ExpectArgs(3, -1),
 		ValidArgsFunction: a.CompleteRow(-1, "="),
 		RunE: func(c *cobra.Command, args []string) error {
 			return a.changeRow(c.Context(), args[0], args[1], args[2:], table.Spec{Code: table.Incr})
@@ -63,7 +63,7 @@ func (a Commands) Del() *cobra.Command {
 		Short:             "Delete a row",
 		Example:           "  aergo del accounts ada",
 		Aliases:           []string{"rm"},
-		Args:              cli.Wants(2, 2),
+		Args:              cli.ExpectArgs(2, 2),
 		ValidArgsFunction: a.CompleteRow(0, ""),
 		RunE: func(c *cobra.Command, args []string) error {
 			spec := table.Spec{Code: table.Del}

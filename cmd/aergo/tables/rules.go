@@ -30,7 +30,7 @@ func (o *ruleOptions) isEmpty() bool {
 }
 
 // rules returns the rules to add. A default is read as the column's type says.
-func (o *ruleOptions) rules(ctx context.Context, r repo.Door, change schemaOptions) ([]repo.Rule, error) {
+func (o *ruleOptions) rules(ctx context.Context, r repo.API, change schemaOptions) ([]repo.Rule, error) {
 	var out []repo.Rule
 	for _, text := range o.check {
 		out = append(out, repo.Rule{Kind: "check", Check: text})

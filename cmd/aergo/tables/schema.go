@@ -53,7 +53,7 @@ columns that are required, unique, or the key of a row in another table.`,
   aergo schema orders day=date --dates dmy
   aergo schema stock --counter left
   aergo schema accounts --rename balance=amount --drop note`,
-		Args:              cli.Wants(1, -1),
+		Args:              cli.ExpectArgs(1, -1),
 		ValidArgsFunction: a.Complete(cli.TableNames, nil),
 		RunE: func(c *cobra.Command, args []string) error {
 			o.table, o.columns = args[0], args[1:]
@@ -94,7 +94,7 @@ func columnType(word string) (value.Type, error) {
 const listedExceptions = 10
 
 func (a Commands) showSchema(ctx context.Context, tableName, at string) error {
-	return a.WithRepository(ctx, func(r repo.Door) error {
+	return a.WithRepository(ctx, func(r repo.API) error {
 		s, err := r.Schema(ctx, tableName, at)
 		if err != nil {
 			return err
@@ -146,7 +146,7 @@ func (a Commands) showSchema(ctx context.Context, tableName, at string) error {
 }
 
 // checkTableExists is an error if a table has neither rows nor a schema.
-func checkTableExists(ctx context.Context, r repo.Door, name, at string) error {
+func checkTableExists(ctx context.Context, r repo.API, name, at string) error {
 	tables, err := r.Tables(ctx, at)
 	if err != nil {
 		return err
@@ -159,7 +159,7 @@ func checkTableExists(ctx context.Context, r repo.Door, name, at string) error {
 	if _, err := r.Schema(ctx, name, at); errors.Is(err, repo.ErrOtherTable) {
 		return err
 	}
-	return cli.MeantName(ctx, r, name, cli.TableNames, fmt.Errorf("table %q: %w", name, repo.ErrNoTable))
+	return cli.SuggestName(ctx, r, name, cli.TableNames, fmt.Errorf("table %q: %w", name, repo.ErrNoTable))
 }
 
 func (a Commands) setSchema(ctx context.Context, o schemaOptions) error {
@@ -182,7 +182,7 @@ func (a Commands) setSchema(ctx context.Context, o schemaOptions) error {
 		}
 		req.Rename = append(req.Rename, repo.Renaming{From: from, To: to})
 	}
-	return a.WithRepository(ctx, func(r repo.Door) error {
+	return a.WithRepository(ctx, func(r repo.API) error {
 		var err error
 		if req.Rules, err = o.rules.rules(ctx, r, o); err != nil {
 			return err
@@ -190,7 +190,7 @@ func (a Commands) setSchema(ctx context.Context, o schemaOptions) error {
 		req.DropRules = o.rules.drop
 		p, err := r.ChangeSchema(ctx, req)
 		if errors.Is(err, repo.ErrColumns) && !errors.As(err, new(interface{ Hint() string })) {
-			return cli.Hinted("aergo schema "+o.table+" shows the columns", err)
+			return cli.WithHint("aergo schema "+o.table+" shows the columns", err)
 		}
 		if err != nil {
 			return unwrapSingle(err)

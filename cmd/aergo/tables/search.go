@@ -32,12 +32,12 @@ func (a Commands) Search() *cobra.Command {
 1 if there are none. Every row is read: in large tables MATCH of aergo sql finds whole words
 faster.`,
 		Example: "  aergo search glue\n  aergo search 9.35 prices --at v1",
-		Args:    cli.Wants(1, -1),
+		Args:    cli.ExpectArgs(1, -1),
 		RunE: func(c *cobra.Command, args []string) error {
 			if strings.TrimSpace(args[0]) == "" {
 				return cli.Usagef("aergo ls TABLE lists all rows", "search: the text is empty")
 			}
-			return a.WithRepository(c.Context(), func(r repo.Door) error {
+			return a.WithRepository(c.Context(), func(r repo.API) error {
 				return a.Paged(c.Context(), func() error { return a.search(c.Context(), r, args[0], args[1:], at) })
 			})
 		},
@@ -46,7 +46,7 @@ faster.`,
 	return c
 }
 
-func (a Commands) search(ctx context.Context, r repo.Door, text string, names []string, at string) error {
+func (a Commands) search(ctx context.Context, r repo.API, text string, names []string, at string) error {
 	if len(names) == 0 {
 		all, err := r.Tables(ctx, at)
 		if err != nil {

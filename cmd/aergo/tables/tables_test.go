@@ -23,7 +23,7 @@ import (
 // fakeAPI has the table accounts with the row ada, and the revisions HEAD, v1 and v2. It notes what it is
 // asked to do.
 type fakeAPI struct {
-	terminal.Door
+	terminal.API
 	applied []table.Spec
 	changed repo.SchemaChange
 	diffed  string
@@ -77,9 +77,9 @@ func (d *fakeAPI) Diff(_ context.Context, from, to, tableName string, fn func(re
 	return cmp.Or(fn(repo.Difference{Table: "accounts", Kind: repo.Added}), fn(repo.Difference{Table: "accounts", Schema: true}))
 }
 
-func open(t *testing.T, d repo.Door) *terminal.Terminal {
+func open(t *testing.T, d repo.API) *terminal.Terminal {
 	return terminal.New(t, d, func(app *cli.App) []*cobra.Command {
-		a := Of(app)
+		a := New(app)
 		return []*cobra.Command{a.Add(), a.Put(), a.Incr(), a.Del(), a.Get(), a.Ls(), a.Diff(), a.Schema(), a.Import(), a.Export()}
 	})
 }

@@ -12,12 +12,12 @@ import (
 
 // TakenJSON is what has become of a file.
 type TakenJSON struct {
-	worktree.Taken
+	worktree.StageResult
 	Counters []shape.Counter `json:"counters,omitempty"`
 }
 
 // printTaken says what has become of a file. later are those that the command has taken after it.
-func (a Commands) printTaken(done *worktree.Taken, later []worktree.Taken) error {
+func (a Commands) printTaken(done *worktree.StageResult, later []worktree.StageResult) error {
 	if a.UI.JSON {
 		return a.UI.PrintJSON(TakenJSON{*done, shape.OfCounters(done.Counters)})
 	}
@@ -56,7 +56,7 @@ func detectedKeyLine(column, again string) string {
 
 // undoCommand returns the command that takes back a new working file, and those that came after it: each is
 // an operation.
-func undoCommand(later []worktree.Taken) string {
+func undoCommand(later []worktree.StageResult) string {
 	n := 1
 	for i := range later {
 		if later[i].Tied && later[i].Transactions > 0 {

@@ -33,7 +33,7 @@ func (a Commands) HasUnclaimedEdits() (found bool) {
 
 // StageEach takes in the files that somebody has edited, and returns an error for each file that it had to
 // skip.
-func (a Commands) TakeEach(ctx context.Context, r repo.Door) (taken []worktree.Taken, troubles []error) {
+func (a Commands) StageEach(ctx context.Context, r repo.API) (taken []worktree.StageResult, troubles []error) {
 	err := a.withFiles(r, func(t *worktree.Tree) error {
 		edited, err := t.Status(ctx)
 		for i := range edited {
@@ -41,10 +41,10 @@ func (a Commands) TakeEach(ctx context.Context, r repo.Door) (taken []worktree.T
 			if !e.IsUsable() { // WriteEach reports a file without a table, or of another clone
 				continue
 			}
-			var done []worktree.Taken
+			var done []worktree.StageResult
 			err := t.CheckWhole(e)
 			if err == nil {
-				done, err = t.Take(ctx, []string{e.Path}, worktree.Request{Unasked: true, Unattended: true})
+				done, err = t.Stage(ctx, []string{e.Path}, worktree.Request{Unasked: true, Unattended: true})
 			}
 			if errors.Is(err, worktree.ErrOwned) {
 				continue
@@ -64,11 +64,11 @@ func (a Commands) TakeEach(ctx context.Context, r repo.Door) (taken []worktree.T
 }
 
 // PrintTaken says what has become of a file that was a working file already.
-func (a Commands) PrintTaken(done *worktree.Taken) error { return a.printTaken(done, nil) }
+func (a Commands) PrintTaken(done *worktree.StageResult) error { return a.printTaken(done, nil) }
 
 // WriteEach brings the working files up to date with their tables. It returns those that it has changed, and
 // an error for each file that it had to skip.
-func (a Commands) WriteEach(ctx context.Context, r repo.Door) (written []string, troubles []error) {
+func (a Commands) WriteEach(ctx context.Context, r repo.API) (written []string, troubles []error) {
 	err := a.withFiles(r, func(t *worktree.Tree) error {
 		done, err := t.Write(ctx)
 		for i := range done {

@@ -14,7 +14,7 @@ type UntrackedJSON struct {
 }
 
 func (a Commands) untrack(ctx context.Context, files []string) error {
-	return a.WithRepository(ctx, func(r repo.Door) error {
+	return a.WithRepository(ctx, func(r repo.API) error {
 		return a.withFiles(r, func(t *worktree.Tree) error {
 			names := make([]string, len(files))
 			for i, typed := range files {

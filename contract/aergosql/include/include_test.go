@@ -45,7 +45,7 @@ func TestEachLineKnowsItsFile(t *testing.T) {
 	}
 
 	again, err := expand(s.Text, nil)
-	if err != nil || again.Text != s.Text || again.Place(4) != "line 4" {
+	if err != nil || again.Text != s.Text || again.DescribeLine(4) != "line 4" {
 		t.Errorf("it is set again as %q: %v", again.Text, err)
 	}
 	wrong := errors.New("contract: line 6, column 2: no")
@@ -89,7 +89,7 @@ func FuzzExpand(f *testing.F) {
 			}
 			return
 		}
-		s.Place(3)
+		s.DescribeLine(3)
 		if _, err := syntax.Parse(s.Text, syntax.Second); err != nil {
 			return
 		}

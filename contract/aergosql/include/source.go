@@ -25,7 +25,7 @@ func (s Source) Locate(line int) (file string, within int) {
 }
 
 // DescribeLine says for people where a line of the text comes from: "line 3", or "safe.sql, line 3".
-func (s Source) Place(line int) string {
+func (s Source) DescribeLine(line int) string {
 	file, within := s.Locate(line)
 	if file == "" {
 		return fmt.Sprintf("line %d", within)
@@ -42,7 +42,7 @@ func (s Source) Explain(err error) error {
 	if !found || notNumber != nil {
 		return err
 	}
-	return locatedError{err, before + s.Place(line) + ", column " + after}
+	return locatedError{err, before + s.DescribeLine(line) + ", column " + after}
 }
 
 type locatedError struct {

@@ -103,8 +103,8 @@ func (c *nameChecker) checkColumn(x *syntax.Column) {
 			help = "a text stands in single quotes: '" + x.Name + "'"
 		case signature.AsksLedger && signature.Most == 0 && signature.Since <= c.edition:
 			help = "write " + x.Name + "()"
-		case !isFunction && syntax.InsteadOf(word, c.edition) != "":
-			help = syntax.InsteadOf(word, c.edition)
+		case !isFunction && syntax.AdviceForFunction(word, c.edition) != "":
+			help = syntax.AdviceForFunction(word, c.edition)
 		case len(c.loops[x.Name]) > 0:
 			help = "it is a row: write " + x.Name + "." + c.loops[x.Name][0]
 		}

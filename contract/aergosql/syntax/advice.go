@@ -71,7 +71,7 @@ const blockTime = "block_time() is the time of the block, in milliseconds"
 
 // AdviceForFunction returns what to write in place of a function, in small letters, that an edition lacks; it
 // may be empty.
-func InsteadOf(function string, edition Edition) string {
+func AdviceForFunction(function string, edition Edition) string {
 	switch {
 	case signatures[function].Since > edition:
 		return needsSecond

@@ -3,30 +3,30 @@ package syntax
 // Statement is a statement of a function.
 type Statement interface {
 	// Begins returns where it stands.
-	Begins() *Place
+	Begins() *Position
 }
 
 // Position is where something begins in a source.
-type Place struct {
+type Position struct {
 	Offset int // in bytes
 	Line   int // from 1
 }
 
 // Begins implements Statement for the types that embed a Position.
-func (p *Place) Begins() *Place { return p }
+func (p *Position) Begins() *Position { return p }
 
 // The statements. Assigns are the slots of the variables that the statements inside one set.
 type (
 	// Require refuses a call unless a condition holds.
 	Require struct {
-		Place
+		Position
 		Condition, Words Expr
 		Text             string // of the condition, where it has no words
 	}
 
 	// Let sets a variable.
 	Let struct {
-		Place
+		Position
 		Slot int
 		X    Expr
 		Call *Call // in place of X
@@ -34,7 +34,7 @@ type (
 
 	// If runs the body of the first condition that holds.
 	If struct {
-		Place
+		Position
 		Conditions []Expr
 		Bodies     [][]Statement // one more than conditions, which may be empty
 		Assigns    []int
@@ -42,7 +42,7 @@ type (
 
 	// ForRows is a loop over the rows of a query.
 	ForRows struct {
-		Place
+		Position
 		Name    string // of the row
 		Query   *Query
 		Body    []Statement
@@ -51,7 +51,7 @@ type (
 
 	// ForValues is a loop over the elements of the list Over, or over the integers from Over to Last.
 	ForValues struct {
-		Place
+		Position
 		Slot       int
 		Over, Last Expr
 		Body       []Statement
@@ -60,7 +60,7 @@ type (
 
 	// Try runs its handler in place of a body that is refused.
 	Try struct {
-		Place
+		Position
 		Body, Handler []Statement
 		Slot          int // of the words of the refusal; -1 for none
 		Assigns       []int
@@ -68,7 +68,7 @@ type (
 
 	// Insert adds rows: those that are written out, or those of a query.
 	Insert struct {
-		Place
+		Position
 		Table   string
 		Columns []string
 		Rows    [][]Expr
@@ -77,7 +77,7 @@ type (
 
 	// Update sets columns of rows.
 	Update struct {
-		Place
+		Position
 		Source
 		Columns []string
 		Values  []Expr
@@ -86,14 +86,14 @@ type (
 
 	// Delete deletes rows.
 	Delete struct {
-		Place
+		Position
 		Source
 		Where []Expr
 	}
 
 	// Emit emits an event.
 	Emit struct {
-		Place
+		Position
 		Name string
 		Args []Expr
 	}
@@ -101,7 +101,7 @@ type (
 	// Call calls a function: of the contract that it names, of the one whose name a variable has, or of its
 	// own.
 	Call struct {
-		Place
+		Position
 		Contract string
 		Through  *Variable
 		Name     string
@@ -112,7 +112,7 @@ type (
 
 	// Return ends a function. X is nil if it gives no answer.
 	Return struct {
-		Place
+		Position
 		X Expr
 	}
 )

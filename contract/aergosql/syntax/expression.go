@@ -206,7 +206,7 @@ func (p *parser) parsePrimary() (Expr, error) {
 	switch {
 	case t.kind == tokenNumber:
 		p.advance()
-		n, ok := decimal.Read([]byte(t.text))
+		n, ok := decimal.ParseLenient([]byte(t.text))
 		if !ok {
 			return nil, p.errorAt(t.from, "", "%.40q is no number", t.text)
 		}

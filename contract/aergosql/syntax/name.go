@@ -99,7 +99,7 @@ func (p *parser) parseFunctionCall(t token) (Expr, error) {
 	b, ok := SignatureOf(name)
 	if !ok || b.Since > p.edition || p.formula != nil && b.AsksLedger {
 		help := "a function of a contract is run by CALL " + t.text + "(...), alone or behind LET NAME ="
-		if said := InsteadOf(name, p.edition); said != "" {
+		if said := AdviceForFunction(name, p.edition); said != "" {
 			help = said
 		}
 		if p.formula != nil {

@@ -25,7 +25,7 @@ type parser struct {
 	tokens  []token
 	at      int
 	depth   int
-	last    Place // the latest that was asked for
+	last    Position // the latest that was asked for
 
 	inSight   []string   // names of the function's variables by slot, empty once they are out of sight
 	variables []Variable // where each of them is named first
@@ -57,9 +57,9 @@ func (p *parser) errorAt(at int, help, format string, args ...any) *lang.Error {
 }
 
 // position returns where the present token begins. It is asked in the order of the source.
-func (p *parser) position() Place {
+func (p *parser) position() Position {
 	at := p.current().from
-	p.last = Place{Offset: at, Line: max(p.last.Line, 1) + strings.Count(p.source[p.last.Offset:at], "\n")}
+	p.last = Position{Offset: at, Line: max(p.last.Line, 1) + strings.Count(p.source[p.last.Offset:at], "\n")}
 	return p.last
 }
 

@@ -18,7 +18,7 @@ type Program struct {
 
 // Function is a function with its statements.
 type Function struct {
-	Place
+	Position
 	// Head has what the source says before AS, and the comment above it.
 	Head      lang.Function
 	Variables []Variable // by slot, the parameters first
@@ -84,7 +84,7 @@ func (p *parser) parseCreate(to *Program) error {
 		return nil
 	}
 
-	f := &Function{Place: at}
+	f := &Function{Position: at}
 	switch {
 	case p.accept("CREATE", "FUNCTION"):
 	case p.accept("CREATE", "PRIVATE", "FUNCTION"):

@@ -101,7 +101,7 @@ func (p *parser) parseSendOptions() ([]Expr, error) {
 
 // parseInvocation parses the name of a function and its arguments.
 func (p *parser) parseInvocation() (c *Call, err error) {
-	c = &Call{Place: p.position()}
+	c = &Call{Position: p.position()}
 	if c.Name, err = p.parseName("a function"); err != nil {
 		return nil, err
 	}

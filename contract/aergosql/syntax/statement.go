@@ -114,7 +114,7 @@ func (p *parser) parseLet() (Statement, error) {
 	l := &Let{}
 	if pos := p.position(); p.accept("CALL") {
 		if l.Call, err = p.parseCall(); err == nil {
-			l.Call.Place = pos
+			l.Call.Position = pos
 		}
 	} else {
 		l.X, err = p.parseExpr()

@@ -96,7 +96,7 @@ func (t *Type) valueOf(word []byte) (lang.Value, bool) {
 	if t.kind == signed && word[0] >= 0x80 {
 		n.Sub(n, wordModulus())
 	}
-	return lang.OfExact(decimal.OfBig(n, 0)), t.inRange(n)
+	return lang.OfExact(decimal.NewFromBig(n, 0)), t.inRange(n)
 }
 
 // Selectors of Error(string) and Panic(uint256), with which Solidity reverts.

@@ -122,7 +122,7 @@ func (c *codec) message(message any) {
 		list(c, &m.Accounts)
 		list(c, &m.Slots)
 		list(c, &m.Logs)
-	case *Changed:
+	case *AccountChange:
 		c.all(&m.Address, &m.Account, &m.Code, &m.IsDestroyed)
 	case *Slot:
 		c.all(&m.Address, &m.Key, &m.Value)
@@ -132,10 +132,10 @@ func (c *codec) message(message any) {
 	case *Outcall:
 		c.all(&m.Changes, &m.Caller, &m.Input, &m.Gas)
 		list(c, &m.Transient)
-	case *Returned:
+	case *CallResult:
 		c.all(&m.Failure, &m.Output, &m.Gas)
 	case *Result:
-		c.all(&m.Refusal, &m.Returned, &m.Refund, &m.Created, &m.Changes)
+		c.all(&m.Refusal, &m.CallResult, &m.Refund, &m.Created, &m.Changes)
 	default:
 		panic("pipe: a field of an unknown type")
 	}

@@ -89,7 +89,7 @@ func answerRequest(f frame, h Host) ([]any, error) {
 		return reply(f.read(&address, &word), func() (Word, error) { return h.Slot(address, word) })
 	case kindCall:
 		var c Outcall
-		return reply(f.read(&c), func() (Returned, error) { return h.Call(&c) })
+		return reply(f.read(&c), func() (CallResult, error) { return h.Call(&c) })
 	case kindUndo:
 		return nil, h.Undo()
 	}

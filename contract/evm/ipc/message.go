@@ -33,7 +33,7 @@ type Host interface {
 	// Slot returns a word of an account's storage.
 	Slot(a Address, key Word) (Word, error)
 	// Call makes changes, and then calls a contract of another language.
-	Call(c *Outcall) (Returned, error)
+	Call(c *Outcall) (CallResult, error)
 	// Undo takes back the last Call that is not taken back yet, with its changes.
 	Undo() error
 }
@@ -96,13 +96,13 @@ type Account struct {
 
 // Changes is what a job has done since it began, or since its last Outcall.
 type Changes struct {
-	Accounts []Changed
+	Accounts []AccountChange
 	Slots    []Slot
 	Logs     []Log
 }
 
 // AccountChange is what has become of an account.
-type Changed struct {
+type AccountChange struct {
 	Address Address
 	Account
 	Code        []byte // if it is new
@@ -132,7 +132,7 @@ type Outcall struct {
 }
 
 // CallResult is how a call has ended.
-type Returned struct {
+type CallResult struct {
 	Failure string // empty if it has succeeded
 	Output  []byte // what it has returned, or reverted with
 	Gas     uint64 // that it has used, before refunds
@@ -141,7 +141,7 @@ type Returned struct {
 // Result is what a job has come to.
 type Result struct {
 	Refusal string // why the message is invalid, so that only its gas counts; empty if it is valid
-	Returned
+	CallResult
 	Refund  uint64 // of the gas
 	Created Address
 	Changes

@@ -56,10 +56,10 @@ func TestEveryFieldTravels(t *testing.T) {
 // caller is a host that answers calls by a function.
 type caller struct {
 	Host
-	call func() (Returned, error)
+	call func() (CallResult, error)
 }
 
-func (c caller) Call(*Outcall) (Returned, error) { return c.call() }
+func (c caller) Call(*Outcall) (CallResult, error) { return c.call() }
 
 // TestMain has machines make one call, and return its gas and their own.
 func TestMain(m *testing.M) {
@@ -73,24 +73,24 @@ func TestMain(m *testing.M) {
 			}
 			returned, err := h.Call(&Outcall{})
 			returned.Gas += job.Gas
-			return &Result{Returned: returned}, err
+			return &Result{CallResult: returned}, err
 		})
 	})
 }
 
 // nest runs jobs inside each other, the innermost of which fails with an error that the others catch.
-func nest(m *Machine, depth uint64, failure error) (Returned, error) {
-	result, err := m.Run(&Job{Message: Message{Gas: depth}}, caller{call: func() (Returned, error) {
+func nest(m *Machine, depth uint64, failure error) (CallResult, error) {
+	result, err := m.Run(&Job{Message: Message{Gas: depth}}, caller{call: func() (CallResult, error) {
 		if depth == 0 {
-			return Returned{}, failure
+			return CallResult{}, failure
 		}
 		returned, _ := nest(m, depth-1, failure)
 		return returned, nil
 	}})
 	if err != nil {
-		return Returned{}, err
+		return CallResult{}, err
 	}
-	return result.Returned, nil
+	return result.CallResult, nil
 }
 
 func TestAMachineOutlivesTheErrorsOfItsHost(t *testing.T) {
@@ -115,7 +115,7 @@ func TestAMachineThatEndsIsReplaced(t *testing.T) {
 		m, err := pool.Open()
 		must.Do(t, err)
 		defer pool.Close(m)
-		_, err = m.Run(&Job{Chain: Chain{Fork: fork}}, caller{call: func() (Returned, error) { return Returned{}, nil }})
+		_, err = m.Run(&Job{Chain: Chain{Fork: fork}}, caller{call: func() (CallResult, error) { return CallResult{}, nil }})
 		return m, err
 	}
 
@@ -137,11 +137,11 @@ func TestOnlyASilentMachineIsStopped(t *testing.T) {
 	m, err := pool.Open()
 	must.Do(t, err)
 	defer pool.Close(m)
-	wait := func() (Returned, error) {
+	wait := func() (CallResult, error) {
 		for range 10 * silentSeconds {
 			m.tick()
 		}
-		return Returned{}, nil
+		return CallResult{}, nil
 	}
 
 	_, _ = wait() // while it is idle

@@ -90,7 +90,7 @@ func (h *remoteHost) Slot(a Address, key Word) (value Word, err error) {
 	return value, err
 }
 
-func (h *remoteHost) Call(c *Outcall) (r Returned, err error) {
+func (h *remoteHost) Call(c *Outcall) (r CallResult, err error) {
 	err = h.ask(kindCall, []any{c}, &r)
 	return r, err
 }

@@ -60,7 +60,7 @@ func EntryOf(r link.Record) *Entry {
 
 // Block returns the header as a link follows it.
 func (e *Entry) Block() link.Block {
-	return link.Block{Height: e.Height, ID: e.Hash().Shown(), TimeMillis: uint64(e.Time()) * 1000}
+	return link.Block{Height: e.Height, ID: e.Hash().Reversed(), TimeMillis: uint64(e.Time()) * 1000}
 }
 
 // IsOldEnough reports whether a header has waited out the delay of a link. Miners choose its time, so the
@@ -79,7 +79,7 @@ type headerStore struct {
 }
 
 func open(c *builtin.Call, l *link.Link) (h *headerStore, err error) {
-	rules, ok := block.RulesOf(block.Hash(l.Lineage).Shown())
+	rules, ok := block.RulesOf(block.Hash(l.Lineage).Reversed())
 	if !ok {
 		return nil, lang.Refuse("the chain is neither Bitcoin nor its regtest")
 	}

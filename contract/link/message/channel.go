@@ -53,7 +53,7 @@ func (c call) openChannel(name string, approves bool) (*link.Link, Row, error) {
 // setRelay notes whether daemons relay for a link by themselves. An administrator's call also approves the
 // link.
 func (c call) setRelay(args Row) (string, error) {
-	if _, err := link.Kept(c.Call, args.Text("link")); err != nil {
+	if _, err := link.GetManaged(c.Call, args.Text("link")); err != nil {
 		return "", err
 	}
 	_, row, err := c.openChannel(args.Text("link"), c.Administers())

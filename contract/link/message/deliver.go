@@ -104,8 +104,8 @@ func (c call) inboxRow(e *Envelope) (row Row, isNew bool, err error) {
 // accept runs the function of a message that is in time, or hands it to the hub, and returns its state.
 func (c call) accept(e *Envelope, row Row) (string, error) {
 	// With fewer steps a relay could have the function refuse.
-	if c.Left() < Steps+stepsAfter {
-		return "", lang.Refuse("a message needs %d steps after its proof, and the call has %d left", Steps+stepsAfter, c.Left())
+	if c.StepsLeft() < Steps+stepsAfter {
+		return "", lang.Refuse("a message needs %d steps after its proof, and the call has %d left", Steps+stepsAfter, c.StepsLeft())
 	}
 	caller := e.Caller(row.Text("link"))
 	if err := c.Emit("received", []lang.Value{row["id"], text(caller)}); err != nil {

@@ -29,7 +29,7 @@ func (c call) leaveHub(row, outcome Row) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	return state, c.callBack(Hub, "ended", c.Left(), row["id"], text(state), carrier)
+	return state, c.callBack(Hub, "ended", c.StepsLeft(), row["id"], text(state), carrier)
 }
 
 // forward sends a received message on, and returns the id of the onward one.

@@ -140,7 +140,7 @@ func (c call) predecessor(name string, e *Envelope) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	search := lang.Search{Key: []lang.Value{text(name)}, Order: []lang.Sorting{{Column: t.Place("number"), Descending: true}}}
+	search := lang.Search{Key: []lang.Value{text(name)}, Order: []lang.SortKey{{Column: t.Place("number"), Descending: true}}}
 	for _, column := range [...]string{"in_order", "origin", "sender"} {
 		search.Where = append(search.Where, lang.Condition{Column: t.Place(column), Value: e.Row()[column]})
 	}

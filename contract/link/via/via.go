@@ -142,7 +142,7 @@ func (k Kind) Check(c *builtin.Call, l *link.Link, proof []byte) (*link.Facts, e
 	case f.ID != l.ID && next.Height-f.Height < l.Depth:
 		return nil, lang.Refuse("link %s accepts a block only after %d more have followed it", l.Name, l.Depth)
 	}
-	f.Contradiction = l.Against(f.Block)
+	f.Contradiction = l.ConflictWith(f.Block)
 	return f, nil
 }
 

@@ -28,7 +28,7 @@ type fixture struct {
 	trust     witness.Trust
 	statement witness.Statement // the first about the link; it is not proposed yet
 	signer    string
-	word      witness.Word
+	word      witness.VoteKind
 	lineage   object.Hash // for which the signer signs
 }
 
@@ -64,8 +64,8 @@ func (f *fixture) state(rows *witness.Rows) {
 	f.statement.Body = body
 }
 
-func (f *fixture) sign(signer string, word witness.Word) []byte {
-	signature := keyOf(signer).Sign(witness.Domain, f.lineage, word.About(f.statement.ID()))
+func (f *fixture) sign(signer string, word witness.VoteKind) []byte {
+	signature := keyOf(signer).Sign(witness.Domain, f.lineage, word.SigningHash(f.statement.ID()))
 	return signature[:]
 }
 
@@ -73,7 +73,7 @@ func (f *fixture) propose() error {
 	return f.Run("propose", f.statement.Encode(), keyOf(f.signer).Public(), f.sign(f.signer, witness.Proposed))
 }
 
-func (f *fixture) vote(signer string, word witness.Word) error {
+func (f *fixture) vote(signer string, word witness.VoteKind) error {
 	return f.Run("vote", "erp", f.statement.ID(), keyOf(signer).Public(), string(word), f.sign(signer, word))
 }
 

@@ -61,31 +61,31 @@ func DecodeStatement(data []byte) (*Statement, error) {
 }
 
 // VoteKind is the position that a witness signs about a statement.
-type Word string
+type VoteKind string
 
 // The kinds of vote. Proposed does not count as a vote: the witness may have to look again later.
 const (
-	Proposed Word = "proposed"
-	Yes      Word = "yes"
-	No       Word = "no"
+	Proposed VoteKind = "proposed"
+	Yes      VoteKind = "yes"
+	No       VoteKind = "no"
 )
 
 // Domain is the signing domain of witnesses. They sign with the lineage of the ledger that has the link.
 const Domain key.Domain = "aergo/witness/v1"
 
 // SigningHash returns the hash that is signed to say a word about the statement of an id.
-func (w Word) About(id object.Hash) object.Hash { return object.Sum(append(id[:], w...)) }
+func (w VoteKind) SigningHash(id object.Hash) object.Hash { return object.Sum(append(id[:], w...)) }
 
 // Vote is the signed word of a witness.
 type Vote struct {
 	Key       key.Public `json:"key"`
-	Word      Word       `json:"word"`
+	Word      VoteKind   `json:"word"`
 	Signature []byte     `json:"signature"`
 }
 
 // isValid reports whether v is signed for a statement in a ledger.
 func (v Vote) isValid(lineage, id object.Hash) bool {
-	return len(v.Signature) == key.SignatureSize && key.Verify(v.Key, Domain, lineage, v.Word.About(id), key.Signature(v.Signature)) == nil
+	return len(v.Signature) == key.SignatureSize && key.Verify(v.Key, Domain, lineage, v.Word.SigningHash(id), key.Signature(v.Signature)) == nil
 }
 
 // The states of a statement.
@@ -139,7 +139,7 @@ func (b *Ballot) write(c *builtin.Call) error {
 }
 
 // Signers returns the keys that have signed a word, but for some that do not count.
-func (b *Ballot) Said(word Word, struck ...key.Public) (keys []key.Public) {
+func (b *Ballot) Signers(word VoteKind, struck ...key.Public) (keys []key.Public) {
 	for _, v := range b.Votes {
 		if v.Word == word && !slices.Contains(struck, v.Key) {
 			keys = append(keys, v.Key)
@@ -153,7 +153,7 @@ func (b *Ballot) Said(word Word, struck ...key.Public) (keys []key.Public) {
 func (b *Ballot) Certifies(lineage object.Hash) bool {
 	id := b.ID()
 	forged := slices.ContainsFunc(b.Votes, func(v Vote) bool { return !v.isValid(lineage, id) })
-	return !forged && b.Witnesses.Weight(b.Said(Yes)).Cmp(b.Witnesses.Quorum()) >= 0
+	return !forged && b.Witnesses.Weight(b.Signers(Yes)).Cmp(b.Witnesses.Quorum()) >= 0
 }
 
 // votingMillis is how long witnesses have to vote.
@@ -161,7 +161,7 @@ const votingMillis = 24 * 60 * 60 * 1000
 
 // EffectiveMillis returns the time from which a yes counts. A database has no blocks, so it is the statement
 // that waits out the delay of the link.
-func (b *Ballot) RipeMillis(l *link.Link) uint64 {
+func (b *Ballot) EffectiveMillis(l *link.Link) uint64 {
 	if l.Kind == DatabaseKind {
 		return b.OpenedMillis + l.DelayMillis
 	}
@@ -171,5 +171,5 @@ func (b *Ballot) RipeMillis(l *link.Link) uint64 {
 // IsVoid reports whether an open ballot takes no more votes: its time is over, or the link has other
 // witnesses.
 func (b *Ballot) IsVoid(l *link.Link, t *Trust, nowMillis uint64) bool {
-	return b.SinceMillis != t.SinceMillis || asJSON(b.Witnesses) != asJSON(t.Witnesses) || nowMillis > b.RipeMillis(l)+votingMillis
+	return b.SinceMillis != t.SinceMillis || asJSON(b.Witnesses) != asJSON(t.Witnesses) || nowMillis > b.EffectiveMillis(l)+votingMillis
 }

@@ -76,7 +76,9 @@ type Trust struct {
 func (t *Trust) NeedsWitnesses() bool { return len(t.Witnesses) > 0 || t.Registry != "" }
 
 // IsActive reports whether k belongs to a witness that has not been struck off for double signing.
-func (t *Trust) Counts(k key.Public) bool { return t.Witnesses.Has(k) && !slices.Contains(t.Struck, k) }
+func (t *Trust) IsActive(k key.Public) bool {
+	return t.Witnesses.Has(k) && !slices.Contains(t.Struck, k)
+}
 
 // String returns t as a link holds it.
 func (t *Trust) String() string { return asJSON(t) }
@@ -187,7 +189,7 @@ func (t *Trust) refresh(c *builtin.Call, name string) error {
 		return nil
 	}
 
-	answer, steps, err := c.Call(t.Registry, "witnesses", []lang.Value{link.Text(name)}, min(c.Left(), registrySteps))
+	answer, steps, err := c.Call(t.Registry, "witnesses", []lang.Value{link.Text(name)}, min(c.StepsLeft(), registrySteps))
 	if err != nil {
 		return err
 	}
@@ -228,7 +230,7 @@ func (t *Trust) store(c *builtin.Call, l *link.Link) error {
 }
 
 func appoint(c *builtin.Call) error {
-	l, err := link.Kept(c, c.Args[0].Text())
+	l, err := link.GetManaged(c, c.Args[0].Text())
 	if err != nil {
 		return err
 	}

@@ -104,10 +104,10 @@ func NowMillis(c *builtin.Call) uint64 {
 
 // verifyVote returns a vote, and refuses unless a witness who counts has signed it for the statement of an
 // id.
-func (t *Trust) verifyVote(c *builtin.Call, id object.Hash, who lang.Value, word Word, signature lang.Value) (Vote, error) {
+func (t *Trust) verifyVote(c *builtin.Call, id object.Hash, who lang.Value, word VoteKind, signature lang.Value) (Vote, error) {
 	k, err := key.ParsePublic(who.Text())
 	v := Vote{Key: k, Word: word, Signature: []byte(signature.Text())}
-	if err != nil || !t.Counts(k) {
+	if err != nil || !t.IsActive(k) {
 		return v, lang.Refuse("%.64s is not a witness of the link", who.Text())
 	}
 	if err := c.Pay(link.StepsSignature); err != nil {
@@ -207,7 +207,7 @@ func vote(c *builtin.Call) error {
 	if err == nil && b == nil {
 		b, err = findBallot(c, Certificates, c.Args[:2]...)
 	}
-	word := Word(c.Args[3].Text())
+	word := VoteKind(c.Args[3].Text())
 	switch {
 	case err != nil:
 		return err
@@ -229,7 +229,7 @@ func vote(c *builtin.Call) error {
 		return nil
 	case b.IsVoid(l, t, now):
 		return b.setState(c, Rejected)
-	case word == Yes && now < b.RipeMillis(l):
+	case word == Yes && now < b.EffectiveMillis(l):
 		return lang.Refuse("link %s accepts a yes only once the statement is %d ms old", l.Name, l.DelayMillis)
 	}
 	b.Votes = append(b.Votes, v)
@@ -240,10 +240,10 @@ func vote(c *builtin.Call) error {
 func (b *Ballot) tally(c *builtin.Call, struck []key.Public) error {
 	p := b.Witnesses
 	possible := p.Total()
-	possible.Sub(possible, p.Weight(append(b.Said(No), struck...)))
+	possible.Sub(possible, p.Weight(append(b.Signers(No), struck...)))
 
 	switch {
-	case p.Weight(b.Said(Yes, struck...)).Cmp(p.Quorum()) >= 0:
+	case p.Weight(b.Signers(Yes, struck...)).Cmp(p.Quorum()) >= 0:
 		return b.setState(c, Passed)
 	case possible.Cmp(p.Quorum()) < 0:
 		return b.setState(c, Rejected)

@@ -202,11 +202,11 @@ type plan struct {
 	mode     object.Mode
 	orders   []object.Hash
 	spans    []branch.Span
-	found    *branch.Reconciled // nil is what the merger finds, if the block absorbs anything
+	found    *branch.Reconciliation // nil is what the merger finds, if the block absorbs anything
 }
 
 // reconcile asks the merger of the repository's edition.
-func (f *forger) reconcile(m branch.Sides) *branch.Reconciled {
+func (f *forger) reconcile(m branch.Sides) *branch.Reconciliation {
 	f.t.Helper()
 	m.Nodes, m.Directory = f.mem, f.Directory
 	found, err := f.Reconcile(f.t.Context(), f.Edition, m)
@@ -229,14 +229,14 @@ func (f *forger) make(p plan) (block branch.Block) {
 		p.branch = f.branch
 	}
 	f.write(func(w store.Writer) {
-		x := f.NewExecutor(w, branch.Next{Parent: &p.parent, Absorbed: p.absorbed, Now: f.tick()})
+		x := f.NewExecutor(w, branch.NextBlock{Parent: &p.parent, Absorbed: p.absorbed, Now: f.tick()})
 		var err error
 		if p.absorbed != nil && p.found == nil {
 			p.found = f.reconcile(branch.Sides{Target: p.parent, Source: *p.absorbed, Mode: p.mode, Spans: p.spans})
 		}
 		var extensions []object.Extension
 		if p.found != nil {
-			x.Merges(p.found)
+			x.SetReconciliation(p.found)
 			extensions = p.found.Extensions()
 		}
 		must.Do(f.t, x.Propose(ctx, p.spans))
@@ -250,9 +250,9 @@ func (f *forger) make(p plan) (block branch.Block) {
 }
 
 // pending is transactions as an author sees them on top of a block.
-func (f *forger) pending(head branch.Block, transactions ...[]table.Spec) *branch.Pending {
+func (f *forger) pending(head branch.Block, transactions ...[]table.Spec) *branch.PendingBatch {
 	f.t.Helper()
-	p := branch.NewPending(head)
+	p := branch.NewPendingBatch(head)
 	overlay := branch.NewOverlay(f.t.Context(), f.Runtime, f.State(head))
 	author := table.NewAuthor(p.Open)
 	for _, specs := range transactions {
@@ -292,7 +292,7 @@ func (f *forger) commit(on object.Hash, head branch.Block, author branch.Signer,
 	p := f.pending(head, transactions...)
 	f.write(func(w store.Writer) {
 		var err error
-		block, batch, err = f.Commit(f.t.Context(), w, p, branch.Commitment{
+		block, batch, err = f.Commit(f.t.Context(), w, p, branch.CommitRequest{
 			Branch: on, Head: head, Author: author, Sealer: f.ada, Message: "work", Authored: f.tick(), Now: f.tick(),
 		})
 		must.Do(f.t, err)
@@ -335,7 +335,7 @@ func (f *forger) mergeSpans(target, from branch.Block) []branch.Span {
 	f.t.Helper()
 	ctx := f.t.Context()
 	open := map[object.Hash]map[uint64]bool{}
-	must.Do(f.t, branch.Missing(ctx, f.Account(target), f.Account(from), func(e branch.AccountEntry) error {
+	must.Do(f.t, branch.EachMissing(ctx, f.Verdicts(target), f.Verdicts(from), func(e branch.BatchVerdicts) error {
 		open[e.Batch] = map[uint64]bool{}
 		for _, run := range e.Runs {
 			for i := range run.Count {

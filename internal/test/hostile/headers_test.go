@@ -170,7 +170,7 @@ func (f *forger) founded(name string) (block branch.Block) {
 	f.write(func(w store.Writer) {
 		var err error
 		source := []byte("on *: theirs;\n")
-		block, err = f.Found(f.t.Context(), w, f.head, branch.Founding{Name: name, Nonce: 1, Logic: branch.MergeLogic{Name: "rules", Source: source}}, f.tick(), f.ada)
+		block, err = f.FoundBranch(f.t.Context(), w, f.head, branch.FoundingRecord{Name: name, Nonce: 1, Logic: branch.MergeLogic{Name: "rules", Source: source}}, f.tick(), f.ada)
 		must.Do(f.t, err)
 	})
 	return block

@@ -26,7 +26,7 @@ func TestForgedMergesByLaw(t *testing.T) {
 }
 
 // unlawful is the merge of the history, made of something else than the law has found.
-func unlawful(name string, fault branch.Fault, change func(f *forger, h *history, found *branch.Reconciled)) forgery {
+func unlawful(name string, fault branch.Fault, change func(f *forger, h *history, found *branch.Reconciliation)) forgery {
 	return planned(name, fault, func(f *forger, h *history) plan {
 		p := f.mergePlan(h.ours, h.dropped)
 		change(f, h, p.found)
@@ -41,9 +41,9 @@ func horizonForgeries() []forgery {
 	}
 	form := branch.FaultExtensionForm
 	return []forgery{
-		unlawful("horizon too late", form, func(_ *forger, _ *history, r *branch.Reconciled) { r.HorizonMillis++ }),
-		unlawful("horizon too early", form, func(_ *forger, _ *history, r *branch.Reconciled) { r.HorizonMillis-- }),
-		unlawful("horizon left out", form, func(_ *forger, _ *history, r *branch.Reconciled) { r.HorizonMillis = 0 }),
+		unlawful("horizon too late", form, func(_ *forger, _ *history, r *branch.Reconciliation) { r.HorizonMillis++ }),
+		unlawful("horizon too early", form, func(_ *forger, _ *history, r *branch.Reconciliation) { r.HorizonMillis-- }),
+		unlawful("horizon left out", form, func(_ *forger, _ *history, r *branch.Reconciliation) { r.HorizonMillis = 0 }),
 		merged("horizon that is no time", form, func(_ *forger, _ *history, b *object.Header) { say(b, horizon(object.AppendText(nil, "x"))) }),
 		merged("horizon of 0", form, func(_ *forger, _ *history, b *object.Header) { say(b, horizon(object.AppendUint(nil, 0))) }),
 		ours("horizon without a merge", form, func(_ *forger, _ *history, b *object.Header) { say(b, horizon(object.AppendUint(nil, 1))) }),
@@ -60,13 +60,13 @@ func horizonForgeries() []forgery {
 // takingForgeries are about which transactions a merge takes, and what they do.
 func takingForgeries() []forgery {
 	return []forgery{
-		unlawful("another order", branch.FaultEntryForm, func(_ *forger, _ *history, r *branch.Reconciled) { slices.Reverse(r.Spans) }),
-		unlawful("transaction left out", branch.FaultUndecided, func(_ *forger, _ *history, r *branch.Reconciled) { r.Spans[0].Count-- }),
-		unlawful("transaction that waits without cause", branch.FaultVerdict, func(_ *forger, h *history, r *branch.Reconciled) {
+		unlawful("another order", branch.FaultEntryForm, func(_ *forger, _ *history, r *branch.Reconciliation) { slices.Reverse(r.Spans) }),
+		unlawful("transaction left out", branch.FaultUndecided, func(_ *forger, _ *history, r *branch.Reconciliation) { r.Spans[0].Count-- }),
+		unlawful("transaction that waits without cause", branch.FaultVerdict, func(_ *forger, h *history, r *branch.Reconciliation) {
 			x := &object.Exclusion{Reason: object.ReasonFieldChanged, Key: []byte(rowOf("d")), Field: "n"}
 			r.Rulings[branch.TxID{Batch: h.theirsBatch.ID, Index: 3}] = &execution.Ruling{Exclusion: x}
 		}),
-		unlawful("conflict that is not said", branch.FaultVerdict, func(_ *forger, h *history, r *branch.Reconciled) {
+		unlawful("conflict that is not said", branch.FaultVerdict, func(_ *forger, h *history, r *branch.Reconciliation) {
 			r.Rulings[branch.TxID{Batch: h.theirsBatch.ID, Index: 1}].Exclusion = nil
 		}),
 		{"work before the merge", transfer.CodeInvalid, branch.FaultEntryForm, func(f *forger, h *history) object.Hash {
@@ -83,8 +83,8 @@ func rowOf(k string) string {
 
 // recordForgeries leave other things open than the law does. The merge has row a open, between 5 and 7.
 func recordForgeries() []forgery {
-	tampered := func(name string, change func(h *history, k *conflicts.Book, a cellmerge.Cell)) forgery {
-		return unlawful(name, branch.FaultStateRoot, func(f *forger, h *history, r *branch.Reconciled) {
+	tampered := func(name string, change func(h *history, k *conflicts.Set, a cellmerge.Cell)) forgery {
+		return unlawful(name, branch.FaultStateRoot, func(f *forger, h *history, r *branch.Reconciliation) {
 			k, err := conflicts.Open(f.t.Context(), f.State(h.merged))
 			must.Do(f.t, err)
 			change(h, k, slices.Clone(k.Row(rowOf("a")).Open["n"]))
@@ -96,18 +96,18 @@ func recordForgeries() []forgery {
 	}
 	open := func(c cellmerge.Cell) cellmerge.Row { return cellmerge.Row{Open: map[string]cellmerge.Cell{"n": c}} }
 	return []forgery{
-		tampered("open cell that is decided", func(_ *history, k *conflicts.Book, _ cellmerge.Cell) { k.SetRow(rowOf("a"), cellmerge.Row{}) }),
-		tampered("another value on the list", func(_ *history, k *conflicts.Book, a cellmerge.Cell) {
+		tampered("open cell that is decided", func(_ *history, k *conflicts.Set, _ cellmerge.Cell) { k.SetRow(rowOf("a"), cellmerge.Row{}) }),
+		tampered("another value on the list", func(_ *history, k *conflicts.Set, a cellmerge.Cell) {
 			a[1].Value = value.AppendUint(nil, 8)
 			k.SetRow(rowOf("a"), open(a))
 		}),
-		tampered("another author on the list", func(h *history, k *conflicts.Book, a cellmerge.Cell) {
+		tampered("another author on the list", func(h *history, k *conflicts.Set, a cellmerge.Cell) {
 			a[1].By = cellmerge.Tx{Batch: h.thirdBatch.ID}
 			k.SetRow(rowOf("a"), open(a))
 		}),
-		tampered("cell that is open without cause", func(_ *history, k *conflicts.Book, a cellmerge.Cell) { k.SetRow(rowOf("e"), open(a)) }),
-		tampered("what was done is said to wait", func(h *history, k *conflicts.Book, _ cellmerge.Cell) {
-			k.SetStanding(cellmerge.Tx{Batch: h.oursBatch.ID}, conflicts.Standing{IsAbsent: true})
+		tampered("cell that is open without cause", func(_ *history, k *conflicts.Set, a cellmerge.Cell) { k.SetRow(rowOf("e"), open(a)) }),
+		tampered("what was done is said to wait", func(h *history, k *conflicts.Set, _ cellmerge.Cell) {
+			k.SetStatus(cellmerge.Tx{Batch: h.oursBatch.ID}, conflicts.Status{IsAbsent: true})
 		}),
 	}
 }

@@ -41,7 +41,7 @@ type guests struct {
 }
 
 // Allow implements transfer.Host.
-func (g guests) Allow(ctx context.Context, peer, name string, verb transfer.Verb, to ref.Name) error {
+func (g guests) Allow(ctx context.Context, peer, name string, verb transfer.Action, to ref.Name) error {
 	r := g.repos[name]
 	if r == nil {
 		return fmt.Errorf("%w: there is no such repository", transfer.ErrDenied)

@@ -65,7 +65,7 @@ func (w *world) Repository(_ context.Context, name string) (transfer.Repository,
 }
 
 // Allow implements transfer.Host.
-func (w *world) Allow(context.Context, string, string, transfer.Verb, ref.Name) error { return nil }
+func (w *world) Allow(context.Context, string, string, transfer.Action, ref.Name) error { return nil }
 
 // open begins a conversation with the server about a repository.
 func (w *world) open(ctx context.Context, peer, name string) (*transfer.Client, error) {

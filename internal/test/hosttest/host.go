@@ -38,7 +38,7 @@ const Owner = "ada"
 // Host implements service.Host.
 type Host struct {
 	// Book is the people, as a command on the host's machine sees them.
-	Book *people.Book
+	Book *people.Registry
 	// Edition is that of new repositories; nil is the newest.
 	Edition *uint64
 
@@ -262,7 +262,7 @@ func (h *Host) Peek(ctx context.Context, name string, fn func(*repo.Repo) error)
 
 // UseAs implements service.Host. It signs for the people whose keys the book keeps.
 func (h *Host) UseAs(ctx context.Context, who object.Identity, name, verb string, fn func(*repo.Repo) error) error {
-	p, err := h.Book.WithKey(who.Key)
+	p, err := h.Book.ByKey(who.Key)
 	if err != nil || p == nil {
 		return cmp.Or(err, repo.ErrNotPermitted)
 	}
@@ -278,7 +278,7 @@ func (h *Host) UseAs(ctx context.Context, who object.Identity, name, verb string
 	}
 
 	return h.Use(ctx, name, func(r *repo.Repo) error {
-		if err := h.people.Follower().Settle(ctx, name, r); err != nil {
+		if err := h.people.Follower().Sync(ctx, name, r); err != nil {
 			return err
 		}
 		as, err := r.As(ctx, opts)
@@ -290,8 +290,8 @@ func (h *Host) UseAs(ctx context.Context, who object.Identity, name, verb string
 	})
 }
 
-// DoorAs implements service.Host.
-func (h *Host) DoorAs(ctx context.Context, who object.Identity, name, verb string, fn func(*repo.Repo, repo.Door) error) error {
+// UseAPIAs implements service.Host.
+func (h *Host) UseAPIAs(ctx context.Context, who object.Identity, name, verb string, fn func(*repo.Repo, repo.API) error) error {
 	return h.UseAs(ctx, who, name, verb, func(r *repo.Repo) error { return fn(r, r) })
 }
 

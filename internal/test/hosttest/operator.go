@@ -49,13 +49,13 @@ func (h *Host) Grant(name, subject string, may directory.Permission) {
 // Directory returns a repository's Directory as it is now.
 func (h *Host) Directory(name string) *directory.Directory {
 	h.t.Helper()
-	d, err := admin.DirectoryNow(h.t.Context(), h.Repository(name).Inside())
+	d, err := admin.CurrentDirectory(h.t.Context(), h.Repository(name).Inside())
 	must.Do(h.t, err)
 	return d
 }
 
 // Do changes the book.
-func (h *Host) Do(req people.Request) people.Done {
+func (h *Host) Do(req people.Request) people.Result {
 	h.t.Helper()
 	done, err := h.Book.Do(h.t.Context(), "operator:"+Owner, req)
 	must.Do(h.t, err)
@@ -75,7 +75,7 @@ func (h *Host) Hire(name string, teams ...string) *Visitor {
 }
 
 // Followed waits until all repositories have followed a book, and returns what they could not follow.
-func Followed(t testing.TB, book *people.Book) []dirsync.Trouble {
+func Followed(t testing.TB, book *people.Registry) []dirsync.Trouble {
 	t.Helper()
 	last, err := book.Last()
 	must.Do(t, err)

@@ -25,7 +25,7 @@ func (s shown) Open(_ context.Context, name string) (gateway.Repository, func(),
 }
 
 func (s shown) Authenticate(_ context.Context, token string) (object.Identity, error) {
-	p, err := s.h.Book.WithToken(token)
+	p, err := s.h.Book.ByToken(token)
 	if p == nil {
 		return object.Identity{}, cmp.Or(err, gateway.ErrBadToken)
 	}
@@ -41,7 +41,7 @@ func (s shown) session(r *http.Request) (object.Identity, error) {
 }
 
 // Allow asks the book, and then the repository's Directory.
-func (s shown) Allow(ctx context.Context, who object.Identity, name string, verb gateway.Verb, branch ref.Name) error {
+func (s shown) Allow(ctx context.Context, who object.Identity, name string, verb gateway.Action, branch ref.Name) error {
 	err := s.h.Use(ctx, name, func(r *repo.Repo) error {
 		if err := s.h.people.Follower().Admit(ctx, name, r, who.Key, verb != gateway.Read); err != nil {
 			return err

@@ -18,7 +18,7 @@
 // was decided last; what is excluded is tried again the oldest block first; picks and replays
 // settle nothing; a fast-forward never takes the source's verdict over one that the target had.
 //
-// The package importer nothing but the standard library, and a test holds it to that: what
+// The package imports nothing but the standard library, and a test holds it to that: what
 // it shares with the product is what the documents say. It refuses to know hashes and
 // signatures, and to be fast.
 package oracle

@@ -59,12 +59,12 @@ func (m *Ledger) Run(function string, args []lang.Value, steps int) (lang.Value,
 	return answer, steps, err
 }
 
-// Foresee leaves in Touched what a function of the program may touch.
-func (m *Ledger) Foresee(function string, args []lang.Value) (known bool, steps int, err error) {
+// Predict leaves in Touched what a function of the program may touch.
+func (m *Ledger) Predict(function string, args []lang.Value) (known bool, steps int, err error) {
 	m.Foresees, m.Touched = true, nil
 	defer func() { m.Foresees = false }()
-	in := lang.Invocation{Function: m.self.Describe().Function(function), Args: args, Steps: lang.ForeseenSteps}
-	known, steps, err = m.self.(lang.Foreseer).Foresee(m, in)
+	in := lang.Invocation{Function: m.self.Describe().Function(function), Args: args, Steps: lang.PredictionSteps}
+	known, steps, err = m.self.(lang.Predictor).Predict(m, in)
 	if errors.Is(err, errAnything) {
 		return false, steps, nil
 	}
@@ -161,7 +161,7 @@ func (m *Ledger) Insert(t *lang.Table, columns []string, values []lang.Value) er
 }
 
 func (m *Ledger) keyOf(row lang.Row) []lang.Value {
-	if f, ok := row.(lang.Foreseen); ok {
+	if f, ok := row.(lang.PredictedRow); ok {
 		return f.Key
 	}
 	return row.(memoryRow).key
@@ -213,7 +213,7 @@ func (m *Ledger) Call(contract, function string, args []lang.Value, limit int) (
 	if !m.Foresees {
 		return m.self.Run(m, in)
 	}
-	known, steps, err := m.self.(lang.Foreseer).Foresee(m, in)
+	known, steps, err := m.self.(lang.Predictor).Predict(m, in)
 	if !known {
 		err = errAnything
 	}

@@ -54,7 +54,7 @@ func TestForeseeCoversAllThatRunTouches(t *testing.T) {
 		source, calls := draw(rng, 2)
 		l := filled(t, 2, source)
 		for _, c := range calls {
-			known, _, _ := l.Foresee(c.function, c.args)
+			known, _, _ := l.Predict(c.function, c.args)
 			foreseen := l.Touched
 			_, _, err := l.Run(c.function, c.args, lang.DefaultSteps)
 			if err != nil && !errors.As(err, new(*lang.Refusal)) {
@@ -123,7 +123,7 @@ func transcripts(t *testing.T, count int) (lines []string) {
 		source, calls := draw(rng, 1+i%2)
 		l, h := filled(t, 1+i%2, source), sha256.New()
 		for _, c := range calls {
-			known, foreseen, refusal := l.Foresee(c.function, c.args)
+			known, foreseen, refusal := l.Predict(c.function, c.args)
 			fmt.Fprintln(h, known, foreseen, refusal, l.Touched)
 			answer, steps, err := l.Run(c.function, c.args, 50+rng.IntN(5000))
 			fmt.Fprintln(h, steps, l.Touched, outcome(l, answer, err))

@@ -2,7 +2,7 @@
 // people made, as signed batches on branches, and the merges that they made, as automatic
 // merges. It measures what the product makes of them.
 //
-// Everything goes through the door, package repo, as a client's commands would. A commit
+// Everything goes through the API, package repo, as a client's commands would. A commit
 // becomes one batch of its author, with one transaction for each row that differs from its
 // first parent and in it only the fields that differ. A commit with several children forks
 // branches. A merge brings the branch of the second parent into that of the first; what the

@@ -96,7 +96,7 @@ func (t *Table) step(before, after *Row) (table.Spec, bool) {
 	return s, true
 }
 
-// decodeRow reads what the door's Rows gives.
+// decodeRow reads what the API's Rows gives.
 func decodeRow(r repo.Row) (Row, error) {
 	k, err := rowkey.Decode(r.Tuple)
 	return Row{Key: k, Exists: true, Fields: table.FieldList(r.Data)}, err

@@ -24,7 +24,7 @@ import (
 )
 
 // Branch returns what a repository says of a branch.
-func Branch(t testing.TB, r repo.Door, name ref.Name) ref.Branch {
+func Branch(t testing.TB, r repo.API, name ref.Name) ref.Branch {
 	t.Helper()
 	all, _, err := r.Branches(t.Context())
 	must.Do(t, err)
@@ -54,9 +54,9 @@ func (o objects) Has(ctx context.Context, h object.Hash) (bool, error) {
 	return err == nil, err
 }
 
-// Ledger makes blocks of a repository past its door: what it seals is what its caller wants, be it right or
+// Ledger makes blocks of a repository past its API: what it seals is what its caller wants, be it right or
 // not.
-func Ledger(t testing.TB, r repo.Door, objects store.Reader) *branch.Ledger {
+func Ledger(t testing.TB, r repo.API, objects store.Reader) *branch.Ledger {
 	t.Helper()
 	info, err := r.Directory(t.Context())
 	must.Do(t, err)
@@ -79,10 +79,10 @@ func Ledger(t testing.TB, r repo.Door, objects store.Reader) *branch.Ledger {
 }
 
 // Pending writes operations on a head, each on top of the ones before it, and their chunks to w.
-func Pending(t testing.TB, w store.Writer, head branch.Block, lines ...string) *branch.Pending {
+func Pending(t testing.TB, w store.Writer, head branch.Block, lines ...string) *branch.PendingBatch {
 	t.Helper()
 	runtime := table.NewRuntime()
-	overlay, p := branch.NewOverlay(t.Context(), runtime, branch.Chain{Objects: w}.State(head)), branch.NewPending(head)
+	overlay, p := branch.NewOverlay(t.Context(), runtime, branch.Chain{Objects: w}.State(head)), branch.NewPendingBatch(head)
 	must.Do(t, oplines.Read(Lines(lines...), nil, func(_ int, specs []table.Spec) error {
 		payload, err := table.NewAuthor(p.Open).AppendPayload(nil, overlay, specs)
 		if err != nil {

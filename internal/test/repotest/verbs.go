@@ -13,7 +13,7 @@ import (
 	"aergo/table/value"
 )
 
-// Lines returns operations as the door reads them.
+// Lines returns operations as the API reads them.
 func Lines(lines ...string) io.Reader { return strings.NewReader(strings.Join(lines, "\n")) }
 
 // PutLine returns the operation that sets field n of a row of table t.
@@ -22,7 +22,7 @@ func PutLine(key string, n int) string {
 }
 
 // Apply prepares operations.
-func Apply(t testing.TB, r repo.Door, lines ...string) repo.Prepared {
+func Apply(t testing.TB, r repo.API, lines ...string) repo.Prepared {
 	t.Helper()
 	p, err := r.ApplyLines(t.Context(), Lines(lines...))
 	must.Do(t, err)
@@ -30,7 +30,7 @@ func Apply(t testing.TB, r repo.Door, lines ...string) repo.Prepared {
 }
 
 // Commit signs what is prepared.
-func Commit(t testing.TB, r repo.Door, message string) repo.Committed {
+func Commit(t testing.TB, r repo.API, message string) repo.Committed {
 	t.Helper()
 	c, err := r.Commit(t.Context(), repo.CommitRequest{Message: message})
 	must.Do(t, err)
@@ -38,14 +38,14 @@ func Commit(t testing.TB, r repo.Door, message string) repo.Committed {
 }
 
 // Put sets a field of a row of table t in a block of its own, which it returns.
-func Put(t testing.TB, r repo.Door, key, field string, n int) object.Hash {
+func Put(t testing.TB, r repo.API, key, field string, n int) object.Hash {
 	t.Helper()
 	Apply(t, r, fmt.Sprintf(`{"op":"put","table":"t","key":%q,"fields":{%q:%d}}`, key, field, n))
 	return Commit(t, r, fmt.Sprintf("%s.%s = %d", key, field, n)).Block
 }
 
 // Field returns a field of a row in JSON, "" if the row or the field is not there.
-func Field(t testing.TB, r repo.Door, table, key, name string) string {
+func Field(t testing.TB, r repo.API, table, key, name string) string {
 	t.Helper()
 	row, err := r.Get(t.Context(), table, key, "")
 	if err != nil {
@@ -60,7 +60,7 @@ func Field(t testing.TB, r repo.Door, table, key, name string) string {
 }
 
 // WantField fails the test unless a field of a row of table t is as wanted, in JSON.
-func WantField(t testing.TB, r repo.Door, key, name, want string) {
+func WantField(t testing.TB, r repo.API, key, name, want string) {
 	t.Helper()
 	if got := Field(t, r, "t", key, name); got != want {
 		t.Errorf("%s.%s is %q, want %q", key, name, got, want)
@@ -68,21 +68,21 @@ func WantField(t testing.TB, r repo.Door, key, name, want string) {
 }
 
 // Checkout goes to a branch.
-func Checkout(t testing.TB, r repo.Door, name ref.Name) {
+func Checkout(t testing.TB, r repo.API, name ref.Name) {
 	t.Helper()
 	_, err := r.Checkout(t.Context(), name)
 	must.Do(t, err)
 }
 
 // CheckoutNew makes a branch of what is checked out, and goes there.
-func CheckoutNew(t testing.TB, r repo.Door, name ref.Name) {
+func CheckoutNew(t testing.TB, r repo.API, name ref.Name) {
 	t.Helper()
 	_, err := r.CheckoutNew(t.Context(), name, "")
 	must.Do(t, err)
 }
 
 // Head returns the newest block of what is checked out.
-func Head(t testing.TB, r repo.Door) object.Hash {
+func Head(t testing.TB, r repo.API) object.Hash {
 	t.Helper()
 	s, err := r.Status(t.Context())
 	must.Do(t, err)
@@ -90,14 +90,14 @@ func Head(t testing.TB, r repo.Door) object.Hash {
 }
 
 // Verify executes every block again to which what is checked out leads.
-func Verify(t testing.TB, r repo.Door) {
+func Verify(t testing.TB, r repo.API) {
 	t.Helper()
 	_, err := r.Verify(t.Context(), repo.VerifyRequest{})
 	must.Do(t, err)
 }
 
 // Sound executes every block again, and fails the test if a check finds a fault.
-func Sound(t testing.TB, r repo.Door) repo.Verified {
+func Sound(t testing.TB, r repo.API) repo.Verified {
 	t.Helper()
 	v, err := r.Verify(t.Context(), repo.VerifyRequest{All: true})
 	must.Do(t, err)

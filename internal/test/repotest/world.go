@@ -115,7 +115,7 @@ func (w *World) TryClone(path, who string, req repo.CloneRequest) (*repo.Repo, r
 }
 
 // Change changes a repository's Directory.
-func (w *World) Change(r repo.Door, changes ...directory.Change) repo.DirectoryChanged {
+func (w *World) Change(r repo.API, changes ...directory.Change) repo.DirectoryChanged {
 	w.T.Helper()
 	out, err := r.ChangeDirectory(w.T.Context(), repo.DirectoryChange{Changes: changes})
 	must.Do(w.T, err)

@@ -324,7 +324,7 @@ func (r *instantRules) forge(w *world, host int, v vote) {
 		}
 	case 4: // a block that does not exist is final
 		a := consensus.Attestation{Height: v.height, ID: object.Hash{1}, Delegates: r.protocol.Genesis().Delegates, Signer: own.Signer}
-		a.Signature = r.of(host).signer.Sign(consensus.DomainCertificate, r.genesis.Lineage, consensus.Statement(r.genesis.Branch, a.Height, a.ID, a.Delegates))
+		a.Signature = r.of(host).signer.Sign(consensus.DomainCertificate, r.genesis.Lineage, consensus.AttestationHash(r.genesis.Branch, a.Height, a.ID, a.Delegates))
 		m = a
 	}
 	w.carry(host, consensus.Send{Message: m})

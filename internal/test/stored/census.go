@@ -97,7 +97,7 @@ func (c Census) addHeader(t testing.TB, l *branch.Ledger, b branch.Block) {
 	isOpen, err := conflicts.AnyOpen(t.Context(), tree)
 	must.Do(t, err)
 	c.addIf("open cells", isOpen)
-	standings, err := conflicts.Standings(t.Context(), tree)
+	standings, err := conflicts.Statuses(t.Context(), tree)
 	must.Do(t, err)
 	for _, s := range standings {
 		c.addIf("waiting transaction", s.Waits())

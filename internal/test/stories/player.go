@@ -85,7 +85,7 @@ func (p *Player) begin(branch string) {
 	}
 }
 
-// transaction returns the operations of a step as the door reads them.
+// transaction returns the operations of a step as the API reads them.
 func (p *Player) transaction(what string) string {
 	var all []string
 	for part := range strings.SplitSeq(what, " + ") {

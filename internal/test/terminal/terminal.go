@@ -1,5 +1,5 @@
-// Package terminal runs the commands of one package below cmd/aergo, in front of a door that a test supplies.
-// So a test can say what a command asks of the door and what it prints for an answer, without a repository.
+// Package terminal runs the commands of one package below cmd/aergo, in front of an API that a test supplies.
+// So a test can say what a command asks of the API and what it prints for an answer, without a repository.
 package terminal
 
 import (
@@ -23,12 +23,12 @@ import (
 	"aergo/repo/oplog"
 )
 
-// Door is for a test's own door to embed. It can be closed; any other call that the test has not provided for
+// API is for a test's own API to embed. It can be closed; any other call that the test has not provided for
 // panics.
-type Door struct{ repo.Door }
+type API struct{ repo.API }
 
-// Close implements repo.Door.
-func (Door) Close() error { return nil }
+// Close implements repo.API.
+func (API) Close() error { return nil }
 
 // Terminal is a folder in which the user ada types commands.
 type Terminal struct {
@@ -40,15 +40,15 @@ type Terminal struct {
 	Out, Err strings.Builder
 
 	t        *testing.T
-	door     repo.Door
+	api      repo.API
 	commands func(*cli.App) []*cobra.Command
 }
 
-// New returns a terminal for some commands. If door is nil, its folder has no repository.
-func New(t *testing.T, door repo.Door, commands func(*cli.App) []*cobra.Command) *Terminal {
+// New returns a terminal for some commands. If API is nil, its folder has no repository.
+func New(t *testing.T, api repo.API, commands func(*cli.App) []*cobra.Command) *Terminal {
 	t.Helper()
-	m := &Terminal{Folder: t.TempDir(), Context: t.Context(), t: t, door: door, commands: commands}
-	if door != nil {
+	m := &Terminal{Folder: t.TempDir(), Context: t.Context(), t: t, api: api, commands: commands}
+	if api != nil {
 		must.Do(t, os.Mkdir(m.Path(cli.RepositoryFolder), 0o755))
 	}
 	return m
@@ -76,7 +76,7 @@ func (m *Terminal) Run(line string, more ...string) problem.Exit {
 			Getenv:     func(name string) string { return variables[name] },
 			WorkFolder: func() (string, error) { return m.Folder, nil },
 			Clock:      func() time.Time { return time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC) },
-			Open:       func(context.Context, string, local.User) (repo.Door, error) { return stub{m.door}, nil },
+			Open:       func(context.Context, string, local.User) (repo.API, error) { return stub{m.api}, nil },
 		},
 	}
 
@@ -124,6 +124,6 @@ func (m *Terminal) Refuses(says map[string]string) {
 }
 
 // stub completes a test's implementation of the API with the method that every failing command calls.
-type stub struct{ repo.Door }
+type stub struct{ repo.API }
 
 func (stub) CommandOperations(context.Context) ([]oplog.Entry, error) { return nil, nil }

@@ -20,7 +20,7 @@ import (
 type List []format.Change
 
 // HasEffect reports whether a change has any effect on its row.
-func IsSomething(c *format.Change) bool { return c.Added || c.Removed || len(c.Fields) > 0 }
+func HasEffect(c *format.Change) bool { return c.Added || c.Removed || len(c.Fields) > 0 }
 
 // FieldIn returns what a change does to a column, nil if it does nothing. The change may be nil.
 func FieldIn(c *format.Change, column string) *format.FieldChange {
@@ -53,7 +53,7 @@ func (all List) Where(fn func(row *format.Change, cell *format.FieldChange) bool
 				fields = fields[:len(fields)-1]
 			}
 		}
-		if c.Fields = fields; IsSomething(&c) {
+		if c.Fields = fields; HasEffect(&c) {
 			out = append(out, c)
 		}
 	}
@@ -95,7 +95,7 @@ func (all List) Then(next List) List {
 			i++
 			c = compose(&c, &both[i])
 		}
-		if IsSomething(&c) {
+		if HasEffect(&c) {
 			out = append(out, c)
 		}
 	}

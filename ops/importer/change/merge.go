@@ -167,13 +167,13 @@ func (all Cells) With(later Cells) Cells {
 }
 
 // Covers reports whether all contains each of the others, with the same value in the table.
-func (all Cells) Tell(others Cells) bool {
+func (all Cells) Covers(others Cells) bool {
 	at := all.byLocation()
 	return !slices.ContainsFunc(others, func(c Cell) bool { return at[c.location()] == nil || at[c.location()].Table != c.Table })
 }
 
 // FirstFew returns the first few cells, for display, and how many more there are.
-func (all Cells) Some() (some Cells, more int) {
+func (all Cells) FirstFew() (some Cells, more int) {
 	const most = 10
 	return all[:min(len(all), most)], max(len(all)-most, 0)
 }
@@ -182,9 +182,9 @@ func (all Cells) Some() (some Cells, more int) {
 var ErrDisputed = problem.New("files.disputed", "cells have changed in the file and in the table")
 
 // ConflictError returns the error that the cells of a file are in dispute. It wraps ErrDisputed.
-func (all Cells) Refusal(file string) error {
+func (all Cells) ConflictError(file string) error {
 	var words []string
-	some, more := all.Some()
+	some, more := all.FirstFew()
 	for _, c := range some {
 		words = append(words, c.String())
 	}

@@ -32,7 +32,7 @@ const StoreScheme = bucket.Scheme
 
 // ParseAddress parses the address of an object store as a user typed it. Omitted server settings come from
 // the AWS environment variables and profile.
-func Store(typed string, getenv func(string) string) (bucket.Address, error) {
+func ParseAddress(typed string, getenv func(string) string) (bucket.Address, error) {
 	at, err := bucket.ParseAddress(typed)
 	if err != nil {
 		return at, err
@@ -50,7 +50,7 @@ func Open(path string, detail func(line string)) (billy.Filesystem, error) {
 	if at == nil {
 		return durable.Disk(path), nil
 	}
-	return In(*at, filepath.Join(path, cacheFolder), detail), nil
+	return OpenBucket(*at, filepath.Join(path, cacheFolder), detail), nil
 }
 
 // StoreOf returns the object store that has a repository's files, nil if they are in its own folder.
@@ -86,22 +86,22 @@ const (
 )
 
 // CheckServer fails if a server does not enforce conditional writes; see bucket.Check.
-func Try(ctx context.Context, at bucket.Address) error {
+func CheckServer(ctx context.Context, at bucket.Address) error {
 	_, _, err := Check(ctx, at, quickRounds)
 	return err
 }
 
 // CheckAddress is like CheckServer for a location in an object store.
-func TryPlace(ctx context.Context, place string) error {
+func CheckAddress(ctx context.Context, place string) error {
 	at, err := bucket.ParseAddress(place)
 	if err != nil {
 		return err
 	}
-	return Try(ctx, at)
+	return CheckServer(ctx, at)
 }
 
 // Check tests a server, and returns what it did and what that cost.
-func Check(ctx context.Context, at bucket.Address, rounds int) (bucket.Checked, bucket.Usage, error) {
+func Check(ctx context.Context, at bucket.Address, rounds int) (bucket.CheckResult, bucket.Usage, error) {
 	client := s3.Open(at)
 	defer client.Close()
 	done, err := bucket.Check(ctx, client, rounds)
@@ -109,7 +109,7 @@ func Check(ctx context.Context, at bucket.Address, rounds int) (bucket.Checked, 
 }
 
 // OpenBucket returns the folder at a location in an object store, with a local cache.
-func In(at bucket.Address, cache string, detail func(line string)) *bucket.FS {
+func OpenBucket(at bucket.Address, cache string, detail func(line string)) *bucket.FS {
 	var mu sync.Mutex
 	var clients []*s3.Client
 	reach := func(at bucket.Address) *s3.Client {
@@ -149,10 +149,10 @@ func Extend(ctx context.Context, path string, to bucket.Address, detail func(lin
 	if at == nil {
 		return nil, fmt.Errorf("%s: %w: its files are on this machine", path, bucket.ErrAddress)
 	}
-	if err := Try(ctx, to); err != nil {
+	if err := CheckServer(ctx, to); err != nil {
 		return nil, err
 	}
-	files := In(*at, filepath.Join(path, cacheFolder), detail)
+	files := OpenBucket(*at, filepath.Join(path, cacheFolder), detail)
 	places, err := files.Extend(ctx, to.String())
 	return places, errors.Join(err, files.Close())
 }
@@ -162,7 +162,7 @@ func IsStore(place string) bool { return strings.HasPrefix(place, StoreScheme) }
 
 // OpenBelow returns the named folder below a location, which is an absolute path or the address of an object
 // store. An object store is cached below caches, or not at all if that is empty.
-func Below(place, name, caches string) (billy.Filesystem, error) {
+func OpenBelow(place, name, caches string) (billy.Filesystem, error) {
 	if !IsStore(place) {
 		return durable.Disk(filepath.Join(place, name)), nil
 	}
@@ -172,12 +172,12 @@ func Below(place, name, caches string) (billy.Filesystem, error) {
 	}
 	at.Path += "/" + name
 	if caches != "" {
-		caches = CacheIn(caches, at)
+		caches = CachePath(caches, at)
 	}
-	return In(at, caches, nil), nil
+	return OpenBucket(at, caches, nil), nil
 }
 
 // CachePath returns the folder below caches that holds the cache of a location in an object store.
-func CacheIn(folder string, at bucket.Address) string {
+func CachePath(folder string, at bucket.Address) string {
 	return filepath.Join(folder, object.Sum([]byte(at.String())).String()[:16])
 }

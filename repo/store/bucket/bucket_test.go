@@ -354,7 +354,7 @@ func TestCheck(t *testing.T) {
 	})
 	s := store(t)
 	s.Loose = true
-	if _, err := bucket.Check(t.Context(), client(t, s.URL, "check"), 5); !errors.Is(err, bucket.ErrPromise) {
+	if _, err := bucket.Check(t.Context(), client(t, s.URL, "check"), 5); !errors.Is(err, bucket.ErrUnreliable) {
 		t.Errorf("a server without conditions: %v", err)
 	}
 	if names := s.Names(); len(names) > 0 {

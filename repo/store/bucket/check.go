@@ -14,13 +14,13 @@ import (
 )
 
 // ErrUnreliable is wrapped when a server does not enforce the conditions of writes.
-var ErrPromise = problem.New("bucket.promise", "the object store does not keep its promise of conditional writes")
+var ErrUnreliable = problem.New("bucket.promise", "the object store does not keep its promise of conditional writes")
 
 // checkWriters is how many write at the same time in a check.
 const checkWriters = 8
 
 // CheckResult counts the work of Check.
-type Checked struct {
+type CheckResult struct {
 	Writers int // at the same time
 	Rounds  int // in which one of them could win
 	Added   int // how often they have added to one number together
@@ -29,7 +29,7 @@ type Checked struct {
 // Check tests whether a server enforces conditional writes, on which the package relies. In each round many
 // writers replace the same version of a scratch object, and only one may win; then they increment a number
 // concurrently. The error wraps ErrUnreliable if two writers win or an increment is lost.
-func Check(ctx context.Context, objects Objects, rounds int) (out Checked, err error) {
+func Check(ctx context.Context, objects Objects, rounds int) (out CheckResult, err error) {
 	name := "check-" + randomName()
 	tag, err := objects.Create(ctx, name, numbered(0, "first"))
 	if err != nil {
@@ -58,7 +58,7 @@ func conditionError(err error, what string) error {
 	if err != nil {
 		return err
 	}
-	return fmt.Errorf("%w: %s", ErrPromise, what)
+	return fmt.Errorf("%w: %s", ErrUnreliable, what)
 }
 
 func numbered(n int, by string) []byte { return []byte(strconv.Itoa(n) + " " + by) }
@@ -89,11 +89,11 @@ func race(ctx context.Context, objects Objects, name, tag string) (string, error
 		return "", err
 	}
 	if won.Load() > 1 {
-		return "", fmt.Errorf("%w: %d of %d writers have replaced the same version", ErrPromise, won.Load(), checkWriters)
+		return "", fmt.Errorf("%w: %d of %d writers have replaced the same version", ErrUnreliable, won.Load(), checkWriters)
 	}
 	data, now, err := loadConsistent(ctx, objects, name)
 	if err == nil && !bytes.Contains(data, []byte(round)) {
-		err = fmt.Errorf("%w: what was written is not read afterwards", ErrPromise)
+		err = fmt.Errorf("%w: what was written is not read afterwards", ErrUnreliable)
 	}
 	if err != nil {
 		return "", err
@@ -153,7 +153,7 @@ func count(ctx context.Context, objects Objects, name string, times int) (int, e
 	}
 	n, err := number(data)
 	if want := checkWriters * times; err == nil && n < want { // more if an answer was lost
-		err = fmt.Errorf("%w: %d of %d changes are lost", ErrPromise, want-n, want)
+		err = fmt.Errorf("%w: %d of %d changes are lost", ErrUnreliable, want-n, want)
 	}
 	return n, err
 }

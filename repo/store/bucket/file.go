@@ -62,7 +62,7 @@ func (h *handle) ReadAt(b []byte, offset int64) (int, error) {
 		return 0, pathError("read", h.name, errors.New("negative offset"))
 	}
 	n, err := h.fill(b, offset)
-	if errors.Is(err, ErrAbsent) {
+	if errors.Is(err, ErrNotExist) {
 		// The part was swept away: the file was rewritten long ago.
 		if err = h.folder.Refresh(h.folder.ctx); err == nil {
 			n, err = h.fill(b, offset)

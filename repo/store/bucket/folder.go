@@ -237,7 +237,7 @@ func (f *Folder) loadHome(ctx context.Context, tag string) (*view, error) {
 	before, beforeTag := "", ""
 	for range maxRootReads {
 		data, now, err := f.stores.withRoot().Load(ctx, rootName, tag)
-		if errors.Is(err, ErrAbsent) {
+		if errors.Is(err, ErrNotExist) {
 			return &view{root: &root{}}, nil
 		}
 		if err != nil {

@@ -9,7 +9,7 @@ import (
 
 var (
 	// ErrNotExist says that an object does not exist.
-	ErrAbsent = problem.New("bucket.absent", "no such object")
+	ErrNotExist = problem.New("bucket.absent", "no such object")
 	// ErrRaced says that the condition of a write did not hold: somebody else was faster.
 	ErrRaced = errors.New("the object has changed")
 	// ErrBusy says that the server has turned a request away since another one for the object was under way.
@@ -22,7 +22,7 @@ var (
 )
 
 // ErrNoResponse says that a server has not answered.
-var ErrSilent = problem.New("bucket.silent", "the object store does not answer")
+var ErrNoResponse = problem.New("bucket.silent", "the object store does not answer")
 
 // Usage is what the requests to an object store have cost until now, those included that were repeated.
 type Usage struct {

@@ -27,7 +27,7 @@ func (f *Folder) Sweep(ctx context.Context, now time.Time) (int, error) {
 	if err == nil {
 		err = unpack(unnamedName, packed, &found)
 	}
-	if err = ignore(err, ErrAbsent); err != nil {
+	if err = ignore(err, ErrNotExist); err != nil {
 		return 0, err
 	}
 	left, deleted := map[string]int64{}, 0

@@ -53,7 +53,7 @@ type Codec struct {
 const thoroughBytes = 64 << 10
 
 // Concurrency is the number of payloads that can be compressed at the same time.
-const AtOnce = 2
+const Concurrency = 2
 
 // New returns a codec for payloads of so many plain bytes at most. A quick one compresses at a gigabyte a
 // second, and half as well. One with columns makes two thirds of what others make of large records, which
@@ -74,7 +74,7 @@ func New(quick, columns bool, maxBytes uint64) Codec {
 
 // encoders are Concurrency encoders, of which most processes need one: they compress a frame or two, and each
 // takes a quarter of a megabyte.
-type encoders [AtOnce]struct {
+type encoders [Concurrency]struct {
 	busy atomic.Bool
 	get  func() (*zstd.Encoder, error)
 }
@@ -112,7 +112,7 @@ func (all *encoders) encode(plain, out []byte) ([]byte, error) {
 // itself if that is not smaller.
 func (c Codec) Compress(plain, scratch []byte) (byte, []byte, error) {
 	if c.quick {
-		how, stored := c.Quickly(plain, scratch)
+		how, stored := c.CompressFast(plain, scratch)
 		return how, stored, nil
 	}
 	with := c.encoder
@@ -166,7 +166,7 @@ func (c Codec) compressColumns(plain, out []byte) ([]byte, error) {
 var splits = sync.Pool{New: func() any { return new([]byte) }}
 
 // CompressFast is like Compress, but runs at a gigabyte a second and compresses half as well.
-func (c Codec) Quickly(plain, scratch []byte) (byte, []byte) {
+func (c Codec) CompressFast(plain, scratch []byte) (byte, []byte) {
 	// What does not compress comes many times in a row, as the pieces of a film do. An estimate copies
 	// nothing.
 	if c.dense.Load() && s2.EstimateBlockSize(plain) < 0 {

@@ -16,7 +16,7 @@ func TestFilter(t *testing.T) {
 		}
 		return h
 	}
-	objects := Growing{}
+	objects := MapIndex{}
 	for range 5000 {
 		objects[random()] = Entry{Kind: object.KindStateNode, Size: 1}
 	}

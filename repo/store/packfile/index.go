@@ -36,12 +36,12 @@ type Index interface {
 }
 
 // MapIndex is the index of a pack that is still being appended to.
-type Growing map[object.Hash]Entry
+type MapIndex map[object.Hash]Entry
 
-func (g Growing) Find(h object.Hash) (Entry, bool) { e, ok := g[h]; return e, ok }
-func (g Growing) Count() int                       { return len(g) }
+func (g MapIndex) Find(h object.Hash) (Entry, bool) { e, ok := g[h]; return e, ok }
+func (g MapIndex) Count() int                       { return len(g) }
 
-func (g Growing) Scan(low, high object.Hash, fn func(object.Hash, Entry) bool) {
+func (g MapIndex) Scan(low, high object.Hash, fn func(object.Hash, Entry) bool) {
 	for h, e := range g {
 		if low.Compare(h) <= 0 && h.Compare(high) <= 0 && !fn(h, e) {
 			return
@@ -74,24 +74,24 @@ type Table struct {
 }
 
 // IndexedObject is an object of a pack with its entry.
-type Indexed struct {
+type IndexedObject struct {
 	Hash  object.Hash
 	Entry Entry
 }
 
 // All returns what a growing index holds.
-func (g Growing) All() []Indexed {
-	out := make([]Indexed, 0, len(g))
+func (g MapIndex) All() []IndexedObject {
+	out := make([]IndexedObject, 0, len(g))
 	for h, e := range g {
-		out = append(out, Indexed{h, e})
+		out = append(out, IndexedObject{h, e})
 	}
 	return out
 }
 
 // NewTable builds the index of a pack of packSize bytes with the given frames. It puts the
 // objects in order.
-func NewTable(number uint32, s Salt, packSize int64, extents []Extent, objects []Indexed) *Table {
-	slices.SortFunc(objects, func(a, b Indexed) int {
+func NewTable(number uint32, s Salt, packSize int64, extents []Extent, objects []IndexedObject) *Table {
+	slices.SortFunc(objects, func(a, b IndexedObject) int {
 		// The first bytes nearly always tell, and are compared at once.
 		if x, y := binary.BigEndian.Uint64(a.Hash[:8]), binary.BigEndian.Uint64(b.Hash[:8]); x != y {
 			return cmp.Compare(x, y)
@@ -126,7 +126,7 @@ func NewTable(number uint32, s Salt, packSize int64, extents []Extent, objects [
 }
 
 // appendFanout appends, for each first byte, the number of hashes up to and with it.
-func appendFanout(b []byte, sorted []Indexed) []byte {
+func appendFanout(b []byte, sorted []IndexedObject) []byte {
 	i := 0
 	for first := range 256 {
 		for i < len(sorted) && int(sorted[i].Hash[0]) == first {

@@ -12,18 +12,18 @@ import (
 // LazyIndex finds the objects of a pack that is still being appended to. The first few lookups search the
 // frames' directories, so that a short command costs little; after those it builds a map. The zero value is
 // empty.
-type Scanned struct {
+type LazyIndex struct {
 	frames []Directory // of frames, until there is a map
 	finds  atomic.Int32
 	making sync.Mutex
-	all    atomic.Pointer[Growing]
+	all    atomic.Pointer[MapIndex]
 }
 
 // scannedFinds is how many objects are looked for in the directories before a map is made.
 const scannedFinds = 64
 
 // Add adds the frame with this number, whose directory it keeps. Nobody may read meanwhile.
-func (s *Scanned) Add(number int, d Directory) {
+func (s *LazyIndex) Add(number int, d Directory) {
 	if all := s.all.Load(); all != nil {
 		all.add(number, d)
 		return
@@ -31,7 +31,7 @@ func (s *Scanned) Add(number int, d Directory) {
 	s.frames = append(s.frames, d)
 }
 
-func (g Growing) add(number int, d Directory) {
+func (g MapIndex) add(number int, d Directory) {
 	for i := range d.Len() {
 		e := d.Entry(i)
 		if _, ok := g[e.Hash]; !ok {
@@ -41,7 +41,7 @@ func (g Growing) add(number int, d Directory) {
 }
 
 // Whole returns all objects. Nobody may read while a caller adds to it.
-func (s *Scanned) Whole() Growing {
+func (s *LazyIndex) Whole() MapIndex {
 	if all := s.all.Load(); all != nil {
 		return *all
 	}
@@ -54,7 +54,7 @@ func (s *Scanned) Whole() Growing {
 	for _, d := range s.frames {
 		count += d.Len()
 	}
-	all := make(Growing, count)
+	all := make(MapIndex, count)
 	for number, d := range s.frames {
 		all.add(number, d)
 	}
@@ -63,7 +63,7 @@ func (s *Scanned) Whole() Growing {
 }
 
 // Find implements Index.
-func (s *Scanned) Find(h object.Hash) (Entry, bool) {
+func (s *LazyIndex) Find(h object.Hash) (Entry, bool) {
 	if s.all.Load() != nil || s.finds.Add(1) > scannedFinds {
 		return s.Whole().Find(h)
 	}
@@ -77,12 +77,12 @@ func (s *Scanned) Find(h object.Hash) (Entry, bool) {
 }
 
 // Scan implements Index.
-func (s *Scanned) Scan(low, high object.Hash, fn func(object.Hash, Entry) bool) {
+func (s *LazyIndex) Scan(low, high object.Hash, fn func(object.Hash, Entry) bool) {
 	s.Whole().Scan(low, high, fn)
 }
 
 // Count implements Index.
-func (s *Scanned) Count() int { return s.Whole().Count() }
+func (s *LazyIndex) Count() int { return s.Whole().Count() }
 
 // Directory is the directory of a frame, as stored.
 type Directory []byte

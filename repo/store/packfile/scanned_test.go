@@ -31,7 +31,7 @@ func TestScanned(t *testing.T) {
 		}
 		return d
 	}
-	s := &Scanned{}
+	s := &LazyIndex{}
 	s.Add(0, directory(0, 10))
 	s.Add(1, directory(5, 10))
 	check := func(objects int) {

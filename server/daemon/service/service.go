@@ -81,7 +81,7 @@ type Host interface {
 	Create(ctx context.Context, repository string, fill func(billy.Filesystem, repo.Options) error) error
 	// UseAPIAs is like UseAs, and also passes an API that can move branches even if delegates run the
 	// repository.
-	DoorAs(ctx context.Context, who object.Identity, repository, operation string, fn func(*repo.Repo, repo.Door) error) error
+	UseAPIAs(ctx context.Context, who object.Identity, repository, operation string, fn func(*repo.Repo, repo.API) error) error
 
 	// Show adds routes and pages to the gateway, if the daemon has one. It is called from Start.
 	Show(part gateway.Part)

@@ -21,13 +21,13 @@ type Trouble struct {
 }
 
 // TroubleListener is a service that is notified of troubles. Its method must not block.
-type Hearer interface{ Hear(t Trouble) }
+type TroubleListener interface{ OnTrouble(t Trouble) }
 
 // Report notifies every TroubleListener among a host's services.
 func Report(host Host, t Trouble) {
 	for _, each := range host.Services() {
-		if l, ok := each.(Hearer); ok {
-			l.Hear(t)
+		if l, ok := each.(TroubleListener); ok {
+			l.OnTrouble(t)
 		}
 	}
 }

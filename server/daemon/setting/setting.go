@@ -19,7 +19,7 @@ import (
 var ErrBad = problem.Usagef("aergo daemon --help tells about the settings, --show-config where each comes from", "bad setting")
 
 // Invalidf returns an error that wraps ErrBad, and says what is wrong with the setting of a name.
-func Bad(name, format string, args ...any) error {
+func Invalidf(name, format string, args ...any) error {
 	return fmt.Errorf("%s: %w: %s", name, ErrBad, fmt.Sprintf(format, args...))
 }
 

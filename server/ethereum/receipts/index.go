@@ -23,7 +23,7 @@ import (
 
 // Receipt is a transaction with what it has come to.
 type Receipt struct {
-	Place
+	Location
 	Transaction wire.Transaction // without a signature if a call of aergo has made it
 	From        wire.Address
 	Failed      bool
@@ -35,7 +35,7 @@ type Receipt struct {
 }
 
 // Location names a transaction and its block.
-type Place struct {
+type Location struct {
 	Block   wire.Hash `json:"blockHash"`
 	Height  wire.Uint `json:"blockNumber"`
 	Seconds wire.Uint `json:"blockTimestamp"`
@@ -48,7 +48,7 @@ type Log struct {
 	Address wire.Address `json:"address"`
 	Topics  []wire.Hash  `json:"topics"`
 	Data    wire.Bytes   `json:"data"`
-	Place
+	Location
 	LogIndex wire.Uint `json:"logIndex"` // in its block
 	Removed  bool      `json:"removed"`
 }
@@ -165,7 +165,7 @@ func (c *Chain) add(from Source, id object.Hash) error {
 		r.Block, r.Height, r.Index, r.GasSoFar = wire.Hash(id), wire.Uint(b.Height), wire.Uint(i), gas
 
 		for j := range r.Logs {
-			r.Logs[j].Place, r.Logs[j].LogIndex = r.Place, logs
+			r.Logs[j].Location, r.Logs[j].LogIndex = r.Location, logs
 			logs++
 			for _, term := range termsOf(&r.Logs[j]) {
 				batch.Put(keyOf(keyTerm, b.Lineage[:], term, encodeNumber(b.Height), at), nil)

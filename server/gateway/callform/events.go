@@ -19,7 +19,7 @@ type History interface {
 
 // Position is where a page of events begins: in a block, of whose events the first ones are still to be
 // shown.
-type Place struct {
+type Position struct {
 	Block object.Hash
 	Left  int // 0 for all
 }
@@ -27,7 +27,7 @@ type Place struct {
 // Request asks for a page of a contract's events. Its cost follows Blocks, and not the length of the history.
 type Request struct {
 	Contract shape.Interface
-	From     Place
+	From     Position
 	Events   int // at most
 	Blocks   int // that are looked at, at most
 }
@@ -35,8 +35,8 @@ type Request struct {
 // Page is some events, the newest first.
 type Page struct {
 	Events  []Event
-	Next    *Place // nil at the beginning of the history
-	Lacking bool   // a partial clone does not have what comes before
+	Next    *Position // nil at the beginning of the history
+	Lacking bool      // a partial clone does not have what comes before
 }
 
 // Event is an event with the names of its values.
@@ -46,7 +46,7 @@ type Event struct {
 }
 
 // NewestEvents returns a page of events. A page can be empty and still have a next one.
-func Newest(ctx context.Context, h History, req Request) (Page, error) {
+func NewestEvents(ctx context.Context, h History, req Request) (Page, error) {
 	var page Page
 	at := req.From
 	for looked := 0; looked < req.Blocks && len(page.Events) < req.Events; looked++ {
@@ -64,7 +64,7 @@ func Newest(ctx context.Context, h History, req Request) (Page, error) {
 			return page, err
 		}
 
-		page.Events, at = append(page.Events, events...), Place{b.ID, before}
+		page.Events, at = append(page.Events, events...), Position{b.ID, before}
 		if before == 0 {
 			at.Block = b.Parent
 		}

@@ -56,7 +56,7 @@ func (f *Form) Fill(texts []string) (table.Call, error) {
 		return call, ErrArguments
 	}
 	for i, text := range texts {
-		f.Inputs[i].Text = htmlform.Posted(text)
+		f.Inputs[i].Text = htmlform.PostedText(text)
 	}
 
 	for _, in := range f.Inputs {

@@ -25,7 +25,7 @@ func Source(contract string, source []byte) []SourceLine {
 
 // FailedLine returns the line whose statement has refused a call; nil if the error names none. source returns
 // the source of a contract, or nil.
-func Refusing(err error, source func(contract string) []byte) *SourceLine {
+func FailedLine(err error, source func(contract string) []byte) *SourceLine {
 	var refusal interface{ Statement() (string, int) }
 	if !errors.As(err, &refusal) {
 		return nil

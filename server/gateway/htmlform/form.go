@@ -51,7 +51,7 @@ func Text(enc []byte) string {
 // ParseInput returns the value of a text that was typed into a column of a table. A value that does not fit
 // is refused, since it would change the column's type for all rows. An empty text is null, unless the column
 // holds texts.
-func Typed(schema *table.Schema, column string, before []byte, text string) ([]byte, error) {
+func ParseInput(schema *table.Schema, column string, before []byte, text string) ([]byte, error) {
 	t := value.TypeAny
 	if schema != nil {
 		for i := range schema.Columns {
@@ -89,7 +89,7 @@ func parseLike(before []byte, text string) ([]byte, error) {
 
 // ColumnOrder returns the order of a table's columns by their names. The numbers are negative, so that
 // unknown fields sort last.
-func Places(schema *table.Schema) map[string]int {
+func ColumnOrder(schema *table.Schema) map[string]int {
 	place := map[string]int{}
 	for i := range schema.Columns {
 		place[schema.Columns[i].Name] = i - len(schema.Columns)
@@ -99,7 +99,7 @@ func Places(schema *table.Schema) map[string]int {
 
 // RowFields returns the fields of a row's form in the order of the columns, with those that the row does not
 // have yet.
-func Whole(inputs []Field, schema *table.Schema, row []value.Field) []Field {
+func RowFields(inputs []Field, schema *table.Schema, row []value.Field) []Field {
 	for i := range schema.Columns {
 		name := schema.Columns[i].Name
 		if !slices.Contains(schema.Key, name) && !slices.ContainsFunc(row, func(f value.Field) bool { return f.Name == name }) {
@@ -111,7 +111,7 @@ func Whole(inputs []Field, schema *table.Schema, row []value.Field) []Field {
 		at := slices.IndexFunc(row, func(f value.Field) bool { return f.Name == column.Name })
 		inputs[i].Counts = column.Counter && at >= 0 && value.IsNumber(row[at].Enc)
 	}
-	place := Places(schema)
+	place := ColumnOrder(schema)
 	slices.SortStableFunc(inputs, func(a, b Field) int { return place[a.Name] - place[b.Name] })
 	return inputs
 }

@@ -27,7 +27,7 @@ func TestTypedValuesFitTheirColumns(t *testing.T) {
 		{"any", "5", value.AppendText(nil, "x"), `"5"`},
 		{"other", "", value.AppendInt(nil, 5), "null"},
 	} {
-		enc, err := Typed(schema, c.column, c.before, c.text)
+		enc, err := ParseInput(schema, c.column, c.before, c.text)
 		if got := string(value.AppendJSON(nil, enc)); err == nil && got != c.want || (err != nil) != (c.want == "") {
 			t.Errorf("%q in %s is %s, want %s: %v", c.text, c.column, got, c.want, err)
 		}

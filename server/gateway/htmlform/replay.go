@@ -9,7 +9,7 @@ import (
 // ReplayGuard remembers the latest forms that were posted. A form that adds to a counter must not count
 // twice, as it would after a double click or the browser's Back. The zero value is ready, and safe for
 // concurrent use.
-type Sent struct {
+type ReplayGuard struct {
 	mu  sync.Mutex
 	ids []string
 }
@@ -24,7 +24,7 @@ const (
 func NewID() string { return rand.Text() }
 
 // Take notes a form, and says whether it comes for the first time. One without an id always does.
-func (s *Sent) Take(id string) bool {
+func (s *ReplayGuard) Take(id string) bool {
 	if id == "" || len(id) > maxIDBytes {
 		return id == ""
 	}
@@ -38,7 +38,7 @@ func (s *Sent) Take(id string) bool {
 }
 
 // Forget allows a form to be sent again, after an attempt that changed nothing.
-func (s *Sent) Forget(id string) {
+func (s *ReplayGuard) Forget(id string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.ids = slices.DeleteFunc(s.ids, func(other string) bool { return other == id })

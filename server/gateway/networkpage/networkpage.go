@@ -18,10 +18,10 @@ import (
 var files embed.FS
 
 // InfoFunc returns the status of the visited repository's network.
-type Ask func(v gateway.Visit) (repo.NetworkInfo, error)
+type InfoFunc func(v gateway.Visit) (repo.NetworkInfo, error)
 
 // Part returns the page, its tab and the route.
-func Part(ask Ask) gateway.Part {
+func Part(ask InfoFunc) gateway.Part {
 	return gateway.Part{
 		Routes: []gateway.Route{{Name: "network", Handle: ask.route}, {Name: "network", Page: true, Handle: ask.page}},
 		Tabs:   []gateway.Tab{{Title: "Network", Page: "network", Shown: isDelegated}},
@@ -35,7 +35,7 @@ func isDelegated(v gateway.Visit) bool {
 }
 
 // visibleInfo returns as much of the network as the caller may know.
-func (ask Ask) visibleInfo(v gateway.Visit) (repo.NetworkInfo, error) {
+func (ask InfoFunc) visibleInfo(v gateway.Visit) (repo.NetworkInfo, error) {
 	n, err := ask(v)
 
 	n.Branches = slices.DeleteFunc(n.Branches, func(b repo.NetworkBranch) bool {
@@ -48,7 +48,7 @@ func (ask Ask) visibleInfo(v gateway.Visit) (repo.NetworkInfo, error) {
 	return n, err
 }
 
-func (ask Ask) route(v gateway.Visit) (gateway.Answer, error) {
+func (ask InfoFunc) route(v gateway.Visit) (gateway.Answer, error) {
 	n, err := ask.visibleInfo(v)
 	if err != nil {
 		return gateway.Answer{}, err
@@ -67,7 +67,7 @@ type view struct {
 	SlotLength   time.Duration
 }
 
-func (ask Ask) page(v gateway.Visit) (gateway.Answer, error) {
+func (ask InfoFunc) page(v gateway.Visit) (gateway.Answer, error) {
 	n, err := ask.visibleInfo(v)
 	if err != nil {
 		return gateway.Answer{}, err

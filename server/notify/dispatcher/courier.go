@@ -74,7 +74,7 @@ func (s *Service) post(ctx context.Context, r route) (pause time.Duration, waits
 
 	return 0, true, s.change(context.WithoutCancel(ctx), r.repository, func(state *outbox.State) error {
 		if h, err := state.Hook(r.hook); err == nil {
-			a.Outcome = h.Note(a)
+			a.Outcome = h.RecordAttempt(a)
 			s.report(byWebhook, a, "repository", r.repository, "hook", r.hook)
 		}
 		return nil

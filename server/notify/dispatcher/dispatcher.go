@@ -65,25 +65,25 @@ func (s *Service) Settings() []setting.Setting {
 // Check implements service.Configurable.
 func (s *Service) Check() error {
 	if _, err := webhook.ParseRanges(s.Allowed); err != nil {
-		return setting.Bad("hook_allow", "%v", err)
+		return setting.Invalidf("hook_allow", "%v", err)
 	}
 	if !s.isMailEnabled() {
 		if s.From != "" || s.SMTP.User != "" || s.PasswordFile != "" || s.SMTP.Clear {
-			return setting.Bad("smtp_url", "the other settings of mail need it")
+			return setting.Invalidf("smtp_url", "the other settings of mail need it")
 		}
 		return nil
 	}
 
 	if err := s.SMTP.Check(); err != nil {
-		return setting.Bad("smtp_url", "%v", err)
+		return setting.Invalidf("smtp_url", "%v", err)
 	}
 	switch from, err := mail.ParseAddress(s.From); {
 	case err != nil || mailer.CheckAddress(from.Address) != nil:
-		return setting.Bad("smtp_from", "%q is not an address such as aergo@example.org", s.From)
+		return setting.Invalidf("smtp_from", "%q is not an address such as aergo@example.org", s.From)
 	case (s.SMTP.User == "") != (s.PasswordFile == ""):
-		return setting.Bad("smtp_user", "it goes together with smtp_password")
+		return setting.Invalidf("smtp_user", "it goes together with smtp_password")
 	case s.SMTP.Clear && (s.SMTP.User != "" || strings.HasPrefix(s.SMTP.URL, "smtps:")):
-		return setting.Bad("smtp_clear", "it cannot be combined with a password or with smtps://")
+		return setting.Invalidf("smtp_clear", "it cannot be combined with a password or with smtps://")
 	}
 	return nil
 }
@@ -132,7 +132,7 @@ func (s *Service) readMailSettings() error {
 
 	text, err := os.ReadFile(s.PasswordFile)
 	if err != nil {
-		return setting.Bad("smtp_password", "%v", err)
+		return setting.Invalidf("smtp_password", "%v", err)
 	}
 	s.SMTP.Password = strings.TrimRight(string(text), "\r\n")
 	return nil
@@ -155,7 +155,7 @@ func (s *Service) catchUp(ctx context.Context) {
 func (s *Service) pollSignals(ctx context.Context) {
 	defer s.poster.Close()
 	jobs.Every(ctx, knockEvery, func() {
-		names, err := s.box.Knocked()
+		names, err := s.box.Signaled()
 		s.logError(ctx, "", err)
 		for _, name := range names {
 			s.resume(ctx, name)

@@ -57,7 +57,7 @@ func newReceiver(t *testing.T, admin *hosttest.Visitor, events ...string) *recei
 	}))
 	t.Cleanup(server.Close)
 
-	added := admin.Wants(200, "whsec_", hosttest.ShopAPI+"hooks/add", outbox.Wish{URL: server.URL + "/its-token", Events: events})
+	added := admin.Wants(200, "whsec_", hosttest.ShopAPI+"hooks/add", outbox.HookConfig{URL: server.URL + "/its-token", Events: events})
 	must.Do(t, json.Unmarshal([]byte(added), &r.hook))
 	return r
 }

@@ -61,12 +61,12 @@ func (s *Service) advance(ctx context.Context, r *repo.Repo, known *outbox.State
 	}
 
 	if !known.HasAudience() { // then a commit costs no write here
-		heads = known.Heads.ButProposals(heads)
+		heads = known.Heads.WithProposalsFrom(heads)
 	}
 	if maps.Equal(heads, known.Heads) {
 		return nil
 	}
-	events, err := notify.Between(ctx, r, known.Heads, heads, time.Now().UTC())
+	events, err := notify.EventsBetween(ctx, r, known.Heads, heads, time.Now().UTC())
 	if err != nil {
 		return err
 	}
@@ -82,7 +82,7 @@ func (s *Service) advance(ctx context.Context, r *repo.Repo, known *outbox.State
 
 // readHeads returns the arguments of State.Follow.
 func readHeads(ctx context.Context, r *repo.Repo) (genesis object.Hash, heads notify.Heads, err error) {
-	d, err := admin.DirectoryNow(ctx, r.Inside())
+	d, err := admin.CurrentDirectory(ctx, r.Inside())
 	if err != nil {
 		return object.Hash{}, nil, err
 	}
@@ -92,10 +92,10 @@ func readHeads(ctx context.Context, r *repo.Repo) (genesis object.Hash, heads no
 
 // enqueue queues events for all who ask for them, in one change with what first does.
 func (s *Service) enqueue(ctx context.Context, repository string, events []notify.Event, first func(*outbox.State) error) error {
-	var roll people.Roll
+	var roll people.Snapshot
 	if s.isMailEnabled() {
 		var err error
-		if roll, err = s.people.Book().Roll(); err != nil {
+		if roll, err = s.people.Registry().Snapshot(); err != nil {
 			return err
 		}
 	}
@@ -122,7 +122,7 @@ func (s *Service) enqueue(ctx context.Context, repository string, events []notif
 }
 
 // readersOf returns who is to get mail about an event. Whether they may read is asked when it is sent.
-func readersOf(e notify.Event, state *outbox.State, roll people.Roll) (names []string) {
+func readersOf(e notify.Event, state *outbox.State, roll people.Snapshot) (names []string) {
 	for _, p := range roll.People {
 		isConcerned := slices.ContainsFunc(e.Concerned, func(subject string) bool {
 			team, isTeam := strings.CutPrefix(subject, directory.RolePrefix)
@@ -153,7 +153,7 @@ func (s *Service) pageOf(repository string, e notify.Event) string {
 }
 
 // OnTrouble implements service.TroubleListener.
-func (s *Service) Hear(t service.Trouble) {
+func (s *Service) OnTrouble(t service.Trouble) {
 	select {
 	case s.troubles <- t:
 	default:
@@ -175,14 +175,14 @@ func (s *Service) queueTroubles(ctx context.Context) {
 		}
 
 		now := time.Now()
-		e := notify.Failed(now.UTC(), t.Branch, t.Err.Error())
+		e := notify.FailureEvent(now.UTC(), t.Branch, t.Err.Error())
 		if t.Kind == service.Refused {
 			maps.DeleteFunc(lastReported, func(_ refused, at time.Time) bool { return now.Sub(at) >= refusalEvery })
 			if _, has := lastReported[refused{t.Repository, t.Who}]; has {
 				continue
 			}
 			lastReported[refused{t.Repository, t.Who}] = now
-			e = notify.Refused(now.UTC(), t.Who, t.Branch, t.Err.Error())
+			e = notify.RefusalEvent(now.UTC(), t.Who, t.Branch, t.Err.Error())
 		}
 		s.logError(ctx, t.Repository, s.enqueueAfterScan(ctx, t.Repository, e))
 	}

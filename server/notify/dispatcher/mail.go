@@ -47,7 +47,7 @@ func (s *Service) mail(ctx context.Context, r route) (pause time.Duration, waits
 			case a == nil:
 				reader.Queue = outbox.Queue{}
 			default:
-				a.Outcome = reader.Note(*a)
+				a.Outcome = reader.RecordAttempt(*a)
 				s.report(byMail, *a, "repository", r.repository, "person", name)
 			}
 		}
@@ -104,7 +104,7 @@ func (s *Service) sendRound(ctx context.Context, repository string, due []outbox
 
 // addressOf returns where a person gets mail about a repository now, or errBarred.
 func (s *Service) addressOf(ctx context.Context, name, repository string) (string, error) {
-	p, err := s.people.Book().Named(name)
+	p, err := s.people.Registry().ByName(name)
 	if err != nil {
 		return "", err
 	}
@@ -132,7 +132,7 @@ type mailConn struct {
 	down    error // why there is none; the round does not ask twice
 }
 
-func (l *mailConn) send(ctx context.Context, what *mailer.Letter) error {
+func (l *mailConn) send(ctx context.Context, what *mailer.Message) error {
 	if l.session == nil && l.down == nil {
 		l.session, l.down = l.server.Dial(ctx)
 	}
@@ -154,9 +154,9 @@ func (l *mailConn) close() {
 	}
 }
 
-func (s *Service) composeMail(e notify.Event, to string) *mailer.Letter {
+func (s *Service) composeMail(e notify.Event, to string) *mailer.Message {
 	d := e.Data
-	l := &mailer.Letter{From: s.from, To: to, ID: e.ID, Time: e.Time, Subject: "[" + d.Repository + "] " + d.Summary, Text: mailText(e)}
+	l := &mailer.Message{From: s.from, To: to, ID: e.ID, Time: e.Time, Subject: "[" + d.Repository + "] " + d.Summary, Text: mailText(e)}
 	if d.Proposal != nil {
 		l.Thread = fmt.Sprintf("proposal.%d.%.16s", d.Proposal.Number, object.Sum([]byte(d.Repository)).String())
 	}

@@ -30,7 +30,7 @@ func (s *Service) part() gateway.Part {
 		},
 		Tabs: []gateway.Tab{
 			{Title: "Watch", Page: "watch", Shown: func(v gateway.Visit) bool {
-				_, err := s.people.Asker(v)
+				_, err := s.people.Caller(v)
 				return s.isMailEnabled() && err == nil
 			}},
 			{Title: "Webhooks", Page: "hooks", Shown: func(v gateway.Visit) bool { return s.people.CheckRepositoryAdmin(v) == nil }},
@@ -123,7 +123,7 @@ func (s *Service) applyHookRequest(v gateway.Visit, read func(*outbox.Request) e
 	if err := s.people.CheckRepositoryAdmin(v); err != nil {
 		return h, err
 	}
-	req := outbox.Request{Verb: outbox.Verb(v.Rest())}
+	req := outbox.Request{Verb: outbox.HookAction(v.Rest())}
 	if err := read(&req); err != nil {
 		return h, err
 	}
@@ -172,7 +172,7 @@ type watchJSON struct {
 }
 
 func (s *Service) watchOf(v gateway.Visit) (watchJSON, error) {
-	p, err := s.people.Asker(v)
+	p, err := s.people.Caller(v)
 	if err != nil {
 		return watchJSON{}, err
 	}
@@ -202,7 +202,7 @@ func (s *Service) watchPage(v gateway.Visit) (gateway.Answer, error) {
 }
 
 func (s *Service) setLevel(v gateway.Visit, level outbox.Level) error {
-	p, err := s.people.Asker(v)
+	p, err := s.people.Caller(v)
 	if err != nil {
 		return err
 	}

@@ -23,7 +23,7 @@ const (
 )
 
 // Message is a message to one person.
-type Letter struct {
+type Message struct {
 	From    mail.Address
 	To      string
 	ID      string // of letters, digits and _ . -; the sender's domain is added
@@ -43,7 +43,7 @@ func CheckAddress(typed string) error {
 }
 
 // Bytes returns the message as it is sent. The error is that of CheckAddress.
-func (l *Letter) Bytes() ([]byte, error) {
+func (l *Message) Bytes() ([]byte, error) {
 	if err := CheckAddress(l.To); err != nil {
 		return nil, err
 	}

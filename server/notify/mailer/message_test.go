@@ -17,7 +17,7 @@ func FuzzSubjectStaysText(f *testing.F) {
 	}
 
 	f.Fuzz(func(t *testing.T, subject string) {
-		l := Letter{From: mail.Address{Address: "aergo@example.org"}, To: "ben@example.org", ID: "msg_1", Subject: subject, Text: subject}
+		l := Message{From: mail.Address{Address: "aergo@example.org"}, To: "ben@example.org", ID: "msg_1", Subject: subject, Text: subject}
 		sent, err := l.Bytes()
 		must.Do(t, err)
 		m, err := mail.ReadMessage(bytes.NewReader(sent))

@@ -139,7 +139,7 @@ func (l *loginAuth) Next(_ []byte, more bool) ([]byte, error) {
 
 // Send hands a message over. The error wraps ErrRejected if trying again is of no use. After an error the
 // session is only to be closed.
-func (s *Session) Send(l *Letter) error {
+func (s *Session) Send(l *Message) error {
 	message, err := l.Bytes()
 	if err != nil {
 		return fmt.Errorf("%w: %w", ErrRejected, err)

@@ -15,7 +15,7 @@ import (
 )
 
 // HookConfig is the configuration of a webhook.
-type Wish struct {
+type HookConfig struct {
 	URL    string   `json:"url"`
 	Events []string `json:"events"`           // types and topics; empty for all
 	Branch ref.Name `json:"branch,omitempty"` // events of other branches are left out; empty for all
@@ -24,7 +24,7 @@ type Wish struct {
 // Hook is a webhook.
 type Hook struct {
 	ID int `json:"id"` // no later one of the repository has it
-	Wish
+	HookConfig
 	By     string    `json:"by"`
 	Added  time.Time `json:"added"`
 	Secret string    `json:"secret"`
@@ -37,12 +37,12 @@ func (h *Hook) wants(e notify.Event) bool {
 }
 
 // RecordAttempt records an attempt of the first event that waits, and returns what has become of it.
-func (h *Hook) Note(a Attempt) Outcome { return h.recordAttempt(a, maxRecent) }
+func (h *Hook) RecordAttempt(a Attempt) Outcome { return h.recordAttempt(a, maxRecent) }
 
 // HookJSON is a webhook as commands, routes and pages show it.
 type HookJSON struct {
 	ID int `json:"id"`
-	Wish
+	HookConfig
 	By     string    `json:"by"`
 	Added  time.Time `json:"added"`
 	Secret string    `json:"secret,omitempty"` // only when it is new
@@ -57,7 +57,7 @@ type HookJSON struct {
 // JSON returns the webhook without its secret.
 func (h *Hook) JSON() HookJSON {
 	out := HookJSON{
-		ID: h.ID, Wish: h.Wish, By: h.By, Added: h.Added,
+		ID: h.ID, HookConfig: h.HookConfig, By: h.By, Added: h.Added,
 		State: "new", Waiting: len(h.Waiting), Next: h.Next, Dropped: h.Dropped, Deliveries: append([]Attempt{}, h.Recent...),
 	}
 	if len(h.Recent) > 0 {
@@ -70,29 +70,29 @@ func (h *Hook) JSON() HookJSON {
 }
 
 // HookAction is a kind of change to a repository's webhooks.
-type Verb string
+type HookAction string
 
 // The actions.
 const (
-	Add       Verb = "add"
-	Remove    Verb = "remove"
-	Test      Verb = "test"
-	Redeliver Verb = "redeliver"
+	Add       HookAction = "add"
+	Remove    HookAction = "remove"
+	Test      HookAction = "test"
+	Redeliver HookAction = "redeliver"
 )
 
 // Request asks for something to be done with webhooks.
 type Request struct {
-	Verb  Verb   `json:"-"`
-	Wish         // with Add
-	Hook  int    `json:"id"`    // with the others
-	Event string `json:"event"` // with Redeliver: the ID of one of the last deliveries
+	Verb       HookAction `json:"-"`
+	HookConfig            // with Add
+	Hook       int        `json:"id"`    // with the others
+	Event      string     `json:"event"` // with Redeliver: the ID of one of the last deliveries
 }
 
 // Do does what somebody asks for, and returns the webhook; a new one with its secret. The error wraps
 // problem.ErrUsage, or fs.ErrNotExist if the webhook or the event is not there.
 func (s *State) Do(req Request, by string, now time.Time) (HookJSON, error) {
 	if req.Verb == Add {
-		return s.addHook(req.Wish, by, now)
+		return s.addHook(req.HookConfig, by, now)
 	}
 	h, err := s.Hook(req.Hook)
 	if err != nil {
@@ -124,7 +124,7 @@ func (s *State) Do(req Request, by string, now time.Time) (HookJSON, error) {
 	return h.JSON(), nil
 }
 
-func (s *State) addHook(w Wish, by string, now time.Time) (HookJSON, error) {
+func (s *State) addHook(w HookConfig, by string, now time.Time) (HookJSON, error) {
 	if err := webhook.CheckURL(w.URL); err != nil {
 		return HookJSON{}, problem.Usagef("write it as in https://example.org/aergo", "%v", err)
 	}
@@ -143,7 +143,7 @@ func (s *State) addHook(w Wish, by string, now time.Time) (HookJSON, error) {
 
 	s.LastHook++
 	w.Events = append([]string{}, slices.Compact(slices.Sorted(slices.Values(w.Events)))...)
-	h := Hook{ID: s.LastHook, Wish: w, By: by, Added: now, Secret: webhook.NewSecret()}
+	h := Hook{ID: s.LastHook, HookConfig: w, By: by, Added: now, Secret: webhook.NewSecret()}
 	s.Hooks = append(s.Hooks, h)
 
 	out := h.JSON()

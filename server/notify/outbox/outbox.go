@@ -138,7 +138,7 @@ func writeJSON(folder, name string, what any) error {
 }
 
 // Signal notes for the daemon that another process has changed the state of a repository.
-func (b *Box) Knock(repository string) error {
+func (b *Box) Signal(repository string) error {
 	folder := filepath.Join(b.folder, knockFolder)
 	if err := os.MkdirAll(folder, 0o700); err != nil {
 		return err
@@ -148,7 +148,7 @@ func (b *Box) Knock(repository string) error {
 
 // Signaled returns the repositories that were signaled since its last call, even if it returns an error about
 // others.
-func (b *Box) Knocked() (repositories []string, err error) {
+func (b *Box) Signaled() (repositories []string, err error) {
 	knocks, err := os.ReadDir(filepath.Join(b.folder, knockFolder))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil

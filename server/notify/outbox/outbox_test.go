@@ -12,7 +12,7 @@ import (
 )
 
 func withHook(t *testing.T, s *State) *Hook {
-	_, err := s.Do(Request{Verb: Add, Wish: Wish{URL: "https://example.org"}}, "ada", time.Time{})
+	_, err := s.Do(Request{Verb: Add, HookConfig: HookConfig{URL: "https://example.org"}}, "ada", time.Time{})
 	must.Do(t, err)
 	return &s.Hooks[len(s.Hooks)-1]
 }
@@ -28,7 +28,7 @@ func TestBounds(t *testing.T) {
 	}
 
 	var now time.Time
-	for h.Note(Attempt{Event: 1, Time: now, Outcome: Failed}) == Failed {
+	for h.RecordAttempt(Attempt{Event: 1, Time: now, Outcome: Failed}) == Failed {
 		pause, _ := h.Due(now)
 		now = now.Add(pause)
 	}
@@ -39,7 +39,7 @@ func TestBounds(t *testing.T) {
 	for range MaxHooks - 1 {
 		withHook(t, s)
 	}
-	if _, err := s.Do(Request{Verb: Add, Wish: Wish{URL: "https://example.org"}}, "ada", now); err == nil {
+	if _, err := s.Do(Request{Verb: Add, HookConfig: HookConfig{URL: "https://example.org"}}, "ada", now); err == nil {
 		t.Error("there is no end of webhooks")
 	}
 	if s.Follow(object.Sum(nil), notify.Heads{}); s.HasAudience() {

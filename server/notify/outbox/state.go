@@ -125,7 +125,7 @@ type Reader struct {
 }
 
 // RecordAttempt records an attempt of the first event that waits, and returns what has become of it.
-func (r *Reader) Note(a Attempt) Outcome { return r.recordAttempt(a, 1) }
+func (r *Reader) RecordAttempt(a Attempt) Outcome { return r.recordAttempt(a, 1) }
 
 // Reader returns the person with a name, or nil. The pointer holds until somebody is added.
 func (s *State) Reader(name string) *Reader {

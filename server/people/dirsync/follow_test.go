@@ -21,13 +21,13 @@ import (
 const status = hosttest.ShopAPI + "status"
 
 func addMachine(h *hosttest.Host, name, machine string) key.Public {
-	h.Do(people.Request{Verb: people.AddKey, Person: name, Key: people.Prove(name, repotest.Key(machine))})
+	h.Do(people.Request{Verb: people.AddKey, Person: name, Key: people.NewKeyProof(name, repotest.Key(machine))})
 	return repotest.Key(machine).Public()
 }
 
 func keptKey(t *testing.T, h *hosttest.Host, name string) key.Public {
 	t.Helper()
-	p, err := h.Book.Named(name)
+	p, err := h.Book.ByName(name)
 	must.Do(t, err)
 	return p.Key
 }

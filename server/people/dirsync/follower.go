@@ -33,7 +33,7 @@ const (
 
 // Follower keeps the Directories of a host in step with its book. It is safe for concurrent use.
 type Follower struct {
-	registry *people.Book
+	registry *people.Registry
 	host     service.Host
 
 	mu    sync.Mutex
@@ -56,7 +56,7 @@ type syncResult struct {
 }
 
 // New returns a follower. It works when it is asked to, and in the background from Run on.
-func New(registry *people.Book, host service.Host) *Follower {
+func New(registry *people.Registry, host service.Host) *Follower {
 	return &Follower{registry: registry, host: host, known: map[string]*repoState{}}
 }
 
@@ -91,7 +91,7 @@ func (f *Follower) planner(ctx context.Context, r *repo.Repo) (*planner, error) 
 // about that reader. A writer may bring work signed by others, and so waits until the Directory is fully up
 // to date.
 func (f *Follower) Admit(ctx context.Context, name string, r *repo.Repo, k key.Public, writes bool) error {
-	p, err := f.registry.WithKey(k)
+	p, err := f.registry.ByKey(k)
 	if err != nil || p == nil && (!writes || f.registry.IsEmpty()) {
 		return err
 	}
@@ -117,7 +117,7 @@ func (f *Follower) Admit(ctx context.Context, name string, r *repo.Repo, k key.P
 // Sync returns once a repository's Directory has taken all that it can from the book. Call it before
 // accepting or counting the signatures of others in a request that needs only the right to read: a
 // submission, or the merge of a proposal.
-func (f *Follower) Settle(ctx context.Context, name string, r *repo.Repo) error {
+func (f *Follower) Sync(ctx context.Context, name string, r *repo.Repo) error {
 	_, err := f.follow(ctx, name, r)
 	return err
 }
@@ -141,7 +141,7 @@ func (f *Follower) Introduce(ctx context.Context, r *repo.Repo, changes []direct
 			continue
 		}
 
-		p, err := f.registry.Named(name)
+		p, err := f.registry.ByName(name)
 		if err != nil {
 			return nil, err
 		}
@@ -171,7 +171,7 @@ func (f *Follower) follow(ctx context.Context, name string, r *repo.Repo) (*plan
 		return d, err
 	}
 
-	roll, err := f.registry.Roll()
+	roll, err := f.registry.Snapshot()
 	if err != nil {
 		return nil, err
 	}
@@ -193,7 +193,7 @@ func (f *Follower) follow(ctx context.Context, name string, r *repo.Repo) (*plan
 func (o syncResult) isDue() bool { return !o.failed.IsZero() && time.Since(o.failed) > retryAfter }
 
 // catchUp makes blocks until no step is left. It fails only if the Directory cannot be read, or ctx ends.
-func (f *Follower) catchUp(ctx context.Context, name string, r *repo.Repo, roll people.Roll) (*planner, syncResult, error) {
+func (f *Follower) catchUp(ctx context.Context, name string, r *repo.Repo, roll people.Snapshot) (*planner, syncResult, error) {
 	limited, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
 	refused := map[string]error{} // by the person; for all under the empty name
@@ -219,7 +219,7 @@ func (f *Follower) catchUp(ctx context.Context, name string, r *repo.Repo, roll 
 }
 
 // plan returns the steps that have changes, and what cannot be done.
-func (d *planner) plan(roll people.Roll, refused map[string]error) (steps []step, troubles []string) {
+func (d *planner) plan(roll people.Snapshot, refused map[string]error) (steps []step, troubles []string) {
 	for _, p := range roll.People {
 		s := d.next(p)
 		if err := refused[p.Name]; err != nil {

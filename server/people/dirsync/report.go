@@ -34,7 +34,7 @@ type Trouble struct {
 	What       string `json:"what"`
 }
 
-func runningLock(registry *people.Book) *lock.File {
+func runningLock(registry *people.Registry) *lock.File {
 	return lock.NewFile(filepath.Join(registry.Folder(), runningFile), "aergo daemon")
 }
 
@@ -82,7 +82,7 @@ func (s *sweeper) publish() error {
 }
 
 // ReadReport returns what the daemon of a registry has reported last, and an empty report if none has.
-func ReadReport(registry *people.Book) (Report, error) {
+func ReadReport(registry *people.Registry) (Report, error) {
 	report := Report{Troubles: []Trouble{}}
 	text, err := os.ReadFile(filepath.Join(registry.Folder(), reportFile))
 	if errors.Is(err, fs.ErrNotExist) {
@@ -96,7 +96,7 @@ func ReadReport(registry *people.Book) (Report, error) {
 
 // Await returns the report as soon as it includes a change, or an earlier one as soon as no daemon follows
 // the book.
-func Await(ctx context.Context, registry *people.Book, entry uint64) (Report, error) {
+func Await(ctx context.Context, registry *people.Registry, entry uint64) (Report, error) {
 	tick := time.NewTicker(lookEvery / 10)
 	defer tick.Stop()
 

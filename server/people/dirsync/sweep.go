@@ -54,9 +54,9 @@ func (f *Follower) syncRepository(ctx context.Context, name string) {
 // sweeper is the work in the background.
 type sweeper struct {
 	*Follower
-	roll    people.Roll // that was followed last
-	report  Report      // that was written last
-	release func()      // of the lock that says that it runs
+	roll    people.Snapshot // that was followed last
+	report  Report          // that was written last
+	release func()          // of the lock that says that it runs
 }
 
 // sweep visits the repositories that the registry's changes may affect, and those that are due for another
@@ -73,7 +73,7 @@ func (s *sweeper) sweep(ctx context.Context) error {
 	names := s.due()
 	roll := s.roll
 	if last != roll.Last {
-		if roll, err = s.registry.Roll(); err != nil {
+		if roll, err = s.registry.Snapshot(); err != nil {
 			return err
 		}
 		if names, err = s.affected(roll); err != nil {
@@ -105,7 +105,7 @@ func (s *sweeper) due() (names []string) {
 
 // affected returns the repositories that grant something to a team of somebody who has changed, or that are
 // not known yet. If a key has ended, all others follow: they may know it by itself.
-func (s *sweeper) affected(now people.Roll) ([]string, error) {
+func (s *sweeper) affected(now people.Snapshot) ([]string, error) {
 	names, err := s.host.Names()
 	if err != nil {
 		return nil, err
@@ -134,7 +134,7 @@ func (s *sweeper) affected(now people.Roll) ([]string, error) {
 
 // changedTeams returns the teams, before and after, of those whose teams or keys have changed, and whether a
 // key has ended.
-func changedTeams(before, now people.Roll) (teams map[string]bool, ended bool) {
+func changedTeams(before, now people.Snapshot) (teams map[string]bool, ended bool) {
 	earlier := map[string]*people.Person{}
 	for _, p := range before.People {
 		earlier[p.Name] = p

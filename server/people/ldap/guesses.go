@@ -15,7 +15,7 @@ const (
 
 // GuessLimiter counts the passwords that were tried, so that a service that checks them for others cannot be
 // used to guess one. The zero value is ready.
-type Guesses struct {
+type GuessLimiter struct {
 	mu    sync.Mutex
 	names map[string]guessCount
 }
@@ -35,7 +35,7 @@ func foldName(name string) string {
 }
 
 // Try counts a password before it is checked, and says whether it may be.
-func (g *Guesses) Try(name string, now time.Time) bool {
+func (g *GuessLimiter) Try(name string, now time.Time) bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if g.names == nil || len(g.names) >= maxGuessed { // refusing instead would let anybody keep all others out
@@ -54,7 +54,7 @@ func (g *Guesses) Try(name string, now time.Time) bool {
 
 // Forget resets the count of a name whose password was right. For names that share one count it takes back
 // only this try, or else a user with an account could make room for guesses at another's password.
-func (g *Guesses) Forget(name string) {
+func (g *GuessLimiter) Forget(name string) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 

@@ -6,7 +6,7 @@ import (
 )
 
 func TestOnesOwnPasswordMakesNoRoomForGuesses(t *testing.T) {
-	var g Guesses
+	var g GuessLimiter
 	now, tried := time.Now(), 0
 	for range 3 * maxGuesses {
 		if g.Try("\uff42en", now) { // ben, with a wide b

@@ -120,7 +120,7 @@ func (s *Service) Session(r *http.Request) (*people.Person, error) {
 		return nil, nil
 	}
 
-	p, err := s.registry.Named(said.Name)
+	p, err := s.registry.ByName(said.Name)
 	if err != nil || p == nil || p.Left || p.Sessions != said.Sessions || p.Key.String() != said.Key {
 		return nil, err
 	}

@@ -38,11 +38,11 @@ func (s *Service) grantRoutes() []gateway.Route {
 
 // directoryOf returns the Directory of a visit's repository, if the caller is signed in.
 func (s *Service) directoryOf(v gateway.Visit) (d *directory.Directory, isAdmin bool, err error) {
-	if err := v.SignedIn(); err != nil {
+	if err := v.RequireSignIn(); err != nil {
 		return nil, false, err
 	}
 	err = s.host.Use(v.Context(), v.Name(), func(r *repo.Repo) error {
-		if d, err = admin.DirectoryNow(v.Context(), r.Inside()); err == nil {
+		if d, err = admin.CurrentDirectory(v.Context(), r.Inside()); err == nil {
 			isAdmin = d.Permission(v.Who().Key, directory.AnyBranch, r.Inside().Now()) >= directory.Admin
 		}
 		return err
@@ -96,8 +96,8 @@ func (s *Service) accessPage(v gateway.Visit) (gateway.Answer, error) {
 		return gateway.Answer{}, err
 	}
 
-	if _, refused := s.Asker(v); refused == nil && view.Admin {
-		roll, err := s.registry.Roll()
+	if _, refused := s.Caller(v); refused == nil && view.Admin {
+		roll, err := s.registry.Snapshot()
 		if err != nil {
 			return gateway.Answer{}, err
 		}
@@ -132,7 +132,7 @@ func (s *Service) applyGrant(v gateway.Visit, asked grantJSON) (object.Hash, err
 	}
 	may, ok := directory.ParsePermission(asked.May)
 	if !ok && asked.May != directory.None.String() {
-		return object.Hash{}, gateway.Refusal(http.StatusBadRequest, "usage", "there is no such permission", "use read, propose, write, admin or none")
+		return object.Hash{}, gateway.NewError(http.StatusBadRequest, "usage", "there is no such permission", "use read, propose, write, admin or none")
 	}
 
 	g := directory.Grant{Subject: asked.Who, Pattern: cmp.Or(asked.Branches, "*"), May: may}

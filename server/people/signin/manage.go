@@ -43,15 +43,15 @@ func (s *Service) requireSignIn(page func(gateway.Visit) (gateway.Answer, error)
 // targetPerson returns the caller, and the person who is named: the caller, if none is. Only administrators
 // name others.
 func (s *Service) targetPerson(v gateway.Visit, name string) (asker, p *people.Person, err error) {
-	if asker, err = s.Asker(v); err != nil || name == "" || strings.EqualFold(name, asker.Name) {
+	if asker, err = s.Caller(v); err != nil || name == "" || strings.EqualFold(name, asker.Name) {
 		return asker, asker, err
 	}
 	if !asker.In(people.Admins) {
 		return nil, nil, errNotAdmin(asker)
 	}
 
-	if p, err = s.registry.Named(name); err == nil && p == nil {
-		err = people.Unknown(name)
+	if p, err = s.registry.ByName(name); err == nil && p == nil {
+		err = people.UnknownError(name)
 	}
 	return asker, p, err
 }
@@ -76,7 +76,7 @@ func (s *Service) listPeople(v gateway.Visit) (listJSON, error) {
 	if err := s.checkAdmin(v); err != nil {
 		return listJSON{}, err
 	}
-	roll, err := s.registry.Roll()
+	roll, err := s.registry.Snapshot()
 	if err != nil {
 		return listJSON{}, err
 	}
@@ -96,10 +96,10 @@ func (s *Service) list(v gateway.Visit) (gateway.Answer, error) {
 
 // teams is for all people: they grant to teams.
 func (s *Service) teams(v gateway.Visit) (gateway.Answer, error) {
-	if _, err := s.Asker(v); err != nil {
+	if _, err := s.Caller(v); err != nil {
 		return gateway.Answer{}, err
 	}
-	roll, err := s.registry.Roll()
+	roll, err := s.registry.Snapshot()
 	return gateway.JSON(map[string]any{"teams": roll.TeamsJSON()}), err
 }
 
@@ -126,7 +126,7 @@ func (s *Service) history(v gateway.Visit) (gateway.Answer, error) {
 func parseNumber(name, typed string) (int, error) {
 	n, err := strconv.ParseUint(typed, 10, 31)
 	if err != nil && typed != "" {
-		return 0, gateway.Refusal(http.StatusBadRequest, "usage", name+" is not a number", "write it in digits, or leave it out")
+		return 0, gateway.NewError(http.StatusBadRequest, "usage", name+" is not a number", "write it in digits, or leave it out")
 	}
 	return int(n), nil
 }
@@ -134,27 +134,27 @@ func parseNumber(name, typed string) (int, error) {
 // applyChange makes a change, if the caller may: everybody looks after their own keys, tokens and sessions,
 // and administrators after all else. Administrators cannot make a token for a person with an account, since
 // they could then sign as that person.
-func (s *Service) applyChange(v gateway.Visit, req people.Request) (people.Done, error) {
-	req.Verb = people.Verb(v.Rest())
-	asker, err := s.Asker(v)
+func (s *Service) applyChange(v gateway.Visit, req people.Request) (people.Result, error) {
+	req.Verb = people.ChangeKind(v.Rest())
+	asker, err := s.Caller(v)
 	if err != nil {
-		return people.Done{}, err
+		return people.Result{}, err
 	}
 
-	isOwn := []people.Verb{people.AddKey, people.RemoveKey, people.AddToken, people.RemoveToken, people.SignOut}
+	isOwn := []people.ChangeKind{people.AddKey, people.RemoveKey, people.AddToken, people.RemoveToken, people.SignOut}
 	if !slices.Contains(isOwn, req.Verb) {
 		if !asker.In(people.Admins) {
-			return people.Done{}, errNotAdmin(asker)
+			return people.Result{}, errNotAdmin(asker)
 		}
 		return s.registry.Do(v.Context(), asker.Name, req)
 	}
 
 	_, p, err := s.targetPerson(v, req.Person)
 	if err != nil {
-		return people.Done{}, err
+		return people.Result{}, err
 	}
 	if gives := req.Verb == people.AddToken || req.Verb == people.AddKey; gives && p.Name != asker.Name && !isProgram(p) {
-		return people.Done{}, forbidden("only "+p.Name+" can add tokens and keys of "+p.Name, "the operator can: aergo people token "+p.Name)
+		return people.Result{}, forbidden("only "+p.Name+" can add tokens and keys of "+p.Name, "the operator can: aergo people token "+p.Name)
 	}
 	req.Person = p.Name
 	return s.registry.Do(v.Context(), asker.Name, req)
@@ -165,7 +165,7 @@ func isProgram(p *people.Person) bool { return len(p.Accounts) == 0 && !p.Invite
 
 func (s *Service) change(v gateway.Visit) (gateway.Answer, error) {
 	var req people.Request
-	if err := v.SignedIn(); err != nil {
+	if err := v.RequireSignIn(); err != nil {
 		return gateway.Answer{}, err
 	}
 	if err := v.Decode(&req); err != nil {

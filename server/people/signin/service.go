@@ -28,11 +28,11 @@ type Service struct {
 	Config
 
 	host     service.Host
-	registry *people.Book
+	registry *people.Registry
 	follower *dirsync.Follower
 	provider *oidc.Provider // nil for none
 	cookies  *cookieCodec   // nil if nobody can sign in
-	guesses  ldap.Guesses
+	guesses  ldap.GuessLimiter
 }
 
 // New returns the service with its default settings.
@@ -80,7 +80,7 @@ func (s *Service) startSignIn() (err error) {
 func (s *Service) tabs() []gateway.Tab {
 	is := func(team string) func(v gateway.Visit) bool {
 		return func(v gateway.Visit) bool {
-			p, _ := s.Asker(v)
+			p, _ := s.Caller(v)
 			return p != nil && p.In(team)
 		}
 	}
@@ -92,7 +92,7 @@ func (s *Service) tabs() []gateway.Tab {
 }
 
 // Registry returns the people of the host.
-func (s *Service) Book() *people.Book { return s.registry }
+func (s *Service) Registry() *people.Registry { return s.registry }
 
 // Follower returns what keeps the repositories up to the book.
 func (s *Service) Follower() *dirsync.Follower { return s.follower }
@@ -100,7 +100,7 @@ func (s *Service) Follower() *dirsync.Follower { return s.follower }
 // Creator returns the name of a key's holder, and whether they may make repositories, as all may who have not
 // left. The name is empty if the registry does not know the key.
 func (s *Service) Creator(_ context.Context, k key.Public) (name string, may bool) {
-	p, err := s.registry.WithKey(k)
+	p, err := s.registry.ByKey(k)
 	if err != nil || p == nil {
 		return "", false
 	}
@@ -108,17 +108,17 @@ func (s *Service) Creator(_ context.Context, k key.Public) (name string, may boo
 }
 
 // HoldsKey reports whether a key is one that the host keeps for a person.
-func (s *Service) Keeps(k key.Public) bool {
-	p, _ := s.registry.WithKey(k)
+func (s *Service) HoldsKey(k key.Public) bool {
+	p, _ := s.registry.ByKey(k)
 	return p != nil && p.Kept && p.Key == k
 }
 
 // Caller returns the person who sends a request, and refuses everybody else.
-func (s *Service) Asker(v gateway.Visit) (*people.Person, error) {
-	if err := v.SignedIn(); err != nil {
+func (s *Service) Caller(v gateway.Visit) (*people.Person, error) {
+	if err := v.RequireSignIn(); err != nil {
 		return nil, err
 	}
-	p, err := s.registry.WithKey(v.Who().Key)
+	p, err := s.registry.ByKey(v.Who().Key)
 	if err != nil {
 		return nil, err
 	}
@@ -131,7 +131,7 @@ func (s *Service) Asker(v gateway.Visit) (*people.Person, error) {
 
 // checkAdmin returns an error unless the caller manages people and teams.
 func (s *Service) checkAdmin(v gateway.Visit) error {
-	p, err := s.Asker(v)
+	p, err := s.Caller(v)
 	if err == nil && !p.In(people.Admins) {
 		return errNotAdmin(p)
 	}
@@ -143,5 +143,5 @@ func errNotAdmin(p *people.Person) error {
 }
 
 func forbidden(message, hint string) error {
-	return gateway.Refusal(http.StatusForbidden, "not-permitted", message, hint)
+	return gateway.NewError(http.StatusForbidden, "not-permitted", message, hint)
 }

@@ -70,24 +70,24 @@ func (c *Config) Check() error {
 	_, isSafeIssuer := safeURL(c.OIDC.Issuer)
 	switch {
 	case c.URL != "" && (!isSafe || strings.Trim(at.Path, "/") != ""):
-		return setting.Bad("signin_url", "it must be https://HOST or https://HOST:PORT, without a path")
+		return setting.Invalidf("signin_url", "it must be https://HOST or https://HOST:PORT, without a path")
 	case c.Lasts < time.Second:
-		return setting.Bad("signin_lasts", "it must be at least a second")
+		return setting.Invalidf("signin_lasts", "it must be at least a second")
 	case c.OIDC.Issuer != "" && !isSafeIssuer:
-		return setting.Bad("oidc_issuer", "it must begin with https://")
+		return setting.Invalidf("oidc_issuer", "it must begin with https://")
 	case (c.OIDC.Issuer == "") != (c.OIDC.Client == ""):
-		return setting.Bad("oidc_issuer", "it goes together with oidc_client")
+		return setting.Invalidf("oidc_issuer", "it goes together with oidc_client")
 	case (c.LDAP.URL == "") != (c.LDAP.Base == ""):
-		return setting.Bad("ldap_url", "it goes together with ldap_base")
+		return setting.Invalidf("ldap_url", "it goes together with ldap_base")
 	case (c.LDAP.Bind == "") != (c.LDAPPasswordFile == ""):
-		return setting.Bad("ldap_bind", "it goes together with ldap_password")
+		return setting.Invalidf("ldap_bind", "it goes together with ldap_password")
 	}
 
 	for _, rule := range c.Groups {
 		if _, team, maps := cutRule(rule); maps && !people.IsTeamName(team) {
-			return setting.Bad("signin_groups", "%q is not a valid team name", team)
+			return setting.Invalidf("signin_groups", "%q is not a valid team name", team)
 		} else if _, err := path.Match(rule, ""); !maps && err != nil {
-			return setting.Bad("signin_groups", "%q is not a valid pattern", rule)
+			return setting.Invalidf("signin_groups", "%q is not a valid pattern", rule)
 		}
 	}
 	return c.checkLDAP()
@@ -98,13 +98,13 @@ func (c *Config) checkLDAP() error {
 		return nil
 	}
 	if err := ldap.CheckURL(c.LDAP.URL); err != nil {
-		return setting.Bad("ldap_url", "%v", err)
+		return setting.Invalidf("ldap_url", "%v", err)
 	}
 	if err := ldap.CheckFilter(c.LDAP.Filter); err != nil {
-		return setting.Bad("ldap_filter", "%v", err)
+		return setting.Invalidf("ldap_filter", "%v", err)
 	}
 	if err := ldap.CheckFilter(c.LDAP.GroupFilter); err != nil && c.LDAP.GroupFilter != "" {
-		return setting.Bad("ldap_groups", "%v", err)
+		return setting.Invalidf("ldap_groups", "%v", err)
 	}
 	return nil
 }
@@ -129,7 +129,7 @@ func (c *Config) readFiles() (err error) {
 	}
 	trusted := x509.NewCertPool()
 	if !trusted.AppendCertsFromPEM([]byte(certificates)) {
-		return setting.Bad("signin_ca", "%s has no certificate in PEM", c.CA)
+		return setting.Invalidf("signin_ca", "%s has no certificate in PEM", c.CA)
 	}
 	c.OIDC.TLS = &tls.Config{RootCAs: trusted, MinVersion: tls.VersionTLS12}
 	c.LDAP.TLS = c.OIDC.TLS
@@ -143,12 +143,12 @@ func readSecret(name, file string) (string, error) {
 	}
 	text, err := os.ReadFile(file)
 	if err != nil {
-		return "", setting.Bad(name, "%v", err)
+		return "", setting.Invalidf(name, "%v", err)
 	}
 
 	secret := strings.TrimRight(string(text), "\r\n")
 	if secret == "" {
-		return "", setting.Bad(name, "%s is empty", file)
+		return "", setting.Invalidf(name, "%s is empty", file)
 	}
 	return secret, nil
 }

@@ -98,7 +98,7 @@ func (s *Service) renderSignIn(v gateway.Visit, status int, page signInPage) (ga
 
 // askForToken makes a browser ask for a token, as /signin does on a host without a provider.
 func askForToken(v gateway.Visit) (gateway.Answer, error) {
-	if err := v.SignedIn(); err != nil {
+	if err := v.RequireSignIn(); err != nil {
 		return gateway.Answer{}, err
 	}
 	return v.Render(gateway.Page{Template: "signin", Title: "Signed in"})
@@ -162,7 +162,7 @@ func (s *Service) reportFailure(err error) error {
 		return forbidden(err.Error(), "sign in again")
 	}
 	s.host.Log().Error("sign-in", "error", err.Error())
-	return gateway.Refusal(http.StatusBadGateway, "unreachable", "the server that knows the accounts cannot be asked", "the log of the daemon says why")
+	return gateway.NewError(http.StatusBadGateway, "unreachable", "the server that knows the accounts cannot be asked", "the log of the daemon says why")
 }
 
 // startSession begins the session of an account that a provider has vouched for.

@@ -80,7 +80,7 @@ func (c *Catalog) Prepare(ctx context.Context, sql string) (*Statement, error) {
 	}
 
 	parsed, err := pgparse.Parse(sql)
-	if hasCode(err, pgparse.CodeSyntax) && !pgparse.IsMeant(sql) {
+	if hasCode(err, pgparse.CodeSyntax) && !pgparse.LooksLikePostgres(sql) {
 		return &Statement{SQL: sql}, nil
 	} else if err != nil {
 		return nil, err
@@ -129,7 +129,7 @@ func (d *database) translateBatches(sql string, batches []lexer.Span) (*Statemen
 		part := head + sql[batch.From:batch.To]
 		parsed, err := pgparse.Parse(part)
 		switch {
-		case hasCode(err, pgparse.CodeSyntax) && !pgparse.IsMeant(part):
+		case hasCode(err, pgparse.CodeSyntax) && !pgparse.LooksLikePostgres(part):
 			return &Statement{SQL: sql}, nil
 		case err != nil:
 			return nil, err

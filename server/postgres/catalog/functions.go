@@ -66,7 +66,7 @@ func (d *database) sessionFunctions() map[string]ev.Function {
 		"pg_backend_pid":      constantFunction(ev.Int4, int64(d.session.PID)),
 		"pg_client_encoding":  constantFunction(ev.Name, "UTF8"),
 		"getdatabaseencoding": constantFunction(ev.Name, "UTF8"),
-		"current_setting":     ev.Func(ev.Text, d.currentSetting, ev.Text, ev.Bool).Omitting(1),
+		"current_setting":     ev.Func(ev.Text, d.currentSetting, ev.Text, ev.Bool).WithOptional(1),
 
 		"version": ev.Func(ev.Text, func([]any) any {
 			version, _ := d.session.Setting("server_version")
@@ -119,22 +119,22 @@ func (d *database) objectFunctions() map[string]ev.Function {
 		"pg_get_userbyid":      only(userOID, d.session.User, "unknown"),
 		"pg_encoding_to_char":  only(utf8OID, "UTF8", ""),
 		"pg_char_to_encoding":  ev.Func(ev.Int4, encodingName, ev.Name),
-		"pg_get_expr":          ev.Func(ev.Text, func(v []any) any { return v[0] }, ev.Text, ev.OID, ev.Bool).Omitting(1),
-		"pg_get_constraintdef": ev.Func(ev.Text, d.constraintDefinition, ev.OID, ev.Bool).Omitting(1),
-		"pg_get_indexdef":      ev.Func(ev.Text, d.indexDefinition, ev.OID, ev.Int4, ev.Bool).Omitting(2),
-		"pg_get_viewdef":       ev.Func(ev.Text, d.viewDefinition, ev.RegClass, ev.Any).Omitting(1),
+		"pg_get_expr":          ev.Func(ev.Text, func(v []any) any { return v[0] }, ev.Text, ev.OID, ev.Bool).WithOptional(1),
+		"pg_get_constraintdef": ev.Func(ev.Text, d.constraintDefinition, ev.OID, ev.Bool).WithOptional(1),
+		"pg_get_indexdef":      ev.Func(ev.Text, d.indexDefinition, ev.OID, ev.Int4, ev.Bool).WithOptional(2),
+		"pg_get_viewdef":       ev.Func(ev.Text, d.viewDefinition, ev.RegClass, ev.Any).WithOptional(1),
 		"pg_table_is_visible":  ev.Func(ev.Bool, d.isVisible, ev.OID),
 		"pg_size_pretty":       ev.Func(ev.Text, prettySize, ev.Numeric),
-		"pg_get_keywords":      ev.Func(ev.RecordType, keywords).Set(fields(ev.Text, "word", "catcode", "catdesc")...),
+		"pg_get_keywords":      ev.Func(ev.RecordType, keywords).ReturningSet(fields(ev.Text, "word", "catcode", "catdesc")...),
 	}
 	for _, kind := range strings.Fields(`type function collation operator opclass opfamily conversion statistics_obj
 		ts_config ts_dict ts_parser ts_template`) {
 		all["pg_"+kind+"_is_visible"] = constantFunction(ev.Bool, true, ev.OID)
 	}
 	for _, kind := range strings.Fields("table any_column column schema database function type sequence tablespace language") {
-		all["has_"+kind+"_privilege"] = ev.Func(ev.Bool, d.hasPrivilege, ev.Text, ev.Text, ev.Text, ev.Text).Omitting(2)
+		all["has_"+kind+"_privilege"] = ev.Func(ev.Bool, d.hasPrivilege, ev.Text, ev.Text, ev.Text, ev.Text).WithOptional(2)
 	}
-	all["pg_has_role"] = constantFunction(ev.Bool, true, ev.Text, ev.Text, ev.Text).Omitting(1)
+	all["pg_has_role"] = constantFunction(ev.Bool, true, ev.Text, ev.Text, ev.Text).WithOptional(1)
 	return all
 }
 
@@ -148,19 +148,19 @@ func absentFunctions() map[string]ev.Function {
 		"pg_relation_is_publishable": constantFunction(ev.Bool, false, ev.RegClass),
 		"pg_advisory_unlock_all":     constantFunction(ev.Text, ""),
 		"pg_tablespace_location":     constantFunction(ev.Text, "", ev.OID),
-		"pg_partition_ancestors":     constantFunction(ev.RegClass, nil, ev.RegClass).Set(),
-		"pg_options_to_table":        constantFunction(ev.RecordType, nil, ev.TextArray).Set(fields(ev.Text, "option_name", "option_value")...),
-		"pg_available_extensions":    constantFunction(ev.RecordType, nil).Set(fields(ev.Text, "name", "default_version", "comment")...),
+		"pg_partition_ancestors":     constantFunction(ev.RegClass, nil, ev.RegClass).ReturningSet(),
+		"pg_options_to_table":        constantFunction(ev.RecordType, nil, ev.TextArray).ReturningSet(fields(ev.Text, "option_name", "option_value")...),
+		"pg_available_extensions":    constantFunction(ev.RecordType, nil).ReturningSet(fields(ev.Text, "name", "default_version", "comment")...),
 		"pg_partition_tree": constantFunction(ev.RecordType, nil, ev.RegClass).
-			Set(slices.Concat(fields(ev.RegClass, "relid", "parentrelid"), fields(ev.Bool, "isleaf"), fields(ev.Int4, "level"))...),
+			ReturningSet(slices.Concat(fields(ev.RegClass, "relid", "parentrelid"), fields(ev.Bool, "isleaf"), fields(ev.Int4, "level"))...),
 	}
 	for _, name := range strings.Fields(`col_description shobj_description pg_get_serial_sequence
 		pg_get_partkeydef pg_get_partition_constraintdef pg_get_triggerdef pg_get_ruledef
 		pg_get_statisticsobjdef pg_get_statisticsobjdef_columns pg_get_function_sqlbody pg_get_functiondef`) {
-		all[name] = constantFunction(ev.Text, nil, ev.Any, ev.Any).Omitting(1)
+		all[name] = constantFunction(ev.Text, nil, ev.Any, ev.Any).WithOptional(1)
 	}
 	for _, of := range strings.Fields("table relation total_relation indexes database tablespace") {
-		all["pg_"+of+"_size"] = constantFunction(ev.Int8, nil, ev.Any, ev.Any).Omitting(1)
+		all["pg_"+of+"_size"] = constantFunction(ev.Int8, nil, ev.Any, ev.Any).WithOptional(1)
 	}
 	return all
 }

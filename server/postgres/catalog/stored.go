@@ -96,7 +96,7 @@ func (d *database) functionProperty(property func(f function) any) catalogexec.F
 			return property(all[at])
 		}
 		return nil
-	}, catalogexec.OID, catalogexec.Name).Omitting(1)
+	}, catalogexec.OID, catalogexec.Name).WithOptional(1)
 }
 
 func (f function) arguments() any {

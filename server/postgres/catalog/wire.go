@@ -58,7 +58,7 @@ func decodeValue(enc []byte) any {
 		if n.Scale == 0 && n.Coefficient.IsInt64() {
 			return n.Coefficient.Int64()
 		}
-		return decimal.OfBig(n.Coefficient, n.Scale)
+		return decimal.NewFromBig(n.Coefficient, n.Scale)
 	}
 	return string(value.AppendPlain(nil, enc))
 }

@@ -27,14 +27,14 @@ func arrayFunctions() map[string]Function {
 
 		"array_position":  Func(Int4, positionOf, AnyArray, AnyElement).lax(),
 		"array_remove":    Func(AnyArray, remove, AnyArray, AnyElement).lax(),
-		"array_to_string": Func(Text, arrayToString, TextArray, Text, Text).Omitting(1),
+		"array_to_string": Func(Text, arrayToString, TextArray, Text, Text).WithOptional(1),
 		"string_to_array": Func(TextArray, stringToArray, Text, Text),
 
-		"unnest":              Func(AnyElement, func(v []any) any { return v[0].(Array).Elements }, AnyArray).Set(),
-		"generate_series":     Func(Int4, generateSeries, Int4, Int4, Int4).Omitting(1).Set(),
-		"generate_subscripts": Func(Int4, subscripts, AnyArray, Int4).Set(),
+		"unnest":              Func(AnyElement, func(v []any) any { return v[0].(Array).Elements }, AnyArray).ReturningSet(),
+		"generate_series":     Func(Int4, generateSeries, Int4, Int4, Int4).WithOptional(1).ReturningSet(),
+		"generate_subscripts": Func(Int4, subscripts, AnyArray, Int4).ReturningSet(),
 		"_pg_expandarray": Func(RecordType, expand, AnyArray).
-			Set(Column{Name: "x", Type: AnyElement}, Column{Name: "n", Type: Int4}),
+			ReturningSet(Column{Name: "x", Type: AnyElement}, Column{Name: "n", Type: Int4}),
 	}
 }
 

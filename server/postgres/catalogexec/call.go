@@ -28,13 +28,13 @@ func Func(result Type, do func(args []any) any, args ...Type) Function {
 }
 
 // WithOptional returns the function with its last n arguments optional.
-func (f Function) Omitting(n int) Function {
+func (f Function) WithOptional(n int) Function {
 	f.Optional = n
 	return f
 }
 
 // ReturningSet returns the function as one that returns rows. They are records if there are fields.
-func (f Function) Set(fields ...Column) Function {
+func (f Function) ReturningSet(fields ...Column) Function {
 	f.IsSet, f.Fields = true, fields
 	return f
 }

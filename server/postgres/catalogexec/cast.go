@@ -180,7 +180,7 @@ func (c *compiler) parse(text string, t Type) any {
 			return oid
 		}
 	case numbers:
-		if n, ok := decimal.Read([]byte(trimmed)); ok {
+		if n, ok := decimal.ParseLenient([]byte(trimmed)); ok {
 			return n
 		}
 	case jsons:

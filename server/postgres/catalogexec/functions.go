@@ -45,10 +45,10 @@ func textFunctions() map[string]Function {
 		return Func(Text, func(v []any) any { return fn(v[0].(string)) }, Text)
 	}
 	trimming := func(fn func(text, characters string) string) Function {
-		return Func(Text, func(v []any) any { return fn(v[0].(string), textOr(v, 1, " ")) }, Text, Text).Omitting(1)
+		return Func(Text, func(v []any) any { return fn(v[0].(string), textOr(v, 1, " ")) }, Text, Text).WithOptional(1)
 	}
 	length := Func(Int4, func(v []any) any { return runes(v[0].(string)) }, Text)
-	part := Func(Text, substringOf, Text, Any, Int4).Omitting(1)
+	part := Func(Text, substringOf, Text, Any, Int4).WithOptional(1)
 	place := Func(Int4, stringPosition, Text, Text)
 
 	return map[string]Function{
@@ -63,7 +63,7 @@ func textFunctions() map[string]Function {
 		"starts_with":    Func(Bool, func(v []any) any { return strings.HasPrefix(v[0].(string), v[1].(string)) }, Text, Text),
 		"split_part":     Func(Text, splitPart, Text, Text, Int4),
 		"replace":        Func(Text, replace, Text, Text, Text),
-		"regexp_replace": Func(Text, replaceMatches, Text, Text, Text, Text).Omitting(1),
+		"regexp_replace": Func(Text, replaceMatches, Text, Text, Text, Text).WithOptional(1),
 		"concat":         Func(Text, func(v []any) any { return join(v, "") }, shown).variadic(),
 		"concat_ws":      Func(Text, joinWith, Text, shown).variadic(),
 		"format":         Func(Text, format, Text, shown).variadic(),

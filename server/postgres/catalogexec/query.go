@@ -43,7 +43,7 @@ func (c *compiler) query(q *pgparse.Query, outer *scope) *relation {
 }
 
 // with returns the scope in which the queries of WITH have their names.
-func (c *compiler) with(all []*pgparse.Common, outer *scope) *scope {
+func (c *compiler) with(all []*pgparse.CommonTable, outer *scope) *scope {
 	sc := &scope{outer: outer, common: map[string]*relation{}}
 	for _, named := range all {
 		if named.Recursive && named.Query.Set == "union" {
@@ -69,7 +69,7 @@ func withNames(columns []Column, names []string) []Column {
 }
 
 // recursive compiles a union whose second query reads the rows that were found last, until it finds no more.
-func (c *compiler) recursive(named *pgparse.Common, sc *scope) *relation {
+func (c *compiler) recursive(named *pgparse.CommonTable, sc *scope) *relation {
 	q := named.Query
 	if q.With != nil || q.Order != nil || q.Limit != nil || q.Offset != nil {
 		panic(pgparse.Unsupported("WITH, ORDER BY and LIMIT in a recursive union"))

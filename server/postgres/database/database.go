@@ -36,7 +36,7 @@ type Name struct {
 
 // ParseName returns the possible meanings of a database name, longest repository name first. Both
 // repositories and branches may have slashes in their names.
-func Readings(name string) []Name {
+func ParseName(name string) []Name {
 	if repository, revision, ok := strings.Cut(name, "@"); ok {
 		return []Name{{Repository: repository, Revision: revision}}
 	}
@@ -71,7 +71,7 @@ type Database struct {
 	MemoryBytes, WriteBytes int64         // see sqledit.Options
 	MaxTime                 time.Duration // of a statement; 0 for no limit
 
-	spare sqlquery.Spare
+	spare sqlquery.SessionCache
 }
 
 // Close frees what is kept between transactions.
@@ -110,7 +110,7 @@ func (db *Database) Begin(ctx context.Context) (*Transaction, error) {
 	opts := sqledit.Options{Repo: r.Inside(), Spare: &db.spare, MayWrite: t.MayWrite, MemoryBytes: db.MemoryBytes, WriteBytes: db.WriteBytes}
 	at := &revisionResolver{repo: r, isOwn: db.IsOwn, blocks: map[string]string{}}
 	if opts.Base, err = t.resolveBase(ctx, at); err == nil {
-		opts.Source = sqlquery.Resolving(source{r, t.branch}, at.resolve, at.state)
+		opts.Source = sqlquery.WithResolver(source{r, t.branch}, at.resolve, at.state)
 		t.Transaction, err = sqledit.Begin(ctx, opts)
 	}
 	if err != nil {
@@ -130,7 +130,7 @@ func (t *Transaction) resolveBase(ctx context.Context, at *revisionResolver) (on
 	if on.Ledger, err = in.Ledger(ctx); err != nil {
 		return on, err
 	}
-	now, err := in.Present(ctx)
+	now, err := in.CheckoutState(ctx)
 	if err != nil {
 		return on, err
 	}
@@ -170,14 +170,14 @@ func (t *Transaction) MayRead(ctx context.Context) error {
 // why.
 func (t *Transaction) MayWrite(ctx context.Context) error {
 	if t.branch == "" {
-		return ReadOnly("connect to "+t.db.Repository+"/BRANCH", "a revision cannot be changed")
+		return ReadOnlyError("connect to "+t.db.Repository+"/BRANCH", "a revision cannot be changed")
 	}
 	return t.db.Writer.May(ctx, t.repo, t.branch)
 }
 
 // Tables returns the tables as the transaction sees them.
 func (t *Transaction) Tables(ctx context.Context) ([]repo.Table, error) {
-	ctx, err := t.Seeing(ctx)
+	ctx, err := t.Context(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -186,7 +186,7 @@ func (t *Transaction) Tables(ctx context.Context) ([]repo.Table, error) {
 
 // Schema returns the schema of a table as the transaction sees it, nil if there is none.
 func (t *Transaction) Schema(ctx context.Context, name string) (*table.Schema, error) {
-	ctx, err := t.Seeing(ctx)
+	ctx, err := t.Context(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -194,13 +194,13 @@ func (t *Transaction) Schema(ctx context.Context, name string) (*table.Schema, e
 }
 
 // CommitResult is the outcome of a commit.
-type Committed struct {
+type CommitResult struct {
 	repo.Prepared
 	Split bool // they were too many for one transaction of aergo's
 }
 
 // Commit writes the changes, if there are any. The message is used if the Writer makes a block.
-func (t *Transaction) Commit(ctx context.Context, how sqledit.Ending, message string) (out Committed, err error) {
+func (t *Transaction) Commit(ctx context.Context, how sqledit.WriteOptions, message string) (out CommitResult, err error) {
 	if !t.HasChanges() {
 		return out, nil
 	}
@@ -228,6 +228,6 @@ func (t *Transaction) Commit(ctx context.Context, how sqledit.Ending, message st
 func (t *Transaction) Close() { t.release() }
 
 // ReadOnlyError returns an error that wraps ErrReadOnly.
-func ReadOnly(hint, format string, args ...any) error {
+func ReadOnlyError(hint, format string, args ...any) error {
 	return problem.WithHint(hint, fmt.Errorf("%w: %s", ErrReadOnly, fmt.Sprintf(format, args...)))
 }

@@ -56,7 +56,7 @@ func (s *shop) pending() uint64 {
 }
 
 func (s *shop) database(name Name, isOwn bool) *Database {
-	db := &Database{Name: name, IsOwn: isOwn, Writer: Pending{}, MemoryBytes: 64 << 20, WriteBytes: 1 << 20}
+	db := &Database{Name: name, IsOwn: isOwn, Writer: PendingWriter{}, MemoryBytes: 64 << 20, WriteBytes: 1 << 20}
 	db.Open = func(context.Context) (*repo.Repo, func(), error) {
 		s.open++
 		return s.repo, func() { s.open-- }, nil
@@ -95,11 +95,11 @@ func TestReadings(t *testing.T) {
 	for name, want := range map[string]string{
 		"a": "[{a  }]", "a/b/c": "[{a/b/c  } {a/b c } {a b/c }]", "a/b@v1/x@{2}": "[{a/b  v1/x@{2}}]",
 	} {
-		if got := fmt.Sprint(Readings(name)); got != want {
+		if got := fmt.Sprint(ParseName(name)); got != want {
 			t.Errorf("%s can mean %s", name, got)
 		}
 	}
-	if n := len(Readings(strings.Repeat("a/", 1000))); n > 16 {
+	if n := len(ParseName(strings.Repeat("a/", 1000))); n > 16 {
 		t.Errorf("a long name makes %d repositories to look for", n)
 	}
 }
@@ -165,7 +165,7 @@ func TestChangesGoToTheBranchThatIsCheckedOut(t *testing.T) {
 		if s.pending() != before {
 			t.Fatal("changes are pending before the commit")
 		}
-		_, err := tx.Commit(t.Context(), sqledit.Ending{AsOne: c.asOne}, "")
+		_, err := tx.Commit(t.Context(), sqledit.WriteOptions{AsOne: c.asOne}, "")
 		if got := s.pending() - before; err != nil || got != c.want {
 			t.Errorf("%+v makes %d transactions: %v", c, got, err)
 		}
@@ -177,7 +177,7 @@ func TestSignMakesASubmissionAndChangesNothing(t *testing.T) {
 	tx := s.begin(Name{Branch: "master"}, false)
 	s.want(tx, "INSERT INTO t VALUES (8), (9)", "")
 	write := func(script *edit.Script) error {
-		_, err := tx.WriteTo(t.Context(), script, sqledit.Ending{AsOne: true})
+		_, err := tx.WriteTo(t.Context(), script, sqledit.WriteOptions{AsOne: true})
 		return err
 	}
 
@@ -194,7 +194,7 @@ func TestSignMakesASubmissionAndChangesNothing(t *testing.T) {
 }
 
 func TestSubmissionThatNoBlockHoldsCanBeTriedAgain(t *testing.T) {
-	if err := Outcome(repo.Submitted{}); !errors.Is(err, sqledit.ErrOvertaken) {
+	if err := CheckApplied(repo.Submitted{}); !errors.Is(err, sqledit.ErrOvertaken) {
 		t.Error(err)
 	}
 }
@@ -217,7 +217,7 @@ func TestGuardsStopAMixOfTwoTransactions(t *testing.T) {
 			s.want(tx, sql, "")
 			var err error
 			signed[i], _, err = Sign(t.Context(), s.repo, "master", sql, func(script *edit.Script) error {
-				_, err := tx.WriteTo(t.Context(), script, sqledit.Ending{Guarded: true})
+				_, err := tx.WriteTo(t.Context(), script, sqledit.WriteOptions{Guarded: true})
 				return err
 			})
 			must.Do(t, err)

@@ -11,19 +11,19 @@ import (
 )
 
 // PendingWriter is a Writer that makes changes pending on the branch that is checked out, as aergo sql does.
-type Pending struct{}
+type PendingWriter struct{}
 
 // May implements Writer.
-func (Pending) May(ctx context.Context, r *repo.Repo, branch ref.Name) error {
+func (PendingWriter) May(ctx context.Context, r *repo.Repo, branch ref.Name) error {
 	head, err := r.Inside().Refs.Head(ctx)
 	if err == nil && head.Branch != branch {
-		return ReadOnly("aergo checkout "+string(branch), "changes are pending on the branch that is checked out, and %s is not", branch)
+		return ReadOnlyError("aergo checkout "+string(branch), "changes are pending on the branch that is checked out, and %s is not", branch)
 	}
 	return err
 }
 
 // Write implements Writer.
-func (p Pending) Write(ctx context.Context, r *repo.Repo, branch ref.Name, _ string, fn func(s *edit.Script) error) (repo.Prepared, error) {
+func (p PendingWriter) Write(ctx context.Context, r *repo.Repo, branch ref.Name, _ string, fn func(s *edit.Script) error) (repo.Prepared, error) {
 	return edit.RunScript(ctx, r.Inside(), "sql", false, func(s *edit.Script) error {
 		if err := p.May(ctx, r, branch); err != nil { // now that nobody can check out another one
 			return fmt.Errorf("%w: %w", sqledit.ErrOvertaken, err)

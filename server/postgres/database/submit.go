@@ -24,7 +24,7 @@ func Sign(ctx context.Context, r *repo.Repo, name ref.Name, message string, fn f
 	if len(message) > object.MaxMessageBytes {
 		return s, repo.Prepared{}, fmt.Errorf("%w: a message has at most %d bytes", repo.ErrTooLarge, object.MaxMessageBytes)
 	}
-	ground, err := mempool.GroundOf(ctx, in, name)
+	ground, err := mempool.BaseStateOf(ctx, in, name)
 	if err != nil {
 		return s, repo.Prepared{}, err
 	}
@@ -64,7 +64,7 @@ func Sign(ctx context.Context, r *repo.Repo, name ref.Name, message string, fn f
 
 // baseOf returns the head of a ground with the state that the accepted batches lead to. That state is in
 // memory alone.
-func baseOf(ctx context.Context, r *plumbing.Repository, ground mempool.Ground) (edit.Base, error) {
+func baseOf(ctx context.Context, r *plumbing.Repository, ground mempool.BaseState) (edit.Base, error) {
 	l, err := r.Ledger(ctx)
 	if err != nil {
 		return edit.Base{}, err
@@ -90,14 +90,14 @@ func baseOf(ctx context.Context, r *plumbing.Repository, ground mempool.Ground) 
 
 // NotAtomicError is the error for changes that need several transactions where only a single one is applied
 // atomically.
-func NotOne(transactions uint64) error {
+func NotAtomicError(transactions uint64) error {
 	const hint = "commit each change of columns by itself, and up to 512 KiB of rows at a time; or make the changes in a clone, and push them"
 	return problem.WithHint(hint, fmt.Errorf("%w: a network applies only one transaction of the ledger atomically, and these changes need %d", repo.ErrTooLarge, transactions))
 }
 
 // CheckApplied returns nil if a block has applied a submission, and otherwise an error that says what
 // happened. The submission must be a single transaction, or have been sealed as a whole.
-func Outcome(s repo.Submitted) error {
+func CheckApplied(s repo.Submitted) error {
 	if !s.Held() {
 		return fmt.Errorf("%w: no block holds the transaction: %s", sqledit.ErrOvertaken, s.Refusal)
 	}

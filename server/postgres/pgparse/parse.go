@@ -34,7 +34,7 @@ func Parse(source string) (st *Statement, err error) {
 
 // LooksLikePostgres reports whether a text contains something that only Postgres has: :: or the name of its
 // catalog. If such a text cannot be parsed, another parser's error would mislead.
-func IsMeant(source string) bool {
+func LooksLikePostgres(source string) bool {
 	var ignored error // what cannot be cut into tokens may be anybody's
 	defer Catch(&ignored)
 	return slices.ContainsFunc(lex(source).Tokens, func(t lexer.Token) bool {

@@ -35,7 +35,7 @@ func (p *parser) subquery() *Query {
 }
 
 // queryWith reads a query after its WITH.
-func (p *parser) queryWith(common []*Common) *Query {
+func (p *parser) queryWith(common []*CommonTable) *Query {
 	q := p.queryFrom(p.operand())
 	if common == nil {
 		return q
@@ -116,16 +116,16 @@ func (p *parser) limits(q *Query) {
 }
 
 // with reads the queries that WITH names, if it comes next.
-func (p *parser) with() []*Common {
+func (p *parser) with() []*CommonTable {
 	if !p.Accept("with") {
 		return nil
 	}
 	recursive := p.Accept("recursive")
 
-	var all []*Common
+	var all []*CommonTable
 	for more := true; more; more = p.Accept(",") {
 		p.checkChain(len(p.common))
-		c := &Common{Name: p.name(), Columns: p.names(), Recursive: recursive}
+		c := &CommonTable{Name: p.name(), Columns: p.names(), Recursive: recursive}
 		p.expect("as")
 		_ = p.Accept("materialized") || p.Accept("not", "materialized")
 		p.expect("(")

@@ -10,8 +10,8 @@ package pgparse
 type Statement struct {
 	Query *Query
 
-	Verb   string    // the first word of what is not a query
-	With   []*Common // before INSERT, UPDATE or DELETE
+	Verb   string         // the first word of what is not a query
+	With   []*CommonTable // before INSERT, UPDATE or DELETE
 	Pieces []Piece
 
 	Tables []*Source // all that FROM names anywhere, without the queries of WITH
@@ -32,7 +32,7 @@ type Piece struct {
 
 // Query is a SELECT, VALUES, or a set operation on two queries.
 type Query struct {
-	With []*Common
+	With []*CommonTable
 
 	Select      *Select
 	Values      [][]*Expr
@@ -45,7 +45,7 @@ type Query struct {
 }
 
 // CommonTable is a query that WITH names.
-type Common struct {
+type CommonTable struct {
 	Name      string
 	Columns   []string
 	Recursive bool

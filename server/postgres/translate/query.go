@@ -76,11 +76,11 @@ func (t *translator) operand(q *pgparse.Query, isLeft bool) string {
 	return t.query(q)
 }
 
-func (t *translator) with(all []*pgparse.Common) string {
+func (t *translator) with(all []*pgparse.CommonTable) string {
 	if all == nil {
 		return ""
 	}
-	return "WITH " + list(all, func(c *pgparse.Common) string {
+	return "WITH " + list(all, func(c *pgparse.CommonTable) string {
 		return lexer.Quote(c.Name) + bracketed(c.Columns) + " AS (" + t.query(c.Query) + ")"
 	}) + " "
 }

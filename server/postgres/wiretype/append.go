@@ -80,7 +80,7 @@ func appendAs(dst []byte, o OID, isBinary bool, enc []byte) ([]byte, bool) {
 // numberOf returns the number that a value is, or spells. A bool is 0 or 1.
 func numberOf(enc []byte) (decimal.Number, bool) {
 	if n, scale, ok := value.AsSmall(enc); ok {
-		return decimal.Of(n, scale), true
+		return decimal.New(n, scale), true
 	}
 	if v, ok := value.AsBool(enc); ok {
 		if v {
@@ -88,7 +88,7 @@ func numberOf(enc []byte) (decimal.Number, bool) {
 		}
 		return decimal.Int(0), true
 	}
-	return decimal.Read(value.AppendPlain(nil, enc))
+	return decimal.ParseLenient(value.AppendPlain(nil, enc))
 }
 
 // holds reports whether an integer is in the range of a type.

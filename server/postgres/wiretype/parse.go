@@ -122,7 +122,7 @@ func parseBinary(o OID, data []byte) ([]byte, bool) {
 }
 
 func parseNumber(text []byte) ([]byte, bool) {
-	n, ok := decimal.Read(text)
+	n, ok := decimal.ParseLenient(text)
 	if !ok {
 		return nil, false
 	}

@@ -24,14 +24,14 @@ func Sum(b []byte) Hash {
 }
 
 // Reversed returns the bytes in the order in which nodes show them, the last one first.
-func (h Hash) Shown() [32]byte {
+func (h Hash) Reversed() [32]byte {
 	slices.Reverse(h[:])
 	return h
 }
 
 // String returns the hash as nodes show it.
 func (h Hash) String() string {
-	shown := h.Shown()
+	shown := h.Reversed()
 	return hex.EncodeToString(shown[:])
 }
 
@@ -41,7 +41,7 @@ func ParseHash(digits string) (Hash, bool) {
 	if err != nil || len(b) != len(Hash{}) {
 		return Hash{}, false
 	}
-	return Hash(b).Shown(), true
+	return Hash(b).Reversed(), true
 }
 
 // HeaderBytes is the size of a header.
@@ -124,7 +124,7 @@ func (r Rules) CheckWork(h Header) error {
 	if t.Sign() == 0 || t.Cmp(target(r.Easiest)) > 0 {
 		return errors.New("the chain does not allow its target")
 	}
-	if hash := h.Hash().Shown(); new(big.Int).SetBytes(hash[:]).Cmp(t) > 0 {
+	if hash := h.Hash().Reversed(); new(big.Int).SetBytes(hash[:]).Cmp(t) > 0 {
 		return errors.New("its hash is above its target")
 	}
 	return nil

@@ -1,4 +1,4 @@
-// Genclient writes the methods by which rpc.Client implements repo.Door. Run it with "go generate ./net/rpc".
+// Genclient writes the methods by which rpc.Client implements repo.API. Run it with "go generate ./net/rpc".
 //
 // Each method sends its arguments in one request. As on the server's side, three kinds of parameters are not
 // arguments: the context, an io.Reader, which is streamed to the server, and a callback, which receives the
@@ -27,7 +27,7 @@ import (
 
 const (
 	interfacePackage = "aergo/repo"
-	interfaceName    = "Door"
+	interfaceName    = "API"
 	outputFile       = "client_gen.go"
 )
 

@@ -185,7 +185,7 @@ type listing struct {
 // Delete implements bucket.Objects.
 func (c *Client) Delete(ctx context.Context, name string) error {
 	err := c.do(ctx, request{method: http.MethodDelete, key: c.key(name)}, func(*http.Response) error { return nil })
-	if errors.Is(err, bucket.ErrAbsent) {
+	if errors.Is(err, bucket.ErrNotExist) {
 		return nil
 	}
 	return err

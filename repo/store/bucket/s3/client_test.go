@@ -101,7 +101,7 @@ func TestAllRequests(t *testing.T) {
 		_, _, unchanged := c.Load(t.Context(), want[1], tag)
 		must.Do(t, errors.Join(c.Delete(t.Context(), want[1]), c.Delete(t.Context(), want[1])))
 		_, _, absent := c.Load(t.Context(), want[1], "")
-		if _, short := c.Range(t.Context(), want[2], 99, 2); !errors.Is(unchanged, bucket.ErrUnchanged) || !errors.Is(absent, bucket.ErrAbsent) || short == nil {
+		if _, short := c.Range(t.Context(), want[2], 99, 2); !errors.Is(unchanged, bucket.ErrUnchanged) || !errors.Is(absent, bucket.ErrNotExist) || short == nil {
 			t.Errorf("%v; %v; %v", unchanged, absent, short)
 		}
 	})
@@ -144,7 +144,7 @@ func TestAnotherRegionIsNamed(t *testing.T) {
 // A request ends when its line stands still, however long it has taken until then.
 func TestASlowLineIsNoSilentOne(t *testing.T) {
 	const sizeBytes = 20
-	for pause, want := range map[time.Duration]error{patience - time.Second: nil, patience + time.Second: bucket.ErrSilent} {
+	for pause, want := range map[time.Duration]error{patience - time.Second: nil, patience + time.Second: bucket.ErrNoResponse} {
 		synctest.Test(t, func(t *testing.T) {
 			here, there := net.Pipe()
 			c := Open(bucket.Address{Bucket: "b", Path: "p", Endpoint: "http://store.invalid"})

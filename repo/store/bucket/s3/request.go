@@ -212,7 +212,7 @@ func (c *Client) translateError(r request, keys accessKeys, err error) error {
 
 	switch {
 	case no.status == 0:
-		return fmt.Errorf("%s: %w: %w", at, bucket.ErrSilent, err)
+		return fmt.Errorf("%s: %w: %w", at, bucket.ErrNoResponse, err)
 	case no.status == http.StatusNotModified:
 		return fmt.Errorf("%s: %w", at, bucket.ErrUnchanged)
 	case no.status == http.StatusPreconditionFailed:
@@ -222,7 +222,7 @@ func (c *Client) translateError(r request, keys accessKeys, err error) error {
 	case no.Code == "NoSuchBucket":
 		return fmt.Errorf("%w: there is no bucket %s", bucket.ErrRefused, c.at.Bucket)
 	case no.status == http.StatusNotFound:
-		return fmt.Errorf("%s: %w", at, bucket.ErrAbsent)
+		return fmt.Errorf("%s: %w", at, bucket.ErrNotExist)
 	case no.region != "" && no.region != c.region() && no.status <= http.StatusBadRequest:
 		return fmt.Errorf("%s: %w: the bucket is in the region %q, and not in %s", at, bucket.ErrRefused, no.region, c.region())
 	case isDenied && keys.ID == "":

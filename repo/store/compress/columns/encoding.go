@@ -118,7 +118,7 @@ func (s *splitter) dictionary(values []byte) bool {
 		s.coded = binary.AppendUvarint(s.coded, uint64(len(values)/n))
 		return true
 	}
-	if len(values) < Apart || !s.enter(values) {
+	if len(values) < MinSeparateBytes || !s.enter(values) {
 		return false
 	}
 	s.coded = slices.Insert(s.coded, 0, binary.AppendUvarint(nil, uint64(len(s.entries)))...)

@@ -11,7 +11,7 @@ import (
 func MaxBytes(payloadBytes int) int { return payloadBytes + payloadBytes/2 + 1 + 4*maxColumns }
 
 // MinSeparateBytes is the size from which a column is worth compressing separately from its neighbours.
-const Apart = 2 << 10
+const MinSeparateBytes = 2 << 10
 
 // usualBytes is how large items are at most, on the average, where columns gain anything: a file has a few
 // large ones.
@@ -147,7 +147,7 @@ func (s *splitter) write(out, rest []byte) (split []byte, cuts []int) {
 		out = binary.AppendUvarint(out, uint64(len(v))<<2|uint64(hows[i]))
 	}
 	for _, v := range s.values[:s.count] {
-		if at := len(out) - start; len(v) >= Apart {
+		if at := len(out) - start; len(v) >= MinSeparateBytes {
 			cuts = append(cuts, at, at+len(v))
 		}
 		out = append(out, v...)

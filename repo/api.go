@@ -17,25 +17,25 @@ import (
 
 // API has all operations of a repository. Repo implements it in this process, and a daemon's client over a
 // socket, so a command need not know where its repository is open. Repo documents the methods.
-type Door interface {
-	Reading
-	Working
-	remote.Filing
-	Reworking
-	Branching
-	Merging
-	proposal.Door
-	Contracting
-	Governing
-	Proving
-	Sharing
-	Submitting
-	Caring
+type API interface {
+	Reader
+	Editor
+	remote.FileAPI
+	Rewriter
+	Brancher
+	Merger
+	proposal.API
+	ContractCaller
+	Administrator
+	Prover
+	Syncer
+	BatchSubmitter
+	Maintainer
 	io.Closer
 }
 
-// Reading reads rows and history. It waits for no lock.
-type Reading interface {
+// Reader reads rows and history. It waits for no lock.
+type Reader interface {
 	Status(ctx context.Context) (Status, error)
 	Get(ctx context.Context, tableName, key, at string) (Row, error)
 	Rows(ctx context.Context, tableName, at string, fn func(Row) error) error
@@ -56,8 +56,8 @@ type Reading interface {
 	Operations(ctx context.Context) iter.Seq2[oplog.Entry, error]
 }
 
-// Working prepares transactions and signs them.
-type Working interface {
+// Editor prepares transactions and signs them.
+type Editor interface {
 	Apply(ctx context.Context, operation string, transactions [][]table.Spec) (Prepared, error)
 	ApplyLines(ctx context.Context, in io.Reader) (Prepared, error)
 	Import(ctx context.Context, in io.Reader, req ImportRequest) (Imported, error)
@@ -68,8 +68,8 @@ type Working interface {
 	Undo(ctx context.Context) (oplog.Entry, error)
 }
 
-// Reworking takes back and rewrites work that nobody else has. Package rewrite documents the methods.
-type Reworking interface {
+// Rewriter takes back and rewrites work that nobody else has. Package rewrite documents the methods.
+type Rewriter interface {
 	UndoMany(ctx context.Context, req UndoRequest) ([]oplog.Entry, error)
 	CommandOperations(ctx context.Context) ([]oplog.Entry, error)
 	Restore(ctx context.Context, req RestoreRequest) (Restored, error)
@@ -83,8 +83,8 @@ type Reworking interface {
 	RenameBranch(ctx context.Context, old, name ref.Name) (ref.Branch, error)
 }
 
-// Branching makes, deletes and checks out branches and tags.
-type Branching interface {
+// Brancher makes, deletes and checks out branches and tags.
+type Brancher interface {
 	Branches(ctx context.Context) (all []ref.Branch, current ref.Name, err error)
 	CreateBranch(ctx context.Context, name ref.Name, at string) (ref.Branch, error)
 	FoundBranch(ctx context.Context, name ref.Name, at, logic string) (ref.Branch, error)
@@ -97,8 +97,8 @@ type Branching interface {
 	CheckoutNew(ctx context.Context, name ref.Name, at string) (Checkout, error)
 }
 
-// Merging brings transactions from one branch to another, and explains and decides their conflicts.
-type Merging interface {
+// Merger brings transactions from one branch to another, and explains and decides their conflicts.
+type Merger interface {
 	Merge(ctx context.Context, req MergeRequest) (Merged, error)
 	CherryPick(ctx context.Context, name, message string) (Merged, error)
 	Excluded(ctx context.Context, rev string, fn func(Exclusion) error) error
@@ -113,8 +113,8 @@ type Merging interface {
 	Why(ctx context.Context, name string) (Story, error)
 }
 
-// Contracting stores contracts, and calls their functions.
-type Contracting interface {
+// ContractCaller stores contracts, and calls their functions.
+type ContractCaller interface {
 	SetContract(ctx context.Context, name string, source []byte) (Prepared, error)
 	SetContractWith(ctx context.Context, name string, source []byte, message string) (Prepared, error)
 	Contract(ctx context.Context, name, at string) (Contract, error)
@@ -123,8 +123,8 @@ type Contracting interface {
 	Events(ctx context.Context, req EventsRequest, fn func(TracedEvent) error) error
 }
 
-// Governing reads and changes the Directory, which has identities, rights and the network, and the edition.
-type Governing interface {
+// Administrator reads and changes the Directory, which has identities, rights and the network, and the edition.
+type Administrator interface {
 	Directory(ctx context.Context) (DirectoryInfo, error)
 	ChangeDirectory(ctx context.Context, req DirectoryChange) (DirectoryChanged, error)
 	Network(ctx context.Context) (NetworkInfo, error)
@@ -132,15 +132,15 @@ type Governing interface {
 	Upgrade(ctx context.Context, req UpgradeRequest) (Upgraded, error)
 }
 
-// Proving makes proofs that others can verify without a repository.
-type Proving interface {
+// Prover makes proofs that others can verify without a repository.
+type Prover interface {
 	Prove(ctx context.Context, rev, tableName, key string) ([]byte, error)
 	ProveCall(ctx context.Context, rev, tx string) ([]byte, error)
 	Checkpoint(ctx context.Context, since uint64) ([]byte, error)
 }
 
-// Sharing works with other repositories.
-type Sharing interface {
+// Syncer works with other repositories.
+type Syncer interface {
 	Remotes(ctx context.Context) ([]RemoteInfo, error)
 	AddRemote(ctx context.Context, name ref.Name, url string) error
 	RemoveRemote(ctx context.Context, name ref.Name) (RemoteInfo, error)
@@ -150,15 +150,15 @@ type Sharing interface {
 	Push(ctx context.Context, req PushRequest) (Pushed, error)
 }
 
-// Submitting submits signed batches to branches, and accepts them.
-type Submitting interface {
+// BatchSubmitter submits signed batches to branches, and accepts them.
+type BatchSubmitter interface {
 	SubmitLines(ctx context.Context, in io.Reader, req SubmitRequest) (SubmittedLines, error)
 	Followed(ctx context.Context, remote string, name ref.Name, batch object.Hash, until Until) (Submitted, error)
 	Submitter
 }
 
-// Caring checks a repository, deletes unreachable objects, and erases values.
-type Caring interface {
+// Maintainer checks a repository, deletes unreachable objects, and erases values.
+type Maintainer interface {
 	Verify(ctx context.Context, req VerifyRequest) (Verified, error)
 	Fsck(ctx context.Context) (FsckReport, error)
 	GC(ctx context.Context) (GCReport, error)
