@@ -72,7 +72,8 @@ func TestTransactionsThatDeclareNothingRunAlone(t *testing.T) {
 				people.fill(b, w, p, head, rng.IntN(400/calls))
 				author := table.NewAuthor(p.Open)
 				from, to := fmt.Sprintf("row%d", rng.IntN(60)), fmt.Sprintf("row%d", rng.IntN(90))
-				payload, err := author.AppendPayload(nil, NewOverlay(t.Context(), b.Runtime, b.State(head)), one(table.Put, from, table.Force, text("next", to)))
+				payload, err := author.AppendPayload(nil, NewOverlay(t.Context(), b.Runtime, b.State(head)),
+					one(table.Put, from, table.Force, text("next", to)))
 				must.Do(t, err)
 				p.Open.Add(&object.Transaction{Payload: payload})
 				p.Open.Add(&object.Transaction{Kind: object.TransactionCall, Payload: []byte(from)})

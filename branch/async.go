@@ -30,7 +30,9 @@ var errAborted = errors.New("author has given up")
 
 // NewAsyncExecutor executes the transactions already in p, and prepares for the given number of further ones.
 // The caller must call Finish or Abort.
-func (l *Ledger) NewAsyncExecutor(ctx context.Context, w store.Writer, p *PendingBatch, head Block, transactions int) (*AsyncExecutor, error) {
+func (l *Ledger) NewAsyncExecutor(
+	ctx context.Context, w store.Writer, p *PendingBatch, head Block, transactions int,
+) (*AsyncExecutor, error) {
 	x, err := l.resumePending(ctx, w, p, head)
 	if err != nil {
 		return nil, err

@@ -31,6 +31,8 @@ func EachMissing(ctx context.Context, target, source VerdictTree, fn func(BatchV
 }
 
 // EachDecidedInBoth is chain.EachDecidedInBoth.
-func EachDecidedInBoth(ctx context.Context, a, b VerdictTree, fn func(markHeight uint64, batch object.Hash, inA, inB []object.Run) error) error {
+func EachDecidedInBoth(
+	ctx context.Context, a, b VerdictTree, fn func(markHeight uint64, batch object.Hash, inA, inB []object.Run) error,
+) error {
 	return chain.EachDecidedInBoth(ctx, a, b, fn)
 }

@@ -65,7 +65,9 @@ func TestTransactionsAreConfinedToWhatTheyDeclare(t *testing.T) {
 	row := func(k []byte) func(execution.View, *execution.Outcome) error {
 		return read(func(v execution.View) error { _, _, err := v.Row(k); return err })
 	}
-	effect := func(k []byte, kind execution.EffectKind, ensure bool, fields ...execution.FieldEffect) func(execution.View, *execution.Outcome) error {
+	effect := func(
+		k []byte, kind execution.EffectKind, ensure bool, fields ...execution.FieldEffect,
+	) func(execution.View, *execution.Outcome) error {
 		return func(_ execution.View, out *execution.Outcome) error {
 			out.Verdict, out.Exclusion, out.Effects = object.VerdictApplied, nil, out.Effects[:0]
 			e := out.Add(k, kind)
@@ -98,17 +100,27 @@ func TestTransactionsAreConfinedToWhatTheyDeclare(t *testing.T) {
 		{"its row, which it only changes", nil, row(mine), false},
 		{"its row, declared", []execution.Access{access(mine, execution.PartRow, "", execution.Read)}, row(mine), true},
 		{"another row's existence", nil, exists(other), false},
-		{"existence that it may only ensure", []execution.Access{access(other, execution.PartExistence, "", execution.Delta)}, exists(other), false},
+		{
+			"existence that it may only ensure",
+			[]execution.Access{access(other, execution.PartExistence, "", execution.Delta)}, exists(other), false,
+		},
 		{"existence that it ensures and reads", []execution.Access{
-			access(other, execution.PartExistence, "", execution.Delta), access(other, execution.PartExistence, "", execution.Read)}, exists(other), true},
+			access(other, execution.PartExistence, "", execution.Delta), access(other, execution.PartExistence, "", execution.Read)},
+			exists(other), true},
 		{"another row's field", nil, field(other, "a"), false},
 		{"another row", nil, row(other), false},
 		{"a row that nobody names", nil, row([]byte("nobody")), false},
 		{"a field of a row that nobody names", nil, field([]byte("nobody"), "a"), false},
 		{"the existence of a row that nobody names", nil, exists([]byte("nobody")), false},
 		{"a row below what it reads", []execution.Access{{Key: other[:len(other)-1], Part: execution.PartBelow}}, row(other), true},
-		{"the existence of a row below what it reads", []execution.Access{{Key: other[:len(other)-1], Part: execution.PartBelow}}, exists(other), true},
-		{"a field of a row below what it reads", []execution.Access{{Key: other[:len(other)-1], Part: execution.PartBelow}}, field(other, "a"), true},
+		{
+			"the existence of a row below what it reads",
+			[]execution.Access{{Key: other[:len(other)-1], Part: execution.PartBelow}}, exists(other), true,
+		},
+		{
+			"a field of a row below what it reads",
+			[]execution.Access{{Key: other[:len(other)-1], Part: execution.PartBelow}}, field(other, "a"), true,
+		},
 		{"a row beside what it reads", []execution.Access{{Key: append(slices.Clip(other), 1), Part: execution.PartBelow}}, row(other), false},
 		{"sets its field", nil, effect(mine, execution.EffectFields, false, set("a")), true},
 		{"sets another field", nil, effect(mine, execution.EffectFields, false, set("a"), set("b")), false},

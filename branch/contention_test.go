@@ -208,7 +208,9 @@ func TestHotLeavesOutWhatIsDecided(t *testing.T) {
 	first := b.commit(b.root, put("a", num("n", 1)))
 	batch := b.stranded(b.ada, first, nil, put("a", num("n", 2)), put("a", num("n", 3)), put("a", num("n", 4)), put("a", num("n", 5)))
 	spans := entrySpans(batch, &object.Entry{
-		Runs:     []object.Run{{First: 0, Count: 1}, {First: 1, Count: 2, Verdict: object.VerdictExcluded}, {First: 3, Count: 1, Verdict: object.VerdictDropped}},
+		Runs: []object.Run{
+			{First: 0, Count: 1}, {First: 1, Count: 2, Verdict: object.VerdictExcluded}, {First: 3, Count: 1, Verdict: object.VerdictDropped},
+		},
 		Excluded: []object.Exclusion{{Index: 1, Reason: object.ReasonInherited}, {Index: 2, Reason: object.ReasonFieldChanged}},
 	})
 	h, err := countContention(t.Context(), b.feedOf(spans), dtt.Serial(4), 3, StageTransactions)

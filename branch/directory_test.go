@@ -74,7 +74,8 @@ func TestDirectoryBlocksHold(t *testing.T) {
 		block := w.change(changes...)
 		must.Do(t, w.Validate(t.Context(), block))
 	}
-	if w.Directory.Height != 6 || w.Directory.Owner.Key != person("ada2").Identity.Key || w.Directory.KeyState(w.ben.Identity.Key) != directory.Revoked {
+	if w.Directory.Height != 6 || w.Directory.Owner.Key != person("ada2").Identity.Key ||
+		w.Directory.KeyState(w.ben.Identity.Key) != directory.Revoked {
 		t.Errorf("the Directory is %+v", w.Directory)
 	}
 	// Read from its blocks alone it is the same.
@@ -89,7 +90,8 @@ func TestDirectoryBlocksAreSmall(t *testing.T) {
 	w := newTown(t)
 	var changes []directory.Change
 	for i := range MaxDirectoryTransactions + 1 {
-		changes = append(changes, directory.Change{Grant: &directory.Grant{Subject: directory.Anyone, Pattern: fmt.Sprint("b", i), May: directory.Read}})
+		changes = append(changes,
+			directory.Change{Grant: &directory.Grant{Subject: directory.Anyone, Pattern: fmt.Sprint("b", i), May: directory.Read}})
 	}
 
 	if _, err := w.tryChange(w.ada, changes...); FaultOf(err) != FaultDirectorySize {
@@ -160,7 +162,10 @@ func TestWhatMayNotEnterADirectory(t *testing.T) {
 	w := newTown(t)
 	w.change(w.add(w.ben), grant("ben", directory.Write))
 	genesis := w.Directory.Genesis
-	sound := table.Spec{Code: table.Put, Table: "grants", Key: []rowkey.Component{rowkey.Text("ben"), rowkey.Text("x*")}, Fields: []value.Field{text("may", "read")}}
+	sound := table.Spec{
+		Code: table.Put, Table: "grants", Key: []rowkey.Component{rowkey.Text("ben"), rowkey.Text("x*")},
+		Fields: []value.Field{text("may", "read")},
+	}
 	change := func(fn func(s *table.Spec)) table.Spec {
 		s := sound
 		fn(&s)
@@ -178,10 +183,19 @@ func TestWhatMayNotEnterADirectory(t *testing.T) {
 		{"another table", "no such table", w.onDirectory(w.ada, genesis, change(func(s *table.Spec) { s.Table = "t" }))},
 		{"a schema", "no row", w.onDirectory(w.ada, genesis, table.Spec{Code: table.Define, Table: "grants"})},
 		{"another field", "no field", w.onDirectory(w.ada, genesis, change(func(s *table.Spec) { s.Fields = append(s.Fields, num("n", 1)) }))},
-		{"no permission", "no such permission", w.onDirectory(w.ada, genesis, change(func(s *table.Spec) { s.Fields = []value.Field{text("may", "fly")} }))},
+		{
+			"no permission", "no such permission",
+			w.onDirectory(w.ada, genesis, change(func(s *table.Spec) { s.Fields = []value.Field{text("may", "fly")} })),
+		},
 		{"a key of another shape", "parts", w.onDirectory(w.ada, genesis, change(func(s *table.Spec) { s.Key = s.Key[:1] }))},
-		{"a key that is no text", "no text", w.onDirectory(w.ada, genesis, change(func(s *table.Spec) { s.Key = []rowkey.Component{rowkey.Int(1), rowkey.Int(2)} }))},
-		{"a field of another type", "another type", w.onDirectory(w.ada, genesis, change(func(s *table.Spec) { s.Fields = []value.Field{num("may", 1)} }))},
+		{
+			"a key that is no text",
+			"no text", w.onDirectory(w.ada, genesis, change(func(s *table.Spec) { s.Key = []rowkey.Component{rowkey.Int(1), rowkey.Int(2)} })),
+		},
+		{
+			"a field of another type",
+			"another type", w.onDirectory(w.ada, genesis, change(func(s *table.Spec) { s.Fields = []value.Field{num("may", 1)} })),
+		},
 	} {
 		err := w.Validate(t.Context(), test.block)
 		if test.says == "" {

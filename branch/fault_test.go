@@ -101,7 +101,8 @@ func TestFaultOf(t *testing.T) {
 		t.Errorf("the text is %q", text)
 	}
 	for domain, want := range map[key.Domain]Fault{
-		key.DomainBlock: FaultSeal, key.DomainBatch: FaultBatchSeal, key.DomainOrder: FaultOrderSeal, key.DomainTag: FaultTagSeal, key.DomainPoolReceipt: FaultReceiptSeal,
+		key.DomainBlock: FaultSeal, key.DomainBatch: FaultBatchSeal, key.DomainOrder: FaultOrderSeal,
+		key.DomainTag: FaultTagSeal, key.DomainPoolReceipt: FaultReceiptSeal,
 	} {
 		if got := SignatureFault(domain); got != want {
 			t.Errorf("%s: %s", domain, got)

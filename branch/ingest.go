@@ -155,7 +155,9 @@ func (x *Executor) pendingResult() PendingResult {
 	if x.resumed.isReverted {
 		return PendingResult{}
 	}
-	d := PendingResult{Count: uint64(x.count), State: x.tree.Root(), Tree: x.Tree(), Access: x.Access(), Receipts: x.receipts, IsOpaque: x.isOpaque}
+	d := PendingResult{
+		Count: uint64(x.count), State: x.tree.Root(), Tree: x.Tree(), Access: x.Access(), Receipts: x.receipts, IsOpaque: x.isOpaque,
+	}
 	for i := range x.entries {
 		d.Runs = append(d.Runs, x.entries[i].Runs...)
 	}

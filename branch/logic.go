@@ -69,7 +69,9 @@ func (l *Ledger) compile(m *MergeLogic) (Logic, error) {
 }
 
 // FoundBranch writes the founding block of a branch with merge logic, on top of parent.
-func (l *Ledger) FoundBranch(ctx context.Context, w store.Writer, parent Block, f FoundingRecord, now uint64, producer Signer) (Block, error) {
+func (l *Ledger) FoundBranch(
+	ctx context.Context, w store.Writer, parent Block, f FoundingRecord, now uint64, producer Signer,
+) (Block, error) {
 	logic := f.Logic
 	ready, err := l.compile(&logic)
 	if err != nil {

@@ -131,11 +131,13 @@ func TestLogicsThatAreNotFounded(t *testing.T) {
 		{"a ledger that runs none", &bare, rules("ours"), ErrNoLogic},
 	} {
 		s := b.scratch()
-		if _, err := test.ledger.FoundBranch(t.Context(), s, b.root, FoundingRecord{Name: "shop", Nonce: 1, Logic: test.logic}, b.tick(), b.ada); !errors.Is(err, test.kind) {
+		if _, err := test.ledger.FoundBranch(t.Context(), s, b.root, FoundingRecord{Name: "shop", Nonce: 1, Logic: test.logic},
+			b.tick(), b.ada); !errors.Is(err, test.kind) {
 			t.Errorf("%s: %v", test.name, err)
 		}
 	}
-	b.found(b.root, "longest", MergeLogic{Name: strings.Repeat("n", founding.MaxNameBytes), Source: []byte("ours" + strings.Repeat(" ", MaxLogicBytes-4))})
+	b.found(b.root, "longest",
+		MergeLogic{Name: strings.Repeat("n", founding.MaxNameBytes), Source: []byte("ours" + strings.Repeat(" ", MaxLogicBytes-4))})
 }
 
 // A founding block founds its own branch, is that branch's first, and does nothing else.

@@ -22,7 +22,8 @@ func newNetwork(t *testing.T) (w *town, cleo Signer) {
 	ben := w.add(w.ben)
 	ben.Add.Kind = directory.Server
 	w.change(ben, w.add(cleo), grant("ben", directory.Read), grant("cleo", directory.Read),
-		directory.Change{Allot: &directory.Allotment{Name: "ben", Amount: 50}}, directory.Change{Allot: &directory.Allotment{Name: "cleo", Amount: 5}},
+		directory.Change{Allot: &directory.Allotment{Name: "ben", Amount: 50}},
+		directory.Change{Allot: &directory.Allotment{Name: "cleo", Amount: 5}},
 		directory.Change{Candidate: &directory.Candidate{Name: "ben", Anchor: object.Hash{2}}})
 	return w, cleo
 }
@@ -65,7 +66,10 @@ func TestOwnRowsOfADirectory(t *testing.T) {
 		{"his vote", "", cleo, []table.Spec{vote("cleo", 5)}},
 		{"his candidacy", "", w.ben, []table.Spec{with(own("candidates", "ben"), anchor)}},
 		{"his name", "", cleo, []table.Spec{with(own("names", "cleo", "stock"), addresses)}},
-		{"all of them at once", "", w.ben, []table.Spec{vote("ben", 5), with(own("candidates", "ben"), anchor), with(own("names", "ben", "x"), addresses)}},
+		{
+			"all of them at once", "", w.ben,
+			[]table.Spec{vote("ben", 5), with(own("candidates", "ben"), anchor), with(own("names", "ben", "x"), addresses)},
+		},
 		{"another's vote", "cleo's own", cleo, []table.Spec{vote("ben", 5)}},
 		{"another's vote beside his", "cleo's own", cleo, []table.Spec{vote("cleo", 5), vote("ben", 5)}},
 		{"another's candidacy", "cleo's own", cleo, []table.Spec{with(own("candidates", "ben"), anchor)}},
@@ -198,7 +202,9 @@ func TestSealDirectory(t *testing.T) {
 	wantRefusal(t, w.Validate(t.Context(), unkept), "contradicts what was changed meanwhile")
 	block, refused := seal(w.ben)
 	must.Do(t, w.Validate(t.Context(), block))
-	for i, says := range []string{"", "cleo's own", "stakes 5, and has 4", "", "contradicts what was changed meanwhile", "the Directory has it"} {
+	for i, says := range []string{
+		"", "cleo's own", "stakes 5, and has 4", "", "contradicts what was changed meanwhile", "the Directory has it",
+	} {
 		if says == "" {
 			must.Do(t, refused[i])
 			continue

@@ -75,7 +75,9 @@ func TestTransactionsSeeTheirBlock(t *testing.T) {
 
 		var got []byte
 		must.Do(t, b.Trace(t.Context(), block, func(tr TxTrace) error { got = tr.Told.Answer; return nil }))
-		if want := answerIn(execution.Block{Height: 1, TimeMillis: block.TimeMillis, Parent: b.root.ID, Lineage: block.Lineage}); !bytes.Equal(got, want) {
+		if want := answerIn(execution.Block{
+			Height: 1, TimeMillis: block.TimeMillis, Parent: b.root.ID, Lineage: block.Lineage,
+		}); !bytes.Equal(got, want) {
 			t.Errorf("%s: it has seen %q, not %q", name, got, want)
 		}
 	}

@@ -104,7 +104,8 @@ func TestPoolsMoveToAnotherHead(t *testing.T) {
 		t.Errorf("error is %v", err)
 	}
 	b.write(func(w store.Writer) {
-		if _, _, err := b.Commit(t.Context(), w, p, CommitRequest{Branch: b.branch, Head: fatal, Author: b.ada, Sealer: b.ada}); !errors.Is(err, ErrStale) {
+		if _, _, err := b.Commit(t.Context(), w, p, CommitRequest{Branch: b.branch, Head: fatal, Author: b.ada, Sealer: b.ada}); !errors.Is(err,
+			ErrStale) {
 			t.Errorf("commit: %v", err)
 		}
 	})
@@ -155,7 +156,8 @@ func TestIngestIsAuthoringOneByOne(t *testing.T) {
 			other = b.commitPool(w, q, head)
 		})
 		must.Do(t, b.Validate(t.Context(), one))
-		if one.Header.State != other.Header.State || one.Header.Account != other.Header.Account || one.Receipts != other.Receipts || one.Entries != other.Entries {
+		if one.Header.State != other.Header.State || one.Header.Account != other.Header.Account ||
+			one.Receipts != other.Receipts || one.Entries != other.Entries {
 			t.Errorf("%d transactions: the blocks differ", n)
 		}
 	}

@@ -51,7 +51,8 @@ func (m *twoBranches) resolve(target, source Block, grounds ...Block) (block Blo
 		x := m.NewExecutor(w, NextBlock{Parent: &target, Absorbed: &source, Now: m.tick()})
 		must.Do(m.t, SettleSpans(m.t.Context(), Chain{Objects: w}, m.Runtime, x.State(), spans, 2))
 		var r *ResolverSession
-		r, err = m.OpenResolver(m.t.Context(), ResolverInput{Logic: &m.logic, Owner: m.ada.Identity, Target: target, Source: source, Grounds: grounds}, spans)
+		r, err = m.OpenResolver(m.t.Context(),
+			ResolverInput{Logic: &m.logic, Owner: m.ada.Identity, Target: target, Source: source, Grounds: grounds}, spans)
 		must.Do(m.t, err)
 		defer func() { must.Do(m.t, r.Close()) }()
 		if err = x.Propose(m.t.Context(), spans); err != nil {
@@ -88,7 +89,9 @@ func TestResolvedBlock(t *testing.T) {
 		}
 	}
 	body := m.open(block).body
-	want := []object.Run{{First: 0, Count: 1, Verdict: object.VerdictResolved}, {First: 1, Count: 1}, {First: 2, Count: 2, Verdict: object.VerdictResolved}}
+	want := []object.Run{
+		{First: 0, Count: 1, Verdict: object.VerdictResolved}, {First: 1, Count: 1}, {First: 2, Count: 2, Verdict: object.VerdictResolved},
+	}
 	if len(body.Entries) != 1 || fmt.Sprint(body.Entries[0].Runs) != fmt.Sprint(want) {
 		t.Errorf("the entries are %+v", body.Entries)
 	}
@@ -109,7 +112,9 @@ func TestHeadersOfResolvedBlocks(t *testing.T) {
 	// Another branch on the same blocks has no logic.
 	bare := m.order(m.ours, object.OrderMerge, m.ada, func(o *object.Order) { o.Source, o.Mode = m.theirs.ID, object.ModeResolve })
 	plain := m.make(plan{parent: &m.ours, branch: m.base.Branch, absorbed: &m.theirs, spans: m.mergeSpans(m.ours, m.theirs),
-		orders: []object.Hash{m.order(m.ours, object.OrderMerge, m.ada, func(o *object.Order) { o.Source, o.Branch = m.theirs.ID, m.base.Branch })}})
+		orders: []object.Hash{
+			m.order(m.ours, object.OrderMerge, m.ada, func(o *object.Order) { o.Source, o.Branch = m.theirs.ID, m.base.Branch }),
+		}})
 	must.Do(t, m.Validate(t.Context(), plain)) // a merge without the resolver stays one
 	grounds := func(data []byte) func(*draft) { return func(d *draft) { d.header.Extensions[0].Data = data } }
 	for _, test := range []struct {
@@ -136,7 +141,9 @@ func TestHeadersOfResolvedBlocks(t *testing.T) {
 		{"other grounds", "its verdict is not what execution gives", block, grounds(encodeHashes([]object.Hash{m.ours.ID}))},
 		{"no grounds", "its verdict is not what execution gives", block, func(d *draft) { d.header.Extensions = nil }},
 		{"grounds that are not critical", "not critical", block, func(d *draft) { d.header.Extensions[0].Critical = false }},
-		{"grounds of a plain merge", "names grounds", plain, func(d *draft) { d.header.Extensions = []object.Extension{EncodeResolverBases([]Block{m.base})} }},
+		{"grounds of a plain merge", "names grounds", plain, func(d *draft) {
+			d.header.Extensions = []object.Extension{EncodeResolverBases([]Block{m.base})}
+		}},
 		{"another answer", "state root", block, func(d *draft) { d.header.State = plain.Header.State }},
 		{"plain verdicts", "its verdict is not", block, func(d *draft) { d.body.Entries = m.open(plain).body.Entries }},
 	} {
@@ -158,14 +165,18 @@ func TestHeadersOfResolvedBlocks(t *testing.T) {
 func TestResolversThatGiveNoAnswer(t *testing.T) {
 	for _, test := range []struct{ name, source, says string }{
 		{"fails", "\non t.n: fail('ask');", "line 2, column 9: on t.n: the rule gives up: ask"},
-		{"loops", "\non *: WITH RECURSIVE c(x) AS (SELECT 1 UNION ALL SELECT x + 1 FROM c) SELECT count(*) FROM c;", "line 2, column 7: on *: out of steps"},
+		{
+			"loops", "\non *: WITH RECURSIVE c(x) AS (SELECT 1 UNION ALL SELECT x + 1 FROM c) SELECT count(*) FROM c;",
+			"line 2, column 7: on *: out of steps",
+		},
 		{"answers nonsense", "\non *: 'x';", `line 2, column 7: on *: not an answer: text "x"`},
 		{"answers what the column does not take", "\non t.n: decimal_add(ours, '0.5');", "line 2, column 9: on t.n: not an answer"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			m := simple(t, test.source)
 			_, err := m.resolve(m.ours, m.theirs, m.base)
-			if !errors.Is(err, execution.ErrResolver) || !strings.Contains(err.Error(), test.says) || !strings.Contains(err.Error(), "transaction ") {
+			if !errors.Is(err, execution.ErrResolver) || !strings.Contains(err.Error(), test.says) ||
+				!strings.Contains(err.Error(), "transaction ") {
 				t.Errorf("the merge says %v", err)
 			}
 			// The same by another logic, passed off as this one's work.
@@ -236,7 +247,9 @@ func (l *Ledger) foreseen(t *testing.T, b Block) ([object.PublicSize]byte, error
 	must.Do(t, err)
 	order, err := l.Order(t.Context(), body.Orders[0])
 	must.Do(t, err)
-	_, r, err := l.prepareMerge(t.Context(), &preparedBlock{Block: b, cited: l.Directory, parent: &parent, body: body, orders: []*object.Order{order}}, l.State(parent), l.Objects, nil)
+	_, r, err := l.prepareMerge(t.Context(), &preparedBlock{
+		Block: b, cited: l.Directory, parent: &parent, body: body, orders: []*object.Order{order},
+	}, l.State(parent), l.Objects, nil)
 	if err != nil {
 		return [object.PublicSize]byte{}, err
 	}
@@ -248,7 +261,10 @@ func (l *Ledger) foreseen(t *testing.T, b Block) ([object.PublicSize]byte, error
 func TestResolvedHistoriesAreTheSameForAll(t *testing.T) {
 	rng := random.New(t)
 	decided := 0
-	for i, source := range []string{"on *: theirs;", "on *: ours;", "on *: newest;", "on t.a: ours; on *: CASE WHEN cell.row_key LIKE '%hot%' THEN theirs ELSE exclude('cold') END;"} {
+	for i, source := range []string{
+		"on *: theirs;", "on *: ours;", "on *: newest;",
+		"on t.a: ours; on *: CASE WHEN cell.row_key LIKE '%hot%' THEN theirs ELSE exclude('cold') END;",
+	} {
 		b := newRuledBook(t, 1+i)
 		m := &twoBranches{book: b, logic: rules(source)}
 		c := &crowd{rng: rng, rows: 12, hot: 6}
@@ -295,7 +311,8 @@ func (m *twoBranches) crowded(c *crowd, branch object.Hash, head Block, n int) (
 		c.fill(m.book, w, p, head, n)
 		must.Do(m.t, p.CloseChunk(w, true))
 		batch, err := PutBatch(w, &object.Batch{
-			Lineage: m.Directory.Lineage, TimeMillis: m.tick(), Mark: object.Mark{Block: head.ID, Height: head.Height}, Count: p.Count(), Chunks: p.Closed,
+			Lineage: m.Directory.Lineage, TimeMillis: m.tick(), Mark: object.Mark{Block: head.ID, Height: head.Height},
+			Count: p.Count(), Chunks: p.Closed,
 		}, m.ada)
 		must.Do(m.t, err)
 		x := m.NewExecutor(w, After(head, m.tick()))

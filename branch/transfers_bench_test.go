@@ -81,7 +81,8 @@ func newBank(b *testing.B) *bank {
 			must.Do(b, err)
 		}
 		must.Do(b, in.Finish(b.Context()))
-		k.parent, _, err = k.Commit(b.Context(), w, p, CommitRequest{Branch: k.branch, Head: k.root, Author: k.ada, Sealer: k.ada, Message: "open", Authored: 1, Now: k.tick()})
+		k.parent, _, err = k.Commit(b.Context(), w, p,
+			CommitRequest{Branch: k.branch, Head: k.root, Author: k.ada, Sealer: k.ada, Message: "open", Authored: 1, Now: k.tick()})
 		must.Do(b, err)
 	})
 	must.Do(b, disk.Close())
@@ -151,7 +152,9 @@ func (k *bank) transfer(w store.Writer, rng *rand.Rand, mark object.Mark, author
 		account int
 		amount  value.Field
 	}{{from, value.Field{Name: "balance", Enc: value.AppendInt(nil, -5)}}, {to, num("balance", 5)}} {
-		s := table.Spec{Code: table.Incr, Table: bankTable, Key: []rowkey.Component{rowkey.Uint(uint64(side.account))}, Fields: []value.Field{side.amount}}
+		s := table.Spec{
+			Code: table.Incr, Table: bankTable, Key: []rowkey.Component{rowkey.Uint(uint64(side.account))}, Fields: []value.Field{side.amount},
+		}
 		op, err := table.Draft(rich{}, &s)
 		must.Do(k.t, err)
 		must.Do(k.t, builder.Add(&op))
@@ -355,7 +358,8 @@ The best of three runs counts, of each line together.
 |--:|--:|--:|--:|--:|--:|
 `, bankAccounts, bankAuthors, bankWorkers)
 	for _, v := range results {
-		fmt.Fprintf(&s, "| %d | %.0f | %.1f | %.0f | %.2f | %.0f |\n", v.perBlock, v.rate(v.took), float64(v.processor.Nanoseconds())/float64(v.count)/1000,
+		fmt.Fprintf(&s, "| %d | %.0f | %.1f | %.0f | %.2f | %.0f |\n", v.perBlock,
+			v.rate(v.took), float64(v.processor.Nanoseconds())/float64(v.count)/1000,
 			v.rate(v.bound), v.bound.Seconds()/v.took.Seconds(), v.rate(v.signatures))
 	}
 	return []byte(s.String())

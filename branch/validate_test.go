@@ -78,7 +78,9 @@ func TestHeadersThatBreakARuleAreRefused(t *testing.T) {
 		{"tree of another block", w.ours, "tree", func(h *object.Header) { h.Tree = w.merged.Tree }},
 		{"tree that is not there", w.ours, "tree", func(h *object.Header) { h.Tree = other }},
 		{"tree that is none", w.ours, "tree", func(h *object.Header) { h.Tree = h.Entries }},
-		{"critical extension", w.ours, "critical extension 7", func(h *object.Header) { h.Extensions = []object.Extension{{ID: 7, Critical: true}} }},
+		{"critical extension", w.ours, "critical extension 7", func(h *object.Header) {
+			h.Extensions = []object.Extension{{ID: 7, Critical: true}}
+		}},
 		{"extension", w.ours, "", func(h *object.Header) { h.Extensions = []object.Extension{{ID: 7}} }},
 		{"mode without an order", w.ours, "without an order", func(h *object.Header) { h.MergeMode = object.ModeOurs }},
 		{"mode that the order does not say", w.merged, "merges by", func(h *object.Header) { h.MergeMode = object.ModeOurs }},
@@ -214,13 +216,17 @@ func TestBodiesThatExecutionDoesNotGiveAreRefused(t *testing.T) {
 			d.body.Entries[0].Runs = []object.Run{{First: 1, Count: 1}, {First: 0, Count: 2}}
 		}},
 		{"transaction that the batch does not have", w.ours, "has no transaction 2", func(d *draft) { d.body.Entries[0].Runs[0].Count++ }},
-		{"transactions beyond all numbers", w.ours, "has no transaction", func(d *draft) { d.body.Entries[0].Runs[0].Count = object.MaxBatchItems }},
+		{"transactions beyond all numbers", w.ours, "has no transaction", func(d *draft) {
+			d.body.Entries[0].Runs[0].Count = object.MaxBatchItems
+		}},
 		{"batch that is not there", w.ours, "not found", func(d *draft) { d.body.Entries[0].Batch = object.Hash{3} }},
 		{"batch that is none", w.ours, "malformed", func(d *draft) { d.body.Entries[0].Batch = w.ours.Entries }},
 		{"other order of entries", w.merged, "receipts", func(d *draft) { slices.Reverse(d.body.Entries) }},
 		{"one entry as two", w.ours, "goes on with the one before", func(d *draft) {
 			e := d.body.Entries[0]
-			d.body.Entries = []object.Entry{{Batch: e.Batch, Runs: []object.Run{{First: 0, Count: 1}}}, {Batch: e.Batch, Runs: []object.Run{{First: 1, Count: 1}}}}
+			d.body.Entries = []object.Entry{
+				{Batch: e.Batch, Runs: []object.Run{{First: 0, Count: 1}}}, {Batch: e.Batch, Runs: []object.Run{{First: 1, Count: 1}}},
+			}
 		}},
 		{"other order of runs", w.ours, "receipts", func(d *draft) {
 			d.body.Entries[0].Runs = []object.Run{{First: 1, Count: 1}, {First: 0, Count: 1}}
@@ -298,7 +304,11 @@ func TestWhatMayNotEnterIsRefused(t *testing.T) {
 		{"scope is here", direct(w.ada, head, func(b *object.Batch) { b.Scope = w.branch }), ""},
 		{"scope is elsewhere", direct(w.ada, head, func(b *object.Batch) { b.Scope = object.Hash{1} }), "scope"},
 		{"another lineage", direct(w.ada, head, func(b *object.Batch) { b.Lineage = object.Hash{1} }), "lineage"},
-		{"critical extension", direct(w.ada, head, func(b *object.Batch) { b.Extensions = []object.Extension{{ID: 3, Critical: true}} }), "critical extension 3"},
+		{
+			"critical extension", direct(w.ada, head, func(b *object.Batch) {
+				b.Extensions = []object.Extension{{ID: 3, Critical: true}}
+			}), "critical extension 3",
+		},
 		{"extension", direct(w.ada, head, func(b *object.Batch) { b.Extensions = []object.Extension{{ID: 3}} }), ""},
 		{"author who may not write", direct(w.ben, head, nil), "may not write"},
 		{"author who pretends", direct(Signer{Identity: w.ada.Identity, Private: w.ben.Private}, head, nil), "bad signature"},
@@ -315,13 +325,27 @@ func TestWhatMayNotEnterIsRefused(t *testing.T) {
 		{"order for another lineage", ordered(object.OrderPick, w.ada, func(o *object.Order) { o.Lineage = object.Hash{1} }), "lineage"},
 		{"order that expired", ordered(object.OrderPick, w.ada, func(o *object.Order) { o.Expiry = head.Height }), "expired"},
 		{"order that expires later", ordered(object.OrderPick, w.ada, func(o *object.Order) { o.Expiry = head.Height + 1 }), ""},
-		{"order marked on another branch", ordered(object.OrderPick, w.ada, func(o *object.Order) { o.Mark = object.Mark{Block: w.third.ID, Height: w.third.Height} }), "mark"},
+		{
+			"order marked on another branch", ordered(object.OrderPick, w.ada, func(o *object.Order) {
+				o.Mark = object.Mark{Block: w.third.ID, Height: w.third.Height}
+			}), "mark",
+		},
 		{"order marked in the future", ordered(object.OrderPick, w.ada, func(o *object.Order) { o.Mark.Height += 10 }), "mark"},
-		{"order with a critical extension", ordered(object.OrderPick, w.ada, func(o *object.Order) { o.Extensions = []object.Extension{{ID: 5, Critical: true}} }), "critical extension 5"},
+		{
+			"order with a critical extension", ordered(object.OrderPick, w.ada, func(o *object.Order) {
+				o.Extensions = []object.Extension{{ID: 5, Critical: true}}
+			}), "critical extension 5",
+		},
 		{"order of another mode", ordered(object.OrderPick, w.ada, func(o *object.Order) { o.Mode = object.ModeOurs }), "merges by"},
-		{"order that names another transaction", with(ordered(object.OrderPick, w.ada, nil), func(p *plan) { p.spans[0].First = 1 }), "not what the order"},
+		{
+			"order that names another transaction",
+			with(ordered(object.OrderPick, w.ada, nil), func(p *plan) { p.spans[0].First = 1 }), "not what the order",
+		},
 		{"order that names fewer", with(ordered(object.OrderPick, w.ada, nil), func(p *plan) { p.spans[0].Count = 2 }), "not what the order"},
-		{"order that names another batch", ordered(object.OrderPick, w.ada, items(object.Selection{Batch: w.oursBatch.ID, Count: 1})), "not what the order"},
+		{
+			"order that names another batch",
+			ordered(object.OrderPick, w.ada, items(object.Selection{Batch: w.oursBatch.ID, Count: 1})), "not what the order",
+		},
 		{"pick of what is here", with(ordered(object.OrderPick, w.ada, items(object.Selection{Batch: w.theirsBatch.ID, Count: 4})),
 			func(p *plan) { p.spans = []Span{{Batch: w.theirsBatch, Order: 1, Count: 1}} }), "applied here already"},
 		{"replay of what was never here", ordered(object.OrderReplay, w.ada, nil), "not excluded here"},
@@ -468,7 +492,8 @@ func TestMarksHaveAWindow(t *testing.T) {
 	wantRefusal(t, w.Validate(t.Context(), w.make(plan{parent: &head, orders: []object.Hash{order}})), "outside the window")
 	// Under an order the batch's own mark is free.
 	picked := w.order(head, object.OrderPick, w.ada, items(object.Selection{Batch: batch.ID, Count: 1}))
-	must.Do(t, w.Validate(t.Context(), w.make(plan{parent: &head, orders: []object.Hash{picked}, spans: []Span{{Batch: batch, Order: 1, Count: 1}}})))
+	must.Do(t, w.Validate(t.Context(),
+		w.make(plan{parent: &head, orders: []object.Hash{picked}, spans: []Span{{Batch: batch, Order: 1, Count: 1}}})))
 }
 
 // Where it is said what ours and theirs mean: the reason, and nothing else.
@@ -479,10 +504,13 @@ func TestModesOfMerges(t *testing.T) {
 		w := newWorld(t)
 		pool := NewPendingBatch(w.base)
 		builder := table.NewBuilder(pool.Open)
-		must.Do(t, builder.Add(&table.Op{Code: table.Append, Table: "t", Tuple: rowkey.Append(nil, rowkey.Text("a")), Fields: []table.Arg{{Name: "n", Value: []byte{1}}}}))
+		must.Do(t, builder.Add(&table.Op{
+			Code: table.Append, Table: "t", Tuple: rowkey.Append(nil, rowkey.Text("a")), Fields: []table.Arg{{Name: "n", Value: []byte{1}}},
+		}))
 		pool.Open.Add(&object.Transaction{Payload: builder.AppendPayload(nil)})
 		odd := w.sign(w.ben, w.base, pool, nil)
-		p := plan{parent: &w.ours, mode: mode, spans: []Span{{Batch: w.pickBatch, Order: 1, First: 2, Count: 1, Mode: mode}, {Batch: odd, Order: 1, Count: 1, Mode: mode}},
+		p := plan{parent: &w.ours, mode: mode,
+			spans: []Span{{Batch: w.pickBatch, Order: 1, First: 2, Count: 1, Mode: mode}, {Batch: odd, Order: 1, Count: 1, Mode: mode}},
 			orders: []object.Hash{w.order(w.ours, object.OrderPick, w.ada, func(o *object.Order) {
 				o.Mode, o.Items = mode, []object.Selection{{Batch: w.pickBatch.ID, First: 2, Count: 1}, {Batch: odd.ID, Count: 1}}
 			})}}

@@ -212,7 +212,9 @@ func newWorld(t testing.TB) *world {
 	theirs, w.theirsBatch = w.commitOn(feature, w.base, w.ada,
 		put("b", num("n", 7)), put("a", num("n", 7)), put("c", num("n", 7)), put("d", num("n", 7)))
 	p := w.mergePlan(theirs, w.third)
-	p.branch, p.orders = feature, []object.Hash{w.order(theirs, object.OrderMerge, w.ada, func(o *object.Order) { o.Source, o.Branch = w.third.ID, feature })}
+	p.branch, p.orders = feature, []object.Hash{
+		w.order(theirs, object.OrderMerge, w.ada, func(o *object.Order) { o.Source, o.Branch = w.third.ID, feature }),
+	}
 	w.theirs = w.make(p)
 	w.dropped = w.make(plan{parent: &w.theirs, branch: feature,
 		orders: []object.Hash{w.order(w.theirs, object.OrderDrop, w.ada, func(o *object.Order) {

@@ -27,7 +27,9 @@ func TestCertificate(t *testing.T) {
 		for _, i := range signers {
 			for _, k := range keys {
 				if k.Public() == publics[i] {
-					c.Signed = append(c.Signed, consensus.Signed{publics[i], k.Sign(consensus.DomainCertificate, lineage, consensus.AttestationHash(c.Branch, c.Height, c.ID, c.Delegates))})
+					c.Signed = append(c.Signed, consensus.Signed{
+						publics[i], k.Sign(consensus.DomainCertificate, lineage, consensus.AttestationHash(c.Branch, c.Height, c.ID, c.Delegates)),
+					})
 				}
 			}
 		}

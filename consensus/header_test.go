@@ -25,7 +25,8 @@ func TestBlockRoundTrip(t *testing.T) {
 	b, err := consensus.NewBlock(consensus.DecodeHeader, h.Encode(), key.Signature{7}, body)
 	must.Do(t, err)
 	again, err := consensus.DecodeBlock(consensus.DecodeHeader, b.Encode())
-	if err != nil || again.ID != object.Sum(h.Encode()) || !bytes.Equal(again.Encode(), b.Encode()) || again.Producer != h.Producer || again.Seal != b.Seal {
+	if err != nil || again.ID != object.Sum(h.Encode()) || !bytes.Equal(again.Encode(), b.Encode()) ||
+		again.Producer != h.Producer || again.Seal != b.Seal {
 		t.Fatalf("%+v, %v", again, err)
 	}
 }

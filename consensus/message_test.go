@@ -40,10 +40,13 @@ func TestMessagesRoundTrip(t *testing.T) {
 		}
 	}
 	for name, data := range map[string][]byte{
-		"no blocks": consensus.EncodeMessage(consensus.Announce{}), "too many blocks": consensus.EncodeMessage(consensus.Want{Have: make([]object.Hash, consensus.MaxRun+1)}),
-		"an announcement for a vote": {0x85, 1, 3, 0x58, 32, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 25, 26, 27,
+		"no blocks":       consensus.EncodeMessage(consensus.Announce{}),
+		"too many blocks": consensus.EncodeMessage(consensus.Want{Have: make([]object.Hash, consensus.MaxRun+1)}),
+		"an announcement for a vote": {0x85,
+			1, 3, 0x58, 32, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 25, 26, 27,
 			28, 29, 30, 31, 32, 8, 0x48, 0x83, 1, 1, 0x81, 0x43, 0x81, 1, 0x40},
-		"another number": {0x83, 1, 7, 0}, "no number": {0x80, 1, 0}, "another version": {0x83, 2, 1, 0x80}, "nothing": nil, "too much": make([]byte, consensus.MaxMessageBytes+1),
+		"another number": {0x83, 1, 7, 0}, "no number": {0x80, 1, 0}, "another version": {0x83, 2, 1, 0x80},
+		"nothing": nil, "too much": make([]byte, consensus.MaxMessageBytes+1),
 	} {
 		if _, err := consensus.DecodeMessage(consensus.DecodeHeader, data); !errors.Is(err, object.ErrMalformed) {
 			t.Errorf("%s: %v", name, err)

@@ -32,7 +32,9 @@ func TestSetNamesItsQuorum(t *testing.T) {
 
 func TestElect(t *testing.T) {
 	e := consensus.Electorate{
-		Candidates: []consensus.Eligible{{Key: key.Public{1}}, {Key: key.Public{2}}, {Key: key.Public{3}}, {Key: key.Public{4}, Resigned: true}, {Key: key.Public{5}}},
+		Candidates: []consensus.Eligible{
+			{Key: key.Public{1}}, {Key: key.Public{2}}, {Key: key.Public{3}}, {Key: key.Public{4}, Resigned: true}, {Key: key.Public{5}},
+		},
 		Accounts: []consensus.Account{
 			{Stake: 5, For: key.Public{1}}, {Stake: 5, For: key.Public{2}}, {Stake: 3, For: key.Public{3}}, {Stake: 3, For: key.Public{3}},
 			{Stake: 9, For: key.Public{4}},

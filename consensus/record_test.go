@@ -11,7 +11,10 @@ import (
 )
 
 func someRecords() map[string][]byte {
-	c := &consensus.Certificate{Branch: object.Hash{1}, Height: 9, ID: object.Hash{2}, Delegates: object.Hash{3}, Signed: []consensus.Signed{{Key: key.Public{1}}, {Key: key.Public{2}}}}
+	c := &consensus.Certificate{
+		Branch: object.Hash{1}, Height: 9, ID: object.Hash{2}, Delegates: object.Hash{3},
+		Signed: []consensus.Signed{{Key: key.Public{1}}, {Key: key.Public{2}}},
+	}
 	return map[string][]byte{
 		"certificate": c.Encode(), "evidence": consensus.EncodeEvidence(consensus.Evidence{A: consensus.Sealed{Raw: []byte("a")}}),
 	}

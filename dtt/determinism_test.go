@@ -118,7 +118,8 @@ func TestTransformations(t *testing.T) {
 		check("Checkpoint", cutTree, splitTree.CriticalPath(costs))
 		balanced := p.Balance(tree, l, costs, opt)
 		check("Balance", balanced, tree.Work(costs))
-		if balanced.Makespan(costs, 2)*2+balanced.Makespan(costs, 8)*8 > tree.Makespan(costs, 2)*2+tree.Makespan(costs, 8)*8+uint64(tree.Leaves())*opt.MinLeaf {
+		if balanced.Makespan(costs, 2)*2+balanced.Makespan(costs, 8)*8 > tree.Makespan(costs,
+			2)*2+tree.Makespan(costs, 8)*8+uint64(tree.Leaves())*opt.MinLeaf {
 			t.Fatalf("Balance makes %v of %v", balanced, tree)
 		}
 		if splitTree.Leaves() > tree.Leaves() {

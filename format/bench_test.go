@@ -111,7 +111,9 @@ func BenchmarkSortUnordered(b *testing.B) {
 func benchJSONLines(b *testing.B) []byte {
 	var out bytes.Buffer
 	w := NewJSONLinesWriter(&out)
-	must.Do(b, errors.Join(benchRead(b, benchCSV(benchRows)).Each(func(_ int, tuple, row []byte) error { return w.WriteRow(tuple, row) }), w.Close()))
+	must.Do(b, errors.Join(benchRead(b, benchCSV(benchRows)).Each(func(_ int, tuple, row []byte) error {
+		return w.WriteRow(tuple, row)
+	}), w.Close()))
 	return out.Bytes()
 }
 

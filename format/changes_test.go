@@ -44,7 +44,9 @@ type saveStyle struct {
 }
 
 func randomSaveStyle(r *rand.Rand) saveStyle {
-	m := saveStyle{separator: []string{",", ";", "\t", ", "}[r.IntN(4)], ending: []string{"\n", "\r\n", "\r"}[r.IntN(3)], shuffled: r.IntN(2) == 0}
+	m := saveStyle{
+		separator: []string{",", ";", "\t", ", "}[r.IntN(4)], ending: []string{"\n", "\r\n", "\r"}[r.IntN(3)], shuffled: r.IntN(2) == 0,
+	}
 	m.comma, m.german = m.separator == ";", m.separator == ";" && r.IntN(2) == 0
 	if r.IntN(3) == 0 {
 		m.above = "List of things" + m.ending + m.ending
@@ -149,7 +151,8 @@ func TestAnEditIsOneLine(t *testing.T) {
 // A file loses columns and gets others, and what is left of it stays.
 func TestColumnsComeAndGo(t *testing.T) {
 	file := "id;name;price\r\n7;\"Bo; B\";1,50\r\n2;ada;7,00"
-	got, err := ReshapeCSV([]byte(file), read(t, []byte(file)), Shape{Names: map[string]string{"price": "cost"}, Drop: []string{"name"}, Add: []string{"no; 1", "on"}})
+	got, err := ReshapeCSV([]byte(file), read(t, []byte(file)),
+		Shape{Names: map[string]string{"price": "cost"}, Drop: []string{"name"}, Add: []string{"no; 1", "on"}})
 	must.Do(t, err)
 	if want := "id;cost;\"no; 1\";on\r\n7;1,50;;\r\n2;7,00;;"; string(got) != want {
 		t.Errorf("%q\nwant %q", got, want)

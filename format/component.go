@@ -126,7 +126,8 @@ func keyFromJSON(t value.Type, enc []byte) (key.Component, error) {
 		return key.Component{}, TypeError(t, s)
 	}
 	kind := value.KindOf(enc)
-	if n, ok := normalize.IntegerText(string(value.AppendPlain(nil, enc))); ok && (t == value.TypeInteger || t == value.TypeAny) && kind == value.KindDecimal {
+	if n, ok := normalize.IntegerText(string(value.AppendPlain(nil, enc))); ok &&
+		(t == value.TypeInteger || t == value.TypeAny) && kind == value.KindDecimal {
 		c, _ := parseComponent(value.TypeInteger, []byte(n))
 		return c, nil
 	}

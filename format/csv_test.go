@@ -71,7 +71,8 @@ func TestReadCSV(t *testing.T) {
 		{"empty cell among numbers", "id,v,w\n1,,\n2,7,\n", Options{Key: []string{"id"}}, "*id:integer v:integer w:text",
 			`{"key":"1","fields":{"v":null,"w":""}}` + "\n" + `{"key":"2","fields":{"v":7,"w":""}}` + "\n"},
 		{"types that grow", "id,a,b,c,d\n1,7.00,7.5,n/a,\n", Options{Key: []string{"id"}, Found: map[string]value.Type{
-			"a": value.TypeInteger, "b": value.TypeInteger, "c": value.TypeInteger, "d": value.TypeInteger}}, "*id:integer a:integer b:decimal c:text d:integer",
+			"a": value.TypeInteger, "b": value.TypeInteger, "c": value.TypeInteger, "d": value.TypeInteger}},
+			"*id:integer a:integer b:decimal c:text d:integer",
 			`{"key":"1","fields":{"a":7,"b":7.5,"c":"n/a","d":null}}` + "\n"},
 		{"empty null word", "id,v,w\n1,,\"\"\n2,7,\n", Options{Key: []string{"id"}, Null: ptr("")}, "*id:integer v:integer w:text",
 			`{"key":"1","fields":{"v":null,"w":""}}` + "\n" + `{"key":"2","fields":{"v":7,"w":null}}` + "\n"},
@@ -86,8 +87,14 @@ func TestReadCSV(t *testing.T) {
 		{"stated types", "id,a,b,c,d\n7,00ff,[1],3,x\n", Options{Key: []string{"id"}, Types: map[string]value.Type{"id": value.TypeText,
 			"a": value.TypeBytes, "b": value.TypeList, "c": value.TypeDecimal, "d": value.TypeAny}}, "*id:text a:bytes b:list c:decimal d:any",
 			`{"key":"7","fields":{"a":{"$bytes":"AP8="},"b":[1],"c":3,"d":"x"}}` + "\n"},
-		{"trim", "id ,\t v\n 1 ,\" x \"\n", Options{Key: []string{"id"}, Trim: true}, "*id:integer v:text", `{"key":"1","fields":{"v":" x "}}` + "\n"},
-		{"nested names", "id,n.a,n.b\n1,x,y\n", Options{Key: []string{"id"}}, "*id:integer n.a:text n.b:text", `{"key":"1","fields":{"n":{"a":"x","b":"y"}}}` + "\n"},
+		{
+			"trim", "id ,\t v\n 1 ,\" x \"\n", Options{Key: []string{"id"}, Trim: true},
+			"*id:integer v:text", `{"key":"1","fields":{"v":" x "}}` + "\n",
+		},
+		{
+			"nested names", "id,n.a,n.b\n1,x,y\n", Options{Key: []string{"id"}},
+			"*id:integer n.a:text n.b:text", `{"key":"1","fields":{"n":{"a":"x","b":"y"}}}` + "\n",
+		},
 		{"header only", "id,v\n", Options{Key: []string{"id"}}, "*id:text v:text", ""},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -117,12 +124,21 @@ func TestReadCSVRefuses(t *testing.T) {
 	}{
 		{"empty", "", Options{}, "line 1: input is empty, want a header line with the columns' names", ErrSyntax},
 		{"only a mark", "\ufeff", Options{}, "line 1: input is empty, want a header line with the columns' names", ErrSyntax},
-		{"utf-16 named as something else", "\xff\xfei\x00d\x00", Options{Encoding: "windows-1252"}, "line 1: input begins with the mark of UTF-16LE and is to be read as windows-1252", ErrEncoding},
+		{
+			"utf-16 named as something else", "\xff\xfei\x00d\x00", Options{Encoding: "windows-1252"},
+			"line 1: input begins with the mark of UTF-16LE and is to be read as windows-1252", ErrEncoding,
+		},
 		{"too few cells", "id,v\na,b\nc\n", Options{}, "line 3: cells in the row: 1, in the header: 2", ErrSyntax},
 		{"too many cells", "id,v\n\na,b,c\n", Options{}, "line 3: cells in the row: 3, in the header: 2", ErrSyntax},
-		{"text after quote", "id,v\n\"x\"z,1\n", Options{}, "line 2, column 1 (id): text after the closing quote: a quote inside a quoted cell is doubled", ErrSyntax},
+		{
+			"text after quote", "id,v\n\"x\"z,1\n", Options{},
+			"line 2, column 1 (id): text after the closing quote: a quote inside a quoted cell is doubled", ErrSyntax,
+		},
 		{"open quote", "id,v\n1,\"x\ny", Options{}, "line 2, column 2 (v): quoted cell has no closing quote in 4 bytes", ErrSyntax},
-		{"not utf-8", "id,v\n1,\"a\n\"\n2,\xff\n", Options{}, "line 4, column 2 (v): cell is not valid UTF-8; as windows-1252 it is \"ÿ\"", ErrEncoding},
+		{
+			"not utf-8", "id,v\n1,\"a\n\"\n2,\xff\n", Options{},
+			"line 4, column 2 (v): cell is not valid UTF-8; as windows-1252 it is \"ÿ\"", ErrEncoding,
+		},
 		{"column without name", "id,,v\n1,,a\n2,b,c\n", Options{}, `line 3, column 2: column has no name, and holds "b"`, ErrHeader},
 		{"column twice", "id,v,w,v\n", Options{}, `line 1, column 4 (v): column "v" is already in column 2`, ErrSyntax},
 		{"bad name", "id,a\\b\n", Options{}, `line 1, column 2 (a\b): field name "a\\b": bad literal: write a '\' as '\\'`, value.ErrSyntax},
@@ -130,17 +146,38 @@ func TestReadCSVRefuses(t *testing.T) {
 		{"key named twice", "id\n", Options{Key: []string{"id", "id"}}, `key column "id" is named twice`, ErrSyntax},
 		{"no integer", "id,x,age\n1,\"a\nb\",n/a\n", Options{Types: integer}, `line 3, column 3 (age): "n/a" is not an integer`, ErrType},
 		{"no integer, later", "id,age\n1,5\n2,5.5\n", Options{Types: integer}, `line 3, column 2 (age): "5.5" is not an integer`, ErrType},
-		{"empty key", "id,age\n,5\n", Options{Types: map[string]value.Type{"id": value.TypeInteger}}, `line 2, column 1 (id): key is empty`, ErrLayout},
-		{"no integer key", "id,age\nx,1\n", Options{Types: map[string]value.Type{"id": value.TypeInteger}}, `line 2, column 1 (id): "x" is not an integer`, ErrType},
-		{"no bytes", "id,age\nx,ABC\n", Options{Types: map[string]value.Type{"age": value.TypeBytes}}, `line 2, column 2 (age): "ABC" is not bytes in lower-case hex`, ErrType},
+		{
+			"empty key", "id,age\n,5\n", Options{Types: map[string]value.Type{"id": value.TypeInteger}},
+			`line 2, column 1 (id): key is empty`, ErrLayout,
+		},
+		{
+			"no integer key", "id,age\nx,1\n", Options{Types: map[string]value.Type{"id": value.TypeInteger}},
+			`line 2, column 1 (id): "x" is not an integer`, ErrType,
+		},
+		{
+			"no bytes", "id,age\nx,ABC\n", Options{Types: map[string]value.Type{"age": value.TypeBytes}},
+			`line 2, column 2 (age): "ABC" is not bytes in lower-case hex`, ErrType,
+		},
 		{"null key", "id,v\nNA,1\n", Options{Null: ptr("NA")}, "line 2, column 1 (id): null has no place in a key", ErrType},
 		{"null word in quotes", "id\n", Options{Null: ptr("a,b")}, `null word "a,b" would need quotes`, ErrSyntax},
 		{"long cell", "id,v\n1," + long + "\n", Options{CellBytes: cells}, "line 2, column 2 (v): " + overCell, ErrLimit},
 		{"long cell before others", "id,v\n" + long + ",1\n", Options{CellBytes: cells}, "line 2, column 1 (id): " + overCell, ErrLimit},
-		{"long quoted cell", "id,v\n1,\"" + strings.Repeat("\n", cells+1) + "\"\n", Options{CellBytes: cells}, "line 2, column 2 (v): " + overCell, ErrLimit},
-		{"endless cell", "id,v\n1," + strings.Repeat("x", 1000), Options{RecordBytes: 900}, "line 2: row is above the limit of 900 bytes", ErrLimit},
-		{"endless quotes", "id,v\n1,\"" + strings.Repeat("\n", 1000), Options{RecordBytes: 900}, "line 2, column 2 (v): quoted cell has no closing quote in 900 bytes", ErrSyntax},
-		{"stray quote at the start", "id,v\n\"1,2\n3,4\n5,\"6\"\n", Options{}, "line 2, column 1 (id): quoted cell has no closing quote: the one on line 4 does not end a cell", ErrSyntax},
+		{
+			"long quoted cell", "id,v\n1,\"" + strings.Repeat("\n", cells+1) + "\"\n",
+			Options{CellBytes: cells}, "line 2, column 2 (v): " + overCell, ErrLimit,
+		},
+		{
+			"endless cell", "id,v\n1," + strings.Repeat("x", 1000), Options{RecordBytes: 900},
+			"line 2: row is above the limit of 900 bytes", ErrLimit,
+		},
+		{
+			"endless quotes", "id,v\n1,\"" + strings.Repeat("\n", 1000), Options{RecordBytes: 900},
+			"line 2, column 2 (v): quoted cell has no closing quote in 900 bytes", ErrSyntax,
+		},
+		{
+			"stray quote at the start", "id,v\n\"1,2\n3,4\n5,\"6\"\n", Options{},
+			"line 2, column 1 (id): quoted cell has no closing quote: the one on line 4 does not end a cell", ErrSyntax,
+		},
 		{"endless row", "id" + strings.Repeat(",x", 1000), Options{RecordBytes: 900}, "line 1: row is above the limit of 900 bytes", ErrLimit},
 	} {
 		t.Run(c.name, func(t *testing.T) {

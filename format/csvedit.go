@@ -315,7 +315,8 @@ func (e *csvEditor) formatCell(i int, enc []byte, quoted bool) []byte {
 
 // quoteCell puts a text in quotes if it has to be, or shall.
 func (e *csvEditor) quoteCell(text []byte, always bool) []byte {
-	if always || bytes.IndexByte(text, e.comma) >= 0 || bytes.ContainsAny(text, "\"\r\n") || needsQuotes(string(text)) && strings.TrimSpace(string(text)) != string(text) {
+	if always || bytes.IndexByte(text, e.comma) >= 0 || bytes.ContainsAny(text, "\"\r\n") ||
+		needsQuotes(string(text)) && strings.TrimSpace(string(text)) != string(text) {
 		return appendQuoted(nil, text)
 	}
 	return text

@@ -49,7 +49,9 @@ func newCSVScanner(r io.Reader, opt Options) *csvScanner {
 
 // scanText returns a scanner of a text as a whole.
 func scanText(text []byte, comma, lineEnd byte) *csvScanner {
-	return &csvScanner{in: &input{buf: text, to: len(text), limit: len(text) + 1, eof: true}, longest: MaxCellBytes, comma: comma, lineEnd: lineEnd, next: 1}
+	return &csvScanner{
+		in: &input{buf: text, to: len(text), limit: len(text) + 1, eof: true}, longest: MaxCellBytes, comma: comma, lineEnd: lineEnd, next: 1,
+	}
 }
 
 // scan reads the next record that is not blank into s.cells. It returns false at the end.

@@ -57,7 +57,8 @@ func (t *Table) InLayout(column string, enc []byte) []byte {
 // appendFormatted appends a value as a column writes it. An exception stays as it is; a timestamp among
 // dates is none, since the table has grown by it.
 func appendFormatted(dst []byte, w *locale.Style, t value.Type, enc []byte) []byte {
-	if text, isText := value.AsText(enc); isText && w.Date != "" && t.IsDate() && (t.Fits(enc) || t.Join(value.TypeTimestamp).IsDate() && value.TypeTimestamp.Fits(enc)) {
+	if text, isText := value.AsText(enc); isText && w.Date != "" && t.IsDate() &&
+		(t.Fits(enc) || t.Join(value.TypeTimestamp).IsDate() && value.TypeTimestamp.Fits(enc)) {
 		return w.Date.Append(dst, text)
 	}
 	if value.IsNumber(enc) || value.KindOf(enc) == value.KindBool {

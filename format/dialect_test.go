@@ -45,17 +45,24 @@ func TestFilesAsPeopleSaveThem(t *testing.T) {
 		{name: "German spreadsheet", in: german, notes: []string{
 			`active: "WAHR" is read as true`, `amount: "12.500" is read as 12500`, `price: "2.450,50" is read as 2450.50`,
 		}},
-		{name: "English spreadsheet", in: "id,name,amount,price,active\n1,Zoë,\"12,500\",\"$2,450.50\",TRUE\n2,\"Bo, B\",300,$7.25,FALSE\n3,Cy,\"1,234\",\"$1,999.99\",TRUE\n",
+		{name: "English spreadsheet",
+			in:    "id,name,amount,price,active\n1,Zoë,\"12,500\",\"$2,450.50\",TRUE\n2,\"Bo, B\",300,$7.25,FALSE\n3,Cy,\"1,234\",\"$1,999.99\",TRUE\n",
 			notes: []string{`active: "TRUE" is read as true`, `amount: "12,500" is read as 12500`, `price: "$2,450.50" is read as 2450.50`}},
 		{name: "exponents", in: strings.NewReplacer("2450.50", "2.45050E+03", "7.25", "7.25E+00", "1999.99", "1.99999E+03").Replace(clean),
 			notes: []string{`price: "2.45050E+03" is read as 2450.50`}},
-		{name: "title and notes above", in: "Price list\n\n\"as of 3 May, 5\"\" disks\"\n" + clean, notes: []string{"the column names are on line 4"}},
+		{
+			name: "title and notes above", in: "Price list\n\n\"as of 3 May, 5\"\" disks\"\n" + clean,
+			notes: []string{"the column names are on line 4"},
+		},
 		{name: "group names above", in: "Details,,Values,,\n" + clean, notes: []string{"the column names are on line 2"}},
 		{name: "a title with the key's name", in: "id,of,the,whole,list\n" + clean, opt: Options{HeaderRow: 2}, notes: nil},
 		{name: "rows of separators and spaces", in: clean + ",,,,\n   \n,,,,\n"},
 		{name: "last column without a name", in: strings.ReplaceAll(clean, "\n", ",\n")},
 		{name: "separator behind rows only", in: "id,name,amount,price,active\n" + strings.ReplaceAll(clean[28:], "\n", ",\n")},
-		{name: "spaces behind separators", in: "id, name, amount, price, active\n1, Zoë, 12500, 2450.50, true\n2, \"Bo, B\", 300, 7.25, false\n3, Cy, 1234, 1999.99, true\n"},
+		{
+			name: "spaces behind separators",
+			in:   "id, name, amount, price, active\n1, Zoë, 12500, 2450.50, true\n2, \"Bo, B\", 300, 7.25, false\n3, Cy, 1234, 1999.99, true\n",
+		},
 		{name: "spaces around quotes", in: strings.Replace(clean, `"Bo, B"`, ` "Bo, B" `, 1)},
 		{name: "spaces behind names", in: strings.Replace(clean, "name,amount", "name ,amount ", 1)},
 		{name: "totals below", in: clean + "Total,,14034,4457.74,\nSource: ledger\n", opt: Options{LastRow: 4}},
@@ -85,18 +92,42 @@ func TestDoubtsAreNamed(t *testing.T) {
 		want     string
 		is       error
 	}{
-		{"thousands or decimals", "id,n\n1,\"1,234\"\n", Options{}, `line 2, column 2 (n): "1,234" is 1234 or 1.234, by the mark before decimals`, ErrDecimal},
-		{"the same, of a stated type", "id;n\n1;5\n2;1,234\n", Options{Types: decimal}, `line 3, column 2 (n): "1,234" is 1234 or 1.234, by the mark before decimals`, ErrDecimal},
-		{"plain, with semicolons", "id;n\n1;1.234\n2;2.500\n", Options{}, `line 2, column 2 (n): "1.234" is 1.234 or 1234, by the mark before decimals`, ErrDecimal},
-		{"no number of the stated type", "id,n\n1,\"1,234.5\"\n2,5 kg\n", Options{Types: decimal}, `line 3, column 2 (n): "5 kg" is not a decimal number`, ErrType},
+		{
+			"thousands or decimals",
+			"id,n\n1,\"1,234\"\n", Options{}, `line 2, column 2 (n): "1,234" is 1234 or 1.234, by the mark before decimals`, ErrDecimal,
+		},
+		{
+			"the same, of a stated type", "id;n\n1;5\n2;1,234\n", Options{Types: decimal},
+			`line 3, column 2 (n): "1,234" is 1234 or 1.234, by the mark before decimals`, ErrDecimal,
+		},
+		{
+			"plain, with semicolons",
+			"id;n\n1;1.234\n2;2.500\n", Options{}, `line 2, column 2 (n): "1.234" is 1.234 or 1234, by the mark before decimals`, ErrDecimal,
+		},
+		{
+			"no number of the stated type",
+			"id,n\n1,\"1,234.5\"\n2,5 kg\n", Options{Types: decimal}, `line 3, column 2 (n): "5 kg" is not a decimal number`, ErrType,
+		},
 		{"key without its name", "ID,n\n1,2\n", Options{}, `line 1: no column is called "id", the key, but one is called "ID"`, ErrHeader},
-		{"key not in the line that is named", "x\nid,n\n1,2\n", Options{HeaderRow: 1}, `line 1: no column is called "id", the key: the columns are ["x"]`, ErrHeader},
+		{
+			"key not in the line that is named",
+			"x\nid,n\n1,2\n", Options{HeaderRow: 1}, `line 1: no column is called "id", the key: the columns are ["x"]`, ErrHeader,
+		},
 		{"no such line", "id,n\n", Options{HeaderRow: 7}, "line 7: input ends above, on line 1", ErrHeader},
 		{"row without a key", "id,n\n1,2\n,5\n", Options{}, "line 3, column 1 (id): key is empty", ErrLayout},
-		{"totals", "id,n\n1,2\n2,3\nTotal,5\n", Options{}, `line 4, column 1 (id): "Total" is below numbers, and seems to be their total`, ErrLayout},
-		{"rounded key", "id,n\n1.23457E+11,2\n", Options{}, "line 2, column 1 (id): key has been rounded, as spreadsheets do with long numbers: 1.23457E+11", ErrType},
+		{
+			"totals", "id,n\n1,2\n2,3\nTotal,5\n", Options{},
+			`line 4, column 1 (id): "Total" is below numbers, and seems to be their total`, ErrLayout,
+		},
+		{
+			"rounded key", "id,n\n1.23457E+11,2\n", Options{},
+			"line 2, column 1 (id): key has been rounded, as spreadsheets do with long numbers: 1.23457E+11", ErrType,
+		},
 		{"unknown encoding", "id\n", Options{Encoding: "klingon"}, `no encoding is called "klingon"`, ErrEncoding},
-		{"not in the encoding", "id\n\x81\n", Options{Encoding: "windows-1252"}, "line 2, column 1 (id): cell has bytes that windows-1252 does not have", ErrEncoding},
+		{
+			"not in the encoding", "id\n\x81\n", Options{Encoding: "windows-1252"},
+			"line 2, column 1 (id): cell has bytes that windows-1252 does not have", ErrEncoding,
+		},
 		{"quote as separator", "id\n", Options{Delimiter: '"'}, `'"' cannot separate cells`, ErrSyntax},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -130,7 +161,8 @@ func TestNumbersThatTheFileDoesNotSettle(t *testing.T) {
 
 func TestWhatLooksLikeNumbersStaysText(t *testing.T) {
 	for _, cells := range []string{
-		"030 123 456", "612 345 678", "+49123456", "1E5", "2E10", "007", "12%%", "$5%", "5 kg", "(555)", "1-2", "1,2,3", "12,34.5", "$5\n€7", "-", "+4930123456", "+1 555 123 456", "yes", "2024-01-03", "31/01/2024", "1.2.3", "12:30", "",
+		"030 123 456", "612 345 678", "+49123456", "1E5", "2E10", "007", "12%%", "$5%", "5 kg", "(555)", "1-2", "1,2,3",
+		"12,34.5", "$5\n€7", "-", "+4930123456", "+1 555 123 456", "yes", "2024-01-03", "31/01/2024", "1.2.3", "12:30", "",
 	} {
 		in := "id,n\n"
 		for i, cell := range strings.Split(cells, "\n") {

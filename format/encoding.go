@@ -62,7 +62,9 @@ func (in *input) detectEncoding(asked string) error {
 	}
 	if found != "" && found != name {
 		if asked != "" {
-			return &Error{Line: 1, Err: NewError(ErrEncoding, "input begins with the mark of %s and is to be read as %s", strings.ToUpper(found), name)}
+			return &Error{
+				Line: 1, Err: NewError(ErrEncoding, "input begins with the mark of %s and is to be read as %s", strings.ToUpper(found), name),
+			}
 		}
 		name = found
 		enc = unicode.UTF16(unicode.LittleEndian, unicode.IgnoreBOM)

@@ -74,5 +74,6 @@ func (t *Table) duplicateError(line, first int, key, more string) error {
 	}
 	name, line := t.locateLine(line)
 	other, first := t.locateLine(first)
-	return fmt.Errorf("%s: %w", name, &Error{Line: line, Err: NewError(ErrDuplicate, "key %s is already on line %d of %s%s", key, first, other, more)})
+	return fmt.Errorf("%s: %w",
+		name, &Error{Line: line, Err: NewError(ErrDuplicate, "key %s is already on line %d of %s%s", key, first, other, more)})
 }

@@ -83,7 +83,9 @@ func (j *jsonReader) surveyColumns() error {
 func (e *rowEncoder) recast(dst, body []byte) []byte {
 	fields := table.FieldList(body)
 	for _, i := range e.t.recast {
-		at, there := slices.BinarySearchFunc(fields, e.t.columns[i].Name, func(f value.Field, name string) int { return strings.Compare(f.Name, name) })
+		at, there := slices.BinarySearchFunc(fields, e.t.columns[i].Name, func(f value.Field, name string) int {
+			return strings.Compare(f.Name, name)
+		})
 		if there && value.KindOf(fields[at].Enc) != value.KindNull {
 			// resolveColumns has rejected unreadable cells.
 			fields[at].Enc, _ = e.appendRead(nil, &e.t.readings[i], value.AppendPlain(nil, fields[at].Enc))

@@ -18,7 +18,9 @@ import (
 
 // randomText favours what formats must escape.
 func randomText(r *rand.Rand) string {
-	letters := []string{"a", "1", ",", `"`, "\n", "\r", "\r\n", "é", " ", ".", `\`, "\x00", "\u2028", "\U0001f600", "$bytes", "[", "null", "\ufeff", "\x7f"}
+	letters := []string{
+		"a", "1", ",", `"`, "\n", "\r", "\r\n", "é", " ", ".", `\`, "\x00", "\u2028", "\U0001f600", "$bytes", "[", "null", "\ufeff", "\x7f",
+	}
 	var b strings.Builder
 	for range r.IntN(5) {
 		b.WriteString(letters[r.IntN(len(letters))])

@@ -39,7 +39,9 @@ func randomCells(r *rand.Rand) []string {
 // back from the file that is written in its dialect.
 func TestRandomColumnsComeBack(t *testing.T) {
 	r := random.New(t)
-	types := []value.Type{value.TypeInteger, value.TypeDecimal, value.TypeBool, value.TypeDate, value.TypeTime, value.TypeTimestamp, value.TypeTimestampZ}
+	types := []value.Type{
+		value.TypeInteger, value.TypeDecimal, value.TypeBool, value.TypeDate, value.TypeTime, value.TypeTimestamp, value.TypeTimestampZ,
+	}
 	for range 1000 {
 		cells, had := randomCells(r), types[r.IntN(len(types))]
 		opt := typed([]Options{{}, {}, found(had), stated(had)}[r.IntN(4)])

@@ -62,7 +62,10 @@ func TestColumnsOfEdition2(t *testing.T) {
 	}{
 		// Exceptions
 		{"7.50|n/a|8.70", Options{}, `decimal 7.50 "n/a" 8.70`, `v: "n/a" on line 3 is an exception in a column of type decimal`},
-		{"NA|NA|NA|NA|5", Options{}, `integer "NA" "NA" "NA" "NA" 5`, `"NA" on line 4 and 1 more are exceptions in a column of type integer; import --null 'NA'`},
+		{
+			"NA|NA|NA|NA|5", Options{}, `integer "NA" "NA" "NA" "NA" 5`,
+			`"NA" on line 4 and 1 more are exceptions in a column of type integer; import --null 'NA'`,
+		},
 		{"sold out|5|7", Options{}, `integer "sold out" 5 7`, "line 2"},
 		{"5|sold out", Options{}, `text "5" "sold out"`, ""},
 		{"1|2|3|4|x|y", Options{}, `text "1" "2" "3" "4" "x" "y"`, `v is text, not a number, as line 6 has "x"`},
@@ -99,7 +102,10 @@ func TestColumnsOfEdition2(t *testing.T) {
 		{"2019-|2020", Options{}, `text "2019-" "2020"`, "may be a code"},
 		{"１２３４．５０|（７）", Options{}, `decimal 1234.50 -7`, ""},
 		{"7,- €|8,50 €", Options{}, `decimal 7 8.50`, ""},
-		{"1e-313|0.5|6e-65", Options{}, `decimal 0 0.5 0.` + strings.Repeat("0", 63) + "1", `"1e-313" on line 2 and 1 more are rounded to the 64 decimals`},
+		{
+			"1e-313|0.5|6e-65", Options{}, `decimal 0 0.5 0.` + strings.Repeat("0", 63) + "1",
+			`"1e-313" on line 2 and 1 more are rounded to the 64 decimals`,
+		},
 		{"1e+300|1|2", Options{}, `integer "1e+300" 1 2`, "exception"},
 
 		// Dates
@@ -207,7 +213,9 @@ func TestColumnsOfJSON(t *testing.T) {
 }
 
 func TestColumnsOfSheets(t *testing.T) {
-	number, text := func(s string) SheetCell { return SheetCell{Text: s} }, func(s string) SheetCell { return SheetCell{Text: s, IsText: true} }
+	number, text := func(s string) SheetCell {
+		return SheetCell{Text: s}
+	}, func(s string) SheetCell { return SheetCell{Text: s, IsText: true} }
 	for want, cells := range map[string][]SheetCell{
 		`integer 1 2 3`:           {number("1"), number("2"), text("3")},
 		`text "1" "2" "3"`:        {number("1"), text("2"), text("3")},
@@ -234,7 +242,9 @@ func TestDatesAsKeys(t *testing.T) {
 	const want = `{"key":"2023-12-24","fields":{"n":2}}` + "\n" + `{"key":"2024-01-13","fields":{"n":1}}` + "\n"
 	for _, opt := range []Options{{}, found(value.TypeDate), stated(value.TypeDate)} {
 		opt.Key = []string{"v"}
-		for f, in := range map[Format]string{CSV{}: "v,n\n13.01.2024,1\n24.12.2023,2\n", JSON{}: `[{"v":"13.01.2024","n":1},{"v":"24.12.2023","n":2}]`} {
+		for f, in := range map[Format]string{
+			CSV{}: "v,n\n13.01.2024,1\n24.12.2023,2\n", JSON{}: `[{"v":"13.01.2024","n":1},{"v":"24.12.2023","n":2}]`,
+		} {
 			tab, err := f.Read(strings.NewReader(in), typed(opt))
 			must.Do(t, err)
 			must.Do(t, tab.Sort())
@@ -319,7 +329,9 @@ func TestNamelessFirstColumn(t *testing.T) {
 		}
 	}
 	// A comma before decimals makes one cell too many as well, and so does a last column without a name.
-	for in, opt := range map[string]Options{"id,v\n1,8,70\n2,9,50\n": {}, "id;v\n1;a;x\n2;b;y\n": {}, "id\tv\n1\ta\tx\n2\tb\ty\n": found(value.TypeText)} {
+	for in, opt := range map[string]Options{
+		"id,v\n1,8,70\n2,9,50\n": {}, "id;v\n1;a;x\n2;b;y\n": {}, "id\tv\n1\ta\tx\n2\tb\ty\n": found(value.TypeText),
+	} {
 		if _, err := ReadCSV(strings.NewReader(in), typed(opt)); !errors.Is(err, ErrLayout) {
 			t.Errorf("%q: %v", in, err)
 		}

@@ -106,7 +106,8 @@ func (b *book) checkPlan(p *Plan, target, from branch.Block) {
 			d := want.spans[at]
 			at++
 			if d.txID != (txID{s.Batch.ID, i}) || s.Decided == d.verdict.Applied() || s.Decided && (s.Verdict != d.verdict || s.Block != d.block) {
-				b.t.Fatalf("transaction %d of the plan is %s.%d, decided %v as %s by %s; want %+v", at-1, s.Batch.ID.Short(), i, s.Decided, s.Verdict, s.Block.Short(), d)
+				b.t.Fatalf("transaction %d of the plan is %s.%d, decided %v as %s by %s; want %+v",
+					at-1, s.Batch.ID.Short(), i, s.Decided, s.Verdict, s.Block.Short(), d)
 			}
 		}
 	}
@@ -313,7 +314,8 @@ func TestVerdictsStayWhereTheyWereGiven(t *testing.T) {
 	}
 	// Replayed on ours, after making way: then third, which decided already, is not moved.
 	ours.commit(put("r", num("n", 0)))
-	if _, err := ours.order(object.OrderReplay, object.Selection{Batch: batch.ID, Count: 1}); err != nil || verdict(ours) != object.VerdictApplied || ours.row("r") != `{"n":1}` {
+	if _, err := ours.order(object.OrderReplay, object.Selection{Batch: batch.ID, Count: 1}); err != nil ||
+		verdict(ours) != object.VerdictApplied || ours.row("r") != `{"n":1}` {
 		t.Fatalf("replay: %v, %s, %s", err, verdict(ours), ours.row("r"))
 	}
 	plan, _ = third.merge(ours.head, object.ModeExclude)
@@ -322,7 +324,8 @@ func TestVerdictsStayWhereTheyWereGiven(t *testing.T) {
 	}
 	// A fourth takes it at its new place in the source's order.
 	fourth := b.line(4, b.root)
-	if _, res = fourth.merge(ours.head, object.ModeExclude); len(res.Excluded) != 0 || verdict(fourth) != object.VerdictApplied || fourth.row("r") != `{"n":1}` {
+	if _, res = fourth.merge(ours.head, object.ModeExclude); len(res.Excluded) != 0 ||
+		verdict(fourth) != object.VerdictApplied || fourth.row("r") != `{"n":1}` {
 		t.Errorf("fourth: %s, %+v", fourth.row("r"), res)
 	}
 }
@@ -410,7 +413,9 @@ func TestTheirsForcesWhatConflicts(t *testing.T) {
 			t.Errorf("excluded is %+v", x)
 		}
 	}
-	for k, want := range map[string]string{"r0": `{"m":0,"n":1}`, "r1": `{"m":9,"n":1}`, "r299": `{"m":9,"n":1}`, "gone": "", "gone2": `{"n":3}`} {
+	for k, want := range map[string]string{
+		"r0": `{"m":0,"n":1}`, "r1": `{"m":9,"n":1}`, "r299": `{"m":9,"n":1}`, "gone": "", "gone2": `{"n":3}`,
+	} {
 		if got := ours.row(k); got != want {
 			t.Errorf("%s is %s, want %s", k, got, want)
 		}

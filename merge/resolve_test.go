@@ -38,7 +38,8 @@ func (b *book) found(name string, at branch.Block, source string) *line {
 	var block branch.Block
 	b.write(func(w store.Writer) {
 		var err error
-		block, err = b.FoundBranch(b.t.Context(), w, at, branch.FoundingRecord{Name: name, Nonce: 1, Logic: branch.MergeLogic{Name: "rules", Source: []byte(source)}}, b.tick(), b.ada)
+		block, err = b.FoundBranch(b.t.Context(), w, at,
+			branch.FoundingRecord{Name: name, Nonce: 1, Logic: branch.MergeLogic{Name: "rules", Source: []byte(source)}}, b.tick(), b.ada)
 		must.Do(b.t, err)
 	})
 	must.Do(b.t, b.Validate(b.t.Context(), block))
@@ -88,13 +89,28 @@ func TestResolvedMerges(t *testing.T) {
 		resolved    int
 		excluded    int
 	}{
-		{name: "a field both changed", logic: sum, base: do(put("r", n(10))), rounds: [][2]step{{do(put("r", n(8))), do(put("r", n(13)))}}, row: `{"n":11}`, resolved: 1},
-		{name: "no rule", logic: none, base: do(put("r", n(10))), rounds: [][2]step{{do(put("r", n(8))), do(put("r", n(13)))}}, row: `{"n":8}`, excluded: 1},
+		{
+			name: "a field both changed", logic: sum, base: do(put("r", n(10))),
+			rounds: [][2]step{{do(put("r", n(8))), do(put("r", n(13)))}}, row: `{"n":11}`, resolved: 1,
+		},
+		{
+			name: "no rule", logic: none, base: do(put("r", n(10))),
+			rounds: [][2]step{{do(put("r", n(8))), do(put("r", n(13)))}}, row: `{"n":8}`, excluded: 1,
+		},
 		{name: "several in a row", logic: sum, base: do(put("r", n(10))),
 			rounds: [][2]step{{do(put("r", n(8))), do(put("r", n(13)), put("r", n(20)), put("r", n(21)))}}, row: `{"n":19}`, resolved: 3},
-		{name: "rows made on both sides", logic: sum, rounds: [][2]step{{do(insert("r", n(3))), do(insert("r", n(4), m(1)))}}, row: `{"m":1,"n":7}`, resolved: 1},
-		{name: "made and changed", logic: sum, rounds: [][2]step{{do(put("r", n(3))), do(put("r", n(4)), put("r", n(6)))}}, row: `{"n":9}`, resolved: 2},
-		{name: "a row that is gone", logic: sum, base: do(put("r", n(10))), rounds: [][2]step{{do(del("r")), do(put("r", n(13)))}}, row: ``, excluded: 1},
+		{
+			name: "rows made on both sides", logic: sum, rounds: [][2]step{{do(insert("r", n(3))), do(insert("r", n(4), m(1)))}},
+			row: `{"m":1,"n":7}`, resolved: 1,
+		},
+		{
+			name: "made and changed", logic: sum, rounds: [][2]step{{do(put("r", n(3))), do(put("r", n(4)), put("r", n(6)))}},
+			row: `{"n":9}`, resolved: 2,
+		},
+		{
+			name: "a row that is gone", logic: sum, base: do(put("r", n(10))),
+			rounds: [][2]step{{do(del("r")), do(put("r", n(13)))}}, row: ``, excluded: 1,
+		},
 		{name: "counts beside puts", logic: sum, base: do(put("r", n(10))),
 			rounds: [][2]step{{do(put("r", n(8))), do(one(table.Incr, "r", 0, n(2)), put("r", n(15)))}}, row: `{"n":13}`, resolved: 1},
 		{name: "merged twice", logic: sum, base: do(put("r", n(10))),
@@ -105,8 +121,10 @@ func TestResolvedMerges(t *testing.T) {
 		{name: "merged back and again", logic: sum, base: do(put("r", n(10))), back: true,
 			rounds: [][2]step{{do(put("r", n(8))), do(put("r", n(13)))}, {do(put("r", n(12))), do(put("r", n(20)))}}, row: `{"n":21}`, resolved: 2},
 		{name: "three rounds", logic: sum, base: do(put("r", n(0))), back: true,
-			rounds: [][2]step{{do(put("r", n(1))), do(put("r", n(2)))}, {do(put("r", n(7))), do(put("r", n(11)))}, {do(put("r", n(31))), do(put("r", n(47)))}},
-			row:    `{"n":63}`, resolved: 3},
+			rounds: [][2]step{
+				{do(put("r", n(1))), do(put("r", n(2)))}, {do(put("r", n(7))), do(put("r", n(11)))}, {do(put("r", n(31))), do(put("r", n(47)))},
+			},
+			row: `{"n":63}`, resolved: 3},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			b := newRuledBook(t)

@@ -28,7 +28,9 @@ func TestNoFastForwardOverAVerdict(t *testing.T) {
 		row       string
 	}{
 		{name: "excluded there, applied here", more: func(s sides) { s.theirs.commit(put("s", num("n", 1))) }, row: `{"n":2}`},
-		{name: "nothing to bring", more: func(s sides) { s.ours.merge(s.theirs.head, object.ModeExclude) }, upToDate: true, overruled: 1, row: `{"n":2}`},
+		{name: "nothing to bring", more: func(s sides) {
+			s.ours.merge(s.theirs.head, object.ModeExclude)
+		}, upToDate: true, overruled: 1, row: `{"n":2}`},
 		{name: "the exclusion was dropped", more: func(s sides) { must.Do(s.ours.t, s.theirs.orderAll(object.OrderDrop)) }, row: `{"n":2}`},
 		{name: "decided alike in the end", more: func(s sides) {
 			s.theirs.commit(n(1))
@@ -149,7 +151,8 @@ func TestDisputesOfAMalformedAccount(t *testing.T) {
 			must.Do(t, err)
 			theirs, err := good.Update(t.Context(), w, []state.Edit{edit}, 1)
 			must.Do(t, err)
-			_, err = findDisagreements(t.Context(), branch.VerdictTree{Tree: state.New(w, ours.Root())}, branch.VerdictTree{Tree: state.New(w, theirs.Root())})
+			_, err = findDisagreements(t.Context(), branch.VerdictTree{Tree: state.New(w, ours.Root())},
+				branch.VerdictTree{Tree: state.New(w, theirs.Root())})
 			if !errors.Is(err, object.ErrMalformed) {
 				t.Errorf("%s: %v", name, err)
 			}

@@ -49,7 +49,8 @@ func makeCorpus(w *repotest.World, seed uint64) billy.Filesystem {
 	const mixed = "on t.a: max(ours, theirs);\non t.b: exclude('people decide');\non *: newest;\n"
 	setContract(w.T, c.r, "mixed", mixed+"on jars.full broken: iif(theirs < -3, exclude('far too few'), 0);\n")
 	// As it was set before rules were in the language of contracts.
-	repotest.Apply(w.T, c.r, fmt.Sprintf(`{"op":"put","table":"aergo.contracts","key":"before","fields":{"kind":"resolver","source":%q}}`, mixed))
+	repotest.Apply(w.T, c.r,
+		fmt.Sprintf(`{"op":"put","table":"aergo.contracts","key":"before","fields":{"kind":"resolver","source":%q}}`, mixed))
 	repotest.Commit(w.T, c.r, "rules")
 	for _, logic := range []ref.Name{"sum", "newest", "mixed", "before"} {
 		foundBranch(w.T, c.r, logic, string(logic))

@@ -41,7 +41,8 @@ func TestPartsAreDecided(t *testing.T) {
 			if m, err = r.DropExcluded(ctx, name, ""); err != nil || m.Dropped != 1 || m.UpToDate {
 				t.Errorf("dropped %+v, %v", m, err)
 			}
-			if v, w := repotest.Field(t, r, "t", "a", "v"), repotest.Field(t, r, "t", "a", "w"); v != `"ann"` || w != `"bob"` || len(stillOpen(t, r)) != 0 {
+			if v, w := repotest.Field(t, r, "t", "a", "v"), repotest.Field(t, r, "t", "a", "w"); v != `"ann"` ||
+				w != `"bob"` || len(stillOpen(t, r)) != 0 {
 				t.Errorf("the row is %s, %s; open is %+v", v, w, stillOpen(t, r))
 			}
 			// ours is a decision: a branch that has neither side's takes it over.
@@ -131,12 +132,15 @@ func TestRepairSaysThatOursStays(t *testing.T) { sinceEdition(t, 1, repairToOurs
 
 func repairToOurs(t *testing.T, edition uint64) {
 	r, tx := disputedPut(t, edition)
-	ours := repo.RowChange{Table: "t", Key: []rowkey.Component{rowkey.Text("a")}, Fields: []value.Field{{Name: "v", Enc: value.AppendText(nil, "ann")}}}
+	ours := repo.RowChange{
+		Table: "t", Key: []rowkey.Component{rowkey.Text("a")}, Fields: []value.Field{{Name: "v", Enc: value.AppendText(nil, "ann")}},
+	}
 	done, err := r.Repair(t.Context(), repo.RepairRequest{Transaction: tx.String(), Set: []repo.RowChange{ours}})
 	if err != nil || !done.Partial || repotest.Field(t, r, "t", "a", "v") != `"ann"` || len(stillOpen(t, r)) != 0 {
 		t.Errorf("repaired %+v, %v; open is %+v", done, err, stillOpen(t, r))
 	}
-	if _, err := r.Repair(t.Context(), repo.RepairRequest{Transaction: tx.String(), Set: []repo.RowChange{ours}}); !errors.Is(err, repo.ErrNothing) {
+	if _, err := r.Repair(t.Context(), repo.RepairRequest{Transaction: tx.String(), Set: []repo.RowChange{ours}}); !errors.Is(err,
+		repo.ErrNothing) {
 		t.Errorf("a second repair gives %v", err)
 	}
 	repotest.Verify(t, r)

@@ -18,7 +18,8 @@ func TestRepairMakesDeletedRowsWhole(t *testing.T) {
 		want   map[string]string // by row and field
 	}{
 		"put": {
-			`{"op":"put","table":"t","key":"a","fields":{"n":12}}`, repo.RowChange{Table: "t", Key: repotest.RowKey("a"), Fields: []value.Field{{Name: "n", Enc: value.AppendInt(nil, 13)}}},
+			`{"op":"put","table":"t","key":"a","fields":{"n":12}}`,
+			repo.RowChange{Table: "t", Key: repotest.RowKey("a"), Fields: []value.Field{{Name: "n", Enc: value.AppendInt(nil, 13)}}},
 			map[string]string{"a/n": "13", "a/name": `"A"`, "b/n": "20"},
 		},
 		"transfer": {
@@ -29,7 +30,8 @@ func TestRepairMakesDeletedRowsWhole(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := repotest.New(t)
-			repotest.Apply(t, r, `{"op":"put","table":"t","key":"a","fields":{"n":10,"name":"A"}}`, `{"op":"put","table":"t","key":"b","fields":{"n":20}}`)
+			repotest.Apply(t, r, `{"op":"put","table":"t","key":"a","fields":{"n":10,"name":"A"}}`,
+				`{"op":"put","table":"t","key":"b","fields":{"n":20}}`)
 			repotest.Commit(t, r, "base")
 			repotest.CheckoutNew(t, r, "pr")
 			repotest.Apply(t, r, c.change)

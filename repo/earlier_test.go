@@ -17,7 +17,8 @@ import (
 type firstRelease struct{ repo.Remote }
 
 func (firstRelease) Merge(context.Context, exchange.Source, exchange.RemoteMerge) (exchange.RemoteMerged, error) {
-	return exchange.RemoteMerged{}, fmt.Errorf("block 5a669876 at height 11: %w: critical extension 3 is unknown to this version", branch.ErrInvalid)
+	return exchange.RemoteMerged{}, fmt.Errorf("block 5a669876 at height 11: %w: critical extension 3 is unknown to this version",
+		branch.ErrInvalid)
 }
 
 // TestPushToFirstRelease wants who pushes to be told that his block is sound, and what is to be done.

@@ -71,7 +71,8 @@ func written(ctx context.Context, t *testing.T, r repo.API, as string) []byte {
 // randomRows returns rows as JSON. Their columns have values of one kind, or of all.
 func randomRows(r *rand.Rand) string {
 	kinds := [][]string{
-		{"1", "-5", "0", "12345678901234567890"}, {"1.50", "2.25", "-0.05"}, {"1", "2.5", "7.00"}, {`"x"`, `""`, `" a,\"b\""`, `"05"`, `"null"`, `"7"`},
+		{"1", "-5", "0", "12345678901234567890"}, {"1.50", "2.25", "-0.05"},
+		{"1", "2.5", "7.00"}, {`"x"`, `""`, `" a,\"b\""`, `"05"`, `"null"`, `"7"`},
 		{"true", "false"}, {`[1,"2"]`, `[]`}, {"1", `"1"`, "1.0", `"true"`, "true", "null", `"null"`, `""`}, {"null"}, {"null", "5"},
 	}
 	ids := [][]string{{"%d"}, {`"%d"`}, {`"0%d"`, `"%d"`}, {`"a%d"`, "%d"}, {`"é%d"`}}

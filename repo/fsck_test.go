@@ -23,14 +23,20 @@ func TestFsckNamesWhatIsWrong(t *testing.T) {
 		"missing batch":    {func(t *testing.T, fs billy.Filesystem) { repotest.Lose(t, fs, object.KindBatch) }, []string{"batch", "not found"}},
 		"missing body":     {func(t *testing.T, fs billy.Filesystem) { repotest.Lose(t, fs, object.KindBody) }, []string{"body", "not found"}},
 		"missing receipts": {func(t *testing.T, fs billy.Filesystem) { repotest.Lose(t, fs, object.KindReceipts) }, []string{"not found"}},
-		"missing state":    {func(t *testing.T, fs billy.Filesystem) { repotest.Lose(t, fs, object.KindStateNode) }, []string{"state node", "not found"}},
-		"missing headers":  {func(t *testing.T, fs billy.Filesystem) { repotest.Lose(t, fs, object.KindHeader) }, []string{"block", "not found"}},
+		"missing state": {func(t *testing.T, fs billy.Filesystem) {
+			repotest.Lose(t, fs, object.KindStateNode)
+		}, []string{"state node", "not found"}},
+		"missing headers": {func(t *testing.T, fs billy.Filesystem) { repotest.Lose(t, fs, object.KindHeader) }, []string{"block", "not found"}},
 		"damaged ref": {func(t *testing.T, fs billy.Filesystem) {
 			repotest.WriteFile(t, fs, "refs/branches/master", []byte("nonsense"))
 		}, []string{"refs", "master"}},
-		"damaged HEAD":          {func(t *testing.T, fs billy.Filesystem) { repotest.WriteFile(t, fs, "refs/HEAD", []byte("nonsense")) }, []string{"HEAD"}},
+		"damaged HEAD": {func(t *testing.T, fs billy.Filesystem) {
+			repotest.WriteFile(t, fs, "refs/HEAD", []byte("nonsense"))
+		}, []string{"HEAD"}},
 		"damaged operation log": {func(t *testing.T, fs billy.Filesystem) { repotest.Bend(t, fs, "oplog", 20) }, []string{"oplog", "byte"}},
-		"damaged pack":          {func(t *testing.T, fs billy.Filesystem) { repotest.Bend(t, fs, "packs/pack-00000001.aergo", 200) }, []string{"packs/pack-00000001.aergo"}},
+		"damaged pack": {func(t *testing.T, fs billy.Filesystem) {
+			repotest.Bend(t, fs, "packs/pack-00000001.aergo", 200)
+		}, []string{"packs/pack-00000001.aergo"}},
 	}
 	for name, c := range cases {
 		t.Run(name, func(t *testing.T) {

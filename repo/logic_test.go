@@ -57,7 +57,8 @@ func TestContracts(t *testing.T) {
 		name, source string
 		kind         error
 	}{
-		{"sum", second, ref.ErrBadName}, {"", second, ref.ErrBadName}, {strings.Repeat("n", branch.MaxLogicNameBytes+1), second, ref.ErrBadName}, {"a\x01b", second, ref.ErrBadName},
+		{"sum", second, ref.ErrBadName}, {"", second, ref.ErrBadName},
+		{strings.Repeat("n", branch.MaxLogicNameBytes+1), second, ref.ErrBadName}, {"a\x01b", second, ref.ErrBadName},
 		{"bad", "on *: random();", resolver.ErrProgram}, {"bad", "", resolver.ErrProgram},
 		{"bad", "on *: ours;\n-- case: t.n base none ours {\"n\":1} theirs {\"n\":2} answers 2\n", resolver.ErrProgram},
 		{"bad", "ours" + strings.Repeat(" ", repo.MaxContractBytes), repo.ErrTooLarge},
@@ -95,7 +96,9 @@ func TestBranchesKeepTheirLogic(t *testing.T) {
 	if _, err := r.CreateBranch(t.Context(), "plain", "shop"); err != nil {
 		t.Fatal(err)
 	}
-	for name, want := range map[ref.Name]string{"shop": "on *: sum;", "built-in": "on *: max;\n", "later": "on *: theirs;", "past": "on *: sum;", "plain": "", "master": ""} {
+	for name, want := range map[ref.Name]string{
+		"shop": "on *: sum;", "built-in": "on *: max;\n", "later": "on *: theirs;", "past": "on *: sum;", "plain": "", "master": "",
+	} {
 		m, err := r.MergeLogic(t.Context(), name)
 		got := ""
 		if m != nil {
@@ -159,7 +162,8 @@ func TestMergeByRulesThatFail(t *testing.T) {
 	quarrel(t, r, "on *:\n  fail('ask');")
 	before := repotest.Head(t, r)
 	var e *resolver.Error
-	if _, err := r.Merge(t.Context(), repo.MergeRequest{Source: "field"}); !errors.Is(err, execution.ErrResolver) || !errors.As(err, &e) || e.Line != 2 {
+	if _, err := r.Merge(t.Context(), repo.MergeRequest{Source: "field"}); !errors.Is(err, execution.ErrResolver) ||
+		!errors.As(err, &e) || e.Line != 2 {
 		t.Errorf("%v", err)
 	}
 	if repotest.Head(t, r) != before {

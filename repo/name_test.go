@@ -92,7 +92,8 @@ func TestNamesThatLeadNowhere(t *testing.T) {
 		directory.Name{Identity: "bob", Name: "moved", Lineage: lineageOf(t, stock), Addresses: []string{"gone", "plain"}},
 	)
 	var unknown *repo.UnknownNameError
-	if _, err := resolve(w, "registry", "bob/stock"); !errors.Is(err, repo.ErrNoName) || !errors.As(err, &unknown) || !slices.Equal(unknown.Known, []string{"bob/gone", "bob/moved"}) {
+	if _, err := resolve(w, "registry", "bob/stock"); !errors.Is(err, repo.ErrNoName) ||
+		!errors.As(err, &unknown) || !slices.Equal(unknown.Known, []string{"bob/gone", "bob/moved"}) {
 		t.Errorf("an unknown name: %v", err)
 	}
 	if _, err := resolve(w, "plain", "bob/stock"); !errors.Is(err, directory.ErrNoNetwork) {

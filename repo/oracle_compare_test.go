@@ -163,7 +163,8 @@ func (tr *trial) compareBlock(tw *twin, at object.Hash, want *oracle.Block) {
 		tr.seen[string(e.Verdict)+" "+string(e.Reason())]++
 	}
 	if !slices.Equal(got, expected) {
-		tr.fail("block %s decides\n  %s\nthe oracle\n  %s\non the rows\n%s", at.Short(), strings.Join(got, "\n  "), strings.Join(expected, "\n  "), printed(want.Parent.State))
+		tr.fail("block %s decides\n  %s\nthe oracle\n  %s\non the rows\n%s",
+			at.Short(), strings.Join(got, "\n  "), strings.Join(expected, "\n  "), printed(want.Parent.State))
 	}
 }
 
@@ -197,7 +198,8 @@ func (tr *trial) answers(got repo.Merged, want oracle.Answer) {
 	tr.t.Helper()
 	const counts = "up to date %v, fast-forward %v, %d applied, %d of them no-ops, %d inherited, %d dropped, %d already, %d forced"
 	said := fmt.Sprintf(counts, got.UpToDate, got.FastForward, got.Applied, got.Noop, got.Inherited, got.Dropped, got.Already, got.Forced)
-	expected := fmt.Sprintf(counts, want.UpToDate, want.FastForward, want.Applied, want.Noop, want.Inherited, want.Dropped, want.Already, want.ForcedDone)
+	expected := fmt.Sprintf(counts, want.UpToDate, want.FastForward, want.Applied,
+		want.Noop, want.Inherited, want.Dropped, want.Already, want.ForcedDone)
 	for _, x := range got.Excluded {
 		batch := x.Transaction.Batch.String()
 		if tr.batch[batch] == nil {

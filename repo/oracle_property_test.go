@@ -304,7 +304,8 @@ func TestOraclePullSignsNothingAnew(t *testing.T) {
 
 func (tr *trial) pullFrom(tw, other *twin) {
 	tr.t.Helper()
-	want := oracle.Merge(tw.head(), other.heads[repo.DefaultBranch], oracle.Merging{Mode: oracle.Exclude, Producer: tw.owner, MayStand: tw.mayStand})
+	want := oracle.Merge(tw.head(), other.heads[repo.DefaultBranch],
+		oracle.Merging{Mode: oracle.Exclude, Producer: tw.owner, MayStand: tw.mayStand})
 	got, err := tw.r.Pull(tr.t.Context(), repo.PullRequest{})
 	if errors.Is(err, repo.ErrConflict) {
 		tr.fail("a pull that is not strict conflicts")

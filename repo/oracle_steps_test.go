@@ -254,7 +254,9 @@ func (tr *trial) revert(tw *twin) {
 	tr.note("%s:%s  revert %s", tw.path, tw.at, what)
 	d, wantErr := oracle.Revert(tw.head(), txs)
 	got, err := tw.r.Revert(tr.t.Context(), what, "")
-	for _, kind := range []struct{ got, want error }{{repo.ErrConflict, oracle.ErrConflict}, {repo.ErrNothing, oracle.ErrNothing}, {repo.ErrNoRevision, oracle.ErrNotHere}} {
+	for _, kind := range []struct{ got, want error }{
+		{repo.ErrConflict, oracle.ErrConflict}, {repo.ErrNothing, oracle.ErrNothing}, {repo.ErrNoRevision, oracle.ErrNotHere},
+	} {
 		if errors.Is(err, kind.got) != errors.Is(wantErr, kind.want) {
 			tr.fail("revert gives %v, the oracle %v", err, wantErr)
 		}

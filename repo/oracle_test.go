@@ -72,7 +72,9 @@ func newTrial(t testing.TB, seed uint64) *trial {
 	tr.w.Opts.Edition = new(uint64) // the oracle knows the rules of the first edition
 	tr.keys, tr.branch = 3+tr.rng.IntN(20), 2+tr.rng.IntN(24)
 	r := tr.w.Init("up", "ada")
-	up := &twin{r: r, path: "up", owner: "ada", writers: map[string]bool{"ada": true}, heads: map[ref.Name]*oracle.Block{}, at: repo.DefaultBranch}
+	up := &twin{
+		r: r, path: "up", owner: "ada", writers: map[string]bool{"ada": true}, heads: map[ref.Name]*oracle.Block{}, at: repo.DefaultBranch,
+	}
 	root := oracle.Root(tr.hash(up).String(), "ada")
 	tr.blocks[tr.hash(up)] = root
 	up.set(repo.DefaultBranch, root)

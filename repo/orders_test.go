@@ -53,7 +53,8 @@ func TestCherryPickNamesWhatIsInTheWay(t *testing.T) {
 		t.Fatal(err)
 	}
 	m, err := r.CherryPick(t.Context(), edit.Batch.String(), "")
-	if !errors.Is(err, repo.ErrConflict) || len(m.Excluded) != 1 || m.Excluded[0].Reason != object.ReasonRowGone || m.Excluded[0].Table != "t" {
+	if !errors.Is(err, repo.ErrConflict) || len(m.Excluded) != 1 ||
+		m.Excluded[0].Reason != object.ReasonRowGone || m.Excluded[0].Table != "t" {
 		t.Errorf("picked %+v, %v", m, err)
 	}
 	after, err := r.Status(t.Context())
@@ -119,7 +120,8 @@ func listReplayAndDrop(t *testing.T, edition uint64) {
 func TestRevert(t *testing.T) {
 	ctx := t.Context()
 	r := repotest.New(t)
-	repotest.Apply(t, r, `{"op":"put","table":"t","key":"a","fields":{"n":1,"m":"x","l":["p"]}}`, `{"op":"put","table":"t","key":"gone","fields":{"n":1}}`)
+	repotest.Apply(t, r, `{"op":"put","table":"t","key":"a","fields":{"n":1,"m":"x","l":["p"]}}`,
+		`{"op":"put","table":"t","key":"gone","fields":{"n":1}}`)
 	repotest.Commit(t, r, "first")
 	repotest.Apply(t, r,
 		`{"op":"incr","table":"t","key":"a","fields":{"n":5}}`, `{"op":"put","table":"t","key":"a","fields":{"m":"y"}}`,

@@ -44,7 +44,8 @@ func TestPullAndPushOverturnNothing(t *testing.T) {
 	for range 2 {
 		pulled, err = other.Pull(ctx, repo.PullRequest{Remote: "up"})
 		must.Do(t, err)
-		if !pulled.UpToDate || len(pulled.Overruled) != 1 || pulled.Overruled[0].Reason != object.ReasonFieldChanged || repotest.Head(t, other) != before {
+		if !pulled.UpToDate || len(pulled.Overruled) != 1 || pulled.Overruled[0].Reason != object.ReasonFieldChanged ||
+			repotest.Head(t, other) != before {
 			t.Errorf("pulled %+v", pulled)
 		}
 	}

@@ -27,7 +27,8 @@ func change(d *repo.RemoteDirectory, t *testing.T, c directory.Change) (repo.Dir
 func TestRemoteDirectory(t *testing.T) {
 	w := repotest.NewWorld(t)
 	home := w.Init("home", "ada")
-	w.Change(home, repotest.Added("bob"), repotest.Added("mallory"), repotest.Granted("bob", "*", directory.Admin), repotest.Granted("mallory", "*", directory.Read))
+	w.Change(home, repotest.Added("bob"), repotest.Added("mallory"), repotest.Granted("bob", "*", directory.Admin),
+		repotest.Granted("mallory", "*", directory.Read))
 	bob, mallory, ada := visit(w, "bob", "home"), visit(w, "mallory", "home"), visit(w, "ada", "home")
 	seen, err := bob.Directory(t.Context())
 	must.Do(t, err)
@@ -69,7 +70,12 @@ func TestWhatChangesAtHomeOnly(t *testing.T) {
 	must.Do(t, err)
 	for name, c := range map[string]directory.Change{
 		"the owner's key": {Rotate: &directory.Rotation{Name: "ada", Key: repotest.Key("bob").Public()}},
-		"who runs it":     {Found: &directory.Founding{Network: directory.Network{SlotMillis: 1000, ToleranceMillis: 100, Seats: 1, TermRounds: 10, WindowRounds: 2, CertifyEvery: 8}, Tokens: 100}},
+		"who runs it": {
+			Found: &directory.Founding{
+				Network: directory.Network{SlotMillis: 1000, ToleranceMillis: 100, Seats: 1, TermRounds: 10, WindowRounds: 2, CertifyEvery: 8},
+				Tokens:  100,
+			},
+		},
 	} {
 		if _, err := change(ada, t, c); !errors.Is(err, repo.ErrNotPermitted) {
 			t.Errorf("%s: %v", name, err)

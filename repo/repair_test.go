@@ -41,7 +41,9 @@ func excludedIn(t *testing.T, r *repo.Repo, first, theirs, ours string) (*repo.R
 
 // setting is the change of one integer field of a row with a text for its key.
 func setting(key, field string, n int64) repo.RowChange {
-	return repo.RowChange{Table: "t", Key: []rowkey.Component{rowkey.Text(key)}, Fields: []value.Field{{Name: field, Enc: value.AppendInt(nil, n)}}}
+	return repo.RowChange{
+		Table: "t", Key: []rowkey.Component{rowkey.Text(key)}, Fields: []value.Field{{Name: field, Enc: value.AppendInt(nil, n)}},
+	}
 }
 
 // TestRepairDoesWhatWasWanted repairs transactions of each kind and looks at the row.
@@ -52,14 +54,36 @@ func TestRepairDoesWhatWasWanted(t *testing.T) {
 		set          repo.RowChange
 		want         string // fields n, m and k of rows a and b
 	}{
-		"a put":                   {`{"op":"put","table":"t","key":"a","fields":{"n":2,"m":2}}`, `{"op":"put","table":"t","key":"a","fields":{"n":9}}`, setting("a", "n", 5), "5 2 -, - - -"},
-		"a field that it unset":   {`{"op":"put","table":"t","key":"a","fields":{"n":2},"unset":["m"]}`, `{"op":"put","table":"t","key":"a","fields":{"n":9}}`, setting("a", "m", 5), "2 5 -, - - -"},
-		"a field that it did not": {`{"op":"put","table":"t","key":"a","fields":{"n":2}}`, `{"op":"put","table":"t","key":"a","fields":{"n":9}}`, setting("a", "k", 5), "2 1 5, - - -"},
-		"a put of a row gone":     {`{"op":"put","table":"t","key":"a","fields":{"n":2}}`, `{"op":"del","table":"t","key":"a"}`, setting("a", "n", 5), "5 1 -, - - -"},
-		"an insert of a row":      {`{"op":"insert","table":"t","key":"b","fields":{"n":2}}`, `{"op":"insert","table":"t","key":"b","fields":{"n":9,"m":9}}`, setting("b", "n", 5), "1 1 -, 5 9 -"},
-		"a replace":               {`{"op":"replace","table":"t","key":"a","fields":{"n":2}}`, `{"op":"put","table":"t","key":"a","fields":{"m":9}}`, setting("a", "n", 5), "5 - -, - - -"},
-		"an incr":                 {`{"op":"incr","table":"t","key":"a","fields":{"n":5}}`, `{"op":"put","table":"t","key":"a","fields":{"n":"many"}}`, setting("a", "k", 5), "error"},
-		"an incr of a row gone":   {`{"op":"incr","table":"t","key":"a","fields":{"n":2}}`, `{"op":"del","table":"t","key":"a"}`, setting("a", "n", 5), "6 1 -, - - -"},
+		"a put": {
+			`{"op":"put","table":"t","key":"a","fields":{"n":2,"m":2}}`,
+			`{"op":"put","table":"t","key":"a","fields":{"n":9}}`, setting("a", "n", 5), "5 2 -, - - -",
+		},
+		"a field that it unset": {
+			`{"op":"put","table":"t","key":"a","fields":{"n":2},"unset":["m"]}`,
+			`{"op":"put","table":"t","key":"a","fields":{"n":9}}`, setting("a", "m", 5), "2 5 -, - - -",
+		},
+		"a field that it did not": {
+			`{"op":"put","table":"t","key":"a","fields":{"n":2}}`,
+			`{"op":"put","table":"t","key":"a","fields":{"n":9}}`, setting("a", "k", 5), "2 1 5, - - -",
+		},
+		"a put of a row gone": {
+			`{"op":"put","table":"t","key":"a","fields":{"n":2}}`, `{"op":"del","table":"t","key":"a"}`, setting("a", "n", 5), "5 1 -, - - -",
+		},
+		"an insert of a row": {
+			`{"op":"insert","table":"t","key":"b","fields":{"n":2}}`,
+			`{"op":"insert","table":"t","key":"b","fields":{"n":9,"m":9}}`, setting("b", "n", 5), "1 1 -, 5 9 -",
+		},
+		"a replace": {
+			`{"op":"replace","table":"t","key":"a","fields":{"n":2}}`,
+			`{"op":"put","table":"t","key":"a","fields":{"m":9}}`, setting("a", "n", 5), "5 - -, - - -",
+		},
+		"an incr": {
+			`{"op":"incr","table":"t","key":"a","fields":{"n":5}}`,
+			`{"op":"put","table":"t","key":"a","fields":{"n":"many"}}`, setting("a", "k", 5), "error",
+		},
+		"an incr of a row gone": {
+			`{"op":"incr","table":"t","key":"a","fields":{"n":2}}`, `{"op":"del","table":"t","key":"a"}`, setting("a", "n", 5), "6 1 -, - - -",
+		},
 		"a del with a put": {
 			`{"tx":[{"op":"del","table":"t","key":"a"},{"op":"put","table":"t","key":"b","fields":{"n":2}}]}`,
 			`{"tx":[{"op":"del","table":"t","key":"a"},{"op":"put","table":"t","key":"b","fields":{"n":9}}]}`, setting("b", "n", 5), "- - -, 5 - -",
@@ -71,7 +95,9 @@ func TestRepairDoesWhatWasWanted(t *testing.T) {
 	}
 	// Under the cell merge rules a choice of listed values comes first, and an addition is taken back before
 	// another is made.
-	extra := map[string]uint64{"a field that it unset": 1, "a field that it did not": 1, "a put of a row gone": 1, "a replace": 1, "an incr of a row gone": 2}
+	extra := map[string]uint64{
+		"a field that it unset": 1, "a field that it did not": 1, "a put of a row gone": 1, "a replace": 1, "an incr of a row gone": 2,
+	}
 	for name, c := range cases {
 		t.Run(name, func(t *testing.T) {
 			sinceEdition(t, 0, func(t *testing.T, edition uint64) {
@@ -156,7 +182,8 @@ func repairSigned(t *testing.T, edition uint64, who, theirs string, isDropped bo
 	if err != nil {
 		t.Fatal(err)
 	}
-	done, err := r.Repair(ctx, repo.RepairRequest{Transaction: tx.String(), Set: []repo.RowChange{setting("a", "n", 5)}, Message: "As agreed\n"})
+	done, err := r.Repair(ctx,
+		repo.RepairRequest{Transaction: tx.String(), Set: []repo.RowChange{setting("a", "n", 5)}, Message: "As agreed\n"})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -207,11 +234,15 @@ func TestRepairRefuses(t *testing.T) {
 		req  repo.RepairRequest
 		want error
 	}{
-		"what is so already":  {repo.RepairRequest{Transaction: tx.String(), Set: []repo.RowChange{setting("a", "n", 9)}}, repo.ErrNothing},
-		"another row":         {repo.RepairRequest{Transaction: tx.String(), Set: []repo.RowChange{setting("b", "n", 5)}}, repo.ErrNoSuchChange},
-		"a block":             {repo.RepairRequest{Transaction: head.Head.String()}, repo.ErrNothing},
-		"nothing":             {repo.RepairRequest{Transaction: "nothing"}, repo.ErrNoRevision},
-		"a message too large": {repo.RepairRequest{Transaction: tx.String(), Set: []repo.RowChange{setting("a", "n", 5)}, Message: strings.Repeat("x", object.MaxMessageBytes)}, repo.ErrTooLarge},
+		"what is so already": {repo.RepairRequest{Transaction: tx.String(), Set: []repo.RowChange{setting("a", "n", 9)}}, repo.ErrNothing},
+		"another row":        {repo.RepairRequest{Transaction: tx.String(), Set: []repo.RowChange{setting("b", "n", 5)}}, repo.ErrNoSuchChange},
+		"a block":            {repo.RepairRequest{Transaction: head.Head.String()}, repo.ErrNothing},
+		"nothing":            {repo.RepairRequest{Transaction: "nothing"}, repo.ErrNoRevision},
+		"a message too large": {
+			repo.RepairRequest{
+				Transaction: tx.String(), Set: []repo.RowChange{setting("a", "n", 5)}, Message: strings.Repeat("x", object.MaxMessageBytes),
+			}, repo.ErrTooLarge,
+		},
 	} {
 		if _, err := r.Repair(ctx, c.req); !errors.Is(err, c.want) {
 			t.Errorf("%s: %v, want %v", name, err, c.want)
@@ -223,7 +254,8 @@ func TestRepairRefuses(t *testing.T) {
 	if _, err := r.Repair(ctx, repo.RepairRequest{Transaction: tx.String(), Set: []repo.RowChange{setting("a", "n", 5)}}); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := r.Repair(ctx, repo.RepairRequest{Transaction: tx.String(), Set: []repo.RowChange{setting("a", "n", 6)}}); !errors.Is(err, repo.ErrNothing) {
+	if _, err := r.Repair(ctx, repo.RepairRequest{Transaction: tx.String(), Set: []repo.RowChange{setting("a", "n", 6)}}); !errors.Is(err,
+		repo.ErrNothing) {
 		t.Errorf("a second repair gives %v", err)
 	}
 }

@@ -42,7 +42,9 @@ type (
 // Over returns a Repo for a repository that a lower package has opened.
 func Over(in *plumbing.Repository) *Repo {
 	mempool.Of(in) // now, so that closing the repository ends it
-	return &Repo{in, rewrite.Of(in), resolve.Of(in), contracts.Of(in), finality.Of(in), remote.FilesOf(in), remote.ProofsOf(in), proposal.Of(in)}
+	return &Repo{
+		in, rewrite.Of(in), resolve.Of(in), contracts.Of(in), finality.Of(in), remote.FilesOf(in), remote.ProofsOf(in), proposal.Of(in),
+	}
 }
 
 // Inside returns the underlying repository, for the packages above the API.
@@ -112,7 +114,8 @@ type Limits = plumbing.Limits
 
 func (o Options) plumbingOptions() plumbing.Options {
 	in := plumbing.Options{
-		Keys: o.Keys, Identity: o.Identity, Clock: o.Clock, Random: o.Random, Workers: o.Workers, Lock: o.Lock, MempoolLock: o.Intake, Waiting: o.Waiting,
+		Keys: o.Keys, Identity: o.Identity, Clock: o.Clock, Random: o.Random,
+		Workers: o.Workers, Lock: o.Lock, MempoolLock: o.Intake, Waiting: o.Waiting,
 		Note: o.Note, Progress: o.Progress, DerivedPath: o.DerivedPath, Dial: o.Dial, Edition: o.Edition, Who: o.Who, Args: o.Args,
 		Limits: o.Limits, Packs: o.Packs, Changed: o.Changed, Room: o.Room, Objects: blobstore.OpenObjects, Command: o.Command, Daemon: o.Daemon,
 	}

@@ -117,7 +117,8 @@ func rowsUp(t testing.TB, w *repotest.World) *repo.Repo {
 	w.Change(up, repotest.Granted(directory.Anyone, "*", directory.Read))
 	_, err := up.CreateTag(t.Context(), "v1", "", "first")
 	must.Do(t, err)
-	repotest.Apply(t, up, `{"op":"put","table":"b","key":"row-00008","fields":{"n":2}}`, `{"op":"put","table":"a","key":"row-00008","fields":{"n":2}}`)
+	repotest.Apply(t, up, `{"op":"put","table":"b","key":"row-00008","fields":{"n":2}}`,
+		`{"op":"put","table":"a","key":"row-00008","fields":{"n":2}}`)
 	repotest.Commit(t, up, "another change")
 	return up
 }
@@ -157,7 +158,8 @@ func TestFilteredClone(t *testing.T) {
 		if _, err := r.Get(ctx, "a", "row-00007", ""); !errors.Is(err, repo.ErrOtherTable) {
 			t.Errorf("a row of another table: %v", err)
 		}
-		if _, err := r.ApplyLines(ctx, strings.NewReader(`{"op":"put","table":"b","key":"x","fields":{"n":1}}`)); !errors.Is(err, repo.ErrFiltered) {
+		if _, err := r.ApplyLines(ctx, strings.NewReader(`{"op":"put","table":"b","key":"x","fields":{"n":1}}`)); !errors.Is(err,
+			repo.ErrFiltered) {
 			t.Errorf("a change: %v", err)
 		}
 		if _, err := r.Commit(ctx, repo.CommitRequest{Message: "empty", AllowEmpty: true}); !errors.Is(err, repo.ErrFiltered) {
@@ -167,7 +169,8 @@ func TestFilteredClone(t *testing.T) {
 			t.Errorf("verified %+v", v)
 		}
 
-		repotest.Apply(t, up, `{"op":"put","table":"b","key":"row-00009","fields":{"n":3}}`, `{"op":"put","table":"c","key":"row-00008","fields":{"n":2}}`)
+		repotest.Apply(t, up, `{"op":"put","table":"b","key":"row-00009","fields":{"n":3}}`,
+			`{"op":"put","table":"c","key":"row-00008","fields":{"n":2}}`)
 		repotest.Commit(t, up, "yet another change")
 		p, err := r.Pull(ctx, repo.PullRequest{})
 		must.Do(t, err)
@@ -378,7 +381,8 @@ func TestShallowCloneSaysWhatItCannotDo(t *testing.T) {
 		if _, err := far.Fetch(ctx, "part", "master"); !errors.Is(err, repo.ErrRemotePartial) {
 			t.Errorf("a fetch from it: %v", err)
 		}
-		if _, err := r.Push(ctx, repo.PushRequest{Remote: "far", Branch: "mine"}); !errors.Is(err, repo.ErrBeyond) || errors.Is(err, repo.ErrRemotePartial) {
+		if _, err := r.Push(ctx, repo.PushRequest{Remote: "far", Branch: "mine"}); !errors.Is(err, repo.ErrBeyond) ||
+			errors.Is(err, repo.ErrRemotePartial) {
 			t.Errorf("a push to who lacks the rest: %v", err)
 		}
 		if _, _, err := w.TryClone("again", "bob", repo.CloneRequest{From: "part"}); !errors.Is(err, repo.ErrRemotePartial) {

@@ -35,7 +35,8 @@ func newShop(t *testing.T) *shop {
 	repotest.Apply(t, r, repotest.PutLine("a", 1))
 	repotest.Commit(t, r, "first")
 	for i := range 5 {
-		s.submissions = append(s.submissions, repotest.Draft(t, r, "master", repotest.PutLine("a", 10+i), repotest.PutLine(fmt.Sprintf("row %d", i), i)))
+		s.submissions = append(s.submissions,
+			repotest.Draft(t, r, "master", repotest.PutLine("a", 10+i), repotest.PutLine(fmt.Sprintf("row %d", i), i)))
 	}
 	must.Do(t, r.Close())
 	return s

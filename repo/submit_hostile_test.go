@@ -59,15 +59,26 @@ func TestHostileSubmissionsAreRefused(t *testing.T) {
 		{"no batch", changed(func(s *repo.Submission) { s.Batch = nil }), object.ErrMalformed},
 		{"a batch that is cut", changed(func(s *repo.Submission) { s.Batch = s.Batch[:len(s.Batch)-1] }), object.ErrMalformed},
 		{"something else for a batch", changed(func(s *repo.Submission) { s.Batch = s.Chunks[0] }), object.ErrMalformed},
-		{"another batch under the seal", changed(func(s *repo.Submission) { s.Batch = signed(func(b *object.Batch) { b.Message = "x" }).Batch }), key.ErrBadSignature},
-		{"a seal of somebody else's", changed(func(s *repo.Submission) { s.Seal = repotest.Resign(t, "bob", good, func(*object.Batch) {}).Seal }), key.ErrBadSignature},
+		{
+			"another batch under the seal",
+			changed(func(s *repo.Submission) { s.Batch = signed(func(b *object.Batch) { b.Message = "x" }).Batch }), key.ErrBadSignature,
+		},
+		{
+			"a seal of somebody else's",
+			changed(func(s *repo.Submission) { s.Seal = repotest.Resign(t, "bob", good, func(*object.Batch) {}).Seal }), key.ErrBadSignature,
+		},
 		{"a seal with another bit", changed(func(s *repo.Submission) { s.Seal[9] ^= 4 }), key.ErrBadSignature},
 		{"no seal", changed(func(s *repo.Submission) { s.Seal = nil }), key.ErrBadSignature},
 		{"a seal that is too long", changed(func(s *repo.Submission) { s.Seal = append(s.Seal, 0) }), key.ErrBadSignature},
 		{"no chunks", changed(func(s *repo.Submission) { s.Chunks = nil }), branch.ErrInvalid},
 		{"a chunk too many", changed(func(s *repo.Submission) { s.Chunks = append(s.Chunks, s.Chunks[0]) }), branch.ErrInvalid},
 		{"another chunk", changed(func(s *repo.Submission) { s.Chunks[0][20] ^= 1 }), branch.ErrInvalid},
-		{"a chunk that is none", signedWith(t, r, good, func(b *object.Batch) []byte { b.Chunks[0].Hash = object.Sum([]byte("x")); return []byte("x") }), object.ErrMalformed},
+		{
+			"a chunk that is none", signedWith(t, r, good, func(b *object.Batch) []byte {
+				b.Chunks[0].Hash = object.Sum([]byte("x"))
+				return []byte("x")
+			}), object.ErrMalformed,
+		},
 		{"a count that the chunk has not", signed(func(b *object.Batch) { b.Count, b.Chunks[0].Count = 3, 3 }), branch.ErrInvalid},
 		{"no transactions", changed(func(s *repo.Submission) {
 			*s = signed(func(b *object.Batch) { b.Count, b.Chunks = 0, nil })
@@ -80,9 +91,16 @@ func TestHostileSubmissionsAreRefused(t *testing.T) {
 		{"an expiry that is over", signed(func(b *object.Batch) { b.Expiry = 1 }), branch.ErrInvalid},
 		{"a mark that nobody has", signed(func(b *object.Batch) { b.Mark.Block[0] ^= 1 }), branch.ErrInvalid},
 		{"a mark of another height", signed(func(b *object.Batch) { b.Mark.Height = 0 }), branch.ErrInvalid},
-		{"a mark beside the branch", signed(func(b *object.Batch) { b.Mark = object.Mark{Block: aside.Block, Height: aside.Height} }), branch.ErrInvalid},
+		{
+			"a mark beside the branch",
+			signed(func(b *object.Batch) { b.Mark = object.Mark{Block: aside.Block, Height: aside.Height} }), branch.ErrInvalid,
+		},
 		{"a mark on the Directory", signed(func(b *object.Batch) { b.Mark = object.Mark{Block: first.Lineage} }), branch.ErrInvalid},
-		{"long values", signed(func(b *object.Batch) { b.Extensions = []object.Extension{{ID: object.ExtensionValues, Critical: true}} }), repo.ErrTooLarge},
+		{
+			"long values", signed(func(b *object.Batch) {
+				b.Extensions = []object.Extension{{ID: object.ExtensionValues, Critical: true}}
+			}), repo.ErrTooLarge,
+		},
 		{"a critical extension", signed(func(b *object.Batch) { b.Extensions = []object.Extension{{ID: 7, Critical: true}} }), branch.ErrInvalid},
 		{"an author who may not write", repotest.Resign(t, "bob", good, func(*object.Batch) {}), repo.ErrNotPermitted},
 		{"a branch that is not there", onBranch(good, "nowhere"), ref.ErrNotFound},
@@ -162,7 +180,8 @@ func TestThePoolHasALimit(t *testing.T) {
 	repotest.Apply(t, r, repotest.PutLine("a", 1))
 	repotest.Commit(t, r, "first")
 	large := func(n int) repo.Submission {
-		return repotest.Draft(t, r, "master", fmt.Sprintf(`{"op":"put","table":"t","key":"%d","fields":{"text":%q}}`, n, strings.Repeat("x", 1000)))
+		return repotest.Draft(t, r, "master",
+			fmt.Sprintf(`{"op":"put","table":"t","key":"%d","fields":{"text":%q}}`, n, strings.Repeat("x", 1000)))
 	}
 	taken := 0
 	for {
@@ -199,12 +218,14 @@ func TestWhoMaySubmit(t *testing.T) {
 	byBob := func(name ref.Name, lines ...string) repo.Submission {
 		return repotest.Resign(t, "bob", repotest.Draft(t, r, name, lines...), func(*object.Batch) {})
 	}
-	bob, ada := repotest.Submit(t, r, byBob("master", repotest.PutLine("b", 1))), repotest.Submit(t, r, repotest.Draft(t, r, "master", repotest.PutLine("c", 1)))
+	bob, ada := repotest.Submit(t, r, byBob("master", repotest.PutLine("b", 1))),
+		repotest.Submit(t, r, repotest.Draft(t, r, "master", repotest.PutLine("c", 1)))
 	if _, err := r.Submit(ctx, byBob("other", repotest.PutLine("b", 1))); !errors.Is(err, repo.ErrNotPermitted) {
 		t.Errorf("to another branch: %v", err)
 	}
 	for _, s := range []repo.Submitted{bob, ada} {
-		if after, err := r.Submission(ctx, "master", s.Batch, repo.UntilBlock); err != nil || after.State != repo.SubmissionSealed || after.Changed {
+		if after, err := r.Submission(ctx, "master", s.Batch, repo.UntilBlock); err != nil ||
+			after.State != repo.SubmissionSealed || after.Changed {
 			t.Errorf("it is %+v, %v", after, err)
 		}
 	}
@@ -260,7 +281,8 @@ func TestABatchThatNoBlockCanHoldHoldsUpNobody(t *testing.T) {
 		return chunk.Encode()
 	})
 	repo.WrapRuntime(t, r, func(runtime branch.Runtime) branch.Runtime { return trespasser{runtime} })
-	before, poison, after := repotest.Submit(t, r, repotest.Draft(t, r, "master", repotest.PutLine("c", 1))), repotest.Submit(t, r, bad), repotest.Submit(t, r, repotest.Draft(t, r, "master", repotest.PutLine("d", 1)))
+	before, poison, after := repotest.Submit(t, r, repotest.Draft(t, r, "master", repotest.PutLine("c", 1))),
+		repotest.Submit(t, r, bad), repotest.Submit(t, r, repotest.Draft(t, r, "master", repotest.PutLine("d", 1)))
 	sealed, err := r.SealSubmissions(ctx, "master")
 	if err != nil || sealed.Batches != 2 || sealed.Refused != 1 || sealed.Changed != 0 {
 		t.Fatalf("sealed %+v, %v", sealed, err)
@@ -270,7 +292,8 @@ func TestABatchThatNoBlockCanHoldHoldsUpNobody(t *testing.T) {
 			t.Errorf("a good one is %+v, %v", out, err)
 		}
 	}
-	if out, err := r.Submission(ctx, "master", poison.Batch, repo.UntilBlock); err != nil || out.State != repo.SubmissionRefused || !strings.Contains(out.Refusal, "outside the declared list") {
+	if out, err := r.Submission(ctx, "master", poison.Batch, repo.UntilBlock); err != nil ||
+		out.State != repo.SubmissionRefused || !strings.Contains(out.Refusal, "outside the declared list") {
 		t.Errorf("the bad one is %+v, %v", out, err)
 	}
 }

@@ -54,7 +54,8 @@ func (m *market) step(others bool) {
 	ctx := m.t.Context()
 	switch n := m.rng.IntN(20); {
 	case n < 6:
-		m.signed = append(m.signed, repotest.Draft(m.t, m.r, "master", append(m.lines(), repotest.PutLine(fmt.Sprint("new", len(m.signed)), 1))...))
+		m.signed = append(m.signed,
+			repotest.Draft(m.t, m.r, "master", append(m.lines(), repotest.PutLine(fmt.Sprint("new", len(m.signed)), 1))...))
 	case n < 14 && len(m.signed) > 0:
 		s := m.signed[max(0, len(m.signed)-1-m.rng.IntN(6))] // some of them again
 		out, err := m.r.Submit(ctx, s)
@@ -146,7 +147,9 @@ func TestReceiptsAreKept(t *testing.T) {
 	for _, others := range []bool{false, true} {
 		answered, changed := 0, 0
 		for round := range uint64(6) {
-			m := &market{t: t, rng: rand.New(rand.NewPCG(seed, round)), fs: faultfs.New(), opts: repotest.Options(t), answers: map[object.Hash]repo.Submitted{}}
+			m := &market{
+				t: t, rng: rand.New(rand.NewPCG(seed, round)), fs: faultfs.New(), opts: repotest.Options(t), answers: map[object.Hash]repo.Submitted{},
+			}
 			r, err := repo.Init(t.Context(), m.fs, m.opts)
 			must.Do(t, err)
 			m.r = r
@@ -178,9 +181,11 @@ func TestSubmittingLines(t *testing.T) {
 	repotest.Apply(t, clone, repotest.PutLine("pending", 1))
 	before, err := clone.Status(ctx)
 	must.Do(t, err)
-	out, err := clone.SubmitLines(ctx, repotest.Lines(repotest.PutLine("a", 2), repotest.PutLine("b", 1), repotest.PutLine("b", 1)), repo.SubmitRequest{Remote: "origin", Branch: "master", Message: "hello"})
+	out, err := clone.SubmitLines(ctx, repotest.Lines(repotest.PutLine("a", 2), repotest.PutLine("b", 1), repotest.PutLine("b", 1)),
+		repo.SubmitRequest{Remote: "origin", Branch: "master", Message: "hello"})
 	must.Do(t, err)
-	if out.State != repo.SubmissionSealed || out.Changed || out.Transactions != 2 || out.Unchanged != 1 || out.Receipt == nil || out.Receipt.Producer.Name != "ada" {
+	if out.State != repo.SubmissionSealed || out.Changed || out.Transactions != 2 ||
+		out.Unchanged != 1 || out.Receipt == nil || out.Receipt.Producer.Name != "ada" {
 		t.Errorf("submitted %+v", out)
 	}
 	after, err := clone.Status(ctx)
@@ -203,10 +208,12 @@ func TestSubmittingLines(t *testing.T) {
 	if _, err := clone.Pull(ctx, repo.PullRequest{}); err != nil {
 		t.Fatal(err)
 	}
-	if out, err = clone.SubmitLines(ctx, repotest.Lines(repotest.PutLine("a", 3)), repo.SubmitRequest{Remote: "origin"}); err != nil || len(out.Exclusions()) != 0 {
+	if out, err = clone.SubmitLines(ctx, repotest.Lines(repotest.PutLine("a", 3)), repo.SubmitRequest{Remote: "origin"}); err != nil ||
+		len(out.Exclusions()) != 0 {
 		t.Errorf("after a pull %+v, %v", out, err)
 	}
-	if out, err = origin.SubmitLines(ctx, repotest.Lines(repotest.PutLine("a", 4)), repo.SubmitRequest{}); err != nil || out.State != repo.SubmissionSealed {
+	if out, err = origin.SubmitLines(ctx, repotest.Lines(repotest.PutLine("a", 4)), repo.SubmitRequest{}); err != nil ||
+		out.State != repo.SubmissionSealed {
 		t.Errorf("here %+v, %v", out, err)
 	}
 	for what, c := range map[string]struct {
@@ -214,11 +221,15 @@ func TestSubmittingLines(t *testing.T) {
 		line string
 		is   error
 	}{
-		"a remote that is not there":  {repo.SubmitRequest{Remote: "nobody"}, repotest.PutLine("x", 1), repo.ErrNoRemote},
-		"a branch that is not known":  {repo.SubmitRequest{Remote: "origin", Branch: "other"}, repotest.PutLine("x", 1), ref.ErrNotFound},
-		"lines that change nothing":   {repo.SubmitRequest{Remote: "origin"}, repotest.PutLine("b", 1), repo.ErrNothing},
-		"lines that do not apply":     {repo.SubmitRequest{Remote: "origin"}, `{"op":"insert","table":"t","key":"b","fields":{"n":1}}`, repo.ErrRefused},
-		"a message that is too large": {repo.SubmitRequest{Remote: "origin", Message: strings.Repeat("x", object.MaxMessageBytes+1)}, repotest.PutLine("x", 1), repo.ErrTooLarge},
+		"a remote that is not there": {repo.SubmitRequest{Remote: "nobody"}, repotest.PutLine("x", 1), repo.ErrNoRemote},
+		"a branch that is not known": {repo.SubmitRequest{Remote: "origin", Branch: "other"}, repotest.PutLine("x", 1), ref.ErrNotFound},
+		"lines that change nothing":  {repo.SubmitRequest{Remote: "origin"}, repotest.PutLine("b", 1), repo.ErrNothing},
+		"lines that do not apply": {
+			repo.SubmitRequest{Remote: "origin"}, `{"op":"insert","table":"t","key":"b","fields":{"n":1}}`, repo.ErrRefused,
+		},
+		"a message that is too large": {
+			repo.SubmitRequest{Remote: "origin", Message: strings.Repeat("x", object.MaxMessageBytes+1)}, repotest.PutLine("x", 1), repo.ErrTooLarge,
+		},
 	} {
 		if out, err := clone.SubmitLines(ctx, repotest.Lines(c.line), c.req); !errors.Is(err, c.is) {
 			t.Errorf("%s: %+v, %v", what, out, err)

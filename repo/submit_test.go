@@ -27,9 +27,11 @@ func TestSubmissionsAreAnsweredBeforeTheirBlock(t *testing.T) {
 	first := repotest.Commit(t, r, "first")
 
 	// Two that were written on the same head: the second one comes too late for row a.
-	one, two := repotest.Draft(t, r, "master", repotest.PutLine("a", 2)), repotest.Draft(t, r, "master", repotest.PutLine("a", 3), repotest.PutLine("b", 1))
+	one, two := repotest.Draft(t, r, "master", repotest.PutLine("a", 2)),
+		repotest.Draft(t, r, "master", repotest.PutLine("a", 3), repotest.PutLine("b", 1))
 	a, b := repotest.Submit(t, r, one), repotest.Submit(t, r, two)
-	if a.Receipt.Base.Block != first.Block || a.Receipt.Position != 0 || !a.Receipt.Previous.IsZero() || b.Receipt.Position != 1 || b.Receipt.Previous != a.Receipt.ID {
+	if a.Receipt.Base.Block != first.Block || a.Receipt.Position != 0 || !a.Receipt.Previous.IsZero() ||
+		b.Receipt.Position != 1 || b.Receipt.Previous != a.Receipt.ID {
 		t.Errorf("receipts %+v, %+v", a.Receipt.PoolReceipt, b.Receipt.PoolReceipt)
 	}
 	if want := []object.Run{{Count: 1, Verdict: object.VerdictExcluded}, {First: 1, Count: 1}}; !slices.Equal(b.Receipt.Runs, want) ||
@@ -61,7 +63,8 @@ func TestSubmissionsAreAnsweredBeforeTheirBlock(t *testing.T) {
 	if after, err := r.Submit(ctx, two); err != nil || after.State != repo.SubmissionSealed || after.Receipt.ID != b.Receipt.ID {
 		t.Errorf("submitted again: %+v, %v", after, err)
 	}
-	if next := repotest.Submit(t, r, repotest.Draft(t, r, "master", repotest.PutLine("c", 1))); next.Receipt.Base.Block != sealed.Block || next.Receipt.Position != 0 {
+	if next := repotest.Submit(t, r, repotest.Draft(t, r, "master", repotest.PutLine("c", 1))); next.Receipt.Base.Block != sealed.Block ||
+		next.Receipt.Position != 0 {
 		t.Errorf("the next receipt is %+v", next.Receipt.PoolReceipt)
 	}
 	if _, err := r.Verify(ctx, repo.VerifyRequest{All: true}); err != nil {

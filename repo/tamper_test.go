@@ -64,7 +64,8 @@ func exchanges(w *repotest.World) map[string]func(ctx context.Context, r *repo.R
 				return err
 			}
 			defer evil.Close()
-			_, err = r.Receive(ctx, repo.AsRemote(evil).Objects(), repo.RemoteMerge{Branch: "master", Head: repotest.Branch(w.T, evil, "master").Head})
+			_, err = r.Receive(ctx, repo.AsRemote(evil).Objects(),
+				repo.RemoteMerge{Branch: "master", Head: repotest.Branch(w.T, evil, "master").Head})
 			return err
 		},
 		"clone": func(ctx context.Context, _ *repo.Repo) error {

@@ -40,7 +40,8 @@ func TestWideRowsStoreShorterValuesInPieces(t *testing.T) {
 		t.Errorf("the same row again: %+v", again)
 	}
 	repotest.Sound(t, r)
-	if _, err := r.ApplyLines(t.Context(), repotest.Lines(row(10_000, 60))); !errors.Is(err, table.ErrRowTooLarge) || !strings.Contains(err.Error(), "table t, row a") {
+	if _, err := r.ApplyLines(t.Context(), repotest.Lines(row(10_000, 60))); !errors.Is(err, table.ErrRowTooLarge) ||
+		!strings.Contains(err.Error(), "table t, row a") {
 		t.Errorf("a row that is too large: %v", err)
 	}
 }

@@ -25,7 +25,8 @@ func TestColumnsMergeInEitherOrder(t *testing.T) {
 		ab, ok := mergeColumnCells("col.c", before, a.Cell().Enc, b.Cell().Enc)
 		ba, other := mergeColumnCells("col.c", before, b.Cell().Enc, a.Cell().Enc)
 		if ok != other || !bytes.Equal(ab, ba) {
-			t.Fatalf("%+v and %+v of %+v are %s, %v, the other way %s, %v", a, b, base, value.AppendJSON(nil, ab), ok, value.AppendJSON(nil, ba), other)
+			t.Fatalf("%+v and %+v of %+v are %s, %v, the other way %s, %v",
+				a, b, base, value.AppendJSON(nil, ab), ok, value.AppendJSON(nil, ba), other)
 		}
 		if !ok {
 			conflicts++
@@ -108,7 +109,8 @@ func TestColumnNamesDiffer(t *testing.T) {
 // Rows are shown by the names of their columns, without those of dropped ones.
 func TestRowsAreShownByTheirColumns(t *testing.T) {
 	s := &Schema{Columns: []Column{
-		{Name: "count", ID: "qty", Type: value.TypeInteger}, {Name: "note", Type: value.TypeText, Position: 1}, {Name: "qty", ID: "qty~2", Position: 2}},
+		{Name: "count", ID: "qty", Type: value.TypeInteger}, {Name: "note", Type: value.TypeText, Position: 1},
+		{Name: "qty", ID: "qty~2", Position: 2}},
 		Dropped: []Column{{Name: "old", Dropped: true}}, Key: []string{"id"}}
 	row, err := AppendRow(nil, s.Fields())
 	if err != nil {
@@ -119,7 +121,8 @@ func TestRowsAreShownByTheirColumns(t *testing.T) {
 	}
 	for _, c := range []struct{ stored, shown string }{
 		{`{"qty":1}`, `{"count":1}`}, {`{"note":5,"old":1,"qty":1,"qty~2":2}`, `{"count":1,"note":"5","qty":2}`},
-		{`{"note":"a"}`, `{"note":"a"}`}, {`{"other":1}`, `{"other":1}`}, {`{"count":3,"id":7,"qty":1}`, `{"count":1,"count~2":3,"id~2":7}`}, {`{}`, `{}`},
+		{`{"note":"a"}`, `{"note":"a"}`}, {`{"other":1}`, `{"other":1}`},
+		{`{"count":3,"id":7,"qty":1}`, `{"count":1,"count~2":3,"id~2":7}`}, {`{}`, `{}`},
 	} {
 		if got := string(value.AppendJSONObject(nil, FieldList(s.Show(rowOf(t, c.stored))))); got != c.shown {
 			t.Errorf("%s is shown as %s, want %s", c.stored, got, c.shown)

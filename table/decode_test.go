@@ -190,7 +190,10 @@ func TestSchema(t *testing.T) {
 	if err != nil || len(back.Columns) != 3 || back.Columns[2] != s.Columns[2] || back.Columns[0].Name != "id" || back.Key[0] != "id" {
 		t.Fatalf("%+v, %v", back, err)
 	}
-	for _, bad := range []string{`{"x":1}`, `{"key":[]}`, `{"key":["a","a"]}`, `{"key":[1]}`, `{"col":{"a":["number",1]}}`, `{"col":{"a":["text"]}}`, `{"col":{"a":["text",-1]}}`} {
+	for _, bad := range []string{
+		`{"x":1}`, `{"key":[]}`, `{"key":["a","a"]}`, `{"key":[1]}`, `{"col":{"a":["number",1]}}`,
+		`{"col":{"a":["text"]}}`, `{"col":{"a":["text",-1]}}`,
+	} {
 		if _, err := ParseSchema(rowOf(t, bad)); err == nil {
 			t.Errorf("%s is taken", bad)
 		}
@@ -202,7 +205,8 @@ func TestSchema(t *testing.T) {
 			op.Fields = append(op.Fields, Arg{Name: f.Name, Value: f.Enc})
 		}
 		must.Do(t, builder.Add(&op))
-		if out := b.run(t, d.Names(), builder.AppendPayload(nil)); out.Verdict != object.VerdictExcluded || out.Exclusion.Reason != object.ReasonType {
+		if out := b.run(t, d.Names(), builder.AppendPayload(nil)); out.Verdict != object.VerdictExcluded ||
+			out.Exclusion.Reason != object.ReasonType {
 			t.Errorf("define %s: %v", bad, out.Verdict)
 		}
 	}

@@ -89,7 +89,9 @@ func sides(t testing.TB, rt *Runtime, tx *object.Transaction, dict any, made sta
 }
 
 // merged runs a transaction on a target, within what it declares, and applies it.
-func merged(t testing.TB, rt *Runtime, tx *object.Transaction, dict any, m *execution.MergeContext, target state) (*execution.Outcome, error) {
+func merged(
+	t testing.TB, rt *Runtime, tx *object.Transaction, dict any, m *execution.MergeContext, target state,
+) (*execution.Outcome, error) {
 	t.Helper()
 	var list []execution.Access
 	rt.Declare(tx, dict, m.Resolver, func(a execution.Access) { list = append(list, a) })
@@ -98,7 +100,8 @@ func merged(t testing.TB, rt *Runtime, tx *object.Transaction, dict any, m *exec
 	if err := rt.Run(tx, dict, view, m, out); err != nil {
 		return out, err
 	}
-	if (out.Verdict == object.VerdictExcluded) != (out.Exclusion != nil) || !(out.Verdict == object.VerdictApplied || out.Verdict == object.VerdictResolved) && len(out.Effects) > 0 {
+	if (out.Verdict == object.VerdictExcluded) != (out.Exclusion != nil) ||
+		!(out.Verdict == object.VerdictApplied || out.Verdict == object.VerdictResolved) && len(out.Effects) > 0 {
 		t.Fatalf("verdict %v with exclusion %v and %d effects", out.Verdict, out.Exclusion, len(out.Effects))
 	}
 	view.checkEffects(t, out.Effects)
@@ -132,7 +135,8 @@ func TestWhatAResolverDecides(t *testing.T) {
 			verdict: resolved, asked: "b", want: rows{"k": `{"a":13,"b":4}`}},
 		{name: "two fields", saw: rows{"k": `{"a":10,"b":1}`}, runs: rows{"k": `{"a":8,"b":2}`}, do: one(Put, "k", `{"a":13,"b":3,"c":1}`, 0),
 			verdict: resolved, asked: "a b", want: rows{"k": `{"a":11,"b":4,"c":1}`}},
-		{name: "a field without a rule", saw: rows{"k": `{"a":10,"b":1}`}, runs: rows{"k": `{"a":8,"b":2}`}, do: one(Put, "k", `{"a":13,"b":3}`, 0),
+		{name: "a field without a rule", saw: rows{"k": `{"a":10,"b":1}`},
+			runs: rows{"k": `{"a":8,"b":2}`}, do: one(Put, "k", `{"a":13,"b":3}`, 0),
 			rule: &ruled{fields: "a", rule: total}, verdict: excluded, reason: object.ReasonFieldChanged, asked: "a"},
 		{name: "no rule", saw: rows{"k": `{"a":10}`}, runs: rows{"k": `{"a":8}`}, do: one(Put, "k", `{"a":13}`, 0),
 			rule: &ruled{fields: "-"}, verdict: excluded, reason: object.ReasonFieldChanged},
@@ -142,7 +146,10 @@ func TestWhatAResolverDecides(t *testing.T) {
 			verdict: resolved, asked: "a", want: rows{"k": `{"a":3}`}},
 		{name: "the answer takes the field away", saw: rows{"k": `{"a":10}`}, runs: rows{"k": `{"a":8}`}, do: one(Put, "k", `{"a":13}`, 0),
 			rule: &ruled{rule: answers(value.AppendAbsent(nil))}, verdict: resolved, asked: "a", want: rows{"k": `{}`}},
-		{name: "a row that is gone", saw: rows{"k": `{"a":10}`}, runs: rows{}, do: one(Put, "k", `{"a":13}`, 0), verdict: excluded, reason: object.ReasonRowGone},
+		{
+			name: "a row that is gone", saw: rows{"k": `{"a":10}`}, runs: rows{},
+			do: one(Put, "k", `{"a":13}`, 0), verdict: excluded, reason: object.ReasonRowGone,
+		},
 
 		{name: "rows both made by put", runs: rows{"k": `{"a":8}`}, do: one(Put, "k", `{"a":13,"b":2}`, 0),
 			verdict: resolved, asked: "a", want: rows{"k": `{"a":21,"b":2}`}},
@@ -150,28 +157,55 @@ func TestWhatAResolverDecides(t *testing.T) {
 			verdict: resolved, asked: "a", want: rows{"k": `{"a":21,"b":2,"c":7}`}},
 		{name: "the same row inserted", runs: rows{"k": `{"a":8}`}, do: one(Insert, "k", `{"a":8}`, 0), verdict: noop},
 		{name: "a part of the row inserted", runs: rows{"k": `{"a":8,"b":1}`}, do: one(Insert, "k", `{"a":8}`, 0), verdict: noop},
-		{name: "other fields inserted", runs: rows{"k": `{"a":8}`}, do: one(Insert, "k", `{"b":8}`, 0), verdict: resolved, want: rows{"k": `{"a":8,"b":8}`}},
+		{
+			name: "other fields inserted", runs: rows{"k": `{"a":8}`}, do: one(Insert, "k", `{"b":8}`, 0),
+			verdict: resolved, want: rows{"k": `{"a":8,"b":8}`},
+		},
 		{name: "other fields inserted, no rule", runs: rows{"k": `{"a":8}`}, do: one(Insert, "k", `{"b":8}`, 0),
 			rule: &ruled{fields: "a", rule: total}, verdict: excluded, reason: object.ReasonRowExists},
 		{name: "inserted, one field without a rule", runs: rows{"k": `{"a":8,"b":1}`}, do: one(Insert, "k", `{"a":13,"b":2}`, 0),
 			rule: &ruled{fields: "a", rule: total}, verdict: excluded, reason: object.ReasonRowExists, asked: "a"},
-		{name: "inserted where the row went and came", saw: rows{}, runs: rows{"k": `{}`}, do: one(Insert, "k", `{"a":1}`, 0), verdict: resolved, want: rows{"k": `{"a":1}`}},
+		{
+			name: "inserted where the row went and came", saw: rows{}, runs: rows{"k": `{}`},
+			do: one(Insert, "k", `{"a":1}`, 0), verdict: resolved, want: rows{"k": `{"a":1}`},
+		},
 
-		{name: "exact put", saw: rows{"k": `{"a":10}`}, runs: rows{"k": `{"a":8}`}, do: one(Put, "k", `{"a":13}`, Exact), verdict: excluded, reason: object.ReasonFieldChanged},
-		{name: "exact insert", runs: rows{"k": `{"a":8}`}, do: one(Insert, "k", `{"a":13}`, Exact), verdict: excluded, reason: object.ReasonRowExists},
-		{name: "forced put", saw: rows{"k": `{"a":10}`}, runs: rows{"k": `{"a":8}`}, do: one(Put, "k", `{"a":13}`, Force), want: rows{"k": `{"a":13}`}},
+		{
+			name: "exact put", saw: rows{"k": `{"a":10}`}, runs: rows{"k": `{"a":8}`},
+			do: one(Put, "k", `{"a":13}`, Exact), verdict: excluded, reason: object.ReasonFieldChanged,
+		},
+		{
+			name: "exact insert", runs: rows{"k": `{"a":8}`}, do: one(Insert, "k", `{"a":13}`, Exact),
+			verdict: excluded, reason: object.ReasonRowExists,
+		},
+		{
+			name: "forced put", saw: rows{"k": `{"a":10}`}, runs: rows{"k": `{"a":8}`},
+			do: one(Put, "k", `{"a":13}`, Force), want: rows{"k": `{"a":13}`},
+		},
 		{name: "forced insert", runs: rows{"k": `{"a":8}`}, do: one(Insert, "k", `{"b":13}`, Force), want: rows{"k": `{"b":13}`}},
 		{name: "incr", saw: rows{"k": `{"a":10}`}, runs: rows{"k": `{"a":8}`}, do: one(Incr, "k", `{"a":3}`, 0), want: rows{"k": `{"a":11}`}},
-		{name: "append", saw: rows{"k": `{}`}, runs: rows{"k": `{"l":["x"]}`}, do: one(Append, "k", `{"l":"y"}`, 0), want: rows{"k": `{"l":["x","y"]}`}},
-		{name: "del", saw: rows{"k": `{"a":10}`}, runs: rows{"k": `{"a":8}`}, do: one(Del, "k", ``, 0), verdict: excluded, reason: object.ReasonRowChanged},
-		{name: "replace", saw: rows{"k": `{"a":10}`}, runs: rows{"k": `{"a":8}`}, do: one(Replace, "k", `{"a":13}`, 0), verdict: excluded, reason: object.ReasonRowChanged},
+		{
+			name: "append", saw: rows{"k": `{}`}, runs: rows{"k": `{"l":["x"]}`},
+			do: one(Append, "k", `{"l":"y"}`, 0), want: rows{"k": `{"l":["x","y"]}`},
+		},
+		{
+			name: "del", saw: rows{"k": `{"a":10}`}, runs: rows{"k": `{"a":8}`},
+			do: one(Del, "k", ``, 0), verdict: excluded, reason: object.ReasonRowChanged,
+		},
+		{
+			name: "replace", saw: rows{"k": `{"a":10}`}, runs: rows{"k": `{"a":8}`},
+			do: one(Replace, "k", `{"a":13}`, 0), verdict: excluded, reason: object.ReasonRowChanged,
+		},
 		{name: "define", saw: rows{"": schema}, runs: rows{"": strings.Replace(schema, `"integer",1`, `"text",1`, 1)},
-			do: []Spec{{Code: Define, Table: "t", Fields: []value.Field{{Name: "col.a", Enc: anyColumn}}}}, verdict: excluded, reason: object.ReasonFieldChanged},
+			do:      []Spec{{Code: Define, Table: "t", Fields: []value.Field{{Name: "col.a", Enc: anyColumn}}}},
+			verdict: excluded, reason: object.ReasonFieldChanged},
 
 		{name: "two rows at once", saw: rows{"k": `{"a":10}`, "l": `{"a":1}`}, runs: rows{"k": `{"a":8}`, "l": `{"a":2}`},
-			do: both(one(Put, "k", `{"a":13}`, 0), one(Put, "l", `{"a":5}`, 0)), verdict: resolved, asked: "a a", want: rows{"k": `{"a":11}`, "l": `{"a":6}`}},
+			do:      both(one(Put, "k", `{"a":13}`, 0), one(Put, "l", `{"a":5}`, 0)),
+			verdict: resolved, asked: "a a", want: rows{"k": `{"a":11}`, "l": `{"a":6}`}},
 		{name: "two rows, one untouched", saw: rows{"k": `{"a":10}`, "l": `{"a":1}`}, runs: rows{"k": `{"a":8}`, "l": `{"a":1}`},
-			do: both(one(Put, "k", `{"a":13}`, 0), one(Put, "l", `{"a":5}`, 0)), verdict: resolved, asked: "a", want: rows{"k": `{"a":11}`, "l": `{"a":5}`}},
+			do:      both(one(Put, "k", `{"a":13}`, 0), one(Put, "l", `{"a":5}`, 0)),
+			verdict: resolved, asked: "a", want: rows{"k": `{"a":11}`, "l": `{"a":5}`}},
 		{name: "two rows, one without a rule", saw: rows{"k": `{"a":10}`, "l": `{"b":1}`}, runs: rows{"k": `{"a":8}`, "l": `{"b":2}`},
 			do: both(one(Put, "k", `{"a":13}`, 0), one(Put, "l", `{"b":5}`, 0)), rule: &ruled{fields: "a", rule: total},
 			verdict: excluded, reason: object.ReasonFieldChanged, op: 1, asked: "a"},
@@ -182,7 +216,8 @@ func TestWhatAResolverDecides(t *testing.T) {
 		{name: "two fields of a row, one by one", saw: rows{"k": `{"a":10,"b":1}`}, runs: rows{"k": `{"a":8,"b":2}`},
 			do: both(one(Put, "k", `{"a":13}`, 0), one(Put, "k", `{"b":5}`, 0)), verdict: resolved, asked: "a b", want: rows{"k": `{"a":11,"b":6}`}},
 		{name: "a row made and changed on", runs: rows{"k": `{"b":2}`},
-			do: both(one(Insert, "k", `{"a":13}`, 0), one(Put, "k", `{"b":5}`, 0)), verdict: resolved, asked: "b", want: rows{"k": `{"a":13,"b":7}`}},
+			do:      both(one(Insert, "k", `{"a":13}`, 0), one(Put, "k", `{"b":5}`, 0)),
+			verdict: resolved, asked: "b", want: rows{"k": `{"a":13,"b":7}`}},
 		// What the source had is known before and behind the transaction, not between its operations.
 		{name: "a field twice", saw: rows{"k": `{"a":10}`}, runs: rows{"k": `{"a":8}`},
 			do: both(one(Put, "k", `{"a":11}`, 0), one(Put, "k", `{"a":13}`, 0)), verdict: excluded, reason: object.ReasonFieldChanged},
@@ -198,7 +233,8 @@ func TestWhatAResolverDecides(t *testing.T) {
 			verdict: excluded, reason: object.ReasonResolver, op: 1, asked: "a"},
 		{name: "inserted and left out", runs: rows{"k": `{"a":8}`}, do: one(Insert, "k", `{"a":13}`, 0),
 			rule: &ruled{rule: excludes("not now")}, verdict: excluded, reason: object.ReasonResolver, asked: "a"},
-		{name: "what fits no column comes first", saw: rows{"k": `{"a":10}`}, runs: rows{"": schema, "k": `{"a":8}`}, do: one(Put, "k", `{"a":"x"}`, 0),
+		{name: "what fits no column comes first", saw: rows{"k": `{"a":10}`},
+			runs: rows{"": schema, "k": `{"a":8}`}, do: one(Put, "k", `{"a":"x"}`, 0),
 			verdict: excluded, reason: object.ReasonType},
 		{name: "what fits no column comes first, inserted", runs: rows{"": schema, "k": `{"a":8}`}, do: one(Insert, "k", `{"a":"x"}`, 0),
 			verdict: excluded, reason: object.ReasonType},
@@ -241,7 +277,8 @@ func changedBoth(t *testing.T, r *ruled, target string, change func(*execution.S
 	if change != nil {
 		change(&m.Sides[0])
 	}
-	return merged(t, rt, tx, dict, m, stateOf(t, rows{"": `{"key":["id"],"col":{"id":["text",0],"a":["integer",1],"b":["any",2]}}`, "k": target}))
+	return merged(t, rt, tx, dict, m,
+		stateOf(t, rows{"": `{"key":["id"],"col":{"id":["text",0],"a":["integer",1],"b":["any",2]}}`, "k": target}))
 }
 
 // Without the source's row as its author saw it nobody is asked.
@@ -287,7 +324,10 @@ func TestRulesSeeWhatTheyLookAt(t *testing.T) {
 }
 
 func TestReasonsAreCutAtACharacter(t *testing.T) {
-	for _, reason := range []string{"short", strings.Repeat("x", 256), strings.Repeat("x", 257), strings.Repeat("é", 200), "x" + strings.Repeat("é", 200), strings.Repeat("𝄞", 100)} {
+	for _, reason := range []string{
+		"short", strings.Repeat("x", 256), strings.Repeat("x", 257), strings.Repeat("é", 200),
+		"x" + strings.Repeat("é", 200), strings.Repeat("𝄞", 100),
+	} {
 		out, err := changedBoth(t, &ruled{rule: excludes(reason)}, `{"a":8}`, nil)
 		must.Do(t, err)
 		found := string(out.Exclusion.Found)
@@ -311,7 +351,9 @@ func TestResolverLeavesTheRestAlone(t *testing.T) {
 		names, payload := encode(t, saw, g.transaction(saw))
 		tx, dict := &object.Transaction{Payload: payload}, rt.Prepare(names)
 		long := value.AppendText(nil, strings.Repeat("long ", 1+i%50))
-		r := &ruled{looks: []string{"a"}, rule: func(_, _, _ []byte) (execution.Resolution, error) { return execution.Resolution{Value: long}, nil }}
+		r := &ruled{looks: []string{"a"}, rule: func(_, _, _ []byte) (execution.Resolution, error) {
+			return execution.Resolution{Value: long}, nil
+		}}
 		plain, target := at.state(t), at.state(t)
 		want, err := merged(t, rt, tx, dict, &execution.MergeContext{}, plain)
 		must.Do(t, err)
@@ -321,7 +363,8 @@ func TestResolverLeavesTheRestAlone(t *testing.T) {
 		}
 		must.Do(t, err)
 		decided := got.Verdict != want.Verdict
-		if decided && (want.Exclusion == nil || !want.Exclusion.Reason.Conflict()) || !decided && len(r.asked) > 0 && want.Verdict != object.VerdictExcluded {
+		if decided && (want.Exclusion == nil || !want.Exclusion.Reason.Conflict()) ||
+			!decided && len(r.asked) > 0 && want.Verdict != object.VerdictExcluded {
 			t.Fatalf("%v with the resolver, %v (%+v) without; asked about %q", got.Verdict, want.Verdict, want.Exclusion, r.asked)
 		}
 		if !decided && !maps.Equal(plain.rows(t), target.rows(t)) {

@@ -77,7 +77,8 @@ func TestRunWithoutWhatIsSettled(t *testing.T) {
 	if x := first.Exclusion; x == nil || x.Op != 2 || x.Reason != object.ReasonFieldChanged || string(x.Key) != string(stateKey(t, "c")) {
 		t.Errorf("excluded as %+v", x)
 	}
-	if plain := s.run(&s.txs[0], s.dict[0], target, nil); plain.Exclusion == nil || plain.Exclusion.Op != 0 || plain.CostUnits != first.CostUnits {
+	if plain := s.run(&s.txs[0], s.dict[0], target, nil); plain.Exclusion == nil ||
+		plain.Exclusion.Op != 0 || plain.CostUnits != first.CostUnits {
 		t.Errorf("without the settlement it is %+v, at %d units, not %d", plain.Exclusion, plain.CostUnits, first.CostUnits)
 	}
 	if out := s.run(&s.txs[1], s.dict[1], target, settled); out.Verdict != object.VerdictNoop || out.CostUnits == 0 || len(out.Effects) != 0 {
@@ -99,23 +100,72 @@ func TestSettledCells(t *testing.T) {
 		fields string // those of a, b and c that are settled
 	}{
 		{"one operation", rows{"r": `{"a":0}`}, []Spec{spec(t, Put, "r", `{"a":1}`, 0)}, rows{"r": `{"a":1}`}, false, ""},
-		{"there and back", rows{"r": `{"a":0}`}, []Spec{spec(t, Put, "r", `{"a":1}`, 0), spec(t, Put, "r", `{"a":0}`, 0)}, rows{"r": `{"a":5}`}, true, "abc"},
-		{"to what is held", rows{"r": `{"a":0}`}, []Spec{spec(t, Put, "r", `{"a":1}`, 0), spec(t, Put, "r", `{"a":2}`, 0)}, rows{"r": `{"a":2}`}, true, "abc"},
-		{"to what is not", rows{"r": `{"a":0}`}, []Spec{spec(t, Put, "r", `{"a":1}`, 0), spec(t, Put, "r", `{"a":2}`, 0)}, rows{"r": `{"a":5}`}, false, ""},
-		{"one of two fields", rows{"r": `{"a":0,"b":0}`}, []Spec{spec(t, Put, "r", `{"a":1,"b":1}`, 0), spec(t, Put, "r", `{"a":0}`, 0)}, rows{"r": `{"a":5,"b":0}`}, false, "a"},
-		{"unset and set", rows{"r": `{"a":0,"b":0}`}, []Spec{spec(t, Put, "r", "", 0, "a"), spec(t, Put, "r", `{"a":0,"b":3}`, 0)}, rows{"r": `{"a":5,"b":0}`}, false, "a"},
-		{"set and unset", rows{"r": `{"b":0}`}, []Spec{spec(t, Put, "r", `{"a":1}`, 0), spec(t, Put, "r", `{"b":2}`, 0, "a")}, rows{"r": `{"a":5,"b":0}`}, false, "a"},
-		{"fields of no row are not held", rows{"r": `{"a":0}`}, []Spec{spec(t, Put, "r", `{"a":1}`, 0), spec(t, Put, "r", "", 0, "a")}, rows{}, false, ""},
+		{
+			"there and back", rows{"r": `{"a":0}`}, []Spec{spec(t, Put, "r", `{"a":1}`, 0), spec(t, Put, "r", `{"a":0}`, 0)},
+			rows{"r": `{"a":5}`}, true, "abc",
+		},
+		{
+			"to what is held", rows{"r": `{"a":0}`}, []Spec{spec(t, Put, "r", `{"a":1}`, 0), spec(t, Put, "r", `{"a":2}`, 0)},
+			rows{"r": `{"a":2}`}, true, "abc",
+		},
+		{
+			"to what is not", rows{"r": `{"a":0}`}, []Spec{spec(t, Put, "r", `{"a":1}`, 0), spec(t, Put, "r", `{"a":2}`, 0)},
+			rows{"r": `{"a":5}`}, false, "",
+		},
+		{
+			"one of two fields", rows{"r": `{"a":0,"b":0}`}, []Spec{spec(t, Put, "r", `{"a":1,"b":1}`, 0), spec(t, Put, "r", `{"a":0}`, 0)},
+			rows{"r": `{"a":5,"b":0}`}, false, "a",
+		},
+		{
+			"unset and set", rows{"r": `{"a":0,"b":0}`}, []Spec{spec(t, Put, "r", "", 0, "a"), spec(t, Put, "r", `{"a":0,"b":3}`, 0)},
+			rows{"r": `{"a":5,"b":0}`}, false, "a",
+		},
+		{
+			"set and unset", rows{"r": `{"b":0}`}, []Spec{spec(t, Put, "r", `{"a":1}`, 0), spec(t, Put, "r", `{"b":2}`, 0, "a")},
+			rows{"r": `{"a":5,"b":0}`}, false, "a",
+		},
+		{
+			"fields of no row are not held",
+			rows{"r": `{"a":0}`}, []Spec{spec(t, Put, "r", `{"a":1}`, 0), spec(t, Put, "r", "", 0, "a")}, rows{}, false, "",
+		},
 		{"made and unmade", rows{}, []Spec{spec(t, Insert, "r", `{"a":1}`, 0), spec(t, Del, "r", "", 0)}, rows{"r": `{"a":5}`}, true, "abc"},
-		{"unmade and made", rows{"r": `{"a":0}`}, []Spec{spec(t, Del, "r", "", 0), spec(t, Insert, "r", `{"a":0}`, 0)}, rows{"r": `{"a":5}`}, true, "abc"},
-		{"unmade and made otherwise", rows{"r": `{"a":0}`}, []Spec{spec(t, Del, "r", "", 0), spec(t, Insert, "r", `{"a":3}`, 0)}, rows{"r": `{"a":5}`}, false, ""},
-		{"unmade and made as held", rows{"r": `{"a":0}`}, []Spec{spec(t, Del, "r", "", 0), spec(t, Insert, "r", `{"a":3}`, 0)}, rows{"r": `{"a":3}`}, true, "abc"},
-		{"replaced and put back", rows{"r": `{"a":0}`}, []Spec{spec(t, Replace, "r", `{"b":1}`, 0), spec(t, Replace, "r", `{"a":0}`, 0)}, rows{"r": `{"a":5}`}, true, "abc"},
-		{"edited and unmade", rows{"r": `{"a":0}`}, []Spec{spec(t, Put, "r", `{"a":1}`, 0), spec(t, Del, "r", "", 0)}, rows{"r": `{"a":5}`}, false, ""},
-		{"edited and unmade, as held", rows{"r": `{"a":0}`}, []Spec{spec(t, Put, "r", `{"a":1}`, 0), spec(t, Del, "r", "", 0)}, rows{}, true, "abc"},
-		{"exact", rows{"r": `{"a":0}`}, []Spec{spec(t, Put, "r", `{"a":1}`, Exact), spec(t, Put, "r", `{"a":0}`, 0)}, rows{"r": `{"a":5}`}, false, ""},
-		{"forced", rows{"r": `{"a":0}`}, []Spec{spec(t, Put, "r", `{"a":1}`, Force), spec(t, Put, "r", `{"a":0}`, 0)}, rows{"r": `{"a":5}`}, false, ""},
-		{"with a delta", rows{"r": `{"a":0}`}, []Spec{spec(t, Put, "r", `{"a":1}`, 0), spec(t, Incr, "r", `{"b":1}`, 0), spec(t, Put, "r", `{"a":0}`, 0)}, rows{"r": `{"a":5}`}, false, ""},
+		{
+			"unmade and made", rows{"r": `{"a":0}`}, []Spec{spec(t, Del, "r", "", 0), spec(t, Insert, "r", `{"a":0}`, 0)},
+			rows{"r": `{"a":5}`}, true, "abc",
+		},
+		{
+			"unmade and made otherwise",
+			rows{"r": `{"a":0}`}, []Spec{spec(t, Del, "r", "", 0), spec(t, Insert, "r", `{"a":3}`, 0)}, rows{"r": `{"a":5}`}, false, "",
+		},
+		{
+			"unmade and made as held",
+			rows{"r": `{"a":0}`}, []Spec{spec(t, Del, "r", "", 0), spec(t, Insert, "r", `{"a":3}`, 0)}, rows{"r": `{"a":3}`}, true, "abc",
+		},
+		{
+			"replaced and put back", rows{"r": `{"a":0}`}, []Spec{spec(t, Replace, "r", `{"b":1}`, 0), spec(t, Replace, "r", `{"a":0}`, 0)},
+			rows{"r": `{"a":5}`}, true, "abc",
+		},
+		{
+			"edited and unmade", rows{"r": `{"a":0}`}, []Spec{spec(t, Put, "r", `{"a":1}`, 0), spec(t, Del, "r", "", 0)},
+			rows{"r": `{"a":5}`}, false, "",
+		},
+		{
+			"edited and unmade, as held",
+			rows{"r": `{"a":0}`}, []Spec{spec(t, Put, "r", `{"a":1}`, 0), spec(t, Del, "r", "", 0)}, rows{}, true, "abc",
+		},
+		{
+			"exact", rows{"r": `{"a":0}`}, []Spec{spec(t, Put, "r", `{"a":1}`, Exact), spec(t, Put, "r", `{"a":0}`, 0)},
+			rows{"r": `{"a":5}`}, false, "",
+		},
+		{
+			"forced", rows{"r": `{"a":0}`}, []Spec{spec(t, Put, "r", `{"a":1}`, Force), spec(t, Put, "r", `{"a":0}`, 0)},
+			rows{"r": `{"a":5}`}, false, "",
+		},
+		{
+			"with a delta", rows{"r": `{"a":0}`}, []Spec{
+				spec(t, Put, "r", `{"a":1}`, 0), spec(t, Incr, "r", `{"b":1}`, 0), spec(t, Put, "r", `{"a":0}`, 0),
+			}, rows{"r": `{"a":5}`}, false, "",
+		},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			s := newStory(t, stateOf(t, test.base))

@@ -109,7 +109,9 @@ func (t *Tree) plainFile(ctx context.Context, w *fileState, shown *importer.Tabl
 // fill writes a table in a form, records in w how to read it, and checks that it reads back as the table. The
 // rows come from the file from, in its order, or from the table if that is nil. It falls back to UTF-8 if the
 // encoding lacks a character.
-func (t *Tree) fill(ctx context.Context, w *fileState, shown *importer.Table, f form.Form, from *importer.File) (c importer.File, err error) {
+func (t *Tree) fill(
+	ctx context.Context, w *fileState, shown *importer.Table, f form.Form, from *importer.File,
+) (c importer.File, err error) {
 	var data []byte
 	for range 2 {
 		if from != nil {
@@ -127,7 +129,9 @@ func (t *Tree) fill(ctx context.Context, w *fileState, shown *importer.Table, f 
 	}
 
 	if w.Reading.Encoding, w.Reading.HeaderRow = f.Encoding, f.HeaderRow; from == nil {
-		w.Reading = Reading{Format: w.Reading.Format, Encoding: f.Encoding, Decimal: f.Decimal, Sheet: f.Sheet, HeaderRow: f.HeaderRow, Below: f.Below}
+		w.Reading = Reading{
+			Format: w.Reading.Format, Encoding: f.Encoding, Decimal: f.Decimal, Sheet: f.Sheet, HeaderRow: f.HeaderRow, Below: f.Below,
+		}
 		w.Reading.Layouts = f.LayoutsIn(shown.Schema)
 		if !isUsual(f.Delimiter) {
 			w.Reading.Delimiter = f.Delimiter
@@ -186,7 +190,8 @@ func (t *Tree) applySharedForm(ctx context.Context, out *WriteResult) error {
 	case err != nil:
 		return err
 	case e.hasNewForm || w.Form.Shared == "" && isWorkbook:
-		out.Notes = append(out.Notes, "others have changed its form, and it keeps its own; to decide: aergo add FILE --form mine, or --form theirs")
+		out.Notes = append(out.Notes,
+			"others have changed its form, and it keeps its own; to decide: aergo add FILE --form mine, or --form theirs")
 		return nil
 	case e.fault != nil || len(e.Changes)+len(e.Fresh)+len(e.Renamed)+len(w.Disputed) > 0:
 		out.Notes = append(out.Notes, "others have changed its form, which it gets once its edits are taken in")

@@ -115,7 +115,8 @@ func TestTheFormOfAWorkbookTravels(t *testing.T) {
 	// Cells and rows are no part of it, nor is what another program makes of its looks.
 	ada.inBook(func(b *excelize.File) error { return b.SetSheetRow(sheet, "A5", &[]any{"oat", "O", 4}) })
 	ben.inBook(func(b *excelize.File) error {
-		return errors.Join(b.SetCellInt(sheet, "C3", 5), b.SetColWidth(sheet, "A", "C", 11.5), b.SetAppProps(&excelize.AppProperties{Application: "Other"}))
+		return errors.Join(b.SetCellInt(sheet, "C3", 5), b.SetColWidth(sheet, "A", "C", 11.5),
+			b.SetAppProps(&excelize.AppProperties{Application: "Other"}))
 	})
 	commit(ada, "", false)
 	commit(ben, "", false)

@@ -396,7 +396,8 @@ func (t *Tree) recordStagedDates(ctx context.Context, p *plan, order string) err
 	}
 	done := repo.Imported{Columns: e.Copy.Rows.Columns()}
 	done.Unchanged = uint64(e.Copy.Rows.Len())
-	if err := importer.ConvertDates(ctx, t.api, repo.ImportRequest{Table: p.Table, Dates: order}, &done); err != nil || done.Transactions == 0 {
+	if err := importer.ConvertDates(ctx, t.api, repo.ImportRequest{Table: p.Table, Dates: order}, &done); err != nil ||
+		done.Transactions == 0 {
 		return err
 	}
 	done.Counters = p.Counters

@@ -155,7 +155,8 @@ func (out *StageResult) noteSheets(file importedFile, asked string) {
 		return
 	}
 	if asked == "" && file.reading.Sheet != "" {
-		out.Notes = append(out.Notes, fmt.Sprintf("the table is on sheet %q; for another one: aergo undo, then aergo add FILE --sheet NAME", file.reading.Sheet))
+		out.Notes = append(out.Notes,
+			fmt.Sprintf("the table is on sheet %q; for another one: aergo undo, then aergo add FILE --sheet NAME", file.reading.Sheet))
 	}
 	if !isExternal(out.Path) {
 		out.Notes = append(out.Notes, "clones get the workbook with all its sheets; aergo import takes the table alone")
@@ -169,7 +170,8 @@ func (t *Tree) untrackMoved(ctx context.Context, out *plan) error {
 		return err
 	}
 	for _, name := range sortedPaths(tracked) {
-		if _, err := t.stat(name); name == out.Path || tracked[name] != out.Table || !errors.Is(err, fs.ErrNotExist) || t.record.Files[name] == nil {
+		if _, err := t.stat(name); name == out.Path || tracked[name] != out.Table ||
+			!errors.Is(err, fs.ErrNotExist) || t.record.Files[name] == nil {
 			continue
 		}
 		if del := (table.Spec{Code: table.Del, Table: repo.TiesTable, Key: []key.Component{key.Text(name)}}); !isExternal(name) {

@@ -65,7 +65,10 @@ func Open(api repo.API, repository, command string) (*Tree, error) {
 	if err != nil {
 		return nil, err
 	}
-	t := &Tree{api: api, root: root, record: record{Version: version, Files: map[string]*fileState{}}, found: map[string]*edits{}, elsewhere: map[string]*os.Root{}}
+	t := &Tree{
+		api: api, root: root, record: record{Version: version, Files: map[string]*fileState{}},
+		found: map[string]*edits{}, elsewhere: map[string]*os.Root{},
+	}
 	t.seen = map[string]Stamp{}
 	own := filepath.Join(repository, ownFolder)
 	t.lock = lock.NewFile(filepath.Join(own, lockFile), command)

@@ -60,7 +60,8 @@ func (t *Tree) unstageRow(ctx context.Context, w *fileState, dropped change.List
 	}
 	back = back.Where(func(c *format.Change, f *format.FieldChange) bool {
 		was, put := change.FieldIn(&dropped[0], f.Name), change.FieldIn(own, f.Name)
-		isPut := put != nil && normalize.SamePlain(put.After, f.Before) && (!add.Columns[f.Name] || normalize.SamePlain(put.Before, f.After) && !w.Open)
+		isPut := put != nil && normalize.SamePlain(put.After, f.Before) &&
+			(!add.Columns[f.Name] || normalize.SamePlain(put.Before, f.After) && !w.Open)
 		return c.Added || c.Removed || was != nil && normalize.SamePlain(was.After, f.Before) && !isPut
 	})
 	data, _, err := edit(e.Copy, back)

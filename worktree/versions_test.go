@@ -167,7 +167,10 @@ func TestWhichVersionAFileDescendsFrom(t *testing.T) {
 		{"one of two goes back", with(item{"A", "x", 100}, item{"B", "y", 100}), with(first[1], item{"B", "y", 100}), nil},
 		{"a counter goes back", with(item{"a", "x", 95}, first[2]), first, nil},
 		{"a counter is edited in the new version", with(item{"A", "x", 95}, first[2]), with(item{"A", "x", 90}, first[2]), nil},
-		{"an edit in the old version", with(item{"A", "x", 100}, first[2]), with(first[1], item{"B", "y", 100}), with(item{"A", "x", 100}, item{"B", "y", 100})},
+		{
+			"an edit in the old version",
+			with(item{"A", "x", 100}, first[2]), with(first[1], item{"B", "y", 100}), with(item{"A", "x", 100}, item{"B", "y", 100}),
+		},
 		{"no edit in the old version", with(item{"A", "X", 100}, first[2]), first, with(item{"A", "X", 100}, first[2])},
 		{"a new row is not deleted", items{1: first[1], 2: first[2], 3: {"c", "z", 1}}, first, items{1: first[1], 2: first[2], 3: {"c", "z", 1}}},
 		{"a deleted row does not come back", items{1: first[1]}, first, items{1: first[1]}},

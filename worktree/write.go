@@ -267,7 +267,8 @@ func (t *Tree) inOrder(ctx context.Context, w *fileState, block string, e *edits
 // recordPast records the content of the file at a block, before it changes.
 func (w *fileState) recordPast() {
 	if at := w.Shows.Block; at != "" {
-		w.Past = append([]pastCopy{{Block: at, Copy: w.Copy, Reading: w.Reading}}, slices.DeleteFunc(slices.Clone(w.Past), func(p pastCopy) bool { return p.Block == at })...)
+		w.Past = append([]pastCopy{{Block: at, Copy: w.Copy, Reading: w.Reading}},
+			slices.DeleteFunc(slices.Clone(w.Past), func(p pastCopy) bool { return p.Block == at })...)
 		w.Past = w.Past[:min(len(w.Past), maxPastCopies)]
 	}
 }

@@ -36,7 +36,9 @@ func (l *Lists) Record() *object.Access {
 
 // From returns the lists of the calls at or after the given position in the block.
 func (l *Lists) From(position int) []object.AccessList {
-	at, _ := slices.BinarySearchFunc(l.record.Lists, uint64(position), func(a object.AccessList, position uint64) int { return cmp.Compare(a.Place, position) })
+	at, _ := slices.BinarySearchFunc(l.record.Lists, uint64(position), func(a object.AccessList, position uint64) int {
+		return cmp.Compare(a.Place, position)
+	})
 	return l.record.Lists[at:]
 }
 

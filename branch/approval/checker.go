@@ -55,7 +55,9 @@ func (j Checker) CheckBlock(ctx context.Context, b chain.Block, cited *directory
 }
 
 // checkMerge checks that b consists of exactly one approved merge.
-func (j Checker) checkMerge(ctx context.Context, b chain.Block, body *object.Body, cited *directory.Directory, rule *directory.Protection) error {
+func (j Checker) checkMerge(
+	ctx context.Context, b chain.Block, body *object.Body, cited *directory.Directory, rule *directory.Protection,
+) error {
 	isBeside := func(e object.Entry) bool { return e.Order == 0 }
 	if len(body.Orders) != 1 || b.Absorbed.IsZero() || slices.ContainsFunc(body.Entries, isBeside) {
 		return fmt.Errorf("%w: branch %s takes nothing but approved merges", chain.FaultUnapproved, rule.Branch)

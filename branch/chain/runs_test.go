@@ -139,7 +139,8 @@ func TestSpansCutRunsAtTheirBoundaries(t *testing.T) {
 // The time does not grow with the transactions that runs stand for.
 func TestRunsOfManyTransactionsAreCheap(t *testing.T) {
 	huge := []object.Run{{First: 0, Count: object.MaxBatchItems}}
-	if left := runset.SubtractSorted(huge, []object.Run{{First: 5, Count: 1}}); len(left) != 2 || runset.Count(left) != object.MaxBatchItems-1 {
+	if left := runset.SubtractSorted(huge, []object.Run{{First: 5, Count: 1}}); len(left) != 2 ||
+		runset.Count(left) != object.MaxBatchItems-1 {
 		t.Errorf("left %v", left)
 	}
 	if v, ok := runset.VerdictOf(huge, object.MaxBatchItems-1); !ok || v != object.VerdictApplied {

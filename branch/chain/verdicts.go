@@ -254,7 +254,9 @@ type verdictChange struct {
 
 // EachDecidedInBoth calls fn, in key order, for every span of a batch for which both trees have verdicts,
 // unless they are identical. The runs ascend. The cost is proportional to the difference between the trees.
-func EachDecidedInBoth(ctx context.Context, a, b VerdictTree, fn func(markHeight uint64, batch object.Hash, inA, inB []object.Run) error) error {
+func EachDecidedInBoth(
+	ctx context.Context, a, b VerdictTree, fn func(markHeight uint64, batch object.Hash, inA, inB []object.Run) error,
+) error {
 	return state.Diff(ctx, a.Tree, b.Tree, func(k, inA, inB []byte) error {
 		if inA == nil || inB == nil {
 			return nil

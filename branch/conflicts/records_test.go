@@ -44,7 +44,9 @@ func openIn(numbers ...int64) cellmerge.Row {
 
 // hidden returns a row that batch 8 has deleted and batch 9 has edited.
 func hidden(fields []byte) cellmerge.Row {
-	return cellmerge.Row{Fields: fields, Open: map[string]cellmerge.Cell{cellmerge.Existence: {{By: tx(8, 0)}, {Value: cellmerge.Present(), By: tx(9, 0)}}}}
+	return cellmerge.Row{
+		Fields: fields, Open: map[string]cellmerge.Cell{cellmerge.Existence: {{By: tx(8, 0)}, {Value: cellmerge.Present(), By: tx(9, 0)}}},
+	}
 }
 
 // snapshot is a state tree with its store.
@@ -98,7 +100,8 @@ func oneOfEach(t testing.TB) []state.Edit {
 	t.Helper()
 	k := empty(t).book(t)
 	k.SetRow("row", hidden(rowWith(t, 7)))
-	k.SetStatus(tx(0x11, 258), conflicts.Status{Decision: cellmerge.Decision{Round: 3, Said: cellmerge.Done}, IsAbsent: true, Row: "row", Field: "n"})
+	k.SetStatus(tx(0x11, 258),
+		conflicts.Status{Decision: cellmerge.Decision{Round: 3, Said: cellmerge.Done}, IsAbsent: true, Row: "row", Field: "n"})
 	return k.Edits()
 }
 

@@ -25,7 +25,10 @@ type Set struct {
 
 // Open loads the conflict records of a state.
 func Open(ctx context.Context, tree state.Tree) (*Set, error) {
-	k := &Set{rows: map[string]cellmerge.Row{}, ending: map[string][]cellmerge.Tx{}, stored: map[string][]state.Edit{}, changed: map[cellmerge.Tx]bool{}}
+	k := &Set{
+		rows: map[string]cellmerge.Row{}, ending: map[string][]cellmerge.Tx{},
+		stored: map[string][]state.Edit{}, changed: map[cellmerge.Tx]bool{},
+	}
 	err := each(ctx, tree, cellPrefix, func(_, record []byte) error {
 		a, err := decodeAlternative(record)
 		if k.rows[a.row].Open == nil {

@@ -116,7 +116,9 @@ func TestDisputesAndBatches(t *testing.T) {
 	s := empty(t).withRows(t, map[string]cellmerge.Row{"a": open, "b": hidden(rowWith(t, 1))})
 	k := s.book(t)
 	k.SetStatus(tx(4, 0), conflicts.Status{IsAbsent: true, Row: "a", Field: "n"})
-	k.SetStatus(tx(5, 0), conflicts.Status{Decision: cellmerge.Decision{Round: 1, Said: cellmerge.GivenUp}, IsAbsent: true, Row: "a", Field: "n"})
+	k.SetStatus(tx(5, 0), conflicts.Status{
+		Decision: cellmerge.Decision{Round: 1, Said: cellmerge.GivenUp}, IsAbsent: true, Row: "a", Field: "n",
+	})
 	s = s.with(t, k.Edits()...)
 
 	list, err := conflicts.Disputes(t.Context(), s.Tree)

@@ -17,7 +17,9 @@ func FuzzDispute(f *testing.F) {
 	} {
 		f.Add(d.encode())
 	}
-	for _, s := range []decisionRecord{{Cell{"a", "v"}, []LeftOut{{Head: object.Hash{1}}, {Batch: object.Hash{2}, Index: 1}}}, {Cell{"a", ""}, []LeftOut{{}}}} {
+	for _, s := range []decisionRecord{
+		{Cell{"a", "v"}, []LeftOut{{Head: object.Hash{1}}, {Batch: object.Hash{2}, Index: 1}}}, {Cell{"a", ""}, []LeftOut{{}}},
+	} {
 		f.Add(s.encode())
 	}
 	f.Fuzz(func(t *testing.T, data []byte) {

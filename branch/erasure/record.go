@@ -107,7 +107,9 @@ func Of(t *object.Tag) (*Record, error) {
 	out := &Record{}
 	for n := r.Array(len(data) / minValueBytes); n > 0 && r.Err() == nil; n-- {
 		r.ArrayOf(5)
-		v := Value{Table: r.Text(object.MaxNameBytes), Key: string(r.Bytes(object.MaxStateKeyBytes)), Field: r.Text(object.MaxNameBytes), Hash: r.Hash()}
+		v := Value{
+			Table: r.Text(object.MaxNameBytes), Key: string(r.Bytes(object.MaxStateKeyBytes)), Field: r.Text(object.MaxNameBytes), Hash: r.Hash(),
+		}
 		switch n := r.Uint(); n {
 		case 0, 1:
 			v.Empty = n == 1

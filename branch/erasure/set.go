@@ -40,7 +40,9 @@ func (s *Set) With(more ...SignedRecord) *Set {
 	if len(more) == 0 {
 		return s
 	}
-	out := &Set{tags: map[object.Hash]bool{}, replaced: map[object.Hash]object.Hash{}, blocks: map[object.Hash]*object.Tag{}, texts: map[string]bool{}}
+	out := &Set{
+		tags: map[object.Hash]bool{}, replaced: map[object.Hash]object.Hash{}, blocks: map[object.Hash]*object.Tag{}, texts: map[string]bool{},
+	}
 	if s != nil {
 		maps.Copy(out.tags, s.tags)
 		maps.Copy(out.replaced, s.replaced)

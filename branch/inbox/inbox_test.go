@@ -276,7 +276,8 @@ func FuzzInbox(f *testing.F) {
 	for _, a := range all {
 		payload = append(payload, acceptedRecord(a)...)
 	}
-	payload = append(payload, outcomeRecord(&Outcome{Receipt: all[1].Receipt, Block: object.Hash{5}, Height: 3, Runs: []object.Run{{Count: 1}}})...)
+	payload = append(payload,
+		outcomeRecord(&Outcome{Receipt: all[1].Receipt, Block: object.Hash{5}, Height: 3, Runs: []object.Run{{Count: 1}}})...)
 	f.Add(payload)
 	f.Add(append(object.AppendArray(nil, 1), outcomeRecord(&Outcome{Receipt: all[0].Receipt, Refusal: "late"})...))
 	f.Fuzz(func(t *testing.T, payload []byte) {

@@ -35,7 +35,8 @@ func samePool(a, b *branch.PendingBatch) bool {
 	if a == nil || b == nil {
 		return a == b
 	}
-	return a.Base == b.Base && a.TimeMillis == b.TimeMillis && a.IsTimed == b.IsTimed && slices.Equal(a.Closed, b.Closed) && bytes.Equal(a.Open.Encode(), b.Open.Encode()) &&
+	return a.Base == b.Base && a.TimeMillis == b.TimeMillis && a.IsTimed == b.IsTimed &&
+		slices.Equal(a.Closed, b.Closed) && bytes.Equal(a.Open.Encode(), b.Open.Encode()) &&
 		a.Done.Count == b.Done.Count && (a.Done.Count == 0 || a.Done.State == b.Done.State && a.Done.Tree.Equal(b.Done.Tree) &&
 		slices.Equal(a.Done.Runs, b.Done.Runs) && bytes.Equal(a.Done.Receipts.Encode(), b.Done.Receipts.Encode()))
 }
@@ -235,7 +236,8 @@ func TestDamagedJournalsAreReported(t *testing.T) {
 			bad := slices.Clone(data)
 			bad[at] ^= flip
 			must.Do(t, util.WriteFile(fs, name, bad, 0o644))
-			if _, err := j.Load(); !errors.Is(err, wal.ErrDamaged) || !strings.Contains(err.Error(), name) || !strings.Contains(err.Error(), "byte") {
+			if _, err := j.Load(); !errors.Is(err, wal.ErrDamaged) || !strings.Contains(err.Error(), name) ||
+				!strings.Contains(err.Error(), "byte") {
 				t.Fatalf("byte %d: error is %v", at, err)
 			}
 		}

@@ -26,11 +26,13 @@ func (s *shop) follow() *link.Link {
 }
 
 func (s *shop) bring(headers ...[]byte) error {
-	return s.Client.Submit(s.t.Context(), "Headers", links.CallOf("follow", "btc", (&bitcoin.Proof{Headers: slices.Concat(headers...)}).Encode()))
+	return s.Client.Submit(s.t.Context(), "Headers",
+		links.CallOf("follow", "btc", (&bitcoin.Proof{Headers: slices.Concat(headers...)}).Encode()))
 }
 
 func (s *shop) resume(name string, height uint64) error {
-	return s.Client.Submit(s.t.Context(), "Resume", links.Call{Function: "resume", Args: []lang.Value{link.Text(name), link.Number(height), {}}})
+	return s.Client.Submit(s.t.Context(), "Resume",
+		links.Call{Function: "resume", Args: []lang.Value{link.Text(name), link.Number(height), {}}})
 }
 
 func TestAReorganisationCountsFromTheDepthOn(t *testing.T) {

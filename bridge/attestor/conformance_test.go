@@ -99,7 +99,8 @@ func conform(t *testing.T, s *shop, o other) {
 		return answer
 	}
 	want(t, total()+" "+s.Cells(link.QuotesTable, "present", "dropped"), "7 true false")
-	if _, err := s.Execute(t.Context(), repo.ExecuteRequest{SQL: `DELETE FROM "` + quoted + `"`}, func(repo.QueryRow) error { return nil }); err == nil {
+	if _, err := s.Execute(t.Context(), repo.ExecuteRequest{SQL: `DELETE FROM "` + quoted + `"`},
+		func(repo.QueryRow) error { return nil }); err == nil {
 		t.Error("a quote is deleted by hand")
 	}
 
@@ -108,7 +109,9 @@ func conform(t *testing.T, s *shop, o other) {
 		bent := slices.Clone(proof)
 		bent[at] ^= 1
 		for _, bad := range [][]byte{bent, proof[:at]} {
-			call := table.Call{Contract: link.Contract, Function: "quote", Args: [][]byte{value.AppendText(nil, o.link), value.AppendBytes(nil, bad)}}
+			call := table.Call{
+				Contract: link.Contract, Function: "quote", Args: [][]byte{value.AppendText(nil, o.link), value.AppendBytes(nil, bad)},
+			}
 			called, err := s.Call(t.Context(), repo.CallRequest{Call: call, Trace: true})
 			if err != nil || called.Refusal == "" && slices.ContainsFunc(called.Changes, func(d repo.Difference) bool { return d.Table == quoted }) {
 				t.Fatalf("a proof that is spoiled at byte %d changes the table: %v", at, err)

@@ -138,7 +138,9 @@ func (d database) changedKeys(ctx context.Context, t *lang.Table) (keys [][]lang
 		key := row.Values(t.Key)
 		had := left[identity(key)]
 		delete(left, identity(key))
-		if isStale || len(had) != len(row) || slices.ContainsFunc(t.Columns, func(c lang.Column) bool { return lang.Compare(had[c.Name], row[c.Name]) != 0 }) {
+		if isStale || len(had) != len(row) || slices.ContainsFunc(t.Columns, func(c lang.Column) bool {
+			return lang.Compare(had[c.Name], row[c.Name]) != 0
+		}) {
 			keys = append(keys, key)
 		}
 	}

@@ -94,7 +94,8 @@ func (d database) deliver(ctx context.Context, row link.Record) error {
 // outgoing writes the outcomes of the database's messages into its outbox, and returns those that have not
 // arrived.
 func (d database) outgoing(ctx context.Context) (waiting []message.Envelope, err error) {
-	rows, err := d.query(ctx, d.numberParameters(`SELECT * FROM aergo_outbox WHERE target = ?1 AND state IS NULL ORDER BY number`), link.Hex(d.lineage))
+	rows, err := d.query(ctx, d.numberParameters(`SELECT * FROM aergo_outbox WHERE target = ?1 AND state IS NULL ORDER BY number`),
+		link.Hex(d.lineage))
 	if err != nil {
 		return nil, err
 	}
@@ -116,7 +117,8 @@ func (d database) outgoing(ctx context.Context) (waiting []message.Envelope, err
 		if outcome["state"].Text() == message.Answered {
 			answer = outcome["answer"]
 		}
-		if err := d.execute(ctx, `UPDATE aergo_outbox SET state = ?1, answer = ?2 WHERE number = ?3`, outcome["state"], answer, row["number"]); err != nil {
+		if err := d.execute(ctx, `UPDATE aergo_outbox SET state = ?1, answer = ?2 WHERE number = ?3`,
+			outcome["state"], answer, row["number"]); err != nil {
 			return nil, err
 		}
 	}

@@ -42,7 +42,9 @@ func (s *shop) sign(who string, word witness.VoteKind, about *witness.Statement)
 // say hands in a word without a look.
 func (s *shop) say(who string, word witness.VoteKind, about *witness.Statement) error {
 	key, signature := s.sign(who, word, about)
-	call := links.Call{Function: "vote", Args: []lang.Value{link.Text(about.Link), link.Hex(about.ID()), key, link.Text(string(word)), signature}}
+	call := links.Call{
+		Function: "vote", Args: []lang.Value{link.Text(about.Link), link.Hex(about.ID()), key, link.Text(string(word)), signature},
+	}
 	if word == witness.Proposed {
 		call = links.Call{Function: "propose", Args: []lang.Value{lang.OfBytes(string(about.Encode())), key, signature}}
 	}
@@ -120,7 +122,8 @@ func TestALieIsRejected(t *testing.T) {
 
 	s.Client.From = nil
 	want(t, s.witness("ada", "bank")+s.Cells("bank.accounts", "id"), "1 rejected")
-	wantError(t, s.Client.Submit(t.Context(), "Lie", links.CallOf("quote", "bank", s.ballot(witness.Certificates).Encode())), "have not passed")
+	wantError(t, s.Client.Submit(t.Context(), "Lie", links.CallOf("quote", "bank", s.ballot(witness.Certificates).Encode())),
+		"have not passed")
 
 	nonsense := *s.ballot(witness.Certificates).Statement
 	nonsense.Number, nonsense.Body = 2, []byte("nonsense")
@@ -169,7 +172,8 @@ func TestBadWitnessesAreRefused(t *testing.T) {
 	twice, stranger := panel(1, 1), panel(1)
 	twice.Witnesses[1].Name, stranger.Witnesses[0].Name = repotest.Key("ada").Public().String(), "zed"
 	for words, trust := range map[string]*witness.Trust{
-		"needs witnesses": panel(), "above zero": panel(1, 0), "twice": twice, "neither in the Directory": stranger, "nowhere": {Registry: "nowhere"},
+		"needs witnesses": panel(), "above zero": panel(1, 0), "twice": twice,
+		"neither in the Directory": stranger, "nowhere": {Registry: "nowhere"},
 	} {
 		wantError(t, s.tryLink("bank", address, link.Policy{}, trust), words)
 	}
@@ -187,7 +191,8 @@ func TestARegistryNamesTheWitnesses(t *testing.T) {
 			must.Do(t, second(s.Do(c[0], c[1:]...)))
 		}
 	}
-	do([]string{"coin.mint", "ada", "9"}, []string{"coin.approve", "contract:bridges", "9"}, []string{"bridges.found", "bank", "b", "coin", "1", "5", "3", "1"})
+	do([]string{"coin.mint", "ada", "9"}, []string{"coin.approve", "contract:bridges", "9"},
+		[]string{"bridges.found", "bank", "b", "coin", "1", "5", "3", "1"})
 	must.Do(t, s.tryLink("bank", newBank(t).address, link.Policy{}, &witness.Trust{Registry: "bridges"}))
 	request := attestor.Request{Link: "bank", Table: "accounts"}
 

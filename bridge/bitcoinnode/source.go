@@ -197,7 +197,8 @@ func (s *Source) Keys(ctx context.Context, table string, words ...string) (keys 
 
 	best, err := s.Height(ctx)
 	if err == nil && best < last.Height+s.link.Depth {
-		err = fmt.Errorf("the transaction is at height %d, and counts from height %d on: %w", last.Height, last.Height+s.link.Depth, links.ErrTooEarly)
+		err = fmt.Errorf("the transaction is at height %d, and counts from height %d on: %w",
+			last.Height, last.Height+s.link.Depth, links.ErrTooEarly)
 	}
 	s.block = last.Block()
 	return keys, err

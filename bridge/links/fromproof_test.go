@@ -81,7 +81,8 @@ func TestOnlyAnAdministratorAddsLinksAndNotTooMany(t *testing.T) {
 	encoded, err := calls[0].Encode()
 	must.Do(t, err)
 	bob := repotest.Identity("bob").Key
-	if _, err := shop.Call(t.Context(), repo.CallRequest{Call: *encoded, DryRun: true, Caller: &bob}); !strings.Contains(fmt.Sprint(err), link.OnlyAdministrators) {
+	if _, err := shop.Call(t.Context(), repo.CallRequest{Call: *encoded, DryRun: true, Caller: &bob}); !strings.Contains(fmt.Sprint(err),
+		link.OnlyAdministrators) {
 		t.Errorf("a stranger adds a link: %v", err)
 	}
 

@@ -148,7 +148,8 @@ func TestNoTableOfAnEarlierEditionPassesForBuiltIn(t *testing.T) {
 	claim := (&rule.Rule{ID: string(rule.Closed), Kind: rule.Closed, By: link.Contract}).Field()
 	claim.Name = table.RuleField(claim.Name)
 
-	_, err := r.Execute(t.Context(), repo.ExecuteRequest{SQL: `CREATE TABLE "aergo.keepers" (name TEXT PRIMARY KEY)`}, func(repo.QueryRow) error { return nil })
+	_, err := r.Execute(t.Context(), repo.ExecuteRequest{SQL: `CREATE TABLE "aergo.keepers" (name TEXT PRIMARY KEY)`},
+		func(repo.QueryRow) error { return nil })
 	must.Do(t, err)
 	repotest.Apply(t, r, `{"op":"put","table":"aergo.keepers","key":["eve"],"fields":{}}`)
 	_, err = r.Apply(t.Context(), "claim", [][]table.Spec{{{Code: table.Define, Table: link.KeepersTable, Fields: []value.Field{claim}}}})
@@ -165,7 +166,9 @@ func TestSQLSaysWhoChangesAQuotedTable(t *testing.T) {
 	acme, shop := withOrders(w.Ledger("acme")), w.Ledger("shop")
 	shop.Link(acme)
 	shop.Quote("acme", "orders")
-	for _, statement := range []string{"UPDATE acme.orders SET state = 'paid' WHERE orders.id = 1", "DELETE FROM aergo.quotes", "INSERT INTO acme.orders VALUES (3, 'open')"} {
+	for _, statement := range []string{
+		"UPDATE acme.orders SET state = 'paid' WHERE orders.id = 1", "DELETE FROM aergo.quotes", "INSERT INTO acme.orders VALUES (3, 'open')",
+	} {
 		_, err := shop.Execute(t.Context(), repo.ExecuteRequest{SQL: statement}, func(repo.QueryRow) error { return nil })
 		refuses(t, err, "only functions of contract")
 	}

@@ -168,7 +168,8 @@ func TestAContradictionFreezesUntilItIsResumed(t *testing.T) {
 		takeBack(t, acme, "HEAD~4")
 		acme.SQL("UPDATE orders SET state = 'void'")
 		acme.SQL("UPDATE orders SET state = 'overtaken'")
-		if _, err := shop.Follow("acme"); !errors.Is(err, links.ErrFrozen) || strings.Contains(shop.Cells(link.FreezesTable, "evidence"), "NULL") {
+		if _, err := shop.Follow("acme"); !errors.Is(err, links.ErrFrozen) ||
+			strings.Contains(shop.Cells(link.FreezesTable, "evidence"), "NULL") {
 			t.Fatalf("following: %v, with the evidence %.20s", err, shop.Cells(link.FreezesTable, "evidence"))
 		}
 		answers(t, shop, link.IsFrozen, "shop.state", "1")

@@ -192,7 +192,8 @@ func TestARouteHasFourLinksAtMost(t *testing.T) {
 
 	hidden := *next.Linked("d")
 	hidden.Name, hidden.Trust = "e", "d/e"
-	if err := next.Client.Submit(t.Context(), "Link", links.AddCall(&hidden)); err == nil || !strings.Contains(err.Error(), "via other links") {
+	if err := next.Client.Submit(t.Context(), "Link", links.AddCall(&hidden)); err == nil ||
+		!strings.Contains(err.Error(), "via other links") {
 		t.Errorf("hidden hops come to %v", err)
 	}
 }

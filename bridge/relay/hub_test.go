@@ -57,8 +57,9 @@ func TestThroughTwoHubs(t *testing.T) {
 		do(t, bank, "post.ask "+route+" 1 50")
 	}
 	carry(t, bank, east, west)
-	want(t, bank.Cells(message.Sent, "words", "place"), "NULL east/west/acme, NULL east/shop, NULL east/west/acme, there is no link acme east, "+
-		"link east leads to a ledger that the message has already passed through east/west, link bank leads to a ledger that the message has already passed through east")
+	want(t, bank.Cells(message.Sent, "words", "place"),
+		"NULL east/west/acme, NULL east/shop, NULL east/west/acme, there is no link acme east, "+
+			"link east leads to a ledger that the message has already passed through east/west, link bank leads to a ledger that the message has already passed through east")
 	_, err := east.Do("aergo.links.forward", "x", "ada")
 	says(t, err, "only the contract hub")
 	repotest.Verify(t, east)

@@ -89,7 +89,8 @@ func TestRangesHaveTheRowsThatAModelGivesThem(t *testing.T) {
 			home := []string{"low", "bank", "high", "top"}[len(slices.DeleteFunc([]int{cut, 600, 800}, func(n int) bool { return id < n }))]
 			model[home], rows = append(model[home], fmt.Sprint(id)), append(rows, fmt.Sprintf("(%d, %d)", id, rng.IntN(100)))
 		}
-		m.at("bank").SQL("CREATE TABLE accounts (id INTEGER PRIMARY KEY, balance INTEGER)", "INSERT INTO accounts VALUES "+strings.Join(rows, ", "))
+		m.at("bank").SQL("CREATE TABLE accounts (id INTEGER PRIMARY KEY, balance INTEGER)",
+			"INSERT INTO accounts VALUES "+strings.Join(rows, ", "))
 		before := m.rows("accounts", "bank")
 
 		m.split("bank", "accounts", "", fmt.Sprint("low=..", cut), "high=600..")
@@ -127,10 +128,11 @@ func TestValuesArriveAsTheyAre(t *testing.T) {
 	m.split("old", "t", "day", "late=2026-01-02..")
 	m.holds("t", before, "old", "cheap", "late")
 	var got bytes.Buffer
-	must.Do(t, m.at("cheap").ReadFile(t.Context(), filetable.ReadRequest{SizeBytes: file.SizeBytes, Hash: file.Hash, Count: 100}, func(part []byte) error {
-		_, err := got.Write(part)
-		return err
-	}))
+	must.Do(t, m.at("cheap").ReadFile(t.Context(), filetable.ReadRequest{SizeBytes: file.SizeBytes, Hash: file.Hash, Count: 100},
+		func(part []byte) error {
+			_, err := got.Write(part)
+			return err
+		}))
 	want(t, got.String(), "a scan")
 	refused(t, execute(m.at("late"), `UPDATE t SET "the price" = 1`), `NOT ("the price" < 2)`)
 }
@@ -157,7 +159,8 @@ func TestContractsComeAlongOrSayWhyNot(t *testing.T) {
 	}
 
 	notes := m.split("town", "accounts", "", "east=..m").Notes
-	want(t, strings.Join(notes, "\n"), "contract bank comes along, and sees the rows of its own ledger alone\ncontract report stays behind: it also needs table notes")
+	want(t, strings.Join(notes, "\n"),
+		"contract bank comes along, and sees the rows of its own ledger alone\ncontract report stays behind: it also needs table notes")
 	east := m.at("east")
 	_, err = east.Do("bank.pay", "ada", "bob")
 	must.Do(t, err)
@@ -238,7 +241,8 @@ func TestVerifiersHoldBothSidesToTheRows(t *testing.T) {
 		must.Do(t, err)
 		proof, _, err := c.Prove(t.Context(), l, handover.Table, []lang.Value{link.Text("orders"), link.Text(self)})
 		must.Do(t, err)
-		return c.Submit(t.Context(), "Show", links.Call{Function: function, Args: []lang.Value{link.Text("orders"), link.Text(other), lang.OfBytes(string(proof))}})
+		return c.Submit(t.Context(), "Show",
+			links.Call{Function: function, Args: []lang.Value{link.Text("orders"), link.Text(other), lang.OfBytes(string(proof))}})
 	}
 	bob, err := shop.As(t.Context(), m.Options("bob"))
 	must.Do(t, err)

@@ -169,5 +169,6 @@ func IsDataError(err error) bool {
 		class := said.Code.Class()
 		return class == badData || class == brokenConstraint || class == pastLimit || class == raised
 	}
-	return errors.Is(err, ErrTooLarge) || errors.Is(err, sqlite3.CONSTRAINT) || errors.Is(err, sqlite3.MISMATCH) || errors.Is(err, sqlite3.TOOBIG)
+	return errors.Is(err, ErrTooLarge) || errors.Is(err, sqlite3.CONSTRAINT) ||
+		errors.Is(err, sqlite3.MISMATCH) || errors.Is(err, sqlite3.TOOBIG)
 }

@@ -87,7 +87,8 @@ func (t *tableBench) aergoHistory(commits int) {
 	name := short(commits)
 	t.add("aergo", "apply and commit, after "+name+" commits", last)
 	t.add("aergo", "log of "+name+" commits", t.repeat(t.aergo, folder, shortRuns, same("log")))
-	t.add("aergo", historyAfter(commits), t.repeat(t.aergo, folder, shortRuns, same("sql", fmt.Sprintf("SELECT * FROM aergo_history('t', '%d')", rows.ID(3)))))
+	t.add("aergo", historyAfter(commits),
+		t.repeat(t.aergo, folder, shortRuns, same("sql", fmt.Sprintf("SELECT * FROM aergo_history('t', '%d')", rows.ID(3)))))
 	t.add("aergo", "status after "+name+" commits", t.repeat(t.aergo, folder, shortRuns, same("status")))
 	t.report.add(t.n, "aergo", "bytes after "+name+" commits", cost{diskBytes: t.weigh(filepath.Join(folder, t.aergo.data))})
 	t.remove(folder)

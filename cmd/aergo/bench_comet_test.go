@@ -165,7 +165,8 @@ func freePorts(b *testing.B, n int) []string {
 // its process id and what stops it earlier. A shell waits until its input ends, which it does
 // when this process dies in whatever way, and kills the program.
 func startBound(b *testing.B, log string, program ...string) (process int, stop func()) {
-	cmd := exec.Command("sh", append([]string{"-c", `log=$1; shift; "$@" >"$log" 2>&1 & echo $!; read -r _; kill -9 $!; wait`, "sh", log}, program...)...)
+	cmd := exec.Command("sh",
+		append([]string{"-c", `log=$1; shift; "$@" >"$log" 2>&1 & echo $!; read -r _; kill -9 $!; wait`, "sh", log}, program...)...)
 	in, err := cmd.StdinPipe()
 	if err != nil {
 		b.Fatal(err)

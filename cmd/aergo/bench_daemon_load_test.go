@@ -110,7 +110,8 @@ func (d *servedBench) reads(through string, clients int, connect func() (read re
 	slices.Sort(all)
 	at := func(share float64) time.Duration { return all[int(share*float64(len(all)-1))] }
 	return loadFigures{
-		through: through, clients: clients, perSecond: float64(len(all)) / loadTime.Seconds(), median: at(0.5), p99: at(0.99), worst: all[len(all)-1],
+		through: through, clients: clients, perSecond: float64(len(all)) / loadTime.Seconds(),
+		median: at(0.5), p99: at(0.99), worst: all[len(all)-1],
 		refused: d.refused.Load() - refused,
 	}
 }

@@ -105,7 +105,8 @@ every signature, and every transaction executed again. Without --verify a clone 
 - System: %s, %s, %s
 - Load when the run began: %s; when it ended: %s. %s
 `,
-		r.rows, longRuns, shortRuns, servedChanges, machine(), firstLine("/proc/sys/kernel/osrelease"), runtime.Version(), gitVersion(), r.load, loadAverage(),
+		r.rows, longRuns, shortRuns, servedChanges, machine(), firstLine("/proc/sys/kernel/osrelease"),
+		runtime.Version(), gitVersion(), r.load, loadAverage(),
 		priority())
 }
 
@@ -165,7 +166,8 @@ The same without a network, compressed with zstd at its default level as one str
 		{"the changes of the push, as lines of JSON", r.operations, opPush},
 		{"the objects of the push that travel, with their signatures", r.change, opPush},
 	} {
-		fmt.Fprintf(out, "| %s | %s | %s | %s |\n", l.what, kilo(l.w.moved), kilo(l.w.compressed), share(r.line(l.operation).wireBytes["aergo"], l.w.compressed))
+		fmt.Fprintf(out, "| %s | %s | %s | %s |\n", l.what, kilo(l.w.moved), kilo(l.w.compressed),
+			share(r.line(l.operation).wireBytes["aergo"], l.w.compressed))
 	}
 	fmt.Fprintf(out, `
 The objects of the push are what has to arrive: beside what the lines say they hold, for each field, a hash of what its
@@ -211,7 +213,8 @@ token). Each client has a connection and one call at a time; all of them are one
 |---|--:|--:|--:|--:|--:|--:|
 `, loadTime)
 	for _, l := range r.loads {
-		fmt.Fprintf(out, "| %s | %d | %.0f | %.2f | %.2f | %.2f | %d |\n", l.through, l.clients, l.perSecond, millis(l.median), millis(l.p99), millis(l.worst), l.refused)
+		fmt.Fprintf(out, "| %s | %d | %.0f | %.2f | %.2f | %.2f | %d |\n", l.through,
+			l.clients, l.perSecond, millis(l.median), millis(l.p99), millis(l.worst), l.refused)
 	}
 }
 
@@ -233,7 +236,8 @@ func (r *daemonReport) targets(out *bytes.Buffer) {
 		fmt.Fprintf(out, "| %s | %s | %s |\n", target, reached, map[bool]string{true: "yes", false: "**no**"}[met])
 	}
 	merged := r.line(opMergePush).took["aergo"].wall
-	line(fmt.Sprintf("push of 1k rows in %.0f ms, a fifth of Dolt's to a file", doltPushMillis/pushFaster), number(millis(push.took["aergo"].wall))+" ms",
+	line(fmt.Sprintf("push of 1k rows in %.0f ms, a fifth of Dolt's to a file", doltPushMillis/pushFaster),
+		number(millis(push.took["aergo"].wall))+" ms",
 		millis(push.took["aergo"].wall) <= doltPushMillis/pushFaster)
 	line("the same where it is merged with 1k others", number(millis(merged))+" ms", millis(merged) <= doltPushMillis/pushFaster)
 	line(fmt.Sprintf("its bytes on the wire at most %.1f times the compressed objects", wireAtMost), share(int64(wire), r.change.compressed),

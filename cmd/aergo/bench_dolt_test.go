@@ -28,7 +28,10 @@ func (w *whole) findDolt() tool {
 		return tool{}
 	}
 	home := w.makeFolder(filepath.Join(w.folder, "dolt"))
-	t := tool{name: "dolt", binary: binary, verbs: doltVerbs(), env: append(os.Environ(), "HOME="+home, "DOLT_ROOT_PATH="+home, "DOLT_DISABLE_EVENT_FLUSH=1")}
+	t := tool{
+		name: "dolt", binary: binary, verbs: doltVerbs(),
+		env: append(os.Environ(), "HOME="+home, "DOLT_ROOT_PATH="+home, "DOLT_DISABLE_EVENT_FLUSH=1"),
+	}
 	// A file, so that not even the first command reports to anybody or asks for a newer version.
 	settings := `{"metrics.disabled":"true","versioncheck.disabled":"true","user.name":"Ada","user.email":"ada@example.org","init.defaultbranch":"master"}`
 	w.write(filepath.Join(w.makeFolder(filepath.Join(home, ".dolt")), "config_global.json"), func(f *os.File) error {
@@ -116,7 +119,8 @@ func (t *tableBench) doltHistory(commits int) {
 	script := t.file("commits.sql", func(f *os.File) error {
 		for i := range commits {
 			key := rows.ID(10 + i%2)
-			if _, err := fmt.Fprintf(f, "UPDATE t SET amount = %d WHERE id = %d;\nCALL dolt_commit('-A', '-m', 'commit %d');\n", 1_000_000+i, key, i); err != nil {
+			if _, err := fmt.Fprintf(f, "UPDATE t SET amount = %d WHERE id = %d;\nCALL dolt_commit('-A', '-m', 'commit %d');\n",
+				1_000_000+i, key, i); err != nil {
 				return err
 			}
 		}
@@ -124,6 +128,7 @@ func (t *tableBench) doltHistory(commits int) {
 	})
 	t.run(t.dolt, folder, "sql", "--file", script)
 	t.add("dolt", "log of "+short(commits)+" commits", t.repeat(t.dolt, folder, shortRuns, same("log")))
-	t.add("dolt", historyAfter(commits), t.repeat(t.dolt, folder, shortRuns, same("sql", "-q", fmt.Sprintf("SELECT * FROM dolt_diff_t WHERE to_id = %d", rows.ID(3)))))
+	t.add("dolt", historyAfter(commits),
+		t.repeat(t.dolt, folder, shortRuns, same("sql", "-q", fmt.Sprintf("SELECT * FROM dolt_diff_t WHERE to_id = %d", rows.ID(3)))))
 	t.remove(folder)
 }

@@ -38,7 +38,8 @@ func (t *tableBench) gitAdds() string {
 // exits with 1. A copy has to forget that its files have moved.
 func gitVerbs() verbs {
 	return verbs{
-		data: ".git", settles: []string{"update-index", "-q", "--refresh"}, commit: []string{"commit", "-q", "-m", "A commit"}, diff: []string{"diff", "HEAD~1", "HEAD"},
+		data: ".git", settles: []string{"update-index", "-q", "--refresh"},
+		commit: []string{"commit", "-q", "-m", "A commit"}, diff: []string{"diff", "HEAD~1", "HEAD"},
 		change: func(t *tableBench, folder string, changes rows.Changes) []string {
 			t.gitChange(folder, changes)
 			return []string{"add", gitFile}

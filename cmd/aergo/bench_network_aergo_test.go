@@ -121,7 +121,9 @@ func startLeague(b *testing.B, program string, delegates int, settings aergoSett
 
 // newLeagueNode makes the folders and the keys of a node.
 func newLeagueNode(b *testing.B, folder, name string) leagueNode {
-	n := leagueNode{name: name, root: filepath.Join(folder, name, "root"), home: filepath.Join(folder, name, "home"), status: loopback.FreePort(b)}
+	n := leagueNode{
+		name: name, root: filepath.Join(folder, name, "root"), home: filepath.Join(folder, name, "home"), status: loopback.FreePort(b),
+	}
 	own := filepath.Join(n.root, ".daemon")
 	for _, folder := range []string{own, n.repository(), filepath.Join(n.home, rpc.KeysFolder)} {
 		if err := os.MkdirAll(folder, 0o700); err != nil {
@@ -150,7 +152,8 @@ func (l *league) found(ctx context.Context) error {
 	req := repo.FoundRequest{
 		Network: directory.Network{
 			Engine:     l.settings.engine,
-			SlotMillis: l.settings.slotMillis, ToleranceMillis: l.settings.slotMillis / 2, Seats: len(l.nodes), TermRounds: 100, WindowRounds: 10, CertifyEvery: 1,
+			SlotMillis: l.settings.slotMillis, ToleranceMillis: l.settings.slotMillis / 2,
+			Seats: len(l.nodes), TermRounds: 100, WindowRounds: 10, CertifyEvery: 1,
 		},
 		Tokens: 100, Addresses: []string{first.address.String()},
 	}

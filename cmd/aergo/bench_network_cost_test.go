@@ -82,7 +82,8 @@ func measureAgreement(b *testing.B, delegates int) agreement {
 	}
 	each := float64(a.final) * float64(delegates)
 	return agreement{
-		delegates: delegates, messages: a.cost.messages / each, bytes: a.cost.bytes / each, busy: time.Duration(float64(processorTime(b)-before) / each),
+		delegates: delegates, messages: a.cost.messages / each, bytes: a.cost.bytes / each,
+		busy: time.Duration(float64(processorTime(b)-before) / each),
 	}
 }
 
@@ -186,15 +187,18 @@ func (r *networkReport) plot() []byte {
 		}
 		across := func(n int) float64 { return left + float64(n)*width/float64(r.costs[len(r.costs)-1].delegates) }
 		down := func(v float64) float64 { return top + height - v/most*height }
-		fmt.Fprintf(&b, `<text x="%.0f" y="%d" font-size="13" font-weight="bold">%s for each delegate and final block</text>`+"\n", left, top-14, p.title)
+		fmt.Fprintf(&b, `<text x="%.0f" y="%d" font-size="13" font-weight="bold">%s for each delegate and final block</text>`+"\n",
+			left, top-14, p.title)
 		for part := range 5 {
 			v := most * float64(part) / 4
-			fmt.Fprintf(&b, `<path d="M%.1f %.1fh%d" stroke="#ddd"/><text x="%.1f" y="%.1f" text-anchor="end">%.3g</text>`+"\n", left, down(v), width, left-5, down(v)+4, v)
+			fmt.Fprintf(&b, `<path d="M%.1f %.1fh%d" stroke="#ddd"/><text x="%.1f" y="%.1f" text-anchor="end">%.3g</text>`+"\n",
+				left, down(v), width, left-5, down(v)+4, v)
 		}
 		line := "M"
 		for _, c := range r.costs {
 			x, y := across(c.delegates), down(p.value(c))
-			fmt.Fprintf(&b, `<circle cx="%.1f" cy="%.1f" r="3" fill="%s"/><text x="%.1f" y="%d" text-anchor="middle">%d</text>`+"\n", x, y, p.color, x, top+height+16, c.delegates)
+			fmt.Fprintf(&b, `<circle cx="%.1f" cy="%.1f" r="3" fill="%s"/><text x="%.1f" y="%d" text-anchor="middle">%d</text>`+"\n",
+				x, y, p.color, x, top+height+16, c.delegates)
 			line += fmt.Sprintf("%.1f %.1fL", x, y)
 		}
 		fmt.Fprintf(&b, `<path d="%s" fill="none" stroke="%s" stroke-width="2"/>`+"\n", line[:len(line)-1], p.color)

@@ -53,7 +53,8 @@ func (l *league) killLeader(b *testing.B) *death {
 // leader returns the node whose turn is next.
 func (l *league) leader(ctx context.Context) (int, error) {
 	n := &l.nodes[0]
-	api, err := rpc.Dial(ctx, n.repository(), rpc.Caller{Home: n.home, Identity: n.name, Folder: n.root, Verb: "benchmark", Process: os.Getpid(), Wait: -1}, rpc.Notes{})
+	api, err := rpc.Dial(ctx, n.repository(),
+		rpc.Caller{Home: n.home, Identity: n.name, Folder: n.root, Verb: "benchmark", Process: os.Getpid(), Wait: -1}, rpc.Notes{})
 	if err != nil {
 		return 0, err
 	}

@@ -19,7 +19,9 @@ const gatheredLoad = "all it takes, gathered"
 // gatheringLoad is as much as a network takes from many callers who each submit a row and wait for its
 // receipt. The daemons write and sign the rows, so that their time has that, too.
 func gatheringLoad() networkLoad {
-	return networkLoad{name: gatheredLoad, clients: 2048, open: 32, rowBytes: networkRowBytes, together: 1, gathered: true, lasts: *networkTime}
+	return networkLoad{
+		name: gatheredLoad, clients: 2048, open: 32, rowBytes: networkRowBytes, together: 1, gathered: true, lasts: *networkTime,
+	}
 }
 
 // gathering is a league whose clients share a gatherer for each daemon.

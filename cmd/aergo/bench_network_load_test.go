@@ -116,7 +116,9 @@ type networkRun struct {
 // if anything that was taken is not final in the end.
 func runNetwork(b *testing.B, c contestant, l networkLoad, height uint64) networkFigures {
 	now := time.Now()
-	r := &networkRun{networkLoad: l, contestant: c, started: now, begin: now.Add(networkWarmUp()), height: height, rows: map[string]*submission{}}
+	r := &networkRun{
+		networkLoad: l, contestant: c, started: now, begin: now.Add(networkWarmUp()), height: height, rows: map[string]*submission{},
+	}
 	r.end = r.begin.Add(l.lasts)
 	for range l.clients {
 		r.underWay = append(r.underWay, make(chan struct{}, l.open))

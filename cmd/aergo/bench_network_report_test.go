@@ -88,7 +88,8 @@ func (r *networkReport) table(out *bytes.Buffer) {
 `)
 	ms := func(d time.Duration) string { return number(millis(d)) }
 	for _, f := range r.figures {
-		fmt.Fprintf(out, "| %s | %s | %s | %d | %s | %s | %s | %s | %s | %s | %.2f | %.2f | %s |\n", f.contestant, f.load, number(f.perSecond), f.blocks,
+		fmt.Fprintf(out, "| %s | %s | %s | %d | %s | %s | %s | %s | %s | %s | %.2f | %.2f | %s |\n",
+			f.contestant, f.load, number(f.perSecond), f.blocks,
 			ms(f.answered.median), ms(f.answered.p99), ms(f.included.median), ms(f.included.p99), ms(f.final.median), ms(f.final.p99),
 			f.processors, 1000*f.processors*networkTime.Seconds()/float64(f.rows), number(mebi(f.rssBytes)))
 	}
@@ -192,7 +193,8 @@ func TestNetworksAreComparedAlike(t *testing.T) {
 	r := networkReport{figures: []networkFigures{
 		{contestant: "ours", load: allLoad, perSecond: 100}, {contestant: "ours", load: steadyLoad, final: latencies{median: time.Second}},
 		{contestant: "ours", load: batchLoad, perSecond: 5000},
-		{contestant: "theirs", load: allLoad, perSecond: 200}, {contestant: "theirs", load: steadyLoad, final: latencies{median: 2 * time.Second}},
+		{contestant: "theirs", load: allLoad, perSecond: 200},
+		{contestant: "theirs", load: steadyLoad, final: latencies{median: 2 * time.Second}},
 	}}
 	var alike, batches bytes.Buffer
 	r.alike(&alike)

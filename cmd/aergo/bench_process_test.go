@@ -23,7 +23,9 @@ type cost struct {
 
 // then is the cost of two processes, one after the other.
 func (c cost) then(next cost) cost {
-	return cost{wall: c.wall + next.wall, cpu: c.cpu + next.cpu, rssBytes: max(c.rssBytes, next.rssBytes), diskBytes: c.diskBytes + next.diskBytes}
+	return cost{
+		wall: c.wall + next.wall, cpu: c.cpu + next.cpu, rssBytes: max(c.rssBytes, next.rssBytes), diskBytes: c.diskBytes + next.diskBytes,
+	}
 }
 
 // median returns the median of each figure by itself; with an even number the lower one.

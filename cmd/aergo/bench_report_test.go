@@ -122,7 +122,8 @@ func (r *report) print(b *testing.B) {
 	r.same(&out)
 	for _, l := range r.lines {
 		if a := l.anchor(); a.targetMillis > 0 {
-			b.ReportMetric(millis(l.took["aergo"].wall), strings.ReplaceAll(strings.ReplaceAll(l.operation, ",", ""), " ", "-")+"-"+short(l.rows)+"-ms")
+			b.ReportMetric(millis(l.took["aergo"].wall),
+				strings.ReplaceAll(strings.ReplaceAll(l.operation, ",", ""), " ", "-")+"-"+short(l.rows)+"-ms")
 		}
 	}
 	fmt.Printf("\n%s\n", out.Bytes())
@@ -153,7 +154,8 @@ below %.0f MiB can be told, since the kernel counts the benchmark's own process 
 - System: %s, %s, %s
 - Load when the run began: %s; when it ended: %s
 `,
-		shortRuns, longRuns, mebi(r.start.rssBytes), r.aboutDolt(), machine(), firstLine("/proc/sys/kernel/osrelease"), runtime.Version(), gitVersion(), r.load, loadAverage())
+		shortRuns, longRuns, mebi(r.start.rssBytes), r.aboutDolt(), machine(),
+		firstLine("/proc/sys/kernel/osrelease"), runtime.Version(), gitVersion(), r.load, loadAverage())
 }
 
 // aboutDolt says where the figures of Dolt come from.

@@ -178,7 +178,8 @@ sqlite3 has the same rows in a file of its own, and adds amounts as floating-poi
 
 | question | aergo ms | cpu ms | MiB | daemon ms | sqlite3 ms | Dolt ms | Dolt/aergo | target |
 |---|--:|--:|--:|--:|--:|--:|--:|--:|
-`, s.n, sqlCustomers, shortRuns, dolt, machine(), firstLine("/proc/sys/kernel/osrelease"), runtime.Version(), s.whole.report.load, loadAverage())
+`, s.n, sqlCustomers, shortRuns, dolt, machine(), firstLine("/proc/sys/kernel/osrelease"),
+		runtime.Version(), s.whole.report.load, loadAverage())
 
 	all := append([]question{{name: "make the index", sql: sqlIndex}}, questions()...)
 	for i, q := range all {
@@ -189,8 +190,10 @@ sqlite3 has the same rows in a file of its own, and adds amounts as floating-poi
 			return s.took[who][i].wall
 		}
 		ours := s.took["aergo"][i]
-		fmt.Fprintf(&out, "| %s | %s | %s | %s | %s | %s | %s | %s | %s |\n", q.name, number(millis(ours.wall)), number(millis(ours.cpu)), number(mebi(ours.rssBytes)),
-			number(millis(wall("daemon"))), number(millis(wall("sqlite3"))), number(millis(wall("dolt"))), ratio(wall("dolt"), ours.wall), number(q.target))
+		fmt.Fprintf(&out, "| %s | %s | %s | %s | %s | %s | %s | %s | %s |\n", q.name,
+			number(millis(ours.wall)), number(millis(ours.cpu)), number(mebi(ours.rssBytes)),
+			number(millis(wall("daemon"))), number(millis(wall("sqlite3"))),
+			number(millis(wall("dolt"))), ratio(wall("dolt"), ours.wall), number(q.target))
 	}
 
 	fmt.Fprintf(&out, "\nThe index takes %s MiB. When 1,000 rows from all over the table have changed, the first question by it takes %s ms.\n\n```sql\n",

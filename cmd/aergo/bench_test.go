@@ -56,7 +56,9 @@ func newWhole(b *testing.B) *whole {
 	if out, err := exec.Command("go", "build", "-o", binary, ".").CombinedOutput(); err != nil {
 		b.Fatalf("build: %v\n%s", err, out)
 	}
-	w.aergo = tool{name: "aergo", binary: binary, verbs: aergoVerbs(), env: append(os.Environ(), "AERGO_HOME="+filepath.Join(w.folder, "home"))}
+	w.aergo = tool{
+		name: "aergo", binary: binary, verbs: aergoVerbs(), env: append(os.Environ(), "AERGO_HOME="+filepath.Join(w.folder, "home")),
+	}
 	git, err := exec.LookPath("git")
 	if err != nil {
 		b.Fatalf("git is needed to compare with: %v", err)
@@ -87,7 +89,8 @@ func (w *whole) table(n int) {
 	all := []competitor{{t.aergo, base}, {t.git, gitBase}}
 	if t.dolt.binary != "" {
 		doltBase := t.doltImports()
-		t.names(t.dolt, doltBase, operation{"get", same("sql", "-q", "SELECT * FROM t WHERE id = "+key)}, operation{opCount, same("sql", "-q", "SELECT count(*) FROM t")})
+		t.names(t.dolt, doltBase, operation{"get", same("sql", "-q", "SELECT * FROM t WHERE id = "+key)},
+			operation{opCount, same("sql", "-q", "SELECT count(*) FROM t")})
 		t.doltClones(doltBase)
 		all = append(all, competitor{t.dolt, doltBase})
 	}

@@ -51,7 +51,8 @@ func TestBenchmarkSummary(t *testing.T) {
 		}
 	}
 	if got, err := page("README.md"); err != nil || got != want.String() {
-		t.Errorf("docs/benchmarks/README.md is not what README.tmpl makes (%v): go test ./cmd/aergo -run %s -update-readme writes it anew", err, t.Name())
+		t.Errorf("docs/benchmarks/README.md is not what README.tmpl makes (%v): go test ./cmd/aergo -run %s -update-readme writes it anew",
+			err, t.Name())
 	}
 }
 

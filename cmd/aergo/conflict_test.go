@@ -31,7 +31,8 @@ func conflicting(t *testing.T, d *overlay, rows int) *overlay {
 func TestMergeNamesCellsOnATerminal(t *testing.T) {
 	d := conflicting(t, newDesk(t), 22)
 	d.streams = ui.Streams{IsTerminal: true, Width: 100}
-	if out := d.must("merge", "feature", "--dry-run"); !strings.Contains(out, " excluded\nt/row00 n would be open:\n") || strings.Contains(out, "resolve") {
+	if out := d.must("merge", "feature", "--dry-run"); !strings.Contains(out, " excluded\nt/row00 n would be open:\n") ||
+		strings.Contains(out, "resolve") {
 		t.Errorf("a dry run prints\n%s", out)
 	}
 	out := d.must("merge", "feature")
@@ -39,7 +40,9 @@ func TestMergeNamesCellsOnATerminal(t *testing.T) {
 	if len(lines) != 1+4*10+1 || lines[1] != "t/row00 n is open:" || lines[len(lines)-1] != "and 12 more cells" {
 		t.Fatalf("printed\n%s", out)
 	}
-	for i, want := range []string{"ours 3 ada 2026-01-02", "theirs 2 ada 2026-01-02", "decide: aergo resolve t row00 n --ours, --theirs or n=VALUE"} {
+	for i, want := range []string{
+		"ours 3 ada 2026-01-02", "theirs 2 ada 2026-01-02", "decide: aergo resolve t row00 n --ours, --theirs or n=VALUE",
+	} {
 		if got := strings.Join(strings.Fields(lines[2+i]), " "); !strings.HasPrefix(got, want) {
 			t.Errorf("line %d is %q, want %q", 2+i, got, want)
 		}
@@ -81,7 +84,8 @@ func TestMergeTellsOnATerminal(t *testing.T) {
 		t.Errorf("the header is %q", got)
 	}
 	tx, _, _ := strings.Cut(lines[3], " ")
-	if got, want := strings.Join(strings.Fields(lines[3])[1:], " "), "ada t/row00 n field-changed ada, 2026-01-02"; !strings.HasPrefix(got, want) {
+	if got, want := strings.Join(strings.Fields(lines[3])[1:], " "),
+		"ada t/row00 n field-changed ada, 2026-01-02"; !strings.HasPrefix(got, want) {
 		t.Errorf("the first row is %q, want %q", got, want)
 	}
 	for i, line := range lines[3 : 3+cli.ExclusionRowsMax] {

@@ -17,7 +17,9 @@ func TestContrib(t *testing.T) {
 	}
 	none := func(string) string { return "" }
 	uncommented := regexp.MustCompile(`(?m)^# (\w+ = )`).ReplaceAllString(string(text), "$1")
-	for what, file := range map[string]string{"as it is": string(text), "with the defaults": strings.Replace(uncommented, "listen = ", "# listen = ", 1)} {
+	for what, file := range map[string]string{
+		"as it is": string(text), "with the defaults": strings.Replace(uncommented, "listen = ", "# listen = ", 1),
+	} {
 		settings, _, err := daemon.Load(daemon.Sources{File: file, FileName: "daemon.toml", Environment: none})
 		if err != nil {
 			t.Errorf("%s: %v", what, err)
@@ -27,7 +29,8 @@ func TestContrib(t *testing.T) {
 				t.Errorf("contrib/daemon.toml does not tell about %s", s.Name)
 			}
 		}
-		if d := daemon.Defaults(); settings.PushBytes != d.PushBytes || settings.StopWait != d.StopWait || settings.OpenRepositories != d.OpenRepositories {
+		if d := daemon.Defaults(); settings.PushBytes != d.PushBytes || settings.StopWait != d.StopWait ||
+			settings.OpenRepositories != d.OpenRepositories {
 			t.Errorf("%s: defaults that are none: %+v", what, settings)
 		}
 	}

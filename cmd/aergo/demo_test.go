@@ -69,7 +69,8 @@ func wantNothingOpen(t *testing.T, dir, out string) {
 	if line := regexp.MustCompile(`(?m)^\s*(error|hint):.*`).FindString(out); line != "" {
 		t.Errorf("it says %s", line)
 	}
-	if _, end, found := strings.Cut(out, "aergo excluded drop"); !found || strings.Contains(end, "left open: ") || strings.Contains(end, "open there") {
+	if _, end, found := strings.Cut(out, "aergo excluded drop"); !found ||
+		strings.Contains(end, "left open: ") || strings.Contains(end, "open there") {
 		t.Errorf("the conflict is not decided, or is told of as open afterwards:\n%s", end)
 	}
 	env := systemEnvironment()

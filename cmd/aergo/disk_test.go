@@ -113,7 +113,8 @@ func TestDiskRemounts(t *testing.T) {
 		return true
 	})
 	p.run(ledger, "verify")
-	t.Logf("%d submissions and %d commands acknowledged, %d and %d refused", worked[0].Load(), worked[1].Load(), refused[0].Load(), refused[1].Load())
+	t.Logf("%d submissions and %d commands acknowledged, %d and %d refused",
+		worked[0].Load(), worked[1].Load(), refused[0].Load(), refused[1].Load())
 	if !strings.Contains(log(), "read-only file system") {
 		t.Errorf("the log has %s", log())
 	}

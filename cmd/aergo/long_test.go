@@ -32,7 +32,8 @@ func TestLongStoriesServed(t *testing.T) {
 	must.Do(t, err)
 	long, err := filepath.Glob(filepath.Join(storyFolder, "long", "*.txtar"))
 	must.Do(t, err)
-	files = append(files, slices.DeleteFunc(long, func(f string) bool { return strings.HasPrefix(filepath.Base(f), "network") })...) // which have daemons
+	// which have daemons
+	files = append(files, slices.DeleteFunc(long, func(f string) bool { return strings.HasPrefix(filepath.Base(f), "network") })...)
 	t.Run("stories", func(t *testing.T) { tellServed(t, files, &verbs) })
 	if strings.Contains(flag.Lookup("test.run").Value.String(), "/") {
 		return // only some were run

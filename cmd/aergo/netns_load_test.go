@@ -177,7 +177,8 @@ func (c *faultClient) submit(h *handed, to *delegate, lines string, by way) {
 		return
 	}
 	var said shape.Submitted
-	if err := json.Unmarshal(out, &said); err != nil || said.Applied != uint64(len(h.moves)) || said.Changed || by == byFinal && said.State != "final" {
+	if err := json.Unmarshal(out, &said); err != nil || said.Applied != uint64(len(h.moves)) ||
+		said.Changed || by == byFinal && said.State != "final" {
 		c.t.Errorf("%s submits %d moves to %s, and is told %s", c.name, len(h.moves), to.name, out)
 	}
 	h.batch = said.Batch.String()

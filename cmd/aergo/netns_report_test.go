@@ -77,10 +77,12 @@ func (r *faultReport) head(out *bytes.Buffer) {
 	ip, _ := exec.Command("ip", "-V").Output()
 	fmt.Fprintf(out, `# A network with faults
 
-Written by `+"`AERGO_FAULTS_REPORT=$PWD/docs/benchmarks/network-faults.md make stress SUITE=netns ROUNDS=%[1]d`"+`, which needs root, iproute2 and nftables.
+Written by `+"`AERGO_FAULTS_REPORT=$PWD/docs/benchmarks/network-faults.md make stress SUITE=netns ROUNDS=%[1]d`"+
+		`, which needs root, iproute2 and nftables.
 
 Four delegates run a repository. Each is a daemon of its own on a machine of its own: a network namespace with an address, and a
-folder with a home, a key and a root. They found the network by the commands that users have: `+"`aergo network init`, `ticket`, `join`"+` and
+folder with a home, a key and a root. They found the network by the commands that users have: `+
+		"`aergo network init`, `ticket`, `join`"+` and
 `+"`aergo daemon`"+`. Meanwhile %[2]d clones on a fifth machine push and submit, all at once, each time to any delegate that can be reached. A
 transaction adds a row to each of two tables, and one to a total.
 
@@ -103,7 +105,8 @@ Tools    %[7]s; %[8]s
 Load     %[9]s when the run began, %[10]s when it ended
 `+"```"+`
 `,
-		r.rounds, faultClients, lossPercent, machine(), firstLine("/proc/sys/kernel/osrelease"), runtime.Version(), firstOf(ip), firstOf(nft), r.load, loadAverage(),
+		r.rounds, faultClients, lossPercent, machine(), firstLine("/proc/sys/kernel/osrelease"),
+		runtime.Version(), firstOf(ip), firstOf(nft), r.load, loadAverage(),
 		*onlyEngine)
 }
 

@@ -69,10 +69,13 @@ func runApart(t *testing.T, engine string) {
 	// interfaces, rules and mounts.
 	runtime.LockOSThread() // whose end is what the child hears of
 	defer runtime.UnlockOSThread()
-	cmd := exec.CommandContext(t.Context(), program, "-test.run", "^TestNetworkFaults$", "-test.v", "-engine="+engine, fmt.Sprint("-rounds=", *faultRounds))
+	cmd := exec.CommandContext(t.Context(), program, "-test.run", "^TestNetworkFaults$",
+		"-test.v", "-engine="+engine, fmt.Sprint("-rounds=", *faultRounds))
 	cmd.Env = append(os.Environ(), faultsFolder+"="+t.TempDir())
 	cmd.Stdout, cmd.Stderr = os.Stdout, os.Stderr
-	cmd.SysProcAttr = &syscall.SysProcAttr{Cloneflags: syscall.CLONE_NEWNS | syscall.CLONE_NEWPID | syscall.CLONE_NEWNET, Pdeathsig: syscall.SIGKILL}
+	cmd.SysProcAttr = &syscall.SysProcAttr{
+		Cloneflags: syscall.CLONE_NEWNS | syscall.CLONE_NEWPID | syscall.CLONE_NEWNET, Pdeathsig: syscall.SIGKILL,
+	}
 	if err := cmd.Run(); err != nil {
 		t.Fatalf("in namespaces of its own: %v", err)
 	}

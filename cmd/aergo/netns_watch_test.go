@@ -54,7 +54,8 @@ func watchFinality(t *told, delegates []*delegate) *finality {
 // watch asks a daemon until it does not answer. A socket of a file can be reached from all
 // network namespaces.
 func (w *finality) watch(ctx context.Context, d *delegate) {
-	api, err := rpc.Dial(ctx, filepath.Join(d.repository(), rpc.RepositoryFolder), rpc.Caller{Home: d.home(), Identity: d.name, Folder: d.folder, Verb: "network status", Wait: -1}, rpc.Notes{})
+	api, err := rpc.Dial(ctx, filepath.Join(d.repository(), rpc.RepositoryFolder),
+		rpc.Caller{Home: d.home(), Identity: d.name, Folder: d.folder, Verb: "network status", Wait: -1}, rpc.Notes{})
 	if err != nil {
 		return
 	}

@@ -183,7 +183,9 @@ func (w *wires) found(names ...string) []*delegate {
 	first.must("-C", first.repository(), "directory", "grant", "anyone", "read")
 	first.start()
 
-	founding := []string{"-C", first.repository(), "network", "init", "--engine", *onlyEngine, "--seats", faultSeats, "--address", first.address}
+	founding := []string{
+		"-C", first.repository(), "network", "init", "--engine", *onlyEngine, "--seats", faultSeats, "--address", first.address,
+	}
 	for _, d := range others {
 		d.must("clone", first.address, "work")
 		founding = append(founding, "--delegate", d.tells("ticket", "-C", "work", "network", "ticket", "--address", d.address))
@@ -211,7 +213,8 @@ func (d *delegate) start() {
 	if err := os.RemoveAll(ready); err != nil {
 		d.t.Fatal(err)
 	}
-	d.daemon = d.command(d.t.Context(), "daemon", "--root", d.root(), "--listen", d.listen(), "--status", faultStatus, "--public", "--ready-file", ready)
+	d.daemon = d.command(d.t.Context(), "daemon", "--root", d.root(), "--listen",
+		d.listen(), "--status", faultStatus, "--public", "--ready-file", ready)
 	d.daemon.Stdout, d.daemon.Stderr = log, log
 	if err := d.daemon.Start(); err != nil {
 		d.t.Fatal(err)

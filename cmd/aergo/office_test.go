@@ -172,7 +172,8 @@ func (s *shop) editInAergo(clone string) {
 		case s.rand.IntN(2) == 0:
 			id, a = s.newArticle()
 			day := time.Date(1899, time.December, 30+a.day, 0, 0, 0, 0, time.UTC).Format(time.DateOnly)
-			s.must("-C", clone, "put", "stock", fmt.Sprint(id), "name==1+1", fmt.Sprint("count=", a.count), fmt.Sprint("price=", a.price()), "since="+day)
+			s.must("-C", clone, "put", "stock", fmt.Sprint(id), "name==1+1",
+				fmt.Sprint("count=", a.count), fmt.Sprint("price=", a.price()), "since="+day)
 		default:
 			a.quarters += 1 + s.rand.IntN(9)
 			s.stock[id] = a

@@ -155,7 +155,8 @@ func writeCertificates(t *testing.T, dir string) {
 	authority := &x509.Certificate{Subject: pkix.Name{CommonName: "Example Ltd"}, NotAfter: until, IsCA: true, BasicConstraintsValid: true}
 	der, err := x509.CreateCertificate(rand.Reader, authority, authority, theirs.Public(), theirs)
 	write("authority.pem", "CERTIFICATE", der, err)
-	der, err = x509.CreateCertificate(rand.Reader, &x509.Certificate{DNSNames: []string{"localhost"}, NotAfter: until}, authority, hosts.Public(), theirs)
+	der, err = x509.CreateCertificate(rand.Reader, &x509.Certificate{DNSNames: []string{"localhost"}, NotAfter: until},
+		authority, hosts.Public(), theirs)
 	write("host.pem", "CERTIFICATE", der, err)
 	der, err = x509.MarshalPKCS8PrivateKey(hosts)
 	write("host.key", "PRIVATE KEY", der, err)

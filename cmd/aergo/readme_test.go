@@ -108,7 +108,8 @@ func runTour(t *testing.T, name string, least int, prepare ...func(*tour)) {
 		case *updateReadme:
 			out.WriteString(printed)
 		default:
-			t.Errorf("%s, line %d: go test ./cmd/aergo -run %s -update-readme writes it anew\nit says\n%sthe program says\n%s", name, at, t.Name(), said, printed)
+			t.Errorf("%s, line %d: go test ./cmd/aergo -run %s -update-readme writes it anew\nit says\n%sthe program says\n%s",
+				name, at, t.Name(), said, printed)
 		}
 		said, printed, inOutput = "", "", false
 	}
@@ -264,7 +265,8 @@ func (r *tour) run(line string) string {
 // stands depends on when its delegates have said which edition of the rules they know.
 func normal(text string) string {
 	changing := regexp.MustCompile(`\b([0-9a-f]{8}|[0-9a-f]{64}|20\d\d-\d\d-\d\d[ T]\d\d:\d\d(:\d\dZ)?|12D3KooW\w+)\b` +
-		`|at height \d+ on\b|At (rest|work): .*|Slot .*, term .*|Next slots: .*| +[\d,]+ +(under 1 ms|\d+ ms|there|this node)\b`) // the status of a network
+		// the status of a network
+		`|at height \d+ on\b|At (rest|work): .*|Slot .*, term .*|Next slots: .*| +[\d,]+ +(under 1 ms|\d+ ms|there|this node)\b`)
 	waited := regexp.MustCompile(`(?m)^waiting for aergo daemon .*\n`) // which has held the lock for a moment
 	return changing.ReplaceAllString(waited.ReplaceAllString(text, ""), "\x00")
 }

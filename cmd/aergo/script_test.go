@@ -57,7 +57,10 @@ func storyParams(t *testing.T, served bool) testscript.Params {
 			puppet, err := filepath.Abs("../../internal/test/modules/puppet.wasm")
 			env.Setenv("PUPPET", puppet)
 			env.Setenv("GORACE", "atexit_sleep_ms=0") // else each command under -race ends a second late
-			env.Values[storyKey{}] = &story{locks: map[string]func(){}, memories: map[string]string{}, services: map[string]*service{}, chains: map[object.Hash]*chains.Chain{}, ctx: env.T().(testing.TB).Context()}
+			env.Values[storyKey{}] = &story{
+				locks: map[string]func(){}, memories: map[string]string{}, services: map[string]*service{},
+				chains: map[object.Hash]*chains.Chain{}, ctx: env.T().(testing.TB).Context(),
+			}
 			env.Defer(func() {
 				for _, release := range env.Values[storyKey{}].(*story).locks {
 					release()
@@ -75,9 +78,11 @@ func storyParams(t *testing.T, served bool) testscript.Params {
 			return served, nil
 		},
 		Cmds: map[string]func(*testscript.TestScript, bool, []string){
-			"aergo": cmdAergo, "exits": cmdExits, "keep": cmdKeep, "remember": cmdRemember, "unchanged": cmdUnchanged, "hold": cmdHold, "release": cmdRelease,
+			"aergo": cmdAergo, "exits": cmdExits, "keep": cmdKeep, "remember": cmdRemember,
+			"unchanged": cmdUnchanged, "hold": cmdHold, "release": cmdRelease,
 			"noise": cmdNoise, "serve": cmdServe, "local": cmdLocal, "port": cmdPort, "unserve": cmdUnserve, "throttle": cmdThrottle,
-			"keep-line": cmdKeepLine, "recipe": cmdRecipe, "jobs": cmdJobs, "accounted": cmdAccounted, "certify": cmdCertify, "found": cmdFound, "await": cmdAwait, "visit": cmdVisit, "unpack": cmdUnpack,
+			"keep-line": cmdKeepLine, "recipe": cmdRecipe, "jobs": cmdJobs, "accounted": cmdAccounted,
+			"certify": cmdCertify, "found": cmdFound, "await": cmdAwait, "visit": cmdVisit, "unpack": cmdUnpack,
 		},
 	}
 }

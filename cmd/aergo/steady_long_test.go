@@ -105,7 +105,8 @@ func newBusyDaemon(t *testing.T) *busyDaemon {
 	l.run(ledger, "put", "t", "row 0", "n=0")
 	l.run(ledger, "commit", "-m", "Begin")
 	at := loopback.FreePort(t)
-	p.daemon(filepath.Join(folder, "root"), "--listen", at, "--gateway", l.gateway, "--status", l.status, "--readable", "*", "--log-level", "warn")
+	p.daemon(filepath.Join(folder, "root"), "--listen", at, "--gateway",
+		l.gateway, "--status", l.status, "--readable", "*", "--log-level", "warn")
 	l.url = "aergo://" + at + "/ledger"
 	l.run(folder, "clone", l.url, "clone")
 	return l
@@ -158,6 +159,7 @@ func (l *busyDaemon) memory() memory {
 	return memory{
 		resident: figures["process_resident_memory_bytes"], heap: figures["go_memstats_heap_inuse_bytes"],
 		// A collection begins when the heap has grown by so many percent of what the one before has left.
-		live: figures["go_memstats_next_gc_bytes"] * 100 / (100 + figures["go_gc_gogc_percent"]), goroutines: figures["go_goroutines"], files: figures["process_open_fds"],
+		live:       figures["go_memstats_next_gc_bytes"] * 100 / (100 + figures["go_gc_gogc_percent"]),
+		goroutines: figures["go_goroutines"], files: figures["process_open_fds"],
 	}
 }

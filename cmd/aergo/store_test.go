@@ -278,7 +278,8 @@ func TestStoreErrors(t *testing.T) {
 		{"gs://bucket/p", problem.ExitUsage, "write s3://BUCKET/PATH"},
 	} {
 		for _, args := range [][]string{{"store", "check", c.store}, {"init", "--store", c.store, "new"}} {
-			if code := d.run(t.Context(), args...); code != int(c.code) || !strings.Contains(d.err.String(), c.says) || strings.Contains(d.err.String(), "hidden") {
+			if code := d.run(t.Context(), args...); code != int(c.code) ||
+				!strings.Contains(d.err.String(), c.says) || strings.Contains(d.err.String(), "hidden") {
 				t.Errorf("aergo %s: exit code %d, want %d: %s", strings.Join(args, " "), code, c.code, d.err.String())
 			}
 			if _, err := os.Stat(filepath.Join(d.folder, "new")); err == nil {

@@ -179,7 +179,8 @@ func TestRowsNeedNoStore(t *testing.T) {
 		d.must("-C", "one", "store", "remove", "own")
 		d.must("-C", "one", "store", "values", "volumes")
 		for _, args := range [][]string{
-			{"get", "letters", "1", "n"}, {"put", "letters", "1", "n=2"}, {"commit", "-m", "A number"}, {"log"}, {"status"}, {"checkout", "-b", "side"},
+			{"get", "letters", "1", "n"}, {"put", "letters", "1", "n=2"},
+			{"commit", "-m", "A number"}, {"log"}, {"status"}, {"checkout", "-b", "side"},
 			{"put", "letters", "2", "n=2"}, {"commit", "-m", "On the side"}, {"checkout", "master"}, {"merge", "side"}, {"undo"}, {"ls", "letters"},
 		} {
 			asked.Store(0)

@@ -67,7 +67,9 @@ func (a *specBuilder) castBallot(b Ballot) ([]table.Spec, error) {
 	case m.Enacted != 0:
 		return nil, hintedError{fmt.Errorf("change %d: %w: it is in force already", b.Number, ErrBadChange), listAmendments}
 	case b.Yes && m.ballotOf(b.Name) == "no":
-		return nil, hintedError{fmt.Errorf("change %d: %w: %s has voted against it", b.Number, ErrBadChange, b.Name), "propose it again: aergo network change"}
+		return nil, hintedError{
+			fmt.Errorf("change %d: %w: %s has voted against it", b.Number, ErrBadChange, b.Name), "propose it again: aergo network change",
+		}
 	}
 	return []table.Spec{ballotSpec(b)}, nil
 }

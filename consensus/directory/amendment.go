@@ -229,7 +229,8 @@ func (d *Directory) checkAmendments(edition, timeMillis uint64, after *View) err
 func (d *Directory) proposalOf(now *Amendment, timeMillis uint64) (*Amendment, error) {
 	if now.Number <= uint64(len(d.amendments)) {
 		old := &d.amendments[now.Number-1]
-		if old.By != now.By || old.At != now.At || old.Until != now.Until || !slices.Equal(old.Settings, now.Settings) || !slices.Equal(old.Voters, now.Voters) {
+		if old.By != now.By || old.At != now.At || old.Until != now.Until ||
+			!slices.Equal(old.Settings, now.Settings) || !slices.Equal(old.Voters, now.Voters) {
 			return nil, fmt.Errorf("it stays as it was proposed")
 		}
 		return old, nil

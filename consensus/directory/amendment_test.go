@@ -17,7 +17,9 @@ func voting(t *testing.T) *Directory {
 	d := networked()
 	d.Height, d.candidates["hal"].Resigned = 9, false
 	must.Do(t, d.check())
-	d.amendments = []Amendment{{Number: 1, By: "ada", Settings: []Setting{{SettingSeats, "5"}}, Until: 5000, Voters: []string{"ada", "hal"}, Yes: []string{"ada"}}}
+	d.amendments = []Amendment{
+		{Number: 1, By: "ada", Settings: []Setting{{SettingSeats, "5"}}, Until: 5000, Voters: []string{"ada", "hal"}, Yes: []string{"ada"}},
+	}
 	return d
 }
 
@@ -54,7 +56,9 @@ func TestAmendmentRules(t *testing.T) {
 		{"a yes in time", "", 5000, nil, adopt},
 		{"a late yes", "after its time", 5001, nil, adopt},
 		{"a late no", "", 5001, adopt, func(v *View) { v.amendments[0].Yes, v.amendments[0].No = both[:1], both[1:] }},
-		{"a no is taken back", "has voted no", 1, func(v *View) { v.amendments[0].No = both[1:] }, func(v *View) { adopt(v); v.amendments[0].No = nil }},
+		{"a no is taken back", "has voted no", 1, func(v *View) {
+			v.amendments[0].No = both[1:]
+		}, func(v *View) { adopt(v); v.amendments[0].No = nil }},
 		{"a vote is removed", "has voted yes", 1, nil, func(v *View) { v.amendments[0].Yes = nil }},
 		{"other settings", "stays as it was", 1, nil, func(v *View) { v.amendments[0].Settings = []Setting{{SettingSeats, "6"}} }},
 		{"more time", "stays as it was", 1, nil, func(v *View) { v.amendments[0].Until++ }},
@@ -128,7 +132,8 @@ func TestWith(t *testing.T) {
 		t.Errorf("with its own settings: %+v, %v", same, err)
 	}
 	for s, want := range map[Setting]error{
-		{SettingSeats, "65"}: ErrBadChange, {SettingSeats, "-1"}: ErrBadChange, {SettingSlot, "19"}: ErrBadChange, {SettingTerm, "1048577"}: ErrBadChange,
+		{SettingSeats, "65"}: ErrBadChange, {SettingSeats, "-1"}: ErrBadChange,
+		{SettingSlot, "19"}: ErrBadChange, {SettingTerm, "1048577"}: ErrBadChange,
 		{SettingTolerance, "1000"}: ErrBadChange, {SettingEngine, "paxos"}: ErrUnknownSetting, {"founded", "1"}: ErrUnknownSetting,
 	} {
 		if _, err := n.With(s); !errors.Is(err, want) {

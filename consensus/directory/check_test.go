@@ -40,7 +40,9 @@ func TestCheck(t *testing.T) {
 		{"somebody new", nil, []KeyRecord{rec(2, "ben", Current, height, 0)}, ""},
 		{"somebody new, long ago", nil, []KeyRecord{ben}, "changed at height 7, not 3"},
 		{"rotated", []KeyRecord{ben}, []KeyRecord{rec(2, "ben", Rotated, height, 99), rec(3, "ben", Current, height, 0)}, ""},
-		{"rotated long ago", []KeyRecord{ben}, []KeyRecord{rec(2, "ben", Rotated, 3, 99), rec(3, "ben", Current, height, 0)}, "changed at height"},
+		{
+			"rotated long ago", []KeyRecord{ben}, []KeyRecord{rec(2, "ben", Rotated, 3, 99), rec(3, "ben", Current, height, 0)}, "changed at height",
+		},
 		{"revoked", []KeyRecord{ben}, []KeyRecord{rec(2, "ben", Revoked, height, 0)}, ""},
 		{"revoked with a time", []KeyRecord{ben}, []KeyRecord{rec(2, "ben", Revoked, height, 99)}, "time after rotation"},
 		{"revoked after rotation", []KeyRecord{rec(2, "ben", Rotated, 3, 99)}, []KeyRecord{rec(2, "ben", Revoked, height, 0)}, ""},
@@ -48,8 +50,14 @@ func TestCheck(t *testing.T) {
 		{"to another", []KeyRecord{ben}, []KeyRecord{rec(2, "cleo", Current, height, 0)}, "changes hands"},
 		{"revoked and back", []KeyRecord{rec(2, "ben", Revoked, 3, 0)}, []KeyRecord{rec(2, "ben", Current, height, 0)}, "cannot become current"},
 		{"rotated and back", []KeyRecord{rec(2, "ben", Rotated, 3, 9)}, []KeyRecord{rec(2, "ben", Current, height, 0)}, "cannot become current"},
-		{"revoked, now rotated", []KeyRecord{rec(2, "ben", Revoked, 3, 0)}, []KeyRecord{rec(2, "ben", Rotated, height, 9)}, "cannot become rotated"},
-		{"a longer time", []KeyRecord{rec(2, "ben", Rotated, 3, 9)}, []KeyRecord{rec(2, "ben", Rotated, height, 99)}, "cannot become rotated again"},
+		{
+			"revoked, now rotated", []KeyRecord{rec(2, "ben", Revoked, 3, 0)},
+			[]KeyRecord{rec(2, "ben", Rotated, height, 9)}, "cannot become rotated",
+		},
+		{
+			"a longer time", []KeyRecord{rec(2, "ben", Rotated, 3, 9)},
+			[]KeyRecord{rec(2, "ben", Rotated, height, 99)}, "cannot become rotated again",
+		},
 		{"rotated from nowhere", nil, []KeyRecord{rec(2, "ben", Rotated, height, 9)}, "never there"},
 		{"the founder's, rotated", nil, []KeyRecord{rec(1, "ada", Rotated, height, 9), rec(9, "ada", Current, height, 0)}, ""},
 		{"the founder's, revoked", nil, []KeyRecord{rec(1, "ada", Revoked, height, 0)}, "owner's key is revoked"},

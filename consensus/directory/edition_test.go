@@ -33,7 +33,10 @@ func TestEditionOfANetwork(t *testing.T) {
 		{"what is no edition", func(d *Directory) { says(d, "ada", "edition 03") }, 0},
 		{"an address", func(d *Directory) { says(d, "ada", "host:1") }, 0},
 		{"nobody can be elected", func(d *Directory) { d.candidates["ada"].Resigned = true; says(d, "ada", "edition 3") }, 0},
-		{"it has gone over, and hal comes", func(d *Directory) { d.MadeBy, d.candidates["hal"].Resigned = 2, false; says(d, "ada", "edition 2") }, 2},
+		{"it has gone over, and hal comes", func(d *Directory) {
+			d.MadeBy, d.candidates["hal"].Resigned = 2, false
+			says(d, "ada", "edition 2")
+		}, 2},
 		{"founded on edition 2", func(d *Directory) { d.MadeBy = 2 }, 2},
 		{"founded on edition 1", func(d *Directory) { d.MadeBy = 1 }, 0},
 		{"no network", alone, math.MaxUint64},

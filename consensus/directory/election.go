@@ -203,7 +203,8 @@ func (v *View) checkNetwork() error {
 // must be a candidate with a stake.
 func checkElection(founder Key, before, after *View, height uint64) error {
 	switch {
-	case before.network != nil && (after.network == nil || after.network.Amended == before.network.Amended && *after.network != *before.network):
+	case before.network != nil &&
+		(after.network == nil || after.network.Amended == before.network.Amended && *after.network != *before.network):
 		return fmt.Errorf("%w: the settings of a network stay as they are", ErrInvalid)
 	case before.network == nil && after.network != nil:
 		return after.checkFounding(founder, height)

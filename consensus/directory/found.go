@@ -32,7 +32,10 @@ func (a *specBuilder) foundNetwork(f Founding) ([]table.Spec, error) {
 	case rule != "":
 		return nil, fmt.Errorf("network: %w: %s", ErrBadChange, rule)
 	case f.Governor != "":
-		return nil, hintedError{fmt.Errorf("network: %w: it is founded without a governor", ErrBadChange), "the delegates vote for one later: aergo network change --governor " + f.Governor}
+		return nil, hintedError{
+			fmt.Errorf("network: %w: it is founded without a governor", ErrBadChange),
+			"the delegates vote for one later: aergo network change --governor " + f.Governor,
+		}
 	case f.Anchor.IsZero() || f.Stake == 0 || f.Stake > f.Tokens || f.Tokens > maxTokens:
 		return nil, fmt.Errorf("network: %w: its founder needs an anchor, tokens and a stake", ErrBadChange)
 	}

@@ -15,14 +15,18 @@ import (
 // networked is a town that a network runs: ada and hal are servers and candidates, ben votes.
 func networked() *Directory {
 	d := town()
-	d.identities["ada"], d.keys[keyOf(1)] = &Identity{Name: "ada", Kind: Server, Key: keyOf(1)}, &KeyRecord{Key: keyOf(1), Identity: "ada", State: Current, Changed: 3}
-	d.identities["hal"], d.keys[keyOf(8)] = &Identity{Name: "hal", Kind: Server, Key: keyOf(8), Until: 5000}, &KeyRecord{Key: keyOf(8), Identity: "hal", State: Current, Changed: 3}
+	d.identities["ada"], d.keys[keyOf(1)] = &Identity{Name: "ada", Kind: Server, Key: keyOf(1)},
+		&KeyRecord{Key: keyOf(1), Identity: "ada", State: Current, Changed: 3}
+	d.identities["hal"], d.keys[keyOf(8)] = &Identity{Name: "hal", Kind: Server, Key: keyOf(8), Until: 5000},
+		&KeyRecord{Key: keyOf(8), Identity: "hal", State: Current, Changed: 3}
 	n := Network{SlotMillis: 1000, ToleranceMillis: 0, Seats: 3, TermRounds: 1, WindowRounds: 2, CertifyEvery: 4, Founded: 3}
 	for _, s := range n.numericSettings() {
 		d.settings[s.name] = s.value
 	}
 	d.tokens = map[string]uint64{"ada": 100, "ben": 7}
-	d.candidates = map[string]*Candidate{"ada": {Name: "ada", Anchor: object.Hash{1}}, "hal": {Name: "hal", Anchor: object.Hash{2}, Resigned: true}}
+	d.candidates = map[string]*Candidate{
+		"ada": {Name: "ada", Anchor: object.Hash{1}}, "hal": {Name: "hal", Anchor: object.Hash{2}, Resigned: true},
+	}
 	d.votes = map[string]*Vote{"ada": {"ada", 100, "ada"}, "ben": {"ben", 7, "hal"}, "gus": {Name: "gus"}, "dan": {Name: "dan", For: "ada"}}
 	d.names = []Name{{Identity: "ben", Name: "stock", Addresses: []string{"host:1"}}}
 	d.Founding = Block{object.Hash{3}, 2000}
@@ -37,7 +41,8 @@ func TestNetworkIsRead(t *testing.T) {
 	}
 	want := consensus.Electorate{
 		Candidates: []consensus.Eligible{{Key: keyOf(1), Anchor: object.Hash{1}}, {Key: keyOf(8), Anchor: object.Hash{2}, Resigned: true}},
-		Accounts:   []consensus.Account{{Key: keyOf(1), Stake: 100, For: keyOf(1)}, {Key: keyOf(2), Stake: 7, For: keyOf(8)}, {Key: keyOf(7)}}, // dan has no key
+		// dan has no key
+		Accounts: []consensus.Account{{Key: keyOf(1), Stake: 100, For: keyOf(1)}, {Key: keyOf(2), Stake: 7, For: keyOf(8)}, {Key: keyOf(7)}},
 	}
 	if got := d.Electorate(); !reflect.DeepEqual(got, want) {
 		t.Errorf("the electorate is %+v, want %+v", got, want)
@@ -89,15 +94,26 @@ func TestCheckElection(t *testing.T) {
 	}{
 		{name: "nothing"},
 		{name: "the founding", before: alone},
-		{name: "the founding at another height", says: "founded at height 3", before: alone, after: func(d *Directory) { d.settings["founded"] = 2 }},
-		{name: "a founder who is no candidate", says: "founds a network", before: alone, after: func(d *Directory) { delete(d.candidates, "ada"); delete(d.votes, "dan"); d.votes["ada"].For = "" }},
-		{name: "a founder who has resigned", says: "founds a network", before: alone, after: func(d *Directory) { d.candidates["ada"].Resigned = true }},
+		{name: "the founding at another height", says: "founded at height 3", before: alone, after: func(d *Directory) {
+			d.settings["founded"] = 2
+		}},
+		{name: "a founder who is no candidate", says: "founds a network", before: alone, after: func(d *Directory) {
+			delete(d.candidates, "ada")
+			delete(d.votes, "dan")
+			d.votes["ada"].For = ""
+		}},
+		{name: "a founder who has resigned", says: "founds a network", before: alone, after: func(d *Directory) {
+			d.candidates["ada"].Resigned = true
+		}},
 		{name: "a founder without a stake", says: "founds a network", before: alone, after: func(d *Directory) { d.votes["ada"].Stake = 0 }},
 		{name: "a founder for another", says: "founds a network", before: alone, after: func(d *Directory) { d.votes["ada"].For = "hal" }},
 		{name: "the end of a network", says: "stay as they are", after: alone},
 		{name: "another setting", says: "stay as they are", after: func(d *Directory) { d.settings["seats"] = 4 }},
 		{name: "another engine", says: "stay as they are", after: func(d *Directory) { d.engine = Solo }},
-		{name: "a candidate who is forgotten", says: "it can resign", after: func(d *Directory) { delete(d.candidates, "hal"); delete(d.votes, "ben") }},
+		{name: "a candidate who is forgotten", says: "it can resign", after: func(d *Directory) {
+			delete(d.candidates, "hal")
+			delete(d.votes, "ben")
+		}},
 		{name: "a candidate who resigns", after: func(d *Directory) { d.candidates["ada"].Resigned = true }},
 	} {
 		before, after := networked(), networked()
@@ -133,8 +149,10 @@ func TestWhoProduces(t *testing.T) {
 	must.Do(t, d.check())
 	single := town()
 	for n, want := range map[byte]struct{ alone, network, late bool }{1: {true, true, true}, 2: {}, 8: {false, true, false}, 4: {}, 99: {}} {
-		if single.Produces(keyOf(n), 1000) != want.alone || d.Produces(keyOf(n), 1000) != want.network || d.Produces(keyOf(n), 6000) != want.late {
-			t.Errorf("key %d: alone %v, in a network %v, later %v", n, single.Produces(keyOf(n), 1000), d.Produces(keyOf(n), 1000), d.Produces(keyOf(n), 6000))
+		if single.Produces(keyOf(n), 1000) != want.alone || d.Produces(keyOf(n), 1000) != want.network ||
+			d.Produces(keyOf(n), 6000) != want.late {
+			t.Errorf("key %d: alone %v, in a network %v, later %v",
+				n, single.Produces(keyOf(n), 1000), d.Produces(keyOf(n), 1000), d.Produces(keyOf(n), 6000))
 		}
 	}
 	// What the owner makes in another clone is the repository's own until there is a network.
@@ -148,7 +166,8 @@ func TestWhoProduces(t *testing.T) {
 		time uint64
 		want bool
 	}{
-		{"alone", single, 1, 9000, true}, {"before the network", d, 1, 1999, true}, {"since", d, 1, 2000, false}, {"by a candidate", d, 8, 1999, false},
+		{"alone", single, 1, 9000, true}, {"before the network", d, 1, 1999, true},
+		{"since", d, 1, 2000, false}, {"by a candidate", d, 8, 1999, false},
 		{"in a clone", clone, 1, 2000, false}, {"by who has cloned", clone, 2, 2000, true},
 	} {
 		if got := test.at.Native(other, sealedBy(test.by, 0, test.time)); got != test.want {

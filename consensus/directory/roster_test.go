@@ -47,8 +47,14 @@ func TestNoNameGoesToAnotherPerson(t *testing.T) {
 		{"revoked and added at once", nil, keys{ben}, keys{left, held(3, "ben", Current)}, "no rotation"},
 		{"a revoked key planted", nil, keys{ben}, keys{ben, held(3, "ben", Revoked)}, "no rotation"},
 		{"rotated after a revocation", nil, keys{left}, keys{left, replacing(2)}, ""},
-		{"in the place of another's key", nil, keys{left, held(4, "cyd", Revoked)}, keys{left, held(4, "cyd", Revoked), replacing(4)}, "no rotation"},
-		{"given again before the upgrade", nil, keys{left, held(3, "ben", Current)}, keys{left, held(3, "ben", Current), held(4, "cyd", Current)}, ""},
+		{
+			"in the place of another's key",
+			nil, keys{left, held(4, "cyd", Revoked)}, keys{left, held(4, "cyd", Revoked), replacing(4)}, "no rotation",
+		},
+		{
+			"given again before the upgrade",
+			nil, keys{left, held(3, "ben", Current)}, keys{left, held(3, "ben", Current), held(4, "cyd", Current)}, "",
+		},
 		{"the founder's own row", nil, nil, keys{held(1, "ada", Current)}, ""},
 		{"the founder's rotation", nil, nil, keys{held(1, "ada", Rotated), held(3, "ada", Current)}, ""},
 		{"the founder's name", nil, nil, keys{held(3, "ada", Current)}, "no rotation"},

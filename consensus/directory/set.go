@@ -133,7 +133,9 @@ func (v *View) Owner(founder object.Identity) object.Identity {
 
 // findBase walks back from a block to a cached Directory of its chain, or to its genesis. absorbed is the
 // newest block that one on the way has absorbed, and zero for none.
-func (s *Set) findBase(ctx context.Context, objects store.Reader, id object.Hash, h *object.Header, forks int) (d *Directory, absorbed object.Hash, err error) {
+func (s *Set) findBase(
+	ctx context.Context, objects store.Reader, id object.Hash, h *object.Header, forks int,
+) (d *Directory, absorbed object.Hash, err error) {
 	for !h.Parent.IsZero() {
 		absorbed = cmp.Or(absorbed, h.Absorbed)
 		if d, ok := s.known.Get(h.Parent); ok {

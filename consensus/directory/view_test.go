@@ -42,7 +42,9 @@ func town() *Directory {
 // Every permission, for a grant to everybody, to a name and to a role, and for every state of
 // a key: what the key may do on a branch, read, and push to.
 func TestWhoMayDoWhat(t *testing.T) {
-	people := map[string]byte{"owner": 1, "current": 2, "rotated": 3, "successor": 103, "revoked": 4, "expired": 5, "early": 6, "staff": 7, "unknown": 99}
+	people := map[string]byte{
+		"owner": 1, "current": 2, "rotated": 3, "successor": 103, "revoked": 4, "expired": 5, "early": 6, "staff": 7, "unknown": 99,
+	}
 	counts := map[string]string{"current": "ben", "successor": "cleo", "staff": "gus"} // whose name a grant finds by this key
 	for _, may := range []Permission{None, Read, Propose, Write, Admin} {
 		for subject, reached := range map[string]func(person string) bool{
@@ -109,7 +111,8 @@ func TestPatterns(t *testing.T) {
 		want            bool
 	}{
 		{"*", "master", true}, {"*", AnyBranch, true}, {"release-*", "release-1", true}, {"release-*", "master", false},
-		{"release-*", AnyBranch, false}, {"?", "x", true}, {"?", AnyBranch, false}, {"**", AnyBranch, false}, {"[ab]", "a", true}, {"[", "[", false},
+		{"release-*", AnyBranch, false}, {"?", "x", true}, {"?", AnyBranch, false},
+		{"**", AnyBranch, false}, {"[ab]", "a", true}, {"[", "[", false},
 	} {
 		g := Grant{Pattern: test.pattern}
 		if got := g.covers(test.branch); got != test.want {
@@ -120,7 +123,9 @@ func TestPatterns(t *testing.T) {
 
 func TestOwnBranches(t *testing.T) {
 	i := Identity{Name: "ada"}
-	for branch, want := range map[string]bool{"ada": true, "ada+fix": true, "ada+": true, "adam": false, "ada.fix": false, "+ada": false, "": false} {
+	for branch, want := range map[string]bool{
+		"ada": true, "ada+fix": true, "ada+": true, "adam": false, "ada.fix": false, "+ada": false, "": false,
+	} {
 		if got := i.OwnBranch(branch); got != want {
 			t.Errorf("%q is ada's own: %v", branch, got)
 		}

@@ -122,7 +122,8 @@ func TestNobodyMovesItsPlace(t *testing.T) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
-	if _, err := s.apply(c.draft(s, slot, last, []Operation{{Kind: OpUnstake, Key: account, Amount: 1}}, nil)); !errors.Is(err, consensus.ErrInvalid) {
+	if _, err := s.apply(c.draft(s, slot, last, []Operation{{Kind: OpUnstake, Key: account, Amount: 1}}, nil)); !errors.Is(err,
+		consensus.ErrInvalid) {
 		t.Errorf("an operation that does not apply: %v", err)
 	}
 }

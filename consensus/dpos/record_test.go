@@ -111,7 +111,8 @@ func TestRecordsRoundTrip(t *testing.T) {
 		codec codec
 		data  []byte
 	}{
-		"extra": {extraCodec, x.Encode()}, "first extra": {extraCodec, (&Extra{}).Encode()}, "promise": {promiseCodec, Promise{Slot: 1 << 33}.Encode()},
+		"extra": {extraCodec, x.Encode()}, "first extra": {extraCodec, (&Extra{}).Encode()},
+		"promise":    {promiseCodec, Promise{Slot: 1 << 33}.Encode()},
 		"operations": {operationsCodec, EncodeOperations(sampleOperations())}, "no operations": {operationsCodec, nil},
 	} {
 		again, err := r.codec(r.data)

@@ -28,7 +28,10 @@ func newSingle(t *testing.T) *single {
 	k := c.Candidates[0].Key
 	c.chains[k] = hashchain.New(object.Sum([]byte("core")), 100_000)
 	c.Candidates[0].Anchor = c.chains[k].Anchor()
-	cfg := Config{Genesis: c.Genesis, Read: consensus.DecodeHeader, Verifier: key.NewCache(4), Signer: c.keys[k], Chains: hashchain.FixedChains(c.chains[k])}
+	cfg := Config{
+		Genesis: c.Genesis, Read: consensus.DecodeHeader, Verifier: key.NewCache(4),
+		Signer: c.keys[k], Chains: hashchain.FixedChains(c.chains[k]),
+	}
 	s := &single{T: t, cfg: cfg, work: true}
 	s.start()
 	return s
@@ -202,7 +205,8 @@ func TestAdmissible(t *testing.T) {
 	a, who := s.Genesis.Candidates[0].Key, key.Public{9}
 	bad := Convict(a, consensus.Evidence{})
 	ops := []Operation{
-		{Kind: OpUnstake, Key: who, Amount: 1}, {Kind: OpStake, Key: who, Amount: 5}, {Kind: OpUnstake, Key: who, Amount: 5}, {Kind: OpUnstake, Key: who, Amount: 1},
+		{Kind: OpUnstake, Key: who, Amount: 1}, {Kind: OpStake, Key: who, Amount: 5},
+		{Kind: OpUnstake, Key: who, Amount: 5}, {Kind: OpUnstake, Key: who, Amount: 1},
 		{Kind: OpVote, Key: who, Candidate: who}, {Kind: OpRegister, Key: who}, {Kind: OpVote, Key: who, Candidate: who},
 		{Kind: OpConvict, Key: a}, bad, {Kind: 99, Key: a},
 	}
@@ -232,7 +236,8 @@ func TestView(t *testing.T) {
 	s.slots(1, 3)
 	other := s.Genesis.Candidates[1].Key
 	v := s.View()
-	if len(v.Candidates) != 2 || !v.Candidates[0].Sits || v.Candidates[1].Sits || v.Candidates[1].Stake != 999 || v.Next != nil || v.Seats[0].Place != 0 {
+	if len(v.Candidates) != 2 || !v.Candidates[0].Sits || v.Candidates[1].Sits ||
+		v.Candidates[1].Stake != 999 || v.Next != nil || v.Seats[0].Place != 0 {
 		t.Errorf("%+v", v)
 	}
 	body := EncodeOperations([]Operation{{Kind: OpVote, Key: s.self, Candidate: other}})

@@ -24,7 +24,9 @@ func sample(t testing.TB) (*Opening, []key.Private, []key.Public) {
 	set = asSet(set[:4])
 
 	terms := Terms{Directory: object.Hash{1}, Convicted: set[:1]}
-	h := consensus.Header{Lineage: object.Hash{2}, Height: 7, Operations: consensus.HashBody(terms.encode()), Delegates: consensus.HashKeys(set)}
+	h := consensus.Header{
+		Lineage: object.Hash{2}, Height: 7, Operations: consensus.HashBody(terms.encode()), Delegates: consensus.HashKeys(set),
+	}
 	b, err := consensus.NewBlock(consensus.DecodeHeader, h.Encode(), key.Signature{}, terms.encode())
 	must.Do(t, err)
 	return &Opening{b, terms}, signers, set
@@ -42,7 +44,9 @@ func TestTally(t *testing.T) {
 
 	forged := theirs.Sign(signers[0])
 	forged.Key = signers[1].Public()
-	stranger := &Vote{consensus.Signed{Key: signers[4].Public(), Signature: signers[4].Sign(consensus.DomainCertificate, o.Lineage, ours.statement())}, set}
+	stranger := &Vote{
+		consensus.Signed{Key: signers[4].Public(), Signature: signers[4].Sign(consensus.DomainCertificate, o.Lineage, ours.statement())}, set,
+	}
 	if ours.Add(forged) || ours.Add(stranger) {
 		t.Error("it counts a false vote")
 	}

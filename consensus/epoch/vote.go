@@ -28,7 +28,9 @@ func DecodeVote(data []byte) (*Vote, error) {
 	r := object.NewReader(data)
 	r.ArrayOf(4)
 	consensus.ReadVersion(r)
-	v := &Vote{consensus.Signed{Key: consensus.ReadKey(r), Signature: consensus.ReadSignature(r)}, consensus.ReadKeys(r, consensus.MaxDelegates)}
+	v := &Vote{
+		consensus.Signed{Key: consensus.ReadKey(r), Signature: consensus.ReadSignature(r)}, consensus.ReadKeys(r, consensus.MaxDelegates),
+	}
 	if err := r.End(); err != nil {
 		return nil, err
 	}

@@ -49,7 +49,8 @@ func newBench(t *testing.T) *bench {
 		e.Accounts = append(e.Accounts, consensus.Account{Stake: 1, For: s.Public()})
 	}
 
-	c, err := NewChain(consensus.Genesis{Lineage: object.Hash{1}, ID: object.Hash{2}, TimeMillis: 1000, SlotMillis: 1000}, 4, e, consensus.Quorum)
+	c, err := NewChain(consensus.Genesis{Lineage: object.Hash{1}, ID: object.Hash{2}, TimeMillis: 1000, SlotMillis: 1000},
+		4, e, consensus.Quorum)
 	must.Do(t, err)
 	b.Node = NewNode(plain{c.Origin()}, b.signers[0])
 	return b
@@ -137,7 +138,9 @@ func TestACertificateTakesAQuorumOfDelegates(t *testing.T) {
 	second := consensus.Attest(b.signers[1], d.Block)
 	another := *d.Block
 	another.ID[0]++
-	for _, a := range []consensus.Attestation{second, second, forged, consensus.Attest(b.signers[4], d.Block), consensus.Attest(b.signers[2], &another)} {
+	for _, a := range []consensus.Attestation{
+		second, second, forged, consensus.Attest(b.signers[4], d.Block), consensus.Attest(b.signers[2], &another),
+	} {
 		b.Collect(a)
 	}
 	if len(taken[consensus.Certified](b)) > 0 {

@@ -218,7 +218,8 @@ func TestFloodIsBounded(t *testing.T) {
 		}
 	}
 
-	if len(b.received) != maxHeightsAhead || len(b.currentVotes()) != 1 || len(b.currentVotes()[b.signers[1].Public()].statements) != maxStatements || b.round != 0 {
+	if len(b.received) != maxHeightsAhead || len(b.currentVotes()) != 1 ||
+		len(b.currentVotes()[b.signers[1].Public()].statements) != maxStatements || b.round != 0 {
 		t.Errorf("in round %d it keeps %d heights, and %v", b.round, len(b.received), b.currentVotes())
 	}
 	block := b.propose(0)

@@ -255,7 +255,8 @@ func (d delegateSigner) Verify(text, record []byte) bool {
 		return false
 	}
 	final, err := f.Verify(d.trust)
-	if *d.why = err; err != nil || Origin(final.Lineage) != d.name || !bytes.HasPrefix(text, []byte(checkpointText(final.Lineage, final.Log))) {
+	if *d.why = err; err != nil || Origin(final.Lineage) != d.name ||
+		!bytes.HasPrefix(text, []byte(checkpointText(final.Lineage, final.Log))) {
 		return false
 	}
 	*d.final = &final

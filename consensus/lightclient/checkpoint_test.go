@@ -69,18 +69,22 @@ func TestWhoHasSignedACheckpoint(t *testing.T) {
 	w, err := lightclient.ParseWitness(vkey)
 	must.Do(t, err)
 	founding := lightclient.TrustKeys(c.Lineage, chains.Keys(founders)...)
-	got, err := lightclient.OpenCheckpoint(data, lightclient.KnownKeys{Trust: founding, Nodes: []key.Public{node.Public()}, Witnesses: []lightclient.Witness{w}})
+	got, err := lightclient.OpenCheckpoint(data,
+		lightclient.KnownKeys{Trust: founding, Nodes: []key.Public{node.Public()}, Witnesses: []lightclient.Witness{w}})
 	must.Do(t, err)
-	if got.Lineage != c.Lineage || got.Log != f.Log() || len(got.Nodes) != 1 || got.Final == nil || got.Final.ID != f.ID() || got.Unknown != 0 ||
+	if got.Lineage != c.Lineage || got.Log != f.Log() || len(got.Nodes) != 1 ||
+		got.Final == nil || got.Final.ID != f.ID() || got.Unknown != 0 ||
 		len(got.Witnesses) != 1 || got.Witnesses[0] != (lightclient.Cosignature{Name: "witness.example/w1", TimeSeconds: 1679315147}) {
 		t.Errorf("%+v", got)
 	}
-	if got, err := lightclient.OpenCheckpoint(data, lightclient.KnownKeys{Witnesses: []lightclient.Witness{w}}); err != nil || got.Unknown != 2 || got.Final != nil {
+	if got, err := lightclient.OpenCheckpoint(data, lightclient.KnownKeys{Witnesses: []lightclient.Witness{w}}); err != nil ||
+		got.Unknown != 2 || got.Final != nil {
 		t.Errorf("known to the witness alone: %+v, %v", got, err)
 	}
 	stranger := lightclient.TrustKeys(c.Lineage, chains.Keys(privates(90, 1))...)
 	for name, known := range map[string]lightclient.KnownKeys{
-		"nobody": {}, "another node": {Nodes: []key.Public{founders[0].Public()}}, "other delegates": {Trust: stranger, Nodes: []key.Public{node.Public()}},
+		"nobody": {}, "another node": {Nodes: []key.Public{founders[0].Public()}},
+		"other delegates": {Trust: stranger, Nodes: []key.Public{node.Public()}},
 	} {
 		if _, err := lightclient.OpenCheckpoint(data, known); !errors.Is(err, lightclient.ErrUnproven) {
 			t.Errorf("%s: %v", name, err)
@@ -109,15 +113,18 @@ func TestWitnessByMLDSA(t *testing.T) {
 	origin, _, _ := strings.Cut(text, "\n")
 	sign := func(size uint64) string {
 		log := f.Log()
-		message := slices.Concat([]byte("subtree/v1\n\x00"), []byte{byte(len(name))}, []byte(name), binary.BigEndian.AppendUint64(nil, 1679315147),
+		message := slices.Concat([]byte("subtree/v1\n\x00"), []byte{byte(len(name))},
+			[]byte(name), binary.BigEndian.AppendUint64(nil, 1679315147),
 			[]byte{byte(len(origin))}, []byte(origin), make([]byte, 8), binary.BigEndian.AppendUint64(nil, size), log.Root[:])
 		sig := make([]byte, mldsa44.SignatureSize)
 		must.Do(t, mldsa44.SignTo(private, message, nil, false, sig))
 		id := object.Sum(append([]byte(name+"\n\x06"), public.Bytes()...))
-		return fmt.Sprintf("— %s %s\n", name, base64.StdEncoding.EncodeToString(slices.Concat(id[:4], binary.BigEndian.AppendUint64(nil, 1679315147), sig)))
+		return fmt.Sprintf("— %s %s\n",
+			name, base64.StdEncoding.EncodeToString(slices.Concat(id[:4], binary.BigEndian.AppendUint64(nil, 1679315147), sig)))
 	}
 	id := object.Sum(append([]byte(name+"\n\x06"), public.Bytes()...))
-	w, err := lightclient.ParseWitness(fmt.Sprintf("%s+%x+%s", name, id[:4], base64.StdEncoding.EncodeToString(append([]byte{6}, public.Bytes()...))))
+	w, err := lightclient.ParseWitness(fmt.Sprintf("%s+%x+%s",
+		name, id[:4], base64.StdEncoding.EncodeToString(append([]byte{6}, public.Bytes()...))))
 	must.Do(t, err)
 	known := lightclient.KnownKeys{Witnesses: []lightclient.Witness{w}}
 	got, err := lightclient.OpenCheckpoint(append(slices.Clone(data), sign(f.Log().Size)...), known)
@@ -125,7 +132,8 @@ func TestWitnessByMLDSA(t *testing.T) {
 	if len(got.Witnesses) != 1 || got.Witnesses[0] != (lightclient.Cosignature{Name: name, TimeSeconds: 1679315147}) {
 		t.Errorf("%+v", got.Witnesses)
 	}
-	if _, err := lightclient.OpenCheckpoint(append(slices.Clone(data), sign(f.Log().Size+1)...), known); !errors.Is(err, lightclient.ErrUnproven) {
+	if _, err := lightclient.OpenCheckpoint(append(slices.Clone(data), sign(f.Log().Size+1)...),
+		known); !errors.Is(err, lightclient.ErrUnproven) {
 		t.Errorf("a signature of another size: %v", err)
 	}
 }

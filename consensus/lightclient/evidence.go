@@ -63,7 +63,9 @@ func DecodeEvidence(data []byte) (*Evidence, error) {
 	if mark := r.Text(len(evidenceMark)); r.Err() == nil && mark != evidenceMark {
 		r.Fail("it begins with %q", mark)
 	}
-	e := &Evidence{Old: readNested(r, MaxFinalityBytes, DecodeFinality), New: readNested(r, MaxFinalityBytes, DecodeFinality), Then: ReadConsistency(r)}
+	e := &Evidence{
+		Old: readNested(r, MaxFinalityBytes, DecodeFinality), New: readNested(r, MaxFinalityBytes, DecodeFinality), Then: ReadConsistency(r),
+	}
 	if err := r.End(); err != nil {
 		return nil, fmt.Errorf("evidence: %w", err)
 	}

@@ -163,7 +163,8 @@ func (f *Finality) firstDelegates(t Trust, lineage object.Hash) (object.Hash, er
 		return object.Hash{}, err
 	}
 	if t.Height == 0 && f.Claim().Delegates != g.Delegates {
-		return object.Hash{}, fmt.Errorf("%w: the first ones here are %s, and not the founder of %s alone", ErrFounders, f.Claim().Delegates, lineage.Short())
+		return object.Hash{}, fmt.Errorf("%w: the first ones here are %s, and not the founder of %s alone",
+			ErrFounders, f.Claim().Delegates, lineage.Short())
 	}
 	return g.Delegates, nil
 }

@@ -25,7 +25,8 @@ func privates(from, n int) []key.Private {
 
 func treeAt(n int) *directorytree.Tree {
 	head := object.Sum(fmt.Appendf(nil, "head %d", n))
-	return directorytree.NewTree(object.Sum([]byte("service")), "master", []ref.Branch{{Name: "master", ID: object.Sum([]byte("id")), Head: head}}, nil)
+	return directorytree.NewTree(object.Sum([]byte("service")), "master",
+		[]ref.Branch{{Name: "master", ID: object.Sum([]byte("id")), Head: head}}, nil)
 }
 
 // grown returns a chain with changing delegates and the Finality of each block with content.
@@ -56,7 +57,8 @@ func TestFoundersAreEnoughToKnowTheTree(t *testing.T) {
 		if err != nil {
 			t.Fatalf("record %d: %v", i, err)
 		}
-		if final.Tree.Hash() != treeAt(i+1).Hash() || final.ID != c.Blocks[final.Height-1] || final.Log != f.Log() || final.Log.Size != final.Height {
+		if final.Tree.Hash() != treeAt(i+1).Hash() || final.ID != c.Blocks[final.Height-1] ||
+			final.Log != f.Log() || final.Log.Size != final.Height {
 			t.Errorf("record %d shows %+v", i, final)
 		}
 		if i > 0 && len(all[i-1].Changed()) != len(f.Changes) {
@@ -139,7 +141,8 @@ func TestTheLineageTellsOneFounderAlone(t *testing.T) {
 	c := chains.New(object.Sum(genesis.Encode()), founders...)
 	c.Genesis = genesis.Encode()
 	f := again(t, c.Add(treeAt(1)))
-	if _, err := f.Verify(lightclient.Trust{Lineage: c.Lineage}); !errors.Is(err, lightclient.ErrFounders) || !errors.Is(err, lightclient.ErrUnproven) {
+	if _, err := f.Verify(lightclient.Trust{Lineage: c.Lineage}); !errors.Is(err, lightclient.ErrFounders) ||
+		!errors.Is(err, lightclient.ErrUnproven) {
 		t.Errorf("by the lineage: %v", err)
 	}
 	if _, err := f.Verify(lightclient.TrustKeys(c.Lineage, chains.Keys(founders)...)); err != nil {

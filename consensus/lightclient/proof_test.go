@@ -217,7 +217,10 @@ func FuzzRecords(f *testing.F) {
 // TestCallsAreProved has what a call has told, and lies about it.
 func TestCallsAreProved(t *testing.T) {
 	b := newBook(t, 2)
-	told := &execution.CallOutput{Answer: value.AppendUint(nil, 5), Events: []execution.Event{{Contract: "bank", Name: "paid", Values: [][]byte{value.AppendText(nil, "ada")}}}}
+	told := &execution.CallOutput{
+		Answer: value.AppendUint(nil, 5),
+		Events: []execution.Event{{Contract: "bank", Name: "paid", Values: [][]byte{value.AppendText(nil, "ada")}}},
+	}
 	body := &object.Body{Entries: []object.Entry{
 		{Batch: object.Hash{1}, Runs: []object.Run{{First: 7, Count: 2}}}, {Batch: object.Hash{2}, Runs: []object.Run{{First: 6, Count: 2}}},
 	}}

@@ -265,7 +265,8 @@ func TestLogIsBounded(t *testing.T) {
 
 	leader := b.nodes[0]
 	first, _ := leader.group.log.FirstIndex()
-	if entries, records := leader.group.lastIndex()-first+1, len(leader.Records()); entries > keptEntries+1 || records > finalchain.MaxHistory+2 {
+	if entries, records := leader.group.lastIndex()-first+1, len(leader.Records()); entries > keptEntries+1 ||
+		records > finalchain.MaxHistory+2 {
 		t.Errorf("%d entries and %d records", entries, records)
 	}
 
@@ -292,7 +293,8 @@ func TestNodesWithoutASeatMisleadNobody(t *testing.T) {
 	b.push(0)
 	g, victim, outsider := b.nodes[0].Genesis, b.nodes[1], b.nodes[5].Signer
 	h := victim.Head.Template(b.nodes[0].Self, 1, logPosition{term: 9, index: victim.Head.index + 1}.appendTo(nil))
-	block, err := consensus.NewBlock(consensus.DecodeHeader, h.Encode(), b.nodes[0].Signer.Sign(key.DomainBlock, g.Lineage, object.Sum(h.Encode())), nil)
+	block, err := consensus.NewBlock(consensus.DecodeHeader, h.Encode(),
+		b.nodes[0].Signer.Sign(key.DomainBlock, g.Lineage, object.Sum(h.Encode())), nil)
 	must.Do(t, err)
 
 	l := message{kind: appending, to: 2, term: 9, at: victim.Head.logPosition, commit: 99, entries: []entry{{term: 9, block: block}}}
@@ -300,7 +302,8 @@ func TestNodesWithoutASeatMisleadNobody(t *testing.T) {
 	forged := own
 	forged.Signer = block.Producer
 	signature := outsider.Sign(consensus.DomainCertificate, g.Lineage, consensus.AttestationHash(g.Branch, 2, block.ID, block.Delegates))
-	run := consensus.AppendSigned(object.AppendArray(nil, 1), []consensus.Signed{{Key: block.Producer, Signature: signature}, {Key: outsider.Public(), Signature: signature}})
+	run := consensus.AppendSigned(object.AppendArray(nil, 1),
+		[]consensus.Signed{{Key: block.Producer, Signature: signature}, {Key: outsider.Public(), Signature: signature}})
 
 	for _, n := range []consensus.Note{own, forged, {Data: run, Blocks: own.Blocks}} {
 		b.step(1, consensus.Received{From: 6, Message: n})

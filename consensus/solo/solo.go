@@ -130,7 +130,9 @@ func (e *Engine) Producers(_ uint64, n int) []key.Public {
 
 // View returns the leader and, during a handover, the next one. See consensus.Engine.
 func (e *Engine) View() consensus.View {
-	v := consensus.View{Now: e.slot, Slot: e.head.slot, FinalHeight: e.head.height, Rests: true, Quorum: 1, Seats: []consensus.Seat{{Key: e.head.leader}}}
+	v := consensus.View{
+		Now: e.slot, Slot: e.head.slot, FinalHeight: e.head.height, Rests: true, Quorum: 1, Seats: []consensus.Seat{{Key: e.head.leader}},
+	}
 	if e.head.next != e.head.leader {
 		v.Rests, v.Handover, v.Next = false, true, []key.Public{e.head.next}
 	}

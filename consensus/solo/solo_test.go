@@ -13,7 +13,9 @@ import (
 func TestConformance(t *testing.T) {
 	owner := key.FromSeed([key.SeedSize]byte{1})
 	p := &solo.Protocol{
-		Chain:   consensus.Genesis{Lineage: object.Sum([]byte("lineage")), ID: object.Sum([]byte("genesis")), TimeMillis: 1_000_000, SlotMillis: 1000},
+		Chain: consensus.Genesis{
+			Lineage: object.Sum([]byte("lineage")), ID: object.Sum([]byte("genesis")), TimeMillis: 1_000_000, SlotMillis: 1000,
+		},
 		Founder: owner.Public(), CertifyEvery: 2,
 	}
 	conformance.Run(t, conformance.Cluster{Protocol: p, Signers: []consensus.Signer{owner, nil, nil}, Slots: 6})

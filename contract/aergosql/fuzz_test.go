@@ -80,7 +80,9 @@ func tryProgram(t *testing.T, edition Edition, source string) *Program {
 
 // FuzzChecks compiles conditions, and writes them again.
 func FuzzChecks(f *testing.F) {
-	for _, s := range []string{"balance >= 0", "length(\"a b\") < 5 AND a IN (1, 2, NULL)", "CASE WHEN a THEN b END", "x LIKE 'a%' OR NOT y", "a BETWEEN -1 AND 1.50"} {
+	for _, s := range []string{
+		"balance >= 0", "length(\"a b\") < 5 AND a IN (1, 2, NULL)", "CASE WHEN a THEN b END", "x LIKE 'a%' OR NOT y", "a BETWEEN -1 AND 1.50",
+	} {
 		f.Add(s)
 	}
 	f.Fuzz(func(t *testing.T, text string) {

@@ -49,7 +49,8 @@ func TestCommentsLinesAndEventsAreDescribed(t *testing.T) {
 		must.Do(t, err)
 
 		sell := p.Function("sell")
-		got := fmt.Sprintf("%q %q %q %q %v %v %v", p.Comment, sell.Comment, p.Function("bare").Comment, p.Function("apart").Comment, sell.Lines, reached, sell.Emits)
+		got := fmt.Sprintf("%q %q %q %q %v %v %v",
+			p.Comment, sell.Comment, p.Function("bare").Comment, p.Function("apart").Comment, sell.Lines, reached, sell.Emits)
 		const want = `"A shop.\n\nIt sells\npens." "Sells some.\n\nNote: not all." "" "" [13 14 16 17 19] [13 16 19] [{sold 2 [id n] [any any]}]`
 		if got != want {
 			t.Errorf("edition %d has\n%s, want\n%s", edition, got, want)
@@ -108,7 +109,9 @@ func TestFiles(t *testing.T) {
 	}
 	for answer, want := range map[string]string{
 		"[a = a, a = b, a <> b, a IN (b, a), file_size(b), hex(substr(file_hash(a), 1, 2))]": `[true,false,true,true,2,"ab01"]`,
-		"(SELECT id FROM t WHERE doc = b)":                                                   "2", "a < b": "no order", "(SELECT id FROM t WHERE doc > b)": "no order", "max(a, b)": "no order",
+		"(SELECT id FROM t WHERE doc = b)":                                                   "2",
+		"a < b":                                                                              "no order",
+		"(SELECT id FROM t WHERE doc > b)":                                                   "no order", "max(a, b)": "no order",
 		"(SELECT max(doc) FROM t)": "no order", "[a]": "holds no file", "a || 'x'": "joins texts", "CAST(a AS TEXT)": "cannot be made",
 		"CAST(CAST(file_hash(a) AS ANY) AS FILE)": "cannot be made", "sha256(a)": "neither bytes nor a text",
 	} {

@@ -62,13 +62,16 @@ func TestDepthOfCalls(t *testing.T) {
 }
 
 func TestNestingIsBounded(t *testing.T) {
-	for _, around := range [][3]string{{"LET x = ", "[", "]"}, {"LET x = ", "[1][", "]"}, {"", "TRY ", "; CATCH END TRY"}, {"", "FOR i IN 1..2 LOOP ", "; END LOOP"}} {
+	for _, around := range [][3]string{
+		{"LET x = ", "[", "]"}, {"LET x = ", "[1][", "]"}, {"", "TRY ", "; CATCH END TRY"}, {"", "FOR i IN 1..2 LOOP ", "; END LOOP"},
+	} {
 		inside := "self()"
 		if around[0] == "" {
 			inside = "RETURN"
 		}
 		for depth, compiles := range map[int]bool{20: true, 65: false} {
-			_, err := compile(2, "CREATE FUNCTION f() AS "+around[0]+strings.Repeat(around[1], depth)+inside+strings.Repeat(around[2], depth)+"; END;")
+			_, err := compile(2, "CREATE FUNCTION f() AS "+around[0]+strings.Repeat(around[1],
+				depth)+inside+strings.Repeat(around[2], depth)+"; END;")
 			if compiles != (err == nil) || err != nil && !strings.Contains(err.Error(), "nested deeper") {
 				t.Errorf("%d of %q: %v", depth, around[1], err)
 			}
@@ -109,7 +112,8 @@ func TestLongValuesTakeStepsWhereverTheyGo(t *testing.T) {
 	const bytes = 64 << 10
 	for _, statement := range []string{
 		"TRY LET x = s + 1; CATCH END TRY", "TRY REQUIRE FALSE ELSE s; CATCH END TRY", "TRY CALL self.refuse(s); CATCH END TRY", "EMIT e(s)",
-		"INSERT INTO t (id, long) VALUES (2, s)", "UPDATE t SET long = s", "LET x = (SELECT long FROM t)", "FOR r IN (SELECT * FROM t) LOOP END LOOP",
+		"INSERT INTO t (id, long) VALUES (2, s)", "UPDATE t SET long = s",
+		"LET x = (SELECT long FROM t)", "FOR r IN (SELECT * FROM t) LOOP END LOOP",
 	} {
 		p, err := compile(2, `CREATE TABLE t (id INTEGER PRIMARY KEY, long TEXT); CREATE FUNCTION refuse(n INTEGER) AS END;
 			CREATE FUNCTION fill(s TEXT) AS INSERT INTO t (id, long) VALUES (1, s); END; CREATE FUNCTION f(s TEXT) AS `+statement+"; END;")

@@ -17,8 +17,10 @@ func TestWordsOfSQL(t *testing.T) {
 		"RETURN (SELECT count(*) FROM o RIGHT JOIN c ON cust = c.id)", "RETURN (SELECT count(*) FROM o FULL JOIN c ON cust = c.id)",
 		"RETURN (SELECT count(*) FROM o full OUTER JOIN c ON cust = c.id)", "RETURN (SELECT count(*) FROM o NATURAL JOIN c)",
 		"RETURN (SELECT count(*) FROM o JOIN c USING (id))", "RETURN (SELECT id FROM o EXCEPT SELECT id FROM c)",
-		"RETURN (SELECT id FROM o INTERSECT SELECT id FROM c)", "RETURN (SELECT count(*) OVER () FROM o)", "RETURN (SELECT count(*) FILTER (WHERE id = 'a') FROM o)",
-		"RETURN (SELECT id COLLATE nocase FROM o)", "RETURN (SELECT cust ISNULL FROM o)", "INSERT INTO c (id) VALUES ('a') ON CONFLICT DO NOTHING",
+		"RETURN (SELECT id FROM o INTERSECT SELECT id FROM c)", "RETURN (SELECT count(*) OVER () FROM o)",
+		"RETURN (SELECT count(*) FILTER (WHERE id = 'a') FROM o)",
+		"RETURN (SELECT id COLLATE nocase FROM o)", "RETURN (SELECT cust ISNULL FROM o)",
+		"INSERT INTO c (id) VALUES ('a') ON CONFLICT DO NOTHING",
 		"INSERT INTO c (id) SELECT id FROM o ON CONFLICT DO NOTHING",
 	} {
 		_, err := compile(1, tables+statement+"; END;")
@@ -33,7 +35,8 @@ func TestWordsOfSQL(t *testing.T) {
 // TestSizedDecimals compares with what PostgreSQL makes of the same.
 func TestSizedDecimals(t *testing.T) {
 	for cast, want := range map[string]string{
-		"1.005 AS DECIMAL(12,2)": "1.01", "-1.005 AS NUMERIC(12, 2)": "-1.01", "1.004 AS DECIMAL(12,2)": "1.00", "'2.5' AS DECIMAL(3)": "3", "0.999 AS DECIMAL(3,3)": "0.999",
+		"1.005 AS DECIMAL(12,2)": "1.01", "-1.005 AS NUMERIC(12, 2)": "-1.01", "1.004 AS DECIMAL(12,2)": "1.00",
+		"'2.5' AS DECIMAL(3)": "3", "0.999 AS DECIMAL(3,3)": "0.999",
 		"1.239 AS DECIMAL": "1.239", "999.995 AS DECIMAL(5,2)": "does not fit DECIMAL(5,2)", "1 AS DECIMAL(2,2)": "does not fit DECIMAL(2,2)",
 		"1 AS DECIMAL(2,3)": "no size", "1 AS DECIMAL(0)": "no size", "1 AS DECIMAL(1,2,3)": "no size", "1 AS DECIMAL(x)": "no size",
 	} {

@@ -48,7 +48,8 @@ func (w *testLedger) expectEvent(text string) (Tried, error) {
 		return t, errors.New("want one [CONTRACT.]EVENT(...), or nothing")
 	}
 	at := slices.IndexFunc(w.events, func(e execution.Event) bool {
-		return e.Name == want.name && (want.contract == "" || e.Contract == want.contract) && slices.EqualFunc(valuesOf(e), want.args, equalValues)
+		return e.Name == want.name && (want.contract == "" || e.Contract == want.contract) &&
+			slices.EqualFunc(valuesOf(e), want.args, equalValues)
 	})
 	if t.Holds = at >= 0; t.Holds {
 		w.events = w.events[at+1:]

@@ -233,7 +233,8 @@ func TestAClientSubmits(t *testing.T) {
 	})
 	all.Wait()
 
-	if got := repotest.Field(t, r, "coins", "19", "amount") + " " + repotest.Field(t, r, "coins", "19", "price"); got != many.String()+" 1.10" {
+	if got := repotest.Field(t, r, "coins", "19", "amount") + " " + repotest.Field(t,
+		r, "coins", "19", "price"); got != many.String()+" 1.10" {
 		t.Errorf("got %s", got)
 	}
 }

@@ -87,14 +87,16 @@ func tsText[T string | []string](text T) string {
 
 func tsClient(c Contract) string {
 	var b, ledger strings.Builder
-	b.WriteString(tsComment("", fmt.Sprintf("Calls the functions of contract %s, and reads its tables and events over HTTP.", c.Name), c.Program.Comment,
+	b.WriteString(tsComment("",
+		fmt.Sprintf("Calls the functions of contract %s, and reads its tables and events over HTTP.", c.Name), c.Program.Comment,
 		fmt.Sprintf("aergo contract client has written this from the contract with hash %s.\nWrite it anew when the contract changes; do not edit it.", c.Hash))[1:])
 	b.WriteString("\n" + tsHelpers)
 
 	functions := reservedInModules()
 	for _, f := range publicFunctions(c.Program) {
 		fmt.Fprintf(&b, "%sexport function %s(%s): Call<%s> {\n  return %s;\n}\n",
-			tsComment("", signature(f), f.Comment), functions.allocate(f.Name, false), formatParameters(f, tsParameter), tsAnswer(f), tsCall(c.Name, f))
+			tsComment("", signature(f), f.Comment), functions.allocate(f.Name, false),
+			formatParameters(f, tsParameter), tsAnswer(f), tsCall(c.Name, f))
 	}
 
 	// Tables get their names first, so that they keep them whatever else there is.
@@ -127,7 +129,8 @@ func tsTable(types, ledger *strings.Builder, t *lang.Table, name, method string)
 	types.WriteString("}\n")
 
 	fmt.Fprintf(ledger, "%s  %s(at = \"\"): AsyncGenerator<%s> {\n    return this.rows(%s, %s, %s, at);\n  }\n",
-		tsComment("  ", "The rows of "+t.Name+", by their keys, at a revision or as they are now."), method, name, tsText(t.Name), tsText(t.Key), tsText(columns))
+		tsComment("  ", "The rows of "+t.Name+", by their keys, at a revision or as they are now."),
+		method, name, tsText(t.Name), tsText(t.Key), tsText(columns))
 }
 
 func tsAsk(ledger *strings.Builder, contract string, f *lang.Function, method string) {

@@ -58,7 +58,8 @@ func New(name string) *builtin.Contract {
 		defineTable(StorageTable, 2, "address text, slot text, value text"),
 		defineTable(TransactionTable, 1, "hash text, block integer, sender text, nonce integer, status integer, gas_used integer, created text"),
 		defineTable(PeopleTable, 1, "name text, address text, key bytes, claims integer"),
-		defineTable(SettingsTable, 1, "contract text, fork text, chain_id integer, gas_limit integer, base_fee integer, coinbase text, time_offset integer"),
+		defineTable(SettingsTable, 1,
+			"contract text, fork text, chain_id integer, gas_limit integer, base_fee integer, coinbase text, time_offset integer"),
 	}
 	const about = "Ethereum's accounts and its machine. Bytes may be written as a text that begins with 0x."
 	part, shared := builtin.Part{Tables: tables}, &machines{pool: ipc.NewPool()}
@@ -81,9 +82,11 @@ func executionFunctions() []function {
 		withMachineAccess(declare("send(transaction any) list", send, "Runs a signed transaction of Ethereum, and answers with its receipt.")),
 		withMachineAccess(declare("send_as"+message, sendAs, "Runs a transaction that its sender has not signed. For administrators.")),
 		declare("simulate"+message, simulate, "Answers with the receipt that a transaction would have, and changes nothing."),
-		withMachineAccess(declare("deploy(code any, signature text, arguments list) text", deploy, "Creates a contract, and answers with its address.")),
+		withMachineAccess(declare("deploy(code any, signature text, arguments list) text",
+			deploy, "Creates a contract, and answers with its address.")),
 		withMachineAccess(declare("call"+invocation+") any", call, "Calls a function, such as transfer(address,uint256)(bool).")),
-		withMachineAccess(declare("pay"+invocation+", wei integer) any", call, "Calls a function with ether. With an empty signature it only pays.")),
+		withMachineAccess(declare("pay"+invocation+", wei integer) any", call,
+			"Calls a function with ether. With an empty signature it only pays.")),
 		declare("read"+invocation+") any", read, "Answers as a function would, and changes nothing."),
 	}
 }
@@ -138,7 +141,9 @@ type function struct {
 func declare(declared string, run func(ledger) (lang.Value, error), comment string) function {
 	name, rest, _ := strings.Cut(declared, "(")
 	parameters, returns, _ := strings.Cut(rest, ")")
-	f := lang.Function{Name: name, Comment: comment, Parameters: parseColumns(parameters), Returns: strings.TrimSpace(returns), Reentrant: true}
+	f := lang.Function{
+		Name: name, Comment: comment, Parameters: parseColumns(parameters), Returns: strings.TrimSpace(returns), Reentrant: true,
+	}
 	return function{f, run}
 }
 

@@ -106,7 +106,8 @@ func (r *run) Admit(m *ipc.Admission) (both [2]ipc.Account, err error) {
 		return both, lang.Refuse("exceeds block gas limit: it asks for %d, and may have %d", m.Gas, r.job.GasLimit)
 	}
 	if m.Gas > uint64(r.StepsLeft())*GasPerStep {
-		return both, lang.Refuse("exceeds block gas limit: it asks for %d, and the steps of the call cover %d", m.Gas, uint64(r.StepsLeft())*GasPerStep)
+		return both, lang.Refuse("exceeds block gas limit: it asks for %d, and the steps of the call cover %d",
+			m.Gas, uint64(r.StepsLeft())*GasPerStep)
 	}
 
 	if both[0], err = r.Account(m.Sender); err == nil && !m.Creates {

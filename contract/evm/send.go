@@ -46,7 +46,8 @@ func sendAs(l ledger) (lang.Value, error) {
 		return lang.Value{}, err
 	}
 	m := &r.job.Message
-	return r.transact(crypt.Keccak256(fmt.Appendf(nil, "%x %d %x %t %x %x %s", m.Sender, sender.Nonce, m.To, m.Creates, m.Value, m.Data, l.SignedAt().Plain())))
+	return r.transact(crypt.Keccak256(fmt.Appendf(nil, "%x %d %x %t %x %x %s",
+		m.Sender, sender.Nonce, m.To, m.Creates, m.Value, m.Data, l.SignedAt().Plain())))
 }
 
 func simulate(l ledger) (lang.Value, error) {

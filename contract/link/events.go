@@ -30,7 +30,8 @@ func eventRows(call *lightclient.ShownCall) (rows []Row, err error) {
 		args, err := lang.OfList(values)
 		number := lang.OfInt(int64(len(rows)))
 		rows = append(rows, Row{
-			Key: []lang.Value{tx, number}, Values: Record{"tx": tx, "number": number, "contract": Text(contract), "event": Text(event), "args": args},
+			Key:    []lang.Value{tx, number},
+			Values: Record{"tx": tx, "number": number, "contract": Text(contract), "event": Text(event), "args": args},
 		})
 		return err
 	}

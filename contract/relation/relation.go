@@ -213,7 +213,10 @@ func (t *Table) Field(column int, v lang.Value) (value.Field, error) {
 		}
 	}
 	if !t.types[column].Fits(f.Enc) {
-		return f, &lang.Refusal{Words: "column " + t.Columns[column].Name + " of " + t.Name + " holds values of type " + t.types[column].String() + ", and not " + v.String()}
+		return f, &lang.Refusal{
+			Words: "column " + t.Columns[column].Name + " of " + t.Name + " holds values of type " +
+				t.types[column].String() + ", and not " + v.String(),
+		}
 	}
 	return f, nil
 }

@@ -37,16 +37,31 @@ func TestBuiltins(t *testing.T) {
 		{logic: "sum", base: `{"v":10}`, ours: `{"v":12}`, theirs: `{}`, want: "2"},
 		{logic: "sum", base: `{"v":10.50}`, ours: `{"v":8}`, theirs: `{"v":13.125}`, want: "10.625"},
 		{logic: "sum", base: `{"v":1}`, ours: `{"v":18446744073709551615}`, theirs: `{"v":18446744073709551615}`, want: "36893488147419103229"},
-		{logic: "sum", base: `{"v":1}`, ours: `{"v":null}`, theirs: `{"v":2}`, want: "line 1, column 7: on *: the rule can't go on: sum is for numbers, and here is null"},
-		{logic: "sum", base: `{"v":1}`, ours: `{"v":2}`, theirs: `{"v":"two"}`, want: `line 1, column 7: on *: the rule can't go on: sum is for numbers, and here is "two"`},
-		{logic: "sum", base: `{"v":[]}`, ours: `{"v":2}`, theirs: `{"v":3}`, want: "line 1, column 7: on *: the rule can't go on: sum is for numbers, and here is []"},
+		{
+			logic: "sum", base: `{"v":1}`, ours: `{"v":null}`, theirs: `{"v":2}`,
+			want: "line 1, column 7: on *: the rule can't go on: sum is for numbers, and here is null",
+		},
+		{
+			logic: "sum", base: `{"v":1}`, ours: `{"v":2}`, theirs: `{"v":"two"}`,
+			want: `line 1, column 7: on *: the rule can't go on: sum is for numbers, and here is "two"`,
+		},
+		{
+			logic: "sum", base: `{"v":[]}`, ours: `{"v":2}`, theirs: `{"v":3}`,
+			want: "line 1, column 7: on *: the rule can't go on: sum is for numbers, and here is []",
+		},
 
 		{logic: "union", base: `{"v":["a","b"]}`, ours: `{"v":["a","b","c"]}`, theirs: `{"v":["b","d"]}`, want: `["b","c","d"]`},
 		{logic: "union", base: never, ours: `{"v":["b"]}`, theirs: `{"v":["a","b"]}`, want: `["a","b"]`},
 		{logic: "union", base: `{"v":["a"]}`, ours: `{}`, theirs: `{"v":["a","b"]}`, want: `["b"]`},
 		{logic: "union", base: `{"v":["a"]}`, ours: `{"v":[]}`, theirs: `{"v":[]}`, want: `[]`},
-		{logic: "union", base: `{"v":["a"]}`, ours: `{"v":"a"}`, theirs: `{"v":[]}`, want: `line 1, column 7: on *: the rule can't go on: union is for lists, and here is "a"`},
-		{logic: "union", base: `{"v":1}`, ours: `{"v":[]}`, theirs: `{"v":["x"]}`, want: "line 1, column 7: on *: the rule can't go on: union is for lists, and here is 1"},
+		{
+			logic: "union", base: `{"v":["a"]}`, ours: `{"v":"a"}`, theirs: `{"v":[]}`,
+			want: `line 1, column 7: on *: the rule can't go on: union is for lists, and here is "a"`,
+		},
+		{
+			logic: "union", base: `{"v":1}`, ours: `{"v":[]}`, theirs: `{"v":["x"]}`,
+			want: "line 1, column 7: on *: the rule can't go on: union is for lists, and here is 1",
+		},
 
 		{logic: "min", ours: `{"v":2}`, theirs: `{"v":-3}`, want: "-3"},
 		{logic: "min", ours: `{"v":1.0}`, theirs: `{"v":1.00}`, want: "1.0"},
@@ -56,8 +71,14 @@ func TestBuiltins(t *testing.T) {
 		{logic: "min", ours: `{"v":"b"}`, theirs: `{"v":"a"}`, want: `"a"`},
 		{logic: "min", ours: `{}`, theirs: `{"v":5}`, want: "5"},
 		{logic: "max", ours: `{"v":5}`, theirs: `{}`, want: "5"},
-		{logic: "max", ours: `{"v":5}`, theirs: `{"v":"5"}`, want: `line 1, column 7: on *: the rule can't go on: max: it is for two numbers or two texts, and here are 5 and "5"`},
-		{logic: "min", ours: `{"v":true}`, theirs: `{"v":false}`, want: "line 1, column 7: on *: the rule can't go on: min: it is for two numbers or two texts, and here are true and false"},
+		{
+			logic: "max", ours: `{"v":5}`, theirs: `{"v":"5"}`,
+			want: `line 1, column 7: on *: the rule can't go on: max: it is for two numbers or two texts, and here are 5 and "5"`,
+		},
+		{
+			logic: "min", ours: `{"v":true}`, theirs: `{"v":false}`,
+			want: "line 1, column 7: on *: the rule can't go on: min: it is for two numbers or two texts, and here are true and false",
+		},
 	} {
 		source, ok := BuiltinSource(test.logic)
 		if !ok {
@@ -120,7 +141,9 @@ func TestBuiltinWords(t *testing.T) {
 		{"(ours)", "8"},
 		{"max(ours, base)", "10"},
 		{"(sum)", "line 1, column 2: on *: not a resolver: no such column: sum: of a row it is ours.sum, theirs.sum or base.sum"},
-		{"newest + 1", "line 1, column 1: on *: not a resolver: no such column: newest: of a row it is ours.newest, theirs.newest or base.newest"},
+		{
+			"newest + 1", "line 1, column 1: on *: not a resolver: no such column: newest: of a row it is ours.newest, theirs.newest or base.newest",
+		},
 	} {
 		r, err := Compile([]byte(test.source))
 		var got string

@@ -104,7 +104,10 @@ func (s *Session) runCase(ctx context.Context, form *regexp.Regexp, text string)
 	if ctx.Err() != nil {
 		return Tried{}, ctx.Err()
 	}
-	t := Tried{Case: strings.TrimSpace(strings.TrimSuffix(strings.TrimSpace(strings.TrimSuffix(text, m[10])), "answers")), Want: strings.TrimSpace(m[10]), Steps: answer.Steps}
+	t := Tried{
+		Case: strings.TrimSpace(strings.TrimSuffix(strings.TrimSpace(strings.TrimSuffix(text, m[10])), "answers")),
+		Want: strings.TrimSpace(m[10]), Steps: answer.Steps,
+	}
 	switch {
 	case err != nil:
 		t.Got = "error: " + strings.TrimPrefix(err.Error(), m[1]+"."+m[2]+": ")

@@ -11,9 +11,15 @@ import (
 func TestCasesInComments(t *testing.T) {
 	const rules = "on stock.v: ours + theirs - base;\r\non *.note: newest;\non *.who: CASE WHEN has_role('boss') THEN author.name ELSE exclude('nobody answers') END;\non *.gone: unset();\n"
 	for _, test := range []struct{ line, text, want, got string }{
-		{`-- case: stock.v base {"v":10} ours {"v":8} theirs {"v":13} answers 11`, `stock.v base {"v":10} ours {"v":8} theirs {"v":13}`, "11", "11"},
+		{
+			`-- case: stock.v base {"v":10} ours {"v":8} theirs {"v":13} answers 11`,
+			`stock.v base {"v":10} ours {"v":8} theirs {"v":13}`, "11", "11",
+		},
 		{"\t --  case: no", "", "", ""},
-		{`	-- case:   stock.v   base {"v":10}  ours {"v":8}  theirs {"v":13}   answers   12  `, `stock.v   base {"v":10}  ours {"v":8}  theirs {"v":13}`, "12", "11"},
+		{
+			`	-- case:   stock.v   base {"v":10}  ours {"v":8}  theirs {"v":13}   answers   12  `,
+			`stock.v   base {"v":10}  ours {"v":8}  theirs {"v":13}`, "12", "11",
+		},
 		{`-- case: stock.v base none ours {"v":8} theirs {"v":13} answers error: not an answer: NULL`, "", "error: not an answer: NULL", ""},
 		{`-- case: t.note base none ours {"note":"a } ours {"} theirs {"note":"b"} at 5/6 answers "b"`, "", `"b"`, `"b"`},
 		{`-- case: t.note base {} ours {"note":"a"} theirs none at 6/5 answers "a"`, "", `"a"`, `"a"`},
@@ -35,7 +41,8 @@ func TestCasesInComments(t *testing.T) {
 		}
 		one := tried[0]
 		holds := test.got == "" || test.got == test.want || strings.HasPrefix(test.got, test.want)
-		if one.Line != 5 || one.Want != test.want || test.text != "" && one.Case != test.text || test.got != "" && one.Got != test.got || one.Holds() != holds {
+		if one.Line != 5 || one.Want != test.want || test.text != "" && one.Case != test.text ||
+			test.got != "" && one.Got != test.got || one.Holds() != holds {
 			t.Errorf("%s\nis line %d: %q answers %q, not %q; holds: %v", test.line, one.Line, one.Case, one.Got, one.Want, one.Holds())
 		}
 	}
@@ -44,7 +51,8 @@ func TestCasesInComments(t *testing.T) {
 // Try says where what looks like a case is none.
 func TestCasesThatAreNone(t *testing.T) {
 	for _, text := range []string{
-		"", "stock.v", `stock.v base {} ours {} answers 1`, `stock base {} ours {} theirs {} answers 1`, `stock.v base {} ours {} theirs {} by Ada answers 1`,
+		"", "stock.v", `stock.v base {} ours {} answers 1`, `stock base {} ours {} theirs {} answers 1`,
+		`stock.v base {} ours {} theirs {} by Ada answers 1`,
 		`stock.v base {"v":} ours {} theirs {} answers 1`, `stock.v base {"v":1,"v":2} ours {} theirs {} answers 1`,
 		`stock.v base {} ours {} theirs {} at 99999999999999999999/1 answers 1`, `stock.v base {} ours {} theirs {}`,
 	} {

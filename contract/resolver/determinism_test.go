@@ -22,7 +22,8 @@ func TestSameWhateverRanBefore(t *testing.T) {
 	random := random.New(t)
 	var source strings.Builder
 	rules := append(hostile(),
-		"ours + theirs - base", "decimal_add(ours, theirs)", "iif(theirs.u > ours.u, theirs, ours)", "exclude('because of ' || tx.time)", "fail('no')",
+		"ours + theirs - base", "decimal_add(ours, theirs)", "iif(theirs.u > ours.u, theirs, ours)",
+		"exclude('because of ' || tx.time)", "fail('no')",
 		"SELECT max(ours.v, theirs.v) FROM ours, theirs", "ours || theirs || '"+strings.Repeat("x", 4000)+"'", "has_role('editor')",
 		"SELECT json_group_array(value) FROM (SELECT value FROM json_each(ours) UNION SELECT value FROM json_each(theirs))",
 		"CASE WHEN ours LIKE '%a%' THEN replace(theirs, 'a', 'b') ELSE trim(ours) END",
@@ -34,7 +35,10 @@ func TestSameWhateverRanBefore(t *testing.T) {
 	must.Do(t, err)
 	var cases []*Case
 	var want []string
-	rows := []string{`{"v":%d,"u":%d}`, `{"v":"a%d","u":%d}`, `{"v":%d.25,"u":%d}`, `{"v":[%d,"x",%d]}`, `{"u":%d,"w":%d}`, `{"v":"` + strings.Repeat("a", 4<<10) + `%d","u":%d}`}
+	rows := []string{
+		`{"v":%d,"u":%d}`, `{"v":"a%d","u":%d}`, `{"v":%d.25,"u":%d}`, `{"v":[%d,"x",%d]}`,
+		`{"u":%d,"w":%d}`, `{"v":"` + strings.Repeat("a", 4<<10) + `%d","u":%d}`,
+	}
 	for range 60 {
 		one := func() string {
 			return fmt.Sprintf(rows[random.IntN(len(rows))], random.IntN(100), random.IntN(100))
@@ -93,7 +97,8 @@ func TestStepsAreKnown(t *testing.T) {
 
 // FuzzCompile wants no source to do harm, and what it takes to be taken again alike.
 func FuzzCompile(f *testing.F) {
-	for _, s := range append(hostile(), "on stock.count: ours + theirs - base;", `on "a b".[c]: SELECT theirs FROM theirs`, "-- x\n/* y */ 'it''s'", "on *: x'00' ; on *.`n`: author.roles ->> 0") {
+	for _, s := range append(hostile(), "on stock.count: ours + theirs - base;", `on "a b".[c]: SELECT theirs FROM theirs`,
+		"-- x\n/* y */ 'it''s'", "on *: x'00' ; on *.`n`: author.roles ->> 0") {
 		f.Add(s)
 	}
 	f.Fuzz(func(t *testing.T, source string) {

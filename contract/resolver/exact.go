@@ -51,7 +51,8 @@ func CompileIn(language uint64, source []byte) (*Resolver, error) {
 
 // compile compiles the body of a rule in the language of contracts.
 func (r *Rule) compile(source string) (err error) {
-	r.formula, err = aergosql.CompileFormula(source, r.offset, r.body[len(r.body)-1].end, aergosql.Vocabulary{Knows: isKnownName, Functions: formulaFunctions, Instead: instead})
+	r.formula, err = aergosql.CompileFormula(source, r.offset, r.body[len(r.body)-1].end,
+		aergosql.Vocabulary{Knows: isKnownName, Functions: formulaFunctions, Instead: instead})
 	at := &lang.Error{}
 	if errors.As(err, &at) {
 		return &Error{Line: at.Line, Column: at.Column, Rule: r.target, Err: ErrProgram, Detail: at.Message, Help: at.Help}
@@ -60,7 +61,8 @@ func (r *Rule) compile(source string) (err error) {
 		return err
 	}
 	if r.formula.Divides() {
-		e := programError([]byte(source), r.target, faultAt(r.offset, "a quotient has six digits more than what is divided: the rule has to say how many it wants"))
+		e := programError([]byte(source), r.target,
+			faultAt(r.offset, "a quotient has six digits more than what is divided: the rule has to say how many it wants"))
 		e.Help = "write round(ours / 2), round(ours / 2, 2) or floor(ours / 2)"
 		return e
 	}
@@ -96,7 +98,8 @@ func isKnownName(n aergosql.FormulaName) (help string, ok bool) {
 	if !known {
 		return "there are ours, theirs and base, author, tx and cell", false
 	}
-	return originNames[o] + " has " + strings.Join(originColumns[o], ", "), o <= fromTheirs || slices.Contains(originColumns[o], strings.ToLower(n.Name))
+	return originNames[o] + " has " + strings.Join(originColumns[o], ", "), o <= fromTheirs ||
+		slices.Contains(originColumns[o], strings.ToLower(n.Name))
 }
 
 // formulaFunctions are those that rules have besides the language of contracts.
@@ -127,7 +130,8 @@ var instead = map[string]string{
 	"json": insteadOfLists, "json_array": insteadOfLists, "json_array_length": "write length(ours)", "json_extract": insteadOfLists,
 	"json_group_array": insteadOfLists, "json_each": insteadOfLists, "json_object": insteadOfLists, "json_group_object": insteadOfLists,
 	"json_quote": insteadOfLists, "json_type": insteadOfLists, "json_valid": insteadOfLists,
-	"concat": "write ours || theirs", "concat_ws": "write ours || ', ' || theirs", "group_concat": "write ours || theirs", "string_agg": "write ours || theirs",
+	"concat": "write ours || theirs", "concat_ws": "write ours || ', ' || theirs",
+	"group_concat": "write ours || theirs", "string_agg": "write ours || theirs",
 	"typeof": "values of a column are of one type", "quote": "write CAST(ours AS text)", "substring": "write substr(...)",
 	"octet_length": "write length(...)", "hex": "", "unicode": "",
 }

@@ -25,7 +25,8 @@ func (f formulas) number(depth int) string {
 	case 0:
 		return "abs(" + x + ")"
 	case 1:
-		return f.one("min", "max", "coalesce", "ifnull", "nullif", "decimal_add", "decimal_sub", "decimal_cmp", "decimal_max") + "(" + x + ", " + y + ")"
+		return f.one("min", "max", "coalesce", "ifnull", "nullif", "decimal_add",
+			"decimal_sub", "decimal_cmp", "decimal_max") + "(" + x + ", " + y + ")"
 	case 2:
 		return "iif(" + f.condition(depth-1) + ", " + x + ", " + y + ")"
 	case 3:
@@ -150,9 +151,14 @@ func TestExactAnswers(t *testing.T) {
 		{decimals, "max(ours, theirs)", "10"},
 		{decimals, "theirs", "9.75"},
 		{lists, "iif(length(ours) > length(theirs), ours, theirs)", `["a","b"]`},
-		{[3]string{``, `{"v":3}`, `{"v":4}`}, "ours + theirs - base", "line 1, column 1: on *: not an answer: NULL, and neither side is null or missing (base may be: coalesce(base, 0) helps); to say so on purpose there are set_null() and unset()"},
+		{
+			[3]string{``, `{"v":3}`, `{"v":4}`}, "ours + theirs - base", "line 1, column 1: on *: not an answer: NULL, and neither side is null or missing (base may be: coalesce(base, 0) helps); to say so on purpose there are set_null() and unset()",
+		},
 		{[3]string{`{"v":2}`, `{}`, `{"v":4}`}, "ours", "unset"},
-		{[3]string{`{"v":"x"}`, `{"v":"` + strings.Repeat("x", 3000) + `"}`, `{"v":"z"}`}, "replace(replace(ours, 'x', ours), 'x', ours)", "line 1, column 1: on *: the rule can't go on: a text is longer than 262144 bytes"},
+		{
+			[3]string{`{"v":"x"}`, `{"v":"` + strings.Repeat("x", 3000) + `"}`, `{"v":"z"}`}, "replace(replace(ours, 'x', ours), 'x', ours)",
+			"line 1, column 1: on *: the rule can't go on: a text is longer than 262144 bytes",
+		},
 	} {
 		r, err := CompileIn(LanguageExact, []byte(test.source))
 		if err != nil {

@@ -78,7 +78,8 @@ func TestWhatStopsAMerge(t *testing.T) {
 		t.Errorf("%+v, %v", got, err)
 	}
 	for source, kind := range map[string]error{
-		"\n fail('no')": ErrFailed, "\n 1 / 0": ErrAnswer, "\n abs(-9223372036854775807 - 1)": ErrRun, "\n ours || 'x'": ErrAnswer, "on *:\n union": ErrRun,
+		"\n fail('no')": ErrFailed, "\n 1 / 0": ErrAnswer, "\n abs(-9223372036854775807 - 1)": ErrRun,
+		"\n ours || 'x'": ErrAnswer, "on *:\n union": ErrRun,
 		"\n WITH RECURSIVE c(x) AS (SELECT 1 UNION ALL SELECT x + 1 FROM c) SELECT count(*) FROM c": ErrSteps,
 	} {
 		_, err := logicOf(t, source).Resolve(c)

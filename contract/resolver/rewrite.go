@@ -239,7 +239,8 @@ func (w *rewriter) frame() (head, tail string, err error) {
 					name = originNames[o]
 				}
 				if slices.ContainsFunc(columns, func(c string) bool { return strings.EqualFold(c, quote(name)) }) {
-					return "", "", faultAt(w.rule.offset, "%s is not the only column of that name in any case of letters: such a rule can't have %s in a FROM", r, originNames[o])
+					return "", "", faultAt(w.rule.offset,
+						"%s is not the only column of that name in any case of letters: such a rule can't have %s in a FROM", r, originNames[o])
 				}
 				columns = append(columns, quote(name))
 				parameters = append(parameters, "?"+strconv.Itoa(i+1))
@@ -318,5 +319,7 @@ func (w *rewriter) isCommonTableName(i int) bool {
 
 // isSQLiteTable reports whether a name belongs to a table of SQLite's own.
 func isSQLiteTable(name string) bool {
-	return slices.ContainsFunc([]string{"sqlite_", "pragma_", "json_", "generate_series"}, func(s string) bool { return strings.HasPrefix(name, s) })
+	return slices.ContainsFunc([]string{"sqlite_", "pragma_", "json_", "generate_series"}, func(s string) bool {
+		return strings.HasPrefix(name, s)
+	})
 }

@@ -215,7 +215,8 @@ func (s *Session) prepare(rule *Rule) (*sqlite3.Stmt, error) {
 	case err != nil:
 		return nil, s.programError(rule, err)
 	case st == nil || strings.TrimSpace(rest) != "" || st.ColumnCount() != 1 || !st.ReadOnly():
-		return nil, errors.Join(s.resolver.errorAt(rule, rule.offset, ErrProgram, "this is not one expression or SELECT of one column"), st.Close())
+		return nil, errors.Join(s.resolver.errorAt(rule, rule.offset, ErrProgram, "this is not one expression or SELECT of one column"),
+			st.Close())
 	}
 	s.statements[rule.pos] = st
 	return st, nil
@@ -368,7 +369,8 @@ func (s *Session) run(ctx context.Context, st *sqlite3.Stmt, rule *Rule, sides c
 	case !row:
 		return fail(ErrAnswer, "no row")
 	case float:
-		return fail(ErrAnswer, "floating point, %s: integers beyond 64 bits and decimals are for decimal_add, decimal_sub and decimal_mul", d.bytes)
+		return fail(ErrAnswer, "floating point, %s: integers beyond 64 bits and decimals are for decimal_add, decimal_sub and decimal_mul",
+			d.bytes)
 	}
 	seen := [3]datum{datumOf(sides.ours, &s.scratch), datumOf(sides.theirs, &s.scratch), datumOf(sides.base, &s.scratch)}
 	enc, err := answerOf(d, sides.ours, sides.theirs, sides.base, seen)

@@ -114,7 +114,9 @@ type refCountDelta struct {
 // entries to it. by names the contract that made the outcome, and is empty if none did. Enforce returns the
 // violation, or nil.
 func (b *Enforcer) Enforce(view execution.View, out *execution.Outcome, by string) (*Violation, error) {
-	h := &checker{enforcer: b, view: view, by: by, schemas: map[string]*rowChange{}, taken: map[string]*uniqueClaim{}, refers: map[string]*refCountDelta{}}
+	h := &checker{
+		enforcer: b, view: view, by: by, schemas: map[string]*rowChange{}, taken: map[string]*uniqueClaim{}, refers: map[string]*refCountDelta{},
+	}
 	if err := h.collectChanges(out); err != nil {
 		return nil, err
 	}
@@ -218,7 +220,9 @@ func (h *checker) ruleSets(name string) (before, after *Set, err error) {
 
 func (h *checker) reportViolation(c *rowChange, columns []string, format string, args ...any) {
 	if h.broken == nil {
-		h.broken = &Violation{Op: c.op, Key: bytes.Clone(c.key), Columns: columns, Words: truncateReason(c.table + ": " + fmt.Sprintf(format, args...))}
+		h.broken = &Violation{
+			Op: c.op, Key: bytes.Clone(c.key), Columns: columns, Words: truncateReason(c.table + ": " + fmt.Sprintf(format, args...)),
+		}
 		if len(columns) == 1 {
 			h.broken.Field = columns[0]
 		}

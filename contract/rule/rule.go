@@ -110,7 +110,10 @@ func New(t *relation.Table, d lang.Rule) (*Rule, error) {
 			return t.Columns[slices.IndexFunc(t.Columns, func(c lang.Column) bool { return c.Name == name })].Type
 		})
 		if why != "" {
-			return nil, &lang.Error{Message: "check (" + d.Check + ") refuses every row: " + why, Help: "compare columns with values of their own type, or write CAST(" + c.Columns()[0] + " AS DECIMAL)"}
+			return nil, &lang.Error{
+				Message: "check (" + d.Check + ") refuses every row: " + why,
+				Help:    "compare columns with values of their own type, or write CAST(" + c.Columns()[0] + " AS DECIMAL)",
+			}
 		}
 		r.Text = c.Renamed(func(name string) string { c, _ := t.ID(name); return c })
 		if r.Check, err = aergosql.CompileCheck(r.Text); err != nil {

@@ -49,7 +49,9 @@ type openTable struct {
 }
 
 func (rt *Runtime) newCallState(view execution.View, t *tracer) *callState {
-	return &callState{callStack: callStack{rt: rt, reader: view}, view: view, tables: map[*lang.Table]*openTable{}, byName: map[string]*openTable{}, tracer: t}
+	return &callState{
+		callStack: callStack{rt: rt, reader: view}, view: view, tables: map[*lang.Table]*openTable{}, byName: map[string]*openTable{}, tracer: t,
+	}
 }
 
 // open returns a table, nil if there is none.

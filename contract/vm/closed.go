@@ -94,7 +94,9 @@ func (rt *Runtime) checkClosed(view execution.View, effects []execution.Effect) 
 			return nil, err
 		}
 		if why != "" {
-			return &object.Exclusion{Reason: object.ReasonRule, Op: e.Op, Key: append([]byte(nil), e.Key...), Found: []byte(truncateReason(why))}, nil
+			return &object.Exclusion{
+				Reason: object.ReasonRule, Op: e.Op, Key: append([]byte(nil), e.Key...), Found: []byte(truncateReason(why)),
+			}, nil
 		}
 	}
 	return nil, nil

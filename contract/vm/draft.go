@@ -15,7 +15,9 @@ var ErrOtherVersion = problem.New("program.other-version", "the function is anot
 
 // Draft returns the transaction of a call, as somebody makes it who sees the view: it names the function that
 // is there. The error wraps a *aergosql.Refusal if there is none.
-func (rt *Runtime) Draft(view execution.Reader, c *table.Call, caller [object.PublicSize]byte, timeMillis uint64, names table.Namer) (object.Transaction, error) {
+func (rt *Runtime) Draft(
+	view execution.Reader, c *table.Call, caller [object.PublicSize]byte, timeMillis uint64, names table.Namer,
+) (object.Transaction, error) {
 	_, f, err := rt.findFunction(view, c.Contract, c.Function)
 	if err != nil {
 		return object.Transaction{}, fmt.Errorf("call: %w", err)

@@ -170,7 +170,8 @@ func (t *openTable) maxGrowth(columns []string, values []lang.Value) int {
 		case at < 0 || err != nil:
 		case values[i].IsKnown():
 			total += len(enc) + len(name) + slack
-		case t.Columns[at].Type == value.TypeInteger.String(), t.Columns[at].Type == value.TypeDecimal.String(), t.Columns[at].Type == value.TypeBool.String():
+		case t.Columns[at].Type == value.TypeInteger.String(), t.Columns[at].Type == value.TypeDecimal.String(),
+			t.Columns[at].Type == value.TypeBool.String():
 			total += value.StoredBits/8 + len(name) + slack
 		default:
 			return table.MaxRowBytes

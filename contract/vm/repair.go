@@ -40,7 +40,8 @@ func (rt *Runtime) enforceRules(view execution.View, m *execution.MergeContext, 
 			}
 			asked = append(asked, id)
 			c := &execution.Conflict{Table: name, Tuple: tuple, Field: field, Author: m.Author, TimeMillis: m.TimeMillis, Broken: true}
-			if repaired, err = rt.repairField(view, m.Resolver, c, out, &out.Effects[at]); err != nil || out.Exclusion != nil && len(out.Effects) == 0 {
+			if repaired, err = rt.repairField(view, m.Resolver, c, out, &out.Effects[at]); err != nil ||
+				out.Exclusion != nil && len(out.Effects) == 0 {
 				return nil, err
 			}
 		}
@@ -52,7 +53,9 @@ func (rt *Runtime) enforceRules(view execution.View, m *execution.MergeContext, 
 
 // repairField asks merge logic for a value to replace the one that effect e gives a field, and updates e. It
 // reports false if the logic has no rule for the field.
-func (rt *Runtime) repairField(view execution.View, by execution.Resolver, c *execution.Conflict, out *execution.Outcome, e *execution.Effect) (bool, error) {
+func (rt *Runtime) repairField(
+	view execution.View, by execution.Resolver, c *execution.Conflict, out *execution.Outcome, e *execution.Effect,
+) (bool, error) {
 	schemaKey, err := key.Schema(c.Table)
 	if err != nil {
 		return false, err
@@ -79,11 +82,14 @@ func (rt *Runtime) repairField(view execution.View, by execution.Resolver, c *ex
 	case err != nil || answer.Unruled:
 		return false, err
 	case answer.Exclude:
-		out.Exclude(object.Exclusion{Reason: object.ReasonResolver, Op: e.Op, Key: slices.Clone(e.Key), Field: c.Field, Found: []byte(answer.Words())})
+		out.Exclude(object.Exclusion{
+			Reason: object.ReasonResolver, Op: e.Op, Key: slices.Clone(e.Key), Field: c.Field, Found: []byte(answer.Words()),
+		})
 		return false, nil
 	}
 	if reason := schema.FitsIn(rt.Edition(), c.Field, answer.Value); reason != object.ReasonNone {
-		return false, fmt.Errorf("%w: %s.%s: the answer %s does not fit: %v", execution.ErrResolver, c.Table, c.Field, value.AppendJSON(nil, answer.Value), reason)
+		return false, fmt.Errorf("%w: %s.%s: the answer %s does not fit: %v",
+			execution.ErrResolver, c.Table, c.Field, value.AppendJSON(nil, answer.Value), reason)
 	}
 	set := execution.Effect{Kind: execution.EffectFields, Ensure: true}
 	roweffect.AddField(&set, c.Field, answer.Value)

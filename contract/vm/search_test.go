@@ -34,7 +34,8 @@ func (w *walk) change() {
 	case !exists:
 		b := w.rand.IntN(5)
 		w.rows[id] = [3]int{id, a, b}
-		must.Do(w.t, w.ledger.Insert(w.table, []string{"id", "a", "b"}, []lang.Value{lang.OfInt(int64(id)), lang.OfInt(int64(a)), lang.OfInt(int64(b))}))
+		must.Do(w.t, w.ledger.Insert(w.table, []string{"id", "a", "b"},
+			[]lang.Value{lang.OfInt(int64(id)), lang.OfInt(int64(a)), lang.OfInt(int64(b))}))
 	case a == 0:
 		delete(w.rows, id)
 		must.Do(w.t, w.ledger.Delete(w.table, row))

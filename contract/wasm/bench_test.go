@@ -27,7 +27,9 @@ func timeOfSteps(b *testing.B, w *world, message string, contracts ...string) {
 // are never called.
 func dense(code string, price, count int) string {
 	m := bare("")
-	f := modules.Function{Locals: strings.Repeat(i32, min(100, 10_000/count)), Code: strings.Repeat(code, max(meter.MaxInstructions/count-300, 0)/price)}
+	f := modules.Function{
+		Locals: strings.Repeat(i32, min(100, 10_000/count)), Code: strings.Repeat(code, max(meter.MaxInstructions/count-300, 0)/price),
+	}
 	m.Functions = append(m.Functions, slices.Repeat(functions{f}, count)...)
 	return m.String()
 }

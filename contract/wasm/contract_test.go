@@ -29,11 +29,12 @@ func bare(code string, imports ...modules.Function) modules.Module {
 	at := func(offset int32, data string) string {
 		return "\x00" + modules.Const(offset) + "\x0b" + modules.Sized(data)
 	}
-	return modules.Module{Imports: imports, Memory: "\x00\x03", Data: []string{at(16, string(regions)), at(128, `{"ok":{}}`)}, Functions: functions{
-		{Name: "execute", Parameters: i32 + i32 + i32, Results: i32, Code: code + modules.Const(16)},
-		{Name: "allocate", Parameters: i32, Results: i32, Code: modules.Const(32)},
-		{Name: "deallocate", Parameters: i32}, {Name: "interface_version_8"},
-	}}
+	return modules.Module{Imports: imports, Memory: "\x00\x03",
+		Data: []string{at(16, string(regions)), at(128, `{"ok":{}}`)}, Functions: functions{
+			{Name: "execute", Parameters: i32 + i32 + i32, Results: i32, Code: code + modules.Const(16)},
+			{Name: "allocate", Parameters: i32, Results: i32, Code: modules.Const(32)},
+			{Name: "deallocate", Parameters: i32}, {Name: "interface_version_8"},
+		}}
 }
 
 func TestWhatCosmWasmCheckRefusesIsRefused(t *testing.T) {
@@ -161,7 +162,9 @@ func TestStorage(t *testing.T) {
 	w.answers("\x01é%6", "a.query", "names")
 
 	var rows []string
-	must.Do(t, w.rt.Select(w, "a_store", []string{"key", "value"}, func(v []lang.Value) { rows = append(rows, v[0].String()+" "+v[1].String()) }))
+	must.Do(t, w.rt.Select(w, "a_store", []string{"key", "value"}, func(v []lang.Value) {
+		rows = append(rows, v[0].String()+" "+v[1].String())
+	}))
 	if want := []string{`'%01~c3~a9%25' '{"n":1}'`, "'bb' '6'", "'c' '5'", "'~7e' '3'"}; !slices.Equal(rows, want) {
 		t.Errorf("the table has %q", rows)
 	}
@@ -179,10 +182,14 @@ func TestStorage(t *testing.T) {
 func TestAddresses(t *testing.T) {
 	w := withPuppets(t, "a")
 	stranger := "key:" + strings.Repeat("0f", 32)
-	for _, address := range []string{"ada", "Ada@example.org", "contract:a", stranger, "0x" + strings.Repeat("a", 40), strings.Repeat("n", 64)} {
+	for _, address := range []string{
+		"ada", "Ada@example.org", "contract:a", stranger, "0x" + strings.Repeat("a", 40), strings.Repeat("n", 64),
+	} {
 		w.answers(address, "a.query", "check "+address)
 	}
-	for _, address := range []string{"", "ada ", "a\nb", "key:0f", stranger + "0", "key:" + strings.Repeat("0F", 32), strings.Repeat("n", 65)} {
+	for _, address := range []string{
+		"", "ada ", "a\nb", "key:0f", stranger + "0", "key:" + strings.Repeat("0F", 32), strings.Repeat("n", 65),
+	} {
 		w.says("an address is a name", "a.query", "check "+address)
 	}
 }
@@ -200,7 +207,8 @@ func TestEvents(t *testing.T) {
 
 func TestAHostileModuleIsRefused(t *testing.T) {
 	c := modules.Const
-	reading, writing := modules.Function{Name: "db_read", Parameters: i32, Results: i32}, modules.Function{Name: "db_write", Parameters: i32 + i32}
+	reading, writing := modules.Function{Name: "db_read", Parameters: i32, Results: i32},
+		modules.Function{Name: "db_write", Parameters: i32 + i32}
 	circular := bare("", reading)
 	circular.Functions[1].Code = c(16) + "\x10\x00"
 	lying := bare("")
@@ -216,7 +224,8 @@ func TestAHostileModuleIsRefused(t *testing.T) {
 		"there is no iterato": bare(c(1)+"\x10\x00\x1a", modules.Function{Name: "db_next", Parameters: i32, Results: i32}),
 		"3 is not a valid":    bare(c(0)+c(0)+c(3)+"\x10\x00\x1a", modules.Function{Name: "db_scan", Parameters: i32 + i32 + i32, Results: i32}),
 		"a query has 131073":  bare(c(48)+"\x10\x00\x1a", modules.Function{Name: "query_chain", Parameters: i32, Results: i32}),
-		"BLS12-381":           bare(c(0)+c(0)+"\x10\x00\x1a", modules.Function{Name: "bls12_381_aggregate_g1", Parameters: i32 + i32, Results: i32}),
+		"BLS12-381": bare(c(0)+c(0)+"\x10\x00\x1a",
+			modules.Function{Name: "bls12_381_aggregate_g1", Parameters: i32 + i32, Results: i32}),
 	} {
 		w := newWorld(t, interp.Interpreter)
 		w.set("a", m.String())

@@ -47,7 +47,9 @@ func (*Language) Pack(source string) ([]byte, error) {
 		}
 	}
 	if out.Len() > MaxPackedBytes {
-		return nil, &lang.Error{Message: fmt.Sprintf("the module is compressed to %d bytes, and the limit is %d", out.Len(), MaxPackedBytes), Help: helpBuild}
+		return nil, &lang.Error{
+			Message: fmt.Sprintf("the module is compressed to %d bytes, and the limit is %d", out.Len(), MaxPackedBytes), Help: helpBuild,
+		}
 	}
 	return out.Bytes(), nil
 }

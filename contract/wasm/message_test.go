@@ -22,7 +22,8 @@ func TestReplyOn(t *testing.T) {
 		isAllRefused bool
 	}{
 		{"never", works, "", false}, {"never", fails, "", true}, {"success", works, `"ok"`, false}, {"success", fails, "", true},
-		{"error", works, "", false}, {"error", fails, `"error":"no"`, false}, {"always", works, `"ok"`, false}, {"always", fails, `"error":"no"`, false},
+		{"error", works, "", false}, {"error", fails, `"error":"no"`, false},
+		{"always", works, `"ok"`, false}, {"always", fails, `"error":"no"`, false},
 	} {
 		w := withPuppets(t, "a", "b")
 		out := w.call("a.execute", "put k own;"+modules.Send(modules.Execute("b", c.message, c.on, "")))
@@ -86,7 +87,9 @@ func TestMessagesHaveBounds(t *testing.T) {
 
 	w.refuses("no contract at the address", "b.execute", modules.Send(modules.Execute("c", "", "never", "")))
 	w.refuses(`"later" is not a valid reply_on`, "b.execute", modules.Send(modules.Execute("a", "", "later", "")))
-	for kind, message := range map[string]string{"staking.delegate": `{"staking":{"delegate":{}}}`, "wasm.instantiate": `{"wasm":{"instantiate":{}}}`, "custom": `{"custom":1}`} {
+	for kind, message := range map[string]string{
+		"staking.delegate": `{"staking":{"delegate":{}}}`, "wasm.instantiate": `{"wasm":{"instantiate":{}}}`, "custom": `{"custom":1}`,
+	} {
 		w.refuses(`"`+kind+`" is not supported`, "b.execute", modules.Send(`{"reply_on":"never","msg":`+message+`}`))
 	}
 }

@@ -43,7 +43,8 @@ func ask(t *testing.T, name string, args ...any) (uint64, []byte) {
 	m, err := meter.Rewrite([]byte(modules.Module{
 		Imports: []modules.Function{{Name: name, Parameters: i32 + i32 + i32, Results: string(rune(f.result))}},
 		Functions: []modules.Function{
-			{Name: "f", Results: string(rune(f.result)), Code: code + "\x10\x00"}, {Name: allocate, Parameters: i32, Results: i32, Code: modules.Const(scratch)},
+			{Name: "f", Results: string(rune(f.result)), Code: code + "\x10\x00"},
+			{Name: allocate, Parameters: i32, Results: i32, Code: modules.Const(scratch)},
 		},
 		Memory: "\x00\x01", Data: []string{"\x00\x41\x00\x0b" + modules.Sized(string(memory))},
 	}.String()))

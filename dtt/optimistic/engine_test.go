@@ -225,13 +225,28 @@ func TestErrors(t *testing.T) {
 		tx     func(v *View[uint64])
 		want   func(err error) bool
 	}{
-		{"load", t.Context(), broken{loads: true}, 4, func(v *View[uint64]) { _, _ = v.Read(2) }, func(err error) bool { return errors.Is(err, errDisk) }},
-		{"add", t.Context(), broken{adds: true}, 4, func(v *View[uint64]) { v.Delta(2, 1); v.Delta(2, 1) }, func(err error) bool { return errors.As(err, &panics) }},
-		{"write of a large unit", t.Context(), broken{}, 4, func(v *View[uint64]) { v.Write(dtt.MaxUnits, 1) }, func(err error) bool { return errors.Is(err, dtt.ErrAccess) }},
-		{"delta of a large unit", t.Context(), broken{}, 4, func(v *View[uint64]) { v.Delta(dtt.MaxUnits, 1) }, func(err error) bool { return errors.Is(err, dtt.ErrAccess) }},
-		{"read of a large unit", t.Context(), broken{}, 4, func(v *View[uint64]) { _, _ = v.Read(dtt.MaxUnits) }, func(err error) bool { return errors.Is(err, dtt.ErrAccess) }},
-		{"panic", t.Context(), broken{}, 4, func(*View[uint64]) { panic("no") }, func(err error) bool { return errors.As(err, &panics) && panics.First == 0 }},
-		{"canceled", canceled, broken{}, 4, func(*View[uint64]) { t.Error("it runs") }, func(err error) bool { return errors.Is(err, context.Canceled) }},
+		{"load", t.Context(), broken{loads: true}, 4, func(v *View[uint64]) { _, _ = v.Read(2) }, func(err error) bool {
+			return errors.Is(err, errDisk)
+		}},
+		{"add", t.Context(), broken{adds: true}, 4, func(v *View[uint64]) {
+			v.Delta(2, 1)
+			v.Delta(2, 1)
+		}, func(err error) bool { return errors.As(err, &panics) }},
+		{"write of a large unit", t.Context(), broken{}, 4, func(v *View[uint64]) {
+			v.Write(dtt.MaxUnits, 1)
+		}, func(err error) bool { return errors.Is(err, dtt.ErrAccess) }},
+		{"delta of a large unit", t.Context(), broken{}, 4, func(v *View[uint64]) {
+			v.Delta(dtt.MaxUnits, 1)
+		}, func(err error) bool { return errors.Is(err, dtt.ErrAccess) }},
+		{"read of a large unit", t.Context(), broken{}, 4, func(v *View[uint64]) {
+			_, _ = v.Read(dtt.MaxUnits)
+		}, func(err error) bool { return errors.Is(err, dtt.ErrAccess) }},
+		{"panic", t.Context(), broken{}, 4, func(*View[uint64]) { panic("no") }, func(err error) bool {
+			return errors.As(err, &panics) && panics.First == 0
+		}},
+		{"canceled", canceled, broken{}, 4, func(*View[uint64]) { t.Error("it runs") }, func(err error) bool {
+			return errors.Is(err, context.Canceled)
+		}},
 		{"negative", t.Context(), broken{}, -1, nil, func(err error) bool { return errors.Is(err, dtt.ErrAccess) }},
 		{"many", t.Context(), broken{}, dtt.MaxTransactions + 1, nil, func(err error) bool { return errors.Is(err, dtt.ErrAccess) }},
 	}

@@ -171,7 +171,8 @@ func isTruncated(before, after string) bool {
 	if !ok || whole < 0 || len(before) <= places {
 		return false
 	}
-	return whole+1 < places && sameNumber(strconv.FormatFloat(x, 'f', places-whole-1, 64), after) || sameNumber(strconv.FormatFloat(x, 'e', knownDigits-1, 64), after)
+	return whole+1 < places && sameNumber(strconv.FormatFloat(x, 'f', places-whole-1, 64), after) ||
+		sameNumber(strconv.FormatFloat(x, 'e', knownDigits-1, 64), after)
 }
 
 // losesParts reports whether a text is a date with seconds, or in a year that two digits do not tell.

@@ -70,7 +70,9 @@ func notEditableError(name string) error {
 
 // Edit returns a file with some rows changed, and notes for the user. Everything else stays as it is. rows is
 // the sorted result of reading file with opt.
-func Edit(name string, file []byte, rows *format.Table, changes []format.Change, opt format.Options) (data []byte, notes []string, err error) {
+func Edit(
+	name string, file []byte, rows *format.Table, changes []format.Change, opt format.Options,
+) (data []byte, notes []string, err error) {
 	if len(changes) == 0 {
 		return file, nil, nil
 	}

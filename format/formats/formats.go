@@ -66,7 +66,9 @@ func Read(name string, in io.Reader, opt format.Options) (*format.Table, error) 
 		return nil, &format.Error{Err: format.NewError(format.ErrForeign, "file is %s, which is not read", kind)}
 	}
 	if strings.HasPrefix(string(head), "version https://git-lfs.github.com/spec/") {
-		return nil, &format.Error{Line: 1, Err: format.NewError(format.ErrSyntax, "file is a pointer of Git LFS; git lfs pull fetches its content")}
+		return nil, &format.Error{
+			Line: 1, Err: format.NewError(format.ErrSyntax, "file is a pointer of Git LFS; git lfs pull fetches its content"),
+		}
 	}
 	shown := detectFormat(head)
 	if name == "" && shown != nil {
@@ -92,7 +94,8 @@ func Read(name string, in io.Reader, opt format.Options) (*format.Table, error) 
 func detectUnsupported(head string) string {
 	for _, known := range [][2]string{
 		{"\xd0\xcf\x11\xe0\xa1\xb1\x1a\xe1", "a workbook of the old kind (XLS)"}, {"%PDF-", "a PDF"},
-		{"\x1f\x8b", "packed by gzip"}, {"BZh91AY&SY", "packed by bzip2"}, {"\xfd7zXZ\x00", "packed by xz"}, {"\x28\xb5\x2f\xfd", "packed by zstd"}, {"7z\xbc\xaf", "packed by 7-Zip"},
+		{"\x1f\x8b", "packed by gzip"}, {"BZh91AY&SY", "packed by bzip2"}, {"\xfd7zXZ\x00", "packed by xz"},
+		{"\x28\xb5\x2f\xfd", "packed by zstd"}, {"7z\xbc\xaf", "packed by 7-Zip"},
 	} {
 		if strings.HasPrefix(head, known[0]) {
 			return known[1]

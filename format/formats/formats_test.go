@@ -120,7 +120,8 @@ func TestFormatsAreFound(t *testing.T) {
 		if !f.Begins([]byte(file)) {
 			continue
 		}
-		if _, err := Read("csv", strings.NewReader(file), format.Options{Key: []string{"id"}}); !errors.Is(err, format.ErrFormat) || err.Error() != "line 1: file is of format "+f.Name()+", not csv" {
+		if _, err := Read("csv", strings.NewReader(file), format.Options{Key: []string{"id"}}); !errors.Is(err, format.ErrFormat) ||
+			err.Error() != "line 1: file is of format "+f.Name()+", not csv" {
 			t.Errorf("%s read as csv: %v", f.Name(), err)
 		}
 		// A file that is cut off is refused, and does no harm.
@@ -172,7 +173,8 @@ func TestForeignFilesAreNamed(t *testing.T) {
 		"\x1f\x8b\x08\x00": "file is packed by gzip, which is not read",
 	} {
 		for _, name := range []string{"", "csv"} {
-			if _, err := Read(name, strings.NewReader(begin), format.Options{Key: []string{"id"}}); !errors.Is(err, format.ErrForeign) || err.Error() != want {
+			if _, err := Read(name, strings.NewReader(begin), format.Options{Key: []string{"id"}}); !errors.Is(err, format.ErrForeign) ||
+				err.Error() != want {
 				t.Errorf("%q as %q: %v", begin, name, err)
 			}
 		}

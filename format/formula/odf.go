@@ -88,7 +88,8 @@ func rewriteAddress(text string, fn func(Ref) string) string {
 		place += ":" + to
 	}
 	r, ok := Parse(place)
-	if r.Sheet = name(sheet); !ok || sheet == "" || indexOutsideQuotes(sheet, '#') < len(sheet) || name(other) != "" && name(other) != r.Sheet {
+	if r.Sheet = name(sheet); !ok || sheet == "" || indexOutsideQuotes(sheet, '#') < len(sheet) ||
+		name(other) != "" && name(other) != r.Sheet {
 		return text
 	}
 	from, to, isRange := strings.Cut(fn(r), ":")

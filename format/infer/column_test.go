@@ -43,7 +43,8 @@ func TestTextsAreLeftEarly(t *testing.T) {
 // What one column shows holds for those that show nothing.
 func TestOtherColumnsSettleDoubts(t *testing.T) {
 	for _, c := range [][3]string{
-		{"1,234", "8,70", "1.234"}, {"1,234", "$8.70", "1234"}, {"01/02/2024", "13/01/2024", "2024-02-01"}, {"01/02/2024", "01/13/2024", "2024-01-02"},
+		{"1,234", "8,70", "1.234"}, {"1,234", "$8.70", "1234"}, {"01/02/2024", "13/01/2024", "2024-02-01"},
+		{"01/02/2024", "01/13/2024", "2024-01-02"},
 	} {
 		doubtful, _ := survey(c[0])
 		other, _ := survey(c[1])

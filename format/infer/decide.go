@@ -168,7 +168,8 @@ func (s *Survey) numberType(d *Decision, way locale.Notation) (value.Type, *Ques
 	case s.Stated:
 		return s.Type, nil
 	case s.Key && c.Rounded.N > 0:
-		return value.TypeText, newQuestion(ErrRounded, c.Rounded.First.Line, "key has been rounded, as spreadsheets do with long numbers: %s", c.Rounded.First.Text)
+		return value.TypeText, newQuestion(ErrRounded, c.Rounded.First.Line,
+			"key has been rounded, as spreadsheets do with long numbers: %s", c.Rounded.First.Text)
 	case s.Key && decimals && c.Unusual.N == 0:
 		d.addNote("%s is text, as keys with decimals are", s.Name)
 		return value.TypeText, nil
@@ -274,7 +275,8 @@ func (s *Survey) dateOrder(e Evidence) (locale.Order, bool) {
 	switch {
 	case s.rules.Order != locale.NoOrder:
 		return s.rules.Order, true
-	case before != locale.NoOrder && only[locale.DayFirst+locale.MonthFirst-before].N <= max(only[before].N, 1) && (day+month == 0 || s.dates.Len() > 1):
+	case before != locale.NoOrder && only[locale.DayFirst+locale.MonthFirst-before].N <= max(only[before].N, 1) &&
+		(day+month == 0 || s.dates.Len() > 1):
 		return before, true
 	case agreed && own != locale.NoOrder:
 		return own, true

@@ -83,7 +83,9 @@ func newEditor(file []byte, rows *format.Table, opt format.Options) (*editor, er
 		return nil, format.NewError(format.ErrEncoding, "a JSON file is changed in UTF-8 only")
 	}
 	order := rows.InputOrder()
-	e := &editor{opt: opt, rows: rows, file: file, added: map[int][][]byte{}, ordered: slices.IsSorted(order), objectOf: make([]int, len(order))}
+	e := &editor{
+		opt: opt, rows: rows, file: file, added: map[int][][]byte{}, ordered: slices.IsSorted(order), objectOf: make([]int, len(order)),
+	}
 	lines := make([]int, len(order))
 	for at, row := range order {
 		lines[at], e.objectOf[row] = rows.Line(row), at

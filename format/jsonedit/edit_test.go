@@ -40,7 +40,8 @@ func TestOnlyWhatChangesIsWritten(t *testing.T) {
 	for _, c := range []struct{ name, file, to, want string }{
 		{
 			"a value in an indented object", "[\n  {\n    \"id\": 2,\n    \"name\": \"Bo\"\n  },\n  { \"name\": \"Ada\", \"id\": 1 }\n]\n",
-			`[{"id":1,"name":"Eve"},{"id":2,"name":"Bo"}]`, "[\n  {\n    \"id\": 2,\n    \"name\": \"Bo\"\n  },\n  { \"name\": \"Eve\", \"id\": 1 }\n]\n",
+			`[{"id":1,"name":"Eve"},{"id":2,"name":"Bo"}]`,
+			"[\n  {\n    \"id\": 2,\n    \"name\": \"Bo\"\n  },\n  { \"name\": \"Eve\", \"id\": 1 }\n]\n",
 		},
 		{
 			"rows on one line", `{"data":[{"id":1,"v":1},{"id":2,"v":1.50},{"id":3,"v":3}],"n":3}`,
@@ -58,7 +59,10 @@ func TestOnlyWhatChangesIsWritten(t *testing.T) {
 		{"the first row goes", "[\n{\"id\":1,\"v\":1},\n{\"id\":2,\"v\":1},\n]\n", `[{"id":2,"v":1}]`, "[\n{\"id\":2,\"v\":1},\n]\n"},
 		{"all rows go", "{\"id\":1}\n{\"id\":2}\n", ``, "\n"},
 		{"a row for a file without any", "[]\n", `[{"id":1,"v":"a"}]`, "[\n{\"id\":1,\"v\":\"a\"}\n]\n"},
-		{"exported rows", `{"key":"1","fields":{"v":1}}` + "\n", `[{"id":1,"v":2},{"id":2,"v":3}]`, `{"key":"1","fields":{"v":2}}` + "\n" + `{"key":"2","fields":{"v":3}}` + "\n"},
+		{
+			"exported rows", `{"key":"1","fields":{"v":1}}` + "\n", `[{"id":1,"v":2},{"id":2,"v":3}]`,
+			`{"key":"1","fields":{"v":2}}` + "\n" + `{"key":"2","fields":{"v":3}}` + "\n",
+		},
 	} {
 		if got := edited(t, c.file, c.to); got != c.want {
 			t.Errorf("%s:\n%s\nwant\n%s", c.name, got, c.want)
@@ -69,7 +73,8 @@ func TestOnlyWhatChangesIsWritten(t *testing.T) {
 func TestColumnsComeAndGo(t *testing.T) {
 	file := "[\n {\"id\": 1, \"name\": {\"first\": \"Ada\"}, \"x\": 1},\n {\"id\": 2, \"x\": 2}\n]\n"
 	opt := format.Options{Key: []string{"id"}}
-	out, err := jsonedit.Reshape([]byte(file), read(t, file, opt), format.Shape{Names: map[string]string{"name.first": "given"}, Drop: []string{"x"}, Add: []string{"city"}}, opt)
+	out, err := jsonedit.Reshape([]byte(file), read(t, file, opt),
+		format.Shape{Names: map[string]string{"name.first": "given"}, Drop: []string{"x"}, Add: []string{"city"}}, opt)
 	must.Do(t, err)
 	want := `{"key":"1","fields":{"city":null,"given":"Ada","name":{}}}` + "\n" + `{"key":"2","fields":{"city":null}}` + "\n"
 	var got bytes.Buffer

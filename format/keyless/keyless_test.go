@@ -166,7 +166,9 @@ func TestFilesDoNotShowTheKey(t *testing.T) {
 		f, err := formats.ByName(name)
 		must.Do(t, err)
 		var file bytes.Buffer
-		w, err := NewWriter(f, &file, format.Output{Table: "t", Rows: all, Columns: func() ([]format.Column, error) { return rows.Columns(), nil }})
+		w, err := NewWriter(f, &file, format.Output{Table: "t", Rows: all, Columns: func() ([]format.Column, error) {
+			return rows.Columns(), nil
+		}})
 		must.Do(t, err)
 		must.Do(t, all(w.WriteRow))
 		must.Do(t, w.Close())
@@ -200,7 +202,8 @@ func TestWritersWithoutAKeyKeepTheirNotes(t *testing.T) {
 	must.Do(t, err)
 	rows := func(fn func(tuple, row []byte) error) error { return fn(key.Append(nil, key.Text("1")), row) }
 
-	w, err := NewWriter(parquet, new(bytes.Buffer), format.Output{Table: "t", Rows: rows, Columns: func() ([]format.Column, error) { return columns, nil }})
+	w, err := NewWriter(parquet, new(bytes.Buffer),
+		format.Output{Table: "t", Rows: rows, Columns: func() ([]format.Column, error) { return columns, nil }})
 	must.Do(t, err)
 	must.Do(t, rows(w.WriteRow))
 	must.Do(t, w.Close())

@@ -21,7 +21,9 @@ type matcher struct {
 // matchRows returns for each row of a file the known row that it is, or -1.
 func matchRows(known, file *Snapshot, extent Extent) []int {
 	m, names := &matcher{}, file.columns
-	if len(names) == len(known.columns) && !slices.ContainsFunc(names, func(name string) bool { return slices.Contains(known.columns, name) }) {
+	if len(names) == len(known.columns) && !slices.ContainsFunc(names, func(name string) bool {
+		return slices.Contains(known.columns, name)
+	}) {
 		names = known.columns // all are renamed
 	}
 	for c, name := range names {

@@ -108,7 +108,8 @@ func FuzzDatesComeBack(f *testing.F) {
 		// The fast way, which keeps no form, reads what the slow one does.
 		fast, slow := dateScanner{}, dateScanner{form: []byte{}}
 		isDate := slow.scan([]byte(cell))
-		if fast.scan([]byte(cell)) != isDate || isDate && (fast.clock != slow.clock || fast.pair != slow.pair || fast.year != slow.year || fast.typ != slow.typ) {
+		if fast.scan([]byte(cell)) != isDate ||
+			isDate && (fast.clock != slow.clock || fast.pair != slow.pair || fast.year != slow.year || fast.typ != slow.typ) {
 			t.Fatalf("%q is %+v, and the fast way %+v", cell, slow.dateParts, fast.dateParts)
 		}
 		var d Dates

@@ -12,7 +12,8 @@ func TestWrittenNumbersAreRead(t *testing.T) {
 		way        Notation
 		plain, out string
 	}{
-		{euros, Comma, "1234567.50", "1.234.567,50 €"}, {euros, Comma, "-7", "-7 €"}, {euros, Comma, "0.05", "0,05 €"}, {euros, Comma, "100", "100 €"},
+		{euros, Comma, "1234567.50", "1.234.567,50 €"}, {euros, Comma, "-7", "-7 €"},
+		{euros, Comma, "0.05", "0,05 €"}, {euros, Comma, "100", "100 €"},
 		{dollars, Point, "-1234.5", "-$1,234.5"}, {dollars, Point, "999", "$999"},
 		{german, Words, "true", "WAHR"}, {german, Words, "false", "FALSCH"},
 	} {
@@ -37,7 +38,9 @@ func TestZerosInFrontOfCodes(t *testing.T) {
 }
 
 func TestExponentsHaveNoThousands(t *testing.T) {
-	for cell, want := range map[string]map[byte]bool{"2.500E+01": {'.': true, ',': false}, "2,500E+01": {'.': false, ',': true}, "2.500": {'.': true, ',': true}} {
+	for cell, want := range map[string]map[byte]bool{
+		"2.500E+01": {'.': true, ',': false}, "2,500E+01": {'.': false, ',': true}, "2.500": {'.': true, ',': true},
+	} {
 		for mark, is := range want {
 			if _, ok := ReadNumeral([]byte(cell), mark); ok != is {
 				t.Errorf("%s with %c before its decimals: %t", cell, mark, ok)

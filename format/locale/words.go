@@ -7,7 +7,9 @@ import (
 )
 
 // totals are what people call the last row of a table when it sums up the others.
-var totals = []string{"total", "totals", "grand total", "sum", "summe", "gesamt", "somme", "totale", "suma", "totaal", "итого", "합계", "合计", "合計"}
+var totals = []string{
+	"total", "totals", "grand total", "sum", "summe", "gesamt", "somme", "totale", "suma", "totaal", "итого", "합계", "合计", "合計",
+}
 
 // IsTotal reports whether a cell is one of those words.
 func IsTotal(cell []byte) bool {

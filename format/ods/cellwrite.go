@@ -39,7 +39,9 @@ const firstYear = 1583
 func contentOf(enc []byte, dates bool, numbers string) content {
 	plain := string(value.AppendPlain(nil, enc))
 	typed := func(kind, name, text, shown string) content {
-		return content{attributes: fmt.Sprintf(` office:value-type="%s" office:%s="%s"`, kind, name, text), inner: []byte("<text:p>" + shown + "</text:p>")}
+		return content{
+			attributes: fmt.Sprintf(` office:value-type="%s" office:%s="%s"`, kind, name, text), inner: []byte("<text:p>" + shown + "</text:p>"),
+		}
 	}
 	switch {
 	case workbook.IsNothing(enc):
@@ -103,7 +105,8 @@ func clearCell(c *xmledit.Node) {
 	if formulaOf(c) == "" {
 		c.Raw = xmledit.Without(c.Raw, "formula")
 	}
-	c.Raw = xmledit.Without(c.Raw, "office:value-type", "value-type", "office:value", "date-value", "time-value", "boolean-value", "string-value", "currency")
+	c.Raw = xmledit.Without(c.Raw, "office:value-type", "value-type", "office:value",
+		"date-value", "time-value", "boolean-value", "string-value", "currency")
 	c.Children = slices.DeleteFunc(slices.Clone(c.Children), func(e *xmledit.Node) bool { return isParagraph(e) || e.Name == "" })
 }
 

@@ -200,7 +200,9 @@ func formulasIn(all []*xmledit.Node) (formulas []formulaCell) {
 func eachCalculated(all []*xmledit.Node, fn func(sheet string, column, row int, c *xmledit.Node)) {
 	for _, sheet := range all {
 		name := sheet.Get("name")
-		arrays := slices.DeleteFunc(formulasIn([]*xmledit.Node{sheet}), func(c formulaCell) bool { return c.area.Top == c.area.Bottom && c.area.Left == c.area.Right })
+		arrays := slices.DeleteFunc(formulasIn([]*xmledit.Node{sheet}), func(c formulaCell) bool {
+			return c.area.Top == c.area.Bottom && c.area.Left == c.area.Right
+		})
 		for row, r := range rowsIn(sheet) {
 			for column, c := range cellsIn(r) {
 				if formulaOf(c) != "" || inArray(arrays, column, row) {

@@ -31,7 +31,8 @@ func file(t testing.TB, styles, tables, manifest string) []byte {
 	for _, part := range [][2]string{
 		{"mimetype", mediaType}, {manifestPart, manifest},
 		{contentPart, `<o:document-content xmlns:o="o" xmlns:office="office" xmlns:calcext="calcext" xmlns:table="table" xmlns:text="text" xmlns:style="style">` +
-			`<o:automatic-styles>` + styles + `</o:automatic-styles><o:body><o:spreadsheet>` + tables + `</o:spreadsheet></o:body></o:document-content>`},
+			`<o:automatic-styles>` + styles + `</o:automatic-styles><o:body><o:spreadsheet>` +
+			tables + `</o:spreadsheet></o:body></o:document-content>`},
 	} {
 		w, err := z.Create(part[0])
 		must.Do(t, err)
@@ -56,7 +57,8 @@ func TestWhatSpreadsheetsSave(t *testing.T) {
 		`<table:table table:name="Old" table:style-name="ta2">`+words("id", "v")+`</table:table>`+
 			`<table:table table:name="Notes">`+words("nothing")+`</table:table>`+
 			`<table:table table:name="Now"><table:table-column/><table:table-row table:number-rows-repeated="3"><table:table-cell table:number-columns-repeated="16384"/></table:table-row>`+
-			`<table:table-header-rows>`+words("id", "n", "day", "at", "yes", "text", "bad")+`</table:table-header-rows><table:table-row-group><table:table-row>`+
+			`<table:table-header-rows>`+words("id",
+			"n", "day", "at", "yes", "text", "bad")+`</table:table-header-rows><table:table-row-group><table:table-row>`+
 			`<table:table-cell office:value-type="float" office:value="7"><text:p>7</text:p></table:table-cell>`+
 			`<table:table-cell office:value-type="currency" office:value="0.30000000000000004"><text:p>0,30 €</text:p></table:table-cell>`+
 			`<table:table-cell office:value-type="date" office:date-value="2026-01-31T08:00:00"><text:p>Saturday</text:p></table:table-cell>`+
@@ -94,14 +96,22 @@ func TestBadSpreadsheets(t *testing.T) {
 		data []byte
 		want error
 	}{
-		"needs a password":           {file(t, "", "", `<manifest:encryption-data/>`), format.ErrForeign},
-		"without sheets":             {file(t, "", "", ""), format.ErrFormat},
-		"with bad XML":               {file(t, "", "<table:table>", ""), format.ErrFormat},
-		"with no number":             {sheet("<table:table-row>" + fmt.Sprintf(cell, "x", 1) + "</table:table-row>"), format.ErrSyntax},
-		"with a wide row":            {sheet("<table:table-row>" + fmt.Sprintf(cell, "1", workbook.MaxColumns+1) + "</table:table-row>"), format.ErrLimit},
-		"with too many rows":         {sheet(fmt.Sprintf(`<table:table-row table:number-rows-repeated="%d">`, workbook.MaxRows) + fmt.Sprintf(cell, "1", 2) + "</table:table-row>"), format.ErrLimit},
-		"with a key a million times": {sheet(fmt.Sprintf(`<table:table-row table:number-rows-repeated="%d">`, workbook.MaxRows-1) + fmt.Sprintf(cell, "1", 2) + "</table:table-row>"), format.ErrDuplicate},
-		"that is cut off":            {sheet("")[:200], format.ErrFormat},
+		"needs a password": {file(t, "", "", `<manifest:encryption-data/>`), format.ErrForeign},
+		"without sheets":   {file(t, "", "", ""), format.ErrFormat},
+		"with bad XML":     {file(t, "", "<table:table>", ""), format.ErrFormat},
+		"with no number":   {sheet("<table:table-row>" + fmt.Sprintf(cell, "x", 1) + "</table:table-row>"), format.ErrSyntax},
+		"with a wide row": {
+			sheet("<table:table-row>" + fmt.Sprintf(cell, "1", workbook.MaxColumns+1) + "</table:table-row>"), format.ErrLimit,
+		},
+		"with too many rows": {
+			sheet(fmt.Sprintf(`<table:table-row table:number-rows-repeated="%d">`,
+				workbook.MaxRows) + fmt.Sprintf(cell, "1", 2) + "</table:table-row>"), format.ErrLimit,
+		},
+		"with a key a million times": {
+			sheet(fmt.Sprintf(`<table:table-row table:number-rows-repeated="%d">`,
+				workbook.MaxRows-1) + fmt.Sprintf(cell, "1", 2) + "</table:table-row>"), format.ErrDuplicate,
+		},
+		"that is cut off": {sheet("")[:200], format.ErrFormat},
 	} {
 		tab, err := workbooks.Read(bytes.NewReader(c.data), format.Options{Key: []string{"id"}})
 		if err == nil {
@@ -127,7 +137,8 @@ func FuzzRead(f *testing.F) {
 		_, _ = workbooks.Form(data, tab, opt)
 		_, _ = workbooks.Reshape(data, tab, format.Shape{Add: []string{"new"}, Drop: []string{"v"}}, opt)
 		_ = tab.Each(func(_ int, tuple, _ []byte) error {
-			_, _, err := workbooks.Edit(data, tab, []format.Change{{Tuple: tuple, Removed: true}, {Tuple: key.Append(nil, key.Text("new")), Added: true}}, opt)
+			_, _, err := workbooks.Edit(data, tab,
+				[]format.Change{{Tuple: tuple, Removed: true}, {Tuple: key.Append(nil, key.Text("new")), Added: true}}, opt)
 			return err
 		})
 	})

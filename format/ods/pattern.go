@@ -135,7 +135,8 @@ func (p *patch) extraContent(row int) (why string) {
 			return "it has a picture"
 		case !p.Within(column) && !isBlank(c):
 			return fmt.Sprintf("%s stands beside the table", place)
-		case times(c, "number-rows-spanned") > 1 || c.Name == "covered-table-cell" && peekCell(p.rows[row], column-1).Get("number-columns-spanned") == "":
+		case times(c, "number-rows-spanned") > 1 ||
+			c.Name == "covered-table-cell" && peekCell(p.rows[row], column-1).Get("number-columns-spanned") == "":
 			return fmt.Sprintf("%s is merged with other cells", place)
 		case times(c, matrixRows) == 1 && !p.isPatterned(c, column, row):
 			formula.RewriteODF(formulaOf(c), func(r formula.Ref) string {

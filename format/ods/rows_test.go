@@ -174,7 +174,8 @@ func TestNoFormulaIsOverwritten(t *testing.T) {
 	before := file(t, "", sheetXML("sales", "id|n|twice|array\n1|5|=[.B2]*2>10|"+array+"\n2|6|=[.B3]*2>12|18", ""), "")
 	bothWays(t, before, 0, "id,n,twice,array\n1,5,99,15\n2,6,12,98\n", func(data []byte, notes string) {
 		expect(t, data, 0, "id|n|twice|array\n1|5|=[.B2]*2>10|=[.B2:.B3]*3>15\n2|6|=[.B3]*2>12|>18")
-		if want := `twice: C2 keeps its formula, whose result is "10"; the table has "99"` + "\n" + `array: D3 keeps`; !strings.HasPrefix(notes, want) {
+		if want := `twice: C2 keeps its formula, whose result is "10"; the table has "99"` +
+			"\n" + `array: D3 keeps`; !strings.HasPrefix(notes, want) {
 			t.Error(notes)
 		}
 	})
@@ -197,7 +198,8 @@ func TestRowThatIsReferredToStays(t *testing.T) {
 func TestFormulasWithoutResults(t *testing.T) {
 	nothing := `<table:table-cell table:formula="of:=&quot;&quot;"><text:p/></table:table-cell>`
 	tab, _ := readSorted(t, file(t, "", sheetXML("sales", "id|empty|twice\n1|"+nothing+"|=[.A2]*2", ""), ""), 0)
-	if notes := strings.Join(tab.Notes(), ";"); len(tab.Columns()) != 2 || !strings.HasPrefix(notes, "twice: the formula in C2 has no result") {
+	if notes := strings.Join(tab.Notes(), ";"); len(tab.Columns()) != 2 ||
+		!strings.HasPrefix(notes, "twice: the formula in C2 has no result") {
 		t.Errorf("%v: %s", tab.Columns(), notes)
 	}
 }
@@ -221,7 +223,8 @@ func TestNumbersAndDatesAreWrittenAsSuch(t *testing.T) {
 }
 
 func TestEqualRowsAreAllRead(t *testing.T) {
-	rows := strings.Replace(sheetXML("sales", "text|n\nfee|1", ""), "</table:table-row><table:table-row", `</table:table-row><table:table-row table:number-rows-repeated="3"`, 1)
+	rows := strings.Replace(sheetXML("sales", "text|n\nfee|1", ""), "</table:table-row><table:table-row",
+		`</table:table-row><table:table-row table:number-rows-repeated="3"`, 1)
 	tab, err := workbooks.Read(bytes.NewReader(file(t, "", rows, "")), format.Options{Heads: func(byte, []string) bool { return true }})
 	if err != nil || tab.Len() != 3 {
 		t.Errorf("%v: %v", tab, err)
@@ -249,7 +252,8 @@ func TestForm(t *testing.T) {
 
 func TestAddresses(t *testing.T) {
 	down := func(r formula.Ref) string { return r.Copied(0, 1).String() }
-	if got := formula.RewriteODF(`of:=[$'a.b]'.A1:.B2]&"[.A1]"&['x.ods'#$s.A1]+[a.A1:b.A1]`, down); got != `of:=[$'a.b]'.A2:.B3]&"[.A1]"&['x.ods'#$s.A1]+[a.A1:b.A1]` {
+	if got := formula.RewriteODF(`of:=[$'a.b]'.A1:.B2]&"[.A1]"&['x.ods'#$s.A1]+[a.A1:b.A1]`,
+		down); got != `of:=[$'a.b]'.A2:.B3]&"[.A1]"&['x.ods'#$s.A1]+[a.A1:b.A1]` {
 		t.Error(got)
 	}
 	if got := formula.RewriteAddresses("'a b'.A1:'a b'.B2 c.C3", down); got != "'a b'.A2:'a b'.B3 c.C4" {

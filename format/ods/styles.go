@@ -36,7 +36,8 @@ func addDateStyles(root *xmledit.Node) {
 		kind, layout string
 	}{{value.TypeDate, "date", "Y-M-D"}, {value.TypeTime, "time", "h:m:s"}, {value.TypeTimestamp, "date", "Y-M-D h:m:s"}} {
 		text = fmt.Appendf(text, `<number:%s-style style:name="%s-format">%s</number:%[1]s-style>`+
-			`<style:style style:name="%[2]s" style:family="table-cell" style:data-style-name="%[2]s-format"/>`, s.kind, dateStyle(s.t), layout.Replace(s.layout))
+			`<style:style style:name="%[2]s" style:family="table-cell" style:data-style-name="%[2]s-format"/>`,
+			s.kind, dateStyle(s.t), layout.Replace(s.layout))
 	}
 	for _, width := range []int{workbook.Width(value.TypeDate), workbook.Width(value.TypeTimestamp)} {
 		text = fmt.Appendf(text, `<style:style style:name="aergo-wide-%d" style:family="table-column">`+

@@ -248,7 +248,8 @@ func (p *opParser) parseMember(name []byte, at int) error {
 		}
 		p.hasOp = true
 		if p.spec.Code, err = table.ParseCode(word); err != nil || p.spec.Code == table.Define {
-			return p.errorAt(p.reader.Last(), "op", format.NewError(format.ErrSyntax, "no operation is called %.40q: want put, insert, replace, del, incr, append or remove", word))
+			return p.errorAt(p.reader.Last(), "op",
+				format.NewError(format.ErrSyntax, "no operation is called %.40q: want put, insert, replace, del, incr, append or remove", word))
 		}
 		return nil
 	case "table":
@@ -387,7 +388,8 @@ func checkSpec(s *table.Spec, hasFields bool) error {
 	}
 	for _, f := range s.Fields {
 		if s.Code == table.Incr && !value.IsNumber(f.Enc) {
-			return format.NewError(format.ErrType, "incr: field %q: %s is not a number", f.Name, format.Abbreviate(string(value.AppendJSON(nil, f.Enc))))
+			return format.NewError(format.ErrType, "incr: field %q: %s is not a number",
+				f.Name, format.Abbreviate(string(value.AppendJSON(nil, f.Enc))))
 		}
 	}
 	return checkUnset(s)

@@ -107,7 +107,9 @@ func (w *schemaWalk) add(leaf *parquet.Column, in *repetition) error {
 
 // unsupportedColumnError is the error about a column that has no place in a table.
 func unsupportedColumnError(name, what string) error {
-	return &format.Error{Err: format.NewError(format.ErrType, "column %q has %s, which are not read: leave it out, or write it as JSON or text", name, what)}
+	return &format.Error{
+		Err: format.NewError(format.ErrType, "column %q has %s, which are not read: leave it out, or write it as JSON or text", name, what),
+	}
 }
 
 // withoutWrappers returns the path of a leaf in a list without "list.element" and its like, which begin at a

@@ -127,7 +127,8 @@ func (w *writer) flush() {
 
 // Notes returns what people should know of the rows that were written.
 func (w *writer) Notes() []string {
-	return append(w.exceptions.Notes("exception", "written as null"), w.moved.Notes("timestamp", "moved to UTC, since Parquet keeps no offsets")...)
+	return append(w.exceptions.Notes("exception", "written as null"),
+		w.moved.Notes("timestamp", "moved to UTC, since Parquet keeps no offsets")...)
 }
 
 // Close implements format.RowWriter.

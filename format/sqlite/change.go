@@ -68,7 +68,8 @@ func (t *table) finish(before func() error) error {
 // compare finds the rows that are there, and counts what has to change.
 func (t *table) compare() error {
 	var all, keyless int64
-	err := eachRow(t.db, "SELECT count(*), count(*) FILTER (WHERE "+t.joinFields(" IS NULL OR ", keyField, oldCell)+" IS NULL) FROM "+t.qualifiedName()+" AS o",
+	err := eachRow(t.db, "SELECT count(*), count(*) FILTER (WHERE "+t.joinFields(" IS NULL OR ",
+		keyField, oldCell)+" IS NULL) FROM "+t.qualifiedName()+" AS o",
 		func(st *sqlite3.Stmt) { all, keyless = st.ColumnInt64(0), st.ColumnInt64(1) })
 	if err != nil {
 		return err
@@ -78,7 +79,8 @@ func (t *table) compare() error {
 		return refusalError(t.name, "rows in the database have null in the key, %s", key)
 	}
 	err = t.db.Exec("CREATE TABLE temp.found (row INTEGER PRIMARY KEY, differs); " +
-		"INSERT INTO temp.found SELECT n.rowid, " + t.differs() + " FROM " + t.qualifiedName() + " AS o CROSS JOIN temp.fresh AS n ON " + t.sameKey())
+		"INSERT INTO temp.found SELECT n.rowid, " + t.differs() + " FROM " +
+		t.qualifiedName() + " AS o CROSS JOIN temp.fresh AS n ON " + t.sameKey())
 	if errors.Is(err, sqlite3.CONSTRAINT) {
 		return refusalError(t.name, "several rows in the database have the same key, %s", key)
 	}
@@ -98,7 +100,8 @@ func (t *table) apply() error {
 		return err
 	}
 	if t.done.Removed > 0 {
-		if err := t.db.Exec("DELETE FROM " + t.qualifiedName() + " AS o WHERE NOT EXISTS (SELECT 1 FROM temp.fresh AS n WHERE " + t.sameKey() + ")"); err != nil {
+		if err := t.db.Exec("DELETE FROM " + t.qualifiedName() + " AS o WHERE NOT EXISTS (SELECT 1 FROM temp.fresh AS n WHERE " +
+			t.sameKey() + ")"); err != nil {
 			return err
 		}
 	}
@@ -110,7 +113,8 @@ func (t *table) apply() error {
 	if err := t.addNew(highest); err != nil {
 		return err
 	}
-	triggers, err := queryTexts(t.db, "SELECT name FROM main.sqlite_schema WHERE type = 'trigger' AND tbl_name = "+sqlite3.Quote(t.name)+" COLLATE NOCASE")
+	triggers, err := queryTexts(t.db,
+		"SELECT name FROM main.sqlite_schema WHERE type = 'trigger' AND tbl_name = "+sqlite3.Quote(t.name)+" COLLATE NOCASE")
 	if len(triggers) > 0 {
 		t.addNote("its triggers did not run: %s", strings.Join(triggers, ", "))
 	}

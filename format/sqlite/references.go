@@ -50,7 +50,8 @@ func (tx *transaction) checkReferences() error {
 	for _, table := range tx.watched {
 		var parent string
 		var rows int64
-		err := eachRow(tx.db, "SELECT now.parent, sum(now.n - coalesce(old.n, 0)) FROM ("+danglingQuery(table)+") AS now LEFT JOIN temp.dangling AS old "+
+		err := eachRow(tx.db, "SELECT now.parent, sum(now.n - coalesce(old.n, 0)) FROM ("+
+			danglingQuery(table)+") AS now LEFT JOIN temp.dangling AS old "+
 			`ON old.child = now."table" AND old.row IS now.row AND old.fkid = now.fkid WHERE now.n > coalesce(old.n, 0) GROUP BY 1 LIMIT 1`,
 			func(st *sqlite3.Stmt) { parent, rows = st.ColumnText(0), st.ColumnInt64(1) })
 		if err != nil {

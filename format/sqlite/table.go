@@ -140,7 +140,8 @@ func (t *table) open(columns []format.Column) (err error) {
 		kind = func(f field) string { return t.stored[f.stored].declared }
 	}
 	defined := t.joinFields(", ", anyField, func(i int, f field) string { return strings.TrimSpace(name(i, f) + " " + kind(f)) })
-	if err := t.db.Exec("CREATE TABLE " + into + " (" + defined + ", " + unique + " (" + t.joinFields(", ", keyField, name) + "))"); err != nil {
+	if err := t.db.Exec("CREATE TABLE " + into + " (" + defined + ", " + unique + " (" + t.joinFields(", ",
+		keyField, name) + "))"); err != nil {
 		return err
 	}
 	t.insert, _, err = t.db.Prepare("INSERT INTO " + into + " VALUES (?" + strings.Repeat(", ?", len(t.fields)-1) + ")")

@@ -30,7 +30,8 @@ func TestDatesAreWrittenAsTheirColumnsHaveThem(t *testing.T) {
 	if d := done[0]; d.Added != 1 || d.Changed != 1 || d.Removed != 0 {
 		t.Errorf("%+v", d)
 	}
-	p.want("SELECT * FROM t", "2024-03-01 14:30:00,01.04.2024 2024-03-02 00:00:00,14.03.2024 2024-03-03T08:00:00,2024-03-15 2024-03-04 09:00:00,soon")
+	p.want("SELECT * FROM t",
+		"2024-03-01 14:30:00,01.04.2024 2024-03-02 00:00:00,14.03.2024 2024-03-03T08:00:00,2024-03-15 2024-03-04 09:00:00,soon")
 	p.want("SELECT type FROM pragma_table_info('new'); SELECT * FROM new LIMIT 1", "DATETIME DATE 2024-03-01T14:30:00,2024-04-01")
 }
 

@@ -122,8 +122,9 @@ func TestRowsChangeByKeyAndNothingElse(t *testing.T) {
 			note: "f is new", query: "SELECT *, typeof(u) FROM t", want: "a,1,2,1,text a,2,1,0,text",
 		},
 		"the database gives numbers": {
-			sql:  "CREATE TABLE t (id INTEGER PRIMARY KEY, k TEXT); INSERT INTO t VALUES (1, 'a'), (8, 'z')",
-			rows: "{'k':'a','id':null} {'k':'b','id':null} {'k':'c','id':2}", counts: [3]uint64{2, 0, 1}, query: "SELECT * FROM t", want: "1,a 2,c 9,b",
+			sql:    "CREATE TABLE t (id INTEGER PRIMARY KEY, k TEXT); INSERT INTO t VALUES (1, 'a'), (8, 'z')",
+			rows:   "{'k':'a','id':null} {'k':'b','id':null} {'k':'c','id':2}",
+			counts: [3]uint64{2, 0, 1}, query: "SELECT * FROM t", want: "1,a 2,c 9,b",
 		},
 		"autoincrement": {
 			sql:  "CREATE TABLE t (id INTEGER PRIMARY KEY AUTOINCREMENT, k TEXT); INSERT INTO t VALUES (3, 'a'), (8, 'z'); DELETE FROM t WHERE id = 8",
@@ -177,13 +178,17 @@ func TestWhatDoesNotFitChangesNothing(t *testing.T) {
 			"CREATE TABLE t (k PRIMARY KEY, v); CREATE TABLE c (r REFERENCES T ON DELETE SET NULL); INSERT INTO c VALUES (2), (9)" + two,
 			"{'k':1,'v':1} {'k':9,'v':1}", "a row of table c would refer to no row",
 		},
-		{"CREATE TABLE p (id PRIMARY KEY); CREATE TABLE t (k PRIMARY KEY, v REFERENCES p) WITHOUT ROWID" + two, "{'k':1,'v':1} {'k':2,'v':2} {'k':3,'v':3}", "a row of table t"},
+		{
+			"CREATE TABLE p (id PRIMARY KEY); CREATE TABLE t (k PRIMARY KEY, v REFERENCES p) WITHOUT ROWID" + two,
+			"{'k':1,'v':1} {'k':2,'v':2} {'k':3,'v':3}", "a row of table t",
+		},
 	} {
 		t.Run(c[2], func(t *testing.T) {
 			t.Parallel()
 			p := newProgram(t, c[0])
 			before := bytesOf(t, p.path)
-			if err := export(t, p.path, output(t, "first", "{'k':1}"), output(t, "t", c[1])); !errors.Is(err, format.ErrRefused) || !strings.Contains(err.Error(), c[2]) {
+			if err := export(t, p.path, output(t, "first", "{'k':1}"), output(t, "t", c[1])); !errors.Is(err, format.ErrRefused) ||
+				!strings.Contains(err.Error(), c[2]) {
 				t.Errorf("error is %v", err)
 			}
 			if bytesOf(t, p.path) != before || hasLog(p.path) {
@@ -332,7 +337,8 @@ func TestOtherFilesAreLeftAlone(t *testing.T) {
 	if err := export(t, path, output(t, "t", "{'k':1}")); !errors.Is(err, format.ErrFormat) {
 		t.Errorf("error is %v", err)
 	}
-	if copied, err := (Format{}).Snapshot(t.Context(), path); copied != "" || err != nil || bytesOf(t, path)+bytesOf(t, path+"-journal") != "xdear diary" {
+	if copied, err := (Format{}).Snapshot(t.Context(), path); copied != "" ||
+		err != nil || bytesOf(t, path)+bytesOf(t, path+"-journal") != "xdear diary" {
 		t.Errorf("snapshot %q, %v", copied, err)
 	}
 }

@@ -89,7 +89,9 @@ func visibleAttributes(style *xmledit.Node) (text string) {
 		if e.Name == "b" || e.Name == "i" || e.Name == "u" || e.Name == "strike" {
 			text += e.Name
 		}
-		for _, name := range []string{"val", "rgb", "theme", "tint", "indexed", "patternType", "style", "horizontal", "vertical", "wrapText", "indent", "textRotation"} {
+		for _, name := range []string{
+			"val", "rgb", "theme", "tint", "indexed", "patternType", "style", "horizontal", "vertical", "wrapText", "indent", "textRotation",
+		} {
 			if v := e.Get(name); !slices.Contains([]string{"", "general", "bottom", "false", "none"}, v) && (v != "0" || name == "theme") {
 				text += fmt.Sprintf(" %s.%s=%s", e.Name, name, v)
 			}

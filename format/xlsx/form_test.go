@@ -103,7 +103,8 @@ func TestFormHasNoValue(t *testing.T) {
 	must.Do(t, err)
 	b.Put("xl/charts/chart1.xml", []byte(`<chart><numRef><f>sales!C2</f><numCache><v>4711.25</v></numCache></numRef></chart>`))
 	sheet := b.Part(b.sheets[0].file)
-	b.Put(b.sheets[0].file, bytes.Replace(sheet, []byte("</row></sheetData>"), []byte(`</row><row r="4"><c r="C4"><f>C2</f><!--was n 4711.25--></c></row></sheetData>`), 1))
+	b.Put(b.sheets[0].file, bytes.Replace(sheet, []byte("</row></sheetData>"),
+		[]byte(`</row><row r="4"><c r="C4"><f>C2</f><!--was n 4711.25--></c></row></sheetData>`), 1))
 	must.Do(t, b.Write(&out))
 
 	form := formOf(t, out.Bytes())

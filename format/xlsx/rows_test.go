@@ -64,7 +64,8 @@ func (s sample) file(t *testing.T) []byte {
 	b := Kind{}.New().(*document)
 	links := `<Relationship Id="t" Type="/table" Target="../tables/table1.xml"/><Relationship Id="d" Type="/drawing" Target="../drawings/d.xml"/>`
 	for name, text := range map[string]string{
-		bookPart:                         `<workbook><sheets><sheet name="sales" r:id="a"/><sheet name="sums" r:id="b"/></sheets>` + s.top + `</workbook>`,
+		bookPart: `<workbook><sheets><sheet name="sales" r:id="a"/><sheet name="sums" r:id="b"/></sheets>` +
+			s.top + `</workbook>`,
 		linksPart:                        `<Relationships><Relationship Id="a" Target="worksheets/a.xml"/><Relationship Id="b" Target="worksheets/b.xml"/></Relationships>`,
 		stylesPart:                       `<styleSheet><fills><fill/><fill/><fill><fgColor rgb="FFFF00"/></fill></fills><cellXfs count="4"><xf/><xf numFmtId="14"/><xf numFmtId="4"/><xf fillId="2"/></cellXfs></styleSheet>`,
 		"xl/worksheets/a.xml":            sheetXML(s.rows, s.around),
@@ -341,7 +342,9 @@ func TestRowsThatStayEmpty(t *testing.T) {
 	bothWays(t, s, 0, "id,n,m\n5,5,\n6,6,7\n", func(t *testing.T, file []byte, notes string) {
 		expect(t, file, 0, "id|n|m\n|\n|\n||=SUM(B2:B6)~\n5|5\n6|6|7")
 		expect(t, file, 1, "=sales!B3~2")
-		for _, want := range []string{"row 2 is emptied and stays, since it has a picture", `A1 of sheet "sums" refers to it`, "C4 has a formula of its own"} {
+		for _, want := range []string{
+			"row 2 is emptied and stays, since it has a picture", `A1 of sheet "sums" refers to it`, "C4 has a formula of its own",
+		} {
 			if !strings.Contains(notes, want) {
 				t.Errorf("%s is not among\n%s", want, notes)
 			}
@@ -365,7 +368,9 @@ func TestColumnsOfOwnTable(t *testing.T) {
 	expectIn(t, file, "xl/tables/table1.xml", `name="how [many]"`, `Sales[[#This Row],[how &#39;[many&#39;]]]*2`, `name="twice"`)
 	expectIn(t, file, "xl/worksheets/a.xml", `SUBTOTAL(109,Sales[how &#39;[many&#39;]])`)
 
-	file = sample{rows: "id|n@3\n1|2", around: `<dimension ref="A1:B2"/>`, table: `<table name="T" ref="A1:B2"><tableColumns count="2"><tableColumn id="1" name="id"/><tableColumn id="2" name="n"/></tableColumns></table>`}.file(t)
+	file = sample{
+		rows: "id|n@3\n1|2", around: `<dimension ref="A1:B2"/>`, table: `<table name="T" ref="A1:B2"><tableColumns count="2"><tableColumn id="1" name="id"/><tableColumn id="2" name="n"/></tableColumns></table>`,
+	}.file(t)
 	reshape(format.Shape{Add: []string{"m"}, Drop: []string{"n"}})
 	expect(t, file, 0, "id|  @3|m@3\n1|")
 	expectIn(t, file, "xl/tables/table1.xml", `ref="A1:C2"`, `count="3"`, `name="  "`, `id="3" name="m"`)
@@ -394,12 +399,14 @@ func TestFormulasWithoutResults(t *testing.T) {
 		file, _ := edited(t, s.file(t), csvTable(t, "id,n,twice\n1,5,10\n2,6,12\n", nil), byID())
 		tab, _, err := sortedRows(file, byID())
 		must.Do(t, err)
-		if notes := strings.Join(tab.Notes(), ";"); len(tab.Columns()) != 2 || !strings.Contains(notes, "twice: the formula in C2 has no result") {
+		if notes := strings.Join(tab.Notes(), ";"); len(tab.Columns()) != 2 ||
+			!strings.Contains(notes, "twice: the formula in C2 has no result") {
 			t.Errorf("%v: %s", tab.Columns(), notes)
 		}
 	}
 	heads := func(_ byte, cells []string) bool { return len(cells) == 2 }
-	if tab, err := workbooks.Read(bytes.NewReader(sample{rows: "n|twice\n5|=A2*2"}.file(t)), format.Options{Heads: heads}); err != nil || tab.Len() != 1 {
+	if tab, err := workbooks.Read(bytes.NewReader(sample{rows: "n|twice\n5|=A2*2"}.file(t)), format.Options{Heads: heads}); err != nil ||
+		tab.Len() != 1 {
 		t.Errorf("without a key: %v", err)
 	}
 	for rows, want := range map[string]string{
@@ -446,9 +453,10 @@ func TestNumbersAndDatesAreWrittenAsSuch(t *testing.T) {
 
 // LibreOffice saves true, false and errors as formulas.
 func TestValuesThatLookLikeFormulas(t *testing.T) {
-	bothWays(t, sample{rows: "id|ok|n\n1|=TRUE()>1|=#N/A\n2|=TRUE()|5"}, 0, "id,ok,n\n1,false,4\n2,true,5\n3,,6\n", func(t *testing.T, file []byte, _ string) {
-		expect(t, file, 0, "id|ok|n\n1|false|4\n2|true|5\n3||6")
-	})
+	bothWays(t, sample{rows: "id|ok|n\n1|=TRUE()>1|=#N/A\n2|=TRUE()|5"}, 0,
+		"id,ok,n\n1,false,4\n2,true,5\n3,,6\n", func(t *testing.T, file []byte, _ string) {
+			expect(t, file, 0, "id|ok|n\n1|false|4\n2|true|5\n3||6")
+		})
 }
 
 // pandas gives the first column no name.

@@ -100,13 +100,16 @@ func TestWorkbookStaysWhatItIs(t *testing.T) {
 	must.Do(t, err)
 	defer f.Close()
 	for cell, want := range map[string]string{
-		"B1": "Price list", "G3": "name", "B4": "", "B5": "2", "C5": "1.1", "D5": "01-04-24", "G5": "=1+1", "B6": "3", "C6": "7", "F6": "00000", "B7": "4", "D7": "02-01-24", "B8": "Total",
+		"B1": "Price list", "G3": "name", "B4": "", "B5": "2", "C5": "1.1", "D5": "01-04-24",
+		"G5": "=1+1", "B6": "3", "C6": "7", "F6": "00000", "B7": "4", "D7": "02-01-24", "B8": "Total",
 	} {
 		if got, err := f.GetCellValue("people", cell); err != nil || got != want {
 			t.Errorf("%s is %q, want %q: %v", cell, got, want, err)
 		}
 	}
-	for _, c := range [][3]string{{"people", "E4", ""}, {"people", "E5", "C5*2"}, {"people", "G5", ""}, {"people", "C8", "SUM(C4:C7)"}, {"Sheet1", "B1", "people!C4"}} {
+	for _, c := range [][3]string{
+		{"people", "E4", ""}, {"people", "E5", "C5*2"}, {"people", "G5", ""}, {"people", "C8", "SUM(C4:C7)"}, {"Sheet1", "B1", "people!C4"},
+	} {
 		got, err := f.GetCellFormula(c[0], c[1])
 		if err != nil || got != c[2] {
 			t.Errorf("formula of %s in %s is %q, want %q: %v", c[1], c[0], got, c[2], err)
@@ -124,8 +127,10 @@ func TestNumbersOfSheets(t *testing.T) {
 		style int
 		want  string
 	}{
-		{"1.1000000000000001", 0, "1.1"}, {"19.989999999999998", 0, "19.99"}, {"1.5E-7", 0, "0.00000015"}, {"1234567890123456", 0, "1234567890123456"}, {"-2", 0, "-2"},
-		{"45294", 1, "2024-01-03"}, {"45294.5", 2, "2024-01-03 12:00:00"}, {"45294", 2, "2024-01-03 00:00:00"}, {"0.75", 2, "18:00:00"}, {"1.5", 3, "36:00:00"},
+		{"1.1000000000000001", 0, "1.1"}, {"19.989999999999998", 0, "19.99"}, {"1.5E-7", 0, "0.00000015"},
+		{"1234567890123456", 0, "1234567890123456"}, {"-2", 0, "-2"},
+		{"45294", 1, "2024-01-03"}, {"45294.5", 2, "2024-01-03 12:00:00"},
+		{"45294", 2, "2024-01-03 00:00:00"}, {"0.75", 2, "18:00:00"}, {"1.5", 3, "36:00:00"},
 		{"1", 1, "1900-01-01"}, {"61", 1, "1900-03-01"}, {"2958465", 1, "9999-12-31"},
 	} {
 		got, err := b.readCell(&cell{open: fmt.Appendf(nil, `<c s="%d">`, c.style), body: []byte("<v>" + c.raw + "</v>")})
@@ -138,7 +143,8 @@ func TestNumbersOfSheets(t *testing.T) {
 		t.Error(got)
 	}
 	for code, want := range map[string]timeFormat{
-		"General": noMoment, "0.00": noMoment, `"day" 0`: noMoment, "#,##0 [$€-407]": noMoment, "yyyy-mm-dd": date, "[h]:mm": duration, "[Red]d.m.yy h:mm": dateAndTime, `0\d`: noMoment,
+		"General": noMoment, "0.00": noMoment, `"day" 0`: noMoment, "#,##0 [$€-407]": noMoment,
+		"yyyy-mm-dd": date, "[h]:mm": duration, "[Red]d.m.yy h:mm": dateAndTime, `0\d`: noMoment,
 	} {
 		if got := parseTimeFormat(code); got != want {
 			t.Errorf("%s is %d, want %d", code, got, want)
@@ -167,7 +173,9 @@ func TestExportTakesOutRowsThatAreGone(t *testing.T) {
 // table compares with it still.
 func TestFormulasForgetWhatChanges(t *testing.T) {
 	f := excelize.NewFile()
-	for cell, content := range map[string]any{"A1": "id", "B1": "price", "C1": "double", "D1": "label", "E1": "fixed", "A2": 1, "B2": 3, "A3": 2, "B3": 5, "A4": 3, "B4": 7} {
+	for cell, content := range map[string]any{
+		"A1": "id", "B1": "price", "C1": "double", "D1": "label", "E1": "fixed", "A2": 1, "B2": 3, "A3": 2, "B3": 5, "A4": 3, "B4": 7,
+	} {
 		must.Do(t, f.SetCellValue("Sheet1", cell, content))
 	}
 	_, err := f.NewSheet("sums")
@@ -175,7 +183,8 @@ func TestFormulasForgetWhatChanges(t *testing.T) {
 	shared, across := excelize.STCellFormulaTypeShared, "C2:C4"
 	must.Do(t, errors.Join(f.SetCellFormula("Sheet1", "C2", "B2*2", excelize.FormulaOpts{Type: &shared, Ref: &across}),
 		f.SetCellFormula("Sheet1", "D3", `"--"&C3`), f.SetCellFormula("Sheet1", "D4", `"B3"&C4`), f.SetCellFormula("Sheet1", "E3", "PI()*$B$2"),
-		f.SetCellFormula("sums", "A1", "SUM(Sheet1!C2:C4)"), f.SetCellFormula("sums", "A2", "Sheet1!B2"), f.SetCellFormula("sums", "A3", "total+1")))
+		f.SetCellFormula("sums", "A1", "SUM(Sheet1!C2:C4)"), f.SetCellFormula("sums", "A2", "Sheet1!B2"),
+		f.SetCellFormula("sums", "A3", "total+1")))
 	var book bytes.Buffer
 	must.Do(t, errors.Join(f.Write(&book), f.Close()))
 	b, err := openDocument(io.NewSectionReader(bytes.NewReader(book.Bytes()), 0, int64(book.Len())))
@@ -194,14 +203,18 @@ func TestFormulasForgetWhatChanges(t *testing.T) {
 		if i != 1 {
 			return nil
 		}
-		file, _, err := workbooks.Edit(saved.Bytes(), tab, []format.Change{{Tuple: bytes.Clone(tuple), Fields: []format.FieldChange{{Name: "price", After: six}}}}, opt)
+		file, _, err := workbooks.Edit(saved.Bytes(), tab,
+			[]format.Change{{Tuple: bytes.Clone(tuple), Fields: []format.FieldChange{{Name: "price", After: six}}}}, opt)
 		out.Write(file)
 		return err
 	}))
 	now, err := excelize.OpenReader(bytes.NewReader(out.Bytes()))
 	must.Do(t, err)
 	defer now.Close()
-	for place, want := range map[string]string{"Sheet1!C2": "-8", "Sheet1!C3": "", "Sheet1!C4": "-8", "Sheet1!D3": "", "Sheet1!D4": "-8", "Sheet1!E3": "-8", "sums!A1": "", "sums!A2": "-8", "sums!A3": ""} {
+	for place, want := range map[string]string{
+		"Sheet1!C2": "-8", "Sheet1!C3": "", "Sheet1!C4": "-8", "Sheet1!D3": "",
+		"Sheet1!D4": "-8", "Sheet1!E3": "-8", "sums!A1": "", "sums!A2": "-8", "sums!A3": "",
+	} {
 		sheet, cell, _ := strings.Cut(place, "!")
 		if got, err := now.GetCellValue(sheet, cell); err != nil || got != want {
 			t.Errorf("%s is %q, want %q: %v", place, got, want, err)

@@ -13,7 +13,8 @@ func TestOnlyChangesChange(t *testing.T) {
 	if err != nil || string(root.Append(nil)) != document {
 		t.Fatalf("%s: %v", root.Append(nil), err)
 	}
-	if a := root.Find("a"); a.Get("id") != "one > two" || a.Get("r") != "" || a.Find("b").Text() != "1 < <2>!" || a.Find("c").Find("d").Int("n") != 0 {
+	if a := root.Find("a"); a.Get("id") != "one > two" || a.Get("r") != "" ||
+		a.Find("b").Text() != "1 < <2>!" || a.Find("c").Find("d").Int("n") != 0 {
 		t.Errorf("read %q and %q", a.Get("id"), a.Find("b").Text())
 	}
 
@@ -28,7 +29,9 @@ func TestOnlyChangesChange(t *testing.T) {
 }
 
 func TestTagsHaveToMatch(t *testing.T) {
-	for _, text := range []string{"<a>", "<a></b>", "</a>", "<>", `<a b="></a>x<c>"<d>`, strings.Repeat("<a>", 300) + strings.Repeat("</a>", 300)} {
+	for _, text := range []string{
+		"<a>", "<a></b>", "</a>", "<>", `<a b="></a>x<c>"<d>`, strings.Repeat("<a>", 300) + strings.Repeat("</a>", 300),
+	} {
 		if _, err := Parse([]byte(text)); !errors.Is(err, ErrSyntax) {
 			t.Errorf("%.20s: %v", text, err)
 		}

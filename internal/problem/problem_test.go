@@ -57,8 +57,14 @@ func TestOf(t *testing.T) {
 		{"cancelled elsewhere", t.Context(), fmt.Errorf("%w: %w", lock.ErrBusy, context.Canceled), "lock.busy", problem.ExitBusy, 503, ""},
 		{"waited long enough", t.Context(), fmt.Errorf("%w: %w", lock.ErrBusy, context.DeadlineExceeded), "lock.busy", problem.ExitBusy, 503, ""},
 		{"usage", t.Context(), problem.Usagef("try this", "%q is wrong", "x"), "usage", problem.ExitUsage, 400, "try this"},
-		{"its own hint", t.Context(), problem.WithHint("outer", fmt.Errorf("x: %w", problem.WithHint("inner", repo.ErrConflict))), "repo.conflict", problem.ExitNo, 409, "outer"},
-		{"hint of a joined error", t.Context(), errors.Join(errors.New("x"), problem.WithHint("inner", repo.ErrConflict)), "repo.conflict", problem.ExitNo, 409, "inner"},
+		{
+			"its own hint", t.Context(), problem.WithHint("outer", fmt.Errorf("x: %w", problem.WithHint("inner", repo.ErrConflict))),
+			"repo.conflict", problem.ExitNo, 409, "outer",
+		},
+		{
+			"hint of a joined error",
+			t.Context(), errors.Join(errors.New("x"), problem.WithHint("inner", repo.ErrConflict)), "repo.conflict", problem.ExitNo, 409, "inner",
+		},
 		{
 			"refused", t.Context(), fmt.Errorf("%w: %w", repo.ErrRefused, &table.RefusedError{Reason: object.ReasonType, Table: "people"}),
 			"table.refused", problem.ExitUsage, 400, "aergo schema people shows what the table takes",
@@ -71,13 +77,20 @@ func TestOf(t *testing.T) {
 			"conflict over there", t.Context(), &transfer.RemoteError{Code: transfer.CodeConflict}, "repo.conflict", problem.ExitNo, 409,
 			"push without --strict to leave out the conflicting transactions",
 		},
-		{"denied over there", t.Context(), &transfer.RemoteError{Code: transfer.CodeDenied}, "repo.not-permitted", problem.ExitNotPermitted, 403, "an administrator gives the permission: aergo directory grant NAME write; with the permission propose, type aergo propose"},
 		{
-			"no seat over there", t.Context(), &transfer.RemoteError{Code: transfer.CodeDenied, Text: "denied: " + replica.ErrNoSeat.Error()}, "repo.not-permitted",
+			"denied over there", t.Context(), &transfer.RemoteError{Code: transfer.CodeDenied}, "repo.not-permitted", problem.ExitNotPermitted,
+			403, "an administrator gives the permission: aergo directory grant NAME write; with the permission propose, type aergo propose",
+		},
+		{
+			"no seat over there", t.Context(), &transfer.RemoteError{Code: transfer.CodeDenied, Text: "denied: " + replica.ErrNoSeat.Error()},
+			"repo.not-permitted",
 			problem.ExitNotPermitted, 403, "push to the node of a delegate: aergo network status, typed at any node, says where they are",
 		},
 		{"a bug over there", t.Context(), &transfer.RemoteError{Code: transfer.CodeInternal}, "transfer.remote", problem.ExitNetwork, 502, ""},
-		{"broken record on the way", t.Context(), fmt.Errorf("%w: %w", transfer.ErrProtocol, object.ErrMalformed), "transfer.protocol", problem.ExitNetwork, 502, ""},
+		{
+			"broken record on the way",
+			t.Context(), fmt.Errorf("%w: %w", transfer.ErrProtocol, object.ErrMalformed), "transfer.protocol", problem.ExitNetwork, 502, "",
+		},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			got := problem.Of(test.ctx, fmt.Errorf("wrapped: %w", test.err))

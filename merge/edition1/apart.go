@@ -243,7 +243,9 @@ func (r *comparison) setCellBases(ctx context.Context, keys [][]byte, rows []exe
 }
 
 // cellBase returns the base of a cell, given the row of the cell's common state.
-func (r *comparison) cellBase(ctx context.Context, at conflictsv1.Cell, c *cellHistory, base execution.RowVersions) (out execution.CellBase, err error) {
+func (r *comparison) cellBase(
+	ctx context.Context, at conflictsv1.Cell, c *cellHistory, base execution.RowVersions,
+) (out execution.CellBase, err error) {
 	_, clashed := base.Apart[at.Field]
 	out = execution.CellBase{Base: base.Base, Clashed: clashed, Open: c.open, Left: len(c.without[0]) > 0}
 	if !c.open {

@@ -35,7 +35,10 @@ type walkResult struct {
 }
 
 func newBaseFinder(l *branch.Ledger, nodes state.NodeReader, target, source branch.Block) *baseFinder {
-	return &baseFinder{Ledger: l, nodes: nodes, target: target, source: source, found: map[string]walkResult{}, ancestors: map[string]bool{}, disputes: map[object.Hash][]branch.Dispute{}}
+	return &baseFinder{
+		Ledger: l, nodes: nodes, target: target, source: source, found: map[string]walkResult{},
+		ancestors: map[string]bool{}, disputes: map[object.Hash][]branch.Dispute{},
+	}
 }
 
 // state returns the state after a block.
@@ -90,7 +93,9 @@ func (c *baseFinder) changes(ctx context.Context) func(prefix []byte, fn func(be
 
 // mergeBases returns the merge bases when each side ignores the given absorbed heads, and the blocks that
 // only the source has.
-func (c *baseFinder) mergeBases(ctx context.Context, without [2]map[object.Hash]bool) ([]ancestry.Block, map[object.Hash]ancestry.Block, error) {
+func (c *baseFinder) mergeBases(
+	ctx context.Context, without [2]map[object.Hash]bool,
+) ([]ancestry.Block, map[object.Hash]ancestry.Block, error) {
 	return c.walk(ctx, ancestry.Head{Block: c.target.Node(), Without: without[0]}, ancestry.Head{Block: c.source.Node(), Without: without[1]})
 }
 
@@ -112,7 +117,9 @@ func (c *baseFinder) walk(ctx context.Context, ours, theirs ancestry.Head) ([]an
 // (nil if absent), or has decided otherwise. The base is what either side has in common with head. A dispute
 // on a whole row that both have becomes disputes on its fields. Additions by the transactions in left count
 // even if the row has reached the same number by itself.
-func (c *baseFinder) unresolvedCells(ctx context.Context, cell conflictsv1.Cell, row []byte, head object.Hash, left []branch.LeftOut, without [2]map[object.Hash]bool) ([]conflictsv1.Cell, error) {
+func (c *baseFinder) unresolvedCells(
+	ctx context.Context, cell conflictsv1.Cell, row []byte, head object.Hash, left []branch.LeftOut, without [2]map[object.Hash]bool,
+) ([]conflictsv1.Cell, error) {
 	b, err := c.Chain.Block(ctx, head)
 	if err != nil {
 		return nil, err
@@ -185,7 +192,9 @@ func (c *baseFinder) missingSums(ctx context.Context, left []branch.LeftOut, key
 
 // decidedOtherwise reports whether a dispute on cell was decided after the blocks before and up to b, for
 // another value than row has.
-func (c *baseFinder) decidedOtherwise(ctx context.Context, cell conflictsv1.Cell, b branch.Block, row []byte, before []ancestry.Block) (bool, error) {
+func (c *baseFinder) decidedOtherwise(
+	ctx context.Context, cell conflictsv1.Cell, b branch.Block, row []byte, before []ancestry.Block,
+) (bool, error) {
 	then, err := conflictsv1.Lookup(ctx, cell, c.state(b))
 	if err != nil || len(then.Said) == 0 {
 		return false, err
@@ -212,7 +221,9 @@ func (c *baseFinder) recordsAt(ctx context.Context, cell conflictsv1.Cell, block
 }
 
 // sharedWith returns the newest blocks that cell reflects both at head and on either side.
-func (c *baseFinder) sharedWith(ctx context.Context, cell conflictsv1.Cell, head branch.Block, without [2]map[object.Hash]bool) ([]ancestry.Block, error) {
+func (c *baseFinder) sharedWith(
+	ctx context.Context, cell conflictsv1.Cell, head branch.Block, without [2]map[object.Hash]bool,
+) ([]ancestry.Block, error) {
 	theirs, err := c.headAt(ctx, head, cell)
 	if err != nil {
 		return nil, err
@@ -270,12 +281,13 @@ func (c *baseFinder) authorBases(ctx context.Context) (map[object.Hash]execution
 	}
 	// If the source has changed a verdict of the merge base, the two have conflicted in some row.
 	met := false
-	err = branch.EachDecidedInBoth(ctx, c.Chain.Verdicts(*base), c.Chain.Verdicts(c.source), func(_ uint64, _ object.Hash, ours, theirs []object.Run) error {
-		for _, run := range ours {
-			met = met || slices.ContainsFunc(runset.Clip(theirs, run), func(other object.Run) bool { return other.Verdict != run.Verdict })
-		}
-		return nil
-	})
+	err = branch.EachDecidedInBoth(ctx, c.Chain.Verdicts(*base), c.Chain.Verdicts(c.source),
+		func(_ uint64, _ object.Hash, ours, theirs []object.Run) error {
+			for _, run := range ours {
+				met = met || slices.ContainsFunc(runset.Clip(theirs, run), func(other object.Run) bool { return other.Verdict != run.Verdict })
+			}
+			return nil
+		})
 	for at := c.source.Node(); err == nil && !met; at, err = c.Chain.Node(ctx, at.Parent) {
 		if _, after := out[at.ID]; !after {
 			out[at.ID] = execution.BasisOlder
@@ -333,7 +345,9 @@ func (c *baseFinder) rowsOf(ctx context.Context, keys [][]byte, blocks []ancestr
 }
 
 // join merges the rows of one more common block into those of the others.
-func (c *baseFinder) join(ctx context.Context, keys [][]byte, out []execution.RowVersions, rows [][]byte, pair [2]branch.Block, depth int) error {
+func (c *baseFinder) join(
+	ctx context.Context, keys [][]byte, out []execution.RowVersions, rows [][]byte, pair [2]branch.Block, depth int,
+) error {
 	first, next := pair[0], pair[1]
 	differ := map[string][]int{} // row indices, grouped by their bases
 	before := map[string][]ancestry.Block{}

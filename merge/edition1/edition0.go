@@ -53,7 +53,9 @@ func (c *baseFinder) edition0Disputes(ctx context.Context, alone map[object.Hash
 					return nil, err
 				}
 				if same {
-					out = append(out, branch.Dispute{Key: x.Key, Field: x.Field, Left: []branch.LeftOut{{Head: b.Absorbed, Batch: e.Batch, Index: x.Index}}})
+					out = append(out, branch.Dispute{
+						Key: x.Key, Field: x.Field, Left: []branch.LeftOut{{Head: b.Absorbed, Batch: e.Batch, Index: x.Index}},
+					})
 				}
 			}
 		}

@@ -58,7 +58,8 @@ func (Merger) Reconcile(ctx context.Context, l *branch.Ledger, m branch.Sides) (
 	nodes, target, source, mode, spans, resolving := m.Nodes, m.Target, m.Source, m.Mode, m.Spans, m.Resolving
 	r := &comparison{
 		Ledger: l, target: target, source: source, reconciler: newReconciler(l.RuntimeOf(1)),
-		apart: map[string]map[string]*cellHistory{}, common: newBaseFinder(l, nodes, target, source), wanted: map[conflictsv1.CellTx][]conflictsv1.Cell{},
+		apart: map[string]map[string]*cellHistory{}, common: newBaseFinder(l, nodes, target, source),
+		wanted: map[conflictsv1.CellTx][]conflictsv1.Cell{},
 	}
 	blocks, alone, err := r.common.mergeBases(ctx, [2]map[object.Hash]bool{})
 	if err != nil {
@@ -117,7 +118,9 @@ func (Merger) Reconcile(ctx context.Context, l *branch.Ledger, m branch.Sides) (
 }
 
 // compareRows compares the rows that need it, and returns the result.
-func (r *comparison) compareRows(ctx context.Context, mode object.Mode, spans []branch.Span, resolving *branch.ResolverSession) (*branch.Reconciliation, error) {
+func (r *comparison) compareRows(
+	ctx context.Context, mode object.Mode, spans []branch.Span, resolving *branch.ResolverSession,
+) (*branch.Reconciliation, error) {
 	if err := r.watchCrissCross(ctx); err != nil {
 		return nil, err
 	}
@@ -162,7 +165,8 @@ func (r *comparison) compareRows(ctx context.Context, mode object.Mode, spans []
 	}
 	out := &branch.Reconciliation{
 		Carried: r.reconciler.Carried(mode == object.ModeTheirs), Source: r.source,
-		Rulings: map[branch.TxID]*execution.Ruling{}, Disputes: map[branch.TxID][]conflictsv1.Cell{}, Said: map[conflictsv1.Cell][]branch.LeftOut{},
+		Rulings: map[branch.TxID]*execution.Ruling{}, Disputes: map[branch.TxID][]conflictsv1.Cell{},
+		Said: map[conflictsv1.Cell][]branch.LeftOut{},
 	}
 	for i, ruling := range rulings {
 		if ruling != nil {
@@ -211,7 +215,9 @@ func keysAt(keys [][]byte, indices []int) [][]byte {
 }
 
 // resolverFunc returns the function that asks the target's merge logic, or nil if it has none.
-func (r *comparison) resolverFunc(ctx context.Context, resolving *branch.ResolverSession, rows [][]byte) (func(int, *execution.Conflict) (execution.Resolution, bool, error), error) {
+func (r *comparison) resolverFunc(
+	ctx context.Context, resolving *branch.ResolverSession, rows [][]byte,
+) (func(int, *execution.Conflict) (execution.Resolution, bool, error), error) {
 	if resolving == nil {
 		return nil, nil
 	}
@@ -251,7 +257,9 @@ func (r *comparison) resolverFunc(ctx context.Context, resolving *branch.Resolve
 // updateDisputes computes the merge's changes to the dispute records. New disputes between the sides stay
 // open, unless the merge chooses a side. A dispute of the target ends if the target now reflects its
 // transactions. The source's disputes pass to the target, as far as anything is left to decide.
-func (r *comparison) updateDisputes(ctx context.Context, keys, ours [][]byte, choosesSide bool, disputes []execution.DisputedCell, out *branch.Reconciliation) error {
+func (r *comparison) updateDisputes(
+	ctx context.Context, keys, ours [][]byte, choosesSide bool, disputes []execution.DisputedCell, out *branch.Reconciliation,
+) error {
 	after, err := r.rowsAfter(keys, ours, out)
 	if err != nil {
 		return err

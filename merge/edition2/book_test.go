@@ -155,7 +155,8 @@ func (p *product) checkPlain(merge object.Hash) error {
 	for row, want := range rows {
 		got, err := conflicts.Row(ctx, p.ledger.State(b), row)
 		if p.must(err); !bytes.Equal(got.Fields, want.Fields) || len(got.Open)+len(want.Open) > 0 {
-			return fmt.Errorf("the plain row %q has come to %x, and the law makes %x of it, with %d open", row, got.Fields, want.Fields, len(want.Open))
+			return fmt.Errorf("the plain row %q has come to %x, and the law makes %x of it, with %d open",
+				row, got.Fields, want.Fields, len(want.Open))
 		}
 	}
 	return nil

@@ -37,7 +37,8 @@ func (p *product) withCalls() *product {
 	_, err = p.r.SetContract(p.t.Context(), "agent", []byte(agent))
 	p.must(err)
 	repotest.Apply(p.t, p.r,
-		`{"op":"insert","table":"staff","key":"ann","fields":{"payee":"bank"}}`, `{"op":"insert","table":"paid","key":"bank","fields":{"total":0}}`)
+		`{"op":"insert","table":"staff","key":"ann","fields":{"payee":"bank"}}`,
+		`{"op":"insert","table":"paid","key":"bank","fields":{"total":0}}`)
 	p.call = payment
 	return p
 }
@@ -106,7 +107,8 @@ func TestAMergeWithACallCostsWhatHasChanged(t *testing.T) {
 		p := newProduct(t).withCalls()
 		var lines []string
 		for i := range rows {
-			lines = append(lines, repotest.PutLine(fmt.Sprint("k", i), i), fmt.Sprintf(`{"op":"insert","table":"paid","key":"k%d","fields":{"total":0}}`, i))
+			lines = append(lines, repotest.PutLine(fmt.Sprint("k", i), i),
+				fmt.Sprintf(`{"op":"insert","table":"paid","key":"k%d","fields":{"total":0}}`, i))
 		}
 		repotest.Commit(t, p.r, "payroll")
 		repotest.Apply(t, p.r, lines...)

@@ -31,11 +31,14 @@ func (b *batchOps) within(run object.Run) []txOps {
 }
 
 // eachTransaction calls fn for count transactions of b from index first, with their prepared dictionaries.
-func (h *history) eachTransaction(chunks *branch.ChunkReader, b branch.Batch, first, count uint64, fn func(cellmerge.Tx, *object.Transaction, any)) {
-	h.fail(chunks.Transactions(h.ctx, b, first, count, branch.WithNames(h.ledger.Runtime, func(index uint64, tx *object.Transaction, dict any) error {
-		fn(cellmerge.Tx{Batch: b.ID, Index: index}, tx, dict)
-		return h.err
-	})))
+func (h *history) eachTransaction(
+	chunks *branch.ChunkReader, b branch.Batch, first, count uint64, fn func(cellmerge.Tx, *object.Transaction, any),
+) {
+	h.fail(chunks.Transactions(h.ctx, b, first, count,
+		branch.WithNames(h.ledger.Runtime, func(index uint64, tx *object.Transaction, dict any) error {
+			fn(cellmerge.Tx{Batch: b.ID, Index: index}, tx, dict)
+			return h.err
+		})))
 }
 
 // operations returns the table operations of a transaction. Calls and malformed transactions have none.
@@ -67,29 +70,34 @@ func (h *history) loadBatchOps(id object.Hash) *batchOps {
 	h.opsByBatch[id] = out
 	h.extendHorizon(h.header(batch.Mark.Block).TimeMillis)
 	isWanted := func(op operation.Op) bool { return h.wanted[string(op.Key)] }
-	h.eachTransaction(&branch.ChunkReader{Chain: h.ledger.Chain}, batch, 0, batch.Count, func(id cellmerge.Tx, tx *object.Transaction, dict any) {
-		h.ledger.Runtime.Operations(tx, dict, func(ops []operation.Op) {
-			if tx.Kind != object.TransactionCall && !slices.ContainsFunc(ops, isWanted) {
-				return
-			}
-			place, isDone := h.origin(id)
-			if !isDone {
-				return
-			}
-			t := txOps{Tx: id, position: place}
-			if ops != nil {
-				t.byRow = cellOpsOf(cellmerge.CellOp{Tx: id, Place: place, Whole: groupHash(id, batch, ops), Chooses: batch.ByMerge() && h.origins.choosing[place.Block]}, ops, isWanted)
-			}
-			out.txs = append(out.txs, t)
+	h.eachTransaction(&branch.ChunkReader{Chain: h.ledger.Chain}, batch, 0,
+		batch.Count, func(id cellmerge.Tx, tx *object.Transaction, dict any) {
+			h.ledger.Runtime.Operations(tx, dict, func(ops []operation.Op) {
+				if tx.Kind != object.TransactionCall && !slices.ContainsFunc(ops, isWanted) {
+					return
+				}
+				place, isDone := h.origin(id)
+				if !isDone {
+					return
+				}
+				t := txOps{Tx: id, position: place}
+				if ops != nil {
+					t.byRow = cellOpsOf(cellmerge.CellOp{
+						Tx: id, Place: place, Whole: groupHash(id, batch, ops), Chooses: batch.ByMerge() && h.origins.choosing[place.Block],
+					}, ops, isWanted)
+				}
+				out.txs = append(out.txs, t)
+			})
 		})
-	})
 	return out
 }
 
 // cellOpsOf converts the table operations that pass keep into cell operations, by row: one on the row's
 // existence, and one per field. like is the template for their common fields.
 func cellOpsOf(like cellmerge.CellOp, ops []operation.Op, keep func(operation.Op) bool) map[string][]*cellmerge.CellOp {
-	kinds := [...]cellmerge.Kind{operation.Incr: cellmerge.Add, operation.Append: cellmerge.Append, operation.Remove: cellmerge.Remove, operation.Define: cellmerge.Write}
+	kinds := [...]cellmerge.Kind{
+		operation.Incr: cellmerge.Add, operation.Append: cellmerge.Append, operation.Remove: cellmerge.Remove, operation.Define: cellmerge.Write,
+	}
 	byRow := map[string][]*cellmerge.CellOp{}
 	for _, op := range ops {
 		if !keep(op) {

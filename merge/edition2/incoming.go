@@ -85,7 +85,8 @@ func (p *planner) findIncoming() []branch.Span {
 			}
 		}
 		if len(needed) > 0 && b.Parent.IsZero() {
-			p.fail(fmt.Errorf("block %s: %w: its account decides a batch which none of its blocks took", p.theirs.ID.Short(), branch.FaultAccountRoot))
+			p.fail(fmt.Errorf("block %s: %w: its account decides a batch which none of its blocks took",
+				p.theirs.ID.Short(), branch.FaultAccountRoot))
 		}
 		if len(needed) == 0 {
 			break

@@ -185,7 +185,9 @@ func (p *planner) descendantsOfBase() map[object.Hash]bool {
 		return nil
 	}
 	out := map[object.Hash]bool{base: true}
-	for _, b := range slices.SortedFunc(maps.Values(p.sourceOnly), func(a, b ancestry.Block) int { return cmp.Compare(a.TimeMillis, b.TimeMillis) }) {
+	for _, b := range slices.SortedFunc(maps.Values(p.sourceOnly), func(a, b ancestry.Block) int {
+		return cmp.Compare(a.TimeMillis, b.TimeMillis)
+	}) {
 		out[b.ID] = out[b.Parent] || out[b.Absorbed]
 	}
 	return out

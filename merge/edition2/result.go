@@ -170,7 +170,9 @@ func (p *planner) completeStatus(t *trial, tx cellmerge.Tx, s conflicts.Status) 
 	// For a new rule that a row breaks, the cell to decide is the rule, not the row.
 	ops := t.byTx[tx].ops
 	isOnRow := func(op operation.Op) bool { return string(op.Key) == s.Row }
-	if at := slices.IndexFunc(ops, func(op operation.Op) bool { return key.Kind(op.Key[0]) == key.KindSchema }); at >= 0 && !slices.ContainsFunc(ops, isOnRow) {
+	if at := slices.IndexFunc(ops, func(op operation.Op) bool {
+		return key.Kind(op.Key[0]) == key.KindSchema
+	}); at >= 0 && !slices.ContainsFunc(ops, isOnRow) {
 		s.Row, s.Field = string(ops[at].Key), append(ops[at].Names(), cellmerge.Existence)[0]
 	}
 	return s
@@ -195,7 +197,9 @@ func (p *planner) orderSpans(t *trial) {
 		ours, isDecided := p.verdict(p.ours, d.Tx)
 		theirs, _ := p.verdict(p.theirs, d.Tx)
 		if isDecided && ours != object.VerdictDropped && (p.undone[d.Tx] != nil || theirs == object.VerdictDropped) && p.isGivenUp(d.Tx) {
-			p.addSpan(branch.Span{Batch: p.batch(d.Batch), First: d.Index, Count: 1, Merged: true, Again: true, Decided: true, Verdict: object.VerdictDropped})
+			p.addSpan(branch.Span{
+				Batch: p.batch(d.Batch), First: d.Index, Count: 1, Merged: true, Again: true, Decided: true, Verdict: object.VerdictDropped,
+			})
 		}
 	}
 }

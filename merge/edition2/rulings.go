@@ -216,7 +216,8 @@ func (s *rowSplit) shareField(name string, from, to []byte, steps []step) {
 	case last < 0:
 		s.assignSteps(from, slices.Concat([]step{{tx: s.carrier, effect: setEffect(name, written)}}, later))
 	default:
-		s.assignSteps(from, slices.Concat(s.consistentSteps(name, from, steps[:last]), []step{{tx: steps[last].tx, effect: setEffect(name, written)}}, later))
+		s.assignSteps(from, slices.Concat(s.consistentSteps(name, from, steps[:last]),
+			[]step{{tx: steps[last].tx, effect: setEffect(name, written)}}, later))
 	}
 }
 

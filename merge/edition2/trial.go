@@ -69,7 +69,9 @@ func (t *trial) All() (refused []cellmerge.Tx) {
 func (t *trial) makeRulings() (rest []execution.Effect) {
 	for _, row := range slices.Sorted(maps.Keys(t.contested)) {
 		merged := t.merge.Row(row)
-		txs := slices.DeleteFunc(slices.Clone(t.byRow[row]), func(in *incomingTx) bool { return t.merge.Left[in.Tx] || t.byTx[in.Tx] == nil || !t.needsRuling(in) })
+		txs := slices.DeleteFunc(slices.Clone(t.byRow[row]), func(in *incomingTx) bool {
+			return t.merge.Left[in.Tx] || t.byTx[in.Tx] == nil || !t.needsRuling(in)
+		})
 		s := rowSplit{key: row, from: merged.Ours.Shown(), to: merged.Shown(), merged: merged, txs: txs}
 		if s.from == nil && len(txs) > 0 && key.Kind(row[0]) == key.KindRow { // rules may require a new row to be complete at once
 			s.carrier = txs[0]
@@ -85,7 +87,8 @@ func (t *trial) makeRulings() (rest []execution.Effect) {
 func (t *trial) addShares(s *rowSplit) {
 	// A row that a call has created is created by that call, or not at all.
 	isKnown := func(b cellmerge.Block) bool { return t.Row(b, s.key).Fields != nil }
-	s.divide(s.from != nil || !t.hasCalls || !t.mayBeCalled(s.key) || isKnown(t.ours.ID) || slices.ContainsFunc(t.Bases(t.ours.ID, t.theirs.ID), isKnown))
+	s.divide(s.from != nil || !t.hasCalls || !t.mayBeCalled(s.key) || isKnown(t.ours.ID) ||
+		slices.ContainsFunc(t.Bases(t.ours.ID, t.theirs.ID), isKnown))
 	for _, in := range s.txs {
 		ruling := t.found.Rulings[in.Tx]
 		if ruling == nil {
@@ -190,13 +193,14 @@ func (t *trial) checkColumnDrop(in *incomingTx) *object.Exclusion {
 				continue
 			}
 			prefix := key.TablePrefix(op.Table)
-			err := state.DiffWithin(t.ctx, t.view(t.common[0].ID).state, t.ours.state, state.Span{From: prefix, To: key.PrefixEnd(prefix)}, func(_, was, is []byte) error {
-				before, _ := rowcodec.Lookup(was, field)
-				if now, has := rowcodec.Lookup(is, field); has && !value.Equal(before, now) {
-					return errEdited
-				}
-				return nil
-			})
+			err := state.DiffWithin(t.ctx, t.view(t.common[0].ID).state, t.ours.state,
+				state.Span{From: prefix, To: key.PrefixEnd(prefix)}, func(_, was, is []byte) error {
+					before, _ := rowcodec.Lookup(was, field)
+					if now, has := rowcodec.Lookup(is, field); has && !value.Equal(before, now) {
+						return errEdited
+					}
+					return nil
+				})
 			ours, _ := rowcodec.Lookup(t.shownRow(t.ours, string(op.Key)), f.Name)
 			if _, isToo := table.DroppedColumn(f.Name, ours); errors.Is(err, errEdited) && !isToo {
 				return &object.Exclusion{Reason: object.ReasonFieldChanged, Op: uint64(i), Key: op.Key, Field: f.Name, Found: operation.SeenHash(ours)}

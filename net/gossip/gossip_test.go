@@ -115,7 +115,9 @@ func TestMembersPassMessagesOn(t *testing.T) {
 	between.join(network, Limits{}, []Member{unreachable(a), unreachable(b)})
 	a.join(network, Limits{}, []Member{unreachable(b), between.member()})
 	b.join(network, Limits{}, []Member{unreachable(a), between.member()})
-	must.Become(t, "both are connected to the one between", func() bool { return len(between.net.topic.Peers()) == 2 && len(a.net.topic.Peers()) == 1 })
+	must.Become(t, "both are connected to the one between", func() bool {
+		return len(between.net.topic.Peers()) == 2 && len(a.net.topic.Peers()) == 1
+	})
 	a.reaches("through", b) // forwarding begins with the next heartbeat
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -194,7 +196,8 @@ func TestRequests(t *testing.T) {
 		go wait()
 		<-entered
 	}
-	if _, err := asker.Ask(t.Context(), other, []byte("wait")); !errors.Is(err, ErrRefused) || !strings.Contains(err.Error(), ErrBusy.Error()) {
+	if _, err := asker.Ask(t.Context(), other, []byte("wait")); !errors.Is(err, ErrRefused) ||
+		!strings.Contains(err.Error(), ErrBusy.Error()) {
 		t.Errorf("one too many: %v", err)
 	}
 	must.Do(t, asker.Send(other, []byte("meanwhile")))

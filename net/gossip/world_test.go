@@ -131,7 +131,9 @@ func (n *node) has(text string) bool {
 
 func newHost(t testing.TB, identity peer.Identity, limits peer.Limits) *peer.Host {
 	t.Helper()
-	h, err := peer.New(peer.Options{Identity: identity, Known: peer.OpenKnownPeers(memfs.New(), "known"), Listen: []string{"127.0.0.1:0"}, Limits: limits})
+	h, err := peer.New(peer.Options{
+		Identity: identity, Known: peer.OpenKnownPeers(memfs.New(), "known"), Listen: []string{"127.0.0.1:0"}, Limits: limits,
+	})
 	must.Do(t, err)
 	t.Cleanup(func() { must.Do(t, h.Close()) })
 	return h
@@ -172,7 +174,10 @@ func (n *node) join(name string, limits Limits, who []Member) {
 	n.t.Helper()
 	limits.MessageTTL = waitLimit // however long a busy machine takes to connect
 	var err error
-	n.net, err = Join(Options{Host: n.host, Name: name, Handler: n, Members: who, Limits: limits, Log: slog.New(slog.NewTextHandler(&n.complaints, &slog.HandlerOptions{Level: slog.LevelWarn}))})
+	n.net, err = Join(Options{
+		Host: n.host, Name: name, Handler: n, Members: who, Limits: limits,
+		Log: slog.New(slog.NewTextHandler(&n.complaints, &slog.HandlerOptions{Level: slog.LevelWarn})),
+	})
 	must.Do(n.t, err)
 	joined := n.net
 	n.t.Cleanup(func() { must.Do(n.t, joined.Close()) })

@@ -70,7 +70,8 @@ func (e emitter) queue(s Sample) {
 	e.gauge("relayed_transactions", "Transactions that other nodes have accepted and that may need a block of this one.", float64(q.Relayed))
 	e.gauge("queue_changes", "Pushes, merges and changes of the Directory that wait at this node.", float64(q.Changes))
 	e.gauge("final_transactions_per_second", "Rate at which this node's queue has lately become final.", q.Rate)
-	e.gauge("stalled_seconds", "Time for which work has waited, with enough delegates there, and nothing has become final.", q.Stalled.Seconds())
+	e.gauge("stalled_seconds",
+		"Time for which work has waited, with enough delegates there, and nothing has become final.", q.Stalled.Seconds())
 	e.counter("busy_total", "Submissions that were told to wait.", float64(s.Flow.Busy))
 
 	const help = "Receipts of this node by what final blocks have made of them: kept, changed or refused."

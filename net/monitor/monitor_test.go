@@ -158,7 +158,8 @@ func TestANodeThatFailsIsRed(t *testing.T) {
 	before := health.Of(m.Latest().Info)
 	m.Fail(os.ErrPermission)
 
-	if v := health.Of(m.Latest().Info); before.State != health.Joining || v.State != health.Stopped || !strings.Contains(v.Summary, "permission denied") {
+	if v := health.Of(m.Latest().Info); before.State != health.Joining ||
+		v.State != health.Stopped || !strings.Contains(v.Summary, "permission denied") {
 		t.Errorf("%+v, and then %+v", before, v)
 	}
 }

@@ -54,7 +54,9 @@ func newWatcher(node Node, log *slog.Logger) (*watcher, error) {
 	}
 
 	now := time.Now()
-	return &watcher{node: node, log: log, gate: mempool.Of(node.Repo.Inside()).Gate(), began: now, progress: now, roll: loadSeenDelegates(folder)}, nil
+	return &watcher{
+		node: node, log: log, gate: mempool.Of(node.Repo.Inside()).Gate(), began: now, progress: now, roll: loadSeenDelegates(folder),
+	}, nil
 }
 
 func (w *watcher) ask(ctx context.Context) (replica.Status, error) {
@@ -158,7 +160,9 @@ func listDelegates(s *replica.Status, names map[key.Public]string) []repo.Networ
 	at := map[key.Public]int{}
 	for _, c := range s.Candidates {
 		at[c.Key] = len(all)
-		all = append(all, repo.NetworkDelegate{Name: names[c.Key], Key: directory.Key(c.Key), Weight: c.Weight, Resigned: c.Resigned, Jailed: c.Jailed})
+		all = append(all, repo.NetworkDelegate{
+			Name: names[c.Key], Key: directory.Key(c.Key), Weight: c.Weight, Resigned: c.Resigned, Jailed: c.Jailed,
+		})
 	}
 	for _, seat := range s.Seats {
 		i, known := at[seat.Key]

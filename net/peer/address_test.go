@@ -47,7 +47,8 @@ func TestBadAddresses(t *testing.T) {
 		"aergo://@example.org:4001/x", "aergo://bob@example.org:4001/x", "aergo://" + someID + "@/x", "aergo://" + someID + "@example.org/x",
 		"aergo://" + someID[1:] + "/x", "aergo://" + someID + "@" + someID + "@h:1/x", "aergo://256.1.1.1:1/x", "aergo://1.2.3:1/x",
 		"aergo://-a:1/x", "aergo://a..b:1/x", "aergo://a_b:1/x", "aergo://[fe80::1%eth0]:1/x", "aergo://[::1:1/x", "aergo://::1:1/x",
-		"aergo://example.org:4001/" + strings.Repeat("a", 3000), "aergo://example.org:4001/a" + strings.Repeat("/a", 1500), "aergo://h/tcp/1:2/x", "aergo://QmYyQSo1c1Ym7orWxLYvCrM2EmxFTANf8wXmmE7DWjhx5N/x",
+		"aergo://example.org:4001/" + strings.Repeat("a", 3000), "aergo://example.org:4001/a" + strings.Repeat("/a", 1500),
+		"aergo://h/tcp/1:2/x", "aergo://QmYyQSo1c1Ym7orWxLYvCrM2EmxFTANf8wXmmE7DWjhx5N/x",
 	} {
 		if a, err := ParseAddress(s); !errors.Is(err, ErrBadAddress) {
 			t.Errorf("%q is %+v, %v", s, a, err)

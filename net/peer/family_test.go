@@ -17,7 +17,8 @@ func TestMachineWithoutAFamily(t *testing.T) {
 		err  error
 		over bool
 	}{
-		{"[::]:1", failed(syscall.EAFNOSUPPORT), true}, {"[::]:1", failed(syscall.EADDRNOTAVAIL), true}, {"[::1]:1", failed(syscall.EADDRNOTAVAIL), false},
+		{"[::]:1", failed(syscall.EAFNOSUPPORT), true}, {"[::]:1", failed(syscall.EADDRNOTAVAIL), true},
+		{"[::1]:1", failed(syscall.EADDRNOTAVAIL), false},
 		{"[::]:1", failed(syscall.EADDRINUSE), false}, {"[::]:1", nil, false},
 	} {
 		if got := isUnsupportedWildcard(c.at, c.err); got != c.over {

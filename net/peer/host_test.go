@@ -193,7 +193,9 @@ func TestListensToThisMachineOnly(t *testing.T) {
 			t.Errorf("%s is no address to go to", a)
 		}
 	}
-	if _, err := New(Options{Identity: newIdentity(t), Known: OpenKnownPeers(memfs.New(), "known"), Listen: []string{"nonsense"}}); !errors.Is(err, ErrBadAddress) {
+	if _, err := New(Options{
+		Identity: newIdentity(t), Known: OpenKnownPeers(memfs.New(), "known"), Listen: []string{"nonsense"},
+	}); !errors.Is(err, ErrBadAddress) {
 		t.Errorf("nonsense: %v", err)
 	}
 }

@@ -90,7 +90,8 @@ func TestDamagedIdentity(t *testing.T) {
 	secret := text[strings.Index(text, "seed ")+5 : len(text)-1]
 	for name, bad := range map[string]string{
 		"empty": "", "cut": text[:len(text)-1], "more": text + "\n", "header": strings.Replace(text, "peer 1", "peer 2", 1),
-		"other id": strings.Replace(text, "id 12D3", "id 22D3", 1), "upper case": strings.ToUpper(text), "no hex": strings.Replace(text, secret[:2], "zz", 1),
+		"other id": strings.Replace(text, "id 12D3", "id 22D3", 1), "upper case": strings.ToUpper(text),
+		"no hex":  strings.Replace(text, secret[:2], "zz", 1),
 		"windows": strings.ReplaceAll(text, "\n", "\r\n"), "long": text + strings.Repeat("x", 1000),
 	} {
 		fs := memfs.New()

@@ -57,7 +57,8 @@ func (e *ChangedKeyError) Hint() string {
 	if e.File == "" {
 		return "the connection may be intercepted: ask the host's operator for its key"
 	}
-	return fmt.Sprintf("the connection may be intercepted: ask the host's operator, and only if the new key is right remove line %d of %s", e.Line, e.File)
+	return fmt.Sprintf("the connection may be intercepted: ask the host's operator, and only if the new key is right remove line %d of %s",
+		e.Line, e.File)
 }
 
 // OpenKnownPeers returns the file by this name in fs, which need not be there yet.

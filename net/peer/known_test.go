@@ -69,7 +69,8 @@ func TestKnownPeersByHand(t *testing.T) {
 	if id, err := k.Peer("h:2"); id != a || err != nil {
 		t.Errorf("%s, %v", id, err)
 	}
-	for _, bad := range []string{"x\n", "h:1\n", "h:1  " + string(a) + "\n", "h:1 " + string(a) + " \n", "H:1 " + string(a) + "\n", "h:1 " + string(a[1:]) + "\n",
+	for _, bad := range []string{"x\n",
+		"h:1\n", "h:1  " + string(a) + "\n", "h:1 " + string(a) + " \n", "H:1 " + string(a) + "\n", "h:1 " + string(a[1:]) + "\n",
 		strings.Repeat("#", maxKnownBytes+1)} {
 		must.Do(t, util.WriteFile(fs, "bad", []byte(bad), 0o600))
 		k := OpenKnownPeers(fs, "bad")

@@ -92,7 +92,8 @@ func (h *Host) Join(opts TopicOptions) (*Topic, error) {
 		// What messages say is signed by itself, or need not be. Their names are their hashes.
 		pubsub.WithNoAuthor(), pubsub.WithMessageSignaturePolicy(pubsub.StrictNoSign), pubsub.WithMessageIdFn(messageID),
 		pubsub.WithSeenMessagesTTL(topicMemory),
-		pubsub.WithPeerOutboundQueueSize(topicQueueMessages), pubsub.WithValidateQueueSize(topicQueueMessages), pubsub.WithValidateWorkers(topicValidators),
+		pubsub.WithPeerOutboundQueueSize(topicQueueMessages), pubsub.WithValidateQueueSize(topicQueueMessages),
+		pubsub.WithValidateWorkers(topicValidators),
 		pubsub.WithMaxMessageSize(opts.MaxBytes+len(opts.Name)+topicControlBytes), pubsub.WithMaxControlMessageSize(topicControlBytes),
 		pubsub.WithSubscriptionFilter(pubsub.WrapLimitSubscriptionFilter(pubsub.NewAllowlistSubscriptionFilter(opts.Name), 8)),
 		pubsub.WithAppSpecificRpcInspector(t.inspect),

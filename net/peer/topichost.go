@@ -239,7 +239,9 @@ type nopConnManager struct{ connmgr.NullConnMgr }
 var _ connmgr.Decayer = nopConnManager{}
 
 // RegisterDecayingTag implements connmgr.Decayer.
-func (nopConnManager) RegisterDecayingTag(name string, every time.Duration, _ connmgr.DecayFn, _ connmgr.BumpFn) (connmgr.DecayingTag, error) {
+func (nopConnManager) RegisterDecayingTag(
+	name string, every time.Duration, _ connmgr.DecayFn, _ connmgr.BumpFn,
+) (connmgr.DecayingTag, error) {
 	return nopTag{name, every}, nil
 }
 

@@ -95,7 +95,9 @@ func (n *Node) electorateChange(ctx context.Context, before, after *directorytre
 	}
 
 	convicted := n.rules.Load().convicted
-	return consensus.Change{Before: epoch.ExcludeCandidates(old.Electorate(), convicted), After: epoch.ExcludeCandidates(now.Electorate(), convicted)}, now, nil
+	return consensus.Change{
+		Before: epoch.ExcludeCandidates(old.Electorate(), convicted), After: epoch.ExcludeCandidates(now.Electorate(), convicted),
+	}, now, nil
 }
 
 // loadCharters loads the charters of the block states that were restored from the journal.

@@ -126,7 +126,9 @@ func TestLongGovernorWithoutAnswer(t *testing.T) {
 			{"", "has no such contract"},
 			{"CREATE FUNCTION other() RETURNS INTEGER AS RETURN 1; END;", "has none of the functions"},
 			{produces + "REQUIRE h < 0 ELSE 'not today'; RETURN true; END;", "not today"},
-			{sits + "LET l = [0, 1, 2, 3, 4, 5, 6, 7, 8, 9]; FOR a IN l LOOP FOR b IN l LOOP FOR c IN l LOOP FOR d IN l LOOP FOR e IN l LOOP LET n = e; " + strings.Repeat("END LOOP; ", 5) + "RETURN true; END;", "steps"},
+			{
+				sits + "LET l = [0, 1, 2, 3, 4, 5, 6, 7, 8, 9]; FOR a IN l LOOP FOR b IN l LOOP FOR c IN l LOOP FOR d IN l LOOP FOR e IN l LOOP LET n = e; " + strings.Repeat("END LOOP; ", 5) + "RETURN true; END;", "steps",
+			},
 			{sits + "RETURN who = 'a stranger'; END;", "may_sit names nobody who can"},
 			{produces + "RETURN false; END;", "may_produce names nobody who can"},
 			{produces + "RETURN NULL; END;", "neither true nor false"},

@@ -19,7 +19,9 @@ func FuzzMessage(f *testing.F) {
 	}
 	f.Add(consensusMessage(consensus.Announce{Blocks: []*consensus.Block{block}}, [][]byte{[]byte("content")}))
 	f.Add(consensusMessage(consensus.PeerStatus{Final: 7}, nil))
-	f.Add(submissionsMessage([]repo.Submission{{Branch: "master", Batch: []byte("batch"), Seal: make([]byte, object.SealSize), Chunks: [][]byte{[]byte("chunk")}}}))
+	f.Add(submissionsMessage([]repo.Submission{
+		{Branch: "master", Batch: []byte("batch"), Seal: make([]byte, object.SealSize), Chunks: [][]byte{[]byte("chunk")}},
+	}))
 	f.Add(busyMessage(9))
 	f.Fuzz(func(t *testing.T, data []byte) {
 		m, err := readMessage(consensus.DecodeHeader, data)
@@ -84,7 +86,8 @@ func FuzzJournal(f *testing.F) {
 			}
 		}
 		// Decode payloads without a valid checksum, too.
-		if entries, err := readEntries(data); err == nil && len(entries) > 0 && string(encodeEntries(entries)[0][frameHeaderBytes:]) != string(data) {
+		if entries, err := readEntries(data); err == nil && len(entries) > 0 &&
+			string(encodeEntries(entries)[0][frameHeaderBytes:]) != string(data) {
 			t.Errorf("entries have two encodings")
 		}
 		_ = hasIntactTail(data)

@@ -163,7 +163,8 @@ func TestGovernorOrders(t *testing.T) {
 		must.Do(t, err)
 		rest := (statemachine.Machine{Repo: stopped}).SuspendSealing()
 		for n, author := range []string{"d1", "d2"} {
-			_, err := stopped.SubmitLines(t.Context(), strings.NewReader(repotest.PutLine(author, n)), repo.SubmitRequest{As: author, Branch: "master"})
+			_, err := stopped.SubmitLines(t.Context(), strings.NewReader(repotest.PutLine(author, n)),
+				repo.SubmitRequest{As: author, Branch: "master"})
 			must.Do(t, err)
 		}
 		rest()

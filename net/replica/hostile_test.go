@@ -185,7 +185,9 @@ func TestLyingDelegate(t *testing.T) {
 			{name: "another state of the engine", lie: func(x *told) { x.content.Engine[0] ^= 1 }},
 			{name: "a content that cannot be read", lie: func(x *told) { x.data = []byte("content") }},
 			{name: "a content that nobody has", lie: func(x *told) { x.data, x.withheld = []byte("withheld"), true }},
-			{name: "stakes that nobody has changed", lie: func(x *told) { x.body = append(x.body, dpos.Operation{Kind: dpos.OpStake, Key: x.by, Amount: 1}) }},
+			{name: "stakes that nobody has changed", lie: func(x *told) {
+				x.body = append(x.body, dpos.Operation{Kind: dpos.OpStake, Key: x.by, Amount: 1})
+			}},
 			{name: "a branch that goes back", lie: change(first.Head)},
 			{name: "a head that nobody has", lie: change(object.Hash{1})},
 			{name: "no answer", serve: func(_ string, from repo.Source) repo.Source { return silence{from} }},

@@ -118,7 +118,8 @@ func TestDamagedJournal(t *testing.T) {
 		switch {
 		case last && (err != nil || got != "a b"):
 			t.Errorf("byte %d, in what was written last: %q, %v", at, got, err)
-		case !last && (!errors.Is(err, ErrDamaged) || !strings.Contains(err.Error(), "/"+journalFile) || !strings.Contains(err.Error(), "at byte")):
+		case !last && (!errors.Is(err, ErrDamaged) || !strings.Contains(err.Error(), "/"+journalFile) ||
+			!strings.Contains(err.Error(), "at byte")):
 			t.Errorf("byte %d: %q, %v", at, got, err)
 		}
 	}

@@ -25,7 +25,8 @@ func TestDelegatesAgree(t *testing.T) {
 		w.begin()
 		for _, name := range w.names {
 			m := w.member(name)
-			out, err := m.repo.SubmitLines(t.Context(), strings.NewReader(repotest.PutLine("from "+name, 1)), repo.SubmitRequest{As: "d0", Branch: "master", Message: name})
+			out, err := m.repo.SubmitLines(t.Context(), strings.NewReader(repotest.PutLine("from "+name, 1)),
+				repo.SubmitRequest{As: "d0", Branch: "master", Message: name})
 			must.Do(t, err)
 			if out.State != repo.SubmissionAccepted {
 				t.Errorf("%s: %s", name, out.State)
@@ -57,7 +58,8 @@ func (w *world) begin() {
 // submit submits a row to a node.
 func (m *member) submit(k string) {
 	m.w.t.Helper()
-	_, err := m.repo.SubmitLines(m.w.t.Context(), strings.NewReader(repotest.PutLine(k, 1)), repo.SubmitRequest{As: "d0", Branch: "master", Message: k})
+	_, err := m.repo.SubmitLines(m.w.t.Context(), strings.NewReader(repotest.PutLine(k, 1)),
+		repo.SubmitRequest{As: "d0", Branch: "master", Message: k})
 	must.Do(m.w.t, err)
 }
 
@@ -161,7 +163,8 @@ func TestAcceptedAndFinal(t *testing.T) {
 		w := newWorld(t, 4)
 		w.begin()
 		m := w.member("d2")
-		out, err := m.repo.SubmitLines(t.Context(), strings.NewReader(repotest.PutLine("x", 1)), repo.SubmitRequest{As: "d0", Branch: "master", Wait: repo.UntilBlock})
+		out, err := m.repo.SubmitLines(t.Context(), strings.NewReader(repotest.PutLine("x", 1)),
+			repo.SubmitRequest{As: "d0", Branch: "master", Wait: repo.UntilBlock})
 		must.Do(t, err)
 		if !out.Held() || out.Changed {
 			t.Errorf("after a block it is %+v", out.Submitted)
@@ -301,7 +304,8 @@ func TestHashChainIsRenewed(t *testing.T) {
 		m := w.member("d0")
 		renewed := make(chan error, 9)
 		m.renew = func(ctx context.Context, anchor object.Hash) error {
-			_, err := m.node.Govern(ctx, m.repo, repo.DirectoryChange{As: "d0", Changes: []directory.Change{{Candidate: &directory.Candidate{Name: "d0", Anchor: anchor}}}})
+			_, err := m.node.Govern(ctx, m.repo,
+				repo.DirectoryChange{As: "d0", Changes: []directory.Change{{Candidate: &directory.Candidate{Name: "d0", Anchor: anchor}}}})
 			renewed <- err
 			return err
 		}

@@ -30,7 +30,8 @@ func takesAtMost(t *testing.T, most time.Duration, what string, do func()) {
 func (m *member) finalise(k string) {
 	t := m.w.t
 	t.Helper()
-	_, err := m.repo.SubmitLines(t.Context(), strings.NewReader(repotest.PutLine(k, 1)), repo.SubmitRequest{As: "d0", Branch: "master", Wait: repo.UntilFinal})
+	_, err := m.repo.SubmitLines(t.Context(), strings.NewReader(repotest.PutLine(k, 1)),
+		repo.SubmitRequest{As: "d0", Branch: "master", Wait: repo.UntilFinal})
 	must.Do(t, err)
 }
 

@@ -25,9 +25,12 @@ func TestWhatWasNotKept(t *testing.T) {
 	final := func(want ...int) {
 		t.Helper()
 		height := uint64(len(past) + 1)
-		f := c.Add(directorytree.NewTree(object.Hash{1}, "master", []ref.Branch{{Name: "master", Head: object.Sum(fmt.Append(nil, height))}}, nil))
+		f := c.Add(directorytree.NewTree(object.Hash{1}, "master",
+			[]ref.Branch{{Name: "master", Head: object.Sum(fmt.Append(nil, height))}}, nil))
 		contents.add(f.Content.Encode())
-		past = append(past, &blockState{id: f.ID(), height: height, tree: f.Tree, parentSnapshot: &snapshot{journalBase: journalBase{history: f.History}}})
+		past = append(past, &blockState{
+			id: f.ID(), height: height, tree: f.Tree, parentSnapshot: &snapshot{journalBase: journalBase{history: f.History}},
+		})
 		last = f.Last
 		p.add(past[height-1], last, contents)
 		s, ids := p.takeUnsaved(past)

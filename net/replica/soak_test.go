@@ -104,7 +104,8 @@ func (s *soaking) step(i int, callers *sync.WaitGroup) {
 		})
 	default:
 		key := fmt.Sprintf("row-%d", i)
-		out, err := m.repo.SubmitLines(s.t.Context(), strings.NewReader(repotest.PutLine(key, 1)), repo.SubmitRequest{As: "d0", Branch: "master", Message: key})
+		out, err := m.repo.SubmitLines(s.t.Context(), strings.NewReader(repotest.PutLine(key, 1)),
+			repo.SubmitRequest{As: "d0", Branch: "master", Message: key})
 		must.Do(s.t, err)
 		if out.State == repo.SubmissionAccepted {
 			s.mu.Lock()

@@ -132,7 +132,8 @@ func (w *world) found(r *repo.Repo, engine string, more []directory.Change) {
 		anchor := hashchain.New(hashchain.Seed(repotest.Key(name), d.Lineage, 0), chainLength).Anchor()
 		if i == 0 {
 			changes = append(changes, directory.Change{Found: &directory.Founding{Network: directory.Network{
-				Engine: engine, SlotMillis: slotMillis, ToleranceMillis: slotMillis / 2, Seats: len(w.names), TermRounds: 10, WindowRounds: 1, CertifyEvery: 1,
+				Engine: engine, SlotMillis: slotMillis, ToleranceMillis: slotMillis / 2,
+				Seats: len(w.names), TermRounds: 10, WindowRounds: 1, CertifyEvery: 1,
 			}, Anchor: anchor, Tokens: 100}})
 			continue
 		}
@@ -173,7 +174,8 @@ func (m *member) start() {
 		level = slog.LevelDebug
 	}
 	node, err := New(Options{
-		Repo: statemachine.Machine{Repo: r}, Folder: folder, Protocol: w.protocol, First: m.first(), Signer: m.key, Peers: m, Where: w.where, Others: m.others, Remote: m.remote, Renew: m.renew, Governed: m.governed,
+		Repo: statemachine.Machine{Repo: r}, Folder: folder, Protocol: w.protocol, First: m.first(), Signer: m.key,
+		Peers: m, Where: w.where, Others: m.others, Remote: m.remote, Renew: m.renew, Governed: m.governed,
 		Log: slog.New(slog.NewTextHandler(t.Output(), &slog.HandlerOptions{Level: level})).With("node", m.name),
 	})
 	must.Do(t, err)

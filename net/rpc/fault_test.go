@@ -41,7 +41,10 @@ func TestErrorsOfEveryKindTravel(t *testing.T) {
 		errors.Join(repo.ErrConflict, context.Canceled),
 		problem.WithHint("try this", repo.ErrNothing),
 		problem.Usagef("", "no %s", "sense"),
-		&repo.ApplyError{Index: 4, Exclusion: &object.Exclusion{Index: 2}, Err: fmt.Errorf("%w: %w", repo.ErrRefused, &table.RefusedError{Reason: object.ReasonType, Table: "t", Field: "f"})},
+		&repo.ApplyError{
+			Index: 4, Exclusion: &object.Exclusion{Index: 2},
+			Err: fmt.Errorf("%w: %w", repo.ErrRefused, &table.RefusedError{Reason: object.ReasonType, Table: "t", Field: "f"}),
+		},
 		fmt.Errorf("x: %w", &format.Error{Line: 3, Column: 2, Name: "n", Err: format.ErrType}),
 		fmt.Errorf("x: %w", &repo.UnknownColumnsError{Table: "t", Columns: []string{"a", "b"}}),
 		fmt.Errorf("x: %w", &transfer.RemoteError{Code: transfer.CodeConflict, Text: "over there"}),

@@ -58,7 +58,8 @@ func FuzzRows(f *testing.F) {
 			t.Fatalf("%q is no JSON: %v", items, err)
 		}
 		for i := range slow {
-			if len(slow) != len(fast) || slow[i].Table != fast[i].Table || !bytes.Equal(slow[i].Tuple, fast[i].Tuple) || !bytes.Equal(slow[i].Data, fast[i].Data) {
+			if len(slow) != len(fast) || slow[i].Table != fast[i].Table ||
+				!bytes.Equal(slow[i].Tuple, fast[i].Tuple) || !bytes.Equal(slow[i].Data, fast[i].Data) {
 				t.Fatalf("%q: %+v, want %+v", items, fast, slow)
 			}
 		}

@@ -245,7 +245,8 @@ func TestReadersAreReadOnDemand(t *testing.T) {
 		n, err := io.Copy(io.Discard, in)
 		return repo.Imported{Rows: uint64(n)}, err
 	}
-	if out, err := c.Import(t.Context(), strings.NewReader(strings.Repeat("x", 3<<20)), repo.ImportRequest{}); err != nil || out.Rows != 3<<20 {
+	if out, err := c.Import(t.Context(), strings.NewReader(strings.Repeat("x", 3<<20)), repo.ImportRequest{}); err != nil ||
+		out.Rows != 3<<20 {
 		t.Errorf("%d bytes, %v", out.Rows, err)
 	}
 	errBroken := errors.New("broken pipe of mine")
@@ -298,7 +299,8 @@ func TestResultsComeWithErrors(t *testing.T) {
 func TestPanicIsAnErrorOfOneCall(t *testing.T) {
 	folder, _, _ := start(t, &fake{merge: func(context.Context) (repo.Merged, error) { panic("oh") }}, nil)
 	c := dial(t, folder, Notes{})
-	if _, err := c.Merge(t.Context(), repo.MergeRequest{}); err == nil || !strings.Contains(err.Error(), "oh") || problem.Of(t.Context(), err).ID != "bug" {
+	if _, err := c.Merge(t.Context(), repo.MergeRequest{}); err == nil ||
+		!strings.Contains(err.Error(), "oh") || problem.Of(t.Context(), err).ID != "bug" {
 		t.Errorf("%v", err)
 	}
 	alive(t, c)

@@ -171,7 +171,8 @@ func TestBadCalls(t *testing.T) {
 	folder, _, _ := start(t, &fake{}, nil)
 	c := dial(t, folder, Notes{})
 	for _, r := range []request{
-		{verb: "Nothing"}, {verb: "Close"}, {verb: "Get", args: []any{"t"}}, {verb: "Get", args: []any{"t", "k", "", "more"}}, {verb: "Get", args: []any{1, 2, 3}},
+		{verb: "Nothing"}, {verb: "Close"}, {verb: "Get", args: []any{"t"}},
+		{verb: "Get", args: []any{"t", "k", "", "more"}}, {verb: "Get", args: []any{1, 2, 3}},
 	} {
 		if err := c.do(t.Context(), r); err == nil {
 			t.Errorf("%s with %d arguments is answered", r.verb, len(r.args))

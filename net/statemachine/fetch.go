@@ -40,7 +40,9 @@ func (m Machine) FetchTree(ctx context.Context, t *directorytree.Tree, from exch
 }
 
 // receive fetches and verifies the blocks that a change of the tree names.
-func receive(ctx context.Context, r *plumbing.Repository, c *plumbing.Change, from exchange.Source, change *directorytree.Change) (*remote.Receiver, error) {
+func receive(
+	ctx context.Context, r *plumbing.Repository, c *plumbing.Change, from exchange.Source, change *directorytree.Change,
+) (*remote.Receiver, error) {
 	l, w, err := c.Begin(ctx)
 	if err != nil {
 		return nil, err

@@ -211,12 +211,16 @@ func TestClonesHoldTheirRemoteToWhatItHasShown(t *testing.T) {
 		next func(n *net, fork *chains.Chain)
 		want error
 	}{
-		"it stays":                      {func(*net, *chains.Chain) {}, nil},
-		"it goes on":                    {func(n *net, _ *chains.Chain) { grow(n); n.agree() }, nil},
-		"it is ahead of its delegates":  {func(n *net, _ *chains.Chain) { grow(n) }, nil},
-		"it has other delegates":        {func(n *net, _ *chains.Chain) { n.agree(key.FromSeed([32]byte{9})); grow(n); n.agree() }, nil},
-		"it shows nothing":              {func(n *net, _ *chains.Chain) { must.Do(n.T, n.folder().Remove("network/finality")) }, lightclient.ErrRolledBack},
-		"it shows less":                 {func(n *net, _ *chains.Chain) { n.pretend(chains.New(n.chain.Lineage, repotest.Key("ada"))) }, lightclient.ErrRolledBack},
+		"it stays":                     {func(*net, *chains.Chain) {}, nil},
+		"it goes on":                   {func(n *net, _ *chains.Chain) { grow(n); n.agree() }, nil},
+		"it is ahead of its delegates": {func(n *net, _ *chains.Chain) { grow(n) }, nil},
+		"it has other delegates":       {func(n *net, _ *chains.Chain) { n.agree(key.FromSeed([32]byte{9})); grow(n); n.agree() }, nil},
+		"it shows nothing": {func(n *net, _ *chains.Chain) {
+			must.Do(n.T, n.folder().Remove("network/finality"))
+		}, lightclient.ErrRolledBack},
+		"it shows less": {func(n *net, _ *chains.Chain) {
+			n.pretend(chains.New(n.chain.Lineage, repotest.Key("ada")))
+		}, lightclient.ErrRolledBack},
 		"two histories, equally long":   {func(n *net, fork *chains.Chain) { grow(n); n.pretend(fork) }, lightclient.ErrSplit},
 		"two histories, and one longer": {func(n *net, fork *chains.Chain) { fork.Idle(); n.pretend(fork) }, lightclient.ErrSplit},
 		"a branch that is rolled back":  {func(n *net, _ *chains.Chain) { n.rollBack() }, lightclient.ErrSplit},
@@ -308,7 +312,8 @@ func TestCallsAreProvedToOthers(t *testing.T) {
 	p, err := lightclient.DecodeProof(data)
 	must.Do(t, err)
 	got, err := p.Verify(p.Claim())
-	if err != nil || got.Final == nil || got.Told == nil || string(got.Told.Answer) != string(value.AppendUint(nil, 7)) || got.Told.Events[0].Name != "sold" {
+	if err != nil || got.Final == nil || got.Told == nil || string(got.Told.Answer) != string(value.AppendUint(nil, 7)) ||
+		got.Told.Events[0].Name != "sold" {
 		t.Errorf("%+v, %v", got, err)
 	}
 }
@@ -354,7 +359,8 @@ func TestRowsAreProvedToOthers(t *testing.T) {
 		p, err := lightclient.DecodeProof(data)
 		must.Do(t, err)
 		got, err := p.Verify(test.trust)
-		if err != nil || got.Block != test.block || got.Branch != test.name || string(got.Fields[0].Enc) != string(value.AppendUint(nil, test.value)) {
+		if err != nil || got.Block != test.block || got.Branch != test.name ||
+			string(got.Fields[0].Enc) != string(value.AppendUint(nil, test.value)) {
 			t.Errorf("%s: %+v, %v", name, got, err)
 		}
 	}

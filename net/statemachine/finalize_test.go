@@ -54,7 +54,9 @@ func newFollowerWith(t testing.TB, fs billy.Filesystem, opts repo.Options, branc
 	all := slices.Collect(at.Branches())
 	for i := range branches - 1 {
 		name := ref.Name(fmt.Sprintf("b%d", i))
-		all = append(all, ref.Branch{Name: name, ID: object.BranchID(at.Service, master.Head, string(name), 7), Root: master.Head, Head: master.Head, Nonce: 7})
+		all = append(all, ref.Branch{
+			Name: name, ID: object.BranchID(at.Service, master.Head, string(name), 7), Root: master.Head, Head: master.Head, Nonce: 7,
+		})
 	}
 	f := &follower{t: t, fs: fs, repo: r, at: directorytree.NewTree(at.Service, at.Default, all, nil)}
 	must.Do(t, machine(r).FinalizeBlock(ctx, f.at, f.at))

@@ -18,7 +18,8 @@ func network(w *repotest.World) *repo.Repo {
 	r := w.Init("origin", "ada")
 	n := directory.Network{SlotMillis: 1000, ToleranceMillis: 100, Seats: 3, TermRounds: 10, WindowRounds: 2, CertifyEvery: 8}
 	w.Change(r, directory.Change{Found: &directory.Founding{Network: n, Tokens: 100}})
-	if _, err := r.ChangeDirectory(w.T.Context(), repo.DirectoryChange{Changes: []directory.Change{repotest.Granted("ada", "*", directory.Admin)}}); !errors.Is(err, repo.ErrDelegated) {
+	if _, err := r.ChangeDirectory(w.T.Context(),
+		repo.DirectoryChange{Changes: []directory.Change{repotest.Granted("ada", "*", directory.Admin)}}); !errors.Is(err, repo.ErrDelegated) {
 		w.T.Errorf("the owner changes the Directory alone: %v", err)
 	}
 	r = turn(w, r)
@@ -49,10 +50,12 @@ func TestNetworksDirectory(t *testing.T) {
 	}
 	info, err := r.Directory(t.Context())
 	must.Do(t, err)
-	if info.Network == nil || info.Network.Founded != 1 || info.Owner.Name != "ada" || len(info.Candidates) != 1 || info.Votes[0] != (directory.Vote{Name: "ada", Stake: 100, For: "ada"}) {
+	if info.Network == nil || info.Network.Founded != 1 || info.Owner.Name != "ada" || len(info.Candidates) != 1 ||
+		info.Votes[0] != (directory.Vote{Name: "ada", Stake: 100, For: "ada"}) {
 		t.Fatalf("founded is %+v", info)
 	}
-	w.Change(r, directory.Change{Allot: &directory.Allotment{Name: "bob", Amount: 50}}, directory.Change{Allot: &directory.Allotment{Name: "mallory", Amount: 5}})
+	w.Change(r, directory.Change{Allot: &directory.Allotment{Name: "bob", Amount: 50}},
+		directory.Change{Allot: &directory.Allotment{Name: "mallory", Amount: 5}})
 	must.Do(t, as("bob", directory.Change{Candidate: &directory.Candidate{}}))
 	must.Do(t, as("mallory", directory.Change{Vote: &directory.Vote{Stake: 5, For: "bob"}}))
 	must.Do(t, as("mallory", directory.Change{Name: &directory.Name{Name: "stock", Addresses: []string{"host:1"}}}))
@@ -123,7 +126,8 @@ func TestChangesThatNeedANetwork(t *testing.T) {
 		{Name: &directory.Name{Name: "x", Lineage: object.Hash{1}, Addresses: []string{"host:1"}}},
 	} {
 		for _, who := range []string{"ada", "mallory"} {
-			if _, err := r.ChangeDirectory(t.Context(), repo.DirectoryChange{Changes: []directory.Change{c}, As: who}); !errors.Is(err, directory.ErrNoNetwork) {
+			if _, err := r.ChangeDirectory(t.Context(), repo.DirectoryChange{Changes: []directory.Change{c}, As: who}); !errors.Is(err,
+				directory.ErrNoNetwork) {
 				t.Errorf("%s in a repository alone: %v", who, err)
 			}
 		}

@@ -17,7 +17,9 @@ func TestBatchesKeepTheOrderOfTheirReceipts(t *testing.T) {
 		return all
 	}
 
-	for _, c := range [][3]string{{"ab", "a", "ab"}, {"abcd", "XbYcZ", "aXbYcZd"}, {"ab", "X", "abX"}, {"abc", "cXa", "abcX"}, {"", "XY", "XY"}} {
+	for _, c := range [][3]string{
+		{"ab", "a", "ab"}, {"abcd", "XbYcZ", "aXbYcZd"}, {"ab", "X", "abX"}, {"abc", "cXa", "abcX"}, {"", "XY", "XY"},
+	} {
 		var got []byte
 		for _, a := range mergeByArrival(batches(c[0]), batches(c[1])) {
 			got = append(got, a.Batch.ID[0])

@@ -51,7 +51,8 @@ func TestOrderOfTurns(t *testing.T) {
 		return a
 	}
 	var got []string
-	for _, a := range mergeByArrival([]*branch.AcceptedBatch{batch(1, true), batch(2, true), batch(3, true)}, []*branch.AcceptedBatch{batch(7, false), batch(2, false), batch(8, false), batch(3, false)}) {
+	for _, a := range mergeByArrival([]*branch.AcceptedBatch{batch(1, true), batch(2, true), batch(3, true)},
+		[]*branch.AcceptedBatch{batch(7, false), batch(2, false), batch(8, false), batch(3, false)}) {
 		got = append(got, fmt.Sprint(a.Batch.ID[0], a.Receipt.PoolReceipt != nil))
 	}
 	if want := []string{"1 true", "7 false", "2 true", "8 false", "3 true"}; !slices.Equal(got, want) {

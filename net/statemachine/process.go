@@ -44,7 +44,11 @@ func (s *Sandbox) ProcessFinal(ctx context.Context, next *directorytree.Tree, pr
 }
 
 // process checks a proposal. ready reports whether what has come, up to its heads, can be taken now.
-func (s *Sandbox) process(ctx context.Context, next *directorytree.Tree, producer key.Public, from exchange.Source, ready func(*remote.Receiver, []object.Hash) error) error {
+func (s *Sandbox) process(
+	ctx context.Context, next *directorytree.Tree, producer key.Public, from exchange.Source, ready func(
+		*remote.Receiver, []object.Hash,
+	) error,
+) error {
 	defer pipeline.Of(s.home).Begin(pipeline.Execute)()
 
 	change := directorytree.Diff(s.at, next)
@@ -114,6 +118,7 @@ func sourceError(err error) error { return errors.New("source: " + err.Error()) 
 // isInvalid reports whether an error proves that an object is invalid. Its hash was right, so that every
 // source has the same object.
 func isInvalid(err error) bool {
-	return errors.Is(err, directorytree.ErrInvalid) || errors.Is(err, branch.ErrInvalid) || branch.FaultOf(err) != "" || errors.Is(err, object.ErrMalformed) ||
+	return errors.Is(err, directorytree.ErrInvalid) || errors.Is(err, branch.ErrInvalid) ||
+		branch.FaultOf(err) != "" || errors.Is(err, object.ErrMalformed) ||
 		errors.Is(err, governance.ErrDenied)
 }

@@ -48,8 +48,10 @@ func newLeagueWithin(t *testing.T, l repo.Limits) *league {
 	x.earlier = x.turn(first, func(r *repo.Repo) {
 		bob := repotest.Added("bob")
 		bob.Add.Kind = directory.Server
-		w.Change(r, bob, repotest.Added("mallory"), repotest.Granted("bob", "*", directory.Read), repotest.Granted("mallory", "*", directory.Read), directory.Change{Allot: &directory.Allotment{Name: "bob", Amount: 50}})
-		_, err := r.ChangeDirectory(t.Context(), repo.DirectoryChange{Changes: []directory.Change{{Candidate: &directory.Candidate{}}}, As: "bob"})
+		w.Change(r, bob, repotest.Added("mallory"), repotest.Granted("bob", "*", directory.Read),
+			repotest.Granted("mallory", "*", directory.Read), directory.Change{Allot: &directory.Allotment{Name: "bob", Amount: 50}})
+		_, err := r.ChangeDirectory(t.Context(),
+			repo.DirectoryChange{Changes: []directory.Change{{Candidate: &directory.Candidate{}}}, As: "bob"})
 		must.Do(t, err)
 		repotest.Put(t, r, "a", "n", 2)
 		_, err = r.CreateTag(t.Context(), "v1", "", "one")
@@ -130,7 +132,8 @@ func (x *league) created(root, head object.Hash) *directorytree.Tree {
 	return x.edit(func(t *edited) {
 		info, err := x.ada.Directory(x.t.Context())
 		must.Do(x.t, err)
-		t.Branches = append(t.Branches, ref.Branch{Name: "new", ID: object.BranchID(info.Genesis, root, "new", 7), Root: root, Head: head, Nonce: 7})
+		t.Branches = append(t.Branches,
+			ref.Branch{Name: "new", ID: object.BranchID(info.Genesis, root, "new", 7), Root: root, Head: head, Nonce: 7})
 	})
 }
 
@@ -167,7 +170,8 @@ func (x *league) unauthorised() *directorytree.Tree {
 		must.Do(x.t, err)
 		p := repotest.Pending(x.t, w, head, repotest.PutLine("m", 1))
 		batch, err := branch.PutBatch(w, &object.Batch{
-			Lineage: l.Directory.Lineage, TimeMillis: head.TimeMillis, Mark: object.Mark{Block: head.ID, Height: head.Height}, Count: p.Count(), Chunks: p.Closed,
+			Lineage: l.Directory.Lineage, TimeMillis: head.TimeMillis,
+			Mark: object.Mark{Block: head.ID, Height: head.Height}, Count: p.Count(), Chunks: p.Closed,
 		}, repotest.Signer("mallory"))
 		must.Do(x.t, err)
 		run := l.NewExecutor(w, branch.After(head, head.TimeMillis+1))
@@ -214,7 +218,9 @@ func TestTreesThatNobodyTakes(t *testing.T) {
 			next := x.turn(at, onMaster)
 			return x.branch("master", func(b *ref.Branch) { b.Head = x.head(next, "master") })
 		}},
-		"a block of somebody whose turn it is not": {want: "another delegate made", by: "bob", next: func() *directorytree.Tree { return x.turn(x.at, onMaster) }},
+		"a block of somebody whose turn it is not": {want: "another delegate made", by: "bob", next: func() *directorytree.Tree {
+			return x.turn(x.at, onMaster)
+		}},
 		"a head of another branch": {want: "of another branch", next: func() *directorytree.Tree {
 			next := x.turn(x.at, func(r *repo.Repo) { x.on(r, "merged", func() { onMaster(r) }) })
 			return x.branch("master", func(b *ref.Branch) { b.Head = x.head(next, "merged") })
@@ -229,15 +235,23 @@ func TestTreesThatNobodyTakes(t *testing.T) {
 				onMaster(r)
 			})
 		}},
-		"a branch with another name": {want: "its id is not", next: func() *directorytree.Tree { return x.branch("side", func(b *ref.Branch) { b.Name = "renamed" }) }},
-		"a branch with another id":   {want: "takes its name", next: func() *directorytree.Tree { return x.branch("side", func(b *ref.Branch) { b.ID[0] ^= 1 }) }},
-		"a branch with another root": {want: "only its head may change", next: func() *directorytree.Tree { return x.branch("side", func(b *ref.Branch) { b.Root = b.Head }) }},
+		"a branch with another name": {want: "its id is not", next: func() *directorytree.Tree {
+			return x.branch("side", func(b *ref.Branch) { b.Name = "renamed" })
+		}},
+		"a branch with another id": {want: "takes its name", next: func() *directorytree.Tree {
+			return x.branch("side", func(b *ref.Branch) { b.ID[0] ^= 1 })
+		}},
+		"a branch with another root": {want: "only its head may change", next: func() *directorytree.Tree {
+			return x.branch("side", func(b *ref.Branch) { b.Root = b.Head })
+		}},
 		"a new branch with a wrong id": {want: "its id is not", next: func() *directorytree.Tree {
 			return x.edit(func(t *edited) {
 				t.Branches = append(t.Branches, ref.Branch{Name: "new", ID: object.Hash{1}, Root: t.Service, Head: t.Service})
 			})
 		}},
-		"a new branch that begins with the Directory": {want: "begins with a block of the Directory", next: func() *directorytree.Tree { return x.created(x.at.Service, x.at.Service) }},
+		"a new branch that begins with the Directory": {want: "begins with a block of the Directory", next: func() *directorytree.Tree {
+			return x.created(x.at.Service, x.at.Service)
+		}},
 		"a new branch of blocks made aside": {want: "no branch has the block", next: func() *directorytree.Tree {
 			aside := x.head(x.turn(x.earlier, onMaster), "master")
 			return x.created(aside, aside)
@@ -256,7 +270,9 @@ func TestTreesThatNobodyTakes(t *testing.T) {
 				t.Branches = slices.DeleteFunc(t.Branches, func(b ref.Branch) bool { return b.Name == "side" })
 			})
 		}},
-		"another default branch": {want: "the default branch cannot change", next: func() *directorytree.Tree { return x.edit(func(t *edited) { t.Default = "side" }) }},
+		"another default branch": {want: "the default branch cannot change", next: func() *directorytree.Tree {
+			return x.edit(func(t *edited) { t.Default = "side" })
+		}},
 		"a Directory that goes back": {want: "does not descend", next: func() *directorytree.Tree {
 			return x.edit(func(t *edited) { t.Service = x.earlier.Service })
 		}},
@@ -347,14 +363,19 @@ func TestSourcesAreNoFaultOfATree(t *testing.T) {
 	})
 	honest := repo.AsRemote(x.ada).Objects()
 	// What another node answers may wrap anything.
-	refusal := fmt.Errorf("the other side says: %w", fmt.Errorf("%w: %w: %w", directorytree.ErrInvalid, branch.FaultStateRoot, object.ErrMalformed))
+	refusal := fmt.Errorf("the other side says: %w",
+		fmt.Errorf("%w: %w: %w", directorytree.ErrInvalid, branch.FaultStateRoot, object.ErrMalformed))
 	for name, from := range map[string]repo.Source{
-		"it has nothing":         liar{Source: honest, get: func(context.Context, object.Hash) ([]byte, error) { return nil, store.ErrNotFound }},
-		"it refuses":             liar{Source: honest, get: func(context.Context, object.Hash) ([]byte, error) { return nil, refusal }},
-		"it refuses seals":       liar{Source: honest, seal: func(context.Context, object.Hash) ([]byte, error) { return nil, refusal }},
-		"it gives other objects": liar{Source: honest, get: func(ctx context.Context, _ object.Hash) ([]byte, error) { return honest.Get(ctx, x.at.Service) }},
-		"it gives other seals":   liar{Source: honest, seal: func(ctx context.Context, _ object.Hash) ([]byte, error) { return honest.Seal(ctx, x.at.Service) }},
-		"it gives no seals":      liar{Source: honest, seal: func(context.Context, object.Hash) ([]byte, error) { return nil, nil }},
+		"it has nothing":   liar{Source: honest, get: func(context.Context, object.Hash) ([]byte, error) { return nil, store.ErrNotFound }},
+		"it refuses":       liar{Source: honest, get: func(context.Context, object.Hash) ([]byte, error) { return nil, refusal }},
+		"it refuses seals": liar{Source: honest, seal: func(context.Context, object.Hash) ([]byte, error) { return nil, refusal }},
+		"it gives other objects": liar{Source: honest, get: func(ctx context.Context, _ object.Hash) ([]byte, error) {
+			return honest.Get(ctx, x.at.Service)
+		}},
+		"it gives other seals": liar{Source: honest, seal: func(ctx context.Context, _ object.Hash) ([]byte, error) {
+			return honest.Seal(ctx, x.at.Service)
+		}},
+		"it gives no seals": liar{Source: honest, seal: func(context.Context, object.Hash) ([]byte, error) { return nil, nil }},
 	} {
 		t.Run(name, func(t *testing.T) {
 			if err := x.examine(next, "ada", from); err == nil || errors.Is(err, directorytree.ErrInvalid) {
@@ -434,7 +455,9 @@ func TestTurnsHaveALimit(t *testing.T) {
 		root := x.head(puts(n), "master")
 		return x.created(root, root)
 	}
-	for name, make := range map[string]func(n int) *directorytree.Tree{"a branch": puts, "the Directory": changes, "a branch that begins with them": aside} {
+	for name, make := range map[string]func(n int) *directorytree.Tree{
+		"a branch": puts, "the Directory": changes, "a branch that begins with them": aside,
+	} {
 		if err := x.examine(make(4), "ada", repo.AsRemote(x.ada).Objects()); !errors.Is(err, directorytree.ErrInvalid) {
 			t.Errorf("%s gains 4 blocks: %v", name, err)
 		}

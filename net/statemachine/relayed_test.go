@@ -51,7 +51,8 @@ func delegateAt(w *repotest.World, path string) (*repo.Repo, *statemachine.Sandb
 func TestRelayedBatches(t *testing.T) {
 	w := repotest.NewWorld(t)
 	r, sandbox := delegateAt(w, "origin")
-	ours, theirs, bad := repotest.Draft(t, r, "master", repotest.PutLine("ours", 1)), repotest.Draft(t, r, "master", repotest.PutLine("theirs", 1)), repotest.Draft(t, r, "master", repotest.PutLine("bad", 1))
+	ours, theirs, bad := repotest.Draft(t, r, "master", repotest.PutLine("ours", 1)),
+		repotest.Draft(t, r, "master", repotest.PutLine("theirs", 1)), repotest.Draft(t, r, "master", repotest.PutLine("bad", 1))
 	bad.Seal = theirs.Seal
 	other, _, err := repo.Replicate(t.Context(), w.Folder(), w.Options("bob", "other"), "origin", 0)
 	must.Do(t, err)
@@ -92,7 +93,9 @@ func TestRelayedBatchesHaveALimit(t *testing.T) {
 		t.Error("a batch that is too large has taken the place of another one")
 	}
 	for i := range 6 {
-		machine(r).AddRelayed([]repo.Submission{repotest.Draft(t, r, "master", fmt.Sprintf(`{"op":"put","table":"t","key":"%d","fields":{"text":%q}}`, i, strings.Repeat("x", 2000)))})
+		machine(r).AddRelayed([]repo.Submission{
+			repotest.Draft(t, r, "master", fmt.Sprintf(`{"op":"put","table":"t","key":"%d","fields":{"text":%q}}`, i, strings.Repeat("x", 2000))),
+		})
 	}
 	if n, err := sandbox.SealBatches(t.Context(), time.Minute); err != nil || n != 2 {
 		t.Errorf("%d batches of some 2,000 bytes are in a block, %v", n, err)
@@ -112,7 +115,9 @@ func TestRelayedBatchesOfAnotherRepository(t *testing.T) {
 	for i := range 1 << 10 {
 		lines = append(lines, repotest.PutLine(fmt.Sprint(i), i))
 	}
-	machine(r).AddRelayed([]repo.Submission{repotest.Draft(t, elsewhere, "master", lines...), repotest.Draft(t, r, "master", repotest.PutLine("ours", 1))})
+	machine(r).AddRelayed([]repo.Submission{
+		repotest.Draft(t, elsewhere, "master", lines...), repotest.Draft(t, r, "master", repotest.PutLine("ours", 1)),
+	})
 	if n, err := sandbox.SealBatches(t.Context(), time.Minute); err != nil || n != 1 || machine(r).HasRelayed() {
 		t.Errorf("%d batches are in a block, and there are more: %v, %v", n, machine(r).HasRelayed(), err)
 	}

@@ -211,7 +211,10 @@ type overlay struct {
 }
 
 // inMemory lists the files and folders at the top of the repository that lie in memory.
-var inMemory = [...]string{plumbing.RefsFolder, plumbing.PoolsFolder, plumbing.InboxesFolder, plumbing.OperationsFile, plumbing.OperationsNote, plumbing.IntentFile, plumbing.ConfigFile}
+var inMemory = [...]string{
+	plumbing.RefsFolder, plumbing.PoolsFolder, plumbing.InboxesFolder, plumbing.OperationsFile,
+	plumbing.OperationsNote, plumbing.IntentFile, plumbing.ConfigFile,
+}
 
 // fsFor returns the file system that a file lies in.
 func (o *overlay) fsFor(name string) billy.Filesystem {

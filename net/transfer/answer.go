@@ -145,7 +145,8 @@ func (a *objectServer) packed(ctx context.Context, h object.Hash) *parcel {
 		return nil
 	}
 	packed, sizeBytes := source.Stored(ctx, h)
-	if packed == nil || sizeBytes > store.MaxObjectBytes || len(packed) >= sizeBytes || codecOf(packed) == codecColumns && a.w.version < versionColumns {
+	if packed == nil || sizeBytes > store.MaxObjectBytes || len(packed) >= sizeBytes ||
+		codecOf(packed) == codecColumns && a.w.version < versionColumns {
 		return nil
 	}
 	p := a.newParcel()

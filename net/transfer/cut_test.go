@@ -229,7 +229,8 @@ func TestLostAnswer(t *testing.T) {
 		t.Errorf("%d merges, account %+v", merges, m.Merged)
 	}
 	// Another merge of the same thing is another merge.
-	if m, err = c.Merge(t.Context(), repo.AsRemote(bobs).Objects(), repo.RemoteMerge{Branch: "master", Head: head}); err != nil || !m.Merged.UpToDate || merges != 2 {
+	if m, err = c.Merge(t.Context(), repo.AsRemote(bobs).Objects(), repo.RemoteMerge{Branch: "master", Head: head}); err != nil ||
+		!m.Merged.UpToDate || merges != 2 {
 		t.Errorf("again: %+v, %v, %d merges", m.Merged, err, merges)
 	}
 	repotest.Sound(t, up)

@@ -90,7 +90,9 @@ func TestOldServersSendNoPacks(t *testing.T) {
 	})
 	c, err := w.open(t.Context(), "bob", "up")
 	must.Do(t, err)
-	err = c.Objects().(repo.FrameSource).Frames(context.Background(), []object.Hash{{1}}, 1, func([]byte) error { return errors.New("a frame") })
+	err = c.Objects().(repo.FrameSource).Frames(context.Background(), []object.Hash{{1}}, 1, func([]byte) error {
+		return errors.New("a frame")
+	})
 	must.Do(t, err)
 	must.Do(t, c.Close())
 }

@@ -137,7 +137,8 @@ func TestLongRequestsAreNotSent(t *testing.T) {
 	w.client.limits.askedBytes = 5000
 	c, err := w.open(t.Context(), "bob", "up")
 	must.Do(t, err)
-	if _, err := c.Merge(t.Context(), c.Objects(), repo.RemoteMerge{Branch: "master", Tags: make([]ref.Tag, 100)}); !errors.Is(err, ErrTooLarge) {
+	if _, err := c.Merge(t.Context(), c.Objects(),
+		repo.RemoteMerge{Branch: "master", Tags: make([]ref.Tag, 100)}); !errors.Is(err, ErrTooLarge) {
 		t.Errorf("merge: %v", err)
 	}
 	if _, err := c.Submit(t.Context(), repo.Submission{Branch: "master", Batch: make([]byte, 5000)}); !errors.Is(err, ErrTooLarge) {
@@ -184,7 +185,8 @@ func TestLongAccountsAreNotRemembered(t *testing.T) {
 		must.Do(t, err)
 		out, err := c.Merge(t.Context(), c.Objects(), repo.RemoteMerge{Branch: "master"})
 		if err != nil || len(out.Merged.Excluded) != exclusions || len(w.server.answers.turns) != 1 {
-			t.Errorf("%d exclusions: %d are told, and %d merges remembered, %v", exclusions, len(out.Merged.Excluded), len(w.server.answers.turns), err)
+			t.Errorf("%d exclusions: %d are told, and %d merges remembered, %v",
+				exclusions, len(out.Merged.Excluded), len(w.server.answers.turns), err)
 		}
 	}
 	must.Do(t, c.Close())
@@ -303,7 +305,8 @@ func TestSpoolsStateNoHugeObjects(t *testing.T) {
 func TestLargeBodiesAreNotOpened(t *testing.T) {
 	body := &object.Body{}
 	for i := range 30000 {
-		body.Entries = append(body.Entries, object.Entry{Batch: object.Sum(binary.BigEndian.AppendUint32(nil, uint32(i))), Runs: []object.Run{{Count: 1}}})
+		body.Entries = append(body.Entries,
+			object.Entry{Batch: object.Sum(binary.BigEndian.AppendUint32(nil, uint32(i))), Runs: []object.Run{{Count: 1}}})
 	}
 	pieces, err := object.Split(object.KindBody, body.Encode())
 	must.Do(t, err)
@@ -313,7 +316,8 @@ func TestLargeBodiesAreNotOpened(t *testing.T) {
 		must.Do(t, s.put(p.Hash, reply{data: p.Data}))
 	}
 	for most, opened := range map[int]bool{0: true, object.MaxSizeBytes: false} {
-		g, err := newGatherer(t.Context(), s, repo.Walk{Known: func(context.Context, object.Hash) (bool, error) { return false, nil }}, func(int) {})
+		g, err := newGatherer(t.Context(), s, repo.Walk{Known: func(context.Context, object.Hash) (bool, error) { return false, nil }},
+			func(int) {})
 		must.Do(t, err)
 		g.ask = &objectRequester{w: newWire(&played{r: io.MultiReader()}, Timeouts{}, limits{bodyBytes: most})}
 		g.bodies = []object.Hash{pieces[len(pieces)-1].Hash}

@@ -81,7 +81,9 @@ func (s *Server) bring(ctx context.Context, w *wire, r Repository, peer, name st
 
 	var answer brought
 	err := keepWaiting(ctx, w, func(ctx context.Context) (err error) {
-		answer.Failed, err = s.withClientObjects(ctx, w, name, func(from *pushedSource) error { return taker.TakeFiles(ctx, from, m.Branch, m.Files) })
+		answer.Failed, err = s.withClientObjects(ctx, w, name, func(from *pushedSource) error {
+			return taker.TakeFiles(ctx, from, m.Branch, m.Files)
+		})
 		return err
 	})
 	if err != nil {

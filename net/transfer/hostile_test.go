@@ -64,30 +64,32 @@ func badFrames() map[string][]byte {
 	number := func(n uint64) []byte { return object.AppendUint(nil, n) }
 	bytes := func(n int) []byte { return object.AppendBytes(nil, make([]byte, n)) }
 	return map[string][]byte{
-		"text":                     []byte("GET / HTTP/1.1\r\n\r\n"),
-		"empty frame":              framed(0, nil),
-		"frame above the cap":      framed(MaxFrameBytes+1, nil),
-		"longest head":             framed(0x7fffffff, nil),
-		"short frame goes on":      framed(moreFlag|1, []byte{0x80}),
-		"no message":               framed(1, []byte{0xff}),
-		"empty message":            framed(1, []byte{0x80}),
-		"unknown number":           whole(strayMessage(array(number(15)))),
-		"huge number":              whole(strayMessage(array(number(1 << 60)))),
-		"too few elements":         whole(strayMessage(array(number(numberWant)))),
-		"too many elements":        whole(strayMessage(array(number(numberList), number(1)))),
-		"left over":                whole(strayMessage(append(array(number(numberList)), 0))),
-		"head that is not short":   whole(strayMessage([]byte{0x98, 1, numberList})),
-		"indefinite array":         whole(strayMessage([]byte{0x9f, numberList, 0xff})),
-		"nothing wanted":           whole(strayMessage(array(number(numberWant), bytes(0)))),
-		"half a hash wanted":       whole(strayMessage(array(number(numberWant), bytes(48)))),
-		"too much wanted":          whole(strayMessage(array(number(numberWant), bytes(32*(maxWant+1))))),
-		"history too long":         whole(strayMessage(array(number(numberHistory), bytes(32), number(maxHistory+1)))),
-		"history of too many":      whole(strayMessage(array(number(numberHistory), bytes(32*(maxHeads+1)), number(1)))),
-		"merge into a folder":      whole(&merge{RemoteMerge: repo.RemoteMerge{Branch: "../x"}}),
-		"merge into nothing":       whole(&merge{}),
-		"merge of an unsafe tag":   whole(&merge{RemoteMerge: repo.RemoteMerge{Branch: "x", Tags: []ref.Tag{{Name: "/etc/passwd"}}}}),
-		"merge in no mode":         whole(&merge{RemoteMerge: repo.RemoteMerge{Branch: "x", Mode: 9}}),
-		"merge with a long text":   whole(&merge{RemoteMerge: repo.RemoteMerge{Branch: "x", Message: strings.Repeat("x", object.MaxMessageBytes+1)}}),
+		"text":                   []byte("GET / HTTP/1.1\r\n\r\n"),
+		"empty frame":            framed(0, nil),
+		"frame above the cap":    framed(MaxFrameBytes+1, nil),
+		"longest head":           framed(0x7fffffff, nil),
+		"short frame goes on":    framed(moreFlag|1, []byte{0x80}),
+		"no message":             framed(1, []byte{0xff}),
+		"empty message":          framed(1, []byte{0x80}),
+		"unknown number":         whole(strayMessage(array(number(15)))),
+		"huge number":            whole(strayMessage(array(number(1 << 60)))),
+		"too few elements":       whole(strayMessage(array(number(numberWant)))),
+		"too many elements":      whole(strayMessage(array(number(numberList), number(1)))),
+		"left over":              whole(strayMessage(append(array(number(numberList)), 0))),
+		"head that is not short": whole(strayMessage([]byte{0x98, 1, numberList})),
+		"indefinite array":       whole(strayMessage([]byte{0x9f, numberList, 0xff})),
+		"nothing wanted":         whole(strayMessage(array(number(numberWant), bytes(0)))),
+		"half a hash wanted":     whole(strayMessage(array(number(numberWant), bytes(48)))),
+		"too much wanted":        whole(strayMessage(array(number(numberWant), bytes(32*(maxWant+1))))),
+		"history too long":       whole(strayMessage(array(number(numberHistory), bytes(32), number(maxHistory+1)))),
+		"history of too many":    whole(strayMessage(array(number(numberHistory), bytes(32*(maxHeads+1)), number(1)))),
+		"merge into a folder":    whole(&merge{RemoteMerge: repo.RemoteMerge{Branch: "../x"}}),
+		"merge into nothing":     whole(&merge{}),
+		"merge of an unsafe tag": whole(&merge{RemoteMerge: repo.RemoteMerge{Branch: "x", Tags: []ref.Tag{{Name: "/etc/passwd"}}}}),
+		"merge in no mode":       whole(&merge{RemoteMerge: repo.RemoteMerge{Branch: "x", Mode: 9}}),
+		"merge with a long text": whole(&merge{
+			RemoteMerge: repo.RemoteMerge{Branch: "x", Message: strings.Repeat("x", object.MaxMessageBytes+1)},
+		}),
 		"text that is not":         whole(&merge{RemoteMerge: repo.RemoteMerge{Branch: "x", Message: "\xff"}}),
 		"hello again":              whole(&hello{Max: 1, Repository: "up"}),
 		"welcome":                  whole(&welcome{Version: 1}),
@@ -122,7 +124,8 @@ func TestHostileClients(t *testing.T) {
 			w.serving.Go(func() { _, _ = s.Write(bad) }) // they may answer before they have read it all
 			m, err := c.receive(1<<20, time.Minute)
 			r, refused := m.(*refusal)
-			if err == nil && (!refused || r.Code == CodeInternal || r.Code == "") || err != nil && !errors.Is(err, io.EOF) && !errors.Is(err, ErrCut) {
+			if err == nil && (!refused || r.Code == CodeInternal || r.Code == "") ||
+				err != nil && !errors.Is(err, io.EOF) && !errors.Is(err, ErrCut) {
 				t.Errorf("%s, greeted %v: %+v, %v", name, greeted, m, err)
 			}
 			if m, err := c.receive(1<<20, time.Minute); err == nil {
@@ -189,7 +192,8 @@ func TestHostileServers(t *testing.T) {
 		}
 		known := func(context.Context, object.Hash) (bool, error) { return false, nil }
 		gather := c.Objects().(repo.Gatherer)
-		if err := gather.Gather(t.Context(), repo.Walk{Heads: []object.Hash{home.Lineage}, Known: known}); name != "blocks" && !errors.Is(err, ErrProtocol) && !errors.Is(err, ErrCut) {
+		if err := gather.Gather(t.Context(), repo.Walk{Heads: []object.Hash{home.Lineage}, Known: known}); name != "blocks" &&
+			!errors.Is(err, ErrProtocol) && !errors.Is(err, ErrCut) {
 			t.Errorf("%s for history: %v", name, err)
 		}
 		if name != "working" && name != "merged" {
@@ -248,7 +252,8 @@ func TestUnaskedObjects(t *testing.T) {
 		})
 		c, err := w.open(t.Context(), "bob", "up")
 		must.Do(t, err)
-		if err := c.Objects().(repo.Gatherer).Gather(t.Context(), repo.Walk{Heads: []object.Hash{home.Lineage}, Known: known}); !errors.Is(err, ErrProtocol) {
+		if err := c.Objects().(repo.Gatherer).Gather(t.Context(),
+			repo.Walk{Heads: []object.Hash{home.Lineage}, Known: known}); !errors.Is(err, ErrProtocol) {
 			t.Errorf("%s: %v", name, err)
 		}
 		if c.spool.has(object.Sum(junk)) {
@@ -273,12 +278,14 @@ func TestBombs(t *testing.T) {
 	must.Do(t, noSize.Close())
 	small := large.EncodeAll(make([]byte, 1000), nil)
 	for name, m := range map[string]*objects{
-		"many times what is stated":    {Sizes: []uint64{1 << 20, 0}, Codec: codecZstd, PlainBytes: 1 << 20, Stored: bomb},
-		"of unknown size":              {Sizes: []uint64{1 << 20, 0}, Codec: codecZstd, PlainBytes: 1 << 20, Stored: []byte(streamed.String())},
-		"less than is stated":          {Sizes: []uint64{1001, 0}, Codec: codecZstd, PlainBytes: 1001, Stored: small},
-		"a byte more than is stated":   {Sizes: []uint64{999, 0}, Codec: codecZstd, PlainBytes: 999, Stored: small},
-		"no zstd":                      {Sizes: []uint64{1000, 0}, Codec: codecZstd, PlainBytes: 1000, Stored: []byte("nonsense")},
-		"two frames":                   {Sizes: []uint64{1000, 0}, Codec: codecZstd, PlainBytes: 1000, Stored: append(append([]byte(nil), small...), small...)},
+		"many times what is stated":  {Sizes: []uint64{1 << 20, 0}, Codec: codecZstd, PlainBytes: 1 << 20, Stored: bomb},
+		"of unknown size":            {Sizes: []uint64{1 << 20, 0}, Codec: codecZstd, PlainBytes: 1 << 20, Stored: []byte(streamed.String())},
+		"less than is stated":        {Sizes: []uint64{1001, 0}, Codec: codecZstd, PlainBytes: 1001, Stored: small},
+		"a byte more than is stated": {Sizes: []uint64{999, 0}, Codec: codecZstd, PlainBytes: 999, Stored: small},
+		"no zstd":                    {Sizes: []uint64{1000, 0}, Codec: codecZstd, PlainBytes: 1000, Stored: []byte("nonsense")},
+		"two frames": {
+			Sizes: []uint64{1000, 0}, Codec: codecZstd, PlainBytes: 1000, Stored: append(append([]byte(nil), small...), small...),
+		},
 		"as large when it is packed":   {Sizes: []uint64{4, 0}, Codec: codecZstd, PlainBytes: 4, Stored: make([]byte, 4)},
 		"plain of another size":        {Sizes: []uint64{4, 0}, PlainBytes: 4, Stored: make([]byte, 3)},
 		"larger than an object may be": {Sizes: []uint64{1<<20 + 1, 0}, PlainBytes: 1<<20 + 1, Stored: make([]byte, 1<<20+1)},

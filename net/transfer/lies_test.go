@@ -106,7 +106,9 @@ func liesAbout(kinds ...object.Kind) []lieTest {
 			"huge":    func([]byte) []byte { return make([]byte, store.MaxObjectBytes+1) },
 		} {
 			wants := []error{ErrProtocol, store.ErrCorrupt}
-			tests = append(tests, lieTest{fmt.Sprint(kind, " ", name), func(lied *int) liarSource { return liarSource{get: about(kind, lied, lie)} }, wants})
+			tests = append(tests, lieTest{fmt.Sprint(kind, " ", name), func(lied *int) liarSource {
+				return liarSource{get: about(kind, lied, lie)}
+			}, wants})
 		}
 		tests = append(tests, lieTest{fmt.Sprint(kind, " withheld"), func(lied *int) liarSource {
 			return liarSource{get: about(kind, lied, func([]byte) []byte { return nil })}

@@ -29,7 +29,8 @@ func TestWhoMayDoWhat(t *testing.T) {
 	for _, name := range []string{"hidden", "absent"} {
 		_, err := w.open(t.Context(), "bob", name)
 		var remote *RemoteError
-		if !errors.As(err, &remote) || remote.Code != CodeNoRepository || !errors.Is(err, repo.ErrNoRepository) || !errors.Is(err, repo.ErrNoRemote) {
+		if !errors.As(err, &remote) || remote.Code != CodeNoRepository ||
+			!errors.Is(err, repo.ErrNoRepository) || !errors.Is(err, repo.ErrNoRemote) {
 			t.Errorf("%s: %v", name, err)
 			continue
 		}
@@ -76,7 +77,8 @@ func TestWhoMayDoWhat(t *testing.T) {
 
 func TestUnsafeRepositories(t *testing.T) {
 	w := newWorld(t)
-	for _, name := range []string{"", "/", "a/", "/a", "a//b", "..", "a/../b", ".hidden", "a/.b", "a\\b", "a\x00", "-f", "a b", "\xff", strings.Repeat("a", 101),
+	for _, name := range []string{"",
+		"/", "a/", "/a", "a//b", "..", "a/../b", ".hidden", "a/.b", "a\\b", "a\x00", "-f", "a b", "\xff", strings.Repeat("a", 101),
 		strings.Repeat("a/", 8) + "a", "HEAD", "a.lock"} {
 		if _, err := w.open(t.Context(), "bob", name); !errors.Is(err, ref.ErrBadName) {
 			t.Errorf("%q, by our own client: %v", name, err)

@@ -44,7 +44,11 @@ func samples() []message {
 		&refusal{Code: CodeConflict, Text: "transactions conflict"},
 		&refusal{Code: CodeInvalid, Fault: branch.FaultStateRoot, Text: "invalid block"},
 		&list{},
-		&refs{repo.RemoteRefs{Home: repo.Home{Directory: h("d"), Lineage: h("l")}, Head: ref.Head{Branch: "master"}, Branches: []ref.Branch{b}, Tags: tags}},
+		&refs{
+			repo.RemoteRefs{
+				Home: repo.Home{Directory: h("d"), Lineage: h("l")}, Head: ref.Head{Branch: "master"}, Branches: []ref.Branch{b}, Tags: tags,
+			},
+		},
 		&refs{repo.RemoteRefs{Head: ref.Head{Tag: "v1"}}},
 		&history{Heads: []object.Hash{h("a"), h("b")}, Limit: maxHistory},
 		&blocks{IDs: []object.Hash{h("a")}},
@@ -53,23 +57,33 @@ func samples() []message {
 		&objects{Sizes: []uint64{3, 0, 0, 0, 2, 1}, PlainBytes: 6, Stored: []byte("abcdef")},
 		&objects{Sizes: []uint64{3, 256}, Codec: codecZstd, PlainBytes: 259, Stored: []byte("x")},
 		&objects{Sizes: []uint64{0, 0}, Stored: []byte{}},
-		&merge{Nonce: [nonceBytes]byte{1}, RemoteMerge: repo.RemoteMerge{Branch: "x", Head: h("head"), Tags: tags, Mode: object.ModeTheirs, Strict: true, Message: "m"}},
+		&merge{
+			Nonce:       [nonceBytes]byte{1},
+			RemoteMerge: repo.RemoteMerge{Branch: "x", Head: h("head"), Tags: tags, Mode: object.ModeTheirs, Strict: true, Message: "m"},
+		},
 		&working{},
-		&merged{RemoteMerged: repo.RemoteMerged{Merged: account, Branch: b, Created: true, Tags: tags, Refused: []repo.TagConflict{{Name: "v1", Ours: h("a"), Theirs: h("b")}},
+		&merged{RemoteMerged: repo.RemoteMerged{Merged: account, Branch: b, Created: true,
+			Tags: tags, Refused: []repo.TagConflict{{Name: "v1", Ours: h("a"), Theirs: h("b")}},
 			Transfer: repo.Transfer{Objects: 1, Bytes: 2, Blocks: 3}}},
 		&merged{Failed: refusal{Code: CodeConflict, Text: "no"}},
 		&submit{repo.Submission{Branch: "x", Batch: []byte("batch"), Seal: make([]byte, 64), Chunks: [][]byte{[]byte("one"), []byte("two")}}},
 		&follow{Branch: "x", Batch: h("batch"), Wait: repo.UntilBlock},
 		&submitted{Submitted: repo.Submitted{Branch: "x", Batch: h("batch"), State: repo.SubmissionAccepted, Receipt: sampleReceipt()}},
-		&submitted{Submitted: repo.Submitted{Branch: "x", Batch: h("batch"), State: repo.SubmissionSealed, Block: h("block"), Height: 9, Changed: true,
-			Runs:     []object.Run{{Count: 2}, {First: 2, Count: 1, Verdict: object.VerdictExcluded}},
-			Excluded: []object.Exclusion{{Index: 2, Reason: object.ReasonFieldChanged, Key: []byte("key"), Field: "n", Found: make([]byte, object.FoundSize)}}}},
+		&submitted{Submitted: repo.Submitted{Branch: "x", Batch: h("batch"),
+			State: repo.SubmissionSealed, Block: h("block"), Height: 9, Changed: true,
+			Runs: []object.Run{{Count: 2}, {First: 2, Count: 1, Verdict: object.VerdictExcluded}},
+			Excluded: []object.Exclusion{
+				{Index: 2, Reason: object.ReasonFieldChanged, Key: []byte("key"), Field: "n", Found: make([]byte, object.FoundSize)},
+			}}},
 		&submitted{Submitted: repo.Submitted{Branch: "x", State: repo.SubmissionRefused, Refusal: "too late"}},
 		&submitted{Failed: refusal{Code: CodeFull, Text: "no"}},
 		&submitted{Failed: refusal{Code: CodeInvalid, Fault: branch.FaultBatchScope, Text: "no"}},
 		&merged{Failed: refusal{Code: CodeInvalid, Fault: branch.FaultHeight, Text: "no"}},
 		&attest{repo.AttestRequest{Changes: 5, Size: 300}},
-		&attested{Finality: []byte("record"), Then: lightclient.Consistency{Then: lightclient.LogHead{Size: 300, Root: h("root")}, Path: []object.Hash{h("a"), h("b")}}},
+		&attested{
+			Finality: []byte("record"),
+			Then:     lightclient.Consistency{Then: lightclient.LogHead{Size: 300, Root: h("root")}, Path: []object.Hash{h("a"), h("b")}},
+		},
 		&attested{},
 		&download{Heads: []object.Hash{h("a"), h("b")}, FromBytes: 8 << 20, Skip: 7},
 		&frames{Frames: [][]byte{[]byte("frame"), []byte("another")}},
@@ -228,7 +242,8 @@ func (p *played) SetWriteDeadline(time.Time) error { return nil }
 func TestLongMessages(t *testing.T) {
 	long := &merged{Failed: refusal{Code: CodeConflict}}
 	for i := range 60000 {
-		long.Merged.Excluded = append(long.Merged.Excluded, repo.Exclusion{Transaction: repo.TxID{Index: uint64(i)}, Reason: object.ReasonRowGone, Table: "table"})
+		long.Merged.Excluded = append(long.Merged.Excluded,
+			repo.Exclusion{Transaction: repo.TxID{Index: uint64(i)}, Reason: object.ReasonRowGone, Table: "table"})
 	}
 	size := len(long.append(nil))
 	if size < MaxFrameBytes {
@@ -260,8 +275,10 @@ func TestLongMessages(t *testing.T) {
 // An error means the same on both sides, and nothing that nobody foresaw is told.
 func TestErrorsCross(t *testing.T) {
 	for _, err := range []error{
-		repo.ErrConflict, repo.ErrNotPermitted, repo.ErrNoRepository, branch.ErrForeign, branch.ErrInvalid, branch.ErrStale, key.ErrBadSignature, key.ErrNoKey,
-		ref.ErrNotFound, ref.ErrExists, ref.ErrBadName, lock.ErrBusy, store.ErrCorrupt, object.ErrMalformed, ErrDenied, ErrBusy, ErrTooLarge, ErrVersion, ErrProtocol,
+		repo.ErrConflict, repo.ErrNotPermitted, repo.ErrNoRepository, branch.ErrForeign,
+		branch.ErrInvalid, branch.ErrStale, key.ErrBadSignature, key.ErrNoKey,
+		ref.ErrNotFound, ref.ErrExists, ref.ErrBadName, lock.ErrBusy, store.ErrCorrupt,
+		object.ErrMalformed, ErrDenied, ErrBusy, ErrTooLarge, ErrVersion, ErrProtocol,
 	} {
 		m, decodeErr := decode(refuse(err).append(nil))
 		must.Do(t, decodeErr)
@@ -272,7 +289,8 @@ func TestErrorsCross(t *testing.T) {
 	fault := fmt.Errorf("block: %w: its height", branch.FaultHeight)
 	m, err := decode(refuse(fault).append(nil))
 	must.Do(t, err)
-	if there := m.(*refusal).err(); branch.FaultOf(there) != branch.FaultHeight || !errors.Is(there, branch.ErrInvalid) || *refuse(there) != *refuse(fault) {
+	if there := m.(*refusal).err(); branch.FaultOf(there) != branch.FaultHeight ||
+		!errors.Is(there, branch.ErrInvalid) || *refuse(there) != *refuse(fault) {
 		t.Errorf("%v crosses as %v", fault, there)
 	}
 	for _, code := range []string{"/", "invalid/", "/height"} {
@@ -285,7 +303,10 @@ func TestErrorsCross(t *testing.T) {
 	if r := refuse(secret); r.Code != CodeInternal || strings.Contains(r.Text, "ada") {
 		t.Errorf("it tells %+v", r)
 	}
-	for in, want := range map[string]string{"a\xffb": "a?b", strings.Repeat("x", 5000): strings.Repeat("x", 4093) + "...", strings.Repeat("é", 3000): strings.Repeat("é", 2046) + "..."} {
+	for in, want := range map[string]string{
+		"a\xffb": "a?b", strings.Repeat("x", 5000): strings.Repeat("x", 4093) + "...",
+		strings.Repeat("é", 3000): strings.Repeat("é", 2046) + "...",
+	} {
 		m, err := decode((&refusal{Code: "x", Text: in}).append(nil))
 		if err != nil || m.(*refusal).Text != want {
 			t.Errorf("%.10q arrives as %.10q, %v", in, m, err)

@@ -79,7 +79,8 @@ func TestPartsOverTheWire(t *testing.T) {
 		got := c.Traffic()
 		t.Logf("%s: %d bytes came, %d%% of %d", test.name, got.Received, 100*got.Received/all.Received, all.Received)
 		if 100*got.Received > test.share*all.Received || c.source.singles.Load() > 2 {
-			t.Errorf("%s: %d bytes came, %d%%; %d objects were asked for one by one", test.name, got.Received, 100*got.Received/all.Received, c.source.singles.Load())
+			t.Errorf("%s: %d bytes came, %d%%; %d objects were asked for one by one",
+				test.name, got.Received, 100*got.Received/all.Received, c.source.singles.Load())
 		}
 		repotest.Sound(t, r)
 	}
@@ -163,7 +164,8 @@ func TestServedPartially(t *testing.T) {
 	w.repos["old"] = old
 	shallow := w.repos["shallow"]
 	repotest.Put(t, shallow, "mine", "n", 1)
-	if _, err := shallow.Push(ctx, repo.PushRequest{Remote: "test://old", Branch: "mine"}); !errors.Is(err, repo.ErrBeyond) || errors.Is(err, repo.ErrRemotePartial) {
+	if _, err := shallow.Push(ctx, repo.PushRequest{Remote: "test://old", Branch: "mine"}); !errors.Is(err, repo.ErrBeyond) ||
+		errors.Is(err, repo.ErrRemotePartial) {
 		t.Errorf("a push to who lacks the rest: %v", err)
 	}
 	repotest.Sound(t, old)

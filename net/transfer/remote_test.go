@@ -172,7 +172,8 @@ func remoteMerge(t *testing.T, w *world, y way) {
 	m, err = r.Merge(ctx, from, repo.RemoteMerge{Branch: "master", Head: head, Message: "from bob"})
 	must.Do(t, err)
 	x := m.Merged.Excluded
-	if m.Merged.Applied != 1 || len(x) != 1 || m.Branch.Head != repotest.Head(t, up) || m.Merged.Target != "master" || m.Transfer.Objects == 0 {
+	if m.Merged.Applied != 1 || len(x) != 1 || m.Branch.Head != repotest.Head(t, up) ||
+		m.Merged.Target != "master" || m.Transfer.Objects == 0 {
 		t.Errorf("merged %+v", m)
 	}
 	if len(x) == 1 && (x[0].Table != "t" || x[0].Field != "n" || x[0].Reason != object.ReasonFieldChanged || fmt.Sprint(x[0].Key) != "[a]") {
@@ -218,7 +219,8 @@ func remoteRefusals(t *testing.T, w *world, y way) {
 	if _, err := r.Merge(ctx, from, repo.RemoteMerge{Branch: "master", Head: repotest.Head(t, other)}); !errors.Is(err, branch.ErrForeign) {
 		t.Errorf("foreign: %v", err)
 	}
-	if _, err := r.Merge(ctx, from, repo.RemoteMerge{Branch: "master", Head: object.Sum([]byte("nowhere"))}); !errors.Is(err, store.ErrCorrupt) {
+	if _, err := r.Merge(ctx, from, repo.RemoteMerge{Branch: "master", Head: object.Sum([]byte("nowhere"))}); !errors.Is(err,
+		store.ErrCorrupt) {
 		t.Errorf("a head that is nowhere: %v", err)
 	}
 	if _, err := r.Merge(ctx, from, repo.RemoteMerge{Branch: "../master", Head: before}); err == nil {
@@ -241,7 +243,8 @@ func remoteCancelled(t *testing.T, w *world, y way) {
 	if _, err := r.Objects().Get(ctx, repotest.Head(t, up)); !errors.Is(err, context.Canceled) {
 		t.Errorf("get: %v", err)
 	}
-	if _, err := r.Merge(ctx, repo.AsRemote(up).Objects(), repo.RemoteMerge{Branch: "master", Head: repotest.Head(t, up)}); !errors.Is(err, context.Canceled) {
+	if _, err := r.Merge(ctx, repo.AsRemote(up).Objects(),
+		repo.RemoteMerge{Branch: "master", Head: repotest.Head(t, up)}); !errors.Is(err, context.Canceled) {
 		t.Errorf("merge: %v", err)
 	}
 }

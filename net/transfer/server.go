@@ -260,7 +260,9 @@ func (s *Server) greet(ctx context.Context, w *wire, peer string, m message) (r 
 		return nil, name, err
 	}
 	if !h.Lineage.IsZero() && h.Lineage != home.Lineage {
-		return nil, name, &RemoteError{Code: CodeForeign, Text: fmt.Sprintf("foreign lineage: %q is of %s, not of %s", name, home.Lineage.Short(), h.Lineage.Short())}
+		return nil, name, &RemoteError{
+			Code: CodeForeign, Text: fmt.Sprintf("foreign lineage: %q is of %s, not of %s", name, home.Lineage.Short(), h.Lineage.Short()),
+		}
 	}
 	w.version = min(h.Max, Version)
 	return r, name, w.send(&welcome{Version: w.version, Home: home})
@@ -344,7 +346,9 @@ func (s *Server) mergeOnce(ctx context.Context, w *wire, r Repository, key merge
 
 // withClientObjects calls fn with the objects of the client, and returns its error as a refusal, which is
 // zero if it has succeeded. err ends the conversation.
-func (s *Server) withClientObjects(ctx context.Context, w *wire, repository string, fn func(from *pushedSource) error) (_ refusal, err error) {
+func (s *Server) withClientObjects(
+	ctx context.Context, w *wire, repository string, fn func(from *pushedSource) error,
+) (_ refusal, err error) {
 	folder, err := s.opts.Spool(repository)
 	if err != nil {
 		return refusal{}, err

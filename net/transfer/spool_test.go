@@ -168,7 +168,10 @@ func TestDamagedSpool(t *testing.T) {
 	good, err := util.ReadFile(fs, name)
 	must.Do(t, err)
 	must.Do(t, util.WriteFile(fs, "stranger", []byte("not a spool"), 0o600))
-	for i, bad := range [][]byte{good[:len(good)-1], good[:spoolRecordBytes+3], good[:10], {}, append(bytes.Clone(good), 0xff), flipped(good, len(good)/2), bytes.Repeat([]byte{0xff}, 100)} {
+	for i, bad := range [][]byte{
+		good[:len(good)-1], good[:spoolRecordBytes+3], good[:10], {}, append(bytes.Clone(good), 0xff),
+		flipped(good, len(good)/2), bytes.Repeat([]byte{0xff}, 100),
+	} {
 		must.Do(t, util.WriteFile(fs, name, bad, 0o600))
 		s := openTest(t, fs, gigabyte)
 		for j := range 20 {

@@ -30,7 +30,9 @@ type submitted struct {
 
 // states are those of a submission, by their numbers.
 func states() []repo.SubmissionState {
-	return []repo.SubmissionState{"", repo.SubmissionAccepted, repo.SubmissionSealed, repo.SubmissionRefused, repo.SubmissionTakenBack, repo.SubmissionFinal}
+	return []repo.SubmissionState{
+		"", repo.SubmissionAccepted, repo.SubmissionSealed, repo.SubmissionRefused, repo.SubmissionTakenBack, repo.SubmissionFinal,
+	}
 }
 
 func (m *submit) size() int { return 5 }
@@ -117,7 +119,9 @@ func submitTo(ctx context.Context, to repo.Submitter, s repo.Submission) (repo.S
 
 // submit takes a batch, or says what became of one. The batch's author answers for it, not the
 // peer that brings it: a peer needs no right but to read.
-func (s *Server) submit(ctx context.Context, w *wire, r Repository, do func(context.Context, repo.Submitter) (repo.Submitted, error)) error {
+func (s *Server) submit(
+	ctx context.Context, w *wire, r Repository, do func(context.Context, repo.Submitter) (repo.Submitted, error),
+) error {
 	to, ok := r.(repo.Submitter)
 	if !ok {
 		return fmt.Errorf("%w: the repository %w", ErrProtocol, repo.ErrNotSubmittable)

@@ -46,7 +46,8 @@ func TestSubmissionsOverAStream(t *testing.T) {
 		t.Fatalf("submitted %+v, %v", out, err)
 	}
 	keepSealing(t, up)
-	out, err = clone.SubmitLines(ctx, strings.NewReader(repotest.PutLine("a", 3)+"\n"+repotest.PutLine("b", 1)), repo.SubmitRequest{Remote: "origin", Branch: "master"})
+	out, err = clone.SubmitLines(ctx, strings.NewReader(repotest.PutLine("a", 3)+"\n"+repotest.PutLine("b", 1)),
+		repo.SubmitRequest{Remote: "origin", Branch: "master"})
 	must.Do(t, err)
 	if x := out.Exclusions(); len(x) != 1 || x[0].Reason != object.ReasonFieldChanged || x[0].Table != "t" {
 		t.Errorf("excluded are %+v", x)
@@ -146,7 +147,8 @@ func TestSubmissionsAreTakenOnce(t *testing.T) {
 	if first.Receipt == nil {
 		t.Fatal("nothing came through")
 	}
-	if out, err := up.Submission(ctx, "master", first.Batch, repo.UntilBlock); err != nil || out.State != repo.SubmissionSealed || out.Changed {
+	if out, err := up.Submission(ctx, "master", first.Batch, repo.UntilBlock); err != nil ||
+		out.State != repo.SubmissionSealed || out.Changed {
 		t.Fatalf("it is %+v, %v", out, err)
 	}
 	batches := 0
@@ -161,7 +163,8 @@ func TestDirectoryChangesAreMadeOnce(t *testing.T) {
 	ctx := t.Context()
 	w := newWorld(t)
 	up := w.init("up", "ada")
-	s, err := up.SignDirectory(ctx, repo.DirectoryChange{Changes: []directory.Change{{Grant: &directory.Grant{Subject: "anyone", Pattern: "*", May: directory.Read}}}})
+	s, err := up.SignDirectory(ctx,
+		repo.DirectoryChange{Changes: []directory.Change{{Grant: &directory.Grant{Subject: "anyone", Pattern: "*", May: directory.Read}}}})
 	must.Do(t, err)
 	w.client.Attempts = 2
 	var made repo.DirectoryChanged

@@ -45,7 +45,8 @@ type world struct {
 func newWorld(t testing.TB) *world {
 	t.Helper()
 	w := &world{
-		World: repotest.NewWorld(t), repos: map[string]*repo.Repo{}, spools: map[string]billy.Filesystem{}, denied: map[string]error{}, lies: map[string]func(Repository) Repository{},
+		World: repotest.NewWorld(t), repos: map[string]*repo.Repo{}, spools: map[string]billy.Filesystem{},
+		denied: map[string]error{}, lies: map[string]func(Repository) Repository{},
 		client:  ClientOptions{Spool: faultfs.New(), Attempts: -1, Wait: func(ctx context.Context, _ time.Duration) error { return ctx.Err() }},
 		between: func(s Stream) Stream { return s },
 	}

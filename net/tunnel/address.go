@@ -24,7 +24,8 @@ func ParseAddress(typed string) (Address, error) {
 	case err != nil || !IsAddress(typed) || u.Hostname() == "":
 		return Address{}, ErrAddress
 	case u.User != nil:
-		return Address{}, withHint(tokenHint(u.Host), fmt.Errorf("%w: it contains a name or a password, which would be stored and shown with it", ErrAddress))
+		return Address{}, withHint(tokenHint(u.Host),
+			fmt.Errorf("%w: it contains a name or a password, which would be stored and shown with it", ErrAddress))
 	case u.RawQuery != "" || u.Fragment != "" || strings.Contains(u.Path, "/-/"):
 		path, _, _ := strings.Cut(u.Path, "/-/")
 		whole := url.URL{Scheme: u.Scheme, Host: u.Host, Path: path}

@@ -123,9 +123,11 @@ func explainNoAnswer(err error, to Address, proxy *url.URL) error {
 	case errors.As(err, &unverified):
 		return badCertificate(unverified)
 	case errors.Is(err, http.ErrSchemeMismatch):
-		return withHint("write http://, or name the port of the proxy that has the certificate", fmt.Errorf("%w: %s speaks no TLS", ErrUnreachable, to.Host()))
+		return withHint("write http://, or name the port of the proxy that has the certificate",
+			fmt.Errorf("%w: %s speaks no TLS", ErrUnreachable, to.Host()))
 	case proxy != nil && errors.As(err, &network) && network.Op == "proxyconnect":
-		return withHint("check HTTPS_PROXY; NO_PROXY="+to.url.Hostname()+" goes without it", fmt.Errorf("%w to the proxy %s: %w", ErrUnreachable, proxy.Host, network.Err))
+		return withHint("check HTTPS_PROXY; NO_PROXY="+to.url.Hostname()+" goes without it",
+			fmt.Errorf("%w to the proxy %s: %w", ErrUnreachable, proxy.Host, network.Err))
 	case proxy != nil:
 		return fmt.Errorf("%w to %s through the proxy %s: %w", ErrUnreachable, to.Host(), proxy.Host, err)
 	}

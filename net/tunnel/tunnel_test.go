@@ -175,7 +175,9 @@ func TestBytesPassEveryProxy(t *testing.T) {
 
 func TestTheServerKnowsWhereTheNameBegins(t *testing.T) {
 	s := newSite(t, func(next http.Handler) http.Handler { return http.StripPrefix("/data", next) })
-	for path, want := range map[string]string{"/data/prices": "prices", "/data/r/team/prices/": "team/prices", "/data/r/r/x": "r/x", "/data": ""} {
+	for path, want := range map[string]string{
+		"/data/prices": "prices", "/data/r/team/prices/": "team/prices", "/data/r/r/x": "r/x", "/data": "",
+	} {
 		stream := s.open(path, ClientOptions{Key: ada}, ada)
 		if stream.Close(); stream.Repository != want {
 			t.Errorf("%s leads to %q, want %q", path, stream.Repository, want)
@@ -326,7 +328,9 @@ func TestWhatProxiesSayIsTold(t *testing.T) {
 	}
 
 	s := newSite(t, nil)
-	forward := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusProxyAuthRequired) }))
+	forward := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		w.WriteHeader(http.StatusProxyAuthRequired)
+	}))
 	proxy := http.ProxyURL(&url.URL{Scheme: "http", Host: forward.Listener.Addr().String(), User: url.UserPassword("ada", "secret")})
 	_, err := s.client("/prices", ClientOptions{Proxy: proxy}).Open(t.Context(), "echo")
 	if forward.Close(); !statusIs(err, http.StatusProxyAuthRequired) || strings.Contains(err.Error(), "secret") {
@@ -342,7 +346,8 @@ func TestWhatProxiesSayIsTold(t *testing.T) {
 
 func TestRequestsWaitLessThanAProxyDoes(t *testing.T) {
 	p := retryState{hold: maxHold}
-	if !p.shouldRetry(t.Context(), &statusError{status: http.StatusGatewayTimeout}, time.Now().Add(-4*time.Second)) || p.hold >= 4*time.Second {
+	if !p.shouldRetry(t.Context(), &statusError{status: http.StatusGatewayTimeout}, time.Now().Add(-4*time.Second)) ||
+		p.hold >= 4*time.Second {
 		t.Errorf("the next request may wait %v", p.hold)
 	}
 	if p.shouldRetry(t.Context(), &statusError{status: http.StatusForbidden}, time.Now()) {
@@ -354,7 +359,9 @@ func TestRequestsWaitLessThanAProxyDoes(t *testing.T) {
 }
 
 func TestAddressesThatAreNone(t *testing.T) {
-	for _, typed := range []string{"https://", "https:///prices", "https://a:b@host/prices", "https://host/r/prices/-/rows", "https://host/prices?at=v1", "https://ho st/x"} {
+	for _, typed := range []string{
+		"https://", "https:///prices", "https://a:b@host/prices", "https://host/r/prices/-/rows", "https://host/prices?at=v1", "https://ho st/x",
+	} {
 		if _, err := ParseAddress(typed); !errors.Is(err, ErrAddress) {
 			t.Errorf("%s: %v", typed, err)
 		}

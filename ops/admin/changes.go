@@ -30,7 +30,8 @@ type Governor interface {
 // next block. It changes nothing here. The errors are those of ChangeDirectory.
 func SignDirectory(ctx context.Context, r *plumbing.Repository, req DirectoryChange) (mempool.Submission, error) {
 	if len(req.Message) > object.MaxMessageBytes {
-		return mempool.Submission{}, fmt.Errorf("message of %d bytes: %w: at most %d", len(req.Message), plumbing.ErrTooLarge, object.MaxMessageBytes)
+		return mempool.Submission{}, fmt.Errorf("message of %d bytes: %w: at most %d",
+			len(req.Message), plumbing.ErrTooLarge, object.MaxMessageBytes)
 	}
 	l, head, err := directoryHead(ctx, r)
 	if err != nil {
@@ -233,7 +234,8 @@ func Govern(ctx context.Context, r *plumbing.Repository, s mempool.Submission) (
 		before := c.Ledger.Directory
 		after, err := r.Directories.At(ctx, c.Writer, c.Config.Head)
 		if err == nil && (after.Owner.Key != before.Owner.Key || after.Network() != nil) {
-			err = fmt.Errorf("directory: %w: the owner's key and the network can only be changed in the repository's own folder", plumbing.ErrNotPermitted)
+			err = fmt.Errorf("directory: %w: the owner's key and the network can only be changed in the repository's own folder",
+				plumbing.ErrNotPermitted)
 		}
 		if err != nil {
 			return err

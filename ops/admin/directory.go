@@ -71,7 +71,8 @@ func Directory(ctx context.Context, r *plumbing.Repository) (DirectoryInfo, erro
 	}
 	d := l.Directory
 	out := DirectoryInfo{
-		Genesis: d.Genesis, Block: d.ID, Height: d.Height, Time: exchange.TimeOf(head.TimeMillis), Lineage: d.Lineage, Owner: d.Owner, Grants: d.Grants(),
+		Genesis: d.Genesis, Block: d.ID, Height: d.Height, Time: exchange.TimeOf(head.TimeMillis),
+		Lineage: d.Lineage, Owner: d.Owner, Grants: d.Grants(),
 	}
 	if d.Upstream != nil {
 		out.Upstream = d.Upstream.ID
@@ -211,7 +212,9 @@ func ChangeDirectory(ctx context.Context, r *plumbing.Repository, req DirectoryC
 }
 
 // pendingDirectoryChanges returns pending transactions with changes on top of the Directory's head.
-func pendingDirectoryChanges(ctx context.Context, l *branch.Ledger, head branch.Block, changes []directory.Change) (*branch.PendingBatch, error) {
+func pendingDirectoryChanges(
+	ctx context.Context, l *branch.Ledger, head branch.Block, changes []directory.Change,
+) (*branch.PendingBatch, error) {
 	for _, c := range changes {
 		if err := l.Directory.Allows(l.Edition, c); err != nil {
 			return nil, err

@@ -102,7 +102,9 @@ func TestWhoMayChangeTheDirectory(t *testing.T) {
 	if err := as("", repotest.Granted("nobody", "*", directory.Read)); !errors.Is(err, directory.ErrUnknown) {
 		t.Errorf("a grant to nobody: %v", err)
 	}
-	if err := as("", directory.Change{Add: &directory.Identity{Name: "other", Kind: directory.Client, Key: repotest.Key("bob").Public()}}); !errors.Is(err, directory.ErrKeyTaken) {
+	if err := as("", directory.Change{
+		Add: &directory.Identity{Name: "other", Kind: directory.Client, Key: repotest.Key("bob").Public()},
+	}); !errors.Is(err, directory.ErrKeyTaken) {
 		t.Errorf("a key twice: %v", err)
 	}
 	if info, err := r.Directory(t.Context()); err != nil || info.Height != 3 {
@@ -124,7 +126,8 @@ func TestRightsOfPeers(t *testing.T) {
 			t.Errorf("a private repository shows itself: %v", err)
 		}
 	}
-	w.Change(r, repotest.Added("bob"), repotest.Granted("bob", "*", directory.Propose), repotest.Granted(directory.Anyone, "*", directory.Read))
+	w.Change(r, repotest.Added("bob"), repotest.Granted("bob", "*", directory.Propose),
+		repotest.Granted(directory.Anyone, "*", directory.Read))
 	must.Do(t, r.MayRead(t.Context(), mallory))
 	must.Do(t, r.MayPush(t.Context(), bob, "bob+fix"))
 	for k, name := range map[directory.Key]string{bob: "master", mallory: "mallory"} {

@@ -55,7 +55,9 @@ func localCandidate(ctx context.Context, r *plumbing.Repository, d *directory.Di
 
 // VoteForEdition is Upgrade in a network: it publishes, by calling govern, that the candidate of this node is
 // ready for the newest edition. The network goes over with the last vote.
-func VoteForEdition(ctx context.Context, r *plumbing.Repository, req UpgradeRequest, govern func(context.Context, DirectoryChange) (DirectoryChanged, error)) (Upgraded, error) {
+func VoteForEdition(
+	ctx context.Context, r *plumbing.Repository, req UpgradeRequest, govern func(context.Context, DirectoryChange) (DirectoryChanged, error),
+) (Upgraded, error) {
 	l, err := RefreshedLedger(ctx, r)
 	if err != nil {
 		return Upgraded{}, err
@@ -66,7 +68,10 @@ func VoteForEdition(ctx context.Context, r *plumbing.Repository, req UpgradeRequ
 		return out, nil
 	}
 	if out.Voter, err = localCandidate(ctx, r, d); err != nil {
-		return Upgraded{}, upgradeDeniedError{fmt.Errorf("upgrade: %w", err), "each delegate types aergo upgrade in the folder of its own node; aergo status says whose votes are missing"}
+		return Upgraded{}, upgradeDeniedError{
+			fmt.Errorf("upgrade: %w", err),
+			"each delegate types aergo upgrade in the folder of its own node; aergo status says whose votes are missing",
+		}
 	}
 	if err := checkReservedTables(ctx, r, l); err != nil {
 		return Upgraded{}, err

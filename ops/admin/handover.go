@@ -48,7 +48,9 @@ func HandOver(ctx context.Context, r *plumbing.Repository, req edit.CommitReques
 
 // signPending signs pending transactions for a branch. It returns the submission of an earlier call if that
 // has the same transactions.
-func signPending(ctx context.Context, r *plumbing.Repository, b ref.Branch, p *branch.PendingBatch, req edit.CommitRequest) (mempool.Submission, error) {
+func signPending(
+	ctx context.Context, r *plumbing.Repository, b ref.Branch, p *branch.PendingBatch, req edit.CommitRequest,
+) (mempool.Submission, error) {
 	l, err := RefreshedLedger(ctx, r)
 	if err != nil {
 		return mempool.Submission{}, err
@@ -70,7 +72,9 @@ func signPending(ctx context.Context, r *plumbing.Repository, b ref.Branch, p *b
 	if !req.Date.IsZero() {
 		authored = uint64(max(req.Date.UnixMilli(), 0))
 	}
-	batch, err := l.SignPending(scratch, p, branch.CommitRequest{Head: head, Author: author, Message: req.Message, Authored: authored, Now: now}, object.Hash{}) // merges take it to other branches
+	batch, err := l.SignPending(scratch, p, branch.CommitRequest{
+		Head: head, Author: author, Message: req.Message, Authored: authored, Now: now,
+	}, object.Hash{}) // merges take it to other branches
 	if err != nil {
 		return mempool.Submission{}, err
 	}

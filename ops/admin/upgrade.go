@@ -56,7 +56,9 @@ func Upgrade(ctx context.Context, r *plumbing.Repository, req UpgradeRequest) (U
 	}
 	if IsDelegated(r) {
 		return VoteForEdition(ctx, r, req, func(context.Context, DirectoryChange) (DirectoryChanged, error) {
-			return DirectoryChanged{}, upgradeDeniedError{fmt.Errorf("upgrade: %w", plumbing.ErrDelegated), "a vote needs the daemon of this node: start aergo daemon, then aergo upgrade again"}
+			return DirectoryChanged{}, upgradeDeniedError{
+				fmt.Errorf("upgrade: %w", plumbing.ErrDelegated), "a vote needs the daemon of this node: start aergo daemon, then aergo upgrade again",
+			}
 		})
 	}
 	var out Upgraded
@@ -84,7 +86,10 @@ func upgrade(ctx context.Context, c *plumbing.Change, req UpgradeRequest) (Upgra
 	owner, err := r.Signer(ctx, next.Owner)
 	if errors.Is(err, key.ErrNoKey) || err == nil && owner.Identity.Key != l.Directory.Owner.Key {
 		name := l.Directory.Owner.Name
-		err = upgradeDeniedError{fmt.Errorf("upgrade: %w: it takes the key of %s, who owns the repository", plumbing.ErrNotPermitted, name), "ask " + name + " to type aergo upgrade here"}
+		err = upgradeDeniedError{
+			fmt.Errorf("upgrade: %w: it takes the key of %s, who owns the repository", plumbing.ErrNotPermitted, name),
+			"ask " + name + " to type aergo upgrade here",
+		}
 	}
 	if err != nil {
 		return Upgraded{}, err
@@ -132,7 +137,8 @@ func checkReservedTables(ctx context.Context, r *plumbing.Repository, l *branch.
 			return err
 		}
 		if len(claimed) > 0 {
-			err = fmt.Errorf("upgrade: %w: table %s on branch %s passes for one of a built-in contract", plumbing.ErrNotPermitted, claimed[0], b.Name)
+			err = fmt.Errorf("upgrade: %w: table %s on branch %s passes for one of a built-in contract",
+				plumbing.ErrNotPermitted, claimed[0], b.Name)
 			return upgradeDeniedError{err, "somebody has made it by hand: remove it, and type aergo upgrade again"}
 		}
 	}

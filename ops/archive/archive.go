@@ -88,7 +88,10 @@ func Create(fs billy.Filesystem, name, kind string, made time.Time) (*Writer, er
 	if err != nil {
 		return nil, err
 	}
-	return &Writer{fs: fs, name: name, file: f, tar: tar.NewWriter(f), manifest: Manifest{Version: version, Kind: kind, Made: made.UTC().Truncate(time.Second)}}, nil
+	return &Writer{
+		fs: fs, name: name, file: f, tar: tar.NewWriter(f),
+		manifest: Manifest{Version: version, Kind: kind, Made: made.UTC().Truncate(time.Second)},
+	}, nil
 }
 
 // checkReplaceable fails with ErrTaken if there is anything but an archive, or an empty file.
@@ -205,7 +208,8 @@ func Open(fs billy.Filesystem, name string) (*Folder, error) {
 		return nil, fmt.Errorf("%s: %w: %w", name, ErrDamaged, err)
 	}
 	if out.Manifest.Version > version {
-		return nil, fmt.Errorf("%s: %w: archive of version %d, this program reads version %d", name, object.ErrLater, out.Manifest.Version, version)
+		return nil, fmt.Errorf("%s: %w: archive of version %d, this program reads version %d",
+			name, object.ErrLater, out.Manifest.Version, version)
 	}
 	for _, e := range out.Manifest.Files {
 		at, ok := inside[e.Name]

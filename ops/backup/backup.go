@@ -147,7 +147,8 @@ func (j *backupJob) snapshot(ctx context.Context) (packs []openPack, err error) 
 		}
 	}
 	if errors.Is(err, os.ErrPermission) { // so others cannot be kept from changing it meanwhile
-		return nil, hint.With(err, "a backup needs the right to write in the repository's folder; without that, make a clone: aergo clone REPOSITORY")
+		return nil, hint.With(err,
+			"a backup needs the right to write in the repository's folder; without that, make a clone: aergo clone REPOSITORY")
 	}
 	// On a disk that became read-only nobody changes them anyway, and its repositories should leave it.
 	if err = plumbing.Ignore(err, syscall.EROFS); err != nil {
@@ -227,7 +228,8 @@ func (j *backupJob) listSources(ctx context.Context) ([]sourceFile, error) {
 			return nil, err
 		}
 		if lacking > 0 {
-			r.Opts.Note(fmt.Sprintf("volume %s lacks %d objects of files, and so does the backup: aergo store repair brings them there", place, lacking))
+			r.Opts.Note(fmt.Sprintf("volume %s lacks %d objects of files, and so does the backup: aergo store repair brings them there",
+				place, lacking))
 		}
 		if err := checkLargeValues(ctx, r, held, place); err != nil {
 			return nil, err
@@ -403,7 +405,8 @@ func listFiles(fs billy.Filesystem, folder string) ([]string, error) {
 // copied.
 func isExcluded(name string) bool {
 	switch name {
-	case "lock", "intake", "incoming", "erasing", "spool", "derived", "files", plumbing.VolumesFolder, plumbing.OperationsNote, plumbing.IntentFile, plumbing.NetworkFolder + "/journal":
+	case "lock", "intake", "incoming", "erasing", "spool", "derived", "files", plumbing.VolumesFolder,
+		plumbing.OperationsNote, plumbing.IntentFile, plumbing.NetworkFolder + "/journal":
 		return true
 	}
 	switch path.Ext(name) {

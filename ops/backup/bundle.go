@@ -30,7 +30,9 @@ type BundleResult struct {
 
 // Bundle writes branches and all tags on their history into one file, from which others clone, fetch and
 // pull. If no branch is named, it takes all.
-func Bundle(ctx context.Context, r *plumbing.Repository, fs billy.Filesystem, name string, branches ...ref.Name) (out BundleResult, err error) {
+func Bundle(
+	ctx context.Context, r *plumbing.Repository, fs billy.Filesystem, name string, branches ...ref.Name,
+) (out BundleResult, err error) {
 	const suffix = ".objects" // of the folder in which it is put together
 	defer func() { err = errors.Join(err, util.RemoveAll(fs, name+suffix)) }()
 	if err := util.RemoveAll(fs, name+suffix); err != nil {

@@ -105,7 +105,8 @@ func (v *volume) create(ctx context.Context, owner *fileIdentity) error {
 		return err
 	} else if err != nil || !info.IsDir() {
 		// It is not made here: the disk that belongs there may be absent.
-		return hint.With(fmt.Errorf("%w: %s is not a folder", ErrVolume, v.location), "mount the disk that belongs there, or make the folder: mkdir DIR")
+		return hint.With(fmt.Errorf("%w: %s is not a folder", ErrVolume, v.location),
+			"mount the disk that belongs there, or make the folder: mkdir DIR")
 	}
 	return durable.Replace(v.fs, volumeFile, text, 0o644)
 }

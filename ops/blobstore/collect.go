@@ -113,7 +113,8 @@ func Collect(ctx context.Context, r *plumbing.Repository, live Set, others func(
 func (s *Volumes) findGarbage(ctx context.Context, kept func(object.Hash) bool) (own []*volume, found bool, err error) {
 	for _, location := range volumeLocations(s.repo) {
 		if !slices.ContainsFunc(s.all, func(v *volume) bool { return v.location == location }) {
-			s.repo.Opts.Note(fmt.Sprintf("volume %s is not there: removed or erased data stays in it until you reconnect it and run aergo gc", location))
+			s.repo.Opts.Note(fmt.Sprintf("volume %s is not there: removed or erased data stays in it until you reconnect it and run aergo gc",
+				location))
 		}
 	}
 	for _, v := range s.all {

@@ -250,7 +250,8 @@ func TestFetchAsksForRoomFirst(t *testing.T) {
 	}
 
 	// Sizes are the other side's word, and their sum must not wrap around.
-	files := blobstore.SetOf(small, object.FileRef{Hash: object.Hash{1}, SizeBytes: 1 << 63}, object.FileRef{Hash: object.Hash{2}, SizeBytes: 1 << 63})
+	files := blobstore.SetOf(small, object.FileRef{Hash: object.Hash{1}, SizeBytes: 1 << 63},
+		object.FileRef{Hash: object.Hash{2}, SizeBytes: 1 << 63})
 	if _, err := blobstore.Fetch(t.Context(), r, from, files); !errors.Is(err, plumbing.ErrQuota) || len(from.asked) > 0 {
 		t.Errorf("after %d requests: %v", len(from.asked), err)
 	}

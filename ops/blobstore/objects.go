@@ -112,7 +112,9 @@ func (s *searchedVolumes) offline() (all []string) {
 
 // readWithFallback reads an object from the volumes if the packs have failed to give it because they lack it.
 // If sure is set and the volumes used last lack it, they are opened again.
-func readWithFallback[T any](o *objectStore, h object.Hash, failed error, sure bool, read func(disk *store.Disk) (T, error)) (out T, err error) {
+func readWithFallback[T any](
+	o *objectStore, h object.Hash, failed error, sure bool, read func(disk *store.Disk) (T, error),
+) (out T, err error) {
 	if !errors.Is(failed, store.ErrNotFound) {
 		return out, failed
 	}

@@ -219,7 +219,8 @@ func (v *volume) isBackingOff() bool { return time.Since(time.Unix(0, v.failed.L
 
 // recordResponse notes whether the volume has answered.
 func (v *volume) recordResponse(err error) {
-	if err != nil && !errors.Is(err, os.ErrNotExist) && !errors.Is(err, store.ErrNotFound) && !errors.Is(err, store.ErrCorrupt) && !errors.Is(err, context.Canceled) {
+	if err != nil && !errors.Is(err, os.ErrNotExist) && !errors.Is(err, store.ErrNotFound) &&
+		!errors.Is(err, store.ErrCorrupt) && !errors.Is(err, context.Canceled) {
 		v.failed.Store(time.Now().UnixNano())
 	}
 }

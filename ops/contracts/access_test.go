@@ -305,7 +305,9 @@ func mergeBeside(t *testing.T, calls []string) (r *repo.Repo, result string) {
 	for _, x := range merged.Excluded {
 		result += fmt.Sprintf("%s %s %v %s; ", x.Reason, x.Table, x.Key, x.Field)
 	}
-	for _, cell := range [][3]string{{"t", "x", "a"}, {"t", "y", "a"}, {"t", "y", "b"}, {"t", "z", "a"}, {"t", "same", "a"}, {"staff", "s299", "payee"}} {
+	for _, cell := range [][3]string{
+		{"t", "x", "a"}, {"t", "y", "a"}, {"t", "y", "b"}, {"t", "z", "a"}, {"t", "same", "a"}, {"staff", "s299", "payee"},
+	} {
 		result += repotest.Field(t, r, cell[0], cell[1], cell[2]) + " "
 	}
 	return r, result
@@ -322,7 +324,8 @@ func TestMergesCompareCellsBesideCalls(t *testing.T) {
 		if got != want {
 			t.Errorf("beside %d calls: %s, want %s", calls, got, want)
 		}
-		if first, other := repotest.Field(t, r, "paid", "p0", "total"), repotest.Field(t, r, "paid", "p298", "total"); first != "0" || other != "5" {
+		if first, other := repotest.Field(t, r, "paid", "p0", "total"), repotest.Field(t, r, "paid", "p298", "total"); first != "0" ||
+			other != "5" {
 			t.Errorf("beside %d calls: the payees of the two sides have %s and %s", calls, first, other)
 		}
 		if calls > 1 {

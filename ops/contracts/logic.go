@@ -125,7 +125,8 @@ func (v Service) SetContractWith(ctx context.Context, name string, source []byte
 	}
 	language, isProgram := detectLanguage(source, l.Edition)
 	if isProgram && strings.Contains(name, ".") {
-		return edit.Prepared{}, fmt.Errorf("contract %q: %w: functions are called as CONTRACT.FUNCTION, so its name cannot have a dot", name, ref.ErrBadName)
+		return edit.Prepared{}, fmt.Errorf("contract %q: %w: functions are called as CONTRACT.FUNCTION, so its name cannot have a dot",
+			name, ref.ErrBadName)
 	}
 
 	tested, err := testAtEdition(ctx, repoSurroundings{v}, TestRequest{Name: name, Source: source}, l.Edition)
@@ -136,7 +137,9 @@ func (v Service) SetContractWith(ctx context.Context, name string, source []byte
 		switch t := Plain(tried); {
 		case tried.Holds:
 		case isProgram:
-			return edit.Prepared{}, &ProgramError{&lang.Error{Line: t.Line, Column: 1, Message: t.Case + " comes to " + t.Got + ", not to " + cmp.Or(t.Want, "an answer")}}
+			return edit.Prepared{}, &ProgramError{
+				&lang.Error{Line: t.Line, Column: 1, Message: t.Case + " comes to " + t.Got + ", not to " + cmp.Or(t.Want, "an answer")},
+			}
 		default:
 			return edit.Prepared{}, fmt.Errorf("%w: line %d: %s answers %s, not %s", resolver.ErrProgram, t.Line, t.Case, t.Got, t.Want)
 		}

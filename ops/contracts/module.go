@@ -44,7 +44,8 @@ func checkModule(source string, edition uint64) error {
 	language, ok := languages.Of(edition).ByNumber(languages.WebAssembly)
 	if !ok {
 		return &ProgramError{&lang.Error{
-			Message: fmt.Sprintf("edition %d does not support WebAssembly", edition), Help: "aergo upgrade brings the repository to the newest edition",
+			Message: fmt.Sprintf("edition %d does not support WebAssembly", edition),
+			Help:    "aergo upgrade brings the repository to the newest edition",
 		}}
 	}
 	_, err := language.Compile(source)
@@ -81,7 +82,8 @@ func addModuleHint(err error, c *vm.Contract, function string) error {
 	case errors.Is(err, edit.ErrNoFunction) && c.Function(function) == nil:
 		return hint.With(err, fmt.Sprintf(`a module takes messages, by execute or query: aergo call %s.execute '{%q:{}}'`, c.Name, function))
 	case errors.Is(err, edit.ErrContractRefuses):
-		return hint.With(err, "the JSON schema that comes with the module has its messages; aergo ls "+c.Tables[0].Name+" shows what it has stored")
+		return hint.With(err, "the JSON schema that comes with the module has its messages; aergo ls "+
+			c.Tables[0].Name+" shows what it has stored")
 	}
 	return err
 }

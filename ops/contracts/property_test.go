@@ -128,7 +128,8 @@ func TestMergesKeepRules(t *testing.T) {
 			}
 			if rng.IntN(3) == 0 {
 				_, err := r.Apply(t.Context(), "put", [][]table.Spec{{{
-					Code: table.Put, Table: "accounts", Key: repotest.RowKey(name(rng.IntN(12))), Fields: []value.Field{{Name: "owner", Enc: text("ada")}, {Name: "moves", Enc: number(rng.IntN(9))}},
+					Code: table.Put, Table: "accounts", Key: repotest.RowKey(name(rng.IntN(12))),
+					Fields: []value.Field{{Name: "owner", Enc: text("ada")}, {Name: "moves", Enc: number(rng.IntN(9))}},
 				}}})
 				if !errors.Is(err, repo.ErrRefused) {
 					must.Do(t, err)

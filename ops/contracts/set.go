@@ -27,7 +27,9 @@ type deployment struct {
 }
 
 // setProgram adds pending transactions for a program, its tables, and its upgrades that have not run yet.
-func setProgram(ctx context.Context, r *plumbing.Repository, name string, language languages.Language, source, message string) (edit.Prepared, error) {
+func setProgram(
+	ctx context.Context, r *plumbing.Repository, name string, language languages.Language, source, message string,
+) (edit.Prepared, error) {
 	p, err := language.CompileAs(name, source)
 	if err != nil {
 		return edit.Prepared{}, programError(err)

@@ -31,7 +31,8 @@ func oneRing(t *testing.T, r *repo.Repo) uint64 {
 
 func limitBlocks(t *testing.T, r *repo.Repo, steps uint64) object.Hash {
 	t.Helper()
-	changed, err := r.ChangeDirectory(t.Context(), repo.DirectoryChange{Changes: []directory.Change{{Limit: &directory.Limit{Name: directory.BlockSteps, Steps: steps}}}})
+	changed, err := r.ChangeDirectory(t.Context(),
+		repo.DirectoryChange{Changes: []directory.Change{{Limit: &directory.Limit{Name: directory.BlockSteps, Steps: steps}}}})
 	must.Do(t, err)
 	return changed.Block
 }

@@ -65,7 +65,9 @@ func Compile(ctx context.Context, source []byte) ([]sql.Tried, error) {
 
 // Plain returns a line of a case in the form that resolvers use, in which Want equals Got if the case holds.
 func Plain(t cases.Tried) sql.Tried {
-	out := sql.Tried{Line: t.Line, Case: t.Case, Want: strings.TrimPrefix(t.Want, "answers "), Got: strings.TrimPrefix(t.Got, "answers "), Steps: t.Steps}
+	out := sql.Tried{
+		Line: t.Line, Case: t.Case, Want: strings.TrimPrefix(t.Want, "answers "), Got: strings.TrimPrefix(t.Got, "answers "), Steps: t.Steps,
+	}
 	if t.Holds && !strings.HasPrefix(out.Want, "error: ") {
 		out.Got = out.Want
 	}
@@ -167,7 +169,8 @@ func testRules(ctx context.Context, source []byte, language uint64) (TestResult,
 
 	var out TestResult
 	for _, t := range tried {
-		out.Tried = append(out.Tried, cases.Tried{Line: t.Line, Case: t.Case, Want: "answers " + t.Want, Got: "answers " + t.Got, Steps: t.Steps, Holds: t.Holds()})
+		out.Tried = append(out.Tried,
+			cases.Tried{Line: t.Line, Case: t.Case, Want: "answers " + t.Want, Got: "answers " + t.Got, Steps: t.Steps, Holds: t.Holds()})
 	}
 	return out, err
 }

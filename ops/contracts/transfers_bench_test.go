@@ -119,14 +119,17 @@ func (m *market) calls(b *testing.B, function string, receiver func(i int) strin
 		for people := range slices.Chunk(m.people, object.MaxOrderItems) {
 			order := &object.Order{Lineage: m.head.Lineage, Kind: object.OrderPick, Branch: m.head.Branch, TimeMillis: m.head.TimeMillis, Mark: mark}
 			for _, who := range people {
-				chunk, c := object.NewChunkBuilder(), &table.Call{Contract: "coin", Function: function, Args: [][]byte{text(receiver(len(spans))), number(5)}}
+				chunk, c := object.NewChunkBuilder(), &table.Call{
+					Contract: "coin", Function: function, Args: [][]byte{text(receiver(len(spans))), number(5)},
+				}
 				tx, err := m.Runtime.(*vm.Runtime).Draft(view, c, who.Identity.Key, m.head.TimeMillis, chunk)
 				must.Do(b, err)
 				chunk.Add(&tx)
 				data := chunk.Encode()
 				must.Do(b, w.Put(object.KindChunk, object.Sum(data), data))
 				batch, err := branch.PutBatch(w, &object.Batch{
-					Lineage: m.head.Lineage, TimeMillis: m.head.TimeMillis, Mark: mark, Count: 1, Chunks: []object.ChunkRef{{Hash: object.Sum(data), Count: 1}},
+					Lineage: m.head.Lineage, TimeMillis: m.head.TimeMillis, Mark: mark,
+					Count: 1, Chunks: []object.ChunkRef{{Hash: object.Sum(data), Count: 1}},
 				}, who)
 				must.Do(b, err)
 				order.Items = append(order.Items, object.Selection{Batch: batch.ID, Count: 1})

@@ -25,7 +25,8 @@ import (
 func people(t *testing.T) *repo.Repo {
 	t.Helper()
 	r := repotest.New(t)
-	_, err := r.Import(t.Context(), strings.NewReader("id,name,qty,pay\n1,Ada,5,50\n2,Bo,6,60\n3,Cy,7,70\n"), repo.ImportRequest{Table: "people", Format: "csv", Key: []string{"id"}})
+	_, err := r.Import(t.Context(), strings.NewReader("id,name,qty,pay\n1,Ada,5,50\n2,Bo,6,60\n3,Cy,7,70\n"),
+		repo.ImportRequest{Table: "people", Format: "csv", Key: []string{"id"}})
 	must.Do(t, err)
 	repotest.Commit(t, r, "base")
 	repotest.CheckoutNew(t, r, "pr")
@@ -187,7 +188,8 @@ func TestAChangedKeyChangesNoMerge(t *testing.T) {
 func TestRowsMoveToAKeyChangedInAClone(t *testing.T) {
 	w := repotest.NewWorld(t)
 	up := w.Init("up", "ada")
-	_, err := up.Import(t.Context(), strings.NewReader("id,name,qty\n1,Ada,5\n2,Bo,6\n"), repo.ImportRequest{Table: "people", Format: "csv", Key: []string{"id"}})
+	_, err := up.Import(t.Context(), strings.NewReader("id,name,qty\n1,Ada,5\n2,Bo,6\n"),
+		repo.ImportRequest{Table: "people", Format: "csv", Key: []string{"id"}})
 	must.Do(t, err)
 	repotest.Commit(t, up, "base")
 	r := w.Clone("up", "down", "bob")

@@ -33,13 +33,20 @@ func TestLongListsMergeWhatWasAppended(t *testing.T) {
 		}
 		change := func(code table.Code, word string) []table.Spec {
 			want[word] = code == table.Append
-			return []table.Spec{{Code: code, Table: "t", Key: []key.Component{key.Text("a")}, Fields: []value.Field{{Name: "words", Enc: value.AppendText(nil, word)}}}}
+			return []table.Spec{
+				{Code: code, Table: "t", Key: []key.Component{key.Text("a")}, Fields: []value.Field{{Name: "words", Enc: value.AppendText(nil, word)}}},
+			}
 		}
 		apply := func(all ...[]table.Spec) {
 			_, err := r.Apply(t.Context(), "test", all)
 			must.Do(t, err)
 		}
-		apply([]table.Spec{{Code: table.Put, Table: "t", Key: []key.Component{key.Text("a")}, Fields: []value.Field{{Name: "words", Enc: value.AppendList(nil, first...)}}}})
+		apply([]table.Spec{
+			{
+				Code: table.Put, Table: "t", Key: []key.Component{key.Text("a")},
+				Fields: []value.Field{{Name: "words", Enc: value.AppendList(nil, first...)}},
+			},
+		})
 		repotest.Commit(t, r, "base")
 		repotest.CheckoutNew(t, r, "side")
 		for side, name := range []string{"side", "master"} {

@@ -23,7 +23,8 @@ func TestSchemasMergeInEitherOrder(t *testing.T) {
 	random.Each(t, 120, func(t *testing.T, seed uint64) {
 		rng := rand.New(rand.NewPCG(seed, 3))
 		r := repotest.New(t)
-		_, err := r.Import(t.Context(), strings.NewReader("id,a,b,c\n1,1,2.50,x\n2,2,3.50,y\n"), repo.ImportRequest{Table: "t", Format: "csv", Key: []string{"id"}})
+		_, err := r.Import(t.Context(), strings.NewReader("id,a,b,c\n1,1,2.50,x\n2,2,3.50,y\n"),
+			repo.ImportRequest{Table: "t", Format: "csv", Key: []string{"id"}})
 		must.Do(t, err)
 		repotest.Commit(t, r, "base")
 		for _, name := range []ref.Name{"a", "b"} {

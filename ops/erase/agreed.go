@@ -45,14 +45,17 @@ func Check(ctx context.Context, r *plumbing.Repository, w store.Writer, e erasur
 	}
 	want, got := sortedRecord(e.Record), sortedRecord(&found.Record)
 	whole := r.Partial() == nil
-	if !isCoveredBy(want.Values, got.Values, whole) || !isCoveredBy(want.States, got.States, whole) || !isCoveredBy(want.Chunks, got.Chunks, whole) || !isCoveredBy(want.Blocks, got.Blocks, whole) {
+	if !isCoveredBy(want.Values, got.Values, whole) || !isCoveredBy(want.States, got.States, whole) ||
+		!isCoveredBy(want.Chunks, got.Chunks, whole) || !isCoveredBy(want.Blocks, got.Blocks, whole) {
 		return ErrOther
 	}
 	return nil
 }
 
 // recomputeErasure looks for the values of an erasure of one row, and rewrites the objects that hold them.
-func recomputeErasure(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, w store.Writer, e erasure.SignedRecord, heads ...object.Hash) (Findings, error) {
+func recomputeErasure(
+	ctx context.Context, r *plumbing.Repository, l *branch.Ledger, w store.Writer, e erasure.SignedRecord, heads ...object.Hash,
+) (Findings, error) {
 	rows := rowTargets(e)
 	if len(rows) != 1 {
 		return Findings{}, fmt.Errorf("%w: it is about %d rows", ErrOther, len(rows))

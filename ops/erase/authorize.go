@@ -133,7 +133,9 @@ func canAdminister(ours, cited *directory.Directory, k directory.Key, atMillis u
 
 // Sign puts the tags of an erasure into a change, which name the newest block of the Directory. It counts
 // after those that are known.
-func Sign(ctx context.Context, c *plumbing.Change, known *erasure.Set, signer branch.Signer, reason string, all erasure.Record) ([]erasure.SignedRecord, error) {
+func Sign(
+	ctx context.Context, c *plumbing.Change, known *erasure.Set, signer branch.Signer, reason string, all erasure.Record,
+) ([]erasure.SignedRecord, error) {
 	l, w, err := c.Begin(ctx)
 	if err != nil {
 		return nil, err
@@ -145,7 +147,10 @@ func Sign(ctx context.Context, c *plumbing.Change, known *erasure.Set, signer br
 	}
 	var out []erasure.SignedRecord
 	for _, part := range all.Split() {
-		t := object.Tag{Lineage: l.Directory.Lineage, Block: l.Directory.ID, Tagger: signer.Identity, Message: reason, TimeMillis: now, Extensions: part.Extensions()}
+		t := object.Tag{
+			Lineage: l.Directory.Lineage, Block: l.Directory.ID, Tagger: signer.Identity,
+			Message: reason, TimeMillis: now, Extensions: part.Extensions(),
+		}
 		t.Name = erasure.Prefix + object.Sum(t.Encode()).Short()
 		data := t.Encode()
 		id := object.Sum(data)

@@ -66,7 +66,8 @@ const maxReasonBytes = 200
 // final.
 func Erase(ctx context.Context, r *plumbing.Repository, req Request) (Erased, error) {
 	var out Erased
-	if n := len(req.Reason); n == 0 || n > maxReasonBytes || !utf8.ValidString(req.Reason) || strings.ContainsFunc(req.Reason, unicode.IsControl) {
+	if n := len(req.Reason); n == 0 || n > maxReasonBytes || !utf8.ValidString(req.Reason) ||
+		strings.ContainsFunc(req.Reason, unicode.IsControl) {
 		return out, ErrReason
 	}
 	switch {

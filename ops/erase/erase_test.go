@@ -139,7 +139,9 @@ func TestEraseIsFinal(t *testing.T) {
 // TestEraseWhereOthersWork has somebody work on the erased value meanwhile. He has to pull before he can
 // push, and then can.
 func TestEraseWhereOthersWork(t *testing.T) {
-	for name, line := range map[string]string{"another row": note("w", "mine"), "the same field": note("x", "mine"), "the whole row": `{"op":"del","table":"t","key":"x"}`} {
+	for name, line := range map[string]string{
+		"another row": note("w", "mine"), "the same field": note("x", "mine"), "the whole row": `{"op":"del","table":"t","key":"x"}`,
+	} {
 		t.Run(name, func(t *testing.T) {
 			w := repotest.NewWorld(t)
 			a := leaked(t, w)
@@ -205,7 +207,8 @@ func TestEraseInEveryKindOfClone(t *testing.T) {
 	wantNote(t, a, "", "call back")
 	repotest.Checkout(t, a, "master")
 	for name, req := range map[string]repo.CloneRequest{
-		"shallow": {Depth: 1}, "deeper": {Depth: 4}, "filtered": {Tables: []string{"t"}}, "feature": {Branch: "feature", Depth: 1}, "old": {At: "master~3"},
+		"shallow": {Depth: 1}, "deeper": {Depth: 4}, "filtered": {Tables: []string{"t"}},
+		"feature": {Branch: "feature", Depth: 1}, "old": {At: "master~3"},
 	} {
 		req.From = "a"
 		r, _ := w.CloneOf(name, "bob", req)
@@ -241,12 +244,14 @@ func TestEraseEveryKindOfValue(t *testing.T) {
 	w := repotest.NewWorld(t)
 	a := w.Init("a", "ada")
 	long := strings.Repeat(secret, 20000)
-	_, err := a.Import(t.Context(), strings.NewReader("id,n,born\nx,42,1970-01-01\ny,43,1971-01-01\n"), repo.ImportRequest{Table: "t", Key: []string{"id"}})
+	_, err := a.Import(t.Context(), strings.NewReader("id,n,born\nx,42,1970-01-01\ny,43,1971-01-01\n"),
+		repo.ImportRequest{Table: "t", Key: []string{"id"}})
 	must.Do(t, err)
 	repotest.Commit(t, a, "typed")
 	for _, lines := range [][]string{
 		{`{"op":"put","table":"t","key":"x","fields":{"n":4711}}`}, {`{"op":"incr","table":"t","key":"x","fields":{"n":5}}`},
-		{`{"op":"put","table":"u","key":"x","fields":{"l":["` + secret + `",2],"n":7}}`}, {`{"op":"append","table":"u","key":"x","fields":{"l":"` + secret + `3"}}`},
+		{`{"op":"put","table":"u","key":"x","fields":{"l":["` + secret + `",2],"n":7}}`},
+		{`{"op":"append","table":"u","key":"x","fields":{"l":"` + secret + `3"}}`},
 		{`{"op":"put","table":"u","key":"x","fields":{"long":"` + long + `"}}`}, {`{"op":"put","table":"u","key":"x","fields":{"n":8}}`},
 		{`{"op":"del","table":"u","key":"x"}`}, {`{"op":"del","table":"t","key":"x"}`},
 	} {
@@ -289,7 +294,8 @@ func TestForgedErasures(t *testing.T) {
 	other := (&object.Chunk{Names: append(chunk.Names, "another"), Transactions: chunk.Transactions}).Encode()
 	record := erasure.Record{Chunks: []erasure.Replacement{{Object: batch.Chunks[0].Hash, By: object.Sum(other)}}}
 	forged := object.Tag{
-		Lineage: home.Lineage, Name: erasure.Prefix + "forged", Block: home.Directory, Tagger: repotest.Identity("bob"), Message: "x", TimeMillis: 1, Extensions: record.Extensions(),
+		Lineage: home.Lineage, Name: erasure.Prefix + "forged", Block: home.Directory,
+		Tagger: repotest.Identity("bob"), Message: "x", TimeMillis: 1, Extensions: record.Extensions(),
 	}
 	data := forged.Encode()
 	id := object.Sum(data)
@@ -297,7 +303,8 @@ func TestForgedErasures(t *testing.T) {
 		sig := repotest.Key("bob").Sign(key.DomainTag, home.Lineage, id)
 		must.Do(t, errors.Join(to.Put(object.KindChunk, object.Sum(other), other), to.PutSealed(object.KindTag, id, data, sig[:])))
 	})
-	must.Do(t, repotest.Refs(t, w.Paths["b"]).SetTag(t.Context(), ref.Tag{}, ref.Tag{Name: ref.Name(forged.Name), Object: id, Block: forged.Block}))
+	must.Do(t, repotest.Refs(t, w.Paths["b"]).SetTag(t.Context(), ref.Tag{},
+		ref.Tag{Name: ref.Name(forged.Name), Object: id, Block: forged.Block}))
 	b, err = repo.Open(w.Paths["b"], w.Options("bob", "b"))
 	must.Do(t, err)
 	before := repotest.Snapshot(t, w.Paths["a"])

@@ -76,7 +76,9 @@ func ApplyToLocalBlocks(ctx context.Context, c *plumbing.Change, fresh []erasure
 
 // reintroducedErasures returns those of the known erasures whose values are still in the final replacement of
 // one of their objects.
-func reintroducedErasures(ctx context.Context, l *branch.Ledger, w store.Writer, final *erasure.Set, known []erasure.SignedRecord) ([]erasure.SignedRecord, error) {
+func reintroducedErasures(
+	ctx context.Context, l *branch.Ledger, w store.Writer, final *erasure.Set, known []erasure.SignedRecord,
+) ([]erasure.SignedRecord, error) {
 	var out []erasure.SignedRecord
 	for _, e := range erasure.Join(known) {
 		for _, want := range rowTargets(e) {

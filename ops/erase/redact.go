@@ -70,7 +70,9 @@ type redaction struct {
 
 // RewriteRow looks for the values in every block that refs lead to, and rewrites the objects that hold them.
 // Known is what other erasures say, whose objects are left as they are.
-func RewriteRow(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, w store.Writer, known *erasure.Set, want Target) (Findings, error) {
+func RewriteRow(
+	ctx context.Context, r *plumbing.Repository, l *branch.Ledger, w store.Writer, known *erasure.Set, want Target,
+) (Findings, error) {
 	d := newRedaction(l, w, known, want)
 	heads, err := walk.Heads(ctx, r)
 	if err != nil {

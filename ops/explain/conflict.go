@@ -119,7 +119,9 @@ func InTheWay(ctx context.Context, r *plumbing.Repository, m exchange.Merged, li
 // conflictsOf returns the conflicts of transactions that a block has excluded, or that would be excluded
 // after it. deep asks for all cells, and for all three versions of each. Listed values are read from the
 // first of some blocks that has them, or else from that block.
-func conflictsOf(ctx context.Context, l *branch.Ledger, block object.Hash, list []exchange.Exclusion, deep bool, later ...*lazyRecords) ([]Conflict, error) {
+func conflictsOf(
+	ctx context.Context, l *branch.Ledger, block object.Hash, list []exchange.Exclusion, deep bool, later ...*lazyRecords,
+) ([]Conflict, error) {
 	b, err := l.Block(ctx, block)
 	if err != nil {
 		return nil, err
@@ -229,7 +231,9 @@ func NewOperationReader(l *branch.Ledger) *OperationReader {
 
 // Read returns the operations of a transaction, as executed and in words. There are none if the transaction
 // is malformed, which excludes it on every branch.
-func (r *OperationReader) Read(ctx context.Context, batch branch.Batch, index uint64) (ops []table.Op, words []exchange.Operation, err error) {
+func (r *OperationReader) Read(
+	ctx context.Context, batch branch.Batch, index uint64,
+) (ops []table.Op, words []exchange.Operation, err error) {
 	err = r.chunks.Transactions(ctx, batch, index, 1, func(_ uint64, tx *object.Transaction, chunk *object.Chunk) error {
 		if chunk != r.last {
 			r.last, r.dict = chunk, table.NewDict(chunk.Names)

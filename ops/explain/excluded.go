@@ -99,7 +99,9 @@ func ExcludedAt(ctx context.Context, l *branch.Ledger, b branch.Block) (map[exch
 
 // LeftOutAt returns the transactions that are excluded at a block or in an open dispute, and the disputed
 // cells of the latter.
-func LeftOutAt(ctx context.Context, l *branch.Ledger, b branch.Block) (all map[exchange.TxID]bool, disputed map[exchange.TxID][]branch.Dispute, err error) {
+func LeftOutAt(
+	ctx context.Context, l *branch.Ledger, b branch.Block,
+) (all map[exchange.TxID]bool, disputed map[exchange.TxID][]branch.Dispute, err error) {
 	if all, err = ExcludedAt(ctx, l, b); err != nil {
 		return nil, nil, err
 	}
@@ -193,7 +195,9 @@ func Overruled(ctx context.Context, l *branch.Ledger, at branch.Block, entries [
 
 // findExclusions calls fn for each block that has excluded some of the open transactions, the latest block
 // first, with the exclusions in the block's order. It takes them out of open.
-func findExclusions(ctx context.Context, l *branch.Ledger, b branch.Block, open map[exchange.TxID]bool, fn func([]exchange.Exclusion) error) error {
+func findExclusions(
+	ctx context.Context, l *branch.Ledger, b branch.Block, open map[exchange.TxID]bool, fn func([]exchange.Exclusion) error,
+) error {
 	for len(open) > 0 {
 		list, err := takeExclusions(ctx, l, b, open)
 		if plumbing.IsLacking(err) {
@@ -244,7 +248,9 @@ func takeExclusions(ctx context.Context, l *branch.Ledger, b branch.Block, open 
 
 // describeExclusion describes an exclusion of a block in words. The row and field of an inherited exclusion
 // come from the block that decided first, if that is here.
-func describeExclusion(ctx context.Context, l *branch.Ledger, b branch.Block, id exchange.TxID, x object.Exclusion) (exchange.Exclusion, error) {
+func describeExclusion(
+	ctx context.Context, l *branch.Ledger, b branch.Block, id exchange.TxID, x object.Exclusion,
+) (exchange.Exclusion, error) {
 	edition, err := branch.EditionOf(b)
 	if err != nil {
 		return exchange.Exclusion{}, err

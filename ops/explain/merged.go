@@ -85,7 +85,8 @@ func (g MergeBlocks) reportGivenUp(ctx context.Context, l *branch.Ledger, before
 	for _, id := range slices.SortedFunc(maps.Keys(after.Standings), cellmerge.Tx.Compare) {
 		was, is, tx := before.Standings[id], after.Standings[id], exchange.TxID(id)
 		isKnown := func(c exchange.Claim) bool { return c.By != nil && c.By.Transaction == tx }
-		if is.Said != cellmerge.GivenUp || was.IsAbsent || was.Said == cellmerge.GivenUp && !is.IsAbsent || slices.ContainsFunc(m.TakenBack, isKnown) {
+		if is.Said != cellmerge.GivenUp || was.IsAbsent || was.Said == cellmerge.GivenUp && !is.IsAbsent ||
+			slices.ContainsFunc(m.TakenBack, isKnown) {
 			continue
 		}
 		if has, err := onTarget.has(ctx, tx); err != nil {

@@ -228,7 +228,9 @@ func Why(ctx context.Context, r *plumbing.Repository, name string) (Story, error
 
 // DecidedBy returns the transaction that a name stands for, and the last block up to a head that has decided
 // it; the zero hash if none has, or it is not here.
-func DecidedBy(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, head branch.Block, name string) (exchange.TxID, object.Hash, error) {
+func DecidedBy(
+	ctx context.Context, r *plumbing.Repository, l *branch.Ledger, head branch.Block, name string,
+) (exchange.TxID, object.Hash, error) {
 	s, batch, err := FindTransaction(ctx, r, name)
 	if err != nil {
 		return exchange.TxID{}, object.Hash{}, err
@@ -243,7 +245,9 @@ func DecidedBy(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, he
 
 // verdictOn returns the verdict on a transaction on a branch, and the last block that has decided it; false
 // if none has. Unless blocks is nil, that block is one of them, and other bodies are not read.
-func verdictOn(ctx context.Context, l *branch.Ledger, b ref.Branch, batch branch.Batch, tx exchange.TxID, blocks map[object.Hash]bool) (Fate, bool, error) {
+func verdictOn(
+	ctx context.Context, l *branch.Ledger, b ref.Branch, batch branch.Batch, tx exchange.TxID, blocks map[object.Hash]bool,
+) (Fate, bool, error) {
 	at, err := l.Block(ctx, b.Head)
 	if err != nil {
 		return Fate{}, false, err
@@ -320,7 +324,9 @@ func FindTransaction(ctx context.Context, r *plumbing.Repository, name string) (
 	}
 	s := Story{
 		Transaction: exchange.TxID{Batch: batch.ID, Index: items[0].First}, Author: batch.Author, Message: batch.Message,
-		Batch: query.Batch{ID: batch.ID, Author: batch.Author, Message: batch.Message, Time: exchange.TimeOf(batch.TimeMillis), Total: batch.Count},
+		Batch: query.Batch{
+			ID: batch.ID, Author: batch.Author, Message: batch.Message, Time: exchange.TimeOf(batch.TimeMillis), Total: batch.Count,
+		},
 	}
 	_, s.Operations, err = NewOperationReader(l).Read(ctx, batch, items[0].First)
 	return s, batch, err

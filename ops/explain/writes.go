@@ -26,7 +26,9 @@ var errUnknownAccess = errors.New("a call may change any row")
 // eachWrite calls fn, in block order, for all writes to wanted rows that the applied transactions of a body
 // declare. At a call that does not declare its rows it executes the block, and begins again with what that
 // shows. The access is valid until fn returns.
-func eachWrite(ctx context.Context, l *branch.Ledger, in branch.Block, body *object.Body, wanted func(key []byte) bool, fn func(declaredWrite) error) error {
+func eachWrite(
+	ctx context.Context, l *branch.Ledger, in branch.Block, body *object.Body, wanted func(key []byte) bool, fn func(declaredWrite) error,
+) error {
 	write := func(batch branch.Batch, index uint64, a execution.Access) error {
 		switch {
 		case a.Part == execution.PartAll && len(a.Key) > 0:

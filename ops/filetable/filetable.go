@@ -157,11 +157,13 @@ func tupleOf(path string) []byte { return rowkey.Append(nil, rowkey.Text(path)) 
 func MediaType(p string) string { return mediaTypes[strings.ToLower(path.Ext(p))] }
 
 var mediaTypes = map[string]string{
-	".avif": "image/avif", ".bmp": "image/bmp", ".gif": "image/gif", ".ico": "image/vnd.microsoft.icon", ".jpeg": "image/jpeg", ".jpg": "image/jpeg",
+	".avif": "image/avif", ".bmp": "image/bmp", ".gif": "image/gif",
+	".ico": "image/vnd.microsoft.icon", ".jpeg": "image/jpeg", ".jpg": "image/jpeg",
 	".png": "image/png", ".svg": "image/svg+xml", ".tif": "image/tiff", ".tiff": "image/tiff", ".webp": "image/webp",
 	".aac": "audio/aac", ".flac": "audio/flac", ".mp3": "audio/mpeg", ".oga": "audio/ogg", ".ogg": "audio/ogg", ".wav": "audio/wav",
 	".mov": "video/quicktime", ".mp4": "video/mp4", ".mpeg": "video/mpeg", ".webm": "video/webm",
-	".css": "text/css", ".csv": "text/csv", ".htm": "text/html", ".html": "text/html", ".js": "text/javascript", ".md": "text/markdown", ".txt": "text/plain",
+	".css": "text/css", ".csv": "text/csv", ".htm": "text/html", ".html": "text/html",
+	".js": "text/javascript", ".md": "text/markdown", ".txt": "text/plain",
 	".json": "application/json", ".pdf": "application/pdf", ".xml": "application/xml", ".gz": "application/gzip", ".tar": "application/x-tar",
 	".zip": "application/zip", ".parquet": "application/vnd.apache.parquet", ".sqlite": "application/vnd.sqlite3",
 	".docx": "application/vnd.openxmlformats-officedocument.wordprocessingml.document",

@@ -45,10 +45,11 @@ func contentsOf(t *testing.T, r *repo.Repo, at string) map[string]string {
 	out := map[string]string{}
 	for _, f := range all {
 		var text []byte
-		must.Do(t, r.ReadFile(t.Context(), filetable.ReadRequest{SizeBytes: f.SizeBytes, Hash: f.Hash, Count: f.SizeBytes}, func(part []byte) error {
-			text = append(text, part...)
-			return nil
-		}))
+		must.Do(t, r.ReadFile(t.Context(), filetable.ReadRequest{SizeBytes: f.SizeBytes, Hash: f.Hash, Count: f.SizeBytes},
+			func(part []byte) error {
+				text = append(text, part...)
+				return nil
+			}))
 		out[f.Path] = string(text)
 	}
 	return out
@@ -114,7 +115,8 @@ func TestSlowFile(t *testing.T) {
 		repotest.Apply(t, other, repotest.PutLine("a", 1))
 		return nil
 	}
-	must.Do(t, p.Add(filetable.Header{Path: "slow"}, io.MultiReader(bytes.NewReader(data[:20<<20]), &halting{halt}, bytes.NewReader(data[20<<20:]))))
+	must.Do(t, p.Add(filetable.Header{Path: "slow"},
+		io.MultiReader(bytes.NewReader(data[:20<<20]), &halting{halt}, bytes.NewReader(data[20<<20:]))))
 	must.Do(t, errors.Join(p.Close(), out.Close(), <-done))
 	if got := contentsOf(t, r, "")["slow"]; got != string(data) {
 		t.Errorf("%d bytes have come back, or others", len(got))
@@ -144,7 +146,8 @@ func TestCollectionKeepsWhatIsNamed(t *testing.T) {
 	if got := contentsOf(t, r, ""); got["old"] != "new" || got["kept"] != "kept" {
 		t.Errorf("of what is pending: %v", got)
 	}
-	err = r.ReadFile(t.Context(), filetable.ReadRequest{SizeBytes: lost.SizeBytes, Hash: lost.Hash, Count: 1}, func([]byte) error { return nil })
+	err = r.ReadFile(t.Context(), filetable.ReadRequest{SizeBytes: lost.SizeBytes, Hash: lost.Hash, Count: 1},
+		func([]byte) error { return nil })
 	if !errors.Is(err, blobstore.ErrNotHere) {
 		t.Errorf("what nothing names: %v", err)
 	}
@@ -213,7 +216,8 @@ func TestPatterns(t *testing.T) {
 		pattern, path string
 		want          bool
 	}{
-		{"*.png", "a/b.png", true}, {"*.png", "b.png", true}, {"*.png", "b.png.txt", false}, {"a/*", "a/b", true}, {"a/*", "a/b/c", true}, {"a/*", "b/a", false},
+		{"*.png", "a/b.png", true}, {"*.png", "b.png", true}, {"*.png", "b.png.txt", false},
+		{"a/*", "a/b", true}, {"a/*", "a/b/c", true}, {"a/*", "b/a", false},
 		{"a", "a/b/c", true}, {"a/b", "a/b/c", true}, {"a/b", "a/bc", false},
 	} {
 		if got := filetable.Matches(c.pattern, c.path); got != c.want {

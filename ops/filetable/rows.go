@@ -99,7 +99,9 @@ func editRows(ctx context.Context, r *plumbing.Repository, operation string, req
 // checkIn fails if the edits cannot be made in a state. It returns the table's schema there, nil for none.
 func (req *rowEdits) checkIn(ctx context.Context, s query.Snapshot) (*table.Schema, error) {
 	if !editions.Of(s.Ledger.Edition).FileColumns {
-		return nil, unsupportedError{fmt.Errorf("table %s: %w: files need blocks of edition 1, which not all delegates know yet", req.table, edit.ErrColumns)}
+		return nil, unsupportedError{
+			fmt.Errorf("table %s: %w: files need blocks of edition 1, which not all delegates know yet", req.table, edit.ErrColumns),
+		}
 	}
 	there, err := query.SchemaIn(ctx, s, req.table)
 	if err != nil {

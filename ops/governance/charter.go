@@ -235,7 +235,9 @@ func namesOf(all []*directory.Identity) []string {
 // producers returns those with a seat who may make the block at a height.
 func (c *Charter) producers(ctx context.Context, height uint64) ([]*directory.Identity, error) {
 	if n := c.Directory.Network(); n.HasLeader() && c.governor.hasFunction(mayProduce) {
-		return nil, noAnswerError{fmt.Sprintf("with the engine %s nobody but the leader can make a block, so only %s counts, and not %s", n.Engine, maySit, mayProduce)}
+		return nil, noAnswerError{
+			fmt.Sprintf("with the engine %s nobody but the leader can make a block, so only %s counts, and not %s", n.Engine, maySit, mayProduce),
+		}
 	}
 	return c.governor.filterAllowed(ctx, mayProduce, c.seated, encodeUint(height))
 }

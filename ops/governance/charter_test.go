@@ -181,8 +181,12 @@ func TestAGovernorWithoutAnAnswerDecidesNothing(t *testing.T) {
 		"none of the functions":  {source: `CREATE FUNCTION other() RETURNS BOOLEAN AS RETURN false; END;`},
 		"may_sit names nobody":   {source: `CREATE FUNCTION may_sit(who TEXT) RETURNS BOOLEAN AS RETURN false; END;`},
 		"neither true nor false": {source: `CREATE FUNCTION may_sit(who TEXT) RETURNS INTEGER AS RETURN 0; END;`},
-		"not for carol":          {source: `CREATE FUNCTION may_sit(who TEXT) RETURNS BOOLEAN AS REQUIRE who <> 'carol' ELSE 'not for carol'; RETURN who = 'bob'; END;`},
-		"nobody but the leader":  {directory.Raft, `CREATE FUNCTION may_produce(who TEXT, h INTEGER) RETURNS BOOLEAN AS RETURN who = 'bob'; END;`},
+		"not for carol": {
+			source: `CREATE FUNCTION may_sit(who TEXT) RETURNS BOOLEAN AS REQUIRE who <> 'carol' ELSE 'not for carol'; RETURN who = 'bob'; END;`,
+		},
+		"nobody but the leader": {
+			directory.Raft, `CREATE FUNCTION may_produce(who TEXT, h INTEGER) RETURNS BOOLEAN AS RETURN who = 'bob'; END;`,
+		},
 	} {
 		got := governed(t, c.engine, c.source).charter()
 		err := got.MayProduce(t.Context(), keyOf("ada"), 2)
@@ -194,7 +198,8 @@ func TestAGovernorWithoutAnAnswerDecidesNothing(t *testing.T) {
 
 func TestNoCharterWithoutANetwork(t *testing.T) {
 	r := repotest.New(t)
-	if _, err := governance.At(t.Context(), r.Inside(), r.Inside().Config().DirectoryHead(), repotest.Head(t, r)); !errors.Is(err, directory.ErrNoNetwork) {
+	if _, err := governance.At(t.Context(), r.Inside(), r.Inside().Config().DirectoryHead(),
+		repotest.Head(t, r)); !errors.Is(err, directory.ErrNoNetwork) {
 		t.Error(err)
 	}
 }

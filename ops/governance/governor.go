@@ -42,7 +42,8 @@ type deniedError struct {
 }
 
 func (e deniedError) Error() string {
-	return fmt.Sprintf("the contract %s gives the block at height %d to %s, not to %s", e.governor, e.height, strings.Join(e.allowed, " or "), e.who)
+	return fmt.Sprintf("the contract %s gives the block at height %d to %s, not to %s",
+		e.governor, e.height, strings.Join(e.allowed, " or "), e.who)
 }
 
 func (deniedError) Unwrap() error { return ErrDenied }
@@ -117,7 +118,9 @@ func (g *governor) callBool(ctx context.Context, function string, args ...[]byte
 
 // filterAllowed returns those for whose names a function says yes. All are allowed unless it answers about
 // each, and allows one.
-func (g *governor) filterAllowed(ctx context.Context, function string, all []*directory.Identity, more ...[]byte) ([]*directory.Identity, error) {
+func (g *governor) filterAllowed(
+	ctx context.Context, function string, all []*directory.Identity, more ...[]byte,
+) ([]*directory.Identity, error) {
 	var allowed []*directory.Identity
 	for _, who := range all {
 		yes, err := g.callBool(ctx, function, append([][]byte{encodeText(who.Name)}, more...)...)

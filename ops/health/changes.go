@@ -22,8 +22,11 @@ func Changes(n admin.NetworkInfo) []string {
 		status := "is adopted"
 		switch {
 		case len(a.Yes) < a.Needs():
-			missing := slices.DeleteFunc(slices.Clone(a.Voters), func(name string) bool { return slices.Contains(a.Yes, name) || slices.Contains(a.No, name) })
-			status = fmt.Sprintf("has %d of the %d votes that it needs; %s can type: aergo network approve %d", len(a.Yes), a.Needs(), strings.Join(missing, ", "), a.Number)
+			missing := slices.DeleteFunc(slices.Clone(a.Voters), func(name string) bool {
+				return slices.Contains(a.Yes, name) || slices.Contains(a.No, name)
+			})
+			status = fmt.Sprintf("has %d of the %d votes that it needs; %s can type: aergo network approve %d",
+				len(a.Yes), a.Needs(), strings.Join(missing, ", "), a.Number)
 		case a.At > 0:
 			status += " for height " + formatNumber(a.At) + " of the default branch"
 		}

@@ -100,7 +100,10 @@ const (
 func stateOf(n admin.NetworkInfo) Verdict {
 	switch {
 	case n.Failure != "":
-		return Verdict{State: Stopped, Summary: "Stopped: the node has failed: " + words.Clean(n.Failure), Hint: "read the daemon's log; it restarts the node every second"}
+		return Verdict{
+			State: Stopped, Summary: "Stopped: the node has failed: " + words.Clean(n.Failure),
+			Hint: "read the daemon's log; it restarts the node every second",
+		}
 	case n.Joining:
 		return Verdict{
 			State: Joining, Summary: "This node has asked other nodes for the state of the network, and none has answered yet",
@@ -112,7 +115,8 @@ func stateOf(n admin.NetworkInfo) Verdict {
 		return withoutQuorum(n)
 	case n.Behind >= behindBlocks || n.Behind > 0 && n.BehindFor >= behindTime:
 		return Verdict{
-			State: Behind, Summary: "Behind: this node lacks " + words.Count(int64(n.Behind), "block that is", "blocks that are") + " final at the others",
+			State: Behind, Summary: "Behind: this node lacks " + words.Count(int64(n.Behind),
+				"block that is", "blocks that are") + " final at the others",
 			Hint: "use another node until this one has caught up; if it does not, read its log",
 		}
 	case n.Waits:
@@ -144,7 +148,8 @@ func withoutQuorum(n admin.NetworkInfo) Verdict {
 		}
 	}
 	return Verdict{
-		State: NoQuorum, Summary: fmt.Sprintf("Waiting: too few delegates are there to make anything final: %d of %d, and it takes %d", there, seats, needed),
+		State: NoQuorum, Summary: fmt.Sprintf("Waiting: too few delegates are there to make anything final: %d of %d, and it takes %d",
+			there, seats, needed),
 		Hint: "start the daemons of the others, or restore the connections to them; final blocks are safe",
 	}
 }
@@ -217,7 +222,9 @@ func workWarnings(n admin.NetworkInfo, v Verdict) []Warning {
 		all = append(all, Warning{Code: "busy", Text: "submissions arrive faster than they become final, so some clients are told to wait"})
 	}
 	if v.Green() && hasStalled(n) {
-		all = append(all, Warning{Code: "stuck", Text: fmt.Sprintf("no block has taken the submissions that wait here for %s", n.Queue.Stalled.Truncate(time.Second))})
+		all = append(all, Warning{
+			Code: "stuck", Text: fmt.Sprintf("no block has taken the submissions that wait here for %s", n.Queue.Stalled.Truncate(time.Second)),
+		})
 	}
 	return all
 }

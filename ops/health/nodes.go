@@ -33,7 +33,9 @@ func Nodes(n admin.NetworkInfo) []Node {
 	for _, d := range n.Delegates {
 		if d.Replaced {
 			if d.Sits {
-				all = append(all, Node{Name: words.Clean(d.Label()), Seat: "until the next election", Votes: "0", Missed: formatNumber(d.Lost), Reached: "not there"})
+				all = append(all, Node{
+					Name: words.Clean(d.Label()), Seat: "until the next election", Votes: "0", Missed: formatNumber(d.Lost), Reached: "not there",
+				})
 			}
 			continue
 		}

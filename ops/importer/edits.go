@@ -30,7 +30,9 @@ type Edits struct {
 // Find reads a file and compares it with the copy. With asIs it looks neither for renamed columns nor for
 // keys that have lost their leading zeros. Any error is about the file.
 func (e *Edits) Find(v *View, r ReadSettings, data []byte, asIs bool) (err error) {
-	e.File, err = readWithEitherDateOrder(r, func(r ReadSettings) (File, error) { return v.Read(e.Table, r, data) }, func(f File) (change.List, error) {
+	e.File, err = readWithEitherDateOrder(r, func(r ReadSettings) (File, error) {
+		return v.Read(e.Table, r, data)
+	}, func(f File) (change.List, error) {
 		return Between(e.Copy, f)
 	})
 	if err == nil && !asIs {

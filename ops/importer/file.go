@@ -86,7 +86,9 @@ func (v *View) ReadOwn(t *Table, data []byte) (File, error) {
 func (v *View) ReadCopy(ctx context.Context, t *Table, data []byte) (File, error) {
 	r := v.Reading
 	r.Order = ""
-	f, err := readWithEitherDateOrder(r, func(r ReadSettings) (File, error) { return v.readLoosely(t, r, data, true) }, func(f File) (change.List, error) {
+	f, err := readWithEitherDateOrder(r, func(r ReadSettings) (File, error) {
+		return v.readLoosely(t, r, data, true)
+	}, func(f File) (change.List, error) {
 		return t.Beyond(ctx, f, TableChanges{})
 	})
 	if err != nil {

@@ -78,7 +78,8 @@ func (im *importer) read(ctx context.Context, in io.Reader) (err error) {
 		return err
 	}
 	// A key whose type no schema states is a text if the table has no others.
-	if name := opt.Key[0]; len(opt.Key) == 1 && opt.Types[name] == value.TypeAny && opt.Found[name] == value.TypeAny && im.before.texts && !im.before.integers {
+	if name := opt.Key[0]; len(opt.Key) == 1 && opt.Types[name] == value.TypeAny &&
+		opt.Found[name] == value.TypeAny && im.before.texts && !im.before.integers {
 		opt.Types[name] = value.TypeText
 	}
 

@@ -93,13 +93,17 @@ type ingest struct {
 
 // newIngest returns the ingest of the file. schema is the table's new one, which has all of the file's
 // columns.
-func (im *importer) newIngest(ctx context.Context, c *plumbing.Change, p *branch.PendingBatch, head branch.Block, schema *table.Schema) (*ingest, error) {
+func (im *importer) newIngest(
+	ctx context.Context, c *plumbing.Change, p *branch.PendingBatch, head branch.Block, schema *table.Schema,
+) (*ingest, error) {
 	before, columns := im.before, im.file.Rows.Columns()
 	_, w, err := c.Begin(ctx)
 	if err != nil {
 		return nil, err
 	}
-	in := &ingest{ctx: ctx, before: before, columns: map[string]table.Column{}, asStored: true, short: edit.NewLargeValueWriter(ctx, c, before.Edition)}
+	in := &ingest{
+		ctx: ctx, before: before, columns: map[string]table.Column{}, asStored: true, short: edit.NewLargeValueWriter(ctx, c, before.Edition),
+	}
 	byField := map[string]bool{}
 	for _, c := range columns {
 		if column, _ := schema.Column(c.Name); !c.Key {

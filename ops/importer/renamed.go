@@ -42,7 +42,8 @@ func findRenamed(a, b File, schema *table.Schema) (out []Renamed) {
 		if best < 0 {
 			best = mostSimilarColumn(alike[i])
 		}
-		if best < 0 && len(gone) == 1 && len(fresh) == 1 && a.columnIndex(from) == b.columnIndex(fresh[0]) && 2*alike[0][0].same >= alike[0][0].all {
+		if best < 0 && len(gone) == 1 && len(fresh) == 1 && a.columnIndex(from) == b.columnIndex(fresh[0]) &&
+			2*alike[0][0].same >= alike[0][0].all {
 			best = 0 // nothing else is new, and it stands where the other one did
 		}
 		if best >= 0 && !slices.ContainsFunc(out, func(r Renamed) bool { return r.To == fresh[best] }) {

@@ -75,7 +75,8 @@ func detectReformatting(a, b File, kind autoconvert.Kind, c *autoconvert.Count) 
 		layout = width.Layout()
 		return layout, (c.Same > 1 || layout != "" && codes > 2) && normalize.FewKept*b.countTexts(kind.Column, isOfKind) <= c.Same
 	}
-	isSignificant := c.Same > 1 || slices.Contains([]autoconvert.Conversion{autoconvert.LongNumber, autoconvert.LongDecimal, autoconvert.Formula}, kind.Manner)
+	isSignificant := c.Same > 1 ||
+		slices.Contains([]autoconvert.Conversion{autoconvert.LongNumber, autoconvert.LongDecimal, autoconvert.Formula}, kind.Manner)
 	if kind.Manner == autoconvert.Moment { // only where the file has no place for what is lost
 		written := string(b.Reading.Layouts[kind.Column])
 		isSignificant = strings.Contains(written, "%y") || strings.Contains(written, "%M") && !strings.Contains(written, "%S")

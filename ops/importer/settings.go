@@ -243,5 +243,6 @@ func isBlank(data []byte) bool { return len(bytes.TrimSpace(data)) == 0 }
 // ShowsUnicode reports whether a text is valid UTF-8 beyond ASCII, or begins with the byte order mark of
 // UTF-16.
 func ShowsUnicode(text []byte) bool {
-	return utf8.Valid(text) && utf8.RuneCount(text) < len(text) || bytes.HasPrefix(text, []byte("\xff\xfe")) || bytes.HasPrefix(text, []byte("\xfe\xff"))
+	return utf8.Valid(text) && utf8.RuneCount(text) < len(text) ||
+		bytes.HasPrefix(text, []byte("\xff\xfe")) || bytes.HasPrefix(text, []byte("\xfe\xff"))
 }

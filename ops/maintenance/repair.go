@@ -136,7 +136,8 @@ func (rj *repairJob) repairLog(ctx context.Context) error {
 	case fixed.Kept == "":
 		rj.reportf("%s: the file is gone; operations that cannot be undone: %d", plumbing.OperationsFile, fixed.Lost)
 	default:
-		rj.reportf("%s: part could not be read, and is kept as %s; operations that cannot be undone: %d", plumbing.OperationsFile, fixed.Kept, fixed.Lost)
+		rj.reportf("%s: part could not be read, and is kept as %s; operations that cannot be undone: %d",
+			plumbing.OperationsFile, fixed.Kept, fixed.Lost)
 	}
 	return nil
 }

@@ -151,7 +151,8 @@ func (b *poolBackup) describePending(t *poolHistory) string {
 	if err != nil || p == nil {
 		return ""
 	}
-	return fmt.Sprintf("; aergo backup restore %s DIR makes a copy with the %s that the backup has there", b.path, countTransactions(p.Count()))
+	return fmt.Sprintf("; aergo backup restore %s DIR makes a copy with the %s that the backup has there",
+		b.path, countTransactions(p.Count()))
 }
 
 func countTransactions(n uint64) string { return words.Count(int64(n), "transaction", "") }

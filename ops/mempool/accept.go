@@ -49,7 +49,9 @@ func (p *Pool) loadStatus(ctx context.Context, name ref.Name, before branchStatu
 		return at, err
 	}
 	now := r.Config()
-	at.from = statusInputs{network: now.Network, sealer: p.HasSealer(), changes: r.Refs.Changes(), directory: now.DirectoryHead(), owner: now.Owner}
+	at.from = statusInputs{
+		network: now.Network, sealer: p.HasSealer(), changes: r.Refs.Changes(), directory: now.DirectoryHead(), owner: now.Owner,
+	}
 	if before.lasts && at.from.network && before.from == at.from {
 		return before, nil
 	}
@@ -107,7 +109,9 @@ func acceptGroup(ctx context.Context, r *plumbing.Repository, at branchStatus, q
 
 // rehearseGroup runs the batches of a group behind the open ones, and sets the answer or the error of each
 // request. It returns the batches that have a new receipt, which is not durable yet.
-func rehearseGroup(ctx context.Context, r *plumbing.Repository, at branchStatus, q *queue, group []*request) ([]*branch.AcceptedBatch, error) {
+func rehearseGroup(
+	ctx context.Context, r *plumbing.Repository, at branchStatus, q *queue, group []*request,
+) ([]*branch.AcceptedBatch, error) {
 	defer pipeline.Of(r).Begin(pipeline.Rehearse)()
 
 	b := at.branch
@@ -259,8 +263,11 @@ func batchesOf(all []*branch.AcceptedBatch) []branch.Batch {
 // checkAuthor checks that the author of a batch may write on a branch; otherwise the error wraps
 // ErrNotPermitted. byOrder says that the batch needs an order of the owner, since its author may not write on
 // every branch.
-func checkAuthor(ctx context.Context, l *branch.Ledger, re *branch.Rehearsal, b ref.Branch, batch branch.Batch, now uint64) (byOrder bool, err error) {
-	if err := l.Directory.MayAct(batch.Author.Key, batch.Author.Name, func() uint64 { return now }); err != nil && l.Directory.Holder(batch.Author.Key, now) != nil {
+func checkAuthor(
+	ctx context.Context, l *branch.Ledger, re *branch.Rehearsal, b ref.Branch, batch branch.Batch, now uint64,
+) (byOrder bool, err error) {
+	if err := l.Directory.MayAct(batch.Author.Key, batch.Author.Name, func() uint64 { return now }); err != nil &&
+		l.Directory.Holder(batch.Author.Key, now) != nil {
 		return false, fmt.Errorf("batch %s: %w: %w", batch.ID.Short(), plumbing.ErrNotPermitted, err) // a server
 	}
 	if err := plumbing.CheckUnprotected(l.Directory, b); err != nil {
@@ -279,7 +286,9 @@ func checkAuthor(ctx context.Context, l *branch.Ledger, re *branch.Rehearsal, b 
 
 // accept runs a batch in the rehearsal and signs its receipt. It returns nil if a block has decided the
 // batch. After an error the rehearsal is nil if it has to begin anew.
-func accept(ctx context.Context, r *plumbing.Repository, q *queue, b ref.Branch, producer branch.Signer, a *branch.AcceptedBatch) (*branch.AcceptedBatch, error) {
+func accept(
+	ctx context.Context, r *plumbing.Repository, q *queue, b ref.Branch, producer branch.Signer, a *branch.AcceptedBatch,
+) (*branch.AcceptedBatch, error) {
 	re, now := q.rehearsal, r.Now()
 	if _, err := checkAuthor(ctx, q.ledger, re, b, a.Batch, now); err != nil {
 		return nil, err
@@ -325,7 +334,8 @@ func accept(ctx context.Context, r *plumbing.Repository, q *queue, b ref.Branch,
 		extensions = []object.Extension{{ID: object.ExtensionTimed}}
 	}
 	receipt, err := branch.SignPoolReceipt(&object.PoolReceipt{
-		Lineage: q.ledger.Directory.Lineage, Branch: re.Branch(), Base: object.Mark{Block: head.ID, Height: head.Height}, Position: q.rehearsed, Previous: q.last,
+		Lineage: q.ledger.Directory.Lineage, Branch: re.Branch(), Base: object.Mark{Block: head.ID, Height: head.Height},
+		Position: q.rehearsed, Previous: q.last,
 		Batch: a.Batch.ID, Runs: runs, Excluded: excluded, TimeMillis: now, Extensions: extensions,
 	}, producer)
 	if err != nil {

@@ -215,7 +215,8 @@ func TestRetry(t *testing.T) {
 				return fmt.Errorf("submit: %w", &BusyError{RetryAfter: time.Second})
 			})
 
-			if calls != c.calls || errors.Is(err, ErrBusy) != c.fails || told != min(calls-1, 1) || time.Since(began) < time.Duration(calls-1)*time.Second {
+			if calls != c.calls || errors.Is(err, ErrBusy) != c.fails || told != min(calls-1, 1) ||
+				time.Since(began) < time.Duration(calls-1)*time.Second {
 				t.Errorf("%s: %d calls in %s, told %d times: %v", name, calls, time.Since(began), told, err)
 			}
 		})

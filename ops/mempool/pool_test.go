@@ -32,7 +32,8 @@ func TestGroupsAreTakenTogether(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				p, q, began := newPool(&plumbing.Repository{Opts: plumbing.Options{Limits: plumbing.Limits{Together: 5}}}), &queue{group: c.crowd, busy: true}, time.Now()
+				p, q, began := newPool(&plumbing.Repository{Opts: plumbing.Options{Limits: plumbing.Limits{Together: 5}}}),
+					&queue{group: c.crowd, busy: true}, time.Now()
 				for range c.first {
 					q.add(&request{})
 				}

@@ -129,7 +129,8 @@ func (m *Relayed) Verify(ctx context.Context, l *branch.Ledger) error {
 	}
 	bad := map[*relayedBatch]bool{}
 	for _, b := range fresh {
-		if b.Lineage != l.Directory.Lineage || err != nil && l.Keys.Verify(key.Public(b.Author.Key), key.DomainBatch, b.Lineage, b.ID, b.seal) != nil {
+		if b.Lineage != l.Directory.Lineage ||
+			err != nil && l.Keys.Verify(key.Public(b.Author.Key), key.DomainBatch, b.Lineage, b.ID, b.seal) != nil {
 			bad[b] = true
 		}
 	}
@@ -161,7 +162,8 @@ func (m *Relayed) Open(ctx context.Context, l *branch.Ledger) (map[ref.Name][]*b
 	out := map[ref.Name][]*branch.AcceptedBatch{}
 	for _, b := range m.order {
 		if b.verified { // otherwise it was added since Verify
-			out[b.Submission.Branch] = append(out[b.Submission.Branch], &branch.AcceptedBatch{Batch: b.Batch, Record: b.Submission.Batch, Seal: b.seal, Data: b.Submission.Chunks})
+			out[b.Submission.Branch] = append(out[b.Submission.Branch],
+				&branch.AcceptedBatch{Batch: b.Batch, Record: b.Submission.Batch, Seal: b.seal, Data: b.Submission.Chunks})
 		}
 	}
 	return out, nil

@@ -70,7 +70,9 @@ func SealSubmissions(ctx context.Context, r *plumbing.Repository, name ref.Name)
 // Seal adds a block of accepted batches to a change of the repository. It returns the outcome of each batch,
 // which holds once the change is made. The block ends before the batch with which calls would take too many
 // steps; one that takes too many by itself is refused. So is a writer's batch that changes the governor.
-func Seal(ctx context.Context, r *plumbing.Repository, c *plumbing.Change, name ref.Name, open []*branch.AcceptedBatch) (SealedSubmissions, []inbox.Outcome, error) {
+func Seal(
+	ctx context.Context, r *plumbing.Repository, c *plumbing.Change, name ref.Name, open []*branch.AcceptedBatch,
+) (SealedSubmissions, []inbox.Outcome, error) {
 	var refused []inbox.Outcome
 	for count := len(open); ; { // the block takes open[:count]
 		out, settled, err := sealAllOf(ctx, r, c, name, open[:count])
@@ -101,7 +103,9 @@ func Seal(ctx context.Context, r *plumbing.Repository, c *plumbing.Change, name 
 
 // sealAllOf is Seal that fails with a *branch.StepsError or governance.ErrGovernorInput if one block cannot
 // hold all the batches.
-func sealAllOf(ctx context.Context, r *plumbing.Repository, c *plumbing.Change, name ref.Name, open []*branch.AcceptedBatch) (SealedSubmissions, []inbox.Outcome, error) {
+func sealAllOf(
+	ctx context.Context, r *plumbing.Repository, c *plumbing.Change, name ref.Name, open []*branch.AcceptedBatch,
+) (SealedSubmissions, []inbox.Outcome, error) {
 	out := SealedSubmissions{Branch: name}
 	if err := r.RefreshConfig(); err != nil {
 		return out, nil, err
@@ -200,7 +204,9 @@ func outcomesIn(block branch.Block, x *branch.Executor, open []*branch.AcceptedB
 
 // executeAccepted executes the transactions of a new block. Batches that no block can hold are left out, and
 // returned as refused.
-func executeAccepted(ctx context.Context, l *branch.Ledger, w store.Writer, next branch.NextBlock, spans []branch.Span, open []*branch.AcceptedBatch) (*branch.Executor, []inbox.Outcome, error) {
+func executeAccepted(
+	ctx context.Context, l *branch.Ledger, w store.Writer, next branch.NextBlock, spans []branch.Span, open []*branch.AcceptedBatch,
+) (*branch.Executor, []inbox.Outcome, error) {
 	x := l.NewExecutor(w, next)
 	err := x.Propose(ctx, spans)
 	if !errors.Is(err, execution.ErrUndeclared) {
@@ -216,7 +222,9 @@ func executeAccepted(ctx context.Context, l *branch.Ledger, w store.Writer, next
 
 // withoutUndeclared finds batches with a transaction that reads or writes more than it declares. No block can
 // hold it, and it must not hold up other batches. withoutUndeclared returns the spans of the other batches.
-func withoutUndeclared(ctx context.Context, l *branch.Ledger, next branch.NextBlock, spans []branch.Span, open []*branch.AcceptedBatch) (rest []branch.Span, refused []inbox.Outcome, err error) {
+func withoutUndeclared(
+	ctx context.Context, l *branch.Ledger, next branch.NextBlock, spans []branch.Span, open []*branch.AcceptedBatch,
+) (rest []branch.Span, refused []inbox.Outcome, err error) {
 	fault := fmt.Errorf("no transaction does so by itself: %w", execution.ErrUndeclared)
 	for _, a := range open {
 		var own []branch.Span
@@ -289,7 +297,9 @@ func (t tip) orderSpans(w store.Writer, signer branch.Signer, spans []branch.Spa
 
 // admit stores the accepted batches that may enter the next block, and returns the spans of their undecided
 // transactions. It returns the outcomes of the other batches.
-func (t tip) admit(ctx context.Context, w store.Writer, open []*branch.AcceptedBatch, now uint64) (spans []branch.Span, settled []inbox.Outcome, err error) {
+func (t tip) admit(
+	ctx context.Context, w store.Writer, open []*branch.AcceptedBatch, now uint64,
+) (spans []branch.Span, settled []inbox.Outcome, err error) {
 	l, b, head := t.ledger, t.branch, t.head
 	var re *branch.Rehearsal
 	if b.Name != "" {

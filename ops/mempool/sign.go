@@ -91,7 +91,9 @@ func (e *LineError) Unwrap() error { return e.Err }
 
 // SignLines makes a signed batch of operations, one on each line. out has the counts, and no status yet. It
 // also comes with an error that wraps ErrNothing.
-func SignLines(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, on BaseState, in io.Reader, req SubmitRequest) (s Submission, out SubmittedLines, err error) {
+func SignLines(
+	ctx context.Context, r *plumbing.Repository, l *branch.Ledger, on BaseState, in io.Reader, req SubmitRequest,
+) (s Submission, out SubmittedLines, err error) {
 	if req.Signed != nil {
 		return *req.Signed, out, nil
 	}
@@ -130,7 +132,9 @@ func SignLines(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, on
 }
 
 // sign returns the closed chunks as a submission whose batch names a block and a time.
-func (w *lineWriter) sign(ctx context.Context, by branch.Signer, req SubmitRequest, mark branch.Block, atMillis uint64) (Submission, error) {
+func (w *lineWriter) sign(
+	ctx context.Context, by branch.Signer, req SubmitRequest, mark branch.Block, atMillis uint64,
+) (Submission, error) {
 	p := w.pending
 	_, record, seal, err := branch.SignBatch(&object.Batch{
 		Lineage: w.ledger.Directory.Lineage, Message: req.Message, TimeMillis: atMillis, Mark: object.Mark{Block: mark.ID, Height: mark.Height},

@@ -44,7 +44,9 @@ func Undecided(ctx context.Context, l *branch.Ledger, head branch.Block, all []*
 // FindDecision returns the outcome of a batch that a head or a block before it has decided, with the newest
 // block that has decided a part of it. If a receipt is given, verdicts are only returned if they differ from
 // it.
-func FindDecision(ctx context.Context, l *branch.Ledger, head branch.Block, batch branch.Batch, receipt *branch.PoolReceipt) (inbox.Outcome, error) {
+func FindDecision(
+	ctx context.Context, l *branch.Ledger, head branch.Block, batch branch.Batch, receipt *branch.PoolReceipt,
+) (inbox.Outcome, error) {
 	runs, err := l.Verdicts(head).Runs(ctx, batch.Mark.Height, batch.ID)
 	if err != nil {
 		return inbox.Outcome{}, err
@@ -79,7 +81,9 @@ func FindDecision(ctx context.Context, l *branch.Ledger, head branch.Block, batc
 
 // exclusionsFrom returns the reasons why transactions of a batch are excluded, ascending. It searches from a
 // block backwards.
-func exclusionsFrom(ctx context.Context, l *branch.Ledger, at branch.Block, batch object.Hash, runs []object.Run) ([]object.Exclusion, error) {
+func exclusionsFrom(
+	ctx context.Context, l *branch.Ledger, at branch.Block, batch object.Hash, runs []object.Run,
+) ([]object.Exclusion, error) {
 	wanted := map[uint64]bool{}
 	for _, run := range runs {
 		for i := uint64(0); run.Verdict == object.VerdictExcluded && i < run.Count; i++ {
@@ -154,7 +158,9 @@ func (t tip) status(ctx context.Context, c *inbox.Contents, id object.Hash, batc
 
 // decisionOn returns the outcome of a decided batch: the recorded one if its block is an ancestor of the
 // head, and else that of FindDecision.
-func decisionOn(ctx context.Context, l *branch.Ledger, head branch.Block, batch branch.Batch, receipt *branch.PoolReceipt, recorded *inbox.Outcome) (inbox.Outcome, error) {
+func decisionOn(
+	ctx context.Context, l *branch.Ledger, head branch.Block, batch branch.Batch, receipt *branch.PoolReceipt, recorded *inbox.Outcome,
+) (inbox.Outcome, error) {
 	if recorded != nil && !recorded.Block.IsZero() && recorded.Height <= head.Height {
 		at, err := l.AtHeight(ctx, head, recorded.Height)
 		if err != nil || at.ID == recorded.Block {

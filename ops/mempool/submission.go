@@ -267,7 +267,8 @@ func checkFiles(ctx context.Context, r *plumbing.Repository, a *branch.AcceptedB
 		return err
 	}
 	if len(absent) > 0 {
-		return fmt.Errorf("batch %s: file %s: %w: upload it first, or push a commit", a.Batch.ID.Short(), absent[0].Hash.Short(), blobstore.ErrNotHere)
+		return fmt.Errorf("batch %s: file %s: %w: upload it first, or push a commit",
+			a.Batch.ID.Short(), absent[0].Hash.Short(), blobstore.ErrNotHere)
 	}
 	return blobstore.Spread(ctx, r, files)
 }

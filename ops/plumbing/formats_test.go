@@ -124,7 +124,8 @@ func TestUnknownSettingsStay(t *testing.T) {
 	must.Do(t, err)
 	var all map[string]any
 	must.Do(t, json.Unmarshal(after, &all))
-	if got := fmt.Sprint(all["colours"], all["remotes"]); got != "map[rows:[1 2.5]] map[other:elsewhere]" || !strings.Contains(string(after), "2.50") {
+	if got := fmt.Sprint(all["colours"], all["remotes"]); got != "map[rows:[1 2.5]] map[other:elsewhere]" ||
+		!strings.Contains(string(after), "2.50") {
 		t.Errorf("settings are %s", after)
 	}
 	if zeal, there := all["zeal"]; !there || zeal != nil {

@@ -58,7 +58,9 @@ type progressCounter struct {
 }
 
 // Run implements branch.Runtime.
-func (c *countingRuntime) Run(tx *object.Transaction, dict any, view execution.View, m *execution.MergeContext, out *execution.Outcome) error {
+func (c *countingRuntime) Run(
+	tx *object.Transaction, dict any, view execution.View, m *execution.MergeContext, out *execution.Outcome,
+) error {
 	if n := c.done.Add(1); n%progressEvery == 0 {
 		c.emit(n)
 	}

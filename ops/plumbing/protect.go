@@ -111,7 +111,9 @@ func checkProtectedMove(ctx context.Context, judge approval.Checker, d *director
 // CheckNewRules checks the protection rules that d does not have yet. It fails with directory.ErrBadChange if
 // a rule's branch does not exist, or has moved since the rule was signed: such a branch could never move
 // again.
-func (r *Repository) CheckNewRules(ctx context.Context, judge approval.Checker, d *directory.Directory, rules []*directory.Protection) error {
+func (r *Repository) CheckNewRules(
+	ctx context.Context, judge approval.Checker, d *directory.Directory, rules []*directory.Protection,
+) error {
 	for _, rule := range rules {
 		if rule.Equal(d.ProtectionOf(rule.ID)) {
 			continue

@@ -75,7 +75,8 @@ func TestPublishedCommitIsNeverDropped(t *testing.T) {
 			return errors.Join(errorOf(s.RemoveRemote(ctx, "origin")), errorOf(s.Push(ctx, repo.PushRequest{Remote: "hub"})))
 		},
 		"push and rename": func(s shop) error {
-			return errors.Join(errorOf(s.Push(ctx, repo.PushRequest{})), errorOf(s.RemoveRemote(ctx, "origin")), errorOf(s.RenameBranch(ctx, "", "main")))
+			return errors.Join(errorOf(s.Push(ctx, repo.PushRequest{})),
+				errorOf(s.RemoveRemote(ctx, "origin")), errorOf(s.RenameBranch(ctx, "", "main")))
 		},
 	} {
 		for name, rewrite := range rewrites {
@@ -177,7 +178,8 @@ func TestCommitOfAnotherBranchIsNeverSignedAgain(t *testing.T) {
 		"branch": func(s shop) error { return errorOf(s.CreateBranch(ctx, "backup", "")) },
 		"tag":    func(s shop) error { return errorOf(s.CreateTag(ctx, "backup", "", "")) },
 		"cherry-pick": func(s shop) error {
-			return errors.Join(errorOf(s.CheckoutNew(ctx, "backup", "HEAD^")), errorOf(s.CherryPick(ctx, "master", "")), errorOf(s.Checkout(ctx, "master")))
+			return errors.Join(errorOf(s.CheckoutNew(ctx, "backup", "HEAD^")),
+				errorOf(s.CherryPick(ctx, "master", "")), errorOf(s.Checkout(ctx, "master")))
 		},
 	} {
 		s := newShop(t)

@@ -97,7 +97,8 @@ func checkEdition(l *branch.Ledger) error {
 func (o *origin) findMember(k directory.Key) (*directory.Identity, error) {
 	who := o.directory.Member(k, o.repo.Now())
 	if who == nil {
-		return nil, plumbing.WithGrantHint("propose", fmt.Errorf("proposals: %w: key %x is not that of anybody who may read the repository", plumbing.ErrNotPermitted, k[:4]))
+		return nil, plumbing.WithGrantHint("propose",
+			fmt.Errorf("proposals: %w: key %x is not that of anybody who may read the repository", plumbing.ErrNotPermitted, k[:4]))
 	}
 	return who, nil
 }

@@ -144,7 +144,8 @@ func (a *Act) check() error {
 
 	switch {
 	case len(a.Title) > MaxTitleBytes || len(a.Text) > MaxTextBytes || max(len(c.Table), len(c.Row), len(c.Field)) > maxCellBytes:
-		return fmt.Errorf("%w: a title has at most %d bytes, a text %d and a key %d", plumbing.ErrTooLarge, MaxTitleBytes, MaxTextBytes, maxCellBytes)
+		return fmt.Errorf("%w: a title has at most %d bytes, a text %d and a key %d",
+			plumbing.ErrTooLarge, MaxTitleBytes, MaxTextBytes, maxCellBytes)
 	case !slices.Contains([]Kind{Open, Comment, Approve, RequestChanges, Close, Reopen, Merge}, a.Kind):
 		return bad(fmt.Sprintf("there is no kind %q", a.Kind))
 	case slices.ContainsFunc([]string{a.Title, a.Text, c.Table, c.Row, c.Field}, isInvalid):

@@ -100,7 +100,9 @@ func (o *origin) findConflicts(ctx context.Context, p *proposalState, out *Detai
 	}
 
 	// Nobody sees the block, so any key will do for its seal.
-	req := merge.Request{Branch: p.target.ID, Now: o.repo.Now(), Signer: branch.Signer{Identity: o.directory.Owner, Private: key.FromSeed(p.Head)}}
+	req := merge.Request{
+		Branch: p.target.ID, Now: o.repo.Now(), Signer: branch.Signer{Identity: o.directory.Owner, Private: key.FromSeed(p.Head)},
+	}
 	if req.Logic, err = l.MergeLogic(ctx, p.plan.Target, p.target.ID); err != nil {
 		return err
 	}
@@ -119,7 +121,8 @@ func (o *origin) findConflicts(ctx context.Context, p *proposalState, out *Detai
 
 	var report exchange.Merged
 	edit.AddResult(&report, made)
-	left, err := explain.MergeBlocks{Before: p.plan.Target, Source: p.plan.Source, After: made.Block}.Report(ctx, edit.WithWriter(l, scratch), &report)
+	left, err := explain.MergeBlocks{Before: p.plan.Target, Source: p.plan.Source, After: made.Block}.Report(ctx,
+		edit.WithWriter(l, scratch), &report)
 	out.Conflicts, out.Cells = left.Fresh+left.Inherited+left.Before, report.Cells
 	return err
 }

@@ -59,7 +59,8 @@ func (e *Event) columns() (texts map[string]*string, blobs map[string][]byte) {
 			"kind": (*string)(&e.Kind), "name": &e.Name, "into": (*string)(&e.Into), "from": (*string)(&e.From), "title": &e.Title,
 			"text": &e.Text, "table": &e.Cell.Table, "row": &e.Cell.Row, "field": &e.Cell.Field,
 		}, map[string][]byte{
-			"target": e.Target[:], "head": e.Head[:], "by": e.By[:], "approval": e.Approval[:], "seal": e.Seal[:], "base": e.Base[:], "block": e.Block[:],
+			"target": e.Target[:], "head": e.Head[:], "by": e.By[:], "approval": e.Approval[:],
+			"seal": e.Seal[:], "base": e.Base[:], "block": e.Block[:],
 		}
 }
 
@@ -191,7 +192,9 @@ func appendEventSpecs(e *Event, position int, from ref.Name) []table.Spec {
 // appendBlock adds a block of transactions to the branch of proposals. If that is new, it begins with the
 // empty block that the chain of another branch begins with: delegates take no branch that has a root of its
 // own.
-func appendBlock(ctx context.Context, c *plumbing.Change, beside ref.Branch, message string, transactions [][]table.Spec) (branch.Block, error) {
+func appendBlock(
+	ctx context.Context, c *plumbing.Change, beside ref.Branch, message string, transactions [][]table.Spec,
+) (branch.Block, error) {
 	r, l, now := c.Repo, c.Ledger, c.Repo.Now()
 	was, err := r.Refs.Branch(ctx, Branch)
 	next := was
@@ -236,7 +239,9 @@ func newBranch(ctx context.Context, l *branch.Ledger, beside ref.Branch, nonce u
 	}
 
 	name := Branch
-	return ref.Branch{Name: name, ID: object.BranchID(l.Directory.Genesis, root.ID, string(name), nonce), Root: root.ID, Head: root.ID, Nonce: nonce}, nil
+	return ref.Branch{
+		Name: name, ID: object.BranchID(l.Directory.Genesis, root.ID, string(name), nonce), Root: root.ID, Head: root.ID, Nonce: nonce,
+	}, nil
 }
 
 // buildPending writes transactions, each on what those before it have left.

@@ -141,7 +141,8 @@ func TestAProposalFromAClone(t *testing.T) {
 	must.Do(t, errorOf(clone.Fetch(t.Context(), "", "")))
 	_, err := clone.Pull(t.Context(), repo.PullRequest{})
 	must.Do(t, err)
-	if d, err := clone.Proposal(t.Context(), "origin", 1); err != nil || d.State != proposal.IsMerged || len(d.Events) != 4 || !d.Events[1].Signed {
+	if d, err := clone.Proposal(t.Context(), "origin", 1); err != nil ||
+		d.State != proposal.IsMerged || len(d.Events) != 4 || !d.Events[1].Signed {
 		t.Fatalf("got %+v, %v", d, err)
 	}
 	if _, err := clone.Review(t.Context(), open); !errors.Is(err, repo.ErrNothing) {

@@ -100,7 +100,8 @@ func (v Service) reload(ctx context.Context, remote, table string, k rowkey.Comp
 
 // folderError is for those who cannot seal a block, where no daemon does it for them.
 func folderError() error {
-	return plumbing.WithGrantHint("write", fmt.Errorf("%w: in a folder that no daemon serves, proposals are for those who may write", plumbing.ErrNotPermitted))
+	return plumbing.WithGrantHint("write",
+		fmt.Errorf("%w: in a folder that no daemon serves, proposals are for those who may write", plumbing.ErrNotPermitted))
 }
 
 // deliver submits an act, and fetches the result.

@@ -78,7 +78,9 @@ func TestARuleBeginsAtTheHead(t *testing.T) {
 	if _, err := o.home.ChangeDirectory(t.Context(), change); !errors.Is(err, directory.ErrBadChange) {
 		t.Errorf("a rule for a head that has passed: %v", err)
 	}
-	for _, req := range []proposal.RuleRequest{{Approvals: directory.MaxApprovals + 1}, {Approvals: 1, From: []string{"@finanse"}}, {Approvals: 1, As: "carol"}} {
+	for _, req := range []proposal.RuleRequest{
+		{Approvals: directory.MaxApprovals + 1}, {Approvals: 1, From: []string{"@finanse"}}, {Approvals: 1, As: "carol"},
+	} {
 		req.Branch = "master"
 		if _, err := o.home.SetRule(t.Context(), req); err == nil {
 			t.Errorf("%+v is taken", req)

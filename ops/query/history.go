@@ -70,7 +70,9 @@ func Log(ctx context.Context, r *plumbing.Repository, rev string, limit int, fn 
 }
 
 // filteredLog is Log of the blocks that are wanted; the others are not looked into.
-func filteredLog(ctx context.Context, r *plumbing.Repository, rev string, limit int, wanted func(branch.Block) (bool, error), fn func(Block) error) error {
+func filteredLog(
+	ctx context.Context, r *plumbing.Repository, rev string, limit int, wanted func(branch.Block) (bool, error), fn func(Block) error,
+) error {
 	b, err := r.Resolve(ctx, rev)
 	if err != nil {
 		return err

@@ -47,7 +47,8 @@ func (k *KeyFinder) Find(tableName string, comps []rowkey.Component) ([]rowkey.C
 	}
 	var others [][]rowkey.Component
 	isText := comps[0].Type() == rowkey.TypeText
-	if kinds.rows || kinds.odd || isText && kinds.integers || !isText && kinds.texts || len(comps) > 1 || !normalize.IsCanonicalKey(rowkey.Append(nil, comps...)) {
+	if kinds.rows || kinds.odd || isText && kinds.integers || !isText && kinds.texts ||
+		len(comps) > 1 || !normalize.IsCanonicalKey(rowkey.Append(nil, comps...)) {
 		others = normalize.KeyVariants(comps)
 	}
 	for _, other := range others {

@@ -77,7 +77,9 @@ func (q *Reader) Table(ctx context.Context, name, rev string) (*TableReader, err
 	}
 	schema, err := SchemaIn(ctx, s, name)
 	prefix := rowkey.TablePrefix(name)
-	return &TableReader{Name: name, Schema: schema, Erasures: q.erasures, in: q.r, tree: s.Tree, prefix: prefix, end: rowkey.PrefixEnd(prefix)}, err
+	return &TableReader{
+		Name: name, Schema: schema, Erasures: q.erasures, in: q.r, tree: s.Tree, prefix: prefix, end: rowkey.PrefixEnd(prefix),
+	}, err
 }
 
 // Repository returns what the reader reads.

@@ -41,7 +41,8 @@ func checkScheduleNode(t *testing.T, n *repo.ScheduleNode) uint64 {
 		wantMarked = 0
 	}
 	if n.Span != want || n.Cost != cost || n.Count != count || marked != wantMarked {
-		t.Errorf("%s of %d transactions: span %d, cost %d, %d critical, want %d, %d, %d", n.Kind, n.Count, n.Span, n.Cost, marked, want, cost, wantMarked)
+		t.Errorf("%s of %d transactions: span %d, cost %d, %d critical, want %d, %d, %d",
+			n.Kind, n.Count, n.Span, n.Cost, marked, want, cost, wantMarked)
 	}
 	if (len(n.Claims) > 0) != (n.Kind == "cut") {
 		t.Errorf("a %s claims %d rows", n.Kind, len(n.Claims))

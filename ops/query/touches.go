@@ -16,7 +16,9 @@ import (
 // changed something; for a call with an access list, for the accesses in that list. It executes nothing. The
 // access is valid until fn returns.
 func EachDeclared(
-	ctx context.Context, l *branch.Ledger, b branch.Block, body *object.Body, fn func(batch branch.Batch, index uint64, a execution.Access) error,
+	ctx context.Context, l *branch.Ledger, b branch.Block, body *object.Body, fn func(
+		batch branch.Batch, index uint64, a execution.Access,
+	) error,
 ) error {
 	declarer, err := l.DeclarerFor(ctx, b)
 	if err != nil {

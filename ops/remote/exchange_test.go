@@ -106,7 +106,8 @@ func TestPushMakesBothEqual(t *testing.T) {
 		repotest.Put(t, bobs, "b", "n", 3)
 		p, err = bobs.Push(ctx, repo.PushRequest{})
 		must.Do(t, err)
-		if p.FastForward || p.Applied != 1 || !p.LocalMoved || repotest.Head(t, up) != p.Block || repotest.Head(t, bobs) != p.Block || p.Behind != nil {
+		if p.FastForward || p.Applied != 1 || !p.LocalMoved || repotest.Head(t, up) != p.Block ||
+			repotest.Head(t, bobs) != p.Block || p.Behind != nil {
 			t.Errorf("pushed %+v", p)
 		}
 		repotest.WantField(t, bobs, "a", "n", "2")
@@ -327,7 +328,8 @@ func TestFetchIsIncremental(t *testing.T) {
 	ctx := t.Context()
 	up := w.Init("up", "ada")
 	for i := range 300 {
-		repotest.Apply(t, up, fmt.Sprintf(`{"op":"put","table":"t","key":"row %d","fields":{"n":%d,"text":"some words that take room %d"}}`, i, i, i))
+		repotest.Apply(t, up, fmt.Sprintf(`{"op":"put","table":"t","key":"row %d","fields":{"n":%d,"text":"some words that take room %d"}}`,
+			i, i, i))
 	}
 	repotest.Commit(t, up, "many rows")
 	r := w.Clone("up", "down", "bob")

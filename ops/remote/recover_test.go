@@ -40,7 +40,9 @@ func TestPullTakesWhatIsMissing(t *testing.T) {
 				return
 			}
 			must.Do(t, err)
-			if !slices.ContainsFunc(p.Fetched.Repaired, func(line string) bool { return strings.Contains(line, "missing objects were fetched from there") }) {
+			if !slices.ContainsFunc(p.Fetched.Repaired, func(line string) bool {
+				return strings.Contains(line, "missing objects were fetched from there")
+			}) {
 				t.Errorf("repaired %q", p.Fetched.Repaired)
 			}
 			repotest.Sound(t, c)

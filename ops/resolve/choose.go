@@ -257,7 +257,9 @@ func claimText(field string, c exchange.Claim) string {
 // decidedCells returns the cells in which something was decided since head, whose records are before. Each
 // has what it shows now, and the values and transactions that were given up. Transactions that were done are
 // left out.
-func (d *decisionBuilder) decidedCells(ctx context.Context, head branch.Block, before *explain.Records, isDone func(exchange.TxID) bool) ([]exchange.OpenCell, error) {
+func (d *decisionBuilder) decidedCells(
+	ctx context.Context, head branch.Block, before *explain.Records, isDone func(exchange.TxID) bool,
+) ([]exchange.OpenCell, error) {
 	l, at := d.ledger, d.at
 	after, err := explain.RecordsAt(ctx, l, at)
 	if err != nil {

@@ -46,7 +46,9 @@ func (v Service) update(ctx context.Context, operation, message string, fn func(
 		}
 
 		l := edit.WithWriter(c.Ledger, c.Writer)
-		d := &decisionBuilder{change: &plumbing.Change{Repo: c.Repo, Ledger: l, Writer: c.Writer}, ledger: l, branch: b, at: head, message: message}
+		d := &decisionBuilder{
+			change: &plumbing.Change{Repo: c.Repo, Ledger: l, Writer: c.Writer}, ledger: l, branch: b, at: head, message: message,
+		}
 		if err := fn(d); err != nil || d.at.ID == head.ID {
 			return err
 		}
@@ -148,7 +150,9 @@ func (d *decisionBuilder) commit(ctx context.Context, p *branch.PendingBatch, me
 }
 
 // seal makes the next block of spans, and signs the orders that they name for its branch and its time.
-func (d *decisionBuilder) seal(ctx context.Context, next branch.NextBlock, orders []object.Order, spans []branch.Span, sealer branch.Signer) (err error) {
+func (d *decisionBuilder) seal(
+	ctx context.Context, next branch.NextBlock, orders []object.Order, spans []branch.Span, sealer branch.Signer,
+) (err error) {
 	l, w := d.ledger, d.change.Writer
 	draft := branch.Draft{Branch: d.branch.ID, Run: l.NewExecutor(w, next)}
 	if err := draft.Run.Propose(ctx, spans); err != nil {

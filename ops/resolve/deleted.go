@@ -15,7 +15,9 @@ import (
 
 // withDeleted puts an insert before the operations of a transaction for each row that they change and that
 // has been deleted here. The puts to such a row become part of it.
-func (d *decisionBuilder) withDeleted(ctx context.Context, from originalTx, ops []table.Op, words []exchange.Operation) ([]table.Op, []exchange.Operation, error) {
+func (d *decisionBuilder) withDeleted(
+	ctx context.Context, from originalTx, ops []table.Op, words []exchange.Operation,
+) ([]table.Op, []exchange.Operation, error) {
 	var inserts []table.Op
 	var made []exchange.Operation
 	for i := range words {

@@ -25,7 +25,9 @@ import (
 
 // listedTransactions returns the transactions of a selection that cells list values of, and those that they
 // used to.
-func (d *decisionBuilder) listedTransactions(ctx context.Context, records *explain.Records, items []object.Selection) (listed, decided []exchange.TxID, err error) {
+func (d *decisionBuilder) listedTransactions(
+	ctx context.Context, records *explain.Records, items []object.Selection,
+) (listed, decided []exchange.TxID, err error) {
 	candidates, err := explain.ExcludedAt(ctx, d.ledger, d.at)
 	if err != nil {
 		return nil, nil, err
@@ -56,7 +58,9 @@ func (d *decisionBuilder) listedTransactions(ctx context.Context, records *expla
 }
 
 // excludedSinceEdition2 returns those of some transactions that a block of edition 2 or later has excluded.
-func excludedSinceEdition2(ctx context.Context, l *branch.Ledger, head branch.Block, txs map[exchange.TxID]bool) (out []exchange.TxID, err error) {
+func excludedSinceEdition2(
+	ctx context.Context, l *branch.Ledger, head branch.Block, txs map[exchange.TxID]bool,
+) (out []exchange.TxID, err error) {
 	list, err := explain.OldestFirst(ctx, l, head, txs)
 	if err != nil {
 		return nil, err
@@ -165,7 +169,9 @@ func (o orderStep) chooseListed(ctx context.Context, records *explain.Records, l
 
 // repairListed returns the transactions that choose the listed values of a transaction, except for the fields
 // in set. If it added to a field, the new addition replaces its own.
-func (d *decisionBuilder) repairListed(ctx context.Context, cells []*explain.OpenRecord, tx exchange.TxID, set []RowChange) (*branch.PendingBatch, error) {
+func (d *decisionBuilder) repairListed(
+	ctx context.Context, cells []*explain.OpenRecord, tx exchange.TxID, set []RowChange,
+) (*branch.PendingBatch, error) {
 	story, err := explain.Transaction(ctx, d.change.Repo, fmt.Sprintf("%s.%d", tx.Batch, tx.Index))
 	if err != nil {
 		return nil, err

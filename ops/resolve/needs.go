@@ -25,7 +25,9 @@ const (
 // findDependencies returns the transactions that the excluded transactions of a pick depend on, and that are
 // neither applied at the head nor part of the pick. It searches their own batches, and the blocks before
 // those were signed. The search is bounded, so that dependencies may be missing.
-func (d *decisionBuilder) findDependencies(ctx context.Context, items []object.Selection, excluded []merge.Excluded) ([]exchange.Need, error) {
+func (d *decisionBuilder) findDependencies(
+	ctx context.Context, items []object.Selection, excluded []merge.Excluded,
+) ([]exchange.Need, error) {
 	l, named, names := d.ledger, runset.ByBatch(items), d.schemas(ctx)
 	var out []exchange.Need
 	for i := range excluded[:min(len(excluded), maxNeeds)] {

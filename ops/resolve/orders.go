@@ -22,21 +22,25 @@ import (
 // here, nothing changes and the error is ErrConflict. The report then names the row or field in conflict and,
 // if it is easily found, the missing transaction that has written it.
 func (v Service) CherryPick(ctx context.Context, name, message string) (exchange.Merged, error) {
-	return v.order(ctx, "cherry-pick", cmp.Or(message, "Cherry-pick "+name), object.OrderPick, func(d *decisionBuilder) ([]object.Selection, error) {
-		return explain.Select(ctx, v.in, d.ledger, name)
-	})
+	return v.order(ctx, "cherry-pick", cmp.Or(message, "Cherry-pick "+name),
+		object.OrderPick, func(d *decisionBuilder) ([]object.Selection, error) {
+			return explain.Select(ctx, v.in, d.ledger, name)
+		})
 }
 
 // DropExcluded drops excluded transactions for good: those that a name stands for, or all if it is empty. A
 // cell that lists the value of one keeps the value that it shows.
 func (v Service) DropExcluded(ctx context.Context, name, message string) (exchange.Merged, error) {
-	return v.order(ctx, "excluded drop", cmp.Or(message, "Drop excluded transactions"), object.OrderDrop, func(d *decisionBuilder) ([]object.Selection, error) {
-		return d.selectExcluded(ctx, name)
-	})
+	return v.order(ctx, "excluded drop", cmp.Or(message, "Drop excluded transactions"),
+		object.OrderDrop, func(d *decisionBuilder) ([]object.Selection, error) {
+			return d.selectExcluded(ctx, name)
+		})
 }
 
 // order makes the blocks for an order about the transactions that choose returns.
-func (v Service) order(ctx context.Context, operation, message string, kind object.OrderKind, choose func(*decisionBuilder) ([]object.Selection, error)) (exchange.Merged, error) {
+func (v Service) order(
+	ctx context.Context, operation, message string, kind object.OrderKind, choose func(*decisionBuilder) ([]object.Selection, error),
+) (exchange.Merged, error) {
 	var out exchange.Merged
 	err := v.update(ctx, operation, message, func(d *decisionBuilder) error {
 		out = exchange.Merged{Target: d.branch.Name, Block: d.at.ID, Height: d.at.Height}
@@ -137,7 +141,8 @@ func (o orderStep) decide(ctx context.Context, items []object.Selection) error {
 func (o orderStep) decideWhole(ctx context.Context, items []object.Selection) error {
 	r, out := o.change.Repo, o.out
 	if len(items) > object.MaxOrderItems {
-		return fmt.Errorf("%s: %w: %d runs of transactions, at most %d fit one order", o.kind, plumbing.ErrTooLarge, len(items), object.MaxOrderItems)
+		return fmt.Errorf("%s: %w: %d runs of transactions, at most %d fit one order",
+			o.kind, plumbing.ErrTooLarge, len(items), object.MaxOrderItems)
 	}
 	signer, err := r.Sealer(ctx, o.ledger)
 	if err != nil {
@@ -145,7 +150,8 @@ func (o orderStep) decideWhole(ctx context.Context, items []object.Selection) er
 	}
 
 	named := merge.Selection{Target: o.at, Kind: o.kind, Items: items}
-	res, err := merge.Select(ctx, o.ledger, o.change.Writer, named, merge.Request{Branch: o.branch.ID, Message: o.message, Signer: signer, Now: r.Now()})
+	res, err := merge.Select(ctx, o.ledger, o.change.Writer, named,
+		merge.Request{Branch: o.branch.ID, Message: o.message, Signer: signer, Now: r.Now()})
 	switch {
 	case errors.Is(err, merge.ErrNothing):
 		out.Already = res.Already

@@ -171,7 +171,9 @@ func (p *openPart) retrySpecs(ctx context.Context, l *branch.Ledger, row []byte)
 	conflicts := explain.Disagreements(&ops[0], row, true)
 	for _, cell := range p.cells {
 		// A transaction can stand for a cell of its row that it says nothing about.
-		if !ops[0].Writes(cell.Field) || slices.ContainsFunc(conflicts, func(at explain.Location) bool { return at.Field == "" || at.Field == cell.Field }) {
+		if !ops[0].Writes(cell.Field) || slices.ContainsFunc(conflicts, func(at explain.Location) bool {
+			return at.Field == "" || at.Field == cell.Field
+		}) {
 			left = append(left, cell)
 			continue
 		}

@@ -189,7 +189,8 @@ func (s *replayJob) recordObstacle(ctx context.Context, call excludedCall, out *
 	}
 	is, err := functionAt(ctx, l, s.at, call.Call)
 	if err == nil && was != nil && was.Digest == call.Digest && parametersMoved(parametersOf(was), parametersOf(is)) {
-		out.Why = fmt.Sprintf("%s: its arguments were for (%s), and it takes (%s) now", name, strings.Join(parametersOf(was), ", "), strings.Join(parametersOf(is), ", "))
+		out.Why = fmt.Sprintf("%s: its arguments were for (%s), and it takes (%s) now",
+			name, strings.Join(parametersOf(was), ", "), strings.Join(parametersOf(is), ", "))
 	}
 	return err
 }
@@ -233,7 +234,8 @@ func (s *replayJob) sign(ctx context.Context, call excludedCall, out *Renewal) e
 	author := block.author
 	author.Identity.Name = call.batch.Author.Name // keyrings may call one key differently
 	batch, err := branch.PutBatch(c.Writer, &object.Batch{
-		Lineage: call.batch.Lineage, TimeMillis: call.batch.TimeMillis, Mark: call.batch.Mark, Scope: call.batch.Scope, Count: p.Count(), Chunks: p.Closed,
+		Lineage: call.batch.Lineage, TimeMillis: call.batch.TimeMillis, Mark: call.batch.Mark,
+		Scope: call.batch.Scope, Count: p.Count(), Chunks: p.Closed,
 		Message:    fmt.Sprintf("Sign %s anew\n\nIn place of %s.%d", call.id(), call.batch.ID, call.index),
 		Extensions: object.WithOriginals(p.Extensions(), originals[max(0, len(originals)-object.MaxOriginals):]),
 	}, author)

@@ -132,7 +132,9 @@ func repairMessage(message string, from originalTx) string {
 }
 
 // authorRepair returns the new transaction as a pending one.
-func (d *decisionBuilder) authorRepair(ctx context.Context, from originalTx, cells []branch.Dispute, set []RowChange) (*branch.PendingBatch, error) {
+func (d *decisionBuilder) authorRepair(
+	ctx context.Context, from originalTx, cells []branch.Dispute, set []RowChange,
+) (*branch.PendingBatch, error) {
 	ops, words, err := explain.NewOperationReader(d.ledger).Read(ctx, from.batch, from.index)
 	if err != nil {
 		return nil, err

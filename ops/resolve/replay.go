@@ -148,7 +148,8 @@ func (s *replayJob) sealUnchanged(ctx context.Context) error {
 
 	m := &s.out.Merged
 	m.Applied, m.Noop, m.Resolved, m.Already = m.Applied+did.Applied, m.Noop+did.Noop, m.Resolved+did.Resolved, m.Already+did.Already
-	m.Excluded, m.Overruled, m.GivenUp = append(m.Excluded, did.Excluded...), append(m.Overruled, did.Overruled...), append(m.GivenUp, did.GivenUp...)
+	m.Excluded, m.Overruled, m.GivenUp = append(m.Excluded, did.Excluded...),
+		append(m.Overruled, did.Overruled...), append(m.GivenUp, did.GivenUp...)
 	if errors.Is(err, edit.ErrConflict) && len(did.Excluded) > 0 { // other parts of the replay may apply
 		return nil
 	}

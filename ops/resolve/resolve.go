@@ -118,7 +118,8 @@ func (s *rowResolver) findRow(ctx context.Context) (err error) {
 		}
 	}
 	if len(s.cells) == 0 {
-		return hint.With(fmt.Errorf("%s: %w: nothing is open there", rowName(s.Table, key), plumbing.ErrNothing), "aergo excluded lists what is open")
+		return hint.With(fmt.Errorf("%s: %w: nothing is open there", rowName(s.Table, key), plumbing.ErrNothing),
+			"aergo excluded lists what is open")
 	}
 	s.named, err = explain.Describe(ctx, l, s.at, s.cells)
 	return err
@@ -201,7 +202,8 @@ func (s *rowResolver) checkAny(meant, chosen int) error {
 	switch {
 	case meant == 0:
 		return hint.With(
-			fmt.Errorf("%s: %w: the open cells there are: %s", s.rowLabel(), plumbing.ErrNothing, strings.Join(open, ", ")), "aergo excluded list -v shows the values",
+			fmt.Errorf("%s: %w: the open cells there are: %s", s.rowLabel(), plumbing.ErrNothing, strings.Join(open, ", ")),
+			"aergo excluded list -v shows the values",
 		)
 	case chosen == 0 && len(s.Set) == 0:
 		return hint.With(

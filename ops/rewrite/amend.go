@@ -121,7 +121,9 @@ func (v Service) Amend(ctx context.Context, req edit.CommitRequest, force bool) 
 
 // amendKeepingBatches seals a block on on.Head that picks the batches of the old commit, and a new batch with
 // the pending transactions if there are any. The order of the pick carries the new message.
-func amendKeepingBatches(ctx context.Context, c *plumbing.Change, on edit.Current, old commit, req edit.CommitRequest) (edit.Committed, error) {
+func amendKeepingBatches(
+	ctx context.Context, c *plumbing.Change, on edit.Current, old commit, req edit.CommitRequest,
+) (edit.Committed, error) {
 	if err := edit.CheckMessage(req.Message); err != nil {
 		return edit.Committed{}, err
 	}
@@ -146,7 +148,8 @@ func amendKeepingBatches(ctx context.Context, c *plumbing.Change, on edit.Curren
 	for _, batch := range batches {
 		pick.Items = append(pick.Items, object.Selection{Batch: batch.ID, Count: batch.Count})
 	}
-	res, err := merge.Select(ctx, c.Ledger, c.Writer, pick, merge.Request{Branch: on.Branch.ID, Message: req.Message, Signer: sealer, Now: now})
+	res, err := merge.Select(ctx, c.Ledger, c.Writer, pick,
+		merge.Request{Branch: on.Branch.ID, Message: req.Message, Signer: sealer, Now: now})
 	if err != nil {
 		return edit.Committed{}, err
 	}

@@ -97,7 +97,9 @@ func rowFilter(ctx context.Context, r *plumbing.Repository, req RestoreRequest) 
 }
 
 // dropMatching returns pending transactions without those that meant is true for.
-func dropMatching(ctx context.Context, c *plumbing.Change, p *branch.PendingBatch, head branch.Block, req RestoreRequest, meant func(*table.Op) bool) (*branch.PendingBatch, error) {
+func dropMatching(
+	ctx context.Context, c *plumbing.Change, p *branch.PendingBatch, head branch.Block, req RestoreRequest, meant func(*table.Op) bool,
+) (*branch.PendingBatch, error) {
 	tree, err := c.Ledger.PendingState(ctx, p, head)
 	if errors.Is(err, branch.ErrStale) { // what goes may be what stands in the way
 		tree, err = c.Ledger.State(head), nil
@@ -135,7 +137,11 @@ func dropMatching(ctx context.Context, c *plumbing.Change, p *branch.PendingBatc
 
 // filterPending returns those of pending transactions for which stays is true. It gets the number of each,
 // from 0, and its chunk.
-func filterPending(ctx context.Context, c *plumbing.Change, p *branch.PendingBatch, stays func(n uint64, tx *object.Transaction, in *object.Chunk) (bool, error)) (*branch.PendingBatch, error) {
+func filterPending(
+	ctx context.Context, c *plumbing.Change, p *branch.PendingBatch, stays func(
+		n uint64, tx *object.Transaction, in *object.Chunk,
+	) (bool, error),
+) (*branch.PendingBatch, error) {
 	out := &branch.PendingBatch{Base: p.Base, Open: object.NewChunkBuilder(), Values: p.Values, Calls: p.Calls, TimeMillis: p.TimeMillis}
 	n := uint64(0)
 	add := func(chunk *object.Chunk) error {
@@ -199,7 +205,8 @@ func dropsCall(l *branch.Ledger, view execution.Reader, req RestoreRequest, tx *
 		tables = append(tables, "the contracts that it is given")
 	}
 	if req.Key != "" || len(tables) > 1 || reach.IsOpen {
-		return false, fmt.Errorf("restore: %w: a pending call of %s.%s, which is dropped as a whole, changes rows of %s", ErrShared, c.Contract, c.Function, strings.Join(tables, ", "))
+		return false, fmt.Errorf("restore: %w: a pending call of %s.%s, which is dropped as a whole, changes rows of %s",
+			ErrShared, c.Contract, c.Function, strings.Join(tables, ", "))
 	}
 	return true, nil
 }

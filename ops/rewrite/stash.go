@@ -136,7 +136,8 @@ func (v Service) PopStash(ctx context.Context, n uint64) (Stash, error) {
 			return nil, err
 		}
 		way = excluded.Rows()
-		apply, err := filterPending(ctx, c, stashed, func(n uint64, _ *object.Transaction, _ *object.Chunk) (bool, error) { return !stay[n], nil })
+		apply, err := filterPending(ctx, c, stashed,
+			func(n uint64, _ *object.Transaction, _ *object.Chunk) (bool, error) { return !stay[n], nil })
 		if err != nil {
 			return nil, err
 		}
@@ -159,7 +160,9 @@ func (v Service) DropStash(ctx context.Context, n uint64) (Stash, error) {
 }
 
 // consumeStash calls fn with a stash, and removes the stash except for the transactions that fn returns.
-func (v Service) consumeStash(ctx context.Context, n uint64, fn func(*plumbing.Change, *branch.PendingBatch) (left *branch.PendingBatch, err error)) (Stash, error) {
+func (v Service) consumeStash(
+	ctx context.Context, n uint64, fn func(*plumbing.Change, *branch.PendingBatch) (left *branch.PendingBatch, err error),
+) (Stash, error) {
 	var out Stash
 	err := v.in.Update(ctx, "stash", func(c *plumbing.Change) error {
 		all, err := v.Stashes(ctx)

@@ -43,7 +43,8 @@ func Open(ctx context.Context, r *plumbing.Repository, name ref.Name) (*People, 
 	}
 	address, isKnown := c.Remotes[name]
 	if !isKnown {
-		return nil, hint.With(fmt.Errorf("remote %q: %w", name, remote.ErrNoRemote), "aergo share FOLDER makes the place through which others share this repository")
+		return nil, hint.With(fmt.Errorf("remote %q: %w", name, remote.ErrNoRemote),
+			"aergo share FOLDER makes the place through which others share this repository")
 	}
 
 	there, err := remote.OpenDirectory(ctx, memfs.New(), r.Opts, address)

@@ -125,7 +125,8 @@ func (w *team) sealUnder(d *directory.Directory) error {
 
 	bob, then := repotest.Signer("bob"), l
 	then.Directory = d
-	block, _, err := then.Commit(ctx, to, branch.NewPendingBatch(head), branch.CommitRequest{Branch: head.Branch, Head: head, Author: bob, Sealer: bob})
+	block, _, err := then.Commit(ctx, to, branch.NewPendingBatch(head),
+		branch.CommitRequest{Branch: head.Branch, Head: head, Author: bob, Sealer: bob})
 	must.Do(w.t, err)
 
 	l.Chain = branch.Chain{Objects: to}

@@ -166,7 +166,9 @@ func (d *Session) orderedChanges(ctx context.Context, f *draft.Draft) ([]*Change
 			if c.Problem != "" {
 				why = string(c.Problem)
 			}
-			return nil, userError{edit.ErrConflict, fmt.Sprintf("row %s of %s: %s", format.Abbreviate(c.Name), c.Table, why), "decide it in the sheet: aergo web"}
+			return nil, userError{
+				edit.ErrConflict, fmt.Sprintf("row %s of %s: %s", format.Abbreviate(c.Name), c.Table, why), "decide it in the sheet: aergo web",
+			}
 		}
 
 		// A row has to go before another one takes its key.

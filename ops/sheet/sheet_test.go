@@ -107,11 +107,13 @@ const glue, eclair, bond = "a1|Glue|9,35|10|13.01.2024", "b2|Éclair|1.200,50|3|
 func TestADraftIsPendingUntilItIsCommitted(t *testing.T) {
 	s := newShop(t)
 	head := repotest.Head(t, s.r)
-	s.edit("Bo", s.set("a1", "price", "9,5"), s.set("new-1", "sku", "d4"), s.set("new-1", "name", "=1+1"), Edit{Do: Delete, Row: s.row("Bo", "c3").ID})
+	s.edit("Bo", s.set("a1", "price", "9,5"), s.set("new-1", "sku", "d4"),
+		s.set("new-1", "name", "=1+1"), Edit{Do: Delete, Row: s.row("Bo", "c3").ID})
 
 	s.shows("Bo", Request{}, "a1|Glue|9,50|10|13.01.2024", eclair, bond, "d4|=1+1|||")
 	s.shows("Cy", Request{}, glue, eclair, bond)
-	if others := s.row("Cy", "a1").Marks[2].Others; len(others) != 1 || others[0] != (Other{"Bo", "9,50"}) || s.row("Cy", "c3").Deleter != "Bo" {
+	if others := s.row("Cy", "a1").Marks[2].Others; len(others) != 1 ||
+		others[0] != (Other{"Bo", "9,50"}) || s.row("Cy", "c3").Deleter != "Bo" {
 		t.Errorf("Cy sees %v of what Bo has pending", others)
 	}
 	if repotest.Head(t, s.r) != head {
@@ -213,7 +215,9 @@ func TestNobodyOverwritesWhatTheyHaveNotSeen(t *testing.T) {
 		t.Fatalf("Cy is shown %s", asJSON(t, w))
 	}
 
-	for _, choice := range []Edit{s.set("a1", "price", "2"), {Do: Revert, Row: w.Rows[1].ID}, {Do: Delete, Row: w.Rows[2].ID}, s.set("new-1", "sku", "e5")} {
+	for _, choice := range []Edit{
+		s.set("a1", "price", "2"), {Do: Revert, Row: w.Rows[1].ID}, {Do: Delete, Row: w.Rows[2].ID}, s.set("new-1", "sku", "e5"),
+	} {
 		if err := s.commit("Cy"); !errors.Is(err, repo.ErrConflict) {
 			t.Fatalf("before %v: %v", choice, err)
 		}
@@ -383,9 +387,11 @@ func TestABrokenRuleNamesItsRowAndKeepsTheDraft(t *testing.T) {
 	must.Do(t, err)
 	repotest.Commit(t, s.r, "Stock")
 
-	_, err = s.session("Bo").Edit(t.Context(), "stock", []Edit{s.set("new-1", "sku", "ink"), s.set("new-2", "sku", "pen"), s.set("new-2", "n", "-1")})
+	_, err = s.session("Bo").Edit(t.Context(), "stock",
+		[]Edit{s.set("new-1", "sku", "ink"), s.set("new-2", "sku", "pen"), s.set("new-2", "n", "-1")})
 	must.Do(t, err)
-	if err := s.commit("Bo"); !errors.Is(err, repo.ErrRefused) || !strings.Contains(err.Error(), "pen") || !strings.Contains(err.Error(), "n >= 0") {
+	if err := s.commit("Bo"); !errors.Is(err, repo.ErrRefused) || !strings.Contains(err.Error(), "pen") ||
+		!strings.Contains(err.Error(), "n >= 0") {
 		t.Errorf("the commit: %v", err)
 	}
 	s.shows("Bo", Request{Table: "stock"}, "ink|", "pen|-1")

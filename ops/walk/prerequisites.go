@@ -108,7 +108,9 @@ func (p *prerequisites) visitDivergence(ctx context.Context, target, source obje
 }
 
 // visitPart reads a block, and finds a part of it unless that is done.
-func (p *prerequisites) visitPart(ctx context.Context, id object.Hash, done map[object.Hash]bool, part func(branch.Block) error) (branch.Block, error) {
+func (p *prerequisites) visitPart(
+	ctx context.Context, id object.Hash, done map[object.Hash]bool, part func(branch.Block) error,
+) (branch.Block, error) {
 	b, err := p.chain.Block(ctx, id)
 	if err != nil || done[id] {
 		return b, err

@@ -67,7 +67,9 @@ const (
 
 // Survey finds the range that ends in some heads, over parents and absorbed heads. It calls at
 // once for each block, with the number of blocks between it and the nearest head.
-func (w *Walker) Survey(ctx context.Context, heads []object.Hash, at func(id object.Hash, distance uint64) (Extent, error)) (*Range, error) {
+func (w *Walker) Survey(
+	ctx context.Context, heads []object.Hash, at func(id object.Hash, distance uint64) (Extent, error),
+) (*Range, error) {
 	type step struct {
 		id       object.Hash
 		distance uint64
@@ -287,7 +289,9 @@ func (w *Walker) visitEntry(ctx context.Context, chain branch.Chain, e *object.E
 		if decided.IsZero() {
 			continue
 		}
-		err := w.visitBeyondBoundary(ctx, chain, decided, func(ctx context.Context, b branch.Block) error { return w.visitContents(ctx, chain, b) })
+		err := w.visitBeyondBoundary(ctx, chain, decided, func(ctx context.Context, b branch.Block) error {
+			return w.visitContents(ctx, chain, b)
+		})
 		if err != nil {
 			return err
 		}
@@ -306,7 +310,9 @@ func (w *Walker) visitMarkedBlock(ctx context.Context, chain branch.Chain, batch
 }
 
 // visitBeyondBoundary finds one part of a block that may lie beyond the boundary.
-func (w *Walker) visitBeyondBoundary(ctx context.Context, chain branch.Chain, id object.Hash, part func(context.Context, branch.Block) error) error {
+func (w *Walker) visitBeyondBoundary(
+	ctx context.Context, chain branch.Chain, id object.Hash, part func(context.Context, branch.Block) error,
+) error {
 	if err := w.Headers(ctx, id); err != nil {
 		return err
 	}

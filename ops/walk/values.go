@@ -147,7 +147,9 @@ func Files(ctx context.Context, r *plumbing.Repository) (blobstore.Set, error) {
 
 // NewFiles returns the files named by the blocks that are not known, from some heads back. The source has all
 // of those blocks.
-func NewFiles(ctx context.Context, from exchange.Source, known func(context.Context, object.Hash) (bool, error), heads []object.Hash) (blobstore.Set, error) {
+func NewFiles(
+	ctx context.Context, from exchange.Source, known func(context.Context, object.Hash) (bool, error), heads []object.Hash,
+) (blobstore.Set, error) {
 	files, seen := blobstore.Set{}, HashSet{object.Hash{}: {}}
 	w := Walker{From: from, File: files.Add, Found: seen.Add, Known: func(ctx context.Context, h object.Hash) (bool, error) {
 		if seen.Contains(h) {

@@ -106,7 +106,8 @@ func TestDrawingsAreSound(t *testing.T) {
 				t.Errorf("no %s in\n%s", part, out)
 			}
 		}
-		if strings.ContainsAny(out, "\x1b\u202e") || strings.Contains(out, "style") || strings.Contains(out, "NaN") || strings.Contains(out, "Inf") || strings.Contains(out, `width="-`) {
+		if strings.ContainsAny(out, "\x1b\u202e") || strings.Contains(out, "style") || strings.Contains(out, "NaN") ||
+			strings.Contains(out, "Inf") || strings.Contains(out, `width="-`) {
 			t.Errorf("%s", out)
 		}
 	}

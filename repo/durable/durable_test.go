@@ -34,7 +34,9 @@ func (w without) Open(name string) (billy.File, error) {
 // TestFoldersWithoutSync tells a file system that knows no sync of folders from one that fails.
 func TestFoldersWithoutSync(t *testing.T) {
 	fs := osfs.New(t.TempDir(), osfs.WithBoundOS())
-	for errno, fails := range map[syscall.Errno]bool{syscall.EINVAL: false, syscall.ENOTSUP: false, syscall.ENOSYS: false, syscall.EIO: true, syscall.ENOSPC: true} {
+	for errno, fails := range map[syscall.Errno]bool{
+		syscall.EINVAL: false, syscall.ENOTSUP: false, syscall.ENOSYS: false, syscall.EIO: true, syscall.ENOSPC: true,
+	} {
 		if err := durable.Folder(without{fs, errno}, "."); (err != nil) != fails {
 			t.Errorf("%v: %v", errno, err)
 		}

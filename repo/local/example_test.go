@@ -44,7 +44,8 @@ func Example() {
 	r, err := local.Init(ctx, ledger, ada)
 	check(err)
 	defer r.Close()
-	_, err = r.Import(ctx, strings.NewReader("id,balance\nada,100\nben,50\n"), repo.ImportRequest{Table: "accounts", Format: "csv", Key: []string{"id"}})
+	_, err = r.Import(ctx, strings.NewReader("id,balance\nada,100\nben,50\n"),
+		repo.ImportRequest{Table: "accounts", Format: "csv", Key: []string{"id"}})
 	check(err)
 	_, err = r.Commit(ctx, repo.CommitRequest{Message: "Open the accounts"})
 	check(err)

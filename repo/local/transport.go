@@ -67,7 +67,9 @@ func (u User) newPeerTransport(typed string, private key.Private) (transport, er
 		return nil, err
 	}
 
-	host, err := peer.New(peer.Options{Identity: identity, Known: peer.OpenKnownPeers(durable.Disk(u.Home), knownPeersFile), Trust: u.noteNewHost})
+	host, err := peer.New(peer.Options{
+		Identity: identity, Known: peer.OpenKnownPeers(durable.Disk(u.Home), knownPeersFile), Trust: u.noteNewHost,
+	})
 	if err != nil {
 		return nil, err
 	}

@@ -76,7 +76,8 @@ func (u User) tokenFor(host string) (string, error) {
 		for i, entry := range strings.Fields(strings.ReplaceAll(source.text, ",", " ")) {
 			token, at, _ := strings.Cut(entry, "@")
 			if token == "" || at == "" { // the message does not show what may be a secret
-				return "", problem.Usagef("write each as TOKEN@HOST, as in aergo-...@"+host, "%s: entry %d is not a token with its host", source.name, i+1)
+				return "", problem.Usagef("write each as TOKEN@HOST, as in aergo-...@"+host,
+					"%s: entry %d is not a token with its host", source.name, i+1)
 			}
 			if strings.EqualFold(at, host) {
 				return token, nil

@@ -36,7 +36,8 @@ func TestReleasedThoughOpenElsewhere(t *testing.T) {
 func TestOnlyWritersOpenTheLock(t *testing.T) {
 	for folder, want := range map[os.FileMode]os.FileMode{0o755: 0o600, 0o775: 0o660, 0o777: 0o666, 0o700: 0o600} {
 		path := filepath.Join(t.TempDir(), "lock")
-		if err := errors.Join(os.Chmod(filepath.Dir(path), folder), os.WriteFile(path, nil, 0o600), os.Chmod(path, 0o666)); err != nil { // as earlier versions made it
+		// as earlier versions made it
+		if err := errors.Join(os.Chmod(filepath.Dir(path), folder), os.WriteFile(path, nil, 0o600), os.Chmod(path, 0o666)); err != nil {
 			t.Fatal(err)
 		}
 		release, _, err := NewFile(path, "writer").Try()

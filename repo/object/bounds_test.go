@@ -178,8 +178,12 @@ func TestLimits(t *testing.T) {
 		{"exclusion's key", object.MaxStateKeyBytes, "body", func(n int) encoder {
 			return excludedBody(object.Exclusion{Reason: 1, Key: make([]byte, n)})
 		}},
-		{"exclusion's field", object.MaxNameBytes, "body", func(n int) encoder { return excludedBody(object.Exclusion{Reason: 1, Field: text(n)}) }},
-		{"exclusion's operation", object.MaxSizeBytes, "body", func(n int) encoder { return excludedBody(object.Exclusion{Reason: 1, Op: uint64(n)}) }},
+		{"exclusion's field", object.MaxNameBytes, "body", func(n int) encoder {
+			return excludedBody(object.Exclusion{Reason: 1, Field: text(n)})
+		}},
+		{"exclusion's operation", object.MaxSizeBytes, "body", func(n int) encoder {
+			return excludedBody(object.Exclusion{Reason: 1, Op: uint64(n)})
+		}},
 		{"payload", object.MaxPayloadBytes, "chunk", func(n int) encoder {
 			return oneTx(func(t *object.Transaction) { t.Payload = make([]byte, n) })
 		}},

@@ -44,7 +44,9 @@ func (g *gen) largeBlob(sizeBytes int) []byte {
 
 func TestSplitAndJoin(t *testing.T) {
 	g := newGen(t)
-	sizes := []int{70_000, pieceBytes, object.MaxSizeBytes, object.MaxSizeBytes + 1, 3*pieceBytes - 1, 3 * pieceBytes, 3*pieceBytes + 1, 5_000_000}
+	sizes := []int{
+		70_000, pieceBytes, object.MaxSizeBytes, object.MaxSizeBytes + 1, 3*pieceBytes - 1, 3 * pieceBytes, 3*pieceBytes + 1, 5_000_000,
+	}
 	for _, size := range sizes {
 		data := g.largeBlob(size)
 		if len(data) != size {

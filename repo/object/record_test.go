@@ -231,7 +231,8 @@ func TestWordsOfNumbers(t *testing.T) {
 	cases := []struct{ got, want string }{
 		{object.KindStateNode.String(), "state node"}, {object.Kind(0).String(), "kind 0"}, {object.Kind(99).String(), "kind 99"},
 		{object.VerdictNoop.String(), "no-op"}, {object.VerdictPartial.String(), "partial"}, {object.Verdict(6).String(), "verdict 6"},
-		{object.ReasonBadKey.String(), "bad-key"}, {object.ReasonResolver.String(), "resolver"}, {object.ReasonRevoked.String(), "revoked"}, {object.Reason(18).String(), "reason 18"},
+		{object.ReasonBadKey.String(), "bad-key"}, {object.ReasonResolver.String(), "resolver"},
+		{object.ReasonRevoked.String(), "revoked"}, {object.Reason(18).String(), "reason 18"},
 		{object.OrderDrop.String(), "drop"}, {object.OrderKind(4).String(), "unknown order"},
 		{object.ModeResolve.String(), "resolve"}, {object.Mode(4).String(), "unknown mode"},
 	}

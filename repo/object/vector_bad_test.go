@@ -80,17 +80,25 @@ func badBatches() []badCase {
 	data := good.Encode()
 	return append(badExtensions(data),
 		badCase{"count is not the sum of the chunks", changed(good, func(b *object.Batch) { b.Count++ }), "chunks hold 17"},
-		badCase{"chunk without transactions", changed(good, func(b *object.Batch) { b.Chunks = []object.ChunkRef{{Hash: word("chunk")}} }), "empty"},
+		badCase{
+			"chunk without transactions", changed(good, func(b *object.Batch) { b.Chunks = []object.ChunkRef{{Hash: word("chunk")}} }), "empty",
+		},
 		badCase{"chunk of more transactions than a chunk has bytes",
 			changed(good, func(b *object.Batch) { b.Chunks = []object.ChunkRef{{Hash: word("chunk"), Count: 1<<20 + 1}} }), "above the limit"},
-		badCase{"scope of 32 zero bytes", swap(data, []byte{0x00, 0x40, 0x11}, append(append([]byte{0x00, 0x58, 0x20}, make([]byte, 32)...), 0x11)), "optional hash"},
+		badCase{
+			"scope of 32 zero bytes",
+			swap(data, []byte{0x00, 0x40, 0x11}, append(append([]byte{0x00, 0x58, 0x20}, make([]byte, 32)...), 0x11)), "optional hash",
+		},
 		badCase{"scope of one byte", swap(data, []byte{0x00, 0x40, 0x11}, []byte{0x00, 0x41, 0xaa, 0x11}), "optional hash"},
 		badCase{"message is not UTF-8", changed(good, func(b *object.Batch) { b.Message = "\xff" }), "UTF-8"},
 		badCase{"message is a byte string", swap(data, []byte("\x70count"), []byte("\x50count")), "major type 3"},
 		badCase{"author's key of 31 bytes", swap(data, append([]byte{0x82, 0x58, 0x20}, wordBytes("key of ada")...),
 			append([]byte{0x82, 0x58, 0x1f}, wordBytes("key of ada")[1:]...)), "key of 31 bytes"},
 		badCase{"author's name of 257 bytes", changed(good, func(b *object.Batch) { b.Author.Name = strings.Repeat("a", 257) }), "limit of 256"},
-		badCase{"more chunks announced than there are bytes", swap(data, []byte{0x81, 0x82, 0x58}, []byte{0x99, 0x60, 0x00, 0x82, 0x58}), "runs past the end"},
+		badCase{
+			"more chunks announced than there are bytes",
+			swap(data, []byte{0x81, 0x82, 0x58}, []byte{0x99, 0x60, 0x00, 0x82, 0x58}), "runs past the end",
+		},
 	)
 }
 
@@ -141,11 +149,17 @@ func badBodies() []badCase {
 		{"excluded without exclusion", runs(object.Run{Count: 1, Verdict: object.VerdictExcluded}), "not where it belongs"},
 		{"a trillion excluded without exclusions", runs(object.Run{Count: 1 << 40, Verdict: object.VerdictExcluded}), "not where it belongs"},
 		{"exclusion of a transaction that is not excluded", entry(func(e *object.Entry) { e.Runs = e.Runs[:1] }), "too many"},
-		{"exclusions out of order", entry(func(e *object.Entry) { e.Excluded[0], e.Excluded[1] = e.Excluded[1], e.Excluded[0] }), "not where it belongs"},
+		{
+			"exclusions out of order",
+			entry(func(e *object.Entry) { e.Excluded[0], e.Excluded[1] = e.Excluded[1], e.Excluded[0] }), "not where it belongs",
+		},
 		{"no reason", exclusion(func(x *object.Exclusion) { x.Reason = object.ReasonNone }), "without a reason"},
 		{"unknown reason", exclusion(func(x *object.Exclusion) { x.Reason = 18 }), "above the limit of 17"},
 		{"found of 15 bytes", exclusion(func(x *object.Exclusion) { x.Found = make([]byte, 15) }), "15 bytes"},
-		{"reason that is not UTF-8", exclusion(func(x *object.Exclusion) { x.Reason, x.Found = object.ReasonResolver, []byte{0xff} }), "not UTF-8"},
+		{
+			"reason that is not UTF-8",
+			exclusion(func(x *object.Exclusion) { x.Reason, x.Found = object.ReasonResolver, []byte{0xff} }), "not UTF-8",
+		},
 		{"inherited without a deciding block", exclusion(func(x *object.Exclusion) { x.Reason = object.ReasonInherited }), "deciding block"},
 		{"deciding block without being inherited", exclusion(func(x *object.Exclusion) { x.Block = word("block") }), "deciding block"},
 	}
@@ -168,7 +182,10 @@ func badChunks() []badCase {
 		badCase{"fee payer's key of 33 bytes", tx(func(t *object.Transaction) { t.FeePayer = make([]byte, 33) }), "limit of 32"},
 		badCase{"transaction of version 2", swap(data, []byte{0x81, 0x86, 1, 0}, []byte{0x81, 0x86, 2, 0}), "transaction version 2"},
 		badCase{"transaction of five elements", swap(data, []byte{0x81, 0x86}, []byte{0x81, 0x85}), "array of 5"},
-		badCase{"more transactions announced than there are bytes", swap(data, []byte{0x81, 0x86}, []byte{0x9a, 0x00, 0x0f, 0xff, 0xff, 0x86}), "runs past the end"},
+		badCase{
+			"more transactions announced than there are bytes",
+			swap(data, []byte{0x81, 0x86}, []byte{0x9a, 0x00, 0x0f, 0xff, 0xff, 0x86}), "runs past the end",
+		},
 	)
 }
 
@@ -181,7 +198,9 @@ func badHeaders() []badCase {
 		badCase{"branch without a lineage", changed(genesis, func(h *object.Header) { h.Branch = word("branch") }), "no lineage"},
 		badCase{"parent without a lineage", changed(genesis, func(h *object.Header) { h.Parent, h.Height = word("parent"), 1 }), "no lineage"},
 		badCase{"unknown mode", changed(next, func(h *object.Header) { h.MergeMode = 4 }), "above the limit of 3"},
-		badCase{"state root is missing", swap(genesis.Encode(), append([]byte{0x58, 0x20}, wordBytes("state")...), []byte{0x40}), "hash of 0 bytes"},
+		badCase{
+			"state root is missing", swap(genesis.Encode(), append([]byte{0x58, 0x20}, wordBytes("state")...), []byte{0x40}), "hash of 0 bytes",
+		},
 		badCase{"resolver of 32 zero bytes", swap(next.Encode(), wordBytes("resolver"), make([]byte, 32)), "optional hash"},
 	)
 }
@@ -199,7 +218,9 @@ func badOrders() []badCase {
 		badCase{"unknown kind of order", changed(pick, func(o *object.Order) { o.Kind = 4 }), "above the limit of 3"},
 		badCase{"unknown mode", changed(pick, func(o *object.Order) { o.Mode = 4 }), "above the limit of 3"},
 		badCase{"item of no transactions", items(object.Selection{Batch: word("batch")}), "selects nothing"},
-		badCase{"item past the last possible transaction", items(object.Selection{Batch: word("batch"), First: 1<<40 - 1, Count: 2}), "goes beyond"},
+		badCase{
+			"item past the last possible transaction", items(object.Selection{Batch: word("batch"), First: 1<<40 - 1, Count: 2}), "goes beyond",
+		},
 	)
 }
 
@@ -210,9 +231,14 @@ func badReceipts() []badCase {
 		{"run of none", runs(object.ReceiptRun{}), "empty"},
 		{"two runs alike", runs(one, one), "continues"},
 		{"unknown verdict", runs(object.ReceiptRun{Count: 1, Receipt: object.Receipt{Verdict: 6}}), "above the limit of 5"},
-		{"more transactions than a block may have", runs(one, object.ReceiptRun{Count: 1 << 40, Receipt: object.Receipt{Cost: 1}}), "goes beyond"},
+		{
+			"more transactions than a block may have", runs(one, object.ReceiptRun{Count: 1 << 40, Receipt: object.Receipt{Cost: 1}}), "goes beyond",
+		},
 		{"events of 31 bytes", append([]byte{0x83, 1, 10, 0x81, 0x85, 1, 0, 0, 0x58, 31}, append(make([]byte, 31), 0x40)...), "optional hash"},
-		{"events of 32 zero bytes", append([]byte{0x83, 1, 10, 0x81, 0x85, 1, 0, 0, 0x58, 32}, append(make([]byte, 32), 0x40)...), "optional hash"},
+		{
+			"events of 32 zero bytes",
+			append([]byte{0x83, 1, 10, 0x81, 0x85, 1, 0, 0, 0x58, 32}, append(make([]byte, 32), 0x40)...), "optional hash",
+		},
 	}
 }
 
@@ -236,7 +262,11 @@ func badPoolReceipts() []badCase {
 	next := goodPoolReceipts()[1].record.(*object.PoolReceipt)
 	return append(badExtensions(first.Encode()),
 		badCase{"no runs", changed(first, func(p *object.PoolReceipt) { p.Runs = nil }), "promises nothing"},
-		badCase{"runs that do not ascend", changed(first, func(p *object.PoolReceipt) { p.Runs = []object.Run{{First: 3, Count: 1}, {First: 0, Count: 1}} }), "does not ascend"},
+		badCase{
+			"runs that do not ascend", changed(first, func(p *object.PoolReceipt) {
+				p.Runs = []object.Run{{First: 3, Count: 1}, {First: 0, Count: 1}}
+			}), "does not ascend",
+		},
 		badCase{"runs that overlap", changed(first, func(p *object.PoolReceipt) {
 			p.Runs = []object.Run{{Count: 2}, {First: 1, Count: 2, Verdict: object.VerdictNoop}}
 		}), "does not ascend"},

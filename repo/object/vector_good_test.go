@@ -45,7 +45,11 @@ func goodBatches() []goodCase {
 			Chunks:     []object.ChunkRef{{Hash: word("chunk 1"), Count: 999_999}, {Hash: word("chunk 2"), Count: 1}},
 			Extensions: someExtensions(),
 		}},
-		{"nothing in it", &object.Batch{Lineage: word("lineage"), Author: object.Identity{Key: word("key of ada")}, Mark: object.Mark{Block: word("block")}}},
+		{
+			"nothing in it", &object.Batch{
+				Lineage: word("lineage"), Author: object.Identity{Key: word("key of ada")}, Mark: object.Mark{Block: word("block")},
+			},
+		},
 		{"largest integers", &object.Batch{
 			Lineage: word("lineage"), Author: ada(), TimeMillis: math.MaxUint64, Expiry: math.MaxUint64,
 			Mark: object.Mark{Block: word("block"), Height: math.MaxUint64},
@@ -134,9 +138,13 @@ func goodOrders() []goodCase {
 	}
 	merge, pick, replay, drop := base, base, base, base
 	merge.Source = word("source")
-	pick.Kind, pick.Items, pick.Mode = object.OrderPick, []object.Selection{{Batch: word("batch 1"), First: 0, Count: 1}, {Batch: word("batch 2"), First: 70_000, Count: 24}}, object.ModeTheirs
-	replay.Kind, replay.Items, replay.Mode = object.OrderReplay, []object.Selection{{Batch: word("batch"), First: 3, Count: 1}}, object.ModeResolve
-	drop.Kind, drop.Items, drop.Expiry, drop.Extensions = object.OrderDrop, []object.Selection{{Batch: word("batch"), First: 1<<40 - 1, Count: 1}}, 900, someExtensions()
+	pick.Kind, pick.Items, pick.Mode = object.OrderPick, []object.Selection{
+		{Batch: word("batch 1"), First: 0, Count: 1}, {Batch: word("batch 2"), First: 70_000, Count: 24},
+	}, object.ModeTheirs
+	replay.Kind, replay.Items, replay.Mode = object.OrderReplay,
+		[]object.Selection{{Batch: word("batch"), First: 3, Count: 1}}, object.ModeResolve
+	drop.Kind, drop.Items, drop.Expiry, drop.Extensions = object.OrderDrop,
+		[]object.Selection{{Batch: word("batch"), First: 1<<40 - 1, Count: 1}}, 900, someExtensions()
 	return []goodCase{{"merge", &merge}, {"pick", &pick}, {"replay", &replay}, {"drop of the last possible transaction", &drop}}
 }
 
@@ -176,7 +184,9 @@ func goodPoolReceipts() []goodCase {
 	}
 	first, next := base, base
 	next.Position, next.Previous, next.Extensions = 24, word("receipt"), someExtensions()
-	next.Runs = []object.Run{{First: 1, Count: 2}, {First: 3, Count: 2, Verdict: object.VerdictExcluded}, {First: 9, Count: 1, Verdict: object.VerdictNoop}}
+	next.Runs = []object.Run{
+		{First: 1, Count: 2}, {First: 3, Count: 2, Verdict: object.VerdictExcluded}, {First: 9, Count: 1, Verdict: object.VerdictNoop},
+	}
 	next.Excluded = []object.Exclusion{
 		{Index: 3, Reason: object.ReasonFieldChanged, Op: 1, Key: []byte("key"), Field: "balance", Found: wordBytes("found")[:object.FoundSize]},
 		{Index: 4, Reason: object.ReasonMalformed},
@@ -186,7 +196,11 @@ func goodPoolReceipts() []goodCase {
 
 func goodTags() []goodCase {
 	return []goodCase{
-		{"plain", &object.Tag{Lineage: word("lineage"), Name: "v1.0", Block: word("block"), Tagger: ada(), Message: "first release", TimeMillis: 1_700_000_000_000}},
+		{
+			"plain", &object.Tag{
+				Lineage: word("lineage"), Name: "v1.0", Block: word("block"), Tagger: ada(), Message: "first release", TimeMillis: 1_700_000_000_000,
+			},
+		},
 		{"all fields", &object.Tag{Lineage: word("lineage"), Name: "größer", Block: word("block"), Tagger: ada(), Extensions: someExtensions()}},
 	}
 }

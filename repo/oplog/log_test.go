@@ -105,7 +105,9 @@ func TestLongLinesAndOddValues(t *testing.T) {
 	ctx, l := t.Context(), New(memfs.New(), path)
 	mustAppend(t, l, Entry{})
 	mustAppend(t, l, Entry{Args: []string{strings.Repeat("long ", 200_000)}})
-	e := mustAppend(t, l, Entry{Who: "a\xffb", Args: []string{"\xfe"}, Refs: []Change{{Name: "\xff", Before: json.RawMessage(" { \"a\" : 1 } ")}}})
+	e := mustAppend(t, l, Entry{
+		Who: "a\xffb", Args: []string{"\xfe"}, Refs: []Change{{Name: "\xff", Before: json.RawMessage(" { \"a\" : 1 } ")}},
+	})
 	if e.Who != "a\ufffdb" || e.Args[0] != "\ufffd" || string(e.Refs[0].Before) != `{"a":1}` {
 		t.Errorf("stored %+v", e)
 	}

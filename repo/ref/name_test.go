@@ -123,7 +123,8 @@ func FuzzName(f *testing.F) {
 		if back, err := OfFile(file); err != nil || back != n {
 			t.Fatalf("%q has the file %q, which belongs to %q, %v", s, file, back, err)
 		}
-		if !filepath.IsLocal(s) || !filepath.IsLocal(file) || filepath.Base(file) != file || strings.HasPrefix(file, tempPrefix) || s == headFile {
+		if !filepath.IsLocal(s) || !filepath.IsLocal(file) || filepath.Base(file) != file ||
+			strings.HasPrefix(file, tempPrefix) || s == headFile {
 			t.Fatalf("%q is no plain file name", s)
 		}
 	})

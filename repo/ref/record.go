@@ -291,7 +291,8 @@ func isWhole(text []byte) bool {
 // isFlipped reports whether a file that claims another version is damaged: one bit turns "1" into "3", "5" or
 // "9".
 func isFlipped(text []byte, claimed uint64) bool {
-	return claimed < 10 && bits.OnesCount64(claimed^version) == 1 && isWhole(bytes.Replace(text, fmt.Appendf(nil, "aergo-ref %d", claimed), []byte(fileHeader), 1))
+	return claimed < 10 && bits.OnesCount64(claimed^version) == 1 &&
+		isWhole(bytes.Replace(text, fmt.Appendf(nil, "aergo-ref %d", claimed), []byte(fileHeader), 1))
 }
 
 func parseBranch(r *reader) Branch {

@@ -56,5 +56,7 @@ func OfAmendment(a directory.Amendment, now time.Time) Amendment {
 
 // Missing returns the voters who have not voted.
 func (a Amendment) Missing() []string {
-	return slices.DeleteFunc(slices.Clone(a.Voters), func(name string) bool { return slices.Contains(a.Yes, name) || slices.Contains(a.No, name) })
+	return slices.DeleteFunc(slices.Clone(a.Voters), func(name string) bool {
+		return slices.Contains(a.Yes, name) || slices.Contains(a.No, name)
+	})
 }

@@ -123,7 +123,8 @@ func ofBatch(b repo.Batch) Batch {
 // OfOrder is the shape of an order.
 func OfOrder(o repo.Order) Order {
 	return Order{
-		ID: o.ID, Kind: o.Kind.String(), Mode: o.Mode.String(), Signer: o.Signer.Name, Source: Optional(o.Source), Message: o.Message, Time: o.Time,
+		ID: o.ID, Kind: o.Kind.String(), Mode: o.Mode.String(), Signer: o.Signer.Name,
+		Source: Optional(o.Source), Message: o.Message, Time: o.Time,
 	}
 }
 

@@ -97,7 +97,9 @@ func OfOperations(ops []repo.Operation) []Operation { return mapSlice(ops, ofOpe
 
 func ofOperation(o repo.Operation) Operation {
 	if c := o.Call; c != nil {
-		return Operation{Op: "call", Key: Key(nil), Fields: json.RawMessage("null"), Call: c.Contract + "." + c.Function, Args: mapSlice(c.Args, Value)}
+		return Operation{
+			Op: "call", Key: Key(nil), Fields: json.RawMessage("null"), Call: c.Contract + "." + c.Function, Args: mapSlice(c.Args, Value),
+		}
 	}
 
 	out := Operation{

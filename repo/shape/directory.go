@@ -77,7 +77,8 @@ func OfDirectory(d repo.DirectoryInfo) Directory {
 
 	for _, i := range d.Identities {
 		j := Identity{
-			Name: i.Name, Kind: string(i.Kind), Roles: cloneNonNil(i.Roles), Addresses: cloneNonNil(i.Addresses), Since: optionalTime(i.Since), Until: optionalTime(i.Until), Keys: []KeyRecord{},
+			Name: i.Name, Kind: string(i.Kind), Roles: cloneNonNil(i.Roles), Addresses: cloneNonNil(i.Addresses),
+			Since: optionalTime(i.Since), Until: optionalTime(i.Until), Keys: []KeyRecord{},
 		}
 		if i.Key != (directory.Key{}) {
 			j.Key = hex.EncodeToString(i.Key[:])

@@ -116,7 +116,8 @@ func ofDeclaredTable(t *lang.Table) DeclaredTable {
 
 func ofFunction(f *lang.Function) Function {
 	out := Function{
-		Name: f.Name, Comment: f.Comment, Parameters: mapSlice(f.Parameters, ofTyped), Returns: f.Returns, Digest: hex.EncodeToString(f.Digest[:]),
+		Name: f.Name, Comment: f.Comment, Parameters: mapSlice(f.Parameters, ofTyped),
+		Returns: f.Returns, Digest: hex.EncodeToString(f.Digest[:]),
 		OnlyAnswers: len(f.Writes)+len(f.Calls) == 0 && !f.Tells && !f.CallsAny && !f.Upgrade,
 		Writes:      cloneNonNil(f.Writes), Calls: []string{}, CallsAny: f.CallsAny, Reentrant: f.Reentrant, Upgrade: f.Upgrade,
 	}

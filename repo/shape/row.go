@@ -157,7 +157,8 @@ type Blamed struct {
 // OfBlamed is the shape of the origin of a field's value.
 func OfBlamed(b repo.Blamed) Blamed {
 	return Blamed{
-		Field: b.Field, Value: Value(b.Value), Block: b.Block, Height: b.Height, Time: b.Time, Author: b.Author.Name, Batch: b.Batch, Message: b.Note,
+		Field: b.Field, Value: Value(b.Value), Block: b.Block, Height: b.Height,
+		Time: b.Time, Author: b.Author.Name, Batch: b.Batch, Message: b.Note,
 		SignedByHost: b.SignedByHost,
 	}
 }

@@ -36,7 +36,9 @@ type SubmittedLines struct {
 
 // OfSubmittedLines is the shape of what became of operations.
 func OfSubmittedLines(s repo.SubmittedLines) SubmittedLines {
-	return SubmittedLines{OfSubmitted(s.Submitted), s.Transactions, s.Unchanged, mapOrNil(s.Grown, ofGrown), OfExceptions(s.Exceptions), OfCounters(s.Counters)}
+	return SubmittedLines{
+		OfSubmitted(s.Submitted), s.Transactions, s.Unchanged, mapOrNil(s.Grown, ofGrown), OfExceptions(s.Exceptions), OfCounters(s.Counters),
+	}
 }
 
 // PoolReceipt is a signed receipt: what it says, and the bytes that prove it.
@@ -75,7 +77,8 @@ func ofReceipt(s repo.Submitted) *PoolReceipt {
 	return &PoolReceipt{
 		ID: r.ID, Base: r.Base.Block, Height: r.Base.Height, Position: r.Position, Previous: Optional(r.Previous),
 		Applied: countApplied(r.Runs), Excluded: OfExclusions(promised.Exclusions()), Time: time.UnixMilli(int64(min(r.TimeMillis, 1<<53))).UTC(),
-		Timed: r.IsTimed(), Producer: r.Producer.Name, Key: PublicKey(r.Producer), Record: hex.EncodeToString(r.Record), Seal: hex.EncodeToString(r.Seal[:]),
+		Timed: r.IsTimed(), Producer: r.Producer.Name, Key: PublicKey(r.Producer),
+		Record: hex.EncodeToString(r.Record), Seal: hex.EncodeToString(r.Seal[:]),
 	}
 }
 

@@ -53,7 +53,8 @@ func SchemaNotes(ctx context.Context, r repo.Reader, tableName, at string, s *ta
 	var notes []string
 	for _, c := range s.Columns {
 		if c.Wants != "" {
-			notes = append(notes, fmt.Sprintf("column %s is to be called %s, as another one is: aergo schema %s --rename %s=NAME", c.Name, c.Wants, tableName, c.Name))
+			notes = append(notes, fmt.Sprintf("column %s is to be called %s, as another one is: aergo schema %s --rename %s=NAME",
+				c.Name, c.Wants, tableName, c.Name))
 		}
 	}
 	keys, err := r.DoubledKeys(ctx, tableName, at)
@@ -61,7 +62,8 @@ func SchemaNotes(ctx context.Context, r repo.Reader, tableName, at string, s *ta
 		return notes, err
 	}
 	names := mapSlice(keys, format.FormatKey)
-	return append(notes, fmt.Sprintf("two rows have one key, written differently: %s; aergo schema %s --merge-keys makes one of them", strings.Join(names, ", "), tableName)), nil
+	return append(notes, fmt.Sprintf("two rows have one key, written differently: %s; aergo schema %s --merge-keys makes one of them",
+		strings.Join(names, ", "), tableName)), nil
 }
 
 // NameFields gives fields in exclusions the names that their columns have by now.

@@ -160,7 +160,9 @@ func shapes() []shape {
 		{"rows", func(r *rand.Rand) []byte { return numberKey(r, 5000) }, func(r *rand.Rand) []byte { return bytesOf(r, 50+r.IntN(20)) }},
 		{"same size", func(r *rand.Rand) []byte { return numberKey(r, 3000) }, func(r *rand.Rand) []byte { return bytesOf(r, 60) }},
 		{"tiny", func(r *rand.Rand) []byte { return bytesOf(r, 1+r.IntN(2)) }, func(r *rand.Rand) []byte { return bytesOf(r, r.IntN(2)) }},
-		{"numbers", func(r *rand.Rand) []byte { return binary.BigEndian.AppendUint64(nil, uint64(r.IntN(4000))) }, func(r *rand.Rand) []byte { return bytesOf(r, 8) }},
+		{"numbers", func(r *rand.Rand) []byte {
+			return binary.BigEndian.AppendUint64(nil, uint64(r.IntN(4000)))
+		}, func(r *rand.Rand) []byte { return bytesOf(r, 8) }},
 		{"long keys", func(r *rand.Rand) []byte {
 			return append(numberKey(r, 400), bytes.Repeat([]byte{'x'}, r.IntN(1000))...)
 		}, func(r *rand.Rand) []byte { return bytesOf(r, 5) }},

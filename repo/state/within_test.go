@@ -80,7 +80,8 @@ func TestAPartOfATreeReadsAsTheWhole(t *testing.T) {
 					return nil
 				}
 			}
-			if err := errors.Join(after.Range(t.Context(), s.From, s.To, list(&whole)), b.Range(t.Context(), s.From, s.To, list(&some))); err != nil {
+			if err := errors.Join(after.Range(t.Context(), s.From, s.To, list(&whole)),
+				b.Range(t.Context(), s.From, s.To, list(&some))); err != nil {
 				t.Fatalf("%q: %v", s, err)
 			}
 			if whole.String() != some.String() {

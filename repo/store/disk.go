@@ -370,7 +370,9 @@ func (d *Disk) verifiedFrame(at location, h object.Hash) (*packfile.Frame, error
 
 // fetch finds h and reads it with the given function. If that fails it looks again, and
 // tries a second time if the object now lies elsewhere.
-func (d *Disk) fetch(ctx context.Context, h object.Hash, read func(location, object.Hash) (*packfile.Frame, error)) (*packfile.Frame, int, error) {
+func (d *Disk) fetch(
+	ctx context.Context, h object.Hash, read func(location, object.Hash) (*packfile.Frame, error),
+) (*packfile.Frame, int, error) {
 	at, err := d.lookup(ctx, h)
 	if err != nil {
 		return nil, 0, err

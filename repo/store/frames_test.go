@@ -81,9 +81,12 @@ func TestForgedFramesAreRefused(t *testing.T) {
 	other, _ := large(2)
 	entry := packfile.DirEntry{Hash: h, Kind: object.KindChunk, Size: uint32(len(data))}
 	for name, frame := range map[string][]byte{
-		"hash": packfile.AppendFrame(nil, packfile.CodecRaw, []packfile.DirEntry{{Hash: other, Kind: entry.Kind, Size: entry.Size}}, len(data), data),
-		"kind": packfile.AppendFrame(nil, packfile.CodecRaw, []packfile.DirEntry{{Hash: h, Kind: object.KindBlob, Size: entry.Size}}, len(data), data),
-		"size": packfile.AppendFrame(nil, packfile.CodecRaw, []packfile.DirEntry{{Hash: h, Kind: entry.Kind, Size: entry.Size - 1}}, len(data), data),
+		"hash": packfile.AppendFrame(nil, packfile.CodecRaw,
+			[]packfile.DirEntry{{Hash: other, Kind: entry.Kind, Size: entry.Size}}, len(data), data),
+		"kind": packfile.AppendFrame(nil, packfile.CodecRaw,
+			[]packfile.DirEntry{{Hash: h, Kind: object.KindBlob, Size: entry.Size}}, len(data), data),
+		"size": packfile.AppendFrame(nil, packfile.CodecRaw,
+			[]packfile.DirEntry{{Hash: h, Kind: entry.Kind, Size: entry.Size - 1}}, len(data), data),
 		"cut":  packfile.AppendFrame(nil, packfile.CodecRaw, []packfile.DirEntry{entry}, len(data), data)[:100],
 		"zstd": packfile.AppendFrame(nil, packfile.CodecZstd, []packfile.DirEntry{entry}, len(data), data[:100]),
 		"none": nil,

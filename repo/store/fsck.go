@@ -209,7 +209,8 @@ func (c *checker) checkIndex(p *pack, s *scanner) (*packfile.Table, error) {
 	}
 	p.index, p.salt = &packfile.LazyIndex{}, s.salt
 	p.applyScan(s)
-	if built := packfile.NewTable(p.number, p.salt, p.end, extentsOf(p.slots.made), p.index.(*packfile.LazyIndex).Whole().All()); !bytes.Equal(built.Raw, raw) {
+	if built := packfile.NewTable(p.number, p.salt, p.end, extentsOf(p.slots.made),
+		p.index.(*packfile.LazyIndex).Whole().All()); !bytes.Equal(built.Raw, raw) {
 		return t, c.reportProblem(&CorruptError{File: name, Reason: "index does not describe its pack"})
 	}
 	return t, nil

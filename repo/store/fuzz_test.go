@@ -13,7 +13,10 @@ import (
 
 // FuzzFrameHead: a header and directory that are accepted encode to the same bytes.
 func FuzzFrameHead(f *testing.F) {
-	entries := []packfile.DirEntry{{Hash: object.Sum([]byte("a")), Kind: object.KindBlob, Size: 1, SealBytes: 3}, {Hash: object.Sum([]byte("b")), Kind: object.KindTag, Size: 7}}
+	entries := []packfile.DirEntry{
+		{Hash: object.Sum([]byte("a")), Kind: object.KindBlob, Size: 1, SealBytes: 3},
+		{Hash: object.Sum([]byte("b")), Kind: object.KindTag, Size: 7},
+	}
 	frame := packfile.AppendFrame(nil, packfile.CodecRaw, entries, 11, make([]byte, 11))
 	f.Add(frame[:packfile.FrameHeaderBytes+2*packfile.DirEntryBytes])
 	f.Add(frame)
@@ -42,7 +45,10 @@ func FuzzFrameHead(f *testing.F) {
 func FuzzFrame(f *testing.F) {
 	c := newCodec(Options{})
 	plain := bytes.Repeat([]byte("row "), 300)
-	entries := []packfile.DirEntry{{Hash: object.Sum(plain[:1000]), Kind: object.KindStateNode, Size: 1000}, {Hash: object.Sum(plain[1000:]), Kind: object.KindTag, Size: 150, SealBytes: 50}}
+	entries := []packfile.DirEntry{
+		{Hash: object.Sum(plain[:1000]), Kind: object.KindStateNode, Size: 1000},
+		{Hash: object.Sum(plain[1000:]), Kind: object.KindTag, Size: 150, SealBytes: 50},
+	}
 	for _, quick := range []bool{false, true} {
 		how, stored, err := newCodec(Options{Quick: quick}).Compress(plain, nil)
 		must.Do(f, err)
@@ -78,7 +84,8 @@ func FuzzIndex(f *testing.F) {
 	for i := range 9 {
 		objects[object.Sum([]byte{byte(i)})] = packfile.Entry{Frame: uint32(i % 2), Pos: uint16(i), Kind: object.KindBlob, Size: 5, SealBytes: 64}
 	}
-	f.Add(packfile.NewTable(3, packfile.Salt{1}, 5000, []packfile.Extent{{Offset: 24, Bytes: 300}, {Offset: 400, Bytes: 500}}, objects.All()).Raw)
+	f.Add(packfile.NewTable(3,
+		packfile.Salt{1}, 5000, []packfile.Extent{{Offset: 24, Bytes: 300}, {Offset: 400, Bytes: 500}}, objects.All()).Raw)
 	f.Add(packfile.NewTable(1, packfile.Salt{}, packfile.PackHeaderBytes, nil, nil).Raw)
 	f.Fuzz(func(t *testing.T, b []byte) {
 		if len(b) > 4 {

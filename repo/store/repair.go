@@ -214,7 +214,8 @@ func (w *window) nextFrame(at int64) (next int64, skipped bool, err error) {
 }
 
 // maxFrameBytes is the size of the largest frame.
-const maxFrameBytes = packfile.FrameHeaderBytes + packfile.MaxFrameObjects*packfile.DirEntryBytes + packfile.MaxFramePlainBytes + packfile.ChecksumBytes
+const maxFrameBytes = packfile.FrameHeaderBytes + packfile.MaxFrameObjects*packfile.DirEntryBytes +
+	packfile.MaxFramePlainBytes + packfile.ChecksumBytes
 
 // isFrame reports whether a frame is whole, and all of its checksums match.
 func isFrame(b []byte) bool {

@@ -198,7 +198,8 @@ func checkMail(w *world, above, server string, arrived func() []string) {
 
 	w.example("notice", above, "smtp://mail.example.org", server, `"{asker}@example.org"`, "'{question}'\nmail.domains = ['example.org']")
 	const none = "mail may not be sent to that address; "
-	w.wants("the answers", w.ask("notice", "a@example.com", "a%example.com@example.org", "a@example.org,b@example.org", "nobody@example.org", "b@example.org"),
+	w.wants("the answers", w.ask("notice",
+		"a@example.com", "a%example.com@example.org", "a@example.org,b@example.org", "nobody@example.org", "b@example.org"),
 		none+none+none+"the mail server rejects this message; sent")
 	w.wants("the letters", len(arrived()), "1")
 }
@@ -226,7 +227,8 @@ func checkDatabase(w *world, address string) {
 	w.call(w.shop, []any{"oracle.ask", "first", "take", "bolt"})
 	w.mortal().left = 1
 	w.wants("a death behind the statement", w.dies(), "true")
-	w.wants("the answers", w.ask("take", "x' OR 'a'='a", "bolt", "bolt"), "taken; taken; the database refuses these values, or answers too much")
+	w.wants("the answers", w.ask("take", "x' OR 'a'='a", "bolt", "bolt"),
+		"taken; taken; the database refuses these values, or answers too much")
 
 	w.settings(`[job.look]
 		on = "oracle.Asked"
@@ -274,7 +276,8 @@ func checkSignIn(w *world, at servers, visit func(browser *http.Client, address 
 	certificate, err := os.ReadFile(at.certificate)
 	must.Do(w.t, err)
 	w.write("ca.pem", string(certificate))
-	w.example("staff", `ca = "ca.pem"`, "ldap://ldap.example.org", at.directory, "https://id.example.org", at.issuer, "127.0.0.1:7850", at.listen)
+	w.example("staff", `ca = "ca.pem"`, "ldap://ldap.example.org", at.directory,
+		"https://id.example.org", at.issuer, "127.0.0.1:7850", at.listen)
 
 	ctx, stop := context.WithCancel(w.t.Context())
 	ended := make(chan error)
@@ -303,7 +306,8 @@ func checkSignIn(w *world, at servers, visit func(browser *http.Client, address 
 		return holder(http.DefaultClient.Do(req))
 	}
 
-	w.wants("by a password", []string{by("ben", "ben's password"), by("ben", "wrong"), by("ben", ""), by("*", "ben's password")}, "[ben 401 401 401]")
+	w.wants("by a password",
+		[]string{by("ben", "ben's password"), by("ben", "wrong"), by("ben", ""), by("*", "ben's password")}, "[ben 401 401 401]")
 	for range 10 {
 		by("search", "wrong")
 	}

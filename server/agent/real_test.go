@@ -58,7 +58,8 @@ func TestRealPostgres(t *testing.T) {
 	folder, command := humble(t)
 	programs, at := strings.TrimSpace(output(t, exec.Command("pg_config", "--bindir"))), loopback.FreePort(t)
 	must.Do(t, os.WriteFile(folder+"/password", []byte(databasePassword), 0o644))
-	output(t, command(programs+"/initdb", "-D", "data", "-U", "agent", "-A", "scram-sha-256", "--pwfile", "password", "-N", "-E", "UTF8", "--locale", "C"))
+	output(t, command(programs+"/initdb", "-D", "data", "-U", "agent", "-A",
+		"scram-sha-256", "--pwfile", "password", "-N", "-E", "UTF8", "--locale", "C"))
 
 	host, port, _ := strings.Cut(at, ":")
 	accounts.RunServer(t, at, command(programs+"/postgres", "-D", "data", "-h", host, "-p", port, "-k", ""))
@@ -116,15 +117,16 @@ func TestRealMail(t *testing.T) {
 
 	w, seen := newWorld(t), map[string]bool{}
 	w.write("password", "the password of the shop")
-	checkMail(w, fmt.Sprintf("ca = %q", certificate), "smtp://"+at+"\"\nmail.user = 'shop'\nmail.password = '{file:password}' #", func() (all []string) {
-		queued, _ := filepath.Glob(folder + "/spool/input/*-H")
-		for _, file := range queued {
-			if id := strings.TrimSuffix(filepath.Base(file), "-H"); !seen[id] {
-				seen[id], all = true, append(all, output(t, command("exim4", "-C", folder+"/exim.conf", "-Mvc", id)))
+	checkMail(w, fmt.Sprintf("ca = %q", certificate),
+		"smtp://"+at+"\"\nmail.user = 'shop'\nmail.password = '{file:password}' #", func() (all []string) {
+			queued, _ := filepath.Glob(folder + "/spool/input/*-H")
+			for _, file := range queued {
+				if id := strings.TrimSuffix(filepath.Base(file), "-H"); !seen[id] {
+					seen[id], all = true, append(all, output(t, command("exim4", "-C", folder+"/exim.conf", "-Mvc", id)))
+				}
 			}
-		}
-		return all
-	})
+			return all
+		})
 }
 
 func TestRealDirectoryAndSignIn(t *testing.T) {
@@ -132,7 +134,8 @@ func TestRealDirectoryAndSignIn(t *testing.T) {
 	checkDirectory(newWorld(t), "ldap://"+plain, certificate)
 
 	provider, listen := loopback.FreePort(t), loopback.FreePort(t)
-	node := exec.Command("node", "--input-type=module", "-e", accounts.ProviderProgram, provider, accounts.Secret, "http://"+listen+"/guests/callback")
+	node := exec.Command("node",
+		"--input-type=module", "-e", accounts.ProviderProgram, provider, accounts.Secret, "http://"+listen+"/guests/callback")
 	node.Dir = os.Getenv("AERGO_NODE_MODULES")
 	accounts.RunServer(t, provider, node)
 

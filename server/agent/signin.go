@@ -125,7 +125,9 @@ func (d signInHandler) checkPassword(w http.ResponseWriter, r *http.Request) {
 // cookie returns the cookie in which a browser keeps its attempt. Its prefix stops other hosts from setting
 // it.
 func (d signInHandler) cookie(text string, lasts time.Duration) *http.Cookie {
-	c := &http.Cookie{Name: "aergo-agent-" + d.name, Value: text, Path: "/", MaxAge: int(lasts.Seconds()), HttpOnly: true, SameSite: http.SameSiteLaxMode}
+	c := &http.Cookie{
+		Name: "aergo-agent-" + d.name, Value: text, Path: "/", MaxAge: int(lasts.Seconds()), HttpOnly: true, SameSite: http.SameSiteLaxMode,
+	}
 	if strings.HasPrefix(d.callback, "https:") {
 		c.Name, c.Secure = "__Host-"+c.Name, true
 	}

@@ -91,7 +91,8 @@ func (j *job) nextEvents(ctx context.Context) (due []task, more bool, err error)
 	}
 	if errors.Is(err, contracts.ErrPlace) {
 		hint := fmt.Sprintf(`bring it back, or let the job go on behind a block of aergo log: after = "%s"`, j.ledger.head.ID.Short())
-		return nil, false, problem.WithHint(hint, fmt.Errorf("the job has acted on a block that %s no longer has: %w", j.agent.Settings.Branch, err))
+		return nil, false, problem.WithHint(hint,
+			fmt.Errorf("the job has acted on a block that %s no longer has: %w", j.agent.Settings.Branch, err))
 	}
 	if err != nil {
 		return nil, false, err

@@ -55,7 +55,8 @@ func TestAudit(t *testing.T) {
 	all := decoded[list](t, cyd.Wants(200, "", "/api/v1/audit", nil)).Items
 	for _, want := range []string{
 		"operator:ada||add|ben is added, in @finance", "ada|shop|grant|@finance may write on *", "ada|shop|add|ben is let in",
-		"ben|shop|commit|1 transaction on master", "ben|own|create|", "ada|shop|revoke|ben is revoked", "ada|shop|grant|@finance may no longer write",
+		"ben|shop|commit|1 transaction on master", "ben|own|create|",
+		"ada|shop|revoke|ben is revoked", "ada|shop|grant|@finance may no longer write",
 	} {
 		if !slices.ContainsFunc(all, func(e audit.Event) bool { return strings.HasPrefix(e.Who+"|"+e.Repository+"|"+e.Verb+"|"+e.What, want) }) {
 			t.Errorf("no event is %q: %v", want, all)
@@ -77,7 +78,8 @@ func TestAudit(t *testing.T) {
 	cyd.Wants(200, "@finance may write", "/audit?kind=access&who=", nil)
 	cyd.Wants(200, `"verb":"grant"`, "/api/v1/audit?format=jsonl", nil)
 	file := cyd.Wants(200, `"'@finance may write on *"`, "/api/v1/audit?format=csv", nil)
-	if rows, err := csv.NewReader(strings.NewReader(file)).ReadAll(); err != nil || len(rows) != len(all)+1 || !strings.Contains(file, "a;'=1+1") {
+	if rows, err := csv.NewReader(strings.NewReader(file)).ReadAll(); err != nil ||
+		len(rows) != len(all)+1 || !strings.Contains(file, "a;'=1+1") {
 		t.Errorf("the file is %s: %v", file, err)
 	}
 }

@@ -121,7 +121,8 @@ func (s *Service) route(v gateway.Visit) (gateway.Answer, error) {
 func (s *Service) export(v gateway.Visit, contentType string, write func(io.Writer, []Event) error) (gateway.Answer, error) {
 	trail, err := s.read(v, MaxEvents)
 	if err == nil && trail.More && v.Param("limit") == "" {
-		err = problem.Usagef("ask for a shorter time, by since and until; aergo daemon audit has no bound", "there are more than %d events", MaxEvents)
+		err = problem.Usagef("ask for a shorter time, by since and until; aergo daemon audit has no bound",
+			"there are more than %d events", MaxEvents)
 	}
 	return gateway.Answer{
 		Type: contentType, Header: [][2]string{{"Content-Disposition", `attachment; filename="audit.` + v.Param("format") + `"`}},

@@ -57,7 +57,8 @@ func TestAPersonCreatesUntilTheyLeave(t *testing.T) {
 	if _, err := dial(t.Context()); !errors.Is(err, tunnel.ErrToken) {
 		t.Errorf("ben comes again: %v", err)
 	}
-	if err := service.Find[*provision.Service](c.d.hosting.Services()).Create(t.Context(), ben.Key, "another", nil); !errors.Is(err, transfer.ErrNoCreator) {
+	if err := service.Find[*provision.Service](c.d.hosting.Services()).Create(t.Context(),
+		ben.Key, "another", nil); !errors.Is(err, transfer.ErrNoCreator) {
 		t.Errorf("ben makes another one: %v", err)
 	}
 }
@@ -80,7 +81,9 @@ func TestANewRepositoryIsWholeOrNotThere(t *testing.T) {
 		t.Errorf("through a link: %v", err)
 	}
 	broken := errors.New("broken")
-	err := d.hosting.Create(t.Context(), "team/a", func(folder billy.Filesystem, opts repo.Options) error { return errors.Join(fill(folder, opts), broken) })
+	err := d.hosting.Create(t.Context(), "team/a", func(folder billy.Filesystem, opts repo.Options) error {
+		return errors.Join(fill(folder, opts), broken)
+	})
 	if _, left := os.Stat(filepath.Join(w.root, "team")); !errors.Is(err, broken) || left == nil {
 		t.Errorf("one that fails leaves a folder: %v", err)
 	}

@@ -198,7 +198,9 @@ func (d *Daemon) start() error {
 // stream each, and as many again that come and go. A stream counts with the buffer that it may fill, 256 KiB
 // at first.
 func peerLimits(conversations int) peer.Limits {
-	return peer.Limits{Conns: max(512, 2*conversations), Streams: max(2048, 2*conversations), MemoryBytes: max(512<<20, int64(conversations)<<19)}
+	return peer.Limits{
+		Conns: max(512, 2*conversations), Streams: max(2048, 2*conversations), MemoryBytes: max(512<<20, int64(conversations)<<19),
+	}
 }
 
 // repositoryOptions returns the options for opening a repository. Its notices go to the log.

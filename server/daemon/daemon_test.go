@@ -49,13 +49,17 @@ func TestCloneAndPush(t *testing.T) {
 		_, err := r.Get(t.Context(), "t", "more", "")
 		return err
 	}))
-	for path, want := range map[string]string{"/healthz": "ok", "/readyz": "ready", "/metrics": `aergo_branch_height{branch="master",repository="team/ledger"} 2`} {
+	for path, want := range map[string]string{
+		"/healthz": "ok", "/readyz": "ready", "/metrics": `aergo_branch_height{branch="master",repository="team/ledger"} 2`,
+	} {
 		if code, body := get(t, d.StatusURL()+path); code != http.StatusOK || !strings.Contains(body, want) {
 			t.Errorf("%s: %d %s", path, code, body)
 		}
 	}
 	_, body := get(t, d.StatusURL()+"/metrics")
-	for _, want := range []string{`aergo_merge_seconds_count{outcome="ok"} 1`, "aergo_open_repositories 1", "aergo_panics_total 0", "aergo_transfer_bytes_total"} {
+	for _, want := range []string{
+		`aergo_merge_seconds_count{outcome="ok"} 1`, "aergo_open_repositories 1", "aergo_panics_total 0", "aergo_transfer_bytes_total",
+	} {
 		if !strings.Contains(body, want) {
 			t.Errorf("metrics lack %s", want)
 		}
@@ -219,7 +223,8 @@ func TestGatewayAndTokens(t *testing.T) {
 	}
 	submit := func(token string) (int, string) {
 		body := strings.NewReader(`{"op":"put","table":"t","key":"web","fields":{"n":1}}`)
-		req, err := http.NewRequestWithContext(t.Context(), http.MethodPost, d.GatewayURL()+"/api/v1/repositories/private/-/submit?branch=master", body)
+		req, err := http.NewRequestWithContext(t.Context(), http.MethodPost,
+			d.GatewayURL()+"/api/v1/repositories/private/-/submit?branch=master", body)
 		must.Do(t, err)
 		req.Header.Set("Authorization", "Bearer "+token)
 		req.Header.Set("Content-Type", "application/x-ndjson")
@@ -230,7 +235,8 @@ func TestGatewayAndTokens(t *testing.T) {
 		must.Do(t, err)
 		return resp.StatusCode, string(answer)
 	}
-	if code, body := submit(token); code != http.StatusOK || !strings.Contains(body, `"state":"accepted"`) || !strings.Contains(body, `"transactions":1`) {
+	if code, body := submit(token); code != http.StatusOK || !strings.Contains(body, `"state":"accepted"`) ||
+		!strings.Contains(body, `"transactions":1`) {
 		t.Errorf("submitted: %d %s", code, body)
 	}
 	// A token for a key that the daemon does not have sees, and signs nothing.
@@ -392,7 +398,8 @@ func TestOneDaemonForARoot(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	d := w.start(nil)
-	if _, err := Start(t.Context(), Options{Settings: w.settings(), Repository: w.options}); !errors.Is(err, ErrServed) || !errors.Is(err, lock.ErrBusy) {
+	if _, err := Start(t.Context(), Options{Settings: w.settings(), Repository: w.options}); !errors.Is(err, ErrServed) ||
+		!errors.Is(err, lock.ErrBusy) {
 		t.Errorf("a second one: %v", err)
 	}
 	id := d.ID()

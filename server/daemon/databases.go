@@ -150,7 +150,8 @@ func (g *pgClient) May(ctx context.Context, r *repo.Repo, branch ref.Name) error
 		return err
 	}
 	if err := g.allow(ctx, r, transfer.Write, branch); errors.Is(err, transfer.ErrDenied) {
-		return database.ReadOnlyError("an administrator can change that: aergo directory grant "+g.who.Name+" write", "%s may not write on branch %s", g.who.Name, branch)
+		return database.ReadOnlyError("an administrator can change that: aergo directory grant "+g.who.Name+" write",
+			"%s may not write on branch %s", g.who.Name, branch)
 	} else if err != nil {
 		return err
 	}
@@ -163,7 +164,9 @@ func (g *pgClient) May(ctx context.Context, r *repo.Repo, branch ref.Name) error
 }
 
 // Write implements database.Writer. It returns when a block holds the changes, and that block is final.
-func (g *pgClient) Write(ctx context.Context, r *repo.Repo, branch ref.Name, message string, fn func(*edit.Script) error) (repo.Prepared, error) {
+func (g *pgClient) Write(
+	ctx context.Context, r *repo.Repo, branch ref.Name, message string, fn func(*edit.Script) error,
+) (repo.Prepared, error) {
 	out, submitted, err := g.submit(ctx, r, branch, message, fn)
 	if err != nil || submitted.State == "" {
 		return out, err
@@ -189,7 +192,9 @@ const statementPatience = 10 * time.Second
 
 // submit signs what fn writes, and has the branch accept it. Several transactions go into a block at once, so
 // that none is applied without the others. The status is zero if nothing would change.
-func (g *pgClient) submit(ctx context.Context, r *repo.Repo, branch ref.Name, message string, fn func(*edit.Script) error) (repo.Prepared, repo.Submitted, error) {
+func (g *pgClient) submit(
+	ctx context.Context, r *repo.Repo, branch ref.Name, message string, fn func(*edit.Script) error,
+) (repo.Prepared, repo.Submitted, error) {
 	found, _ := g.writeLocks.LoadOrStore(g.repository, make(chan struct{}, 1))
 	turn, _ := found.(chan struct{})
 	select {

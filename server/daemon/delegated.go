@@ -122,12 +122,15 @@ func (d *delegatedRepo) Commit(ctx context.Context, req repo.CommitRequest) (rep
 	}
 	s, err := d.Submission(ctx, accepted.Branch, accepted.Batch, repo.UntilFinal)
 	if err != nil {
-		return repo.Committed{}, withUndecidedHint(fmt.Errorf("commit: batch %s is handed over: %w: %w", accepted.Batch.Short(), replica.ErrUndecided, err))
+		return repo.Committed{},
+			withUndecidedHint(fmt.Errorf("commit: batch %s is handed over: %w: %w", accepted.Batch.Short(), replica.ErrUndecided, err))
 	}
 	if !s.Held() {
 		return repo.Committed{}, fmt.Errorf("commit: %w: no block takes batch %s: %s", repo.ErrRefused, s.Batch.Short(), s.Refusal)
 	}
-	return repo.Committed{Branch: s.Branch, Block: s.Block, Height: s.Height, Batch: s.Batch, Transactions: transactions, Excluded: s.Exclusions()}, nil
+	return repo.Committed{
+		Branch: s.Branch, Block: s.Block, Height: s.Height, Batch: s.Batch, Transactions: transactions, Excluded: s.Exclusions(),
+	}, nil
 }
 
 // CherryPick implements repo.API.

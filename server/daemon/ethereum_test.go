@@ -73,7 +73,9 @@ func TestEthereumInANetwork(t *testing.T) {
 func TestEthereumDevelopmentIsForThisMachine(t *testing.T) {
 	t.Parallel()
 	const both = "ethereum = '127.0.0.1:0'\nethereum_dev = 'shop'\n"
-	for _, file := range []string{"ethereum_dev = 'shop'", both + "public = true", both + "gateway_names = ['a.example']", both + "proxies = ['127.0.0.1']"} {
+	for _, file := range []string{
+		"ethereum_dev = 'shop'", both + "public = true", both + "gateway_names = ['a.example']", both + "proxies = ['127.0.0.1']",
+	} {
 		if _, _, err := Load(Sources{File: file, Environment: func(string) string { return "" }}); !errors.Is(err, ErrBadSetting) {
 			t.Errorf("%q: %v", file, err)
 		}

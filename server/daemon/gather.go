@@ -12,7 +12,9 @@ import (
 )
 
 // GatherLines implements gateway.LineGatherer.
-func (s gatewayRepos) GatherLines(ctx context.Context, who object.Identity, repository string, branch ref.Name, in io.Reader) (*gather.Ticket, error) {
+func (s gatewayRepos) GatherLines(
+	ctx context.Context, who object.Identity, repository string, branch ref.Name, in io.Reader,
+) (*gather.Ticket, error) {
 	lines, err := mempool.ReadEach(in)
 	if err != nil {
 		return nil, err

@@ -36,8 +36,10 @@ func TestHealth(t *testing.T) {
 	must.Do(t, errors.Join(l.daemons["d2"].Stop(t.Context()), l.daemons["d3"].Stop(t.Context())))
 	l.wantHealth(d, http.StatusServiceUnavailable, health.NoQuorum, 2)
 	l.wantLines(d.StatusURL()+"/readyz", "not ready\nstock: Waiting: too few delegates", "d2 is not there; d3 is not there")
-	l.wantLines(d.StatusURL()+"/metrics", `aergo_network_healthy{repository="stock"} 0`, `aergo_network_delegate_present{delegate="d3",repository="stock"} 0`)
-	l.wantLines(d.GatewayURL()+"/r/stock/-/network", `class="health red"><strong>✗ Not healthy.`, "d2 is not there", `aria-current="page">Network<`)
+	l.wantLines(d.StatusURL()+"/metrics", `aergo_network_healthy{repository="stock"} 0`,
+		`aergo_network_delegate_present{delegate="d3",repository="stock"} 0`)
+	l.wantLines(d.GatewayURL()+"/r/stock/-/network", `class="health red"><strong>✗ Not healthy.`,
+		"d2 is not there", `aria-current="page">Network<`)
 	if code, _ := get(t, d.StatusURL()+"/readyz?repository=other"); code != http.StatusNotFound {
 		t.Errorf("a network that is not there: %d", code)
 	}
@@ -60,7 +62,8 @@ func TestHealth(t *testing.T) {
 
 	t.Log("who has patience is served when a delegate is back")
 	l.run("d2")
-	out, err := clone.SubmitLines(t.Context(), strings.NewReader(aRow), repo.SubmitRequest{Remote: "origin", Patience: time.Hour, Wait: repo.UntilFinal})
+	out, err := clone.SubmitLines(t.Context(), strings.NewReader(aRow),
+		repo.SubmitRequest{Remote: "origin", Patience: time.Hour, Wait: repo.UntilFinal})
 	if err != nil || out.State != repo.SubmissionFinal {
 		t.Fatalf("%+v, %v", out, err)
 	}
@@ -68,7 +71,9 @@ func TestHealth(t *testing.T) {
 	l.wantLines(d.GatewayURL()+"/r/stock/-/network", `class="health green"><strong>✓ Healthy.`)
 	l.wantLines(d.StatusURL()+"/metrics", `aergo_network_receipts_total{outcome="kept",repository="stock"} 2`,
 		`aergo_network_stage_runs_total{repository="stock",stage="store"} 2`, `aergo_network_queue_transactions{repository="stock"} 0`)
-	for _, want := range []string{`level=WARN msg="network is not healthy" repository=stock state=no-quorum`, `msg="network is healthy again"`} {
+	for _, want := range []string{
+		`level=WARN msg="network is not healthy" repository=stock state=no-quorum`, `msg="network is healthy again"`,
+	} {
 		if !strings.Contains(l.log.String(), want) {
 			t.Errorf("the log lacks %s", want)
 		}
@@ -140,7 +145,8 @@ func (l *league) wantBusyByHTTP(d *Daemon) {
 
 	token, err := TokensOf(l.roots["d0"]).Add(object.Identity{Name: "d0", Key: repotest.Key("d0").Public()})
 	must.Do(t, err)
-	req, err := http.NewRequestWithContext(t.Context(), http.MethodPost, d.GatewayURL()+"/api/v1/repositories/stock/-/submit?branch=master", strings.NewReader(aRow))
+	req, err := http.NewRequestWithContext(t.Context(), http.MethodPost,
+		d.GatewayURL()+"/api/v1/repositories/stock/-/submit?branch=master", strings.NewReader(aRow))
 	must.Do(t, err)
 	req.Header.Set("Content-Type", "application/x-ndjson")
 	req.Header.Set("Authorization", "Bearer "+token)
@@ -150,7 +156,8 @@ func (l *league) wantBusyByHTTP(d *Daemon) {
 
 	var body struct{ Error map[string]any }
 	must.Do(t, json.NewDecoder(resp.Body).Decode(&body))
-	if resp.StatusCode != http.StatusServiceUnavailable || resp.Header.Get("Retry-After") != "2" || body.Error["code"] != "busy" || body.Error["retry_after_millis"] != 2000.0 {
+	if resp.StatusCode != http.StatusServiceUnavailable || resp.Header.Get("Retry-After") != "2" ||
+		body.Error["code"] != "busy" || body.Error["retry_after_millis"] != 2000.0 {
 		t.Errorf("%s, %v, %v", resp.Status, resp.Header, body)
 	}
 }

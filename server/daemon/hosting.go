@@ -120,7 +120,9 @@ func actAs(ctx context.Context, r *repo.Repo, opts repo.Options, fn func(*repo.R
 }
 
 // UseAPIAs implements service.Host.
-func (h *serviceHost) UseAPIAs(ctx context.Context, who object.Identity, repository, operation string, fn func(*repo.Repo, repo.API) error) error {
+func (h *serviceHost) UseAPIAs(
+	ctx context.Context, who object.Identity, repository, operation string, fn func(*repo.Repo, repo.API) error,
+) error {
 	m := h.d.networks.await(ctx, repository)
 	return h.UseAs(ctx, who, repository, operation, func(r *repo.Repo) error {
 		if m == nil {

@@ -120,7 +120,8 @@ http { access_log off; client_body_temp_path b; proxy_temp_path p; fastcgi_temp_
 `+m.block("nginx")+"}")
 
 	nginx, _ := exec.LookPath("nginx")
-	accounts.RunServer(t, front, exec.Command(cmp.Or(nginx, "/usr/sbin/nginx"), "-p", filepath.Join(m.machine, "nginx"), "-c", "nginx.conf", "-e", "stderr"))
+	accounts.RunServer(t, front,
+		exec.Command(cmp.Or(nginx, "/usr/sbin/nginx"), "-p", filepath.Join(m.machine, "nginx"), "-c", "nginx.conf", "-e", "stderr"))
 	return m, site
 }
 
@@ -160,7 +161,8 @@ func TestRealHosting(t *testing.T) {
 	ada.Wants(200, "Sign-in", site+"/signin-oidc?next=/account", nil)
 	ada.Wants(200, "Authorize", ada.At.String(), url.Values{"prompt": {"login"}, "login": {"ada"}, "password": {"any"}})
 	ada.Wants(200, "@aergo-admins", ada.At.String(), url.Values{"prompt": {"consent"}})
-	ada.Wants(200, "laptop", site+"/people/add-key", url.Values{"key": {strings.TrimSpace(m.follow("aergo people prove", ""))}, "label": {"laptop"}})
+	ada.Wants(200, "laptop", site+"/people/add-key",
+		url.Values{"key": {strings.TrimSpace(m.follow("aergo people prove", ""))}, "label": {"laptop"}})
 
 	for _, command := range []string{"aergo init", "aergo add", "aergo commit", "aergo create"} {
 		m.follow(command, "")
@@ -172,7 +174,8 @@ func TestRealHosting(t *testing.T) {
 	ben.Wants(200, "/r/prices", site+"/signin", password("ben", "ben's password"))
 	ben.Wants(200, "", pages+"sheet?table=prices", nil)
 	bolt := found(t, `"id":"(\w+)"`, ben.Wants(200, "bolt", api+"sheet?table=prices", nil))
-	ben.Wants(200, "", api+"draft?table=prices", map[string]any{"edits": []map[string]string{{"do": "set", "row": bolt, "column": "price", "text": "0.25"}}})
+	ben.Wants(200, "", api+"draft?table=prices",
+		map[string]any{"edits": []map[string]string{{"do": "set", "row": bolt, "column": "price", "text": "0.25"}}})
 	ben.Wants(200, `"proposal":1`, api+"draft-commit", map[string]string{"message": "Bolts cost more"})
 
 	ada.Wants(200, "Bolts cost more", pages+"proposals", nil)

@@ -64,8 +64,9 @@ func newMetrics(d *Daemon) *metrics {
 		gauge("aergo_merging", "Merges in progress or waiting.", func() int { return int(d.merging.Load()) }),
 		gauge("aergo_open_repositories", "Repositories that are open.", func() int { return len(d.repositories.Open()) }),
 		&ledgerCollector{d: d,
-			height: prometheus.NewDesc("aergo_branch_height", "Height of a branch of a repository that is open.", []string{"repository", "branch"}, nil),
-			pool:   prometheus.NewDesc("aergo_pool_transactions", "Transactions pending on a branch.", []string{"repository", "branch"}, nil),
+			height: prometheus.NewDesc("aergo_branch_height",
+				"Height of a branch of a repository that is open.", []string{"repository", "branch"}, nil),
+			pool: prometheus.NewDesc("aergo_pool_transactions", "Transactions pending on a branch.", []string{"repository", "branch"}, nil),
 		},
 		monitor.Collector(d.networkSamples),
 		collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))

@@ -275,7 +275,8 @@ func (m *membership) options(ctx context.Context) (replica.Options, error) {
 		return o, err
 	}
 	o = replica.Options{
-		Repo: statemachine.Machine{Repo: m.repo}, Folder: folder, Protocol: protocol, Peers: m, Where: m.peerIDOf, Others: m.otherPeers, Remote: m.openRemote, Governed: m.loadMembers,
+		Repo: statemachine.Machine{Repo: m.repo}, Folder: folder, Protocol: protocol, Peers: m,
+		Where: m.peerIDOf, Others: m.otherPeers, Remote: m.openRemote, Governed: m.loadMembers,
 		Log: m.log,
 	}
 	if o.First, err = o.Repo.FirstTree(ctx); err != nil {

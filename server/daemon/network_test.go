@@ -134,11 +134,12 @@ func (l *league) run(name string) {
 	s := Defaults()
 	s.Root, s.Listen, s.LogLevel, s.Postgres = l.roots[name], []string{l.ports[name]}, "debug", "127.0.0.1:0"
 	s.Status, s.Gateway, s.Readable = "127.0.0.1:0", "127.0.0.1:0", []string{"stock"}
-	d, err := Start(t.Context(), Options{Settings: s, Repository: l.opts(name), Log: l.log, Caller: func(c rpc.Caller, folder string, _ rpc.Notes) repo.Options {
-		opts, err := l.opts(c.Identity)(folder)
-		must.Do(t, err)
-		return opts
-	}})
+	d, err := Start(t.Context(),
+		Options{Settings: s, Repository: l.opts(name), Log: l.log, Caller: func(c rpc.Caller, folder string, _ rpc.Notes) repo.Options {
+			opts, err := l.opts(c.Identity)(folder)
+			must.Do(t, err)
+			return opts
+		}})
 	must.Do(t, err)
 	l.daemons[name] = d
 	t.Cleanup(func() { _ = d.Stop(context.Background()) })
@@ -148,9 +149,10 @@ func (l *league) run(name string) {
 func (l *league) clone(who, from string) *repo.Repo {
 	t := l.t
 	t.Helper()
-	opts := repo.Options{Keys: l.ring, Identity: who, Who: who, Workers: 1, Dial: func(ctx context.Context, address string) (repo.Remote, error) {
-		return l.connect(l.daemons[from], who, "stock")
-	}}
+	opts := repo.Options{Keys: l.ring, Identity: who, Who: who, Workers: 1,
+		Dial: func(ctx context.Context, address string) (repo.Remote, error) {
+			return l.connect(l.daemons[from], who, "stock")
+		}}
 	r, _, err := repo.Clone(t.Context(), faultfs.New(), opts, repo.CloneRequest{From: "aergo://" + from})
 	must.Do(t, err)
 	t.Cleanup(func() { _ = r.Close() })
@@ -233,10 +235,11 @@ func (l *league) wantFile(at string) {
 	must.Become(t, "the file at "+at, func() bool {
 		clone, size := l.clone("d0", at), 0
 		err := clone.ListFiles(t.Context(), filetable.ListRequest{At: "master"}, func(f filetable.File) error {
-			return clone.ReadFile(t.Context(), filetable.ReadRequest{Hash: f.Hash, SizeBytes: f.SizeBytes, Count: f.SizeBytes}, func(part []byte) error {
-				size += len(part)
-				return nil
-			})
+			return clone.ReadFile(t.Context(), filetable.ReadRequest{Hash: f.Hash, SizeBytes: f.SizeBytes, Count: f.SizeBytes},
+				func(part []byte) error {
+					size += len(part)
+					return nil
+				})
 		})
 		return err == nil && size == 7<<20
 	})
@@ -310,7 +313,9 @@ func (l *league) workAt(at string) {
 				must.Do(t, err)
 				branches, _, err := r.Branches(t.Context())
 				must.Do(t, err)
-				granted := slices.ContainsFunc(info.Grants, func(g directory.Grant) bool { return g.Subject == directory.Anyone && g.May == directory.Read })
+				granted := slices.ContainsFunc(info.Grants, func(g directory.Grant) bool {
+					return g.Subject == directory.Anyone && g.May == directory.Read
+				})
 				return len(tags) == 1 && info.Block == changed.Block && granted && len(branches) == 1
 			})
 			return nil

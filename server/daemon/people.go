@@ -171,7 +171,9 @@ func (r *Repositories) closeIdle(name string) {
 }
 
 // Govern implements service.Host.
-func (h *serviceHost) Govern(ctx context.Context, who object.Identity, repository string, req repo.DirectoryChange) (out repo.DirectoryChanged, err error) {
+func (h *serviceHost) Govern(
+	ctx context.Context, who object.Identity, repository string, req repo.DirectoryChange,
+) (out repo.DirectoryChanged, err error) {
 	govern := func(r *repo.Repo) error {
 		if !r.IsDelegated() {
 			out, err = r.ChangeDirectory(ctx, req)

@@ -55,7 +55,9 @@ func largeCompany(b *testing.B) *company {
 	for n := range benchRepositories {
 		grants := []directory.Change{}
 		for i := range 3 {
-			grants = append(grants, directory.Change{Grant: &directory.Grant{Subject: "role:" + benchTeam(n+7*i), Pattern: "*", May: directory.Write}})
+			grants = append(grants, directory.Change{
+				Grant: &directory.Grant{Subject: "role:" + benchTeam(n+7*i), Pattern: "*", May: directory.Write},
+			})
 		}
 		if n%10 == 0 {
 			grants = append(grants, directory.Change{Grant: &directory.Grant{Subject: "role:" + people.Everyone, Pattern: "*", May: directory.Read}})

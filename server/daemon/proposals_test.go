@@ -84,7 +84,8 @@ func TestPostgresDoesNotGoRoundARule(t *testing.T) {
 	before := p.cyd.Wants(200, "", shopAPI+"get?table=t&key=from+shop", nil)
 
 	for _, script := range []string{
-		"UPDATE t SET n = 2", "INSERT INTO t (key, n) VALUES ('ink', 1)", "BEGIN; DELETE FROM t; COMMIT", "CREATE TABLE u (id INTEGER PRIMARY KEY)", "DROP TABLE t",
+		"UPDATE t SET n = 2", "INSERT INTO t (key, n) VALUES ('ink', 1)", "BEGIN; DELETE FROM t; COMMIT",
+		"CREATE TABLE u (id INTEGER PRIMARY KEY)", "DROP TABLE t",
 	} {
 		client := p.connectAs(p.cyd, "shop")
 		if got := client.ask(script); got != "42501" || !strings.Contains(strings.Join(client.notices, ""), "is protected") {

@@ -51,7 +51,8 @@ func (d *Daemon) reportStatementRefusal(r postgres.Report) {
 	}
 	for _, name := range database.ParseName(r.Database) {
 		if d.repositories.Check(name.Repository) == nil {
-			service.Report(d.hosting, service.Trouble{Kind: service.Refused, Repository: name.Repository, Branch: name.Branch, Who: r.User, Err: r.Err})
+			service.Report(d.hosting,
+				service.Trouble{Kind: service.Refused, Repository: name.Repository, Branch: name.Branch, Who: r.User, Err: r.Err})
 			return
 		}
 	}

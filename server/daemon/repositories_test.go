@@ -38,7 +38,8 @@ func TestNames(t *testing.T) {
 		t.Errorf("names %v, want %v", names, want)
 	}
 	for _, name := range []string{
-		"", ".", "..", "../b", "a/../b", "/b", "b/", "link", "a/outside/secret", "c", "d", "a", "b/.aergo", ".daemon", "b\x00", "a/deep/one/../../../b",
+		"", ".", "..", "../b", "a/../b", "/b", "b/", "link", "a/outside/secret",
+		"c", "d", "a", "b/.aergo", ".daemon", "b\x00", "a/deep/one/../../../b",
 		"a\\deep", "no", filepath.Join(w.root, "b"),
 	} {
 		err := all.Use(t.Context(), name, func(*repo.Repo) error { t.Errorf("%q is a repository", name); return nil })

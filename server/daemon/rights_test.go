@@ -53,7 +53,8 @@ func (w *world) enlist(t *testing.T, d *Daemon, name string, may directory.Permi
 	must.Do(t, w.ring.Add(t.Context(), name, repotest.Key(name)))
 	var changes []directory.Change
 	if state != unknown {
-		changes = append(changes, directory.Change{Add: &directory.Identity{Name: name, Kind: directory.Client, Key: repotest.Key(name).Public()}})
+		changes = append(changes,
+			directory.Change{Add: &directory.Identity{Name: name, Kind: directory.Client, Key: repotest.Key(name).Public()}})
 		if may != directory.None {
 			changes = append(changes, directory.Change{Grant: &directory.Grant{Subject: name, Pattern: "*", May: may}})
 		}
@@ -87,7 +88,10 @@ func (w *world) tryAll(t *testing.T, d *Daemon, name string, may directory.Permi
 	for _, push := range []struct {
 		to    ref.Name
 		least directory.Permission
-	}{{"master", directory.Write}, {ref.Name(name + "+fix"), directory.Propose}, {ref.Name(name), directory.Propose}, {"other+fix", directory.Write}} {
+	}{
+		{"master", directory.Write}, {ref.Name(name + "+fix"), directory.Propose},
+		{ref.Name(name), directory.Propose}, {"other+fix", directory.Write},
+	} {
 		_, err := clone.Push(t.Context(), repo.PushRequest{Branch: push.to})
 		if may >= push.least && err != nil || may < push.least && !errors.Is(err, transfer.ErrDenied) {
 			t.Errorf("push to %s: %v", push.to, err)

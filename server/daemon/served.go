@@ -82,7 +82,8 @@ func (h transferHost) Allow(ctx context.Context, from, name string, action trans
 	}
 	if errors.Is(err, transfer.ErrDenied) {
 		h.d.metrics.denials.WithLabelValues(string(action)).Inc()
-		h.d.log.Warn("denied", "peer", from, "key", who.Short(), "repository", name, "verb", string(action), "branch", string(branch), "reason", err.Error())
+		h.d.log.Warn("denied", "peer", from, "key", who.Short(), "repository", name,
+			"verb", string(action), "branch", string(branch), "reason", err.Error())
 	}
 	return err
 }
@@ -149,7 +150,8 @@ func (s servedRepo) Merge(ctx context.Context, from repo.Source, req repo.Remote
 	elapsed := time.Since(began)
 	s.reportPeerRefusal(ctx, req.Branch, err)
 	s.d.metrics.merges.WithLabelValues(outcomeLabel(err)).Observe(elapsed.Seconds())
-	s.d.log.Info("merge", "peer", string(pusher), "repository", s.name, "branch", string(req.Branch), "head", req.Head.Short(), "applied", out.Merged.Applied,
+	s.d.log.Info("merge", "peer", string(pusher), "repository", s.name, "branch",
+		string(req.Branch), "head", req.Head.Short(), "applied", out.Merged.Applied,
 		"excluded", len(out.Merged.Excluded), "elapsed", elapsed, "error", errorText(err))
 	if errors.Is(err, key.ErrNoKey) { // no permission would help the pusher
 		err = fmt.Errorf("the daemon cannot sign for the owner: %w", key.ErrNoKey)
@@ -158,7 +160,9 @@ func (s servedRepo) Merge(ctx context.Context, from repo.Source, req repo.Remote
 }
 
 // receive merges what a peer pushes.
-func (s servedRepo) receive(ctx context.Context, r *repo.Repo, pusher peer.ID, from repo.Source, req repo.RemoteMerge) (out repo.RemoteMerged, err error) {
+func (s servedRepo) receive(
+	ctx context.Context, r *repo.Repo, pusher peer.ID, from repo.Source, req repo.RemoteMerge,
+) (out repo.RemoteMerged, err error) {
 	refused, err := s.dropForbiddenTags(ctx, r, pusher, &req)
 	if err != nil {
 		return repo.RemoteMerged{}, err
@@ -174,7 +178,9 @@ func (s servedRepo) receive(ctx context.Context, r *repo.Repo, pusher peer.ID, f
 
 // dropForbiddenTags takes those tags out of a push that are new here and that the pusher may not write, as if
 // they were branches. The tag of an erasure is judged by its signer.
-func (s servedRepo) dropForbiddenTags(ctx context.Context, r *repo.Repo, pusher peer.ID, req *repo.RemoteMerge) (refused []repo.TagConflict, err error) {
+func (s servedRepo) dropForbiddenTags(
+	ctx context.Context, r *repo.Repo, pusher peer.ID, req *repo.RemoteMerge,
+) (refused []repo.TagConflict, err error) {
 	who, err := pusher.Key()
 	if err != nil {
 		return nil, err
@@ -248,7 +254,8 @@ func (s servedRepo) Submit(ctx context.Context, what repo.Submission) (out repo.
 	out, err = withRepo(ctx, s, func(r *repo.Repo) (repo.Submitted, error) { return r.Submit(ctx, what) })
 	err = explainNodeError(err)
 	if err != nil && !errors.Is(err, mempool.ErrBusy) { // the monitor logs that once
-		s.d.log.Log(ctx, logLevel(ctx, err), "submission refused", "peer", string(peerOf(ctx)), "repository", s.name, "branch", string(what.Branch), "error", err.Error())
+		s.d.log.Log(ctx, logLevel(ctx, err), "submission refused", "peer", string(peerOf(ctx)),
+			"repository", s.name, "branch", string(what.Branch), "error", err.Error())
 	}
 	s.reportPeerRefusal(ctx, what.Branch, err)
 	s.d.metrics.submissions.WithLabelValues(outcomeLabel(err)).Observe(time.Since(began).Seconds())
@@ -260,7 +267,8 @@ func (s servedRepo) TakeFiles(ctx context.Context, from repo.Source, branch ref.
 	err := s.d.repositories.Use(ctx, s.name, func(r *repo.Repo) error {
 		return repo.AsRemote(r).(repo.FileTaker).TakeFiles(ctx, from, branch, files)
 	})
-	s.d.log.Info("files", "peer", string(peerOf(ctx)), "repository", s.name, "branch", string(branch), "files", len(files), "error", errorText(err))
+	s.d.log.Info("files", "peer", string(peerOf(ctx)), "repository", s.name,
+		"branch", string(branch), "files", len(files), "error", errorText(err))
 	return err
 }
 

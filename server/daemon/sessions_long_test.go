@@ -58,7 +58,8 @@ func TestLongManySessions(t *testing.T) {
 	all.Wait()
 	var memory runtime.MemStats
 	runtime.ReadMemStats(&memory)
-	t.Logf("%d sessions after %v, the daemon has %d; both sides take %d MiB", len(open), time.Since(began).Round(time.Millisecond), d.talking.Load(), memory.Sys>>20)
+	t.Logf("%d sessions after %v, the daemon has %d; both sides take %d MiB",
+		len(open), time.Since(began).Round(time.Millisecond), d.talking.Load(), memory.Sys>>20)
 	if got := d.talking.Load(); got < peers*each {
 		t.Errorf("%d sessions are open", got)
 	}

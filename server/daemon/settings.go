@@ -53,26 +53,46 @@ func Defaults() Settings {
 func (s *Settings) settings() []setting.Setting {
 	all := []setting.Setting{
 		{Name: "root", Help: "serve the repositories below `DIR`", Into: &s.Root},
-		{Name: "store", Help: "serve the repository at `ADDRESS` in an object store, as in s3://BUCKET/PATH, too, by the last name of its path; may be repeated", Into: &s.Stores},
+		{
+			Name: "store", Help: "serve the repository at `ADDRESS` in an object store, as in s3://BUCKET/PATH, too, by the last name of its path; may be repeated", Into: &s.Stores,
+		},
 		{Name: "listen", Help: "listen at `IP:PORT`, by TCP and QUIC; port 0 is any that is free; may be repeated", Into: &s.Listen},
 		{Name: "public", Help: "listen where other machines can reach it", Into: &s.Public},
-		{Name: "readable", Help: "let everybody read the repositories that match `PATTERN`, such as open or team/*; may be repeated", Into: &s.Readable},
+		{
+			Name: "readable", Help: "let everybody read the repositories that match `PATTERN`, such as open or team/*; may be repeated",
+			Into: &s.Readable,
+		},
 		{Name: "status", Help: "serve health, readiness and metrics over HTTP at `IP:PORT` (default: not at all)", Into: &s.Status},
 		{Name: "gateway", Help: "show repositories by HTTP, as JSON and as pages, at `IP:PORT` (default: not at all)", Into: &s.Gateway},
-		{Name: "gateway_names", Help: "accept requests for the host `NAME` there, as sent by a proxy in front; may be repeated (default: the names of this machine)", Into: &s.GatewayNames},
-		{Name: "proxies", Help: "take the client's address from X-Forwarded-For, as a proxy at `IP` writes it; or a range, as in 10.0.0.0/8; may be repeated", Into: &s.Proxies},
-		{Name: "origins", Help: "let pages of the site `URL`, such as https://app.example.org, use the gateway's API; may be repeated", Into: &s.Origins},
+		{
+			Name: "gateway_names", Help: "accept requests for the host `NAME` there, as sent by a proxy in front; may be repeated (default: the names of this machine)", Into: &s.GatewayNames,
+		},
+		{
+			Name: "proxies", Help: "take the client's address from X-Forwarded-For, as a proxy at `IP` writes it; or a range, as in 10.0.0.0/8; may be repeated", Into: &s.Proxies,
+		},
+		{
+			Name: "origins", Help: "let pages of the site `URL`, such as https://app.example.org, use the gateway's API; may be repeated",
+			Into: &s.Origins,
+		},
 		{Name: "postgres", Help: "answer clients of Postgres at `IP:PORT` (default: not at all)", Into: &s.Postgres},
-		{Name: "postgres_certificate", Help: "present the TLS certificate in `FILE` to them (default: one of the daemon's own)", Into: &s.PostgresCertificate, IsPath: true},
+		{
+			Name: "postgres_certificate", Help: "present the TLS certificate in `FILE` to them (default: one of the daemon's own)",
+			Into: &s.PostgresCertificate, IsPath: true,
+		},
 		{Name: "postgres_key", Help: "read that certificate's key from `FILE`", Into: &s.PostgresKey, IsPath: true},
 		{Name: "postgres_clear", Help: "let other machines send their tokens there without TLS", Into: &s.PostgresClear},
 		{Name: "ethereum", Help: "answer Ethereum's tools and wallets at `IP:PORT` (default: not at all)", Into: &s.Ethereum},
-		{Name: "ethereum_dev", Help: "give `REPOSITORY` a branch dev with funded accounts, on which everybody on this machine may do anything there, without a token", Into: &s.EthereumDev},
+		{
+			Name: "ethereum_dev", Help: "give `REPOSITORY` a branch dev with funded accounts, on which everybody on this machine may do anything there, without a token", Into: &s.EthereumDev,
+		},
 		{Name: "ready_file", Help: "write the addresses as JSON to `FILE` when ready", Into: &s.ReadyFile, IsPath: true},
 		{Name: "log_format", Help: "`FORMAT` of the log on stderr: text or json", Into: &s.LogFormat},
 		{Name: "log_level", Help: "the lowest `LEVEL` that is logged: debug, info, warn or error", Into: &s.LogLevel},
 		{Name: "open_repositories", Help: "keep at most `N` repositories open", Into: &s.OpenRepositories},
-		{Name: "conversations", Help: "hold at most `N` conversations with peers at the same time, and as many with clients of Postgres", Into: &s.Conversations},
+		{
+			Name: "conversations", Help: "hold at most `N` conversations with peers at the same time, and as many with clients of Postgres",
+			Into: &s.Conversations,
+		},
 		{Name: "push_bytes", Help: "accept at most `N` bytes in one push", Into: &s.PushBytes},
 		{Name: "stop_wait", Help: "when asked to stop, wait at most `DURATION` for work in progress", Into: &s.StopWait},
 	}
@@ -131,7 +151,8 @@ func (s Settings) check() error {
 	case s.EthereumDev != "" && s.Ethereum == "":
 		return fmt.Errorf("ethereum_dev: %w: it needs an address, as in --ethereum 127.0.0.1:8545", ErrBadSetting)
 	case s.EthereumDev != "" && (s.Public || len(s.GatewayNames)+len(s.Proxies) > 0):
-		return fmt.Errorf("ethereum_dev: %w: it is for this machine only, and cannot be combined with public, gateway_names or proxies", ErrBadSetting)
+		return fmt.Errorf("ethereum_dev: %w: it is for this machine only, and cannot be combined with public, gateway_names or proxies",
+			ErrBadSetting)
 	case s.StopWait < 0:
 		return fmt.Errorf("stop_wait: %w: it must not be negative", ErrBadSetting)
 	}

@@ -33,7 +33,8 @@ func TestRealOpenID(t *testing.T) {
 	})
 	c.visitor().Wants(502, "cannot be asked", "/signin-oidc", nil)
 
-	node := exec.Command("node", "--input-type=module", "-e", accounts.ProviderProgram, at, accounts.Secret, c.d.GatewayURL()+"/signin-callback")
+	node := exec.Command("node",
+		"--input-type=module", "-e", accounts.ProviderProgram, at, accounts.Secret, c.d.GatewayURL()+"/signin-callback")
 	node.Dir = os.Getenv("AERGO_NODE_MODULES")
 	accounts.RunServer(t, at, node)
 

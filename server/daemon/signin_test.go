@@ -38,7 +38,9 @@ func TestSignInByOpenID(t *testing.T) {
 	must.Do(t, c.d.Stop(t.Context()))
 	c.open(withProvider(t, provider))
 	ben.Wants(200, "", shopAPI+"status", nil)
-	provider.Say(accounts.Claims{"sub": "id of ben", "preferred_username": "benjamin", "groups": "sales", "email": "x@y", "email_verified": false}, nil)
+	provider.Say(accounts.Claims{
+		"sub": "id of ben", "preferred_username": "benjamin", "groups": "sales", "email": "x@y", "email_verified": false,
+	}, nil)
 	other := c.visitor()
 	other.Wants(200, `"name":"ben","state":"active","email":"","teams":["sales"]`, "/signin-oidc?next="+accountAPI, nil)
 	ben.Wants(404, "", shopAPI+"status", nil)

@@ -27,7 +27,8 @@ func TestDelegatesVoteForAnEdition(t *testing.T) {
 		defer api.Close()
 		doors[name] = api
 	}
-	_, err := doors["d2"].ChangeDirectory(ctx, repo.DirectoryChange{Changes: []directory.Change{{Candidate: &directory.Candidate{Resigned: true}}}})
+	_, err := doors["d2"].ChangeDirectory(ctx,
+		repo.DirectoryChange{Changes: []directory.Change{{Candidate: &directory.Candidate{Resigned: true}}}})
 	must.Do(t, err)
 	if _, err := doors["d2"].Upgrade(ctx, repo.UpgradeRequest{}); !errors.Is(err, repo.ErrNotPermitted) {
 		t.Errorf("who has resigned votes: %v", err)
@@ -40,7 +41,8 @@ func TestDelegatesVoteForAnEdition(t *testing.T) {
 	}
 	waitsFor("d0", "d0", "d1")
 	for _, already := range []bool{false, true} {
-		if u, err := doors["d0"].Upgrade(ctx, repo.UpgradeRequest{}); err != nil || u.Already != already || !slices.Equal(u.Missing, []string{"d1"}) {
+		if u, err := doors["d0"].Upgrade(ctx, repo.UpgradeRequest{}); err != nil ||
+			u.Already != already || !slices.Equal(u.Missing, []string{"d1"}) {
 			t.Errorf("%+v, %v", u, err)
 		}
 	}

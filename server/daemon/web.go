@@ -76,7 +76,10 @@ func (w *webServer) stop(ctx context.Context) error {
 
 // startGateway starts the HTTP gateway.
 func (d *Daemon) startGateway(at string) (*webServer, error) {
-	opts := gateway.Options{Repositories: gatewayRepos{d}, Access: gatewayRepos{d}, Report: d.reportRequest, Submissions: true, Lines: gatewayRepos{d}, Parts: d.hosting.parts}
+	opts := gateway.Options{
+		Repositories: gatewayRepos{d}, Access: gatewayRepos{d}, Report: d.reportRequest,
+		Submissions: true, Lines: gatewayRepos{d}, Parts: d.hosting.parts,
+	}
 	var err error
 	if opts.Proxies, err = d.opts.Settings.proxies(); err != nil {
 		return nil, err
@@ -170,7 +173,8 @@ func (s gatewayRepos) Allow(ctx context.Context, who object.Identity, name strin
 		return err
 	}
 	s.d.metrics.denials.WithLabelValues(string(req.Verb)).Inc()
-	s.d.log.Debug("denied", "identity", who.Name, "key", req.Who.Short(), "repository", name, "verb", string(req.Verb), "branch", string(branch),
+	s.d.log.Debug("denied", "identity", who.Name, "key", req.Who.Short(),
+		"repository", name, "verb", string(req.Verb), "branch", string(branch),
 		"reason", err.Error())
 	return fmt.Errorf("%w: %w", gateway.ErrDenied, err)
 }

@@ -15,7 +15,9 @@ import (
 
 // SubmitLines implements gateway.LineSubmitter. The operations are signed with the key of the
 // identity that the token stands for, which the daemon has to have.
-func (s gatewayRepos) SubmitLines(ctx context.Context, who object.Identity, repository string, branch ref.Name, in io.Reader) (repo.SubmittedLines, error) {
+func (s gatewayRepos) SubmitLines(
+	ctx context.Context, who object.Identity, repository string, branch ref.Name, in io.Reader,
+) (repo.SubmittedLines, error) {
 	return authorTarget{s.d, who, repository, branch}.submit(ctx, in, false)
 }
 
@@ -42,7 +44,9 @@ func (d *Daemon) optionsAs(ctx context.Context, who object.Identity, repository,
 }
 
 // SubmitFile implements gateway.FileSubmitter.
-func (s gatewayRepos) SubmitFile(ctx context.Context, who object.Identity, repository string, branch ref.Name, p filetable.Placement) (repo.Submitted, error) {
+func (s gatewayRepos) SubmitFile(
+	ctx context.Context, who object.Identity, repository string, branch ref.Name, p filetable.Placement,
+) (repo.Submitted, error) {
 	var out repo.SubmittedLines
 	err := s.d.hosting.UseAs(ctx, who, repository, "file put", func(r *repo.Repo) error {
 		transactions, err := p.Transactions(ctx, r.Inside(), string(branch))

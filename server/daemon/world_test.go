@@ -61,7 +61,9 @@ func newWorld(t testing.TB) *world {
 }
 
 func (w *world) options(folder string) (repo.Options, error) {
-	return repo.Options{Keys: w.ring, Identity: "ada", Who: "ada", Workers: 2, Edition: w.edition, Lock: lock.NewFile(filepath.Join(folder, "lock"), "test")}, nil
+	return repo.Options{
+		Keys: w.ring, Identity: "ada", Who: "ada", Workers: 2, Edition: w.edition, Lock: lock.NewFile(filepath.Join(folder, "lock"), "test"),
+	}, nil
 }
 
 // init makes a repository with a row.

@@ -82,7 +82,8 @@ func New(ctx context.Context, opts Options) (*Server, error) {
 	}
 	s := &Server{
 		opts: opts, methods: methods(), index: index,
-		strangers: throttle.New(maxStrangers, maxPerStranger), known: throttle.New(maxKnown, maxKnown), sockets: throttle.New(maxSockets, maxSockets/2),
+		strangers: throttle.New(maxStrangers, maxPerStranger), known: throttle.New(maxKnown, maxKnown),
+		sockets: throttle.New(maxSockets, maxSockets/2),
 	}
 	s.ctx, s.cancel = context.WithCancel(context.WithoutCancel(ctx))
 
@@ -160,7 +161,8 @@ func readMessage(w http.ResponseWriter, r *http.Request) ([]byte, error) {
 
 	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, jsonrpc.MaxRequestBytes))
 	if err != nil {
-		return nil, httpErrorf(http.StatusRequestEntityTooLarge, "a request has at most %d bytes, and comes within %v", jsonrpc.MaxRequestBytes, timeout)
+		return nil, httpErrorf(http.StatusRequestEntityTooLarge,
+			"a request has at most %d bytes, and comes within %v", jsonrpc.MaxRequestBytes, timeout)
 	}
 	return body, nil
 }

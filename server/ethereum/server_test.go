@@ -97,7 +97,8 @@ func TestTransactionsAndCalls(t *testing.T) {
 	w.want(w.ask(master, "eth_call", jsonObject{"to": at}), word(7))
 	w.want(w.ask(master, "eth_call", jsonObject{"to": at}, before), word(0))
 	w.want(w.ask(master, "eth_call", jsonObject{"to": at}, "earliest"), "0x")
-	w.want(w.ask(master, "eth_call", jsonObject{"data": "0x435f5260205ff3"}, jsonObject{"blockHash": pick(block, "parentHash")}), word(1)) // NUMBER
+	// NUMBER
+	w.want(w.ask(master, "eth_call", jsonObject{"data": "0x435f5260205ff3"}, jsonObject{"blockHash": pick(block, "parentHash")}), word(1))
 	nested := jsonObject{"blockNumber": jsonObject{"blockNumber": "latest"}}
 	w.want(w.ask(master, "eth_getCode", at, nested), "error -32602: invalid argument 1: blockNumber and blockHash take no object")
 	w.want(w.ask(master, "eth_getStorageAt", at, "0x0"), word(7))
@@ -135,7 +136,8 @@ func TestTransactionsOvertakeEachOther(t *testing.T) {
 	}
 	_, text := w.post(master, "["+strings.Join(batch, ",")+"]")
 	w.want(strings.Count(text, `"result"`), len(batch))
-	w.want(pick(w.ask(master, "eth_getLogs", jsonObject{"fromBlock": "earliest"}), "*", "data"), []any{word(0), word(1), word(2), word(3), word(4)})
+	w.want(pick(w.ask(master, "eth_getLogs", jsonObject{"fromBlock": "earliest"}), "*", "data"),
+		[]any{word(0), word(1), word(2), word(3), word(4)})
 }
 
 func TestReceiptsFollowMergesAndResets(t *testing.T) {
@@ -191,7 +193,8 @@ func TestSubscriptions(t *testing.T) {
 	at := w.deploy(master)
 	w.want(w.ask(master, "eth_subscribe", "newHeads"), "error -32601: notifications not supported over HTTP")
 	address := "ws" + strings.TrimPrefix(w.url, "http") + master
-	if _, answer, _ := websocket.DefaultDialer.Dial(address, http.Header{"Origin": {"https://other.example"}}); answer.StatusCode != http.StatusForbidden {
+	if _, answer, _ := websocket.DefaultDialer.Dial(address,
+		http.Header{"Origin": {"https://other.example"}}); answer.StatusCode != http.StatusForbidden {
 		t.Errorf("a page connects: %s", answer.Status)
 	}
 

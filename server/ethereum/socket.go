@@ -114,7 +114,9 @@ func (s *Server) notifySubscribers(k *socket, r *http.Request, at endpoint) erro
 		}
 
 		for i := 0; i < len(news) && err == nil; i++ {
-			message, _ := json.Marshal(jsonObject{"jsonrpc": "2.0", "method": "eth_subscription", "params": jsonObject{"subscription": id, "result": news[i]}})
+			message, _ := json.Marshal(jsonObject{
+				"jsonrpc": "2.0", "method": "eth_subscription", "params": jsonObject{"subscription": id, "result": news[i]},
+			})
 			err = k.write(message)
 		}
 		if err != nil {

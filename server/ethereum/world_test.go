@@ -122,7 +122,8 @@ func (w *world) ask(path, method string, params ...any) any {
 // want checks how the text of an answer begins.
 func (w *world) want(got, want any) {
 	w.t.Helper()
-	if text, start := fmt.Sprint(got), fmt.Sprint(want); text != start && (!strings.HasPrefix(start, "error") || !strings.HasPrefix(text, start)) {
+	if text, start := fmt.Sprint(got), fmt.Sprint(want); text != start &&
+		(!strings.HasPrefix(start, "error") || !strings.HasPrefix(text, start)) {
 		w.t.Errorf("got  %.600s\nwant %s", text, start)
 	}
 }

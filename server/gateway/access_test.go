@@ -18,13 +18,16 @@ func addresses(t testing.TB, w *world, name string) []string {
 	tx := excludedTx(t, w)
 	var out []string
 	for _, target := range []string{
-		"status", "branches", "tags", "resolve", "log", "show", "diff", "diffstat", "tables", "schema?table=t", "rows?table=t", "get?table=t&key=a", "blame?table=t&key=a", "query?sql=SELECT+1", "excluded",
-		"conflicts", "transaction?tx=" + tx, "why?tx=" + tx, "dtt", "dtt.svg", "contracts", "contract?name=c", "objects/" + strings.Repeat("ab", 32), "log?rev=nobody", "log?limit=x",
+		"status", "branches", "tags", "resolve", "log", "show", "diff", "diffstat", "tables", "schema?table=t",
+		"rows?table=t", "get?table=t&key=a", "blame?table=t&key=a", "query?sql=SELECT+1", "excluded",
+		"conflicts", "transaction?tx=" + tx, "why?tx=" + tx, "dtt", "dtt.svg", "contracts",
+		"contract?name=c", "objects/" + strings.Repeat("ab", 32), "log?rev=nobody", "log?limit=x",
 	} {
 		out = append(out, "/api/v1/repositories/"+name+"/-/"+target)
 	}
 	for _, target := range []string{
-		"", "/-/history", "/-/block", "/-/diff", "/-/tree", "/-/table?table=t", "/-/row?table=t&key=a", "/-/excluded", "/-/tx?tx=" + tx, "/-/contract?name=c", "/-/search?q=a", "/-/query", "/-/query?sql=SELECT+1",
+		"", "/-/history", "/-/block", "/-/diff", "/-/tree", "/-/table?table=t", "/-/row?table=t&key=a", "/-/excluded",
+		"/-/tx?tx=" + tx, "/-/contract?name=c", "/-/search?q=a", "/-/query", "/-/query?sql=SELECT+1",
 	} {
 		out = append(out, "/r/"+name+target)
 	}
@@ -61,7 +64,8 @@ func TestPrivateRepositoriesGiveNothingAway(t *testing.T) {
 		if got := get(t, g, who, "/api/v1/repositories").Body.String(); strings.TrimSpace(got) != want {
 			t.Errorf("%q sees %s", who, got)
 		}
-		if home := get(t, g, who, "/").Body.String(); strings.Contains(home, "secret") != (who == "ada") || strings.Contains(home, "shared") != (who != "") {
+		if home := get(t, g, who, "/").Body.String(); strings.Contains(home, "secret") != (who == "ada") ||
+			strings.Contains(home, "shared") != (who != "") {
 			t.Errorf("%q sees on the first page\n%s", who, home)
 		}
 	}
@@ -95,29 +99,41 @@ func TestReadersOfOneBranchSeeNothingOfOthers(t *testing.T) {
 		t.Fatal(err)
 	}
 	batch := shown.Batches[0].ID.String()
-	for _, rev := range []string{"master", "closed-tag", closed.ID.String(), closed.ID.String()[:8], "master@2", "HEAD@3", "open@9", "@{1}", "origin/master", batch, "nobody"} {
-		for _, verb := range []string{"log?rev=", "show?rev=", "resolve?rev=", "diff?from=", "diff?to=", "tables?at=", "dtt?rev=", "excluded?rev=", "get?table=t&key=a&at="} {
+	for _, rev := range []string{
+		"master", "closed-tag", closed.ID.String(), closed.ID.String()[:8],
+		"master@2", "HEAD@3", "open@9", "@{1}", "origin/master", batch, "nobody",
+	} {
+		for _, verb := range []string{
+			"log?rev=", "show?rev=", "resolve?rev=", "diff?from=", "diff?to=", "tables?at=", "dtt?rev=", "excluded?rev=", "get?table=t&key=a&at=",
+		} {
 			if out := ask(t, g, "bob", base+verb+rev); out.Code != http.StatusNotFound || !strings.Contains(out.Body.String(), `"no-revision"`) {
 				t.Errorf("%s%s: %d %s", verb, rev, out.Code, out.Body.String())
 			}
 		}
 	}
-	for _, target := range []string{"transaction?tx=" + batch + ".0", "why?tx=" + batch[:8] + ".0", "objects/" + closed.ID.String(), "objects/" + open.ID.String()} {
+	for _, target := range []string{
+		"transaction?tx=" + batch + ".0", "why?tx=" + batch[:8] + ".0", "objects/" + closed.ID.String(), "objects/" + open.ID.String(),
+	} {
 		if out := ask(t, g, "bob", base+target); out.Code != http.StatusNotFound {
 			t.Errorf("%s: %d %s", target, out.Code, out.Body.String())
 		}
 	}
 	for target, want := range map[string]string{
-		"resolve": open.ID.String(), "resolve?rev=HEAD": open.ID.String(), "resolve?rev=open-tag": open.ID.String(), "resolve?rev=HEAD~1": open.Parent.String(), "resolve?rev=" + open.ID.String()[:10]: open.ID.String(),
+		"resolve": open.ID.String(), "resolve?rev=HEAD": open.ID.String(), "resolve?rev=open-tag": open.ID.String(),
+		"resolve?rev=HEAD~1": open.Parent.String(), "resolve?rev=" + open.ID.String()[:10]: open.ID.String(),
 		"status": `"branch":"open"`, "branches": `"open"`, "tags": `"open-tag"`, "rows?table=t": `"b"`,
 	} {
 		body := get(t, g, "bob", base+target).Body.String()
-		if !strings.Contains(body, want) || strings.Contains(body, "master") || strings.Contains(body, "closed") || strings.Contains(body, `"c"`) {
+		if !strings.Contains(body, want) || strings.Contains(body, "master") ||
+			strings.Contains(body, "closed") || strings.Contains(body, `"c"`) {
 			t.Errorf("%s: %s", target, body)
 		}
 	}
-	for _, page := range []string{"", "/-/history", "/-/block", "/-/diff", "/-/search?q=c", "/-/search?q=" + closed.ID.Short(), "/-/excluded", "/-/table?table=t"} {
-		if body := get(t, g, "bob", "/r/shared"+page).Body.String(); strings.Contains(body, "master") || strings.Contains(body, "closed") || strings.Contains(body, closed.ID.String()) {
+	for _, page := range []string{
+		"", "/-/history", "/-/block", "/-/diff", "/-/search?q=c", "/-/search?q=" + closed.ID.Short(), "/-/excluded", "/-/table?table=t",
+	} {
+		if body := get(t, g, "bob", "/r/shared"+page).Body.String(); strings.Contains(body, "master") ||
+			strings.Contains(body, "closed") || strings.Contains(body, closed.ID.String()) {
 			t.Errorf("%s:\n%s", page, body)
 		}
 	}
@@ -134,14 +150,16 @@ func TestTokens(t *testing.T) {
 	}
 	const target = "/api/v1/repositories/secret/-/status"
 	for header, want := range map[string]int{
-		"Bearer token-of-ada": 200, "bearer token-of-ada": 200, basic("any", "token-of-ada"): 200, "Bearer token-of-bob": 404, "Bearer nobody": 401, "Bearer ": 401, "Bearer": 401, "Basic x": 401,
+		"Bearer token-of-ada": 200, "bearer token-of-ada": 200, basic("any", "token-of-ada"): 200,
+		"Bearer token-of-bob": 404, "Bearer nobody": 401, "Bearer ": 401, "Bearer": 401, "Basic x": 401,
 		"Digest x": 401, basic("token-of-ada", ""): 401,
 	} {
 		out := ask(t, g, "", target, "Authorization", header)
 		if out.Code != want {
 			t.Errorf("%s: %d, want %d", header, out.Code, want)
 		}
-		if want == 401 && (!strings.HasPrefix(out.Header().Get("WWW-Authenticate"), "Bearer") || !strings.Contains(out.Body.String(), `"unauthenticated"`)) {
+		if want == 401 && (!strings.HasPrefix(out.Header().Get("WWW-Authenticate"), "Bearer") ||
+			!strings.Contains(out.Body.String(), `"unauthenticated"`)) {
 			t.Errorf("%s: %v %s", header, out.Header(), out.Body.String())
 		}
 	}
@@ -152,10 +170,12 @@ func TestTokens(t *testing.T) {
 	if out.Code != http.StatusUnauthorized {
 		t.Errorf("two tokens: %d", out.Code)
 	}
-	if out := ask(t, g, "", "/signin"); out.Code != http.StatusUnauthorized || !strings.HasPrefix(out.Header().Get("WWW-Authenticate"), "Basic") {
+	if out := ask(t, g, "", "/signin"); out.Code != http.StatusUnauthorized ||
+		!strings.HasPrefix(out.Header().Get("WWW-Authenticate"), "Basic") {
 		t.Errorf("sign in: %d %v", out.Code, out.Header())
 	}
-	if out := ask(t, g, "ada", "/signin"); out.Code != http.StatusOK || !strings.Contains(out.Body.String(), "You are ada") || out.Header().Get("Cache-Control") != "no-store" {
+	if out := ask(t, g, "ada", "/signin"); out.Code != http.StatusOK || !strings.Contains(out.Body.String(), "You are ada") ||
+		out.Header().Get("Cache-Control") != "no-store" {
 		t.Errorf("signed in: %d %v", out.Code, out.Header())
 	}
 }
@@ -194,7 +214,8 @@ func TestRequestsAtATimeAreBounded(t *testing.T) {
 		<-b.entered
 	}
 	for _, client := range []string{"192.0.2.1", "192.0.2.3"} {
-		if out := from(client); out.Code != http.StatusServiceUnavailable || out.Header().Get("Retry-After") == "" || !strings.Contains(out.Body.String(), `"busy"`) {
+		if out := from(client); out.Code != http.StatusServiceUnavailable ||
+			out.Header().Get("Retry-After") == "" || !strings.Contains(out.Body.String(), `"busy"`) {
 			t.Errorf("%s: %d %s", client, out.Code, out.Body.String())
 		}
 	}
@@ -237,7 +258,8 @@ func TestReportsSayWhoAskedWhat(t *testing.T) {
 		{Route: "page ", Status: 404},
 	}
 	for i, r := range w.reports {
-		if r.Who.Name != want[i].Who.Name || r.Route != want[i].Route || r.Repository != want[i].Repository || r.Status != want[i].Status || (r.Err == nil) != (r.Status == 200) || r.SizeBytes == 0 || r.Client != "192.0.2.1" {
+		if r.Who.Name != want[i].Who.Name || r.Route != want[i].Route || r.Repository != want[i].Repository ||
+			r.Status != want[i].Status || (r.Err == nil) != (r.Status == 200) || r.SizeBytes == 0 || r.Client != "192.0.2.1" {
 			t.Errorf("%d: %+v", i, r)
 		}
 	}

@@ -99,8 +99,10 @@ func TestVerbsAnswerInTheirShapes(t *testing.T) {
 	tx := excludedTx(t, w)
 	for target, into := range map[string]any{
 		"status": &shape.Status{}, "show": &shape.Shown{}, "schema?table=codecs": &shape.Schema{}, "why?tx=" + tx: &shape.Story{},
-		"transaction?tx=" + tx: &shape.Story{}, "dtt?rev=master~3": &shape.Schedule{}, "contract?name=stock": &shape.Contract{}, "resolve?rev=shop": &resolvedJSON{},
-		"branches": &[]shape.Name{}, "tags": &[]shape.Name{}, "log": &[]shape.Block{}, "log?excluded=true": &[]shape.LeftOut{}, "diff?from=june-2019": &[]shape.Difference{},
+		"transaction?tx=" + tx: &shape.Story{}, "dtt?rev=master~3": &shape.Schedule{},
+		"contract?name=stock": &shape.Contract{}, "resolve?rev=shop": &resolvedJSON{},
+		"branches": &[]shape.Name{}, "tags": &[]shape.Name{}, "log": &[]shape.Block{},
+		"log?excluded=true": &[]shape.LeftOut{}, "diff?from=june-2019": &[]shape.Difference{},
 		"diffstat?from=june-2019": &[]shape.DiffStat{}, "tables": &[]shape.Table{}, "blame?table=codecs&key=0x1000": &[]shape.Blamed{},
 		"excluded": &[]shape.Exclusion{}, "conflicts": &[]shape.Listed{}, "contracts": &[]shape.Contract{},
 	} {
@@ -147,7 +149,8 @@ func TestListsGoOnWhereTheyStopped(t *testing.T) {
 	g := w.gateway()
 	const base = "/api/v1/repositories/codecs/-/"
 	for _, target := range []string{
-		"log?rev=master", "log?excluded=true", "rows?table=codecs", "rows?table=codecs&from=0x02", "rows?table=stock", "diff?from=june-2019&to=master", "diff?to=master@6&table=accounts",
+		"log?rev=master", "log?excluded=true", "rows?table=codecs", "rows?table=codecs&from=0x02",
+		"rows?table=stock", "diff?from=june-2019&to=master", "diff?to=master@6&table=accounts",
 		"excluded?rev=master", "conflicts?rev=master",
 	} {
 		limit := 2
@@ -177,7 +180,8 @@ func TestListsGoOnWhereTheyStopped(t *testing.T) {
 			}
 			if pages == 0 {
 				s := &story{t: t, r: w.repos["codecs"]}
-				s.commit("ada", "meanwhile", `{"op":"put","table":"codecs","key":"0x0000`+strconv.Itoa(len(whole))+target[:3]+`","fields":{"name":"new"}}`)
+				s.commit("ada", "meanwhile",
+					`{"op":"put","table":"codecs","key":"0x0000`+strconv.Itoa(len(whole))+target[:3]+`","fields":{"name":"new"}}`)
 			}
 			cursor = "&cursor=" + *l.Next
 		}
@@ -196,7 +200,8 @@ func TestLinesAndPagesHaveTheSameItems(t *testing.T) {
 	for _, item := range page.Items {
 		want.WriteString(string(item) + "\n")
 	}
-	if lines.Body.String() != want.String() || lines.Header().Get("Aergo-Next") != *page.Next || !strings.HasPrefix(lines.Header().Get("Content-Type"), "application/x-ndjson") {
+	if lines.Body.String() != want.String() || lines.Header().Get("Aergo-Next") != *page.Next ||
+		!strings.HasPrefix(lines.Header().Get("Content-Type"), "application/x-ndjson") {
 		t.Errorf("%v\n%s\nwant\n%s", lines.Header(), lines.Body.String(), want.String())
 	}
 	if a, b := lines.Header().Get("ETag"), get(t, g, "", target).Header().Get("ETag"); a == b {
@@ -214,8 +219,10 @@ func TestTagsSpareTheWork(t *testing.T) {
 	}
 	id, tx := head.ID.String(), excludedTx(t, w)
 	for _, target := range []string{
-		"status", "branches", "tags", "resolve", "log", "show", "diff", "diffstat", "tables", "schema?table=codecs", "rows?table=codecs", "get?table=codecs&key=0x1000",
-		"blame?table=codecs&key=0x1000", "excluded", "conflicts", "transaction?tx=" + tx, "why?tx=" + tx, "dtt", "dtt.svg", "contracts", "contract?name=stock", "objects/" + id,
+		"status", "branches", "tags", "resolve", "log", "show", "diff", "diffstat", "tables",
+		"schema?table=codecs", "rows?table=codecs", "get?table=codecs&key=0x1000",
+		"blame?table=codecs&key=0x1000", "excluded", "conflicts", "transaction?tx=" + tx,
+		"why?tx=" + tx, "dtt", "dtt.svg", "contracts", "contract?name=stock", "objects/" + id,
 	} {
 		target = "/api/v1/repositories/codecs/-/" + target
 		first := get(t, g, "", target)
@@ -226,7 +233,8 @@ func TestTagsSpareTheWork(t *testing.T) {
 		}
 		for _, match := range []string{tag, "W/" + tag, `"x", ` + tag, "*"} {
 			second := ask(t, g, "", target, "If-None-Match", match)
-			if second.Code != http.StatusNotModified || second.Body.Len() != 0 || second.Header().Get("ETag") != tag || second.Header().Get("Content-Security-Policy") != "" {
+			if second.Code != http.StatusNotModified || second.Body.Len() != 0 ||
+				second.Header().Get("ETag") != tag || second.Header().Get("Content-Security-Policy") != "" {
 				t.Errorf("%s with %s: %d, %d bytes, tag %s", target, match, second.Code, second.Body.Len(), second.Header().Get("ETag"))
 			}
 		}
@@ -235,7 +243,8 @@ func TestTagsSpareTheWork(t *testing.T) {
 		}
 	}
 	for target, want := range map[string]string{
-		"objects/" + id: "public, max-age=31536000, immutable", "show?rev=" + id: "public, max-age=86400, immutable", "show?rev=master": "public, no-cache", "show?rev=nobody": "no-store",
+		"objects/" + id: "public, max-age=31536000, immutable", "show?rev=" + id: "public, max-age=86400, immutable",
+		"show?rev=master": "public, no-cache", "show?rev=nobody": "no-store",
 	} {
 		if got := ask(t, g, "", "/api/v1/repositories/codecs/-/"+target).Header().Get("Cache-Control"); got != want {
 			t.Errorf("%s: %q, want %q", target, got, want)
@@ -260,7 +269,8 @@ func TestObjectsInParts(t *testing.T) {
 		t.Fatal("other bytes", err)
 	}
 	part := ask(t, g, "", target, "Range", "bytes=10-19")
-	if part.Code != http.StatusPartialContent || part.Body.String() != string(want[10:20]) || part.Header().Get("ETag") != whole.Header().Get("ETag") {
+	if part.Code != http.StatusPartialContent || part.Body.String() != string(want[10:20]) ||
+		part.Header().Get("ETag") != whole.Header().Get("ETag") {
 		t.Errorf("%d %q", part.Code, part.Body.String())
 	}
 	if out := ask(t, g, "", target, "Range", "bytes=99999999-"); out.Code != http.StatusRequestedRangeNotSatisfiable {

@@ -193,7 +193,8 @@ func TestBrowserReadsALedger(t *testing.T) {
 	r.picture("history")
 	r.follow(".graph li:first-child .subject a")
 	r.sees("Merge spring", "field-changed", "counted again")
-	if del, ins := evaluate[int](r, "document.querySelectorAll('.diff del').length"), evaluate[int](r, "document.querySelectorAll('.diff ins').length"); del == 0 || ins == 0 {
+	if del, ins := evaluate[int](r, "document.querySelectorAll('.diff del').length"),
+		evaluate[int](r, "document.querySelectorAll('.diff ins').length"); del == 0 || ins == 0 {
 		t.Errorf("%d old values, %d new ones", del, ins)
 	}
 	r.picture("block")
@@ -276,10 +277,14 @@ func TestBrowserReadsOnAnyScreen(t *testing.T) {
 	r := newReader(t, w)
 	tx := excludedTx(t, w)
 	pages := map[string]string{
-		"home": "/", "overview": "/r/codecs", "history": "/r/codecs/-/history", "block": "/r/codecs/-/block?rev=master@9", "payments": "/r/codecs/-/block?rev=master@6",
-		"diff": "/r/codecs/-/diff?from=june-2019&to=master&table=codecs", "tree": "/r/codecs/-/tree?rev=master@6", "table": "/r/codecs/-/table?table=codecs", "stock": "/r/codecs/-/table?table=stock&at=master@5",
-		"row": "/r/codecs/-/row?table=codecs&key=0x1000", "excluded": "/r/codecs/-/excluded", "tx": "/r/codecs/-/tx?tx=" + tx, "contract": "/r/codecs/-/contract?name=stock", "search": "/r/codecs/-/search?q=0x02",
-		"missing": "/r/codecs/-/block?rev=nobody", "hostile": "/r/team/hostile", "hostile-block": "/r/team/hostile/-/block?rev=master@3", "hostile-excluded": "/r/team/hostile/-/excluded",
+		"home": "/", "overview": "/r/codecs", "history": "/r/codecs/-/history",
+		"block": "/r/codecs/-/block?rev=master@9", "payments": "/r/codecs/-/block?rev=master@6",
+		"diff": "/r/codecs/-/diff?from=june-2019&to=master&table=codecs", "tree": "/r/codecs/-/tree?rev=master@6",
+		"table": "/r/codecs/-/table?table=codecs", "stock": "/r/codecs/-/table?table=stock&at=master@5",
+		"row": "/r/codecs/-/row?table=codecs&key=0x1000", "excluded": "/r/codecs/-/excluded", "tx": "/r/codecs/-/tx?tx=" + tx,
+		"contract": "/r/codecs/-/contract?name=stock", "search": "/r/codecs/-/search?q=0x02",
+		"missing": "/r/codecs/-/block?rev=nobody", "hostile": "/r/team/hostile",
+		"hostile-block": "/r/team/hostile/-/block?rev=master@3", "hostile-excluded": "/r/team/hostile/-/excluded",
 		"hostile-table": "/r/team/hostile/-/table?table=t",
 	}
 	for _, scheme := range []string{"light", "dark"} {
@@ -310,7 +315,8 @@ func TestBrowserReadsOnAnyScreen(t *testing.T) {
 func TestBrowserNeedsNoScript(t *testing.T) {
 	w := newWorld(t)
 	r := newReader(t, w)
-	if _, err := chromedp.Call(r.ctx, emulation.SetScriptExecutionDisabled, emulation.SetScriptExecutionDisabledParams{Value: true}); err != nil {
+	if _, err := chromedp.Call(r.ctx, emulation.SetScriptExecutionDisabled,
+		emulation.SetScriptExecutionDisabledParams{Value: true}); err != nil {
 		t.Fatal(err)
 	}
 	r.open("/r/codecs/-/history?rev=spring")
@@ -354,7 +360,9 @@ func (r *reader) answerChallenges(name, password string) {
 			}()
 		case *fetch.EventAuthRequired:
 			go func() {
-				answer := &fetch.AuthChallengeResponse{Response: fetch.AuthChallengeResponseResponseProvideCredentials, Username: name, Password: password}
+				answer := &fetch.AuthChallengeResponse{
+					Response: fetch.AuthChallengeResponseResponseProvideCredentials, Username: name, Password: password,
+				}
 				_, _ = chromedp.Call(r.ctx, fetch.ContinueWithAuth, fetch.ContinueWithAuthParams{RequestID: e.RequestID, AuthChallengeResponse: answer})
 			}()
 		}

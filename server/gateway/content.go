@@ -24,7 +24,9 @@ import (
 func SafeType(kind string) (shown string, inline bool) {
 	kind, _, _ = strings.Cut(strings.ToLower(kind), ";")
 	switch {
-	case slices.Contains([]string{"image/png", "image/jpeg", "image/gif", "image/webp", "image/avif", "image/bmp", "image/vnd.microsoft.icon"}, kind):
+	case slices.Contains([]string{
+		"image/png", "image/jpeg", "image/gif", "image/webp", "image/avif", "image/bmp", "image/vnd.microsoft.icon",
+	}, kind):
 		return kind, true
 	case strings.HasPrefix(kind, "audio/"), kind == "video/mp4", kind == "video/webm":
 		return kind, true
@@ -69,10 +71,11 @@ func (c *FileReader) Begin() error {
 // fill reads what stands from an offset on.
 func (c *FileReader) fill(from uint64) (int, error) {
 	c.from, c.buf = from, c.buf[:0]
-	err := c.repo.ReadFile(c.ctx, filetable.ReadRequest{SizeBytes: c.ref.SizeBytes, Hash: c.ref.Hash, From: from, Count: readBytes}, func(part []byte) error {
-		c.buf = append(c.buf, part...)
-		return nil
-	})
+	err := c.repo.ReadFile(c.ctx, filetable.ReadRequest{SizeBytes: c.ref.SizeBytes, Hash: c.ref.Hash, From: from, Count: readBytes},
+		func(part []byte) error {
+			c.buf = append(c.buf, part...)
+			return nil
+		})
 	return len(c.buf), err
 }
 

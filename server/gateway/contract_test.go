@@ -121,7 +121,8 @@ func TestContractsAreTried(t *testing.T) {
 		return sendCall(g, "", "try", "same-origin", formFor(t, g, "", function, args...))
 	}
 
-	pageSays(t, try("mint", "it's", manyCoins), http.StatusOK, "answer1000000000000000000000000000001", "coin.minted(it's, "+manyCoins, "steps",
+	pageSays(t, try("mint", "it's", manyCoins), http.StatusOK,
+		"answer1000000000000000000000000000001", "coin.minted(it's, "+manyCoins, "steps",
 		`aergo call coin.mint 'it'\''s' `+manyCoins, `"args":["it's",`+manyCoins+`]}`)
 	pageSays(t, try("mint", hostileName, "1"), http.StatusOK, "What it would do")
 	pageSays(t, try("mint", "a\u202e", "1"), http.StatusOK, `"args":["a\u202e",1]`)
@@ -160,7 +161,8 @@ func TestContractsAreCalled(t *testing.T) {
 			if got := repotest.Field(t, s.r, "coins", "a", "amount"); got != manyCoins {
 				t.Errorf("a has %s", got)
 			}
-			pageSays(t, ask(t, g, "", out.Header().Get("Location")), http.StatusOK, "answer1000000000000000000000000000001", "coin.minted(a, ", "steps")
+			pageSays(t, ask(t, g, "", out.Header().Get("Location")), http.StatusOK,
+				"answer1000000000000000000000000000001", "coin.minted(a, ", "steps")
 		})
 	}
 }
@@ -168,7 +170,9 @@ func TestContractsAreCalled(t *testing.T) {
 // sealingScribe makes the block at once, as a daemon does a moment later.
 type sealingScribe struct{ scribe }
 
-func (s sealingScribe) SubmitLines(ctx context.Context, _ object.Identity, name string, branch ref.Name, in io.Reader) (repo.SubmittedLines, error) {
+func (s sealingScribe) SubmitLines(
+	ctx context.Context, _ object.Identity, name string, branch ref.Name, in io.Reader,
+) (repo.SubmittedLines, error) {
 	return s.repos[name].SubmitLines(ctx, in, repo.SubmitRequest{Branch: branch, Wait: repo.UntilBlock})
 }
 

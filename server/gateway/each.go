@@ -31,7 +31,10 @@ func (v *visit) submitEach(name ref.Name, until repo.Until) (answer, error) {
 
 	out, err := ticket.Wait(v.ctx, until)
 	if err != nil && len(out) > 0 {
-		err = &requestError{http.StatusServiceUnavailable, "timeout", "the lines are accepted, and their block is not known yet", "do not send them again: the history will show them"}
+		err = &requestError{
+			http.StatusServiceUnavailable, "timeout", "the lines are accepted, and their block is not known yet",
+			"do not send them again: the history will show them",
+		}
 	}
 	return answer{contentType: jsonType, body: encode(shape.OfLines(out)), transient: true}, err
 }

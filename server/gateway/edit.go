@@ -98,18 +98,25 @@ func (v *visit) editRow() (answer, error) {
 		case len(fields) == 0:
 			return nil
 		case len(saw) > 0 && !v.g.sent.Take(f.Get("form")):
-			return &requestError{http.StatusConflict, "changed", "this form has been saved already, and would count twice", "open the page again, and look at the new value"}
+			return &requestError{
+				http.StatusConflict, "changed", "this form has been saved already, and would count twice",
+				"open the page again, and look at the new value",
+			}
 		}
 		line := fmt.Appendf(nil, `{"op":"put","table":%s,"key":`, value.AppendJSON(nil, value.AppendText(nil, name)))
 		line = append(format.AppendKeyJSON(line, row.Key), `,"fields":`...)
 		line = append(value.AppendJSONObject(line, fields), `,"saw":`...)
 		line = append(value.AppendJSONObject(line, saw), "}\n"...)
-		out, err := r.SubmitLines(v.ctx, bytes.NewReader(line), repo.SubmitRequest{Branch: branch, Message: htmlform.PostedText(f.Get("message")), Wait: repo.UntilBlock})
+		out, err := r.SubmitLines(v.ctx, bytes.NewReader(line),
+			repo.SubmitRequest{Branch: branch, Message: htmlform.PostedText(f.Get("message")), Wait: repo.UntilBlock})
 		if errors.Is(err, repo.ErrRefused) {
 			v.g.sent.Forget(f.Get("form"))
 		}
 		if list := out.Exclusions(); err == nil && len(list) > 0 {
-			err = &requestError{http.StatusConflict, "excluded", "the row has been changed in the meantime: " + list[0].Reason.String(), "the change is kept aside, among what is excluded"}
+			err = &requestError{
+				http.StatusConflict, "excluded", "the row has been changed in the meantime: " + list[0].Reason.String(),
+				"the change is kept aside, among what is excluded",
+			}
 		}
 		return err
 	})
@@ -137,7 +144,9 @@ func (v *visit) resolveExcluded() (answer, error) {
 		case "replay":
 			out, err := r.ReplayExcluded(v.ctx, tx, message)
 			if err == nil && len(out.Excluded) > 0 {
-				err = &requestError{http.StatusConflict, "excluded", "it still conflicts: " + out.Excluded[0].Reason.String(), "go back, and choose the values"}
+				err = &requestError{
+					http.StatusConflict, "excluded", "it still conflicts: " + out.Excluded[0].Reason.String(), "go back, and choose the values",
+				}
 			}
 			return err
 		case "set":
@@ -164,7 +173,8 @@ func (v *visit) repairsFromForm(r repo.API, story repo.Story, cells, values []st
 	var out []repo.RowChange
 	for i, cell := range cells {
 		var op, at int
-		if n, err := fmt.Sscanf(cell, "%d.%d", &op, &at); n != 2 || err != nil || op < 0 || at < 0 || op >= len(story.Operations) || at >= len(story.Operations[op].Fields) {
+		if n, err := fmt.Sscanf(cell, "%d.%d", &op, &at); n != 2 || err != nil || op < 0 ||
+			at < 0 || op >= len(story.Operations) || at >= len(story.Operations[op].Fields) {
 			return nil, usageError("the form is about another transaction")
 		}
 		o := story.Operations[op]
@@ -175,7 +185,9 @@ func (v *visit) repairsFromForm(r repo.API, story repo.Story, cells, values []st
 		}
 		enc, err := htmlform.ParseInput(schema, field.Name, field.Enc, htmlform.PostedText(values[i]))
 		if err != nil {
-			return nil, &requestError{http.StatusBadRequest, "usage", fmt.Sprintf("field %s: %v", quoteUntrusted(field.Name), err), "go back, and type another value"}
+			return nil, &requestError{
+				http.StatusBadRequest, "usage", fmt.Sprintf("field %s: %v", quoteUntrusted(field.Name), err), "go back, and type another value",
+			}
 		}
 		out = append(out, repo.RowChange{Table: o.Table, Key: o.Key, Fields: []value.Field{{Name: field.Name, Enc: enc}}})
 	}

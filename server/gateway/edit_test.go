@@ -66,7 +66,8 @@ func filled(t *testing.T, page, action string, number int) url.Values {
 func TestCellsAreEdited(t *testing.T) {
 	w := newWorld(t)
 	s := w.empty("mine")
-	s.commit("bob", "first", `{"op":"put","table":"t","key":"a","fields":{"n":1,"text":"12","lines":"one\ntwo","hostile":"\"><script>alert(1)</script>"}}`)
+	s.commit("bob", "first",
+		`{"op":"put","table":"t","key":"a","fields":{"n":1,"text":"12","lines":"one\ntwo","hostile":"\"><script>alert(1)</script>"}}`)
 	repotest.Apply(t, s.r, `{"op":"put","table":"t","key":"b","fields":{"n":5}}`)
 	g := w.editable()
 	const page = "/r/mine/-/row?table=t&key=a"
@@ -79,7 +80,8 @@ func TestCellsAreEdited(t *testing.T) {
 	}
 	form["value"] = []string{form["value"][0], "one\r\nthree", "2", "13"}
 	form.Set("message", "Count again")
-	if out := sendForm(g, "ada", "same-origin", "/r/mine/-/edit", form); out.Code != http.StatusSeeOther || out.Header().Get("Location") != page {
+	if out := sendForm(g, "ada", "same-origin", "/r/mine/-/edit", form); out.Code != http.StatusSeeOther ||
+		out.Header().Get("Location") != page {
 		t.Fatalf("%d to %q: %s", out.Code, out.Header().Get("Location"), out.Body)
 	}
 	row, err := s.r.Get(t.Context(), "t", "a", "HEAD")
@@ -92,7 +94,8 @@ func TestCellsAreEdited(t *testing.T) {
 	if st.Pending != 1 {
 		t.Errorf("%d transactions are pending", st.Pending)
 	}
-	if out := sendForm(g, "ada", "same-origin", "/r/mine/-/edit", form); out.Code != http.StatusConflict || !strings.Contains(out.Body.String(), "has been changed since") {
+	if out := sendForm(g, "ada", "same-origin", "/r/mine/-/edit", form); out.Code != http.StatusConflict ||
+		!strings.Contains(out.Body.String(), "has been changed since") {
 		t.Errorf("an old page: %d %s", out.Code, out.Body)
 	}
 	fresh := filled(t, get(t, g, "ada", page).Body.String(), "/r/mine/-/edit", 0)
@@ -178,7 +181,8 @@ func TestPagesReadUnlessTold(t *testing.T) {
 func TestTypedCellsKeepTheirColumns(t *testing.T) {
 	w := newWorld(t)
 	s := w.empty("mine")
-	_, err := s.r.Import(t.Context(), strings.NewReader("id,price,count\n1,2.5,\n2,3.5,4\n"), repo.ImportRequest{Table: "t", Format: "csv", Key: []string{"id"}})
+	_, err := s.r.Import(t.Context(), strings.NewReader("id,price,count\n1,2.5,\n2,3.5,4\n"),
+		repo.ImportRequest{Table: "t", Format: "csv", Key: []string{"id"}})
 	must.Do(t, err)
 	s.commit("ada", "rows", `{"op":"replace","table":"t","key":1,"fields":{"price":2.5}}`)
 	g := w.editable()
@@ -188,7 +192,8 @@ func TestTypedCellsKeepTheirColumns(t *testing.T) {
 		t.Fatalf("the form has %s", got)
 	}
 	form["value"] = []string{"12,50", ""}
-	if out := sendForm(g, "ada", "same-origin", "/r/mine/-/edit", form); out.Code != http.StatusBadRequest || !strings.Contains(out.Body.String(), "does not fit the column") {
+	if out := sendForm(g, "ada", "same-origin", "/r/mine/-/edit", form); out.Code != http.StatusBadRequest ||
+		!strings.Contains(out.Body.String(), "does not fit the column") {
 		t.Errorf("%d: %s", out.Code, out.Body)
 	}
 	form["value"] = []string{"", "7"}
@@ -207,7 +212,8 @@ func TestCountersAddWhatWasTyped(t *testing.T) {
 	w := newWorld(t)
 	s := w.empty("mine")
 	s.commit("bob", "first", `{"op":"put","table":"t","key":"a","fields":{"left":100}}`)
-	_, err := s.r.ChangeSchema(t.Context(), repo.SchemaChange{Table: "t", Columns: []table.Column{{Name: "left", Type: value.TypeInteger}}, Counters: []string{"left"}})
+	_, err := s.r.ChangeSchema(t.Context(),
+		repo.SchemaChange{Table: "t", Columns: []table.Column{{Name: "left", Type: value.TypeInteger}}, Counters: []string{"left"}})
 	must.Do(t, err)
 	repotest.Commit(t, s.r, "It counts")
 	g := w.editable()

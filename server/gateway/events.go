@@ -27,9 +27,10 @@ func (v *visit) listEvents() (answer, error) {
 	if err != nil {
 		return a, err
 	}
-	err = v.repo.Events(v.ctx, repo.EventsRequest{At: at, After: v.query["after"], Contract: v.query["contract"], Event: v.query["event"]}, func(e repo.TracedEvent) error {
-		return l.add(encodeLine(shape.OfTracedEvent(e)), e.Place)
-	})
+	err = v.repo.Events(v.ctx, repo.EventsRequest{At: at, After: v.query["after"], Contract: v.query["contract"], Event: v.query["event"]},
+		func(e repo.TracedEvent) error {
+			return l.add(encodeLine(shape.OfTracedEvent(e)), e.Place)
+		})
 	if err != nil && !errors.Is(err, errFull) {
 		return answer{}, err
 	}

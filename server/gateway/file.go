@@ -85,7 +85,8 @@ func (v *visit) serveContent(a answer, ref object.FileRef, name, kind string) (a
 	shown, inline := SafeType(kind)
 	a.contentType = shown
 	if !inline {
-		a.header = append(a.header, [2]string{"Content-Disposition", mime.FormatMediaType("attachment", map[string]string{"filename": path.Base(name)})})
+		a.header = append(a.header,
+			[2]string{"Content-Disposition", mime.FormatMediaType("attachment", map[string]string{"filename": path.Base(name)})})
 	}
 	c := NewFileReader(v.sending, v.repo, ref)
 	if err := c.Begin(); err != nil { // what is not here has an answer of its own

@@ -21,7 +21,8 @@ func (w *world) pictures(name string) []byte {
 		large[i] += byte(i * i >> 12)
 	}
 	files := map[string]string{
-		"pictures/hello.txt": "hello\n", "pictures/a/deep.png": "\x89PNG", "pictures/a/b/deeper.png": "\x89PNG", "pictures/page.html": "<script>alert(1)</script>", "pictures/drawing.svg": "<svg onload=alert(1)>",
+		"pictures/hello.txt": "hello\n", "pictures/a/deep.png": "\x89PNG", "pictures/a/b/deeper.png": "\x89PNG",
+		"pictures/page.html": "<script>alert(1)</script>", "pictures/drawing.svg": "<svg onload=alert(1)>",
 		"large": string(large), "empty.txt": "", "a[1].txt": "brackets", "pictures/<b>.txt": "<i>",
 	}
 	var in bytes.Buffer
@@ -76,7 +77,8 @@ func TestFilesAreServed(t *testing.T) {
 	if out := ask(t, g, "", "/api/v1/repositories/secret/-/file?path=large"); out.Code != http.StatusNotFound {
 		t.Errorf("a stranger reads a secret: %d", out.Code)
 	}
-	if out := get(t, g, "", base+"value?table=files&key=large&field=content"); !bytes.Equal(out.Body.Bytes(), large) || out.Header().Get("ETag") != tag {
+	if out := get(t, g, "", base+"value?table=files&key=large&field=content"); !bytes.Equal(out.Body.Bytes(), large) ||
+		out.Header().Get("ETag") != tag {
 		t.Errorf("as a field of its row: %d bytes", out.Body.Len())
 	}
 }
@@ -91,7 +93,8 @@ func TestFilesAreSafeToShow(t *testing.T) {
 		saved bool
 	}{
 		"pictures/hello.txt": {"text/plain; charset=utf-8", false}, "pictures/a/deep.png": {"image/png", false},
-		"pictures/page.html": {"application/octet-stream", true}, "pictures/drawing.svg": {"application/octet-stream", true}, "large": {"application/octet-stream", true},
+		"pictures/page.html": {"application/octet-stream", true}, "pictures/drawing.svg": {"application/octet-stream", true},
+		"large": {"application/octet-stream", true},
 	} {
 		for _, prefix := range []string{"/api/v1/repositories/", "/r/"} {
 			h := get(t, g, "", prefix+"pictures/-/file?path="+path).Header()
@@ -172,7 +175,8 @@ func TestUpload(t *testing.T) {
 		t.Errorf("a row whose file is gone: %d %s", out.Code, out.Body)
 	}
 	for _, who := range []string{"", "Bearer token-of-bob"} {
-		if out := post(g, base+"upload?branch=master", who, "x"); out.Code != http.StatusUnauthorized && out.Code != http.StatusForbidden && out.Code != http.StatusNotFound {
+		if out := post(g, base+"upload?branch=master", who, "x"); out.Code != http.StatusUnauthorized &&
+			out.Code != http.StatusForbidden && out.Code != http.StatusNotFound {
 			t.Errorf("%q uploads: %d", who, out.Code)
 		}
 	}

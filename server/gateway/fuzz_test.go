@@ -20,14 +20,18 @@ func FuzzRequests(f *testing.F) {
 	}
 	const base = "/api/v1/repositories/codecs/-/"
 	for _, query := range []string{
-		"rev=master~1", "rev=~", "rev=@", "rev=@{1}", "rev=HEAD@99999999999999999999", "rev=master~4294967296", "rev=%00", "rev=..", "rev=" + tx, "rev=" + tx[:4], "rev=ffff", "cursor=eyJwIjoiMSJ9",
-		"cursor=eyJiIjpbIjAwMDAwMDAwMDAwMDAwMDAwMDAwMDAwMDAwMDAwMDAwMDAwMDAwMDAwMDAwMDAwMDAwMDAwMDAwMDAwMDAwMDAiXSwicCI6IjEifQ", "limit=0", "limit=-1", "limit=1001", "excluded=maybe", "rev=a&rev=b", "%zz", "x=1", ";",
+		"rev=master~1", "rev=~", "rev=@", "rev=@{1}", "rev=HEAD@99999999999999999999", "rev=master~4294967296",
+		"rev=%00", "rev=..", "rev=" + tx, "rev=" + tx[:4], "rev=ffff", "cursor=eyJwIjoiMSJ9",
+		"cursor=eyJiIjpbIjAwMDAwMDAwMDAwMDAwMDAwMDAwMDAwMDAwMDAwMDAwMDAwMDAwMDAwMDAwMDAwMDAwMDAwMDAwMDAwMDAwMDAiXSwicCI6IjEifQ",
+		"limit=0", "limit=-1", "limit=1001", "excluded=maybe", "rev=a&rev=b", "%zz", "x=1", ";",
 	} {
 		f.Add(base+"log", query, "application/x-ndjson", "")
 		f.Add(base+"conflicts", query, "", "")
 		f.Add("/r/codecs/-/history", query, "", "")
 	}
-	for _, key := range []string{"", "[]", `["eu","42"]`, `["eu"`, "\x00", "\xff", "0x02", strings.Repeat("k", 3000), "[1,2]", `[null]`, "-0", "99999999999999999999999"} {
+	for _, key := range []string{
+		"", "[]", `["eu","42"]`, `["eu"`, "\x00", "\xff", "0x02", strings.Repeat("k", 3000), "[1,2]", `[null]`, "-0", "99999999999999999999999",
+	} {
 		q := "table=stock&key=" + url.QueryEscape(key)
 		f.Add(base+"get", q, "", "")
 		f.Add(base+"rows", "table=stock&from="+url.QueryEscape(key), "", "")

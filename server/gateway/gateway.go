@@ -104,7 +104,10 @@ func New(opts Options) (*Gateway, error) {
 	if err != nil {
 		return nil, err
 	}
-	g := &Gateway{opts: opts, pages: pages, routes: map[routeKey]route{}, gate: throttle.New(opts.MaxRequests, opts.MaxPerClient), asking: throttle.New(opts.limits.queries, opts.limits.queryOne), reach: newReachCache(opts.limits.reaches)}
+	g := &Gateway{
+		opts: opts, pages: pages, routes: map[routeKey]route{}, gate: throttle.New(opts.MaxRequests, opts.MaxPerClient),
+		asking: throttle.New(opts.limits.queries, opts.limits.queryOne), reach: newReachCache(opts.limits.reaches),
+	}
 	for _, rt := range slices.Concat(apiRoutes(), pageRoutes(), editRoutes(), partRoutes(opts.Parts)) {
 		if rt.submission && !opts.Submissions || rt.edit && opts.Edit == nil {
 			continue

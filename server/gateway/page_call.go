@@ -68,7 +68,9 @@ func (v *visit) previewForm() (m callPreviewView, err error) {
 	}
 	f, known := offers.Function(sent.Get("function"))
 	if !known || f.Digest != sent.Get("digest") {
-		return m, &requestError{http.StatusConflict, "other-version", "the contract no longer has the function of this form", "open the page of the contract again"}
+		return m, &requestError{
+			http.StatusConflict, "other-version", "the contract no longer has the function of this form", "open the page of the contract again",
+		}
 	}
 
 	_, mayCall := v.branchToCall(sent.Get("at"))
@@ -121,7 +123,9 @@ func (v *visit) postCall() (answer, error) {
 
 	id := v.req.PostForm.Get("form")
 	if !v.g.sent.Take(id) {
-		return answer{}, &requestError{http.StatusConflict, "changed", "this form has been sent already, and would call twice", "the history shows the first call"}
+		return answer{}, &requestError{
+			http.StatusConflict, "changed", "this form has been sent already, and would call twice", "the history shows the first call",
+		}
 	}
 	m, err := v.previewForm()
 	if err != nil {
@@ -156,7 +160,10 @@ func (v *visit) submitCall(branch ref.Name, call table.Call) (object.Hash, error
 	out, err := v.g.opts.Lines.SubmitLines(v.ctx, v.who, v.name, branch, line)
 	if err == nil && !out.Reached(repo.UntilBlock, true) {
 		if _, err := v.repo.Submission(v.ctx, branch, out.Batch, repo.UntilBlock); err != nil {
-			return out.Batch, &requestError{http.StatusServiceUnavailable, "timeout", "the call is accepted, and no block has it yet", "do not send it again: the history will show it"}
+			return out.Batch, &requestError{
+				http.StatusServiceUnavailable, "timeout", "the call is accepted, and no block has it yet",
+				"do not send it again: the history will show it",
+			}
 		}
 	}
 	return out.Batch, err

@@ -72,7 +72,10 @@ func (v *visit) txPage() (answer, error) {
 	if err != nil {
 		return answer{}, err
 	}
-	m := txView{Story: s, ID: shape.TxID(s.Transaction), Operations: txview.Operations(s.Operations), More: max(len(s.Operations)-txview.MaxOperations, 0)}
+	m := txView{
+		Story: s, ID: shape.TxID(s.Transaction), Operations: txview.Operations(s.Operations),
+		More: max(len(s.Operations)-txview.MaxOperations, 0),
+	}
 	for _, f := range s.Fates {
 		item := verdictItem{Fate: f, Verdict: f.Verdict.String()}
 		if f.Conflict != nil {

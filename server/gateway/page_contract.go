@@ -77,7 +77,9 @@ func (v *visit) contractPage() (answer, error) {
 
 	m := contractView{Contract: c, Source: callform.Source(name, []byte(c.Text())), At: v.query["at"]}
 	if m.Offers, _ = shape.OfInterface(c); len(m.Offers.Events) > 0 { // a resolver offers nothing
-		m.Events, err = v.newestEvents(callform.Request{Contract: m.Offers, From: callform.Position{Block: id}, Events: latestEvents, Blocks: latestBlocks})
+		m.Events, err = v.newestEvents(callform.Request{
+			Contract: m.Offers, From: callform.Position{Block: id}, Events: latestEvents, Blocks: latestBlocks,
+		})
 		if err != nil {
 			return answer{}, err
 		}

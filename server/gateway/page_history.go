@@ -365,7 +365,9 @@ func (v *visit) treePage() (answer, error) {
 		view := diagram.NewView(*m.Schedule)
 		m.Lines = view.Lines
 		for _, row := range view.Hot {
-			m.Hot = append(m.Hot, hotItem{view.Letters[row.ScheduleRow], diagram.ShortRowName(row.ScheduleRow), strings.Join(row.Fields, ", "), row.Transactions})
+			m.Hot = append(m.Hot, hotItem{
+				view.Letters[row.ScheduleRow], diagram.ShortRowName(row.ScheduleRow), strings.Join(row.Fields, ", "), row.Transactions,
+			})
 		}
 	}
 	for _, n := range []int{2, 4, 8, 16} {

@@ -253,5 +253,6 @@ func (v *visit) rowPage() (answer, error) {
 	if slices.ContainsFunc(m.Inputs, func(f htmlform.Field) bool { return f.Counts }) {
 		m.Form = htmlform.NewID()
 	}
-	return v.render(answer{transient: m.Form != ""}, "row", pageFrame{Title: name + "/" + cells.Line(m.Key), At: m.At, Page: "overview", Main: m})
+	return v.render(answer{transient: m.Form != ""}, "row",
+		pageFrame{Title: name + "/" + cells.Line(m.Key), At: m.At, Page: "overview", Main: m})
 }

@@ -74,7 +74,8 @@ func TestEveryLinkLeadsSomewhere(t *testing.T) {
 		if found := scripts.FindAllString(body, -1); len(found) != 1 || !strings.Contains(found[0], staticPrefix) {
 			t.Errorf("%s has scripts %q", target, found)
 		}
-		if strings.Contains(body, "style=") || handlers.MatchString(body) || strings.ContainsAny(body, "\u202e\x1b") || strings.Contains(body, "<img") || strings.Contains(body, "ZgotmplZ") {
+		if strings.Contains(body, "style=") || handlers.MatchString(body) || strings.ContainsAny(body, "\u202e\x1b") ||
+			strings.Contains(body, "<img") || strings.Contains(body, "ZgotmplZ") {
 			t.Errorf("%s:\n%s", target, body)
 		}
 		wellFormed(t, target, body)
@@ -90,7 +91,8 @@ func TestEmptyKeys(t *testing.T) {
 	w := newWorld(t)
 	w.empty("nameless").commit("bob", "No name", `{"op":"put","table":"t","key":"","fields":{"n":7}}`)
 	g := w.gateway()
-	if body := get(t, g, "ada", "/r/nameless/-/table?table=t").Body.String(); !strings.Contains(body, `/row?table=t&amp;key=">&#34;&#34;</a>`) {
+	if body := get(t, g, "ada", "/r/nameless/-/table?table=t").Body.String(); !strings.Contains(body,
+		`/row?table=t&amp;key=">&#34;&#34;</a>`) {
 		t.Errorf("no link to the row:\n%s", body)
 	}
 	for _, target := range []string{"/r/nameless/-/row?table=t&key=", "/api/v1/repositories/nameless/-/get?table=t&key="} {
@@ -125,8 +127,10 @@ func TestHostileNamesAreText(t *testing.T) {
 	g := w.gateway()
 	key := url.QueryEscape(hostileName)
 	for _, target := range []string{
-		"/r/team/hostile", "/r/team/hostile/-/history", "/r/team/hostile/-/block?rev=master@3", "/r/team/hostile/-/diff?from=master@0", "/r/team/hostile/-/table?table=t",
-		"/r/team/hostile/-/row?table=t&key=" + key, "/r/team/hostile/-/excluded", "/r/team/hostile/-/search?q=" + key, "/r/team/hostile/-/contract?name=" + key,
+		"/r/team/hostile", "/r/team/hostile/-/history", "/r/team/hostile/-/block?rev=master@3",
+		"/r/team/hostile/-/diff?from=master@0", "/r/team/hostile/-/table?table=t",
+		"/r/team/hostile/-/row?table=t&key=" + key, "/r/team/hostile/-/excluded",
+		"/r/team/hostile/-/search?q=" + key, "/r/team/hostile/-/contract?name=" + key,
 	} {
 		body := get(t, g, "", target).Body.String()
 		if !strings.Contains(body, "&lt;script&gt;alert(") {
@@ -134,7 +138,9 @@ func TestHostileNamesAreText(t *testing.T) {
 		}
 	}
 	// What was asked for comes back in errors.
-	for _, target := range []string{"/r/team/hostile/-/block?rev=" + key, "/r/" + key, "/r/codecs/-/table?table=" + key, "/r/codecs/-/block?" + key + "=1", "/" + key} {
+	for _, target := range []string{
+		"/r/team/hostile/-/block?rev=" + key, "/r/" + key, "/r/codecs/-/table?table=" + key, "/r/codecs/-/block?" + key + "=1", "/" + key,
+	} {
 		out := ask(t, g, "", target)
 		if out.Code < 400 || out.Code >= 500 || strings.Contains(out.Body.String(), "<script>") {
 			t.Errorf("%s: %d %s", target, out.Code, out.Body.String())
@@ -150,10 +156,14 @@ func TestHostileNamesAreText(t *testing.T) {
 func TestHeadersOfEveryAnswer(t *testing.T) {
 	w := newWorld(t)
 	g := w.gateway()
-	for _, target := range []string{"/", "/r/codecs", "/api/v1/repositories", "/api/v1/repositories/codecs/-/dtt.svg", "/nowhere", "/api/v1/nowhere", staticPrefix + g.pages.Digest + "/app.js"} {
+	for _, target := range []string{
+		"/", "/r/codecs", "/api/v1/repositories", "/api/v1/repositories/codecs/-/dtt.svg",
+		"/nowhere", "/api/v1/nowhere", staticPrefix + g.pages.Digest + "/app.js",
+	} {
 		h := ask(t, g, "", target, "Origin", "https://example.com").Header()
 		for name, want := range map[string]string{
-			"X-Content-Type-Options": "nosniff", "X-Frame-Options": "DENY", "Referrer-Policy": "no-referrer", "Cross-Origin-Resource-Policy": "same-origin", "Vary": "Accept, Authorization",
+			"X-Content-Type-Options": "nosniff", "X-Frame-Options": "DENY", "Referrer-Policy": "no-referrer",
+			"Cross-Origin-Resource-Policy": "same-origin", "Vary": "Accept, Authorization",
 			"Access-Control-Allow-Origin": "",
 		} {
 			if got := h.Get(name); got != want {
@@ -161,7 +171,8 @@ func TestHeadersOfEveryAnswer(t *testing.T) {
 			}
 		}
 		policy := h.Get("Content-Security-Policy")
-		if !strings.HasPrefix(policy, "default-src 'none'; ") || !strings.Contains(policy, "frame-ancestors 'none'") || strings.Contains(policy, "script-src 'unsafe") || strings.Contains(policy, "*") {
+		if !strings.HasPrefix(policy, "default-src 'none'; ") || !strings.Contains(policy, "frame-ancestors 'none'") ||
+			strings.Contains(policy, "script-src 'unsafe") || strings.Contains(policy, "*") {
 			t.Errorf("%s: policy %q", target, policy)
 		}
 		if h.Get("Content-Type") == "" {
@@ -173,7 +184,9 @@ func TestHeadersOfEveryAnswer(t *testing.T) {
 func TestMethodsAndNames(t *testing.T) {
 	w := newWorld(t)
 	g := w.gateway(func(o *Options) { o.Hosts = []string{"ledger.example", "127.0.0.1", "::1"} })
-	for _, method := range []string{http.MethodPost, http.MethodPut, http.MethodDelete, http.MethodPatch, http.MethodOptions, http.MethodTrace, "NONSENSE"} {
+	for _, method := range []string{
+		http.MethodPost, http.MethodPut, http.MethodDelete, http.MethodPatch, http.MethodOptions, http.MethodTrace, "NONSENSE",
+	} {
 		r := httptest.NewRequest(method, "http://ledger.example/api/v1/repositories/codecs/-/log", nil)
 		out := httptest.NewRecorder()
 		g.ServeHTTP(out, r)
@@ -181,7 +194,9 @@ func TestMethodsAndNames(t *testing.T) {
 			t.Errorf("%s: %d %v", method, out.Code, out.Header())
 		}
 	}
-	for host, want := range map[string]int{"ledger.example": 200, "LEDGER.example:8080": 200, "127.0.0.1:80": 200, "[::1]:80": 200, "[::1]": 200, "evil.example": 421, "": 421} {
+	for host, want := range map[string]int{
+		"ledger.example": 200, "LEDGER.example:8080": 200, "127.0.0.1:80": 200, "[::1]:80": 200, "[::1]": 200, "evil.example": 421, "": 421,
+	} {
 		r := httptest.NewRequest(http.MethodGet, "/", nil)
 		r.Host = host
 		out := httptest.NewRecorder()
@@ -256,11 +271,13 @@ func TestPagesShowWhatTheyAreFor(t *testing.T) {
 	g := w.gateway()
 	tx := excludedTx(t, w)
 	for target, wants := range map[string][]string{
-		"/":                                            {"codecs", "Merge spring", "5 branches", "1 tag"},
-		"/r/codecs":                                    {"master", "shop", "merges by stock", "june-2019", "accounts", "Rules for the stock"},
-		"/r/codecs/-/history":                          {"Add JSON", "Merge messagepack", "1 excluded", `class="lanes"`, "<path"},
-		"/r/codecs/-/history?rev=spring":               {"Correct what was counted"},
-		"/r/codecs/-/block?rev=master@9":               {"Merge spring", "takes in", "field-changed", "<del>", "<ins>", "counted again", "All sides"},
+		"/":                              {"codecs", "Merge spring", "5 branches", "1 tag"},
+		"/r/codecs":                      {"master", "shop", "merges by stock", "june-2019", "accounts", "Rules for the stock"},
+		"/r/codecs/-/history":            {"Add JSON", "Merge messagepack", "1 excluded", `class="lanes"`, "<path"},
+		"/r/codecs/-/history?rev=spring": {"Correct what was counted"},
+		"/r/codecs/-/block?rev=master@9": {
+			"Merge spring", "takes in", "field-changed", "<del>", "<ins>", "counted again", "All sides",
+		},
 		"/r/codecs/-/block?rev=master@6":               {"5,000 transactions", `<svg class="dtt"`, "critical path", "All changes"},
 		"/r/codecs/-/diff?from=june-2019":              {"+3", "accounts", "More changes"},
 		"/r/codecs/-/diff?from=june-2019&table=codecs": {"ZeroNet site address", "0x0201"},
@@ -270,18 +287,22 @@ func TestPagesShowWhatTheyAreFor(t *testing.T) {
 		"/r/codecs/-/table?table=codecs&from=0x1000":   {"zeronet"},
 		"/r/codecs/-/table?table=stock&at=master@5":    {">eu<", ">42<", "null", "10.25", "name.first"},
 		"/r/codecs/-/row?table=codecs&key=0x1000":      {"zeronet", "Prices of March", "ada"},
-		"/r/codecs/-/excluded":                         {"what the author saw", "namespace", "zeronet", "multiaddr", "the field holds another value than the author saw", "no value"},
-		"/r/codecs/-/excluded?rev=june-2019":           {"Nothing is excluded"},
-		"/r/codecs/-/tx?tx=" + tx:                      {"Correct what was counted", "excluded", "multiaddr", "spring", "applied", "merge by ada"},
-		"/r/codecs/-/contract?name=stock":              {"what both sides added counts"},
-		"/r/codecs/-/search?q=" + tx[:12]:              {"block", "Merge spring"},
-		"/r/codecs/-/search?q=" + tx:                   {"transaction", tx[:8]},
-		"/r/codecs/-/search?q=0x02":                    {"codecs/0x0200", "codecs/0x0201"},
-		"/r/codecs/-/search?q=codecs/0x1000":           {"codecs/0x1000"},
-		"/r/codecs/-/search?q=Eu":                      {`stock/["eu","42"]`},
-		"/r/codecs/-/search?q=shop":                    {"branch"},
-		"/r/codecs/-/search?q=stock":                   {"table", "1 row"},
-		"/r/codecs/-/search?q=nobody":                  {"Nothing begins with that"},
+		"/r/codecs/-/excluded": {
+			"what the author saw", "namespace", "zeronet", "multiaddr", "the field holds another value than the author saw", "no value",
+		},
+		"/r/codecs/-/excluded?rev=june-2019": {"Nothing is excluded"},
+		"/r/codecs/-/tx?tx=" + tx: {
+			"Correct what was counted", "excluded", "multiaddr", "spring", "applied", "merge by ada",
+		},
+		"/r/codecs/-/contract?name=stock":    {"what both sides added counts"},
+		"/r/codecs/-/search?q=" + tx[:12]:    {"block", "Merge spring"},
+		"/r/codecs/-/search?q=" + tx:         {"transaction", tx[:8]},
+		"/r/codecs/-/search?q=0x02":          {"codecs/0x0200", "codecs/0x0201"},
+		"/r/codecs/-/search?q=codecs/0x1000": {"codecs/0x1000"},
+		"/r/codecs/-/search?q=Eu":            {`stock/["eu","42"]`},
+		"/r/codecs/-/search?q=shop":          {"branch"},
+		"/r/codecs/-/search?q=stock":         {"table", "1 row"},
+		"/r/codecs/-/search?q=nobody":        {"Nothing begins with that"},
 	} {
 		body := get(t, g, "", target).Body.String()
 		for _, want := range wants {
@@ -295,7 +316,9 @@ func TestPagesShowWhatTheyAreFor(t *testing.T) {
 // TestClonesOfAPartShowWhatTheyHave looks at a shallow clone and at one of a table.
 func TestClonesOfAPartShowWhatTheyHave(t *testing.T) {
 	w := newWorld(t)
-	for name, req := range map[string]repo.CloneRequest{"shallow": {From: "codecs", Depth: 1}, "filtered": {From: "codecs", Tables: []string{"codecs"}}} {
+	for name, req := range map[string]repo.CloneRequest{
+		"shallow": {From: "codecs", Depth: 1}, "filtered": {From: "codecs", Tables: []string{"codecs"}},
+	} {
 		opts := repotest.Options(t)
 		opts.Clock = func() time.Time { return time.Date(2026, 2, 1, 0, 0, 0, 0, time.UTC) } // behind all blocks of the world
 		opts.OpenPath = func(context.Context, string) (*repo.Repo, error) {
@@ -311,7 +334,8 @@ func TestClonesOfAPartShowWhatTheyHave(t *testing.T) {
 	g := w.gateway()
 	for _, name := range []string{"shallow", "filtered"} {
 		for page, want := range map[string]string{
-			"": "master", "/-/history": "Merge spring", "/-/block": "Merge spring", "/-/diff": "Changes", "/-/table?table=codecs": "0x0200", "/-/row?table=codecs&key=0x0200": "JSON (UTF-8-encoded)",
+			"": "master", "/-/history": "Merge spring", "/-/block": "Merge spring", "/-/diff": "Changes",
+			"/-/table?table=codecs": "0x0200", "/-/row?table=codecs&key=0x0200": "JSON (UTF-8-encoded)",
 			"/-/search?q=0x0200": "codecs/0x0200",
 		} {
 			if body := get(t, g, "ada", "/r/"+name+page).Body.String(); !strings.Contains(body, want) {
@@ -319,7 +343,8 @@ func TestClonesOfAPartShowWhatTheyHave(t *testing.T) {
 			}
 		}
 	}
-	if out := ask(t, g, "ada", "/r/filtered/-/table?table=stock"); out.Code != http.StatusNotFound || !strings.Contains(out.Body.String(), "not among the tables of this clone") {
+	if out := ask(t, g, "ada", "/r/filtered/-/table?table=stock"); out.Code != http.StatusNotFound ||
+		!strings.Contains(out.Body.String(), "not among the tables of this clone") {
 		t.Errorf("%d %s", out.Code, out.Body.String())
 	}
 }

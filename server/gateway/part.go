@@ -196,7 +196,9 @@ func (r Route) answer(v *visit) (answer, error) {
 	}
 
 	a, err := r.Handle(Visit{v})
-	return answer{status: a.Status, contentType: a.Type, header: a.Header, body: a.Body, stream: a.Stream, transient: true, fetches: a.fetches}, err
+	return answer{
+		status: a.Status, contentType: a.Type, header: a.Header, body: a.Body, stream: a.Stream, transient: true, fetches: a.fetches,
+	}, err
 }
 
 // tabs returns the links of parts that the caller is shown.

@@ -26,8 +26,10 @@ func notes() Part {
 		},
 		Tabs: []Tab{{Title: "Notes", Page: "notes", Shown: func(v Visit) bool { return v.Who().Name == "ada" }}},
 		Files: fstest.MapFS{
-			"web/notes.html": {Data: []byte(`{{define "head"}}<script src="{{asset "notes.js"}}"></script>{{end}}{{define "main"}}<p>{{.Main}}</p>{{end}}`)},
-			"web/notes.js":   {Data: []byte("// nothing")},
+			"web/notes.html": {
+				Data: []byte(`{{define "head"}}<script src="{{asset "notes.js"}}"></script>{{end}}{{define "main"}}<p>{{.Main}}</p>{{end}}`),
+			},
+			"web/notes.js": {Data: []byte("// nothing")},
 		},
 	}
 }

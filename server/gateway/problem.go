@@ -41,7 +41,8 @@ func (v *visit) paramsHint() string {
 
 // lists are the addresses that have what was not found, or does not fit, by the code of the error.
 var lists = map[string]string{
-	"no-table": "tables", "no-row": "rows?table=TABLE", "no-revision": "branches", "no-contract": "contracts", "no-function": "contract?name=NAME", "type": "schema?table=TABLE",
+	"no-table": "tables", "no-row": "rows?table=TABLE", "no-revision": "branches",
+	"no-contract": "contracts", "no-function": "contract?name=NAME", "type": "schema?table=TABLE",
 }
 
 // apiHint returns a hint for programs, who have no command line.
@@ -53,10 +54,17 @@ func (v *visit) apiHint(k problem.Kind) string {
 }
 
 var (
-	errNoPage   = &requestError{http.StatusNotFound, "not-found", "there is nothing at this address", "/ lists the repositories for people, /api/v1/repositories for programs"}
-	errBadToken = &requestError{http.StatusUnauthorized, "unauthenticated", "the token is not known here", "send it as Authorization: Bearer TOKEN"}
-	errNoToken  = &requestError{http.StatusUnauthorized, "unauthenticated", "this needs a token", "send it as Authorization: Bearer TOKEN"}
-	errTimeout  = &requestError{http.StatusServiceUnavailable, "timeout", "the answer takes too long", "ask for less: another table, a smaller limit"}
+	errNoPage = &requestError{
+		http.StatusNotFound, "not-found", "there is nothing at this address",
+		"/ lists the repositories for people, /api/v1/repositories for programs",
+	}
+	errBadToken = &requestError{
+		http.StatusUnauthorized, "unauthenticated", "the token is not known here", "send it as Authorization: Bearer TOKEN",
+	}
+	errNoToken = &requestError{http.StatusUnauthorized, "unauthenticated", "this needs a token", "send it as Authorization: Bearer TOKEN"}
+	errTimeout = &requestError{
+		http.StatusServiceUnavailable, "timeout", "the answer takes too long", "ask for less: another table, a smaller limit",
+	}
 )
 
 // errorResponse is an error in the form in which it is sent.

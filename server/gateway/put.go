@@ -48,12 +48,18 @@ func (v *visit) putFile() (answer, error) {
 	out, err := signer.SubmitFile(ctx, v.who, v.name, branch, p)
 	switch {
 	case errors.Is(err, table.ErrRowExists):
-		return answer{}, &requestError{http.StatusPreconditionFailed, "exists", "there is a file " + quoteUntrusted(p.File.Path) + " already", "without If-None-Match it is replaced"}
+		return answer{}, &requestError{
+			http.StatusPreconditionFailed, "exists", "there is a file " + quoteUntrusted(p.File.Path) + " already",
+			"without If-None-Match it is replaced",
+		}
 	case errors.Is(err, repo.ErrNothing):
 	case err != nil:
 		return answer{}, err
 	case !out.Held() || len(out.Excluded) > 0:
-		return answer{}, &requestError{http.StatusConflict, "conflict", "the branch has not taken the file", "somebody may have changed it at the same time: look, and send it again"}
+		return answer{}, &requestError{
+			http.StatusConflict, "conflict", "the branch has not taken the file",
+			"somebody may have changed it at the same time: look, and send it again",
+		}
 	}
 	return answer{contentType: jsonType, body: encode(shape.OfFile(&p.File)), etag: `"` + stored.Hash.String() + `"`, transient: true}, nil
 }
@@ -71,7 +77,8 @@ func (v *visit) parsePutTarget() (filetable.Placement, error) {
 
 	h := v.req.Header
 	unless := h.Get("If-None-Match")
-	if cmp.Or(h.Get("If-Match"), h.Get("If-Unmodified-Since"), h.Get("Content-Range"), h.Get("Content-Encoding")) != "" || unless != "" && unless != "*" {
+	if cmp.Or(h.Get("If-Match"), h.Get("If-Unmodified-Since"), h.Get("Content-Range"), h.Get("Content-Encoding")) != "" ||
+		unless != "" && unless != "*" {
 		return filetable.Placement{}, usageError("a file must be sent whole and unencoded, and the only supported condition is If-None-Match: *")
 	}
 

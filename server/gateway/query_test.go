@@ -23,8 +23,14 @@ func TestQueriesAnswer(t *testing.T) {
 		status    int
 		want      string
 	}{
-		{"SELECT code, name FROM codecs WHERE code < '0x0112'", "", 200, `{"columns":[{"name":"code","type":"text"},{"name":"name","type":"text"}],"rows":[["0x00","identity"],["0x0111","udp"]],"more":false}`},
-		{"SELECT code, name FROM codecs", "&limit=1", 200, `{"columns":[{"name":"code","type":"text"},{"name":"name","type":"text"}],"rows":[["0x00","identity"]],"more":true}`},
+		{
+			"SELECT code, name FROM codecs WHERE code < '0x0112'", "", 200,
+			`{"columns":[{"name":"code","type":"text"},{"name":"name","type":"text"}],"rows":[["0x00","identity"],["0x0111","udp"]],"more":false}`,
+		},
+		{
+			"SELECT code, name FROM codecs",
+			"&limit=1", 200, `{"columns":[{"name":"code","type":"text"},{"name":"name","type":"text"}],"rows":[["0x00","identity"]],"more":true}`,
+		},
 		{"SELECT 1 AS a, NULL AS a, 0.10 AS b", "&format=jsonl", 200, `{"a":1,"a:2":null,"b":0.10}`},
 		{"SELECT 1 AS a, NULL AS b, 'x, y' AS c", "&format=csv", 200, "a,b,c\n1,,\"x, y\""},
 		{"SELECT 1 WHERE false", "", 200, `{"columns":[{"name":"1","type":"integer"}],"rows":[],"more":false}`},
@@ -57,14 +63,17 @@ func TestQueriesSeeWhatTheirReaderMay(t *testing.T) {
 	for _, b := range all {
 		heads[string(b.Name)] = b.Head.String()
 	}
-	if out := get(t, g, "bob", asking("shared", "SELECT name FROM aergo_branches UNION ALL SELECT name FROM aergo_tags", "")); !strings.Contains(out.Body.String(), `"rows":[["open"],["open-tag"]]`) {
+	if out := get(t, g, "bob", asking("shared", "SELECT name FROM aergo_branches UNION ALL SELECT name FROM aergo_tags",
+		"")); !strings.Contains(out.Body.String(), `"rows":[["open"],["open-tag"]]`) {
 		t.Error(out.Body)
 	}
 	for name, head := range heads {
 		for _, rev := range []string{name, head, head[:12]} {
 			for _, sql := range []string{
-				"SELECT count(*) FROM t AS OF 'REV'", "SELECT count(*) FROM aergo_log('REV')", "SELECT * FROM aergo_tables('REV')", "SELECT * FROM aergo_columns('REV')",
-				"SELECT * FROM aergo_diff('', 'REV')", "SELECT * FROM aergo_diff('', '', 'REV')", "SELECT * FROM aergo_excluded('REV')", "SELECT * FROM aergo_history('t', 'a', 'REV')",
+				"SELECT count(*) FROM t AS OF 'REV'",
+				"SELECT count(*) FROM aergo_log('REV')", "SELECT * FROM aergo_tables('REV')", "SELECT * FROM aergo_columns('REV')",
+				"SELECT * FROM aergo_diff('', 'REV')", "SELECT * FROM aergo_diff('', '', 'REV')",
+				"SELECT * FROM aergo_excluded('REV')", "SELECT * FROM aergo_history('t', 'a', 'REV')",
 				"SELECT * FROM aergo_blame('t', 'a', 'REV')", "SELECT count(*) FROM (SELECT 'REV' AS x) r, t(r.x)",
 			} {
 				out := ask(t, g, "bob", asking("shared", strings.ReplaceAll(sql, "REV", rev), ""))
@@ -132,7 +141,8 @@ func TestQueryPage(t *testing.T) {
 		{"SELECT '" + text + `' AS "` + strings.ReplaceAll(hostileName, `"`, `""`) + `"`, 200, "&lt;script&gt;alert(1)"},
 	} {
 		out := ask(t, g, "", "/r/codecs/-/query?sql="+url.QueryEscape(c.sql))
-		if body := out.Body.String(); out.Code != c.status || !strings.Contains(body, c.want) || strings.Contains(body, "<script>alert") || strings.Contains(body, "<img") {
+		if body := out.Body.String(); out.Code != c.status || !strings.Contains(body, c.want) ||
+			strings.Contains(body, "<script>alert") || strings.Contains(body, "<img") {
 			t.Errorf("%s: %d %s", c.sql, out.Code, body)
 		}
 	}
@@ -141,7 +151,8 @@ func TestQueryPage(t *testing.T) {
 func TestQueriesSayWhatTheyLeaveOut(t *testing.T) {
 	w := newWorld(t)
 	s := w.empty("odd")
-	_, err := s.r.Import(t.Context(), strings.NewReader("id,n\n1,5\n2,6\n"), repo.ImportRequest{Table: "t", Format: "csv", Key: []string{"id"}})
+	_, err := s.r.Import(t.Context(), strings.NewReader("id,n\n1,5\n2,6\n"),
+		repo.ImportRequest{Table: "t", Format: "csv", Key: []string{"id"}})
 	must.Do(t, err)
 	s.commit("bob", "odd", `{"op":"put","table":"t","key":2,"fields":{"n":"n/a"}}`)
 	g := w.gateway()

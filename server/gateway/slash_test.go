@@ -33,21 +33,26 @@ func TestNamesWithSlashes(t *testing.T) {
 	must.Do(t, err)
 	head, err := s.r.Resolve(t.Context(), "master")
 	must.Do(t, err)
-	must.Do(t, s.r.Inside().Refs.SetRemoteBranch(t.Context(), ref.RemoteBranch{}, ref.RemoteBranch{Remote: "origin", Name: "x", Head: head.ID}))
+	must.Do(t, s.r.Inside().Refs.SetRemoteBranch(t.Context(), ref.RemoteBranch{},
+		ref.RemoteBranch{Remote: "origin", Name: "x", Head: head.ID}))
 	g := w.gateway()
 	for _, c := range []struct {
 		who, rev string
 		height   string
 	}{
-		{"ada", "open/x", `"height":2`}, {"ada", "closed/x~1", `"height":2`}, {"ada", "closed/x^", `"height":2`}, {"ada", "v/1@1", `"height":1`}, {"ada", "origin/x", ""},
-		{"bob", "open/x", `"height":2`}, {"bob", "v/1", `"height":2`}, {"bob", "closed/x", ""}, {"bob", "origin/x", ""}, {"ada", "open/x@{1}", ""},
+		{"ada", "open/x", `"height":2`}, {"ada", "closed/x~1", `"height":2`},
+		{"ada", "closed/x^", `"height":2`}, {"ada", "v/1@1", `"height":1`}, {"ada", "origin/x", ""},
+		{"bob", "open/x", `"height":2`}, {"bob", "v/1", `"height":2`},
+		{"bob", "closed/x", ""}, {"bob", "origin/x", ""}, {"ada", "open/x@{1}", ""},
 	} {
 		out := ask(t, g, c.who, "/api/v1/repositories/slashes/-/resolve?rev="+url.QueryEscape(c.rev))
 		if c.height == "" && out.Code != http.StatusNotFound || c.height != "" && !strings.Contains(out.Body.String(), c.height) {
 			t.Errorf("%s asks for %s: %d %s", c.who, c.rev, out.Code, out.Body)
 		}
 	}
-	for _, page := range []string{"", "/-/history?rev=open%2Fx", "/-/block?rev=v%2F1", "/-/table?table=t&at=open%2Fx", "/-/excluded?rev=open%2Fx"} {
+	for _, page := range []string{
+		"", "/-/history?rev=open%2Fx", "/-/block?rev=v%2F1", "/-/table?table=t&at=open%2Fx", "/-/excluded?rev=open%2Fx",
+	} {
 		if out := get(t, g, "bob", "/r/slashes"+page); strings.Contains(out.Body.String(), "closed/x") {
 			t.Errorf("%s tells bob of closed/x", page)
 		}

@@ -103,7 +103,10 @@ func (v *visit) submit() (answer, error) {
 	case "application/x-ndjson":
 		return v.submitLines(to, name, until)
 	}
-	return answer{}, &requestError{http.StatusUnsupportedMediaType, "media-type", "a submission must be application/json or application/x-ndjson", "send the header Content-Type: application/x-ndjson with operations, one on each line"}
+	return answer{}, &requestError{
+		http.StatusUnsupportedMediaType, "media-type", "a submission must be application/json or application/x-ndjson",
+		"send the header Content-Type: application/x-ndjson with operations, one on each line",
+	}
 }
 
 // submitLines signs operations with the key of the caller.

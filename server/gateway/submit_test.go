@@ -62,7 +62,8 @@ func TestSubmitting(t *testing.T) {
 		t.Errorf("%v", out.Header())
 	}
 	out = post(g, submitTo+"&wait=block", "Bearer token-of-ada", bodyOf(batch))
-	if err := json.Unmarshal(out.Body.Bytes(), &last); err != nil || last.State != "sealed" || last.Changed || last.Receipt.ID != first.Receipt.ID || last.Block == nil {
+	if err := json.Unmarshal(out.Body.Bytes(), &last); err != nil || last.State != "sealed" ||
+		last.Changed || last.Receipt.ID != first.Receipt.ID || last.Block == nil {
 		t.Fatalf("%d %s", out.Code, out.Body.String())
 	}
 	if row := get(t, g, "ada", "/api/v1/repositories/shared/-/get?table=t&key=z").Body.String(); !strings.Contains(row, "26") {
@@ -79,7 +80,9 @@ type scribe struct{ *world }
 
 func (scribe) HasKey(_ context.Context, who object.Identity, _ string) bool { return who.Name == "ada" }
 
-func (s scribe) SubmitLines(ctx context.Context, who object.Identity, repository string, branch ref.Name, in io.Reader) (repo.SubmittedLines, error) {
+func (s scribe) SubmitLines(
+	ctx context.Context, who object.Identity, repository string, branch ref.Name, in io.Reader,
+) (repo.SubmittedLines, error) {
 	if who.Name != "ada" {
 		return repo.SubmittedLines{}, fmt.Errorf("%s: %w", who.Name, repo.ErrNotPermitted)
 	}
@@ -165,7 +168,8 @@ func TestSubmissionsThatAreRefused(t *testing.T) {
 		t.Errorf("GET: %d %v", out.Code, out.Header())
 	}
 	for _, query := range []string{"", "&batch=x", "&batch=" + strings.Repeat("ab", 32)} {
-		if out := ask(t, g, "ada", strings.Replace(submitTo, "/submit?", "/submission?", 1)+query); out.Code != http.StatusBadRequest && out.Code != http.StatusNotFound {
+		if out := ask(t, g, "ada", strings.Replace(submitTo, "/submit?", "/submission?", 1)+query); out.Code != http.StatusBadRequest &&
+			out.Code != http.StatusNotFound {
 			t.Errorf("%q: %d %s", query, out.Code, out.Body.String())
 		}
 	}

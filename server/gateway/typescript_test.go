@@ -84,7 +84,8 @@ func TestTypeScriptClient(t *testing.T) {
 	must.Do(t, err)
 	s.commit("ada", "Bank")
 	s.commit("ada", "Accounts",
-		`{"call":"bank.open","args":["a","a@x",12345678901234567890.50]}`, `{"call":"bank.open","args":["b",null,1]}`, `{"call":"bank.transfer","args":["a","b",0.50]}`)
+		`{"call":"bank.open","args":["a","a@x",12345678901234567890.50]}`, `{"call":"bank.open","args":["b",null,1]}`,
+		`{"call":"bank.transfer","args":["a","b",0.50]}`)
 	server := httptest.NewUnstartedServer(nil)
 	server.Config = w.gateway().Server()
 	server.Start()
@@ -106,14 +107,16 @@ func TestTypeScriptClient(t *testing.T) {
 	if string(rows) != want {
 		t.Errorf("rows are\n%s, want\n%s", rows, want)
 	}
-	if len(seen.Events) != 1 || seen.Later != 0 || seen.Preview != "0.25" || !strings.Contains(seen.Refused, "check (balance >= 0) does not hold") {
+	if len(seen.Events) != 1 || seen.Later != 0 || seen.Preview != "0.25" ||
+		!strings.Contains(seen.Refused, "check (balance >= 0) does not hold") {
 		t.Errorf("%+v", seen)
 	}
 	s.commit("ada", "By the client", strings.TrimSpace(seen.Line))
 	if got := repotest.Field(t, s.r, "accounts", "c", "balance"); got != "12345678901234567890.10" {
 		t.Errorf("the client has made a balance of %s", got)
 	}
-	_, err = s.r.SetContract(t.Context(), "bank", []byte("CREATE FUNCTION transfer(sender TEXT, receiver TEXT, amount DECIMAL) AS RETURN 0; END;"))
+	_, err = s.r.SetContract(t.Context(), "bank",
+		[]byte("CREATE FUNCTION transfer(sender TEXT, receiver TEXT, amount DECIMAL) AS RETURN 0; END;"))
 	must.Do(t, err)
 	s.commit("ada", "Another version")
 	if seen := visit(); !strings.Contains(seen.Preview, "version") {

@@ -22,7 +22,9 @@ func (v *visit) serveValue() (answer, error) {
 	}
 	enc, ok := table.Lookup(row.Data, name)
 	if !ok {
-		return answer{}, &requestError{http.StatusNotFound, "no-field", "the row has no field " + quoteUntrusted(name), "get lists the fields of a row"}
+		return answer{}, &requestError{
+			http.StatusNotFound, "no-field", "the row has no field " + quoteUntrusted(name), "get lists the fields of a row",
+		}
 	}
 	if value.KindOf(enc) == value.KindFile {
 		return v.serveFieldFile(a, row, enc)

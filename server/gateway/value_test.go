@@ -24,7 +24,10 @@ func TestLongValuesAreFetched(t *testing.T) {
 		words[i] = "word " + strconv.Itoa(i)
 	}
 	for _, name := range []string{"codecs", "secret"} {
-		fields, err := json.Marshal(map[string]any{"page": page, "scan": map[string]string{"$bytes": base64.StdEncoding.EncodeToString([]byte(scan))}, "words": words, "n": 1, "No. 1/a": "short"})
+		fields, err := json.Marshal(map[string]any{
+			"page": page, "scan": map[string]string{"$bytes": base64.StdEncoding.EncodeToString([]byte(scan))},
+			"words": words, "n": 1, "No. 1/a": "short",
+		})
 		must.Do(t, err)
 		s := &story{t: t, r: w.repos[name]}
 		s.commit("ada", "letters", `{"op":"put","table":"letters","key":"a b","fields":`+string(fields)+`}`)
@@ -36,15 +39,17 @@ func TestLongValuesAreFetched(t *testing.T) {
 	}
 	for _, route := range []string{"/api/v1/repositories/", "/r/"} {
 		for field, want := range map[string]struct{ kind, body string }{
-			"page": {"text/plain; charset=utf-8", page}, "scan": {"application/octet-stream", scan}, "words": {"application/json; charset=utf-8", string(list)},
-			"n": {"application/json; charset=utf-8", "1"}, "No. 1/a": {"text/plain; charset=utf-8", "short"},
+			"page": {"text/plain; charset=utf-8", page}, "scan": {"application/octet-stream", scan},
+			"words": {"application/json; charset=utf-8", string(list)},
+			"n":     {"application/json; charset=utf-8", "1"}, "No. 1/a": {"text/plain; charset=utf-8", "short"},
 		} {
 			out := get(t, g, "", at(route, "codecs", field))
 			h := out.Header()
 			if out.Body.String() != want.body || h.Get("Content-Type") != want.kind {
 				t.Errorf("%s is %d bytes of %s", field, out.Body.Len(), h.Get("Content-Type"))
 			}
-			if !strings.Contains(h.Get("Content-Security-Policy"), "sandbox") || h.Get("X-Content-Type-Options") != "nosniff" || (field == "scan") != (h.Get("Content-Disposition") == "attachment") {
+			if !strings.Contains(h.Get("Content-Security-Policy"), "sandbox") || h.Get("X-Content-Type-Options") != "nosniff" ||
+				(field == "scan") != (h.Get("Content-Disposition") == "attachment") {
 				t.Errorf("%s: a browser may run it: %v", field, h)
 			}
 		}
@@ -54,7 +59,8 @@ func TestLongValuesAreFetched(t *testing.T) {
 		if out := ask(t, g, "", at(route, "secret", "page")); out.Code != http.StatusNotFound || strings.Contains(out.Body.String(), "alert(") {
 			t.Errorf("a stranger reads a secret: %d", out.Code)
 		}
-		if out := get(t, g, "ada", at(route, "secret", "page")); out.Body.String() != page || !strings.HasPrefix(out.Header().Get("Cache-Control"), "private") {
+		if out := get(t, g, "ada", at(route, "secret", "page")); out.Body.String() != page ||
+			!strings.HasPrefix(out.Header().Get("Cache-Control"), "private") {
 			t.Errorf("ada reads %d bytes, kept by %s", out.Body.Len(), out.Header().Get("Cache-Control"))
 		}
 	}

@@ -140,20 +140,24 @@ func (s *story) merge(source, message string) repo.Merged {
 // codecs is a real table with branches, a conflict, and a block whose transactions meet.
 func (w *world) codecs() {
 	s := w.empty("codecs")
-	_, err := s.r.Import(w.t.Context(), bytes.NewReader(multicodec.Before), repo.ImportRequest{Table: "codecs", Format: "csv", Key: []string{"code"}})
+	_, err := s.r.Import(w.t.Context(), bytes.NewReader(multicodec.Before),
+		repo.ImportRequest{Table: "codecs", Format: "csv", Key: []string{"code"}})
 	must.Do(s.t, err)
 	_, err = s.r.Commit(w.t.Context(), repo.CommitRequest{Message: "The table on 9 June 2019"})
 	must.Do(s.t, err)
 	_, err = s.r.CreateTag(w.t.Context(), "june-2019", "", "As it was")
 	must.Do(s.t, err)
 	repotest.CheckoutNew(s.t, s.r, "json")
-	s.commit("bob", "Add JSON", `{"op":"put","table":"codecs","key":"0x0200","fields":{"name":"json","tag":"serialization","description":"JSON (UTF-8-encoded)"}}`)
+	s.commit("bob", "Add JSON",
+		`{"op":"put","table":"codecs","key":"0x0200","fields":{"name":"json","tag":"serialization","description":"JSON (UTF-8-encoded)"}}`)
 	repotest.Checkout(s.t, s.r, "master")
 	repotest.CheckoutNew(s.t, s.r, "messagepack")
-	s.commit("bob", "Add MessagePack serialization format", `{"op":"put","table":"codecs","key":"0x0200","fields":{"name":"messagepack","tag":"serialization","description":"MessagePack"}}`,
+	s.commit("bob", "Add MessagePack serialization format",
+		`{"op":"put","table":"codecs","key":"0x0200","fields":{"name":"messagepack","tag":"serialization","description":"MessagePack"}}`,
 		`{"op":"put","table":"codecs","key":"0x0201","fields":{"name":"messagepack-ext","tag":"serialization","description":"Its extension types"}}`)
 	repotest.Checkout(s.t, s.r, "master")
-	s.commit("ada", "Say what zeronet is", `{"op":"put","table":"codecs","key":"0x1000","fields":{"name":"zeronet","tag":"namespace","description":"ZeroNet site address"}}`)
+	s.commit("ada", "Say what zeronet is",
+		`{"op":"put","table":"codecs","key":"0x1000","fields":{"name":"zeronet","tag":"namespace","description":"ZeroNet site address"}}`)
 	s.merge("json", "Merge json")
 	s.merge("messagepack", "Merge messagepack")
 	s.commit("ada", "Stock of the shop",
@@ -175,10 +179,12 @@ func (w *world) codecs() {
 	_, err = s.r.FoundBranch(w.t.Context(), "shop", "", "stock")
 	must.Do(s.t, err)
 	repotest.CheckoutNew(s.t, s.r, "spring")
-	s.commit("bob", "Correct what was counted", `{"op":"put","table":"stock","key":["eu","42"],"fields":{"count":11,"note":"counted again"}}`, `{"op":"del","table":"stock","key":["us","7"]}`,
+	s.commit("bob", "Correct what was counted", `{"op":"put","table":"stock","key":["eu","42"],"fields":{"count":11,"note":"counted again"}}`,
+		`{"op":"del","table":"stock","key":["us","7"]}`,
 		`{"op":"put","table":"codecs","key":"0x1000","fields":{"tag":"multiaddr"}}`)
 	repotest.Checkout(s.t, s.r, "master")
-	s.commit("ada", "Prices of March", `{"op":"put","table":"stock","key":["eu","42"],"fields":{"price":11.5}}`, `{"op":"put","table":"codecs","key":"0x1000","fields":{"tag":"zeronet"}}`)
+	s.commit("ada", "Prices of March", `{"op":"put","table":"stock","key":["eu","42"],"fields":{"price":11.5}}`,
+		`{"op":"put","table":"codecs","key":"0x1000","fields":{"tag":"zeronet"}}`)
 	s.merge("spring", "Merge spring")
 }
 

@@ -78,7 +78,9 @@ func Restore(ctx context.Context, from, root, home string) (RestoreResult, error
 		return RestoreResult{}, err
 	}
 
-	out := RestoreResult{Root: root, Made: held.Manifest.Made, Identity: all.Identity, Repositories: len(all.Repositories), Settings: map[string]string{}}
+	out := RestoreResult{
+		Root: root, Made: held.Manifest.Made, Identity: all.Identity, Repositories: len(all.Repositories), Settings: map[string]string{},
+	}
 	for name, was := range all.Settings {
 		out.Settings[filepath.Join(home, settingsPart, name)] = was
 	}
@@ -98,7 +100,8 @@ func openArchive(backups, name string) (held *archive.Folder, all index, err err
 
 	at := slices.IndexFunc(held.Manifest.Files, func(e archive.Entry) bool { return e.Name == indexFile })
 	if held.Manifest.Kind != Kind || at < 0 {
-		return nil, all, problem.Usagef("aergo backup restore brings one repository back", "%s is not a backup of a host", filepath.Join(backups, name))
+		return nil, all, problem.Usagef("aergo backup restore brings one repository back",
+			"%s is not a backup of a host", filepath.Join(backups, name))
 	}
 	var text bytes.Buffer
 	if err := held.Copy(&text, held.Manifest.Files[at]); err != nil {

@@ -114,7 +114,8 @@ func createRepository(ctx context.Context, by Program, nodes []*Node, req Reques
 	}
 	defer r.Close()
 	if req.Sample {
-		if _, err := r.Import(ctx, bytes.NewReader(multicodec.Before), repo.ImportRequest{Table: sampleTable, Format: "csv", Key: []string{"code"}}); err != nil {
+		if _, err := r.Import(ctx, bytes.NewReader(multicodec.Before),
+			repo.ImportRequest{Table: sampleTable, Format: "csv", Key: []string{"code"}}); err != nil {
 			return err
 		}
 		if _, err := r.Commit(ctx, repo.CommitRequest{Message: "The table on 9 June 2019"}); err != nil {

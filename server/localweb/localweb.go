@@ -180,7 +180,8 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	case isOwner && opens:
 		s.signInOwner(w, token)
 	case isOwner && !equalSecrets(token, s.session):
-		writeRefusal(w, http.StatusUnauthorized, "Open the address that aergo web has printed. It works once: to open another browser, run aergo web again.")
+		writeRefusal(w, http.StatusUnauthorized,
+			"Open the address that aergo web has printed. It works once: to open another browser, run aergo web again.")
 	case !isOwner && !isGuest:
 		writeRefusal(w, http.StatusUnauthorized, "Ask the owner of this table for your address. It is a new one each time that aergo web starts.")
 	case opens:

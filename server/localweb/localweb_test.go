@@ -106,13 +106,15 @@ func TestTheFirstIsSignedIn(t *testing.T) {
 	}
 	address, home := s.URL(), "http://"+s.host()
 	owner, other := visitor(t), visitor(t)
-	if status, text := read(t, other, ask(t, http.MethodGet, home+"/r/shop", "")); status != http.StatusUnauthorized || strings.Contains(text, "stock") {
+	if status, text := read(t, other, ask(t, http.MethodGet, home+"/r/shop", "")); status != http.StatusUnauthorized ||
+		strings.Contains(text, "stock") {
 		t.Errorf("a stranger is answered %d %s", status, text)
 	}
 	if status, _ := read(t, other, ask(t, http.MethodGet, home+openPath+"guess", "")); status != http.StatusForbidden {
 		t.Errorf("a guess is answered %d", status)
 	}
-	if status, text := read(t, owner, ask(t, http.MethodGet, address, "")); status != http.StatusOK || !strings.Contains(text, "Open the shop") {
+	if status, text := read(t, owner, ask(t, http.MethodGet, address, "")); status != http.StatusOK ||
+		!strings.Contains(text, "Open the shop") {
 		t.Errorf("the owner is answered %d %s", status, text)
 	}
 	if status, _ := read(t, other, ask(t, http.MethodGet, address, "")); status != http.StatusForbidden {
@@ -126,7 +128,8 @@ func TestTheFirstIsSignedIn(t *testing.T) {
 	if status, _ := read(t, owner, named); status != http.StatusMisdirectedRequest {
 		t.Errorf("by another name it answers %d", status)
 	}
-	if status, _ := read(t, other, ask(t, http.MethodGet, home+"/r/shop", "", "Authorization", "Bearer "+s.URL())); status != http.StatusUnauthorized {
+	if status, _ := read(t, other,
+		ask(t, http.MethodGet, home+"/r/shop", "", "Authorization", "Bearer "+s.URL())); status != http.StatusUnauthorized {
 		t.Errorf("a token that is none is answered %d", status)
 	}
 }
@@ -140,13 +143,17 @@ func TestOtherSitesChangeNothing(t *testing.T) {
 	form := url.Values{"table": {"stock"}, "key": {"apple"}, "branch": {"master"}, "field": {"count"}, "was": {"8"}, "value": {"0"}}.Encode()
 	const kind = "application/x-www-form-urlencoded"
 	address := "http://" + s.host() + "/r/shop/-/edit"
-	for _, headers := range [][]string{{"Sec-Fetch-Site", "cross-site"}, {"Sec-Fetch-Site", "same-site"}, {"Origin", "http://127.0.0.1:1"}, {"Origin", "null"}} {
-		if status, _ := read(t, owner, ask(t, http.MethodPost, address, form, append(headers, "Content-Type", kind)...)); status != http.StatusForbidden {
+	for _, headers := range [][]string{
+		{"Sec-Fetch-Site", "cross-site"}, {"Sec-Fetch-Site", "same-site"}, {"Origin", "http://127.0.0.1:1"}, {"Origin", "null"},
+	} {
+		if status, _ := read(t, owner,
+			ask(t, http.MethodPost, address, form, append(headers, "Content-Type", kind)...)); status != http.StatusForbidden {
 			t.Errorf("%s: %d", headers, status)
 		}
 	}
 	wantCount(t, r, "8")
-	if status, text := read(t, owner, ask(t, http.MethodPost, address, form, "Sec-Fetch-Site", "same-origin", "Content-Type", kind)); status != http.StatusOK {
+	if status, text := read(t, owner,
+		ask(t, http.MethodPost, address, form, "Sec-Fetch-Site", "same-origin", "Content-Type", kind)); status != http.StatusOK {
 		t.Errorf("the owner's own form: %d %s", status, text)
 	}
 	wantCount(t, r, "0")

@@ -19,7 +19,8 @@ import (
 func withTable(t testing.TB, file string) *repo.Repo {
 	t.Helper()
 	r := repotest.New(t)
-	_, err := r.Import(t.Context(), strings.NewReader(file), repo.ImportRequest{Table: "prices", Format: "csv", Key: []string{"sku"}, File: "prices.csv"})
+	_, err := r.Import(t.Context(), strings.NewReader(file),
+		repo.ImportRequest{Table: "prices", Format: "csv", Key: []string{"sku"}, File: "prices.csv"})
 	must.Do(t, err)
 	repotest.Commit(t, r, "The price list")
 	return r
@@ -35,7 +36,8 @@ type caller struct {
 func come(t *testing.T, s *Server, g Guest) *caller {
 	t.Helper()
 	c := &caller{t, visitor(t), "http://" + s.guestHost()}
-	if status, text := read(t, c.client, ask(t, http.MethodGet, g.URL, "")); status != http.StatusOK || !strings.Contains(text, `data-table="prices"`) {
+	if status, text := read(t, c.client, ask(t, http.MethodGet, g.URL, "")); status != http.StatusOK ||
+		!strings.Contains(text, `data-table="prices"`) {
 		t.Fatalf("%s is answered %d %s", g.Name, status, text)
 	}
 	return c

@@ -38,8 +38,13 @@ type Service struct {
 // Settings implements service.Configurable.
 func (s *Service) Settings() []setting.Setting {
 	return []setting.Setting{
-		{Name: "mirror", Help: "keep a copy of another repository, by a `RULE` such as 'prices from https://HOST/prices every 10m'; may be repeated", Into: &s.Mirrors},
-		{Name: "merge", Help: "merge periodically, by a `RULE` such as 'prices:ours from origin:master every 1h'; may be repeated", Into: &s.Merges},
+		{
+			Name: "mirror", Help: "keep a copy of another repository, by a `RULE` such as 'prices from https://HOST/prices every 10m'; may be repeated", Into: &s.Mirrors,
+		},
+		{
+			Name: "merge", Help: "merge periodically, by a `RULE` such as 'prices:ours from origin:master every 1h'; may be repeated",
+			Into: &s.Merges,
+		},
 	}
 }
 

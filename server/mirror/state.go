@@ -70,7 +70,9 @@ func (s State) isSameSchedule(other State) bool {
 }
 
 func newState(j job) State {
-	s := State{Kind: "merge", Repository: j.repository, Into: j.into, From: j.from(), Every: j.every.String(), Outcome: Waiting, Branches: []Branch{}}
+	s := State{
+		Kind: "merge", Repository: j.repository, Into: j.into, From: j.from(), Every: j.every.String(), Outcome: Waiting, Branches: []Branch{},
+	}
 	if j.isMirror() {
 		s.Kind = "mirror"
 	}

@@ -35,7 +35,8 @@ func (r *Registry) Admit(ctx context.Context, a Account) (*Person, error) {
 
 		switch {
 		case len(sortedSet(with(p.Joined, e.Teams...))) > MaxTeams:
-			return e, errNotPermitted("the operator can choose among them by the setting signin_groups", "%s is in more than %d groups", name, MaxTeams)
+			return e, errNotPermitted("the operator can choose among them by the setting signin_groups",
+				"%s is in more than %d groups", name, MaxTeams)
 		case p.Key.IsZero():
 			return e, r.assignKey(ctx, &e, false)
 		case slices.Contains(p.Accounts, a.ID) && p.Email == a.Email && slices.Equal(p.Groups, e.Teams):

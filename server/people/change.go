@@ -91,7 +91,8 @@ func checkPresence(p *Person, req Request) error {
 	case req.Verb == Restore && !p.Left:
 		return errNoChange("%s has not left", p.Name)
 	case req.Verb != Restore && p.Left:
-		return problem.WithHint("if the same person is back: aergo people restore "+p.Name, fmt.Errorf("%w: %s has left", repo.ErrNothing, p.Name))
+		return problem.WithHint("if the same person is back: aergo people restore "+p.Name,
+			fmt.Errorf("%w: %s has left", repo.ErrNothing, p.Name))
 	}
 	return nil
 }
@@ -199,7 +200,8 @@ func (r *Registry) checkKeyUnused(k key.Public, but string) error {
 		return err
 	}
 	err = fmt.Errorf("key %s: %w: it is or was registered here", k.Short(), directory.ErrKeyTaken)
-	return problem.WithHint("a key counts for one person, and never again once it is removed: aergo directory key NEWNAME makes another one", err)
+	return problem.WithHint("a key counts for one person, and never again once it is removed: aergo directory key NEWNAME makes another one",
+		err)
 }
 
 // teamNames returns names of teams as they were typed, without the @.

@@ -104,7 +104,8 @@ func (s *session) commit(ctx context.Context) error {
 	s.closePortals()
 	if tx := s.block.tx; tx != nil {
 		message, _ := s.settings.get(messageSetting)
-		done, err := tx.Commit(ctx, sqledit.WriteOptions{AsOne: s.block.isExplicit, Serializable: s.settings.modes().Isolation == "serializable"}, message)
+		done, err := tx.Commit(ctx,
+			sqledit.WriteOptions{AsOne: s.block.isExplicit, Serializable: s.settings.modes().Isolation == "serializable"}, message)
 		if err != nil {
 			return err
 		}
@@ -123,7 +124,8 @@ func (s *session) reportCommit(done database.CommitResult) {
 			shape.ExceptionWords(e, namedExceptions)))
 	}
 	if done.Split {
-		s.notice(levelNotice, errorf(codeDone, "", "the changes do not fit in one transaction of the ledger: all are written, and merges decide them row by row"))
+		s.notice(levelNotice, errorf(codeDone, "",
+			"the changes do not fit in one transaction of the ledger: all are written, and merges decide them row by row"))
 	}
 }
 

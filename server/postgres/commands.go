@@ -109,14 +109,17 @@ func (s *session) show(p *portal, name string) error {
 	if name != "" {
 		setting, ok := s.settings.get(name)
 		if !ok {
-			return errorf(codeNoSetting, "SHOW ALL lists the settings; SELECT * FROM aergo_tables lists the tables", "there is no setting %.40s", name)
+			return errorf(codeNoSetting, "SHOW ALL lists the settings; SELECT * FROM aergo_tables lists the tables",
+				"there is no setting %.40s", name)
 		}
 		return out.send([][]byte{value.AppendText(nil, setting)})
 	}
 
 	all := s.settings.all()
 	for _, name := range slices.Sorted(maps.Keys(all)) {
-		if err := out.send([][]byte{value.AppendText(nil, canonicalName(name)), value.AppendText(nil, all[name]), value.AppendText(nil, "")}); err != nil {
+		if err := out.send([][]byte{
+			value.AppendText(nil, canonicalName(name)), value.AppendText(nil, all[name]), value.AppendText(nil, ""),
+		}); err != nil {
 			return err
 		}
 	}

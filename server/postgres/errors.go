@@ -248,7 +248,8 @@ func (s *session) abort(err error) {
 
 // notice sends the client a notice or a warning, unless client_min_messages suppresses it.
 func (s *session) notice(level string, about error) {
-	if least, _ := s.settings.get("client_min_messages"); strings.EqualFold(least, "error") || strings.EqualFold(least, "warning") && level == levelNotice {
+	if least, _ := s.settings.get("client_min_messages"); strings.EqualFold(least, "error") ||
+		strings.EqualFold(least, "warning") && level == levelNotice {
 		return
 	}
 	s.send((*pgproto3.NoticeResponse)(s.errorResponse(level, about)))

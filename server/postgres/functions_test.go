@@ -18,7 +18,8 @@ func TestFunctionsOfContractsAndWords(t *testing.T) {
 		"SELECT tax.below(3)", "42883",
 	)
 
-	done := c.PgConn().ExecParams(t.Context(), "SELECT tax.onTop($1) FROM accounts WHERE owner MATCH $2", [][]byte{[]byte("5"), []byte("bo")}, nil, nil, nil).Read()
+	done := c.PgConn().ExecParams(t.Context(), "SELECT tax.onTop($1) FROM accounts WHERE owner MATCH $2",
+		[][]byte{[]byte("5"), []byte("bo")}, nil, nil, nil).Read()
 	if done.Err != nil || len(done.Rows) != 1 || string(done.Rows[0][0]) != "2.5" {
 		t.Errorf("%q, %v", done.Rows, done.Err)
 	}

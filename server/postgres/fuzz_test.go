@@ -25,12 +25,17 @@ func encoded(t testing.TB, all ...pgproto3.FrontendMessage) (data []byte) {
 
 // FuzzConversation sends any bytes after a login. The server has to end, and must not blame itself.
 func FuzzConversation(f *testing.F) {
-	f.Add(encoded(f, &pgproto3.Query{String: "BEGIN; SAVEPOINT a; DELETE FROM accounts; ROLLBACK TO a; DECLARE c CURSOR FOR SELECT 1; FETCH c; SHOW ALL"}))
-	f.Add(encoded(f, &pgproto3.Query{String: "COPY accounts FROM STDIN CSV"}, &pgproto3.CopyData{Data: []byte("3,\"Cy\",1\n")}, &pgproto3.CopyFail{}))
+	f.Add(encoded(f, &pgproto3.Query{
+		String: "BEGIN; SAVEPOINT a; DELETE FROM accounts; ROLLBACK TO a; DECLARE c CURSOR FOR SELECT 1; FETCH c; SHOW ALL",
+	}))
+	f.Add(encoded(f, &pgproto3.Query{String: "COPY accounts FROM STDIN CSV"},
+		&pgproto3.CopyData{Data: []byte("3,\"Cy\",1\n")}, &pgproto3.CopyFail{}))
 	f.Add(encoded(f,
-		&pgproto3.Parse{Name: "s", Query: "SELECT * FROM accounts WHERE id > $1", ParameterOIDs: []uint32{21}}, &pgproto3.Describe{ObjectType: 'S', Name: "s"},
+		&pgproto3.Parse{Name: "s", Query: "SELECT * FROM accounts WHERE id > $1", ParameterOIDs: []uint32{21}},
+		&pgproto3.Describe{ObjectType: 'S', Name: "s"},
 		&pgproto3.Bind{PreparedStatement: "s", ParameterFormatCodes: []int16{1}, Parameters: [][]byte{{0, 0}}, ResultFormatCodes: []int16{1}},
-		&pgproto3.Describe{ObjectType: 'P'}, &pgproto3.Execute{MaxRows: 1}, &pgproto3.Close{ObjectType: 'S', Name: "s"}, &pgproto3.Execute{}, &pgproto3.Sync{},
+		&pgproto3.Describe{ObjectType: 'P'}, &pgproto3.Execute{MaxRows: 1},
+		&pgproto3.Close{ObjectType: 'S', Name: "s"}, &pgproto3.Execute{}, &pgproto3.Sync{},
 	))
 	hello := encoded(f, &pgproto3.StartupMessage{ProtocolVersion: pgproto3.ProtocolVersion30, Parameters: map[string]string{"user": Anybody}})
 

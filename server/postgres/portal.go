@@ -192,7 +192,8 @@ func (s *session) resultCallback(ctx context.Context, p *portal, fn func(values 
 		switch {
 		case row.LeftOut != nil:
 			for _, e := range row.LeftOut {
-				s.notice(levelNotice, errorf(codeDone, "", "left out exceptions in column %s of %s: %s", e.Column, e.Table, shape.ExceptionWords(e, namedExceptions)))
+				s.notice(levelNotice, errorf(codeDone, "", "left out exceptions in column %s of %s: %s",
+					e.Column, e.Table, shape.ExceptionWords(e, namedExceptions)))
 			}
 			return nil
 		case row.Columns != nil:

@@ -67,13 +67,17 @@ func TestPasswordCrossesNoNetworkInClear(t *testing.T) {
 
 func TestTypesTravelBothWays(t *testing.T) {
 	c := newWorld(t).connect("shop")
-	c.check(`CREATE TABLE t (id INT PRIMARY KEY, n DECIMAL, x TEXT, b BOOL, raw BYTES, d DATE, c TIME, ts TIMESTAMP, tz TIMESTAMPTZ, l LIST)`, "CREATE TABLE")
+	c.check(`CREATE TABLE t (id INT PRIMARY KEY, n DECIMAL, x TEXT, b BOOL, raw BYTES, d DATE, c TIME, ts TIMESTAMP, tz TIMESTAMPTZ, l LIST)`,
+		"CREATE TABLE")
 	at := time.Date(1999, 12, 31, 23, 59, 58, 123456000, time.UTC)
 	var n pgtype.Numeric
 	must.Do(t, n.Scan("-123456789012345678901234.0560"))
 
 	for i, mode := range []pgx.QueryExecMode{pgx.QueryExecModeCacheStatement, pgx.QueryExecModeExec, pgx.QueryExecModeSimpleProtocol} {
-		given := []any{int64(i), n, "it's 10115", true, []byte{0, 255}, at.Truncate(24 * time.Hour), pgtype.Time{Microseconds: 1500000, Valid: true}, at, at, `[1,"a"]`}
+		given := []any{
+			int64(i), n, "it's 10115", true, []byte{0, 255}, at.Truncate(24 * time.Hour),
+			pgtype.Time{Microseconds: 1500000, Valid: true}, at, at, `[1,"a"]`,
+		}
 		if mode == pgx.QueryExecModeSimpleProtocol { // where they are texts in the statement
 			given[3], given[4], given[5], given[7] = "true", nil, "1999-12-31", "1999-12-31 23:59:58.123456"
 		}
@@ -88,7 +92,10 @@ func TestTypesTravelBothWays(t *testing.T) {
 	got, err := pgx.CollectExactlyOneRow(rows, func(row pgx.CollectableRow) ([]any, error) { return row.Values() })
 	must.Do(t, err)
 	got[8] = got[8].(time.Time).UTC()
-	want := []any{int64(0), n, "it's 10115", true, []byte{0, 255}, at.Truncate(24 * time.Hour), pgtype.Time{Microseconds: 1500000, Valid: true}, at, at, []any{1.0, "a"}}
+	want := []any{
+		int64(0), n, "it's 10115", true, []byte{0, 255}, at.Truncate(24 * time.Hour),
+		pgtype.Time{Microseconds: 1500000, Valid: true}, at, at, []any{1.0, "a"},
+	}
 	if !reflect.DeepEqual(got, want) {
 		t.Errorf("got  %v\nwant %v", got, want)
 	}
@@ -126,11 +133,13 @@ func TestDescribeRunsNothing(t *testing.T) {
 func TestReturning(t *testing.T) {
 	c := newWorld(t).connect("shop")
 	var id, balance int
-	err := c.QueryRow(t.Context(), "INSERT INTO accounts SELECT max(id) + 1, $1, 7 FROM accounts RETURNING id, balance", "Cy").Scan(&id, &balance)
+	err := c.QueryRow(t.Context(), "INSERT INTO accounts SELECT max(id) + 1, $1, 7 FROM accounts RETURNING id, balance", "Cy").Scan(&id,
+		&balance)
 	if err != nil || id != 3 || balance != 7 {
 		t.Error(id, balance, err)
 	}
-	c.check("DELETE FROM accounts WHERE id > 1 RETURNING owner", "Bo; Cy", "UPDATE accounts SET balance = 1 WHERE id = 9 RETURNING *", "UPDATE 0")
+	c.check("DELETE FROM accounts WHERE id > 1 RETURNING owner",
+		"Bo; Cy", "UPDATE accounts SET balance = 1 WHERE id = 9 RETURNING *", "UPDATE 0")
 }
 
 func TestStatementOfAChangedTable(t *testing.T) {
@@ -204,13 +213,16 @@ func TestPortals(t *testing.T) {
 func TestCommands(t *testing.T) {
 	c := newWorld(t).connect("shop")
 	c.check(
-		"SET application_name = 'it''s'; SET my.own TO a, 1.5; SHOW my.own; SHOW TRANSACTION ISOLATION LEVEL", "SET; SET; a, 1.5; repeatable read",
-		"BEGIN; SET LOCAL my.own = 2; SET search_path = x; SHOW my.own; ROLLBACK; SHOW my.own; SHOW search_path", `BEGIN; SET; SET; 2; ROLLBACK; a, 1.5; "$user", public`,
+		"SET application_name = 'it''s'; SET my.own TO a, 1.5; SHOW my.own; SHOW TRANSACTION ISOLATION LEVEL",
+		"SET; SET; a, 1.5; repeatable read",
+		"BEGIN; SET LOCAL my.own = 2; SET search_path = x; SHOW my.own; ROLLBACK; SHOW my.own; SHOW search_path",
+		`BEGIN; SET; SET; 2; ROLLBACK; a, 1.5; "$user", public`,
 		"SET TIME ZONE 'Europe/Rome'; SHOW timezone", "SET; UTC",
 		"SET ROLE root", "55P02",
 		"SET statement_timeout = 'soon'", "22023",
 		"SET statement_timeout = 20; "+endless+"SELECT count(*) FROM n", "57014",
-		"BEGIN; DECLARE c NO SCROLL CURSOR FOR "+endless+"SELECT i FROM n; FETCH 2 c; MOVE 5 IN c; FETCH c; CLOSE c; END", "BEGIN; DECLARE CURSOR; 1; 2; MOVE 5; 8; CLOSE CURSOR; COMMIT",
+		"BEGIN; DECLARE c NO SCROLL CURSOR FOR "+endless+"SELECT i FROM n; FETCH 2 c; MOVE 5 IN c; FETCH c; CLOSE c; END",
+		"BEGIN; DECLARE CURSOR; 1; 2; MOVE 5; 8; CLOSE CURSOR; COMMIT",
 		"SELECT ';' /* ; /* ; */ */; -- ;\n SELECT $$;$$, E'\\';'", ";; ;|';",
 	)
 	c.heard("stays UTC")
@@ -223,7 +235,8 @@ func TestCommands(t *testing.T) {
 func TestErrorsHaveTheirCodes(t *testing.T) {
 	c := newWorld(t).connect("shop")
 	c.check(
-		"CREATE TABLE cards (id INT PRIMARY KEY, account INT NOT NULL REFERENCES accounts); INSERT INTO cards VALUES (1, 1)", "CREATE TABLE; INSERT 0 1",
+		"CREATE TABLE cards (id INT PRIMARY KEY, account INT NOT NULL REFERENCES accounts); INSERT INTO cards VALUES (1, 1)",
+		"CREATE TABLE; INSERT 0 1",
 		"SELECT * FROM nothing", "42P01", "SELECT unheard()", "42883", "SELEKT", "42601", "CREATE TABLE cards (id INT PRIMARY KEY)", "42P07",
 		"INSERT INTO accounts VALUES (3, 'Ada', 1)", "23505", "INSERT INTO cards VALUES (2, 9)", "23503", "DELETE FROM accounts", "23503",
 		"INSERT INTO cards (id) VALUES (2)", "23502", "UPDATE accounts SET balance = -1", "23514", "UPDATE cards SET account = 'x'", "22P02",
@@ -232,14 +245,16 @@ func TestErrorsHaveTheirCodes(t *testing.T) {
 
 	var e *pgconn.PgError
 	_, err := c.PgConn().Exec(t.Context(), "SELECT 'ä';\nSELECT ownr FROM `accounts`").ReadAll()
-	if !errors.As(err, &e) || e.Message != "no such column: ownr" || e.Position != 20 || e.Hint != "the columns of accounts are id, owner, balance" {
+	if !errors.As(err, &e) || e.Message != "no such column: ownr" || e.Position != 20 ||
+		e.Hint != "the columns of accounts are id, owner, balance" {
 		t.Errorf("%#v", err)
 	}
 }
 
 func TestExceptionsAreNull(t *testing.T) {
 	w := newWorld(t)
-	_, err := w.repo.Import(t.Context(), strings.NewReader("id,price\n1,2.50\n2,1.25\n"), repo.ImportRequest{Table: "t", Format: "csv", Key: []string{"id"}})
+	_, err := w.repo.Import(t.Context(), strings.NewReader("id,price\n1,2.50\n2,1.25\n"),
+		repo.ImportRequest{Table: "t", Format: "csv", Key: []string{"id"}})
 	must.Do(t, err)
 	c := w.connect("shop")
 	_, err = c.Exec(t.Context(), "UPDATE t SET price = $1 WHERE id = 2", pgx.QueryExecModeExec, "n/a")

@@ -13,7 +13,8 @@ func TestReturningAndViews(t *testing.T) {
 	)
 
 	// As ORMs send it.
-	done := c.PgConn().ExecParams(t.Context(), "DELETE FROM accounts WHERE id = $1 RETURNING owner", [][]byte{[]byte("4")}, nil, nil, nil).Read()
+	done := c.PgConn().ExecParams(t.Context(), "DELETE FROM accounts WHERE id = $1 RETURNING owner",
+		[][]byte{[]byte("4")}, nil, nil, nil).Read()
 	if done.Err != nil || done.CommandTag.String() != "DELETE 1" || len(done.Rows) != 1 || string(done.Rows[0][0]) != "Di" {
 		t.Errorf("%q, %s, %v", done.Rows, done.CommandTag, done.Err)
 	}

@@ -17,7 +17,8 @@ func TestChangesBecomePending(t *testing.T) {
 	}
 
 	c.check(
-		"BEGIN; INSERT INTO accounts VALUES (3, 'Cy', 1); UPDATE accounts SET owner = 'Cyd', balance = balance * 2 WHERE id = 3", "BEGIN; INSERT 0 1; UPDATE 1",
+		"BEGIN; INSERT INTO accounts VALUES (3, 'Cy', 1); UPDATE accounts SET owner = 'Cyd', balance = balance * 2 WHERE id = 3",
+		"BEGIN; INSERT 0 1; UPDATE 1",
 		"DELETE FROM accounts WHERE id = 1; SELECT * FROM accounts; COMMIT", "DELETE 1; 2|Bo|6.50; 3|Cyd|2; COMMIT",
 		"INSERT INTO accounts VALUES (4, 'Di', 1); SELECT nothing FROM accounts", "42703",
 		"INSERT INTO accounts VALUES (2, 'Di', 1) ON CONFLICT DO NOTHING", "INSERT 0 0",
@@ -50,7 +51,10 @@ func TestTransactionsThatMeet(t *testing.T) {
 		{"UPDATE accounts SET balance = balance - 10 WHERE id = 1 AND balance >= 10", "9", "40001", "9"},
 		{"UPDATE accounts SET balance = balance - 10 WHERE id = 1", "9", "23514", "9"},
 		{"SELECT balance FROM accounts; UPDATE accounts SET balance = 1 WHERE id = 2", "9", "COMMIT", "9"},
-		{"SET TRANSACTION ISOLATION LEVEL SERIALIZABLE; SELECT balance FROM accounts; UPDATE accounts SET balance = 2 WHERE id = 2", "9", "40001", "9"},
+		{
+			"SET TRANSACTION ISOLATION LEVEL SERIALIZABLE; SELECT balance FROM accounts; UPDATE accounts SET balance = 2 WHERE id = 2",
+			"9", "40001", "9",
+		},
 		{"UPDATE accounts SET balance = 1 WHERE id = 1; SAVEPOINT s; SELECT 1; ROLLBACK TO s", "9", "40001", "9"},
 	} {
 		b.check("UPDATE accounts SET balance = 10 WHERE id = 1", "UPDATE 1")
@@ -66,16 +70,19 @@ func TestSavepoints(t *testing.T) {
 	c := newWorld(t).connect("shop")
 	c.check(
 		"SAVEPOINT a", "25P01",
-		"BEGIN; SAVEPOINT a; DELETE FROM accounts; ROLLBACK TO a; UPDATE accounts SET balance = 1; SAVEPOINT b", "BEGIN; SAVEPOINT; DELETE 2; ROLLBACK; UPDATE 2; SAVEPOINT",
+		"BEGIN; SAVEPOINT a; DELETE FROM accounts; ROLLBACK TO a; UPDATE accounts SET balance = 1; SAVEPOINT b",
+		"BEGIN; SAVEPOINT; DELETE 2; ROLLBACK; UPDATE 2; SAVEPOINT",
 		"INSERT INTO accounts VALUES (3, 'Cy', 1), (1, 'Di', 1)", "23505",
 		"SELECT 1", "25P02",
 		"ROLLBACK TO SAVEPOINT c", "3B001",
-		`ROLLBACK TO "b"; INSERT INTO accounts VALUES (4, 'Di', 1); SAVEPOINT c; DELETE FROM accounts WHERE id = 1; RELEASE b`, "ROLLBACK; INSERT 0 1; SAVEPOINT; DELETE 1; RELEASE",
+		`ROLLBACK TO "b"; INSERT INTO accounts VALUES (4, 'Di', 1); SAVEPOINT c; DELETE FROM accounts WHERE id = 1; RELEASE b`,
+		"ROLLBACK; INSERT 0 1; SAVEPOINT; DELETE 1; RELEASE",
 		"SAVEPOINT d; CREATE TABLE gone (id INT PRIMARY KEY); ROLLBACK TO d; COMMIT", "SAVEPOINT; CREATE TABLE; ROLLBACK; COMMIT",
 		"SELECT id, balance FROM accounts; SELECT name FROM aergo_tables", "2|1; 4|1; accounts",
 		"BEGIN; DELETE FROM accounts; SELECT x", "42703",
 		"COMMIT; SELECT count(*) FROM accounts", "ROLLBACK; 2",
-		"BEGIN; DECLARE a CURSOR FOR SELECT 1; SAVEPOINT s; DECLARE b CURSOR FOR SELECT 2; ROLLBACK TO s; FETCH a", "BEGIN; DECLARE CURSOR; SAVEPOINT; DECLARE CURSOR; ROLLBACK; 1",
+		"BEGIN; DECLARE a CURSOR FOR SELECT 1; SAVEPOINT s; DECLARE b CURSOR FOR SELECT 2; ROLLBACK TO s; FETCH a",
+		"BEGIN; DECLARE CURSOR; SAVEPOINT; DECLARE CURSOR; ROLLBACK; 1",
 		"FETCH b", "34000",
 	)
 }
@@ -85,7 +92,8 @@ func TestTablesChangeInATransaction(t *testing.T) {
 	long := strings.Repeat("long ", 200_000)
 	c.check(
 		"BEGIN; DROP TABLE accounts; CREATE TABLE accounts (id INT PRIMARY KEY, note TEXT)", "BEGIN; DROP TABLE; CREATE TABLE",
-		"INSERT INTO accounts VALUES (1, '"+long+"'); ALTER TABLE accounts ADD n INT; UPDATE accounts SET n = length(note)", "INSERT 0 1; ALTER TABLE; UPDATE 1",
+		"INSERT INTO accounts VALUES (1, '"+long+"'); ALTER TABLE accounts ADD n INT; UPDATE accounts SET n = length(note)",
+		"INSERT 0 1; ALTER TABLE; UPDATE 1",
 		"SELECT column_name FROM information_schema.columns WHERE table_name = 'accounts' ORDER BY ordinal_position", "id; note; n",
 		"COMMIT; SELECT id, length(note), n FROM accounts", "COMMIT; 1|1000000|1000000",
 	)

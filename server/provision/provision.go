@@ -45,7 +45,9 @@ type Service struct {
 
 // Settings implements service.Configurable.
 func (s *Service) Settings() []setting.Setting {
-	return []setting.Setting{{Name: "creators", Help: "let `NAME=KEY` make repositories, beside the daemon's own identity; may be repeated", Into: &s.Creators}}
+	return []setting.Setting{
+		{Name: "creators", Help: "let `NAME=KEY` make repositories, beside the daemon's own identity; may be repeated", Into: &s.Creators},
+	}
 }
 
 // Check implements service.Configurable.
@@ -138,7 +140,9 @@ func (s *Service) createFor(ctx context.Context, who object.Identity, name strin
 }
 
 // populate makes the repository in a folder.
-func populate(ctx context.Context, folder billy.Filesystem, opts repo.Options, who object.Identity, kept bool, from repo.Remote) (err error) {
+func populate(
+	ctx context.Context, folder billy.Filesystem, opts repo.Options, who object.Identity, kept bool, from repo.Remote,
+) (err error) {
 	opts.Who, opts.Args = who.Name, []string{"create"}
 	var r *repo.Repo
 	var cloned repo.Cloned
@@ -192,7 +196,8 @@ func grantAdmin(ctx context.Context, r *repo.Repo, who object.Identity, kept boo
 	_, err = r.ChangeDirectory(ctx, repo.DirectoryChange{
 		Message: "Let " + who.Name + " administer the repository that they have made",
 		Changes: []directory.Change{
-			{Add: &directory.Identity{Name: who.Name, Kind: directory.Client, Key: who.Key}, Kept: kept && info.Limits != nil}, // edition 1 has neither
+			// edition 1 has neither
+			{Add: &directory.Identity{Name: who.Name, Kind: directory.Client, Key: who.Key}, Kept: kept && info.Limits != nil},
 			{Grant: &directory.Grant{Subject: who.Name, Pattern: "*", May: directory.Admin}},
 		},
 	})

@@ -3,7 +3,8 @@ package quota
 import "github.com/prometheus/client_golang/prometheus"
 
 func usedRatio() *prometheus.Desc {
-	return prometheus.NewDesc("aergo_quota_used_ratio", "Share of its quota that a repository uses; without a name, the share of the host's quota.", []string{"repository"}, nil)
+	return prometheus.NewDesc("aergo_quota_used_ratio",
+		"Share of its quota that a repository uses; without a name, the share of the host's quota.", []string{"repository"}, nil)
 }
 
 // Describe implements prometheus.Collector.

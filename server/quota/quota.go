@@ -63,7 +63,9 @@ type usage struct {
 // Settings implements service.Configurable.
 func (s *Service) Settings() []setting.Setting {
 	return []setting.Setting{
-		{Name: "quota_repository", Help: "let a repository take `SIZE` on the disk, such as 10GB; PATTERN=SIZE is for some, and the last that fits counts; may be repeated", Into: &s.Repository},
+		{
+			Name: "quota_repository", Help: "let a repository take `SIZE` on the disk, such as 10GB; PATTERN=SIZE is for some, and the last that fits counts; may be repeated", Into: &s.Repository,
+		},
 		{Name: "quota_host", Help: "let all repositories together take `SIZE`", Into: &s.Host},
 		{Name: "quota_person", Help: "let one person make `N` repositories (default: any number)", Into: &s.PerPerson},
 	}

@@ -44,10 +44,12 @@ func newNetwork(t testing.TB, nodes int, parameters directory.Network) *network 
 	private, err := key.NewKeyring(rpc.Folder(filepath.Join(ada.Home, rpc.KeysFolder))).Create(ctx, "ada", nil)
 	must.Do(t, err)
 
-	by := localnet.Program{Name: "test", User: func(u local.User) local.User { return u }, Caller: func(c rpc.Caller, path string, tell rpc.Notes) repo.Options {
-		return local.UserOf(c, tell).Options(path)
-	}}
-	must.Do(t, localnet.Make(ctx, by, dir, localnet.Request{Nodes: nodes, Network: parameters, Tokens: 100, Owner: "ada", OwnerKey: private.Public()}))
+	by := localnet.Program{Name: "test", User: func(u local.User) local.User { return u },
+		Caller: func(c rpc.Caller, path string, tell rpc.Notes) repo.Options {
+			return local.UserOf(c, tell).Options(path)
+		}}
+	must.Do(t, localnet.Make(ctx, by, dir,
+		localnet.Request{Nodes: nodes, Network: parameters, Tokens: 100, Owner: "ada", OwnerKey: private.Public()}))
 	all, err := localnet.Read(dir)
 	must.Do(t, err)
 
@@ -111,7 +113,8 @@ func linkedNetworks(t testing.TB, nodes int, parameters directory.Network) *netw
 // ask sends the message of a number, and returns how long it takes until its answer is final.
 func (n *network) ask(t testing.TB, number int) time.Duration {
 	began := time.Now()
-	_, err := n.client.API.SubmitLines(t.Context(), strings.NewReader(fmt.Sprintf(`{"call":"echo.ask","args":[%d]}`, number)), repo.SubmitRequest{})
+	_, err := n.client.API.SubmitLines(t.Context(),
+		strings.NewReader(fmt.Sprintf(`{"call":"echo.ask","args":[%d]}`, number)), repo.SubmitRequest{})
 	must.Do(t, err)
 
 	var sent link.Record
@@ -131,7 +134,8 @@ func parametersOf(engine string, slotMillis uint64) directory.Network {
 		engine = ""
 	}
 	return directory.Network{
-		Engine: engine, SlotMillis: slotMillis, ToleranceMillis: min(slotMillis/2, 100), Seats: 7, TermRounds: 10, WindowRounds: 1, CertifyEvery: 1,
+		Engine: engine, SlotMillis: slotMillis, ToleranceMillis: min(slotMillis/2, 100),
+		Seats: 7, TermRounds: 10, WindowRounds: 1, CertifyEvery: 1,
 	}
 }
 

@@ -178,7 +178,8 @@ func (s server) actForm(v gateway.Visit) (gateway.Answer, error) {
 	f := v.Request().PostForm
 	d := actRequest{
 		Kind: proposal.Kind(f.Get("kind")), Head: f.Get("head"), Text: strings.ReplaceAll(f.Get("text"), "\r\n", "\n"),
-		Table: f.Get("table"), Row: f.Get("row"), Field: f.Get("field"), From: ref.Name(f.Get("from")), Into: ref.Name(f.Get("into")), Title: f.Get("title"),
+		Table: f.Get("table"), Row: f.Get("row"), Field: f.Get("field"), From: ref.Name(f.Get("from")),
+		Into: ref.Name(f.Get("into")), Title: f.Get("title"),
 	}
 	if d.Kind == proposal.Comment || d.Kind == proposal.Reopen {
 		d.Head = "" // nobody is to lose a text because of a push

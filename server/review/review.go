@@ -34,7 +34,10 @@ func Part(act ActFunc) gateway.Part {
 		Files: files,
 		Tabs:  []gateway.Tab{{Title: "Proposals", Page: "proposals", Shown: hasProposals}},
 		Routes: []gateway.Route{
-			{Name: "proposals", Page: true, Rest: true, Params: []string{"all", "before", "skip", "table", "row", "field"}, Handle: readHandler(listPage, proposalPage)},
+			{
+				Name: "proposals", Page: true, Rest: true, Params: []string{"all", "before", "skip", "table", "row", "field"},
+				Handle: readHandler(listPage, proposalPage),
+			},
 			{Name: "proposals", Page: true, Rest: true, Post: true, Handle: s.actForm},
 			{Name: "protections", Page: true, Post: true, Handle: s.ruleForm},
 			{Name: "proposals", Rest: true, Params: []string{"all", "before"}, Handle: readHandler(listJSON, proposalJSON)},
@@ -52,7 +55,9 @@ func hasProposals(v gateway.Visit) bool {
 
 // readHandler returns the handler of the list, and of each proposal below it. Proposals reveal all branches,
 // so the caller must be allowed to read all.
-func readHandler(list func(gateway.Visit) (gateway.Answer, error), one func(gateway.Visit, proposal.Details) (gateway.Answer, error)) func(gateway.Visit) (gateway.Answer, error) {
+func readHandler(
+	list func(gateway.Visit) (gateway.Answer, error), one func(gateway.Visit, proposal.Details) (gateway.Answer, error),
+) func(gateway.Visit) (gateway.Answer, error) {
 	return func(v gateway.Visit) (gateway.Answer, error) {
 		if err := v.Allow(gateway.Read, ""); err != nil {
 			return gateway.Answer{}, err

@@ -68,7 +68,8 @@ func Part(opts Options) gateway.Part {
 func branchOf(v gateway.Visit) (ref.Branch, error) {
 	b, known := v.Branch(v.Param("branch"))
 	if !known {
-		return b, gateway.NewError(http.StatusNotFound, "no-revision", "there is no such branch", "a sheet shows a branch; the overview lists them")
+		return b, gateway.NewError(http.StatusNotFound, "no-revision",
+			"there is no such branch", "a sheet shows a branch; the overview lists them")
 	}
 	return b, nil
 }

@@ -227,7 +227,10 @@ func (p *parser) parseRowSubquery(c *change, columns []name) {
 		}
 		s := &source{name: given.name}
 		one := &selectCore{items: []*item{{value: columnOf(s, strconv.Itoa(i), at)}}, from: []*source{s}}
-		value := &expr{does: opQuery, token: token{Kind: lexer.Sign, At: at, Text: "("}, query: &query{at: at, common: []*commonTable{given}, parts: []*selectCore{one}}}
+		value := &expr{
+			does: opQuery, token: token{Kind: lexer.Sign, At: at, Text: "("},
+			query: &query{at: at, common: []*commonTable{given}, parts: []*selectCore{one}},
+		}
 		c.sets = append(c.sets, assignment{column, value})
 	}
 }

@@ -126,7 +126,8 @@ func (p *parser) parseTableElement(d *Definition) (hasRules bool) {
 // checkDefinition refuses a table without a key, duplicate columns, and key columns that are not defined.
 func (p *parser) checkDefinition(d *Definition) {
 	if len(d.Key) == 0 {
-		p.refuse("rows are found by their key: write PRIMARY KEY after a column, or PRIMARY KEY (a, b) after the last", "table %s has no PRIMARY KEY", d.Table)
+		p.refuse("rows are found by their key: write PRIMARY KEY after a column, or PRIMARY KEY (a, b) after the last",
+			"table %s has no PRIMARY KEY", d.Table)
 	}
 	for i, c := range d.Columns {
 		if slices.ContainsFunc(d.Columns[:i], func(o Column) bool { return o.Name == c.Name }) {
@@ -216,12 +217,15 @@ func kindOfType(written string) (Kind, bool) {
 }
 
 func isConstraint(word string) bool {
-	return slices.Contains([]string{"unique", "check", "default", "references", "foreign", "constraint", "collate", "generated", "autoincrement", "auto_increment"}, word)
+	return slices.Contains([]string{
+		"unique", "check", "default", "references", "foreign", "constraint", "collate", "generated", "autoincrement", "auto_increment",
+	}, word)
 }
 
 // refuseConstraint refuses a rule in ALTER TABLE, rather than accept one that would not be enforced.
 func (p *parser) refuseConstraint(at token, table, word string) {
-	p.refuseAt(at, "aergo schema "+table+" --check, --required, --unique, --references and --default add rules", "ALTER TABLE cannot add %s", word)
+	p.refuseAt(at, "aergo schema "+table+" --check, --required, --unique, --references and --default add rules",
+		"ALTER TABLE cannot add %s", word)
 }
 
 // parseAlterTable reads an ALTER TABLE.

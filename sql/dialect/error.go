@@ -39,7 +39,8 @@ func ErrorAt(source string, offset int, help, format string, args ...any) *Error
 	before := source[:min(offset, len(source))]
 	start := strings.LastIndexByte(before, '\n') + 1
 	return &Error{
-		Line: 1 + strings.Count(before, "\n"), Column: 1 + utf8.RuneCountInString(before[start:]), Detail: fmt.Sprintf(format, args...), Help: help,
+		Line: 1 + strings.Count(before, "\n"), Column: 1 + utf8.RuneCountInString(before[start:]),
+		Detail: fmt.Sprintf(format, args...), Help: help,
 	}
 }
 

@@ -81,7 +81,8 @@ func (p *parser) parseExpr(above int) *expr {
 
 	for left := p.parseOperand(); ; {
 		level := levelOf(p.Next().Word)
-		if level <= above || p.Is("not") && !slices.Contains([]string{"null", "like", "glob", "regexp", "match", "between", "in"}, p.Peek(1).Word) {
+		if level <= above || p.Is("not") &&
+			!slices.Contains([]string{"null", "like", "glob", "regexp", "match", "between", "in"}, p.Peek(1).Word) {
 			return left
 		}
 		left = p.checkDepth(p.parseOperator(left, level))
@@ -128,7 +129,9 @@ func (p *parser) parseOperator(left *expr, level int) *expr {
 		if e.word == "match" {
 			return search
 		}
-		e.does, e.word, e.args = opList, "", []*expr{p.checkDepth(&expr{does: opPrefix, token: t, word: "not", args: []*expr{p.checkDepth(search)}})}
+		e.does, e.word, e.args = opList, "", []*expr{
+			p.checkDepth(&expr{does: opPrefix, token: t, word: "not", args: []*expr{p.checkDepth(search)}}),
+		}
 	case "like", "glob", "regexp":
 		e.args = []*expr{left, p.parseExpr(level)}
 		if p.Accept("escape") {

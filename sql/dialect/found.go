@@ -163,7 +163,9 @@ func (a incrementFinder) isIndependent(e *expr) bool {
 		return false // a function may give another value each time
 	}
 	if e.does == opColumn {
-		return len(e.names) > 1 && slices.ContainsFunc(a.others, func(s *source) bool { return strings.EqualFold(s.visibleName(), e.names[0].Unquoted()) })
+		return len(e.names) > 1 && slices.ContainsFunc(a.others, func(s *source) bool {
+			return strings.EqualFold(s.visibleName(), e.names[0].Unquoted())
+		})
 	}
 	return !slices.ContainsFunc(e.args, func(arg *expr) bool { return !a.isIndependent(arg) })
 }

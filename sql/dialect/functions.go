@@ -5,12 +5,15 @@ var results = map[string]Kind{
 	"count": Integer, "length": Integer, "octet_length": Integer, "instr": Integer, "unicode": Integer, "sign": Integer, "row_number": Integer,
 	"rank": Integer, "dense_rank": Integer, "ntile": Integer, "json_array_length": Integer, "unixepoch": Integer,
 	"json_valid": Bool, "like": Bool, "glob": Bool, "regexp_like": Bool, "like_as_glob": Text, "split_part": Text,
-	"group_concat": Text, "string_agg": Text, "lower": Text, "upper": Text, "trim": Text, "ltrim": Text, "rtrim": Text, "replace": Text, "substr": Text,
+	"group_concat": Text, "string_agg": Text, "lower": Text, "upper": Text,
+	"trim": Text, "ltrim": Text, "rtrim": Text, "replace": Text, "substr": Text,
 	"substring": Text, "hex": Text, "char": Text, "concat": Text, "concat_ws": Text, "printf": Text, "format": Text, "quote": Text,
 	"date": Text, "time": Text, "datetime": Text, "strftime": Text, "timediff": Text, "json_type": Text,
-	"json": JSON, "json_array": JSON, "json_object": JSON, "json_group_array": JSON, "json_group_object": JSON, "json_quote": JSON, "json_patch": JSON,
+	"json": JSON, "json_array": JSON, "json_object": JSON, "json_group_array": JSON,
+	"json_group_object": JSON, "json_quote": JSON, "json_patch": JSON,
 	"json_set": JSON, "json_insert": JSON, "json_replace": JSON, "json_remove": JSON,
-	"matches": Bool, "match_rank": Float, "julianday": Float, "percent_rank": Float, "cume_dist": Float, "sqrt": Float, "pow": Float, "power": Float, "exp": Float, "pi": Float,
+	"matches": Bool, "match_rank": Float, "julianday": Float, "percent_rank": Float,
+	"cume_dist": Float, "sqrt": Float, "pow": Float, "power": Float, "exp": Float, "pi": Float,
 	"ln": Float, "log": Float, "log10": Float, "log2": Float, "sin": Float, "cos": Float, "tan": Float, "atan2": Float,
 }
 

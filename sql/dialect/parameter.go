@@ -168,7 +168,8 @@ func (e *expr) expect(kind Kind) {
 // understand.
 var typesOfKinds = [Dated + 1]value.Type{
 	Bool: value.TypeBool, Integer: value.TypeDecimal, Number: value.TypeDecimal, Float: value.TypeDecimal, Bytes: value.TypeBytes,
-	Text: value.TypeText, Date: value.TypeText, Time: value.TypeText, Timestamp: value.TypeText, TimestampZ: value.TypeText, Dated: value.TypeText,
+	Text: value.TypeText, Date: value.TypeText, Time: value.TypeText,
+	Timestamp: value.TypeText, TimestampZ: value.TypeText, Dated: value.TypeText,
 }
 
 // bindParameter turns a parameter into a literal, where a value of the kind is expected.

@@ -125,7 +125,8 @@ func (r *resolver) precomputeCount(p *selectCore) {
 		return
 	}
 	for _, i := range p.items {
-		if i.star || i.value.does != opCall || i.value.word != "count" || !i.value.call.star || i.value.call.filter != nil || i.value.call.over != nil {
+		if i.star || i.value.does != opCall || i.value.word != "count" || !i.value.call.star ||
+			i.value.call.filter != nil || i.value.call.over != nil {
 			return
 		}
 	}
@@ -172,7 +173,8 @@ func appendCondition(s *source, column *expr, operator string, value *expr, all 
 		minus, value = "-", value.args[0]
 	}
 	isText := value.token.Kind == lexer.String
-	if column.does != opColumn || column.source != s || value.does != opLiteral || !isText && value.token.Kind != lexer.Number || isText && minus != "" {
+	if column.does != opColumn || column.source != s || value.does != opLiteral ||
+		!isText && value.token.Kind != lexer.Number || isText && minus != "" {
 		return all, false
 	}
 	switch operator {

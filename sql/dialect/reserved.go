@@ -47,7 +47,9 @@ func isReserved(word string) bool {
 }
 
 var reserved = [...]string{
-	"all", "and", "as", "between", "case", "cast", "collate", "cross", "distinct", "else", "escape", "except", "exists", "from", "full", "glob", "group",
-	"having", "in", "inner", "intersect", "is", "isnull", "join", "left", "like", "limit", "match", "natural", "not", "notnull", "null", "on", "or", "order",
+	"all", "and", "as", "between", "case", "cast", "collate", "cross", "distinct",
+	"else", "escape", "except", "exists", "from", "full", "glob", "group",
+	"having", "in", "inner", "intersect", "is", "isnull", "join", "left", "like",
+	"limit", "match", "natural", "not", "notnull", "null", "on", "or", "order",
 	"outer", "regexp", "right", "select", "then", "union", "using", "values", "when", "where", "window", "with",
 }

@@ -35,7 +35,9 @@ func (p *parser) parseCreateView() (*Definition, *query) {
 
 	if d.Query = p.Since(from); named.columns != nil {
 		named.query, d.Query = q, "WITH "+named.name.Text+" "+columns+" AS ("+d.Query+") SELECT * FROM "+named.name.Text
-		q = &query{at: q.at, common: []*commonTable{named}, parts: []*selectCore{{items: []*item{{star: true}}, from: []*source{{name: named.name}}}}}
+		q = &query{
+			at: q.at, common: []*commonTable{named}, parts: []*selectCore{{items: []*item{{star: true}}, from: []*source{{name: named.name}}}},
+		}
 	}
 	if len(d.Query) > maxViewBytes {
 		p.fail("a view has at most %d KiB", maxViewBytes>>10)

@@ -26,7 +26,8 @@ func (x *executor) define(st *dialect.Statement, effect *Effect) error {
 		if d.Tolerant {
 			return nil
 		}
-		return st.ErrorAt("CREATE TABLE IF NOT EXISTS leaves it as it is; aergo schema "+t.name+" shows its columns", "there is a table %s already", t.name)
+		return st.ErrorAt("CREATE TABLE IF NOT EXISTS leaves it as it is; aergo schema "+t.name+" shows its columns",
+			"there is a table %s already", t.name)
 	case st.Verb() != dialect.Create && !exists:
 		if d.Tolerant {
 			return nil
@@ -43,7 +44,8 @@ func (x *executor) define(st *dialect.Statement, effect *Effect) error {
 		_, known := t.schema.Column(c.Name)
 		if alters := slices.Contains(d.Altered, c.Name); st.Verb() == dialect.Alter && alters != known {
 			if known {
-				return st.ErrorAt("ALTER TABLE "+t.name+" ALTER "+c.Name+" TYPE ... gives it another type", "%s has a column %s already", t.name, c.Name)
+				return st.ErrorAt("ALTER TABLE "+t.name+" ALTER "+c.Name+" TYPE ... gives it another type",
+					"%s has a column %s already", t.name, c.Name)
 			}
 			return st.ErrorAt("ALTER TABLE "+t.name+" ADD "+c.Name+" ... adds it", "%s has no column %s", t.name, c.Name)
 		}
@@ -91,7 +93,9 @@ func applyRules(st *dialect.Statement, req *edit.SchemaChange) error {
 		if err != nil {
 			return err
 		}
-		isBool := slices.ContainsFunc(req.Columns, func(c table.Column) bool { return c.Type == value.TypeBool && slices.Contains(r.Columns, c.Name) })
+		isBool := slices.ContainsFunc(req.Columns, func(c table.Column) bool {
+			return c.Type == value.TypeBool && slices.Contains(r.Columns, c.Name)
+		})
 		if n, ok := value.AsUint(r.Default); ok && n < 2 && isBool { // as INSERT takes them
 			r.Default = value.AppendBool(nil, n == 1)
 		}
@@ -114,7 +118,8 @@ func (x *executor) drop(st *dialect.Statement, t target, effect *Effect) error {
 		if refers, err := x.script.Refers(other.Name, t.name); err != nil {
 			return err
 		} else if refers {
-			return st.ErrorAt("drop "+other.Name+" first, or the rule: aergo schema "+other.Name+" shows it, and --drop-rule removes it", "%s refers to %s", other.Name, t.name)
+			return st.ErrorAt("drop "+other.Name+" first, or the rule: aergo schema "+other.Name+" shows it, and --drop-rule removes it",
+				"%s refers to %s", other.Name, t.name)
 		}
 	}
 	if err := x.update(st, effect); err != nil || t.schema == nil {

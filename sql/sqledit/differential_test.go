@@ -46,7 +46,8 @@ func TestChangesAgreeWithSQLite(t *testing.T) {
 	run := 0
 	for n := range *manyChanges {
 		if n%40 == 0 { // numbers grow beyond those of SQLite
-			script := "DROP TABLE IF EXISTS t; DROP TABLE IF EXISTS u; CREATE TABLE t (" + statements.Columns + "); CREATE TABLE u (" + statements.Columns + ");"
+			script := "DROP TABLE IF EXISTS t; DROP TABLE IF EXISTS u; CREATE TABLE t (" +
+				statements.Columns + "); CREATE TABLE u (" + statements.Columns + ");"
 			for id := range 30 {
 				script += "INSERT INTO t VALUES (" + w.Row(id) + "); INSERT INTO u VALUES (" + w.Row(2*id) + ");"
 			}

@@ -69,7 +69,9 @@ func isWrite(st *dialect.Statement) bool { return st.Verb() != dialect.Select }
 
 // Execute runs the statements of a script. It calls fn with the answers to queries, and makes all changes
 // pending. If a statement fails, nothing changes. A script of queries alone takes no lock.
-func Execute(ctx context.Context, r *plumbing.Repository, source sqlquery.Source, req Request, fn func(sqlquery.Row) error) (Executed, error) {
+func Execute(
+	ctx context.Context, r *plumbing.Repository, source sqlquery.Source, req Request, fn func(sqlquery.Row) error,
+) (Executed, error) {
 	before, names, err := dialect.Parse(req.Before)
 	if err != nil {
 		return Executed{}, err
@@ -84,7 +86,8 @@ func Execute(ctx context.Context, r *plumbing.Repository, source sqlquery.Source
 		return Executed{}, sqlquery.Query(ctx, source, sqlquery.Request{SQL: req.SQL, At: req.At, Params: req.Params, LeftOut: req.LeftOut}, fn)
 	}
 	if req.At != "" {
-		return Executed{}, script[max(first, 0)].ErrorAt("write AS OF '"+req.At+"' after the tables that you read", "%s cannot change the past", script[max(first, 0)].Verb())
+		return Executed{}, script[max(first, 0)].ErrorAt("write AS OF '"+req.At+"' after the tables that you read",
+			"%s cannot change the past", script[max(first, 0)].Verb())
 	}
 	if err := dialect.Bind(slices.Concat(before, script), req.Params); err != nil {
 		return Executed{}, err

@@ -66,14 +66,23 @@ func TestRowsChange(t *testing.T) {
 		{"INSERT INTO stock (n, id) VALUES (1, 'c')", "INSERT stock 1-0"},
 		{"SELECT * FROM stock", `"a"|5|1.10|"first"|true|null; "b"|7|2.00|null|false|[1,2]; "c"|1|null|null|null|null`},
 		{"UPDATE stock SET n = n + 5, note = upper(note) WHERE id < 'c'", "UPDATE stock 2-0"},
-		{"UPDATE stock SET price = price * 2 WHERE price > 1.5; SELECT id, n, price, note FROM stock", `"a"|10|1.10|"FIRST"; "b"|12|4.00|null; "c"|1|null|null; UPDATE stock 1-0`},
+		{
+			"UPDATE stock SET price = price * 2 WHERE price > 1.5; SELECT id, n, price, note FROM stock",
+			`"a"|10|1.10|"FIRST"; "b"|12|4.00|null; "c"|1|null|null; UPDATE stock 1-0`,
+		},
 		{"UPDATE stock SET n = n, note = 'FIRST' WHERE id = 'a'", "UPDATE stock 1-1"},
 		{"UPDATE stock SET (n, price) = (0, 3) WHERE id = 'c'", "UPDATE stock 1-0"},
 		{"UPDATE stock SET note = NULL WHERE id = 'a'; SELECT count(note) FROM stock", "0; UPDATE stock 1-0"},
 		{"UPDATE stock SET id = 'd', n = n + 1 WHERE id = 'c'; SELECT id, n, price FROM stock WHERE id >= 'c'", `"d"|1|3.00; UPDATE stock 1-0`},
 		{"DELETE FROM stock WHERE n = 1; SELECT count(*) FROM stock", "2; DELETE stock 1-0"},
-		{"CREATE TABLE old (id TEXT PRIMARY KEY, n DECIMAL); INSERT INTO old SELECT id, n / 4 FROM STOCK; SELECT * FROM old", `"a"|2.5; "b"|3; CREATE TABLE old 0-0; INSERT old 2-0`},
-		{"UPDATE stock SET n = stock.n + o.n FROM old o WHERE o.id = stock.id AND o.n = 3; SELECT n FROM stock WHERE id = 'b'", "15; UPDATE stock 1-0"},
+		{
+			"CREATE TABLE old (id TEXT PRIMARY KEY, n DECIMAL); INSERT INTO old SELECT id, n / 4 FROM STOCK; SELECT * FROM old",
+			`"a"|2.5; "b"|3; CREATE TABLE old 0-0; INSERT old 2-0`,
+		},
+		{
+			"UPDATE stock SET n = stock.n + o.n FROM old o WHERE o.id = stock.id AND o.n = 3; SELECT n FROM stock WHERE id = 'b'",
+			"15; UPDATE stock 1-0",
+		},
 	}.check(t, r)
 }
 
@@ -86,8 +95,14 @@ func TestRowsThatAreThere(t *testing.T) {
 		{"SELECT count(*) FROM stock", "1"},
 		{"INSERT OR IGNORE INTO stock (id, n) VALUES ('a', 9), ('b', 1), ('b', 2)", "INSERT stock 3-2"},
 		{"INSERT INTO stock (id, n) VALUES ('a', 9) ON CONFLICT DO NOTHING", "INSERT stock 1-1"},
-		{"INSERT INTO stock (id, n) VALUES ('a', 2), ('c', 7) ON CONFLICT (id) DO UPDATE SET n = n + excluded.n, note = 'again'", "INSERT stock 2-0"},
-		{"INSERT INTO stock (id, n) SELECT id, 100 FROM stock WHERE true ON CONFLICT DO UPDATE SET n = excluded.n WHERE stock.n < 5", "INSERT stock 3-2"},
+		{
+			"INSERT INTO stock (id, n) VALUES ('a', 2), ('c', 7) ON CONFLICT (id) DO UPDATE SET n = n + excluded.n, note = 'again'",
+			"INSERT stock 2-0",
+		},
+		{
+			"INSERT INTO stock (id, n) SELECT id, 100 FROM stock WHERE true ON CONFLICT DO UPDATE SET n = excluded.n WHERE stock.n < 5",
+			"INSERT stock 3-2",
+		},
 		{"SELECT id, n, note FROM stock", `"a"|7|"again"; "b"|100|null; "c"|7|null`},
 		{"REPLACE INTO stock (id, price) VALUES ('a', 1)", "INSERT stock 1-0"},
 		{"SELECT id, n, price, note FROM stock WHERE id = 'a'", `"a"|null|1.00|null`},
@@ -100,17 +115,28 @@ func TestRowsThatComeTwice(t *testing.T) {
 	steps{
 		{stock, "CREATE TABLE stock 0-0"},
 		{"INSERT INTO stock (id, n, note) VALUES ('a', 5, 'x')", "INSERT stock 1-0"},
-		{"INSERT INTO stock (id, note) VALUES ('a', 'it''s'), ('a', 'y'), ('b', 'p'), ('b', NULL), ('b', 'q') ON CONFLICT DO UPDATE SET note = note || coalesce(excluded.note, '-')", "INSERT stock 5-0"},
+		{
+			"INSERT INTO stock (id, note) VALUES ('a', 'it''s'), ('a', 'y'), ('b', 'p'), ('b', NULL), ('b', 'q') ON CONFLICT DO UPDATE SET note = note || coalesce(excluded.note, '-')", "INSERT stock 5-0",
+		},
 		{"INSERT INTO stock (id, n) VALUES ('a', 9), ('a', 5) ON CONFLICT DO UPDATE SET n = excluded.n", "INSERT stock 2-0"},
-		{"INSERT INTO stock (id, n) VALUES ('a', 1), ('c', 1), ('a', 2), ('c', 2), ('c', 3), ('b', 1) ON CONFLICT DO UPDATE SET n = n + excluded.n", "INSERT stock 6-1"},
+		{
+			"INSERT INTO stock (id, n) VALUES ('a', 1), ('c', 1), ('a', 2), ('c', 2), ('c', 3), ('b', 1) ON CONFLICT DO UPDATE SET n = n + excluded.n", "INSERT stock 6-1",
+		},
 		{"SELECT id, n, note FROM stock", `"a"|8|"xit'sy"; "b"|null|"p-q"; "c"|6|null`},
-		{"INSERT INTO stock (id, n) VALUES ('a', 9), ('a', 7), ('a', 10) ON CONFLICT DO UPDATE SET n = excluded.n WHERE n < excluded.n", "INSERT stock 3-1"},
+		{
+			"INSERT INTO stock (id, n) VALUES ('a', 9), ('a', 7), ('a', 10) ON CONFLICT DO UPDATE SET n = excluded.n WHERE n < excluded.n",
+			"INSERT stock 3-1",
+		},
 		{"INSERT INTO stock (id, n) VALUES ('a', 1), ('a', 1), ('a', 1) ON CONFLICT DO UPDATE SET n = n + 1 WHERE n < 12", "INSERT stock 3-1"},
-		{"INSERT INTO stock (id, price, tags, sold) VALUES ('d', 0, NULL, false), ('d', 2.50, '[1,\"a\"]', true) ON CONFLICT DO UPDATE SET price = excluded.price, tags = excluded.tags, sold = excluded.sold", "INSERT stock 2-0"},
+		{
+			"INSERT INTO stock (id, price, tags, sold) VALUES ('d', 0, NULL, false), ('d', 2.50, '[1,\"a\"]', true) ON CONFLICT DO UPDATE SET price = excluded.price, tags = excluded.tags, sold = excluded.sold", "INSERT stock 2-0",
+		},
 		{"SELECT id, n, price, tags, sold FROM stock WHERE id IN ('a', 'd')", `"a"|12|null|null|null; "d"|null|2.50|[1,"a"]|true`},
 		{"INSERT INTO stock (n) VALUES (1) ON CONFLICT DO UPDATE SET n = 1", "error: line 1, column 1: a row has no value for key column id"},
 		{"CREATE TABLE days (day INTEGER PRIMARY KEY, n INTEGER)", "CREATE TABLE days 0-0"},
-		{"INSERT INTO days WITH RECURSIVE c(x) AS (SELECT 1 UNION ALL SELECT x + 1 FROM c WHERE x < 5000) SELECT x % 700, x FROM c WHERE true ON CONFLICT DO UPDATE SET n = max(n, excluded.n)", "INSERT days 5000-0"},
+		{
+			"INSERT INTO days WITH RECURSIVE c(x) AS (SELECT 1 UNION ALL SELECT x + 1 FROM c WHERE x < 5000) SELECT x % 700, x FROM c WHERE true ON CONFLICT DO UPDATE SET n = max(n, excluded.n)", "INSERT days 5000-0",
+		},
 		{"SELECT count(*), min(n), max(n) FROM days", "700|4301|5000"},
 	}.check(t, r)
 }
@@ -122,7 +148,9 @@ func TestDefaults(t *testing.T) {
 		{"CREATE TABLE t (id INTEGER PRIMARY KEY, n INTEGER DEFAULT 7, s TEXT NOT NULL DEFAULT 'new')", "CREATE TABLE t 0-0"},
 		{"INSERT INTO t (id, n) VALUES (1, NULL), (2, 1); INSERT INTO t (id) VALUES (3)", "INSERT t 2-0; INSERT t 1-0"},
 		{"REPLACE INTO t (id) VALUES (2)", "INSERT t 1-0"},
-		{"BEGIN; INSERT INTO t (id) VALUES (4), (5); INSERT INTO t (id, n) VALUES (6, NULL); DELETE FROM t WHERE id = 3; INSERT INTO t (id) VALUES (3); COMMIT", "INSERT t 2-0; INSERT t 1-0; DELETE t 1-0; INSERT t 1-0"},
+		{
+			"BEGIN; INSERT INTO t (id) VALUES (4), (5); INSERT INTO t (id, n) VALUES (6, NULL); DELETE FROM t WHERE id = 3; INSERT INTO t (id) VALUES (3); COMMIT", "INSERT t 2-0; INSERT t 1-0; DELETE t 1-0; INSERT t 1-0",
+		},
 		{"UPDATE t SET id = 10 WHERE id = 1", "UPDATE t 1-0"},
 		{"SELECT * FROM t", `2|7|"new"; 3|7|"new"; 4|7|"new"; 5|7|"new"; 6|null|"new"; 10|null|"new"`},
 		{"INSERT INTO t VALUES (7, 1, NULL)", "error: line 1, column 1: INSERT: row 7 of t: transaction refused: t: s is required"},
@@ -162,18 +190,33 @@ func TestTransactions(t *testing.T) {
 	run(t, r, stock+"; INSERT INTO stock (id, n) VALUES ('a', 5), ('b', 7)")
 	before := pending(t, r)
 	steps{
-		{"BEGIN; UPDATE stock SET n = n - 2 WHERE id = 'a'; UPDATE stock SET n = n + 2 WHERE id = 'b'; SELECT n FROM stock; COMMIT", "3; 9; UPDATE stock 1-0; UPDATE stock 1-0"},
+		{
+			"BEGIN; UPDATE stock SET n = n - 2 WHERE id = 'a'; UPDATE stock SET n = n + 2 WHERE id = 'b'; SELECT n FROM stock; COMMIT",
+			"3; 9; UPDATE stock 1-0; UPDATE stock 1-0",
+		},
 		{"BEGIN; DELETE FROM stock; SELECT count(*) FROM stock; ROLLBACK; SELECT count(*) FROM stock", "0; 2"},
-		{"BEGIN; INSERT INTO stock (id) VALUES ('x'); UPDATE stock SET n = 1 WHERE id = 'x'", "error: line 1, column 45: the transaction is left open"},
+		{
+			"BEGIN; INSERT INTO stock (id) VALUES ('x'); UPDATE stock SET n = 1 WHERE id = 'x'",
+			"error: line 1, column 45: the transaction is left open",
+		},
 		{"COMMIT", "error: line 1, column 1: there is no transaction for COMMIT to end"},
 		{"BEGIN; BEGIN", "error: line 1, column 8: a transaction has begun already"},
-		{"BEGIN; CREATE TABLE q (id INTEGER PRIMARY KEY); INSERT INTO q VALUES (1), (2); COMMIT; SELECT * FROM q", "1; 2; CREATE TABLE q 0-0; INSERT q 2-0"},
-		{"BEGIN; INSERT INTO q VALUES (3); CREATE TABLE w (id INTEGER PRIMARY KEY, q INTEGER REFERENCES q); INSERT INTO w VALUES (1, 3); COMMIT; SELECT * FROM w", "1|3; INSERT q 1-0; CREATE TABLE w 0-0; INSERT w 1-0"},
-		{"BEGIN; INSERT INTO w VALUES (2, 1); ALTER TABLE w ADD n INTEGER; COMMIT", "error: line 1, column 37: ALTER TABLE cannot follow changes to rows in the same transaction"},
+		{
+			"BEGIN; CREATE TABLE q (id INTEGER PRIMARY KEY); INSERT INTO q VALUES (1), (2); COMMIT; SELECT * FROM q",
+			"1; 2; CREATE TABLE q 0-0; INSERT q 2-0",
+		},
+		{
+			"BEGIN; INSERT INTO q VALUES (3); CREATE TABLE w (id INTEGER PRIMARY KEY, q INTEGER REFERENCES q); INSERT INTO w VALUES (1, 3); COMMIT; SELECT * FROM w", "1|3; INSERT q 1-0; CREATE TABLE w 0-0; INSERT w 1-0",
+		},
+		{
+			"BEGIN; INSERT INTO w VALUES (2, 1); ALTER TABLE w ADD n INTEGER; COMMIT",
+			"error: line 1, column 37: ALTER TABLE cannot follow changes to rows in the same transaction",
+		},
 		{"UPDATE stock SET n = 0; UPDATE stock SET nn = 1", "error: line 1, column 42: stock has no column nn"},
 		{"SELECT id, n FROM stock", `"a"|3; "b"|9`},
 	}.check(t, r)
-	if now := pending(t, r) - before; now != 6 { // one for the rows, one for each of the tables q and w, one for rows of q, one for those of both, and a note that rows refer to q
+	// one for the rows, one for each of the tables q and w, one for rows of q, one for those of both, and a note that rows refer to q
+	if now := pending(t, r) - before; now != 6 {
 		t.Errorf("%d transactions, want 3", now)
 	}
 }
@@ -197,7 +240,9 @@ func TestTransactionsInParts(t *testing.T) {
 		return done
 	}
 	const open = "BEGIN; INSERT INTO stock (id) VALUES ('b'); SELECT 1;"
-	if done := ask(repo.ExecuteRequest{Before: open, SQL: "UPDATE stock SET n = 1; SELECT * FROM stock", DryRun: true}); len(done.Effects) != 1 || done.Effects[0].Rows != 2 || rows != 2 {
+	if done := ask(repo.ExecuteRequest{
+		Before: open, SQL: "UPDATE stock SET n = 1; SELECT * FROM stock", DryRun: true,
+	}); len(done.Effects) != 1 || done.Effects[0].Rows != 2 || rows != 2 {
 		t.Errorf("%+v, %d rows", done, rows)
 	}
 	if now := pending(t, r); now != before {
@@ -241,7 +286,10 @@ func TestTablesChange(t *testing.T) {
 		{"ALTER TABLE t DROP id", `error: line 1, column 1: ALTER TABLE: table t: columns do not fit the table: column "id" is part of its key`},
 		{"DROP TABLE t; SELECT name FROM aergo_tables", "DROP TABLE t 1-0"},
 		{"SELECT * FROM t", `error: line 1, column 15: table "t": table not found`},
-		{"CREATE TABLE t (id TEXT PRIMARY KEY, day TEXT); INSERT INTO t VALUES ('x', 'y'); SELECT * FROM t", `"x"|"y"; CREATE TABLE t 0-0; INSERT t 1-0`},
+		{
+			"CREATE TABLE t (id TEXT PRIMARY KEY, day TEXT); INSERT INTO t VALUES ('x', 'y'); SELECT * FROM t",
+			`"x"|"y"; CREATE TABLE t 0-0; INSERT t 1-0`,
+		},
 		{"DROP TABLE IF EXISTS q", "DROP TABLE q 0-0"},
 	}.check(t, r)
 }
@@ -251,13 +299,22 @@ func TestQueriesBeforeChanges(t *testing.T) {
 	r := repotest.New(t)
 	steps{
 		{stock, "CREATE TABLE stock 0-0"},
-		{"WITH new(id, n) AS (VALUES ('a', 1), ('b', 2)), more AS (SELECT 'c', 3) INSERT INTO stock (id, n) SELECT * FROM new UNION SELECT * FROM more", "INSERT stock 3-0"},
+		{
+			"WITH new(id, n) AS (VALUES ('a', 1), ('b', 2)), more AS (SELECT 'c', 3) INSERT INTO stock (id, n) SELECT * FROM new UNION SELECT * FROM more", "INSERT stock 3-0",
+		},
 		{"WITH big AS (SELECT id, n * 10 AS n FROM stock) UPDATE stock SET n = big.n FROM big WHERE big.id = stock.id", "UPDATE stock 3-0"},
 		{"WITH gone AS (SELECT 'b' AS id) DELETE FROM stock WHERE id IN (SELECT id FROM gone)", "DELETE stock 1-0"},
-		{"WITH new AS (SELECT 'a' AS id) INSERT INTO stock (id) SELECT id FROM new WHERE true ON CONFLICT DO UPDATE SET n = (SELECT count(*) FROM new)", "INSERT stock 1-0"},
-		{"UPDATE stock SET (note, n) = (SELECT o.id, o.n + 1 FROM stock o WHERE o.id <> stock.id ORDER BY o.id LIMIT 1), price = 2", "UPDATE stock 2-0"},
+		{
+			"WITH new AS (SELECT 'a' AS id) INSERT INTO stock (id) SELECT id FROM new WHERE true ON CONFLICT DO UPDATE SET n = (SELECT count(*) FROM new)", "INSERT stock 1-0",
+		},
+		{
+			"UPDATE stock SET (note, n) = (SELECT o.id, o.n + 1 FROM stock o WHERE o.id <> stock.id ORDER BY o.id LIMIT 1), price = 2",
+			"UPDATE stock 2-0",
+		},
 		{"SELECT id, n, note, price FROM stock", `"a"|31|"c"|2.00; "c"|2|"a"|2.00`},
-		{"WITH x AS (SELECT 1) COMMIT", "error: line 1, column 22: a statement begins with SELECT, INSERT, UPDATE or DELETE, and not with COMMIT"},
+		{
+			"WITH x AS (SELECT 1) COMMIT", "error: line 1, column 22: a statement begins with SELECT, INSERT, UPDATE or DELETE, and not with COMMIT",
+		},
 	}.check(t, r)
 }
 
@@ -265,7 +322,10 @@ func TestQueriesBeforeChanges(t *testing.T) {
 func TestReferredTablesGo(t *testing.T) {
 	r := repotest.New(t)
 	steps{
-		{"CREATE TABLE a (id INTEGER PRIMARY KEY, up INTEGER REFERENCES a); CREATE TABLE b (id INTEGER PRIMARY KEY, a INTEGER REFERENCES a)", "CREATE TABLE a 0-0; CREATE TABLE b 0-0"},
+		{
+			"CREATE TABLE a (id INTEGER PRIMARY KEY, up INTEGER REFERENCES a); CREATE TABLE b (id INTEGER PRIMARY KEY, a INTEGER REFERENCES a)",
+			"CREATE TABLE a 0-0; CREATE TABLE b 0-0",
+		},
 		{"INSERT INTO a VALUES (1, NULL); INSERT INTO b VALUES (1, NULL)", "INSERT a 1-0; INSERT b 1-0"},
 		{"DROP TABLE a", "error: line 1, column 1: b refers to a"},
 		{"DROP TABLE b; DROP TABLE a; SELECT count(*) FROM aergo_tables", "0; DROP TABLE b 1-0; DROP TABLE a 1-0"},
@@ -279,17 +339,33 @@ func TestReferredTablesGo(t *testing.T) {
 func TestTablesOfOtherDatabases(t *testing.T) {
 	r := repotest.New(t)
 	steps{
-		{"CREATE TABLE a (id INT(11) NOT NULL, day DATE, on_sale BOOLEAN DEFAULT 0, CONSTRAINT pk_a PRIMARY KEY (id, day))", "CREATE TABLE a 0-0"},
+		{
+			"CREATE TABLE a (id INT(11) NOT NULL, day DATE, on_sale BOOLEAN DEFAULT 0, CONSTRAINT pk_a PRIMARY KEY (id, day))", "CREATE TABLE a 0-0",
+		},
 		{"INSERT INTO a (id, day) VALUES (1, '2026-01-31'); SELECT * FROM a", `1|"2026-01-31"|false; INSERT a 1-0`},
 		{"CREATE TABLE b (id INTEGER CHECK (id > 0) PRIMARY KEY, up INTEGER REFERENCES b (id))", "CREATE TABLE b 0-0"},
-		{"CREATE TABLE c (id INTEGER PRIMARY KEY, b INTEGER,\n  CONSTRAINT fk FOREIGN KEY (b) REFERENCES b (up))", "error: line 1, column 1: CREATE TABLE: table c: not a rule: rows of b are referred to by their key, id, and not by up"},
-		{"CREATE TABLE c (id INTEGER PRIMARY KEY, up INTEGER REFERENCES c (up))", "error: line 1, column 1: CREATE TABLE: table c: not a rule: rows of c are referred to by their key, id, and not by up"},
-		{"SELECT 1;\nCREATE TABLE c (id INTEGER PRIMARY KEY,\n  at TEXT DEFAULT CURRENT_TIMESTAMP)", "error: line 3, column 19: a default is a number, a text, true, false or NULL"},
-		{"CREATE TABLE c (id INTEGER PRIMARY KEY AUTOINCREMENT)", "error: line 1, column 40: AUTOINCREMENT is not supported in a table definition"},
+		{
+			"CREATE TABLE c (id INTEGER PRIMARY KEY, b INTEGER,\n  CONSTRAINT fk FOREIGN KEY (b) REFERENCES b (up))",
+			"error: line 1, column 1: CREATE TABLE: table c: not a rule: rows of b are referred to by their key, id, and not by up",
+		},
+		{
+			"CREATE TABLE c (id INTEGER PRIMARY KEY, up INTEGER REFERENCES c (up))",
+			"error: line 1, column 1: CREATE TABLE: table c: not a rule: rows of c are referred to by their key, id, and not by up",
+		},
+		{
+			"SELECT 1;\nCREATE TABLE c (id INTEGER PRIMARY KEY,\n  at TEXT DEFAULT CURRENT_TIMESTAMP)",
+			"error: line 3, column 19: a default is a number, a text, true, false or NULL",
+		},
+		{
+			"CREATE TABLE c (id INTEGER PRIMARY KEY AUTOINCREMENT)",
+			"error: line 1, column 40: AUTOINCREMENT is not supported in a table definition",
+		},
 		{"CREATE TABLE c (id INTEGER PRIMARY KEY, n INTEGER, INDEX by_n (n))", "error: line 1, column 52: an index needs a separate statement"},
 		{"CREATE TABLE c (id INTEGER PRIMARY KEY, n INTEGER, n TEXT)", "error: line 1, column 59: column n appears twice"},
 		{"CREATE TABLE c (key TEXT PRIMARY KEY, n DECIMAL(4,1))", "CREATE TABLE c 0-0"},
-		{"PRAGMA foreign_keys=OFF;\nBEGIN TRANSACTION;\nCREATE TABLE d (id INTEGER PRIMARY KEY);\nINSERT INTO d VALUES(1);\nCREATE TABLE e (id INTEGER PRIMARY KEY);\nINSERT INTO e VALUES(2);\nCOMMIT;\n", "CREATE TABLE d 0-0; INSERT d 1-0; CREATE TABLE e 0-0; INSERT e 1-0"},
+		{
+			"PRAGMA foreign_keys=OFF;\nBEGIN TRANSACTION;\nCREATE TABLE d (id INTEGER PRIMARY KEY);\nINSERT INTO d VALUES(1);\nCREATE TABLE e (id INTEGER PRIMARY KEY);\nINSERT INTO e VALUES(2);\nCOMMIT;\n", "CREATE TABLE d 0-0; INSERT d 1-0; CREATE TABLE e 0-0; INSERT e 1-0",
+		},
 		{"PRAGMA foreign_keys", "error: line 1, column 1: aergo sql does not support PRAGMA"},
 	}.check(t, r)
 }
@@ -328,7 +404,9 @@ func TestLongValues(t *testing.T) {
 	r := repotest.New(t)
 	steps{
 		{stock, "CREATE TABLE stock 0-0"},
-		{"INSERT INTO stock (id, note) VALUES ('a', hex(zeroblob(100000))); UPDATE stock SET n = length(note), price = 1; SELECT n, length(note), id FROM stock", `200000|200000|"a"; INSERT stock 1-0; UPDATE stock 1-0`},
+		{
+			"INSERT INTO stock (id, note) VALUES ('a', hex(zeroblob(100000))); UPDATE stock SET n = length(note), price = 1; SELECT n, length(note), id FROM stock", `200000|200000|"a"; INSERT stock 1-0; UPDATE stock 1-0`,
+		},
 		{"UPDATE stock SET id = 'b'; SELECT id, length(note) FROM stock", `"b"|200000; UPDATE stock 1-0`},
 	}.check(t, r)
 }
@@ -338,12 +416,18 @@ func TestManyRows(t *testing.T) {
 	r := repotest.New(t)
 	steps{
 		{"CREATE TABLE t (id INTEGER PRIMARY KEY, n INTEGER)", "CREATE TABLE t 0-0"},
-		{"INSERT INTO t WITH RECURSIVE c(x) AS (SELECT 1 UNION ALL SELECT x + 1 FROM c WHERE x < 60000) SELECT x, x % 7 FROM c", "INSERT t 60000-0"},
+		{
+			"INSERT INTO t WITH RECURSIVE c(x) AS (SELECT 1 UNION ALL SELECT x + 1 FROM c WHERE x < 60000) SELECT x, x % 7 FROM c",
+			"INSERT t 60000-0",
+		},
 		{"UPDATE t SET n = n + 1 WHERE id > 100; SELECT count(*), sum(n) FROM t", "60000|239897; UPDATE t 59900-0"},
 	}.check(t, r)
 	repotest.Commit(t, r, "many")
 	steps{
 		{"SELECT count(*), sum(n) FROM t", "60000|239897"},
-		{"BEGIN; DELETE FROM t WHERE id > 50000; INSERT INTO t SELECT id + 50000, n FROM t WHERE id <= 10000; COMMIT; SELECT count(*) FROM t", "60000; DELETE t 10000-0; INSERT t 10000-0"},
+		{
+			"BEGIN; DELETE FROM t WHERE id > 50000; INSERT INTO t SELECT id + 50000, n FROM t WHERE id <= 10000; COMMIT; SELECT count(*) FROM t",
+			"60000; DELETE t 10000-0; INSERT t 10000-0",
+		},
 	}.check(t, r)
 }

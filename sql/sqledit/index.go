@@ -36,7 +36,8 @@ func (x *executor) createIndex(st *dialect.Statement, effect *Effect) error {
 		if d.Tolerant {
 			return nil
 		}
-		return st.ErrorAt("CREATE INDEX IF NOT EXISTS leaves it as it is; SELECT * FROM aergo_indexes shows it", "%s has an index %s already", t.name, want.Name)
+		return st.ErrorAt("CREATE INDEX IF NOT EXISTS leaves it as it is; SELECT * FROM aergo_indexes shows it",
+			"%s has an index %s already", t.name, want.Name)
 	}
 
 	req := edit.SchemaChange{Table: t.name, Indexes: []table.Index{{Name: want.Name, Columns: want.Columns}}}

@@ -37,7 +37,10 @@ func TestParameters(t *testing.T) {
 	r := repotest.New(t)
 	run(t, r, stock)
 	for _, c := range [][]string{
-		{"INSERT INTO stock VALUES (?, ?, ?, ?, ?, ?); SELECT * FROM stock", `"10115"|5|1.50|"null"|true|[1,2]`, "1=10115", "2=5", "3=1.5", "4=null", "5=true", "6=[1,2]"},
+		{
+			"INSERT INTO stock VALUES (?, ?, ?, ?, ?, ?); SELECT * FROM stock",
+			`"10115"|5|1.50|"null"|true|[1,2]`, "1=10115", "2=5", "3=1.5", "4=null", "5=true", "6=[1,2]",
+		},
 		{"INSERT INTO stock (id, note) VALUES (:a, :b), (:b, :a); SELECT id FROM stock", `"1.50"; "10115"; "true"`, "a=1.50", "b=true"},
 		{"SELECT id FROM stock WHERE id = :id", `"10115"`, "id=10115"},
 		{"SELECT id FROM stock WHERE id IN (:a, :b)", `"true"`, "a=1.5", "b=true"},
@@ -45,12 +48,21 @@ func TestParameters(t *testing.T) {
 		{"SELECT count(*) FROM stock WHERE id > @id", "2", "id=1.50"},
 		{"SELECT :v, :v || '', :v + 1, typeof(:w)", `7|"7"|8|"text"`, "v=7", `w:="7"`},
 		{"SELECT :v, 1 - :n, -:n", `"'; DELETE FROM stock; --"|6|5`, "v='; DELETE FROM stock; --", "n=-5"},
-		{"SELECT :v, :b, :big * 2", `"a\u0000b"|{"$bytes":""}|18446744073709551616`, `v:="a\u0000b"`, `b:={"$bytes":""}`, "big=9223372036854775808"},
+		{
+			"SELECT :v, :b, :big * 2",
+			`"a\u0000b"|{"$bytes":""}|18446744073709551616`, `v:="a\u0000b"`, `b:={"$bytes":""}`, "big=9223372036854775808",
+		},
 		{"SELECT id FROM stock ORDER BY :n, id DESC LIMIT :n", `"true"`, "n=1"},
 		{"SELECT id FROM stock WHERE id IN (SELECT value FROM json_each(:ids))", `"true"`, `ids=["true"]`},
-		{"UPDATE stock SET n = n + :by, note = :note WHERE id = :id; SELECT n, note FROM stock WHERE id = :id", `7|"007"`, "by=2", "note=007", "id=10115"},
+		{
+			"UPDATE stock SET n = n + :by, note = :note WHERE id = :id; SELECT n, note FROM stock WHERE id = :id",
+			`7|"007"`, "by=2", "note=007", "id=10115",
+		},
 		{"EXPLAIN UPDATE stock SET n = n - ? WHERE n = 7", `1|"incr"|"stock"|"10115"|{"n":-2}`, "1=2"},
-		{"INSERT INTO stock (id, n) VALUES (:id, 1), (:id, 1) ON CONFLICT DO UPDATE SET n = n * :by; SELECT max(n) FROM stock", "28", "id=10115", "by=2"},
+		{
+			"INSERT INTO stock (id, n) VALUES (:id, 1), (:id, 1) ON CONFLICT DO UPDATE SET n = n * :by; SELECT max(n) FROM stock",
+			"28", "id=10115", "by=2",
+		},
 		{"DELETE FROM stock WHERE note IS :none OR note = :note; SELECT count(*) FROM stock", "2", "none:=null", "note=true"},
 		{"SELECT * FROM stock AS OF :rev", `error: line 1, column 15: "12345678": revision not found`, "rev=12345678"},
 		{"SELECT :a, :b", "error: line 1, column 12: parameter :b has no value", "a=1"},

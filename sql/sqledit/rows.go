@@ -36,7 +36,8 @@ func (x *executor) insert(st *dialect.Statement, effect *Effect) error {
 	if err != nil {
 		return err
 	}
-	if on, err := t.resolveColumns(st, st.ConflictColumns()); err != nil || len(on) > 0 && !slices.Equal(slices.Sorted(slices.Values(on)), slices.Sorted(slices.Values(t.key))) {
+	if on, err := t.resolveColumns(st, st.ConflictColumns()); err != nil ||
+		len(on) > 0 && !slices.Equal(slices.Sorted(slices.Values(on)), slices.Sorted(slices.Values(t.key))) {
 		return errors.Join(err, st.ErrorAt("", "ON CONFLICT must name the key of %s, which is %s", t.name, strings.Join(t.key, ", ")))
 	}
 	for _, name := range t.key {
@@ -229,7 +230,8 @@ func (x *executor) changesOf(st *dialect.Statement, t target, sets []string, fou
 	moves := map[string][]byte{}
 	var same []string // columns that get the value that they have
 	for i, name := range sets {
-		current, next, added := found[dialect.FoundSet(i, dialect.FoundCurrent)], found[dialect.FoundSet(i, dialect.FoundNext)], found[dialect.FoundSet(i, dialect.FoundAdded)]
+		current, next, added := found[dialect.FoundSet(i, dialect.FoundCurrent)],
+			found[dialect.FoundSet(i, dialect.FoundNext)], found[dialect.FoundSet(i, dialect.FoundAdded)]
 		if isNull(current) && isNull(next) || value.Equal(current, next) {
 			if isNull(added) && !slices.Contains(t.key, name) {
 				same = append(same, name)
@@ -275,7 +277,9 @@ func (x *executor) noteRewrite(t target, key []rowkey.Component, columns []strin
 }
 
 // moveRow returns the operations that give a row another key, followed by further operations on it.
-func (x *executor) moveRow(st *dialect.Statement, t target, key []rowkey.Component, values map[string][]byte, then []table.Spec) ([]table.Spec, error) {
+func (x *executor) moveRow(
+	st *dialect.Statement, t target, key []rowkey.Component, values map[string][]byte, then []table.Spec,
+) ([]table.Spec, error) {
 	fields, _, err := x.script.Row(t.name, key)
 	if err != nil {
 		return nil, err
@@ -294,5 +298,7 @@ func (x *executor) moveRow(st *dialect.Statement, t target, key []rowkey.Compone
 	for i := range then {
 		then[i].Key = to
 	}
-	return append([]table.Spec{{Code: table.Del, Table: t.name, Key: key}, {Code: table.Insert, Table: t.name, Key: to, Fields: fields, Whole: true}}, then...), nil
+	return append([]table.Spec{
+		{Code: table.Del, Table: t.name, Key: key}, {Code: table.Insert, Table: t.name, Key: to, Fields: fields, Whole: true},
+	}, then...), nil
 }

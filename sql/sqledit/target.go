@@ -83,7 +83,8 @@ func (t target) convert(st *dialect.Statement, name string, enc []byte) ([]byte,
 	if !fixed {
 		return enc, nil
 	}
-	return nil, st.ErrorIn(name, "aergo schema "+t.name+" shows the columns", "%s has values of type %s, and '%.40s' is not one", name, typ, plain)
+	return nil, st.ErrorIn(name, "aergo schema "+t.name+" shows the columns",
+		"%s has values of type %s, and '%.40s' is not one", name, typ, plain)
 }
 
 // keyOf returns the key of a row from the values of its key columns.
@@ -177,7 +178,8 @@ func (t target) allColumns(st *dialect.Statement) ([]string, error) {
 		names[i] = c.Name
 	}
 	if !slices.IsSortedFunc(columns, func(a, b format.Column) int { return a.Position - b.Position }) {
-		return nil, st.ErrorAt("INSERT INTO "+t.name+" ("+strings.Join(names, ", ")+")", "the key of %s comes after other columns: list the columns that you insert", t.name)
+		return nil, st.ErrorAt("INSERT INTO "+t.name+" ("+strings.Join(names, ", ")+")",
+			"the key of %s comes after other columns: list the columns that you insert", t.name)
 	}
 	return names, nil
 }

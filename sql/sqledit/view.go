@@ -85,7 +85,8 @@ func (x *executor) refuseView(st *dialect.Statement, missing error) error {
 	case err != nil || name == "":
 		return cmp.Or(err, missing)
 	case st.Verb().ChangesRows():
-		return st.ErrorAt("change the rows of its tables; SELECT * FROM aergo_views shows its query", "%s is a view, which has no rows of its own", name)
+		return st.ErrorAt("change the rows of its tables; SELECT * FROM aergo_views shows its query",
+			"%s is a view, which has no rows of its own", name)
 	}
 	return st.ErrorAt("CREATE OR REPLACE VIEW changes it, and DROP VIEW drops it", "%s is a view, not a table", name)
 }

@@ -19,7 +19,10 @@ func TestViews(t *testing.T) {
 	steps{
 		{"CREATE VIEW dear AS SELECT id, price * 2 AS twice FROM t WHERE price > 1 -- why", "CREATE VIEW dear 1-0"},
 		{"SELECT * FROM Dear ORDER BY twice DESC", "2|20.50; 1|19.00"},
-		{"CREATE VIEW whole (n, total) AS SELECT count(*), sum(twice) FROM dear; SELECT whole.total, n FROM whole", "39.50|2; CREATE VIEW whole 1-0"},
+		{
+			"CREATE VIEW whole (n, total) AS SELECT count(*), sum(twice) FROM dear; SELECT whole.total, n FROM whole",
+			"39.50|2; CREATE VIEW whole 1-0",
+		},
 		{"WITH t(id, price) AS (VALUES (7, 7)) SELECT a.id FROM dear a JOIN dear b ON a.twice < b.twice", "1"},
 		{"SELECT name, row_count FROM aergo_tables WHERE name NOT LIKE 'aergo%'", `"t"|3; "dear"|null; "whole"|null`},
 		{"SELECT name, type FROM aergo_columns WHERE table_name = 'whole'", `"n"|"integer"; "total"|"decimal"`},
@@ -64,7 +67,8 @@ func TestViewsOfThePast(t *testing.T) {
 		}
 		return "", nil
 	}}
-	if err := r.QueryWithin(t.Context(), only, repo.QueryRequest{SQL: "SELECT * FROM old"}, func(repo.QueryRow) error { return nil }); !errors.Is(err, hidden) {
+	if err := r.QueryWithin(t.Context(), only, repo.QueryRequest{SQL: "SELECT * FROM old"},
+		func(repo.QueryRow) error { return nil }); !errors.Is(err, hidden) {
 		t.Errorf("a view of a revision that is not to be read: %v", err)
 	}
 }

@@ -21,7 +21,8 @@ func BenchmarkQueries(b *testing.B) {
 	var orders, customers strings.Builder
 	orders.WriteString("id,customer,status,amount,quantity\n")
 	for i := range 200_000 {
-		fmt.Fprintf(&orders, "%d,%d,%s,%d.%02d,%d\n", i, rng.IntN(20_000), []string{"open", "paid", "sent"}[rng.IntN(3)], rng.IntN(1000), rng.IntN(100), 1+rng.IntN(20))
+		fmt.Fprintf(&orders, "%d,%d,%s,%d.%02d,%d\n", i, rng.IntN(20_000),
+			[]string{"open", "paid", "sent"}[rng.IntN(3)], rng.IntN(1000), rng.IntN(100), 1+rng.IntN(20))
 	}
 	customers.WriteString("id,name,city\n")
 	for i := range 20_000 {
@@ -43,8 +44,10 @@ func BenchmarkQueries(b *testing.B) {
 	}
 	must.Do(b, plain.Exec("COMMIT"))
 	for name, sql := range map[string]string{
-		"Key": "SELECT * FROM orders WHERE id = 77777", "Count": "SELECT count(*) FROM orders WHERE id > 500", "Filter": "SELECT count(*) FROM orders WHERE quantity = 7",
-		"Group": "SELECT status, sum(quantity) FROM orders GROUP BY status", "Join": "SELECT count(*) FROM orders o JOIN customers c ON c.id = o.customer",
+		"Key": "SELECT * FROM orders WHERE id = 77777", "Count": "SELECT count(*) FROM orders WHERE id > 500",
+		"Filter":  "SELECT count(*) FROM orders WHERE quantity = 7",
+		"Group":   "SELECT status, sum(quantity) FROM orders GROUP BY status",
+		"Join":    "SELECT count(*) FROM orders o JOIN customers c ON c.id = o.customer",
 		"JoinSum": "SELECT c.city, sum(o.amount * o.quantity) FROM orders o JOIN customers c ON c.id = o.customer GROUP BY c.city",
 	} {
 		b.Run(name+"/aergo", func(b *testing.B) {

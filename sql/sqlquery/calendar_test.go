@@ -46,7 +46,9 @@ func TestPartsAndFormats(t *testing.T) {
 			t.Errorf("%s: %s, %v", field, n.Append(nil), err)
 		}
 	}
-	for pattern, want := range map[string]string{"Month|MON|dy|FMMM|HH12 am|MS": "January  |JAN|wed|1|01 pm|250", `IYYY"W"IW`: "2024W05", "SSSS": "", "TZ": ""} {
+	for pattern, want := range map[string]string{
+		"Month|MON|dy|FMMM|HH12 am|MS": "January  |JAN|wed|1|01 pm|250", `IYYY"W"IW`: "2024W05", "SSSS": "", "TZ": "",
+	} {
 		if got, err := FormatTime(moment(), pattern); got != want || (err == nil) != (want != "") {
 			t.Errorf("%s: %s, %v", pattern, got, err)
 		}

@@ -54,7 +54,8 @@ var kindsOfTypes = map[value.Type]dialect.Kind{
 	value.TypeAny: dialect.Any, value.TypeBool: dialect.Bool, value.TypeInteger: dialect.Integer, value.TypeDecimal: dialect.Number,
 	value.TypeText: dialect.Text, value.TypeBytes: dialect.Bytes, value.TypeList: dialect.JSON,
 	value.TypeFile: dialect.Text,
-	value.TypeDate: dialect.Date, value.TypeTime: dialect.Time, value.TypeTimestamp: dialect.Timestamp, value.TypeTimestampZ: dialect.TimestampZ,
+	value.TypeDate: dialect.Date, value.TypeTime: dialect.Time,
+	value.TypeTimestamp: dialect.Timestamp, value.TypeTimestampZ: dialect.TimestampZ,
 }
 
 // KindOf returns the kind of the values in a column of a type.

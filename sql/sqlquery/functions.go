@@ -29,7 +29,8 @@ func (s *Session) register() error {
 		}
 	}
 	for name, do := range map[string]func(a, b decimal.Number) decimal.Number{
-		"num_add": decimal.Number.Add, "num_sub": decimal.Number.Sub, "num_mul": decimal.Number.Mul, "num_div": decimal.Number.Quo, "num_mod": decimal.Number.Rem,
+		"num_add": decimal.Number.Add, "num_sub": decimal.Number.Sub, "num_mul": decimal.Number.Mul,
+		"num_div": decimal.Number.Quo, "num_mod": decimal.Number.Rem,
 	} {
 		divides := name == "num_div" || name == "num_mod"
 		add(name, 2, decimalFunction(func(n []decimal.Number) (decimal.Number, bool) {

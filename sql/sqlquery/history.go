@@ -30,7 +30,9 @@ type historyTable struct {
 
 // columnsOfKinds reads "name kind, name kind", where text is the usual kind.
 func columnsOfKinds(list string) []dialect.Column {
-	kinds := map[string]dialect.Kind{"": dialect.Text, "integer": dialect.Integer, "bool": dialect.Bool, "any": dialect.Any, "list": dialect.JSON}
+	kinds := map[string]dialect.Kind{
+		"": dialect.Text, "integer": dialect.Integer, "bool": dialect.Bool, "any": dialect.Any, "list": dialect.JSON,
+	}
 	var columns []dialect.Column
 	for c := range strings.SplitSeq(list, ", ") {
 		name, kind, _ := strings.Cut(c, " ")
@@ -166,18 +168,42 @@ func (c *historyCursor) Column(to sqlite3.Context, n int) error {
 // allHistories returns the tables about the history of the repository and what it has.
 func (s *Session) allHistories() []*historyTable {
 	all := []*historyTable{
-		{name: "aergo_log", columns: columnsOfKinds("block, height integer, time, author, message, applied integer, excluded integer, producer"), arguments: []string{"REVISION"}, rows: s.logRows},
-		{name: "aergo_diff", columns: columnsOfKinds("table_name, key, kind, field, before any, after any"), arguments: []string{"TABLE", "FROM", "TO"}, rows: s.diffRows},
-		{name: "aergo_history", columns: columnsOfKinds("block, height integer, time, author, message, field, before any, after any"), arguments: []string{"TABLE", "KEY", "REVISION"}, needs: 2, rows: s.historyRows},
-		{name: "aergo_blame", columns: columnsOfKinds("field, value any, block, height integer, time, author, message"), arguments: []string{"TABLE", "KEY", "REVISION"}, needs: 2, rows: s.blameRows},
+		{
+			name: "aergo_log", columns: columnsOfKinds("block, height integer, time, author, message, applied integer, excluded integer, producer"),
+			arguments: []string{"REVISION"}, rows: s.logRows,
+		},
+		{
+			name: "aergo_diff", columns: columnsOfKinds("table_name, key, kind, field, before any, after any"),
+			arguments: []string{"TABLE", "FROM", "TO"}, rows: s.diffRows,
+		},
+		{
+			name: "aergo_history", columns: columnsOfKinds("block, height integer, time, author, message, field, before any, after any"),
+			arguments: []string{"TABLE", "KEY", "REVISION"}, needs: 2, rows: s.historyRows,
+		},
+		{
+			name: "aergo_blame", columns: columnsOfKinds("field, value any, block, height integer, time, author, message"),
+			arguments: []string{"TABLE", "KEY", "REVISION"}, needs: 2, rows: s.blameRows,
+		},
 		{name: "aergo_branches", columns: columnsOfKinds("name, head, parent, current bool"), rows: s.branchRows},
 		{name: "aergo_tags", columns: columnsOfKinds("name, block"), rows: s.tagRows},
 		{name: "aergo_tables", columns: columnsOfKinds("name, row_count integer"), arguments: []string{"REVISION"}, rows: s.tableRows},
-		{name: "aergo_columns", columns: columnsOfKinds("table_name, name, type, in_key bool"), arguments: []string{"REVISION"}, rows: s.columnRows},
+		{
+			name: "aergo_columns", columns: columnsOfKinds("table_name, name, type, in_key bool"),
+			arguments: []string{"REVISION"}, rows: s.columnRows,
+		},
 		{name: "aergo_views", columns: columnsOfKinds("name, definition"), arguments: []string{"REVISION"}, rows: s.viewRows},
-		{name: "aergo_functions", columns: columnsOfKinds("contract, name, parameters list, returns, comment"), arguments: []string{"REVISION"}, rows: s.routineRows},
-		{name: "aergo_indexes", columns: columnsOfKinds("table_name, name, columns list, is_unique bool, origin"), arguments: []string{"REVISION"}, rows: s.indexRows},
-		{name: "aergo_excluded", columns: columnsOfKinds("tx, reason, table_name, key, field, words, partial bool, decided bool"), arguments: []string{"REVISION"}, rows: s.excludedRows},
+		{
+			name: "aergo_functions", columns: columnsOfKinds("contract, name, parameters list, returns, comment"),
+			arguments: []string{"REVISION"}, rows: s.routineRows,
+		},
+		{
+			name: "aergo_indexes", columns: columnsOfKinds("table_name, name, columns list, is_unique bool, origin"),
+			arguments: []string{"REVISION"}, rows: s.indexRows,
+		},
+		{
+			name: "aergo_excluded", columns: columnsOfKinds("tx, reason, table_name, key, field, words, partial bool, decided bool"),
+			arguments: []string{"REVISION"}, rows: s.excludedRows,
+		},
 	}
 	for _, h := range all {
 		h.session = s

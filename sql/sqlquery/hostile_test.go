@@ -22,14 +22,20 @@ func TestStatementsThatAreRefused(t *testing.T) {
 	r := repotest.New(t)
 	load(t, r, map[string]string{"p": "id,n\n1,5\n"})
 	for _, sql := range []string{
-		"ATTACH 'file.db' AS x", "PRAGMA writable_schema = 1", "VACUUM INTO 'file.db'", "INSERT INTO p VALUES (2, 5)", "REPLACE INTO p VALUES (2, 5)",
-		"UPDATE p SET n = 1", "DELETE FROM p", "CREATE TABLE q (a)", "CREATE VIRTUAL TABLE q USING fts5(a)", "DROP TABLE p", "ALTER TABLE p RENAME TO q",
+		"ATTACH 'file.db' AS x",
+		"PRAGMA writable_schema = 1", "VACUUM INTO 'file.db'", "INSERT INTO p VALUES (2, 5)", "REPLACE INTO p VALUES (2, 5)",
+		"UPDATE p SET n = 1", "DELETE FROM p", "CREATE TABLE q (a)",
+		"CREATE VIRTUAL TABLE q USING fts5(a)", "DROP TABLE p", "ALTER TABLE p RENAME TO q",
 		"BEGIN", "WITH x AS (SELECT 1) DELETE FROM p", "SELECT load_extension('x')", "SELECT * FROM sqlite_master", "SELECT * FROM sqlite_schema",
-		"SELECT * FROM pragma_table_info('t0')", "SELECT * FROM temp.sqlite_master", "SELECT * FROM t0", "SELECT * FROM fsdir('/')", "SELECT readfile('/etc/passwd')",
-		"SELECT writefile('x', 'y')", "SELECT ?", "SELECT :a", "SELECT $a", "SELECT * FROM p; DELETE FROM p", "SELECT n FROM p WHERE (DELETE FROM p)",
+		"SELECT * FROM pragma_table_info('t0')", "SELECT * FROM temp.sqlite_master",
+		"SELECT * FROM t0", "SELECT * FROM fsdir('/')", "SELECT readfile('/etc/passwd')",
+		"SELECT writefile('x', 'y')", "SELECT ?", "SELECT :a", "SELECT $a",
+		"SELECT * FROM p; DELETE FROM p", "SELECT n FROM p WHERE (DELETE FROM p)",
 		"SELECT " + strings.Repeat("(", 10_000) + "1" + strings.Repeat(")", 10_000), "SELECT 1" + strings.Repeat(" + 1", 10_000),
-		"SELECT 1 " + strings.Repeat("UNION SELECT 1 ", 5_000), strings.Repeat("SELECT * FROM (", 5_000), "SELECT 'a", "SELECT /* a", "SELECT \"a", "SELECT [a", "SELECT \x00", "SELECT 1e99999",
-		strings.Repeat("WITH a AS (", 5_000), "SELECT " + strings.Repeat("-", 3) + "1", "SELECT x'0", "SELECT CASE", "SELECT a FROM", "SELECT \xff\xfe", "SELECT 1 FROM p AS OF", "SELECT",
+		"SELECT 1 " + strings.Repeat("UNION SELECT 1 ", 5_000), strings.Repeat("SELECT * FROM (", 5_000),
+		"SELECT 'a", "SELECT /* a", "SELECT \"a", "SELECT [a", "SELECT \x00", "SELECT 1e99999",
+		strings.Repeat("WITH a AS (", 5_000), "SELECT " + strings.Repeat("-", 3) + "1", "SELECT x'0",
+		"SELECT CASE", "SELECT a FROM", "SELECT \xff\xfe", "SELECT 1 FROM p AS OF", "SELECT",
 	} {
 		got := answer(t, r, "", sql)
 		if !strings.HasPrefix(got, "error: ") {

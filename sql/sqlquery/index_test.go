@@ -68,7 +68,10 @@ func TestIndexesAreDeclaredAndExplained(t *testing.T) {
 		{"EXPLAIN SELECT count(*) FROM o", `"o"|"count"|""|""|""`},
 		{"EXPLAIN SELECT id FROM o WHERE day = '2026-01-01' AND total > 5.5", `"o"|"index o_day_amount_idx"|"day =, total >"|"day, total"|""`},
 		{"EXPLAIN SELECT id FROM o WHERE note IN ('1', '2')", `"o"|"index one_note"|"note IN"|"note"|""`},
-		{"EXPLAIN SELECT o.id FROM o JOIN c ON c.id = o.c WHERE mail = 'a'", `"c"|"index unique mail"|"mail ="|"mail"|""; "o"|"index references c c"|"c ="|"c"|""`},
+		{
+			"EXPLAIN SELECT o.id FROM o JOIN c ON c.id = o.c WHERE mail = 'a'",
+			`"c"|"index unique mail"|"mail ="|"mail"|""; "o"|"index references c c"|"c ="|"c"|""`,
+		},
 		{"EXPLAIN SELECT city, avg(total) FROM o x LEFT JOIN c ON c.id = x.c WHERE total < 7 GROUP BY 1",
 			`"o x"|"scan"|"total <"|"c, total"|"count(*), sum(total), count(total)"; "c"|"key"|"id ="|"city"|""`},
 		{"EXPLAIN SELECT * FROM aergo_tags", `"aergo_tags"|"scan"|""|""|""`},
@@ -149,7 +152,8 @@ func TestEditionOneDeclaresNoIndex(t *testing.T) {
 	if _, err := r.Apply(t.Context(), "define", [][]table.Spec{{define}}); err == nil {
 		t.Error("a block of edition 1 would declare an index")
 	}
-	cases{{"EXPLAIN SELECT id FROM t WHERE a = 'x'", `"t"|"index unique a"|"a ="|"a"|""`}, {"SELECT id FROM t WHERE a = 'x'", "1"}}.check(t, r, "")
+	cases{{"EXPLAIN SELECT id FROM t WHERE a = 'x'", `"t"|"index unique a"|"a ="|"a"|""`}, {"SELECT id FROM t WHERE a = 'x'", "1"}}.check(t,
+		r, "")
 }
 
 func TestIndexFilesFollowTheChange(t *testing.T) {

@@ -57,7 +57,9 @@ func load(t testing.TB, r repo.API, tables map[string]string) {
 // TestDigitsThatAreNoNumbers has codes beside numbers, in columns that hold anything.
 func TestDigitsThatAreNoNumbers(t *testing.T) {
 	r := repotest.New(t)
-	repotest.Apply(t, r, `{"op":"put","table":"t","key":"a","fields":{"zip":"02134"}}`, `{"op":"put","table":"t","key":"b","fields":{"zip":10001}}`, `{"op":"put","table":"t","key":"c","fields":{"zip":"1e5"}}`, `{"op":"put","table":"t","key":"d","fields":{"zip":2134}}`)
+	repotest.Apply(t, r, `{"op":"put","table":"t","key":"a","fields":{"zip":"02134"}}`,
+		`{"op":"put","table":"t","key":"b","fields":{"zip":10001}}`, `{"op":"put","table":"t","key":"c","fields":{"zip":"1e5"}}`,
+		`{"op":"put","table":"t","key":"d","fields":{"zip":2134}}`)
 	cases{
 		{"SELECT zip FROM t", `"02134"; 10001; "1e5"; 2134`},
 		{"SELECT zip, count(*) FROM t GROUP BY zip ORDER BY zip", `2134|1; 10001|1; "02134"|1; "1e5"|1`},
@@ -100,7 +102,10 @@ func TestExactNumbers(t *testing.T) {
 	cases{
 		{"SELECT sum(price) FROM p", "100000000000000005.125"},
 		{"SELECT sum(price), avg(price), total(price) FROM p WHERE id < 4", "4.875|1.625|4.875"},
-		{"SELECT price * n, price + n, price - n, price / n, price % n, -price FROM p WHERE id = 2", "-8.025|-0.325|5.675|-0.891666667|2.675|-2.675"},
+		{
+			"SELECT price * n, price + n, price - n, price / n, price % n, -price FROM p WHERE id = 2",
+			"-8.025|-0.325|5.675|-0.891666667|2.675|-2.675",
+		},
 		{"SELECT round(price, 2), round(price), abs(-price), floor(price), ceil(price) FROM p WHERE id = 2", "2.68|3|2.675|2|3"},
 		{"SELECT id FROM p WHERE price = 1.1", "1; 3"},
 		{"SELECT id FROM p WHERE price > 2.6749 AND price < 2.6751", "2"},
@@ -110,34 +115,55 @@ func TestExactNumbers(t *testing.T) {
 		{"SELECT price, count(*) FROM p GROUP BY price ORDER BY 1", "1.10|2; 2.675|1; 100000000000000000.25|1"},
 		{"SELECT DISTINCT price FROM p ORDER BY price LIMIT 2", "1.10; 2.675"},
 		{"SELECT min(price), max(price), max(price, n, 3) FROM p WHERE id = 2", "2.675|2.675|3"},
-		{"SELECT note, sum(price * n) AS s FROM p GROUP BY note HAVING sum(price * n) > 0 ORDER BY s", "\"a\"|13.20; \"c\"|200000000000000000.50"},
+		{
+			"SELECT note, sum(price * n) AS s FROM p GROUP BY note HAVING sum(price * n) > 0 ORDER BY s", "\"a\"|13.20; \"c\"|200000000000000000.50",
+		},
 		{"SELECT x FROM (SELECT price * 2 AS x FROM p) WHERE x > 5 AND x < 6", "5.350"},
 		{"SELECT 0.1 + 0.2 = 0.3, 1 = 1.0, 1 < 1.5, 1e3, 100 * 1.1, 1 / 3, 7 / 2, 7 % 4", "true|true|true|1000|110.0|0.333333|3.5|3"},
-		{"SELECT 9223372036854775807 + 1, -9223372036854775807 - 2, 9223372036854775807 * 10", "9223372036854775808|-9223372036854775809|92233720368547758070"},
+		{
+			"SELECT 9223372036854775807 + 1, -9223372036854775807 - 2, 9223372036854775807 * 10",
+			"9223372036854775808|-9223372036854775809|92233720368547758070",
+		},
 		{"SELECT 99999999999999999999999 + 1, 5 + NULL, 1 / 0, 5 % 0", "100000000000000000000000|null|null|null"},
 		{"SELECT a.id FROM p a JOIN p b ON a.n = b.price", ""},
-		{"SELECT CAST(price AS INTEGER), CAST(price AS TEXT), CAST('12.345' AS DECIMAL(10,2)), CAST(n AS INTEGER) FROM p WHERE id = 2", `2|"2.675"|12.35|-3`},
-		{"SELECT typeof(price), typeof(n), typeof(note), typeof(price * 2), typeof(1.5), 1_000 + 1 FROM p WHERE id = 1", `"decimal"|"integer"|"text"|"decimal"|"decimal"|1001`},
+		{
+			"SELECT CAST(price AS INTEGER), CAST(price AS TEXT), CAST('12.345' AS DECIMAL(10,2)), CAST(n AS INTEGER) FROM p WHERE id = 2",
+			`2|"2.675"|12.35|-3`,
+		},
+		{
+			"SELECT typeof(price), typeof(n), typeof(note), typeof(price * 2), typeof(1.5), 1_000 + 1 FROM p WHERE id = 1",
+			`"decimal"|"integer"|"text"|"decimal"|"decimal"|1001`,
+		},
 		{"SELECT CAST('2026-01-31' AS DATE), '2026-02' > '2026-01-31'", `"2026-01-31"|true`},
-		{"SELECT coalesce(NULL, price), ifnull(price, 0), iif(n > 0, price, 0), CASE WHEN n < 0 THEN 0 ELSE price END FROM p WHERE id = 1", "1.10|1.10|1.10|1.10"},
+		{
+			"SELECT coalesce(NULL, price), ifnull(price, 0), iif(n > 0, price, 0), CASE WHEN n < 0 THEN 0 ELSE price END FROM p WHERE id = 1",
+			"1.10|1.10|1.10|1.10",
+		},
 		{"SELECT json_object('p', price, 'n', n), json_group_array(price) FROM p WHERE id = 2", `{"n":-3,"p":2.675}|[2.675]`},
 		{"SELECT id, sum(price) OVER (ORDER BY id ROWS 1 PRECEDING) FROM p WHERE id < 4", "1|1.10; 2|3.775; 3|3.775"},
 		{"SELECT count(price) FILTER (WHERE price > 2), sum(DISTINCT price) FROM p WHERE id < 4", "1|3.775"},
 		{"SELECT count(ALL id), max(ALL id) FROM p WHERE id < 4", "3|3"},
 		// Integers of more than 64 bits.
 		{"SELECT wei FROM w ORDER BY wei", "-99999999999999999999999999; 5; 99999999999999999999999999"},
-		{"SELECT sum(wei), max(wei), wei + small FROM w WHERE id = 2", "99999999999999999999999999|99999999999999999999999999|100000000000000000000000001"},
+		{
+			"SELECT sum(wei), max(wei), wei + small FROM w WHERE id = 2",
+			"99999999999999999999999999|99999999999999999999999999|100000000000000000000000001",
+		},
 		{"SELECT id FROM w WHERE wei = 99999999999999999999999999", "2"},
 		{"SELECT id FROM w WHERE wei > 99999999999999999999999998", "2"},
 		{"SELECT small, wei * small FROM w WHERE wei < 6 ORDER BY id", "1|5; 3|-299999999999999999999999997"},
-		{"WITH RECURSIVE f(n, x) AS (SELECT 1, 1 UNION ALL SELECT n + 1, x * (n + 1) FROM f WHERE n < 25) SELECT max(x) FROM f", "15511210043330985984000000"},
+		{
+			"WITH RECURSIVE f(n, x) AS (SELECT 1, 1 UNION ALL SELECT n + 1, x * (n + 1) FROM f WHERE n < 25) SELECT max(x) FROM f",
+			"15511210043330985984000000",
+		},
 	}.check(t, r, "")
 }
 
 func TestKeysAndOrder(t *testing.T) {
 	r := repotest.New(t)
 	load(t, r, map[string]string{"n": "id,v\n1,a\n2,b\n3,c\n10,d\n-5,e\n", "w": "id,v\nA,1\nb,2\nB,3\nc,4\n"})
-	_, err := r.Import(t.Context(), strings.NewReader("region,sku,v\neu,1,a\neu,2,b\nus,1,c\nus,3,d\n"), repo.ImportRequest{Table: "two", Format: "csv", Key: []string{"region", "sku"}})
+	_, err := r.Import(t.Context(), strings.NewReader("region,sku,v\neu,1,a\neu,2,b\nus,1,c\nus,3,d\n"),
+		repo.ImportRequest{Table: "two", Format: "csv", Key: []string{"region", "sku"}})
 	must.Do(t, err)
 	cases{
 		{"SELECT id FROM n ORDER BY id", "-5; 1; 2; 3; 10"},
@@ -169,17 +195,22 @@ func TestKeysAndOrder(t *testing.T) {
 		{"SELECT count(*) FROM two WHERE region = 'eu'", "2"},
 		{"SELECT count(*) FROM two WHERE region = 'eu' AND sku < 2", "1"},
 		{"SELECT count(*) FROM two WHERE sku = 1", "2"},
-		{"SELECT a.v, b.v FROM two a LEFT JOIN two b ON b.region = a.region AND b.sku = a.sku + 1 ORDER BY 1", `"a"|"b"; "b"|null; "c"|null; "d"|null`},
+		{
+			"SELECT a.v, b.v FROM two a LEFT JOIN two b ON b.region = a.region AND b.sku = a.sku + 1 ORDER BY 1",
+			`"a"|"b"; "b"|null; "c"|null; "d"|null`,
+		},
 	}.check(t, r, "")
 }
 
 func TestRevisionsAndFields(t *testing.T) {
 	r := repotest.New(t)
-	repotest.Apply(t, r, `{"op":"put","table":"t","key":"a","fields":{"n":1,"x":{"city":"Rome"},"tags":["p","q"]}}`, `{"op":"put","table":"t","key":"b","fields":{"n":2.5,"Key":true}}`)
+	repotest.Apply(t, r, `{"op":"put","table":"t","key":"a","fields":{"n":1,"x":{"city":"Rome"},"tags":["p","q"]}}`,
+		`{"op":"put","table":"t","key":"b","fields":{"n":2.5,"Key":true}}`)
 	repotest.Commit(t, r, "first")
 	_, err := r.CreateTag(t.Context(), "v1", "", "")
 	must.Do(t, err)
-	repotest.Apply(t, r, `{"op":"put","table":"t","key":"a","fields":{"n":"many"}}`, `{"op":"put","table":"t","key":7,"fields":{"n":3}}`, `{"op":"put","table":"later","key":"k","fields":{}}`)
+	repotest.Apply(t, r, `{"op":"put","table":"t","key":"a","fields":{"n":"many"}}`,
+		`{"op":"put","table":"t","key":7,"fields":{"n":3}}`, `{"op":"put","table":"later","key":"k","fields":{}}`)
 	cases{
 		{"SELECT * FROM t AS OF 'v1'", `"a"|null|1|["p","q"]|"Rome"; "b"|true|2.5|null|null`},
 		{"SELECT key, n FROM t ORDER BY n", `"b"|2.5; "7"|3; "a"|"many"`},
@@ -233,7 +264,8 @@ func TestColumnsThatChange(t *testing.T) {
 	repotest.Commit(t, r, "first")
 	_, err := r.CreateTag(t.Context(), "v1", "", "")
 	must.Do(t, err)
-	_, err = r.ChangeSchema(t.Context(), repo.SchemaChange{Table: "p", Rename: []repo.Renaming{{From: "price", To: "amount"}}, Drop: []string{"note"}})
+	_, err = r.ChangeSchema(t.Context(),
+		repo.SchemaChange{Table: "p", Rename: []repo.Renaming{{From: "price", To: "amount"}}, Drop: []string{"note"}})
 	must.Do(t, err)
 	repotest.Commit(t, r, "second")
 	cases{
@@ -258,7 +290,10 @@ func TestGroups(t *testing.T) {
 		{"SELECT town FROM p GROUP BY town ORDER BY town LIMIT 2", `null; ""`},
 		{"SELECT town FROM p GROUP BY town ORDER BY town DESC LIMIT 1", `"Ätna"`},
 		{"SELECT town, count(*) FROM p WHERE id > 3 GROUP BY town HAVING count(*) > 1", `"Rome"|2`},
-		{"SELECT town, group_concat(id), max(id), count(DISTINCT note) FROM p GROUP BY town HAVING sum(n) > 7", `null|"9"|9|0; "Rome"|"1,4,8"|8|2`},
+		{
+			"SELECT town, group_concat(id), max(id), count(DISTINCT note) FROM p GROUP BY town HAVING sum(n) > 7",
+			`null|"9"|9|0; "Rome"|"1,4,8"|8|2`,
+		},
 		{"SELECT DISTINCT town FROM p ORDER BY town LIMIT 3", `null; ""; "12"`},
 		{"SELECT count(*) FROM (SELECT DISTINCT town FROM p)", "7"},
 		{"SELECT town, note, count(*) FROM p WHERE town = 'Rome' GROUP BY town, note", `"Rome"|""|1; "Rome"|"a"|2`},

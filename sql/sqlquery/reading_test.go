@@ -76,7 +76,8 @@ func (s shop) create(t *testing.T, rows int, all ...repo.API) {
 	script := ""
 	for _, table := range []string{"t", "u"} {
 		for _, r := range all {
-			_, err := r.Import(t.Context(), strings.NewReader("id,part,n,price\n-1,0,1,1.5\n-2,0,1,2\n"), repo.ImportRequest{Table: table, Format: "csv", Key: []string{"id", "part"}})
+			_, err := r.Import(t.Context(), strings.NewReader("id,part,n,price\n-1,0,1,1.5\n-2,0,1,2\n"),
+				repo.ImportRequest{Table: table, Format: "csv", Key: []string{"id", "part"}})
 			must.Do(t, err)
 		}
 		script += "ALTER TABLE " + table + " ADD name TEXT, ADD day DATE, ADD at TIMESTAMPTZ, ADD paid BOOL, ADD anything ANY, ADD code BYTES;"
@@ -145,7 +146,8 @@ func (s shop) question() (sql string, isOrdered bool) {
 	case 3:
 		return "SELECT u.id, t.id FROM " + join + s.oneOf("", s.where("t.")), false
 	case 4:
-		return "SELECT u.part, count(*), sum(t.price), avg(t.n * u.price), count(t.day) FROM " + join + s.oneOf("", s.where("t.")) + " GROUP BY 1", true
+		return "SELECT u.part, count(*), sum(t.price), avg(t.n * u.price), count(t.day) FROM " + join + s.oneOf("",
+			s.where("t.")) + " GROUP BY 1", true
 	case 5:
 		return "SELECT t.id, v.name FROM $t JOIN u v ON v.id = t." + s.oneOf("n", "price") + " AND v.part = t.part", false
 	case 6:
@@ -176,7 +178,8 @@ func TestAllWaysOfReadingAgree(t *testing.T) {
 		plain := repotest.New(t)
 		const rows = 280
 		s.create(t, rows, indexed, plain)
-		execute(t, indexed, "CREATE INDEX ON t (paid, price); CREATE INDEX ON t (part, name, n); CREATE INDEX ON t ("+strings.Join(shopColumns[1:], "); CREATE INDEX ON t (")+")")
+		execute(t, indexed, "CREATE INDEX ON t (paid, price); CREATE INDEX ON t (part, name, n); CREATE INDEX ON t ("+
+			strings.Join(shopColumns[1:], "); CREATE INDEX ON t (")+")")
 
 		both := func(do func(r *repo.Repo)) { do(indexed); do(plain) }
 		change := func(from int) {
@@ -231,7 +234,8 @@ func compareWays(t *testing.T, indexed, plain *repo.Repo, at, sql string, isOrde
 	want := ask(plain, "(SELECT * FROM t LIMIT -1 OFFSET 0) t")
 	for name, r := range map[string]*repo.Repo{"with indexes": indexed, "without": plain} {
 		if got := ask(r, "t"); got != want {
-			t.Fatalf("%s at %q, %s:\n got %.900s\nwant %.900s", sql, at, name, strings.ReplaceAll(got, "\n", "; "), strings.ReplaceAll(want, "\n", "; "))
+			t.Fatalf("%s at %q, %s:\n got %.900s\nwant %.900s",
+				sql, at, name, strings.ReplaceAll(got, "\n", "; "), strings.ReplaceAll(want, "\n", "; "))
 		}
 	}
 }

@@ -100,7 +100,8 @@ func NewSession(ctx context.Context, source Source, names map[string]bool) *Sess
 func newSession(ctx context.Context, most limits, source Source, at string, names map[string]bool) *Session {
 	most.steps = cmp.Or(most.steps, StatementSteps)
 	return &Session{
-		ctx: ctx, limits: most, source: source, at: at, reader: source.Reader(), tables: map[tableRef]*rowsTable{}, modules: map[string]*rowsTable{},
+		ctx: ctx, limits: most, source: source, at: at, reader: source.Reader(),
+		tables: map[tableRef]*rowsTable{}, modules: map[string]*rowsTable{},
 		histories: map[string]*dialect.Table{}, words: names, misfits: map[string]bool{}, rowByRow: map[string]bool{},
 		attempt: most.newAttempt(),
 	}

@@ -16,7 +16,9 @@ const briefly = 10 * time.Millisecond
 
 // Use calls fn with a session like those of NewSession. memoryBytes is as in View, and must be the same in
 // every call.
-func (p *SessionCache) Use(ctx context.Context, source Source, names map[string]bool, memoryBytes int64, fn func(s *Session) error) (err error) {
+func (p *SessionCache) Use(
+	ctx context.Context, source Source, names map[string]bool, memoryBytes int64, fn func(s *Session) error,
+) (err error) {
 	s := newSession(ctx, limitsOf(memoryBytes), source, "", names)
 	if old := p.kept; old != nil {
 		s.conn, s.files = old.conn, old.files

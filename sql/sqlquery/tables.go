@@ -163,7 +163,8 @@ func (t *rowsTable) declaration() string {
 	for slices.ContainsFunc(t.columns, func(c column) bool { return strings.EqualFold(c.name, revision) }) {
 		revision += "~"
 	}
-	return "CREATE TABLE x (" + strings.Join(columns, ", ") + ", " + lexer.Quote(revision) + " HIDDEN, " + lexer.Quote(dialect.KeyColumn) + " HIDDEN, PRIMARY KEY (" + strings.Join(keys, ", ") + ")) WITHOUT ROWID"
+	return "CREATE TABLE x (" + strings.Join(columns, ", ") + ", " + lexer.Quote(revision) + " HIDDEN, " +
+		lexer.Quote(dialect.KeyColumn) + " HIDDEN, PRIMARY KEY (" + strings.Join(keys, ", ") + ")) WITHOUT ROWID"
 }
 
 // isKeyed reports whether rows are sorted by this part of the key as SQLite sorts it.

@@ -32,7 +32,9 @@ func execute(t testing.TB, r repo.API, sql string) string {
 // oddTable has exceptions among decimals, integers, bools and dates.
 func oddTable(t *testing.T) repo.API {
 	r := repotest.New(t)
-	load(t, r, map[string]string{"t": "id,kind,price,n,paid\n1,a,9.10,1,true\n2,a,1.00,1,true\n3,b,10.50,10,false\n4,b,1.00,2,true\n5,b,,3,false\n"})
+	load(t, r, map[string]string{
+		"t": "id,kind,price,n,paid\n1,a,9.10,1,true\n2,a,1.00,1,true\n3,b,10.50,10,false\n4,b,1.00,2,true\n5,b,,3,false\n",
+	})
 	execute(t, r, `ALTER TABLE t ADD day DATE;
 		UPDATE t SET day = '2024-03-0' || id;
 		UPDATE t SET price = 'n/a', n = '?', paid = 'maybe', day = 'soon' WHERE id = 2;
@@ -59,7 +61,10 @@ func TestExceptionsAreShownAndLeftOut(t *testing.T) {
 		{"SELECT id FROM t WHERE price IN ('n/a', 9.1)", "1; 2; 4"},
 		{"SELECT id FROM t WHERE price IS NULL", "5"},
 		{"SELECT id FROM t WHERE day LIKE 's%'", "2"},
-		{"SELECT price || '!', typeof(price), upper(n), strftime('%Y', day), json_array(price) FROM t WHERE id = 2", `"n/a!"|"text"|"?"|null|[null]`},
+		{
+			"SELECT price || '!', typeof(price), upper(n), strftime('%Y', day), json_array(price) FROM t WHERE id = 2",
+			`"n/a!"|"text"|"?"|null|[null]`,
+		},
 		{"SELECT price, count(*) FROM t GROUP BY price ORDER BY price", `null|1; 9.10|1; 10.50|1; "n/a"|2`},
 		{"SELECT id FROM t ORDER BY price DESC, id", "3; 1; 2; 4; 5"},
 		{"SELECT id FROM t ORDER BY paid DESC, id", "1; 4; 3; 5; 2"},
@@ -123,7 +128,10 @@ func TestDatesCompareAsDates(t *testing.T) {
 		{"SELECT day FROM t ORDER BY zoned DESC, day", `"2024-03-01"; "2024-03-02"; "2024-04-01"`},
 		{"SELECT max(zoned), count(DISTINCT zoned), max(zoned) > '2024-03-02T01:29Z' FROM t", `"2024-03-01T23:30:00-02:00"|2|true`},
 		{"SELECT count(*) FROM (SELECT day FROM t UNION SELECT at FROM t)", "5"},
-		{"SELECT max(at, zoned), date(zoned), CAST(day AS TIMESTAMP) FROM t LIMIT 1", `"2024-03-01T23:30:00-02:00"|"2024-03-02"|"2024-03-01T00:00:00"`},
+		{
+			"SELECT max(at, zoned), date(zoned), CAST(day AS TIMESTAMP) FROM t LIMIT 1",
+			`"2024-03-01T23:30:00-02:00"|"2024-03-02"|"2024-03-01T00:00:00"`,
+		},
 
 		// By the key, and as they were compared while they were texts.
 		{"SELECT count(*) FROM t WHERE day = '2024-04-01T02:00+02:00'", "1"},

@@ -84,7 +84,8 @@ func (t *rowsTable) wordSearch(want *dialect.WordSearch) func() ([][]byte, bool,
 	s := t.session
 	var tuples [][]byte
 	find := sync.OnceValues(func() (ok bool, err error) {
-		tuples, ok, err = s.indexes.In(t.rows, index.OfWords(t.ref.name, fields)).FindWords(s.ctx, pattern, int(fewIndexedRows+t.count/wordRowsShare))
+		tuples, ok, err = s.indexes.In(t.rows, index.OfWords(t.ref.name, fields)).FindWords(s.ctx,
+			pattern, int(fewIndexedRows+t.count/wordRowsShare))
 		if errors.Is(err, index.ErrUnavailable) {
 			return false, s.ctx.Err()
 		}

@@ -12,7 +12,9 @@ import (
 
 func TestWordsAreFound(t *testing.T) {
 	r := repotest.New(t)
-	load(t, r, map[string]string{"notes": "id,title,body,n\n1,Crème brûlée,A sweet for 4,4\n2,Foxes,\"The red fox, a red fox\",7\n3,Fox,,9\n", "sums": "id,n\n1,5\n"})
+	load(t, r, map[string]string{
+		"notes": "id,title,body,n\n1,Crème brûlée,A sweet for 4,4\n2,Foxes,\"The red fox, a red fox\",7\n3,Fox,,9\n", "sums": "id,n\n1,5\n",
+	})
 	cases{
 		{"SELECT id FROM notes WHERE title MATCH 'CREME'", "1"},
 		{"SELECT id FROM notes x WHERE x MATCH 'sweet brul*'", "1"},
@@ -46,7 +48,8 @@ func TestIndexesOfWordsAreRightAtEveryRevision(t *testing.T) {
 	ask := func(at string) {
 		t.Helper()
 		for _, pattern := range []string{
-			word(), word() + " all", word() + "*", word() + " OR n7", `"all ` + word() + `"`, "all", "far", endless + "a", endless + "b", endless + "*",
+			word(), word() + " all", word() + "*", word() + " OR n7", `"all ` + word() + `"`,
+			"all", "far", endless + "a", endless + "b", endless + "*",
 		} {
 			for _, sql := range []string{
 				"SELECT name FROM t WHERE body MATCH %s", "SELECT name FROM t WHERE t MATCH %s AND name > 'l' ORDER BY name DESC",

@@ -209,7 +209,9 @@ func (w *world) commit(parent *block, ops ...op) *block {
 		}
 		add(cellmerge.Existence, cellmerge.Write, cellmerge.Present())
 		for _, f := range o.fields {
-			kinds := map[execution.FieldEffectKind]cellmerge.Kind{execution.FieldIncr: cellmerge.Add, execution.FieldAdd: cellmerge.Append, execution.FieldRemove: cellmerge.Remove}
+			kinds := map[execution.FieldEffectKind]cellmerge.Kind{
+				execution.FieldIncr: cellmerge.Add, execution.FieldAdd: cellmerge.Append, execution.FieldRemove: cellmerge.Remove,
+			}
 			add(f.Name, kinds[f.Kind], f.Value)
 		}
 		e := &execution.Effect{Ensure: true, Fields: o.fields}

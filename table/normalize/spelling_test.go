@@ -34,7 +34,8 @@ func TestKeysThatAreOne(t *testing.T) {
 
 func TestKeysThatAreNotOne(t *testing.T) {
 	all := []key.Component{
-		key.Text("02134"), key.Text("2134"), key.Text("1.10"), key.Text("1.1"), key.Text("-0"), key.Text("0"), key.Text("1."), key.Text("1"), key.Text(" 1"), key.Text("+1"),
+		key.Text("02134"), key.Text("2134"), key.Text("1.10"), key.Text("1.1"), key.Text("-0"),
+		key.Text("0"), key.Text("1."), key.Text("1"), key.Text(" 1"), key.Text("+1"),
 		key.Text("e"), key.Text("\u00e9"), key.Text(""), key.Text("."), key.Text("1e2"), key.Int(100), key.Bytes([]byte{1}), key.Text("01"),
 	}
 	for i, a := range all {
@@ -90,8 +91,10 @@ func TestValuesThatAreEqual(t *testing.T) {
 		a, b         string
 		equal, plain bool
 	}{
-		{"7", "7.00", true, true}, {"7.0", "7.00", true, true}, {"7", "7.01", false, false}, {"7", `"7"`, false, true}, {`"a"`, `"a"`, true, true},
-		{"null", `""`, false, true}, {"true", `"true"`, false, true}, {"-0.5", "-0.50", true, true}, {"-0.5", "0.5", false, false}, {"[1]", "[1.0]", false, false},
+		{"7", "7.00", true, true}, {"7.0", "7.00", true, true}, {"7", "7.01", false, false},
+		{"7", `"7"`, false, true}, {`"a"`, `"a"`, true, true},
+		{"null", `""`, false, true}, {"true", `"true"`, false, true}, {"-0.5", "-0.50", true, true},
+		{"-0.5", "0.5", false, false}, {"[1]", "[1.0]", false, false},
 	} {
 		if got := value.Equal(read(c.a), read(c.b)); got != c.equal {
 			t.Errorf("%s equals %s: %v", c.a, c.b, got)

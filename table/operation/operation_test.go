@@ -85,7 +85,9 @@ func TestBuilderLimits(t *testing.T) {
 func TestTupleFastWayAgrees(t *testing.T) {
 	for a := range 256 {
 		for c := range 256 {
-			for _, tuple := range [][]byte{{byte(a)}, {byte(a), byte(c)}, {byte(a), byte(c), 0}, {byte(a), byte(c), 'x', 0}, {byte(a), byte(c), 1, 2, 3, 4, 5, 6, 7}} {
+			for _, tuple := range [][]byte{
+				{byte(a)}, {byte(a), byte(c)}, {byte(a), byte(c), 0}, {byte(a), byte(c), 'x', 0}, {byte(a), byte(c), 1, 2, 3, 4, 5, 6, 7},
+			} {
 				_, want := key.Decode(tuple)
 				if got := checkTuple(tuple); (got == nil) != (want == nil) {
 					t.Fatalf("%x: %v, want %v", tuple, got, want)
@@ -126,7 +128,8 @@ func TestLimitsAreThoseOfTheEdition(t *testing.T) {
 		fits             bool
 	}{
 		{0, 2, 63 << 10, true}, {0, 2, 63<<10 + 1, false}, {0, 4096, 60 << 10, true}, {0, 4097, 60 << 10, false},
-		{1, 10, 63<<10 + 1, true}, {1, 10, 448 << 10, true}, {1, 10, 448<<10 + 1, false}, {1, 16384, 400 << 10, true}, {1, 16385, 400 << 10, false},
+		{1, 10, 63<<10 + 1, true}, {1, 10, 448 << 10, true}, {1, 10, 448<<10 + 1, false},
+		{1, 16384, 400 << 10, true}, {1, 16385, 400 << 10, false},
 	} {
 		payload, names := insertion(t, test.fields, test.rowBytes)
 		ops, err := NewDecoder(NewDictWithRules(names, RulesOf(test.edition))).Decode(payload)

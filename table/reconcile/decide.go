@@ -58,7 +58,8 @@ func (r *Reconciler) compare(row *mergedRow) {
 		return
 	case ours == nil && theirs == nil:
 		c.agreed = true
-	case ours == nil && row.Base == nil && row.key[0] == byte(key.KindRow) && len(row.Apart) == 0 && !all.Clashed && rowcodec.Count(theirs) > 0:
+	case ours == nil && row.Base == nil && row.key[0] == byte(key.KindRow) &&
+		len(row.Apart) == 0 && !all.Clashed && rowcodec.Count(theirs) > 0:
 		r.compareFields(row, all) // a new row, of which each field comes by its own transaction
 		return
 	case !changed:

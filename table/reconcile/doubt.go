@@ -143,7 +143,8 @@ func (r *Reconciler) summarizeOps(row *mergedRow) opSummary {
 		tx := &r.txs[at.tx]
 		op := &tx.ops[at.op]
 		s.basis, s.flags, s.adds = max(s.basis, tx.basis), s.flags|op.Flags, s.adds && op.Code.IsDelta()
-		puts, takes, sets = puts || op.Code == operation.Append || op.Code == operation.Incr, takes || op.Code == operation.Remove, sets || !op.Code.IsDelta()
+		puts, takes, sets = puts || op.Code == operation.Append || op.Code == operation.Incr, takes ||
+			op.Code == operation.Remove, sets || !op.Code.IsDelta()
 	}
 	s.mayCancel = puts && takes || (puts || takes) && sets
 	return s
@@ -160,7 +161,8 @@ func (r *Reconciler) appliesOnTarget(row *mergedRow) bool {
 func (r *Reconciler) isPlain(row *mergedRow) bool {
 	s := r.summarizeOps(row)
 	addsUp := s.adds && !s.mayCancel && s.flags&operation.Exact == 0 && row.Ours != nil && row.Base != nil && r.changesSets(row)
-	return s.basis < execution.BasisOther && !r.dropsColumn(row) && (addsUp || roweffect.Equal(row.Ours, row.Base) && r.allPreconditionsHold(row))
+	return s.basis < execution.BasisOther && !r.dropsColumn(row) &&
+		(addsUp || roweffect.Equal(row.Ours, row.Base) && r.allPreconditionsHold(row))
 }
 
 // changesSets reports whether each element that the source's operations put in, or take out, was not there,
@@ -177,7 +179,8 @@ func (r *Reconciler) changesSets(row *mergedRow) bool {
 
 // isAsExpected says the same, given what the source has as well.
 func (r *Reconciler) isAsExpected(row *mergedRow) bool {
-	return roweffect.Equal(row.Ours, row.Base) && roweffect.Equal(row.expected, row.Theirs) && !r.dropsColumn(row) && r.allPreconditionsHold(row)
+	return roweffect.Equal(row.Ours, row.Base) && roweffect.Equal(row.expected, row.Theirs) &&
+		!r.dropsColumn(row) && r.allPreconditionsHold(row)
 }
 
 // allPreconditionsHold reports whether each operation on a row finds what its author saw, beginning with the

@@ -83,7 +83,8 @@ func (r *Reconciler) MissingSums(key []byte, row execution.RowVersions) (fields 
 	at.RowVersions = row
 	r.compareFields(at, execution.CellBase{Base: row.Base})
 	for _, c := range at.cells {
-		if ours := roweffect.Value(row.Ours, c.field); c.deltas && value.Same(ours, roweffect.Value(row.Theirs, c.field)) && fieldeffect.CanAdd(true, ours) {
+		if ours := roweffect.Value(row.Ours, c.field); c.deltas &&
+			value.Same(ours, roweffect.Value(row.Theirs, c.field)) && fieldeffect.CanAdd(true, ours) {
 			fields = append(fields, c.field)
 		}
 	}
@@ -163,7 +164,8 @@ func (c *mergedCell) appendLeft(dst []execution.Effect) []execution.Effect {
 	}
 	switch {
 	case c.field != "":
-		if n := len(dst); n == 0 || !bytes.Equal(dst[n-1].Key, c.row.key) || dst[n-1].Kind != execution.EffectFields || dst[n-1].Fields[0].Kind > execution.FieldUnset {
+		if n := len(dst); n == 0 || !bytes.Equal(dst[n-1].Key, c.row.key) ||
+			dst[n-1].Kind != execution.EffectFields || dst[n-1].Fields[0].Kind > execution.FieldUnset {
 			dst = append(dst, execution.Effect{Key: c.row.key, Kind: execution.EffectFields, Ensure: true})
 		}
 		roweffect.AddField(&dst[len(dst)-1], c.field, theirs)

@@ -63,7 +63,8 @@ func (r *Reconciler) excludeCreatedRow(row *mergedRow, number int32) {
 		}
 	}
 	isGone := func(c *mergedCell) bool {
-		return roweffect.Value(row.Theirs, c.field) == nil && roweffect.Value(row.Ours, c.field) != nil && roweffect.Value(row.baseOf(c.field), c.field) != nil
+		return roweffect.Value(row.Theirs, c.field) == nil && roweffect.Value(row.Ours, c.field) != nil &&
+			roweffect.Value(row.baseOf(c.field), c.field) != nil
 	}
 	if row.whole != nil || row.Theirs == nil || row.Ours != nil && !(isAnew && slices.ContainsFunc(row.cells, isGone)) {
 		return
@@ -151,7 +152,8 @@ func (t *mergedTx) emptiesSet(c *mergedCell) bool {
 // others have added to it arrives.
 func (t *mergedTx) isReplaced(c *mergedCell) bool {
 	return slices.ContainsFunc(t.ops, func(op operation.Op) bool {
-		return op.Code == operation.Put && bytes.Equal(op.Key, c.row.key) && op.Writes(c.field) && !fieldeffect.SameSet(op.ValueOf(c.field), roweffect.Value(c.row.Ours, c.field))
+		return op.Code == operation.Put && bytes.Equal(op.Key, c.row.key) && op.Writes(c.field) &&
+			!fieldeffect.SameSet(op.ValueOf(c.field), roweffect.Value(c.row.Ours, c.field))
 	})
 }
 

@@ -77,7 +77,8 @@ func TestLongListsChangeLikeOthers(t *testing.T) {
 			anew, err := value.AppendAnew(t.Context(), nil, store, long, store.put)
 			must.Do(t, err)
 			must.Do(t, value.Check(anew))
-			if !value.IsAnew(anew, long) || value.IsAnew(anew, inRow) || !value.Equal(anew, inRow) || value.Equal(long, inRow) || value.HasChanges(anew) {
+			if !value.IsAnew(anew, long) || value.IsAnew(anew, inRow) || !value.Equal(anew, inRow) ||
+				value.Equal(long, inRow) || value.HasChanges(anew) {
 				t.Fatalf("%x stands for %x", anew, long)
 			}
 			long = anew
@@ -99,15 +100,20 @@ func TestBadChangesOfLongListsAreRefused(t *testing.T) {
 		return append(append([]byte{0x85 + byte(len(lists))}, name[1:]...), bytes.Join(lists, nil)...)
 	}
 	for what, enc := range map[string][]byte{
-		"no changes": changed(name, array(), array()), "the same on both sides": changed(name, array(a), array(a, b)), "out of order": changed(name, array(b, a), array()),
-		"of a text": changed(text, array(a), array()), "a short hash": changed(name, object.AppendBytes(nil, []byte{1})), "absent elements": changed(name, array(array()), array()),
-		"a long element": changed(name, array(name), array()), "three lists": changed(name, array(a), array(b), array()),
+		"no changes": changed(name, array(), array()), "the same on both sides": changed(name, array(a), array(a, b)),
+		"out of order": changed(name, array(b, a), array()),
+		"of a text":    changed(text, array(a), array()), "a short hash": changed(name, object.AppendBytes(nil, []byte{1})),
+		"absent elements": changed(name, array(array()), array()),
+		"a long element":  changed(name, array(name), array()), "three lists": changed(name, array(a), array(b), array()),
 	} {
 		if value.Check(enc) == nil {
 			t.Errorf("%s: %x is a value", what, enc)
 		}
 	}
-	for _, good := range [][]byte{changed(name, array(a, b), array()), changed(name, array(b), array(a)), changed(name, object.AppendBytes(nil, make([]byte, value.HashSize)))} {
+	for _, good := range [][]byte{
+		changed(name, array(a, b), array()), changed(name, array(b), array(a)),
+		changed(name, object.AppendBytes(nil, make([]byte, value.HashSize))),
+	} {
 		must.Do(t, value.Check(good))
 	}
 }

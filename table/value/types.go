@@ -40,7 +40,8 @@ func ParseType(name string) (Type, error) {
 			return Type(i), nil
 		}
 	}
-	return 0, fmt.Errorf("type %.40q: %w: want any, bool, integer, decimal, text, date, time, timestamp, timestamptz, bytes, list or file", name, ErrSyntax)
+	return 0, fmt.Errorf("type %.40q: %w: want any, bool, integer, decimal, text, date, time, timestamp, timestamptz, bytes, list or file",
+		name, ErrSyntax)
 }
 
 // IsNumber reports whether the type is integer or decimal.

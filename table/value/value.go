@@ -212,7 +212,9 @@ func readArray(r *object.Reader, lim limits, depth int) {
 	if r.Err() != nil {
 		return
 	}
-	want := [...]int{tagNull: 1, tagBool: 2, tagNegative: 2, tagBig: 3, tagDecimal: 4, tagList: n, tagRecord: n, tagLong: min(max(n, 5), 7), tagFile: 3}
+	want := [...]int{
+		tagNull: 1, tagBool: 2, tagNegative: 2, tagBig: 3, tagDecimal: 4, tagList: n, tagRecord: n, tagLong: min(max(n, 5), 7), tagFile: 3,
+	}
 	if n != want[tag] {
 		r.Fail("value of tag %d has %d elements, want %d", tag, n, want[tag])
 		return

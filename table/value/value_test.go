@@ -65,10 +65,14 @@ func TestJSONRefuses(t *testing.T) {
 		want error
 	}{
 		{``, ErrSyntax}, {`tru`, ErrSyntax}, {`01`, ErrSyntax}, {`+1`, ErrSyntax}, {`1.`, ErrSyntax}, {`.5`, ErrSyntax}, {`-`, ErrSyntax},
-		{`1e`, ErrSyntax}, {`1e9999999`, ErrSyntax}, {`--1`, ErrSyntax}, {`1-2`, ErrSyntax}, {`1 2`, ErrSyntax}, {`[1,]`, ErrSyntax}, {`[1`, ErrSyntax},
-		{`"\ud800"`, ErrSyntax}, {`"\ud800\u0041"`, ErrSyntax}, {`"\x"`, ErrSyntax}, {"\"\xff\"", ErrSyntax}, {"\"\n\"", ErrSyntax}, {`"`, ErrSyntax}, {`"\`, ErrSyntax},
-		{`{"a":1}`, ErrSyntax}, {`[{"a":1,"a":2}]`, ErrSyntax}, {`[{"$value":1}]`, ErrSyntax}, {`{"$bytes":"A"}`, ErrSyntax}, {`{"$bytes":"AB=="}`, ErrSyntax},
-		{`{"$bytes":"","x":1}`, ErrSyntax}, {`[[[[[[[[[]]]]]]]]]`, ErrLimit}, {`1e78`, ErrRange}, {`1e-65`, ErrRange}, {`1e99999`, ErrRange}, {`-1e99999`, ErrRange},
+		{`1e`, ErrSyntax}, {`1e9999999`, ErrSyntax}, {`--1`, ErrSyntax},
+		{`1-2`, ErrSyntax}, {`1 2`, ErrSyntax}, {`[1,]`, ErrSyntax}, {`[1`, ErrSyntax},
+		{`"\ud800"`, ErrSyntax}, {`"\ud800\u0041"`, ErrSyntax}, {`"\x"`, ErrSyntax},
+		{"\"\xff\"", ErrSyntax}, {"\"\n\"", ErrSyntax}, {`"`, ErrSyntax}, {`"\`, ErrSyntax},
+		{`{"a":1}`, ErrSyntax}, {`[{"a":1,"a":2}]`, ErrSyntax}, {`[{"$value":1}]`, ErrSyntax},
+		{`{"$bytes":"A"}`, ErrSyntax}, {`{"$bytes":"AB=="}`, ErrSyntax},
+		{`{"$bytes":"","x":1}`, ErrSyntax}, {`[[[[[[[[[]]]]]]]]]`, ErrLimit}, {`1e78`, ErrRange},
+		{`1e-65`, ErrRange}, {`1e99999`, ErrRange}, {`-1e99999`, ErrRange},
 		{strings.Repeat("9", 78), ErrRange}, {`"` + strings.Repeat("x", MaxLongBytes+9) + `"`, ErrLimit},
 	}
 	for _, test := range tests {
@@ -107,7 +111,10 @@ func TestJSONObject(t *testing.T) {
 			t.Errorf("%s comes back as %s, want %s", test.in, got, test.want)
 		}
 	}
-	for _, bad := range []string{`[]`, `{"a":1,"a":2}`, `{"a":{"b":1},"a":{"c":1}}`, `{"a":{"$value":1},"a":2}`, `{"":1}`, `{"\u0001":1}`, `{"$value":1}`, `{"$bytes":""}`, `{"a":1}x`, strings.Repeat(`{"a":`, 99)} {
+	for _, bad := range []string{
+		`[]`, `{"a":1,"a":2}`, `{"a":{"b":1},"a":{"c":1}}`, `{"a":{"$value":1},"a":2}`, `{"":1}`,
+		`{"\u0001":1}`, `{"$value":1}`, `{"$bytes":""}`, `{"a":1}x`, strings.Repeat(`{"a":`, 99),
+	} {
 		if fields, err := ParseJSONObject([]byte(bad)); err == nil {
 			t.Errorf("%s is taken as %v", bad, fields)
 		}
@@ -210,8 +217,10 @@ func FuzzCheck(f *testing.F) {
 
 func TestCheckRefuses(t *testing.T) {
 	for _, bad := range [][]byte{
-		{}, {0x80}, {0x82, 0, 0}, {0x82, 1, 2}, {0x81, 1}, {0x83, 3, 0, 0x41, 5}, {0x84, 4, 0, 0, 0x41, 5}, {0x84, 4, 1, 1, 0x40}, {0x84, 4, 1, 0, 0x42, 0, 1},
-		{0x84, 4, 0x18, 65, 0, 0x41, 1}, {0x81, 7}, {0x82, 5, 0x80}, {0x83, 6, 0x61, 'a', 1}, {0x82, 6, 0x61}, {0x82, 5, 0x85, 6, 0x61, 'b', 1, 0x61, 'a', 1},
+		{}, {0x80}, {0x82, 0, 0}, {0x82, 1, 2}, {0x81, 1}, {0x83, 3, 0, 0x41, 5},
+		{0x84, 4, 0, 0, 0x41, 5}, {0x84, 4, 1, 1, 0x40}, {0x84, 4, 1, 0, 0x42, 0, 1},
+		{0x84, 4, 0x18, 65, 0, 0x41, 1}, {0x81, 7}, {0x82, 5, 0x80}, {0x83, 6, 0x61, 'a', 1},
+		{0x82, 6, 0x61}, {0x82, 5, 0x85, 6, 0x61, 'b', 1, 0x61, 'a', 1},
 		{0x83, 3, 1, 0x49, 1, 0, 0, 0, 0, 0, 0, 0, 0}, {0x18, 5}, {0x61, 0xff},
 	} {
 		if err := Check(bad); err == nil {
@@ -229,7 +238,8 @@ func TestCheckRefuses(t *testing.T) {
 
 func TestAdd(t *testing.T) {
 	tests := []struct{ a, b, want string }{
-		{"1", "2", "3"}, {"-5", "5", "0"}, {"9223372036854775807", "1", "9223372036854775808"}, {"-9223372036854775808", "-1", "-9223372036854775809"},
+		{"1", "2", "3"}, {"-5", "5", "0"}, {"9223372036854775807", "1", "9223372036854775808"},
+		{"-9223372036854775808", "-1", "-9223372036854775809"},
 		{"18446744073709551615", "1", "18446744073709551616"}, {"18446744073709551616", "-1", "18446744073709551615"},
 		{"1.50", "1", "2.50"}, {"1.5", "0.50", "2.00"}, {"0.05", "-0.10", "-0.05"}, {"1", "-1.0", "0.0"},
 	}
@@ -293,7 +303,8 @@ func TestSets(t *testing.T) {
 		changes string // + or - before each element, ascending by encoding
 		want    string
 	}{
-		{`[]`, `+1 +2`, `[1,2]`}, {`[3,1,1]`, `+2`, `[1,2,3]`}, {`[1,2]`, `-1 -5`, `[2]`}, {`["b"]`, `+1 +"a"`, `[1,"a","b"]`}, {`[1]`, `+1`, `[1]`}, {`[1]`, `-1`, `[]`},
+		{`[]`, `+1 +2`, `[1,2]`}, {`[3,1,1]`, `+2`, `[1,2,3]`}, {`[1,2]`, `-1 -5`, `[2]`},
+		{`["b"]`, `+1 +"a"`, `[1,"a","b"]`}, {`[1]`, `+1`, `[1]`}, {`[1]`, `-1`, `[]`},
 	}
 	for _, test := range tests {
 		var changes []SetChange

@@ -52,7 +52,8 @@ func (s *source) resolveSelection(req Request) selection {
 
 // isRelevant reports whether a file can be a data file, or an earlier name of one.
 func (w selection) isRelevant(file string) bool {
-	return formats.ByFileName(file) != nil || strings.EqualFold(path.Ext(file), ".txt") || w.keys[file] != nil || slices.Contains(w.files, file)
+	return formats.ByFileName(file) != nil || strings.EqualFold(path.Ext(file), ".txt") ||
+		w.keys[file] != nil || slices.Contains(w.files, file)
 }
 
 // choose decides which files become which tables, and records their locations in the newest commit.

@@ -94,7 +94,10 @@ func (s *source) command(args ...string) *exec.Cmd {
 // Hooks and aliases of git run with several such.
 func misleads(variable string) bool {
 	name, isOfGit := strings.CutPrefix(strings.ToUpper(variable), "GIT_")
-	kept := []string{"CONFIG_", "EXEC_PATH=", "SSH", "SSL_", "HTTP_", "PROXY_", "ASKPASS=", "TERMINAL_PROMPT=", "ALLOW_PROTOCOL=", "PROTOCOL_FROM_USER=", "NO_LAZY_FETCH="}
+	kept := []string{
+		"CONFIG_", "EXEC_PATH=", "SSH", "SSL_", "HTTP_", "PROXY_", "ASKPASS=",
+		"TERMINAL_PROMPT=", "ALLOW_PROTOCOL=", "PROTOCOL_FROM_USER=", "NO_LAZY_FETCH=",
+	}
 	return isOfGit && !slices.ContainsFunc(kept, func(k string) bool { return strings.HasPrefix(name, k) })
 }
 

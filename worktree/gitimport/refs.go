@@ -19,7 +19,8 @@ type gitRef struct {
 // listRefs returns the branches and tags, the branch that is to be checked out first. Where git has commits
 // and no branch, that one has the name given.
 func (im *importer) listRefs(fallback ref.Name) ([]gitRef, error) {
-	out, err := im.git.run(nil, "for-each-ref", "--format=%(objectname) %(refname) %(HEAD) %(symref)", "refs/heads", "refs/remotes", "refs/tags")
+	out, err := im.git.run(nil, "for-each-ref", "--format=%(objectname) %(refname) %(HEAD) %(symref)",
+		"refs/heads", "refs/remotes", "refs/tags")
 	if err != nil {
 		return nil, err
 	}

@@ -126,7 +126,8 @@ func TestAFailureUndoesAllOrWhatIsCaught(t *testing.T) {
 	p.has("4", "0")
 
 	for f, want := range map[string]string{
-		"notes.note(uint8)": "13", "notes.none()": "no function none", "notes(": "is not a signature", "notes.work(uint8)(bool)": "NULL is not a valid bool",
+		"notes.note(uint8)": "13", "notes.none()": "no function none", "notes(": "is not a signature",
+		"notes.work(uint8)(bool)": "NULL is not a valid bool",
 	} {
 		if why := p.do("aergo.evm.call", p.address, "catchRefusal(string,bytes)(string)", list{f, word(13)}); !strings.Contains(why, want) {
 			t.Errorf("%s is caught as %q, want %q", f, why, want)

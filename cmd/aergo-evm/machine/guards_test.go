@@ -18,7 +18,8 @@ func TestNoMessageComesFromTheBridge(t *testing.T) {
 	c := newChain(t)
 	c.set("notes", notes)
 
-	withMoreGas := append(input(t, "(uint256,address)", 1<<40, walletOf("ann")), input(t, "run(string,bytes)", "notes.work(uint256)", word(1))...)
+	withMoreGas := append(input(t, "(uint256,address)", 1<<40, walletOf("ann")),
+		input(t, "run(string,bytes)", "notes.work(uint256)", word(1))...)
 	for _, data := range [][]byte{{}, withMoreGas} {
 		c.refuses("sender not an eoa", "aergo.evm.simulate", bridge, gate, data, nil, nil)
 		c.refuses("sender not an eoa", "aergo.evm.send_as", bridge, gate, data, nil, nil)

@@ -33,7 +33,8 @@ func TestAllThreeLanguagesInOneTransaction(t *testing.T) {
 	// the end.
 	way := func(outerReply, solidity, innerReply, last string) string {
 		inner := hexutil.Encode(input(t, "(string)", "inc n;"+modules.Send(modules.Execute("notes", last, innerReply, ""))))
-		call := fmt.Sprintf(`{"call":{"address":%q,"signature":"%s(string,bytes)","arguments":["inner.execute(string)",%q]}}`, p.address, solidity, inner)
+		call := fmt.Sprintf(`{"call":{"address":%q,"signature":"%s(string,bytes)","arguments":["inner.execute(string)",%q]}}`,
+			p.address, solidity, inner)
 		return "inc n;" + modules.Send(modules.Execute(evm.Name, call, outerReply, ""))
 	}
 	has := func(visits, outer, solidity, inner, notes string) {
@@ -71,7 +72,8 @@ func TestAllThreeLanguagesInOneTransaction(t *testing.T) {
 	working := func(rounds int) string {
 		return way("never", "around", "never", fmt.Sprintf(`{"work":{"rounds":%d}}`, rounds))
 	}
-	alone, through := steps("notes.work", 9000)-steps("notes.work", 1000), steps("front.visit", working(9000))-steps("front.visit", working(1000))
+	alone, through := steps("notes.work", 9000)-steps("notes.work",
+		1000), steps("front.visit", working(9000))-steps("front.visit", working(1000))
 	if alone < 8000 || max(alone-through, through-alone) > 10 { // modules read other digits
 		t.Errorf("work of %d steps takes %d through all languages", alone, through)
 	}

@@ -86,7 +86,8 @@ func TestGasIsPaidInSteps(t *testing.T) {
 	spin := c.signed(ann, 1, probe, input(t, "spin()"))
 	few := callOf(t, "aergo.evm.send", spin)
 	few.Steps = 50_000
-	if _, err := c.Call(t.Context(), repo.CallRequest{Call: few}); err == nil || !strings.Contains(err.Error(), "the steps of the call cover") {
+	if _, err := c.Call(t.Context(), repo.CallRequest{Call: few}); err == nil ||
+		!strings.Contains(err.Error(), "the steps of the call cover") {
 		t.Errorf("more gas than steps: %v", err)
 	}
 	if sent := c.send(spin); sent.failure != "out of gas" || sent.called.Steps != 20+3_000_000/evm.GasPerStep {
@@ -163,7 +164,8 @@ func TestAnAccountRefersToCodeFromPragueOn(t *testing.T) {
 	allowed, err := types.SignSetCode(ann.key, types.SetCodeAuthorization{Address: common.HexToAddress(probe)})
 	must.Do(t, err)
 	raw := c.sign(ben, &types.SetCodeTx{
-		ChainID: uint256.MustFromBig(c.id), To: ann.address, Gas: 200_000, Data: input(t, "bump()"), AuthList: []types.SetCodeAuthorization{allowed},
+		ChainID: uint256.MustFromBig(c.id), To: ann.address, Gas: 200_000,
+		Data: input(t, "bump()"), AuthList: []types.SetCodeAuthorization{allowed},
 	})
 
 	c.do("aergo.evm.configure", "fork", "cancun")

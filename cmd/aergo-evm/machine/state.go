@@ -274,7 +274,9 @@ func (s *state) AddSlotToAccessList(a common.Address, key common.Hash) {
 }
 
 // Prepare warms what a transaction has paid for in advance.
-func (s *state) Prepare(_ params.Rules, sender, coinbase common.Address, to *common.Address, precompiled []common.Address, list types.AccessList) {
+func (s *state) Prepare(
+	_ params.Rules, sender, coinbase common.Address, to *common.Address, precompiled []common.Address, list types.AccessList,
+) {
 	s.warm[sender], s.warm[coinbase] = true, true
 	if to != nil {
 		s.warm[*to] = true

@@ -51,7 +51,8 @@ func Classify(ctx context.Context, err error) errorClass {
 		message = strings.ReplaceAll(message, context.Canceled.Error(), "interrupted") // as people call it
 	}
 	p := ui.Problem{
-		Code: k.Code, Fault: string(branch.FaultOf(err)), Message: message, Hint: k.Hint, RetryAfterMillis: mempool.RetryAfter(err).Milliseconds(),
+		Code: k.Code, Fault: string(branch.FaultOf(err)), Message: message,
+		Hint: k.Hint, RetryAfterMillis: mempool.RetryAfter(err).Milliseconds(),
 	}
 	return errorClass{Exit: k.Exit, Problem: addCompleted(p, err)}
 }

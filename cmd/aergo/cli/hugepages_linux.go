@@ -86,6 +86,7 @@ func (m *Memory) useHugePages() {
 func canOvercommit() bool {
 	var limit syscall.Rlimit
 	strict, err := os.ReadFile("/proc/sys/vm/overcommit_memory")
-	return err == nil && !bytes.HasPrefix(strict, []byte("2")) && syscall.Getrlimit(syscall.RLIMIT_AS, &limit) == nil && limit.Cur == math.MaxUint64 &&
+	return err == nil && !bytes.HasPrefix(strict, []byte("2")) &&
+		syscall.Getrlimit(syscall.RLIMIT_AS, &limit) == nil && limit.Cur == math.MaxUint64 &&
 		debug.SetMemoryLimit(-1) == math.MaxInt64
 }

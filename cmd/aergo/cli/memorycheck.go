@@ -29,7 +29,8 @@ func CheckFitsMemory(fileBytes int64) error {
 	if needed <= free {
 		return nil
 	}
-	return fmt.Errorf("the file has %s, an import of it takes at least %s of memory, and %s are free: %w", ui.Bytes(fileBytes), ui.Bytes(needed), ui.Bytes(free), syscall.ENOMEM)
+	return fmt.Errorf("the file has %s, an import of it takes at least %s of memory, and %s are free: %w",
+		ui.Bytes(fileBytes), ui.Bytes(needed), ui.Bytes(free), syscall.ENOMEM)
 }
 
 // memoryFree returns how many bytes this process may still take, by what Linux says below a folder about the

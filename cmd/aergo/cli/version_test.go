@@ -20,7 +20,8 @@ func TestVersionsAreNumbers(t *testing.T) {
 		info := &debug.BuildInfo{Main: debug.Module{Version: c.module}}
 		if c.modified != "" {
 			info.Settings = []debug.BuildSetting{
-				{Key: "vcs.revision", Value: "1a2b3c4d5e6f7a8b"}, {Key: "vcs.time", Value: "2026-12-25T18:30:00Z"}, {Key: "vcs.modified", Value: c.modified},
+				{Key: "vcs.revision", Value: "1a2b3c4d5e6f7a8b"}, {Key: "vcs.time", Value: "2026-12-25T18:30:00Z"},
+				{Key: "vcs.modified", Value: c.modified},
 			}
 		}
 		if got := releaseTag(info); got != c.want {

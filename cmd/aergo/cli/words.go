@@ -47,7 +47,8 @@ const ExclusionRowsMax = 20
 // PrintExclusions writes a table of transactions that were left out, at most limit of them
 // if limit is above 0, and says how many more there are.
 func PrintExclusions(s *ui.Streams, list []repo.Exclusion, limit int) {
-	t := s.Table(ui.Column{Title: "TX"}, ui.Column{Title: "REASON"}, ui.Column{Title: "TABLE"}, ui.Column{Title: "KEY"}, ui.Column{Title: "FIELD"})
+	t := s.Table(ui.Column{Title: "TX"}, ui.Column{Title: "REASON"},
+		ui.Column{Title: "TABLE"}, ui.Column{Title: "KEY"}, ui.Column{Title: "FIELD"})
 	for i, x := range list {
 		if limit > 0 && i == limit {
 			break

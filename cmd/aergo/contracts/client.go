@@ -27,7 +27,8 @@ another version of a function is told so.`,
 			}
 			p, err := found.Describe()
 			if err != nil {
-				return cli.Usagef("aergo contract list shows the contracts and their kinds", "contract %s has rules for merges, and no functions to call", args[0])
+				return cli.Usagef("aergo contract list shows the contracts and their kinds",
+					"contract %s has rules for merges, and no functions to call", args[0])
 			}
 			text, ok := codegen.Write(codegen.Contract{Name: found.Name, Hash: found.Hash.String(), Program: p}, language)
 			if !ok {

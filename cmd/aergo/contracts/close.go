@@ -34,10 +34,12 @@ func (a Commands) close(ctx context.Context, r repo.API, name string, closed boo
 		return err
 	}
 	if !c.IsProgram() {
-		return cli.Usagef("aergo contract list shows the contracts and their kinds", "contract %s has rules for merges, which a branch takes for good", name)
+		return cli.Usagef("aergo contract list shows the contracts and their kinds",
+			"contract %s has rules for merges, which a branch takes for good", name)
 	}
 	if c.Language == languages.First {
-		return cli.Usagef("aergo contract set stores it in the second edition; the repository may need aergo upgrade first", "contract %s is in the first edition of the language", name)
+		return cli.Usagef("aergo contract set stores it in the second edition; the repository may need aergo upgrade first",
+			"contract %s is in the first edition of the language", name)
 	}
 
 	p, err := r.Apply(ctx, "contract", [][]table.Spec{{c.Closing(closed)}})

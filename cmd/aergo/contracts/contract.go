@@ -126,6 +126,7 @@ func (a Commands) setContract(ctx context.Context, name, file, message string) e
 		if p.Transactions == 0 {
 			return a.UI.Result(shape.OfPrepared(p), "Contract %s is unchanged\n", ui.Clean(name))
 		}
-		return a.UI.Result(shape.OfPrepared(p), "Contract %s set on %s, %s pending: aergo commit\n", ui.Clean(name), p.Branch, cli.Number(p.Pending))
+		return a.UI.Result(shape.OfPrepared(p), "Contract %s set on %s, %s pending: aergo commit\n",
+			ui.Clean(name), p.Branch, cli.Number(p.Pending))
 	})
 }

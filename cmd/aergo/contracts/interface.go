@@ -34,7 +34,8 @@ call with their comments, and its events. With --json it is one line.`,
 func (a Commands) printInterface(c repo.Contract) error {
 	offered, err := shape.OfInterface(c)
 	if err != nil {
-		return cli.Usagef("aergo contract list shows the contracts and their kinds", "contract %s has rules for merges, and no functions to call", c.Name)
+		return cli.Usagef("aergo contract list shows the contracts and their kinds",
+			"contract %s has rules for merges, and no functions to call", c.Name)
 	}
 	if a.UI.JSON {
 		return a.UI.PrintJSON(offered)

@@ -27,7 +27,8 @@ func (a Commands) new() *cobra.Command {
 			return a.writeContract(strings.TrimSuffix(args[0], ".sql"), template)
 		},
 	}
-	c.Flags().StringVar(&template, "template", templates.Starter, "`TEMPLATE` to start from: token, items, registry, escrow, signers, auction, orderbook, oracle, locks, bridges, election or council")
+	c.Flags().StringVar(&template, "template", templates.Starter,
+		"`TEMPLATE` to start from: token, items, registry, escrow, signers, auction, orderbook, oracle, locks, bridges, election or council")
 	_ = c.RegisterFlagCompletionFunc("template", func(*cobra.Command, []string, string) ([]string, cobra.ShellCompDirective) {
 		return templates.Names(), cobra.ShellCompDirectiveNoFileComp
 	})

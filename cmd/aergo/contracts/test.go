@@ -157,5 +157,6 @@ func (a Commands) noteCoverage(source include.Source, tested contracts.TestResul
 		missed += " and more"
 	}
 	reached := tested.Lines - len(tested.Missed)
-	a.UI.Note("coverage: %d%%, the cases reach %d of %s%s", 100*reached/tested.Lines, reached, cli.Count(tested.Lines, "line", ""), ui.Clean(missed))
+	a.UI.Note("coverage: %d%%, the cases reach %d of %s%s",
+		100*reached/tested.Lines, reached, cli.Count(tested.Lines, "line", ""), ui.Clean(missed))
 }

@@ -38,7 +38,8 @@ type FileJSON struct {
 
 // File returns the family of commands.
 func (a Commands) File() *cobra.Command {
-	c := cli.NewGroup("file", "Keep files beside tables", `Pictures, documents and whatever else belongs to the data live in the same branches, and arrive
+	c := cli.NewGroup("file",
+		"Keep files beside tables", `Pictures, documents and whatever else belongs to the data live in the same branches, and arrive
 with the same commits. They are rows of the table files: the path is the key, and what a file
 holds stands apart, so that it is stored once however often it is named.`, a.put(), a.get(), a.ls(), a.rm(), a.cp())
 	c.Example = "  aergo file put pictures\n  aergo commit -m \"Add pictures\"\n  aergo file ls pictures\n  aergo file get pictures --to /tmp/pictures"

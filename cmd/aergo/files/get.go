@@ -156,7 +156,8 @@ func (a Commands) writeAll(ctx context.Context, r repo.API, folder string, all [
 			continue
 		}
 		if _, err := root.Lstat(all[i].name); err == nil && !force {
-			return cli.WithHint("--force writes over it, --to writes elsewhere", fmt.Errorf("%s is there, and differs: %w", filepath.Join(folder, all[i].name), fs.ErrExist))
+			return cli.WithHint("--force writes over it, --to writes elsewhere",
+				fmt.Errorf("%s is there, and differs: %w", filepath.Join(folder, all[i].name), fs.ErrExist))
 		}
 		missing = append(missing, all[i])
 	}

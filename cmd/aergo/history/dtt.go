@@ -87,7 +87,8 @@ func (a Commands) printSchedule(s repo.Schedule) {
 		t.Close()
 	}
 	a.UI.Printf("\n")
-	t := a.UI.Table(ui.Column{Title: "BRANCH"}, ui.Column{Title: "LENGTH", Right: true}, ui.Column{Title: "COST", Right: true}, ui.Column{Title: "PATH", Right: true}, ui.Column{Title: "MEET AT"})
+	t := a.UI.Table(ui.Column{Title: "BRANCH"}, ui.Column{Title: "LENGTH", Right: true},
+		ui.Column{Title: "COST", Right: true}, ui.Column{Title: "PATH", Right: true}, ui.Column{Title: "MEET AT"})
 	for _, l := range v.Lines {
 		t.Row(l.Prefix+l.Label, cli.Number(l.Count), cli.Number(l.Cost), cli.Number(l.Span), l.Note)
 	}
@@ -130,5 +131,6 @@ func singleLeafReason(s repo.Schedule) string {
 	if s.Hot[0].Transactions == s.Transactions {
 		return fmt.Sprintf("One after another: all %s meet at %s.", cli.Number(s.Transactions), at)
 	}
-	return fmt.Sprintf("One after another: too small to run in parallel. %s of %s meet at %s.", cli.Number(s.Hot[0].Transactions), cli.Number(s.Transactions), at)
+	return fmt.Sprintf("One after another: too small to run in parallel. %s of %s meet at %s.",
+		cli.Number(s.Hot[0].Transactions), cli.Number(s.Transactions), at)
 }

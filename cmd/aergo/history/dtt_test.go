@@ -45,9 +45,10 @@ func TestTreeInText(t *testing.T) {
 		Height: 3, Transactions: 100, Meeting: 60, Leaves: 4, Depth: 3, Cuts: 1, Work: 1000, CriticalPath: 400,
 		Makespan: map[int]uint64{1: 1000, 2: 500, 4: 400, 8: 400, 16: 400}, Hot: []repo.HotRow{hot(60)},
 		Root: repo.ScheduleNode{Kind: "parallel", Count: 100, Cost: 1000, Span: 400, Hot: []repo.HotRow{hot(60)}, Children: []repo.ScheduleNode{
-			{Kind: "cut", Count: 60, Cost: 600, Span: 400, Hot: []repo.HotRow{hot(60)}, Claims: []*repo.ScheduleRow{row}, Children: []repo.ScheduleNode{
-				trees.Leaf(0, 20, 200, hot(20)), trees.Leaf(20, 40, 400, hot(40)),
-			}},
+			{Kind: "cut", Count: 60, Cost: 600, Span: 400, Hot: []repo.HotRow{hot(60)},
+				Claims: []*repo.ScheduleRow{row}, Children: []repo.ScheduleNode{
+					trees.Leaf(0, 20, 200, hot(20)), trees.Leaf(20, 40, 400, hot(40)),
+				}},
 			trees.Leaf(60, 30, 300), trees.Leaf(90, 10, 100),
 		}},
 	}
@@ -79,12 +80,20 @@ BRANCH                 LENGTH   COST  PATH  MEET AT
 func TestSmallBlocksAreOneSentence(t *testing.T) {
 	row := &repo.ScheduleRow{Table: "t", Key: []rowkey.Component{rowkey.Text("a")}, Fields: []string{"n"}}
 	for want, s := range map[string]repo.Schedule{
-		"There is only one transaction, so nothing runs in parallel.":              {Transactions: 1},
-		"One after another: too small to run in parallel.":                         {Transactions: 3},
-		"One after another: all 3 meet at t/a (n).":                                {Transactions: 3, Hot: []repo.HotRow{{ScheduleRow: row, Transactions: 3}}},
-		"One after another: too small to run in parallel. 2 of 3 meet at t/a (n).": {Transactions: 3, Hot: []repo.HotRow{{ScheduleRow: row, Transactions: 2}}},
-		"One after another: all 3 meet at the columns of t.":                       {Transactions: 3, Hot: []repo.HotRow{{ScheduleRow: &repo.ScheduleRow{Table: "t"}, Transactions: 3}}},
-		"One after another: all 3 meet at the whole state.":                        {Transactions: 3, Hot: []repo.HotRow{{ScheduleRow: &repo.ScheduleRow{}, Transactions: 3}}},
+		"There is only one transaction, so nothing runs in parallel.": {Transactions: 1},
+		"One after another: too small to run in parallel.":            {Transactions: 3},
+		"One after another: all 3 meet at t/a (n).": {
+			Transactions: 3, Hot: []repo.HotRow{{ScheduleRow: row, Transactions: 3}},
+		},
+		"One after another: too small to run in parallel. 2 of 3 meet at t/a (n).": {
+			Transactions: 3, Hot: []repo.HotRow{{ScheduleRow: row, Transactions: 2}},
+		},
+		"One after another: all 3 meet at the columns of t.": {
+			Transactions: 3, Hot: []repo.HotRow{{ScheduleRow: &repo.ScheduleRow{Table: "t"}, Transactions: 3}},
+		},
+		"One after another: all 3 meet at the whole state.": {
+			Transactions: 3, Hot: []repo.HotRow{{ScheduleRow: &repo.ScheduleRow{}, Transactions: 3}},
+		},
 	} {
 		s.Root = trees.Leaf(0, s.Transactions, 10)
 		if got := printed(t, s, 80); !strings.HasSuffix(got, "\n\n"+want+"\n") {

@@ -117,7 +117,9 @@ func (o *logOptions) parseArgs(ctx context.Context, r repo.API, args []string) e
 	} else if all := cli.TableNames(ctx, r); slices.Contains(all, args[0]) {
 		rest = args
 	} else {
-		return cli.SuggestName(ctx, r, args[0], func(ctx context.Context, r repo.API) []string { return append(cli.RevisionNames(ctx, r), all...) }, err)
+		return cli.SuggestName(ctx, r, args[0], func(ctx context.Context, r repo.API) []string {
+			return append(cli.RevisionNames(ctx, r), all...)
+		}, err)
 	}
 	switch len(rest) {
 	case 3:

@@ -41,9 +41,10 @@ type StatusJSON struct {
 	Stale   string                `json:"stale,omitempty"`        // why the pending transactions no longer apply
 	Remotes []repo.Distance       `json:"remotes,omitempty"`      // whose branch of this name is elsewhere, as last seen
 	Missing bool                  `json:"missing,omitempty"`      // the block at head is not here, and no more than its name is known
-	Volumes []string              `json:"volumes,omitempty"`      // where file contents are stored, if not in the repository's own folder alone
-	Away    []string              `json:"volumes_away,omitempty"` // of these, those on this machine that are not there
-	Values  bool                  `json:"values_in_volumes,omitempty"`
+	// where file contents are stored, if not in the repository's own folder alone
+	Volumes []string `json:"volumes,omitempty"`
+	Away    []string `json:"volumes_away,omitempty"` // of these, those on this machine that are not there
+	Values  bool     `json:"values_in_volumes,omitempty"`
 }
 
 // statusTransactions is how many pending transactions status looks at to count the rows that they change.

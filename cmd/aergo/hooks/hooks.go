@@ -79,7 +79,8 @@ func (a *commands) add() *cobra.Command {
 			return a.updateHook(c.Context(), args[0], req)
 		},
 	}
-	c.Flags().StringSliceVar(&req.Events, "on", nil, "post only `EVENTS`: branch, proposal, rule, merge, schedule, or types such as proposal.merged")
+	c.Flags().StringSliceVar(&req.Events, "on", nil,
+		"post only `EVENTS`: branch, proposal, rule, merge, schedule, or types such as proposal.merged")
 	c.Flags().StringVar((*string)(&req.Branch), "branch", "", "leave out the events of branches other than `NAME`")
 	return c
 }
@@ -116,7 +117,8 @@ func (a *commands) find(ctx context.Context, name string) (*hostedRepo, error) {
 	}
 	folder := filepath.Join(root, filepath.FromSlash(name), ".aergo")
 	if _, err := os.Stat(folder); err != nil || transfer.CheckRepository(name) != nil {
-		return nil, cli.WithHint("use the name that the daemon uses, and give the daemon's root with --root DIR", fmt.Errorf("%q in %s: %w", name, root, repo.ErrNoRepository))
+		return nil, cli.WithHint("use the name that the daemon uses, and give the daemon's root with --root DIR",
+			fmt.Errorf("%q in %s: %w", name, root, repo.ErrNoRepository))
 	}
 
 	user, done, err := a.User()
@@ -135,7 +137,9 @@ func (a *commands) find(ctx context.Context, name string) (*hostedRepo, error) {
 		return nil, err
 	}
 	heads, err := notify.HeadsOf(ctx, r)
-	return &hostedRepo{root, name, outbox.Open(daemon.FolderOf(root, outbox.Folder)), func(s *outbox.State) { s.Follow(d.Genesis, heads) }}, err
+	return &hostedRepo{root, name, outbox.Open(daemon.FolderOf(root, outbox.Folder)), func(s *outbox.State) {
+		s.Follow(d.Genesis, heads)
+	}}, err
 }
 
 // update changes the repository's state, and lets the daemon know.

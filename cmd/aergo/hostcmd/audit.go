@@ -70,7 +70,8 @@ func (a *commands) printTrail(ctx context.Context, f audit.Filter, csv bool) err
 	case a.UI.JSON:
 		err = audit.WriteLines(a.UI.Out, trail.Events)
 	default:
-		out := a.UI.Table(ui.Column{Title: "WHEN"}, ui.Column{Title: "WHO"}, ui.Column{Title: "REPOSITORY"}, ui.Column{Title: "VERB"}, ui.Column{Title: "WHAT"})
+		out := a.UI.Table(ui.Column{Title: "WHEN"}, ui.Column{Title: "WHO"},
+			ui.Column{Title: "REPOSITORY"}, ui.Column{Title: "VERB"}, ui.Column{Title: "WHAT"})
 		for _, e := range trail.Events {
 			out.Row(e.Time.Local().Format(time.DateTime), e.Who, e.Repository, cmp.Or(e.Verb, string(e.Kind)), e.What)
 		}

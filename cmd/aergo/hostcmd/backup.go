@@ -62,7 +62,8 @@ func (a *commands) copyHost(ctx context.Context, typed string, keep int) error {
 		}
 		return err
 	}
-	return a.UI.Result(made, "Copied and checked the host and %s, %s, %s of it new, into %s\n", count, ui.Bytes(made.Bytes), ui.Bytes(made.CopiedBytes), made.Path)
+	return a.UI.Result(made, "Copied and checked the host and %s, %s, %s of it new, into %s\n",
+		count, ui.Bytes(made.Bytes), ui.Bytes(made.CopiedBytes), made.Path)
 }
 
 func (a *commands) restore() *cobra.Command {

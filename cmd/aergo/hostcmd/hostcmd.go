@@ -63,7 +63,8 @@ func (a *commands) open() (host, error) {
 		return host{}, err
 	}
 	if _, err := os.Stat(daemon.FolderOf(location.Root, "")); os.IsNotExist(err) {
-		return host{}, cli.WithHint("name the daemon's root: --root DIR", fmt.Errorf("no daemon has served %s: %w", location.Root, fs.ErrNotExist))
+		return host{}, cli.WithHint("name the daemon's root: --root DIR",
+			fmt.Errorf("no daemon has served %s: %w", location.Root, fs.ErrNotExist))
 	} else if err != nil {
 		return host{}, err
 	}

@@ -55,7 +55,8 @@ func (a *commands) printHits(ctx context.Context, req search.Request) error {
 		a.UI.Note("nothing has %q", req.Text)
 		return cli.ErrNo
 	}
-	out := a.UI.Table(ui.Column{Title: "REPOSITORY"}, ui.Column{Title: "TABLE"}, ui.Column{Title: "KEY"}, ui.Column{Title: "FIELD"}, ui.Column{Title: "VALUE"})
+	out := a.UI.Table(ui.Column{Title: "REPOSITORY"}, ui.Column{Title: "TABLE"},
+		ui.Column{Title: "KEY"}, ui.Column{Title: "FIELD"}, ui.Column{Title: "VALUE"})
 	for _, hit := range hits {
 		out.Item(hit, hit.Repository, hit.Table, hit.Key, hit.Field, hit.Text)
 	}

@@ -197,7 +197,8 @@ func (a Commands) set() *cobra.Command {
 
 func (a Commands) remove() *cobra.Command {
 	return &cobra.Command{
-		Use: "remove NAME [TABLE...]", Short: "Remove a link with all that is quoted from it, or only some quoted tables", Args: cli.ExpectArgs(1, -1),
+		Use: "remove NAME [TABLE...]", Short: "Remove a link with all that is quoted from it, or only some quoted tables",
+		Args: cli.ExpectArgs(1, -1),
 		RunE: func(c *cobra.Command, args []string) error {
 			return a.withLink(c.Context(), args[0], func(client *links.Client, l *link.Link) error {
 				if err := client.Forget(c.Context(), l.Name, args[1:]...); err != nil {

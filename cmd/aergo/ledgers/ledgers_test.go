@@ -80,7 +80,9 @@ func TestAListSaysWhyALinkIsStuck(t *testing.T) {
 	var out strings.Builder
 	a := New(&cli.App{UI: &ui.Streams{Out: &out}})
 	a.printList(all)
-	for _, want := range []string{"after 1 block", "2 blocks behind\n", "bank is stuck: it forked; aergo link resume bank", "bank has 2 quotes from dropped"} {
+	for _, want := range []string{
+		"after 1 block", "2 blocks behind\n", "bank is stuck: it forked; aergo link resume bank", "bank has 2 quotes from dropped",
+	} {
 		if !strings.Contains(out.String(), want) {
 			t.Errorf("no %q in\n%s", want, &out)
 		}

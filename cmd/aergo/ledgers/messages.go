@@ -153,7 +153,8 @@ func (a Commands) printMessages(all []MessageJSON) {
 		a.UI.Note("there are no such messages")
 	}
 
-	t := a.UI.Table(ui.Column{Title: "id"}, ui.Column{Title: "time"}, ui.Column{Title: "from"}, ui.Column{Title: "call"}, ui.Column{Title: "state"})
+	t := a.UI.Table(ui.Column{Title: "id"}, ui.Column{Title: "time"},
+		ui.Column{Title: "from"}, ui.Column{Title: "call"}, ui.Column{Title: "state"})
 	for _, m := range all {
 		t.Item(m, fmt.Sprintf("%.8s", m.ID), cli.FormatTime(m.Time), m.From, m.call(), m.outcome())
 	}

@@ -132,7 +132,9 @@ type QuotedJSON struct {
 
 // quotedShape returns what has become of the rows that were asked for.
 func quotedShape(ctx context.Context, c *links.Client, q links.QuoteResult) (QuotedJSON, error) {
-	out := QuotedJSON{Link: q.Link, Table: q.Table, Height: q.Height, Block: q.ID, Time: timeFromMillis(q.TimeMillis), Neighbours: q.Neighbours}
+	out := QuotedJSON{
+		Link: q.Link, Table: q.Table, Height: q.Height, Block: q.ID, Time: timeFromMillis(q.TimeMillis), Neighbours: q.Neighbours,
+	}
 	asked := map[string]bool{}
 	for _, key := range q.Keys {
 		asked[link.KeyOf(key).String()] = true
@@ -174,7 +176,8 @@ func (a Commands) printQuoted(ctx context.Context, c *links.Client, all []links.
 }
 
 func formatQuoted(q QuotedJSON) string {
-	return fmt.Sprintf("%s of %s.%s at height %s, block %s", cli.Count(q.Rows, "row", ""), q.Link, ui.Clean(q.Table), cli.Number(q.Height), q.Block.Short())
+	return fmt.Sprintf("%s of %s.%s at height %s, block %s",
+		cli.Count(q.Rows, "row", ""), q.Link, ui.Clean(q.Table), cli.Number(q.Height), q.Block.Short())
 }
 
 // maxNamed bounds the keys that a note names.

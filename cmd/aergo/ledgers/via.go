@@ -18,7 +18,8 @@ type treeFlags struct {
 }
 
 func (f *treeFlags) add(c *cobra.Command) {
-	c.Flags().StringArrayVar(&f.via, "via", nil, "trust what others have followed of it, by the links of `ROUTE`, such as main/child (may be repeated)")
+	c.Flags().StringArrayVar(&f.via, "via", nil,
+		"trust what others have followed of it, by the links of `ROUTE`, such as main/child (may be repeated)")
 	c.Flags().StringVar(&f.called, "called", "", "with --via: the last ledger of the route knows it as `NAME`")
 	c.Flags().StringVar(&f.index, "index", "", "apply for it at the index `CONTRACT`, which keeps the link")
 	for _, own := range []string{"key", "delegates", "proof"} {

@@ -54,7 +54,8 @@ func (a Commands) resolveAddress(typed string) (string, error) {
 		return attestor.SQLite + whole, err
 	}
 	if attestor.HasPassword(typed) {
-		return "", cli.Usagef("leave it out here, and give the whole address in AERGO_LINK_NAME", "the address has a password, which everybody could read in the ledger")
+		return "", cli.Usagef("leave it out here, and give the whole address in AERGO_LINK_NAME",
+			"the address has a password, which everybody could read in the ledger")
 	}
 	if attestor.IsAddress(typed) {
 		return typed, nil
@@ -77,7 +78,8 @@ func (a Commands) fillWitnessTrust(ctx context.Context, c *links.Client, req *ad
 	case req.trust != trustFlags{} || req.proof != "" || req.Branch != "":
 		return false, cli.Usagef("--witness says whom to trust", "--key, --delegates, --proof and --branch are for repositories")
 	case attestor.IsDatabase(req.Address) && !t.NeedsWitnesses():
-		return false, cli.Usagef("add --witness NAME for each witness who may state what it holds", "a database proves nothing, so its link needs witnesses")
+		return false, cli.Usagef("add --witness NAME for each witness who may state what it holds",
+			"a database proves nothing, so its link needs witnesses")
 	}
 	return true, attestor.Discover(ctx, c.Address(&req.Link), &req.Link, t)
 }

@@ -87,7 +87,8 @@ func (a Commands) backup(ctx context.Context, typed string, keep int) error {
 		}
 		at := filepath.Join(folder, made.Archive)
 		return a.UI.Result(BackupJSON{at, made.Files, made.Bytes, made.CopiedBytes, made.Removed},
-			"Copied and checked %s in %s, %s of it new, into %s\n", ui.Bytes(made.Bytes), cli.Count(made.Files, "file", ""), ui.Bytes(made.CopiedBytes), at)
+			"Copied and checked %s in %s, %s of it new, into %s\n", ui.Bytes(made.Bytes),
+			cli.Count(made.Files, "file", ""), ui.Bytes(made.CopiedBytes), at)
 	})
 }
 
@@ -185,7 +186,8 @@ aergo verify --all does.`,
 		Args:    cli.ExpectArgs(1, 1),
 		RunE:    func(c *cobra.Command, args []string) error { return a.verifyBundle(c.Context(), args[0]) },
 	}
-	return cli.NewGroup("bundle", "Move history by file", `Move history by file, without a network: a bundle holds branches, their history and its tags.`, create, verify)
+	return cli.NewGroup("bundle",
+		"Move history by file", `Move history by file, without a network: a bundle holds branches, their history and its tags.`, create, verify)
 }
 
 func (a Commands) bundle(ctx context.Context, typed string, names []string) error {

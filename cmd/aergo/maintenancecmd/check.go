@@ -66,7 +66,8 @@ func (a Commands) verifyIn(ctx context.Context, r repo.API, req repo.VerifyReque
 	if err != nil {
 		return err
 	}
-	line := fmt.Sprintf("Good: %s with %s executed again, %s checked", cli.Count(v.Blocks, "block", ""), cli.Transactions(v.Transactions), cli.Count(v.Signatures, "signature", ""))
+	line := fmt.Sprintf("Good: %s with %s executed again, %s checked",
+		cli.Count(v.Blocks, "block", ""), cli.Transactions(v.Transactions), cli.Count(v.Signatures, "signature", ""))
 	if v.Foreign > 0 {
 		line += fmt.Sprintf("; %s of other repositories by hash, link and signature", cli.Count(v.Foreign, "block", ""))
 	}
@@ -74,7 +75,8 @@ func (a Commands) verifyIn(ctx context.Context, r repo.API, req repo.VerifyReque
 		line += fmt.Sprintf("; %s with erased values, as their signed erasures say", cli.Count(v.Erased, "block", ""))
 	}
 	if v.Proved > 0 {
-		line = fmt.Sprintf("Good by proof: %s, not executed, %s checked", cli.Count(v.Proved, "block", ""), cli.Count(v.Signatures, "signature", ""))
+		line = fmt.Sprintf("Good by proof: %s, not executed, %s checked",
+			cli.Count(v.Proved, "block", ""), cli.Count(v.Signatures, "signature", ""))
 	}
 	if v.Beyond > 0 {
 		line += fmt.Sprintf("; %s before the boundary by header", cli.Count(v.Beyond, "block", ""))
@@ -136,7 +138,8 @@ It also checks the schemas on every branch. If a merge by an earlier version has
 		},
 	}
 	c.Flags().BoolVar(&repair, "repair", false, "repair what is damaged")
-	c.Flags().StringArrayVar(&from, "from", nil, "take missing objects from a `REPOSITORY`: a remote, an address, a path, a backup or a bundle")
+	c.Flags().StringArrayVar(&from, "from", nil,
+		"take missing objects from a `REPOSITORY`: a remote, an address, a path, a backup or a bundle")
 	return c
 }
 
@@ -163,7 +166,9 @@ func (e *damagedError) Error() string {
 func (e *damagedError) Unwrap() error { return store.ErrCorrupt }
 
 func fsckShape(f repo.FsckReport) FsckJSON {
-	out := FsckJSON{f.Packs, f.Objects, f.Bytes, f.TornBytes, f.Reachable, f.Refs, f.Pools, f.Operations, f.Files, f.FilesElsewhere, []ProblemJSON{}}
+	out := FsckJSON{
+		f.Packs, f.Objects, f.Bytes, f.TornBytes, f.Reachable, f.Refs, f.Pools, f.Operations, f.Files, f.FilesElsewhere, []ProblemJSON{},
+	}
 	for _, p := range f.Problems {
 		out.Problems = append(out.Problems, ProblemJSON{p.File, p.Offset, p.What, shape.Optional(p.Object)})
 	}
@@ -227,6 +232,7 @@ func (a Commands) gc(ctx context.Context, r repo.API, _ []string) error {
 		return a.UI.PrintJSON(GcJSON{g.BytesBefore, g.BytesAfter, g.ObjectsBefore, g.ObjectsAfter, g.Pools})
 	}
 	gone := g.ObjectsBefore - min(g.ObjectsAfter, g.ObjectsBefore)
-	a.UI.Printf("Removed %s; %s before, %s now\n", cli.Count(gone, "object", ""), ui.Bytes(int64(g.BytesBefore)), ui.Bytes(int64(g.BytesAfter)))
+	a.UI.Printf("Removed %s; %s before, %s now\n",
+		cli.Count(gone, "object", ""), ui.Bytes(int64(g.BytesBefore)), ui.Bytes(int64(g.BytesAfter)))
 	return nil
 }

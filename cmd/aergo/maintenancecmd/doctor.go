@@ -178,12 +178,14 @@ func (a Commands) checkRepository(ctx context.Context) error {
 func volumeFault(all []blobstore.Volume) error {
 	for _, v := range all {
 		if !v.There {
-			return cli.WithHint("bring it back, or rebuild it in an empty folder: aergo store repair "+v.Place, fmt.Errorf("%w: %s is not there", blobstore.ErrVolume, v.Place))
+			return cli.WithHint("bring it back, or rebuild it in an empty folder: aergo store repair "+v.Place,
+				fmt.Errorf("%w: %s is not there", blobstore.ErrVolume, v.Place))
 		}
 	}
 	for _, v := range all {
 		if v.Lacking > 0 {
-			return cli.WithHint("aergo store repair "+v.Place, fmt.Errorf("%w: %s lacks %s", blobstore.ErrVolume, v.Place, cli.Count(v.Lacking, "object", "")))
+			return cli.WithHint("aergo store repair "+v.Place,
+				fmt.Errorf("%w: %s lacks %s", blobstore.ErrVolume, v.Place, cli.Count(v.Lacking, "object", "")))
 		}
 	}
 	return nil

@@ -70,8 +70,12 @@ func TestFsckFailsOnDamageInBothForms(t *testing.T) {
 
 func TestVerifyClaimsNoMoreThanItDid(t *testing.T) {
 	for want, verified := range map[string]repo.Verified{
-		"Good: 2 blocks with 1 transaction executed again, 3 signatures checked\n":                              {Blocks: 2, Transactions: 1, Signatures: 3},
-		"Good by proof: 4 blocks, not executed, 4 signatures checked; 9 blocks before the boundary by header\n": {Proved: 4, Signatures: 4, Beyond: 9},
+		"Good: 2 blocks with 1 transaction executed again, 3 signatures checked\n": {
+			Blocks: 2, Transactions: 1, Signatures: 3,
+		},
+		"Good by proof: 4 blocks, not executed, 4 signatures checked; 9 blocks before the boundary by header\n": {
+			Proved: 4, Signatures: 4, Beyond: 9,
+		},
 	} {
 		open(t, fakeAPI{verified: verified}).Prints(want, "verify")
 	}

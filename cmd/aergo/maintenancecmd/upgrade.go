@@ -74,9 +74,11 @@ const gainWords = "an open conflict never loses a value, however many people mer
 
 // describeUpgrade says what an upgrade by the owner has done, or would do.
 func describeUpgrade(u repo.Upgraded) []string {
-	did, has, reads := "Upgraded", "An empty block says so on ", "Version 0.2 can no longer read this repository; its clones upgrade before they pull again"
+	did, has, reads := "Upgraded",
+		"An empty block says so on ", "Version 0.2 can no longer read this repository; its clones upgrade before they pull again"
 	if u.DryRun {
-		did, has, reads = "Would upgrade", "An empty block would say so on ", "Version 0.2 could no longer read this repository; nothing was changed"
+		did, has, reads = "Would upgrade",
+			"An empty block would say so on ", "Version 0.2 could no longer read this repository; nothing was changed"
 	}
 	lines := []string{fmt.Sprintf("%s from edition %d to %d, in which %s", did, u.From, u.To, gainWords)}
 	if len(u.Branches) > 0 {

@@ -39,7 +39,8 @@ func (a Commands) listVolumes(ctx context.Context, r repo.API) error {
 	if err != nil {
 		return err
 	}
-	out := a.UI.Table(ui.Column{Title: "PLACE"}, ui.Column{Title: "OBJECTS", Right: true}, ui.Column{Title: "SIZE", Right: true}, ui.Column{Title: "STATE"})
+	out := a.UI.Table(ui.Column{Title: "PLACE"}, ui.Column{Title: "OBJECTS", Right: true},
+		ui.Column{Title: "SIZE", Right: true}, ui.Column{Title: "STATE"})
 	for _, v := range all {
 		state := "complete"
 		if v.Lacking > 0 {
@@ -76,7 +77,8 @@ Versions of aergo that lack this feature refuse the repository while its values 
 		ValidArgs: []string{inVolumes, besideRows},
 		RunE: func(c *cobra.Command, args []string) error {
 			if args[0] != inVolumes && args[0] != besideRows {
-				return cli.Usagef("aergo store values volumes, or aergo store values rows", "store values: %q is neither %s nor %s", args[0], inVolumes, besideRows)
+				return cli.Usagef("aergo store values volumes, or aergo store values rows",
+					"store values: %q is neither %s nor %s", args[0], inVolumes, besideRows)
 			}
 			return a.WithRepository(c.Context(), func(r repo.API) error {
 				if _, err := r.MoveValues(c.Context(), args[0] == inVolumes); err != nil {

@@ -152,9 +152,11 @@ func (a Commands) listConflicts(ctx context.Context, r repo.API, at string, all 
 		if n > 1 {
 			a.UI.Printf("\n")
 		}
-		a.UI.Printf("%s by %s, %s: %s\n%s", a.UI.Strong(c.Transaction.String()), ui.Clean(cli.FormatIdentity(c.Author)), cli.FormatTime(c.Written),
+		a.UI.Printf("%s by %s, %s: %s\n%s",
+			a.UI.Strong(c.Transaction.String()), ui.Clean(cli.FormatIdentity(c.Author)), cli.FormatTime(c.Written),
 			ui.Clean(cli.FirstLine(c.Message)), operationLines(c.Operations))
-		a.UI.Printf("excluded by block %s at height %s, %s: %s\n", c.Block.Short(), cli.Number(c.Height), cli.FormatTime(c.Decided), cli.ReasonText(c.Exclusion))
+		a.UI.Printf("excluded by block %s at height %s, %s: %s\n",
+			c.Block.Short(), cli.Number(c.Height), cli.FormatTime(c.Decided), cli.ReasonText(c.Exclusion))
 		printCells(a.UI, c.Cells)
 		return a.UI.Failed()
 	})

@@ -51,7 +51,8 @@ func TestCellsInWords(t *testing.T) {
 	var out bytes.Buffer
 	printCells(&ui.Streams{Out: &out}, cells)
 	got := out.String()
-	if !strings.HasSuffix(got, "\n  and 2 more in the way\n") || strings.Count(got, `t/a\n  the row that the author saw is not there`) != shownMax ||
+	if !strings.HasSuffix(got, "\n  and 2 more in the way\n") ||
+		strings.Count(got, `t/a\n  the row that the author saw is not there`) != shownMax ||
 		!strings.Contains(got, "    base    (a value that is not here)  bob  2026-01-02 03:04\n") {
 		t.Errorf("printed\n%s", got)
 	}
@@ -59,7 +60,9 @@ func TestCellsInWords(t *testing.T) {
 	if !strings.HasSuffix(text, "  and 2 more in the way\n") {
 		t.Errorf("in the way:\n%s", text)
 	}
-	if text := describeConflict(repo.Conflict{Exclusion: repo.Exclusion{Reason: object.ReasonMalformed}}); text != "  the transaction cannot be read\n" {
+	if text := describeConflict(repo.Conflict{
+		Exclusion: repo.Exclusion{Reason: object.ReasonMalformed},
+	}); text != "  the transaction cannot be read\n" {
 		t.Errorf("in the way: %q", text)
 	}
 }

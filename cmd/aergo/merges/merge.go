@@ -180,7 +180,8 @@ func (a Commands) printDecidedAndOpen(m repo.Merged, about mergeReport) {
 // noteDoubled names rows that came though the target has them, under keys that are written differently.
 func (a Commands) noteDoubled(m repo.Merged) {
 	for _, d := range m.Doubled {
-		a.UI.Note("two rows are %s, with keys that are written differently: aergo schema %s --merge-keys combines them", cli.RowName(d.Table, d.Key), d.Table)
+		a.UI.Note("two rows are %s, with keys that are written differently: aergo schema %s --merge-keys combines them",
+			cli.RowName(d.Table, d.Key), d.Table)
 	}
 }
 
@@ -283,7 +284,8 @@ func mergedLine(m repo.Merged, about mergeReport) string {
 		n    uint64
 		word string
 	}{
-		{m.Resolved, "resolved"}, {m.Forced, "forced"}, {m.Already, "here already"}, {m.Inherited, "excluded there already"}, {m.Dropped, "dropped there"},
+		{m.Resolved, "resolved"}, {m.Forced, "forced"}, {m.Already, "here already"},
+		{m.Inherited, "excluded there already"}, {m.Dropped, "dropped there"},
 	} {
 		if part.n > 0 {
 			rest = append(rest, cli.Number(part.n)+" "+part.word)

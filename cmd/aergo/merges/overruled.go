@@ -53,7 +53,8 @@ func decideCommands(list []repo.Exclusion, into string) string {
 	if into != "" {
 		before = "aergo checkout " + into + ", then "
 	}
-	return fmt.Sprintf("%saergo excluded drop %s keeps what is there, aergo excluded replay %s --set FIELD=VALUE decides otherwise", before, what, first)
+	return fmt.Sprintf("%saergo excluded drop %s keeps what is there, aergo excluded replay %s --set FIELD=VALUE decides otherwise",
+		before, what, first)
 }
 
 // showCommand is the command that shows what was left out, and how to decide it.
@@ -102,7 +103,8 @@ func (a Commands) printNeeds(list []repo.Need) {
 		if n.Field != "" {
 			what += " field " + n.Field
 		}
-		a.UI.Printf("%s builds on %s by %s, which made %s: %s\n", n.Transaction, n.On, ui.Clean(n.Author.Name), ui.Clean(what), ui.Clean(cli.FirstLine(n.Message)))
+		a.UI.Printf("%s builds on %s by %s, which made %s: %s\n",
+			n.Transaction, n.On, ui.Clean(n.Author.Name), ui.Clean(what), ui.Clean(cli.FirstLine(n.Message)))
 	}
 }
 

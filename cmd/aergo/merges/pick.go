@@ -26,9 +26,10 @@ is excluded there, nothing is taken.`,
 		Example: "  aergo cherry-pick 3f2a9c1e.17\n  aergo cherry-pick feature~1",
 		Args:    cli.ExpectArgs(1, 1),
 		RunE: func(c *cobra.Command, args []string) error {
-			return a.runOrder(c.Context(), mergeReport{what: args[0], action: pickWords()}, func(ctx context.Context, r repo.API) (repo.Merged, error) {
-				return r.CherryPick(ctx, args[0], message)
-			})
+			return a.runOrder(c.Context(), mergeReport{what: args[0], action: pickWords()},
+				func(ctx context.Context, r repo.API) (repo.Merged, error) {
+					return r.CherryPick(ctx, args[0], message)
+				})
 		},
 	}
 	c.Flags().StringVarP(&message, "message", "m", "", "`MESSAGE` that says why")

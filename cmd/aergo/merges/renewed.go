@@ -133,5 +133,6 @@ func replayHint(done repo.Replayed) string {
 	if c.IsOthers {
 		return "ask " + ui.Clean(c.Author.Name) + " to pull and type aergo excluded replay " + c.Original.String()
 	}
-	return "aergo contract show " + ui.Clean(c.Call.Contract) + " shows the function: call it as it is now, then aergo excluded drop " + c.Original.String()
+	return "aergo contract show " + ui.Clean(c.Call.Contract) +
+		" shows the function: call it as it is now, then aergo excluded drop " + c.Original.String()
 }

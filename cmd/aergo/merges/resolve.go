@@ -84,7 +84,8 @@ func parseResolveArgs(c *cobra.Command, args []string, req *repo.ResolveRequest)
 	}
 	switch {
 	case len(set) > 0 && req.Schema:
-		return nil, cli.Usagef("aergo schema "+ui.Clean(cli.ShellWord(req.Table))+" redefines a column, which decides it", "%s: --schema takes no new values", c.CommandPath())
+		return nil, cli.Usagef("aergo schema "+ui.Clean(cli.ShellWord(req.Table))+" redefines a column, which decides it",
+			"%s: --schema takes no new values", c.CommandPath())
 	case isChosen == (len(set) > 0):
 		return nil, usage("give exactly one of --ours, --theirs, --of NAME or FIELD=VALUE")
 	case len(set) > 0 && req.Field != "" && !strings.HasPrefix(set[0], req.Field+"=") && !strings.HasPrefix(set[0], req.Field+":="):
@@ -119,7 +120,8 @@ func (a Commands) printResolved(done repo.Decision) {
 		if c.Table == "" {
 			continue
 		}
-		a.UI.Printf("Resolved %s on %s as %s: %s\n", ui.Clean(cellTitle(c)), done.Branch, done.Block.Short(), ui.Clean(truncate(versionText(c.Ours, c.Field))))
+		a.UI.Printf("Resolved %s on %s as %s: %s\n",
+			ui.Clean(cellTitle(c)), done.Branch, done.Block.Short(), ui.Clean(truncate(versionText(c.Ours, c.Field))))
 	}
 	a.printClaims("Done", done.Done)
 	a.printGivenUp("Given up", done.Cells)

@@ -154,7 +154,8 @@ of the same name.`,
 		ValidArgsFunction: a.Complete(share.RemoteNames),
 		RunE: a.InRepository(func(ctx context.Context, r repo.API, args []string) error {
 			remote, branch := share.New(a.App).RemoteAndBranch(args)
-			return a.pull(ctx, r, args, repo.PullRequest{Remote: remote, Branch: branch, Mode: flags.mode(), Strict: flags.strict, Message: flags.message})
+			return a.pull(ctx, r, args,
+				repo.PullRequest{Remote: remote, Branch: branch, Mode: flags.mode(), Strict: flags.strict, Message: flags.message})
 		}),
 	}
 	flags.add(c)
@@ -173,7 +174,8 @@ func (a Commands) pull(ctx context.Context, r repo.API, args []string, req repo.
 	shape.NameFields(ctx, r, p.Excluded)
 	a.noteRepaired(p.Fetched)
 	a.noteConflicts(p.Fetched.Conflicts)
-	return cmp.Or(a.printMerged(p.Merged, mergeReport{what: formatTarget(args), action: mergeWords(), refused: err != nil}), withStrictMergeHint(p.Merged, "", err))
+	return cmp.Or(a.printMerged(p.Merged, mergeReport{what: formatTarget(args), action: mergeWords(), refused: err != nil}),
+		withStrictMergeHint(p.Merged, "", err))
 }
 
 // hintOrigin says how a repository gets the remote that is meant when none is named.
@@ -215,7 +217,8 @@ waits there for somebody who may, and the command fails: see aergo share.`,
 		ValidArgsFunction: a.Complete(share.RemoteNames),
 		RunE: a.InRepository(func(ctx context.Context, r repo.API, args []string) error {
 			remote, branch := share.New(a.App).RemoteAndBranch(args)
-			return a.push(ctx, r, args, repo.PushRequest{Remote: remote, Branch: branch, Mode: flags.mode(), Strict: flags.strict, Message: flags.message})
+			return a.push(ctx, r, args,
+				repo.PushRequest{Remote: remote, Branch: branch, Mode: flags.mode(), Strict: flags.strict, Message: flags.message})
 		}),
 	}
 	flags.add(c)
@@ -242,7 +245,8 @@ func (a Commands) push(ctx context.Context, r repo.API, args []string, req repo.
 	}
 	if a.UI.JSON {
 		out := PushedJSON{
-			mergedShape(p.Merged), string(p.Remote), p.Created, p.LocalMoved, cli.TagShapes(p.Tags), share.ConflictShapes(p.Conflicts), cli.TransferShape(p.Transfer), p.Left,
+			mergedShape(p.Merged), string(p.Remote), p.Created, p.LocalMoved, cli.TagShapes(p.Tags),
+			share.ConflictShapes(p.Conflicts), cli.TransferShape(p.Transfer), p.Left,
 		}
 		return cmp.Or(a.UI.PrintJSON(out), cmp.Or(err, pushWaitingError(p, formatTarget(args))))
 	}
@@ -261,7 +265,8 @@ func pushWaitingError(p repo.Pushed, where string) error {
 	}
 
 	hint := fmt.Sprintf("the owner types there: aergo merge %s; after aergo upgrade there, pushes by people who may write on every branch are merged at once", p.Left)
-	return cli.WithHint(hint, fmt.Errorf("%w %s: it waits in %s as %s, since your key may not seal there", remote.ErrWaits, p.Branch, where, p.Left))
+	return cli.WithHint(hint, fmt.Errorf("%w %s: it waits in %s as %s, since your key may not seal there",
+		remote.ErrWaits, p.Branch, where, p.Left))
 }
 
 func (a Commands) printPushed(p repo.Pushed, where string, refused bool) error {

@@ -80,7 +80,8 @@ func (a Commands) printFates(s repo.Story, sides bool) {
 		again := strings.TrimPrefix(s.Operations[0].CallText(), "call ")
 		a.UI.Note("aergo excluded replay %s tries it again; if its function has changed, make a new call: aergo call %s; aergo excluded drop %s gives it up", s.Transaction, ui.Clean(again), s.Transaction)
 	case open && sides:
-		a.UI.Note("aergo excluded replay %s --set FIELD=VALUE does it in another way; aergo excluded drop %s gives it up", s.Transaction, s.Transaction)
+		a.UI.Note("aergo excluded replay %s --set FIELD=VALUE does it in another way; aergo excluded drop %s gives it up",
+			s.Transaction, s.Transaction)
 	case open:
 		a.UI.Note("aergo excluded show %s shows all sides", s.Transaction)
 	}
@@ -107,7 +108,8 @@ func fateText(f repo.Fate) string {
 		}
 	}
 	if x := f.Settled; x != nil {
-		fmt.Fprintf(&text, "\n  decided since by %s, %s: block %s at height %s", ui.Clean(cli.FormatIdentity(x.By)), cli.FormatTime(x.Time), x.Block.Short(), cli.Number(x.Height))
+		fmt.Fprintf(&text, "\n  decided since by %s, %s: block %s at height %s",
+			ui.Clean(cli.FormatIdentity(x.By)), cli.FormatTime(x.Time), x.Block.Short(), cli.Number(x.Height))
 	}
 	if p := f.Promised; p != nil && (p.Verdict != f.Verdict || (p.Reason == nil) != (f.Reason == nil)) {
 		fmt.Fprintf(&text, "\n  receipt %s of %s promised that it is %s", p.Receipt.Short(), cli.FormatTime(p.Time), p.Verdict)

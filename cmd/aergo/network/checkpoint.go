@@ -241,7 +241,9 @@ func (a Commands) verifyCheckpoint(file, against string, known lightclient.Known
 }
 
 // checkConsistency checks a checkpoint against an earlier one, whose size it returns.
-func (a Commands) checkConsistency(q *lightclient.Request, c *lightclient.Checkpoint, against string, known lightclient.KnownKeys) (*uint64, error) {
+func (a Commands) checkConsistency(
+	q *lightclient.Request, c *lightclient.Checkpoint, against string, known lightclient.KnownKeys,
+) (*uint64, error) {
 	earlier, _, err := a.readCheckpoint(against)
 	if err != nil {
 		return nil, err
@@ -251,10 +253,12 @@ func (a Commands) checkConsistency(q *lightclient.Request, c *lightclient.Checkp
 		return nil, fmt.Errorf("%s: %w", ui.Clean(against), err)
 	}
 	if old.Lineage != c.Lineage {
-		return nil, cli.Usagef("compare checkpoints of one ledger", "%s is of lineage %s, not of %s", ui.Clean(against), old.Lineage.Short(), c.Lineage.Short())
+		return nil, cli.Usagef("compare checkpoints of one ledger",
+			"%s is of lineage %s, not of %s", ui.Clean(against), old.Lineage.Short(), c.Lineage.Short())
 	}
 	if q.Size != old.Log.Size && old.Log.Size < c.Log.Size {
-		return nil, cli.Usagef("ask a node for one: aergo checkpoint --since "+ui.Clean(against)+" -o FILE", "the later checkpoint has no proof that it goes on from this one")
+		return nil, cli.Usagef("ask a node for one: aergo checkpoint --since "+ui.Clean(against)+" -o FILE",
+			"the later checkpoint has no proof that it goes on from this one")
 	}
 	return &old.Log.Size, q.After(old.Log, c.Log)
 }

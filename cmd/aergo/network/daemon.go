@@ -296,7 +296,8 @@ func (a Commands) announce(d *daemon.Daemon, settings daemon.Settings) error {
 		return err
 	}
 	out := DaemonJSON{
-		Peer: string(d.ID()), Addresses: []string{}, Root: settings.Root, Repositories: append([]string{}, names...), Status: d.StatusURL(), Gateway: d.GatewayURL(),
+		Peer: string(d.ID()), Addresses: []string{}, Root: settings.Root,
+		Repositories: append([]string{}, names...), Status: d.StatusURL(), Gateway: d.GatewayURL(),
 		Postgres: d.PostgresURL(), Ethereum: d.EthereumURL(),
 	}
 	for _, at := range d.Addresses() {

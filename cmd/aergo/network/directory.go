@@ -178,7 +178,8 @@ it. If the same person comes back, or the key was stolen, aergo directory rotate
 a new key.`,
 		Args: cli.ExpectArgs(1, 1),
 		RunE: func(c *cobra.Command, args []string) error {
-			return a.changeDirectory(c.Context(), repo.DirectoryChange{Changes: []directory.Change{{Revoke: args[0]}}, Message: message}, "Revoked the key of "+args[0])
+			return a.changeDirectory(c.Context(), repo.DirectoryChange{Changes: []directory.Change{{Revoke: args[0]}}, Message: message},
+				"Revoked the key of "+args[0])
 		},
 	}
 	c.Flags().StringVarP(&message, "message", "m", "", "`MESSAGE` of the change")

@@ -28,7 +28,8 @@ were at the last fetch. Use this when a clone replaces a lost repository.`,
 					return cli.WithHint("aergo directory add NAME --key KEY --grant write lets somebody in",
 						fmt.Errorf("%w: somebody is known here already, or the repository that this one was cloned from had another owner's key, or let nobody in", repo.ErrNothing))
 				}
-				return a.changeDirectoryOf(c.Context(), r, repo.DirectoryChange{Changes: d.Former, Message: "As before the clone"}, "Let in "+formerNames(d.Former))
+				return a.changeDirectoryOf(c.Context(), r, repo.DirectoryChange{Changes: d.Former, Message: "As before the clone"},
+					"Let in "+formerNames(d.Former))
 			})
 		},
 	}
@@ -55,5 +56,6 @@ func (a Commands) printFormer(changes []directory.Change) {
 	if len(changes) == 0 {
 		return
 	}
-	a.UI.Printf("\nThe repository that this one was cloned from has let in %s; aergo directory adopt lets them in here\n", ui.Clean(formerNames(changes)))
+	a.UI.Printf("\nThe repository that this one was cloned from has let in %s; aergo directory adopt lets them in here\n",
+		ui.Clean(formerNames(changes)))
 }

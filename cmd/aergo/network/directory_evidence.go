@@ -47,9 +47,11 @@ func (a Commands) showEvidence(ctx context.Context, r repo.API, _ []string) erro
 	if len(all) == 0 && !a.UI.JSON {
 		a.UI.Note("no delegate has contradicted itself, as far as is known here")
 	}
-	t := a.UI.Table(ui.Column{Title: "NAME"}, ui.Column{Title: "KEY"}, ui.Column{Title: "IN SLOT"}, ui.Column{Title: "BLOCK"}, ui.Column{Title: "AND IN SLOT"}, ui.Column{Title: "BLOCK"})
+	t := a.UI.Table(ui.Column{Title: "NAME"}, ui.Column{Title: "KEY"}, ui.Column{Title: "IN SLOT"},
+		ui.Column{Title: "BLOCK"}, ui.Column{Title: "AND IN SLOT"}, ui.Column{Title: "BLOCK"})
 	for _, c := range all {
-		t.Item(contradictionOf(c), ui.Clean(c.Name), hex.EncodeToString(c.Key[:4]), cli.Number(c.Headers[0].Slot), c.Headers[0].ID.Short(), cli.Number(c.Headers[1].Slot), c.Headers[1].ID.Short())
+		t.Item(contradictionOf(c), ui.Clean(c.Name), hex.EncodeToString(c.Key[:4]), cli.Number(c.Headers[0].Slot),
+			c.Headers[0].ID.Short(), cli.Number(c.Headers[1].Slot), c.Headers[1].ID.Short())
 	}
 	t.Close()
 	return nil

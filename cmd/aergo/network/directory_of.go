@@ -71,7 +71,8 @@ func withCloneHint(ctx context.Context, r repo.API, err error) error {
 		return err
 	}
 	if all, failed := r.Remotes(ctx); failed == nil && len(all) > 0 {
-		return cli.WithHint("no network runs a clone; for the Directory that it was cloned from: aergo directory show --of "+string(all[0].Name), err)
+		return cli.WithHint("no network runs a clone; for the Directory that it was cloned from: aergo directory show --of "+string(all[0].Name),
+			err)
 	}
 	return err
 }

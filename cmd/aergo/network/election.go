@@ -72,7 +72,8 @@ func newDirectoryCandidate(a Commands) *cobra.Command {
 	return &cobra.Command{
 		Use: "candidate", Short: "Stand for election to make blocks of a network", Args: cli.ExpectArgs(0, 0),
 		RunE: func(c *cobra.Command, _ []string) error {
-			return a.changeDirectory(c.Context(), repo.DirectoryChange{Changes: []directory.Change{{Candidate: &directory.Candidate{}}}}, "You stand for election")
+			return a.changeDirectory(c.Context(), repo.DirectoryChange{Changes: []directory.Change{{Candidate: &directory.Candidate{}}}},
+				"You stand for election")
 		},
 	}
 }
@@ -81,7 +82,8 @@ func newDirectoryResign(a Commands) *cobra.Command {
 	return &cobra.Command{
 		Use: "resign", Short: "Give up your candidacy", Args: cli.ExpectArgs(0, 0),
 		RunE: func(c *cobra.Command, _ []string) error {
-			return a.changeDirectory(c.Context(), repo.DirectoryChange{Changes: []directory.Change{{Candidate: &directory.Candidate{Resigned: true}}}},
+			return a.changeDirectory(c.Context(),
+				repo.DirectoryChange{Changes: []directory.Change{{Candidate: &directory.Candidate{Resigned: true}}}},
 				"You will not be elected again")
 		},
 	}

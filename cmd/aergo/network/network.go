@@ -21,7 +21,8 @@ and goes on as long as two thirds of them are there. Clones pull from and push t
 
 To see it at work on this machine: aergo network local DIR`,
 		newNetworkInit(a), newNetworkTicket(a), newNetworkJoin(a), newNetworkStatus(a), newNetworkLocal(a), newNetworkKnown(a),
-		newNetworkAdmit(a), newNetworkReplace(a), newNetworkSettings(a), newNetworkChange(a), newNetworkChanges(a), newNetworkApprove(a), newNetworkReject(a))
+		newNetworkAdmit(a), newNetworkReplace(a), newNetworkSettings(a), newNetworkChange(a),
+		newNetworkChanges(a), newNetworkApprove(a), newNetworkReject(a))
 
 	for _, sub := range c.Commands() {
 		switch sub.Name() {

@@ -51,7 +51,8 @@ again, give --governor "".`,
 			case err != nil:
 				return err
 			case len(settings) == 0:
-				return cli.Usagef("give --engine, --slot, --seats, --governor or --settings; aergo network settings shows them", "network change: no setting is named")
+				return cli.Usagef("give --engine, --slot, --seats, --governor or --settings; aergo network settings shows them",
+					"network change: no setting is named")
 			case within <= 0:
 				return cli.Usagef("give a time such as --within 48h", "network change: the delegates need time to vote")
 			}
@@ -91,7 +92,8 @@ func (a Commands) propose(ctx context.Context, r directoryAPI, p directory.Amend
 	}
 	p.Settings = slices.DeleteFunc(p.Settings, func(s directory.Setting) bool { return slices.Contains(d.Network.Settings(), s) })
 	if len(p.Settings) == 0 {
-		return cli.WithHint("aergo network settings shows them", fmt.Errorf("network change: %w: these are its settings already", repo.ErrNothing))
+		return cli.WithHint("aergo network settings shows them",
+			fmt.Errorf("network change: %w: these are its settings already", repo.ErrNothing))
 	}
 
 	out, err := r.ChangeDirectory(ctx, repo.DirectoryChange{Changes: []directory.Change{{Propose: &p}}, Message: message})
@@ -144,7 +146,8 @@ func (a Commands) voteOn(ctx context.Context, typed string, yes bool) error {
 			}
 		}
 
-		out, err := r.ChangeDirectory(ctx, repo.DirectoryChange{Changes: []directory.Change{{Ballot: &directory.Ballot{Number: number, Yes: yes}}}})
+		out, err := r.ChangeDirectory(ctx,
+			repo.DirectoryChange{Changes: []directory.Change{{Ballot: &directory.Ballot{Number: number, Yes: yes}}}})
 		if err != nil {
 			return err
 		}
@@ -169,7 +172,8 @@ func (a Commands) checkCanApprove(d repo.DirectoryInfo, number uint64) error {
 		return cli.WithHint("propose it again: aergo network change", fmt.Errorf("change %d: %w: it is %s", number, repo.ErrNothing, stage))
 	}
 	if _, err := d.Network.With(m.Settings...); errors.Is(err, directory.ErrUnknownSetting) {
-		return cli.WithHint("install a later version first: with this one your node would stop at the change", fmt.Errorf("change %d: %w", number, err))
+		return cli.WithHint("install a later version first: with this one your node would stop at the change",
+			fmt.Errorf("change %d: %w", number, err))
 	}
 	return nil
 }
@@ -188,7 +192,8 @@ func (a Commands) printVoted(out repo.DirectoryChanged, m directory.Amendment, d
 	case directory.Rejected, directory.Expired:
 		next = "It is " + string(s.State)
 	}
-	return a.UI.Result(ChangeVotedJSON{DirectoryChangedShape(out), s}, "%s change %d: %s\n%s\n", done, s.Number, formatSetting(m.Settings), next)
+	return a.UI.Result(ChangeVotedJSON{DirectoryChangedShape(out), s},
+		"%s change %d: %s\n%s\n", done, s.Number, formatSetting(m.Settings), next)
 }
 
 func formatSetting(all []directory.Setting) string {
@@ -221,13 +226,15 @@ func (a Commands) printChanges(all []directory.Amendment) {
 		return
 	}
 
-	t := a.UI.Table(ui.Column{Title: "CHANGE"}, ui.Column{Title: "STATE"}, ui.Column{Title: "AT HEIGHT"}, ui.Column{Title: "NEEDS"}, ui.Column{Title: "FOR"}, ui.Column{Title: "AGAINST"}, ui.Column{Title: "SETTINGS"})
+	t := a.UI.Table(ui.Column{Title: "CHANGE"}, ui.Column{Title: "STATE"}, ui.Column{Title: "AT HEIGHT"},
+		ui.Column{Title: "NEEDS"}, ui.Column{Title: "FOR"}, ui.Column{Title: "AGAINST"}, ui.Column{Title: "SETTINGS"})
 	for _, m := range all {
 		s, at := shape.OfAmendment(m, a.Now()), "-"
 		if s.At > 0 {
 			at = cli.Number(s.At)
 		}
-		t.Item(s, cli.Number(s.Number), string(s.State), at, strconv.Itoa(s.Needs), strings.Join(s.Yes, ","), strings.Join(s.No, ","), formatSetting(m.Settings))
+		t.Item(s, cli.Number(s.Number), string(s.State), at, strconv.Itoa(s.Needs),
+			strings.Join(s.Yes, ","), strings.Join(s.No, ","), formatSetting(m.Settings))
 	}
 	t.Close()
 }

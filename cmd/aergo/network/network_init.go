@@ -48,7 +48,8 @@ reached. It serves the folder around the repository, unless --root names another
 		Args:    cli.ExpectArgs(0, 0),
 		RunE: func(c *cobra.Command, _ []string) (err error) {
 			if len(req.tickets) > 0 && len(req.Addresses) == 0 {
-				return cli.Usagef("aergo network init --address HOST:PORT", "network init: the other delegates have to reach your daemon, and --address is missing")
+				return cli.Usagef("aergo network init --address HOST:PORT",
+					"network init: the other delegates have to reach your daemon, and --address is missing")
 			}
 			if req.Network, err = options.foundingParams(a, c, foundSlot, 1+len(req.tickets)); err != nil {
 				return err
@@ -58,7 +59,8 @@ reached. It serves the folder around the repository, unless --root names another
 	}
 	f := c.Flags()
 	f.StringVar(&options.engine, "engine", directory.DPoS, engineHelp())
-	f.DurationVar(&options.slot, "slot", 0, "`TIME` that each block has: to make it, and for all to hear of it (default: 250ms, with instant 300ms)")
+	f.DurationVar(&options.slot, "slot", 0,
+		"`TIME` that each block has: to make it, and for all to hear of it (default: 250ms, with instant 300ms)")
 	f.IntVar(&options.seats, "seats", 0, "elect at most `N` delegates (default: 7, or the number of founders)")
 	f.StringVar(&options.file, "settings", "", settingsHelp)
 	f.StringSliceVar(&req.Addresses, "address", nil, addressHelp)
@@ -80,7 +82,8 @@ func (a Commands) foundNetwork(ctx context.Context, req foundOptions) error {
 		return err
 	}
 	if store != nil {
-		return cli.Usagef("make a copy on a disk and hand that over: aergo clone "+store.String()+" DIR", "network: a repository in an object store cannot be handed over")
+		return cli.Usagef("make a copy on a disk and hand that over: aergo clone "+store.String()+" DIR",
+			"network: a repository in an object store cannot be handed over")
 	}
 	if err := a.completeAddresses(&req, filepath.Dir(path)); err != nil {
 		return err
@@ -132,7 +135,8 @@ func (a Commands) completeAddresses(req *foundOptions, dir string) (err error) {
 	}
 	name, err := filepath.Rel(req.root, dir)
 	if (err != nil || name == "." || !filepath.IsLocal(name)) && len(req.Addresses) > 0 {
-		return cli.Usagef("aergo network init --root "+filepath.Dir(dir), "network init: a daemon that serves %s does not have the repository below it", req.root)
+		return cli.Usagef("aergo network init --root "+filepath.Dir(dir),
+			"network init: a daemon that serves %s does not have the repository below it", req.root)
 	}
 
 	for _, typed := range req.tickets {
@@ -159,7 +163,8 @@ func checkDaemons(own []string, others []repo.Ticket) error {
 	for _, t := range others {
 		at, _ := peer.ParseAddress(t.Address)
 		if other, taken := whose[at.Peer]; taken {
-			return cli.Usagef("each delegate has a daemon of its own: aergo network ticket --root DIR", "network init: %s and %s have the same daemon", other, t.Name)
+			return cli.Usagef("each delegate has a daemon of its own: aergo network ticket --root DIR",
+				"network init: %s and %s have the same daemon", other, t.Name)
 		}
 		whose[at.Peer] = t.Name
 	}
@@ -171,7 +176,8 @@ func foundersOf(owner directory.Identity, others []repo.Ticket) ([]string, error
 	names, keys := []string{owner.Name}, []directory.Key{owner.Key}
 	for _, t := range others {
 		if slices.Contains(keys, directory.Key(t.Key)) {
-			return nil, cli.Usagef("each delegate has a key of its own: AERGO_IDENTITY=NAME aergo network ticket", "network init: two delegates have the key %s", t.Key.Short())
+			return nil, cli.Usagef("each delegate has a key of its own: AERGO_IDENTITY=NAME aergo network ticket",
+				"network init: two delegates have the key %s", t.Key.Short())
 		}
 		if slices.ContainsFunc(names, func(name string) bool { return strings.EqualFold(name, t.Name) }) {
 			return nil, cli.Usagef("ask for another ticket: aergo network ticket --name NAME", "network init: two delegates are called %s", t.Name)

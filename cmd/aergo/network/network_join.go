@@ -87,12 +87,14 @@ func (a Commands) joinNetwork(ctx context.Context, typed, dir string, depth uint
 	if a.UI.JSON {
 		return a.UI.PrintJSON(cli.ClonedShape(path, made))
 	}
-	a.UI.Printf("Joined with %s in %s, %s at block %s\n\n", cli.Count(len(made.Branches), "branch", "branches"), path, made.Branch, made.Head.Short())
+	a.UI.Printf("Joined with %s in %s, %s at block %s\n\n",
+		cli.Count(len(made.Branches), "branch", "branches"), path, made.Branch, made.Head.Short())
 	if err := a.printJoined(path, self); err != nil {
 		return err
 	}
 	if !self.stands {
-		a.UI.Printf("To be elected, stand for it, and have others stake for you:\n  aergo directory candidate\n  aergo directory vote %s\n", self.name)
+		a.UI.Printf("To be elected, stand for it, and have others stake for you:\n  aergo directory candidate\n  aergo directory vote %s\n",
+			self.name)
 	}
 	a.UI.Printf("%s", describeTrust(trust))
 	return nil
@@ -114,7 +116,9 @@ func memberOf(d repo.DirectoryInfo, name string, k directory.Key) member {
 			continue
 		}
 		m.name, m.known = i.Name, true
-		m.addresses, m.stands = i.Addresses, slices.ContainsFunc(d.Candidates, func(c directory.Candidate) bool { return c.Name == i.Name && !c.Resigned })
+		m.addresses, m.stands = i.Addresses, slices.ContainsFunc(d.Candidates, func(c directory.Candidate) bool {
+			return c.Name == i.Name && !c.Resigned
+		})
 	}
 	return m
 }

@@ -38,7 +38,8 @@ func newNetworkKnown(a Commands) *cobra.Command {
 		},
 		RunE: func(c *cobra.Command, args []string) error { return a.removeKnownNetwork(c.Context(), args[0]) },
 	}
-	c := cli.NewGroup("known", "List, add or forget names of networks", `A name stands for the address of a network, whose Directory says where other repositories are. You
+	c := cli.NewGroup("known", "List, add or forget names of networks",
+		`A name stands for the address of a network, whose Directory says where other repositories are. You
 keep the names for all your repositories. Without a subcommand it lists them.`, list, add, rm)
 	c.Example = "  aergo network known add shops aergo://shop.example:7846/registry\n  aergo clone ben/stock@shops\n  aergo network known rm shops"
 	c.RunE = list.RunE
@@ -108,7 +109,8 @@ func (a Commands) addKnownNetwork(ctx context.Context, name, typed string) error
 	}
 	err = a.changeKnownNetworks(ctx, func(k *local.Networks) error {
 		if k.At(name) != "" {
-			return cli.WithHint("choose another name, or forget the old one: aergo network known rm "+name, fmt.Errorf("network %s: %w", name, ref.ErrExists))
+			return cli.WithHint("choose another name, or forget the old one: aergo network known rm "+name,
+				fmt.Errorf("network %s: %w", name, ref.ErrExists))
 		}
 		k.Add(name, address)
 		return nil

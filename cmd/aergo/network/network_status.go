@@ -164,7 +164,8 @@ func heading(s *ui.Streams, n repo.NetworkInfo) string {
 	}
 
 	slot := time.Duration(n.Settings.SlotMillis) * time.Millisecond
-	text += fmt.Sprintf("%s\nSlot %s of %s, round %s, term %s", describeLocalNode(n), cli.Number(n.Slot), slot, cli.Number(n.Round), cli.Number(n.Term))
+	text += fmt.Sprintf("%s\nSlot %s of %s, round %s, term %s",
+		describeLocalNode(n), cli.Number(n.Slot), slot, cli.Number(n.Round), cli.Number(n.Term))
 	if n.Settings.Engine != "" {
 		text += ", engine " + n.Settings.Engine
 	}
@@ -184,7 +185,8 @@ func describeLocalNode(n repo.NetworkInfo) string {
 
 func printNetworkBranches(s *ui.Streams, n repo.NetworkInfo) {
 	shown := health.NotableBranches(n.Branches)
-	t := s.Table(ui.Column{Title: "BRANCH"}, ui.Column{Title: "FINAL"}, ui.Column{Title: "HEIGHT", Right: true}, ui.Column{Title: "ACCEPTED"}, ui.Column{Title: "HEIGHT", Right: true})
+	t := s.Table(ui.Column{Title: "BRANCH"}, ui.Column{Title: "FINAL"}, ui.Column{Title: "HEIGHT", Right: true},
+		ui.Column{Title: "ACCEPTED"}, ui.Column{Title: "HEIGHT", Right: true})
 	for _, b := range shown {
 		t.Row(string(b.Name), b.Final.Short(), cli.Number(b.FinalHeight), b.Accepted.Short(), cli.Number(b.AcceptedHeight))
 	}
@@ -198,7 +200,8 @@ func printNetworkBranches(s *ui.Streams, n repo.NetworkInfo) {
 func printNodes(s *ui.Streams, n repo.NetworkInfo) {
 	s.Printf("\n")
 
-	t := s.Table(ui.Column{Title: "NAME"}, ui.Column{Title: "SEAT"}, ui.Column{Title: "VOTES", Right: true}, ui.Column{Title: "MISSED", Right: true}, ui.Column{Title: "ROUND TRIP", Right: true}, ui.Column{Title: "AT"})
+	t := s.Table(ui.Column{Title: "NAME"}, ui.Column{Title: "SEAT"}, ui.Column{Title: "VOTES", Right: true},
+		ui.Column{Title: "MISSED", Right: true}, ui.Column{Title: "ROUND TRIP", Right: true}, ui.Column{Title: "AT"})
 	for _, one := range health.Nodes(n) {
 		t.Row(one.Name, one.Seat, one.Votes, one.Missed, one.Reached, one.At)
 	}

@@ -17,11 +17,15 @@ import (
 
 // TestNetworkStatusInWords has words for each way in which a network stands.
 func TestNetworkStatusInWords(t *testing.T) {
-	seats := []repo.NetworkDelegate{{Name: "ada", Sits: true, Weight: 5}, {Name: "ben", Sits: true, Lost: 3, Excluded: 9}, {Name: "cyd", Sits: true, Jailed: true}, {Name: "dan", Comes: true}}
+	seats := []repo.NetworkDelegate{
+		{Name: "ada", Sits: true, Weight: 5}, {Name: "ben", Sits: true, Lost: 3, Excluded: 9},
+		{Name: "cyd", Sits: true, Jailed: true}, {Name: "dan", Comes: true},
+	}
 	all := repo.NetworkInfo{
 		Settings: directory.Network{SlotMillis: 250, Seats: 21}, Running: true, Self: "ada", Seated: true, Height: 7, Final: 7, Delegates: seats,
 		Peers: []repo.NetworkPeer{
-			{Name: "ben", Address: "aergo://127.0.0.1:1/x", Connected: true, RoundTrip: 30 * time.Millisecond}, {Name: "cyd", Connected: true}, {Name: "eve", Address: "aergo://127.0.0.1:2/x"},
+			{Name: "ben", Address: "aergo://127.0.0.1:1/x", Connected: true, RoundTrip: 30 * time.Millisecond},
+			{Name: "cyd", Connected: true}, {Name: "eve", Address: "aergo://127.0.0.1:2/x"},
 		},
 		Coming: []string{"ada", "ben"},
 	}

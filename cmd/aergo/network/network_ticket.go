@@ -113,9 +113,11 @@ func nodeAddresses(typed []string, root, name string) ([]string, error) {
 		case whole && err != nil:
 			return nil, err
 		case whole && (at.Peer == "" || at.HostPort == "" || at.Repository == ""):
-			return nil, cli.Usagef("aergo daemon --root DIR --show-peer prints PEER; or give HOST:PORT alone", "%s: the address must have all parts of aergo://PEER@HOST:PORT/NAME", text)
+			return nil, cli.Usagef("aergo daemon --root DIR --show-peer prints PEER; or give HOST:PORT alone",
+				"%s: the address must have all parts of aergo://PEER@HOST:PORT/NAME", text)
 		case err != nil, at.HostPort == "", strings.HasSuffix(at.HostPort, ":0"), ip.Addr().IsUnspecified():
-			return nil, cli.Usagef("name this machine as the others reach it, such as ben.example:7846", "%q is not a HOST:PORT that others can reach", text)
+			return nil, cli.Usagef("name this machine as the others reach it, such as ben.example:7846",
+				"%q is not a HOST:PORT that others can reach", text)
 		}
 		all = append(all, at)
 	}

@@ -68,7 +68,8 @@ func (a Commands) prove(ctx context.Context, r repo.API, rev string, what []stri
 	if err != nil || path == "" {
 		return err
 	}
-	return a.UI.Result(ProvedJSON{path, len(proof)}, "Wrote a proof of %s to %s, %s\n", ui.Clean(strings.Join(what, "/")), output, ui.Bytes(int64(len(proof))))
+	return a.UI.Result(ProvedJSON{path, len(proof)}, "Wrote a proof of %s to %s, %s\n",
+		ui.Clean(strings.Join(what, "/")), output, ui.Bytes(int64(len(proof))))
 }
 
 // writeOutput writes what others are to have to a file, whose path it returns, or to standard output.

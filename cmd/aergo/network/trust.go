@@ -148,7 +148,8 @@ func (a Commands) verifyEvidence(file string, data []byte, trust lightclient.Tru
 	t := a.UI.Table(ui.Column{}, ui.Column{})
 	t.Row("split", "delegates have certified two histories, of which at most one is true")
 	for _, f := range []lightclient.Final{one, other} {
-		t.Row("block", fmt.Sprintf("%s, height %s, by %d of %s", f.ID, cli.Number(f.Height), f.Signers, cli.Count(len(f.Delegates), "delegate", "")))
+		t.Row("block", fmt.Sprintf("%s, height %s, by %d of %s",
+			f.ID, cli.Number(f.Height), f.Signers, cli.Count(len(f.Delegates), "delegate", "")))
 	}
 	t.Row("lineage", one.Lineage.String())
 	printTrust(t, trust, given)

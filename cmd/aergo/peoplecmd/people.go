@@ -48,7 +48,10 @@ itself. All people are in @everyone; those in @aergo-admins can do the same as h
 
 	onHost := []*cobra.Command{
 		{Use: "list", Short: "List people with their teams", Args: cli.ExpectArgs(0, 0), RunE: c.RunE},
-		{Use: "teams", Short: "List teams with their members", Args: cli.ExpectArgs(0, 0), RunE: func(*cobra.Command, []string) error { return a.teams() }},
+		{
+			Use: "teams", Short: "List teams with their members", Args: cli.ExpectArgs(0, 0),
+			RunE: func(*cobra.Command, []string) error { return a.teams() },
+		},
 		{
 			Use: "show NAME", Short: "Show a person's teams, accounts, keys and tokens", Args: cli.ExpectArgs(1, 1),
 			RunE: func(_ *cobra.Command, args []string) error { return a.show(args[0]) },
@@ -97,7 +100,8 @@ func (a *commands) open() (users *people.Registry, by string, err error) {
 		return nil, "", err
 	}
 	if _, err := os.Stat(filepath.Join(root, ".daemon")); err != nil && a.root == "" && root == here {
-		return nil, "", cli.WithHint("name the daemon's root: aergo people --root DIR", fmt.Errorf("no daemon has served this folder: %w", fs.ErrNotExist))
+		return nil, "", cli.WithHint("name the daemon's root: aergo people --root DIR",
+			fmt.Errorf("no daemon has served this folder: %w", fs.ErrNotExist))
 	}
 	return Open(a.App, root)
 }

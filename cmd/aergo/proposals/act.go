@@ -38,7 +38,8 @@ that is there already.`,
 	}
 
 	w.add(c)
-	c.Flags().StringVarP(&req.Text, "message", "m", "", "`TEXT` with the title, and the reason on further lines (default: the first commit's message)")
+	c.Flags().StringVarP(&req.Text, "message", "m", "",
+		"`TEXT` with the title, and the reason on further lines (default: the first commit's message)")
 	c.Flags().StringVar((*string)(&req.Into), "into", "", "the `BRANCH` to merge it into")
 	c.Flags().StringVar(&req.As, "as", "", "sign as the identity `NAME`")
 	return c
@@ -105,7 +106,8 @@ func onlyHead(ctx context.Context, r repo.API, req proposal.Request) (string, er
 
 	if d.State == proposal.IsOpen && d.Head != d.Events[0].Head {
 		hint := fmt.Sprintf("aergo proposals show %d shows it as it is now, and how to approve that", d.Number)
-		return "", cli.WithHint(hint, fmt.Errorf("proposal %d: %w: it has changed since it was opened, and no --head says what you have seen", d.Number, proposal.ErrRefused))
+		return "", cli.WithHint(hint,
+			fmt.Errorf("proposal %d: %w: it has changed since it was opened, and no --head says what you have seen", d.Number, proposal.ErrRefused))
 	}
 	return d.Head.String(), nil
 }

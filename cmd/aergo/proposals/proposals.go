@@ -150,7 +150,8 @@ func (a Commands) printList(all []proposal.Proposal) {
 		return
 	}
 
-	t := a.UI.Table(ui.Column{Title: "NUMBER", Right: true}, ui.Column{Title: "TITLE"}, ui.Column{Title: "BY"}, ui.Column{Title: "INTO"}, ui.Column{Title: "STATE"})
+	t := a.UI.Table(ui.Column{Title: "NUMBER", Right: true}, ui.Column{Title: "TITLE"},
+		ui.Column{Title: "BY"}, ui.Column{Title: "INTO"}, ui.Column{Title: "STATE"})
 	for _, p := range all {
 		t.Item(shape.OfProposal(p), strconv.FormatUint(p.Number, 10), p.Title, p.Author, string(p.Into), p.Standing())
 	}

@@ -17,7 +17,9 @@ import (
 )
 
 // proposalCommand makes a command that prints something of one proposal.
-func (a Commands) proposalCommand(use, short string, most int, show func(ctx context.Context, r repo.API, d *proposal.Details, more []string) error) *cobra.Command {
+func (a Commands) proposalCommand(
+	use, short string, most int, show func(ctx context.Context, r repo.API, d *proposal.Details, more []string) error,
+) *cobra.Command {
 	var w remoteFlags
 	c := &cobra.Command{
 		Use: use, Short: short, Args: cli.ExpectArgs(1, most),
@@ -88,7 +90,8 @@ func changeLines(ctx context.Context, r repo.API, d *proposal.Details) (lines []
 		return []string{"Its blocks are not here: " + err.Error()}, ctx.Err()
 	}
 	for _, c := range d.Commits {
-		lines = append(lines, fmt.Sprintf("  %s  %s: %s (%s)", c.Batch.Short(), c.By(), cli.FirstLine(c.Message), cli.Transactions(c.Transactions)))
+		lines = append(lines, fmt.Sprintf("  %s  %s: %s (%s)",
+			c.Batch.Short(), c.By(), cli.FirstLine(c.Message), cli.Transactions(c.Transactions)))
 	}
 
 	counts, err := tables.CountChanges(ctx, r, d.Base.String(), d.Head.String(), "")
@@ -136,10 +139,14 @@ func nextLines(d *proposal.Details) []string {
 	case d.Conflicts > 0:
 		return []string{fmt.Sprintf("%s brings %s into it and decides them: aergo pull, aergo resolve, aergo propose", d.Author, d.Into)}
 	case d.Mergeable():
-		return []string{fmt.Sprintf("aergo proposals diff %d shows the cells; aergo proposals merge %[1]d --head %s merges it", d.Number, d.Head.Short())}
+		return []string{
+			fmt.Sprintf("aergo proposals diff %d shows the cells; aergo proposals merge %[1]d --head %s merges it", d.Number, d.Head.Short()),
+		}
 	}
 
-	lines := []string{fmt.Sprintf("aergo proposals diff %d shows the cells; aergo proposals approve %[1]d --head %s approves it", d.Number, d.Head.Short())}
+	lines := []string{
+		fmt.Sprintf("aergo proposals diff %d shows the cells; aergo proposals approve %[1]d --head %s approves it", d.Number, d.Head.Short()),
+	}
 	if d.Strangers {
 		lines = append(lines, "Some of it is signed by keys that the Directory does not know, so one more person has to approve, of each team, too")
 	}

@@ -42,9 +42,11 @@ func (a Commands) Create() *cobra.Command {
 			address := args[0]
 			switch scheme, _, _ := strings.Cut(address, "://"); {
 			case scheme != "aergo" && scheme != "https" && scheme != "http":
-				return cli.Usagef("write https://HOST/NAME or aergo://HOST:PORT/NAME; aergo init makes a repository here", "create: %q is not an address at a host", address)
+				return cli.Usagef("write https://HOST/NAME or aergo://HOST:PORT/NAME; aergo init makes a repository here",
+					"create: %q is not an address at a host", address)
 			case empty && c.Flags().Changed("origin"):
-				return cli.Usagef("aergo clone --origin names the remote of a clone", "create: an empty repository does not become a remote of this one")
+				return cli.Usagef("aergo clone --origin names the remote of a clone",
+					"create: an empty repository does not become a remote of this one")
 			case empty:
 				return a.createEmpty(c.Context(), address)
 			}
@@ -77,7 +79,8 @@ func (a Commands) createEmpty(ctx context.Context, address string) error {
 
 func (a Commands) createFromHere(ctx context.Context, address string, origin ref.Name) error {
 	if _, err := a.Find(); errors.Is(err, repo.ErrNoRepository) {
-		return cli.WithDefaultHint("run this in the repository that the host should get, or make an empty one: aergo create --empty "+address, err)
+		return cli.WithDefaultHint("run this in the repository that the host should get, or make an empty one: aergo create --empty "+address,
+			err)
 	}
 
 	err := a.WithFolder(ctx, func(r *repo.Repo) error {

@@ -19,7 +19,8 @@ func (a Commands) PrintLacking(p *repo.Partial) {
 		a.UI.Printf("Shallow clone: history up to %s is not here; aergo fetch --unshallow brings it\n", formatBlocks(p.Boundary))
 	}
 	if len(p.Tables) > 0 {
-		a.UI.Printf("Filtered clone: it has %s and is read-only: %s\n", cli.Count(len(p.Tables), "table", ""), ui.Clean(strings.Join(p.Tables, ", ")))
+		a.UI.Printf("Filtered clone: it has %s and is read-only: %s\n",
+			cli.Count(len(p.Tables), "table", ""), ui.Clean(strings.Join(p.Tables, ", ")))
 	}
 }
 
@@ -71,5 +72,6 @@ func (a Commands) NoteBoundary(b Boundary, limit int) {
 	if b.listed == 0 || len(b.last.Parents) == 0 || limit > 0 && b.listed >= limit {
 		return
 	}
-	a.UI.Note("the %s before height %s are not in this clone: aergo fetch --unshallow brings them", cli.Count(b.last.Height, "block", ""), cli.Number(b.last.Height))
+	a.UI.Note("the %s before height %s are not in this clone: aergo fetch --unshallow brings them",
+		cli.Count(b.last.Height, "block", ""), cli.Number(b.last.Height))
 }

@@ -84,7 +84,9 @@ func (a Commands) withPeople(ctx context.Context, remote ref.Name, fn func(p *sh
 }
 
 // changePeople makes a change, and says that it is done.
-func (a Commands) changePeople(ctx context.Context, remote, done string, change func(p *sharedfolder.People) (repo.DirectoryChanged, error)) error {
+func (a Commands) changePeople(
+	ctx context.Context, remote, done string, change func(p *sharedfolder.People) (repo.DirectoryChanged, error),
+) error {
 	return a.withPeople(ctx, ref.Name(remote), func(p *sharedfolder.People) error {
 		out, err := change(p)
 		if err != nil {

@@ -110,7 +110,8 @@ func (a Commands) share(ctx context.Context, typed string, name ref.Name, groupN
 
 	made.Group = nameOfGroup(durable.GroupOf(info))
 	if groupName == "" && durable.GroupOf(info) == os.Getgid() {
-		defer a.UI.Note("if the others are not in the group %s, name one that they are in: aergo -C %s share . --group GROUP", made.Group, cli.ShellWord(made.Place))
+		defer a.UI.Note("if the others are not in the group %s, name one that they are in: aergo -C %s share . --group GROUP",
+			made.Group, cli.ShellWord(made.Place))
 	}
 	return a.printDestination(made)
 }

@@ -61,7 +61,8 @@ func (f *submitFlags) complete() (err error) {
 	case untilFinal:
 		f.Wait = repo.UntilFinal
 	default:
-		return cli.Usagef("--wait=receipt, --wait=block or --wait=final", "submit waits for a receipt, for a block or until that is final, not for %q", f.until)
+		return cli.Usagef("--wait=receipt, --wait=block or --wait=final",
+			"submit waits for a receipt, for a block or until that is final, not for %q", f.until)
 	}
 	if f.Patience < 0 {
 		return cli.Usagef("--retry 1m, or --retry 0", "--retry takes no negative time")
@@ -232,7 +233,8 @@ func (a Commands) printSubmitted(s repo.Submitted) {
 	}
 	a.UI.Printf("%s\n", line)
 	if r := s.Receipt; r != nil {
-		a.UI.Detail("receipt %s by %s, on block %s behind %s", r.ID.Short(), ui.Clean(cli.FormatIdentity(r.Producer)), r.Base.Block.Short(), cli.Count(r.Position, "batch", "batches"))
+		a.UI.Detail("receipt %s by %s, on block %s behind %s",
+			r.ID.Short(), ui.Clean(cli.FormatIdentity(r.Producer)), r.Base.Block.Short(), cli.Count(r.Position, "batch", "batches"))
 		switch applied := cli.Transactions(shape.OfSubmitted(s).Receipt.Applied); {
 		case s.Changed && r.IsTimed():
 			a.UI.Note("at the time of its receipt the outcome was different: %s applied", applied)

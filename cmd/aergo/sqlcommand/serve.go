@@ -72,7 +72,8 @@ func parseLoopback(typed string) (netip.AddrPort, error) {
 		return at, cli.Usagef("aergo sql --serve 5432", "%.40q is neither PORT nor IP:PORT", typed)
 	}
 	if !at.Addr().Unmap().IsLoopback() {
-		return at, cli.Usagef("aergo daemon --postgres "+typed+" --public serves others", "--serve is for this machine alone, and %s is not a loopback address", at.Addr())
+		return at, cli.Usagef("aergo daemon --postgres "+typed+" --public serves others",
+			"--serve is for this machine alone, and %s is not a loopback address", at.Addr())
 	}
 	return at, nil
 }

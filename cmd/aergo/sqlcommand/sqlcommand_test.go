@@ -25,7 +25,8 @@ type fakeAPI struct {
 func (d *fakeAPI) Query(_ context.Context, req repo.QueryRequest, fn func(repo.QueryRow) error) error {
 	d.query = req
 	columns := []repo.QueryColumn{{Name: "n", Type: value.TypeInteger}, {Name: "n", Type: value.TypeText}}
-	return cmp.Or(fn(repo.QueryRow{Columns: columns}), fn(repo.QueryRow{Values: [][]byte{value.AppendInt(nil, 10), value.AppendText(nil, "a,b")}}))
+	return cmp.Or(fn(repo.QueryRow{Columns: columns}),
+		fn(repo.QueryRow{Values: [][]byte{value.AppendInt(nil, 10), value.AppendText(nil, "a,b")}}))
 }
 
 func (d *fakeAPI) Execute(context.Context, repo.ExecuteRequest, func(repo.QueryRow) error) (repo.Executed, error) {

@@ -12,7 +12,8 @@ EXISTS EXPLAIN FROM GROUP HAVING IN INNER INSERT INTERSECT INTO IS JOIN KEY LEFT
 RECURSIVE RENAME ROLLBACK SELECT SET SUM TABLE THEN TO UNION UPDATE USING VALUES WHEN WHERE WITH`
 
 var ledgerTables = []string{
-	"aergo_blame", "aergo_branches", "aergo_columns", "aergo_diff", "aergo_excluded", "aergo_history", "aergo_indexes", "aergo_log", "aergo_tables", "aergo_tags",
+	"aergo_blame", "aergo_branches", "aergo_columns", "aergo_diff", "aergo_excluded",
+	"aergo_history", "aergo_indexes", "aergo_log", "aergo_tables", "aergo_tags",
 }
 
 func isNamePart(c byte) bool {
@@ -71,7 +72,8 @@ func (s *shell) candidates(statement, before, word string) []string {
 		}
 		return found
 	}
-	if words := strings.Fields(strings.ToLower(before)); len(words) > 0 && slices.Contains([]string{"from", "join", "into", "update", "table"}, words[len(words)-1]) {
+	if words := strings.Fields(strings.ToLower(before)); len(words) > 0 &&
+		slices.Contains([]string{"from", "join", "into", "update", "table"}, words[len(words)-1]) {
 		for _, t := range tables {
 			add(t.Name)
 		}

@@ -96,10 +96,12 @@ func TestTransactions(t *testing.T) {
 			return errors.New("no")
 		}
 		return nil
-	}}.play(t, "BEGIN;\r", "UPDATE a;\r", "SELECT 1;\r", "BAD;\r", "WITH c DELETE b;\r", "COMMIT;\r", "BEGIN;\r", "DELETE c;\r", "ROLLBACK;\r", "SELECT 2;\r")
+	}}.play(t, "BEGIN;\r", "UPDATE a;\r", "SELECT 1;\r", "BAD;\r", "WITH c DELETE b;\r",
+		"COMMIT;\r", "BEGIN;\r", "DELETE c;\r", "ROLLBACK;\r", "SELECT 2;\r")
 	want := []Statement{
 		{"BEGIN;", "", true}, {"UPDATE a;", "BEGIN;", true}, {"SELECT 1;", "BEGIN;\nUPDATE a;", true}, {"BAD;", "BEGIN;\nUPDATE a;", true},
-		{"WITH c DELETE b;", "BEGIN;\nUPDATE a;", true}, {"COMMIT;", "BEGIN;\nUPDATE a;\nWITH c DELETE b;", false}, {"BEGIN;", "", true}, {"DELETE c;", "BEGIN;", true},
+		{"WITH c DELETE b;", "BEGIN;\nUPDATE a;", true}, {"COMMIT;", "BEGIN;\nUPDATE a;\nWITH c DELETE b;", false},
+		{"BEGIN;", "", true}, {"DELETE c;", "BEGIN;", true},
 		{"SELECT 2;", "", false},
 	}
 	if !slices.Equal(ran, want) {

@@ -37,7 +37,10 @@ func gitHabits() []Habit {
 		{"submodule, subtree", "aergo clone brings each repository into a folder of its own"},
 		{"sparse-checkout, sparse, read-tables", "aergo clone REPOSITORY --filter TABLE brings only some tables"},
 		{"lfs, lfs+, annex", "aergo file put FILE keeps a file of any size beside the tables"},
-		{"filter-branch, filter-repo", "history is signed, and stays: aergo revert REV takes back what it did, aergo erase TABLE KEY removes values"},
+		{
+			"filter-branch, filter-repo",
+			"history is signed, and stays: aergo revert REV takes back what it did, aergo erase TABLE KEY removes values",
+		},
 		{"notes", "aergo tag NAME REV -m MESSAGE says something about a block"},
 		{"prune, repack, maintenance, count-objects, util gc", "aergo gc removes what nothing needs, and packs the rest"},
 		{"verify-commit, verify-tag", "aergo verify REV checks the signatures, and executes the blocks again"},

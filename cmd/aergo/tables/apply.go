@@ -53,7 +53,8 @@ func (a Commands) apply(ctx context.Context, file string) error {
 		if p.Unchanged > 0 {
 			unchanged = ", " + cli.Number(p.Unchanged) + " would change nothing"
 		}
-		a.UI.Printf("Added %s to %s%s; %s pending\n%s", cli.Transactions(p.Transactions), p.Branch, unchanged, cli.Number(p.Pending), cli.CounterLines(p.Counters))
+		a.UI.Printf("Added %s to %s%s; %s pending\n%s",
+			cli.Transactions(p.Transactions), p.Branch, unchanged, cli.Number(p.Pending), cli.CounterLines(p.Counters))
 		return nil
 	})
 }

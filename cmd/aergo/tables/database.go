@@ -15,7 +15,9 @@ import (
 )
 
 // updateDatabase writes tables into the database at a path, and returns how many rows each has.
-func (a Commands) updateDatabase(ctx context.Context, r repo.API, db formats.Database, path string, names []string, o exportOptions) ([]uint64, error) {
+func (a Commands) updateDatabase(
+	ctx context.Context, r repo.API, db formats.Database, path string, names []string, o exportOptions,
+) ([]uint64, error) {
 	update := func(path string) ([]formats.Updated, error) {
 		var tables []format.Output
 		for _, o.table = range names {
@@ -49,7 +51,8 @@ func (a Commands) updateDatabase(ctx context.Context, r repo.API, db formats.Dat
 		counts = append(counts, done.Rows)
 		name := cmp.Or(o.sheet, names[i])
 		if !done.Created {
-			a.UI.Note("table %s: %s added, %s changed, %s removed", name, cli.Count(done.Added, "row", ""), cli.Number(done.Changed), cli.Number(done.Removed))
+			a.UI.Note("table %s: %s added, %s changed, %s removed",
+				name, cli.Count(done.Added, "row", ""), cli.Number(done.Changed), cli.Number(done.Removed))
 		}
 		for _, note := range done.Notes {
 			a.UI.Note("table %s: %s", name, note)

@@ -115,7 +115,8 @@ func (a Commands) StageToDrop(ctx context.Context, r repo.API, tableName string)
 		taken, err := t.Stage(ctx, names, worktree.Request{AsIs: true, Drops: true})
 		for i := range taken {
 			if n := taken[i].Dropped; n > 0 { // an undo would take back what others have changed
-				a.UI.Note("%s gets the table's value where both had changed it, in %s; aergo undo does not bring that edit back", taken[i].Path, cli.Count(n, "place", ""))
+				a.UI.Note("%s gets the table's value where both had changed it, in %s; aergo undo does not bring that edit back",
+					taken[i].Path, cli.Count(n, "place", ""))
 			}
 			if taken[i].FormDropped {
 				a.UI.Note("%s gets the shared form again; aergo undo does not bring its own back", taken[i].Path)

@@ -192,7 +192,8 @@ func (a Commands) exportTo(ctx context.Context, r repo.API, out io.Writer, befor
 	}
 	if o.format != "parquet" && o.format != "sqlite" { // whose notes say what becomes of them
 		for _, e := range odd.Found {
-			a.UI.Note("column %s has %s, written as text: %s", ui.Clean(e.Column), cli.Count(e.Count, "exception", ""), shape.ExceptionWords(e, namedCells))
+			a.UI.Note("column %s has %s, written as text: %s",
+				ui.Clean(e.Column), cli.Count(e.Count, "exception", ""), shape.ExceptionWords(e, namedCells))
 		}
 	}
 	return n, nil

@@ -65,13 +65,16 @@ for example after the other one was deleted; the other clone then stops using it
 	}
 	f := c.Flags()
 	f.StringVarP(&req.Table, "table", "t", "", "`NAME` of the table (default: the file's name)")
-	f.StringSliceVarP(&req.Key, "key", "k", nil, "`COLUMN,...` of the key of a new table (default: one whose name suggests a key, or the first with no value twice)")
+	f.StringSliceVarP(&req.Key, "key", "k", nil,
+		"`COLUMN,...` of the key of a new table (default: one whose name suggests a key, or the first with no value twice)")
 	f.BoolVar(&req.AsIs, "as-is", false, "take the file as it is, even where it undoes what others did, or has lost most rows")
 	f.BoolVar(&req.TakeOver, "take-over", false, "use the file in this clone from now on, in place of another clone")
 	f.BoolVar(&untrack, "untrack", false, "stop using a file that is outside the folder or belongs to another clone")
-	f.StringVar((*string)(&req.Form), "form", "", "`WHOSE` titles, formulas and formatting win: mine or theirs (default: the side that changed them)")
+	f.StringVar((*string)(&req.Form), "form", "",
+		"`WHOSE` titles, formulas and formatting win: mine or theirs (default: the side that changed them)")
 	f.StringVar(&reading.Delimiter, "delimiter", "", "`CHARACTER` separates cells (default: what the first lines show)")
-	f.StringVar(&reading.Encoding, "encoding", "", "the file is in `ENCODING`, such as windows-1252 (default: UTF-8, or UTF-16 where it shows)")
+	f.StringVar(&reading.Encoding, "encoding", "",
+		"the file is in `ENCODING`, such as windows-1252 (default: UTF-8, or UTF-16 where it shows)")
 	f.StringVar(&reading.Decimal, "decimal", "", "the decimal `MARK`: . or , (default: what the cells show)")
 	f.StringVar(&reading.Order, "dates", "", "dates like 01/02/2024 are in `ORDER` dmy or mdy (default: what the cells show)")
 	f.IntVar(&reading.HeaderRow, "header-row", 0, "the column names are on line `N` (default: where the key's are)")
@@ -105,7 +108,8 @@ func explainRead(err error) error {
 
 // otherTypeHint is what to do about a value that does not fit a column.
 func otherTypeHint(tableName, column string, err error) string {
-	return "correct the input, or let the column have another type: aergo schema " + tableName + " " + column + "=" + format.WiderType(err).String()
+	return "correct the input, or let the column have another type: aergo schema " +
+		tableName + " " + column + "=" + format.WiderType(err).String()
 }
 
 func (a Commands) add(ctx context.Context, files []string, req worktree.Request) error {
@@ -185,7 +189,8 @@ func rowsChanged(added, changed, removed uint64) string {
 
 // writesFiles are the commands after which tables may have other rows than their files.
 var writesFiles = map[string]bool{
-	"add": true, "commit": true, "checkout": true, "pull": true, "push": true, "merge": true, "undo": true, "restore": true, "reset": true, "stash": true, "stash pop": true, "switch": true, "cherry-pick": true, "revert": true,
+	"add": true, "commit": true, "checkout": true, "pull": true, "push": true, "merge": true, "undo": true, "restore": true,
+	"reset": true, "stash": true, "stash pop": true, "switch": true, "cherry-pick": true, "revert": true,
 	"excluded replay": true, "excluded drop": true, "resolve": true, "schema": true, "erase": true, "web": true, "drafts commit": true,
 }
 

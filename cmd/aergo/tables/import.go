@@ -80,7 +80,8 @@ key, which is found as by aergo add unless --key names it.`,
 	f := c.Flags()
 	f.StringVarP(&o.Table, "table", "t", "", "`NAME` of the table")
 	f.StringSliceVarP(&o.Key, "key", "k", nil, "`COLUMN,...` of the key, in order (default: the table's, or the one that is found)")
-	f.StringVar(&o.Format, "format", "", "read as `FORMAT`: "+formatNames()+" (default: what the file's name says, else what its content shows)")
+	f.StringVar(&o.Format, "format", "",
+		"read as `FORMAT`: "+formatNames()+" (default: what the file's name says, else what its content shows)")
 	f.StringVar(&null, "null", "", "in CSV, unquoted `WORD` is null (default: nothing is; an empty cell is an empty text)")
 	f.BoolVar(&o.Trim, "trim", false, "in CSV, leave out spaces around names and unquoted cells")
 	f.StringVar(&o.Delimiter, "delimiter", "", "in CSV, `CHARACTER` separates cells; tab is one (default: what the first lines show)")
@@ -92,7 +93,8 @@ key, which is found as by aergo add unless --key names it.`,
 	f.StringVar(&o.Sheet, "sheet", "", "read the sheet, table or member `NAME` of a file that has several")
 	f.StringSliceVar(&types, "type", nil, "`COLUMN=TYPE,...` to use instead of the inferred types")
 	f.BoolVar(&o.AddColumns, "add-columns", false, "add the file's new columns to the table")
-	f.StringVar(&o.base, "base", "", "the file was written from `REV`: take in only what differs from that (default: remembered for files that export wrote)")
+	f.StringVar(&o.base, "base", "",
+		"the file was written from `REV`: take in only what differs from that (default: remembered for files that export wrote)")
 	f.BoolVar(&o.DeleteMissing, "delete-missing", false, "delete rows that the file does not have")
 	f.BoolVar(&o.IfChanged, "if-changed", false, "exit with 1 if nothing would change")
 	f.BoolVar(&o.DryRun, "dry-run", false, "change nothing, and show how the file is read and what would change")
@@ -103,7 +105,8 @@ key, which is found as by aergo add unless --key names it.`,
 // noTableError says that an import has no table, and what takes in a file without one.
 func noTableError(c *cobra.Command, files []string) error {
 	hint := "usage: " + c.UseLine()
-	if plain := regexp.MustCompile(`^[\w./-]+$`); len(files) == 1 && files[0] != "-" && plain.MatchString(files[0]) { // a shell reads it as it is
+	// a shell reads it as it is
+	if plain := regexp.MustCompile(`^[\w./-]+$`); len(files) == 1 && files[0] != "-" && plain.MatchString(files[0]) {
 		hint = "aergo add " + files[0] + " makes a table of its name, and keeps both alike; or name one with --table"
 	}
 	return cli.Usagef(hint, "%s: --table is missing", c.CommandPath())
@@ -232,7 +235,8 @@ func (a Commands) showImported(o importOptions, done repo.Imported) error {
 	if a.UI.JSON {
 		out := ImportedJSON{
 			Prepared: shape.OfPrepared(done.Prepared), Table: o.Table, Rows: done.Rows,
-			Added: done.Added, Changed: done.Changed, Removed: done.Removed, Columns: []shape.Column{}, Notes: done.Notes, KeyFound: done.FoundKey != "",
+			Added: done.Added, Changed: done.Changed, Removed: done.Removed,
+			Columns: []shape.Column{}, Notes: done.Notes, KeyFound: done.FoundKey != "",
 		}
 		for _, col := range done.Columns {
 			out.Columns = append(out.Columns, shape.Column{Name: col.Name, Type: col.Type.String(), Key: col.Key})
@@ -242,17 +246,20 @@ func (a Commands) showImported(o importOptions, done repo.Imported) error {
 	for _, n := range done.Notes {
 		a.UI.Note("%s", n)
 	}
-	changes := fmt.Sprintf("%s added, %s changed, %s removed, %s unchanged", cli.Number(done.Added), cli.Number(done.Changed), cli.Number(done.Removed), cli.Number(done.Unchanged))
+	changes := fmt.Sprintf("%s added, %s changed, %s removed, %s unchanged",
+		cli.Number(done.Added), cli.Number(done.Changed), cli.Number(done.Removed), cli.Number(done.Unchanged))
 	if !o.DryRun {
 		key := detectedKeyLine(done.FoundKey, "aergo undo, then import with")
-		a.UI.Printf("Imported %s into %s on %s: %s; %s pending%s\n%s", cli.Count(done.Rows, "row", ""), o.Table, done.Branch, changes, cli.Number(done.Pending), key, cli.CounterLines(done.Counters))
+		a.UI.Printf("Imported %s into %s on %s: %s; %s pending%s\n%s",
+			cli.Count(done.Rows, "row", ""), o.Table, done.Branch, changes, cli.Number(done.Pending), key, cli.CounterLines(done.Counters))
 		return nil
 	}
 	columns := make([]string, len(done.Columns))
 	for i, col := range done.Columns {
 		columns[i] = ui.Clean(col.Name) + " " + col.Type.String()
 	}
-	a.UI.Printf("Nothing is changed. %s would be: %s\nColumns: %s%s\n", cli.Count(done.Rows, "row", ""), changes, strings.Join(columns, ", "), detectedKeyLine(done.FoundKey, "import with"))
+	a.UI.Printf("Nothing is changed. %s would be: %s\nColumns: %s%s\n",
+		cli.Count(done.Rows, "row", ""), changes, strings.Join(columns, ", "), detectedKeyLine(done.FoundKey, "import with"))
 	return nil
 }
 

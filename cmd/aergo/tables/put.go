@@ -118,7 +118,8 @@ func (a Commands) changeRow(ctx context.Context, tableName, key string, fields [
 			a.UI.Printf("%s is unchanged\n", cleanRow(tableName, spec.Key))
 			return nil
 		}
-		a.UI.Printf("%s %s on %s, %s pending\n%s", titleOf(spec.Code), cleanRow(tableName, spec.Key), p.Branch, cli.Number(p.Pending), cli.CounterLines(p.Counters))
+		a.UI.Printf("%s %s on %s, %s pending\n%s",
+			titleOf(spec.Code), cleanRow(tableName, spec.Key), p.Branch, cli.Number(p.Pending), cli.CounterLines(p.Counters))
 		return nil
 	})
 }

@@ -20,7 +20,8 @@ func (o *ruleOptions) flags(c *cobra.Command) {
 	c.Flags().StringArrayVar(&o.check, "check", nil, "require every row to meet a `CONDITION`, such as 'balance >= 0' (may be repeated)")
 	c.Flags().StringArrayVar(&o.unique, "unique", nil, "require `COLUMN,...` to be unique (may be repeated)")
 	c.Flags().StringArrayVar(&o.required, "required", nil, "require a value in each `COLUMN,...`")
-	c.Flags().StringArrayVar(&o.references, "references", nil, "require the key of a row of another table: `COLUMN,...=TABLE` (may be repeated)")
+	c.Flags().StringArrayVar(&o.references, "references", nil,
+		"require the key of a row of another table: `COLUMN,...=TABLE` (may be repeated)")
 	c.Flags().StringArrayVar(&o.defaults, "default", nil, "the value for new rows that give none: `COLUMN=VALUE` (may be repeated)")
 	c.Flags().StringArrayVar(&o.drop, "drop-rule", nil, "remove a `RULE`, given as it is shown")
 }

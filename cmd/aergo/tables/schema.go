@@ -58,7 +58,8 @@ columns that are required, unique, or the key of a row in another table.`,
 		RunE: func(c *cobra.Command, args []string) error {
 			o.table, o.columns = args[0], args[1:]
 			if o.dates != "" && (len(o.columns) == 0 || o.dates != "dmy" && o.dates != "mdy") {
-				return cli.Usagef("aergo schema "+o.table+" COLUMN=date --dates dmy", "schema: --dates takes dmy or mdy, and goes with a column that is converted to dates")
+				return cli.Usagef("aergo schema "+o.table+" COLUMN=date --dates dmy",
+					"schema: --dates takes dmy or mdy, and goes with a column that is converted to dates")
 			}
 			if len(o.columns)+len(o.key)+len(o.drop)+len(o.rename)+len(o.order)+len(o.counter)+len(o.plain) == 0 && !o.merge && o.rules.isEmpty() {
 				return a.showSchema(c.Context(), o.table, o.at)
@@ -85,7 +86,8 @@ columns that are required, unique, or the key of a row in another table.`,
 func columnType(word string) (value.Type, error) {
 	t, err := value.ParseType(word)
 	if err != nil {
-		return 0, cli.Usagef("types are any, bool, integer, decimal, text, date, time, timestamp, timestamptz, bytes, list and file", "no type is called %q", word)
+		return 0, cli.Usagef("types are any, bool, integer, decimal, text, date, time, timestamp, timestamptz, bytes, list and file",
+			"no type is called %q", word)
 	}
 	return t, nil
 }
@@ -163,7 +165,10 @@ func checkTableExists(ctx context.Context, r repo.API, name, at string) error {
 }
 
 func (a Commands) setSchema(ctx context.Context, o schemaOptions) error {
-	req := repo.SchemaChange{Table: o.table, Drop: o.drop, Key: o.key, Order: o.order, MergeKeys: o.merge, Counters: o.counter, NoCounters: o.plain, DateOrder: o.dates}
+	req := repo.SchemaChange{
+		Table: o.table, Drop: o.drop, Key: o.key, Order: o.order, MergeKeys: o.merge,
+		Counters: o.counter, NoCounters: o.plain, DateOrder: o.dates,
+	}
 	for _, word := range o.columns {
 		at := strings.LastIndexByte(word, '=')
 		if at <= 0 {

@@ -36,7 +36,8 @@ func (a Commands) printTaken(done *worktree.StageResult, later []worktree.StageR
 		what += detectedKeyLine(done.Key[0], undoCommand(later)+", then aergo add FILE")
 	}
 	for _, name := range done.MayCount {
-		what += "\n  if what several people add to or take from " + ui.Clean(name) + " is to add up: " + ui.Clean("aergo schema "+cli.ShellWord(done.Table)+" --counter "+cli.ShellWord(name))
+		what += "\n  if what several people add to or take from " + ui.Clean(name) + " is to add up: " +
+			ui.Clean("aergo schema "+cli.ShellWord(done.Table)+" --counter "+cli.ShellWord(name))
 	}
 	a.UI.Printf("%s: %s\n%s", done.Path, what, cli.CounterLines(done.Counters))
 	return nil

@@ -37,7 +37,8 @@ func TestATransactionOfEthereum(t *testing.T) {
 		}
 	}
 	for _, k := range [][]byte{point, public.SerializeUncompressed(), public.SerializeCompressed()} {
-		if !crypt.VerifySecp256k1(k, hash, rs) || crypt.VerifySecp256k1(k, make([]byte, 32), rs) || crypt.VerifySecp256k1(k, append(sum[:], 0), rs) {
+		if !crypt.VerifySecp256k1(k, hash, rs) || crypt.VerifySecp256k1(k, make([]byte, 32), rs) ||
+			crypt.VerifySecp256k1(k, append(sum[:], 0), rs) {
 			t.Errorf("the key %x is not checked", k)
 		}
 	}
@@ -60,7 +61,8 @@ func TestEd25519ByTheRulesOfBlocks(t *testing.T) {
 	var identity key.Public
 	var signature key.Signature
 	identity[0], signature[0] = 1, 1
-	if crypt.VerifyEd25519(identity[:], nil, signature[:]) || key.Verify(identity, key.DomainBatch, object.Hash{}, object.Hash{}, signature) == nil {
+	if crypt.VerifyEd25519(identity[:], nil, signature[:]) ||
+		key.Verify(identity, key.DomainBatch, object.Hash{}, object.Hash{}, signature) == nil {
 		t.Error("a key of small order is taken")
 	}
 
@@ -70,7 +72,8 @@ func TestEd25519ByTheRulesOfBlocks(t *testing.T) {
 	if !crypt.VerifyEd25519(public, message, signature[:]) {
 		t.Error("a good signature is refused")
 	}
-	if crypt.VerifyEd25519(public, nil, signature[:]) || crypt.VerifyEd25519(public[1:], message, signature[:]) || crypt.VerifyEd25519(public, message, nil) {
+	if crypt.VerifyEd25519(public, nil, signature[:]) || crypt.VerifyEd25519(public[1:], message, signature[:]) ||
+		crypt.VerifyEd25519(public, message, nil) {
 		t.Error("a bad signature is taken")
 	}
 }

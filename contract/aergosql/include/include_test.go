@@ -55,7 +55,9 @@ func TestEachLineKnowsItsFile(t *testing.T) {
 }
 
 func TestWhatIsRefused(t *testing.T) {
-	files := map[string]string{"a": "\nINCLUDE 'b';", "b": "INCLUDE './a';", "back": "INCLUDE 'main.sql';", "half": strings.Repeat(" ", syntax.MaxSourceBytes/2)}
+	files := map[string]string{
+		"a": "\nINCLUDE 'b';", "b": "INCLUDE './a';", "back": "INCLUDE 'main.sql';", "half": strings.Repeat(" ", syntax.MaxSourceBytes/2),
+	}
 	files["other half"], files["open"] = files["half"], "/* no end"
 	many := ""
 	for i := range 65 {

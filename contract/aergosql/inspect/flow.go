@@ -29,14 +29,16 @@ func (w *warner) checkUnreachable(body []syntax.Statement) {
 	for i, s := range body {
 		for j, inner := range syntax.Bodies(s) {
 			if len(inner) > 0 && isNeverChosen(s, j) {
-				w.warn("unreachable", inner[0].Begins().Offset, "mend the condition, or take it out", "this statement never runs: its condition is never true")
+				w.warn("unreachable", inner[0].Begins().Offset, "mend the condition, or take it out",
+					"this statement never runs: its condition is never true")
 				continue
 			}
 			w.checkUnreachable(inner)
 		}
 
 		if i+1 < len(body) && alwaysReturns(body[i:i+1]) {
-			w.warn("unreachable", body[i+1].Begins().Offset, "move it up, or take it out", "this statement never runs: the one before it always ends the function")
+			w.warn("unreachable", body[i+1].Begins().Offset, "move it up, or take it out",
+				"this statement never runs: the one before it always ends the function")
 			return
 		}
 	}

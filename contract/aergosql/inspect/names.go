@@ -76,7 +76,8 @@ func (c *nameChecker) checkExpressions(tables []syntax.Source, list ...syntax.Ex
 		case *syntax.Variable:
 			for _, s := range tables {
 				if slices.Contains(c.columns(s.Table), x.Name) {
-					c.fail(x.At, "give the variable another name, or write "+s.Alias+"."+x.Name+" for the column", "%s is a variable, and a column of %s", x.Name, s.Table)
+					c.fail(x.At, "give the variable another name, or write "+s.Alias+"."+x.Name+" for the column",
+						"%s is a variable, and a column of %s", x.Name, s.Table)
 				}
 			}
 		case *syntax.Column:

@@ -42,7 +42,8 @@ const needsSecond = "the second edition of the language has it: aergo upgrade br
 
 // signs of other dialects.
 var otherSigns = map[string]string{
-	":": "a value gets a name by LET NAME = ..., and another type by CAST(x AS TEXT)", "&": "write AND", "|": "write OR, or || between texts", "!": "write NOT",
+	":": "a value gets a name by LET NAME = ..., and another type by CAST(x AS TEXT)",
+	"&": "write AND", "|": "write OR, or || between texts", "!": "write NOT",
 	"@": "names have no sign before them", "$": "names have no sign before them", "?": "a parameter stands by its name",
 	"[": "lists are written in functions alone, from the second edition of the language on",
 }
@@ -51,8 +52,9 @@ var otherSigns = map[string]string{
 var otherFunctions = map[string]string{
 	"now": "signed_at() is when the call was made, in milliseconds", "date": "signed_at() is when the call was made, in milliseconds",
 	"current_timestamp": "signed_at() is when the call was made, in milliseconds",
-	"random":            "everybody has to get the same: give a random value as an argument", "rand": "everybody has to get the same: give a random value as an argument",
-	"concat": "write a || b", "len": "write length(x)", "substring": "write substr(x, from, count)", "ceiling": "write ceil(x)",
+	"random":            "everybody has to get the same: give a random value as an argument",
+	"rand":              "everybody has to get the same: give a random value as an argument",
+	"concat":            "write a || b", "len": "write length(x)", "substring": "write substr(x, from, count)", "ceiling": "write ceil(x)",
 	"power": "write x * x", "pow": "write x * x", "user": "write caller()", "current_user": "write caller()", "session_user": "write caller()",
 	"to_char": "write CAST(x AS TEXT)", "to_number": "write CAST(x AS DECIMAL)", "mod": "write a % b", "trunc": "write floor(x)",
 }

@@ -58,7 +58,8 @@ func (p *parser) checkConditions(x Expr, at int) (err error) {
 	conditions := func(list ...Expr) {
 		for _, c := range list {
 			if err == nil && NeverBool(c) {
-				err = p.errorAt(at, "compare it with something, as in instr(ours, 'x') > 0", "a condition here is true or false, and not a number or a text")
+				err = p.errorAt(at, "compare it with something, as in instr(ours, 'x') > 0",
+					"a condition here is true or false, and not a number or a text")
 			}
 		}
 	}

@@ -104,7 +104,8 @@ func (p *parser) expected(format string, args ...any) *lang.Error {
 	if t.kind == tokenEnd {
 		return p.errorAt(t.from, "", "the source ends where "+format+" is wanted", args...)
 	}
-	return p.errorAt(t.from, p.adviceOn(fmt.Sprintf(format, args...)), is+" where "+format+" is wanted", append([]any{p.source[t.from:t.to]}, args...)...)
+	return p.errorAt(t.from, p.adviceOn(fmt.Sprintf(format, args...)),
+		is+" where "+format+" is wanted", append([]any{p.source[t.from:t.to]}, args...)...)
 }
 
 // parseName parses a name of what.

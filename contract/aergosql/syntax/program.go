@@ -168,7 +168,8 @@ func (p *parser) parseParameters() (all []lang.Column, err error) {
 			return nil, err
 		}
 		if size != nil {
-			return nil, p.errorAt(from, "write "+c.Name+" DECIMAL, and round("+c.Name+", 2) where it is used, or REQUIRE", "a parameter is not rounded")
+			return nil, p.errorAt(from, "write "+c.Name+" DECIMAL, and round("+c.Name+", 2) where it is used, or REQUIRE",
+				"a parameter is not rounded")
 		}
 		if p.lookupVariable(c.Name) >= 0 {
 			return nil, p.errorAt(from, "", "parameter %s stands twice", c.Name)

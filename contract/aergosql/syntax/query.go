@@ -21,7 +21,8 @@ func ParseQuery(text string, edition Edition) (*Query, error) {
 // parseQuery parses a SELECT with what UNION adds to it.
 func (p *parser) parseQuery() (*Query, error) {
 	if p.formula != nil {
-		return nil, p.errorAt(p.current().from, "write the value itself, as ours.price; the word union merges lists", "a rule looks at one row, and has no SELECT")
+		return nil, p.errorAt(p.current().from, "write the value itself, as ours.price; the word union merges lists",
+			"a rule looks at one row, and has no SELECT")
 	}
 	first, err := p.parseSelect()
 	if err != nil {

@@ -58,7 +58,8 @@ func (p *parser) parseAddressee() (parts []Expr, err error) {
 			return nil, err
 		}
 		if !p.accept(".") {
-			return nil, p.errorAt(p.current().from, "write SEND LINK.CONTRACT.FUNCTION(...) WITHIN 100 BLOCKS;", "a message names a link, a contract and a function")
+			return nil, p.errorAt(p.current().from, "write SEND LINK.CONTRACT.FUNCTION(...) WITHIN 100 BLOCKS;",
+				"a message names a link, a contract and a function")
 		}
 
 		if slot := p.lookupVariable(name); slot >= 0 && first.kind == tokenWord {

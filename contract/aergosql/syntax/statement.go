@@ -43,7 +43,8 @@ func (p *parser) parseStatement() (Statement, error) {
 	case p.accept("INSERT", "INTO"):
 		s, err := p.parseInsert()
 		if err == nil && p.current().is("ON") {
-			err = p.errorAt(p.current().from, "write IF EXISTS (SELECT ...) THEN UPDATE ...; ELSE INSERT ...; END IF", "a function knows no ON CONFLICT")
+			err = p.errorAt(p.current().from, "write IF EXISTS (SELECT ...) THEN UPDATE ...; ELSE INSERT ...; END IF",
+				"a function knows no ON CONFLICT")
 		}
 		return s, err
 	case p.accept("UPDATE"):

@@ -54,10 +54,13 @@ func (p *parser) parseTableDefinition() (*lang.Table, error) {
 		}
 	}
 
-	looking := slices.DeleteFunc(slices.Clone(t.Rules), func(r lang.Rule) bool { return r.Kind == lang.RuleRequired || r.Kind == lang.RuleDefault })
+	looking := slices.DeleteFunc(slices.Clone(t.Rules), func(r lang.Rule) bool {
+		return r.Kind == lang.RuleRequired || r.Kind == lang.RuleDefault
+	})
 	for _, name := range append(columnsOf(looking), t.Key...) {
 		if t.Columns[t.Place(name)].Type == "file" {
-			return nil, p.errorAt(at, "write a column of BYTES for file_hash(...) beside it", "column %s holds files, which no key or rule but NOT NULL looks at", name)
+			return nil, p.errorAt(at, "write a column of BYTES for file_hash(...) beside it",
+				"column %s holds files, which no key or rule but NOT NULL looks at", name)
 		}
 	}
 	return t, nil

@@ -10,8 +10,9 @@ import (
 // Failures to execute. None is ever a verdict.
 var (
 	ErrMissing = problem.New("evm.no-program", "a call needs Ethereum's machine, and the program "+Program+" is not installed")
-	ErrVersion = problem.New("evm.other-version", "a call needs Ethereum's machine, and the program "+Program+" is of another version than aergo")
-	ErrEnded   = problem.New("evm.ended", "the program "+Program+", Ethereum's machine, has failed")
+	ErrVersion = problem.New("evm.other-version",
+		"a call needs Ethereum's machine, and the program "+Program+" is of another version than aergo")
+	ErrEnded = problem.New("evm.ended", "the program "+Program+", Ethereum's machine, has failed")
 )
 
 // Machine is a process that runs jobs. One goroutine uses it at a time.

@@ -140,7 +140,9 @@ func handOver(c *builtin.Call) error {
 	}
 
 	block, _ := object.ParseHash(c.Args[4].Text())
-	h := Handover{Table: t.Name, Link: l.Name, State: Sent, Lineage: l.Lineage, Condition: condition, Rows: d.Rows, Digest: d.Sum(), Block: block}
+	h := Handover{
+		Table: t.Name, Link: l.Name, State: Sent, Lineage: l.Lineage, Condition: condition, Rows: d.Rows, Digest: d.Sum(), Block: block,
+	}
 	return h.write(c)
 }
 
@@ -159,7 +161,8 @@ func (p handoverPart) verifyCounterpart(c *builtin.Call, state string) (Handover
 			return h, nil
 		}
 	}
-	return Handover{}, lang.Refuse("the proof does not show that %s has %s rows of %s that concern this ledger", l.Name, state, c.Args[0].Text())
+	return Handover{}, lang.Refuse("the proof does not show that %s has %s rows of %s that concern this ledger",
+		l.Name, state, c.Args[0].Text())
 }
 
 func (p handoverPart) takeOver(c *builtin.Call) error {

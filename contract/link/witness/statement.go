@@ -85,7 +85,8 @@ type Vote struct {
 
 // isValid reports whether v is signed for a statement in a ledger.
 func (v Vote) isValid(lineage, id object.Hash) bool {
-	return len(v.Signature) == key.SignatureSize && key.Verify(v.Key, Domain, lineage, v.Word.SigningHash(id), key.Signature(v.Signature)) == nil
+	return len(v.Signature) == key.SignatureSize &&
+		key.Verify(v.Key, Domain, lineage, v.Word.SigningHash(id), key.Signature(v.Signature)) == nil
 }
 
 // The states of a statement.

@@ -27,7 +27,9 @@ func Part() builtin.Part {
 		"link text", "witness text", "statement text", "votes text",
 	)}
 	question := func(name, comment, returns string, run func(*builtin.Call) (lang.Value, error), parameters ...string) builtin.Function {
-		return builtin.Function{Run: run, Function: lang.Function{Name: name, Comment: comment, Returns: returns, Parameters: link.Columns(parameters...)}}
+		return builtin.Function{
+			Run: run, Function: lang.Function{Name: name, Comment: comment, Returns: returns, Parameters: link.Columns(parameters...)},
+		}
 	}
 
 	return builtin.Part{

@@ -16,7 +16,9 @@ type functions = []modules.Function
 
 // doing returns a module with a memory, a constant global, and a function with one local.
 func doing(code string) string {
-	return modules.Module{Memory: "\x00\x01", Globals: []string{i32 + "\x00\x41\x00\x0b"}, Functions: functions{{Locals: i32, Code: code}}}.String()
+	return modules.Module{
+		Memory: "\x00\x01", Globals: []string{i32 + "\x00\x41\x00\x0b"}, Functions: functions{{Locals: i32, Code: code}},
+	}.String()
 }
 
 func wantError(t *testing.T, name, module, words string, isUnsupported bool) {
@@ -93,8 +95,12 @@ func TestEachLimitHolds(t *testing.T) {
 		"locals of a function":     {maxParameters, func(n int) modules.Module { return with(locals(times(i64, n))) }},
 		"parameters of all":        {maxTogether, func(n int) modules.Module { return hundreds(n, parameters) }},
 		"locals of all":            {maxTogether, func(n int) modules.Module { return hundreds(n, locals) }},
-		"results":                  {maxResults, func(n int) modules.Module { return with(modules.Function{Results: times(i32, n), Code: "\x00"}) }},
-		"operands":                 {maxOperands, func(n int) modules.Module { return with(modules.Function{Code: times("\x41\x00", n) + "\x00"}) }},
+		"results": {maxResults, func(n int) modules.Module {
+			return with(modules.Function{Results: times(i32, n), Code: "\x00"})
+		}},
+		"operands": {maxOperands, func(n int) modules.Module {
+			return with(modules.Function{Code: times("\x41\x00", n) + "\x00"})
+		}},
 		"blocks": {maxNesting, func(n int) modules.Module {
 			return with(modules.Function{Code: times("\x02\x40", n) + times("\x0b", n)})
 		}},

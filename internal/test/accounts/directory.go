@@ -106,7 +106,9 @@ func bind(entries []Entry, request *ber.Packet, secure bool) int {
 	switch {
 	case !secure:
 		return ldap.LDAPResultConfidentialityRequired
-	case password == "", slices.ContainsFunc(entries, func(e Entry) bool { return e["dn"][0] == dn && slices.Contains(e["userPassword"], password) }):
+	case password == "", slices.ContainsFunc(entries, func(e Entry) bool {
+		return e["dn"][0] == dn && slices.Contains(e["userPassword"], password)
+	}):
 		return ldap.LDAPResultSuccess
 	}
 	return ldap.LDAPResultInvalidCredentials

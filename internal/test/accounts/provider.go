@@ -111,7 +111,8 @@ func (p *Provider) tokens(w http.ResponseWriter, r *http.Request) Claims {
 	asked := p.asked[r.FormValue("code")]
 	delete(p.asked, r.FormValue("code"))
 	challenge := sha256.Sum256([]byte(r.FormValue("code_verifier")))
-	if _, secret, _ := r.BasicAuth(); secret != url.QueryEscape(Secret) || asked.Get("code_challenge") != base64.RawURLEncoding.EncodeToString(challenge[:]) {
+	if _, secret, _ := r.BasicAuth(); secret != url.QueryEscape(Secret) ||
+		asked.Get("code_challenge") != base64.RawURLEncoding.EncodeToString(challenge[:]) {
 		w.WriteHeader(http.StatusBadRequest)
 		return Claims{"error": "invalid_grant"}
 	}

@@ -93,7 +93,8 @@ func (h *history) checkSides(merged, ours, theirs *branch) *fault {
 			}
 			return e.Row == row && e.Field == field && e.Kind != Add && h.book.on(ours.has&^e.seen, row, field, Put, Choose) == nil
 		}) != nil
-		if was != nil && slices.Contains(got, was[0]) && got[0] != was[0] && !isPaid && !isReplaced && !h.book.touches(ours.has&^merged.has, row, field) {
+		if was != nil && slices.Contains(got, was[0]) && got[0] != was[0] && !isPaid &&
+			!isReplaced && !h.book.touches(ours.has&^merged.has, row, field) {
 			return faultAt("shown", row, field, "the target has shown %d, and now has %v", was[0], got)
 		}
 		must := h.judge(merged.has, row, field).must

@@ -264,7 +264,9 @@ func (h *history) merge(person, from int) *fault {
 	}
 	merged := h.move(person, h.subject.Merge(ours.View, theirs.View), ours.knows|theirs.knows, "merges %d", from)
 	h.Merges++
-	for _, f := range []*fault{h.checkWaiting(merged, ours, theirs), h.checkValues(merged), h.checkSides(merged, ours, theirs), h.checkWhole(merged)} {
+	for _, f := range []*fault{
+		h.checkWaiting(merged, ours, theirs), h.checkValues(merged), h.checkSides(merged, ours, theirs), h.checkWhole(merged),
+	} {
 		if f != nil {
 			return f
 		}

@@ -344,7 +344,8 @@ func (c Cluster) ignoresRubbish(t *testing.T) {
 		rubbish = append(rubbish, consensus.Accuse{Evidence: consensus.Evidence{A: same, B: same}})
 	}
 	vote := consensus.Attestation{Height: before.FinalHeight, ID: before.Final, Signer: key.Public{1}}
-	rubbish = append(rubbish, nil, consensus.Accuse{}, consensus.Announce{}, consensus.Note{}, consensus.Want{}, consensus.PeerStatus{Vote: &vote}, vote)
+	rubbish = append(rubbish, nil, consensus.Accuse{}, consensus.Announce{},
+		consensus.Note{}, consensus.Want{}, consensus.PeerStatus{Vote: &vote}, vote)
 	for _, m := range rubbish {
 		n.step(consensus.Received{From: 2, Message: m})
 	}

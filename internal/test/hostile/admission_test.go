@@ -21,7 +21,11 @@ func all(b branch.Batch, order uint64) []branch.Span {
 }
 
 // direct is a block that takes a batch without an order.
-func direct(name string, fault branch.Fault, by func(f *forger) branch.Signer, mark func(f *forger, h *history) branch.Block, change func(f *forger, h *history, b *object.Batch)) forgery {
+func direct(
+	name string, fault branch.Fault, by func(f *forger) branch.Signer, mark func(f *forger, h *history) branch.Block, change func(
+		f *forger, h *history, b *object.Batch,
+	),
+) forgery {
 	return planned(name, fault, func(f *forger, h *history) plan {
 		b := f.batch(by(f), mark(f, h), func(b *object.Batch) {
 			if change != nil {
@@ -37,9 +41,13 @@ func ada(f *forger) branch.Signer { return f.ada }
 func onMerged(_ *forger, h *history) branch.Block { return h.merged }
 
 // picked is a block that takes one of bob's transactions under an order.
-func picked(name string, fault branch.Fault, by func(f *forger) branch.Signer, change func(f *forger, h *history, o *object.Order)) forgery {
+func picked(
+	name string, fault branch.Fault, by func(f *forger) branch.Signer, change func(f *forger, h *history, o *object.Order),
+) forgery {
 	return planned(name, fault, func(f *forger, h *history) plan {
-		return plan{parent: h.merged, orders: []object.Hash{f.pick(h, by(f), change)}, spans: []branch.Span{{Batch: h.pickBatch, Order: 1, Count: 1}}}
+		return plan{
+			parent: h.merged, orders: []object.Hash{f.pick(h, by(f), change)}, spans: []branch.Span{{Batch: h.pickBatch, Order: 1, Count: 1}},
+		}
 	})
 }
 
@@ -59,12 +67,16 @@ func forgedRights() []forgery {
 }
 
 func batchForgeries() []forgery {
-	elsewhere := direct("batch of another lineage", branch.FaultBatchLineage, ada, onMerged, func(_ *forger, _ *history, b *object.Batch) { b.Lineage = stray() })
+	elsewhere := direct("batch of another lineage",
+		branch.FaultBatchLineage, ada, onMerged, func(_ *forger, _ *history, b *object.Batch) { b.Lineage = stray() })
 	elsewhere.code = transfer.CodeForeign
 	return []forgery{
 		elsewhere,
-		direct("batch that expired", branch.FaultBatchExpired, ada, onMerged, func(_ *forger, h *history, b *object.Batch) { b.Expiry = h.merged.Height }),
-		direct("batch for another branch", branch.FaultBatchScope, ada, onMerged, func(_ *forger, _ *history, b *object.Batch) { b.Scope = stray() }),
+		direct("batch that expired", branch.FaultBatchExpired, ada, onMerged, func(_ *forger, h *history, b *object.Batch) {
+			b.Expiry = h.merged.Height
+		}),
+		direct("batch for another branch",
+			branch.FaultBatchScope, ada, onMerged, func(_ *forger, _ *history, b *object.Batch) { b.Scope = stray() }),
 		direct("critical extension of a batch", branch.FaultBatchExtension, ada, onMerged, func(_ *forger, _ *history, b *object.Batch) {
 			b.Extensions = []object.Extension{{ID: 3, Critical: true}}
 		}),
@@ -79,7 +91,8 @@ func batchForgeries() []forgery {
 				p.Closed[0].Count = 2
 				var err error
 				signed, err = branch.PutBatch(w, &object.Batch{
-					Lineage: f.Directory.Lineage, TimeMillis: f.tick(), Mark: object.Mark{Block: h.merged.ID, Height: h.merged.Height}, Count: 2, Chunks: p.Closed,
+					Lineage: f.Directory.Lineage, TimeMillis: f.tick(),
+					Mark: object.Mark{Block: h.merged.ID, Height: h.merged.Height}, Count: 2, Chunks: p.Closed,
 				}, f.ada)
 				must.Do(f.t, err)
 			})
@@ -104,7 +117,8 @@ func batchForgeries() []forgery {
 }
 
 func orderForgeries() []forgery {
-	elsewhere := picked("order for another lineage", branch.FaultOrderLineage, ada, func(_ *forger, _ *history, o *object.Order) { o.Lineage = stray() })
+	elsewhere := picked("order for another lineage",
+		branch.FaultOrderLineage, ada, func(_ *forger, _ *history, o *object.Order) { o.Lineage = stray() })
 	elsewhere.code = transfer.CodeForeign
 	return []forgery{
 		elsewhere,
@@ -123,7 +137,9 @@ func orderForgeries() []forgery {
 		}),
 		{"signer who pretends", transfer.CodeSignature, branch.FaultOrderSeal, func(f *forger, h *history) object.Hash {
 			by := branch.Signer{Identity: f.ada.Identity, Private: f.mallory.Private}
-			return f.make(plan{parent: h.merged, orders: []object.Hash{f.pick(h, by, nil)}, spans: []branch.Span{{Batch: h.pickBatch, Order: 1, Count: 1}}}).ID
+			return f.make(plan{
+				parent: h.merged, orders: []object.Hash{f.pick(h, by, nil)}, spans: []branch.Span{{Batch: h.pickBatch, Order: 1, Count: 1}},
+			}).ID
 		}},
 		planned("two sources", branch.FaultOrderSource, func(f *forger, h *history) plan {
 			p := f.mergePlan(h.ours, h.dropped)
@@ -138,7 +154,10 @@ func selectionForgeries() []forgery {
 	replay := func(kind object.OrderKind, batch func(h *history) branch.Batch) func(f *forger, h *history) plan {
 		return func(f *forger, h *history) plan {
 			sel := items(object.Selection{Batch: batch(h).ID, First: 0, Count: 1})
-			return plan{parent: h.merged, orders: []object.Hash{f.order(h.merged, kind, f.ada, sel)}, spans: []branch.Span{{Batch: batch(h), Order: 1, Count: 1}}}
+			return plan{
+				parent: h.merged, orders: []object.Hash{f.order(h.merged, kind, f.ada, sel)},
+				spans: []branch.Span{{Batch: batch(h), Order: 1, Count: 1}},
+			}
 		}
 	}
 	dropped := func(make func(f *forger, h *history) plan) func(f *forger, h *history) plan {

@@ -60,7 +60,9 @@ func verdictForgeries(edition uint64) []forgery {
 	inherited := func(h *history, d *draft) *object.Exclusion { return &entryOf(d, h.thirdBatch).Excluded[0] }
 	return []forgery{
 		did("applied is no-op", branch.FaultVerdict, func(_ *history, d *draft) { d.body.Entries[0].Runs[0].Verdict = object.VerdictNoop }),
-		did("applied is resolved", branch.FaultVerdict, func(_ *history, d *draft) { d.body.Entries[0].Runs[0].Verdict = object.VerdictResolved }),
+		did("applied is resolved", branch.FaultVerdict, func(_ *history, d *draft) {
+			d.body.Entries[0].Runs[0].Verdict = object.VerdictResolved
+		}),
 		did("applied is excluded", branch.FaultVerdict, func(_ *history, d *draft) {
 			e := &d.body.Entries[0]
 			e.Runs = []object.Run{{First: 0, Count: 1, Verdict: object.VerdictExcluded}, {First: 1, Count: 1}}
@@ -70,8 +72,12 @@ func verdictForgeries(edition uint64) []forgery {
 			e := entryOf(d, h.theirsBatch)
 			e.Runs, e.Excluded = []object.Run{{First: 0, Count: 4}}, nil
 		}),
-		did("applied is dropped", branch.FaultVerdictOrder, func(_ *history, d *draft) { d.body.Entries[0].Runs[0].Verdict = object.VerdictDropped }),
-		mergedIt("applied there, dropped here", unlikeSource, func(h *history, d *draft) { entryOf(d, h.thirdBatch).Runs[0].Verdict = object.VerdictDropped }),
+		did("applied is dropped", branch.FaultVerdictOrder, func(_ *history, d *draft) {
+			d.body.Entries[0].Runs[0].Verdict = object.VerdictDropped
+		}),
+		mergedIt("applied there, dropped here", unlikeSource, func(h *history, d *draft) {
+			entryOf(d, h.thirdBatch).Runs[0].Verdict = object.VerdictDropped
+		}),
 		mergedIt("dropped there, applied here", unlikeSource, func(h *history, d *draft) {
 			e := entryOf(d, h.thirdBatch)
 			e.Runs[len(e.Runs)-1].Verdict = object.VerdictApplied
@@ -81,10 +87,11 @@ func verdictForgeries(edition uint64) []forgery {
 		mergedIt("row in the way", branch.FaultExclusion, func(h *history, d *draft) { conflict(h, d).Key = []byte("x") }),
 		mergedIt("field in the way", branch.FaultExclusion, func(h *history, d *draft) { conflict(h, d).Field = "m" }),
 		mergedIt("hash in the way", branch.FaultExclusion, func(h *history, d *draft) { conflict(h, d).Found = make([]byte, object.FoundSize) }),
-		mergedIt("made here that was inherited", inEdition(edition, branch.FaultInheritedReason, branch.FaultExclusion), func(h *history, d *draft) {
-			x := inherited(h, d)
-			x.Reason, x.Block = object.ReasonFieldChanged, object.Hash{}
-		}),
+		mergedIt("made here that was inherited",
+			inEdition(edition, branch.FaultInheritedReason, branch.FaultExclusion), func(h *history, d *draft) {
+				x := inherited(h, d)
+				x.Reason, x.Block = object.ReasonFieldChanged, object.Hash{}
+			}),
 		mergedIt("inherited from who did not exclude it", inEdition(edition, branch.FaultInheritedBlock, branch.FaultExclusion),
 			func(h *history, d *draft) { inherited(h, d).Block = h.third.ID }),
 	}
@@ -94,14 +101,18 @@ func verdictForgeries(edition uint64) []forgery {
 func entryForgeries(edition uint64) []forgery {
 	return []forgery{
 		did("transaction that is not there", branch.FaultNoTransaction, func(_ *history, d *draft) { d.body.Entries[0].Runs[0].Count++ }),
-		did("transactions beyond all numbers", branch.FaultNoTransaction, func(_ *history, d *draft) { d.body.Entries[0].Runs[0].Count = object.MaxBatchItems }),
+		did("transactions beyond all numbers", branch.FaultNoTransaction, func(_ *history, d *draft) {
+			d.body.Entries[0].Runs[0].Count = object.MaxBatchItems
+		}),
 		did("transaction twice in an entry", branch.FaultTwice, func(_ *history, d *draft) {
 			d.body.Entries[0].Runs = []object.Run{{First: 1, Count: 1}, {First: 0, Count: 2}}
 		}),
 		mergedIt("entry twice", branch.FaultTwice, func(_ *history, d *draft) { d.body.Entries = append(d.body.Entries, d.body.Entries[0]) }),
 		did("one entry as two", branch.FaultEntrySplit, func(_ *history, d *draft) {
 			e := d.body.Entries[0]
-			d.body.Entries = []object.Entry{{Batch: e.Batch, Runs: []object.Run{{First: 0, Count: 1}}}, {Batch: e.Batch, Runs: []object.Run{{First: 1, Count: 1}}}}
+			d.body.Entries = []object.Entry{
+				{Batch: e.Batch, Runs: []object.Run{{First: 0, Count: 1}}}, {Batch: e.Batch, Runs: []object.Run{{First: 1, Count: 1}}},
+			}
 		}),
 		did("one run as two", branch.FaultReceipts, func(_ *history, d *draft) {
 			d.body.Entries[0].Runs = []object.Run{{First: 1, Count: 1}, {First: 0, Count: 1}}

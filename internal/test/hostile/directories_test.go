@@ -104,7 +104,9 @@ func forgedDirectories() []forgery {
 	foreign.code = transfer.CodeForeign
 	return []forgery{
 		foreign,
-		header("Directory's extension", branch.FaultDirectoryForm, func(_ *forger, b *object.Header) { b.Extensions = []object.Extension{{ID: 77}} }),
+		header("Directory's extension", branch.FaultDirectoryForm, func(_ *forger, b *object.Header) {
+			b.Extensions = []object.Extension{{ID: 77}}
+		}),
 		header("Directory that merges", branch.FaultDirectoryForm, func(_ *forger, b *object.Header) { b.MergeMode = object.ModeTheirs }),
 		header("Directory's producer", branch.FaultDirectoryProducer, func(f *forger, b *object.Header) {
 			b.Producer = f.mallory.Identity

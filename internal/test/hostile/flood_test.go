@@ -20,7 +20,9 @@ func host(t *testing.T, limits peer.Limits, listen ...string) *peer.Host {
 	t.Helper()
 	id, err := peer.NewIdentity(nil)
 	must.Do(t, err)
-	h, err := peer.New(peer.Options{Identity: id, Listen: listen, Known: peer.OpenKnownPeers(faultfs.New(), "known"), Limits: limits, DialTimeout: time.Minute})
+	h, err := peer.New(peer.Options{
+		Identity: id, Listen: listen, Known: peer.OpenKnownPeers(faultfs.New(), "known"), Limits: limits, DialTimeout: time.Minute,
+	})
 	must.Do(t, err)
 	t.Cleanup(func() { must.Do(t, h.Close()) })
 	return h

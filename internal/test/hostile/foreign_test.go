@@ -37,20 +37,25 @@ func forgedForeign() []forgery {
 		ours("critical extension", branch.FaultExtension, func(_ *forger, _ *history, b *object.Header) {
 			say(b, object.Extension{ID: 77, Critical: true})
 		}),
-		foreign(ours("lineage", branch.FaultLineage, func(_ *forger, _ *history, b *object.Header) { b.Lineage = stray() }), transfer.CodeForeign),
+		foreign(ours("lineage", branch.FaultLineage, func(_ *forger, _ *history, b *object.Header) { b.Lineage = stray() }),
+			transfer.CodeForeign),
 		ours("access lists in edition 0", branch.FaultReserved, func(_ *forger, h *history, b *object.Header) {
 			b.Access, b.Extensions = h.ours.Entries, nil
 		}),
 		ours("height", branch.FaultHeight, func(_ *forger, _ *history, b *object.Header) { b.Height++ }),
 		ours("time", branch.FaultTime, func(f *forger, _ *history, b *object.Header) { b.TimeMillis = f.head.TimeMillis }),
-		merged("time of what it absorbs", branch.FaultAbsorbedTime, func(_ *forger, h *history, b *object.Header) { b.TimeMillis = h.dropped.TimeMillis }),
+		merged("time of what it absorbs", branch.FaultAbsorbedTime, func(_ *forger, h *history, b *object.Header) {
+			b.TimeMillis = h.dropped.TimeMillis
+		}),
 		ours("producer", branch.FaultProducer, func(f *forger, _ *history, b *object.Header) {
 			b.Producer = repotest.Signer("carol").Identity
 		}).sealedBy(func(f *forger) branch.Signer { return repotest.Signer("carol") }),
 		ours("cites a block of a branch", branch.FaultCitation, func(f *forger, _ *history, b *object.Header) { b.Directory = f.head.ID }),
-		foreign(ours("seal", branch.FaultSeal, func(*forger, *history, *object.Header) {}).sealedBy(func(f *forger) branch.Signer { return f.bob }), transfer.CodeSignature),
+		foreign(ours("seal", branch.FaultSeal,
+			func(*forger, *history, *object.Header) {}).sealedBy(func(f *forger) branch.Signer { return f.bob }), transfer.CodeSignature),
 		did("transaction that is not there", branch.FaultNoTransaction, func(_ *history, d *draft) { d.body.Entries[0].Runs[0].Count++ }),
-		foreign(direct("batch of another lineage", branch.FaultBatchLineage, ada, onMerged, func(_ *forger, _ *history, b *object.Batch) { b.Lineage = stray() }), transfer.CodeForeign),
+		foreign(direct("batch of another lineage",
+			branch.FaultBatchLineage, ada, onMerged, func(_ *forger, _ *history, b *object.Batch) { b.Lineage = stray() }), transfer.CodeForeign),
 		direct("critical extension of a batch", branch.FaultBatchExtension, ada, onMerged, func(_ *forger, _ *history, b *object.Batch) {
 			b.Extensions = []object.Extension{{ID: 3, Critical: true}}
 		}),

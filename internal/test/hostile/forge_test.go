@@ -274,7 +274,8 @@ func (f *forger) batch(by branch.Signer, mark branch.Block, change func(*object.
 	f.write(func(w store.Writer) {
 		must.Do(f.t, p.CloseChunk(w, true))
 		record := &object.Batch{
-			Lineage: f.Directory.Lineage, TimeMillis: f.tick(), Mark: object.Mark{Block: mark.ID, Height: mark.Height}, Count: p.Count(), Chunks: p.Closed,
+			Lineage: f.Directory.Lineage, TimeMillis: f.tick(), Mark: object.Mark{Block: mark.ID, Height: mark.Height},
+			Count: p.Count(), Chunks: p.Closed,
 		}
 		if change != nil {
 			change(record)
@@ -287,7 +288,9 @@ func (f *forger) batch(by branch.Signer, mark branch.Block, change func(*object.
 }
 
 // commit adds a block of an author's work.
-func (f *forger) commit(on object.Hash, head branch.Block, author branch.Signer, transactions ...[]table.Spec) (block branch.Block, batch branch.Batch) {
+func (f *forger) commit(
+	on object.Hash, head branch.Block, author branch.Signer, transactions ...[]table.Spec,
+) (block branch.Block, batch branch.Batch) {
 	f.t.Helper()
 	p := f.pending(head, transactions...)
 	f.write(func(w store.Writer) {
@@ -326,7 +329,9 @@ func items(selections ...object.Selection) func(*object.Order) {
 }
 
 func set(k string, n uint64) []table.Spec {
-	return []table.Spec{{Code: table.Put, Table: "t", Key: []rowkey.Component{rowkey.Text(k)}, Fields: []value.Field{{Name: "n", Enc: value.AppendUint(nil, n)}}}}
+	return []table.Spec{
+		{Code: table.Put, Table: "t", Key: []rowkey.Component{rowkey.Text(k)}, Fields: []value.Field{{Name: "n", Enc: value.AppendUint(nil, n)}}},
+	}
 }
 
 // mergeSpans is what a merge takes: the blocks of the source's chain, oldest first, that the
@@ -422,7 +427,9 @@ func (f *forger) history() *history {
 	h.third, h.thirdBatch = f.commit(third, f.head, f.bob, set("three", 3), set("b", 3), set("c", 3))
 	theirs, theirsBatch := f.commit(feature, f.head, f.ada, set("b", 7), set("a", 7), set("c", 7), set("d", 7))
 	p := f.mergePlan(theirs, h.third)
-	p.branch, p.orders = feature, []object.Hash{f.order(theirs, object.OrderMerge, f.ada, func(o *object.Order) { o.Source, o.Branch = h.third.ID, feature })}
+	p.branch, p.orders = feature, []object.Hash{
+		f.order(theirs, object.OrderMerge, f.ada, func(o *object.Order) { o.Source, o.Branch = h.third.ID, feature }),
+	}
 	h.theirsBatch, h.theirs = theirsBatch, f.make(p)
 	h.dropped = f.make(plan{
 		parent: h.theirs, branch: feature,

@@ -32,7 +32,8 @@ func forgedHeaders() []forgery {
 	all = append(all, foreign,
 		ours("slot", branch.FaultReserved, func(_ *forger, _ *history, b *object.Header) { b.Slot = 1 }),
 		ours("consensus", branch.FaultReserved, func(_ *forger, _ *history, b *object.Header) { b.Consensus = []byte{1} }),
-		ours("resolver of a block that merges nothing", branch.FaultResolver, func(_ *forger, _ *history, b *object.Header) { b.Resolver = stray() }),
+		ours("resolver of a block that merges nothing",
+			branch.FaultResolver, func(_ *forger, _ *history, b *object.Header) { b.Resolver = stray() }),
 		merged("merge logic of a branch that has none", branch.FaultOrderMode, func(_ *forger, _ *history, b *object.Header) {
 			b.MergeMode, b.Resolver = object.ModeResolve, stray()
 		}),
@@ -78,7 +79,9 @@ func chainForgeries() []forgery {
 	return []forgery{
 		ours("height", branch.FaultHeight, func(_ *forger, _ *history, b *object.Header) { b.Height++ }),
 		ours("time", branch.FaultTime, func(f *forger, _ *history, b *object.Header) { b.TimeMillis = f.head.TimeMillis }),
-		merged("time of what it absorbs", branch.FaultAbsorbedTime, func(_ *forger, h *history, b *object.Header) { b.TimeMillis = h.dropped.TimeMillis }),
+		merged("time of what it absorbs", branch.FaultAbsorbedTime, func(_ *forger, h *history, b *object.Header) {
+			b.TimeMillis = h.dropped.TimeMillis
+		}),
 		ours("absorbs a Directory", branch.FaultAbsorbedDirectory, func(f *forger, _ *history, b *object.Header) { b.Absorbed = f.Directory.ID }),
 		ours("absorbs without an order", branch.FaultOrderAbsorbed, func(f *forger, _ *history, b *object.Header) { b.Absorbed = f.head.Parent }),
 		merged("absorbs something else", branch.FaultOrderAbsorbed, func(_ *forger, h *history, b *object.Header) { b.Absorbed = h.theirs.ID }),
@@ -170,7 +173,8 @@ func (f *forger) founded(name string) (block branch.Block) {
 	f.write(func(w store.Writer) {
 		var err error
 		source := []byte("on *: theirs;\n")
-		block, err = f.FoundBranch(f.t.Context(), w, f.head, branch.FoundingRecord{Name: name, Nonce: 1, Logic: branch.MergeLogic{Name: "rules", Source: source}}, f.tick(), f.ada)
+		block, err = f.FoundBranch(f.t.Context(), w, f.head,
+			branch.FoundingRecord{Name: name, Nonce: 1, Logic: branch.MergeLogic{Name: "rules", Source: source}}, f.tick(), f.ada)
 		must.Do(f.t, err)
 	})
 	return block

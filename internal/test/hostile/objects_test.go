@@ -57,9 +57,15 @@ func forgedObjects() []tampered {
 	all := plain([]forgery{
 		{"header", malformed, branch.FaultHeader, func(f *forger, h *history) object.Hash { return bend(f, object.KindHeader, h.ours.ID) }},
 		{"body for a block", malformed, branch.FaultHeader, func(_ *forger, h *history) object.Hash { return h.ours.Entries }},
-		header("body", malformed, branch.FaultBody, func(f *forger, h *history, b *object.Header) { b.Entries = bend(f, object.KindBody, h.ours.Entries) }),
-		header("tree", malformed, branch.FaultTreeRecord, func(f *forger, h *history, b *object.Header) { b.Tree = bend(f, object.KindTree, h.ours.Tree) }),
-		header("body for access lists", malformed, branch.FaultAccessRecord, func(_ *forger, h *history, b *object.Header) { b.Access = h.ours.Entries }),
+		header("body", malformed, branch.FaultBody, func(f *forger, h *history, b *object.Header) {
+			b.Entries = bend(f, object.KindBody, h.ours.Entries)
+		}),
+		header("tree", malformed, branch.FaultTreeRecord, func(f *forger, h *history, b *object.Header) {
+			b.Tree = bend(f, object.KindTree, h.ours.Tree)
+		}),
+		header("body for access lists", malformed, branch.FaultAccessRecord, func(_ *forger, h *history, b *object.Header) {
+			b.Access = h.ours.Entries
+		}),
 		header("body for a tree", malformed, branch.FaultTreeRecord, func(_ *forger, h *history, b *object.Header) { b.Tree = h.ours.Entries }),
 		header("node of the state", transfer.CodeInvalid, branch.FaultStateRoot, func(f *forger, h *history, b *object.Header) {
 			b.State = bend(f, object.KindStateNode, h.ours.Header.State)
@@ -67,15 +73,21 @@ func forgedObjects() []tampered {
 		header("node of the account", transfer.CodeInvalid, branch.FaultAccountRoot, func(f *forger, h *history, b *object.Header) {
 			b.Account = bend(f, object.KindStateNode, h.ours.Header.Account)
 		}),
-		header("body for a state", transfer.CodeInvalid, branch.FaultStateRoot, func(_ *forger, h *history, b *object.Header) { b.State = h.ours.Entries }),
+		header("body for a state", transfer.CodeInvalid, branch.FaultStateRoot, func(_ *forger, h *history, b *object.Header) {
+			b.State = h.ours.Entries
+		}),
 		header("pieces that are none", malformed, branch.FaultPieces, func(f *forger, _ *history, b *object.Header) {
 			b.Receipts = f.record(object.KindBlob, []byte{0x83, 1, byte(object.KindBlob), 0xff})
 		}),
 		header("bytes of no kind", malformed, branch.FaultPieces, func(f *forger, _ *history, b *object.Header) {
 			b.Receipts = f.record(object.KindReceipts, []byte{0xff, 0xff})
 		}),
-		header("block for receipts", transfer.CodeInvalid, branch.FaultReceipts, func(_ *forger, h *history, b *object.Header) { b.Receipts = h.ours.Tree }),
-		body("order", malformed, branch.FaultOrder, func(f *forger, _ *history, d *draft) { d.body.Orders[0] = bend(f, object.KindOrder, d.body.Orders[0]) }),
+		header("block for receipts", transfer.CodeInvalid, branch.FaultReceipts, func(_ *forger, h *history, b *object.Header) {
+			b.Receipts = h.ours.Tree
+		}),
+		body("order", malformed, branch.FaultOrder, func(f *forger, _ *history, d *draft) {
+			d.body.Orders[0] = bend(f, object.KindOrder, d.body.Orders[0])
+		}),
 		body("batch", malformed, branch.FaultBatch, func(f *forger, h *history, d *draft) {
 			entryOf(d, h.thirdBatch).Batch = bend(f, object.KindBatch, h.thirdBatch.ID)
 		}),
@@ -85,7 +97,9 @@ func forgedObjects() []tampered {
 		{"chunk", malformed, branch.FaultChunkRecord, func(f *forger, h *history) object.Hash {
 			return f.chunked(h, bend(f, object.KindChunk, h.oursBatch.Chunks[0].Hash))
 		}},
-		{"body for a chunk", transfer.CodeInvalid, branch.FaultKind, func(f *forger, h *history) object.Hash { return f.chunked(h, h.ours.Entries) }},
+		{"body for a chunk", transfer.CodeInvalid, branch.FaultKind, func(f *forger, h *history) object.Hash {
+			return f.chunked(h, h.ours.Entries)
+		}},
 	})
 	for name, what := range map[string]func(h *history) object.Hash{
 		"header":           func(h *history) object.Hash { return h.ours.ID },
@@ -94,10 +108,11 @@ func forgedObjects() []tampered {
 		"receipts":         func(h *history) object.Hash { return h.ours.Receipts },
 		"chunk of a batch": func(h *history) object.Hash { return h.oursBatch.Chunks[0].Hash },
 	} {
-		all = append(all, tampered{forgery: forgery{name + " that is withheld", transfer.CodeDamaged, branch.FaultMissing, func(f *forger, h *history) object.Hash {
-			f.withheld[what(h)] = true
-			return h.ours.ID
-		}}})
+		all = append(all, tampered{forgery: forgery{name + " that is withheld",
+			transfer.CodeDamaged, branch.FaultMissing, func(f *forger, h *history) object.Hash {
+				f.withheld[what(h)] = true
+				return h.ours.ID
+			}}})
 	}
 	return append(all, tagForgeries()...)
 }
@@ -118,28 +133,35 @@ func (f *forger) chunked(h *history, chunk object.Hash) object.Hash {
 
 // tagForgeries are tags at an honest block.
 func tagForgeries() []tampered {
-	tag := func(name string, code transfer.Code, fault branch.Fault, by func(f *forger) branch.Signer, change func(f *forger, h *history, t *object.Tag), bend func([]byte) []byte) tampered {
-		return tampered{forgery{name, code, fault, func(_ *forger, h *history) object.Hash { return h.merged.ID }}, func(f *forger, h *history) []ref.Tag {
-			record := object.Tag{Lineage: f.Directory.Lineage, Name: "v1", Block: h.merged.ID, Tagger: f.ada.Identity, TimeMillis: f.tick()}
-			if change != nil {
-				change(f, h, &record)
-			}
-			data := record.Encode()
-			if bend != nil {
-				data = bend(data)
-			}
-			id := object.Sum(data)
-			sig := by(f).Private.Sign(key.DomainTag, f.Directory.Lineage, id)
-			f.write(func(w store.Writer) { must.Do(f.t, w.PutSealed(object.KindTag, id, data, sig[:])) })
-			return []ref.Tag{{Name: "v1", Object: id, Block: h.merged.ID}}
-		}}
+	tag := func(
+		name string, code transfer.Code, fault branch.Fault, by func(f *forger) branch.Signer, change func(
+			f *forger, h *history, t *object.Tag,
+		), bend func([]byte) []byte,
+	) tampered {
+		return tampered{forgery{name, code, fault, func(_ *forger, h *history) object.Hash { return h.merged.ID }},
+			func(f *forger, h *history) []ref.Tag {
+				record := object.Tag{Lineage: f.Directory.Lineage, Name: "v1", Block: h.merged.ID, Tagger: f.ada.Identity, TimeMillis: f.tick()}
+				if change != nil {
+					change(f, h, &record)
+				}
+				data := record.Encode()
+				if bend != nil {
+					data = bend(data)
+				}
+				id := object.Sum(data)
+				sig := by(f).Private.Sign(key.DomainTag, f.Directory.Lineage, id)
+				f.write(func(w store.Writer) { must.Do(f.t, w.PutSealed(object.KindTag, id, data, sig[:])) })
+				return []ref.Tag{{Name: "v1", Object: id, Block: h.merged.ID}}
+			}}
 	}
 	mallory := func(f *forger) branch.Signer { return f.mallory }
 	return []tampered{
 		tag("tag of who pretends", transfer.CodeSignature, branch.FaultTagSeal, mallory, nil, nil),
 		tag("tag of another name", transfer.CodeInvalid, branch.FaultTag, ada, func(_ *forger, _ *history, t *object.Tag) { t.Name = "v2" }, nil),
-		tag("tag of another block", transfer.CodeInvalid, branch.FaultTag, ada, func(_ *forger, h *history, t *object.Tag) { t.Block = h.ours.ID }, nil),
-		tag("tag of another lineage", transfer.CodeForeign, branch.FaultTag, ada, func(_ *forger, _ *history, t *object.Tag) { t.Lineage = stray() }, nil),
+		tag("tag of another block",
+			transfer.CodeInvalid, branch.FaultTag, ada, func(_ *forger, h *history, t *object.Tag) { t.Block = h.ours.ID }, nil),
+		tag("tag of another lineage",
+			transfer.CodeForeign, branch.FaultTag, ada, func(_ *forger, _ *history, t *object.Tag) { t.Lineage = stray() }, nil),
 		tag("tag that is none", transfer.CodeMalformed, branch.FaultTagRecord, ada, nil, bent),
 	}
 }

@@ -46,7 +46,9 @@ func TestForgedPartsOfHistory(t *testing.T) {
 			return h.ours.ID
 		}},
 	} {
-		for part, req := range map[string]repo.CloneRequest{"depth": {Depth: 1}, "filter": {Tables: []string{"t"}}, "depth and filter": {Depth: 1, Tables: []string{"t"}}} {
+		for part, req := range map[string]repo.CloneRequest{
+			"depth": {Depth: 1}, "filter": {Tables: []string{"t"}}, "depth and filter": {Depth: 1, Tables: []string{"t"}},
+		} {
 			t.Run(x.name+", "+part, func(t *testing.T) {
 				clear(v.f.seals)
 				clear(v.f.withheld)

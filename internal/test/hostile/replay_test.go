@@ -20,7 +20,9 @@ func TestReplays(t *testing.T) {
 
 func replays() []forgery {
 	// again is a block on the merge that takes what was signed before.
-	again := func(name string, fault branch.Fault, spans func(f *forger, h *history) []branch.Span, orders func(f *forger, h *history) []object.Hash) forgery {
+	again := func(
+		name string, fault branch.Fault, spans func(f *forger, h *history) []branch.Span, orders func(f *forger, h *history) []object.Hash,
+	) forgery {
 		return planned(name, fault, func(f *forger, h *history) plan {
 			p := plan{parent: h.merged, spans: spans(f, h)}
 			if orders != nil {
@@ -42,10 +44,18 @@ func replays() []forgery {
 	return []forgery{
 		// A batch after its verdict.
 		again("batch that applied, directly", branch.FaultDecided, func(_ *forger, h *history) []branch.Span { return all(h.oursBatch, 0) }, nil),
-		again("batch that applied, by a pick", branch.FaultDecided, func(_ *forger, h *history) []branch.Span { return one(h.oursBatch, 1, 0) }, about(object.OrderPick, done, 0)),
-		again("batch that was excluded, directly", branch.FaultDecided, func(_ *forger, h *history) []branch.Span { return one(h.theirsBatch, 0, 1) }, nil),
-		again("batch that was excluded, by a pick", branch.FaultDecided, func(_ *forger, h *history) []branch.Span { return one(h.theirsBatch, 1, 1) }, about(object.OrderPick, left, 1)),
-		again("batch that applied, by a replay", branch.FaultNotExcluded, func(_ *forger, h *history) []branch.Span { return one(h.oursBatch, 1, 0) }, about(object.OrderReplay, done, 0)),
+		again("batch that applied, by a pick", branch.FaultDecided, func(_ *forger, h *history) []branch.Span {
+			return one(h.oursBatch, 1, 0)
+		}, about(object.OrderPick, done, 0)),
+		again("batch that was excluded, directly", branch.FaultDecided, func(_ *forger, h *history) []branch.Span {
+			return one(h.theirsBatch, 0, 1)
+		}, nil),
+		again("batch that was excluded, by a pick", branch.FaultDecided, func(_ *forger, h *history) []branch.Span {
+			return one(h.theirsBatch, 1, 1)
+		}, about(object.OrderPick, left, 1)),
+		again("batch that applied, by a replay", branch.FaultNotExcluded, func(_ *forger, h *history) []branch.Span {
+			return one(h.oursBatch, 1, 0)
+		}, about(object.OrderReplay, done, 0)),
 		again("batch that was merged, merged again", branch.FaultDecided, func(_ *forger, h *history) []branch.Span {
 			return []branch.Span{{Batch: h.theirsBatch, Order: 1, First: 0, Count: 1, Merged: true}}
 		}, func(f *forger, h *history) []object.Hash {
@@ -62,7 +72,9 @@ func replays() []forgery {
 			return append(about(object.OrderReplay, left, 1)(f, h), about(object.OrderReplay, left, 1)(f, h)...)
 		}),
 		// Outside of its scope and its lineage, even under an order.
-		again("batch of another branch's scope, by a pick", branch.FaultBatchScope, func(f *forger, h *history) []branch.Span { return one(f.scoped(h), 1, 0) },
+		again("batch of another branch's scope, by a pick", branch.FaultBatchScope, func(f *forger, h *history) []branch.Span {
+			return one(f.scoped(h), 1, 0)
+		},
 			func(f *forger, h *history) []object.Hash {
 				return []object.Hash{f.order(h.merged, object.OrderPick, f.ada, items(object.Selection{Batch: f.scoped(h).ID, Count: 1}))}
 			}),
@@ -70,14 +82,18 @@ func replays() []forgery {
 			return all(f.batch(f.ada, h.merged, func(b *object.Batch) { b.Scope = f.Directory.Genesis }, set("new", 1)), 0)
 		}, nil),
 		// Under an order for something else.
-		again("order to pick, for another transaction", branch.FaultOrderItems, func(_ *forger, h *history) []branch.Span { return one(h.pickBatch, 1, 1) },
+		again("order to pick, for another transaction", branch.FaultOrderItems, func(_ *forger, h *history) []branch.Span {
+			return one(h.pickBatch, 1, 1)
+		},
 			about(object.OrderPick, func(h *history) branch.Batch { return h.pickBatch }, 0)),
 		again("order to replay, used to drop", branch.FaultVerdictOrder, func(_ *forger, h *history) []branch.Span {
 			s := one(h.theirsBatch, 1, 1)
 			s[0].Decided, s[0].Verdict = true, object.VerdictDropped
 			return s
 		}, about(object.OrderReplay, left, 1)),
-		again("order to drop, used to replay", branch.FaultVerdictOrder, func(_ *forger, h *history) []branch.Span { return one(h.theirsBatch, 1, 1) }, about(object.OrderDrop, left, 1)),
+		again("order to drop, used to replay", branch.FaultVerdictOrder, func(_ *forger, h *history) []branch.Span {
+			return one(h.theirsBatch, 1, 1)
+		}, about(object.OrderDrop, left, 1)),
 		again("order to merge, used for what was not merged", branch.FaultOrderItems, func(_ *forger, h *history) []branch.Span {
 			return []branch.Span{{Batch: h.pickBatch, Order: 1, Count: 1, Merged: true}}
 		}, func(f *forger, h *history) []object.Hash {
@@ -113,7 +129,9 @@ func TestReplaysOutsideTheWindow(t *testing.T) {
 	for range window - 1 {
 		head = v.f.make(plan{parent: head})
 	}
-	last := v.f.make(plan{parent: head, spans: append(all(early, 0), branch.Span{Batch: v.h.pickBatch, Order: 1, Count: 1}), orders: []object.Hash{order}})
+	last := v.f.make(plan{
+		parent: head, spans: append(all(early, 0), branch.Span{Batch: v.h.pickBatch, Order: 1, Count: 1}), orders: []object.Hash{order},
+	})
 	must.Do(t, v.push(last.ID, nil)) // they are in time
 	must.Do(t, v.fetch(last.ID, nil))
 	head = v.f.make(plan{parent: head})

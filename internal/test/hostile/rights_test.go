@@ -139,7 +139,8 @@ func (g guests) enlist(t *testing.T, r *repo.Repo, who guest) {
 		changes = append(changes, directory.Change{Revoke: who.name})
 	}
 	for _, c := range changes {
-		if _, err := r.ChangeDirectory(t.Context(), repo.DirectoryChange{Changes: []directory.Change{c}}); err != nil && !errors.Is(err, repo.ErrNothing) {
+		if _, err := r.ChangeDirectory(t.Context(), repo.DirectoryChange{Changes: []directory.Change{c}}); err != nil &&
+			!errors.Is(err, repo.ErrNothing) {
 			t.Fatal(err)
 		}
 	}
@@ -217,7 +218,8 @@ func (g guests) try(t *testing.T, r *repo.Repo, name string, head object.Hash, w
 		}
 		return 3
 	}
-	c, err := transfer.Open(t.Context(), g.dial(who.name, plainly), name, transfer.ClientOptions{Spool: faultfs.New(), Attempts: -1, Wait: noWait})
+	c, err := transfer.Open(t.Context(), g.dial(who.name, plainly), name,
+		transfer.ClientOptions{Spool: faultfs.New(), Attempts: -1, Wait: noWait})
 	must.Do(t, err)
 	_, err = c.Refs(t.Context())
 	denied("list", true, err)
@@ -236,7 +238,8 @@ func (g guests) try(t *testing.T, r *repo.Repo, name string, head object.Hash, w
 		{ref.Name(who.name + "x"), counts >= directory.Write},
 		{"other+fix", counts >= directory.Write},
 	} {
-		c, err := transfer.Open(t.Context(), g.dial(who.name, plainly), name, transfer.ClientOptions{Spool: faultfs.New(), Attempts: -1, Wait: noWait})
+		c, err := transfer.Open(t.Context(), g.dial(who.name, plainly), name,
+			transfer.ClientOptions{Spool: faultfs.New(), Attempts: -1, Wait: noWait})
 		must.Do(t, err)
 		_, err = c.Merge(t.Context(), repo.AsRemote(r).Objects(), repo.RemoteMerge{Branch: push.to, Head: head})
 		denied("push to "+string(push.to), push.ok, err, transfer.ErrDenied)

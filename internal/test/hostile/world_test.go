@@ -35,7 +35,10 @@ type world struct {
 
 func newWorld(t testing.TB) *world {
 	t.Helper()
-	w := &world{World: repotest.NewWorld(t), repos: map[string]*repo.Repo{}, lies: map[string]transfer.Repository{}, spools: map[string]billy.Filesystem{}}
+	w := &world{
+		World: repotest.NewWorld(t), repos: map[string]*repo.Repo{},
+		lies: map[string]transfer.Repository{}, spools: map[string]billy.Filesystem{},
+	}
 	w.Dial, w.Opts.Edition = w.reach, new(uint64(repo.NewEdition))
 	var err error
 	w.server, err = transfer.NewServer(transfer.ServerOptions{Host: w, Spool: w.spool})

@@ -296,7 +296,9 @@ func (h *Host) UseAPIAs(ctx context.Context, who object.Identity, name, verb str
 }
 
 // Govern implements service.Host.
-func (h *Host) Govern(ctx context.Context, who object.Identity, name string, req repo.DirectoryChange) (out repo.DirectoryChanged, err error) {
+func (h *Host) Govern(
+	ctx context.Context, who object.Identity, name string, req repo.DirectoryChange,
+) (out repo.DirectoryChanged, err error) {
 	change := func(r *repo.Repo) (err error) {
 		out, err = r.ChangeDirectory(ctx, req)
 		return err

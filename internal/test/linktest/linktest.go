@@ -172,7 +172,8 @@ func (l *Ledger) Set(name, source string) {
 func (l *Ledger) Do(function string, words ...string) (string, error) {
 	l.t.Helper()
 	dot := strings.LastIndex(function, ".")
-	called, err := l.Call(l.t.Context(), repo.CallRequest{Call: table.Call{Contract: function[:dot], Function: function[dot+1:]}, Words: words})
+	called, err := l.Call(l.t.Context(),
+		repo.CallRequest{Call: table.Call{Contract: function[:dot], Function: function[dot+1:]}, Words: words})
 	if err != nil {
 		return "", err
 	}

@@ -67,7 +67,8 @@ func TestSectionsAreReplacedOneByOne(t *testing.T) {
 
 // reportLimits writes what BenchmarkMerge has measured on a table of so many rows.
 func reportLimits(b *testing.B, rows int, lines []string) {
-	writeSection(b, "Beside their limits", fmt.Sprintf(`Two branches of a table of %d rows, each with so many rows changed: scattered, next to each other, or all of
+	writeSection(b, "Beside their limits",
+		fmt.Sprintf(`Two branches of a table of %d rows, each with so many rows changed: scattered, next to each other, or all of
 them changed by both sides. All end in the same state, or the measurement fails; times are medians of some
 runs in turns, in milliseconds. *Raw* is a three-way merge of the two state trees in this process, with its new nodes in
 memory: it knows no transactions, no signatures, no account and no reasons. *Kept* is the same with the nodes synced to disk. *Merge* is aergo's
@@ -81,7 +82,8 @@ ones have in memory what they read. [commands.md](commands.md) has whole process
 
 // reportEditions writes what BenchmarkMergeEditions has measured on a table of so many rows.
 func reportEditions(b *testing.B, rows, count int, lines []string) {
-	writeSection(b, "By edition", fmt.Sprintf(`Merges of edition 0 look at each transaction by itself. Later ones compare both sides with what they have in
+	writeSection(b, "By edition",
+		fmt.Sprintf(`Merges of edition 0 look at each transaction by itself. Later ones compare both sides with what they have in
 common. Here two branches of a table of %d rows have each changed %d scattered ones, and nothing is in dispute. One of them
 has been updated from the other one before: never, ten times before all these changes, or ten times between them. Times are
 medians of runs in turns, on repositories just opened, in milliseconds of processor time, user and system.

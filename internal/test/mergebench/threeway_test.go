@@ -101,7 +101,9 @@ func (l *ledgers) store(folder string) *store.Disk {
 	return disk
 }
 
-func (l *ledgers) mergeOnce(nodes *state.Cache, roots [3]object.Hash, s shape, count int, to state.NodeWriter) (time.Duration, object.Hash) {
+func (l *ledgers) mergeOnce(
+	nodes *state.Cache, roots [3]object.Hash, s shape, count int, to state.NodeWriter,
+) (time.Duration, object.Hash) {
 	l.b.Helper()
 	tree := func(root object.Hash) state.Tree { return state.New(nodes, root) }
 	start := time.Now()

@@ -16,7 +16,9 @@ func Random(r *rand.Rand, withFloats bool) string {
 		g.types += F32 + F64
 	}
 
-	m := Module{Memory: "\x01\x01\x04", Exports: []string{Sized("m") + "\x02\x00"}, Data: []string{"\x00" + Const(8) + "\x0b" + Sized("some bytes")}}
+	m := Module{
+		Memory: "\x01\x01\x04", Exports: []string{Sized("m") + "\x02\x00"}, Data: []string{"\x00" + Const(8) + "\x0b" + Sized("some bytes")},
+	}
 	for _, t := range []byte(g.types) {
 		m.Globals = append(m.Globals, string(t)+"\x01"+g.constant(t)+"\x0b")
 	}

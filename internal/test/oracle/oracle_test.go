@@ -76,8 +76,14 @@ func TestRulesAsTheDocumentsStateThem(t *testing.T) {
 		{name: "both wrote the same", ours: [][]Op{put("r", "a", "2")}, theirs: [][]Op{put("r", "a", "2")}, a: "2", n: "0", noop: 1},
 		{name: "conflict", ours: [][]Op{put("r", "a", "3")}, theirs: [][]Op{put("r", "a", "2")}, a: "3", n: "0", excluded: 1},
 		{name: "conflict, ours", ours: [][]Op{put("r", "a", "3")}, theirs: [][]Op{put("r", "a", "2")}, mode: Ours, a: "3", n: "0", excluded: 1},
-		{name: "conflict, theirs", ours: [][]Op{put("r", "a", "3")}, theirs: [][]Op{put("r", "a", "2")}, mode: Theirs, a: "2", n: "0", excluded: 1},
-		{name: "field there and back", ours: [][]Op{put("r", "a", "3")}, theirs: [][]Op{put("r", "a", "2"), put("r", "a", "1")}, a: "3", n: "0", noop: 2},
+		{
+			name: "conflict, theirs", ours: [][]Op{put("r", "a", "3")},
+			theirs: [][]Op{put("r", "a", "2")}, mode: Theirs, a: "2", n: "0", excluded: 1,
+		},
+		{
+			name: "field there and back", ours: [][]Op{put("r", "a", "3")},
+			theirs: [][]Op{put("r", "a", "2"), put("r", "a", "1")}, a: "3", n: "0", noop: 2,
+		},
 		{name: "row there and back", ours: [][]Op{put("r", "a", "3")}, theirs: [][]Op{del, insert}, a: "3", n: "0", noop: 2},
 		{name: "put after somebody's incr", ours: [][]Op{incr("5")}, theirs: [][]Op{put("r", "n", "2")}, a: "1", n: "5", excluded: 1},
 	} {

@@ -39,7 +39,8 @@ func (t Touch) String() string { return fmt.Sprint(t.Mode, " ", t.Table, t.Key) 
 
 // Covers says whether another touch is a part of this one.
 func (t Touch) Covers(other Touch) bool {
-	return t.Mode == other.Mode && t.Table == other.Table && len(t.Key) <= len(other.Key) && lang.CompareAll(t.Key, other.Key[:len(t.Key)]) == 0
+	return t.Mode == other.Mode && t.Table == other.Table && len(t.Key) <= len(other.Key) &&
+		lang.CompareAll(t.Key, other.Key[:len(t.Key)]) == 0
 }
 
 // NewLedger returns the tables of a program, without rows.

@@ -36,7 +36,8 @@ func (w *Writer) Program() string {
 	source := []string{tables}
 	for w.function = range Functions {
 		w.numbers, w.texts = []string{"x"}, []string{"y"}
-		source = append(source, fmt.Sprintf("CREATE FUNCTION f%d(x INTEGER, y TEXT) AS\n%sRETURN %s; END;\n", w.function, w.statements(2), w.number(2)))
+		source = append(source, fmt.Sprintf("CREATE FUNCTION f%d(x INTEGER, y TEXT) AS\n%sRETURN %s; END;\n",
+			w.function, w.statements(2), w.number(2)))
 	}
 	return strings.Join(source, "")
 }
@@ -94,11 +95,13 @@ func (w *Writer) number(depth int) string {
 	}
 	return w.form(depth, []string{
 		"($N + $N)", "($N - $N)", "($N * 9007199254740993 % 5)", "($N / $N)", "round($N / 7, 2)", "coalesce($N, $N)", "length($T)",
-		"CASE WHEN $C THEN $N ELSE $N END", "(SELECT n FROM a WHERE id = $N)", "(SELECT id FROM a WHERE id = $N)", "(SELECT 2 FROM a WHERE id = $N)",
+		"CASE WHEN $C THEN $N ELSE $N END", "(SELECT n FROM a WHERE id = $N)",
+		"(SELECT id FROM a WHERE id = $N)", "(SELECT 2 FROM a WHERE id = $N)",
 		"(SELECT count(*) FROM a WHERE n $O $N AND $C)", "(SELECT max(n) FROM a WHERE s = $T)", "(SELECT min(v) FROM b WHERE $N $O no)",
 		"(SELECT id FROM a WHERE n BETWEEN $N AND $N ORDER BY n DESC, s LIMIT 1)", "(SELECT no FROM b WHERE k = $T ORDER BY v LIMIT 1 OFFSET 1)",
 		"(SELECT sum(v) FROM a JOIN b ON k = s AND no $O n WHERE id $O $N)", "(SELECT no FROM a LEFT JOIN b ON k = $T AND no = 2 WHERE id = $N)",
-		"(SELECT count(*) FROM a WHERE n $O (SELECT max(no) FROM b WHERE k = s))", "(SELECT 1 FROM a WHERE id = $N UNION ALL SELECT 2 FROM a WHERE id = $N)",
+		"(SELECT count(*) FROM a WHERE n $O (SELECT max(no) FROM b WHERE k = s))",
+		"(SELECT 1 FROM a WHERE id = $N UNION ALL SELECT 2 FROM a WHERE id = $N)",
 		"(SELECT count(*) FROM a WHERE id = $N AND id = $N)",
 	}, "$L[$N]", "length($L)", "(block_time() % 7)")
 }
@@ -115,7 +118,8 @@ func (w *Writer) condition(depth int) string {
 	if depth <= 0 {
 		return w.fill("$N $O $N", 0)
 	}
-	return w.form(depth+1, []string{"$N $O $N", "$T $O $T", "$N IS NULL", "$N IS NOT NULL", "$N IN (SELECT id FROM a WHERE id = $N)", "$N IN ($N, $N)",
+	return w.form(depth+1, []string{"$N $O $N",
+		"$T $O $T", "$N IS NULL", "$N IS NOT NULL", "$N IN (SELECT id FROM a WHERE id = $N)", "$N IN ($N, $N)",
 		"EXISTS (SELECT 1 FROM b WHERE k = $T AND no = $N)", "NOT EXISTS (SELECT 1 FROM a WHERE id = $N)", "($N = 1 OR $N > 1)", "$T LIKE 'p%'",
 	}, "$N IN $L", "has_role($T, 'teller')")
 }
@@ -140,8 +144,10 @@ func (w *Writer) statement(depth int) string {
 	}
 	return w.form(3, []string{
 		"REQUIRE $C OR $C ELSE 'no: ' || $T", "EMIT happened($N, $T)", "IF $C THEN RETURN $N; END IF",
-		"INSERT INTO a (id, n, s, stock) VALUES (coalesce($K, 9) + 2, $K, $T, 1)", "INSERT INTO b (k, no, v) SELECT 'r', id, 1 / n FROM a WHERE id = $N",
-		"UPDATE a SET stock = stock - $K WHERE id = $N", "UPDATE a SET n = $K WHERE n $O $N AND s $O $T", "UPDATE b SET v = $N WHERE k = $T AND no = $N",
+		"INSERT INTO a (id, n, s, stock) VALUES (coalesce($K, 9) + 2, $K, $T, 1)",
+		"INSERT INTO b (k, no, v) SELECT 'r', id, 1 / n FROM a WHERE id = $N",
+		"UPDATE a SET stock = stock - $K WHERE id = $N", "UPDATE a SET n = $K WHERE n $O $N AND s $O $T",
+		"UPDATE b SET v = $N WHERE k = $T AND no = $N",
 		"UPDATE a SET n = 1 / 0 WHERE id = $N + 4", "DELETE FROM a WHERE id = $N", "DELETE FROM b WHERE k = $T AND v $O $N",
 	})
 }

@@ -157,7 +157,8 @@ func checkMerge(t *testing.T, m *Merge) {
 		t.Errorf("merge %d is clean by cell, yet %+v are excluded", m.Commit, m.Account.Excluded)
 	}
 	if m.KnownAs.EqualsActual != (len(m.HandEdits) == 0) {
-		t.Errorf("merge %d: %d edits by hand; the merge by cell equals what people committed: %v", m.Commit, len(m.HandEdits), m.KnownAs.EqualsActual)
+		t.Errorf("merge %d: %d edits by hand; the merge by cell equals what people committed: %v",
+			m.Commit, len(m.HandEdits), m.KnownAs.EqualsActual)
 	}
 }
 

@@ -120,7 +120,8 @@ func Draft(t testing.TB, r *repo.Repo, name ref.Name, lines ...string) repo.Subm
 		s.Chunks = append(s.Chunks, data)
 	}
 	return signed(t, "ada", s, &object.Batch{
-		Lineage: head.Lineage, TimeMillis: head.TimeMillis, Mark: object.Mark{Block: head.ID, Height: head.Height}, Count: pending.Count(), Chunks: pending.Closed,
+		Lineage: head.Lineage, TimeMillis: head.TimeMillis, Mark: object.Mark{Block: head.ID, Height: head.Height},
+		Count: pending.Count(), Chunks: pending.Closed,
 		Extensions: pending.Extensions(),
 	})
 }

@@ -83,7 +83,8 @@ func (c Changes) WriteOps(w io.Writer, table string) error {
 	for i := range c.Count {
 		row := c.row(i * step % c.Count)
 		amount = appendAmount(amount[:0], c.amount(row))
-		if _, err := fmt.Fprintf(out, "{\"op\":\"put\",\"table\":%q,\"key\":\"%d\",\"fields\":{\"amount\":%s}}\n", table, ID(row), amount); err != nil {
+		if _, err := fmt.Fprintf(out, "{\"op\":\"put\",\"table\":%q,\"key\":\"%d\",\"fields\":{\"amount\":%s}}\n",
+			table, ID(row), amount); err != nil {
 			return err
 		}
 	}

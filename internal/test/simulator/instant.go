@@ -39,7 +39,9 @@ func newInstantRules(c *cluster) (*instantRules, error) {
 		order[i] = i
 	}
 	e, g := c.electorate(order), c.genesis
-	p, err := instant.NewProtocol(consensus.Genesis{Lineage: g.Lineage, Branch: g.Branch, ID: g.ID, TimeMillis: genesisAt, SlotMillis: slotMillis}, g.Params.Seats, e)
+	p, err := instant.NewProtocol(consensus.Genesis{
+		Lineage: g.Lineage, Branch: g.Branch, ID: g.ID, TimeMillis: genesisAt, SlotMillis: slotMillis,
+	}, g.Params.Seats, e)
 	if err != nil {
 		return nil, err
 	}
@@ -261,7 +263,10 @@ func (r *instantRules) final(w *world, host int, b *consensus.Block) {
 // note returns a statement as a host signs it.
 func (r *instantRules) note(host int, v vote, blocks ...*consensus.Block) consensus.Note {
 	d, g := r.of(host).signer, r.genesis
-	h := consensus.Header{Lineage: g.Lineage, Branch: g.Branch, Parent: g.ID, Height: v.height, Slot: v.round, Content: v.about, Producer: d.public, Extra: []byte{v.kind}}
+	h := consensus.Header{
+		Lineage: g.Lineage, Branch: g.Branch, Parent: g.ID, Height: v.height,
+		Slot: v.round, Content: v.about, Producer: d.public, Extra: []byte{v.kind},
+	}
 	r.record(v, d.public)
 	return consensus.SignNote(d, g.Lineage, h.Encode(), blocks...)
 }
@@ -279,7 +284,8 @@ func (r *instantRules) flatter(w *world, host int, v vote) {
 // equivocate proposes a block to some hosts, and to the others a rival, which may be false or of the future.
 func (r *instantRules) equivocate(w *world, host int, v vote, b *consensus.Block) {
 	d, h := r.of(host).signer, b.Header
-	h.Content, h.Producer, h.Extra = object.Sum(fmt.Appendf(nil, "lie %d of host %d", w.sequence, host)), d.public, object.AppendUint(nil, v.round)
+	h.Content, h.Producer, h.Extra = object.Sum(fmt.Appendf(nil, "lie %d of host %d", w.sequence, host)),
+		d.public, object.AppendUint(nil, v.round)
 	switch w.rng.IntN(8) {
 	case 0:
 		r.falsehoods[h.Content] = true
@@ -317,14 +323,17 @@ func (r *instantRules) forge(w *world, host int, v vote) {
 	case 2: // another one has contradicted itself
 		v.about[0]++
 		a, b := r.inNameOf(victim, own), r.inNameOf(victim, r.note(host, v))
-		m = consensus.Accuse{Evidence: consensus.Evidence{A: consensus.Sealed{Raw: a.Data, Seal: a.Signature}, B: consensus.Sealed{Raw: b.Data, Seal: b.Signature}}}
+		m = consensus.Accuse{
+			Evidence: consensus.Evidence{A: consensus.Sealed{Raw: a.Data, Seal: a.Signature}, B: consensus.Sealed{Raw: b.Data, Seal: b.Signature}},
+		}
 	case 3: // its vote is that of a quorum
 		if m = r.hollowProof(w, host, v); m == nil {
 			return
 		}
 	case 4: // a block that does not exist is final
 		a := consensus.Attestation{Height: v.height, ID: object.Hash{1}, Delegates: r.protocol.Genesis().Delegates, Signer: own.Signer}
-		a.Signature = r.of(host).signer.Sign(consensus.DomainCertificate, r.genesis.Lineage, consensus.AttestationHash(r.genesis.Branch, a.Height, a.ID, a.Delegates))
+		a.Signature = r.of(host).signer.Sign(consensus.DomainCertificate, r.genesis.Lineage,
+			consensus.AttestationHash(r.genesis.Branch, a.Height, a.ID, a.Delegates))
 		m = a
 	}
 	w.carry(host, consensus.Send{Message: m})

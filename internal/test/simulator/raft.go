@@ -42,7 +42,9 @@ func newRaftRules(c *cluster) (*raftRules, error) {
 		order[i] = i
 	}
 	e, g := c.electorate(order), c.genesis
-	p, err := raft.NewProtocol(consensus.Genesis{Lineage: g.Lineage, Branch: g.Branch, ID: g.ID, TimeMillis: genesisAt, SlotMillis: slotMillis}, g.Params.Seats, e)
+	p, err := raft.NewProtocol(consensus.Genesis{
+		Lineage: g.Lineage, Branch: g.Branch, ID: g.ID, TimeMillis: genesisAt, SlotMillis: slotMillis,
+	}, g.Params.Seats, e)
 	if err != nil {
 		return nil, err
 	}
@@ -106,7 +108,8 @@ func (r *raftRules) final(w *world, host int, b *consensus.Block) {
 	}
 	delegates, next := r.sets[0], r.sets[1]
 	quorum := len(delegates)/2 + 1
-	if b.Height != r.checked+1 || b.Delegates != consensus.HashSet(delegates, quorum) || b.NextDelegates != consensus.HashSet(next, len(next)/2+1) {
+	if b.Height != r.checked+1 || b.Delegates != consensus.HashSet(delegates, quorum) ||
+		b.NextDelegates != consensus.HashSet(next, len(next)/2+1) {
 		w.wrong("host %d: block %s at height %d names other delegates than were elected", host, b.ID.Short(), b.Height)
 	}
 

@@ -132,7 +132,9 @@ func (c *cluster) drawCrashes(w *world) {
 			continue
 		}
 		w.sequence++
-		heap.Push(&w.queue, event{at: genesisAt + c.rng.Uint64N(c.stormEnds*slotMillis), sequence: w.sequence, host: h.index, life: 1, what: crashEvent{down}})
+		heap.Push(&w.queue, event{
+			at: genesisAt + c.rng.Uint64N(c.stormEnds*slotMillis), sequence: w.sequence, host: h.index, life: 1, what: crashEvent{down},
+		})
 	}
 }
 

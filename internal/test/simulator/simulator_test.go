@@ -76,7 +76,8 @@ func runSeeds(t *testing.T, engine string) {
 		t.Logf("progress after healing at the latest after %.1f rounds of slots", worst)
 		return
 	}
-	t.Logf("progress after healing within two whole rounds but in %d clusters of %d that had an excuse; at the latest after %.1f rounds", late, active, worst)
+	t.Logf("progress after healing within two whole rounds but in %d clusters of %d that had an excuse; at the latest after %.1f rounds",
+		late, active, worst)
 }
 
 // TestRareSeeds runs clusters that broke a rule which thousands of others did not.

@@ -191,21 +191,27 @@ func (w *Writer) Query(depth int) string {
 		return "SELECT count(*) FROM " + from + where
 	case 1:
 		by := w.one(w.integer(1), w.text(1), w.column("d"))
-		return "SELECT " + by + ", count(*), sum(" + w.integer(1) + "), min(" + w.value(0) + "), total(" + w.decimal(0) + ") FROM " + from + where + " GROUP BY " + by +
+		return "SELECT " + by + ", count(*), sum(" + w.integer(1) + "), min(" + w.value(0) +
+			"), total(" + w.decimal(0) + ") FROM " + from + where + " GROUP BY " + by +
 			w.one("", " HAVING count(*) > 1")
 	case 2:
 		return "SELECT " + w.integer(1) + " FROM " + from + where + w.one(" UNION ", " UNION ALL ", " EXCEPT ", " INTERSECT ") + "SELECT b FROM u"
 	case 3:
-		return "SELECT " + w.column("a", "s") + ", sum(" + w.column("a", "b", "d") + ") OVER (PARTITION BY " + w.column("a", "c", "s") + ") FROM " + from + where
+		return "SELECT " + w.column("a", "s") + ", sum(" + w.column("a",
+			"b", "d") + ") OVER (PARTITION BY " + w.column("a", "c", "s") + ") FROM " + from + where
 	case 4:
-		return "SELECT id, lag(a) OVER (ORDER BY id), rank() OVER (ORDER BY " + w.one("a", "d", "s") + "), sum(d) OVER (ORDER BY id ROWS 2 PRECEDING) FROM " + w.one("t", "u")
+		return "SELECT id, lag(a) OVER (ORDER BY id), rank() OVER (ORDER BY " + w.one("a",
+			"d", "s") + "), sum(d) OVER (ORDER BY id ROWS 2 PRECEDING) FROM " + w.one("t", "u")
 	case 5:
-		return "WITH x AS (SELECT id, a, b, c, d, s FROM " + w.one("t", "u") + " WHERE id < " + strconv.Itoa(w.IntN(40)) + ") SELECT count(*), max(x.d), count(DISTINCT x.s) FROM x JOIN t ON " +
+		return "WITH x AS (SELECT id, a, b, c, d, s FROM " + w.one("t",
+			"u") + " WHERE id < " + strconv.Itoa(w.IntN(40)) + ") SELECT count(*), max(x.d), count(DISTINCT x.s) FROM x JOIN t ON " +
 			w.one("t.id = x.a", "t.a = x.id", "t.s = x.s", "t.d = x.d")
 	case 6:
-		return "SELECT id, " + w.one("a", "d", "s") + " AS v FROM " + w.one("t", "u") + " ORDER BY " + w.one("v", "v DESC", "-a", "d * 2") + ", id" + w.one("", " DESC") + " LIMIT 7" + w.one("", " OFFSET 3")
+		return "SELECT id, " + w.one("a", "d", "s") + " AS v FROM " + w.one("t", "u") + " ORDER BY " + w.one("v",
+			"v DESC", "-a", "d * 2") + ", id" + w.one("", " DESC") + " LIMIT 7" + w.one("", " OFFSET 3")
 	}
-	return "SELECT " + w.one("", "DISTINCT ") + w.value(depth) + " AS v, " + w.value(1) + " FROM " + from + where + w.one("", " ORDER BY 1, 2", " ORDER BY v DESC, 2 LIMIT 5")
+	return "SELECT " + w.one("", "DISTINCT ") + w.value(depth) + " AS v, " + w.value(1) + " FROM " + from + where + w.one("",
+		" ORDER BY 1, 2", " ORDER BY v DESC, 2 LIMIT 5")
 }
 
 // from writes what stands behind FROM, and settles by which names its columns can be called.
@@ -214,7 +220,8 @@ func (w *Writer) from(depth int) string {
 	switch w.IntN(6) {
 	case 0:
 		w.tables = []string{"t", "u"}
-		return "t" + w.one(" JOIN ", " LEFT JOIN ") + "u ON " + w.one("t.a = u.id", "t.id = u.id", "t.b = u.b AND u.id > 3", "t.d = u.d", "t.s = u.s")
+		return "t" + w.one(" JOIN ", " LEFT JOIN ") + "u ON " + w.one("t.a = u.id",
+			"t.id = u.id", "t.b = u.b AND u.id > 3", "t.d = u.d", "t.s = u.s")
 	case 1:
 		if depth > 0 {
 			w.tables = []string{"x"}
@@ -241,14 +248,17 @@ func (w *Writer) Change() string {
 		rows := "(" + w.Row(w.IntN(90)) + ")"
 		return "INSERT" + w.one("", "", " OR IGNORE", " OR REPLACE") + " INTO " + name + " VALUES " + rows
 	case 3:
-		return "INSERT INTO " + name + " (id, a, d) VALUES (" + strconv.Itoa(w.IntN(90)) + ", 2, 0.5) ON CONFLICT (id) DO UPDATE SET a = a + excluded.a, d = excluded.d" +
+		return "INSERT INTO " + name + " (id, a, d) VALUES (" + strconv.Itoa(w.IntN(90)) +
+			", 2, 0.5) ON CONFLICT (id) DO UPDATE SET a = a + excluded.a, d = excluded.d" +
 			w.one("", " WHERE "+name+".b > 0")
 	case 4:
 		return "INSERT OR IGNORE INTO t SELECT id + " + strconv.Itoa(w.IntN(60)) + ", b, a, c, d + 1, s FROM u WHERE id % 5 = 1"
 	case 5:
 		return "UPDATE t SET a = t.a + u.b, s = u.s FROM u WHERE u.id = t.id AND u.b > " + strconv.Itoa(w.IntN(6))
 	case 6:
-		return "UPDATE " + name + " SET " + w.one("a = a + 1", "a = 2 - a", "d = d + 0.25", "d = (0.5 + d) - 1", "a = b, b = a", "(b, c) = (c, 1)") + where
+		return "UPDATE " + name + " SET " + w.one("a = a + 1",
+			"a = 2 - a", "d = d + 0.25", "d = (0.5 + d) - 1", "a = b, b = a", "(b, c) = (c, 1)") + where
 	}
-	return "UPDATE " + name + " SET " + w.one("a", "b") + " = " + w.integer(1) + ", " + w.one("d = "+w.decimal(1), "s = "+w.text(1), "c = NULL") + where
+	return "UPDATE " + name + " SET " + w.one("a",
+		"b") + " = " + w.integer(1) + ", " + w.one("d = "+w.decimal(1), "s = "+w.text(1), "c = NULL") + where
 }

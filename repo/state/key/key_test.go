@@ -226,7 +226,10 @@ func TestStateKeys(t *testing.T) {
 	if _, err := Row("acc"); err == nil {
 		t.Error("row without a key is accepted")
 	}
-	for _, in := range []string{"", "\x03", "\x03\x02", "\x03\x02acc", "\x03\x02acc\x00", "\x01\x02acc\x00\x14", "\x10\x02acc\x00", "\x03\x01acc\x00\x14", "\x03\x02a/c\x00\x14"} {
+	for _, in := range []string{
+		"", "\x03", "\x03\x02", "\x03\x02acc", "\x03\x02acc\x00", "\x01\x02acc\x00\x14",
+		"\x10\x02acc\x00", "\x03\x01acc\x00\x14", "\x03\x02a/c\x00\x14",
+	} {
 		if _, _, _, err := Split([]byte(in)); !errors.Is(err, ErrMalformed) {
 			t.Errorf("Split(%q): %v", in, err)
 		}

@@ -131,13 +131,14 @@ func OpenBucket(at bucket.Address, cache string, detail func(line string)) *buck
 			detail(fmt.Sprintf("%d requests to the object store, %d bytes sent, %d bytes received", all.Requests, all.Sent, all.Received))
 		}
 	})
-	return bucket.New(context.Background(), reach(at), bucket.Options{Cache: cache, Closed: closed, Place: at.String(), Open: func(place string) (bucket.Objects, error) {
-		at, err := bucket.ParseAddress(place)
-		if err != nil {
-			return nil, err
-		}
-		return reach(at), nil
-	}})
+	return bucket.New(context.Background(), reach(at),
+		bucket.Options{Cache: cache, Closed: closed, Place: at.String(), Open: func(place string) (bucket.Objects, error) {
+			at, err := bucket.ParseAddress(place)
+			if err != nil {
+				return nil, err
+			}
+			return reach(at), nil
+		}})
 }
 
 // Extend adds another location to a repository that is in an object store, and returns all its locations.

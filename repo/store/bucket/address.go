@@ -52,7 +52,8 @@ func ParseAddress(text string) (Address, error) {
 	if a.Endpoint == "" {
 		return a, nil
 	}
-	if at, err := url.Parse(a.Endpoint); err != nil || at.Scheme != "http" && at.Scheme != "https" || at.Host == "" || at.User != nil || strings.Trim(at.Path, "/") != "" {
+	if at, err := url.Parse(a.Endpoint); err != nil || at.Scheme != "http" && at.Scheme != "https" ||
+		at.Host == "" || at.User != nil || strings.Trim(at.Path, "/") != "" {
 		return Address{}, fmt.Errorf("%w: its endpoint must be the URL of a server, such as https://s3.example:9000", ErrAddress)
 	}
 	a.Endpoint = strings.TrimRight(a.Endpoint, "/")

@@ -157,7 +157,9 @@ func (r *reader) begin(p part, n, blocks int64, streaming bool) *blockRun {
 	if n == 1 && blocks == aheadBlocks {
 		n = 0 // servers have less work with all of an object than with all but its beginning
 	}
-	got := &blockRun{object: p.Object, first: n, blocks: max(1, min(blocks, end-n)), pace: blocks, streaming: streaming, done: make(chan struct{}), users: 1}
+	got := &blockRun{
+		object: p.Object, first: n, blocks: max(1, min(blocks, end-n)), pace: blocks, streaming: streaming, done: make(chan struct{}), users: 1,
+	}
 	r.paces[p.Object] = accessPattern{n + got.blocks, blocks}
 	r.through--
 	if blocks == aheadBlocks && n+got.blocks == end {
@@ -186,7 +188,8 @@ func (r *reader) fetch(ctx context.Context, p part, got *blockRun) {
 			got.data, got.err = from.Range(ctx, partsPrefix+got.object, got.first*blockBytes, size)
 		}
 	}
-	if got.err == nil && (int64(len(got.data)) != size || size == p.ObjectBytes && !got.streaming && object.Sum(got.data).String() != got.object) {
+	if got.err == nil && (int64(len(got.data)) != size ||
+		size == p.ObjectBytes && !got.streaming && object.Sum(got.data).String() != got.object) {
 		got.err = fmt.Errorf("%s%s: %w: its bytes do not match its name", partsPrefix, got.object, ErrDamaged)
 	}
 	if got.err != nil {
@@ -236,7 +239,9 @@ func (r *reader) readAhead(ctx context.Context, p part, got *blockRun, following
 // addBlock takes a block into memory. The caller holds mu.
 func (r *reader) addBlock(object string, n int64, data []byte) {
 	if r.memory[blockName(object, n)] == nil {
-		got := &blockRun{object: object, first: n, blocks: max(1, int64(len(data)+blockBytes-1)/blockBytes), data: data, done: make(chan struct{})}
+		got := &blockRun{
+			object: object, first: n, blocks: max(1, int64(len(data)+blockBytes-1)/blockBytes), data: data, done: make(chan struct{}),
+		}
 		close(got.done)
 		r.add(got)
 	}

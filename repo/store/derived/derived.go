@@ -92,7 +92,8 @@ func remake(path string) (*leveldb.DB, error) {
 func isDamage(err error) bool {
 	var corrupted *ldberrors.ErrCorrupted
 	var badStorage *storage.ErrCorrupted
-	return err != nil && (errors.As(err, &corrupted) || errors.As(err, &badStorage) || errors.Is(err, os.ErrNotExist) || errors.Is(err, io.EOF) ||
+	return err != nil && (errors.As(err, &corrupted) || errors.As(err, &badStorage) ||
+		errors.Is(err, os.ErrNotExist) || errors.Is(err, io.EOF) ||
 		errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, leveldb.ErrReadOnly))
 }
 

@@ -75,7 +75,9 @@ func NewestEvents(ctx context.Context, h History, req Request) (Page, error) {
 
 // lastEvents returns the last ones among a block's first events, the newest first, and how many stand before
 // them.
-func lastEvents(ctx context.Context, h History, b branch.Block, c shape.Interface, first, most int) (events []Event, before int, err error) {
+func lastEvents(
+	ctx context.Context, h History, b branch.Block, c shape.Interface, first, most int,
+) (events []Event, before int, err error) {
 	err = h.Events(ctx, repo.EventsRequest{At: b.ID.String(), After: b.Parent.String(), Contract: c.Name}, func(e repo.TracedEvent) error {
 		if first > 0 && before+len(events) == first {
 			return nil

@@ -45,7 +45,9 @@ func NewForm(contract string, f shape.Function) Form {
 
 // Help says how a value of the parameter's type is written, where the type does not.
 func (in Input) Help() string {
-	return map[string]string{"list": `as JSON: [1, "a"]`, "bytes": "in lower-case hexadecimal digits", "file": "HASH/SIZE of a stored one"}[in.Type]
+	return map[string]string{
+		"list": `as JSON: [1, "a"]`, "bytes": "in lower-case hexadecimal digits", "file": "HASH/SIZE of a stored one",
+	}[in.Type]
 }
 
 // Fill puts texts into the form, and returns the call that they stand for. An empty one is NULL, except for a

@@ -169,7 +169,9 @@ func Parse(text string) (h History, ok bool) {
 
 // Draw draws a history, at most so many blocks, and returns what is left; ok is false if
 // that is nothing. show reads a block; one that it does not find ends its lane.
-func Draw(h History, most int, show func(object.Hash) (b repo.Block, found bool, err error)) (steps []Step, below History, ok bool, err error) {
+func Draw(
+	h History, most int, show func(object.Hash) (b repo.Block, found bool, err error),
+) (steps []Step, below History, ok bool, err error) {
 	g := graph{lanes: slices.Clone(h.Lanes)}
 	seen := map[object.Hash]bool{}
 	var open diagram.LatestFirst

@@ -9,7 +9,11 @@ import (
 
 // What is typed has the type of its column, so that a slip in one cell changes no other.
 func TestTypedValuesFitTheirColumns(t *testing.T) {
-	schema := &table.Schema{Columns: []table.Column{{Name: "price", Type: value.TypeDecimal}, {Name: "zip", Type: value.TypeText}, {Name: "any", Type: value.TypeAny}}}
+	schema := &table.Schema{
+		Columns: []table.Column{
+			{Name: "price", Type: value.TypeDecimal}, {Name: "zip", Type: value.TypeText}, {Name: "any", Type: value.TypeAny},
+		},
+	}
 	null := value.AppendNull(nil)
 	for _, c := range []struct {
 		column, text string

@@ -82,7 +82,9 @@ func (s *Service) post(ctx context.Context, r route) (pause time.Duration, waits
 }
 
 // attempt reads an event and sends it once. If send fails, isFinal says that retrying is pointless.
-func (s *Service) attempt(repository string, number uint64, send func(notify.Event, *outbox.Attempt) (isFinal bool, err error)) outbox.Attempt {
+func (s *Service) attempt(
+	repository string, number uint64, send func(notify.Event, *outbox.Attempt) (isFinal bool, err error),
+) outbox.Attempt {
 	e, err := s.box.Event(repository, number)
 	a := outbox.Attempt{Event: number, ID: e.ID, Type: e.Type, Outcome: outbox.Delivered}
 

@@ -52,7 +52,10 @@ type Service struct {
 // Settings implements service.Configurable.
 func (s *Service) Settings() []setting.Setting {
 	return []setting.Setting{
-		{Name: "hook_allow", Help: "let webhooks reach a `RANGE` of addresses that are not public, such as 10.1.0.0/16; may be repeated", Into: &s.Allowed},
+		{
+			Name: "hook_allow", Help: "let webhooks reach a `RANGE` of addresses that are not public, such as 10.1.0.0/16; may be repeated",
+			Into: &s.Allowed,
+		},
 		{Name: "hook_redirects", Help: "let webhooks follow the redirects 307 and 308", Into: &s.Redirects},
 		{Name: "smtp_url", Help: "send mail by the server at `URL`: smtps://HOST, or smtp://HOST for STARTTLS", Into: &s.SMTP.URL},
 		{Name: "smtp_from", Help: "send mail from `ADDRESS`", Into: &s.From},

@@ -117,7 +117,8 @@ func TestWebhooksOutlastADeadReceiverAndARestart(t *testing.T) {
 	ben.Wants(403, "does not administer", hosttest.ShopAPI+"hooks", nil)
 	ben.Wants(403, "does not administer", hosttest.ShopAPI+"hooks/remove", outbox.Request{Hook: live.hook.ID})
 	lea.Wants(404, "no webhook 9", hosttest.ShopAPI+"hooks/test", outbox.Request{Hook: 9})
-	if shown := lea.Wants(200, "its-token", hosttest.ShopAPI+"hooks", nil) + h.Logged(); strings.Contains(shown, "whsec_") || strings.Contains(h.Logged(), "its-token") {
+	if shown := lea.Wants(200, "its-token", hosttest.ShopAPI+"hooks", nil) + h.Logged(); strings.Contains(shown, "whsec_") ||
+		strings.Contains(h.Logged(), "its-token") {
 		t.Error("a secret is shown again, or logged")
 	}
 }
@@ -173,7 +174,9 @@ func TestProposalsAndRefusalsAreTold(t *testing.T) {
 	must.Do(t, err)
 	repotest.CheckoutNew(t, r, "dearer")
 	repotest.Put(t, r, "bolt", "n", 2)
-	for _, req := range []proposal.Request{{Kind: proposal.Open, Title: "Bolts cost more"}, {Kind: proposal.Comment, Number: 1, Text: "Net."}} {
+	for _, req := range []proposal.Request{
+		{Kind: proposal.Open, Title: "Bolts cost more"}, {Kind: proposal.Comment, Number: 1, Text: "Net."},
+	} {
 		_, err = r.Review(t.Context(), req)
 		must.Do(t, err)
 	}
@@ -182,7 +185,8 @@ func TestProposalsAndRefusalsAreTold(t *testing.T) {
 		e := hook.gets(want)
 		must.Become(t, "a letter", func() bool { return len(letters) > 0 })
 		got := <-letters
-		if !strings.Contains(got, fmt.Sprintf("To: <fay@example.org>\nSubject: [shop] %s\n", e.Data.Summary)) || !strings.Contains(got, "<"+e.ID+"@example.org>") {
+		if !strings.Contains(got, fmt.Sprintf("To: <fay@example.org>\nSubject: [shop] %s\n", e.Data.Summary)) ||
+			!strings.Contains(got, "<"+e.ID+"@example.org>") {
 			t.Errorf("%+v is mailed as %s", e, got)
 		}
 	}

@@ -59,7 +59,8 @@ func (s *Service) Describe(to chan<- *prometheus.Desc) { prometheus.DescribeByCo
 // Collect implements prometheus.Collector. Each series is always there, so that a rule sees the first
 // failure.
 func (s *Service) Collect(to chan<- prometheus.Metric) {
-	attempts := prometheus.NewDesc("aergo_deliveries_total", "Attempts to deliver an event, by channel and outcome.", []string{"channel", "outcome"}, nil)
+	attempts := prometheus.NewDesc("aergo_deliveries_total",
+		"Attempts to deliver an event, by channel and outcome.", []string{"channel", "outcome"}, nil)
 	waiting := prometheus.NewDesc("aergo_deliveries_waiting", "Events that receivers have yet to get, by channel.", []string{"channel"}, nil)
 
 	m := &s.metrics

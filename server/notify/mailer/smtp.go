@@ -43,7 +43,8 @@ func (s *Server) Check() error {
 
 func (s *Server) address() (*url.URL, error) {
 	u, err := url.Parse(s.URL)
-	if err != nil || u.Scheme != "smtp" && u.Scheme != "smtps" || u.Hostname() == "" || strings.TrimSuffix(s.URL, "/") != u.Scheme+"://"+u.Host {
+	if err != nil || u.Scheme != "smtp" && u.Scheme != "smtps" || u.Hostname() == "" ||
+		strings.TrimSuffix(s.URL, "/") != u.Scheme+"://"+u.Host {
 		return nil, errors.New("it is not smtp://HOST[:PORT] or smtps://HOST[:PORT]")
 	}
 	u.Host = net.JoinHostPort(u.Hostname(), cmp.Or(u.Port(), map[string]string{"smtp": "587", "smtps": "465"}[u.Scheme]))

@@ -23,7 +23,8 @@ func TestBounds(t *testing.T) {
 	for range MaxHookWaiting + 2 {
 		s.Add(notify.Event{Type: notify.BranchMoved}, []string{"ben"})
 	}
-	if len(h.Waiting) != MaxHookWaiting || h.Dropped != 2 || h.Waiting[0] != 1 || h.Waiting[1] != 4 || len(s.Reader("ben").Waiting) != MaxReaderWaiting {
+	if len(h.Waiting) != MaxHookWaiting || h.Dropped != 2 || h.Waiting[0] != 1 ||
+		h.Waiting[1] != 4 || len(s.Reader("ben").Waiting) != MaxReaderWaiting {
 		t.Errorf("%d wait, %d are dropped", len(h.Waiting), h.Dropped)
 	}
 

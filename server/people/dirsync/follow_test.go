@@ -101,7 +101,9 @@ func TestPeopleWhomADirectoryKnewBefore(t *testing.T) {
 	t.Parallel()
 	h := hosttest.NewShop(t)
 	known := func(name string) directory.Change {
-		return directory.Change{Add: &directory.Identity{Name: name, Kind: directory.Client, Key: repotest.Key(name).Public(), Roles: []string{"auditors"}}}
+		return directory.Change{
+			Add: &directory.Identity{Name: name, Kind: directory.Client, Key: repotest.Key(name).Public(), Roles: []string{"auditors"}},
+		}
 	}
 	h.Change("shop", known("pia"), known("eve"), known("Dan"))
 	h.Change("shop", directory.Change{Revoke: "eve"})

@@ -112,8 +112,11 @@ func (s Server) authenticate(ctx context.Context, name, password string) (people
 	}
 
 	// A DN is given again to the next one of that name, so it is the last choice.
-	id := cmp.Or(person.GetEqualFoldAttributeValue("entryUUID"), hex.EncodeToString(person.GetEqualFoldRawAttributeValue("objectGUID")), person.DN)
-	a := people.Account{ID: "ldap " + id, Name: person.GetEqualFoldAttributeValue(s.NameAttribute), Email: person.GetEqualFoldAttributeValue("mail")}
+	id := cmp.Or(person.GetEqualFoldAttributeValue("entryUUID"),
+		hex.EncodeToString(person.GetEqualFoldRawAttributeValue("objectGUID")), person.DN)
+	a := people.Account{
+		ID: "ldap " + id, Name: person.GetEqualFoldAttributeValue(s.NameAttribute), Email: person.GetEqualFoldAttributeValue("mail"),
+	}
 	a.Groups, err = s.groups(conn, a.Name, person.DN)
 	return a, err
 }

@@ -111,7 +111,9 @@ func (p *Provider) flow(ctx context.Context, callback string) (*openid.Provider,
 		scopes = append(scopes, "groups")
 	}
 
-	flow := &oauth2.Config{ClientID: p.config.Client, ClientSecret: p.config.Secret, Endpoint: found.Endpoint(), RedirectURL: callback, Scopes: scopes}
+	flow := &oauth2.Config{
+		ClientID: p.config.Client, ClientSecret: p.config.Secret, Endpoint: found.Endpoint(), RedirectURL: callback, Scopes: scopes,
+	}
 	return found, flow, nil
 }
 
@@ -124,7 +126,8 @@ func (p *Provider) Finish(ctx context.Context, a Attempt, answer url.Values) (pe
 	case answer.Has("iss") && answer.Get("iss") != p.config.Issuer:
 		return people.Account{}, fmt.Errorf("%w: another provider has answered", ErrRefused)
 	case answer.Has("error"):
-		return people.Account{}, fmt.Errorf("%w: the provider says %.200q", ErrRefused, cmp.Or(answer.Get("error_description"), answer.Get("error")))
+		return people.Account{}, fmt.Errorf("%w: the provider says %.200q",
+			ErrRefused, cmp.Or(answer.Get("error_description"), answer.Get("error")))
 	}
 
 	ctx = openid.ClientContext(ctx, p.client)

@@ -132,7 +132,8 @@ func (s *Service) applyGrant(v gateway.Visit, asked grantJSON) (object.Hash, err
 	}
 	may, ok := directory.ParsePermission(asked.May)
 	if !ok && asked.May != directory.None.String() {
-		return object.Hash{}, gateway.NewError(http.StatusBadRequest, "usage", "there is no such permission", "use read, propose, write, admin or none")
+		return object.Hash{}, gateway.NewError(http.StatusBadRequest, "usage",
+			"there is no such permission", "use read, propose, write, admin or none")
 	}
 
 	g := directory.Grant{Subject: asked.Who, Pattern: cmp.Or(asked.Branches, "*"), May: may}

@@ -22,7 +22,9 @@ func TestWhoManagesWhat(t *testing.T) {
 	for _, to := range []string{"/api/v1/people", "/api/v1/people-log", accountAPI + "?name=root", "/account?name=nobody"} {
 		ben.Wants(403, "does not manage", to, nil)
 	}
-	for _, verb := range []string{"add", "invite", "join", "leave", "add-key", "remove-key", "add-token", "remove-token", "sign-out", "revoke", "restore"} {
+	for _, verb := range []string{
+		"add", "invite", "join", "leave", "add-key", "remove-key", "add-token", "remove-token", "sign-out", "revoke", "restore",
+	} {
 		ben.Wants(403, "does not manage", change+verb, people.Request{Person: "root"})
 	}
 	ben.Wants(403, "does not manage", change+"join", people.Request{Person: "ben", Teams: []string{people.Admins}})
@@ -56,7 +58,8 @@ func TestWhoManagesWhat(t *testing.T) {
 	root.Wants(200, `{"who":"@sales","may":"propose","branches":"*"}`, hosttest.ShopAPI+"grants", nil)
 
 	root.Wants(200, "has left", "/people/revoke", url.Values{"person": {"ben"}, "label": {"retired"}})
-	if log := root.Wants(200, `"by":"root","verb":"revoke","person":"ben","label":"retired"`, "/api/v1/people-log?after=1", nil); strings.Contains(log, "hash") {
+	if log := root.Wants(200,
+		`"by":"root","verb":"revoke","person":"ben","label":"retired"`, "/api/v1/people-log?after=1", nil); strings.Contains(log, "hash") {
 		t.Errorf("the log is %s", log)
 	}
 }

@@ -42,9 +42,13 @@ func defaults() Config {
 // Settings implements service.Configurable.
 func (c *Config) Settings() []setting.Setting {
 	return []setting.Setting{
-		{Name: "signin_url", Help: "browsers reach the gateway at `URL`, as in https://ledger.example.org (default: people sign in from this machine alone)", Into: &c.URL},
+		{
+			Name: "signin_url", Help: "browsers reach the gateway at `URL`, as in https://ledger.example.org (default: people sign in from this machine alone)", Into: &c.URL,
+		},
 		{Name: "signin_lasts", Help: "a session ends `DURATION` after its sign-in", Into: &c.Lasts},
-		{Name: "signin_groups", Help: "make teams of the groups that match `PATTERN`, or of one by GROUP=TEAM; may be repeated (default: of all)", Into: &c.Groups},
+		{
+			Name: "signin_groups", Help: "make teams of the groups that match `PATTERN`, or of one by GROUP=TEAM; may be repeated (default: of all)", Into: &c.Groups,
+		},
 		{Name: "signin_require", Help: "let only members of `GROUP` sign in", Into: &c.Require},
 		{Name: "signin_ca", Help: "trust the certificates in `FILE`, not the system's, for OpenID Connect and LDAP", Into: &c.CA, IsPath: true},
 
@@ -54,7 +58,9 @@ func (c *Config) Settings() []setting.Setting {
 		{Name: "oidc_name", Help: "take the name of a new person from `CLAIM`", Into: &c.OIDC.NameClaim},
 		{Name: "oidc_groups", Help: "the groups of a person are in `CLAIM`", Into: &c.OIDC.GroupsClaim},
 
-		{Name: "ldap_url", Help: "let people sign in at the LDAP server with `URL`: ldaps://HOST, or ldap://HOST for StartTLS", Into: &c.LDAP.URL},
+		{
+			Name: "ldap_url", Help: "let people sign in at the LDAP server with `URL`: ldaps://HOST, or ldap://HOST for StartTLS", Into: &c.LDAP.URL,
+		},
 		{Name: "ldap_base", Help: "people and groups are below `DN`", Into: &c.LDAP.Base},
 		{Name: "ldap_bind", Help: "search as `DN` (default: anonymously)", Into: &c.LDAP.Bind},
 		{Name: "ldap_password", Help: "read the password for searching from `FILE`", Into: &c.LDAPPasswordFile, IsPath: true},

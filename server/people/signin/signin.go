@@ -43,7 +43,9 @@ func (s *Service) signInRoutes() []gateway.Route {
 
 	if s.provider != nil {
 		// Beside the standard's own, these are what well-known providers send along.
-		answer := []string{"code", "state", "iss", "error", "error_description", "error_uri", "scope", "session_state", "authuser", "hd", "prompt"}
+		answer := []string{
+			"code", "state", "iss", "error", "error_description", "error_uri", "scope", "session_state", "authuser", "hd", "prompt",
+		}
 		routes = append(routes, page("signin-oidc", s.redirectToProvider, "next"), page("signin-callback", s.handleCallback, answer...))
 	}
 	if s.LDAP.URL != "" {
@@ -133,7 +135,9 @@ func (s *Service) checkPassword(v gateway.Visit) (gateway.Answer, error) {
 		return gateway.Answer{}, err
 	}
 	form := v.Request().PostForm
-	page := signInPage{Next: localPath(form.Get("next")), Name: strings.TrimSpace(form.Get("name")), Problem: "The name or the password is wrong."}
+	page := signInPage{
+		Next: localPath(form.Get("next")), Name: strings.TrimSpace(form.Get("name")), Problem: "The name or the password is wrong.",
+	}
 	if len(page.Name) > maxTypedBytes {
 		page.Name = ""
 	}
@@ -162,7 +166,8 @@ func (s *Service) reportFailure(err error) error {
 		return forbidden(err.Error(), "sign in again")
 	}
 	s.host.Log().Error("sign-in", "error", err.Error())
-	return gateway.NewError(http.StatusBadGateway, "unreachable", "the server that knows the accounts cannot be asked", "the log of the daemon says why")
+	return gateway.NewError(http.StatusBadGateway, "unreachable",
+		"the server that knows the accounts cannot be asked", "the log of the daemon says why")
 }
 
 // startSession begins the session of an account that a provider has vouched for.

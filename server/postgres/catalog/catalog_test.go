@@ -241,7 +241,10 @@ func TestParametersGetTypes(t *testing.T) {
 	}{
 		{"SELECT typname FROM pg_type WHERE oid = $1 LIMIT $2", "[oid bigint]", "int8", [][]byte{text("20"), value.AppendInt(nil, 1)}},
 		{"SELECT relname FROM pg_class WHERE oid = $1::regclass", "[text]", "orders", [][]byte{text("orders")}},
-		{"SELECT oid FROM pg_type WHERE typname = ANY($1) AND $2", "[name[] boolean]", "25", [][]byte{value.AppendList(nil, text("text")), text("t")}},
+		{
+			"SELECT oid FROM pg_type WHERE typname = ANY($1) AND $2",
+			"[name[] boolean]", "25", [][]byte{value.AppendList(nil, text("text")), text("t")},
+		},
 		{"SELECT id FROM orders WHERE amount = ANY($1)", "[numeric[]]", "1; 3", [][]byte{amounts}},
 		{"SELECT id FROM orders WHERE day = $1::date AND id > $2", "[date 0]", "2", [][]byte{text("2026-01-31"), value.AppendInt(nil, 1)}},
 	} {

@@ -149,8 +149,9 @@ func absentFunctions() map[string]ev.Function {
 		"pg_advisory_unlock_all":     constantFunction(ev.Text, ""),
 		"pg_tablespace_location":     constantFunction(ev.Text, "", ev.OID),
 		"pg_partition_ancestors":     constantFunction(ev.RegClass, nil, ev.RegClass).ReturningSet(),
-		"pg_options_to_table":        constantFunction(ev.RecordType, nil, ev.TextArray).ReturningSet(fields(ev.Text, "option_name", "option_value")...),
-		"pg_available_extensions":    constantFunction(ev.RecordType, nil).ReturningSet(fields(ev.Text, "name", "default_version", "comment")...),
+		"pg_options_to_table": constantFunction(ev.RecordType, nil,
+			ev.TextArray).ReturningSet(fields(ev.Text, "option_name", "option_value")...),
+		"pg_available_extensions": constantFunction(ev.RecordType, nil).ReturningSet(fields(ev.Text, "name", "default_version", "comment")...),
 		"pg_partition_tree": constantFunction(ev.RecordType, nil, ev.RegClass).
 			ReturningSet(slices.Concat(fields(ev.RegClass, "relid", "parentrelid"), fields(ev.Bool, "isleaf"), fields(ev.Int4, "level"))...),
 	}

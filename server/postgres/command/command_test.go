@@ -34,7 +34,9 @@ func TestParse(t *testing.T) {
 			t.Errorf("%s: got %#v, %v", sql, got, err)
 		}
 	}
-	for _, sql := range []string{"BEGIN x", "SET", "SET a = 'b", "COPY", "COPY t FROM 'file'", "COPY (x) FROM STDIN", "FETCH -1 c", `CLOSE ""`} {
+	for _, sql := range []string{
+		"BEGIN x", "SET", "SET a = 'b", "COPY", "COPY t FROM 'file'", "COPY (x) FROM STDIN", "FETCH -1 c", `CLOSE ""`,
+	} {
 		if got, err := Parse(sql); err == nil {
 			t.Errorf("%s is read as %#v", sql, got)
 		}

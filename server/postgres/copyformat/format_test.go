@@ -59,7 +59,9 @@ func TestRead(t *testing.T) {
 }
 
 func TestBadOptions(t *testing.T) {
-	for _, options := range []map[string]string{{"format": "binary", "null": ""}, {"quote": "'"}, {"delimiter": "n"}, {"delimiter": "ab"}, {"where": "x"}} {
+	for _, options := range []map[string]string{
+		{"format": "binary", "null": ""}, {"quote": "'"}, {"delimiter": "n"}, {"delimiter": "ab"}, {"where": "x"},
+	} {
 		if _, err := FormatOf(options); !errors.Is(err, ErrOption) {
 			t.Errorf("%v: %v", options, err)
 		}

@@ -188,7 +188,8 @@ func TestSignMakesASubmissionAndChangesNothing(t *testing.T) {
 	if signed, _, err := Sign(t.Context(), s.repo, "master", "", func(*edit.Script) error { return nil }); err != nil || signed.Batch != nil {
 		t.Errorf("no changes make a batch: %v", err)
 	}
-	if _, _, err := Sign(t.Context(), s.repo, "master", strings.Repeat("m", object.MaxMessageBytes+1), write); !errors.Is(err, repo.ErrTooLarge) {
+	if _, _, err := Sign(t.Context(), s.repo, "master", strings.Repeat("m", object.MaxMessageBytes+1),
+		write); !errors.Is(err, repo.ErrTooLarge) {
 		t.Errorf("a message that is too long: %v", err)
 	}
 }

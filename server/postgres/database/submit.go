@@ -19,7 +19,9 @@ import (
 
 // Sign calls fn with a script on a branch, including the submissions that the branch has accepted, and
 // signs what fn writes as the repository's user. The submission has no batch if nothing changes.
-func Sign(ctx context.Context, r *repo.Repo, name ref.Name, message string, fn func(s *edit.Script) error) (repo.Submission, repo.Prepared, error) {
+func Sign(
+	ctx context.Context, r *repo.Repo, name ref.Name, message string, fn func(s *edit.Script) error,
+) (repo.Submission, repo.Prepared, error) {
 	in, s := r.Inside(), repo.Submission{Branch: name}
 	if len(message) > object.MaxMessageBytes {
 		return s, repo.Prepared{}, fmt.Errorf("%w: a message has at most %d bytes", repo.ErrTooLarge, object.MaxMessageBytes)
@@ -92,7 +94,8 @@ func baseOf(ctx context.Context, r *plumbing.Repository, ground mempool.BaseStat
 // atomically.
 func NotAtomicError(transactions uint64) error {
 	const hint = "commit each change of columns by itself, and up to 512 KiB of rows at a time; or make the changes in a clone, and push them"
-	return problem.WithHint(hint, fmt.Errorf("%w: a network applies only one transaction of the ledger atomically, and these changes need %d", repo.ErrTooLarge, transactions))
+	return problem.WithHint(hint, fmt.Errorf("%w: a network applies only one transaction of the ledger atomically, and these changes need %d",
+		repo.ErrTooLarge, transactions))
 }
 
 // CheckApplied returns nil if a block has applied a submission, and otherwise an error that says what
@@ -107,5 +110,6 @@ func CheckApplied(s repo.Submitted) error {
 	}
 
 	const hint = "aergo excluded shows what is left out, and aergo excluded drop TX settles it"
-	return problem.WithHint(hint, fmt.Errorf("%w: block %s has left the transaction out: %s", sqledit.ErrOvertaken, s.Block.Short(), excluded[0].Reason))
+	return problem.WithHint(hint, fmt.Errorf("%w: block %s has left the transaction out: %s",
+		sqledit.ErrOvertaken, s.Block.Short(), excluded[0].Reason))
 }

@@ -62,7 +62,8 @@ func TestTablesAreThoseThatWithHasNotNamed(t *testing.T) {
 
 func TestErrorsHaveCodes(t *testing.T) {
 	for text, code := range map[string]string{
-		"SELECT 'a": CodeSyntax, "SELECT /* /* */": CodeSyntax, "SELECT 1x": CodeSyntax, "SELECT $a$": CodeSyntax, "SELECT 1; SELECT 2": CodeSyntax,
+		"SELECT 'a": CodeSyntax, "SELECT /* /* */": CodeSyntax, "SELECT 1x": CodeSyntax,
+		"SELECT $a$": CodeSyntax, "SELECT 1; SELECT 2": CodeSyntax,
 		`SELECT E'\xff'`: CodeInvalidText, `SELECT E'\0'`: CodeInvalidText, "SELECT $0": CodeNoParameter, "SELECT $65536": CodeNoParameter,
 		"SELECT a[1:2]": CodeUnsupported, "SELECT 1" + strings.Repeat(", 1", maxColumns): CodeLimit,
 		"SELECT 1" + strings.Repeat(" UNION SELECT 1", maxChain+2): CodeLimit,

@@ -96,7 +96,8 @@ func (t *translator) typeOf(e *pgparse.Expr) value.Type {
 		if isComparison(e.Text) || strings.Contains(e.Text, "~") && len(e.Args) > 1 || slices.Contains([]string{"and", "or", "not"}, e.Text) {
 			return value.TypeBool
 		}
-		if strings.Contains("*/%^", e.Text) || strings.Contains("+-", e.Text) && t.isNumber(e.Args[len(e.Args)-1]) && (len(e.Args) == 1 || t.isNumber(e.Args[0])) {
+		if strings.Contains("*/%^", e.Text) ||
+			strings.Contains("+-", e.Text) && t.isNumber(e.Args[len(e.Args)-1]) && (len(e.Args) == 1 || t.isNumber(e.Args[0])) {
 			return value.TypeDecimal
 		}
 		if strings.Contains("+-", e.Text) && len(e.Args) == 2 && isInterval(e.Args[1]) {

@@ -174,7 +174,8 @@ func (t *translator) source(s *pgparse.Source) (text string) {
 	case s.Join != "":
 		return t.join(s)
 	case s.Schema != "" && s.Schema != "public" && s.Call == nil:
-		panic(pgparse.Errorf(pgparse.CodeUndefinedTable, "table %s.%s does not exist", s.Schema, s.Name).WithHint("all tables are in the schema public"))
+		panic(pgparse.Errorf(pgparse.CodeUndefinedTable, "table %s.%s does not exist",
+			s.Schema, s.Name).WithHint("all tables are in the schema public"))
 	case s.Query != nil:
 		text = "(" + t.query(s.Query) + ")"
 	case s.Call != nil:

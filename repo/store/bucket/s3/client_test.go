@@ -101,7 +101,8 @@ func TestAllRequests(t *testing.T) {
 		_, _, unchanged := c.Load(t.Context(), want[1], tag)
 		must.Do(t, errors.Join(c.Delete(t.Context(), want[1]), c.Delete(t.Context(), want[1])))
 		_, _, absent := c.Load(t.Context(), want[1], "")
-		if _, short := c.Range(t.Context(), want[2], 99, 2); !errors.Is(unchanged, bucket.ErrUnchanged) || !errors.Is(absent, bucket.ErrNotExist) || short == nil {
+		if _, short := c.Range(t.Context(), want[2], 99, 2); !errors.Is(unchanged, bucket.ErrUnchanged) ||
+			!errors.Is(absent, bucket.ErrNotExist) || short == nil {
 			t.Errorf("%v; %v; %v", unchanged, absent, short)
 		}
 	})

@@ -47,7 +47,8 @@ func (k accessKeys) sign(r *http.Request, payloadHash, region string, now time.T
 		h.Write([]byte(next))
 		mac = h.Sum(nil)
 	}
-	r.Header.Set("Authorization", fmt.Sprintf("%s Credential=%s/%s, SignedHeaders=%s, Signature=%x", algorithm, k.ID, strings.Join(scope, "/"), signed, mac))
+	r.Header.Set("Authorization",
+		fmt.Sprintf("%s Credential=%s/%s, SignedHeaders=%s, Signature=%x", algorithm, k.ID, strings.Join(scope, "/"), signed, mac))
 }
 
 // payloadHash returns what stands for the body of a request in its signature.
