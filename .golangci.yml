@@ -75,6 +75,9 @@ linters:
       # A test says what it promises by its outcome, and may ask for one very error.
       - path: _test\.go
         linters: [errcheck, errorlint, unparam, funlen, gocognit, revive]
+      # These files hold pages of Markdown and scripts for the browser.
+      - path: (report|browser)_test\.go
+        linters: [lll]
       # A message stays on one line, so that it can be searched for.
       - linters: [lll]
         source: '"([^"\\]|\\.){60,}"|`[^`]{60,}'

@@ -35,8 +35,8 @@ bench: ## measure, and rewrite docs/benchmarks; SUITE=list names the benchmarks 
 
 lint: $(LINTER) ## run gofmt, go vet and golangci-lint
 	@bad=$$(gofmt -l .); if [ -n "$$bad" ]; then echo "not gofmt'd: $$bad"; exit 1; fi
-	$(GO) vet -tags $(TAGS) ./... ./.ci/tests
-	$(GOLANGCI_LINT) run ./... ./.ci/tests
+	$(GO) vet -tags $(TAGS) ./... ./.ci/tests ./.ci/guards
+	$(GOLANGCI_LINT) run ./... ./.ci/tests ./.ci/guards
 
 dist: ## build programs, packages and checksums for all systems into dist/ (see docs/install.md)
 	contrib/package/build dist

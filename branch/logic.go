@@ -22,8 +22,11 @@ type (
 	FoundingRecord = founding.Record
 )
 
-// MaxLogicBytes bounds the source of a merge logic, and MaxLogicNameBytes its name.
-const MaxLogicBytes, MaxLogicNameBytes = founding.MaxSourceBytes, founding.MaxNameBytes
+// Limits on the source and the name of a merge logic.
+const (
+	MaxLogicBytes     = founding.MaxSourceBytes
+	MaxLogicNameBytes = founding.MaxNameBytes
+)
 
 // ErrNoLogic is wrapped when a merge needs merge logic that is not available.
 var ErrNoLogic = problem.New("branch.no-logic", "branch has no merge logic")

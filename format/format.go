@@ -39,12 +39,18 @@ type Output struct {
 // CSV is text with cells between separators.
 type CSV struct{}
 
-func (CSV) Name() string       { return "csv" }
+// Name implements Format.
+func (CSV) Name() string { return "csv" }
+
+// Suffixes implements Format.
 func (CSV) Suffixes() []string { return []string{".csv"} }
+
+// Begins implements Format.
 func (CSV) Begins([]byte) bool { return false }
 
 func (CSV) Read(in io.Reader, opt Options) (*Table, error) { return ReadCSV(in, opt) }
 
+// NewWriter implements Format.
 func (CSV) NewWriter(out io.Writer, t Output) (RowWriter, error) {
 	return t.NewCSVWriter(out, Dialect{})
 }
@@ -61,9 +67,13 @@ func (t Output) NewCSVWriter(out io.Writer, d Dialect) (RowWriter, error) {
 // TSV is CSV with tabs.
 type TSV struct{ CSV }
 
-func (TSV) Name() string       { return "tsv" }
+// Name implements Format.
+func (TSV) Name() string { return "tsv" }
+
+// Suffixes implements Format.
 func (TSV) Suffixes() []string { return []string{".tsv", ".tab"} }
 
+// NewWriter implements Format.
 func (TSV) NewWriter(out io.Writer, t Output) (RowWriter, error) {
 	return t.NewCSVWriter(out, Dialect{Delimiter: "\t"})
 }
@@ -71,12 +81,18 @@ func (TSV) NewWriter(out io.Writer, t Output) (RowWriter, error) {
 // JSON is an array of plain rows, or whatever else ReadJSON reads.
 type JSON struct{}
 
-func (JSON) Name() string       { return "json" }
+// Name implements Format.
+func (JSON) Name() string { return "json" }
+
+// Suffixes implements Format.
 func (JSON) Suffixes() []string { return []string{".json", ".geojson"} }
+
+// Begins implements Format.
 func (JSON) Begins([]byte) bool { return false }
 
 func (JSON) Read(in io.Reader, opt Options) (*Table, error) { return ReadJSON(in, opt) }
 
+// NewWriter implements Format.
 func (JSON) NewWriter(out io.Writer, t Output) (RowWriter, error) {
 	columns, err := t.Columns()
 	if err != nil {
@@ -93,9 +109,13 @@ func KeyNames(columns []Column) []string {
 // JSONLines is an object {"key":K,"fields":{...}} on each line.
 type JSONLines struct{ JSON }
 
-func (JSONLines) Name() string       { return "jsonl" }
+// Name implements Format.
+func (JSONLines) Name() string { return "jsonl" }
+
+// Suffixes implements Format.
 func (JSONLines) Suffixes() []string { return []string{".jsonl", ".ndjson"} }
 
+// NewWriter implements Format.
 func (JSONLines) NewWriter(out io.Writer, _ Output) (RowWriter, error) {
 	return NewJSONLinesWriter(out), nil
 }

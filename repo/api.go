@@ -123,7 +123,7 @@ type ContractCaller interface {
 	Events(ctx context.Context, req EventsRequest, fn func(TracedEvent) error) error
 }
 
-// Administrator reads and changes the Directory, which has identities, rights and the network, and the edition.
+// Administrator reads and changes the edition and the Directory: identities, rights and the network.
 type Administrator interface {
 	Directory(ctx context.Context) (DirectoryInfo, error)
 	ChangeDirectory(ctx context.Context, req DirectoryChange) (DirectoryChanged, error)

@@ -9,13 +9,16 @@ import (
 
 type (
 	contractService = contracts.Service
-	// Contract is a resolver or a program, and MergeLogic the resolver that decides a branch's conflicts.
-	Contract   = contracts.Contract
+	// Contract is a resolver or a program.
+	Contract = contracts.Contract
+	// MergeLogic is the program that resolves the conflicts of a branch.
 	MergeLogic = contracts.MergeLogic
-	// CallRequest asks for a call, EventsRequest for events, and TracedEvent is one with its call.
-	CallRequest   = contracts.CallRequest
+	// CallRequest asks for a call of a contract's function.
+	CallRequest = contracts.CallRequest
+	// EventsRequest selects the events that contracts have emitted.
 	EventsRequest = contracts.EventsRequest
-	TracedEvent   = contracts.TracedEvent
+	// TracedEvent is an event with the transaction and block that emitted it.
+	TracedEvent = contracts.TracedEvent
 )
 
 // MaxContractBytes bounds the source of a contract.

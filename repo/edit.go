@@ -18,7 +18,8 @@ type (
 	Committed = edit.Committed
 	// ImportRequest has the settings of an import.
 	ImportRequest = importer.Request
-	ImportPart    = importer.Part
+	// ImportPart is one part of an import.
+	ImportPart = importer.Part
 	// Imported counts the rows of an import.
 	Imported = importer.Result
 	// UnknownColumnsError names columns of a file that the table does not have.
@@ -52,7 +53,8 @@ type (
 const (
 	// TiesTable has a row for each working file, by its path, with the table that it shows in TieField.
 	TiesTable = importer.TiesTable
-	TieField  = importer.TieField
+	// TieField is a field of the table that maps working files to tables.
+	TieField = importer.TieField
 
 	// Previous stands for what was checked out before.
 	Previous = edit.Previous

@@ -36,7 +36,8 @@ type (
 	FrameSource = exchange.FrameSource
 	// PackedSource is a Source that may have objects already compressed, to spare the receiver that work.
 	PackedSource = exchange.PackedSource
-	StoredSource = exchange.StoredSource // gives objects however they are compressed
+	// StoredSource is a Source that supplies objects in their stored, compressed form.
+	StoredSource = exchange.StoredSource
 
 	// Gatherer is a Source with a high cost per request, which is notified in advance which objects are
 	// needed.

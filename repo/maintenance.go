@@ -23,7 +23,8 @@ type (
 	MendReport = maintenance.RepairReport
 	// EraseRequest says what to erase, and Erased what was erased.
 	EraseRequest = erase.Request
-	Erased       = erase.Erased
+	// Erased describes the outcome of Erase.
+	Erased = erase.Erased
 )
 
 // Fsck reads every stored byte, and reports damaged packs, refs, pools and logs, and missing objects.

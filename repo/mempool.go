@@ -29,6 +29,7 @@ type (
 	SubmittedLines = mempool.SubmittedLines
 )
 
+// The states of a submission.
 const (
 	// MaxSubmissionBytes bounds a batch with its chunks.
 	MaxSubmissionBytes  = mempool.MaxSubmissionBytes

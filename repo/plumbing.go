@@ -26,7 +26,7 @@ const (
 	NewEdition = plumbing.NewEdition
 	// NetworkRemote is the remote whose branches are the heads that delegates have accepted, final or not.
 	NetworkRemote = plumbing.NetworkRemote
-	// InboxesFolder, in a repository's folder, holds accepted batches that are in no block yet.
+	// InboxesFolder is the folder that holds accepted batches that are in no block yet.
 	InboxesFolder = plumbing.InboxesFolder
 	// DefaultBranch is the branch that a new repository begins with.
 	DefaultBranch = plumbing.DefaultBranch

@@ -62,6 +62,7 @@ type (
 // MaxQueryBytes bounds a script of SELECT statements.
 const MaxQueryBytes = sqlquery.MaxBytes
 
+// The kinds of difference.
 const (
 	Added   = query.Added
 	Removed = query.Removed

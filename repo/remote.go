@@ -43,7 +43,7 @@ type (
 )
 
 const (
-	// SpoolFolder, in a repository's folder, keeps the objects of an interrupted transfer for the next one.
+	// SpoolFolder is the folder that keeps the objects of an interrupted transfer for the next one.
 	SpoolFolder = remote.SpoolFolder
 	// DefaultRemote is the name that a clone gives to the repository from which it was made.
 	DefaultRemote = remote.DefaultName

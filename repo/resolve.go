@@ -7,21 +7,26 @@ import (
 
 type (
 	resolveService = resolve.Service
-	// ResolveRequest names open cells of a row and their new values, and Decision describes the result.
+	// ResolveRequest names open cells of a row and their new values.
 	ResolveRequest = resolve.Request
-	Decision       = resolve.Decision
-	// OpenCell is a cell with the value that a branch shows, and Claim is what stands against that.
+	// Decision describes the outcome of Decide.
+	Decision = resolve.Decision
+	// OpenCell is a cell with the value that a branch shows.
 	OpenCell = exchange.OpenCell
-	Claim    = exchange.Claim
-	// RepairRequest asks to redo an excluded transaction with each RowChange; Repaired describes the commit.
+	// Claim is one of the competing values of a conflicting cell.
+	Claim = exchange.Claim
+	// RepairRequest asks to redo an excluded transaction with changes of its own.
 	RepairRequest = resolve.RepairRequest
-	Repaired      = resolve.Repaired
-	RowChange     = resolve.RowChange
-	// ReplayRequest asks for a replay, Replayed describes it, and Renewal is a call that it had to sign
-	// again.
+	// Repaired describes the outcome of Repair.
+	Repaired = resolve.Repaired
+	// RowChange is a change of one row in a repair.
+	RowChange = resolve.RowChange
+	// ReplayRequest asks for a replay of excluded transactions.
 	ReplayRequest = resolve.ReplayRequest
-	Replayed      = resolve.Replayed
-	Renewal       = resolve.Renewal
+	// Replayed describes the outcome of Replay.
+	Replayed = resolve.Replayed
+	// Renewal is a call that was signed again.
+	Renewal = resolve.Renewal
 )
 
 // ErrNoSuchChange says that a repair sets a field that the transaction does not set.

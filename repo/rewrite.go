@@ -14,9 +14,10 @@ type (
 	RestoreRequest = rewrite.RestoreRequest
 	// Restored counts what Restore has done.
 	Restored = rewrite.Restored
-	// Reverted describes the outcome of RevertUnchanged, and Kept a transaction that it has left alone.
+	// Reverted describes the outcome of RevertUnchanged.
 	Reverted = edit.Reverted
-	Kept     = edit.Kept
+	// Kept is a transaction that a revert has left alone.
+	Kept = edit.Kept
 	// ResetRequest moves the checked out branch back.
 	ResetRequest = rewrite.ResetRequest
 	// ResetDone describes the outcome of a Reset.

@@ -115,12 +115,16 @@ func findGuards(file *ast.File) []ast.Expr {
 }
 
 var (
+	panicCall     = regexp.MustCompile(`^panic$`)
 	errorVariable = regexp.MustCompile(`^(err|\w+Err|failed)$`)
-	newError      = regexp.MustCompile(`^(Err|err[A-Z]|Fault|[Rr]efus|invalid|malformed|\w+Error$)`)
+	newError      = regexp.MustCompile(`^(Err|err[A-Z]|Fault|New$|Unsupported|tooLarge|[Rr]efus|invalid|malformed|\w+Error$)`)
 )
 
-// isRefusal reports whether a statement returns a new error.
+// isRefusal reports whether a statement returns a new error, or panics as some parsers do with theirs.
 func isRefusal(s ast.Stmt) bool {
+	if call, ok := s.(*ast.ExprStmt); ok {
+		return mentions(call.X, panicCall)
+	}
 	ret, ok := s.(*ast.ReturnStmt)
 	return ok && len(ret.Results) > 0 && mentions(ret.Results[len(ret.Results)-1], newError)
 }

@@ -19,9 +19,12 @@ type CallProof struct {
 	Receipts []byte // encoded object.Receipts of the block
 }
 
+// Told is the name under which ShownCall embeds the output of its call. The Go API promises that name.
+type Told = execution.CallOutput
+
 // ShownCall is a proven call with its result and events.
 type ShownCall struct {
-	execution.CallOutput
+	Told
 	Batch object.Hash
 	Index uint64
 }
@@ -69,7 +72,7 @@ func (t *CallProof) Verify(at *object.Header) (*ShownCall, error) {
 			return nil, fmt.Errorf("%w: %w", object.ErrMalformed, err)
 		}
 	}
-	return &ShownCall{CallOutput: *told, Batch: t.Batch, Index: t.Index}, nil
+	return &ShownCall{Told: *told, Batch: t.Batch, Index: t.Index}, nil
 }
 
 // findTransaction returns the position of a transaction in a block, and whether the block contains it.

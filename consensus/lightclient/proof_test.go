@@ -244,7 +244,7 @@ func TestCallsAreProved(t *testing.T) {
 	p, err := lightclient.DecodeProof(prove().Encode())
 	must.Do(t, err)
 	got, err := p.Verify(trust)
-	if err != nil || got.Told == nil || string(got.Told.CallOutput.Encode()) != string(told.Encode()) || got.Told.Index != 7 || got.Exists {
+	if err != nil || got.Told == nil || string(got.Told.Told.Encode()) != string(told.Encode()) || got.Told.Index != 7 || got.Exists {
 		t.Errorf("%+v, %v", got, err)
 	}
 	bad := *told

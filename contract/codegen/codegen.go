@@ -84,7 +84,8 @@ func (n *nameSet) allocate(name string, exported bool) string {
 // reserved are the names that languages and clients use.
 func reserved() nameSet {
 	return strings.Fields(`break case chan const continue default defer else fallthrough for func go goto if import interface map package range return select
-		struct switch type var class delete do enum export extends false finally function in instanceof new null super this throw true try typeof void while
+		struct switch type var class delete do enum export extends false finally function in instanceof new
+		null super this throw true try typeof void while
 		with yield let static await ctx c string strconv digits exact call main`)
 }
 

@@ -50,7 +50,7 @@ func (rt *Runtime) Inputs(view rowReader, contractName string, functions []strin
 	for _, name := range functions {
 		search.addCall(lang.Outside{Contract: contractName, Function: name})
 	}
-	for i := 0; i < len(search.calls); i++ { // the list grows
+	for i := 0; i < len(search.calls); i++ { //nolint:intrange // the list grows
 		if err := search.followCall(search.calls[i]); err != nil {
 			return nil, err
 		}

@@ -17,6 +17,7 @@ import (
 // Conversion is the way in which a spreadsheet reinterprets a text.
 type Conversion uint8
 
+// The conversions.
 const (
 	AsIs        Conversion = iota
 	LongNumber             // 9783161484100 as 9.78316E+12

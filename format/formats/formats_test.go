@@ -168,7 +168,8 @@ func TestWhatAFormatCannotHoldIsRefused(t *testing.T) {
 // Files of other kinds are no tables, whatever their bytes look like.
 func TestForeignFilesAreNamed(t *testing.T) {
 	for begin, want := range map[string]string{
-		"\xd0\xcf\x11\xe0\xa1\xb1\x1a\xe1\x00\nid,v\n1,2\n":                                 "file is a workbook of the old kind (XLS), which is not read",
+		"\xd0\xcf\x11\xe0\xa1\xb1\x1a\xe1\x00\nid,v\n1,2\n": "" +
+			"file is a workbook of the old kind (XLS), which is not read",
 		"PK\x03\x04\x14\x00\x00\x08\x00\x00mimetypeapplication/vnd.oasis.opendocument.text": "file is an OpenDocument file without sheets, which is not read",
 		"\x1f\x8b\x08\x00": "file is packed by gzip, which is not read",
 	} {

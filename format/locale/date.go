@@ -11,6 +11,7 @@ import (
 // Order says whether the day or the month comes first in a date such as 01/02/2024.
 type Order uint8
 
+// The orders of day and month.
 const (
 	NoOrder Order = iota // it is not known, or does not matter
 	DayFirst

@@ -13,6 +13,7 @@ import (
 // Notation is how the cells of a column say numbers and booleans that are not in plain form.
 type Notation uint8
 
+// The notations of numbers.
 const (
 	Plain Notation = iota
 	Point          // numbers with a decimal point: 1,234.50 or 2.4E+03 or $5

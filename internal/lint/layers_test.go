@@ -8,9 +8,9 @@ import (
 )
 
 // layers lists the layers from the top down. A package may import its own layer and the layers below it. A
-// name covers a folder with everything in it, or only one package if it ends in a dot. The longest match wins.
+// name covers a folder with everything in it, or only one package if it ends in a dot. The longest name wins.
 var layers = [][]string{
-	{"cmd", "testdata", "internal/test", "internal/e2e"},
+	{"cmd", "testdata", "internal/test"},
 	{"server"},
 	{"bridge"},
 	{"worktree"},
@@ -66,7 +66,7 @@ func checkImport(folder, path string) string {
 	switch {
 	case slices.Contains(forwarders, target):
 		return "it only forwards to the package's new path"
-	case isIn(folder, "internal/test", "internal/e2e"):
+	case isIn(folder, "internal/test"):
 		return ""
 	case isOurs && isIn(target, "internal/test"):
 		return "only tests may import it"

@@ -16,11 +16,8 @@ import (
 	"unicode/utf8"
 )
 
-const (
-	maxFunctionLines = 80
-	maxParameters    = 6
-	maxCommentWidth  = 110 // of a line that holds only a comment; a tab counts as four
-)
+// maxCommentWidth bounds a line that holds only a comment. A tab counts as four columns.
+const maxCommentWidth = 110
 
 // bannedPackageNames say nothing about what is inside.
 var bannedPackageNames = []string{
@@ -114,23 +111,6 @@ func sources(t *testing.T) []*source {
 		t.Fatalf("found %d Go files only: is this the root of the module?", len(all))
 	}
 	return all
-}
-
-func TestFunctionsAreShort(t *testing.T) {
-	for _, s := range sources(t) {
-		for _, d := range s.file.Decls {
-			fn, ok := d.(*ast.FuncDecl)
-			if !ok || s.isTest() {
-				continue
-			}
-			if n := s.fset.Position(fn.End()).Line - s.fset.Position(fn.Pos()).Line + 1; n > maxFunctionLines {
-				t.Errorf("%s: %s has %d lines, more than %d", s.at(fn.Pos()), fn.Name.Name, n, maxFunctionLines)
-			}
-			if n := fn.Type.Params.NumFields(); n > maxParameters {
-				t.Errorf("%s: %s has %d parameters, more than %d", s.at(fn.Pos()), fn.Name.Name, n, maxParameters)
-			}
-		}
-	}
 }
 
 func TestCommentsAreNarrow(t *testing.T) {

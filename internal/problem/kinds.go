@@ -10,7 +10,9 @@ import (
 // groups returns the kinds in the order in which errors are compared with them.
 func groups() [][]Kind {
 	return [][]Kind{
-		machineKinds(), namedKinds(), partialKinds(), objectStoreKinds(), fileKinds(), usageKinds(), answerKinds(), missingKinds(), proposalKinds(), linkKinds(), witnessKinds(), hostKinds(), permissionKinds(), networkKinds(), integrityKinds(), contractKinds(), storageKinds(),
+		machineKinds(), namedKinds(), partialKinds(), objectStoreKinds(), fileKinds(), usageKinds(), answerKinds(),
+		missingKinds(), proposalKinds(), linkKinds(), witnessKinds(), hostKinds(), permissionKinds(), networkKinds(),
+		integrityKinds(), contractKinds(), storageKinds(),
 	}
 }
 
@@ -231,7 +233,8 @@ func networkKinds() []Kind {
 		{ID: "transfer.no-creator", Exit: ExitNotPermitted, Code: "denied", Hint: "ask the host's operator to let you; aergo directory key prints the key that they need"},
 		{ID: "transfer.taken", Exit: ExitNo, Code: "exists", Hint: "choose another name; if the repository is yours: aergo remote add origin ADDRESS"},
 		{ID: "transfer.busy", Exit: ExitBusy, Code: "busy", Hint: "try again later"},
-		{ID: "transfer.too-large", Exit: ExitUsage, Code: "too-large", Hint: "push in parts, or ask for a higher limit", Status: statusRequestEntityTooLarge},
+		{ID: "transfer.too-large", Exit: ExitUsage, Code: "too-large", Hint: "push in parts, or ask for a higher limit",
+			Status: statusRequestEntityTooLarge},
 		{ID: "transfer.version", Exit: ExitNetwork, Code: "version", Hint: versions},
 		{ID: "transfer.protocol", Exit: ExitNetwork, Code: "protocol", Hint: versions},
 		{ID: "transfer.cut", Exit: ExitNetwork, Code: "cut", Hint: "run it again: it resumes where it stopped"},
@@ -315,7 +318,8 @@ func storageKinds() []Kind {
 		{ID: "store.busy", Exit: ExitBusy, Code: "busy", Hint: "let the other command finish and run it again"},
 		{ID: "errno.enospc", Sentinel: syscall.ENOSPC, Exit: ExitStorage, Code: "no-space", Hint: full},
 		{ID: "errno.edquot", Sentinel: syscall.EDQUOT, Exit: ExitStorage, Code: "no-space", Hint: full},
-		{ID: "errno.efbig", Sentinel: syscall.EFBIG, Exit: ExitStorage, Code: "no-space", Hint: "raise the limit on the size of files; nothing was changed"},
+		{ID: "errno.efbig", Sentinel: syscall.EFBIG, Exit: ExitStorage, Code: "no-space",
+			Hint: "raise the limit on the size of files; nothing was changed"},
 		{ID: "errno.erofs", Sentinel: syscall.EROFS, Exit: ExitStorage, Code: "storage", Hint: "the file system is read-only"},
 		{ID: "errno.eio", Sentinel: syscall.EIO, Exit: ExitStorage, Code: "storage", Hint: "check the disk"},
 		{ID: "errno.enomem", Sentinel: syscall.ENOMEM, Exit: ExitStorage, Code: "memory", Hint: "import the file in parts, or where more memory is free; nothing was changed"},

@@ -12,7 +12,8 @@ type limits struct {
 	answerBytes int // of the largest answer that a client takes
 	merges      int // that a server remembers, for clients that ask again
 	mergeBytes  int // of the largest account of one that it remembers
-	// of the largest body that is looked into: what a larger one leads to is asked for when the repository gets there
+	// The largest body that is looked into. The objects that a larger body names are requested when the
+	// repository reaches them.
 	bodyBytes  int
 	spoolFiles int           // that a spool reads; their numbers have 16 bits, and one is its own
 	heartbeat  time.Duration // between two words to a client that waits for a merge

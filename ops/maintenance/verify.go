@@ -34,7 +34,7 @@ type Verified struct {
 	Proved       uint64 // of a filtered clone: links, signatures and the rows by proof; not executed
 }
 
-// UnexecutedFile, in a repository's folder, exists while a clone has blocks that it took on trust.
+// UnexecutedFile exists in a repository's folder while a clone has blocks that it took on trust.
 const UnexecutedFile = plumbing.UnexecutedFile
 
 // EnsureExecuted executes the blocks that a clone took on trust, unless that has been done. The error wraps

@@ -68,7 +68,7 @@ type Cloned struct {
 }
 
 const (
-	// SpoolFolder, in the repository folder, holds the objects of an interrupted transfer, so that the next
+	// SpoolFolder is the folder that holds the objects of an interrupted transfer, so that the next
 	// transfer need not download them again.
 	SpoolFolder = "spool"
 	lockFile    = "lock"

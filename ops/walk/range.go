@@ -58,6 +58,7 @@ func (s *Range) AsWalk(ctx context.Context, chain branch.Chain, filtered bool) (
 // Extent says which part of a block belongs to a range, and whether Survey goes on to its ancestors.
 type Extent uint8
 
+// The extents.
 const (
 	ExtentWhole    Extent = iota // the whole block belongs to the range
 	ExtentSkip                   // the block is here already; its ancestors may not be

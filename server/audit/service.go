@@ -19,8 +19,9 @@ import (
 var files embed.FS
 
 const (
-	pageEvents = 200     // on a page, and in a list unless it is asked for more
-	MaxEvents  = 100_000 // in one answer
+	pageEvents = 200 // on a page, and in a list unless it is asked for more
+	// MaxEvents bounds the events in one answer.
+	MaxEvents = 100_000
 )
 
 // Service has the page and the route, for those in people.Admins and the daemon's own identity. It is a

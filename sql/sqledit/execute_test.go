@@ -215,7 +215,8 @@ func TestTransactions(t *testing.T) {
 		{"UPDATE stock SET n = 0; UPDATE stock SET nn = 1", "error: line 1, column 42: stock has no column nn"},
 		{"SELECT id, n FROM stock", `"a"|3; "b"|9`},
 	}.check(t, r)
-	// one for the rows, one for each of the tables q and w, one for rows of q, one for those of both, and a note that rows refer to q
+	// one for the rows, one for each of the tables q and w, one for rows of q,
+	// one for those of both, and a note that rows refer to q
 	if now := pending(t, r) - before; now != 6 {
 		t.Errorf("%d transactions, want 3", now)
 	}

@@ -117,7 +117,8 @@ func TestNonsenseIsAnError(t *testing.T) {
 	r := repotest.New(t)
 	load(t, r, map[string]string{"p": "id,n\n1,5\n"})
 	words := strings.Fields(`SELECT SELECT FROM FROM WHERE GROUP BY ORDER p p p id id n n n * + - / % = < ( ( ( ) ) ) , , . AS OF 'v1' 'a' 1 2.5 -1 NULL NOT IN LIKE
-		BETWEEN AND OR CASE WHEN THEN ELSE END CAST( INTEGER sum( count(*) max( JOIN ON USING UNION ALL VALUES WITH LIMIT OVER DISTINCT IS EXISTS ; x'00' "id" COLLATE json_each( aergo_log`)
+		BETWEEN AND OR CASE WHEN THEN ELSE END CAST( INTEGER sum( count(*) max( JOIN ON USING UNION ALL VALUES
+		WITH LIMIT OVER DISTINCT IS EXISTS ; x'00' "id" COLLATE json_each( aergo_log`)
 	rng := random.New(t)
 	answered := 0
 	for range 3_000 {

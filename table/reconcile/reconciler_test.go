@@ -21,7 +21,7 @@ func TestReconcileStillComparesRows(t *testing.T) {
 	must.Do(t, err)
 	sides := []execution.RowVersions{{Base: row(1), Ours: row(2), Theirs: row(3)}}
 
-	r := table.NewRuntime().Reconcile() //nolint:staticcheck // the deprecated method is under test
+	r := table.NewRuntime().Reconcile()
 	r.Watch(k)
 	r.Keys()
 	r.Doubt([][]byte{sides[0].Ours}, true)

@@ -28,6 +28,7 @@ type CommittedJSON struct {
 	Excluded []shape.Exclusion `json:"excluded,omitempty"`
 }
 
+// CommittedShape returns the JSON form of a commit.
 func CommittedShape(done repo.Committed) CommittedJSON {
 	return CommittedJSON{done.Block, done.Batch, done.Transactions, string(done.Branch), done.Height, shape.OfExclusions(done.Excluded)}
 }
@@ -46,6 +47,7 @@ type ClonedJSON struct {
 	Unexecuted *shape.Unexecuted `json:"unexecuted,omitempty"`
 }
 
+// ClonedShape returns the JSON form of a new clone in the folder at path.
 func ClonedShape(path string, made repo.Cloned) ClonedJSON {
 	out := ClonedJSON{
 		InitialisedJSON: InitialisedJSON{Path: path, Branch: string(made.Branch), Block: made.Head},
@@ -65,6 +67,7 @@ type TransferJSON struct {
 	Blocks  uint64 `json:"blocks"`
 }
 
+// TagShapes returns the JSON form of tags.
 func TagShapes(list []ref.Tag) []shape.Name {
 	out := make([]shape.Name, 0, len(list))
 	for _, t := range list {
@@ -73,4 +76,5 @@ func TagShapes(list []ref.Tag) []shape.Name {
 	return out
 }
 
+// TransferShape returns the JSON form of the size of a transfer.
 func TransferShape(t repo.Transfer) TransferJSON { return TransferJSON{t.Objects, t.Bytes, t.Blocks} }

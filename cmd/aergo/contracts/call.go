@@ -17,6 +17,7 @@ import (
 	"aergo/table/value"
 )
 
+// Call returns the command aergo call.
 func (a Commands) Call() *cobra.Command {
 	var req repo.CallRequest
 	var quotes bool

@@ -12,6 +12,7 @@ import (
 	"aergo/repo/shape"
 )
 
+// Contract returns the command aergo contract.
 func (a Commands) Contract() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "contract",

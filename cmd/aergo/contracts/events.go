@@ -15,6 +15,7 @@ import (
 	"aergo/repo/shape"
 )
 
+// Events returns the command aergo events.
 func (a Commands) Events() *cobra.Command {
 	var req repo.EventsRequest
 	follow := false

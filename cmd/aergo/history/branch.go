@@ -14,6 +14,7 @@ import (
 	"aergo/repo/shape"
 )
 
+// Branch returns the command aergo branch.
 func (a Commands) Branch() *cobra.Command {
 	var block, logic, remove, removeAnyway string
 	var rename, remotes, all bool

@@ -25,6 +25,7 @@ type CheckoutJSON struct {
 	Carried uint64      `json:"carried"`
 }
 
+// Checkout returns the command aergo checkout.
 func (a Commands) Checkout() *cobra.Command {
 	var create string
 	c := &cobra.Command{

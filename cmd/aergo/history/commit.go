@@ -13,6 +13,7 @@ import (
 	"aergo/repo"
 )
 
+// Commit returns the command aergo commit.
 func (a Commands) Commit() *cobra.Command {
 	var req repo.CommitRequest
 	var date string

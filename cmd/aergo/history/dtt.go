@@ -15,6 +15,7 @@ import (
 	"aergo/repo/shape"
 )
 
+// DTT returns the command aergo dtt.
 func (a Commands) DTT() *cobra.Command {
 	var svg string
 	var workers int

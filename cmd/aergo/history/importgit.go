@@ -17,6 +17,7 @@ import (
 	"aergo/worktree/gitimport"
 )
 
+// ImportGit returns the command aergo import-git.
 func (a Commands) ImportGit() *cobra.Command {
 	var keys []string
 	c := &cobra.Command{

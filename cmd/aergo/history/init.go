@@ -14,6 +14,7 @@ import (
 	"aergo/repo/store/backend"
 )
 
+// Init returns the command aergo init.
 func (a Commands) Init() *cobra.Command {
 	var store string
 	c := &cobra.Command{

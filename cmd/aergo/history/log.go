@@ -27,6 +27,7 @@ type logOptions struct {
 	patch, stat, oneline bool
 }
 
+// Log returns the command aergo log.
 func (a Commands) Log() *cobra.Command {
 	var o logOptions
 	var since, until string

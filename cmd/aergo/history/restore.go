@@ -19,6 +19,7 @@ type RestoredJSON struct {
 	Pending uint64 `json:"pending"`
 }
 
+// Restore returns the command aergo restore.
 func (a Commands) Restore() *cobra.Command {
 	return &cobra.Command{
 		Use:   "restore [TABLE|FILE [KEY]]",
@@ -86,6 +87,7 @@ type ResetJSON struct {
 	Pending uint64      `json:"pending"`
 }
 
+// Reset returns the command aergo reset.
 func (a Commands) Reset() *cobra.Command {
 	var req repo.ResetRequest
 	c := &cobra.Command{

@@ -15,6 +15,7 @@ import (
 	"aergo/repo/shape"
 )
 
+// Show returns the command aergo show.
 func (a Commands) Show() *cobra.Command {
 	var patch bool
 	c := &cobra.Command{

@@ -27,6 +27,7 @@ type StashJSON struct {
 
 func stashShape(s repo.Stash) StashJSON { return StashJSON{s.N, s.Transactions, s.Base, s.Left} }
 
+// Stash returns the command aergo stash.
 func (a Commands) Stash() *cobra.Command {
 	c := cli.NewGroup("stash", "Put what is pending aside, and take it back later",
 		`Put what is pending aside, and what you have edited in working files, so that the branch is as it

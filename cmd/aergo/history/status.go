@@ -22,6 +22,7 @@ import (
 	"aergo/worktree"
 )
 
+// Status returns the command aergo status.
 func (a Commands) Status() *cobra.Command {
 	return &cobra.Command{
 		Use:     "status",

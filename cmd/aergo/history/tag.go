@@ -12,6 +12,7 @@ import (
 	"aergo/repo/shape"
 )
 
+// Tag returns the command aergo tag.
 func (a Commands) Tag() *cobra.Command {
 	var block, message, remove string
 	c := &cobra.Command{

@@ -52,6 +52,7 @@ func refValue(record json.RawMessage) *string {
 	return &value
 }
 
+// Undo returns the command aergo undo.
 func (a Commands) Undo() *cobra.Command {
 	var to uint64
 	c := &cobra.Command{
@@ -135,6 +136,7 @@ func (a Commands) noteOthers(undone []oplog.Entry) error {
 	return nil
 }
 
+// Op returns the command aergo op.
 func (a Commands) Op() *cobra.Command {
 	var limit uint64
 	list := &cobra.Command{

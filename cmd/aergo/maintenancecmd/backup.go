@@ -30,6 +30,7 @@ type BackupJSON struct {
 	Removed     int    `json:"removed"`      // older backups
 }
 
+// Backup returns the command aergo backup.
 func (a Commands) Backup() *cobra.Command {
 	var keep int
 	c := &cobra.Command{
@@ -166,6 +167,7 @@ type BundleJSON struct {
 	Bytes    int64  `json:"bytes"`
 }
 
+// Bundle returns the command aergo bundle.
 func (a Commands) Bundle() *cobra.Command {
 	create := &cobra.Command{
 		Use:   "create FILE [BRANCH...]",

@@ -29,6 +29,7 @@ type VerifiedJSON struct {
 	Erased uint64 `json:"erased,omitempty"`
 }
 
+// Verify returns the command aergo verify.
 func (a Commands) Verify() *cobra.Command {
 	var req repo.VerifyRequest
 	c := &cobra.Command{
@@ -108,6 +109,7 @@ type FsckJSON struct {
 	Problems   []ProblemJSON `json:"problems"`
 }
 
+// Fsck returns the command aergo fsck.
 func (a Commands) Fsck() *cobra.Command {
 	var repair bool
 	var from []string
@@ -212,6 +214,7 @@ type GcJSON struct {
 	Pools         uint64 `json:"pools"`
 }
 
+// GC returns the command aergo gc.
 func (a Commands) GC() *cobra.Command {
 	return &cobra.Command{
 		Use:   "gc",

@@ -27,6 +27,7 @@ type FindingJSON struct {
 	Warnings []string `json:"warnings,omitempty"` // of a network
 }
 
+// Doctor returns the command aergo doctor.
 func (a Commands) Doctor() *cobra.Command {
 	return &cobra.Command{
 		Use:   "doctor",

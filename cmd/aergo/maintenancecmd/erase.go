@@ -19,6 +19,7 @@ type ErasedJSON struct {
 	Here   bool     `json:"here_alone,omitempty"` // the network that runs the repository has the values still
 }
 
+// Erase returns the command aergo erase.
 func (a Commands) Erase() *cobra.Command {
 	var reason string
 	c := &cobra.Command{

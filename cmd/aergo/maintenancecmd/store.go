@@ -19,6 +19,7 @@ type StoreJSON struct {
 	Requests int64  `json:"requests"`
 }
 
+// Store returns the command aergo store.
 func (a Commands) Store() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "store",

@@ -24,6 +24,7 @@ type UpgradedJSON struct {
 	Missing  []string   `json:"votes_missing,omitempty"`
 }
 
+// Upgrade returns the command aergo upgrade.
 func (a Commands) Upgrade() *cobra.Command {
 	var req repo.UpgradeRequest
 	c := &cobra.Command{

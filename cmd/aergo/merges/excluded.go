@@ -12,6 +12,7 @@ import (
 	"aergo/repo/shape"
 )
 
+// Excluded returns the command aergo excluded.
 func (a Commands) Excluded() *cobra.Command {
 	var all bool
 	list := &cobra.Command{

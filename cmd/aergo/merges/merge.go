@@ -85,6 +85,7 @@ func (m *mergeFlags) mode() object.Mode {
 	return object.ModeExclude
 }
 
+// Merge returns the command aergo merge.
 func (a Commands) Merge() *cobra.Command {
 	var flags mergeFlags
 	var req repo.MergeRequest

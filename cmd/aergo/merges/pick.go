@@ -15,6 +15,7 @@ import (
 	"aergo/repo/shape"
 )
 
+// CherryPick returns the command aergo cherry-pick.
 func (a Commands) CherryPick() *cobra.Command {
 	var message string
 	c := &cobra.Command{
@@ -63,6 +64,7 @@ type KeptJSON struct {
 	Field       string          `json:"field"`
 }
 
+// Revert returns the command aergo revert.
 func (a Commands) Revert() *cobra.Command {
 	var message string
 	var keep bool

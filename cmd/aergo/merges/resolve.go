@@ -24,6 +24,7 @@ type ResolvedJSON struct {
 	Open   uint64           `json:"open"`
 }
 
+// Resolve returns the command aergo resolve.
 func (a Commands) Resolve() *cobra.Command {
 	var req repo.ResolveRequest
 	var sides mergeFlags

@@ -43,6 +43,7 @@ type syncer struct {
 	reported []string   // the troubles of the last one
 }
 
+// Sync returns the command aergo sync.
 func (a Commands) Sync() *cobra.Command {
 	s := &syncer{Commands: a}
 	var watch bool

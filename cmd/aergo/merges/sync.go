@@ -48,6 +48,7 @@ func fetchedShape(f repo.Fetched) FetchedJSON {
 	return out
 }
 
+// Fetch returns the command aergo fetch.
 func (a Commands) Fetch() *cobra.Command {
 	var depth uint64
 	var all bool
@@ -141,6 +142,7 @@ type PulledJSON struct {
 	Fetched FetchedJSON `json:"fetched"`
 }
 
+// Pull returns the command aergo pull.
 func (a Commands) Pull() *cobra.Command {
 	var flags mergeFlags
 	c := &cobra.Command{
@@ -201,6 +203,7 @@ type PushedJSON struct {
 	Left       string               `json:"left,omitempty"` // where it waits there for the owner to merge it
 }
 
+// Push returns the command aergo push.
 func (a Commands) Push() *cobra.Command {
 	var flags mergeFlags
 	c := &cobra.Command{

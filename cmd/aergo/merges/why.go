@@ -14,6 +14,7 @@ import (
 	"aergo/repo/shape"
 )
 
+// Why returns the command aergo why.
 func (a Commands) Why() *cobra.Command {
 	return &cobra.Command{
 		Use:   "why TX",

@@ -43,6 +43,7 @@ type CheckedJSON struct {
 	Since     *uint64        `json:"since,omitempty"`
 }
 
+// Checkpoint returns the command aergo checkpoint.
 func (a Commands) Checkpoint() *cobra.Command {
 	var output, since string
 	var request bool

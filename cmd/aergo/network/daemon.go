@@ -51,6 +51,7 @@ type SettingJSON struct {
 	From  string `json:"from"` // "default", "file", "environment" or "option"
 }
 
+// Daemon returns the command aergo daemon.
 func (a Commands) Daemon() *cobra.Command {
 	var config string
 	var show, showPeer bool

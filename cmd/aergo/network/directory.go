@@ -31,6 +31,7 @@ func DirectoryChangedShape(out repo.DirectoryChanged) DirectoryChangedJSON {
 	return DirectoryChangedJSON{Block: out.Block, Height: out.Height, Batch: out.Batch}
 }
 
+// Directory returns the command aergo directory.
 func (a Commands) Directory() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "directory",

@@ -13,6 +13,7 @@ import (
 	"aergo/repo/object"
 )
 
+// Network returns the command aergo network.
 func (a Commands) Network() *cobra.Command {
 	c := cli.NewGroup("network", "Run a repository together with others",
 		`Run a repository together with others. Its owner hands it over to delegates, each with a daemon:

@@ -25,6 +25,7 @@ type ProvedJSON struct {
 	Bytes int    `json:"bytes"`
 }
 
+// Prove returns the command aergo prove.
 func (a Commands) Prove() *cobra.Command {
 	var output string
 	c := &cobra.Command{
@@ -87,6 +88,7 @@ func (a Commands) writeOutput(output string, data []byte) (path string, err erro
 	})
 }
 
+// VerifyProof returns the command aergo verify-proof.
 func (a Commands) VerifyProof() *cobra.Command {
 	var trusted trustFlags
 	c := &cobra.Command{

@@ -46,6 +46,7 @@ With --files none the clone has the names of stored files, and fetches their con
 file get asks for it. With --files '*.png' it has those that the pattern names. Later pulls do
 the same.`
 
+// Clone returns the command aergo clone.
 func (a Commands) Clone() *cobra.Command {
 	var branch, origin, filter string
 	var req repo.CloneRequest

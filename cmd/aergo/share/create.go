@@ -29,6 +29,7 @@ The host's daemon owns the new repository and seals its blocks. You administer i
 is let in yet: aergo directory --of ADDRESS does that. The host's operator says who may make
 repositories.`
 
+// Create returns the command aergo create.
 func (a Commands) Create() *cobra.Command {
 	var origin string
 	var empty bool

@@ -29,6 +29,7 @@ type ConflictJSON struct {
 	Theirs object.Hash `json:"theirs"`
 }
 
+// ConflictShapes returns the JSON form of tags that differ between two repositories.
 func ConflictShapes(list []repo.TagConflict) []ConflictJSON {
 	out := make([]ConflictJSON, 0, len(list))
 	for _, c := range list {
@@ -78,6 +79,7 @@ func remoteAndBranch(args []string, isFolder func(path string) bool) (remote str
 	return typed, ""
 }
 
+// Remote returns the command aergo remote.
 func (a Commands) Remote() *cobra.Command {
 	list := &cobra.Command{
 		Use:   "list",

@@ -10,6 +10,7 @@ import (
 	"aergo/repo/shape"
 )
 
+// Apply returns the command aergo apply.
 func (a Commands) Apply() *cobra.Command {
 	return &cobra.Command{
 		Use:   "apply FILE.jsonl|-",

@@ -12,6 +12,7 @@ import (
 	"aergo/repo/shape"
 )
 
+// Blame returns the command aergo blame.
 func (a Commands) Blame() *cobra.Command {
 	var at string
 	c := &cobra.Command{

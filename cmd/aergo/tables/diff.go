@@ -24,6 +24,7 @@ type diffOptions struct {
 	exitCode bool
 }
 
+// Diff returns the command aergo diff.
 func (a Commands) Diff() *cobra.Command {
 	var o diffOptions
 	c := &cobra.Command{

@@ -34,6 +34,7 @@ type ExportedJSON struct {
 	Rows   uint64 `json:"rows"`
 }
 
+// Export returns the command aergo export.
 func (a Commands) Export() *cobra.Command {
 	var o exportOptions
 	var null string

@@ -17,6 +17,7 @@ import (
 	"aergo/worktree"
 )
 
+// Add returns the command aergo add.
 func (a Commands) Add() *cobra.Command {
 	var req worktree.Request
 	var reading worktree.Reading

@@ -15,6 +15,7 @@ import (
 	rowkey "aergo/repo/state/key"
 )
 
+// Get returns the command aergo get.
 func (a Commands) Get() *cobra.Command {
 	var at string
 	c := &cobra.Command{

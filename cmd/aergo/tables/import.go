@@ -42,6 +42,7 @@ type ImportedJSON struct {
 	KeyFound bool `json:"key_found,omitempty"`
 }
 
+// Import returns the command aergo import.
 func (a Commands) Import() *cobra.Command {
 	var o importOptions
 	var null string

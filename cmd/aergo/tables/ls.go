@@ -17,6 +17,7 @@ import (
 	"aergo/table/value"
 )
 
+// Ls returns the command aergo ls.
 func (a Commands) Ls() *cobra.Command {
 	var at string
 	var limit uint64

@@ -30,6 +30,7 @@ type putOptions struct {
 	force      bool
 }
 
+// Put returns the command aergo put.
 func (a Commands) Put() *cobra.Command {
 	var o putOptions
 	c := &cobra.Command{

@@ -41,6 +41,7 @@ func unwrapSingle(err error) error {
 	return err
 }
 
+// Incr returns the command aergo incr.
 func (a Commands) Incr() *cobra.Command {
 	return &cobra.Command{
 		Use:   "incr TABLE KEY FIELD=N...",
@@ -56,6 +57,7 @@ counts as 0. Additions on different branches add up when the branches are merged
 	}
 }
 
+// Del returns the command aergo del.
 func (a Commands) Del() *cobra.Command {
 	var force bool
 	c := &cobra.Command{

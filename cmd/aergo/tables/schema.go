@@ -32,6 +32,7 @@ type schemaOptions struct {
 	rules   ruleOptions
 }
 
+// Schema returns the command aergo schema.
 func (a Commands) Schema() *cobra.Command {
 	var o schemaOptions
 	c := &cobra.Command{

@@ -23,6 +23,7 @@ type FoundJSON struct {
 	Value json.RawMessage `json:"value,omitempty"` // missing then
 }
 
+// Search returns the command aergo search.
 func (a Commands) Search() *cobra.Command {
 	var at string
 	c := &cobra.Command{

@@ -57,7 +57,8 @@ const (
 	// and is called when Fuel or Stack is below zero. The module's own imports follow.
 	HostModule = "host"
 	// Fuel and Stack are mutable globals of type i64: what is left of each.
-	Fuel, Stack = "fuel", "stack"
+	Fuel  = "fuel"
+	Stack = "stack"
 	// Exported stands before the name of each function that the module exports.
 	Exported = "export "
 )

@@ -19,7 +19,8 @@ const (
 	// Existence is the field that says whether a row is there: There or Gone.
 	Existence = -1
 
-	Gone, There = 0, 1
+	Gone  = 0
+	There = 1
 	// Absent is the value of a field that a row does not have.
 	Absent = 0
 )

@@ -17,7 +17,7 @@ func Compare(old, current Description) []string {
 			c.queue = append(c.queue, [2]string{section, section})
 		}
 	}
-	for i := 0; i < len(c.queue); i++ { // the queue grows
+	for i := 0; i < len(c.queue); i++ { //nolint:intrange // the queue grows
 		c.compareSection(c.queue[i][0], c.queue[i][1])
 	}
 	slices.Sort(c.breaks)

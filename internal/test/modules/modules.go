@@ -35,7 +35,12 @@ func Execute(contract, message, replyOn, more string) string {
 func Base64(text string) string { return base64.StdEncoding.EncodeToString([]byte(text)) }
 
 // The types of values.
-const I32, I64, F32, F64 = "\x7f", "\x7e", "\x7d", "\x7c"
+const (
+	I32 = "\x7f"
+	I64 = "\x7e"
+	F32 = "\x7d"
+	F64 = "\x7c"
+)
 
 // Module is a module by its parts, each in the binary format.
 type Module struct {

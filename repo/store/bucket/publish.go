@@ -153,13 +153,8 @@ func (f *Folder) publish(ctx context.Context, scope func(path string) bool, edit
 		if err := f.shrinkRoot(ctx, next); err != nil {
 			return err
 		}
-		for _, now := range took {
-			if now == nil {
-				continue
-			}
-			if err := f.sender.await(ctx, now.Parts...); err != nil {
-				return err
-			}
+		if err := f.awaitUploads(ctx, took); err != nil {
+			return err
 		}
 		if err = f.write(ctx, next); err == nil {
 			return f.adopt(next, took)
@@ -189,6 +184,19 @@ func (f *Folder) publish(ctx context.Context, scope func(path string) bool, edit
 			return err
 		}
 	}
+}
+
+// awaitUploads waits until the store has all parts of some files. A nil file is one that was removed.
+func (f *Folder) awaitUploads(ctx context.Context, files map[string]*file) error {
+	for _, changed := range files {
+		if changed == nil {
+			continue
+		}
+		if err := f.sender.await(ctx, changed.Parts...); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // prepare returns the view that follows, with the files that were changed here, and these. It fails if others

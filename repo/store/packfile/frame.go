@@ -29,7 +29,8 @@ const (
 )
 
 const (
-	packMagic   = "AERGOPK"
+	packMagic = "AERGOPK"
+	// FrameMagic begins a frame.
 	FrameMagic  = "AgFr"
 	CommitMagic = "AgCm"
 )
@@ -48,6 +49,7 @@ const (
 	CodecColumns = compress.Columns
 )
 
+// Checksum returns the CRC-32C of b.
 func Checksum(b []byte) uint32 { return crc32.Checksum(b, Castagnoli()) }
 
 // Castagnoli returns the table of CRC-32C. The library builds it once and gives the same
@@ -64,6 +66,7 @@ type PackHeader struct {
 	Salt    Salt
 }
 
+// AppendPackHeader appends the header of the pack with the given number.
 func AppendPackHeader(b []byte, number uint32, h PackHeader) []byte {
 	start := len(b)
 	b = append(append(b, packMagic...), h.Version)
@@ -72,6 +75,7 @@ func AppendPackHeader(b []byte, number uint32, h PackHeader) []byte {
 	return binary.BigEndian.AppendUint32(b, Checksum(b[start:]))
 }
 
+// DecodePackHeader decodes the header of a pack, and checks that it has the given number.
 func DecodePackHeader(b []byte, number uint32) (PackHeader, error) {
 	switch {
 	case len(b) < PackHeaderBytes:
@@ -105,7 +109,10 @@ type FrameHeader struct {
 	Sum         uint32
 }
 
+// HeadBytes returns the size of the frame's header and directory.
 func (f FrameHeader) HeadBytes() int { return FrameHeaderBytes + f.Count*DirEntryBytes }
+
+// FrameBytes returns the size of the whole frame in its pack.
 func (f FrameHeader) FrameBytes() int {
 	return f.HeadBytes() + f.StoredBytes + ChecksumBytes
 }
@@ -224,6 +231,7 @@ type frameObject struct {
 	verified   atomic.Bool // the hash has been checked
 }
 
+// NewFrame returns the frame with the given directory and uncompressed payload.
 func NewFrame(entries []DirEntry, plain []byte) *Frame {
 	f := &Frame{Plain: plain, Objects: make([]frameObject, len(entries))}
 	at := uint32(0)
@@ -241,12 +249,14 @@ func NewFrame(entries []DirEntry, plain []byte) *Frame {
 // MemoryBytes is what the frame costs the cache.
 func (f *Frame) MemoryBytes() int64 { return int64(cap(f.Plain) + 64*len(f.Objects) + 64) }
 
+// Data returns the bytes of object i.
 func (f *Frame) Data(i int) []byte {
 	o := &f.Objects[i]
 	end := o.offset + o.Size
 	return f.Plain[o.offset:end:end]
 }
 
+// Seal returns the signature that is stored with object i.
 func (f *Frame) Seal(i int) []byte {
 	o := &f.Objects[i]
 	if o.SealBytes == 0 {
@@ -279,6 +289,7 @@ type CommitRecord struct {
 	Sums       uint32 // checksum over the checksums of the frames of the group
 }
 
+// AppendCommit appends the record that ends a commit.
 func AppendCommit(b []byte, c CommitRecord, s Salt) []byte {
 	start := len(b)
 	b = append(b, CommitMagic...)
@@ -289,6 +300,7 @@ func AppendCommit(b []byte, c CommitRecord, s Salt) []byte {
 	return binary.BigEndian.AppendUint32(b, SaltedChecksum(b[start:], s))
 }
 
+// SaltedChecksum returns the checksum of b under a pack's salt.
 func SaltedChecksum(b []byte, s Salt) uint32 {
 	return crc32.Update(Checksum(s[:]), Castagnoli(), b)
 }

@@ -38,9 +38,13 @@ type Index interface {
 // MapIndex is the index of a pack that is still being appended to.
 type MapIndex map[object.Hash]Entry
 
+// Find returns the entry of an object.
 func (g MapIndex) Find(h object.Hash) (Entry, bool) { e, ok := g[h]; return e, ok }
-func (g MapIndex) Count() int                       { return len(g) }
 
+// Count returns the number of objects.
+func (g MapIndex) Count() int { return len(g) }
+
+// Scan calls fn for the objects with hashes from low to high, until fn returns false.
 func (g MapIndex) Scan(low, high object.Hash, fn func(object.Hash, Entry) bool) {
 	for h, e := range g {
 		if low.Compare(h) <= 0 && h.Compare(high) <= 0 && !fn(h, e) {
@@ -245,9 +249,13 @@ func (t *Table) checkHashes() error {
 	return nil
 }
 
-func (t *Table) Count() int  { return t.N }
+// Count returns the number of objects.
+func (t *Table) Count() int { return t.N }
+
+// Frames returns the number of frames.
 func (t *Table) Frames() int { return t.nFrames }
 
+// Extent returns the position of frame i in the pack.
 func (t *Table) Extent(i int) Extent { return ExtentAt(t.Extents, i) }
 
 // ExtentsOf implements extents.
@@ -264,6 +272,7 @@ func (t *Table) Entry(i int) Entry {
 	return DecodeEntry(t.entries[i*EntryBytes : (i+1)*EntryBytes])
 }
 
+// DecodeEntry decodes one entry of an index.
 func DecodeEntry(b []byte) Entry {
 	return Entry{
 		Frame: binary.BigEndian.Uint32(b), Pos: binary.BigEndian.Uint16(b[4:]), Kind: object.Kind(b[6]),
@@ -289,6 +298,7 @@ func (t *Table) lowerBound(h object.Hash) int {
 	return low
 }
 
+// Find returns the entry of an object.
 func (t *Table) Find(h object.Hash) (Entry, bool) {
 	if t.filter.excludes(t, h) {
 		return Entry{}, false
@@ -301,6 +311,7 @@ func (t *Table) Find(h object.Hash) (Entry, bool) {
 	return t.Entry(i), true
 }
 
+// Scan calls fn for the objects with hashes from low to high, until fn returns false.
 func (t *Table) Scan(low, high object.Hash, fn func(object.Hash, Entry) bool) {
 	for i := t.lowerBound(low); i < t.N; i++ {
 		h := object.Hash(t.hashBytes(i))
@@ -318,6 +329,7 @@ func (t *Table) Bounds(first byte) (low, high int) {
 	return low, int(binary.BigEndian.Uint32(t.fanout[4*int(first):]))
 }
 
+// ExtentAt decodes extent i of an encoded list of extents.
 func ExtentAt(b []byte, i int) Extent {
 	b = b[i*ExtentBytes:]
 	return Extent{binary.BigEndian.Uint32(b), binary.BigEndian.Uint32(b[4:])}

@@ -23,7 +23,7 @@ const (
 	Int2Vector OID = 22
 	Int4       OID = 23
 	Text       OID = 25
-	Oid        OID = 26 //nolint:revive // OID is taken
+	Oid        OID = 26 // the name OID is taken
 	JSON       OID = 114
 	Float4     OID = 700
 	Float8     OID = 701
