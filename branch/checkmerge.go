@@ -12,8 +12,8 @@ import (
 // From edition 2 on, the Merger determines which transactions a merge or replay contains, their order, and
 // their effects. A validator calls the Merger as the producer did, and compares the block with the answer.
 
-// reconcileAndCheck calls the Merger, checks that the block's spans (m.Spans) and horizon match its answer,
-// and returns the spans to run.
+// reconcileAndCheck recomputes the block's merge or replay with the Merger. It checks that the block has the
+// same transactions (m.Spans) and states the same Horizon, and returns the spans to run.
 func (p *preparedBlock) reconcileAndCheck(ctx context.Context, l *Ledger, m Sides) ([]Span, error) {
 	order := uint64(0)
 	for i, o := range p.orders {

@@ -47,8 +47,8 @@ func (l *Ledger) checkDirectoryHeader(ctx context.Context, p *preparedBlock) err
 	return l.checkFollowed(ctx, p)
 }
 
-// checkFollowed checks the absorbed head of a Directory block, if any. Only a clone's Directory may absorb
-// one: a block of its upstream Directory, whose names and limits then apply.
+// checkFollowed checks the absorbed head (the second parent) of a Directory block, if any. Only a clone's
+// Directory may have one: a block of its upstream Directory, whose names and limits then apply.
 func (l *Ledger) checkFollowed(ctx context.Context, p *preparedBlock) error {
 	if p.Absorbed.IsZero() {
 		return nil
@@ -75,8 +75,8 @@ func (l *Ledger) FollowDirectory(ctx context.Context, w store.Writer, head, sour
 	return l.Seal(ctx, w, Draft{Run: x, next: l.Directory.Owner}, owner)
 }
 
-// isBranchOnly reports whether e is forbidden in a Directory block. Such a block names its edition, and is
-// opaque if it removes a grant or a setting.
+// isBranchOnly reports whether e is forbidden in a Directory block. Such a block names its edition, and has
+// the opaque extension (see IsOpaque) if it removes a grant or a setting.
 func isBranchOnly(e object.Extension) bool {
 	return e.ID != object.ExtensionEdition && e.ID != object.ExtensionOpaque
 }

@@ -44,10 +44,10 @@ func EditionOf(b Block) (uint64, error) {
 	return edition, nil
 }
 
-// EditionFor returns the edition of a new block with the given parent and absorbed head, either of which may
-// be nil: the latest of their editions and the ledger's. The error wraps object.ErrLater if the network's
-// delegates do not know the absorbed head's edition, and ErrUpgrade if the repository has to be upgraded
-// first.
+// EditionFor returns the edition of a new block with the given parent and absorbed head (the source of a
+// merge), either of which may be nil: the latest of their editions and the ledger's. The error wraps
+// object.ErrLater if the network's delegates do not know the absorbed head's edition, and ErrUpgrade if the
+// repository has to be upgraded first.
 func (l *Ledger) EditionFor(parent, absorbed *Block) (uint64, error) {
 	edition := l.Edition
 	for _, b := range [...]*Block{parent, absorbed} {

@@ -13,7 +13,8 @@ import (
 	"aergo/table/cellmerge"
 )
 
-// admission checks that each entry of a block may enter it, and converts the entries into spans to run.
+// admission checks that a block may include the transactions that its entries list, and converts the entries
+// into the Spans that an Executor runs.
 type admission struct {
 	*Ledger
 	*preparedBlock
@@ -186,8 +187,9 @@ func (a *admission) admitEntry(ctx context.Context, batch *admittedBatch, e *obj
 	return a.admitUnmerged(batch, e, order)
 }
 
-// coveredByOrder returns the ascending runs of batch that the order with the given number covers: the runs
-// that the order names or, for a merge, the runs that the source has decided, with their verdicts there.
+// coveredByOrder returns the transactions of batch that one of the block's signed orders lets in, as
+// ascending runs. Orders are numbered from 1. A pick, replay or drop names its transactions. A merge covers
+// those that have a verdict on its source, and the runs carry these verdicts.
 func (a *admission) coveredByOrder(batch *admittedBatch, number uint64) []object.Run {
 	if a.orders[number-1].Kind == object.OrderMerge {
 		return batch.source
@@ -229,7 +231,8 @@ func (a *admission) admitDirect(ctx context.Context, batch *admittedBatch, e *ob
 	return a.admitUnmerged(batch, e, nil)
 }
 
-// admitUnmerged adds the spans of a direct entry, or of an entry of a pick, replay or drop.
+// admitUnmerged adds the spans of an entry that does not come by a merge: it has no order, or its order is a
+// pick, replay or drop.
 func (a *admission) admitUnmerged(batch *admittedBatch, e *object.Entry, order *object.Order) error {
 	span := Span{Batch: batch.Batch, Order: e.Order}
 	drops := order != nil && order.Kind == object.OrderDrop

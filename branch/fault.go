@@ -5,7 +5,7 @@ import (
 	"aergo/repo/key"
 )
 
-// Fault is a stable word for the rule that a block, or an object that came with it, breaks.
+// Fault is a stable error code. It names the rule that a block, or an object that came with it, breaks.
 type Fault = chain.Fault
 
 // FaultOf returns the outermost fault in err, or "" if there is none.

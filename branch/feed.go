@@ -264,7 +264,8 @@ func (f *feed) declare(it *stageTx, take func(execution.Access)) error {
 	return nil
 }
 
-// declareWide declares the rows that a merge's ruling changes, which the transaction itself may not name.
+// declareWide declares the rows that a merge changes on behalf of a transaction (see execution.Ruling). The
+// transaction itself need not name them.
 func declareWide(ruling *execution.Ruling, take func(execution.Access)) {
 	for i := range ruling.Effects {
 		e := &ruling.Effects[i]

@@ -42,7 +42,8 @@ func (x *Executor) Follow(ctx context.Context, spans []Span, published dtt.Tree)
 	return nil
 }
 
-// cutStages cuts a published tree at the multiples of stageTransactions.
+// cutStages splits a block's transaction tree into one tree per stage, which is a group of stageTransactions
+// consecutive transactions. It fails unless the root is a series whose children each lie within one stage.
 func cutStages(t dtt.Tree, stageTransactions int) ([]dtt.Tree, error) {
 	if t.Len() <= stageTransactions {
 		return []dtt.Tree{t}, nil

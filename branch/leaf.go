@@ -36,7 +36,7 @@ func (h *workerState) writableSlot(e *execution.Effect) (uint32, error) {
 	return h.view.writableSlot(e)
 }
 
-// runLeaf runs count transactions from index first serially.
+// runLeaf runs the transactions [first, first+count) serially.
 func (s *stage) runLeaf(ctx context.Context, spans []Span, worker int, at dtt.Space, first, count int) error {
 	h := &s.workers[worker]
 	for i := first; i < first+count; i++ {

@@ -76,7 +76,8 @@ func (l *Ledger) checkOrder(ctx context.Context, p *preparedBlock, o *object.Ord
 	return checkMark(ctx, p.ancestors(l.Chain), o.Mark, FaultOrderMark)
 }
 
-// checkMark checks that the mark m names a block of the chain on. The error wraps otherwise.
+// checkMark checks that m, the block on which a batch or order was signed, belongs to the chain on. If not,
+// the error wraps the argument otherwise.
 func checkMark(ctx context.Context, on *chain.HeightIndex, m object.Mark, otherwise Fault) error {
 	at, err := on.At(ctx, m.Height)
 	if err != nil {
@@ -192,8 +193,8 @@ func (l *Ledger) checkAuthor(ctx context.Context, p *preparedBlock, batch Batch)
 	return err
 }
 
-// mayStillWrite reports whether batch was signed by a since rotated key that could write when the batch was
-// marked.
+// mayStillWrite reports whether batch was signed by a key that has since been rotated, but could write at the
+// block that the batch names as its mark.
 func (l *Ledger) mayStillWrite(ctx context.Context, p *preparedBlock, batch Batch) (bool, error) {
 	if p.cited.KeyState(batch.Author.Key) != directory.Rotated {
 		return false, nil

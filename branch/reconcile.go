@@ -85,7 +85,8 @@ type Reconciliation struct {
 	Disputes map[TxID][]conflictsv1.Cell
 	// Decided are the conflicts that the merge order resolves by choosing a side.
 	Decided []conflictsv1.CellTx
-	// Over are removed from the target's conflict records without a decision, and Passed are added to them.
+	// Over lists the conflicts that are removed from the target's records without a decision, and Passed the
+	// conflicts that are added to them.
 	Over, Passed []conflictsv1.CellTx
 	// Said are the source's decisions that the target adopts, by cell.
 	Said map[conflictsv1.Cell][]LeftOut
@@ -115,8 +116,8 @@ func (s *Span) ruling(index uint64) *execution.Ruling {
 	return s.Reconciled.Rulings[TxID{Batch: s.Batch.ID, Index: index}]
 }
 
-// Left returns the effects of a transaction that the merge has excluded, and whether the transaction has a
-// ruling. r may be nil.
+// Left returns the effects that the merge leaves out of a transaction because they conflict, and whether the
+// transaction has an entry in Rulings. r may be nil.
 func (r *Reconciliation) Left(batch object.Hash, index uint64) (left []execution.Effect, compared bool) {
 	if r == nil || r.Rulings[TxID{Batch: batch, Index: index}] == nil {
 		return nil, false

@@ -153,7 +153,8 @@ func (l *Ledger) Undecided(ctx context.Context, at Block, batch Batch) ([]object
 	return undecidedRuns(batch, have), err
 }
 
-// undecidedRuns returns the transactions of batch that are not in the ascending runs have.
+// undecidedRuns returns the transactions of batch that have does not list. The runs in have must be
+// ascending.
 func undecidedRuns(batch Batch, have []object.Run) []object.Run {
 	if batch.Count == 0 {
 		return nil
@@ -161,8 +162,9 @@ func undecidedRuns(batch Batch, have []object.Run) []object.Run {
 	return runset.SubtractSorted([]object.Run{{Count: batch.Count}}, have)
 }
 
-// Run executes the ascending runs which of batch, on top of all earlier batches. chunks are the batch's
-// chunks, and now is the time to assume for the block. After an error the rehearsal must be discarded.
+// Run executes transactions of batch on top of all earlier batches. The argument which selects them, as
+// ascending runs. chunks are the batch's chunks, and now is the time to assume for the block. After an error
+// the rehearsal must be discarded.
 func (r *Rehearsal) Run(
 	batch Batch, chunks []*object.Chunk, which []object.Run, now uint64,
 ) (verdicts []object.Run, excluded []object.Exclusion, err error) {

@@ -68,7 +68,8 @@ func decodeHashes(data []byte, most int) ([]object.Hash, error) {
 	return ids, nil
 }
 
-// ResolverBases returns the resolver bases that the header of b names, if any.
+// ResolverBases returns the resolver bases that the header of b names, if any. These are the earlier blocks
+// on which a merge of edition 0 runs the source's transactions, to find the values that merge logic compares.
 func ResolverBases(b Block) ([]object.Hash, error) {
 	data, ok := object.FindExtension(b.Extensions, object.ExtensionGrounds)
 	if !ok {

@@ -54,7 +54,7 @@ func (s *stage) addPrefixAccesses(i int) {
 	}
 }
 
-// eachRow calls fn for the rows whose keys begin with prefix, as seen from the space at.
+// eachRow calls fn for the rows whose keys begin with prefix, as seen from the given dtt.Space.
 func (s *stage) eachRow(ctx context.Context, at dtt.Space, prefix []byte, fn func(k, row []byte) (bool, error)) error {
 	from, _ := slices.BinarySearchFunc(s.sorted, prefix, func(id uint32, k []byte) int { return bytes.Compare(s.slot(id).key, k) })
 	ids := s.sorted[from:]

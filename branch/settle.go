@@ -7,8 +7,9 @@ import (
 	"aergo/repo/state"
 )
 
-// SettleSpans nets out the transactions of an edition 0 merge that change the same row repeatedly, and
-// attaches the resulting settlement to the spans. base is the state before the block.
+// SettleSpans computes the net change of each row that an edition 0 merge changes repeatedly. It records in
+// the spans which changes cancel out or are on the target already, so that they are skipped. base is the
+// state before the block.
 func SettleSpans(ctx context.Context, c Chain, runtime Runtime, base state.Tree, spans []Span, workers int) error {
 	settler := runtime.Settle()
 	count := func(_ *Span, _ uint64, tx *object.Transaction, dict any) { settler.Count(tx, dict) }

@@ -17,7 +17,8 @@ import (
 // half's results, and the copies replace the rows. The producer has to run the chain serially anyway, and
 // records the claims as it does.
 
-// space holds the private rows of the right half of a cut.
+// space holds private copies of rows for the right half of a cut, which runs ahead from claimed values. See
+// dtt.Space.
 type space struct {
 	outer  dtt.Space
 	copies []rowCopy
@@ -38,7 +39,7 @@ func (in *space) find(id uint32) *cell {
 	return nil
 }
 
-// cell returns the cell of slot id as seen from the space at: the innermost copy, or else the slot's own.
+// cell returns the cell of slot id as seen from the given space: the innermost copy, or else the slot's own.
 func (s *stage) cell(at dtt.Space, id uint32) *cell {
 	sl := s.slot(id)
 	if sl.claimed {
@@ -117,9 +118,9 @@ type rowChanges struct {
 	shared bool // two transactions may change the row in parallel
 }
 
-// classifyChanges finds the rows that cuts among count transactions from index first may not claim. A claim
-// covers a whole row, so the row's changes must be totally ordered: only one field is written, and neither a
-// field nor the row's existence changes by deltas.
+// classifyChanges finds the rows that a cut within the transactions [first, first+count) may not claim. A
+// claim covers a whole row, so the row's changes must be totally ordered: only one field is written, and
+// neither a field nor the row's existence changes by deltas.
 func (s *stage) classifyChanges(first, count int) {
 	s.changes = append(s.changes[:0], make([]rowChanges, s.table.count)...)
 	for _, r := range s.accesses[s.starts[first]:s.starts[first+count]] {

@@ -272,9 +272,10 @@ func (s *stage) declare(i int, add func(execution.Access)) error {
 	return nil
 }
 
-// overflowLists returns access lists for count transactions from index first that express only the size
-// limit: changes of a row do not commute if together they might make it too large. It uses the current size
-// of each row, so it must be called just before these transactions run.
+// overflowLists returns access lists for the transactions [first, first+count). They list only the rows that
+// these transactions together might grow past the size limit. Changes of such a row count as writes, because
+// their order decides which of them fit. It uses the current size of each row, so it must be called just
+// before these transactions run.
 func (s *stage) overflowLists(first, count int) (*dtt.Lists, error) {
 	growth := map[uint32]*execution.Growth{}
 	for i := first; i < first+count; i++ {

@@ -35,7 +35,8 @@ func (e *StepsError) Hint() string {
 	return fmt.Sprintf("commit or merge fewer calls at once, or have an administrator type aergo directory limit --block-steps %d", e.Steps)
 }
 
-// Steps returns the total steps of the calls in b, whether they were applied or not.
+// Steps returns the total cost, in execution steps, of the contract calls in b, whether they were applied or
+// not.
 func (l *Ledger) Steps(ctx context.Context, b Block) (uint64, error) {
 	body, err := l.Body(ctx, b)
 	if err != nil {

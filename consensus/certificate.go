@@ -25,8 +25,8 @@ type Signed struct {
 	Signature key.Signature
 }
 
-// AttestationHash returns the hash that delegates sign to certify a final block. It omits the lineage, which
-// every signature covers anyway.
+// AttestationHash returns the hash that delegates sign to certify a final block. It omits the repository's
+// lineage ID, because signing adds that to every hash.
 func AttestationHash(branch object.Hash, height uint64, id, delegates object.Hash) object.Hash {
 	b := object.AppendArray(make([]byte, 0, 128), 5)
 	b = object.AppendUint(b, Version)

@@ -118,7 +118,7 @@ type Candidate struct {
 	Sits     bool // currently holds a seat
 }
 
-// HasSeat reports whether k is a delegate now, or will be after the next handover.
+// HasSeat reports whether k is a delegate now, or will be after the next change of delegates.
 func (v *View) HasSeat(k key.Public) bool {
 	return slices.Contains(v.Next, k) || slices.ContainsFunc(v.Seats, func(s Seat) bool { return s.Key == k })
 }

@@ -63,8 +63,9 @@ func (p *Pool) RunCheckpoints(ctx context.Context, t Tree, x Checkpointer) error
 	return p.start(ctx, job{tree: t, checkpoints: x})
 }
 
-// Record runs t with the halves of each cut in sequence, ignoring the claimed values, and returns the tree
-// with the true values filled in. A proposer uses it to make the checkpoints of a new block.
+// Record computes the values that the cuts of t must claim, and returns the tree with them filled in. Unlike
+// RunCheckpoints, it runs the right half of a cut only after the left half, and ignores the values in t. A
+// proposer uses it to make the checkpoints of a new block.
 func (p *Pool) Record(ctx context.Context, t Tree, x Checkpointer) (Tree, error) {
 	filled := Tree{nodes: t.nodes, cuts: make([]cut, len(t.cuts))}
 	for i := range t.cuts {

@@ -93,7 +93,7 @@ func (m *ledger) Adopt(s, outer Space, claims []Claim) error {
 
 // crossingUnits returns the units on which transactions of a..m-1 and m..b-1 conflict.
 func crossingUnits(l *Lists, a, m, b int) []Claim {
-	c := cutter{lists: l, units: make([]crossing, l.Units()), maxClaims: MaxClaims}
+	c := cutter{lists: l, units: make([]unitExtent, l.Units()), maxClaims: MaxClaims}
 	claims, _ := c.findClaims(a, m, b)
 	return claims
 }

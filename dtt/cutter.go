@@ -23,7 +23,7 @@ func (p *Planner) Checkpoint(t Tree, l *Lists, costs []uint32, opt Options) Tree
 	}
 	p.reset(l, costs, opt)
 	c := cutter{
-		Planner: p, lists: l, units: make([]crossing, l.Units()),
+		Planner: p, lists: l, units: make([]unitExtent, l.Units()),
 		maxClaims: opt.MaxClaims, claimable: opt.Claimable,
 		large: max(2*p.minLeaf, p.weights.between(0, l.Len())/p.workers),
 	}
@@ -43,19 +43,20 @@ func (p *Planner) processorTime(t Tree) uint64 {
 	return 2*plan.makespan(p.weights, 2) + 8*plan.makespan(p.weights, 8) + uint64(t.Leaves())*p.minLeaf/8
 }
 
-// cutter inserts cuts. It uses the original lists, not the reduced ones, because claims name original units.
+// cutter inserts cuts. It uses the original access lists, not the output of the reducer, because claims name
+// original units.
 type cutter struct {
 	*Planner
 	lists     *Lists
-	units     []crossing
+	units     []unitExtent
 	stamp     uint32
 	maxClaims int
 	claimable func(Unit) bool
 	large     uint64
 }
 
-// crossing is the state of a unit within the stretch that is being cut.
-type crossing struct {
+// unitExtent records where and how a unit is accessed within the range of transactions that is being cut.
+type unitExtent struct {
 	stamp       uint32
 	first, last uint32 // positions
 	mode        Mode   // OR of all
@@ -142,7 +143,7 @@ func (c *cutter) choosePosition(a, b int) int {
 		for _, x := range c.lists.At(tx) {
 			u := &c.units[x.Unit()]
 			if u.stamp != c.stamp {
-				*u = crossing{stamp: c.stamp, first: uint32(tx)}
+				*u = unitExtent{stamp: c.stamp, first: uint32(tx)}
 			}
 			u.last = uint32(tx)
 			u.mode |= x.Mode()
@@ -182,7 +183,7 @@ func (c *cutter) findClaims(a, m, b int) ([]Claim, bool) {
 		for _, x := range c.lists.At(tx) {
 			u := &c.units[x.Unit()]
 			if u.stamp != c.stamp {
-				*u = crossing{stamp: c.stamp}
+				*u = unitExtent{stamp: c.stamp}
 			}
 			if tx < m {
 				u.left |= x.Mode()
@@ -202,4 +203,4 @@ func (c *cutter) findClaims(a, m, b int) ([]Claim, bool) {
 	return claims, true
 }
 
-func (u *crossing) crosses() bool { return u.left != 0 && u.right != 0 && u.left.Conflicts(u.right) }
+func (u *unitExtent) crosses() bool { return u.left != 0 && u.right != 0 && u.left.Conflicts(u.right) }

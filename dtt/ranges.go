@@ -138,8 +138,8 @@ func (r *Ranges) AddRange(b *ListBuilder, from, to []byte, m Mode) {
 	}
 }
 
-// AddPoint adds to the current transaction the accesses that make key conflict with the declared intervals
-// that contain it.
+// AddPoint records that b's current transaction accesses a single key in mode m, so that it can conflict with
+// transactions that access an interval around the key. The caller must still add the key's own unit.
 func (r *Ranges) AddPoint(b *ListBuilder, key []byte, m Mode) {
 	if r.leaves == 0 && len(r.bounds) > 0 {
 		b.fail("key %x before the ranges are numbered", key)

@@ -158,7 +158,7 @@ func (a *Author) AppendUntried(dst []byte, view execution.Reader, specs []Spec) 
 	return a.appendPayload(dst, view, specs, len(specs)-1)
 }
 
-// appendPayload encodes specs, and does a trial run of the first tried of them.
+// appendPayload encodes specs, and does a trial run of specs[:tried].
 func (a *Author) appendPayload(dst []byte, view execution.Reader, specs []Spec, tried int) ([]byte, error) {
 	a.builder.Reset()
 	r := &a.runner

@@ -37,8 +37,8 @@ const elementMarker = "\x00"
 // emptyRowBytes is the length of a row without fields.
 const emptyRowBytes = 1
 
-// Declare appends to dst the units that a transaction of ops accesses. It may list a unit twice. The keys and
-// names alias ops.
+// Declare appends to dst the access list of a transaction of ops: the rows and parts of rows that it reads or
+// changes. It may list an access twice. The keys and names alias ops.
 func Declare(ops []Op, dst []execution.Access) []execution.Access {
 	for i := range ops {
 		op := &ops[i]

@@ -23,8 +23,8 @@ type Exception struct {
 // MaxNamedExceptions is the maximum length of Exceptions.First.
 const MaxNamedExceptions = 100
 
-// AddException records a cell in its column's entry of list, and returns the updated list. It does not retain
-// tuple or enc.
+// AddException records in list that a cell of column c holds a text which does not fit the column's type, and
+// returns the updated list. tuple is the row's encoded key and enc the encoded text; neither is retained.
 func AddException(list []Exceptions, tableName string, c *Column, tuple, enc []byte) []Exceptions {
 	at := slices.IndexFunc(list, func(e Exceptions) bool { return e.Table == tableName && e.Column == c.Name })
 	if at < 0 {

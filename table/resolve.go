@@ -48,10 +48,10 @@ func declareResolverReads(ops []Op, resolver execution.Resolver, rowBytes int, d
 	return dst
 }
 
-// resolveField asks the resolver to decide the failed precondition of arg, and returns the value to write. It
-// returns fail unchanged if the field has no rule, or if the source's rows do not show the values before and
-// after op. Those rows describe the whole transaction, so that happens when another of its operations changes
-// the same field.
+// resolveField asks the branch's resolver which value to write to a field that no longer holds the value that
+// the author of op saw. It returns fail unchanged if the resolver has no rule for the field, or if another
+// operation of the transaction changes the same field: the source's rows before and after the transaction
+// then do not show the values before and after op.
 func (r *Runner) resolveField(op *Op, schema *Schema, arg *Arg, src source, fail failure) ([]byte, failure, error) {
 	side := r.merge.Side(op.Key)
 	if side == nil || op.Flags&(Exact|Force) != 0 || op.Code == Define {
@@ -94,8 +94,8 @@ func (r *Runner) resolveField(op *Op, schema *Schema, arg *Arg, src source, fail
 	return answer.Value, failure{}, nil
 }
 
-// readResolverRow returns a row that holds only field and looks, the fields that its rule reads. It also
-// returns field's current value.
+// readResolverRow returns a row that holds only field and the fields in looks, which the resolver's rule for
+// it reads. It also returns field's current value.
 func readResolverRow(op *Op, field string, looks []string, src source) (row, current []byte, err error) {
 	names := append(slices.Clone(looks), field)
 	slices.Sort(names)

@@ -106,9 +106,10 @@ func (d declarer) Declare(tx *object.Transaction, dict any, resolver execution.R
 // DeclareRuled implements execution.Declarer.
 func (d declarer) DeclareRuled(*execution.Ruling, func(execution.Access)) error { return nil }
 
-// Run executes tx on view and fills in out: see Runner.Run. m is nil outside merges. If m has a ruling, its
-// effects replace the operations. Otherwise operations on settled cells are dropped first, and the
-// transaction is a no-op if none remains.
+// Run executes tx on view and fills in out: see Runner.Run. m is nil outside merges. If m has a ruling
+// (effects that the merge has computed), it replaces the operations. Otherwise operations whose changes
+// cancel out or are already in place (see Settler) are dropped first, and the transaction is a no-op if none
+// remains.
 func (rt *Runtime) Run(tx *object.Transaction, dict any, view execution.View, m *execution.MergeContext, out *execution.Outcome) error {
 	buf := rt.scratch.Get().(*scratch)
 	defer rt.scratch.Put(buf)
@@ -148,8 +149,8 @@ func (rt *Runtime) Run(tx *object.Transaction, dict any, view execution.View, m 
 	return nil
 }
 
-// dropSettled returns ops without the settled rows and fields. It sets buf.indices to the index in ops of
-// each remaining operation.
+// dropSettled returns ops without the rows and fields that the Settler has found to need no change. It sets
+// buf.indices to the index in ops of each remaining operation.
 func (buf *scratch) dropSettled(ops []Op, settled *execution.Settlement) []Op {
 	buf.ops, buf.indices, buf.args = buf.ops[:0], buf.indices[:0], buf.args[:0]
 	for i := range ops {

@@ -233,7 +233,7 @@ func (e *Engine) tick(nowMillis uint64) {
 	e.propose()
 }
 
-// propose asks the driver for a block if this delegate is the slot's producer and its promise allows building
+// propose asks the driver for a block if this delegate is the slot's producer and its Promise allows building
 // on the head.
 func (e *Engine) propose() {
 	at := e.head.state
@@ -272,8 +272,9 @@ func (e *Engine) propose() {
 // renewThreshold is the number of values left in a hash chain at which the next chain is registered.
 const renewThreshold = hashchain.Length / 8
 
-// nextInValue returns the in-value to reveal after last, or false if the hash chain is used up. When the
-// chain runs low, it asks the driver to register the next chain.
+// nextInValue returns the next value to reveal from this delegate's hash chain, which is the preimage of
+// last, or false if the chain is used up. When the chain runs low, it asks the driver to register the next
+// chain.
 func (e *Engine) nextInValue(last object.Hash) (object.Hash, bool) {
 	number := e.Chains.Find(last)
 	if number < 0 {

@@ -54,8 +54,9 @@ func (e *Engine) detectEquivocation(b *consensus.Block) {
 	e.evidence.headers[b.Producer] = append(list, fresh)
 }
 
-// raisePromise raises the promise to cover a block that this delegate has signed. A node that has lost its
-// disk learns of its earlier blocks from peers, and is still bound by them.
+// raisePromise updates this delegate's Promise with a block that it has signed, so that it signs no
+// conflicting block. A node that has lost its disk learns of its earlier blocks from peers, and is still
+// bound by them.
 func (e *Engine) raisePromise(slot uint64, r rank) {
 	if slot > e.promise.Slot {
 		e.promise.Slot = slot

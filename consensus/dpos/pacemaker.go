@@ -53,10 +53,10 @@ func (e *Engine) timedOut(ahead *state) bool {
 	return !ahead.isIdle() && ahead.isStalled() && ahead.successors == nil && e.slot > e.pacemaker.timeout
 }
 
-// maySkipSlot reports whether this delegate may let its slot pass if it has no work. After the view timeout
-// it still votes with exponential backoff, so that a quorum that comes back online notices: it votes when the
-// number of rounds since the last final block, or since the newest block with content if that is later, is a
-// power of two.
+// maySkipSlot reports whether this delegate, if it has no work, may make no block in its slot. It may if the
+// chain is idle, or has stalled for so long that the node has stopped voting. On a stalled chain it still
+// makes a block 1, 2, 4, 8, ... rounds after the last final block or the last block with content, whichever
+// is later, so that delegates that come back online notice it.
 func (e *Engine) maySkipSlot(ahead *state) bool {
 	since, _ := e.Genesis.Params.RoundOf(max(ahead.votes.finalSlot, e.pacemaker.lastWork, 1))
 	return ahead.isIdle() || e.timedOut(ahead) && bits.OnesCount64(ahead.schedule.round-since) != 1

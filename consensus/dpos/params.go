@@ -8,7 +8,7 @@ import (
 	"aergo/repo/object"
 )
 
-// maxWindowLog bounds the exponent of the exclusion window.
+// maxWindowLog bounds how often the exclusion of a delegate that misses slots doubles in length.
 const maxWindowLog = 16
 
 // Params are the parameters of a chain. Changing them requires a new epoch.
@@ -37,8 +37,9 @@ type Genesis struct {
 	Electorate consensus.Electorate // used instead of Candidates
 }
 
-// eraBits is the number of low bits of an era that count handovers. The high bits hold the epoch, because
-// slots restart in each epoch and headers of two epochs must not be mistaken for a conflict.
+// eraBits is the number of low bits of an era (see rank) that count the changes of delegates. The high bits
+// hold the epoch, because slots restart in each epoch and headers of two epochs must not be mistaken for a
+// conflict.
 const eraBits = 24
 
 // Registration is a candidate at the genesis.

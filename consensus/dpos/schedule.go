@@ -128,10 +128,10 @@ func (r *schedule) arrange(scheduled, before []int) {
 	r.extra = r.order[modulo(r.seats[first].signature, n)]
 }
 
-// reseat replaces the seats with the delegates of another set. Delegates that stay keep their records, but
-// restart their in-values if they have registered a new hash chain. Newcomers start with their anchor, which
-// they chose at least two rounds ago. reseat translates order from old to new seat indices, dropping the
-// delegates that left.
+// reseat replaces the seats with the delegates of another set. Delegates that stay keep their records. A
+// newcomer, or a delegate that has registered a new hash chain, starts revealing values from that chain's
+// anchor (see seat). Newcomers chose their anchor at least two rounds ago. reseat returns order translated
+// from old to new seat indices, without the delegates that left.
 func (r *schedule) reseat(set *Set, order []int) []int {
 	old := r.seats
 	r.seats = make([]seat, 0, set.Len())

@@ -248,8 +248,9 @@ func (s *state) apply(b *consensus.Block) (*state, error) {
 	return n, nil
 }
 
-// checkReveal checks the in-value and signature in a header, and records them in the producer's seat. A
-// producer reveals them in its first block of each round.
+// checkReveal checks the hash chain value in a header and the random number derived from it (the in-value and
+// signature; see seat), and records them in the producer's seat. A producer reveals them in its first block
+// of each round.
 func (s *state) checkReveal(b *consensus.Block, x Extra) error {
 	seat := &s.schedule.seats[findSeat(s.schedule.seats, b.Producer)]
 	var in, signature object.Hash

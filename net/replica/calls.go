@@ -38,15 +38,15 @@ type call struct {
 	done   chan error      // receives the answer; buffered
 }
 
-// Do changes the repository as the identity of by. It calls fn in this node's next turn, and returns when the
-// change is final. fn may be called several times, each time with the current repository; only the last
-// call's effects count. The error is that of fn, wraps ErrNoSeat or ErrStopped, or is that of ctx. The last
-// two also wrap ErrUndecided if fn has been called, because the change may still become final.
+// Do changes the repository as the identity of by. It calls fn in this node's next turn to build a block, and
+// returns when the change is final. fn may be called several times, each time with the current repository;
+// only the last call's effects count. The error is that of fn, wraps ErrNoSeat or ErrStopped, or is that of
+// ctx. The last two also wrap ErrUndecided if fn has been called, because the change may still become final.
 func (n *Node) Do(ctx context.Context, by *repo.Repo, fn func(r *repo.Repo) error) error {
 	return n.submitCall(ctx, &call{by: by, fn: fn})
 }
 
-// DoAlone is Do with a change that has a block of the delegates' chain to itself.
+// DoAlone is like Do, but the change shares its block of the delegates' chain with no other change.
 func (n *Node) DoAlone(ctx context.Context, by *repo.Repo, fn func(r *repo.Repo) error) error {
 	return n.submitCall(ctx, &call{by: by, fn: fn, alone: true})
 }

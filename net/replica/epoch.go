@@ -22,7 +22,8 @@ import (
 // engine from that opening. A node that misses the transition learns of the later epoch from its peers'
 // messages, and catches up from a snapshot.
 
-// epochRules holds the protocol of an epoch and the facts fixed at its opening. It is immutable.
+// epochRules holds the protocol of an epoch and the facts fixed by its first block, the opening. It is
+// immutable.
 type epochRules struct {
 	consensus.Protocol
 	height    uint64 // height of the opening, which identifies the epoch in messages; 0 for the first epoch
@@ -80,7 +81,8 @@ func (s *blockState) checkDueAmendment() error {
 	return fmt.Errorf("%w; this node stops at height %d until its program is replaced by a later one", s.charter.Unknown, s.height)
 }
 
-// electorateChange returns the change of the electorate between two trees, and the charter of the second.
+// electorateChange returns how the candidates and stakes differ between two trees. It also returns the
+// charter of after: the Directory and the due amendment that govern the next block.
 func (n *Node) electorateChange(ctx context.Context, before, after *directorytree.Tree) (consensus.Change, *governance.Charter, error) {
 	old, err := n.opts.Repo.CharterOf(ctx, before)
 	if err != nil {
@@ -162,8 +164,8 @@ func (n *Node) startTransitionIfClosed() {
 	n.voteForOpening(n.transition.began)
 }
 
-// voteForOpening sends this node's vote for the opening. It repeats the vote once per slot or second,
-// whichever is shorter, because messages may be lost.
+// voteForOpening sends this node's vote for the opening, the first block of the next epoch. It repeats the
+// vote once per slot or second, whichever is shorter, because messages may be lost.
 func (n *Node) voteForOpening(now time.Time) {
 	c := n.transition
 	if c == nil || now.Sub(c.voted).Abs() < min(n.slotDuration(), time.Second) {

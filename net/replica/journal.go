@@ -39,7 +39,8 @@ type journalBase struct {
 	opening *epoch.Opening        // block that opened the epoch, and is its genesis; nil in the first epoch
 }
 
-// epoch returns the height of the opening, and 0 in the first epoch.
+// epoch returns the height of the block that opened the journal's epoch, or 0 in the first epoch. An epoch is
+// a stretch of the chain with one set of network parameters.
 func (base *journalBase) epoch() uint64 {
 	if base.opening == nil {
 		return 0

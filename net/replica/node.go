@@ -270,7 +270,7 @@ func (n *Node) awaitReady(ctx context.Context) error {
 	}
 }
 
-// runInLoop runs fn in the loop. It returns false if the loop has ended.
+// runInLoop runs fn in the node's event loop. It returns false if the loop has ended.
 func (n *Node) runInLoop(fn func()) bool {
 	select {
 	case n.inputs <- fn:

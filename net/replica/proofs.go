@@ -106,7 +106,8 @@ func (p *proofStore) takeUnsaved(past []*blockState) (*snapshot, []object.Hash) 
 	return p.snapshot(nil), ids
 }
 
-// snapshot returns the snapshot for joining nodes. Before the first certificate it holds only first.
+// snapshot returns the snapshot for joining nodes. Before the first certificate it holds only first, the
+// network's first tree.
 func (p *proofStore) snapshot(first *journalBase) *snapshot {
 	f := p.finality()
 	switch {

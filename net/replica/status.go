@@ -80,7 +80,8 @@ func (n *Node) status() Status {
 	return s
 }
 
-// finalElsewhere returns the highest height that more delegates report as final than can be faulty.
+// finalElsewhere returns the greatest height that so many delegates report as final that at least one of them
+// is honest.
 func (n *Node) finalElsewhere(seats []consensus.Seat) uint64 {
 	if len(seats) == 0 {
 		return 0
@@ -118,7 +119,7 @@ func (w *worker) len() int {
 	return len(w.queue)
 }
 
-// Seated reports whether this node's delegate is elected, or will be after the next handover.
+// Seated reports whether this node's delegate is elected, or will be after the next change of delegates.
 func (n *Node) Seated() bool { return n.seated.Load() }
 
 func (n *Node) hasSeat() bool {

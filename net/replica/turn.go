@@ -76,7 +76,8 @@ func (n *Node) produce(p consensus.Produce) {
 	})
 }
 
-// newestWork returns the newest block with content at or below on. It stops at the last final block.
+// newestWork returns the newest block with content among the block on and its ancestors. It stops at the last
+// final block.
 func (n *Node) newestWork(on *blockState) *blockState {
 	for on.idle && on.parent != nil {
 		on = on.parent
@@ -138,7 +139,8 @@ func (n *Node) openSubmissions(ctx context.Context) ([]repo.Submission, error) {
 	return open, err
 }
 
-// sandboxAt returns the sandbox, moved to a tree. It fetches missing blocks from peers.
+// sandboxAt returns the sandbox, a view of the repository with its refs in memory, after setting those refs
+// to a tree. It fetches missing blocks from peers.
 func (n *Node) sandboxAt(ctx context.Context, tree *directorytree.Tree) (*statemachine.Sandbox, error) {
 	err := n.moveSandbox(ctx, tree)
 	if errors.Is(err, statemachine.ErrAbsent) {

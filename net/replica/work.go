@@ -44,9 +44,9 @@ func (n *Node) notifyWork() {
 	})
 }
 
-// reportWork sends the engine a Work input, except during a turn, which may consume all the work. After a
-// turn that found nothing to do, it stays silent until new work arrives or the next sweep: work that cannot
-// be included yet must not keep the delegates spinning.
+// reportWork sends the engine a Work input, except during this node's turn to build a block, which may
+// consume all the work. After a turn that found nothing to do, it stays silent until new work arrives or the
+// next sweep: work that cannot be included yet must not keep the delegates spinning.
 func (n *Node) reportWork() {
 	if n.engine == nil || !n.genesis.Prompt || n.work.foundNothing || !n.pacemaker.turnBegan.IsZero() {
 		return

@@ -290,7 +290,7 @@ func (e *clientCall) read() error {
 		if err == nil {
 			continue
 		}
-		var end ending
+		var end streamEnd
 		if !errors.Is(err, io.EOF) {
 			e.unread = err
 			end.Error = faultOf(context.Background(), err)

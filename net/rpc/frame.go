@@ -18,7 +18,7 @@ const (
 	kindHello  kind = 1 + iota // greeting
 	kindCall                   // call
 	kindData                   // bytes of a reader that is an argument
-	kindEnd                    // ending: that reader has no more
+	kindEnd                    // streamEnd: that reader has no more
 	kindStop                   // no more items, please
 	kindCancel                 // the client has given up
 

@@ -37,8 +37,8 @@ type call struct {
 	Escaped bool `json:"escaped,omitempty"`
 }
 
-// ending ends the bytes of a reader; Error is why, null at its end.
-type ending struct {
+// streamEnd marks the end of a reader's bytes. Error is null unless the reader has failed.
+type streamEnd struct {
 	Error *fault `json:"error"`
 }
 

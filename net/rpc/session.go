@@ -128,7 +128,7 @@ func (r *activeCall) supply(m message) bool {
 	}
 	c := chunk{data: m.payload}
 	if m.kind == kindEnd {
-		var e ending
+		var e streamEnd
 		if decode(m.payload, &e) != nil {
 			return false
 		}

@@ -10,8 +10,8 @@ import (
 	"aergo/repo"
 )
 
-// pushed is repo.Pushed on the wire, where an error is a fault.
-type pushed struct {
+// wirePushResult is repo.Pushed on the wire, where an error is a fault.
+type wirePushResult struct {
 	repo.Pushed
 	Behind *fault
 }
@@ -20,7 +20,7 @@ type pushed struct {
 // JSON cannot hold.
 func onWire(v any) any {
 	if p, ok := v.(repo.Pushed); ok {
-		w := pushed{Pushed: p}
+		w := wirePushResult{Pushed: p}
 		if p.Behind != nil {
 			w.Behind = faultOf(context.Background(), p.Behind)
 		}
@@ -30,8 +30,8 @@ func onWire(v any) any {
 	return v
 }
 
-// value returns what a pushed stands for.
-func (w pushed) value() repo.Pushed {
+// value converts w back to a repo.Pushed.
+func (w wirePushResult) value() repo.Pushed {
 	w.Pushed.Behind = w.Behind.err()
 	return w.Pushed
 }

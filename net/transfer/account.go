@@ -11,16 +11,15 @@ import (
 // nonceBytes is the length of the nonce that identifies a merge.
 const nonceBytes = 16
 
-// merge asks for a merge. From then on the server asks for objects, until it answers with
-// a merged.
+// merge asks for a merge. From then on the server asks for objects, until it answers with a mergeReply.
 type merge struct {
 	Nonce [nonceBytes]byte // the same when it is asked again after a cut
 	repo.RemoteMerge
 }
 
-// merged answers a merge: with what became of it, or with why it failed. An account may
+// mergeReply answers a merge: with what became of it, or with why it failed. An account may
 // come with a failure.
-type merged struct {
+type mergeReply struct {
 	Failed refusal // no code if it did not fail
 	repo.RemoteMerged
 }
@@ -48,9 +47,9 @@ func (m *merge) read(r *object.Reader) {
 	m.Mode, m.Strict, m.Message = object.Mode(r.UintMax(uint64(object.ModeResolve))), readBool(r), r.Text(object.MaxMessageBytes)
 }
 
-func (m *merged) size() int { return 10 }
+func (m *mergeReply) size() int { return 10 }
 
-func (m *merged) append(b []byte) []byte {
+func (m *mergeReply) append(b []byte) []byte {
 	b = head(b, m, numberMerged)
 	b = m.Failed.appendTo(b)
 	b = appendMergeReport(b, &m.Merged)
@@ -72,7 +71,7 @@ func (m *merged) append(b []byte) []byte {
 	return object.AppendUint(object.AppendUint(b, m.Transfer.Bytes), m.Transfer.Blocks)
 }
 
-func (m *merged) read(r *object.Reader) {
+func (m *mergeReply) read(r *object.Reader) {
 	m.Failed.readFrom(r)
 	readMergeReport(r, &m.Merged)
 	m.Merged.Excluded = readExclusions(r)
@@ -149,7 +148,7 @@ func appendExclusions(b []byte, all []repo.Exclusion) []byte {
 const versionWords = 6
 
 // forOldClient returns the answer for a client of an earlier version.
-func (m *merged) forOldClient() *merged {
+func (m *mergeReply) forOldClient() *mergeReply {
 	out := *m
 	out.Merged.Excluded = slices.Clone(m.Merged.Excluded)
 	for i := range out.Merged.Excluded {

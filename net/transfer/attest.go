@@ -9,12 +9,12 @@ import (
 	"aergo/repo/object"
 )
 
-// attest asks what the network that runs a repository vouches for, and is answered by an
-// attested. There is neither before version 2.
+// attest asks what the network that runs a repository vouches for, and is answered by an attestReply. There
+// is neither before version 2.
 type attest struct{ repo.AttestRequest }
 
-// attested is the answer to it.
-type attested struct {
+// attestReply is the answer to an attest message.
+type attestReply struct {
 	Finality []byte // record of consensus/lightclient; empty if no network vouches
 	Then     lightclient.Consistency
 }
@@ -25,12 +25,12 @@ func (m *attest) append(b []byte) []byte {
 }
 func (m *attest) read(r *object.Reader) { m.Changes, m.Size = r.Uint(), r.Uint() }
 
-func (m *attested) size() int { return 3 }
-func (m *attested) append(b []byte) []byte {
+func (m *attestReply) size() int { return 3 }
+func (m *attestReply) append(b []byte) []byte {
 	return m.Then.Append(object.AppendBytes(head(b, m, numberAttested), m.Finality))
 }
 
-func (m *attested) read(r *object.Reader) {
+func (m *attestReply) read(r *object.Reader) {
 	m.Finality = append([]byte(nil), r.Bytes(lightclient.MaxFinalityBytes)...)
 	m.Then = lightclient.ReadConsistency(r)
 }
@@ -43,7 +43,7 @@ func (c *Client) Attest(ctx context.Context, known repo.AttestRequest) (repo.Att
 		if c.home.Version < versionAttest {
 			return nil
 		}
-		a, err := call[*attested](w, &attest{known})
+		a, err := call[*attestReply](w, &attest{known})
 		if err != nil {
 			return err
 		}
@@ -61,7 +61,7 @@ func (c *Client) Attest(ctx context.Context, known repo.AttestRequest) (repo.Att
 
 // attest says what the network vouches for, if one runs the repository.
 func (s *Server) attest(ctx context.Context, w *wire, r Repository, m *attest) error {
-	answer := &attested{}
+	answer := &attestReply{}
 	if by, ok := r.(repo.Attester); ok {
 		a, err := by.Attest(ctx, m.AttestRequest)
 		if err != nil {

@@ -281,7 +281,7 @@ func (c *Client) Merge(ctx context.Context, from repo.Source, req repo.RemoteMer
 	if size := len(m.append(nil)); size > c.opts.limits.askedBytes {
 		return repo.RemoteMerged{}, fmt.Errorf("%w: %d tags at once", ErrTooLarge, len(req.Tags))
 	}
-	var out *merged
+	var out *mergeReply
 	err := c.withStream(ctx, func(w *wire) error {
 		var err error
 		if m.RemoteMerge, err = mergeFor(c.home.Version, req); err != nil {
@@ -290,7 +290,7 @@ func (c *Client) Merge(ctx context.Context, from repo.Source, req repo.RemoteMer
 		if err := w.send(m); err != nil {
 			return err
 		}
-		out, err = expect[*merged](c.serveObjects(ctx, w, from))
+		out, err = expect[*mergeReply](c.serveObjects(ctx, w, from))
 		return err
 	})
 	if err != nil {
@@ -312,7 +312,7 @@ func (c *Client) serveObjects(ctx context.Context, w *wire, from repo.Source) (m
 			w.refuse(err)
 			return nil, err
 		}
-		if _, waits := came.(*working); !waits {
+		if _, waits := came.(*keepAlive); !waits {
 			return came, nil
 		}
 	}

@@ -11,15 +11,15 @@ import (
 )
 
 // create opens a conversation in place of a hello, and asks for a new repository. The server asks for a list,
-// and for objects as in a merge, until it answers with a created.
+// and for objects as in a merge, until it answers with a createReply.
 type create struct {
 	Version    uint64 // the newest that the client speaks
 	Repository string
 	Empty      bool // otherwise it is a clone of the client's
 }
 
-// created says that the repository is there, or why not.
-type created struct{ Failed refusal } // no code if it is
+// createReply says that the repository is there, or why not.
+type createReply struct{ Failed refusal } // no code if it is
 
 // versionCreate is the first version in which repositories can be made.
 const versionCreate = 7
@@ -34,9 +34,9 @@ func (m *create) read(r *object.Reader) {
 	m.Version, m.Repository, m.Empty = r.Uint(), r.Text(maxPathBytes), readBool(r)
 }
 
-func (m *created) size() int              { return 3 }
-func (m *created) append(b []byte) []byte { return m.Failed.appendTo(head(b, m, numberCreated)) }
-func (m *created) read(r *object.Reader)  { m.Failed.readFrom(r) }
+func (m *createReply) size() int              { return 3 }
+func (m *createReply) append(b []byte) []byte { return m.Failed.appendTo(head(b, m, numberCreated)) }
+func (m *createReply) read(r *object.Reader)  { m.Failed.readFrom(r) }
 
 // Creator is a Host that makes repositories for peers.
 type Creator interface {
@@ -67,7 +67,7 @@ func Create(ctx context.Context, s Stream, name string, from repo.Remote, sent f
 		return interrupted(ctx, err)
 	}
 
-	out, err := expect[*created]((&Client{codec: codec, opts: ClientOptions{Sent: sent}}).offer(ctx, w, from))
+	out, err := expect[*createReply]((&Client{codec: codec, opts: ClientOptions{Sent: sent}}).offer(ctx, w, from))
 	if err != nil {
 		return interrupted(ctx, err)
 	}
@@ -112,7 +112,7 @@ func (s *Server) create(ctx context.Context, w *wire, peer string, m *create) er
 	}
 	w.version = min(m.Version, Version)
 
-	var answer created
+	var answer createReply
 	err := keepWaiting(ctx, w, func(ctx context.Context) (err error) {
 		answer.Failed, err = s.withClientObjects(ctx, w, "", func(from *pushedSource) error {
 			if m.Empty {

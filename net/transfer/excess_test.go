@@ -46,14 +46,16 @@ func TestMessagesHaveLimits(t *testing.T) {
 		"plain bytes":             {&objects{Sizes: []uint64{4, 0}, PlainBytes: 4, Stored: []byte(mark)}, 2, maxPartBytes},
 		"stored bytes":            {&objects{Sizes: []uint64{4, 0}, PlainBytes: 4, Stored: []byte(mark)}, 1, maxPartBytes},
 		"message of a merge":      {&merge{RemoteMerge: repo.RemoteMerge{Branch: "x", Message: mark}}, 1, object.MaxMessageBytes},
-		"merge bases":             {&merged{RemoteMerged: repo.RemoteMerged{Merged: repo.Merged{Bases: hashes}}}, 2, maxBases * object.HashSize},
-		"tags that are refused":   {&merged{RemoteMerged: repo.RemoteMerged{Refused: []repo.TagConflict{{Name: mark}}}}, 3, maxRefs},
-		"batch":                   {&submit{repo.Submission{Branch: "x", Batch: []byte(mark)}}, 1, object.MaxSizeBytes},
-		"seal":                    {&submit{repo.Submission{Branch: "x", Seal: []byte(mark)}}, 1, object.SealSize},
-		"chunks":                  {&submit{repo.Submission{Branch: "x", Chunks: [][]byte{[]byte(mark)}}}, 2, object.MaxChunks},
-		"chunk":                   {&submit{repo.Submission{Branch: "x", Chunks: [][]byte{[]byte(mark)}}}, 1, object.MaxSizeBytes},
-		"why a batch is refused":  {&submitted{Submitted: repo.Submitted{Branch: "x", Refusal: mark}}, 1, maxTextBytes},
-		"finality":                {&attested{Finality: []byte(mark)}, 1, lightclient.MaxFinalityBytes},
+		"merge bases": {
+			&mergeReply{RemoteMerged: repo.RemoteMerged{Merged: repo.Merged{Bases: hashes}}}, 2, maxBases * object.HashSize,
+		},
+		"tags that are refused":  {&mergeReply{RemoteMerged: repo.RemoteMerged{Refused: []repo.TagConflict{{Name: mark}}}}, 3, maxRefs},
+		"batch":                  {&submit{repo.Submission{Branch: "x", Batch: []byte(mark)}}, 1, object.MaxSizeBytes},
+		"seal":                   {&submit{repo.Submission{Branch: "x", Seal: []byte(mark)}}, 1, object.SealSize},
+		"chunks":                 {&submit{repo.Submission{Branch: "x", Chunks: [][]byte{[]byte(mark)}}}, 2, object.MaxChunks},
+		"chunk":                  {&submit{repo.Submission{Branch: "x", Chunks: [][]byte{[]byte(mark)}}}, 1, object.MaxSizeBytes},
+		"why a batch is refused": {&submitReply{Submitted: repo.Submitted{Branch: "x", Refusal: mark}}, 1, maxTextBytes},
+		"finality":               {&attestReply{Finality: []byte(mark)}, 1, lightclient.MaxFinalityBytes},
 	} {
 		t.Run(name, func(t *testing.T) {
 			b := c.m.append(nil)

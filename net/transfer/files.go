@@ -14,14 +14,14 @@ import (
 const versionFiles = 5
 
 // bring asks the server to take what files hold, for which it asks as in a merge. It is answered by a
-// brought.
+// bringReply.
 type bring struct {
 	Branch ref.Name // to which the files are going to be submitted; empty between nodes of a network
 	Files  []object.FileRef
 }
 
-// brought says that all files have come, or why not.
-type brought struct{ Failed refusal } // no code if they have
+// bringReply says that all files have come, or why not.
+type bringReply struct{ Failed refusal } // no code if they have
 
 func (m *bring) size() int { return 3 }
 func (m *bring) append(b []byte) []byte {
@@ -41,14 +41,14 @@ func (m *bring) read(r *object.Reader) {
 	}
 }
 
-func (m *brought) size() int              { return 3 }
-func (m *brought) append(b []byte) []byte { return m.Failed.appendTo(head(b, m, numberBrought)) }
-func (m *brought) read(r *object.Reader)  { m.Failed.readFrom(r) }
+func (m *bringReply) size() int              { return 3 }
+func (m *bringReply) append(b []byte) []byte { return m.Failed.appendTo(head(b, m, numberBrought)) }
+func (m *bringReply) read(r *object.Reader)  { m.Failed.readFrom(r) }
 
 // TakeFiles implements repo.FileTaker.
 func (c *Client) TakeFiles(ctx context.Context, from repo.Source, branch ref.Name, files []object.FileRef) error {
 	for some := range slices.Chunk(files, maxFiles) {
-		var out *brought
+		var out *bringReply
 		err := c.withStream(ctx, func(w *wire) (err error) {
 			if c.home.Version < versionFiles {
 				return fmt.Errorf("%w: it speaks version %d", repo.ErrTakesNoFiles, c.home.Version)
@@ -56,7 +56,7 @@ func (c *Client) TakeFiles(ctx context.Context, from repo.Source, branch ref.Nam
 			if err := w.send(&bring{branch, some}); err != nil {
 				return err
 			}
-			out, err = expect[*brought](c.serveObjects(ctx, w, from))
+			out, err = expect[*bringReply](c.serveObjects(ctx, w, from))
 			return err
 		})
 		if err == nil {
@@ -76,10 +76,10 @@ func (s *Server) bring(ctx context.Context, w *wire, r Repository, peer, name st
 	}
 	taker, ok := r.(repo.FileTaker)
 	if !ok {
-		return w.send(&brought{Failed: *refuse(repo.ErrTakesNoFiles)})
+		return w.send(&bringReply{Failed: *refuse(repo.ErrTakesNoFiles)})
 	}
 
-	var answer brought
+	var answer bringReply
 	err := keepWaiting(ctx, w, func(ctx context.Context) (err error) {
 		answer.Failed, err = s.withClientObjects(ctx, w, name, func(from *pushedSource) error {
 			return taker.TakeFiles(ctx, from, m.Branch, m.Files)

@@ -96,8 +96,8 @@ func badFrames() map[string][]byte {
 		"refs":                     whole(&refs{repo.RemoteRefs{Head: ref.Head{Branch: "x"}}}),
 		"blocks":                   whole(&blocks{IDs: []object.Hash{hash}}),
 		"objects":                  whole(&objects{Sizes: []uint64{1, 0}, PlainBytes: 1, Stored: []byte{1}}),
-		"working":                  whole(&working{}),
-		"merged":                   whole(&merged{}),
+		"working":                  whole(&keepAlive{}),
+		"merged":                   whole(&mergeReply{}),
 		"sizes that do not add up": whole(&objects{Sizes: []uint64{2, 0}, PlainBytes: 1, Stored: []byte{1}}),
 		"seal of nothing":          whole(&objects{Sizes: []uint64{0, 1}, PlainBytes: 1, Stored: []byte{1}}),
 	}

@@ -303,7 +303,7 @@ func TestAnswersAreForgottenInTime(t *testing.T) {
 			t.Fatalf("merge %d has an answer already", i)
 		}
 		if i%3 > 0 { // the others failed
-			turn.answer = &merged{}
+			turn.answer = &mergeReply{}
 		}
 		turn.end()
 	}
@@ -319,14 +319,14 @@ func TestAnswersAreForgottenInTime(t *testing.T) {
 	if _, err := a.begin(ctx, key); !errors.Is(err, context.Canceled) {
 		t.Errorf("cancelled: %v", err)
 	}
-	got := make(chan *merged, 1)
+	got := make(chan *mergeReply, 1)
 	go func() {
 		second, err := a.begin(t.Context(), key)
 		must.Do(t, err)
 		defer second.end()
 		got <- second.answer
 	}()
-	first.answer = &merged{}
+	first.answer = &mergeReply{}
 	first.end()
 	if <-got == nil {
 		t.Error("the answer was not told")

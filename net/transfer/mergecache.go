@@ -29,7 +29,7 @@ type mergeAttempt struct {
 	all    *mergeCache
 	key    mergeKey
 	ended  chan struct{}
-	answer *merged // nil while there is none
+	answer *mergeReply // nil while there is none
 }
 
 func newMergeCache(most int) *mergeCache {

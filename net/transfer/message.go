@@ -117,8 +117,8 @@ type blocks struct{ IDs []object.Hash }
 // want asks for objects, and is answered by one or more objects.
 type want struct{ Hashes []object.Hash }
 
-// working says that a merge goes on.
-type working struct{}
+// keepAlive says that a merge goes on.
+type keepAlive struct{}
 
 // kindOf returns an empty message of the number, nil if there is none.
 func kindOf(number uint64) message {
@@ -144,19 +144,19 @@ func kindOf(number uint64) message {
 	case numberMerge:
 		return &merge{}
 	case numberWorking:
-		return &working{}
+		return &keepAlive{}
 	case numberMerged:
-		return &merged{}
+		return &mergeReply{}
 	case numberSubmit:
 		return &submit{}
 	case numberFollow:
 		return &follow{}
 	case numberSubmitted:
-		return &submitted{}
+		return &submitReply{}
 	case numberAttest:
 		return &attest{}
 	case numberAttested:
-		return &attested{}
+		return &attestReply{}
 	case numberDownload:
 		return &download{}
 	case numberFrames:
@@ -164,11 +164,11 @@ func kindOf(number uint64) message {
 	case numberBring:
 		return &bring{}
 	case numberBrought:
-		return &brought{}
+		return &bringReply{}
 	case numberCreate:
 		return &create{}
 	case numberCreated:
-		return &created{}
+		return &createReply{}
 	case numberWatch:
 		return &watch{}
 	case numberAncestor:
@@ -278,9 +278,9 @@ func (m *want) read(r *object.Reader) {
 	}
 }
 
-func (m *working) size() int              { return 1 }
-func (m *working) append(b []byte) []byte { return head(b, m, numberWorking) }
-func (m *working) read(*object.Reader)    {}
+func (m *keepAlive) size() int              { return 1 }
+func (m *keepAlive) append(b []byte) []byte { return head(b, m, numberWorking) }
+func (m *keepAlive) read(*object.Reader)    {}
 
 // Hashes travel as one string of bytes, one after the other.
 func appendHashes(b []byte, all []object.Hash) []byte {

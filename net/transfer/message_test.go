@@ -61,40 +61,40 @@ func samples() []message {
 			Nonce:       [nonceBytes]byte{1},
 			RemoteMerge: repo.RemoteMerge{Branch: "x", Head: h("head"), Tags: tags, Mode: object.ModeTheirs, Strict: true, Message: "m"},
 		},
-		&working{},
-		&merged{RemoteMerged: repo.RemoteMerged{Merged: account, Branch: b, Created: true,
+		&keepAlive{},
+		&mergeReply{RemoteMerged: repo.RemoteMerged{Merged: account, Branch: b, Created: true,
 			Tags: tags, Refused: []repo.TagConflict{{Name: "v1", Ours: h("a"), Theirs: h("b")}},
 			Transfer: repo.Transfer{Objects: 1, Bytes: 2, Blocks: 3}}},
-		&merged{Failed: refusal{Code: CodeConflict, Text: "no"}},
+		&mergeReply{Failed: refusal{Code: CodeConflict, Text: "no"}},
 		&submit{repo.Submission{Branch: "x", Batch: []byte("batch"), Seal: make([]byte, 64), Chunks: [][]byte{[]byte("one"), []byte("two")}}},
 		&follow{Branch: "x", Batch: h("batch"), Wait: repo.UntilBlock},
-		&submitted{Submitted: repo.Submitted{Branch: "x", Batch: h("batch"), State: repo.SubmissionAccepted, Receipt: sampleReceipt()}},
-		&submitted{Submitted: repo.Submitted{Branch: "x", Batch: h("batch"),
+		&submitReply{Submitted: repo.Submitted{Branch: "x", Batch: h("batch"), State: repo.SubmissionAccepted, Receipt: sampleReceipt()}},
+		&submitReply{Submitted: repo.Submitted{Branch: "x", Batch: h("batch"),
 			State: repo.SubmissionSealed, Block: h("block"), Height: 9, Changed: true,
 			Runs: []object.Run{{Count: 2}, {First: 2, Count: 1, Verdict: object.VerdictExcluded}},
 			Excluded: []object.Exclusion{
 				{Index: 2, Reason: object.ReasonFieldChanged, Key: []byte("key"), Field: "n", Found: make([]byte, object.FoundSize)},
 			}}},
-		&submitted{Submitted: repo.Submitted{Branch: "x", State: repo.SubmissionRefused, Refusal: "too late"}},
-		&submitted{Failed: refusal{Code: CodeFull, Text: "no"}},
-		&submitted{Failed: refusal{Code: CodeInvalid, Fault: branch.FaultBatchScope, Text: "no"}},
-		&merged{Failed: refusal{Code: CodeInvalid, Fault: branch.FaultHeight, Text: "no"}},
+		&submitReply{Submitted: repo.Submitted{Branch: "x", State: repo.SubmissionRefused, Refusal: "too late"}},
+		&submitReply{Failed: refusal{Code: CodeFull, Text: "no"}},
+		&submitReply{Failed: refusal{Code: CodeInvalid, Fault: branch.FaultBatchScope, Text: "no"}},
+		&mergeReply{Failed: refusal{Code: CodeInvalid, Fault: branch.FaultHeight, Text: "no"}},
 		&attest{repo.AttestRequest{Changes: 5, Size: 300}},
-		&attested{
+		&attestReply{
 			Finality: []byte("record"),
 			Then:     lightclient.Consistency{Then: lightclient.LogHead{Size: 300, Root: h("root")}, Path: []object.Hash{h("a"), h("b")}},
 		},
-		&attested{},
+		&attestReply{},
 		&download{Heads: []object.Hash{h("a"), h("b")}, FromBytes: 8 << 20, Skip: 7},
 		&frames{Frames: [][]byte{[]byte("frame"), []byte("another")}},
 		&frames{Frames: [][]byte{}},
 		&bring{Branch: "x", Files: []object.FileRef{{SizeBytes: 1 << 40, Hash: h("file")}, {Hash: h("another")}}},
 		&bring{},
-		&brought{Failed: refusal{Code: CodeNoContent, Text: "no"}},
-		&brought{},
+		&bringReply{Failed: refusal{Code: CodeNoContent, Text: "no"}},
+		&bringReply{},
 		&create{Version: 7, Repository: "team/a"},
 		&create{Version: 7, Repository: "a", Empty: true},
-		&created{Failed: refusal{Code: CodeTaken, Text: "no"}},
+		&createReply{Failed: refusal{Code: CodeTaken, Text: "no"}},
 		&watch{Changes: 1 << 40},
 		&ancestor{Block: object.Hash{1}, Height: 1 << 40},
 	}
@@ -140,7 +140,7 @@ func TestFormatIsFixed(t *testing.T) {
 	var earlier, creating, watching []byte
 	for _, m := range samples() {
 		switch m.(type) {
-		case *create, *created:
+		case *create, *createReply:
 			creating = m.append(creating)
 		case *watch, *ancestor:
 			watching = m.append(watching)
@@ -157,9 +157,9 @@ func TestFormatIsFixed(t *testing.T) {
 
 // TestWordsTravel has an exclusion with its words, which only those are told who speak version 6.
 func TestWordsTravel(t *testing.T) {
-	answer := func(words string) *merged {
+	answer := func(words string) *mergeReply {
 		x := repo.Exclusion{Transaction: repo.TxID{Index: 3}, Reason: object.ReasonContract, Words: words}
-		return &merged{RemoteMerged: repo.RemoteMerged{Merged: repo.Merged{Excluded: []repo.Exclusion{x}}}}
+		return &mergeReply{RemoteMerged: repo.RemoteMerged{Merged: repo.Merged{Excluded: []repo.Exclusion{x}}}}
 	}
 	m := answer("bank.pay: not yours")
 	if got, err := decode(m.append(nil)); err != nil || !reflect.DeepEqual(got, m) {
@@ -240,7 +240,7 @@ func (p *played) SetWriteDeadline(time.Time) error { return nil }
 
 // A message of many frames arrives whole, and one that is too large is not read.
 func TestLongMessages(t *testing.T) {
-	long := &merged{Failed: refusal{Code: CodeConflict}}
+	long := &mergeReply{Failed: refusal{Code: CodeConflict}}
 	for i := range 60000 {
 		long.Merged.Excluded = append(long.Merged.Excluded,
 			repo.Exclusion{Transaction: repo.TxID{Index: uint64(i)}, Reason: object.ReasonRowGone, Table: "table"})

@@ -304,7 +304,7 @@ func (s *Server) merge(ctx context.Context, w *wire, r Repository, peer, name st
 		return err
 	}
 
-	var answer *merged
+	var answer *mergeReply
 	err := keepWaiting(ctx, w, func(ctx context.Context) (err error) {
 		answer, err = s.mergeOnce(ctx, w, r, mergeKey{peer, name, m.Nonce, object.Sum(m.append(nil))}, m.RemoteMerge)
 		return err
@@ -320,7 +320,7 @@ func (s *Server) merge(ctx context.Context, w *wire, r Repository, peer, name st
 
 // mergeOnce makes a merge, or returns what became of it when it was asked for before. The
 // error is one that ends the conversation.
-func (s *Server) mergeOnce(ctx context.Context, w *wire, r Repository, key mergeKey, req repo.RemoteMerge) (*merged, error) {
+func (s *Server) mergeOnce(ctx context.Context, w *wire, r Repository, key mergeKey, req repo.RemoteMerge) (*mergeReply, error) {
 	turn, err := s.answers.begin(ctx, key)
 	if err != nil {
 		return nil, err
@@ -330,7 +330,7 @@ func (s *Server) mergeOnce(ctx context.Context, w *wire, r Repository, key merge
 		return turn.answer, nil
 	}
 
-	answer := &merged{}
+	answer := &mergeReply{}
 	answer.Failed, err = s.withClientObjects(ctx, w, key.repository, func(from *pushedSource) (err error) {
 		answer.RemoteMerged, err = r.Merge(ctx, from, req)
 		return err
@@ -384,7 +384,7 @@ func keepWaiting(ctx context.Context, w *wire, fn func(context.Context) error) e
 	return err
 }
 
-// heartbeat sends a working message at intervals until stop is called. It cancels if that fails.
+// heartbeat sends a keepAlive message at intervals until stop is called. It cancels if that fails.
 func heartbeat(w *wire, cancel context.CancelCauseFunc) (stop func()) {
 	every := min(w.limits.heartbeat, w.timeouts.Turn/4)
 	var mu sync.Mutex
@@ -397,7 +397,7 @@ func heartbeat(w *wire, cancel context.CancelCauseFunc) (stop func()) {
 		if stopped {
 			return
 		}
-		if err := w.send(&working{}); err != nil {
+		if err := w.send(&keepAlive{}); err != nil {
 			cancel(err)
 			return
 		}

@@ -11,19 +11,19 @@ import (
 	"aergo/repo/ref"
 )
 
-// submit hands a signed batch over, and is answered by a submitted before a block holds it. A batch
-// without a branch is a change of the Directory, and is answered when nobody takes it back.
+// submit hands a signed batch over, and is answered by a submitReply before a block holds it. A batch without
+// a branch is a change of the Directory, and is answered when nobody takes it back.
 type submit struct{ repo.Submission }
 
-// follow asks what became of a batch, and is answered by a submitted: at once, or when it is decided.
+// follow asks what became of a batch, and is answered by a submitReply: at once, or when it is decided.
 type follow struct {
 	Branch ref.Name
 	Batch  object.Hash
 	Wait   repo.Until
 }
 
-// submitted says what became of a batch, or why it was not taken.
-type submitted struct {
+// submitReply says what became of a batch, or why it was not taken.
+type submitReply struct {
 	Failed refusal // no code if it did not fail
 	repo.Submitted
 }
@@ -63,8 +63,8 @@ func (m *follow) read(r *object.Reader) {
 	m.Branch, m.Batch, m.Wait = readName(r), r.Hash(), repo.Until(r.UintMax(uint64(repo.UntilFinal)))
 }
 
-func (m *submitted) size() int { return 13 }
-func (m *submitted) append(b []byte) []byte {
+func (m *submitReply) size() int { return 13 }
+func (m *submitReply) append(b []byte) []byte {
 	b = head(b, m, numberSubmitted)
 	b = m.Failed.appendTo(b)
 	b = object.AppendText(b, string(m.Branch))
@@ -81,7 +81,7 @@ func (m *submitted) append(b []byte) []byte {
 	return object.AppendText(appendBool(b, m.Changed), clip(m.Refusal))
 }
 
-func (m *submitted) read(r *object.Reader) {
+func (m *submitReply) read(r *object.Reader) {
 	m.Failed.readFrom(r)
 	m.Branch, m.Batch = readOptionalName(r), r.Hash()
 	m.State = states()[r.UintMax(uint64(len(states())-1))]
@@ -127,7 +127,7 @@ func (s *Server) submit(
 		return fmt.Errorf("%w: the repository %w", ErrProtocol, repo.ErrNotSubmittable)
 	}
 
-	var answer submitted
+	var answer submitReply
 	err := keepWaiting(ctx, w, func(ctx context.Context) error {
 		out, err := do(ctx, to)
 		if answer.Failed = refusalOf(err); err == nil {
@@ -166,11 +166,11 @@ func (c *Client) Submission(ctx context.Context, name ref.Name, batch object.Has
 }
 
 func (c *Client) submitted(ctx context.Context, m message) (repo.Submitted, error) {
-	var out *submitted
+	var out *submitReply
 	err := c.withStream(ctx, func(w *wire) error {
 		err := w.send(m)
 		if err == nil {
-			out, err = await[*submitted](w)
+			out, err = await[*submitReply](w)
 		}
 		return err
 	})

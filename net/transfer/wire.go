@@ -163,7 +163,7 @@ func call[T message](w *wire, request message) (T, error) {
 func await[T message](w *wire) (T, error) {
 	for {
 		m, err := w.answer()
-		if _, works := m.(*working); !works {
+		if _, works := m.(*keepAlive); !works {
 			return expect[T](m, err)
 		}
 	}

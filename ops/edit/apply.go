@@ -205,7 +205,7 @@ type specAuthor struct {
 	out        *Prepared
 }
 
-// newAuthor returns a specAuthor for on, whose pending state is tree.
+// newAuthor returns a specAuthor that adds to on.Pending. tree is the state after those transactions.
 func newAuthor(ctx context.Context, c *plumbing.Change, on Base, tree state.Tree, out *Prepared) (*specAuthor, error) {
 	overlay := branch.NewOverlay(ctx, on.Ledger.Runtime, tree).WithBlock(on.Pending.Next(on.Head))
 	write, err := newSpecWriter(ctx, c, on, tree, overlay)

@@ -68,7 +68,7 @@ func countAdditions(specs []table.Spec) (n int) {
 }
 
 // lastWritten returns the last transaction as it was rewritten, with column names in place of stored field
-// names. If it was not rewritten, the result is asked.
+// names. If it was not rewritten, it returns the argument asked.
 func (c *CounterWriter) lastWritten(asked []table.Spec) [][]table.Spec {
 	if c.last == nil {
 		return [][]table.Spec{asked}

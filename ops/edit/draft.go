@@ -37,7 +37,8 @@ type Draft struct {
 	rewriteCount int // including rewrites that were rolled back
 }
 
-// NewDraft returns a draft on top of on, which it does not modify. ctx applies to all of the draft's work.
+// NewDraft returns a draft on top of the given Base, which it does not modify. ctx applies to all of the
+// draft's work.
 func NewDraft(ctx context.Context, r *plumbing.Repository, on Base) (*Draft, error) {
 	if err := r.CheckCanExecute(); err != nil {
 		return nil, err

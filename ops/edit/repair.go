@@ -82,8 +82,9 @@ func RepairTables(ctx context.Context, c *plumbing.Change, name ref.Name) ([]Tab
 	return defects, Advance(ctx, c, b, block.ID)
 }
 
-// lastValidValue returns the value of a damaged schema field before the damage, or nil if it had none. If a
-// shallow clone lacks that block, an index is dropped, but a key is never guessed.
+// lastValidValue searches the ancestors of at for the last valid value of a damaged schema field, and returns
+// nil if the field was absent then. If a shallow clone lacks the history, it also returns nil, so that the
+// repair drops the field. For the table's key, which must not be guessed, it fails instead.
 func lastValidValue(ctx context.Context, l *branch.Ledger, at branch.Block, d *TableDefect) ([]byte, error) {
 	for !at.Parent.IsZero() {
 		var row []byte

@@ -73,8 +73,8 @@ func (r *Repository) UpdateLocked(ctx context.Context, op string, fn func(c *Cha
 	return r.commitChange(ctx, "", op, fn)
 }
 
-// commitChange prepares and applies a change, and then calls the opener's Options.Changed. For releases, see
-// transactionalFS.Whole.
+// commitChange prepares and applies a change, and then calls Options.Changed of the handle that Open
+// returned. releases names a lock in the object store to release with the change; see transactionalFS.Whole.
 func (r *Repository) commitChange(ctx context.Context, releases, op string, fn func(c *Change) error) error {
 	c := &Change{Repo: r}
 	err := r.atomically(ctx, releases, func() error { return c.run(ctx, op, fn) })

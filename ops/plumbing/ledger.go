@@ -109,7 +109,8 @@ func (r *Repository) Ledger(ctx context.Context) (*branch.Ledger, error) {
 // Loaded returns the cached result of Ledger, or nil if there is none.
 func (r *Repository) Loaded() *branch.Ledger { return r.ledger.Load() }
 
-// NewLedger returns a ledger that reads from disk and makes blocks under dir.
+// NewLedger returns a ledger that reads objects from disk. The blocks that it makes cite dir, which decides
+// who may do what.
 func (r *Repository) NewLedger(disk store.Store, dir *directory.Directory) *branch.Ledger {
 	return r.newLedger(disk, dir, r.editionFor(dir, nil))
 }

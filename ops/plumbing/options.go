@@ -40,10 +40,11 @@ type Options struct {
 	// Note, if not nil, is called with each line that the user should see.
 	Note func(line string)
 	// Changed, if not nil, is called after each operation that changed refs, pending transactions or the
-	// Directory, through any handle. It must not block. As ignores it.
+	// Directory, through any handle. It must not block. Repository.As ignores it.
 	Changed func()
 	// Room, if not nil, enforces a quota. It is called before the repository grows, with the number of bytes
-	// that are not in its folder yet, and refuses with an error that wraps ErrQuota. As ignores it.
+	// that are not in its folder yet, and refuses with an error that wraps ErrQuota. Repository.As ignores
+	// it.
 	Room func(moreBytes int64) error
 	// Progress, if not nil, is called periodically during long operations.
 	Progress func(Progress)

@@ -23,8 +23,8 @@ import (
 	"aergo/repo/store"
 )
 
-// A Repository is one caller's handle of an open repository. As makes further handles with other options. It
-// is safe for concurrent use; changes are serialized by Options.Lock.
+// A Repository is one caller's handle of an open repository. The method As makes further handles with other
+// options. It is safe for concurrent use; changes are serialized by Options.Lock.
 type Repository struct {
 	Opts     Options
 	borrowed bool // made by As or Overlay, so Close does nothing
@@ -33,11 +33,11 @@ type Repository struct {
 
 	firstOperation atomic.Uint64 // the first log entry of Options.Command; 0 until it has written one
 
-	*shared
+	*sharedState
 }
 
-// shared is the state that all handles of an open repository have in common.
-type shared struct {
+// sharedState is the state that all handles of an open repository have in common.
+type sharedState struct {
 	FS          billy.Filesystem
 	Refs        *ref.Store
 	Log         *oplog.Log
@@ -85,7 +85,7 @@ func OpenConfigured(fs billy.Filesystem, opts Options, c Config) (*Repository, e
 		return nil, err
 	}
 	opts = opts.withDefaults().withSharedLocks(fs)
-	r := &Repository{Opts: opts, shared: &shared{
+	r := &Repository{Opts: opts, sharedState: &sharedState{
 		FS: fs, Refs: ref.NewStore(refsFS), Log: oplog.New(fs, OperationsFile), Workers: dtt.NewPool(opts.Workers), packs: opts.Packs,
 		Directories: directory.NewSet(), keys: key.NewCache(1 << 12),
 	}}
@@ -118,7 +118,7 @@ func (r *Repository) As(ctx context.Context, opts Options) (*Repository, error) 
 
 // WithOptions is like As, but uses the configuration c and does no recovery.
 func (r *Repository) WithOptions(opts Options, c Config) *Repository {
-	out := &Repository{Opts: opts.withDefaults().withSharedLocks(r.FS), borrowed: true, shared: r.shared}
+	out := &Repository{Opts: opts.withDefaults().withSharedLocks(r.FS), borrowed: true, sharedState: r.sharedState}
 	out.SetConfig(c)
 	return out
 }

@@ -349,7 +349,7 @@ func (c *Change) IsCommitShared(ctx context.Context, b ref.Branch, batch branch.
 }
 
 // findBatch describes a head that has batch, or returns "" if there is none. It ignores the local branch
-// except.
+// named by except.
 func (g *rewindGuard) findBatch(ctx context.Context, except ref.Name, batch branch.Batch) (string, error) {
 	holders, err := g.holders(ctx)
 	if err != nil {

@@ -149,7 +149,7 @@ func (r *Repository) findTailInLog(ctx context.Context, t *store.Tail) (string, 
 	return "", nil
 }
 
-// entryRefersTo reports whether entry refers to an object that satisfies holds.
+// entryRefersTo reports whether entry refers to an object for which the function holds returns true.
 func entryRefersTo(entry *oplog.Entry, holds func(object.Hash) bool) bool {
 	for _, ch := range entry.Refs {
 		for _, state := range [...]json.RawMessage{ch.Before, ch.After} {

@@ -52,7 +52,8 @@ func (r *Repository) Atomically(ctx context.Context, fn func() error) error {
 	return r.atomically(ctx, changeLock, fn)
 }
 
-// atomically is like Atomically, but releases the named cross-machine lock, or none if releases is empty.
+// atomically implements Atomically. releases names a lock in the object store, which the request that
+// publishes the writes also releases. It may be empty.
 func (r *Repository) atomically(ctx context.Context, releases string, fn func() error) error {
 	if t, ok := r.FS.(transactionalFS); ok {
 		return t.Whole(ctx, releases, fn)

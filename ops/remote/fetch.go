@@ -87,7 +87,7 @@ func (f *fetchJob) run(ctx context.Context, remote string) (Fetched, error) {
 	return f.out, err
 }
 
-// listRefs gets the remote's Finality and refs, and selects the heads to fetch.
+// listRefs gets the remote's proof of its final blocks and its refs, and selects the heads to fetch.
 func (f *fetchJob) listRefs(ctx context.Context, other exchange.Remote) (err error) {
 	f.finality, err = fetchFinality(ctx, f.repo, other, f.out.Remote)
 	if err != nil {

@@ -261,8 +261,9 @@ func CompleteFiles(ctx context.Context, r *plumbing.Repository, from exchange.So
 	return completeFiles(ctx, r, from, files)
 }
 
-// MarkLackingFiles marks a repository as incomplete if it needs file contents. It is a one-time migration for
-// repositories from a version that stored no contents.
+// MarkLackingFiles records that r is incomplete if its rows refer to files, so that a later fetch gets their
+// contents. It is a one-time migration for repositories from a version that stored no contents, and does
+// nothing if plumbing.ContentsFolder exists.
 func MarkLackingFiles(ctx context.Context, r *plumbing.Repository) error {
 	if _, err := r.FS.Stat(plumbing.ContentsFolder); err == nil || !errors.Is(err, os.ErrNotExist) {
 		return err

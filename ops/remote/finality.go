@@ -24,7 +24,8 @@ const attestedFolder = "finality"
 // evidenceFolder has a file for each remote whose delegates have certified two conflicting histories.
 const evidenceFolder = "evidence"
 
-// AttestedFile returns the file with the newest Finality of a remote.
+// AttestedFile returns the path of the file that stores a remote's newest proof of its final blocks, a
+// lightclient.Finality.
 func AttestedFile(remote ref.Name) string { return attestedFolder + "/" + string(remote) }
 
 // verifiedFinality is a remote's proof of its final blocks, after verification.

@@ -10,8 +10,9 @@ import (
 	"aergo/repo/ref"
 )
 
-// checkHeads checks a remote's branches against the heads that its delegates have certified. It also checks
-// them against the branch protections in the remote's Directory, if that is stored here, as it is in a clone.
+// checkHeads checks a remote's branches against the heads that its delegates have certified. shown is the
+// newest block of the remote's Directory. If that block is stored here, as it is in a clone, the heads must
+// also satisfy its rules for protected branches.
 func (rc *Receiver) checkHeads(ctx context.Context, certified *verifiedFinality, shown object.Hash, branches []ref.Branch) error {
 	for _, b := range branches {
 		if err := certified.checkBranch(ctx, rc.Ledger.Chain, b); err != nil {

@@ -20,9 +20,10 @@ import (
 // A rebuilder validates blocks that were received without their states and verdict trees, and recreates those
 // by executing the blocks. That saves transferring them.
 //
-// Runs of blocks that this repository may adopt are executed in a pipeline. Any other block is foreign, and
-// is executed alone under its own Directory. If that does not reproduce its header, the block is not invalid
-// here: its state and verdict tree are fetched, and it gets the weaker checks for foreign blocks.
+// Consecutive blocks that may join a local branch as they are, without a merge, are executed in a pipeline.
+// Any other block, such as a fork's, is foreign, and is executed alone under the Directory that it cites. If
+// that does not reproduce its header, the block is not rejected: its state and verdict tree are fetched, and
+// it gets the weaker checks for foreign blocks.
 type rebuilder struct {
 	validator *walk.Validator
 	rc        *Receiver

@@ -103,7 +103,7 @@ func sendFiles(ctx context.Context, r *plumbing.Repository, to mempool.Submitter
 }
 
 // Submission returns the status of a batch that was submitted to a branch of a remote, or of r if remote is
-// empty. It waits until the batch has reached the stage until.
+// empty. It waits for the batch to reach the stage that until names.
 func Submission(
 	ctx context.Context, r *plumbing.Repository, remote string, name ref.Name, batch object.Hash, until mempool.Until,
 ) (mempool.Submitted, error) {

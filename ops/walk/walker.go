@@ -396,11 +396,11 @@ func (w *Walker) visitTreeWith(ctx context.Context, root object.Hash, leaf func(
 		return err
 	}
 	// Walk gives parents first: a node waits here until what is below it has been found.
-	type waiting struct {
+	type openNode struct {
 		h     object.Hash
 		level int
 	}
-	var open []waiting
+	var open []openNode
 	flushLevel := func(level int) error {
 		for len(open) > 0 && open[len(open)-1].level <= level {
 			if err := w.Found(ctx, object.KindStateNode, open[len(open)-1].h); err != nil {
@@ -423,7 +423,7 @@ func (w *Walker) visitTreeWith(ctx context.Context, root object.Hash, leaf func(
 		case level == 0:
 			return false, leaf(ctx, h)
 		}
-		open = append(open, waiting{h, level})
+		open = append(open, openNode{h, level})
 		return true, nil
 	})
 	if err != nil {

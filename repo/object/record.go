@@ -141,7 +141,8 @@ const (
 	// ExtensionHorizon says how far back a merge or a replay has read history, from edition 2 on. See
 	// package branch.
 	ExtensionHorizon = 4
-	// ExtensionOpaque marks a block that adds, deletes or decides, from edition 2 on. It has no data.
+	// ExtensionOpaque marks a block that increments a value, deletes a row or resolves a conflict, from
+	// edition 2 on. It has no data.
 	ExtensionOpaque = 5
 )
 

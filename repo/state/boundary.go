@@ -78,9 +78,9 @@ func priority(level int, key []byte) uint64 {
 	return binary.BigEndian.Uint64(sum[:])
 }
 
-// markClosers sets closes[i] if item i is a closer. The items must be a whole level, or lie between two
-// closers whose priorities are smaller than all of theirs. It finds each item's interval with the one-pass
-// stack algorithm for all nearest smaller values.
+// markClosers sets closes[i] if item i is a closer, that is, ends a node by the chunking rule. The items must
+// be a whole level, or lie between two closers whose priorities are smaller than all of theirs. It finds each
+// item's interval with the one-pass stack algorithm for all nearest smaller values.
 func markClosers(max int, weights []int32, priorities []uint64, closes []bool) {
 	type open struct {
 		index int

@@ -26,7 +26,8 @@ func (p *planner) grow(ctx context.Context, r *region) error {
 	}
 }
 
-// isolation says how well a closer shields the rest of the level from the edits in a region.
+// isolation says how well a closer, an item that ends a node, shields the rest of the level from the edits in
+// a region. See region for the three cases, and boundary.go for priorities and weights.
 type isolation int
 
 const (
@@ -83,7 +84,8 @@ func (p *planner) mustGrow(r *region) (left, right bool) {
 	return openLeft && r.weight+weight(p.level, len(before), 0) <= p.maximum(), false
 }
 
-// rightIsolation scans leftwards from the closer that ends r. That closer loses ties, as it comes later.
+// rightIsolation returns how well the item that ends r shields the nodes after r from its edits. It scans r
+// leftwards for a smaller priority. The ending item loses ties, as it comes later.
 func (p *planner) rightIsolation(r *region) isolation {
 	least, sum := p.priorityOfLast(r.last()), 0
 	for k := len(r.parts) - 1; k >= 0; k-- {
@@ -105,7 +107,8 @@ func (p *planner) rightIsolation(r *region) isolation {
 	return weaklyIsolated
 }
 
-// leftIsolation scans rightwards from the closer before r, whose priority is least.
+// leftIsolation returns how well the item just before r shields the earlier nodes from the edits in r. It
+// scans r rightwards for a priority below least, which is that item's priority.
 func (p *planner) leftIsolation(r *region, least uint64) isolation {
 	sum := 0
 	for k := range r.parts {

@@ -85,8 +85,9 @@ type planner struct {
 	edits []Edit
 }
 
-// plan returns, in order, the regions for edits[lo:hi]. It skips the edits that fall into the same node as
-// edits[lo-1], which the previous call covers. The regions may overlap those of other calls; see join.
+// plan returns, in key order, the runs of nodes that must be rewritten for edits[lo:hi]. It skips the edits
+// that fall into the same node as edits[lo-1], which the call for the preceding edits covers. The regions may
+// overlap those of other calls; see join.
 func (p *planner) plan(ctx context.Context, lo, hi int) ([]*region, error) {
 	var regions []*region
 	at := p.root

@@ -108,7 +108,8 @@ func (u *updater) update(ctx context.Context, edits []Edit) (Tree, error) {
 	return t, nil
 }
 
-// virtualNode returns an unstored node that holds only it, or an empty node if it has no key.
+// virtualNode returns an unstored node that holds only the given item, or an empty node if the item has no
+// key.
 func virtualNode(level int, it item) (*nodePath, error) {
 	if len(it.key) == 0 {
 		return &nodePath{n: &node{level: level}}, nil
@@ -121,7 +122,8 @@ func virtualNode(level int, it item) (*nodePath, error) {
 	return &nodePath{n: n}, nil
 }
 
-// finish returns the tree whose root is named by the one put in last, or the empty tree if there is none.
+// finish returns the updated tree, given the edits that its top level has produced. The only edit that is not
+// a deletion names the new root; without it the tree is empty.
 func (u *updater) finish(last []Edit) (Tree, error) {
 	for _, e := range last {
 		if !e.Delete {

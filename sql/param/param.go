@@ -29,13 +29,13 @@ type Param struct {
 	Untyped bool `json:",omitempty"`
 }
 
-type named struct {
+type namedArgument struct {
 	name  string
 	value any
 }
 
 // Named returns a value for Of that binds to :name.
-func Named(name string, v any) any { return named{name, v} }
+func Named(name string, v any) any { return namedArgument{name, v} }
 
 // Of makes parameters of Go's values, which are numbered from 1 unless Named names them. It takes nil, bools,
 // integers, floats, strings, []byte, time.Time, *big.Int, json.Number for exact decimals, and slices of these
@@ -45,7 +45,7 @@ func Of(values ...any) ([]Param, error) {
 	number := 0
 	for i, v := range values {
 		p := &all[i]
-		if n, ok := v.(named); ok {
+		if n, ok := v.(namedArgument); ok {
 			p.Name, v = n.name, n.value
 		} else {
 			number++

@@ -14,7 +14,8 @@ import (
 // Kind is the kind of change that a CellOp makes.
 type Kind uint8
 
-// The kinds of CellOp. Add, Append and Remove are the additions of rule 6.
+// The kinds of CellOp. Add, Append and Remove are the additions of rule 6. Rules are numbered as in the
+// package comment.
 const (
 	Write     Kind = iota // the cell becomes the value
 	Add                   // the value is added to a number

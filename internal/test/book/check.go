@@ -39,8 +39,8 @@ func (h *history) unlessAsked(isOpen bool, f *fault) *fault {
 	return nil
 }
 
-// judged is a cell with those entries about it that a branch has.
-type judged struct {
+// cellHistory is a cell with those entries about it that a branch has.
+type cellHistory struct {
 	has        set
 	row, field int
 }
@@ -52,10 +52,10 @@ func (h *history) judge(has set, row, field int) verdict {
 			has &^= 1 << n
 		}
 	}
-	v, known := h.judged[judged{has, row, field}]
+	v, known := h.judged[cellHistory{has, row, field}]
 	if !known {
 		v = h.book.judge(has, row, field)
-		h.judged[judged{has, row, field}] = v
+		h.judged[cellHistory{has, row, field}] = v
 	}
 	return v
 }

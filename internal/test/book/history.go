@@ -134,11 +134,11 @@ type history struct {
 	givenUp map[int]bool    // by anybody
 	choices map[int]bool    // that choose whether a row is there
 	told    []func() string // the steps, in words
-	judged  map[judged]verdict
+	judged  map[cellHistory]verdict
 }
 
 func play(subject Subject, people int, plan []step, opts Options) (*history, *fault) {
-	h := &history{Options: opts, subject: subject, givenUp: map[int]bool{}, choices: map[int]bool{}, judged: map[judged]verdict{}}
+	h := &history{Options: opts, subject: subject, givenUp: map[int]bool{}, choices: map[int]bool{}, judged: map[cellHistory]verdict{}}
 	h.heads = slices.Repeat([]*branch{{View: subject.Start()}}, people)
 	for _, s := range plan {
 		if len(h.book) > capacity-4*Fields {

@@ -106,7 +106,9 @@ func (h *Host) Start(services ...service.Service) {
 		must.Do(h.t, each.Start(h))
 	}
 
-	pages, err := gateway.New(gateway.Options{Repositories: shown{h}, Access: shown{h}, Parts: h.parts, Session: shown{h}.session})
+	pages, err := gateway.New(gateway.Options{
+		Repositories: gatewayHost{h}, Access: gatewayHost{h}, Parts: h.parts, Session: gatewayHost{h}.session,
+	})
 	must.Do(h.t, err)
 	h.server = httptest.NewServer(pages)
 	close(h.ready)
@@ -313,6 +315,6 @@ func (h *Host) Govern(
 
 // MayRead implements service.Host.
 func (h *Host) MayRead(ctx context.Context, who object.Identity, name string, _ *repo.Repo) (bool, error) {
-	err := shown{h}.Allow(ctx, who, name, gateway.Read, "")
+	err := gatewayHost{h}.Allow(ctx, who, name, gateway.Read, "")
 	return err == nil, plumbing.Ignore(err, gateway.ErrDenied)
 }

@@ -12,19 +12,19 @@ import (
 	"aergo/server/gateway"
 )
 
-// shown is the host as its gateway sees it.
-type shown struct{ h *Host }
+// gatewayHost is the host as its gateway sees it.
+type gatewayHost struct{ h *Host }
 
-func (s shown) Names(context.Context) ([]string, error) { return s.h.Names() }
+func (s gatewayHost) Names(context.Context) ([]string, error) { return s.h.Names() }
 
-func (s shown) Open(_ context.Context, name string) (gateway.Repository, func(), error) {
+func (s gatewayHost) Open(_ context.Context, name string) (gateway.Repository, func(), error) {
 	if r := s.h.Repository(name); r != nil {
 		return r, func() {}, nil
 	}
 	return nil, nil, repo.ErrNoRepository
 }
 
-func (s shown) Authenticate(_ context.Context, token string) (object.Identity, error) {
+func (s gatewayHost) Authenticate(_ context.Context, token string) (object.Identity, error) {
 	p, err := s.h.Book.ByToken(token)
 	if p == nil {
 		return object.Identity{}, cmp.Or(err, gateway.ErrBadToken)
@@ -32,7 +32,7 @@ func (s shown) Authenticate(_ context.Context, token string) (object.Identity, e
 	return p.Identity(), nil
 }
 
-func (s shown) session(r *http.Request) (object.Identity, error) {
+func (s gatewayHost) session(r *http.Request) (object.Identity, error) {
 	p, err := s.h.people.Session(r)
 	if p == nil {
 		return object.Identity{}, err
@@ -41,7 +41,7 @@ func (s shown) session(r *http.Request) (object.Identity, error) {
 }
 
 // Allow asks the book, and then the repository's Directory.
-func (s shown) Allow(ctx context.Context, who object.Identity, name string, verb gateway.Action, branch ref.Name) error {
+func (s gatewayHost) Allow(ctx context.Context, who object.Identity, name string, verb gateway.Action, branch ref.Name) error {
 	err := s.h.Use(ctx, name, func(r *repo.Repo) error {
 		if err := s.h.people.Follower().Admit(ctx, name, r, who.Key, verb != gateway.Read); err != nil {
 			return err

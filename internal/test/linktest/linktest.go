@@ -35,7 +35,7 @@ func New(t testing.TB) *World {
 		if l == nil {
 			return nil, fmt.Errorf("%s: %w", address, repo.ErrNoRemote)
 		}
-		return served{repo.AsRemote(l.Repo), l}, nil
+		return ledgerRemote{repo.AsRemote(l.Repo), l}, nil
 	}
 	return w
 }
@@ -97,16 +97,16 @@ func (l *Ledger) tree() *directorytree.Tree {
 	return directorytree.NewTree(refs.Directory, "master", refs.Branches, nil)
 }
 
-// served is a ledger as others reach it.
-type served struct {
+// ledgerRemote is a ledger as others reach it.
+type ledgerRemote struct {
 	repo.Remote
 	l *Ledger
 }
 
-func (served) Close() error { return nil }
+func (ledgerRemote) Close() error { return nil }
 
 // Attest implements repo.Attester.
-func (s served) Attest(_ context.Context, known repo.AttestRequest) (a repo.Attestation, err error) {
+func (s ledgerRemote) Attest(_ context.Context, known repo.AttestRequest) (a repo.Attestation, err error) {
 	l := s.l
 	if l.Chain == nil {
 		return a, nil

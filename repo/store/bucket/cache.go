@@ -138,23 +138,23 @@ func (c *cache) evict() {
 	if err != nil {
 		return
 	}
-	type used struct {
+	type cachedFile struct {
 		name  string
 		at    time.Time
 		bytes int64
 	}
-	var all []used
+	var all []cachedFile
 	total := int64(0)
 	for _, e := range entries {
 		if info, err := e.Info(); err == nil && info.Mode().IsRegular() && e.Name() != rootName {
-			all = append(all, used{e.Name(), info.ModTime(), info.Size()})
+			all = append(all, cachedFile{e.Name(), info.ModTime(), info.Size()})
 			total += info.Size()
 		}
 	}
 	if total <= c.limit {
 		return
 	}
-	slices.SortFunc(all, func(a, b used) int { return cmp.Or(a.at.Compare(b.at), cmp.Compare(a.name, b.name)) })
+	slices.SortFunc(all, func(a, b cachedFile) int { return cmp.Or(a.at.Compare(b.at), cmp.Compare(a.name, b.name)) })
 	for _, u := range all {
 		if total <= c.limit-c.limit/10 {
 			break

@@ -163,8 +163,8 @@ func (s *Service) OnTrouble(t service.Trouble) {
 
 // queueTroubles queues the events that no ledger has, until ctx ends.
 func (s *Service) queueTroubles(ctx context.Context) {
-	type refused struct{ repository, who string }
-	lastReported := map[refused]time.Time{}
+	type troubleKey struct{ repository, who string }
+	lastReported := map[troubleKey]time.Time{}
 
 	for {
 		var t service.Trouble
@@ -177,11 +177,11 @@ func (s *Service) queueTroubles(ctx context.Context) {
 		now := time.Now()
 		e := notify.FailureEvent(now.UTC(), t.Branch, t.Err.Error())
 		if t.Kind == service.Refused {
-			maps.DeleteFunc(lastReported, func(_ refused, at time.Time) bool { return now.Sub(at) >= refusalEvery })
-			if _, has := lastReported[refused{t.Repository, t.Who}]; has {
+			maps.DeleteFunc(lastReported, func(_ troubleKey, at time.Time) bool { return now.Sub(at) >= refusalEvery })
+			if _, has := lastReported[troubleKey{t.Repository, t.Who}]; has {
 				continue
 			}
-			lastReported[refused{t.Repository, t.Who}] = now
+			lastReported[troubleKey{t.Repository, t.Who}] = now
 			e = notify.RefusalEvent(now.UTC(), t.Who, t.Branch, t.Err.Error())
 		}
 		s.logError(ctx, t.Repository, s.enqueueAfterScan(ctx, t.Repository, e))
