@@ -52,7 +52,7 @@ func (b budget) verdict(r *report, clock, computed time.Duration) string {
 	switch {
 	case computed > cores*allowed:
 		out.WriteString("OVER BUDGET, unless much had to be compiled first. " +
-			"\"Tests\" in docs/architecture.md says what to do.\n")
+			"\"Tests\" in CONTRIBUTING.md says what to do.\n")
 	case clock > allowed:
 		out.WriteString("The work fits the budget: the machine was busy or has one core, or tests were waiting.\n")
 	}
