@@ -165,7 +165,7 @@ func isRefusal(err error) bool {
 	refusals := []error{
 		edit.ErrConflict, branch.ErrInvalid, branch.ErrUpgrade, branch.ErrStale, branch.ErrAhead, ref.ErrExists, ref.ErrBadName,
 		plumbing.ErrNotPermitted, plumbing.ErrProtected, plumbing.ErrDelegated, plumbing.ErrQuota, plumbing.ErrTooLarge,
-		fs.ErrPermission,
+		fs.ErrPermission, merge.ErrSchemaConflict, edit.ErrKeyChanged,
 	}
 	return plumbing.IsLacking(err) || slices.ContainsFunc(refusals, func(refusal error) bool { return errors.Is(err, refusal) })
 }
