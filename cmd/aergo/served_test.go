@@ -3,6 +3,7 @@ package main
 import (
 	"bufio"
 	"context"
+	"errors"
 	"fmt"
 	"net"
 	"os"
@@ -143,7 +144,22 @@ func (v *servers) serve(path string) {
 	s := rpc.Server{
 		Open: func(ctx context.Context, caller rpc.Caller, tell rpc.Notes) (repo.API, error) {
 			env := v.environment()
-			return r.As(ctx, env.Options(caller, path, tell))
+			v.mu.Lock()
+			opened := r
+			v.mu.Unlock()
+			api, err := opened.As(ctx, env.Options(caller, path, tell))
+			if !errors.Is(err, repo.ErrReplaced) {
+				return api, err
+			}
+
+			// Sharing replaces a repository. Open the new one, as a daemon does.
+			if opened, err = repo.Open(rpc.Folder(path), repo.Options{}); err != nil {
+				return nil, err
+			}
+			v.mu.Lock()
+			r, v.open = opened, append(v.open, opened)
+			v.mu.Unlock()
+			return opened.As(ctx, env.Options(caller, path, tell))
 		},
 		Called: func(_ rpc.Caller, verb string, _ time.Duration, _ error) {
 			v.called.Add(1)
