@@ -145,11 +145,12 @@ func (g *rewindGuard) findDropped(ctx context.Context, w rewind) ([]branch.Block
 	return dropped, err
 }
 
-// findLost returns the blocks of a deleted branch that no other branch or tag has. Deleting a branch signs
-// nothing anew, so it matters only if a linked ledger may have followed the branch.
+// findLost returns the blocks of a deleted branch that no other branch has. Deleting a branch signs nothing
+// anew, so only those blocks matter that a linked ledger may have seen: the deleted branch, or the branch that
+// made them, has been published. A tag does not count as keeping a block, since deleting it is not checked.
 func (g *rewindGuard) findLost(ctx context.Context, deleted ref.Branch) ([]branch.Block, error) {
 	known, err := g.repo.publications()
-	if err != nil || !slices.ContainsFunc(known, func(p publication) bool { return p.branch == publicationKey(deleted) }) {
+	if err != nil || len(known) == 0 {
 		return nil, err
 	}
 	head, err := g.chain.Block(ctx, deleted.Head)
@@ -161,22 +162,40 @@ func (g *rewindGuard) findLost(ctx context.Context, deleted ref.Branch) ([]branc
 		return nil, Ignore(err, store.ErrCorrupt)
 	}
 
+	lost, err := g.findUnmerged(ctx, deleted.Head)
+	isPublished := func(b ref.Branch) bool {
+		return slices.ContainsFunc(known, func(p publication) bool { return p.branch == publicationKey(b) })
+	}
+	if isPublished(deleted) {
+		return lost, err
+	}
+	return slices.DeleteFunc(lost, func(b branch.Block) bool { return !isPublished(ref.Branch{ID: b.Branch}) }), err
+}
+
+// findUnmerged returns the first-parent chain of head, newest first, down to the first block that a local
+// branch contains after the change.
+func (g *rewindGuard) findUnmerged(ctx context.Context, head object.Hash) ([]branch.Block, error) {
 	holders, err := g.holders(ctx)
 	if err != nil {
 		return nil, err
 	}
-	lost, err := g.chainSince(ctx, deleted.Root, deleted.Head)
+	var shortest []branch.Block
 	for _, h := range holders {
-		if err != nil || len(lost) == 0 {
-			break
+		if h.name == "" {
+			continue
 		}
-		if h.local {
-			var missing []branch.Block
-			missing, err = g.chainSince(ctx, h.head.ID, deleted.Head)
-			lost = lost[:min(len(lost), len(missing))]
+		missing, err := g.chainSince(ctx, h.head.ID, head)
+		if isAbsent(err) { // a shallow clone cannot compare these heads
+			continue
+		}
+		if err != nil || len(missing) == 0 {
+			return nil, err
+		}
+		if shortest == nil || len(missing) < len(shortest) {
+			shortest = missing
 		}
 	}
-	return lost, err
+	return shortest, nil
 }
 
 // chainSince returns the first-parent chain of head, newest first, down to the first block that base
@@ -227,7 +246,7 @@ func (g *rewindGuard) check(ctx context.Context, w rewind, dropped []branch.Bloc
 			if err != nil {
 				return err
 			}
-			if madeHere && b.Branch == w.from.ID {
+			if madeHere && (b.Branch == w.from.ID || w.to.IsZero()) {
 				own = append(own, b)
 			}
 		}
@@ -410,7 +429,7 @@ func (g *rewindGuard) holders(ctx context.Context) ([]holder, error) {
 		add(b.Head, holder{description: fmt.Sprintf("%s/%s", b.Remote, b.Name)})
 	}
 	for _, p := range published {
-		description := "a clone or a linked ledger"
+		description := "a clone, a bundle or a linked ledger"
 		if p.pushing {
 			description = "a repository that it was pushed to"
 		}

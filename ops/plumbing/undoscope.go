@@ -47,7 +47,7 @@ func (r *Repository) selectUndone(ctx context.Context, req UndoRequest) ([]oplog
 	case found == 0:
 		return nil, fmt.Errorf("undo: %w: no operation has been recorded", ErrNothing)
 	case found < req.Count:
-		return nil, fmt.Errorf("undo %d: %w: %d operations have been recorded", req.Count, ErrNothing, found)
+		return nil, fmt.Errorf("undo %d: %w: the operation log has only %d", req.Count, ErrNothing, found)
 	}
 	if err := r.checkNoDaemon(entries); err != nil {
 		return nil, err
@@ -66,7 +66,7 @@ func (r *Repository) selectUndone(ctx context.Context, req UndoRequest) ([]oplog
 }
 
 // stagingCommands stage the edits in working files as a first step, which the user has not asked for.
-var stagingCommands = []string{"commit", "restore", "stash"}
+var stagingCommands = []string{"commit", "restore", "stash", "sync"}
 
 // keepStagedEdits shortens an undo whose oldest command began by staging the edits in working files. The
 // edits stay pending; otherwise the files would lose them.
@@ -111,7 +111,7 @@ func undoneRewinds(entries []oplog.Entry) ([]rewind, error) {
 				continue
 			}
 			oldest[after.ID] = cmp.Or(before.Head, after.Head)
-			rewinds = append(rewinds, rewind{from: after, undo: true, push: e.Verb == pushOp})
+			rewinds = append(rewinds, rewind{from: after, undo: true, push: isIncomingPush(e)})
 		}
 	}
 	for i := range rewinds {
@@ -122,6 +122,14 @@ func undoneRewinds(entries []oplog.Entry) ([]rewind, error) {
 
 // pushOp is the name of a push in the operation logs of both sides.
 const pushOp = "push"
+
+// isIncomingPush reports whether an entry records a push to this repository. A push from this repository
+// moves a remote-tracking branch.
+func isIncomingPush(e oplog.Entry) bool {
+	return e.Verb == pushOp && !slices.ContainsFunc(e.Refs, isRemoteChange)
+}
+
+func isRemoteChange(ch oplog.Change) bool { return strings.HasPrefix(ch.Name, "remotes/") }
 
 // checkNoPush refuses to undo a push, which would change nothing in the other repository.
 func (c *Change) checkNoPush(ctx context.Context, entries []oplog.Entry) error {
@@ -135,15 +143,15 @@ func (c *Change) checkNoPush(ctx context.Context, entries []oplog.Entry) error {
 	}
 
 	var pushed []branch.Block
-	isIncoming := true
-	for _, ch := range entries[i].Refs {
-		if strings.HasPrefix(ch.Name, "remotes/") {
-			isIncoming = false
-			pushed = g.findPushed(ctx, ch)
+	for _, e := range entries {
+		for _, ch := range e.Refs {
+			if e.Verb == pushOp && isRemoteChange(ch) {
+				pushed = append(pushed, g.findPushed(ctx, ch)...)
+			}
 		}
 	}
 	onlyPush := !slices.ContainsFunc(entries, func(e oplog.Entry) bool { return e.Verb != pushOp })
-	if isIncoming || !onlyPush {
+	if isIncomingPush(entries[i]) || !onlyPush {
 		// The rule for blocks gives the more exact advice, if it applies.
 		if _, err := c.checkPublished(ctx, undoOp); err != nil {
 			return err

@@ -6,6 +6,7 @@ import (
 	"github.com/go-git/go-billy/v5"
 
 	"aergo/ops/plumbing"
+	"aergo/repo/ref"
 )
 
 // Duplicate copies a single-owner repository to an empty folder, as a shared repository. Unlike a clone it
@@ -22,5 +23,10 @@ func Duplicate(
 
 	opts.Identity = of.Config().Owner // the copy keeps the name of the owner's key
 	rp := replicaJob{cloneJob: cloneJob{peer: &peer{remote: from, refs: refs}}, isShared: true}
-	return rp.run(ctx, fs, opts)
+	r, cloned, err := rp.run(ctx, fs, opts)
+	if err == nil {
+		// The original has the same blocks, which would otherwise count as made here and seen by nobody.
+		_ = r.Publish(ctx, func() ([]ref.Branch, error) { return r.Refs.Branches(ctx) })
+	}
+	return r, cloned, err
 }
