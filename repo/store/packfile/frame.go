@@ -28,9 +28,9 @@ const (
 	MaxPackBytes       = 1<<32 - 1
 )
 
+// The strings that begin a pack, a frame and a commit record.
 const (
-	packMagic = "AERGOPK"
-	// FrameMagic begins a frame.
+	packMagic   = "AERGOPK"
 	FrameMagic  = "AgFr"
 	CommitMagic = "AgCm"
 )
