@@ -18,9 +18,9 @@ type Runtime interface {
 	// resolver is the merge logic that decides the conflicts of tx, or nil. A malformed transaction declares
 	// nothing.
 	Declare(tx *object.Transaction, dict any, resolver execution.Resolver, add func(execution.Access))
-	// WrittenTables returns the tables that the contracts in state may write, in any order, perhaps with
+	// Written returns the tables that the contracts in state may write, in any order, perhaps with
 	// duplicates.
-	WrittenTables(state execution.View) ([]string, error)
+	Written(state execution.View) ([]string, error)
 	// RuleColumns returns the IDs of the columns that a rule in a table's schema depends on.
 	RuleColumns(rule value.Field) []string
 	// Run executes tx against view and stores the verdict and the effects in out. m is nil outside merges. An

@@ -88,8 +88,8 @@ func (rt *Runtime) Declare(tx *object.Transaction, dict any, resolver execution.
 	}
 }
 
-// WrittenTables returns the tables whose rows calls may change: none, since this runtime runs no calls.
-func (*Runtime) WrittenTables(execution.View) ([]string, error) { return nil, nil }
+// Written returns the tables whose rows calls may change: none, since this runtime runs no calls.
+func (*Runtime) Written(execution.View) ([]string, error) { return nil, nil }
 
 // Declarer returns a declarer that ignores the view, since row operations' access lists do not depend on the
 // state.

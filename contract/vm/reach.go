@@ -56,9 +56,9 @@ func (rt *Runtime) Reach(view execution.Reader, call *Call) (Reach, error) {
 	return r, nil
 }
 
-// WrittenTables returns the tables whose rows the functions of any contract may change, in any order and
+// Written returns the tables whose rows the functions of any contract may change, in any order and
 // perhaps repeatedly.
-func (rt *Runtime) WrittenTables(view execution.View) (tables []string, err error) {
+func (rt *Runtime) Written(view execution.View) (tables []string, err error) {
 	if tables, err = rt.BuiltinTables(view); err != nil {
 		return nil, err
 	}

@@ -48,7 +48,7 @@ func (p *planner) findCallable() *callableTables {
 		blocks = append(blocks, p.view(base.ID))
 	}
 	for _, b := range blocks {
-		tables, err := p.ledger.Runtime.WrittenTables(branch.NewOverlay(p.ctx, p.ledger.Runtime, b.state))
+		tables, err := p.ledger.Runtime.Written(branch.NewOverlay(p.ctx, p.ledger.Runtime, b.state))
 		p.fail(err)
 		for _, name := range tables {
 			found.tables[name] = true

@@ -146,8 +146,8 @@ func (g *rewindGuard) findDropped(ctx context.Context, w rewind) ([]branch.Block
 }
 
 // findLost returns the blocks of a deleted branch that no other branch has. Deleting a branch signs nothing
-// anew, so only those blocks matter that a linked ledger may have seen: the deleted branch, or the branch that
-// made them, has been published. A tag does not count as keeping a block, since deleting it is not checked.
+// anew, so a block matters only if a linked ledger may have seen it: the deleted branch, or the branch that
+// made the block, has been published. Tags do not count, since deleting a tag is not checked.
 func (g *rewindGuard) findLost(ctx context.Context, deleted ref.Branch) ([]branch.Block, error) {
 	known, err := g.repo.publications()
 	if err != nil || len(known) == 0 {
