@@ -24,7 +24,7 @@ type hashJoin struct {
 	isUnhashed bool   // it can have none
 }
 
-// hashTerms returns the equalities by which a hash would find rows, nil if there are none beside the key.
+// hashTerms returns the equality conditions on which to build a hash join, or nil if it would not help.
 func (p *plan) hashTerms() (by []term) {
 	if p.hasVaryingKey() || p.table.ref.each {
 		return nil
