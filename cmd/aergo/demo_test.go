@@ -16,6 +16,7 @@ import (
 
 	"github.com/klauspost/compress/zstd"
 
+	"aergo/cmd/aergo/commands"
 	"aergo/cmd/aergo/demo"
 	"aergo/cmd/aergo/ui"
 	"aergo/testdata/multicodec"
@@ -28,7 +29,8 @@ func runDemo(t *testing.T, args ...string) (exit int, out, errs string) {
 	env := systemEnvironment()
 	env.Getenv = func(string) string { return "" }
 	env.ConfigHome = func() (string, error) { return "", fmt.Errorf("the demo looks for the user's own keys") }
-	exit = run(t.Context(), append([]string{"demo"}, args...), &ui.Streams{In: strings.NewReader(""), Out: &stdout, Err: &stderr}, env)
+	streams := &ui.Streams{In: strings.NewReader(""), Out: &stdout, Err: &stderr}
+	exit = commands.Run(t.Context(), append([]string{"demo"}, args...), streams, env)
 	return exit, stdout.String(), stderr.String()
 }
 
@@ -74,10 +76,11 @@ func wantNothingOpen(t *testing.T, dir, out string) {
 		t.Errorf("the conflict is not decided, or is told of as open afterwards:\n%s", end)
 	}
 	env := systemEnvironment()
-	env.Getenv = func(name string) string { return map[string]string{"AERGO_HOME": filepath.Join(dir, demoHome)}[name] }
+	env.Getenv = func(name string) string { return map[string]string{"AERGO_HOME": filepath.Join(dir, "home")}[name] }
 	for _, folder := range []string{"codecs", "zeronet", "formats"} {
 		var said bytes.Buffer
-		exit := run(t.Context(), []string{"-C", filepath.Join(dir, folder), "status", "--json"}, &ui.Streams{Out: &said, Err: &said}, env)
+		args := []string{"-C", filepath.Join(dir, folder), "status", "--json"}
+		exit := commands.Run(t.Context(), args, &ui.Streams{Out: &said, Err: &said}, env)
 		var status struct{ Pending, Open int }
 		if err := json.Unmarshal(said.Bytes(), &status); exit != 0 || err != nil || status.Pending+status.Open > 0 {
 			t.Errorf("%s is left with %s", folder, &said)
@@ -123,7 +126,7 @@ func TestDemoForScripts(t *testing.T) {
 		t.Errorf("%d lines for %d commands", got, want)
 	}
 	for line := range strings.Lines(out) {
-		var c demoJSON
+		var c commands.DemoJSON
 		if err := json.Unmarshal([]byte(line), &c); err != nil || c.Command[0] != "aergo" {
 			t.Errorf("%s: %v", line, err)
 		}

@@ -2,6 +2,7 @@ package main
 
 import (
 	"aergo/cmd/aergo/cli"
+	"aergo/cmd/aergo/commands"
 	"aergo/cmd/aergo/contracts"
 	"aergo/cmd/aergo/files"
 	"aergo/cmd/aergo/history"
@@ -156,7 +157,7 @@ func shapes() map[string]any {
 		"checkpoint":               &network.CheckpointJSON{},
 		"checkpoint verify":        &network.CheckedJSON{},
 		"checkpoint key":           &network.VerifierKeyJSON{},
-		"version":                  &versionJSON{},
+		"version":                  &commands.VersionJSON{},
 
 		"people, people list, people show": &people.PersonJSON{},
 		"people teams":                     &people.TeamJSON{},

@@ -2,6 +2,7 @@ package main
 
 import (
 	"aergo/cmd/aergo/cli"
+	"aergo/cmd/aergo/commands"
 
 	"go/ast"
 	"go/parser"
@@ -22,7 +23,7 @@ import (
 // TestTextsNameCommands looks for commands in what the program says, hints above all, and checks that
 // each exists, with its options.
 func TestTextsNameCommands(t *testing.T) {
-	root := newRoot(&cli.App{UI: &ui.Streams{}, Env: systemEnvironment()})
+	root := commands.NewRoot(&cli.App{UI: &ui.Streams{}, Env: systemEnvironment()})
 	root.InitDefaultHelpCmd()
 	command := regexp.MustCompile("\\baergo((?: +[^ \n;,:)`]+)+)")
 	found := 0

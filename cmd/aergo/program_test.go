@@ -20,6 +20,7 @@ import (
 
 	"aergo/branch"
 	"aergo/cmd/aergo/cli"
+	"aergo/cmd/aergo/commands"
 	"aergo/cmd/aergo/ui"
 	"aergo/internal/test/tier"
 	"aergo/repo"
@@ -35,7 +36,7 @@ func TestMain(m *testing.M) {
 			main()
 		}
 		ctx, stop := interruptContext(context.Background())
-		code := run(ctx, os.Args[1:], ui.System(os.Getenv), storyEnvironment(os.Getenv))
+		code := commands.Run(ctx, os.Args[1:], ui.System(os.Getenv), storyEnvironment(os.Getenv))
 		stop()
 		os.Exit(code)
 	}
@@ -161,6 +162,6 @@ func perform(ts *testscript.TestScript, getenv func(string) string, args []strin
 	env.ConfigHome = func() (string, error) { return filepath.Join(getenv("HOME"), ".config"), nil }
 	var stdout, stderr bytes.Buffer
 	streams := &ui.Streams{In: iotest.ErrReader(errUnread), Out: &stdout, Err: &stderr}
-	code = run(storyOf(ts).ctx, args, streams, env)
+	code = commands.Run(storyOf(ts).ctx, args, streams, env)
 	return code, stdout.Bytes(), stderr.Bytes()
 }

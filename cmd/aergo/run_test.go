@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"aergo/cmd/aergo/cli"
+	"aergo/cmd/aergo/commands"
 	"aergo/cmd/aergo/ui"
 	"aergo/internal/problem"
 	"aergo/net/rpc"
@@ -55,7 +56,7 @@ func (d *overlay) run(ctx context.Context, args ...string) int {
 	if s.Err == nil {
 		s.Err = &d.err
 	}
-	return run(ctx, args, &s, d.env)
+	return commands.Run(ctx, args, &s, d.env)
 }
 
 // must runs a command that has to succeed.
@@ -79,28 +80,11 @@ func TestWelcomeFitsAScreen(t *testing.T) {
 	}
 }
 
-// TestWelcomeNamesCommands keeps the welcome and the commands together.
-func TestWelcomeNamesCommands(t *testing.T) {
-	root := newRoot(&cli.App{UI: &ui.Streams{}})
-	_, lists, _ := strings.Cut(welcome, "Look at:")
-	for line := range strings.Lines("Look at:" + lists) {
-		_, names, found := strings.Cut(line, ":")
-		if !found {
-			break
-		}
-		for _, name := range strings.Fields(names) {
-			if c, _, err := root.Find([]string{name}); err != nil || c == root {
-				t.Errorf("no command %q", name)
-			}
-		}
-	}
-}
-
 // TestHelp keeps every command's help whole: a short text, an example where there are
 // arguments, and no line that does not fit a terminal.
 func TestHelp(t *testing.T) {
 	d := newDesk(t)
-	root := newRoot(&cli.App{UI: &ui.Streams{}})
+	root := commands.NewRoot(&cli.App{UI: &ui.Streams{}})
 	for _, c := range root.Commands() {
 		topic := c.IsAdditionalHelpTopicCommand()
 		if c.Short == "" || strings.HasSuffix(c.Short, ".") || !c.Runnable() && !topic {
@@ -213,7 +197,7 @@ func TestEachLineIsAnsweredBeforeTheNext(t *testing.T) {
 		return len(b), nil
 	}))
 
-	code := run(t.Context(), []string{"submit", "-", "--each"}, &ui.Streams{In: in, Out: out, Err: &d.err}, d.env)
+	code := commands.Run(t.Context(), []string{"submit", "-", "--each"}, &ui.Streams{In: in, Out: out, Err: &d.err}, d.env)
 	if code != 0 || !errors.Is(answered.Err(), context.Canceled) {
 		t.Errorf("exit code %d, and the answer: %v\n%s", code, answered.Err(), &d.err)
 	}

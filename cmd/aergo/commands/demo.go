@@ -1,4 +1,4 @@
-package main
+package commands
 
 import (
 	"bytes"
@@ -22,7 +22,8 @@ import (
 // demoHome is the folder with the demo's keys, in the demo's folder.
 const demoHome = "home"
 
-type demoJSON struct {
+// DemoJSON is one command that the demo has run.
+type DemoJSON struct {
 	Identity string   `json:"identity"`
 	Folder   string   `json:"folder"`
 	Command  []string `json:"command"`
@@ -171,7 +172,7 @@ func playCommand(ctx context.Context, a *cli.App, dir string, c demo.Command) er
 		}
 		return a.Env.Getenv(name)
 	}
-	exit := run(ctx, c.Args, streams, env)
+	exit := Run(ctx, c.Args, streams, env)
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}
@@ -179,7 +180,7 @@ func playCommand(ctx context.Context, a *cli.App, dir string, c demo.Command) er
 		return fmt.Errorf("%s ended with %d: %s", c, exit, strings.TrimSpace(said.String()))
 	}
 	if a.UI.JSON {
-		return a.UI.PrintJSON(demoJSON{c.Identity, c.Folder, append([]string{"aergo"}, c.Args...), exit})
+		return a.UI.PrintJSON(DemoJSON{c.Identity, c.Folder, append([]string{"aergo"}, c.Args...), exit})
 	}
 	a.UI.Printf("  %s\n", a.UI.Strong(c.String()))
 	// The folder is different every time; what is said of it is not.

@@ -1,4 +1,4 @@
-package main
+package commands
 
 import (
 	"runtime/debug"
@@ -9,7 +9,8 @@ import (
 	"aergo/repo"
 )
 
-type versionJSON struct {
+// VersionJSON is the output of aergo version.
+type VersionJSON struct {
 	Version string `json:"version"`
 	Format  int    `json:"format"` // of repositories
 	Go      string `json:"go"`
@@ -24,7 +25,7 @@ the time and the hash of the commit that it was built from.`,
 		Args: cli.ExpectArgs(0, 0),
 		RunE: func(*cobra.Command, []string) error {
 			if a.UI.JSON {
-				out := versionJSON{Version: cli.Version(), Format: repo.FormatVersion}
+				out := VersionJSON{Version: cli.Version(), Format: repo.FormatVersion}
 				if info, ok := debug.ReadBuildInfo(); ok {
 					out.Go = info.GoVersion
 				}

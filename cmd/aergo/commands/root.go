@@ -1,4 +1,4 @@
-package main
+package commands
 
 import (
 	"slices"
@@ -60,7 +60,8 @@ const (
 	groupHelp        = "help"
 )
 
-func newRoot(a *cli.App) *cobra.Command {
+// NewRoot returns the command aergo, with the subcommands that the arguments of a may need.
+func NewRoot(a *cli.App) *cobra.Command {
 	root := &cobra.Command{
 		Use:               "aergo",
 		Short:             "Version control for tables that several people change",

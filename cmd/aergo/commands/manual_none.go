@@ -1,6 +1,6 @@
 //go:build !manual
 
-package main
+package commands
 
 import "github.com/spf13/cobra"
 
