@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"aergo/branch"
-	"aergo/merge/edition2"
+	"aergo/merge/cellwise"
 	"aergo/repo/editions"
 	"aergo/repo/object"
 )
@@ -28,7 +28,7 @@ func (p *Plan) MayForward(ctx context.Context, l *branch.Ledger, branchID object
 	if !editions.Of(l.Edition).CellMerge {
 		return true, nil
 	}
-	return edition2.MayForward(ctx, l, p.Target, p.Source)
+	return cellwise.MayForward(ctx, l, p.Target, p.Source)
 }
 
 // mergeCells runs a merge of edition 2 or later.

@@ -102,7 +102,7 @@ func TestPlanRefusesAMalformedSource(t *testing.T) {
 
 // A reopened plan passes the first check of Merge, but still makes no block that brings nothing.
 func TestMergeRefusesASourceThatIsDecided(t *testing.T) {
-	for _, edition := range []uint64{editions.Edition1, editions.Edition2} {
+	for _, edition := range []uint64{editions.Edition1, editions.Edition2, editions.Edition3} {
 		b := newBook(t)
 		b.Edition = edition
 		l := b.line(1, b.root)

@@ -2,8 +2,8 @@ package merge
 
 import (
 	"aergo/branch"
+	"aergo/merge/cellwise"
 	"aergo/merge/edition1"
-	"aergo/merge/edition2"
 	"aergo/repo/editions"
 )
 
@@ -12,8 +12,8 @@ func Mergers(edition uint64) branch.Merger {
 	switch edition {
 	case editions.Edition1:
 		return edition1.Merger{}
-	case editions.Edition2:
-		return edition2.Merger{}
+	case editions.Edition2, editions.Edition3:
+		return cellwise.Merger{Rules: editions.Of(edition)}
 	}
 	return nil
 }

@@ -53,14 +53,15 @@ func TestUpgradeFromEachEdition(t *testing.T) {
 	t.Parallel()
 	for edition := range uint64(repo.NewEdition) {
 		r := ofEdition(t, faultfs.New(), edition)
-		wantEdition(t, r, edition, int(edition)+1)
+		version := []int{1, 2, 4}[edition]
+		wantEdition(t, r, edition, version)
 		upgrade(t, r)
 		wantEdition(t, r, repo.NewEdition, 4)
 		repotest.Put(t, r, "b", "n", 2)
 		repotest.Sound(t, r)
 		_, err := r.UndoMany(t.Context(), repo.UndoRequest{Count: 3})
 		must.Do(t, err)
-		wantEdition(t, r, edition, 2)
+		wantEdition(t, r, edition, max(version, 2))
 		repotest.Sound(t, r)
 	}
 }
@@ -75,7 +76,7 @@ func TestUpgradeKeepsAcceptedSubmissions(t *testing.T) {
 	if err != nil || sealed.Batches != 2 || sealed.Changed != 0 {
 		t.Errorf("%+v, %v", sealed, err)
 	}
-	wantEdition(t, r, 2, 4)
+	wantEdition(t, r, repo.NewEdition, 4)
 	repotest.Sound(t, r)
 }
 
@@ -95,9 +96,9 @@ func TestValuesMoveInAnUpgradedRepository(t *testing.T) {
 	wantEdition(t, r, 1, 3)
 	upgrade(t, r)
 	move(false)
-	wantEdition(t, r, 2, 4)
+	wantEdition(t, r, repo.NewEdition, 4)
 	move(true)
-	wantEdition(t, r, 2, 4)
+	wantEdition(t, r, repo.NewEdition, 4)
 }
 
 // Blocks of a later edition can lie in the store, after an undo. Nothing comes to lead to them.
@@ -138,7 +139,7 @@ func TestMendedSettingsFitTheBlocks(t *testing.T) {
 	must.Do(t, errors.Join(fs.Remove(plumbing.ConfigFile), fs.Remove(plumbing.OperationsNote)))
 	_, err := backup.RepairSettings(t.Context(), fs)
 	must.Do(t, err)
-	if c, err := plumbing.ReadConfig(fs); err != nil || c.Edition != 2 || c.Version != 4 {
+	if c, err := plumbing.ReadConfig(fs); err != nil || c.Edition != repo.NewEdition || c.Version != 4 {
 		t.Errorf("%+v, %v", c, err)
 	}
 }

@@ -91,8 +91,8 @@ func storyEnvironment(getenv func(string) string) cli.Environment {
 
 // storyEdition is the edition that a story's new repositories begin with, nil for the program's.
 func storyEdition(getenv func(string) string) *uint64 {
-	first, second, newest := uint64(0), uint64(1), uint64(branch.Edition)
-	return map[string]*uint64{"first": &first, "second": &second, "newest": &newest}[getenv("STORY_EDITION")]
+	first, second, third, newest := uint64(0), uint64(1), uint64(2), uint64(branch.Edition)
+	return map[string]*uint64{"first": &first, "second": &second, "third": &third, "newest": &newest}[getenv("STORY_EDITION")]
 }
 
 // storyTime is when the n-th command of a story runs.

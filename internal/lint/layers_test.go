@@ -103,7 +103,7 @@ func TestLayerRulesRefuse(t *testing.T) {
 		"repo/store":     "aergo/repo",
 		"repo":           "aergo/repo/local",
 		"branch/chain":   "aergo/contract/vm",
-		"merge/edition2": "aergo/contract/rule",
+		"merge/cellwise": "aergo/contract/rule",
 		"cmd/aergo":      "aergo/contract/table",
 		"cmd/aergo/cli":  "aergo/internal/test/must",
 		"ops/remote":     "github.com/libp2p/go-libp2p",

@@ -7,12 +7,14 @@ import (
 	"strings"
 	"testing"
 
+	"aergo/internal/test/faultfs"
 	"aergo/internal/test/must"
 	"aergo/internal/test/random"
 	"aergo/internal/test/repotest"
 	"aergo/merge"
 	"aergo/ops/edit"
 	"aergo/repo"
+	"aergo/repo/editions"
 	"aergo/repo/object"
 	"aergo/repo/ref"
 	"aergo/table"
@@ -55,10 +57,12 @@ func TestRandomSchemaMergesLeaveTablesSound(t *testing.T) {
 	}
 }
 
-// newDeclaredTable returns a repository with a table t whose columns have declared types, and an index.
+// newDeclaredTable returns a repository of edition 2 with a table t that has declared types and an index.
 func newDeclaredTable(t *testing.T) *repo.Repo {
 	t.Helper()
-	r := repotest.New(t)
+	opts := repotest.Options(t)
+	opts.Edition = new(uint64(editions.Edition2))
+	r := repotest.Init(t, faultfs.New(), opts)
 	c := repo.SchemaChange{Table: "t", Key: []string{"id"}, Indexes: []table.Index{{Name: "i", Columns: []string{"a", "b"}}}}
 	for _, name := range []string{"id", "a", "b", "c"} {
 		c.Columns = append(c.Columns, table.Column{Name: name, Type: value.TypeInteger})

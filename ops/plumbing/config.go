@@ -20,8 +20,9 @@ import (
 	"aergo/repo/ref"
 )
 
-// FormatVersion is the newest version of the repository folder that this program can read. Edition 2 requires
-// it.
+// FormatVersion is the newest version of the repository folder that this program can read. Editions 2 and
+// later require it. Every program that reads this version also checks Config.Edition, so a new edition needs
+// no new version.
 const FormatVersion = 4
 
 const (

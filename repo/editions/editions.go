@@ -15,8 +15,9 @@ const (
 	Edition0 = iota // the rules of aergo 0.1
 	Edition1
 	Edition2
+	Edition3 // not released yet, so it may still change
 
-	Latest = Edition2
+	Latest = Edition3
 )
 
 // Rules holds one switch for each behaviour that some editions have and others lack.
@@ -161,6 +162,44 @@ var table = [Latest + 1]Rules{
 		RevisitsExclusions: true,
 		LogicLanguages:     true,
 
+		NeedsUpgrade:       true,
+		AccessLists:        true,
+		MixedTransactions:  true,
+		ExtendedTypes:      true,
+		Indexes:            true,
+		CellMerge:          true,
+		RetriesWaiting:     true,
+		Proposals:          true,
+		BlockTime:          true,
+		StepLimits:         true,
+		ContractLanguages:  true,
+		GuardedContracts:   true,
+		CautiousPrediction: true,
+		RenewsCalls:        true,
+		BuiltinContracts:   true,
+		Handovers:          true,
+		PermanentNames:     true,
+		AdditionalKeys:     true,
+		FollowsUpstream:    true,
+		Amendments:         true,
+		ProtectedBranches:  true,
+		WritersSeal:        true,
+	},
+	Edition3: {
+		NamedInHeader:      true,
+		BatchExtensions:    true,
+		SlashInNames:       true,
+		LongValues:         true,
+		FileColumns:        true,
+		ColumnMetadata:     true,
+		ScalarsInText:      true,
+		IncrementsNull:     true,
+		SchemaDependencies: true,
+		TableRules:         true,
+		ComparesStates:     true,
+		RecordsConflicts:   true,
+		RevisitsExclusions: true,
+		LogicLanguages:     true,
 		NeedsUpgrade:       true,
 		AccessLists:        true,
 		MixedTransactions:  true,

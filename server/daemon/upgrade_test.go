@@ -57,7 +57,7 @@ func TestDelegatesVoteForAnEdition(t *testing.T) {
 		t.Errorf("%+v, %v", u, err)
 	}
 	l.push("d1")
-	l.wantEdition(doors, "d1", 2, 4)
+	l.wantEdition(doors, "d1", repo.NewEdition, 4)
 }
 
 // wantEdition checks the edition of the head and the version of the folder at every node, once it has what

@@ -56,5 +56,5 @@
 // (waiting.go) applies rule 8, and edit.go applies rule 5 to edits outside merges.
 //
 // The package knows nothing of signatures, schemas or storage. It reads the past through a History, which
-// package merge/edition2 implements for real blocks.
+// package merge/cellwise implements for real blocks.
 package cellmerge

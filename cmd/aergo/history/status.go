@@ -17,6 +17,7 @@ import (
 	"aergo/cmd/aergo/ui"
 	"aergo/consensus/directory"
 	"aergo/repo"
+	"aergo/repo/editions"
 	"aergo/repo/ref"
 	"aergo/repo/shape"
 	"aergo/worktree"
@@ -116,7 +117,11 @@ func (a Commands) printOutdated(st repo.Status) {
 	case o.Clone:
 		how = "To fix that, upgrade the repository that it was cloned from, and then this one: aergo upgrade"
 	}
-	a.UI.Printf("This repository is of edition %d: with three or more people, an open conflict can cost a value\n%s\n", o.Edition, how)
+	lack := "it refuses some merges of changed schemas"
+	if !editions.Of(o.Edition).CellMerge {
+		lack = "with three or more people, an open conflict can cost a value"
+	}
+	a.UI.Printf("This repository is of edition %d: %s\n%s\n", o.Edition, lack, how)
 }
 
 // printMissing reports a missing head, as in a folder that was copied during a commit. For status that is an

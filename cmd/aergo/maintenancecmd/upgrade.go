@@ -30,12 +30,12 @@ func (a Commands) Upgrade() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "upgrade",
 		Short: "Upgrade the repository to the newest rules for merges",
-		Long: `Upgrade a repository made by an earlier version to edition 2 of the rules, in which an open
-conflict never loses a value, however many people merge. Rows, history, open conflicts and what
+		Long: `Upgrade a repository made by an earlier version to edition 3 of the rules, in which schemas
+merge like rows and an open conflict never loses a value. Rows, history, open conflicts and what
 is pending stay. This needs the owner's key.
 
-Version 0.2 cannot read the repository afterwards. Begin with the one that everybody pushes to;
-each clone is then told to upgrade when it pulls. aergo undo takes it back.
+Versions up to 0.3 cannot read the repository afterwards. Begin with the one that everybody
+pushes to; each clone is then told to upgrade when it pulls. aergo undo takes it back.
 
 Where delegates run the repository, this is the vote of the node in whose folder it is run, and
 cannot be taken back. The network upgrades when everybody who can be elected has voted.`,
@@ -70,16 +70,16 @@ func (a Commands) upgrade(ctx context.Context, req repo.UpgradeRequest) error {
 	})
 }
 
-// gainWords say what edition 2 changes.
-const gainWords = "an open conflict never loses a value, however many people merge"
+// gainWords say what the newest edition offers.
+const gainWords = "schemas merge like rows and an open conflict never loses a value"
 
 // describeUpgrade says what an upgrade by the owner has done, or would do.
 func describeUpgrade(u repo.Upgraded) []string {
 	did, has, reads := "Upgraded",
-		"An empty block says so on ", "Version 0.2 can no longer read this repository; its clones upgrade before they pull again"
+		"An empty block says so on ", "Versions up to 0.3 can no longer read this repository; its clones upgrade before they pull again"
 	if u.DryRun {
 		did, has, reads = "Would upgrade",
-			"An empty block would say so on ", "Version 0.2 could no longer read this repository; nothing was changed"
+			"An empty block would say so on ", "Versions up to 0.3 could no longer read this repository; nothing was changed"
 	}
 	lines := []string{fmt.Sprintf("%s from edition %d to %d, in which %s", did, u.From, u.To, gainWords)}
 	if len(u.Branches) > 0 {
@@ -105,7 +105,7 @@ func describeVote(u repo.Upgraded) []string {
 	}
 	return []string{
 		fmt.Sprintf("%s %s for edition %d, in which %s", u.Voter, did, u.To, gainWords), goes,
-		"From then on version 0.2 cannot read this repository, nor follow the network",
+		"From then on versions up to 0.3 cannot read this repository, nor follow the network",
 	}
 }
 

@@ -88,7 +88,7 @@ common. Here two branches of a table of %d rows have each changed %d scattered o
 has been updated from the other one before: never, ten times before all these changes, or ten times between them. Times are
 medians of runs in turns, on repositories just opened, in milliseconds of processor time, user and system.
 
-| updated | edition 0 | edition 1 | edition 2 |
-|---|--:|--:|--:|
+| updated | edition 0 | edition 1 | edition 2 | edition 3 |
+|---|--:|--:|--:|--:|
 %s`, rows, count, strings.Join(lines, "\n")))
 }

@@ -1,4 +1,4 @@
-package edition2
+package cellwise
 
 import (
 	"bytes"

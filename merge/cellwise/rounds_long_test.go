@@ -1,6 +1,6 @@
 //go:build long
 
-package edition2_test
+package cellwise_test
 
 import "testing"
 

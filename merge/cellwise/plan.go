@@ -1,4 +1,4 @@
-package edition2
+package cellwise
 
 import (
 	"context"
@@ -8,14 +8,15 @@ import (
 	"aergo/branch"
 	"aergo/branch/ancestry"
 	"aergo/branch/conflicts"
+	"aergo/repo/editions"
 	"aergo/repo/object"
 	"aergo/table/cellmerge"
 	"aergo/table/execution"
 	"aergo/table/operation"
 )
 
-// Merger computes the merges and replays of edition 2.
-type Merger struct{}
+// Merger computes the merges and replays of one edition.
+type Merger struct{ Rules editions.Rules }
 
 // planner computes one merge. The target is called ours and the source theirs. It works in five steps:
 //
@@ -49,6 +50,7 @@ type Merger struct{}
 type planner struct {
 	*history
 	branch.Sides
+	rules        editions.Rules // of the block that is being made or validated
 	ours, theirs *blockView
 	common       []ancestry.Block               // merge bases
 	sourceOnly   map[object.Hash]ancestry.Block // blocks that only the source has
@@ -74,8 +76,8 @@ type planner struct {
 }
 
 // Reconcile implements branch.Merger.
-func (Merger) Reconcile(ctx context.Context, l *branch.Ledger, m branch.Sides) (*branch.Reconciliation, error) {
-	p, err := newPlanner(ctx, l, m)
+func (merger Merger) Reconcile(ctx context.Context, l *branch.Ledger, m branch.Sides) (*branch.Reconciliation, error) {
+	p, err := newPlanner(ctx, l, merger.Rules, m)
 	if err != nil {
 		return nil, err
 	}
@@ -105,10 +107,10 @@ func (Merger) Reconcile(ctx context.Context, l *branch.Ledger, m branch.Sides) (
 	return p.found, nil
 }
 
-func newPlanner(ctx context.Context, l *branch.Ledger, m branch.Sides) (*planner, error) {
+func newPlanner(ctx context.Context, l *branch.Ledger, rules editions.Rules, m branch.Sides) (*planner, error) {
 	p := &planner{
 		history: newHistory(ctx, l, m.Nodes, m.Target, m.Source), Sides: m, contested: map[string]bool{}, kept: map[cellmerge.Tx]bool{},
-		found: &branch.Reconciliation{Source: m.Source, Rulings: map[branch.TxID]*execution.Ruling{}},
+		rules: rules, found: &branch.Reconciliation{Source: m.Source, Rulings: map[branch.TxID]*execution.Ruling{}},
 	}
 	p.ours, p.theirs = p.view(m.Target.ID), p.view(m.Source.ID)
 	var err error
@@ -277,7 +279,8 @@ func (p *planner) isInConflict(t *trial, tx cellmerge.Tx) bool {
 // of the target waits on the source, and each open cell of the source shows the value that a merge would
 // show.
 func MayForward(ctx context.Context, l *branch.Ledger, target, source branch.Block) (bool, error) {
-	p, err := newPlanner(ctx, l, branch.Sides{Target: target, Source: source, Nodes: l.Objects, Directory: l.Directory})
+	sides := branch.Sides{Target: target, Source: source, Nodes: l.Objects, Directory: l.Directory}
+	p, err := newPlanner(ctx, l, editions.Of(l.Edition), sides)
 	if err != nil {
 		return false, err
 	}

@@ -1,4 +1,4 @@
-package edition2_test
+package cellwise_test
 
 import (
 	"context"

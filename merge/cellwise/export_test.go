@@ -1,15 +1,17 @@
-package edition2
+package cellwise
 
 import (
 	"context"
 
 	"aergo/branch"
+	"aergo/repo/editions"
 	"aergo/table/cellmerge"
 )
 
 // PlainRows returns what the law makes of the rows that a merge takes for plain, and does not ask it about.
 func PlainRows(ctx context.Context, l *branch.Ledger, target, source branch.Block) (map[string]cellmerge.Row, error) {
-	p, err := newPlanner(ctx, l, branch.Sides{Target: target, Source: source, Nodes: l.Objects, Directory: l.Directory})
+	sides := branch.Sides{Target: target, Source: source, Nodes: l.Objects, Directory: l.Directory}
+	p, err := newPlanner(ctx, l, editions.Of(l.Edition), sides)
 	if err != nil {
 		return nil, err
 	}

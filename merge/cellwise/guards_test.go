@@ -1,4 +1,4 @@
-package edition2_test
+package cellwise_test
 
 import (
 	"context"
@@ -8,7 +8,7 @@ import (
 	"aergo/branch"
 	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
-	"aergo/merge/edition2"
+	"aergo/merge/cellwise"
 	"aergo/repo"
 	"aergo/repo/object"
 	"aergo/repo/store"
@@ -69,12 +69,12 @@ func (s swappedObject) Get(ctx context.Context, id object.Hash) ([]byte, error) 
 // The source's verdict tree has a batch that the body of its block lacks.
 func TestVerdictThatNoBlockGaveIsRefused(t *testing.T) {
 	p, sides := diverge(t, "UPDATE t SET m = 1", "UPDATE t SET n = 1")
-	_, err := edition2.Merger{}.Reconcile(t.Context(), p.ledger, sides)
+	_, err := cellwise.Merger{}.Reconcile(t.Context(), p.ledger, sides)
 	must.Do(t, err)
 
 	spoiled := *p.ledger
 	spoiled.Objects = swappedObject{p.ledger.Objects, sides.Source.Entries, sides.Target.Entries}
-	_, err = edition2.Merger{}.Reconcile(t.Context(), &spoiled, sides)
+	_, err = cellwise.Merger{}.Reconcile(t.Context(), &spoiled, sides)
 	if !errors.Is(err, branch.FaultAccountRoot) {
 		t.Errorf("got %v, want %v", err, branch.FaultAccountRoot)
 	}
@@ -103,7 +103,7 @@ func TestAnswerOfMergeLogicHasToFitItsColumn(t *testing.T) {
 		"a text":     {value.AppendText(nil, "three"), execution.ErrResolver},
 	} {
 		sides.Resolving = &branch.ResolverSession{Logic: test.answer}
-		_, err := edition2.Merger{}.Reconcile(t.Context(), p.ledger, sides)
+		_, err := cellwise.Merger{}.Reconcile(t.Context(), p.ledger, sides)
 		if !errors.Is(err, test.want) {
 			t.Errorf("%s: got %v, want %v", name, err, test.want)
 		}

@@ -1,4 +1,4 @@
-package edition2_test
+package cellwise_test
 
 import (
 	"bytes"
@@ -14,7 +14,7 @@ import (
 	"aergo/internal/test/random"
 	"aergo/internal/test/repotest"
 	"aergo/internal/test/tier"
-	"aergo/merge/edition2"
+	"aergo/merge/cellwise"
 	"aergo/repo"
 	"aergo/repo/object"
 	"aergo/repo/ref"
@@ -150,7 +150,7 @@ func (p *product) checkPlain(merge object.Hash) error {
 		return b
 	}
 	b := block(merge)
-	rows, err := edition2.PlainRows(ctx, p.ledger, block(b.Parent), block(b.Absorbed))
+	rows, err := cellwise.PlainRows(ctx, p.ledger, block(b.Parent), block(b.Absorbed))
 	p.must(err)
 	for row, want := range rows {
 		got, err := conflicts.Row(ctx, p.ledger.State(b), row)
