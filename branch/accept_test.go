@@ -39,7 +39,7 @@ func (r *recorder) PutSealed(kind object.Kind, h object.Hash, data, seal []byte)
 // TestAcceptAll gives a ledger that has a chain's first block, and none of the states after
 // it, the blocks that follow.
 func TestAcceptAll(t *testing.T) {
-	author := newBook(t, 2)
+	author := newTestLedger(t, 2)
 	rng := random.New(t)
 	people := &crowd{rng: rng, rows: 40, hot: 2}
 	base := author.commit(author.root, put("first", num("n", 1)))

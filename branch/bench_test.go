@@ -12,10 +12,10 @@ import (
 	"aergo/table"
 )
 
-// bookOf returns a book with a table of rows, and a batch on it.
-func bookOf(b *testing.B, rows, n int, tx func(i int) []table.Spec) (*book, Block, []Span) {
+// newBenchLedger returns a book with a table of rows, and a batch on it.
+func newBenchLedger(b *testing.B, rows, n int, tx func(i int) []table.Spec) (*testLedger, Block, []Span) {
 	b.Helper()
-	bk := newBook(b, 1)
+	bk := newTestLedger(b, 1)
 	head := bk.root
 	for from := 0; from < rows; from += 5000 {
 		var base [][]table.Spec
@@ -56,7 +56,7 @@ func BenchmarkExecute(b *testing.B) {
 		"hot increments":          func(i int) []table.Spec { return one(table.Incr, "row 0000001", 0, num("n", 1)) },
 		"increments of a hundred": func(i int) []table.Spec { return one(table.Incr, fmt.Sprintf("row %07d", i%100), 0, num("n", 1)) },
 	} {
-		bk, head, spans := bookOf(b, rows, n, tx)
+		bk, head, spans := newBenchLedger(b, rows, n, tx)
 		for _, workers := range []int{1, 2} {
 			pool := dtt.NewPool(workers)
 			b.Run(fmt.Sprintf("%s/%d", name, workers), func(b *testing.B) {
@@ -77,7 +77,7 @@ func BenchmarkExecute(b *testing.B) {
 // BenchmarkStage is the parts of it that are this package's own.
 func BenchmarkStage(b *testing.B) {
 	const rows, n = 50_000, 20_000
-	bk, head, spans := bookOf(b, rows, n, func(i int) []table.Spec {
+	bk, head, spans := newBenchLedger(b, rows, n, func(i int) []table.Spec {
 		return put(fmt.Sprintf("row %07d", i*7919%rows), num("n", uint64(i)+1))
 	})
 	s := newStage(bk.Runtime, 1)
@@ -120,7 +120,7 @@ func BenchmarkStage(b *testing.B) {
 // BenchmarkIngest is an import: 200,000 transactions, executed as they come.
 func BenchmarkIngest(b *testing.B) {
 	const n = 200_000
-	bk := newBook(b, 2)
+	bk := newTestLedger(b, 2)
 	head := bk.commit(bk.root, put("count", num("n", 0)))
 	for b.Loop() {
 		s := bk.scratch()

@@ -28,7 +28,7 @@ type mergerCase struct {
 	says   string
 }
 
-func (b *book) validateMerges(t *testing.T, cases []mergerCase) {
+func (b *testLedger) validateMerges(t *testing.T, cases []mergerCase) {
 	t.Helper()
 	for _, c := range cases {
 		b.Mergers = func(uint64) Merger { return c.answer }
@@ -37,7 +37,7 @@ func (b *book) validateMerges(t *testing.T, cases []mergerCase) {
 }
 
 func TestMergesOfEdition2FollowTheMerger(t *testing.T) {
-	b := newBook(t, 1)
+	b := newTestLedger(t, 1)
 	b.Edition = editions.Edition2
 	target := b.commit(b.root, put("a", num("n", 1)))
 	source, theirs := b.commitOn(object.Hash{1}, b.root, b.ada, put("b", num("n", 1)), put("c", num("n", 1)))

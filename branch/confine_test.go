@@ -50,7 +50,7 @@ func rowKey(t testing.TB, k string) []byte {
 // A transaction reaches what it declared and nothing else, and what goes beyond stops the
 // block before any of it is seen.
 func TestTransactionsAreConfinedToWhatTheyDeclare(t *testing.T) {
-	b := newBook(t, 2)
+	b := newTestLedger(t, 2)
 	head := b.commit(b.root, put("mine", num("a", 1), num("b", 1)), put("other", num("a", 1)))
 	mine, other := rowKey(t, "mine"), rowKey(t, "other")
 	read := func(fn func(v execution.View) error) func(execution.View, *execution.Outcome) error {
@@ -169,13 +169,15 @@ func TestTransactionsAreConfinedToWhatTheyDeclare(t *testing.T) {
 	}
 }
 
-// failing fails as a whole from one transaction on.
-type failing struct {
+// failingRuntime fails as a whole from one transaction on.
+type failingRuntime struct {
 	Runtime
 	why error
 }
 
-func (r failing) Run(tx *object.Transaction, dict any, view execution.View, m *execution.MergeContext, out *execution.Outcome) error {
+func (r failingRuntime) Run(
+	tx *object.Transaction, dict any, view execution.View, m *execution.MergeContext, out *execution.Outcome,
+) error {
 	if len(tx.Payload) == 0 {
 		return r.why
 	}
@@ -183,7 +185,7 @@ func (r failing) Run(tx *object.Transaction, dict any, view execution.View, m *e
 }
 
 func TestFailureToExecuteIsNoVerdict(t *testing.T) {
-	b := newBook(t, 4)
+	b := newTestLedger(t, 4)
 	p := NewPendingBatch(b.root)
 	var txs [][]table.Spec
 	for i := range 300 {
@@ -196,7 +198,7 @@ func TestFailureToExecuteIsNoVerdict(t *testing.T) {
 	broken := errors.New("disk on fire")
 	for _, tree := range []dtt.Tree{dtt.Serial(302), dtt.Even(302, 40)} {
 		x := b.executor(b.root, 4)
-		x.runtime = failing{b.Runtime, broken}
+		x.runtime = failingRuntime{b.Runtime, broken}
 		x.stage = newStage(x.runtime, 4)
 		err := x.Follow(t.Context(), []Span{{Batch: batch, Count: batch.Count}}, tree)
 		if !errors.Is(err, broken) || !strings.Contains(err.Error(), batch.ID.Short()+".300") {

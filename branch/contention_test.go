@@ -21,7 +21,7 @@ import (
 
 // meetings returns, for each transaction of spans, the keys of the rows at which it meets any
 // other of its stage, and the fields: found pair by pair.
-func (b *book) meetings(spans []Span, stageTransactions int) (rows []map[string]bool, fields map[string]map[string]bool) {
+func (b *testLedger) meetings(spans []Span, stageTransactions int) (rows []map[string]bool, fields map[string]map[string]bool) {
 	b.t.Helper()
 	type unitName struct {
 		key, field string
@@ -204,7 +204,7 @@ func TestHotNamesTheClaimedRows(t *testing.T) {
 
 // What the source of a merge decided does not run: it meets nobody.
 func TestHotLeavesOutWhatIsDecided(t *testing.T) {
-	b := newBook(t, 1)
+	b := newTestLedger(t, 1)
 	first := b.commit(b.root, put("a", num("n", 1)))
 	batch := b.stranded(b.ada, first, nil, put("a", num("n", 2)), put("a", num("n", 3)), put("a", num("n", 4)), put("a", num("n", 5)))
 	spans := entrySpans(batch, &object.Entry{
@@ -232,7 +232,7 @@ func TestHotLeavesOutWhatIsDecided(t *testing.T) {
 
 // A transaction that runs alone meets everybody, at the whole state.
 func TestHotCountsWhatRunsAlone(t *testing.T) {
-	b := newBook(t, 1)
+	b := newTestLedger(t, 1)
 	b.Runtime = wanderer{table.NewRuntime()}
 	p := NewPendingBatch(b.root)
 	b.author(p, NewOverlay(t.Context(), b.Runtime, b.State(b.root)), put("a", num("n", 1)), put("b", num("n", 1)))
@@ -246,7 +246,7 @@ func TestHotCountsWhatRunsAlone(t *testing.T) {
 }
 
 func BenchmarkHot(bench *testing.B) {
-	b := newBook(bench, 2)
+	b := newTestLedger(bench, 2)
 	var transactions [][]table.Spec
 	rng := random.New(bench)
 	for i := range 20_000 {
@@ -262,6 +262,6 @@ func BenchmarkHot(bench *testing.B) {
 	bench.ReportMetric(float64(bench.Elapsed().Nanoseconds())/float64(bench.N)/20_000, "ns/tx")
 }
 
-func (b *book) feedOf(spans []Span) *feed {
+func (b *testLedger) feedOf(spans []Span) *feed {
 	return newFeed(b.Chain, b.Runtime, statelessDeclarer{b.Runtime}, spans, b.Workers.Workers())
 }

@@ -15,14 +15,14 @@ import (
 
 // town is a book whose Directory changes.
 type town struct {
-	*book
+	*testLedger
 	ben  Signer
 	head Block // of the Directory
 }
 
 func newTown(t *testing.T) *town {
 	t.Helper()
-	w := &town{book: newBook(t, 2), ben: person("ben")}
+	w := &town{testLedger: newTestLedger(t, 2), ben: person("ben")}
 	var err error
 	w.head, err = w.Block(t.Context(), w.Directory.Genesis)
 	must.Do(t, err)

@@ -48,7 +48,7 @@ func CheckAccess(b Block) error {
 // the lists, the tree cannot be checked any more, and the executor plans its own.
 func (l *Ledger) runAsPublished(ctx context.Context, x *Executor, p *preparedBlock, spans []Span) error {
 	switch {
-	case p.lists != nil && l.Erased.Now().InPlaceOf(p.Header.Access) != p.Header.Access:
+	case p.lists != nil && l.Erased.Now().Resolve(p.Header.Access) != p.Header.Access:
 		return x.Propose(ctx, spans)
 	case p.lists != nil && len(p.lists.Lists) == 0:
 		return fmt.Errorf("access lists: %w: the record has none", FaultAccess)

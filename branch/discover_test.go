@@ -145,7 +145,7 @@ func (c *ramble) step() (err error) {
 
 // rambling returns a book of edition 2 with some rows, its head, and a pool of so many calls among
 // operations.
-func rambling(t *testing.T, rng *rand.Rand, rows, calls int) (*book, Block, *PendingBatch) {
+func rambling(t *testing.T, rng *rand.Rand, rows, calls int) (*testLedger, Block, *PendingBatch) {
 	t.Helper()
 	b, head := seeded(t, rng)
 	b.Edition, b.Runtime = editions.Edition2, rambler{table.RuntimeOf(editions.Edition2), rows}
@@ -187,7 +187,7 @@ func (w *witness) Rows(prefix []byte, fn func(k, row []byte) (bool, error)) erro
 
 // listsInTurn runs a batch on an overlay, one transaction after another, and writes down the lists of its
 // calls.
-func (b *book) listsInTurn(head Block, batch Batch) (lists []string) {
+func (b *testLedger) listsInTurn(head Block, batch Batch) (lists []string) {
 	b.t.Helper()
 	overlay := NewOverlay(b.t.Context(), b.Runtime, b.State(head))
 	must.Do(b.t, b.Transactions(b.t.Context(), batch, 0, batch.Count, func(place uint64, tx *object.Transaction, chunk *object.Chunk) error {
@@ -275,7 +275,7 @@ func TestDiscoveryIsOneAfterAnother(t *testing.T) {
 }
 
 // discovered returns a book, and a valid block with access lists.
-func discovered(t *testing.T) (*book, Block) {
+func discovered(t *testing.T) (*testLedger, Block) {
 	t.Helper()
 	b, head, p := rambling(t, random.New(t), 5000, 2*discoveryCalls)
 	batch := b.sign(b.ada, head, p, nil)

@@ -10,8 +10,8 @@ import (
 type (
 	// Dispute is a cell with an open conflict.
 	Dispute = conflictsv1.Dispute
-	// LeftOut is a transaction that was excluded because of a Dispute.
-	LeftOut = conflictsv1.LeftOut
+	// DisputedTx is a transaction that was excluded because of a Dispute.
+	DisputedTx = conflictsv1.ExcludedTx
 )
 
 // recordDisputes updates the conflicts of edition 1 with the outcome of transaction i.
@@ -23,13 +23,13 @@ func (s *stage) recordDisputes(disputes *conflictsv1.Set, span *Span, i int) {
 		disputes.Drop(id.Batch, id.Index)
 	case span.ruling(it.index) != nil:
 		for _, c := range span.Reconciled.Disputes[id] {
-			disputes.Add(c, LeftOut{Head: span.Reconciled.Source.ID, Batch: id.Batch, Index: id.Index})
+			disputes.Add(c, DisputedTx{Head: span.Reconciled.Source.ID, Batch: id.Batch, Index: id.Index})
 		}
 	case d.exclusion != nil && len(d.exclusion.Key) > 0:
 		if d.exclusion.Reason == object.ReasonOurs || d.exclusion.Reason == object.ReasonSuperseded {
 			return
 		}
-		left := LeftOut{Batch: id.Batch, Index: id.Index}
+		left := DisputedTx{Batch: id.Batch, Index: id.Index}
 		if span.Reconciled != nil {
 			left.Head = span.Reconciled.Source.ID
 		}
@@ -44,7 +44,7 @@ func (s *stage) recordDisputes(disputes *conflictsv1.Set, span *Span, i int) {
 			}
 			disputes.Touch(s.slot(at.slot).key, at.part, at.field, at.mode)
 			if span.Replayed {
-				disputes.Replay(s.slot(at.slot).key, at.part, at.field, at.mode, LeftOut{Batch: id.Batch, Index: id.Index})
+				disputes.Replay(s.slot(at.slot).key, at.part, at.field, at.mode, DisputedTx{Batch: id.Batch, Index: id.Index})
 			}
 		}
 	}

@@ -17,7 +17,7 @@ func edition(data ...byte) []object.Extension {
 
 // A new block says its edition, which is never earlier than that of a block before it.
 func TestBlocksSayTheirEdition(t *testing.T) {
-	b := newBook(t, 1)
+	b := newTestLedger(t, 1)
 	old := b.commit(b.root, put("a", num("n", 1)))
 	b.Edition = 1
 	next := b.commit(old, put("a", num("n", 2)))
@@ -83,7 +83,7 @@ func TestEditionsThatAreRefused(t *testing.T) {
 
 // A block of an earlier edition does not go on from a later one.
 func TestEditionsOnlyRise(t *testing.T) {
-	b := newBook(t, 1)
+	b := newTestLedger(t, 1)
 	b.Edition = Edition
 	first := b.commit(b.root, put("a", num("n", 1)))
 	second := b.commit(first, put("b", num("n", 1)))

@@ -43,7 +43,7 @@ func verdicts(entries []object.Entry) []object.Verdict {
 }
 
 // executor returns an executor on the state of head, of a pool of its own.
-func (b *book) executor(head Block, workers int) *Executor {
+func (b *testLedger) executor(head Block, workers int) *Executor {
 	b.t.Helper()
 	pool := dtt.NewPool(workers)
 	b.t.Cleanup(pool.Close)
@@ -53,13 +53,13 @@ func (b *book) executor(head Block, workers int) *Executor {
 }
 
 // followed runs spans by a tree.
-func (b *book) followed(head Block, spans []Span, tree dtt.Tree, workers int) (*Executor, error) {
+func (b *testLedger) followed(head Block, spans []Span, tree dtt.Tree, workers int) (*Executor, error) {
 	x := b.executor(head, workers)
 	return x, x.Follow(b.t.Context(), spans, tree)
 }
 
 // fill adds the transactions of spans to a stage.
-func (b *book) fill(s *stage, spans []Span) {
+func (b *testLedger) fill(s *stage, spans []Span) {
 	b.t.Helper()
 	in := newFeed(b.Chain, b.Runtime, statelessDeclarer{b.Runtime}, spans, 1)
 	for {
@@ -75,7 +75,7 @@ func (b *book) fill(s *stage, spans []Span) {
 }
 
 // listsOf returns the access lists of a stage of spans.
-func (b *book) listsOf(head Block, spans []Span) *dtt.Lists {
+func (b *testLedger) listsOf(head Block, spans []Span) *dtt.Lists {
 	b.t.Helper()
 	s := newStage(b.Runtime, 1)
 	b.fill(s, spans)
@@ -105,8 +105,8 @@ func randomTree(t testing.TB, rng *rand.Rand, lists *dtt.Lists, first, n, levels
 }
 
 // seeded returns a book with some rows, and its head.
-func seeded(t testing.TB, rng *rand.Rand) (*book, Block) {
-	b := newBook(t, 2)
+func seeded(t testing.TB, rng *rand.Rand) (*testLedger, Block) {
+	b := newTestLedger(t, 2)
 	var txs [][]table.Spec
 	for i := range 60 {
 		if rng.IntN(3) > 0 {
@@ -232,7 +232,7 @@ func TestProposingInPartsIsProposingAtOnce(t *testing.T) {
 }
 
 func TestFreeTransactionsRunByAnyTree(t *testing.T) {
-	b := newBook(t, 2)
+	b := newTestLedger(t, 2)
 	var txs [][]table.Spec
 	for i := range 200 {
 		txs = append(txs, put(fmt.Sprintf("row%d", i), num("a", 1)))
@@ -253,7 +253,7 @@ func TestFreeTransactionsRunByAnyTree(t *testing.T) {
 }
 
 func TestTreesThatDoNotFitAreRefused(t *testing.T) {
-	b := newBook(t, 2)
+	b := newTestLedger(t, 2)
 	batch := b.stranded(b.ada, b.root, nil, put("x", num("a", 1)), put("y", num("a", 1)), put("x", num("a", 2)), put("z", num("a", 1)))
 	spans := []Span{{Batch: batch, Count: 4}}
 	seq, par, leaf := dtt.Seq, dtt.Par, dtt.Serial
@@ -303,7 +303,7 @@ func TestTreesThatDoNotFitAreRefused(t *testing.T) {
 }
 
 func TestTreeOfTooManyNodesFallsBackToStages(t *testing.T) {
-	x := newBook(t, 1).executor(Block{Header: &object.Header{}}, 1)
+	x := newTestLedger(t, 1).executor(Block{Header: &object.Header{}}, 1)
 	x.stageTransactions = 8
 	wide := make([]dtt.Tree, 0, dtt.MaxNodes/2)
 	for range dtt.MaxNodes/2 - 1 {

@@ -32,7 +32,7 @@ const (
 	FaultCitationBack      Fault = "citation-back"
 	FaultSeal              Fault = chain.FaultSeal
 	FaultFounding          Fault = "founding"
-	FaultGrounds           Fault = "grounds"
+	FaultResolverBases     Fault = "grounds"
 )
 
 // Faults of the results that a header claims.

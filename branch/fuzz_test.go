@@ -101,8 +101,8 @@ func FuzzValidate(f *testing.F) {
 	}
 	shared := w
 	f.Fuzz(func(t *testing.T, which byte, data []byte) {
-		again, w := *shared.book, *shared
-		again.t, w.book = t, &again
+		again, w := *shared.testLedger, *shared
+		again.t, w.testLedger = t, &again
 		p := part(which) % partCount
 		if len(data) == 0 || len(data) > object.MaxSizeBytes {
 			return

@@ -40,7 +40,7 @@ type faultCase struct {
 	says  string
 }
 
-func (b *book) validateCases(t *testing.T, cases []faultCase) {
+func (b *testLedger) validateCases(t *testing.T, cases []faultCase) {
 	t.Helper()
 	for _, c := range cases {
 		wantFault(t, c.name, b.Validate(t.Context(), c.block), c.fault, c.says)
@@ -48,7 +48,7 @@ func (b *book) validateCases(t *testing.T, cases []faultCase) {
 }
 
 // altered returns a changed copy of a block, sealed by ada.
-func (b *book) altered(block Block, change func(*draft)) Block {
+func (b *testLedger) altered(block Block, change func(*draft)) Block {
 	b.t.Helper()
 	d := b.open(block)
 	change(d)
@@ -56,7 +56,7 @@ func (b *book) altered(block Block, change func(*draft)) Block {
 }
 
 // newDirectory writes the genesis of a Directory. It forks upstream, or begins a lineage if that is nil.
-func (b *book) newDirectory(owner Signer, upstream *directory.Directory) (genesis Block, d *directory.Directory) {
+func (b *testLedger) newDirectory(owner Signer, upstream *directory.Directory) (genesis Block, d *directory.Directory) {
 	b.t.Helper()
 	b.write(func(w store.Writer) {
 		var err error
@@ -131,7 +131,7 @@ func TestSizeOfADirectoryBlockIsCheckedEarly(t *testing.T) {
 }
 
 func TestBatchesAreCheckedWithoutABlock(t *testing.T) {
-	b := newBook(t, 1)
+	b := newTestLedger(t, 1)
 	head := b.commit(b.root, put("a", num("n", 1)))
 	stranger, _ := b.newDirectory(person("ben"), nil)
 	for _, test := range []struct {
@@ -153,7 +153,7 @@ func TestBatchesAreCheckedWithoutABlock(t *testing.T) {
 }
 
 func TestSubmittedBatchesComeWithTheirChunks(t *testing.T) {
-	b := newBook(t, 1)
+	b := newTestLedger(t, 1)
 	valid := b.accepted(b.stranded(b.ada, b.root, nil, put("a", num("n", 1))))
 	other := b.accepted(b.stranded(b.ada, b.root, nil, put("b", num("n", 1))))
 	miscounted := b.stranded(b.ada, b.root, func(r *object.Batch) { r.Count, r.Chunks[0].Count = 2, 2 }, put("a", num("n", 1)))
@@ -176,7 +176,7 @@ func TestSubmittedBatchesComeWithTheirChunks(t *testing.T) {
 }
 
 func TestOversizedRecordsAreNotSigned(t *testing.T) {
-	b := newBook(t, 1)
+	b := newTestLedger(t, 1)
 	_, _, _, err := SignBatch(&object.Batch{Chunks: make([]object.ChunkRef, object.MaxChunks+1)}, b.ada)
 	wantFault(t, "batch", err, FaultBatchSize, "")
 
@@ -194,7 +194,7 @@ func TestCheckTextRefusesWhatCannotBeDecoded(t *testing.T) {
 }
 
 func TestPendingCallsAreSignedByTheirCaller(t *testing.T) {
-	b := newBook(t, 1)
+	b := newTestLedger(t, 1)
 	p := NewPendingBatch(b.root)
 	p.Calls = &Callers{Key: b.ada.Identity.Key, Directory: b.Directory.ID}
 	for name, want := range map[string]error{"ada": nil, "ben": ErrCaller} {
@@ -209,7 +209,7 @@ func TestPendingCallsAreSignedByTheirCaller(t *testing.T) {
 }
 
 func TestSpansStayWithinTheirBatch(t *testing.T) {
-	b := newBook(t, 1)
+	b := newTestLedger(t, 1)
 	batch := b.stranded(b.ada, b.root, nil, put("a", num("n", 1)), put("b", num("n", 1)))
 	for _, test := range []struct {
 		first, count uint64
@@ -241,7 +241,7 @@ func TestPublishedBodiesMatchExecutedBodies(t *testing.T) {
 }
 
 func TestHeadersOfEdition2DescribeTheirBlock(t *testing.T) {
-	b := newBook(t, 1)
+	b := newTestLedger(t, 1)
 	b.Edition = editions.Edition2
 	plain := b.commit(b.root, put("a", num("n", 1)))
 	opaque := b.commit(plain, one(table.Incr, "a", 0, num("n", 1)))
@@ -274,7 +274,7 @@ func TestHeadersOfEdition2DescribeTheirBlock(t *testing.T) {
 }
 
 func TestEdition0KnowsOneLanguageOfMergeLogic(t *testing.T) {
-	b := newBook(t, 1)
+	b := newTestLedger(t, 1)
 	b.Logics = func(m MergeLogic) (Logic, error) { return sqlLogic(rules(string(m.Source))) }
 	logic := rules("ours")
 	logic.Language = 1
@@ -308,7 +308,7 @@ func TestResolversNeedAMergeOrder(t *testing.T) {
 }
 
 func TestBlocksOfForksAreValidatedBeforeAMerge(t *testing.T) {
-	b := newBook(t, 1)
+	b := newTestLedger(t, 1)
 	fork, ledger := *b, *b.Ledger
 	fork.Ledger, fork.ada = &ledger, person("ben")
 	_, fork.Directory = fork.newDirectory(fork.ada, b.Directory)
@@ -324,7 +324,7 @@ func TestBlocksOfForksAreValidatedBeforeAMerge(t *testing.T) {
 }
 
 func TestContentionNeedsATreeOfTheBlock(t *testing.T) {
-	b := newBook(t, 1)
+	b := newTestLedger(t, 1)
 	block := b.commit(b.root, put("a", num("n", 1)), put("b", num("n", 1)))
 	spans, err := b.spansOf(t.Context(), block)
 	must.Do(t, err)
@@ -341,7 +341,7 @@ func TestContentionNeedsATreeOfTheBlock(t *testing.T) {
 }
 
 func TestCutsClaimWhatTheStageDeclares(t *testing.T) {
-	b := newBook(t, 1)
+	b := newTestLedger(t, 1)
 	batch := b.stranded(b.ada, b.root, nil, put("a", num("n", 1)), put("a", num("n", 2)))
 	claims := []dtt.Claim{{Unit: maxClaimedAt, Value: []byte{1}}}
 	for says, tree := range map[string]dtt.Tree{
@@ -354,7 +354,7 @@ func TestCutsClaimWhatTheStageDeclares(t *testing.T) {
 }
 
 func TestACutClaimsOneValueForARow(t *testing.T) {
-	b := newBook(t, 1)
+	b := newTestLedger(t, 1)
 	s := newStage(b.Runtime, 1)
 	batch := b.stranded(b.ada, b.root, nil, put("a", num("n", 1)), put("a", num("n", 2)))
 	b.fill(s, []Span{{Batch: batch, Count: 2}})
@@ -368,14 +368,17 @@ func TestACutClaimsOneValueForARow(t *testing.T) {
 	}
 }
 
-// cancelling is a runtime that cancels a context when it runs a transaction, and counts the transactions.
-type cancelling struct {
+// cancellingRuntime is a runtime that cancels a context when it runs a transaction, and counts the
+// transactions.
+type cancellingRuntime struct {
 	Runtime
 	cancel func()
 	runs   int
 }
 
-func (r *cancelling) Run(tx *object.Transaction, dict any, view execution.View, m *execution.MergeContext, out *execution.Outcome) error {
+func (r *cancellingRuntime) Run(
+	tx *object.Transaction, dict any, view execution.View, m *execution.MergeContext, out *execution.Outcome,
+) error {
 	r.cancel()
 	r.runs++
 	return r.Runtime.Run(tx, dict, view, m, out)
@@ -383,11 +386,11 @@ func (r *cancelling) Run(tx *object.Transaction, dict any, view execution.View, 
 
 func TestLongLeavesCanBeCancelled(t *testing.T) {
 	const count = 1025 // a leaf looks at its context once in 1024 transactions
-	b := newBook(t, 1)
+	b := newTestLedger(t, 1)
 	batch := b.stranded(b.ada, b.root, nil, slices.Repeat([][]table.Spec{one(table.Put, "a", table.Force, num("n", 1))}, count)...)
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
-	runtime := &cancelling{Runtime: b.Runtime, cancel: cancel}
+	runtime := &cancellingRuntime{Runtime: b.Runtime, cancel: cancel}
 	b.Runtime = runtime
 
 	err := b.executor(b.root, 1).Follow(ctx, []Span{{Batch: batch, Count: count}}, dtt.Serial(count))
@@ -442,7 +445,7 @@ func TestCallsStayWithinTheStepLimit(t *testing.T) {
 }
 
 func TestStepsNeedAReceiptForEachTransaction(t *testing.T) {
-	b := newBook(t, 1)
+	b := newTestLedger(t, 1)
 	block := b.commit(b.root, put("a", num("n", 1)))
 	_, err := b.Steps(t.Context(), block)
 	wantFault(t, "valid", err, "", "")

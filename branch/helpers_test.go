@@ -25,8 +25,8 @@ func person(name string) Signer {
 	return Signer{Identity: object.Identity{Key: private.Public(), Name: name}, Private: private}
 }
 
-// book is a ledger in memory, owned by ada, with one branch.
-type book struct {
+// testLedger is a ledger in memory, owned by ada, with one branch.
+type testLedger struct {
 	*Ledger
 	t          testing.TB
 	mem        store.Store
@@ -36,15 +36,15 @@ type book struct {
 	timeMillis uint64
 }
 
-func newBook(t testing.TB, workers int) *book {
+func newTestLedger(t testing.TB, workers int) *testLedger {
 	t.Helper()
-	return newBookIn(t, store.NewMemory(), workers)
+	return newTestLedgerIn(t, store.NewMemory(), workers)
 }
 
-// newBookIn is newBook with the objects in a store of its own.
-func newBookIn(t testing.TB, objects store.Store, workers int) *book {
+// newTestLedgerIn is newTestLedger with the objects in a store of its own.
+func newTestLedgerIn(t testing.TB, objects store.Store, workers int) *testLedger {
 	t.Helper()
-	b := &book{t: t, mem: objects, ada: person("ada"), timeMillis: 1_000_000}
+	b := &testLedger{t: t, mem: objects, ada: person("ada"), timeMillis: 1_000_000}
 	pool := dtt.NewPool(workers)
 	t.Cleanup(pool.Close)
 	b.Ledger = &Ledger{
@@ -62,13 +62,13 @@ func newBookIn(t testing.TB, objects store.Store, workers int) *book {
 	return b
 }
 
-func (b *book) tick() uint64 {
+func (b *testLedger) tick() uint64 {
 	b.timeMillis += 1000
 	return b.timeMillis
 }
 
 // write stores what fn puts.
-func (b *book) write(fn func(w store.Writer)) {
+func (b *testLedger) write(fn func(w store.Writer)) {
 	b.t.Helper()
 	w, err := b.mem.Begin(context.Background())
 	must.Do(b.t, err)
@@ -78,7 +78,7 @@ func (b *book) write(fn func(w store.Writer)) {
 }
 
 // scratch returns a writer over the book's objects that keeps nothing.
-func (b *book) scratch() *store.Scratch {
+func (b *testLedger) scratch() *store.Scratch {
 	b.t.Helper()
 	s, err := store.NewScratch(context.Background(), b.mem)
 	must.Do(b.t, err)
@@ -87,13 +87,13 @@ func (b *book) scratch() *store.Scratch {
 
 // commit adds transactions to a block on head, in the name of ada, and returns it. They
 // are authored on the state of head, each on top of the ones before it.
-func (b *book) commit(head Block, transactions ...[]table.Spec) Block {
+func (b *testLedger) commit(head Block, transactions ...[]table.Spec) Block {
 	b.t.Helper()
 	block, _ := b.commitOn(b.branch, head, b.ada, transactions...)
 	return block
 }
 
-func (b *book) commitOn(branch object.Hash, head Block, author Signer, transactions ...[]table.Spec) (Block, Batch) {
+func (b *testLedger) commitOn(branch object.Hash, head Block, author Signer, transactions ...[]table.Spec) (Block, Batch) {
 	b.t.Helper()
 	var block Block
 	var batch Batch
@@ -110,7 +110,7 @@ func (b *book) commitOn(branch object.Hash, head Block, author Signer, transacti
 }
 
 // author adds transactions to a pool.
-func (b *book) author(p *PendingBatch, overlay *Overlay, transactions ...[]table.Spec) {
+func (b *testLedger) author(p *PendingBatch, overlay *Overlay, transactions ...[]table.Spec) {
 	b.t.Helper()
 	author := table.NewAuthor(p.Open)
 	for _, specs := range transactions {
@@ -125,7 +125,7 @@ func (b *book) author(p *PendingBatch, overlay *Overlay, transactions ...[]table
 }
 
 // stranded signs a batch that no block takes yet.
-func (b *book) stranded(author Signer, mark Block, change func(*object.Batch), transactions ...[]table.Spec) Batch {
+func (b *testLedger) stranded(author Signer, mark Block, change func(*object.Batch), transactions ...[]table.Spec) Batch {
 	b.t.Helper()
 	p := NewPendingBatch(mark)
 	b.author(p, NewOverlay(b.t.Context(), b.Runtime, b.State(mark)), transactions...)
@@ -133,7 +133,7 @@ func (b *book) stranded(author Signer, mark Block, change func(*object.Batch), t
 }
 
 // sign makes a batch of what is pending.
-func (b *book) sign(author Signer, mark Block, p *PendingBatch, change func(*object.Batch)) (batch Batch) {
+func (b *testLedger) sign(author Signer, mark Block, p *PendingBatch, change func(*object.Batch)) (batch Batch) {
 	b.t.Helper()
 	b.write(func(w store.Writer) {
 		must.Do(b.t, p.CloseChunk(w, true))
@@ -171,7 +171,7 @@ func text(name, s string) value.Field {
 }
 
 // field returns a number in a row, or false.
-func (b *book) field(at Block, k, name string) (uint64, bool) {
+func (b *testLedger) field(at Block, k, name string) (uint64, bool) {
 	b.t.Helper()
 	id, err := rowkey.Row("t", rowkey.Text(k))
 	must.Do(b.t, err)
@@ -252,7 +252,7 @@ func (c *crowd) spec() table.Spec {
 // fill adds n transactions to a pool: some seen on top of the ones before, some as their
 // author saw the rows at first, so that they often conflict. It returns what the overlay
 // says becomes of each.
-func (c *crowd) fill(b *book, w store.Writer, p *PendingBatch, head Block, n int) []object.Verdict {
+func (c *crowd) fill(b *testLedger, w store.Writer, p *PendingBatch, head Block, n int) []object.Verdict {
 	b.t.Helper()
 	stale, live := NewOverlay(b.t.Context(), b.Runtime, b.State(head)), NewOverlay(b.t.Context(), b.Runtime, b.State(head))
 	var verdicts []object.Verdict

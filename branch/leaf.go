@@ -16,15 +16,15 @@ import (
 
 // workerState is the memory that one worker reuses from transaction to transaction.
 type workerState struct {
-	out       execution.Outcome
-	view      view
-	ids       []uint32 // slot of each effect
-	locked    []uint32 // ids in ascending order
-	cells     []*cell  // cell of each effect
-	merging   execution.MergeContext
-	exclusive *exclusiveView // replaces view for a transaction that runs alone
-	discovery discoveryView  // replaces both during access discovery
-	after     []dirtyrows.Row
+	out          execution.Outcome
+	view         view
+	ids          []uint32 // slot of each effect
+	locked       []uint32 // ids in ascending order
+	cells        []*cell  // cell of each effect
+	mergeContext execution.MergeContext
+	exclusive    *exclusiveView // replaces view for a transaction that runs alone
+	discovery    discoveryView  // replaces both during access discovery
+	after        []dirtyrows.Row
 }
 
 // writableSlot returns the slot of the row that e changes, or an error if the transaction has not declared
@@ -95,7 +95,7 @@ func (s *stage) runOne(ctx context.Context, span *Span, i int, at dtt.Space, h *
 		seen = h.exclusive
 	}
 
-	if err := s.runtime.Run(it.tx, it.dict, seen, span.mergeContext(it.index, &h.merging), &h.out); err != nil {
+	if err := s.runtime.Run(it.tx, it.dict, seen, span.mergeContext(it.index, &h.mergeContext), &h.out); err != nil {
 		return err
 	}
 	d.cost = h.out.CostUnits

@@ -15,7 +15,7 @@ import (
 
 // growing returns transactions that each lengthen the row "r" by about so many bytes, in
 // fields of their own, all authored on the same state.
-func (b *book) growing(head Block, n, sizeBytes int) Batch {
+func (b *testLedger) growing(head Block, n, sizeBytes int) Batch {
 	b.t.Helper()
 	p := NewPendingBatch(head)
 	for i := range n {
@@ -44,7 +44,7 @@ func limited(entries []object.Entry) (n int) {
 // Who fits into a row that is nearly full depends on who comes first, so the changes of
 // such a row keep their order.
 func TestRowsGrowToTheirLimitInBlockOrder(t *testing.T) {
-	b := newBook(t, 2)
+	b := newTestLedger(t, 2)
 	head := b.commit(b.root, put("r", num("a", 1)))
 	batch := b.growing(head, 400, 300) // 120 KB for a row of at most 63
 	spans := []Span{{Batch: batch, Count: batch.Count}}
@@ -71,7 +71,7 @@ func TestRowsGrowToTheirLimitInBlockOrder(t *testing.T) {
 
 // Changes of a row that all fit commute, up to the last byte that is sure to fit.
 func TestRowsThatStayBelowTheirLimitGrowInAnyOrder(t *testing.T) {
-	b := newBook(t, 2)
+	b := newTestLedger(t, 2)
 	head := b.commit(b.root, put("r", num("a", 1)))
 	batch := b.growing(head, 100, 300)
 	spans := []Span{{Batch: batch, Count: batch.Count}}
@@ -90,7 +90,7 @@ func TestRowsThatStayBelowTheirLimitGrowInAnyOrder(t *testing.T) {
 // A pool is executed in parts, each of which may find that a row has room for all its
 // changes. The block with all of them is valid all the same.
 func TestRowsThatGrowInEveryPartOfABlock(t *testing.T) {
-	b := newBook(t, 4)
+	b := newTestLedger(t, 4)
 	head := b.commit(b.root, put("r", num("n", 1)))
 	for _, parts := range []int{2, 3, 7} {
 		var block Block
@@ -119,7 +119,7 @@ func TestRowsThatGrowInEveryPartOfABlock(t *testing.T) {
 // The overlay and the executor exclude alike what does not fit, and half of a transaction
 // is never made.
 func TestWhatDoesNotFitIsLeftOutAsAWhole(t *testing.T) {
-	b := newBook(t, 2)
+	b := newTestLedger(t, 2)
 	head := b.commit(b.root, put("r", text("a", strings.Repeat("x", 40<<10))), put("small", num("n", 1)))
 	p := NewPendingBatch(head)
 	specs := []table.Spec{

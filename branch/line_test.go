@@ -13,27 +13,27 @@ import (
 	"aergo/repo/store"
 )
 
-// counted counts how often each object is read.
-type counted struct {
+// readCounter counts how often each object is read.
+type readCounter struct {
 	store.Reader
 	reads map[object.Hash]int
 }
 
-func (c counted) Get(ctx context.Context, id object.Hash) ([]byte, error) {
+func (c readCounter) Get(ctx context.Context, id object.Hash) ([]byte, error) {
 	c.reads[id]++
 	return c.Reader.Get(ctx, id)
 }
 
 // However many blocks are looked for, in whatever order, each is read once.
 func TestLineReadsBlocksOnce(t *testing.T) {
-	b := newBook(t, 1)
+	b := newTestLedger(t, 1)
 	blocks := []Block{b.root}
 	for i := range 40 {
 		blocks = append(blocks, b.commit(blocks[i], put(fmt.Sprint(i))))
 	}
 	reads := map[object.Hash]int{}
 	head := blocks[len(blocks)-1]
-	l := chain.NewHeightIndex(Chain{Objects: counted{b.mem, reads}}, head)
+	l := chain.NewHeightIndex(Chain{Objects: readCounter{b.mem, reads}}, head)
 	random := random.New(t)
 	for range 400 {
 		want := blocks[random.IntN(len(blocks))]

@@ -115,7 +115,7 @@ func CheckExtensions(b Block) error {
 	if err != nil {
 		return err
 	}
-	known := []uint64{object.ExtensionFounding, object.ExtensionGrounds, object.ExtensionEdition}
+	known := []uint64{object.ExtensionFounding, object.ExtensionResolverBases, object.ExtensionEdition}
 	if editions.Of(edition).CellMerge {
 		known = append(known, object.ExtensionHorizon, object.ExtensionOpaque)
 	}
@@ -127,7 +127,7 @@ func CheckExtensions(b Block) error {
 		case !slices.Contains(known, e.ID):
 		case !e.Critical:
 			return fmt.Errorf("%w: extension %d is not critical", FaultExtensionForm, e.ID)
-		case e.ID == object.ExtensionGrounds && b.MergeMode != object.ModeResolve:
+		case e.ID == object.ExtensionResolverBases && b.MergeMode != object.ModeResolve:
 			return fmt.Errorf("%w: it names grounds and merges by no resolver", FaultExtensionForm)
 		}
 	}

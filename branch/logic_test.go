@@ -24,10 +24,10 @@ func sqlLogic(m MergeLogic) (Logic, error) {
 	return r.ForMerge(), nil
 }
 
-// newRuledBook is newBook whose ledger runs merge logics.
-func newRuledBook(t testing.TB, workers int) *book {
+// newRuledLedger is newTestLedger whose ledger runs merge logics.
+func newRuledLedger(t testing.TB, workers int) *testLedger {
 	t.Helper()
-	b := newBook(t, workers)
+	b := newTestLedger(t, workers)
 	b.Logics = sqlLogic
 	return b
 }
@@ -35,7 +35,7 @@ func newRuledBook(t testing.TB, workers int) *book {
 func rules(source string) MergeLogic { return MergeLogic{Name: "rules", Source: []byte(source)} }
 
 // found writes the founding block of a branch, and returns it.
-func (b *book) found(parent Block, name string, logic MergeLogic) (block Block) {
+func (b *testLedger) found(parent Block, name string, logic MergeLogic) (block Block) {
 	b.t.Helper()
 	b.write(func(w store.Writer) {
 		var err error
@@ -46,7 +46,7 @@ func (b *book) found(parent Block, name string, logic MergeLogic) (block Block) 
 }
 
 // logicOf returns the source of a branch's merge logic at a block, "" for none.
-func (b *book) logicOf(at Block, branch object.Hash) string {
+func (b *testLedger) logicOf(at Block, branch object.Hash) string {
 	b.t.Helper()
 	m, err := b.MergeLogic(b.t.Context(), at, branch)
 	must.Do(b.t, err)
@@ -57,7 +57,7 @@ func (b *book) logicOf(at Block, branch object.Hash) string {
 }
 
 func TestFoundingFixesTheLogicOfItsBranch(t *testing.T) {
-	b := newRuledBook(t, 2)
+	b := newRuledLedger(t, 2)
 	base := b.commit(b.root, put("a", num("n", 1)))
 	first := b.found(base, "shop", rules("on *: sum;"))
 	must.Do(t, b.Validate(t.Context(), first))
@@ -115,7 +115,7 @@ func TestNoRowIsASystemKey(t *testing.T) {
 }
 
 func TestLogicsThatAreNotFounded(t *testing.T) {
-	b := newRuledBook(t, 1)
+	b := newRuledLedger(t, 1)
 	bare := *b.Ledger
 	bare.Logics = nil
 	for _, test := range []struct {
@@ -142,7 +142,7 @@ func TestLogicsThatAreNotFounded(t *testing.T) {
 
 // A founding block founds its own branch, is that branch's first, and does nothing else.
 func TestFoundingsThatBreakARuleAreRefused(t *testing.T) {
-	b := newRuledBook(t, 2)
+	b := newRuledLedger(t, 2)
 	base := b.commit(b.root, put("a", num("n", 1)))
 	first := b.found(base, "shop", rules("ours"))
 	next, _ := b.commitOn(first.Branch, first, b.ada, put("a", num("n", 2)))
@@ -209,7 +209,7 @@ func TestFoundingsThatBreakARuleAreRefused(t *testing.T) {
 
 // Only who may make blocks founds, and each signs the founding by itself.
 func TestFoundingNeedsAProducer(t *testing.T) {
-	b := newRuledBook(t, 1)
+	b := newRuledLedger(t, 1)
 	first := b.found(b.root, "shop", rules("ours"))
 	d := b.open(first)
 	d.header.Producer = person("mallory").Identity

@@ -28,8 +28,8 @@ func newNetwork(t *testing.T) (w *town, cleo Signer) {
 	return w, cleo
 }
 
-func firstNetwork() *directory.Founding {
-	return &directory.Founding{
+func firstNetwork() *directory.NetworkSpec {
+	return &directory.NetworkSpec{
 		Network: directory.Network{SlotMillis: 1000, ToleranceMillis: 100, Seats: 3, TermRounds: 10, WindowRounds: 2, CertifyEvery: 8},
 		Anchor:  object.Hash{1}, Tokens: 100,
 	}

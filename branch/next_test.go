@@ -15,16 +15,16 @@ import (
 	"aergo/table/execution"
 )
 
-// clocked is a runtime whose transactions ask for their block, and answer with it: so it is part of their
-// receipts.
-type clocked struct {
+// clockRuntime is a runtime whose transactions ask for their block, and answer with it: so it is part of
+// their receipts.
+type clockRuntime struct {
 	Runtime
 	until uint64 // the last time at which they apply
 	asks  bool
 	runs  atomic.Int64
 }
 
-func (c *clocked) Run(tx *object.Transaction, dict any, view execution.View, m *execution.MergeContext, out *execution.Outcome) error {
+func (c *clockRuntime) Run(tx *object.Transaction, dict any, view execution.View, m *execution.MergeContext, out *execution.Outcome) error {
 	c.runs.Add(1)
 	if err := c.Runtime.Run(tx, dict, view, m, out); err != nil || !c.asks {
 		return err
@@ -39,11 +39,11 @@ func (c *clocked) Run(tx *object.Transaction, dict any, view execution.View, m *
 
 func answerIn(b execution.Block) []byte { return object.AppendText(nil, fmt.Sprint(b)) }
 
-// clockedBook returns a book of the newest edition, and a pool with one transaction that was executed at its
-// time.
-func clockedBook(t *testing.T, asks bool) (*book, *clocked, *PendingBatch) {
-	b := newBook(t, 2)
-	c := &clocked{Runtime: b.Runtime, until: math.MaxUint64, asks: asks}
+// newClockedLedger returns a book of the newest edition, and a pool with one transaction that was executed at
+// its time.
+func newClockedLedger(t *testing.T, asks bool) (*testLedger, *clockRuntime, *PendingBatch) {
+	b := newTestLedger(t, 2)
+	c := &clockRuntime{Runtime: b.Runtime, until: math.MaxUint64, asks: asks}
 	b.Edition, b.Runtime = Edition, c
 
 	p := NewPendingBatch(b.root)
@@ -53,7 +53,7 @@ func clockedBook(t *testing.T, asks bool) (*book, *clocked, *PendingBatch) {
 	return b, c, p
 }
 
-func (b *book) commitAt(p *PendingBatch, head Block, now uint64) (block Block, err error) {
+func (b *testLedger) commitAt(p *PendingBatch, head Block, now uint64) (block Block, err error) {
 	b.write(func(w store.Writer) {
 		block, _, err = b.Commit(b.t.Context(), w, p, CommitRequest{Branch: b.branch, Head: head, Author: b.ada, Sealer: b.ada, Now: now})
 	})
@@ -65,7 +65,7 @@ func TestTransactionsSeeTheirBlock(t *testing.T) {
 	for name, clock := range map[string]struct{ moved, want int64 }{
 		"later": {60_000, 60_000}, "at once": {0, 0}, "set back a little": {-5000, 0},
 	} {
-		b, _, p := clockedBook(t, true)
+		b, _, p := newClockedLedger(t, true)
 		block, err := b.commitAt(p, b.root, uint64(int64(p.TimeMillis)+clock.moved))
 		must.Do(t, err)
 		must.Do(t, b.Validate(t.Context(), block))
@@ -74,7 +74,7 @@ func TestTransactionsSeeTheirBlock(t *testing.T) {
 		}
 
 		var got []byte
-		must.Do(t, b.Trace(t.Context(), block, func(tr TxTrace) error { got = tr.Told.Answer; return nil }))
+		must.Do(t, b.Trace(t.Context(), block, func(tr TxTrace) error { got = tr.Output.Answer; return nil }))
 		if want := answerIn(execution.Block{
 			Height: 1, TimeMillis: block.TimeMillis, Parent: b.root.ID, Lineage: block.Lineage,
 		}); !bytes.Equal(got, want) {
@@ -91,7 +91,7 @@ func TestWhatIsPendingRunsAgainIfItMayDiffer(t *testing.T) {
 	}{
 		"asks, later": {true, 1, 1}, "asks, at once": {true, 0, 0}, "does not ask": {false, 60_000, 0}, "clock set far back": {false, -60_000, 1},
 	} {
-		b, c, p := clockedBook(t, test.asks)
+		b, c, p := newClockedLedger(t, test.asks)
 		c.runs.Store(0)
 		_, err := b.commitAt(p, b.root, uint64(int64(p.TimeMillis)+test.moved))
 		if err != nil || c.runs.Load() != test.runs {
@@ -101,7 +101,7 @@ func TestWhatIsPendingRunsAgainIfItMayDiffer(t *testing.T) {
 }
 
 func TestACallWhoseTimeIsOverStaysPending(t *testing.T) {
-	b, c, p := clockedBook(t, true)
+	b, c, p := newClockedLedger(t, true)
 	c.until = p.TimeMillis + 1000
 
 	_, err := b.commitAt(p, b.root, c.until+1)
@@ -122,7 +122,7 @@ func TestNoCallSeesATimeThatHasNotCome(t *testing.T) {
 	const year = 365 * 24 * 3600 * 1000
 
 	for _, asks := range []bool{true, false} {
-		b, _, p := clockedBook(t, asks)
+		b, _, p := newClockedLedger(t, asks)
 		ahead, err := b.commitAt(NewPendingBatch(b.root), b.root, b.timeMillis+year)
 		must.Do(t, err)
 		if _, err := b.commitAt(p, ahead, b.tick()); errors.Is(err, ErrAhead) != asks || err != nil && !asks {
@@ -133,7 +133,7 @@ func TestNoCallSeesATimeThatHasNotCome(t *testing.T) {
 
 func TestRehearsalsSayWhetherTheTimeCounts(t *testing.T) {
 	for _, asks := range []bool{true, false} {
-		b, c, p := clockedBook(t, asks)
+		b, c, p := newClockedLedger(t, asks)
 		a := b.accepted(b.sign(b.ada, b.root, p, nil))
 		c.until = b.tick()
 

@@ -19,7 +19,7 @@ import (
 	"aergo/table"
 )
 
-func (b *book) commitPool(w store.Writer, p *PendingBatch, head Block) Block {
+func (b *testLedger) commitPool(w store.Writer, p *PendingBatch, head Block) Block {
 	b.t.Helper()
 	block, _, err := b.Commit(b.t.Context(), w, p, CommitRequest{
 		Branch: b.branch, Head: head, Author: b.ada, Sealer: b.ada, Message: "pool", Authored: 1, Now: b.tick(),
@@ -43,7 +43,7 @@ func numbered(n int) [][]table.Spec {
 // However a pool is executed on the way, in parts or at the end, the block is the same.
 func TestCommitDoesNotDependOnWhatWasDoneBefore(t *testing.T) {
 	rng := random.New(t)
-	b := newBook(t, 3)
+	b := newTestLedger(t, 3)
 	txs := numbered(700)
 	type roots struct{ state, receipts object.Hash }
 	seen := map[roots]bool{}
@@ -85,7 +85,7 @@ func TestCommitDoesNotDependOnWhatWasDoneBefore(t *testing.T) {
 
 // A pool that was prepared on another head is executed on the new one, or refused as a whole.
 func TestPoolsMoveToAnotherHead(t *testing.T) {
-	b := newBook(t, 2)
+	b := newTestLedger(t, 2)
 	base := b.commit(b.root, put("a", num("n", 1)), put("b", num("n", 1)))
 	p := NewPendingBatch(base)
 	b.author(p, NewOverlay(t.Context(), b.Runtime, b.State(base)), put("a", num("n", 2)), put("c", num("n", 2)))
@@ -113,7 +113,7 @@ func TestPoolsMoveToAnotherHead(t *testing.T) {
 
 // Somebody who may not write is let in by an order of who may.
 func TestCommitForAnother(t *testing.T) {
-	b := newBook(t, 2)
+	b := newTestLedger(t, 2)
 	block, batch := b.commitOn(b.branch, b.root, person("ben"), put("a", num("n", 1)))
 	must.Do(t, b.Validate(t.Context(), block))
 	body := b.open(block).body
@@ -130,7 +130,7 @@ func TestCommitForAnother(t *testing.T) {
 // An import through Ingest is what authoring one by one gives, chunk by chunk.
 func TestIngestIsAuthoringOneByOne(t *testing.T) {
 	for _, n := range []int{0, 1, 300, 6000} {
-		b := newBook(t, 3)
+		b := newTestLedger(t, 3)
 		head := b.commit(b.root, put("count", num("n", 0)))
 		p, q := NewPendingBatch(head), NewPendingBatch(head)
 		b.author(p, NewOverlay(t.Context(), b.Runtime, b.State(head)), put("before", num("n", 1)))
@@ -166,7 +166,7 @@ func TestIngestIsAuthoringOneByOne(t *testing.T) {
 // What is executed while more is written is what executing all of it at the end gives.
 func TestAheadIsMaterialise(t *testing.T) {
 	for _, n := range []int{0, 1, 300, 6000} {
-		b := newBook(t, 3)
+		b := newTestLedger(t, 3)
 		head := b.commit(b.root, put("count", num("n", 0)))
 		p, q := NewPendingBatch(head), NewPendingBatch(head)
 		b.write(func(w store.Writer) {
@@ -195,7 +195,7 @@ func TestAheadIsMaterialise(t *testing.T) {
 }
 
 // write1by1 adds the transactions of an import to a pool, and calls added after each.
-func (b *book) write1by1(p *PendingBatch, n int, added func() error) {
+func (b *testLedger) write1by1(p *PendingBatch, n int, added func() error) {
 	b.t.Helper()
 	for i := range n {
 		p.Open.Add(&object.Transaction{Payload: payloadOf(b.t, p.Open, i)})
@@ -204,7 +204,7 @@ func (b *book) write1by1(p *PendingBatch, n int, added func() error) {
 }
 
 func TestAheadReportsWhatDoesNotApply(t *testing.T) {
-	b := newBook(t, 3)
+	b := newTestLedger(t, 3)
 	head := b.commit(b.root, put("count", num("n", 0)), put("imported 0000005", num("n", 0)))
 	b.write(func(w store.Writer) {
 		p := NewPendingBatch(head)
@@ -220,7 +220,7 @@ func TestAheadReportsWhatDoesNotApply(t *testing.T) {
 }
 
 func TestAheadCanBeAborted(t *testing.T) {
-	b := newBook(t, 3)
+	b := newTestLedger(t, 3)
 	head := b.commit(b.root, put("count", num("n", 0)))
 	w, err := b.mem.Begin(t.Context())
 	must.Do(t, err)
@@ -256,7 +256,7 @@ func (v believer) Exists(k []byte) (bool, error)                 { return slices
 func (v believer) Field([]byte, string) ([]byte, bool, error)    { return nil, false, nil }
 func (v believer) Row(k []byte) (row []byte, ok bool, err error) { return nil, false, nil }
 
-func (b *book) feed(in *Ingest, n int) {
+func (b *testLedger) feed(in *Ingest, n int) {
 	b.t.Helper()
 	for i := range n {
 		_, err := in.Add(b.t.Context(), &object.Transaction{Payload: payloadOf(b.t, in.Names(), i)})
@@ -265,7 +265,7 @@ func (b *book) feed(in *Ingest, n int) {
 }
 
 func TestIngestReportsWhatDoesNotApply(t *testing.T) {
-	b := newBook(t, 3)
+	b := newTestLedger(t, 3)
 	head := b.commit(b.root, put("count", num("n", 0)), put("imported 0000005", num("n", 0)))
 	b.write(func(w store.Writer) {
 		p := NewPendingBatch(head)
@@ -293,7 +293,7 @@ func TestIngestReportsWhatDoesNotApply(t *testing.T) {
 }
 
 func TestIngestCanBeAborted(t *testing.T) {
-	b := newBook(t, 3)
+	b := newTestLedger(t, 3)
 	head := b.commit(b.root, put("count", num("n", 0)))
 	w, err := b.mem.Begin(t.Context())
 	must.Do(t, err)
@@ -330,7 +330,7 @@ func TestTraceLeadsFromStateToState(t *testing.T) {
 	w.traces(t, limit, full)
 }
 
-func (b *book) traces(t *testing.T, parent, block Block) {
+func (b *testLedger) traces(t *testing.T, parent, block Block) {
 	t.Helper()
 	rows := map[string][]byte{}
 	var applied []TxID
@@ -401,7 +401,7 @@ func (w *chunkReads) Get(ctx context.Context, h object.Hash) ([]byte, error) {
 }
 
 func TestWhatIsExecutedAheadIsNotReadBack(t *testing.T) {
-	b := newBook(t, 3)
+	b := newTestLedger(t, 3)
 	head := b.commit(b.root, put("count", num("n", 0)))
 	inner, err := b.mem.Begin(t.Context())
 	must.Do(t, err)

@@ -89,19 +89,19 @@ type Reconciliation struct {
 	// conflicts that are added to them.
 	Over, Passed []conflictsv1.CellTx
 	// Said are the source's decisions that the target adopts, by cell.
-	Said map[conflictsv1.Cell][]LeftOut
+	Said map[conflictsv1.Cell][]DisputedTx
 }
 
 // applyDisputes applies the merge's changes to the conflict records of edition 1.
 func (r *Reconciliation) applyDisputes(book *conflictsv1.Set) {
 	for _, p := range r.Decided {
-		book.DecideByMerge(p.Cell, p.LeftOut)
+		book.DecideByMerge(p.Cell, p.ExcludedTx)
 	}
 	for _, p := range r.Over {
-		book.Remove(p.Cell, func(l LeftOut) bool { return l == p.LeftOut })
+		book.Remove(p.Cell, func(l DisputedTx) bool { return l == p.ExcludedTx })
 	}
 	for _, p := range r.Passed {
-		book.Add(p.Cell, p.LeftOut)
+		book.Add(p.Cell, p.ExcludedTx)
 	}
 	for c, disputes := range r.Said {
 		book.AdoptDecisions(c, disputes)

@@ -18,7 +18,7 @@ import (
 
 // submissions are batches of random transactions whose authors do not see each other, signed
 // by ada on a head.
-func submissions(b *book, rng *rand.Rand, head Block, n int) []*AcceptedBatch {
+func submissions(b *testLedger, rng *rand.Rand, head Block, n int) []*AcceptedBatch {
 	b.t.Helper()
 	c := &crowd{rng: rng, rows: 40, hot: 4, wild: true}
 	var out []*AcceptedBatch
@@ -31,7 +31,7 @@ func submissions(b *book, rng *rand.Rand, head Block, n int) []*AcceptedBatch {
 }
 
 // accepted reads a batch that is stored.
-func (b *book) accepted(batch Batch) *AcceptedBatch {
+func (b *testLedger) accepted(batch Batch) *AcceptedBatch {
 	b.t.Helper()
 	ctx := context.Background()
 	record, err := b.mem.Get(ctx, batch.ID)
@@ -103,7 +103,7 @@ func TestRehearsalsGiveTheVerdictsOfTheBlock(t *testing.T) {
 // TestRehearsalsAdmitWhatABlockTakes: what checkDirect and the rest refuse in a block is
 // refused before.
 func TestRehearsalsAdmitWhatABlockTakes(t *testing.T) {
-	b := newBook(t, 1)
+	b := newTestLedger(t, 1)
 	head := b.commit(b.root, put("a", num("n", 1)))
 	elsewhere, _ := b.commitOn(object.Hash{9}, b.root, b.ada, put("b", num("n", 1)))
 	for what, change := range map[string]func(*object.Batch){
@@ -146,7 +146,7 @@ func TestRehearsalsKnowTheWindow(t *testing.T) {
 }
 
 func TestRehearsalsTellWhoNeedsAnOrder(t *testing.T) {
-	b := newBook(t, 1)
+	b := newTestLedger(t, 1)
 	head := b.commit(b.root, put("a", num("n", 1)))
 	re := b.Rehearse(t.Context(), b.branch, head)
 	for who, want := range map[string]bool{"ada": true, "eve": false} {

@@ -11,7 +11,7 @@ import (
 )
 
 // repeatAll repeats batches on a head, and returns how many had to be run.
-func repeatAll(t *testing.T, b *book, head Block, earlier *Rehearsal, all []*AcceptedBatch) (re *Rehearsal, runs int) {
+func repeatAll(t *testing.T, b *testLedger, head Block, earlier *Rehearsal, all []*AcceptedBatch) (re *Rehearsal, runs int) {
 	t.Helper()
 	re = b.Rehearse(t.Context(), b.branch, head)
 
@@ -30,7 +30,7 @@ func repeatAll(t *testing.T, b *book, head Block, earlier *Rehearsal, all []*Acc
 
 // Only what reads a row that has changed is run again.
 func TestRepeatRunsWhatABlockHasTouched(t *testing.T) {
-	b := newBook(t, 1)
+	b := newTestLedger(t, 1)
 	head := b.commit(b.root, put("a", num("n", 1)), put("b", num("n", 1)))
 	var all []*AcceptedBatch
 	for _, key := range []string{"a", "b", "c"} {

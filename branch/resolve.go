@@ -35,7 +35,7 @@ type ResolverInput struct {
 	Logic          *MergeLogic     // of the target branch
 	Owner          object.Identity // of the repository that merges; see directory.Directory.OwnerFor
 	Target, Source Block
-	Grounds        []Block // resolver bases, on the target's chain
+	ResolverBases  []Block // resolver bases, on the target's chain
 }
 
 // EncodeResolverBases returns the header extension that names the given resolver bases.
@@ -44,7 +44,7 @@ func EncodeResolverBases(bases []Block) object.Extension {
 	for i := range bases {
 		ids[i] = bases[i].ID
 	}
-	return object.Extension{ID: object.ExtensionGrounds, Critical: true, Data: encodeHashes(ids)}
+	return object.Extension{ID: object.ExtensionResolverBases, Critical: true, Data: encodeHashes(ids)}
 }
 
 func encodeHashes(ids []object.Hash) []byte {
@@ -71,13 +71,13 @@ func decodeHashes(data []byte, most int) ([]object.Hash, error) {
 // ResolverBases returns the resolver bases that the header of b names, if any. These are the earlier blocks
 // on which a merge of edition 0 runs the source's transactions, to find the values that merge logic compares.
 func ResolverBases(b Block) ([]object.Hash, error) {
-	data, ok := object.FindExtension(b.Extensions, object.ExtensionGrounds)
+	data, ok := object.FindExtension(b.Extensions, object.ExtensionResolverBases)
 	if !ok {
 		return nil, nil
 	}
 	ids, err := decodeHashes(data, maxResolverBases)
 	if err != nil {
-		return nil, fmt.Errorf("%w: %w", FaultGrounds, err)
+		return nil, fmt.Errorf("%w: %w", FaultResolverBases, err)
 	}
 	return ids, nil
 }
@@ -92,13 +92,13 @@ func (l *Ledger) loadResolverBases(ctx context.Context, p *preparedBlock) ([]Blo
 	for _, id := range ids {
 		b, err := l.Block(ctx, id)
 		if errors.Is(err, store.ErrNotFound) {
-			return nil, fmt.Errorf("%w: ground: %w", FaultGrounds, err)
+			return nil, fmt.Errorf("%w: ground: %w", FaultResolverBases, err)
 		}
 		if err != nil {
 			return nil, err
 		}
 		if at, err := p.ancestors(l.Chain).At(ctx, b.Height); err != nil || at != id {
-			return nil, fmt.Errorf("%w: ground %s is not a block of its branch", FaultGrounds, id.Short())
+			return nil, fmt.Errorf("%w: ground %s is not a block of its branch", FaultResolverBases, id.Short())
 		}
 		bases = append(bases, b)
 	}
@@ -160,7 +160,7 @@ func (r *ResolverSession) Author(b *Batch) execution.Author {
 
 // findSides fills r.sides with the base and source versions of the rows that both sides have changed.
 func (l *Ledger) findSides(ctx context.Context, r *ResolverSession, from ResolverInput, spans []Span) error {
-	if len(from.Grounds) == 0 {
+	if len(from.ResolverBases) == 0 {
 		return nil
 	}
 	var merged []Span
@@ -170,7 +170,7 @@ func (l *Ledger) findSides(ctx context.Context, r *ResolverSession, from Resolve
 		}
 	}
 
-	contested, err := l.contestedRows(ctx, from.Target, from.Grounds, merged)
+	contested, err := l.contestedRows(ctx, from.Target, from.ResolverBases, merged)
 	if err != nil || len(contested) == 0 {
 		return err
 	}
@@ -181,7 +181,7 @@ func (l *Ledger) findSides(ctx context.Context, r *ResolverSession, from Resolve
 		}
 	}
 
-	for _, base := range from.Grounds {
+	for _, base := range from.ResolverBases {
 		overlay := NewOverlay(ctx, l.Runtime, l.State(base)).WithBlock(from.Next)
 		err := l.eachDeclared(ctx, merged, func(it *stageTx, _ []execution.Access) error {
 			out := &overlay.out

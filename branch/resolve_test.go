@@ -20,7 +20,7 @@ import (
 
 // twoBranches are a branch with merge logic and another that is to be merged into it.
 type twoBranches struct {
-	*book
+	*testLedger
 	logic        MergeLogic
 	base         Block // of both, the founding block
 	ours, theirs Block
@@ -29,8 +29,8 @@ type twoBranches struct {
 // quarrel founds a branch and lets two sides work on it: each a list of blocks.
 func quarrel(t testing.TB, source string, base, ours, theirs []([]table.Spec)) *twoBranches {
 	t.Helper()
-	b := newRuledBook(t, 2)
-	m := &twoBranches{book: b, logic: rules(source)}
+	b := newRuledLedger(t, 2)
+	m := &twoBranches{testLedger: b, logic: rules(source)}
 	m.base = b.found(b.commit(b.root, base...), "shop", m.logic)
 	m.ours, _ = b.commitOn(m.base.Branch, m.base, b.ada, ours...)
 	m.theirs, _ = b.commitOn(object.Hash{3}, m.base, person("ben"), theirs...)
@@ -52,7 +52,7 @@ func (m *twoBranches) resolve(target, source Block, grounds ...Block) (block Blo
 		must.Do(m.t, SettleSpans(m.t.Context(), Chain{Objects: w}, m.Runtime, x.State(), spans, 2))
 		var r *ResolverSession
 		r, err = m.OpenResolver(m.t.Context(),
-			ResolverInput{Logic: &m.logic, Owner: m.ada.Identity, Target: target, Source: source, Grounds: grounds}, spans)
+			ResolverInput{Logic: &m.logic, Owner: m.ada.Identity, Target: target, Source: source, ResolverBases: grounds}, spans)
 		must.Do(m.t, err)
 		defer func() { must.Do(m.t, r.Close()) }()
 		if err = x.Propose(m.t.Context(), spans); err != nil {
@@ -211,8 +211,8 @@ func TestResolversAreExecutedAgain(t *testing.T) {
 // again.
 func TestTheOwnerIsWhoMadeTheBlock(t *testing.T) {
 	source := "CASE WHEN has_role('owner') THEN theirs ELSE exclude('not you') END"
-	b := newRuledBook(t, 1)
-	m := &twoBranches{book: b, logic: rules(source)}
+	b := newRuledLedger(t, 1)
+	m := &twoBranches{testLedger: b, logic: rules(source)}
 	m.base = b.found(b.commit(b.root, put("a", num("n", 1)), put("b", num("n", 1))), "shop", m.logic)
 	m.ours, _ = b.commitOn(m.base.Branch, m.base, b.ada, put("a", num("n", 2)), put("b", num("n", 2)))
 	m.theirs, _ = b.commitOn(object.Hash{3}, m.base, b.ada, put("a", num("n", 3)))
@@ -233,13 +233,13 @@ func TestTheOwnerIsWhoMadeTheBlock(t *testing.T) {
 		ID: m.Directory.ID, Genesis: m.Directory.Genesis, Height: m.Directory.Height, Lineage: m.Directory.Lineage,
 		Founder: m.Directory.Founder, Owner: person("cleo").Identity, View: m.Directory.View,
 	}
-	if got, err := clone.foreseen(t, block); err != nil || got != m.ada.Identity.Key {
+	if got, err := clone.predictOwner(t, block); err != nil || got != m.ada.Identity.Key {
 		t.Errorf("to a clone the owner is %x, %v", got[:4], err)
 	}
 }
 
-// foreseen returns whom the ledger takes for the owner of the repository of a resolved block.
-func (l *Ledger) foreseen(t *testing.T, b Block) ([object.PublicSize]byte, error) {
+// predictOwner returns whom the ledger takes for the owner of the repository of a resolved block.
+func (l *Ledger) predictOwner(t *testing.T, b Block) ([object.PublicSize]byte, error) {
 	t.Helper()
 	parent, err := l.Block(t.Context(), b.Parent)
 	must.Do(t, err)
@@ -265,8 +265,8 @@ func TestResolvedHistoriesAreTheSameForAll(t *testing.T) {
 		"on *: theirs;", "on *: ours;", "on *: newest;",
 		"on t.a: ours; on *: CASE WHEN cell.row_key LIKE '%hot%' THEN theirs ELSE exclude('cold') END;",
 	} {
-		b := newRuledBook(t, 1+i)
-		m := &twoBranches{book: b, logic: rules(source)}
+		b := newRuledLedger(t, 1+i)
+		m := &twoBranches{testLedger: b, logic: rules(source)}
 		c := &crowd{rng: rng, rows: 12, hot: 6}
 		m.base = b.found(m.crowded(c, b.branch, b.root, 40), "shop", m.logic)
 		m.ours = m.crowded(c, m.base.Branch, m.base, 120)
@@ -289,7 +289,7 @@ func TestResolvedHistoriesAreTheSameForAll(t *testing.T) {
 			must.Do(t, l.Validate(t.Context(), block))
 			must.Do(t, l.Validate(t.Context(), alone))
 			other := *m
-			other.book = &book{Ledger: &l, t: t, mem: m.mem, ada: m.ada, branch: m.branch, timeMillis: m.timeMillis}
+			other.testLedger = &testLedger{Ledger: &l, t: t, mem: m.mem, ada: m.ada, branch: m.branch, timeMillis: m.timeMillis}
 			again, err := other.resolve(m.ours, m.theirs, m.base)
 			must.Do(t, err)
 			if again.Header.State != block.Header.State || again.Header.Account != block.Header.Account || again.Receipts != block.Receipts ||
@@ -308,7 +308,7 @@ func (m *twoBranches) crowded(c *crowd, branch object.Hash, head Block, n int) (
 	m.t.Helper()
 	m.write(func(w store.Writer) {
 		p := NewPendingBatch(head)
-		c.fill(m.book, w, p, head, n)
+		c.fill(m.testLedger, w, p, head, n)
 		must.Do(m.t, p.CloseChunk(w, true))
 		batch, err := PutBatch(w, &object.Batch{
 			Lineage: m.Directory.Lineage, TimeMillis: m.tick(), Mark: object.Mark{Block: head.ID, Height: head.Height},
@@ -345,7 +345,7 @@ func TestEachConflictIsAskedAboutOnce(t *testing.T) {
 			return counted, err
 		}
 		other := *m
-		other.book = &book{Ledger: &l, t: t, mem: m.mem, ada: m.ada, branch: m.branch, timeMillis: m.timeMillis}
+		other.testLedger = &testLedger{Ledger: &l, t: t, mem: m.mem, ada: m.ada, branch: m.branch, timeMillis: m.timeMillis}
 		block, err := other.resolve(m.ours, m.theirs, m.base)
 		must.Do(t, err)
 		if got, _ := m.field(block, "hot", "n"); got != 7+100+n-1-1 || counted.calls.Load() != n {

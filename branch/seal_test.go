@@ -10,7 +10,7 @@ import (
 )
 
 func TestWhatCannotBeDecodedIsNotSigned(t *testing.T) {
-	b := newBook(t, 1)
+	b := newTestLedger(t, 1)
 	named := b.ada
 	named.Identity.Name = strings.Repeat("n", object.MaxNameBytes+1)
 

@@ -15,7 +15,7 @@ import (
 
 // cutBlock returns transactions that wait for each other at a few rows, and a tree for
 // them with cuts.
-func cutBlock(t *testing.T) (*book, Block, []Span, dtt.Tree) {
+func cutBlock(t *testing.T) (*testLedger, Block, []Span, dtt.Tree) {
 	t.Helper()
 	rng := random.New(t)
 	b, head := seeded(t, rng)
@@ -97,7 +97,7 @@ func withClaims(t dtt.Tree, change func(*dtt.Claim)) (dtt.Tree, error) {
 
 // A row that two transactions may change side by side is not one that a cut may copy.
 func TestRowsThatAreSharedAreNotClaimed(t *testing.T) {
-	b := newBook(t, 2)
+	b := newTestLedger(t, 2)
 	head := b.commit(b.root, put("x", num("a", 0), num("n", 0)), put("y", num("a", 0)))
 	for name, other := range map[string][]table.Spec{
 		"another field":   one(table.Put, "x", 0, num("b", 1)),

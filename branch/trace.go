@@ -17,7 +17,7 @@ type TxTrace struct {
 	Effects []execution.Effect
 	Before  [][]byte              // row before each effect; nil if absent
 	After   [][]byte              // row after each effect; nil if absent
-	Told    *execution.CallOutput // result and events of a call, or nil
+	Output  *execution.CallOutput // result and events of a call, or nil
 }
 
 // Trace executes the transactions of b again, serially, and calls fn for each that has effects, events or a
@@ -67,7 +67,7 @@ func (l *Ledger) traceSpan(ctx context.Context, overlay *Overlay, span *Span, fn
 		if len(out.Effects)+len(out.Events)+len(out.Result) == 0 {
 			return nil
 		}
-		t := TxTrace{Batch: span.Batch, Index: index, Effects: out.Effects, Told: out.Told()}
+		t := TxTrace{Batch: span.Batch, Index: index, Effects: out.Effects, Output: out.Told()}
 		for i := range out.Effects {
 			before := overlay.rows[string(out.Effects[i].Key)]
 			t.Before = append(t.Before, rowOrNil(before.Data, before.Exists))

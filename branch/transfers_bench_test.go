@@ -42,7 +42,7 @@ const (
 // bank is a ledger on disk with accounts, and encoded blocks of signed transfers that go on
 // from there: each transfer is a batch of its own, and no author has two in a row.
 type bank struct {
-	*book
+	*testLedger
 	folder string // of the store as it is before the blocks
 	parent Block
 	people []Signer
@@ -63,7 +63,7 @@ func newBank(b *testing.B) *bank {
 	b.Helper()
 	k := &bank{folder: b.TempDir()}
 	disk := openDisk(b, k.folder)
-	k.book = newBookIn(b, disk, bankWorkers)
+	k.testLedger = newTestLedgerIn(b, disk, bankWorkers)
 	k.Edition, k.Runtime = Edition, table.RuntimeOf(Edition)
 	k.write(func(w store.Writer) {
 		p := NewPendingBatch(k.root)

@@ -302,12 +302,12 @@ func (l *Ledger) prepareResolver(ctx context.Context, p *preparedBlock, base sta
 
 	owner := p.cited.OwnerFor(p.Producer, p.edition)
 	return l.OpenResolver(ctx, ResolverInput{
-		Next:    p.next(),
-		Logic:   logic,
-		Owner:   owner,
-		Target:  *p.parent,
-		Source:  source,
-		Grounds: bases,
+		Next:          p.next(),
+		Logic:         logic,
+		Owner:         owner,
+		Target:        *p.parent,
+		Source:        source,
+		ResolverBases: bases,
 	}, spans)
 }
 
@@ -393,7 +393,7 @@ func (l *Ledger) compareResults(ctx context.Context, b Block, body *object.Body,
 	if err := compareBodies(body, &ran); err != nil {
 		return err
 	}
-	if got := x.State().Root(); got != b.Header.State && got != l.Erased.Now().InPlaceOf(b.Header.State) {
+	if got := x.State().Root(); got != b.Header.State && got != l.Erased.Now().Resolve(b.Header.State) {
 		return fmt.Errorf("%w: state root is %s, execution gives %s", FaultStateRoot, b.Header.State.Short(), got.Short())
 	}
 

@@ -23,7 +23,7 @@ type draft struct {
 }
 
 // open takes a block apart. Changing the parts changes nothing of the block.
-func (b *book) open(block Block) *draft {
+func (b *testLedger) open(block Block) *draft {
 	b.t.Helper()
 	body, err := b.Body(b.t.Context(), block)
 	must.Do(b.t, err)
@@ -39,7 +39,7 @@ func (b *book) open(block Block) *draft {
 }
 
 // seal puts a block together and seals it, by the rules of encoding alone.
-func (b *book) seal(d *draft, by Signer) (block Block) {
+func (b *testLedger) seal(d *draft, by Signer) (block Block) {
 	b.t.Helper()
 	b.write(func(w store.Writer) {
 		var err error
@@ -54,7 +54,7 @@ func (b *book) seal(d *draft, by Signer) (block Block) {
 	return block
 }
 
-func (b *book) sealHeader(w store.Writer, h *object.Header, by Signer) Block {
+func (b *testLedger) sealHeader(w store.Writer, h *object.Header, by Signer) Block {
 	b.t.Helper()
 	id := object.Sum(h.Encode())
 	sig := by.Private.Sign(key.DomainBlock, b.Directory.Lineage, id)
@@ -73,7 +73,7 @@ type plan struct {
 }
 
 // make executes and seals a plan. Everything in the block fits together.
-func (b *book) make(p plan) (block Block) {
+func (b *testLedger) make(p plan) (block Block) {
 	b.t.Helper()
 	b.write(func(w store.Writer) {
 		x := b.NewExecutor(w, NextBlock{Parent: p.parent, Absorbed: p.absorbed, Now: b.tick()})
@@ -92,7 +92,7 @@ func (b *book) make(p plan) (block Block) {
 }
 
 // order signs an order for a block on head.
-func (b *book) order(head Block, kind object.OrderKind, by Signer, change func(*object.Order)) (id object.Hash) {
+func (b *testLedger) order(head Block, kind object.OrderKind, by Signer, change func(*object.Order)) (id object.Hash) {
 	b.t.Helper()
 	o := &object.Order{
 		Lineage: b.Directory.Lineage, Kind: kind, Branch: b.branch, TimeMillis: b.tick(),
@@ -119,7 +119,7 @@ func items(selections ...object.Selection) func(*object.Order) {
 
 // mergeSpans returns what a merge takes, found the slow way: one transaction at a time, by
 // walking the source's chain back.
-func (b *book) mergeSpans(target, source Block) []Span {
+func (b *testLedger) mergeSpans(target, source Block) []Span {
 	b.t.Helper()
 	type tx struct {
 		batch object.Hash
@@ -177,7 +177,7 @@ func (b *book) mergeSpans(target, source Block) []Span {
 }
 
 // mergePlan is a merge of source into target.
-func (b *book) mergePlan(target, source Block) plan {
+func (b *testLedger) mergePlan(target, source Block) plan {
 	b.t.Helper()
 	return plan{
 		parent: &target, absorbed: &source, orders: []object.Hash{b.order(target, object.OrderMerge, b.ada, from(source))},
@@ -191,7 +191,7 @@ func (b *book) mergePlan(target, source Block) plan {
 //	         \__ theirs - dropped __/          merged from a third branch, then dropped one
 //	         \__ third _/
 type world struct {
-	*book
+	*testLedger
 	ben                Signer // may not write
 	base, ours, merged Block
 	third, theirs      Block
@@ -203,7 +203,7 @@ type world struct {
 }
 
 func newWorld(t testing.TB) *world {
-	w := &world{book: newBook(t, 2), ben: person("ben")}
+	w := &world{testLedger: newTestLedger(t, 2), ben: person("ben")}
 	w.base = w.commit(w.root, put("a", num("n", 1)), put("b", num("n", 1)), put("c", num("n", 1)), put("d", num("n", 1)))
 	feature, third := object.Hash{1}, object.Hash{2}
 	w.ours, w.oursBatch = w.commitOn(w.branch, w.base, w.ada, put("a", num("n", 5)), put("mine", num("n", 5)))

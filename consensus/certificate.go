@@ -15,12 +15,12 @@ type Certificate struct {
 	Branch    object.Hash
 	Height    uint64
 	ID        object.Hash
-	Delegates object.Hash // HashKeys of the set that made the block final: Header.Delegates
-	Signed    []Signed    // by ascending key
+	Delegates object.Hash         // HashKeys of the set that made the block final: Header.Delegates
+	Signed    []DelegateSignature // by ascending key
 }
 
-// Signed is one delegate's signature.
-type Signed struct {
+// DelegateSignature is one delegate's signature.
+type DelegateSignature struct {
 	Key       key.Public
 	Signature key.Signature
 }
@@ -99,7 +99,7 @@ func DecodeCertificate(data []byte) (*Certificate, error) {
 }
 
 // AppendSigned appends a list of signatures.
-func AppendSigned(b []byte, all []Signed) []byte {
+func AppendSigned(b []byte, all []DelegateSignature) []byte {
 	b = object.AppendArray(b, len(all))
 	for _, s := range all {
 		b = object.AppendArray(b, 2)
@@ -111,11 +111,11 @@ func AppendSigned(b []byte, all []Signed) []byte {
 
 // ReadSigned reads a list of signatures without verifying them. It requires strictly ascending keys, so that
 // no delegate counts twice.
-func ReadSigned(r *object.Reader) []Signed {
-	var all []Signed
+func ReadSigned(r *object.Reader) []DelegateSignature {
+	var all []DelegateSignature
 	for i := range r.Array(MaxDelegates) {
 		r.ArrayOf(2)
-		all = append(all, Signed{Key: ReadKey(r), Signature: ReadSignature(r)})
+		all = append(all, DelegateSignature{Key: ReadKey(r), Signature: ReadSignature(r)})
 		if i > 0 && CompareKeys(all[i-1].Key, all[i].Key) >= 0 {
 			r.Fail("signer %s out of order", all[i].Key.Short())
 		}

@@ -27,7 +27,7 @@ func TestCertificate(t *testing.T) {
 		for _, i := range signers {
 			for _, k := range keys {
 				if k.Public() == publics[i] {
-					c.Signed = append(c.Signed, consensus.Signed{
+					c.Signed = append(c.Signed, consensus.DelegateSignature{
 						publics[i], k.Sign(consensus.DomainCertificate, lineage, consensus.AttestationHash(c.Branch, c.Height, c.ID, c.Delegates)),
 					})
 				}

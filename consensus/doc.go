@@ -9,7 +9,7 @@
 // and the results of its requests, and carries out the outputs in order.
 //
 // A delegate must not contradict its own votes, even after a crash. So an engine first writes a record of a
-// vote (RecordPromise), and emits the Send only after the driver has answered the Write with Synced.
+// vote (RecordVoteState), and emits the Send only after the driver has answered the Write with SyncResult.
 //
 // A Protocol creates the engines of one repository. The sub-packages dpos, instant, raft and solo are
 // engines, and finalchain holds the code that instant and raft share. Every engine passes the suite in

@@ -64,18 +64,18 @@ type Input interface{ input() }
 // Tick gives the engine the time, in milliseconds since 1970. A driver sends at least four ticks per slot.
 type Tick struct{ NowMillis uint64 }
 
-// Received delivers a message from a peer. The message is untrusted, and the engine verifies it.
-type Received struct {
+// Delivery delivers a message from a peer. The message is untrusted, and the engine verifies it.
+type Delivery struct {
 	From    Peer
 	Message Message
 }
 
-// Synced reports that all writes up to and including the numbered write are durable.
-type Synced struct{ Write uint64 }
+// SyncResult reports that all writes up to and including the numbered write are durable.
+type SyncResult struct{ Write uint64 }
 
-// Built answers a Produce. Raw is the encoding of Produce.Header with Content and Operations filled in;
+// BuildResult answers a Produce. Raw is the encoding of Produce.Header with Content and Operations filled in;
 // Operations is the hash of Body. The engine retains both slices.
-type Built struct{ Raw, Body []byte }
+type BuildResult struct{ Raw, Body []byte }
 
 // Work tells an engine with Genesis.Prompt whether this node has work for a block. The engine forgets the
 // work when it asks for a block and when a block becomes final, so the driver must then report any remaining
@@ -86,24 +86,24 @@ type Work struct {
 	Own       bool // some of the work can only go into a block that this node produces
 }
 
-// Executed answers an Execute.
-type Executed struct {
+// ExecuteResult answers an Execute.
+type ExecuteResult struct {
 	ID    object.Hash
 	Valid bool
 }
 
-func (Tick) input()     {}
-func (Received) input() {}
-func (Synced) input()   {}
-func (Built) input()    {}
-func (Executed) input() {}
-func (Work) input()     {}
+func (Tick) input()          {}
+func (Delivery) input()      {}
+func (SyncResult) input()    {}
+func (BuildResult) input()   {}
+func (ExecuteResult) input() {}
+func (Work) input()          {}
 
 // Output is a request or a decision of an engine.
 type Output interface{ output() }
 
 // Write asks the driver to append a record. Writes are numbered from 1 and become durable in order, so a
-// crash loses at most a suffix of the unsynced writes. The driver syncs promptly and answers with Synced.
+// crash loses at most a suffix of the unsynced writes. The driver syncs promptly and answers with SyncResult.
 type Write struct {
 	Number uint64
 	Record Record
@@ -115,14 +115,14 @@ type Send struct {
 	Message Message
 }
 
-// Produce asks the driver to build this node's block for the current slot. The driver answers with Built
-// before the slot ends, or not at all.
+// Produce asks the driver to build this node's block for the current slot. The driver answers with
+// BuildResult before the slot ends, or not at all.
 //
 // The driver fills in Content and Operations of Header, and changes nothing else. Operations is the HashBody
 // of Engine.Body. Without work the driver builds an idle block, which has a zero Content and serves only to
 // vote, or it may skip the block if Rests is set.
 //
-// An engine with Genesis.Prompt always gets an answer, however late. An empty Built means no block.
+// An engine with Genesis.Prompt always gets an answer, however late. An empty BuildResult means no block.
 type Produce struct {
 	Header Header
 	Body   []byte // operations that the engine wants in the block; may be empty
@@ -130,27 +130,27 @@ type Produce struct {
 }
 
 // Execute asks the driver to validate the content of a block whose parent is known to be valid. The block
-// cannot become the head until the driver has answered with Executed.
+// cannot become the head until the driver has answered with ExecuteResult.
 type Execute struct{ Block *Block }
 
-// HeadChanged announces the new head. It may be on another fork than the old one, and always
+// HeadEvent announces the new head. It may be on another fork than the old one, and always
 // descends from the last final block.
-type HeadChanged struct {
+type HeadEvent struct {
 	ID     object.Hash
 	Height uint64
 }
 
-// Finalised announces that a block and all its ancestors are final.
-type Finalised struct {
+// FinalityEvent announces that a block and all its ancestors are final.
+type FinalityEvent struct {
 	ID     object.Hash
 	Height uint64
 }
 
-// Convicted reports a delegate that has signed two contradicting headers.
-type Convicted struct{ Evidence Evidence }
+// ConvictionEvent reports a delegate that has signed two contradicting headers.
+type ConvictionEvent struct{ Evidence Evidence }
 
-// Certified reports the complete certificate of a final block.
-type Certified struct {
+// CertificateEvent reports the complete certificate of a final block.
+type CertificateEvent struct {
 	Certificate *Certificate
 	Delegates   []key.Public // set that the certificate names, ascending
 }
@@ -159,15 +159,15 @@ type Certified struct {
 // current chain is nearly used up. The engine repeats the request until the chain is registered.
 type Renew struct{ Anchor object.Hash }
 
-func (Write) output()       {}
-func (Send) output()        {}
-func (Produce) output()     {}
-func (Execute) output()     {}
-func (HeadChanged) output() {}
-func (Finalised) output()   {}
-func (Convicted) output()   {}
-func (Certified) output()   {}
-func (Renew) output()       {}
+func (Write) output()            {}
+func (Send) output()             {}
+func (Produce) output()          {}
+func (Execute) output()          {}
+func (HeadEvent) output()        {}
+func (FinalityEvent) output()    {}
+func (ConvictionEvent) output()  {}
+func (CertificateEvent) output() {}
+func (Renew) output()            {}
 
 // Message is a message between engines. An engine wraps messages in formats of its own in a Note.
 type Message interface{ message() }

@@ -86,7 +86,7 @@ func TestStateBelongsToItsChain(t *testing.T) {
 
 func TestEncodedSignersMustAscend(t *testing.T) {
 	decode := func(first, second byte) error {
-		c := consensus.Certificate{Signed: []consensus.Signed{{Key: key.Public{first}}, {Key: key.Public{second}}}}
+		c := consensus.Certificate{Signed: []consensus.DelegateSignature{{Key: key.Public{first}}, {Key: key.Public{second}}}}
 		_, err := consensus.DecodeCertificate(c.Encode())
 		return err
 	}
@@ -104,7 +104,7 @@ func TestCertificateMustDescribeItsHeader(t *testing.T) {
 		b := &consensus.Block{Header: h, ID: object.Sum(h.Encode())}
 		change(b)
 		c := &consensus.Certificate{Branch: b.Branch, Height: b.Height, ID: b.ID, Delegates: b.Delegates}
-		c.Signed = []consensus.Signed{{Key: keys[0], Signature: consensus.Attest(signer, b).Signature}}
+		c.Signed = []consensus.DelegateSignature{{Key: keys[0], Signature: consensus.Attest(signer, b).Signature}}
 		client := consensus.LightClient{Lineage: h.Lineage, Branch: h.Branch, Delegates: h.Delegates}
 		_, err := client.Accept(h.Encode(), c, keys, consensus.DecodeHeader, key.NewCache(2))
 		return err

@@ -16,7 +16,7 @@ const (
 const (
 	numberAnnounce    = 1
 	numberWant        = 2
-	numberStanding    = 3
+	numberPeerStatus  = 3
 	numberAttestation = 4
 	numberAccuse      = 5
 	numberNote        = 6
@@ -43,7 +43,7 @@ func EncodeMessage(m Message) []byte {
 		}
 		return b
 	case PeerStatus:
-		b := object.AppendHash(begin(3, numberStanding), m.Head)
+		b := object.AppendHash(begin(3, numberPeerStatus), m.Head)
 		b = object.AppendUint(b, m.Final)
 		if m.Vote == nil {
 			return object.AppendBytes(b, nil)
@@ -57,7 +57,7 @@ func EncodeMessage(m Message) []byte {
 		return object.AppendBytes(b, m.Signature[:])
 	case Accuse:
 		b := begin(4, numberAccuse)
-		for _, s := range [...]Sealed{m.Evidence.A, m.Evidence.B} {
+		for _, s := range [...]SealedHeader{m.Evidence.A, m.Evidence.B} {
 			b = object.AppendBytes(b, s.Raw)
 			b = object.AppendBytes(b, s.Seal[:])
 		}
@@ -95,13 +95,13 @@ func DecodeMessage(read HeaderDecoder, data []byte) (Message, error) {
 		m, want = Note{Data: r.Bytes(MaxNoteBytes), Blocks: readBlocks(read, r), Signer: ReadKey(r), Signature: ReadSignature(r)}, 6
 	case numberWant:
 		m, want = readWant(r), 4
-	case numberStanding:
-		m, want = readStanding(r), 5
+	case numberPeerStatus:
+		m, want = readPeerStatus(r), 5
 	case numberAttestation:
 		m, want = readAttestation(r), 7
 	case numberAccuse:
 		m, want = Accuse{Evidence: Evidence{
-			A: Sealed{Raw: r.Bytes(MaxRawBytes), Seal: ReadSignature(r)}, B: Sealed{Raw: r.Bytes(MaxRawBytes), Seal: ReadSignature(r)},
+			A: SealedHeader{Raw: r.Bytes(MaxRawBytes), Seal: ReadSignature(r)}, B: SealedHeader{Raw: r.Bytes(MaxRawBytes), Seal: ReadSignature(r)},
 		}}, 6
 	default:
 		r.Fail("message %d", number)
@@ -149,7 +149,7 @@ func readWant(r *object.Reader) Want {
 	return w
 }
 
-func readStanding(r *object.Reader) PeerStatus {
+func readPeerStatus(r *object.Reader) PeerStatus {
 	s := PeerStatus{Head: r.Hash(), Final: r.Uint()}
 	data := r.Bytes(512)
 	if r.Err() != nil || len(data) == 0 {

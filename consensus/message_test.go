@@ -17,7 +17,7 @@ func messages(tb testing.TB) []consensus.Message {
 	b, err := consensus.NewBlock(consensus.DecodeHeader, h.Encode(), key.Signature{7}, body)
 	must.Do(tb, err)
 	vote := consensus.Attestation{Height: 9, ID: b.ID, Delegates: h.Delegates, Signer: key.Public{1}, Signature: key.Signature{2}}
-	sealed := consensus.Sealed{Raw: b.Raw, Seal: b.Seal}
+	sealed := consensus.SealedHeader{Raw: b.Raw, Seal: b.Seal}
 	return []consensus.Message{
 		consensus.Announce{Blocks: []*consensus.Block{b, b}}, consensus.Want{ID: b.ID, Have: []object.Hash{h.Parent, h.Content}},
 		consensus.Want{}, consensus.PeerStatus{Head: b.ID, Final: 8, Vote: &vote}, consensus.PeerStatus{}, vote,

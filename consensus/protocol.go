@@ -53,12 +53,12 @@ func (g Genesis) StartOf(slot uint64) uint64 { return g.TimeMillis + (slot-1)*g.
 
 // Electorate lists the candidates and stake votes of a network, as read from the Directory.
 type Electorate struct {
-	Candidates []Eligible // ascending by key
-	Accounts   []Account  // ascending by key
+	Candidates []EligibleCandidate // ascending by key
+	Accounts   []Account           // ascending by key
 }
 
-// Eligible is a candidate in an Electorate.
-type Eligible struct {
+// EligibleCandidate is a candidate in an Electorate.
+type EligibleCandidate struct {
 	Key      key.Public
 	Anchor   object.Hash // anchor of the candidate's hash chain: see package hashchain
 	Resigned bool

@@ -22,7 +22,8 @@ func TestSetNamesItsQuorum(t *testing.T) {
 		cert := &consensus.Certificate{Height: 1, ID: object.Hash{1}, Delegates: consensus.HashSet(keys, c.quorum)}
 		what := consensus.AttestationHash(cert.Branch, cert.Height, cert.ID, cert.Delegates)
 		for _, s := range signers[:c.signed] {
-			cert.Signed = append(cert.Signed, consensus.Signed{Key: s.Public(), Signature: s.Sign(consensus.DomainCertificate, object.Hash{}, what)})
+			cert.Signed = append(cert.Signed,
+				consensus.DelegateSignature{Key: s.Public(), Signature: s.Sign(consensus.DomainCertificate, object.Hash{}, what)})
 		}
 		if err := cert.Verify(object.Hash{}, keys, key.NewCache(8)); (err == nil) != c.holds {
 			t.Errorf("%d signatures for a quorum of %d: %v", c.signed, c.quorum, err)
@@ -32,7 +33,7 @@ func TestSetNamesItsQuorum(t *testing.T) {
 
 func TestElect(t *testing.T) {
 	e := consensus.Electorate{
-		Candidates: []consensus.Eligible{
+		Candidates: []consensus.EligibleCandidate{
 			{Key: key.Public{1}}, {Key: key.Public{2}}, {Key: key.Public{3}}, {Key: key.Public{4}, Resigned: true}, {Key: key.Public{5}},
 		},
 		Accounts: []consensus.Account{

@@ -19,17 +19,17 @@ type RecordKind uint8
 // The kinds of record. A promise holds the votes that the node's delegate must not contradict, and replaces
 // all earlier promises. A state stands for all earlier blocks, and can only be the first record.
 const (
-	RecordBlock   RecordKind = 1 // Block.Encode
-	RecordPromise RecordKind = 2 // engine-specific, except for the last element: see Record.Block
-	RecordState   RecordKind = 3 // engine-specific, except for the first elements: see StateOf
-	RecordOwn     RecordKind = 4 // shaped like a promise, but does not replace earlier records
+	RecordBlock     RecordKind = 1 // Block.Encode
+	RecordVoteState RecordKind = 2 // engine-specific, except for the last element: see Record.Block
+	RecordState     RecordKind = 3 // engine-specific, except for the first elements: see StateOf
+	RecordOwn       RecordKind = 4 // shaped like a promise, but does not replace earlier records
 )
 
 // maxRecordItems bounds the number of elements of a promise or state.
 const maxRecordItems = 64
 
 // Block returns the encoded block in r, or nil if there is none. For every engine, the last element of a
-// RecordPromise or RecordOwn is a block or an empty byte string. The error wraps object.ErrMalformed.
+// RecordVoteState or RecordOwn is a block or an empty byte string. The error wraps object.ErrMalformed.
 func (r Record) Block() ([]byte, error) {
 	switch r.Kind {
 	case RecordBlock:
@@ -97,10 +97,10 @@ func (g Genesis) DecodeState(data []byte, items int, read func(*object.Reader)) 
 }
 
 // Evidence is a pair of conflicting headers sealed by the same delegate.
-type Evidence struct{ A, B Sealed }
+type Evidence struct{ A, B SealedHeader }
 
-// Sealed is an encoded header with its producer's seal.
-type Sealed struct {
+// SealedHeader is an encoded header with its producer's seal.
+type SealedHeader struct {
 	Raw  []byte
 	Seal key.Signature
 }
@@ -112,7 +112,7 @@ const MaxEvidenceBytes = 2*MaxRawBytes + 256
 func EncodeEvidence(e Evidence) []byte {
 	b := object.AppendArray(nil, 5)
 	b = object.AppendUint(b, Version)
-	for _, s := range [...]Sealed{e.A, e.B} {
+	for _, s := range [...]SealedHeader{e.A, e.B} {
 		b = object.AppendBytes(b, s.Raw)
 		b = object.AppendBytes(b, s.Seal[:])
 	}
@@ -125,7 +125,7 @@ func DecodeEvidence(data []byte) (Evidence, error) {
 	r.ArrayOf(5)
 	ReadVersion(r)
 	var e Evidence
-	for _, s := range []*Sealed{&e.A, &e.B} {
+	for _, s := range []*SealedHeader{&e.A, &e.B} {
 		s.Raw = r.Bytes(MaxRawBytes)
 		s.Seal = ReadSignature(r)
 	}

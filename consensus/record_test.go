@@ -13,10 +13,10 @@ import (
 func someRecords() map[string][]byte {
 	c := &consensus.Certificate{
 		Branch: object.Hash{1}, Height: 9, ID: object.Hash{2}, Delegates: object.Hash{3},
-		Signed: []consensus.Signed{{Key: key.Public{1}}, {Key: key.Public{2}}},
+		Signed: []consensus.DelegateSignature{{Key: key.Public{1}}, {Key: key.Public{2}}},
 	}
 	return map[string][]byte{
-		"certificate": c.Encode(), "evidence": consensus.EncodeEvidence(consensus.Evidence{A: consensus.Sealed{Raw: []byte("a")}}),
+		"certificate": c.Encode(), "evidence": consensus.EncodeEvidence(consensus.Evidence{A: consensus.SealedHeader{Raw: []byte("a")}}),
 	}
 }
 
@@ -74,11 +74,11 @@ func TestWhatRecordsHaveInCommon(t *testing.T) {
 		fails  bool
 	}{
 		{record: consensus.Record{Kind: consensus.RecordBlock, Data: []byte("block")}, want: "block"},
-		{record: consensus.Record{Kind: consensus.RecordPromise, Data: promise([]byte("block"))}, want: "block"},
-		{record: consensus.Record{Kind: consensus.RecordPromise, Data: promise(nil)}},
+		{record: consensus.Record{Kind: consensus.RecordVoteState, Data: promise([]byte("block"))}, want: "block"},
+		{record: consensus.Record{Kind: consensus.RecordVoteState, Data: promise(nil)}},
 		{record: consensus.Record{Kind: consensus.RecordState, Data: []byte("state")}},
-		{record: consensus.Record{Kind: consensus.RecordPromise, Data: []byte("rubbish")}, fails: true},
-		{record: consensus.Record{Kind: consensus.RecordPromise}, fails: true},
+		{record: consensus.Record{Kind: consensus.RecordVoteState, Data: []byte("rubbish")}, fails: true},
+		{record: consensus.Record{Kind: consensus.RecordVoteState}, fails: true},
 	} {
 		got, err := test.record.Block()
 		if string(got) != test.want || (err != nil) != test.fails || err != nil && !errors.Is(err, object.ErrMalformed) {

@@ -8,13 +8,13 @@ import (
 	"aergo/internal/test/must"
 )
 
-// spinning is a ledger whose transactions take about 10 microseconds each.
-type spinning struct {
+// spinLedger is a ledger whose transactions take about 10 microseconds each.
+type spinLedger struct {
 	*ledger
 	sinks []uint64 // by worker
 }
 
-func (m *spinning) RunLeaf(ctx context.Context, worker int, s Space, first, count int) error {
+func (m *spinLedger) RunLeaf(ctx context.Context, worker int, s Space, first, count int) error {
 	sink := m.sinks[worker]
 	for range count {
 		sink = spin(sink)
@@ -38,8 +38,8 @@ func BenchmarkCheckpoints(b *testing.B) {
 			b.Run(fmt.Sprintf("%s/%d", tree.name, workers), func(b *testing.B) {
 				pool := NewPool(workers)
 				defer pool.Close()
-				machine := func() *spinning {
-					return &spinning{newLedger(l, identity(n), tree.Cuts()), make([]uint64, workers)}
+				machine := func() *spinLedger {
+					return &spinLedger{newLedger(l, identity(n), tree.Cuts()), make([]uint64, workers)}
 				}
 				filled, err := pool.Record(context.Background(), tree.Tree, machine())
 				must.Do(b, err)

@@ -55,23 +55,23 @@ func inOrder(n Node, x, y int, u Unit) bool {
 	return true
 }
 
-// clash is what the check has to refuse: the two positions, the unit, and when it is
+// collision is what the check has to refuse: the two positions, the unit, and when it is
 // found: at 2y for a cut before y, at 2y+1 for an access of y.
-type clash struct {
+type collision struct {
 	first, second int
 	unit          Unit
 	at            int
 }
 
-// clashes returns all clashes of a tree.
-func clashes(t Tree, txs [][]use) []clash {
-	var all []clash
+// findCollisions returns all clashes of a tree.
+func findCollisions(t Tree, txs [][]use) []collision {
+	var all []collision
 	for y := range txs {
 		for x := range y {
 			for _, a := range merged(txs[x]) {
 				for _, b := range merged(txs[y]) {
 					if a.unit == b.unit && a.mode|b.mode == Write && !inOrder(t.Root(), x, y, a.unit) {
-						all = append(all, clash{x, y, a.unit, 2*y + 1})
+						all = append(all, collision{x, y, a.unit, 2*y + 1})
 					}
 				}
 			}
@@ -92,9 +92,9 @@ func clashes(t Tree, txs [][]use) []clash {
 				switch {
 				case !uses || x >= n.First() && x < n.First()+n.Len():
 				case x < middle && !inOrder(t.Root(), x, middle, c.Unit):
-					all = append(all, clash{x, middle, c.Unit, 2 * middle})
+					all = append(all, collision{x, middle, c.Unit, 2 * middle})
 				case x > middle && !inOrder(t.Root(), middle, x, c.Unit):
-					all = append(all, clash{middle, x, c.Unit, 2*x + 1})
+					all = append(all, collision{middle, x, c.Unit, 2*x + 1})
 				}
 			}
 		}
@@ -111,7 +111,7 @@ func clashes(t Tree, txs [][]use) []clash {
 				theirs := slices.Collect(o.Children())[1].First()
 				apart := o.First()+o.Len() <= n.First() || n.First()+n.Len() <= o.First()
 				if apart && theirs < middle && !inOrder(t.Root(), theirs, middle, c.Unit) {
-					all = append(all, clash{theirs, middle, c.Unit, 2 * middle})
+					all = append(all, collision{theirs, middle, c.Unit, 2 * middle})
 				}
 			}
 			others(t.Root())
@@ -135,7 +135,7 @@ func TestCheckOfCutsAgreesWithBruteForce(t *testing.T) {
 		if rng.IntN(2) == 0 {
 			tree = Seq(Serial(1), randomCutTree(rng, n-1, 4, units))
 		}
-		want := clashes(tree, txs)
+		want := findCollisions(tree, txs)
 		err := c.Check(lists(t, txs), tree)
 		if err == nil {
 			if len(want) > 0 {
@@ -152,8 +152,8 @@ func TestCheckOfCutsAgreesWithBruteForce(t *testing.T) {
 		if got.Cut {
 			ofCuts++
 		}
-		first := slices.MinFunc(want, func(a, b clash) int { return a.at - b.at })
-		at := slices.IndexFunc(want, func(w clash) bool {
+		first := slices.MinFunc(want, func(a, b collision) int { return a.at - b.at })
+		at := slices.IndexFunc(want, func(w collision) bool {
 			return w.first == got.First && w.second == got.Second && w.unit == got.Unit && w.at == first.at
 		})
 		if at < 0 {

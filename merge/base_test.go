@@ -151,7 +151,7 @@ func TestBaseDoesNotWalkTheWholeHistory(t *testing.T) {
 		at = put(object.Header{}, &at)
 	}
 	x, y := put(object.Header{Branch: object.Hash{1}}, &at), put(object.Header{Branch: object.Hash{2}}, &at)
-	counted := &counting{Reader: w}
+	counted := &readCounter{Reader: w}
 	bases, err := Base(t.Context(), branch.Chain{Objects: counted}, x, y)
 	must.Do(t, err)
 	if len(bases) != 1 || bases[0].ID != at.ID {
@@ -180,13 +180,13 @@ func BenchmarkBase(b *testing.B) {
 	}
 }
 
-// counting counts reads.
-type counting struct {
+// readCounter counts reads.
+type readCounter struct {
 	store.Reader
 	reads int
 }
 
-func (c *counting) Get(ctx context.Context, h object.Hash) ([]byte, error) {
+func (c *readCounter) Get(ctx context.Context, h object.Hash) ([]byte, error) {
 	c.reads++
 	return c.Reader.Get(ctx, h)
 }

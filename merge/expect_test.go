@@ -17,7 +17,7 @@ type expectation struct {
 	disputed                   bool
 }
 
-func (b *book) expect(target, from branch.Block) expectation {
+func (b *testLedger) expect(target, from branch.Block) expectation {
 	b.t.Helper()
 	decided, there := b.verdicts(target), b.verdicts(from)
 	var e expectation
@@ -64,7 +64,7 @@ func (b *book) expect(target, from branch.Block) expectation {
 }
 
 // verdicts returns what stands at a head.
-func (b *book) verdicts(head branch.Block) map[txID]object.Verdict {
+func (b *testLedger) verdicts(head branch.Block) map[txID]object.Verdict {
 	b.t.Helper()
 	out := map[txID]object.Verdict{}
 	for _, block := range b.trunk(head) {
@@ -76,7 +76,7 @@ func (b *book) verdicts(head branch.Block) map[txID]object.Verdict {
 }
 
 // ancestors marks a block and all that it comes from.
-func (b *book) ancestors(of branch.Block, marked map[object.Hash]bool) {
+func (b *testLedger) ancestors(of branch.Block, marked map[object.Hash]bool) {
 	b.t.Helper()
 	if marked[of.ID] {
 		return

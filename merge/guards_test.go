@@ -16,7 +16,7 @@ import (
 // target has decided already, each remaining transaction keeps its own exclusion.
 func TestPartOfARunKeepsItsOwnReasons(t *testing.T) {
 	const count = 4
-	b := newBook(t)
+	b := newTestLedger(t)
 	base := b.line(1, b.root)
 	base.commit(put("a", num("n", 0)), put("b", num("n", 0)), put("c", num("n", 0)), put("d", num("n", 0)))
 	setAll := func(l *line, n uint64) branch.Batch {
@@ -70,7 +70,7 @@ func TestPartOfARunKeepsItsOwnReasons(t *testing.T) {
 }
 
 func TestPlanRefusesAMalformedSource(t *testing.T) {
-	b := newBook(t)
+	b := newTestLedger(t)
 	l := b.line(1, b.root)
 	l.commit(put("a"), put("b"))
 
@@ -103,7 +103,7 @@ func TestPlanRefusesAMalformedSource(t *testing.T) {
 // A reopened plan passes the first check of Merge, but still makes no block that brings nothing.
 func TestMergeRefusesASourceThatIsDecided(t *testing.T) {
 	for _, edition := range []uint64{editions.Edition1, editions.Edition2, editions.Edition3} {
-		b := newBook(t)
+		b := newTestLedger(t)
 		b.Edition = edition
 		l := b.line(1, b.root)
 		l.commit(put("a"))

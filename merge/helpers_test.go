@@ -25,8 +25,8 @@ func person(name string) branch.Signer {
 	return branch.Signer{Identity: object.Identity{Key: private.Public(), Name: name}, Private: private}
 }
 
-// book is a ledger in memory, owned by ada.
-type book struct {
+// testLedger is a ledger in memory, owned by ada.
+type testLedger struct {
 	*branch.Ledger
 	t          testing.TB
 	mem        *store.Memory
@@ -35,9 +35,9 @@ type book struct {
 	timeMillis uint64
 }
 
-func newBook(t testing.TB) *book {
+func newTestLedger(t testing.TB) *testLedger {
 	t.Helper()
-	b := &book{t: t, mem: store.NewMemory(), ada: person("ada"), timeMillis: 1_000_000}
+	b := &testLedger{t: t, mem: store.NewMemory(), ada: person("ada"), timeMillis: 1_000_000}
 	pool := dtt.NewPool(2)
 	t.Cleanup(pool.Close)
 	b.Ledger = &branch.Ledger{
@@ -55,12 +55,12 @@ func newBook(t testing.TB) *book {
 	return b
 }
 
-func (b *book) tick() uint64 {
+func (b *testLedger) tick() uint64 {
 	b.timeMillis += 1000
 	return b.timeMillis
 }
 
-func (b *book) write(fn func(w store.Writer)) {
+func (b *testLedger) write(fn func(w store.Writer)) {
 	b.t.Helper()
 	w, err := b.mem.Begin(context.Background())
 	must.Do(b.t, err)
@@ -71,12 +71,12 @@ func (b *book) write(fn func(w store.Writer)) {
 
 // line is a branch while a test moves it.
 type line struct {
-	*book
+	*testLedger
 	id   object.Hash
 	head branch.Block
 }
 
-func (b *book) line(id byte, head branch.Block) *line { return &line{b, object.Hash{id}, head} }
+func (b *testLedger) line(id byte, head branch.Block) *line { return &line{b, object.Hash{id}, head} }
 
 // commit moves the line on by a block of transactions, each authored on top of the ones
 // before it. Those that cannot be authored there are left out.

@@ -14,7 +14,7 @@ func TestStepsAfterAPick(t *testing.T) {
 		row      string
 		excluded int
 	}{1: {`{"n":1}`, 1}, 2: {`{"n":2}`, 0}} {
-		b := newBook(t)
+		b := newTestLedger(t)
 		b.Edition = edition
 		ours := b.line(1, b.root)
 		ours.commit(put("r", num("n", 0)))

@@ -31,7 +31,7 @@ type decision struct {
 }
 
 // decisions returns what a block decided, in block order.
-func (b *book) decisions(block branch.Block) []decision {
+func (b *testLedger) decisions(block branch.Block) []decision {
 	b.t.Helper()
 	body, err := b.Body(b.t.Context(), block)
 	must.Do(b.t, err)
@@ -61,7 +61,7 @@ func (b *book) decisions(block branch.Block) []decision {
 }
 
 // trunk returns the blocks from the root to a head along parents.
-func (b *book) trunk(head branch.Block) []branch.Block {
+func (b *testLedger) trunk(head branch.Block) []branch.Block {
 	b.t.Helper()
 	out := []branch.Block{head}
 	for !head.Parent.IsZero() {
@@ -74,7 +74,7 @@ func (b *book) trunk(head branch.Block) []branch.Block {
 	return out
 }
 
-func (b *book) checkPlan(p *Plan, target, from branch.Block) {
+func (b *testLedger) checkPlan(p *Plan, target, from branch.Block) {
 	b.t.Helper()
 	want := b.expect(target, from)
 	above, below := map[object.Hash]bool{}, map[object.Hash]bool{}
@@ -125,7 +125,7 @@ func TestPlansOfRandomHistories(t *testing.T) {
 	// Some of what can happen is rare: the histories go on until all of it has.
 	rare := func() bool { return conflicts == 0 || inherited == 0 || dropped == 0 || already == 0 }
 	for n := 0; n < 50 || n < 1000 && rare(); n++ {
-		b := newBook(t)
+		b := newTestLedger(t)
 		lines := []*line{b.line(1, b.root)}
 		lines[0].commit(put("row0", num("a", 0)), put("row1", num("a", 0)))
 		for i := byte(2); i <= 4; i++ {
@@ -228,7 +228,7 @@ func (l *line) accounts(p *Plan, res *Result, before branch.Block) {
 
 // A transaction that comes by two ways is taken once.
 func TestATransactionArrivesOnce(t *testing.T) {
-	b := newBook(t)
+	b := newTestLedger(t)
 	master := b.line(1, b.root)
 	feature, x, y := b.line(2, b.root), b.line(3, b.root), b.line(4, b.root)
 	batch := feature.commit(put("r", num("n", 1)))
@@ -256,7 +256,7 @@ func TestATransactionArrivesOnce(t *testing.T) {
 func TestMergesOfDisjointBranchesCommute(t *testing.T) {
 	rng := random.New(t)
 	for range 20 {
-		b := newBook(t)
+		b := newTestLedger(t)
 		base := b.line(1, b.root)
 		base.commit(put("row0", num("n", 1)), put("sum", num("n", 0)))
 		x, y := b.line(2, base.head), b.line(3, base.head)
@@ -282,7 +282,7 @@ func TestMergesOfDisjointBranchesCommute(t *testing.T) {
 // Branches merged into each other may differ in a verdict, and stay so: a verdict changes
 // by an order on the branch itself.
 func TestVerdictsStayWhereTheyWereGiven(t *testing.T) {
-	b := newBook(t)
+	b := newTestLedger(t)
 	ours := b.line(1, b.root)
 	ours.commit(put("r", num("n", 0)))
 	theirs := b.line(2, ours.head)
@@ -331,7 +331,7 @@ func TestVerdictsStayWhereTheyWereGiven(t *testing.T) {
 }
 
 func TestSelections(t *testing.T) {
-	b := newBook(t)
+	b := newTestLedger(t)
 	master, other := b.line(1, b.root), b.line(2, b.root)
 	batch := other.commit(put("a", num("n", 1)), put("b", num("n", 1)), put("c", num("n", 1)), put("d", num("n", 1)))
 	sel := func(first, count uint64) object.Selection {
@@ -367,7 +367,7 @@ func TestScopeAndExpiryHoldForOrders(t *testing.T) {
 		"scope":   func(b *object.Batch) { b.Scope = object.Hash{2} },
 		"expired": func(b *object.Batch) { b.Expiry = 1 },
 	} {
-		b := newBook(t)
+		b := newTestLedger(t)
 		master, other := b.line(1, b.root), b.line(2, b.root)
 		batch := other.commitAs(b.ada, change, put("a", num("n", 1)))
 		must.Do(t, b.Validate(t.Context(), other.head))
@@ -387,7 +387,7 @@ func TestScopeAndExpiryHoldForOrders(t *testing.T) {
 
 // Theirs: what conflicts stays excluded, and its effects come by a batch of the merger's.
 func TestTheirsForcesWhatConflicts(t *testing.T) {
-	b := newBook(t)
+	b := newTestLedger(t)
 	ours := b.line(1, b.root)
 	var base, change, edit [][]table.Spec
 	for i := range 300 {
@@ -428,7 +428,7 @@ func TestTheirsForcesWhatConflicts(t *testing.T) {
 }
 
 func TestMergingWhatIsThereIsNothing(t *testing.T) {
-	b := newBook(t)
+	b := newTestLedger(t)
 	l := b.line(1, b.root)
 	l.commit(put("a", num("n", 1)))
 	plan, err := NewPlan(t.Context(), b.Chain, b.Edition, l.head, b.root)

@@ -74,6 +74,6 @@ func (m *orderBuilder) openResolver(ctx context.Context, p *Plan, spans []branch
 
 	owner := l.Directory.OwnerFor(m.Signer.Identity, l.Edition)
 	return l.OpenResolver(ctx, branch.ResolverInput{
-		Next: m.draft.Run.Next(), Logic: m.Logic, Owner: owner, Target: p.Target, Source: p.Source, Grounds: bases,
+		Next: m.draft.Run.Next(), Logic: m.Logic, Owner: owner, Target: p.Target, Source: p.Source, ResolverBases: bases,
 	}, spans)
 }

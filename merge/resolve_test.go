@@ -19,9 +19,9 @@ import (
 	"aergo/table/value"
 )
 
-// newRuledBook is newBook whose ledger runs merge logics.
-func newRuledBook(t testing.TB) *book {
-	b := newBook(t)
+// newRuledLedger is newTestLedger whose ledger runs merge logics.
+func newRuledLedger(t testing.TB) *testLedger {
+	b := newTestLedger(t)
 	b.Logics = func(m branch.MergeLogic) (branch.Logic, error) {
 		r, err := resolver.CompileIn(m.Language, m.Source)
 		if err != nil {
@@ -33,7 +33,7 @@ func newRuledBook(t testing.TB) *book {
 }
 
 // found begins a line with merge logic.
-func (b *book) found(name string, at branch.Block, source string) *line {
+func (b *testLedger) found(name string, at branch.Block, source string) *line {
 	b.t.Helper()
 	var block branch.Block
 	b.write(func(w store.Writer) {
@@ -127,7 +127,7 @@ func TestResolvedMerges(t *testing.T) {
 			row: `{"n":63}`, resolved: 3},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			b := newRuledBook(t)
+			b := newRuledLedger(t)
 			trunk := b.line(1, b.root)
 			trunk.commit(test.base...)
 			target := b.found("shop", trunk.head, test.logic)
@@ -160,7 +160,7 @@ func TestNewestGoesByTheTargetsOwnChanges(t *testing.T) {
 		ours, theirs uint64
 		row          string
 	}{{50, 60, `{"m":0,"n":2}`}, {60, 50, `{"m":0,"n":1}`}, {50, 50, `{"m":0,"n":1}`}} {
-		b := newRuledBook(t)
+		b := newRuledLedger(t)
 		trunk := b.line(1, b.root)
 		trunk.commit(put("r", num("n", 0), num("m", 0)))
 		target := b.found("shop", trunk.head, "on *: newest;")
@@ -175,7 +175,7 @@ func TestNewestGoesByTheTargetsOwnChanges(t *testing.T) {
 		}
 	}
 	// A row replaced as a whole is a change of each of its fields.
-	b := newRuledBook(t)
+	b := newRuledLedger(t)
 	trunk := b.line(1, b.root)
 	trunk.commit(put("r", num("n", 0)))
 	target := b.found("shop", trunk.head, "on *: newest;")
@@ -189,7 +189,7 @@ func TestNewestGoesByTheTargetsOwnChanges(t *testing.T) {
 
 // A merge whose resolver gives no answer leaves nothing behind.
 func TestUnresolvedMergeWritesNothing(t *testing.T) {
-	b := newRuledBook(t)
+	b := newRuledLedger(t)
 	trunk := b.line(1, b.root)
 	trunk.commit(put("r", num("n", 0)), put("s", num("n", 0)))
 	target := b.found("shop", trunk.head, "on *:\n fail('ask');")
@@ -207,7 +207,7 @@ func TestUnresolvedMergeWritesNothing(t *testing.T) {
 }
 
 // objects counts what is stored.
-func (b *book) objects() (n int) {
+func (b *testLedger) objects() (n int) {
 	b.t.Helper()
 	must.Do(b.t, b.mem.Each(b.t.Context(), func(store.Info) error { n++; return nil }))
 	return n
@@ -216,7 +216,7 @@ func (b *book) objects() (n int) {
 // growth is a history of cells that only ever grow, each change by a power of two of its own:
 // so a cell tells which changes are in it.
 type growth struct {
-	*book
+	*testLedger
 	rng   *rand.Rand
 	lines []*line
 	made  map[object.Hash][]map[string]uint64 // by batch and index: how much each row grew
@@ -299,8 +299,8 @@ func TestSumsAreOfWhatWasApplied(t *testing.T) {
 	rng := random.New(t)
 	resolved, excluded, merges := uint64(0), 0, 0
 	for range 40 {
-		b := newRuledBook(t)
-		g := &growth{book: b, rng: rng, made: map[object.Hash][]map[string]uint64{}, next: map[string]uint{}}
+		b := newRuledLedger(t)
+		g := &growth{testLedger: b, rng: rng, made: map[object.Hash][]map[string]uint64{}, next: map[string]uint{}}
 		trunk := b.line(1, b.root)
 		var rows [][]table.Spec
 		for i := range growingRows {
@@ -341,7 +341,7 @@ func TestEveryTransactionIsAccountedForByRules(t *testing.T) {
 	rng := random.New(t)
 	resolved, failed := uint64(0), 0
 	for i := range 120 {
-		b := newRuledBook(t)
+		b := newRuledLedger(t)
 		trunk := b.line(1, b.root)
 		trunk.commit(randomSpecs(rng, 2, true), randomSpecs(rng, 2, true))
 		logic := []string{
@@ -379,7 +379,7 @@ func TestEveryTransactionIsAccountedForByRules(t *testing.T) {
 // Grounds are found in one walk down both sides, also where these share no first block.
 func TestLineageIsWhatIsAncestorSays(t *testing.T) {
 	rng := random.New(t)
-	b := newBook(t)
+	b := newTestLedger(t)
 	lines := []*line{b.line(1, b.root), b.line(2, b.root), b.line(3, b.root)}
 	for range 60 {
 		l, from := lines[rng.IntN(3)], lines[rng.IntN(3)]

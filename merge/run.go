@@ -42,7 +42,7 @@ type Result struct {
 	Applied   uint64 // applied in full, including Noop and Resolved
 	Noop      uint64 // changed nothing
 	Resolved  uint64 // decided by merge logic
-	Excluded  []Excluded
+	Excluded  []Exclusion
 	Inherited uint64
 	Dropped   uint64
 	Already   uint64
@@ -54,8 +54,8 @@ type Result struct {
 	Overruled []branch.BatchVerdicts
 }
 
-// Excluded is an excluded transaction with the reason.
-type Excluded struct {
+// Exclusion is an excluded transaction with the reason.
+type Exclusion struct {
 	Batch object.Hash
 	object.Exclusion
 	Partial bool // some of its cells were applied
@@ -231,6 +231,6 @@ func (r *Result) addExcluded(batch object.Hash, list []object.Exclusion, partial
 			r.Inherited++
 			continue
 		}
-		r.Excluded = append(r.Excluded, Excluded{Batch: batch, Exclusion: x, Partial: partial})
+		r.Excluded = append(r.Excluded, Exclusion{Batch: batch, Exclusion: x, Partial: partial})
 	}
 }

@@ -24,7 +24,7 @@ func defineColumn(change func(*table.Column)) []table.Spec {
 // newSides returns two branches of edition 2 that share a table t with a column n and a row r.
 func newSides(t *testing.T) (ours, theirs *line) {
 	t.Helper()
-	b := newBook(t)
+	b := newTestLedger(t)
 	b.Edition = editions.Edition2
 	ours = b.line(1, b.root)
 	ours.commit(defineColumn(func(*table.Column) {}), put("r", num("n", 1)))

@@ -105,7 +105,7 @@ func TestSettlement(t *testing.T) {
 			target: do(column("n", "any")), row: `{"n":0}`, excluded: 2},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			b := newBook(t)
+			b := newTestLedger(t)
 			target := b.line(1, b.root)
 			target.commit(test.base...)
 			from := b.line(2, target.head)
@@ -144,7 +144,7 @@ func column(name, typ string) []table.Spec {
 func TestMergingWhatTheTargetHoldsChangesNothing(t *testing.T) {
 	rng := random.New(t)
 	for range 150 {
-		b := newBook(t)
+		b := newTestLedger(t)
 		target := b.line(1, b.root)
 		for range rng.IntN(6) {
 			target.commit(randomSpecs(rng, 4, false))
@@ -194,7 +194,7 @@ func (l *line) imitate(of *line) {
 func TestMergingWhatWasTakenBackChangesNothing(t *testing.T) {
 	rng := random.New(t)
 	for range 150 {
-		b := newBook(t)
+		b := newTestLedger(t)
 		target := b.line(1, b.root)
 		target.commit(put("row0", num("a", 1), num("b", 1), num("c", 1)), put("row1", num("a", 2), num("b", 2)))
 		from := b.line(2, target.head)

@@ -13,7 +13,7 @@ import (
 func TestMergingIntoAnUntouchedTargetGivesTheSource(t *testing.T) {
 	rng := random.New(t)
 	for range 150 {
-		b := newBook(t)
+		b := newTestLedger(t)
 		target := b.line(1, b.root)
 		for range rng.IntN(6) {
 			target.commit(randomSpecs(rng, 4, true))
@@ -35,7 +35,7 @@ func TestMergingIntoAnUntouchedTargetGivesTheSource(t *testing.T) {
 
 // What makes a row as a whole must not bring back a field that a put took away.
 func TestFieldsUnsetStayUnset(t *testing.T) {
-	b := newBook(t)
+	b := newTestLedger(t)
 	target := b.line(1, b.root)
 	from := b.line(2, b.root)
 	from.commit(insert("r", num("a", 2)), unset("r", "a"))
@@ -48,7 +48,7 @@ func TestFieldsUnsetStayUnset(t *testing.T) {
 
 // Theirs forces what conflicts, and leaves alone what the source took back.
 func TestTheirsDoesNotForceWhatTheSourceTookBack(t *testing.T) {
-	b := newBook(t)
+	b := newTestLedger(t)
 	ours := b.line(1, b.root)
 	ours.commit(put("r", num("n", 0)), put("s", num("n", 0)))
 	theirs := b.line(2, ours.head)

@@ -38,7 +38,7 @@ func TestNoFastForwardOverAVerdict(t *testing.T) {
 		}, forward: true, row: `{"n":2}`},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			b := newBook(t)
+			b := newTestLedger(t)
 			ours := b.line(1, b.root)
 			ours.commit(n(1))
 			theirs := b.line(2, ours.head)
@@ -83,7 +83,7 @@ func (l *line) orderAll(kind object.OrderKind) error {
 
 // What cannot even be forced is in the account, by the name of the forced transaction.
 func TestTheirsAccountsForWhatItCannotForce(t *testing.T) {
-	b := newBook(t)
+	b := newTestLedger(t)
 	ours := b.line(1, b.root)
 	ours.commit(put("r", num("n", 1), num("m", 1)), put("s", num("n", 1)))
 	theirs := b.line(2, ours.head)
@@ -106,7 +106,7 @@ func TestTheirsAccountsForWhatItCannotForce(t *testing.T) {
 }
 
 func TestAPickOfWhatIsExcludedHere(t *testing.T) {
-	b := newBook(t)
+	b := newTestLedger(t)
 	ours := b.line(1, b.root)
 	ours.commit(put("r", num("n", 1)))
 	theirs := b.line(2, ours.head)
@@ -131,7 +131,7 @@ func TestAPickOfWhatIsExcludedHere(t *testing.T) {
 
 // An account that is not in its form is refused, not believed.
 func TestDisputesOfAMalformedAccount(t *testing.T) {
-	b := newBook(t)
+	b := newTestLedger(t)
 	l := b.line(1, b.root)
 	batch := l.commit(put("r", num("n", 1)))
 	good := l.Verdicts(l.head)

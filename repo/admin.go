@@ -17,8 +17,8 @@ type (
 	DirectoryInfo = admin.DirectoryInfo
 	// DirectoryChange asks for changes of the Directory.
 	DirectoryChange = admin.DirectoryChange
-	// DirectoryChanged identifies the block and the batch of a change of the Directory.
-	DirectoryChanged = admin.DirectoryChanged
+	// DirectoryChangeResult identifies the block and the batch of a change of the Directory.
+	DirectoryChangeResult = admin.DirectoryChangeResult
 	// Contradiction is evidence against a delegate: two contradictory headers that it has sealed.
 	Contradiction = admin.Contradiction
 	// SealedHeader is a header of the delegates' chain with the seal of its producer.
@@ -39,8 +39,8 @@ type (
 	NetworkPeer = admin.NetworkPeer
 	// UpgradeRequest has the settings of an upgrade.
 	UpgradeRequest = admin.UpgradeRequest
-	// Upgraded describes an upgrade, or a vote for one.
-	Upgraded = admin.Upgraded
+	// UpgradeResult describes an upgrade, or a vote for one.
+	UpgradeResult = admin.UpgradeResult
 )
 
 // ErrBadTicket says that a ticket cannot be read.
@@ -52,7 +52,7 @@ func (r *Repo) Directory(ctx context.Context) (DirectoryInfo, error) {
 }
 
 // ChangeDirectory makes a block of the Directory with changes.
-func (r *Repo) ChangeDirectory(ctx context.Context, req DirectoryChange) (DirectoryChanged, error) {
+func (r *Repo) ChangeDirectory(ctx context.Context, req DirectoryChange) (DirectoryChangeResult, error) {
 	return admin.ChangeDirectory(ctx, r.in, req)
 }
 
@@ -67,12 +67,13 @@ func (r *Repo) MayPush(ctx context.Context, k directory.Key, branchName string) 
 }
 
 // Upgrade brings the repository to the newest edition. In a network it is the vote of this node's candidate.
-func (r *Repo) Upgrade(ctx context.Context, req UpgradeRequest) (Upgraded, error) {
+func (r *Repo) Upgrade(ctx context.Context, req UpgradeRequest) (UpgradeResult, error) {
 	return admin.Upgrade(ctx, r.in, req)
 }
 
-// EditionToTell returns the change by which this node's candidate announces the edition it accepts unvoted.
-func (r *Repo) EditionToTell(ctx context.Context) (req DirectoryChange, needed bool, err error) {
+// EditionToAnnounce returns the change by which this node's candidate announces the edition it accepts
+// unvoted.
+func (r *Repo) EditionToAnnounce(ctx context.Context) (req DirectoryChange, needed bool, err error) {
 	return admin.EditionAnnouncement(ctx, r.in)
 }
 
@@ -95,7 +96,7 @@ func NewTicket(lineage object.Hash, name string, signer consensus.Signer, addres
 }
 
 // FoundNetwork hands a repository over to a network of delegates, with the owner as one of them.
-func (r *Repo) FoundNetwork(ctx context.Context, req FoundRequest) (DirectoryChanged, error) {
+func (r *Repo) FoundNetwork(ctx context.Context, req FoundRequest) (DirectoryChangeResult, error) {
 	return admin.FoundNetwork(ctx, r.in, req)
 }
 
@@ -105,18 +106,18 @@ func (r *Repo) SignDirectory(ctx context.Context, req DirectoryChange) (Submissi
 }
 
 // DirectoryDecided returns the final Directory block that holds a signed change; false if there is none yet.
-func (r *Repo) DirectoryDecided(ctx context.Context, s Submission) (DirectoryChanged, bool, error) {
+func (r *Repo) DirectoryDecided(ctx context.Context, s Submission) (DirectoryChangeResult, bool, error) {
 	return admin.DirectoryDecided(ctx, r.in, s)
 }
 
 // Govern makes a signed change in a repository that its owner runs.
-func (r *Repo) Govern(ctx context.Context, s Submission) (DirectoryChanged, error) {
+func (r *Repo) Govern(ctx context.Context, s Submission) (DirectoryChangeResult, error) {
 	return admin.Govern(ctx, r.in, s)
 }
 
 // HandOver signs the pending transactions of the checked out branch, as Commit does, and submits them to the
 // repository's delegates.
-func (r *Repo) HandOver(ctx context.Context, req CommitRequest) (Submitted, uint64, error) {
+func (r *Repo) HandOver(ctx context.Context, req CommitRequest) (SubmitResult, uint64, error) {
 	return admin.HandOver(ctx, r.in, req)
 }
 

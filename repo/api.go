@@ -50,7 +50,7 @@ type Reader interface {
 	SearchLog(ctx context.Context, req LogRequest, fn func(Block) error) error
 	Show(ctx context.Context, rev string) (Block, error)
 	Diff(ctx context.Context, from, to, tableName string, fn func(Difference) error) error
-	Blame(ctx context.Context, tableName, key, at string) ([]Blamed, error)
+	Blame(ctx context.Context, tableName, key, at string) ([]FieldBlame, error)
 	Schedule(ctx context.Context, rev string) (Schedule, error)
 	Query(ctx context.Context, req QueryRequest, fn func(QueryRow) error) error
 	Operations(ctx context.Context) iter.Seq2[oplog.Entry, error]
@@ -58,13 +58,13 @@ type Reader interface {
 
 // Editor prepares transactions and signs them.
 type Editor interface {
-	Apply(ctx context.Context, operation string, transactions [][]table.Spec) (Prepared, error)
-	ApplyLines(ctx context.Context, in io.Reader) (Prepared, error)
-	Import(ctx context.Context, in io.Reader, req ImportRequest) (Imported, error)
-	ChangeSchema(ctx context.Context, req SchemaChange) (SchemaChanged, error)
-	Execute(ctx context.Context, req ExecuteRequest, fn func(QueryRow) error) (Executed, error)
-	Commit(ctx context.Context, req CommitRequest) (Committed, error)
-	Revert(ctx context.Context, name, message string) (Committed, error)
+	Apply(ctx context.Context, operation string, transactions [][]table.Spec) (PendingSummary, error)
+	ApplyLines(ctx context.Context, in io.Reader) (PendingSummary, error)
+	Import(ctx context.Context, in io.Reader, req ImportRequest) (ImportResult, error)
+	ChangeSchema(ctx context.Context, req SchemaChange) (SchemaChangeResult, error)
+	Execute(ctx context.Context, req ExecuteRequest, fn func(QueryRow) error) (ExecuteResult, error)
+	Commit(ctx context.Context, req CommitRequest) (CommitResult, error)
+	Revert(ctx context.Context, name, message string) (CommitResult, error)
 	Undo(ctx context.Context) (oplog.Entry, error)
 }
 
@@ -72,10 +72,10 @@ type Editor interface {
 type Rewriter interface {
 	UndoMany(ctx context.Context, req UndoRequest) ([]oplog.Entry, error)
 	CommandOperations(ctx context.Context) ([]oplog.Entry, error)
-	Restore(ctx context.Context, req RestoreRequest) (Restored, error)
-	RevertUnchanged(ctx context.Context, name, message string) (Reverted, error)
-	Reset(ctx context.Context, req ResetRequest) (ResetDone, error)
-	Amend(ctx context.Context, req CommitRequest, force bool) (Committed, error)
+	Restore(ctx context.Context, req RestoreRequest) (RestoreResult, error)
+	RevertUnchanged(ctx context.Context, name, message string) (RevertResult, error)
+	Reset(ctx context.Context, req ResetRequest) (ResetResult, error)
+	Amend(ctx context.Context, req CommitRequest, force bool) (CommitResult, error)
 	Stashes(ctx context.Context) ([]Stash, error)
 	StashPending(ctx context.Context) (Stash, error)
 	PopStash(ctx context.Context, n uint64) (Stash, error)
@@ -99,37 +99,37 @@ type Brancher interface {
 
 // Merger brings transactions from one branch to another, and explains and decides their conflicts.
 type Merger interface {
-	Merge(ctx context.Context, req MergeRequest) (Merged, error)
-	CherryPick(ctx context.Context, name, message string) (Merged, error)
+	Merge(ctx context.Context, req MergeRequest) (MergeResult, error)
+	CherryPick(ctx context.Context, name, message string) (MergeResult, error)
 	Excluded(ctx context.Context, rev string, fn func(Exclusion) error) error
-	ReplayExcluded(ctx context.Context, name, message string) (Merged, error)
-	Replay(ctx context.Context, req ReplayRequest) (Replayed, error)
-	DropExcluded(ctx context.Context, name, message string) (Merged, error)
+	ReplayExcluded(ctx context.Context, name, message string) (MergeResult, error)
+	Replay(ctx context.Context, req ReplayRequest) (ReplayResult, error)
+	DropExcluded(ctx context.Context, name, message string) (MergeResult, error)
 	Decide(ctx context.Context, req ResolveRequest) (Decision, error)
-	Repair(ctx context.Context, req RepairRequest) (Repaired, error)
+	Repair(ctx context.Context, req RepairRequest) (RepairResult, error)
 	Conflicts(ctx context.Context, rev string, fn func(Conflict) error) error
-	InTheWay(ctx context.Context, m Merged, limit int) ([]Conflict, error)
+	InTheWay(ctx context.Context, m MergeResult, limit int) ([]Conflict, error)
 	Transaction(ctx context.Context, name string) (Story, error)
 	Why(ctx context.Context, name string) (Story, error)
 }
 
 // ContractCaller stores contracts, and calls their functions.
 type ContractCaller interface {
-	SetContract(ctx context.Context, name string, source []byte) (Prepared, error)
-	SetContractWith(ctx context.Context, name string, source []byte, message string) (Prepared, error)
+	SetContract(ctx context.Context, name string, source []byte) (PendingSummary, error)
+	SetContractWith(ctx context.Context, name string, source []byte, message string) (PendingSummary, error)
 	Contract(ctx context.Context, name, at string) (Contract, error)
 	Contracts(ctx context.Context, at string, fn func(Contract) error) error
-	Call(ctx context.Context, req CallRequest) (Called, error)
+	Call(ctx context.Context, req CallRequest) (CallResult, error)
 	Events(ctx context.Context, req EventsRequest, fn func(TracedEvent) error) error
 }
 
 // Administrator reads and changes the edition and the Directory: identities, rights and the network.
 type Administrator interface {
 	Directory(ctx context.Context) (DirectoryInfo, error)
-	ChangeDirectory(ctx context.Context, req DirectoryChange) (DirectoryChanged, error)
+	ChangeDirectory(ctx context.Context, req DirectoryChange) (DirectoryChangeResult, error)
 	Network(ctx context.Context) (NetworkInfo, error)
 	Evidence(ctx context.Context) ([]Contradiction, error)
-	Upgrade(ctx context.Context, req UpgradeRequest) (Upgraded, error)
+	Upgrade(ctx context.Context, req UpgradeRequest) (UpgradeResult, error)
 }
 
 // Prover makes proofs that others can verify without a repository.
@@ -144,24 +144,24 @@ type Syncer interface {
 	Remotes(ctx context.Context) ([]RemoteInfo, error)
 	AddRemote(ctx context.Context, name ref.Name, url string) error
 	RemoveRemote(ctx context.Context, name ref.Name) (RemoteInfo, error)
-	Fetch(ctx context.Context, remote string, branch ref.Name) (Fetched, error)
-	Deepen(ctx context.Context, req DeepenRequest) (Fetched, error)
-	Pull(ctx context.Context, req PullRequest) (Pulled, error)
-	Push(ctx context.Context, req PushRequest) (Pushed, error)
+	Fetch(ctx context.Context, remote string, branch ref.Name) (FetchResult, error)
+	Deepen(ctx context.Context, req DeepenRequest) (FetchResult, error)
+	Pull(ctx context.Context, req PullRequest) (PullResult, error)
+	Push(ctx context.Context, req PushRequest) (PushResult, error)
 }
 
 // BatchSubmitter submits signed batches to branches, and accepts them.
 type BatchSubmitter interface {
 	SubmitLines(ctx context.Context, in io.Reader, req SubmitRequest) (SubmittedLines, error)
-	Followed(ctx context.Context, remote string, name ref.Name, batch object.Hash, until Until) (Submitted, error)
+	Followed(ctx context.Context, remote string, name ref.Name, batch object.Hash, until Until) (SubmitResult, error)
 	Submitter
 }
 
 // Maintainer checks a repository, deletes unreachable objects, and erases values.
 type Maintainer interface {
-	Verify(ctx context.Context, req VerifyRequest) (Verified, error)
+	Verify(ctx context.Context, req VerifyRequest) (VerifyResult, error)
 	Fsck(ctx context.Context) (FsckReport, error)
 	GC(ctx context.Context) (GCReport, error)
 	MoveValues(ctx context.Context, toVolumes bool) (GCReport, error)
-	Erase(ctx context.Context, req EraseRequest) (Erased, error)
+	Erase(ctx context.Context, req EraseRequest) (EraseResult, error)
 }

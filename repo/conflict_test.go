@@ -134,7 +134,7 @@ func TestSidesOfEachReason(t *testing.T) {
 		},
 	}
 	for name, c := range cases {
-		want := []string{cmp.Or(c.first, c.want), c.want, cmp.Or(sidesByLaw[name], c.want)}
+		want := []string{cmp.Or(c.first, c.want), c.want, cmp.Or(sidesInEdition2[name], c.want)}
 		t.Run(name, func(t *testing.T) {
 			sinceEdition(t, 0, func(t *testing.T, edition uint64) {
 				mergeSides(t, initEdition(t, edition), first, c.theirs, c.ours, want[edition])
@@ -143,9 +143,9 @@ func TestSidesOfEachReason(t *testing.T) {
 	}
 }
 
-// sidesByLaw has the cases of TestSidesOfEachReason in which edition 2 differs: it lists the value that a
-// choice would give, additions included, and a deletion disputes the row as a whole.
-var sidesByLaw = map[string]string{
+// sidesInEdition2 has the cases of TestSidesOfEachReason in which edition 2 differs: it lists the value that
+// a choice would give, additions included, and a deletion disputes the row as a whole.
+var sidesInEdition2 = map[string]string{
 	"a row that is gone":       `t/a  row-gone: {"l":["p"],"n":1,"s":"x"} - {"l":["p"],"n":2,"s":"x"}`,
 	"a row that one deletes":   `t/a  row-changed: {"l":["p"],"n":1,"s":"x"} {"l":["p"],"n":1,"s":"z"} -`,
 	"a sum where no row is":    `t/a  row-gone: {"l":["p"],"n":1,"s":"x"} - {"l":["p"],"n":6,"s":"x"}`,
@@ -238,7 +238,7 @@ func TestAnUnseenAdditionOutlivesAWrite(t *testing.T) {
 
 // mergeAfterASum merges a branch on which bob adds to a number and does something else, and a later
 // transaction replaces the sum, into one that has added to the number as well.
-func mergeAfterASum(t *testing.T, r *repo.Repo) (added, late repo.TxID, m repo.Merged) {
+func mergeAfterASum(t *testing.T, r *repo.Repo) (added, late repo.TxID, m repo.MergeResult) {
 	t.Helper()
 	repotest.Apply(t, r, `{"op":"put","table":"t","key":"a","fields":{"n":1,"m":1}}`)
 	repotest.Commit(t, r, "first")

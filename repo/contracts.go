@@ -28,6 +28,6 @@ const MaxContractBytes = contracts.MaxBytes
 var ErrNoContract = contracts.ErrNoContract
 
 // CompileContract compiles a contract, and returns the results of the test cases in its comments.
-func CompileContract(ctx context.Context, source []byte) ([]resolver.Tried, error) {
+func CompileContract(ctx context.Context, source []byte) ([]resolver.CaseResult, error) {
 	return contracts.Compile(ctx, source)
 }

@@ -181,9 +181,9 @@ func TestDecidedExclusions(t *testing.T) {
 	if c, ok := conflicts(t, r)[tx]; !ok || !c.Exclusion.Decided {
 		t.Errorf("the conflict is %+v", c)
 	}
-	for _, order := range []func(string) (repo.Merged, error){
-		func(what string) (repo.Merged, error) { return r.DropExcluded(ctx, what, "") },
-		func(what string) (repo.Merged, error) { return r.ReplayExcluded(ctx, what, "") },
+	for _, order := range []func(string) (repo.MergeResult, error){
+		func(what string) (repo.MergeResult, error) { return r.DropExcluded(ctx, what, "") },
+		func(what string) (repo.MergeResult, error) { return r.ReplayExcluded(ctx, what, "") },
 	} {
 		if _, err := order(""); !errors.Is(err, repo.ErrNothing) {
 			t.Errorf("all that is open: %v", err)

@@ -16,8 +16,8 @@ import (
 // firstRelease is a remote that does not know the rules of today's blocks.
 type firstRelease struct{ repo.Remote }
 
-func (firstRelease) Merge(context.Context, exchange.Source, exchange.RemoteMerge) (exchange.RemoteMerged, error) {
-	return exchange.RemoteMerged{}, fmt.Errorf("block 5a669876 at height 11: %w: critical extension 3 is unknown to this version",
+func (firstRelease) Merge(context.Context, exchange.Source, exchange.RemoteMerge) (exchange.RemoteMergeResult, error) {
+	return exchange.RemoteMergeResult{}, fmt.Errorf("block 5a669876 at height 11: %w: critical extension 3 is unknown to this version",
 		branch.ErrInvalid)
 }
 

@@ -14,36 +14,36 @@ import (
 type (
 	// CommitRequest has the settings of a commit.
 	CommitRequest = edit.CommitRequest
-	// Committed describes the block and the batch of a commit.
-	Committed = edit.Committed
+	// CommitResult describes the block and the batch of a commit.
+	CommitResult = edit.CommitResult
 	// ImportRequest has the settings of an import.
 	ImportRequest = importer.Request
 	// ImportPart is one part of an import.
 	ImportPart = importer.Part
-	// Imported counts the rows of an import.
-	Imported = importer.Result
+	// ImportResult counts the rows of an import.
+	ImportResult = importer.Result
 	// UnknownColumnsError names columns of a file that the table does not have.
 	UnknownColumnsError = importer.UnknownColumnsError
 	// MergeRequest has the settings of a merge.
 	MergeRequest = edit.MergeRequest
 	// Checkout is the result of a checkout.
 	Checkout = edit.Checkout
-	// Called is the result of a call.
-	Called = edit.Called
+	// CallResult is the result of a call.
+	CallResult = edit.CallResult
 	// Event is an event that a contract has emitted.
 	Event = execution.Event
-	// Prepared counts the transactions that Apply or Import has made pending.
-	Prepared = edit.Prepared
+	// PendingSummary counts the transactions that Apply or Import has made pending.
+	PendingSummary = edit.PendingSummary
 	// SchemaChange asks for changes of a table's columns.
 	SchemaChange = edit.SchemaChange
-	// Renaming gives a column another name.
-	Renaming = edit.Renaming
+	// ColumnRename gives a column another name.
+	ColumnRename = edit.ColumnRename
 	// Rule is a rule for a table.
 	Rule = edit.Rule
-	// SchemaChanged is the result of a SchemaChange.
-	SchemaChanged = edit.SchemaChanged
-	// Grown is a column whose inferred type was widened because a value did not fit.
-	Grown = edit.Grown
+	// SchemaChangeResult is the result of a SchemaChange.
+	SchemaChangeResult = edit.SchemaChangeResult
+	// WidenedColumn is a column whose inferred type was widened because a value did not fit.
+	WidenedColumn = edit.WidenedColumn
 	// ColumnTypeError says that an import asks for a type that differs from the column's.
 	ColumnTypeError = importer.ColumnTypeError
 	// ApplyError says which transaction of a call cannot be applied, and why.
@@ -51,10 +51,11 @@ type (
 )
 
 const (
-	// TiesTable has a row for each working file, by its path, with the table that it shows in TieField.
-	TiesTable = importer.TiesTable
-	// TieField is a field of the table that maps working files to tables.
-	TieField = importer.TieField
+	// TrackedFilesTable has a row for each working file, by its path, with the table that it shows in
+	// TrackedTableField.
+	TrackedFilesTable = importer.TrackedFilesTable
+	// TrackedTableField is a field of the table that maps working files to tables.
+	TrackedTableField = importer.TrackedTableField
 
 	// Previous stands for what was checked out before.
 	Previous = edit.Previous
@@ -76,22 +77,22 @@ var (
 )
 
 // Commit signs all pending transactions of the checked out branch as one batch, and makes a block of it.
-func (r *Repo) Commit(ctx context.Context, req CommitRequest) (Committed, error) {
+func (r *Repo) Commit(ctx context.Context, req CommitRequest) (CommitResult, error) {
 	return edit.Commit(ctx, r.in, req)
 }
 
 // ChangeSchema changes the columns of a table, and its rows as far as they need it.
-func (r *Repo) ChangeSchema(ctx context.Context, req SchemaChange) (SchemaChanged, error) {
+func (r *Repo) ChangeSchema(ctx context.Context, req SchemaChange) (SchemaChangeResult, error) {
 	return edit.ChangeSchema(ctx, r.in, req)
 }
 
 // Import changes a table to the content of a file.
-func (r *Repo) Import(ctx context.Context, in io.Reader, req ImportRequest) (Imported, error) {
+func (r *Repo) Import(ctx context.Context, in io.Reader, req ImportRequest) (ImportResult, error) {
 	return importer.Run(ctx, r.in, in, req)
 }
 
 // Merge brings the transactions of a source to a target branch, and reports on each of them.
-func (r *Repo) Merge(ctx context.Context, req MergeRequest) (Merged, error) {
+func (r *Repo) Merge(ctx context.Context, req MergeRequest) (MergeResult, error) {
 	return edit.Merge(ctx, r.in, req)
 }
 
@@ -136,11 +137,11 @@ func (r *Repo) CheckoutNew(ctx context.Context, name ref.Name, at string) (Check
 }
 
 // Apply adds pending transactions to the checked out branch.
-func (r *Repo) Apply(ctx context.Context, operation string, transactions [][]table.Spec) (Prepared, error) {
+func (r *Repo) Apply(ctx context.Context, operation string, transactions [][]table.Spec) (PendingSummary, error) {
 	return edit.Apply(ctx, r.in, operation, transactions)
 }
 
 // ApplyLines is Apply for operations in the form of JSON lines.
-func (r *Repo) ApplyLines(ctx context.Context, in io.Reader) (Prepared, error) {
+func (r *Repo) ApplyLines(ctx context.Context, in io.Reader) (PendingSummary, error) {
 	return edit.ApplyLines(ctx, r.in, in)
 }

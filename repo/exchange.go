@@ -11,8 +11,8 @@ type (
 	// Operation is one operation of a transaction, decoded.
 	Operation = exchange.Operation
 
-	// Merged is the result of a merge.
-	Merged = exchange.Merged
+	// MergeResult is the result of a merge.
+	MergeResult = exchange.MergeResult
 
 	// Exclusion is a transaction that a merge excluded, and the reason.
 	Exclusion = exchange.Exclusion
@@ -55,8 +55,8 @@ type (
 	// RemoteMerge asks another repository to merge a head into one of its branches.
 	RemoteMerge = exchange.RemoteMerge
 
-	// RemoteMerged is the answer to a RemoteMerge.
-	RemoteMerged = exchange.RemoteMerged
+	// RemoteMergeResult is the answer to a RemoteMerge.
+	RemoteMergeResult = exchange.RemoteMergeResult
 
 	// Transfer counts the objects that one repository sent to another.
 	Transfer = exchange.Transfer

@@ -15,16 +15,16 @@ type (
 	Cell = explain.Cell
 	// Conflict explains in full why a transaction is excluded.
 	Conflict = explain.Conflict
-	// Promised is the verdict on a transaction in the receipt of its submission.
-	Promised = explain.Promised
+	// ReceiptVerdict is the verdict on a transaction in the receipt of its submission.
+	ReceiptVerdict = explain.ReceiptVerdict
 	// Fate is the verdict on a transaction on one branch.
 	Fate = explain.Fate
 	// Story describes a transaction, and its verdict on every branch.
 	Story = explain.Story
 	// Circumstances describe how a branch came to its verdict on a transaction.
 	Circumstances = explain.Circumstances
-	// Settled is the block that has resolved a dispute.
-	Settled = explain.Settled
+	// Settlement is the block that has resolved a dispute.
+	Settlement = explain.Settlement
 )
 
 // ErrNewest says that the newest block of a branch is missing, as in a folder copied while in use.
@@ -36,7 +36,7 @@ func (r *Repo) Conflicts(ctx context.Context, rev string, fn func(Conflict) erro
 }
 
 // InTheWay returns the conflicts of the first excluded transactions of a merge, at most limit of them.
-func (r *Repo) InTheWay(ctx context.Context, m Merged, limit int) ([]Conflict, error) {
+func (r *Repo) InTheWay(ctx context.Context, m MergeResult, limit int) ([]Conflict, error) {
 	return explain.InTheWay(ctx, r.in, m, limit)
 }
 

@@ -28,7 +28,7 @@ func TestTablesComeBackFromEveryFormat(t *testing.T) {
 		stated, err := rep.Schema(ctx, "t", "")
 		must.Do(t, err)
 		if _, there := stated.Column("a"); r.IntN(2) == 0 && there { // no row may have it
-			_, err := rep.ChangeSchema(ctx, repo.SchemaChange{Table: "t", Rename: []repo.Renaming{{From: "a", To: "No. 1/a"}}})
+			_, err := rep.ChangeSchema(ctx, repo.SchemaChange{Table: "t", Rename: []repo.ColumnRename{{From: "a", To: "No. 1/a"}}})
 			must.Do(t, err)
 		}
 		_, err = rep.Commit(ctx, repo.CommitRequest{Message: "t"})

@@ -83,7 +83,7 @@ func TestVerifyCounts(t *testing.T) {
 	v, err := r.Verify(ctx, repo.VerifyRequest{})
 	must.Do(t, err)
 	// Genesis, root and four more; a merge decides what the source had once more.
-	if want := (repo.Verified{Blocks: 5, Transactions: 4, Signatures: 11, Excluded: 1}); v != want {
+	if want := (repo.VerifyResult{Blocks: 5, Transactions: 4, Signatures: 11, Excluded: 1}); v != want {
 		t.Errorf("verified %+v, want %+v", v, want)
 	}
 	v, err = r.Verify(ctx, repo.VerifyRequest{Rev: "side"})

@@ -15,16 +15,16 @@ type (
 	FsckReport = maintenance.FsckReport
 	// VerifyRequest says what to verify.
 	VerifyRequest = maintenance.VerifyRequest
-	// Verified counts the blocks, transactions and signatures that a Verify has found valid.
-	Verified = maintenance.Verified
+	// VerifyResult counts the blocks, transactions and signatures that a Verify has found valid.
+	VerifyResult = maintenance.VerifyResult
 	// GCReport compares a repository before and after a garbage collection.
 	GCReport = walk.GCReport
-	// MendReport says what Mend has done and what is still wrong.
-	MendReport = maintenance.RepairReport
-	// EraseRequest says what to erase, and Erased what was erased.
+	// StorageRepairReport says what RepairStorage has done and what is still wrong.
+	StorageRepairReport = maintenance.RepairReport
+	// EraseRequest says what to erase, and EraseResult what was erased.
 	EraseRequest = erase.Request
-	// Erased describes the outcome of Erase.
-	Erased = erase.Erased
+	// EraseResult describes the outcome of Erase.
+	EraseResult = erase.Result
 )
 
 // Fsck reads every stored byte, and reports damaged packs, refs, pools and logs, and missing objects.
@@ -32,8 +32,8 @@ func (r *Repo) Fsck(ctx context.Context) (FsckReport, error) {
 	return maintenance.Fsck(ctx, r.in)
 }
 
-// Mend repairs a damaged repository, with missing objects from its remotes or from the given paths.
-func (r *Repo) Mend(ctx context.Context, from ...string) (MendReport, error) {
+// RepairStorage repairs a damaged repository, with missing objects from its remotes or from the given paths.
+func (r *Repo) RepairStorage(ctx context.Context, from ...string) (StorageRepairReport, error) {
 	return maintenance.Repair(ctx, r.in, from...)
 }
 
@@ -48,11 +48,11 @@ func (r *Repo) MoveValues(ctx context.Context, toVolumes bool) (GCReport, error)
 }
 
 // Erase removes the earlier values of a row's fields from the whole history. Their current values stay.
-func (r *Repo) Erase(ctx context.Context, req EraseRequest) (Erased, error) {
+func (r *Repo) Erase(ctx context.Context, req EraseRequest) (EraseResult, error) {
 	return erase.Erase(ctx, r.in, req)
 }
 
 // Verify executes every block again, oldest first, and checks signatures, rights, orders, verdicts and roots.
-func (r *Repo) Verify(ctx context.Context, req VerifyRequest) (Verified, error) {
+func (r *Repo) Verify(ctx context.Context, req VerifyRequest) (VerifyResult, error) {
 	return maintenance.Verify(ctx, r.in, req)
 }

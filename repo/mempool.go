@@ -19,8 +19,8 @@ type (
 	SubmissionState = mempool.SubmissionState
 	// Until is how long to wait for a submission.
 	Until = mempool.Until
-	// Submitted is the status of a submission.
-	Submitted = mempool.Submitted
+	// SubmitResult is the status of a submission.
+	SubmitResult = mempool.SubmitResult
 	// Submitter accepts signed batches.
 	Submitter = mempool.Submitter
 	// SubmitRequest asks for the submission of operations.
@@ -55,7 +55,7 @@ var (
 )
 
 // Submission returns the status of a batch as soon as it has come far enough.
-func (r *Repo) Submission(ctx context.Context, name ref.Name, id object.Hash, until Until) (Submitted, error) {
+func (r *Repo) Submission(ctx context.Context, name ref.Name, id object.Hash, until Until) (SubmitResult, error) {
 	return mempool.Await(ctx, r.in, name, id, until)
 }
 
@@ -70,6 +70,6 @@ func (r *Repo) KeepSealing(ctx context.Context, p SealPolicy) error {
 }
 
 // Submit verifies a batch, and executes it on top of the branch's head and the batches accepted before it.
-func (r *Repo) Submit(ctx context.Context, s Submission) (Submitted, error) {
+func (r *Repo) Submit(ctx context.Context, s Submission) (SubmitResult, error) {
 	return mempool.Submit(ctx, r.in, s)
 }

@@ -58,7 +58,7 @@ func filesBelow(t *testing.T, fs billy.Filesystem, folder string) (files []strin
 	return files
 }
 
-func mend(t *testing.T, w *repotest.World, fs billy.Filesystem) (repo.MendReport, *repo.Repo) {
+func repairStorage(t *testing.T, w *repotest.World, fs billy.Filesystem) (repo.StorageRepairReport, *repo.Repo) {
 	t.Helper()
 	r, err := repo.OpenDamaged(fs, w.Options("ada", "c"))
 	must.Do(t, err)
@@ -67,7 +67,7 @@ func mend(t *testing.T, w *repotest.World, fs billy.Filesystem) (repo.MendReport
 	if len(before.Problems) == 0 {
 		t.Error("fsck finds nothing")
 	}
-	m, err := r.Mend(t.Context())
+	m, err := r.RepairStorage(t.Context())
 	must.Do(t, err)
 	return m, r
 }
@@ -89,7 +89,7 @@ func changeBits(t *testing.T, rounds int) {
 		at, bit := rng.IntN(len(data)), rng.IntN(8)
 		data[at] ^= 1 << bit
 		repotest.WriteFile(t, fs, name, data)
-		m, r := mend(t, w, fs)
+		m, r := repairStorage(t, w, fs)
 		if len(m.Left.Problems) > 0 || m.Left.TornBytes > 0 {
 			t.Errorf("after the repair: %+v", m)
 		}
@@ -133,7 +133,7 @@ func spoilPacks(t *testing.T, rounds int) {
 		}
 		clear(data[at:end])
 		repotest.WriteFile(t, fs, name, data)
-		m, r := mend(t, w, fs)
+		m, r := repairStorage(t, w, fs)
 		if len(m.Left.Problems) == 0 {
 			healed++
 			repotest.WantField(t, r, "here", "n", "1")
@@ -164,7 +164,7 @@ func TestLostFilesAreNoticed(t *testing.T) {
 	for _, name := range []string{"refs/branches/feature", "refs/tags/v1", "refs/HEAD"} {
 		fs := sick.Clone()
 		must.Do(t, fs.Remove(name))
-		m, r := mend(t, w, fs)
+		m, r := repairStorage(t, w, fs)
 		if len(m.Left.Problems) > 0 || len(m.Done) != 1 {
 			t.Errorf("%s: %+v", name, m)
 		}
@@ -179,7 +179,7 @@ func TestLostFilesAreNoticed(t *testing.T) {
 		}
 		fs := sick.Clone()
 		must.Do(t, fs.Remove(name))
-		m, r := mend(t, w, fs)
+		m, r := repairStorage(t, w, fs)
 		if len(m.Left.Problems) > 0 || len(m.Done) == 0 || !strings.Contains(m.Done[0], name) {
 			t.Errorf("%s: %+v", name, m)
 		}

@@ -21,7 +21,7 @@ func registry(w *repotest.World, names ...directory.Name) *repo.Repo {
 	w.T.Helper()
 	r := w.Init("registry", "ada")
 	n := directory.Network{SlotMillis: 1000, ToleranceMillis: 100, Seats: 1, TermRounds: 10, WindowRounds: 2, CertifyEvery: 8}
-	changes := []directory.Change{{Found: &directory.Founding{Network: n, Tokens: 100}}, repotest.Added("bob")}
+	changes := []directory.Change{{Found: &directory.NetworkSpec{Network: n, Tokens: 100}}, repotest.Added("bob")}
 	for _, n := range names {
 		changes = append(changes, directory.Change{Name: &n})
 	}
@@ -29,7 +29,7 @@ func registry(w *repotest.World, names ...directory.Name) *repo.Repo {
 	return r
 }
 
-func resolve(w *repotest.World, network, name string) (repo.Resolved, error) {
+func resolve(w *repotest.World, network, name string) (repo.NameResolution, error) {
 	return repo.ResolveName(w.T.Context(), w.Folder(), w.Options("mallory"), network, name)
 }
 

@@ -194,7 +194,7 @@ func entryLines(e *object.Entry) (lines []string) {
 }
 
 // answers compares what a merge or an order says it did.
-func (tr *trial) answers(got repo.Merged, want oracle.Answer) {
+func (tr *trial) answers(got repo.MergeResult, want oracle.Answer) {
 	tr.t.Helper()
 	const counts = "up to date %v, fast-forward %v, %d applied, %d of them no-ops, %d inherited, %d dropped, %d already, %d forced"
 	said := fmt.Sprintf(counts, got.UpToDate, got.FastForward, got.Applied, got.Noop, got.Inherited, got.Dropped, got.Already, got.Forced)

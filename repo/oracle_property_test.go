@@ -60,7 +60,7 @@ func (tr *trial) mergeInto(tw *twin, target, source ref.Name) oracle.Answer {
 			missing++
 		}
 	}
-	want := oracle.Merge(tw.head(), tw.heads[source], oracle.Merging{Mode: oracle.Exclude, Producer: tw.owner, MayStand: tw.mayStand})
+	want := oracle.Merge(tw.head(), tw.heads[source], oracle.MergeOptions{Mode: oracle.Exclude, Producer: tw.owner, MayStand: tw.mayStand})
 	got, err := tw.r.Merge(tr.t.Context(), repo.MergeRequest{Source: string(source)})
 	tr.must(err)
 	tr.answers(got, want)
@@ -259,7 +259,7 @@ func TestOracleOnePolicy(t *testing.T) {
 		for _, other := range []struct {
 			tw  *twin
 			how string
-			got repo.Merged
+			got repo.MergeResult
 		}{{side, "rebased", rebased}, {up, "pushed", pushed.Merged}} {
 			if got := decisionsOf(tr, other.tw, other.got); got != want {
 				tr.fail("merged:\n%s\n%s:\n%s", want, other.how, got)
@@ -269,7 +269,7 @@ func TestOracleOnePolicy(t *testing.T) {
 }
 
 // decisionsOf writes down the rows at a merge, what it decided and what it answers.
-func decisionsOf(tr *trial, tw *twin, m repo.Merged) string {
+func decisionsOf(tr *trial, tw *twin, m repo.MergeResult) string {
 	tr.t.Helper()
 	b, err := repotest.Chain(tw.r).Block(tr.t.Context(), m.Block)
 	tr.must(err)
@@ -305,7 +305,7 @@ func TestOraclePullSignsNothingAnew(t *testing.T) {
 func (tr *trial) pullFrom(tw, other *twin) {
 	tr.t.Helper()
 	want := oracle.Merge(tw.head(), other.heads[repo.DefaultBranch],
-		oracle.Merging{Mode: oracle.Exclude, Producer: tw.owner, MayStand: tw.mayStand})
+		oracle.MergeOptions{Mode: oracle.Exclude, Producer: tw.owner, MayStand: tw.mayStand})
 	got, err := tw.r.Pull(tr.t.Context(), repo.PullRequest{})
 	if errors.Is(err, repo.ErrConflict) {
 		tr.fail("a pull that is not strict conflicts")

@@ -145,7 +145,7 @@ func (tr *trial) choose(from *oracle.Block) (what string, txs []*oracle.Tx) {
 }
 
 // settleOrder compares an order's answer and moves the branch.
-func (tr *trial) settleOrder(tw *twin, kind string, got repo.Merged, gotErr error, want oracle.Answer, wantErr error) {
+func (tr *trial) settleOrder(tw *twin, kind string, got repo.MergeResult, gotErr error, want oracle.Answer, wantErr error) {
 	tr.t.Helper()
 	if errors.Is(gotErr, repo.ErrConflict) != errors.Is(wantErr, oracle.ErrConflict) || gotErr != nil && !errors.Is(gotErr, repo.ErrConflict) {
 		tr.fail("%s gives %v, the oracle %v", kind, gotErr, wantErr)
@@ -212,7 +212,7 @@ func (tr *trial) excludedHere(tw *twin) (what string, txs []*oracle.Tx) {
 	case 2:
 		// One that need not be excluded, and preferably is not applied either.
 		what, txs = tr.choose(tw.head())
-		for _, e := range tw.head().Standing() {
+		for _, e := range tw.head().CurrentEntries() {
 			if e.Verdict != oracle.Applied && tr.rng.IntN(3) == 0 {
 				what, txs = fmt.Sprintf("%s.%d", e.Tx.ID.Batch, e.Tx.ID.Index), []*oracle.Tx{e.Tx}
 			}
@@ -316,7 +316,7 @@ func (tr *trial) pull(tw, other *twin) {
 	from := other.names[tr.rng.IntN(len(other.names))]
 	mode, how := tr.randomMode()
 	tr.note("%s:%s  pull %s:%s (%s)", tw.path, tw.at, other.path, from, how)
-	want := oracle.Merge(tw.head(), other.heads[from], oracle.Merging{Mode: how, Producer: tw.owner, MayStand: tw.mayStand})
+	want := oracle.Merge(tw.head(), other.heads[from], oracle.MergeOptions{Mode: how, Producer: tw.owner, MayStand: tw.mayStand})
 	got, err := tw.r.Pull(tr.t.Context(), repo.PullRequest{Remote: "to-" + other.path, Branch: from, Mode: mode})
 	tr.must(err)
 	tr.answers(got.Merged, want)
@@ -349,7 +349,7 @@ func (tr *trial) push(tw, other *twin) {
 		mode, how = tr.randomMode()
 	}
 	tr.note("%s:%s  push to %s:%s (%s)", tw.path, tw.at, other.path, to, how)
-	want := oracle.Merge(target, tw.head(), oracle.Merging{Mode: how, Producer: other.owner, MayStand: other.mayStand})
+	want := oracle.Merge(target, tw.head(), oracle.MergeOptions{Mode: how, Producer: other.owner, MayStand: other.mayStand})
 	got, err := tw.r.Push(tr.t.Context(), repo.PushRequest{Remote: "to-" + other.path, Branch: to, Mode: mode})
 	tr.must(err)
 	if got.Behind != nil || got.Created != created {

@@ -253,7 +253,7 @@ func (tr *trial) mergeLocal(tw *twin) {
 		return
 	}
 	mode, how := tr.randomMode()
-	want := oracle.Merge(tw.head(), tw.heads[from], oracle.Merging{Mode: how, Producer: tw.owner, MayStand: tw.mayStand})
+	want := oracle.Merge(tw.head(), tw.heads[from], oracle.MergeOptions{Mode: how, Producer: tw.owner, MayStand: tw.mayStand})
 	req := repo.MergeRequest{Source: string(from), Mode: mode}
 	before := tr.hash(tw)
 	tr.note("%s:%s  merge %s (%s)", tw.path, tw.at, from, how)

@@ -13,8 +13,8 @@ import (
 type (
 	// Partial says which part of a history a shallow or filtered clone has.
 	Partial = plumbing.Partial
-	// Unexecuted says which blocks a clone has taken on trust from its remote, without executing them.
-	Unexecuted = plumbing.Unexecuted
+	// UnexecutedBlocks says which blocks a clone has taken on trust from its remote, without executing them.
+	UnexecutedBlocks = plumbing.UnexecutedBlocks
 	// Progress says how far long work has come.
 	Progress = plumbing.Progress
 )

@@ -27,8 +27,8 @@ type (
 	FieldDifference = query.FieldDifference
 	// DifferenceKind reports whether a row was added, removed or changed.
 	DifferenceKind = query.DifferenceKind
-	// Blamed is a field of a row with the block and batch that have set its value.
-	Blamed = query.Blamed
+	// FieldBlame is a field of a row with the block and batch that have set its value.
+	FieldBlame = query.FieldBlame
 	// Row is a row of a table.
 	Row = query.Row
 	// Table is the name of a table with the number of its rows.
@@ -53,8 +53,8 @@ type (
 	QueryView = sqlquery.View
 	// ExecuteRequest is a script of SQL statements, among which some may change rows and tables.
 	ExecuteRequest = sqledit.Request
-	// Executed is what a script of SQL statements has changed.
-	Executed = sqledit.Executed
+	// ExecuteResult is what a script of SQL statements has changed.
+	ExecuteResult = sqledit.Result
 	// Effect is what one statement of a script has changed.
 	Effect = sqledit.Effect
 )
@@ -104,7 +104,7 @@ func (r *Repo) Diff(ctx context.Context, from, to, tableName string, fn func(Dif
 }
 
 // Blame finds, for every field of a row, the block and the batch that set the value it has at a revision.
-func (r *Repo) Blame(ctx context.Context, tableName, key, at string) ([]Blamed, error) {
+func (r *Repo) Blame(ctx context.Context, tableName, key, at string) ([]FieldBlame, error) {
 	return query.Blame(ctx, r.in, tableName, key, at)
 }
 
@@ -182,7 +182,7 @@ func (r *Repo) QueryWithin(ctx context.Context, view QueryView, req QueryRequest
 func IsQuery(sql string) bool { return sqledit.IsQuery(sql) }
 
 // Execute runs SQL statements. It answers queries, and makes changes pending: all of them or none.
-func (r *Repo) Execute(ctx context.Context, req ExecuteRequest, fn func(QueryRow) error) (Executed, error) {
+func (r *Repo) Execute(ctx context.Context, req ExecuteRequest, fn func(QueryRow) error) (ExecuteResult, error) {
 	return sqledit.Execute(ctx, r.in, querySource{r}, req, fn)
 }
 

@@ -12,9 +12,9 @@ import (
 	"aergo/repo/object"
 )
 
-// tallied is a remote that counts the nodes of states and accounts that go through it, both
+// countingRemote is a remote that counts the nodes of states and accounts that go through it, both
 // ways.
-type tallied struct {
+type countingRemote struct {
 	repo.Remote
 	nodes *int
 }
@@ -24,9 +24,9 @@ type talliedSource struct {
 	nodes *int
 }
 
-func (t tallied) Objects() repo.Source { return talliedSource{t.Remote.Objects(), t.nodes} }
+func (t countingRemote) Objects() repo.Source { return talliedSource{t.Remote.Objects(), t.nodes} }
 
-func (t tallied) Merge(ctx context.Context, from repo.Source, req repo.RemoteMerge) (repo.RemoteMerged, error) {
+func (t countingRemote) Merge(ctx context.Context, from repo.Source, req repo.RemoteMerge) (repo.RemoteMergeResult, error) {
 	return t.Remote.Merge(ctx, talliedSource{from, t.nodes}, req)
 }
 
@@ -47,7 +47,7 @@ func tally(t *testing.T, w *repotest.World, r *repo.Repo, who, path string) (*re
 		if err != nil {
 			return nil, err
 		}
-		return tallied{repo.AsRemote(other), nodes}, nil
+		return countingRemote{repo.AsRemote(other), nodes}, nil
 	}
 	r, err := r.As(t.Context(), opts)
 	must.Do(t, err)

@@ -16,24 +16,24 @@ import (
 type (
 	// CloneRequest says what to clone.
 	CloneRequest = remote.CloneRequest
-	// Cloned is the result of a clone.
-	Cloned = remote.Cloned
+	// CloneResult is the result of a clone.
+	CloneResult = remote.CloneResult
 	// FetchedBranch is a branch of a remote before and after a fetch.
 	FetchedBranch = remote.FetchedBranch
-	// Fetched is the result of a fetch.
-	Fetched = remote.Fetched
+	// FetchResult is the result of a fetch.
+	FetchResult = remote.FetchResult
 	// PullRequest says what to pull, and how to merge it.
 	PullRequest = remote.PullRequest
-	// Pulled is the result of a pull.
-	Pulled = remote.Pulled
+	// PullResult is the result of a pull.
+	PullResult = remote.PullResult
 	// UnknownNameError is ErrNoName with the names that the network knows.
 	UnknownNameError = remote.UnknownNameError
-	// Resolved is the repository to which a network resolves a name.
-	Resolved = remote.Resolved
+	// NameResolution is the repository to which a network resolves a name.
+	NameResolution = remote.NameResolution
 	// PushRequest says what to push, and how it is to be merged.
 	PushRequest = remote.PushRequest
-	// Pushed is the result of a push.
-	Pushed = remote.Pushed
+	// PushResult is the result of a push.
+	PushResult = remote.PushResult
 	// RemoteInfo describes a remote of the configuration.
 	RemoteInfo = remote.Info
 	// RemoteDirectory is the Directory of a repository elsewhere.
@@ -71,17 +71,17 @@ func (r *Repo) Attested(ctx context.Context, remoteName ref.Name) (*lightclient.
 
 // Fetch receives a remote's tags and branches, or the one branch that is named. If stored objects are damaged
 // here, it first restores them from the remote, if that has all of them.
-func (r *Repo) Fetch(ctx context.Context, remoteName string, branch ref.Name) (Fetched, error) {
+func (r *Repo) Fetch(ctx context.Context, remoteName string, branch ref.Name) (FetchResult, error) {
 	return maintenance.Fetch(ctx, r.in, remoteName, branch)
 }
 
 // Pull fetches a branch and merges it into the one that is checked out. It repairs as Fetch does.
-func (r *Repo) Pull(ctx context.Context, req PullRequest) (Pulled, error) {
+func (r *Repo) Pull(ctx context.Context, req PullRequest) (PullResult, error) {
 	return maintenance.Pull(ctx, r.in, req)
 }
 
 // ResolveName asks a network, by the path or address of its repository, to look up IDENTITY/NAME.
-func ResolveName(ctx context.Context, scratch billy.Filesystem, opts Options, network, name string) (_ Resolved, err error) {
+func ResolveName(ctx context.Context, scratch billy.Filesystem, opts Options, network, name string) (_ NameResolution, err error) {
 	return remote.ResolveName(ctx, scratch, opts.plumbingOptions(), network, name)
 }
 
@@ -91,12 +91,12 @@ func LineageAt(ctx context.Context, opts Options, addresses ...string) (object.H
 }
 
 // Push asks a remote to merge what is checked out into a branch of its own.
-func (r *Repo) Push(ctx context.Context, req PushRequest) (Pushed, error) {
+func (r *Repo) Push(ctx context.Context, req PushRequest) (PushResult, error) {
 	return remote.Push(ctx, r.in, req)
 }
 
 // Receive fetches a head from another repository, and merges it into a branch, creating that if necessary.
-func (r *Repo) Receive(ctx context.Context, from Source, req RemoteMerge) (RemoteMerged, error) {
+func (r *Repo) Receive(ctx context.Context, from Source, req RemoteMerge) (RemoteMergeResult, error) {
 	return remote.Receive(ctx, r.in, from, req)
 }
 
@@ -131,7 +131,7 @@ func OpenRemoteDirectory(ctx context.Context, scratch billy.Filesystem, opts Opt
 }
 
 // Deepen fetches more of the history of a shallow clone, and what is new on the remote.
-func (r *Repo) Deepen(ctx context.Context, req DeepenRequest) (Fetched, error) {
+func (r *Repo) Deepen(ctx context.Context, req DeepenRequest) (FetchResult, error) {
 	return remote.Deepen(ctx, r.in, req)
 }
 
@@ -141,6 +141,6 @@ func (r *Repo) SubmitLines(ctx context.Context, in io.Reader, req SubmitRequest)
 }
 
 // Followed returns the status of a batch submitted to a remote's branch; a local one if remoteName is empty.
-func (r *Repo) Followed(ctx context.Context, remoteName string, name ref.Name, batch object.Hash, until Until) (Submitted, error) {
+func (r *Repo) Followed(ctx context.Context, remoteName string, name ref.Name, batch object.Hash, until Until) (SubmitResult, error) {
 	return remote.Submission(ctx, r.in, remoteName, name, batch, until)
 }

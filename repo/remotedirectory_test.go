@@ -19,7 +19,7 @@ func visit(w *repotest.World, who, path string) *repo.RemoteDirectory {
 	return d
 }
 
-func change(d *repo.RemoteDirectory, t *testing.T, c directory.Change) (repo.DirectoryChanged, error) {
+func change(d *repo.RemoteDirectory, t *testing.T, c directory.Change) (repo.DirectoryChangeResult, error) {
 	return d.ChangeDirectory(t.Context(), repo.DirectoryChange{Changes: []directory.Change{c}})
 }
 
@@ -71,7 +71,7 @@ func TestWhatChangesAtHomeOnly(t *testing.T) {
 	for name, c := range map[string]directory.Change{
 		"the owner's key": {Rotate: &directory.Rotation{Name: "ada", Key: repotest.Key("bob").Public()}},
 		"who runs it": {
-			Found: &directory.Founding{
+			Found: &directory.NetworkSpec{
 				Network: directory.Network{SlotMillis: 1000, ToleranceMillis: 100, Seats: 1, TermRounds: 10, WindowRounds: 2, CertifyEvery: 8},
 				Tokens:  100,
 			},

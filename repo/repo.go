@@ -117,7 +117,8 @@ func (o Options) plumbingOptions() plumbing.Options {
 		Keys: o.Keys, Identity: o.Identity, Clock: o.Clock, Random: o.Random,
 		Workers: o.Workers, Lock: o.Lock, MempoolLock: o.Intake, Waiting: o.Waiting,
 		Note: o.Note, Progress: o.Progress, DerivedPath: o.DerivedPath, Dial: o.Dial, Edition: o.Edition, Who: o.Who, Args: o.Args,
-		Limits: o.Limits, Packs: o.Packs, Changed: o.Changed, Room: o.Room, Objects: blobstore.OpenObjects, Command: o.Command, Daemon: o.Daemon,
+		Limits: o.Limits, Packs: o.Packs, Changed: o.Changed, CheckQuota: o.Room,
+		Objects: blobstore.OpenObjects, Command: o.Command, Daemon: o.Daemon,
 	}
 	if o.OpenPath != nil {
 		in.OpenPath = func(ctx context.Context, path string) (*plumbing.Repository, error) {
@@ -153,14 +154,14 @@ func Init(ctx context.Context, fs billy.Filesystem, opts Options) (*Repo, error)
 }
 
 // Clone copies another repository into an empty folder, and gives the copy a Directory of its own.
-func Clone(ctx context.Context, fs billy.Filesystem, opts Options, req CloneRequest) (*Repo, Cloned, error) {
+func Clone(ctx context.Context, fs billy.Filesystem, opts Options, req CloneRequest) (*Repo, CloneResult, error) {
 	in, out, err := remote.Clone(ctx, fs, opts.plumbingOptions(), req)
 	r, err := wrap(in, err)
 	return r, out, err
 }
 
 // Replicate makes another node's copy of a repository that delegates run.
-func Replicate(ctx context.Context, fs billy.Filesystem, opts Options, from string, depth uint64) (*Repo, Cloned, error) {
+func Replicate(ctx context.Context, fs billy.Filesystem, opts Options, from string, depth uint64) (*Repo, CloneResult, error) {
 	in, out, err := remote.Replicate(ctx, fs, opts.plumbingOptions(), from, depth)
 	r, err := wrap(in, err)
 	return r, out, err

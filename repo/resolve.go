@@ -17,14 +17,14 @@ type (
 	Claim = exchange.Claim
 	// RepairRequest asks to redo an excluded transaction with changes of its own.
 	RepairRequest = resolve.RepairRequest
-	// Repaired describes the outcome of Repair.
-	Repaired = resolve.Repaired
+	// RepairResult describes the outcome of Repair.
+	RepairResult = resolve.RepairResult
 	// RowChange is a change of one row in a repair.
 	RowChange = resolve.RowChange
 	// ReplayRequest asks for a replay of excluded transactions.
 	ReplayRequest = resolve.ReplayRequest
-	// Replayed describes the outcome of Replay.
-	Replayed = resolve.Replayed
+	// ReplayResult describes the outcome of Replay.
+	ReplayResult = resolve.ReplayResult
 	// Renewal is a call that was signed again.
 	Renewal = resolve.Renewal
 )

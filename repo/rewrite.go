@@ -12,16 +12,16 @@ type (
 	UndoRequest = rewrite.UndoRequest
 	// RestoreRequest says which pending transactions to drop.
 	RestoreRequest = rewrite.RestoreRequest
-	// Restored counts what Restore has done.
-	Restored = rewrite.Restored
-	// Reverted describes the outcome of RevertUnchanged.
-	Reverted = edit.Reverted
-	// Kept is a transaction that a revert has left alone.
-	Kept = edit.Kept
+	// RestoreResult counts what Restore has done.
+	RestoreResult = rewrite.RestoreResult
+	// RevertResult describes the outcome of RevertUnchanged.
+	RevertResult = edit.RevertResult
+	// SkippedTx is a transaction that a revert has left alone.
+	SkippedTx = edit.SkippedTx
 	// ResetRequest moves the checked out branch back.
 	ResetRequest = rewrite.ResetRequest
-	// ResetDone describes the outcome of a Reset.
-	ResetDone = rewrite.ResetDone
+	// ResetResult describes the outcome of a Reset.
+	ResetResult = rewrite.ResetResult
 	// Stash is a set of transactions that were pending, and are kept aside.
 	Stash = rewrite.Stash
 )

@@ -223,7 +223,7 @@ func TestWhoMaySubmit(t *testing.T) {
 	if _, err := r.Submit(ctx, byBob("other", repotest.PutLine("b", 1))); !errors.Is(err, repo.ErrNotPermitted) {
 		t.Errorf("to another branch: %v", err)
 	}
-	for _, s := range []repo.Submitted{bob, ada} {
+	for _, s := range []repo.SubmitResult{bob, ada} {
 		if after, err := r.Submission(ctx, "master", s.Batch, repo.UntilBlock); err != nil ||
 			after.State != repo.SubmissionSealed || after.Changed {
 			t.Errorf("it is %+v, %v", after, err)
@@ -287,7 +287,7 @@ func TestABatchThatNoBlockCanHoldHoldsUpNobody(t *testing.T) {
 	if err != nil || sealed.Batches != 2 || sealed.Refused != 1 || sealed.Changed != 0 {
 		t.Fatalf("sealed %+v, %v", sealed, err)
 	}
-	for _, s := range []repo.Submitted{before, after} {
+	for _, s := range []repo.SubmitResult{before, after} {
 		if out, err := r.Submission(ctx, "master", s.Batch, repo.UntilNow); err != nil || out.State != repo.SubmissionSealed {
 			t.Errorf("a good one is %+v, %v", out, err)
 		}

@@ -26,7 +26,7 @@ type market struct {
 	opts    repo.Options
 	r       *repo.Repo
 	signed  []repo.Submission
-	answers map[object.Hash]repo.Submitted
+	answers map[object.Hash]repo.SubmitResult
 }
 
 func (m *market) line() string {
@@ -84,8 +84,8 @@ func (m *market) step(others bool) {
 	}
 }
 
-// poolPlace is where a receipt puts a batch.
-type poolPlace struct {
+// poolPosition is where a receipt puts a batch.
+type poolPosition struct {
 	branch, base object.Hash
 	position     uint64
 }
@@ -111,9 +111,9 @@ func (m *market) settle() (changed int) {
 		at, err = l.Block(ctx, at.Parent)
 		must.Do(m.t, err)
 	}
-	places := map[poolPlace]object.Hash{}
+	places := map[poolPosition]object.Hash{}
 	for id, given := range m.answers {
-		at := poolPlace{given.Receipt.Branch, given.Receipt.Base.Block, given.Receipt.Position}
+		at := poolPosition{given.Receipt.Branch, given.Receipt.Base.Block, given.Receipt.Position}
 		if other, twice := places[at]; twice {
 			m.t.Errorf("batches %s and %s were promised one place", id.Short(), other.Short())
 		}
@@ -148,7 +148,8 @@ func TestReceiptsAreKept(t *testing.T) {
 		answered, changed := 0, 0
 		for round := range uint64(6) {
 			m := &market{
-				t: t, rng: rand.New(rand.NewPCG(seed, round)), fs: faultfs.New(), opts: repotest.Options(t), answers: map[object.Hash]repo.Submitted{},
+				t: t, rng: rand.New(rand.NewPCG(seed, round)), fs: faultfs.New(),
+				opts: repotest.Options(t), answers: map[object.Hash]repo.SubmitResult{},
 			}
 			r, err := repo.Init(t.Context(), m.fs, m.opts)
 			must.Do(t, err)

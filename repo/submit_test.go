@@ -53,7 +53,7 @@ func TestSubmissionsAreAnsweredBeforeTheirBlock(t *testing.T) {
 	if repotest.Field(t, r, "t", "a", "n") != "2" || repotest.Field(t, r, "t", "b", "n") != "1" {
 		t.Error("the block does not hold what was submitted")
 	}
-	for _, s := range []repo.Submitted{a, b} {
+	for _, s := range []repo.SubmitResult{a, b} {
 		after, err := r.Submission(ctx, "master", s.Batch, repo.UntilNow)
 		must.Do(t, err)
 		if after.State != repo.SubmissionSealed || after.Changed || after.Block != sealed.Block || after.Receipt.ID != s.Receipt.ID {

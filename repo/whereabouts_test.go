@@ -31,7 +31,7 @@ func TestWhyWithAndWithoutAnIndex(t *testing.T) {
 	ask := func() []repo.Story {
 		t.Helper()
 		var all []repo.Story
-		for _, b := range []repo.Committed{first, theirs} {
+		for _, b := range []repo.CommitResult{first, theirs} {
 			s, err := r.Why(t.Context(), repo.TxID{Batch: b.Batch, Index: 0}.String())
 			if err != nil {
 				t.Fatal(err)
@@ -74,14 +74,14 @@ func TestWhyWithAndWithoutAnIndex(t *testing.T) {
 	check("a lost")
 }
 
-// stopping is a context that ends after it was looked at so many times.
-type stopping struct {
+// countdownContext is a context that ends after it was looked at so many times.
+type countdownContext struct {
 	context.Context
 	left *atomic.Int64
 }
 
 // Err implements context.Context.
-func (s stopping) Err() error {
+func (s countdownContext) Err() error {
 	if s.left.Add(-1) < 0 {
 		return context.Canceled
 	}
@@ -116,7 +116,7 @@ func TestWhyWithAnIndexThatWasStopped(t *testing.T) {
 		must.Do(t, err)
 		left := new(atomic.Int64)
 		left.Store(looks)
-		if _, err := r.Why(stopping{ctx, left}, what); err == nil {
+		if _, err := r.Why(countdownContext{ctx, left}, what); err == nil {
 			break
 		}
 		if _, err := os.Stat(opts.DerivedPath); err != nil {

@@ -30,7 +30,7 @@ type Spec struct {
 	// no defaults.
 	Whole bool `json:"-"`
 	// Saw holds, by column name, the values that the author saw, if the row may have changed since. Only
-	// counters use it: see Counting.
+	// counters use it: see CounterRewriter.
 	Saw []value.Field `json:",omitempty"`
 	// Literal writes numbers into counters as they are, instead of turning them into additions.
 	Literal bool `json:",omitempty"`

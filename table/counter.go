@@ -22,10 +22,10 @@ func Difference(column Column, saw, current, next []byte) (by []byte, counts boo
 	return by, err == nil
 }
 
-// Counting rewrites edits of counters as additions, so that concurrent edits add up instead of conflicting.
-// If Ann changes 20 to 25 while Bob changes 20 to 17, they record +5 and -3, and a merge gives 22. Every put
-// that a user enters passes through it.
-type Counting struct {
+// CounterRewriter rewrites edits of counters as additions, so that concurrent edits add up instead of
+// conflicting. If Ann changes 20 to 25 while Bob changes 20 to 17, they record +5 and -3, and a merge gives
+// 22. Every put that a user enters passes through it.
+type CounterRewriter struct {
 	View execution.Reader
 	// Schema returns the schema of a table, nil if it has none.
 	Schema func(table string) (*Schema, error)
@@ -39,7 +39,7 @@ type Counting struct {
 // Count returns specs with each put or replace that edits counters followed by an incr of their Difference. A
 // put that edits only counters is dropped, so the result may be empty. Operations that are Literal, Exact or
 // Force keep their numbers. Fields must be named by column ID. specs is not modified.
-func (c *Counting) Count(specs []Spec) ([]Spec, error) {
+func (c *CounterRewriter) Count(specs []Spec) ([]Spec, error) {
 	var out []Spec
 	var rows map[string]map[string][]byte // by row and field: the counters after the operations so far
 	for i, s := range specs {
@@ -79,7 +79,7 @@ func (c *Counting) Count(specs []Spec) ([]Spec, error) {
 }
 
 // counterRow returns the schema and the state key of s's row. The key is nil if the table has no counter.
-func (c *Counting) counterRow(s *Spec) (*Schema, []byte, error) {
+func (c *CounterRewriter) counterRow(s *Spec) (*Schema, []byte, error) {
 	if s.Call != nil || s.Code == Define || key.CheckTable(s.Table) != nil {
 		return nil, nil, nil
 	}
@@ -96,7 +96,7 @@ func (c *Counting) counterRow(s *Spec) (*Schema, []byte, error) {
 
 // readCounters returns a row's counters by field, with nil for an empty cell. The map is empty if the row is
 // absent.
-func (c *Counting) readCounters(schema *Schema, k []byte) (map[string][]byte, error) {
+func (c *CounterRewriter) readCounters(schema *Schema, k []byte) (map[string][]byte, error) {
 	cells := map[string][]byte{}
 	row, exists, err := c.View.Row(k)
 	for i := range schema.Columns {
@@ -108,7 +108,7 @@ func (c *Counting) readCounters(schema *Schema, k []byte) (map[string][]byte, er
 }
 
 // splitSpec returns the operations that replace s, given the current counters of its row.
-func (c *Counting) splitSpec(s Spec, schema *Schema, k []byte, cells map[string][]byte) ([]Spec, error) {
+func (c *CounterRewriter) splitSpec(s Spec, schema *Schema, k []byte, cells map[string][]byte) ([]Spec, error) {
 	if s.Code != Put && s.Code != Replace {
 		return []Spec{s}, nil
 	}

@@ -47,7 +47,7 @@ func TestEditsOfCountersBecomeAdditions(t *testing.T) {
 		"after a deletion":  {specs: []Spec{{Code: Del}, {Fields: fields("n=95")}}, want: "del; put n=95"},
 		"after emptying":    {specs: []Spec{{Unset: []string{"n"}}, {Fields: fields("n=95")}}, want: "put; put n=95"},
 	} {
-		counting := Counting{
+		counting := CounterRewriter{
 			View:   state{string(k): row},
 			Schema: func(string) (*Schema, error) { return schema, nil },
 			IsOpen: func([]byte, string) (bool, error) { return c.isOpen, nil },

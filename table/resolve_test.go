@@ -15,9 +15,9 @@ import (
 	"aergo/table/value"
 )
 
-// ruled is a resolver with one rule for the fields that it names, or for all fields. It
+// ruleResolver is a resolver with one rule for the fields that it names, or for all fields. It
 // remembers what it was asked.
-type ruled struct {
+type ruleResolver struct {
 	fields string // "" for all; "-" for none
 	looks  []string
 	rule   func(base, ours, theirs []byte) (execution.Resolution, error)
@@ -26,13 +26,13 @@ type ruled struct {
 }
 
 // Mends implements execution.Resolver.
-func (r *ruled) Mends(string) bool { return false }
+func (r *ruleResolver) Mends(string) bool { return false }
 
-func (r *ruled) Looks(_, field string) ([]string, bool) {
+func (r *ruleResolver) Looks(_, field string) ([]string, bool) {
 	return r.looks, r.fields == "" || strings.Contains(r.fields, field)
 }
 
-func (r *ruled) Resolve(c *execution.Conflict) (execution.Resolution, error) {
+func (r *ruleResolver) Resolve(c *execution.Conflict) (execution.Resolution, error) {
 	r.asked = append(r.asked, c.Field)
 	r.ours = append(r.ours, string(value.AppendJSONObject(nil, FieldList(c.Ours))))
 	base, _ := Lookup(c.Base, c.Field)
@@ -121,7 +121,7 @@ func TestWhatAResolverDecides(t *testing.T) {
 		name      string
 		saw, runs rows
 		do        []Spec
-		rule      *ruled // nil: total, for all fields
+		rule      *ruleResolver // nil: total, for all fields
 		verdict   object.Verdict
 		reason    object.Reason
 		op        uint64
@@ -137,15 +137,15 @@ func TestWhatAResolverDecides(t *testing.T) {
 			verdict: resolved, asked: "a b", want: rows{"k": `{"a":11,"b":4,"c":1}`}},
 		{name: "a field without a rule", saw: rows{"k": `{"a":10,"b":1}`},
 			runs: rows{"k": `{"a":8,"b":2}`}, do: one(Put, "k", `{"a":13,"b":3}`, 0),
-			rule: &ruled{fields: "a", rule: total}, verdict: excluded, reason: object.ReasonFieldChanged, asked: "a"},
+			rule: &ruleResolver{fields: "a", rule: total}, verdict: excluded, reason: object.ReasonFieldChanged, asked: "a"},
 		{name: "no rule", saw: rows{"k": `{"a":10}`}, runs: rows{"k": `{"a":8}`}, do: one(Put, "k", `{"a":13}`, 0),
-			rule: &ruled{fields: "-"}, verdict: excluded, reason: object.ReasonFieldChanged},
+			rule: &ruleResolver{fields: "-"}, verdict: excluded, reason: object.ReasonFieldChanged},
 		{name: "unset by one", saw: rows{"k": `{"a":10}`}, runs: rows{"k": `{"a":8}`}, do: one(Put, "k", ``, 0, "a"),
 			verdict: resolved, asked: "a", want: rows{"k": `{"a":-2}`}},
 		{name: "unset by the other", saw: rows{"k": `{"a":10}`}, runs: rows{"k": `{}`}, do: one(Put, "k", `{"a":13}`, 0),
 			verdict: resolved, asked: "a", want: rows{"k": `{"a":3}`}},
 		{name: "the answer takes the field away", saw: rows{"k": `{"a":10}`}, runs: rows{"k": `{"a":8}`}, do: one(Put, "k", `{"a":13}`, 0),
-			rule: &ruled{rule: answers(value.AppendAbsent(nil))}, verdict: resolved, asked: "a", want: rows{"k": `{}`}},
+			rule: &ruleResolver{rule: answers(value.AppendAbsent(nil))}, verdict: resolved, asked: "a", want: rows{"k": `{}`}},
 		{
 			name: "a row that is gone", saw: rows{"k": `{"a":10}`}, runs: rows{},
 			do: one(Put, "k", `{"a":13}`, 0), verdict: excluded, reason: object.ReasonRowGone,
@@ -162,9 +162,9 @@ func TestWhatAResolverDecides(t *testing.T) {
 			verdict: resolved, want: rows{"k": `{"a":8,"b":8}`},
 		},
 		{name: "other fields inserted, no rule", runs: rows{"k": `{"a":8}`}, do: one(Insert, "k", `{"b":8}`, 0),
-			rule: &ruled{fields: "a", rule: total}, verdict: excluded, reason: object.ReasonRowExists},
+			rule: &ruleResolver{fields: "a", rule: total}, verdict: excluded, reason: object.ReasonRowExists},
 		{name: "inserted, one field without a rule", runs: rows{"k": `{"a":8,"b":1}`}, do: one(Insert, "k", `{"a":13,"b":2}`, 0),
-			rule: &ruled{fields: "a", rule: total}, verdict: excluded, reason: object.ReasonRowExists, asked: "a"},
+			rule: &ruleResolver{fields: "a", rule: total}, verdict: excluded, reason: object.ReasonRowExists, asked: "a"},
 		{
 			name: "inserted where the row went and came", saw: rows{}, runs: rows{"k": `{}`},
 			do: one(Insert, "k", `{"a":1}`, 0), verdict: resolved, want: rows{"k": `{"a":1}`},
@@ -207,7 +207,7 @@ func TestWhatAResolverDecides(t *testing.T) {
 			do:      both(one(Put, "k", `{"a":13}`, 0), one(Put, "l", `{"a":5}`, 0)),
 			verdict: resolved, asked: "a", want: rows{"k": `{"a":11}`, "l": `{"a":5}`}},
 		{name: "two rows, one without a rule", saw: rows{"k": `{"a":10}`, "l": `{"b":1}`}, runs: rows{"k": `{"a":8}`, "l": `{"b":2}`},
-			do: both(one(Put, "k", `{"a":13}`, 0), one(Put, "l", `{"b":5}`, 0)), rule: &ruled{fields: "a", rule: total},
+			do: both(one(Put, "k", `{"a":13}`, 0), one(Put, "l", `{"b":5}`, 0)), rule: &ruleResolver{fields: "a", rule: total},
 			verdict: excluded, reason: object.ReasonFieldChanged, op: 1, asked: "a"},
 		{name: "two rows, all written by both", saw: rows{"k": `{"a":10}`, "l": `{"a":1}`}, runs: rows{"k": `{"a":13}`, "l": `{"a":5}`},
 			do: both(one(Put, "k", `{"a":13}`, 0), one(Put, "l", `{"a":5}`, 0)), verdict: noop},
@@ -227,12 +227,12 @@ func TestWhatAResolverDecides(t *testing.T) {
 			do: both(one(Put, "k", `{"a":13}`, 0), one(Incr, "k", `{"b":5}`, 0)), verdict: resolved, asked: "a", want: rows{"k": `{"a":11,"b":6}`}},
 
 		{name: "left out", saw: rows{"k": `{"a":10}`}, runs: rows{"k": `{"a":8}`}, do: one(Put, "k", `{"a":13}`, 0),
-			rule: &ruled{rule: excludes("not now")}, verdict: excluded, reason: object.ReasonResolver, asked: "a"},
+			rule: &ruleResolver{rule: excludes("not now")}, verdict: excluded, reason: object.ReasonResolver, asked: "a"},
 		{name: "left out as a whole", saw: rows{"k": `{"a":10}`, "l": `{"a":1}`}, runs: rows{"k": `{"a":10}`, "l": `{"a":2}`},
-			do: both(one(Put, "k", `{"a":13}`, 0), one(Put, "l", `{"a":5}`, 0)), rule: &ruled{rule: excludes("not now")},
+			do: both(one(Put, "k", `{"a":13}`, 0), one(Put, "l", `{"a":5}`, 0)), rule: &ruleResolver{rule: excludes("not now")},
 			verdict: excluded, reason: object.ReasonResolver, op: 1, asked: "a"},
 		{name: "inserted and left out", runs: rows{"k": `{"a":8}`}, do: one(Insert, "k", `{"a":13}`, 0),
-			rule: &ruled{rule: excludes("not now")}, verdict: excluded, reason: object.ReasonResolver, asked: "a"},
+			rule: &ruleResolver{rule: excludes("not now")}, verdict: excluded, reason: object.ReasonResolver, asked: "a"},
 		{name: "what fits no column comes first", saw: rows{"k": `{"a":10}`},
 			runs: rows{"": schema, "k": `{"a":8}`}, do: one(Put, "k", `{"a":"x"}`, 0),
 			verdict: excluded, reason: object.ReasonType},
@@ -242,7 +242,7 @@ func TestWhatAResolverDecides(t *testing.T) {
 		t.Run(test.name, func(t *testing.T) {
 			rule := test.rule
 			if rule == nil {
-				rule = &ruled{rule: total}
+				rule = &ruleResolver{rule: total}
 			}
 			rt, saw, target := NewRuntime(), stateOf(t, test.saw), stateOf(t, test.runs)
 			names, payload := author(t, saw, test.do...)
@@ -268,7 +268,7 @@ func TestWhatAResolverDecides(t *testing.T) {
 }
 
 // changedBoth is a put of a=13 that saw a=10, merged where a is 8.
-func changedBoth(t *testing.T, r *ruled, target string, change func(*execution.Side)) (*execution.Outcome, error) {
+func changedBoth(t *testing.T, r *ruleResolver, target string, change func(*execution.Side)) (*execution.Outcome, error) {
 	t.Helper()
 	rt, saw := NewRuntime(), stateOf(t, rows{"k": `{"a":10}`})
 	names, payload := author(t, saw, spec(t, Put, "k", `{"a":13}`, 0))
@@ -290,7 +290,7 @@ func TestConflictStaysWhereTheSourceIsNotKnown(t *testing.T) {
 		"another outcome":     func(s *execution.Side) { s.Theirs = rowOf(t, `{"a":14}`) },
 		"the row was deleted": func(s *execution.Side) { s.Theirs = nil },
 	} {
-		r := &ruled{rule: total}
+		r := &ruleResolver{rule: total}
 		out, err := changedBoth(t, r, `{"a":8}`, change)
 		if err != nil || out.Verdict != object.VerdictExcluded || out.Exclusion.Reason != object.ReasonFieldChanged || len(r.asked) > 0 {
 			t.Errorf("%s: %v, %+v, asked about %q", name, err, out.Exclusion, r.asked)
@@ -308,7 +308,7 @@ func TestAnswersThatDoNotFit(t *testing.T) {
 		{"a text for an integer", `t.a: the answer "x" does not fit: type`, answers(value.AppendText(nil, "x"))},
 		{"the rule fails", "line 3", func(_, _, _ []byte) (execution.Resolution, error) { return execution.Resolution{}, sentinel }},
 	} {
-		out, err := changedBoth(t, &ruled{rule: test.rule}, `{"a":8}`, nil)
+		out, err := changedBoth(t, &ruleResolver{rule: test.rule}, `{"a":8}`, nil)
 		if !errors.Is(err, execution.ErrResolver) || !strings.Contains(err.Error(), test.says) {
 			t.Errorf("%s: %v, %v", test.name, err, out.Verdict)
 		}
@@ -317,7 +317,7 @@ func TestAnswersThatDoNotFit(t *testing.T) {
 
 // A rule sees the fields that it looks at and the one it decides, and no other.
 func TestRulesSeeWhatTheyLookAt(t *testing.T) {
-	r := &ruled{looks: []string{"c", "b", "a"}, rule: total}
+	r := &ruleResolver{looks: []string{"c", "b", "a"}, rule: total}
 	if _, err := changedBoth(t, r, `{"a":8,"b":1,"d":2}`, nil); err != nil || len(r.ours) != 1 || r.ours[0] != `{"a":8,"b":1}` {
 		t.Errorf("%v, ours is %q", err, r.ours)
 	}
@@ -328,7 +328,7 @@ func TestReasonsAreCutAtACharacter(t *testing.T) {
 		"short", strings.Repeat("x", 256), strings.Repeat("x", 257), strings.Repeat("é", 200),
 		"x" + strings.Repeat("é", 200), strings.Repeat("𝄞", 100),
 	} {
-		out, err := changedBoth(t, &ruled{rule: excludes(reason)}, `{"a":8}`, nil)
+		out, err := changedBoth(t, &ruleResolver{rule: excludes(reason)}, `{"a":8}`, nil)
 		must.Do(t, err)
 		found := string(out.Exclusion.Found)
 		last, _ := utf8.DecodeRuneInString(reason[len(found)%len(reason):])
@@ -351,7 +351,7 @@ func TestResolverLeavesTheRestAlone(t *testing.T) {
 		names, payload := encode(t, saw, g.transaction(saw))
 		tx, dict := &object.Transaction{Payload: payload}, rt.Prepare(names)
 		long := value.AppendText(nil, strings.Repeat("long ", 1+i%50))
-		r := &ruled{looks: []string{"a"}, rule: func(_, _, _ []byte) (execution.Resolution, error) {
+		r := &ruleResolver{looks: []string{"a"}, rule: func(_, _, _ []byte) (execution.Resolution, error) {
 			return execution.Resolution{Value: long}, nil
 		}}
 		plain, target := at.state(t), at.state(t)

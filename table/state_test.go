@@ -78,16 +78,16 @@ func (s state) clone() state {
 	return c
 }
 
-// confined refuses what a transaction did not declare.
-type confined struct {
+// confinedView refuses what a transaction did not declare.
+type confinedView struct {
 	execution.View
 	declared map[string]execution.Mode
 }
 
 func unit(a execution.Access) string { return fmt.Sprintf("%x/%d/%s", a.Key, a.Part, a.Field) }
 
-func confine(v execution.View, list []execution.Access) *confined {
-	c := &confined{View: v, declared: map[string]execution.Mode{}}
+func confine(v execution.View, list []execution.Access) *confinedView {
+	c := &confinedView{View: v, declared: map[string]execution.Mode{}}
 	for _, a := range list {
 		u := unit(a)
 		if had, ok := c.declared[u]; ok && had != a.Mode {
@@ -99,7 +99,7 @@ func confine(v execution.View, list []execution.Access) *confined {
 	return c
 }
 
-func (c *confined) allow(a execution.Access, weakest execution.Mode) error {
+func (c *confinedView) allow(a execution.Access, weakest execution.Mode) error {
 	mode, ok := c.declared[unit(a)]
 	if !ok || mode == execution.Delta && weakest == execution.Read {
 		return fmt.Errorf("unit %q of %x: %w", a.Field, a.Key, execution.ErrUndeclared)
@@ -107,14 +107,14 @@ func (c *confined) allow(a execution.Access, weakest execution.Mode) error {
 	return nil
 }
 
-func (c *confined) Exists(k []byte) (bool, error) {
+func (c *confinedView) Exists(k []byte) (bool, error) {
 	if err := c.allow(execution.Access{Key: k, Part: execution.PartExistence}, execution.Read); err != nil {
 		return false, err
 	}
 	return c.View.Exists(k)
 }
 
-func (c *confined) Field(k []byte, name string) ([]byte, bool, error) {
+func (c *confinedView) Field(k []byte, name string) ([]byte, bool, error) {
 	err := c.allow(execution.Access{Key: k, Part: execution.PartField, Field: name}, execution.Delta)
 	if err != nil {
 		if err = c.allow(execution.Access{Key: k, Part: execution.PartRow}, execution.Read); err != nil {
@@ -124,7 +124,7 @@ func (c *confined) Field(k []byte, name string) ([]byte, bool, error) {
 	return c.View.Field(k, name)
 }
 
-func (c *confined) Row(k []byte) ([]byte, bool, error) {
+func (c *confinedView) Row(k []byte) ([]byte, bool, error) {
 	if err := c.allow(execution.Access{Key: k, Part: execution.PartRow}, execution.Read); err != nil {
 		return nil, false, err
 	}
@@ -132,7 +132,7 @@ func (c *confined) Row(k []byte) ([]byte, bool, error) {
 }
 
 // checkEffects says whether effects stay within what was declared as written.
-func (c *confined) checkEffects(t testing.TB, effects []execution.Effect) {
+func (c *confinedView) checkEffects(t testing.TB, effects []execution.Effect) {
 	t.Helper()
 	for i := range effects {
 		e := &effects[i]

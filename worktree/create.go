@@ -25,7 +25,7 @@ func (t *Tree) newFileState(ctx context.Context, name, tableName string) (*impor
 	if err != nil {
 		return nil, nil, err
 	}
-	view := importer.View{Columns: change.NamesIn(shown.Schema), Reading: Reading{Format: formatOf(name)}}
+	view := importer.View{Columns: change.NamesIn(shown.Schema), Reading: ReadSettings{Format: formatOf(name)}}
 	return shown, &fileState{Table: tableName, Shows: at, View: view}, nil
 }
 
@@ -91,7 +91,7 @@ func (t *Tree) firstFile(ctx context.Context, out *WriteResult, w *fileState, sh
 			out.Rows = uint64(c.Rows.Len())
 			return c.Data, nil
 		}
-		w.Reading = Reading{Format: w.Reading.Format}
+		w.Reading = ReadSettings{Format: w.Reading.Format}
 		out.Notes = append(out.Notes, fmt.Sprintf("it is written without the shared form: %v", err))
 	}
 	data, out.Rows, err = t.plainFile(ctx, w, shown)
@@ -129,7 +129,7 @@ func (t *Tree) fill(
 	}
 
 	if w.Reading.Encoding, w.Reading.HeaderRow = f.Encoding, f.HeaderRow; from == nil {
-		w.Reading = Reading{
+		w.Reading = ReadSettings{
 			Format: w.Reading.Format, Encoding: f.Encoding, Decimal: f.Decimal, Sheet: f.Sheet, HeaderRow: f.HeaderRow, Below: f.Below,
 		}
 		w.Reading.Layouts = f.LayoutsIn(shown.Schema)

@@ -13,13 +13,13 @@ import (
 	"aergo/worktree"
 )
 
-// applying is an API that does something more behind each Apply.
-type applying struct {
+// applyHookAPI is an API that does something more behind each Apply.
+type applyHookAPI struct {
 	repo.API
 	then func() error
 }
 
-func (d applying) Apply(ctx context.Context, verb string, transactions [][]table.Spec) (repo.Prepared, error) {
+func (d applyHookAPI) Apply(ctx context.Context, verb string, transactions [][]table.Spec) (repo.PendingSummary, error) {
 	done, err := d.API.Apply(ctx, verb, transactions)
 	return done, errors.Join(err, d.then())
 }
@@ -29,7 +29,7 @@ func TestAnAddThatIsCutOffCountsOnce(t *testing.T) {
 	s := newShop(t, items{1: {"a", "x", 100}})
 	sold, api, cut := items{1: {"a", "x", 95}}, s.api, errors.New("cut off")
 	s.save(sold)
-	s.api = applying{api, func() error { return cut }}
+	s.api = applyHookAPI{api, func() error { return cut }}
 	if err := s.add(worktree.Request{}); !errors.Is(err, cut) {
 		t.Fatalf("got %v", err)
 	}
@@ -57,7 +57,7 @@ func TestAWriteThatIsCutOffCountsOnce(t *testing.T) {
 		return err
 	}))
 	api := s.api
-	s.api = placing{api, func() {
+	s.api = statusHookAPI{api, func() {
 		if _, err := os.Stat(then); err != nil && s.inFile()[1].left == 95 {
 			must.Do(t, os.CopyFS(then, os.DirFS(own)))
 		}
@@ -73,13 +73,13 @@ func TestAWriteThatIsCutOffCountsOnce(t *testing.T) {
 	s.want("then", "file", s.inFile(), sold)
 }
 
-// placing is an API that does something before each Status.
-type placing struct {
+// statusHookAPI is an API that does something before each Status.
+type statusHookAPI struct {
 	repo.API
 	first func()
 }
 
-func (d placing) Status(ctx context.Context) (repo.Status, error) {
+func (d statusHookAPI) Status(ctx context.Context) (repo.Status, error) {
 	d.first()
 	return d.API.Status(ctx)
 }
@@ -89,7 +89,7 @@ func TestWhatIsSavedDuringAnAddIsAnEdit(t *testing.T) {
 	s := newShop(t, items{1: {"a", "x", 100}})
 	s.save(items{1: {"b", "x", 100}})
 	later, api := items{1: {"b", "there", 100}}, s.api
-	s.api = applying{api, func() error { s.save(later); return nil }}
+	s.api = applyHookAPI{api, func() error { s.save(later); return nil }}
 	must.Do(t, s.add(worktree.Request{}))
 
 	s.api = api

@@ -27,13 +27,13 @@ const (
 
 // marker describes the owner of a working file, and holds what another clone needs to take the file over.
 type marker struct {
-	About   string  `json:"about"`
-	Host    string  `json:"host"`
-	Folder  string  `json:"folder"` // of the clone, on that host
-	Token   string  `json:"token"`
-	Table   string  `json:"table"`
-	Block   string  `json:"block,omitempty"` // in which the table has the rows of the base, if any
-	Reading Reading `json:"reading"`
+	About   string       `json:"about"`
+	Host    string       `json:"host"`
+	Folder  string       `json:"folder"` // of the clone, on that host
+	Token   string       `json:"token"`
+	Table   string       `json:"table"`
+	Block   string       `json:"block,omitempty"` // in which the table has the rows of the base, if any
+	Reading ReadSettings `json:"reading"`
 }
 
 // claim is a clone's side of a marker.

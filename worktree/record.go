@@ -65,9 +65,9 @@ type fileState struct {
 
 // pastCopy is the content of a file when its table was as in a block.
 type pastCopy struct {
-	Block   string  `json:"block"`
-	Copy    string  `json:"copy"`
-	Reading Reading `json:"reading"`
+	Block   string       `json:"block"`
+	Copy    string       `json:"copy"`
+	Reading ReadSettings `json:"reading"`
 }
 
 // widerCopy is a copy with columns that its table has dropped.

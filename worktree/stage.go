@@ -20,7 +20,7 @@ type Request struct {
 	Table string   // for a file that is not tracked yet; empty for one of the file's name
 	Key   []string // columns of the key of a table that is not there yet; none to find it
 	// Reading overrides how the file is read; nil keeps the last settings.
-	Reading *Reading
+	Reading *ReadSettings
 	// AsIs lets the file win: old values overwrite newer ones, and missing rows are deleted.
 	AsIs bool
 	// Form says whose form a working file gets; "" for the side that has changed it.
@@ -39,7 +39,7 @@ type Request struct {
 }
 
 // readingOf returns how a file is read that somebody has named.
-func (req *Request) readingOf(name string) (r Reading) {
+func (req *Request) readingOf(name string) (r ReadSettings) {
 	if req.Reading != nil {
 		r = *req.Reading
 	}
@@ -48,7 +48,7 @@ func (req *Request) readingOf(name string) (r Reading) {
 }
 
 // anchorLastRow turns a reading's LastRow into Below, which stays right when rows come and go.
-func anchorLastRow(r *Reading, data []byte) error {
+func anchorLastRow(r *ReadSettings, data []byte) error {
 	if r.LastRow == 0 {
 		return nil
 	}
@@ -59,24 +59,24 @@ func anchorLastRow(r *Reading, data []byte) error {
 
 // StageResult describes the outcome of staging a file.
 type StageResult struct {
-	Path         string             `json:"file"`
-	Table        string             `json:"table"`
-	Made         bool               `json:"made"` // the table is new
-	Tied         bool               `json:"tied"` // the file is a working file since now
-	Added        uint64             `json:"added"`
-	Changed      uint64             `json:"changed"`
-	Removed      uint64             `json:"removed"`
-	Transactions uint64             `json:"transactions"`
-	Key          []string           `json:"key,omitempty"`       // of a table that is new
-	KeyFound     bool               `json:"key_found,omitempty"` // nobody has stated it
-	MayCount     []string           `json:"may_count,omitempty"` // columns of a new table that seem to be counters
-	Notes        []string           `json:"notes,omitempty"`     // what people should know of how the file was read
-	Grown        []WidenedColumn    `json:"grown,omitempty"`
-	Renamed      []importer.Renamed `json:"renamed,omitempty"`
-	Form         bool               `json:"form,omitempty"` // others get the file's new form
-	FormDropped  bool               `json:"-"`              // the file loses a change of its form
-	Counters     table.Tallies      `json:"-"`              // what has become of the edits of counters
-	Dropped      int                `json:"-"`              // edits in dispute that the file loses
+	Path         string                  `json:"file"`
+	Table        string                  `json:"table"`
+	Made         bool                    `json:"made"` // the table is new
+	Tied         bool                    `json:"tied"` // the file is a working file since now
+	Added        uint64                  `json:"added"`
+	Changed      uint64                  `json:"changed"`
+	Removed      uint64                  `json:"removed"`
+	Transactions uint64                  `json:"transactions"`
+	Key          []string                `json:"key,omitempty"`       // of a table that is new
+	KeyFound     bool                    `json:"key_found,omitempty"` // nobody has stated it
+	MayCount     []string                `json:"may_count,omitempty"` // columns of a new table that seem to be counters
+	Notes        []string                `json:"notes,omitempty"`     // what people should know of how the file was read
+	Grown        []WidenedColumn         `json:"grown,omitempty"`
+	Renamed      []importer.ColumnRename `json:"renamed,omitempty"`
+	Form         bool                    `json:"form,omitempty"` // others get the file's new form
+	FormDropped  bool                    `json:"-"`              // the file loses a change of its form
+	Counters     table.Tallies           `json:"-"`              // what has become of the edits of counters
+	Dropped      int                     `json:"-"`              // edits in dispute that the file loses
 }
 
 // WidenedColumn is a column whose type was widened to fit a value of the file.
@@ -222,7 +222,7 @@ func (t *Tree) apply(ctx context.Context, plans []plan) error {
 }
 
 // note says which columns of the table have got another type, and what has become of its counters.
-func (out *StageResult) note(done repo.Prepared) {
+func (out *StageResult) note(done repo.PendingSummary) {
 	out.Counters = slices.DeleteFunc(slices.Clone(done.Counters), func(c table.Tally) bool { return c.Table != out.Table })
 	for _, g := range done.Grown {
 		if g.Table == out.Table {
@@ -313,11 +313,11 @@ func (t *Tree) planTransactions(ctx context.Context, p *plan, req Request) error
 		return w.Disputed.ConflictError(p.Path)
 	}
 
-	var grown []repo.Grown
+	var grown []repo.WidenedColumn
 	if p.transactions, grown, err = e.Transactions(m.ForTable, change.CountersOf(e.Table.Schema)); err != nil {
 		return err
 	}
-	p.note(repo.Prepared{Grown: grown})
+	p.note(repo.PendingSummary{Grown: grown})
 	p.Added, p.Changed, p.Removed = e.count(m.ForTable)
 	p.Notes, p.Renamed, p.Transactions = slices.Concat(p.Notes, e.noteOnVersion(), e.Notes()), e.Renamed, uint64(len(p.transactions))
 	p.edits, p.isBehind = e, len(m.ForFile)+len(e.unseen)+p.Dropped > 0
@@ -334,7 +334,7 @@ func (t *Tree) planTransactions(ctx context.Context, p *plan, req Request) error
 }
 
 // merge merges the edits of a file with what its table has changed since the copy.
-func (t *Tree) merge(ctx context.Context, w *fileState, e *edits) (m change.Merged, at position, err error) {
+func (t *Tree) merge(ctx context.Context, w *fileState, e *edits) (m change.MergeResult, at position, err error) {
 	if at, err = t.position(ctx); err != nil {
 		return m, at, err
 	}
@@ -366,7 +366,7 @@ func (t *Tree) recordStagedEdits(ctx context.Context, p *plan) error {
 	maps.Copy(w.Columns, e.dropped)
 	for name, before := range e.File.Names {
 		column, _ := schema.Column(before)
-		if slices.Contains(e.Fresh, name) || slices.Contains(e.Renamed, importer.Renamed{From: before, To: name}) {
+		if slices.Contains(e.Fresh, name) || slices.Contains(e.Renamed, importer.ColumnRename{From: before, To: name}) {
 			column, _ = schema.Column(name)
 		}
 		w.Columns[column.Field()] = name
@@ -394,7 +394,7 @@ func (t *Tree) recordStagedDates(ctx context.Context, p *plan, order string) err
 	if err := t.readCopy(ctx, w, e); err != nil {
 		return err
 	}
-	done := repo.Imported{Columns: e.Copy.Rows.Columns()}
+	done := repo.ImportResult{Columns: e.Copy.Rows.Columns()}
 	done.Unchanged = uint64(e.Copy.Rows.Len())
 	if err := importer.ConvertDates(ctx, t.api, repo.ImportRequest{Table: p.Table, Dates: order}, &done); err != nil ||
 		done.Transactions == 0 {

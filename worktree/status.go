@@ -14,17 +14,17 @@ import (
 
 // FileStatus describes the user's changes to a file since it was written.
 type FileStatus struct {
-	Path     string             `json:"file"`
-	Table    string             `json:"table"`
-	Added    uint64             `json:"added"` // rows
-	Changed  uint64             `json:"changed"`
-	Removed  uint64             `json:"removed"`
-	Columns  []string           `json:"columns,omitempty"`  // that the table does not have
-	Renamed  []importer.Renamed `json:"renamed,omitempty"`  // columns that the table has under another name
-	Form     bool               `json:"form,omitempty"`     // titles, formulas or the like have changed
-	Missing  bool               `json:"missing,omitempty"`  // the file is not there
-	Unread   string             `json:"unread,omitempty"`   // why the file cannot be read
-	Disputed change.Cells       `json:"disputed,omitempty"` // that have changed in the table as well
+	Path     string                  `json:"file"`
+	Table    string                  `json:"table"`
+	Added    uint64                  `json:"added"` // rows
+	Changed  uint64                  `json:"changed"`
+	Removed  uint64                  `json:"removed"`
+	Columns  []string                `json:"columns,omitempty"`  // that the table does not have
+	Renamed  []importer.ColumnRename `json:"renamed,omitempty"`  // columns that the table has under another name
+	Form     bool                    `json:"form,omitempty"`     // titles, formulas or the like have changed
+	Missing  bool                    `json:"missing,omitempty"`  // the file is not there
+	Unread   string                  `json:"unread,omitempty"`   // why the file cannot be read
+	Disputed change.Cells            `json:"disputed,omitempty"` // that have changed in the table as well
 	// Back counts the newer cells and rows that the file was saved over, and Example is one of them. They are
 	// not edits.
 	Back    uint64      `json:"back,omitempty"`

@@ -69,7 +69,7 @@ type meanwhile struct {
 
 func (m *meanwhile) Rows(ctx context.Context, table, at string, fn func(repo.Row) error) error {
 	err := m.API.Rows(ctx, table, at, fn)
-	if do := m.do; do != nil && table == repo.TiesTable {
+	if do := m.do; do != nil && table == repo.TrackedFilesTable {
 		m.do = nil
 		do()
 	}

@@ -90,8 +90,8 @@ func (t *Tree) takeOver(ctx context.Context, p *plan, req Request) error {
 // track makes w the record of a plan's file, and adds the file to TiesTable if it is new.
 func (t *Tree) track(ctx context.Context, p *plan, w *fileState) error {
 	if p.Table == "" && !isExternal(p.Path) {
-		put := table.Spec{Code: table.Put, Table: repo.TiesTable, Key: []key.Component{key.Text(p.Path)}}
-		put.Fields = []value.Field{{Name: repo.TieField, Enc: value.AppendText(nil, w.Table)}}
+		put := table.Spec{Code: table.Put, Table: repo.TrackedFilesTable, Key: []key.Component{key.Text(p.Path)}}
+		put.Fields = []value.Field{{Name: repo.TrackedTableField, Enc: value.AppendText(nil, w.Table)}}
 		if _, err := t.api.Apply(ctx, addOperation, [][]table.Spec{{put}}); err != nil {
 			return err
 		}

@@ -75,7 +75,7 @@ func (t *Tree) trackNew(ctx context.Context, p *plan, req Request) error {
 // importedFile is a file as an import has read it.
 type importedFile struct {
 	data    []byte
-	reading Reading
+	reading ReadSettings
 }
 
 // importFile imports a file into its table and tracks it, or only checks that it could.
@@ -174,7 +174,7 @@ func (t *Tree) untrackMoved(ctx context.Context, out *plan) error {
 			!errors.Is(err, fs.ErrNotExist) || t.record.Files[name] == nil {
 			continue
 		}
-		if del := (table.Spec{Code: table.Del, Table: repo.TiesTable, Key: []key.Component{key.Text(name)}}); !isExternal(name) {
+		if del := (table.Spec{Code: table.Del, Table: repo.TrackedFilesTable, Key: []key.Component{key.Text(name)}}); !isExternal(name) {
 			if _, err := t.api.Apply(ctx, addOperation, [][]table.Spec{{del}}); err != nil {
 				return err
 			}

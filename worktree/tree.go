@@ -37,8 +37,8 @@ var (
 	ErrKey      = importer.ErrKey
 )
 
-// Reading holds the settings for reading a file.
-type Reading = importer.ReadSettings
+// ReadSettings holds the settings for reading a file.
+type ReadSettings = importer.ReadSettings
 
 // Tree is the working files of one repository. It is not safe for concurrent use; several processes
 // wait for each other.
@@ -183,8 +183,8 @@ func (t *Tree) isReplaced(ctx context.Context) bool {
 func (t *Tree) trackedFiles(ctx context.Context) (map[string]string, error) {
 	tracked := map[string]string{}
 	t.trackingRows = map[string][]byte{}
-	err := t.api.Rows(ctx, repo.TiesTable, "", func(row repo.Row) error {
-		shows, _ := table.Lookup(row.Data, repo.TieField)
+	err := t.api.Rows(ctx, repo.TrackedFilesTable, "", func(row repo.Row) error {
+		shows, _ := table.Lookup(row.Data, repo.TrackedTableField)
 		path, err := key.Decode(row.Tuple)
 		if name, ok := value.AsText(shows); ok && err == nil && len(path) == 1 {
 			tracked[path[0].String()], t.trackingRows[path[0].String()] = string(name), slices.Clone(row.Data)

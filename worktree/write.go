@@ -238,7 +238,9 @@ func (t *Tree) catchUp(ctx context.Context, out *WriteResult, w *fileState, bloc
 // inOrder returns what a file that nobody has edited is to hold, and how that is read. next has the right
 // rows and columns; they get the order that they had at the block, if that is remembered. In a file that is
 // as aergo writes new ones, new columns stand where the table has them.
-func (t *Tree) inOrder(ctx context.Context, w *fileState, block string, e *edits, next []byte, r Reading) ([]byte, Reading, error) {
+func (t *Tree) inOrder(
+	ctx context.Context, w *fileState, block string, e *edits, next []byte, r ReadSettings,
+) ([]byte, ReadSettings, error) {
 	if i := slices.IndexFunc(w.Past, func(p pastCopy) bool { return p.Block == block }); i >= 0 {
 		data, err := t.loadContent(w.Past[i].Copy)
 		return data, w.Past[i].Reading, err
@@ -253,7 +255,7 @@ func (t *Tree) inOrder(ctx context.Context, w *fileState, block string, e *edits
 		return next, r, nil
 	}
 
-	plain := importer.View{Reading: Reading{Format: w.Reading.Format}}
+	plain := importer.View{Reading: ReadSettings{Format: w.Reading.Format}}
 	data, _, err := e.Table.Show(ctx, w.Reading.Format, form.Form{})
 	if now, bad := plain.ReadOwn(e.Table, data); err == nil && bad == nil && len(data) > 0 {
 		narrow, bad := formats.Reshape(now.Reading.Format, data, now.Rows, format.Shape{Drop: fresh}, now.Options)
@@ -326,7 +328,7 @@ func (w *fileState) withTableColumns(t *importer.Table, c importer.File, e *edit
 		switch old := has[column.Name]; {
 		case old == "" && (w.Columns[column.Field()] == "" || e.misses(column.Name)):
 			shape.Add = append(shape.Add, column.Name)
-		case slices.Contains(e.Renamed, importer.Renamed{From: column.Name, To: old}):
+		case slices.Contains(e.Renamed, importer.ColumnRename{From: column.Name, To: old}):
 			now.Columns[column.Field()] = old
 		case old != "" && old != column.Name:
 			shape.Names[old] = column.Name

@@ -124,7 +124,7 @@ type windowBase struct {
 }
 
 // advance applies the result of a finished window.
-func (s *windowBase) advance(result *optimistic.Discovered[unit, content], window []Accesses) {
+func (s *windowBase) advance(result *optimistic.Discovery[unit, content], window []Accesses) {
 	for _, c := range result.Changes {
 		if u := result.Keys[c.Unit]; !u.isPrefix {
 			s.rows.Set(u.key, c.Value.row)

@@ -15,22 +15,22 @@ import (
 	"aergo/repo/state"
 )
 
-// decided is an account, and what it stands for.
-type decided struct {
+// verdictFixture is an account, and what it stands for.
+type verdictFixture struct {
 	account VerdictTree
 	model   map[object.Hash]model
 }
 
-func newDecided(t *testing.T) decided {
+func newDecided(t *testing.T) verdictFixture {
 	t.Helper()
 	nodes := state.NewOverlay(nil)
 	root, err := state.WriteEmpty(nodes)
 	must.Do(t, err)
-	return decided{VerdictTree{state.New(nodes, root)}, map[object.Hash]model{}}
+	return verdictFixture{VerdictTree{state.New(nodes, root)}, map[object.Hash]model{}}
 }
 
 // take adds entries to the account, over the nodes of all accounts.
-func (d *decided) take(t *testing.T, nodes *state.Overlay, entries []object.Entry, marks map[object.Hash]uint64, workers int) {
+func (d *verdictFixture) take(t *testing.T, nodes *state.Overlay, entries []object.Entry, marks map[object.Hash]uint64, workers int) {
 	t.Helper()
 	var err error
 	d.account, err = VerdictTree{state.New(nodes, d.account.Root())}.Add(t.Context(), nodes, entries, marks, workers)

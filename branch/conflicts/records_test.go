@@ -71,7 +71,7 @@ func (s snapshot) with(t testing.TB, edits ...state.Edit) snapshot {
 	return snapshot{tree, s.nodes}
 }
 
-func (s snapshot) book(t testing.TB) *conflicts.Set {
+func (s snapshot) conflictSet(t testing.TB) *conflicts.Set {
 	t.Helper()
 	k, err := conflicts.Open(t.Context(), s.Tree)
 	must.Do(t, err)
@@ -81,7 +81,7 @@ func (s snapshot) book(t testing.TB) *conflicts.Set {
 // withRows returns the state in which other things are open in some rows.
 func (s snapshot) withRows(t testing.TB, rows map[string]cellmerge.Row) snapshot {
 	t.Helper()
-	k := s.book(t)
+	k := s.conflictSet(t)
 	for row, r := range rows {
 		k.SetRow(row, r)
 	}
@@ -98,7 +98,7 @@ func wantEqual[T any](t testing.TB, what string, got, want T) {
 // oneOfEach returns the records of a deletion, of the edit against it, of the hidden row and of a standing.
 func oneOfEach(t testing.TB) []state.Edit {
 	t.Helper()
-	k := empty(t).book(t)
+	k := empty(t).conflictSet(t)
 	k.SetRow("row", hidden(rowWith(t, 7)))
 	k.SetStatus(tx(0x11, 258),
 		conflicts.Status{Decision: cellmerge.Decision{Round: 3, Said: cellmerge.Done}, IsAbsent: true, Row: "row", Field: "n"})
@@ -139,7 +139,7 @@ func TestRowsRoundTrip(t *testing.T) {
 	}
 	rows := map[string]cellmerge.Row{"several": several, "hidden": hidden(rowWith(t, 7)), "both": both, "many": many}
 	s := empty(t).with(t, state.Edit{Key: []byte("many"), Value: rowWith(t, 1)}, state.Edit{Key: []byte("several"), Value: rowWith(t, 1)})
-	if isOpen, err := conflicts.AnyOpen(ctx, s.Tree); isOpen || err != nil || s.book(t).IsWatching() {
+	if isOpen, err := conflicts.AnyOpen(ctx, s.Tree); isOpen || err != nil || s.conflictSet(t).IsWatching() {
 		t.Errorf("without records open is %v, %v", isOpen, err)
 	}
 	s = s.withRows(t, rows)
@@ -147,7 +147,7 @@ func TestRowsRoundTrip(t *testing.T) {
 		t.Errorf("open is %v, %v", isOpen, err)
 	}
 
-	k := s.book(t)
+	k := s.conflictSet(t)
 	wantEqual(t, "rows", k.Rows(), slices.Sorted(maps.Keys(rows)))
 	rows["closed"] = cellmerge.Row{}
 	for row, want := range rows {
@@ -182,7 +182,7 @@ func TestStandingsRoundTrip(t *testing.T) {
 		tx(3, 0):   {Decision: cellmerge.Decision{Round: 1 << 40, Said: cellmerge.GivenUp}, IsAbsent: true},
 	}
 	s := empty(t)
-	k := s.book(t)
+	k := s.conflictSet(t)
 	for tx, standing := range want {
 		k.SetStatus(tx, standing)
 	}
@@ -280,7 +280,7 @@ func FuzzRecords(f *testing.F) {
 		}
 		for _, row := range k.Rows() {
 			again := empty(t).withRows(t, map[string]cellmerge.Row{row: k.Row(row)})
-			wantEqual(t, "written again", again.book(t).Row(row).Open, k.Row(row).Open)
+			wantEqual(t, "written again", again.conflictSet(t).Row(row).Open, k.Row(row).Open)
 		}
 	})
 }

@@ -169,10 +169,10 @@ func Disputes(ctx context.Context, tree state.Tree) ([]conflictsv1.Dispute, erro
 	if err != nil {
 		return nil, err
 	}
-	byCell := map[conflictsv1.Cell][]conflictsv1.LeftOut{}
+	byCell := map[conflictsv1.Cell][]conflictsv1.ExcludedTx{}
 	add := func(row, field string, tx cellmerge.Tx) {
 		if c := (conflictsv1.Cell{Key: row, Field: field}); tx != (cellmerge.Tx{}) {
-			byCell[c] = append(byCell[c], conflictsv1.LeftOut{Batch: tx.Batch, Index: tx.Index})
+			byCell[c] = append(byCell[c], conflictsv1.ExcludedTx{Batch: tx.Batch, Index: tx.Index})
 		}
 	}
 	for row, r := range k.rows {
@@ -188,7 +188,7 @@ func Disputes(ctx context.Context, tree state.Tree) ([]conflictsv1.Dispute, erro
 		}
 	}
 	for c, left := range byCell {
-		slices.SortFunc(left, conflictsv1.LeftOut.Compare)
+		slices.SortFunc(left, conflictsv1.ExcludedTx.Compare)
 		out = append(out, conflictsv1.Dispute{Key: []byte(c.Key), Field: c.Field, Left: slices.Compact(left)})
 	}
 	slices.SortStableFunc(out, func(a, b conflictsv1.Dispute) int { return a.Cell().Compare(b.Cell()) })

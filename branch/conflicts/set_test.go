@@ -27,7 +27,7 @@ func brief(edits []state.Edit) (out string) {
 func TestEditsAreWhatHasChanged(t *testing.T) {
 	waits := conflicts.Status{IsAbsent: true, Row: "open", Field: "n"}
 	s := empty(t).withRows(t, map[string]cellmerge.Row{"open": openIn(1, 2, 3), "hidden": hidden(rowWith(t, 1))})
-	k := s.book(t)
+	k := s.conflictSet(t)
 	k.SetStatus(tx(4, 0), waits)
 	s = s.with(t, k.Edits()...)
 	for name, c := range map[string]struct {
@@ -48,12 +48,12 @@ func TestEditsAreWhatHasChanged(t *testing.T) {
 		"giving up":         {func(k *conflicts.Set) { k.Decide(tx(4, 0), cellmerge.GivenUp) }, "+wait"},
 		"what never waited": {func(k *conflicts.Set) { k.Decide(tx(5, 0), cellmerge.GivenUp) }, ""},
 	} {
-		k := s.book(t)
+		k := s.conflictSet(t)
 		c.do(k)
 		edits := k.Edits()
 		wantEqual(t, name, brief(edits), c.want)
 		wantEqual(t, name+", asked again", brief(k.Edits()), "")
-		again := s.with(t, edits...).book(t)
+		again := s.with(t, edits...).conflictSet(t)
 		wantEqual(t, name+", rows", again.Rows(), k.Rows())
 		for _, row := range k.Rows() {
 			wantEqual(t, name+", "+row, again.Row(row), k.Row(row))
@@ -63,7 +63,7 @@ func TestEditsAreWhatHasChanged(t *testing.T) {
 }
 
 func TestWhatIsGivenUpCanStillBeDone(t *testing.T) {
-	k := empty(t).book(t)
+	k := empty(t).conflictSet(t)
 	k.SetStatus(tx(1, 0), conflicts.Status{IsAbsent: true, EndsByEdit: true, Row: "row", Field: "n"})
 	givenUp := conflicts.Status{Decision: cellmerge.Decision{Round: 1, Said: cellmerge.GivenUp}, IsAbsent: true}
 	done := conflicts.Status{Decision: cellmerge.Decision{Round: 2, Said: cellmerge.Done}}
@@ -78,7 +78,7 @@ func TestWhatIsGivenUpCanStillBeDone(t *testing.T) {
 
 func TestWritesDecideAndCallsDoNot(t *testing.T) {
 	s := empty(t).withRows(t, map[string]cellmerge.Row{"row": openIn(1, 2)})
-	k := s.book(t)
+	k := s.conflictSet(t)
 	k.SetStatus(tx(4, 0), conflicts.Status{IsAbsent: true, EndsByEdit: true, Row: "row", Field: "n"})
 	s = s.with(t, k.Edits()...)
 	effect := func(field string, kind execution.FieldEffectKind) *execution.Effect {
@@ -95,7 +95,7 @@ func TestWritesDecideAndCallsDoNot(t *testing.T) {
 		"an addition":   {effect("n", execution.FieldIncr), false, [][]byte{number(11), number(12)}},
 		"a call":        {effect("n", execution.FieldSet), true, [][]byte{number(10), number(2)}},
 	} {
-		k := s.book(t)
+		k := s.conflictSet(t)
 		if c.isCall {
 			k.ApplyCall(c.effect)
 		} else {
@@ -114,7 +114,7 @@ func TestDisputesAndBatches(t *testing.T) {
 	open := openIn(1, 3, 2)
 	open.Open["n"] = append(open.Open["n"], cellmerge.Alternative{Value: number(9)}) // by nobody in particular
 	s := empty(t).withRows(t, map[string]cellmerge.Row{"a": open, "b": hidden(rowWith(t, 1))})
-	k := s.book(t)
+	k := s.conflictSet(t)
 	k.SetStatus(tx(4, 0), conflicts.Status{IsAbsent: true, Row: "a", Field: "n"})
 	k.SetStatus(tx(5, 0), conflicts.Status{
 		Decision: cellmerge.Decision{Round: 1, Said: cellmerge.GivenUp}, IsAbsent: true, Row: "a", Field: "n",

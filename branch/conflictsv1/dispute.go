@@ -47,30 +47,30 @@ func (c Cell) Compare(other Cell) int {
 type Dispute struct {
 	Key   []byte // state key of the row
 	Field string // empty for the row as a whole
-	Left  []LeftOut
+	Left  []ExcludedTx
 }
 
-// LeftOut is a transaction that was excluded because of a dispute.
-type LeftOut struct {
+// ExcludedTx is a transaction that was excluded because of a dispute.
+type ExcludedTx struct {
 	Head  object.Hash // source head of the merge that brought it, or zero
 	Batch object.Hash
 	Index uint64
 }
 
 // Compare orders transactions by head, batch and index.
-func (l LeftOut) Compare(other LeftOut) int {
+func (l ExcludedTx) Compare(other ExcludedTx) int {
 	return cmp.Or(bytes.Compare(l.Head[:], other.Head[:]), bytes.Compare(l.Batch[:], other.Batch[:]), cmp.Compare(l.Index, other.Index))
 }
 
 // CellTx is a transaction with a cell at which it was left out.
 type CellTx struct {
 	Cell
-	LeftOut
+	ExcludedTx
 }
 
 // Compare orders by cell, and then by transaction.
 func (a CellTx) Compare(other CellTx) int {
-	return cmp.Or(a.Cell.Compare(other.Cell), a.LeftOut.Compare(other.LeftOut))
+	return cmp.Or(a.Cell.Compare(other.Cell), a.ExcludedTx.Compare(other.ExcludedTx))
 }
 
 // MaxLeftOut bounds the transactions in the record of a dispute. Further ones are not recorded.
@@ -116,14 +116,14 @@ func (d *Dispute) encode() []byte {
 	return b
 }
 
-func (l LeftOut) append(dst []byte) []byte {
+func (l ExcludedTx) append(dst []byte) []byte {
 	dst = object.AppendHash(object.AppendHash(object.AppendArray(dst, 3), l.Head), l.Batch)
 	return object.AppendUint(dst, l.Index)
 }
 
-func readLeftOut(r *object.Reader) LeftOut {
+func readLeftOut(r *object.Reader) ExcludedTx {
 	r.ArrayOf(3)
-	return LeftOut{Head: r.Hash(), Batch: r.Hash(), Index: r.UintMax(object.MaxBatchItems)}
+	return ExcludedTx{Head: r.Hash(), Batch: r.Hash(), Index: r.UintMax(object.MaxBatchItems)}
 }
 
 func decode(data []byte) (Dispute, error) {
@@ -181,7 +181,7 @@ type decisionRecord struct {
 	cell Cell
 	// disputes is ascending. Head is the hash of a dispute's record, and Batch and Index name its last
 	// transaction.
-	disputes []LeftOut
+	disputes []ExcludedTx
 }
 
 func (s *decisionRecord) encode() []byte {
@@ -207,8 +207,8 @@ func decodeDecisions(data []byte) (decisionRecord, error) {
 
 // CellRecords holds the records of one cell, combined over several states.
 type CellRecords struct {
-	Said []LeftOut // decided disputes, ascending; Head is the hash of the dispute's record
-	Open []LeftOut // transactions in open disputes
+	Said []ExcludedTx // decided disputes, ascending; Head is the hash of the dispute's record
+	Open []ExcludedTx // transactions in open disputes
 }
 
 // Lookup returns the combined records of c in the given states.
@@ -233,14 +233,14 @@ func Lookup(ctx context.Context, c Cell, trees ...state.Tree) (CellRecords, erro
 			return k, err
 		}
 	}
-	slices.SortFunc(k.Said, LeftOut.Compare)
+	slices.SortFunc(k.Said, ExcludedTx.Compare)
 	k.Said = slices.Compact(k.Said)
 	return k, nil
 }
 
 // HasMore reports whether k has decisions that than lacks.
 func (k CellRecords) HasMore(than CellRecords) bool {
-	return slices.ContainsFunc(k.Said, func(d LeftOut) bool { return !slices.Contains(than.Said, d) })
+	return slices.ContainsFunc(k.Said, func(d ExcludedTx) bool { return !slices.Contains(than.Said, d) })
 }
 
 // DecidedSince returns the cells whose decisions in tree differ from those in earlier.

@@ -12,13 +12,13 @@ import (
 // FuzzDispute reads records: what is accepted has one encoding.
 func FuzzDispute(f *testing.F) {
 	for _, d := range []Dispute{
-		{Key: []byte{3, 2, 't', 0, 2, 'a', 0}, Field: "v", Left: []LeftOut{{Head: object.Hash{1}, Batch: object.Hash{2}, Index: 3}}},
-		{Key: []byte{1}, Left: []LeftOut{{Batch: object.Hash{2}}, {Head: object.Hash{4}, Batch: object.Hash{5}, Index: 1 << 30}}},
+		{Key: []byte{3, 2, 't', 0, 2, 'a', 0}, Field: "v", Left: []ExcludedTx{{Head: object.Hash{1}, Batch: object.Hash{2}, Index: 3}}},
+		{Key: []byte{1}, Left: []ExcludedTx{{Batch: object.Hash{2}}, {Head: object.Hash{4}, Batch: object.Hash{5}, Index: 1 << 30}}},
 	} {
 		f.Add(d.encode())
 	}
 	for _, s := range []decisionRecord{
-		{Cell{"a", "v"}, []LeftOut{{Head: object.Hash{1}}, {Batch: object.Hash{2}, Index: 1}}}, {Cell{"a", ""}, []LeftOut{{}}},
+		{Cell{"a", "v"}, []ExcludedTx{{Head: object.Hash{1}}, {Batch: object.Hash{2}, Index: 1}}}, {Cell{"a", ""}, []ExcludedTx{{}}},
 	} {
 		f.Add(s.encode())
 	}
@@ -35,11 +35,11 @@ func FuzzDispute(f *testing.F) {
 // TestDisputesAreKept opens disputes, decides some in each way, and compares what is left.
 func TestDisputesAreKept(t *testing.T) {
 	k := NewSet()
-	tx := LeftOut{Head: object.Hash{1}, Batch: object.Hash{2}, Index: 3}
+	tx := ExcludedTx{Head: object.Hash{1}, Batch: object.Hash{2}, Index: 3}
 	for _, c := range []Cell{{"a", "v"}, {"a", "w"}, {"a", ""}, {"b", "v"}, {"c", "v"}} {
 		k.Add(c, tx)
 	}
-	k.Add(Cell{"c", "v"}, LeftOut{Batch: object.Hash{9}})
+	k.Add(Cell{"c", "v"}, ExcludedTx{Batch: object.Hash{9}})
 	k.Touch([]byte("a"), execution.PartField, "v", execution.Write) // the field, and that the row is wanted
 	k.Touch([]byte("b"), execution.PartField, "v", execution.Read)  // looks only
 	k.Drop(tx.Batch, tx.Index)                                      // all that is about it
@@ -60,7 +60,7 @@ func TestDisputesAreKept(t *testing.T) {
 		t.Errorf("%d records change again", n)
 	}
 	for i := range 2 * MaxLeftOut {
-		k.Add(Cell{"d", "v"}, LeftOut{Batch: object.Hash{3}, Index: uint64(i)})
+		k.Add(Cell{"d", "v"}, ExcludedTx{Batch: object.Hash{3}, Index: uint64(i)})
 	}
 	if n := len(k.open[Cell{"d", "v"}].Left); n != MaxLeftOut {
 		t.Errorf("a record names %d transactions, want %d at most", n, MaxLeftOut)

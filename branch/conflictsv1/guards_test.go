@@ -9,7 +9,7 @@ import (
 
 func TestDisputesNameATransaction(t *testing.T) {
 	for n, want := range []error{object.ErrMalformed, nil} {
-		d := Dispute{Key: []byte("a"), Field: "v", Left: make([]LeftOut, n)}
+		d := Dispute{Key: []byte("a"), Field: "v", Left: make([]ExcludedTx, n)}
 		if _, err := decode(d.encode()); !errors.Is(err, want) {
 			t.Errorf("%d transactions: error is %v, want %v", n, err, want)
 		}

@@ -17,12 +17,12 @@ type Set struct {
 	open      map[Cell]*Dispute
 	rows      map[string]int // number of disputes per row
 	changed   map[Cell]bool
-	decisions map[Cell][]LeftOut // decisions to record
+	decisions map[Cell][]ExcludedTx // decisions to record
 }
 
 // NewSet returns a Set without disputes.
 func NewSet() *Set {
-	return &Set{open: map[Cell]*Dispute{}, rows: map[string]int{}, changed: map[Cell]bool{}, decisions: map[Cell][]LeftOut{}}
+	return &Set{open: map[Cell]*Dispute{}, rows: map[string]int{}, changed: map[Cell]bool{}, decisions: map[Cell][]ExcludedTx{}}
 }
 
 // Open loads the disputes of a state.
@@ -40,7 +40,7 @@ func Open(ctx context.Context, tree state.Tree) (*Set, error) {
 func (k *Set) Count() int { return len(k.open) }
 
 // Add notes that a transaction was left out at a cell.
-func (k *Set) Add(c Cell, left LeftOut) {
+func (k *Set) Add(c Cell, left ExcludedTx) {
 	d := k.open[c]
 	if d == nil {
 		d = &Dispute{Key: []byte(c.Key), Field: c.Field}
@@ -54,10 +54,10 @@ func (k *Set) Add(c Cell, left LeftOut) {
 }
 
 // Remove removes the transactions for which over is true from the dispute at c, without recording a decision.
-func (k *Set) Remove(c Cell, over func(LeftOut) bool) { k.remove(c, over) }
+func (k *Set) Remove(c Cell, over func(ExcludedTx) bool) { k.remove(c, over) }
 
 // remove implements Remove, and reports whether that closed the dispute.
-func (k *Set) remove(c Cell, over func(LeftOut) bool) bool {
+func (k *Set) remove(c Cell, over func(ExcludedTx) bool) bool {
 	d := k.open[c]
 	if d == nil {
 		return false
@@ -76,7 +76,7 @@ func (k *Set) remove(c Cell, over func(LeftOut) bool) bool {
 }
 
 // decide is like Remove, but records a decision if that closes the dispute.
-func (k *Set) decide(c Cell, over func(LeftOut) bool) {
+func (k *Set) decide(c Cell, over func(ExcludedTx) bool) {
 	d := k.open[c]
 	if d == nil {
 		return
@@ -84,14 +84,14 @@ func (k *Set) decide(c Cell, over func(LeftOut) bool) {
 	decision := d.Left[len(d.Left)-1]
 	decision.Head = object.Sum(d.encode())
 	if k.remove(c, over) {
-		k.decisions[c] = []LeftOut{decision}
+		k.decisions[c] = []ExcludedTx{decision}
 	}
 }
 
-func everything(LeftOut) bool { return true }
+func everything(ExcludedTx) bool { return true }
 
 // DecideByMerge records that a merge decides the cell c, at which it would otherwise leave out a transaction.
-func (k *Set) DecideByMerge(c Cell, left LeftOut) {
+func (k *Set) DecideByMerge(c Cell, left ExcludedTx) {
 	k.Add(c, left)
 	k.decideAll(c)
 }
@@ -112,13 +112,13 @@ func (k *Set) decideAll(c Cell) {
 }
 
 // AdoptDecisions records decisions on c that were made on another branch.
-func (k *Set) AdoptDecisions(c Cell, disputes []LeftOut) {
+func (k *Set) AdoptDecisions(c Cell, disputes []ExcludedTx) {
 	k.decisions[c] = disputes[:min(len(disputes), maxDecisions)]
 }
 
 // Replay records an access of tx, a transaction that was left out and is now applied. That decides its cells,
 // even if its own branch has since taken it back.
-func (k *Set) Replay(row []byte, part execution.Part, field string, mode execution.Mode, tx LeftOut) {
+func (k *Set) Replay(row []byte, part execution.Part, field string, mode execution.Mode, tx ExcludedTx) {
 	whole := part == execution.PartRow && mode == execution.Write
 	if !whole && (part != execution.PartField || mode == execution.Read) {
 		return
@@ -127,7 +127,7 @@ func (k *Set) Replay(row []byte, part execution.Part, field string, mode executi
 		field = field[:unit] // strip the sub-unit
 	}
 	if c := (Cell{string(row), field}); k.decisions[c] == nil {
-		k.decisions[c] = []LeftOut{tx}
+		k.decisions[c] = []ExcludedTx{tx}
 	}
 }
 
@@ -149,7 +149,7 @@ func (k *Set) Touch(row []byte, part execution.Part, field string, mode executio
 // Drop notes that a transaction has been given up.
 func (k *Set) Drop(batch object.Hash, index uint64) {
 	for c := range k.open {
-		k.decide(c, func(l LeftOut) bool { return l.Batch == batch && l.Index == index })
+		k.decide(c, func(l ExcludedTx) bool { return l.Batch == batch && l.Index == index })
 	}
 }
 

@@ -74,8 +74,8 @@ func (s *Set) Replaced() map[object.Hash]object.Hash {
 	return s.replaced
 }
 
-// InPlaceOf returns the replacement of the object h, or h itself if it has none.
-func (s *Set) InPlaceOf(h object.Hash) object.Hash {
+// Resolve returns the replacement of the object h, or h itself if it has none.
+func (s *Set) Resolve(h object.Hash) object.Hash {
 	if s != nil {
 		if by, ok := s.replaced[h]; ok {
 			return by

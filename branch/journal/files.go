@@ -34,14 +34,14 @@ func (j *Journal) Check(file uint64) (c Contents, tornBytes int64, err error) {
 		c, err = parse(file, data)
 	}
 	if now, currentErr := j.Current(); err == nil && currentErr == nil && file == now {
-		if err := check(c.Place); err != nil {
+		if err := check(c.Position); err != nil {
 			return Contents{}, 0, err
 		}
 	}
 	if err != nil {
 		return Contents{}, 0, fmt.Errorf("%s: %w", j.Name(file), err)
 	}
-	return c, int64(len(data)) - c.Place.LengthBytes, nil
+	return c, int64(len(data)) - c.Position.LengthBytes, nil
 }
 
 // Repair salvages the readable part of a journal whose Load fails with wal.ErrDamaged. It returns nil if the

@@ -57,9 +57,9 @@ type Commit struct{ Batch, Block object.Hash }
 
 // Contents is the decoded state of a journal.
 type Contents struct {
-	Pending *branch.PendingBatch // nil if there is no file
-	Sealed  *Commit              // set if the last record says that the transactions were committed
-	Place   wal.Position
+	Pending  *branch.PendingBatch // nil if there is no file
+	Sealed   *Commit              // set if the last record says that the transactions were committed
+	Position wal.Position
 }
 
 // Load reads the current file.
@@ -75,7 +75,7 @@ func (j *Journal) Load() (Contents, error) {
 			return Contents{}, fmt.Errorf("%s: %w", j.Name(n), err)
 		}
 	}
-	if err := check(c.Place); err != nil {
+	if err := check(c.Position); err != nil {
 		return Contents{}, err
 	}
 	return c, nil
@@ -88,7 +88,7 @@ func parse(file uint64, data []byte) (Contents, error) {
 	if err != nil {
 		return Contents{}, err
 	}
-	c.Place = wal.Position{File: file, LengthBytes: length}
+	c.Position = wal.Position{File: file, LengthBytes: length}
 	return c, nil
 }
 

@@ -79,7 +79,7 @@ func TestJournalKeepsThePool(t *testing.T) {
 	rng := random.New(t)
 	for range 60 {
 		j := New(memfs.New(), "pools/master")
-		if c := load(t, j); c.Pending != nil || c.Place != (wal.Position{}) {
+		if c := load(t, j); c.Pending != nil || c.Position != (wal.Position{}) {
 			t.Fatalf("a journal that is not there holds %+v", c)
 		}
 		type moment struct {
@@ -118,7 +118,7 @@ func TestJournalKeepsThePool(t *testing.T) {
 					continue
 				}
 				err = j.MarkSealed(c, *now.sealed)
-				now.place = load(t, j).Place
+				now.place = load(t, j).Position
 			case 4, 5: // only some files stay
 				back := past[max(0, len(past)-wal.KeptFiles/2)+rng.IntN(min(len(past), wal.KeptFiles/2))]
 				now.pool, now.sealed = back.pool, back.sealed
@@ -131,8 +131,8 @@ func TestJournalKeepsThePool(t *testing.T) {
 			}
 			must.Do(t, err)
 			got := load(t, j)
-			if got.Place != now.place {
-				t.Fatalf("the place is %+v, want %+v", got.Place, now.place)
+			if got.Position != now.place {
+				t.Fatalf("the place is %+v, want %+v", got.Position, now.place)
 			}
 			if !samePool(got.Pending, now.pool) && (got.Pending != nil || now.pool.Count() > 0) {
 				t.Fatalf("the pool holds %+v, want %+v", got.Pending, now.pool)
@@ -203,15 +203,15 @@ func TestTornTailsHeal(t *testing.T) {
 			j.NoteDurable(1, append([]int64{0}, lengths...)[whole])
 			c := load(t, j)
 			if whole == 0 {
-				if c.Pending != nil || c.Place.LengthBytes != 0 {
+				if c.Pending != nil || c.Position.LengthBytes != 0 {
 					t.Fatalf("%s at byte %d: something is left of the first update", what, n)
 				}
 				continue
 			}
-			if !samePool(c.Pending, pools[whole-1]) || c.Place.LengthBytes != lengths[whole-1] {
+			if !samePool(c.Pending, pools[whole-1]) || c.Position.LengthBytes != lengths[whole-1] {
 				t.Fatalf("%s at byte %d: the pool is not what it was after update %d", what, n, whole)
 			}
-			_, tornBytes, err := j.Check(c.Place.File)
+			_, tornBytes, err := j.Check(c.Position.File)
 			if err != nil || tornBytes != int64(len(torn))-lengths[whole-1] {
 				t.Fatalf("%s at byte %d: Check says %d bytes, %v", what, n, tornBytes, err)
 			}
@@ -310,7 +310,7 @@ func TestAppendingDoesNotRewrite(t *testing.T) {
 	}
 	fs.written = 0
 	c := load(t, j)
-	if place, err := j.Update(c, clone(c.Pending)); err != nil || place != c.Place || fs.written != 0 {
+	if place, err := j.Update(c, clone(c.Pending)); err != nil || place != c.Position || fs.written != 0 {
 		t.Errorf("an update of nothing writes %d bytes: %v", fs.written, err)
 	}
 }
@@ -335,7 +335,7 @@ func TestAPoolThatIsAnotherBeginsAnew(t *testing.T) {
 		change(p)
 		place, err := j.Update(c, p)
 		must.Do(t, err)
-		if got := load(t, j); !samePool(got.Pending, p) || place.File != c.Place.File+1 {
+		if got := load(t, j); !samePool(got.Pending, p) || place.File != c.Position.File+1 {
 			t.Errorf("%s: the pool holds %+v in file %d", name, got.Pending, place.File)
 		}
 	}
@@ -354,13 +354,13 @@ func TestFramesHaveALimit(t *testing.T) {
 	if !samePool(before.Pending, emptyPool(1)) {
 		t.Errorf("the pool holds %+v", before.Pending)
 	}
-	if _, err := j.write(before.Place, false, [][]byte{append(wal.Record(3, recordAdd), huge...)}); err == nil {
+	if _, err := j.write(before.Position, false, [][]byte{append(wal.Record(3, recordAdd), huge...)}); err == nil {
 		t.Error("a frame beyond the limit is written")
 	}
-	if _, err := j.write(before.Place, false, make([][]byte, maxRecords+1)); err == nil {
+	if _, err := j.write(before.Position, false, make([][]byte, maxRecords+1)); err == nil {
 		t.Error("a frame of too many records is written")
 	}
-	if after := load(t, j); after.Place != before.Place {
+	if after := load(t, j); after.Position != before.Position {
 		t.Error("something of it was written")
 	}
 }
@@ -393,7 +393,7 @@ func TestFailedWritesChangeNothing(t *testing.T) {
 		if !errors.Is(err, io.ErrShortWrite) {
 			t.Errorf("%s: error is %v", what, err)
 		}
-		if got := load(t, j); !samePool(got.Pending, pools[len(pools)-1]) || got.Sealed != nil || got.Place != c.Place {
+		if got := load(t, j); !samePool(got.Pending, pools[len(pools)-1]) || got.Sealed != nil || got.Position != c.Position {
 			t.Errorf("%s: the pool holds %+v", what, got)
 		}
 		infos, err := fs.ReadDir("pool")
@@ -457,7 +457,7 @@ func FuzzJournal(f *testing.F) {
 			}
 			return
 		}
-		again, err := parse(1, data[:c.Place.LengthBytes])
+		again, err := parse(1, data[:c.Position.LengthBytes])
 		if err != nil || !samePool(c.Pending, again.Pending) {
 			t.Errorf("without its tail it is another pool: %v", err)
 		}

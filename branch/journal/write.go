@@ -47,7 +47,7 @@ func (j *Journal) Update(c Contents, p *branch.PendingBatch) (wal.Position, erro
 	if p.Done.Count > 0 && (p.Done.Count != done.Count || p.Done.State != done.State) {
 		records = append(records, doneRecord(&p.Done))
 	}
-	return j.write(c.Place, fresh, records)
+	return j.write(c.Position, fresh, records)
 }
 
 // extends reports whether p equals before or only adds to it.
@@ -152,7 +152,7 @@ func (j *Journal) MarkSealed(c Contents, s Commit) error {
 		return nil
 	}
 	f := object.AppendHash(wal.Record(3, recordSealed), s.Batch)
-	_, err := j.write(c.Place, false, [][]byte{object.AppendHash(f, s.Block)})
+	_, err := j.write(c.Position, false, [][]byte{object.AppendHash(f, s.Block)})
 	return err
 }
 

@@ -10,14 +10,14 @@ import (
 	"aergo/internal/test/must"
 )
 
-// replacing is a filesystem in which something happens between the listing of a folder and the next file that
+// hookFS is a filesystem in which something happens between the listing of a folder and the next file that
 // is opened.
-type replacing struct {
+type hookFS struct {
 	billy.Filesystem
 	do func()
 }
 
-func (r *replacing) Open(name string) (billy.File, error) {
+func (r *hookFS) Open(name string) (billy.File, error) {
 	if do := r.do; do != nil {
 		r.do = nil
 		do()
@@ -31,7 +31,7 @@ func TestNewestFileIsReplaced(t *testing.T) {
 	writer := wal.NewLog(fs, "pool")
 	first, err := writer.Begin([]byte("first"))
 	must.Do(t, err)
-	reader := wal.NewLog(&replacing{fs, func() {
+	reader := wal.NewLog(&hookFS{fs, func() {
 		_, err := writer.Begin([]byte("second"))
 		must.Do(t, err)
 		must.Do(t, writer.Remove(first.File))

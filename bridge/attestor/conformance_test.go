@@ -69,13 +69,13 @@ func TestEveryKindConforms(t *testing.T) {
 	}
 }
 
-// tapped is an API that remembers the proof of the last quote.
-type tapped struct {
+// proofRecorder is an API that remembers the proof of the last quote.
+type proofRecorder struct {
 	repo.API
 	proof []byte
 }
 
-func (d *tapped) SubmitLines(ctx context.Context, in io.Reader, req repo.SubmitRequest) (repo.SubmittedLines, error) {
+func (d *proofRecorder) SubmitLines(ctx context.Context, in io.Reader, req repo.SubmitRequest) (repo.SubmittedLines, error) {
 	if call := req.Transactions[0][0].Call; call.Function == "quote" {
 		d.proof, _ = value.AsBytes(call.Args[1])
 	}
@@ -83,7 +83,7 @@ func (d *tapped) SubmitLines(ctx context.Context, in io.Reader, req repo.SubmitR
 }
 
 func conform(t *testing.T, s *shop, o other) {
-	api, quoted := &tapped{API: s.Client.API}, o.link+"."+o.table
+	api, quoted := &proofRecorder{API: s.Client.API}, o.link+"."+o.table
 	s.Client.API = api
 	again := func(proof []byte) error {
 		return s.Client.Submit(t.Context(), "Again", links.CallOf("quote", o.link, proof))

@@ -59,7 +59,7 @@ func (d database) table(ctx context.Context, name string) (*lang.Table, error) {
 		if c.Number("pk") == 0 {
 			continue
 		}
-		column := &t.Columns[t.Place(c["name"].Text())]
+		column := &t.Columns[t.ColumnIndex(c["name"].Text())]
 		if column.Type = keyType(c["type"].Text()); column.Type == "" {
 			return nil, fmt.Errorf("table %q of the database: %w: its key is not made of integers and texts", name, ErrValue)
 		}
@@ -86,7 +86,7 @@ func keyType(declared string) string {
 func keysOf(t *lang.Table, words []string) (keys [][]lang.Value) {
 	for _, word := range words {
 		key := []lang.Value{lang.OfText(word)}
-		if n, err := strconv.ParseInt(word, 10, 64); err == nil && t.Columns[t.Place(t.Key[0])].Type == "integer" {
+		if n, err := strconv.ParseInt(word, 10, 64); err == nil && t.Columns[t.ColumnIndex(t.Key[0])].Type == "integer" {
 			key[0] = lang.OfInt(n)
 		}
 		if list, err := ofJSON(word); err == nil && len(t.Key) > 1 && list.HasElements() {
@@ -103,7 +103,7 @@ func keysOf(t *lang.Table, words []string) (keys [][]lang.Value) {
 func checkKey(t *lang.Table, key []lang.Value) error {
 	fits := len(key) == len(t.Key)
 	for i := 0; fits && i < len(key); i++ {
-		if t.Columns[t.Place(t.Key[i])].Type == "text" {
+		if t.Columns[t.ColumnIndex(t.Key[i])].Type == "text" {
 			fits = key[i].Kind() == lang.Text
 		} else {
 			_, fits = argument(key[i]).(int64)

@@ -124,37 +124,37 @@ const (
 
 // Status is the condition of a link, and the reason for it.
 type Status struct {
-	Standing Condition
-	Height   uint64 // of the newest block that it may follow; 0 if that is not known
-	Why      string // empty unless it is stuck
+	Condition Condition
+	Height    uint64 // of the newest block that it may follow; 0 if that is not known
+	Why       string // empty unless it is stuck
 }
 
 // Status compares a link with its ledger, and changes nothing.
 func (c *Client) Status(ctx context.Context, l *link.Link) Status {
 	if l.Frozen != "" {
-		return Status{Standing: Frozen, Why: l.Frozen}
+		return Status{Condition: Frozen, Why: l.Frozen}
 	}
 	s, err := c.Open(ctx, l)
 	if found, ok := errors.AsType[*Contradiction](err); ok {
-		return Status{Standing: Contradicted, Why: found.Why}
+		return Status{Condition: Contradicted, Why: found.Why}
 	}
 	switch {
 	case errors.Is(err, errors.ErrUnsupported), errors.Is(err, ErrNoAddress):
-		return Status{Standing: Unasked}
+		return Status{Condition: Unasked}
 	case errors.Is(err, ErrUntrusted):
-		return Status{Standing: Untrusted, Why: err.Error()}
+		return Status{Condition: Untrusted, Why: err.Error()}
 	case errors.Is(err, ErrTooEarly):
-		return Status{Standing: Waiting, Why: err.Error()}
+		return Status{Condition: Waiting, Why: err.Error()}
 	case err != nil:
-		return Status{Standing: Unreachable, Why: err.Error()}
+		return Status{Condition: Unreachable, Why: err.Error()}
 	}
 	defer func() { _ = s.Close() }() // nothing was written
 
-	out := Status{Standing: Current, Height: s.Block().Height}
+	out := Status{Condition: Current, Height: s.Block().Height}
 	if held, ok := s.(interface{ Held() string }); out.Height > l.Height {
-		out.Standing = Behind
+		out.Condition = Behind
 	} else if ok && held.Held() != "" {
-		out.Standing, out.Why = Waiting, held.Held()
+		out.Condition, out.Why = Waiting, held.Held()
 	}
 	return out
 }

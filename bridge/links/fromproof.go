@@ -13,11 +13,11 @@ import (
 // ledgerFromProof returns the ledger that a proof of aergo prove shows. It has no Remote.
 func ledgerFromProof(p *lightclient.Proof) (s *Ledger, err error) {
 	s = &Ledger{done: func() error { return nil }}
-	s.proof = link.Proof{Finality: p.Finality, Place: p.Place, Headers: p.Headers, Contents: link.Contents{Told: p.Told}}
+	s.proof = link.Proof{Finality: p.Finality, Inclusion: p.Inclusion, Headers: p.Headers, Contents: link.Contents{Call: p.Call}}
 	if p.Owner != nil {
 		s.proof.Seal = p.Owner.Seal
 	}
-	if p.Told == nil {
+	if p.Call == nil {
 		s.proof.Contents = link.Contents{Table: p.Table, Keys: [][]byte{p.Key}, State: p.State}
 	}
 

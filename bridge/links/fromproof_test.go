@@ -35,15 +35,15 @@ func TestACallOfAnotherLedgerIsConfirmed(t *testing.T) {
 
 	for name, bend := range map[string]func(*link.Proof){
 		"nothing":        func(*link.Proof) {},
-		"another event":  func(p *link.Proof) { p.Told.Told[len(p.Told.Told)-1] ^= 1 },
-		"another index":  func(p *link.Proof) { p.Told.Index++ },
+		"another event":  func(p *link.Proof) { p.Call.Output[len(p.Call.Output)-1] ^= 1 },
+		"another index":  func(p *link.Proof) { p.Call.Index++ },
 		"another height": func(p *link.Proof) { p.Headers = p.Headers[:1] },
 		"a cut path":     func(p *link.Proof) { p.Headers = p.Headers[1:] },
-		"cut receipts":   func(p *link.Proof) { p.Told.Receipts = p.Told.Receipts[:len(p.Told.Receipts)-1] },
+		"cut receipts":   func(p *link.Proof) { p.Call.Receipts = p.Call.Receipts[:len(p.Call.Receipts)-1] },
 	} {
 		whole, err := link.DecodeProof(later)
 		must.Do(t, err)
-		whole.Headers, whole.Told = append(whole.Headers, p.Headers[0]), p.Told
+		whole.Headers, whole.Call = append(whole.Headers, p.Headers[0]), p.Call
 		bent, err := link.DecodeProof(whole.Encode())
 		must.Do(t, err)
 

@@ -47,7 +47,7 @@ func TestAChangeOfDelegatesThatIsPassedOverLeavesNoTrace(t *testing.T) {
 	p := decoded(t, proofOf(t, shop, 1))
 	stray, certificate := p.Finality.Last, *p.Finality.Last.Certificate
 	certificate.Height, certificate.Branch, stray.Certificate = 0, object.Hash{1}, &certificate
-	p.Finality.Changes = []lightclient.Certified{stray}
+	p.Finality.Changes = []lightclient.CertifiedHeader{stray}
 	must.Do(t, submit(t, shop, "quote", p.Encode()))
 
 	acme.SQL("UPDATE orders SET state = 'sent'")
@@ -73,7 +73,7 @@ func TestTheNameOfTheBranchVouchesForNothing(t *testing.T) {
 	} {
 		p := decoded(t, proof)
 		p.Finality = acme.Chain.Add(tree).WithoutTree()
-		p.Place, _ = tree.Place("master")
+		p.Inclusion, _ = tree.Prove("master")
 		refuses(t, submit(t, shop, "quote", p.Encode()), "have not put branch master at that block")
 	}
 }

@@ -118,7 +118,7 @@ func (s *Ledger) askDelegates(ctx context.Context, l *link.Link, a repo.Attestat
 
 	s.proof.Finality, s.proof.Then = a.Finality.WithoutTree(), a.Then
 	s.proof.Finality.Genesis = nil
-	s.proof.Place, _ = tree.Place(b.Name)
+	s.proof.Inclusion, _ = tree.Prove(b.Name)
 	s.head, err = s.header(ctx, b.Head)
 	return err
 }
@@ -196,7 +196,7 @@ func (s *Ledger) branch() object.Hash {
 	if s.proof.Finality == nil {
 		return s.head.Branch
 	}
-	b, _ := s.proof.Place.Branch()
+	b, _ := s.proof.Inclusion.Branch()
 	return b.ID
 }
 

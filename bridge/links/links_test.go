@@ -321,20 +321,20 @@ func followedBytes(t *testing.T, blocks, changes int) (size int) {
 	}
 	acme.SQL("DELETE FROM orders")
 
-	shop.Client.API = counting{shop.Repo, &size}
+	shop.Client.API = argumentCounter{shop.Repo, &size}
 	if l, err := shop.Follow("acme"); err != nil || l.Height != 2 {
 		t.Fatalf("%+v, %v", l, err)
 	}
 	return size
 }
 
-// counting is an API that adds up the arguments of the calls that are submitted.
-type counting struct {
+// argumentCounter is an API that adds up the arguments of the calls that are submitted.
+type argumentCounter struct {
 	repo.API
 	size *int
 }
 
-func (c counting) SubmitLines(ctx context.Context, in io.Reader, req repo.SubmitRequest) (repo.SubmittedLines, error) {
+func (c argumentCounter) SubmitLines(ctx context.Context, in io.Reader, req repo.SubmitRequest) (repo.SubmittedLines, error) {
 	for _, tx := range req.Transactions {
 		*c.size += len(bytes.Join(tx[0].Call.Args, nil))
 	}

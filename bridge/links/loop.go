@@ -24,9 +24,9 @@ type Loop struct {
 	Chores []Task
 	// Changed signals that the set of links may have changed. Without it the loop notices within seconds.
 	Changed <-chan struct{}
-	// Tell is called when a link gets stuck or its error changes, and with nil when it recovers. The name is
-	// empty if the links cannot be read. Several goroutines call it.
-	Tell func(name string, err error)
+	// OnResult is called when a link gets stuck or its error changes, and with nil when it recovers. The name
+	// is empty if the links cannot be read. Several goroutines call it.
+	OnResult func(name string, err error)
 }
 
 // How long a loop waits.
@@ -96,7 +96,7 @@ func (p *Loop) report(ctx context.Context, name, before string, err error) (now 
 		now = err.Error()
 	}
 	if now != before && (ctx.Err() == nil || errors.Is(err, ErrFrozen)) {
-		p.Tell(name, err)
+		p.OnResult(name, err)
 	}
 	return now
 }

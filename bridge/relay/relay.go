@@ -49,8 +49,8 @@ type Relay struct {
 	Link string
 	// DryRun reports what would be carried, and carries nothing.
 	DryRun bool
-	// Tell is called at once for what is carried, and for the rest at the end.
-	Tell func(c *links.Client, r Report) error
+	// OnReport is called at once for what is carried, and for the rest at the end.
+	OnReport func(c *links.Client, r Report) error
 }
 
 // maxRounds ends a run among contracts that answer each message with another one.
@@ -73,7 +73,7 @@ func (r *Relay) Run(ctx context.Context) error {
 
 	for i, c := range r.Ledgers {
 		for _, report := range left[i] {
-			if err := r.Tell(c, report); err != nil {
+			if err := r.OnReport(c, report); err != nil {
 				return err
 			}
 		}
@@ -89,7 +89,7 @@ func (r *Relay) relayFor(ctx context.Context, c *links.Client) (left []Report, h
 		switch {
 		case err != nil:
 		case report.IsCarried:
-			err = r.Tell(c, report)
+			err = r.OnReport(c, report)
 		case errors.Is(report.Trouble, ErrRests) && !r.DryRun:
 			moved, err = r.wake(ctx, report.Message)
 			fallthrough

@@ -85,7 +85,7 @@ func do(t *testing.T, l *ledger, call string) string {
 func carry(t *testing.T, ledgers ...*ledger) string {
 	t.Helper()
 	var left []string
-	r := &relay.Relay{Tell: func(_ *links.Client, r relay.Report) error {
+	r := &relay.Relay{OnReport: func(_ *links.Client, r relay.Report) error {
 		if r.Trouble != nil {
 			left = append(left, r.Trouble.Error())
 		} else if !r.IsCarried {

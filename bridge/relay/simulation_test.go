@@ -99,12 +99,12 @@ type simulation struct {
 	*world
 	*rand.Rand
 	t        *testing.T
-	sent     int         // messages
-	recorded []submitted // by relays, whether they have arrived or not
+	sent     int          // messages
+	recorded []submission // by relays, whether they have arrived or not
 	seen     map[string]int
 }
 
-type submitted struct {
+type submission struct {
 	at   *simChain
 	call *table.Call
 }
@@ -214,7 +214,7 @@ func (s *simulation) send(from *simChain) {
 func (s *simulation) relay(at *simChain) {
 	s.submit = func(at *simChain, calls []*table.Call) error {
 		for _, call := range calls {
-			s.recorded = append(s.recorded, submitted{at, call})
+			s.recorded = append(s.recorded, submission{at, call})
 		}
 		switch s.IntN(4) {
 		case 0:
@@ -231,7 +231,7 @@ func (s *simulation) relay(at *simChain) {
 }
 
 func (s *simulation) run(clients ...*links.Client) error {
-	r := &relay.Relay{Ledgers: clients, Tell: func(*links.Client, relay.Report) error { return nil }}
+	r := &relay.Relay{Ledgers: clients, OnReport: func(*links.Client, relay.Report) error { return nil }}
 	return r.Run(s.t.Context())
 }
 

@@ -55,7 +55,7 @@ func sourceAt(ctx context.Context, api repo.API, req *Request, block object.Hash
 		return nil, refuse("aergo schema TABLE --key COLUMN states one", "table %s states no key", s.table)
 	case s.by == "":
 		s.by = t.Key[0]
-	case t.Table.Place(s.by) < 0:
+	case t.Table.ColumnIndex(s.by) < 0:
 		return nil, refuse("aergo schema TABLE shows the columns", "table %s has no column %q", s.table, s.by)
 	}
 	return s, s.findDependents(ctx)

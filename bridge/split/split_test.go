@@ -111,7 +111,7 @@ func TestValuesArriveAsTheyAre(t *testing.T) {
 	file, err := old.StoreFile(t.Context(), strings.NewReader("a scan"))
 	must.Do(t, err)
 	_, err = old.ChangeSchema(t.Context(), repo.SchemaChange{
-		Table: "t", Drop: []string{"gone"}, Rename: []repo.Renaming{{From: "price", To: "the price"}},
+		Table: "t", Drop: []string{"gone"}, Rename: []repo.ColumnRename{{From: "price", To: "the price"}},
 		Columns: []table.Column{{Name: "text", Type: value.TypeText}, {Name: "scan", Type: value.TypeFile}, {Name: "note", Type: value.TypeText}},
 		Rules:   []repo.Rule{{Kind: "default", Columns: []string{"note"}, Default: value.AppendText(nil, "none")}},
 	})

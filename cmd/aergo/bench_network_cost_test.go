@@ -31,9 +31,9 @@ type agreement struct {
 	busy      time.Duration
 }
 
-// agreeing are delegates' engines in one process, with real keys and a clock that waits for them.
+// engineCluster are delegates' engines in one process, with real keys and a clock that waits for them.
 // Messages arrive at once.
-type agreeing struct {
+type engineCluster struct {
 	b       *testing.B
 	engines []*dpos.Engine
 	waiting []delivery
@@ -59,7 +59,7 @@ func measureAgreement(b *testing.B, delegates int) agreement {
 		keys, chains = append(keys, k), append(chains, hashchain.New(hashchain.Seed(k, g.Lineage, 0), 2*agreementRounds))
 		g.Candidates = append(g.Candidates, dpos.Registration{Key: k.Public(), Anchor: chains[i].Anchor(), Stake: 100})
 	}
-	a := &agreeing{b: b, cost: agreement{delegates: delegates}}
+	a := &engineCluster{b: b, cost: agreement{delegates: delegates}}
 	for i, k := range keys {
 		engine, err := dpos.New(dpos.Config{
 			Genesis: g, Read: consensus.DecodeHeader, Verifier: key.NewCache(2 * delegates), Signer: k, Chains: hashchain.FixedChains(chains[i]),
@@ -88,7 +88,7 @@ func measureAgreement(b *testing.B, delegates int) agreement {
 }
 
 // deliver hands over all messages, and those that follow from them.
-func (a *agreeing) deliver() {
+func (a *engineCluster) deliver() {
 	for len(a.waiting) > 0 {
 		next := a.waiting[0]
 		a.waiting = a.waiting[1:]
@@ -96,12 +96,12 @@ func (a *agreeing) deliver() {
 		if err != nil {
 			a.b.Fatal(err)
 		}
-		a.step(next.to, consensus.Received{From: consensus.Peer(next.from + 1), Message: m})
+		a.step(next.to, consensus.Delivery{From: consensus.Peer(next.from + 1), Message: m})
 	}
 }
 
 // step gives an engine an input, does what it says, and gives it what follows from that.
-func (a *agreeing) step(i int, in consensus.Input) {
+func (a *engineCluster) step(i int, in consensus.Input) {
 	var next []consensus.Input
 	var synced uint64
 	for _, out := range a.engines[i].Step(in) {
@@ -119,15 +119,15 @@ func (a *agreeing) step(i int, in consensus.Input) {
 		case consensus.Produce:
 			h := out.Header
 			h.Content, h.Operations = object.Sum(fmt.Appendf(nil, "content %d", h.Slot)), consensus.HashBody(out.Body)
-			next = append(next, consensus.Built{Raw: h.Encode(), Body: out.Body})
+			next = append(next, consensus.BuildResult{Raw: h.Encode(), Body: out.Body})
 		case consensus.Execute:
-			next = append(next, consensus.Executed{ID: out.Block.ID, Valid: true})
-		case consensus.Finalised:
+			next = append(next, consensus.ExecuteResult{ID: out.Block.ID, Valid: true})
+		case consensus.FinalityEvent:
 			a.final = max(a.final, out.Height)
 		}
 	}
 	if synced > 0 {
-		next = append(next, consensus.Synced{Write: synced})
+		next = append(next, consensus.SyncResult{Write: synced})
 	}
 	for _, in := range next {
 		a.step(i, in)

@@ -24,15 +24,15 @@ func gatheringLoad() networkLoad {
 	}
 }
 
-// gathering is a league whose clients share a gatherer for each daemon.
-type gathering struct {
+// gatherLeague is a league whose clients share a gatherer for each daemon.
+type gatherLeague struct {
 	*league
 	clients []*gather.Client
 }
 
 // gathering connects to the socket of each daemon, until the benchmark ends.
-func (l *league) gathering(b *testing.B) *gathering {
-	g, owner := &gathering{league: l}, &l.nodes[0] // who alone may write
+func (l *league) gathering(b *testing.B) *gatherLeague {
+	g, owner := &gatherLeague{league: l}, &l.nodes[0] // who alone may write
 	for _, n := range l.nodes {
 		caller := rpc.Caller{Home: owner.home, Identity: owner.name, Folder: n.root, Verb: "benchmark", Process: os.Getpid(), Wait: -1}
 		api, err := rpc.Dial(b.Context(), n.repository(), caller, rpc.Notes{})
@@ -46,7 +46,7 @@ func (l *league) gathering(b *testing.B) *gathering {
 	return g
 }
 
-func (g *gathering) Dial(_ context.Context, client int) (submitter, error) {
+func (g *gatherLeague) Dial(_ context.Context, client int) (submitter, error) {
 	return gatheringClient{g.clients[client%len(g.clients)]}, nil
 }
 

@@ -11,15 +11,15 @@ import (
 	"time"
 )
 
-// joining is how long a node takes that joins a network: with all blocks from the beginning, with
+// joinTimes is how long a node takes that joins a network: with all blocks from the beginning, with
 // states that the delegates prove, and, to compare with, executing again what it then has.
-type joining struct {
+type joinTimes struct {
 	rows                   int
 	whole, snapshot, again time.Duration
 }
 
 // join has new nodes join the network, one after the other, whose daemons are at rest.
-func (l *league) join(b *testing.B, program string) *joining {
+func (l *league) join(b *testing.B, program string) *joinTimes {
 	folder := b.TempDir()
 	run := func(args ...string) time.Duration {
 		cmd := exec.Command(program, args...)
@@ -31,7 +31,7 @@ func (l *league) join(b *testing.B, program string) *joining {
 		return time.Since(began)
 	}
 	from := l.nodes[1].address.String()
-	j := &joining{whole: run("network", "join", from, "whole"), snapshot: run("network", "join", from, "snapshot", "--snapshot")}
+	j := &joinTimes{whole: run("network", "join", from, "whole"), snapshot: run("network", "join", from, "snapshot", "--snapshot")}
 	j.again = run("-C", "whole", "verify")
 	var err error
 	if j.rows, err = l.count(b.Context()); err != nil {

@@ -14,7 +14,7 @@ import (
 type networkReport struct {
 	load    string // of the machine when the run began
 	figures []networkFigures
-	joined  *joining
+	joined  *joinTimes
 	died    []*death
 	costs   []agreement
 }

@@ -17,12 +17,12 @@ import (
 	"aergo/table/value"
 )
 
-// nothing is a view of a table without rows: what clients submit is always new.
-type nothing struct{}
+// emptyView is a view of a table without rows: what clients submit is always new.
+type emptyView struct{}
 
-func (nothing) Exists([]byte) (bool, error)                { return false, nil }
-func (nothing) Field([]byte, string) ([]byte, bool, error) { return nil, false, nil }
-func (nothing) Row([]byte) ([]byte, bool, error)           { return nil, false, nil }
+func (emptyView) Exists([]byte) (bool, error)                { return false, nil }
+func (emptyView) Field([]byte, string) ([]byte, bool, error) { return nil, false, nil }
+func (emptyView) Row([]byte) ([]byte, bool, error)           { return nil, false, nil }
 
 // sign makes a batch of rows, a transaction each, and returns it with their keys.
 func (l *league) sign(rows []networkRow) (repo.Submission, []string, error) {
@@ -32,7 +32,7 @@ func (l *league) sign(rows []networkRow) (repo.Submission, []string, error) {
 	keys := make([]string, len(rows))
 	for i, r := range rows {
 		keys[i] = r.key
-		payload, err := author.AppendPayload(nil, nothing{}, []table.Spec{{
+		payload, err := author.AppendPayload(nil, emptyView{}, []table.Spec{{
 			Code: table.Insert, Table: leagueTable, Key: []rowkey.Component{rowkey.Text(r.key)},
 			Fields: []value.Field{{Name: "v", Enc: value.AppendText(nil, r.value)}},
 		}})

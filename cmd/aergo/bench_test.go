@@ -157,7 +157,7 @@ const (
 func (k mergeKind) sides(n, count int) [2]rows.Changes {
 	left := rows.Changes{Rows: n, Count: count, Contiguous: k == contiguous}
 	right := left
-	right.Side, right.Clash = rows.Right, k == clashing
+	right.Side, right.Conflict = rows.Right, k == clashing
 	return [2]rows.Changes{left, right}
 }
 

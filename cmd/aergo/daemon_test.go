@@ -115,7 +115,7 @@ func cmdThrottle(ts *testscript.TestScript, neg bool, args []string) {
 				return
 			}
 			go func() { _, _ = io.Copy(there, here); there.Close() }()
-			go func() { _, _ = io.Copy(here, &limited{there, left}); here.Close(); there.Close() }()
+			go func() { _, _ = io.Copy(here, &limitedReader{there, left}); here.Close(); there.Close() }()
 		}
 	}()
 }
@@ -127,13 +127,13 @@ type allowance struct {
 	used func()
 }
 
-type limited struct {
+type limitedReader struct {
 	io.Reader
 	all *allowance
 }
 
 // Read implements io.Reader.
-func (l *limited) Read(b []byte) (int, error) {
+func (l *limitedReader) Read(b []byte) (int, error) {
 	n, err := l.Reader.Read(b)
 	l.all.mu.Lock()
 	defer l.all.mu.Unlock()

@@ -34,7 +34,7 @@ func TestLongStoriesServed(t *testing.T) {
 	must.Do(t, err)
 	// which have daemons
 	files = append(files, slices.DeleteFunc(long, func(f string) bool { return strings.HasPrefix(filepath.Base(f), "network") })...)
-	t.Run("stories", func(t *testing.T) { tellServed(t, files, &verbs) })
+	t.Run("stories", func(t *testing.T) { reportServed(t, files, &verbs) })
 	if strings.Contains(flag.Lookup("test.run").Value.String(), "/") {
 		return // only some were run
 	}

@@ -33,9 +33,9 @@ const (
 
 func ways() []way { return []way{byPush, byReceipt, byFinal} }
 
-// handed is what a client has handed in at once. Each move is one transaction, which adds the row to
+// clientBatch is what a client has handed in at once. Each move is one transaction, which adds the row to
 // both tables, from and to, and one to a total.
-type handed struct {
+type clientBatch struct {
 	way   way
 	began time.Time
 	moves []string
@@ -45,7 +45,7 @@ type handed struct {
 }
 
 // owed reports whether the network has to have it.
-func (h *handed) owed() bool { return h.err == nil || h.carry }
+func (h *clientBatch) owed() bool { return h.err == nil || h.carry }
 
 // faultLoad is what clients do to a network, all at once.
 type faultLoad struct {
@@ -63,7 +63,7 @@ type faultClient struct {
 	name   string // and that of its folder
 	pushes bool
 	random *rand.Rand
-	handed []*handed
+	handed []*clientBatch
 }
 
 // newFaultLoad lets the user of another machine in, by a change of the Directory, and makes clones there.
@@ -71,7 +71,7 @@ func newFaultLoad(w *wires, delegates []*delegate) *faultLoad {
 	l := &faultLoad{delegates: delegates}
 	m := w.site("eve")
 	owner := delegates[0]
-	owner.must("-C", owner.repository(), "directory", "add", m.name, "--key", m.tells("key", "directory", "key"), "--grant", "write")
+	owner.must("-C", owner.repository(), "directory", "add", m.name, "--key", m.jsonMember("key", "directory", "key"), "--grant", "write")
 	for i := range faultClients {
 		c := &faultClient{site: m, load: l, name: fmt.Sprint("clone", i), pushes: i%2 == 0, random: rand.New(rand.NewPCG(uint64(i), 1))}
 		m.must("clone", delegates[i%len(delegates)].address, c.name)
@@ -106,7 +106,7 @@ func (l *faultLoad) choose(random *rand.Rand) *delegate {
 func (c *faultClient) work(ctx context.Context) {
 	for n := range handedMost * *faultRounds {
 		to := c.load.choose(c.random)
-		h := &handed{began: time.Now()}
+		h := &clientBatch{began: time.Now()}
 		var lines strings.Builder
 		for i := range 1 + c.random.IntN(movesMost) {
 			move := fmt.Sprintf("%s-%d-%d", c.name, n, i)
@@ -135,7 +135,7 @@ func (c *faultClient) work(ctx context.Context) {
 }
 
 // push commits, and pushes all that no delegate has taken yet.
-func (c *faultClient) push(h *handed, to *delegate, lines string) {
+func (c *faultClient) push(h *clientBatch, to *delegate, lines string) {
 	h.way = byPush
 	out, err := c.try(c.t.Context(), lines, "-C", c.name, "apply", "-")
 	if err == nil {
@@ -165,7 +165,7 @@ func (c *faultClient) push(h *handed, to *delegate, lines string) {
 }
 
 // submit hands a batch in without a block of its own.
-func (c *faultClient) submit(h *handed, to *delegate, lines string, by way) {
+func (c *faultClient) submit(h *clientBatch, to *delegate, lines string, by way) {
 	h.way = by
 	until := "receipt"
 	if by == byFinal {
@@ -176,7 +176,7 @@ func (c *faultClient) submit(h *handed, to *delegate, lines string, by way) {
 		h.err = err
 		return
 	}
-	var said shape.Submitted
+	var said shape.SubmitResult
 	if err := json.Unmarshal(out, &said); err != nil || said.Applied != uint64(len(h.moves)) ||
 		said.Changed || by == byFinal && said.State != "final" {
 		c.t.Errorf("%s submits %d moves to %s, and is told %s", c.name, len(h.moves), to.name, out)
@@ -190,8 +190,8 @@ func (l *faultLoad) account(r *faultReport) {
 	heads := map[string]bool{}
 	for _, d := range l.delegates {
 		eve.must("clone", d.address, "final-"+d.name)
-		heads[eve.tells("block", "-C", "final-"+d.name, "log", "-n", "1")] = true
-		heads[d.tells("block", "-C", d.repository(), "log", "-n", "1")] = true
+		heads[eve.jsonMember("block", "-C", "final-"+d.name, "log", "-n", "1")] = true
+		heads[d.jsonMember("block", "-C", d.repository(), "log", "-n", "1")] = true
 		d.t.Logf("%s verifies: %s", d.name, d.must("-C", d.repository(), "verify", "--all", "--json"))
 	}
 	eve.t.Logf("a new clone verifies: %s", eve.must("-C", "final-"+l.delegates[0].name, "verify", "--all", "--json"))

@@ -35,7 +35,7 @@ type faultPhase struct {
 type faultCounts struct{ tried, answered, in int }
 
 // count counts what a client handed in, in the phase in which it began to.
-func (r *faultReport) count(h *handed, there bool) {
+func (r *faultReport) count(h *clientBatch, there bool) {
 	for _, p := range r.phases {
 		if h.began.After(p.ended) {
 			continue
@@ -57,7 +57,7 @@ func (r *faultReport) count(h *handed, there bool) {
 }
 
 // print shows the report, and writes it to the file that AERGO_FAULTS_REPORT names.
-func (r *faultReport) print(t *told) {
+func (r *faultReport) print(t *failureRecorder) {
 	var out bytes.Buffer
 	r.head(&out)
 	r.table(&out)

@@ -45,7 +45,7 @@ const (
 // writes docs/benchmarks/network-faults.md, for dpos, and pages beside it for the others.
 func TestNetworkFaults(t *testing.T) {
 	if folder := os.Getenv(faultsFolder); folder != "" {
-		runFaults(&told{T: t}, folder)
+		runFaults(&failureRecorder{T: t}, folder)
 		return
 	}
 	for _, program := range []string{"ip", "nft"} {
@@ -81,42 +81,42 @@ func runApart(t *testing.T, engine string) {
 	}
 }
 
-// told is a test that remembers what has failed, since daemons say much after it.
-type told struct {
+// failureRecorder is a test that remembers what has failed, since daemons say much after it.
+type failureRecorder struct {
 	*testing.T
 	mu     sync.Mutex
 	faults []string
 }
 
-func (t *told) remember(fault string) {
+func (t *failureRecorder) remember(fault string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.faults = append(t.faults, fault)
 }
 
 // Errorf is that of testing.T.
-func (t *told) Errorf(format string, args ...any) {
+func (t *failureRecorder) Errorf(format string, args ...any) {
 	t.Helper()
 	t.remember(fmt.Sprintf(format, args...))
 	t.T.Errorf(format, args...)
 }
 
 // Fatalf is that of testing.T.
-func (t *told) Fatalf(format string, args ...any) {
+func (t *failureRecorder) Fatalf(format string, args ...any) {
 	t.Helper()
 	t.remember(fmt.Sprintf(format, args...))
 	t.T.Fatalf(format, args...)
 }
 
 // Fatal is that of testing.T.
-func (t *told) Fatal(args ...any) {
+func (t *failureRecorder) Fatal(args ...any) {
 	t.Helper()
 	t.remember(fmt.Sprint(args...))
 	t.T.Fatal(args...)
 }
 
 // runFaults is the test itself.
-func runFaults(t *told, folder string) {
+func runFaults(t *failureRecorder, folder string) {
 	w := newWires(t, folder)
 	delegates := w.found("ada", "ben", "cyd", "dan")
 	defer func() {
@@ -192,7 +192,7 @@ func runFaults(t *told, folder string) {
 }
 
 // lasts lets something go on for a while.
-func lasts(t *told, d time.Duration) {
+func lasts(t *failureRecorder, d time.Duration) {
 	if err := waitUntil(t.Context(), time.Now().Add(d)); err != nil {
 		t.Fatal(err)
 	}

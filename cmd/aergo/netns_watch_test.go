@@ -17,7 +17,7 @@ const watchEvery = 50 * time.Millisecond
 
 // finality is what a test sees of a network: it asks each daemon again and again.
 type finality struct {
-	t         *told
+	t         *failureRecorder
 	delegates []*delegate
 	stop      func()
 
@@ -33,7 +33,7 @@ type finalStep struct {
 	height uint64
 }
 
-func watchFinality(t *told, delegates []*delegate) *finality {
+func watchFinality(t *failureRecorder, delegates []*delegate) *finality {
 	ctx, cancel := context.WithCancel(t.Context())
 	w := &finality{t: t, delegates: delegates, last: map[*delegate]repo.NetworkInfo{}, convicted: map[string]bool{}}
 	var all sync.WaitGroup

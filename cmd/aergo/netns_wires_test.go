@@ -26,13 +26,13 @@ const (
 
 // wires are machines of a test, each a network namespace, and what connects them.
 type wires struct {
-	t      *told
+	t      *failureRecorder
 	folder string
 	sites  int
 }
 
 // newWires makes the bridge that machines are connected to. This process is alone in its namespaces.
-func newWires(t *told, folder string) *wires {
+func newWires(t *failureRecorder, folder string) *wires {
 	for _, m := range []struct {
 		kind, at string
 		flags    uintptr
@@ -142,8 +142,8 @@ func (m *site) mustRead(in string, args ...string) []byte {
 	return out
 }
 
-// tells runs a command that has to succeed, and returns a member of what it prints as JSON.
-func (m *site) tells(member string, args ...string) string {
+// jsonMember runs a command that has to succeed, and returns a member of what it prints as JSON.
+func (m *site) jsonMember(member string, args ...string) string {
 	m.t.Helper()
 	out := m.must(append(args, "--json")...)
 	var said map[string]any
@@ -173,7 +173,8 @@ func (w *wires) found(names ...string) []*delegate {
 		if err := os.Mkdir(d.root(), 0o755); err != nil {
 			w.t.Fatal(err)
 		}
-		d.address = fmt.Sprintf("aergo://%s@%s/%s", d.tells("peer", "daemon", "--root", d.root(), "--show-peer"), d.listen(), faultRepository)
+		d.address = fmt.Sprintf("aergo://%s@%s/%s",
+			d.jsonMember("peer", "daemon", "--root", d.root(), "--show-peer"), d.listen(), faultRepository)
 		all = append(all, d)
 	}
 	first, others := all[0], all[1:]
@@ -188,7 +189,7 @@ func (w *wires) found(names ...string) []*delegate {
 	}
 	for _, d := range others {
 		d.must("clone", first.address, "work")
-		founding = append(founding, "--delegate", d.tells("ticket", "-C", "work", "network", "ticket", "--address", d.address))
+		founding = append(founding, "--delegate", d.jsonMember("ticket", "-C", "work", "network", "ticket", "--address", d.address))
 	}
 	first.must(founding...)
 	for _, d := range others {

@@ -28,10 +28,10 @@ func TestStoriesServed(t *testing.T) {
 	t.Parallel()
 	files, err := filepath.Glob(filepath.Join(storyFolder, "merge*.txtar"))
 	must.Do(t, err)
-	tellServed(t, files, new(sync.Map))
+	reportServed(t, files, new(sync.Map))
 }
 
-func tellServed(t *testing.T, files []string, verbs *sync.Map) {
+func reportServed(t *testing.T, files []string, verbs *sync.Map) {
 	params := storyParams(t, true)
 	params.Dir, params.Files = "", files
 	setup := params.Setup

@@ -96,7 +96,7 @@ func TestAmendmentsTakeAnEdition(t *testing.T) {
 	if err := d.CheckAmendments(1, 1, &d.View); !errors.Is(err, ErrInvalid) {
 		t.Errorf("a block of edition 1: %v", err)
 	}
-	for _, c := range []Change{{Propose: &Amendment{}}, {Ballot: &Ballot{}}, {Found: &Founding{Network: Network{Engine: Instant}}}} {
+	for _, c := range []Change{{Propose: &Amendment{}}, {Ballot: &Ballot{}}, {Found: &NetworkSpec{Network: Network{Engine: Instant}}}} {
 		if err := d.Allows(1, c); !errors.Is(err, ErrEdition) {
 			t.Errorf("%+v: %v", c, err)
 		}

@@ -39,7 +39,7 @@ type Change struct {
 
 	// Found makes a network. The changes below it need one.
 
-	Found     *Founding
+	Found     *NetworkSpec
 	Allot     *Allotment
 	Candidate *Candidate // without an anchor to keep the current one
 	Vote      *Vote

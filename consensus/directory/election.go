@@ -65,7 +65,7 @@ func (v *View) Electorate() consensus.Electorate {
 	var e consensus.Electorate
 	for name, c := range v.candidates {
 		if k := v.keyOf(name); k != (Key{}) {
-			e.Candidates = append(e.Candidates, consensus.Eligible{Key: k, Anchor: c.Anchor, Resigned: c.Resigned})
+			e.Candidates = append(e.Candidates, consensus.EligibleCandidate{Key: k, Anchor: c.Anchor, Resigned: c.Resigned})
 		}
 	}
 	for name, a := range v.votes {
@@ -73,7 +73,7 @@ func (v *View) Electorate() consensus.Electorate {
 			e.Accounts = append(e.Accounts, consensus.Account{Key: k, Stake: a.Stake, For: v.keyOf(a.For)})
 		}
 	}
-	slices.SortFunc(e.Candidates, func(a, b consensus.Eligible) int { return bytes.Compare(a.Key[:], b.Key[:]) })
+	slices.SortFunc(e.Candidates, func(a, b consensus.EligibleCandidate) int { return bytes.Compare(a.Key[:], b.Key[:]) })
 	slices.SortFunc(e.Accounts, func(a, b consensus.Account) int { return bytes.Compare(a.Key[:], b.Key[:]) })
 	return e
 }

@@ -9,16 +9,16 @@ import (
 	"aergo/table/value"
 )
 
-// Founding makes a network. The owner becomes a server and a candidate that votes for itself, and
+// NetworkSpec makes a network. The owner becomes a server and a candidate that votes for itself, and
 // so the first delegate.
-type Founding struct {
+type NetworkSpec struct {
 	Network             // without Founded
 	Anchor  object.Hash // of the owner's hash chain
 	Tokens  uint64      // tokens of the owner
 	Stake   uint64      // stake of the owner; 0 for all tokens
 }
 
-func (a *specBuilder) foundNetwork(f Founding) ([]table.Spec, error) {
+func (a *specBuilder) foundNetwork(f NetworkSpec) ([]table.Spec, error) {
 	if f.Founded = a.height; f.Engine == DPoS {
 		f.Engine = ""
 	}

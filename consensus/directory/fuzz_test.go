@@ -24,7 +24,7 @@ func FuzzRow(f *testing.F) {
 		transactions, err := d.Specs(c)
 		must.Do(f, err)
 		if c.Allot != nil {
-			founding, err := town().Specs(Change{Found: &Founding{Network: *d.network, Anchor: object.Hash{1}, Tokens: 5}})
+			founding, err := town().Specs(Change{Found: &NetworkSpec{Network: *d.network, Anchor: object.Hash{1}, Tokens: 5}})
 			must.Do(f, err)
 			transactions[0] = append(transactions[0], founding[0]...)
 		}

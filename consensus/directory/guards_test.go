@@ -92,7 +92,7 @@ func TestChangeRefusals(t *testing.T) {
 func TestChangesThatTheStateRulesOut(t *testing.T) {
 	yes := Change{Ballot: &Ballot{"hal", 1, true}}
 	noCandidate := func(d *Directory) { delete(d.candidates, "hal") }
-	founding := Founding{
+	founding := NetworkSpec{
 		Network: Network{SlotMillis: 1000, Seats: 1, TermRounds: 1, WindowRounds: 1, CertifyEvery: 1, Governor: "council"},
 		Anchor:  object.Hash{1}, Tokens: 1,
 	}

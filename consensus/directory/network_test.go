@@ -40,7 +40,9 @@ func TestNetworkIsRead(t *testing.T) {
 		t.Errorf("the network is %+v", n)
 	}
 	want := consensus.Electorate{
-		Candidates: []consensus.Eligible{{Key: keyOf(1), Anchor: object.Hash{1}}, {Key: keyOf(8), Anchor: object.Hash{2}, Resigned: true}},
+		Candidates: []consensus.EligibleCandidate{
+			{Key: keyOf(1), Anchor: object.Hash{1}}, {Key: keyOf(8), Anchor: object.Hash{2}, Resigned: true},
+		},
 		// dan has no key
 		Accounts: []consensus.Account{{Key: keyOf(1), Stake: 100, For: keyOf(1)}, {Key: keyOf(2), Stake: 7, For: keyOf(8)}, {Key: keyOf(7)}},
 	}
@@ -183,7 +185,7 @@ func TestNetworkChangesThatMakeNoSense(t *testing.T) {
 	d := networked()
 	must.Do(t, d.check())
 	d.names[0].Lineage = object.Hash{5}
-	sound := Founding{Network: *d.network, Anchor: object.Hash{1}, Tokens: 5}
+	sound := NetworkSpec{Network: *d.network, Anchor: object.Hash{1}, Tokens: 5}
 	bad := sound
 	bad.Seats = 0
 	for _, test := range []struct {
@@ -194,7 +196,7 @@ func TestNetworkChangesThatMakeNoSense(t *testing.T) {
 	}{
 		{"a second network", d, Change{Found: &sound}, ErrBadChange},
 		{"no seats", town(), Change{Found: &bad}, ErrBadChange},
-		{"no tokens", town(), Change{Found: &Founding{Network: *d.network, Anchor: object.Hash{1}}}, ErrBadChange},
+		{"no tokens", town(), Change{Found: &NetworkSpec{Network: *d.network, Anchor: object.Hash{1}}}, ErrBadChange},
 		{"tokens alone", town(), Change{Allot: &Allotment{"ben", 1}}, ErrNoNetwork},
 		{"a candidate alone", town(), Change{Candidate: &Candidate{Name: "ben"}}, ErrNoNetwork},
 		{"a vote alone", town(), Change{Vote: &Vote{Name: "ben"}}, ErrNoNetwork},

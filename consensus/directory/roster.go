@@ -70,8 +70,8 @@ func (d *Directory) Person(name string) (Person, bool) {
 	return p, known
 }
 
-// TellsContractsAs reports whether contracts learn the same from two blocks of one Directory.
-func (d *Directory) TellsContractsAs(other *Directory) bool {
+// IsSameToContracts reports whether contracts learn the same from two blocks of one Directory.
+func (d *Directory) IsSameToContracts(other *Directory) bool {
 	sameRoles := func(a, b *Identity) bool {
 		return a.Since == b.Since && a.Until == b.Until && slices.Equal(a.Roles, b.Roles)
 	}

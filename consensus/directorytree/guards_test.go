@@ -24,7 +24,7 @@ func TestRecordSizeLimits(t *testing.T) {
 	wantRefusal(t, "tree", err, object.ErrMalformed, "tree of")
 	_, err = DecodeContent(large[:MaxContentBytes+1])
 	wantRefusal(t, "content", err, object.ErrMalformed, "content of")
-	_, err = DecodePlace(large[:MaxPlaceBytes+1])
+	_, err = DecodeInclusionProof(large[:MaxProofBytes+1])
 	wantRefusal(t, "inclusion proof", err, object.ErrMalformed, "place of")
 }
 
@@ -60,6 +60,6 @@ func TestMalformedChanges(t *testing.T) {
 }
 
 func TestAnInclusionProofNeedsABranchOrTag(t *testing.T) {
-	_, _, err := Place{record: object.AppendArray(nil, 0)}.Head()
+	_, _, err := InclusionProof{record: object.AppendArray(nil, 0)}.Head()
 	wantRefusal(t, "empty record", err, object.ErrMalformed, "neither a branch nor a tag")
 }

@@ -112,7 +112,7 @@ func FuzzRecords(f *testing.F) {
 	from, to := randomTree(rng), randomTree(rng)
 	f.Add(to.Encode())
 	f.Add((&Content{Tree: to.Hash(), Change: Diff(from, to)}).Encode())
-	place, _ := to.Place("master")
+	place, _ := to.Prove("master")
 	f.Add(place.Encode())
 	f.Add(History{}.Append(to.Hash()).Encode())
 	f.Fuzz(func(t *testing.T, data []byte) {
@@ -122,7 +122,7 @@ func FuzzRecords(f *testing.F) {
 		if c, err := DecodeContent(data); err == nil && string(c.Encode()) != string(data) {
 			t.Errorf("a content has two encodings")
 		}
-		if p, err := DecodePlace(data); err == nil {
+		if p, err := DecodeInclusionProof(data); err == nil {
 			if string(p.Encode()) != string(data) {
 				t.Errorf("a place has two encodings")
 			}

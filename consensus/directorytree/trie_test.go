@@ -151,8 +151,8 @@ func TestPlaces(t *testing.T) {
 			heads[g.Name] = g.Block
 		}
 		for name, head := range heads {
-			p, known := tree.Place(name)
-			read, err := DecodePlace(p.Encode())
+			p, known := tree.Prove(name)
+			read, err := DecodeInclusionProof(p.Encode())
 			if !known || err != nil {
 				t.Fatalf("seed %d: %s: %t, %v", seed, name, known, err)
 			}
@@ -165,10 +165,10 @@ func TestPlaces(t *testing.T) {
 				t.Fatalf("seed %d: %s: another record has the same place", seed, name)
 			}
 		}
-		if _, known := tree.Place("nobody"); known {
+		if _, known := tree.Prove("nobody"); known {
 			t.Fatalf("seed %d: a place of nothing", seed)
 		}
-		if _, _, err := (Place{record: tree.encodeTop()}).Head(); !errors.Is(err, object.ErrMalformed) {
+		if _, _, err := (InclusionProof{record: tree.encodeTop()}).Head(); !errors.Is(err, object.ErrMalformed) {
 			t.Fatalf("seed %d: the top is taken for a tag: %v", seed, err)
 		}
 	}

@@ -114,7 +114,7 @@ func (e *Engine) tryCompleteCertificate(height uint64) {
 	for i, d := range e.certifier.pending {
 		if d.height == height {
 			if c := e.buildCertificate(d); c != nil {
-				e.out.Emit(consensus.Certified{Certificate: c, Delegates: d.voters.keys()})
+				e.out.Emit(consensus.CertificateEvent{Certificate: c, Delegates: d.voters.keys()})
 				e.certifier.drop(i)
 			}
 			return
@@ -128,7 +128,7 @@ func (e *Engine) buildCertificate(d *pendingCertificate) *consensus.Certificate 
 	for _, m := range d.voters.members {
 		a, ok := e.certifier.attestations[d.height][m.Key]
 		if ok && a.ID == d.id && a.Delegates == d.voters.hash {
-			c.Signed = append(c.Signed, consensus.Signed{Key: m.Key, Signature: a.Signature})
+			c.Signed = append(c.Signed, consensus.DelegateSignature{Key: m.Key, Signature: a.Signature})
 		}
 	}
 	if len(c.Signed) < d.voters.Quorum() {

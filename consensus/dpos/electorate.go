@@ -13,9 +13,9 @@ func diffElectorate(c consensus.Change) []Operation {
 
 // diffCandidates returns the registrations and resignations between two lists of candidates. A key that is
 // missing afterwards has been rotated, so its candidacy ends.
-func diffCandidates(before, after []consensus.Eligible) []Operation {
+func diffCandidates(before, after []consensus.EligibleCandidate) []Operation {
 	var ops []Operation
-	mergeByKey(before, after, func(c consensus.Eligible) key.Public { return c.Key }, func(old, now *consensus.Eligible) {
+	mergeByKey(before, after, func(c consensus.EligibleCandidate) key.Public { return c.Key }, func(old, now *consensus.EligibleCandidate) {
 		switch {
 		case now == nil:
 			if !old.Resigned {

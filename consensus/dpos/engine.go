@@ -38,8 +38,8 @@ type Engine struct {
 	wanted      map[consensus.Peer]object.Hash // block that each peer was last asked for
 	early       []*consensus.Block             // blocks that arrived before their slot
 
-	promise       Promise
-	promiseLost   bool              // the promise of an earlier run may be lost: see New
+	voteState     VoteState
+	voteStateLost bool              // the promise of an earlier run may be lost: see New
 	attemptedSlot uint64            // slot of the last Produce
 	proposal      *consensus.Header // header of the last Produce; nil once it is answered
 	foreignTurn   struct {
@@ -97,12 +97,12 @@ func New(cfg Config, records []consensus.Record) (*Engine, error) {
 	if cfg.Signer != nil {
 		e.self = cfg.Signer.Public()
 		if joined { // a promise among the records may raise this
-			e.raisePromise(first.slot, first.votes.rank)
+			e.raiseVoteState(first.slot, first.votes.rank)
 		}
 	}
 
-	isPromise := func(r consensus.Record) bool { return r.Kind == consensus.RecordPromise }
-	e.promiseLost = joined && cfg.Signer != nil && !slices.ContainsFunc(records, isPromise)
+	isPromise := func(r consensus.Record) bool { return r.Kind == consensus.RecordVoteState }
+	e.voteStateLost = joined && cfg.Signer != nil && !slices.ContainsFunc(records, isPromise)
 	for i, r := range records {
 		if i == 0 && joined {
 			continue
@@ -122,12 +122,12 @@ func New(cfg Config, records []consensus.Record) (*Engine, error) {
 // restore applies one record. It skips blocks of abandoned forks.
 func (e *Engine) restore(r consensus.Record) error {
 	switch r.Kind {
-	case consensus.RecordPromise:
-		p, err := DecodePromise(r.Data)
+	case consensus.RecordVoteState:
+		p, err := DecodeVoteState(r.Data)
 		if err != nil {
 			return err
 		}
-		e.promise = p
+		e.voteState = p
 		if len(p.Block) == 0 {
 			return nil // the promise was inferred from a block that a peer sent
 		}
@@ -162,13 +162,13 @@ func (e *Engine) Step(in consensus.Input) []consensus.Output {
 	switch in := in.(type) {
 	case consensus.Tick:
 		e.tick(in.NowMillis)
-	case consensus.Received:
+	case consensus.Delivery:
 		e.receive(in.From, in.Message)
-	case consensus.Synced:
+	case consensus.SyncResult:
 		e.releaseSynced(in.Write)
-	case consensus.Built:
+	case consensus.BuildResult:
 		e.sealBuilt(in)
-	case consensus.Executed:
+	case consensus.ExecuteResult:
 		e.handleExecuted(in)
 	}
 	return e.out.Take()
@@ -210,9 +210,9 @@ func (e *Engine) tick(nowMillis uint64) {
 	g := e.Genesis
 	before := e.slot
 	e.slot = g.SlotAt(nowMillis)
-	if e.promiseLost {
-		e.promise.Slot = max(e.promise.Slot, e.slot)
-		e.promiseLost = false
+	if e.voteStateLost {
+		e.voteState.Slot = max(e.voteState.Slot, e.slot)
+		e.voteStateLost = false
 	}
 	if before == 0 { // this node has just started: it votes for a while even if the chain is stalled
 		e.pacemaker.timeout = e.slot + g.Params.firstSlotOf(viewTimeoutRounds)
@@ -233,12 +233,12 @@ func (e *Engine) tick(nowMillis uint64) {
 	e.propose()
 }
 
-// propose asks the driver for a block if this delegate is the slot's producer and its Promise allows building
-// on the head.
+// propose asks the driver for a block if this delegate is the slot's producer and its VoteState allows
+// building on the head.
 func (e *Engine) propose() {
 	at := e.head.state
-	if e.Signer == nil || e.slot <= at.slot || e.slot <= e.attemptedSlot || e.slot <= e.promise.Slot ||
-		at.votes.rank.compare(e.promise.rank()) < 0 {
+	if e.Signer == nil || e.slot <= at.slot || e.slot <= e.attemptedSlot || e.slot <= e.voteState.Slot ||
+		at.votes.rank.compare(e.voteState.rank()) < 0 {
 		return
 	}
 	if e.foreignTurn.head == at.id && e.foreignTurn.slot == e.slot {
@@ -253,7 +253,7 @@ func (e *Engine) propose() {
 	}
 
 	seat := ahead.schedule.seats[findSeat(ahead.schedule.seats, e.self)]
-	x := Extra{Round: ahead.schedule.round, MaxProduced: e.promise.Slot, Era: at.votes.rank.era, MaxPrevoted: at.votes.rank.prevoted}
+	x := Extra{Round: ahead.schedule.round, MaxProduced: e.voteState.Slot, Era: at.votes.rank.era, MaxPrevoted: at.votes.rank.prevoted}
 	if !seat.revealed {
 		in, ok := e.nextInValue(seat.in)
 		if !ok {
@@ -291,10 +291,10 @@ func (e *Engine) nextInValue(last object.Hash) (object.Hash, bool) {
 
 // sealBuilt seals the block that the driver has built, and records it in the promise. The block is sent only
 // after the promise is on disk: otherwise a restarted node could sign a conflicting block, and be convicted.
-func (e *Engine) sealBuilt(in consensus.Built) {
+func (e *Engine) sealBuilt(in consensus.BuildResult) {
 	want := e.proposal
 	e.proposal = nil
-	if want == nil || want.Slot <= e.promise.Slot {
+	if want == nil || want.Slot <= e.voteState.Slot {
 		return
 	}
 
@@ -315,8 +315,8 @@ func (e *Engine) sealBuilt(in consensus.Built) {
 
 	b.Seal = e.Signer.Sign(key.DomainBlock, b.Lineage, b.ID)
 	r := parent.state.votes.rank
-	e.promise = Promise{Slot: b.Slot, Era: r.era, Prevoted: r.prevoted, Block: b.Encode()}
-	e.out.Write(consensus.Record{Kind: consensus.RecordPromise, Data: e.promise.Encode()})
+	e.voteState = VoteState{Slot: b.Slot, Era: r.era, Prevoted: r.prevoted, Block: b.Encode()}
+	e.out.Write(consensus.Record{Kind: consensus.RecordVoteState, Data: e.voteState.Encode()})
 	e.deferUntilSynced(deferredAction{block: b, sends: []consensus.Send{
 		{To: consensus.Everyone, Message: consensus.Announce{Blocks: []*consensus.Block{b}}},
 	}})

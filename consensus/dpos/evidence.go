@@ -36,14 +36,14 @@ func (e *Engine) detectEquivocation(b *consensus.Block) {
 		return
 	}
 	if b.Producer == e.self {
-		e.raisePromise(b.Slot, x.rank())
+		e.raiseVoteState(b.Slot, x.rank())
 	}
 	fresh := seenHeader{headerVote: headerVote{slot: b.Slot, maxProduced: x.MaxProduced, rank: x.rank()}, block: b}
 	list := e.evidence.headers[b.Producer]
 	for _, old := range list {
 		if old.block.ID != b.ID && conflicts(old.headerVote, fresh.headerVote) {
 			e.addEvidence(consensus.Evidence{
-				A: consensus.Sealed{Raw: old.block.Raw, Seal: old.block.Seal}, B: consensus.Sealed{Raw: b.Raw, Seal: b.Seal},
+				A: consensus.SealedHeader{Raw: old.block.Raw, Seal: old.block.Seal}, B: consensus.SealedHeader{Raw: b.Raw, Seal: b.Seal},
 			}, true)
 			break
 		}
@@ -54,17 +54,17 @@ func (e *Engine) detectEquivocation(b *consensus.Block) {
 	e.evidence.headers[b.Producer] = append(list, fresh)
 }
 
-// raisePromise updates this delegate's Promise with a block that it has signed, so that it signs no
+// raiseVoteState updates this delegate's VoteState with a block that it has signed, so that it signs no
 // conflicting block. A node that has lost its disk learns of its earlier blocks from peers, and is still
 // bound by them.
-func (e *Engine) raisePromise(slot uint64, r rank) {
-	if slot > e.promise.Slot {
-		e.promise.Slot = slot
+func (e *Engine) raiseVoteState(slot uint64, r rank) {
+	if slot > e.voteState.Slot {
+		e.voteState.Slot = slot
 		e.proposal = nil // the proposal's MaxProduced is too low now
 	}
-	if r.compare(e.promise.rank()) > 0 {
-		e.promise.Era = r.era
-		e.promise.Prevoted = r.prevoted
+	if r.compare(e.voteState.rank()) > 0 {
+		e.voteState.Era = r.era
+		e.voteState.Prevoted = r.prevoted
 		e.proposal = nil
 	}
 }
@@ -80,7 +80,7 @@ func (e *Engine) addEvidence(evidence consensus.Evidence, broadcast bool) {
 		return
 	}
 	e.evidence.convicted[k] = evidence
-	e.out.Emit(consensus.Convicted{Evidence: evidence})
+	e.out.Emit(consensus.ConvictionEvent{Evidence: evidence})
 	if broadcast {
 		e.out.Send(consensus.Everyone, consensus.Accuse{Evidence: evidence})
 	}

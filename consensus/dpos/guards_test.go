@@ -36,7 +36,7 @@ func (c *chain) followerAt(t *testing.T, slot uint64) *Engine {
 }
 
 func evidenceOf(a, b *consensus.Block) consensus.Evidence {
-	return consensus.Evidence{A: consensus.Sealed{Raw: a.Raw, Seal: a.Seal}, B: consensus.Sealed{Raw: b.Raw, Seal: b.Seal}}
+	return consensus.Evidence{A: consensus.SealedHeader{Raw: a.Raw, Seal: a.Seal}, B: consensus.SealedHeader{Raw: b.Raw, Seal: b.Seal}}
 }
 
 func changeContent(h *consensus.Header, _ *Extra) { h.Content[0]++ }
@@ -266,7 +266,7 @@ func TestInvalidBlocksAreNotExecuted(t *testing.T) {
 		{"unproven conviction", convicting(valid.Producer, evidenceOf(valid, valid)), false},
 		{"conviction of another delegate", convicting(s.advanceTo(2).template().Producer, proof), false},
 	} {
-		out := c.followerAt(t, 1).Step(consensus.Received{From: 1, Message: consensus.Announce{Blocks: []*consensus.Block{row.block}}})
+		out := c.followerAt(t, 1).Step(consensus.Delivery{From: 1, Message: consensus.Announce{Blocks: []*consensus.Block{row.block}}})
 		if got := slices.Contains(out, consensus.Output(consensus.Execute{Block: row.block})); got != row.want {
 			t.Errorf("%s: executed is %v, want %v", row.name, got, row.want)
 		}
@@ -319,7 +319,7 @@ func TestInvalidContentNeverBecomesTheHead(t *testing.T) {
 	for _, valid := range []bool{true, false} {
 		e := c.followerAt(t, 1)
 		e.receiveBlock(1, b)
-		e.Step(consensus.Executed{ID: b.ID, Valid: valid})
+		e.Step(consensus.ExecuteResult{ID: b.ID, Valid: valid})
 		if isHead := e.Status().Head == b.ID; isHead != valid {
 			t.Errorf("valid is %v, but head is %v", valid, isHead)
 		}
@@ -343,7 +343,7 @@ func TestInvalidAttestationsAreNotStored(t *testing.T) {
 		"bad signature": badSignature,
 	} {
 		e := c.followerAt(t, 1)
-		e.Step(consensus.Received{From: 1, Message: a})
+		e.Step(consensus.Delivery{From: 1, Message: a})
 		if stored := len(e.certifier.attestations) > 0; stored != (name == "valid") {
 			t.Errorf("%s: stored is %v", name, stored)
 		}
@@ -353,25 +353,25 @@ func TestInvalidAttestationsAreNotStored(t *testing.T) {
 func TestOnlyTheRequestedBlockIsSealed(t *testing.T) {
 	c, s := newChain(t, 1, 1)
 	valid := c.draft(s, 1, 0, nil, nil)
-	built := func(b *consensus.Block) consensus.Built { return consensus.Built{Raw: b.Raw, Body: b.Body} }
+	built := func(b *consensus.Block) consensus.BuildResult { return consensus.BuildResult{Raw: b.Raw, Body: b.Body} }
 	for name, row := range map[string]struct {
 		requested *consensus.Header
 		promised  uint64
-		in        consensus.Built
+		in        consensus.BuildResult
 	}{
 		"valid":             {&valid.Header, 0, built(valid)},
 		"not requested":     {nil, 0, built(valid)},
 		"slot already used": {&valid.Header, 1, built(valid)},
-		"malformed":         {&valid.Header, 0, consensus.Built{Raw: []byte{0}}},
+		"malformed":         {&valid.Header, 0, consensus.BuildResult{Raw: []byte{0}}},
 		"another slot":      {&valid.Header, 0, built(c.draft(s, 2, 0, nil, nil))},
 		"invalid operation": {&valid.Header, 0, built(c.draft(s, 1, 0, []Operation{{Kind: OpResign}}, nil))},
 	} {
 		e := c.followerAt(t, 1)
 		e.Signer = c.keys[valid.Producer]
 		e.proposal = row.requested
-		e.promise.Slot = row.promised
+		e.voteState.Slot = row.promised
 		e.Step(row.in)
-		if sealed := len(e.promise.Block) > 0; sealed != (name == "valid") {
+		if sealed := len(e.voteState.Block) > 0; sealed != (name == "valid") {
 			t.Errorf("%s: sealed is %v", name, sealed)
 		}
 	}

@@ -143,7 +143,7 @@ func conflicts(a, b headerVote) bool {
 func VerifyEvidence(e consensus.Evidence, g *Genesis, read consensus.HeaderDecoder, verifier consensus.Verifier) (key.Public, error) {
 	var votes [2]headerVote
 	var producers [2]key.Public
-	for i, s := range [...]consensus.Sealed{e.A, e.B} {
+	for i, s := range [...]consensus.SealedHeader{e.A, e.B} {
 		h, err := read(s.Raw)
 		if err != nil {
 			return key.Public{}, err

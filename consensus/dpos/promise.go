@@ -5,21 +5,21 @@ import (
 	"aergo/repo/object"
 )
 
-// Promise records a delegate's latest block, so that even after a crash it produces no block in that slot or
-// an earlier one, and none on a chain of lower rank. It is synced before the block is sent. The block is part
-// of the same record, because a promise without its block would bind the delegate to a rank that no chain
-// has.
-type Promise struct {
+// VoteState records a delegate's latest block, so that even after a crash it produces no block in that slot
+// or an earlier one, and none on a chain of lower rank. It is synced before the block is sent. The block is
+// part of the same record, because a promise without its block would bind the delegate to a rank that no
+// chain has.
+type VoteState struct {
 	Slot     uint64 // highest slot in which the delegate made a block
 	Era      uint64 // Extra.Era of that block
 	Prevoted uint64 // Extra.MaxPrevoted of that block
 	Block    []byte // the block, as written by Block.Encode; may be empty
 }
 
-func (p Promise) rank() rank { return rank{era: p.Era, prevoted: p.Prevoted} }
+func (p VoteState) rank() rank { return rank{era: p.Era, prevoted: p.Prevoted} }
 
 // Encode returns the canonical encoding of p.
-func (p Promise) Encode() []byte {
+func (p VoteState) Encode() []byte {
 	b := object.AppendArray(make([]byte, 0, len(p.Block)+32), 5)
 	b = object.AppendUint(b, consensus.Version)
 	b = object.AppendUint(b, p.Slot)
@@ -28,11 +28,11 @@ func (p Promise) Encode() []byte {
 	return object.AppendBytes(b, p.Block)
 }
 
-// DecodePromise reads a promise. The error wraps object.ErrMalformed.
-func DecodePromise(data []byte) (Promise, error) {
+// DecodeVoteState reads a promise. The error wraps object.ErrMalformed.
+func DecodeVoteState(data []byte) (VoteState, error) {
 	r := object.NewReader(data)
 	r.ArrayOf(5)
 	consensus.ReadVersion(r)
-	p := Promise{Slot: r.Uint(), Era: r.Uint(), Prevoted: r.Uint(), Block: r.Bytes(consensus.MaxBlockBytes)}
+	p := VoteState{Slot: r.Uint(), Era: r.Uint(), Prevoted: r.Uint(), Block: r.Bytes(consensus.MaxBlockBytes)}
 	return p, r.End()
 }

@@ -39,8 +39,8 @@ func extraCodec(data []byte) ([]byte, error) {
 	return x.Encode(), err
 }
 
-func promiseCodec(data []byte) ([]byte, error) {
-	p, err := DecodePromise(data)
+func voteStateCodec(data []byte) ([]byte, error) {
+	p, err := DecodeVoteState(data)
 	return p.Encode(), err
 }
 
@@ -50,7 +50,7 @@ func operationsCodec(data []byte) ([]byte, error) {
 }
 
 func sampleOperations() []Operation {
-	e := consensus.Evidence{A: consensus.Sealed{Raw: []byte("a")}, B: consensus.Sealed{Raw: []byte("b")}}
+	e := consensus.Evidence{A: consensus.SealedHeader{Raw: []byte("a")}, B: consensus.SealedHeader{Raw: []byte("b")}}
 	return []Operation{
 		{Kind: OpRegister, Key: key.Public{1}, Anchor: object.Hash{2}}, {Kind: OpStake, Key: key.Public{1}, Amount: 1 << 50},
 		{Kind: OpUnstake, Key: key.Public{1}, Amount: 3}, {Kind: OpVote, Key: key.Public{4}, Candidate: key.Public{1}},
@@ -67,7 +67,9 @@ func FuzzExtra(f *testing.F) {
 	fuzz(f, extraCodec, x.Encode(), (&Extra{}).Encode())
 }
 
-func FuzzPromise(f *testing.F) { fuzz(f, promiseCodec, Promise{Slot: 9, Era: 1, Prevoted: 8}.Encode()) }
+func FuzzPromise(f *testing.F) {
+	fuzz(f, voteStateCodec, VoteState{Slot: 9, Era: 1, Prevoted: 8}.Encode())
+}
 
 // stateCodec also uses the decoded state like an engine does, which must not panic.
 func stateCodec(g *Genesis) codec {
@@ -112,7 +114,7 @@ func TestRecordsRoundTrip(t *testing.T) {
 		data  []byte
 	}{
 		"extra": {extraCodec, x.Encode()}, "first extra": {extraCodec, (&Extra{}).Encode()},
-		"promise":    {promiseCodec, Promise{Slot: 1 << 33}.Encode()},
+		"promise":    {voteStateCodec, VoteState{Slot: 1 << 33}.Encode()},
 		"operations": {operationsCodec, EncodeOperations(sampleOperations())}, "no operations": {operationsCodec, nil},
 	} {
 		again, err := r.codec(r.data)

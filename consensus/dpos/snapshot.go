@@ -55,8 +55,8 @@ func (e *Engine) Records() []consensus.Record {
 		}
 	}
 
-	if e.Signer != nil && !e.promiseLost {
-		records = append(records, consensus.Record{Kind: consensus.RecordPromise, Data: e.promise.Encode()})
+	if e.Signer != nil && !e.voteStateLost {
+		records = append(records, consensus.Record{Kind: consensus.RecordVoteState, Data: e.voteState.Encode()})
 	}
 	return records
 }

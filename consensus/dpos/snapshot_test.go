@@ -58,7 +58,7 @@ func (s *single) step(in consensus.Input) {
 		switch out := out.(type) {
 		case consensus.Write:
 			s.records = append(s.records, out.Record)
-			s.step(consensus.Synced{Write: out.Number})
+			s.step(consensus.SyncResult{Write: out.Number})
 		case consensus.Renew:
 			s.renew = out.Anchor
 		case consensus.Produce:
@@ -69,7 +69,7 @@ func (s *single) step(in consensus.Input) {
 				continue
 			}
 			s.made++
-			s.step(consensus.Built{Raw: out.Header.Encode()})
+			s.step(consensus.BuildResult{Raw: out.Header.Encode()})
 		}
 	}
 }
@@ -81,7 +81,7 @@ func TestRecordsStayShort(t *testing.T) {
 	for range 4 {
 		s.slots(slot, slot+1499)
 		slot += 1500
-		was, promise := s.Status(), s.promise
+		was, promise := s.Status(), s.voteState
 		state, _ := s.State(was.Final)
 		s.records = s.Records()
 		if n := len(s.records); n < maxArchive/2 || n > maxArchive+8 {
@@ -91,8 +91,8 @@ func TestRecordsStayShort(t *testing.T) {
 		if again, _ := s.State(was.Final); s.Status() != was || !bytes.Equal(again, state) {
 			t.Fatalf("from its records %+v, was %+v", s.Status(), was)
 		}
-		if s.promise.Slot != promise.Slot || s.promise.rank() != promise.rank() {
-			t.Errorf("promise of slot %d became one of slot %d", promise.Slot, s.promise.Slot)
+		if s.voteState.Slot != promise.Slot || s.voteState.rank() != promise.rank() {
+			t.Errorf("promise of slot %d became one of slot %d", promise.Slot, s.voteState.Slot)
 		}
 	}
 	was := s.Status()
@@ -127,8 +127,8 @@ func TestJoin(t *testing.T) {
 	}
 	s.records = []consensus.Record{snapshot}
 	s.start()
-	if s.promise.Slot != s.Status().HeadSlot {
-		t.Errorf("promised up to slot %d, with a state of slot %d", s.promise.Slot, s.Status().HeadSlot)
+	if s.voteState.Slot != s.Status().HeadSlot {
+		t.Errorf("promised up to slot %d, with a state of slot %d", s.voteState.Slot, s.Status().HeadSlot)
 	}
 	s.slots(51, 60)
 	if s.Status().FinalHeight < 55 {
@@ -190,7 +190,7 @@ func TestNextHashChain(t *testing.T) {
 		if p, ok := out.(consensus.Produce); ok {
 			body := EncodeOperations(ops)
 			p.Header.Operations = consensus.HashBody(body)
-			s.step(consensus.Built{Raw: p.Header.Encode(), Body: body})
+			s.step(consensus.BuildResult{Raw: p.Header.Encode(), Body: body})
 		}
 	}
 	s.slots(12, 100)
@@ -244,7 +244,7 @@ func TestView(t *testing.T) {
 	for _, out := range s.Step(consensus.Tick{NowMillis: s.Genesis.StartOf(4)}) {
 		if p, ok := out.(consensus.Produce); ok {
 			p.Header.Operations = consensus.HashBody(body)
-			s.step(consensus.Built{Raw: p.Header.Encode(), Body: body})
+			s.step(consensus.BuildResult{Raw: p.Header.Encode(), Body: body})
 		}
 	}
 	if v = s.View(); v.Candidates[0].Key != other || v.Candidates[0].Weight != 1999 || v.Handover {

@@ -94,7 +94,7 @@ func (e *Engine) requestExecution(n *node) {
 
 // handleExecuted handles the answer to an Execute. A block with invalid content stays in the tree, so that it
 // is not fetched again, but it never becomes the head.
-func (e *Engine) handleExecuted(in consensus.Executed) {
+func (e *Engine) handleExecuted(in consensus.ExecuteResult) {
 	n := e.nodes[in.ID]
 	if n == nil || !n.requested || n.executed || !in.Valid {
 		return
@@ -121,7 +121,7 @@ func (e *Engine) updateHead(n *node) {
 		return
 	}
 	e.head = n
-	e.out.Emit(consensus.HeadChanged{ID: n.state.id, Height: n.state.height})
+	e.out.Emit(consensus.HeadEvent{ID: n.state.id, Height: n.state.height})
 	if n.state.votes.final <= e.root.state.height {
 		return
 	}
@@ -140,7 +140,7 @@ func (e *Engine) updateHead(n *node) {
 	}
 	e.advanceCheckpoints()
 
-	e.out.Emit(consensus.Finalised{ID: line[0].state.id, Height: line[0].state.height})
+	e.out.Emit(consensus.FinalityEvent{ID: line[0].state.id, Height: line[0].state.height})
 	for i := len(line) - 1; i >= 0; i-- {
 		e.startCertificate(line[i])
 	}

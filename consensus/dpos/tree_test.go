@@ -16,7 +16,7 @@ type follower struct{ *Engine }
 func (f follower) step(in consensus.Input) {
 	for _, out := range f.Step(in) {
 		if out, ok := out.(consensus.Execute); ok {
-			f.step(consensus.Executed{ID: out.Block.ID, Valid: true})
+			f.step(consensus.ExecuteResult{ID: out.Block.ID, Valid: true})
 		}
 	}
 }
@@ -38,7 +38,7 @@ func TestHeadsAgreeWithoutAnotherBlock(t *testing.T) {
 		nodes[i] = follower{e}
 	}
 	show := func(f follower, b *consensus.Block) {
-		f.step(consensus.Received{From: 1, Message: consensus.Announce{Blocks: []*consensus.Block{b}}})
+		f.step(consensus.Delivery{From: 1, Message: consensus.Announce{Blocks: []*consensus.Block{b}}})
 	}
 	for i, want := range [][len(nodes)]object.Hash{{first.ID, c.ID}, {first.ID, second.ID}, {first.ID, second.ID}, {first.ID, first.ID}} {
 		slot := uint64(i + 1)

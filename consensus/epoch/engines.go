@@ -103,7 +103,7 @@ func newDPoSProtocol(n directory.Network, from consensus.Genesis, e consensus.El
 
 // ownStake returns the stake with which a candidate votes for itself. The chain begins without
 // other votes.
-func ownStake(e consensus.Electorate, c consensus.Eligible) uint64 {
+func ownStake(e consensus.Electorate, c consensus.EligibleCandidate) uint64 {
 	for _, a := range e.Accounts {
 		if a.Key == c.Key && a.For == c.Key {
 			return a.Stake

@@ -2,8 +2,8 @@
 // protocol for a network's settings.
 //
 // An epoch is a stretch of the chain with one set of parameters. It ends with the block that enacts an
-// amendment of them. Once that block is final, every node computes the same Opening on top of it, and the
-// delegates that finalized it certify the opening. To a light client an opening is an ordinary change of
+// amendment of them. Once that block is final, every node computes the same OpeningBlock on top of it, and
+// the delegates that finalized it certify the opening. To a light client an opening is an ordinary change of
 // delegates; to the next engine it is the genesis. Engines therefore need not know of each other, and any
 // engine can follow any other. PROTOCOL.md specifies the rules.
 //
@@ -23,8 +23,8 @@ import (
 // maxBarred bounds each list of keys in an opening, so that both fit its body.
 const maxBarred = 900
 
-// Opening is the first block of an epoch. It has no producer and no seal, and leaves the tree as it is.
-type Opening struct {
+// OpeningBlock is the first block of an epoch. It has no producer and no seal, and leaves the tree as it is.
+type OpeningBlock struct {
 	*consensus.Block
 	Terms
 }
@@ -38,7 +38,7 @@ type Terms struct {
 
 // NewOpening returns the opening after the last block of an epoch. content is the hash of its content, and d
 // the Directory that the terms name.
-func NewOpening(last *consensus.Header, id, content object.Hash, d *directory.Directory, t Terms) (*Opening, error) {
+func NewOpening(last *consensus.Header, id, content object.Hash, d *directory.Directory, t Terms) (*OpeningBlock, error) {
 	t.Convicted, t.Denied = asSet(t.Convicted), asSet(t.Denied)
 	body := t.encode()
 	h := consensus.Header{
@@ -47,7 +47,7 @@ func NewOpening(last *consensus.Header, id, content object.Hash, d *directory.Di
 	}
 
 	// The first delegates do not depend on the id, which depends on them.
-	p, err := (&Opening{&consensus.Block{Header: h}, t}).Protocol(d)
+	p, err := (&OpeningBlock{&consensus.Block{Header: h}, t}).Protocol(d)
 	if err != nil {
 		return nil, err
 	}
@@ -57,7 +57,7 @@ func NewOpening(last *consensus.Header, id, content object.Hash, d *directory.Di
 	if err != nil {
 		return nil, err
 	}
-	return &Opening{b, t}, nil
+	return &OpeningBlock{b, t}, nil
 }
 
 func asSet(keys []key.Public) []key.Public {
@@ -66,7 +66,7 @@ func asSet(keys []key.Public) []key.Public {
 }
 
 // Protocol returns the protocol of the epoch. d is the Directory that the terms name.
-func (o *Opening) Protocol(d *directory.Directory) (consensus.Protocol, error) {
+func (o *OpeningBlock) Protocol(d *directory.Directory) (consensus.Protocol, error) {
 	n := d.Network()
 	if n == nil || d.ID != o.Directory || n.Amended != d.Height {
 		return nil, fmt.Errorf("opening at height %d: %w: its block of the Directory enacts nothing", o.Height, consensus.ErrInvalid)
@@ -98,8 +98,8 @@ func (t *Terms) encode() []byte {
 	return consensus.AppendKeys(consensus.AppendKeys(b, t.Convicted), t.Denied)
 }
 
-// DecodeOpening decodes what Opening.Encode has written. The error wraps object.ErrMalformed.
-func DecodeOpening(data []byte) (*Opening, error) {
+// DecodeOpening decodes what OpeningBlock.Encode has written. The error wraps object.ErrMalformed.
+func DecodeOpening(data []byte) (*OpeningBlock, error) {
 	b, err := consensus.DecodeBlock(consensus.DecodeHeader, data)
 	if err != nil {
 		return nil, err
@@ -115,5 +115,5 @@ func DecodeOpening(data []byte) (*Opening, error) {
 	if err := r.End(); err != nil {
 		return nil, err
 	}
-	return &Opening{b, t}, nil
+	return &OpeningBlock{b, t}, nil
 }

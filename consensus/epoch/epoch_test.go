@@ -12,7 +12,7 @@ import (
 )
 
 // sample returns an opening that the first four of five signers certify.
-func sample(t testing.TB) (*Opening, []key.Private, []key.Public) {
+func sample(t testing.TB) (*OpeningBlock, []key.Private, []key.Public) {
 	t.Helper()
 	var signers []key.Private
 	var set []key.Public
@@ -29,7 +29,7 @@ func sample(t testing.TB) (*Opening, []key.Private, []key.Public) {
 	}
 	b, err := consensus.NewBlock(consensus.DecodeHeader, h.Encode(), key.Signature{}, terms.encode())
 	must.Do(t, err)
-	return &Opening{b, terms}, signers, set
+	return &OpeningBlock{b, terms}, signers, set
 }
 
 func TestTally(t *testing.T) {
@@ -45,7 +45,9 @@ func TestTally(t *testing.T) {
 	forged := theirs.Sign(signers[0])
 	forged.Key = signers[1].Public()
 	stranger := &Vote{
-		consensus.Signed{Key: signers[4].Public(), Signature: signers[4].Sign(consensus.DomainCertificate, o.Lineage, ours.statement())}, set,
+		consensus.DelegateSignature{
+			Key: signers[4].Public(), Signature: signers[4].Sign(consensus.DomainCertificate, o.Lineage, ours.statement()),
+		}, set,
 	}
 	if ours.Add(forged) || ours.Add(stranger) {
 		t.Error("it counts a false vote")
@@ -68,7 +70,7 @@ func TestTally(t *testing.T) {
 func TestWithout(t *testing.T) {
 	a, b := key.Public{1}, key.Public{2}
 	e := consensus.Electorate{
-		Candidates: []consensus.Eligible{{Key: a}, {Key: b}},
+		Candidates: []consensus.EligibleCandidate{{Key: a}, {Key: b}},
 		Accounts:   []consensus.Account{{Key: a, Stake: 2, For: a}, {Key: b, Stake: 1, For: b}},
 	}
 	if got := ExcludeCandidates(e, []key.Public{a}).Elect(2); !slices.Equal(got, []key.Public{b}) || e.Candidates[0].Resigned {
@@ -82,7 +84,7 @@ func TestWithout(t *testing.T) {
 func FuzzDecode(f *testing.F) {
 	o, signers, set := sample(f)
 	f.Add(o.Encode())
-	f.Add((&Vote{consensus.Signed{Key: signers[0].Public()}, set}).Encode())
+	f.Add((&Vote{consensus.DelegateSignature{Key: signers[0].Public()}, set}).Encode())
 
 	f.Fuzz(func(t *testing.T, data []byte) {
 		if o, err := DecodeOpening(data); err == nil && (!bytes.Equal(o.Encode(), data) || !bytes.Equal(o.encode(), o.Body)) {

@@ -23,7 +23,7 @@ func foundedDirectory(t *testing.T) *directory.Directory {
 	owner := object.Identity{Key: key.Public{1}, Name: "ada"}
 	d := &directory.Directory{ID: object.Hash{1}, Founder: owner, Owner: owner}
 	n := directory.Network{Engine: directory.Solo, SlotMillis: 1000, Seats: 1, TermRounds: 1, WindowRounds: 1, CertifyEvery: 1}
-	specs, err := d.Specs(directory.Change{Found: &directory.Founding{Network: n, Anchor: object.Hash{2}, Tokens: 1}})
+	specs, err := d.Specs(directory.Change{Found: &directory.NetworkSpec{Network: n, Anchor: object.Hash{2}, Tokens: 1}})
 	must.Do(t, err)
 
 	var edits []state.Edit

@@ -11,7 +11,7 @@ import (
 
 // Vote is the signature of a delegate under an opening, as in its certificate.
 type Vote struct {
-	consensus.Signed
+	consensus.DelegateSignature
 	Set []key.Public // of the delegates who certify the opening, ascending, for nodes that know its hash alone
 }
 
@@ -29,7 +29,8 @@ func DecodeVote(data []byte) (*Vote, error) {
 	r.ArrayOf(4)
 	consensus.ReadVersion(r)
 	v := &Vote{
-		consensus.Signed{Key: consensus.ReadKey(r), Signature: consensus.ReadSignature(r)}, consensus.ReadKeys(r, consensus.MaxDelegates),
+		consensus.DelegateSignature{Key: consensus.ReadKey(r), Signature: consensus.ReadSignature(r)},
+		consensus.ReadKeys(r, consensus.MaxDelegates),
 	}
 	if err := r.End(); err != nil {
 		return nil, err
@@ -42,14 +43,16 @@ func DecodeVote(data []byte) (*Vote, error) {
 // A vote needs no record on disk: the opening follows from a final block, so no delegate ever signs two at
 // one height.
 type Tally struct {
-	*Opening
+	*OpeningBlock
 	set    []key.Public // nil until it is known
 	quorum int
 	signed map[key.Public]key.Signature
 }
 
 // NewTally returns a tally without votes.
-func NewTally(o *Opening) *Tally { return &Tally{Opening: o, signed: map[key.Public]key.Signature{}} }
+func NewTally(o *OpeningBlock) *Tally {
+	return &Tally{OpeningBlock: o, signed: map[key.Public]key.Signature{}}
+}
 
 // SetDelegates gives the tally the keys of the delegates that certify the opening. It ignores a list that
 // does not match the opening's hash of them.
@@ -71,7 +74,7 @@ func (t *Tally) Sign(by consensus.Signer) *Vote {
 	}
 	sig := by.Sign(consensus.DomainCertificate, t.Lineage, t.statement())
 	t.signed[by.Public()] = sig
-	return &Vote{consensus.Signed{Key: by.Public(), Signature: sig}, t.set}
+	return &Vote{consensus.DelegateSignature{Key: by.Public(), Signature: sig}, t.set}
 }
 
 // Add counts the vote of another node if it is valid, and reports whether it is new.
@@ -95,7 +98,7 @@ func (t *Tally) Certificate() (*consensus.Certificate, []key.Public) {
 	}
 	c := &consensus.Certificate{Branch: t.Branch, Height: t.Height, ID: t.ID, Delegates: t.Delegates}
 	for _, k := range slices.SortedFunc(maps.Keys(t.signed), consensus.CompareKeys) {
-		c.Signed = append(c.Signed, consensus.Signed{Key: k, Signature: t.signed[k]})
+		c.Signed = append(c.Signed, consensus.DelegateSignature{Key: k, Signature: t.signed[k]})
 	}
 	return c, t.set
 }

@@ -16,24 +16,24 @@ type Decision struct {
 	// Proof is one encoded element that convinces other nodes that the block is final. It is empty for an
 	// engine whose nodes believe attestations.
 	Proof     []byte
-	Delegates Set                // of its height
-	Attested  []consensus.Signed // by ascending key
+	Delegates Set                           // of its height
+	Attested  []consensus.DelegateSignature // by ascending key
 
 	certified bool // the driver has its certificate
 }
 
 // Add adds a verified attestation if it is of this block and by one of its delegates.
 func (d *Decision) Add(a consensus.Attestation) {
-	at, known := slices.BinarySearchFunc(d.Attested, a.Signer, func(s consensus.Signed, k key.Public) int {
+	at, known := slices.BinarySearchFunc(d.Attested, a.Signer, func(s consensus.DelegateSignature, k key.Public) int {
 		return consensus.CompareKeys(s.Key, k)
 	})
 	if !known && a.ID == d.Block.ID && a.Delegates == d.Block.Delegates && d.Delegates.Has(a.Signer) {
-		d.Attested = slices.Insert(d.Attested, at, consensus.Signed{Key: a.Signer, Signature: a.Signature})
+		d.Attested = slices.Insert(d.Attested, at, consensus.DelegateSignature{Key: a.Signer, Signature: a.Signature})
 	}
 }
 
 // Attestation returns a signature as an attestation of this block.
-func (d *Decision) Attestation(s consensus.Signed) consensus.Attestation {
+func (d *Decision) Attestation(s consensus.DelegateSignature) consensus.Attestation {
 	b := d.Block
 	return consensus.Attestation{Height: b.Height, ID: b.ID, Delegates: b.Delegates, Signer: s.Key, Signature: s.Signature}
 }
@@ -83,7 +83,7 @@ func (n *Node[S]) Certify(d *Decision) {
 	}
 	b := d.Block
 	c := &consensus.Certificate{Branch: b.Branch, Height: b.Height, ID: b.ID, Delegates: b.Delegates, Signed: slices.Clone(d.Attested)}
-	n.Emit(consensus.Certified{Certificate: c, Delegates: d.Delegates})
+	n.Emit(consensus.CertificateEvent{Certificate: c, Delegates: d.Delegates})
 }
 
 // completeCertificates asks for the attestations that proofs still need: those of changes of delegates, and

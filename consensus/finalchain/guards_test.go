@@ -25,7 +25,7 @@ func TestGenesisRefusals(t *testing.T) {
 		{"no votes", 1, 1, 0, "no candidate has a vote"},
 	} {
 		k := key.Public{1}
-		e := consensus.Electorate{Candidates: []consensus.Eligible{{Key: k}}, Accounts: []consensus.Account{{Stake: c.stake, For: k}}}
+		e := consensus.Electorate{Candidates: []consensus.EligibleCandidate{{Key: k}}, Accounts: []consensus.Account{{Stake: c.stake, For: k}}}
 		_, err := NewChain(consensus.Genesis{SlotMillis: c.slotMillis}, c.seats, e, consensus.Quorum)
 		if c.words == "" {
 			must.Do(t, err)
@@ -98,10 +98,10 @@ func TestAStrangerAttestsNothing(t *testing.T) {
 func TestTheFirstVerdictStands(t *testing.T) {
 	b := newBench(t)
 	block := b.block(nil, nil)
-	b.HandleExecuted(consensus.Executed{ID: block.ID, Valid: true}) // not requested yet
+	b.HandleExecuted(consensus.ExecuteResult{ID: block.ID, Valid: true}) // not requested yet
 	b.Examine(block)
-	b.HandleExecuted(consensus.Executed{ID: block.ID})
-	b.HandleExecuted(consensus.Executed{ID: block.ID, Valid: true})
+	b.HandleExecuted(consensus.ExecuteResult{ID: block.ID})
+	b.HandleExecuted(consensus.ExecuteResult{ID: block.ID, Valid: true})
 	if _, known := b.State(block.ID); known || b.Examine(block) != Invalid {
 		t.Errorf("verdict %d; has a state: %v", b.Examine(block), known)
 	}

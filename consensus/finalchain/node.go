@@ -116,7 +116,7 @@ func (n *Node[S]) Examine(b *consensus.Block) Verdict {
 }
 
 // HandleExecuted notes the driver's verdict on a candidate.
-func (n *Node[S]) HandleExecuted(in consensus.Executed) {
+func (n *Node[S]) HandleExecuted(in consensus.ExecuteResult) {
 	c := n.Candidates[in.ID]
 	if c == nil || c.verdict != Executing {
 		return
@@ -152,8 +152,8 @@ func (n *Node[S]) Extend(d *Decision, after S) {
 // Announce writes the block that has just become the head, and tells the driver that it is final.
 func (n *Node[S]) Announce(d *Decision) {
 	n.Write(d.record())
-	n.Emit(consensus.HeadChanged{ID: d.Block.ID, Height: d.Block.Height})
-	n.Emit(consensus.Finalised{ID: d.Block.ID, Height: d.Block.Height})
+	n.Emit(consensus.HeadEvent{ID: d.Block.ID, Height: d.Block.Height})
+	n.Emit(consensus.FinalityEvent{ID: d.Block.ID, Height: d.Block.Height})
 }
 
 // DecisionAt returns the decision at a height, and nil if it is not in the history.

@@ -45,7 +45,7 @@ func newBench(t *testing.T) *bench {
 		b.signers = append(b.signers, key.FromSeed([key.SeedSize]byte{i}))
 	}
 	for _, s := range b.signers[:4] {
-		e.Candidates = append(e.Candidates, consensus.Eligible{Key: s.Public()})
+		e.Candidates = append(e.Candidates, consensus.EligibleCandidate{Key: s.Public()})
 		e.Accounts = append(e.Accounts, consensus.Account{Stake: 1, For: s.Public()})
 	}
 
@@ -119,8 +119,8 @@ func TestAFinalBlockWaitsForItsExecution(t *testing.T) {
 			t.Fatalf("it is final at once, or executed %d times", len(asked))
 		}
 
-		b.HandleExecuted(consensus.Executed{ID: block.ID, Valid: valid})
-		b.HandleExecuted(consensus.Executed{ID: block.ID, Valid: !valid}) // the first verdict stays
+		b.HandleExecuted(consensus.ExecuteResult{ID: block.ID, Valid: valid})
+		b.HandleExecuted(consensus.ExecuteResult{ID: block.ID, Valid: !valid}) // the first verdict stays
 		_, hasState := b.State(block.ID)
 		if d, _ := b.NextFinal(); (d != nil) != valid || hasState != valid {
 			t.Errorf("valid %t: final %t, has a state %t", valid, d != nil, hasState)
@@ -143,19 +143,19 @@ func TestACertificateTakesAQuorumOfDelegates(t *testing.T) {
 	} {
 		b.Collect(a)
 	}
-	if len(taken[consensus.Certified](b)) > 0 {
+	if len(taken[consensus.CertificateEvent](b)) > 0 {
 		t.Fatalf("certified by %d", len(d.Attested))
 	}
 
 	b.Collect(consensus.Attest(b.signers[2], d.Block))
-	got := taken[consensus.Certified](b)
+	got := taken[consensus.CertificateEvent](b)
 	if len(got) != 1 {
 		t.Fatalf("%d certificates", len(got))
 	}
 	must.Do(t, got[0].Certificate.Verify(b.Genesis.Lineage, got[0].Delegates, b.Verifier))
 
 	b.Collect(consensus.Attest(b.signers[3], d.Block))
-	if len(taken[consensus.Certified](b)) > 0 {
+	if len(taken[consensus.CertificateEvent](b)) > 0 {
 		t.Error("a late attestation certified the block again")
 	}
 }

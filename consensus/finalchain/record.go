@@ -33,10 +33,10 @@ func (n *Node[S]) HistoryRecords() []consensus.Record {
 
 // Loader is an engine's part in loading its records.
 type Loader[S any] struct {
-	State   func(*Chain, []byte) (S, error) // decodes a state
-	Promise func(consensus.Record) error    // restores the engine from a RecordPromise
-	Proof   func(*object.Reader) []byte     // reads a Decision.Proof; nil for an engine that has none
-	Extend  func(d *Decision, after S)      // Node.Extend, with whatever else the engine does at a new height
+	State     func(*Chain, []byte) (S, error) // decodes a state
+	VoteState func(consensus.Record) error    // restores the engine from a RecordPromise
+	Proof     func(*object.Reader) []byte     // reads a Decision.Proof; nil for an engine that has none
+	Extend    func(d *Decision, after S)      // Node.Extend, with whatever else the engine does at a new height
 }
 
 // Load continues a new node from the records of an earlier one.
@@ -47,8 +47,8 @@ func (n *Node[S]) Load(records []consensus.Record, by Loader[S]) error {
 		case r.Kind == consensus.RecordState && i == 0:
 			n.base, err = by.State(n.base.tip().chain, r.Data)
 			n.Head = n.base
-		case r.Kind == consensus.RecordPromise:
-			err = by.Promise(r)
+		case r.Kind == consensus.RecordVoteState:
+			err = by.VoteState(r)
 		case r.Kind == consensus.RecordOwn:
 			err = n.loadDecision(r.Data, by)
 		default:

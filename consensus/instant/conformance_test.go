@@ -11,13 +11,13 @@ import (
 	"aergo/repo/object"
 )
 
-// remembering signs everything once: the runs of the suite repeat each other.
-type remembering struct {
+// cachingSigner signs everything once: the runs of the suite repeat each other.
+type cachingSigner struct {
 	key.Private
 	signed map[object.Hash]key.Signature
 }
 
-func (r remembering) Sign(d key.Domain, lineage, id object.Hash) key.Signature {
+func (r cachingSigner) Sign(d key.Domain, lineage, id object.Hash) key.Signature {
 	if _, known := r.signed[id]; !known {
 		r.signed[id] = r.Private.Sign(d, lineage, id)
 	}
@@ -29,8 +29,8 @@ func TestConformance(t *testing.T) {
 	var e consensus.Electorate
 	for i := range byte(4) {
 		s := key.FromSeed([key.SeedSize]byte{i})
-		signers = append(signers, remembering{s, map[object.Hash]key.Signature{}})
-		e.Candidates = append(e.Candidates, consensus.Eligible{Key: s.Public()})
+		signers = append(signers, cachingSigner{s, map[object.Hash]key.Signature{}})
+		e.Candidates = append(e.Candidates, consensus.EligibleCandidate{Key: s.Public()})
 		e.Accounts = append(e.Accounts, consensus.Account{Key: s.Public(), Stake: 1, For: s.Public()})
 	}
 

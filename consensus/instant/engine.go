@@ -44,15 +44,15 @@ func (e *engine) Step(in consensus.Input) []consensus.Output {
 	case consensus.Work:
 		e.work = in
 		e.NowMillis = in.NowMillis
-	case consensus.Received:
+	case consensus.Delivery:
 		if !e.receive(in.From, in.Message) {
 			return e.Take()
 		}
-	case consensus.Synced:
+	case consensus.SyncResult:
 		e.sendSynced(in.Write)
-	case consensus.Built:
+	case consensus.BuildResult:
 		e.proposeBuilt(in)
-	case consensus.Executed:
+	case consensus.ExecuteResult:
 		e.HandleExecuted(in)
 	}
 
@@ -126,8 +126,8 @@ func (e *engine) receiveStatement(from consensus.Peer, n consensus.Note) bool {
 	}
 	if earlier != nil {
 		e.convict(n.Signer, consensus.Evidence{
-			A: consensus.Sealed{Raw: earlier.encode(e.Genesis, n.Signer), Seal: earlier.signature},
-			B: consensus.Sealed{Raw: slices.Clone(n.Data), Seal: n.Signature},
+			A: consensus.SealedHeader{Raw: earlier.encode(e.Genesis, n.Signer), Seal: earlier.signature},
+			B: consensus.SealedHeader{Raw: slices.Clone(n.Data), Seal: n.Signature},
 		})
 		return false
 	}
@@ -175,7 +175,7 @@ func (e *engine) convict(k key.Public, evidence consensus.Evidence) {
 		return
 	}
 	e.convicted[k] = true
-	e.Emit(consensus.Convicted{Evidence: evidence})
+	e.Emit(consensus.ConvictionEvent{Evidence: evidence})
 	e.Send(consensus.Everyone, consensus.Accuse{Evidence: evidence})
 }
 

@@ -29,7 +29,7 @@ func newBench(t testing.TB) *bench {
 	for i := range byte(4) {
 		s := key.FromSeed([key.SeedSize]byte{i})
 		b.signers = append(b.signers, s)
-		e.Candidates = append(e.Candidates, consensus.Eligible{Key: s.Public()})
+		e.Candidates = append(e.Candidates, consensus.EligibleCandidate{Key: s.Public()})
 		e.Accounts = append(e.Accounts, consensus.Account{Stake: 1, For: s.Public()})
 	}
 	slices.SortFunc(b.signers, func(x, y key.Private) int { return consensus.CompareKeys(x.Public(), y.Public()) })
@@ -53,10 +53,10 @@ func (b *bench) step(in consensus.Input) {
 		switch out := out.(type) {
 		case consensus.Write:
 			b.disk = append(b.disk, out.Record)
-			defer b.step(consensus.Synced{Write: out.Number})
+			defer b.step(consensus.SyncResult{Write: out.Number})
 		case consensus.Execute:
-			defer b.step(consensus.Executed{ID: out.Block.ID, Valid: true})
-		case consensus.Convicted:
+			defer b.step(consensus.ExecuteResult{ID: out.Block.ID, Valid: true})
+		case consensus.ConvictionEvent:
 			b.evidence = append(b.evidence, out.Evidence)
 		case consensus.Send:
 			if n, ok := out.Message.(consensus.Note); ok && n.Signer == b.Self {
@@ -71,7 +71,7 @@ func (b *bench) note(by int, s statement, blocks ...*consensus.Block) consensus.
 	return consensus.SignNote(b.signers[by], b.Genesis.Lineage, s.encode(b.Genesis, b.signers[by].Public()), blocks...)
 }
 
-func (b *bench) deliver(m consensus.Message) { b.step(consensus.Received{From: 1, Message: m}) }
+func (b *bench) deliver(m consensus.Message) { b.step(consensus.Delivery{From: 1, Message: m}) }
 
 // vote lets delegates vote at height 1.
 func (b *bench) vote(k kind, round uint64, about object.Hash, by ...int) {
@@ -187,9 +187,9 @@ func TestEvidence(t *testing.T) {
 		t.Errorf("the evidence convicts %s: %v", k.Short(), err)
 	}
 
-	sealed := func(by int, s statement) consensus.Sealed {
+	sealed := func(by int, s statement) consensus.SealedHeader {
 		n := b.note(by, s)
-		return consensus.Sealed{Raw: n.Data, Seal: n.Signature}
+		return consensus.SealedHeader{Raw: n.Data, Seal: n.Signature}
 	}
 	a := b.evidence[0].A
 	for name, e := range map[string]consensus.Evidence{
@@ -198,7 +198,7 @@ func TestEvidence(t *testing.T) {
 		"another height":   {A: a, B: sealed(1, statement{prevote, 2, 0, object.Hash{2}})},
 		"another kind":     {A: a, B: sealed(1, statement{precommit, 1, 0, object.Hash{2}})},
 		"another delegate": {A: a, B: sealed(2, statement{prevote, 1, 0, object.Hash{2}})},
-		"no signature":     {A: a, B: consensus.Sealed{Raw: b.evidence[0].B.Raw, Seal: a.Seal}},
+		"no signature":     {A: a, B: consensus.SealedHeader{Raw: b.evidence[0].B.Raw, Seal: a.Seal}},
 		"two yields":       {A: sealed(1, statement{yield, 1, 0, object.Hash{1}}), B: sealed(1, statement{yield, 1, 0, object.Hash{2}})},
 	} {
 		if _, err := b.p.VerifyEvidence(e); err == nil {
@@ -248,7 +248,7 @@ func FuzzFormats(f *testing.F) {
 		b.deliver(consensus.SignNote(b.signers[0], b.Genesis.Lineage, data, block))
 		b.deliver(consensus.Note{Data: data, Blocks: []*consensus.Block{block}})
 
-		for _, k := range []consensus.RecordKind{consensus.RecordPromise, consensus.RecordState, consensus.RecordOwn} {
+		for _, k := range []consensus.RecordKind{consensus.RecordVoteState, consensus.RecordState, consensus.RecordOwn} {
 			if e, err := b.p.NewEngine(b.signers[3], []consensus.Record{{Kind: k, Data: data}}); err == nil {
 				e.Step(consensus.Tick{NowMillis: 1000})
 				e.View()

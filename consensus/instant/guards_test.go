@@ -39,9 +39,9 @@ func (b *bench) proofBy(k kind, block *consensus.Block, by ...int) *proof {
 	p := &proof{kind: k, block: block}
 	for _, i := range by {
 		n := b.note(i, statement{k, block.Height, 0, block.ID})
-		p.signed = append(p.signed, consensus.Signed{Key: n.Signer, Signature: n.Signature})
+		p.signed = append(p.signed, consensus.DelegateSignature{Key: n.Signer, Signature: n.Signature})
 	}
-	slices.SortFunc(p.signed, func(x, y consensus.Signed) int { return consensus.CompareKeys(x.Key, y.Key) })
+	slices.SortFunc(p.signed, func(x, y consensus.DelegateSignature) int { return consensus.CompareKeys(x.Key, y.Key) })
 	return p
 }
 
@@ -182,7 +182,7 @@ func TestInvalidProofsAreIgnored(t *testing.T) {
 			"nil block":              {Data: valid.Data, Blocks: []*consensus.Block{nil}},
 		} {
 			e := newEngine(b.p, nil)
-			e.Step(consensus.Received{From: 1, Message: note})
+			e.Step(consensus.Delivery{From: 1, Message: note})
 			if accepted := e.polka != nil || len(e.Decided) > 0; accepted != (name == "valid") {
 				t.Errorf("%s, votes of kind %d: accepted is %v", name, k, accepted)
 			}
@@ -216,7 +216,9 @@ func TestOnlyAProvenAccusationConvicts(t *testing.T) {
 	b := newBenchWithStranger(t)
 	doubleVote := func(by int) consensus.Evidence {
 		x, y := b.note(by, statement{prevote, 1, 0, object.Hash{1}}), b.note(by, statement{prevote, 1, 0, object.Hash{2}})
-		return consensus.Evidence{A: consensus.Sealed{Raw: x.Data, Seal: x.Signature}, B: consensus.Sealed{Raw: y.Data, Seal: y.Signature}}
+		return consensus.Evidence{
+			A: consensus.SealedHeader{Raw: x.Data, Seal: x.Signature}, B: consensus.SealedHeader{Raw: y.Data, Seal: y.Signature},
+		}
 	}
 	badSignature := doubleVote(0)
 	badSignature.A.Seal[0] ^= 1
@@ -262,7 +264,7 @@ func TestOnlyTheBlockThatIsDueIsProposed(t *testing.T) {
 		{"another parent", 0, b.sealedBlock(0, 0, func(h *consensus.Header) { h.Parent[0]++ }).Raw, false},
 	} {
 		e := newEngine(b.p, b.signers[c.self])
-		e.Step(consensus.Built{Raw: c.raw})
+		e.Step(consensus.BuildResult{Raw: c.raw})
 		if got := e.hasSigned(proposal); got != c.want {
 			t.Errorf("%s: proposed is %v, want %v", c.name, got, c.want)
 		}
@@ -273,8 +275,8 @@ func TestAProposerSignsOneBlockPerRound(t *testing.T) {
 	b := newBench(t)
 	first, second := b.sealedBlock(0, 0, nil), b.sealedBlock(0, 0, func(h *consensus.Header) { h.Content[0]++ })
 	e := newEngine(b.p, b.signers[0])
-	e.Step(consensus.Built{Raw: first.Raw})
-	e.Step(consensus.Built{Raw: second.Raw})
+	e.Step(consensus.BuildResult{Raw: first.Raw})
+	e.Step(consensus.BuildResult{Raw: second.Raw})
 	if got := e.voteState.signed[proposal]; got != first.ID {
 		t.Errorf("proposed %s, want %s", got.Short(), first.ID.Short())
 	}
@@ -294,8 +296,8 @@ func TestVotesWaitForTheDisk(t *testing.T) {
 	}
 
 	// The proposal is write 1, and the prevote is write 2.
-	built := consensus.Built{Raw: b.sealedBlock(0, 0, nil).Raw}
-	got := []int{sends(built), sends(consensus.Synced{Write: 1}), sends(consensus.Synced{Write: 2})}
+	built := consensus.BuildResult{Raw: b.sealedBlock(0, 0, nil).Raw}
+	got := []int{sends(built), sends(consensus.SyncResult{Write: 1}), sends(consensus.SyncResult{Write: 2})}
 	if want := []int{0, 1, 1}; !slices.Equal(got, want) {
 		t.Errorf("messages sent in each step: %v, want %v", got, want)
 	}
@@ -305,11 +307,11 @@ func TestAPolkaForInvalidContentIsNotPrecommitted(t *testing.T) {
 	for _, valid := range []bool{true, false} {
 		b := newBench(t)
 		block := b.sealedBlock(0, 0, nil)
-		b.Step(consensus.Received{From: 1, Message: b.proofBy(prevote, block, 0, 1, 2).note()})
+		b.Step(consensus.Delivery{From: 1, Message: b.proofBy(prevote, block, 0, 1, 2).note()})
 		if v := b.Examine(block); v != finalchain.Executing || b.hasSigned(precommit) {
 			t.Fatalf("before the execution: verdict %d, votes %v", v, b.voteState.signed)
 		}
-		b.step(consensus.Executed{ID: block.ID, Valid: valid})
+		b.step(consensus.ExecuteResult{ID: block.ID, Valid: valid})
 		if got := b.hasVoted(precommit, 0, block.ID); got != valid {
 			t.Errorf("valid is %v, but precommitted is %v", valid, got)
 		}
@@ -331,8 +333,8 @@ func TestWhoMayVote(t *testing.T) {
 		e := newEngine(b.p, c.signer)
 		must.Do(t, e.load(c.records))
 		e.Step(consensus.Tick{NowMillis: 1000})
-		e.Step(consensus.Received{From: 1, Message: b.note(0, statement{proposal, 1, 0, block.ID}, block)})
-		e.Step(consensus.Executed{ID: block.ID, Valid: true})
+		e.Step(consensus.Delivery{From: 1, Message: b.note(0, statement{proposal, 1, 0, block.ID}, block)})
+		e.Step(consensus.ExecuteResult{ID: block.ID, Valid: true})
 		if voted := e.hasSigned(prevote); voted != (name == "delegate") {
 			t.Errorf("%s: voted is %v", name, voted)
 		}

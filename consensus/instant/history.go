@@ -61,7 +61,7 @@ func (e *engine) load(records []consensus.Record) error {
 	err := e.Load(records, finalchain.Loader[state]{
 		State: decodeState, Extend: e.extend,
 		Proof: func(r *object.Reader) []byte { return readProof(r).appendTo(nil) },
-		Promise: func(r consensus.Record) (err error) {
+		VoteState: func(r consensus.Record) (err error) {
 			e.voteState, err = decodeVoteState(r.Data)
 			return err
 		},

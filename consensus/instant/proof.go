@@ -11,7 +11,7 @@ import (
 type proof struct {
 	kind   kind
 	round  uint64
-	signed []consensus.Signed // by ascending key
+	signed []consensus.DelegateSignature // by ascending key
 	block  *consensus.Block
 }
 

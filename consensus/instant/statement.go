@@ -71,7 +71,7 @@ func verifyEvidence(e consensus.Evidence, lineage object.Hash, v consensus.Verif
 		return key.Public{}, fmt.Errorf("evidence: %w: the statements do not contradict each other", consensus.ErrInvalid)
 	}
 
-	for _, s := range [...]consensus.Sealed{e.A, e.B} {
+	for _, s := range [...]consensus.SealedHeader{e.A, e.B} {
 		n := consensus.Note{Data: s.Raw, Signer: first.Producer, Signature: s.Seal}
 		if err := n.Verify(lineage, v); err != nil {
 			return key.Public{}, fmt.Errorf("evidence: %w", err)

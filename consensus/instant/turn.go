@@ -86,7 +86,7 @@ func (e *engine) nextInLine() key.Public {
 }
 
 // proposeBuilt seals and proposes the block that the driver has built, unless the block's round is over.
-func (e *engine) proposeBuilt(in consensus.Built) {
+func (e *engine) proposeBuilt(in consensus.BuildResult) {
 	if len(in.Raw) == 0 {
 		e.blockRequested = e.blockRequested && !e.blockOptional // there was no work; more may come in this round
 		return

@@ -75,11 +75,11 @@ func (b voteSet) isEmpty(delegates []key.Public) bool {
 }
 
 // signatures returns the signatures on a vote, in the order of delegates.
-func (b voteSet) signatures(delegates []key.Public, vote statement) []consensus.Signed {
-	var all []consensus.Signed
+func (b voteSet) signatures(delegates []key.Public, vote statement) []consensus.DelegateSignature {
+	var all []consensus.DelegateSignature
 	for _, k := range delegates {
 		if s := b[k].find(vote.kind, vote.round); s != nil && s.subject == vote.subject {
-			all = append(all, consensus.Signed{Key: k, Signature: s.signature})
+			all = append(all, consensus.DelegateSignature{Key: k, Signature: s.signature})
 		}
 	}
 	return all

@@ -10,7 +10,7 @@ import (
 )
 
 // voteState records this node's votes and lock, so that it does not contradict them after a crash. It is
-// stored as a consensus.RecordPromise, and PROTOCOL.md calls it the promise.
+// stored as a consensus.RecordVoteState, and PROTOCOL.md calls it the promise.
 type voteState struct {
 	height, round uint64               // of the last binding statement
 	signed        map[kind]object.Hash // subjects of the statements signed in that round
@@ -142,7 +142,7 @@ func (vs *voteState) record() consensus.Record {
 	} else {
 		b = object.AppendBytes(vs.polka.appendTo(b), vs.polka.block.Encode())
 	}
-	return consensus.Record{Kind: consensus.RecordPromise, Data: b}
+	return consensus.Record{Kind: consensus.RecordVoteState, Data: b}
 }
 
 // decodeVoteState decodes the data of a record written by voteState.record. The error wraps

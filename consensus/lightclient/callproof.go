@@ -14,23 +14,23 @@ import (
 type CallProof struct {
 	Batch    object.Hash
 	Index    uint64 // of the transaction in its batch
-	Told     []byte // encoded execution.CallOutput
+	Output   []byte // encoded execution.CallOutput
 	Body     []byte // encoded object.Body of the block
 	Receipts []byte // encoded object.Receipts of the block
 }
 
-// Told is the name under which ShownCall embeds the output of its call. The Go API promises that name.
+// Told is the name under which VerifiedCall embeds the output of its call. The Go API promises that name.
 type Told = execution.CallOutput
 
-// ShownCall is a proven call with its result and events.
-type ShownCall struct {
+// VerifiedCall is a proven call with its result and events.
+type VerifiedCall struct {
 	Told
 	Batch object.Hash
 	Index uint64
 }
 
 // Verify verifies a call against the header of its block.
-func (t *CallProof) Verify(at *object.Header) (*ShownCall, error) {
+func (t *CallProof) Verify(at *object.Header) (*VerifiedCall, error) {
 	for _, part := range []struct {
 		kind object.Kind
 		data []byte
@@ -53,10 +53,10 @@ func (t *CallProof) Verify(at *object.Header) (*ShownCall, error) {
 		return nil, err
 	}
 	place, found := findTransaction(body, t.Batch, t.Index)
-	if !found || resultAt(receipts, place) != object.Sum(t.Told) {
+	if !found || resultAt(receipts, place) != object.Sum(t.Output) {
 		return nil, fmt.Errorf("transaction %s.%d has not told that in the block", t.Batch.Short(), t.Index)
 	}
-	told, err := execution.DecodeCallOutput(t.Told)
+	told, err := execution.DecodeCallOutput(t.Output)
 	if err != nil {
 		return nil, err
 	}
@@ -72,7 +72,7 @@ func (t *CallProof) Verify(at *object.Header) (*ShownCall, error) {
 			return nil, fmt.Errorf("%w: %w", object.ErrMalformed, err)
 		}
 	}
-	return &ShownCall{Told: *told, Batch: t.Batch, Index: t.Index}, nil
+	return &VerifiedCall{Told: *told, Batch: t.Batch, Index: t.Index}, nil
 }
 
 // findTransaction returns the position of a transaction in a block, and whether the block contains it.
@@ -102,13 +102,13 @@ func resultAt(receipts *object.Receipts, place uint64) object.Hash {
 // Encode returns the canonical encoding of t.
 func (t *CallProof) Encode() []byte {
 	b := object.AppendUint(object.AppendHash(object.AppendArray(nil, 5), t.Batch), t.Index)
-	return object.AppendBytes(object.AppendBytes(object.AppendBytes(b, t.Told), t.Body), t.Receipts)
+	return object.AppendBytes(object.AppendBytes(object.AppendBytes(b, t.Output), t.Body), t.Receipts)
 }
 
 // DecodeCallProof decodes a proof without verifying it. It keeps data.
 func DecodeCallProof(data []byte) (*CallProof, error) {
 	r := object.NewReader(data)
 	r.ArrayOf(5)
-	t := &CallProof{Batch: r.Hash(), Index: r.Uint(), Told: r.Bytes(len(data)), Body: r.Bytes(len(data)), Receipts: r.Bytes(len(data))}
+	t := &CallProof{Batch: r.Hash(), Index: r.Uint(), Output: r.Bytes(len(data)), Body: r.Bytes(len(data)), Receipts: r.Bytes(len(data))}
 	return t, r.End()
 }

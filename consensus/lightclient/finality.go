@@ -24,15 +24,15 @@ type Finality struct {
 	// Genesis is the encoded first header of the repository's Directory. A verifier that only trusts
 	// the lineage finds the founder in it. May be empty.
 	Genesis []byte
-	Changes []Certified            // all blocks before Last that changed the delegates, oldest first
-	Last    Certified              // newest certified block with content
+	Changes []CertifiedHeader      // all blocks before Last that changed the delegates, oldest first
+	Last    CertifiedHeader        // newest certified block with content
 	Content *directorytree.Content // content of Last
 	History directorytree.History  // history before Last
 	Tree    *directorytree.Tree    // tree after Last; nil if it is left out
 }
 
-// Certified is a header of the delegates' chain with its certificate.
-type Certified struct {
+// CertifiedHeader is a header of the delegates' chain with its certificate.
+type CertifiedHeader struct {
 	Raw         []byte // encoded consensus.Header
 	Certificate *consensus.Certificate
 	Keys        []key.Public // keys of the set that the certificate names, ascending
@@ -210,7 +210,7 @@ func (f *Finality) Claim() Trust {
 
 // Changed returns all changes of delegates up to and including the last block: the first Changes of
 // the next Finality. It shares the elements with f.
-func (f *Finality) Changed() []Certified {
+func (f *Finality) Changed() []CertifiedHeader {
 	all := slices.Clone(f.Changes)
 	if h, err := consensus.DecodeHeader(f.Last.Raw); err == nil && h.Delegates != h.NextDelegates {
 		all = append(all, f.Last)
@@ -247,7 +247,7 @@ func (f *Finality) After(earlier *Finality) *Finality {
 	if len(f.Changes) > 0 {
 		first = f.Changes[0].Certificate.Height
 	}
-	var changes []Certified
+	var changes []CertifiedHeader
 	for _, c := range earlier.Changes {
 		if c.Certificate.Height < first {
 			changes = append(changes, c)

@@ -99,7 +99,7 @@ func TestFinalityThatShowsNothing(t *testing.T) {
 		},
 		"an older block than known": func(f *lightclient.Finality, t *lightclient.Trust) { t.Height = f.Height() },
 		"a change that changes nobody": func(f *lightclient.Finality, _ *lightclient.Trust) {
-			f.Changes = []lightclient.Certified{all[0].Last}
+			f.Changes = []lightclient.CertifiedHeader{all[0].Last}
 		},
 	} {
 		f, trust := again(t, last), founding

@@ -137,7 +137,7 @@ func TestACallNeedsTheBodyAndReceiptsOfItsBlock(t *testing.T) {
 	body := &object.Body{Entries: []object.Entry{{Batch: object.Hash{1}, Runs: []object.Run{{Count: 1}}}}}
 	receipts := &object.Receipts{}
 	receipts.Add(1, object.Receipt{Result: object.Sum(output)})
-	p := lightclient.CallProof{Batch: object.Hash{1}, Told: output, Body: body.Encode(), Receipts: receipts.Encode()}
+	p := lightclient.CallProof{Batch: object.Hash{1}, Output: output, Body: body.Encode(), Receipts: receipts.Encode()}
 	_, err := p.Verify(&object.Header{Entries: object.Sum(p.Body), Receipts: object.Sum(p.Receipts)})
 	must.Do(t, err)
 
@@ -149,7 +149,7 @@ func TestACallNeedsTheBodyAndReceiptsOfItsBlock(t *testing.T) {
 }
 
 func TestACertifiedBlockOfAnotherLineage(t *testing.T) {
-	b := newBook(t, 2)
+	b := newTestLedger(t, 2)
 	b.lineage[0]++ // the delegates' chain gets this lineage, and the branch keeps the old one
 	_, err := b.byDelegates(t, 0).Verify(lightclient.Trust{Owner: b.owner.Public()})
 	wantRefusal(t, "row", err, lightclient.ErrUnproven, "is of another lineage")
@@ -157,7 +157,7 @@ func TestACertifiedBlockOfAnotherLineage(t *testing.T) {
 
 // TestOwnershipRefusals has valid seals in every row.
 func TestOwnershipRefusals(t *testing.T) {
-	b, stranger := newBook(t, 1), privates(9, 1)[0]
+	b, stranger := newTestLedger(t, 1), privates(9, 1)[0]
 	verify := func(trust lightclient.Trust, producer key.Private, genesis []byte) error {
 		h, err := object.DecodeHeader(b.headers[0])
 		must.Do(t, err)

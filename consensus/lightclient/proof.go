@@ -29,13 +29,13 @@ type Proof struct {
 	Owner    *Ownership
 	// Name is the branch or tag in the tree that contains the block. In a repository without a network it
 	// is the original name of the branch, or empty if that is unknown.
-	Name    ref.Name
-	Place   directorytree.Place // inclusion proof of Name in the tree; empty without a Finality
-	Headers [][]byte            // encoded object.Headers from the head of Name down to the block of the row
-	Table   string
-	Key     []byte // encoded tuple: see repo/state/key
-	State   state.Proof
-	Told    *CallProof // in place of a row; then Table, Key and State are empty
+	Name      ref.Name
+	Inclusion directorytree.InclusionProof // inclusion proof of Name in the tree; empty without a Finality
+	Headers   [][]byte                     // encoded object.Headers from the head of Name down to the block of the row
+	Table     string
+	Key       []byte // encoded tuple: see repo/state/key
+	State     state.Proof
+	Call      *CallProof // in place of a row; then Table, Key and State are empty
 }
 
 // Ownership proves that the owner of a repository has sealed a block.
@@ -60,7 +60,7 @@ type ProofResult struct {
 	Exists     bool
 	Data       []byte        // row as its table's columns show it, encoded by table; nil if it does not exist
 	Fields     []value.Field // fields of the row, by the names that their columns had at the block
-	Told       *ShownCall    // by a call, in place of a row; nil for a row
+	Call       *VerifiedCall // by a call, in place of a row; nil for a row
 	// Final is set if delegates have proven the block, Owner if the owner has.
 	Final *Final
 	Owner object.Identity
@@ -73,7 +73,7 @@ func (p *Proof) Verify(t Trust) (ProofResult, error) {
 		err = fmt.Errorf("%w: %w", ErrUnproven, err)
 	}
 	switch {
-	case err != nil && p.Told != nil:
+	case err != nil && p.Call != nil:
 		return ProofResult{}, fmt.Errorf("call: %w", err)
 	case err != nil:
 		return ProofResult{}, fmt.Errorf("row of table %q: %w", p.Table, err)
@@ -109,8 +109,8 @@ func (p *Proof) verify(t Trust) (ProofResult, error) {
 	}
 	out.Branch, out.Block, out.Height = p.Name, object.Sum(p.Headers[len(p.Headers)-1]), last.Height
 	out.TimeMillis, out.State = last.TimeMillis, last.State
-	if p.Told != nil {
-		out.Told, err = p.Told.Verify(last)
+	if p.Call != nil {
+		out.Call, err = p.Call.Verify(last)
 		return out, err
 	}
 	return out, p.verifyRow(&out, last)
@@ -118,11 +118,11 @@ func (p *Proof) verify(t Trust) (ProofResult, error) {
 
 // checkHead returns an error unless the branch or tag in the tree has a block as its head.
 func (p *Proof) checkHead(block object.Hash) error {
-	name, head, err := p.Place.Head()
+	name, head, err := p.Inclusion.Head()
 	switch {
 	case err != nil:
 		return err
-	case p.Place.Tree() != p.Finality.Content.Tree:
+	case p.Inclusion.Tree() != p.Finality.Content.Tree:
 		return fmt.Errorf("%s is not in the tree", name)
 	case name != p.Name || head != block:
 		return fmt.Errorf("no branch or tag %q stands at block %s", p.Name, block.Short())
@@ -256,7 +256,7 @@ func (p *Proof) Encode() []byte {
 	}
 	b = object.AppendText(b, string(p.Name))
 	if p.Finality != nil {
-		b = object.AppendBytes(b, p.Place.Encode())
+		b = object.AppendBytes(b, p.Inclusion.Encode())
 	} else {
 		b = object.AppendBytes(b, nil)
 	}
@@ -266,8 +266,8 @@ func (p *Proof) Encode() []byte {
 	}
 	b = object.AppendText(b, p.Table)
 	b = object.AppendBytes(b, p.Key)
-	if p.Told != nil {
-		return object.AppendBytes(b, p.Told.Encode())
+	if p.Call != nil {
+		return object.AppendBytes(b, p.Call.Encode())
 	}
 	return object.AppendBytes(b, p.State.Append(nil))
 }

@@ -20,9 +20,9 @@ import (
 	"aergo/table/value"
 )
 
-// book is a minimal repository for proofs: the genesis of a Directory, and a branch whose blocks
+// testLedger is a minimal repository for proofs: the genesis of a Directory, and a branch whose blocks
 // have the same rows.
-type book struct {
+type testLedger struct {
 	owner   key.Private
 	genesis []byte
 	lineage object.Hash
@@ -31,7 +31,7 @@ type book struct {
 	branch  ref.Branch
 }
 
-func newBook(t *testing.T, blocks int) *book {
+func newTestLedger(t *testing.T, blocks int) *testLedger {
 	t.Helper()
 	store := state.NewOverlay(nil)
 	root, err := state.WriteEmpty(store)
@@ -42,7 +42,7 @@ func newBook(t *testing.T, blocks int) *book {
 		must.Do(t, err)
 		edits = append(edits, state.Edit{Key: rowkey.RowFromEncoded("accounts", tuple(t, i)), Value: row})
 	}
-	b := &book{owner: privates(0, 1)[0]}
+	b := &testLedger{owner: privates(0, 1)[0]}
 	if b.state, err = state.New(store, root).Update(t.Context(), store, edits, 1); err != nil {
 		t.Fatal(err)
 	}
@@ -66,7 +66,7 @@ func tuple(t *testing.T, i int) []byte {
 	return out
 }
 
-func (b *book) prove(t *testing.T, i int) *lightclient.Proof {
+func (b *testLedger) prove(t *testing.T, i int) *lightclient.Proof {
 	t.Helper()
 	rows, err := b.state.Prove(t.Context(), rowkey.RowFromEncoded("accounts", tuple(t, i)))
 	must.Do(t, err)
@@ -74,7 +74,7 @@ func (b *book) prove(t *testing.T, i int) *lightclient.Proof {
 }
 
 // byOwner returns a proof for the newest block with the owner's seal.
-func (b *book) byOwner(t *testing.T, i int) *lightclient.Proof {
+func (b *testLedger) byOwner(t *testing.T, i int) *lightclient.Proof {
 	p := b.prove(t, i)
 	p.Headers = b.headers[:1]
 	sign := func(id object.Hash) key.Signature { return b.owner.Sign(key.DomainBlock, b.lineage, id) }
@@ -83,24 +83,24 @@ func (b *book) byOwner(t *testing.T, i int) *lightclient.Proof {
 }
 
 // tree returns the tree that the delegates have certified.
-func (b *book) tree() *directorytree.Tree {
+func (b *testLedger) tree() *directorytree.Tree {
 	return directorytree.NewTree(b.lineage, "master", []ref.Branch{b.branch}, []ref.Tag{{Name: "old", Block: object.Sum(b.headers[1])}})
 }
 
 // byDelegates returns a proof for the oldest block with a certificate of the newest tree.
-func (b *book) byDelegates(t *testing.T, i int) *lightclient.Proof {
+func (b *testLedger) byDelegates(t *testing.T, i int) *lightclient.Proof {
 	c := chains.New(b.lineage, b.owner)
 	c.Genesis = b.genesis
 	c.Add(treeAt(1), privates(3, 4)...)
 	p := b.prove(t, i)
 	p.Headers = b.headers
 	p.Finality = c.Add(b.tree()).WithoutTree()
-	p.Place, _ = b.tree().Place(p.Name)
+	p.Inclusion, _ = b.tree().Prove(p.Name)
 	return p
 }
 
 func TestRowsAreProved(t *testing.T) {
-	b := newBook(t, 4)
+	b := newTestLedger(t, 4)
 	for name, prove := range map[string]func(*testing.T, int) *lightclient.Proof{"owner": b.byOwner, "delegates": b.byDelegates} {
 		for _, i := range []int{0, 77, 499, 500, -1} {
 			data := prove(t, i).Encode()
@@ -127,14 +127,14 @@ func TestRowsAreProved(t *testing.T) {
 	}
 	tagged := b.byDelegates(t, 1)
 	tagged.Name, tagged.Headers = "old", tagged.Headers[1:]
-	tagged.Place, _ = b.tree().Place("old")
+	tagged.Inclusion, _ = b.tree().Prove("old")
 	if got, err := tagged.Verify(lightclient.Trust{Lineage: b.lineage}); err != nil || got.Height != 0 {
 		t.Errorf("from a tag: %+v, %v", got, err)
 	}
 }
 
 func TestProofsThatShowNothing(t *testing.T) {
-	b := newBook(t, 4)
+	b := newTestLedger(t, 4)
 	type lie map[string]func(p *lightclient.Proof, t *lightclient.Trust)
 	try := func(prove func(*testing.T, int) *lightclient.Proof, lies lie) {
 		for name, change := range lies {
@@ -169,10 +169,10 @@ func TestProofsThatShowNothing(t *testing.T) {
 	})
 	try(b.byDelegates, lie{
 		"a gap":           func(p *lightclient.Proof, _ *lightclient.Trust) { p.Headers = [][]byte{b.headers[0], b.headers[2]} },
-		"no place":        func(p *lightclient.Proof, _ *lightclient.Trust) { p.Place = directorytree.Place{} },
-		"another's place": func(p *lightclient.Proof, _ *lightclient.Trust) { p.Place, _ = b.tree().Place("old") },
+		"no place":        func(p *lightclient.Proof, _ *lightclient.Trust) { p.Inclusion = directorytree.InclusionProof{} },
+		"another's place": func(p *lightclient.Proof, _ *lightclient.Trust) { p.Inclusion, _ = b.tree().Prove("old") },
 		"a place in another tree": func(p *lightclient.Proof, _ *lightclient.Trust) {
-			p.Place, _ = directorytree.NewTree(b.lineage, "master", []ref.Branch{b.branch}, nil).Place(p.Name)
+			p.Inclusion, _ = directorytree.NewTree(b.lineage, "master", []ref.Branch{b.branch}, nil).Prove(p.Name)
 		},
 	})
 }
@@ -216,7 +216,7 @@ func FuzzRecords(f *testing.F) {
 
 // TestCallsAreProved has what a call has told, and lies about it.
 func TestCallsAreProved(t *testing.T) {
-	b := newBook(t, 2)
+	b := newTestLedger(t, 2)
 	told := &execution.CallOutput{
 		Answer: value.AppendUint(nil, 5),
 		Events: []execution.Event{{Contract: "bank", Name: "paid", Values: [][]byte{value.AppendText(nil, "ada")}}},
@@ -237,14 +237,14 @@ func TestCallsAreProved(t *testing.T) {
 		p.Headers = [][]byte{h.Encode()}
 		p.Owner.Seal = b.owner.Sign(key.DomainBlock, b.lineage, object.Sum(p.Headers[0]))
 		p.Table, p.Key, p.State = "", nil, state.Proof{}
-		p.Told = &lightclient.CallProof{Batch: object.Hash{2}, Index: 7, Told: told.Encode(), Body: body.Encode(), Receipts: receipts.Encode()}
+		p.Call = &lightclient.CallProof{Batch: object.Hash{2}, Index: 7, Output: told.Encode(), Body: body.Encode(), Receipts: receipts.Encode()}
 		return p
 	}
 	trust := lightclient.Trust{Lineage: b.lineage}
 	p, err := lightclient.DecodeProof(prove().Encode())
 	must.Do(t, err)
 	got, err := p.Verify(trust)
-	if err != nil || got.Told == nil || string(got.Told.Told.Encode()) != string(told.Encode()) || got.Told.Index != 7 || got.Exists {
+	if err != nil || got.Call == nil || string(got.Call.Told.Encode()) != string(told.Encode()) || got.Call.Index != 7 || got.Exists {
 		t.Errorf("%+v, %v", got, err)
 	}
 	bad := *told
@@ -255,14 +255,14 @@ func TestCallsAreProved(t *testing.T) {
 		"another answer": func(p *lightclient.Proof) {
 			more := *told
 			more.Answer = value.AppendUint(nil, 6)
-			p.Told.Told = more.Encode()
+			p.Call.Output = more.Encode()
 		},
-		"other receipts":  func(p *lightclient.Proof) { p.Told.Receipts = other.Encode() },
-		"no receipts":     func(p *lightclient.Proof) { p.Told.Receipts = nil },
-		"no value":        func(p *lightclient.Proof) { p.Told.Told, p.Told.Index = bad.Encode(), 8 },
-		"another call":    func(p *lightclient.Proof) { p.Told.Index = 6 },
-		"another batch":   func(p *lightclient.Proof) { p.Told.Batch = object.Hash{1} },
-		"no body":         func(p *lightclient.Proof) { p.Told.Body = nil },
+		"other receipts":  func(p *lightclient.Proof) { p.Call.Receipts = other.Encode() },
+		"no receipts":     func(p *lightclient.Proof) { p.Call.Receipts = nil },
+		"no value":        func(p *lightclient.Proof) { p.Call.Output, p.Call.Index = bad.Encode(), 8 },
+		"another call":    func(p *lightclient.Proof) { p.Call.Index = 6 },
+		"another batch":   func(p *lightclient.Proof) { p.Call.Batch = object.Hash{1} },
+		"no body":         func(p *lightclient.Proof) { p.Call.Body = nil },
 		"an unsigned one": func(p *lightclient.Proof) { p.Owner.Seal[3]++ },
 	} {
 		p := prove()

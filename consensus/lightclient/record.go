@@ -63,7 +63,7 @@ func DecodeFinality(data []byte) (*Finality, error) {
 	return f, nil
 }
 
-func (c *Certified) append(b []byte) []byte {
+func (c *CertifiedHeader) append(b []byte) []byte {
 	b = object.AppendArray(b, 3)
 	b = object.AppendBytes(b, c.Raw)
 	b = object.AppendBytes(b, c.Certificate.Encode())
@@ -74,9 +74,9 @@ func (c *Certified) append(b []byte) []byte {
 	return b
 }
 
-func readCertified(r *object.Reader) Certified {
+func readCertified(r *object.Reader) CertifiedHeader {
 	r.ArrayOf(3)
-	c := Certified{Raw: r.Bytes(consensus.MaxRawBytes), Certificate: readNested(r, maxCertificateBytes, consensus.DecodeCertificate)}
+	c := CertifiedHeader{Raw: r.Bytes(consensus.MaxRawBytes), Certificate: readNested(r, maxCertificateBytes, consensus.DecodeCertificate)}
 	for range r.Array(consensus.MaxDelegates) {
 		k := consensus.ReadKey(r)
 		if n := len(c.Keys); n > 0 && bytes.Compare(c.Keys[n-1][:], k[:]) >= 0 {
@@ -150,7 +150,7 @@ func DecodeProof(data []byte) (*Proof, error) {
 		}
 	}
 	if p.Finality != nil {
-		p.Place = readNested(r, directorytree.MaxPlaceBytes, directorytree.DecodePlace)
+		p.Inclusion = readNested(r, directorytree.MaxProofBytes, directorytree.DecodeInclusionProof)
 	} else {
 		r.Bytes(0)
 	}
@@ -165,7 +165,7 @@ func DecodeProof(data []byte) (*Proof, error) {
 	}
 	p.Table, p.Key = r.Text(object.MaxNameBytes), r.Bytes(object.MaxStateKeyBytes)
 	if p.Table == "" && len(p.Key) == 0 {
-		p.Told = readNested(r, MaxProofBytes, DecodeCallProof)
+		p.Call = readNested(r, MaxProofBytes, DecodeCallProof)
 	} else {
 		p.State = readNested(r, state.MaxProofBytes, state.DecodeProof)
 	}

@@ -38,13 +38,13 @@ func (e *engine) Step(in consensus.Input) []consensus.Output {
 	case consensus.Work:
 		e.NowMillis = in.NowMillis
 		e.work.update(in, e.Clock)
-	case consensus.Received:
+	case consensus.Delivery:
 		e.receive(in.From, in.Message)
-	case consensus.Synced:
+	case consensus.SyncResult:
 		e.synced = max(e.synced, min(in.Write, e.Written()))
-	case consensus.Built:
+	case consensus.BuildResult:
 		e.proposeBuilt(in)
-	case consensus.Executed:
+	case consensus.ExecuteResult:
 		e.HandleExecuted(in)
 	}
 

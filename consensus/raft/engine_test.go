@@ -56,7 +56,7 @@ type node struct {
 func electorate(nodes ...int) (e consensus.Electorate) {
 	for _, i := range nodes {
 		k := key.Public{byte(i + 1)}
-		e.Candidates = append(e.Candidates, consensus.Eligible{Key: k})
+		e.Candidates = append(e.Candidates, consensus.EligibleCandidate{Key: k})
 		e.Accounts = append(e.Accounts, consensus.Account{Key: k, Stake: 1, For: k})
 	}
 	return e
@@ -105,14 +105,14 @@ func (b *bench) do(i int, out consensus.Output) {
 	switch n := b.nodes[i]; out := out.(type) {
 	case consensus.Write:
 		n.disk = append(n.disk, out.Record)
-		b.later(i, consensus.Synced{Write: out.Number})
+		b.later(i, consensus.SyncResult{Write: out.Number})
 	case consensus.Execute:
 		if !n.slow {
-			b.later(i, consensus.Executed{ID: out.Block.ID, Valid: !n.refuses})
+			b.later(i, consensus.ExecuteResult{ID: out.Block.ID, Valid: !n.refuses})
 		}
 	case consensus.Produce:
 		b.later(i, b.build(n, out))
-	case consensus.Certified:
+	case consensus.CertificateEvent:
 		must.Do(b.t, out.Certificate.Verify(b.p.Genesis().Lineage, out.Delegates, hollow{}))
 		n.certified = max(n.certified, out.Certificate.Height)
 	case consensus.Send:
@@ -121,15 +121,15 @@ func (b *bench) do(i int, out consensus.Output) {
 		}
 		for to := range b.nodes {
 			if to != i && (out.To == consensus.Everyone || int(out.To) == to+1) {
-				b.later(to, consensus.Received{From: consensus.Peer(i + 1), Message: out.Message})
+				b.later(to, consensus.Delivery{From: consensus.Peer(i + 1), Message: out.Message})
 			}
 		}
 	}
 }
 
-func (b *bench) build(n *node, p consensus.Produce) consensus.Built {
+func (b *bench) build(n *node, p consensus.Produce) consensus.BuildResult {
 	if !n.waits && p.Rests {
-		return consensus.Built{}
+		return consensus.BuildResult{}
 	}
 	if n.waits {
 		p.Header.Content = object.Sum(fmt.Append(nil, len(b.notes)))
@@ -137,7 +137,7 @@ func (b *bench) build(n *node, p consensus.Produce) consensus.Built {
 
 	body := n.Body(p.Header.Parent, nil, consensus.Change{After: electorate(b.elect...)})
 	n.waits, b.elect, p.Header.Operations = false, nil, consensus.HashBody(body)
-	return consensus.Built{Raw: p.Header.Encode(), Body: body}
+	return consensus.BuildResult{Raw: p.Header.Encode(), Body: body}
 }
 
 // push gives a node work of its own.
@@ -215,7 +215,7 @@ func TestOnlyWhatIsExecutedIsAcknowledged(t *testing.T) {
 	b.want(0, "before a follower has executed the block")
 
 	for id := range b.nodes[1].Candidates {
-		b.step(1, consensus.Executed{ID: id, Valid: true})
+		b.step(1, consensus.ExecuteResult{ID: id, Valid: true})
 	}
 	if b.nodes[0].Head.Height != 1 || b.nodes[2].Head.Height != 0 {
 		t.Errorf("the leader is at height %d, and who has refused the block at %d", b.nodes[0].Head.Height, b.nodes[2].Head.Height)
@@ -303,10 +303,10 @@ func TestNodesWithoutASeatMisleadNobody(t *testing.T) {
 	forged.Signer = block.Producer
 	signature := outsider.Sign(consensus.DomainCertificate, g.Lineage, consensus.AttestationHash(g.Branch, 2, block.ID, block.Delegates))
 	run := consensus.AppendSigned(object.AppendArray(nil, 1),
-		[]consensus.Signed{{Key: block.Producer, Signature: signature}, {Key: outsider.Public(), Signature: signature}})
+		[]consensus.DelegateSignature{{Key: block.Producer, Signature: signature}, {Key: outsider.Public(), Signature: signature}})
 
 	for _, n := range []consensus.Note{own, forged, {Data: run, Blocks: own.Blocks}} {
-		b.step(1, consensus.Received{From: 6, Message: n})
+		b.step(1, consensus.Delivery{From: 6, Message: n})
 	}
 	if b.want(1, "after notes of an outsider"); victim.group.term() >= 9 {
 		t.Error("an outsider has raised the term")
@@ -329,7 +329,7 @@ func FuzzMessage(f *testing.F) {
 		for _, blocks := range [][]*consensus.Block{nil, {seeds.nodes[0].History[1].Block}} {
 			n := consensus.SignNote(hollow{by}, b.p.Genesis().Lineage, slices.Clone(data), blocks...)
 			for i := range 3 {
-				b.step(i, consensus.Received{From: 6, Message: n})
+				b.step(i, consensus.Delivery{From: 6, Message: n})
 			}
 		}
 		b.push(1)

@@ -110,7 +110,7 @@ func TestOnlyADelegatesMessageToThisNodeCounts(t *testing.T) {
 	} {
 		e, err := p.NewEngine(hollow{2}, nil)
 		must.Do(t, err)
-		e.Step(consensus.Received{From: 1, Message: note})
+		e.Step(consensus.Delivery{From: 1, Message: note})
 		if follows := e.(*engine).group.term() == 5; follows != (name == "valid") {
 			t.Errorf("%s: follows is %v", name, follows)
 		}
@@ -124,7 +124,7 @@ func TestAnAppendNeedsSealedBlocks(t *testing.T) {
 		b.start(1)
 		e := b.nodes[1]
 		l := message{kind: appending, to: 2, term: 2, at: origin(), commit: 2, entries: []entry{{2, block}}}
-		e.Step(consensus.Received{From: 1, Message: consensus.SignNote(hollow{1}, e.Genesis.Lineage, l.encode(e.Genesis), block)})
+		e.Step(consensus.Delivery{From: 1, Message: consensus.SignNote(hollow{1}, e.Genesis.Lineage, l.encode(e.Genesis), block)})
 		if decided := len(e.Decided) > 0; decided != (block == valid) {
 			t.Errorf("sealed is %v, but decided is %v", block == valid, decided)
 		}
@@ -135,13 +135,13 @@ func TestFinalBlocksNeedADelegatesAttestation(t *testing.T) {
 	b := newBench(t)
 	head := b.nodes[0].Head
 	valid, misplaced := blockAt(t, head, logPosition{2, 2}), blockAt(t, head, origin())
-	signed := func(by hollow, block *consensus.Block) []consensus.Signed {
-		return []consensus.Signed{{Key: by.Public(), Signature: consensus.Attest(by, block).Signature}}
+	signed := func(by hollow, block *consensus.Block) []consensus.DelegateSignature {
+		return []consensus.DelegateSignature{{Key: by.Public(), Signature: consensus.Attest(by, block).Signature}}
 	}
 
 	for name, c := range map[string]struct {
 		block  *consensus.Block
-		signed []consensus.Signed
+		signed []consensus.DelegateSignature
 	}{
 		"valid":          {valid, signed(hollow{1}, valid)},
 		"nil block":      {nil, signed(hollow{1}, valid)},
@@ -153,7 +153,7 @@ func TestFinalBlocksNeedADelegatesAttestation(t *testing.T) {
 	} {
 		e := newEngine(b.p, nil)
 		note := consensus.Note{Data: consensus.AppendSigned(object.AppendArray(nil, 1), c.signed), Blocks: []*consensus.Block{c.block}}
-		e.Step(consensus.Received{From: 1, Message: note})
+		e.Step(consensus.Delivery{From: 1, Message: note})
 		if decided := len(e.Decided) > 0; decided != (name == "valid") {
 			t.Errorf("%s: decided is %v", name, decided)
 		}
@@ -179,7 +179,7 @@ func TestInvalidEarlyAttestationsAreNotStored(t *testing.T) {
 	} {
 		e := newEngine(p, nil)
 		for range 2 { // a repeated attestation is stored once
-			e.Step(consensus.Received{From: 1, Message: c.attestation})
+			e.Step(consensus.Delivery{From: 1, Message: c.attestation})
 		}
 		if got := len(e.early[c.attestation.Height]); got != c.want {
 			t.Errorf("%s: %d stored, want %d", name, got, c.want)

@@ -114,7 +114,7 @@ func (e *engine) nextLogPosition() logPosition {
 
 // proposeBuilt seals the block that answers a Produce and appends it to the log, unless the lead has been
 // lost.
-func (e *engine) proposeBuilt(in consensus.Built) {
+func (e *engine) proposeBuilt(in consensus.BuildResult) {
 	g, t := e.group, &e.leading
 	if g == nil || !g.isLeader() || !t.asked || t.term != g.term() {
 		return

@@ -7,7 +7,7 @@ import (
 )
 
 // durableState is the state that Raft requires on disk: the delegate's term, its vote, and its log above a
-// final block. It is stored as a consensus.RecordPromise. Each record replaces the previous one, so the log
+// final block. It is stored as a consensus.RecordVoteState. Each record replaces the previous one, so the log
 // on disk does not grow.
 type durableState struct {
 	era, term uint64
@@ -50,7 +50,7 @@ func (p durableState) record() consensus.Record {
 	for _, open := range blocksOf(p.entries) {
 		block = open.Encode()
 	}
-	return consensus.Record{Kind: consensus.RecordPromise, Data: object.AppendBytes(b, block)}
+	return consensus.Record{Kind: consensus.RecordVoteState, Data: object.AppendBytes(b, block)}
 }
 
 // blocksIn returns the block in a record, if it has one.
@@ -93,7 +93,7 @@ func (e *engine) Records() []consensus.Record {
 func (e *engine) load(records []consensus.Record) error {
 	err := e.Load(records, finalchain.Loader[state]{
 		State: decodeState, Extend: e.Extend,
-		Promise: func(r consensus.Record) (err error) {
+		VoteState: func(r consensus.Record) (err error) {
 			e.durable, err = decodeDurableState(r)
 			return err
 		},

@@ -43,7 +43,7 @@ func TestRecordOfAnotherKind(t *testing.T) {
 	_, err := New(l.follower.Config, []consensus.Record{r})
 	must.Do(t, err)
 
-	r.Kind = consensus.RecordPromise
+	r.Kind = consensus.RecordVoteState
 	if _, err := New(l.follower.Config, []consensus.Record{r}); !errors.Is(err, object.ErrMalformed) {
 		t.Errorf("got %v, want %v", err, object.ErrMalformed)
 	}
@@ -85,7 +85,7 @@ func TestInvalidBlocksAreNeitherKeptNorExecuted(t *testing.T) {
 		"a stranger's":   l.firstBlock(stranger, func(h *consensus.Header) { h.Producer, h.Parent = stranger.Public(), object.Hash{1} }),
 	} {
 		e := newLab(t).follower
-		out := e.Step(consensus.Received{From: 1, Message: consensus.Announce{Blocks: []*consensus.Block{b}}})
+		out := e.Step(consensus.Delivery{From: 1, Message: consensus.Announce{Blocks: []*consensus.Block{b}}})
 		if taken := len(out)+len(e.ahead) > 0; taken != (name == "valid") {
 			t.Errorf("%s: outputs %v, and %d blocks kept", name, out, len(e.ahead))
 		}
@@ -109,7 +109,7 @@ func TestOnlyTheRequestedBlockIsSealed(t *testing.T) {
 		if c.requested {
 			e.Step(consensus.Tick{NowMillis: 1000})
 		}
-		if written := len(e.Step(consensus.Built{Raw: c.raw})) > 0; written != (name == "valid") {
+		if written := len(e.Step(consensus.BuildResult{Raw: c.raw})) > 0; written != (name == "valid") {
 			t.Errorf("%s: written is %v", name, written)
 		}
 	}
@@ -118,9 +118,9 @@ func TestOnlyTheRequestedBlockIsSealed(t *testing.T) {
 func TestABlockWaitsForTheDisk(t *testing.T) {
 	l := newLab(t)
 	l.leader.Step(consensus.Tick{NowMillis: 1000})
-	l.leader.Step(consensus.Built{Raw: l.firstBlock(l.leader.Signer, nil).Raw})
+	l.leader.Step(consensus.BuildResult{Raw: l.firstBlock(l.leader.Signer, nil).Raw})
 	for write := range uint64(2) { // the block is write 1
-		l.leader.Step(consensus.Synced{Write: write})
+		l.leader.Step(consensus.SyncResult{Write: write})
 		if got := l.leader.Status().FinalHeight; got != write {
 			t.Errorf("final height %d after write %d is synced", got, write)
 		}
@@ -147,7 +147,7 @@ func TestOnlyTheProducersAttestationCertifies(t *testing.T) {
 		{"valid", valid, 1},
 		{"repeated", valid, 0},
 	} {
-		if out := e.Step(consensus.Received{From: 1, Message: c.attestation}); len(out) != c.want {
+		if out := e.Step(consensus.Delivery{From: 1, Message: c.attestation}); len(out) != c.want {
 			t.Errorf("%s: %d certificates, want %d", c.name, len(out), c.want)
 		}
 	}

@@ -144,13 +144,13 @@ func (e *Engine) Step(in consensus.Input) []consensus.Output {
 	switch in := in.(type) {
 	case consensus.Tick:
 		e.tick(in.NowMillis)
-	case consensus.Received:
+	case consensus.Delivery:
 		e.receive(in.From, in.Message)
-	case consensus.Synced:
+	case consensus.SyncResult:
 		e.handleSynced(in.Write)
-	case consensus.Built:
+	case consensus.BuildResult:
 		e.sealBuilt(in)
-	case consensus.Executed:
+	case consensus.ExecuteResult:
 		e.handleExecuted(in)
 	}
 	e.executeNext()
@@ -186,7 +186,7 @@ func (e *Engine) tick(nowMillis uint64) {
 }
 
 // sealBuilt seals the block that answers a Produce. The block is sent once it is synced.
-func (e *Engine) sealBuilt(in consensus.Built) {
+func (e *Engine) sealBuilt(in consensus.BuildResult) {
 	due := e.proposal
 	e.proposal = nil
 	b, err := consensus.NewBlock(e.Read, in.Raw, key.Signature{}, in.Body)
@@ -215,7 +215,7 @@ func (e *Engine) handleSynced(write uint64) {
 	}
 }
 
-func (e *Engine) handleExecuted(in consensus.Executed) {
+func (e *Engine) handleExecuted(in consensus.ExecuteResult) {
 	b := e.next
 	if b == nil || b.ID != in.ID {
 		return
@@ -259,8 +259,8 @@ func (e *Engine) extend(b *consensus.Block) {
 			delete(e.ahead, parent)
 		}
 	}
-	e.out.Emit(consensus.HeadChanged{ID: b.ID, Height: b.Height})
-	e.out.Emit(consensus.Finalised{ID: b.ID, Height: b.Height})
+	e.out.Emit(consensus.HeadEvent{ID: b.ID, Height: b.Height})
+	e.out.Emit(consensus.FinalityEvent{ID: b.ID, Height: b.Height})
 }
 
 func (e *Engine) isSealed(b *consensus.Block) bool {

@@ -11,7 +11,7 @@ import (
 
 func TestLeader(t *testing.T) {
 	a, b, c, voter := key.Public{1}, key.Public{2}, key.Public{3}, key.Public{9}
-	candidates := []consensus.Eligible{{Key: a}, {Key: b}, {Key: c, Resigned: true}}
+	candidates := []consensus.EligibleCandidate{{Key: a}, {Key: b}, {Key: c, Resigned: true}}
 	for _, test := range []struct {
 		name     string
 		accounts []consensus.Account
@@ -62,21 +62,21 @@ func (l *lab) step(e *Engine, in consensus.Input, content object.Hash, body []by
 	for _, out := range e.Step(in) {
 		switch out := out.(type) {
 		case consensus.Write:
-			l.step(e, consensus.Synced{Write: out.Number}, content, body)
+			l.step(e, consensus.SyncResult{Write: out.Number}, content, body)
 		case consensus.Produce:
 			if content.IsZero() && out.Rests {
 				continue
 			}
 			out.Header.Content, out.Header.Operations = content, consensus.HashBody(body)
-			l.step(e, consensus.Built{Raw: out.Header.Encode(), Body: body}, content, body)
+			l.step(e, consensus.BuildResult{Raw: out.Header.Encode(), Body: body}, content, body)
 		case consensus.Execute:
 			l.executed = append(l.executed, out.Block.Content)
-			l.step(e, consensus.Executed{ID: out.Block.ID, Valid: out.Block.Content.IsZero() || out.Block.Content != l.invalid}, content, body)
+			l.step(e, consensus.ExecuteResult{ID: out.Block.ID, Valid: out.Block.Content.IsZero() || out.Block.Content != l.invalid}, content, body)
 		case consensus.Send:
 			if other := l.follower; e != other {
-				l.step(other, consensus.Received{From: 1, Message: out.Message}, content, body)
+				l.step(other, consensus.Delivery{From: 1, Message: out.Message}, content, body)
 			} else if out.To != consensus.Everyone {
-				l.step(l.leader, consensus.Received{From: 2, Message: out.Message}, content, body)
+				l.step(l.leader, consensus.Delivery{From: 2, Message: out.Message}, content, body)
 			}
 		}
 	}

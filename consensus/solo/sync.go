@@ -70,7 +70,8 @@ func (e *Engine) collectAttestation(a consensus.Attestation) {
 	}
 	b := e.history[i]
 	c := &consensus.Certificate{
-		Branch: b.Branch, Height: b.Height, ID: b.ID, Delegates: b.Delegates, Signed: []consensus.Signed{{Key: a.Signer, Signature: a.Signature}},
+		Branch: b.Branch, Height: b.Height, ID: b.ID, Delegates: b.Delegates,
+		Signed: []consensus.DelegateSignature{{Key: a.Signer, Signature: a.Signature}},
 	}
 	keys := []key.Public{b.Producer}
 	if c.Verify(b.Lineage, keys, e.Verifier) != nil {
@@ -79,5 +80,5 @@ func (e *Engine) collectAttestation(a consensus.Attestation) {
 	if e.certified = append(e.certified, b.ID); len(e.certified) > maxHistory {
 		e.certified = e.certified[1:]
 	}
-	e.out.Emit(consensus.Certified{Certificate: c, Delegates: keys})
+	e.out.Emit(consensus.CertificateEvent{Certificate: c, Delegates: keys})
 }

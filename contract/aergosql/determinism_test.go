@@ -13,10 +13,10 @@ import (
 	"aergo/internal/test/must"
 )
 
-// nothing imports packages without content.
-type nothing struct{}
+// emptyImporter imports packages without content.
+type emptyImporter struct{}
 
-func (nothing) Import(name string) (*types.Package, error) {
+func (emptyImporter) Import(name string) (*types.Package, error) {
 	p := types.NewPackage(name, path.Base(name))
 	p.MarkComplete()
 	return p, nil
@@ -53,7 +53,7 @@ func holdToNoMachine(t *testing.T, pattern string) {
 		}
 	}
 	info := &types.Info{Types: map[ast.Expr]types.TypeAndValue{}}
-	conf := types.Config{Importer: nothing{}, Error: func(error) {}} // what is imported stays unknown
+	conf := types.Config{Importer: emptyImporter{}, Error: func(error) {}} // what is imported stays unknown
 	_, _ = conf.Check("aergo/contract/aergosql", fset, files, info)
 	maps := 0
 	for _, v := range info.Types {

@@ -40,7 +40,7 @@ func (m *machine) keyOf(t *lang.Table, name string, conditions []syntax.Expr) (k
 		case v.Kind() == lang.Null:
 			return nil, true, nil
 		}
-		if err := checkComparable(&t.Columns[t.Place(column)], v); err != nil {
+		if err := checkComparable(&t.Columns[t.ColumnIndex(column)], v); err != nil {
 			return nil, false, err
 		}
 		key = append(key, v)
@@ -66,8 +66,8 @@ func (m *machine) isKnownBeforeScan(x syntax.Expr, t *lang.Table, name string) b
 		case *syntax.In:
 			known = known && x.Query == nil
 		case *syntax.Column:
-			known = known && x.Table != name && (x.Table != "" || t.Place(x.Name) < 0) && slices.ContainsFunc(m.scopes, func(s scope) bool {
-				return x.Table == s.name || x.Table == "" && !s.partial && s.table.Place(x.Name) >= 0
+			known = known && x.Table != name && (x.Table != "" || t.ColumnIndex(x.Name) < 0) && slices.ContainsFunc(m.scopes, func(s scope) bool {
+				return x.Table == s.name || x.Table == "" && !s.partial && s.table.ColumnIndex(x.Name) >= 0
 			})
 		}
 		x.Parts(walk)

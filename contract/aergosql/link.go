@@ -108,7 +108,7 @@ func (l *linkedFunction) noteCall(tree *syntax.Program, c *syntax.Call) error {
 		l.CallsAny, l.text = true, l.text+"\x00through"
 		return nil
 	case c.Contract != "":
-		l.Calls = append(l.Calls, lang.Outside{Contract: c.Contract, Function: c.Name})
+		l.Calls = append(l.Calls, lang.ExternalFunction{Contract: c.Contract, Function: c.Name})
 		return checkHandlers(tree, c.Handlers)
 	}
 

@@ -61,7 +61,7 @@ func (m *machine) evalElement(x *syntax.Element) (lang.Value, error) {
 	if err != nil {
 		return list, err
 	}
-	pos, err := m.eval(x.Place)
+	pos, err := m.eval(x.Index)
 	if err != nil || !list.IsKnown() || !pos.IsKnown() {
 		return lang.OfUnknown(), err
 	}

@@ -114,7 +114,7 @@ func (m *machine) findColumn(x *syntax.Column) (*scope, int, error) {
 		if x.Table == "" && s.partial || x.Table != "" && x.Table != s.name {
 			continue
 		}
-		at := s.table.Place(x.Name)
+		at := s.table.ColumnIndex(x.Name)
 		switch {
 		case at < 0 && x.Table != "":
 			return nil, 0, lang.Refuse("table %s has no column %s", s.table.Name, x.Name)

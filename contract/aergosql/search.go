@@ -150,7 +150,7 @@ func (p *planner) add(column int, relation lang.Relation, x syntax.Expr) error {
 func (p *planner) extractKey() {
 	s, t := &p.search, p.tableScan.table
 	for _, name := range t.Key {
-		column := t.Place(name)
+		column := t.ColumnIndex(name)
 		at := slices.IndexFunc(s.Where, func(c lang.Condition) bool { return c.Column == column && c.Relation == lang.Equal })
 		if at < 0 || !s.Where[at].Value.IsKnown() {
 			break
@@ -178,7 +178,7 @@ func (p *planner) columnOf(x syntax.Expr) int {
 			return -1
 		}
 	}
-	return p.tableScan.table.Place(c.Name)
+	return p.tableScan.table.ColumnIndex(c.Name)
 }
 
 // isKnown reports whether an expression has a value before the rows of this table are read. inner are the
@@ -220,7 +220,7 @@ func (p *planner) isKnownQuery(q *syntax.Query, inner []scope) bool {
 
 // has reports whether a name is one of a column of the table, or at least says so.
 func (s *scope) has(c *syntax.Column) bool {
-	return c.Table == s.name || c.Table == "" && s.table.Place(c.Name) >= 0
+	return c.Table == s.name || c.Table == "" && s.table.ColumnIndex(c.Name) >= 0
 }
 
 // searchOrder returns the order in which the ledger is to give the rows of a query so that its answer needs
@@ -273,8 +273,8 @@ func (m *machine) plainColumn(q *syntax.Query, x syntax.Expr) (*lang.SortKey, er
 		return nil, nil
 	}
 	t, err := m.openTable(q.From[0].Table)
-	if err != nil || t.Place(c.Name) < 0 {
+	if err != nil || t.ColumnIndex(c.Name) < 0 {
 		return nil, err
 	}
-	return &lang.SortKey{Column: t.Place(c.Name)}, nil
+	return &lang.SortKey{Column: t.ColumnIndex(c.Name)}, nil
 }

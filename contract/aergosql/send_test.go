@@ -10,15 +10,15 @@ import (
 	"aergo/internal/test/must"
 )
 
-// called is a ledger that notes the call of another contract.
-type called struct {
+// callRecorder is a ledger that notes the call of another contract.
+type callRecorder struct {
 	lang.Ledger
 	text string
 }
 
-func (*called) Reach(int, int) {}
+func (*callRecorder) Reach(int, int) {}
 
-func (c *called) Call(contract, function string, args []lang.Value, _ int) (lang.Value, int, error) {
+func (c *callRecorder) Call(contract, function string, args []lang.Value, _ int) (lang.Value, int, error) {
 	c.text = fmt.Sprint(contract, " ", function, " ", args)
 	return lang.Value{}, 0, nil
 }
@@ -37,7 +37,7 @@ func TestSendCallsTheBuiltinContract(t *testing.T) {
 		p, err := aergosql.Edition(2).Compile(sending(statement))
 		must.Do(t, err)
 
-		l := &called{}
+		l := &callRecorder{}
 		_, _, err = p.Run(l, lang.Invocation{Function: p.Describe().Function("f"), Args: []lang.Value{lang.OfText("hub/acme")}, Steps: 1000})
 		if want = "aergo.links send " + want; err != nil || l.text != want {
 			t.Errorf("%s\ncalls %s, %v\n want %s", statement, l.text, err, want)

@@ -71,7 +71,7 @@ func (m *machine) runUpdate(s *syntax.Update) error {
 		table = t
 		c := change{row, make([]lang.Value, len(s.Values))}
 		for i := range s.Values {
-			if t.Place(s.Columns[i]) < 0 {
+			if t.ColumnIndex(s.Columns[i]) < 0 {
 				return lang.Refuse("table %s has no column %s", t.Name, s.Columns[i])
 			}
 			if slices.Contains(t.Key, s.Columns[i]) {

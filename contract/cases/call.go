@@ -46,24 +46,24 @@ func (w *testLedger) expandSelf(text string) string {
 var errCallForm = errors.New("want answers VALUE, or refuses WORDS, after the call and its by NAME, at DATE or after N days")
 
 // tryCall makes the call of a line, in a block of its own, and compares.
-func (w *testLedger) tryCall(text string) (Tried, error) {
+func (w *testLedger) tryCall(text string) (LineResult, error) {
 	text = w.expandSelf(text)
 	c, rest, err := parseCall(text)
 	if err != nil {
-		return Tried{}, fmt.Errorf("want FUNCTION(...) [by NAME] answers VALUE, or refuses WORDS: %w", err)
+		return LineResult{}, fmt.Errorf("want FUNCTION(...) [by NAME] answers VALUE, or refuses WORDS: %w", err)
 	}
 	words := strings.Fields(rest)
 	caller, taken, err := w.parseCallOptions(words)
 	if err != nil {
-		return Tried{}, err
+		return LineResult{}, err
 	}
-	t := Tried{IsCall: true, Case: strings.Join(append([]string{strings.TrimSuffix(text, rest)}, words[:taken]...), " ")}
+	t := LineResult{IsCall: true, Case: strings.Join(append([]string{strings.TrimSuffix(text, rest)}, words[:taken]...), " ")}
 	verb, want := "", ""
 	if words = words[taken:]; len(words) > 0 {
 		verb, want = words[0], strings.Join(words[1:], " ")
 	}
 	if verb != "" && verb != "answers" && verb != "refuses" {
-		return Tried{}, errCallForm
+		return LineResult{}, errCallForm
 	}
 	if of, said, ok := strings.Cut(want, "."+c.name+": "); ok && verb == "refuses" && !strings.Contains(of, " ") {
 		want = said // as aergo call says it, with the name of the contract
@@ -71,7 +71,7 @@ func (w *testLedger) tryCall(text string) (Tried, error) {
 
 	out, err := w.call(c, caller)
 	if err != nil {
-		return Tried{}, err
+		return LineResult{}, err
 	}
 	t.Want, t.Steps, w.events = strings.TrimSpace(verb+" "+want), int(out.CostUnits), out.Events
 	if out.Exclusion != nil {

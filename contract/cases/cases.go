@@ -39,8 +39,8 @@ type Environment struct {
 	Schema func(table string) (*table.Schema, error)
 }
 
-// Tried is a line of a case, and what came of it.
-type Tried struct {
+// LineResult is a line of a case, and what came of it.
+type LineResult struct {
 	Line      int    // in the source, from 1
 	Case      string // the call, with who makes it and when; of other lines "emits", "has" or "lacks"
 	Want, Got string // of a call they begin with "answers" or "refuses"
@@ -51,7 +51,7 @@ type Tried struct {
 
 // Result is what the cases of a contract come to.
 type Result struct {
-	Tried []Tried
+	Tried []LineResult
 	// Lines is how many lines of its functions begin a statement, and Missed are those that no call has
 	// reached, ascending.
 	Lines  int
@@ -80,7 +80,7 @@ func Run(c Source, around Environment) (Result, error) {
 			if running == nil { // then it is somebody's prose
 				continue
 			}
-			var t Tried
+			var t LineResult
 			t, err = running.runLine(mark, text)
 			t.Line = i + 1
 			result.Tried = append(result.Tried, t)

@@ -11,7 +11,7 @@ import (
 )
 
 // runLine runs a line of a case, by its mark.
-func (w *testLedger) runLine(mark, text string) (t Tried, err error) {
+func (w *testLedger) runLine(mark, text string) (t LineResult, err error) {
 	switch mark {
 	case "emits":
 		t, err = w.expectEvent(text)
@@ -21,7 +21,7 @@ func (w *testLedger) runLine(mark, text string) (t Tried, err error) {
 		return w.tryCall(text)
 	}
 	if err != nil {
-		return Tried{}, fmt.Errorf("%s: %w", mark, err)
+		return LineResult{}, fmt.Errorf("%s: %w", mark, err)
 	}
 	t.Case, t.Want = mark, text
 	return t, nil
@@ -29,12 +29,12 @@ func (w *testLedger) runLine(mark, text string) (t Tried, err error) {
 
 // expectEvent looks for an event among those of the last call, behind the one that the line before has
 // stated.
-func (w *testLedger) expectEvent(text string) (Tried, error) {
+func (w *testLedger) expectEvent(text string) (LineResult, error) {
 	var all []string
 	for _, e := range w.events {
 		all = append(all, formatEvent(e))
 	}
-	t := Tried{Got: strings.Join(all, ", ")}
+	t := LineResult{Got: strings.Join(all, ", ")}
 	if len(all) == 0 {
 		t.Got = "nothing"
 	}
@@ -76,14 +76,14 @@ func formatEvent(e execution.Event) string {
 
 // expectRow looks whether a table has a row with some values, as wanted or not. If it has none, what it got
 // is the row that comes nearest.
-func (w *testLedger) expectRow(text string, wanted bool) (Tried, error) {
+func (w *testLedger) expectRow(text string, wanted bool) (LineResult, error) {
 	name, object, _ := strings.Cut(text, " ")
 	columns, values, err := fieldsOf(strings.TrimSpace(object))
 	if err != nil {
-		return Tried{}, err
+		return LineResult{}, err
 	}
 
-	t, best := Tried{Got: "no row"}, -1
+	t, best := LineResult{Got: "no row"}, -1
 	err = w.runtime.Select(w, name, columns, func(row []lang.Value) {
 		same, texts := 0, make([]string, len(row))
 		for i, v := range row {

@@ -82,7 +82,7 @@ CREATE FUNCTION "aB"() AS RETURN 1; END;`)
 		if file.Name.Name == "main" {
 			t.Error("the client is a program")
 		}
-		check := types.Config{Importer: nothing{}, Error: func(err error) {
+		check := types.Config{Importer: emptyImporter{}, Error: func(err error) {
 			if !strings.Contains(err.Error(), "could not import") {
 				t.Error(err)
 			}
@@ -91,10 +91,10 @@ CREATE FUNCTION "aB"() AS RETURN 1; END;`)
 	}
 }
 
-// nothing imports no package.
-type nothing struct{}
+// emptyImporter imports no package.
+type emptyImporter struct{}
 
-func (nothing) Import(string) (*types.Package, error) { return nil, errors.New("not here") }
+func (emptyImporter) Import(string) (*types.Package, error) { return nil, errors.New("not here") }
 
 // TestAnEarlierClientCalls uses a client as release 0.2 has written it.
 func TestAnEarlierClientCalls(t *testing.T) {

@@ -32,8 +32,8 @@ type Program interface {
 	Run(l Ledger, in Invocation) (answer Value, steps int, err error)
 }
 
-// Named is a Program whose source names no tables: they are named after its contract.
-type Named interface {
+// TableNamer is a Program whose source names no tables: they are named after its contract.
+type TableNamer interface {
 	// As returns the program as that of a contract.
 	As(contract string) Program
 }
@@ -131,7 +131,7 @@ type Function struct {
 	Reads []string
 	// Calls are the functions of other contracts that those name. CallsAny is set if they also call a
 	// contract that is known only at run time.
-	Calls    []Outside
+	Calls    []ExternalFunction
 	CallsAny bool
 
 	// Lines are the lines of the source that it may report by Ledger.Reach, ascending.
@@ -148,5 +148,5 @@ type Event struct {
 	Types []string
 }
 
-// Outside is a function of another contract.
-type Outside struct{ Contract, Function string }
+// ExternalFunction is a function of another contract.
+type ExternalFunction struct{ Contract, Function string }

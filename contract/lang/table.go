@@ -9,8 +9,8 @@ type Table struct {
 	Closed  bool // only functions of the contract change its rows
 }
 
-// Place returns where a column stands, -1 if there is none.
-func (t *Table) Place(name string) int {
+// ColumnIndex returns where a column stands, -1 if there is none.
+func (t *Table) ColumnIndex(name string) int {
 	for i := range t.Columns {
 		if t.Columns[i].Name == name {
 			return i

@@ -29,7 +29,7 @@ type Language struct {
 // CompileAs compiles the source of a contract of some name. The error is an *lang.Error.
 func (l Language) CompileAs(name, source string) (lang.Program, error) {
 	p, err := l.Compile(source)
-	if named, ok := p.(lang.Named); ok {
+	if named, ok := p.(lang.TableNamer); ok {
 		return named.As(name), nil
 	}
 	return p, err

@@ -33,7 +33,7 @@ type Contents struct {
 	Table string
 	Keys  [][]byte    // encoded tuples, ascending
 	State state.Proof // of the table's schema, and of the rows
-	Told  *lightclient.CallProof
+	Call  *lightclient.CallProof
 
 	// The encoding repeats the schema, so that the table is known without the work of opening the state.
 	schema []byte
@@ -54,8 +54,8 @@ func (p *Contents) Append(b []byte) []byte {
 			_, schema, _ = p.open(p.State.Root()) // without it Open will refuse, too
 		}
 		shown = p.State.Append(nil)
-	case p.Told != nil:
-		shown = p.Told.Encode()
+	case p.Call != nil:
+		shown = p.Call.Encode()
 	}
 	return object.AppendBytes(object.AppendBytes(b, schema), shown)
 }
@@ -80,7 +80,7 @@ func ReadContents(r *object.Reader) (p Contents) {
 	case len(p.Keys)+len(p.schema) > 0:
 		err = errors.New("it has keys or a schema but no table")
 	case len(data) > 0:
-		p.Told, err = lightclient.DecodeCallProof(data)
+		p.Call, err = lightclient.DecodeCallProof(data)
 	}
 	if err != nil {
 		r.Fail("%v", err)
@@ -96,8 +96,8 @@ func BlockOf(id object.Hash, h *object.Header) Block {
 // Open returns what p shows of the block of a header that has an id, or refuses.
 func (p *Contents) Open(id object.Hash, h *object.Header) (f *Facts, err error) {
 	f = &Facts{Block: BlockOf(id, h)}
-	if p.Told != nil {
-		if f.Call, err = p.Told.Verify(h); err != nil {
+	if p.Call != nil {
+		if f.Call, err = p.Call.Verify(h); err != nil {
 			return nil, lang.Refuse("block %d does not have that call", h.Height)
 		}
 		f.Table = eventsTable()
@@ -148,7 +148,7 @@ func isBuiltIn(there *relation.Table, h *object.Header) bool {
 // Describe returns the table that Open will if it does not refuse, nil if p is of none. p is from
 // ReadContents.
 func (p *Contents) Describe() *lang.Table {
-	if p.Told != nil {
+	if p.Call != nil {
 		return eventsTable()
 	}
 	there, err := p.table(p.schema)

@@ -16,7 +16,7 @@ func eventsTable() *lang.Table {
 }
 
 // eventRows returns the result and events of a call as rows.
-func eventRows(call *lightclient.ShownCall) (rows []Row, err error) {
+func eventRows(call *lightclient.VerifiedCall) (rows []Row, err error) {
 	tx := lang.OfText(call.Batch.String() + "." + Number(call.Index).Plain())
 	add := func(contract, event string, encoded ...[]byte) error {
 		values := make([]lang.Value, len(encoded))

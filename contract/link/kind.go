@@ -29,8 +29,8 @@ type Facts struct {
 	// Table has the name that it has there, and no rules. It is nil if the proof does not show a table, and
 	// has no key if the proof is that there is no such table.
 	Table *lang.Table
-	Rows  []Row                  // of that table
-	Call  *lightclient.ShownCall // what a call has answered and emitted in the block; nil for none
+	Rows  []Row                     // of that table
+	Call  *lightclient.VerifiedCall // what a call has answered and emitted in the block; nil for none
 	// IsBuiltIn says that the table is one of this contract in the other ledger, so that nobody has written
 	// it by hand.
 	IsBuiltIn bool

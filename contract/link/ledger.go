@@ -183,8 +183,8 @@ func (t Trust) checkDelegates(c *builtin.Call, l *Link, p *Proof) (contradiction
 
 	// The name is not enough: a tag can have it, and so does the branch of a clone that the same delegates
 	// run.
-	b, isBranch := p.Place.Branch()
-	if !isBranch || p.Place.Tree() != p.Finality.Content.Tree || b.ID != t.Branch || b.Head != object.Sum(p.Headers[0]) {
+	b, isBranch := p.Inclusion.Branch()
+	if !isBranch || p.Inclusion.Tree() != p.Finality.Content.Tree || b.ID != t.Branch || b.Head != object.Sum(p.Headers[0]) {
 		return "", lang.Refuse("the delegates have not put branch %s at that block", l.Branch)
 	}
 
@@ -217,7 +217,7 @@ func errUncertified(l *Link) error {
 }
 
 // payForCertificates pays for the signatures of certificates.
-func payForCertificates(c *builtin.Call, all []lightclient.Certified) error {
+func payForCertificates(c *builtin.Call, all []lightclient.CertifiedHeader) error {
 	signatures := 0
 	for _, one := range all {
 		signatures += len(one.Certificate.Signed)

@@ -95,7 +95,7 @@ func (f *proofFixture) certify(next ...key.Private) {
 	head := object.Sum(f.head.Encode())
 	tree := directorytree.NewTree(object.Hash{1}, "master", []ref.Branch{{Name: "master", ID: f.head.Branch, Root: head, Head: head}}, nil)
 	f.proof.Finality = f.chain.Add(tree, next...).WithoutTree()
-	f.proof.Place, _ = tree.Place("master")
+	f.proof.Inclusion, _ = tree.Prove("master")
 }
 
 func TestFollowRefusesBlocksOfDelegates(t *testing.T) {
@@ -199,7 +199,7 @@ func TestOpenRefusesContents(t *testing.T) {
 		}
 	})
 	check("call of another block", "does not have that call", func(f *contentsFixture) {
-		f.spoil = func(c *link.Contents, _ *object.Header) { *c = link.Contents{Told: &lightclient.CallProof{}} }
+		f.spoil = func(c *link.Contents, _ *object.Header) { *c = link.Contents{Call: &lightclient.CallProof{}} }
 	})
 }
 

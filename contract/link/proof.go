@@ -17,10 +17,10 @@ const MaxProofBytes = value.MaxBytes - 1<<10
 type Proof struct {
 	// Finality is the word of the delegates, without its tree and the changes of delegates that the link
 	// knows. It is nil if the owner vouches.
-	Finality *lightclient.Finality
-	Place    directorytree.Place     // of the branch in the tree of Finality
-	Then     lightclient.Consistency // what their log was at the size that the link knows; zero unless it is split
-	Seal     key.Signature           // of the first header, if the owner vouches
+	Finality  *lightclient.Finality
+	Inclusion directorytree.InclusionProof // of the branch in the tree of Finality
+	Then      lightclient.Consistency      // what their log was at the size that the link knows; zero unless it is split
+	Seal      key.Signature                // of the first header, if the owner vouches
 	// Headers are encoded, from the block that is vouched for down to the one that the proof is about.
 	Headers [][]byte
 	Contents
@@ -33,7 +33,7 @@ func (p *Proof) Encode() []byte {
 		b = object.AppendBytes(b, p.Seal[:])
 	} else {
 		b = object.AppendBytes(object.AppendArray(b, 3), p.Finality.Encode())
-		b = p.Then.Append(object.AppendBytes(b, p.Place.Encode()))
+		b = p.Then.Append(object.AppendBytes(b, p.Inclusion.Encode()))
 	}
 
 	b = object.AppendArray(b, len(p.Headers))
@@ -69,7 +69,7 @@ func (p *Proof) readFinality(r *object.Reader) {
 	if p.Finality, err = lightclient.DecodeFinality(r.Bytes(MaxProofBytes)); err != nil {
 		r.Fail("%v", err)
 	}
-	if p.Place, err = directorytree.DecodePlace(r.Bytes(directorytree.MaxPlaceBytes)); err != nil {
+	if p.Inclusion, err = directorytree.DecodeInclusionProof(r.Bytes(directorytree.MaxProofBytes)); err != nil {
 		r.Fail("%v", err)
 	}
 	p.Then = lightclient.ReadConsistency(r)

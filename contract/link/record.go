@@ -124,7 +124,7 @@ func Write(c *builtin.Call, table string, values ...lang.Value) error {
 
 	key := make([]lang.Value, len(t.Key))
 	for i, column := range t.Key {
-		key[i] = values[t.Place(column)]
+		key[i] = values[t.ColumnIndex(column)]
 	}
 	if err := Delete(c, table, key...); err != nil {
 		return err

@@ -22,8 +22,8 @@ import (
 
 const casePrefix = "-- case:"
 
-// Tried is a case of a source and what came of it.
-type Tried struct {
+// CaseResult is a case of a source and what came of it.
+type CaseResult struct {
 	Line      int // in the source
 	Case      string
 	Want, Got string
@@ -31,7 +31,7 @@ type Tried struct {
 }
 
 // Holds reports whether the answer is the one that the case states.
-func (t Tried) Holds() bool {
+func (t CaseResult) Holds() bool {
 	if part, isError := strings.CutPrefix(t.Want, "error: "); isError {
 		return strings.HasPrefix(t.Got, "error: ") && strings.Contains(t.Got, part)
 	}
@@ -46,10 +46,10 @@ func caseForm() *regexp.Regexp {
 
 // Try runs the cases in the comments of the resolver's source, in their order. It fails with
 // an *Error about a comment that looks like a case but is malformed.
-func (r *Resolver) Try(ctx context.Context) ([]Tried, error) {
+func (r *Resolver) Try(ctx context.Context) ([]CaseResult, error) {
 	s := r.NewSession()
 	defer func() { _ = s.Close() }()
-	var out []Tried
+	var out []CaseResult
 	offset, number, form := 0, 0, caseForm()
 	for line := range strings.Lines(string(r.source)) {
 		at := offset
@@ -73,10 +73,10 @@ func (r *Resolver) Try(ctx context.Context) ([]Tried, error) {
 }
 
 // runCase runs one case.
-func (s *Session) runCase(ctx context.Context, form *regexp.Regexp, text string) (Tried, error) {
+func (s *Session) runCase(ctx context.Context, form *regexp.Regexp, text string) (CaseResult, error) {
 	m := form.FindStringSubmatch(text)
 	if m == nil {
-		return Tried{}, fmt.Errorf("not a case; one is: TABLE.FIELD base {...} ours {...} theirs {...} answers VALUE")
+		return CaseResult{}, fmt.Errorf("not a case; one is: TABLE.FIELD base {...} ours {...} theirs {...} answers VALUE")
 	}
 	c := &Case{Table: m[1], Field: m[2], Author: Author{Name: m[6]}}
 	if m[7] != "" {
@@ -88,7 +88,7 @@ func (s *Session) runCase(ctx context.Context, form *regexp.Regexp, text string)
 	for i, row := range []*[]byte{&c.Base, &c.Ours, &c.Theirs} {
 		var err error
 		if *row, err = rowOf(m[3+i]); err != nil {
-			return Tried{}, err
+			return CaseResult{}, err
 		}
 	}
 	for i, at := range []*int64{&c.OursMillis, &c.TimeMillis} {
@@ -97,14 +97,14 @@ func (s *Session) runCase(ctx context.Context, form *regexp.Regexp, text string)
 		}
 		var err error
 		if *at, err = strconv.ParseInt(m[8+i], 10, 64); err != nil {
-			return Tried{}, fmt.Errorf("time: %w", err)
+			return CaseResult{}, fmt.Errorf("time: %w", err)
 		}
 	}
 	answer, err := s.Resolve(ctx, c)
 	if ctx.Err() != nil {
-		return Tried{}, ctx.Err()
+		return CaseResult{}, ctx.Err()
 	}
-	t := Tried{
+	t := CaseResult{
 		Case: strings.TrimSpace(strings.TrimSuffix(strings.TrimSpace(strings.TrimSuffix(text, m[10])), "answers")),
 		Want: strings.TrimSpace(m[10]), Steps: answer.Steps,
 	}

@@ -74,7 +74,7 @@ func TestTriedHolds(t *testing.T) {
 		{"1", "1", true}, {"1", "1.0", false}, {"error: steps", "error: line 1: out of steps", true}, {"error: steps", "steps", false},
 		{"error: ", "error: anything", true}, {"exclude: a", "exclude: ab", false}, {"unset", "null", false},
 	} {
-		if got := (Tried{Want: test.want, Got: test.got}).Holds(); got != test.holds {
+		if got := (CaseResult{Want: test.want, Got: test.got}).Holds(); got != test.holds {
 			t.Errorf("%q for %q: %v", test.got, test.want, got)
 		}
 	}

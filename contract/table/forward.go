@@ -21,7 +21,7 @@ type (
 	Code         = table.Code
 	Column       = table.Column
 	ColumnGuess  = table.ColumnGuess
-	Counting     = table.Counting
+	Counting     = table.CounterRewriter
 	Decoder      = table.Decoder
 	Dict         = table.Dict
 	Exception    = table.Exception

@@ -48,7 +48,7 @@ func (in Input) Holds(stateKey []byte) bool {
 func (rt *Runtime) Inputs(view rowReader, contractName string, functions []string) ([]Input, error) {
 	search := inputSearch{rt: rt, view: view}
 	for _, name := range functions {
-		search.addCall(lang.Outside{Contract: contractName, Function: name})
+		search.addCall(lang.ExternalFunction{Contract: contractName, Function: name})
 	}
 	for i := 0; i < len(search.calls); i++ { //nolint:intrange // the list grows
 		if err := search.followCall(search.calls[i]); err != nil {
@@ -61,11 +61,11 @@ func (rt *Runtime) Inputs(view rowReader, contractName string, functions []strin
 type inputSearch struct {
 	rt     *Runtime
 	view   rowReader
-	calls  []lang.Outside
+	calls  []lang.ExternalFunction
 	inputs []Input
 }
 
-func (s *inputSearch) addCall(call lang.Outside) {
+func (s *inputSearch) addCall(call lang.ExternalFunction) {
 	if !slices.Contains(s.calls, call) {
 		s.calls = append(s.calls, call)
 	}
@@ -80,7 +80,7 @@ func (s *inputSearch) addInput(in Input) bool {
 	return true
 }
 
-func (s *inputSearch) followCall(call lang.Outside) error {
+func (s *inputSearch) followCall(call lang.ExternalFunction) error {
 	if s.rt.IsBuiltin(call.Contract) {
 		return nil
 	}
@@ -129,7 +129,7 @@ func (s *inputSearch) addTable(name string) error {
 func (s *inputSearch) addAllFunctions() error {
 	return s.rt.eachContract(s.view, func(c *Contract) {
 		for _, f := range c.Functions {
-			s.addCall(lang.Outside{Contract: c.Name, Function: f.Name})
+			s.addCall(lang.ExternalFunction{Contract: c.Name, Function: f.Name})
 		}
 	})
 }

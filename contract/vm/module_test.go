@@ -12,22 +12,22 @@ import (
 	"aergo/table/value"
 )
 
-// unpacking counts how often a module is read.
-type unpacking struct {
+// unpackCounter counts how often a module is read.
+type unpackCounter struct {
 	*wasm.Language
 	count int
 }
 
-func (u *unpacking) Unpack(packed []byte) (string, bool) {
+func (u *unpackCounter) Unpack(packed []byte) (string, bool) {
 	u.count++
 	return u.Language.Unpack(packed)
 }
 
-var _ lang.Packer = (*unpacking)(nil)
+var _ lang.Packer = (*unpackCounter)(nil)
 
 // A change of a few bytes must not have all who verify it read a module of megabytes.
 func TestAModuleIsReadOnlyForWhoeverSendsIt(t *testing.T) {
-	rt, reads := New(), &unpacking{Language: &wasm.Language{}}
+	rt, reads := New(), &unpackCounter{Language: &wasm.Language{}}
 	rt.languages = languages.Registry{{Number: languages.WebAssembly, Language: reads}}
 	source, err := SourceFields(modules.Puppet, rt.languages[0])
 	must.Do(t, err)

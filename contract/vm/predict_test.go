@@ -14,13 +14,13 @@ import (
 	"aergo/table/execution"
 )
 
-// confined is a world that fails the test at each row which a call has not declared.
-type confined struct {
+// confinedWorld is a world that fails the test at each row which a call has not declared.
+type confinedWorld struct {
 	*world
 	declared []execution.Access
 }
 
-func (c *confined) check(k []byte, atLeast execution.Mode, parts ...execution.Part) {
+func (c *confinedWorld) check(k []byte, atLeast execution.Mode, parts ...execution.Part) {
 	covers := func(a execution.Access) bool {
 		if a.Part == execution.PartBelow {
 			return atLeast == execution.Read && bytes.HasPrefix(k, a.Key)
@@ -32,17 +32,17 @@ func (c *confined) check(k []byte, atLeast execution.Mode, parts ...execution.Pa
 	}
 }
 
-func (c *confined) Exists(k []byte) (bool, error) {
+func (c *confinedWorld) Exists(k []byte) (bool, error) {
 	c.check(k, execution.Read, execution.PartExistence)
 	return c.world.Exists(k)
 }
 
-func (c *confined) Row(k []byte) ([]byte, bool, error) {
+func (c *confinedWorld) Row(k []byte) ([]byte, bool, error) {
 	c.check(k, execution.Read, execution.PartRow)
 	return c.world.Row(k)
 }
 
-func (c *confined) Rows(prefix []byte, fn func(k, row []byte) (bool, error)) error {
+func (c *confinedWorld) Rows(prefix []byte, fn func(k, row []byte) (bool, error)) error {
 	c.check(prefix, execution.Read)
 	return c.world.Rows(prefix, fn)
 }
@@ -121,7 +121,7 @@ func TestCallsStayWithinWhatIsPredicted(t *testing.T) {
 				lang.OfInt(rng.Int64N(4) - 1),
 			}
 			tx, dict := w.draft(name, args...)
-			view, isAlone := &confined{world: w}, false
+			view, isAlone := &confinedWorld{world: w}, false
 			must.Do(t, first.rt.Declarer(first).Declare(tx, dict, nil, func(a execution.Access) {
 				view.declared, isAlone = append(view.declared, a), isAlone || a.Part == execution.PartAll
 			}))

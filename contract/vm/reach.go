@@ -14,7 +14,7 @@ import (
 // Reach is what the functions that a call names may do, whatever its arguments and the rows are.
 type Reach struct {
 	Writes []string // the tables whose rows they may change, ascending
-	Tells  bool     // they may emit events
+	Emits  bool     // they may emit events
 	// IsOpen says that they also call contracts that are known only at run time, and which may do more.
 	IsOpen bool
 	// MayAnswer says that the function may be run for its answer alone: calls of the first language are
@@ -25,13 +25,13 @@ type Reach struct {
 // OnlyAnswers reports whether a call of this reach, which has come to an outcome, is a question that needs no
 // block.
 func (r Reach) OnlyAnswers(out *execution.Outcome) bool {
-	return r.MayAnswer && !r.Tells && len(r.Writes)+len(out.Effects)+len(out.Events) == 0
+	return r.MayAnswer && !r.Emits && len(r.Writes)+len(out.Effects)+len(out.Events) == 0
 }
 
 // Reach returns what a call may do.
 func (rt *Runtime) Reach(view execution.Reader, call *Call) (Reach, error) {
 	var r Reach
-	all := []lang.Outside{{Contract: call.Contract, Function: call.Function}}
+	all := []lang.ExternalFunction{{Contract: call.Contract, Function: call.Function}}
 	for i := 0; i < len(all); i++ {
 		c, f, err := rt.findFunction(view, all[i].Contract, all[i].Function)
 		if errors.As(err, new(*lang.Refusal)) {
@@ -44,7 +44,7 @@ func (rt *Runtime) Reach(view execution.Reader, call *Call) (Reach, error) {
 		if i == 0 {
 			r.MayAnswer = !c.isFirstLanguage() && !f.Upgrade
 		}
-		r.Writes, r.Tells, r.IsOpen = append(r.Writes, f.Writes...), r.Tells || f.Tells, r.IsOpen || f.CallsAny
+		r.Writes, r.Emits, r.IsOpen = append(r.Writes, f.Writes...), r.Emits || f.Tells, r.IsOpen || f.CallsAny
 		for _, next := range f.Calls {
 			if !slices.Contains(all, next) {
 				all = append(all, next)

@@ -50,7 +50,7 @@ func (in *instance) advance(number uint64) (at storageSlot, err error) {
 		return at, err
 	}
 
-	if at.key, err = at.row.Value(at.table.Place(keyColumn)); it.isDescending {
+	if at.key, err = at.row.Value(at.table.ColumnIndex(keyColumn)); it.isDescending {
 		it.bounds[1] = at.key.Text()
 	} else {
 		it.bounds[0] = at.key.Text() + "\x00"

@@ -64,7 +64,7 @@ func (*Language) Unpack(packed []byte) (string, bool) {
 
 const helpBuild = "build it with cosmwasm-std 1 to 3, by cargo build --release --lib --target wasm32-unknown-unknown or CosmWasm's optimizer"
 
-// Compile implements lang.Language. The program is an lang.Named.
+// Compile implements lang.Language. The program is an lang.TableNamer.
 func (l *Language) Compile(source string) (lang.Program, error) {
 	m, err := meter.Rewrite([]byte(source))
 	if err == nil {

@@ -27,10 +27,10 @@ func TestReplyOn(t *testing.T) {
 	} {
 		w := withPuppets(t, "a", "b")
 		out := w.call("a.execute", "put k own;"+modules.Send(modules.Execute("b", c.message, c.on, "")))
-		a, b, reply := told(w.call("a.query", "get k")), told(w.call("b.query", "get k")), told(w.call("a.query", "get reply"))
+		a, b, reply := answerText(w.call("a.query", "get k")), answerText(w.call("b.query", "get k")), answerText(w.call("a.query", "get reply"))
 		if out.Exclusion != nil != c.isAllRefused || a == "" != c.isAllRefused || b == "new" != (c.message == works) ||
 			len(out.Events) == 1 != (c.message == works) || reply == "" != (c.reply == "") || !strings.Contains(reply, c.reply) {
-			t.Errorf("%+v comes to %s, leaves %q and %q, and the reply %s", c, told(out), a, b, reply)
+			t.Errorf("%+v comes to %s, leaves %q and %q, and the reply %s", c, answerText(out), a, b, reply)
 		}
 	}
 }

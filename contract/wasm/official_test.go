@@ -33,7 +33,7 @@ func TestOfficial(t *testing.T) {
 	for i, engine := range []interp.Engine{interp.Interpreter, interp.Compiler} {
 		w, all := newWorld(t, engine), sha256.New()
 		w.each = func(out *execution.Outcome) {
-			_, _ = fmt.Fprintln(all, told(out), out.CostUnits, eventsOf(out), len(out.Effects))
+			_, _ = fmt.Fprintln(all, answerText(out), out.CostUnits, eventsOf(out), len(out.Effects))
 		}
 		for _, name := range []string{"queue", "hackatom", "reflect", "cyberpunk", "ibc_reflect"} {
 			w.set(name, stored(t, name))
@@ -125,12 +125,12 @@ func useFloaty(w *world, seeds int) string {
 	w.set("floaty", stored(w.t, "floaty_2.0"))
 	w.answers("null", "floaty.instantiate", "{}")
 	var instructions []string
-	must.Do(w.t, json.Unmarshal([]byte(told(w.call("floaty.query", `{"instructions":{}}`))), &instructions))
+	must.Do(w.t, json.Unmarshal([]byte(answerText(w.call("floaty.query", `{"instructions":{}}`))), &instructions))
 	all := sha256.New()
 	for _, name := range instructions {
 		for seed := range seeds {
-			args := told(w.call("floaty.query", fmt.Sprintf(`{"random_args_for":{"instruction":%q,"seed":%d}}`, name, seed)))
-			result := told(w.call("floaty.query", fmt.Sprintf(`{"run":{"instruction":%q,"args":%s}}`, name, args)))
+			args := answerText(w.call("floaty.query", fmt.Sprintf(`{"random_args_for":{"instruction":%q,"seed":%d}}`, name, seed)))
+			result := answerText(w.call("floaty.query", fmt.Sprintf(`{"run":{"instruction":%q,"args":%s}}`, name, args)))
 			if strings.HasSuffix(result, "has trapped") {
 				result = wasmersTrap(w.t, args)
 			} else if strings.Contains(name, "mote") {

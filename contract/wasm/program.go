@@ -32,7 +32,7 @@ type program struct {
 	imports []hostFunction // by their index in the module
 }
 
-// As implements lang.Named.
+// As implements lang.TableNamer.
 func (p *program) As(name string) lang.Program {
 	named, store := *p, storeOf(name)
 	checksum := hex.EncodeToString(p.module.Hash[:])

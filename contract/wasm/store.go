@@ -67,7 +67,7 @@ func unescape(text string) []byte {
 // openStore returns the table of a module, and refuses if an administrator has made something else of it.
 func (c *call) openStore(name string) (*lang.Table, error) {
 	t, err := c.Table(name)
-	if err == nil && (t == nil || len(t.Key) != 1 || t.Key[0] != keyColumn || t.Place(valueColumn) < 0) {
+	if err == nil && (t == nil || len(t.Key) != 1 || t.Key[0] != keyColumn || t.ColumnIndex(valueColumn) < 0) {
 		err = lang.Refuse("there is no table %s with the key %s and a column %s", name, keyColumn, valueColumn)
 	}
 	return t, err
@@ -105,7 +105,7 @@ func (c *call) findSlot(table string, key []byte) (at storageSlot, err error) {
 
 // value returns the value in a slot that has a row.
 func (at storageSlot) value() ([]byte, error) {
-	v, err := at.row.Value(at.table.Place(valueColumn))
+	v, err := at.row.Value(at.table.ColumnIndex(valueColumn))
 	return []byte(v.Text()), err
 }
 

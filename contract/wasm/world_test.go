@@ -134,8 +134,8 @@ func (w *world) call(name string, args ...any) *execution.Outcome {
 	return out
 }
 
-// told returns the answer of a call as plain text, or why it is refused.
-func told(out *execution.Outcome) string {
+// answerText returns the answer of a call as plain text, or why it is refused.
+func answerText(out *execution.Outcome) string {
 	switch {
 	case out.Exclusion != nil:
 		return "refused: " + string(out.Exclusion.Found)
@@ -148,7 +148,7 @@ func told(out *execution.Outcome) string {
 func (w *world) answers(want, name string, args ...any) *execution.Outcome {
 	w.t.Helper()
 	out := w.call(name, args...)
-	if got := told(out); got != want {
+	if got := answerText(out); got != want {
 		w.t.Errorf("%s%.200q answers %.400q, want %q", name, args, got, want)
 	}
 	return out
@@ -158,7 +158,7 @@ func (w *world) answers(want, name string, args ...any) *execution.Outcome {
 func (w *world) says(words, name string, args ...any) *execution.Outcome {
 	w.t.Helper()
 	out := w.call(name, args...)
-	if got := told(out); !strings.Contains(got, words) {
+	if got := answerText(out); !strings.Contains(got, words) {
 		w.t.Errorf("%s%.200q answers %.600q, want %q in it", name, args, got, words)
 	}
 	return out

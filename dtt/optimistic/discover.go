@@ -34,8 +34,8 @@ type paddedKeyView[K comparable, V any] struct {
 	_ [48]byte
 }
 
-// Discovered is the result of a block. It is valid until the Discoverer's next run.
-type Discovered[K comparable, V any] struct {
+// Discovery is the result of a block. It is valid until the Discoverer's next run.
+type Discovery[K comparable, V any] struct {
 	// Lists are the exact access lists of the transactions. Units are numbered in the order in which a serial
 	// run first touches them, regardless of scheduling.
 	Lists *dtt.Lists
@@ -109,7 +109,7 @@ func NewDiscoverer[K comparable, V any](state State[K, V]) *Discoverer[K, V] {
 // Run runs a block of n transactions like Engine.Run, and returns its result.
 func (d *Discoverer[K, V]) Run(
 	ctx context.Context, pool *dtt.Pool, n int, execute func(ctx context.Context, tx int, view *KeyView[K, V]) error,
-) (*Discovered[K, V], error) {
+) (*Discovery[K, V], error) {
 	d.keys.Reset()
 	if len(d.views) != pool.Workers() {
 		d.views = make([]paddedKeyView[K, V], pool.Workers())
@@ -132,8 +132,8 @@ func (d *Discoverer[K, V]) Stats() Stats { return d.engine.Stats() }
 const unnumbered = dtt.Unit(dtt.MaxUnits)
 
 // result collects the result of a successful run.
-func (d *Discoverer[K, V]) result() (*Discovered[K, V], error) {
-	out := &Discovered[K, V]{}
+func (d *Discoverer[K, V]) result() (*Discovery[K, V], error) {
+	out := &Discovery[K, V]{}
 	d.numbers = d.numbers[:0]
 	for range d.keys.Len() {
 		d.numbers = append(d.numbers, unnumbered)

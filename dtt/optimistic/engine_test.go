@@ -186,27 +186,27 @@ func TestOwnChanges(t *testing.T) {
 
 var errDisk = errors.New("disk")
 
-// broken is a ledger of which parts do not work.
-type broken struct {
+// brokenLedger is a ledger of which parts do not work.
+type brokenLedger struct {
 	sums
 	loads, adds, equals bool
 }
 
-func (l broken) Load(u dtt.Unit) (uint64, error) {
+func (l brokenLedger) Load(u dtt.Unit) (uint64, error) {
 	if l.loads && u == 2 {
 		return 0, errDisk
 	}
 	return l.sums.Load(u)
 }
 
-func (l broken) Add(a, b uint64) uint64 {
+func (l brokenLedger) Add(a, b uint64) uint64 {
 	if l.adds {
 		panic("no sums")
 	}
 	return a + b
 }
 
-func (l broken) Equal(a, b uint64) bool {
+func (l brokenLedger) Equal(a, b uint64) bool {
 	if l.equals {
 		panic("no comparing")
 	}
@@ -220,35 +220,35 @@ func TestErrors(t *testing.T) {
 	tests := []struct {
 		name   string
 		ctx    context.Context
-		ledger broken
+		ledger brokenLedger
 		n      int
 		tx     func(v *View[uint64])
 		want   func(err error) bool
 	}{
-		{"load", t.Context(), broken{loads: true}, 4, func(v *View[uint64]) { _, _ = v.Read(2) }, func(err error) bool {
+		{"load", t.Context(), brokenLedger{loads: true}, 4, func(v *View[uint64]) { _, _ = v.Read(2) }, func(err error) bool {
 			return errors.Is(err, errDisk)
 		}},
-		{"add", t.Context(), broken{adds: true}, 4, func(v *View[uint64]) {
+		{"add", t.Context(), brokenLedger{adds: true}, 4, func(v *View[uint64]) {
 			v.Delta(2, 1)
 			v.Delta(2, 1)
 		}, func(err error) bool { return errors.As(err, &panics) }},
-		{"write of a large unit", t.Context(), broken{}, 4, func(v *View[uint64]) {
+		{"write of a large unit", t.Context(), brokenLedger{}, 4, func(v *View[uint64]) {
 			v.Write(dtt.MaxUnits, 1)
 		}, func(err error) bool { return errors.Is(err, dtt.ErrAccess) }},
-		{"delta of a large unit", t.Context(), broken{}, 4, func(v *View[uint64]) {
+		{"delta of a large unit", t.Context(), brokenLedger{}, 4, func(v *View[uint64]) {
 			v.Delta(dtt.MaxUnits, 1)
 		}, func(err error) bool { return errors.Is(err, dtt.ErrAccess) }},
-		{"read of a large unit", t.Context(), broken{}, 4, func(v *View[uint64]) {
+		{"read of a large unit", t.Context(), brokenLedger{}, 4, func(v *View[uint64]) {
 			_, _ = v.Read(dtt.MaxUnits)
 		}, func(err error) bool { return errors.Is(err, dtt.ErrAccess) }},
-		{"panic", t.Context(), broken{}, 4, func(*View[uint64]) { panic("no") }, func(err error) bool {
+		{"panic", t.Context(), brokenLedger{}, 4, func(*View[uint64]) { panic("no") }, func(err error) bool {
 			return errors.As(err, &panics) && panics.First == 0
 		}},
-		{"canceled", canceled, broken{}, 4, func(*View[uint64]) { t.Error("it runs") }, func(err error) bool {
+		{"canceled", canceled, brokenLedger{}, 4, func(*View[uint64]) { t.Error("it runs") }, func(err error) bool {
 			return errors.Is(err, context.Canceled)
 		}},
-		{"negative", t.Context(), broken{}, -1, nil, func(err error) bool { return errors.Is(err, dtt.ErrAccess) }},
-		{"many", t.Context(), broken{}, dtt.MaxTransactions + 1, nil, func(err error) bool { return errors.Is(err, dtt.ErrAccess) }},
+		{"negative", t.Context(), brokenLedger{}, -1, nil, func(err error) bool { return errors.Is(err, dtt.ErrAccess) }},
+		{"many", t.Context(), brokenLedger{}, dtt.MaxTransactions + 1, nil, func(err error) bool { return errors.Is(err, dtt.ErrAccess) }},
 	}
 	for _, tt := range tests {
 		for workers := 1; workers < 4; workers++ {
@@ -267,7 +267,7 @@ func TestErrors(t *testing.T) {
 
 // A ledger that panics during a validation fails the block, and nobody waits for ever.
 func TestPanicInValidation(t *testing.T) {
-	pool, e := newPool(t, 3), New[uint64](broken{equals: true})
+	pool, e := newPool(t, 3), New[uint64](brokenLedger{equals: true})
 	err := e.Run(t.Context(), pool, 100, func(_ context.Context, tx int, v *View[uint64]) error {
 		value, err := v.Read(1)
 		v.Write(1, value+1)
@@ -313,9 +313,9 @@ func TestKeys(t *testing.T) {
 		var want string
 		for _, pool := range pools {
 			keys := NewKeys[string]()
-			e := New[uint64](keyed{keys})
+			e := New[uint64](numberLedger{keys})
 			err := e.Run(t.Context(), pool, len(b), func(_ context.Context, tx int, v *View[uint64]) error {
-				return b[tx].run(named{v, keys})
+				return b[tx].run(unitNamer{v, keys})
 			})
 			must.Do(t, err)
 			var builder dtt.ListBuilder
@@ -400,35 +400,35 @@ func (n byName) Read(u dtt.Unit) (uint64, error) { return n.KeyView.Read(fmt.Spr
 func (n byName) Write(u dtt.Unit, value uint64)  { n.KeyView.Write(fmt.Sprint("key ", u), value) }
 func (n byName) Delta(u dtt.Unit, delta uint64)  { n.KeyView.Delta(fmt.Sprint("key ", u), delta) }
 
-// keyed is a ledger of numbers by name.
-type keyed struct{ keys *Keys[string] }
+// numberLedger is a ledger of numbers by name.
+type numberLedger struct{ keys *Keys[string] }
 
-func (l keyed) Load(u dtt.Unit) (uint64, error) {
+func (l numberLedger) Load(u dtt.Unit) (uint64, error) {
 	name, ok := l.keys.Key(u)
 	if !ok {
 		return 0, errDisk
 	}
 	return uint64(len(name)), nil
 }
-func (keyed) Add(a, b uint64) uint64 { return a + b }
-func (keyed) Equal(a, b uint64) bool { return a == b }
+func (numberLedger) Add(a, b uint64) uint64 { return a + b }
+func (numberLedger) Equal(a, b uint64) bool { return a == b }
 
-// named gives units names.
-type named struct {
+// unitNamer gives units names.
+type unitNamer struct {
 	*View[uint64]
 	keys *Keys[string]
 }
 
-func (n named) unit(u dtt.Unit) dtt.Unit {
+func (n unitNamer) unit(u dtt.Unit) dtt.Unit {
 	named, err := n.keys.Unit(fmt.Sprintf("key %d", u))
 	if err != nil {
 		panic(err)
 	}
 	return named
 }
-func (n named) Read(u dtt.Unit) (uint64, error) { return n.View.Read(n.unit(u)) }
-func (n named) Write(u dtt.Unit, value uint64)  { n.View.Write(n.unit(u), value) }
-func (n named) Delta(u dtt.Unit, delta uint64)  { n.View.Delta(n.unit(u), delta) }
+func (n unitNamer) Read(u dtt.Unit) (uint64, error) { return n.View.Read(n.unit(u)) }
+func (n unitNamer) Write(u dtt.Unit, value uint64)  { n.View.Write(n.unit(u), value) }
+func (n unitNamer) Delta(u dtt.Unit, delta uint64)  { n.View.Delta(n.unit(u), delta) }
 
 // The lists that a run discovers make a tree, and the tree passes the check.
 func TestListsMakeTrees(t *testing.T) {

@@ -9,8 +9,8 @@ import (
 
 // Kind identifies the texts of one column that are subject to one conversion.
 type Kind struct {
-	Column string
-	Manner Conversion
+	Column     string
+	Conversion Conversion
 }
 
 // Count is what has become of the texts of a kind.
@@ -54,7 +54,7 @@ func (t Tally) Observe(column, before, after string) {
 func (t Tally) Kinds() []Kind {
 	kinds := slices.DeleteFunc(slices.Collect(maps.Keys(t)), func(k Kind) bool { return t[k].Same == 0 })
 	slices.SortFunc(kinds, func(a, b Kind) int {
-		return cmp.Or(strings.Compare(a.Column, b.Column), cmp.Compare(a.Manner, b.Manner))
+		return cmp.Or(strings.Compare(a.Column, b.Column), cmp.Compare(a.Conversion, b.Conversion))
 	})
 	return kinds
 }

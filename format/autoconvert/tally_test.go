@@ -29,7 +29,7 @@ func TestTallyTellsMannersFromEdits(t *testing.T) {
 		tally, got := autoconvert.Tally{}, autoconvert.AsIs
 		tally.Observe("a", c.before, c.after)
 		for _, kind := range tally.Kinds() {
-			got = kind.Manner
+			got = kind.Conversion
 		}
 		if got != c.want {
 			t.Errorf("%s to %s: got manner %d, want %d", c.before, c.after, got, c.want)
@@ -42,7 +42,7 @@ func TestLayoutIsThatOfMostDates(t *testing.T) {
 	tally.Observe("a", "2024-01-02", "01/02/2024")
 	tally.Observe("a", "2024-03-03", "03/03/2024")
 	tally.Observe("a", "2024-05-06", "05/07/2024") // an edit
-	layout := tally[autoconvert.Kind{Column: "a", Manner: autoconvert.Date}].Layout()
+	layout := tally[autoconvert.Kind{Column: "a", Conversion: autoconvert.Date}].Layout()
 	if got, ok := autoconvert.Plain(layout, "05/07/2024"); !ok || got != "2024-05-07" {
 		t.Errorf("layout %q reads %s", layout, got)
 	}

@@ -21,7 +21,7 @@ type table struct {
 	values *format.Values
 	fields []field // that are written
 	insert *sqlite3.Stmt
-	done   Updated
+	done   UpdateResult
 
 	asText, asNull typed.Tally // exceptions
 

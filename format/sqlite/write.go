@@ -19,8 +19,8 @@ import (
 // ErrLocked is wrapped when another program keeps a database from being read or changed.
 var ErrLocked = problem.New("sqlite.locked", "another program has locked the database")
 
-// Updated says what an update has done to a table.
-type Updated struct {
+// UpdateResult says what an update has done to a table.
+type UpdateResult struct {
 	Rows                    uint64 // that it has now
 	Added, Changed, Removed uint64
 	Created                 bool
@@ -29,11 +29,11 @@ type Updated struct {
 
 // Update gives tables of the database at a path the rows of the outputs, all of them or none. It makes the
 // file and the tables that are not there, and leaves all else as it is.
-func (Format) Update(ctx context.Context, path string, tables ...format.Output) ([]Updated, error) {
+func (Format) Update(ctx context.Context, path string, tables ...format.Output) ([]UpdateResult, error) {
 	return update(ctx, path, patience, tables)
 }
 
-func update(ctx context.Context, path string, wait time.Duration, tables []format.Output) (all []Updated, err error) {
+func update(ctx context.Context, path string, wait time.Duration, tables []format.Output) (all []UpdateResult, err error) {
 	isNew, err := createIfMissing(path)
 	if err != nil {
 		return nil, err
@@ -135,7 +135,7 @@ func (tx *transaction) open(t format.Output) error {
 }
 
 // finish gives the table the rows that have been added.
-func (tx *transaction) finish() (Updated, error) {
+func (tx *transaction) finish() (UpdateResult, error) {
 	t := tx.table
 	err := t.finish(func() error { return tx.recordDangling(t.name) })
 	return t.done, t.wrapError(err)

@@ -7,7 +7,7 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"aergo/internal/test/book"
+	"aergo/internal/test/historycheck"
 	"aergo/internal/test/must"
 	"aergo/internal/test/random"
 	"aergo/internal/test/repotest"
@@ -43,13 +43,13 @@ func (p *product) withCalls() *product {
 	return p
 }
 
-// Edits of a table that no contract writes keep to the book as strictly beside calls as without them.
+// Edits of a table that no contract writes keep to the act log as strictly beside calls as without them.
 func TestHistoriesBesideCalls(t *testing.T) {
 	first := random.Seed(t)
-	for _, opts := range []book.Options{{}, {Back: true}, {Groups: true}} {
+	for _, opts := range []historycheck.Options{{}, {Back: true}, {Groups: true}} {
 		for seed := first; seed < first+uint64(max(1, histories.For(t)/50)); seed++ {
 			var p *product
-			_, err := book.Play(func() book.Subject {
+			_, err := historycheck.Play(func() historycheck.Subject {
 				p = newProduct(t).withCalls()
 				return p
 			}, seed, opts)
@@ -64,8 +64,8 @@ func TestHistoriesBesideCalls(t *testing.T) {
 func TestAnEditDoesNotWaitForACallElsewhere(t *testing.T) {
 	p := newProduct(t).withCalls()
 	start := p.Start()
-	deleted := p.commit(start, book.Act{Kind: book.Delete, Field: book.Existence})
-	kept := p.commit(p.Merge(p.commit(start, put(105)), deleted), book.Act{Kind: book.Put, Value: 112})
+	deleted := p.commit(start, historycheck.Act{Kind: historycheck.Delete, Field: historycheck.Existence})
+	kept := p.commit(p.Merge(p.commit(start, put(105)), deleted), historycheck.Act{Kind: historycheck.Put, Value: 112})
 	if merged := p.Merge(deleted, kept); len(merged.Waiting) > 0 || !slices.Equal(merged.Cell(0, 0), []int{112}) {
 		t.Errorf("the merge has %v", merged)
 	}
@@ -77,7 +77,7 @@ func TestWhatMergesHaveDecidedIsComparedBesideACall(t *testing.T) {
 	p := newProduct(t).withCalls()
 	start := p.Start()
 	ann, bob := p.commit(start, put(1)), p.commit(start, put(2))
-	decide := func(logic string, ours, theirs *book.View) *book.View {
+	decide := func(logic string, ours, theirs *historycheck.View) *historycheck.View {
 		_, err := p.r.FoundBranch(t.Context(), ref.Name(logic), ours.Head.(object.Hash).String(), logic)
 		p.must(err)
 		repotest.Checkout(t, p.r, ref.Name(logic))
@@ -86,16 +86,16 @@ func TestWhatMergesHaveDecidedIsComparedBesideACall(t *testing.T) {
 		return p.view(merged.Block)
 	}
 	high, low := decide("max", ann, bob), decide("min", bob, ann)
-	p.wantNumber(p.Merge(high, p.commit(low, book.Act{Kind: book.Put, Row: 1, Value: 7})), 2, 1)
+	p.wantNumber(p.Merge(high, p.commit(low, historycheck.Act{Kind: historycheck.Put, Row: 1, Value: 7})), 2, 1)
 }
 
-// counted is a store that counts what is read.
-type counted struct {
+// readCounter is a store that counts what is read.
+type readCounter struct {
 	store.Reader
 	reads *atomic.Int64
 }
 
-func (c counted) Get(ctx context.Context, h object.Hash) ([]byte, error) {
+func (c readCounter) Get(ctx context.Context, h object.Hash) ([]byte, error) {
 	c.reads.Add(1)
 	return c.Reader.Get(ctx, h)
 }
@@ -113,11 +113,11 @@ func TestAMergeWithACallCostsWhatHasChanged(t *testing.T) {
 		repotest.Commit(t, p.r, "payroll")
 		repotest.Apply(t, p.r, lines...)
 		start := p.Start()
-		source := p.Merge(p.commit(start, put(1)), p.commit(start, book.Act{Kind: book.Put, Row: 1, Value: 7}))
+		source := p.Merge(p.commit(start, put(1)), p.commit(start, historycheck.Act{Kind: historycheck.Put, Row: 1, Value: 7}))
 		merged := p.Merge(p.commit(start, put(2)), source)
 		p.wantNumber(merged, 2, 1)
 
-		objects := counted{repotest.Chain(p.r).Objects, new(atomic.Int64)}
+		objects := readCounter{repotest.Chain(p.r).Objects, new(atomic.Int64)}
 		l := repotest.Ledger(t, p.r, objects)
 		b, err := l.Block(t.Context(), merged.Head.(object.Hash))
 		p.must(err)

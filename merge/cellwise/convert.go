@@ -29,7 +29,7 @@ func (h *history) convertEdition1(b *blockView) {
 			if verdict, _ := h.verdict(b, tx); verdict == object.VerdictExcluded {
 				h.convertExcluded(b, d.Cell(), tx)
 			} else if !left.Head.IsZero() {
-				parts, rows[string(d.Key)] = append(parts, conflictsv1.CellTx{Cell: d.Cell(), LeftOut: left}), true
+				parts, rows[string(d.Key)] = append(parts, conflictsv1.CellTx{Cell: d.Cell(), ExcludedTx: left}), true
 			}
 		}
 	}

@@ -5,24 +5,28 @@ import (
 	"testing"
 
 	"aergo/branch"
-	"aergo/internal/test/book"
+	"aergo/internal/test/historycheck"
 	"aergo/repo/object"
 )
 
-func put(n int) book.Act { return book.Act{Kind: book.Put, Field: book.Number, Value: n} }
-func add(n int) book.Act { return book.Act{Kind: book.Add, Field: book.Number, Value: n} }
+func put(n int) historycheck.Act {
+	return historycheck.Act{Kind: historycheck.Put, Field: historycheck.Number, Value: n}
+}
+func add(n int) historycheck.Act {
+	return historycheck.Act{Kind: historycheck.Add, Field: historycheck.Number, Value: n}
+}
 
 // commit makes a block of each act.
-func (p *product) commit(on *book.View, acts ...book.Act) *book.View {
+func (p *product) commit(on *historycheck.View, acts ...historycheck.Act) *historycheck.View {
 	for _, a := range acts {
-		on = p.Do(on, len(p.txs)+1, []book.Act{a})
+		on = p.Do(on, len(p.txs)+1, []historycheck.Act{a})
 	}
 	return on
 }
 
-func (p *product) wantNumber(v *book.View, want ...int) {
+func (p *product) wantNumber(v *historycheck.View, want ...int) {
 	p.t.Helper()
-	if got := v.Cell(0, book.Number); !slices.Equal(got, want) || v.Fault != nil {
+	if got := v.Cell(0, historycheck.Number); !slices.Equal(got, want) || v.Fault != nil {
 		p.t.Errorf("the number is %v, want %v (%v)", got, want, v.Fault)
 	}
 }
@@ -58,8 +62,8 @@ func TestAChoiceOnTheTargetAloneIsSeen(t *testing.T) {
 func TestAMergeReadsOnlyBlocksOfTheTargetThatAddOrDelete(t *testing.T) {
 	p := newProduct(t)
 	start := p.Start()
-	bob, elsewhere := p.commit(start, put(30)), book.Act{Kind: book.Put, Row: 1, Value: 7}
-	horizon := func(ours *book.View) uint64 {
+	bob, elsewhere := p.commit(start, put(30)), historycheck.Act{Kind: historycheck.Put, Row: 1, Value: 7}
+	horizon := func(ours *historycheck.View) uint64 {
 		b, err := p.ledger.Block(t.Context(), p.Merge(ours, bob).Head.(object.Hash))
 		p.must(err)
 		millis, err := branch.Horizon(b)
@@ -70,8 +74,8 @@ func TestAMergeReadsOnlyBlocksOfTheTargetThatAddOrDelete(t *testing.T) {
 	if got := horizon(written); got != 0 {
 		t.Errorf("a merge of writes reads back to %d", got)
 	}
-	for _, kind := range []book.Kind{book.Add, book.Delete} {
-		ours := p.commit(written, book.Act{Kind: kind, Row: 1, Field: book.Number, Value: 1})
+	for _, kind := range []historycheck.Kind{historycheck.Add, historycheck.Delete} {
+		ours := p.commit(written, historycheck.Act{Kind: kind, Row: 1, Field: historycheck.Number, Value: 1})
 		b, err := p.ledger.Block(t.Context(), ours.Head.(object.Hash))
 		if p.must(err); horizon(ours) != b.TimeMillis {
 			t.Errorf("a merge reads back to %d, want to the block of %d", horizon(ours), b.TimeMillis)
@@ -83,15 +87,15 @@ func TestAMergeReadsOnlyBlocksOfTheTargetThatAddOrDelete(t *testing.T) {
 func TestARowThatIsKeptAgainstAWaitingMoveIsOpen(t *testing.T) {
 	p := newProduct(t)
 	start := p.Start()
-	remove := book.Act{Kind: book.Delete, Field: book.Existence}
+	remove := historycheck.Act{Kind: historycheck.Delete, Field: historycheck.Existence}
 	ann := p.commit(start, add(1000))
 	bob := p.Merge(p.commit(start, remove), ann)
-	ann = p.Do(p.Merge(ann, bob), len(p.txs)+1, []book.Act{remove, {Kind: book.Put, Row: 1, Value: 7}})
-	bob = p.Merge(p.commit(bob, book.Act{Kind: book.Keep, Field: book.Existence}), ann)
+	ann = p.Do(p.Merge(ann, bob), len(p.txs)+1, []historycheck.Act{remove, {Kind: historycheck.Put, Row: 1, Value: 7}})
+	bob = p.Merge(p.commit(bob, historycheck.Act{Kind: historycheck.Keep, Field: historycheck.Existence}), ann)
 	if len(bob.Waiting) != 1 {
 		t.Fatalf("bob has %v", bob)
 	}
-	if ann = p.Merge(ann, bob); !slices.Equal(ann.Cell(0, book.Existence), []int{book.Gone, book.There}) {
+	if ann = p.Merge(ann, bob); !slices.Equal(ann.Cell(0, historycheck.Existence), []int{historycheck.Gone, historycheck.There}) {
 		t.Errorf("ann has %v", ann)
 	}
 }

@@ -66,7 +66,7 @@ func (r *comparison) findDisputes(ctx context.Context) (err error) {
 				continue
 			}
 			c.open = true
-			r.passed = append(r.passed, conflictsv1.CellTx{Cell: d.Cell(), LeftOut: left})
+			r.passed = append(r.passed, conflictsv1.CellTx{Cell: d.Cell(), ExcludedTx: left})
 		}
 	}
 	return r.findRetries(ctx)
@@ -331,9 +331,9 @@ func (r *comparison) passUnknownHeads(ctx context.Context, c conflictsv1.Cell, o
 // transaction produced the source's value, the one from an earlier dispute. If there is neither, as after
 // picks and reverts on both sides, the merge's last transaction stands in, preferably on the same row. The
 // result is false if the merge has no transactions.
-func (r *comparison) leftAt(c conflictsv1.Cell, d execution.DisputedCell) (branch.LeftOut, bool) {
-	left := branch.LeftOut{Head: r.source.ID}
-	name := func(number int) (branch.LeftOut, bool) {
+func (r *comparison) leftAt(c conflictsv1.Cell, d execution.DisputedCell) (branch.DisputedTx, bool) {
+	left := branch.DisputedTx{Head: r.source.ID}
+	name := func(number int) (branch.DisputedTx, bool) {
 		left.Batch, left.Index = r.ids[number].Batch, r.ids[number].Index
 		return left, true
 	}
@@ -364,12 +364,12 @@ func (r *comparison) remainingCells(ctx context.Context, p conflictsv1.CellTx, r
 	if p.Head.IsZero() {
 		return []conflictsv1.Cell{p.Cell}, nil
 	}
-	id := conflictsv1.CellTx{Cell: p.Cell, LeftOut: branch.LeftOut{Head: p.Head}}
+	id := conflictsv1.CellTx{Cell: p.Cell, ExcludedTx: branch.DisputedTx{Head: p.Head}}
 	if open, found := r.wanted[id]; found {
 		return open, nil
 	}
 	at := r.cell(p.Cell)
-	left := slices.DeleteFunc(slices.SortedFunc(slices.Values(at.out), branch.LeftOut.Compare), func(l branch.LeftOut) bool {
+	left := slices.DeleteFunc(slices.SortedFunc(slices.Values(at.out), branch.DisputedTx.Compare), func(l branch.DisputedTx) bool {
 		return l.Head != p.Head || l.Batch.IsZero() || slices.Contains(r.ids, branch.TxID{Batch: l.Batch, Index: l.Index}) // this merge runs it
 	})
 	open, err := r.common.unresolvedCells(ctx, p.Cell, rowsAfter[p.Cell.Key], p.Head, slices.Compact(left), at.without)
@@ -395,7 +395,7 @@ func (s *disputeUpdate) addNew(d execution.DisputedCell) {
 		return
 	}
 	s.cells[c], s.rows[c.Key] = true, true
-	p, out := conflictsv1.CellTx{Cell: c, LeftOut: left}, s.out
+	p, out := conflictsv1.CellTx{Cell: c, ExcludedTx: left}, s.out
 	switch {
 	case s.choosesSide:
 		out.Decided = append(out.Decided, p)
@@ -410,7 +410,7 @@ func (s *disputeUpdate) addNew(d execution.DisputedCell) {
 func (s *disputeUpdate) updateTarget(ctx context.Context, d *branch.Dispute) error {
 	goesOn := false
 	for _, left := range d.Left {
-		p := conflictsv1.CellTx{Cell: d.Cell(), LeftOut: left}
+		p := conflictsv1.CellTx{Cell: d.Cell(), ExcludedTx: left}
 		var open []conflictsv1.Cell
 		known, err := s.common.includes(ctx, s.source, s.cell(p.Cell).without[1], left.Head)
 		if err == nil && !known {
@@ -447,6 +447,6 @@ func (s *disputeUpdate) updateSource(ctx context.Context, p conflictsv1.CellTx) 
 	if !between {
 		open, err = s.remainingCells(ctx, p, s.after)
 	}
-	passDispute(s.out, p.LeftOut, open)
+	passDispute(s.out, p.ExcludedTx, open)
 	return err
 }

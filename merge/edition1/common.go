@@ -118,7 +118,7 @@ func (c *baseFinder) walk(ctx context.Context, ours, theirs ancestry.Head) ([]an
 // on a whole row that both have becomes disputes on its fields. Additions by the transactions in left count
 // even if the row has reached the same number by itself.
 func (c *baseFinder) unresolvedCells(
-	ctx context.Context, cell conflictsv1.Cell, row []byte, head object.Hash, left []branch.LeftOut, without [2]map[object.Hash]bool,
+	ctx context.Context, cell conflictsv1.Cell, row []byte, head object.Hash, left []branch.DisputedTx, without [2]map[object.Hash]bool,
 ) ([]conflictsv1.Cell, error) {
 	b, err := c.Chain.Block(ctx, head)
 	if err != nil {
@@ -172,7 +172,7 @@ func (c *baseFinder) unresolvedCells(
 
 // missingSums returns the fields in which the row has the same value as the additions in left would give, but
 // without them.
-func (c *baseFinder) missingSums(ctx context.Context, left []branch.LeftOut, key []byte, row execution.RowVersions) ([]string, error) {
+func (c *baseFinder) missingSums(ctx context.Context, left []branch.DisputedTx, key []byte, row execution.RowVersions) ([]string, error) {
 	with := newReconciler(c.Runtime)
 	for _, l := range left {
 		batch, err := c.Batch(ctx, l.Batch)

@@ -54,7 +54,7 @@ func (c *baseFinder) edition0Disputes(ctx context.Context, alone map[object.Hash
 				}
 				if same {
 					out = append(out, branch.Dispute{
-						Key: x.Key, Field: x.Field, Left: []branch.LeftOut{{Head: b.Absorbed, Batch: e.Batch, Index: x.Index}},
+						Key: x.Key, Field: x.Field, Left: []branch.DisputedTx{{Head: b.Absorbed, Batch: e.Batch, Index: x.Index}},
 					})
 				}
 			}

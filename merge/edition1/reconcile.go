@@ -45,9 +45,9 @@ type cellHistory struct {
 	without [2]map[object.Hash]bool // heads that the target's and the source's value do not reflect
 	open    bool                    // in dispute on the source with a head that the target lacks
 	ours    []object.Hash           // heads of the target that the source has left out
-	left    []branch.LeftOut        // in open dispute on the target
-	out     []branch.LeftOut        // in open dispute on either side
-	about   []branch.LeftOut        // transactions of other disputes on the cell
+	left    []branch.DisputedTx     // in open dispute on the target
+	out     []branch.DisputedTx     // in open dispute on either side
+	about   []branch.DisputedTx     // transactions of other disputes on the cell
 }
 
 // Merger compares the two sides of merges of edition 1.
@@ -166,7 +166,7 @@ func (r *comparison) compareRows(
 	out := &branch.Reconciliation{
 		Carried: r.reconciler.Carried(mode == object.ModeTheirs), Source: r.source,
 		Rulings: map[branch.TxID]*execution.Ruling{}, Disputes: map[branch.TxID][]conflictsv1.Cell{},
-		Said: map[conflictsv1.Cell][]branch.LeftOut{},
+		Said: map[conflictsv1.Cell][]branch.DisputedTx{},
 	}
 	for i, ruling := range rulings {
 		if ruling != nil {
@@ -291,9 +291,9 @@ func (r *comparison) updateDisputes(
 }
 
 // passDispute records that a dispute continues in the given cells.
-func passDispute(out *branch.Reconciliation, left branch.LeftOut, cells []conflictsv1.Cell) {
+func passDispute(out *branch.Reconciliation, left branch.DisputedTx, cells []conflictsv1.Cell) {
 	for _, c := range cells {
-		out.Passed = append(out.Passed, conflictsv1.CellTx{Cell: c, LeftOut: left})
+		out.Passed = append(out.Passed, conflictsv1.CellTx{Cell: c, ExcludedTx: left})
 	}
 }
 

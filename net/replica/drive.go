@@ -40,15 +40,15 @@ func (n *Node) handleOutputs(all []consensus.Output) {
 			n.produce(out)
 		case consensus.Execute:
 			n.execute(out.Block)
-		case consensus.HeadChanged:
+		case consensus.HeadEvent:
 			n.moveHead(n.states[out.ID])
 			n.seated.Store(n.hasSeat())
 			n.queueRefUpdate()
-		case consensus.Finalised:
+		case consensus.FinalityEvent:
 			n.handleFinalised(out)
-		case consensus.Convicted:
+		case consensus.ConvictionEvent:
 			n.storeEvidence(out.Evidence)
-		case consensus.Certified:
+		case consensus.CertificateEvent:
 			n.handleCertified(out)
 		case consensus.Renew:
 			n.renewHashChain(out.Anchor)
@@ -62,7 +62,7 @@ func (n *Node) handleOutputs(all []consensus.Output) {
 		n.failure = fmt.Errorf("%s: %w", journalFile, err) // a promise that is not on disk must not be sent
 		return
 	}
-	n.pending = append(n.pending, consensus.Synced{Write: last})
+	n.pending = append(n.pending, consensus.SyncResult{Write: last})
 	if n.journal.needsCompaction(n.compactBytes) {
 		n.compactJournal()
 	}
@@ -110,7 +110,7 @@ func (n *Node) tick() {
 }
 
 // handleFinalised records that a block and its ancestors are final.
-func (n *Node) handleFinalised(out consensus.Finalised) {
+func (n *Node) handleFinalised(out consensus.FinalityEvent) {
 	final := n.states[out.ID]
 	if final == nil {
 		n.failure = fmt.Errorf("block %s: final, and not known here", out.ID.Short())
@@ -202,7 +202,7 @@ func (n *Node) receiveConsensus(from peer.ID, m *peerMessage) {
 		n.peerFinals[from] = s.Final
 		n.catchUpIfBehind(from, s)
 	}
-	n.step(consensus.Received{From: n.peerNumber(from), Message: m.consensus})
+	n.step(consensus.Delivery{From: n.peerNumber(from), Message: m.consensus})
 }
 
 // pastBlocks is the number of final blocks whose states stay in memory. It exceeds the number of blocks that

@@ -228,13 +228,13 @@ func (n *Node) openIfCertified() {
 
 	// A change of delegates in the closing block never took effect, so the proof omits it.
 	f := &lightclient.Finality{
-		Changes: slices.DeleteFunc(slices.Clone(n.proofs.changes), func(x lightclient.Certified) bool {
+		Changes: slices.DeleteFunc(slices.Clone(n.proofs.changes), func(x lightclient.CertifiedHeader) bool {
 			return x.Certificate.Height >= c.last.height
 		}),
-		Last:    lightclient.Certified{Raw: c.Raw, Certificate: certificate, Keys: keys},
+		Last:    lightclient.CertifiedHeader{Raw: c.Raw, Certificate: certificate, Keys: keys},
 		Content: c.content, History: c.last.history, Tree: c.last.tree,
 	}
-	s := &snapshot{finality: f, journalBase: journalBase{tree: c.last.tree, history: c.last.history.Append(c.ID), opening: c.Opening}}
+	s := &snapshot{finality: f, journalBase: journalBase{tree: c.last.tree, history: c.last.history.Append(c.ID), opening: c.OpeningBlock}}
 	var blocks []object.Hash
 	for _, m := range n.recentFinal {
 		if m.height > n.proofs.savedHeight && m.height <= c.last.height {

@@ -28,7 +28,7 @@ func submitNote(t *testing.T, m *member, key, text string) {
 }
 
 // eraseAt erases the note of row x by the node of a member.
-func eraseAt(t *testing.T, m *member) (out repo.Erased) {
+func eraseAt(t *testing.T, m *member) (out repo.EraseResult) {
 	t.Helper()
 	must.Do(t, m.node.DoAlone(t.Context(), m.repo, func(r *repo.Repo) (err error) {
 		out, err = r.Erase(t.Context(), repo.EraseRequest{Table: "t", Key: "x", Fields: []string{"note"}, Reason: "pasted"})

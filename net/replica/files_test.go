@@ -231,7 +231,7 @@ func TestFilesNobodyElseHas(t *testing.T) {
 		author, liar := w.member("d0").clone("d0"), w.member("d3")
 		f := commitFile(t, author, "a.png", picture(1))
 		must.Do(t, (statemachine.Machine{Repo: liar.repo}).TakeFiles(t.Context(), repo.AsRemote(author).Objects(), []object.FileRef{f}))
-		liar.lies.tell(nil, func(_ string, from repo.Source) repo.Source { return withholding{from, f.Hash} })
+		liar.lies.tell(nil, func(_ string, from repo.Source) repo.Source { return withholdingSource{from, f.Hash} })
 		pushed := make(chan error, 1)
 		go func() { pushed <- liar.merge(t.Context(), author) }()
 		for i := range 5 {
@@ -256,13 +256,13 @@ func TestFilesNobodyElseHas(t *testing.T) {
 	})
 }
 
-// withholding is a source without one object.
-type withholding struct {
+// withholdingSource is a source without one object.
+type withholdingSource struct {
 	repo.Source
 	what object.Hash
 }
 
-func (s withholding) Get(ctx context.Context, h object.Hash) ([]byte, error) {
+func (s withholdingSource) Get(ctx context.Context, h object.Hash) ([]byte, error) {
 	if h == s.what {
 		return nil, store.ErrNotFound
 	}

@@ -14,7 +14,7 @@ import (
 // not be a delegate: it signs the change and sends it to all nodes. If a conflicting change becomes final
 // first, Govern signs again on top of it. Errors are those of repo.SignDirectory. ErrStopped and the error of
 // ctx are wrapped together with ErrUndecided.
-func (n *Node) Govern(ctx context.Context, by *repo.Repo, req repo.DirectoryChange) (repo.DirectoryChanged, error) {
+func (n *Node) Govern(ctx context.Context, by *repo.Repo, req repo.DirectoryChange) (repo.DirectoryChangeResult, error) {
 	var signed []repo.Submission // all attempts, oldest first
 	for {
 		moved := n.directoryChanged.changed()
@@ -32,26 +32,26 @@ func (n *Node) Govern(ctx context.Context, by *repo.Repo, req repo.DirectoryChan
 				if out, done, decided := findDecided(ctx, by, signed); decided == nil && done {
 					return out, nil
 				}
-				return repo.DirectoryChanged{}, err
+				return repo.DirectoryChangeResult{}, err
 			}
 			// Other failures of the check are races with another change, after which the loop signs again.
 			if err := n.opts.Repo.CheckDirectoryChange(ctx, s); errors.Is(err, governance.ErrOpenGovernor) {
-				return repo.DirectoryChanged{}, err
+				return repo.DirectoryChangeResult{}, err
 			}
 			signed = append(signed, s)
 		}
 
 		if err := n.broadcastUntil(ctx, moved, signed[len(signed)-1]); err != nil {
-			return repo.DirectoryChanged{}, err
+			return repo.DirectoryChangeResult{}, err
 		}
 	}
 }
 
 // GovernSigned is Govern for a change that was signed elsewhere. If a contradicting change becomes
 // final first, it returns an error, and the author has to sign again.
-func (n *Node) GovernSigned(ctx context.Context, s repo.Submission) (repo.DirectoryChanged, error) {
+func (n *Node) GovernSigned(ctx context.Context, s repo.Submission) (repo.DirectoryChangeResult, error) {
 	if err := n.awaitReady(ctx); err != nil {
-		return repo.DirectoryChanged{}, err
+		return repo.DirectoryChangeResult{}, err
 	}
 	for {
 		moved := n.directoryChanged.changed()
@@ -59,10 +59,10 @@ func (n *Node) GovernSigned(ctx context.Context, s repo.Submission) (repo.Direct
 			return out, err
 		}
 		if err := n.opts.Repo.CheckDirectoryChange(ctx, s); err != nil {
-			return repo.DirectoryChanged{}, err
+			return repo.DirectoryChangeResult{}, err
 		}
 		if err := n.broadcastUntil(ctx, moved, s); err != nil {
-			return repo.DirectoryChanged{}, err
+			return repo.DirectoryChangeResult{}, err
 		}
 	}
 }
@@ -90,11 +90,11 @@ func (n *Node) broadcastUntil(ctx context.Context, moved <-chan struct{}, s repo
 
 // findDecided returns the outcome of the first of the signed changes that has been decided, and false if none
 // has.
-func findDecided(ctx context.Context, by *repo.Repo, signed []repo.Submission) (repo.DirectoryChanged, bool, error) {
+func findDecided(ctx context.Context, by *repo.Repo, signed []repo.Submission) (repo.DirectoryChangeResult, bool, error) {
 	for _, s := range signed {
 		if out, done, err := by.DirectoryDecided(ctx, s); err != nil || done {
 			return out, done, err
 		}
 	}
-	return repo.DirectoryChanged{}, false, nil
+	return repo.DirectoryChangeResult{}, false, nil
 }

@@ -24,7 +24,7 @@ func TestContradictingChanges(t *testing.T) {
 		const callers = 6
 		type answer struct {
 			tokens uint64
-			repo.DirectoryChanged
+			repo.DirectoryChangeResult
 			error
 		}
 		answers := make(chan answer)

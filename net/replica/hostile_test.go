@@ -29,9 +29,9 @@ type liar struct {
 }
 
 // lie manipulates a block.
-type lie func(told *told)
+type lie func(told *contentReply)
 
-type told struct {
+type contentReply struct {
 	content  *directorytree.Content
 	data     []byte // replaces the encoded content unless it is nil
 	withheld bool   // whether the content is not sent
@@ -94,7 +94,7 @@ func (l *liar) make(m *member, b *consensus.Block) {
 	must.Do(m.w.t, err)
 	ops, err := dpos.DecodeOperations(b.Body)
 	must.Do(m.w.t, err)
-	x := &told{content: content, body: ops, parent: at.parent, by: b.Producer}
+	x := &contentReply{content: content, body: ops, parent: at.parent, by: b.Producer}
 	l.lie(x)
 	if x.data == nil {
 		x.data = x.content.Encode()
@@ -123,15 +123,15 @@ func (l *liar) remote(to string, r repo.Remote) repo.Remote {
 		return r
 	}
 	l.told++
-	return served{r, l.serve(to, r.Objects())}
+	return sourceRemote{r, l.serve(to, r.Objects())}
 }
 
-type served struct {
+type sourceRemote struct {
 	repo.Remote
 	from repo.Source
 }
 
-func (s served) Objects() repo.Source { return s.from }
+func (s sourceRemote) Objects() repo.Source { return s.from }
 
 // silence is a source that never answers.
 type silence struct{ repo.Source }
@@ -147,16 +147,16 @@ func (silence) Gather(ctx context.Context, _ repo.Walk) error {
 	return ctx.Err()
 }
 
-// unsealed is a source that returns invalid seals.
-type unsealed struct{ repo.Source }
+// badSealSource is a source that returns invalid seals.
+type badSealSource struct{ repo.Source }
 
-func (u unsealed) Seal(context.Context, object.Hash) ([]byte, error) {
+func (u badSealSource) Seal(context.Context, object.Hash) ([]byte, error) {
 	return make([]byte, object.SealSize), nil
 }
 
 // change returns a lie that moves the branch master to another head.
 func change(head object.Hash) lie {
-	return func(x *told) {
+	return func(x *contentReply) {
 		b, _ := x.parent.tree.Branch("master")
 		b.Head = head
 		next := x.parent.tree.With(directorytree.Change{Branches: []ref.Branch{b}})
@@ -180,18 +180,18 @@ func TestLyingDelegate(t *testing.T) {
 			lie   lie
 			serve func(to string, from repo.Source) repo.Source
 		}{
-			{name: "a tree that does not follow from the change", lie: func(x *told) { x.content.Tree[0] ^= 1 }},
-			{name: "another history", lie: func(x *told) { x.content.History[0] ^= 1 }},
-			{name: "another state of the engine", lie: func(x *told) { x.content.Engine[0] ^= 1 }},
-			{name: "a content that cannot be read", lie: func(x *told) { x.data = []byte("content") }},
-			{name: "a content that nobody has", lie: func(x *told) { x.data, x.withheld = []byte("withheld"), true }},
-			{name: "stakes that nobody has changed", lie: func(x *told) {
+			{name: "a tree that does not follow from the change", lie: func(x *contentReply) { x.content.Tree[0] ^= 1 }},
+			{name: "another history", lie: func(x *contentReply) { x.content.History[0] ^= 1 }},
+			{name: "another state of the engine", lie: func(x *contentReply) { x.content.Engine[0] ^= 1 }},
+			{name: "a content that cannot be read", lie: func(x *contentReply) { x.data = []byte("content") }},
+			{name: "a content that nobody has", lie: func(x *contentReply) { x.data, x.withheld = []byte("withheld"), true }},
+			{name: "stakes that nobody has changed", lie: func(x *contentReply) {
 				x.body = append(x.body, dpos.Operation{Kind: dpos.OpStake, Key: x.by, Amount: 1})
 			}},
 			{name: "a branch that goes back", lie: change(first.Head)},
 			{name: "a head that nobody has", lie: change(object.Hash{1})},
 			{name: "no answer", serve: func(_ string, from repo.Source) repo.Source { return silence{from} }},
-			{name: "wrong seals", serve: func(_ string, from repo.Source) repo.Source { return unsealed{from} }},
+			{name: "wrong seals", serve: func(_ string, from repo.Source) repo.Source { return badSealSource{from} }},
 			{name: "an answer for one alone", serve: func(to string, from repo.Source) repo.Source {
 				if to == "d0" {
 					return from

@@ -36,7 +36,7 @@ const (
 type journalBase struct {
 	tree    *directorytree.Tree
 	history directorytree.History // history including that block
-	opening *epoch.Opening        // block that opened the epoch, and is its genesis; nil in the first epoch
+	opening *epoch.OpeningBlock   // block that opened the epoch, and is its genesis; nil in the first epoch
 }
 
 // epoch returns the height of the block that opened the journal's epoch, or 0 in the first epoch. An epoch is

@@ -14,11 +14,11 @@ import (
 // proofStore collects the certificates that prove the last final tree to a client that trusts only the
 // founding delegates.
 type proofStore struct {
-	changes     []lightclient.Certified // changes of delegates, oldest first
-	last        *blockState             // newest certified block with content
-	proof       lightclient.Certified   // certificate of last
-	content     []byte                  // content of last
-	savedHeight uint64                  // height of the last saved finality
+	changes     []lightclient.CertifiedHeader // changes of delegates, oldest first
+	last        *blockState                   // newest certified block with content
+	proof       lightclient.CertifiedHeader   // certificate of last
+	content     []byte                        // content of last
+	savedHeight uint64                        // height of the last saved finality
 	unsaved     bool
 	nextSave    time.Time // earliest time for the next save
 	restored    *snapshot // snapshot of an earlier run; nil once there is a newer snapshot
@@ -46,13 +46,13 @@ func (p *proofStore) restart(s *snapshot) {
 }
 
 // add adds the certificate of a final block.
-func (p *proofStore) add(m *blockState, c lightclient.Certified, contents *contentCache) {
+func (p *proofStore) add(m *blockState, c lightclient.CertifiedHeader, contents *contentCache) {
 	h, err := consensus.DecodeHeader(c.Raw)
 	if err != nil {
 		return
 	}
 	if h.Delegates != h.NextDelegates { // certificates may be completed out of order
-		i, known := slices.BinarySearchFunc(p.changes, m.height, func(c lightclient.Certified, height uint64) int {
+		i, known := slices.BinarySearchFunc(p.changes, m.height, func(c lightclient.CertifiedHeader, height uint64) int {
 			return cmp.Compare(c.Certificate.Height, height)
 		})
 		if !known {

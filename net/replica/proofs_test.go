@@ -20,7 +20,7 @@ func TestWhatWasNotKept(t *testing.T) {
 	c := chains.New(object.Sum([]byte("lineage")), key.FromSeed([key.SeedSize]byte{1}))
 	var p proofStore
 	var past []*blockState
-	var last lightclient.Certified
+	var last lightclient.CertifiedHeader
 	contents := newContentCache()
 	final := func(want ...int) {
 		t.Helper()

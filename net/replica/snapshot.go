@@ -150,13 +150,13 @@ func (n *Node) snapshotAt(m *blockState, state []byte) *snapshot {
 }
 
 // handleCertified stores the certificate of a final block, and schedules saveFinalityTask.
-func (n *Node) handleCertified(out consensus.Certified) {
+func (n *Node) handleCertified(out consensus.CertificateEvent) {
 	i := slices.IndexFunc(n.recentFinal, func(m *blockState) bool { return m.id == out.Certificate.ID })
 	if i < 0 {
 		return
 	}
 	m := n.recentFinal[i]
-	n.proofs.add(m, lightclient.Certified{Raw: m.raw, Certificate: out.Certificate, Keys: out.Delegates}, n.contents)
+	n.proofs.add(m, lightclient.CertifiedHeader{Raw: m.raw, Certificate: out.Certificate, Keys: out.Delegates}, n.contents)
 	if n.proofs.unsaved && !n.savingFinality {
 		n.savingFinality = true
 		time.AfterFunc(time.Until(n.proofs.nextSave), func() { n.worker.enqueue(n.saveFinalityTask) })

@@ -26,8 +26,8 @@ var (
 	engine  = flag.String("engine", directory.DPoS, "the engine of the networks in tests that name none")
 )
 
-// soaking is a network with random faults, and the results that its callers got.
-type soaking struct {
+// soakNetwork is a network with random faults, and the results that its callers got.
+type soakNetwork struct {
 	*world
 	rng  *rand.Rand
 	down map[string]bool
@@ -47,7 +47,7 @@ func TestSoak(t *testing.T) {
 // any of them, and some cancel their calls. In the end all nodes have the same heads, every accepted row
 // exists once, and so does every tag whose caller was told that it is final.
 func soakNodes(t *testing.T, long time.Duration) {
-	s := &soaking{world: newWorld(t, 5), rng: random.New(t), down: map[string]bool{}}
+	s := &soakNetwork{world: newWorld(t, 5), rng: random.New(t), down: map[string]bool{}}
 	for _, name := range s.names {
 		s.member(name).condense = 64 << 10
 	}
@@ -72,7 +72,7 @@ func soakNodes(t *testing.T, long time.Duration) {
 }
 
 // step makes one random fault or call.
-func (s *soaking) step(i int, callers *sync.WaitGroup) {
+func (s *soakNetwork) step(i int, callers *sync.WaitGroup) {
 	name := s.names[s.rng.IntN(len(s.names))]
 	m := s.member(name)
 	switch what := s.rng.IntN(20); {
@@ -116,7 +116,7 @@ func (s *soaking) step(i int, callers *sync.WaitGroup) {
 }
 
 // tag creates a tag. The result may only be unknown if the node stops or the caller cancels.
-func (s *soaking) tag(ctx context.Context, node *Node, r *repo.Repo, name string) {
+func (s *soakNetwork) tag(ctx context.Context, node *Node, r *repo.Repo, name string) {
 	err := node.Do(ctx, r, func(r *repo.Repo) error {
 		_, err := r.CreateTag(ctx, ref.Name(name), "master", "")
 		return err
@@ -131,7 +131,7 @@ func (s *soaking) tag(ctx context.Context, node *Node, r *repo.Repo, name string
 }
 
 // accounted checks all results that callers got at all nodes.
-func (s *soaking) accounted() {
+func (s *soakNetwork) accounted() {
 	for _, name := range s.names {
 		r := s.member(name).repo
 		for _, key := range s.accepted {

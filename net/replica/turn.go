@@ -206,7 +206,7 @@ func (n *Node) buildBlock(p consensus.Produce, parent *blockState, result *turnR
 		n.calls.markInBlock(result.calls, id)
 	}
 
-	n.step(consensus.Built{Raw: raw, Body: body})
+	n.step(consensus.BuildResult{Raw: raw, Body: body})
 	if idle {
 		return
 	}
@@ -219,7 +219,7 @@ func (n *Node) buildBlock(p consensus.Produce, parent *blockState, result *turnR
 // decline answers a Produce with no block. Only engines with Genesis.Prompt wait for such an answer.
 func (n *Node) decline() {
 	if n.genesis.Prompt {
-		n.step(consensus.Built{})
+		n.step(consensus.BuildResult{})
 	}
 }
 
@@ -235,7 +235,7 @@ func (n *Node) finishExecution(b *consensus.Block, parent *blockState, v executi
 	}
 	if invalid != nil {
 		n.log.Warn("block refused", "block", b.ID.Short(), "height", b.Height, "producer", b.Producer.Short(), "reason", invalid.Error())
-		n.step(consensus.Executed{ID: b.ID})
+		n.step(consensus.ExecuteResult{ID: b.ID})
 		return
 	}
 	if n.states[b.Parent] != nil {
@@ -244,7 +244,7 @@ func (n *Node) finishExecution(b *consensus.Block, parent *blockState, v executi
 			v.state.parentSnapshot = n.snapshotAt(parent, state)
 		}
 	}
-	n.step(consensus.Executed{ID: b.ID, Valid: true})
+	n.step(consensus.ExecuteResult{ID: b.ID, Valid: true})
 }
 
 // updateRefsTask moves the refs to the engine's head and last final block, and then answers the callers whose

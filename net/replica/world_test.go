@@ -131,7 +131,7 @@ func (w *world) found(r *repo.Repo, engine string, more []directory.Change) {
 	for i, name := range w.names {
 		anchor := hashchain.New(hashchain.Seed(repotest.Key(name), d.Lineage, 0), chainLength).Anchor()
 		if i == 0 {
-			changes = append(changes, directory.Change{Found: &directory.Founding{Network: directory.Network{
+			changes = append(changes, directory.Change{Found: &directory.NetworkSpec{Network: directory.Network{
 				Engine: engine, SlotMillis: slotMillis, ToleranceMillis: slotMillis / 2,
 				Seats: len(w.names), TermRounds: 10, WindowRounds: 1, CertifyEvery: 1,
 			}, Anchor: anchor, Tokens: 100}})

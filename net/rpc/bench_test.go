@@ -80,9 +80,9 @@ func BenchmarkRows(b *testing.B) {
 // BenchmarkImport is a reader of 64 MiB on its way.
 func BenchmarkImport(b *testing.B) {
 	const sizeBytes = 64 << 20
-	c := benchmark(b, &fake{importing: func(_ context.Context, in io.Reader) (repo.Imported, error) {
+	c := benchmark(b, &fake{importing: func(_ context.Context, in io.Reader) (repo.ImportResult, error) {
 		n, err := io.Copy(io.Discard, in)
-		return repo.Imported{Rows: uint64(n)}, err
+		return repo.ImportResult{Rows: uint64(n)}, err
 	}})
 	defer c.Close()
 	b.SetBytes(sizeBytes)
@@ -104,14 +104,14 @@ func (zeros) Read(b []byte) (int, error) {
 
 // BenchmarkMerge is the answer to a merge that has left out 10,000 transactions.
 func BenchmarkMerge(b *testing.B) {
-	m := repo.Merged{Excluded: make([]repo.Exclusion, 10_000)}
+	m := repo.MergeResult{Excluded: make([]repo.Exclusion, 10_000)}
 	for i := range m.Excluded {
 		m.Excluded[i] = repo.Exclusion{
 			Transaction: repo.TxID{Batch: object.Sum([]byte("batch")), Index: uint64(i)}, Reason: object.ReasonFieldChanged,
 			Table: "accounts", Key: []key.Component{key.Int(int64(i))}, Field: "balance",
 		}
 	}
-	c := benchmark(b, &fake{merge: func(context.Context) (repo.Merged, error) { return m, nil }})
+	c := benchmark(b, &fake{merge: func(context.Context) (repo.MergeResult, error) { return m, nil }})
 	defer c.Close()
 	for b.Loop() {
 		if out, err := c.Merge(b.Context(), repo.MergeRequest{}); err != nil || len(out.Excluded) != len(m.Excluded) {

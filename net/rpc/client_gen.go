@@ -32,25 +32,25 @@ func (c *Client) AddVolume(ctx context.Context, location string) error {
 }
 
 // Amend implements repo.API.
-func (c *Client) Amend(ctx context.Context, req repo.CommitRequest, force bool) (out repo.Committed, err error) {
+func (c *Client) Amend(ctx context.Context, req repo.CommitRequest, force bool) (out repo.CommitResult, err error) {
 	err = c.do(ctx, request{verb: "Amend", args: []any{req, force}, out: []any{&out}})
 	return out, err
 }
 
 // Apply implements repo.API.
-func (c *Client) Apply(ctx context.Context, operation string, transactions [][]table.Spec) (out repo.Prepared, err error) {
+func (c *Client) Apply(ctx context.Context, operation string, transactions [][]table.Spec) (out repo.PendingSummary, err error) {
 	err = c.do(ctx, request{verb: "Apply", args: []any{operation, transactions}, out: []any{&out}})
 	return out, err
 }
 
 // ApplyLines implements repo.API.
-func (c *Client) ApplyLines(ctx context.Context, in io.Reader) (out repo.Prepared, err error) {
+func (c *Client) ApplyLines(ctx context.Context, in io.Reader) (out repo.PendingSummary, err error) {
 	err = c.do(ctx, request{verb: "ApplyLines", in: in, out: []any{&out}})
 	return out, err
 }
 
 // Blame implements repo.API.
-func (c *Client) Blame(ctx context.Context, tableName string, key string, at string) (out []repo.Blamed, err error) {
+func (c *Client) Blame(ctx context.Context, tableName string, key string, at string) (out []repo.FieldBlame, err error) {
 	err = c.do(ctx, request{verb: "Blame", args: []any{tableName, key, at}, out: []any{&out}})
 	return out, err
 }
@@ -62,19 +62,19 @@ func (c *Client) Branches(ctx context.Context) (all []ref.Branch, current ref.Na
 }
 
 // Call implements repo.API.
-func (c *Client) Call(ctx context.Context, req repo.CallRequest) (out repo.Called, err error) {
+func (c *Client) Call(ctx context.Context, req repo.CallRequest) (out repo.CallResult, err error) {
 	err = c.do(ctx, request{verb: "Call", args: []any{req}, out: []any{&out}})
 	return out, err
 }
 
 // ChangeDirectory implements repo.API.
-func (c *Client) ChangeDirectory(ctx context.Context, req repo.DirectoryChange) (out repo.DirectoryChanged, err error) {
+func (c *Client) ChangeDirectory(ctx context.Context, req repo.DirectoryChange) (out repo.DirectoryChangeResult, err error) {
 	err = c.do(ctx, request{verb: "ChangeDirectory", args: []any{req}, out: []any{&out}})
 	return out, err
 }
 
 // ChangeSchema implements repo.API.
-func (c *Client) ChangeSchema(ctx context.Context, req repo.SchemaChange) (out repo.SchemaChanged, err error) {
+func (c *Client) ChangeSchema(ctx context.Context, req repo.SchemaChange) (out repo.SchemaChangeResult, err error) {
 	err = c.do(ctx, request{verb: "ChangeSchema", args: []any{req}, out: []any{&out}})
 	return out, err
 }
@@ -98,7 +98,7 @@ func (c *Client) Checkpoint(ctx context.Context, since uint64) (out []byte, err 
 }
 
 // CherryPick implements repo.API.
-func (c *Client) CherryPick(ctx context.Context, name string, message string) (out repo.Merged, err error) {
+func (c *Client) CherryPick(ctx context.Context, name string, message string) (out repo.MergeResult, err error) {
 	err = c.do(ctx, request{verb: "CherryPick", args: []any{name, message}, out: []any{&out}})
 	return out, err
 }
@@ -110,7 +110,7 @@ func (c *Client) CommandOperations(ctx context.Context) (out []oplog.Entry, err 
 }
 
 // Commit implements repo.API.
-func (c *Client) Commit(ctx context.Context, req repo.CommitRequest) (out repo.Committed, err error) {
+func (c *Client) Commit(ctx context.Context, req repo.CommitRequest) (out repo.CommitResult, err error) {
 	err = c.do(ctx, request{verb: "Commit", args: []any{req}, out: []any{&out}})
 	return out, err
 }
@@ -132,7 +132,7 @@ func (c *Client) Contracts(ctx context.Context, at string, fn func(repo.Contract
 }
 
 // CopyFiles implements repo.API.
-func (c *Client) CopyFiles(ctx context.Context, req filetable.CopyRequest) (out filetable.Changed, err error) {
+func (c *Client) CopyFiles(ctx context.Context, req filetable.CopyRequest) (out filetable.ChangeResult, err error) {
 	err = c.do(ctx, request{verb: "CopyFiles", args: []any{req}, out: []any{&out}})
 	return out, err
 }
@@ -156,7 +156,7 @@ func (c *Client) Decide(ctx context.Context, req repo.ResolveRequest) (out repo.
 }
 
 // Deepen implements repo.API.
-func (c *Client) Deepen(ctx context.Context, req repo.DeepenRequest) (out repo.Fetched, err error) {
+func (c *Client) Deepen(ctx context.Context, req repo.DeepenRequest) (out repo.FetchResult, err error) {
 	err = c.do(ctx, request{verb: "Deepen", args: []any{req}, out: []any{&out}})
 	return out, err
 }
@@ -197,7 +197,7 @@ func (c *Client) DoubledKeys(ctx context.Context, tableName string, at string) (
 }
 
 // DropExcluded implements repo.API.
-func (c *Client) DropExcluded(ctx context.Context, name string, message string) (out repo.Merged, err error) {
+func (c *Client) DropExcluded(ctx context.Context, name string, message string) (out repo.MergeResult, err error) {
 	err = c.do(ctx, request{verb: "DropExcluded", args: []any{name, message}, out: []any{&out}})
 	return out, err
 }
@@ -209,7 +209,7 @@ func (c *Client) DropStash(ctx context.Context, n uint64) (out repo.Stash, err e
 }
 
 // Erase implements repo.API.
-func (c *Client) Erase(ctx context.Context, req repo.EraseRequest) (out repo.Erased, err error) {
+func (c *Client) Erase(ctx context.Context, req repo.EraseRequest) (out repo.EraseResult, err error) {
 	err = c.do(ctx, request{verb: "Erase", args: []any{req}, out: []any{&out}})
 	return out, err
 }
@@ -231,25 +231,25 @@ func (c *Client) Excluded(ctx context.Context, rev string, fn func(repo.Exclusio
 }
 
 // Execute implements repo.API.
-func (c *Client) Execute(ctx context.Context, req repo.ExecuteRequest, fn func(repo.QueryRow) error) (out repo.Executed, err error) {
+func (c *Client) Execute(ctx context.Context, req repo.ExecuteRequest, fn func(repo.QueryRow) error) (out repo.ExecuteResult, err error) {
 	err = c.do(ctx, request{verb: "Execute", items: itemsFor(fn), args: []any{req}, out: []any{&out}})
 	return out, err
 }
 
 // Fetch implements repo.API.
-func (c *Client) Fetch(ctx context.Context, remote string, branch ref.Name) (out repo.Fetched, err error) {
+func (c *Client) Fetch(ctx context.Context, remote string, branch ref.Name) (out repo.FetchResult, err error) {
 	err = c.do(ctx, request{verb: "Fetch", args: []any{remote, branch}, out: []any{&out}})
 	return out, err
 }
 
 // FetchFiles implements repo.API.
-func (c *Client) FetchFiles(ctx context.Context, req remote.FilesRequest) (out remote.FilesFetched, err error) {
+func (c *Client) FetchFiles(ctx context.Context, req remote.FilesRequest) (out remote.FilesResult, err error) {
 	err = c.do(ctx, request{verb: "FetchFiles", args: []any{req}, out: []any{&out}})
 	return out, err
 }
 
 // Followed implements repo.API.
-func (c *Client) Followed(ctx context.Context, remote string, name ref.Name, batch object.Hash, until repo.Until) (out repo.Submitted, err error) {
+func (c *Client) Followed(ctx context.Context, remote string, name ref.Name, batch object.Hash, until repo.Until) (out repo.SubmitResult, err error) {
 	err = c.do(ctx, request{verb: "Followed", args: []any{remote, name, batch, until}, out: []any{&out}})
 	return out, err
 }
@@ -279,13 +279,13 @@ func (c *Client) Get(ctx context.Context, tableName string, key string, at strin
 }
 
 // Import implements repo.API.
-func (c *Client) Import(ctx context.Context, in io.Reader, req repo.ImportRequest) (out repo.Imported, err error) {
+func (c *Client) Import(ctx context.Context, in io.Reader, req repo.ImportRequest) (out repo.ImportResult, err error) {
 	err = c.do(ctx, request{verb: "Import", in: in, args: []any{req}, out: []any{&out}})
 	return out, err
 }
 
 // InTheWay implements repo.API.
-func (c *Client) InTheWay(ctx context.Context, m repo.Merged, limit int) (out []repo.Conflict, err error) {
+func (c *Client) InTheWay(ctx context.Context, m repo.MergeResult, limit int) (out []repo.Conflict, err error) {
 	err = c.do(ctx, request{verb: "InTheWay", args: []any{m, limit}, out: []any{&out}})
 	return out, err
 }
@@ -301,7 +301,7 @@ func (c *Client) Log(ctx context.Context, rev string, limit int, fn func(repo.Bl
 }
 
 // Merge implements repo.API.
-func (c *Client) Merge(ctx context.Context, req repo.MergeRequest) (out repo.Merged, err error) {
+func (c *Client) Merge(ctx context.Context, req repo.MergeRequest) (out repo.MergeResult, err error) {
 	err = c.do(ctx, request{verb: "Merge", args: []any{req}, out: []any{&out}})
 	return out, err
 }
@@ -361,13 +361,13 @@ func (c *Client) ProveCall(ctx context.Context, rev string, tx string) (out []by
 }
 
 // Pull implements repo.API.
-func (c *Client) Pull(ctx context.Context, req repo.PullRequest) (out repo.Pulled, err error) {
+func (c *Client) Pull(ctx context.Context, req repo.PullRequest) (out repo.PullResult, err error) {
 	err = c.do(ctx, request{verb: "Pull", args: []any{req}, out: []any{&out}})
 	return out, err
 }
 
 // PutFiles implements repo.API.
-func (c *Client) PutFiles(ctx context.Context, in io.Reader, req filetable.PutRequest) (out filetable.Changed, err error) {
+func (c *Client) PutFiles(ctx context.Context, in io.Reader, req filetable.PutRequest) (out filetable.ChangeResult, err error) {
 	err = c.do(ctx, request{verb: "PutFiles", in: in, args: []any{req}, out: []any{&out}})
 	return out, err
 }
@@ -395,7 +395,7 @@ func (c *Client) Remotes(ctx context.Context) (out []repo.RemoteInfo, err error)
 }
 
 // RemoveFiles implements repo.API.
-func (c *Client) RemoveFiles(ctx context.Context, req filetable.Selection) (out filetable.Changed, err error) {
+func (c *Client) RemoveFiles(ctx context.Context, req filetable.Selection) (out filetable.ChangeResult, err error) {
 	err = c.do(ctx, request{verb: "RemoveFiles", args: []any{req}, out: []any{&out}})
 	return out, err
 }
@@ -418,7 +418,7 @@ func (c *Client) RenameBranch(ctx context.Context, old ref.Name, name ref.Name) 
 }
 
 // Repair implements repo.API.
-func (c *Client) Repair(ctx context.Context, req repo.RepairRequest) (out repo.Repaired, err error) {
+func (c *Client) Repair(ctx context.Context, req repo.RepairRequest) (out repo.RepairResult, err error) {
 	err = c.do(ctx, request{verb: "Repair", args: []any{req}, out: []any{&out}})
 	return out, err
 }
@@ -430,19 +430,19 @@ func (c *Client) RepairVolumes(ctx context.Context, location string) (objects ui
 }
 
 // Replay implements repo.API.
-func (c *Client) Replay(ctx context.Context, req repo.ReplayRequest) (out repo.Replayed, err error) {
+func (c *Client) Replay(ctx context.Context, req repo.ReplayRequest) (out repo.ReplayResult, err error) {
 	err = c.do(ctx, request{verb: "Replay", args: []any{req}, out: []any{&out}})
 	return out, err
 }
 
 // ReplayExcluded implements repo.API.
-func (c *Client) ReplayExcluded(ctx context.Context, name string, message string) (out repo.Merged, err error) {
+func (c *Client) ReplayExcluded(ctx context.Context, name string, message string) (out repo.MergeResult, err error) {
 	err = c.do(ctx, request{verb: "ReplayExcluded", args: []any{name, message}, out: []any{&out}})
 	return out, err
 }
 
 // Reset implements repo.API.
-func (c *Client) Reset(ctx context.Context, req repo.ResetRequest) (out repo.ResetDone, err error) {
+func (c *Client) Reset(ctx context.Context, req repo.ResetRequest) (out repo.ResetResult, err error) {
 	err = c.do(ctx, request{verb: "Reset", args: []any{req}, out: []any{&out}})
 	return out, err
 }
@@ -454,19 +454,19 @@ func (c *Client) Resolve(ctx context.Context, rev string) (out branch.Block, err
 }
 
 // Restore implements repo.API.
-func (c *Client) Restore(ctx context.Context, req repo.RestoreRequest) (out repo.Restored, err error) {
+func (c *Client) Restore(ctx context.Context, req repo.RestoreRequest) (out repo.RestoreResult, err error) {
 	err = c.do(ctx, request{verb: "Restore", args: []any{req}, out: []any{&out}})
 	return out, err
 }
 
 // Revert implements repo.API.
-func (c *Client) Revert(ctx context.Context, name string, message string) (out repo.Committed, err error) {
+func (c *Client) Revert(ctx context.Context, name string, message string) (out repo.CommitResult, err error) {
 	err = c.do(ctx, request{verb: "Revert", args: []any{name, message}, out: []any{&out}})
 	return out, err
 }
 
 // RevertUnchanged implements repo.API.
-func (c *Client) RevertUnchanged(ctx context.Context, name string, message string) (out repo.Reverted, err error) {
+func (c *Client) RevertUnchanged(ctx context.Context, name string, message string) (out repo.RevertResult, err error) {
 	err = c.do(ctx, request{verb: "RevertUnchanged", args: []any{name, message}, out: []any{&out}})
 	return out, err
 }
@@ -495,13 +495,13 @@ func (c *Client) SearchLog(ctx context.Context, req repo.LogRequest, fn func(rep
 }
 
 // SetContract implements repo.API.
-func (c *Client) SetContract(ctx context.Context, name string, source []byte) (out repo.Prepared, err error) {
+func (c *Client) SetContract(ctx context.Context, name string, source []byte) (out repo.PendingSummary, err error) {
 	err = c.do(ctx, request{verb: "SetContract", args: []any{name, source}, out: []any{&out}})
 	return out, err
 }
 
 // SetContractWith implements repo.API.
-func (c *Client) SetContractWith(ctx context.Context, name string, source []byte, message string) (out repo.Prepared, err error) {
+func (c *Client) SetContractWith(ctx context.Context, name string, source []byte, message string) (out repo.PendingSummary, err error) {
 	err = c.do(ctx, request{verb: "SetContractWith", args: []any{name, source, message}, out: []any{&out}})
 	return out, err
 }
@@ -543,13 +543,13 @@ func (c *Client) StoreFile(ctx context.Context, in io.Reader) (out object.FileRe
 }
 
 // Submission implements repo.API.
-func (c *Client) Submission(ctx context.Context, name ref.Name, batch object.Hash, until mempool.Until) (out mempool.Submitted, err error) {
+func (c *Client) Submission(ctx context.Context, name ref.Name, batch object.Hash, until mempool.Until) (out mempool.SubmitResult, err error) {
 	err = c.do(ctx, request{verb: "Submission", args: []any{name, batch, until}, out: []any{&out}})
 	return out, err
 }
 
 // Submit implements repo.API.
-func (c *Client) Submit(ctx context.Context, s mempool.Submission) (out mempool.Submitted, err error) {
+func (c *Client) Submit(ctx context.Context, s mempool.Submission) (out mempool.SubmitResult, err error) {
 	err = c.do(ctx, request{verb: "Submit", args: []any{s}, out: []any{&out}})
 	return out, err
 }
@@ -591,13 +591,13 @@ func (c *Client) UndoMany(ctx context.Context, req repo.UndoRequest) (out []oplo
 }
 
 // Upgrade implements repo.API.
-func (c *Client) Upgrade(ctx context.Context, req repo.UpgradeRequest) (out repo.Upgraded, err error) {
+func (c *Client) Upgrade(ctx context.Context, req repo.UpgradeRequest) (out repo.UpgradeResult, err error) {
 	err = c.do(ctx, request{verb: "Upgrade", args: []any{req}, out: []any{&out}})
 	return out, err
 }
 
 // Verify implements repo.API.
-func (c *Client) Verify(ctx context.Context, req repo.VerifyRequest) (out repo.Verified, err error) {
+func (c *Client) Verify(ctx context.Context, req repo.VerifyRequest) (out repo.VerifyResult, err error) {
 	err = c.do(ctx, request{verb: "Verify", args: []any{req}, out: []any{&out}})
 	return out, err
 }

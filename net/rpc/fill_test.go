@@ -154,14 +154,14 @@ func (f filler) value(t reflect.Type) reflect.Value {
 // sameValue compares values that have travelled with what they were.
 func sameValue(got, want any) bool {
 	switch want.(type) {
-	case oplog.Entry, []oplog.Entry, repo.Executed: // whose empty lists and none are one
+	case oplog.Entry, []oplog.Entry, repo.ExecuteResult: // whose empty lists and none are one
 		return reflect.DeepEqual(tidy(reflect.ValueOf(got)).Interface(), tidy(reflect.ValueOf(want)).Interface())
 	}
-	g, ok := got.(repo.Pushed)
+	g, ok := got.(repo.PushResult)
 	if !ok {
 		return reflect.DeepEqual(got, want)
 	}
-	w, ok := want.(repo.Pushed)
+	w, ok := want.(repo.PushResult)
 	if !ok || (g.Behind == nil) != (w.Behind == nil) {
 		return false
 	}

@@ -98,8 +98,8 @@ func TestCallersWaitForEachOther(t *testing.T) {
 
 // A result that is too large is an error of its call, and the connection goes on.
 func TestLargeResultsAreRefused(t *testing.T) {
-	api := &fake{merge: func(context.Context) (repo.Merged, error) {
-		return repo.Merged{Target: "master", Excluded: []repo.Exclusion{{Table: strings.Repeat("t", 10000)}}}, nil
+	api := &fake{merge: func(context.Context) (repo.MergeResult, error) {
+		return repo.MergeResult{Target: "master", Excluded: []repo.Exclusion{{Table: strings.Repeat("t", 10000)}}}, nil
 	}}
 	folder, _, _ := start(t, api, func(s *Server) { s.valueBytes = 10000 })
 	c := dial(t, folder, Notes{})

@@ -58,7 +58,7 @@ func (c *Client) Operations(ctx context.Context) iter.Seq2[oplog.Entry, error] {
 }
 
 // Push implements repo.API.
-func (c *Client) Push(ctx context.Context, req repo.PushRequest) (repo.Pushed, error) {
+func (c *Client) Push(ctx context.Context, req repo.PushRequest) (repo.PushResult, error) {
 	var out wirePushResult
 	err := c.do(ctx, request{verb: "Push", args: []any{req}, out: []any{&out}})
 	return out.value(), err

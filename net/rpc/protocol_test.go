@@ -132,7 +132,7 @@ func word(t reflect.Type, structs map[string]reflect.Type) string {
 	}
 	switch t.Kind() {
 	case reflect.Struct:
-		name := doorName(t)
+		name := apiName(t)
 		structs[name] = t
 		return name
 	case reflect.Pointer:
@@ -155,9 +155,9 @@ func word(t reflect.Type, structs map[string]reflect.Type) string {
 	}
 }
 
-// doorName returns the name by which a program knows a type: package repo has all that its API speaks of,
+// apiName returns the name by which a program knows a type: package repo has all that its API speaks of,
 // wherever it is declared.
-func doorName(t reflect.Type) string {
+func apiName(t reflect.Type) string {
 	if t == reflect.TypeFor[repo.RemoteInfo]() {
 		return "repo.RemoteInfo"
 	}

@@ -26,8 +26,8 @@ import (
 type fake struct {
 	repo.API
 	rows       func(ctx context.Context, fn func(repo.Row) error) error
-	importing  func(ctx context.Context, in io.Reader) (repo.Imported, error)
-	merge      func(ctx context.Context) (repo.Merged, error)
+	importing  func(ctx context.Context, in io.Reader) (repo.ImportResult, error)
+	merge      func(ctx context.Context) (repo.MergeResult, error)
 	status     func(ctx context.Context) (repo.Status, error)
 	operations iter.Seq2[oplog.Entry, error]
 	closed     chan struct{}
@@ -37,10 +37,10 @@ func (f *fake) Rows(ctx context.Context, _, _ string, fn func(repo.Row) error) e
 	return f.rows(ctx, fn)
 }
 
-func (f *fake) Import(ctx context.Context, in io.Reader, _ repo.ImportRequest) (repo.Imported, error) {
+func (f *fake) Import(ctx context.Context, in io.Reader, _ repo.ImportRequest) (repo.ImportResult, error) {
 	return f.importing(ctx, in)
 }
-func (f *fake) Merge(ctx context.Context, _ repo.MergeRequest) (repo.Merged, error) {
+func (f *fake) Merge(ctx context.Context, _ repo.MergeRequest) (repo.MergeResult, error) {
 	return f.merge(ctx)
 }
 
@@ -227,11 +227,11 @@ func (r *countingReader) Read(b []byte) (int, error) {
 
 func TestReadersAreReadOnDemand(t *testing.T) {
 	errBad := fmt.Errorf("line 1: %w", repo.ErrColumns)
-	api := &fake{importing: func(_ context.Context, in io.Reader) (repo.Imported, error) {
+	api := &fake{importing: func(_ context.Context, in io.Reader) (repo.ImportResult, error) {
 		if _, err := io.ReadFull(in, make([]byte, 10)); err != nil {
-			return repo.Imported{}, err
+			return repo.ImportResult{}, err
 		}
-		return repo.Imported{Rows: 3}, errBad
+		return repo.ImportResult{Rows: 3}, errBad
 	}}
 	folder, _, _ := start(t, api, nil)
 	c := dial(t, folder, Notes{})
@@ -241,25 +241,25 @@ func TestReadersAreReadOnDemand(t *testing.T) {
 		t.Errorf("%+v, %v after %d reads", out, err, in.reads)
 	}
 	alive(t, c)
-	api.importing = func(_ context.Context, in io.Reader) (repo.Imported, error) {
+	api.importing = func(_ context.Context, in io.Reader) (repo.ImportResult, error) {
 		n, err := io.Copy(io.Discard, in)
-		return repo.Imported{Rows: uint64(n)}, err
+		return repo.ImportResult{Rows: uint64(n)}, err
 	}
 	if out, err := c.Import(t.Context(), strings.NewReader(strings.Repeat("x", 3<<20)), repo.ImportRequest{}); err != nil ||
 		out.Rows != 3<<20 {
 		t.Errorf("%d bytes, %v", out.Rows, err)
 	}
 	errBroken := errors.New("broken pipe of mine")
-	broken := io.MultiReader(strings.NewReader("some"), &failing{errBroken})
+	broken := io.MultiReader(strings.NewReader("some"), &failingReader{errBroken})
 	if out, err := c.Import(t.Context(), broken, repo.ImportRequest{}); !errors.Is(err, errBroken) || out.Rows != 4 {
 		t.Errorf("a reader that fails: %d bytes, %v", out.Rows, err)
 	}
 	alive(t, c)
 }
 
-type failing struct{ err error }
+type failingReader struct{ err error }
 
-func (f *failing) Read([]byte) (int, error) { return 0, f.err }
+func (f *failingReader) Read([]byte) (int, error) { return 0, f.err }
 
 func TestNotesComeBeforeTheAnswer(t *testing.T) {
 	var tell Notes
@@ -287,8 +287,8 @@ func TestNotesComeBeforeTheAnswer(t *testing.T) {
 }
 
 func TestResultsComeWithErrors(t *testing.T) {
-	folder, _, _ := start(t, &fake{merge: func(context.Context) (repo.Merged, error) {
-		return repo.Merged{Applied: 3, Excluded: []repo.Exclusion{{Table: "t"}}}, fmt.Errorf("1 transaction: %w", repo.ErrConflict)
+	folder, _, _ := start(t, &fake{merge: func(context.Context) (repo.MergeResult, error) {
+		return repo.MergeResult{Applied: 3, Excluded: []repo.Exclusion{{Table: "t"}}}, fmt.Errorf("1 transaction: %w", repo.ErrConflict)
 	}}, nil)
 	m, err := dial(t, folder, Notes{}).Merge(t.Context(), repo.MergeRequest{})
 	if !errors.Is(err, repo.ErrConflict) || m.Applied != 3 || len(m.Excluded) != 1 {
@@ -297,7 +297,7 @@ func TestResultsComeWithErrors(t *testing.T) {
 }
 
 func TestPanicIsAnErrorOfOneCall(t *testing.T) {
-	folder, _, _ := start(t, &fake{merge: func(context.Context) (repo.Merged, error) { panic("oh") }}, nil)
+	folder, _, _ := start(t, &fake{merge: func(context.Context) (repo.MergeResult, error) { panic("oh") }}, nil)
 	c := dial(t, folder, Notes{})
 	if _, err := c.Merge(t.Context(), repo.MergeRequest{}); err == nil ||
 		!strings.Contains(err.Error(), "oh") || problem.Of(t.Context(), err).ID != "bug" {
@@ -352,10 +352,10 @@ func TestNobodyServesARepositoryThatHasMoved(t *testing.T) {
 
 func TestStoppingServer(t *testing.T) {
 	begun := make(chan struct{})
-	api := &fake{merge: func(ctx context.Context) (repo.Merged, error) {
+	api := &fake{merge: func(ctx context.Context) (repo.MergeResult, error) {
 		close(begun)
 		<-ctx.Done()
-		return repo.Merged{}, ctx.Err()
+		return repo.MergeResult{}, ctx.Err()
 	}}
 	folder, stop, stopped := start(t, api, nil)
 	c := dial(t, folder, Notes{})
@@ -383,10 +383,10 @@ func TestStoppingServer(t *testing.T) {
 // TestGrace lets a call end that runs when the server is told to stop.
 func TestGrace(t *testing.T) {
 	begun, end := make(chan struct{}), make(chan struct{})
-	api := &fake{merge: func(context.Context) (repo.Merged, error) {
+	api := &fake{merge: func(context.Context) (repo.MergeResult, error) {
 		close(begun)
 		<-end
-		return repo.Merged{Applied: 1}, nil
+		return repo.MergeResult{Applied: 1}, nil
 	}}
 	folder, stop, stopped := start(t, api, func(s *Server) { s.Grace = time.Hour })
 	c := dial(t, folder, Notes{})

@@ -10,30 +10,30 @@ import (
 	"aergo/repo"
 )
 
-// wirePushResult is repo.Pushed on the wire, where an error is a fault.
+// wirePushResult is repo.PushResult on the wire, where an error is a fault.
 type wirePushResult struct {
-	repo.Pushed
+	repo.PushResult
 	Behind *fault
 }
 
 // onWire returns what stands for a value in JSON: the value itself, but for the few that
 // JSON cannot hold.
 func onWire(v any) any {
-	if p, ok := v.(repo.Pushed); ok {
-		w := wirePushResult{Pushed: p}
+	if p, ok := v.(repo.PushResult); ok {
+		w := wirePushResult{PushResult: p}
 		if p.Behind != nil {
 			w.Behind = faultOf(context.Background(), p.Behind)
 		}
-		w.Pushed.Behind = nil
+		w.PushResult.Behind = nil
 		return w
 	}
 	return v
 }
 
-// value converts w back to a repo.Pushed.
-func (w wirePushResult) value() repo.Pushed {
-	w.Pushed.Behind = w.Behind.err()
-	return w.Pushed
+// value converts w back to a repo.PushResult.
+func (w wirePushResult) value() repo.PushResult {
+	w.PushResult.Behind = w.Behind.err()
+	return w.PushResult
 }
 
 // shareRows makes rows of a schedule that are equal one row, as they are on the other side.

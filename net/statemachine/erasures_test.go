@@ -45,7 +45,7 @@ func TestErasuresThatNobodyTakes(t *testing.T) {
 			sig := repotest.Key(by).Sign(key.DomainTag, g.Lineage, id)
 			must.Do(t, w.PutSealed(object.KindTag, id, g.Encode(), sig[:]))
 		})
-		return x.edit(func(to *edited) {
+		return x.edit(func(to *editableTree) {
 			to.Tags = append(to.Tags, ref.Tag{Name: ref.Name(g.Name), Object: id, Block: g.Block})
 		})
 	}

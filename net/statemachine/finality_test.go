@@ -312,8 +312,8 @@ func TestCallsAreProvedToOthers(t *testing.T) {
 	p, err := lightclient.DecodeProof(data)
 	must.Do(t, err)
 	got, err := p.Verify(p.Claim())
-	if err != nil || got.Final == nil || got.Told == nil || string(got.Told.Answer) != string(value.AppendUint(nil, 7)) ||
-		got.Told.Events[0].Name != "sold" {
+	if err != nil || got.Final == nil || got.Call == nil || string(got.Call.Answer) != string(value.AppendUint(nil, 7)) ||
+		got.Call.Events[0].Name != "sold" {
 		t.Errorf("%+v, %v", got, err)
 	}
 }

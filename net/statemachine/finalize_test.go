@@ -46,7 +46,7 @@ func newFollowerWith(t testing.TB, fs billy.Filesystem, opts repo.Options, branc
 	repotest.Apply(t, r, repotest.PutLine("a", 1))
 	repotest.Commit(t, r, "first")
 	n := directory.Network{SlotMillis: 1000, ToleranceMillis: 100, Seats: 1, TermRounds: 10, WindowRounds: 2, CertifyEvery: 8}
-	_, err = r.ChangeDirectory(ctx, repo.DirectoryChange{Changes: []directory.Change{{Found: &directory.Founding{Network: n, Tokens: 1}}}})
+	_, err = r.ChangeDirectory(ctx, repo.DirectoryChange{Changes: []directory.Change{{Found: &directory.NetworkSpec{Network: n, Tokens: 1}}}})
 	must.Do(t, err)
 	at, err := machine(r).Tree(ctx)
 	must.Do(t, err)
@@ -66,7 +66,7 @@ func newFollowerWith(t testing.TB, fs billy.Filesystem, opts repo.Options, branc
 }
 
 // make has one row come in, and makes a block of it. It returns what was answered.
-func (f *follower) make(i int) repo.Submitted {
+func (f *follower) make(i int) repo.SubmitResult {
 	f.t.Helper()
 	ctx := f.t.Context()
 	out, err := f.repo.Submit(ctx, repotest.Draft(f.t, f.repo, "master", repotest.PutLine("a", i)))
@@ -86,32 +86,32 @@ func (f *follower) follow() {
 	must.Do(f.t, machine(f.repo).FinalizeBlock(f.t.Context(), f.at, f.at))
 }
 
-// looked counts how often files are opened and looked at, in all folders.
-type looked struct {
+// accessCounter counts how often files are opened and looked at, in all folders.
+type accessCounter struct {
 	billy.Filesystem
 	times *atomic.Int64
 }
 
-func (l looked) Open(name string) (billy.File, error) {
+func (l accessCounter) Open(name string) (billy.File, error) {
 	l.times.Add(1)
 	return l.Filesystem.Open(name)
 }
 
-func (l looked) Lstat(name string) (os.FileInfo, error) {
+func (l accessCounter) Lstat(name string) (os.FileInfo, error) {
 	l.times.Add(1)
 	return l.Filesystem.Lstat(name)
 }
 
-func (l looked) Chroot(name string) (billy.Filesystem, error) {
+func (l accessCounter) Chroot(name string) (billy.Filesystem, error) {
 	inside, err := l.Filesystem.Chroot(name)
-	return looked{inside, l.times}, err
+	return accessCounter{inside, l.times}, err
 }
 
 // A block of one branch makes a delegate look at as many files where there are many branches as where
 // there are few.
 func TestFollowingCostsWhatHasChanged(t *testing.T) {
 	files := func(branches int) int64 {
-		fs := looked{memfs.New(), new(atomic.Int64)}
+		fs := accessCounter{memfs.New(), new(atomic.Int64)}
 		f := newFollower(t, fs, branches)
 		f.make(2)
 		f.follow()

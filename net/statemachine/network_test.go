@@ -17,7 +17,7 @@ func network(w *repotest.World) *repo.Repo {
 	w.T.Helper()
 	r := w.Init("origin", "ada")
 	n := directory.Network{SlotMillis: 1000, ToleranceMillis: 100, Seats: 3, TermRounds: 10, WindowRounds: 2, CertifyEvery: 8}
-	w.Change(r, directory.Change{Found: &directory.Founding{Network: n, Tokens: 100}})
+	w.Change(r, directory.Change{Found: &directory.NetworkSpec{Network: n, Tokens: 100}})
 	if _, err := r.ChangeDirectory(w.T.Context(),
 		repo.DirectoryChange{Changes: []directory.Change{repotest.Granted("ada", "*", directory.Admin)}}); !errors.Is(err, repo.ErrDelegated) {
 		w.T.Errorf("the owner changes the Directory alone: %v", err)
@@ -104,7 +104,7 @@ func TestHistoryFromBeforeTheNetwork(t *testing.T) {
 	}
 	n := directory.Network{SlotMillis: 1000, Seats: 1, TermRounds: 1, WindowRounds: 1, CertifyEvery: 1}
 	w.Change(r, repotest.Added("ada")) // as a client
-	w.Change(r, directory.Change{Found: &directory.Founding{Network: n, Tokens: 1}})
+	w.Change(r, directory.Change{Found: &directory.NetworkSpec{Network: n, Tokens: 1}})
 	r = turn(w, r)
 	repotest.Apply(t, r, `{"op":"put","table":"t","key":"c","fields":{"n":1}}`)
 	repotest.Commit(t, r, "in the network")

@@ -355,17 +355,17 @@ const leisure = 3
 // blockSizer adapts the number of transactions in a proposal. The limit shrinks after each block, of any
 // delegate, that took too long to execute, and grows after each large block that did not.
 type blockSizer struct {
-	room   uint64        // in transactions
-	within time.Duration // limit for the execution of a block; zero before the first turn
+	capacity uint64        // in transactions
+	within   time.Duration // limit for the execution of a block; zero before the first turn
 }
 
 // startTurn starts a turn with a time limit for the execution of its blocks, and returns the limit in
 // transactions.
 func (p *blockSizer) startTurn(within time.Duration) uint64 {
-	if p.within = within; p.room == 0 {
-		p.room = firstTurnTransactions
+	if p.within = within; p.capacity == 0 {
+		p.capacity = firstTurnTransactions
 	}
-	return p.room
+	return p.capacity
 }
 
 // record records how long the execution of so many transactions has taken.
@@ -377,8 +377,8 @@ func (p *blockSizer) record(transactions uint64, took time.Duration) {
 	switch {
 	case p.within == 0:
 	case took > within:
-		p.room = max(min(p.room, transactions)*3/4, minTurnTransactions)
-	case transactions >= p.room/2:
-		p.room = min(p.room*3/2, maxTurnTransactions)
+		p.capacity = max(min(p.capacity, transactions)*3/4, minTurnTransactions)
+	case transactions >= p.capacity/2:
+		p.capacity = min(p.capacity*3/2, maxTurnTransactions)
 	}
 }

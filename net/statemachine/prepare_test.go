@@ -36,8 +36,8 @@ func TestPaceOfTurns(t *testing.T) {
 	for range 100 {
 		p.record(maxTurnTransactions, 0)
 	}
-	if p.room != maxTurnTransactions {
-		t.Errorf("room for %d at most", p.room)
+	if p.capacity != maxTurnTransactions {
+		t.Errorf("room for %d at most", p.capacity)
 	}
 }
 

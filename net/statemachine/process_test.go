@@ -42,7 +42,7 @@ func newLeagueWithin(t *testing.T, l repo.Limits) *league {
 	x := &league{t: t, w: w, ada: w.Init("ada", "ada")}
 	repotest.Put(t, x.ada, "a", "n", 1)
 	n := directory.Network{SlotMillis: 1000, ToleranceMillis: 100, Seats: 3, TermRounds: 10, WindowRounds: 2, CertifyEvery: 8}
-	w.Change(x.ada, directory.Change{Found: &directory.Founding{Network: n, Tokens: 100}})
+	w.Change(x.ada, directory.Change{Found: &directory.NetworkSpec{Network: n, Tokens: 100}})
 	first, err := machine(x.ada).Tree(t.Context())
 	must.Do(t, err)
 	x.earlier = x.turn(first, func(r *repo.Repo) {
@@ -95,8 +95,8 @@ func (x *league) turn(from *directorytree.Tree, fn func(r *repo.Repo)) *director
 	return next
 }
 
-// edited is a tree whose lists can be changed.
-type edited struct {
+// editableTree is a tree whose lists can be changed.
+type editableTree struct {
 	Service  object.Hash
 	Default  ref.Name
 	Branches []ref.Branch
@@ -104,15 +104,15 @@ type edited struct {
 }
 
 // edit returns where the tree leads to if only what it says changes.
-func (x *league) edit(change func(t *edited)) *directorytree.Tree {
-	next := &edited{x.at.Service, x.at.Default, slices.Collect(x.at.Branches()), slices.Collect(x.at.Tags())}
+func (x *league) edit(change func(t *editableTree)) *directorytree.Tree {
+	next := &editableTree{x.at.Service, x.at.Default, slices.Collect(x.at.Branches()), slices.Collect(x.at.Tags())}
 	change(next)
 	return directorytree.NewTree(next.Service, next.Default, next.Branches, next.Tags)
 }
 
 // branch changes one branch of the tree.
 func (x *league) branch(name ref.Name, change func(b *ref.Branch)) *directorytree.Tree {
-	return x.edit(func(t *edited) {
+	return x.edit(func(t *editableTree) {
 		i := slices.IndexFunc(t.Branches, func(b ref.Branch) bool { return b.Name == name })
 		change(&t.Branches[i])
 	})
@@ -129,7 +129,7 @@ func (x *league) head(t *directorytree.Tree, name ref.Name) object.Hash {
 
 // created returns the tree with a new branch from one block to another.
 func (x *league) created(root, head object.Hash) *directorytree.Tree {
-	return x.edit(func(t *edited) {
+	return x.edit(func(t *editableTree) {
 		info, err := x.ada.Directory(x.t.Context())
 		must.Do(x.t, err)
 		t.Branches = append(t.Branches,
@@ -245,7 +245,7 @@ func TestTreesThatNobodyTakes(t *testing.T) {
 			return x.branch("side", func(b *ref.Branch) { b.Root = b.Head })
 		}},
 		"a new branch with a wrong id": {want: "its id is not", next: func() *directorytree.Tree {
-			return x.edit(func(t *edited) {
+			return x.edit(func(t *editableTree) {
 				t.Branches = append(t.Branches, ref.Branch{Name: "new", ID: object.Hash{1}, Root: t.Service, Head: t.Service})
 			})
 		}},
@@ -257,30 +257,32 @@ func TestTreesThatNobodyTakes(t *testing.T) {
 			return x.created(aside, aside)
 		}},
 		"a tag that moves": {want: "cannot move", next: func() *directorytree.Tree {
-			return x.edit(func(t *edited) { t.Tags[0].Block = x.head(x.at, "master") })
+			return x.edit(func(t *editableTree) { t.Tags[0].Block = x.head(x.at, "master") })
 		}},
-		"a tag that is gone": {want: "cannot be deleted", next: func() *directorytree.Tree { return x.edit(func(t *edited) { t.Tags = nil }) }},
+		"a tag that is gone": {want: "cannot be deleted", next: func() *directorytree.Tree {
+			return x.edit(func(t *editableTree) { t.Tags = nil })
+		}},
 		"a tag whose record is another's": {want: "its record is about", next: func() *directorytree.Tree {
-			return x.edit(func(t *edited) {
+			return x.edit(func(t *editableTree) {
 				t.Tags = append(t.Tags, ref.Tag{Name: "v2", Object: t.Tags[0].Object, Block: t.Tags[0].Block})
 			})
 		}},
 		"a branch that takes its work along": {want: "is on no other branch", next: func() *directorytree.Tree {
-			return x.edit(func(t *edited) {
+			return x.edit(func(t *editableTree) {
 				t.Branches = slices.DeleteFunc(t.Branches, func(b ref.Branch) bool { return b.Name == "side" })
 			})
 		}},
 		"another default branch": {want: "the default branch cannot change", next: func() *directorytree.Tree {
-			return x.edit(func(t *edited) { t.Default = "side" })
+			return x.edit(func(t *editableTree) { t.Default = "side" })
 		}},
 		"a Directory that goes back": {want: "does not descend", next: func() *directorytree.Tree {
-			return x.edit(func(t *edited) { t.Service = x.earlier.Service })
+			return x.edit(func(t *editableTree) { t.Service = x.earlier.Service })
 		}},
 		"a fork of the Directory": {want: "does not descend", next: func() *directorytree.Tree {
 			fork := x.turn(x.earlier, func(r *repo.Repo) {
 				x.w.Change(r, directory.Change{Allot: &directory.Allotment{Name: "bob", Amount: 99}})
 			})
-			return x.edit(func(t *edited) { t.Service = fork.Service })
+			return x.edit(func(t *editableTree) { t.Service = fork.Service })
 		}},
 		"a wrong state": {want: "state", next: func() *directorytree.Tree {
 			return x.forged(func(_ store.Writer, h *object.Header) { h.State = h.Account })

@@ -48,12 +48,12 @@ func TestDelegatesKeepProtectedBranches(t *testing.T) {
 	// A rule that begins elsewhere than at the head would lock its branch.
 	moved := x.protecting("master", func(r *repo.Repo) { repotest.Put(t, r, "a", "n", 4) })
 	x.wantFault(moved, "")
-	x.wantFault(x.edit(func(t *edited) { t.Service = moved.Service }), chain.FaultProtected)
+	x.wantFault(x.edit(func(t *editableTree) { t.Service = moved.Service }), chain.FaultProtected)
 
 	protected := x.protecting("merged", nothing)
 	x.wantFault(protected, "")
 	x.at = protected
-	x.wantFault(x.edit(func(t *edited) {
+	x.wantFault(x.edit(func(t *editableTree) {
 		t.Branches = slices.DeleteFunc(t.Branches, func(b ref.Branch) bool { return b.Name == "merged" })
 	}), chain.FaultProtected)
 

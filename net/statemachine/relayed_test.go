@@ -36,7 +36,7 @@ func delegateAt(w *repotest.World, path string) (*repo.Repo, *statemachine.Sandb
 	r := w.Init(path, "ada")
 	repotest.Apply(w.T, r, repotest.PutLine("first", 1))
 	repotest.Commit(w.T, r, "first")
-	w.Change(r, directory.Change{Found: &directory.Founding{
+	w.Change(r, directory.Change{Found: &directory.NetworkSpec{
 		Network: directory.Network{SlotMillis: 1000, Seats: 1, TermRounds: 1, WindowRounds: 1, CertifyEvery: 1}, Tokens: 1,
 	}})
 	at, err := machine(r).Tree(w.T.Context())

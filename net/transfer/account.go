@@ -21,7 +21,7 @@ type merge struct {
 // come with a failure.
 type mergeReply struct {
 	Failed refusal // no code if it did not fail
-	repo.RemoteMerged
+	repo.RemoteMergeResult
 }
 
 func (m *merge) size() int { return 8 }
@@ -88,7 +88,7 @@ func (m *mergeReply) read(r *object.Reader) {
 	m.Transfer = repo.Transfer{Objects: r.Uint(), Bytes: r.Uint(), Blocks: r.Uint()}
 }
 
-func appendMergeReport(b []byte, m *repo.Merged) []byte {
+func appendMergeReport(b []byte, m *repo.MergeResult) []byte {
 	b = object.AppendArray(b, 14)
 	b = object.AppendText(b, string(m.Target))
 	b = object.AppendHash(b, m.Source)
@@ -109,7 +109,7 @@ const (
 	maxExclusions = 64 << 20 // in the report of a merge
 )
 
-func readMergeReport(r *object.Reader, m *repo.Merged) {
+func readMergeReport(r *object.Reader, m *repo.MergeResult) {
 	r.ArrayOf(14)
 	m.Target, m.Source, m.Bases, m.Block, m.Height = readOptionalName(r), r.Hash(), readHashes(r, maxBases), r.Hash(), r.Uint()
 	if len(m.Bases) == 0 {

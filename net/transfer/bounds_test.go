@@ -50,8 +50,8 @@ func newEndless(chunks int) *endless {
 func (e *endless) Home(context.Context) (repo.Home, error)       { return e.refs.Home, nil }
 func (e *endless) Refs(context.Context) (repo.RemoteRefs, error) { return e.refs, nil }
 func (e *endless) Objects() repo.Source                          { return e }
-func (e *endless) Merge(context.Context, repo.Source, repo.RemoteMerge) (repo.RemoteMerged, error) {
-	return repo.RemoteMerged{}, ErrDenied
+func (e *endless) Merge(context.Context, repo.Source, repo.RemoteMerge) (repo.RemoteMergeResult, error) {
+	return repo.RemoteMergeResult{}, ErrDenied
 }
 
 func (e *endless) Get(_ context.Context, h object.Hash) ([]byte, error) {

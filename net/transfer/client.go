@@ -275,11 +275,11 @@ func (c *Client) Objects() repo.Source { return c.source }
 
 // Merge implements repo.Remote. A merge that is asked for again after a cut is made once
 // only, as long as the other side remembers it.
-func (c *Client) Merge(ctx context.Context, from repo.Source, req repo.RemoteMerge) (repo.RemoteMerged, error) {
+func (c *Client) Merge(ctx context.Context, from repo.Source, req repo.RemoteMerge) (repo.RemoteMergeResult, error) {
 	m := &merge{RemoteMerge: req}
 	_, _ = rand.Read(m.Nonce[:]) // it never fails
 	if size := len(m.append(nil)); size > c.opts.limits.askedBytes {
-		return repo.RemoteMerged{}, fmt.Errorf("%w: %d tags at once", ErrTooLarge, len(req.Tags))
+		return repo.RemoteMergeResult{}, fmt.Errorf("%w: %d tags at once", ErrTooLarge, len(req.Tags))
 	}
 	var out *mergeReply
 	err := c.withStream(ctx, func(w *wire) error {
@@ -294,9 +294,9 @@ func (c *Client) Merge(ctx context.Context, from repo.Source, req repo.RemoteMer
 		return err
 	})
 	if err != nil {
-		return repo.RemoteMerged{}, err
+		return repo.RemoteMergeResult{}, err
 	}
-	return out.RemoteMerged, out.Failed.failure()
+	return out.RemoteMergeResult, out.Failed.failure()
 }
 
 // serveObjects serves the objects of a source until the other side reports the outcome of a request, and

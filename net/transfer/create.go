@@ -163,8 +163,8 @@ func (o *offeredRepository) Home(ctx context.Context) (repo.Home, error) {
 func (o *offeredRepository) Objects() repo.Source { return o.source }
 
 // Merge implements repo.Remote: a client takes none.
-func (o *offeredRepository) Merge(context.Context, repo.Source, repo.RemoteMerge) (repo.RemoteMerged, error) {
-	return repo.RemoteMerged{}, errors.ErrUnsupported
+func (o *offeredRepository) Merge(context.Context, repo.Source, repo.RemoteMerge) (repo.RemoteMergeResult, error) {
+	return repo.RemoteMergeResult{}, errors.ErrUnsupported
 }
 
 // Close implements repo.Remote. The stream is the conversation's.

@@ -210,7 +210,7 @@ func TestLostAnswer(t *testing.T) {
 	repotest.Put(t, bobs, "a", "n", 3)
 	head := repotest.Put(t, bobs, "b", "n", 4)
 	merges := 0
-	w.lie("up", func(r Repository) Repository { return counting{r, &merges} })
+	w.lie("up", func(r Repository) Repository { return mergeCounter{r, &merges} })
 	// The first stream is lost when the merge has been made.
 	w.client.Attempts = 5
 	first := true
@@ -236,13 +236,13 @@ func TestLostAnswer(t *testing.T) {
 	repotest.Sound(t, up)
 }
 
-// counting counts merges.
-type counting struct {
+// mergeCounter counts merges.
+type mergeCounter struct {
 	Repository
 	merges *int
 }
 
-func (c counting) Merge(ctx context.Context, from repo.Source, req repo.RemoteMerge) (repo.RemoteMerged, error) {
+func (c mergeCounter) Merge(ctx context.Context, from repo.Source, req repo.RemoteMerge) (repo.RemoteMergeResult, error) {
 	*c.merges++
 	return c.Repository.Merge(ctx, from, req)
 }

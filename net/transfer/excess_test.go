@@ -47,14 +47,14 @@ func TestMessagesHaveLimits(t *testing.T) {
 		"stored bytes":            {&objects{Sizes: []uint64{4, 0}, PlainBytes: 4, Stored: []byte(mark)}, 1, maxPartBytes},
 		"message of a merge":      {&merge{RemoteMerge: repo.RemoteMerge{Branch: "x", Message: mark}}, 1, object.MaxMessageBytes},
 		"merge bases": {
-			&mergeReply{RemoteMerged: repo.RemoteMerged{Merged: repo.Merged{Bases: hashes}}}, 2, maxBases * object.HashSize,
+			&mergeReply{RemoteMergeResult: repo.RemoteMergeResult{Merged: repo.MergeResult{Bases: hashes}}}, 2, maxBases * object.HashSize,
 		},
-		"tags that are refused":  {&mergeReply{RemoteMerged: repo.RemoteMerged{Refused: []repo.TagConflict{{Name: mark}}}}, 3, maxRefs},
+		"tags that are refused":  {&mergeReply{RemoteMergeResult: repo.RemoteMergeResult{Refused: []repo.TagConflict{{Name: mark}}}}, 3, maxRefs},
 		"batch":                  {&submit{repo.Submission{Branch: "x", Batch: []byte(mark)}}, 1, object.MaxSizeBytes},
 		"seal":                   {&submit{repo.Submission{Branch: "x", Seal: []byte(mark)}}, 1, object.SealSize},
 		"chunks":                 {&submit{repo.Submission{Branch: "x", Chunks: [][]byte{[]byte(mark)}}}, 2, object.MaxChunks},
 		"chunk":                  {&submit{repo.Submission{Branch: "x", Chunks: [][]byte{[]byte(mark)}}}, 1, object.MaxSizeBytes},
-		"why a batch is refused": {&submitReply{Submitted: repo.Submitted{Branch: "x", Refusal: mark}}, 1, maxTextBytes},
+		"why a batch is refused": {&submitReply{SubmitResult: repo.SubmitResult{Branch: "x", Refusal: mark}}, 1, maxTextBytes},
 		"finality":               {&attestReply{Finality: []byte(mark)}, 1, lightclient.MaxFinalityBytes},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -152,11 +152,11 @@ func TestLongRequestsAreNotSent(t *testing.T) {
 
 // A buffer grows with what comes, not with what is announced, and a large one is not kept.
 func TestBuffersAreSmall(t *testing.T) {
-	w := newWire(&played{r: bytes.NewReader(framed(MaxFrameBytes, make([]byte, 100)))}, Timeouts{}, limits{})
+	w := newWire(&recordedStream{r: bytes.NewReader(framed(MaxFrameBytes, make([]byte, 100)))}, Timeouts{}, limits{})
 	if _, err := w.receive(MaxFrameBytes, time.Minute); !errors.Is(err, ErrCut) || cap(w.in) > 2*growBytes {
 		t.Errorf("%d bytes are held for 100 that came, %v", cap(w.in), err)
 	}
-	w = newWire(&played{r: bytes.NewReader(whole(&list{}))}, Timeouts{}, limits{})
+	w = newWire(&recordedStream{r: bytes.NewReader(whole(&list{}))}, Timeouts{}, limits{})
 	w.in, w.out = make([]byte, 0, 3*MaxFrameBytes), make([]byte, 0, 3*MaxFrameBytes)
 	must.Do(t, w.send(&list{}))
 	if _, err := w.receive(MaxFrameBytes, time.Minute); err != nil || cap(w.in)+cap(w.out) > 2*growBytes {
@@ -170,8 +170,8 @@ type wordy struct {
 	exclusions int
 }
 
-func (r wordy) Merge(context.Context, repo.Source, repo.RemoteMerge) (repo.RemoteMerged, error) {
-	return repo.RemoteMerged{Merged: repo.Merged{Excluded: make([]repo.Exclusion, r.exclusions)}}, nil
+func (r wordy) Merge(context.Context, repo.Source, repo.RemoteMerge) (repo.RemoteMergeResult, error) {
+	return repo.RemoteMergeResult{Merged: repo.MergeResult{Excluded: make([]repo.Exclusion, r.exclusions)}}, nil
 }
 
 // A server remembers what became of merges, but no long accounts.
@@ -186,9 +186,9 @@ func TestLongAccountsAreNotRemembered(t *testing.T) {
 		c, err := w.open(t.Context(), "bob", "up")
 		must.Do(t, err)
 		out, err := c.Merge(t.Context(), c.Objects(), repo.RemoteMerge{Branch: "master"})
-		if err != nil || len(out.Merged.Excluded) != exclusions || len(w.server.answers.turns) != 1 {
+		if err != nil || len(out.Merged.Excluded) != exclusions || len(w.server.answers.attempts) != 1 {
 			t.Errorf("%d exclusions: %d are told, and %d merges remembered, %v",
-				exclusions, len(out.Merged.Excluded), len(w.server.answers.turns), err)
+				exclusions, len(out.Merged.Excluded), len(w.server.answers.attempts), err)
 		}
 	}
 	must.Do(t, c.Close())
@@ -321,7 +321,7 @@ func TestLargeBodiesAreNotOpened(t *testing.T) {
 		g, err := newGatherer(t.Context(), s, repo.Walk{Known: func(context.Context, object.Hash) (bool, error) { return false, nil }},
 			func(int) {})
 		must.Do(t, err)
-		g.ask = &objectRequester{w: newWire(&played{r: io.MultiReader()}, Timeouts{}, limits{bodyBytes: most})}
+		g.ask = &objectRequester{w: newWire(&recordedStream{r: io.MultiReader()}, Timeouts{}, limits{bodyBytes: most})}
 		g.bodies = []object.Hash{pieces[len(pieces)-1].Hash}
 		must.Do(t, g.openBodies(t.Context()))
 		if len(g.stack) > 0 != opened {
@@ -359,7 +359,7 @@ func (hoard) Stored(context.Context, object.Hash) (zstd []byte, sizeBytes int) {
 func TestHugeObjectsAreNotSent(t *testing.T) {
 	c, err := newCodec()
 	must.Do(t, err)
-	a := &objectServer{w: newWire(&played{}, Timeouts{}, limits{}), codec: c, source: hoard{}}
+	a := &objectServer{w: newWire(&recordedStream{}, Timeouts{}, limits{}), codec: c, source: hoard{}}
 	if err := a.want(t.Context(), make([]object.Hash, 1)); !errors.Is(err, store.ErrCorrupt) {
 		t.Errorf("%v", err)
 	}

@@ -125,12 +125,12 @@ type gate struct {
 	open    chan struct{}
 }
 
-func (g gate) Merge(ctx context.Context, from repo.Source, req repo.RemoteMerge) (repo.RemoteMerged, error) {
+func (g gate) Merge(ctx context.Context, from repo.Source, req repo.RemoteMerge) (repo.RemoteMergeResult, error) {
 	g.entered <- struct{}{}
 	select {
 	case <-g.open:
 	case <-ctx.Done():
-		return repo.RemoteMerged{}, ctx.Err()
+		return repo.RemoteMergeResult{}, ctx.Err()
 	}
 	return g.Repository.Merge(ctx, from, req)
 }
@@ -307,8 +307,8 @@ func TestAnswersAreForgottenInTime(t *testing.T) {
 		}
 		turn.end()
 	}
-	if len(a.turns) != most || len(a.order) != most {
-		t.Errorf("%d answers, %d in order", len(a.turns), len(a.order))
+	if len(a.attempts) != most || len(a.order) != most {
+		t.Errorf("%d answers, %d in order", len(a.attempts), len(a.order))
 	}
 	// Who asks for a merge that is being made waits for it, as long as they care to.
 	key := mergeKey{peer: "bob"}

@@ -18,10 +18,10 @@ type mergeKey struct {
 // mergeCache remembers the outcomes of merges. If an answer is lost and the client asks again, it gets the
 // stored outcome, and the merge is not made twice.
 type mergeCache struct {
-	mu    sync.Mutex
-	turns map[mergeKey]*mergeAttempt
-	order []mergeKey // of the answers, the oldest first
-	most  int
+	mu       sync.Mutex
+	attempts map[mergeKey]*mergeAttempt
+	order    []mergeKey // of the answers, the oldest first
+	most     int
 }
 
 // mergeAttempt is a merge that is in progress or finished.
@@ -33,7 +33,7 @@ type mergeAttempt struct {
 }
 
 func newMergeCache(most int) *mergeCache {
-	return &mergeCache{turns: map[mergeKey]*mergeAttempt{}, most: most}
+	return &mergeCache{attempts: map[mergeKey]*mergeAttempt{}, most: most}
 }
 
 // begin waits until no other attempt at the same merge is in progress. If the returned attempt has an answer,
@@ -41,10 +41,10 @@ func newMergeCache(most int) *mergeCache {
 func (a *mergeCache) begin(ctx context.Context, key mergeKey) (*mergeAttempt, error) {
 	for {
 		a.mu.Lock()
-		t, taken := a.turns[key]
+		t, taken := a.attempts[key]
 		if !taken {
 			t = &mergeAttempt{all: a, key: key, ended: make(chan struct{})}
-			a.turns[key] = t
+			a.attempts[key] = t
 			a.mu.Unlock()
 			return t, nil
 		}
@@ -72,12 +72,12 @@ func (t *mergeAttempt) end() {
 		close(t.ended)
 	}
 	if t.answer == nil {
-		delete(a.turns, t.key)
+		delete(a.attempts, t.key)
 		return
 	}
 	a.order = append(a.order, t.key)
 	if len(a.order) > a.most {
-		delete(a.turns, a.order[0])
+		delete(a.attempts, a.order[0])
 		a.order = a.order[1:]
 	}
 }

@@ -28,7 +28,7 @@ func samples() []message {
 	h := func(s string) object.Hash { return object.Sum([]byte(s)) }
 	b := ref.Branch{Name: "master", ID: h("id"), Root: h("root"), Head: h("head"), Nonce: 1 << 40, Parent: "other", Logic: h("logic")}
 	tags := []ref.Tag{{Name: "v1", Object: h("tag"), Block: h("head")}, {Name: "v2", Block: h("root")}}
-	account := repo.Merged{
+	account := repo.MergeResult{
 		Target: "master", Source: h("source"), Bases: []object.Hash{h("base"), h("other base")}, Block: h("block"), Height: 9, FastForward: true,
 		Applied: 1, Noop: 2, Resolved: 3, Inherited: 4, Dropped: 5, Already: 6, Forced: 7,
 		Excluded: []repo.Exclusion{
@@ -62,20 +62,20 @@ func samples() []message {
 			RemoteMerge: repo.RemoteMerge{Branch: "x", Head: h("head"), Tags: tags, Mode: object.ModeTheirs, Strict: true, Message: "m"},
 		},
 		&keepAlive{},
-		&mergeReply{RemoteMerged: repo.RemoteMerged{Merged: account, Branch: b, Created: true,
+		&mergeReply{RemoteMergeResult: repo.RemoteMergeResult{Merged: account, Branch: b, Created: true,
 			Tags: tags, Refused: []repo.TagConflict{{Name: "v1", Ours: h("a"), Theirs: h("b")}},
 			Transfer: repo.Transfer{Objects: 1, Bytes: 2, Blocks: 3}}},
 		&mergeReply{Failed: refusal{Code: CodeConflict, Text: "no"}},
 		&submit{repo.Submission{Branch: "x", Batch: []byte("batch"), Seal: make([]byte, 64), Chunks: [][]byte{[]byte("one"), []byte("two")}}},
 		&follow{Branch: "x", Batch: h("batch"), Wait: repo.UntilBlock},
-		&submitReply{Submitted: repo.Submitted{Branch: "x", Batch: h("batch"), State: repo.SubmissionAccepted, Receipt: sampleReceipt()}},
-		&submitReply{Submitted: repo.Submitted{Branch: "x", Batch: h("batch"),
+		&submitReply{SubmitResult: repo.SubmitResult{Branch: "x", Batch: h("batch"), State: repo.SubmissionAccepted, Receipt: sampleReceipt()}},
+		&submitReply{SubmitResult: repo.SubmitResult{Branch: "x", Batch: h("batch"),
 			State: repo.SubmissionSealed, Block: h("block"), Height: 9, Changed: true,
 			Runs: []object.Run{{Count: 2}, {First: 2, Count: 1, Verdict: object.VerdictExcluded}},
 			Excluded: []object.Exclusion{
 				{Index: 2, Reason: object.ReasonFieldChanged, Key: []byte("key"), Field: "n", Found: make([]byte, object.FoundSize)},
 			}}},
-		&submitReply{Submitted: repo.Submitted{Branch: "x", State: repo.SubmissionRefused, Refusal: "too late"}},
+		&submitReply{SubmitResult: repo.SubmitResult{Branch: "x", State: repo.SubmissionRefused, Refusal: "too late"}},
 		&submitReply{Failed: refusal{Code: CodeFull, Text: "no"}},
 		&submitReply{Failed: refusal{Code: CodeInvalid, Fault: branch.FaultBatchScope, Text: "no"}},
 		&mergeReply{Failed: refusal{Code: CodeInvalid, Fault: branch.FaultHeight, Text: "no"}},
@@ -159,7 +159,7 @@ func TestFormatIsFixed(t *testing.T) {
 func TestWordsTravel(t *testing.T) {
 	answer := func(words string) *mergeReply {
 		x := repo.Exclusion{Transaction: repo.TxID{Index: 3}, Reason: object.ReasonContract, Words: words}
-		return &mergeReply{RemoteMerged: repo.RemoteMerged{Merged: repo.Merged{Excluded: []repo.Exclusion{x}}}}
+		return &mergeReply{RemoteMergeResult: repo.RemoteMergeResult{Merged: repo.MergeResult{Excluded: []repo.Exclusion{x}}}}
 	}
 	m := answer("bank.pay: not yours")
 	if got, err := decode(m.append(nil)); err != nil || !reflect.DeepEqual(got, m) {
@@ -213,7 +213,7 @@ func FuzzFrames(f *testing.F) {
 	}
 	f.Add(append(framed(moreFlag|MaxFrameBytes, make([]byte, 100)), 1, 2, 3))
 	f.Fuzz(func(t *testing.T, b []byte) {
-		w := newWire(&played{r: bytes.NewReader(b)}, Timeouts{}, limits{})
+		w := newWire(&recordedStream{r: bytes.NewReader(b)}, Timeouts{}, limits{})
 		for {
 			m, err := w.receive(1<<16, time.Minute)
 			if err != nil {
@@ -229,14 +229,14 @@ func FuzzFrames(f *testing.F) {
 	})
 }
 
-// played is a stream that somebody has recorded.
-type played struct{ r io.Reader }
+// recordedStream is a stream that somebody has recorded.
+type recordedStream struct{ r io.Reader }
 
-func (p *played) Read(b []byte) (int, error)       { return p.r.Read(b) }
-func (p *played) Write(b []byte) (int, error)      { return len(b), nil }
-func (p *played) Close() error                     { return nil }
-func (p *played) SetReadDeadline(time.Time) error  { return nil }
-func (p *played) SetWriteDeadline(time.Time) error { return nil }
+func (p *recordedStream) Read(b []byte) (int, error)       { return p.r.Read(b) }
+func (p *recordedStream) Write(b []byte) (int, error)      { return len(b), nil }
+func (p *recordedStream) Close() error                     { return nil }
+func (p *recordedStream) SetReadDeadline(time.Time) error  { return nil }
+func (p *recordedStream) SetWriteDeadline(time.Time) error { return nil }
 
 // A message of many frames arrives whole, and one that is too large is not read.
 func TestLongMessages(t *testing.T) {

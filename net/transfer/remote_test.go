@@ -312,7 +312,7 @@ func remoteManyJobs(t *testing.T, w *world, y way) {
 		repotest.Put(t, clones[i], "same", "n", i+1)
 		repotest.Put(t, clones[i], fmt.Sprintf("own-%d", i), "n", i+1)
 	}
-	told := make([]repo.Pushed, jobs)
+	told := make([]repo.PushResult, jobs)
 	errs := make([]error, jobs)
 	var all sync.WaitGroup
 	for i := range jobs {

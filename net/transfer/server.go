@@ -42,7 +42,7 @@ type Repository interface {
 	Home(ctx context.Context) (repo.Home, error)
 	Refs(ctx context.Context) (repo.RemoteRefs, error)
 	Objects() repo.Source
-	Merge(ctx context.Context, from repo.Source, req repo.RemoteMerge) (repo.RemoteMerged, error)
+	Merge(ctx context.Context, from repo.Source, req repo.RemoteMerge) (repo.RemoteMergeResult, error)
 }
 
 // ServerOptions configure a Server.
@@ -51,9 +51,9 @@ type ServerOptions struct {
 	// Spool returns an existing folder for objects that are pushed to a repository, or to a new one if the
 	// name is empty.
 	Spool func(repository string) (billy.Filesystem, error)
-	// Room says how many bytes a push may bring to a repository, or to a new one if the name is empty, and
+	// Quota says how many bytes a push may bring to a repository, or to a new one if the name is empty, and
 	// the error with which more is refused, nil for no bound. It may be nil.
-	Room func(repository string) (leftBytes int64, full error)
+	Quota func(repository string) (leftBytes int64, full error)
 	// MaxPushBytes bounds what a push brings: 16 GiB if it is 0.
 	MaxPushBytes int64
 	// MaxConversations bounds how many go on at the same time: 256 if it is 0.
@@ -198,11 +198,11 @@ func (s *Server) converse(ctx context.Context, w *wire, peer string, report *Rep
 		case *bring:
 			err = s.bring(ctx, w, r, peer, name, m)
 		case *submit:
-			err = s.submit(ctx, w, r, func(ctx context.Context, to repo.Submitter) (repo.Submitted, error) {
+			err = s.submit(ctx, w, r, func(ctx context.Context, to repo.Submitter) (repo.SubmitResult, error) {
 				return submitTo(ctx, to, m.Submission)
 			})
 		case *follow:
-			err = s.submit(ctx, w, r, func(ctx context.Context, to repo.Submitter) (repo.Submitted, error) {
+			err = s.submit(ctx, w, r, func(ctx context.Context, to repo.Submitter) (repo.SubmitResult, error) {
 				return to.Submission(ctx, m.Branch, m.Batch, m.Wait)
 			})
 		default:
@@ -332,7 +332,7 @@ func (s *Server) mergeOnce(ctx context.Context, w *wire, r Repository, key merge
 
 	answer := &mergeReply{}
 	answer.Failed, err = s.withClientObjects(ctx, w, key.repository, func(from *pushedSource) (err error) {
-		answer.RemoteMerged, err = r.Merge(ctx, from, req)
+		answer.RemoteMergeResult, err = r.Merge(ctx, from, req)
 		return err
 	})
 	if err != nil {
@@ -357,8 +357,8 @@ func (s *Server) withClientObjects(
 	if err != nil {
 		return refusal{}, err
 	}
-	if s.opts.Room != nil {
-		sp.roomBytes, sp.full = s.opts.Room(repository)
+	if s.opts.Quota != nil {
+		sp.capacityBytes, sp.full = s.opts.Quota(repository)
 	}
 
 	from := newPushedSource(sp, objectRequester{w: w, codec: s.codec})

@@ -43,8 +43,8 @@ const (
 //
 // Its memory is a buffer and some 30 bytes for each object.
 type spool struct {
-	roomBytes int64 // that may still be written, as they are packed
-	full      error // refuses more; nil for no such bound
+	capacityBytes int64 // that may still be written, as they are packed
+	full          error // refuses more; nil for no such bound
 
 	fs       billy.Filesystem
 	maxBytes int64
@@ -174,9 +174,9 @@ func (s *spool) add(h object.Hash, counted, size, sealSize int, parts ...[]byte)
 		return fmt.Errorf("%w: more than %d MiB", ErrTooLarge, s.maxBytes>>20)
 	}
 	for _, part := range parts {
-		s.roomBytes -= int64(len(part))
+		s.capacityBytes -= int64(len(part))
 	}
-	if s.full != nil && s.roomBytes < 0 {
+	if s.full != nil && s.capacityBytes < 0 {
 		return s.full
 	}
 	if s.own == nil {

@@ -25,7 +25,7 @@ type follow struct {
 // submitReply says what became of a batch, or why it was not taken.
 type submitReply struct {
 	Failed refusal // no code if it did not fail
-	repo.Submitted
+	repo.SubmitResult
 }
 
 // states are those of a submission, by their numbers.
@@ -77,7 +77,7 @@ func (m *submitReply) append(b []byte) []byte {
 		b = object.AppendBytes(object.AppendBytes(b, m.Receipt.Record), m.Receipt.Seal[:])
 	}
 	b = object.AppendUint(object.AppendHash(b, m.Block), m.Height)
-	b = object.AppendExclusions(object.AppendRuns(b, m.Runs), m.Submitted.Excluded)
+	b = object.AppendExclusions(object.AppendRuns(b, m.Runs), m.SubmitResult.Excluded)
 	return object.AppendText(appendBool(b, m.Changed), clip(m.Refusal))
 }
 
@@ -105,22 +105,22 @@ func (m *submitReply) read(r *object.Reader) {
 }
 
 // submitTo hands a batch to a branch, or to the Directory.
-func submitTo(ctx context.Context, to repo.Submitter, s repo.Submission) (repo.Submitted, error) {
+func submitTo(ctx context.Context, to repo.Submitter, s repo.Submission) (repo.SubmitResult, error) {
 	if s.Branch != "" {
 		return to.Submit(ctx, s)
 	}
 	governor, ok := to.(repo.Governor)
 	if !ok {
-		return repo.Submitted{}, fmt.Errorf("the Directory %w", repo.ErrNotSubmittable)
+		return repo.SubmitResult{}, fmt.Errorf("the Directory %w", repo.ErrNotSubmittable)
 	}
 	done, err := governor.Govern(ctx, s)
-	return repo.Submitted{Batch: done.Batch, State: repo.SubmissionFinal, Block: done.Block, Height: done.Height}, err
+	return repo.SubmitResult{Batch: done.Batch, State: repo.SubmissionFinal, Block: done.Block, Height: done.Height}, err
 }
 
 // submit takes a batch, or says what became of one. The batch's author answers for it, not the
 // peer that brings it: a peer needs no right but to read.
 func (s *Server) submit(
-	ctx context.Context, w *wire, r Repository, do func(context.Context, repo.Submitter) (repo.Submitted, error),
+	ctx context.Context, w *wire, r Repository, do func(context.Context, repo.Submitter) (repo.SubmitResult, error),
 ) error {
 	to, ok := r.(repo.Submitter)
 	if !ok {
@@ -131,7 +131,7 @@ func (s *Server) submit(
 	err := keepWaiting(ctx, w, func(ctx context.Context) error {
 		out, err := do(ctx, to)
 		if answer.Failed = refusalOf(err); err == nil {
-			answer.Submitted = out
+			answer.SubmitResult = out
 		}
 		return ctx.Err()
 	})
@@ -142,30 +142,30 @@ func (s *Server) submit(
 }
 
 // Submit implements repo.Submitter. A submission that is made again after a cut is taken once.
-func (c *Client) Submit(ctx context.Context, s repo.Submission) (repo.Submitted, error) {
+func (c *Client) Submit(ctx context.Context, s repo.Submission) (repo.SubmitResult, error) {
 	m := &submit{s}
 	if size := len(m.append(nil)); size > c.opts.limits.askedBytes {
-		return repo.Submitted{}, fmt.Errorf("%w: a submission of %d bytes", ErrTooLarge, size)
+		return repo.SubmitResult{}, fmt.Errorf("%w: a submission of %d bytes", ErrTooLarge, size)
 	}
 	return c.submitted(ctx, m)
 }
 
 // Govern implements repo.Governor. A change that is handed over again after a cut is made once.
-func (c *Client) Govern(ctx context.Context, s repo.Submission) (repo.DirectoryChanged, error) {
+func (c *Client) Govern(ctx context.Context, s repo.Submission) (repo.DirectoryChangeResult, error) {
 	s.Branch = ""
 	out, err := c.Submit(ctx, s)
 	if err == nil && (out.Batch != object.Sum(s.Batch) || !out.Held()) {
 		err = fmt.Errorf("%w: the answer is to another change", ErrProtocol)
 	}
-	return repo.DirectoryChanged{Block: out.Block, Height: out.Height, Batch: out.Batch}, err
+	return repo.DirectoryChangeResult{Block: out.Block, Height: out.Height, Batch: out.Batch}, err
 }
 
 // Submission implements repo.Submitter.
-func (c *Client) Submission(ctx context.Context, name ref.Name, batch object.Hash, until repo.Until) (repo.Submitted, error) {
+func (c *Client) Submission(ctx context.Context, name ref.Name, batch object.Hash, until repo.Until) (repo.SubmitResult, error) {
 	return c.submitted(ctx, &follow{name, batch, until})
 }
 
-func (c *Client) submitted(ctx context.Context, m message) (repo.Submitted, error) {
+func (c *Client) submitted(ctx context.Context, m message) (repo.SubmitResult, error) {
 	var out *submitReply
 	err := c.withStream(ctx, func(w *wire) error {
 		err := w.send(m)
@@ -178,9 +178,9 @@ func (c *Client) submitted(ctx context.Context, m message) (repo.Submitted, erro
 		err = out.Failed.failure()
 	}
 	if err != nil {
-		return repo.Submitted{}, err
+		return repo.SubmitResult{}, err
 	}
-	return out.Submitted, nil
+	return out.SubmitResult, nil
 }
 
 var (

@@ -119,7 +119,7 @@ func TestSubmissionsAreTakenOnce(t *testing.T) {
 	keepSealing(t, up)
 	s := repotest.Draft(t, clone, "master", repotest.PutLine("b", 1))
 	w.client.Attempts = 2
-	var first repo.Submitted
+	var first repo.SubmitResult
 	for n := 1; n < 1200; n += 60 {
 		count := 0
 		once := func() int {
@@ -167,7 +167,7 @@ func TestDirectoryChangesAreMadeOnce(t *testing.T) {
 		repo.DirectoryChange{Changes: []directory.Change{{Grant: &directory.Grant{Subject: "anyone", Pattern: "*", May: directory.Read}}}})
 	must.Do(t, err)
 	w.client.Attempts = 2
-	var made repo.DirectoryChanged
+	var made repo.DirectoryChangeResult
 	for n := 1; n < 1200; n += 60 {
 		count := 0
 		once := func() int {

@@ -138,7 +138,7 @@ func (w *world) init(name, who string) *repo.Repo {
 	return w.repos[name]
 }
 
-func (w *world) tryClone(from, who string) (*repo.Repo, repo.Cloned, error) {
+func (w *world) tryClone(from, who string) (*repo.Repo, repo.CloneResult, error) {
 	return w.TryClone(fmt.Sprintf("clone %d", len(w.Paths)), who, repo.CloneRequest{From: from})
 }
 

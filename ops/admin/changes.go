@@ -23,7 +23,7 @@ import (
 type Governor interface {
 	// Govern makes a signed change of the Directory, and returns when the change is final. The rights of its
 	// author count, not those of the caller. It is idempotent. The errors are those of ChangeDirectory.
-	Govern(ctx context.Context, s mempool.Submission) (DirectoryChanged, error)
+	Govern(ctx context.Context, s mempool.Submission) (DirectoryChangeResult, error)
 }
 
 // SignDirectory signs a change on top of the newest Directory that is known here, for the producer of its
@@ -156,22 +156,22 @@ func loadSubmission(ctx context.Context, from store.Reader, batch branch.Batch) 
 
 // DirectoryDecided returns the final block of the Directory that holds a signed change; false if there is
 // none yet.
-func DirectoryDecided(ctx context.Context, r *plumbing.Repository, s mempool.Submission) (DirectoryChanged, bool, error) {
+func DirectoryDecided(ctx context.Context, r *plumbing.Repository, s mempool.Submission) (DirectoryChangeResult, bool, error) {
 	record, err := object.DecodeBatch(s.Batch)
 	if err != nil {
-		return DirectoryChanged{}, false, err
+		return DirectoryChangeResult{}, false, err
 	}
 	l, head, err := directoryHead(ctx, r)
 	if err != nil {
-		return DirectoryChanged{}, false, err
+		return DirectoryChangeResult{}, false, err
 	}
 	batch := branch.Batch{ID: object.Sum(s.Batch), Batch: record}
 	left, err := l.Undecided(ctx, head, batch)
 	if err != nil || len(left) > 0 {
-		return DirectoryChanged{}, false, err
+		return DirectoryChangeResult{}, false, err
 	}
 	by, err := mempool.FindDecision(ctx, l, head, batch, nil)
-	return DirectoryChanged{Block: by.Block, Height: by.Height, Batch: batch.ID}, err == nil, err
+	return DirectoryChangeResult{Block: by.Block, Height: by.Height, Batch: batch.ID}, err == nil, err
 }
 
 // SealDirectory makes a block of the Directory with those of the signed changes that are valid, and no block
@@ -209,16 +209,16 @@ func SealDirectory(ctx context.Context, c *plumbing.Change, all []*branch.Accept
 
 // Govern makes a signed change in a repository that its owner runs. It refuses changes of the owner's key and
 // of the network: the owner has to make them in the repository's own folder.
-func Govern(ctx context.Context, r *plumbing.Repository, s mempool.Submission) (DirectoryChanged, error) {
+func Govern(ctx context.Context, r *plumbing.Repository, s mempool.Submission) (DirectoryChangeResult, error) {
 	a, err := mempool.ReadBatch(ctx, r, s)
 	if err != nil {
-		return DirectoryChanged{}, fmt.Errorf("directory: %w", err)
+		return DirectoryChangeResult{}, fmt.Errorf("directory: %w", err)
 	}
 	if err := r.RefreshConfig(); err != nil {
-		return DirectoryChanged{}, err
+		return DirectoryChangeResult{}, err
 	}
 	if r.Config().Network {
-		return DirectoryChanged{}, plumbing.ErrDelegated
+		return DirectoryChangeResult{}, plumbing.ErrDelegated
 	}
 	err = r.Update(ctx, "directory", func(c *plumbing.Change) error {
 		if _, done, err := DirectoryDecided(ctx, r, s); done || err != nil {
@@ -249,7 +249,7 @@ func Govern(ctx context.Context, r *plumbing.Repository, s mempool.Submission) (
 		return nil
 	})
 	if err != nil {
-		return DirectoryChanged{}, err
+		return DirectoryChangeResult{}, err
 	}
 	out, _, err := DirectoryDecided(ctx, r, s)
 	return out, err

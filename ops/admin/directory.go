@@ -56,8 +56,8 @@ type DirectoryChange struct {
 	Owner string
 }
 
-// DirectoryChanged identifies the block and the batch of a change of the Directory.
-type DirectoryChanged struct {
+// DirectoryChangeResult identifies the block and the batch of a change of the Directory.
+type DirectoryChangeResult struct {
 	Block  object.Hash
 	Height uint64
 	Batch  object.Hash
@@ -158,8 +158,8 @@ func directoryHead(ctx context.Context, r *plumbing.Repository) (*branch.Ledger,
 // network other identities may sign changes of their own votes, candidacies and names. The block is sealed by
 // the owner, or by a delegate of the network. The error wraps ErrNotPermitted, or an error of package
 // directory.
-func ChangeDirectory(ctx context.Context, r *plumbing.Repository, req DirectoryChange) (DirectoryChanged, error) {
-	var out DirectoryChanged
+func ChangeDirectory(ctx context.Context, r *plumbing.Repository, req DirectoryChange) (DirectoryChangeResult, error) {
+	var out DirectoryChangeResult
 	if len(req.Message) > object.MaxMessageBytes {
 		return out, fmt.Errorf("message of %d bytes: %w: at most %d", len(req.Message), plumbing.ErrTooLarge, object.MaxMessageBytes)
 	}
@@ -205,7 +205,7 @@ func ChangeDirectory(ctx context.Context, r *plumbing.Repository, req DirectoryC
 			next.Owner = req.Owner
 		}
 		c.Config = &next
-		out = DirectoryChanged{Block: block.ID, Height: block.Height, Batch: batch.ID}
+		out = DirectoryChangeResult{Block: block.ID, Height: block.Height, Batch: batch.ID}
 		return fenceRevokedSealers(ctx, c, sealer)
 	})
 	return out, err

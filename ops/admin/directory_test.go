@@ -147,7 +147,7 @@ func TestRevokedWorkIsLeftOut(t *testing.T) {
 	w := repotest.NewWorld(t)
 	r := w.Init("origin", "ada")
 	w.Change(r, repotest.Added("bob"), repotest.Granted("bob", "*", directory.Write))
-	work := func(k string) repo.Committed {
+	work := func(k string) repo.CommitResult {
 		repotest.Apply(t, r, `{"op":"put","table":"t","key":"`+k+`","fields":{"n":1}}`)
 		c, err := r.Commit(t.Context(), repo.CommitRequest{As: "bob"})
 		must.Do(t, err)

@@ -56,32 +56,34 @@ func localCandidate(ctx context.Context, r *plumbing.Repository, d *directory.Di
 // VoteForEdition is Upgrade in a network: it publishes, by calling govern, that the candidate of this node is
 // ready for the newest edition. The network goes over with the last vote.
 func VoteForEdition(
-	ctx context.Context, r *plumbing.Repository, req UpgradeRequest, govern func(context.Context, DirectoryChange) (DirectoryChanged, error),
-) (Upgraded, error) {
+	ctx context.Context, r *plumbing.Repository, req UpgradeRequest, govern func(
+		context.Context, DirectoryChange,
+	) (DirectoryChangeResult, error),
+) (UpgradeResult, error) {
 	l, err := RefreshedLedger(ctx, r)
 	if err != nil {
-		return Upgraded{}, err
+		return UpgradeResult{}, err
 	}
 	d := l.Directory
-	out := Upgraded{From: l.Edition, To: branch.Edition, DryRun: req.DryRun, Network: true, Already: l.Edition == branch.Edition}
+	out := UpgradeResult{From: l.Edition, To: branch.Edition, DryRun: req.DryRun, Network: true, Already: l.Edition == branch.Edition}
 	if out.Already {
 		return out, nil
 	}
 	if out.Voter, err = localCandidate(ctx, r, d); err != nil {
-		return Upgraded{}, upgradeDeniedError{
+		return UpgradeResult{}, upgradeDeniedError{
 			fmt.Errorf("upgrade: %w", err),
 			"each delegate types aergo upgrade in the folder of its own node; aergo status says whose votes are missing",
 		}
 	}
 	if err := checkReservedTables(ctx, r, l); err != nil {
-		return Upgraded{}, err
+		return UpgradeResult{}, err
 	}
 	if out.Already = d.EditionOf(out.Voter) >= out.To; !out.Already && !req.DryRun {
 		if _, err := govern(ctx, editionChange(r, out.Voter, out.To)); err != nil {
-			return Upgraded{}, err
+			return UpgradeResult{}, err
 		}
 		if d, err = CurrentDirectory(ctx, r); err != nil {
-			return Upgraded{}, err
+			return UpgradeResult{}, err
 		}
 	}
 	out.Missing = slices.DeleteFunc(d.NotReadyFor(out.To), func(name string) bool { return name == out.Voter })

@@ -83,7 +83,7 @@ func Evidence(ctx context.Context, r *plumbing.Repository) ([]Contradiction, err
 		if record, known := l.Directory.Record(c.Key); known {
 			c.Name = record.Identity
 		}
-		for i, s := range [...]consensus.Sealed{e.A, e.B} {
+		for i, s := range [...]consensus.SealedHeader{e.A, e.B} {
 			h, err := consensus.DecodeHeader(s.Raw)
 			if err != nil {
 				return nil, err

@@ -29,7 +29,7 @@ func Follow(ctx context.Context, c *plumbing.Change, shown object.Hash) error {
 	r, l := c.Repo, c.Ledger
 	source, err := r.Directories.At(ctx, c.Writer, shown)
 	if err != nil || !CanFollow(l, shown) || r.IsFiltered() || !l.Directory.MayFollow(source) ||
-		source.TellsContractsAs(l.Directory.Source()) {
+		source.IsSameToContracts(l.Directory.Source()) {
 		return err
 	}
 

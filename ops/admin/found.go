@@ -81,10 +81,10 @@ type FoundRequest struct {
 
 // FoundNetwork hands a repository over to a network of delegates, with the owner as one of them. From then on
 // only blocks of the delegates' daemons change its branches.
-func FoundNetwork(ctx context.Context, r *plumbing.Repository, req FoundRequest) (DirectoryChanged, error) {
+func FoundNetwork(ctx context.Context, r *plumbing.Repository, req FoundRequest) (DirectoryChangeResult, error) {
 	d, err := CurrentDirectory(ctx, r)
 	if err != nil {
-		return DirectoryChanged{}, err
+		return DirectoryChangeResult{}, err
 	}
 	owner := directory.Identity{Name: d.Owner.Name, Key: d.Owner.Key}
 	if known := d.Identity(owner.Name); known != nil {
@@ -97,7 +97,7 @@ func FoundNetwork(ctx context.Context, r *plumbing.Repository, req FoundRequest)
 // repository's owner.
 func (req FoundRequest) Change(owner directory.Identity) DirectoryChange {
 	owner.Kind, owner.Addresses = directory.Server, req.Addresses
-	changes := []directory.Change{{Add: &owner}, {Found: &directory.Founding{Network: req.Network, Tokens: req.Tokens}}}
+	changes := []directory.Change{{Add: &owner}, {Found: &directory.NetworkSpec{Network: req.Network, Tokens: req.Tokens}}}
 	for _, t := range req.Delegates {
 		changes = append(changes,
 			directory.Change{Add: &directory.Identity{Name: t.Name, Kind: directory.Server, Key: directory.Key(t.Key), Addresses: t.Addresses()}},

@@ -19,22 +19,22 @@ import (
 // repository's delegates. It returns the receipt and the number of transactions, and leaves nothing pending.
 // If an earlier call was interrupted after its submission, the same batch is not signed again. The errors are
 // those of Commit and Submit.
-func HandOver(ctx context.Context, r *plumbing.Repository, req edit.CommitRequest) (mempool.Submitted, uint64, error) {
+func HandOver(ctx context.Context, r *plumbing.Repository, req edit.CommitRequest) (mempool.SubmitResult, uint64, error) {
 	b, err := r.CurrentBranch(ctx)
 	if err != nil {
-		return mempool.Submitted{}, 0, err
+		return mempool.SubmitResult{}, 0, err
 	}
 	contents, err := r.LoadPending(ctx, b)
 	if err != nil {
-		return mempool.Submitted{}, 0, err
+		return mempool.SubmitResult{}, 0, err
 	}
 	p := plumbing.PendingIn(contents)
 	if p == nil {
-		return mempool.Submitted{}, 0, fmt.Errorf("commit: %w: no transactions are pending", plumbing.ErrNothing)
+		return mempool.SubmitResult{}, 0, fmt.Errorf("commit: %w: no transactions are pending", plumbing.ErrNothing)
 	}
 	s, err := signPending(ctx, r, b, p, req)
 	if err != nil {
-		return mempool.Submitted{}, 0, err
+		return mempool.SubmitResult{}, 0, err
 	}
 	out, err := mempool.Submit(ctx, r, s)
 	if err != nil {

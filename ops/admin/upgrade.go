@@ -23,8 +23,8 @@ type UpgradeRequest struct {
 	DryRun bool // say what would happen, and change nothing
 }
 
-// Upgraded describes an upgrade, or a vote for one.
-type Upgraded struct {
+// UpgradeResult describes an upgrade, or a vote for one.
+type UpgradeResult struct {
 	From, To uint64 // editions
 	DryRun   bool
 	Already  bool       // the repository was of the edition before, or the vote had been given
@@ -50,18 +50,18 @@ func (e upgradeDeniedError) Hint() string { return e.hint }
 // Upgrade brings a repository to the newest edition, in one operation that an undo takes back. Branches get
 // an empty block of that edition, by which clones learn of it, and what is pending is executed again. It
 // takes the owner's key: the error wraps ErrNotPermitted without it. For a network see VoteForEdition.
-func Upgrade(ctx context.Context, r *plumbing.Repository, req UpgradeRequest) (Upgraded, error) {
+func Upgrade(ctx context.Context, r *plumbing.Repository, req UpgradeRequest) (UpgradeResult, error) {
 	if err := r.RefreshConfig(); err != nil {
-		return Upgraded{}, err
+		return UpgradeResult{}, err
 	}
 	if IsDelegated(r) {
-		return VoteForEdition(ctx, r, req, func(context.Context, DirectoryChange) (DirectoryChanged, error) {
-			return DirectoryChanged{}, upgradeDeniedError{
+		return VoteForEdition(ctx, r, req, func(context.Context, DirectoryChange) (DirectoryChangeResult, error) {
+			return DirectoryChangeResult{}, upgradeDeniedError{
 				fmt.Errorf("upgrade: %w", plumbing.ErrDelegated), "a vote needs the daemon of this node: start aergo daemon, then aergo upgrade again",
 			}
 		})
 	}
-	var out Upgraded
+	var out UpgradeResult
 	err := r.Update(ctx, "upgrade", func(c *plumbing.Change) (err error) {
 		out, err = upgrade(ctx, c, req)
 		return err
@@ -69,17 +69,17 @@ func Upgrade(ctx context.Context, r *plumbing.Repository, req UpgradeRequest) (U
 	return out, err
 }
 
-func upgrade(ctx context.Context, c *plumbing.Change, req UpgradeRequest) (Upgraded, error) {
+func upgrade(ctx context.Context, c *plumbing.Change, req UpgradeRequest) (UpgradeResult, error) {
 	r := c.Repo
 	next, err := r.FreshConfig()
 	if err != nil {
-		return Upgraded{}, err
+		return UpgradeResult{}, err
 	}
 	l, err := r.Ledger(ctx)
 	if err != nil {
-		return Upgraded{}, err
+		return UpgradeResult{}, err
 	}
-	out := Upgraded{From: l.Edition, To: branch.Edition, DryRun: req.DryRun, Already: l.Edition == branch.Edition}
+	out := UpgradeResult{From: l.Edition, To: branch.Edition, DryRun: req.DryRun, Already: l.Edition == branch.Edition}
 	if out.Already {
 		return out, nil
 	}
@@ -92,17 +92,17 @@ func upgrade(ctx context.Context, c *plumbing.Change, req UpgradeRequest) (Upgra
 		}
 	}
 	if err != nil {
-		return Upgraded{}, err
+		return UpgradeResult{}, err
 	}
 	if err := checkReservedTables(ctx, r, l); err != nil {
-		return Upgraded{}, err
+		return UpgradeResult{}, err
 	}
 
 	next.Edition, out.Remotes = out.To, slices.Sorted(maps.Keys(next.Remotes))
 	if !r.IsFiltered() { // which makes no blocks, and has nothing pending
 		u := upgradeJob{branchMarker{change: c, owner: owner}}
 		if out.Branches, err = u.run(ctx, next, req.DryRun); err != nil {
-			return Upgraded{}, err
+			return UpgradeResult{}, err
 		}
 	}
 	if req.DryRun {

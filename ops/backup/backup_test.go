@@ -219,17 +219,19 @@ func TestBundles(t *testing.T) {
 	must.Do(t, r.Close())
 }
 
-// denied is the lock of a folder in which this user may only read.
-type denied struct{}
+// readOnlyLock is the lock of a folder in which this user may only read.
+type readOnlyLock struct{}
 
-func (denied) Acquire(context.Context, func(string)) (func(), error) { return nil, os.ErrPermission }
+func (readOnlyLock) Acquire(context.Context, func(string)) (func(), error) {
+	return nil, os.ErrPermission
+}
 
 // TestBackupByReader wants who may only read to be told what he can do.
 func TestBackupByReader(t *testing.T) {
 	w := repotest.NewWorld(t)
 	repotest.Put(t, w.Init("a", "ada"), "first", "n", 1)
 	opts := w.Options("bob")
-	opts.Lock = denied{}
+	opts.Lock = readOnlyLock{}
 	r, err := repo.Open(w.Paths["a"], opts)
 	must.Do(t, err)
 	to := faultfs.New()

@@ -70,7 +70,7 @@ func List(ctx context.Context, r *plumbing.Repository) ([]Volume, error) {
 // Add makes a repository keep another copy of its contents at a location, and copies them there. Other
 // commands can run meanwhile.
 func Add(ctx context.Context, r *plumbing.Repository, location string) error {
-	if location != OwnPlace && !backend.IsStore(location) && !filepath.IsAbs(location) {
+	if location != OwnLocation && !backend.IsStore(location) && !filepath.IsAbs(location) {
 		return fmt.Errorf("%w: %q is not an absolute path", ErrVolume, location)
 	}
 	if slices.Contains(volumeLocations(r), location) {

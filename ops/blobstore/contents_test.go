@@ -242,7 +242,7 @@ func TestFetchStoresNoWrongBytes(t *testing.T) {
 func TestFetchAsksForRoomFirst(t *testing.T) {
 	r := create(t, faultfs.New())
 	from, small := offering(t, []byte("small"))
-	r.Opts.Room = func(moreBytes int64) error {
+	r.Opts.CheckQuota = func(moreBytes int64) error {
 		if moreBytes > 100 {
 			return plumbing.ErrQuota
 		}

@@ -235,7 +235,7 @@ func (o *objectStore) StoredBytes() (int64, error) {
 }
 
 // Share implements store.Sharer. Values in volumes are not shared.
-func (o *objectStore) Share() (*store.Shared, error) {
+func (o *objectStore) Share() (*store.SharedPacks, error) {
 	if yes, err := o.valuesInVolumes(); yes || err != nil {
 		return nil, err
 	}

@@ -98,7 +98,7 @@ func (i fileIdentity) matches(b fileIdentity) bool {
 
 // accessTo returns what a repository may do with a volume that is there.
 func accessTo(r *plumbing.Repository, v *volume) (volumeAccess, error) {
-	if v.location == OwnPlace {
+	if v.location == OwnLocation {
 		return mayFree, nil
 	}
 	text, err := plumbing.ReadFile(v.fs, volumeFile, 1<<16)
@@ -134,7 +134,7 @@ func (s *Volumes) checkWritable(v *volume) error {
 // lost. If that folder may serve copies of the repository as well, claim makes another one, and fills it from
 // the volumes.
 func claimFolder(ctx context.Context, r *plumbing.Repository, location string) error {
-	if location == OwnPlace {
+	if location == OwnLocation {
 		return nil
 	}
 	v, err := openVolume(r, location)

@@ -23,8 +23,8 @@ import (
 	"aergo/repo/store/backend"
 )
 
-// OwnPlace names the repository's own folder among its volumes.
-const OwnPlace = "own"
+// OwnLocation names the repository's own folder among its volumes.
+const OwnLocation = "own"
 
 // ErrVolume says that a volume is absent, or cannot be used as requested.
 var ErrVolume = problem.New("contents.volume", "volume not usable")
@@ -69,7 +69,7 @@ func (c *volumeCache) Close() error {
 
 func (v *volume) close() error {
 	err := v.disk.Close()
-	if s := v.bucketFolder(); s != nil && v.location != OwnPlace {
+	if s := v.bucketFolder(); s != nil && v.location != OwnLocation {
 		err = errors.Join(err, s.Close())
 	}
 	return err
@@ -80,7 +80,7 @@ func volumeLocations(r *plumbing.Repository) []string {
 	if all := r.Config().Volumes; len(all) > 0 {
 		return all
 	}
-	return []string{OwnPlace}
+	return []string{OwnLocation}
 }
 
 // Open returns the volumes that are there. It fails if none is.
@@ -128,7 +128,7 @@ func volumeCacheOf(r *plumbing.Repository) *volumeCache {
 
 func openVolume(r *plumbing.Repository, location string) (*volume, error) {
 	end := ""
-	if location != OwnPlace {
+	if location != OwnLocation {
 		var err error
 		if end, err = claimedSuffix(r, location); err != nil {
 			return nil, err
@@ -162,7 +162,7 @@ func openNamed(r *plumbing.Repository, location, end string) (*volume, error) {
 const cachesFolder = "volumes"
 
 func folderOf(r *plumbing.Repository, location, end string) (billy.Filesystem, error) {
-	if location == OwnPlace {
+	if location == OwnLocation {
 		return r.FS.Chroot(plumbing.ContentsFolder)
 	}
 	caches := r.Opts.DerivedPath
@@ -193,7 +193,7 @@ func reopenVolume(r *plumbing.Repository, location, end string) (*volume, error)
 }
 
 func (v *volume) isPresent() bool {
-	if v.location == OwnPlace {
+	if v.location == OwnLocation {
 		return true
 	}
 	_, err := v.fs.Stat(volumeFile)
@@ -228,7 +228,7 @@ func (v *volume) recordResponse(err error) {
 // atomically runs fn so that what it changes in the volume happens as one change, where files can change so.
 func (v *volume) atomically(ctx context.Context, fn func() error) error {
 	s := v.bucketFolder()
-	if s == nil || v.location == OwnPlace { // whose changes belong to those of the repository
+	if s == nil || v.location == OwnLocation { // whose changes belong to those of the repository
 		return fn()
 	}
 	err := s.Whole(ctx, "", fn)
@@ -293,7 +293,7 @@ func (s *Volumes) Each(ctx context.Context, fn func(store.Info) error) error {
 func (s *Volumes) EachStore(fn func(name string, disk *store.Disk) error) error {
 	for _, v := range s.all {
 		name := v.location
-		if name == OwnPlace {
+		if name == OwnLocation {
 			name = plumbing.ContentsFolder
 		}
 		if err := fn(name, v.disk); err != nil {
@@ -307,7 +307,7 @@ func (s *Volumes) EachStore(fn func(name string, disk *store.Disk) error) error 
 func (s *Volumes) Folders() []billy.Filesystem {
 	var all []billy.Filesystem
 	for _, v := range s.all {
-		if v.location != OwnPlace {
+		if v.location != OwnLocation {
 			all = append(all, v.fs)
 		}
 	}

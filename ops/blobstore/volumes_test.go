@@ -42,7 +42,7 @@ func TestEachVolumeHasEverything(t *testing.T) {
 	wantContent(t, r, after, []byte("after"))
 
 	copied, err := blobstore.Repair(t.Context(), r, "")
-	if left := lacks(t, r)[blobstore.OwnPlace]; err != nil || copied != 2 || left != 0 {
+	if left := lacks(t, r)[blobstore.OwnLocation]; err != nil || copied != 2 || left != 0 {
 		t.Errorf("a repair copies %d objects and leaves %d out: %v", copied, left, err)
 	}
 }
@@ -56,7 +56,7 @@ func TestAVolumeCatchesUpWhenItIsBack(t *testing.T) {
 	if _, err := os.Stat(location); err == nil || len(blobstore.OfflineVolumes(r)) != 1 {
 		t.Errorf("away are %q, and the mount point was written to or not: %v", blobstore.OfflineVolumes(r), err)
 	}
-	if err := blobstore.Remove(t.Context(), r, blobstore.OwnPlace); !errors.Is(err, blobstore.ErrVolume) {
+	if err := blobstore.Remove(t.Context(), r, blobstore.OwnLocation); !errors.Is(err, blobstore.ErrVolume) {
 		t.Errorf("removing the only volume that is there: %v", err)
 	}
 
@@ -64,7 +64,7 @@ func TestAVolumeCatchesUpWhenItIsBack(t *testing.T) {
 	if n := lacks(t, r)[location]; n != 1 {
 		t.Errorf("it lacks %d objects, want 1", n)
 	}
-	must.Do(t, blobstore.Remove(t.Context(), r, blobstore.OwnPlace)) // which fills the other one first
+	must.Do(t, blobstore.Remove(t.Context(), r, blobstore.OwnLocation)) // which fills the other one first
 	if now := lacks(t, r); len(now) != 1 || now[location] != 0 {
 		t.Errorf("the volumes lack %v", now)
 	}
@@ -72,7 +72,7 @@ func TestAVolumeCatchesUpWhenItIsBack(t *testing.T) {
 
 func TestPlacesThatAreRefused(t *testing.T) {
 	r := create(t, durable.Disk(t.TempDir()))
-	for _, location := range []string{"relative", blobstore.OwnPlace, filepath.Join(t.TempDir(), "unmounted")} {
+	for _, location := range []string{"relative", blobstore.OwnLocation, filepath.Join(t.TempDir(), "unmounted")} {
 		if err := blobstore.Add(t.Context(), r, location); !errors.Is(err, blobstore.ErrVolume) {
 			t.Errorf("%s: %v", location, err)
 		}
@@ -87,7 +87,7 @@ func TestCopiesLeaveTheVolumeToItsOwner(t *testing.T) {
 	folder, copied, location := t.TempDir(), t.TempDir(), t.TempDir()
 	owner := create(t, durable.Disk(folder))
 	must.Do(t, blobstore.Add(t.Context(), owner, location))
-	must.Do(t, blobstore.Remove(t.Context(), owner, blobstore.OwnPlace))
+	must.Do(t, blobstore.Remove(t.Context(), owner, blobstore.OwnLocation))
 	ref := put(t, owner, []byte("the owner's"))
 
 	must.Do(t, os.CopyFS(copied, os.DirFS(folder)))

@@ -36,27 +36,27 @@ var ErrArguments = problem.New("repo.arguments", "wrong arguments")
 
 // Call calls a function of a contract, and makes the call pending, unless it is a dry run or the function
 // only answers. The error wraps edit.ErrRefused if the contract or a rule refuses it.
-func (v Service) Call(ctx context.Context, req CallRequest) (edit.Called, error) {
+func (v Service) Call(ctx context.Context, req CallRequest) (edit.CallResult, error) {
 	s, err := query.StateNow(ctx, v.in, req.At)
 	if err != nil {
-		return edit.Called{}, err
+		return edit.CallResult{}, err
 	}
 	c, _, err := findProgram(ctx, s, req.Contract)
 	if err != nil {
-		return edit.Called{}, err
+		return edit.CallResult{}, err
 	}
 	out, err := v.call(ctx, s, c, req)
 	return out, addModuleHint(err, c, req.Function)
 }
 
 // call is Call on a state that has the contract c, or with nil none of its name.
-func (v Service) call(ctx context.Context, s query.Snapshot, c *vm.Contract, req CallRequest) (out edit.Called, err error) {
+func (v Service) call(ctx context.Context, s query.Snapshot, c *vm.Contract, req CallRequest) (out edit.CallResult, err error) {
 	if c != nil && c.Function(req.Function) != nil && c.HasRun(c.Function(req.Function)) {
-		return edit.Called{}, upgradedError{req.Contract, req.Function, c.Language.Number == languages.WebAssembly}
+		return edit.CallResult{}, upgradedError{req.Contract, req.Function, c.Language.Number == languages.WebAssembly}
 	}
 	if len(req.Words) > 0 {
 		if req.Args, err = parseArguments(ctx, v.in, c, &req); err != nil {
-			return edit.Called{}, err
+			return edit.CallResult{}, err
 		}
 	}
 

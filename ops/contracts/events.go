@@ -97,7 +97,7 @@ func (s *eventStream) resumePosition(ctx context.Context, head branch.Block, pos
 			return from, err
 		}
 		if !isKnown {
-			return from, fmt.Errorf("block %s: %w", at.block.Short(), ErrPlace)
+			return from, fmt.Errorf("block %s: %w", at.block.Short(), ErrPosition)
 		}
 		b, err := s.ledger.Block(ctx, at.block)
 		if err != nil {
@@ -233,10 +233,10 @@ func (s *eventStream) wasEmitted(ctx context.Context, tx exchange.TxID, n int) (
 func eachEvent(ctx context.Context, l *branch.Ledger, b branch.Block, fn func(n, ofCall int, e TracedEvent) error) error {
 	n := 0
 	return l.Trace(ctx, b, func(t branch.TxTrace) error {
-		if t.Told == nil {
+		if t.Output == nil {
 			return nil
 		}
-		for i, e := range t.Told.Events {
+		for i, e := range t.Output.Events {
 			n++
 			err := fn(n, i+1, TracedEvent{
 				Event: e, Block: b.ID, Height: b.Height, Time: exchange.TimeOf(b.TimeMillis), Author: t.Batch.Author,

@@ -105,50 +105,50 @@ func languageOfRules(edition uint64) uint64 {
 
 // SetContract adds pending transactions that store a contract under a name, and make the tables of a program.
 // The source must compile and pass the test cases in its comments.
-func (v Service) SetContract(ctx context.Context, name string, source []byte) (edit.Prepared, error) {
+func (v Service) SetContract(ctx context.Context, name string, source []byte) (edit.PendingSummary, error) {
 	return v.SetContractWith(ctx, name, source, "")
 }
 
 // SetContractWith is SetContract with the message for a module's instantiate, if the contract is new, or else
 // for its migrate. The empty one stands for {}. The error wraps ErrArguments if there is a message and
 // nothing takes it.
-func (v Service) SetContractWith(ctx context.Context, name string, source []byte, message string) (edit.Prepared, error) {
+func (v Service) SetContractWith(ctx context.Context, name string, source []byte, message string) (edit.PendingSummary, error) {
 	if _, builtin := resolver.BuiltinSource(name); builtin {
-		return edit.Prepared{}, fmt.Errorf("contract %q: %w: a built-in contract has this name", name, ref.ErrBadName)
+		return edit.PendingSummary{}, fmt.Errorf("contract %q: %w: a built-in contract has this name", name, ref.ErrBadName)
 	}
 	if name == "" || len(name) > branch.MaxLogicNameBytes || value.CheckName(name) != nil {
-		return edit.Prepared{}, fmt.Errorf("contract %q: %w", name, ref.ErrBadName)
+		return edit.PendingSummary{}, fmt.Errorf("contract %q: %w", name, ref.ErrBadName)
 	}
 	l, err := v.in.Ledger(ctx)
 	if err != nil {
-		return edit.Prepared{}, err
+		return edit.PendingSummary{}, err
 	}
 	language, isProgram := detectLanguage(source, l.Edition)
 	if isProgram && strings.Contains(name, ".") {
-		return edit.Prepared{}, fmt.Errorf("contract %q: %w: functions are called as CONTRACT.FUNCTION, so its name cannot have a dot",
+		return edit.PendingSummary{}, fmt.Errorf("contract %q: %w: functions are called as CONTRACT.FUNCTION, so its name cannot have a dot",
 			name, ref.ErrBadName)
 	}
 
 	tested, err := testAtEdition(ctx, repoSurroundings{v}, TestRequest{Name: name, Source: source}, l.Edition)
 	if err != nil {
-		return edit.Prepared{}, err
+		return edit.PendingSummary{}, err
 	}
 	for _, tried := range tested.Tried {
 		switch t := Plain(tried); {
 		case tried.Holds:
 		case isProgram:
-			return edit.Prepared{}, &ProgramError{
+			return edit.PendingSummary{}, &ProgramError{
 				&lang.Error{Line: t.Line, Column: 1, Message: t.Case + " comes to " + t.Got + ", not to " + cmp.Or(t.Want, "an answer")},
 			}
 		default:
-			return edit.Prepared{}, fmt.Errorf("%w: line %d: %s answers %s, not %s", resolver.ErrProgram, t.Line, t.Case, t.Got, t.Want)
+			return edit.PendingSummary{}, fmt.Errorf("%w: line %d: %s answers %s, not %s", resolver.ErrProgram, t.Line, t.Case, t.Got, t.Want)
 		}
 	}
 	if isProgram {
 		return setProgram(ctx, v.in, name, language, string(source), message)
 	}
 	if message != "" {
-		return edit.Prepared{}, unusedMessageError(name)
+		return edit.PendingSummary{}, unusedMessageError(name)
 	}
 	row := contractRow(name, kindResolver, value.Field{Name: contractSource, Enc: value.AppendText(nil, string(source))})
 	if rules := languageOfRules(l.Edition); rules != resolver.LanguageSQLite {

@@ -29,8 +29,8 @@ func withPuppet(t *testing.T, w *repotest.World, module string) *repo.Repo {
 	return r
 }
 
-// tell calls a function of the module, and returns its answer.
-func tell(t *testing.T, r *repo.Repo, function, message string) string {
+// callModule calls a function of the module, and returns its answer.
+func callModule(t *testing.T, r *repo.Repo, function, message string) string {
 	t.Helper()
 	done, err := r.Call(t.Context(), repo.CallRequest{Call: table.Call{Contract: "a", Function: function}, Words: []string{message}})
 	must.Do(t, err)
@@ -38,9 +38,9 @@ func tell(t *testing.T, r *repo.Repo, function, message string) string {
 	return string(text)
 }
 
-func wantTold(t *testing.T, r *repo.Repo, message, want string) {
+func wantAnswer(t *testing.T, r *repo.Repo, message, want string) {
 	t.Helper()
-	if got := tell(t, r, "query", message); got != want {
+	if got := callModule(t, r, "query", message); got != want {
 		t.Errorf("%s answers %q, want %q", message, got, want)
 	}
 }
@@ -54,7 +54,7 @@ func TestCallsOfAModuleRunInParallel(t *testing.T) {
 	wantLists(t, r, staff)
 	other := w.Clone("firm", "other", "bob")
 	repotest.Sound(t, other)
-	wantTold(t, other, "get 17/seen", "17/n=x,")
+	wantAnswer(t, other, "get 17/seen", "17/n=x,")
 }
 
 // A merge runs calls again, leaves out those that are refused then, and compares edits of other tables by
@@ -68,12 +68,12 @@ func TestCallsOfAModuleMerge(t *testing.T) {
 	booking := "inc booked;" + modules.Send(modules.Execute("seats", `{"take":{"seat":1}}`, "never", ""))
 
 	repotest.CheckoutNew(t, r, "side")
-	tell(t, r, "execute", "inc n")
-	tell(t, r, "execute", booking)
+	callModule(t, r, "execute", "inc n")
+	callModule(t, r, "execute", booking)
 	repotest.Put(t, r, "x", "theirs", 1)
 	repotest.Checkout(t, r, "master")
-	tell(t, r, "execute", "inc n")
-	tell(t, r, "execute", booking)
+	callModule(t, r, "execute", "inc n")
+	callModule(t, r, "execute", booking)
 	repotest.Put(t, r, "x", "ours", 2)
 
 	merged, err := r.Merge(t.Context(), repo.MergeRequest{Source: "side"})
@@ -81,7 +81,7 @@ func TestCallsOfAModuleMerge(t *testing.T) {
 	if len(merged.Excluded) != 1 {
 		t.Errorf("the merge leaves out %+v", merged.Excluded)
 	}
-	wantTold(t, r, "get n;get booked", "xxx")
+	wantAnswer(t, r, "get n;get booked", "xxx")
 	repotest.WantField(t, r, "x", "theirs", "1")
 	repotest.WantField(t, r, "x", "ours", "2")
 	repotest.Sound(t, r)
@@ -109,10 +109,10 @@ func TestAModuleIsMigratedOnce(t *testing.T) {
 	repotest.Commit(t, r, "Ours")
 	_, err := r.Merge(t.Context(), repo.MergeRequest{Source: "side"})
 	must.Do(t, err)
-	wantTold(t, r, "get n", "x")
+	wantAnswer(t, r, "get n", "x")
 
 	must.Do(t, set(modules.Puppet, "inc n"))
-	wantTold(t, r, "get n", "xx")
+	wantAnswer(t, r, "get n", "xx")
 	repotest.Commit(t, r, "Back")
 	repotest.Sound(t, r)
 }
@@ -126,7 +126,7 @@ func TestALargeModule(t *testing.T) {
 	large := modules.Version(modules.Puppet, string(noise))
 	w := repotest.NewWorld(t)
 	r := withPuppet(t, w, large)
-	tell(t, r, "execute", "inc n")
+	callModule(t, r, "execute", "inc n")
 	repotest.Commit(t, r, "A call")
 	_, err := r.SetContract(t.Context(), "a", []byte(modules.Puppet))
 	must.Do(t, err)
@@ -135,7 +135,7 @@ func TestALargeModule(t *testing.T) {
 	must.Do(t, err)
 
 	other := w.Clone("firm", "other", "bob")
-	wantTold(t, other, "get n", "x")
+	wantAnswer(t, other, "get n", "x")
 	if c, err := other.Contract(t.Context(), "a", ""); err != nil || string(c.Source) != large {
 		t.Errorf("a clone has %d bytes of it: %v", len(c.Source), err)
 	}
@@ -175,7 +175,7 @@ func TestScansOfAModuleAgreeWithAMap(t *testing.T) {
 				commands = append(commands, fmt.Sprint("put ", k, " ", round))
 			}
 		}
-		if got := tell(t, r, "execute", strings.Join(commands, ";")); got != want.String() {
+		if got := callModule(t, r, "execute", strings.Join(commands, ";")); got != want.String() {
 			t.Fatalf("%q finds %q, want %q", commands, got, want.String())
 		}
 		if round%6 == 5 {

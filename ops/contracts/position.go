@@ -10,8 +10,8 @@ import (
 	"aergo/repo/object"
 )
 
-// ErrPlace says that a position is not one of an event of the branch.
-var ErrPlace = problem.New("repo.place", "no such place among the events")
+// ErrPosition says that a position is not one of an event of the branch.
+var ErrPosition = problem.New("repo.place", "no such place among the events")
 
 // eventPosition is a point among the events of a chain: BLOCK.N is behind the N-th event of a block, and
 // BLOCK behind all of them.
@@ -27,8 +27,8 @@ const allEmitted = math.MaxInt
 // one, on which the calls whose events were already emitted appear again. Until that merge is passed, a
 // position names where the earlier chains were left, too: PLACE-PLACE.
 const (
-	placeSeparator = "-"
-	maxPositions   = 64
+	positionSeparator = "-"
+	maxPositions      = 64
 )
 
 func (p eventPosition) String() string {
@@ -44,7 +44,7 @@ func formatPositions(at eventPosition, left []mergedChain) string {
 	for _, l := range left {
 		parts = append(parts, l.String())
 	}
-	return strings.Join(parts, placeSeparator)
+	return strings.Join(parts, positionSeparator)
 }
 
 // parsePositions reads what formatPositions writes, and nothing of an empty text.
@@ -54,7 +54,7 @@ func parsePositions(text string) ([]eventPosition, error) {
 	}
 
 	var all []eventPosition
-	for part := range strings.SplitSeq(text, placeSeparator) {
+	for part := range strings.SplitSeq(text, positionSeparator) {
 		id, number, isCounted := strings.Cut(part, ".")
 		block, err := object.ParseHash(id)
 		at := eventPosition{block, allEmitted}
@@ -62,7 +62,7 @@ func parsePositions(text string) ([]eventPosition, error) {
 			at.emitted, err = strconv.Atoi(number)
 		}
 		if all = append(all, at); err != nil || at.emitted < 0 || len(all) > maxPositions {
-			return nil, fmt.Errorf("%.80q: %w", text, ErrPlace)
+			return nil, fmt.Errorf("%.80q: %w", text, ErrPosition)
 		}
 	}
 	return all, nil

@@ -29,14 +29,14 @@ type deployment struct {
 // setProgram adds pending transactions for a program, its tables, and its upgrades that have not run yet.
 func setProgram(
 	ctx context.Context, r *plumbing.Repository, name string, language languages.Language, source, message string,
-) (edit.Prepared, error) {
+) (edit.PendingSummary, error) {
 	p, err := language.CompileAs(name, source)
 	if err != nil {
-		return edit.Prepared{}, programError(err)
+		return edit.PendingSummary{}, programError(err)
 	}
 	fields, err := vm.SourceFields(source, language)
 	if err != nil {
-		return edit.Prepared{}, programError(err)
+		return edit.PendingSummary{}, programError(err)
 	}
 	row := contractRow(name, vm.KindProgram, fields...)
 	if language.Number != languages.First {
@@ -145,7 +145,7 @@ func (s *deployment) closeCallees(name string, seen map[string]bool) error {
 }
 
 // closeCallee closes a contract that a closed one calls, or refuses it.
-func (s *deployment) closeCallee(caller string, out lang.Outside) error {
+func (s *deployment) closeCallee(caller string, out lang.ExternalFunction) error {
 	called, closed, err := s.findContract(out.Contract)
 	refusal := &lang.Error{Message: caller + " " + vm.CallsOpen + ": "}
 	switch {

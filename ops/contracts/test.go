@@ -54,9 +54,9 @@ func Test(ctx context.Context, in Surroundings, req TestRequest) (TestResult, er
 
 // Compile compiles the source of a contract by itself, and returns the results of the test cases in its
 // comments.
-func Compile(ctx context.Context, source []byte) ([]sql.Tried, error) {
+func Compile(ctx context.Context, source []byte) ([]sql.CaseResult, error) {
 	tested, err := Test(ctx, nil, TestRequest{Name: "contract", Source: source})
-	var out []sql.Tried
+	var out []sql.CaseResult
 	for _, t := range tested.Tried {
 		out = append(out, Plain(t))
 	}
@@ -64,8 +64,8 @@ func Compile(ctx context.Context, source []byte) ([]sql.Tried, error) {
 }
 
 // Plain returns a line of a case in the form that resolvers use, in which Want equals Got if the case holds.
-func Plain(t cases.Tried) sql.Tried {
-	out := sql.Tried{
+func Plain(t cases.LineResult) sql.CaseResult {
+	out := sql.CaseResult{
 		Line: t.Line, Case: t.Case, Want: strings.TrimPrefix(t.Want, "answers "), Got: strings.TrimPrefix(t.Got, "answers "), Steps: t.Steps,
 	}
 	if t.Holds && !strings.HasPrefix(out.Want, "error: ") {
@@ -170,7 +170,7 @@ func testRules(ctx context.Context, source []byte, language uint64) (TestResult,
 	var out TestResult
 	for _, t := range tried {
 		out.Tried = append(out.Tried,
-			cases.Tried{Line: t.Line, Case: t.Case, Want: "answers " + t.Want, Got: "answers " + t.Got, Steps: t.Steps, Holds: t.Holds()})
+			cases.LineResult{Line: t.Line, Case: t.Case, Want: "answers " + t.Want, Got: "answers " + t.Got, Steps: t.Steps, Holds: t.Holds()})
 	}
 	return out, err
 }

@@ -28,14 +28,14 @@ import (
 // ErrRefused means that a transaction cannot be applied to the current rows.
 var ErrRefused = problem.New("repo.refused", "transaction refused")
 
-// Prepared summarizes the transactions that Apply or an import has made pending. Commit signs them.
-type Prepared struct {
+// PendingSummary summarizes the transactions that Apply or an import has made pending. Commit signs them.
+type PendingSummary struct {
 	Branch       ref.Name
 	Transactions uint64 // transactions added by this call
 	Unchanged    uint64 // transactions skipped because they would change nothing
 	Pending      uint64 // all pending transactions of the branch
 	// Grown lists the columns whose type was widened to fit a value.
-	Grown []Grown
+	Grown []WidenedColumn
 	// Exceptions lists the values that did not fit their columns and were stored as text.
 	Exceptions []table.Exceptions `json:",omitempty"`
 	// Counters reports, for each edited counter, whether the edits were added as differences or set as
@@ -46,8 +46,8 @@ type Prepared struct {
 // Apply adds pending transactions to the checked-out branch, and logs the operation under the name op. Each
 // transaction is atomic and sees the ones before it. If one cannot be applied, none is added, and the error
 // is an *ApplyError. Edits of counters become additions; see CounterWriter.
-func Apply(ctx context.Context, r *plumbing.Repository, op string, transactions [][]table.Spec) (Prepared, error) {
-	var out Prepared
+func Apply(ctx context.Context, r *plumbing.Repository, op string, transactions [][]table.Spec) (PendingSummary, error) {
+	var out PendingSummary
 	err := r.Update(ctx, op, func(c *plumbing.Change) error {
 		return UpdatePending(ctx, r, c, &out, func(l *branch.Ledger, p *branch.PendingBatch, head branch.Block) error {
 			return AddTransactions(ctx, c, Base{Ledger: l, Head: head, Pending: p}, transactions, &out)
@@ -78,7 +78,7 @@ func (e *ApplyError) Unwrap() error { return e.Err }
 // pool to c. It fills in the counts of out. A large pool is executed and its state stored, so that later
 // commands need not execute it again.
 func UpdatePending(
-	ctx context.Context, r *plumbing.Repository, c *plumbing.Change, out *Prepared,
+	ctx context.Context, r *plumbing.Repository, c *plumbing.Change, out *PendingSummary,
 	fn func(*branch.Ledger, *branch.PendingBatch, branch.Block) error,
 ) error {
 	if err := r.CheckCanExecute(); err != nil {
@@ -151,7 +151,7 @@ func checkMixedRules(ctx context.Context, l *branch.Ledger, p *branch.PendingBat
 
 // AddTransactions adds transactions to on.Pending, which must not be nil. It skips transactions that change
 // nothing, and counts them in out.
-func AddTransactions(ctx context.Context, c *plumbing.Change, on Base, transactions [][]table.Spec, out *Prepared) error {
+func AddTransactions(ctx context.Context, c *plumbing.Change, on Base, transactions [][]table.Spec, out *PendingSummary) error {
 	r := c.Repo
 	l := on.Ledger
 	p := on.Pending
@@ -176,7 +176,7 @@ func AddTransactions(ctx context.Context, c *plumbing.Change, on Base, transacti
 	if err != nil {
 		return err
 	}
-	store.Hurry(w)
+	store.UseFastCompression(w)
 	ahead, err := l.NewAsyncExecutor(ctx, w, p, head, len(transactions))
 	if err != nil {
 		return err
@@ -202,11 +202,11 @@ type specAuthor struct {
 	normalizer *Normalizer
 	counter    *CounterWriter
 	writer     *specWriter
-	out        *Prepared
+	out        *PendingSummary
 }
 
 // newAuthor returns a specAuthor that adds to on.Pending. tree is the state after those transactions.
-func newAuthor(ctx context.Context, c *plumbing.Change, on Base, tree state.Tree, out *Prepared) (*specAuthor, error) {
+func newAuthor(ctx context.Context, c *plumbing.Change, on Base, tree state.Tree, out *PendingSummary) (*specAuthor, error) {
 	overlay := branch.NewOverlay(ctx, on.Ledger.Runtime, tree).WithBlock(on.Pending.Next(on.Head))
 	write, err := newSpecWriter(ctx, c, on, tree, overlay)
 	normalizer := NewNormalizer(ctx, on.Ledger.Edition, tree, overlay)
@@ -378,7 +378,7 @@ func (w *specWriter) closeFullChunk() error {
 }
 
 // addCall adds a call of a contract.
-func (w *specWriter) addCall(c *table.Call) (Called, error) {
+func (w *specWriter) addCall(c *table.Call) (CallResult, error) {
 	out, err := w.callWriter().Write(c)
 	if err == nil {
 		err = w.closeFullChunk()
@@ -431,10 +431,10 @@ func rowKeys(transactions [][]table.Spec) [][]byte {
 }
 
 // ApplyLines is like Apply, but reads the operations as JSON lines.
-func ApplyLines(ctx context.Context, r *plumbing.Repository, in io.Reader) (Prepared, error) {
+func ApplyLines(ctx context.Context, r *plumbing.Repository, in io.Reader) (PendingSummary, error) {
 	schemas, err := query.SchemasAt(ctx, r, "")
 	if err != nil {
-		return Prepared{}, err
+		return PendingSummary{}, err
 	}
 	var lines []int
 	var transactions [][]table.Spec
@@ -444,7 +444,7 @@ func ApplyLines(ctx context.Context, r *plumbing.Repository, in io.Reader) (Prep
 		return nil
 	})
 	if err != nil {
-		return Prepared{}, err
+		return PendingSummary{}, err
 	}
 	out, err := Apply(ctx, r, "apply", transactions)
 	var at *ApplyError

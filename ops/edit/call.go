@@ -24,8 +24,8 @@ import (
 // ErrNoFunction means that the called function does not exist.
 var ErrNoFunction = problem.New("repo.no-function", "no such function")
 
-// Called is the outcome of a call.
-type Called struct {
+// CallResult is the outcome of a call.
+type CallResult struct {
 	Prepared
 	Result []byte // encoded; null if the function returns nothing
 	Events []execution.Event
@@ -43,7 +43,7 @@ type Called struct {
 // if the contract or a rule refuses the call.
 func TryCall(
 	ctx context.Context, r *plumbing.Repository, s query.Snapshot, c *table.Call, caller *[object.PublicSize]byte,
-) (Called, error) {
+) (CallResult, error) {
 	w := CallWriter{
 		callerKey: caller,
 		Ctx:       ctx,
@@ -61,7 +61,7 @@ const MaxTraced = 10_000
 // TraceCall is like TryCall, but also returns the steps of the call, even if it is refused.
 func TraceCall(
 	ctx context.Context, r *plumbing.Repository, s query.Snapshot, c *table.Call, caller *[object.PublicSize]byte,
-) (Called, error) {
+) (CallResult, error) {
 	var trace []vm.Step
 	w := CallWriter{
 		callerKey: caller,
@@ -87,11 +87,11 @@ func TraceCall(
 
 // Call adds a call of a contract to the script. The error wraps ErrRefused if the contract or a rule refuses
 // it.
-func (s *Script) Call(c *table.Call) (Called, error) {
+func (s *Script) Call(c *table.Call) (CallResult, error) {
 	s.setTime()
 	a, err := s.author()
 	if err != nil {
-		return Called{}, err
+		return CallResult{}, err
 	}
 	t := s.top()
 	t.written++
@@ -117,7 +117,7 @@ type CallWriter struct {
 
 // Write runs a call and adds it to w.Pending. The error wraps ErrRefused if the contract or a rule refuses
 // it.
-func (w *CallWriter) Write(c *table.Call) (Called, error) {
+func (w *CallWriter) Write(c *table.Call) (CallResult, error) {
 	tx, out, err := w.try(c, w.Pending.Open)
 	if err != nil {
 		return out, err
@@ -169,8 +169,8 @@ func (w *CallWriter) signedAt() uint64 {
 }
 
 // try runs a call without changing the overlay, and returns its transaction, encoded with names.
-func (w *CallWriter) try(c *table.Call, names table.Namer) (object.Transaction, Called, error) {
-	var out Called
+func (w *CallWriter) try(c *table.Call, names table.Namer) (object.Transaction, CallResult, error) {
+	var out CallResult
 	runtime, ok := w.Ledger.Runtime.(*vm.Runtime)
 	if !ok {
 		return object.Transaction{}, out, fmt.Errorf("%w: a delegate of the network runs a version of aergo that does not know contracts",

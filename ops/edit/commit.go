@@ -32,8 +32,8 @@ func (req CommitRequest) TimeMillis(now uint64) uint64 {
 	return uint64(max(req.Date.UnixMilli(), 0))
 }
 
-// Committed describes the block and the batch of a commit.
-type Committed struct {
+// CommitResult describes the block and the batch of a commit.
+type CommitResult struct {
 	Branch       ref.Name
 	Block        object.Hash
 	Height       uint64
@@ -44,9 +44,9 @@ type Committed struct {
 	Excluded []exchange.Exclusion
 }
 
-// CommittedAs returns the Committed for a block that holds one new batch.
-func CommittedAs(name ref.Name, block branch.Block, batch branch.Batch) Committed {
-	return Committed{Branch: name, Block: block.ID, Height: block.Height, Batch: batch.ID, Transactions: batch.Count}
+// CommittedAs returns the CommitResult for a block that holds one new batch.
+func CommittedAs(name ref.Name, block branch.Block, batch branch.Batch) CommitResult {
+	return CommitResult{Branch: name, Block: block.ID, Height: block.Height, Batch: batch.ID, Transactions: batch.Count}
 }
 
 // CheckMessage validates the message of a batch, merge or tag. It fails with plumbing.ErrTooLarge, or with
@@ -79,8 +79,8 @@ func ReadCurrent(ctx context.Context, c *plumbing.Change) (on Current, err error
 
 // Commit signs the pending transactions of the checked-out branch as one batch, and adds a block with that
 // batch.
-func Commit(ctx context.Context, r *plumbing.Repository, req CommitRequest) (Committed, error) {
-	var out Committed
+func Commit(ctx context.Context, r *plumbing.Repository, req CommitRequest) (CommitResult, error) {
+	var out CommitResult
 	err := r.Update(ctx, "commit", func(c *plumbing.Change) error {
 		on, err := ReadCurrent(ctx, c)
 		if err != nil {
@@ -100,10 +100,10 @@ func Commit(ctx context.Context, r *plumbing.Repository, req CommitRequest) (Com
 
 // Seal signs on.Pending as one batch, and makes a block with it on top of on.Head. As part of c, it moves the
 // branch to that block and empties the pool.
-func Seal(ctx context.Context, c *plumbing.Change, on Current, req CommitRequest) (Committed, error) {
+func Seal(ctx context.Context, c *plumbing.Change, on Current, req CommitRequest) (CommitResult, error) {
 	block, batch, err := commit(ctx, c, on, req)
 	if err != nil {
-		return Committed{}, err
+		return CommitResult{}, err
 	}
 
 	moved := on.Branch

@@ -13,7 +13,7 @@ import (
 // A CounterWriter rewrites edits of counter columns as additions, so that concurrent edits add up in a merge.
 // For example, changing a stock of 20 to 18 is written as "add -2".
 type CounterWriter struct {
-	counting table.Counting
+	counting table.CounterRewriter
 	last     [][]table.Spec // the rewritten last transaction; nil if it gained no additions
 }
 
@@ -29,7 +29,7 @@ func NewCounterWriter(ctx context.Context, s *Normalizer, tree state.Tree) *Coun
 		}
 		return openCells.Row(string(row)).Open[field] != nil, nil
 	}
-	return &CounterWriter{counting: table.Counting{View: s.view, Schema: s.schemas.Of, IsOpen: isOpen}}
+	return &CounterWriter{counting: table.CounterRewriter{View: s.view, Schema: s.schemas.Of, IsOpen: isOpen}}
 }
 
 // Write rewrites a normalized transaction, and calls write with each resulting transaction. It reports

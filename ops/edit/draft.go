@@ -54,7 +54,7 @@ func NewDraft(ctx context.Context, r *plumbing.Repository, on Base) (*Draft, err
 	}
 	s := &Script{
 		ctx: ctx, repo: r, change: &plumbing.Change{Repo: r, Ledger: on.Ledger, Writer: scratch}, ledger: on.Ledger, head: on.Head,
-		levels: []*level{{pending: pending, out: new(Prepared)}},
+		levels: []*level{{pending: pending, out: new(PendingSummary)}},
 	}
 	s.ExpectMore()
 	return &Draft{Script: s, scratch: scratch}, nil
@@ -168,7 +168,7 @@ func writeAsOne(s *Script, all [][]table.Spec) error {
 }
 
 // Close returns the pending transactions of a draft that has no savepoints, and their encoded chunks.
-func (d *Draft) Close() (p *branch.PendingBatch, chunks [][]byte, out Prepared, err error) {
+func (d *Draft) Close() (p *branch.PendingBatch, chunks [][]byte, out PendingSummary, err error) {
 	t := d.top()
 	if err := t.pending.CloseChunk(d.scratch, true); err != nil {
 		return nil, nil, out, err

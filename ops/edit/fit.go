@@ -22,14 +22,14 @@ var ErrComma = problem.New("repo.comma", "has a comma")
 // ErrLayout means that a date for a date column is not in ISO 8601.
 var ErrLayout = problem.New("repo.date-layout", "is not in ISO 8601")
 
-// Grown describes a column whose inferred type was widened to fit a value.
-type Grown struct {
+// WidenedColumn describes a column whose inferred type was widened to fit a value.
+type WidenedColumn struct {
 	Table, Column string
 	From, To      value.Type
 }
 
 // Grown returns the columns that have been widened.
-func (s *Normalizer) Grown() []Grown { return s.grown }
+func (s *Normalizer) Grown() []WidenedColumn { return s.grown }
 
 // Exceptions returns the values that were written as exceptions.
 func (s *Normalizer) Exceptions() []table.Exceptions { return s.exceptions }
@@ -167,7 +167,7 @@ func (s *Normalizer) widen(tableName string, column table.Column, to value.Type)
 	if err != nil {
 		return err
 	}
-	s.grown = append(s.grown, Grown{Table: tableName, Column: column.Name, From: column.Type, To: to})
+	s.grown = append(s.grown, WidenedColumn{Table: tableName, Column: column.Name, From: column.Type, To: to})
 	column.Type = to
 	column.Counter = column.Counter && column.CanCount()
 	s.define(tableName, schema, column)

@@ -42,7 +42,7 @@ type MergeRequest struct {
 
 // strictMergeError returns the error of a strict merge that leaves transactions unresolved, or nil if there
 // are none.
-func strictMergeError(left explain.Undecided) error {
+func strictMergeError(left explain.UndecidedCounts) error {
 	var parts []string
 	for _, part := range []struct {
 		n    uint64
@@ -62,8 +62,8 @@ func strictMergeError(left explain.Undecided) error {
 
 // Merge merges the transactions of a source into a target branch, and reports their outcomes. The report is
 // also valid if the error is ErrConflict.
-func Merge(ctx context.Context, r *plumbing.Repository, req MergeRequest) (exchange.Merged, error) {
-	var out exchange.Merged
+func Merge(ctx context.Context, r *plumbing.Repository, req MergeRequest) (exchange.MergeResult, error) {
+	var out exchange.MergeResult
 	err := r.Update(ctx, "merge", func(c *plumbing.Change) error {
 		if err := CheckIdentity(ctx, r); err != nil {
 			return err
@@ -102,7 +102,7 @@ type mergeJob struct {
 	writer store.Writer // a scratch store in a dry run
 	target ref.Branch
 	plan   *merge.Plan
-	out    *exchange.Merged
+	out    *exchange.MergeResult
 	// resolvedFields are the schema fields that a commit after the merge sets; see mergeSchemaConflicts.
 	resolvedFields map[merge.SchemaField]bool
 }
@@ -117,8 +117,8 @@ func (m *mergeJob) choosesSide() bool {
 // the source is the same branch in another repository, in which case the target adopts its open conflicts.
 func MergeBlock(
 	ctx context.Context, c *plumbing.Change, target ref.Branch, source branch.Block, req MergeRequest, sameBranch bool,
-) (exchange.Merged, error) {
-	out := exchange.Merged{Target: target.Name, Source: source.ID, DryRun: req.DryRun, Block: target.Head}
+) (exchange.MergeResult, error) {
+	out := exchange.MergeResult{Target: target.Name, Source: source.ID, DryRun: req.DryRun, Block: target.Head}
 	if err := CheckMessage(req.Message); err != nil {
 		return out, err
 	}
@@ -126,7 +126,7 @@ func MergeBlock(
 	if err != nil {
 		return out, err
 	}
-	store.Hurry(w)
+	store.UseFastCompression(w)
 
 	m := &mergeJob{MergeRequest: req, repo: c.Repo, ledger: l, writer: w, target: target, out: &out}
 	if err := m.makePlan(ctx, source); err != nil {
@@ -215,7 +215,7 @@ func (m *mergeJob) finishReport(ctx context.Context) error {
 		l = WithWriter(l, m.writer)
 	}
 
-	left := explain.Undecided{Fresh: uint64(len(out.Excluded)), Inherited: out.Inherited, Before: uint64(len(out.Overruled))}
+	left := explain.UndecidedCounts{Fresh: uint64(len(out.Excluded)), Inherited: out.Inherited, Before: uint64(len(out.Overruled))}
 	if editions.Of(l.Edition).CellMerge {
 		after, err := l.Block(ctx, out.Block)
 		if err != nil {
@@ -357,7 +357,7 @@ func (m *mergeJob) replay(ctx context.Context) (*merge.Result, error) {
 }
 
 // AddResult adds the result of a merge to its report.
-func AddResult(m *exchange.Merged, res *merge.Result) {
+func AddResult(m *exchange.MergeResult, res *merge.Result) {
 	m.Again = 0
 	for _, s := range res.Again {
 		m.Again += s.Count

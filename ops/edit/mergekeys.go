@@ -257,7 +257,7 @@ func (k *keySetter) setKeys(onBranch object.Hash, head branch.Block, isMerged bo
 		}
 		message = fmt.Sprintf("Table %s has the key %s", t.table, strings.Join(names, ", "))
 		on := Base{Ledger: k.ledger, Head: head, Pending: p}
-		if err := changeSchema(k.ctx, change, on, tree, SchemaChange{Table: t.table, Key: names}, new(SchemaChanged)); err != nil {
+		if err := changeSchema(k.ctx, change, on, tree, SchemaChange{Table: t.table, Key: names}, new(SchemaChangeResult)); err != nil {
 			return head, fmt.Errorf("table %s: %w on one side, and rows on both: %w", t.table, ErrKeyChanged, err)
 		}
 	}

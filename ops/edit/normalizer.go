@@ -29,7 +29,7 @@ type Normalizer struct {
 	view    *branch.Overlay
 	defines []table.Spec // schema changes that must precede the current transaction
 
-	grown      []Grown
+	grown      []WidenedColumn
 	exceptions []table.Exceptions
 	firstRow   bool // the current operation inserts into an empty table
 }

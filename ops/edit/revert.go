@@ -21,14 +21,14 @@ import (
 	"aergo/table/value"
 )
 
-// Reverted describes the outcome of RevertUnchanged.
-type Reverted struct {
+// RevertResult describes the outcome of RevertUnchanged.
+type RevertResult struct {
 	Committed
-	Kept []Kept // transactions that were not reverted, newest first
+	Kept []SkippedTx // transactions that were not reverted, newest first
 }
 
-// Kept is a transaction that a revert has skipped.
-type Kept struct {
+// SkippedTx is a transaction that a revert has skipped.
+type SkippedTx struct {
 	Transaction exchange.TxID
 	Why         string // a message for the user
 	// Table, Key and Field identify the cell or row that has changed since. They are empty if the transaction
@@ -42,18 +42,18 @@ type Kept struct {
 // batch or a block; see explain.Select. The inverse subtracts numbers that were added, removes list elements
 // that were appended, and restores fields and rows. If such a field or row has changed since, Revert fails
 // with ErrConflict and changes nothing.
-func Revert(ctx context.Context, r *plumbing.Repository, name, message string) (Committed, error) {
+func Revert(ctx context.Context, r *plumbing.Repository, name, message string) (CommitResult, error) {
 	out, err := revert(ctx, r, name, message, false)
 	return out.Committed, err
 }
 
 // RevertUnchanged is like Revert, but skips a whole transaction if one of its rows or fields has changed
 // since, or if its inverse would break a rule.
-func RevertUnchanged(ctx context.Context, r *plumbing.Repository, name, message string) (Reverted, error) {
+func RevertUnchanged(ctx context.Context, r *plumbing.Repository, name, message string) (RevertResult, error) {
 	return revert(ctx, r, name, message, true)
 }
 
-func revert(ctx context.Context, r *plumbing.Repository, name, message string, skipChanged bool) (out Reverted, err error) {
+func revert(ctx context.Context, r *plumbing.Repository, name, message string, skipChanged bool) (out RevertResult, err error) {
 	err = r.Update(ctx, "revert", func(c *plumbing.Change) error {
 		b, head, err := c.OnCurrentBranch(ctx)
 		if err != nil {
@@ -110,8 +110,8 @@ func revert(ctx context.Context, r *plumbing.Repository, name, message string, s
 	return out, err
 }
 
-func newKept(t *branch.TxTrace, why error) Kept {
-	out := Kept{Transaction: exchange.TxID{Batch: t.Batch.ID, Index: t.Index}, Why: why.Error()}
+func newKept(t *branch.TxTrace, why error) SkippedTx {
+	out := SkippedTx{Transaction: exchange.TxID{Batch: t.Batch.ID, Index: t.Index}, Why: why.Error()}
 	if changed := new(ChangedError); errors.As(why, &changed) {
 		out.Why = "changed since"
 		out.Table = changed.Table

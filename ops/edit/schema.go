@@ -26,7 +26,7 @@ var ErrColumns = problem.New("repo.columns", "columns do not fit the table")
 // SchemaChange requests changes to a table's schema. They are applied roughly in the order of the fields.
 type SchemaChange struct {
 	Table  string
-	Rename []Renaming
+	Rename []ColumnRename
 	Drop   []string
 	// Columns are the names and types of columns to add, or to redeclare. A date column with Found set
 	// accepts exceptions, and becomes a text column in editions without dates.
@@ -46,11 +46,11 @@ type SchemaChange struct {
 	Indexes     []table.Index `json:",omitempty"`
 }
 
-// Renaming gives a column another name.
-type Renaming struct{ From, To string }
+// ColumnRename gives a column another name.
+type ColumnRename struct{ From, To string }
 
-// SchemaChanged is the outcome of a SchemaChange.
-type SchemaChanged struct {
+// SchemaChangeResult is the outcome of a SchemaChange.
+type SchemaChangeResult struct {
 	Prepared
 	// Lost describes the values that were discarded where rows with the same key disagreed.
 	Lost []string
@@ -60,8 +60,8 @@ type SchemaChanged struct {
 
 // ChangeSchema adds pending transactions to the checked-out branch that change a table's schema and convert
 // its rows. It is atomic. If rows do not fit, the error wraps ErrColumns and names them.
-func ChangeSchema(ctx context.Context, r *plumbing.Repository, req SchemaChange) (SchemaChanged, error) {
-	var out SchemaChanged
+func ChangeSchema(ctx context.Context, r *plumbing.Repository, req SchemaChange) (SchemaChangeResult, error) {
+	var out SchemaChangeResult
 	err := r.Update(ctx, "schema", func(c *plumbing.Change) error {
 		return UpdatePending(ctx, r, c, &out.Prepared, func(l *branch.Ledger, p *branch.PendingBatch, head branch.Block) error {
 			tree, err := l.PendingState(ctx, p, head)
@@ -75,7 +75,7 @@ func ChangeSchema(ctx context.Context, r *plumbing.Repository, req SchemaChange)
 }
 
 // changeSchema adds the transactions for req to on.Pending, whose state is tree.
-func changeSchema(ctx context.Context, c *plumbing.Change, on Base, tree state.Tree, req SchemaChange, out *SchemaChanged) error {
+func changeSchema(ctx context.Context, c *plumbing.Change, on Base, tree state.Tree, req SchemaChange, out *SchemaChangeResult) error {
 	overlay := branch.NewOverlay(ctx, on.Ledger.Runtime, tree)
 	writer, err := newSpecWriter(ctx, c, on, tree, overlay)
 	if err != nil {
@@ -106,7 +106,7 @@ type schemaChanger struct {
 	retyped []string               // columns whose values must be checked
 	dates   map[string]*dateColumn // the retyped columns that become dates
 	moving  map[string]bool        // encoded keys of the rows that move to a new key
-	out     *SchemaChanged
+	out     *SchemaChangeResult
 	write   func(i int, specs []table.Spec) (bool, error)
 }
 

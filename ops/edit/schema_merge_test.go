@@ -78,7 +78,7 @@ func randomSchemaChange(r *rand.Rand) repo.SchemaChange {
 	c := repo.SchemaChange{Table: "t"}
 	switch r.IntN(5) {
 	case 0:
-		c.Rename = []repo.Renaming{{From: name(), To: []string{"d", "e", "f"}[r.IntN(3)]}}
+		c.Rename = []repo.ColumnRename{{From: name(), To: []string{"d", "e", "f"}[r.IntN(3)]}}
 	case 1:
 		c.Drop = []string{name()}
 	case 2:

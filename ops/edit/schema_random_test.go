@@ -83,7 +83,7 @@ func changeAtRandom(t *testing.T, r *repo.Repo, rng *rand.Rand) {
 	c := repo.SchemaChange{Table: "t"}
 	switch n := rng.IntN(30); {
 	case n < 7:
-		c.Rename = []repo.Renaming{{From: column(), To: string(rune('a' + rng.IntN(8)))}}
+		c.Rename = []repo.ColumnRename{{From: column(), To: string(rune('a' + rng.IntN(8)))}}
 	case n < 9:
 		c.Drop = []string{column()}
 	case n < 12:

@@ -38,7 +38,7 @@ type Script struct {
 // level.
 type level struct {
 	pending   *branch.PendingBatch
-	out       *Prepared
+	out       *PendingSummary
 	author    *specAuthor // nil until the first write
 	written   int         // operations since author was created
 	tree      state.Tree
@@ -59,8 +59,8 @@ var errDryRun = errors.New("dry run")
 
 // RunScript calls fn with a script and, unless dryRun is set, makes its writes pending. If fn fails, nothing
 // has changed.
-func RunScript(ctx context.Context, r *plumbing.Repository, op string, dryRun bool, fn func(s *Script) error) (Prepared, error) {
-	var out Prepared
+func RunScript(ctx context.Context, r *plumbing.Repository, op string, dryRun bool, fn func(s *Script) error) (PendingSummary, error) {
+	var out PendingSummary
 	err := r.Update(ctx, op, func(c *plumbing.Change) error {
 		return UpdatePending(ctx, r, c, &out, func(l *branch.Ledger, p *branch.PendingBatch, head branch.Block) error {
 			err := fn(&Script{ctx: ctx, repo: r, change: c, ledger: l, head: head, levels: []*level{{pending: p, out: &out}}})
@@ -71,7 +71,7 @@ func RunScript(ctx context.Context, r *plumbing.Repository, op string, dryRun bo
 		})
 	})
 	if errors.Is(err, errDryRun) {
-		return Prepared{}, nil
+		return PendingSummary{}, nil
 	}
 	return out, err
 }
@@ -243,7 +243,7 @@ func (s *Script) ChangeSchema(req SchemaChange) (lost []string, err error) {
 	if err != nil {
 		return nil, err
 	}
-	var out SchemaChanged
+	var out SchemaChangeResult
 	err = changeSchema(s.ctx, s.change, s.Base(), now.Tree, req, &out)
 	t.author = nil
 	t.isCurrent = false
@@ -288,7 +288,8 @@ func (s *Script) DropColumns(tableName string) error {
 // Begin starts a transaction. The following writes take effect together at Commit, or not at all.
 func (s *Script) Begin() {
 	t := s.top()
-	s.levels = append(s.levels, &level{pending: plumbing.ClonePending(t.pending), out: new(Prepared), tree: t.tree, isCurrent: t.isCurrent})
+	s.levels = append(s.levels,
+		&level{pending: plumbing.ClonePending(t.pending), out: new(PendingSummary), tree: t.tree, isCurrent: t.isCurrent})
 }
 
 // IsOpen reports whether a transaction has begun and not ended.

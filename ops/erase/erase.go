@@ -49,8 +49,8 @@ type Request struct {
 	Reason     string
 }
 
-// Erased says what has been erased.
-type Erased struct {
+// Result says what has been erased.
+type Result struct {
 	Tags   []ref.Name // that say so, and travel with the history
 	Values uint64
 	Blocks uint64 // that can no longer be executed
@@ -64,8 +64,8 @@ const maxReasonBytes = 200
 //
 // In the turn of a delegate it makes the record only: every node erases the values itself once the record is
 // final.
-func Erase(ctx context.Context, r *plumbing.Repository, req Request) (Erased, error) {
-	var out Erased
+func Erase(ctx context.Context, r *plumbing.Repository, req Request) (Result, error) {
+	var out Result
 	if n := len(req.Reason); n == 0 || n > maxReasonBytes || !utf8.ValidString(req.Reason) ||
 		strings.ContainsFunc(req.Reason, unicode.IsControl) {
 		return out, ErrReason
@@ -183,7 +183,7 @@ func findAndRewrite(ctx context.Context, c *plumbing.Change, req Request) (Findi
 }
 
 // sign signs what was found, and notes it.
-func (e *Erased) sign(ctx context.Context, c *plumbing.Change, reason string, found erasure.Record) error {
+func (e *Result) sign(ctx context.Context, c *plumbing.Change, reason string, found erasure.Record) error {
 	signer, err := c.Repo.Signer(ctx, c.Repo.Opts.Identity)
 	if err != nil {
 		return err

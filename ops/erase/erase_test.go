@@ -48,7 +48,7 @@ func leaked(t *testing.T, w *repotest.World) *repo.Repo {
 	return a
 }
 
-func erase(t *testing.T, r *repo.Repo) repo.Erased {
+func erase(t *testing.T, r *repo.Repo) repo.EraseResult {
 	t.Helper()
 	out, err := r.Erase(t.Context(), repo.EraseRequest{Table: "t", Key: "x", Fields: []string{"note"}, Reason: "pasted"})
 	must.Do(t, err)
@@ -356,7 +356,7 @@ func TestEraseIsFinishedLater(t *testing.T) {
 			_, err = r.GC(t.Context())
 		case len(f.Problems) > 0:
 			how = "repair"
-			_, err = r.Mend(t.Context())
+			_, err = r.RepairStorage(t.Context())
 		}
 		must.Do(t, err)
 		finished[how]++

@@ -101,7 +101,7 @@ func reintroducedErasures(
 func (d *redaction) isInReplacements(ctx context.Context, r *erasure.Record) (bool, error) {
 	others := func(list []erasure.Replacement, has func(object.Hash) (bool, error)) (bool, error) {
 		for _, p := range list {
-			by := d.erased.InPlaceOf(p.Object)
+			by := d.erased.Resolve(p.Object)
 			if by == p.By {
 				continue
 			}

@@ -117,7 +117,7 @@ func (d *redaction) rewriteState(ctx context.Context, b branch.Block) error {
 		return err
 	}
 	edits, err := d.stateEdits(ctx, d.ledger.Objects, root)
-	at := d.Done.InPlaceOf(root)
+	at := d.Done.Resolve(root)
 	if err == nil && at != root {
 		if len(edits) > 0 {
 			d.states[root] = at
@@ -276,7 +276,7 @@ func (d *redaction) dropAccessLists(h object.Hash) error {
 		return nil
 	}
 	by, data := erasure.NoLists()
-	if d.Done.InPlaceOf(h) == h && d.erased.InPlaceOf(h) == h {
+	if d.Done.Resolve(h) == h && d.erased.Resolve(h) == h {
 		d.fresh[h] = true
 		d.out.Record.Chunks = append(d.out.Record.Chunks, erasure.Replacement{Object: h, By: by})
 	}
@@ -297,7 +297,7 @@ func (d *redaction) rewriteChunk(ctx context.Context, h object.Hash) (object.Has
 	}
 	d.chunks[h] = object.Hash{}
 	data, err := d.loadRedactedChunk(ctx, d.ledger.Objects, h)
-	if at := d.Done.InPlaceOf(h); err == nil && at != h {
+	if at := d.Done.Resolve(h); err == nil && at != h {
 		if data != nil {
 			d.chunks[h] = at
 		}

@@ -55,8 +55,8 @@ func (o *Operation) CallText() string {
 	return string(text)
 }
 
-// Merged is the result of a merge.
-type Merged struct {
+// MergeResult is the result of a merge.
+type MergeResult struct {
 	Target      ref.Name
 	Source      object.Hash
 	Bases       []object.Hash

@@ -22,7 +22,7 @@ type Remote interface {
 	Objects() Source
 	// Merge asks the repository to fetch the objects that it lacks of a head from the source, and to merge
 	// the head into one of its branches.
-	Merge(ctx context.Context, from Source, req RemoteMerge) (RemoteMerged, error)
+	Merge(ctx context.Context, from Source, req RemoteMerge) (RemoteMergeResult, error)
 	// Close ends the connection.
 	Close() error
 }
@@ -141,9 +141,9 @@ type RemoteMerge struct {
 	Message string
 }
 
-// RemoteMerged is the answer to a RemoteMerge.
-type RemoteMerged struct {
-	Merged  Merged
+// RemoteMergeResult is the answer to a RemoteMerge.
+type RemoteMergeResult struct {
+	Merged  MergeResult
 	Branch  ref.Branch // afterwards
 	Created bool
 	// Left is the remote's branch on which the push waits, since nobody who can merge it is there.

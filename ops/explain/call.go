@@ -10,8 +10,8 @@ import (
 	"aergo/table/execution"
 )
 
-// Ran is the outcome of a contract call in the block that applied it.
-type Ran struct {
+// CallOutcome is the outcome of a contract call in the block that applied it.
+type CallOutcome struct {
 	Result []byte // encoded; nil for NULL
 	Events []execution.Event
 	Steps  uint64
@@ -24,7 +24,7 @@ func addCalls(ctx context.Context, l *branch.Ledger, s *Story) error {
 		return nil
 	}
 
-	known := map[object.Hash]*Ran{}
+	known := map[object.Hash]*CallOutcome{}
 	for i := range s.Fates {
 		f := &s.Fates[i]
 		if f.Block.IsZero() || !f.Verdict.Applied() {
@@ -44,7 +44,7 @@ func addCalls(ctx context.Context, l *branch.Ledger, s *Story) error {
 
 // callOutcome returns the outcome of a call in a block; nil if it did not run there, or if the outcome no
 // longer matches its receipt, as it may where a value has been erased.
-func callOutcome(ctx context.Context, l *branch.Ledger, block object.Hash, tx exchange.TxID) (*Ran, error) {
+func callOutcome(ctx context.Context, l *branch.Ledger, block object.Hash, tx exchange.TxID) (*CallOutcome, error) {
 	b, err := l.Block(ctx, block)
 	if err != nil {
 		return nil, err
@@ -54,16 +54,16 @@ func callOutcome(ctx context.Context, l *branch.Ledger, block object.Hash, tx ex
 		return nil, err
 	}
 	if receipt.Result.IsZero() {
-		return &Ran{Steps: receipt.Cost}, nil
+		return &CallOutcome{Steps: receipt.Cost}, nil
 	}
 
-	var ran *Ran
+	var ran *CallOutcome
 	err = l.Trace(ctx, b, func(t branch.TxTrace) error {
 		if t.Batch.ID != tx.Batch || t.Index != tx.Index {
 			return nil
 		}
-		if t.Told != nil && object.Sum(t.Told.Encode()) == receipt.Result {
-			ran = &Ran{Result: t.Told.Answer, Events: t.Told.Events, Steps: receipt.Cost}
+		if t.Output != nil && object.Sum(t.Output.Encode()) == receipt.Result {
+			ran = &CallOutcome{Result: t.Output.Answer, Events: t.Output.Events, Steps: receipt.Cost}
 		}
 		return errStop
 	})

@@ -18,15 +18,15 @@ type Circumstances struct {
 	Time  time.Time    // time of the deciding block
 	Order *query.Order // the order by which the block took the transaction; nil if its author may write on the branch
 	// Promised is the earlier verdict of a receipt; nil if there was none, or it is forgotten.
-	Promised *Promised
+	Promised *ReceiptVerdict
 	// Conflict explains why the transaction is excluded, or was before it was dropped or replayed.
 	Conflict *Conflict
 	// Settled is the end of the transaction's dispute; nil if the dispute is open, or there was none.
-	Settled *Settled
+	Settled *Settlement
 }
 
-// Settled is the block that has resolved a dispute.
-type Settled struct {
+// Settlement is the block that has resolved a dispute.
+type Settlement struct {
 	Block  object.Hash
 	Height uint64
 	Time   time.Time
@@ -35,7 +35,7 @@ type Settled struct {
 
 // findResolution returns the block between a later head and an earlier block that has resolved the dispute
 // about a transaction; nil if none has.
-func findResolution(ctx context.Context, l *branch.Ledger, head, from branch.Block, tx exchange.TxID) (*Settled, error) {
+func findResolution(ctx context.Context, l *branch.Ledger, head, from branch.Block, tx exchange.TxID) (*Settlement, error) {
 	for at := head; at.ID != from.ID && !at.Parent.IsZero(); {
 		parent, err := l.Block(ctx, at.Parent)
 		if err != nil {
@@ -60,8 +60,8 @@ func findResolution(ctx context.Context, l *branch.Ledger, head, from branch.Blo
 }
 
 // describeResolution describes the block that has resolved a dispute.
-func describeResolution(ctx context.Context, l *branch.Ledger, b branch.Block) (*Settled, error) {
-	out := &Settled{Block: b.ID, Height: b.Height, Time: exchange.TimeOf(b.TimeMillis), By: b.Producer}
+func describeResolution(ctx context.Context, l *branch.Ledger, b branch.Block) (*Settlement, error) {
+	out := &Settlement{Block: b.ID, Height: b.Height, Time: exchange.TimeOf(b.TimeMillis), By: b.Producer}
 	body, err := l.Body(ctx, b)
 	if err != nil || len(body.Entries) != 1 {
 		return out, err

@@ -103,7 +103,7 @@ func Conflicts(ctx context.Context, r *plumbing.Repository, rev string, fn func(
 // InTheWay returns the conflicts of the first excluded transactions of a merge, at most limit of them. It is
 // cheaper than Conflicts: each conflict has at most one cell, with Ours and its writer alone. After a dry run
 // it compares with the head of the target.
-func InTheWay(ctx context.Context, r *plumbing.Repository, m exchange.Merged, limit int) ([]Conflict, error) {
+func InTheWay(ctx context.Context, r *plumbing.Repository, m exchange.MergeResult, limit int) ([]Conflict, error) {
 	l, err := r.Ledger(ctx)
 	if err != nil {
 		return nil, err

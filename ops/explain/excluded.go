@@ -158,7 +158,7 @@ func ignoreLacking(err error) error {
 
 // CountOpen sets the number of open transactions after a merge, unless that failed. The merge is done
 // already, so an error leaves the number at 0.
-func CountOpen(ctx context.Context, r *plumbing.Repository, m *exchange.Merged, failed error) {
+func CountOpen(ctx context.Context, r *plumbing.Repository, m *exchange.MergeResult, failed error) {
 	if failed != nil || m.DryRun || m.Block.IsZero() {
 		return
 	}
@@ -173,7 +173,7 @@ func CountOpen(ctx context.Context, r *plumbing.Repository, m *exchange.Merged, 
 
 // MarkPartial marks the transactions that another repository has excluded in part. Its answer does not say
 // so, but its block does.
-func MarkPartial(ctx context.Context, r *plumbing.Repository, m *exchange.Merged) {
+func MarkPartial(ctx context.Context, r *plumbing.Repository, m *exchange.MergeResult) {
 	l, err := r.Ledger(ctx)
 	if err != nil {
 		return

@@ -41,7 +41,7 @@ func ledgerOf(t *testing.T, r *plumbing.Repository) *branch.Ledger {
 }
 
 // commit commits a transaction for each line. There may be none.
-func commit(t *testing.T, r *plumbing.Repository, lines ...string) edit.Committed {
+func commit(t *testing.T, r *plumbing.Repository, lines ...string) edit.CommitResult {
 	t.Helper()
 	if len(lines) > 0 {
 		_, err := edit.ApplyLines(t.Context(), r, strings.NewReader(strings.Join(lines, "\n")))
@@ -60,7 +60,7 @@ func hasError(err, want error, words string) bool {
 func TestSelectRefusesANameWithoutTransactions(t *testing.T) {
 	r := newRepository(t)
 	first, second, empty := commit(t, r, putA), commit(t, r, putB, putC), commit(t, r)
-	between := func(from, to edit.Committed) string { return from.Block.String() + ".." + to.Block.String() }
+	between := func(from, to edit.CommitResult) string { return from.Block.String() + ".." + to.Block.String() }
 
 	for _, test := range []struct {
 		name  string

@@ -17,9 +17,9 @@ import (
 // maxMergedCells bounds the open cells that the report of a merge describes.
 const maxMergedCells = 10
 
-// Undecided counts the transactions of a merge or its source that are left waiting, or whose value is not
-// shown.
-type Undecided struct {
+// UndecidedCounts counts the transactions of a merge or its source that are left waiting, or whose value is
+// not shown.
+type UndecidedCounts struct {
 	Fresh     uint64 // by this merge
 	Inherited uint64 // as on the source
 	Before    uint64 // as on the target before
@@ -29,8 +29,8 @@ type Undecided struct {
 type MergeBlocks struct{ Before, Source, After branch.Block }
 
 // Report adds to the report of a merge what is open because of it, and what it has taken back.
-func (g MergeBlocks) Report(ctx context.Context, l *branch.Ledger, m *exchange.Merged) (Undecided, error) {
-	var u Undecided
+func (g MergeBlocks) Report(ctx context.Context, l *branch.Ledger, m *exchange.MergeResult) (UndecidedCounts, error) {
+	var u UndecidedCounts
 	after, err := RecordsAt(ctx, l, g.After)
 	if err != nil {
 		return u, err
@@ -80,7 +80,7 @@ func (g MergeBlocks) Report(ctx context.Context, l *branch.Ledger, m *exchange.M
 }
 
 // reportGivenUp adds the transactions that the target had, and that somebody has given up.
-func (g MergeBlocks) reportGivenUp(ctx context.Context, l *branch.Ledger, before, after *Records, m *exchange.Merged) error {
+func (g MergeBlocks) reportGivenUp(ctx context.Context, l *branch.Ledger, before, after *Records, m *exchange.MergeResult) error {
 	d, onTarget := newDescriber(ctx, l, g.After), verdictsAt(l, g.Before)
 	for _, id := range slices.SortedFunc(maps.Keys(after.Standings), cellmerge.Tx.Compare) {
 		was, is, tx := before.Standings[id], after.Standings[id], exchange.TxID(id)
@@ -137,7 +137,7 @@ func (v verdictReader) has(ctx context.Context, tx exchange.TxID) (bool, error) 
 
 // ReportPush adds to the answer of a push what is open there, if the block of the answer is here. The push is
 // done already, so an error leaves the answer as it is.
-func ReportPush(ctx context.Context, r *plumbing.Repository, head object.Hash, hasFollowed bool, m *exchange.Merged) {
+func ReportPush(ctx context.Context, r *plumbing.Repository, head object.Hash, hasFollowed bool, m *exchange.MergeResult) {
 	l, err := r.Ledger(ctx)
 	if err != nil || !editions.Of(l.Edition).CellMerge {
 		return

@@ -18,8 +18,8 @@ import (
 	"aergo/repo/ref"
 )
 
-// Promised is the verdict on a transaction in the receipt of its submission.
-type Promised struct {
+// ReceiptVerdict is the verdict on a transaction in the receipt of its submission.
+type ReceiptVerdict struct {
 	Receipt object.Hash
 	Time    time.Time
 	Verdict object.Verdict
@@ -27,7 +27,7 @@ type Promised struct {
 }
 
 // receiptVerdict returns the verdict that a receipt gave on a transaction; nil if no receipt is known.
-func receiptVerdict(ctx context.Context, r *plumbing.Repository, name ref.Name, tx exchange.TxID) (*Promised, error) {
+func receiptVerdict(ctx context.Context, r *plumbing.Repository, name ref.Name, tx exchange.TxID) (*ReceiptVerdict, error) {
 	c, err := r.Inbox(name).Load()
 	if err != nil {
 		return nil, err
@@ -40,7 +40,7 @@ func receiptVerdict(ctx context.Context, r *plumbing.Repository, name ref.Name, 
 	if !known {
 		return nil, nil
 	}
-	out := &Promised{Receipt: receipt.ID, Time: exchange.TimeOf(receipt.TimeMillis), Verdict: verdict}
+	out := &ReceiptVerdict{Receipt: receipt.ID, Time: exchange.TimeOf(receipt.TimeMillis), Verdict: verdict}
 	for _, x := range receipt.Excluded {
 		if x.Index == tx.Index {
 			reason := exchange.ExclusionOf(tx.Batch, x)
@@ -172,7 +172,7 @@ type Fate struct {
 	Block   object.Hash // the block with the verdict; zero if it is not here
 	Height  uint64
 	Reason  *exchange.Exclusion // nil unless the transaction is excluded
-	Ran     *Ran                // nil unless the transaction is a call that is applied
+	Ran     *CallOutcome        // nil unless the transaction is a call that is applied
 	Circumstances
 }
 

@@ -11,18 +11,18 @@ import (
 	rowkey "aergo/repo/state/key"
 )
 
-// ErrClash says that a path would name both a file and a folder, which no disk can hold.
-var ErrClash = problem.New("filetable.clash", "a file and a folder cannot have one path")
+// ErrPathConflict says that a path would name both a file and a folder, which no disk can hold.
+var ErrPathConflict = problem.New("filetable.clash", "a file and a folder cannot have one path")
 
-// ClashDetector finds paths that would name both a file and a folder. Merges can bring them, since each side
-// may have chosen its own.
-type ClashDetector struct {
+// PathConflictDetector finds paths that would name both a file and a folder. Merges can bring them, since
+// each side may have chosen its own.
+type PathConflictDetector struct {
 	folders map[string]bool
 	files   []string
 }
 
 // Add takes in a file.
-func (c *ClashDetector) Add(path string) {
+func (c *PathConflictDetector) Add(path string) {
 	if c.folders == nil {
 		c.folders = map[string]bool{}
 	}
@@ -35,11 +35,11 @@ func (c *ClashDetector) Add(path string) {
 	}
 }
 
-// Err fails with ErrClash if a file has the path of a folder in which others are.
-func (c *ClashDetector) Err() error {
+// Err fails with ErrPathConflict if a file has the path of a folder in which others are.
+func (c *PathConflictDetector) Err() error {
 	for _, f := range c.files {
 		if c.folders[f] {
-			return fmt.Errorf("%s: %w", f, ErrClash)
+			return fmt.Errorf("%s: %w", f, ErrPathConflict)
 		}
 	}
 	return nil
@@ -56,9 +56,9 @@ func parentFolders(path string) func(yield func(string) bool) {
 	}
 }
 
-// checkClashes fails with ErrClash if a new file would have the path of a folder, or be in what is a file.
-// What clashes already may stay.
-func (req *rowEdits) checkClashes(there *state.Cursor) error {
+// checkPathConflicts fails with ErrPathConflict if a new file would have the path of a folder, or be in what
+// is a file. What clashes already may stay.
+func (req *rowEdits) checkPathConflicts(there *state.Cursor) error {
 	removed := map[string]bool{}
 	for _, row := range req.rows {
 		if row.data == nil {
@@ -80,7 +80,7 @@ func (req *rowEdits) checkClashes(there *state.Cursor) error {
 		}
 		return false
 	}
-	var added ClashDetector
+	var added PathConflictDetector
 	looked := map[string]bool{}
 	for _, row := range req.rows {
 		if row.data == nil || isFile(row.tuple) {
@@ -92,14 +92,14 @@ func (req *rowEdits) checkClashes(there *state.Cursor) error {
 		}
 		path := comps[0].String()
 		if isFolder(path) {
-			return fmt.Errorf("%s is a folder: %w", path, ErrClash)
+			return fmt.Errorf("%s is a folder: %w", path, ErrPathConflict)
 		}
 		for folder := range parentFolders(path) {
 			if looked[folder] {
 				break
 			}
 			if looked[folder] = true; isFile(tupleOf(folder)) {
-				return fmt.Errorf("%s is a file: %w", folder, ErrClash)
+				return fmt.Errorf("%s is a file: %w", folder, ErrPathConflict)
 			}
 		}
 		added.Add(path)

@@ -25,8 +25,8 @@ type PutRequest struct {
 	Mirror *string
 }
 
-// Changed describes the result of a change to files.
-type Changed struct {
+// ChangeResult describes the result of a change to files.
+type ChangeResult struct {
 	edit.Prepared
 	Files     uint64 // that came
 	SizeBytes uint64 // of them
@@ -35,8 +35,8 @@ type Changed struct {
 
 // PutFiles stores the files of a stream written by a Packer, and adds a pending transaction for each that is
 // new or differs. Contents are stored first, so repeating an interrupted call resumes it.
-func (v Verbs) PutFiles(ctx context.Context, in io.Reader, req PutRequest) (Changed, error) {
-	var out Changed
+func (v Verbs) PutFiles(ctx context.Context, in io.Reader, req PutRequest) (ChangeResult, error) {
+	var out ChangeResult
 	name, there, err := tableAt(ctx, v.in, req.Table, "")
 	if err != nil {
 		return out, err
@@ -127,8 +127,8 @@ type Selection struct {
 }
 
 // RemoveFiles adds pending transactions that remove files. It fails with ErrNoFile if a path matches none.
-func (v Verbs) RemoveFiles(ctx context.Context, req Selection) (Changed, error) {
-	var out Changed
+func (v Verbs) RemoveFiles(ctx context.Context, req Selection) (ChangeResult, error) {
+	var out ChangeResult
 	name, _, err := tableAt(ctx, v.in, req.Table, "")
 	if err != nil {
 		return out, err
@@ -161,8 +161,8 @@ type CopyRequest struct {
 }
 
 // CopyFiles adds pending transactions that copy files. The copies share their content with the originals.
-func (v Verbs) CopyFiles(ctx context.Context, req CopyRequest) (Changed, error) {
-	var out Changed
+func (v Verbs) CopyFiles(ctx context.Context, req CopyRequest) (ChangeResult, error) {
+	var out ChangeResult
 	name, there, err := tableAt(ctx, v.in, req.Table, "")
 	if err != nil {
 		return out, err

@@ -173,10 +173,10 @@ var mediaTypes = map[string]string{
 
 // API lists the operations of this package.
 type API interface {
-	PutFiles(ctx context.Context, in io.Reader, req PutRequest) (Changed, error)
+	PutFiles(ctx context.Context, in io.Reader, req PutRequest) (ChangeResult, error)
 	StoreFile(ctx context.Context, in io.Reader) (object.FileRef, error)
-	RemoveFiles(ctx context.Context, req Selection) (Changed, error)
-	CopyFiles(ctx context.Context, req CopyRequest) (Changed, error)
+	RemoveFiles(ctx context.Context, req Selection) (ChangeResult, error)
+	CopyFiles(ctx context.Context, req CopyRequest) (ChangeResult, error)
 	ListFiles(ctx context.Context, req ListRequest, fn func(File) error) error
 	ReadFile(ctx context.Context, req ReadRequest, fn func(part []byte) error) error
 	Volumes(ctx context.Context) ([]blobstore.Volume, error)

@@ -21,7 +21,7 @@ import (
 	"aergo/repo/lock"
 )
 
-func put(t *testing.T, r *repo.Repo, req filetable.PutRequest, files map[string]string) filetable.Changed {
+func put(t *testing.T, r *repo.Repo, req filetable.PutRequest, files map[string]string) filetable.ChangeResult {
 	t.Helper()
 	var in bytes.Buffer
 	p := filetable.NewPacker(&in)
@@ -116,7 +116,7 @@ func TestSlowFile(t *testing.T) {
 		return nil
 	}
 	must.Do(t, p.Add(filetable.Header{Path: "slow"},
-		io.MultiReader(bytes.NewReader(data[:20<<20]), &halting{halt}, bytes.NewReader(data[20<<20:]))))
+		io.MultiReader(bytes.NewReader(data[:20<<20]), &hookReader{halt}, bytes.NewReader(data[20<<20:]))))
 	must.Do(t, errors.Join(p.Close(), out.Close(), <-done))
 	if got := contentsOf(t, r, "")["slow"]; got != string(data) {
 		t.Errorf("%d bytes have come back, or others", len(got))
@@ -124,10 +124,10 @@ func TestSlowFile(t *testing.T) {
 	must.Do(t, errors.Join(other.Close(), r.Close()))
 }
 
-// halting is a reader with nothing to read, that does something else first.
-type halting struct{ fn func() error }
+// hookReader is a reader with nothing to read, that does something else first.
+type hookReader struct{ fn func() error }
 
-func (h *halting) Read([]byte) (int, error) { return 0, cmp.Or(h.fn(), io.EOF) }
+func (h *hookReader) Read([]byte) (int, error) { return 0, cmp.Or(h.fn(), io.EOF) }
 
 // TestCollectionKeepsWhatIsNamed collects what neither blocks, pending transactions nor undo lead to.
 func TestCollectionKeepsWhatIsNamed(t *testing.T) {
@@ -172,14 +172,14 @@ func TestCollectionBetweenStoreAndRow(t *testing.T) {
 	p = filetable.NewPacker(&more)
 	must.Do(t, p.Add(filetable.Header{Path: "big"}, big))
 	must.Do(t, p.Close())
-	_, err = r.PutFiles(t.Context(), &collecting{t: t, repo: r, in: &more, after: 100 << 20}, filetable.PutRequest{})
+	_, err = r.PutFiles(t.Context(), &gcReader{t: t, repo: r, in: &more, after: 100 << 20}, filetable.PutRequest{})
 	if !errors.Is(err, blobstore.ErrCollected) {
 		t.Errorf("a collection in between: %v", err)
 	}
 }
 
-// collecting is a reader in the middle of which garbage is collected.
-type collecting struct {
+// gcReader is a reader in the middle of which garbage is collected.
+type gcReader struct {
 	t     *testing.T
 	repo  *repo.Repo
 	in    *bytes.Buffer
@@ -188,7 +188,7 @@ type collecting struct {
 }
 
 // Read implements io.Reader.
-func (c *collecting) Read(p []byte) (int, error) {
+func (c *gcReader) Read(p []byte) (int, error) {
 	n, err := c.in.Read(p)
 	if c.after -= n; c.after < 0 && !c.done {
 		c.done = true

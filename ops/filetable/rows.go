@@ -52,8 +52,8 @@ const fewRows = 256
 
 // editRows adds pending transactions to the checked out branch, one for each row that an edit changes. Either
 // all are added or none.
-func editRows(ctx context.Context, r *plumbing.Repository, operation string, req rowEdits) (edit.Prepared, error) {
-	var out edit.Prepared
+func editRows(ctx context.Context, r *plumbing.Repository, operation string, req rowEdits) (edit.PendingSummary, error) {
+	var out edit.PendingSummary
 	slices.SortFunc(req.rows, func(a, b rowEdit) int { return bytes.Compare(a.tuple, b.tuple) })
 	err := r.Update(ctx, operation, func(c *plumbing.Change) error {
 		if req.check != nil {
@@ -107,7 +107,7 @@ func (req *rowEdits) checkIn(ctx context.Context, s query.Snapshot) (*table.Sche
 	if err != nil {
 		return nil, err
 	}
-	return there, req.checkClashes(s.Tree.Cursor(ctx))
+	return there, req.checkPathConflicts(s.Tree.Cursor(ctx))
 }
 
 // transactions returns the edits as somebody would type them.
@@ -138,7 +138,7 @@ type rowEditor struct {
 	ingest  *branch.Ingest
 	cursor  *state.Cursor
 	schema  *table.Schema // nil if there is none yet
-	out     *edit.Prepared
+	out     *edit.PendingSummary
 	builder *table.Builder
 	payload []byte
 }

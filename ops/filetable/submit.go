@@ -16,8 +16,8 @@ type Placement struct {
 }
 
 // Transactions returns the transactions that put a file into a table as of a revision, for the caller to
-// submit. They create the table if necessary. The error wraps ErrPath, ErrClash or edit.ErrColumns, among
-// others.
+// submit. They create the table if necessary. The error wraps ErrPath, ErrPathConflict or edit.ErrColumns,
+// among others.
 func (p Placement) Transactions(ctx context.Context, r *plumbing.Repository, at string) ([][]table.Spec, error) {
 	if err := CheckPath(p.File.Path); err != nil {
 		return nil, err

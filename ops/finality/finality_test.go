@@ -157,7 +157,7 @@ func TestBlocksAreFinalOnlyInANetwork(t *testing.T) {
 	}
 
 	settings := directory.Network{SlotMillis: 1000, Seats: 1, TermRounds: 1, WindowRounds: 1, CertifyEvery: 1}
-	w.Change(r, directory.Change{Found: &directory.Founding{Network: settings, Anchor: object.Hash{1}, Tokens: 1}})
+	w.Change(r, directory.Change{Found: &directory.NetworkSpec{Network: settings, Anchor: object.Hash{1}, Tokens: 1}})
 	block, err := repotest.Chain(r).Block(ctx, below)
 	must.Do(t, err)
 	fork := block

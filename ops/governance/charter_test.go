@@ -46,7 +46,7 @@ func found(t *testing.T, engine, council string) network {
 	repotest.Commit(t, r, "First")
 
 	settings := directory.Network{Engine: engine, SlotMillis: 1000, Seats: 3, TermRounds: 1, WindowRounds: 1, CertifyEvery: 1}
-	changes := []directory.Change{{Found: &directory.Founding{Network: settings, Anchor: object.Hash{1}, Tokens: 9}}}
+	changes := []directory.Change{{Found: &directory.NetworkSpec{Network: settings, Anchor: object.Hash{1}, Tokens: 9}}}
 	for _, name := range delegates[1:] {
 		server := repotest.Added(name)
 		server.Add.Kind = directory.Server

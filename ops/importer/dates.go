@@ -49,7 +49,7 @@ func ConvertDates(ctx context.Context, api API, req Request, out *Result) error 
 	for _, c := range columns {
 		out.Columns[format.ColumnIndex(out.Columns, c.Name)].Type = c.Type
 		if !req.DryRun {
-			out.Grown = append(out.Grown, edit.Grown{Table: req.Table, Column: c.Name, From: value.TypeText, To: c.Type})
+			out.Grown = append(out.Grown, edit.WidenedColumn{Table: req.Table, Column: c.Name, From: value.TypeText, To: c.Type})
 		}
 	}
 	out.Changed, out.Unchanged = changed, rows-changed

@@ -18,9 +18,9 @@ type Edits struct {
 	Table      *Table // as it is now
 	Copy, File File   // that version, and the file
 
-	Changes change.List // from the copy to the file
-	Fresh   []string    // columns that the table does not have
-	Renamed []Renamed   // columns that it has under another name
+	Changes change.List    // from the copy to the file
+	Fresh   []string       // columns that the table does not have
+	Renamed []ColumnRename // columns that it has under another name
 	// WasCalled maps fields to the outdated column names that the file still uses.
 	WasCalled change.Names
 
@@ -175,7 +175,7 @@ func zerosError(lost *normalize.LostZeros) error {
 }
 
 // Merge merges the edits with what the table has changed since the copy.
-func (e *Edits) Merge(ctx context.Context, since TableChanges, add change.Counters) (change.Merged, error) {
+func (e *Edits) Merge(ctx context.Context, since TableChanges, add change.Counters) (change.MergeResult, error) {
 	since.IsAll = since.IsAll && len(e.File.columnsMissingFrom(e.Copy)) == 0
 	theirs, err := e.Table.Beyond(ctx, e.Copy, since, e.File)
 	return change.Merge(e.Changes, theirs, add), err

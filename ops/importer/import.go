@@ -262,7 +262,7 @@ func isLostIn(formatName string, t value.Type, inTable, inFile []byte) bool {
 func (im *importer) notes() (notes []string) {
 	const advice = "if a spreadsheet has only reformatted them, import the file with --base HEAD"
 	for _, kind := range im.restyled.Kinds() {
-		if c := im.restyled[kind]; c.Same > 1 || kind.Manner == autoconvert.LongNumber {
+		if c := im.restyled[kind]; c.Same > 1 || kind.Conversion == autoconvert.LongNumber {
 			notes = append(notes, fmt.Sprintf("%s: %d cells change, as %s to %s; %s", kind.Column, c.Same, c.Before, c.After, advice))
 		}
 	}

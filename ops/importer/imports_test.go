@@ -188,7 +188,7 @@ func editsOf(t *testing.T, l ledger, file string) *imports.Edits {
 func TestAColumnIsRenamedOnlyIfItKeepsItsValues(t *testing.T) {
 	l := begin(t, stock)
 	e := editsOf(t, l, "id,part,n\n1,nut,10\n2,bolt,20\n3,nail,30\n")
-	if !slices.Equal(e.Renamed, []imports.Renamed{{From: "name", To: "part"}}) || len(e.Fresh)+len(e.Changes) > 0 {
+	if !slices.Equal(e.Renamed, []imports.ColumnRename{{From: "name", To: "part"}}) || len(e.Fresh)+len(e.Changes) > 0 {
 		t.Errorf("same values: renamed %v, new %v, changes %v", e.Renamed, e.Fresh, e.Changes)
 	}
 	e = editsOf(t, l, "id,shelf,n\n1,A,10\n2,B,20\n3,C,30\n")

@@ -13,8 +13,8 @@ import (
 // Renaming a column in a spreadsheet leaves a file that lacks the old column and has a new one with the same
 // values. The two are treated as one column, so its history and the edits of others are kept.
 
-// Renamed is a column that has another name in a file than in its table.
-type Renamed struct {
+// ColumnRename is a column that has another name in a file than in its table.
+type ColumnRename struct {
 	From string `json:"from"`
 	To   string `json:"to"`
 }
@@ -31,7 +31,7 @@ const (
 
 // findRenamed returns the columns that a has and b lacks, and that b has under a name which its table does
 // not know.
-func findRenamed(a, b File, schema *table.Schema) (out []Renamed) {
+func findRenamed(a, b File, schema *table.Schema) (out []ColumnRename) {
 	gone, fresh := a.columnsMissingFrom(b), b.UnknownTo(schema)
 	if len(gone) == 0 || len(fresh) == 0 || len(gone)*len(fresh) > maxPairs {
 		return nil
@@ -46,8 +46,8 @@ func findRenamed(a, b File, schema *table.Schema) (out []Renamed) {
 			2*alike[0][0].same >= alike[0][0].all {
 			best = 0 // nothing else is new, and it stands where the other one did
 		}
-		if best >= 0 && !slices.ContainsFunc(out, func(r Renamed) bool { return r.To == fresh[best] }) {
-			out = append(out, Renamed{from, fresh[best]})
+		if best >= 0 && !slices.ContainsFunc(out, func(r ColumnRename) bool { return r.To == fresh[best] }) {
+			out = append(out, ColumnRename{from, fresh[best]})
 		}
 	}
 	return out

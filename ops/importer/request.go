@@ -34,7 +34,7 @@ type Request struct {
 	IfChanged     bool                  // fail with ErrUnchanged if nothing would change
 	DryRun        bool                  // change nothing, and say what would change
 	Parts         []Part                // the files that the input is made of, if it is several
-	File          string                // path of the working file that shows the table from now on; see TiesTable
+	File          string                // path of the working file that shows the table from now on; see TrackedFilesTable
 
 	// What the file does not show; the zero values leave it to the file (see format.Options).
 	Encoding  string // by its usual name, such as windows-1252

@@ -30,11 +30,11 @@ func userEdits(a, b File, all change.List) (change.List, []string) {
 	for _, kind := range tally.Kinds() {
 		layout, is := detectReformatting(a, b, kind, tally[kind])
 		switch {
-		case !is || b.Reading.Dates[kind.Column] != "" && kind.Manner >= autoconvert.Code:
+		case !is || b.Reading.Dates[kind.Column] != "" && kind.Conversion >= autoconvert.Code:
 		case layout != "":
 			b.Reading.Dates[kind.Column] = layout
 		default:
-			spoilt[kind.Column] = append(spoilt[kind.Column], kind.Manner)
+			spoilt[kind.Column] = append(spoilt[kind.Column], kind.Conversion)
 			notes = append(notes, fmt.Sprintf("%s: %s is read as %s, which it was", kind.Column, tally[kind].After, tally[kind].Before))
 		}
 	}
@@ -64,8 +64,8 @@ func countChangedCells(tally autoconvert.Tally, c *format.Change) {
 // detectReformatting reports whether a spreadsheet has reformatted a kind of text between a and b, and in
 // which layout.
 func detectReformatting(a, b File, kind autoconvert.Kind, c *autoconvert.Count) (layout string, is bool) {
-	isOfKind := func(text string) bool { return slices.Contains(autoconvert.Conversions(text), kind.Manner) }
-	switch kind.Manner {
+	isOfKind := func(text string) bool { return slices.Contains(autoconvert.Conversions(text), kind.Conversion) }
+	switch kind.Conversion {
 	case autoconvert.Date:
 		layout = c.Layout()
 		return layout, layout != "" && 2*c.Touched > a.countTexts(kind.Column, isOfKind)
@@ -76,8 +76,8 @@ func detectReformatting(a, b File, kind autoconvert.Kind, c *autoconvert.Count) 
 		return layout, (c.Same > 1 || layout != "" && codes > 2) && normalize.FewKept*b.countTexts(kind.Column, isOfKind) <= c.Same
 	}
 	isSignificant := c.Same > 1 ||
-		slices.Contains([]autoconvert.Conversion{autoconvert.LongNumber, autoconvert.LongDecimal, autoconvert.Formula}, kind.Manner)
-	if kind.Manner == autoconvert.Moment { // only where the file has no place for what is lost
+		slices.Contains([]autoconvert.Conversion{autoconvert.LongNumber, autoconvert.LongDecimal, autoconvert.Formula}, kind.Conversion)
+	if kind.Conversion == autoconvert.Moment { // only where the file has no place for what is lost
 		written := string(b.Reading.Layouts[kind.Column])
 		isSignificant = strings.Contains(written, "%y") || strings.Contains(written, "%M") && !strings.Contains(written, "%S")
 	}

@@ -26,8 +26,8 @@ type API interface {
 	Status(ctx context.Context) (query.Status, error)
 	Schema(ctx context.Context, tableName, at string) (*table.Schema, error)
 	Diff(ctx context.Context, from, to, tableName string, fn func(query.Difference) error) error
-	Apply(ctx context.Context, operation string, transactions [][]table.Spec) (edit.Prepared, error)
-	ChangeSchema(ctx context.Context, req edit.SchemaChange) (edit.SchemaChanged, error)
+	Apply(ctx context.Context, operation string, transactions [][]table.Spec) (edit.PendingSummary, error)
+	ChangeSchema(ctx context.Context, req edit.SchemaChange) (edit.SchemaChangeResult, error)
 }
 
 type rowReader interface {

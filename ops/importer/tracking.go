@@ -8,15 +8,15 @@ import (
 	"aergo/table/value"
 )
 
-// TiesTable has a row for each working file, keyed by path. The row names the file's table in TieField, and
-// holds its form (see package form).
+// TrackedFilesTable has a row for each working file, keyed by path. The row names the file's table in
+// TrackedTableField, and holds its form (see package form).
 const (
-	TiesTable = "aergo-files"
-	TieField  = "table"
+	TrackedFilesTable = "aergo-files"
+	TrackedTableField = "table"
 )
 
-// FormPut returns the put that stores a file's form in its row of TiesTable. row is nil if there is none yet.
-// The put has no fields if the form is unchanged.
+// FormPut returns the put that stores a file's form in its row of TrackedFilesTable. row is nil if there is
+// none yet. The put has no fields if the form is unchanged.
 func FormPut(path string, row []byte, file form.File, schema *table.Schema) (table.Spec, error) {
 	put := trackingPut(path)
 	f, err := form.FromFile(file, schema)
@@ -27,7 +27,7 @@ func FormPut(path string, row []byte, file form.File, schema *table.Schema) (tab
 }
 
 func trackingPut(path string) table.Spec {
-	return table.Spec{Code: table.Put, Table: TiesTable, Key: []key.Component{key.Text(path)}}
+	return table.Spec{Code: table.Put, Table: TrackedFilesTable, Key: []key.Component{key.Text(path)}}
 }
 
 // trackingTransaction returns the transaction that notes which file shows the table, and in which form; none
@@ -38,7 +38,7 @@ func (im *importer) trackingTransaction(schema *table.Schema) ([][]table.Spec, e
 	}
 	put := trackingPut(im.req.File)
 	if editions.Of(im.before.Edition).LongValues { // else rows hold no long values
-		row, _, err := im.before.view.Row(key.RowFromEncoded(TiesTable, key.Append(nil, put.Key...)))
+		row, _, err := im.before.view.Row(key.RowFromEncoded(TrackedFilesTable, key.Append(nil, put.Key...)))
 		if err == nil {
 			put, err = FormPut(im.req.File, row, im.file.File, schema)
 		}
@@ -46,6 +46,6 @@ func (im *importer) trackingTransaction(schema *table.Schema) ([][]table.Spec, e
 			return nil, err
 		}
 	}
-	put.Fields = append(put.Fields, value.Field{Name: TieField, Enc: value.AppendText(nil, im.req.Table)})
+	put.Fields = append(put.Fields, value.Field{Name: TrackedTableField, Enc: value.AppendText(nil, im.req.Table)})
 	return [][]table.Spec{{put}}, nil
 }

@@ -16,8 +16,8 @@ import (
 // schemaExtension is what columns of a file make of a table's schema.
 type schemaExtension struct {
 	schema *table.Schema
-	fresh  []string     // columns that are new
-	grown  []edit.Grown // columns that have outgrown their types
+	fresh  []string             // columns that are new
+	grown  []edit.WidenedColumn // columns that have outgrown their types
 }
 
 // extendSchema returns the table's schema with some columns of a file. Types that somebody has stated stay,
@@ -35,7 +35,7 @@ func (t *Table) extendSchema(columns []format.Column, byHand map[string]value.Ty
 		if at := slices.IndexFunc(g.schema.Columns, func(k table.Column) bool { return k.Name == c.Name }); at >= 0 {
 			column := &g.schema.Columns[at]
 			if column.Found && column.Type != c.Type {
-				g.grown = append(g.grown, edit.Grown{Table: t.Name, Column: c.Name, From: column.Type, To: c.Type})
+				g.grown = append(g.grown, edit.WidenedColumn{Table: t.Name, Column: c.Name, From: column.Type, To: c.Type})
 			}
 			if column.Found || column.Open {
 				column.Type, column.Found, column.Open = c.Type, !isStated, false
@@ -93,7 +93,7 @@ func (t *Table) specOf(c *format.Change, add change.Counters) (spec table.Spec, 
 
 // Transactions returns the transactions that rename and add columns as the file has, and then change rows.
 // grown lists the key columns whose type is widened; other columns are widened when they get their values.
-func (e *Edits) Transactions(rows change.List, add change.Counters) (all [][]table.Spec, grown []edit.Grown, err error) {
+func (e *Edits) Transactions(rows change.List, add change.Counters) (all [][]table.Spec, grown []edit.WidenedColumn, err error) {
 	t := e.Table
 	for _, r := range e.Renamed {
 		column, _ := t.Schema.Column(r.From)

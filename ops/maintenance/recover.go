@@ -17,7 +17,7 @@ import (
 
 // Fetch is remote.Fetch that first repairs stored objects that are damaged here, if the remote has all of
 // them.
-func Fetch(ctx context.Context, r *plumbing.Repository, remoteName string, branch ref.Name) (remote.Fetched, error) {
+func Fetch(ctx context.Context, r *plumbing.Repository, remoteName string, branch ref.Name) (remote.FetchResult, error) {
 	out, err := remote.Fetch(ctx, r, remoteName, branch)
 	repaired := recoverFromDamage(ctx, r, remoteName, err)
 	if len(repaired) == 0 {
@@ -29,7 +29,7 @@ func Fetch(ctx context.Context, r *plumbing.Repository, remoteName string, branc
 }
 
 // Pull is remote.Pull that repairs as Fetch does.
-func Pull(ctx context.Context, r *plumbing.Repository, req remote.PullRequest) (remote.Pulled, error) {
+func Pull(ctx context.Context, r *plumbing.Repository, req remote.PullRequest) (remote.PullResult, error) {
 	out, err := remote.Pull(ctx, r, req)
 	repaired := recoverFromDamage(ctx, r, req.Remote, err)
 	if len(repaired) == 0 {

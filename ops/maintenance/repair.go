@@ -81,7 +81,7 @@ func (rj *repairJob) run(ctx context.Context) error {
 	if err := rj.repairLog(ctx); err != nil {
 		return err
 	}
-	fixed, lost, err := r.Refs.Mend(ctx)
+	fixed, lost, err := r.Refs.Repair(ctx)
 	for _, file := range fixed {
 		rj.reportf("%s: one bit corrected", path.Join(plumbing.RefsFolder, file))
 	}
@@ -124,7 +124,7 @@ func (rj *repairJob) run(ctx context.Context) error {
 }
 
 func (rj *repairJob) repairLog(ctx context.Context) error {
-	fixed, err := rj.repo.Log.Mend(ctx)
+	fixed, err := rj.repo.Log.Repair(ctx)
 	if err != nil || fixed == nil {
 		return err
 	}
@@ -328,7 +328,7 @@ func (rj *repairJob) rewindLostHeads(ctx context.Context) error {
 // looks for them any more.
 func (rj *repairJob) recordVanished(ctx context.Context) error {
 	gone := plumbing.NewVanishedFinder(rj.repo)
-	var lost []plumbing.Vanished
+	var lost []plumbing.VanishedFile
 	for entry, err := range rj.repo.Log.List(ctx) {
 		if err != nil {
 			return err

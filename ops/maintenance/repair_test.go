@@ -15,13 +15,13 @@ func TestMendFindsRefsWithSlashes(t *testing.T) {
 	made, err := w.CreateBranch(t.Context(), "ada/prices", "")
 	must.Do(t, err)
 
-	report, err := w.Mend(t.Context())
+	report, err := w.RepairStorage(t.Context())
 	if err != nil || len(report.Done) > 0 {
 		t.Errorf("in a sound repository: %q, %v", report.Done, err)
 	}
 
 	w.edit(file, smear)
-	report, err = w.Mend(t.Context())
+	report, err = w.RepairStorage(t.Context())
 	if want := []string{file + ": set to what it was after operation 3"}; err != nil || !slices.Equal(report.Done, want) {
 		t.Errorf("with a damaged ref: %q, %v", report.Done, err)
 	}

@@ -52,7 +52,7 @@ func (rj *repairJob) restorePoolFiles(ctx context.Context) (err error) {
 			if !isCurrent && !slices.Contains(files, at.File) { // older files are removed on purpose
 				continue
 			}
-			if c, err := j.At(at); err == nil && c.Place == at {
+			if c, err := j.At(at); err == nil && c.Position == at {
 				continue
 			}
 			p, err := rj.patch(ctx, t, steps)
@@ -135,8 +135,8 @@ func (rj *repairJob) reportSuperseded(ctx context.Context, t *poolHistory) {
 		}
 		for i, steps := range t.files[1:] {
 			next := t.files[i][len(t.files[i])-1] // which has found less than the backup has
-			at := slices.IndexFunc(steps, func(s poolWrite) bool { return s.place == c.Place })
-			if at >= 0 && next.before.LengthBytes < c.Place.LengthBytes && b.includes(ctx, steps[at]) {
+			at := slices.IndexFunc(steps, func(s poolWrite) bool { return s.place == c.Position })
+			if at >= 0 && next.before.LengthBytes < c.Position.LengthBytes && b.includes(ctx, steps[at]) {
 				rj.reportf("%s: not restored, since newer work has taken its place%s", t.folder(), b.describePending(t))
 			}
 		}
@@ -201,11 +201,11 @@ func salvage(at wal.Position, data []byte) (patchedFile, error) {
 	if err != nil {
 		return patchedFile{}, err
 	}
-	if data, err = j.Read(c.Place.File); err != nil {
+	if data, err = j.Read(c.Position.File); err != nil {
 		return patchedFile{}, err
 	}
-	p := patchedFile{data: data[:c.Place.LengthBytes]}
-	if then, err := j.At(at); err == nil && then.Place == at { // a repair that drops a frame renames the file
+	p := patchedFile{data: data[:c.Position.LengthBytes]}
+	if then, err := j.At(at); err == nil && then.Position == at { // a repair that drops a frame renames the file
 		p.whole = true
 	}
 	if pending := plumbing.PendingIn(c); pending != nil {

@@ -77,7 +77,7 @@ func damages() map[string]func(w *work, pool ref.Name) {
 // backup.
 func (w *work) repair(words string, from ...string) {
 	w.Helper()
-	m, err := w.Mend(w.Context(), from...)
+	m, err := w.RepairStorage(w.Context(), from...)
 	must.Do(w.T, err)
 	said := strings.Join(m.Done, "\n")
 	if !strings.Contains(said, words) || words == "" && strings.Contains(said, "the backup") || len(m.Left.Problems) > 0 {

@@ -21,8 +21,8 @@ type VerifyRequest struct {
 	Rev string // otherwise what this leads to; empty for what is checked out
 }
 
-// Verified counts the blocks, transactions and signatures that a Verify has found valid.
-type Verified struct {
+// VerifyResult counts the blocks, transactions and signatures that a Verify has found valid.
+type VerifyResult struct {
 	Blocks       uint64 // executed again
 	Foreign      uint64 // of other repositories: hashes, links and signatures only
 	Transactions uint64
@@ -50,7 +50,7 @@ func EnsureExecuted(ctx context.Context, r *plumbing.Repository) error {
 //
 // A shallow clone is executed from its boundary, whose states are taken as the headers name
 // them. In a filtered clone nothing is executed: the rows are those that the headers name.
-func Verify(ctx context.Context, r *plumbing.Repository, req VerifyRequest) (Verified, error) {
+func Verify(ctx context.Context, r *plumbing.Repository, req VerifyRequest) (VerifyResult, error) {
 	v := verification{repo: r}
 	l, err := r.Ledger(ctx)
 	if err != nil {
@@ -117,7 +117,7 @@ func checkProtectedHeads(ctx context.Context, r *plumbing.Repository, l *branch.
 type verification struct {
 	repo      *plumbing.Repository
 	validator *walk.Validator
-	out       Verified
+	out       VerifyResult
 	nodes     walk.HashSet // of states, that have been read
 }
 

@@ -149,7 +149,7 @@ func rehearseGroup(
 			continue
 		}
 		fresh, freshBytes = append(fresh, accepted), freshBytes+req.SizeBytes()
-		req.out = Submitted{Branch: b.Name, Batch: req.Batch.ID, State: SubmissionAccepted, Receipt: &accepted.Receipt}
+		req.out = SubmitResult{Branch: b.Name, Batch: req.Batch.ID, State: SubmissionAccepted, Receipt: &accepted.Receipt}
 	}
 	return fresh, nil
 }
@@ -173,18 +173,20 @@ func receiptSigner(ctx context.Context, r *plumbing.Repository, l *branch.Ledger
 
 // earlierAnswer returns the status of a batch that was submitted before. The status has no state if the batch
 // is new, or may enter again. fresh are the batches of the same group that were accepted before it.
-func (t tip) earlierAnswer(ctx context.Context, c *inbox.Contents, fresh []*branch.AcceptedBatch, batch branch.Batch) (Submitted, error) {
+func (t tip) earlierAnswer(
+	ctx context.Context, c *inbox.Contents, fresh []*branch.AcceptedBatch, batch branch.Batch,
+) (SubmitResult, error) {
 	for _, a := range fresh {
 		if a.Batch.ID == batch.ID {
-			return Submitted{Branch: t.branch.Name, Batch: batch.ID, State: SubmissionAccepted, Receipt: &a.Receipt}, nil
+			return SubmitResult{Branch: t.branch.Name, Batch: batch.ID, State: SubmissionAccepted, Receipt: &a.Receipt}, nil
 		}
 	}
 	if c.Receipt(batch.ID) == nil {
-		return Submitted{}, nil
+		return SubmitResult{}, nil
 	}
 	s, err := t.status(ctx, c, batch.ID, &batch)
 	if s.State == SubmissionTakenBack || s.State == SubmissionRefused {
-		return Submitted{}, err // it may enter again
+		return SubmitResult{}, err // it may enter again
 	}
 	return s, err
 }

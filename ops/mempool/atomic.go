@@ -17,7 +17,7 @@ var errNotWhole = errors.New("not all of the batch applies")
 // transactions apply there. Otherwise the status is SubmissionRefused, and nothing of the batch is kept. The
 // batch gets no receipt and never waits in the inbox, so that no crash can leave it to a later state. It is
 // for a repository whose owner makes the blocks.
-func SealAtomically(ctx context.Context, r *plumbing.Repository, s Submission) (Submitted, error) {
+func SealAtomically(ctx context.Context, r *plumbing.Repository, s Submission) (SubmitResult, error) {
 	a, err := ReadBatch(ctx, r, s)
 	if err == nil {
 		err = checkFiles(ctx, r, a)
@@ -29,10 +29,10 @@ func SealAtomically(ctx context.Context, r *plumbing.Repository, s Submission) (
 		_, err = SealSubmissions(ctx, r, s.Branch)
 	}
 	if err != nil {
-		return Submitted{}, fmt.Errorf("submit: %w", err)
+		return SubmitResult{}, fmt.Errorf("submit: %w", err)
 	}
 
-	var out Submitted
+	var out SubmitResult
 	err = r.Update(ctx, "seal", func(c *plumbing.Change) (err error) {
 		if out, err = sealAlone(ctx, r, c, s, a); err == nil && !out.Held() {
 			err = errNotWhole
@@ -44,8 +44,10 @@ func SealAtomically(ctx context.Context, r *plumbing.Repository, s Submission) (
 
 // sealAlone adds a block of one batch to a change. The status is SubmissionRefused if the block leaves
 // something out.
-func sealAlone(ctx context.Context, r *plumbing.Repository, c *plumbing.Change, s Submission, a *branch.AcceptedBatch) (Submitted, error) {
-	out := Submitted{Branch: s.Branch, Batch: a.Batch.ID, State: SubmissionRefused}
+func sealAlone(
+	ctx context.Context, r *plumbing.Repository, c *plumbing.Change, s Submission, a *branch.AcceptedBatch,
+) (SubmitResult, error) {
+	out := SubmitResult{Branch: s.Branch, Batch: a.Batch.ID, State: SubmissionRefused}
 	b, err := r.Refs.Branch(ctx, s.Branch)
 	if err != nil {
 		return out, err

@@ -85,21 +85,21 @@ type queue struct {
 type request struct {
 	*branch.AcceptedBatch
 	by       *plumbing.Repository
-	out      Submitted
+	out      SubmitResult
 	err      error
 	panicked any // value of a panic, which goes on in the caller's goroutine
 	done     chan struct{}
 }
 
 // submit queues a batch and waits for the answer. If ctx ends before, the batch may still be accepted.
-func (p *Pool) submit(ctx context.Context, by *plumbing.Repository, name ref.Name, a *branch.AcceptedBatch) (Submitted, error) {
+func (p *Pool) submit(ctx context.Context, by *plumbing.Repository, name ref.Name, a *branch.AcceptedBatch) (SubmitResult, error) {
 	defer pipeline.Of(p.home).Begin(pipeline.Intake)()
 
 	req := &request{AcceptedBatch: a, by: by, done: make(chan struct{})}
 	p.mu.Lock()
 	if p.closed {
 		p.mu.Unlock()
-		return Submitted{}, ErrClosed
+		return SubmitResult{}, ErrClosed
 	}
 	q := p.queue(name)
 	q.add(req)
@@ -115,7 +115,7 @@ func (p *Pool) submit(ctx context.Context, by *plumbing.Repository, name ref.Nam
 		}
 		return req.out, req.err
 	case <-ctx.Done():
-		return Submitted{}, ctx.Err()
+		return SubmitResult{}, ctx.Err()
 	}
 }
 

@@ -16,10 +16,10 @@ import (
 	"aergo/repo/ref"
 )
 
-// Relayed holds, in memory only, the batches that nodes of the network have accepted and that may need a
-// block. Every delegate takes them into its blocks, so that a batch need not wait for the turn of the node
+// RelayedBatches holds, in memory only, the batches that nodes of the network have accepted and that may need
+// a block. Every delegate takes them into its blocks, so that a batch need not wait for the turn of the node
 // that has accepted it. And nodes that hold a batch need not fetch it with the block.
-type Relayed struct {
+type RelayedBatches struct {
 	maxBytes int
 
 	mu      sync.Mutex
@@ -38,15 +38,17 @@ type relayedBatch struct {
 }
 
 // RelayedTo returns the batches that were relayed to an open repository.
-func RelayedTo(r *plumbing.Repository) *Relayed {
-	return plumbing.Shared(r, func(home *plumbing.Repository) *Relayed { return &Relayed{maxBytes: home.Opts.Limits.RelayedBytes} })
+func RelayedTo(r *plumbing.Repository) *RelayedBatches {
+	return plumbing.Shared(r, func(home *plumbing.Repository) *RelayedBatches {
+		return &RelayedBatches{maxBytes: home.Opts.Limits.RelayedBytes}
+	})
 }
 
 // Add adds batches that another node has sent, and keeps their bytes. Malformed ones are ignored; signatures
 // are verified later, many at once. If there are too many batches the oldest are dropped.
-func (m *Relayed) Add(all []Submission) { m.add(all, false) }
+func (m *RelayedBatches) Add(all []Submission) { m.add(all, false) }
 
-func (m *Relayed) add(all []Submission, own bool) {
+func (m *RelayedBatches) add(all []Submission, own bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.batches == nil {
@@ -80,14 +82,14 @@ func (m *Relayed) add(all []Submission, own bool) {
 }
 
 // IsEmpty reports whether no batch is held. Batches stay until Forget, even if a block holds them by now.
-func (m *Relayed) IsEmpty() bool {
+func (m *RelayedBatches) IsEmpty() bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return len(m.order) == 0
 }
 
 // FromOthers returns the number of transactions in the batches that other nodes have accepted. See IsEmpty.
-func (m *Relayed) FromOthers() (transactions uint64) {
+func (m *RelayedBatches) FromOthers() (transactions uint64) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 
@@ -100,7 +102,7 @@ func (m *Relayed) FromOthers() (transactions uint64) {
 }
 
 // drop removes a batch from all but order. The caller holds mu.
-func (m *Relayed) drop(b *relayedBatch) {
+func (m *RelayedBatches) drop(b *relayedBatch) {
 	delete(m.batches, b.ID)
 	for _, c := range b.Batch.Chunks {
 		delete(m.chunks, c.Hash)
@@ -110,7 +112,7 @@ func (m *Relayed) drop(b *relayedBatch) {
 
 // Verify verifies the signatures of new batches, all at once, and drops the batches with a bad signature or
 // of another repository.
-func (m *Relayed) Verify(ctx context.Context, l *branch.Ledger) error {
+func (m *RelayedBatches) Verify(ctx context.Context, l *branch.Ledger) error {
 	m.mu.Lock()
 	var fresh []*relayedBatch
 	for _, b := range m.order {
@@ -153,7 +155,7 @@ func (m *Relayed) Verify(ctx context.Context, l *branch.Ledger) error {
 
 // Open returns the verified batches by branch, oldest first. They have no receipts, and their chunks are not
 // decoded.
-func (m *Relayed) Open(ctx context.Context, l *branch.Ledger) (map[ref.Name][]*branch.AcceptedBatch, error) {
+func (m *RelayedBatches) Open(ctx context.Context, l *branch.Ledger) (map[ref.Name][]*branch.AcceptedBatch, error) {
 	if err := m.Verify(ctx, l); err != nil {
 		return nil, err
 	}
@@ -170,7 +172,7 @@ func (m *Relayed) Open(ctx context.Context, l *branch.Ledger) (map[ref.Name][]*b
 }
 
 // Forget drops batches, except for those that are postponed to a later block.
-func (m *Relayed) Forget(batches, postponed []*branch.AcceptedBatch) {
+func (m *RelayedBatches) Forget(batches, postponed []*branch.AcceptedBatch) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	gone := make(map[object.Hash]bool, len(batches))
@@ -192,7 +194,7 @@ func (m *Relayed) Forget(batches, postponed []*branch.AcceptedBatch) {
 }
 
 // object returns the bytes and the seal of a batch, or the bytes of a chunk; nil if it is not held.
-func (m *Relayed) object(id object.Hash) (data, seal []byte) {
+func (m *RelayedBatches) object(id object.Hash) (data, seal []byte) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if b := m.batches[id]; b != nil {
@@ -202,10 +204,10 @@ func (m *Relayed) object(id object.Hash) (data, seal []byte) {
 }
 
 // Over returns a source with the relayed batches, which gets all other objects from another source.
-func (m *Relayed) Over(from exchange.Source) exchange.Source { return relayedSource{m, from} }
+func (m *RelayedBatches) Over(from exchange.Source) exchange.Source { return relayedSource{m, from} }
 
 type relayedSource struct {
-	relayed *Relayed
+	relayed *RelayedBatches
 	from    exchange.Source
 }
 

@@ -50,7 +50,7 @@ type SubmittedLines struct {
 	Transactions uint64
 	Unchanged    uint64 // lines left out, since they would change nothing
 	// Grown are the columns that get another type, since a value does not fit the one they have.
-	Grown []edit.Grown
+	Grown []edit.WidenedColumn
 	// Exceptions are the values that do not fit their columns, and go into them as texts.
 	Exceptions []table.Exceptions `json:",omitempty"`
 	// Counters say of each counter that is edited whether differences are added or numbers written.
@@ -72,7 +72,7 @@ func (s *SubmittedLines) Wait(ctx context.Context, to Submitter, until Until) er
 }
 
 // Update takes a later status. It keeps the first receipt, which the submitter may have forgotten since.
-func (s *SubmittedLines) Update(after Submitted) {
+func (s *SubmittedLines) Update(after SubmitResult) {
 	if given := s.Receipt; given != nil {
 		after.Receipt = given
 		after.Changed = !after.Held() || !given.Kept(after.Runs, after.Excluded)
@@ -280,7 +280,7 @@ func (w *lineWriter) closeChunk(sizeBytes int) error {
 }
 
 // CheckReceipt checks that an answer is about a submission, and that its receipt has a valid signature.
-func CheckReceipt(l *branch.Ledger, s Submission, out Submitted) error {
+func CheckReceipt(l *branch.Ledger, s Submission, out SubmitResult) error {
 	if out.Batch != object.Sum(s.Batch) || out.Branch != s.Branch {
 		return fmt.Errorf("submit: %w: the answer is to another submission", branch.FaultReceipt)
 	}

@@ -120,8 +120,8 @@ func exclusionsFrom(
 
 // status returns the status of a batch on a branch, by its blocks and its inbox. It has no state if neither
 // knows the batch. The batch itself is nil if it is not stored here.
-func (t tip) status(ctx context.Context, c *inbox.Contents, id object.Hash, batch *branch.Batch) (Submitted, error) {
-	out := Submitted{Branch: t.branch.Name, Batch: id}
+func (t tip) status(ctx context.Context, c *inbox.Contents, id object.Hash, batch *branch.Batch) (SubmitResult, error) {
+	out := SubmitResult{Branch: t.branch.Name, Batch: id}
 	var settled *inbox.Outcome
 	for _, a := range c.Open {
 		if a.Batch.ID == id {
@@ -172,7 +172,7 @@ func decisionOn(
 
 // Await returns the status of a batch as soon as it has come far enough. If no loop makes blocks of accepted
 // batches, Await makes one.
-func Await(ctx context.Context, r *plumbing.Repository, name ref.Name, id object.Hash, until Until) (Submitted, error) {
+func Await(ctx context.Context, r *plumbing.Repository, name ref.Name, id object.Hash, until Until) (SubmitResult, error) {
 	for {
 		p := Of(r)
 		p.mu.Lock()
@@ -197,8 +197,8 @@ func Await(ctx context.Context, r *plumbing.Repository, name ref.Name, id object
 }
 
 // currentStatus returns the status of a batch. The error wraps ErrNoSubmission if the batch is unknown.
-func currentStatus(ctx context.Context, r *plumbing.Repository, name ref.Name, id object.Hash) (Submitted, error) {
-	var out Submitted
+func currentStatus(ctx context.Context, r *plumbing.Repository, name ref.Name, id object.Hash) (SubmitResult, error) {
+	var out SubmitResult
 	if _, err := r.Refs.Branch(ctx, name); err != nil {
 		return out, err
 	}
@@ -231,7 +231,7 @@ func currentStatus(ctx context.Context, r *plumbing.Repository, name ref.Name, i
 }
 
 // checkFinal sets the state of a sealed batch to final if it is. In a network the head of a branch is final.
-func (s *Submitted) checkFinal(ctx context.Context, l *branch.Ledger, b ref.Branch, batch branch.Batch) error {
+func (s *SubmitResult) checkFinal(ctx context.Context, l *branch.Ledger, b ref.Branch, batch branch.Batch) error {
 	final, err := l.Block(ctx, b.Head)
 	if err != nil {
 		return err

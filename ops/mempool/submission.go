@@ -74,8 +74,8 @@ const (
 	UntilFinal              // wait until that block is final
 )
 
-// Submitted is the status of a submission.
-type Submitted struct {
+// SubmitResult is the status of a submission.
+type SubmitResult struct {
 	Branch  ref.Name
 	Batch   object.Hash
 	State   SubmissionState
@@ -92,7 +92,7 @@ type Submitted struct {
 }
 
 // Verdicts returns the verdicts of the block, or else those that the receipt predicts.
-func (s *Submitted) Verdicts() ([]object.Run, []object.Exclusion) {
+func (s *SubmitResult) Verdicts() ([]object.Run, []object.Exclusion) {
 	if !s.Held() && s.Receipt != nil {
 		return s.Receipt.Runs, s.Receipt.Excluded
 	}
@@ -100,7 +100,7 @@ func (s *Submitted) Verdicts() ([]object.Run, []object.Exclusion) {
 }
 
 // Exclusions returns the excluded transactions, with reasons in words.
-func (s *Submitted) Exclusions() []exchange.Exclusion {
+func (s *SubmitResult) Exclusions() []exchange.Exclusion {
 	_, list := s.Verdicts()
 	out := make([]exchange.Exclusion, len(list))
 	for i := range list {
@@ -110,13 +110,13 @@ func (s *Submitted) Exclusions() []exchange.Exclusion {
 }
 
 // Held reports whether a block holds the batch.
-func (s *Submitted) Held() bool { return s.State == SubmissionSealed || s.State == SubmissionFinal }
+func (s *SubmitResult) Held() bool { return s.State == SubmissionSealed || s.State == SubmissionFinal }
 
 // Settled reports whether the batch no longer waits for a block: one holds it, or none can.
-func (s *Submitted) Settled() bool { return s.State != SubmissionAccepted }
+func (s *SubmitResult) Settled() bool { return s.State != SubmissionAccepted }
 
 // Reached reports whether a wait is over. delegated says whether delegates run the repository.
-func (s *Submitted) Reached(until Until, delegated bool) bool {
+func (s *SubmitResult) Reached(until Until, delegated bool) bool {
 	switch until {
 	case UntilBlock:
 		return s.Settled()
@@ -130,9 +130,9 @@ func (s *Submitted) Reached(until Until, delegated bool) bool {
 type Submitter interface {
 	// Submit accepts a batch, and answers with a receipt before a block holds the batch. It is idempotent: a
 	// batch that was submitted before gets the receipt that it has.
-	Submit(ctx context.Context, s Submission) (Submitted, error)
+	Submit(ctx context.Context, s Submission) (SubmitResult, error)
 	// Submission returns the status of a batch, after waiting for it.
-	Submission(ctx context.Context, name ref.Name, batch object.Hash, until Until) (Submitted, error)
+	Submission(ctx context.Context, name ref.Name, batch object.Hash, until Until) (SubmitResult, error)
 }
 
 // Submit verifies a batch, and executes it on top of the branch's head and the batches accepted before it. It
@@ -142,7 +142,7 @@ type Submitter interface {
 // The error wraps ErrNotPermitted if the author may not write on the branch, ErrFull if too many batches
 // wait, a BusyError if a network has no time for more, branch.ErrAhead if a call is signed too far ahead of
 // the clock, ErrTooLarge, branch.ErrInvalid or object.ErrMalformed.
-func Submit(ctx context.Context, r *plumbing.Repository, s Submission) (Submitted, error) {
+func Submit(ctx context.Context, r *plumbing.Repository, s Submission) (SubmitResult, error) {
 	a, err := readSubmission(ctx, r, s)
 	if err == nil {
 		err = checkFiles(ctx, r, a)
@@ -151,14 +151,14 @@ func Submit(ctx context.Context, r *plumbing.Repository, s Submission) (Submitte
 		err = checkQuota(ctx, r, s, a)
 	}
 	if err != nil {
-		return Submitted{}, fmt.Errorf("submit: %w", err)
+		return SubmitResult{}, fmt.Errorf("submit: %w", err)
 	}
 	out, err := Of(r).submit(ctx, r, s.Branch, a)
 	if errors.Is(err, store.ErrNotFound) && r.Config().Network && Of(r).awaitMark(ctx, s.Branch, a.Batch.Mark) {
 		out, err = Of(r).submit(ctx, r, s.Branch, a)
 	}
 	if err != nil {
-		return Submitted{}, fmt.Errorf("submit: %w", err)
+		return SubmitResult{}, fmt.Errorf("submit: %w", err)
 	}
 	return out, nil
 }

@@ -314,7 +314,7 @@ func (c *Change) newLogEntry(ctx context.Context, op string) (*oplog.Entry, erro
 		entry.Refs = append(entry.Refs, oplog.Change{Name: ConfigFile, Before: encode(r.Config()), After: encode(*c.Config)})
 	}
 	for _, p := range c.Pools {
-		appendChange(&entry.Pools, string(p.Branch), p.From.Place, p.From.Place)
+		appendChange(&entry.Pools, string(p.Branch), p.From.Position, p.From.Position)
 	}
 	return entry, nil
 }

@@ -23,58 +23,58 @@ import (
 	"aergo/repo/ref"
 )
 
-// watched calls a hook before each open, stat, rename, removal or listing.
-type watched struct {
+// hookFS calls a hook before each open, stat, rename, removal or listing.
+type hookFS struct {
 	billy.Filesystem
 	before func(name string) error
 }
 
-func (w watched) Open(name string) (billy.File, error) { return w.OpenFile(name, os.O_RDONLY, 0) }
+func (w hookFS) Open(name string) (billy.File, error) { return w.OpenFile(name, os.O_RDONLY, 0) }
 
-func (w watched) OpenFile(name string, flag int, mode os.FileMode) (billy.File, error) {
+func (w hookFS) OpenFile(name string, flag int, mode os.FileMode) (billy.File, error) {
 	if err := w.before(name); err != nil {
 		return nil, err
 	}
 	return w.Filesystem.OpenFile(name, flag, mode)
 }
 
-func (w watched) Stat(name string) (os.FileInfo, error) {
+func (w hookFS) Stat(name string) (os.FileInfo, error) {
 	if err := w.before(name); err != nil {
 		return nil, err
 	}
 	return w.Filesystem.Stat(name)
 }
 
-func (w watched) Lstat(name string) (os.FileInfo, error) { return w.Stat(name) }
+func (w hookFS) Lstat(name string) (os.FileInfo, error) { return w.Stat(name) }
 
-func (w watched) ReadDir(name string) ([]os.FileInfo, error) {
+func (w hookFS) ReadDir(name string) ([]os.FileInfo, error) {
 	if err := w.before(name); err != nil {
 		return nil, err
 	}
 	return w.Filesystem.ReadDir(name)
 }
 
-func (w watched) Rename(from, to string) error {
+func (w hookFS) Rename(from, to string) error {
 	if err := w.before(to); err != nil {
 		return err
 	}
 	return w.Filesystem.Rename(from, to)
 }
 
-func (w watched) Remove(name string) error {
+func (w hookFS) Remove(name string) error {
 	if err := w.before(name); err != nil {
 		return err
 	}
 	return w.Filesystem.Remove(name)
 }
 
-func (w watched) Chroot(name string) (billy.Filesystem, error) {
+func (w hookFS) Chroot(name string) (billy.Filesystem, error) {
 	inside, err := w.Filesystem.Chroot(name)
-	return watched{inside, w.before}, err
+	return hookFS{inside, w.before}, err
 }
 
-// shared is a repository with a concurrent writer and reader.
-type shared struct {
+// sharedRepo is a repository with a concurrent writer and reader.
+type sharedRepo struct {
 	t              *testing.T
 	opts           repo.Options
 	writer, reader *repo.Repo
@@ -82,9 +82,9 @@ type shared struct {
 	waiting        atomic.Pointer[context.CancelFunc]      // called when somebody waits for the lock
 }
 
-func newShared(t *testing.T) *shared {
+func newShared(t *testing.T) *sharedRepo {
 	t.Helper()
-	c := &shared{t: t}
+	c := &sharedRepo{t: t}
 	files, opts := faultfs.New(), repotest.Options(t)
 	opts.Lock = lock.NewMemory("aergo")
 	opts.Limits.Patience = time.Hour // a reader that gives up on a slow writer may see half an operation
@@ -94,7 +94,7 @@ func newShared(t *testing.T) *shared {
 		}
 	}
 	on := func(hook *atomic.Pointer[func(string) error]) billy.Filesystem {
-		return watched{files, func(name string) error {
+		return hookFS{files, func(name string) error {
 			if do := hook.Load(); do != nil {
 				return (*do)(name)
 			}
@@ -112,7 +112,7 @@ func newShared(t *testing.T) *shared {
 }
 
 // seen is a reader's view of a repository: the state, a row and the branches.
-func (c *shared) seen(r *repo.Repo) [4]string {
+func (c *sharedRepo) seen(r *repo.Repo) [4]string {
 	c.t.Helper()
 	ctx := c.t.Context()
 	st, err := r.Status(ctx)
@@ -135,7 +135,7 @@ func (c *shared) seen(r *repo.Repo) [4]string {
 
 // check fails the test if a read that overlapped an operation matches neither the state before it nor the
 // state after it.
-func (c *shared) check(before, seen, after [4]string) {
+func (c *sharedRepo) check(before, seen, after [4]string) {
 	c.t.Helper()
 	for i := range seen {
 		if seen[i] != before[i] && seen[i] != after[i] {
@@ -243,10 +243,10 @@ func TestReadersWaitForWhatIsHalfWay(t *testing.T) {
 	}
 }
 
-// refusing is a lock that can never be acquired.
-type refusing struct{ reason error }
+// refusingLock is a lock that can never be acquired.
+type refusingLock struct{ reason error }
 
-func (l refusing) Acquire(context.Context, func(string)) (func(), error) { return nil, l.reason }
+func (l refusingLock) Acquire(context.Context, func(string)) (func(), error) { return nil, l.reason }
 
 // TestReadingGoesOnWhereNothingCanBeWritten opens a repository with an interrupted operation that cannot be
 // rolled back.
@@ -261,8 +261,8 @@ func TestReadingGoesOnWhereNothingCanBeWritten(t *testing.T) {
 		t.Fatal(err)
 	}
 	for name, hinder := range map[string]func(disk *faultfs.FS, o *repo.Options){
-		"read-only disk":         func(_ *faultfs.FS, o *repo.Options) { o.Lock = refusing{syscall.EROFS} },
-		"somebody else's folder": func(_ *faultfs.FS, o *repo.Options) { o.Lock = refusing{fs.ErrPermission} },
+		"read-only disk":         func(_ *faultfs.FS, o *repo.Options) { o.Lock = refusingLock{syscall.EROFS} },
+		"somebody else's folder": func(_ *faultfs.FS, o *repo.Options) { o.Lock = refusingLock{fs.ErrPermission} },
 		"full disk": func(disk *faultfs.FS, _ *repo.Options) {
 			disk.SetPlan(func(_ int, op faultfs.Op, _ string) faultfs.Fault {
 				return faultfs.Fault{Err: faultfs.ErrNoSpace, Drop: true}
@@ -343,7 +343,7 @@ func TestReadersGetOverGarbageCollection(t *testing.T) {
 	}
 }
 
-func (c *shared) commitAndCollect(ctx context.Context, n int) error {
+func (c *sharedRepo) commitAndCollect(ctx context.Context, n int) error {
 	_, err := c.writer.ApplyLines(ctx, repotest.Lines(repotest.PutLine("a", n)))
 	if err == nil {
 		_, err = c.writer.Commit(ctx, repo.CommitRequest{Message: "more"})
@@ -355,7 +355,7 @@ func (c *shared) commitAndCollect(ctx context.Context, n int) error {
 }
 
 // unlessBusy runs a step of the writer, unless the reader holds the lock.
-func (c *shared) unlessBusy(do func(ctx context.Context) error) {
+func (c *sharedRepo) unlessBusy(do func(ctx context.Context) error) {
 	c.t.Helper()
 	ctx, leave := context.WithCancel(c.t.Context())
 	defer leave()

@@ -94,8 +94,8 @@ func (r *Repository) citedDirectories(ctx context.Context, objects store.Reader)
 	return out
 }
 
-// Outdated describes a repository whose edition is older than NewEdition.
-type Outdated struct {
+// OutdatedEdition describes a repository whose edition is older than NewEdition.
+type OutdatedEdition struct {
 	Edition uint64
 	Network bool     // an upgrade needs the votes of the delegates
 	Missing []string // candidates whose votes are missing
@@ -103,7 +103,7 @@ type Outdated struct {
 }
 
 // Outdated describes the repository's edition, or returns nil if that is the newest.
-func (r *Repository) Outdated(ctx context.Context) (*Outdated, error) {
+func (r *Repository) Outdated(ctx context.Context) (*OutdatedEdition, error) {
 	if err := r.RefreshConfig(); err != nil { // another process may have upgraded it, or voted
 		return nil, err
 	}
@@ -120,9 +120,9 @@ func (r *Repository) Outdated(ctx context.Context) (*Outdated, error) {
 	case err != nil || r.explicitEdition(d) == NewEdition:
 		return nil, err
 	case d.Network() != nil:
-		return &Outdated{Edition: r.editionFor(d, nil), Network: true, Missing: d.NotReadyFor(NewEdition)}, nil
+		return &OutdatedEdition{Edition: r.editionFor(d, nil), Network: true, Missing: d.NotReadyFor(NewEdition)}, nil
 	}
-	return &Outdated{Edition: max(c.Edition, r.AutomaticEdition()), Clone: d.Upstream != nil && len(c.Remotes) > 0}, nil
+	return &OutdatedEdition{Edition: max(c.Edition, r.AutomaticEdition()), Clone: d.Upstream != nil && len(c.Remotes) > 0}, nil
 }
 
 // CheckEditions fails with branch.ErrUpgrade if any of the blocks has a later edition than the repository

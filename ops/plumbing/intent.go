@@ -179,7 +179,7 @@ func (r *Repository) restorePool(ch oplog.Change) error {
 		return err
 	}
 	now, err := r.PendingJournal(name).Load()
-	if err == nil && now.Place == before {
+	if err == nil && now.Position == before {
 		return nil
 	}
 	_, err = r.PendingJournal(name).Restore(before)

@@ -29,7 +29,7 @@ type Store interface {
 	Compact(ctx context.Context, keep func(object.Hash) bool) error
 	Join(ctx context.Context) error
 	Fsck(ctx context.Context, fn func(*store.CorruptError) error) (store.Stats, error)
-	Repair(ctx context.Context) (store.Repaired, error)
+	Repair(ctx context.Context) (store.RepairResult, error)
 }
 
 // OpenStore opens the object store on first use; many commands never need it. The caller must hold r.storeMu

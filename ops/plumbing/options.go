@@ -42,10 +42,10 @@ type Options struct {
 	// Changed, if not nil, is called after each operation that changed refs, pending transactions or the
 	// Directory, through any handle. It must not block. Repository.As ignores it.
 	Changed func()
-	// Room, if not nil, enforces a quota. It is called before the repository grows, with the number of bytes
-	// that are not in its folder yet, and refuses with an error that wraps ErrQuota. Repository.As ignores
-	// it.
-	Room func(moreBytes int64) error
+	// CheckQuota, if not nil, enforces a quota. It is called before the repository grows, with the number of
+	// bytes that are not in its folder yet, and refuses with an error that wraps ErrQuota. Repository.As
+	// ignores it.
+	CheckQuota func(moreBytes int64) error
 	// Progress, if not nil, is called periodically during long operations.
 	Progress func(Progress)
 	// DerivedPath is an optional operating system folder for data that can be rebuilt, such as indexes. It is

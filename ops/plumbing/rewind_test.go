@@ -119,9 +119,9 @@ func TestRefusedPushPublishesNothing(t *testing.T) {
 // lossyRemote merges a push and loses the answer.
 type lossyRemote struct{ repo.Remote }
 
-func (l lossyRemote) Merge(ctx context.Context, from repo.Source, req repo.RemoteMerge) (repo.RemoteMerged, error) {
+func (l lossyRemote) Merge(ctx context.Context, from repo.Source, req repo.RemoteMerge) (repo.RemoteMergeResult, error) {
 	_, err := l.Remote.Merge(ctx, from, req)
-	return repo.RemoteMerged{}, errors.Join(err, io.ErrUnexpectedEOF)
+	return repo.RemoteMergeResult{}, errors.Join(err, io.ErrUnexpectedEOF)
 }
 
 func (lossyRemote) Close() error { return nil }

@@ -19,9 +19,9 @@ var ErrUnexecuted = problem.New("repo.unexecuted", "the remote that this clone w
 // UnexecutedFile exists while a clone has blocks that have not been executed here.
 const UnexecutedFile = "unexecuted.json"
 
-// Unexecuted lists the blocks that a clone has copied from its remote but not executed yet. Their hashes and
-// signatures have been checked; the results of their transactions are taken on trust.
-type Unexecuted struct {
+// UnexecutedBlocks lists the blocks that a clone has copied from its remote but not executed yet. Their
+// hashes and signatures have been checked; the results of their transactions are taken on trust.
+type UnexecutedBlocks struct {
 	Remote    ref.Name      `json:"remote"`
 	Heads     []object.Hash `json:"heads"`     // including their ancestors
 	Certified bool          `json:"certified"` // the delegates of a network have signed the remote's heads
@@ -31,7 +31,7 @@ type Unexecuted struct {
 }
 
 // Unexecuted returns the blocks that the clone has not executed yet, or nil if there are none.
-func (r *Repository) Unexecuted() (*Unexecuted, error) {
+func (r *Repository) Unexecuted() (*UnexecutedBlocks, error) {
 	data, err := ReadFile(r.FS, UnexecutedFile, 64<<20)
 	if errors.Is(err, os.ErrNotExist) {
 		return nil, nil
@@ -39,7 +39,7 @@ func (r *Repository) Unexecuted() (*Unexecuted, error) {
 	if err != nil {
 		return nil, err
 	}
-	u := &Unexecuted{}
+	u := &UnexecutedBlocks{}
 	if err := json.Unmarshal(data, u); err != nil {
 		return nil, fmt.Errorf("%s: %w: %w", UnexecutedFile, ErrFormat, err)
 	}
@@ -47,7 +47,7 @@ func (r *Repository) Unexecuted() (*Unexecuted, error) {
 }
 
 // SetUnexecuted durably records the blocks that the clone has not executed yet. nil removes the record.
-func (r *Repository) SetUnexecuted(u *Unexecuted) error {
+func (r *Repository) SetUnexecuted(u *UnexecutedBlocks) error {
 	if u == nil {
 		return Ignore(r.FS.Remove(UnexecutedFile), os.ErrNotExist)
 	}

@@ -19,8 +19,8 @@ import (
 // ErrVanished means that a file is gone although no operation removed it.
 var ErrVanished = problem.New("repo.vanished", "is missing")
 
-// Vanished describes a file that is gone although no operation removed it.
-type Vanished struct {
+// VanishedFile describes a file that is gone although no operation removed it.
+type VanishedFile struct {
 	File string   // relative to the repository folder
 	Pool ref.Name // the branch, if File is a pool
 	Last uint64   // the number that the pool's newest file should have
@@ -38,7 +38,7 @@ func NewVanishedFinder(r *Repository) *VanishedFinder { return &VanishedFinder{r
 
 // Find returns the files that entry was the last to write and that are now missing. In a network it ignores
 // branches and tags, which delegates move without the operation log.
-func (v *VanishedFinder) Find(ctx context.Context, entry oplog.Entry) (gone []Vanished, err error) {
+func (v *VanishedFinder) Find(ctx context.Context, entry oplog.Entry) (gone []VanishedFile, err error) {
 	for _, c := range entry.Refs {
 		kind, name, _ := strings.Cut(c.Name, "/")
 		if v.seen[c.Name] || kind != "branches" && kind != "tags" || v.repo.Config().Network {
@@ -56,7 +56,7 @@ func (v *VanishedFinder) Find(ctx context.Context, entry oplog.Entry) (gone []Va
 		if errors.Is(err, ref.ErrNotFound) {
 			missing := fmt.Errorf("file %w: after operation %d, %s, it named block %s",
 				ErrVanished, entry.N, entry.Verb, recordedBlock(c.After))
-			gone = append(gone, Vanished{File: RefFile(c.Name), Err: missing})
+			gone = append(gone, VanishedFile{File: RefFile(c.Name), Err: missing})
 		}
 	}
 
@@ -76,7 +76,7 @@ func (v *VanishedFinder) Find(ctx context.Context, entry oplog.Entry) (gone []Va
 		}
 		if len(files) == 0 || files[len(files)-1] < left.File {
 			missing := fmt.Errorf("file %08d %w, which operation %d, %s, has written", left.File, ErrVanished, entry.N, entry.Verb)
-			gone = append(gone, Vanished{File: path.Join(PoolsFolder, name.File()), Pool: name, Last: left.File, Err: missing})
+			gone = append(gone, VanishedFile{File: path.Join(PoolsFolder, name.File()), Pool: name, Last: left.File, Err: missing})
 		}
 	}
 	return gone, nil

@@ -26,13 +26,13 @@ import (
 // comes again changes nothing. Where delegates run the repository, the caller runs Accept in a node's turn.
 //
 // The error wraps plumbing.ErrNotPermitted, branch.ErrUpgrade, key.ErrBadSignature, or one of this package.
-func Accept(ctx context.Context, r *plumbing.Repository, s mempool.Submission) (mempool.Submitted, error) {
+func Accept(ctx context.Context, r *plumbing.Repository, s mempool.Submission) (mempool.SubmitResult, error) {
 	act, err := decodeAct(s)
 	if err != nil {
-		return mempool.Submitted{}, err
+		return mempool.SubmitResult{}, err
 	}
 
-	out := mempool.Submitted{Branch: s.Branch, Batch: act.id(), State: mempool.SubmissionSealed}
+	out := mempool.SubmitResult{Branch: s.Branch, Batch: act.id(), State: mempool.SubmissionSealed}
 	err = r.Update(ctx, "proposal", func(c *plumbing.Change) error {
 		block, err := accept(ctx, c, act)
 		out.Block = block.ID

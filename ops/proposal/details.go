@@ -119,7 +119,7 @@ func (o *origin) findConflicts(ctx context.Context, p *proposalState, out *Detai
 		return err
 	}
 
-	var report exchange.Merged
+	var report exchange.MergeResult
 	edit.AddResult(&report, made)
 	left, err := explain.MergeBlocks{Before: p.plan.Target, Source: p.plan.Source, After: made.Block}.Report(ctx,
 		edit.WithWriter(l, scratch), &report)

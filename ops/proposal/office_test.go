@@ -93,7 +93,7 @@ func (o *office) details(number uint64) proposal.Details {
 	return d
 }
 
-func (o *office) wantStanding(number uint64, want string) {
+func (o *office) wantStatus(number uint64, want string) {
 	o.t.Helper()
 	if d := o.details(number); d.Standing() != want {
 		o.t.Fatalf("proposal %d stands at %q, want %q", number, d.Standing(), want)

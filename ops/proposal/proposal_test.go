@@ -16,13 +16,13 @@ import (
 func TestAMergeNeedsItsApprovals(t *testing.T) {
 	o := newOffice(t)
 	o.propose("bob", "nut", 2)
-	o.wantStanding(1, "0 of 2 approvals, waits for @finance")
+	o.wantStatus(1, "0 of 2 approvals, waits for @finance")
 
 	o.refuse("bob", proposal.Approve, 1, proposal.ErrRefused)
 	o.refuse("mallory", proposal.Comment, 1, repo.ErrNotPermitted)
 	o.do("carol", proposal.Approve, 1)
 	o.do("carol", proposal.Approve, 1)
-	o.wantStanding(1, "1 of 2 approvals, waits for @finance")
+	o.wantStatus(1, "1 of 2 approvals, waits for @finance")
 
 	o.do("dan", proposal.Approve, 1)
 	o.refuse("carol", proposal.Merge, 1, proposal.ErrRefused)
@@ -43,13 +43,13 @@ func TestApprovalsLapse(t *testing.T) {
 	approve := func() {
 		o.do("dan", proposal.Approve, 1)
 		o.do("fay", proposal.Approve, 1)
-		o.wantStanding(1, "approved by dan and fay")
+		o.wantStatus(1, "approved by dan and fay")
 	}
 
 	approve()
 	seen := o.details(1).Head
 	o.commit("bob", "nut", 3)
-	o.wantStanding(1, "0 of 2 approvals, waits for @finance")
+	o.wantStatus(1, "0 of 2 approvals, waits for @finance")
 	_, err := o.home.Review(t.Context(), proposal.Request{As: "dan", Kind: proposal.Approve, Number: 1, Head: seen.Short()})
 	if !errors.Is(err, proposal.ErrRefused) {
 		t.Fatalf("a head that has passed is approved: %v", err)
@@ -58,11 +58,11 @@ func TestApprovalsLapse(t *testing.T) {
 	approve()
 	o.do("dan", proposal.RequestChanges, 1)
 	o.do("carol", proposal.Approve, 1)
-	o.wantStanding(1, "changes requested by dan")
+	o.wantStatus(1, "changes requested by dan")
 	o.refuse("carol", proposal.Merge, 1, proposal.ErrRefused)
 
 	o.Change(o.home, directory.Change{Revoke: "dan"}, directory.Change{Revoke: "fay"})
-	o.wantStanding(1, "1 of 2 approvals, waits for @finance")
+	o.wantStatus(1, "1 of 2 approvals, waits for @finance")
 }
 
 func TestARevocationLeavesThePastAlone(t *testing.T) {
@@ -160,11 +160,11 @@ func TestABranchWithoutARuleMayBeMergedByHand(t *testing.T) {
 	o := newOffice(t)
 	o.rule(0)
 	p := o.propose("bob", "nut", 2)
-	o.wantStanding(1, "needs no approval")
+	o.wantStatus(1, "needs no approval")
 
 	_, err := o.home.Merge(t.Context(), repo.MergeRequest{Source: string(p.From), Into: "master"})
 	must.Do(t, err)
-	o.wantStanding(1, "merged")
+	o.wantStatus(1, "merged")
 }
 
 func TestCommentsAndTheirBounds(t *testing.T) {

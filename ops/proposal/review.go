@@ -111,7 +111,7 @@ func (v Service) deliver(ctx context.Context, to string, s mempool.Submission) e
 		return err
 	}
 
-	inFolder := func(ctx context.Context, r *plumbing.Repository, s mempool.Submission) (mempool.Submitted, error) {
+	inFolder := func(ctx context.Context, r *plumbing.Repository, s mempool.Submission) (mempool.SubmitResult, error) {
 		out, err := Accept(ctx, r, s)
 		if errors.Is(err, key.ErrNoKey) {
 			err = folderError()

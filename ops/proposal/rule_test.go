@@ -227,7 +227,7 @@ func TestAStrangersWorkTakesOneApprovalMore(t *testing.T) {
 
 	o.do("bob", proposal.Open, 0)
 	o.do("carol", proposal.Approve, 1)
-	o.wantStanding(1, "1 of 2 approvals")
+	o.wantStatus(1, "1 of 2 approvals")
 	o.forge("found", forgery{approvers: []string{"carol"}})
 	o.wantFault(earlier, chain.FaultUnapproved)
 }

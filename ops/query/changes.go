@@ -11,8 +11,8 @@ import (
 
 // Change is what a block has done to a field of a row.
 type Change struct {
-	Blamed        // Value is what the field has since then, nil if it is gone
-	Before []byte // encoded, nil if it was not there
+	FieldBlame        // Value is what the field has since then, nil if it is gone
+	Before     []byte // encoded, nil if it was not there
 }
 
 // History calls fn for every change to the fields of a row, from a revision back to where the row was made.
@@ -55,9 +55,9 @@ func History(ctx context.Context, r *plumbing.Repository, tableName, key, at str
 			continue
 		}
 		differences := FieldDifferences(table.FieldList(before), table.FieldList(row))
-		changed, fields := make([]Blamed, len(differences)), make([]int, len(differences))
+		changed, fields := make([]FieldBlame, len(differences)), make([]int, len(differences))
 		for i, d := range differences {
-			changed[i], fields[i] = Blamed{Field: d.Name, Value: d.New}, i
+			changed[i], fields[i] = FieldBlame{Field: d.Name, Value: d.New}, i
 		}
 		if len(fields) > 0 {
 			err := setBlame(ctx, r, b, k, changed, fields)
@@ -74,7 +74,7 @@ func History(ctx context.Context, r *plumbing.Repository, tableName, key, at str
 					c.Field = schema.Columns[at].Name
 				}
 			}
-			if err := fn(Change{Blamed: c, Before: differences[i].Old}); err != nil {
+			if err := fn(Change{FieldBlame: c, Before: differences[i].Old}); err != nil {
 				return err
 			}
 		}

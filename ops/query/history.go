@@ -292,8 +292,8 @@ func FieldDifferences(old, new []value.Field) []FieldDifference {
 	return out
 }
 
-// Blamed is a field of a row with the block and batch that have set its value.
-type Blamed struct {
+// FieldBlame is a field of a row with the block and batch that have set its value.
+type FieldBlame struct {
 	Field  string
 	Value  []byte
 	Block  object.Hash
@@ -308,7 +308,7 @@ type Blamed struct {
 
 // Blame finds, for every field of a row, the block and the batch that have set the value it has at a
 // revision. It walks back block by block until all fields are found.
-func Blame(ctx context.Context, r *plumbing.Repository, tableName, key, at string) ([]Blamed, error) {
+func Blame(ctx context.Context, r *plumbing.Repository, tableName, key, at string) ([]FieldBlame, error) {
 	row, err := Get(ctx, r, tableName, key, plumbing.RevisionOrHead(at))
 	if errors.Is(err, ErrNoRow) {
 		return nil, withDeleter(ctx, r, tableName, key, at, err)
@@ -325,10 +325,10 @@ func Blame(ctx context.Context, r *plumbing.Repository, tableName, key, at strin
 		return nil, err
 	}
 	// Fields are followed under their columns' IDs, and named at the end.
-	out := make([]Blamed, len(row.Fields))
+	out := make([]FieldBlame, len(row.Fields))
 	open := map[string]int{}
 	for i, f := range row.Fields {
-		out[i] = Blamed{Field: f.Name, Value: f.Enc}
+		out[i] = FieldBlame{Field: f.Name, Value: f.Enc}
 		if c, ok := schema.Column(f.Name); ok {
 			out[i].Field = c.Field()
 		}
@@ -404,7 +404,7 @@ func rowBefore(ctx context.Context, r *plumbing.Repository, b branch.Block, row 
 }
 
 // setBlame sets the block of some fields, and the last batch in the block that writes them.
-func setBlame(ctx context.Context, r *plumbing.Repository, b branch.Block, k []byte, out []Blamed, fields []int) error {
+func setBlame(ctx context.Context, r *plumbing.Repository, b branch.Block, k []byte, out []FieldBlame, fields []int) error {
 	body, err := r.Loaded().Body(ctx, b)
 	if err != nil {
 		return err

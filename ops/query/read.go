@@ -355,7 +355,7 @@ type Status struct {
 	Lacking *plumbing.Partial   // what a partial clone does not have; nil if it is complete
 	// Unexecuted says what a clone has taken on trust from its remote; nil if everything has been executed
 	// here.
-	Unexecuted *plumbing.Unexecuted
+	Unexecuted *plumbing.UnexecutedBlocks
 	// Open is the number of excluded transactions that wait for a decision. Old ones may be missing: the
 	// search is bounded.
 	Open uint64
@@ -364,5 +364,5 @@ type Status struct {
 	Away    []string // of the volumes on this machine, those that are not there
 	Values  bool     // whether volumes have long values of tables, too
 	// Outdated is nil unless the repository is of an earlier edition than the newest.
-	Outdated *plumbing.Outdated
+	Outdated *plumbing.OutdatedEdition
 }

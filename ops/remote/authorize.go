@@ -16,7 +16,7 @@ import (
 )
 
 // ErrWaits means that a push has reached a folder, but waits there for a user who may seal the merge. Push
-// reports this in Pushed.Left; it is up to the caller to return the error.
+// reports this in PushResult.Left; it is up to the caller to return the error.
 var ErrWaits = problem.New("remote.waits", "the push is not on the branch")
 
 // authorizePush checks a push to a shared folder against the Directory, as a daemon would, even if it needs

@@ -49,12 +49,12 @@ type CloneRequest struct {
 	// none, or a path pattern. Other contents are fetched on request.
 	Files string
 	// CopyFromBytes, if not 0, is the history size from which a full clone copies the remote's packs and
-	// defers execution; see plumbing.Unexecuted. Hashes, signatures and permissions are still checked.
+	// defers execution; see plumbing.UnexecutedBlocks. Hashes, signatures and permissions are still checked.
 	CopyFromBytes int64
 }
 
-// Cloned is the result of a clone.
-type Cloned struct {
+// CloneResult is the result of a clone.
+type CloneResult struct {
 	From     string // the path or URL that was cloned
 	Branch   ref.Name
 	Head     object.Hash
@@ -64,7 +64,7 @@ type Cloned struct {
 	Tags     []ref.Tag
 	Transfer exchange.Transfer
 	// Unexecuted lists the blocks whose execution was deferred, or is nil.
-	Unexecuted *plumbing.Unexecuted
+	Unexecuted *plumbing.UnexecutedBlocks
 }
 
 const (
@@ -81,17 +81,17 @@ func mayPrecede(name string) bool { return name == lockFile || name == SpoolFold
 // as remote-tracking branches, its tags, and one local branch. Its Directory is a fork of the remote's, owned
 // by opts.Identity. Every block is executed again, at once or later; see CloneRequest.CopyFromBytes. A failed
 // clone leaves the folder empty.
-func Clone(ctx context.Context, fs billy.Filesystem, opts plumbing.Options, req CloneRequest) (*plumbing.Repository, Cloned, error) {
+func Clone(ctx context.Context, fs billy.Filesystem, opts plumbing.Options, req CloneRequest) (*plumbing.Repository, CloneResult, error) {
 	req.Remote = cmp.Or(req.Remote, DefaultName)
 	if err := req.check(); err != nil {
-		return nil, Cloned{}, err
+		return nil, CloneResult{}, err
 	}
 	if err := prepareFolder(ctx, fs, opts); err != nil {
-		return nil, Cloned{}, err
+		return nil, CloneResult{}, err
 	}
 	other, err := req.connect(ctx, opts)
 	if err != nil {
-		return nil, Cloned{}, err
+		return nil, CloneResult{}, err
 	}
 	defer other.remote.Close()
 
@@ -103,10 +103,10 @@ func Clone(ctx context.Context, fs billy.Filesystem, opts plumbing.Options, req 
 // itself, or a type that embeds it.
 func (cl *cloneJob) create(
 	ctx context.Context, fs billy.Filesystem, opts plumbing.Options, initializer plumbing.Initializer,
-) (*plumbing.Repository, Cloned, error) {
+) (*plumbing.Repository, CloneResult, error) {
 	r, err := plumbing.Create(ctx, fs, opts, initializer)
 	if err != nil {
-		return nil, Cloned{}, err
+		return nil, CloneResult{}, err
 	}
 	_ = fs.Remove(incomingFile)
 
@@ -192,9 +192,9 @@ type cloneJob struct {
 	*peer
 	begun  bool
 	req    CloneRequest
-	out    Cloned
-	files  blobstore.Set // the files that the received blocks refer to
-	shared *store.Shared // packs that can be hard-linked instead of copied
+	out    CloneResult
+	files  blobstore.Set      // the files that the received blocks refer to
+	shared *store.SharedPacks // packs that can be hard-linked instead of copied
 }
 
 // Genesis implements plumbing.Initializer. It forks the remote's Directory.
@@ -331,7 +331,7 @@ func (cl *cloneJob) commit(ctx context.Context, r *plumbing.Repository, rc *Rece
 		return err
 	}
 	cl.files = rc.files
-	cl.out = Cloned{
+	cl.out = CloneResult{
 		Branch: start.Name, Head: head.ID, Height: head.Height, Branches: cl.refs.Branches, Lacking: r.Partial(),
 		Tags: tags, Transfer: rc.Transfer, Unexecuted: cl.out.Unexecuted,
 	}
@@ -345,7 +345,7 @@ func (cl *cloneJob) withErasures(ctx context.Context, r *plumbing.Repository, rc
 	if err != nil {
 		return err
 	}
-	rc.From.InPlaceOf = r.Erasures().InPlaceOf
+	rc.From.Replacement = r.Erasures().Resolve
 	if err := erased.receive(ctx, rc); err != nil {
 		return err
 	}
@@ -405,7 +405,7 @@ func (cl *cloneJob) admit(ctx context.Context, r *plumbing.Repository, rc *Recei
 	if cl.canCopyPacks() {
 		copied, unchecked, err := admitCopied(ctx, r, rc, cl.req.CopyFromBytes, cl.shared, heads)
 		if copied {
-			cl.out.Unexecuted = &plumbing.Unexecuted{
+			cl.out.Unexecuted = &plumbing.UnexecutedBlocks{
 				Remote:    cl.req.Remote,
 				Heads:     heads,
 				Certified: cl.attestation.Finality != nil,

@@ -34,7 +34,7 @@ type packCopier struct {
 // not nil, holds packs to hard-link; unchecked reports that they were used. If the source is smaller than
 // fromBytes or cannot send its packs, copied is false and nothing was received.
 func admitCopied(
-	ctx context.Context, r *plumbing.Repository, rc *Receiver, fromBytes int64, shared *store.Shared, heads []object.Hash,
+	ctx context.Context, r *plumbing.Repository, rc *Receiver, fromBytes int64, shared *store.SharedPacks, heads []object.Hash,
 ) (copied, unchecked bool, err error) {
 	from, canSend := rc.From.From.(exchange.FrameSource)
 	to, canStore := rc.to.(store.FrameWriter)

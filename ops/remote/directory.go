@@ -107,19 +107,19 @@ func (d *Directory) Directory(ctx context.Context) (admin.DirectoryInfo, error) 
 
 // ChangeDirectory signs changes locally, and submits them to the repository. It returns the errors of
 // admin.ChangeDirectory, or mempool.ErrNotSubmittable if the repository accepts no submissions.
-func (d *Directory) ChangeDirectory(ctx context.Context, req admin.DirectoryChange) (admin.DirectoryChanged, error) {
+func (d *Directory) ChangeDirectory(ctx context.Context, req admin.DirectoryChange) (admin.DirectoryChangeResult, error) {
 	to, ok := d.peer.remote.(admin.Governor)
 	if !ok {
-		return admin.DirectoryChanged{}, fmt.Errorf("%q: %w", d.peer.address, mempool.ErrNotSubmittable)
+		return admin.DirectoryChangeResult{}, fmt.Errorf("%q: %w", d.peer.address, mempool.ErrNotSubmittable)
 	}
 	if req.Owner != "" {
-		return admin.DirectoryChanged{}, fmt.Errorf("directory: %w: the owner's key can only be changed in the repository's own folder",
+		return admin.DirectoryChangeResult{}, fmt.Errorf("directory: %w: the owner's key can only be changed in the repository's own folder",
 			plumbing.ErrNotPermitted)
 	}
 	for {
 		s, err := admin.SignDirectory(ctx, d.scratch, req)
 		if err != nil {
-			return admin.DirectoryChanged{}, err
+			return admin.DirectoryChangeResult{}, err
 		}
 		out, err := to.Govern(ctx, s)
 		if branch.FaultOf(err) != branch.FaultDirectoryConflict {
@@ -128,13 +128,13 @@ func (d *Directory) ChangeDirectory(ctx context.Context, req admin.DirectoryChan
 		// A concurrent change conflicts with this one. Fetch it, and sign again on top of it.
 		was := d.Newest.ID
 		if err := errors.Join(d.peer.refresh(ctx), ctx.Err()); err != nil {
-			return admin.DirectoryChanged{}, err
+			return admin.DirectoryChangeResult{}, err
 		}
 		if d.peer.refs.Directory == was {
-			return admin.DirectoryChanged{}, err
+			return admin.DirectoryChangeResult{}, err
 		}
 		if err := d.fetch(ctx); err != nil {
-			return admin.DirectoryChanged{}, err
+			return admin.DirectoryChangeResult{}, err
 		}
 	}
 }

@@ -14,11 +14,11 @@ import (
 // transactions, stashes, remotes and the operation log are not copied. A failure leaves the folder empty.
 func Duplicate(
 	ctx context.Context, fs billy.Filesystem, opts plumbing.Options, of *plumbing.Repository,
-) (*plumbing.Repository, Cloned, error) {
+) (*plumbing.Repository, CloneResult, error) {
 	from := localRemote{of}
 	refs, err := from.Refs(ctx)
 	if err != nil {
-		return nil, Cloned{}, err
+		return nil, CloneResult{}, err
 	}
 
 	opts.Identity = of.Config().Owner // the copy keeps the name of the owner's key

@@ -110,7 +110,7 @@ func (e *incomingErasures) receive(ctx context.Context, rc *Receiver) error {
 			return err
 		}
 		for _, p := range e.stored[i].States {
-			if e.final.InPlaceOf(p.Object) != p.By {
+			if e.final.Resolve(p.Object) != p.By {
 				continue
 			}
 			if err := rc.walker().State(ctx, p.By); err != nil {
@@ -118,7 +118,7 @@ func (e *incomingErasures) receive(ctx context.Context, rc *Receiver) error {
 			}
 		}
 		for _, p := range e.stored[i].Chunks {
-			if e.final.InPlaceOf(p.Object) != p.By {
+			if e.final.Resolve(p.Object) != p.By {
 				continue
 			}
 			kind := object.KindChunk
@@ -142,11 +142,11 @@ type erasedWriter struct {
 
 // Get implements store.Reader.
 func (w erasedWriter) Get(ctx context.Context, h object.Hash) ([]byte, error) {
-	return w.Writer.Get(ctx, w.erased.InPlaceOf(h))
+	return w.Writer.Get(ctx, w.erased.Resolve(h))
 }
 
 // Replaces implements store.Writer.
-func (w erasedWriter) Replaces(h object.Hash) bool { return w.erased.InPlaceOf(h) != h }
+func (w erasedWriter) Replaces(h object.Hash) bool { return w.erased.Resolve(h) != h }
 
 // executionView returns the ledger and writer for executing the received blocks. Blocks made after an erasure
 // build on the replaced states, but the store applies incoming erasures only after the exchange, so this view

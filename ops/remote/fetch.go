@@ -23,8 +23,8 @@ type FetchedBranch struct {
 	Head   object.Hash
 }
 
-// Fetched is the result of a fetch.
-type Fetched struct {
+// FetchResult is the result of a fetch.
+type FetchResult struct {
 	Remote    ref.Name // empty if the repository was given by a path that is not a remote
 	Branches  []FetchedBranch
 	Tags      []ref.Tag // the new tags
@@ -42,10 +42,10 @@ type PullRequest struct {
 	Message string
 }
 
-// Pulled is the result of a pull.
-type Pulled struct {
+// PullResult is the result of a pull.
+type PullResult struct {
 	exchange.Merged
-	Fetched Fetched
+	Fetched FetchResult
 }
 
 // Fetch receives a remote's tags and either all its branches or the named branch. No local branch moves. If a
@@ -53,7 +53,7 @@ type Pulled struct {
 //
 // If remote is a path that is not a configured remote, its branches are not recorded, and the next garbage
 // collection removes the objects.
-func Fetch(ctx context.Context, r *plumbing.Repository, remote string, branch ref.Name) (Fetched, error) {
+func Fetch(ctx context.Context, r *plumbing.Repository, remote string, branch ref.Name) (FetchResult, error) {
 	return (&fetchJob{repo: r, only: branch}).run(ctx, remote)
 }
 
@@ -69,14 +69,14 @@ type fetchJob struct {
 	heads            []object.Hash // the blocks whose history to fetch
 	followsDirectory bool          // heads includes the remote's Directory
 	erased           *incomingErasures
-	out              Fetched
+	out              FetchResult
 }
 
 // run fetches from a remote, given by name or path.
-func (f *fetchJob) run(ctx context.Context, remote string) (Fetched, error) {
+func (f *fetchJob) run(ctx context.Context, remote string) (FetchResult, error) {
 	other, name, err := dial(ctx, f.repo, remote)
 	if err != nil {
-		return Fetched{}, err
+		return FetchResult{}, err
 	}
 	defer other.Close()
 
@@ -263,8 +263,8 @@ func localNames(ctx context.Context, r *plumbing.Repository) func(ref.Name) (obj
 
 // Pull fetches a branch and merges it into the checked-out branch. If the merge fails, the fetch remains in
 // effect.
-func Pull(ctx context.Context, r *plumbing.Repository, req PullRequest) (Pulled, error) {
-	var out Pulled
+func Pull(ctx context.Context, r *plumbing.Repository, req PullRequest) (PullResult, error) {
+	var out PullResult
 	target, err := r.CurrentBranch(ctx)
 	if err != nil {
 		return out, err

@@ -34,8 +34,8 @@ type FilesRequest struct {
 	Files  []object.FileRef // empty for all that the configuration selects
 }
 
-// FilesFetched counts the files of a fetch.
-type FilesFetched struct {
+// FilesResult counts the files of a fetch.
+type FilesResult struct {
 	Files   uint64 // files that were absent
 	Missing uint64 // absent files that no remote has
 }
@@ -43,7 +43,7 @@ type FilesFetched struct {
 // FileAPI stores files as rows of tables, and fetches their contents.
 type FileAPI interface {
 	filetable.API
-	FetchFiles(ctx context.Context, req FilesRequest) (FilesFetched, error)
+	FetchFiles(ctx context.Context, req FilesRequest) (FilesResult, error)
 }
 
 // Files implements FileAPI for one repository.
@@ -56,8 +56,8 @@ type Files struct {
 func FilesOf(r *plumbing.Repository) Files { return Files{filetable.Of(r), r} }
 
 // FetchFiles fetches the contents of files from remotes.
-func (v Files) FetchFiles(ctx context.Context, req FilesRequest) (FilesFetched, error) {
-	var out FilesFetched
+func (v Files) FetchFiles(ctx context.Context, req FilesRequest) (FilesResult, error) {
+	var out FilesResult
 	wanted := blobstore.SetOf(req.Files...)
 	if len(req.Files) == 0 {
 		var err error
@@ -302,7 +302,7 @@ func prefetchFiles(ctx context.Context, r *plumbing.Repository, from exchange.So
 	if err != nil {
 		return err
 	}
-	files, err := walk.NewFiles(ctx, CheckedSource{From: from, InPlaceOf: r.Erasures().InPlaceOf}, l.Objects.Has, heads)
+	files, err := walk.NewFiles(ctx, CheckedSource{From: from, Replacement: r.Erasures().Resolve}, l.Objects.Has, heads)
 	if err != nil || len(files) == 0 {
 		return err
 	}

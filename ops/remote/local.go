@@ -41,10 +41,10 @@ func (l localRemote) Refs(ctx context.Context) (exchange.RemoteRefs, error) {
 func (l localRemote) Objects() exchange.Source { return localSource(l) }
 
 // Merge implements Remote.
-func (l localRemote) Merge(ctx context.Context, from exchange.Source, req exchange.RemoteMerge) (exchange.RemoteMerged, error) {
+func (l localRemote) Merge(ctx context.Context, from exchange.Source, req exchange.RemoteMerge) (exchange.RemoteMergeResult, error) {
 	refused, err := authorizePush(ctx, l.repo, &req)
 	if err != nil {
-		return exchange.RemoteMerged{}, err
+		return exchange.RemoteMergeResult{}, err
 	}
 
 	out, err := Receive(ctx, l.repo, from, req)
@@ -70,13 +70,13 @@ func (l localRemote) Attest(ctx context.Context, known finality.AttestRequest) (
 }
 
 // Govern implements Governor.
-func (l localRemote) Govern(ctx context.Context, s mempool.Submission) (admin.DirectoryChanged, error) {
+func (l localRemote) Govern(ctx context.Context, s mempool.Submission) (admin.DirectoryChangeResult, error) {
 	return admin.Govern(ctx, l.repo, s)
 }
 
 // Submit implements Submitter. If no process is making blocks from the accepted batches, Submit makes the
 // block itself.
-func (l localRemote) Submit(ctx context.Context, s mempool.Submission) (mempool.Submitted, error) {
+func (l localRemote) Submit(ctx context.Context, s mempool.Submission) (mempool.SubmitResult, error) {
 	out, err := mempool.Submit(ctx, l.repo, s)
 	if err != nil || out.Settled() || mempool.Of(l.repo).HasSealer() {
 		return out, err
@@ -90,7 +90,7 @@ func (l localRemote) Submit(ctx context.Context, s mempool.Submission) (mempool.
 }
 
 // Submission implements Submitter.
-func (l localRemote) Submission(ctx context.Context, name ref.Name, batch object.Hash, until mempool.Until) (mempool.Submitted, error) {
+func (l localRemote) Submission(ctx context.Context, name ref.Name, batch object.Hash, until mempool.Until) (mempool.SubmitResult, error) {
 	return mempool.Await(ctx, l.repo, name, batch, until)
 }
 

@@ -41,8 +41,8 @@ func (e *UnknownNameError) Error() string { return fmt.Sprintf("%q: %v", e.Name,
 // Is makes errors.Is(err, ErrNoName) true.
 func (e *UnknownNameError) Is(target error) bool { return target == ErrNoName }
 
-// Resolved is the repository to which a network resolves a name.
-type Resolved struct {
+// NameResolution is the repository to which a network resolves a name.
+type NameResolution struct {
 	directory.Name
 	// Certified is set if the network's delegates have certified the entry. Otherwise it is newer than their
 	// last certificate, and rests only on the word of the node that answered.
@@ -54,14 +54,14 @@ type Resolved struct {
 //
 // The error wraps ErrNoName if the name is unknown, directory.ErrNoNetwork if no network runs the repository,
 // or lightclient.ErrSplit if its Directory does not descend from the certified one.
-func ResolveName(ctx context.Context, scratch billy.Filesystem, opts plumbing.Options, network, name string) (_ Resolved, err error) {
+func ResolveName(ctx context.Context, scratch billy.Filesystem, opts plumbing.Options, network, name string) (_ NameResolution, err error) {
 	d, err := OpenDirectory(ctx, scratch, opts, network)
 	if err != nil {
-		return Resolved{}, err
+		return NameResolution{}, err
 	}
 	defer func() { err = errors.Join(err, d.Close()) }()
 	if d.Newest.Network() == nil {
-		return Resolved{}, fmt.Errorf("%q: %w", network, directory.ErrNoNetwork)
+		return NameResolution{}, fmt.Errorf("%q: %w", network, directory.ErrNoNetwork)
 	}
 	identity, short, _ := strings.Cut(name, "/")
 	found, known := d.Newest.Name(identity, short)
@@ -70,9 +70,9 @@ func ResolveName(ctx context.Context, scratch billy.Filesystem, opts plumbing.Op
 		for _, n := range d.Newest.Names() {
 			unknown.Known = append(unknown.Known, nameOf(&n))
 		}
-		return Resolved{}, unknown
+		return NameResolution{}, unknown
 	}
-	out := Resolved{Name: found}
+	out := NameResolution{Name: found}
 	if d.Certified != nil {
 		then, known := d.Certified.Name(identity, short)
 		out.Certified = known && found.Equal(then)

@@ -39,7 +39,7 @@ func (rc *Receiver) checkHeads(ctx context.Context, certified *verifiedFinality,
 // Deliver sends a remote a submission that only a higher package can process, such as a proposal. A daemon
 // dispatches it itself. For a repository on this machine, Deliver calls accept.
 func Deliver(ctx context.Context, r *plumbing.Repository, remote string, s mempool.Submission,
-	accept func(context.Context, *plumbing.Repository, mempool.Submission) (mempool.Submitted, error)) error {
+	accept func(context.Context, *plumbing.Repository, mempool.Submission) (mempool.SubmitResult, error)) error {
 	to, done, err := dialSubmitter(ctx, r, remote)
 	if err != nil {
 		return err

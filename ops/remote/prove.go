@@ -94,20 +94,20 @@ func (v Proofs) ProveCall(ctx context.Context, rev, tx string) ([]byte, error) {
 			return nil, err
 		}
 		err = l.Trace(ctx, b, func(t branch.TxTrace) error {
-			if t.Batch.ID == id.Batch && t.Index == id.Index && t.Told != nil {
-				p.Told = &lightclient.CallProof{Batch: id.Batch, Index: id.Index, Told: t.Told.Encode()}
+			if t.Batch.ID == id.Batch && t.Index == id.Index && t.Output != nil {
+				p.Call = &lightclient.CallProof{Batch: id.Batch, Index: id.Index, Output: t.Output.Encode()}
 			}
 			return nil
 		})
 		if err != nil {
 			return nil, err
 		}
-		if p.Told != nil {
-			p.Told.Receipts, err = object.Join(ctx, l.Objects, b.Receipts, object.MaxLargeBytes)
+		if p.Call != nil {
+			p.Call.Receipts, err = object.Join(ctx, l.Objects, b.Receipts, object.MaxLargeBytes)
 			if err != nil {
 				return nil, err
 			}
-			p.Told.Body, err = object.Join(ctx, l.Objects, b.Entries, object.MaxLargeBytes)
+			p.Call.Body, err = object.Join(ctx, l.Objects, b.Entries, object.MaxLargeBytes)
 			if err != nil {
 				return nil, err
 			}
@@ -188,7 +188,7 @@ func vouchDelegates(
 				p.Finality = f.WithoutTree()
 				p.Name = name
 				p.Headers = headers
-				p.Place, _ = f.Tree.Place(name)
+				p.Inclusion, _ = f.Tree.Prove(name)
 				return nil
 			}
 		}

@@ -56,9 +56,9 @@ type PushRequest struct {
 	Message string
 }
 
-// Pushed is the result of a push. Merged describes the remote's merge: Target is the remote's branch, and
+// PushResult is the result of a push. Merged describes the remote's merge: Target is the remote's branch, and
 // Block is its new head.
-type Pushed struct {
+type PushResult struct {
 	exchange.Merged
 	Remote     ref.Name // empty if the repository was given by a path that is not a remote
 	Branch     ref.Name // the remote's branch
@@ -79,8 +79,8 @@ type Pushed struct {
 //
 // If the remote's branch has the same name, the local branch is then fast-forwarded to it where that is safe;
 // see followRemote.
-func Push(ctx context.Context, r *plumbing.Repository, req PushRequest) (Pushed, error) {
-	var out Pushed
+func Push(ctx context.Context, r *plumbing.Repository, req PushRequest) (PushResult, error) {
+	var out PushResult
 	b, err := r.CurrentBranch(ctx)
 	if err != nil {
 		return out, err
@@ -123,7 +123,7 @@ func Push(ctx context.Context, r *plumbing.Repository, req PushRequest) (Pushed,
 	} else if isRefusal(err) {
 		withdraw()
 	}
-	out = Pushed{
+	out = PushResult{
 		Merged: answer.Merged, Remote: name, Branch: req.Branch, Created: answer.Created,
 		Tags: answer.Tags, Conflicts: answer.Refused, Transfer: answer.Transfer, Left: answer.Left,
 	}
@@ -173,7 +173,7 @@ func isRefusal(err error) bool {
 // describeRefusal adds the conflicting cells to the report of a refused strict push. The protocol does not
 // carry them, so it repeats the remote's merge locally as a dry run. If that fails, the report is unchanged.
 func describeRefusal(
-	ctx context.Context, r *plumbing.Repository, from exchange.Source, pushed object.Hash, theirs ref.Branch, m *exchange.Merged,
+	ctx context.Context, r *plumbing.Repository, from exchange.Source, pushed object.Hash, theirs ref.Branch, m *exchange.MergeResult,
 ) {
 	if theirs.Head.IsZero() || PrefetchChecked(ctx, r, from, theirs.Head) != nil {
 		return
@@ -196,7 +196,7 @@ func describeRefusal(
 
 // fetchPushResult receives the remote's new head after a push. It reports whether the local branch moved.
 func fetchPushResult(
-	ctx context.Context, r *plumbing.Repository, other exchange.Remote, name ref.Name, pushed ref.Branch, answer exchange.RemoteMerged,
+	ctx context.Context, r *plumbing.Repository, other exchange.Remote, name ref.Name, pushed ref.Branch, answer exchange.RemoteMergeResult,
 ) (moved bool, err error) {
 	theirs := answer.Branch
 	if name == "" && pushed.Name != theirs.Name {
@@ -240,7 +240,7 @@ func fetchPushResult(
 //   - the new head overturns one of b's verdicts. Before edition 2, that is accepted if the remote made the
 //     merge for this push, and no earlier decision there overruled it.
 func followRemote(
-	ctx context.Context, r *plumbing.Repository, c *plumbing.Change, rc *Receiver, b ref.Branch, answer exchange.RemoteMerged,
+	ctx context.Context, r *plumbing.Repository, c *plumbing.Change, rc *Receiver, b ref.Branch, answer exchange.RemoteMergeResult,
 ) (bool, error) {
 	now, err := r.Refs.Branch(ctx, b.Name)
 	if err != nil || now != b {

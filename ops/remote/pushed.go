@@ -22,7 +22,7 @@ import (
 // or by the caller; see plumbing.Repository.Sealer.
 func Receive(
 	ctx context.Context, r *plumbing.Repository, from exchange.Source, req exchange.RemoteMerge,
-) (out exchange.RemoteMerged, err error) {
+) (out exchange.RemoteMergeResult, err error) {
 	if r.Config().Network && r.Lower == nil {
 		return out, fmt.Errorf("%w: push to a daemon's address, not to its folder", plumbing.ErrDelegated)
 	}
@@ -95,7 +95,7 @@ func admitPushed(ctx context.Context, c *plumbing.Change, rc *Receiver, req exch
 }
 
 // recordPushed adds the merge of a pushed head, and the pushed tags, to c.
-func recordPushed(ctx context.Context, c *plumbing.Change, rc *Receiver, req exchange.RemoteMerge, out *exchange.RemoteMerged) error {
+func recordPushed(ctx context.Context, c *plumbing.Change, rc *Receiver, req exchange.RemoteMerge, out *exchange.RemoteMergeResult) error {
 	r := c.Repo
 	head, err := rc.Ledger.Block(ctx, req.Head)
 	if err != nil {
@@ -121,7 +121,7 @@ func recordPushed(ctx context.Context, c *plumbing.Change, rc *Receiver, req exc
 
 // mergeReceived merges the received head into the push's target branch.
 func mergeReceived(
-	ctx context.Context, r *plumbing.Repository, c *plumbing.Change, out *exchange.RemoteMerged,
+	ctx context.Context, r *plumbing.Repository, c *plumbing.Change, out *exchange.RemoteMergeResult,
 	head branch.Block, req exchange.RemoteMerge,
 ) error {
 	if req.Message == "" {
@@ -147,7 +147,7 @@ func mergeReceived(
 // parkPush records a push as a remote-tracking branch for the owner to merge. It handles a pusher who may
 // push to the branch but cannot seal a merge: a user who pushes to a folder has only their own key.
 func parkPush(
-	ctx context.Context, r *plumbing.Repository, c *plumbing.Change, out *exchange.RemoteMerged, head branch.Block, cause error,
+	ctx context.Context, r *plumbing.Repository, c *plumbing.Change, out *exchange.RemoteMergeResult, head branch.Block, cause error,
 ) error {
 	refused := fmt.Errorf("%w: only the owner of the repository may merge there: %w", plumbing.ErrNotPermitted, cause)
 	by, err := r.Signer(ctx, r.Opts.Identity)
@@ -168,7 +168,7 @@ func parkPush(
 		return err
 	}
 	out.Left = string(from + "/" + name)
-	out.Merged = exchange.Merged{Target: name, Source: head.ID}
+	out.Merged = exchange.MergeResult{Target: name, Source: head.ID}
 	if out.Created {
 		out.Branch = ref.Branch{}
 		out.Created = false

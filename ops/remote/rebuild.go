@@ -163,7 +163,7 @@ func (b *rebuilder) explain(ctx context.Context, failed branch.Block, err error)
 		if readErr != nil {
 			return errors.Join(err, readErr)
 		}
-		if b.erased.InPlaceOf(before.Header.State) != before.Header.State {
+		if b.erased.Resolve(before.Header.State) != before.Header.State {
 			return fmt.Errorf("block %s: %w", failed.ID.Short(), erase.ErrErased)
 		}
 	}
@@ -174,7 +174,7 @@ func (b *rebuilder) explain(ctx context.Context, failed branch.Block, err error)
 // the block cannot produce it: a repository that still has the erased value recreates the original state,
 // which the store rejects.
 func (b *rebuilder) fetchReplacement(ctx context.Context, of branch.Block) error {
-	by := b.erased.InPlaceOf(of.Header.State)
+	by := b.erased.Resolve(of.Header.State)
 	if by == of.Header.State {
 		return nil
 	}

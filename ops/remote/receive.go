@@ -43,7 +43,7 @@ type Receiver struct {
 func NewReceiver(r *plumbing.Repository, l *branch.Ledger, w store.Writer, from exchange.Source) *Receiver {
 	return &Receiver{
 		Ledger:   withObjects(l, r.Reader(w)),
-		From:     CheckedSource{from, new(atomic.Bool), r.Erasures().InPlaceOf},
+		From:     CheckedSource{from, new(atomic.Bool), r.Erasures().Resolve},
 		to:       w,
 		progress: r.Opts.Progress,
 		begin:    func() error { return durable.Touch(r.FS, incomingFile) },
@@ -107,7 +107,7 @@ func (n localFirst) Seal(ctx context.Context, h object.Hash) ([]byte, error) {
 // prefetch asks the source to download the objects of a walk in bulk.
 func (rc *Receiver) prefetch(ctx context.Context, w exchange.Walk) error {
 	w.Known = rc.to.Has
-	w.InPlaceOf = rc.From.InPlaceOf
+	w.InPlaceOf = rc.From.Replacement
 	w.Rows = rc.rows
 	w.Rebuilt = rc.rebuild
 	return rc.From.blame(exchange.Gather(ctx, rc.From.From, w))
@@ -124,7 +124,7 @@ func Prefetch(ctx context.Context, r *plumbing.Repository, from exchange.Source,
 	return exchange.Gather(ctx, from, exchange.Walk{
 		Heads:     heads,
 		Known:     l.Objects.Has,
-		InPlaceOf: r.Erasures().InPlaceOf,
+		InPlaceOf: r.Erasures().Resolve,
 		Rows:      p.Rows(),
 		Headers:   len(p.BoundarySet()) > 0,
 		Rebuilt:   p == nil,
@@ -153,7 +153,7 @@ func (rc *Receiver) reportProgress() {
 
 // receive checks and stores one object.
 func (rc *Receiver) receive(ctx context.Context, kind object.Kind, h object.Hash) error {
-	h = rc.From.inPlaceOf(h)
+	h = rc.From.replacementOf(h)
 	sizeBytes, err := rc.receivePacked(ctx, kind, h)
 	if err == nil && sizeBytes == 0 {
 		sizeBytes, err = rc.receivePlain(ctx, kind, h)
@@ -377,15 +377,15 @@ type CheckedSource struct {
 	// Failed, if not nil, is set once the source has lacked an object or returned a wrong one. Another source
 	// may then succeed.
 	Failed *atomic.Bool
-	// InPlaceOf, if not nil, maps an erased object to its replacement. See package erasure.
-	InPlaceOf func(object.Hash) object.Hash
+	// Replacement, if not nil, maps an erased object to its replacement. See package erasure.
+	Replacement func(object.Hash) object.Hash
 }
 
-func (c CheckedSource) inPlaceOf(h object.Hash) object.Hash {
-	if c.InPlaceOf == nil {
+func (c CheckedSource) replacementOf(h object.Hash) object.Hash {
+	if c.Replacement == nil {
 		return h
 	}
-	return c.InPlaceOf(h)
+	return c.Replacement(h)
 }
 
 // blame sets Failed if err is not nil, and returns err.
@@ -403,7 +403,7 @@ func (c CheckedSource) Get(ctx context.Context, h object.Hash) ([]byte, error) {
 }
 
 func (c CheckedSource) get(ctx context.Context, h object.Hash) ([]byte, error) {
-	h = c.inPlaceOf(h)
+	h = c.replacementOf(h)
 	data, err := c.From.Get(ctx, h)
 	if plumbing.IsLacking(err) {
 		return nil, fmt.Errorf("object %s: %w, and lacks it: %w", h.Short(), plumbing.ErrRemotePartial, err)

@@ -21,15 +21,15 @@ import (
 // leaves the folder empty. The error wraps directory.ErrNoNetwork if no network runs the repository.
 func Replicate(
 	ctx context.Context, fs billy.Filesystem, opts plumbing.Options, from string, depth uint64,
-) (*plumbing.Repository, Cloned, error) {
+) (*plumbing.Repository, CloneResult, error) {
 	other, err := openRemote(ctx, opts, from)
 	if err != nil {
-		return nil, Cloned{}, err
+		return nil, CloneResult{}, err
 	}
 	defer other.Close()
 	refs, err := other.Refs(ctx)
 	if err != nil {
-		return nil, Cloned{}, fmt.Errorf("remote: %w", err)
+		return nil, CloneResult{}, fmt.Errorf("remote: %w", err)
 	}
 	rp := replicaJob{cloneJob: cloneJob{peer: &peer{address: from, remote: other, refs: refs}, req: CloneRequest{Depth: depth}}}
 	return rp.run(ctx, fs, opts)
@@ -43,9 +43,9 @@ type replicaJob struct {
 }
 
 // run creates the repository in an empty folder.
-func (rp *replicaJob) run(ctx context.Context, fs billy.Filesystem, opts plumbing.Options) (*plumbing.Repository, Cloned, error) {
+func (rp *replicaJob) run(ctx context.Context, fs billy.Filesystem, opts plumbing.Options) (*plumbing.Repository, CloneResult, error) {
 	if err := prepareFolder(ctx, fs, opts); err != nil {
-		return nil, Cloned{}, err
+		return nil, CloneResult{}, err
 	}
 	return rp.create(ctx, fs, opts, rp)
 }

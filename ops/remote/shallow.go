@@ -26,9 +26,9 @@ type DeepenRequest struct {
 
 // Deepen fetches more of a shallow clone's history, along with the remote's new blocks. Every block that
 // becomes complete is executed. In a clone with the whole history it is the same as Fetch.
-func Deepen(ctx context.Context, r *plumbing.Repository, req DeepenRequest) (Fetched, error) {
+func Deepen(ctx context.Context, r *plumbing.Repository, req DeepenRequest) (FetchResult, error) {
 	if req.Depth == 0 {
-		return Fetched{}, fmt.Errorf("depth 0: %w", plumbing.ErrDepth)
+		return FetchResult{}, fmt.Errorf("depth 0: %w", plumbing.ErrDepth)
 	}
 	return (&fetchJob{repo: r, depth: req.Depth}).run(ctx, req.Remote)
 }

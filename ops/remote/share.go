@@ -10,7 +10,7 @@ import (
 // A clone on the same file system hard-links the other repository's packs, which never change. Nothing is
 // transferred, so nothing can be checked on the way. Instead all checksums are compared, the signatures are
 // checked, and each object is hashed when it is first read. The remaining checks run before the clone hands
-// out any data; see plumbing.Unexecuted.
+// out any data; see plumbing.UnexecutedBlocks.
 
 // linkPacks hard-links the remote's packs, if possible. It must run before anything is written.
 func (cl *cloneJob) linkPacks(ctx context.Context, w store.Writer) error {
@@ -34,7 +34,7 @@ func (cl *cloneJob) linkPacks(ctx context.Context, w store.Writer) error {
 
 // adoptShared adds the linked packs to the store, and copies the remaining objects. If the linked packs are
 // damaged, it adopts none of them and returns false.
-func (c *packCopier) adoptShared(ctx context.Context, s *store.Shared, heads []object.Hash) (bool, error) {
+func (c *packCopier) adoptShared(ctx context.Context, s *store.SharedPacks, heads []object.Hash) (bool, error) {
 	to, ok := c.to.(store.SharedWriter)
 	if !ok || s == nil {
 		return false, nil

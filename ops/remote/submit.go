@@ -106,17 +106,17 @@ func sendFiles(ctx context.Context, r *plumbing.Repository, to mempool.Submitter
 // empty. It waits for the batch to reach the stage that until names.
 func Submission(
 	ctx context.Context, r *plumbing.Repository, remote string, name ref.Name, batch object.Hash, until mempool.Until,
-) (mempool.Submitted, error) {
+) (mempool.SubmitResult, error) {
 	if name == "" {
 		b, err := r.CurrentBranch(ctx)
 		if err != nil {
-			return mempool.Submitted{}, err
+			return mempool.SubmitResult{}, err
 		}
 		name = b.Name
 	}
 	to, done, err := dialSubmitter(ctx, r, remote)
 	if err != nil {
-		return mempool.Submitted{}, err
+		return mempool.SubmitResult{}, err
 	}
 	defer done()
 	return to.Submission(ctx, name, batch, until)

@@ -85,7 +85,7 @@ func (d *decisionBuilder) signers(ctx context.Context) (sealer, author branch.Si
 // added to.
 func (d *decisionBuilder) addTransactions(ctx context.Context, p *branch.PendingBatch, transactions [][]table.Spec) error {
 	on := edit.Base{Ledger: d.ledger, Head: d.at, Pending: p}
-	err := edit.AddTransactions(ctx, d.change, on, edit.MarkLiteral(transactions), new(edit.Prepared))
+	err := edit.AddTransactions(ctx, d.change, on, edit.MarkLiteral(transactions), new(edit.PendingSummary))
 	if at := (*edit.ApplyError)(nil); errors.As(err, &at) {
 		return at.Err
 	}

@@ -26,7 +26,7 @@ const (
 // neither applied at the head nor part of the pick. It searches their own batches, and the blocks before
 // those were signed. The search is bounded, so that dependencies may be missing.
 func (d *decisionBuilder) findDependencies(
-	ctx context.Context, items []object.Selection, excluded []merge.Excluded,
+	ctx context.Context, items []object.Selection, excluded []merge.Exclusion,
 ) ([]exchange.Need, error) {
 	l, named, names := d.ledger, runset.ByBatch(items), d.schemas(ctx)
 	var out []exchange.Need

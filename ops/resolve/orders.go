@@ -21,7 +21,7 @@ import (
 // applied (see explain.Select). Each keeps its author's signature. If one of them conflicts, or is excluded
 // here, nothing changes and the error is ErrConflict. The report then names the row or field in conflict and,
 // if it is easily found, the missing transaction that has written it.
-func (v Service) CherryPick(ctx context.Context, name, message string) (exchange.Merged, error) {
+func (v Service) CherryPick(ctx context.Context, name, message string) (exchange.MergeResult, error) {
 	return v.order(ctx, "cherry-pick", cmp.Or(message, "Cherry-pick "+name),
 		object.OrderPick, func(d *decisionBuilder) ([]object.Selection, error) {
 			return explain.Select(ctx, v.in, d.ledger, name)
@@ -30,7 +30,7 @@ func (v Service) CherryPick(ctx context.Context, name, message string) (exchange
 
 // DropExcluded drops excluded transactions for good: those that a name stands for, or all if it is empty. A
 // cell that lists the value of one keeps the value that it shows.
-func (v Service) DropExcluded(ctx context.Context, name, message string) (exchange.Merged, error) {
+func (v Service) DropExcluded(ctx context.Context, name, message string) (exchange.MergeResult, error) {
 	return v.order(ctx, "excluded drop", cmp.Or(message, "Drop excluded transactions"),
 		object.OrderDrop, func(d *decisionBuilder) ([]object.Selection, error) {
 			return d.selectExcluded(ctx, name)
@@ -40,10 +40,10 @@ func (v Service) DropExcluded(ctx context.Context, name, message string) (exchan
 // order makes the blocks for an order about the transactions that choose returns.
 func (v Service) order(
 	ctx context.Context, operation, message string, kind object.OrderKind, choose func(*decisionBuilder) ([]object.Selection, error),
-) (exchange.Merged, error) {
-	var out exchange.Merged
+) (exchange.MergeResult, error) {
+	var out exchange.MergeResult
 	err := v.update(ctx, operation, message, func(d *decisionBuilder) error {
-		out = exchange.Merged{Target: d.branch.Name, Block: d.at.ID, Height: d.at.Height}
+		out = exchange.MergeResult{Target: d.branch.Name, Block: d.at.ID, Height: d.at.Height}
 		items, err := choose(d)
 		if err != nil {
 			return err
@@ -63,7 +63,7 @@ func (v Service) order(
 type orderStep struct {
 	*decisionBuilder
 	kind object.OrderKind
-	out  *exchange.Merged
+	out  *exchange.MergeResult
 }
 
 // reportDecided reports transactions that a new batch has decided in place of an order.

@@ -36,8 +36,8 @@ type Renewal struct {
 	// IsOthers says that it stays excluded because only somebody else may sign it.
 	IsOthers bool
 
-	Transaction exchange.TxID // that stands in for the original; zero if it stays
-	Did         edit.Called   // what that one answers, emits and changes
+	Transaction exchange.TxID   // that stands in for the original; zero if it stays
+	Did         edit.CallResult // what that one answers, emits and changes
 }
 
 // excludedCall is an excluded transaction that calls a contract.

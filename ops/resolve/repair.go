@@ -38,8 +38,8 @@ type RowChange struct {
 	Fields []value.Field
 }
 
-// Repaired describes the commit of a repair.
-type Repaired struct {
+// RepairResult describes the commit of a repair.
+type RepairResult struct {
 	edit.Committed
 	Original exchange.TxID
 	Author   object.Identity // author of the original
@@ -54,8 +54,8 @@ type Repaired struct {
 // The operations are adapted to the present rows: an insert of an existing row sets its fields, a row that
 // was deleted here is restored as the other side has it, and a delete or remove on a missing row is left out.
 // If the original was applied except for some cells, the new transaction only writes those cells.
-func (v Service) Repair(ctx context.Context, req RepairRequest) (Repaired, error) {
-	var out Repaired
+func (v Service) Repair(ctx context.Context, req RepairRequest) (RepairResult, error) {
+	var out RepairResult
 	err := v.update(ctx, "excluded replay", req.Message, func(d *decisionBuilder) error {
 		story, signed, err := explain.FindTransaction(ctx, v.in, req.Transaction)
 		if err != nil {
@@ -75,7 +75,9 @@ func (v Service) Repair(ctx context.Context, req RepairRequest) (Repaired, error
 		if err != nil {
 			return err
 		}
-		out = Repaired{Committed: edit.CommittedAs(d.branch.Name, d.at, batch), Original: from.id(), Author: signed.Author, Partial: isPartial}
+		out = RepairResult{
+			Committed: edit.CommittedAs(d.branch.Name, d.at, batch), Original: from.id(), Author: signed.Author, Partial: isPartial,
+		}
 		return nil
 	})
 	return out, err

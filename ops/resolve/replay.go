@@ -20,8 +20,8 @@ type ReplayRequest struct {
 	DryRun  bool // say what would happen, and change nothing
 }
 
-// Replayed describes a replay.
-type Replayed struct {
+// ReplayResult describes a replay.
+type ReplayResult struct {
 	exchange.Merged
 	// Calls are those that could not run as they were signed, in their order. Merged counts them, too.
 	Calls []Renewal
@@ -34,11 +34,11 @@ type Replayed struct {
 // From edition 2 on, a call by the repository's usual identity whose function has changed is signed again for
 // the present function, and the same block drops the original. So is a call by an earlier key of that
 // identity, but only if it is named: the key may have been stolen. Other people's calls are never signed.
-func (v Service) Replay(ctx context.Context, req ReplayRequest) (Replayed, error) {
-	var out Replayed
+func (v Service) Replay(ctx context.Context, req ReplayRequest) (ReplayResult, error) {
+	var out ReplayResult
 	err := v.update(ctx, "excluded replay", cmp.Or(req.Message, "Replay excluded transactions"), func(d *decisionBuilder) error {
 		d.isDryRun = req.DryRun
-		out.Merged = exchange.Merged{Target: d.branch.Name, Block: d.at.ID, Height: d.at.Height, DryRun: req.DryRun}
+		out.Merged = exchange.MergeResult{Target: d.branch.Name, Block: d.at.ID, Height: d.at.Height, DryRun: req.DryRun}
 		items, err := d.selectExcluded(ctx, req.Name)
 		if err != nil {
 			return err
@@ -62,7 +62,7 @@ func (v Service) Replay(ctx context.Context, req ReplayRequest) (Replayed, error
 }
 
 // ReplayExcluded is Replay of the transactions that a name stands for, or of all if it is empty.
-func (v Service) ReplayExcluded(ctx context.Context, name, message string) (exchange.Merged, error) {
+func (v Service) ReplayExcluded(ctx context.Context, name, message string) (exchange.MergeResult, error) {
 	out, err := v.Replay(ctx, ReplayRequest{Name: name, Message: message})
 	return out.Merged, err
 }
@@ -72,7 +72,7 @@ func (v Service) ReplayExcluded(ctx context.Context, name, message string) (exch
 type replayJob struct {
 	*decisionBuilder
 	isNamed bool // the request names the transactions, rather than asking for all
-	out     *Replayed
+	out     *ReplayResult
 
 	asTheyAre []object.Selection // wait for their block
 	renewing  *renewalBlock      // nil unless calls wait for theirs
@@ -142,7 +142,7 @@ func (s *replayJob) sealUnchanged(ctx context.Context) error {
 		return nil
 	}
 
-	var did exchange.Merged
+	var did exchange.MergeResult
 	err := orderStep{s.decisionBuilder, object.OrderReplay, &did}.run(ctx, s.asTheyAre)
 	s.asTheyAre = nil
 

@@ -85,7 +85,7 @@ func (v Service) Decide(ctx context.Context, req Request) (Decision, error) {
 		return err
 	})
 
-	left := exchange.Merged{Block: out.Block}
+	left := exchange.MergeResult{Block: out.Block}
 	explain.CountOpen(ctx, v.in, &left, err)
 	out.Open = left.Open
 	return out, err
@@ -281,7 +281,7 @@ func (s *rowResolver) makeBlocks(ctx context.Context) error {
 	}
 
 	if len(drop) > 0 {
-		if err := (orderStep{s.decisionBuilder, object.OrderDrop, new(exchange.Merged)}).decide(ctx, drop); err != nil {
+		if err := (orderStep{s.decisionBuilder, object.OrderDrop, new(exchange.MergeResult)}).decide(ctx, drop); err != nil {
 			return err
 		}
 	}
@@ -308,7 +308,7 @@ func (s *rowResolver) inExclusionOrder(ctx context.Context, txs map[exchange.TxI
 // applyWaiting applies a transaction that waits. If it has to run by its preconditions and they do not hold,
 // the same operations are signed again in its place.
 func (s *rowResolver) applyWaiting(ctx context.Context, item object.Selection) error {
-	var tried exchange.Merged
+	var tried exchange.MergeResult
 	err := orderStep{s.decisionBuilder, object.OrderReplay, &tried}.decide(ctx, []object.Selection{item})
 	if !errors.Is(err, edit.ErrConflict) || len(tried.Excluded) == 0 {
 		return err

@@ -75,8 +75,8 @@ func readCommit(ctx context.Context, l *branch.Ledger, b branch.Block) (commit, 
 // Normally the old and the new transactions are signed as one new batch. If another branch, a tag or a remote
 // has the old batch, a merge would then count its transactions twice. In that case the new block keeps the
 // old batch as it is, so that every merge recognizes it.
-func (v Service) Amend(ctx context.Context, req edit.CommitRequest, force bool) (edit.Committed, error) {
-	var out edit.Committed
+func (v Service) Amend(ctx context.Context, req edit.CommitRequest, force bool) (edit.CommitResult, error) {
+	var out edit.CommitResult
 	err := v.in.Update(ctx, "commit", func(c *plumbing.Change) error {
 		c.Force = force
 		on, err := edit.ReadCurrent(ctx, c)
@@ -123,13 +123,13 @@ func (v Service) Amend(ctx context.Context, req edit.CommitRequest, force bool) 
 // the pending transactions if there are any. The order of the pick carries the new message.
 func amendKeepingBatches(
 	ctx context.Context, c *plumbing.Change, on edit.Current, old commit, req edit.CommitRequest,
-) (edit.Committed, error) {
+) (edit.CommitResult, error) {
 	if err := edit.CheckMessage(req.Message); err != nil {
-		return edit.Committed{}, err
+		return edit.CommitResult{}, err
 	}
 	sealer, author, err := edit.Signers(ctx, c.Repo, c.Ledger, req.As)
 	if err != nil {
-		return edit.Committed{}, err
+		return edit.CommitResult{}, err
 	}
 	author.Identity.Name = cmp.Or(req.Author, author.Identity.Name)
 
@@ -139,7 +139,7 @@ func amendKeepingBatches(
 		signed := branch.CommitRequest{Head: on.Head, Author: author, Message: req.Message, Authored: req.TimeMillis(now)}
 		added, err := c.Ledger.SignPending(c.Writer, on.Pending, signed, object.Hash{})
 		if err != nil {
-			return edit.Committed{}, err
+			return edit.CommitResult{}, err
 		}
 		batches = append(batches, added)
 	}
@@ -151,10 +151,10 @@ func amendKeepingBatches(
 	res, err := merge.Select(ctx, c.Ledger, c.Writer, pick,
 		merge.Request{Branch: on.Branch.ID, Message: req.Message, Signer: sealer, Now: now})
 	if err != nil {
-		return edit.Committed{}, err
+		return edit.CommitResult{}, err
 	}
 	if len(res.Excluded) > 0 {
-		return edit.Committed{}, &branch.ExcludedError{Exclusions: []object.Exclusion{res.Excluded[0].Exclusion}}
+		return edit.CommitResult{}, &branch.ExcludedError{Exclusions: []object.Exclusion{res.Excluded[0].Exclusion}}
 	}
 
 	moved := on.Branch

@@ -28,8 +28,8 @@ type ResetRequest struct {
 	Force bool   // drop published blocks, too
 }
 
-// ResetDone describes the outcome of a Reset.
-type ResetDone struct {
+// ResetResult describes the outcome of a Reset.
+type ResetResult struct {
 	Branch  ref.Name
 	Block   object.Hash
 	Height  uint64
@@ -39,8 +39,8 @@ type ResetDone struct {
 
 // Reset moves the checked out branch back to an earlier block of its chain. What was committed since becomes
 // pending again, unless the request is hard.
-func (v Service) Reset(ctx context.Context, req ResetRequest) (ResetDone, error) {
-	var out ResetDone
+func (v Service) Reset(ctx context.Context, req ResetRequest) (ResetResult, error) {
+	var out ResetResult
 	r := v.in
 	err := r.Update(ctx, "reset", func(c *plumbing.Change) error {
 		on, err := edit.ReadCurrent(ctx, c)
@@ -72,7 +72,7 @@ func (v Service) Reset(ctx context.Context, req ResetRequest) (ResetDone, error)
 		} else if p, err = uncommit(ctx, c, blocks, p); err != nil {
 			return err
 		}
-		out = ResetDone{Branch: on.Branch.Name, Block: to.ID, Height: to.Height, Dropped: uint64(len(blocks))}
+		out = ResetResult{Branch: on.Branch.Name, Block: to.ID, Height: to.Height, Dropped: uint64(len(blocks))}
 		if p != nil {
 			out.Pending = p.Count()
 		}

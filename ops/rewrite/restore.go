@@ -25,8 +25,8 @@ type RestoreRequest struct {
 	Key   string // as typed; empty for the whole table
 }
 
-// Restored counts what Restore has done.
-type Restored struct {
+// RestoreResult counts what Restore has done.
+type RestoreResult struct {
 	Branch  ref.Name
 	Dropped uint64 // transactions
 	Pending uint64 // transactions that are left
@@ -35,8 +35,8 @@ type Restored struct {
 // Restore drops pending transactions of the checked out branch, so that its rows become what they were at the
 // last commit. It fails with ErrShared if a transaction also changes other rows, and with branch.ErrStale if
 // the remaining transactions depend on a dropped one.
-func (v Service) Restore(ctx context.Context, req RestoreRequest) (Restored, error) {
-	var out Restored
+func (v Service) Restore(ctx context.Context, req RestoreRequest) (RestoreResult, error) {
+	var out RestoreResult
 	r := v.in
 	meant, err := rowFilter(ctx, r, req)
 	if err != nil {
@@ -57,7 +57,7 @@ func (v Service) Restore(ctx context.Context, req RestoreRequest) (Restored, err
 				return err
 			}
 		}
-		out = Restored{Branch: on.Branch.Name, Dropped: p.Count() - left.Count(), Pending: left.Count()}
+		out = RestoreResult{Branch: on.Branch.Name, Dropped: p.Count() - left.Count(), Pending: left.Count()}
 		if out.Dropped == 0 {
 			return fmt.Errorf("restore: %w: no pending transaction changes %s", plumbing.ErrNothing, req)
 		}

@@ -22,7 +22,7 @@ type People struct {
 	Address string // of the place; empty if it is the repository itself
 	admin.DirectoryInfo
 
-	change func(context.Context, admin.DirectoryChange) (admin.DirectoryChanged, error)
+	change func(context.Context, admin.DirectoryChange) (admin.DirectoryChangeResult, error)
 	close  func() error
 }
 
@@ -32,7 +32,7 @@ func Open(ctx context.Context, r *plumbing.Repository, name ref.Name) (*People, 
 	c := r.Config()
 	if name == "" && c.Shared {
 		info, err := admin.Directory(ctx, r)
-		change := func(ctx context.Context, req admin.DirectoryChange) (admin.DirectoryChanged, error) {
+		change := func(ctx context.Context, req admin.DirectoryChange) (admin.DirectoryChangeResult, error) {
 			return admin.ChangeDirectory(ctx, r, req)
 		}
 		return &People{DirectoryInfo: info, change: change, close: func() error { return nil }}, err
@@ -63,7 +63,7 @@ func (p *People) Close() error { return p.close() }
 
 // Add lets somebody in with a permission on every branch. The key may be zero for a known person, whose roles
 // and validity stay. The errors are those of admin.ChangeDirectory.
-func (p *People) Add(ctx context.Context, name string, k key.Public, may directory.Permission) (admin.DirectoryChanged, error) {
+func (p *People) Add(ctx context.Context, name string, k key.Public, may directory.Permission) (admin.DirectoryChangeResult, error) {
 	who := directory.Identity{Name: name, Kind: directory.Client}
 	if at := slices.IndexFunc(p.Identities, func(i directory.Identity) bool { return i.Name == name }); at >= 0 {
 		who = p.Identities[at]
@@ -77,11 +77,11 @@ func (p *People) Add(ctx context.Context, name string, k key.Public, may directo
 }
 
 // Remove revokes somebody's key. The errors are those of admin.ChangeDirectory.
-func (p *People) Remove(ctx context.Context, name string) (admin.DirectoryChanged, error) {
+func (p *People) Remove(ctx context.Context, name string) (admin.DirectoryChangeResult, error) {
 	return p.applyChanges(ctx, "Revoke the key of "+name, directory.Change{Revoke: name})
 }
 
-func (p *People) applyChanges(ctx context.Context, message string, changes ...directory.Change) (admin.DirectoryChanged, error) {
+func (p *People) applyChanges(ctx context.Context, message string, changes ...directory.Change) (admin.DirectoryChangeResult, error) {
 	out, err := p.change(ctx, admin.DirectoryChange{Changes: changes, Message: message})
 	if errors.Is(err, key.ErrNoKey) {
 		err = fmt.Errorf("%w: only %s, who owns the shared folder, lets people in and out", plumbing.ErrNotPermitted, p.Owner.Name)

@@ -99,7 +99,7 @@ func (w *team) clone(who string) *repo.Repo {
 	return w.open(who, who)
 }
 
-func (w *team) push(r *repo.Repo) repo.Pushed {
+func (w *team) push(r *repo.Repo) repo.PushResult {
 	w.t.Helper()
 	out, err := r.Push(w.t.Context(), repo.PushRequest{})
 	must.Do(w.t, err)

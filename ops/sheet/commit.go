@@ -20,8 +20,8 @@ import (
 	"aergo/table/value"
 )
 
-// Committed describes the commit of a draft.
-type Committed struct {
+// CommitResult describes the commit of a draft.
+type CommitResult struct {
 	Block object.Hash `json:"block"`
 	Rows  int         `json:"rows"`
 	// Excluded counts the transactions that lost against a change which came in the same moment, by another
@@ -36,20 +36,20 @@ type Committed struct {
 
 // Commit signs the user's draft, submits it to a branch, and waits for its block. The repository's own
 // identity signs, with the user as the author. The error wraps edit.ErrConflict while a row is blocked.
-func (d *Session) Commit(ctx context.Context, to API, message string) (Committed, error) {
+func (d *Session) Commit(ctx context.Context, to API, message string) (CommitResult, error) {
 	if len(message) > object.MaxMessageBytes {
-		return Committed{}, fmt.Errorf("message of %d bytes: %w: at most %d", len(message), plumbing.ErrTooLarge, object.MaxMessageBytes)
+		return CommitResult{}, fmt.Errorf("message of %d bytes: %w: at most %d", len(message), plumbing.ErrTooLarge, object.MaxMessageBytes)
 	}
 	// One after the other, each sees what the last has done. A clash then stays in the draft, out of the
 	// history.
 	done, err := d.cache.lock(ctx, d.id)
 	if err != nil {
-		return Committed{}, err
+		return CommitResult{}, err
 	}
 	defer done()
 
-	var out Committed
-	var status mempool.Submitted
+	var out CommitResult
+	var status mempool.SubmitResult
 	err = d.updateDraft(ctx, func(f *draft.Draft) (err error) {
 		status, out.Rows, err = d.submit(ctx, to, f, message)
 		out.Columns = d.removedColumns(f)
@@ -92,7 +92,7 @@ func (d *Session) removedColumns(f *draft.Draft) []string {
 }
 
 // submit signs a draft, notes its batch in it, and hands that to a branch.
-func (d *Session) submit(ctx context.Context, to API, f *draft.Draft, message string) (status mempool.Submitted, rows int, err error) {
+func (d *Session) submit(ctx context.Context, to API, f *draft.Draft, message string) (status mempool.SubmitResult, rows int, err error) {
 	s, rows, err := d.sign(ctx, f, message)
 	if err != nil {
 		return status, 0, err

@@ -83,7 +83,7 @@ func (g *grid) findColumns(ctx context.Context) ([]format.Column, error) {
 
 // layoutOf returns how the working file of a table is written; the zero layout if there is none.
 func (d *Session) layoutOf(ctx context.Context, name string) (form.Layout, error) {
-	tracked, err := d.reader.Table(ctx, importer.TiesTable, d.head.ID.String())
+	tracked, err := d.reader.Table(ctx, importer.TrackedFilesTable, d.head.ID.String())
 	if errors.Is(err, query.ErrNoTable) || plumbing.IsLacking(err) {
 		return form.Layout{}, nil
 	}
@@ -93,7 +93,7 @@ func (d *Session) layoutOf(ctx context.Context, name string) (form.Layout, error
 
 	c := tracked.Rows(ctx)
 	for ok := c.Seek(nil, nil); ok; ok = c.Next() {
-		trackedTable, _ := table.Lookup(c.Stored(), importer.TieField)
+		trackedTable, _ := table.Lookup(c.Stored(), importer.TrackedTableField)
 		_, hasLayout := table.Lookup(c.Stored(), form.LayoutField)
 		_, isWorkbook := table.Lookup(c.Stored(), form.WorkbookField)
 		if text, _ := value.AsText(trackedTable); string(text) == name && hasLayout && !isWorkbook {

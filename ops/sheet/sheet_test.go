@@ -165,7 +165,7 @@ func TestEditsAreTakenWholeOrNotAtAll(t *testing.T) {
 			t.Errorf("%v is taken", edits[0])
 		}
 	}
-	if _, err := s.session("Bo").Edit(t.Context(), repo.TiesTable, nil); !errors.Is(err, repo.ErrRefused) {
+	if _, err := s.session("Bo").Edit(t.Context(), repo.TrackedFilesTable, nil); !errors.Is(err, repo.ErrRefused) {
 		t.Errorf("a table of aergo's own: %v", err)
 	}
 	s.shows("Bo", Request{}, glue, eclair, bond)
@@ -241,9 +241,9 @@ func TestAKeyIsTakenOverFromADeletedRow(t *testing.T) {
 // lossy accepts a batch, and its answer does not arrive.
 type lossy struct{ API }
 
-func (l lossy) Submit(ctx context.Context, s mempool.Submission) (mempool.Submitted, error) {
+func (l lossy) Submit(ctx context.Context, s mempool.Submission) (mempool.SubmitResult, error) {
 	_, err := l.API.Submit(ctx, s)
-	return mempool.Submitted{}, errors.Join(err, context.Canceled)
+	return mempool.SubmitResult{}, errors.Join(err, context.Canceled)
 }
 
 func TestCountersAddUpAndCountOnce(t *testing.T) {
@@ -373,7 +373,7 @@ func TestColumnsStandAsInTheFile(t *testing.T) {
 	// A draft stays with its column under another name.
 	_, err = s.session("Bo").Edit(t.Context(), "stock", []Edit{s.set("new-1", "count", "7")})
 	must.Do(t, err)
-	_, err = s.r.ChangeSchema(t.Context(), repo.SchemaChange{Table: "stock", Rename: []repo.Renaming{{From: "count", To: "left"}}})
+	_, err = s.r.ChangeSchema(t.Context(), repo.SchemaChange{Table: "stock", Rename: []repo.ColumnRename{{From: "count", To: "left"}}})
 	must.Do(t, err)
 	repotest.Commit(t, s.r, "Rename")
 

@@ -65,7 +65,7 @@ func ProgressFunc(r *plumbing.Repository, blocks int) func(ClassifiedBlock) erro
 }
 
 // WrapUnexecuted marks an error as coming from blocks that a clone took without executing them, if it does.
-func WrapUnexecuted(ctx context.Context, u *plumbing.Unexecuted, err error) error {
+func WrapUnexecuted(ctx context.Context, u *plumbing.UnexecutedBlocks, err error) error {
 	if u == nil || err == nil || ctx.Err() != nil || !errors.Is(err, branch.ErrInvalid) {
 		return err
 	}

@@ -14,8 +14,8 @@ import (
 	"aergo/repo/durable"
 )
 
-// counted counts the syncs of files and folders.
-type counted struct {
+// syncCounter counts the syncs of files and folders.
+type syncCounter struct {
 	billy.Filesystem
 	syncs *int
 }
@@ -51,7 +51,7 @@ type countedFile struct {
 
 func (f countedFile) Sync() error { *f.syncs++; return f.err }
 
-func (c counted) Open(name string) (billy.File, error) {
+func (c syncCounter) Open(name string) (billy.File, error) {
 	f, err := c.Filesystem.Open(name)
 	return countedFile{f, c.syncs, nil}, err
 }
@@ -59,7 +59,7 @@ func (c counted) Open(name string) (billy.File, error) {
 func TestOnDisk(t *testing.T) {
 	fs := osfs.New(t.TempDir(), osfs.WithBoundOS())
 	syncs := 0
-	if err := durable.Folder(counted{fs, &syncs}, "."); err != nil || syncs != 1 {
+	if err := durable.Folder(syncCounter{fs, &syncs}, "."); err != nil || syncs != 1 {
 		t.Errorf("a folder: %d syncs, %v", syncs, err)
 	}
 	if err := durable.Folder(fs, "absent"); !errors.Is(err, os.ErrNotExist) {

@@ -129,6 +129,6 @@ func (t *apiTarget) catchUp(ctx context.Context) error {
 }
 
 // Follow implements Target.
-func (t *apiTarget) Follow(ctx context.Context, batch object.Hash, until repo.Until) (repo.Submitted, error) {
+func (t *apiTarget) Follow(ctx context.Context, batch object.Hash, until repo.Until) (repo.SubmitResult, error) {
 	return t.api.Followed(ctx, t.req.Remote, t.req.Branch, batch, until)
 }

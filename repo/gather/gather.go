@@ -28,7 +28,7 @@ type Target interface {
 	// at a time.
 	Submit(ctx context.Context, lines io.Reader) (mempool.SubmittedLines, error)
 	// Follow returns the status of a batch as soon as it has come far enough.
-	Follow(ctx context.Context, batch object.Hash, until mempool.Until) (mempool.Submitted, error)
+	Follow(ctx context.Context, batch object.Hash, until mempool.Until) (mempool.SubmitResult, error)
 }
 
 const (

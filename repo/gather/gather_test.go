@@ -22,7 +22,7 @@ import (
 type script struct {
 	batches  []string
 	followed int
-	block    mempool.Submitted
+	block    mempool.SubmitResult
 }
 
 func (s *script) Submit(ctx context.Context, in io.Reader) (out mempool.SubmittedLines, err error) {
@@ -49,7 +49,7 @@ func (s *script) Submit(ctx context.Context, in io.Reader) (out mempool.Submitte
 	return out, nil
 }
 
-func (s *script) Follow(context.Context, object.Hash, mempool.Until) (mempool.Submitted, error) {
+func (s *script) Follow(context.Context, object.Hash, mempool.Until) (mempool.SubmitResult, error) {
 	s.followed++
 	return s.block, nil
 }
@@ -139,7 +139,7 @@ func TestALineThatIsTooMuchFailsAlone(t *testing.T) {
 
 func TestEachLineHasItsShareOfTheBlock(t *testing.T) {
 	play(t, func(t *testing.T, s *script, add func(context.Context, string) []*Ticket) {
-		s.block = mempool.Submitted{
+		s.block = mempool.SubmitResult{
 			State: mempool.SubmissionSealed, Excluded: []object.Exclusion{{Index: 1, Reason: object.ReasonFieldChanged}},
 			Runs: []object.Run{{Count: 1}, {First: 1, Count: 1, Verdict: object.VerdictExcluded}, {First: 2, Count: 1}},
 		}

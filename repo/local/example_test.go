@@ -15,10 +15,10 @@ import (
 )
 
 // pay moves an amount from one account to another: one transaction, signed by the user.
-func pay(ctx context.Context, ledger string, by local.User, from, to string, amount int64) (repo.Committed, error) {
+func pay(ctx context.Context, ledger string, by local.User, from, to string, amount int64) (repo.CommitResult, error) {
 	r, err := local.Open(ctx, ledger, by)
 	if err != nil {
-		return repo.Committed{}, err
+		return repo.CommitResult{}, err
 	}
 	defer r.Close()
 	add := func(account string, n int64) table.Spec {
@@ -28,7 +28,7 @@ func pay(ctx context.Context, ledger string, by local.User, from, to string, amo
 		}
 	}
 	if _, err := r.Apply(ctx, "pay", [][]table.Spec{{add(from, -amount), add(to, amount)}}); err != nil {
-		return repo.Committed{}, err
+		return repo.CommitResult{}, err
 	}
 	return r.Commit(ctx, repo.CommitRequest{Message: fmt.Sprintf("%s pays %s", from, to)})
 }

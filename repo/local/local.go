@@ -128,15 +128,15 @@ func join(ctx context.Context, at bucket.Address, dir string, by User, mayMake b
 
 // Clone makes a repository in a folder, as Init does, from the one that a request names by its
 // path or address.
-func Clone(ctx context.Context, folder string, by User, req repo.CloneRequest) (repo.API, repo.Cloned, error) {
+func Clone(ctx context.Context, folder string, by User, req repo.CloneRequest) (repo.API, repo.CloneResult, error) {
 	var made *repo.Repo
-	var cloned repo.Cloned
+	var cloned repo.CloneResult
 	_, err := Make(ctx, folder, by, func(path string, opts repo.Options) (err error) {
 		made, cloned, err = repo.Clone(ctx, durable.Disk(path), opts, req)
 		return err
 	})
 	if err != nil {
-		return nil, repo.Cloned{}, err
+		return nil, repo.CloneResult{}, err
 	}
 	return made, cloned, nil
 }

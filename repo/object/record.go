@@ -132,9 +132,9 @@ const (
 	// ExtensionFounding marks the first header of a branch with merge logic. It holds the origin of the
 	// branch's id, and the logic. See package branch.
 	ExtensionFounding = 1
-	// ExtensionGrounds lists the blocks whose states a merge by a resolver reads to find the values that its
-	// source had. See package branch.
-	ExtensionGrounds = 2
+	// ExtensionResolverBases lists the blocks whose states a merge by a resolver reads to find the values
+	// that its source had. See package branch.
+	ExtensionResolverBases = 2
 	// ExtensionEdition gives the edition of the rules under which the block was made. If it is absent, the
 	// oldest edition applies. See package branch.
 	ExtensionEdition = 3

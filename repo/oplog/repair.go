@@ -14,16 +14,16 @@ import (
 	"aergo/repo/durable"
 )
 
-// Mended describes the repairs that Mend has made.
-type Mended struct {
+// RepairResult describes the repairs that Repair has made.
+type RepairResult struct {
 	Lines int    // in which one bit was corrected
 	Lost  int    // lines that could not be read
 	Kept  string // where the damaged log is, if anything was lost; empty if the file was gone
 }
 
-// Mend repairs a damaged log: it corrects single bits, drops what cannot be read, and renumbers the entries
+// Repair repairs a damaged log: it corrects single bits, drops what cannot be read, and renumbers the entries
 // if any is lost. It returns nil for a sound log. The caller holds the repository's lock.
-func (l *Log) Mend(ctx context.Context) (*Mended, error) {
+func (l *Log) Repair(ctx context.Context) (*RepairResult, error) {
 	sound := true
 	for _, err := range l.List(ctx) {
 		if err != nil && !errors.Is(err, ErrDamaged) {
@@ -40,7 +40,7 @@ func (l *Log) Mend(ctx context.Context) (*Mended, error) {
 	if err != nil && !errors.Is(err, os.ErrNotExist) {
 		return nil, err
 	}
-	var out Mended
+	var out RepairResult
 	entries := out.read(data)
 	var last uint64
 	if len(entries) > 0 {
@@ -86,7 +86,7 @@ func isTorn(data []byte) bool {
 }
 
 // read returns the entries of a damaged log that can be read.
-func (m *Mended) read(data []byte) (entries []Entry) {
+func (m *RepairResult) read(data []byte) (entries []Entry) {
 	for len(data) > 0 {
 		end := bytes.IndexByte(data, '\n') + 1
 		if end == 0 {

@@ -11,7 +11,7 @@ import (
 	"aergo/internal/test/must"
 )
 
-// TestMend changes every bit of a log, which is noticed, and set right by Mend.
+// TestMend changes every bit of a log, which is noticed, and set right by Repair.
 func TestMend(t *testing.T) {
 	text, starts := threeEntries(t)
 	for bit := range len(text) * 8 {
@@ -22,14 +22,14 @@ func TestMend(t *testing.T) {
 		if _, err := numbers(t, l); !errors.Is(err, ErrDamaged) {
 			t.Fatalf("bit %d: %v", bit, err)
 		}
-		m, err := l.Mend(t.Context())
+		m, err := l.Repair(t.Context())
 		if err != nil || m == nil || m.Lost != 0 || m.Lines != 1 || content(t, fs) != text {
 			t.Fatalf("bit %d: %+v, %v, %q", bit, m, err, content(t, fs))
 		}
 	}
 	fs := withContent(t, text[:starts[1]+20]+"?????"+text[starts[1]+25:])
 	l := New(fs, path)
-	m, err := l.Mend(t.Context())
+	m, err := l.Repair(t.Context())
 	if err != nil || m == nil || m.Lost != 1 {
 		t.Fatalf("a lost line: %+v, %v", m, err)
 	}
@@ -38,7 +38,7 @@ func TestMend(t *testing.T) {
 	}
 	_, err = util.ReadFile(fs, m.Kept)
 	must.Do(t, err)
-	if m, err := l.Mend(t.Context()); m != nil || err != nil {
+	if m, err := l.Repair(t.Context()); m != nil || err != nil {
 		t.Errorf("a sound log: %+v, %v", m, err)
 	}
 }
@@ -73,7 +73,7 @@ func TestLostAtTheEnd(t *testing.T) {
 			if _, err := numbers(t, l); !errors.Is(err, ErrDamaged) {
 				t.Fatalf("read: %v", err)
 			}
-			m, err := l.Mend(ctx)
+			m, err := l.Repair(ctx)
 			must.Do(t, err)
 			left, err := numbers(t, l)
 			must.Do(t, err)

@@ -9,9 +9,9 @@ import (
 	"aergo/repo/object"
 )
 
-// Mend corrects refs in which one bit has changed, and returns their files. It removes those with other
+// Repair corrects refs in which one bit has changed, and returns their files. It removes those with other
 // damage, and returns them separately. The caller holds the repository's lock.
-func (s *Store) Mend(ctx context.Context) (repaired, removed []string, err error) {
+func (s *Store) Repair(ctx context.Context) (repaired, removed []string, err error) {
 	s.change.Lock()
 	defer s.change.Unlock()
 	files, err := s.allFiles(ctx)

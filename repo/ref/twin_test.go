@@ -14,12 +14,12 @@ import (
 	"aergo/repo/object"
 )
 
-// folding is a file system to which names that differ in case only are the same, as those of macOS and
+// caseFoldingFS is a file system to which names that differ in case only are the same, as those of macOS and
 // Windows.
-type folding struct{ billy.Filesystem }
+type caseFoldingFS struct{ billy.Filesystem }
 
 // known returns the name under which a file is there, or the one that was asked for.
-func (f folding) known(name string) string {
+func (f caseFoldingFS) known(name string) string {
 	infos, _ := f.Filesystem.ReadDir(path.Dir(name))
 	for _, info := range infos {
 		if strings.EqualFold(info.Name(), path.Base(name)) {
@@ -29,20 +29,22 @@ func (f folding) known(name string) string {
 	return name
 }
 
-func (f folding) Lstat(name string) (os.FileInfo, error) { return f.Filesystem.Lstat(f.known(name)) }
-func (f folding) Open(name string) (billy.File, error)   { return f.Filesystem.Open(f.known(name)) }
-func (f folding) Remove(name string) error               { return f.Filesystem.Remove(f.known(name)) }
-func (f folding) Rename(from, to string) error {
+func (f caseFoldingFS) Lstat(name string) (os.FileInfo, error) {
+	return f.Filesystem.Lstat(f.known(name))
+}
+func (f caseFoldingFS) Open(name string) (billy.File, error) { return f.Filesystem.Open(f.known(name)) }
+func (f caseFoldingFS) Remove(name string) error             { return f.Filesystem.Remove(f.known(name)) }
+func (f caseFoldingFS) Rename(from, to string) error {
 	return f.Filesystem.Rename(f.known(from), f.known(to))
 }
-func (f folding) OpenFile(name string, flag int, perm os.FileMode) (billy.File, error) {
+func (f caseFoldingFS) OpenFile(name string, flag int, perm os.FileMode) (billy.File, error) {
 	return f.Filesystem.OpenFile(f.known(name), flag, perm)
 }
 
 // TestNamesThatDifferInCase keeps two names apart that are one to the file system: the second ref cannot be
 // made, and the first stays as it is.
 func TestNamesThatDifferInCase(t *testing.T) {
-	s := NewStore(folding{memfs.New()})
+	s := NewStore(caseFoldingFS{memfs.New()})
 	dev := Branch{Name: "dev", Head: object.Hash{1}}
 	must.Do(t, s.SetBranch(t.Context(), Branch{}, dev))
 	if _, err := s.Branch(t.Context(), "Dev"); !errors.Is(err, ErrNotFound) || errors.Is(err, ErrDamaged) {

@@ -18,12 +18,12 @@ type Status struct {
 	Height  uint64              `json:"height"`
 	Pending uint64              `json:"pending"`
 	Others  map[ref.Name]uint64 `json:"others,omitempty"`
-	Lacking *Lacking            `json:"lacking,omitempty"` // in a partial clone
+	Lacking *PartialClone       `json:"lacking,omitempty"` // in a partial clone
 	// Unexecuted is there as long as a clone has blocks on the word of its remote.
-	Unexecuted *Unexecuted `json:"unexecuted,omitempty"`
-	Network    *Standing   `json:"network,omitempty"` // in a repository that delegates run
-	Open       uint64      `json:"open,omitempty"`    // transactions left out, and not decided
-	Upgrade    *Upgrade    `json:"upgrade,omitempty"` // in a repository of an earlier edition
+	Unexecuted *UnexecutedBlocks `json:"unexecuted,omitempty"`
+	Network    *FinalityStatus   `json:"network,omitempty"` // in a repository that delegates run
+	Open       uint64            `json:"open,omitempty"`    // transactions left out, and not decided
+	Upgrade    *Upgrade          `json:"upgrade,omitempty"` // in a repository of an earlier edition
 }
 
 // Upgrade says that a repository can be upgraded to a later edition.
@@ -128,14 +128,14 @@ func OfOrder(o repo.Order) Order {
 	}
 }
 
-// LeftOut is a line of log --excluded.
-type LeftOut struct {
+// BlockExclusions is a line of log --excluded.
+type BlockExclusions struct {
 	Block
 	Excluded []Exclusion `json:"excluded"`
 }
 
-// Shown is a block in all detail.
-type Shown struct {
+// BlockDetails is a block in all detail.
+type BlockDetails struct {
 	Block
 	Key      string      `json:"key"` // of the producer
 	State    object.Hash `json:"state"`
@@ -148,7 +148,7 @@ type Shown struct {
 func OfStatus(st repo.Status) Status {
 	out := Status{
 		Branch: string(st.Branch), Tag: string(st.Tag), Head: st.Head, Height: st.Height, Pending: st.Pending, Others: st.Others,
-		Lacking: OfLacking(st.Lacking), Unexecuted: OfUnexecuted(st.Unexecuted), Open: st.Open,
+		Lacking: OfPartialClone(st.Lacking), Unexecuted: OfUnexecutedBlocks(st.Unexecuted), Open: st.Open,
 	}
 	if o := st.Outdated; o != nil {
 		out.Upgrade = &Upgrade{From: o.Edition, To: repo.NewEdition, Missing: o.Missing}
@@ -156,38 +156,40 @@ func OfStatus(st repo.Status) Status {
 	return out
 }
 
-// Unexecuted is what a clone has taken from its remote and has not executed yet.
-type Unexecuted struct {
+// UnexecutedBlocks is what a clone has taken from its remote and has not executed yet.
+type UnexecutedBlocks struct {
 	Remote    string `json:"remote"`
 	Certified bool   `json:"certified"` // the delegates of a network have signed what the remote has
 }
 
-// OfUnexecuted is the shape of what has not been executed, nil for nothing.
-func OfUnexecuted(u *repo.Unexecuted) *Unexecuted {
+// OfUnexecutedBlocks is the shape of what has not been executed, nil for nothing.
+func OfUnexecutedBlocks(u *repo.UnexecutedBlocks) *UnexecutedBlocks {
 	if u == nil {
 		return nil
 	}
-	return &Unexecuted{Remote: string(u.Remote), Certified: u.Certified}
+	return &UnexecutedBlocks{Remote: string(u.Remote), Certified: u.Certified}
 }
 
-// Lacking is what a partial clone does not have.
-type Lacking struct {
+// PartialClone is what a partial clone does not have.
+type PartialClone struct {
 	Boundary []object.Hash `json:"boundary"` // blocks of which there are states, and before which there are headers only
 	Tables   []string      `json:"tables"`   // whose rows alone are here; none for all
 }
 
-// OfLacking is the shape of what a partial clone does not have, nil for nothing.
-func OfLacking(p *repo.Partial) *Lacking {
+// OfPartialClone is the shape of what a partial clone does not have, nil for nothing.
+func OfPartialClone(p *repo.Partial) *PartialClone {
 	if p == nil {
 		return nil
 	}
-	return &Lacking{Boundary: cloneNonNil(p.Boundary), Tables: cloneNonNil(p.Tables)}
+	return &PartialClone{Boundary: cloneNonNil(p.Boundary), Tables: cloneNonNil(p.Tables)}
 }
 
-// OfShown is the shape of a block in all detail.
-func OfShown(b repo.Block) Shown {
-	return Shown{OfBlock(b), PublicKey(b.Producer), b.State, b.Applied, OfExclusions(b.Excluded), b.Steps}
+// OfBlockDetails is the shape of a block in all detail.
+func OfBlockDetails(b repo.Block) BlockDetails {
+	return BlockDetails{OfBlock(b), PublicKey(b.Producer), b.State, b.Applied, OfExclusions(b.Excluded), b.Steps}
 }
 
-// OfLeftOut is the shape of a block with what it excluded.
-func OfLeftOut(b repo.Block) LeftOut { return LeftOut{OfBlock(b), OfExclusions(b.Excluded)} }
+// OfBlockExclusions is the shape of a block with what it excluded.
+func OfBlockExclusions(b repo.Block) BlockExclusions {
+	return BlockExclusions{OfBlock(b), OfExclusions(b.Excluded)}
+}

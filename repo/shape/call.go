@@ -11,8 +11,8 @@ import (
 	"aergo/repo/object"
 )
 
-// Called is the result of a contract call.
-type Called struct {
+// CallResult is the result of a contract call.
+type CallResult struct {
 	Prepared
 	Result  json.RawMessage `json:"result"`
 	Events  []Event         `json:"events"`
@@ -51,26 +51,28 @@ func (e Event) String() string {
 	return e.Contract + "." + e.Event + "(" + strings.Join(values, ", ") + ")"
 }
 
-// Told is what a call has answered and emitted.
-type Told struct {
+// CallOutput is what a call has answered and emitted.
+type CallOutput struct {
 	Transaction string          `json:"tx"`
 	Answer      json.RawMessage `json:"answer"`
 	Events      []Event         `json:"events"`
 }
 
-// OfTold is the shape of a call's answer and events.
-func OfTold(t *lightclient.ShownCall) Told {
-	out := Told{Transaction: fmt.Sprintf("%s.%d", t.Batch, t.Index), Answer: json.RawMessage("null"), Events: mapSlice(t.Events, OfEvent)}
+// OfCallOutput is the shape of a call's answer and events.
+func OfCallOutput(t *lightclient.VerifiedCall) CallOutput {
+	out := CallOutput{
+		Transaction: fmt.Sprintf("%s.%d", t.Batch, t.Index), Answer: json.RawMessage("null"), Events: mapSlice(t.Events, OfEvent),
+	}
 	if len(t.Answer) > 0 {
 		out.Answer = Value(t.Answer)
 	}
 	return out
 }
 
-// OfCalled is the shape of a call.
-func OfCalled(c repo.Called) Called {
-	out := Called{
-		Prepared: OfPrepared(c.Prepared), Result: Value(c.Result), Events: mapSlice(c.Events, OfEvent), Steps: c.Steps,
+// OfCallResult is the shape of a call.
+func OfCallResult(c repo.CallResult) CallResult {
+	out := CallResult{
+		Prepared: OfPendingSummary(c.Prepared), Result: Value(c.Result), Events: mapSlice(c.Events, OfEvent), Steps: c.Steps,
 		Answer: c.IsAnswer, Changes: mapSlice(c.Changes, OfDifference),
 	}
 	for _, s := range c.Trace {
@@ -79,19 +81,19 @@ func OfCalled(c repo.Called) Called {
 	return out
 }
 
-// Ran is the result of a call in its block.
-type Ran struct {
+// CallOutcome is the result of a call in its block.
+type CallOutcome struct {
 	Result json.RawMessage `json:"result"`
 	Events []Event         `json:"events"`
 	Steps  uint64          `json:"steps"`
 }
 
-func ranOf(f repo.Fate) *Ran {
+func ranOf(f repo.Fate) *CallOutcome {
 	r := f.Ran
 	if r == nil {
 		return nil
 	}
-	return &Ran{Result: Value(r.Result), Events: mapSlice(r.Events, OfEvent), Steps: r.Steps}
+	return &CallOutcome{Result: Value(r.Result), Events: mapSlice(r.Events, OfEvent), Steps: r.Steps}
 }
 
 // TracedEvent is an event with the call that emitted it.

@@ -82,8 +82,8 @@ type Dispute struct {
 	Cells  []Cell    `json:"cells"`
 }
 
-// Listed is a line of excluded list -v.
-type Listed struct {
+// DisputeDetails is a line of excluded list -v.
+type DisputeDetails struct {
 	Dispute
 	Author     string      `json:"author"`
 	AuthorKey  string      `json:"author_key"`
@@ -209,25 +209,25 @@ type Fate struct {
 	Time    time.Time   `json:"time"`
 	Order   *Order      `json:"order,omitempty"`
 	// Promised is what the receipt of a submission said.
-	Promised *Promised `json:"promised,omitempty"`
+	Promised *ReceiptVerdict `json:"promised,omitempty"`
 	// Conflict is there if the transaction is excluded, or was before it was dropped or replayed.
 	Conflict *Dispute `json:"conflict,omitempty"`
 	// Settled is there if what it left open has been decided since.
-	Settled *Settled `json:"settled,omitempty"`
+	Settled *Settlement `json:"settled,omitempty"`
 	// Call is there if the transaction is a call that is applied.
-	Call *Ran `json:"call,omitempty"`
+	Call *CallOutcome `json:"call,omitempty"`
 }
 
-// Settled is the block by which nothing was in dispute any more.
-type Settled struct {
+// Settlement is the block by which nothing was in dispute any more.
+type Settlement struct {
 	Block  object.Hash `json:"block"`
 	Height uint64      `json:"height"`
 	Time   time.Time   `json:"time"`
 	By     string      `json:"by"`
 }
 
-// Promised is what a receipt said of a transaction before the block.
-type Promised struct {
+// ReceiptVerdict is what a receipt said of a transaction before the block.
+type ReceiptVerdict struct {
 	Verdict string      `json:"verdict"`
 	Reason  string      `json:"reason,omitempty"`
 	Receipt object.Hash `json:"receipt"`
@@ -261,7 +261,7 @@ func OfStory(s repo.Story) Story {
 			j.Order = new(OfOrder(*f.Order))
 		}
 		if p := f.Promised; p != nil {
-			j.Promised = &Promised{Verdict: p.Verdict.String(), Receipt: p.Receipt, Time: p.Time}
+			j.Promised = &ReceiptVerdict{Verdict: p.Verdict.String(), Receipt: p.Receipt, Time: p.Time}
 			if p.Reason != nil {
 				j.Promised.Reason = p.Reason.Reason.String()
 			}
@@ -270,16 +270,16 @@ func OfStory(s repo.Story) Story {
 			j.Conflict = new(OfConflict(*f.Conflict))
 		}
 		if x := f.Settled; x != nil {
-			j.Settled = &Settled{x.Block, x.Height, x.Time, x.By.Name}
+			j.Settled = &Settlement{x.Block, x.Height, x.Time, x.By.Name}
 		}
 		out.Branches = append(out.Branches, j)
 	}
 	return out
 }
 
-// OfListed is the shape of a conflict with what the transaction is.
-func OfListed(c repo.Conflict) Listed {
-	return Listed{
+// OfDisputeDetails is the shape of a conflict with what the transaction is.
+func OfDisputeDetails(c repo.Conflict) DisputeDetails {
+	return DisputeDetails{
 		Dispute: OfConflict(c), Author: c.Author.Name, AuthorKey: PublicKey(c.Author), Written: c.Written, Message: c.Message,
 		Operations: OfOperations(c.Operations),
 	}

@@ -33,18 +33,18 @@ func OfLine(number int, o gather.Outcome) Line {
 	return out
 }
 
-// Shared is what the lines of one batch have in common.
-type Shared struct {
-	Receipt    *PoolReceipt `json:"receipt,omitempty"`
-	Grown      []Grown      `json:"grown,omitempty"`
-	Exceptions []Exceptions `json:"exceptions,omitempty"`
-	Counters   []Counter    `json:"counters,omitempty"`
+// BatchSummary is what the lines of one batch have in common.
+type BatchSummary struct {
+	Receipt    *PoolReceipt    `json:"receipt,omitempty"`
+	Grown      []WidenedColumn `json:"grown,omitempty"`
+	Exceptions []Exceptions    `json:"exceptions,omitempty"`
+	Counters   []Counter       `json:"counters,omitempty"`
 }
 
-// OfShared is the shape of what the lines of a batch have in common.
-func OfShared(s *repo.SubmittedLines) Shared {
+// OfBatchSummary is the shape of what the lines of a batch have in common.
+func OfBatchSummary(s *repo.SubmittedLines) BatchSummary {
 	whole := OfSubmittedLines(*s)
-	return Shared{whole.Receipt, whole.Grown, whole.Exceptions, whole.Counters}
+	return BatchSummary{whole.Receipt, whole.Grown, whole.Exceptions, whole.Counters}
 }
 
 // Lines is what became of lines that were submitted together, each for itself.
@@ -65,7 +65,7 @@ func OfLines(all []gather.Outcome) Lines {
 	}
 
 	if batch != nil {
-		out.Shared = OfShared(batch)
+		out.Shared = OfBatchSummary(batch)
 	}
 	return out
 }

@@ -26,13 +26,13 @@ type Interface struct {
 type DeclaredTable struct {
 	Table   string         `json:"table"`
 	Key     []string       `json:"key"`
-	Columns []Typed        `json:"columns"`
+	Columns []TypedName    `json:"columns"`
 	Rules   []DeclaredRule `json:"rules"`
 	Closed  bool           `json:"closed"`
 }
 
-// Typed is a column or a parameter.
-type Typed struct {
+// TypedName is a column or a parameter.
+type TypedName struct {
 	Name   string `json:"name"`
 	Type   string `json:"type"`
 	Digits int    `json:"digits,omitempty"` // behind the point, if they are stated
@@ -50,11 +50,11 @@ type DeclaredRule struct {
 
 // Function is a function of a contract.
 type Function struct {
-	Name       string  `json:"name"`
-	Comment    string  `json:"comment"`
-	Parameters []Typed `json:"parameters"`
-	Returns    string  `json:"returns"` // empty if it is not declared
-	Digest     string  `json:"digest"`
+	Name       string      `json:"name"`
+	Comment    string      `json:"comment"`
+	Parameters []TypedName `json:"parameters"`
+	Returns    string      `json:"returns"` // empty if it is not declared
+	Digest     string      `json:"digest"`
 	// OnlyAnswers says that it changes no row, emits nothing and calls no other contract, whatever it is
 	// given.
 	OnlyAnswers bool     `json:"only_answers"`
@@ -127,4 +127,4 @@ func ofFunction(f *lang.Function) Function {
 	return out
 }
 
-func ofTyped(c lang.Column) Typed { return Typed(c) }
+func ofTyped(c lang.Column) TypedName { return TypedName(c) }

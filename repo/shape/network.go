@@ -7,16 +7,16 @@ import (
 
 // Network is how several delegates run a repository.
 type Network struct {
-	Founded         uint64      `json:"founded"` // height of the Directory block that has it first
-	Seats           int         `json:"seats"`
-	SlotMillis      uint64      `json:"slot_millis"`
-	ToleranceMillis uint64      `json:"tolerance_millis"`
-	TermRounds      uint64      `json:"term_rounds"`
-	WindowRounds    uint64      `json:"window_rounds"`
-	CertifyEvery    uint64      `json:"certify_every"`
-	Candidates      []Candidate `json:"candidates"`
-	Stakes          []Stake     `json:"stakes"`
-	Names           []Named     `json:"names"`
+	Founded         uint64           `json:"founded"` // height of the Directory block that has it first
+	Seats           int              `json:"seats"`
+	SlotMillis      uint64           `json:"slot_millis"`
+	ToleranceMillis uint64           `json:"tolerance_millis"`
+	TermRounds      uint64           `json:"term_rounds"`
+	WindowRounds    uint64           `json:"window_rounds"`
+	CertifyEvery    uint64           `json:"certify_every"`
+	Candidates      []Candidate      `json:"candidates"`
+	Stakes          []Stake          `json:"stakes"`
+	Names           []RepositoryName `json:"names"`
 }
 
 // Candidate is an identity that can be elected to make blocks.
@@ -35,8 +35,8 @@ type Stake struct {
 	For    string `json:"for"` // a candidate; empty for nobody
 }
 
-// Named is another repository that an identity vouches for.
-type Named struct {
+// RepositoryName is another repository that an identity vouches for.
+type RepositoryName struct {
 	Name      string       `json:"name"`    // IDENTITY/NAME
 	Lineage   *object.Hash `json:"lineage"` // null if it is not said
 	Addresses []string     `json:"addresses"`
@@ -50,7 +50,7 @@ func OfNetwork(d repo.DirectoryInfo) *Network {
 	}
 	out := &Network{
 		Founded: n.Founded, Seats: n.Seats, SlotMillis: n.SlotMillis, ToleranceMillis: n.ToleranceMillis, TermRounds: n.TermRounds,
-		WindowRounds: n.WindowRounds, CertifyEvery: n.CertifyEvery, Candidates: []Candidate{}, Stakes: []Stake{}, Names: []Named{},
+		WindowRounds: n.WindowRounds, CertifyEvery: n.CertifyEvery, Candidates: []Candidate{}, Stakes: []Stake{}, Names: []RepositoryName{},
 	}
 	votes := map[string]uint64{}
 	stakes := map[string]Stake{}
@@ -67,7 +67,7 @@ func OfNetwork(d repo.DirectoryInfo) *Network {
 		out.Candidates = append(out.Candidates, Candidate{c.Name, votes[c.Name], c.Resigned, c.Anchor})
 	}
 	for _, m := range d.Names {
-		out.Names = append(out.Names, Named{m.Identity + "/" + m.Name, Optional(m.Lineage), cloneNonNil(m.Addresses)})
+		out.Names = append(out.Names, RepositoryName{m.Identity + "/" + m.Name, Optional(m.Lineage), cloneNonNil(m.Addresses)})
 	}
 	return out
 }

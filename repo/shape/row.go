@@ -140,8 +140,8 @@ type DiffStat struct {
 	Changed uint64 `json:"changed"`
 }
 
-// Blamed is the origin of a field's value.
-type Blamed struct {
+// FieldBlame is the origin of a field's value.
+type FieldBlame struct {
 	Field   string          `json:"field"`
 	Value   json.RawMessage `json:"value"`
 	Block   object.Hash     `json:"block"`
@@ -154,9 +154,9 @@ type Blamed struct {
 	SignedByHost bool `json:"signed_by_host,omitempty"` // with a key that it keeps for the author
 }
 
-// OfBlamed is the shape of the origin of a field's value.
-func OfBlamed(b repo.Blamed) Blamed {
-	return Blamed{
+// OfFieldBlame is the shape of the origin of a field's value.
+func OfFieldBlame(b repo.FieldBlame) FieldBlame {
+	return FieldBlame{
 		Field: b.Field, Value: Value(b.Value), Block: b.Block, Height: b.Height,
 		Time: b.Time, Author: b.Author.Name, Batch: b.Batch, Message: b.Note,
 		SignedByHost: b.SignedByHost,

@@ -2,8 +2,8 @@ package shape
 
 import "aergo/repo"
 
-// Executed is what SQL statements have changed.
-type Executed struct {
+// ExecuteResult is what SQL statements have changed.
+type ExecuteResult struct {
 	Prepared
 	Statements []Effect `json:"statements"`
 }
@@ -17,9 +17,9 @@ type Effect struct {
 	Index     string `json:"index,omitempty"` // that was created or dropped
 }
 
-// OfExecuted is the shape of what a script has changed.
-func OfExecuted(e repo.Executed) Executed {
-	out := Executed{Prepared: OfPrepared(e.Prepared), Statements: []Effect{}}
+// OfExecuteResult is the shape of what a script has changed.
+func OfExecuteResult(e repo.ExecuteResult) ExecuteResult {
+	out := ExecuteResult{Prepared: OfPendingSummary(e.Prepared), Statements: []Effect{}}
 	for _, s := range e.Effects {
 		out.Statements = append(out.Statements, Effect{s.Statement, s.Table, s.Rows, s.Unchanged, s.Index})
 	}

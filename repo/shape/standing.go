@@ -11,9 +11,9 @@ import (
 	"aergo/repo/object"
 )
 
-// Standing is, in the status of a repository that delegates run, where the branch that is
+// FinalityStatus is, in the status of a repository that delegates run, where the branch that is
 // checked out stands with them.
-type Standing struct {
+type FinalityStatus struct {
 	Running  bool        `json:"running"`  // a node runs here
 	Accepted object.Hash `json:"accepted"` // the newest block, which may still be lost
 	Height   uint64      `json:"accepted_height"`

@@ -8,8 +8,8 @@ import (
 	"aergo/repo/object"
 )
 
-// Submitted is the outcome of a submitted batch.
-type Submitted struct {
+// SubmitResult is the outcome of a submitted batch.
+type SubmitResult struct {
 	Branch   string       `json:"branch"`
 	Batch    object.Hash  `json:"batch"`
 	State    string       `json:"state"`   // accepted, sealed, refused or taken-back
@@ -28,7 +28,7 @@ type SubmittedLines struct {
 	Transactions uint64 `json:"transactions"`
 	Unchanged    uint64 `json:"unchanged"`
 	// Grown are columns that get another type, since a value does not fit.
-	Grown []Grown `json:"grown,omitempty"`
+	Grown []WidenedColumn `json:"grown,omitempty"`
 	// Exceptions are the values that do not fit their columns, and go into them as texts.
 	Exceptions []Exceptions `json:"exceptions,omitempty"`
 	Counters   []Counter    `json:"counters,omitempty"`
@@ -37,7 +37,7 @@ type SubmittedLines struct {
 // OfSubmittedLines is the shape of what became of operations.
 func OfSubmittedLines(s repo.SubmittedLines) SubmittedLines {
 	return SubmittedLines{
-		OfSubmitted(s.Submitted), s.Transactions, s.Unchanged, mapOrNil(s.Grown, ofGrown), OfExceptions(s.Exceptions), OfCounters(s.Counters),
+		OfSubmitResult(s.Submitted), s.Transactions, s.Unchanged, mapOrNil(s.Grown, ofGrown), OfExceptions(s.Exceptions), OfCounters(s.Counters),
 	}
 }
 
@@ -58,10 +58,10 @@ type PoolReceipt struct {
 	Seal     string       `json:"seal"`
 }
 
-// OfSubmitted is the shape of what became of a batch.
-func OfSubmitted(s repo.Submitted) Submitted {
+// OfSubmitResult is the shape of what became of a batch.
+func OfSubmitResult(s repo.SubmitResult) SubmitResult {
 	runs, _ := s.Verdicts()
-	out := Submitted{
+	out := SubmitResult{
 		Branch: string(s.Branch), Batch: s.Batch, State: string(s.State), Applied: countApplied(runs), Excluded: OfExclusions(s.Exclusions()),
 		Block: Optional(s.Block), Height: s.Height, Changed: s.Changed, Refusal: s.Refusal,
 	}
@@ -71,9 +71,9 @@ func OfSubmitted(s repo.Submitted) Submitted {
 	return out
 }
 
-func ofReceipt(s repo.Submitted) *PoolReceipt {
+func ofReceipt(s repo.SubmitResult) *PoolReceipt {
 	r := s.Receipt
-	promised := repo.Submitted{Batch: s.Batch, State: repo.SubmissionAccepted, Receipt: r}
+	promised := repo.SubmitResult{Batch: s.Batch, State: repo.SubmissionAccepted, Receipt: r}
 	return &PoolReceipt{
 		ID: r.ID, Base: r.Base.Block, Height: r.Base.Height, Position: r.Position, Previous: Optional(r.Previous),
 		Applied: countApplied(r.Runs), Excluded: OfExclusions(promised.Exclusions()), Time: time.UnixMilli(int64(min(r.TimeMillis, 1<<53))).UTC(),

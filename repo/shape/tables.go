@@ -11,21 +11,21 @@ import (
 	"aergo/table"
 )
 
-// Prepared is what a command that changes rows has made pending.
-type Prepared struct {
+// PendingSummary is what a command that changes rows has made pending.
+type PendingSummary struct {
 	Branch       string `json:"branch"`
 	Transactions uint64 `json:"transactions"`
 	Unchanged    uint64 `json:"unchanged"`
 	Pending      uint64 `json:"pending"`
 	// Grown are columns that have got another type, since a value did not fit.
-	Grown []Grown `json:"grown,omitempty"`
+	Grown []WidenedColumn `json:"grown,omitempty"`
 	// Exceptions are the values that did not fit their columns, and stand in them as texts.
 	Exceptions []Exceptions `json:"exceptions,omitempty"`
 	Counters   []Counter    `json:"counters,omitempty"`
 }
 
-// Grown is a column that has got another type.
-type Grown struct {
+// WidenedColumn is a column that has got another type.
+type WidenedColumn struct {
 	Table  string `json:"table"`
 	Column string `json:"column"`
 	From   string `json:"from"`
@@ -38,15 +38,17 @@ type RowKey struct {
 	Key   json.RawMessage `json:"key"`
 }
 
-// OfPrepared is the shape of what is pending.
-func OfPrepared(p repo.Prepared) Prepared {
-	return Prepared{
+// OfPendingSummary is the shape of what is pending.
+func OfPendingSummary(p repo.PendingSummary) PendingSummary {
+	return PendingSummary{
 		Branch: string(p.Branch), Transactions: p.Transactions, Unchanged: p.Unchanged, Pending: p.Pending,
 		Grown: mapOrNil(p.Grown, ofGrown), Exceptions: OfExceptions(p.Exceptions), Counters: OfCounters(p.Counters),
 	}
 }
 
-func ofGrown(g repo.Grown) Grown { return Grown{g.Table, g.Column, g.From.String(), g.To.String()} }
+func ofGrown(g repo.WidenedColumn) WidenedColumn {
+	return WidenedColumn{g.Table, g.Column, g.From.String(), g.To.String()}
+}
 
 // SchemaNotes returns what is wrong with a table that two people have changed, in words with a way out.
 func SchemaNotes(ctx context.Context, r repo.Reader, tableName, at string, s *table.Schema) ([]string, error) {

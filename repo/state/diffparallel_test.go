@@ -23,7 +23,7 @@ func TestDiffEnds(t *testing.T) {
 	tree := update(t, empty, store, edits, 1)
 	errEnough := errors.New("enough")
 	for _, most := range []int{1, parallelAfter - 1, parallelAfter, parallelAfter + 1, 3 * parallelAfter, 7000} {
-		reads, seen := &counting{next: store, reads: map[object.Hash]int{}}, 0
+		reads, seen := &readCounter{next: store, reads: map[object.Hash]int{}}, 0
 		err := Diff(t.Context(), empty, New(reads, tree.Root()), func(key, _, _ []byte) error {
 			if string(key) != string(edits[seen].Key) {
 				t.Fatalf("difference %d is at %s", seen, key)
@@ -47,7 +47,7 @@ func TestDiffEnds(t *testing.T) {
 		return true, nil
 	}))
 	seen := 0
-	err := Diff(t.Context(), empty, New(lacking{store, last}, tree.Root()), func(_, _, _ []byte) error { seen++; return nil })
+	err := Diff(t.Context(), empty, New(lackingStore{store, last}, tree.Root()), func(_, _, _ []byte) error { seen++; return nil })
 	if !errors.Is(err, ErrNoNode) || seen < len(edits)*9/10 || seen == len(edits) {
 		t.Errorf("without the last leaf there are %d differences of %d; %v", seen, len(edits), err)
 	}

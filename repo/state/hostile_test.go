@@ -193,7 +193,7 @@ func TestUpdateReadsAreLocal(t *testing.T) {
 	for range edits {
 		e := Edit{Key: fmt.Appendf(nil, "row/%06d", r.IntN(40000)), Value: []byte("x")}
 		e.Delete = r.IntN(3) == 0
-		reads := &counting{next: store, reads: make(map[object.Hash]int)}
+		reads := &readCounter{next: store, reads: make(map[object.Hash]int)}
 		update(t, New(reads, tree.Root()), NewOverlay(nil), []Edit{e}, 1)
 		if len(reads.reads) > 200 {
 			t.Errorf("one edit reads %d nodes", len(reads.reads))

@@ -13,11 +13,11 @@ import (
 // frameBytes is the size of the frames in which framed has its nodes.
 const frameBytes = 64 << 10
 
-// framed gives each node as a piece of something larger, as a store does.
-type framed struct{ NodeReader }
+// framedReader gives each node as a piece of something larger, as a store does.
+type framedReader struct{ NodeReader }
 
 // Get implements NodeReader.
-func (f framed) Get(ctx context.Context, h object.Hash) ([]byte, error) {
+func (f framedReader) Get(ctx context.Context, h object.Hash) ([]byte, error) {
 	data, err := f.NodeReader.Get(ctx, h)
 	frame := make([]byte, max(frameBytes, len(data)))
 	n := copy(frame, data)
@@ -36,7 +36,7 @@ func TestFewRowsKeepNoFrames(t *testing.T) {
 	}
 	before := heapBytes()
 	rows := make([][]byte, len(keys))
-	must.Do(t, New(framed{nodes}, tree.root).GetMany(t.Context(), keys, 1, func(i int, value []byte, _ bool) error {
+	must.Do(t, New(framedReader{nodes}, tree.root).GetMany(t.Context(), keys, 1, func(i int, value []byte, _ bool) error {
 		rows[i] = value
 		return nil
 	}))
@@ -53,7 +53,7 @@ func TestCacheKeepsNoFrames(t *testing.T) {
 	tree, nodes := emptyTree(t)
 	tree = update(t, tree, nodes, manyRows(100_000), 2)
 	before := heapBytes()
-	c := NewCache(framed{nodes}, maxBytes)
+	c := NewCache(framedReader{nodes}, maxBytes)
 	must.Do(t, New(c, tree.root).Range(t.Context(), nil, nil, func(_, _ []byte) error { return nil }))
 	if kept := heapBytes() - before; kept > 2*maxBytes {
 		t.Errorf("a cache of %d bytes takes %d", maxBytes, kept)

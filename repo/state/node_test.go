@@ -134,14 +134,14 @@ func TestChildrenAreWhatTheirParentSays(t *testing.T) {
 	}
 }
 
-// corrupting returns one node with a byte flipped, and the others as they are.
-type corrupting struct {
+// corruptingReader returns one node with a byte flipped, and the others as they are.
+type corruptingReader struct {
 	*Overlay
 	bad object.Hash
 	at  int
 }
 
-func (c corrupting) Get(h object.Hash) []byte {
+func (c corruptingReader) Get(h object.Hash) []byte {
 	data := bytes.Clone(c.nodes[h])
 	if h == c.bad {
 		data[c.at%len(data)] ^= byte(1 + c.at%255)
@@ -159,7 +159,7 @@ func TestCorruptNodesGiveErrorsNotPanics(t *testing.T) {
 		}
 		edits := s.randomEdits(r, m, 100, 0.3)
 		for range 60 {
-			c := corrupting{store, hashes[r.IntN(len(hashes))], r.IntN(1 << 16)}
+			c := corruptingReader{store, hashes[r.IntN(len(hashes))], r.IntN(1 << 16)}
 			broken := NewOverlay(nil)
 			for h := range store.nodes {
 				must.Do(t, broken.Put(object.KindStateNode, h, c.Get(h)))

@@ -10,13 +10,13 @@ import (
 	"aergo/repo/object"
 )
 
-// lacking is a store that lacks a node.
-type lacking struct {
+// lackingStore is a store that lacks a node.
+type lackingStore struct {
 	next NodeReader
 	lost object.Hash
 }
 
-func (l lacking) Get(ctx context.Context, h object.Hash) ([]byte, error) {
+func (l lackingStore) Get(ctx context.Context, h object.Hash) ([]byte, error) {
 	if h == l.lost {
 		return nil, errNoNode(h)
 	}
@@ -54,7 +54,7 @@ func TestReadAheadShowsWhatIsThere(t *testing.T) {
 	}
 	for i := 0; i < len(leaves); i += 7 {
 		seen := 0
-		err := New(lacking{store, leaves[i].hash}, tree.Root()).Range(t.Context(), nil, nil, func(key, _ []byte) error {
+		err := New(lackingStore{store, leaves[i].hash}, tree.Root()).Range(t.Context(), nil, nil, func(key, _ []byte) error {
 			if want := edits[seen].Key; string(key) != string(want) {
 				return fmt.Errorf("row %s in place of %s", key, want)
 			}
@@ -65,7 +65,7 @@ func TestReadAheadShowsWhatIsThere(t *testing.T) {
 			t.Errorf("without leaf %d there are %d rows, want %d; %v", i, seen, leaves[i].before, err)
 		}
 	}
-	counted := &counting{next: store, reads: map[object.Hash]int{}}
+	counted := &readCounter{next: store, reads: map[object.Hash]int{}}
 	c := New(counted, tree.Root()).Cursor(t.Context())
 	for range leaves[prefetchAfter+1].before {
 		c.Next()

@@ -17,14 +17,14 @@ import (
 	"aergo/repo/object"
 )
 
-// counting counts the reads of each node.
-type counting struct {
+// readCounter counts the reads of each node.
+type readCounter struct {
 	next  NodeReader
 	mu    sync.Mutex
 	reads map[object.Hash]int
 }
 
-func (c *counting) Get(ctx context.Context, h object.Hash) ([]byte, error) {
+func (c *readCounter) Get(ctx context.Context, h object.Hash) ([]byte, error) {
 	c.mu.Lock()
 	c.reads[h]++
 	c.mu.Unlock()
@@ -149,7 +149,7 @@ func TestGetManyReadsEachNodeOnce(t *testing.T) {
 		t.Run(s.name, func(t *testing.T) {
 			tree, store, m, keys := randomTree(t, s, 2500)
 			for workers := 1; workers <= 8; workers++ {
-				reads := &counting{next: store, reads: make(map[object.Hash]int)}
+				reads := &readCounter{next: store, reads: make(map[object.Hash]int)}
 				var calls atomic.Int64
 				got := make([]string, len(keys))
 				oks := make([]bool, len(keys))
@@ -254,7 +254,7 @@ func TestDiffReadsLittle(t *testing.T) {
 	for range 50 {
 		k := fmt.Appendf(nil, "row/%06d", r.IntN(40000))
 		changed := update(t, tree, store, []Edit{{Key: k, Value: []byte("new")}}, 1)
-		reads := &counting{next: store, reads: make(map[object.Hash]int)}
+		reads := &readCounter{next: store, reads: make(map[object.Hash]int)}
 		found := 0
 		err := Diff(t.Context(), New(reads, tree.Root()), New(reads, changed.Root()), func(_, _, _ []byte) error { found++; return nil })
 		if err != nil || found != 1 {
@@ -323,14 +323,14 @@ func TestCancelledAndFailingReadsAreReported(t *testing.T) {
 		t.Error(err)
 	}
 	full := errors.New("disk full")
-	if _, err := tree.Update(t.Context(), failing{full}, edits, 2); !errors.Is(err, full) {
+	if _, err := tree.Update(t.Context(), failingWriter{full}, edits, 2); !errors.Is(err, full) {
 		t.Error(err)
 	}
 }
 
-type failing struct{ err error }
+type failingWriter struct{ err error }
 
-func (f failing) Put(object.Kind, object.Hash, []byte) error { return f.err }
+func (f failingWriter) Put(object.Kind, object.Hash, []byte) error { return f.err }
 
 func TestOneCacheServesManyGoroutines(t *testing.T) {
 	tree, store, m, keys := randomTree(t, shapes()[0], 2000)

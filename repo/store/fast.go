@@ -2,14 +2,14 @@ package store
 
 import "aergo/repo/store/packfile"
 
-// fastAfterFrames is the number of frames that a writer compresses normally even after Hurry, so that
-// ordinary small changes stay compact.
+// fastAfterFrames is the number of frames that a writer compresses normally even after UseFastCompression, so
+// that ordinary small changes stay compact.
 const fastAfterFrames = 64
 
-// Hurry switches a writer to fast compression of small objects, once it has written enough of them. A large
-// merge then takes a fifth less time, and later reads are faster. The objects take a quarter more space until
-// Compact rewrites them.
-func Hurry(w Writer) {
+// UseFastCompression switches a writer to fast compression of small objects, once it has written enough of
+// them. A large merge then takes a fifth less time, and later reads are faster. The objects take a quarter
+// more space until Compact rewrites them.
+func UseFastCompression(w Writer) {
 	if w, ok := w.(*diskWriter); ok {
 		w.mu.Lock()
 		defer w.mu.Unlock()

@@ -41,7 +41,7 @@ func TestHurryIsMadeUpForByCompaction(t *testing.T) {
 	o := small()
 	d := mustOpen(t, faultfs.New(), o)
 	w := begin(t, d)
-	Hurry(w)
+	UseFastCompression(w)
 	all := many(3*fastAfterFrames, o)
 	for _, object := range all {
 		put(t, w, object)

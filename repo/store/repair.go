@@ -14,8 +14,8 @@ import (
 	"aergo/repo/store/packfile"
 )
 
-// Repaired counts what Repair has done.
-type Repaired struct {
+// RepairResult counts what Repair has done.
+type RepairResult struct {
 	Packs   int      // that were rewritten
 	Objects int      // that are in them
 	Bits    int      // that had changed, and were corrected
@@ -28,8 +28,8 @@ const damagedSuffix = ".damaged"
 // Repair writes new packs for damaged ones, with all objects that can be read. It corrects frames in which
 // one bit has changed, and rebuilds damaged indexes. The caller holds the repository's lock; a crash loses
 // nothing.
-func (d *Disk) Repair(ctx context.Context) (Repaired, error) {
-	var out Repaired
+func (d *Disk) Repair(ctx context.Context) (RepairResult, error) {
+	var out RepairResult
 	damaged := map[string]bool{}
 	_, err := d.Fsck(ctx, func(e *CorruptError) error {
 		damaged[e.File] = true
@@ -108,7 +108,7 @@ func (d *Disk) beginRepair(damaged map[string]bool) (*diskWriter, error) {
 }
 
 // salvage puts the objects of a pack that can be read, and reports whether that is all of it.
-func (w *diskWriter) salvage(ctx context.Context, p *pack, out *Repaired) (whole bool, err error) {
+func (w *diskWriter) salvage(ctx context.Context, p *pack, out *RepairResult) (whole bool, err error) {
 	file, err := w.d.dir.Open(p.name)
 	if err != nil {
 		return false, err
@@ -147,7 +147,7 @@ func (w *diskWriter) salvage(ctx context.Context, p *pack, out *Repaired) (whole
 }
 
 // putFrame puts the objects of a frame whose checksums are right, and reports whether their hashes are, too.
-func (w *diskWriter) putFrame(stored []byte, out *Repaired) (bool, error) {
+func (w *diskWriter) putFrame(stored []byte, out *RepairResult) (bool, error) {
 	f, err := w.d.codec.decodeFrame(stored)
 	if err != nil {
 		return false, nil

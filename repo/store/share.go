@@ -10,10 +10,10 @@ import (
 	"aergo/repo/store/packfile"
 )
 
-// Shared is a snapshot of a store, for another store on the same file system that is to hold all of it.
+// SharedPacks is a snapshot of a store, for another store on the same file system that is to hold all of it.
 // Sealed packs never change, so both can have the same files. Small ones are copied: a store that lost their
 // indexes would append to them.
-type Shared struct {
+type SharedPacks struct {
 	from  *Disk
 	packs []*pack
 	rest  []copiedPack
@@ -29,7 +29,7 @@ type copiedPack struct {
 type Sharer interface {
 	Reader
 	// Share returns what the store holds now, nil if another one cannot have all of it in this way.
-	Share() (*Shared, error)
+	Share() (*SharedPacks, error)
 }
 
 // SharedWriter is the Writer of a store that can have packs of another one.
@@ -37,7 +37,7 @@ type SharedWriter interface {
 	FrameWriter
 	// Link gives the packs a name here, for PutShared. It has to come before the first Put, since their
 	// numbers must be free. After an error nothing is linked.
-	Link(s *Shared) error
+	Link(s *SharedPacks) error
 	// PutShared puts all objects of the packs that were linked. It compares the checksums of all frames, and
 	// leaves the hashes of the objects to be checked when they are read. After an error none has been put. It
 	// returns how many there are, and their size. The frames of the other packs should be put first, or each
@@ -51,13 +51,13 @@ var (
 )
 
 // Share implements Sharer.
-func (d *Disk) Share() (*Shared, error) {
+func (d *Disk) Share() (*SharedPacks, error) {
 	if err := d.refresh(); err != nil {
 		return nil, err
 	}
 	d.mu.RLock()
 	defer d.mu.RUnlock()
-	s := &Shared{from: d}
+	s := &SharedPacks{from: d}
 	for _, p := range d.packs {
 		if p.damage != nil {
 			return nil, p.damage
@@ -72,7 +72,7 @@ func (d *Disk) Share() (*Shared, error) {
 }
 
 // Frames calls fn with the frames of the packs that are not shared, as FrameReader does.
-func (s *Shared) Frames(ctx context.Context, fn func(frame []byte) error) error {
+func (s *SharedPacks) Frames(ctx context.Context, fn func(frame []byte) error) error {
 	for _, p := range s.rest {
 		for i := range p.slots.len() {
 			if err := ctx.Err(); err != nil {
@@ -95,7 +95,7 @@ func (s *Shared) Frames(ctx context.Context, fn func(frame []byte) error) error 
 }
 
 // Link implements SharedWriter.
-func (w *diskWriter) Link(s *Shared) error {
+func (w *diskWriter) Link(s *SharedPacks) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if len(s.packs) == 0 || len(w.d.packs)+len(w.frames)+len(w.linked) > 0 {
@@ -113,7 +113,7 @@ func (w *diskWriter) Link(s *Shared) error {
 
 // link links a pack and its index, and opens them. Both stores have to seal a pack of its size before they
 // append to any.
-func (w *diskWriter) link(s *Shared, from, to *pack) error {
+func (w *diskWriter) link(s *SharedPacks, from, to *pack) error {
 	if from.size < w.d.opt.tailBytes() {
 		return errors.ErrUnsupported
 	}

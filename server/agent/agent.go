@@ -82,7 +82,7 @@ func (a *Agent) report(r Report) {
 // reportWaiting reports that a job has to try again. The report has a hint only if waiting will not help.
 func (a *Agent) reportWaiting(ctx context.Context, job string, err error) {
 	r := Report{Job: job, Outcome: Waiting, Error: err.Error()}
-	if errors.Is(err, contracts.ErrPlace) || errors.Is(err, repo.ErrNotPermitted) {
+	if errors.Is(err, contracts.ErrPosition) || errors.Is(err, repo.ErrNotPermitted) {
 		r.Hint = problem.Of(ctx, err).Hint
 	}
 	a.report(r)

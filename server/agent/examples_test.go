@@ -50,7 +50,7 @@ func (w *world) example(job, above string, oldNew ...string) {
 func (w *world) ask(topic string, questions ...string) string {
 	w.t.Helper()
 	var calls [][]any
-	first := len(w.told("oracle", "Asked"))
+	first := len(w.eventValues("oracle", "Asked"))
 	for i, q := range questions {
 		calls = append(calls, []any{"oracle.ask", strconv.Itoa(first + i), topic, q})
 	}
@@ -112,12 +112,12 @@ func TestHTTPSource(t *testing.T) {
 		"0.9250; odd; the server answers 404 Not Found; question is empty, or would lead to another path; "+
 			"question is empty, or would lead to another path; the answer has one of the agent's secrets in it; "+
 			"the answer has more than 1048576 bytes; ")
-	w.wants("the event", w.told("oracle", "Answered")[0], "ada,0,0.9250,"+source.URL)
+	w.wants("the event", w.eventValues("oracle", "Answered")[0], "ada,0,0.9250,"+source.URL)
 	w.keepsSecret(token)
 
 	w.example("dollar", "", "https://rates.example.org", source.URL)
 	w.once()
-	w.wants("the reading", w.told("oracle", "Published"), "[USD,0.9250,"+source.URL+",1893456000000]")
+	w.wants("the reading", w.eventValues("oracle", "Published"), "[USD,0.9250,"+source.URL+",1893456000000]")
 }
 
 func TestWebhook(t *testing.T) {
@@ -262,7 +262,7 @@ func checkDirectory(w *world, server, certificate string) {
 	w.write("ldap-password", "search's password")
 	w.example("address", fmt.Sprintf("ca = %q", certificate), "ldap://ldap.example.org", server)
 	w.wants("the answers", w.ask("address", "ben", "*", "ben)(uid=*"), "ben@example.org; nothing is found; nothing is found")
-	w.wants("the event", w.told("oracle", "Answered"), "[ada,0,ben@example.org,"+server+"]")
+	w.wants("the event", w.eventValues("oracle", "Answered"), "[ada,0,ben@example.org,"+server+"]")
 	w.keepsSecret("search's password")
 }
 
@@ -316,7 +316,7 @@ func checkSignIn(w *world, at servers, visit func(browser *http.Client, address 
 	jar, _ := cookiejar.New(nil)
 	w.wants("at the provider", holder(visit(&http.Client{Jar: jar}, "http://"+at.listen+"/guests")), "cyd")
 	w.wants("without an attempt", holder(http.Get("http://"+at.listen+"/guests/callback?state=&code=x")), "403")
-	w.wants("the events", w.told("oracle", "Admitted"), "[ben,"+at.directory+" cyd,"+at.issuer+"]")
+	w.wants("the events", w.eventValues("oracle", "Admitted"), "[ben,"+at.directory+" cyd,"+at.issuer+"]")
 
 	w.call(w.shop, []any{"oracle.appoint", "bob"})
 	w.wants("when the contract refuses", by("ben", "ben's password"), "403")

@@ -155,7 +155,7 @@ func TestDeathAtEveryStep(t *testing.T) {
 			repeated = requests - keys
 		}
 
-		w.wants("the answers", w.told("tally", "Noted"), fmt.Sprint(want))
+		w.wants("the answers", w.eventValues("tally", "Noted"), fmt.Sprint(want))
 		found, err := db.Select(t.Context(), 1<<10, "SELECT count(*) FROM rung")
 		must.Do(t, errors.Join(err, db.Close()))
 		w.wants("the rows", found.Rows[0][0], fmt.Sprint(len(want)))
@@ -183,7 +183,7 @@ func TestIDSurvivesMerge(t *testing.T) {
 
 	w.once()
 	w.wants("requests and keys", fmt.Sprint(hook.counts()), "4 3")
-	w.wants("the answers", w.told("tally", "Noted"), "[ours theirs ours]")
+	w.wants("the answers", w.eventValues("tally", "Noted"), "[ours theirs ours]")
 }
 
 func (w *world) takeBack() {
@@ -213,7 +213,7 @@ func TestBlockIsTakenBackBeforeItIsFinal(t *testing.T) {
 		repotest.Put(t, w.shop, "a", "n", 2)
 		w.now = w.now.Add(2 * time.Hour)
 		w.wants("when it is final", w.once(), "done written")
-		w.wants("the answers", w.told("tally", "Noted"), "[kept]")
+		w.wants("the answers", w.eventValues("tally", "Noted"), "[kept]")
 		w.wants("requests and keys", fmt.Sprint(hook.counts()), "1 1")
 	}
 }
@@ -233,7 +233,7 @@ func TestBlockIsTakenBackAfterwards(t *testing.T) {
 	w.settings(bell+hint[strings.Index(hint, "after = "):], hook.URL)
 	w.call(w.shop, ring("kept", 1))
 	w.wants("behind what the hint says", w.once()+w.once(), "done written")
-	w.wants("the answers", w.told("tally", "Noted"), "[kept]")
+	w.wants("the answers", w.eventValues("tally", "Noted"), "[kept]")
 }
 
 // The batch that waits was signed on a block that is gone.
@@ -254,7 +254,7 @@ func TestGroundIsTakenBack(t *testing.T) {
 	w.takeBack()
 	w.once()
 	w.once()
-	w.wants("the answers", w.told("tally", "Noted"), "[kept]")
+	w.wants("the answers", w.eventValues("tally", "Noted"), "[kept]")
 }
 
 func TestFailures(t *testing.T) {
@@ -273,7 +273,7 @@ func TestFailures(t *testing.T) {
 	hook.status.Store(http.StatusGone)
 	w.call(w.shop, ring("gone", 1))
 	w.wants("when it refuses", w.once(), "failed written")
-	w.wants("the answers", w.told("tally", "Noted"), "[it has kept failing for 1h0m0s late last the server answers 410 Gone]")
+	w.wants("the answers", w.eventValues("tally", "Noted"), "[it has kept failing for 1h0m0s late last the server answers 410 Gone]")
 }
 
 func TestTimers(t *testing.T) {
@@ -285,7 +285,7 @@ func TestTimers(t *testing.T) {
 			w.now = w.now.Add(time.Duration(minutes) * time.Minute)
 			w.once()
 		}
-		got := strings.NewReplacer("2030-01-01T", "", ":00Z", "").Replace(strings.Join(w.told("tally", "Noted"), ", "))
+		got := strings.NewReplacer("2030-01-01T", "", ":00Z", "").Replace(strings.Join(w.eventValues("tally", "Noted"), ", "))
 		w.wants("the ticks", got, want)
 	}
 }
@@ -296,5 +296,5 @@ func TestMoreThanAPage(t *testing.T) {
 	w.settings(`job.echo = {on = "tally.Rung", when.words = "b", answer = "tally.note({1})"}`)
 	w.call(w.shop, ring("a", pageTasks/2), ring("a", pageTasks/2-1), ring("b", batchAnswers+1), ring("b", 1))
 	w.once()
-	w.wants("the answers", len(w.told("tally", "Noted")), fmt.Sprint(batchAnswers+2))
+	w.wants("the answers", len(w.eventValues("tally", "Noted")), fmt.Sprint(batchAnswers+2))
 }

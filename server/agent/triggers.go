@@ -85,11 +85,11 @@ func (j *job) nextEvents(ctx context.Context) (due []task, more bool, err error)
 	}
 
 	found, isAll, err := j.readEvents(ctx, cmp.Or(j.Seen, j.Acted))
-	if errors.Is(err, contracts.ErrPlace) && j.Seen != "" { // a block is gone, and nothing was done for it
+	if errors.Is(err, contracts.ErrPosition) && j.Seen != "" { // a block is gone, and nothing was done for it
 		j.Seen = ""
 		found, isAll, err = j.readEvents(ctx, j.Acted)
 	}
-	if errors.Is(err, contracts.ErrPlace) {
+	if errors.Is(err, contracts.ErrPosition) {
 		hint := fmt.Sprintf(`bring it back, or let the job go on behind a block of aergo log: after = "%s"`, j.ledger.head.ID.Short())
 		return nil, false, problem.WithHint(hint,
 			fmt.Errorf("the job has acted on a block that %s no longer has: %w", j.agent.Settings.Branch, err))

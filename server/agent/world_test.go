@@ -40,10 +40,10 @@ CREATE FUNCTION note(words TEXT) AS REQUIRE words <> 'rude' ELSE 'that is rude';
 
 const token = "the token of the rates"
 
-// kept is a repository that stays open.
-type kept struct{ repo.API }
+// openRepo is a repository that stays open.
+type openRepo struct{ repo.API }
 
-func (kept) Close() error { return nil }
+func (openRepo) Close() error { return nil }
 
 func newWorld(t *testing.T) *world {
 	t.Helper()
@@ -59,7 +59,7 @@ func newWorld(t *testing.T) *world {
 	repotest.Commit(t, w.shop, "contracts")
 
 	w.agent = &Agent{
-		Open:  func(context.Context) (repo.API, error) { return kept{w.api}, nil },
+		Open:  func(context.Context) (repo.API, error) { return openRepo{w.api}, nil },
 		State: faultfs.New(),
 		Now:   func() time.Time { return w.now },
 		Report: func(r Report) {
@@ -118,8 +118,8 @@ func (w *world) once() string {
 	return strings.Join(outcomes, " ")
 }
 
-// told returns the values of events, with commas between those of one.
-func (w *world) told(contract, event string) (all []string) {
+// eventValues returns the values of events, with commas between those of one.
+func (w *world) eventValues(contract, event string) (all []string) {
 	w.t.Helper()
 	must.Do(w.t, w.shop.Events(w.t.Context(), repo.EventsRequest{Contract: contract, Event: event}, func(e repo.TracedEvent) error {
 		var texts []string

@@ -30,8 +30,8 @@ func TestAudit(t *testing.T) {
 	h := hosttest.NewShop(t, &audit.Service{})
 	cyd := h.Hire("cyd", people.Admins)
 	h.Hire("ben", "finance")
-	hosttest.Followed(t, h.Book)
-	ben, err := h.Book.ByName("ben")
+	hosttest.Followed(t, h.People)
+	ben, err := h.People.ByName("ben")
 	must.Do(t, err)
 	must.Do(t, h.UseAs(t.Context(), ben.Identity(), "shop", "commit", func(r *repo.Repo) error {
 		repotest.Put(t, r, "a", "n", 1)
@@ -39,7 +39,7 @@ func TestAudit(t *testing.T) {
 	}))
 	must.Do(t, quota.RecordCreator(h.Init("own").Inside().FS, "ben"))
 	h.Do(people.Request{Verb: people.Revoke, Person: "ben", Label: "a;=1+1"})
-	hosttest.Followed(t, h.Book)
+	hosttest.Followed(t, h.People)
 	h.Grant("shop", "role:finance", directory.None)
 
 	h.Visitor().Wants(401, "", "/api/v1/audit", nil)
@@ -84,10 +84,10 @@ func TestAudit(t *testing.T) {
 	}
 }
 
-// damaged are the repositories of a host, of which none can be opened.
-type damaged struct{ *hosttest.Host }
+// damagedRepos are the repositories of a host, of which none can be opened.
+type damagedRepos struct{ *hosttest.Host }
 
-func (damaged) Peek(context.Context, string, func(*repo.Repo) error) error {
+func (damagedRepos) Peek(context.Context, string, func(*repo.Repo) error) error {
 	return errors.New("a pack is missing")
 }
 
@@ -96,7 +96,7 @@ func TestNoFilterHidesThatARepositoryCannotBeRead(t *testing.T) {
 	h := hosttest.New(t)
 	h.Init("shop")
 
-	trail, err := audit.Read(t.Context(), h.Book, damaged{h}, audit.Filter{Who: "nobody", Kind: audit.Review, Limit: 1})
+	trail, err := audit.Read(t.Context(), h.People, damagedRepos{h}, audit.Filter{Who: "nobody", Kind: audit.Review, Limit: 1})
 	must.Do(t, err)
 	if len(trail.Events) != 1 || trail.Events[0].Kind != audit.Unreadable || trail.Events[0].Repository != "shop" {
 		t.Errorf("the events are %v", trail.Events)

@@ -16,7 +16,7 @@ import (
 type Request struct {
 	Who        key.Public // the key that the peer has proved to hold
 	Repository string
-	Verb       transfer.Action
+	Action     transfer.Action
 	Branch     ref.Name // that is to be written to
 }
 
@@ -34,7 +34,7 @@ type Rights struct {
 
 // Allow implements Access.
 func (a Rights) Allow(ctx context.Context, r *repo.Repo, req Request) error {
-	if req.Verb == transfer.Write {
+	if req.Action == transfer.Write {
 		err := r.MayPush(ctx, req.Who, string(req.Branch))
 		if errors.Is(err, repo.ErrNoRepository) {
 			err = fmt.Errorf("branch %s: %w: key %s may not write here", req.Branch, repo.ErrNotPermitted, req.Who.Short())

@@ -146,7 +146,7 @@ func (d *Daemon) start() error {
 		return err
 	}
 	d.transfers, err = transfer.NewServer(transfer.ServerOptions{
-		Host: transferHost{d}, Spool: transferHost{d}.spoolDir, Room: d.quotas.Remaining, Report: d.reportTransfer,
+		Host: transferHost{d}, Spool: transferHost{d}.spoolDir, Quota: d.quotas.Remaining, Report: d.reportTransfer,
 		MaxPushBytes: d.opts.Settings.PushBytes, MaxConversations: d.opts.Settings.Conversations,
 		MaxPerPeer: max(d.opts.Settings.Conversations/2, 1),
 	})

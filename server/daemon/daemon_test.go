@@ -182,11 +182,11 @@ func TestDenials(t *testing.T) {
 	}
 }
 
-// asked is an Access that does something before it says yes.
-type asked func(req Request)
+// hookAccess is an Access that does something before it says yes.
+type hookAccess func(req Request)
 
 // Allow implements Access.
-func (a asked) Allow(_ context.Context, _ *repo.Repo, req Request) error {
+func (a hookAccess) Allow(_ context.Context, _ *repo.Repo, req Request) error {
 	a(req)
 	return nil
 }
@@ -327,7 +327,7 @@ func TestPanicEndsOneConversation(t *testing.T) {
 	w.init("a")
 	bug := true
 	d := w.start(func(o *Options) {
-		o.Access = asked(func(Request) {
+		o.Access = hookAccess(func(Request) {
 			if bug {
 				bug = false
 				panic("a bug")

@@ -95,7 +95,7 @@ func (g *pgClient) identify(ctx context.Context) (object.Identity, error) {
 }
 
 func (g *pgClient) allow(ctx context.Context, r *repo.Repo, action transfer.Action, branch ref.Name) error {
-	return g.d.allow(ctx, r, Request{Who: key.Public(g.who.Key), Repository: g.repository, Verb: action, Branch: branch})
+	return g.d.allow(ctx, r, Request{Who: key.Public(g.who.Key), Repository: g.repository, Action: action, Branch: branch})
 }
 
 // checkRead fails if the token has been revoked, or the right to read taken away.
@@ -137,7 +137,7 @@ func (g *pgClient) open(ctx context.Context) (*repo.Repo, func(), error) {
 func (g *pgClient) readableRepositories(ctx context.Context) ([]string, error) {
 	names, err := g.d.repositories.Names()
 	return slices.DeleteFunc(names, func(name string) bool {
-		return g.d.allowByName(ctx, Request{Who: g.who.Key, Repository: name, Verb: transfer.Read}) != nil
+		return g.d.allowByName(ctx, Request{Who: g.who.Key, Repository: name, Action: transfer.Read}) != nil
 	}), err
 }
 
@@ -166,7 +166,7 @@ func (g *pgClient) May(ctx context.Context, r *repo.Repo, branch ref.Name) error
 // Write implements database.Writer. It returns when a block holds the changes, and that block is final.
 func (g *pgClient) Write(
 	ctx context.Context, r *repo.Repo, branch ref.Name, message string, fn func(*edit.Script) error,
-) (repo.Prepared, error) {
+) (repo.PendingSummary, error) {
 	out, submitted, err := g.submit(ctx, r, branch, message, fn)
 	if err != nil || submitted.State == "" {
 		return out, err
@@ -194,22 +194,22 @@ const statementPatience = 10 * time.Second
 // that none is applied without the others. The status is zero if nothing would change.
 func (g *pgClient) submit(
 	ctx context.Context, r *repo.Repo, branch ref.Name, message string, fn func(*edit.Script) error,
-) (repo.Prepared, repo.Submitted, error) {
+) (repo.PendingSummary, repo.SubmitResult, error) {
 	found, _ := g.writeLocks.LoadOrStore(g.repository, make(chan struct{}, 1))
 	turn, _ := found.(chan struct{})
 	select {
 	case turn <- struct{}{}:
 		defer func() { <-turn }()
 	case <-ctx.Done():
-		return repo.Prepared{}, repo.Submitted{}, ctx.Err()
+		return repo.PendingSummary{}, repo.SubmitResult{}, ctx.Err()
 	}
 
 	s, out, err := database.Sign(ctx, r, branch, message, fn)
 	if err != nil || s.Batch == nil {
-		return out, repo.Submitted{}, err
+		return out, repo.SubmitResult{}, err
 	}
 
-	var submitted repo.Submitted
+	var submitted repo.SubmitResult
 	switch {
 	case out.Transactions == 1:
 		err = mempool.Retry(ctx, statementPatience, nil, func() (err error) {

@@ -91,71 +91,71 @@ func withUndecidedHint(err error) error {
 }
 
 // Merge implements repo.API. A dry run waits for nobody.
-func (d *delegatedRepo) Merge(ctx context.Context, req repo.MergeRequest) (repo.Merged, error) {
+func (d *delegatedRepo) Merge(ctx context.Context, req repo.MergeRequest) (repo.MergeResult, error) {
 	if req.DryRun {
-		return dryRun(ctx, d, func(r *repo.Repo) (repo.Merged, error) { return r.Merge(ctx, req) })
+		return dryRun(ctx, d, func(r *repo.Repo) (repo.MergeResult, error) { return r.Merge(ctx, req) })
 	}
 	source, err := d.Resolve(ctx, req.Source)
 	if err != nil {
-		return repo.Merged{}, err
+		return repo.MergeResult{}, err
 	}
 	if req.Message == "" {
 		req.Message = "Merge " + req.Source
 	}
 	if err := (statemachine.Machine{Repo: d.Repo}).SpreadMerged(ctx, source.ID); err != nil {
-		return repo.Merged{}, err
+		return repo.MergeResult{}, err
 	}
 	req.Source = source.ID.String() // which means the same in every turn
-	return writeInTurn(ctx, d, "", func(r *repo.Repo) (repo.Merged, error) { return r.Merge(ctx, req) })
+	return writeInTurn(ctx, d, "", func(r *repo.Repo) (repo.MergeResult, error) { return r.Merge(ctx, req) })
 }
 
 // Commit implements repo.API: what is pending goes to the delegates as a submission does.
-func (d *delegatedRepo) Commit(ctx context.Context, req repo.CommitRequest) (repo.Committed, error) {
-	var accepted repo.Submitted
+func (d *delegatedRepo) Commit(ctx context.Context, req repo.CommitRequest) (repo.CommitResult, error) {
+	var accepted repo.SubmitResult
 	var transactions uint64
 	err := mempool.Retry(ctx, math.MaxInt64, nil, func() (err error) { // it waits for a busy network as it waits for finality
 		accepted, transactions, err = d.HandOver(ctx, req)
 		return err
 	})
 	if err != nil {
-		return repo.Committed{}, err
+		return repo.CommitResult{}, err
 	}
 	s, err := d.Submission(ctx, accepted.Branch, accepted.Batch, repo.UntilFinal)
 	if err != nil {
-		return repo.Committed{},
+		return repo.CommitResult{},
 			withUndecidedHint(fmt.Errorf("commit: batch %s is handed over: %w: %w", accepted.Batch.Short(), replica.ErrUndecided, err))
 	}
 	if !s.Held() {
-		return repo.Committed{}, fmt.Errorf("commit: %w: no block takes batch %s: %s", repo.ErrRefused, s.Batch.Short(), s.Refusal)
+		return repo.CommitResult{}, fmt.Errorf("commit: %w: no block takes batch %s: %s", repo.ErrRefused, s.Batch.Short(), s.Refusal)
 	}
-	return repo.Committed{
+	return repo.CommitResult{
 		Branch: s.Branch, Block: s.Block, Height: s.Height, Batch: s.Batch, Transactions: transactions, Excluded: s.Exclusions(),
 	}, nil
 }
 
 // CherryPick implements repo.API.
-func (d *delegatedRepo) CherryPick(ctx context.Context, what, message string) (repo.Merged, error) {
-	return writeInTurn(ctx, d, "", func(r *repo.Repo) (repo.Merged, error) { return r.CherryPick(ctx, what, message) })
+func (d *delegatedRepo) CherryPick(ctx context.Context, what, message string) (repo.MergeResult, error) {
+	return writeInTurn(ctx, d, "", func(r *repo.Repo) (repo.MergeResult, error) { return r.CherryPick(ctx, what, message) })
 }
 
 // Revert implements repo.API.
-func (d *delegatedRepo) Revert(ctx context.Context, what, message string) (repo.Committed, error) {
-	return writeInTurn(ctx, d, "", func(r *repo.Repo) (repo.Committed, error) { return r.Revert(ctx, what, message) })
+func (d *delegatedRepo) Revert(ctx context.Context, what, message string) (repo.CommitResult, error) {
+	return writeInTurn(ctx, d, "", func(r *repo.Repo) (repo.CommitResult, error) { return r.Revert(ctx, what, message) })
 }
 
 // RevertUnchanged implements repo.API.
-func (d *delegatedRepo) RevertUnchanged(ctx context.Context, what, message string) (repo.Reverted, error) {
-	return writeInTurn(ctx, d, "", func(r *repo.Repo) (repo.Reverted, error) { return r.RevertUnchanged(ctx, what, message) })
+func (d *delegatedRepo) RevertUnchanged(ctx context.Context, what, message string) (repo.RevertResult, error) {
+	return writeInTurn(ctx, d, "", func(r *repo.Repo) (repo.RevertResult, error) { return r.RevertUnchanged(ctx, what, message) })
 }
 
 // ReplayExcluded implements repo.API.
-func (d *delegatedRepo) ReplayExcluded(ctx context.Context, what, message string) (repo.Merged, error) {
-	return writeInTurn(ctx, d, "", func(r *repo.Repo) (repo.Merged, error) { return r.ReplayExcluded(ctx, what, message) })
+func (d *delegatedRepo) ReplayExcluded(ctx context.Context, what, message string) (repo.MergeResult, error) {
+	return writeInTurn(ctx, d, "", func(r *repo.Repo) (repo.MergeResult, error) { return r.ReplayExcluded(ctx, what, message) })
 }
 
 // DropExcluded implements repo.API.
-func (d *delegatedRepo) DropExcluded(ctx context.Context, what, message string) (repo.Merged, error) {
-	return writeInTurn(ctx, d, "", func(r *repo.Repo) (repo.Merged, error) { return r.DropExcluded(ctx, what, message) })
+func (d *delegatedRepo) DropExcluded(ctx context.Context, what, message string) (repo.MergeResult, error) {
+	return writeInTurn(ctx, d, "", func(r *repo.Repo) (repo.MergeResult, error) { return r.DropExcluded(ctx, what, message) })
 }
 
 // Decide implements repo.API.
@@ -164,8 +164,8 @@ func (d *delegatedRepo) Decide(ctx context.Context, req repo.ResolveRequest) (re
 }
 
 // Replay implements repo.API.
-func (d *delegatedRepo) Replay(ctx context.Context, req repo.ReplayRequest) (repo.Replayed, error) {
-	replay := func(r *repo.Repo) (repo.Replayed, error) { return r.Replay(ctx, req) }
+func (d *delegatedRepo) Replay(ctx context.Context, req repo.ReplayRequest) (repo.ReplayResult, error) {
+	replay := func(r *repo.Repo) (repo.ReplayResult, error) { return r.Replay(ctx, req) }
 	if req.DryRun {
 		return dryRun(ctx, d, replay)
 	}
@@ -173,22 +173,22 @@ func (d *delegatedRepo) Replay(ctx context.Context, req repo.ReplayRequest) (rep
 }
 
 // Repair implements repo.API.
-func (d *delegatedRepo) Repair(ctx context.Context, req repo.RepairRequest) (repo.Repaired, error) {
-	return writeInTurn(ctx, d, "", func(r *repo.Repo) (repo.Repaired, error) { return r.Repair(ctx, req) })
+func (d *delegatedRepo) Repair(ctx context.Context, req repo.RepairRequest) (repo.RepairResult, error) {
+	return writeInTurn(ctx, d, "", func(r *repo.Repo) (repo.RepairResult, error) { return r.Repair(ctx, req) })
 }
 
 // Erase implements repo.API. Every node erases the values once the delegates have agreed on it.
-func (d *delegatedRepo) Erase(ctx context.Context, req repo.EraseRequest) (repo.Erased, error) {
+func (d *delegatedRepo) Erase(ctx context.Context, req repo.EraseRequest) (repo.EraseResult, error) {
 	if err := (statemachine.Machine{Repo: d.Repo}).CheckNonePending(); err != nil {
-		return repo.Erased{}, err
+		return repo.EraseResult{}, err
 	}
-	var out repo.Erased
+	var out repo.EraseResult
 	err := d.member.node.DoAlone(ctx, d.Repo, func(r *repo.Repo) (err error) {
 		out, err = r.Erase(ctx, req)
 		return err
 	})
 	if err != nil {
-		return repo.Erased{}, withUndecidedHint(err)
+		return repo.EraseResult{}, withUndecidedHint(err)
 	}
 	return out, nil
 }
@@ -223,7 +223,7 @@ func (d *delegatedRepo) CheckoutNew(ctx context.Context, name ref.Name, at strin
 }
 
 // ChangeDirectory implements repo.API. It needs no turn of this node's: others take it, too.
-func (d *delegatedRepo) ChangeDirectory(ctx context.Context, req repo.DirectoryChange) (done repo.DirectoryChanged, err error) {
+func (d *delegatedRepo) ChangeDirectory(ctx context.Context, req repo.DirectoryChange) (done repo.DirectoryChangeResult, err error) {
 	if req.Changes, err = d.daemon.people.Follower().Introduce(ctx, d.Repo, req.Changes); err != nil {
 		return done, err
 	}
@@ -232,6 +232,6 @@ func (d *delegatedRepo) ChangeDirectory(ctx context.Context, req repo.DirectoryC
 }
 
 // Upgrade implements repo.API: it is the vote of this node's candidate.
-func (d *delegatedRepo) Upgrade(ctx context.Context, req repo.UpgradeRequest) (repo.Upgraded, error) {
+func (d *delegatedRepo) Upgrade(ctx context.Context, req repo.UpgradeRequest) (repo.UpgradeResult, error) {
 	return admin.VoteForEdition(ctx, d.Inside(), req, d.ChangeDirectory)
 }

@@ -44,6 +44,6 @@ func (a authorTarget) submit(ctx context.Context, lines io.Reader, each bool) (o
 }
 
 // Follow implements gather.Target.
-func (a authorTarget) Follow(ctx context.Context, batch object.Hash, until repo.Until) (repo.Submitted, error) {
+func (a authorTarget) Follow(ctx context.Context, batch object.Hash, until repo.Until) (repo.SubmitResult, error) {
 	return servedRepo{a.d, a.repository}.Submission(ctx, a.branch, batch, until)
 }

@@ -81,7 +81,7 @@ func TestHealth(t *testing.T) {
 }
 
 // submitFirst has a row become final, and returns what submits its batch again.
-func (l *league) submitFirst(d *Daemon) func() (repo.Submitted, error) {
+func (l *league) submitFirst(d *Daemon) func() (repo.SubmitResult, error) {
 	t, ctx, to := l.t, l.t.Context(), servedRepo{d, "stock"}
 	t.Helper()
 
@@ -103,7 +103,7 @@ func (l *league) submitFirst(d *Daemon) func() (repo.Submitted, error) {
 	}))
 	_, err := to.Submission(ctx, "master", object.Sum(s.Batch), repo.UntilFinal)
 	must.Do(t, err)
-	return func() (repo.Submitted, error) { return to.Submit(ctx, s) }
+	return func() (repo.SubmitResult, error) { return to.Submit(ctx, s) }
 }
 
 // wantHealth waits until the route of a network has a state, with so many delegates away, and /readyz a

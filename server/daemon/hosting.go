@@ -134,7 +134,7 @@ func (h *serviceHost) UseAPIAs(
 
 // MayRead implements service.Host.
 func (h *serviceHost) MayRead(ctx context.Context, who object.Identity, repository string, r *repo.Repo) (bool, error) {
-	err := h.d.allow(ctx, r, Request{Who: who.Key, Repository: repository, Verb: transfer.Read})
+	err := h.d.allow(ctx, r, Request{Who: who.Key, Repository: repository, Action: transfer.Read})
 	if errors.Is(err, transfer.ErrDenied) {
 		return false, nil
 	}

@@ -178,7 +178,7 @@ func (n *networkSet) run(name string, r *repo.Repo, watcher *monitor.Monitor) er
 // the one that is adopted automatically. Only the delegate's owner votes for a later one.
 func (m *membership) announceEdition(ctx context.Context) {
 	for {
-		req, needed, err := m.repo.EditionToTell(ctx)
+		req, needed, err := m.repo.EditionToAnnounce(ctx)
 		if err == nil && needed {
 			_, err = m.node.Govern(ctx, m.repo, req)
 		}
@@ -415,9 +415,9 @@ func (m *membership) Ask(ctx context.Context, to peer.ID, request []byte) ([]byt
 }
 
 // receive merges what is pushed, in this node's turn, and answers when that is final.
-func (m *membership) receive(ctx context.Context, by *repo.Repo, from repo.Source, req repo.RemoteMerge) (repo.RemoteMerged, error) {
+func (m *membership) receive(ctx context.Context, by *repo.Repo, from repo.Source, req repo.RemoteMerge) (repo.RemoteMergeResult, error) {
 	if err := (statemachine.Machine{Repo: by}).PrefetchPush(ctx, from, req.Head); err != nil {
-		return repo.RemoteMerged{}, err
+		return repo.RemoteMergeResult{}, err
 	}
-	return runInTurn(ctx, m, by, func(r *repo.Repo) (repo.RemoteMerged, error) { return r.Receive(ctx, from, req) })
+	return runInTurn(ctx, m, by, func(r *repo.Repo) (repo.RemoteMergeResult, error) { return r.Receive(ctx, from, req) })
 }

@@ -209,7 +209,7 @@ func (l *league) pushFile(to string) {
 	for _, name := range l.names {
 		must.Do(t, l.daemons[name].repositories.Use(t.Context(), "stock", func(r *repo.Repo) error {
 			must.Become(t, name+" says that it knows files", func() bool {
-				_, needed, err := r.EditionToTell(t.Context())
+				_, needed, err := r.EditionToAnnounce(t.Context())
 				return err == nil && !needed
 			})
 			return nil
@@ -251,7 +251,7 @@ func (l *league) push(to ...string) {
 	t.Helper()
 	type answer struct {
 		to string
-		repo.Pushed
+		repo.PushResult
 		error
 	}
 	answers := make(chan answer)

@@ -20,7 +20,7 @@ import (
 
 // allow decides every request for a repository: first by the host's people, then by Options.Access.
 func (d *Daemon) allow(ctx context.Context, r *repo.Repo, req Request) error {
-	if err := d.people.Follower().Admit(ctx, req.Repository, r, req.Who, req.Verb == transfer.Write); err != nil {
+	if err := d.people.Follower().Admit(ctx, req.Repository, r, req.Who, req.Action == transfer.Write); err != nil {
 		return asDenial(err)
 	}
 	return d.opts.Access.Allow(ctx, r, req)
@@ -33,7 +33,7 @@ func (d *Daemon) allowByName(ctx context.Context, req Request) error {
 
 // ChangeDirectory implements repo.API. A grant may name one of the host's people whom the Directory does not
 // list yet.
-func (d *socketRepo) ChangeDirectory(ctx context.Context, req repo.DirectoryChange) (out repo.DirectoryChanged, err error) {
+func (d *socketRepo) ChangeDirectory(ctx context.Context, req repo.DirectoryChange) (out repo.DirectoryChangeResult, err error) {
 	if req.Changes, err = d.daemon.people.Follower().Introduce(ctx, d.Repo, req.Changes); err != nil {
 		return out, err
 	}
@@ -173,7 +173,7 @@ func (r *Repositories) closeIdle(name string) {
 // Govern implements service.Host.
 func (h *serviceHost) Govern(
 	ctx context.Context, who object.Identity, repository string, req repo.DirectoryChange,
-) (out repo.DirectoryChanged, err error) {
+) (out repo.DirectoryChangeResult, err error) {
 	govern := func(r *repo.Repo) error {
 		if !r.IsDelegated() {
 			out, err = r.ChangeDirectory(ctx, req)

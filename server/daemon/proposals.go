@@ -17,11 +17,11 @@ func (d *delegatedRepo) Review(ctx context.Context, req proposal.Request) (propo
 }
 
 // review accepts an act of a proposal that a peer has submitted.
-func (s servedRepo) review(ctx context.Context, act repo.Submission) (out repo.Submitted, err error) {
+func (s servedRepo) review(ctx context.Context, act repo.Submission) (out repo.SubmitResult, err error) {
 	m := s.d.networks.await(ctx, s.name)
-	accept := func(r *repo.Repo) (repo.Submitted, error) { return proposal.Accept(ctx, r.Inside(), act) }
+	accept := func(r *repo.Repo) (repo.SubmitResult, error) { return proposal.Accept(ctx, r.Inside(), act) }
 
-	out, err = asPeer(ctx, s, []string{"proposals"}, func(r *repo.Repo) (repo.Submitted, error) {
+	out, err = asPeer(ctx, s, []string{"proposals"}, func(r *repo.Repo) (repo.SubmitResult, error) {
 		if m == nil {
 			return accept(r)
 		}

@@ -11,20 +11,20 @@ import (
 	"aergo/server/people"
 )
 
-// proposed is a company whose master takes one approval, where ben has proposed a change from a clone. All
-// three are in @finance.
-type proposed struct {
+// proposalFixture is a company whose master takes one approval, where ben has proposed a change from a clone.
+// All three are in @finance.
+type proposalFixture struct {
 	*company
 	ben, cyd, fay *visitor
 	clone         *repo.Repo // ben's
 	head          string
 }
 
-func newProposed(t *testing.T) *proposed {
+func newProposed(t *testing.T) *proposalFixture {
 	t.Helper()
 	t.Parallel()
 	c := newCompany(t, nil)
-	p := &proposed{company: c, ben: c.hire("ben", "finance"), cyd: c.hire("cyd", "finance"), fay: c.hire("fay", "finance")}
+	p := &proposalFixture{company: c, ben: c.hire("ben", "finance"), cyd: c.hire("cyd", "finance"), fay: c.hire("fay", "finance")}
 	must.Do(t, c.d.hosting.Use(t.Context(), "shop", func(r *repo.Repo) error {
 		_, err := r.SetRule(t.Context(), proposal.RuleRequest{Branch: "master", Approvals: 1})
 		return err
@@ -41,7 +41,7 @@ func newProposed(t *testing.T) *proposed {
 	return p
 }
 
-func (p *proposed) act(v *visitor, kind string, status int, says string) {
+func (p *proposalFixture) act(v *visitor, kind string, status int, says string) {
 	p.t.Helper()
 	v.Wants(status, says, shopAPI+"proposals/1", map[string]string{"kind": kind, "head": p.head})
 }
@@ -59,9 +59,9 @@ func TestAuthorsCannotApproveWithAnotherKey(t *testing.T) {
 
 // The follower is slow where there are many repositories. Here it has stopped.
 func TestAMergeWaitsForARevocation(t *testing.T) {
-	for name, merge := range map[string]func(p *proposed){
-		"on the pages": func(p *proposed) { p.act(p.cyd, "merge", 409, "0 of 1 approval") },
-		"from a clone": func(p *proposed) {
+	for name, merge := range map[string]func(p *proposalFixture){
+		"on the pages": func(p *proposalFixture) { p.act(p.cyd, "merge", 409, "0 of 1 approval") },
+		"from a clone": func(p *proposalFixture) {
 			_, err := p.clone.Review(p.t.Context(), proposal.Request{Remote: "origin", Kind: proposal.Merge, Number: 1})
 			if err == nil || !strings.Contains(err.Error(), "0 of 1 approval") {
 				p.t.Errorf("the error is %v", err)

@@ -136,7 +136,7 @@ func (s servedRepo) Refs(ctx context.Context) (repo.RemoteRefs, error) {
 func (s servedRepo) Objects() repo.Source { return objectSource{s} }
 
 // Merge implements transfer.Repository.
-func (s servedRepo) Merge(ctx context.Context, from repo.Source, req repo.RemoteMerge) (out repo.RemoteMerged, err error) {
+func (s servedRepo) Merge(ctx context.Context, from repo.Source, req repo.RemoteMerge) (out repo.RemoteMergeResult, err error) {
 	s.d.merging.Add(1)
 	defer func() {
 		markAnswerPending(ctx) // first, so that a daemon that stops sees one or the other
@@ -144,7 +144,7 @@ func (s servedRepo) Merge(ctx context.Context, from repo.Source, req repo.Remote
 	}()
 	began := time.Now()
 	pusher := peerOf(ctx)
-	out, err = asPeer(ctx, s, []string{"push", string(req.Branch)}, func(r *repo.Repo) (repo.RemoteMerged, error) {
+	out, err = asPeer(ctx, s, []string{"push", string(req.Branch)}, func(r *repo.Repo) (repo.RemoteMergeResult, error) {
 		return s.receive(ctx, r, pusher, from, req)
 	})
 	elapsed := time.Since(began)
@@ -162,10 +162,10 @@ func (s servedRepo) Merge(ctx context.Context, from repo.Source, req repo.Remote
 // receive merges what a peer pushes.
 func (s servedRepo) receive(
 	ctx context.Context, r *repo.Repo, pusher peer.ID, from repo.Source, req repo.RemoteMerge,
-) (out repo.RemoteMerged, err error) {
+) (out repo.RemoteMergeResult, err error) {
 	refused, err := s.dropForbiddenTags(ctx, r, pusher, &req)
 	if err != nil {
-		return repo.RemoteMerged{}, err
+		return repo.RemoteMergeResult{}, err
 	}
 	defer func() { out.Refused = append(out.Refused, refused...) }()
 	if m := s.d.networks.await(ctx, s.name); m != nil {
@@ -242,7 +242,7 @@ func peerName(ctx context.Context, r *repo.Repo, id peer.ID) (string, error) {
 }
 
 // Submit implements repo.Submitter.
-func (s servedRepo) Submit(ctx context.Context, what repo.Submission) (out repo.Submitted, err error) {
+func (s servedRepo) Submit(ctx context.Context, what repo.Submission) (out repo.SubmitResult, err error) {
 	if err := s.d.syncDirectory(ctx, s.name); err != nil {
 		return out, explainNodeError(err)
 	}
@@ -251,7 +251,7 @@ func (s servedRepo) Submit(ctx context.Context, what repo.Submission) (out repo.
 	}
 	began := time.Now()
 	s.d.networks.await(ctx, s.name) // else nobody is known to make blocks of what is accepted
-	out, err = withRepo(ctx, s, func(r *repo.Repo) (repo.Submitted, error) { return r.Submit(ctx, what) })
+	out, err = withRepo(ctx, s, func(r *repo.Repo) (repo.SubmitResult, error) { return r.Submit(ctx, what) })
 	err = explainNodeError(err)
 	if err != nil && !errors.Is(err, mempool.ErrBusy) { // the monitor logs that once
 		s.d.log.Log(ctx, logLevel(ctx, err), "submission refused", "peer", string(peerOf(ctx)),
@@ -273,11 +273,11 @@ func (s servedRepo) TakeFiles(ctx context.Context, from repo.Source, branch ref.
 }
 
 // Govern implements repo.Governor.
-func (s servedRepo) Govern(ctx context.Context, what repo.Submission) (out repo.DirectoryChanged, err error) {
+func (s servedRepo) Govern(ctx context.Context, what repo.Submission) (out repo.DirectoryChangeResult, err error) {
 	if m := s.d.networks.await(ctx, s.name); m != nil {
-		out, err = withRepo(ctx, s, func(*repo.Repo) (repo.DirectoryChanged, error) { return m.node.GovernSigned(ctx, what) })
+		out, err = withRepo(ctx, s, func(*repo.Repo) (repo.DirectoryChangeResult, error) { return m.node.GovernSigned(ctx, what) })
 	} else if err = s.d.syncDirectory(ctx, s.name); err == nil {
-		out, err = asPeer(ctx, s, []string{"directory"}, func(r *repo.Repo) (repo.DirectoryChanged, error) {
+		out, err = asPeer(ctx, s, []string{"directory"}, func(r *repo.Repo) (repo.DirectoryChangeResult, error) {
 			return r.Govern(ctx, what)
 		})
 	}
@@ -287,8 +287,8 @@ func (s servedRepo) Govern(ctx context.Context, what repo.Submission) (out repo.
 }
 
 // Submission implements repo.Submitter.
-func (s servedRepo) Submission(ctx context.Context, name ref.Name, batch object.Hash, until repo.Until) (repo.Submitted, error) {
-	out, err := withRepo(ctx, s, func(r *repo.Repo) (repo.Submitted, error) { return r.Submission(ctx, name, batch, until) })
+func (s servedRepo) Submission(ctx context.Context, name ref.Name, batch object.Hash, until repo.Until) (repo.SubmitResult, error) {
+	out, err := withRepo(ctx, s, func(r *repo.Repo) (repo.SubmitResult, error) { return r.Submission(ctx, name, batch, until) })
 	return out, explainNodeError(err)
 }
 

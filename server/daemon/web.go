@@ -148,12 +148,12 @@ type gatewayRepo struct {
 }
 
 // Submit implements repo.Submitter.
-func (d gatewayRepo) Submit(ctx context.Context, s repo.Submission) (repo.Submitted, error) {
+func (d gatewayRepo) Submit(ctx context.Context, s repo.Submission) (repo.SubmitResult, error) {
 	return d.submitted.Submit(ctx, s)
 }
 
 // Submission implements repo.Submitter.
-func (d gatewayRepo) Submission(ctx context.Context, name ref.Name, batch object.Hash, until repo.Until) (repo.Submitted, error) {
+func (d gatewayRepo) Submission(ctx context.Context, name ref.Name, batch object.Hash, until repo.Until) (repo.SubmitResult, error) {
 	return d.submitted.Submission(ctx, name, batch, until)
 }
 
@@ -164,17 +164,17 @@ func (s gatewayRepos) Authenticate(ctx context.Context, token string) (object.Id
 
 // Allow implements gateway.Access.
 func (s gatewayRepos) Allow(ctx context.Context, who object.Identity, name string, action gateway.Action, branch ref.Name) error {
-	req := Request{Who: key.Public(who.Key), Repository: name, Verb: transfer.Read, Branch: branch}
+	req := Request{Who: key.Public(who.Key), Repository: name, Action: transfer.Read, Branch: branch}
 	if action != gateway.Read {
-		req.Verb = transfer.Write
+		req.Action = transfer.Write
 	}
 	err := s.d.allowByName(ctx, req)
 	if !errors.Is(err, transfer.ErrDenied) && !errors.Is(err, repo.ErrNoRepository) {
 		return err
 	}
-	s.d.metrics.denials.WithLabelValues(string(req.Verb)).Inc()
+	s.d.metrics.denials.WithLabelValues(string(req.Action)).Inc()
 	s.d.log.Debug("denied", "identity", who.Name, "key", req.Who.Short(),
-		"repository", name, "verb", string(req.Verb), "branch", string(branch),
+		"repository", name, "verb", string(req.Action), "branch", string(branch),
 		"reason", err.Error())
 	return fmt.Errorf("%w: %w", gateway.ErrDenied, err)
 }

@@ -46,7 +46,7 @@ func (d *Daemon) optionsAs(ctx context.Context, who object.Identity, repository,
 // SubmitFile implements gateway.FileSubmitter.
 func (s gatewayRepos) SubmitFile(
 	ctx context.Context, who object.Identity, repository string, branch ref.Name, p filetable.Placement,
-) (repo.Submitted, error) {
+) (repo.SubmitResult, error) {
 	var out repo.SubmittedLines
 	err := s.d.hosting.UseAs(ctx, who, repository, "file put", func(r *repo.Repo) error {
 		transactions, err := p.Transactions(ctx, r.Inside(), string(branch))

@@ -25,25 +25,25 @@ type world struct {
 	t    testing.TB
 	root string
 	ring *key.Keyring
-	log  *logged
+	log  *logBuffer
 
 	edition *uint64 // of new repositories; nil is the newest
 }
 
-// logged is what a daemon has logged.
-type logged struct {
+// logBuffer is what a daemon has logged.
+type logBuffer struct {
 	mu sync.Mutex
 	b  strings.Builder
 }
 
 // Write implements io.Writer.
-func (l *logged) Write(b []byte) (int, error) {
+func (l *logBuffer) Write(b []byte) (int, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.b.Write(b)
 }
 
-func (l *logged) String() string {
+func (l *logBuffer) String() string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.b.String()
@@ -51,7 +51,7 @@ func (l *logged) String() string {
 
 func newWorld(t testing.TB) *world {
 	t.Helper()
-	w := &world{t: t, root: t.TempDir(), ring: repotest.Keyring(t, "ada", "bob"), log: &logged{}}
+	w := &world{t: t, root: t.TempDir(), ring: repotest.Keyring(t, "ada", "bob"), log: &logBuffer{}}
 	t.Cleanup(func() {
 		if t.Failed() {
 			t.Log(w.log)

@@ -126,7 +126,7 @@ func (v *visit) fund() error {
 }
 
 // commit makes a block of calls.
-func (v *visit) commit(message string, calls ...*table.Call) (repo.Submitted, error) {
+func (v *visit) commit(message string, calls ...*table.Call) (repo.SubmitResult, error) {
 	accepted, err := v.submit(message, calls...)
 	if err != nil {
 		return accepted, err
@@ -135,13 +135,13 @@ func (v *visit) commit(message string, calls ...*table.Call) (repo.Submitted, er
 }
 
 // mine makes the block of one transaction, at the time that is planned for it.
-func (v *visit) mine(from wire.Address, write func() (*table.Call, error)) (repo.Submitted, error) {
+func (v *visit) mine(from wire.Address, write func() (*table.Call, error)) (repo.SubmitResult, error) {
 	v.dev.turn.Lock()
 	defer v.dev.turn.Unlock()
 
 	call, err := write()
 	if err != nil {
-		return repo.Submitted{}, err
+		return repo.SubmitResult{}, err
 	}
 	calls := []*table.Call{call}
 	if at := v.plannedTime(); at != 0 {

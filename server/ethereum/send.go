@@ -93,7 +93,7 @@ func (v *visit) send(from wire.Address, nonce wire.Uint, call *table.Call) error
 
 	// One after another, so that of two with the same nonce the second is refused, and not recorded as
 	// excluded.
-	accepted, err := func() (repo.Submitted, error) {
+	accepted, err := func() (repo.SubmitResult, error) {
 		turn := &v.senders[int(from[0])%len(v.senders)]
 		turn.Lock()
 		defer turn.Unlock()
@@ -109,7 +109,7 @@ func commitMessage(from wire.Address) string { return "Send a transaction of " +
 
 // submit has the branch accept calls, which the daemon signs. The message names the client, if it has a
 // token.
-func (v *visit) submit(message string, calls ...*table.Call) (repo.Submitted, error) {
+func (v *visit) submit(message string, calls ...*table.Call) (repo.SubmitResult, error) {
 	req := repo.SubmitRequest{Branch: v.branch, Message: message, Patience: networkPatience}
 	if v.who.Name != "" {
 		req.Message += ", for " + v.who.Name
@@ -124,7 +124,7 @@ func (v *visit) submit(message string, calls ...*table.Call) (repo.Submitted, er
 
 // awaitFinal waits until a final block has what was accepted. The error says so if it has been left out after
 // all.
-func (v *visit) awaitFinal(accepted repo.Submitted) (repo.Submitted, error) {
+func (v *visit) awaitFinal(accepted repo.SubmitResult) (repo.SubmitResult, error) {
 	defer v.changes.raise()
 
 	// The client waits, so the block is made at once, unless more transactions are about to join it.

@@ -37,10 +37,10 @@ func (s receiptSource) Receipts(ctx context.Context, b branch.Block) (all []rece
 
 	calls := &callReader{chunks: chain.ChunkReader{Chain: s.ledger.Chain}, runtime: s.ledger.Runtime}
 	err = s.ledger.Trace(ctx, b, func(t branch.TxTrace) error {
-		if t.Told == nil {
+		if t.Output == nil {
 			return nil
 		}
-		r, hasRun, err := receiptFrom(t.Told.Events)
+		r, hasRun, err := receiptFrom(t.Output.Events)
 		if !hasRun || err != nil {
 			return err
 		}

@@ -180,14 +180,14 @@ func TestTokens(t *testing.T) {
 	}
 }
 
-// blocked holds every request for the list of repositories until it is let go.
-type blocked struct {
+// blockingRepos holds every request for the list of repositories until it is let go.
+type blockingRepos struct {
 	*world
 	entered chan struct{}
 	release chan struct{}
 }
 
-func (b *blocked) Names(ctx context.Context) ([]string, error) {
+func (b *blockingRepos) Names(ctx context.Context) ([]string, error) {
 	b.entered <- struct{}{}
 	select {
 	case <-b.release:
@@ -199,7 +199,7 @@ func (b *blocked) Names(ctx context.Context) ([]string, error) {
 
 func TestRequestsAtATimeAreBounded(t *testing.T) {
 	w := newWorld(t)
-	b := &blocked{world: w, entered: make(chan struct{}, 8), release: make(chan struct{})}
+	b := &blockingRepos{world: w, entered: make(chan struct{}, 8), release: make(chan struct{})}
 	g := w.gateway(func(o *Options) { o.Repositories, o.MaxRequests, o.MaxPerClient = b, 3, 2 })
 	from := func(client string) *httptest.ResponseRecorder {
 		r := httptest.NewRequest(http.MethodGet, "/api/v1/repositories", nil)
@@ -235,7 +235,7 @@ func TestRequestsAtATimeAreBounded(t *testing.T) {
 
 func TestAnswersThatTakeTooLong(t *testing.T) {
 	w := newWorld(t)
-	b := &blocked{world: w, entered: make(chan struct{}, 8), release: make(chan struct{})}
+	b := &blockingRepos{world: w, entered: make(chan struct{}, 8), release: make(chan struct{})}
 	g := w.gateway(func(o *Options) { o.Repositories, o.Timeout = b, time.Millisecond })
 	out := ask(t, g, "", "/api/v1/repositories")
 	if out.Code != http.StatusServiceUnavailable || !strings.Contains(out.Body.String(), `"timeout"`) {

@@ -98,13 +98,13 @@ func TestVerbsAnswerInTheirShapes(t *testing.T) {
 	g := w.gateway()
 	tx := excludedTx(t, w)
 	for target, into := range map[string]any{
-		"status": &shape.Status{}, "show": &shape.Shown{}, "schema?table=codecs": &shape.Schema{}, "why?tx=" + tx: &shape.Story{},
+		"status": &shape.Status{}, "show": &shape.BlockDetails{}, "schema?table=codecs": &shape.Schema{}, "why?tx=" + tx: &shape.Story{},
 		"transaction?tx=" + tx: &shape.Story{}, "dtt?rev=master~3": &shape.Schedule{},
 		"contract?name=stock": &shape.Contract{}, "resolve?rev=shop": &resolvedJSON{},
 		"branches": &[]shape.Name{}, "tags": &[]shape.Name{}, "log": &[]shape.Block{},
-		"log?excluded=true": &[]shape.LeftOut{}, "diff?from=june-2019": &[]shape.Difference{},
-		"diffstat?from=june-2019": &[]shape.DiffStat{}, "tables": &[]shape.Table{}, "blame?table=codecs&key=0x1000": &[]shape.Blamed{},
-		"excluded": &[]shape.Exclusion{}, "conflicts": &[]shape.Listed{}, "contracts": &[]shape.Contract{},
+		"log?excluded=true": &[]shape.BlockExclusions{}, "diff?from=june-2019": &[]shape.Difference{},
+		"diffstat?from=june-2019": &[]shape.DiffStat{}, "tables": &[]shape.Table{}, "blame?table=codecs&key=0x1000": &[]shape.FieldBlame{},
+		"excluded": &[]shape.Exclusion{}, "conflicts": &[]shape.DisputeDetails{}, "contracts": &[]shape.Contract{},
 	} {
 		body := get(t, g, "", "/api/v1/repositories/codecs/-/"+target).Body.Bytes()
 		if strings.HasPrefix(string(body), `{"items":`) {
@@ -127,15 +127,15 @@ func TestVerbsAnswerInTheirShapes(t *testing.T) {
 	}
 }
 
-// listed is a page of a list.
-type listed struct {
+// listResponse is a page of a list.
+type listResponse struct {
 	Items []json.RawMessage `json:"items"`
 	Next  *string           `json:"next"`
 }
 
-func getList(t *testing.T, g http.Handler, target string) listed {
+func getList(t *testing.T, g http.Handler, target string) listResponse {
 	t.Helper()
-	var l listed
+	var l listResponse
 	if err := json.Unmarshal(get(t, g, "", target).Body.Bytes(), &l); err != nil {
 		t.Fatal(err)
 	}

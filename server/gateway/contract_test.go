@@ -180,7 +180,7 @@ func TestCallsTellWhatTheyCameTo(t *testing.T) {
 	w, s := farm(t)
 	g := w.gateway()
 	const line = `{"call":"coin.mint","args":["b",2]}`
-	var tried shape.Called
+	var tried shape.CallResult
 	must.Do(t, json.Unmarshal(get(t, g, "", farmAPI+"call?line="+url.QueryEscape(line)).Body.Bytes(), &tried))
 	done := s.commit("ada", "Mint", `{"op":"put","table":"t","key":"k","fields":{"n":1}}`, `{"call":"coin.mint","args":["a",1]}`, line)
 

@@ -61,5 +61,5 @@ func (v *visit) previewCall() (answer, error) {
 		return answer{}, err
 	}
 	done, err := v.repo.Call(v.ctx, repo.CallRequest{Call: *call, DryRun: true, At: at, Caller: &v.who.Key})
-	return answer{contentType: jsonType, body: encode(shape.OfCalled(done))}, err
+	return answer{contentType: jsonType, body: encode(shape.OfCallResult(done))}, err
 }

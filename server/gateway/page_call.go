@@ -21,7 +21,7 @@ type callPreviewView struct {
 	At            string
 	Problem       *errorResponse
 	Refusing      *callform.SourceLine
-	Called        repo.Called
+	Called        repo.CallResult
 	Changes       []cells.TableDiff
 	More          int // changed rows that are not shown
 	Command, Line string

@@ -207,7 +207,7 @@ type rowView struct {
 }
 
 type blameItem struct {
-	repo.Blamed
+	repo.FieldBlame
 	Cell cells.Cell
 }
 
@@ -225,7 +225,7 @@ func (v *visit) rowPage() (answer, error) {
 	if isMissingFromClone(err) {
 		blamed, err = nil, nil
 		for _, f := range row.Fields {
-			blamed = append(blamed, repo.Blamed{Field: f.Name, Value: f.Enc})
+			blamed = append(blamed, repo.FieldBlame{Field: f.Name, Value: f.Enc})
 		}
 	}
 	if err != nil {

@@ -19,7 +19,7 @@ import (
 type FileSubmitter interface {
 	// SubmitFile submits the row of a file whose content is stored, and returns when a block has decided it.
 	// Access has allowed Propose. The error wraps repo.ErrNothing if the row says so already.
-	SubmitFile(ctx context.Context, who object.Identity, repository string, branch ref.Name, p filetable.Placement) (repo.Submitted, error)
+	SubmitFile(ctx context.Context, who object.Identity, repository string, branch ref.Name, p filetable.Placement) (repo.SubmitResult, error)
 }
 
 // putFile stores the body as the file of a path, in the name of the caller.

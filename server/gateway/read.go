@@ -179,7 +179,7 @@ func (v *visit) listLog() (answer, error) {
 		case !onlyExcluded:
 			return l.add(encodeLine(shape.OfBlock(b)), b.ID.String())
 		case len(b.Excluded) > 0:
-			return l.add(encodeLine(shape.OfLeftOut(b)), b.ID.String())
+			return l.add(encodeLine(shape.OfBlockExclusions(b)), b.ID.String())
 		}
 		return v.ctx.Err()
 	})
@@ -187,9 +187,9 @@ func (v *visit) listLog() (answer, error) {
 }
 
 func (v *visit) showBlock() (answer, error) {
-	return answerAt(v, "rev", func(at string) (shape.Shown, error) {
+	return answerAt(v, "rev", func(at string) (shape.BlockDetails, error) {
 		b, err := v.repo.Show(v.ctx, at)
-		return shape.OfShown(b), err
+		return shape.OfBlockDetails(b), err
 	})
 }
 
@@ -277,7 +277,7 @@ func (v *visit) listExcluded() (answer, error) {
 }
 
 func (v *visit) listConflicts() (answer, error) {
-	return listCounted(v, v.openConflicts, func(c repo.Conflict) any { return shape.OfListed(c) })
+	return listCounted(v, v.openConflicts, func(c repo.Conflict) any { return shape.OfDisputeDetails(c) })
 }
 
 // listCounted answers with a list about a revision, whose cursor is the number of items already sent.

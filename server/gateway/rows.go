@@ -124,7 +124,7 @@ func (v *visit) blameRow() (answer, error) {
 		return answer{}, err
 	}
 	blamed, err := v.repo.Blame(v.ctx, row.Table, v.query["key"], at)
-	return answerAll(v, a, blamed, err, shape.OfBlamed)
+	return answerAll(v, a, blamed, err, shape.OfFieldBlame)
 }
 
 // keyTypes are the types of the columns of a table's key, none if its schema states no key.

@@ -180,6 +180,6 @@ func (v *visit) showSubmission() (answer, error) {
 	return submissionAnswer(out), err
 }
 
-func submissionAnswer(s repo.Submitted) answer {
-	return answer{contentType: jsonType, body: encode(shape.OfSubmitted(s)), transient: true}
+func submissionAnswer(s repo.SubmitResult) answer {
+	return answer{contentType: jsonType, body: encode(shape.OfSubmitResult(s)), transient: true}
 }

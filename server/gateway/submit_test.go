@@ -53,7 +53,7 @@ func TestSubmitting(t *testing.T) {
 		t.Errorf("where nothing is taken in: %d", out.Code)
 	}
 	g := w.gateway(func(o *Options) { o.Submissions = true })
-	var first, last shape.Submitted
+	var first, last shape.SubmitResult
 	out := post(g, submitTo, "Bearer token-of-ada", bodyOf(batch))
 	if err := json.Unmarshal(out.Body.Bytes(), &first); err != nil || out.Code != http.StatusOK || first.Receipt == nil || first.Applied != 1 {
 		t.Fatalf("%d %s", out.Code, out.Body.String())

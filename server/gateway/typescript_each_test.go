@@ -41,7 +41,7 @@ func (b *busyAtFirst) Submit(ctx context.Context, lines io.Reader) (repo.Submitt
 	return b.r.SubmitLines(ctx, lines, repo.SubmitRequest{Each: true})
 }
 
-func (b *busyAtFirst) Follow(ctx context.Context, batch object.Hash, until repo.Until) (repo.Submitted, error) {
+func (b *busyAtFirst) Follow(ctx context.Context, batch object.Hash, until repo.Until) (repo.SubmitResult, error) {
 	return b.r.Submission(ctx, "master", batch, until)
 }
 

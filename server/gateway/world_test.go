@@ -122,7 +122,7 @@ type story struct {
 }
 
 // commit applies lines as somebody and commits them.
-func (s *story) commit(who, message string, lines ...string) repo.Committed {
+func (s *story) commit(who, message string, lines ...string) repo.CommitResult {
 	s.t.Helper()
 	repotest.Apply(s.t, s.r, lines...)
 	c, err := s.r.Commit(s.t.Context(), repo.CommitRequest{Message: message, As: who})
@@ -130,7 +130,7 @@ func (s *story) commit(who, message string, lines ...string) repo.Committed {
 	return c
 }
 
-func (s *story) merge(source, message string) repo.Merged {
+func (s *story) merge(source, message string) repo.MergeResult {
 	s.t.Helper()
 	m, err := s.r.Merge(s.t.Context(), repo.MergeRequest{Source: source, Message: message})
 	must.Do(s.t, err)

@@ -82,10 +82,10 @@ func (s *Service) clone(ctx context.Context, j job) error {
 }
 
 // fetchSources returns the branches that a job takes from, and fetches them if they are elsewhere.
-func fetchSources(ctx context.Context, r *repo.Repo, j job) (repo.Fetched, error) {
+func fetchSources(ctx context.Context, r *repo.Repo, j job) (repo.FetchResult, error) {
 	if j.remote == "" {
 		head, err := r.Resolve(ctx, string(j.source))
-		return repo.Fetched{Branches: []repo.FetchedBranch{{Name: j.source, Head: head.ID}}}, err
+		return repo.FetchResult{Branches: []repo.FetchedBranch{{Name: j.source, Head: head.ID}}}, err
 	}
 	return r.Fetch(ctx, j.remote, j.source)
 }
@@ -102,7 +102,7 @@ func mergeBranch(ctx context.Context, r *repo.Repo, j job, from repo.FetchedBran
 		return Branch{}, err
 	}
 
-	stands := repo.Merged{Block: target.Head}
+	stands := repo.MergeResult{Block: target.Head}
 	if target.Head != from.Head {
 		var head object.Hash
 		if head, err = merge(ctx, in, j, from, into); err == nil {

@@ -74,7 +74,7 @@ func EventsBetween(ctx context.Context, r *repo.Repo, before, after Heads, now t
 // branchMove is what the blocks between two heads of a branch have brought.
 type branchMove struct {
 	Data
-	broken, conflicts Data // Count and LeftOut of each
+	broken, conflicts Data // Count and Exclusion of each
 }
 
 // errReached ends a walk through the log.
@@ -108,7 +108,7 @@ func (m *branchMove) read(ctx context.Context, r *repo.Repo) error {
 
 // countOpen returns how many transactions wait for a decision at a block.
 func countOpen(ctx context.Context, r *repo.Repo, at object.Hash) uint64 {
-	counted := repo.Merged{Block: at}
+	counted := repo.MergeResult{Block: at}
 	explain.CountOpen(ctx, r.Inside(), &counted, nil)
 	return counted.Open
 }
@@ -131,7 +131,7 @@ func (m *branchMove) add(b repo.Block) {
 		}
 		if list.Count++; len(list.LeftOut) < maxListed {
 			cell := Cell{x.Table, truncate(format.FormatKey(x.Key)), x.Field}
-			list.LeftOut = append(list.LeftOut, LeftOut{x.Transaction.String(), x.Reason.String(), truncate(x.Words), cell})
+			list.LeftOut = append(list.LeftOut, Exclusion{x.Transaction.String(), x.Reason.String(), truncate(x.Words), cell})
 		}
 	}
 }

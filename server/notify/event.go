@@ -96,9 +96,9 @@ type Data struct {
 	Cell     *Cell     `json:"cell,omitempty"`
 	Text     string    `json:"text,omitempty"`
 
-	Count   uint64    `json:"count,omitempty"`    // of transactions
-	LeftOut []LeftOut `json:"left_out,omitempty"` // at most maxListed of them
-	Error   string    `json:"error,omitempty"`
+	Count   uint64      `json:"count,omitempty"`    // of transactions
+	LeftOut []Exclusion `json:"left_out,omitempty"` // at most maxListed of them
+	Error   string      `json:"error,omitempty"`
 }
 
 // Bounds of what an event repeats from the ledger.
@@ -135,8 +135,8 @@ func (c Cell) String() string {
 	return strings.TrimSpace(strings.TrimSuffix(c.Table+"/"+c.Key, "/") + " " + c.Field)
 }
 
-// LeftOut is a transaction that a block has not applied, or not all of it.
-type LeftOut struct {
+// Exclusion is a transaction that a block has not applied, or not all of it.
+type Exclusion struct {
 	Transaction string `json:"tx"`
 	Reason      string `json:"reason"`
 	Rule        string `json:"rule,omitempty"`

@@ -225,7 +225,7 @@ func TestCommands(t *testing.T) {
 		"BEGIN; DECLARE CURSOR; 1; 2; MOVE 5; 8; CLOSE CURSOR; COMMIT",
 		"SELECT ';' /* ; /* ; */ */; -- ;\n SELECT $$;$$, E'\\';'", ";; ;|';",
 	)
-	c.heard("stays UTC")
+	c.wantNotice("stays UTC")
 	if name := c.PgConn().ParameterStatus("application_name"); name != "it's" {
 		t.Errorf("the client has heard of %q", name)
 	}
@@ -259,10 +259,10 @@ func TestExceptionsAreNull(t *testing.T) {
 	c := w.connect("shop")
 	_, err = c.Exec(t.Context(), "UPDATE t SET price = $1 WHERE id = 2", pgx.QueryExecModeExec, "n/a")
 	must.Do(t, err)
-	c.heard("takes as exceptions")
+	c.wantNotice("takes as exceptions")
 	c.check("SELECT price, CAST(price AS TEXT) FROM t; SELECT sum(price) FROM t", "2.50|2.50; NULL|n/a; 2.50")
-	c.heard(`has NULL for 1 exception, such as "n/a"`)
-	c.heard("left out exceptions in column price of t")
+	c.wantNotice(`has NULL for 1 exception, such as "n/a"`)
+	c.wantNotice("left out exceptions in column price of t")
 }
 
 func TestCopy(t *testing.T) {

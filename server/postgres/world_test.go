@@ -46,7 +46,7 @@ func newWorld(t testing.TB, tune ...func(*Options)) *world {
 
 	ctx, cancel := context.WithCancel(context.Background())
 	var serving sync.WaitGroup
-	serving.Go(func() { w.server.Serve(ctx, unhurried{l}) })
+	serving.Go(func() { w.server.Serve(ctx, patientConn{l}) })
 	w.stop = func() {
 		cancel()
 		serving.Wait()
@@ -55,11 +55,11 @@ func newWorld(t testing.TB, tune ...func(*Options)) *world {
 	return w
 }
 
-// unhurried gives writes a minute more than the server allows. With a short Patience a stalled machine would
-// otherwise lose the message that a test waits for.
-type unhurried struct{ net.Listener }
+// patientConn gives writes a minute more than the server allows. With a short Patience a stalled machine
+// would otherwise lose the message that a test waits for.
+type patientConn struct{ net.Listener }
 
-func (l unhurried) Accept() (net.Conn, error) {
+func (l patientConn) Accept() (net.Conn, error) {
 	conn, err := l.Listener.Accept()
 	return unhurriedConn{conn}, err
 }
@@ -169,8 +169,8 @@ func (c *client) check(pairs ...string) {
 	}
 }
 
-// heard fails unless a notice has had some words.
-func (c *client) heard(words string) {
+// wantNotice fails unless a notice has had some words.
+func (c *client) wantNotice(words string) {
 	c.t.Helper()
 	if !strings.Contains(strings.Join(c.notices, "\n"), words) {
 		c.t.Errorf("no notice says %q: %q", words, c.notices)

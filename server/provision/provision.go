@@ -145,7 +145,7 @@ func populate(
 ) (err error) {
 	opts.Who, opts.Args = who.Name, []string{"create"}
 	var r *repo.Repo
-	var cloned repo.Cloned
+	var cloned repo.CloneResult
 	if from == nil {
 		r, err = repo.Init(ctx, folder, opts)
 	} else {
@@ -166,7 +166,7 @@ func populate(
 }
 
 // detach makes a clone independent of its source, which the host cannot reach.
-func detach(ctx context.Context, r *repo.Repo, cloned repo.Cloned) error {
+func detach(ctx context.Context, r *repo.Repo, cloned repo.CloneResult) error {
 	if blobstore.IsIncomplete(r.Inside()) {
 		return fmt.Errorf("some files have not come: %w", blobstore.ErrNotHere)
 	}

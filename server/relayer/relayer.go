@@ -134,7 +134,7 @@ func (s *Service) loop(repository string, addresses map[string]string) *links.Lo
 				return fn()
 			})
 		},
-		Tell: func(name string, err error) {
+		OnResult: func(name string, err error) {
 			log := s.host.Log().With("repository", repository, "link", name)
 			if err != nil {
 				log.Warn("link is stuck", "error", err.Error())

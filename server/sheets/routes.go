@@ -167,7 +167,7 @@ func (s *server) commit(v gateway.Visit) (gateway.Answer, error) {
 		return gateway.Answer{}, err
 	}
 
-	var out sheet.Committed
+	var out sheet.CommitResult
 	err = s.withSigner(v, seat, "commit", func(d *sheet.Session, api repo.API) (err error) {
 		out, err = d.Commit(v.Context(), api, in.Message)
 		return err

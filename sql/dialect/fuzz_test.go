@@ -66,7 +66,7 @@ func FuzzScripts(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, script string) {
 		statements, _, err := Parse(script)
-		wantPlace(t, script, err)
+		wantPosition(t, script, err)
 		for _, s := range statements {
 			_, _ = s.Target(), s.Verb().String()
 			switch s.Verb() {
@@ -80,18 +80,18 @@ func FuzzScripts(f *testing.F) {
 			}
 			for _, wide := range []bool{false, true} {
 				q, err := s.Write(anyTable{}, wide)
-				if wantPlace(t, script, err); err != nil {
+				if wantPosition(t, script, err); err != nil {
 					break
 				}
 				wantOneStatement(t, q.Text)
-				wantPlace(t, script, q.ErrorAt(len(q.Text)/2, q.Help("shop.cost"), "refused by SQLite"))
+				wantPosition(t, script, q.ErrorAt(len(q.Text)/2, q.Help("shop.cost"), "refused by SQLite"))
 			}
 		}
 	})
 }
 
-// wantPlace fails for an error that does not point into the script.
-func wantPlace(t *testing.T, script string, err error) {
+// wantPosition fails for an error that does not point into the script.
+func wantPosition(t *testing.T, script string, err error) {
 	t.Helper()
 	var at *Error
 	if err != nil && (!errors.As(err, &at) || at.Line < 1 || at.Line > 1+strings.Count(script, "\n") || at.Column < 1) {

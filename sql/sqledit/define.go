@@ -60,7 +60,7 @@ func (x *executor) define(st *dialect.Statement, effect *Effect) error {
 		}
 	}
 	for _, r := range d.Rename {
-		req.Rename = append(req.Rename, edit.Renaming{From: r[0], To: r[1]})
+		req.Rename = append(req.Rename, edit.ColumnRename{From: r[0], To: r[1]})
 	}
 	return x.changeSchema(st, req, effect)
 }

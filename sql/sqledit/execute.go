@@ -18,8 +18,8 @@ import (
 	"aergo/table/value"
 )
 
-// Executed is what a script has changed.
-type Executed struct {
+// Result is what a script has changed.
+type Result struct {
 	edit.Prepared
 	Effects []Effect `json:",omitempty"` // of the statements that change something, in their order
 }
@@ -71,28 +71,28 @@ func isWrite(st *dialect.Statement) bool { return st.Verb() != dialect.Select }
 // pending. If a statement fails, nothing changes. A script of queries alone takes no lock.
 func Execute(
 	ctx context.Context, r *plumbing.Repository, source sqlquery.Source, req Request, fn func(sqlquery.Row) error,
-) (Executed, error) {
+) (Result, error) {
 	before, names, err := dialect.Parse(req.Before)
 	if err != nil {
-		return Executed{}, err
+		return Result{}, err
 	}
 	script, more, err := dialect.Parse(req.SQL)
 	if err != nil {
-		return Executed{}, err
+		return Result{}, err
 	}
 	maps.Copy(names, more)
 	first := slices.IndexFunc(script, isWrite)
 	if first < 0 && len(before) == 0 {
-		return Executed{}, sqlquery.Query(ctx, source, sqlquery.Request{SQL: req.SQL, At: req.At, Params: req.Params, LeftOut: req.LeftOut}, fn)
+		return Result{}, sqlquery.Query(ctx, source, sqlquery.Request{SQL: req.SQL, At: req.At, Params: req.Params, LeftOut: req.LeftOut}, fn)
 	}
 	if req.At != "" {
-		return Executed{}, script[max(first, 0)].ErrorAt("write AS OF '"+req.At+"' after the tables that you read",
+		return Result{}, script[max(first, 0)].ErrorAt("write AS OF '"+req.At+"' after the tables that you read",
 			"%s cannot change the past", script[max(first, 0)].Verb())
 	}
 	if err := dialect.Bind(slices.Concat(before, script), req.Params); err != nil {
-		return Executed{}, err
+		return Result{}, err
 	}
-	var out Executed
+	var out Result
 	out.Prepared, err = edit.RunScript(ctx, r, "sql", req.DryRun, func(s *edit.Script) error {
 		x := newExecutor(s, source)
 		x.ctx = query.WithCurrentState(ctx, x.state)

@@ -228,7 +228,7 @@ func TestTransactionsInParts(t *testing.T) {
 	run(t, r, stock+"; INSERT INTO stock (id, n) VALUES ('a', 5)")
 	before := pending(t, r)
 	var rows int
-	ask := func(req repo.ExecuteRequest) repo.Executed {
+	ask := func(req repo.ExecuteRequest) repo.ExecuteResult {
 		t.Helper()
 		rows = 0
 		done, err := r.Execute(t.Context(), req, func(row repo.QueryRow) error {

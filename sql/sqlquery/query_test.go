@@ -265,7 +265,7 @@ func TestColumnsThatChange(t *testing.T) {
 	_, err := r.CreateTag(t.Context(), "v1", "", "")
 	must.Do(t, err)
 	_, err = r.ChangeSchema(t.Context(),
-		repo.SchemaChange{Table: "p", Rename: []repo.Renaming{{From: "price", To: "amount"}}, Drop: []string{"note"}})
+		repo.SchemaChange{Table: "p", Rename: []repo.ColumnRename{{From: "price", To: "amount"}}, Drop: []string{"note"}})
 	must.Do(t, err)
 	repotest.Commit(t, r, "second")
 	cases{

@@ -139,7 +139,7 @@ func (c *Contracts) Find(contract, name string) (ContractFunction, error) {
 
 	f := ContractFunction{Function: found.Functions[at], Contract: found.Name, in: c}
 	reach, err := c.runtime.Reach(c.view, &vm.Call{Contract: f.Contract, Function: f.Name})
-	if err == nil && (len(reach.Writes) > 0 || reach.Tells || f.Upgrade) {
+	if err == nil && (len(reach.Writes) > 0 || reach.Emits || f.Upgrade) {
 		err = f.refuseWriting()
 	}
 	return f, err

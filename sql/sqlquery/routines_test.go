@@ -54,16 +54,16 @@ func TestFunctionsOfContracts(t *testing.T) {
 	cases{{"SELECT bank.balanceOf('bo')", "9"}}.check(t, r, "HEAD")
 }
 
-// reading is a repository of which only tables and contracts are read.
-type reading struct {
+// readOnlyRepo is a repository of which only tables and contracts are read.
+type readOnlyRepo struct {
 	sqlquery.Source
 	r *repo.Repo
 }
 
-func (s reading) Reader() *query.Reader { return query.NewReader(s.r.Inside()) }
+func (s readOnlyRepo) Reader() *query.Reader { return query.NewReader(s.r.Inside()) }
 
 func TestCallsOfAQueryAreBounded(t *testing.T) {
-	source, none := reading{r: withBank(t)}, func(sqlquery.Row) error { return nil }
+	source, none := readOnlyRepo{r: withBank(t)}, func(sqlquery.Row) error { return nil }
 	const sql = endless + "sum(bank.same(x)) FROM c"
 	if err := sqlquery.QueryInSteps(t.Context(), 100, source, sql, none); !errors.Is(err, sqlquery.ErrLimit) {
 		t.Errorf("without steps left: %v", err)

@@ -20,7 +20,7 @@ type Source interface {
 	Log(ctx context.Context, rev string, limit int, fn func(query.Block) error) error
 	Diff(ctx context.Context, from, to, tableName string, fn func(query.Difference) error) error
 	History(ctx context.Context, tableName, key, at string, fn func(query.Change) error) error
-	Blame(ctx context.Context, tableName, key, at string) ([]query.Blamed, error)
+	Blame(ctx context.Context, tableName, key, at string) ([]query.FieldBlame, error)
 	Excluded(ctx context.Context, rev string, fn func(exchange.Exclusion) error) error
 	Branches(ctx context.Context) (all []ref.Branch, current ref.Name, err error)
 	Tags(ctx context.Context) ([]ref.Tag, error)

@@ -104,7 +104,7 @@ func (v resolvedSource) History(ctx context.Context, tableName, key, at string, 
 }
 
 // Blame implements Source.
-func (v resolvedSource) Blame(ctx context.Context, tableName, key, at string) ([]query.Blamed, error) {
+func (v resolvedSource) Blame(ctx context.Context, tableName, key, at string) ([]query.FieldBlame, error) {
 	at, err := v.block(ctx, at)
 	if err != nil {
 		return nil, err

@@ -4,7 +4,7 @@ import (
 	"flag"
 	"testing"
 
-	"aergo/internal/test/book"
+	"aergo/internal/test/historycheck"
 	"aergo/internal/test/random"
 	"aergo/internal/test/tier"
 )
@@ -18,7 +18,7 @@ var (
 // TestHistories checks the merge rules against a reference model, in random histories of three to five
 // people. In every eighth history each merge is also made in the other direction.
 func TestHistories(t *testing.T) {
-	for name, opts := range map[string]book.Options{"plain": {}, "back": {Back: true}, "groups": {Groups: true}} {
+	for name, opts := range map[string]historycheck.Options{"plain": {}, "back": {Back: true}, "groups": {Groups: true}} {
 		t.Run(name, func(t *testing.T) { play(t, opts, false, histories.For(t), 500) })
 		// The effects of calls are not available as ops, so more cells stay open.
 		t.Run(name+" with calls", func(t *testing.T) { play(t, opts, true, histories.For(t)/20, 10) })
@@ -26,13 +26,13 @@ func TestHistories(t *testing.T) {
 }
 
 // play plays so many histories, of which one in rare may have a question too many.
-func play(t *testing.T, opts book.Options, calls bool, count, rare int) {
+func play(t *testing.T, opts historycheck.Options, calls bool, count, rare int) {
 	t.Parallel()
 	opts.MayDiffer = calls && opts.Back // by acts, a value that is set back has changed
 	first, merges, asking, faults := random.Seed(t), 0, 0, 0
 	for seed := first; seed < first+uint64(count) && faults < *shown; seed++ {
 		opts.Mirrored, opts.Strict = seed%8 == 0, *strict
-		result, err := book.Play(func() book.Subject { return newWorld(calls) }, seed, opts)
+		result, err := historycheck.Play(func() historycheck.Subject { return newWorld(calls) }, seed, opts)
 		if merges += result.Merges; result.AsksTooMuch {
 			asking++
 		}
@@ -51,8 +51,8 @@ func play(t *testing.T, opts book.Options, calls bool, count, rare int) {
 // calls, a row that had come back lost its fields if what had brought it back was waiting.
 func TestRareHistories(t *testing.T) {
 	for _, seed := range []uint64{1001760, 1006319} {
-		opts := book.Options{Groups: true, Mirrored: true}
-		if _, err := book.Play(func() book.Subject { return newWorld(true) }, seed, opts); err != nil {
+		opts := historycheck.Options{Groups: true, Mirrored: true}
+		if _, err := historycheck.Play(func() historycheck.Subject { return newWorld(true) }, seed, opts); err != nil {
 			t.Error(err)
 		}
 	}

@@ -7,7 +7,7 @@ import (
 	"math/bits"
 	"slices"
 
-	"aergo/internal/test/book"
+	"aergo/internal/test/historycheck"
 	"aergo/repo/object"
 	"aergo/table/cellmerge"
 	"aergo/table/execution"
@@ -15,7 +15,7 @@ import (
 	"aergo/table/value"
 )
 
-// world is branches in memory: a cellmerge.History, and a book.Subject that merges with this package.
+// world is branches in memory: a cellmerge.History, and a historycheck.Subject that merges with this package.
 type world struct {
 	blocks []*block
 	txs    []*transaction // by number, from 1
@@ -45,8 +45,8 @@ type transaction struct {
 func newWorld(calls bool) *world { return &world{txs: []*transaction{nil}, calls: calls} }
 
 var (
-	rowNames   = [book.Rows]string{"r", "s"}
-	fieldNames = [book.Fields]string{"v", "n", "w"}
+	rowNames   = [historycheck.Rows]string{"r", "s"}
+	fieldNames = [historycheck.Fields]string{"v", "n", "w"}
 )
 
 func txOf(n int) cellmerge.Tx { return cellmerge.Tx{Index: uint64(n)} }
@@ -119,12 +119,12 @@ func (w *world) Bases(a, b cellmerge.Block) (bases []cellmerge.Block) {
 	return bases
 }
 
-func (w *world) Start() *book.View {
+func (w *world) Start() *historycheck.View {
 	b := w.next()
 	for _, row := range rowNames {
 		e := execution.Effect{Ensure: true}
 		for _, field := range []int{1, 0, 2} {
-			roweffect.AddField(&e, fieldNames[field], value.AppendInt(nil, int64(book.First(field))))
+			roweffect.AddField(&e, fieldNames[field], value.AppendInt(nil, int64(historycheck.First(field))))
 		}
 		b.edit(row, &e)
 	}
@@ -152,21 +152,21 @@ type op struct {
 	replaces              bool
 }
 
-func (w *world) Do(on *book.View, _ int, acts []book.Act) *book.View {
+func (w *world) Do(on *historycheck.View, _ int, acts []historycheck.Act) *historycheck.View {
 	var ops []op
 	for _, a := range acts {
 		if len(ops) == 0 || ops[len(ops)-1].row != rowNames[a.Row] {
-			ops = append(ops, op{row: rowNames[a.Row], keeps: a.Kind == book.Keep})
+			ops = append(ops, op{row: rowNames[a.Row], keeps: a.Kind == historycheck.Keep})
 		}
 		o := &ops[len(ops)-1]
-		switch isWhole := len(acts) == book.Fields; {
-		case isWhole && a.Value == book.Absent:
+		switch isWhole := len(acts) == historycheck.Fields; {
+		case isWhole && a.Value == historycheck.Absent:
 			o.replaces = true
-		case a.Value == book.Absent && a.Field != book.Existence:
+		case a.Value == historycheck.Absent && a.Field != historycheck.Existence:
 			o.fields = append(o.fields, execution.FieldEffect{Name: fieldNames[a.Field], Kind: execution.FieldUnset})
-		case a.Field != book.Existence:
+		case a.Field != historycheck.Existence:
 			f := execution.FieldEffect{Name: fieldNames[a.Field], Value: value.AppendInt(nil, int64(a.Value))}
-			if a.Kind == book.Add {
+			if a.Kind == historycheck.Add {
 				f.Kind = execution.FieldIncr
 			}
 			o.fields = append(o.fields, f)
@@ -242,7 +242,7 @@ func (w *world) incoming(n int) cellmerge.IncomingTx {
 	return cellmerge.IncomingTx{Tx: txOf(n), Rows: slices.Sorted(maps.Keys(w.txs[n].acts))}
 }
 
-func (w *world) Merge(ours, theirs *book.View) *book.View {
+func (w *world) Merge(ours, theirs *historycheck.View) *historycheck.View {
 	return w.view(w.merge(ours.Head.(*block), theirs.Head.(*block)))
 }
 
@@ -301,7 +301,7 @@ func (t *trial) Might(cellmerge.IncomingTx) bool { return true }
 
 func (t *trial) Late(in cellmerge.IncomingTx, _ []*cellmerge.RowResult) bool { return !t.breaks(in) }
 
-func (w *world) Decide(on *book.View, tx int, do bool) *book.View {
+func (w *world) Decide(on *historycheck.View, tx int, do bool) *historycheck.View {
 	txs := len(w.txs)
 	v := w.view(w.decide(on.Head.(*block), tx, do))
 	for n := txs; n < len(w.txs); n++ {
@@ -311,16 +311,16 @@ func (w *world) Decide(on *book.View, tx int, do bool) *book.View {
 }
 
 // chosen returns the acts of a transaction of choices.
-func (t *transaction) chosen() (acts []book.Act) {
+func (t *transaction) chosen() (acts []historycheck.Act) {
 	for row, name := range rowNames {
 		for _, a := range t.acts[name] {
 			switch n, _, _ := value.AsSmall(a.Value); {
 			case a.Field != cellmerge.Existence:
-				acts = append(acts, book.Act{Kind: book.Choose, Row: row, Field: slices.Index(fieldNames[:], a.Field), Value: int(n)})
+				acts = append(acts, historycheck.Act{Kind: historycheck.Choose, Row: row, Field: slices.Index(fieldNames[:], a.Field), Value: int(n)})
 			case a.Value == nil:
-				acts = append(acts, book.Act{Kind: book.Delete, Row: row, Field: book.Existence})
+				acts = append(acts, historycheck.Act{Kind: historycheck.Delete, Row: row, Field: historycheck.Existence})
 			default:
-				acts = append(acts, book.Act{Kind: book.Keep, Row: row, Field: book.Existence})
+				acts = append(acts, historycheck.Act{Kind: historycheck.Keep, Row: row, Field: historycheck.Existence})
 			}
 		}
 	}
@@ -358,8 +358,8 @@ func (w *world) decide(on *block, tx int, do bool) *block {
 	return b
 }
 
-func (w *world) view(b *block) *book.View {
-	v := &book.View{Head: b}
+func (w *world) view(b *block) *historycheck.View {
+	v := &historycheck.View{Head: b}
 	for _, n := range numbers(b.lacks) {
 		if b.decisions[n].Said == cellmerge.GivenUp {
 			v.GivenUp = append(v.GivenUp, n)
@@ -373,7 +373,7 @@ func (w *world) view(b *block) *book.View {
 			for _, a := range row.Cell(field) {
 				n, _, _ := value.AsSmall(a.Value)
 				if field == cellmerge.Existence && a.Value != nil {
-					n = book.There
+					n = historycheck.There
 				}
 				if !slices.Contains(v.Cells[i][j], int(n)) && (j == 0 || row.Fields != nil) {
 					v.Cells[i][j] = append(v.Cells[i][j], int(n))

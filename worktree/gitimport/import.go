@@ -194,7 +194,7 @@ func (im *importer) update(f *dataFile, at location, commit string) (pending boo
 		return n > 0, err
 	}
 	data, err := im.git.content(at.blob)
-	var done repo.Imported
+	var done repo.ImportResult
 	if err == nil {
 		done, err = im.api.Import(im.ctx, bytes.NewReader(data), repo.ImportRequest{
 			Table: f.table, Format: cmp.Or(formatOf(at.path), formatOf(f.path)), Key: f.key, AddColumns: true, DeleteMissing: true,

@@ -73,7 +73,7 @@ func callOf(t testing.TB, function string, args ...any) table.Call {
 type list = []any
 
 // try makes a call, and commits it unless it is refused or only answers.
-func (c *chain) try(function string, args ...any) (repo.Called, error) {
+func (c *chain) try(function string, args ...any) (repo.CallResult, error) {
 	c.t.Helper()
 	called, err := c.Call(c.t.Context(), repo.CallRequest{Call: callOf(c.t, function, args...)})
 	if err == nil && !called.IsAnswer {
@@ -130,7 +130,7 @@ func (c *chain) set(name, source string) {
 	repotest.Commit(c.t, c, name)
 }
 
-func (c *chain) merge(source string) repo.Merged {
+func (c *chain) merge(source string) repo.MergeResult {
 	c.t.Helper()
 	merged, err := c.Merge(c.t.Context(), repo.MergeRequest{Source: source})
 	must.Do(c.t, err)
@@ -174,7 +174,7 @@ func (c *chain) signed(w wallet, nonce uint64, to string, data []byte) []byte {
 // receipt is the answer of send.
 type receipt struct {
 	status, gas, created, output, failure string
-	called                                repo.Called
+	called                                repo.CallResult
 }
 
 func (c *chain) send(raw []byte) receipt {

@@ -20,7 +20,7 @@ import (
 )
 
 // excludes checks why a merge has left transactions out.
-func (c *chain) excludes(merged repo.Merged, why ...string) {
+func (c *chain) excludes(merged repo.MergeResult, why ...string) {
 	c.t.Helper()
 	for i, x := range merged.Excluded {
 		if i >= len(why) || !strings.Contains(x.Words, why[i]) {

@@ -45,10 +45,10 @@ type stateTest struct {
 	}
 	Pre         types.GenesisAlloc
 	Transaction struct{ SecretKey hexutil.Bytes }
-	Post        struct{ Cancun []expected }
+	Post        struct{ Cancun []expectation }
 }
 
-type expected struct {
+type expectation struct {
 	TxBytes         hexutil.Bytes
 	Hash, Logs      common.Hash
 	ExpectException string
@@ -119,7 +119,7 @@ func hashOf(logs []*types.Log) common.Hash {
 	return crypto.Keccak256Hash(encoded)
 }
 
-func (s *stateTest) check(w *world, want expected) error {
+func (s *stateTest) check(w *world, want expectation) error {
 	out := w.call("send", []byte(want.TxBytes))
 	switch isRefused := out.Exclusion != nil; {
 	case isRefused && want.ExpectException != "":
@@ -155,7 +155,7 @@ func (s *stateTest) check(w *world, want expected) error {
 }
 
 // run runs one transaction of the test, and says how it has fared.
-func (s *stateTest) run(t *testing.T, before *world, want expected) (verdict string, err error) {
+func (s *stateTest) run(t *testing.T, before *world, want expectation) (verdict string, err error) {
 	verdict = "passed"
 	if lowered := s.lowered(t, want.TxBytes); lowered != nil && want.ExpectException == "" {
 		verdict, want.TxBytes = "passed when signed again with less gas", lowered
@@ -197,7 +197,7 @@ func (s *stateTest) lowered(t *testing.T, raw []byte) []byte {
 }
 
 // byCore returns what go-ethereum makes of a transaction in the fork.
-func (s *stateTest) byCore(raw []byte) expected {
+func (s *stateTest) byCore(raw []byte) expectation {
 	config := *params.MergedTestChainConfig
 	switch *fork {
 	case "cancun":
@@ -232,7 +232,7 @@ func (s *stateTest) byCore(raw []byte) expected {
 		_, err = core.ApplyMessage(machine, message, core.NewGasPool(block.GasLimit))
 	}
 	if err != nil {
-		return expected{TxBytes: raw, ExpectException: err.Error()}
+		return expectation{TxBytes: raw, ExpectException: err.Error()}
 	}
-	return expected{TxBytes: raw, Hash: state.IntermediateRoot(machine.GetRules()), Logs: hashOf(state.Logs())}
+	return expectation{TxBytes: raw, Hash: state.IntermediateRoot(machine.GetRules()), Logs: hashOf(state.Logs())}
 }

@@ -25,10 +25,10 @@ const RepositoryFolder = rpc.RepositoryFolder
 
 // App is what the commands of one process share.
 type App struct {
-	UI   *ui.Streams
-	Env  Environment
-	Args []string // as typed
-	Verb string   // the command, such as "op log"
+	UI          *ui.Streams
+	Env         Environment
+	Args        []string // as typed
+	CommandName string   // the command, such as "op log"
 
 	// A command normally counts as one operation, for undo. Interactive is set by commands that run until the
 	// user ends them, and record each change by itself. Daemon is set by those that work unattended.
@@ -173,7 +173,7 @@ func (a *App) User() (u local.User, done func(), err error) {
 	}
 	bars := a.UI.Bars()
 	u = a.Env.User(local.User{
-		Home: home, Identity: identity, Folder: folder, Program: "aergo " + Version(), Verb: a.Verb, Args: a.Args,
+		Home: home, Identity: identity, Folder: folder, Program: "aergo " + Version(), Verb: a.CommandName, Args: a.Args,
 		Whole: !a.Interactive && !a.Daemon, Daemon: a.Daemon,
 		Waiting:  func(holder string) { a.UI.Note("waiting for %s", holder) },
 		Progress: func(p repo.Progress) { bars.Show(p.Phase, p.Done, p.Total) },

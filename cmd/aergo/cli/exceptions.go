@@ -27,7 +27,7 @@ func NoteLeftOut(to *ui.Streams, list []table.Exceptions) {
 }
 
 // NoteGrown says which columns have changed their type to hold new values.
-func NoteGrown(to *ui.Streams, grown []repo.Grown) {
+func NoteGrown(to *ui.Streams, grown []repo.WidenedColumn) {
 	for _, g := range grown {
 		to.Note("column %s of %s is of type %s now, not %s", g.Column, g.Table, g.To, g.From)
 	}

@@ -29,7 +29,7 @@ type CommittedJSON struct {
 }
 
 // CommittedShape returns the JSON form of a commit.
-func CommittedShape(done repo.Committed) CommittedJSON {
+func CommittedShape(done repo.CommitResult) CommittedJSON {
 	return CommittedJSON{done.Block, done.Batch, done.Transactions, string(done.Branch), done.Height, shape.OfExclusions(done.Excluded)}
 }
 
@@ -42,17 +42,17 @@ type ClonedJSON struct {
 	Transfer TransferJSON `json:"transfer"`
 	From     string       `json:"from"` // where it was
 	// Lacking is what was left out; not there for nothing.
-	Lacking *shape.Lacking `json:"lacking,omitempty"`
+	Lacking *shape.PartialClone `json:"lacking,omitempty"`
 	// Unexecuted is there if the blocks are executed later.
-	Unexecuted *shape.Unexecuted `json:"unexecuted,omitempty"`
+	Unexecuted *shape.UnexecutedBlocks `json:"unexecuted,omitempty"`
 }
 
 // ClonedShape returns the JSON form of a new clone in the folder at path.
-func ClonedShape(path string, made repo.Cloned) ClonedJSON {
+func ClonedShape(path string, made repo.CloneResult) ClonedJSON {
 	out := ClonedJSON{
 		InitialisedJSON: InitialisedJSON{Path: path, Branch: string(made.Branch), Block: made.Head},
 		Height:          made.Height, Branches: []shape.Name{}, Tags: TagShapes(made.Tags), Transfer: TransferShape(made.Transfer),
-		From: made.From, Lacking: shape.OfLacking(made.Lacking), Unexecuted: shape.OfUnexecuted(made.Unexecuted),
+		From: made.From, Lacking: shape.OfPartialClone(made.Lacking), Unexecuted: shape.OfUnexecutedBlocks(made.Unexecuted),
 	}
 	for _, b := range made.Branches {
 		out.Branches = append(out.Branches, shape.Name{Name: string(b.Name), Block: b.Head, Current: b.Name == made.Branch})

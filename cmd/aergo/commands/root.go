@@ -71,7 +71,7 @@ func NewRoot(a *cli.App) *cobra.Command {
 		Args:              cobra.ArbitraryArgs,
 		ValidArgsFunction: cobra.NoFileCompletions,
 		PersistentPreRunE: func(c *cobra.Command, _ []string) error {
-			a.Verb = commandName(c)
+			a.CommandName = commandName(c)
 			return cli.CheckFlags(c)
 		},
 		RunE: func(c *cobra.Command, args []string) error {

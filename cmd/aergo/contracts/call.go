@@ -83,9 +83,9 @@ func (a Commands) call(ctx context.Context, req repo.CallRequest, quotes bool) e
 }
 
 // printCalled prints the answer of a call, or what it has done or would do.
-func (a Commands) printCalled(req repo.CallRequest, done repo.Called) error {
+func (a Commands) printCalled(req repo.CallRequest, done repo.CallResult) error {
 	if a.UI.JSON || done.IsAnswer && !req.DryRun {
-		return a.UI.Result(shape.OfCalled(done), "%s\n", ui.Clean(cli.Plain(done.Result)))
+		return a.UI.Result(shape.OfCallResult(done), "%s\n", ui.Clean(cli.Plain(done.Result)))
 	}
 
 	name, returns := ui.Clean(req.Contract+"."+req.Function), ""

@@ -47,7 +47,7 @@ func (a Commands) close(ctx context.Context, r repo.API, name string, closed boo
 		return err
 	}
 	if a.UI.JSON {
-		return a.UI.PrintJSON(shape.OfPrepared(p))
+		return a.UI.PrintJSON(shape.OfPendingSummary(p))
 	}
 	if c, err = r.Contract(ctx, name, ""); err != nil {
 		return err

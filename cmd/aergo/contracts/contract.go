@@ -112,7 +112,7 @@ func (a Commands) setContract(ctx context.Context, name, file, message string) e
 		if err != nil {
 			return err
 		}
-		var p repo.Prepared
+		var p repo.PendingSummary
 		if message == "" { // which daemons of earlier versions know
 			p, err = r.SetContract(ctx, name, []byte(source.Text))
 		} else {
@@ -125,9 +125,9 @@ func (a Commands) setContract(ctx context.Context, name, file, message string) e
 			return err
 		}
 		if p.Transactions == 0 {
-			return a.UI.Result(shape.OfPrepared(p), "Contract %s is unchanged\n", ui.Clean(name))
+			return a.UI.Result(shape.OfPendingSummary(p), "Contract %s is unchanged\n", ui.Clean(name))
 		}
-		return a.UI.Result(shape.OfPrepared(p), "Contract %s set on %s, %s pending: aergo commit\n",
+		return a.UI.Result(shape.OfPendingSummary(p), "Contract %s set on %s, %s pending: aergo commit\n",
 			ui.Clean(name), p.Branch, cli.Number(p.Pending))
 	})
 }

@@ -21,12 +21,12 @@ import (
 // fakeAPI answers every call alike, and has one event.
 type fakeAPI struct {
 	terminal.API
-	called repo.Called
+	called repo.CallResult
 	asked  []repo.CallRequest
 	polled func() // is called each time that the head is looked at
 }
 
-func (d *fakeAPI) Call(_ context.Context, req repo.CallRequest) (repo.Called, error) {
+func (d *fakeAPI) Call(_ context.Context, req repo.CallRequest) (repo.CallResult, error) {
 	d.asked = append(d.asked, req)
 	return d.called, nil
 }
@@ -60,7 +60,7 @@ func TestUsageErrorsNeedNoRepository(t *testing.T) {
 }
 
 func TestCall(t *testing.T) {
-	d := &fakeAPI{called: repo.Called{Result: value.AppendInt(nil, 95), Events: []execution.Event{{Contract: "bank", Name: "paid"}}}}
+	d := &fakeAPI{called: repo.CallResult{Result: value.AppendInt(nil, 95), Events: []execution.Event{{Contract: "bank", Name: "paid"}}}}
 	d.called.Branch, d.called.Pending = "master", 2
 	m := open(t, d)
 

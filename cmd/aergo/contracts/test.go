@@ -100,7 +100,7 @@ func (a Commands) testContract(ctx context.Context, file string, with []string) 
 
 func (a Commands) printTested(source include.Source, tested contracts.TestResult) error {
 	wrong := 0
-	hasSteps := slices.ContainsFunc(tested.Tried, func(c cases.Tried) bool { return c.IsCall }) // a resolver has none
+	hasSteps := slices.ContainsFunc(tested.Tried, func(c cases.LineResult) bool { return c.IsCall }) // a resolver has none
 	columns := []ui.Column{{}, {}, {}}
 	if hasSteps {
 		columns = slices.Insert(columns, 2, ui.Column{Right: true})

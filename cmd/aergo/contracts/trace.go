@@ -16,7 +16,7 @@ const shownSteps = 100
 
 // printTrace prints what a call has done, each with the line that did it; with --verbose all lines that it
 // has reached.
-func (a Commands) printTrace(done repo.Called) {
+func (a Commands) printTrace(done repo.CallResult) {
 	if len(done.Trace) == 0 || a.UI.JSON {
 		return
 	}
@@ -50,7 +50,7 @@ func (a Commands) printTrace(done repo.Called) {
 }
 
 // printRefusal prints the trace of a dry run that is refused, and returns the error that the call would meet.
-func (a Commands) printRefusal(ctx context.Context, r repo.API, req repo.CallRequest, done repo.Called) error {
+func (a Commands) printRefusal(ctx context.Context, r repo.API, req repo.CallRequest, done repo.CallResult) error {
 	a.printTrace(done)
 	if _, err := r.Call(ctx, req); err != nil {
 		return err

@@ -24,7 +24,7 @@ func New(a *cli.App) Commands { return Commands{a} }
 
 // ChangedJSON is what has become of files.
 type ChangedJSON struct {
-	shape.Prepared
+	shape.PendingSummary
 	Files   uint64 `json:"files"`
 	Bytes   uint64 `json:"bytes"`
 	Removed uint64 `json:"removed"`
@@ -137,8 +137,8 @@ a slash. The contents are not stored a second time. With --at an earlier version
 }
 
 // printChanged says what has become of files.
-func (a Commands) printChanged(done filetable.Changed, what string) error {
-	out := ChangedJSON{shape.OfPrepared(done.Prepared), done.Files, done.SizeBytes, done.Removed}
+func (a Commands) printChanged(done filetable.ChangeResult, what string) error {
+	out := ChangedJSON{shape.OfPendingSummary(done.Prepared), done.Files, done.SizeBytes, done.Removed}
 	if done.Transactions == 0 {
 		return a.UI.Result(out, "%s, nothing changed\n", what)
 	}

@@ -65,7 +65,7 @@ type target struct {
 
 func (a Commands) getAll(ctx context.Context, r repo.API, o getOptions) error {
 	var all []target
-	var clashes filetable.ClashDetector
+	var clashes filetable.PathConflictDetector
 	err := r.ListFiles(ctx, o.req, func(f filetable.File) error {
 		all = append(all, target{File: f})
 		clashes.Add(f.Path)

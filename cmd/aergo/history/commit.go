@@ -49,7 +49,7 @@ After commit -a an undo takes back the commit, and what came from files stays pe
 			if req.Date, err = a.ParseTime(date); err != nil {
 				return err
 			}
-			return a.commit(c.Context(), all, func(ctx context.Context, r repo.API) (repo.Committed, error) {
+			return a.commit(c.Context(), all, func(ctx context.Context, r repo.API) (repo.CommitResult, error) {
 				if amend {
 					return r.Amend(ctx, req, force)
 				}
@@ -68,7 +68,7 @@ After commit -a an undo takes back the commit, and what came from files stays pe
 	return c
 }
 
-func (a Commands) commit(ctx context.Context, all bool, seal func(context.Context, repo.API) (repo.Committed, error)) error {
+func (a Commands) commit(ctx context.Context, all bool, seal func(context.Context, repo.API) (repo.CommitResult, error)) error {
 	return a.WithRepository(ctx, func(r repo.API) error {
 		if all {
 			if err := tables.New(a.App).StageAll(ctx, r); err != nil {

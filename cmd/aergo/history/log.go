@@ -283,7 +283,7 @@ func (a Commands) logExcluded(ctx context.Context, r repo.API, o logOptions) err
 		}
 		n++
 		if a.UI.JSON {
-			return a.UI.PrintJSON(shape.OfLeftOut(b))
+			return a.UI.PrintJSON(shape.OfBlockExclusions(b))
 		}
 		a.printLeftOutBy(b, n > 1)
 		return a.UI.Failed()

@@ -53,18 +53,18 @@ func (a Commands) restore(ctx context.Context, r repo.API, req repo.RestoreReque
 
 // dropEdited drops pending transactions, and with them what was edited in the working files of the same
 // tables: that becomes pending first, so that an undo finds it.
-func (a Commands) dropEdited(ctx context.Context, r repo.API, req repo.RestoreRequest) (repo.Restored, error) {
+func (a Commands) dropEdited(ctx context.Context, r repo.API, req repo.RestoreRequest) (repo.RestoreResult, error) {
 	files := tables.New(a.App)
 	var err error
 	if req.Table, err = files.TableOf(ctx, r, req.Table); err != nil {
-		return repo.Restored{}, err
+		return repo.RestoreResult{}, err
 	}
 	if req.Key != "" {
 		return files.LeaveOut(ctx, r, req)
 	}
 	edits, err := files.StageToDrop(ctx, r, req.Table)
 	if err != nil && !errors.Is(err, repo.ErrStale) {
-		return repo.Restored{}, err
+		return repo.RestoreResult{}, err
 	}
 	done, err := r.Restore(ctx, req)
 	switch {
@@ -73,7 +73,7 @@ func (a Commands) dropEdited(ctx context.Context, r repo.API, req repo.RestoreRe
 		a.UI.Note("what was edited in files is pending now, and nothing was dropped")
 	case edits.Anew && errors.Is(err, repo.ErrNothing):
 		st, err := r.Status(ctx)
-		return repo.Restored{Branch: st.Branch, Pending: st.Pending}, err
+		return repo.RestoreResult{Branch: st.Branch, Pending: st.Pending}, err
 	}
 	return done, err
 }

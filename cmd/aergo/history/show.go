@@ -39,7 +39,7 @@ func (a Commands) show(ctx context.Context, r repo.API, rev string, patch bool) 
 	}
 	return a.Paged(ctx, func() error {
 		if a.UI.JSON {
-			err = a.UI.PrintJSON(shape.OfShown(b))
+			err = a.UI.PrintJSON(shape.OfBlockDetails(b))
 		} else {
 			a.printBlock(b)
 		}

@@ -135,7 +135,7 @@ To make complete copies: aergo backup
 
 // networkStatusOf returns where the delegates of a repository have the branch that is checked out; nil if it
 // has none.
-func networkStatusOf(ctx context.Context, r repo.API, st repo.Status) (*shape.Standing, error) {
+func networkStatusOf(ctx context.Context, r repo.API, st repo.Status) (*shape.FinalityStatus, error) {
 	n, err := r.Network(ctx)
 	if errors.Is(err, directory.ErrNoNetwork) {
 		return nil, nil
@@ -143,7 +143,7 @@ func networkStatusOf(ctx context.Context, r repo.API, st repo.Status) (*shape.St
 	if err != nil {
 		return nil, err
 	}
-	out := &shape.Standing{Running: n.Running, Accepted: st.Head, Height: st.Height}
+	out := &shape.FinalityStatus{Running: n.Running, Accepted: st.Head, Height: st.Height}
 	for _, b := range n.Branches {
 		if b.Name == st.Branch {
 			out.Accepted, out.Height = b.Accepted, b.AcceptedHeight
@@ -152,7 +152,7 @@ func networkStatusOf(ctx context.Context, r repo.API, st repo.Status) (*shape.St
 	return out, nil
 }
 
-func (a Commands) printNetworkStatus(st repo.Status, s *shape.Standing) {
+func (a Commands) printNetworkStatus(st repo.Status, s *shape.FinalityStatus) {
 	if s == nil {
 		return
 	}

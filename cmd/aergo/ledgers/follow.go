@@ -127,7 +127,7 @@ func (a Commands) resumeLink(ctx context.Context, c *links.Client, l *link.Link,
 	if err != nil {
 		return err
 	}
-	shown, err := linkShape(ctx, c, l, links.Status{Standing: links.Unasked})
+	shown, err := linkShape(ctx, c, l, links.Status{Condition: links.Unasked})
 	if err != nil {
 		return err
 	}

@@ -118,7 +118,7 @@ func linkShape(ctx context.Context, c *links.Client, l *link.Link, s links.Statu
 		Name: l.Name, Kind: l.Kind, Address: l.Address, Lineage: shape.Optional(l.Lineage), Branch: l.Branch, Trust: l.Trust,
 		Depth: l.Depth, Delay: formatDuration(l.DelayMillis), MaxAge: formatDuration(l.MaxAgeMillis),
 		Height: l.Height, Block: shape.Optional(l.ID), Time: timeFromMillis(l.TimeMillis), Followed: timeFromMillis(l.FollowedMillis),
-		Standing: string(s.Standing), There: s.Height, Why: s.Why,
+		Standing: string(s.Condition), There: s.Height, Why: s.Why,
 	}
 	quotes, err := c.Quotes(ctx, l.Name)
 	for _, q := range quotes {
@@ -160,7 +160,7 @@ func (a Commands) list(ctx context.Context, c *links.Client, offline bool) error
 
 	var shown []LinkJSON
 	for _, l := range all {
-		status := links.Status{Standing: links.Unasked}
+		status := links.Status{Condition: links.Unasked}
 		if !offline || l.Frozen != "" {
 			asking, cancel := context.WithTimeout(ctx, askWait)
 			status = c.Status(asking, l)
@@ -239,7 +239,7 @@ func (a Commands) printLink(ctx context.Context, c *links.Client, l *link.Link, 
 		a.UI.Printf(format+"\n", args...)
 		return nil
 	}
-	shown, err := linkShape(ctx, c, l, links.Status{Standing: links.Unasked})
+	shown, err := linkShape(ctx, c, l, links.Status{Condition: links.Unasked})
 	if err != nil {
 		return err
 	}

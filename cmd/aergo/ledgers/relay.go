@@ -97,7 +97,7 @@ func (a Commands) relayOnce(ctx context.Context, r *relay.Relay, folders []strin
 	}
 
 	reported, stuck := 0, uint64(0)
-	r.Tell = func(c *links.Client, report relay.Report) error {
+	r.OnReport = func(c *links.Client, report relay.Report) error {
 		if reported++; report.Trouble != nil {
 			stuck++
 		}
@@ -188,7 +188,7 @@ func (a Commands) relayLoop(ctx context.Context, own *links.Client, name string)
 			return c
 		},
 		Use: func(_ context.Context, _ *links.Client, fn func() error) error { return fn() },
-		Tell: func(name string, err error) {
+		OnResult: func(name string, err error) {
 			if err != nil {
 				report(relay.Report{Link: name, Trouble: err})
 			}

@@ -21,8 +21,8 @@ import (
 type fakeAPI struct {
 	terminal.API
 	report   repo.FsckReport
-	verified repo.Verified
-	upgraded repo.Upgraded
+	verified repo.VerifyResult
+	upgraded repo.UpgradeResult
 	volumes  []blobstore.Volume
 }
 
@@ -30,11 +30,11 @@ func (d fakeAPI) Fsck(context.Context) (repo.FsckReport, error) { return d.repor
 
 func (d fakeAPI) Volumes(context.Context) ([]blobstore.Volume, error) { return d.volumes, nil }
 
-func (d fakeAPI) Verify(context.Context, repo.VerifyRequest) (repo.Verified, error) {
+func (d fakeAPI) Verify(context.Context, repo.VerifyRequest) (repo.VerifyResult, error) {
 	return d.verified, nil
 }
 
-func (d fakeAPI) Upgrade(_ context.Context, req repo.UpgradeRequest) (repo.Upgraded, error) {
+func (d fakeAPI) Upgrade(_ context.Context, req repo.UpgradeRequest) (repo.UpgradeResult, error) {
 	d.upgraded.DryRun = req.DryRun
 	return d.upgraded, nil
 }
@@ -69,7 +69,7 @@ func TestFsckFailsOnDamageInBothForms(t *testing.T) {
 }
 
 func TestVerifyClaimsNoMoreThanItDid(t *testing.T) {
-	for want, verified := range map[string]repo.Verified{
+	for want, verified := range map[string]repo.VerifyResult{
 		"Good: 2 blocks with 1 transaction executed again, 3 signatures checked\n": {
 			Blocks: 2, Transactions: 1, Signatures: 3,
 		},
@@ -82,13 +82,13 @@ func TestVerifyClaimsNoMoreThanItDid(t *testing.T) {
 }
 
 func TestUpgradeSaysWhatHappened(t *testing.T) {
-	m := open(t, fakeAPI{upgraded: repo.Upgraded{From: 1, To: 2, Branches: []ref.Name{"a", "b", "c", "d", "e", "f", "g"}}})
+	m := open(t, fakeAPI{upgraded: repo.UpgradeResult{From: 1, To: 2, Branches: []ref.Name{"a", "b", "c", "d", "e", "f", "g"}}})
 	m.Ends(problem.ExitDone, "says so on a, b, c, d, e and 2 more\n", "upgrade")
 	m.Ends(problem.ExitDone, "nothing was changed", "upgrade --dry-run")
 
-	open(t, fakeAPI{upgraded: repo.Upgraded{From: 2, To: 2}}).Prints("This repository is of edition 2 already\n", "upgrade")
+	open(t, fakeAPI{upgraded: repo.UpgradeResult{From: 2, To: 2}}).Prints("This repository is of edition 2 already\n", "upgrade")
 
-	m = open(t, fakeAPI{upgraded: repo.Upgraded{From: 1, To: 2, Network: true, Voter: "ada", Missing: []string{"ben", "cyd"}}})
+	m = open(t, fakeAPI{upgraded: repo.UpgradeResult{From: 1, To: 2, Network: true, Voter: "ada", Missing: []string{"ben", "cyd"}}})
 	m.Ends(problem.ExitDone, "too: ben, cyd\n", "upgrade")
 }
 

@@ -34,7 +34,7 @@ func (a Commands) repair(ctx context.Context, from []string) error {
 		return err
 	}
 	return a.WithFolder(ctx, func(r *repo.Repo) error {
-		m, err := r.Mend(ctx, from...)
+		m, err := r.RepairStorage(ctx, from...)
 		if err != nil {
 			return err
 		}

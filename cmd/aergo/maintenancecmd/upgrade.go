@@ -74,7 +74,7 @@ func (a Commands) upgrade(ctx context.Context, req repo.UpgradeRequest) error {
 const gainWords = "schemas merge like rows and an open conflict never loses a value"
 
 // describeUpgrade says what an upgrade by the owner has done, or would do.
-func describeUpgrade(u repo.Upgraded) []string {
+func describeUpgrade(u repo.UpgradeResult) []string {
 	did, has, reads := "Upgraded",
 		"An empty block says so on ", "Versions up to 0.3 can no longer read this repository; its clones upgrade before they pull again"
 	if u.DryRun {
@@ -92,7 +92,7 @@ func describeUpgrade(u repo.Upgraded) []string {
 }
 
 // describeVote says what a vote has done, or would do.
-func describeVote(u repo.Upgraded) []string {
+func describeVote(u repo.UpgradeResult) []string {
 	did, goes := "has voted", "That was the last vote: new blocks are of that edition"
 	switch {
 	case u.Already:

@@ -93,7 +93,7 @@ Versions of aergo that lack this feature refuse the repository while its values 
 // resolveLocation returns the place that was typed: an absolute path, one in an object store with its server,
 // or the repository's own folder.
 func (a Commands) resolveLocation(typed string) (string, error) {
-	if typed == blobstore.OwnPlace {
+	if typed == blobstore.OwnLocation {
 		return typed, nil
 	}
 	if backend.IsStore(typed) {

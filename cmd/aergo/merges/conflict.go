@@ -147,7 +147,7 @@ func (a Commands) listConflicts(ctx context.Context, r repo.API, at string, all 
 		}
 		n++
 		if a.UI.JSON {
-			return a.UI.PrintJSON(shape.OfListed(c))
+			return a.UI.PrintJSON(shape.OfDisputeDetails(c))
 		}
 		if n > 1 {
 			a.UI.Printf("\n")

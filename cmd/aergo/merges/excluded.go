@@ -60,7 +60,7 @@ func newDrop(a Commands) *cobra.Command {
 				return err
 			}
 			about := mergeReport{what: cmp.Or(what, "what was excluded"), action: dropWords()}
-			return a.runOrder(c.Context(), about, func(ctx context.Context, r repo.API) (repo.Merged, error) {
+			return a.runOrder(c.Context(), about, func(ctx context.Context, r repo.API) (repo.MergeResult, error) {
 				return r.DropExcluded(ctx, what, message)
 			})
 		},

@@ -43,7 +43,7 @@ type MergedJSON struct {
 	CellReportJSON
 }
 
-func mergedShape(m repo.Merged) MergedJSON {
+func mergedShape(m repo.MergeResult) MergedJSON {
 	out := MergedJSON{
 		Block: m.Block, Applied: m.Applied, Excluded: shape.OfExclusions(m.Excluded), Already: m.Already, Inherited: m.Inherited,
 		Resolved: m.Resolved, FastForward: m.FastForward, Target: string(m.Target), Height: m.Height, Noop: m.Noop,
@@ -154,7 +154,7 @@ func pickWords() actionWords   { return actionWords{"Picked", "pick", "into"} }
 func replayWords() actionWords { return actionWords{"Replayed", "replay", "on"} }
 func dropWords() actionWords   { return actionWords{"Dropped", "drop", "on"} }
 
-func (a Commands) printMerged(m repo.Merged, about mergeReport) error {
+func (a Commands) printMerged(m repo.MergeResult, about mergeReport) error {
 	if a.UI.JSON {
 		return a.UI.PrintJSON(mergedShape(m))
 	}
@@ -170,7 +170,7 @@ func (a Commands) printMerged(m repo.Merged, about mergeReport) error {
 }
 
 // printDecidedAndOpen ends the report of a merge: what was decided, and what is still open.
-func (a Commands) printDecidedAndOpen(m repo.Merged, about mergeReport) {
+func (a Commands) printDecidedAndOpen(m repo.MergeResult, about mergeReport) {
 	a.noteDoubled(m)
 	a.printOverruled(m, about)
 	a.printDecided(m, about)
@@ -179,7 +179,7 @@ func (a Commands) printDecidedAndOpen(m repo.Merged, about mergeReport) {
 }
 
 // noteDoubled names rows that came though the target has them, under keys that are written differently.
-func (a Commands) noteDoubled(m repo.Merged) {
+func (a Commands) noteDoubled(m repo.MergeResult) {
 	for _, d := range m.Doubled {
 		a.UI.Note("two rows are %s, with keys that are written differently: aergo schema %s --merge-keys combines them",
 			cli.RowName(d.Table, d.Key), d.Table)
@@ -187,7 +187,7 @@ func (a Commands) noteDoubled(m repo.Merged) {
 }
 
 // printOpen says what is open on the target if that is more than the report has named.
-func (a Commands) printOpen(m repo.Merged, about mergeReport) {
+func (a Commands) printOpen(m repo.MergeResult, about mergeReport) {
 	named := uint64(len(m.Overruled))
 	for _, x := range m.Excluded {
 		if isOpen(x) {
@@ -231,7 +231,7 @@ func LeftOpen(n uint64) string {
 
 // printMergedWithConflicts is printMerged for people at a terminal when something was left out: it says
 // whose work stood in the way, and what to type next.
-func (a Commands) printMergedWithConflicts(ctx context.Context, r repo.API, m repo.Merged, about mergeReport) error {
+func (a Commands) printMergedWithConflicts(ctx context.Context, r repo.API, m repo.MergeResult, about mergeReport) error {
 	a.UI.Printf("%s\n\n", mergedLine(m, about))
 	list, err := r.InTheWay(ctx, m, cli.ExclusionRowsMax)
 	if err != nil {
@@ -244,7 +244,7 @@ func (a Commands) printMergedWithConflicts(ctx context.Context, r repo.API, m re
 }
 
 // nextStepHint is what to type after a merge that left something out.
-func nextStepHint(m repo.Merged, about mergeReport) string {
+func nextStepHint(m repo.MergeResult, about mergeReport) string {
 	if m.DryRun || about.refused {
 		into := about.into
 		if into != "" {
@@ -256,7 +256,7 @@ func nextStepHint(m repo.Merged, about mergeReport) string {
 }
 
 // mergedLine is the report in one line.
-func mergedLine(m repo.Merged, about mergeReport) string {
+func mergedLine(m repo.MergeResult, about mergeReport) string {
 	overruled := overruledPart(m, about)
 	if m.UpToDate {
 		if overruled != "" {

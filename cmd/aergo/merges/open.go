@@ -91,7 +91,7 @@ func resolveChoices(c repo.OpenCell) string {
 }
 
 // printOpenCells writes the cells that a merge leaves open: each value with who wrote it, and what to type.
-func (a Commands) printOpenCells(m repo.Merged, about mergeReport) {
+func (a Commands) printOpenCells(m repo.MergeResult, about mergeReport) {
 	shown, listed, before := "ours", "theirs", ""
 	switch {
 	case about.action == pushWords() && !about.followed:
@@ -161,7 +161,7 @@ func (a Commands) printGivenUp(title string, cells []repo.OpenCell) {
 }
 
 // printDecided writes what an order has given up, and what a merge has made of what others gave up.
-func (a Commands) printDecided(m repo.Merged, about mergeReport) {
+func (a Commands) printDecided(m repo.MergeResult, about mergeReport) {
 	title := "Taken back"
 	if m.DryRun || about.refused {
 		title = "Would be taken back"
@@ -180,7 +180,7 @@ type CellReportJSON struct {
 	Staying   []shape.Claim    `json:"staying,omitempty"`
 }
 
-func cellReportShape(m repo.Merged) CellReportJSON {
+func cellReportShape(m repo.MergeResult) CellReportJSON {
 	return CellReportJSON{
 		Cells: shape.OfOpenCells(m.Cells), CellCount: m.CellCount, GivenUp: shape.OfOpenCells(m.GivenUp),
 		TakenBack: shape.OfClaims(m.TakenBack, ""), Staying: shape.OfClaims(m.Staying, ""),

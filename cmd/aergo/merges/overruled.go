@@ -69,7 +69,7 @@ func showCommand(list []repo.Exclusion, into string) string {
 }
 
 // overruledPart says in mergedLine what stays excluded on the target; empty if nothing does.
-func overruledPart(m repo.Merged, about mergeReport) string {
+func overruledPart(m repo.MergeResult, about mergeReport) string {
 	n := cli.Number(len(m.Overruled))
 	switch {
 	case len(m.Overruled) == 0:
@@ -81,7 +81,7 @@ func overruledPart(m repo.Merged, about mergeReport) string {
 }
 
 // printOverruled lists what stays excluded on the target although the source applied it.
-func (a Commands) printOverruled(m repo.Merged, about mergeReport) {
+func (a Commands) printOverruled(m repo.MergeResult, about mergeReport) {
 	if len(m.Overruled) == 0 {
 		return
 	}
@@ -109,7 +109,7 @@ func (a Commands) printNeeds(list []repo.Need) {
 }
 
 // orderHint is the next command after an order that came to nothing.
-func orderHint(m repo.Merged) string {
+func orderHint(m repo.MergeResult) string {
 	switch {
 	case len(m.Overruled) > 0:
 		return replayCommand(m.Overruled) + " tries again what is excluded here"
@@ -125,7 +125,7 @@ func orderHint(m repo.Merged) string {
 
 // withStrictMergeHint gives a strict merge that was refused for what earlier decisions left out the
 // next command to type.
-func withStrictMergeHint(m repo.Merged, into string, err error) error {
+func withStrictMergeHint(m repo.MergeResult, into string, err error) error {
 	switch {
 	case len(m.Excluded) > 0:
 	case len(m.Cells) > 0 && (m.UpToDate || len(m.Overruled) > 0) && into == "":

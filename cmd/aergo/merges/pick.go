@@ -28,7 +28,7 @@ is excluded there, nothing is taken.`,
 		Args:    cli.ExpectArgs(1, 1),
 		RunE: func(c *cobra.Command, args []string) error {
 			return a.runOrder(c.Context(), mergeReport{what: args[0], action: pickWords()},
-				func(ctx context.Context, r repo.API) (repo.Merged, error) {
+				func(ctx context.Context, r repo.API) (repo.MergeResult, error) {
 					return r.CherryPick(ctx, args[0], message)
 				})
 		},
@@ -38,7 +38,7 @@ is excluded there, nothing is taken.`,
 }
 
 // runOrder runs an API call that brings transactions to a branch, and prints its report.
-func (a Commands) runOrder(ctx context.Context, about mergeReport, call func(context.Context, repo.API) (repo.Merged, error)) error {
+func (a Commands) runOrder(ctx context.Context, about mergeReport, call func(context.Context, repo.API) (repo.MergeResult, error)) error {
 	return a.WithRepository(ctx, func(r repo.API) error {
 		m, err := call(ctx, r)
 		if err != nil && !errors.Is(err, repo.ErrConflict) {
@@ -102,10 +102,10 @@ func (a Commands) revert(ctx context.Context, r repo.API, what, message string) 
 	if err != nil {
 		return err
 	}
-	return a.printReverted(what, repo.Reverted{Committed: done})
+	return a.printReverted(what, repo.RevertResult{Committed: done})
 }
 
-func (a Commands) printReverted(what string, done repo.Reverted) error {
+func (a Commands) printReverted(what string, done repo.RevertResult) error {
 	if a.UI.JSON {
 		out := RevertedJSON{CommittedJSON: cli.CommittedShape(done.Committed)}
 		for _, k := range done.Kept {

@@ -40,7 +40,7 @@ type SignedAnewJSON struct {
 	Changes     []shape.Difference `json:"changes"`
 }
 
-func replayedShape(done repo.Replayed) ReplayedJSON {
+func replayedShape(done repo.ReplayResult) ReplayedJSON {
 	out := ReplayedJSON{MergedJSON: mergedShape(done.Merged)}
 	for _, c := range done.Calls {
 		one := RenewalJSON{
@@ -51,7 +51,7 @@ func replayedShape(done repo.Replayed) ReplayedJSON {
 			one.Args = append(one.Args, shape.Value(arg))
 		}
 		if c.Why == "" {
-			did := shape.OfCalled(c.Did)
+			did := shape.OfCallResult(c.Did)
 			one.SignedAnewJSON = &SignedAnewJSON{shape.TxID(c.Transaction), did.Result, did.Events, did.Steps, did.Changes}
 		}
 		out.Calls = append(out.Calls, one)
@@ -71,7 +71,7 @@ func (a Commands) replay(ctx context.Context, req repo.ReplayRequest) error {
 	})
 }
 
-func (a Commands) printReplayed(done repo.Replayed, about mergeReport) error {
+func (a Commands) printReplayed(done repo.ReplayResult, about mergeReport) error {
 	if a.UI.JSON {
 		return a.UI.PrintJSON(replayedShape(done))
 	}
@@ -123,7 +123,7 @@ func formatCall(c *repo.Renewal) string {
 }
 
 // replayHint says what to type after a replay that has applied nothing.
-func replayHint(done repo.Replayed) string {
+func replayHint(done repo.ReplayResult) string {
 	at := slices.IndexFunc(done.Calls, func(c repo.Renewal) bool { return c.Why != "" })
 	if at < 0 {
 		return orderHint(done.Merged)

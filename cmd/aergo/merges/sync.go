@@ -37,7 +37,7 @@ type FetchedBranchJSON struct {
 	Block  object.Hash  `json:"block"`
 }
 
-func fetchedShape(f repo.Fetched) FetchedJSON {
+func fetchedShape(f repo.FetchResult) FetchedJSON {
 	out := FetchedJSON{
 		Remote: string(f.Remote), Branches: []FetchedBranchJSON{}, Tags: cli.TagShapes(f.Tags),
 		Conflicts: share.ConflictShapes(f.Conflicts), Transfer: cli.TransferShape(f.Transfer), Repaired: f.Repaired,
@@ -68,7 +68,7 @@ In a shallow clone, --depth and --unshallow also bring older blocks.`,
 			if deeper && branch != "" {
 				return cli.Usagef("leave out :"+string(branch), "fetch: --depth and --unshallow are about all branches of a remote")
 			}
-			return a.fetch(c.Context(), func(ctx context.Context, r repo.API) (repo.Fetched, error) {
+			return a.fetch(c.Context(), func(ctx context.Context, r repo.API) (repo.FetchResult, error) {
 				switch {
 				case all:
 					return r.Deepen(ctx, repo.DeepenRequest{Remote: remote, Depth: repo.Unshallow})
@@ -85,7 +85,7 @@ In a shallow clone, --depth and --unshallow also bring older blocks.`,
 	return c
 }
 
-func (a Commands) fetch(ctx context.Context, fetch func(context.Context, repo.API) (repo.Fetched, error)) error {
+func (a Commands) fetch(ctx context.Context, fetch func(context.Context, repo.API) (repo.FetchResult, error)) error {
 	return a.WithRepository(ctx, func(r repo.API) error {
 		f, err := fetch(ctx, r)
 		if err != nil {
@@ -119,7 +119,7 @@ func (a Commands) fetch(ctx context.Context, fetch func(context.Context, repo.AP
 }
 
 // noteRepaired says what was damaged here, and is no more.
-func (a Commands) noteRepaired(f repo.Fetched) {
+func (a Commands) noteRepaired(f repo.FetchResult) {
 	for _, line := range f.Repaired {
 		a.UI.Note("repaired %s", line)
 	}
@@ -262,7 +262,7 @@ func (a Commands) push(ctx context.Context, r repo.API, args []string, req repo.
 
 // pushWaitingError returns the error of a push that has arrived in a folder and not on its branch; nil for
 // any other.
-func pushWaitingError(p repo.Pushed, where string) error {
+func pushWaitingError(p repo.PushResult, where string) error {
 	if p.Left == "" {
 		return nil
 	}
@@ -272,7 +272,7 @@ func pushWaitingError(p repo.Pushed, where string) error {
 		remote.ErrWaits, p.Branch, where, p.Left))
 }
 
-func (a Commands) printPushed(p repo.Pushed, where string, refused bool) error {
+func (a Commands) printPushed(p repo.PushResult, where string, refused bool) error {
 	about := mergeReport{what: where, action: pushWords(), refused: refused, followed: !refused && (p.LocalMoved || p.Block == p.Source)}
 	switch {
 	case p.Created && !refused:

@@ -27,7 +27,7 @@ type DirectoryChangedJSON struct {
 }
 
 // DirectoryChangedShape returns the JSON of a change of the Directory.
-func DirectoryChangedShape(out repo.DirectoryChanged) DirectoryChangedJSON {
+func DirectoryChangedShape(out repo.DirectoryChangeResult) DirectoryChangedJSON {
 	return DirectoryChangedJSON{Block: out.Block, Height: out.Height, Batch: out.Batch}
 }
 

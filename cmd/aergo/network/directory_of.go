@@ -18,7 +18,7 @@ import (
 // one.
 type directoryAPI interface {
 	Directory(ctx context.Context) (repo.DirectoryInfo, error)
-	ChangeDirectory(ctx context.Context, req repo.DirectoryChange) (repo.DirectoryChanged, error)
+	ChangeDirectory(ctx context.Context, req repo.DirectoryChange) (repo.DirectoryChangeResult, error)
 }
 
 // addOfFlag gives commands the option to be about the Directory of another repository.

@@ -178,7 +178,7 @@ func (a Commands) checkCanApprove(d repo.DirectoryInfo, number uint64) error {
 	return nil
 }
 
-func (a Commands) printVoted(out repo.DirectoryChanged, m directory.Amendment, done string) error {
+func (a Commands) printVoted(out repo.DirectoryChangeResult, m directory.Amendment, done string) error {
 	s := shape.OfAmendment(m, a.Now())
 	next := ""
 	switch s.State {

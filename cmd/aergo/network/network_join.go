@@ -53,7 +53,7 @@ func (a Commands) joinNetwork(ctx context.Context, typed, dir string, depth uint
 	if err != nil {
 		return err
 	}
-	var made repo.Cloned
+	var made repo.CloneResult
 	var self member
 	var trust object.Hash
 	path, err := a.InNewRepository(ctx, dir, func(path string, opts repo.Options) error {

@@ -80,7 +80,7 @@ func (a Commands) changeKnownNetworks(ctx context.Context, change func(k *local.
 	if err != nil {
 		return err
 	}
-	return local.ChangeNetworks(ctx, home, "aergo "+a.Verb, change)
+	return local.ChangeNetworks(ctx, home, "aergo "+a.CommandName, change)
 }
 
 func (a Commands) listKnownNetworks() error {

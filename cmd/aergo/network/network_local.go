@@ -93,7 +93,7 @@ func (a Commands) runLocal(ctx context.Context, req localRequest) error {
 		return err
 	}
 	by := localnet.Program{Name: "aergo " + cli.Version(), Caller: a.Env.Options, User: func(u local.User) local.User {
-		u.Program, u.Verb, u.Args = "aergo "+cli.Version(), a.Verb, a.Args
+		u.Program, u.Verb, u.Args = "aergo "+cli.Version(), a.CommandName, a.Args
 		return a.Env.User(u)
 	}}
 	owner, private, err := a.ownIdentity(ctx, "")

@@ -95,7 +95,7 @@ func (a Commands) Resolve(ctx context.Context, n networkName) (*directory.Name, 
 	if err != nil {
 		return nil, err
 	}
-	var found repo.Resolved
+	var found repo.NameResolution
 	err = a.withTempFolder(func(folder string, opts repo.Options) error {
 		found, err = repo.ResolveName(ctx, cli.OpenFolder(folder), opts, network, n.String())
 		return err

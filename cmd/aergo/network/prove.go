@@ -143,9 +143,9 @@ func (a Commands) verifyProof(file string, trust lightclient.Trust) error {
 	}
 	t := a.UI.Table(ui.Column{}, ui.Column{})
 	switch {
-	case shown.Told != nil:
-		output := shape.OfTold(shown.Told)
-		t.Row("call", fmt.Sprintf("%s.%d", shown.Told.Batch, shown.Told.Index))
+	case shown.Call != nil:
+		output := shape.OfCallOutput(shown.Call)
+		t.Row("call", fmt.Sprintf("%s.%d", shown.Call.Batch, shown.Call.Index))
 		t.Row("  answered", ui.Clean(string(output.Answer)))
 		for _, e := range output.Events {
 			t.Row("  emitted", ui.Clean(e.String()))
@@ -185,8 +185,8 @@ func (a Commands) printProvenJSON(shown lightclient.ProofResult, trust TrustJSON
 	if shown.Final == nil {
 		out.Owner = &shape.Person{Name: shown.Owner.Name, Key: shape.PublicKey(shown.Owner)}
 	}
-	if shown.Told != nil {
-		output := shape.OfTold(shown.Told)
+	if shown.Call != nil {
+		output := shape.OfCallOutput(shown.Call)
 		out.Call = &output
 	}
 	if shown.Exists {

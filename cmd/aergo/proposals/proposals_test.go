@@ -43,9 +43,9 @@ func (d *fakeAPI) Branches(context.Context) ([]ref.Branch, ref.Name, error) {
 	return d.branches, "master", nil
 }
 
-func (d *fakeAPI) Fetch(_ context.Context, remote string, _ ref.Name) (repo.Fetched, error) {
+func (d *fakeAPI) Fetch(_ context.Context, remote string, _ ref.Name) (repo.FetchResult, error) {
 	d.fetched = append(d.fetched, remote)
-	return repo.Fetched{}, nil
+	return repo.FetchResult{}, nil
 }
 
 func (d *fakeAPI) Proposals(context.Context, proposal.Query) ([]proposal.Proposal, error) {

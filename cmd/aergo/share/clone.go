@@ -137,7 +137,7 @@ func (a Commands) clone(ctx context.Context, from, dir string, req repo.CloneReq
 	if err != nil {
 		return err
 	}
-	var made repo.Cloned
+	var made repo.CloneResult
 	path, err := a.InNewRepository(ctx, dir, func(path string, opts repo.Options) error {
 		r, cloned, err := repo.Clone(ctx, cli.OpenFolder(path), opts, req)
 		if errors.Is(err, repo.ErrNoRepository) {

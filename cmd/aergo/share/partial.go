@@ -25,7 +25,7 @@ func (a Commands) PrintLacking(p *repo.Partial) {
 }
 
 // PrintUnexecuted says that a clone has not executed its history yet, and whom it trusts meanwhile.
-func (a Commands) PrintUnexecuted(u *repo.Unexecuted) {
+func (a Commands) PrintUnexecuted(u *repo.UnexecutedBlocks) {
 	if u == nil {
 		return
 	}

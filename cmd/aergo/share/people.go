@@ -46,7 +46,7 @@ to branches of their own, NAME and NAME+..., where the push waits for somebody w
 			}
 
 			done := "Let " + args[0] + " in, who may " + may.String()
-			return a.changePeople(c.Context(), *remote, done, func(p *sharedfolder.People) (repo.DirectoryChanged, error) {
+			return a.changePeople(c.Context(), *remote, done, func(p *sharedfolder.People) (repo.DirectoryChangeResult, error) {
 				return p.Add(c.Context(), args[0], k, may)
 			})
 		},
@@ -65,7 +65,7 @@ in. They can read the folder, and damage it, as long as they are in its Unix gro
 		Args: cli.ExpectArgs(1, 1),
 		RunE: func(c *cobra.Command, args []string) error {
 			done := "Revoked the key of " + args[0] + ", who can read the folder until they leave its Unix group"
-			return a.changePeople(c.Context(), *remote, done, func(p *sharedfolder.People) (repo.DirectoryChanged, error) {
+			return a.changePeople(c.Context(), *remote, done, func(p *sharedfolder.People) (repo.DirectoryChangeResult, error) {
 				return p.Remove(c.Context(), args[0])
 			})
 		},
@@ -85,7 +85,7 @@ func (a Commands) withPeople(ctx context.Context, remote ref.Name, fn func(p *sh
 
 // changePeople makes a change, and says that it is done.
 func (a Commands) changePeople(
-	ctx context.Context, remote, done string, change func(p *sharedfolder.People) (repo.DirectoryChanged, error),
+	ctx context.Context, remote, done string, change func(p *sharedfolder.People) (repo.DirectoryChangeResult, error),
 ) error {
 	return a.withPeople(ctx, ref.Name(remote), func(p *sharedfolder.People) error {
 		out, err := change(p)

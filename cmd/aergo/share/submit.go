@@ -195,7 +195,7 @@ func (a Commands) followSubmission(ctx context.Context, f submitFlags) error {
 			return err
 		}
 		if a.UI.JSON {
-			return cmp.Or(a.UI.PrintJSON(shape.OfSubmitted(out)), f.exitError(out))
+			return cmp.Or(a.UI.PrintJSON(shape.OfSubmitResult(out)), f.exitError(out))
 		}
 		a.printSubmitted(out)
 		return f.exitError(out)
@@ -203,16 +203,16 @@ func (a Commands) followSubmission(ctx context.Context, f submitFlags) error {
 }
 
 // exitError is no if a promise was not kept or, when that matters, something is left out.
-func (f *submitFlags) exitError(out repo.Submitted) error {
+func (f *submitFlags) exitError(out repo.SubmitResult) error {
 	if out.Changed || f.strict && len(out.Exclusions()) > 0 {
 		return cli.ErrNo
 	}
 	return nil
 }
 
-func (a Commands) printSubmitted(s repo.Submitted) {
+func (a Commands) printSubmitted(s repo.SubmitResult) {
 	excluded := s.Exclusions()
-	counts := cli.Transactions(shape.OfSubmitted(s).Applied)
+	counts := cli.Transactions(shape.OfSubmitResult(s).Applied)
 	if len(excluded) > 0 {
 		counts += ", " + cli.Number(len(excluded)) + " excluded"
 	}
@@ -235,7 +235,7 @@ func (a Commands) printSubmitted(s repo.Submitted) {
 	if r := s.Receipt; r != nil {
 		a.UI.Detail("receipt %s by %s, on block %s behind %s",
 			r.ID.Short(), ui.Clean(cli.FormatIdentity(r.Producer)), r.Base.Block.Short(), cli.Count(r.Position, "batch", "batches"))
-		switch applied := cli.Transactions(shape.OfSubmitted(s).Receipt.Applied); {
+		switch applied := cli.Transactions(shape.OfSubmitResult(s).Receipt.Applied); {
 		case s.Changed && r.IsTimed():
 			a.UI.Note("at the time of its receipt the outcome was different: %s applied", applied)
 		case s.Changed:

@@ -20,7 +20,7 @@ import (
 // share.
 type LineJSON struct {
 	shape.Line
-	shape.Shared
+	shape.BatchSummary
 }
 
 // These bound what is read and not answered yet: enough to fill the next batch while one is under way.
@@ -130,7 +130,7 @@ func (a Commands) printLine(number int, out gather.Outcome, isFirst bool) error 
 	if a.UI.JSON {
 		line := LineJSON{Line: shape.OfLine(number, out)}
 		if isFirst {
-			line.Shared = shape.OfShared(out.Batch)
+			line.BatchSummary = shape.OfBatchSummary(out.Batch)
 		}
 		return a.UI.PrintJSON(line)
 	}

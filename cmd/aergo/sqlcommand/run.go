@@ -37,7 +37,7 @@ func run(ctx context.Context, r repo.API, to *ui.Streams, format string, req rep
 		if req.DryRun {
 			return nil
 		}
-		return to.PrintJSON(shape.OfExecuted(done))
+		return to.PrintJSON(shape.OfExecuteResult(done))
 	}
 	cli.NoteExceptions(to, done.Exceptions)
 	if format == "csv" {
@@ -78,7 +78,7 @@ func (c *cell) AppendText(dst []byte) []byte { return value.AppendPlain(dst, *c)
 func (c *cell) AppendJSON(dst []byte) []byte { return value.AppendJSON(dst, *c) }
 
 // printEffects says what has changed, a line for each statement, and how much is pending after the last.
-func printEffects(to *ui.Streams, done repo.Executed, dryRun bool) {
+func printEffects(to *ui.Streams, done repo.ExecuteResult, dryRun bool) {
 	cli.NoteGrown(to, done.Grown)
 	end := ""
 	if !dryRun && done.Branch != "" {

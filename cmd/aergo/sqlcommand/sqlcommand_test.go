@@ -29,8 +29,8 @@ func (d *fakeAPI) Query(_ context.Context, req repo.QueryRequest, fn func(repo.Q
 		fn(repo.QueryRow{Values: [][]byte{value.AppendInt(nil, 10), value.AppendText(nil, "a,b")}}))
 }
 
-func (d *fakeAPI) Execute(context.Context, repo.ExecuteRequest, func(repo.QueryRow) error) (repo.Executed, error) {
-	return repo.Executed{Prepared: repo.Prepared{Branch: "master", Transactions: 3, Pending: 4}, Effects: d.effects}, nil
+func (d *fakeAPI) Execute(context.Context, repo.ExecuteRequest, func(repo.QueryRow) error) (repo.ExecuteResult, error) {
+	return repo.ExecuteResult{Prepared: repo.PendingSummary{Branch: "master", Transactions: 3, Pending: 4}, Effects: d.effects}, nil
 }
 
 func open(t *testing.T, d repo.API) *terminal.Terminal {

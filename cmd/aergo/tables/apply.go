@@ -46,7 +46,7 @@ func (a Commands) apply(ctx context.Context, file string) error {
 			return cli.InFile(file, err)
 		}
 		if a.UI.JSON {
-			return a.UI.PrintJSON(shape.OfPrepared(p))
+			return a.UI.PrintJSON(shape.OfPendingSummary(p))
 		}
 		cli.NoteGrown(a.UI, p.Grown)
 		cli.NoteExceptions(a.UI, p.Exceptions)

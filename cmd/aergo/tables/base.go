@@ -30,7 +30,9 @@ func (a Commands) recordExport(ctx context.Context, r repo.API, path string, o e
 
 // importSince imports the differences between a file and the revision that it was written from, and reports
 // whether that revision is known.
-func (a Commands) importSince(ctx context.Context, r repo.API, in io.Reader, o importOptions) (done repo.Imported, known bool, err error) {
+func (a Commands) importSince(
+	ctx context.Context, r repo.API, in io.Reader, o importOptions,
+) (done repo.ImportResult, known bool, err error) {
 	file := o.files[0]
 	path, err := a.Path(file)
 	if err != nil || len(o.files) > 1 || file == "-" || o.Format == "" {

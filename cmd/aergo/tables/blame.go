@@ -43,7 +43,7 @@ func (a Commands) blame(ctx context.Context, tableName, key, at string) error {
 			if b.SignedByHost {
 				author += " (signed by the host)"
 			}
-			t.Item(shape.OfBlamed(b), b.Field, cli.Plain(b.Value), b.Block.Short(), cli.FormatTime(b.Time), author, cli.FirstLine(b.Note))
+			t.Item(shape.OfFieldBlame(b), b.Field, cli.Plain(b.Value), b.Block.Short(), cli.FormatTime(b.Time), author, cli.FirstLine(b.Note))
 		}
 		t.Close()
 		return nil

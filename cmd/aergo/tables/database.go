@@ -18,7 +18,7 @@ import (
 func (a Commands) updateDatabase(
 	ctx context.Context, r repo.API, db formats.Database, path string, names []string, o exportOptions,
 ) ([]uint64, error) {
-	update := func(path string) ([]formats.Updated, error) {
+	update := func(path string) ([]formats.UpdateResult, error) {
 		var tables []format.Output
 		for _, o.table = range names {
 			_, t := outputOf(ctx, r, o)
@@ -32,7 +32,7 @@ func (a Commands) updateDatabase(
 		}
 		return db.Update(ctx, path, tables...)
 	}
-	var all []formats.Updated
+	var all []formats.UpdateResult
 	var err error
 	if o.stated = cli.Replaceable(path); !o.stated {
 		err = writeViaTempFile(path, func(scratch string) (err error) {

@@ -133,7 +133,7 @@ func (a Commands) StageToDrop(ctx context.Context, r repo.API, tableName string)
 }
 
 // LeaveOut drops what is pending on one row. What was edited of it in a working file stays there.
-func (a Commands) LeaveOut(ctx context.Context, r repo.API, req repo.RestoreRequest) (done repo.Restored, err error) {
+func (a Commands) LeaveOut(ctx context.Context, r repo.API, req repo.RestoreRequest) (done repo.RestoreResult, err error) {
 	drop := func() (err error) {
 		done, err = r.Restore(ctx, req)
 		return err

@@ -20,7 +20,7 @@ import (
 // Add returns the command aergo add.
 func (a Commands) Add() *cobra.Command {
 	var req worktree.Request
-	var reading worktree.Reading
+	var reading worktree.ReadSettings
 	var untrack bool
 	c := &cobra.Command{
 		Use:   "add FILE|FOLDER...",
@@ -90,7 +90,7 @@ func (a Commands) withFiles(r repo.API, fn func(t *worktree.Tree) error) error {
 	if err != nil {
 		return err
 	}
-	t, err := worktree.Open(r, path, "aergo "+a.Verb)
+	t, err := worktree.Open(r, path, "aergo "+a.CommandName)
 	if err != nil {
 		return err
 	}
@@ -198,12 +198,12 @@ var writesFiles = map[string]bool{
 // WriteFiles brings the working files up to date after a command. The command has succeeded, so a failure
 // here is only a note.
 func (a Commands) WriteFiles(ctx context.Context, r repo.API) {
-	if !writesFiles[a.Verb] {
+	if !writesFiles[a.CommandName] {
 		return
 	}
 	err := a.withFiles(r, func(t *worktree.Tree) error {
-		t.Own = a.Verb == "restore" || a.Verb == "stash" || a.Verb == "undo"
-		if err := a.write(ctx, t); err != nil || a.Verb != "erase" && a.Verb != "pull" {
+		t.Own = a.CommandName == "restore" || a.CommandName == "stash" || a.CommandName == "undo"
+		if err := a.write(ctx, t); err != nil || a.CommandName != "erase" && a.CommandName != "pull" {
 			return err
 		}
 		return forgetErased(ctx, r, t)
@@ -393,7 +393,7 @@ func (a Commands) CloneFiles(ctx context.Context, path string, none bool) error 
 	if err != nil {
 		return err
 	}
-	t, err := worktree.Open(r, path, "aergo "+a.Verb)
+	t, err := worktree.Open(r, path, "aergo "+a.CommandName)
 	if err == nil {
 		if none {
 			err = t.Forget()

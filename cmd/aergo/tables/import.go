@@ -30,7 +30,7 @@ type importOptions struct {
 
 // ImportedJSON is what an import has changed, or would change.
 type ImportedJSON struct {
-	shape.Prepared
+	shape.PendingSummary
 	Table   string         `json:"table"`
 	Rows    uint64         `json:"rows"`
 	Added   uint64         `json:"added"`
@@ -164,7 +164,7 @@ func (a Commands) importFile(ctx context.Context, o importOptions) error {
 
 // convertDates makes dates of columns that have waited for their order. unchanged is the import's error,
 // which holds unless that changes something.
-func convertDates(ctx context.Context, r repo.API, o importOptions, done *repo.Imported, unchanged error) error {
+func convertDates(ctx context.Context, r repo.API, o importOptions, done *repo.ImportResult, unchanged error) error {
 	before := done.Changed
 	err := importer.ConvertDates(ctx, r, o.ImportRequest, done)
 	if err == nil && done.Changed == before {
@@ -232,10 +232,10 @@ func (r *multiFileReader) Close() error {
 	return all
 }
 
-func (a Commands) showImported(o importOptions, done repo.Imported) error {
+func (a Commands) showImported(o importOptions, done repo.ImportResult) error {
 	if a.UI.JSON {
 		out := ImportedJSON{
-			Prepared: shape.OfPrepared(done.Prepared), Table: o.Table, Rows: done.Rows,
+			PendingSummary: shape.OfPendingSummary(done.Prepared), Table: o.Table, Rows: done.Rows,
 			Added: done.Added, Changed: done.Changed, Removed: done.Removed,
 			Columns: []shape.Column{}, Notes: done.Notes, KeyFound: done.FoundKey != "",
 		}

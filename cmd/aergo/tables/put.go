@@ -103,7 +103,7 @@ func (a Commands) changeRow(ctx context.Context, tableName, key string, fields [
 		if a.UI.ErrIsTerminal && !a.UI.Quiet && spec.Code != table.Del {
 			a.noteNew(ctx, r, spec, key)
 		}
-		p, err := r.Apply(ctx, a.Verb, [][]table.Spec{{spec}})
+		p, err := r.Apply(ctx, a.CommandName, [][]table.Spec{{spec}})
 		if errors.Is(err, repo.ErrColumns) {
 			return cli.WithHint("aergo schema "+tableName+" shows the columns", unwrapSingle(err))
 		}
@@ -111,7 +111,7 @@ func (a Commands) changeRow(ctx context.Context, tableName, key string, fields [
 			return unwrapSingle(err)
 		}
 		if a.UI.JSON {
-			return a.UI.PrintJSON(shape.OfPrepared(p))
+			return a.UI.PrintJSON(shape.OfPendingSummary(p))
 		}
 		cli.NoteGrown(a.UI, p.Grown)
 		cli.NoteExceptions(a.UI, p.Exceptions)

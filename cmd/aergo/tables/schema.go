@@ -186,7 +186,7 @@ func (a Commands) setSchema(ctx context.Context, o schemaOptions) error {
 		if !ok || from == "" || to == "" {
 			return cli.Usagef("write OLD=NEW, as in balance=amount", "%q is not of the form OLD=NEW", word)
 		}
-		req.Rename = append(req.Rename, repo.Renaming{From: from, To: to})
+		req.Rename = append(req.Rename, repo.ColumnRename{From: from, To: to})
 	}
 	return a.WithRepository(ctx, func(r repo.API) error {
 		var err error
@@ -204,7 +204,7 @@ func (a Commands) setSchema(ctx context.Context, o schemaOptions) error {
 		for _, note := range slices.Concat(p.Lost, p.Read) {
 			a.UI.Note("%s", note)
 		}
-		out := shape.OfPrepared(p.Prepared)
+		out := shape.OfPendingSummary(p.Prepared)
 		if p.Transactions == 0 {
 			return a.UI.Result(out, "The schema of %s is unchanged\n", ui.Clean(o.table))
 		}

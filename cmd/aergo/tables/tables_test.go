@@ -62,14 +62,14 @@ func (d *fakeAPI) Get(_ context.Context, tableName, _, _ string) (repo.Row, erro
 	return repo.Row{Table: tableName, Key: []rowkey.Component{rowkey.Text("ada")}, Fields: fields}, nil
 }
 
-func (d *fakeAPI) Apply(_ context.Context, _ string, transactions [][]table.Spec) (repo.Prepared, error) {
+func (d *fakeAPI) Apply(_ context.Context, _ string, transactions [][]table.Spec) (repo.PendingSummary, error) {
 	d.applied = append(d.applied, transactions[0]...)
-	return repo.Prepared{Branch: "master", Transactions: 1, Pending: 1}, nil
+	return repo.PendingSummary{Branch: "master", Transactions: 1, Pending: 1}, nil
 }
 
-func (d *fakeAPI) ChangeSchema(_ context.Context, req repo.SchemaChange) (repo.SchemaChanged, error) {
+func (d *fakeAPI) ChangeSchema(_ context.Context, req repo.SchemaChange) (repo.SchemaChangeResult, error) {
 	d.changed = req
-	return repo.SchemaChanged{}, nil
+	return repo.SchemaChangeResult{}, nil
 }
 
 func (d *fakeAPI) Diff(_ context.Context, from, to, tableName string, fn func(repo.Difference) error) error {

@@ -204,8 +204,8 @@ func (k *kindInferrer) kindOfColumn(c *syntax.Column, tables []syntax.Source) la
 		if at < 0 {
 			break
 		}
-		if t := k.Tables[at]; t.Place(c.Name) >= 0 {
-			kind, _ := syntax.KindOf(t.Columns[t.Place(c.Name)].Type)
+		if t := k.Tables[at]; t.ColumnIndex(c.Name) >= 0 {
+			kind, _ := syntax.KindOf(t.Columns[t.ColumnIndex(c.Name)].Type)
 			return kind
 		}
 	}

@@ -156,7 +156,7 @@ func (p *parser) parseUnary() (Expr, error) {
 	x, err := p.parsePrimary()
 	for err == nil && p.accept("[") {
 		e := &Element{List: x}
-		if e.Place, err = p.parseExpr(); err == nil {
+		if e.Index, err = p.parseExpr(); err == nil {
 			err = p.expect("]")
 		}
 		x = e

@@ -58,7 +58,7 @@ func (p *parser) parseTableDefinition() (*lang.Table, error) {
 		return r.Kind == lang.RuleRequired || r.Kind == lang.RuleDefault
 	})
 	for _, name := range append(columnsOf(looking), t.Key...) {
-		if t.Columns[t.Place(name)].Type == "file" {
+		if t.Columns[t.ColumnIndex(name)].Type == "file" {
 			return nil, p.errorAt(at, "write a column of BYTES for file_hash(...) beside it",
 				"column %s holds files, which no key or rule but NOT NULL looks at", name)
 		}

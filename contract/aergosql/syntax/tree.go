@@ -109,8 +109,8 @@ type (
 		Query    *Query
 	}
 
-	// Element is List[Place].
-	Element struct{ List, Place Expr }
+	// Element is List[Index].
+	Element struct{ List, Index Expr }
 
 	// OwnFunction is a function of a formula's vocabulary.
 	OwnFunction struct {

@@ -65,7 +65,7 @@ func (x *Aggregate) Parts(fn func(Expr)) { Each(fn, x.Arg) }
 func (x *List) Parts(fn func(Expr)) { Each(fn, x.Elements...) }
 
 // Parts implements Expr.
-func (x *Element) Parts(fn func(Expr)) { Each(fn, x.List, x.Place) }
+func (x *Element) Parts(fn func(Expr)) { Each(fn, x.List, x.Index) }
 
 // QueryOf returns the query that an expression itself asks, nil for none.
 func QueryOf(x Expr) *Query {

@@ -181,7 +181,7 @@ func TestIdleMachinesEnd(t *testing.T) {
 }
 
 func TestManyCallsShareFewMachines(t *testing.T) {
-	pool := &Pool{turns: make(chan struct{}, 3)}
+	pool := &Pool{semaphore: make(chan struct{}, 3)}
 	var all sync.WaitGroup
 	for range 50 {
 		all.Go(func() {

@@ -13,7 +13,7 @@ const idleTime = 10 * time.Second
 // Pool starts machines when calls need them, and keeps them for a while. They end with this process at the
 // latest, since that closes their input. It is safe for concurrent use.
 type Pool struct {
-	turns chan struct{} // has an element for each machine that is open
+	semaphore chan struct{} // has an element for each machine that is open
 
 	mu         sync.Mutex
 	idle       []*Machine // the one that has worked last at the end
@@ -21,19 +21,19 @@ type Pool struct {
 }
 
 // NewPool returns a pool of at most four machines for each processor. It starts none yet.
-func NewPool() *Pool { return &Pool{turns: make(chan struct{}, 4*runtime.GOMAXPROCS(0))} }
+func NewPool() *Pool { return &Pool{semaphore: make(chan struct{}, 4*runtime.GOMAXPROCS(0))} }
 
 // Open returns an idle machine, starts one, or waits for one. The error wraps ErrMissing, ErrVersion or
 // ErrEnded.
 func (p *Pool) Open() (*Machine, error) {
-	p.turns <- struct{}{}
+	p.semaphore <- struct{}{}
 	if m := p.takeIdle(); m != nil {
 		return m, nil
 	}
 
 	m, err := start()
 	if err != nil {
-		<-p.turns
+		<-p.semaphore
 	}
 	return m, err
 }
@@ -55,7 +55,7 @@ func (p *Pool) takeIdle() *Machine {
 
 // Close takes a machine back. It is kept for another call if it is sound.
 func (p *Pool) Close(m *Machine) {
-	defer func() { <-p.turns }()
+	defer func() { <-p.semaphore }()
 	if m.broken != nil || m.jobs > 0 {
 		m.stop()
 		return

@@ -140,14 +140,14 @@ func (c call) predecessor(name string, e *Envelope) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	search := lang.Search{Key: []lang.Value{text(name)}, Order: []lang.SortKey{{Column: t.Place("number"), Descending: true}}}
+	search := lang.Search{Key: []lang.Value{text(name)}, Order: []lang.SortKey{{Column: t.ColumnIndex("number"), Descending: true}}}
 	for _, column := range [...]string{"in_order", "origin", "sender"} {
-		search.Where = append(search.Where, lang.Condition{Column: t.Place(column), Value: e.Row()[column]})
+		search.Where = append(search.Where, lang.Condition{Column: t.ColumnIndex(column), Value: e.Row()[column]})
 	}
 
 	var id lang.Value
 	err = c.Rows(t, search, func(row lang.Row) (more bool, err error) {
-		id, err = row.Value(t.Place("id"))
+		id, err = row.Value(t.ColumnIndex("id"))
 		return false, err
 	})
 	return id.Text(), err

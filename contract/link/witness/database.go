@@ -145,7 +145,7 @@ func readTable(r *object.Reader) *lang.Table {
 	t := &lang.Table{Name: r.Text(value.MaxNameBytes)}
 	for range r.Array(2*maxColumns) / 2 {
 		c := lang.Column{Name: r.Text(value.MaxNameBytes), Type: r.Text(value.MaxNameBytes)}
-		if t.Place(c.Name) >= 0 || !slices.Contains(strings.Fields("text integer decimal bool bytes list any"), c.Type) {
+		if t.ColumnIndex(c.Name) >= 0 || !slices.Contains(strings.Fields("text integer decimal bool bytes list any"), c.Type) {
 			r.Fail("a column is there twice, or has no type")
 		}
 		t.Columns = append(t.Columns, c)
@@ -153,7 +153,7 @@ func readTable(r *object.Reader) *lang.Table {
 
 	for range r.Array(len(t.Columns)) {
 		name := r.Text(value.MaxNameBytes)
-		if t.Place(name) < 0 || slices.Contains(t.Key, name) {
+		if t.ColumnIndex(name) < 0 || slices.Contains(t.Key, name) {
 			r.Fail("the key is not made of columns")
 		}
 		t.Key = append(t.Key, name)

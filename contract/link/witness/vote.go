@@ -165,9 +165,9 @@ func pruneStatements(c *builtin.Call, l *link.Link, t *Trust, proposer key.Publi
 		return err
 	}
 	var ids []lang.Value
-	own := lang.Condition{Column: table.Place("proposer"), Relation: lang.Equal, Value: link.Text(proposer.String())}
+	own := lang.Condition{Column: table.ColumnIndex("proposer"), Relation: lang.Equal, Value: link.Text(proposer.String())}
 	err = c.Rows(table, lang.Search{Key: []lang.Value{link.Text(l.Name)}, Where: []lang.Condition{own}}, func(r lang.Row) (bool, error) {
-		id, err := r.Value(table.Place("id"))
+		id, err := r.Value(table.ColumnIndex("id"))
 		ids = append(ids, id)
 		return true, err
 	})

@@ -23,7 +23,7 @@ type Chain struct {
 	delegates []key.Private
 	tree      *directorytree.Tree
 	history   directorytree.History
-	changes   []lightclient.Certified
+	changes   []lightclient.CertifiedHeader
 }
 
 // New returns a chain without blocks.
@@ -72,7 +72,7 @@ func (c *Chain) Add(tree *directorytree.Tree, next ...key.Private) *lightclient.
 	return f
 }
 
-func (c *Chain) add(content object.Hash, next []key.Private) lightclient.Certified {
+func (c *Chain) add(content object.Hash, next []key.Private) lightclient.CertifiedHeader {
 	keys := Keys(c.delegates)
 	h := consensus.Header{
 		Lineage: c.Lineage, Branch: c.Branch, Height: c.history.Size() + 1, Slot: c.history.Size() + 1, TimeMillis: 1000 * (c.history.Size() + 1),
@@ -82,7 +82,7 @@ func (c *Chain) add(content object.Hash, next []key.Private) lightclient.Certifi
 		h.Parent = c.Blocks[len(c.Blocks)-1]
 	}
 	raw := h.Encode()
-	out := lightclient.Certified{Raw: raw, Certificate: c.certify(&h, object.Sum(raw)), Keys: keys}
+	out := lightclient.CertifiedHeader{Raw: raw, Certificate: c.certify(&h, object.Sum(raw)), Keys: keys}
 	c.Blocks = append(c.Blocks, object.Sum(raw))
 	c.history = c.history.Append(object.Sum(raw))
 	if h.Delegates != h.NextDelegates {
@@ -104,7 +104,8 @@ func (c *Chain) certify(h *consensus.Header, id object.Hash) *consensus.Certific
 		return bytes.Compare(x[:], y[:])
 	})
 	for _, s := range signers[:consensus.Quorum(len(signers))] {
-		out.Signed = append(out.Signed, consensus.Signed{Key: s.Public(), Signature: s.Sign(consensus.DomainCertificate, h.Lineage, what)})
+		out.Signed = append(out.Signed,
+			consensus.DelegateSignature{Key: s.Public(), Signature: s.Sign(consensus.DomainCertificate, h.Lineage, what)})
 	}
 	return out
 }

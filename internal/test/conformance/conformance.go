@@ -35,7 +35,7 @@ func Run(t *testing.T, c Cluster) {
 	t.Run("survives a crash after it was condensed", func(t *testing.T) { c.survivesCrashes(t, true) })
 	t.Run("ignores rubbish", c.ignoresRubbish)
 	t.Run("joins from a state", c.joins)
-	t.Run("tells a driver what it needs", c.tellsDrivers)
+	t.Run("tells a driver what it needs", c.checkDriverMethods)
 }
 
 // node is one engine with its disk.
@@ -124,13 +124,13 @@ func (n *node) do(out consensus.Output) consensus.Input {
 			n.disk = n.engine.Records()
 		}
 		if !n.mute || len(n.own) == 0 {
-			return consensus.Synced{Write: out.Number}
+			return consensus.SyncResult{Write: out.Number}
 		}
 	case consensus.Send:
 		n.send(out)
 	case consensus.Produce:
 		if n.prompt && out.Rests && !n.hasWork {
-			return consensus.Built{}
+			return consensus.BuildResult{}
 		}
 		n.hasWork = false
 		h := out.Header
@@ -138,11 +138,11 @@ func (n *node) do(out consensus.Output) consensus.Input {
 		h.Operations = consensus.HashBody(out.Body)
 		raw := h.Encode()
 		n.own[object.Sum(raw)] = true
-		return consensus.Built{Raw: raw, Body: out.Body}
+		return consensus.BuildResult{Raw: raw, Body: out.Body}
 	case consensus.Execute:
 		n.blocks[out.Block.ID] = out.Block
 		if !n.blind {
-			return consensus.Executed{ID: out.Block.ID, Valid: true}
+			return consensus.ExecuteResult{ID: out.Block.ID, Valid: true}
 		}
 	}
 	return nil
@@ -218,7 +218,7 @@ func (l *lab) deliver() {
 				busy = true
 				for j, to := range l.nodes {
 					if j != i && (s.To == consensus.Everyone || int(s.To) == j+1) {
-						to.step(consensus.Received{From: consensus.Peer(i + 1), Message: s.Message})
+						to.step(consensus.Delivery{From: consensus.Peer(i + 1), Message: s.Message})
 					}
 				}
 			}
@@ -265,7 +265,7 @@ func (c Cluster) syncsBeforeItSends(t *testing.T) {
 			t.Errorf("node %d sent blocks that a crash would have made it forget", i)
 		}
 		n.mute = false
-		n.step(consensus.Synced{Write: n.writes})
+		n.step(consensus.SyncResult{Write: n.writes})
 	}
 	if built == 0 {
 		t.Fatal("nobody built anything")
@@ -340,18 +340,18 @@ func (c Cluster) ignoresRubbish(t *testing.T) {
 			rubbish = append(rubbish, consensus.Announce{Blocks: []*consensus.Block{bad}})
 			rubbish = append(rubbish, consensus.Note{Data: b.Raw, Blocks: []*consensus.Block{bad}, Signer: b.Producer, Signature: b.Seal})
 		}
-		same := consensus.Sealed{Raw: b.Raw, Seal: b.Seal}
+		same := consensus.SealedHeader{Raw: b.Raw, Seal: b.Seal}
 		rubbish = append(rubbish, consensus.Accuse{Evidence: consensus.Evidence{A: same, B: same}})
 	}
 	vote := consensus.Attestation{Height: before.FinalHeight, ID: before.Final, Signer: key.Public{1}}
 	rubbish = append(rubbish, nil, consensus.Accuse{}, consensus.Announce{},
 		consensus.Note{}, consensus.Want{}, consensus.PeerStatus{Vote: &vote}, vote)
 	for _, m := range rubbish {
-		n.step(consensus.Received{From: 2, Message: m})
+		n.step(consensus.Delivery{From: 2, Message: m})
 	}
-	n.step(consensus.Built{Raw: []byte{0x80}})
-	n.step(consensus.Executed{ID: before.Head, Valid: false})
-	n.step(consensus.Synced{Write: 1 << 60})
+	n.step(consensus.BuildResult{Raw: []byte{0x80}})
+	n.step(consensus.ExecuteResult{ID: before.Head, Valid: false})
+	n.step(consensus.SyncResult{Write: 1 << 60})
 	if n.status != before {
 		t.Fatalf("rubbish moved the node from %+v to %+v", before, n.status)
 	}
@@ -388,8 +388,8 @@ func (c Cluster) joins(t *testing.T) {
 	}
 }
 
-// tellsDrivers calls the methods of engines that drivers need beside Step.
-func (c Cluster) tellsDrivers(t *testing.T) {
+// checkDriverMethods calls the methods of engines that drivers need beside Step.
+func (c Cluster) checkDriverMethods(t *testing.T) {
 	l := c.start(t)
 	l.slots(0, c.Slots)
 	first, g := l.nodes[0], c.Protocol.Genesis()

@@ -45,7 +45,7 @@ func (l *Ledger) Insert(t *lang.Table, columns []string, values []lang.Value) er
 func (l *Ledger) Update(t *lang.Table, row lang.Row, columns []string, values []lang.Value) error {
 	changed := slices.Clone(row.(storedRow))
 	for i, name := range columns {
-		changed[t.Place(name)] = values[i]
+		changed[t.ColumnIndex(name)] = values[i]
 	}
 	l.rows[changed.id(t)] = changed
 	return nil
@@ -60,7 +60,7 @@ func (l *Ledger) Delete(t *lang.Table, row lang.Row) error {
 func (r storedRow) id(t *lang.Table) rowID {
 	var key []lang.Value
 	for _, name := range t.Key {
-		key = append(key, r[t.Place(name)])
+		key = append(key, r[t.ColumnIndex(name)])
 	}
 	return idOf(t, key)
 }

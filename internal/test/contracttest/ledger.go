@@ -151,7 +151,7 @@ func (l *Ledger) Put(table string, cells Cells) {
 	before, _ := l.rows[idOf(t, key)].(storedRow)
 	copy(row, before)
 	for name, v := range cells {
-		row[t.Place(name)] = Value(v)
+		row[t.ColumnIndex(name)] = Value(v)
 	}
 	l.rows[idOf(t, key)] = row
 }
@@ -166,7 +166,7 @@ func (l *Ledger) Cell(table, column string, key ...any) string {
 	if !ok {
 		return "no row"
 	}
-	return row[t.Place(column)].Plain()
+	return row[t.ColumnIndex(column)].Plain()
 }
 
 func idOf(t *lang.Table, key []lang.Value) rowID {

@@ -37,8 +37,8 @@ const (
 	minLeafMicroseconds = 20 // that are worth a leaf
 )
 
-// bed is a block on a machine, and what is known of it beforehand.
-type bed struct {
+// fixture is a block on a machine, and what is known of it beforehand.
+type fixture struct {
 	*workload.Machine
 	lists     *dtt.Lists
 	costs     []uint32 // in microseconds
@@ -47,8 +47,8 @@ type bed struct {
 	digest    uint64 // of the serial run
 }
 
-func newBed(ctx context.Context, lists *dtt.Lists, roundsPerMicrosecond int) (*bed, error) {
-	b := &bed{
+func newBed(ctx context.Context, lists *dtt.Lists, roundsPerMicrosecond int) (*fixture, error) {
+	b := &fixture{
 		Machine: workload.NewMachine(lists, workMicroseconds*roundsPerMicrosecond),
 		lists:   lists, costs: make([]uint32, lists.Len()),
 		options: dtt.Options{MinLeaf: minLeafMicroseconds},
@@ -68,14 +68,14 @@ func newBed(ctx context.Context, lists *dtt.Lists, roundsPerMicrosecond int) (*b
 }
 
 // span runs transactions one after another.
-func (b *bed) span(first, count int) {
+func (b *fixture) span(first, count int) {
 	for tx := first; tx < first+count; tx++ {
 		b.Run(tx)
 	}
 }
 
 // time resets the machine, runs a block on it and returns how long the run took.
-func (b *bed) time(run func() error) (time.Duration, error) {
+func (b *fixture) time(run func() error) (time.Duration, error) {
 	b.Reset()
 	start := time.Now()
 	err := run()
@@ -86,20 +86,20 @@ func (b *bed) time(run func() error) (time.Duration, error) {
 	return took, err
 }
 
-// workshop is what engines keep from one run to the next.
-type workshop struct {
+// engineCache is what engines keep from one run to the next.
+type engineCache struct {
 	pool    *dtt.Pool
 	planner dtt.Planner
 	checker dtt.Checker
 	engine  *optimistic.Engine[uint64]
 }
 
-func newWorkshop() *workshop {
-	return &workshop{pool: dtt.NewPool(workers), engine: optimistic.New[uint64](ledger{})}
+func newWorkshop() *engineCache {
+	return &engineCache{pool: dtt.NewPool(workers), engine: optimistic.New[uint64](ledger{})}
 }
 
 // run runs a block by an engine.
-func (w *workshop) run(ctx context.Context, e Engine, b *bed) error {
+func (w *engineCache) run(ctx context.Context, e Engine, b *fixture) error {
 	switch e {
 	case Serial:
 		b.span(0, b.lists.Len())

@@ -23,7 +23,7 @@ type Result struct {
 func Measure(ctx context.Context, load workload.Load, long time.Duration) (Result, error) {
 	r := Result{Load: load.Name, Best: map[Engine]time.Duration{}}
 	perMicrosecond := workload.PerMicrosecond()
-	var beds []*bed
+	var beds []*fixture
 	work, makespan := uint64(0), uint64(0)
 	for _, block := range load.Blocks {
 		b, err := newBed(ctx, block, perMicrosecond)

@@ -15,15 +15,15 @@ import (
 	"aergo/repo/store"
 )
 
-// packed is the forger's objects as they lie in packs.
-type packed struct {
+// packedForger is the forger's objects as they lie in packs.
+type packedForger struct {
 	source
 	t    *testing.T
 	head object.Hash
 }
 
 // Frames implements exchange.FrameSource.
-func (p packed) Frames(ctx context.Context, _ []object.Hash, _ int64, fn func([]byte) error) error {
+func (p packedForger) Frames(ctx context.Context, _ []object.Hash, _ int64, fn func([]byte) error) error {
 	disk, err := store.Open(faultfs.New(), store.Options{})
 	must.Do(p.t, err)
 	defer disk.Close()
@@ -49,7 +49,7 @@ type forgedRemote struct {
 	t *testing.T
 }
 
-func (r forgedRemote) Objects() repo.Source { return packed{source{r.f}, r.t, r.head} }
+func (r forgedRemote) Objects() repo.Source { return packedForger{source{r.f}, r.t, r.head} }
 func (r forgedRemote) Close() error         { return nil }
 
 // A clone that executes nothing takes some forgeries. It finds each before others get anything of it.

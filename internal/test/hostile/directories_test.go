@@ -56,7 +56,7 @@ func (f *forger) found() {
 	f.t.Helper()
 	n := directory.Network{SlotMillis: 1000, Seats: 3, TermRounds: 1, WindowRounds: 1, CertifyEvery: 1}
 	transactions, err := f.Directory.Specs(
-		directory.Change{Found: &directory.Founding{Network: n, Anchor: object.Hash{1}, Tokens: 1}},
+		directory.Change{Found: &directory.NetworkSpec{Network: n, Anchor: object.Hash{1}, Tokens: 1}},
 		directory.Change{Add: &directory.Identity{Name: "bob", Kind: directory.Client, Key: f.bob.Identity.Key}},
 		directory.Change{Grant: &directory.Grant{Subject: "bob", Pattern: "*", May: directory.Read}})
 	must.Do(f.t, err)

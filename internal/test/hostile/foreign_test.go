@@ -21,8 +21,8 @@ func TestForgedForeignBlocks(t *testing.T) {
 	v.run(t, plain(forgedForeign()))
 	// What a foreign block takes is looked at when it is merged, and not before.
 	twice := v.f.body(v.h.ours, func(d *draft) { d.body.Entries[0].Runs = []object.Run{{First: 1, Count: 1}, {First: 0, Count: 2}} })
-	before := standingOf(t, v.up)
-	if err := v.push(twice, nil); branch.FaultOf(err) != branch.FaultTwice || standingOf(t, v.up) != before {
+	before := takeSnapshot(t, v.up)
+	if err := v.push(twice, nil); branch.FaultOf(err) != branch.FaultTwice || takeSnapshot(t, v.up) != before {
 		t.Errorf("a transaction twice: %v", err)
 	}
 	v.sound(t)

@@ -24,8 +24,8 @@ type forgery struct {
 	make  func(f *forger, h *history) object.Hash // the head that is offered or pushed
 }
 
-// tampered is one that offers tags, too.
-type tampered struct {
+// tagForger is one that offers tags, too.
+type tagForger struct {
 	forgery
 	tags func(f *forger, h *history) []ref.Tag
 }
@@ -90,7 +90,7 @@ func (v *victims) push(head object.Hash, tags []ref.Tag) error {
 
 // run tries forgeries by fetch and by push. Each is refused in its own words, and changes
 // nothing.
-func (v *victims) run(t *testing.T, forgeries []tampered) {
+func (v *victims) run(t *testing.T, forgeries []tagForger) {
 	t.Helper()
 	words := map[branch.Fault]bool{}
 	for _, x := range forgeries {
@@ -103,7 +103,7 @@ func (v *victims) run(t *testing.T, forgeries []tampered) {
 			}
 			words[x.fault] = true
 			for way, attempt := range map[string]func(object.Hash, []ref.Tag) error{"fetch": v.fetch, "push": v.push} {
-				bobs, up := standingOf(t, v.bobs), standingOf(t, v.up)
+				bobs, up := takeSnapshot(t, v.bobs), takeSnapshot(t, v.up)
 				err := attempt(head, tags)
 				if got := string(branch.FaultOf(err)); err == nil || got != string(x.fault) {
 					t.Errorf("%s: fault %q, want %q: %v", way, got, string(x.fault), err)
@@ -115,10 +115,10 @@ func (v *victims) run(t *testing.T, forgeries []tampered) {
 				if k := problem.Of(t.Context(), err); k.Exit == problem.ExitBug || k.Code == "remote" {
 					t.Errorf("%s: nobody foresaw it: %v", way, err)
 				}
-				if got := standingOf(t, v.bobs); got != bobs {
+				if got := takeSnapshot(t, v.bobs); got != bobs {
 					t.Errorf("%s: bob's stands as %+v, before %+v", way, got, bobs)
 				}
-				if got := standingOf(t, v.up); got != up {
+				if got := takeSnapshot(t, v.up); got != up {
 					t.Errorf("%s: the repository stands as %+v, before %+v", way, got, up)
 				}
 			}
@@ -140,13 +140,13 @@ func (v *victims) sound(t *testing.T) {
 	for _, r := range []*repo.Repo{v.up, v.bobs} {
 		_, err := r.Verify(t.Context(), repo.VerifyRequest{All: true})
 		must.Do(t, err)
-		standingOf(t, r)
+		takeSnapshot(t, r)
 	}
 }
 
-func plain(forgeries []forgery) (all []tampered) {
+func plain(forgeries []forgery) (all []tagForger) {
 	for _, x := range forgeries {
-		all = append(all, tampered{forgery: x})
+		all = append(all, tagForger{forgery: x})
 	}
 	return all
 }

@@ -44,7 +44,7 @@ func forgedHeaders() []forgery {
 			say(b, object.Extension{ID: object.ExtensionFounding})
 		}),
 		ours("grounds without merge logic", branch.FaultExtensionForm, func(_ *forger, _ *history, b *object.Header) {
-			say(b, object.Extension{ID: object.ExtensionGrounds, Critical: true})
+			say(b, object.Extension{ID: object.ExtensionResolverBases, Critical: true})
 		}),
 		ours("founding that says nothing", branch.FaultFounding, func(_ *forger, _ *history, b *object.Header) {
 			say(b, object.Extension{ID: object.ExtensionFounding, Critical: true, Data: []byte{1}})
@@ -57,14 +57,16 @@ func forgedHeaders() []forgery {
 		forgery{"founding by logic that cannot be read", transfer.CodeInvalid, branch.FaultStateRoot, func(f *forger, h *history) object.Hash {
 			return f.header(f.founded("other"), func(b *object.Header) { b.State = f.head.Header.State })
 		}},
-		forgery{"grounds that are elsewhere", transfer.CodeInvalid, branch.FaultGrounds, func(f *forger, h *history) object.Hash {
+		forgery{"grounds that are elsewhere", transfer.CodeInvalid, branch.FaultResolverBases, func(f *forger, h *history) object.Hash {
 			return f.ruled(func(b *object.Header, _ branch.Block) {
-				say(b, object.Extension{ID: object.ExtensionGrounds, Critical: true, Data: object.AppendHash(object.AppendArray(nil, 1), h.third.ID)})
+				say(b, object.Extension{
+					ID: object.ExtensionResolverBases, Critical: true, Data: object.AppendHash(object.AppendArray(nil, 1), h.third.ID),
+				})
 			})
 		}},
-		forgery{"grounds that are none", transfer.CodeInvalid, branch.FaultGrounds, func(f *forger, h *history) object.Hash {
+		forgery{"grounds that are none", transfer.CodeInvalid, branch.FaultResolverBases, func(f *forger, h *history) object.Hash {
 			return f.ruled(func(b *object.Header, _ branch.Block) {
-				say(b, object.Extension{ID: object.ExtensionGrounds, Critical: true, Data: []byte{0}})
+				say(b, object.Extension{ID: object.ExtensionResolverBases, Critical: true, Data: []byte{0}})
 			})
 		}},
 		forgery{"other merge logic", transfer.CodeInvalid, branch.FaultResolver, func(f *forger, h *history) object.Hash {

@@ -116,7 +116,7 @@ func TestFloodsOfBytes(t *testing.T) {
 			return err
 		},
 	} {
-		up, bobs := standingOf(t, v.up), standingOf(t, v.bobs)
+		up, bobs := takeSnapshot(t, v.up), takeSnapshot(t, v.bobs)
 		out.asked, out.peak = 0, 0
 		before := heap()
 		err := attempt()
@@ -129,10 +129,10 @@ func TestFloodsOfBytes(t *testing.T) {
 		if grown > bound {
 			t.Errorf("%s: %d MiB in use", way, grown>>20)
 		}
-		if got := standingOf(t, v.up); got != up {
+		if got := takeSnapshot(t, v.up); got != up {
 			t.Errorf("%s: the repository stands as %+v, before %+v", way, got, up)
 		}
-		if got := standingOf(t, v.bobs); got != bobs {
+		if got := takeSnapshot(t, v.bobs); got != bobs {
 			t.Errorf("%s: bob's stands as %+v, before %+v", way, got, bobs)
 		}
 	}

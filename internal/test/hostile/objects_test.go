@@ -37,7 +37,7 @@ func bent(data []byte) []byte { return append(slices.Clone(data), 0) }
 
 // forgedObjects are about objects whose hashes are right, and whose bytes are not what they
 // are taken for.
-func forgedObjects() []tampered {
+func forgedObjects() []tagForger {
 	header := func(name string, code transfer.Code, fault branch.Fault, change func(f *forger, h *history, b *object.Header)) forgery {
 		return forgery{name, code, fault, func(f *forger, h *history) object.Hash {
 			return f.header(h.ours, func(b *object.Header) { change(f, h, b) })
@@ -108,7 +108,7 @@ func forgedObjects() []tampered {
 		"receipts":         func(h *history) object.Hash { return h.ours.Receipts },
 		"chunk of a batch": func(h *history) object.Hash { return h.oursBatch.Chunks[0].Hash },
 	} {
-		all = append(all, tampered{forgery: forgery{name + " that is withheld",
+		all = append(all, tagForger{forgery: forgery{name + " that is withheld",
 			transfer.CodeDamaged, branch.FaultMissing, func(f *forger, h *history) object.Hash {
 				f.withheld[what(h)] = true
 				return h.ours.ID
@@ -132,13 +132,13 @@ func (f *forger) chunked(h *history, chunk object.Hash) object.Hash {
 }
 
 // tagForgeries are tags at an honest block.
-func tagForgeries() []tampered {
+func tagForgeries() []tagForger {
 	tag := func(
 		name string, code transfer.Code, fault branch.Fault, by func(f *forger) branch.Signer, change func(
 			f *forger, h *history, t *object.Tag,
 		), bend func([]byte) []byte,
-	) tampered {
-		return tampered{forgery{name, code, fault, func(_ *forger, h *history) object.Hash { return h.merged.ID }},
+	) tagForger {
+		return tagForger{forgery{name, code, fault, func(_ *forger, h *history) object.Hash { return h.merged.ID }},
 			func(f *forger, h *history) []ref.Tag {
 				record := object.Tag{Lineage: f.Directory.Lineage, Name: "v1", Block: h.merged.ID, Tagger: f.ada.Identity, TimeMillis: f.tick()}
 				if change != nil {
@@ -155,7 +155,7 @@ func tagForgeries() []tampered {
 			}}
 	}
 	mallory := func(f *forger) branch.Signer { return f.mallory }
-	return []tampered{
+	return []tagForger{
 		tag("tag of who pretends", transfer.CodeSignature, branch.FaultTagSeal, mallory, nil, nil),
 		tag("tag of another name", transfer.CodeInvalid, branch.FaultTag, ada, func(_ *forger, _ *history, t *object.Tag) { t.Name = "v2" }, nil),
 		tag("tag of another block",

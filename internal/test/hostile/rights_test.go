@@ -30,8 +30,8 @@ func keyStates() []keyState {
 	return []keyState{"unknown", "current", "rotated", "revoked", "expired", "early"}
 }
 
-// manner is how somebody was permitted something.
-type manner string
+// grantKind is how somebody was permitted something.
+type grantKind string
 
 // guests serves the repositories of a world to peers that are named by their keys, by what the
 // Directories say.
@@ -46,7 +46,7 @@ func (g guests) Allow(ctx context.Context, peer, name string, verb transfer.Acti
 	if r == nil {
 		return fmt.Errorf("%w: there is no such repository", transfer.ErrDenied)
 	}
-	return daemon.Rights{}.Allow(ctx, r, daemon.Request{Who: g.keys[peer], Repository: name, Verb: verb, Branch: to})
+	return daemon.Rights{}.Allow(ctx, r, daemon.Request{Who: g.keys[peer], Repository: name, Action: verb, Branch: to})
 }
 
 // Repository implements transfer.Host.
@@ -67,7 +67,7 @@ type submittable struct {
 type guest struct {
 	name  string
 	may   directory.Permission
-	how   manner
+	how   grantKind
 	state keyState
 }
 
@@ -89,7 +89,7 @@ func TestRights(t *testing.T) {
 	w.server, err = transfer.NewServer(transfer.ServerOptions{Host: g, Spool: w.spool})
 	must.Do(t, err)
 	tried := 0
-	for _, how := range []manner{"name", "role", "anyone"} {
+	for _, how := range []grantKind{"name", "role", "anyone"} {
 		for _, may := range []directory.Permission{directory.None, directory.Read, directory.Propose, directory.Write, directory.Admin} {
 			if how == "anyone" && (may == directory.Propose || may == directory.Admin) {
 				continue // nobody can be permitted that
@@ -128,7 +128,7 @@ func (g guests) enlist(t *testing.T, r *repo.Repo, who guest) {
 	if who.state != "unknown" {
 		changes = append(changes, directory.Change{Add: identity})
 	}
-	subject := map[manner]string{"name": who.name, "role": directory.RolePrefix + "staff", "anyone": directory.Anyone}[who.how]
+	subject := map[grantKind]string{"name": who.name, "role": directory.RolePrefix + "staff", "anyone": directory.Anyone}[who.how]
 	if who.may != directory.None && (who.how != "name" || who.state != "unknown") {
 		changes = append(changes, directory.Change{Grant: &directory.Grant{Subject: subject, Pattern: "*", May: who.may}})
 	}
@@ -157,23 +157,23 @@ func (g guests) dial(who string, between func(transfer.Stream) transfer.Stream) 
 
 func plainly(s transfer.Stream) transfer.Stream { return s }
 
-// recorded keeps what comes by a stream.
-type recorded struct {
+// streamRecorder keeps what comes by a stream.
+type streamRecorder struct {
 	transfer.Stream
 	got *bytes.Buffer
 }
 
-func (r recorded) Read(b []byte) (int, error) {
+func (r streamRecorder) Read(b []byte) (int, error) {
 	n, err := r.Stream.Read(b)
 	r.got.Write(b[:n])
 	return n, err
 }
 
-// heard returns the bytes that somebody hears who may not know of a repository.
-func (g guests) heard(t *testing.T, who, name string) string {
+// responseBytes returns the bytes that somebody hears who may not know of a repository.
+func (g guests) responseBytes(t *testing.T, who, name string) string {
 	t.Helper()
 	var got bytes.Buffer
-	c, err := transfer.Open(t.Context(), g.dial(who, func(s transfer.Stream) transfer.Stream { return recorded{s, &got} }), name,
+	c, err := transfer.Open(t.Context(), g.dial(who, func(s transfer.Stream) transfer.Stream { return streamRecorder{s, &got} }), name,
 		transfer.ClientOptions{Spool: faultfs.New(), Attempts: -1, Wait: noWait})
 	if err == nil {
 		must.Do(t, c.Close())
@@ -212,7 +212,7 @@ func (g guests) try(t *testing.T, r *repo.Repo, name string, head object.Hash, w
 	denied("submit", counts >= directory.Write, err, repo.ErrNotPermitted)
 	if counts < directory.Read {
 		nothing := strings.Repeat("x", len(name)) // lengths tell nothing apart either
-		got, want := g.heard(t, who.name, name), g.heard(t, who.name, nothing)
+		got, want := g.responseBytes(t, who.name, name), g.responseBytes(t, who.name, nothing)
 		if strings.ReplaceAll(got, name, nothing) != want || !strings.Contains(got, name) {
 			t.Errorf("%s hears %q, and %q where there is nothing", who.name, got, want)
 		}

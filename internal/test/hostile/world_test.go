@@ -112,14 +112,14 @@ func apply(t testing.TB, r *repo.Repo, lines ...string) object.Hash {
 	return repotest.Commit(t, r, "work").Block
 }
 
-// standing is what a repository holds and where its branches and tags stand.
-type standing struct {
+// repoSnapshot is what a repository holds and where its branches and tags stand.
+type repoSnapshot struct {
 	objects uint64
 	refs    string
 }
 
-// standingOf checks that nothing in a repository is broken.
-func standingOf(t testing.TB, r *repo.Repo) standing {
+// takeSnapshot checks that nothing in a repository is broken.
+func takeSnapshot(t testing.TB, r *repo.Repo) repoSnapshot {
 	t.Helper()
 	report, err := r.Fsck(t.Context())
 	must.Do(t, err)
@@ -128,5 +128,5 @@ func standingOf(t testing.TB, r *repo.Repo) standing {
 	}
 	refs, err := r.Offer(t.Context())
 	must.Do(t, err)
-	return standing{report.Objects, fmt.Sprintf("%+v", refs)}
+	return repoSnapshot{report.Objects, fmt.Sprintf("%+v", refs)}
 }

@@ -37,8 +37,8 @@ const Owner = "ada"
 
 // Host implements service.Host.
 type Host struct {
-	// Book is the people, as a command on the host's machine sees them.
-	Book *people.Registry
+	// People is the people, as a command on the host's machine sees them.
+	People *people.Registry
 	// Edition is that of new repositories; nil is the newest.
 	Edition *uint64
 
@@ -66,7 +66,7 @@ type Host struct {
 // New returns a host that has no repository yet, and runs no service.
 func New(t testing.TB) *Host {
 	h := &Host{t: t, root: t.TempDir(), ring: repotest.Keyring(t, Owner), open: map[string]*repo.Repo{}}
-	h.Book = people.Open(h.root, people.Options{Own: h.ring})
+	h.People = people.Open(h.root, people.Options{Own: h.ring})
 	h.log = slog.New(slog.NewTextHandler(logWriter{h}, &slog.HandlerOptions{Level: slog.LevelDebug}))
 	t.Cleanup(func() {
 		h.Stop()
@@ -264,7 +264,7 @@ func (h *Host) Peek(ctx context.Context, name string, fn func(*repo.Repo) error)
 
 // UseAs implements service.Host. It signs for the people whose keys the book keeps.
 func (h *Host) UseAs(ctx context.Context, who object.Identity, name, verb string, fn func(*repo.Repo) error) error {
-	p, err := h.Book.ByKey(who.Key)
+	p, err := h.People.ByKey(who.Key)
 	if err != nil || p == nil {
 		return cmp.Or(err, repo.ErrNotPermitted)
 	}
@@ -272,7 +272,7 @@ func (h *Host) UseAs(ctx context.Context, who object.Identity, name, verb string
 	opts := h.options(name)
 	opts.Identity, opts.Who, opts.Args = who.Name, who.Name, []string{verb}
 	if p.Kept {
-		private, err := h.Book.PrivateKey(ctx, p)
+		private, err := h.People.PrivateKey(ctx, p)
 		if err != nil {
 			return err
 		}
@@ -300,7 +300,7 @@ func (h *Host) UseAPIAs(ctx context.Context, who object.Identity, name, verb str
 // Govern implements service.Host.
 func (h *Host) Govern(
 	ctx context.Context, who object.Identity, name string, req repo.DirectoryChange,
-) (out repo.DirectoryChanged, err error) {
+) (out repo.DirectoryChangeResult, err error) {
 	change := func(r *repo.Repo) (err error) {
 		out, err = r.ChangeDirectory(ctx, req)
 		return err

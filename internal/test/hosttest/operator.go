@@ -57,7 +57,7 @@ func (h *Host) Directory(name string) *directory.Directory {
 // Do changes the book.
 func (h *Host) Do(req people.Request) people.Result {
 	h.t.Helper()
-	done, err := h.Book.Do(h.t.Context(), "operator:"+Owner, req)
+	done, err := h.People.Do(h.t.Context(), "operator:"+Owner, req)
 	must.Do(h.t, err)
 	return done
 }

@@ -25,7 +25,7 @@ func (s gatewayHost) Open(_ context.Context, name string) (gateway.Repository, f
 }
 
 func (s gatewayHost) Authenticate(_ context.Context, token string) (object.Identity, error) {
-	p, err := s.h.Book.ByToken(token)
+	p, err := s.h.People.ByToken(token)
 	if p == nil {
 		return object.Identity{}, cmp.Or(err, gateway.ErrBadToken)
 	}

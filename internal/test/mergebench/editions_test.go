@@ -17,13 +17,13 @@ import (
 	"aergo/repo/ref"
 )
 
-// updated says when a branch was updated from the other one, before both are merged.
-type updated string
+// updateMode says when a branch was updated from the other one, before both are merged.
+type updateMode string
 
 const (
-	never   updated = "never"
-	before  updated = "ten times before its changes"
-	between updated = "ten times between its changes"
+	never   updateMode = "never"
+	before  updateMode = "ten times before its changes"
+	between updateMode = "ten times between its changes"
 )
 
 // updates is how often a branch is updated.
@@ -53,7 +53,7 @@ func (l *ledgers) update(r *repo.Repo) {
 
 // pullRequest makes a copy of a repository with two branches that change so many scattered rows each,
 // of which theirs has been updated from ours.
-func (l *ledgers) pullRequest(table string, when updated, n, count int) (folder string) {
+func (l *ledgers) pullRequest(table string, when updateMode, n, count int) (folder string) {
 	l.b.Helper()
 	folder = l.copyOf(table)
 	ctx := context.Background()
@@ -140,7 +140,7 @@ func BenchmarkMergeEditions(b *testing.B) {
 	l.edition = 0 // later ones go on from it, but not the other way round
 	table := l.table(n)
 	var report []string
-	for _, when := range []updated{never, before, between} {
+	for _, when := range []updateMode{never, before, between} {
 		b.Run(strings.ReplaceAll(string(when), " ", "-"), func(b *testing.B) {
 			l.b = b
 			var folders [branch.Edition + 1]string

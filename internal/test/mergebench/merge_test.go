@@ -51,7 +51,7 @@ const (
 func (s shape) sides(n, count int) [2]rows.Changes {
 	ours := rows.Changes{Rows: n, Count: count, Contiguous: s == contiguous}
 	theirs := ours
-	theirs.Side, theirs.Clash = rows.Right, s == clashing
+	theirs.Side, theirs.Conflict = rows.Right, s == clashing
 	return [2]rows.Changes{ours, theirs}
 }
 

@@ -22,7 +22,7 @@ func TestWhereTwoSidesEndApart(t *testing.T) {
 		if len(one.Entries) == 0 || len(other.Entries) == 0 {
 			continue
 		}
-		how := Merging{Mode: Exclude, Producer: "ada"}
+		how := MergeOptions{Mode: Exclude, Producer: "ada"}
 		a, b := Merge(one, other, how), Merge(other, one, how)
 		if len(a.Excluded)+len(b.Excluded) == 0 && !a.Block.State.Equal(b.Block.State) {
 			kinds := []string{string(one.Entries[0].Tx.Ops[0].Kind), string(other.Entries[0].Tx.Ops[0].Kind)}

@@ -76,8 +76,8 @@ func (b *Block) Account() map[ID]*Entry {
 	return out
 }
 
-// Standing returns the entries whose verdict stands, in the order of the chain.
-func (b *Block) Standing() []*Entry {
+// CurrentEntries returns the entries whose verdict stands, in the order of the chain.
+func (b *Block) CurrentEntries() []*Entry {
 	account := b.Account()
 	return slices.DeleteFunc(b.Decided(), func(e *Entry) bool { return account[e.Tx.ID] != e })
 }

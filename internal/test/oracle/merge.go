@@ -49,8 +49,8 @@ func (a *Answer) count(e *Entry) {
 	}
 }
 
-// Merging is who merges, and how.
-type Merging struct {
+// MergeOptions is who merges, and how.
+type MergeOptions struct {
 	Mode     Mode
 	Producer string
 	// MayStand says whether a block of a producer may stand in the target's own chain. Without
@@ -67,14 +67,14 @@ type Merging struct {
 //
 // A source that goes on from the target becomes its head, unless it decides otherwise what
 // the target has decided: then it is merged like any other, if there is anything to bring.
-func Merge(target, source *Block, how Merging) Answer {
+func Merge(target, source *Block, how MergeOptions) Answer {
 	overruled, disputed := disputes(target, source)
 	if target.Contains(source) {
 		return Answer{Block: target, UpToDate: true, Overruled: overruled}
 	}
 	here := target.Account()
 	var take []*Entry
-	for _, e := range source.Standing() {
+	for _, e := range source.CurrentEntries() {
 		if here[e.Tx.ID] == nil {
 			take = append(take, e)
 		}
@@ -141,7 +141,7 @@ func Disputed(a, b *Block) bool {
 // of the target's chain, and whether the two are Disputed.
 func disputes(target, source *Block) (overruled []*Entry, disputed bool) {
 	there := source.Account()
-	for _, e := range target.Standing() {
+	for _, e := range target.CurrentEntries() {
 		other := there[e.Tx.ID]
 		if other == nil || other.Verdict == e.Verdict || other.Verdict.isApplied() && e.Verdict.isApplied() {
 			continue
@@ -155,7 +155,7 @@ func disputes(target, source *Block) (overruled []*Entry, disputed bool) {
 }
 
 // mayStand says whether all blocks of the source's chain may stand in the target's.
-func (how *Merging) mayStand(target, source *Block) bool {
+func (how *MergeOptions) mayStand(target, source *Block) bool {
 	ours := map[*Block]bool{}
 	for _, b := range target.Chain() {
 		ours[b] = true

@@ -92,7 +92,7 @@ func TestRulesAsTheDocumentsStateThem(t *testing.T) {
 			if test.mode == "" {
 				test.mode = Exclude
 			}
-			got := Merge(ours, theirs, Merging{Mode: test.mode, Producer: "ada"})
+			got := Merge(ours, theirs, MergeOptions{Mode: test.mode, Producer: "ada"})
 			row := got.Block.State["r"]
 			if row["a"] != test.a || row["n"] != test.n || len(got.Excluded) != test.excluded || got.Noop != test.noop {
 				t.Errorf("r is %v, %d excluded, %d no-ops", row, len(got.Excluded), got.Noop)
@@ -100,7 +100,7 @@ func TestRulesAsTheDocumentsStateThem(t *testing.T) {
 			if got.Applied+len(got.Excluded) != len(test.theirs) {
 				t.Errorf("%d applied of %d", got.Applied, len(test.theirs))
 			}
-			if again := Merge(got.Block, theirs, Merging{Mode: test.mode}); !again.UpToDate {
+			if again := Merge(got.Block, theirs, MergeOptions{Mode: test.mode}); !again.UpToDate {
 				t.Error("merging again does something")
 			}
 		})
@@ -113,7 +113,7 @@ func TestNothingIsOverturned(t *testing.T) {
 	root := Root("root", "ada")
 	base := commit(t, root, "base", put("1"))
 	ours, theirs := commit(t, base, "ours", put("2")), commit(t, base, "theirs", put("3"))
-	how := Merging{Mode: Exclude, Producer: "ada"}
+	how := MergeOptions{Mode: Exclude, Producer: "ada"}
 	took := Merge(theirs, ours, how).Block
 	got := Merge(ours, took, how)
 	if got.FastForward || len(got.Excluded) != 1 || got.Block.State["r"]["a"] != "2" || !got.LeavesOut() {

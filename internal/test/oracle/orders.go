@@ -26,7 +26,7 @@ func Pick(head *Block, producer string, txs []*Tx) (Answer, error) {
 			}
 		}
 	}
-	for _, e := range head.Standing() {
+	for _, e := range head.CurrentEntries() {
 		if named[e] && e.Verdict == Excluded {
 			a.Overruled = append(a.Overruled, e)
 		}
@@ -71,7 +71,7 @@ func ExcludedHere(head *Block) []*Entry {
 // OpenHere returns the transactions that are excluded on a head in the order in which a
 // replay of all tries them: that of the chain.
 func OpenHere(head *Block) (txs []*Tx) {
-	for _, e := range head.Standing() {
+	for _, e := range head.CurrentEntries() {
 		if e.Verdict == Excluded {
 			txs = append(txs, e.Tx)
 		}

@@ -18,7 +18,7 @@ func Revert(head *Block, txs []*Tx) (*Draft, error) {
 		}
 		chosen[tx.ID] = true
 	}
-	standing := head.Standing()
+	standing := head.CurrentEntries()
 	slices.Reverse(standing)
 	d := NewDraft(head.State)
 	for _, e := range standing {

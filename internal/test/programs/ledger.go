@@ -17,10 +17,10 @@ import (
 type Ledger struct {
 	By     string // who calls
 	Events []string
-	// Touched notes what is asked for. With Foresees nothing else is done.
-	Touched  []Touch
-	Foresees bool
-	Reached  func(line int) // may be nil
+	// Touched notes what is asked for. With IsPredicting nothing else is done.
+	Touched      []Touch
+	IsPredicting bool
+	Reached      func(line int) // may be nil
 
 	self   lang.Program
 	tables []*lang.Table
@@ -62,8 +62,8 @@ func (m *Ledger) Run(function string, args []lang.Value, steps int) (lang.Value,
 
 // Predict leaves in Touched what a function of the program may touch.
 func (m *Ledger) Predict(function string, args []lang.Value) (known bool, steps int, err error) {
-	m.Foresees, m.Touched = true, nil
-	defer func() { m.Foresees = false }()
+	m.IsPredicting, m.Touched = true, nil
+	defer func() { m.IsPredicting = false }()
 	in := lang.Invocation{Function: m.self.Describe().Function(function), Args: args, Steps: lang.PredictionSteps}
 	known, steps, err = m.self.(lang.Predictor).Predict(m, in)
 	if errors.Is(err, errAnything) {
@@ -113,7 +113,7 @@ func (m *Ledger) find(t *lang.Table, key []lang.Value) (int, bool) {
 func (m *Ledger) Rows(t *lang.Table, s lang.Search, fn func(lang.Row) (bool, error)) error {
 	m.note("read", t, s.Key)
 	found := slices.DeleteFunc(slices.Clone(m.rows[t.Name]), func(r memoryRow) bool {
-		return m.Foresees || lang.CompareAll(r.key[:len(s.Key)], s.Key) != 0 ||
+		return m.IsPredicting || lang.CompareAll(r.key[:len(s.Key)], s.Key) != 0 ||
 			slices.ContainsFunc(s.Where, func(c lang.Condition) bool { return !c.IsMetBy(r.values[c.Column]) })
 	})
 	for _, o := range slices.Backward(s.Order) {
@@ -137,20 +137,20 @@ func (m *Ledger) Rows(t *lang.Table, s lang.Search, fn func(lang.Row) (bool, err
 func (m *Ledger) Insert(t *lang.Table, columns []string, values []lang.Value) error {
 	r := memoryRow{values: make([]lang.Value, len(t.Columns))}
 	for i, c := range columns {
-		if t.Place(c) < 0 {
+		if t.ColumnIndex(c) < 0 {
 			return lang.Refuse("table %s has no column %s", t.Name, c)
 		}
-		r.values[t.Place(c)] = values[i]
+		r.values[t.ColumnIndex(c)] = values[i]
 	}
 	for _, k := range t.Key {
-		if v := r.values[t.Place(k)]; !m.Foresees || v.IsKnown() {
+		if v := r.values[t.ColumnIndex(k)]; !m.IsPredicting || v.IsKnown() {
 			r.key = append(r.key, v)
 		} else {
 			break
 		}
 	}
 	m.note("write", t, r.key)
-	if m.Foresees {
+	if m.IsPredicting {
 		return nil
 	}
 	i, there := m.find(t, r.key)
@@ -172,13 +172,13 @@ func (m *Ledger) keyOf(row lang.Row) []lang.Value {
 func (m *Ledger) Update(t *lang.Table, row lang.Row, columns []string, values []lang.Value) error {
 	key := m.keyOf(row)
 	m.note("write", t, key)
-	if m.Foresees {
+	if m.IsPredicting {
 		return nil
 	}
 	i, _ := m.find(t, key)
 	r := memoryRow{key, slices.Clone(m.rows[t.Name][i].values)}
 	for j, c := range columns {
-		r.values[t.Place(c)] = values[j]
+		r.values[t.ColumnIndex(c)] = values[j]
 	}
 	m.rows[t.Name][i] = r
 	return nil
@@ -188,7 +188,7 @@ func (m *Ledger) Update(t *lang.Table, row lang.Row, columns []string, values []
 func (m *Ledger) Delete(t *lang.Table, row lang.Row) error {
 	key := m.keyOf(row)
 	m.note("write", t, key)
-	if m.Foresees {
+	if m.IsPredicting {
 		return nil
 	}
 	i, _ := m.find(t, key)
@@ -211,7 +211,7 @@ func (m *Ledger) Call(contract, function string, args []lang.Value, limit int) (
 	m.depth++
 	defer func() { m.depth-- }()
 	in := lang.Invocation{Function: f, Args: args, Steps: limit, Depth: m.depth}
-	if !m.Foresees {
+	if !m.IsPredicting {
 		return m.self.Run(m, in)
 	}
 	known, steps, err := m.self.(lang.Predictor).Predict(m, in)
@@ -226,7 +226,7 @@ func (m *Ledger) Self() lang.Value { return lang.OfText("contract:self") }
 
 // Block implements lang.Ledger.
 func (m *Ledger) Block() (height, time lang.Value) {
-	if m.Foresees {
+	if m.IsPredicting {
 		return lang.OfUnknown(), lang.OfUnknown()
 	}
 	return lang.OfInt(7), lang.OfInt(1_700_000_005_000)
@@ -235,7 +235,7 @@ func (m *Ledger) Block() (height, time lang.Value) {
 // Member implements lang.Ledger.
 func (m *Ledger) Member(name string) lang.Member {
 	switch {
-	case m.Foresees:
+	case m.IsPredicting:
 		return lang.Member{Key: lang.OfUnknown(), Roles: lang.OfUnknown(), Permission: lang.OfUnknown()}
 	case name != "ada":
 		return lang.Member{}
@@ -258,7 +258,7 @@ func (m *Ledger) Mark() lang.Mark {
 func (m *Ledger) Keep(at lang.Mark) (int, error) {
 	for _, t := range m.tables {
 		for _, r := range m.rows[t.Name] {
-			if c := t.Place("stock"); c >= 0 && r.values[c].Number().Sign() < 0 {
+			if c := t.ColumnIndex("stock"); c >= 0 && r.values[c].Number().Sign() < 0 {
 				return 5, lang.Refuse("%s: check (stock >= 0) does not hold", t.Name)
 			}
 		}

@@ -69,21 +69,21 @@ func (p *player) undone(ctx context.Context, i int, head object.Hash) (steps []t
 	return steps, edits, err
 }
 
-// place names a row of a history.
-type place struct{ table, key string }
+// rowID names a row of a history.
+type rowID struct{ table, key string }
 
 // threeWay compares the outcome of a merge with a three-way merge by cell.
 func (p *player) threeWay(ctx context.Context, base, ours, theirs, merged object.Hash) (Cells, error) {
 	var cells Cells
-	want := map[place]Row{}
-	conflict := map[place]bool{}
+	want := map[rowID]Row{}
+	conflict := map[rowID]bool{}
 	err := p.changed(ctx, p.history, base, theirs, func(t *Table, b, th Row) error {
 		o, err := p.row(ctx, t, b.Key, ours)
 		if err != nil {
 			return err
 		}
 		row, clean := mergeCells(&b, &o, &th)
-		at := place{t.Name, b.Key.String()}
+		at := rowID{t.Name, b.Key.String()}
 		if !clean {
 			conflict[at] = true
 			cells.Conflicts++
@@ -100,7 +100,7 @@ func (p *player) threeWay(ctx context.Context, base, ours, theirs, merged object
 		return cells, err
 	}
 	err = p.changed(ctx, p.history, ours, merged, func(t *Table, _, got Row) error {
-		at := place{t.Name, got.Key.String()}
+		at := rowID{t.Name, got.Key.String()}
 		if _, known := want[at]; !known && !conflict[at] {
 			cells.Differ = append(cells.Differ, t.Name+" "+at.key)
 		}

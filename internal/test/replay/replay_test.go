@@ -49,7 +49,7 @@ func replayed(t testing.TB, fs billy.Filesystem, h *History, workers int) *Repor
 
 // verified opens a repository as somebody who has no key of it would, and executes all its
 // blocks again.
-func verified(t testing.TB, fs billy.Filesystem) repo.Verified {
+func verified(t testing.TB, fs billy.Filesystem) repo.VerifyResult {
 	t.Helper()
 	r, err := repo.Open(fs, repo.Options{Workers: 2})
 	must.Do(t, err)
@@ -59,8 +59,8 @@ func verified(t testing.TB, fs billy.Filesystem) repo.Verified {
 	return v
 }
 
-// expected is what is known of a case beforehand.
-type expected struct {
+// expectation is what is known of a case beforehand.
+type expectation struct {
 	folder       string
 	commits      int
 	branches     int
@@ -72,8 +72,8 @@ type expected struct {
 
 // histories returns what each comes to. A no-op is what the target has already, or what a branch deletes
 // again before it is merged.
-func histories() map[string]expected {
-	all := map[string]expected{"multicodec": {
+func histories() map[string]expectation {
+	all := map[string]expectation{"multicodec": {
 		folder: shipped, commits: 224, branches: 16, transactions: 2435,
 		totals: Totals{Merges: 19, LinesClash: 4, Clean: 19, Applied: 741, Noop: 47, HandEdits: 5},
 		edited: map[int]int{77: 4, 91: 1},
@@ -82,12 +82,12 @@ func histories() map[string]expected {
 	if folder == "" {
 		return all
 	}
-	all["disposable-domains"] = expected{
+	all["disposable-domains"] = expectation{
 		folder: filepath.Join(folder, "disposable-domains"), commits: 915, branches: 72, transactions: 11054,
 		totals: Totals{Merges: 77, LinesClash: 7, Clean: 77, Applied: 2335, Noop: 264, HandEdits: 407},
 		edited: map[int]int{40: 407},
 	}
-	all["simple-icons"] = expected{
+	all["simple-icons"] = expectation{
 		folder: filepath.Join(folder, "simple-icons"), commits: 5135, branches: 99, transactions: 7689,
 		totals:   Totals{Merges: 175, LinesClash: 13, CellsClash: 2, Clean: 173, Applied: 2712, Noop: 136, Excluded: 2, HandEdits: 4},
 		excluded: map[int]int{444: 1, 464: 1},
@@ -120,7 +120,7 @@ func TestHistories(t *testing.T) {
 	}
 }
 
-func (want *expected) check(t *testing.T, got *Report) {
+func (want *expectation) check(t *testing.T, got *Report) {
 	t.Helper()
 	if got.Commits != want.commits || got.Branches != want.branches || got.Transactions != want.transactions {
 		t.Errorf("%d commits on %d branches with %d transactions, want %d, %d and %d",

@@ -26,7 +26,7 @@ type Report struct {
 // Merge says what became of one merge.
 type Merge struct {
 	Commit     int
-	Account    repo.Merged
+	Account    repo.MergeResult
 	KnownAs    MergeFacts // what the history says of it
 	BasesAgree bool       // the repository finds the bases that the history names
 	Cells      Cells

@@ -144,7 +144,7 @@ func signed(t testing.TB, who string, s repo.Submission, b *object.Batch) repo.S
 }
 
 // Submit has a repository accept a submission, and checks its receipt.
-func Submit(t testing.TB, r *repo.Repo, s repo.Submission) repo.Submitted {
+func Submit(t testing.TB, r *repo.Repo, s repo.Submission) repo.SubmitResult {
 	t.Helper()
 	out, err := r.Submit(t.Context(), s)
 	must.Do(t, err)

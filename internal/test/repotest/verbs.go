@@ -22,7 +22,7 @@ func PutLine(key string, n int) string {
 }
 
 // Apply prepares operations.
-func Apply(t testing.TB, r repo.API, lines ...string) repo.Prepared {
+func Apply(t testing.TB, r repo.API, lines ...string) repo.PendingSummary {
 	t.Helper()
 	p, err := r.ApplyLines(t.Context(), Lines(lines...))
 	must.Do(t, err)
@@ -30,7 +30,7 @@ func Apply(t testing.TB, r repo.API, lines ...string) repo.Prepared {
 }
 
 // Commit signs what is prepared.
-func Commit(t testing.TB, r repo.API, message string) repo.Committed {
+func Commit(t testing.TB, r repo.API, message string) repo.CommitResult {
 	t.Helper()
 	c, err := r.Commit(t.Context(), repo.CommitRequest{Message: message})
 	must.Do(t, err)
@@ -97,7 +97,7 @@ func Verify(t testing.TB, r repo.API) {
 }
 
 // Sound executes every block again, and fails the test if a check finds a fault.
-func Sound(t testing.TB, r repo.API) repo.Verified {
+func Sound(t testing.TB, r repo.API) repo.VerifyResult {
 	t.Helper()
 	v, err := r.Verify(t.Context(), repo.VerifyRequest{All: true})
 	must.Do(t, err)

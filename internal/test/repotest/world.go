@@ -95,7 +95,7 @@ func (w *World) Clone(from, path, who string) *repo.Repo {
 }
 
 // CloneOf makes any clone at a path.
-func (w *World) CloneOf(path, who string, req repo.CloneRequest) (*repo.Repo, repo.Cloned) {
+func (w *World) CloneOf(path, who string, req repo.CloneRequest) (*repo.Repo, repo.CloneResult) {
 	w.T.Helper()
 	r, c, err := w.TryClone(path, who, req)
 	must.Do(w.T, err)
@@ -103,7 +103,7 @@ func (w *World) CloneOf(path, who string, req repo.CloneRequest) (*repo.Repo, re
 }
 
 // TryClone is CloneOf for what may fail.
-func (w *World) TryClone(path, who string, req repo.CloneRequest) (*repo.Repo, repo.Cloned, error) {
+func (w *World) TryClone(path, who string, req repo.CloneRequest) (*repo.Repo, repo.CloneResult, error) {
 	fs := w.Folder()
 	w.locks[path] = lock.NewMemory(path)
 	r, c, err := repo.Clone(w.T.Context(), fs, w.Options(who, path), req)
@@ -115,7 +115,7 @@ func (w *World) TryClone(path, who string, req repo.CloneRequest) (*repo.Repo, r
 }
 
 // Change changes a repository's Directory.
-func (w *World) Change(r repo.API, changes ...directory.Change) repo.DirectoryChanged {
+func (w *World) Change(r repo.API, changes ...directory.Change) repo.DirectoryChangeResult {
 	w.T.Helper()
 	out, err := r.ChangeDirectory(w.T.Context(), repo.DirectoryChange{Changes: changes})
 	must.Do(w.T, err)

@@ -25,8 +25,8 @@ type Changes struct {
 	// Contiguous changes one run of neighbours; otherwise they lie all over the table.
 	Contiguous bool
 	Side       Side
-	// Clash makes both sides change the same rows, each to a value of its own.
-	Clash bool
+	// Conflict makes both sides change the same rows, each to a value of its own.
+	Conflict bool
 	// Round makes changes of the same rows differ from those of other rounds.
 	Round int
 }
@@ -34,7 +34,7 @@ type Changes struct {
 // row returns the i-th row that changes, ascending in i.
 func (c Changes) row(i int) int {
 	side := c.Side
-	if c.Clash {
+	if c.Conflict {
 		side = Left
 	}
 	if c.Contiguous {

@@ -62,7 +62,7 @@ func TestChangesTouchWhatTheyPromise(t *testing.T) {
 		left := Changes{Rows: c.rows, Count: c.count, Contiguous: c.contiguous}
 		right, clash := left, left
 		right.Side = Right
-		clash.Side, clash.Clash = Right, true
+		clash.Side, clash.Conflict = Right, true
 		touched := map[int]bool{}
 		for i := range c.count {
 			row := left.row(i)

@@ -46,7 +46,7 @@ func (c *cluster) filter(_ *world, host int, s consensus.Send) []consensus.Send 
 }
 
 // build makes the block that an engine asks for. Faulty hosts make another, or none.
-func (c *cluster) build(w *world, host int, p consensus.Produce) *consensus.Built {
+func (c *cluster) build(w *world, host int, p consensus.Produce) *consensus.BuildResult {
 	switch c.of(host).fault {
 	case withholding:
 		if w.rng.IntN(2) == 0 {
@@ -64,14 +64,14 @@ func (c *cluster) build(w *world, host int, p consensus.Produce) *consensus.Buil
 		}
 		h := p.Header
 		h.Operations = consensus.HashBody(p.Body)
-		return &consensus.Built{Raw: h.Encode(), Body: p.Body}
+		return &consensus.BuildResult{Raw: h.Encode(), Body: p.Body}
 	}
 	c.built++
 	h := p.Header
 	h.Content = object.Sum(fmt.Appendf(nil, "content %d of host %d", c.built, host))
 	body := c.operations(w, p.Body)
 	h.Operations = consensus.HashBody(body)
-	return &consensus.Built{Raw: h.Encode(), Body: body}
+	return &consensus.BuildResult{Raw: h.Encode(), Body: body}
 }
 
 // busy says whether a host has something to put into a block. Once the network has healed
@@ -171,21 +171,21 @@ func (c *cluster) frame(w *world) (key.Public, *consensus.Evidence) {
 		return key.Public{}, nil
 	}
 	b := w.blocks[id]
-	a := consensus.Sealed{Raw: b.Raw, Seal: b.Seal}
+	a := consensus.SealedHeader{Raw: b.Raw, Seal: b.Seal}
 	forged := b.Header
 	forged.Content = object.Sum([]byte("what it never said"))
 	if w.rng.IntN(3) == 0 {
 		return b.Producer, &consensus.Evidence{A: a, B: a}
 	}
-	return b.Producer, &consensus.Evidence{A: a, B: consensus.Sealed{Raw: forged.Encode(), Seal: b.Seal}}
+	return b.Producer, &consensus.Evidence{A: a, B: consensus.SealedHeader{Raw: forged.Encode(), Seal: b.Seal}}
 }
 
 // found hears of convictions and certificates.
 func (c *cluster) found(w *world, host int, out consensus.Output) {
 	switch out := out.(type) {
-	case consensus.HeadChanged:
+	case consensus.HeadEvent:
 		c.compare(w, host, out.ID)
-	case consensus.Convicted:
+	case consensus.ConvictionEvent:
 		h, err := consensus.DecodeHeader(out.Evidence.A.Raw)
 		if err != nil {
 			w.wrong("host %d: evidence that cannot be read: %v", host, err)
@@ -201,7 +201,7 @@ func (c *cluster) found(w *world, host int, out consensus.Output) {
 				w.wrong("host %d: convicts delegate %d, who is honest", host, i)
 			}
 		}
-	case consensus.Certified:
+	case consensus.CertificateEvent:
 		cert := out.Certificate
 		w.noteHash('z', host, cert.ID)
 		if c.honest(host) {

@@ -107,15 +107,15 @@ func (h *host) do(out consensus.Output) {
 		}
 	case consensus.Execute:
 		w.blocks[out.Block.ID] = out.Block
-		answer := consensus.Executed{ID: out.Block.ID, Valid: w.valid(out.Block)}
+		answer := consensus.ExecuteResult{ID: out.Block.ID, Valid: w.valid(out.Block)}
 		w.schedule(1+w.rng.Uint64N(w.slotMillis/20), h.index, h.life, answer)
-	case consensus.HeadChanged:
+	case consensus.HeadEvent:
 		w.noteHash('h', h.index, out.ID)
 		if w.honest(h.index) {
 			w.headed(h, out.ID, out.Height)
 			w.found(w, h.index, out)
 		}
-	case consensus.Finalised:
+	case consensus.FinalityEvent:
 		w.noteHash('f', h.index, out.ID)
 		if w.honest(h.index) {
 			w.finalised(h, out.ID, out.Height)
@@ -167,5 +167,5 @@ func (h *host) sync(upTo uint64) {
 		h.disk = append(h.disk, h.cache[:n]...)
 		h.cache = h.cache[n:]
 	}
-	h.step(consensus.Synced{Write: upTo})
+	h.step(consensus.SyncResult{Write: upTo})
 }

@@ -189,7 +189,7 @@ func (r *instantRules) hold(w *world, host int, v vote) {
 // that contradict its latest polka, and that hides the lock while at most a third of the delegates lie.
 func (r *instantRules) checkStoredLock(w *world, host int, v vote) {
 	for _, record := range slices.Backward(w.hosts[host].disk) {
-		if record.Kind != consensus.RecordPromise {
+		if record.Kind != consensus.RecordVoteState {
 			continue
 		}
 
@@ -324,7 +324,9 @@ func (r *instantRules) forge(w *world, host int, v vote) {
 		v.about[0]++
 		a, b := r.inNameOf(victim, own), r.inNameOf(victim, r.note(host, v))
 		m = consensus.Accuse{
-			Evidence: consensus.Evidence{A: consensus.Sealed{Raw: a.Data, Seal: a.Signature}, B: consensus.Sealed{Raw: b.Data, Seal: b.Signature}},
+			Evidence: consensus.Evidence{
+				A: consensus.SealedHeader{Raw: a.Data, Seal: a.Signature}, B: consensus.SealedHeader{Raw: b.Data, Seal: b.Signature},
+			},
 		}
 	case 3: // its vote is that of a quorum
 		if m = r.hollowProof(w, host, v); m == nil {

@@ -30,13 +30,13 @@ type oracle struct {
 	now     uint64 // round
 	work    uint64 // height of the last block that did more than vote
 
-	book     book
-	books    []book // at the end of each round
-	all      *big.Int
-	order    []key.Public
-	extra    key.Public
-	blocks   []*consensus.Block
-	deciders map[uint64][]key.Public // by height
+	election  electionState
+	elections []electionState // at the end of each round
+	all       *big.Int
+	order     []key.Public
+	extra     key.Public
+	blocks    []*consensus.Block
+	deciders  map[uint64][]key.Public // by height
 }
 
 // person is a delegate that sits.
@@ -49,30 +49,30 @@ type person struct {
 	outUntil  uint64
 }
 
-// book is stakes, votes and candidates.
-type book struct {
+// electionState is stakes, votes and candidates.
+type electionState struct {
 	anchors map[key.Public]object.Hash
 	stakes  map[key.Public]uint64
 	votes   map[key.Public]key.Public
 	jailed  map[key.Public]bool
 }
 
-func (b book) copy() book {
-	return book{anchors: b.anchors, stakes: maps.Clone(b.stakes), votes: maps.Clone(b.votes), jailed: maps.Clone(b.jailed)}
+func (b electionState) copy() electionState {
+	return electionState{anchors: b.anchors, stakes: maps.Clone(b.stakes), votes: maps.Clone(b.votes), jailed: maps.Clone(b.jailed)}
 }
 
 func newOracle(g *dpos.Genesis) *oracle {
-	o := &oracle{g: g, people: map[key.Public]*person{}, deciders: map[uint64][]key.Public{}, book: book{
+	o := &oracle{g: g, people: map[key.Public]*person{}, deciders: map[uint64][]key.Public{}, election: electionState{
 		anchors: map[key.Public]object.Hash{}, stakes: map[key.Public]uint64{}, votes: map[key.Public]key.Public{}, jailed: map[key.Public]bool{},
 	}}
 	for _, c := range g.Candidates {
-		o.book.anchors[c.Key], o.book.stakes[c.Key], o.book.votes[c.Key] = c.Anchor, c.Stake, c.Key
+		o.election.anchors[c.Key], o.election.stakes[c.Key], o.election.votes[c.Key] = c.Anchor, c.Stake, c.Key
 	}
-	o.sitting = ascending(o.rank(o.book)[:min(g.Params.Seats, len(g.Candidates))])
+	o.sitting = ascending(o.rank(o.election)[:min(g.Params.Seats, len(g.Candidates))])
 	o.all = new(big.Int)
 	for _, k := range o.sitting {
 		seed := number(object.Sum(slices.Concat(g.Lineage[:], g.Branch[:], k[:])))
-		o.people[k] = &person{in: o.book.anchors[k], signature: seed}
+		o.people[k] = &person{in: o.election.anchors[k], signature: seed}
 		o.all.Xor(o.all, seed)
 	}
 	o.votes = newCount(o.sitting)
@@ -185,11 +185,11 @@ func (o *oracle) take(b *consensus.Block) {
 	for _, op := range ops {
 		switch op.Kind {
 		case dpos.OpStake:
-			o.book.stakes[op.Key] += op.Amount
+			o.election.stakes[op.Key] += op.Amount
 		case dpos.OpVote:
-			o.book.votes[op.Key] = op.Candidate
+			o.election.votes[op.Key] = op.Candidate
 		case dpos.OpConvict:
-			o.book.jailed[op.Key] = true
+			o.election.jailed[op.Key] = true
 		default:
 			o.fault("height %d: operation %d", b.Height, op.Kind)
 		}
@@ -224,8 +224,8 @@ func (o *oracle) begin(slot uint64) {
 		sum.Xor(sum, p.signature)
 	}
 	o.all = sum
-	for uint64(len(o.books)) < round {
-		o.books = append(o.books, o.book.copy())
+	for uint64(len(o.elections)) < round {
+		o.elections = append(o.elections, o.election.copy())
 	}
 	if round-last > 1 {
 		active = 0
@@ -242,7 +242,7 @@ func (o *oracle) begin(slot uint64) {
 	o.turn, o.due = nil, o.term
 	if o.votes.coming == nil {
 		o.due = round / o.g.Params.TermRounds
-		if chosen := o.elect(o.due > o.term, o.books[max(int(round)-2, 0)], round); !slices.Equal(chosen, o.sitting) {
+		if chosen := o.elect(o.due > o.term, o.elections[max(int(round)-2, 0)], round); !slices.Equal(chosen, o.sitting) {
 			o.turn = chosen
 		}
 	}
@@ -256,7 +256,7 @@ func (o *oracle) reseat() (before []key.Public) {
 	for _, k := range o.votes.deciding {
 		p := o.people[k]
 		if p == nil {
-			anchor := o.book.anchors[k]
+			anchor := o.election.anchors[k]
 			p = &person{in: anchor, signature: new(big.Int).Xor(number(anchor), o.all)}
 		}
 		people[k] = p
@@ -272,11 +272,11 @@ func (o *oracle) reseat() (before []key.Public) {
 }
 
 // elect returns who should sit, by the stakes two rounds back.
-func (o *oracle) elect(newTerm bool, old book, round uint64) []key.Public {
+func (o *oracle) elect(newTerm bool, old electionState, round uint64) []key.Public {
 	if round < 2 {
-		old = o.books[0]
+		old = o.elections[0]
 		if round == 1 {
-			old = newOracleBook(o.g)
+			old = newElectionState(o.g)
 		}
 	}
 	var chosen []key.Public
@@ -284,23 +284,23 @@ func (o *oracle) elect(newTerm bool, old book, round uint64) []key.Public {
 	if !newTerm {
 		seats = len(o.sitting)
 		for _, k := range o.sitting {
-			if !o.book.jailed[k] {
+			if !o.election.jailed[k] {
 				chosen = append(chosen, k)
 			}
 		}
 	}
 	for _, k := range o.rank(old) {
-		if len(chosen) < seats && !o.book.jailed[k] && !slices.Contains(chosen, k) {
+		if len(chosen) < seats && !o.election.jailed[k] && !slices.Contains(chosen, k) {
 			chosen = append(chosen, k)
 		}
 	}
 	return ascending(chosen)
 }
 
-func newOracleBook(g *dpos.Genesis) book { return newOracle(g).book }
+func newElectionState(g *dpos.Genesis) electionState { return newOracle(g).election }
 
 // rank returns the candidates, most stake first.
-func (o *oracle) rank(b book) []key.Public {
+func (o *oracle) rank(b electionState) []key.Public {
 	weight := map[key.Public]uint64{}
 	for who, amount := range b.stakes {
 		weight[b.votes[who]] += amount
@@ -330,7 +330,7 @@ func (o *oracle) taking(round uint64, active int) []key.Public {
 	spare := n - (2*n/3 + 1)
 	out := map[key.Public]bool{}
 	for _, k := range o.sitting {
-		if o.book.jailed[k] {
+		if o.election.jailed[k] {
 			out[k] = true
 			spare--
 		}

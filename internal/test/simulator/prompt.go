@@ -60,8 +60,8 @@ func (c *promptCluster) waiting(h *host) (jobs []*job, own bool) {
 	return jobs, own
 }
 
-// tell tells a host's engine what waits.
-func (c *promptCluster) tell(h *host) {
+// notifyEngine tells a host's engine what waits.
+func (c *promptCluster) notifyEngine(h *host) {
 	if h.engine != nil {
 		jobs, own := c.waiting(h)
 		h.step(consensus.Work{NowMillis: h.clock(), Waits: len(jobs) > 0, Own: own})
@@ -77,7 +77,7 @@ func (c *promptCluster) arrive(h *host, own bool) {
 		}
 	}
 	c.jobs = append(c.jobs, j)
-	c.tell(h)
+	c.notifyEngine(h)
 }
 
 // sweep tells a host of its work twice a slot, for ever. In the storm new jobs arrive, too.
@@ -86,20 +86,20 @@ func (c *promptCluster) sweep(h *host) {
 	if w.now < w.healAt && w.rng.Float64()*float64(len(c.hosts)) < c.work {
 		c.arrive(h, w.rng.IntN(2) == 0)
 	} else {
-		c.tell(h)
+		c.notifyEngine(h)
 	}
 	w.schedule(slotMillis/2, h.index, 0, c.sweep)
 }
 
 // build makes a block of the jobs that wait, now and then with an election. A withholding host often makes
 // none.
-func (c *promptCluster) build(w *world, host int, p consensus.Produce) *consensus.Built {
+func (c *promptCluster) build(w *world, host int, p consensus.Produce) *consensus.BuildResult {
 	if c.of(host).fault == withholding && w.rng.IntN(2) == 0 {
 		return nil
 	}
 	jobs, _ := c.waiting(w.hosts[host])
 	if len(jobs) == 0 && p.Rests {
-		return &consensus.Built{}
+		return &consensus.BuildResult{}
 	}
 
 	h, body := p.Header, p.Body
@@ -112,7 +112,7 @@ func (c *promptCluster) build(w *world, host int, p consensus.Produce) *consensu
 		body = w.hosts[host].engine.Body(h.Parent, body, consensus.Change{After: c.electorate(w.rng.Perm(len(c.delegates)))})
 	}
 	h.Operations = consensus.HashBody(body)
-	return &consensus.Built{Raw: h.Encode(), Body: body}
+	return &consensus.BuildResult{Raw: h.Encode(), Body: body}
 }
 
 // electorate returns the electorate in which delegates rank in an order.
@@ -120,21 +120,21 @@ func (p *plan) electorate(order []int) consensus.Electorate {
 	var e consensus.Electorate
 	for rank, i := range order {
 		k := p.delegates[i].signer.public
-		e.Candidates = append(e.Candidates, consensus.Eligible{Key: k})
+		e.Candidates = append(e.Candidates, consensus.EligibleCandidate{Key: k})
 		e.Accounts = append(e.Accounts, consensus.Account{Key: k, For: k, Stake: uint64(len(order) - rank)})
 	}
 	return e
 }
 
 func (c *promptCluster) found(w *world, host int, out consensus.Output) {
-	if out, ok := out.(consensus.Certified); ok && c.honest(host) {
+	if out, ok := out.(consensus.CertificateEvent); ok && c.honest(host) {
 		if err := out.Certificate.Verify(c.genesis.Lineage, out.Delegates, verifier{}); err != nil {
 			w.wrong("host %d: %v", host, err)
 		}
 	}
 	c.cluster.found(w, host, out)
 
-	head, ok := out.(consensus.HeadChanged)
+	head, ok := out.(consensus.HeadEvent)
 	if !ok {
 		return
 	}
@@ -149,7 +149,7 @@ func (c *promptCluster) found(w *world, host int, out consensus.Output) {
 		}
 	}
 	c.jobs = slices.DeleteFunc(c.jobs, func(j *job) bool { return j.final > 0 && j.final+2 < w.top })
-	w.schedule(1, host, 0, c.tell)
+	w.schedule(1, host, 0, c.notifyEngine)
 }
 
 // runPrompt runs a storm, then calm, in which the chain has to go on, get all jobs done, certify them and

@@ -140,10 +140,10 @@ func keeps(disk []consensus.Record, b *consensus.Block) bool {
 			_, height, _ := consensus.StateOf(record.Data) // 0 with an error
 			return height >= b.Height
 		}
-		if record.Kind == consensus.RecordPromise && promised {
+		if record.Kind == consensus.RecordVoteState && promised {
 			continue
 		}
-		promised = promised || record.Kind == consensus.RecordPromise
+		promised = promised || record.Kind == consensus.RecordVoteState
 
 		data, _ := record.Block() // nil with an error
 		if kept, err := consensus.DecodeBlock(consensus.DecodeHeader, data); err == nil && kept.ID == b.ID {

@@ -58,7 +58,7 @@ func (c *cluster) review(w *world) {
 // reviewJail finds the honest among the convicted.
 func (c *cluster) reviewJail(w *world, o *oracle) {
 	for i, d := range c.delegates {
-		if o.book.jailed[d.signer.public] && (d.fault == sound || d.fault == skewed) {
+		if o.election.jailed[d.signer.public] && (d.fault == sound || d.fault == skewed) {
 			w.wrong("delegate %d is honest, and convicted", i)
 		}
 	}

@@ -8,10 +8,10 @@ import (
 	"aergo/repo/object"
 )
 
-// owned is the protocol of a chain with one owner, host 0.
-type owned struct{ owner signer }
+// soloRules is the protocol of a chain with one owner, host 0.
+type soloRules struct{ owner signer }
 
-func (p owned) start(host int, records []consensus.Record) (consensus.Engine, error) {
+func (p soloRules) start(host int, records []consensus.Record) (consensus.Engine, error) {
 	cfg := solo.Config{
 		Genesis: consensus.Genesis{ID: object.Sum([]byte("genesis")), TimeMillis: genesisAt, SlotMillis: slotMillis},
 		Leader:  p.owner.public, CertifyEvery: 1, Read: consensus.DecodeHeader, Verifier: verifier{},
@@ -22,24 +22,26 @@ func (p owned) start(host int, records []consensus.Record) (consensus.Engine, er
 	return solo.New(cfg, records)
 }
 
-func (p owned) build(w *world, _ int, asked consensus.Produce) *consensus.Built {
+func (p soloRules) build(w *world, _ int, asked consensus.Produce) *consensus.BuildResult {
 	h := asked.Header
 	h.Content = object.Hash{byte(w.rng.IntN(256)), byte(w.rng.IntN(256))}
-	return &consensus.Built{Raw: h.Encode()}
+	return &consensus.BuildResult{Raw: h.Encode()}
 }
 
-func (p owned) filter(_ *world, _ int, s consensus.Send) []consensus.Send { return []consensus.Send{s} }
-func (p owned) valid(*consensus.Block) bool                               { return true }
-func (p owned) honest(int) bool                                           { return true }
-func (p owned) found(*world, int, consensus.Output)                       {}
-func (p owned) condense(*world, int) []consensus.Record                   { return nil }
-func (p owned) join(*world, int, []consensus.Record) []consensus.Record   { return nil }
+func (p soloRules) filter(_ *world, _ int, s consensus.Send) []consensus.Send {
+	return []consensus.Send{s}
+}
+func (p soloRules) valid(*consensus.Block) bool                             { return true }
+func (p soloRules) honest(int) bool                                         { return true }
+func (p soloRules) found(*world, int, consensus.Output)                     {}
+func (p soloRules) condense(*world, int) []consensus.Record                 { return nil }
+func (p soloRules) join(*world, int, []consensus.Record) []consensus.Record { return nil }
 
 // TestSolo runs another engine in the same world: the weather, the crashes and what is
 // watched are the same.
 func TestSolo(t *testing.T) {
 	for seed := range uint64(50) {
-		w := newWorld(seed, owned{owner: newSigner(0)})
+		w := newWorld(seed, soloRules{owner: newSigner(0)})
 		w.now, w.slotMillis, w.genesisAt, w.genesis = genesisAt-slotMillis, slotMillis, genesisAt, object.Sum([]byte("genesis"))
 		w.healAt = genesisAt + 40*slotMillis
 		w.weather = weather{loss: 0.3, double: 0.2, late: 0.3, lateMilli: 5 * slotMillis, delay: slotMillis, calmDelay: slotMillis / 5}

@@ -17,7 +17,7 @@ type protocol interface {
 	// start makes a host's engine from what is left of its records.
 	start(host int, records []consensus.Record) (consensus.Engine, error)
 	// build answers an engine that asks for a block; nil for no block.
-	build(w *world, host int, p consensus.Produce) *consensus.Built
+	build(w *world, host int, p consensus.Produce) *consensus.BuildResult
 	// filter returns what really goes out when a host's engine sends something.
 	filter(w *world, host int, s consensus.Send) []consensus.Send
 	// valid says whether a block's content is right.
@@ -131,7 +131,7 @@ func (w *world) run(until uint64) {
 			if h.life == ev.life && h.engine != nil {
 				h.sync(what.upTo)
 			}
-		case consensus.Received: // reaches whoever lives at that address now
+		case consensus.Delivery: // reaches whoever lives at that address now
 			if h.engine != nil {
 				h.step(what)
 			}
@@ -160,7 +160,7 @@ func (w *world) carry(from int, s consensus.Send) {
 		}
 		for _, delay := range w.delays(from, to) {
 			w.messages++
-			w.schedule(delay, to, h.life, consensus.Received{From: consensus.Peer(from + 1), Message: s.Message})
+			w.schedule(delay, to, h.life, consensus.Delivery{From: consensus.Peer(from + 1), Message: s.Message})
 		}
 	}
 }

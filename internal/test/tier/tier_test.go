@@ -8,13 +8,13 @@ import (
 	"aergo/internal/test/must"
 )
 
-// named is a test with another name.
-type named struct {
+// renamedTest is a test with another name.
+type renamedTest struct {
 	testing.TB
 	name string
 }
 
-func (n named) Name() string { return n.name }
+func (n renamedTest) Name() string { return n.name }
 
 // setShort sets the flag -short until the test ends.
 func setShort(t *testing.T, short bool) {
@@ -36,7 +36,7 @@ func TestSizes(t *testing.T) {
 		{"TestMoreHistories", false, 100},
 	} {
 		setShort(t, c.short)
-		test := named{t, c.name}
+		test := renamedTest{t, c.name}
 		if got := Rounds(test, 100); got != c.rounds {
 			t.Errorf("%+v: %d of 100 rounds", c, got)
 		}

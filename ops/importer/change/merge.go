@@ -50,15 +50,15 @@ func (all Counters) sum(mine, theirs *format.FieldChange) []byte {
 	return sum
 }
 
-// Merged is the result of merging a file and its table that have both changed since a common version.
-type Merged struct {
+// MergeResult is the result of merging a file and its table that have both changed since a common version.
+type MergeResult struct {
 	ForFile  List  // what the file needs to have the table's changes
 	ForTable List  // what the table needs to have the file's
 	Disputed Cells // have changed in both; the file's values are in ForTable
 }
 
 // Merge merges a file's edits, mine, with its table's changes, theirs. Both begin at the same version.
-func Merge(mine, theirs List, add Counters) (m Merged) {
+func Merge(mine, theirs List, add Counters) (m MergeResult) {
 	edited := mine.ByKey()
 	for _, c := range theirs {
 		switch own := edited[string(c.Tuple)]; {
@@ -78,7 +78,7 @@ func Merge(mine, theirs List, add Counters) (m Merged) {
 }
 
 // mergeCells merges two changes that both leave their row there.
-func (m *Merged) mergeCells(mine, theirs *format.Change, add Counters) {
+func (m *MergeResult) mergeCells(mine, theirs *format.Change, add Counters) {
 	rest := format.Change{Tuple: theirs.Tuple}
 	for _, f := range theirs.Fields {
 		if own := FieldIn(mine, f.Name); own != nil {

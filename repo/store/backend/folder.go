@@ -132,7 +132,7 @@ func OpenBucket(at bucket.Address, cache string, detail func(line string)) *buck
 		}
 	})
 	return bucket.New(context.Background(), reach(at),
-		bucket.Options{Cache: cache, Closed: closed, Place: at.String(), Open: func(place string) (bucket.Objects, error) {
+		bucket.Options{Cache: cache, Closed: closed, Location: at.String(), Open: func(place string) (bucket.Objects, error) {
 			at, err := bucket.ParseAddress(place)
 			if err != nil {
 				return nil, err

@@ -54,7 +54,7 @@ func reaching(t testing.TB, place string) *bucket.FS {
 	}
 	objects, err := open(place)
 	must.Do(t, err)
-	return bucket.New(t.Context(), objects, bucket.Options{Cache: t.TempDir(), Patience: patience, Place: place, Open: open})
+	return bucket.New(t.Context(), objects, bucket.Options{Cache: t.TempDir(), Patience: patience, Location: place, Open: open})
 }
 
 func client(t testing.TB, url, path string) *s3.Client {

@@ -39,10 +39,10 @@ type Options struct {
 	Patience time.Duration
 	// Closed is called when the folder is closed; it may be nil.
 	Closed func()
-	// Place is the address of the folder, and Open opens the other locations that hold its parts. Without
+	// Location is the address of the folder, and Open opens the other locations that hold its parts. Without
 	// them the folder has a single location.
-	Place string
-	Open  func(place string) (Objects, error)
+	Location string
+	Open     func(place string) (Objects, error)
 }
 
 // freshness is how old the root may be that a reader sees unless it asks for a newer one.
@@ -117,7 +117,7 @@ func New(ctx context.Context, objects Objects, opts Options) *FS {
 	if opts.Cache != "" {
 		blocks = filepath.Join(opts.Cache, "parts")
 	}
-	from, sender := &stores{open: opts.Open, home: opts.Place, root: objects, opened: map[string]Objects{}}, newUploader()
+	from, sender := &stores{open: opts.Open, home: opts.Location, root: objects, opened: map[string]Objects{}}, newUploader()
 	return &FS{Folder: &Folder{
 		ctx: ctx, stores: from, opts: opts, sender: sender, reader: newReader(from, sender, &cache{folder: blocks, limit: opts.CacheBytes}),
 		files: map[string]*inode{}, folders: map[string]map[string]bool{"": {}}, dirty: map[string]*file{}, held: map[string]*lease{},

@@ -67,7 +67,7 @@ type Host interface {
 	MayRead(ctx context.Context, who object.Identity, repository string, r *repo.Repo) (bool, error)
 	// Govern changes a repository's Directory, by its delegates if it has any. who signs, as with UseAs; the
 	// zero identity is the owner, or in a network the daemon's own.
-	Govern(ctx context.Context, who object.Identity, repository string, req repo.DirectoryChange) (repo.DirectoryChanged, error)
+	Govern(ctx context.Context, who object.Identity, repository string, req repo.DirectoryChange) (repo.DirectoryChangeResult, error)
 	// UseAs is Use with a repository that signs as somebody, and records operation in its operation log.
 	// It checks no rights. The error wraps repo.ErrNotPermitted if the daemon does not hold that key.
 	UseAs(ctx context.Context, who object.Identity, repository, operation string, fn func(*repo.Repo) error) error

@@ -27,7 +27,7 @@ type Form struct {
 
 // Input is a parameter in a form.
 type Input struct {
-	shape.Typed
+	shape.TypedName
 	Text string
 }
 
@@ -38,7 +38,7 @@ var ErrArguments = errors.New("the form is incomplete")
 func NewForm(contract string, f shape.Function) Form {
 	out := Form{Function: f, Contract: contract}
 	for _, p := range f.Parameters {
-		out.Inputs = append(out.Inputs, Input{Typed: p})
+		out.Inputs = append(out.Inputs, Input{TypedName: p})
 	}
 	return out
 }

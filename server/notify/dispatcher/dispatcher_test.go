@@ -167,7 +167,7 @@ func TestProposalsAndRefusalsAreTold(t *testing.T) {
 	ben.Wants(200, `value="all" checked`, "/r/shop/-/watch", url.Values{"level": {"all"}})
 	ben.Wants(400, "not a level", hosttest.ShopAPI+"watch", map[string]string{"level": "some"})
 	h.Do(people.Request{Verb: people.Leave, Person: "ben", Teams: []string{"finance"}})
-	hosttest.Followed(t, h.Book)
+	hosttest.Followed(t, h.People)
 
 	r := h.Repository("shop")
 	_, err := r.SetRule(t.Context(), proposal.RuleRequest{Branch: "master", Approvals: 1, From: []string{"@finance"}})

@@ -100,7 +100,7 @@ func (s *Service) enqueue(ctx context.Context, repository string, events []notif
 		}
 	}
 
-	var dropped outbox.Dropped
+	var dropped outbox.DropCounts
 	err := s.change(ctx, repository, func(state *outbox.State) error {
 		if err := first(state); err != nil {
 			return err
@@ -113,7 +113,7 @@ func (s *Service) enqueue(ctx context.Context, repository string, events []notif
 		return nil
 	})
 
-	if err == nil && dropped != (outbox.Dropped{}) {
+	if err == nil && dropped != (outbox.DropCounts{}) {
 		s.metrics.countAttempts(byWebhook, outbox.GivenUp, dropped.Hooks)
 		s.metrics.countAttempts(byMail, outbox.GivenUp, dropped.Readers)
 		s.host.Log().Warn("queues are full", "repository", repository, "webhooks_dropped", dropped.Hooks, "mails_dropped", dropped.Readers)

@@ -48,12 +48,12 @@ func (s *State) HasAudience() bool {
 	return len(s.Hooks) > 0 || slices.ContainsFunc(s.Readers, func(r Reader) bool { return r.Level.Watches() })
 }
 
-// Dropped counts the events that were dropped to make space for a new event.
-type Dropped struct{ Hooks, Readers int }
+// DropCounts counts the events that were dropped to make space for a new event.
+type DropCounts struct{ Hooks, Readers int }
 
 // Add gives an event its ID, and queues it for the webhooks that ask for it, and for the people with some
 // names.
-func (s *State) Add(e notify.Event, readers []string) (dropped Dropped) {
+func (s *State) Add(e notify.Event, readers []string) (dropped DropCounts) {
 	number := s.store(e)
 	for i := range s.Hooks {
 		if h := &s.Hooks[i]; h.wants(e) && !h.push(number, MaxHookWaiting) {

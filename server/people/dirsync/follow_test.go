@@ -27,7 +27,7 @@ func addMachine(h *hosttest.Host, name, machine string) key.Public {
 
 func keptKey(t *testing.T, h *hosttest.Host, name string) key.Public {
 	t.Helper()
-	p, err := h.Book.ByName(name)
+	p, err := h.People.ByName(name)
 	must.Do(t, err)
 	return p.Key
 }
@@ -35,7 +35,7 @@ func keptKey(t *testing.T, h *hosttest.Host, name string) key.Public {
 // repoState is the Follower's state for one repository.
 func followed(t *testing.T, h *hosttest.Host) *directory.Directory {
 	t.Helper()
-	if troubles := hosttest.Followed(t, h.Book); len(troubles) > 0 {
+	if troubles := hosttest.Followed(t, h.People); len(troubles) > 0 {
 		t.Fatalf("the troubles are %v", troubles)
 	}
 	return h.Directory("shop")
@@ -68,11 +68,11 @@ func TestADirectoryFollowsAPersonFromHiringToReturn(t *testing.T) {
 	}
 }
 
-// failing is a host whose Directories cannot be changed.
-type failing struct{ *hosttest.Host }
+// failingHost is a host whose Directories cannot be changed.
+type failingHost struct{ *hosttest.Host }
 
-func (failing) Govern(context.Context, object.Identity, string, repo.DirectoryChange) (repo.DirectoryChanged, error) {
-	return repo.DirectoryChanged{}, errors.New("the delegates are away")
+func (failingHost) Govern(context.Context, object.Identity, string, repo.DirectoryChange) (repo.DirectoryChangeResult, error) {
+	return repo.DirectoryChangeResult{}, errors.New("the delegates are away")
 }
 
 // The registry counts at once, even while a Directory is behind.
@@ -89,7 +89,7 @@ func TestAdmitRefusesWhatTheBookHasTakenAway(t *testing.T) {
 
 	h.Do(people.Request{Verb: people.Leave, Person: "ben", Teams: []string{"finance"}})
 	h.Do(people.Request{Verb: people.Revoke, Person: "cyd"})
-	f := dirsync.New(h.Book, failing{h})
+	f := dirsync.New(h.People, failingHost{h})
 	for name, want := range map[string]error{"ben": repo.ErrNotPermitted, "cyd": repo.ErrNotPermitted, "dan": nil} {
 		if err := f.Admit(t.Context(), "shop", h.Repository("shop"), keys[name], false); !errors.Is(err, want) {
 			t.Errorf("%s is answered %v, want %v", name, err, want)
@@ -114,13 +114,13 @@ func TestPeopleWhomADirectoryKnewBefore(t *testing.T) {
 	for _, v := range []*hosttest.Visitor{pia, eve, dan} {
 		v.Wants(404, "", status, nil)
 	}
-	if troubles := hosttest.Followed(t, h.Book); len(troubles) != 3 {
+	if troubles := hosttest.Followed(t, h.People); len(troubles) != 3 {
 		t.Errorf("the troubles are %v", troubles)
 	}
 
 	machine := addMachine(h, "pia", "pia")
 	pia.Wants(200, "", status, nil)
-	hosttest.Followed(t, h.Book)
+	hosttest.Followed(t, h.People)
 	if roles := h.Directory("shop").Identity("pia").Roles; !slices.Equal(roles, []string{"auditors", "everyone", "finance"}) {
 		t.Errorf("pia's roles are %v", roles)
 	}
@@ -146,7 +146,7 @@ func TestRepositoriesOfEdition1TakeNoPeople(t *testing.T) {
 
 	h.Hire("ben", "finance").Wants(404, "", status, nil)
 	h.Hire("cyd", "finance")
-	if troubles := hosttest.Followed(t, h.Book); len(troubles) != 1 || !strings.HasSuffix(troubles[0].What, "aergo upgrade") {
+	if troubles := hosttest.Followed(t, h.People); len(troubles) != 1 || !strings.HasSuffix(troubles[0].What, "aergo upgrade") {
 		t.Errorf("the troubles are %v", troubles)
 	}
 }

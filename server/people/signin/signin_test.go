@@ -75,7 +75,7 @@ func TestAnswersOfAProviderThatProveNothing(t *testing.T) {
 
 	provider.Forge(t)
 	h.Visitor().Wants(403, "signature", "/signin-oidc", nil)
-	if roll, err := h.Book.Snapshot(); err != nil || len(roll.People) != 1 {
+	if roll, err := h.People.Snapshot(); err != nil || len(roll.People) != 1 {
 		t.Errorf("the people are %v: %v", roll.People, err)
 	}
 }

@@ -121,18 +121,18 @@ func codeOf(err error) string {
 	return fmt.Sprint(err)
 }
 
-// recorded is a query of a file in testdata, with its answer.
-type recorded struct {
+// recordedQuery is a query of a file in testdata, with its answer.
+type recordedQuery struct {
 	sql    string
 	answer []string
 }
 
-func recordings(t testing.TB, name string) (all []recorded) {
+func recordings(t testing.TB, name string) (all []recordedQuery) {
 	text, err := os.ReadFile("testdata/" + name + ".txt")
 	must.Do(t, err)
 	for _, paragraph := range strings.Split(strings.TrimSuffix(string(text), "\n"), "\n\n")[1:] {
 		parts := strings.Split(paragraph, "\n> ")
-		all = append(all, recorded{parts[0], parts[1:]})
+		all = append(all, recordedQuery{parts[0], parts[1:]})
 	}
 	return all
 }

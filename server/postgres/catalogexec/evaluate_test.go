@@ -7,10 +7,10 @@ import (
 	"aergo/server/postgres/pgparse"
 )
 
-// counting has every table with the columns n and next, and the numbers below its value in n.
-type counting int64
+// numberCatalog has every table with the columns n and next, and the numbers below its value in n.
+type numberCatalog int64
 
-func (c counting) Relation(string, string) ([]Column, func() [][]any, error) {
+func (c numberCatalog) Relation(string, string) ([]Column, func() [][]any, error) {
 	return []Column{{Name: "n", Type: OID}, {Name: "next", Type: Int4}}, func() (rows [][]any) {
 		for n := range int64(c) {
 			rows = append(rows, []any{n, n + 1})
@@ -19,9 +19,9 @@ func (c counting) Relation(string, string) ([]Column, func() [][]any, error) {
 	}, nil
 }
 
-func (counting) Function(string) (Function, bool) { return Function{}, false }
-func (counting) Name(Type, int64) string          { return "" }
-func (counting) OID(Type, string) (int64, error)  { return 0, nil }
+func (numberCatalog) Function(string) (Function, bool) { return Function{}, false }
+func (numberCatalog) Name(Type, int64) string          { return "" }
+func (numberCatalog) OID(Type, string) (int64, error)  { return 0, nil }
 
 // What queries answer is tested in package catalog, against Postgres.
 func TestJoinsCostWhatTheyFind(t *testing.T) {
@@ -34,7 +34,7 @@ func TestJoinsCostWhatTheyFind(t *testing.T) {
 	} {
 		st, err := pgparse.Parse(sql)
 		must.Do(t, err)
-		q, err := Compile(t.Context(), st, counting(rows), 0)
+		q, err := Compile(t.Context(), st, numberCatalog(rows), 0)
 		must.Do(t, err)
 		got, err := q.Run(nil)
 		must.Do(t, err)

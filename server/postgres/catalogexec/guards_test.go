@@ -41,11 +41,11 @@ type refusal struct{ query, valid, invalid, words string }
 func checkRefusals(t *testing.T, code string, refusals []refusal) {
 	for _, r := range refusals {
 		t.Run(r.words, func(t *testing.T) {
-			_, err := runQuery(t, counting(3), strings.Replace(r.query, "@", r.valid, 1))
+			_, err := runQuery(t, numberCatalog(3), strings.Replace(r.query, "@", r.valid, 1))
 			if err != nil {
 				t.Errorf("with %q: %v", r.valid, err)
 			}
-			_, err = runQuery(t, counting(3), strings.Replace(r.query, "@", r.invalid, 1))
+			_, err = runQuery(t, numberCatalog(3), strings.Replace(r.query, "@", r.invalid, 1))
 			wantError(t, err, code, r.words)
 		})
 	}
@@ -196,12 +196,12 @@ func TestRefusesWrongValues(t *testing.T) {
 }
 
 func TestRefusesWrongArguments(t *testing.T) {
-	_, err := runQuery(t, counting(0), "SELECT $1::int, $2::int[]", int64(1), ArrayOf(int64(2)))
+	_, err := runQuery(t, numberCatalog(0), "SELECT $1::int, $2::int[]", int64(1), ArrayOf(int64(2)))
 	must.Do(t, err)
 
-	_, err = runQuery(t, counting(0), "SELECT $1::int, $2::int[]", int64(1))
+	_, err = runQuery(t, numberCatalog(0), "SELECT $1::int, $2::int[]", int64(1))
 	wantError(t, err, pgparse.CodeNoParameter, "no parameter $2")
-	_, err = runQuery(t, counting(0), "SELECT $1::int", ArrayOf(int64(2)))
+	_, err = runQuery(t, numberCatalog(0), "SELECT $1::int", ArrayOf(int64(2)))
 	wantError(t, err, pgparse.CodeTypeMismatch, "an array and its parameter")
 }
 
@@ -220,7 +220,7 @@ func TestRefusesLargeResults(t *testing.T) {
 func TestRefusesToExceedItsMemory(t *testing.T) {
 	st, err := pgparse.Parse("SELECT n FROM t")
 	must.Do(t, err)
-	run := func(rows counting) error {
+	run := func(rows numberCatalog) error {
 		q, err := Compile(t.Context(), st, rows, 32<<10)
 		must.Do(t, err)
 		_, err = q.Run(nil)
@@ -235,7 +235,7 @@ func TestCanceledQueryEndsEarly(t *testing.T) {
 	st, err := pgparse.Parse("SELECT n FROM t")
 	must.Do(t, err)
 	ctx, cancel := context.WithCancel(t.Context())
-	q, err := Compile(ctx, st, counting(rows), 0)
+	q, err := Compile(ctx, st, numberCatalog(rows), 0)
 	cancel()
 	must.Do(t, err)
 
@@ -246,7 +246,7 @@ func TestCanceledQueryEndsEarly(t *testing.T) {
 
 // brokenCatalog fails to find any table or object.
 type brokenCatalog struct {
-	counting
+	numberCatalog
 	err error
 }
 

@@ -25,7 +25,7 @@ func TestOrderOfNull(t *testing.T) {
 		"DESC NULLS LAST":  "[[2] [1] [NULL]]",
 	} {
 		for name, query := range queries {
-			rows, err := runQuery(t, counting(0), fmt.Sprintf(query, direction))
+			rows, err := runQuery(t, numberCatalog(0), fmt.Sprintf(query, direction))
 			if got := strings.ReplaceAll(fmt.Sprint(rows), "<nil>", "NULL"); err != nil || got != want {
 				t.Errorf("%s by x %s: got %s, %v; want %s", name, direction, got, err, want)
 			}

@@ -83,7 +83,7 @@ type Writer interface {
 	May(ctx context.Context, r *repo.Repo, branch ref.Name) error
 	// Write calls fn with a script on the current state of the branch, and keeps all that fn writes or
 	// nothing.
-	Write(ctx context.Context, r *repo.Repo, branch ref.Name, message string, fn func(s *edit.Script) error) (repo.Prepared, error)
+	Write(ctx context.Context, r *repo.Repo, branch ref.Name, message string, fn func(s *edit.Script) error) (repo.PendingSummary, error)
 }
 
 // Transaction is a transaction on a database. It keeps the repository open until Close.
@@ -195,7 +195,7 @@ func (t *Transaction) Schema(ctx context.Context, name string) (*table.Schema, e
 
 // CommitResult is the outcome of a commit.
 type CommitResult struct {
-	repo.Prepared
+	repo.PendingSummary
 	Split bool // they were too many for one transaction of aergo's
 }
 
@@ -213,7 +213,7 @@ func (t *Transaction) Commit(ctx context.Context, how sqledit.WriteOptions, mess
 
 	log, commit, branch := t.db.Log, new(loggedCommit), t.db.Repository+"@"+string(t.branch)
 	defer log.finish(commit)
-	out.Prepared, err = t.db.Writer.Write(ctx, t.repo, t.branch, message, func(s *edit.Script) (err error) {
+	out.PendingSummary, err = t.db.Writer.Write(ctx, t.repo, t.branch, message, func(s *edit.Script) (err error) {
 		how.Serializable = how.Serializable || log.isWrittenSince(t.began, branch, t.WrittenKeys())
 		if out.Split, err = t.WriteTo(ctx, s, how); err != nil {
 			return err

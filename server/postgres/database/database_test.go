@@ -195,7 +195,7 @@ func TestSignMakesASubmissionAndChangesNothing(t *testing.T) {
 }
 
 func TestSubmissionThatNoBlockHoldsCanBeTriedAgain(t *testing.T) {
-	if err := CheckApplied(repo.Submitted{}); !errors.Is(err, sqledit.ErrOvertaken) {
+	if err := CheckApplied(repo.SubmitResult{}); !errors.Is(err, sqledit.ErrOvertaken) {
 		t.Error(err)
 	}
 }

@@ -25,7 +25,7 @@ func (PendingWriter) May(ctx context.Context, r *repo.Repo, branch ref.Name) err
 // Write implements Writer.
 func (p PendingWriter) Write(
 	ctx context.Context, r *repo.Repo, branch ref.Name, _ string, fn func(s *edit.Script) error,
-) (repo.Prepared, error) {
+) (repo.PendingSummary, error) {
 	return edit.RunScript(ctx, r.Inside(), "sql", false, func(s *edit.Script) error {
 		if err := p.May(ctx, r, branch); err != nil { // now that nobody can check out another one
 			return fmt.Errorf("%w: %w", sqledit.ErrOvertaken, err)

@@ -21,18 +21,18 @@ import (
 // signs what fn writes as the repository's user. The submission has no batch if nothing changes.
 func Sign(
 	ctx context.Context, r *repo.Repo, name ref.Name, message string, fn func(s *edit.Script) error,
-) (repo.Submission, repo.Prepared, error) {
+) (repo.Submission, repo.PendingSummary, error) {
 	in, s := r.Inside(), repo.Submission{Branch: name}
 	if len(message) > object.MaxMessageBytes {
-		return s, repo.Prepared{}, fmt.Errorf("%w: a message has at most %d bytes", repo.ErrTooLarge, object.MaxMessageBytes)
+		return s, repo.PendingSummary{}, fmt.Errorf("%w: a message has at most %d bytes", repo.ErrTooLarge, object.MaxMessageBytes)
 	}
 	ground, err := mempool.BaseStateOf(ctx, in, name)
 	if err != nil {
-		return s, repo.Prepared{}, err
+		return s, repo.PendingSummary{}, err
 	}
 	on, err := baseOf(ctx, in, ground)
 	if err != nil {
-		return s, repo.Prepared{}, err
+		return s, repo.PendingSummary{}, err
 	}
 
 	draft, err := edit.NewDraft(ctx, in, on)
@@ -40,7 +40,7 @@ func Sign(
 		err = fn(draft.Script)
 	}
 	if err != nil {
-		return s, repo.Prepared{}, err
+		return s, repo.PendingSummary{}, err
 	}
 	p, chunks, out, err := draft.Close()
 	if err != nil || p.Count() == 0 {
@@ -100,7 +100,7 @@ func NotAtomicError(transactions uint64) error {
 
 // CheckApplied returns nil if a block has applied a submission, and otherwise an error that says what
 // happened. The submission must be a single transaction, or have been sealed as a whole.
-func CheckApplied(s repo.Submitted) error {
+func CheckApplied(s repo.SubmitResult) error {
 	if !s.Held() {
 		return fmt.Errorf("%w: no block holds the transaction: %s", sqledit.ErrOvertaken, s.Refusal)
 	}

@@ -1,9 +1,9 @@
-// Package book judges merges by who has seen and written what. It plays random histories of several people on
-// a Subject, writes down every act with all that its author had, and says after each merge what may not be
-// missing and what may not be back.
+// Package historycheck judges merges by who has seen and written what. It plays random histories of several
+// people on a Subject, writes down every act with all that its author had, and says after each merge what may
+// not be missing and what may not be back.
 //
 // The package refuses to know how anything is merged: it imports nothing of the product.
-package book
+package historycheck
 
 import (
 	"fmt"
@@ -51,7 +51,7 @@ func (a Act) String() string {
 	return fmt.Sprintf("%s %d.%d=%d", [...]string{"put", "add", "choose", "delete", "keep"}[a.Kind], a.Row, a.Field, a.Value)
 }
 
-// entry is an act in the book.
+// entry is an act in the act log.
 type entry struct {
 	Act
 	tx    int
@@ -63,7 +63,7 @@ type entry struct {
 // set is some entries, by their numbers.
 type set uint64
 
-// capacity is how many entries a book holds.
+// capacity is how many entries a act log holds.
 const capacity = 64
 
 // start is the number of the entry that has written the first values, which everybody has seen.
@@ -71,11 +71,11 @@ const start = -1
 
 func (s set) has(n int) bool { return n == start || s>>n&1 == 1 }
 
-// book is all that anybody has done in a history.
-type book []entry
+// actLog is all that anybody has done in a history.
+type actLog []entry
 
 // find returns the numbers of those entries of a set of which is says so, ascending.
-func (b book) find(in set, is func(e *entry) bool) (found []int) {
+func (b actLog) find(in set, is func(e *entry) bool) (found []int) {
 	for ; in != 0; in &= in - 1 {
 		if n := bits.TrailingZeros64(uint64(in)); is(&b[n]) {
 			found = append(found, n)
@@ -85,22 +85,22 @@ func (b book) find(in set, is func(e *entry) bool) (found []int) {
 }
 
 // on returns the entries of some kinds on a cell.
-func (b book) on(in set, row, field int, kinds ...Kind) []int {
+func (b actLog) on(in set, row, field int, kinds ...Kind) []int {
 	return b.find(in, func(e *entry) bool { return e.Row == row && e.Field == field && slices.Contains(kinds, e.Kind) })
 }
 
 // touches says whether an entry of a set is about a cell. Each says whether its row is there.
-func (b book) touches(in set, row, field int) bool {
+func (b actLog) touches(in set, row, field int) bool {
 	return b.find(in, func(e *entry) bool { return e.Row == row && (field == Existence || e.Field == field) }) != nil
 }
 
 // saw says whether the author of one entry had another one.
-func (b book) saw(by, n int) bool { return by != start && b[by].seen.has(n) }
+func (b actLog) saw(by, n int) bool { return by != start && b[by].seen.has(n) }
 
 // worth returns what the value of a write comes to for somebody who has a set: with all additions that its
 // author had not seen. A choice is worth what the value is that it chose, unless that had an addition in it
 // which does not count any more.
-func (b book) worth(write, row, field int, in set) int {
+func (b actLog) worth(write, row, field int, in set) int {
 	v := First(field)
 	if write != start {
 		e := &b[write]
@@ -123,14 +123,14 @@ func (b book) worth(write, row, field int, in set) int {
 // verdict is what somebody who has a set of entries has to have in a cell, and what they may have there.
 type verdict struct {
 	must, may []int
-	isLoose   bool // the book has no objection to other values either
+	isLoose   bool // the act log has no objection to other values either
 }
 
 // judge returns the verdict on a field. A value may be there until somebody who has seen it replaces it. It
 // has to be there unless somebody has replaced the same value as they had it from elsewhere: equal values are
 // one. Choices have to be there only if no written value has, and until somebody writes a new one in place of
 // the value that they chose.
-func (b book) judge(in set, row, field int) (v verdict) {
+func (b actLog) judge(in set, row, field int) (v verdict) {
 	if field == Existence {
 		return b.judgeRow(in, row)
 	}
@@ -175,7 +175,7 @@ func (b book) judge(in set, row, field int) (v verdict) {
 
 // isMadeInVain says whether two have made a deleted row anew, and one has deleted theirs again without
 // knowing of the other. Whether anything is left of theirs depends on who has merged it meanwhile.
-func (b book) isMadeInVain(in set, row int) bool {
+func (b actLog) isMadeInVain(in set, row int) bool {
 	deletions := b.on(in, row, Existence, Delete)
 	if len(deletions) < 2 {
 		return false
@@ -193,7 +193,7 @@ func (b book) isMadeInVain(in set, row int) bool {
 // judgeRow returns the verdict on whether a row is there. Every act but a deletion says that it is, and that
 // has to be asked about as long as the act makes a difference. Whoever has overruled one deletion has
 // overruled all that they could not know of.
-func (b book) judgeRow(in set, row int) (v verdict) {
+func (b actLog) judgeRow(in set, row int) (v verdict) {
 	acts := b.find(in, func(e *entry) bool { return e.Row == row })
 	deletes := func(n int) bool { return n != start && b[n].Kind == Delete }
 	for _, w := range append([]int{start}, acts...) {
@@ -226,7 +226,7 @@ func (b book) judgeRow(in set, row int) (v verdict) {
 }
 
 // counts says whether an edit still makes a difference to its field.
-func (b book) counts(n int, in set) bool {
+func (b actLog) counts(n int, in set) bool {
 	e := &b[n]
 	if slices.ContainsFunc(b.on(in, e.Row, e.Field, Put), func(x int) bool { return b.saw(x, n) }) {
 		return false

@@ -7,15 +7,15 @@ import (
 	"aergo/repo/ref"
 )
 
-// MaxPlaceBytes bounds an encoded Place.
-const MaxPlaceBytes = 64 << 10
+// MaxProofBytes bounds an encoded InclusionProof.
+const MaxProofBytes = 64 << 10
 
 // maxSteps is the length of a path if other names differ from a name at each of its bits.
 const maxSteps = 8*ref.NameMaxBytes + 2
 
-// Place is an inclusion proof: it proves that a branch or tag is in the tree with a hash. Its size
+// InclusionProof is an inclusion proof: it proves that a branch or tag is in the tree with a hash. Its size
 // grows with the logarithm of the number of branches.
-type Place struct {
+type InclusionProof struct {
 	record []byte     // encoded branch or tag
 	path   []pathStep // from the record to the root
 }
@@ -26,16 +26,16 @@ type pathStep struct {
 	hash object.Hash
 }
 
-// Place returns the inclusion proof of a branch or tag, and false if there is none.
-func (t *Tree) Place(name ref.Name) (Place, bool) {
+// Prove returns the inclusion proof of a branch or tag, and false if there is none.
+func (t *Tree) Prove(name ref.Name) (InclusionProof, bool) {
 	top := pathStep{hash: leafHash(t.encodeTop())}
 	if b, known := t.Branch(name); known {
-		return Place{appendBranch(nil, &b), append(t.branches.path(name), pathStep{side: 1, hash: t.tags.root()}, top)}, true
+		return InclusionProof{appendBranch(nil, &b), append(t.branches.path(name), pathStep{side: 1, hash: t.tags.root()}, top)}, true
 	}
 	if g, known := t.Tag(name); known {
-		return Place{appendTag(nil, &g), append(t.tags.path(name), pathStep{hash: t.branches.root()}, top)}, true
+		return InclusionProof{appendTag(nil, &g), append(t.tags.path(name), pathStep{hash: t.branches.root()}, top)}, true
 	}
-	return Place{}, false
+	return InclusionProof{}, false
 }
 
 // path returns the siblings of a record from the bottom up. The record must exist.
@@ -48,7 +48,7 @@ func (t *trie[T]) path(name ref.Name) []pathStep {
 }
 
 // Tree returns the hash of the tree that p belongs to.
-func (p Place) Tree() object.Hash {
+func (p InclusionProof) Tree() object.Hash {
 	h := leafHash(p.record)
 	for _, s := range p.path {
 		if s.side == 0 {
@@ -61,7 +61,7 @@ func (p Place) Tree() object.Hash {
 }
 
 // Head returns the name of the branch or tag, and its block. The error wraps object.ErrMalformed.
-func (p Place) Head() (ref.Name, object.Hash, error) {
+func (p InclusionProof) Head() (ref.Name, object.Hash, error) {
 	r := object.NewReader(p.record)
 	var name ref.Name
 	var block object.Hash
@@ -79,7 +79,7 @@ func (p Place) Head() (ref.Name, object.Hash, error) {
 }
 
 // Branch returns the branch that p is about, and false for a tag or what is malformed.
-func (p Place) Branch() (ref.Branch, bool) {
+func (p InclusionProof) Branch() (ref.Branch, bool) {
 	r := object.NewReader(p.record)
 	r.ArrayOf(7)
 	b := readBranch(r)
@@ -87,7 +87,7 @@ func (p Place) Branch() (ref.Branch, bool) {
 }
 
 // Encode returns the canonical encoding of p.
-func (p Place) Encode() []byte {
+func (p InclusionProof) Encode() []byte {
 	b := object.AppendArray(nil, 2)
 	b = object.AppendBytes(b, p.record)
 	b = object.AppendArray(b, len(p.path))
@@ -99,15 +99,15 @@ func (p Place) Encode() []byte {
 	return b
 }
 
-// DecodePlace decodes an inclusion proof. The caller compares Tree with the hash that it knows. The error
-// wraps object.ErrMalformed.
-func DecodePlace(data []byte) (Place, error) {
-	if len(data) > MaxPlaceBytes {
-		return Place{}, fmt.Errorf("%w: place of %d bytes", object.ErrMalformed, len(data))
+// DecodeInclusionProof decodes an inclusion proof. The caller compares Tree with the hash that it knows. The
+// error wraps object.ErrMalformed.
+func DecodeInclusionProof(data []byte) (InclusionProof, error) {
+	if len(data) > MaxProofBytes {
+		return InclusionProof{}, fmt.Errorf("%w: place of %d bytes", object.ErrMalformed, len(data))
 	}
 	r := object.NewReader(data)
 	r.ArrayOf(2)
-	p := Place{record: r.Bytes(1 << 10)}
+	p := InclusionProof{record: r.Bytes(1 << 10)}
 	for range r.Array(maxSteps) {
 		r.ArrayOf(2)
 		if p.path = append(p.path, pathStep{side: int(r.UintMax(1)), hash: r.Hash()}); r.Err() != nil {

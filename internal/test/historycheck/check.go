@@ -1,11 +1,11 @@
-package book
+package historycheck
 
 import (
 	"fmt"
 	"slices"
 )
 
-// fault is what a subject has done against the book.
+// fault is what a subject has done against the act log.
 type fault struct{ kind, words string }
 
 func faultAt(kind string, row, field int, format string, args ...any) *fault {
@@ -45,16 +45,16 @@ type cellHistory struct {
 	row, field int
 }
 
-// judge is book.judge, which it asks once for each cell and entries.
+// judge is actLog.judge, which it asks once for each cell and entries.
 func (h *history) judge(has set, row, field int) verdict {
-	for n := range h.book {
-		if e := &h.book[n]; e.Row != row || field != Existence && e.Field != field && e.Kind != Delete {
+	for n := range h.log {
+		if e := &h.log[n]; e.Row != row || field != Existence && e.Field != field && e.Kind != Delete {
 			has &^= 1 << n
 		}
 	}
 	v, known := h.judged[cellHistory{has, row, field}]
 	if !known {
-		v = h.book.judge(has, row, field)
+		v = h.log.judge(has, row, field)
 		h.judged[cellHistory{has, row, field}] = v
 	}
 	return v
@@ -86,15 +86,15 @@ func (h *history) checkValues(b *branch) *fault {
 func (h *history) checkSides(merged, ours, theirs *branch) *fault {
 	return eachCell(merged, func(row, field int) *fault {
 		got, was := merged.Cell(row, field), ours.Cell(row, field)
-		isPaid := h.book.on(merged.has^ours.has, row, field, Add) != nil
-		isReplaced := h.book.find(merged.has&^ours.has, func(e *entry) bool {
+		isPaid := h.log.on(merged.has^ours.has, row, field, Add) != nil
+		isReplaced := h.log.find(merged.has&^ours.has, func(e *entry) bool {
 			if field == Existence {
-				return e.Row == row && !h.book.touches(ours.has&^e.seen, row, field)
+				return e.Row == row && !h.log.touches(ours.has&^e.seen, row, field)
 			}
-			return e.Row == row && e.Field == field && e.Kind != Add && h.book.on(ours.has&^e.seen, row, field, Put, Choose) == nil
+			return e.Row == row && e.Field == field && e.Kind != Add && h.log.on(ours.has&^e.seen, row, field, Put, Choose) == nil
 		}) != nil
 		if was != nil && slices.Contains(got, was[0]) && got[0] != was[0] && !isPaid &&
-			!isReplaced && !h.book.touches(ours.has&^merged.has, row, field) {
+			!isReplaced && !h.log.touches(ours.has&^merged.has, row, field) {
 			return faultAt("shown", row, field, "the target has shown %d, and now has %v", was[0], got)
 		}
 		must := h.judge(merged.has, row, field).must
@@ -103,7 +103,7 @@ func (h *history) checkSides(merged, ours, theirs *branch) *fault {
 		}
 		for _, side := range []*branch{ours, theirs} {
 			had := side.Cell(row, field)
-			isAlone := had != nil && !h.book.touches(merged.has^side.has, row, field) && !h.book.isMadeInVain(side.has, row)
+			isAlone := had != nil && !h.log.touches(merged.has^side.has, row, field) && !h.log.isMadeInVain(side.has, row)
 			if isAlone && !sameValues(needed(got), needed(had)) {
 				f := faultAt("undone", row, field, "one side alone has had a hand in it and has %v, the merge %v", had, got)
 				return h.unlessAsked(len(got) > 1 && hasAll(got, had), f)
@@ -115,9 +115,9 @@ func (h *history) checkSides(merged, ours, theirs *branch) *fault {
 
 // checkWaiting says whether a merge has kept all that the target had, and has a cause for all that waits.
 func (h *history) checkWaiting(merged, ours, theirs *branch) *fault {
-	for _, n := range h.book.find((ours.has|theirs.has)&^merged.has, func(*entry) bool { return true }) {
-		e := &h.book[n]
-		isChoice := h.choices[e.tx] || h.book.find(theirs.has, func(x *entry) bool { return x.tx == e.tx && x.Kind == Choose }) != nil
+	for _, n := range h.log.find((ours.has|theirs.has)&^merged.has, func(*entry) bool { return true }) {
+		e := &h.log[n]
+		isChoice := h.choices[e.tx] || h.log.find(theirs.has, func(x *entry) bool { return x.tx == e.tx && x.Kind == Choose }) != nil
 		switch {
 		case slices.Contains(merged.GivenUp, e.tx):
 			if !h.givenUp[e.tx] {
@@ -138,20 +138,20 @@ func (h *history) checkWaiting(merged, ours, theirs *branch) *fault {
 // has knowingly replaced, deleted or turned down since is no part of it any more.
 func (h *history) checkWhole(b *branch) *fault {
 	shown, hidden := map[int]bool{}, map[int]bool{}
-	for _, n := range h.book.find(b.has, func(e *entry) bool { return e.whole }) {
-		e := &h.book[n]
+	for _, n := range h.log.find(b.has, func(e *entry) bool { return e.whole }) {
+		e := &h.log[n]
 		overrules := func(x *entry) bool {
 			return x.Row == e.Row && x.seen.has(n) && (x.Kind == Delete || x.Kind == Choose && x.Field == e.Field && e.Kind == Put)
 		}
-		if b.Cell(e.Row, 0) == nil || h.book.find(b.knows, overrules) != nil || !h.book.counts(n, b.has) ||
-			h.book.isMadeInVain(b.has, e.Row) {
+		if b.Cell(e.Row, 0) == nil || h.log.find(b.knows, overrules) != nil || !h.log.counts(n, b.has) ||
+			h.log.isMadeInVain(b.has, e.Row) {
 			continue
 		}
 		got := b.Cell(e.Row, e.Field)[0]
-		is := got == h.book.worth(n, e.Row, e.Field, b.has)
+		is := got == h.log.worth(n, e.Row, e.Field, b.has)
 		if e.Kind == Add { // it is in every value whose author had not seen it
-			is = slices.ContainsFunc(append([]int{start}, h.book.on(b.has, e.Row, e.Field, Put, Choose)...), func(w int) bool {
-				return !h.book.saw(w, n) && h.book.worth(w, e.Row, e.Field, b.has) == got
+			is = slices.ContainsFunc(append([]int{start}, h.log.on(b.has, e.Row, e.Field, Put, Choose)...), func(w int) bool {
+				return !h.log.saw(w, n) && h.log.worth(w, e.Row, e.Field, b.has) == got
 			})
 		}
 		if is && b.Cell(e.Row, Existence)[0] == There {
@@ -169,13 +169,13 @@ func (h *history) checkWhole(b *branch) *fault {
 // checkSame says whether two branches that know of the same acts have the same values, where nothing waits.
 func (h *history) checkSame(kind string, a, b *branch) *fault {
 	waits := a.knows&^a.has | b.knows&^b.has
-	for _, n := range h.book.find(waits, func(e *entry) bool { return slices.Contains(a.GivenUp, e.tx) && slices.Contains(b.GivenUp, e.tx) }) {
+	for _, n := range h.log.find(waits, func(e *entry) bool { return slices.Contains(a.GivenUp, e.tx) && slices.Contains(b.GivenUp, e.tx) }) {
 		waits &^= 1 << n
 	}
 	return eachCell(a, func(row, field int) *fault {
 		x, y := a.Cell(row, field), b.Cell(row, field)
 		// A deletion that has made a new row void touches all of its fields.
-		isTouched := h.book.touches(waits, row, field) || h.book.on(waits, row, Existence, Delete) != nil && h.book.isMadeInVain(a.knows, row)
+		isTouched := h.log.touches(waits, row, field) || h.log.on(waits, row, Existence, Delete) != nil && h.log.isMadeInVain(a.knows, row)
 		if y != nil && !sameValues(x, y) && !isTouched {
 			return h.unlessAsked(hasAll(x, y) || hasAll(y, x) || h.MayDiffer, faultAt(kind, row, field, "one has %v, the other %v", x, y))
 		}

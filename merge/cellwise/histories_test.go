@@ -9,7 +9,7 @@ import (
 
 	"aergo/branch"
 	"aergo/branch/conflicts"
-	"aergo/internal/test/book"
+	"aergo/internal/test/historycheck"
 	"aergo/internal/test/must"
 	"aergo/internal/test/random"
 	"aergo/internal/test/repotest"
@@ -26,17 +26,17 @@ import (
 
 var histories = tier.Flag("histories", 67, "how many random histories of each kind")
 
-// TestHistories holds the product to the book: people edit, merge and decide through the API, and in the end
-// every block is executed again.
+// TestHistories holds the product to the act log: people edit, merge and decide through the API, and in the
+// end every block is executed again.
 func TestHistories(t *testing.T) {
-	for name, opts := range map[string]book.Options{"plain": {}, "back": {Back: true}, "groups": {Groups: true}} {
+	for name, opts := range map[string]historycheck.Options{"plain": {}, "back": {Back: true}, "groups": {Groups: true}} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			first := random.Seed(t)
 			for seed := first; seed < first+uint64(histories.For(t)); seed++ {
 				t.Run(fmt.Sprint(seed), func(t *testing.T) {
 					var p *product
-					_, err := book.Play(func() book.Subject {
+					_, err := historycheck.Play(func() historycheck.Subject {
 						p = newProduct(t)
 						return p
 					}, seed, opts)
@@ -49,7 +49,7 @@ func TestHistories(t *testing.T) {
 	}
 }
 
-// product is a repository as a book.Subject. Each view is a branch of its own.
+// product is a repository as a historycheck.Subject. Each view is a branch of its own.
 type product struct {
 	t        *testing.T
 	r        *repo.Repo
@@ -61,8 +61,8 @@ type product struct {
 }
 
 var (
-	rowNames   = [book.Rows]string{"r", "s"}
-	fieldNames = [book.Fields]string{"v", "n", "w"}
+	rowNames   = [historycheck.Rows]string{"r", "s"}
+	fieldNames = [historycheck.Fields]string{"v", "n", "w"}
 )
 
 func newProduct(t *testing.T) *product {
@@ -76,37 +76,37 @@ func (p *product) must(err error) {
 }
 
 // goOn checks out a new branch at a view.
-func (p *product) goOn(from *book.View) {
+func (p *product) goOn(from *historycheck.View) {
 	p.branches++
 	_, err := p.r.CheckoutNew(p.t.Context(), ref.Name(fmt.Sprint("b", p.branches)), from.Head.(object.Hash).String())
 	p.must(err)
 }
 
-func (p *product) Start() *book.View {
+func (p *product) Start() *historycheck.View {
 	for _, row := range rowNames {
 		repotest.Apply(p.t, p.r, fmt.Sprintf(`{"op":"put","table":"t","key":%q,"fields":{"v":10,"n":20,"w":30}}`, row))
 	}
 	return p.view(repotest.Commit(p.t, p.r, "start").Block)
 }
 
-func (p *product) Do(on *book.View, tx int, acts []book.Act) *book.View {
+func (p *product) Do(on *historycheck.View, tx int, acts []historycheck.Act) *historycheck.View {
 	var ops []string
 	for len(acts) > 0 {
-		first, isWhole := acts[0], len(acts) == book.Fields
+		first, isWhole := acts[0], len(acts) == historycheck.Fields
 		var fields []string
 		var unset string
 		for ; len(acts) > 0 && acts[0].Row == first.Row; acts = acts[1:] {
-			if acts[0].Field != book.Existence && acts[0].Value == book.Absent {
+			if acts[0].Field != historycheck.Existence && acts[0].Value == historycheck.Absent {
 				unset = fmt.Sprintf(`,"unset":[%q]`, fieldNames[acts[0].Field])
-			} else if acts[0].Field != book.Existence {
+			} else if acts[0].Field != historycheck.Existence {
 				fields = append(fields, fmt.Sprintf("%q:%d", fieldNames[acts[0].Field], acts[0].Value))
 			}
 		}
 		op := fmt.Sprintf(`"op":"put","fields":{%s}`, strings.Join(fields, ","))
 		switch first.Kind {
-		case book.Delete:
+		case historycheck.Delete:
 			op = `"op":"del"`
-		case book.Add:
+		case historycheck.Add:
 			op = strings.Replace(op, "put", "incr", 1)
 		default:
 		}
@@ -129,7 +129,7 @@ func (p *product) Do(on *book.View, tx int, acts []book.Act) *book.View {
 	return p.view(done.Block)
 }
 
-func (p *product) Merge(ours, theirs *book.View) *book.View {
+func (p *product) Merge(ours, theirs *historycheck.View) *historycheck.View {
 	p.goOn(ours)
 	merged, err := p.r.Merge(p.t.Context(), repo.MergeRequest{Source: theirs.Head.(object.Hash).String()})
 	p.must(err)
@@ -162,13 +162,13 @@ func (p *product) checkPlain(merge object.Hash) error {
 	return nil
 }
 
-func (p *product) Decide(on *book.View, tx int, do bool) *book.View {
+func (p *product) Decide(on *historycheck.View, tx int, do bool) *historycheck.View {
 	p.goOn(on)
 	decide, next := p.r.DropExcluded, 0
 	if do {
 		decide = p.r.ReplayExcluded
 	}
-	var decided repo.Merged
+	var decided repo.MergeResult
 	for id, n := range p.txs {
 		if next = max(next, n+1); n == tx {
 			var err error
@@ -182,7 +182,7 @@ func (p *product) Decide(on *book.View, tx int, do bool) *book.View {
 }
 
 // choices returns the transactions that a replay has added to its block, and gives them numbers.
-func (p *product) choices(block object.Hash, next int) (txs [][]book.Act) {
+func (p *product) choices(block object.Hash, next int) (txs [][]historycheck.Act) {
 	ctx, chain := p.t.Context(), repotest.Chain(p.r)
 	b, err := chain.Block(ctx, block)
 	p.must(err)
@@ -195,12 +195,14 @@ func (p *product) choices(block object.Hash, next int) (txs [][]book.Act) {
 	p.must(chain.Transactions(ctx, batch, 0, batch.Count, func(index uint64, tx *object.Transaction, chunk *object.Chunk) error {
 		ops, err := table.NewDecoder(table.NewDict(chunk.Names)).Decode(tx.Payload)
 		row := slices.IndexFunc(rowNames[:], func(name string) bool { return p.key(name) == string(ops[0].Key) })
-		acts := []book.Act{{Kind: book.Keep, Row: row, Field: book.Existence}}
+		acts := []historycheck.Act{{Kind: historycheck.Keep, Row: row, Field: historycheck.Existence}}
 		if ops[0].Code == table.Del {
-			acts[0].Kind = book.Delete
+			acts[0].Kind = historycheck.Delete
 		}
 		for _, f := range ops[0].Fields {
-			acts = append(acts, book.Act{Kind: book.Choose, Row: row, Field: slices.Index(fieldNames[:], f.Name), Value: number(f.Value)})
+			acts = append(acts, historycheck.Act{
+				Kind: historycheck.Choose, Row: row, Field: slices.Index(fieldNames[:], f.Name), Value: number(f.Value),
+			})
 		}
 		txs, p.txs[cellmerge.Tx{Batch: batch.ID, Index: index}] = append(txs, acts), next+int(index)
 		return err
@@ -219,11 +221,11 @@ func number(v []byte) int {
 	return int(n)
 }
 
-func (p *product) view(head object.Hash) *book.View {
+func (p *product) view(head object.Hash) *historycheck.View {
 	ctx, chain := p.t.Context(), repotest.Chain(p.r)
 	b, err := chain.Block(ctx, head)
 	p.must(err)
-	v := &book.View{Head: head}
+	v := &historycheck.View{Head: head}
 	standings, err := conflicts.Statuses(ctx, chain.State(b))
 	p.must(err)
 	for tx, s := range standings {
@@ -242,7 +244,7 @@ func (p *product) view(head object.Hash) *book.View {
 			for _, a := range row.Cell(field) {
 				n := number(a.Value)
 				if field == cellmerge.Existence && a.Value != nil {
-					n = book.There
+					n = historycheck.There
 				}
 				if !slices.Contains(v.Cells[i][j], n) && (j == 0 || row.Fields != nil) {
 					v.Cells[i][j] = append(v.Cells[i][j], n)

@@ -1,4 +1,4 @@
-package book
+package historycheck
 
 import (
 	"cmp"
@@ -68,7 +68,7 @@ type Options struct {
 	Mirrored bool // each merge is made the other way round, too, and has to come to the same
 	Strict   bool // a question too many is a fault
 	// MayDiffer counts it as a question too many if branches with the same acts have other values, each by
-	// the book.
+	// the act log.
 	MayDiffer bool
 }
 
@@ -87,7 +87,7 @@ type step struct{ person, what, row, field, value int }
 const steps = 30
 
 // Play plays the history of a seed, of three to five people. The error tells a shortest part of it in
-// which the subject differs from the book.
+// which the subject differs from the act log.
 func Play(subject func() Subject, seed uint64, opts Options) (Result, error) {
 	random := rand.New(rand.NewPCG(seed, 0))
 	people, plan := 3+random.IntN(3), make([]step, steps)
@@ -116,7 +116,7 @@ func Play(subject func() Subject, seed uint64, opts Options) (Result, error) {
 	return h.Result, fmt.Errorf("history %d, %+v: %s: %s\n%s", seed, opts, f.kind, f.words, strings.Join(told, "\n"))
 }
 
-// branch is a view with what the book knows of it.
+// branch is a view with what the act log knows of it.
 type branch struct {
 	*View
 	knows set // all that was committed to it or merged into it
@@ -128,7 +128,7 @@ type history struct {
 	Options
 	Result
 	subject Subject
-	book    book
+	log     actLog
 	heads   []*branch // by person
 	txs     int
 	givenUp map[int]bool    // by anybody
@@ -141,7 +141,7 @@ func play(subject Subject, people int, plan []step, opts Options) (*history, *fa
 	h := &history{Options: opts, subject: subject, givenUp: map[int]bool{}, choices: map[int]bool{}, judged: map[cellHistory]verdict{}}
 	h.heads = slices.Repeat([]*branch{{View: subject.Start()}}, people)
 	for _, s := range plan {
-		if len(h.book) > capacity-4*Fields {
+		if len(h.log) > capacity-4*Fields {
 			break
 		}
 		if f := h.take(s); f != nil {
@@ -209,8 +209,8 @@ func group(s step) []Act {
 // note writes down an act of somebody who has a set, and returns the set with it.
 func (h *history) note(has set, e entry) set {
 	e.seen = has
-	h.book = append(h.book, e)
-	return has | 1<<(len(h.book)-1)
+	h.log = append(h.log, e)
+	return has | 1<<(len(h.log)-1)
 }
 
 // do has a person commit a transaction.
@@ -244,7 +244,7 @@ func (h *history) noteAll(b *branch, whole bool, acts []Act) set {
 // branchOf returns a view with what it knows of.
 func (h *history) branchOf(v *View, knows set) *branch {
 	b := &branch{View: v, knows: knows, has: knows}
-	for _, n := range h.book.find(knows, func(e *entry) bool { return slices.Contains(v.Waiting, e.tx) || slices.Contains(v.GivenUp, e.tx) }) {
+	for _, n := range h.log.find(knows, func(e *entry) bool { return slices.Contains(v.Waiting, e.tx) || slices.Contains(v.GivenUp, e.tx) }) {
 		b.has &^= 1 << n
 	}
 	return b
@@ -308,8 +308,8 @@ func (h *history) converge() *fault {
 			return f
 		}
 	}
-	for h.heads[0].Waiting != nil && len(h.book) < capacity-4*Fields {
-		if f := h.decide(0, h.heads[0].Waiting[0], len(h.book)%2 == 0); f != nil {
+	for h.heads[0].Waiting != nil && len(h.log) < capacity-4*Fields {
+		if f := h.decide(0, h.heads[0].Waiting[0], len(h.log)%2 == 0); f != nil {
 			return f
 		}
 	}

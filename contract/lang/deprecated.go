@@ -1,0 +1,8 @@
+package lang
+
+// Place calls ColumnIndex.
+//
+// Deprecated: use ColumnIndex.
+func (t *Table) Place(name string) int {
+	return t.ColumnIndex(name)
+}
