@@ -22,7 +22,7 @@ import (
 // transactions run.
 func (x *Executor) SetReconciliation(r *Reconciliation) { x.reconciliation = r }
 
-// loadConflicts applies the edits of a pending reconciliation, and loads the conflict records.
+// loadConflicts applies the edits of a pending reconciliation, and opens the conflict records.
 func (x *Executor) loadConflicts(ctx context.Context) (err error) {
 	found := x.reconciliation
 	x.reconciliation = nil
@@ -57,6 +57,9 @@ func (x *Executor) saveConflicts(ctx context.Context) error {
 	}
 	if x.conflicts == nil {
 		return nil
+	}
+	if err := x.conflicts.Err(); err != nil {
+		return err
 	}
 	return x.applyEdits(ctx, x.conflicts.Edits())
 }

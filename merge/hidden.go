@@ -139,8 +139,8 @@ func (d *columnDrop) targetEditFilter(ctx context.Context) (func(row, hidden []b
 	}
 
 	return func(row, hidden []byte) (bool, error) {
-		if open.Row(string(row)).Open[d.column.Field()] != nil {
-			return false, nil
+		if open.Row(string(row)).Open[d.column.Field()] != nil || open.Err() != nil {
+			return false, open.Err()
 		}
 		isOurs, err := d.hasValue(ctx, d.plan.Target, row, hidden)
 		if err != nil || !isOurs || isWaiting {

@@ -101,6 +101,7 @@ type Brancher interface {
 type Merger interface {
 	Merge(ctx context.Context, req MergeRequest) (MergeResult, error)
 	CherryPick(ctx context.Context, name, message string) (MergeResult, error)
+	OpenCells(ctx context.Context, req OpenCellsRequest, fn func(OpenCell) error) error
 	Excluded(ctx context.Context, rev string, fn func(Exclusion) error) error
 	ReplayExcluded(ctx context.Context, name, message string) (MergeResult, error)
 	Replay(ctx context.Context, req ReplayRequest) (ReplayResult, error)

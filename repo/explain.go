@@ -15,6 +15,8 @@ type (
 	Cell = explain.Cell
 	// Conflict explains in full why a transaction is excluded.
 	Conflict = explain.Conflict
+	// OpenCellsRequest selects open cells.
+	OpenCellsRequest = explain.OpenCellsRequest
 	// ReceiptVerdict is the verdict on a transaction in the receipt of its submission.
 	ReceiptVerdict = explain.ReceiptVerdict
 	// Fate is the verdict on a transaction on one branch.
@@ -29,6 +31,12 @@ type (
 
 // ErrNewest says that the newest block of a branch is missing, as in a folder copied while in use.
 var ErrNewest = explain.ErrNewest
+
+// OpenCells calls fn for every open cell at a revision, with its values and their authors, in the order of
+// rows.
+func (r *Repo) OpenCells(ctx context.Context, req OpenCellsRequest, fn func(OpenCell) error) error {
+	return explain.OpenCells(ctx, r.in, req, fn)
+}
 
 // Conflicts calls fn with the conflict of every transaction excluded at a revision, newest decision first.
 func (r *Repo) Conflicts(ctx context.Context, rev string, fn func(Conflict) error) error {

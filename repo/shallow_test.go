@@ -285,8 +285,10 @@ func TestShallowMerges(t *testing.T) {
 		// A clone of the newest block knows what the merge excluded by the account, and merges
 		// what goes on from what it has.
 		r, _ := w.CloneOf("one", "bob", repo.CloneRequest{From: "up", Depth: 1})
-		if err := r.Excluded(ctx, "", func(repo.Exclusion) error { return nil }); !errors.Is(err, repo.ErrBeyond) {
-			t.Errorf("why something was excluded before the boundary: %v", err)
+		var beyond []repo.Exclusion
+		must.Do(t, r.Excluded(ctx, "", func(x repo.Exclusion) error { beyond = append(beyond, x); return nil }))
+		if len(beyond) != 1 || !beyond[0].Block.IsZero() || beyond[0].Table == "" {
+			t.Errorf("excluded before the boundary: %+v", beyond)
 		}
 		_, err = r.Checkout(ctx, "master")
 		must.Do(t, err)
@@ -304,7 +306,7 @@ func TestShallowMerges(t *testing.T) {
 			t.Errorf("%d conflicts", len(found))
 		}
 		n := 0
-		if err := r.Conflicts(ctx, "", func(repo.Conflict) error { n++; return nil }); !errors.Is(err, repo.ErrBeyond) || n != 1 {
+		if err := r.Conflicts(ctx, "", func(repo.Conflict) error { n++; return nil }); err != nil || n != 2 {
 			t.Errorf("%d conflicts, and then %v", n, err)
 		}
 		repotest.Sound(t, r)
@@ -330,8 +332,9 @@ func TestShallowMerges(t *testing.T) {
 		}
 		repotest.Sound(t, r)
 		// One that was merged before the boundary, where the reasons for exclusions are.
-		if _, err := r.Merge(ctx, repo.MergeRequest{Source: "origin/side"}); !errors.Is(err, repo.ErrBeyond) {
-			t.Errorf("merge of what is merged: %v", err)
+		merged, err = r.Merge(ctx, repo.MergeRequest{Source: "origin/side"})
+		if err != nil || !merged.UpToDate || len(merged.Overruled) != 1 {
+			t.Errorf("merge of what is merged: %+v, %v", merged, err)
 		}
 	})
 }

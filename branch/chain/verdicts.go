@@ -161,7 +161,7 @@ func EachMissing(ctx context.Context, target, source VerdictTree, fn func(BatchV
 		return fn(last)
 	}
 
-	err := state.Diff(ctx, target.Tree, source.Tree, func(k, ours, theirs []byte) error {
+	err := diffUpTo(ctx, target, source, func(k, ours, theirs []byte) error {
 		if theirs == nil {
 			return nil
 		}
@@ -193,6 +193,20 @@ func EachMissing(ctx context.Context, target, source VerdictTree, fn func(BatchV
 		return err
 	}
 	return flush()
+}
+
+// diffUpTo is state.Diff for the keys up to the last key of b. Keys begin with the height of a batch's mark,
+// so this skips the commits that a has gained since an old branch b left it.
+func diffUpTo(ctx context.Context, a, b VerdictTree, fn func(k, inA, inB []byte) error) error {
+	if a.Root() == b.Root() {
+		return nil
+	}
+	c := b.Cursor(ctx)
+	c.Seek(bytes.Repeat([]byte{0xff}, state.MaxKeyBytes+1)) // past every key
+	if !c.Prev() {
+		return c.Err()
+	}
+	return state.DiffWithin(ctx, a.Tree, b.Tree, state.Span{To: append(bytes.Clone(c.Key()), 0)}, fn)
 }
 
 // Add returns the tree with the verdicts of a block's entries added. marks maps each batch to its mark
@@ -257,7 +271,7 @@ type verdictChange struct {
 func EachDecidedInBoth(
 	ctx context.Context, a, b VerdictTree, fn func(markHeight uint64, batch object.Hash, inA, inB []object.Run) error,
 ) error {
-	return state.Diff(ctx, a.Tree, b.Tree, func(k, inA, inB []byte) error {
+	return diffUpTo(ctx, a, b, func(k, inA, inB []byte) error {
 		if inA == nil || inB == nil {
 			return nil
 		}

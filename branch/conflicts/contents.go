@@ -69,7 +69,7 @@ func Replace(row string, was cellmerge.Row, hidden []byte, by func(field string,
 		}
 	}
 
-	k := Set{rows: map[string]cellmerge.Row{row: was}, stored: map[string][]state.Edit{}}
+	k := Set{rows: map[string]cellmerge.Row{row: was}, isComplete: true, stored: map[string][]state.Edit{}}
 	k.SetRow(row, is)
 	return k.Edits()
 }

@@ -2,9 +2,11 @@ package conflicts
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"maps"
 	"slices"
+	"sync/atomic"
 
 	"aergo/branch/conflictsv1"
 	"aergo/repo/state"
@@ -12,74 +14,163 @@ import (
 	"aergo/table/execution"
 )
 
-// Set holds the conflict records of a state in memory, and keeps them up to date while transactions run. It
-// is not safe for concurrent use, except for calls of Watches while nothing modifies it.
+// Set holds the conflict records of a state, and keeps them up to date while transactions run. It is not safe
+// for concurrent use, except for calls of Watches while nothing modifies it.
+//
+// A state may have any number of open cells, so a Set reads those of a row when it is first asked about that
+// row. As with a bufio.Scanner, the first error is kept: callers must check Err before they use the answers.
 type Set struct {
-	rows     map[string]cellmerge.Row // rows with open cells; Fields is set only for hidden rows
-	statuses map[cellmerge.Tx]Status
-	ending   map[string][]cellmerge.Tx // by row, the transactions that an edit gives up; fixed by Open
+	ctx  context.Context
+	tree state.Tree
+	err  atomic.Pointer[error]
+
+	rows       map[string]cellmerge.Row // rows read or modified so far; Fields is set only for hidden rows
+	isComplete bool                     // rows has every row with open cells
+	statuses   map[cellmerge.Tx]Status
+	ending     map[string][]cellmerge.Tx // by row, the transactions that an edit gives up; fixed by Open
 
 	stored  map[string][]state.Edit // for each modified row, its records in the state
 	changed map[cellmerge.Tx]bool
 }
 
-// Open loads the conflict records of a state.
+const (
+	// maxEagerRecords is the largest number of records that Open reads at once. They fill a few nodes, and
+	// save a large block from searching the state for each of its rows.
+	maxEagerRecords = 256
+	// cacheBytes is the size of the cache for the nodes that lookups of many rows share.
+	cacheBytes = 64 << 20
+)
+
+// Open returns the conflict records of a state. The Set reads with ctx.
 func Open(ctx context.Context, tree state.Tree) (*Set, error) {
 	k := &Set{
-		rows: map[string]cellmerge.Row{}, ending: map[string][]cellmerge.Tx{},
+		ctx: ctx, tree: tree, rows: map[string]cellmerge.Row{}, ending: map[string][]cellmerge.Tx{},
 		stored: map[string][]state.Edit{}, changed: map[cellmerge.Tx]bool{},
 	}
-	err := each(ctx, tree, cellPrefix, func(_, record []byte) error {
-		a, err := decodeAlternative(record)
-		if k.rows[a.row].Open == nil {
-			k.rows[a.row] = cellmerge.Row{Open: map[string]cellmerge.Cell{}}
-		}
-		k.rows[a.row].Open[a.field] = append(k.rows[a.row].Open[a.field], a.Alternative)
-		return err
-	})
-	for row, r := range k.rows {
-		if err == nil && r.IsHidden() {
-			k.rows[row], err = RowOf(ctx, tree, row, nil, r.Open)
-		}
-	}
-	if err != nil {
+	span := prefixSpan(cellPrefix)
+	records, err := tree.CountRange(ctx, span.From, span.To)
+	switch {
+	case err != nil:
 		return nil, err
+	case records == 0:
+		k.isComplete = true
+	case records <= maxEagerRecords:
+		k.readAll()
+	default:
+		k.tree = Cached(tree)
 	}
+
 	k.statuses, err = Statuses(ctx, tree)
 	for tx, s := range k.statuses {
 		if s.Waits() && s.EndsByEdit {
 			k.ending[s.Row] = append(k.ending[s.Row], tx)
 		}
 	}
-	return k, err
+	return k, cmp.Or(k.Err(), err)
 }
 
-// Rows returns the state keys of the rows with open cells, ascending.
-func (k *Set) Rows() []string { return slices.Sorted(maps.Keys(k.rows)) }
+// Cached returns tree with a cache, for reading the records of many rows. Their keys are hashes, so rows in
+// any useful order visit the nodes at random.
+func Cached(tree state.Tree) state.Tree { return tree.Cached(state.NewCache(nil, cacheBytes)) }
+
+// Err returns the first error in reading the state.
+func (k *Set) Err() error {
+	if err := k.err.Load(); err != nil {
+		return *err
+	}
+	return nil
+}
+
+func (k *Set) fail(err error) {
+	if err != nil {
+		k.err.CompareAndSwap(nil, new(err))
+	}
+}
+
+// readAll reads the rows with open cells that have not been read or modified yet.
+func (k *Set) readAll() {
+	if k.isComplete {
+		return
+	}
+	k.isComplete = true
+
+	open := map[string]map[string]cellmerge.Cell{}
+	k.fail(each(k.ctx, k.tree, cellPrefix, func(_, record []byte) error {
+		a, err := decodeAlternative(record)
+		if open[a.row] == nil {
+			open[a.row] = map[string]cellmerge.Cell{}
+		}
+		open[a.row][a.field] = append(open[a.row][a.field], a.Alternative)
+		return err
+	}))
+	for row, cells := range open {
+		if _, known := k.rows[row]; known {
+			continue
+		}
+		r := cellmerge.Row{Open: cells}
+		if r.IsHidden() {
+			var err error
+			r, err = RowOf(k.ctx, k.tree, row, nil, cells)
+			k.fail(err)
+		}
+		k.rows[row] = r
+	}
+}
+
+// Rows returns the state keys of the rows with open cells, ascending. It reads all records.
+func (k *Set) Rows() []string {
+	k.readAll()
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(k.rows)), func(row string) bool { return k.rows[row].Open == nil })
+}
 
 // Row returns the open cells of a row, and its fields if it is hidden.
-func (k *Set) Row(row string) cellmerge.Row { return k.rows[row] }
+func (k *Set) Row(row string) cellmerge.Row {
+	r, known := k.rows[row]
+	if known || k.isComplete {
+		return r
+	}
+	r, err := RecordedRow(k.ctx, k.tree, row)
+	k.fail(err)
+	if r.Open != nil {
+		k.rows[row] = r
+	}
+	return r
+}
 
 // Status returns the status of tx, or the zero value if it has never waited.
 func (k *Set) Status(tx cellmerge.Tx) Status { return k.statuses[tx] }
 
-// IsWatching reports whether Watches is true for any row.
-func (k *Set) IsWatching() bool { return len(k.rows)+len(k.ending) > 0 }
+// IsWatching reports whether Watches may be true for any row.
+func (k *Set) IsWatching() bool { return !k.isComplete || len(k.rows)+len(k.ending) > 0 }
 
 // Watches reports whether effects on row must be passed to ApplyEdit or ApplyCall.
 func (k *Set) Watches(row []byte) bool {
-	return k.rows[string(row)].Open != nil || k.ending[string(row)] != nil
+	if k.ending[string(row)] != nil {
+		return true
+	}
+	if r, known := k.rows[string(row)]; known || k.isComplete {
+		return r.Open != nil
+	}
+	_, isOpen, err := k.tree.Get(k.ctx, cellKey(string(row), 0))
+	k.fail(err)
+	return isOpen
 }
 
 // SetRow replaces the open cells of a row.
 func (k *Set) SetRow(row string, r cellmerge.Row) {
 	if _, known := k.stored[row]; !known {
-		k.stored[row] = Records(row, k.rows[row])
+		k.stored[row] = Records(row, k.Row(row))
+	}
+	if len(r.Open) == 0 {
+		r.Open = nil
 	}
 	if !r.IsHidden() {
 		r.Fields = nil
 	}
-	if k.rows[row] = r; len(r.Open) == 0 {
+
+	// Unless all rows have been read, an empty entry keeps a closed row from being read again.
+	k.rows[row] = r
+	if r.Open == nil && k.isComplete {
 		delete(k.rows, row)
 	}
 }
@@ -112,7 +203,7 @@ func (k *Set) ApplyEdit(e *execution.Effect) (decides bool) {
 			decides = true
 		}
 	}
-	if open := k.rows[row].Open; open != nil {
+	if open := k.Row(row).Open; open != nil {
 		k.SetRow(row, cellmerge.Row{Open: cellmerge.OpenAfterEdit(open, e)})
 		decides = decides || len(k.rows[row].Open) < len(open)
 	}
@@ -122,7 +213,7 @@ func (k *Set) ApplyEdit(e *execution.Effect) (decides bool) {
 // ApplyCall updates the records for an effect of a contract call. A call resolves nothing, since it has not
 // seen the listed values.
 func (k *Set) ApplyCall(e *execution.Effect) {
-	if open := k.rows[string(e.Key)].Open; open != nil {
+	if open := k.Row(string(e.Key)).Open; open != nil {
 		k.SetRow(string(e.Key), cellmerge.Row{Open: cellmerge.OpenAfterCall(open, e)})
 	}
 }
@@ -169,6 +260,7 @@ func Disputes(ctx context.Context, tree state.Tree) ([]conflictsv1.Dispute, erro
 	if err != nil {
 		return nil, err
 	}
+	k.readAll()
 	byCell := map[conflictsv1.Cell][]conflictsv1.ExcludedTx{}
 	add := func(row, field string, tx cellmerge.Tx) {
 		if c := (conflictsv1.Cell{Key: row, Field: field}); tx != (cellmerge.Tx{}) {
@@ -192,5 +284,5 @@ func Disputes(ctx context.Context, tree state.Tree) ([]conflictsv1.Dispute, erro
 		out = append(out, conflictsv1.Dispute{Key: []byte(c.Key), Field: c.Field, Left: slices.Compact(left)})
 	}
 	slices.SortStableFunc(out, func(a, b conflictsv1.Dispute) int { return a.Cell().Compare(b.Cell()) })
-	return out, nil
+	return out, k.Err()
 }

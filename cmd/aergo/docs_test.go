@@ -98,6 +98,7 @@ func shapes() map[string]any {
 		"events":                       &shape.TracedEvent{},
 		"checkout":                     &history.CheckoutJSON{},
 		"merge, cherry-pick, excluded replay, excluded drop": &merges.MergedJSON{},
+		"conflicts":                &shape.OpenCell{},
 		"resolve":                  &merges.ResolvedJSON{},
 		"excluded list":            &shape.Exclusion{},
 		"excluded list -v":         &shape.DisputeDetails{},

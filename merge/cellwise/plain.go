@@ -77,11 +77,12 @@ func (p *planner) contestOpenInBase() {
 	if p.fail(err) {
 		return
 	}
-	for _, row := range slices.AppendSeq(open.Rows(), maps.Keys(base.converted)) {
-		if p.touched[row] != nil {
-			p.contested[row] = true
+	for _, row := range p.sortedRows {
+		if _, isConverted := base.converted[row.key]; isConverted || open.Row(row.key).Open != nil {
+			p.contested[row.key] = true
 		}
 	}
+	p.fail(open.Err())
 }
 
 // contestLackedBySource marks the rows of transactions that the target has and that are not in effect on the
@@ -238,23 +239,34 @@ func changesRules(op *operation.Op) bool {
 // contestDifferingRecords marks the rows whose conflict records differ between the sides and, if the merge
 // chooses a side, all rows with open cells.
 func (p *planner) contestDifferingRecords() {
-	rows, err := conflicts.Differing(p.ctx, p.ours.state, p.theirs.state)
-	p.fail(err)
-	if len(p.common) == 1 && len(rows) > 0 { // cells that only the target has opened or decided stay as they are
-		changed, err := conflicts.Differing(p.ctx, p.view(p.common[0].ID).state, p.theirs.state)
-		p.fail(err)
-		slices.Sort(changed)
-		rows = slices.DeleteFunc(rows, func(row string) bool {
-			_, is := slices.BinarySearch(changed, row)
-			return !is && p.touched[row] == nil
-		})
-	}
+	rows := p.rowsWithDifferingRecords()
 	if p.choosesSide() {
 		rows = append(rows, p.conflicts.Rows()...)
 	}
 	for _, row := range slices.Concat(rows, slices.Collect(maps.Keys(p.ours.converted)), slices.Collect(maps.Keys(p.theirs.converted))) {
 		p.contested[row] = true
 	}
+}
+
+// rowsWithDifferingRecords returns the rows whose conflict records differ between the sides. If there is one
+// merge base, cells that only the target has opened or decided stay as they are, and are not even read.
+func (p *planner) rowsWithDifferingRecords() []string {
+	if len(p.common) != 1 {
+		rows, err := conflicts.Differing(p.ctx, p.ours.state, p.theirs.state)
+		p.fail(err)
+		return rows
+	}
+
+	rows, err := conflicts.Differing(p.ctx, p.view(p.common[0].ID).state, p.theirs.state)
+	p.fail(err)
+	// A touched row that is open on the target or in the base is contested already. If it is open only on
+	// the source, it is among the rows that the source has changed.
+	slices.Sort(rows)
+	ours, theirs := conflicts.Cached(p.ours.state), conflicts.Cached(p.theirs.state)
+	return slices.DeleteFunc(slices.Compact(rows), func(row string) bool {
+		differs, err := conflicts.Differs(p.ctx, ours, theirs, row)
+		return p.fail(err) || !differs
+	})
 }
 
 // contestUnaccounted marks the rows that merges on the source have changed, although no incoming transaction

@@ -100,7 +100,7 @@ func (merger Merger) Reconcile(ctx context.Context, l *branch.Ledger, m branch.S
 	if p.err == nil {
 		p.buildResult(t)
 	}
-	if p.err != nil {
+	if p.fail(p.conflicts.Err()) {
 		return nil, p.err
 	}
 	p.found.HorizonMillis = p.horizonMillis

@@ -324,6 +324,11 @@ func (c *Client) Network(ctx context.Context) (out repo.NetworkInfo, err error) 
 	return out, err
 }
 
+// OpenCells implements repo.API.
+func (c *Client) OpenCells(ctx context.Context, req repo.OpenCellsRequest, fn func(repo.OpenCell) error) error {
+	return c.do(ctx, request{verb: "OpenCells", items: itemsFor(fn), args: []any{req}})
+}
+
 // ParseKey implements repo.API.
 func (c *Client) ParseKey(ctx context.Context, tableName string, key string) (out []key.Component, err error) {
 	err = c.do(ctx, request{verb: "ParseKey", args: []any{tableName, key}, out: []any{&out}})

@@ -354,8 +354,9 @@ func (w *specWriter) write(i int, specs []table.Spec) (changed bool, err error) 
 		return false, err
 	case excluded != nil:
 		return false, &ApplyError{Index: i, Exclusion: excluded, Err: refusedError{Exclusion: excluded}}
-	case !w.conflicts.resolve(&tx, w.dict, w.overlay.Effects()) && !changed:
-		return false, nil
+	}
+	if resolves, err := w.conflicts.resolve(&tx, w.dict, w.overlay.Effects()); err != nil || !resolves && !changed {
+		return false, err
 	}
 	p.Open.Add(&tx)
 	return true, w.closeFullChunk()

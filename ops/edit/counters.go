@@ -19,7 +19,7 @@ type CounterWriter struct {
 
 // NewCounterWriter returns a CounterWriter for the output of s. tree is the state under s's overlay.
 func NewCounterWriter(ctx context.Context, s *Normalizer, tree state.Tree) *CounterWriter {
-	var openCells *conflicts.Set // loaded when the first counter is edited
+	var openCells *conflicts.Set // opened when the first counter is edited
 	isOpen := func(row []byte, field string) (is bool, err error) {
 		if openCells == nil {
 			openCells, err = conflicts.Open(ctx, tree)
@@ -27,7 +27,7 @@ func NewCounterWriter(ctx context.Context, s *Normalizer, tree state.Tree) *Coun
 				return false, err
 			}
 		}
-		return openCells.Row(string(row)).Open[field] != nil, nil
+		return openCells.Row(string(row)).Open[field] != nil, openCells.Err()
 	}
 	return &CounterWriter{counting: table.CounterRewriter{View: s.view, Schema: s.schemas.Of, IsOpen: isOpen}}
 }

@@ -32,7 +32,7 @@ type MergeRequest struct {
 	Mode    object.Mode
 	Message string
 	DryRun  bool // return the result without changing the branch
-	Strict  bool // fail with ErrConflict if any source transaction, new or old, stays unresolved
+	Strict  bool // fail with ErrConflict if a transaction that the merge brings stays unresolved
 	// IsPushed is set by package remote if another repository has pushed the source.
 	IsPushed bool `json:"-"`
 	// Approvals are the approvals of the source's head, which the merge block will carry. A protected branch
@@ -42,7 +42,14 @@ type MergeRequest struct {
 
 // strictMergeError returns the error of a strict merge that leaves transactions unresolved, or nil if there
 // are none.
-func strictMergeError(left explain.UndecidedCounts) error {
+//
+// A merge is judged by the transactions that it brings, so an old conflict blocks no other work. Only a merge
+// that brings nothing is judged by the source's transactions that were excluded before: it blocks no work
+// either, and repeating a merge must not make it look clean.
+func strictMergeError(left explain.UndecidedCounts, bringsNothing bool) error {
+	if !bringsNothing {
+		left.Before = 0
+	}
 	var parts []string
 	for _, part := range []struct {
 		n    uint64
@@ -216,21 +223,25 @@ func (m *mergeJob) finishReport(ctx context.Context) error {
 	}
 
 	left := explain.UndecidedCounts{Fresh: uint64(len(out.Excluded)), Inherited: out.Inherited, Before: uint64(len(out.Overruled))}
+	after, err := l.Block(ctx, out.Block)
+	if err != nil {
+		return err
+	}
+	blocks := explain.MergeBlocks{Before: m.plan.Target, Source: m.plan.Source, After: after}
 	if editions.Of(l.Edition).CellMerge {
-		after, err := l.Block(ctx, out.Block)
-		if err != nil {
-			return err
-		}
-		left, err = explain.MergeBlocks{Before: m.plan.Target, Source: m.plan.Source, After: after}.Report(ctx, l, out)
-		// A partial clone may lack the objects that the report describes.
-		if err != nil && (m.Strict || !plumbing.IsLacking(err) && !errors.Is(err, store.ErrNotFound)) {
-			return err
-		}
+		left, err = blocks.Report(ctx, l, out)
+	}
+	if err == nil && m.choosesSide() && !out.UpToDate && !m.IsPushed && after.Absorbed == m.plan.Source.ID {
+		err = blocks.ReportChosenSide(ctx, l, out)
+	}
+	// A partial clone may lack the objects that the report describes.
+	if err != nil && (m.Strict || !plumbing.IsLacking(err) && !errors.Is(err, store.ErrNotFound)) {
+		return err
 	}
 	if !m.Strict {
 		return nil
 	}
-	return strictMergeError(left)
+	return strictMergeError(left, m.plan.Replayed+m.plan.Inherited+m.plan.Dropped == 0)
 }
 
 // makeBlocks makes the merge block, unless it would be empty. Changed keys and schema conflicts need extra

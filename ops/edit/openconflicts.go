@@ -33,12 +33,12 @@ func loadOpenConflicts(ctx context.Context, l *branch.Ledger, tree state.Tree) (
 
 // resolve records the effects of a transaction, and reports whether it resolves a conflict. Such a
 // transaction is worth signing even if it changes no row.
-func (u *openConflicts) resolve(tx *object.Transaction, dict any, effects []execution.Effect) bool {
+func (u *openConflicts) resolve(tx *object.Transaction, dict any, effects []execution.Effect) (bool, error) {
 	resolves := u.edition1.Decides(tx, dict)
 	for i := range effects {
 		resolves = u.edition2.Watches(effects[i].Key) && u.edition2.ApplyEdit(&effects[i]) || resolves
 	}
-	return resolves
+	return resolves, u.edition2.Err()
 }
 
 // restoreHiddenRows adapts operations on hidden rows, which one side of a merge deleted and the other edited.

@@ -92,10 +92,10 @@ type MergeResult struct {
 	// The rest is set from edition 2 on.
 
 	// Cells are the first of the cells that are open afterwards, of those that the merge opens or brings, and
-	// those that are about transactions of the source. CellCount counts them all.
+	// those of Overruled. CellCount counts them all.
 	Cells     []OpenCell
 	CellCount uint64
-	// GivenUp are the cells that a drop or a replay has decided, each with what it has given up there.
+	// GivenUp are the cells that a drop, a replay or a chosen side has decided, each with what was given up.
 	GivenUp []OpenCell
 	// TakenBack are the transactions that the target had, and that somebody has given up. Staying are such
 	// ones that cannot be taken back.
@@ -118,6 +118,9 @@ type Exclusion struct {
 	Field       string
 	Block       object.Hash // the block that excluded it first, if it is not the one asked about
 	Words       string      // the message of the resolver, if it excluded the transaction
+	// OtherFields are the further fields of the row that are open for the transaction, if they have no
+	// Exclusion of their own.
+	OtherFields []string `json:",omitempty"`
 	// Partial says that only the write to this cell was excluded, and the rest of the transaction applies.
 	Partial bool
 	// Decided says that the conflict is over: somebody has edited the cell since, or confirmed its
@@ -160,10 +163,21 @@ func (x Exclusion) ByCell(open []branch.Dispute) []Exclusion {
 			out[i].Reason = object.ReasonFieldChanged
 		}
 		if same && !x.Partial {
+			out[i].OtherFields = otherFields(open, i)
 			return out[i : i+1]
 		}
 	}
 	return out
+}
+
+// otherFields returns the fields that are open beside the field of open[i], in the same row.
+func otherFields(open []branch.Dispute, i int) (fields []string) {
+	for j := range open {
+		if j != i && open[i].Field != "" && open[j].Field != "" && bytes.Equal(open[j].Key, open[i].Key) {
+			fields = append(fields, open[j].Field)
+		}
+	}
+	return fields
 }
 
 // Need is a transaction on which another one builds: it created the row, or wrote the field,

@@ -42,6 +42,9 @@ type Version struct {
 	Exists bool          // whether the field or row exists
 	Value  []byte        // value of the field, encoded
 	Fields []value.Field // fields, if the cell is a whole row
+	// Edited are the fields in which a row differs from the row that the other side has deleted. A field that
+	// the edit has removed has the absent value.
+	Edited []value.Field `json:",omitempty"`
 	// Delta says that Value is added to a number (table.Incr), or appended to or removed from a list;
 	// otherwise it is table.Put.
 	Delta table.Code

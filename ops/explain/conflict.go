@@ -72,7 +72,13 @@ func Conflicts(ctx context.Context, r *plumbing.Repository, rev string, fn func(
 		if len(group) == 0 {
 			return nil
 		}
-		list, err := conflictsOf(ctx, r.Loaded(), group[0].Block, group, true, now)
+		var list []Conflict
+		var err error
+		if group[0].Block.IsZero() {
+			list, err = conflictsBeyond(ctx, r.Loaded(), group, now)
+		} else {
+			list, err = conflictsOf(ctx, r.Loaded(), group[0].Block, group, true, now)
+		}
 		group = group[:0]
 		for i := range list {
 			if err == nil {
@@ -176,11 +182,33 @@ func conflictsOf(
 			return nil, err
 		}
 	}
-	out := make([]Conflict, len(open))
-	for i, d := range open {
+	return conflictsIn(open), nil
+}
+
+// conflictsBeyond returns the conflicts of transactions that were excluded beyond the depth of a shallow
+// clone. They have the cells that list their values now, and no block.
+func conflictsBeyond(ctx context.Context, l *branch.Ledger, list []exchange.Exclusion, now *lazyRecords) ([]Conflict, error) {
+	read := NewOperationReader(l)
+	out := make([]*conflictBuilder, len(list))
+	var here []*conflictBuilder
+	for i, x := range list {
+		out[i] = &conflictBuilder{Conflict: Conflict{Exclusion: x}}
+		if err := out[i].load(ctx, read); err == nil {
+			here = append(here, out[i])
+		} else if ignoreMissing(err) != nil {
+			return nil, err
+		}
+	}
+	err := now.addListedCells(ctx, l, here)
+	return conflictsIn(out), err
+}
+
+func conflictsIn(builders []*conflictBuilder) []Conflict {
+	out := make([]Conflict, len(builders))
+	for i, d := range builders {
 		out[i] = d.Conflict
 	}
-	return out, nil
+	return out
 }
 
 // conflictBuilder is a conflict under construction, with the data from which its cells are made.

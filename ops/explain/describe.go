@@ -13,6 +13,7 @@ import (
 	"aergo/ops/query"
 	"aergo/repo/editions"
 	"aergo/repo/object"
+	"aergo/repo/state"
 	rowkey "aergo/repo/state/key"
 	"aergo/repo/store"
 	"aergo/table"
@@ -31,13 +32,17 @@ type describer struct {
 	searches map[object.Hash]*writerSearch
 	// placed has, for writers that a record names, the ones that a search finds: only those know their block.
 	placed map[*Writer]**Writer
+	nodes  *state.Cache
 }
+
+// describerCacheBytes is the size of the cache for the earlier states in which a describer looks up rows.
+const describerCacheBytes = 8 << 20
 
 func newDescriber(ctx context.Context, l *branch.Ledger, at branch.Block) *describer {
 	return &describer{
 		ledger: l, at: at, names: fieldNamer{query.NewSchemas(ctx, branch.NewOverlay(ctx, l.Runtime, l.State(at)))},
 		read: NewOperationReader(l), batches: map[object.Hash]branch.Batch{}, searches: map[object.Hash]*writerSearch{},
-		placed: map[*Writer]**Writer{},
+		placed: map[*Writer]**Writer{}, nodes: state.NewCache(nil, describerCacheBytes),
 	}
 }
 
@@ -77,9 +82,14 @@ func (d *describer) describeCell(ctx context.Context, o *OpenRecord, to *exchang
 	if err := d.setShown(ctx, o, &to.Ours); err != nil || len(to.Key) == 0 {
 		return err
 	}
-	to.Field, to.Ours.Fields = d.names.fieldName(to.Table, o.Field), d.names.renameFields(to.Table, to.Ours.Fields)
-	for i := range to.Others {
-		to.Others[i].Fields = d.names.renameFields(to.Table, to.Others[i].Fields)
+	if err := d.setEdited(ctx, o, to); err != nil {
+		return err
+	}
+
+	to.Field = d.names.fieldName(to.Table, o.Field)
+	for _, v := range versionsOf(to) {
+		v.Fields = d.names.renameFields(to.Table, v.Fields)
+		v.Edited = d.names.renameFields(to.Table, v.Edited)
 	}
 	for _, f := range d.names.renameFields(to.Table, table.FieldList(o.Fields)) {
 		isName := strings.EqualFold(f.Name, "name") || strings.EqualFold(f.Name, "title")
@@ -97,7 +107,7 @@ func splitStateKey(row string) (string, []rowkey.Component) {
 }
 
 func (d *describer) describeClaim(ctx context.Context, o *OpenRecord, x Option) (c exchange.Claim, err error) {
-	if !x.Waits {
+	if !x.Waits && !x.IsUnknown {
 		c.Version = versionOf(o.Field, x.Value)
 	}
 	if c.By, err = d.findWriter(ctx, x.Tx); err != nil || !x.Waits {
@@ -229,15 +239,9 @@ func (d *describer) addListedCells(ctx context.Context, c *conflictBuilder, cell
 		if at := slices.IndexFunc(c.ops, func(op table.Op) bool { return string(op.Key) == o.Row && argOf(&op, o.Field) != nil }); at >= 0 {
 			to.Op = at
 		}
-		switch {
-		case o.Field != "" && o.Field == c.Field && c.Reason == object.ReasonResolver:
+		to.Reason = o.reason()
+		if o.Field != "" && o.Field == c.Field && c.Reason == object.ReasonResolver {
 			to.Reason = c.Reason
-		case o.Field != "":
-			to.Reason = object.ReasonFieldChanged
-		case o.IsHidden:
-			to.Reason = object.ReasonRowGone
-		default:
-			to.Reason = object.ReasonRowChanged
 		}
 		if err := d.setShown(ctx, o, &to.Ours); err != nil {
 			return err

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 
 	"aergo/branch"
@@ -112,63 +113,12 @@ func LeftOutAt(
 	return all, disputed, err
 }
 
-// maxOpenBlocks bounds the blocks that countUndecided reads for exclusions without a dispute: those of
-// edition 0, and those that no row has caused.
-const maxOpenBlocks = 1 << 8
-
-// countUndecided counts the excluded transactions at a block that wait for a decision. It ignores blocks that
-// are not here.
-func countUndecided(ctx context.Context, chain branch.Chain, b branch.Block) (uint64, error) {
-	l := &branch.Ledger{Chain: chain}
-	open, disputed, err := LeftOutAt(ctx, l, b)
-	if err != nil {
-		return 0, ignoreLacking(err)
-	}
-	for tx := range disputed {
-		delete(open, tx)
-	}
-	n := uint64(len(disputed))
-	for range maxOpenBlocks {
-		if len(open) == 0 || b.Parent.IsZero() {
-			break
-		}
-		list, err := takeExclusions(ctx, l, b, open)
-		if err != nil {
-			return n, ignoreLacking(err)
-		}
-		for i := range list {
-			if !list[i].Decided {
-				n++
-			}
-		}
-		if b, err = l.Block(ctx, b.Parent); err != nil {
-			return n, err
-		}
-	}
-	return n, nil
-}
-
 // ignoreLacking returns nil for an error that says that an object is not in a partial clone.
 func ignoreLacking(err error) error {
 	if plumbing.IsLacking(err) {
 		return nil
 	}
 	return err
-}
-
-// CountOpen sets the number of open transactions after a merge, unless that failed. The merge is done
-// already, so an error leaves the number at 0.
-func CountOpen(ctx context.Context, r *plumbing.Repository, m *exchange.MergeResult, failed error) {
-	if failed != nil || m.DryRun || m.Block.IsZero() {
-		return
-	}
-	chain, err := r.Chain()
-	if err != nil {
-		return
-	}
-	if b, err := chain.Block(ctx, m.Block); err == nil {
-		m.Open, _ = countUndecided(ctx, chain, b)
-	}
 }
 
 // MarkPartial marks the transactions that another repository has excluded in part. Its answer does not say
@@ -194,14 +144,15 @@ func Overruled(ctx context.Context, l *branch.Ledger, at branch.Block, entries [
 }
 
 // findExclusions calls fn for each block that has excluded some of the open transactions, the latest block
-// first, with the exclusions in the block's order. It takes them out of open.
+// first, with the exclusions in the block's order. It takes them out of open. Those that were excluded beyond
+// the depth of a shallow clone come last, and name no block.
 func findExclusions(
 	ctx context.Context, l *branch.Ledger, b branch.Block, open map[exchange.TxID]bool, fn func([]exchange.Exclusion) error,
 ) error {
-	for len(open) > 0 {
+	for head := b; len(open) > 0; {
 		list, err := takeExclusions(ctx, l, b, open)
 		if plumbing.IsLacking(err) {
-			return fmt.Errorf("%d transactions were excluded in earlier blocks: %w", len(open), plumbing.BeyondError(b))
+			list, err = takeFromRecords(ctx, l, head, b, open)
 		}
 		if err != nil {
 			return err
@@ -219,6 +170,40 @@ func findExclusions(
 		}
 	}
 	return nil
+}
+
+// takeFromRecords describes the open transactions by the records of head, because the body of the block
+// missing, and of all before it, is not here. It takes them out of open.
+func takeFromRecords(
+	ctx context.Context, l *branch.Ledger, head, missing branch.Block, open map[exchange.TxID]bool,
+) ([]exchange.Exclusion, error) {
+	beyond := fmt.Errorf("%d transactions were excluded in earlier blocks: %w", len(open), plumbing.BeyondError(missing))
+	if edition, err := branch.EditionOf(missing); err != nil || !editions.Of(edition).RecordsConflicts {
+		return nil, beyond
+	}
+	reader, rows, err := newListReader(ctx, l, head)
+	if plumbing.IsLacking(err) {
+		return nil, beyond
+	}
+	if err != nil {
+		return nil, err
+	}
+	records, err := reader.read(ctx, rows)
+	if err != nil {
+		return nil, err
+	}
+
+	var list []exchange.Exclusion
+	for _, tx := range slices.SortedFunc(maps.Keys(open), exchange.TxID.Compare) {
+		x := exchange.Exclusion{Transaction: tx, Reason: object.ReasonInherited, Decided: true}
+		if cells := records.Against(tx); cells != nil {
+			x.Table, x.Key = splitStateKey(cells[0].Row)
+			x.Field, x.Reason, x.Decided = cells[0].Field, cells[0].reason(), false
+		}
+		list = append(list, x)
+	}
+	clear(open)
+	return list, nil
 }
 
 // takeExclusions returns the open transactions that a block has excluded, and takes them out of open.

@@ -6,32 +6,44 @@ import (
 	"slices"
 
 	"aergo/branch"
+	"aergo/branch/conflicts"
 	"aergo/branch/runset"
 	"aergo/ops/exchange"
 	"aergo/ops/plumbing"
 	"aergo/repo/editions"
 	"aergo/repo/object"
+	rowkey "aergo/repo/state/key"
 	"aergo/table/cellmerge"
 )
 
 // maxMergedCells bounds the open cells that the report of a merge describes.
 const maxMergedCells = 10
 
-// UndecidedCounts counts the transactions of a merge or its source that are left waiting, or whose value is
-// not shown.
+// UndecidedCounts counts the transactions of a merge that are left waiting, or whose value is not shown.
 type UndecidedCounts struct {
 	Fresh     uint64 // by this merge
 	Inherited uint64 // as on the source
-	Before    uint64 // as on the target before
+	Before    uint64 // as on the target before, although the source has applied them
 }
 
 // MergeBlocks names the blocks of a merge from edition 2 on. After may be Before or Source.
 type MergeBlocks struct{ Before, Source, After branch.Block }
 
-// Report adds to the report of a merge what is open because of it, and what it has taken back.
+// Report adds to the report of a merge what is open because of it, and what it has taken back. It reads no
+// open cells but those that the merge has changed, and those of the exclusions in m.
 func (g MergeBlocks) Report(ctx context.Context, l *branch.Ledger, m *exchange.MergeResult) (UndecidedCounts, error) {
 	var u UndecidedCounts
-	after, err := RecordsAt(ctx, l, g.After)
+	rows, err := conflicts.Differing(ctx, l.State(g.Before), l.State(g.After))
+	if err != nil {
+		return u, err
+	}
+	overruled := map[exchange.TxID]bool{}
+	for _, x := range m.Overruled {
+		overruled[x.Transaction] = true
+	}
+	rows = slices.Concat(rows, rowsOf(m.Excluded), rowsOf(m.Overruled))
+
+	after, err := RecordsOf(ctx, l, g.After, rows...)
 	if err != nil {
 		return u, err
 	}
@@ -43,23 +55,20 @@ func (g MergeBlocks) Report(ctx context.Context, l *branch.Ledger, m *exchange.M
 	if len(after.Cells)+len(after.Standings) == 0 {
 		return u, nil
 	}
-	before, err := RecordsAt(ctx, l, g.Before)
+	before, err := RecordsOf(ctx, l, g.Before, rows...)
 	if err != nil {
 		return u, err
 	}
-	source, err := RecordsAt(ctx, l, g.Source)
+	source, err := RecordsOf(ctx, l, g.Source, rows...)
 	if err != nil {
 		return u, err
 	}
 
-	concerned, onSource := map[exchange.TxID]bool{}, verdictsAt(l, g.Source)
+	concerned := map[exchange.TxID]bool{}
 	for tx, cells := range after.byTx {
 		isOld := len(before.Against(tx)) >= len(cells)
-		has, err := onSource.has(ctx, tx)
-		if err != nil {
-			return u, err
-		}
-		switch concerned[tx] = has || !isOld; {
+		concerned[tx] = !isOld || overruled[tx]
+		switch {
 		case !concerned[tx]:
 		case isOld:
 			u.Before++
@@ -77,6 +86,20 @@ func (g MergeBlocks) Report(ctx context.Context, l *branch.Ledger, m *exchange.M
 		return u, err
 	}
 	return u, g.reportGivenUp(ctx, l, before, after, m)
+}
+
+// rowsOf returns the state keys of the rows that exclusions name.
+func rowsOf(list []exchange.Exclusion) (rows []string) {
+	for _, x := range list {
+		row, err := rowkey.Schema(x.Table)
+		if len(x.Key) > 0 {
+			row, err = rowkey.Row(x.Table, x.Key...)
+		}
+		if err == nil { // otherwise it names no table
+			rows = append(rows, string(row))
+		}
+	}
+	return rows
 }
 
 // reportGivenUp adds the transactions that the target had, and that somebody has given up.
@@ -151,13 +174,20 @@ func ReportPush(ctx context.Context, r *plumbing.Repository, head object.Hash, h
 		return
 	}
 	g := MergeBlocks{Before: after, Source: pushed, After: after}
-	if after.Absorbed == pushed.ID && !m.UpToDate {
-		if g.Before, err = l.Block(ctx, after.Parent); err != nil {
-			return
-		}
+	switch {
+	case m.FastForward && len(m.Bases) == 1:
+		g.Before, err = l.Block(ctx, m.Bases[0])
+	case after.Absorbed == pushed.ID && !m.UpToDate:
+		g.Before, err = l.Block(ctx, after.Parent)
+	}
+	if err != nil {
+		return
 	}
 	if hasFollowed {
 		_, _ = MergeBlocks{Before: pushed, Source: after, After: after}.Report(ctx, l, m)
 	}
 	_, _ = g.Report(ctx, l, m)
+	if g.Before.ID != after.ID && (after.MergeMode == object.ModeOurs || after.MergeMode == object.ModeTheirs) {
+		_ = g.ReportChosenSide(ctx, l, m)
+	}
 }

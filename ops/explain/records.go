@@ -11,6 +11,7 @@ import (
 	"aergo/branch/conflictsv1"
 	"aergo/ops/exchange"
 	"aergo/repo/object"
+	"aergo/repo/state"
 	"aergo/table"
 	"aergo/table/cellmerge"
 	"aergo/table/value"
@@ -35,6 +36,8 @@ type Option struct {
 	Waits bool
 	// IsEarlier says that edition 1 has recorded it.
 	IsEarlier bool
+	// IsUnknown says that the value is in a block that a shallow clone lacks. Only listings accept that.
+	IsUnknown bool
 }
 
 // Same reports whether two options are the same value of the cell, regardless of their authors.
@@ -48,12 +51,25 @@ func (o *OpenRecord) Same(a, b Option) bool {
 	return value.Equal(a.Value, b.Value)
 }
 
+// reason returns the reason that an exclusion because of the cell most likely states.
+func (o *OpenRecord) reason() object.Reason {
+	switch {
+	case o.Row == "":
+		return object.ReasonInherited
+	case o.Field != cellmerge.Existence:
+		return object.ReasonFieldChanged
+	case o.Shown.Value == nil:
+		return object.ReasonRowGone
+	}
+	return object.ReasonRowChanged
+}
+
 // Compare orders cells by their rows and fields.
 func (o *OpenRecord) Compare(other *OpenRecord) int {
 	return cmp.Or(cmp.Compare(o.Row, other.Row), cmp.Compare(o.Field, other.Field))
 }
 
-// Records are the open cells and waiting transactions of a block.
+// Records are open cells and waiting transactions of a block: all, or those of some rows.
 type Records struct {
 	Cells     []*OpenRecord // in the order of rows and fields
 	Standings map[cellmerge.Tx]conflicts.Status
@@ -85,49 +101,129 @@ func (o *OpenRecord) Of(tx exchange.TxID) (Option, bool) {
 	return Option{}, false
 }
 
-// RecordsAt reads the records of a block, by whichever edition they were made.
+// RecordsAt reads all records of a block, by whichever edition they were made.
 func RecordsAt(ctx context.Context, l *branch.Ledger, b branch.Block) (*Records, error) {
-	r := &Records{byCell: map[conflictsv1.Cell]*OpenRecord{}, byTx: map[exchange.TxID][]*OpenRecord{}}
-	conflictSet, err := conflicts.Open(ctx, l.State(b))
+	rows, err := conflicts.OpenRows(ctx, l.State(b))
 	if err != nil {
 		return nil, err
 	}
-	if r.Standings, err = conflicts.Statuses(ctx, l.State(b)); err != nil {
+	return RecordsOf(ctx, l, b, rows...)
+}
+
+// RecordsOf is like RecordsAt, but of the rows with open cells it reads only the given ones, by state key.
+// The result still has all transactions that wait, and all conflicts of edition 1.
+func RecordsOf(ctx context.Context, l *branch.Ledger, b branch.Block, rows ...string) (*Records, error) {
+	reader, err := newRecordReader(ctx, l, b)
+	if err != nil {
 		return nil, err
 	}
-	for _, row := range conflictSet.Rows() {
-		for field, cell := range conflictSet.Row(row).Open {
-			o := r.cell(row, field)
-			o.Shown.Tx = exchange.TxID(cell[0].By)
-			for _, a := range cell.Listed() {
-				o.Others = append(o.Others, Option{Tx: exchange.TxID(a.By), Value: a.Value})
-			}
-		}
+	return reader.read(ctx, reader.withBlockingRows(rows))
+}
+
+// recordReader reads the records of a block, row by row.
+type recordReader struct {
+	ledger     *branch.Ledger
+	block      branch.Block
+	tree       state.Tree
+	operations *OperationReader
+	statuses   map[cellmerge.Tx]conflicts.Status
+	waiting    map[string][]cellmerge.Tx        // by the row in their way, ascending
+	earlier    map[string][]conflictsv1.Dispute // by row
+	excluded   map[exchange.TxID]bool           // nil unless there are earlier disputes
+	// allowsUnknown makes a value that is not here an Option with IsUnknown, instead of an error.
+	allowsUnknown bool
+}
+
+func newRecordReader(ctx context.Context, l *branch.Ledger, b branch.Block) (*recordReader, error) {
+	r := &recordReader{
+		ledger: l, block: b, tree: conflicts.Cached(l.State(b)), operations: NewOperationReader(l),
+		waiting: map[string][]cellmerge.Tx{}, earlier: map[string][]conflictsv1.Dispute{},
 	}
-	for _, tx := range slices.SortedFunc(maps.Keys(r.Standings), cellmerge.Tx.Compare) {
-		if s := r.Standings[tx]; s.Waits() {
-			o := r.cell(s.Row, s.Field)
-			o.Others = append(o.Others, Option{Tx: exchange.TxID(tx), Waits: true})
-		}
-	}
-	if err := r.addEarlier(ctx, l, b); err != nil {
+	var err error
+	if r.statuses, err = conflicts.Statuses(ctx, r.tree); err != nil {
 		return nil, err
+	}
+	for _, tx := range slices.SortedFunc(maps.Keys(r.statuses), cellmerge.Tx.Compare) {
+		if s := r.statuses[tx]; s.Waits() {
+			r.waiting[s.Row] = append(r.waiting[s.Row], tx)
+		}
 	}
 
-	r.Cells = slices.SortedFunc(maps.Values(r.byCell), (*OpenRecord).Compare)
-	rows, err := readCellRows(ctx, l, b, r.Cells)
+	disputes, err := conflictsv1.List(ctx, r.tree)
+	if err != nil || len(disputes) == 0 {
+		return r, err
+	}
+	for _, d := range disputes {
+		r.earlier[string(d.Key)] = append(r.earlier[string(d.Key)], d)
+	}
+	r.excluded, err = ExcludedAt(ctx, l, b)
+	return r, err
+}
+
+// newListReader returns a reader that tolerates what a shallow clone lacks, and all rows that it has records
+// of, ascending.
+func newListReader(ctx context.Context, l *branch.Ledger, b branch.Block) (*recordReader, []string, error) {
+	r, err := newRecordReader(ctx, l, b)
+	if err != nil {
+		return nil, nil, err
+	}
+	r.allowsUnknown = true
+	rows, err := conflicts.OpenRows(ctx, r.tree)
+	return r, r.withBlockingRows(rows), err
+}
+
+// withBlockingRows returns rows together with the rows that keep a transaction waiting or have a dispute of
+// edition 1, ascending and without duplicates.
+func (r *recordReader) withBlockingRows(rows []string) []string {
+	all := slices.Concat(rows, slices.Collect(maps.Keys(r.waiting)), slices.Collect(maps.Keys(r.earlier)))
+	slices.Sort(all)
+	return slices.Compact(all)
+}
+
+// read returns the records of some distinct rows. The empty row stands for the transactions that wait though
+// no row is in their way.
+func (r *recordReader) read(ctx context.Context, rows []string) (*Records, error) {
+	out := &Records{Standings: r.statuses, byCell: map[conflictsv1.Cell]*OpenRecord{}, byTx: map[exchange.TxID][]*OpenRecord{}}
+	recorded := make(map[string]cellmerge.Row, len(rows))
+	for _, row := range rows {
+		var err error
+		if recorded[row], err = conflicts.RecordedRow(ctx, r.tree, row); err != nil {
+			return nil, err
+		}
+		out.addOpenCells(row, recorded[row])
+		for _, tx := range r.waiting[row] {
+			o := out.cell(row, r.statuses[tx].Field)
+			o.Others = append(o.Others, Option{Tx: exchange.TxID(tx), Waits: true})
+		}
+		if err := r.addEarlier(ctx, out, r.earlier[row]); err != nil {
+			return nil, err
+		}
+	}
+
+	out.Cells = slices.SortedFunc(maps.Values(out.byCell), (*OpenRecord).Compare)
+	shown, err := readCellRows(ctx, r.ledger, r.block, out.Cells)
 	if err != nil {
 		return nil, err
 	}
-	for _, o := range r.Cells {
-		o.setRow(rows[o.Row], conflictSet.Row(o.Row))
+	for _, o := range out.Cells {
+		o.setRow(shown[o.Row], recorded[o.Row])
 		for _, x := range o.Others {
-			if list := r.byTx[x.Tx]; len(list) == 0 || list[len(list)-1] != o {
-				r.byTx[x.Tx] = append(list, o)
+			if list := out.byTx[x.Tx]; len(list) == 0 || list[len(list)-1] != o {
+				out.byTx[x.Tx] = append(list, o)
 			}
 		}
 	}
-	return r, nil
+	return out, nil
+}
+
+func (r *Records) addOpenCells(row string, recorded cellmerge.Row) {
+	for field, cell := range recorded.Open {
+		o := r.cell(row, field)
+		o.Shown.Tx = exchange.TxID(cell[0].By)
+		for _, a := range cell.Listed() {
+			o.Others = append(o.Others, Option{Tx: exchange.TxID(a.By), Value: a.Value})
+		}
+	}
 }
 
 func (r *Records) cell(row, field string) *OpenRecord {
@@ -136,14 +232,6 @@ func (r *Records) cell(row, field string) *OpenRecord {
 		r.byCell[at] = &OpenRecord{Row: row, Field: field}
 	}
 	return r.byCell[at]
-}
-
-// CellAt returns a cell in which nothing is open, as a block shows it.
-func CellAt(ctx context.Context, l *branch.Ledger, b branch.Block, row, field string) (*OpenRecord, error) {
-	o := &OpenRecord{Row: row, Field: field}
-	rows, err := readCellRows(ctx, l, b, []*OpenRecord{o})
-	o.setRow(rows[row], cellmerge.Row{})
-	return o, err
 }
 
 // readCellRows reads the rows of some cells, which ascend, in one pass.
@@ -189,36 +277,34 @@ func cellOf(row []byte, field string) []byte {
 	return v
 }
 
-// addEarlier adds the disputes of edition 1. They hold no values: a transaction's is that of the head by
-// which it came. One that came by none, or was left out because it belongs together, waits.
-func (r *Records) addEarlier(ctx context.Context, l *branch.Ledger, b branch.Block) error {
-	list, err := conflictsv1.List(ctx, l.State(b))
-	if err != nil || len(list) == 0 {
-		return err
-	}
-	excluded, err := ExcludedAt(ctx, l, b)
-	if err != nil {
-		return err
-	}
-	read := NewOperationReader(l)
-	for _, d := range list {
-		o := r.cell(string(d.Key), d.Field)
+// addEarlier adds disputes of edition 1. They hold no values: a transaction's is that of the head by which it
+// came. One that came by none, or was left out because it belongs together, waits.
+func (r *recordReader) addEarlier(ctx context.Context, to *Records, disputes []conflictsv1.Dispute) error {
+	for _, d := range disputes {
+		o := to.cell(string(d.Key), d.Field)
 		for _, left := range d.Left {
-			x := Option{Tx: exchange.TxID{Batch: left.Batch, Index: left.Index}, IsEarlier: true}
-			if x.Waits = left.Head.IsZero(); !x.Waits && excluded[x.Tx] {
-				if x.Waits, err = isAtomic(ctx, read, x.Tx); err != nil {
-					return err
-				}
-			}
-			if !x.Waits {
-				if x.Value, err = cellAt(ctx, l, left.Head, d.Key, d.Field); err != nil {
-					return err
-				}
+			x, err := r.earlierOption(ctx, &d, left)
+			x.IsUnknown = err != nil
+			if err != nil && (!r.allowsUnknown || ignoreMissing(err) != nil) {
+				return err
 			}
 			o.Others = append(o.Others, x)
 		}
 	}
 	return nil
+}
+
+func (r *recordReader) earlierOption(ctx context.Context, d *conflictsv1.Dispute, left conflictsv1.ExcludedTx) (x Option, err error) {
+	x = Option{Tx: exchange.TxID{Batch: left.Batch, Index: left.Index}, IsEarlier: true, Waits: left.Head.IsZero()}
+	if !x.Waits && r.excluded[x.Tx] {
+		if x.Waits, err = isAtomic(ctx, r.operations, x.Tx); err != nil {
+			return x, err
+		}
+	}
+	if !x.Waits {
+		x.Value, err = cellAt(ctx, r.ledger, left.Head, d.Key, d.Field)
+	}
+	return x, err
 }
 
 // isAtomic reports whether a transaction is done as a whole or not at all.

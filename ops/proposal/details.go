@@ -27,8 +27,8 @@ type Details struct {
 	// The rest is set while it is open.
 
 	Commits []Commit // that the merge would bring, in its order
-	// Conflicts counts the transactions that the merge would leave to be decided, and Cells has the first of
-	// their cells.
+	// Conflicts counts the transactions that the merge would bring and leave to be decided, and Cells has the
+	// first of their cells.
 	Conflicts uint64
 	Cells     []exchange.OpenCell
 }
@@ -123,7 +123,7 @@ func (o *origin) findConflicts(ctx context.Context, p *proposalState, out *Detai
 	edit.AddResult(&report, made)
 	left, err := explain.MergeBlocks{Before: p.plan.Target, Source: p.plan.Source, After: made.Block}.Report(ctx,
 		edit.WithWriter(l, scratch), &report)
-	out.Conflicts, out.Cells = left.Fresh+left.Inherited+left.Before, report.Cells
+	out.Conflicts, out.Cells = left.Fresh+left.Inherited, report.Cells
 	return err
 }
 

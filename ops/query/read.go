@@ -137,7 +137,7 @@ func Get(ctx context.Context, r *plumbing.Repository, tableName, key, at string)
 		return Row{}, err
 	}
 	if !ok {
-		if err := checkTable(ctx, s.Tree, tableName); errors.Is(err, ErrNoTable) {
+		if err := CheckTable(ctx, s.Tree, tableName); errors.Is(err, ErrNoTable) {
 			return Row{}, err
 		}
 		return Row{}, fmt.Errorf("row %s of table %s: %w", format.FormatKey(comps), tableName, ErrNoRow)
@@ -293,8 +293,8 @@ func hasDeclaredColumns(ctx context.Context, tree state.Tree, name string) (bool
 	return err == nil && len(schema.Columns)+len(schema.Key) > 0, err
 }
 
-// checkTable fails with ErrNoTable if a table has neither a schema nor rows.
-func checkTable(ctx context.Context, tree state.Tree, name string) error {
+// CheckTable fails with ErrNoTable if a table has neither a schema nor rows.
+func CheckTable(ctx context.Context, tree state.Tree, name string) error {
 	if rowkey.CheckTable(name) == nil {
 		if stated, err := hasDeclaredColumns(ctx, tree, name); err != nil || stated {
 			return err
@@ -330,7 +330,7 @@ func RowsFrom(ctx context.Context, r *plumbing.Repository, tableName, at string,
 	if err := r.CheckCanRead(tableName); err != nil {
 		return err
 	}
-	if err := checkTable(ctx, s.Tree, tableName); err != nil {
+	if err := CheckTable(ctx, s.Tree, tableName); err != nil {
 		return err
 	}
 	sc, err := SchemaIn(ctx, s, tableName)

@@ -72,7 +72,7 @@ func (q *Reader) Table(ctx context.Context, name, rev string) (*TableReader, err
 	if err := q.r.CheckCanRead(name); err != nil {
 		return nil, err
 	}
-	if err := checkTable(ctx, s.Tree, name); err != nil {
+	if err := CheckTable(ctx, s.Tree, name); err != nil {
 		return nil, err
 	}
 	schema, err := SchemaIn(ctx, s, name)

@@ -138,7 +138,7 @@ func Push(ctx context.Context, r *plumbing.Repository, req PushRequest) (PushRes
 		err = hint.With(err, hintNotUpgraded)
 	}
 	if errors.Is(err, merge.ErrSchemaConflict) && strings.Contains(err.Error(), schemaConflictText) {
-		err = hint.With(err, "merge it here first: aergo pull; then push again, once you have resolved what aergo excluded lists")
+		err = hint.With(err, "merge it here first: aergo pull; then push again, once you have resolved what aergo conflicts lists")
 	}
 	if errors.Is(err, edit.ErrConflict) && len(out.Cells) == 0 && editions.Of(r.Config().Edition).CellMerge {
 		describeRefusal(ctx, r, other.Objects(), b.Head, answer.Branch, &out.Merged)

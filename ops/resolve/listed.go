@@ -1,6 +1,7 @@
 package resolve
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -66,7 +67,7 @@ func excludedSinceEdition2(
 		return nil, err
 	}
 	for i := range list {
-		b, err := l.Block(ctx, list[i].Block)
+		b, err := l.Block(ctx, cmp.Or(list[i].Block, head.ID)) // a shallow clone may not know the block
 		if err != nil {
 			return nil, err
 		}

@@ -99,7 +99,7 @@ func (o orderStep) run(ctx context.Context, items []object.Selection) error {
 	}
 
 	ordered := runset.ByBatch(rest)
-	cells, err := o.decidedCells(ctx, head, records, func(tx exchange.TxID) bool {
+	cells, err := explain.DecidedCells(ctx, o.ledger, head, o.at, func(tx exchange.TxID) bool {
 		return o.kind == object.OrderReplay && runset.Has(ordered[tx.Batch], tx.Index)
 	})
 	o.out.GivenUp = slices.DeleteFunc(cells, func(c exchange.OpenCell) bool { return len(c.Others) == 0 })

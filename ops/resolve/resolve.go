@@ -53,9 +53,8 @@ type Decision struct {
 type rowResolver struct {
 	Request
 	*decisionBuilder
-	records *explain.Records      // before the decision
-	cells   []*explain.OpenRecord // that are open in the row
-	named   []exchange.OpenCell   // the same, as people know them
+	cells []*explain.OpenRecord // that are open in the row
+	named []exchange.OpenCell   // the same, as people know them
 
 	choices  []choice
 	do, drop map[exchange.TxID]bool
@@ -81,7 +80,7 @@ func (v Service) Decide(ctx context.Context, req Request) (Decision, error) {
 		}
 
 		out = Decision{Branch: d.branch.Name, Block: d.at.ID, Height: d.at.Height, Done: s.describeApplied()}
-		out.Cells, err = d.decidedCells(ctx, head, s.records, func(tx exchange.TxID) bool { return s.do[tx] })
+		out.Cells, err = explain.DecidedCells(ctx, d.ledger, head, d.at, func(tx exchange.TxID) bool { return s.do[tx] })
 		return err
 	})
 
@@ -94,9 +93,6 @@ func (v Service) Decide(ctx context.Context, req Request) (Decision, error) {
 // findRow finds what is open in the row.
 func (s *rowResolver) findRow(ctx context.Context) (err error) {
 	l := s.ledger
-	if s.records, err = explain.RecordsAt(ctx, l, s.at); err != nil {
-		return err
-	}
 	row, err := rowkey.Schema(s.Table)
 	var key []rowkey.Component
 	if err == nil && !s.Schema {
@@ -109,24 +105,28 @@ func (s *rowResolver) findRow(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	s.cells = s.cellsOf(string(row))
+	rows := []string{string(row)}
 	if !isThere && !s.Schema { // a row that is not shown may have its key written in another way
 		for _, other := range normalize.KeyVariants(key) {
-			if k, err := rowkey.Row(s.Table, other...); err == nil && len(s.cells) == 0 {
-				s.cells = s.cellsOf(string(k))
+			if k, err := rowkey.Row(s.Table, other...); err == nil {
+				rows = append(rows, string(k))
 			}
 		}
 	}
+
+	records, err := explain.RecordsOf(ctx, l, s.at, rows...)
+	if err != nil {
+		return err
+	}
+	for i := 0; i < len(rows) && len(s.cells) == 0; i++ {
+		s.cells = slices.DeleteFunc(slices.Clone(records.Cells), func(o *explain.OpenRecord) bool { return o.Row != rows[i] })
+	}
 	if len(s.cells) == 0 {
 		return hint.With(fmt.Errorf("%s: %w: nothing is open there", rowName(s.Table, key), plumbing.ErrNothing),
-			"aergo excluded lists what is open")
+			"aergo conflicts lists what is open")
 	}
 	s.named, err = explain.Describe(ctx, l, s.at, s.cells)
 	return err
-}
-
-func (s *rowResolver) cellsOf(row string) []*explain.OpenRecord {
-	return slices.DeleteFunc(slices.Clone(s.records.Cells), func(o *explain.OpenRecord) bool { return o.Row != row })
 }
 
 func (s *rowResolver) rowLabel() string { return rowName(s.Table, s.named[0].Key) }
@@ -203,12 +203,12 @@ func (s *rowResolver) checkAny(meant, chosen int) error {
 	case meant == 0:
 		return hint.With(
 			fmt.Errorf("%s: %w: the open cells there are: %s", s.rowLabel(), plumbing.ErrNothing, strings.Join(open, ", ")),
-			"aergo excluded list -v shows the values",
+			"aergo conflicts shows the values",
 		)
 	case chosen == 0 && len(s.Set) == 0:
 		return hint.With(
 			fmt.Errorf("%s: %w: no value there is by %s; they are by %s", s.rowLabel(), plumbing.ErrNothing, s.Of, strings.Join(authors, ", ")),
-			"aergo excluded list -v shows the values",
+			"aergo conflicts shows the values",
 		)
 	}
 	return nil
@@ -241,7 +241,7 @@ func (s *rowResolver) chooseIn(ctx context.Context, i int) ([]choice, error) {
 	if len(out) > 1 && s.namesWriter(named.Ours.By) && !o.IsHidden {
 		return nil, hint.With(
 			fmt.Errorf("%s: %w: %s wrote both the value that is shown and another one", s.rowLabel(), ErrSeveral, s.Of),
-			"aergo resolve takes --ours, --theirs, or --of with a transaction from aergo excluded",
+			"aergo resolve takes --ours, --theirs, or --of with a transaction from aergo conflicts",
 		)
 	}
 	return out, nil

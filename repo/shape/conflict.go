@@ -22,6 +22,8 @@ type Exclusion struct {
 	Words       string          `json:"words,omitempty"`   // of the resolver that left it out
 	Partial     bool            `json:"partial,omitempty"` // left out in the cell alone
 	Decided     bool            `json:"decided,omitempty"` // nothing of it is open any more
+	// OtherFields are further open fields of the row.
+	OtherFields []string `json:"other_fields,omitempty"`
 }
 
 // OfExclusions are the shapes of exclusions.
@@ -30,7 +32,7 @@ func OfExclusions(list []repo.Exclusion) []Exclusion { return mapSlice(list, ofE
 func ofExclusion(x repo.Exclusion) Exclusion {
 	return Exclusion{
 		Transaction: TxID(x.Transaction), Reason: x.Reason.String(), Table: x.Table, Key: Key(x.Key), Field: x.Field, Op: x.Op,
-		Block: Optional(x.Block), Words: x.Words, Partial: x.Partial, Decided: x.Decided,
+		Block: Optional(x.Block), Words: x.Words, Partial: x.Partial, Decided: x.Decided, OtherFields: x.OtherFields,
 	}
 }
 
@@ -53,7 +55,8 @@ type Operation struct {
 type Side struct {
 	Is          string          `json:"is"` // value, row, absent, unknown, incr, append or remove
 	Value       json.RawMessage `json:"value"`
-	Author      string          `json:"author"` // empty if nobody wrote it
+	Edited      json.RawMessage `json:"edited,omitempty"` // fields of a row that the other side has deleted; null if removed
+	Author      string          `json:"author"`           // empty if nobody wrote it
 	AuthorKey   string          `json:"author_key"`
 	Time        *time.Time      `json:"time"`
 	Transaction string          `json:"tx"`
@@ -134,6 +137,9 @@ func ofSide(v repo.Version, field string) Side {
 	}
 	if v.Known && v.Exists && v.Delta != table.Put {
 		out.Is = v.Delta.String()
+	}
+	if len(v.Edited) > 0 {
+		out.Edited = value.AppendJSONObject(nil, v.Edited)
 	}
 	if w := v.By; w != nil {
 		out.Author, out.AuthorKey, out.Time, out.Block = w.Author.Name, PublicKey(w.Author), &w.Time, Optional(w.Block)

@@ -13,6 +13,7 @@ type OpenCell struct {
 	Field  string          `json:"field"`
 	Ours   Side            `json:"ours"`
 	Others []Claim         `json:"others"`
+	Name   string          `json:"name,omitempty"` // of the row, from a field called name or title
 }
 
 // Claim is a value that is not shown. If it is "transaction", it has the operations of one in its place.
@@ -22,10 +23,13 @@ type Claim struct {
 }
 
 // OfOpenCells are the shapes of open cells.
-func OfOpenCells(cells []repo.OpenCell) []OpenCell {
-	return mapSlice(cells, func(c repo.OpenCell) OpenCell {
-		return OpenCell{Table: c.Table, Key: Key(c.Key), Field: c.Field, Ours: ofSide(c.Ours, c.Field), Others: OfClaims(c.Others, c.Field)}
-	})
+func OfOpenCells(cells []repo.OpenCell) []OpenCell { return mapSlice(cells, OfOpenCell) }
+
+// OfOpenCell is the shape of an open cell.
+func OfOpenCell(c repo.OpenCell) OpenCell {
+	return OpenCell{
+		Table: c.Table, Key: Key(c.Key), Name: c.Name, Field: c.Field, Ours: ofSide(c.Ours, c.Field), Others: OfClaims(c.Others, c.Field),
+	}
 }
 
 // OfClaims are the shapes of the values that compete with the one shown in a field.

@@ -79,8 +79,15 @@ func NameFields(ctx context.Context, r repo.Reader, list []repo.Exclusion) {
 		if _, known := schemas[x.Table]; !known {
 			schemas[x.Table], _ = r.Schema(ctx, x.Table, "") // without one the names are those of the rows
 		}
-		if c, ok := schemas[x.Table].For(x.Field); ok {
-			x.Field = c.Name
+		nameOf := func(field string) string {
+			if c, ok := schemas[x.Table].For(field); ok {
+				return c.Name
+			}
+			return field
+		}
+		x.Field = nameOf(x.Field)
+		for j, field := range x.OtherFields {
+			x.OtherFields[j] = nameOf(field)
 		}
 	}
 }

@@ -57,7 +57,8 @@ func PrintExclusions(s *ui.Streams, list []repo.Exclusion, limit int) {
 		if len(x.Key) > 0 {
 			key = format.FormatKey(x.Key)
 		}
-		t.Row(x.Transaction.String(), ReasonText(x), x.Table, key, x.Field)
+		fields := strings.Join(append([]string{x.Field}, x.OtherFields...), ", ")
+		t.Row(x.Transaction.String(), ReasonText(x), x.Table, key, fields)
 	}
 	t.Close()
 	if more := len(list) - limit; limit > 0 && more > 0 {

@@ -138,6 +138,7 @@ func workFactories(a *cli.App) []commandFactory {
 		{"sql", groupLook, func() *cobra.Command { return sqlcommand.Command(a) }},
 		{"export", groupLook, t.Export},
 		{"events", groupLook, c.Events},
+		{"conflicts", groupLook, m.Conflicts},
 		{"excluded", groupLook, m.Excluded},
 		{"why", groupLook, m.Why},
 		{"web", groupLook, n.Web},

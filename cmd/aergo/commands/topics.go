@@ -13,7 +13,6 @@ import (
 func topics() []*cobra.Command {
 	return []*cobra.Command{
 		{Use: "revisions", Short: "How blocks are named", Long: aboutRevisions},
-		{Use: "conflicts", Short: "What a merge leaves out, and how to decide it", Long: aboutConflicts},
 		{Use: "object-stores", Short: "Repositories in object stores such as S3", Long: aboutObjectStores},
 		{Use: "ethereum", Short: "Contracts in Solidity, and the program that runs them", Long: aboutEthereum},
 		{Use: "environment", Short: "Environment variables", Long: aboutEnvironment},
@@ -21,7 +20,7 @@ func topics() []*cobra.Command {
 	}
 }
 
-// topicsFor returns the topics, except one that the arguments use as a command, as in "conflicts resolve":
+// topicsFor returns the topics, except one that the arguments use as a command, as in "environment set":
 // showing its page would look like success.
 func topicsFor(args []string) []*cobra.Command {
 	return slices.DeleteFunc(topics(), func(topic *cobra.Command) bool {
@@ -43,20 +42,6 @@ const (
   HEAD@{2}            the head before the last 2 commands that moved the branch
 
 aergo log A..B and aergo diff A..B are about what B has and A does not.`
-
-	aboutConflicts = `A merge runs every transaction of the other side again. Where both sides have changed the
-same cell in different ways the branch goes on showing its own value, and lists the other.
-
-  aergo excluded                        what is open, as status counts it
-  aergo excluded show TX                both values, and who wrote them
-  aergo resolve TABLE KEY --ours        decides: what is here stays
-  aergo resolve TABLE KEY --theirs      decides for the other value; --of NAME for one of several
-  aergo resolve TABLE KEY FIELD=VALUE   decides for a new one, as any edit of the cell does
-  aergo excluded drop TX                decides against a transaction
-  aergo excluded replay TX              decides for it, with --set FIELD=VALUE in another way
-
-Decisions travel with the branch. merge --strict changes nothing if there is a conflict, merge
---ours and --theirs decide all of them at once, and merge --dry-run only reports them.`
 
 	aboutObjectStores = `A repository can live in an object store, with no daemon, database or lock service. Any store
 will do that speaks the Amazon S3 protocol and supports conditional writes.
@@ -106,7 +91,7 @@ fsck.
   git add -p            aergo restore TABLE KEY leaves out what is not to be committed
   git reflog            aergo op log, and aergo undo takes back what it lists
   git merge --abort     aergo undo: a merge leaves nothing half done
-  git mergetool         aergo excluded, aergo resolve
+  git mergetool         aergo conflicts, aergo resolve
   git rebase            aergo merge: transactions are replayed, with their authors' signatures
   git config user.name  AERGO_IDENTITY, or the file identity in AERGO_HOME
 

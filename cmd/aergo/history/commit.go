@@ -90,7 +90,7 @@ func (a Commands) commit(ctx context.Context, all bool, seal func(context.Contex
 		}
 		left := ""
 		if n := len(done.Excluded); n > 0 {
-			left = ", " + cli.Number(n) + " excluded: aergo excluded list"
+			left = ", " + cli.Number(n) + " excluded: aergo conflicts"
 		}
 		a.UI.Printf("Committed %s to %s as block %s, height %s%s\n",
 			cli.Transactions(done.Transactions), done.Branch, done.Block.Short(), cli.Number(done.Height), left)

@@ -209,7 +209,7 @@ func (a Commands) printStatus(st repo.Status, more StatusJSON) {
 		a.UI.Printf("  %s: %s\n", ui.Clean(t.Table), tables.RowsChanged(t))
 	}
 	if st.Open > 0 {
-		a.UI.Printf("%s: aergo excluded\n", merges.LeftOpen(st.Open))
+		a.UI.Printf("%s: aergo conflicts\n", merges.LeftOpen(st.Open))
 	}
 	a.printVolumes(st)
 	a.pendingElsewhere(st.Others)

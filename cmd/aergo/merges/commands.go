@@ -1,5 +1,5 @@
 // Package merges implements the commands that combine work and show the transactions that a merge excluded:
-// merge, fetch, pull, push, sync, cherry-pick, revert, excluded, resolve and why.
+// merge, fetch, pull, push, sync, cherry-pick, revert, conflicts, excluded, resolve and why.
 //
 // The repository decides which transactions apply; this package only reports the result.
 package merges

@@ -121,6 +121,8 @@ func versionText(v repo.Version, field string) string {
 		return "(no row)"
 	case !v.Exists:
 		return "(no value)"
+	case len(v.Edited) > 0:
+		return editedText(v.Edited)
 	}
 	text := valueText(v.Value)
 	if field == "" {
@@ -138,6 +140,22 @@ func versionText(v repo.Version, field string) string {
 	return text
 }
 
+// editedText describes a row by the fields that were edited in it.
+func editedText(fields []value.Field) string {
+	var parts []string
+	for _, f := range fields[:min(len(fields), shownMax)] {
+		if value.Absent(f.Enc) {
+			parts = append(parts, f.Name+" removed")
+		} else {
+			parts = append(parts, f.Name+"="+valueText(f.Enc))
+		}
+	}
+	if more := len(fields) - shownMax; more > 0 {
+		parts = append(parts, "and "+cli.Number(more)+" more")
+	}
+	return "(row edited) " + strings.Join(parts, ", ")
+}
+
 // listConflicts lists what is excluded with what stood in its way; with all also what has been decided since.
 func (a Commands) listConflicts(ctx context.Context, r repo.API, at string, all bool) error {
 	n := 0
@@ -152,11 +170,17 @@ func (a Commands) listConflicts(ctx context.Context, r repo.API, at string, all 
 		if n > 1 {
 			a.UI.Printf("\n")
 		}
-		a.UI.Printf("%s by %s, %s: %s\n%s",
-			a.UI.Strong(c.Transaction.String()), ui.Clean(cli.FormatIdentity(c.Author)), cli.FormatTime(c.Written),
-			ui.Clean(cli.FirstLine(c.Message)), operationLines(c.Operations))
-		a.UI.Printf("excluded by block %s at height %s, %s: %s\n",
-			c.Block.Short(), cli.Number(c.Height), cli.FormatTime(c.Decided), cli.ReasonText(c.Exclusion))
+		a.UI.Printf("%s", a.UI.Strong(c.Transaction.String()))
+		if !c.Written.IsZero() { // otherwise its batch is not in this clone
+			a.UI.Printf(" by %s, %s: %s", ui.Clean(cli.FormatIdentity(c.Author)), cli.FormatTime(c.Written), ui.Clean(cli.FirstLine(c.Message)))
+		}
+		a.UI.Printf("\n%s", operationLines(c.Operations))
+		if c.Block.IsZero() {
+			a.UI.Printf("excluded beyond the depth of this clone\n")
+		} else {
+			a.UI.Printf("excluded by block %s at height %s, %s: %s\n",
+				c.Block.Short(), cli.Number(c.Height), cli.FormatTime(c.Decided), cli.ReasonText(c.Exclusion))
+		}
 		printCells(a.UI, c.Cells)
 		return a.UI.Failed()
 	})

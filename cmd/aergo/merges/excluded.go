@@ -38,7 +38,8 @@ what the transaction wants, each with who wrote it. The rule that decided comes 
 		"List, replay or drop what merges left out", `List the transactions that merges left out and that are still open, try them again, or give
 them up for good. Without a subcommand it lists them. replay --set changes a transaction that
 cannot be replayed as it is. Where a cell lists the value of a transaction, replay chooses
-that value and drop the one that is shown; aergo resolve does the same by row and field.`, list, show, newReplay(a), newDrop(a))
+that value and drop the one that is shown; aergo conflicts and aergo resolve do the same by
+row and field.`, list, show, newReplay(a), newDrop(a))
 	for _, of := range []*cobra.Command{c, list} {
 		of.Flags().BoolVar(&all, "all", false, "also what has been decided since")
 	}

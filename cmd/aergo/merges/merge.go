@@ -69,7 +69,7 @@ type mergeFlags struct {
 func (m *mergeFlags) add(c *cobra.Command) {
 	f := c.Flags()
 	f.StringVarP(&m.message, "message", "m", "", "`MESSAGE` that says why")
-	f.BoolVar(&m.strict, "strict", false, "change nothing and exit with 1 if anything is left open, now or before")
+	f.BoolVar(&m.strict, "strict", false, "change nothing and exit with 1 if the merge brings a conflict")
 	f.BoolVar(&m.ours, "ours", false, "decide all conflicts in favour of this branch")
 	f.BoolVar(&m.theirs, "theirs", false, "decide all conflicts in favour of the other side")
 	c.MarkFlagsMutuallyExclusive("ours", "theirs", "strict")
@@ -96,7 +96,7 @@ func (a Commands) Merge() *cobra.Command {
 		Long: `Take every transaction that another branch has and this one lacks, each with its author's
 signature, and run it again here. Numbers that both sides added to add up, changes of
 different fields of a row both apply, and equal changes agree. Where both have written
-different values the branch goes on showing its own, and the cell is open: aergo excluded
+different values the branch goes on showing its own, and the cell is open: aergo conflicts
 lists it, and aergo resolve decides.`,
 		Example:           "  aergo merge feature\n  aergo merge feature --dry-run\n  aergo merge master --into feature --strict",
 		Args:              cli.ExpectArgs(1, 1),
@@ -201,9 +201,9 @@ func (a Commands) printOpen(m repo.MergeResult, about mergeReport) {
 	case about.action == pushWords():
 		a.UI.Printf("%s there\n", open)
 	case about.into != "":
-		a.UI.Printf("%s: aergo excluded list %s\n", open, about.into)
+		a.UI.Printf("%s: aergo conflicts --at %s\n", open, about.into)
 	default:
-		a.UI.Printf("%s: aergo excluded\n", open)
+		a.UI.Printf("%s: aergo conflicts\n", open)
 	}
 }
 
@@ -216,7 +216,7 @@ func isOpen(x repo.Exclusion) bool {
 // is decided.
 func listCommand(list []repo.Exclusion) string {
 	if slices.ContainsFunc(list, isOpen) {
-		return "aergo excluded list"
+		return "aergo conflicts"
 	}
 	return "aergo excluded --all"
 }

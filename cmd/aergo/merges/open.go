@@ -16,6 +16,9 @@ import (
 
 // cellTitle names a cell for people, with the name that its row has.
 func cellTitle(c repo.OpenCell) string {
+	if c.Table == "" {
+		return "a transaction that waits"
+	}
 	title := RowOf(c.Table, c.Key)
 	if c.Name != "" && !strings.HasSuffix(title, "/"+c.Name) {
 		title += " (" + truncate(c.Name) + ")"
@@ -37,6 +40,9 @@ func truncate(text string) string {
 func claimText(c repo.Claim, field string) string {
 	if !c.Waits {
 		return versionText(c.Version, field)
+	}
+	if len(c.Operations) == 0 {
+		return "(a transaction that is not here, or cannot be read)"
 	}
 	return strings.ReplaceAll(strings.TrimSpace(operationLines(c.Operations)), "\n  ", "; ")
 }
@@ -70,6 +76,14 @@ func sameClaim(a, b repo.Claim) bool {
 
 // resolveChoices is what decides a cell, with the choices that there are.
 func resolveChoices(c repo.OpenCell) string {
+	if c.Table == "" {
+		tx := "TX"
+		if by := c.Others[0].By; by != nil {
+			tx = by.Transaction.String()
+		}
+		return "aergo excluded replay " + tx + " or drop " + tx
+	}
+
 	var others []repo.Claim
 	var authors []string
 	for _, x := range c.Others {
@@ -107,18 +121,7 @@ func (a Commands) printOpenCells(m repo.MergeResult, about mergeReport) {
 
 	for _, c := range m.Cells {
 		a.UI.Printf("%s %s open:\n", a.UI.Strong(ui.Clean(cellTitle(c))), is)
-		t := a.UI.Table(ui.Column{}, ui.Column{}, ui.Column{}, ui.Column{}, ui.Column{})
-		author, at, tx := writerCells(c.Ours.By)
-		t.Row("  "+shown, truncate(versionText(c.Ours, c.Field)), author, at, tx)
-		for _, x := range c.Others[:min(len(c.Others), shownMax)] {
-			side := listed
-			if x.Waits {
-				side = "waits"
-			}
-			author, at, tx := writerCells(x.By)
-			t.Row("  "+side, truncate(claimText(x, c.Field)), author, at, tx)
-		}
-		t.Close()
+		printSides(a.UI, c, shown, listed)
 		if is == "is" {
 			a.UI.Printf("  decide: %s%s\n", before, resolveChoices(c))
 		}
@@ -126,6 +129,38 @@ func (a Commands) printOpenCells(m repo.MergeResult, about mergeReport) {
 	if more := m.CellCount - uint64(len(m.Cells)); more > 0 {
 		a.UI.Printf("and %s\n", cli.Count(more, "more cell", ""))
 	}
+}
+
+// printSides writes the values of a cell, each with its author. shown and listed are the names of the sides.
+func printSides(s *ui.Streams, c repo.OpenCell, shown, listed string) {
+	t := s.Table(ui.Column{}, ui.Column{}, ui.Column{}, ui.Column{}, ui.Column{})
+	add := func(side string, x repo.Claim) {
+		author, at, tx := writerCells(x.By)
+		t.Row("  "+side, briefClaim(x, c.Field), author, at, tx)
+	}
+	if c.Table != "" {
+		add(shown, repo.Claim{Version: c.Ours})
+	}
+	for _, x := range c.Others[:min(len(c.Others), shownMax)] {
+		if x.Waits {
+			add("waits", x)
+		} else {
+			add(listed, x)
+		}
+	}
+	t.Close()
+	if more := len(c.Others) - shownMax; more > 0 {
+		s.Printf("  and %s more\n", cli.Number(more))
+	}
+}
+
+// briefClaim is claimText of bounded length. The edits of a row are the point of their conflict, so only
+// their single values are cut.
+func briefClaim(c repo.Claim, field string) string {
+	if len(c.Edited) > 0 {
+		return claimText(c, field)
+	}
+	return truncate(claimText(c, field))
 }
 
 // printClaims writes transactions below a line that says what has become of them.
@@ -160,13 +195,27 @@ func (a Commands) printGivenUp(title string, cells []repo.OpenCell) {
 	t.Close()
 }
 
+// givenUpMax bounds the cells whose lost values the report of a merge prints.
+const givenUpMax = 100
+
 // printDecided writes what an order has given up, and what a merge has made of what others gave up.
 func (a Commands) printDecided(m repo.MergeResult, about mergeReport) {
 	title := "Taken back"
 	if m.DryRun || about.refused {
 		title = "Would be taken back"
 	}
-	a.printGivenUp("Given up", m.GivenUp)
+	givenUp := m.GivenUp
+	if about.action == mergeWords() || about.action == pushWords() { // a chosen side may decide any number of cells
+		givenUp = givenUp[:min(len(givenUp), givenUpMax)]
+	}
+	if m.DryRun {
+		a.printGivenUp("Would be given up", givenUp)
+	} else {
+		a.printGivenUp("Given up", givenUp)
+	}
+	if more := len(m.GivenUp) - len(givenUp); more > 0 {
+		a.UI.Printf("  and values in %s: aergo excluded --all\n", cli.Count(more, "more cell", ""))
+	}
 	a.printClaims(title+", since somebody has given it up", m.TakenBack)
 	a.printClaims("Given up by somebody, but it cannot be taken back and stays", m.Staying)
 }

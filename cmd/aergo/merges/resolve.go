@@ -70,7 +70,7 @@ func parseResolveArgs(c *cobra.Command, args []string, req *repo.ResolveRequest)
 	case req.Schema && len(args) > 0:
 		req.Table, set = args[0], args[1:]
 	case len(args) < 2:
-		return nil, cli.Usagef("aergo excluded lists what is open", "%s: name a table and a key", c.CommandPath())
+		return nil, cli.Usagef("aergo conflicts lists what is open", "%s: name a table and a key", c.CommandPath())
 	default:
 		req.Table, req.Key, set = args[0], args[1], args[2:]
 	}
@@ -127,6 +127,6 @@ func (a Commands) printResolved(done repo.Decision) {
 	a.printClaims("Done", done.Done)
 	a.printGivenUp("Given up", done.Cells)
 	if done.Open > 0 {
-		a.UI.Printf("%s: aergo excluded\n", LeftOpen(done.Open))
+		a.UI.Printf("%s: aergo conflicts\n", LeftOpen(done.Open))
 	}
 }

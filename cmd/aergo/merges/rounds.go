@@ -260,7 +260,7 @@ func (s *syncer) printRound(worth bool, open uint64) error {
 	case worth && s.UI.JSON:
 		return s.UI.PrintJSON(s.done)
 	case worth && s.done.Open > 0 && s.done.Open != open:
-		s.UI.Printf("%s: aergo excluded\n", LeftOpen(s.done.Open))
+		s.UI.Printf("%s: aergo conflicts\n", LeftOpen(s.done.Open))
 	}
 	return nil
 }

@@ -55,7 +55,7 @@ const (
 	// OldFile does what git checkout REV -- FILE does.
 	OldFile = "aergo export TABLE --at REV -o FILE writes a file as it was, and aergo add --as-is FILE takes it in"
 
-	decide   = "aergo resolve TABLE KEY --ours or --theirs decides a row; aergo excluded lists what is open"
+	decide   = "aergo resolve TABLE KEY --ours or --theirs decides a row; aergo conflicts lists what is open"
 	noRebase = "merging replays transactions, so that there is nothing to rebase: "
 	partly   = "aergo diff shows the changes; aergo restore TABLE KEY leaves a row out before you commit"
 	squash   = "aergo commit --amend adds what is pending to the last commit; aergo reset HEAD~2, then aergo commit, makes one of two"

@@ -97,7 +97,7 @@ func branchOptions() []Habit {
 		{"merge --abort, cherry-pick --abort, revert --abort", "a merge leaves nothing half done: aergo undo takes it back"},
 		{
 			"merge --continue, cherry-pick --continue, revert --continue",
-			"a merge leaves nothing half done: aergo excluded lists what is to be decided",
+			"a merge leaves nothing half done: aergo conflicts lists what is to be decided",
 		},
 		{"merge --no-ff, merge --no-edit", "aergo merge REV makes a block of its own where both sides have new ones, and asks for no message"},
 		{
@@ -105,6 +105,7 @@ func branchOptions() []Habit {
 			"aergo merge --dry-run REV tells what would happen; --strict changes nothing if there is a conflict",
 		},
 		{"merge --squash", "each transaction keeps its author's signature: aergo log --oneline is as short"},
+		{"conflicts --ours, conflicts --theirs", decide},
 		{"merge --strategy-option, merge -X, merge --strategy, merge -s", "aergo merge --ours REV or --theirs decides all conflicts at once"},
 	}
 }

@@ -1,0 +1,36 @@
+package conflicts
+
+import (
+	"context"
+	"slices"
+
+	"aergo/repo/state"
+)
+
+// OpenRows returns the state keys of the rows with open cells, ascending. Unlike Set.Rows, it retains no
+// values.
+func OpenRows(ctx context.Context, tree state.Tree) ([]string, error) {
+	var rows []string
+	err := each(ctx, tree, cellPrefix, func(_, record []byte) error {
+		a, err := decodeAlternative(record)
+		if len(rows) == 0 || rows[len(rows)-1] != a.row {
+			rows = append(rows, a.row)
+		}
+		return err
+	})
+	slices.Sort(rows)
+	return rows, err
+}
+
+// Differs reports whether the records of one row differ between two states.
+func Differs(ctx context.Context, a, b state.Tree, row string) (bool, error) {
+	inA, err := RecordedRow(ctx, a, row)
+	if err != nil {
+		return false, err
+	}
+	inB, err := RecordedRow(ctx, b, row)
+	isSame := func(x, y state.Edit) bool {
+		return string(x.Key) == string(y.Key) && string(x.Value) == string(y.Value)
+	}
+	return !slices.EqualFunc(Records(row, inA), Records(row, inB), isSame), err
+}

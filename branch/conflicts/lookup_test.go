@@ -1,0 +1,91 @@
+package conflicts_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"testing"
+
+	"aergo/branch/conflicts"
+	"aergo/internal/test/must"
+	"aergo/repo/object"
+	"aergo/repo/state"
+	"aergo/table/cellmerge"
+)
+
+// manyOpen returns a state with n open rows, which are named by their numbers, and a hidden one.
+func manyOpen(t *testing.T, n int) snapshot {
+	t.Helper()
+	rows := map[string]cellmerge.Row{"hidden": hidden(rowWith(t, 1))}
+	for i := range n {
+		rows[fmt.Sprint(i)] = openIn(1, 2)
+	}
+	return empty(t).withRows(t, rows)
+}
+
+// meteredNodes counts the nodes that are read, and fails once err is set.
+type meteredNodes struct {
+	state.NodeReader
+	reads int
+	err   error
+}
+
+func (m *meteredNodes) Get(ctx context.Context, h object.Hash) ([]byte, error) {
+	m.reads++
+	if m.err != nil {
+		return nil, m.err
+	}
+	return m.NodeReader.Get(ctx, h)
+}
+
+func TestALargeSetReadsOnlyTheRowsThatItIsAskedAbout(t *testing.T) {
+	s := manyOpen(t, 5000)
+	nodes := &meteredNodes{NodeReader: s.nodes}
+	k, err := conflicts.Open(t.Context(), state.New(nodes, s.Root()))
+	must.Do(t, err)
+
+	wantEqual(t, "an open row", k.Row("7"), openIn(1, 2))
+	wantEqual(t, "a hidden row", k.Row("hidden"), hidden(rowWith(t, 1)))
+	wantEqual(t, "watched", [2]bool{k.Watches([]byte("8")), k.Watches([]byte("closed"))}, [2]bool{true, false})
+	k.SetRow("9", cellmerge.Row{})
+	wantEqual(t, "a decided row", [2]bool{k.Watches([]byte("9")), k.Row("9").Open != nil}, [2]bool{})
+	wantEqual(t, "edits", brief(k.Edits()), "-cell-cell")
+	if nodes.reads > 40 {
+		t.Errorf("%d nodes were read", nodes.reads)
+	}
+
+	wantEqual(t, "open rows, without the decided one", len(k.Rows()), 5000)
+	must.Do(t, k.Err())
+}
+
+func TestASetKeepsTheErrorOfALookup(t *testing.T) {
+	s, broken := manyOpen(t, 1000), errors.New("broken")
+	for name, lookup := range map[string]func(*conflicts.Set){
+		"Row":     func(k *conflicts.Set) { k.Row("7") },
+		"Watches": func(k *conflicts.Set) { k.Watches([]byte("7")) },
+		"SetRow":  func(k *conflicts.Set) { k.SetRow("7", cellmerge.Row{}) },
+		"Rows":    func(k *conflicts.Set) { k.Rows() },
+	} {
+		nodes := &meteredNodes{NodeReader: s.nodes}
+		k, err := conflicts.Open(t.Context(), state.New(nodes, s.Root()))
+		must.Do(t, err)
+		nodes.err = broken
+		lookup(k)
+		if !errors.Is(k.Err(), broken) {
+			t.Errorf("%s: %v", name, k.Err())
+		}
+	}
+}
+
+func TestDiffersComparesOneRow(t *testing.T) {
+	a := manyOpen(t, 3)
+	b := a.withRows(t, map[string]cellmerge.Row{"0": {}, "1": openIn(1, 3), "hidden": hidden(rowWith(t, 2))})
+	for row, want := range map[string]bool{"0": true, "1": true, "hidden": true, "2": false, "closed": false} {
+		got, err := conflicts.Differs(t.Context(), a.Tree, b.Tree, row)
+		must.Do(t, err)
+		wantEqual(t, row, got, want)
+	}
+	rows, err := conflicts.OpenRows(t.Context(), b.Tree)
+	must.Do(t, err)
+	wantEqual(t, "open rows", rows, []string{"1", "2", "hidden"})
+}

@@ -1,0 +1,133 @@
+package explain
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"aergo/branch"
+	"aergo/branch/conflicts"
+	"aergo/merge"
+	"aergo/ops/exchange"
+	"aergo/repo/editions"
+	"aergo/repo/key"
+	"aergo/repo/object"
+	"aergo/repo/store"
+	"aergo/table/cellmerge"
+)
+
+// DecidedCells returns the cells that are open at the block from, and in which something is decided at the
+// block to. Each has the value that it shows there, and the values and transactions that were given up.
+// Waiting transactions for which isDone is true are left out.
+func DecidedCells(
+	ctx context.Context, l *branch.Ledger, from, to branch.Block, isDone func(exchange.TxID) bool,
+) ([]exchange.OpenCell, error) {
+	rows, err := conflicts.Differing(ctx, l.State(from), l.State(to))
+	if err != nil {
+		return nil, err
+	}
+	before, err := RecordsOf(ctx, l, from, rows...)
+	if err != nil {
+		return nil, err
+	}
+	for _, was := range before.Cells { // a row that kept a transaction waiting may still have open cells
+		rows = append(rows, was.Row)
+	}
+	after, err := RecordsOf(ctx, l, to, rows...)
+	if err != nil {
+		return nil, err
+	}
+	shown, err := readCellRows(ctx, l, to, before.Cells)
+	if err != nil {
+		return nil, err
+	}
+
+	var cells []*OpenRecord
+	for _, was := range before.Cells {
+		now := after.Cell(was.Row, was.Field)
+		gone := slices.DeleteFunc(slices.Clone(was.Others), func(x Option) bool {
+			return now != nil && slices.ContainsFunc(now.Others, func(y Option) bool { return y.Tx == x.Tx })
+		})
+		if len(gone) > 0 {
+			cells = append(cells, decidedCell(was, shown[was.Row], gone, isDone))
+		}
+	}
+	return DescribeSince(ctx, l, from, to, cells)
+}
+
+// decidedCell returns a cell with the value that row has in it, and with the options that have lost: of those
+// that are gone from the cell was, and of the one that it showed.
+func decidedCell(was *OpenRecord, row []byte, gone []Option, isDone func(exchange.TxID) bool) *OpenRecord {
+	o := &OpenRecord{Row: was.Row, Field: was.Field}
+	o.setRow(row, cellmerge.Row{})
+	isShown := func(x Option) bool {
+		if o.Field == cellmerge.Existence && !x.IsEarlier {
+			return (x.Value == nil) == (o.Shown.Value == nil)
+		}
+		return o.Same(x, o.Shown)
+	}
+
+	if was.Row != "" && slices.ContainsFunc(gone, func(x Option) bool { return !x.Waits || isDone(x.Tx) }) {
+		gone = slices.Insert(gone, 0, was.Shown)
+	}
+	o.Others = slices.DeleteFunc(gone, func(x Option) bool {
+		return x.Waits && isDone(x.Tx) || !x.Waits && (isShown(x) || x.Tx == (exchange.TxID{}) && x.Value == nil)
+	})
+	if o.Fields == nil {
+		o.Fields = was.Fields // for its name
+	}
+	return o
+}
+
+// ReportChosenSide adds to the report of a merge with --ours or --theirs what the choice has given up.
+//
+// Such a merge opens and decides its cells within one block, so no state records the values that lost. They
+// are found by merging once more, in memory and without a choice, and comparing the two results.
+func (g MergeBlocks) ReportChosenSide(ctx context.Context, l *branch.Ledger, m *exchange.MergeResult) error {
+	undecided := g.Before
+	if len(m.Excluded) > 0 || m.Forced+m.Inherited > 0 {
+		scratch, err := store.NewScratch(ctx, l.Objects)
+		if err != nil {
+			return err
+		}
+		inMemory := *l
+		inMemory.Chain = branch.Chain{Objects: scratch}
+		inMemory.Nodes = nil
+		l = &inMemory
+		if undecided, err = g.mergeWithoutChoice(ctx, l, scratch); err != nil {
+			return err
+		}
+	}
+
+	statuses, err := conflicts.Statuses(ctx, l.State(g.After))
+	if err != nil {
+		return err
+	}
+	cells, err := DecidedCells(ctx, l, undecided, g.After, func(tx exchange.TxID) bool {
+		if !editions.Of(l.Edition).CellMerge {
+			return g.After.MergeMode == object.ModeTheirs
+		}
+		return !statuses[cellmerge.Tx(tx)].IsAbsent
+	})
+	m.GivenUp = slices.DeleteFunc(cells, func(c exchange.OpenCell) bool { return len(c.Others) == 0 })
+	return err
+}
+
+// mergeWithoutChoice returns the block of a merge that leaves its conflicts open. If there can be no such
+// block, it returns the target.
+func (g MergeBlocks) mergeWithoutChoice(ctx context.Context, l *branch.Ledger, w store.Writer) (branch.Block, error) {
+	plan, err := merge.NewPlan(ctx, l.Chain, l.Edition, g.Before, g.Source)
+	if err != nil {
+		return branch.Block{}, err
+	}
+	// Nobody sees the block, so any key will do for its seal.
+	signer := branch.Signer{Identity: g.After.Producer, Private: key.FromSeed(g.After.ID)}
+	made, err := merge.Merge(ctx, l, w, plan, merge.Request{Branch: g.After.Branch, Now: g.After.TimeMillis, Signer: signer})
+	if errors.Is(err, merge.ErrNothing) || errors.Is(err, merge.ErrSchemaConflict) {
+		return g.Before, nil
+	}
+	if err != nil {
+		return branch.Block{}, err
+	}
+	return made.Block, nil
+}

@@ -1,0 +1,90 @@
+package explain
+
+import (
+	"context"
+	"slices"
+
+	"aergo/ops/exchange"
+	"aergo/ops/query"
+	"aergo/table"
+	"aergo/table/cellmerge"
+	"aergo/table/value"
+)
+
+// If one side deletes a row and the other edits it, the open cell is whether the row exists. To decide that,
+// people need to see the edit. The records do not have it, so this file finds it in the history.
+
+// versionsOf returns the shown version of a cell, followed by the others.
+func versionsOf(c *exchange.OpenCell) []*Version {
+	all := []*Version{&c.Ours}
+	for i := range c.Others {
+		all = append(all, &c.Others[i].Version)
+	}
+	return all
+}
+
+// setEdited sets Version.Edited for the sides of a cell that keep a row which another side has deleted.
+func (d *describer) setEdited(ctx context.Context, o *OpenRecord, c *exchange.OpenCell) error {
+	if o.Field != cellmerge.Existence || d.earlier.ID != d.at.ID { // a decision gives up the whole row
+		return nil
+	}
+	versions := versionsOf(c)
+	at := slices.IndexFunc(versions, func(v *Version) bool { return v.Known && !v.Exists })
+	if at < 0 {
+		return nil
+	}
+	deleted, err := d.rowSeenBy(ctx, versions[at].By, o.Row)
+	if ignoreMissing(err) != nil {
+		return err
+	}
+
+	for _, v := range versions {
+		if v.Exists && deleted != nil {
+			v.Edited = changedFields(table.FieldList(deleted), v.Fields)
+		}
+		if v.Exists && v.Edited == nil {
+			if v.Edited, err = d.fieldsWrittenBy(ctx, v, o.Row); ignoreMissing(err) != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// rowSeenBy returns a row as it was in the block on which a writer has built, or nil if that is not known.
+func (d *describer) rowSeenBy(ctx context.Context, w *Writer, row string) ([]byte, error) {
+	if w == nil {
+		return nil, nil
+	}
+	mark := d.batches[w.Transaction.Batch].Mark.Block
+	b, err := d.ledger.Block(ctx, mark)
+	if err != nil {
+		return nil, err
+	}
+	fields, _, err := d.ledger.State(b).Cached(d.nodes).Get(ctx, []byte(row))
+	return fields, err
+}
+
+// changedFields returns the fields of now that differ from those of before, and the removed ones as absent.
+func changedFields(before, now []value.Field) (out []value.Field) {
+	for _, f := range query.FieldDifferences(before, now) {
+		if f.New == nil {
+			f.New = value.AppendAbsent(nil)
+		}
+		out = append(out, value.Field{Name: f.Name, Enc: f.New})
+	}
+	return out
+}
+
+// fieldsWrittenBy returns the fields of a row's version that its writer's transaction names. That is only the
+// newest edit, but a shallow clone has it even without the state that the deletion was made on.
+func (d *describer) fieldsWrittenBy(ctx context.Context, v *Version, row string) ([]value.Field, error) {
+	if v.By == nil {
+		return nil, nil
+	}
+	ops, _, err := d.read.Read(ctx, d.batches[v.By.Transaction.Batch], v.By.Transaction.Index)
+	isUnnamed := func(f value.Field) bool {
+		return !slices.ContainsFunc(ops, func(op table.Op) bool { return string(op.Key) == row && argOf(&op, f.Name) != nil })
+	}
+	return slices.DeleteFunc(slices.Clone(v.Fields), isUnnamed), err
+}

@@ -1,0 +1,92 @@
+package explain
+
+import (
+	"context"
+	"slices"
+
+	"aergo/branch"
+	"aergo/ops/exchange"
+	"aergo/ops/plumbing"
+	"aergo/ops/query"
+)
+
+// OpenCellsRequest selects open cells.
+type OpenCellsRequest struct {
+	At    string // revision; empty for the checked-out branch
+	Table string // empty for all tables
+}
+
+// pageRows is the number of rows that OpenCells reads and describes at once.
+const pageRows = 512
+
+// OpenCells calls fn for every open cell at a revision, ordered by row and field. Schemas come first. A
+// transaction that waits without a row in its way, or that edition 0 has excluded, comes as a cell of its own
+// without a table.
+//
+// It holds only the keys of all rows in memory, and the values of one page of them. It needs only the state
+// at the revision, so in a shallow clone at most an author or a value of edition 1 is missing.
+func OpenCells(ctx context.Context, r *plumbing.Repository, req OpenCellsRequest, fn func(exchange.OpenCell) error) error {
+	head, err := r.Resolve(ctx, plumbing.RevisionOrHead(req.At))
+	if err != nil {
+		return err
+	}
+	l, err := r.Ledger(ctx)
+	if err != nil {
+		return err
+	}
+	reader, rows, err := newListReader(ctx, l, head)
+	if err != nil {
+		return err
+	}
+
+	rows = slices.DeleteFunc(rows, func(row string) bool {
+		if req.Table == "" {
+			return row == ""
+		}
+		name, _ := splitStateKey(row)
+		return name != req.Table
+	})
+	for page := range slices.Chunk(rows, pageRows) {
+		records, err := reader.read(ctx, page)
+		if err != nil {
+			return err
+		}
+		if err := describeEach(ctx, l, head, records.Cells, fn); err != nil {
+			return err
+		}
+	}
+
+	switch {
+	case req.Table == "":
+		return eachWithoutCell(ctx, reader, fn)
+	case len(rows) == 0: // a misspelt name must not look like a table without conflicts
+		return query.CheckTable(ctx, reader.tree, req.Table)
+	}
+	return nil
+}
+
+func describeEach(ctx context.Context, l *branch.Ledger, at branch.Block, cells []*OpenRecord, fn func(exchange.OpenCell) error) error {
+	described, err := Describe(ctx, l, at, cells)
+	for i := 0; i < len(described) && err == nil; i++ {
+		err = fn(described[i])
+	}
+	return err
+}
+
+// eachWithoutCell calls fn for each undecided transaction that no cell has a record of.
+func eachWithoutCell(ctx context.Context, r *recordReader, fn func(exchange.OpenCell) error) error {
+	txs, err := undecidedWithoutCell(ctx, r.ledger, r.block)
+	if err != nil {
+		return err
+	}
+	for page := range slices.Chunk(txs, pageRows) {
+		cells := make([]*OpenRecord, len(page))
+		for i, tx := range page {
+			cells[i] = &OpenRecord{Others: []Option{{Tx: tx, Waits: true}}}
+		}
+		if err := describeEach(ctx, r.ledger, r.block, cells, fn); err != nil {
+			return err
+		}
+	}
+	return nil
+}

@@ -1,0 +1,109 @@
+package explain
+
+import (
+	"context"
+	"maps"
+	"slices"
+
+	"aergo/branch"
+	"aergo/branch/conflicts"
+	"aergo/ops/exchange"
+	"aergo/ops/plumbing"
+	"aergo/repo/editions"
+)
+
+// CountOpen sets the number of open transactions after a merge, unless that failed. The merge is done
+// already, so an error leaves the number at 0.
+func CountOpen(ctx context.Context, r *plumbing.Repository, m *exchange.MergeResult, failed error) {
+	if failed != nil || m.DryRun || m.Block.IsZero() {
+		return
+	}
+	chain, err := r.Chain()
+	if err != nil {
+		return
+	}
+	if b, err := chain.Block(ctx, m.Block); err == nil {
+		m.Open, _ = countUndecided(ctx, chain, b)
+	}
+}
+
+// countUndecided counts the transactions that await a decision at a block. It ignores blocks that are not
+// here.
+func countUndecided(ctx context.Context, chain branch.Chain, b branch.Block) (uint64, error) {
+	l := &branch.Ledger{Chain: chain}
+	disputed, err := DisputedAt(ctx, l, b)
+	if err != nil {
+		return 0, ignoreLacking(err)
+	}
+	others, err := undecidedWithoutCell(ctx, l, b)
+	return uint64(len(disputed) + len(others)), err
+}
+
+// undecidedWithoutCell returns the transactions that await a decision at a block although no cell is open
+// for them, ascending: those that no row is in the way of, and those of edition 0.
+func undecidedWithoutCell(ctx context.Context, l *branch.Ledger, b branch.Block) ([]exchange.TxID, error) {
+	found, err := unrecordedExclusions(ctx, l, b)
+	if err != nil {
+		return nil, err
+	}
+	statuses, err := conflicts.Statuses(ctx, l.State(b))
+	for tx, s := range statuses {
+		if s.Waits() && s.Row == "" {
+			found[exchange.TxID(tx)] = true
+		}
+	}
+	return slices.SortedFunc(maps.Keys(found), exchange.TxID.Compare), ignoreLacking(err)
+}
+
+// maxOpenBlocks bounds the blocks in which unrecordedExclusions searches.
+const maxOpenBlocks = 1 << 8
+
+// unrecordedExclusions returns undecided transactions that only the bodies of blocks know about. Since
+// edition 2 the state records all of them, so it reads nothing but headers unless an earlier edition is near.
+func unrecordedExclusions(ctx context.Context, l *branch.Ledger, b branch.Block) (map[exchange.TxID]bool, error) {
+	found := map[exchange.TxID]bool{}
+	if isNear, err := followsEdition1(ctx, l, b); err != nil || !isNear {
+		return found, err
+	}
+	open, disputed, err := LeftOutAt(ctx, l, b)
+	if err != nil {
+		return found, ignoreLacking(err)
+	}
+	for tx := range disputed {
+		delete(open, tx)
+	}
+
+	for range maxOpenBlocks {
+		if len(open) == 0 || b.Parent.IsZero() {
+			break
+		}
+		list, err := takeExclusions(ctx, l, b, open)
+		if err != nil {
+			return found, ignoreLacking(err)
+		}
+		for i := range list {
+			if !list[i].Decided {
+				found[list[i].Transaction] = true
+			}
+		}
+		if b, err = l.Block(ctx, b.Parent); err != nil {
+			return found, err
+		}
+	}
+	return found, nil
+}
+
+// followsEdition1 reports whether one of the last maxOpenBlocks blocks up to b is of edition 0 or 1. The
+// first block of a chain is empty, and does not count.
+func followsEdition1(ctx context.Context, l *branch.Ledger, b branch.Block) (bool, error) {
+	if b.Height == 0 {
+		return false, nil
+	}
+	// Editions never decrease along a chain, so the oldest of the blocks decides.
+	oldest, err := l.Back(ctx, b, min(b.Height, maxOpenBlocks)-1)
+	if err != nil {
+		return false, err
+	}
+	edition, err := branch.EditionOf(oldest)
+	return !editions.Of(edition).CellMerge, err
+}
