@@ -152,3 +152,52 @@ func TestOnlyTheProducersAttestationCertifies(t *testing.T) {
 		}
 	}
 }
+
+// attestations counts the attestations that an engine sends during its first slots.
+func attestations(e *Engine) (n int) {
+	for slot := range uint64(3) {
+		for _, out := range e.Step(consensus.Tick{NowMillis: (slot + 1) * 1000}) {
+			send, _ := out.(consensus.Send)
+			if status, ok := send.Message.(consensus.PeerStatus); ok && status.Vote != nil {
+				n++
+			}
+		}
+	}
+	return n
+}
+
+func TestARefusedRecordIsNotAttested(t *testing.T) {
+	l := newLab(t)
+	cfg := l.leader.Config
+	cfg.CertifyEvery = 1
+	for name, b := range map[string]*consensus.Block{
+		"valid":          l.firstBlock(cfg.Signer, nil),
+		"bad seal":       l.firstBlock(key.FromSeed([key.SeedSize]byte{2}), nil),
+		"another parent": l.firstBlock(cfg.Signer, func(h *consensus.Header) { h.Parent[0]++ }),
+	} {
+		e, err := New(cfg, []consensus.Record{recordOf(b)})
+		must.Do(t, err)
+		if attested := attestations(e) > 0; attested != (name == "valid") {
+			t.Errorf("%s: attested is %v", name, attested)
+		}
+	}
+}
+
+// The leader's key has sealed a rival on another machine, which becomes the head while the own block is synced.
+func TestAnOvertakenBlockIsNeitherSentNorAttested(t *testing.T) {
+	l := newLab(t)
+	e := l.leader
+	e.CertifyEvery = 1
+	rival := l.firstBlock(e.Signer, func(h *consensus.Header) { h.Content[0]++ })
+	e.Step(consensus.Tick{NowMillis: 1000})
+	e.Step(consensus.Delivery{From: 1, Message: consensus.Announce{Blocks: []*consensus.Block{rival}}})
+	e.Step(consensus.BuildResult{Raw: l.firstBlock(e.Signer, nil).Raw})
+	e.Step(consensus.ExecuteResult{ID: rival.ID, Valid: true})
+	if e.own == nil || e.Status().Head != rival.ID {
+		t.Fatal("the rival has not overtaken an unsynced block")
+	}
+
+	if out := e.Step(consensus.SyncResult{Write: 2}); len(out) > 0 {
+		t.Errorf("outputs %v, want none", out)
+	}
+}

@@ -80,7 +80,8 @@ func New(cfg Config, records []consensus.Record) (*Engine, error) {
 		if err != nil {
 			return nil, fmt.Errorf("record %d: %w", i, err)
 		}
-		if e.extend(b); cfg.Signer != nil && b.Producer == cfg.Signer.Public() {
+		isHead := e.extend(b)
+		if isHead && cfg.Signer != nil && b.Producer == cfg.Signer.Public() {
 			e.attest(b)
 		}
 	}
@@ -207,7 +208,9 @@ func (e *Engine) handleSynced(write uint64) {
 	}
 	b := e.own
 	e.own = nil
-	e.extend(b)
+	if !e.extend(b) {
+		return
+	}
 	e.out.Send(consensus.Everyone, consensus.Announce{Blocks: []*consensus.Block{b}})
 	if a := e.attest(b); a != nil {
 		e.out.Send(consensus.Everyone, *a)
@@ -242,11 +245,12 @@ func (e *Engine) executeNext() {
 	}
 }
 
-// extend makes a valid child of the head the new head.
-func (e *Engine) extend(b *consensus.Block) {
+// extend makes b the new head if it is a valid child of the head, and reports whether it did. A refused block
+// must not be attested: the leader's signature alone is a certificate that the block is final.
+func (e *Engine) extend(b *consensus.Block) bool {
 	next, err := e.head.apply(&e.Genesis, b)
 	if err != nil || !e.isSealed(b) {
-		return
+		return false
 	}
 	e.head = next
 	e.history = append(e.history, b)
@@ -261,6 +265,7 @@ func (e *Engine) extend(b *consensus.Block) {
 	}
 	e.out.Emit(consensus.HeadEvent{ID: b.ID, Height: b.Height})
 	e.out.Emit(consensus.FinalityEvent{ID: b.ID, Height: b.Height})
+	return true
 }
 
 func (e *Engine) isSealed(b *consensus.Block) bool {
