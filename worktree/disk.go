@@ -10,6 +10,7 @@ import (
 	"path"
 	"path/filepath"
 
+	"aergo/internal/atomicfile"
 	"aergo/internal/problem"
 )
 
@@ -194,12 +195,5 @@ func replace(in *os.Root, name string, data []byte) error {
 	if err == nil {
 		err = f.Sync()
 	}
-	err = errors.Join(err, f.Close())
-	if err == nil {
-		err = in.Rename(temp, name)
-	}
-	if err != nil {
-		return errors.Join(err, in.Remove(temp))
-	}
-	return nil
+	return atomicfile.Commit(in, temp, name, errors.Join(err, f.Close()))
 }

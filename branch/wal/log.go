@@ -9,6 +9,7 @@ import (
 
 	"github.com/go-git/go-billy/v5"
 
+	"aergo/internal/atomicfile"
 	"aergo/internal/problem"
 	"aergo/repo/durable"
 	"aergo/repo/object"
@@ -114,11 +115,8 @@ func (l Log) Begin(data []byte) (Position, error) {
 	}
 	at := Position{File: newest + 1, LengthBytes: int64(len(data))}
 	name := l.Name(at.File)
-	if err = create(l.fs, name+tempSuffix, data); err == nil {
-		err = l.fs.Rename(name+tempSuffix, name)
-	}
-	if err != nil {
-		_ = l.fs.Remove(name + tempSuffix)
+	temp := name + tempSuffix
+	if err := atomicfile.Commit(l.fs, temp, name, create(l.fs, temp, data)); err != nil {
 		return Position{}, err
 	}
 	if at.File > KeptFiles {

@@ -16,6 +16,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/crypto"
 	libp2p "github.com/libp2p/go-libp2p/core/peer"
 
+	"aergo/internal/atomicfile"
 	"aergo/internal/problem"
 	"aergo/repo/durable"
 )
@@ -199,17 +200,7 @@ func WriteIdentity(fs billy.Filesystem, name string, i Identity) error {
 	}
 	_, err = f.Write(text)
 	err = durable.Close(f, err)
-	if err == nil {
-		if _, there := fs.Lstat(name); there == nil {
-			err = ErrIdentityExists
-		} else if err = there; errors.Is(there, os.ErrNotExist) {
-			err = fs.Rename(temp, name)
-		}
-	}
-	if err != nil {
-		if removed := fs.Remove(temp); !errors.Is(removed, os.ErrNotExist) {
-			err = errors.Join(err, removed)
-		}
+	if err := atomicfile.CommitNew(fs, temp, name, ErrIdentityExists, err); err != nil {
 		return fmt.Errorf("write identity file %s: %w", name, err)
 	}
 	return durable.Folder(fs, path.Dir(name))

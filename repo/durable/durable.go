@@ -14,6 +14,8 @@ import (
 	"syscall"
 
 	"github.com/go-git/go-billy/v5"
+
+	"aergo/internal/atomicfile"
 )
 
 // File makes the content of f durable.
@@ -67,11 +69,7 @@ func Replace(fs billy.Filesystem, name string, data []byte, perm os.FileMode) er
 // Install gives a durable temporary file its final name, durably. If writing it has failed with err, or the
 // rename fails, Install removes the temporary file instead, and returns that error.
 func Install(fs billy.Filesystem, temp, name string, err error) error {
-	if err == nil {
-		err = fs.Rename(temp, name)
-	}
-	if err != nil {
-		_ = fs.Remove(temp)
+	if err := atomicfile.Commit(fs, temp, name, err); err != nil {
 		return err
 	}
 	return Folder(fs, path.Dir(name))

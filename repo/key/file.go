@@ -13,6 +13,7 @@ import (
 
 	"github.com/go-git/go-billy/v5"
 
+	"aergo/internal/atomicfile"
 	"aergo/internal/problem"
 	"aergo/repo/durable"
 )
@@ -73,14 +74,8 @@ func WriteFile(fs billy.Filesystem, path, name string, priv Private) error {
 		return fmt.Errorf("create key file: %w", err)
 	}
 	_, err = f.Write(encodeFile(name, priv))
-	if err = durable.Close(f, err); err == nil {
-		err = moveNew(fs, temp, path)
-	}
-	if err != nil {
-		// What is left of the new file must not stand in the way of the next try.
-		if removeErr := fs.Remove(temp); removeErr != nil && !errors.Is(removeErr, os.ErrNotExist) {
-			err = errors.Join(err, removeErr)
-		}
+	err = durable.Close(f, err)
+	if err := atomicfile.CommitNew(fs, temp, path, ErrExists, err); err != nil {
 		return fmt.Errorf("write key file %s: %w", path, err)
 	}
 	if err := durable.Folder(fs, slashpath.Dir(path)); err != nil {
@@ -194,16 +189,4 @@ func decodeFile(text []byte) (name string, priv Private, err error) {
 		return fail(4, "seed does not belong to the public key")
 	}
 	return values[1], priv, nil
-}
-
-// moveNew renames temp to path, which must be free.
-func moveNew(fs billy.Filesystem, temp, path string) error {
-	_, err := fs.Lstat(path)
-	if err == nil {
-		return ErrExists
-	}
-	if !errors.Is(err, os.ErrNotExist) {
-		return err
-	}
-	return fs.Rename(temp, path)
 }

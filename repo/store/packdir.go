@@ -9,6 +9,7 @@ import (
 
 	"github.com/go-git/go-billy/v5"
 
+	"aergo/internal/atomicfile"
 	"aergo/repo/durable"
 )
 
@@ -171,13 +172,7 @@ func (d *packDir) Replace(name string, data []byte) error {
 	if err != nil {
 		return err
 	}
-	if err = durable.Close(f, d.Write(f, data)); err == nil {
-		err = d.Rename(tmp, name)
-	}
-	if err != nil {
-		return errors.Join(err, d.Remove(tmp))
-	}
-	return nil
+	return atomicfile.Commit(d, tmp, name, durable.Close(f, d.Write(f, data)))
 }
 
 // ReadAll reads a file of at most maxBytes whole.

@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"aergo/cmd/aergo/cli"
+	"aergo/internal/atomicfile"
 	"aergo/ops/blobstore"
 	"aergo/ops/filetable"
 	"aergo/ops/remote"
@@ -215,13 +216,7 @@ func writeFile(ctx context.Context, r repo.API, root *os.Root, t *target) (err e
 		return err
 	}
 	err = errors.Join(copyContent(ctx, r, &t.File, f), f.Chmod(mode), f.Close())
-	if err == nil {
-		err = root.Rename(temp, t.name)
-	}
-	if err != nil {
-		_ = root.Remove(temp) // the first error says more
-	}
-	return err
+	return atomicfile.Commit(root, temp, t.name, err)
 }
 
 // copyContent copies the content of a file to a writer.

@@ -16,6 +16,7 @@ import (
 
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/hostcmd"
+	"aergo/internal/atomicfile"
 	"aergo/repo"
 	"aergo/repo/local"
 	"aergo/repo/store/backend"
@@ -342,8 +343,6 @@ func writeReady(path string, out DaemonJSON) error {
 		return err
 	}
 	temp := path + ".new"
-	if err := os.WriteFile(temp, append(text, '\n'), 0o644); err != nil {
-		return err
-	}
-	return os.Rename(temp, path)
+	err = os.WriteFile(temp, append(text, '\n'), 0o644)
+	return atomicfile.Commit(atomicfile.OS{}, temp, path, err)
 }

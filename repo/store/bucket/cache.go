@@ -12,6 +12,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"aergo/internal/atomicfile"
 )
 
 const (
@@ -107,13 +109,7 @@ func writeFile(path string, pieces ...[]byte) error {
 			_, err = f.Write(data)
 		}
 	}
-	if err = errors.Join(err, f.Close()); err == nil {
-		err = os.Rename(f.Name(), path)
-	}
-	if err != nil {
-		_ = os.Remove(f.Name())
-	}
-	return err
+	return atomicfile.Commit(atomicfile.OS{}, f.Name(), path, errors.Join(err, f.Close()))
 }
 
 // retain removes the blocks of all other objects, which may hold what was erased.

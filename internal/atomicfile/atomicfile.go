@@ -1,0 +1,59 @@
+// Package atomicfile ends the writing of a temporary file: the file either takes its final name or is removed,
+// so that readers never see a part of it.
+//
+// The caller chooses the temporary name and the permissions, and syncs as much as it needs. For a small file
+// that must survive a crash, durable.Replace does all of that.
+package atomicfile
+
+import (
+	"errors"
+	"os"
+)
+
+// FS is a file system that can rename and remove files. A billy.Filesystem and an *os.Root implement it.
+type FS interface {
+	Rename(from, to string) error
+	Remove(name string) error
+}
+
+// OS is the FS of the operating system's paths.
+type OS struct{}
+
+// Rename calls os.Rename.
+func (OS) Rename(from, to string) error { return os.Rename(from, to) }
+
+// Remove calls os.Remove.
+func (OS) Remove(name string) error { return os.Remove(name) }
+
+// Commit renames the closed file temp to name, replacing any file there. If writing temp has failed with err,
+// or the rename fails, Commit removes temp instead and returns that error.
+func Commit(fs FS, temp, name string, err error) error {
+	if err == nil {
+		err = fs.Rename(temp, name)
+	}
+	if err != nil {
+		_ = fs.Remove(temp) // the first error says more
+	}
+	return err
+}
+
+// LstatFS is an FS that can look at a name without following a symbolic link.
+type LstatFS interface {
+	FS
+	Lstat(name string) (os.FileInfo, error)
+}
+
+// CommitNew is like Commit, but fails with errExists if name is taken. The check and the rename are two steps,
+// so all writers of name must create the same temp with os.O_EXCL, which lets only one of them get this far.
+func CommitNew(fs LstatFS, temp, name string, errExists, err error) error {
+	if err == nil {
+		_, err = fs.Lstat(name)
+		switch {
+		case err == nil:
+			err = errExists
+		case errors.Is(err, os.ErrNotExist):
+			err = nil
+		}
+	}
+	return Commit(fs, temp, name, err)
+}
