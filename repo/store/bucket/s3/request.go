@@ -66,7 +66,7 @@ func (c *Client) do(ctx context.Context, r request, read func(*http.Response) er
 		return fmt.Errorf("%w: %w", bucket.ErrRefused, err)
 	}
 
-	for try, pause := 1, c.pause; ; try, pause = try+1, 2*pause {
+	for try := 1; ; try++ {
 		err := c.send(ctx, r, keys, read)
 		if err == nil {
 			return nil
@@ -75,6 +75,7 @@ func (c *Client) do(ctx context.Context, r request, read func(*http.Response) er
 			return cmp.Or(ctx.Err(), c.translateError(r, keys, err))
 		}
 
+		pause := backoff.Delay(c.pause, time.Minute, try-1)
 		if err := backoff.Sleep(ctx, backoff.Jitter(pause)); err != nil {
 			return err
 		}
