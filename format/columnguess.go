@@ -9,6 +9,7 @@ import (
 	"aergo/format/locale"
 	"aergo/repo/state/key"
 	"aergo/table"
+	"aergo/table/inputerr"
 	"aergo/table/value"
 )
 
@@ -143,7 +144,7 @@ func (t *Table) noteMisfits(guesses []*columnGuess) (err error) {
 		case r.Lenient:
 			s.exceptions.Add(line, cell)
 		default:
-			err = t.cellError(line, s.at, TypeError(r.Type, cell))
+			err = t.cellError(line, s.at, inputerr.Misfit(r.Type, cell))
 		}
 		return true
 	})

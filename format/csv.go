@@ -12,6 +12,7 @@ import (
 	"aergo/format/jsonscan"
 	"aergo/repo/object"
 	"aergo/table"
+	"aergo/table/inputerr"
 	"aergo/table/value"
 )
 
@@ -277,7 +278,8 @@ func (c *csvReader) fitToHeader() (isRow bool, err error) {
 	}
 	for _, i := range c.nameless {
 		if !blank(s.cells[i]) {
-			return false, s.cellError(i, NewError(ErrHeader, "column has no name, and holds %s", Abbreviate(fmt.Sprintf("%q", s.cells[i].data))))
+			return false, s.cellError(i,
+				NewError(ErrHeader, "column has no name, and holds %s", inputerr.Abbreviate(fmt.Sprintf("%q", s.cells[i].data))))
 		}
 	}
 	return true, nil

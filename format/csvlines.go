@@ -12,6 +12,7 @@ import (
 	"aergo/format/locale"
 	"aergo/repo/state/key"
 	"aergo/table"
+	"aergo/table/keytext"
 	"aergo/table/value"
 )
 
@@ -231,7 +232,7 @@ func keyFor(comps []key.Component, columns int) []key.Component {
 	if len(comps) == columns {
 		return comps
 	}
-	return []key.Component{key.Text(FormatKey(comps))}
+	return []key.Component{key.Text(keytext.Format(comps))}
 }
 
 // appendSeparator appends what stands before the cell at a place of the line.

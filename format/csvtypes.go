@@ -8,6 +8,8 @@ import (
 	"aergo/format/infer"
 	"aergo/format/locale"
 	"aergo/table"
+	"aergo/table/inputerr"
+	"aergo/table/keytext"
 	"aergo/table/value"
 )
 
@@ -42,7 +44,7 @@ func (c *csvReader) observe(i int, data []byte, null bool) error {
 	}
 	col.marked = col.marked || t == value.TypeInteger && bytes.IndexByte(data, '.') >= 0
 	if isKey {
-		if _, ok := parseComponent(t, data); ok {
+		if _, ok := keytext.ParseComponent(t, data); ok {
 			return nil
 		}
 	}
@@ -54,7 +56,7 @@ func (c *csvReader) observe(i int, data []byte, null bool) error {
 	if col.odd = t == value.TypeBool || t.IsNumber() && (bytes.ContainsAny(data, "0123456789-#") || len(bytes.TrimSpace(data)) == 0); col.odd {
 		return nil
 	}
-	return TypeError(t, data)
+	return inputerr.Misfit(t, data)
 }
 
 // observeTypeHint learns from what the file says of a cell of column i, beside its text, and returns whether

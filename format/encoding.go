@@ -9,6 +9,8 @@ import (
 	"golang.org/x/text/encoding"
 	"golang.org/x/text/encoding/charmap"
 	"golang.org/x/text/encoding/unicode"
+
+	"aergo/table/inputerr"
 )
 
 // Names of encodings as a Dialect has them.
@@ -107,7 +109,7 @@ func (in *input) encodingError(what string, text []byte) error {
 	if err != nil || bytes.Contains(western, replacement) {
 		return NewError(ErrEncoding, "%s is not valid UTF-8", what)
 	}
-	return NewError(ErrEncoding, "%s is not valid UTF-8; as windows-1252 it is %s", what, Abbreviate(fmt.Sprintf("%q", western)))
+	return NewError(ErrEncoding, "%s is not valid UTF-8; as windows-1252 it is %s", what, inputerr.Abbreviate(fmt.Sprintf("%q", western)))
 }
 
 // replacement is what decoders put where there is no character.

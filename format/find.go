@@ -8,6 +8,7 @@ import (
 
 	"aergo/format/arena"
 	"aergo/repo/state/key"
+	"aergo/table/keytext"
 	"aergo/table/value"
 )
 
@@ -60,6 +61,6 @@ func KeyOf(t value.Type, enc []byte) (key.Component, bool) {
 	if value.Absent(enc) || value.KindOf(enc) == value.KindNull {
 		return key.Component{}, false
 	}
-	c, err := keyFromJSON(t, enc)
+	c, err := keytext.ComponentFromJSON(t, enc)
 	return c, err == nil
 }

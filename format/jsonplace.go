@@ -5,6 +5,7 @@ import (
 	"unicode/utf8"
 
 	"aergo/format/jsonscan"
+	"aergo/table/inputerr"
 	"aergo/table/value"
 )
 
@@ -17,15 +18,15 @@ func (p Position) WrapJSONError(text []byte, err error) error {
 	err = fault.Err
 	switch cause := jsonscan.DescribeInvalid(text[min(fault.Offset, len(text)):]); {
 	case errors.Is(err, value.ErrSyntax) && cause != "":
-		err = &sentinelError{cause, errors.Join(ErrSyntax, err)}
+		err = &inputerr.Error{Text: cause, Sentinel: errors.Join(ErrSyntax, err)}
 	case errors.Is(err, value.ErrSyntax) && !utf8.Valid(text):
-		err = &sentinelError{err.Error(), errors.Join(ErrEncoding, err)}
+		err = &inputerr.Error{Text: err.Error(), Sentinel: errors.Join(ErrEncoding, err)}
 	case errors.Is(err, value.ErrSyntax):
-		err = &sentinelError{err.Error(), errors.Join(ErrSyntax, err)}
+		err = &inputerr.Error{Text: err.Error(), Sentinel: errors.Join(ErrSyntax, err)}
 	case errors.Is(err, value.ErrRange):
 		err = NewError(err, "a number has 77 digits at most, %d of them behind the point; in quotes it is a text", value.MaxScale)
 	case errors.Is(err, value.ErrLimit):
-		err = &sentinelError{err.Error(), errors.Join(ErrLimit, err)}
+		err = &inputerr.Error{Text: err.Error(), Sentinel: errors.Join(ErrLimit, err)}
 	}
 	return p.At(text, fault.Offset).WrapError("", err)
 }

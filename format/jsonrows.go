@@ -13,6 +13,8 @@ import (
 	"aergo/format/locale"
 	"aergo/repo/state/key"
 	"aergo/table"
+	"aergo/table/inputerr"
+	"aergo/table/keytext"
 	"aergo/table/largevalue"
 	"aergo/table/normalize"
 	"aergo/table/value"
@@ -141,7 +143,7 @@ func (j *jsonReader) readFieldsRow(text []byte, at Position, fields []value.Fiel
 		} else if !ok {
 			return at.WrapError("", NewError(ErrHeader, "object has no member %q, the key", name))
 		}
-		c, err := keyFromJSON(j.keyTypes[i], fields[n].Enc)
+		c, err := keytext.ComponentFromJSON(j.keyTypes[i], fields[n].Enc)
 		if err != nil {
 			return at.At(text, jsonscan.Locate(text, value.SplitPath(name)...)).WrapError(name, err)
 		}
@@ -180,7 +182,7 @@ func (j *jsonReader) readExportedRow(text []byte, at Position) error {
 	if err != nil {
 		return at.WrapJSONError(text, err)
 	}
-	if j.comps, err = KeyOfJSON(j.keyTypes, j.k); err != nil {
+	if j.comps, err = keytext.FromJSON(j.keyTypes, j.k); err != nil {
 		return at.At(text, keyAt).WrapError("key", err)
 	}
 	return j.storeRow(text, at, fields)
@@ -194,7 +196,7 @@ func (j *jsonReader) checkFields(text []byte, at Position, fields []value.Field)
 			if j.exported {
 				path = append([]string{"fields"}, path...)
 			}
-			return at.At(text, jsonscan.Locate(text, path...)).WrapError(f.Name, misfitJSON(t, f.Enc))
+			return at.At(text, jsonscan.Locate(text, path...)).WrapError(f.Name, inputerr.MisfitJSON(t, f.Enc))
 		}
 		seen := j.columns[f.Name]
 		if seen == nil {

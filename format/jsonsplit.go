@@ -7,6 +7,7 @@ import (
 	"io"
 
 	"aergo/format/jsonscan"
+	"aergo/table/inputerr"
 )
 
 // MaxJSONBytes is the length of the longest JSON line, and of the longest object in an array.
@@ -114,7 +115,7 @@ func (s *jsonSplitter) nextLine() ([]byte, Position, error) {
 
 // lineError puts a line to the limit that it exceeds; errors of the reader stay as they are.
 func lineError(at Position, err error) error {
-	var why *sentinelError
+	var why *inputerr.Error
 	if errors.As(err, &why) {
 		return &Error{Line: at.Line, Err: err}
 	}

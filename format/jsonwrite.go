@@ -9,6 +9,8 @@ import (
 
 	"aergo/repo/state/key"
 	"aergo/table"
+	"aergo/table/inputerr"
+	"aergo/table/keytext"
 	"aergo/table/value"
 )
 
@@ -18,7 +20,7 @@ func AppendRowJSON(dst, tuple, row []byte) ([]byte, error) {
 	if err != nil {
 		return dst, err
 	}
-	dst = AppendKeyJSON(append(dst, `{"key":`...), comps)
+	dst = keytext.AppendJSON(append(dst, `{"key":`...), comps)
 	dst = value.AppendJSONObject(append(dst, `,"fields":`...), table.FieldList(row))
 	return append(dst, '}'), nil
 }
@@ -57,7 +59,7 @@ func appendPlainRow(dst []byte, keyNames []string, tuple, row []byte) ([]byte, e
 	slices.SortFunc(fields, func(a, b value.Field) int { return strings.Compare(a.Name, b.Name) })
 	for i := 1; i < len(fields); i++ {
 		if fields[i-1].Name == fields[i].Name {
-			return dst, fmt.Errorf("key %s: field %q has the name of a key column", Abbreviate(FormatKey(comps)), fields[i].Name)
+			return dst, fmt.Errorf("key %s: field %q has the name of a key column", inputerr.Abbreviate(keytext.Format(comps)), fields[i].Name)
 		}
 	}
 	return value.AppendJSONObject(dst, fields), nil

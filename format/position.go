@@ -6,17 +6,18 @@ import (
 	"unicode/utf8"
 
 	"aergo/internal/problem"
+	"aergo/table/inputerr"
 	"aergo/table/value"
 )
 
 // Sentinels that the Err of an *Error may wrap, besides those of value and key.
 var (
 	// ErrSyntax is wrapped when the input is not in the form it should have.
-	ErrSyntax = problem.New("format.syntax", "bad input")
+	ErrSyntax = inputerr.ErrSyntax
 	// ErrLimit is wrapped when a line, row, cell or nesting is above its limit.
 	ErrLimit = problem.New("format.limit", "above the limit")
 	// ErrType is wrapped when a cell or member does not fit its column's type.
-	ErrType = problem.New("format.type", "does not fit the column")
+	ErrType = inputerr.ErrType
 	// ErrDuplicate is wrapped when a key stands twice.
 	ErrDuplicate = problem.New("format.duplicate", "key stands twice")
 )
@@ -77,18 +78,9 @@ func (e *Error) Error() string {
 // Unwrap returns what is wrong.
 func (e *Error) Unwrap() error { return e.Err }
 
-// sentinelError is an error whose text is its own and which is one of the sentinels.
-type sentinelError struct {
-	text string
-	is   error
-}
-
-func (r *sentinelError) Error() string { return r.text }
-func (r *sentinelError) Unwrap() error { return r.is }
-
 // NewError returns an error that wraps a sentinel without repeating its text.
 func NewError(is error, format string, args ...any) error {
-	return &sentinelError{text: fmt.Sprintf(format, args...), is: is}
+	return inputerr.New(is, format, args...)
 }
 
 // Position says where a piece of the input begins.

@@ -13,6 +13,8 @@ import (
 	"aergo/internal/test/random"
 	"aergo/repo/state/key"
 	"aergo/table"
+	"aergo/table/keytext"
+	"aergo/table/normalize"
 	"aergo/table/value"
 )
 
@@ -253,8 +255,8 @@ func TestSmallIntegersAgreeWithValue(t *testing.T) {
 	}
 	for _, cell := range cells {
 		want, err := value.ParsePlain(nil, value.TypeInteger, []byte(cell))
-		if n, ok := smallInt([]byte(cell)); ok && (err != nil || !bytes.Equal(value.AppendInt(nil, n), want)) ||
-			!ok && err == nil && len(cell) <= maxSmallDigits {
+		if n, ok := normalize.SmallInt([]byte(cell)); ok && (err != nil || !bytes.Equal(value.AppendInt(nil, n), want)) ||
+			!ok && err == nil && len(cell) <= normalize.MaxSmallDigits {
 			t.Fatalf("%q is %d (%v), want %x (%v)", cell, n, ok, want, err)
 		}
 	}
@@ -288,6 +290,21 @@ func TestReadersForgetNothingWrong(t *testing.T) {
 		}
 		if err == nil && !slices.EqualFunc(got, want, func(a, b value.Field) bool { return a.Name == b.Name && bytes.Equal(a.Enc, b.Enc) }) {
 			t.Fatalf("%s gives %v, want %v", text, got, want)
+		}
+	}
+}
+
+func TestRandomKeysParseBack(t *testing.T) {
+	r := random.New(t)
+	for range 2000 {
+		types := make([]value.Type, 1+r.IntN(3))
+		for i := range types {
+			types[i] = keyTypeChoices[r.IntN(3)]
+		}
+		comps, err := key.Decode(randomTuple(r, types))
+		must.Do(t, err)
+		if got, err := keytext.Parse(keytext.Format(comps), types); err != nil || !slices.Equal(got, comps) {
+			t.Fatalf("%v is written %s and read as %v, %v", comps, keytext.Format(comps), got, err)
 		}
 	}
 }

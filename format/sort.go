@@ -4,6 +4,8 @@ import (
 	"fmt"
 
 	"aergo/repo/state/key"
+	"aergo/table/inputerr"
+	"aergo/table/keytext"
 )
 
 // Sort puts the rows in the order of their encoded keys and makes sure that no key stands
@@ -27,5 +29,5 @@ func describeKey(tuple []byte) string {
 	if err != nil {
 		return fmt.Sprintf("%x", tuple)
 	}
-	return Abbreviate(FormatKey(comps))
+	return inputerr.Abbreviate(keytext.Format(comps))
 }

@@ -10,6 +10,8 @@ import (
 	"aergo/format/locale"
 	"aergo/repo/object"
 	"aergo/repo/state/key"
+	"aergo/table/inputerr"
+	"aergo/table/keytext"
 	"aergo/table/value"
 )
 
@@ -237,7 +239,7 @@ func (e *rowEncoder) appendRow(dst []byte, line int, rest []byte) ([]byte, error
 			ok = err == nil
 		}
 		if !ok {
-			return dst, t.cellError(line, t.keys+i, TypeError(t.types[t.keys+i], c))
+			return dst, t.cellError(line, t.keys+i, inputerr.Misfit(t.types[t.keys+i], c))
 		}
 	}
 	return dst, nil
@@ -256,7 +258,7 @@ func (t *Table) appendTuple(dst []byte, line int, rest []byte) ([]byte, []byte, 
 		c, _, rest = arena.TakeCell(rest)
 		var ok bool
 		if dst, ok = appendComponent(dst, t.types[i], t.plainCell(i, c)); !ok {
-			return dst, rest, t.cellError(line, i, TypeError(t.types[i], c))
+			return dst, rest, t.cellError(line, i, inputerr.Misfit(t.types[i], c))
 		}
 	}
 	if n := len(dst) - start; n > key.MaxTupleBytes {
@@ -280,8 +282,8 @@ func (t *Table) appendRetyped(dst []byte, line int, tuple []byte) ([]byte, error
 		}
 		var ok bool
 		s := comps[i].String()
-		if comps[i], ok = parseComponent(t.retyped[i], t.plainCell(i, []byte(s))); !ok {
-			return dst, t.cellError(line, i, TypeError(t.retyped[i], []byte(s)))
+		if comps[i], ok = keytext.ParseComponent(t.retyped[i], t.plainCell(i, []byte(s))); !ok {
+			return dst, t.cellError(line, i, inputerr.Misfit(t.retyped[i], []byte(s)))
 		}
 	}
 	return key.Append(dst, comps...), nil

@@ -7,6 +7,8 @@ import (
 	"aergo/format/locale"
 	"aergo/repo/state/key"
 	"aergo/table"
+	"aergo/table/inputerr"
+	"aergo/table/keytext"
 )
 
 // Values lays rows out by columns, for formats that write values and no text.
@@ -41,7 +43,7 @@ func (v *Values) Of(tuple, row []byte) ([][]byte, error) {
 			continue
 		}
 		if next == len(comps) {
-			return nil, fmt.Errorf("key %s: %d components, and more key columns", Abbreviate(FormatKey(comps)), len(comps))
+			return nil, fmt.Errorf("key %s: %d components, and more key columns", inputerr.Abbreviate(keytext.Format(comps)), len(comps))
 		}
 		if v.out[i], err = ValueOf(nil, comps[next]); err != nil {
 			return nil, err
@@ -49,7 +51,7 @@ func (v *Values) Of(tuple, row []byte) ([][]byte, error) {
 		next++
 	}
 	if next < len(comps) {
-		return nil, fmt.Errorf("key %s: %d components for %d key columns", Abbreviate(FormatKey(comps)), len(comps), next)
+		return nil, fmt.Errorf("key %s: %d components for %d key columns", inputerr.Abbreviate(keytext.Format(comps)), len(comps), next)
 	}
 	for name, enc := range table.Fields(row) {
 		i, ok := v.places[string(name)]

@@ -11,13 +11,13 @@ import (
 	"aergo/contract/lang"
 	"aergo/contract/link"
 	"aergo/contract/relation"
-	"aergo/format"
 	"aergo/internal/problem"
 	"aergo/repo"
 	"aergo/repo/object"
 	"aergo/repo/state"
 	rowkey "aergo/repo/state/key"
 	"aergo/table"
+	"aergo/table/keytext"
 	"aergo/table/normalize"
 	"aergo/table/value"
 )
@@ -128,7 +128,7 @@ func (s State) Keys(ctx context.Context, name string, words ...string) (keys [][
 		types[i] = stated.Type
 	}
 	for _, word := range words {
-		comps, err := format.ParseKey(word, types)
+		comps, err := keytext.Parse(word, types)
 		if err != nil {
 			return nil, err
 		}

@@ -9,11 +9,11 @@ import (
 	"aergo/contract/relation"
 	"aergo/contract/rule"
 	"aergo/contract/vm"
-	"aergo/format"
 	"aergo/repo"
 	"aergo/repo/object"
 	rowkey "aergo/repo/state/key"
 	"aergo/table"
+	"aergo/table/keytext"
 )
 
 // source is the table that is split, as it is at one block.
@@ -99,7 +99,7 @@ func withColumnNames(name string, schema *table.Schema) *relation.Table {
 
 func keyOf(row repo.Row) string {
 	key, _ := rowkey.Decode(row.Tuple) // which a state holds
-	return format.FormatKey(key)
+	return keytext.Format(key)
 }
 
 // eachRow calls fn for the rows of some parts, in the order of their keys.

@@ -10,6 +10,7 @@ import (
 	"unicode/utf8"
 
 	"aergo/format"
+	"aergo/table/inputerr"
 	"aergo/table/value"
 )
 
@@ -42,7 +43,7 @@ func ParseField(arg string, typeOf func(name string) (value.Type, bool)) ([]valu
 	}
 	enc, err := value.ParsePlain(nil, t, []byte(text))
 	if err != nil {
-		return nil, fmt.Errorf("field %s: %w", name, format.TypeError(t, []byte(text)))
+		return nil, fmt.Errorf("field %s: %w", name, inputerr.Misfit(t, []byte(text)))
 	}
 	if err := value.CheckGiven(enc); err != nil {
 		return nil, fmt.Errorf("field %s: %w", name, err)
@@ -102,7 +103,7 @@ func cutField(arg string) (name, text string, isJSON bool, err error) {
 		}
 		b.WriteByte(arg[i])
 	}
-	return "", "", false, format.NewError(format.ErrSyntax, "%s: want FIELD=VALUE or FIELD:=JSON", format.Abbreviate(fmt.Sprintf("%q", arg)))
+	return "", "", false, format.NewError(format.ErrSyntax, "%s: want FIELD=VALUE or FIELD:=JSON", inputerr.Abbreviate(fmt.Sprintf("%q", arg)))
 }
 
 // jsonFields reads the JSON of a field, or of the fields below a path.

@@ -4,8 +4,8 @@ import (
 	"errors"
 	"testing"
 
-	"aergo/format"
 	"aergo/internal/test/must"
+	"aergo/table/inputerr"
 	"aergo/table/value"
 )
 
@@ -21,7 +21,7 @@ func TestParseFields(t *testing.T) {
 		`{"a":"0123456789","b":"0123"}`: "object of 29 bytes is above the limit of 28",
 	} {
 		if _, err := parseFields([]byte(in), 28); err == nil || err.Error() != want {
-			t.Errorf("%s: %v, want %s", format.Abbreviate(in), err, want)
+			t.Errorf("%s: %v, want %s", inputerr.Abbreviate(in), err, want)
 		}
 	}
 }

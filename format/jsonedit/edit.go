@@ -10,6 +10,7 @@ import (
 	"aergo/format"
 	"aergo/format/jsonscan"
 	"aergo/repo/state/key"
+	"aergo/table/keytext"
 	"aergo/table/largevalue"
 	"aergo/table/value"
 )
@@ -184,7 +185,7 @@ func (e *editor) insertRow(next int, c *format.Change) error {
 		}
 	}
 	if e.exported {
-		text = setMember(text, []string{"key"}, format.AppendKeyJSON(nil, comps))
+		text = setMember(text, []string{"key"}, keytext.AppendJSON(nil, comps))
 	}
 	for _, f := range c.Fields {
 		text = setMember(text, e.path(f.Name), e.encodeValue(f.Name, f.After))

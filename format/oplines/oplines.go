@@ -15,6 +15,8 @@ import (
 	"aergo/internal/inorder"
 	"aergo/repo/state/key"
 	"aergo/table"
+	"aergo/table/inputerr"
+	"aergo/table/keytext"
 	"aergo/table/value"
 )
 
@@ -356,7 +358,7 @@ func (p *opParser) finish() error {
 		types, err = p.keyTypes(p.spec.Table)
 	}
 	if err == nil {
-		p.spec.Key, err = format.KeyOfJSON(types, p.key)
+		p.spec.Key, err = keytext.FromJSON(types, p.key)
 	}
 	if err == nil {
 		_, err = key.Encode(p.spec.Key...)
@@ -389,7 +391,7 @@ func checkSpec(s *table.Spec, hasFields bool) error {
 	for _, f := range s.Fields {
 		if s.Code == table.Incr && !value.IsNumber(f.Enc) {
 			return format.NewError(format.ErrType, "incr: field %q: %s is not a number",
-				f.Name, format.Abbreviate(string(value.AppendJSON(nil, f.Enc))))
+				f.Name, inputerr.Abbreviate(string(value.AppendJSON(nil, f.Enc))))
 		}
 	}
 	return checkUnset(s)

@@ -13,6 +13,7 @@ import (
 	"aergo/internal/test/must"
 	"aergo/repo/state/key"
 	"aergo/table"
+	"aergo/table/inputerr"
 	"aergo/table/value"
 )
 
@@ -125,11 +126,11 @@ func TestReadRefuses(t *testing.T) {
 	} {
 		err := Read(strings.NewReader(in), testKeyTypes, func(int, []table.Spec) error { return nil })
 		if err == nil || err.Error() != want {
-			t.Errorf("%s\n%v\nwant %s", format.Abbreviate(in), err, want)
+			t.Errorf("%s\n%v\nwant %s", inputerr.Abbreviate(in), err, want)
 		}
 		var place *format.Error
 		if !errors.As(err, &place) || place.Line == 0 {
-			t.Errorf("%s: %v has no place", format.Abbreviate(in), err)
+			t.Errorf("%s: %v has no place", inputerr.Abbreviate(in), err)
 		}
 	}
 }

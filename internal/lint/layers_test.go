@@ -74,6 +74,8 @@ func checkImport(folder, path string) string {
 		return "it is in a higher layer"
 	case isOurs && isIn(folder, "merge") && isIn(target, "contract"):
 		return "merges must not depend on a contract language"
+	case isOurs && folder == "ops/query" && isIn(target, "format"):
+		return "reading rows must not depend on a file format"
 	}
 	for module, allowed := range importers {
 		if strings.HasPrefix(path, module) && !isIn(folder, allowed...) {
@@ -106,6 +108,7 @@ func TestLayerRulesRefuse(t *testing.T) {
 		"merge/cellwise": "aergo/contract/rule",
 		"cmd/aergo":      "aergo/contract/table",
 		"cmd/aergo/cli":  "aergo/internal/test/must",
+		"ops/query":      "aergo/format",
 		"ops/remote":     "github.com/libp2p/go-libp2p",
 	} {
 		if checkImport(folder, path) == "" {

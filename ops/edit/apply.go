@@ -10,7 +10,6 @@ import (
 
 	"aergo/branch"
 	"aergo/contract/vm"
-	"aergo/format"
 	"aergo/format/oplines"
 	"aergo/internal/problem"
 	"aergo/ops/plumbing"
@@ -23,6 +22,7 @@ import (
 	"aergo/repo/store"
 	"aergo/table"
 	"aergo/table/execution"
+	"aergo/table/keytext"
 )
 
 // ErrRefused means that a transaction cannot be applied to the current rows.
@@ -396,7 +396,7 @@ func WithRowName(specs []table.Spec, err error) error {
 	if len(specs) != 1 || specs[0].Code == table.Define || !errors.Is(err, table.ErrRowTooLarge) {
 		return err
 	}
-	return fmt.Errorf("table %s, row %s: %w", specs[0].Table, format.FormatKey(specs[0].Key), err)
+	return fmt.Errorf("table %s, row %s: %w", specs[0].Table, keytext.Format(specs[0].Key), err)
 }
 
 // WrapRefusal wraps err in ErrRefused if the transaction is at fault, so that users get one error code for

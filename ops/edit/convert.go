@@ -7,11 +7,11 @@ import (
 	"slices"
 	"strings"
 
-	"aergo/format"
 	"aergo/ops/plumbing"
 	"aergo/repo/editions"
 	rowkey "aergo/repo/state/key"
 	"aergo/table"
+	"aergo/table/keytext"
 	"aergo/table/normalize"
 	"aergo/table/value"
 )
@@ -47,7 +47,7 @@ func (m *misfits) add(tuple, enc []byte) {
 	if runes := []rune(text); len(runes) > 40 {
 		text = string(runes[:40]) + "..."
 	}
-	m.examples = append(m.examples, format.FormatKey(comps)+" has "+text)
+	m.examples = append(m.examples, keytext.Format(comps)+" has "+text)
 }
 
 func (m *misfits) String() string {

@@ -8,7 +8,6 @@ import (
 	"strings"
 	"testing"
 
-	"aergo/format"
 	"aergo/internal/test/must"
 	"aergo/internal/test/random"
 	"aergo/internal/test/repotest"
@@ -18,6 +17,7 @@ import (
 	"aergo/repo/ref"
 	rowkey "aergo/repo/state/key"
 	"aergo/table"
+	"aergo/table/keytext"
 	"aergo/table/value"
 )
 
@@ -47,7 +47,7 @@ func peopleNow(t *testing.T, r *repo.Repo) string {
 	must.Do(t, r.Rows(t.Context(), "people", "", func(row repo.Row) error {
 		key, err := rowkey.Decode(row.Tuple)
 		must.Do(t, err)
-		out.WriteString(format.FormatKey(key))
+		out.WriteString(keytext.Format(key))
 		for _, f := range table.FieldList(row.Data) {
 			fmt.Fprintf(&out, " %s=%s", f.Name, value.AppendPlain(nil, f.Enc))
 		}

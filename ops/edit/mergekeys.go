@@ -9,7 +9,6 @@ import (
 	"strings"
 
 	"aergo/branch"
-	"aergo/format"
 	"aergo/internal/problem"
 	"aergo/merge"
 	"aergo/ops/plumbing"
@@ -19,6 +18,7 @@ import (
 	rowkey "aergo/repo/state/key"
 	"aergo/repo/store"
 	"aergo/table"
+	"aergo/table/keytext"
 )
 
 // A merge matches rows by key, so it cannot directly merge a table whose key has changed on one side. Suppose
@@ -281,7 +281,7 @@ func (k *keySetter) checkNoConflicts(head branch.Block, name string) error {
 			if err != nil {
 				return err
 			}
-			rows = append(rows, strings.TrimSpace(format.FormatKey(comps)+" "+disputes[i].Field))
+			rows = append(rows, strings.TrimSpace(keytext.Format(comps)+" "+disputes[i].Field))
 		}
 	}
 	if len(rows) == 0 {

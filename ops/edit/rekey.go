@@ -11,6 +11,7 @@ import (
 	"aergo/repo/editions"
 	rowkey "aergo/repo/state/key"
 	"aergo/table"
+	"aergo/table/keytext"
 	"aergo/table/normalize"
 	"aergo/table/value"
 )
@@ -115,7 +116,7 @@ func (ch *schemaChanger) moveRows(old []string) ([][]table.Spec, error) {
 		canonical := normalize.CanonicalKey(key)
 		if other, twice := taken[canonical]; twice {
 			return fmt.Errorf("table %s: %w: rows %s and %s would have the same key, %s",
-				ch.req.Table, ErrColumns, format.FormatKey(other), format.FormatKey(comps), format.FormatKey(key))
+				ch.req.Table, ErrColumns, keytext.Format(other), keytext.Format(comps), keytext.Format(key))
 		}
 		taken[canonical] = comps
 		if slices.Equal(old, ch.req.Key) && bytes.Equal(tuple, rowkey.Append(nil, key...)) {
@@ -274,7 +275,7 @@ func (ch *schemaChanger) mergeRows(tuples [][]byte) ([]table.Spec, error) {
 				put.Fields = append(put.Fields, f)
 			case !normalize.SamePlain(kept[at].Enc, f.Enc):
 				ch.out.Lost = append(ch.out.Lost, fmt.Sprintf("%s/%s: %s stays %s, and %s is gone",
-					ch.req.Table, format.FormatKey(put.Key), f.Name, value.AppendJSON(nil, kept[at].Enc), value.AppendJSON(nil, f.Enc)))
+					ch.req.Table, keytext.Format(put.Key), f.Name, value.AppendJSON(nil, kept[at].Enc), value.AppendJSON(nil, f.Enc)))
 			}
 		}
 	}

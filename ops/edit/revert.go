@@ -10,7 +10,6 @@ import (
 
 	"aergo/branch"
 	"aergo/branch/runset"
-	"aergo/format"
 	"aergo/ops/exchange"
 	"aergo/ops/explain"
 	"aergo/ops/plumbing"
@@ -18,6 +17,7 @@ import (
 	rowkey "aergo/repo/state/key"
 	"aergo/table"
 	"aergo/table/execution"
+	"aergo/table/keytext"
 	"aergo/table/value"
 )
 
@@ -269,7 +269,7 @@ type ChangedError struct {
 }
 
 func (e *ChangedError) Error() string {
-	text := fmt.Sprintf("%v: row %s of table %s has been changed since", ErrConflict, format.FormatKey(e.Key), e.Table)
+	text := fmt.Sprintf("%v: row %s of table %s has been changed since", ErrConflict, keytext.Format(e.Key), e.Table)
 	if e.Field != "" {
 		text = "field " + e.Field + ": " + text
 	}

@@ -13,12 +13,12 @@ import (
 	"aergo/contract/relation"
 	"aergo/contract/rule"
 	"aergo/contract/vm"
-	"aergo/format"
 	"aergo/internal/problem"
 	"aergo/repo/object"
 	rowkey "aergo/repo/state/key"
 	"aergo/table"
 	"aergo/table/execution"
+	"aergo/table/keytext"
 	"aergo/table/value"
 )
 
@@ -235,7 +235,7 @@ func reasonOf(x *object.Exclusion) string {
 func describeRow(x *object.Exclusion) string {
 	if _, name, tuple, err := rowkey.Split(x.Key); err == nil {
 		if comps, err := rowkey.Decode(tuple); err == nil && len(comps) > 0 {
-			return "table " + name + ", row " + format.FormatKey(comps)
+			return "table " + name + ", row " + keytext.Format(comps)
 		}
 	}
 	return ""

@@ -4,11 +4,11 @@
 package grep
 
 import (
-	"aergo/format"
 	"aergo/ops/fulltext"
 	"aergo/ops/query"
 	rowkey "aergo/repo/state/key"
 	"aergo/table"
+	"aergo/table/keytext"
 	"aergo/table/value"
 )
 
@@ -21,7 +21,7 @@ func Cells(finder *fulltext.Finder, found func(tableName, key string, field valu
 		if err != nil {
 			return err
 		}
-		key := format.FormatKey(components)
+		key := keytext.Format(components)
 		if plain = append(plain[:0], key...); finder.In(plain) {
 			if err := found(row.Table, key, value.Field{}); err != nil {
 				return err

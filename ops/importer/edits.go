@@ -10,6 +10,7 @@ import (
 	"aergo/format"
 	"aergo/ops/edit"
 	"aergo/ops/importer/change"
+	"aergo/table/keytext"
 	"aergo/table/normalize"
 )
 
@@ -171,7 +172,7 @@ func (e *Edits) CheckNeedsConfirmation() error {
 
 // zerosError names one of the keys that have lost their zeros, and would come in once more.
 func zerosError(lost *normalize.LostZeros) error {
-	return fmt.Errorf("%w: %q is %q now", normalize.ErrZeros, format.FormatKey(lost.Before), format.FormatKey(lost.After))
+	return fmt.Errorf("%w: %q is %q now", normalize.ErrZeros, keytext.Format(lost.Before), keytext.Format(lost.After))
 }
 
 // Merge merges the edits with what the table has changed since the copy.

@@ -14,6 +14,7 @@ import (
 	"aergo/repo/object"
 	"aergo/repo/state/key"
 	"aergo/table"
+	"aergo/table/keytext"
 	"aergo/table/largevalue"
 	"aergo/table/normalize"
 	"aergo/table/value"
@@ -147,7 +148,7 @@ func (in *ingest) addRow(spec table.Spec, isNew bool) (err error) {
 		err = in.add(in.writer().AppendUntried(in.tx.Payload[:0], old, []table.Spec{spec}))
 	}
 	if err != nil {
-		return fmt.Errorf("row %s: %w", format.FormatKey(spec.Key), err)
+		return fmt.Errorf("row %s: %w", keytext.Format(spec.Key), err)
 	}
 	return nil
 }

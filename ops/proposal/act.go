@@ -44,7 +44,7 @@ const domain key.Domain = "aergo/proposal/v1"
 // Cell is what a comment is about: a table, a row of it, or a field of that.
 type Cell struct {
 	Table string
-	Row   string // its key, as format.FormatKey writes it
+	Row   string // its key, as keytext.Format writes it
 	Field string
 }
 

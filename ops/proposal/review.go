@@ -9,7 +9,6 @@ import (
 	"strconv"
 	"strings"
 
-	"aergo/format"
 	"aergo/merge"
 	"aergo/ops/mempool"
 	"aergo/ops/plumbing"
@@ -20,6 +19,7 @@ import (
 	"aergo/repo/ref"
 	rowkey "aergo/repo/state/key"
 	"aergo/repo/words"
+	"aergo/table/keytext"
 	"aergo/table/value"
 )
 
@@ -188,7 +188,7 @@ func (v Service) findCellAt(ctx context.Context, block object.Hash, c Cell) (Cel
 	if c.Field != "" && !slices.ContainsFunc(row.Fields, func(f value.Field) bool { return f.Name == c.Field }) {
 		return c, fmt.Errorf("%w: the row has no field %q; leave it out to comment on the row", ErrBadAct, c.Field)
 	}
-	c.Row = format.FormatKey(row.Key)
+	c.Row = keytext.Format(row.Key)
 	return c, nil
 }
 

@@ -5,11 +5,11 @@ import (
 	"fmt"
 	"testing"
 
-	"aergo/format"
 	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
 	"aergo/ops/query"
 	"aergo/repo"
+	"aergo/table/keytext"
 	"aergo/table/value"
 )
 
@@ -38,7 +38,7 @@ func TestDiffNamesOnlyWhatDiffers(t *testing.T) {
 	} {
 		var got []string
 		must.Do(t, r.Diff(t.Context(), c[0], c[1], "t", func(d query.Difference) error {
-			got = append(got, format.FormatKey(d.Key), string(d.Kind))
+			got = append(got, keytext.Format(d.Key), string(d.Kind))
 			for _, f := range d.Fields {
 				got = append(got, fmt.Sprintf("%s:%s>%s", f.Name, value.AppendPlain(nil, f.Old), value.AppendPlain(nil, f.New)))
 			}

@@ -9,7 +9,6 @@ import (
 	"slices"
 
 	"aergo/branch"
-	"aergo/format"
 	"aergo/internal/hint"
 	"aergo/internal/problem"
 	"aergo/ops/plumbing"
@@ -18,6 +17,7 @@ import (
 	"aergo/repo/state"
 	rowkey "aergo/repo/state/key"
 	"aergo/table"
+	"aergo/table/keytext"
 	"aergo/table/value"
 )
 
@@ -119,7 +119,7 @@ func ViewOf(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, b bra
 	return Snapshot{l, l.State(b), branch.After(b, 0)}, nil
 }
 
-// Get returns one row. The key is in the text form of format.ParseKey.
+// Get returns one row. The key is in the text form of keytext.Parse.
 func Get(ctx context.Context, r *plumbing.Repository, tableName, key, at string) (Row, error) {
 	if err := r.CheckCanRead(tableName); err != nil {
 		return Row{}, err
@@ -140,7 +140,7 @@ func Get(ctx context.Context, r *plumbing.Repository, tableName, key, at string)
 		if err := CheckTable(ctx, s.Tree, tableName); errors.Is(err, ErrNoTable) {
 			return Row{}, err
 		}
-		return Row{}, fmt.Errorf("row %s of table %s: %w", format.FormatKey(comps), tableName, ErrNoRow)
+		return Row{}, fmt.Errorf("row %s of table %s: %w", keytext.Format(comps), tableName, ErrNoRow)
 	}
 
 	sc, err := SchemaIn(ctx, s, tableName)
@@ -160,7 +160,7 @@ func ParseKeyAt(ctx context.Context, r *plumbing.Repository, s Snapshot, tableNa
 	if err != nil {
 		return nil, nil, err
 	}
-	comps, err := format.ParseKey(key, types)
+	comps, err := keytext.Parse(key, types)
 	if err != nil {
 		return nil, nil, err
 	}

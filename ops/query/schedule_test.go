@@ -5,9 +5,9 @@ import (
 	"strings"
 	"testing"
 
-	"aergo/format"
 	"aergo/internal/test/repotest"
 	"aergo/repo"
+	"aergo/table/keytext"
 )
 
 // checkScheduleNode checks that a node is what its children make it, and returns the cost of
@@ -81,7 +81,7 @@ func TestScheduleSaysWhereTransactionsMeet(t *testing.T) {
 		t.Fatal(err)
 	}
 	if s.Meeting != 2000 || len(s.Hot) != 1 || s.Hot[0].Transactions != 2000 || s.Hot[0].Table != "t" ||
-		format.FormatKey(s.Hot[0].Key) != "hot" || fmt.Sprint(s.Hot[0].Fields) != "[n]" {
+		keytext.Format(s.Hot[0].Key) != "hot" || fmt.Sprint(s.Hot[0].Fields) != "[n]" {
 		t.Errorf("%d meet, hot %+v", s.Meeting, s.Hot)
 	}
 	if critical := checkScheduleNode(t, &s.Root); critical != s.CriticalPath || s.Root.Span != s.CriticalPath {

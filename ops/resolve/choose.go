@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"aergo/branch"
-	"aergo/format"
 	"aergo/internal/problem"
 	"aergo/ops/edit"
 	"aergo/ops/exchange"
@@ -17,6 +16,7 @@ import (
 	rowkey "aergo/repo/state/key"
 	"aergo/table"
 	"aergo/table/cellmerge"
+	"aergo/table/keytext"
 	"aergo/table/value"
 )
 
@@ -185,7 +185,7 @@ func rowName(tableName string, key []rowkey.Component) string {
 	if len(key) == 0 {
 		return "the schema of " + tableName
 	}
-	return tableName + "/" + format.FormatKey(key)
+	return tableName + "/" + keytext.Format(key)
 }
 
 // checkAgree fails if choices ask for two values in a cell, or for a value in a row and for its deletion.

@@ -17,6 +17,8 @@ import (
 	"aergo/repo/state"
 	rowkey "aergo/repo/state/key"
 	"aergo/table"
+	"aergo/table/inputerr"
+	"aergo/table/keytext"
 	"aergo/table/normalize"
 	"aergo/table/value"
 )
@@ -177,7 +179,7 @@ func (g *grid) describeAdded(r *draft.Row) *Change {
 	case lacksKey:
 		c.Problem = NoKey
 	default:
-		c.tuple, c.Name = rowkey.Append(nil, key...), format.FormatKey(key)
+		c.tuple, c.Name = rowkey.Append(nil, key...), keytext.Format(key)
 	}
 	return c
 }
@@ -291,7 +293,7 @@ func (g *grid) label(tuple, row []byte) string {
 }
 
 func (g *grid) rowName(tuple, row []byte) string {
-	return "row " + format.Abbreviate(g.label(tuple, row))
+	return "row " + inputerr.Abbreviate(g.label(tuple, row))
 }
 
 // maxLocalRows bounds what is shown of what is pending on the command line.

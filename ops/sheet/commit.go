@@ -8,7 +8,6 @@ import (
 	"maps"
 	"slices"
 
-	"aergo/format"
 	"aergo/format/keyless"
 	"aergo/ops/draft"
 	"aergo/ops/edit"
@@ -17,6 +16,8 @@ import (
 	"aergo/repo/object"
 	rowkey "aergo/repo/state/key"
 	"aergo/table"
+	"aergo/table/inputerr"
+	"aergo/table/keytext"
 	"aergo/table/value"
 )
 
@@ -135,7 +136,7 @@ func (d *Session) sign(ctx context.Context, f *draft.Draft, message string) (_ m
 	s, _, err := mempool.SignLines(ctx, d.r, d.ledger, on, bytes.NewReader(lines), req)
 	if at := new(mempool.LineError); errors.As(err, &at) {
 		c := changes[at.Line-1]
-		err = fmt.Errorf("row %s of %s: %w", format.Abbreviate(c.Name), c.Table, at.Err)
+		err = fmt.Errorf("row %s of %s: %w", inputerr.Abbreviate(c.Name), c.Table, at.Err)
 	}
 	return s, len(changes), err
 }
@@ -167,7 +168,7 @@ func (d *Session) orderedChanges(ctx context.Context, f *draft.Draft) ([]*Change
 				why = string(c.Problem)
 			}
 			return nil, userError{
-				edit.ErrConflict, fmt.Sprintf("row %s of %s: %s", format.Abbreviate(c.Name), c.Table, why), "decide it in the sheet: aergo web",
+				edit.ErrConflict, fmt.Sprintf("row %s of %s: %s", inputerr.Abbreviate(c.Name), c.Table, why), "decide it in the sheet: aergo web",
 			}
 		}
 
@@ -203,7 +204,7 @@ func (d *Session) checkLocal(ctx context.Context, changes []*Change) error {
 			})
 		}
 		if meets {
-			message := fmt.Sprintf("row %s of %s is also changed on the command line, and pending there", format.Abbreviate(c.Name), c.Table)
+			message := fmt.Sprintf("row %s of %s is also changed on the command line, and pending there", inputerr.Abbreviate(c.Name), c.Table)
 			return userError{edit.ErrConflict, message, "aergo commit or aergo restore settles that first"}
 		}
 	}
@@ -235,7 +236,7 @@ func (d *Session) encodeLines(ctx context.Context, changes []*Change) ([]byte, e
 
 		op := map[Kind]string{Added: "insert", Changed: "put", Deleted: "del"}[c.Kind]
 		out = fmt.Appendf(out, `{"op":%q,"table":%s,"key":`, op, value.AppendJSON(nil, value.AppendText(nil, c.Table)))
-		out = format.AppendKeyJSON(out, key)
+		out = keytext.AppendJSON(out, key)
 		if c.Kind != Deleted {
 			out = value.AppendJSONObject(append(out, `,"fields":`...), fields)
 		}

@@ -17,6 +17,7 @@ import (
 	"aergo/repo/state"
 	rowkey "aergo/repo/state/key"
 	"aergo/table"
+	"aergo/table/keytext"
 	"aergo/table/value"
 )
 
@@ -225,5 +226,5 @@ func keyText(tuple []byte) string {
 	if err != nil || len(key) == 0 {
 		return ""
 	}
-	return format.FormatKey(key)
+	return keytext.Format(key)
 }

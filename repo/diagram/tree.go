@@ -5,9 +5,9 @@ import (
 	"slices"
 	"strings"
 
-	"aergo/format"
 	"aergo/repo"
 	"aergo/repo/words"
+	"aergo/table/keytext"
 )
 
 // Limits of the tree in text: what is beyond them is counted.
@@ -163,7 +163,7 @@ func RowName(row *repo.ScheduleRow) string {
 	case len(row.Key) == 0:
 		return "the columns of " + row.Table
 	}
-	return row.Table + "/" + format.FormatKey(row.Key)
+	return row.Table + "/" + keytext.Format(row.Key)
 }
 
 // ShortRowName is RowName, with the middle of a long name left out.

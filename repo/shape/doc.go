@@ -11,10 +11,10 @@ import (
 	"encoding/json"
 	"fmt"
 
-	"aergo/format"
 	"aergo/repo"
 	"aergo/repo/object"
 	rowkey "aergo/repo/state/key"
+	"aergo/table/keytext"
 	"aergo/table/value"
 )
 
@@ -23,7 +23,7 @@ func Key(comps []rowkey.Component) json.RawMessage {
 	if len(comps) == 0 {
 		return json.RawMessage("null")
 	}
-	return format.AppendKeyJSON(nil, comps)
+	return keytext.AppendJSON(nil, comps)
 }
 
 // Value is the JSON of a field's encoded value, null for none.

@@ -7,10 +7,10 @@ import (
 	"slices"
 	"strings"
 
-	"aergo/format"
 	"aergo/repo"
 	rowkey "aergo/repo/state/key"
 	"aergo/table"
+	"aergo/table/keytext"
 )
 
 // Exceptions are cells of one column that hold a text which does not fit its type.
@@ -89,7 +89,7 @@ func ExceptionWords(e table.Exceptions, most int) string {
 	var words []string
 	for _, cell := range e.First[:min(most, len(e.First))] {
 		comps, _ := rowkey.Decode(cell.Tuple) // it is the key of a row
-		words = append(words, fmt.Sprintf("%.40q in row %s", cell.Text, format.FormatKey(comps)))
+		words = append(words, fmt.Sprintf("%.40q in row %s", cell.Text, keytext.Format(comps)))
 	}
 	if more := e.Count - uint64(len(words)); more > 0 {
 		words = append(words, fmt.Sprintf("and %d more", more))

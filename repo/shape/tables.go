@@ -9,6 +9,7 @@ import (
 	"aergo/format"
 	"aergo/repo"
 	"aergo/table"
+	"aergo/table/keytext"
 )
 
 // PendingSummary is what a command that changes rows has made pending.
@@ -63,7 +64,7 @@ func SchemaNotes(ctx context.Context, r repo.Reader, tableName, at string, s *ta
 	if err != nil || len(keys) == 0 {
 		return notes, err
 	}
-	names := mapSlice(keys, format.FormatKey)
+	names := mapSlice(keys, keytext.Format)
 	return append(notes, fmt.Sprintf("two rows have one key, written differently: %s; aergo schema %s --merge-keys makes one of them",
 		strings.Join(names, ", "), tableName)), nil
 }

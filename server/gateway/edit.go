@@ -7,12 +7,12 @@ import (
 	"fmt"
 	"net/http"
 
-	"aergo/format"
 	"aergo/repo"
 	"aergo/repo/object"
 	"aergo/repo/ref"
 	"aergo/repo/shape"
 	"aergo/server/gateway/htmlform"
+	"aergo/table/keytext"
 	"aergo/table/value"
 )
 
@@ -104,7 +104,7 @@ func (v *visit) editRow() (answer, error) {
 			}
 		}
 		line := fmt.Appendf(nil, `{"op":"put","table":%s,"key":`, value.AppendJSON(nil, value.AppendText(nil, name)))
-		line = append(format.AppendKeyJSON(line, row.Key), `,"fields":`...)
+		line = append(keytext.AppendJSON(line, row.Key), `,"fields":`...)
 		line = append(value.AppendJSONObject(line, fields), `,"saw":`...)
 		line = append(value.AppendJSONObject(line, saw), "}\n"...)
 		out, err := r.SubmitLines(v.ctx, bytes.NewReader(line),

@@ -15,6 +15,7 @@ import (
 	"aergo/server/gateway/columnpage"
 	"aergo/server/gateway/htmlform"
 	"aergo/table"
+	"aergo/table/keytext"
 )
 
 // changes returns at most so many rows that differ between two blocks, after skipping some, and whether there
@@ -180,7 +181,7 @@ func (v *visit) readRows(m *tableView, name, at string, from []byte, schema *tab
 		if err != nil {
 			return nil, err
 		}
-		item := rowItem{Key: format.FormatKey(comps), Cells: make([]cells.Cell, len(columns))}
+		item := rowItem{Key: keytext.Format(comps), Cells: make([]cells.Cell, len(columns))}
 		for i, c := range comps[:min(len(comps), keys)] {
 			item.Cells[i] = cells.Cell{Text: cells.Line(c.String()), Kind: c.Type().String()}
 		}
@@ -231,7 +232,7 @@ func (v *visit) rowPage() (answer, error) {
 	if err != nil {
 		return answer{}, err
 	}
-	m := rowView{Table: name, Key: format.FormatKey(row.Key), At: v.query["at"], Block: id}
+	m := rowView{Table: name, Key: keytext.Format(row.Key), At: v.query["at"], Block: id}
 	for _, b := range blamed {
 		m.Fields = append(m.Fields, blameItem{b, cells.Full(b.Value)})
 	}

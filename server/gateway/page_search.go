@@ -8,11 +8,11 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"aergo/format"
 	"aergo/repo"
 	"aergo/repo/shape"
 	rowkey "aergo/repo/state/key"
 	"aergo/repo/words"
+	"aergo/table/keytext"
 )
 
 // searchHit is one result of a search.
@@ -145,7 +145,7 @@ func (v *visit) searchTable(ctx context.Context, m *searchView, tableName, key, 
 	if err != nil {
 		return err
 	}
-	comps, err := format.ParseKey(key, keyTypes(schema))
+	comps, err := keytext.Parse(key, keyTypes(schema))
 	if err != nil {
 		return nil // no key of this table
 	}
@@ -159,7 +159,7 @@ func (v *visit) searchTable(ctx context.Context, m *searchView, tableName, key, 
 		if err != nil {
 			return err
 		}
-		text := format.FormatKey(comps)
+		text := keytext.Format(comps)
 		begins := strings.HasPrefix(text, key) || strings.HasPrefix(comps[0].String(), key)
 		if !begins && !slices.Equal(row.Tuple, from) || n == v.g.opts.limits.foundRows {
 			return errFull

@@ -9,6 +9,7 @@ import (
 	"aergo/repo/shape"
 	rowkey "aergo/repo/state/key"
 	"aergo/table"
+	"aergo/table/keytext"
 	"aergo/table/value"
 )
 
@@ -83,7 +84,7 @@ func (v *visit) startOf(tableName, at, place string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	comps, err := format.ParseKey(v.query["from"], keyTypes(s))
+	comps, err := keytext.Parse(v.query["from"], keyTypes(s))
 	if err != nil {
 		return nil, err
 	}

@@ -9,13 +9,13 @@ import (
 	"slices"
 	"time"
 
-	"aergo/format"
 	"aergo/ops/explain"
 	"aergo/ops/proposal"
 	"aergo/repo"
 	"aergo/repo/object"
 	"aergo/repo/ref"
 	"aergo/repo/words"
+	"aergo/table/keytext"
 )
 
 // Heads are the newest blocks of a repository's branches.
@@ -130,7 +130,7 @@ func (m *branchMove) add(b repo.Block) {
 			continue
 		}
 		if list.Count++; len(list.LeftOut) < maxListed {
-			cell := Cell{x.Table, truncate(format.FormatKey(x.Key)), x.Field}
+			cell := Cell{x.Table, truncate(keytext.Format(x.Key)), x.Field}
 			list.LeftOut = append(list.LeftOut, Exclusion{x.Transaction.String(), x.Reason.String(), truncate(x.Words), cell})
 		}
 	}

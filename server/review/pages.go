@@ -8,13 +8,13 @@ import (
 
 	"aergo/branch/approval"
 	"aergo/consensus/directory"
-	"aergo/format"
 	"aergo/ops/proposal"
 	"aergo/repo"
 	"aergo/repo/ref"
 	"aergo/repo/shape"
 	"aergo/server/gateway"
 	"aergo/server/gateway/cells"
+	"aergo/table/keytext"
 )
 
 // proposalURL returns that of a proposal's page.
@@ -127,7 +127,7 @@ func proposalPage(v gateway.Visit, d proposal.Details) (_ gateway.Answer, err er
 	m.MayEnd = m.May.name == d.Author || m.May.Write
 	for i := range d.Cells {
 		if c := &d.Cells[i]; c.Table != "" {
-			m.InTheWay = append(m.InTheWay, proposal.Cell{Table: c.Table, Row: format.FormatKey(c.Key), Field: c.Field})
+			m.InTheWay = append(m.InTheWay, proposal.Cell{Table: c.Table, Row: keytext.Format(c.Key), Field: c.Field})
 		}
 	}
 

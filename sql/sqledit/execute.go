@@ -7,7 +7,6 @@ import (
 	"math"
 	"slices"
 
-	"aergo/format"
 	"aergo/ops/edit"
 	"aergo/ops/plumbing"
 	"aergo/ops/query"
@@ -15,6 +14,7 @@ import (
 	"aergo/sql/param"
 	"aergo/sql/sqlquery"
 	"aergo/table"
+	"aergo/table/keytext"
 	"aergo/table/value"
 )
 
@@ -308,7 +308,7 @@ func (x *executor) explain(transactions [][]table.Spec) error {
 			}
 			err = x.fn(sqlquery.Row{Values: [][]byte{
 				value.AppendUint(nil, uint64(i+1)), value.AppendText(nil, s.Code.String()), value.AppendText(nil, s.Table),
-				value.AppendText(nil, format.FormatKey(s.Key)), fields,
+				value.AppendText(nil, keytext.Format(s.Key)), fields,
 			}})
 		}
 	}

@@ -13,6 +13,7 @@ import (
 	"aergo/sql/dialect"
 	"aergo/sql/sqlquery"
 	"aergo/table"
+	"aergo/table/keytext"
 	"aergo/table/value"
 )
 
@@ -145,7 +146,7 @@ func (x *executor) write(t target, key []rowkey.Component, specs ...table.Spec) 
 	if err == nil {
 		return nil
 	}
-	return &rowError{text: fmt.Sprintf("row %s of %s: %v", format.FormatKey(key), t.name, withoutOperation(err)), err: err}
+	return &rowError{text: fmt.Sprintf("row %s of %s: %v", keytext.Format(key), t.name, withoutOperation(err)), err: err}
 }
 
 // rowError is what is wrong with a row.

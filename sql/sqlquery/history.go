@@ -10,11 +10,11 @@ import (
 
 	"github.com/ncruces/go-sqlite3"
 
-	"aergo/format"
 	"aergo/ops/exchange"
 	"aergo/ops/query"
 	"aergo/sql/dialect"
 	"aergo/sql/lexer"
+	"aergo/table/keytext"
 	"aergo/table/value"
 )
 
@@ -255,12 +255,12 @@ func (s *Session) diffRows(arguments []string, yield func(...any) error) error {
 			return nil
 		}
 		for _, f := range d.Fields {
-			if err := yield(d.Table, format.FormatKey(d.Key), string(d.Kind), f.Name, f.Old, f.New); err != nil {
+			if err := yield(d.Table, keytext.Format(d.Key), string(d.Kind), f.Name, f.Old, f.New); err != nil {
 				return err
 			}
 		}
 		if len(d.Fields) == 0 { // a row without fields has come or gone
-			return yield(d.Table, format.FormatKey(d.Key), string(d.Kind))
+			return yield(d.Table, keytext.Format(d.Key), string(d.Kind))
 		}
 		return nil
 	})
@@ -347,7 +347,7 @@ func (s *Session) excludedRows(arguments []string, yield func(...any) error) err
 	return s.source.Excluded(s.ctx, s.revision(arguments[0]), func(x exchange.Exclusion) error {
 		var key any
 		if len(x.Key) > 0 {
-			key = format.FormatKey(x.Key)
+			key = keytext.Format(x.Key)
 		}
 		return yield(x.Transaction.String(), x.Reason.String(), x.Table, key, x.Field, x.Words, x.Partial, x.Decided)
 	})

@@ -10,9 +10,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"aergo/format"
 	"aergo/repo"
 	rowkey "aergo/repo/state/key"
+	"aergo/table/keytext"
 )
 
 // How long a completion looks for keys, and how many it offers.
@@ -71,7 +71,7 @@ func completeKeys(ctx context.Context, r repo.API, tableName, begun string) []st
 		if err != nil {
 			return err
 		}
-		if key := format.FormatKey(comps); strings.HasPrefix(key, begun) && isPlain(key) {
+		if key := keytext.Format(comps); strings.HasPrefix(key, begun) && isPlain(key) {
 			keys = append(keys, key)
 		}
 		if len(keys) == completionKeys {

@@ -6,11 +6,11 @@ import (
 	"time"
 
 	"aergo/cmd/aergo/ui"
-	"aergo/format"
 	"aergo/repo"
 	"aergo/repo/object"
 	rowkey "aergo/repo/state/key"
 	"aergo/repo/words"
+	"aergo/table/keytext"
 	"aergo/table/value"
 )
 
@@ -27,7 +27,7 @@ func Transactions(n uint64) string { return Count(n, "transaction", "") }
 func Number[N int | uint64](n N) string { return words.Number(int64(min(uint64(n), 1<<62))) }
 
 // RowName is a row as people write it: accounts/ada.
-func RowName(table string, key []rowkey.Component) string { return table + "/" + format.FormatKey(key) }
+func RowName(table string, key []rowkey.Component) string { return table + "/" + keytext.Format(key) }
 
 // Plain returns an encoded value as text, without escapes.
 func Plain(enc []byte) string { return string(value.AppendPlain(nil, enc)) }
@@ -55,7 +55,7 @@ func PrintExclusions(s *ui.Streams, list []repo.Exclusion, limit int) {
 		}
 		key := ""
 		if len(x.Key) > 0 {
-			key = format.FormatKey(x.Key)
+			key = keytext.Format(x.Key)
 		}
 		fields := strings.Join(append([]string{x.Field}, x.OtherFields...), ", ")
 		t.Row(x.Transaction.String(), ReasonText(x), x.Table, key, fields)

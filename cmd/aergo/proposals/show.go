@@ -10,10 +10,10 @@ import (
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/tables"
 	"aergo/cmd/aergo/ui"
-	"aergo/format"
 	"aergo/ops/proposal"
 	"aergo/repo"
 	"aergo/repo/shape"
+	"aergo/table/keytext"
 )
 
 // proposalCommand makes a command that prints something of one proposal.
@@ -109,7 +109,7 @@ func conflictLines(d *proposal.Details) []string {
 	lines := []string{fmt.Sprintf("%s in conflict with %s:", cli.Count(d.Conflicts, "transaction is", "transactions are"), d.Into)}
 	for i := range d.Cells {
 		if c := &d.Cells[i]; c.Table != "" {
-			lines = append(lines, "  "+proposal.Cell{Table: c.Table, Row: format.FormatKey(c.Key), Field: c.Field}.String())
+			lines = append(lines, "  "+proposal.Cell{Table: c.Table, Row: keytext.Format(c.Key), Field: c.Field}.String())
 		}
 	}
 	return lines

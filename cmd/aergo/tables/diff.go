@@ -12,9 +12,9 @@ import (
 
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/ui"
-	"aergo/format"
 	"aergo/repo"
 	"aergo/repo/shape"
+	"aergo/table/keytext"
 )
 
 type diffOptions struct {
@@ -128,11 +128,11 @@ func isTable(ctx context.Context, r repo.API, name string) bool {
 // PrintDifferencesOf returns a function that prints differences of the row with a key alone, of all rows if
 // that is empty.
 func (a Commands) PrintDifferencesOf(row string) func(repo.Difference) error {
-	if comps, err := format.ParseKey(row, nil); err == nil && row != "" {
-		row = format.FormatKey(comps)
+	if comps, err := keytext.Parse(row, nil); err == nil && row != "" {
+		row = keytext.Format(comps)
 	}
 	return func(d repo.Difference) error {
-		if row != "" && (d.Schema || format.FormatKey(d.Key) != row) {
+		if row != "" && (d.Schema || keytext.Format(d.Key) != row) {
 			return nil
 		}
 		return a.PrintDifference(d)
@@ -148,7 +148,7 @@ func (a Commands) PrintDifference(d repo.Difference) error {
 		a.printColumns(d)
 		return a.UI.Failed()
 	}
-	row := ui.RowDiff{Table: d.Table, Key: format.FormatKey(d.Key), Kind: ui.ChangeKind(d.Kind)}
+	row := ui.RowDiff{Table: d.Table, Key: keytext.Format(d.Key), Kind: ui.ChangeKind(d.Kind)}
 	for _, f := range d.Fields {
 		out := ui.FieldDiff{Name: f.Name}
 		before, after := ui.Excerpts(cli.Plain(f.Old), cli.Plain(f.New))

@@ -11,8 +11,8 @@ import (
 	"aergo/format"
 	"aergo/repo"
 	"aergo/repo/shape"
-
 	rowkey "aergo/repo/state/key"
+	"aergo/table/keytext"
 )
 
 // Get returns the command aergo get.
@@ -89,7 +89,7 @@ func (a Commands) printField(ctx context.Context, r repo.API, row repo.Row, name
 		a.UI.Printf("%s\n", text)
 		return nil
 	}
-	return cli.WithHint("aergo get "+row.Table+" "+format.FormatKey(row.Key)+" shows its fields", noFieldError{row, name})
+	return cli.WithHint("aergo get "+row.Table+" "+keytext.Format(row.Key)+" shows its fields", noFieldError{row, name})
 }
 
 // noFieldError says that a row has no such field.

@@ -14,6 +14,7 @@ import (
 	"aergo/repo/shape"
 	rowkey "aergo/repo/state/key"
 	"aergo/table"
+	"aergo/table/keytext"
 	"aergo/table/value"
 )
 
@@ -139,7 +140,7 @@ func (a Commands) printRows(columns []format.Column, rows eachRow) error {
 			return err
 		}
 		if len(comps) > keys { // made when the table had another key
-			comps = []rowkey.Component{rowkey.Text(format.FormatKey(comps))}
+			comps = []rowkey.Component{rowkey.Text(keytext.Format(comps))}
 		}
 		cells := make([]string, len(columns))
 		for i, c := range comps {

@@ -17,6 +17,7 @@ import (
 	"aergo/repo"
 	"aergo/repo/shape"
 	"aergo/table"
+	"aergo/table/keytext"
 	"aergo/table/value"
 )
 
@@ -201,9 +202,9 @@ func (a Commands) noteNew(ctx context.Context, r repo.API, spec table.Spec, key 
 		if _, err := r.Get(ctx, spec.Table, key, ""); !errors.Is(err, repo.ErrNoRow) {
 			return
 		}
-		what, word, near = "new row "+cleanRow(spec.Table, spec.Key), format.FormatKey(spec.Key), nil
+		what, word, near = "new row "+cleanRow(spec.Table, spec.Key), keytext.Format(spec.Key), nil
 		_ = rowsOf(ctx, r, spec.Table, "", nearRows)(func(row repo.Row) error { // without them there is no suggestion
-			near = append(near, format.FormatKey(row.Key))
+			near = append(near, keytext.Format(row.Key))
 			return nil
 		})
 	}

@@ -5,10 +5,10 @@ import (
 	"slices"
 	"strings"
 
-	"aergo/format"
 	"aergo/repo"
 	rowkey "aergo/repo/state/key"
 	"aergo/table"
+	"aergo/table/keytext"
 	"aergo/table/value"
 )
 
@@ -26,9 +26,9 @@ func textKey(words []string) Key {
 // String writes the key as ParseKey reads it, whatever is in it.
 func (k Key) String() string {
 	if len(k) == 1 {
-		return "[" + string(format.AppendKeyJSON(nil, k)) + "]"
+		return "[" + string(keytext.AppendJSON(nil, k)) + "]"
 	}
-	return string(format.AppendKeyJSON(nil, k))
+	return string(keytext.AppendJSON(nil, k))
 }
 
 // Row is what a key stands for: a row, or none.

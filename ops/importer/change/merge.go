@@ -9,6 +9,7 @@ import (
 	"aergo/internal/problem"
 	"aergo/repo/state/key"
 	"aergo/table"
+	"aergo/table/keytext"
 	"aergo/table/normalize"
 	"aergo/table/value"
 )
@@ -130,7 +131,7 @@ func KeyText(tuple []byte) string {
 	if err != nil {
 		return "?"
 	}
-	return format.FormatKey(comps)
+	return keytext.Format(comps)
 }
 
 func (c Cell) String() string {

@@ -4,8 +4,8 @@ import (
 	"slices"
 	"strings"
 
-	"aergo/format"
 	"aergo/repo"
+	"aergo/table/keytext"
 )
 
 // TableDiff is what differs in a table: rows, with the fields that differ as columns.
@@ -70,7 +70,7 @@ func tableDiffOf(list []repo.Difference, columns int) TableDiff {
 			}
 			continue
 		}
-		row := RowDiff{Key: format.FormatKey(d.Key), Kind: d.Kind, Cells: make([]FieldDiff, len(out.Columns))}
+		row := RowDiff{Key: keytext.Format(d.Key), Kind: d.Kind, Cells: make([]FieldDiff, len(out.Columns))}
 		for _, f := range d.Fields {
 			if at, ok := place[f.Name]; ok {
 				row.Cells[at] = FieldDiff{Name: f.Name, Old: Of(f.Old), New: Of(f.New), Differs: true}

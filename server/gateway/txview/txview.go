@@ -7,7 +7,6 @@ import (
 	"strings"
 	"time"
 
-	"aergo/format"
 	"aergo/repo"
 	"aergo/repo/object"
 	"aergo/repo/shape"
@@ -15,6 +14,7 @@ import (
 	"aergo/server/gateway/cells"
 	"aergo/server/gateway/htmlform"
 	"aergo/table"
+	"aergo/table/keytext"
 	"aergo/table/value"
 )
 
@@ -98,7 +98,7 @@ func KeyText(comps []rowkey.Component) string {
 	if len(comps) == 0 {
 		return ""
 	}
-	return format.FormatKey(comps)
+	return keytext.Format(comps)
 }
 
 func sideOf(name, means string, side repo.Version, field string) Side {

@@ -1,4 +1,5 @@
-package format
+// Package keytext converts between the key of a row and its text on a command line, in a URL or in JSON.
+package keytext
 
 import (
 	"fmt"
@@ -7,23 +8,24 @@ import (
 	"unicode/utf8"
 
 	"aergo/repo/state/key"
+	"aergo/table/inputerr"
 	"aergo/table/value"
 )
 
-// ParseKey reads a row's key as it stands on a command line. types are those of the table's
+// Parse reads a row's key as it stands on a command line. types are those of the table's
 // key columns in order; none if they are not stated.
 //
 // With one type the text as a whole is the component, in plain form: 42, or 2024-01-01, or hex digits for
 // bytes. With several it is a JSON array of as many strings or numbers: '["eu","42"]'. With none it is such
 // an array if it is JSON of one that is not empty, whose numbers are integers, and otherwise one text.
-func ParseKey(text string, types []value.Type) ([]key.Component, error) {
+func Parse(text string, types []value.Type) ([]key.Component, error) {
 	if !utf8.ValidString(text) {
-		return nil, NewError(ErrSyntax, "key is not valid UTF-8")
+		return nil, inputerr.New(inputerr.ErrSyntax, "key is not valid UTF-8")
 	}
 	if len(types) == 1 {
-		c, ok := parseComponent(types[0], []byte(text))
+		c, ok := ParseComponent(types[0], []byte(text))
 		if !ok {
-			return nil, fmt.Errorf("key: %w", TypeError(types[0], []byte(text)))
+			return nil, fmt.Errorf("key: %w", inputerr.Misfit(types[0], []byte(text)))
 		}
 		return []key.Component{c}, nil
 	}
@@ -36,9 +38,10 @@ func ParseKey(text string, types []value.Type) ([]key.Component, error) {
 		return []key.Component{key.Text(text)}, nil
 	}
 	if !isArray || err != nil {
-		return nil, NewError(ErrSyntax, "key %s: want a JSON array of %d, as in '%s'", Abbreviate(text), len(types), sampleKey(len(types)))
+		return nil, inputerr.New(inputerr.ErrSyntax, "key %s: want a JSON array of %d, as in '%s'",
+			inputerr.Abbreviate(text), len(types), sampleKey(len(types)))
 	}
-	return KeyOfJSON(types, enc)
+	return FromJSON(types, enc)
 }
 
 // isKeyList reports whether a value is a list that can be a key.
@@ -61,17 +64,17 @@ func sampleKey(n int) string {
 	return "[" + strings.Join(parts, ",") + "]"
 }
 
-// KeyOfJSON reads K: a string or number, or a list of them for a composite key.
-func KeyOfJSON(types []value.Type, enc []byte) ([]key.Component, error) {
+// FromJSON reads a key from an encoded JSON value: a string or number, or a list of them for a composite key.
+func FromJSON(types []value.Type, enc []byte) ([]key.Component, error) {
 	elements := [][]byte{enc}
 	if value.KindOf(enc) == value.KindList {
 		elements = slices.Collect(value.Elements(enc))
 	}
 	if len(elements) == 0 {
-		return nil, NewError(ErrSyntax, "key is empty")
+		return nil, inputerr.New(inputerr.ErrSyntax, "key is empty")
 	}
 	if len(types) > 0 && len(elements) != len(types) {
-		return nil, NewError(ErrType, "key has %d components, the table's keys have %d", len(elements), len(types))
+		return nil, inputerr.New(inputerr.ErrType, "key has %d components, the table's keys have %d", len(elements), len(types))
 	}
 	comps := make([]key.Component, len(elements))
 	for i, e := range elements {
@@ -80,25 +83,25 @@ func KeyOfJSON(types []value.Type, enc []byte) ([]key.Component, error) {
 			t = types[i]
 		}
 		var err error
-		if comps[i], err = keyFromJSON(t, e); err != nil {
+		if comps[i], err = ComponentFromJSON(t, e); err != nil {
 			return nil, err
 		}
 	}
 	return comps, nil
 }
 
-// FormatKey writes a row's key for people and command lines: one component in plain form,
-// several as a JSON array. ParseKey reads it with the columns' types.
-func FormatKey(comps []key.Component) string {
+// Format writes a row's key for people and command lines: one component in plain form,
+// several as a JSON array. Parse reads it with the columns' types.
+func Format(comps []key.Component) string {
 	if len(comps) == 1 {
 		return comps[0].String()
 	}
-	return string(AppendKeyJSON(nil, comps))
+	return string(AppendJSON(nil, comps))
 }
 
-// AppendKeyJSON appends K: a string, or an array of strings if there are several components.
+// AppendJSON appends a key as JSON: a string, or an array of strings if there are several components.
 // Integers are written in digits, bytes as {"$bytes":"base64"}.
-func AppendKeyJSON(dst []byte, comps []key.Component) []byte {
+func AppendJSON(dst []byte, comps []key.Component) []byte {
 	if len(comps) == 1 {
 		return appendComponentJSON(dst, comps[0])
 	}

@@ -1,16 +1,14 @@
-package format
+package keytext
 
 import (
 	"slices"
 	"testing"
 
-	"aergo/internal/test/must"
-	"aergo/internal/test/random"
 	"aergo/repo/state/key"
 	"aergo/table/value"
 )
 
-func TestParseKey(t *testing.T) {
+func TestParse(t *testing.T) {
 	text, integer := value.TypeText, value.TypeInteger
 	for _, c := range []struct {
 		in    string
@@ -35,7 +33,7 @@ func TestParseKey(t *testing.T) {
 		{` ["a","5"]`, []value.Type{text, integer}, []key.Component{key.Text("a"), key.Int(5)}},
 		{`["a",5]`, []value.Type{text, integer}, []key.Component{key.Text("a"), key.Int(5)}},
 	} {
-		got, err := ParseKey(c.in, c.types)
+		got, err := Parse(c.in, c.types)
 		if err != nil || !slices.Equal(got, c.want) {
 			t.Errorf("%s as %v is %v, %v", c.in, c.types, got, err)
 		}
@@ -53,23 +51,8 @@ func TestParseKey(t *testing.T) {
 		{`["a",[5]]`, []value.Type{text, text}, "[5] is not a text"},
 		{"\xff", nil, "key is not valid UTF-8"},
 	} {
-		if got, err := ParseKey(c.in, c.types); err == nil || err.Error() != c.want {
+		if got, err := Parse(c.in, c.types); err == nil || err.Error() != c.want {
 			t.Errorf("%s as %v is %v, %v, want %s", c.in, c.types, got, err, c.want)
-		}
-	}
-}
-
-func TestFormatKeyParsesBack(t *testing.T) {
-	r := random.New(t)
-	for range 2000 {
-		types := make([]value.Type, 1+r.IntN(3))
-		for i := range types {
-			types[i] = keyTypeChoices[r.IntN(3)]
-		}
-		comps, err := key.Decode(randomTuple(r, types))
-		must.Do(t, err)
-		if got, err := ParseKey(FormatKey(comps), types); err != nil || !slices.Equal(got, comps) {
-			t.Fatalf("%v is written %s and read as %v, %v", comps, FormatKey(comps), got, err)
 		}
 	}
 }
