@@ -28,8 +28,8 @@ type AsyncExecutor struct {
 // errAborted stops the execution after Abort.
 var errAborted = errors.New("author has given up")
 
-// NewAsyncExecutor executes the transactions already in p, and prepares for the given number of further ones.
-// The caller must call Finish or Abort.
+// NewAsyncExecutor executes the transactions already in p, and prepares for the given number of further
+// transactions. The caller must call Finish or Abort.
 func (l *Ledger) NewAsyncExecutor(
 	ctx context.Context, w store.Writer, p *PendingBatch, head Block, transactions int,
 ) (*AsyncExecutor, error) {

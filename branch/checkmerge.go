@@ -111,8 +111,8 @@ func checkSameTransactions(wanted, taken []Span) error {
 }
 
 // Horizon returns the time of the oldest block that validating b's merge or replay reads, apart from the
-// merge bases and the source's own chain, or 0 if there is none. Partial clones use it to decide what to
-// fetch.
+// merge bases and the source's own chain, or 0 if there is none. Partial clones use it to decide which blocks
+// to fetch.
 func Horizon(b Block) (uint64, error) {
 	data, ok := object.FindExtension(b.Extensions, object.ExtensionHorizon)
 	if !ok {

@@ -3,8 +3,8 @@
 // A branch is a chain of blocks from a root block to a head. A block lists signed transactions, each with a
 // verdict (applied, excluded or dropped), and its header has the roots of two Merkle trees. The state maps
 // keys to rows. The verdict tree maps every batch that the branch has seen to the verdicts of its
-// transactions, so that a transaction counts once and a merge can find the missing ones by comparing two
-// trees.
+// transactions, so that a transaction counts once and a merge can find the missing transactions by comparing
+// two trees.
 //
 // The main types are:
 //
@@ -14,7 +14,7 @@
 //   - Overlay and Rehearsal, which run transactions one by one in memory, with the same results.
 //   - PendingBatch, which holds transactions that are not signed yet.
 //
-// A Runtime says what a transaction does, and a Merger compares the two sides of a merge. The package does
-// not know branch names or remotes, moves no refs, and leaves agreement between delegates to package
+// A Runtime defines the effects of a transaction, and a Merger compares the two sides of a merge. The package
+// does not know branch names or remotes, moves no refs, and leaves agreement between delegates to package
 // consensus.
 package branch

@@ -189,7 +189,7 @@ func (a *admission) admitEntry(ctx context.Context, batch *admittedBatch, e *obj
 
 // coveredByOrder returns the transactions of batch that one of the block's signed orders lets in, as
 // ascending runs. Orders are numbered from 1. A pick, replay or drop names its transactions. A merge covers
-// those that have a verdict on its source, and the runs carry these verdicts.
+// the transactions that have a verdict on its source, and the runs carry these verdicts.
 func (a *admission) coveredByOrder(batch *admittedBatch, number uint64) []object.Run {
 	if a.orders[number-1].Kind == object.OrderMerge {
 		return batch.source
@@ -266,8 +266,9 @@ func (a *admission) admitUnmerged(batch *admittedBatch, e *object.Entry, order *
 	return nil
 }
 
-// admitMerged adds the spans of an entry of a merge. Transactions that the source applied run again; those
-// that it excluded or dropped inherit that verdict. source holds the source's verdicts, ascending.
+// admitMerged adds the spans of an entry of a merge. Transactions that the source applied run again;
+// transactions that it excluded or dropped inherit that verdict. source holds the source's verdicts,
+// ascending.
 func (a *admission) admitMerged(
 	ctx context.Context, batch *admittedBatch, e *object.Entry, order *object.Order, source []object.Run,
 ) error {
@@ -348,7 +349,7 @@ func (a *admission) admitInherited(ctx context.Context, span Span, reasons []obj
 }
 
 // isRevoked reports whether the key of the batch's author is revoked. No order can then apply further
-// transactions of the batch; those applied earlier stay.
+// transactions of the batch; transactions that were applied earlier stay.
 func (a *admission) isRevoked(batch *admittedBatch) bool {
 	return a.cited.KeyState(batch.Author.Key) == directory.Revoked
 }

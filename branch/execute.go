@@ -170,7 +170,7 @@ func (x *Executor) Tree() dtt.Tree {
 func (x *Executor) Count() int { return x.count }
 
 // Propose runs spans as the block's producer: it builds the transaction tree itself. It may be called
-// repeatedly; later spans run after earlier ones.
+// repeatedly; later spans run after earlier spans.
 func (x *Executor) Propose(ctx context.Context, spans []Span) error {
 	return x.run(ctx, spans, nil, ownTree)
 }
@@ -188,23 +188,23 @@ func ownTree(int) (*dtt.Tree, error) { return nil, nil }
 //  3. runs the tree's leaves in parallel, and
 //  4. writes all changed rows in one sorted update.
 //
-// The invariant is that state and verdicts equal those of a serial run in block order. It holds because a
-// tree runs two transactions in parallel only if their declared accesses commute, and because a transaction's
-// view rejects every access that it has not declared. For example, given
+// The invariant is that state and verdicts equal the results of a serial run in block order. It holds because
+// a tree runs two transactions in parallel only if their declared accesses commute, and because a
+// transaction's view rejects every access that it has not declared. For example, given
 //
 //	t0: put  accounts/ada balance=10
 //	t1: incr accounts/bob balance 5
 //	t2: put  accounts/ada balance=7
 //
 // t2 must follow t0, and t1 can run beside both. A transaction that cannot declare its rows runs alone, after
-// all earlier transactions and before all later ones. So does one whose declaration an earlier transaction
-// may have made stale (see trackDependencies).
+// all earlier transactions and before all later transactions. So does a transaction whose declaration an
+// earlier transaction may have made stale (see trackDependencies).
 //
 // Stage boundaries are counted from the start of the block, not of the call, so a block that is produced in
-// several calls is cut at the same positions as when a validator runs it in one.
+// several calls is cut at the same positions as when a validator runs it in a single call.
 //
 // ranges, if not nil, supplies the transactions as they become available, in place of the chunks of spans.
-// treeFor returns the published tree of a stage, or nil to have one planned.
+// treeFor returns the published tree of a stage, or nil to have a tree planned.
 func (x *Executor) run(
 	ctx context.Context, spans []Span, ranges func() (chunkRange, bool, error), treeFor func(stage int) (*dtt.Tree, error),
 ) error {
@@ -284,7 +284,7 @@ func (x *Executor) run(
 }
 
 // runStage schedules and runs the current stage, and writes its changes. given is the stage's published tree,
-// or nil to plan one.
+// or nil to plan a tree.
 func (x *Executor) runStage(ctx context.Context, spans []Span, given *dtt.Tree) error {
 	s := x.stage
 	s.results = slices.Grow(s.results[:0], len(s.txs))[:len(s.txs)]
@@ -409,7 +409,7 @@ func (x *Executor) recordResults(spans []Span, tree dtt.Tree) error {
 	return nil
 }
 
-// entryFor returns the last entry if it has the given batch and order, and otherwise appends a new one.
+// entryFor returns the last entry if it has the given batch and order, and otherwise appends a new entry.
 func (x *Executor) entryFor(batch object.Hash, order uint64) *object.Entry {
 	n := len(x.entries)
 	if n > 0 && x.entries[n-1].Batch == batch && x.entries[n-1].Order == order {

@@ -71,7 +71,7 @@ func cutStages(t dtt.Tree, stageTransactions int) ([]dtt.Tree, error) {
 // Whether parallel changes can make a row too large depends on the row's size when they begin. A producer
 // that ran the stage in several calls of Propose judged each call by the sizes at its start. So if any row
 // may overflow, the children of the tree's root series are checked and run one by one: each child begins when
-// the earlier ones are done, and none spans two calls.
+// the earlier children are done, and none spans two calls.
 func (x *Executor) runPublishedTree(ctx context.Context, spans []Span, lists *dtt.Lists, tree dtt.Tree) error {
 	tree, err := x.stage.resolveClaims(tree)
 	if err != nil {

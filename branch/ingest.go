@@ -18,7 +18,7 @@ const ingestChunks = 8
 const ingestCacheBytes = 64 << 20
 
 // Ingest adds many transactions to a PendingBatch in constant memory. Full chunks go to the store, and a
-// goroutine executes them while the next ones are filled.
+// goroutine executes them while the next chunks are filled.
 type Ingest struct {
 	ledger  *Ledger
 	chunks  *chain.FreshChunks
@@ -70,7 +70,7 @@ func (in *Ingest) close(ctx context.Context) error {
 	return in.execute(ctx)
 }
 
-// execute waits for the previous chunks, and starts running the queued ones.
+// execute waits for the previous chunks, and starts running the queued chunks.
 func (in *Ingest) execute(ctx context.Context) error {
 	if err := in.wait(); err != nil || len(in.queued) == 0 {
 		return err

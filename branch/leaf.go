@@ -137,7 +137,8 @@ func reasonUnder(mode object.Mode, reason object.Reason) object.Reason {
 	return reason
 }
 
-// apply applies the effects in h.out, all or none. If one does not fit its row, the transaction is excluded.
+// apply applies the effects in h.out, all or none. If an effect does not fit its row, the transaction is
+// excluded.
 func (s *stage) apply(h *workerState) error {
 	h.ids = h.ids[:0]
 	for i := range h.out.Effects {

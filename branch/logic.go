@@ -54,7 +54,7 @@ func (l *Ledger) MergeLogic(ctx context.Context, at Block, branch object.Hash) (
 
 // KeepsMergeLogic reports whether a branch still has its merge logic, if any, after moving from one block to
 // another. The logic is stored in the state and merges do not carry it over, so a fast-forward to a branch
-// that has merged this one would lose it.
+// that has merged this branch would lose it.
 func (l *Ledger) KeepsMergeLogic(ctx context.Context, branch object.Hash, from, to Block) (bool, error) {
 	_, had, err := l.State(from).Get(ctx, founding.Key(branch))
 	if err != nil || !had {
@@ -108,8 +108,8 @@ func (x *Executor) storeMergeLogic(ctx context.Context, branch object.Hash, f *F
 	return err
 }
 
-// CheckExtensions fails if the header has a critical extension that its edition does not know, or a known one
-// that is not critical or not allowed in this block.
+// CheckExtensions fails if the header has a critical extension that its edition does not know, or a known
+// extension that is not critical or not allowed in this block.
 func CheckExtensions(b Block) error {
 	edition, err := EditionOf(b)
 	if err != nil {

@@ -96,7 +96,8 @@ func CheckTime(b Block, now uint64) error {
 	return AheadError("block "+b.ID.Short(), b.Producer, b.TimeMillis, now)
 }
 
-// AheadError returns an error that wraps ErrAhead and quotes both clocks. what names the signed object.
+// AheadError returns an error that wraps ErrAhead and quotes both clocks. The parameter what names the signed
+// object.
 func AheadError(what string, by object.Identity, millis, now uint64) error {
 	return fmt.Errorf("%w: %s is %s ahead: the clock of %q said %s, the receiver's says %s",
 		ErrAhead, what, formatDuration(millis-now), by.Name, formatTime(millis), formatTime(now))

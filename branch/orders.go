@@ -76,8 +76,8 @@ func (l *Ledger) checkOrder(ctx context.Context, p *preparedBlock, o *object.Ord
 	return checkMark(ctx, p.ancestors(l.Chain), o.Mark, FaultOrderMark)
 }
 
-// checkMark checks that m, the block on which a batch or order was signed, belongs to the chain on. If not,
-// the error wraps the argument otherwise.
+// checkMark checks that m, the block on which a batch or order was signed, belongs to the given chain. If
+// not, the error wraps the fault in the parameter named otherwise.
 func checkMark(ctx context.Context, on *chain.HeightIndex, m object.Mark, otherwise Fault) error {
 	at, err := on.At(ctx, m.Height)
 	if err != nil {

@@ -150,11 +150,11 @@ func (d *Overlay) Try(tx *object.Transaction, dict any) (changed bool, excluded 
 	return changed, nil, nil
 }
 
-// Effects returns the effects of the last transaction. They are valid until the next one runs.
+// Effects returns the effects of the last transaction. They are valid until the next transaction runs.
 func (d *Overlay) Effects() []execution.Effect { return d.out.Effects }
 
-// Decide runs a transaction and returns its verdict, with the exclusion if it has one. The effects of an
-// applied transaction are kept.
+// Decide runs a transaction and returns its verdict, with the exclusion, if any. The effects of an applied
+// transaction are kept.
 func (d *Overlay) Decide(tx *object.Transaction, dict any) (object.Verdict, *object.Exclusion, error) {
 	out := &d.out
 	if err := d.run(tx, dict, nil, out); err != nil {

@@ -231,7 +231,7 @@ func (x *Executor) resume(d PendingResult, batch Batch) {
 	x.entries = []object.Entry{{Runs: append([]object.Run(nil), d.Runs...)}}
 }
 
-// setBatchID assigns the ID of the now signed batch, and its order, to the entries that were run without one.
+// setBatchID assigns the ID of the now signed batch, and its order, to the entries that were run unsigned.
 func (x *Executor) setBatchID(batch Batch, order uint64) {
 	for i := range x.entries {
 		if x.entries[i].Batch.IsZero() {

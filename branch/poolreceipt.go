@@ -49,14 +49,14 @@ func (r PoolReceipt) Verify() error {
 	return nil
 }
 
-// IsTimed reports whether a call in this batch or an earlier one has read the block's height or time. The
+// IsTimed reports whether a call in this batch or an earlier batch has read the block's height or time. The
 // verdicts then hold only for the receipt's time, and are not guaranteed.
 func (r PoolReceipt) IsTimed() bool {
 	_, has := object.FindExtension(r.Extensions, object.ExtensionTimed)
 	return has
 }
 
-// Kept reports whether the ascending verdicts and the exclusions are those that the receipt announced.
+// Kept reports whether the ascending verdicts and the exclusions match the receipt.
 func (r PoolReceipt) Kept(runs []object.Run, excluded []object.Exclusion) bool {
 	same := func(a, b object.Exclusion) bool { return sameExclusion(&a, &b) }
 	return slices.Equal(runs, r.Runs) && slices.EqualFunc(excluded, r.Excluded, same)

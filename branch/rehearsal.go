@@ -60,7 +60,7 @@ func (r *Rehearsal) CheckSteps() error {
 func (r *Rehearsal) Changes() *dirtyrows.Rows { return r.overlay.changed.Copy() }
 
 // IsTimed reports whether a call has read the block's height or time. The time is not fixed yet, so the
-// verdicts of that batch and of all later ones may still change.
+// verdicts of that batch and of all later batches may still change.
 func (r *Rehearsal) IsTimed() bool { return r.isTimed }
 
 // Branch returns the ID of the branch.
@@ -162,9 +162,9 @@ func undecidedRuns(batch Batch, have []object.Run) []object.Run {
 	return runset.SubtractSorted([]object.Run{{Count: batch.Count}}, have)
 }
 
-// Run executes transactions of batch on top of all earlier batches. The argument which selects them, as
-// ascending runs. chunks are the batch's chunks, and now is the time to assume for the block. After an error
-// the rehearsal must be discarded.
+// Run executes transactions of batch on top of all earlier batches. The parameter named which selects the
+// transactions, as ascending runs. chunks are the batch's chunks, and now is the time to assume for the
+// block. After an error the rehearsal must be discarded.
 func (r *Rehearsal) Run(
 	batch Batch, chunks []*object.Chunk, which []object.Run, now uint64,
 ) (verdicts []object.Run, excluded []object.Exclusion, err error) {

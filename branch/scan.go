@@ -17,7 +17,7 @@ import (
 
 // Prefix scans. A transaction may declare that it reads all rows whose keys begin with a prefix. Each such
 // prefix gets a unit. A scan reads the unit, and a change of any row under the prefix is a delta on it. So a
-// scan is ordered with respect to those changes, while the changes still commute with each other.
+// scan is ordered with respect to these changes, while the changes still commute with each other.
 
 // addPrefix registers a prefix that a transaction of the stage scans.
 func (s *stage) addPrefix(prefix string) {

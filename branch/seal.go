@@ -209,8 +209,8 @@ func (l *Ledger) PutRoot(ctx context.Context, w store.Writer, branch object.Hash
 	return l.Seal(ctx, w, Draft{Branch: branch, Run: x}, producer)
 }
 
-// CheckText fails if text is too long or not UTF-8, so that a record containing it could not be decoded. what
-// names the text in the error, which wraps value.ErrLimit or value.ErrSyntax.
+// CheckText fails if text is too long or not UTF-8, so that a record containing it could not be decoded. The
+// parameter what names the text in the error, which wraps value.ErrLimit or value.ErrSyntax.
 func CheckText(what, text string, maxBytes int) error {
 	switch {
 	case len(text) > maxBytes:

@@ -13,7 +13,7 @@ import (
 
 // Cuts let validators run a chain of dependent transactions in parallel. A cut splits the chain in two, and
 // claims the values that the shared rows have between the halves. The right half starts at once, in a space
-// of its own with copies of those rows. When both halves are done, the claims are compared with the left
+// of its own with copies of the shared rows. When both halves are done, the claims are compared with the left
 // half's results, and the copies replace the rows. The producer has to run the chain serially anyway, and
 // records the claims as it does.
 
@@ -97,7 +97,7 @@ func (s *stage) unitOfName(name dtt.Unit) (dtt.Unit, error) {
 	return u, nil
 }
 
-// accessNamed returns the access that a published name refers to, and whether there is one.
+// accessNamed returns the access that a published name refers to, and whether it exists.
 func (s *stage) accessNamed(name dtt.Unit) (slotAccess, bool) {
 	tx, i := int(name>>claimBits), int(name&maxClaimedAt)
 	if tx >= len(s.txs) || i >= int(s.starts[tx+1]-s.starts[tx]) {

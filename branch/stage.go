@@ -149,7 +149,7 @@ func (s *stage) add(it stageTx, declared []execution.Access) {
 
 // addAccess appends an access of the transaction that is being added.
 func (s *stage) addAccess(a *execution.Access) {
-	// Consecutive accesses often have the same key, so remembering the last one saves most lookups.
+	// Consecutive accesses often have the same key, so remembering the last key saves most lookups.
 	if s.lastKey == nil || !bytes.Equal(a.Key, s.lastKey) {
 		s.lastSlot = s.table.intern(a.Key)
 		s.lastKey = s.slot(s.lastSlot).key
@@ -262,7 +262,7 @@ func (s *stage) mayOverflow(sl *slot) bool {
 	return sl.shared && sl.contended() && (s.alone > 0 || len(sl.before)+sl.growth.Bytes() > s.rowBytes)
 }
 
-// declare calls add for the accesses of transaction i, taken from its access list if it has one.
+// declare calls add for the accesses of transaction i, taken from its access list if there is such a list.
 func (s *stage) declare(i int, add func(execution.Access)) error {
 	it := &s.txs[i]
 	if it.list == nil {
@@ -323,7 +323,7 @@ type unit struct {
 
 func (r slotAccess) unit() unitKey { return unitKey{slot: r.slot, part: r.part, field: r.field} }
 
-// unitOf returns the number of the unit that r accesses, allocating one for transaction i if it is new.
+// unitOf returns the number of the unit that r accesses, allocating a number for transaction i if it is new.
 func (s *stage) unitOf(r slotAccess, i int) dtt.Unit {
 	k := r.unit()
 	u, ok := s.units[k]

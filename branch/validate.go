@@ -20,8 +20,8 @@ import (
 	"aergo/table/execution"
 )
 
-// markWindow is the maximum age, in blocks, of the mark of an order or of a batch that enters without one. A
-// mark is the head on which the record was signed.
+// markWindow is the maximum age, in blocks, of the mark of an order or of a batch that enters without an
+// order. A mark is the head on which the record was signed.
 const markWindow = 4096
 
 // MarkTooOld reports whether a mark at height mark is outside the window of a block at the given height.
@@ -201,9 +201,9 @@ func (l *Ledger) finishValidation(ctx context.Context, p *preparedBlock, executo
 	return err
 }
 
-// prepareMerge repeats the analysis that the producer made before running the block's merge or replay, if it
-// has one. It returns the spans to run and the resolver session, which may be nil. base is the state before
-// the block, and nodes reads other states.
+// prepareMerge repeats the analysis that the producer made before running the block's merge or replay, if
+// any. It returns the spans to run and the resolver session, which may be nil. base is the state before the
+// block, and nodes reads other states.
 func (l *Ledger) prepareMerge(
 	ctx context.Context, p *preparedBlock, base state.Tree, nodes state.NodeReader, spans []Span,
 ) ([]Span, *ResolverSession, error) {

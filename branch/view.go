@@ -82,7 +82,7 @@ func (v *view) Row(k []byte) ([]byte, bool, error) {
 }
 
 // scannedRow returns a row that the transaction has not declared by key but may read through a declared
-// prefix. what describes the access for the error.
+// prefix. The parameter what describes the access for the error.
 func (v *view) scannedRow(k []byte, what string) (row []byte, exists bool, err error) {
 	if !v.mayScan(k) {
 		return nil, false, undeclared(k, what)
@@ -98,7 +98,7 @@ func (v *view) mayScan(k []byte) bool {
 	return slices.ContainsFunc(v.prefixes, func(p string) bool { return strings.HasPrefix(string(k), p) })
 }
 
-// declares reports whether the transaction has declared a unit in mode atLeast or a stronger one.
+// declares reports whether the transaction has declared a unit in mode atLeast or a stronger mode.
 func (v *view) declares(id uint32, part execution.Part, field string, atLeast execution.Mode) bool {
 	want := slotAccess{slot: id, part: part, field: field, mode: atLeast}
 	at := v.find(want)

@@ -14,7 +14,7 @@ type Engine interface {
 	Status() Status
 	// Records returns a compact list of records from which Protocol.NewEngine restores this engine. The
 	// driver may atomically replace all earlier records with it. The list begins with a RecordState, and
-	// includes the promises of this node's delegate.
+	// includes the vote state of this node's delegate.
 	Records() []Record
 	// State returns the encoded engine state after a block, which must be the head or another block that the
 	// engine may still build on. For other blocks it returns false. All nodes compute the same state, and the
@@ -26,7 +26,7 @@ type Engine interface {
 	// parent.
 	Body(parent object.Hash, body []byte, c Change) []byte
 	// Producers returns the producers of n slots starting at fromSlot, as far as the head determines them. If
-	// the head is in that slot or a later one, the list starts after the head.
+	// the head is in that slot or later, the list starts after the head.
 	Producers(fromSlot uint64, n int) []key.Public
 	// View returns the proposer schedule and the election, for display.
 	View() View
@@ -34,7 +34,7 @@ type Engine interface {
 
 // Status is the head and the last final block of an engine.
 type Status struct {
-	Head        object.Hash // block that the next one is built on
+	Head        object.Hash // block that the next block is built on
 	HeadHeight  uint64
 	HeadSlot    uint64
 	Final       object.Hash // last final block; never reverted
@@ -133,8 +133,8 @@ type Produce struct {
 // cannot become the head until the driver has answered with ExecuteResult.
 type Execute struct{ Block *Block }
 
-// HeadEvent announces the new head. It may be on another fork than the old one, and always
-// descends from the last final block.
+// HeadEvent announces the new head. It may be on another fork than the old head, and always descends from the
+// last final block.
 type HeadEvent struct {
 	ID     object.Hash
 	Height uint64
@@ -186,7 +186,7 @@ type Want struct {
 // has lost messages notices that it is behind.
 type PeerStatus struct {
 	Head  object.Hash
-	Final uint64       // height
+	Final uint64       // height of the last final block
 	Vote  *Attestation // a recent attestation by the sender; may be nil
 }
 

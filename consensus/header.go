@@ -12,8 +12,8 @@ import (
 const (
 	Version       = 1
 	MaxExtraBytes = object.MaxConsensusBytes
-	MaxBodyBytes  = 64 << 10 // of Block.Body
-	MaxRawBytes   = 72 << 10 // of an encoded header
+	MaxBodyBytes  = 64 << 10 // size of Block.Body
+	MaxRawBytes   = 72 << 10 // size of an encoded header
 	headerItems   = 13
 )
 

@@ -16,16 +16,16 @@ type Record struct {
 // RecordKind is the kind of a Record.
 type RecordKind uint8
 
-// The kinds of record. A promise holds the votes that the node's delegate must not contradict, and replaces
-// all earlier promises. A state stands for all earlier blocks, and can only be the first record.
+// The kinds of record. A vote state holds the votes that the node's delegate must not contradict, and
+// replaces all earlier vote states. A state stands for all earlier blocks, and can only be the first record.
 const (
 	RecordBlock     RecordKind = 1 // Block.Encode
 	RecordVoteState RecordKind = 2 // engine-specific, except for the last element: see Record.Block
 	RecordState     RecordKind = 3 // engine-specific, except for the first elements: see StateOf
-	RecordOwn       RecordKind = 4 // shaped like a promise, but does not replace earlier records
+	RecordOwn       RecordKind = 4 // shaped like a vote state, but does not replace earlier records
 )
 
-// maxRecordItems bounds the number of elements of a promise or state.
+// maxRecordItems bounds the number of elements of a vote state or a state.
 const maxRecordItems = 64
 
 // Block returns the encoded block in r, or nil if there is none. For every engine, the last element of a

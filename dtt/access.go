@@ -41,9 +41,9 @@ func (m Mode) String() string {
 
 // The limits of access lists.
 const (
-	MaxTransactions = 1<<30 - 1 // in a block
-	MaxAccesses     = 1<<31 - 1 // of all transactions of a block
-	MaxUnits        = 1 << 26   // a Unit is below it
+	MaxTransactions = 1<<30 - 1 // transactions in a block
+	MaxAccesses     = 1<<31 - 1 // accesses of all transactions of a block
+	MaxUnits        = 1 << 26   // upper bound on a Unit, exclusive
 )
 
 // ErrAccess is wrapped by errors about invalid access lists and invalid permutations.
@@ -120,7 +120,7 @@ func (l *Lists) Reorder(order []uint32) (*Lists, error) {
 //	for each transaction { b.Begin(); b.Add(unit, mode) ... }
 //	lists, err := b.Lists()
 //
-// Errors are sticky: the Lists method returns the first one.
+// Errors are sticky: the Lists method returns the first error.
 type ListBuilder struct {
 	lists Lists
 	err   error

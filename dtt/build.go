@@ -94,7 +94,7 @@ type Planner struct {
 	visits, visitsMax int // transactions scanned so far, and the limit
 
 	units  []unitScan
-	stamp  uint32   // of the current scan
+	stamp  uint32   // number of the current scan
 	ranges []uint32 // start of each range in the current scan
 	sums   []uint64 // storage for weights
 	chains chains
@@ -293,10 +293,10 @@ const maxBudget = 1 << 62
 
 // scan is a scanner that also leaves in p.ranges the starts of the independent ranges it has seen.
 //
-// When a transaction conflicts with an earlier one, all ranges from there on merge. It suffices to track each
-// unit's first access and the OR of its modes. When the OR becomes Write, the current access conflicts with
-// every earlier access of the unit, including the first, so all fall into one range. Any later access
-// conflicts with at least one of them, and joins that range.
+// When a transaction conflicts with an earlier transaction, all ranges from there on merge. It suffices to
+// track each unit's first access and the OR of its modes. When the OR becomes Write, the current access
+// conflicts with every earlier access of the unit, including the first, so all fall into one range. Any later
+// access conflicts with at least one of them, and joins that range.
 func (p *Planner) scan(a, b int, budget uint64) (end int, pays bool) {
 	if p.stamp == maxStamp {
 		clear(p.units)
@@ -374,7 +374,8 @@ func (e *endChooser) consider(end int, total, largest uint64) {
 	e.end, e.total, e.share = end, total, max(share, e.share)
 }
 
-// shouldStop reports whether the scan is far past the best end, or has spent its budget without finding one.
+// shouldStop reports whether the scan is far past the best end, or has spent its budget without finding an
+// end.
 func (e *endChooser) shouldStop(total, budget uint64) bool {
 	if e.total == 0 {
 		return total > budget

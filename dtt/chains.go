@@ -11,9 +11,9 @@ type chains struct {
 // accesses within an epoch can run in parallel.
 type chain struct {
 	pass    uint32
-	mode    Mode   // of the last epoch
-	before  uint64 // when the epochs before the last one end
-	current uint64 // when the last epoch ends
+	mode    Mode   // mode of the last epoch
+	before  uint64 // end time of the second to last epoch
+	current uint64 // end time of the last epoch
 }
 
 // reset forgets all transactions and allocates state for the given number of units.

@@ -48,7 +48,7 @@ type Checker struct {
 	marks  []uint32 // by node
 	base   uint32   // upper bound on the marks of earlier checks
 
-	fetched uint32 // the units of transactions before this one have been prefetched
+	fetched uint32 // the units of transactions before this position have been prefetched
 	sum     uint32
 }
 
@@ -64,7 +64,7 @@ type maxMarks struct{ read, delta, write uint32 }
 // when the children of every P are reversed. Two transactions keep their relative order under that reversal
 // exactly if their lowest common ancestor is not a P. So Check visits the accesses in block order, and tracks
 // the largest mark per unit and mode: an earlier conflicting access with a larger mark runs in parallel with
-// the current one. One pass suffices.
+// the current access. One pass suffices.
 //
 // In S(P(1,1),1) the transactions 0, 1 and 2 have the marks 1, 0 and 2. If 0 and 1 write the same unit,
 // transaction 1 finds the mark 1 above its own, and the check fails. Transaction 2 may conflict with both.
@@ -106,7 +106,7 @@ func (c *Checker) Check(l *Lists, t Tree) error {
 		if leaf.kind != Leaf {
 			continue
 		}
-		// Adding base puts the marks above those of earlier checks, so c.units needs no clearing.
+		// Adding base puts the marks above the marks of earlier checks, so c.units needs no clearing.
 		mark := c.base + 1 + marks[i]
 		for tx := leaf.first; tx < leaf.first+leaf.count; tx, mark = tx+1, mark+1 {
 			if tx >= c.fetched {

@@ -58,7 +58,7 @@ type Checkpointer interface {
 // the balance 450. One worker runs from 500 to 450, which confirms the claim, while another runs from 450 to
 // 400.
 //
-// With a single worker everything runs in space 0, and claims are compared on the way.
+// With a single worker all leaves run in space 0, and claims are compared on the way.
 func (p *Pool) RunCheckpoints(ctx context.Context, t Tree, x Checkpointer) error {
 	return p.start(ctx, job{tree: t, checkpoints: x})
 }

@@ -9,8 +9,8 @@ import (
 
 // The limits of claims.
 const (
-	MaxClaims     = 1 << 20 // of a tree
-	MaxClaimBytes = 1 << 20 // of a value
+	MaxClaims     = 1 << 20 // claims in a tree
+	MaxClaimBytes = 1 << 20 // size of a claimed value
 )
 
 // Claim states the value of a unit at a cut. The executor defines the encoding, including that of absence.

@@ -34,7 +34,7 @@ func (t Tree) Append(b []byte) []byte {
 type encoder struct {
 	Tree
 	b    []byte
-	done int // cuts
+	done int // cuts encoded so far
 }
 
 func (a *encoder) node(i uint32) {

@@ -48,7 +48,7 @@ func (w weights) of(n *node) uint64 { return w.between(int(n.first), int(n.first
 func (t Tree) Work(costs []uint32) uint64 { return newWeights(nil, costs, t.Len()).between(0, t.Len()) }
 
 // CriticalPath returns the running time on unlimited workers: the sum over the children of an S, and the
-// maximum over those of a P or cut. Costs are as for Work.
+// maximum over the children of a P or cut. Costs are as for Work.
 func (t Tree) CriticalPath(costs []uint32) uint64 {
 	return t.criticalPath(newWeights(nil, costs, t.Len()))
 }

@@ -38,8 +38,8 @@ type Pool struct {
 	closed  bool // guarded by running
 }
 
-// NewPool starts a pool with the given number of workers, at least one. The caller of Run is one of
-// them, so that a pool of one has no goroutine.
+// NewPool starts a pool with the given number of workers, at least one. The caller of Run counts as a worker,
+// so a pool with a single worker starts no goroutine.
 func NewPool(workers int) *Pool {
 	p := &Pool{running: make(chan struct{}, 1)}
 	for id := 1; id < workers; id++ {
@@ -87,7 +87,7 @@ func (p *Pool) serve(id int, wake <-chan struct{}) {
 // when no leaf is running.
 //
 // If leaves fail, Run returns the error of the first in block order, as a serial run would. To that end it
-// still starts earlier leaves after a failure, but no later ones. A panic in a leaf becomes a *PanicError.
+// still starts earlier leaves after a failure, but no later leaves. A panic in a leaf becomes a *PanicError.
 // Once ctx is done no leaf starts; if any was skipped, the error wraps ctx.Err().
 //
 // A tree with cuts fails with ErrCheckpoint; use RunCheckpoints.

@@ -29,8 +29,8 @@ const MaxRangeBounds = 1 << 23
 // Deprecated: assign units yourself. No transaction in this module accesses intervals.
 type Ranges struct {
 	bounds [][]byte
-	spans  []span // declared
-	whole  []Mode // by node: Read if an interval reads it as a whole, and Delta if one changes it
+	spans  []span // the declared intervals
+	whole  []Mode // by node: Read if an interval reads it as a whole, and Delta if an interval changes it
 	leaves int    // a power of two, 0 before Number; node 1 is the root, leaf i is node leaves+i
 	first  Unit
 }

@@ -15,7 +15,7 @@ type reducer struct {
 // unitUsage is the state of a unit during a reduction.
 type unitUsage struct {
 	tag uint32 // stamp<<2 | OR of the modes
-	id  uint32 // the new number; until that is assigned, once or often
+	id  uint32 // the new number; until that is assigned, a marker for whether the unit is accessed once or more often
 }
 
 const (

@@ -26,7 +26,7 @@ type run struct {
 	plan
 	job
 	ctx   context.Context
-	forks []forkJoin // by node; only those of Ps and cuts are used
+	forks []forkJoin // by node; only the entries of Ps and cuts are used
 
 	finished atomic.Bool
 	halted   atomic.Bool  // a leaf was skipped because ctx was done
@@ -84,7 +84,7 @@ func (r *run) work(worker int) {
 	}
 }
 
-// runFrom runs node i and then its successors, for as long as this worker has one.
+// runFrom runs node i and then its successors, for as long as this worker finds any.
 func (r *run) runFrom(worker int, i uint32) {
 	for i != none {
 		switch r.nodes[i].kind {
@@ -222,7 +222,8 @@ func (r *run) awaitWork() uint32 {
 	return none
 }
 
-// claimAny claims a child of the oldest P that has one left, and dequeues exhausted Ps. r.mu must be held.
+// claimAny claims a child of the oldest P that has an unclaimed child, and dequeues exhausted Ps. r.mu must
+// be held.
 func (r *run) claimAny() uint32 {
 	for len(r.queue) > 0 {
 		if i := r.claim(r.queue[0]); i != none {

@@ -4,7 +4,7 @@ import "fmt"
 
 // The limits of trees.
 const (
-	MaxDepth = 64      // levels of a tree; a single leaf is one
+	MaxDepth = 64      // levels of a tree; a single leaf has depth 1
 	MaxNodes = 1 << 20 // leaves and inner nodes of a tree
 )
 
@@ -45,7 +45,7 @@ type Tree struct {
 // child is at the end index of the previous child.
 type node struct {
 	first, count uint32 // the transactions below
-	end          uint32 // the index of the first node that is not below this one
+	end          uint32 // the index of the first node that is not below this node
 	kind         NodeKind
 }
 
@@ -151,7 +151,7 @@ func (t Tree) Leaves() int {
 // Depth returns the number of levels: 0 for the empty tree, 1 for a leaf.
 func (t Tree) Depth() int {
 	depth := 0
-	var open [MaxDepth]uint32 // the ends of the nodes around the current one
+	var open [MaxDepth]uint32 // the ends of the nodes that enclose the current node
 	level := 0
 	for i := range t.nodes {
 		for level > 0 && open[level-1] == uint32(i) {

@@ -6,7 +6,7 @@
 // block. Select makes blocks that pick, replay or drop transactions by name.
 //
 // The branch.Merger of the block's edition determines the effect of each transaction, and validators call the
-// same one (see Mergers). Package cellwise serves editions 2 and later, and package edition1 is frozen.
+// same Merger (see Mergers). Package cellwise serves editions 2 and later, and package edition1 is frozen.
 // Edition 0 has no Merger: transactions run by their preconditions, after repeated changes of a row have been
 // netted out (execution.Settlement), so that a change that its own branch took back neither conflicts with
 // the target nor undoes it.

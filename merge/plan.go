@@ -12,7 +12,7 @@ import (
 	"aergo/repo/object"
 )
 
-// Plan describes what a merge of a source head into a target head would bring.
+// Plan describes the transactions that a merge of a source head would bring to a target head.
 type Plan struct {
 	Target, Source branch.Block
 	Bases          []branch.Block

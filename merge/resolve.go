@@ -34,7 +34,7 @@ func (p *Plan) resolverBases(ctx context.Context, c branch.Chain) ([]branch.Bloc
 		}
 		shared := common[at.ID]
 		if !shared && at.TimeMillis < earliest {
-			// A block that both sides have is a merge base, or older than one.
+			// A block that both sides have is a merge base, or an ancestor of a merge base.
 			var err error
 			if shared, err = up.Has(ctx, at.Node()); err != nil {
 				return nil, err

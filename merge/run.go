@@ -35,7 +35,7 @@ type Request struct {
 	Settled map[SchemaField]bool
 }
 
-// Result summarizes what became of the transactions of an order.
+// Result summarizes the verdicts on the transactions of an order.
 type Result struct {
 	Block     branch.Block
 	Entries   []object.Entry
@@ -46,7 +46,7 @@ type Result struct {
 	Inherited uint64
 	Dropped   uint64
 	Already   uint64
-	Forced    uint64 // applied transactions that --theirs added; those that failed are in Excluded
+	Forced    uint64 // applied transactions that --theirs added; failed transactions are in Excluded
 	// Again are transactions that the target had excluded and that were decided again. They are included in
 	// the counts.
 	Again []object.Selection

@@ -17,7 +17,7 @@ import (
 	"aergo/table/value"
 )
 
-// The checks in this file and in hidden.go run when a block is made, never when one is validated: blocks of
+// The checks in this file and in hidden.go run when a block is made, never during validation: blocks of
 // earlier releases that fail them are valid. They read only the schemas that the merge changes.
 
 // eachChangedSchema calls fn for each table whose schema row is new or different in the second state.

@@ -74,7 +74,7 @@ func (s Selection) spans(ctx context.Context, c branch.Chain, onBranch object.Ha
 			return nil, left, fmt.Errorf("%s: %w", s.Kind, err)
 		}
 
-		// A pick decides transactions without a verdict; a replay or a drop decides excluded ones.
+		// A pick decides transactions without a verdict; a replay or a drop decides excluded transactions.
 		named := object.Run{First: item.First, Count: item.Count}
 		open := runset.Union(runset.Intersect(runset.Only(have, object.VerdictExcluded), named))
 		left.Already += item.Count - runset.Count(open)

@@ -186,7 +186,7 @@ func (a *Author) appendPayload(dst []byte, view execution.Reader, specs []Spec, 
 	return a.builder.AppendPayload(dst), nil
 }
 
-// tryOp runs the operation with index i on top of the earlier ones.
+// tryOp runs the operation with index i on top of the earlier operations.
 func (a *Author) tryOp(op *Op, i int) error {
 	fail, err := a.runner.step(op, &a.runner.overlay, strict, &a.runner.steps)
 	if err != nil {

@@ -34,8 +34,7 @@ type Column struct {
 	Open bool `json:",omitempty"`
 	// Dropped is set if the column has been dropped. Rows may still hold its values.
 	Dropped bool `json:",omitempty"`
-	// Wants is the name that the column was given, if it cannot have that name because another branch gave it
-	// to another column.
+	// Wants is the name that a user gave the column, if a merge gave that name to another column.
 	Wants string `json:",omitempty"`
 	// Was lists the column's former names other than its ID, sorted, each followed by a newline.
 	Was string `json:",omitempty"`
@@ -307,8 +306,8 @@ func mergeColumnCells(field string, base, ours, theirs []byte) ([]byte, bool) {
 }
 
 // mergeTypes merges the types of the base, our and their version of a column. A change by one side wins, and
-// two inferred types widen to one that holds both. It returns the type, whether it is inferred, and whether
-// the merge succeeded.
+// two inferred types widen to a type that holds both. It returns the type, whether it is inferred, and
+// whether the merge succeeded.
 func mergeTypes(b, o, t Column, hasBase bool) (value.Type, bool, bool) {
 	switch {
 	case o.Type == t.Type:

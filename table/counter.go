@@ -185,7 +185,7 @@ func updateCounters(cells map[string][]byte, s *Spec) {
 type Tally struct {
 	Table, Column string
 	Added         uint64 // cells to which a difference was added
-	By            []byte // the sum of those differences, encoded; nil if there are none or it is out of range
+	By            []byte // the sum of the differences, encoded; nil if there are none or it is out of range
 	Set           uint64 // cells whose number was written literally
 }
 

@@ -85,7 +85,7 @@ func declareOp(op *Op, dst []execution.Access) []execution.Access {
 		field := len(dst)
 		dst = declareField(op, arg, dst)
 		if !adds {
-			dst[field].GrowBytes = grow // not summed: each value replaces the previous one
+			dst[field].GrowBytes = grow // not summed: each value replaces the previous value
 		}
 	}
 	return dst

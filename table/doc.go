@@ -17,7 +17,7 @@
 //   - An append or remove takes one element per field, and treats the list as a set. It has no precondition,
 //     so it applies even if the element is already there. Removing from a missing field leaves it missing.
 //   - Null is a value, and adding a number to it yields the number. Edition 0 excludes that as a type error.
-//   - A schema without columns allows any fields, and so does one whose columns have all been removed.
+//   - A schema without columns allows any fields, and so does a schema whose columns have all been removed.
 //     Unsetting a field needs no column. A row may not have a field named like a key column.
 //   - Changing a schema never checks or converts existing values. Schema.Show converts them for display.
 //   - From edition 2 on, a column of numbers, bools or dates whose type was inferred accepts any text. A text

@@ -10,7 +10,7 @@ import (
 )
 
 // The field "index." + NAME of a schema row declares an index, and lists the IDs of its columns. Declarations
-// are thus cloned with the table and merged one by one. Blocks store no index entries; readers build them.
+// are thus cloned with the table and merged individually. Blocks store no index entries; readers build them.
 const indexPrefix = "index."
 
 // IndexEdition is the first edition whose schemas declare indexes.

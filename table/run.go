@@ -38,8 +38,8 @@ type failure struct {
 	reason object.Reason
 	field  string
 	found  []byte
-	// precondition is set if the state differs from what the author saw, as opposed to the operation being
-	// invalid.
+	// precondition is set if the state differs from the state that the author saw, as opposed to the
+	// operation being invalid.
 	precondition bool
 }
 
@@ -47,8 +47,8 @@ func (f *failure) failed() bool { return f.reason != object.ReasonNone }
 
 // Run executes ops, which must have passed a Decoder, on view and fills in out. The verdict is:
 //
-//   - applied, if every precondition holds, with each operation seeing the effects of the earlier ones;
-//   - otherwise no-op, if the state already is what the transaction would make it;
+//   - applied, if every precondition holds, with each operation seeing the effects of the earlier operations;
+//   - otherwise no-op, if the state already equals the transaction's result;
 //   - otherwise excluded, for the first failure. Operations are checked in order, and within each first the
 //     key and the row's existence, then the fields by name.
 //
@@ -60,8 +60,8 @@ func (f *failure) failed() bool { return f.reason != object.ReasonNone }
 //     written value, and at least one does not hold the seen value.
 //   - A transaction with an exact operation is never a no-op, and an exact put is not checked part by part.
 //   - A transaction is never a no-op if it has an incr, whose effect cannot be recognized, or a delta with
-//     Create, which does not read existence. Nor is one that appends an element and then removes it, which
-//     may leave an empty list.
+//     Create, which does not read existence. Nor is a transaction that appends an element and then removes
+//     it, which may leave an empty list.
 //
 // out refers only to its own memory, the payload and the dictionary, so it stays valid when the decoder or
 // runner is reused. An error comes from the view or from a damaged row, and leaves out undefined.
@@ -133,7 +133,7 @@ func (r *Runner) runMany(ops []Op, out *execution.Outcome) error {
 	return r.runLayered(ops, out)
 }
 
-// runLayered runs any operations, each seeing the earlier ones through the overlay.
+// runLayered runs any operations, each seeing the earlier operations through the overlay.
 func (r *Runner) runLayered(ops []Op, out *execution.Outcome) error {
 	r.overlay.reset(&r.base)
 	r.steps.Reset()

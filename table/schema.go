@@ -30,7 +30,7 @@ const (
 const KeyField = schemaKeyField
 
 // Schema describes the rows of a table. A schema without columns, such as the zero Schema, allows any fields;
-// so does one whose columns are all Open.
+// so does a schema whose columns are all Open.
 type Schema struct {
 	// Key names the columns of the row key, in order. If it is empty, any key is allowed.
 	Key []string
@@ -146,7 +146,7 @@ func (s *Schema) sortColumns() {
 	})
 }
 
-// buildLookups computes the unexported fields from the exported ones.
+// buildLookups computes the unexported fields from the exported fields.
 func (s *Schema) buildLookups() {
 	s.byID = make(map[string]columnInfo, len(s.Columns))
 	s.open = s.IsOpen()
@@ -353,7 +353,8 @@ func (c *schemaCache) parse(table string, row []byte) (*Schema, error) {
 	return hit.schema, nil
 }
 
-// RuleID returns the ID of the rule that a field of a schema row holds, and reports whether it holds one.
+// RuleID returns the ID of the rule that a field of a schema row holds, and reports whether the field holds a
+// rule.
 func RuleID(field string) (string, bool) { return strings.CutPrefix(field, rulePrefix) }
 
 // RuleField returns the name of the schema field that holds the rule with the given ID.

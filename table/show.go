@@ -158,7 +158,7 @@ func (s *Schema) Next() uint64 {
 	return next
 }
 
-// Copy returns a copy of the schema, an empty one for nil.
+// Copy returns a copy of the schema, or an empty schema if s is nil.
 func (s *Schema) Copy() *Schema {
 	out := &Schema{}
 	if s != nil {

@@ -14,6 +14,6 @@
 //   - Delegates sign final blocks, so that clients need not follow the chain: certify.go.
 //   - The Engine chooses among forks, exchanges blocks and produces new blocks: engine.go, tree.go, sync.go.
 //
-// The package does not decide who may register, stake or vote: those operations are authorized when the
+// The package does not decide who may register, stake or vote: these operations are authorized when the
 // block's content is executed. It has no clock, disk or network.
 package dpos

@@ -157,7 +157,7 @@ func (r *schedule) set() *Set {
 	return NewSet(members)
 }
 
-// append writes the votes. A set that equals the one written before it is left out: see Set.append.
+// append writes the votes. A set that equals the set written before it is left out: see Set.append.
 func (v *voteCounter) append(b []byte, sitting *Set) []byte {
 	b = object.AppendArray(b, 8)
 	b = object.AppendUint(b, v.final)

@@ -39,7 +39,7 @@ type Engine struct {
 	early       []*consensus.Block             // blocks that arrived before their slot
 
 	voteState     VoteState
-	voteStateLost bool              // the promise of an earlier run may be lost: see New
+	voteStateLost bool              // the vote state of an earlier run may be lost: see New
 	attemptedSlot uint64            // slot of the last Produce
 	proposal      *consensus.Header // header of the last Produce; nil once it is answered
 	foreignTurn   struct {
@@ -67,8 +67,8 @@ type deferredAction struct {
 // order written. The records may begin with the result of Records. A founding node has none.
 //
 // A joining node passes a peer's state after a final block, which the caller must have verified, followed by
-// its own records except for their state. Its own promise still binds it, possibly to a fork that no peer
-// has. If the records hold no promise, one may have been lost, so the engine acts as if it had produced a
+// its own records except for their state. Its own vote state still binds it, possibly to a fork that no peer
+// has. If the records hold no vote state, it may have been lost, so the engine acts as if it had produced a
 // block in every slot up to its first tick.
 func New(cfg Config, records []consensus.Record) (*Engine, error) {
 	if cfg.Genesis == nil || cfg.Read == nil || cfg.Verifier == nil || (cfg.Signer == nil) != (cfg.Chains == nil) {
@@ -96,7 +96,7 @@ func New(cfg Config, records []consensus.Record) (*Engine, error) {
 	}
 	if cfg.Signer != nil {
 		e.self = cfg.Signer.Public()
-		if joined { // a promise among the records may raise this
+		if joined { // a vote state among the records may raise this
 			e.raiseVoteState(first.slot, first.votes.rank)
 		}
 	}
@@ -129,7 +129,7 @@ func (e *Engine) restore(r consensus.Record) error {
 		}
 		e.voteState = p
 		if len(p.Block) == 0 {
-			return nil // the promise was inferred from a block that a peer sent
+			return nil // the vote state was inferred from a block that a peer sent
 		}
 		return e.restoreBlock(p.Block)
 	case consensus.RecordBlock:
@@ -289,8 +289,9 @@ func (e *Engine) nextInValue(last object.Hash) (object.Hash, bool) {
 	return chain.Next(last)
 }
 
-// sealBuilt seals the block that the driver has built, and records it in the promise. The block is sent only
-// after the promise is on disk: otherwise a restarted node could sign a conflicting block, and be convicted.
+// sealBuilt seals the block that the driver has built, and records it in the vote state. The block is sent
+// only after that record is on disk: otherwise a restarted node could sign a conflicting block, and be
+// convicted.
 func (e *Engine) sealBuilt(in consensus.BuildResult) {
 	want := e.proposal
 	e.proposal = nil

@@ -6,8 +6,8 @@ import (
 )
 
 // VoteState records a delegate's latest block, so that even after a crash it produces no block in that slot
-// or an earlier one, and none on a chain of lower rank. It is synced before the block is sent. The block is
-// part of the same record, because a promise without its block would bind the delegate to a rank that no
+// or an earlier slot, and none on a chain of lower rank. It is synced before the block is sent. The block is
+// part of the same record, because a vote state without its block would bind the delegate to a rank that no
 // chain has.
 type VoteState struct {
 	Slot     uint64 // highest slot in which the delegate made a block
@@ -28,7 +28,7 @@ func (p VoteState) Encode() []byte {
 	return object.AppendBytes(b, p.Block)
 }
 
-// DecodeVoteState reads a promise. The error wraps object.ErrMalformed.
+// DecodeVoteState reads a VoteState. The error wraps object.ErrMalformed.
 func DecodeVoteState(data []byte) (VoteState, error) {
 	r := object.NewReader(data)
 	r.ArrayOf(5)

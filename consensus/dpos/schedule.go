@@ -30,7 +30,7 @@ type seat struct {
 
 // schedule is the proposer schedule of a round.
 type schedule struct {
-	slot         uint64 // missed slots are counted up to this one
+	slot         uint64 // missed slots are counted up to this slot
 	round        uint64
 	seats        []seat      // by ascending key
 	signatureSum object.Hash // xor of all signatures of the previous round

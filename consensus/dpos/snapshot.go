@@ -17,9 +17,9 @@ func (e *Engine) State(id object.Hash) ([]byte, bool) {
 	return n.state.encode(), true
 }
 
-// Records returns a state, the blocks executed since, and the promise. The state is taken from an older final
-// block, so that a restored engine has recent blocks to serve to peers and attests them again. The result
-// includes writes that are not synced yet. See consensus.Engine.
+// Records returns a state, the blocks executed since, and the vote state. The state is taken from an older
+// final block, so that a restored engine has recent blocks to serve to peers and attests them again. The
+// result includes writes that are not synced yet. See consensus.Engine.
 func (e *Engine) Records() []consensus.Record {
 	from, line := e.recentFinalBlocks()
 	records := []consensus.Record{{Kind: consensus.RecordState, Data: from.encode()}}

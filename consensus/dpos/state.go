@@ -96,7 +96,7 @@ func (s *state) recordMiss(i int) {
 	seat.excludedUntil = s.schedule.round + 1 + s.genesis.Params.WindowRounds<<min(seat.failures, maxWindowLog)
 }
 
-// beginRound ends the current round and begins a later one. Rounds in between had no block.
+// beginRound ends the current round and begins a later round. Rounds in between had no block.
 func (s *state) beginRound(round uint64) {
 	active := s.schedule.endRound()
 	before := s.schedule.order
@@ -128,7 +128,7 @@ func (s *state) beginRound(round uint64) {
 	s.schedule.arrange(s.scheduledSeats(active), before)
 }
 
-// scheduledSeats returns the seats that get a slot in the new round: all except those of convicted and
+// scheduledSeats returns the seats that get a slot in the new round: all except the seats of convicted and
 // excluded delegates. active is the number of delegates that made a block in the last round.
 //
 // Exclusion must never stop the chain, and a network that recovers from a partition needs all its delegates.

@@ -23,7 +23,7 @@ type node struct {
 
 // isBetter is the fork choice rule: it reports whether n is a better head than the other node. Higher rank
 // wins, then greater height. Ranks are taken from the headers, so a block's votes count only once it has a
-// child. Between tied blocks at most one slot old, a punctual block beats a late one, so that withholding a
+// child. Between tied blocks at most one slot old, a punctual block beats a late block, so that withholding a
 // block gains nothing. Otherwise the lower ID wins, so that nodes that know the same blocks choose the same
 // head.
 func (e *Engine) isBetter(n, other *node) bool {

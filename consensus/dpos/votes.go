@@ -44,7 +44,7 @@ type voteCounter struct {
 	set       *Set      // delegates whose votes decide now
 	next      *Set      // delegates whose votes decide above the barrier; equal to set without a handover
 	barrier   uint64    // height of the last block that set decides in a handover
-	tallies   tallyList // votes for the blocks above the last final one
+	tallies   tallyList // votes for the blocks above the last final block
 }
 
 // startHandover begins the handover to the next set. The block at the barrier height is the last block that

@@ -21,8 +21,8 @@ func (d *Decision) record() consensus.Record {
 	return consensus.Record{Kind: consensus.RecordOwn, Data: object.AppendBytes(b, d.Block.Encode())}
 }
 
-// HistoryRecords returns the state before the newest final blocks, and those blocks. With the engine's
-// promise they are its Records.
+// HistoryRecords returns the state before the newest final blocks, and those blocks. With the engine's vote
+// state they are its Records.
 func (n *Node[S]) HistoryRecords() []consensus.Record {
 	records := []consensus.Record{{Kind: consensus.RecordState, Data: n.base.Encode()}}
 	for _, d := range n.History {
@@ -34,7 +34,7 @@ func (n *Node[S]) HistoryRecords() []consensus.Record {
 // Loader is an engine's part in loading its records.
 type Loader[S any] struct {
 	State     func(*Chain, []byte) (S, error) // decodes a state
-	VoteState func(consensus.Record) error    // restores the engine from a RecordPromise
+	VoteState func(consensus.Record) error    // restores the engine from a RecordVoteState
 	Proof     func(*object.Reader) []byte     // reads a Decision.Proof; nil for an engine that has none
 	Extend    func(d *Decision, after S)      // Node.Extend, with whatever else the engine does at a new height
 }

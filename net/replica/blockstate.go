@@ -10,7 +10,7 @@ import (
 )
 
 // baseState returns the block state on which the journal's records build: the state of the leading
-// RecordState if there is one, and otherwise of the genesis.
+// RecordState, if any, and otherwise of the genesis.
 func baseState(genesis consensus.Genesis, base *journalBase, entries []journalEntry) (*blockState, error) {
 	s := &blockState{id: genesis.ID, height: genesis.Height, tree: base.tree, history: base.history, idle: true}
 	if len(entries) == 0 || entries[0].Kind != consensus.RecordState {

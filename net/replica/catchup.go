@@ -56,7 +56,7 @@ func (n *Node) catchUp(from peer.ID, theirs uint64) {
 }
 
 // skipTo restarts the engine from a peer's snapshot, if the snapshot is ahead. Within the same epoch it
-// carries over this node's promises and newer blocks. In a later epoch the node has not voted yet.
+// carries over this node's vote state and newer blocks. In a later epoch the node has not voted yet.
 func (n *Node) skipTo(ctx context.Context, to *startingPoint) error {
 	if to.finality == nil {
 		return fmt.Errorf("snapshot: %w: it is the beginning", consensus.ErrInvalid)
@@ -76,8 +76,8 @@ func (n *Node) skipTo(ctx context.Context, to *startingPoint) error {
 	return n.failure
 }
 
-// restart replaces the journal and the engine with new ones that begin at a starting point. Waiting calls
-// stay queued.
+// restart replaces the journal and the engine, so that both begin at a starting point. Waiting calls stay
+// queued.
 func (n *Node) restart(ctx context.Context, to *startingPoint) {
 	entries := to.entries()
 	if err := n.journal.replace(&to.journalBase, entries); err != nil {

@@ -26,7 +26,7 @@ func (n *Node) step(in consensus.Input) {
 }
 
 // handleOutputs carries out the outputs of one engine step. It appends their writes to the journal together,
-// and then queues the Synced input.
+// and then queues the SyncResult.
 func (n *Node) handleOutputs(all []consensus.Output) {
 	var entries []journalEntry
 	var last uint64
@@ -59,7 +59,7 @@ func (n *Node) handleOutputs(all []consensus.Output) {
 		return
 	}
 	if err := n.journal.append(entries); err != nil {
-		n.failure = fmt.Errorf("%s: %w", journalFile, err) // a promise that is not on disk must not be sent
+		n.failure = fmt.Errorf("%s: %w", journalFile, err) // a vote that is not on disk must not be sent
 		return
 	}
 	n.pending = append(n.pending, consensus.SyncResult{Write: last})
@@ -177,7 +177,7 @@ func (n *Node) sendTo(id peer.ID, message []byte) {
 	}
 }
 
-// peerNumber returns the number by which the engine knows a peer, assigning one if necessary.
+// peerNumber returns the number by which the engine knows a peer, assigning a number if necessary.
 func (n *Node) peerNumber(id peer.ID) consensus.Peer {
 	if p, known := n.peerNumbers[id]; known {
 		return p
@@ -212,7 +212,7 @@ const pastBlocks = 1100
 // compactJournal replaces the journal's entries with Engine.Records.
 func (n *Node) compactJournal() {
 	if n.isClosed(n.final) {
-		return // the next epoch begins another journal, and needs the last block of this one
+		return // the next epoch begins another journal, and needs the last block of this epoch
 	}
 	records := n.engine.Records()
 	id, _, err := consensus.StateOf(records[0].Data)

@@ -173,7 +173,7 @@ func (n *Node) followErasures(ctx context.Context, from []peer.ID) {
 
 var errNoPeers = errors.New("no other node can be asked for it")
 
-// executeFromAny tries the peers in order until one yields a result. If a peer makes no progress, the next
+// executeFromAny tries the peers in order until a peer yields a result. If a peer makes no progress, the next
 // peer is tried in parallel, because the first may be disconnected while others have all the objects.
 func (n *Node) executeFromAny(
 	ctx context.Context, b *consensus.Block, parent *blockState, from []peer.ID, wait time.Duration,

@@ -150,8 +150,8 @@ func (n *Node) checkWithFiles(
 	return check((*statemachine.Sandbox).ProcessProposal)
 }
 
-// isFinalElsewhere reports whether so many delegates report a height as final that at least one of them is
-// honest.
+// isFinalElsewhere reports whether so many delegates report a height as final that an honest delegate is
+// among them.
 func (n *Node) isFinalElsewhere(height uint64) bool {
 	v, reported := n.engine.View(), 0
 	for _, seat := range v.Seats {

@@ -12,7 +12,7 @@ import (
 
 // Govern changes the Directory as the identity of by, and returns when the change is final. This node need
 // not be a delegate: it signs the change and sends it to all nodes. If a conflicting change becomes final
-// first, Govern signs again on top of it. Errors are those of repo.SignDirectory. ErrStopped and the error of
+// first, Govern signs again on top of it. Errors come from repo.SignDirectory. ErrStopped and the error of
 // ctx are wrapped together with ErrUndecided.
 func (n *Node) Govern(ctx context.Context, by *repo.Repo, req repo.DirectoryChange) (repo.DirectoryChangeResult, error) {
 	var signed []repo.Submission // all attempts, oldest first

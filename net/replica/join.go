@@ -60,7 +60,8 @@ func (n *Node) storeSnapshot(ctx context.Context, s *startingPoint) error {
 	return durable.Replace(n.opts.Folder, snapshotFile, s.encode(), 0o600)
 }
 
-// join fetches a snapshot and the blocks of its tree. It tries all peers repeatedly until one succeeds.
+// join fetches a snapshot and the blocks of its tree. It tries all peers repeatedly until an attempt
+// succeeds.
 func (n *Node) join(ctx context.Context) (*startingPoint, error) {
 	lastError := map[peer.ID]string{}
 	for attempt := 0; ; attempt++ {

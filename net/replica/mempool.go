@@ -82,8 +82,8 @@ func (n *Node) Receive(from peer.ID, message []byte) gossip.Verdict {
 	return gossip.Useful
 }
 
-// receiveSubmissions adds a peer's submissions to the mempools. Dropping one is harmless, because the node
-// that accepted it stores and resends it until it is final.
+// receiveSubmissions adds a peer's submissions to the mempools. Dropping a submission is harmless, because
+// the node that accepted it stores and resends it until it is final.
 func (n *Node) receiveSubmissions(all []repo.Submission) {
 	var changes, batches []repo.Submission
 	for _, s := range all {

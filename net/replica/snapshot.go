@@ -173,7 +173,7 @@ func (n *Node) saveFinalityTask(ctx context.Context) func() {
 	var blocks []object.Hash
 	if n.awaitInLoop(ctx, func() {
 		n.savingFinality = false
-		if n.transition == nil || !n.transition.saving { // the proof of the opening supersedes this one
+		if n.transition == nil || !n.transition.saving { // the proof of the opening supersedes this proof
 			s, blocks = n.proofs.takeUnsaved(n.recentFinal)
 		}
 	}) != nil || s == nil {

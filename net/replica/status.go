@@ -80,8 +80,8 @@ func (n *Node) status() Status {
 	return s
 }
 
-// finalElsewhere returns the greatest height that so many delegates report as final that at least one of them
-// is honest.
+// finalElsewhere returns the greatest height that so many delegates report as final that an honest delegate
+// is among them.
 func (n *Node) finalElsewhere(seats []consensus.Seat) uint64 {
 	if len(seats) == 0 {
 		return 0

@@ -45,7 +45,7 @@ func (n *Node) produce(p consensus.Produce) {
 		return s != nil && parent.descendsFrom(s)
 	}
 	// An idle chain never finalizes anything that would rule out other forks, so calls must not keep waiting
-	// for blocks on those forks.
+	// for blocks on such forks.
 	if n.newestWork(parent).height <= n.final.height && n.calls.reclassify(n.isRecentFinal, isOnThisFork) {
 		n.queueRefUpdate()
 	}
@@ -139,7 +139,7 @@ func (n *Node) openSubmissions(ctx context.Context) ([]repo.Submission, error) {
 	return open, err
 }
 
-// sandboxAt returns the sandbox, a view of the repository with its refs in memory, after setting those refs
+// sandboxAt returns the sandbox, a view of the repository with its refs in memory, after setting these refs
 // to a tree. It fetches missing blocks from peers.
 func (n *Node) sandboxAt(ctx context.Context, tree *directorytree.Tree) (*statemachine.Sandbox, error) {
 	err := n.moveSandbox(ctx, tree)

@@ -77,8 +77,8 @@ func (d *Draft) RollbackTo(savepoint int) {
 	d.Begin()
 }
 
-// ReleaseAfter releases the savepoints after the given one, and keeps their writes. It stops at a savepoint
-// that was followed by a schema change.
+// ReleaseAfter releases the savepoints after the given savepoint, and keeps their writes. It stops at a
+// savepoint that was followed by a schema change.
 func (d *Draft) ReleaseAfter(savepoint int) {
 	for n := len(d.levels); n-1 > savepoint && len(d.top().schemas) == 0; n-- {
 		t, below := d.levels[n-1], d.levels[n-2]
@@ -100,8 +100,8 @@ func (t *level) hasWrites() bool { return len(t.rows)+len(t.schemas)+len(t.rewri
 func isSchemaOrCall(specs []table.Spec) bool { return len(specs[0].Key) == 0 }
 
 // IsUnaffected reports whether two states agree on the rows that the draft changes or rewrites, and on the
-// schemas of their tables. It returns false if the draft changes columns or calls a contract, since those may
-// depend on any row.
+// schemas of their tables. It returns false if the draft changes columns or calls a contract, since such
+// writes may depend on any row.
 func (d *Draft) IsUnaffected(before, now query.Snapshot) (bool, error) {
 	if d.rewriteCount > maxRewrites {
 		return false, nil

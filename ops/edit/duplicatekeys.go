@@ -91,7 +91,8 @@ type otherKey struct {
 	row int // index into duplicateSearch.rows
 }
 
-// add queues the other spellings of an added row's key, except those of a type that the table has no keys of.
+// add queues the other spellings of an added row's key, except spellings of a type that no key of the table
+// has.
 func (s *duplicateSearch) add(k []byte) error {
 	_, name, tuple, err := rowkey.Split(k)
 	if err != nil {

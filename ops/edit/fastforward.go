@@ -13,12 +13,12 @@ import (
 )
 
 // bypassesClosing reports whether fast-forwarding would let transactions evade a closed table or contract,
-// that is, one that only a contract's functions or an administrator may change.
+// that is, a table or contract that only a contract's functions or an administrator may change.
 //
 // Suppose the source forked, then the target closed a table, and then the source merged the target. The
 // source now contains the target, but its own earlier transactions never ran against the closed table. So it
-// needs a real merge, which runs them again. Blocks from another repository, such as the one that this was
-// cloned from, are exempt.
+// needs a real merge, which runs them again. Blocks from another repository, such as the origin of this
+// clone, are exempt.
 func bypassesClosing(ctx context.Context, l *branch.Ledger, target, source branch.Block) (bool, error) {
 	runtime, ok := l.Runtime.(*vm.Runtime)
 	if !ok || !editions.Of(l.Edition).GuardedContracts {

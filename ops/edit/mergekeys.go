@@ -225,7 +225,7 @@ type keySetter struct {
 }
 
 // setKeys makes a block on top of head that gives the tables their final keys if isMerged is set, and their
-// base keys otherwise. It returns head if they have those keys already.
+// base keys otherwise. It returns head if they have these keys already.
 func (k *keySetter) setKeys(onBranch object.Hash, head branch.Block, isMerged bool) (branch.Block, error) {
 	p := branch.NewPendingBatch(head)
 	change := &plumbing.Change{Repo: k.repo, Ledger: k.ledger, Writer: k.writer}

@@ -134,7 +134,7 @@ func (m *mergeJob) checkSourceApplied(ctx context.Context, merged state.Tree, re
 }
 
 // commitSchemaEdits makes a block on top of c.Head with one transaction for each table that the edits change.
-// It returns c.Head if they change nothing. It does not parse the schemas, so it works on damaged ones.
+// It returns c.Head if they change nothing. It does not parse the schemas, so it works on damaged schemas.
 func commitSchemaEdits(
 	ctx context.Context, l *branch.Ledger, w store.Writer, edits schemaEdits, c branch.CommitRequest,
 ) (branch.Block, error) {

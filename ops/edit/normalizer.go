@@ -196,8 +196,8 @@ func (s *Normalizer) normalizeFields(spec *table.Spec, row []byte) error {
 	return nil
 }
 
-// columnOf returns the column for a field name, and whether there is one. The old name of a renamed column is
-// an error. The name of a dropped column gets a new column if the table accepts any field.
+// columnOf returns the column for a field name, and whether it exists. The old name of a renamed column is an
+// error. The name of a dropped column gets a new column if the table accepts any field.
 func (s *Normalizer) columnOf(tableName, name string) (table.Column, bool, error) {
 	schema, err := s.schemas.Of(tableName)
 	if err != nil {

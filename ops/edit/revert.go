@@ -186,7 +186,7 @@ func traceItems(ctx context.Context, l *branch.Ledger, head branch.Block, items 
 	return slices.Concat(blocks...), nil
 }
 
-// reverter builds inverse transactions, each on top of the previous ones.
+// reverter builds inverse transactions, each on top of the previous inverses.
 type reverter struct {
 	ctx     context.Context
 	ledger  *branch.Ledger

@@ -308,7 +308,7 @@ func (ch *schemaChanger) dropColumns() error {
 	return nil
 }
 
-// declareColumns adds columns, and redeclares the types of existing ones.
+// declareColumns adds columns, and redeclares the types of existing columns.
 func (ch *schemaChanger) declareColumns() error {
 	for _, want := range ch.req.Columns {
 		found := want.Found && want.Type.IsDate()

@@ -20,7 +20,7 @@ import (
 	"aergo/table/value"
 )
 
-// A Script changes the checked-out branch in steps, each of which sees the earlier ones. It is not safe for
+// A Script changes the checked-out branch in steps, each of which sees the earlier steps. It is not safe for
 // concurrent use.
 type Script struct {
 	ctx    context.Context

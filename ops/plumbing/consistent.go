@@ -138,9 +138,9 @@ func (r *Repository) pollUntilIdle(ctx context.Context, within time.Duration) bo
 	}
 }
 
-// recoverIfNeeded waits for a running operation or rolls back an interrupted one. In the usual case, with an
-// empty intent, it costs one stat. If the folder is not writable, it leaves an interrupted operation in place
-// and warns the user.
+// recoverIfNeeded waits for a running operation or rolls back an interrupted operation. In the usual case,
+// with an empty intent, it costs one stat. If the folder is not writable, it leaves an interrupted operation
+// in place and warns the user.
 func (r *Repository) recoverIfNeeded(ctx context.Context) error {
 	if info, err := r.FS.Stat(IntentFile); err != nil || info.Size() == 0 {
 		return Ignore(err, os.ErrNotExist)

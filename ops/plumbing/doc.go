@@ -6,6 +6,6 @@
 // [Repository.Undo] can take it back. Readers take no lock, and use [Repository.ReadConsistent] if they read
 // several refs. [Repository.Resolve] turns a revision such as master~2 into a block.
 //
-// The package enforces the rules that hold for all changes, but implements no commands. Those are in packages
-// edit, remote and their neighbors.
+// The package enforces the rules that hold for all changes, but implements no commands. The commands are in
+// packages edit, remote and their neighbors.
 package plumbing

@@ -13,7 +13,7 @@ import (
 )
 
 // An edition is a version of the rules by which blocks are made and executed. Each repository has a current
-// edition, and no ref may point to a block of a later one. The exception is the step from 0 to 1, which
+// edition, and no ref may point to a block of a later edition. The exception is the step from 0 to 1, which
 // happens automatically. Config.Edition records the current edition. In a network the Directory decides it,
 // and the configuration only mirrors that.
 
@@ -33,9 +33,9 @@ func (r *Repository) AutomaticEdition() uint64 {
 	return min(r.initialEdition(), directory.AutomaticEdition)
 }
 
-// explicitEdition returns the edition that the repository was created with or upgraded to, or 0 if that is an
-// automatic one. A network uses d and ignores the configuration, so that all nodes agree, even about blocks
-// that are not final yet.
+// explicitEdition returns the edition that the repository was created with or upgraded to, or 0 if that
+// edition needs no upgrade. A network uses d and ignores the configuration, so that all nodes agree, even
+// about blocks that are not final yet.
 func (r *Repository) explicitEdition(d *directory.Directory) uint64 {
 	edition := r.Config().Edition
 	if d.Network() != nil {
@@ -48,8 +48,8 @@ func (r *Repository) explicitEdition(d *directory.Directory) uint64 {
 }
 
 // editionFor returns the edition of new blocks under Directory d. That is the explicit edition, if any.
-// Otherwise it is the automatic edition, lowered to what the delegates support in this repository and in
-// every repository upstream of it, since they must accept the blocks that are pushed to them.
+// Otherwise it is the automatic edition, lowered to the edition that the delegates support in this repository
+// and in every repository upstream of it, since they must accept the blocks that are pushed to them.
 //
 // A clone's upstream Directories are frozen when it is made. later, which may be nil, supplies newer versions
 // of them, keyed by genesis.

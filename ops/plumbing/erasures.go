@@ -85,7 +85,8 @@ func ReadErasures(ctx context.Context, r *Repository) ([]erasure.SignedRecord, e
 	return all, ctx.Err()
 }
 
-// RefreshErasures reloads the erasures if another process has added one, and reports whether it did so.
+// RefreshErasures reloads the erasures if another process has added an erasure, and reports whether it did
+// so.
 func (r *Repository) RefreshErasures(ctx context.Context) bool {
 	r.storeMu.Lock()
 	opened := r.Store != nil

@@ -10,11 +10,11 @@ import (
 var (
 	// ErrNoRepository means that a folder holds no repository.
 	ErrNoRepository = problem.New("repo.no-repository", "no repository here")
-	// ErrExists means that a repository cannot be created because the folder already holds one.
+	// ErrExists means that a repository cannot be created because the folder already holds a repository.
 	ErrExists = problem.New("repo.exists", "repository exists already")
 	// ErrFormat means that this program cannot read the version or layout of the repository folder.
 	ErrFormat = problem.New("repo.format", "repository format not understood")
-	// ErrReplaced means that the folder now holds a different repository from the one that was opened.
+	// ErrReplaced means that the folder now holds a different repository from the repository that was opened.
 	ErrReplaced = problem.New("repo.replaced", "repository has been replaced")
 	// ErrNoObject means that the repository has no object with the given hash.
 	ErrNoObject = problem.New("repo.no-object", "object not here")

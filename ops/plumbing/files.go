@@ -51,7 +51,7 @@ func RefFile(recorded string) string {
 	return path.Join(RefsFolder, path.Join(parts...))
 }
 
-// HasRefName reports whether a file or folder is named after a branch or tag. Users choose those names, so a
+// HasRefName reports whether a file or folder is named after a branch or tag. Users choose these names, so a
 // suffix such as .tmp has no special meaning there.
 func HasRefName(file string) bool {
 	return strings.HasPrefix(file, RefsFolder+"/") || path.Dir(file) == PoolsFolder || path.Dir(file) == InboxesFolder

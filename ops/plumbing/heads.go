@@ -75,7 +75,7 @@ func (r *Repository) CurrentBranch(ctx context.Context) (ref.Branch, error) {
 	return b, err
 }
 
-// PreviousHead returns the branch or tag that was checked out before the current one.
+// PreviousHead returns the branch or tag that was checked out before the current branch or tag.
 func (r *Repository) PreviousHead(ctx context.Context) (ref.Name, error) {
 	for entry, err := range r.Log.List(ctx) {
 		if err != nil {
@@ -115,8 +115,8 @@ func (r *Repository) headOf(ctx context.Context, h ref.Head) (object.Hash, error
 	return b.Head, err
 }
 
-// BranchHeads returns the heads of the local branches, followed by those of the remote-tracking branches. If
-// it fails, it still returns the heads that it could read.
+// BranchHeads returns the heads of the local branches, followed by the heads of the remote-tracking branches.
+// If it fails, it still returns the heads that it could read.
 func (r *Repository) BranchHeads(ctx context.Context) (heads []object.Hash, err error) {
 	own, err := r.Refs.Branches(ctx)
 	for _, b := range own {

@@ -93,7 +93,7 @@ func (r *Repository) unfinishedOperation(ctx context.Context) (*oplog.Entry, err
 	return &entry, nil
 }
 
-// Recover rolls back an interrupted operation, if there is one. The caller must hold the lock.
+// Recover rolls back an interrupted operation, if any. The caller must hold the lock.
 func (r *Repository) Recover(ctx context.Context) error {
 	entry, err := r.unfinishedOperation(ctx)
 	if err != nil || entry == nil {

@@ -19,7 +19,7 @@ import (
 )
 
 // Store holds the objects of a repository. It is a *store.Disk, which documents the methods, or a wrapper of
-// one.
+// that type.
 type Store interface {
 	store.Store
 	store.FrameReader
@@ -109,8 +109,8 @@ func (r *Repository) Ledger(ctx context.Context) (*branch.Ledger, error) {
 // Loaded returns the cached result of Ledger, or nil if there is none.
 func (r *Repository) Loaded() *branch.Ledger { return r.ledger.Load() }
 
-// NewLedger returns a ledger that reads objects from disk. The blocks that it makes cite dir, which decides
-// who may do what.
+// NewLedger returns a ledger that reads objects from disk. The blocks that it makes cite dir, which defines
+// the permissions.
 func (r *Repository) NewLedger(disk store.Store, dir *directory.Directory) *branch.Ledger {
 	return r.newLedger(disk, dir, r.editionFor(dir, nil))
 }

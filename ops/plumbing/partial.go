@@ -45,7 +45,8 @@ type Partial struct {
 	Tables   []string      `json:"tables"`   // sorted; empty means all tables
 }
 
-// maxBoundary limits the number of boundary blocks. Each branch and each merged head may need one.
+// maxBoundary limits the number of boundary blocks. Each branch and each merged head may need a boundary
+// block.
 const maxBoundary = 1 << 13
 
 // check validates a Partial that was read from the configuration.

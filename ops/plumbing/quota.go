@@ -11,7 +11,7 @@ import (
 var ErrQuota = problem.New("repo.quota", "the quota is used up")
 
 // CheckQuota fails with ErrQuota if the repository may not grow by moreBytes. Passing 0 measures the folder
-// again. An overlay has no quota, since the delegates decide what is stored.
+// again. An overlay has no quota, since the delegates decide which blocks are stored.
 func (r *Repository) CheckQuota(moreBytes int64) error {
 	if room := r.opener.Opts.CheckQuota; room != nil && r.Lower == nil {
 		return room(moreBytes)

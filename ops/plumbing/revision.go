@@ -43,7 +43,7 @@ func RevisionOrHead(rev string) string { return cmp.Or(rev, "HEAD") }
 //	2026-01-31                 the same for HEAD
 //	master@{2}, @{2}           the head before the last 2 operations that moved the branch
 //
-// Each form may be followed by ~n to go back n parents, or by ^ to go back one.
+// Each form may be followed by ~n to go back n parents, or by ^ to go back to the parent.
 func (r *Repository) Resolve(ctx context.Context, rev string) (branch.Block, error) {
 	l, err := r.Ledger(ctx)
 	if err != nil {

@@ -131,7 +131,7 @@ func (r *Repository) findTailInLog(ctx context.Context, t *store.Tail) (string, 
 	if stopped != nil && entryRefersTo(stopped, t.MayHold) {
 		return IntentFile, nil
 	}
-	holds := t.MayHold // for the newest operation only: the objects of older ones may have been collected
+	holds := t.MayHold // for the newest operation only: the objects of older operations may have been collected
 	left := MaxUndoable
 	for entry, err := range r.Log.List(ctx) {
 		if err != nil {

@@ -27,7 +27,7 @@ type UndoRequest struct {
 func (r *Repository) selectUndone(ctx context.Context, req UndoRequest) ([]oplog.Entry, error) {
 	var entries []oplog.Entry
 	commands := map[uint64]bool{} // keyed by the number of each command's first entry
-	start := ^uint64(0)           // the lowest of those numbers
+	start := ^uint64(0)           // the lowest of these numbers
 	for e, err := range r.Log.List(ctx) {
 		if err != nil {
 			return nil, err

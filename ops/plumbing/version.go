@@ -36,7 +36,7 @@ func (c *Change) newHeads() []object.Hash {
 // aergo 0.1 predates editions, and would report a block of edition 1 as invalid. So the version is raised
 // before any ref points to such a block, and that program reports instead that it is too old. This write is
 // not part of the change: it is harmless if the change then fails, and undo does not reverse it. The higher
-// versions, for explicit editions and for long values in volumes, follow those settings up and down.
+// versions, for explicit editions and for long values in volumes, follow these settings up and down.
 func (c *Change) raiseVersion(ctx context.Context) error {
 	now := c.Repo.Config()
 	if c.Config != nil && c.Config.Edition != now.Edition {
@@ -95,8 +95,8 @@ func versionFor(ctx context.Context, chain branch.Chain, heads []object.Hash) (i
 	return firstVersion, nil
 }
 
-// FitConfig raises the edition and version in this handle's configuration to what the Directory and the refs
-// require. It is for a configuration that is new or older than the refs, and writes no file.
+// FitConfig raises the edition and version in this handle's configuration to the values that the Directory
+// and the refs require. It is for a configuration that is new or older than the refs, and writes no file.
 func (r *Repository) FitConfig(ctx context.Context, chain branch.Chain) error {
 	heads, err := r.allHeads(ctx)
 	if err != nil {

@@ -67,7 +67,7 @@ func wasAccepted(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, 
 }
 
 // checkTimes is CheckTimes for a clone. It accepts blocks of editions 0 and 1 regardless of their times, as
-// the releases that made them did. No contract call has seen those times, and none will before they are
+// the releases that made them did. No contract call has seen these times, and none will before they are
 // reached.
 func (cl *cloneJob) checkTimes(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, start ref.Branch, tags []ref.Tag) error {
 	now := r.Now()

@@ -29,7 +29,7 @@ import (
 // CloneRequest holds the options of a clone.
 type CloneRequest struct {
 	From   string   // a path for Options.OpenPath, or a URL for Options.Dial
-	Remote ref.Name // what to call it; empty for "origin"
+	Remote ref.Name // name for the remote; empty for "origin"
 	Branch ref.Name // branch to check out; empty for the remote's current branch
 
 	// Named, if not nil, is a result of ResolveName, and replaces From. The clone uses the first of its

@@ -30,7 +30,7 @@ type Directory struct {
 
 // OpenDirectory fetches the Directory of the repository at a path or URL into scratch, an empty folder that
 // the caller removes. It validates the Directory as a clone does. The error wraps lightclient.ErrSplit if the
-// Directory does not descend from the one that the delegates have certified.
+// Directory does not descend from the Directory that the delegates have certified.
 func OpenDirectory(ctx context.Context, scratch billy.Filesystem, opts plumbing.Options, address string) (_ *Directory, err error) {
 	d := &Directory{}
 	d.scratch, err = plumbing.OpenConfigured(scratch, opts, plumbing.Config{Version: plumbing.FormatVersion})
@@ -125,7 +125,7 @@ func (d *Directory) ChangeDirectory(ctx context.Context, req admin.DirectoryChan
 		if branch.FaultOf(err) != branch.FaultDirectoryConflict {
 			return out, err
 		}
-		// A concurrent change conflicts with this one. Fetch it, and sign again on top of it.
+		// A concurrent change conflicts with ours. Fetch that change, and sign again on top of it.
 		was := d.Newest.ID
 		if err := errors.Join(d.peer.refresh(ctx), ctx.Err()); err != nil {
 			return admin.DirectoryChangeResult{}, err

@@ -17,7 +17,7 @@ import (
 	"aergo/repo/store"
 )
 
-// incomingErasures are the erasures of another repository that are new to this one. An erasure replaces
+// incomingErasures are the erasures of another repository that are not known here. An erasure replaces
 // objects that hold an erased value, and the other side no longer has the originals, so the replacements must
 // be known before any object is requested.
 //

@@ -290,7 +290,7 @@ func (a *AbsentFilesError) Error() string {
 // Unwrap returns blobstore.ErrNotHere.
 func (a *AbsentFilesError) Unwrap() error { return blobstore.ErrNotHere }
 
-// prefetchFiles fetches the file contents that the new blocks under heads refer to, before those blocks are
+// prefetchFiles fetches the file contents that the new blocks under heads refer to, before the blocks are
 // stored. If all is set, a missing content is an error, and the contents are spread to the other delegates.
 // Otherwise missing contents are left to later fetches.
 func prefetchFiles(ctx context.Context, r *plumbing.Repository, from exchange.Source, all bool, heads ...object.Hash) error {

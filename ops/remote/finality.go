@@ -18,7 +18,7 @@ import (
 )
 
 // attestedFolder has a file for each remote with the newest Finality that it has presented. A later Finality
-// must descend from the stored one.
+// must descend from the stored Finality.
 const attestedFolder = "finality"
 
 // evidenceFolder has a file for each remote whose delegates have certified two conflicting histories.
@@ -31,7 +31,7 @@ func AttestedFile(remote ref.Name) string { return attestedFolder + "/" + string
 // verifiedFinality is a remote's proof of its final blocks, after verification.
 type verifiedFinality struct {
 	remote   ref.Name
-	finality *lightclient.Finality // complete, not just the changes since the last one
+	finality *lightclient.Finality // complete, not just the changes since the last Finality
 	final    lightclient.Final
 }
 
@@ -48,9 +48,9 @@ func foundersOf(ctx context.Context, l *branch.Ledger, d *directory.Directory) (
 	return lightclient.Trust{Lineage: d.Lineage, Delegates: protocol.Genesis().Delegates}, nil
 }
 
-// fetchFinality asks a remote what its network has certified, and checks the answer against the last stored
-// one. It returns nil if no network runs the remote. Call it before asking for the remote's refs, so that the
-// certified heads are not newer than the refs.
+// fetchFinality asks a remote for the heads that its network has certified, and checks the answer against the
+// last stored Finality. It returns nil if no network runs the remote. Call it before asking for the remote's
+// refs, so that the certified heads are not newer than the refs.
 //
 // On first contact, the remote is checked against the founders of this repository's Directory and its
 // upstreams. The network of an unrelated fork is trusted on first use.

@@ -53,7 +53,7 @@ type NameResolution struct {
 // Directory, into scratch; see OpenDirectory.
 //
 // The error wraps ErrNoName if the name is unknown, directory.ErrNoNetwork if no network runs the repository,
-// or lightclient.ErrSplit if its Directory does not descend from the certified one.
+// or lightclient.ErrSplit if its Directory does not descend from the certified Directory.
 func ResolveName(ctx context.Context, scratch billy.Filesystem, opts plumbing.Options, network, name string) (_ NameResolution, err error) {
 	d, err := OpenDirectory(ctx, scratch, opts, network)
 	if err != nil {

@@ -141,7 +141,7 @@ func finishProof(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, 
 }
 
 // knownFinalities returns the newest Finality of the network that runs r, with isOurs set. If there is no
-// such network, it returns the stored Finality of each remote that has one.
+// such network, it returns the stored Finality of each remote that has presented a Finality.
 func knownFinalities(ctx context.Context, r *plumbing.Repository) (all []*lightclient.Finality, isOurs bool, err error) {
 	own, err := finality.Newest(ctx, r)
 	if err != nil {

@@ -17,8 +17,8 @@ import (
 	"aergo/repo/store"
 )
 
-// A rebuilder validates blocks that were received without their states and verdict trees, and recreates those
-// by executing the blocks. That saves transferring them.
+// A rebuilder validates blocks that were received without their states and verdict trees, and recreates these
+// trees by executing the blocks. That saves transferring them.
 //
 // Consecutive blocks that may join a local branch as they are, without a merge, are executed in a pipeline.
 // Any other block, such as a fork's, is foreign, and is executed alone under the Directory that it cites. If

@@ -32,7 +32,7 @@ type Receiver struct {
 	rebuild  bool         // skip states and verdict trees, which execution recreates
 	// canTag reports whether a tag may point to a block. If it is nil, any stored block qualifies.
 	canTag   func(object.Hash) bool
-	erasures *erasure.Set // the local erasures plus the incoming ones; nil if none are incoming
+	erasures *erasure.Set // the local erasures plus the incoming erasures; nil if none are incoming
 
 	exchange.Transfer
 	blocks []object.Hash // received blocks, ancestors first, except each Directory's genesis
@@ -217,8 +217,8 @@ func (rc *Receiver) beginOnce() error {
 	return rc.begin()
 }
 
-// fetchSeal fetches and verifies the signature of an object, if its kind has one. The store never replaces a
-// signature, so an invalid one must not get in.
+// fetchSeal fetches and verifies the signature of an object, if objects of its kind are signed. The store
+// never replaces a signature, so an invalid signature must not get in.
 func (rc *Receiver) fetchSeal(ctx context.Context, kind object.Kind, h object.Hash, data []byte) ([]byte, error) {
 	lineage, who, domain, sealed, err := rc.expectedSigner(kind, h, data)
 	if err != nil || !sealed {
@@ -236,7 +236,7 @@ func (rc *Receiver) fetchSeal(ctx context.Context, kind object.Kind, h object.Ha
 	if err == nil {
 		err = rc.Ledger.Keys.Verify(key.Public(who.Key), domain, lineage, h, sig)
 	}
-	if err != nil { // hashes do not cover signatures, so another source may have a valid one
+	if err != nil { // hashes do not cover signatures, so another source may have a valid signature
 		return nil, rc.From.blame(fmt.Errorf("%w: %w", branch.SignatureFault(domain), err))
 	}
 	return seal, nil
@@ -374,8 +374,8 @@ func (rc *Receiver) receiveTag(ctx context.Context, t ref.Tag) error {
 // A CheckedSource verifies the hash of each object from a Source.
 type CheckedSource struct {
 	From exchange.Source
-	// Failed, if not nil, is set once the source has lacked an object or returned a wrong one. Another source
-	// may then succeed.
+	// Failed, if not nil, is set once the source has lacked an object or returned a wrong object. Another
+	// source may then succeed.
 	Failed *atomic.Bool
 	// Replacement, if not nil, maps an erased object to its replacement. See package erasure.
 	Replacement func(object.Hash) object.Hash

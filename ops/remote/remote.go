@@ -104,7 +104,7 @@ func checkPrefix(ctx context.Context, r *plumbing.Repository, remote ref.Name) e
 	return nil
 }
 
-// Remove removes a remote and its remote-tracking branches, and returns what it removed.
+// Remove removes a remote and its remote-tracking branches, and returns a description of the removed remote.
 func Remove(ctx context.Context, r *plumbing.Repository, name ref.Name) (Info, error) {
 	var out Info
 	err := r.Update(ctx, "remote", func(c *plumbing.Change) error {

@@ -17,7 +17,7 @@ type AccessList struct {
 
 // Limits of access lists.
 const (
-	MaxAccessBytes    = 32 << 20 // of the record
+	MaxAccessBytes    = 32 << 20 // size of the whole record
 	MaxAccessKeyBytes = 1 << 10
 	MaxAccessList     = 256 // entries of one list, of all three kinds together
 )

@@ -22,9 +22,9 @@ type Batch struct {
 	Message    string
 	TimeMillis uint64 // since the Unix epoch, by the author's clock
 	Mark       Mark
-	Expiry     uint64 // last height at which it may enter a branch; 0 is none
-	Scope      Hash   // id of the only branch it may enter; zero is the whole lineage
-	Count      uint64 // of transactions: the sum over Chunks
+	Expiry     uint64 // last height at which it may enter a branch; 0 if it never expires
+	Scope      Hash   // id of the only branch it may enter; zero allows every branch of the lineage
+	Count      uint64 // number of transactions: the sum over Chunks
 	Chunks     []ChunkRef
 	Extensions []Extension
 }

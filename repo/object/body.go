@@ -10,7 +10,7 @@ type Run struct {
 }
 
 // Entry lists the transactions that a block takes from one batch, in execution order, with their verdicts. It
-// takes at least one. That none is taken twice is checked by block validation, not by the decoder.
+// is never empty. Block validation, not the decoder, checks that no transaction is taken twice.
 //
 // Excluded has one element for each excluded or partial transaction, in the order of the runs.
 type Entry struct {
@@ -177,7 +177,7 @@ func (r *Reader) matchExclusions(runs []Run, list []Exclusion) {
 	}
 }
 
-// Runs reads an array of runs. It rejects a run that continues the previous one, since that would be a second
+// Runs reads an array of runs. It rejects a run that continues the previous run, since that would be a second
 // encoding of one longer run. Neither the end of a run nor the total count may exceed MaxBatchItems. Overlap
 // and order are for the caller to check.
 func (r *Reader) Runs() []Run {

@@ -130,7 +130,7 @@ func (r *Reader) Rest() []byte { return r.buf[r.pos:] }
 // More reports whether input remains and no error has occurred.
 func (r *Reader) More() bool { return r.err == nil && r.pos < len(r.buf) }
 
-// Fail records an error at the current position, unless one is already recorded. The error wraps
+// Fail records an error at the current position, unless an error is already recorded. The error wraps
 // ErrMalformed.
 func (r *Reader) Fail(format string, args ...any) {
 	if r.err == nil {

@@ -18,11 +18,11 @@ const (
 	TransactionMessage    TransactionKind = 3 // source lineage, block, proof
 )
 
-// Transaction is one atomic intent.
+// Transaction is the unit of change: it is applied or excluded as a whole.
 type Transaction struct {
 	Kind       TransactionKind
 	Payload    []byte // read by the runtime; may refer to the chunk's names by index
-	CostLimit  uint64 // in cost units; 0 is none
+	CostLimit  uint64 // in cost units; 0 for no limit
 	FeePayer   []byte // the payer's public key, or empty
 	Extensions []Extension
 }
@@ -48,7 +48,7 @@ type ChunkBuilder struct {
 	names     []string
 	index     map[string]int
 	nameBytes int
-	ends      []int // of each transaction in body
+	ends      []int // end offset of each transaction in body
 	body      []byte
 }
 

@@ -9,7 +9,7 @@ type Header struct {
 	Lineage       Hash // zero in the Directory's own first header
 	Branch        Hash // id of the branch that the block was made on
 	Height        uint64
-	Slot          uint64 // of the engine; 0 with one delegate
+	Slot          uint64 // time slot of the consensus engine; 0 with a single delegate
 	TimeMillis    uint64 // later than the parent's and the absorbed head's
 	Parent        Hash
 	Absorbed      Hash // head of the merged source; zero if the block is no merge
@@ -20,10 +20,10 @@ type Header struct {
 	Tree          Hash // the transaction tree; see package dtt
 	Access        Hash // the access lists of calls; zero if the block publishes none
 	Receipts      Hash
-	Delegates     Hash // of the current delegates
+	Delegates     Hash // hash of the current set of delegates
 	NextDelegates Hash
 	MergeMode     Mode
-	Resolver      Hash // resolver that a consistent merge ran; zero if none
+	Resolver      Hash // the merge logic that a merge ran; zero if none
 	Producer      Identity
 	Consensus     []byte // engine-specific data; empty with one delegate
 	Extensions    []Extension

@@ -62,7 +62,7 @@ type Order struct {
 	Message    string
 	TimeMillis uint64
 	Mark       Mark
-	Expiry     uint64 // last height at which it may enter the branch; 0 is none
+	Expiry     uint64 // last height at which it may enter the branch; 0 if it never expires
 	Extensions []Extension
 }
 

@@ -172,8 +172,8 @@ func FindExtension(exts []Extension, id uint64) (data []byte, ok bool) {
 	return nil, false
 }
 
-// UnknownCritical returns the id of the first critical extension that is not in known. If it finds one, the
-// caller must reject the record.
+// UnknownCritical returns the id of the first critical extension that is not in known. If there is such an
+// extension, the caller must reject the record.
 func UnknownCritical(exts []Extension, known ...uint64) (id uint64, found bool) {
 	for _, e := range exts {
 		if e.Critical && !slices.Contains(known, e.ID) {

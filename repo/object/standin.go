@@ -20,7 +20,7 @@ type Original struct {
 }
 
 // WithOriginals returns a copy of extensions with an ExtensionStandIn added. Each of the originals must
-// itself replace the ones before it. The data of the extension is
+// itself replace the originals before it. The data of the extension is
 //
 //	[[mark height, batch, index]*]
 func WithOriginals(extensions []Extension, originals []Original) []Extension {

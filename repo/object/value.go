@@ -103,7 +103,8 @@ func CutValue(data []byte, put PutBlob) (BlobRef, error) {
 	return refs[0], nil
 }
 
-// nodeEnd returns how many of refs go into the next node. It takes at least two if it can, so levels shrink.
+// nodeEnd returns how many of refs go into the next node. It takes at least two if it can, so that each level
+// is shorter than the level below.
 func nodeEnd(refs []BlobRef) int {
 	for i := 1; i < min(len(refs), maxNodeChildren); i++ {
 		if refs[i].Hash[HashSize-1]&nodeEndMask == 0 {

@@ -46,8 +46,8 @@ const (
 	ReasonRowGone      Reason = 2  // the row that the author saw is not there
 	ReasonRowExists    Reason = 3  // a row is there where the author saw none
 	ReasonRowChanged   Reason = 4  // the row is another version than the author saw
-	ReasonRowMissing   Reason = 5  // a delta on a row that is not there
-	ReasonType         Reason = 6  // a value does not fit the column, or the operation the value
+	ReasonRowMissing   Reason = 5  // an addition to a row that does not exist
+	ReasonType         Reason = 6  // a value does not fit the column, or the operation does not fit the value
 	ReasonNoColumn     Reason = 7  // the table's schema has no such column
 	ReasonLimit        Reason = 8  // the row would be larger than a row may be
 	ReasonOurs         Reason = 9  // conflicted, and the order said to keep ours

@@ -28,7 +28,7 @@ const cacheShards = 16
 // concurrent use.
 //
 // Eviction approximates LRU with two generations. Using a node moves it to the young generation. When that
-// reaches half the cache's size it becomes the old generation, and the previous old one is dropped.
+// reaches half the cache's size it becomes the old generation, and the previous old generation is dropped.
 type Cache struct {
 	next   NodeReader
 	shards *[cacheShards]cacheShard
@@ -74,7 +74,7 @@ func NewCache(next NodeReader, maxBytes int) *Cache {
 
 // NewBriefCache returns a Cache for a single job. If the job keeps scanning more leaves than fit, so that
 // each is evicted before its reuse, the cache shrinks to an eighth. It retains the reader's buffers without
-// copying them, since a job soon needs most of the other nodes in those buffers too.
+// copying them, since a job soon needs most of the other nodes in these buffers too.
 func NewBriefCache(next NodeReader, maxBytes int) *Cache {
 	c := NewCache(next, maxBytes)
 	c.noCopy = true

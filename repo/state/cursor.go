@@ -17,7 +17,7 @@ type Cursor struct {
 	past bool // the cursor is past the last row
 
 	leaves            int       // leaves that Next has entered since the last Seek
-	fetched, fetching *prefetch // the finished prefetch and the running one
+	fetched, fetching *prefetch // the finished prefetch and the running prefetch
 }
 
 type frame struct {
@@ -28,12 +28,12 @@ type frame struct {
 // Cursor returns a cursor that reads with ctx.
 func (t Tree) Cursor(ctx context.Context) *Cursor { return &Cursor{ctx: ctx, tree: t} }
 
-// Seek moves to the first row at or after key, and reports whether there is one. It can move backwards.
+// Seek moves to the first row at or after key, and reports whether such a row exists. It can move backwards.
 func (c *Cursor) Seek(key []byte) bool {
 	return c.seek(key, func(n *node) int { i, _ := n.find(key); return i })
 }
 
-// SeekAfter moves to the first row after key, and reports whether there is one. It can move backwards.
+// SeekAfter moves to the first row after key, and reports whether such a row exists. It can move backwards.
 func (c *Cursor) SeekAfter(key []byte) bool {
 	return c.seek(key, func(n *node) int { return n.findAfter(key) })
 }
@@ -77,7 +77,7 @@ func (c *Cursor) isAfterPrevious(key []byte) bool {
 	return up.i > 0 && up.n.compare(up.i-1, key) < 0
 }
 
-// Next moves to the next row and reports whether there is one.
+// Next moves to the next row and reports whether such a row exists.
 func (c *Cursor) Next() bool {
 	if c.err != nil || c.past {
 		return false
@@ -105,8 +105,8 @@ func (c *Cursor) Next() bool {
 	return false
 }
 
-// Prev moves to the previous row and reports whether there is one. From past the end it moves to the last
-// row.
+// Prev moves to the previous row and reports whether such a row exists. From past the end it moves to the
+// last row.
 func (c *Cursor) Prev() bool {
 	if c.err != nil || len(c.path) == 0 && !c.past {
 		return false

@@ -33,10 +33,10 @@ var ErrCorrupt = problem.New("state.corrupt", "state tree is corrupt")
 type node struct {
 	entry    cacheEntry // storage for the node's cache entry, which saves an allocation
 	level    int
-	rows     uint64 // in the whole subtree
+	rows     uint64 // number of rows in the whole subtree
 	data     []byte
-	prefix   []byte // of every key
-	prefixAt int    // in data
+	prefix   []byte // common prefix of all keys
+	prefixAt int    // offset of the prefix in data
 	spans    []span
 	changes  []change        // values that override data, by ascending item; leaves only
 	counts   []uint64        // rows below each item; nil in leaves
@@ -226,7 +226,7 @@ func (n *node) readChild(r *object.Reader, s *span, i int) {
 }
 
 // checkItems checks the properties of the node as a whole: keys are not empty, the prefix is the longest
-// common one, and the weight is within the maximum.
+// common prefix, and the weight is within the maximum.
 func (n *node) checkItems(r *object.Reader) {
 	count := n.len()
 	if count == 0 {
@@ -251,7 +251,7 @@ func (n *node) checkItems(r *object.Reader) {
 // item is an entry of a node that is about to be encoded.
 type item struct {
 	key, val []byte // the value, or the bytes of the child's hash
-	rows     uint64 // at or below it
+	rows     uint64 // number of rows at or below the item
 	from     int32  // index of the region's part that holds it unchanged, or -1
 }
 

@@ -12,7 +12,7 @@ import (
 type change struct {
 	item  int
 	value []byte
-	rows  uint64 // below the item, above level 0
+	rows  uint64 // number of rows below the item; only in inner nodes
 }
 
 // maxChanges is the number of changes up to which a cached leaf shares its predecessor's encoding. The list

@@ -9,7 +9,7 @@ import (
 
 // region is a run of adjacent nodes of one level, together with the edits that fall into them. The planner
 // grows a region until it can be rechunked on its own: no boundary outside moves, and the boundaries inside
-// follow from the items inside. The terms are those of boundary.go.
+// follow from the items inside. boundary.go defines the terms.
 //
 // A region is preceded by a closer and ends with one, except at the ends of the level. It can stop growing on
 // a side in three cases.
@@ -46,8 +46,8 @@ type region struct {
 }
 
 // part is one node of a region, with a summary of the edits to it. Its interior is all its items except a
-// final closer. The old items of the interior have greater priorities than that closer and the previous one,
-// so only added items need their priorities computed.
+// final closer. The old items of the interior have greater priorities than that closer and the previous
+// closer, so only added items need their priorities computed.
 type part struct {
 	*nodePath
 	changed, reshaped bool
@@ -87,7 +87,7 @@ type planner struct {
 
 // plan returns, in key order, the runs of nodes that must be rewritten for edits[lo:hi]. It skips the edits
 // that fall into the same node as edits[lo-1], which the call for the preceding edits covers. The regions may
-// overlap those of other calls; see join.
+// overlap the regions of other calls; see join.
 func (p *planner) plan(ctx context.Context, lo, hi int) ([]*region, error) {
 	var regions []*region
 	at := p.root

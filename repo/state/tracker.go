@@ -12,7 +12,7 @@ import (
 type Tracker struct {
 	key   []byte
 	path  []object.Hash // from the root to the key in the previous tree
-	top   int           // the level of that root
+	top   int           // level of the previous tree's root
 	value []byte
 	found bool
 }

@@ -23,7 +23,7 @@ type Edit struct {
 	Key, Value []byte
 	Delete     bool
 
-	rows uint64 // below the item, above level 0
+	rows uint64 // number of rows below the item; only in inner nodes
 }
 
 // CheckRow returns an error unless the key has 1 to MaxKeyBytes bytes and the value at most MaxValueBytes.
@@ -154,8 +154,8 @@ type updater struct {
 // outcome is the result of writing a region: the edits for the level above. Unlike the region, it does not
 // hold the old nodes in memory.
 type outcome struct {
-	lo, hi  int    // its edits
-	lastKey []byte // of its last node
+	lo, hi  int    // range of the region's edits
+	lastKey []byte // last key of the region's last node
 	above   []Edit
 }
 

@@ -181,8 +181,8 @@ func (s *cellSide) onlyAdds(base cellBase) bool {
 }
 
 // withOtherAdditions returns the cell of side to with the additions of side from applied, and records a
-// misfit in from. It skips elements whose membership from has not changed on balance, such as one that it
-// appended and removed again.
+// misfit in from. It skips elements whose membership from has not changed on balance, such as an element that
+// it appended and removed again.
 func (c *cellMerge) withOtherAdditions(to, from *cellSide, base cellBase) Cell {
 	additions := filterOps(from.ops, func(a *CellOp) bool {
 		if !base.isSingle || a.Kind != Append && a.Kind != Remove {
@@ -228,7 +228,7 @@ func (c *cellMerge) isEdited(s *cellSide, base cellBase) bool {
 
 // attributeChange fills in the writer of a side's value that is new although no write explains it: a call
 // produced it, or additions that do not fit the other side's value. Without a writer, survivors would take
-// the value for one that both sides have seen. It modifies cell in place.
+// the value for an old value that both sides have seen. It modifies cell in place.
 func (c *cellMerge) attributeChange(s *cellSide, cell Cell, base cellBase) {
 	if len(cell) > 1 || cell[0].By != (Tx{}) {
 		return

@@ -26,11 +26,11 @@
 // seen and overwritten, plus the additions that the writer had not seen. Every such write is represented,
 // unless rule 1 or 5 drops it, it is joined with another, or its transaction waits.
 //
-// This holds because a value is dropped on evidence of what an author had seen (History.Saw, History.Has),
-// never because of a timestamp or the order of merges. An open cell stores the writer of each value, so the
-// next merge has the same evidence. Where the history leaves a doubt, the cell stays open. Apart from
-// contract calls and custom merge logic, which depend on the direction, branches that have merged each other
-// therefore have the same values in a cell, though each may show a different one.
+// This holds because a value is dropped on evidence that a later author had seen it (History.Saw,
+// History.Has), never because of a timestamp or the order of merges. An open cell stores the writer of each
+// value, so the next merge has the same evidence. Where the history leaves a doubt, the cell stays open.
+// Apart from contract calls and custom merge logic, which depend on the direction, branches that have merged
+// each other therefore have the same values in a cell, though each may show a different value.
 //
 // # Example
 //

@@ -71,7 +71,7 @@ func OpenAfterCall(open map[string]Cell, e *execution.Effect) map[string]Cell {
 	return open
 }
 
-// ReplaceShown returns a copy of open in which the cell of field shows a new value in place of the old one.
+// ReplaceShown returns a copy of open in which the cell of field shows a new value in place of the old value.
 // The cell is dropped if it is no longer open.
 func ReplaceShown(open map[string]Cell, field string, shown []byte) map[string]Cell {
 	return withCell(open, field, open[field].replaceShown(shown))

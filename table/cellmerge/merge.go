@@ -225,7 +225,7 @@ func (r *rowMerge) rowAt(b Block) *indexedRow {
 	return r.rows[len(r.rows)-1]
 }
 
-// opsOnlyIn returns the ops on the row that block in has and block notIn does not, except void ones.
+// opsOnlyIn returns the ops on the row that block in has and block notIn does not, except void ops.
 func (r *rowMerge) opsOnlyIn(in, notIn Block) *opList {
 	for _, l := range r.lists {
 		if l.in == in && l.notIn == notIn {

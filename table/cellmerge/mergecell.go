@@ -69,7 +69,7 @@ func (c *cellMerge) shownCandidates(cell Cell) [][]byte {
 	return append(ours, theirs...)
 }
 
-// forcedValue returns the value that the latest forced transaction wrote to an open cell, if there is one.
+// forcedValue returns the value that the latest forced transaction wrote to an open cell, if any.
 func (c *cellMerge) forcedValue(cell Cell) ([]byte, bool) {
 	if len(c.Forced) == 0 || !cell.IsOpen() {
 		return nil, false
@@ -82,8 +82,8 @@ func (c *cellMerge) forcedValue(cell Cell) ([]byte, bool) {
 		if at := slices.IndexFunc(cell, func(a Alternative) bool { return a.By == w.Tx }); at >= 0 {
 			return cell[at].Value, true
 		}
-		// On Existence a later edit of the row stands for the earlier ones, so w may be missing from the cell
-		// although its value holds.
+		// On Existence a later edit of the row stands for the earlier edits, so w may be missing from the
+		// cell although its value holds.
 		isOverruled := func(x *CellOp) bool { return !c.Left[x.Tx] && x.deletesRow() != w.deletesRow() && c.sawOp(x, w) }
 		if c.field == Existence && !slices.ContainsFunc(ops[i+1:], isOverruled) {
 			return w.Value, true
@@ -93,7 +93,7 @@ func (c *cellMerge) forcedValue(cell Cell) ([]byte, bool) {
 }
 
 // supersedesOurs reports whether a is a write by the source whose author had seen all the target's writes to
-// the cell. The target then has no value of its own, even if a third branch wrote an equal one.
+// the cell. The target then has no value of its own, even if a third branch wrote an equal value.
 func (c *cellMerge) supersedesOurs(a Alternative) bool {
 	if !slices.ContainsFunc(c.cellOps(c.own[1]), func(w *CellOp) bool { return w.Tx == a.By }) {
 		return false

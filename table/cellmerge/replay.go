@@ -83,7 +83,7 @@ func (c *cellMerge) missedByValue(b Block, a Alternative, ops []*CellOp) []*Cell
 
 // replayExistence finishes replay for the Existence cell. Only a deletion overwrites an edit, and only an
 // edit overwrites a deletion. An edit does not overwrite earlier edits, because the author of a deletion may
-// have seen it while the earlier ones were waiting.
+// have seen it while the earlier edits were waiting.
 func (c *cellMerge) replayExistence(start Block, cell Cell, concurrent, missing []*CellOp) (out Cell) {
 	all := sortedOps(concurrent, missing)
 	against := [2][]*CellOp{filterOps(all, (*CellOp).deletesRow), filterOps(all, func(a *CellOp) bool { return !a.deletesRow() })}
@@ -255,7 +255,7 @@ func (c *cellMerge) cellOpsWithClears(l *opList) []*CellOp {
 
 // findStart returns the block from which replay starts. It prefers a side of the merge, or the block before a
 // side deleted the row, and otherwise goes back in history. If isKnown is false, replay must ignore the
-// block's value and start from an absent one.
+// block's value and start from an absent value.
 func (c *cellMerge) findStart() (b Block, isKnown bool) {
 	knows := func(b Block) bool { return c.field == Existence || c.rowAt(b).Fields != nil }
 	isCalled := c.lastCall(c.Theirs, c.Ours) != Tx{}

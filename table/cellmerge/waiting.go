@@ -24,7 +24,8 @@ type Obstacle struct {
 
 // Trial checks a tentative merge against the rules of tables and contracts, by executing it.
 type Trial interface {
-	// All runs the transactions that are not excluded, in order, and returns the ones that are refused.
+	// All runs the transactions that are not excluded, in order, and returns the transactions that are
+	// refused.
 	All() []Tx
 	// Might reports whether a refused transaction is worth retrying after all the others.
 	Might(t IncomingTx) bool
