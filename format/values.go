@@ -13,17 +13,17 @@ import (
 
 // Values lays rows out by columns, for formats that write values and no text.
 type Values struct {
-	columns []Column
-	places  map[string]int // of fields
-	out     [][]byte
+	columns    []Column
+	fieldIndex map[string]int // of fields
+	out        [][]byte
 }
 
 // NewValues checks the columns, which are as NewCSVWriter has them.
 func NewValues(columns []Column) (*Values, error) {
-	v := &Values{columns: columns, places: map[string]int{}, out: make([][]byte, len(columns))}
+	v := &Values{columns: columns, fieldIndex: map[string]int{}, out: make([][]byte, len(columns))}
 	for i, c := range columns {
 		if !c.Key {
-			v.places[c.Name] = i
+			v.fieldIndex[c.Name] = i
 		}
 	}
 	return v, checkColumns(columnNames(columns))
@@ -54,7 +54,7 @@ func (v *Values) Of(tuple, row []byte) ([][]byte, error) {
 		return nil, fmt.Errorf("key %s: %d components for %d key columns", inputerr.Abbreviate(keytext.Format(comps)), len(comps), next)
 	}
 	for name, enc := range table.Fields(row) {
-		i, ok := v.places[string(name)]
+		i, ok := v.fieldIndex[string(name)]
 		if !ok {
 			return nil, fmt.Errorf("key %s: field %q %w", describeKey(tuple), name, ErrNoColumn)
 		}

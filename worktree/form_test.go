@@ -15,8 +15,8 @@ import (
 
 const workbook, sheet = "stock.xlsx", "Sheet1"
 
-// inBook opens the workbook as a spreadsheet does, and saves it.
-func (c *clone) inBook(fn func(book *excelize.File) error) {
+// editWorkbook opens the workbook as a spreadsheet does, and saves it.
+func (c *clone) editWorkbook(fn func(book *excelize.File) error) {
 	c.t.Helper()
 	book, err := excelize.OpenFile(filepath.Join(c.folder, workbook))
 	must.Do(c.t, err)
@@ -40,8 +40,8 @@ func (c *clone) has(sheet string, cells map[string]string) {
 	}
 }
 
-// commitBook takes the workbook in and commits it. It returns whether that has changed its form.
-func (c *clone) commitBook(side worktree.Side) (form bool, err error) {
+// commitWorkbook takes the workbook in and commits it. It returns whether that has changed its form.
+func (c *clone) commitWorkbook(side worktree.Side) (form bool, err error) {
 	c.t.Helper()
 	err = c.tree(func(w *worktree.Tree) error {
 		taken, err := w.Stage(c.t.Context(), []string{workbook}, worktree.Request{Form: side})
@@ -50,12 +50,12 @@ func (c *clone) commitBook(side worktree.Side) (form bool, err error) {
 	})
 	if err == nil {
 		_, err = c.api.Commit(c.t.Context(), repo.CommitRequest{Message: "edit"})
-		c.writeBook()
+		c.writeWorkbook()
 	}
 	return form, err
 }
 
-func (c *clone) writeBook() {
+func (c *clone) writeWorkbook() {
 	c.t.Helper()
 	must.Do(c.t, c.tree(func(w *worktree.Tree) error {
 		done, err := w.Write(c.t.Context())
@@ -66,18 +66,18 @@ func (c *clone) writeBook() {
 	}))
 }
 
-func (c *clone) pullBook(from *clone) {
+func (c *clone) pullWorkbook(from *clone) {
 	c.t.Helper()
 	pulled, err := c.api.Pull(c.t.Context(), repo.PullRequest{Remote: filepath.Join(from.folder, ".aergo")})
 	if err != nil || len(pulled.Excluded) > 0 {
 		c.t.Fatalf("the pull leaves out %v: %v", pulled.Excluded, err)
 	}
-	c.writeBook()
+	c.writeWorkbook()
 }
 
-// twoWithBook returns two clones with a workbook of these rows, below a title and beside a sheet that sums
-// them up.
-func twoWithBook(t *testing.T, rows ...[]any) (ada, ben *clone) {
+// twoWithWorkbook returns two clones with a workbook of these rows, below a title and beside a sheet that
+// sums them up.
+func twoWithWorkbook(t *testing.T, rows ...[]any) (ada, ben *clone) {
 	t.Helper()
 	user := func(name string) local.User { return local.User{Home: t.TempDir(), Identity: name} }
 	ada, ben = &clone{t: t, folder: filepath.Join(t.TempDir(), "ada")}, &clone{t: t, folder: filepath.Join(t.TempDir(), "ben")}
@@ -91,69 +91,69 @@ func twoWithBook(t *testing.T, rows ...[]any) (ada, ben *clone) {
 		must.Do(t, book.SetSheetRow(sheet, "A"+string(rune('2'+i)), &rows[i]))
 	}
 	must.Do(t, errors.Join(book.SaveAs(filepath.Join(ada.folder, workbook)), book.Close()))
-	_, err = ada.commitBook("")
+	_, err = ada.commitWorkbook("")
 	must.Do(t, err)
 
 	ben.api, _, err = local.Clone(t.Context(), ben.folder, user("ben"), repo.CloneRequest{From: filepath.Join(ada.folder, ".aergo")})
 	must.Do(t, err)
 	t.Cleanup(func() { must.Do(t, errors.Join(ada.api.Close(), ben.api.Close())) })
-	ben.writeBook()
+	ben.writeWorkbook()
 	return ada, ben
 }
 
 func TestTheFormOfAWorkbookTravels(t *testing.T) {
-	ada, ben := twoWithBook(t, []any{"name", "sku", "price"}, []any{"tea", "T", 2}, []any{"rye", "R", 3})
+	ada, ben := twoWithWorkbook(t, []any{"name", "sku", "price"}, []any{"tea", "T", 2}, []any{"rye", "R", 3})
 	ben.has(sheet, map[string]string{"A1": "Our stock", "A2": "name", "A3": "tea", "C4": "3"})
 	ben.has("Sums", map[string]string{"A1": "SUM(Sheet1!C:C)"})
 	commit := func(c *clone, side worktree.Side, isForm bool) {
 		t.Helper()
-		if form, err := c.commitBook(side); form != isForm || err != nil {
+		if form, err := c.commitWorkbook(side); form != isForm || err != nil {
 			t.Fatalf("the form has changed: %v, want %v: %v", form, isForm, err)
 		}
 	}
 
 	// Cells and rows are no part of it, nor is what another program makes of its looks.
-	ada.inBook(func(b *excelize.File) error { return b.SetSheetRow(sheet, "A5", &[]any{"oat", "O", 4}) })
-	ben.inBook(func(b *excelize.File) error {
+	ada.editWorkbook(func(b *excelize.File) error { return b.SetSheetRow(sheet, "A5", &[]any{"oat", "O", 4}) })
+	ben.editWorkbook(func(b *excelize.File) error {
 		return errors.Join(b.SetCellInt(sheet, "C3", 5), b.SetColWidth(sheet, "A", "C", 11.5),
 			b.SetAppProps(&excelize.AppProperties{Application: "Other"}))
 	})
 	commit(ada, "", false)
 	commit(ben, "", false)
-	ada.pullBook(ben)
+	ada.pullWorkbook(ben)
 
 	// A formula is. It waits for edits, and loses none.
-	ada.inBook(func(b *excelize.File) error { return b.SetCellFormula("Sums", "A2", "MAX(Sheet1!C:C)") })
+	ada.editWorkbook(func(b *excelize.File) error { return b.SetCellFormula("Sums", "A2", "MAX(Sheet1!C:C)") })
 	commit(ada, "", true)
-	ben.inBook(func(b *excelize.File) error { return b.SetCellInt(sheet, "C4", 6) })
-	ben.pullBook(ada)
+	ben.editWorkbook(func(b *excelize.File) error { return b.SetCellInt(sheet, "C4", 6) })
+	ben.pullWorkbook(ada)
 	ben.has(sheet, map[string]string{"C4": "6", "A5": "oat"})
 	commit(ben, "", false)
 	ben.has(sheet, map[string]string{"C3": "5", "C4": "6", "A5": "oat"})
 	ben.has("Sums", map[string]string{"A2": "MAX(Sheet1!C:C)"})
 
 	// One's own stays until one decides.
-	ada.inBook(func(b *excelize.File) error { return b.SetCellStr(sheet, "A1", "Ada's") })
+	ada.editWorkbook(func(b *excelize.File) error { return b.SetCellStr(sheet, "A1", "Ada's") })
 	commit(ada, "", true)
-	ben.inBook(func(b *excelize.File) error { return b.SetCellStr(sheet, "A1", "Ben's") })
-	ben.pullBook(ada)
-	if _, err := ben.commitBook(""); !errors.Is(err, worktree.ErrForm) {
+	ben.editWorkbook(func(b *excelize.File) error { return b.SetCellStr(sheet, "A1", "Ben's") })
+	ben.pullWorkbook(ada)
+	if _, err := ben.commitWorkbook(""); !errors.Is(err, worktree.ErrForm) {
 		t.Fatalf("the error is %v", err)
 	}
 	commit(ben, worktree.Mine, true)
-	ada.pullBook(ben)
+	ada.pullWorkbook(ben)
 	ada.has(sheet, map[string]string{"A1": "Ben's", "C4": "6"})
 }
 
 func TestAWorkbookWithoutAKeyHasAForm(t *testing.T) {
-	ada, ben := twoWithBook(t, []any{"day", "text", "amount"}, []any{"Mon", "tea", 2}, []any{"Mon", "tea", 2})
+	ada, ben := twoWithWorkbook(t, []any{"day", "text", "amount"}, []any{"Mon", "tea", 2}, []any{"Mon", "tea", 2})
 	ben.has(sheet, map[string]string{"A1": "Our stock", "A2": "day", "B4": "tea", "D2": "", "D3": ""})
 	for _, c := range []*clone{ada, ben} {
-		c.inBook(func(b *excelize.File) error { return b.SetSheetRow(sheet, "A5", &[]any{"Tue", "rye", 3}) })
-		if form, err := c.commitBook(""); form || err != nil {
+		c.editWorkbook(func(b *excelize.File) error { return b.SetSheetRow(sheet, "A5", &[]any{"Tue", "rye", 3}) })
+		if form, err := c.commitWorkbook(""); form || err != nil {
 			t.Fatalf("the form has changed: %v: %v", form, err)
 		}
 	}
-	ben.pullBook(ada)
+	ben.pullWorkbook(ada)
 	ben.has(sheet, map[string]string{"B5": "rye", "B6": "rye", "B7": ""})
 }

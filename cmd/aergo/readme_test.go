@@ -219,8 +219,8 @@ func said(log, words string) bool {
 	return bytes.Contains(text, []byte(words))
 }
 
-// place returns a line with free addresses of this machine in the place of those on the page.
-func (r *tour) place(line string) string {
+// withFreeAddresses returns a line with free addresses of this machine in the place of those on the page.
+func (r *tour) withFreeAddresses(line string) string {
 	return regexp.MustCompile(`127\.0\.0\.1:\d+`).ReplaceAllStringFunc(line, func(at string) string {
 		if r.ports[at] == "" {
 			own, err := ownPort()
@@ -238,7 +238,7 @@ func (r *tour) run(line string) string {
 	r.t.Helper()
 	r.killed = r.killed || strings.HasPrefix(line, "kill ")
 	where := filepath.Join(r.home, ".folder")
-	cmd := exec.Command("sh", "-c", r.place(line)+"\nstatus=$?\npwd >"+where+"\nexit $status")
+	cmd := exec.Command("sh", "-c", r.withFreeAddresses(line)+"\nstatus=$?\npwd >"+where+"\nexit $status")
 	cmd.Dir = r.folder
 	cmd.Env = []string{
 		"PATH=" + r.programs() + string(os.PathListSeparator) + os.Getenv("PATH"),

@@ -11,7 +11,7 @@ import (
 type syncState struct {
 	slots        uint64                  // since the start, counting the current one
 	statusSentAt uint64                  // slot of the last status broadcast; 0 before the first
-	told         uint64                  // height in it
+	statusHeight uint64                  // height in it
 	asked        map[consensus.Peer]bool // for blocks, in this slot and at this height
 	ahead        consensus.Peer          // last one that has claimed or shown a higher final block
 	aheadAt      uint64                  // height of that block
@@ -28,14 +28,14 @@ func (n *Node[S]) BroadcastStatus(rests bool) {
 	p.slots = slot
 	clear(p.asked)
 
-	hasMoved := p.statusSentAt > 0 && p.told != standing.Final
+	hasMoved := p.statusSentAt > 0 && p.statusHeight != standing.Final
 	if p.statusSentAt > 0 && !hasMoved && rests && slot < p.statusSentAt+n.Genesis.RoundSlots {
 		return
 	}
 	if !hasMoved || rests { // otherwise the attestations are under way
 		n.completeCertificates()
 	}
-	p.statusSentAt, p.told = slot, standing.Final
+	p.statusSentAt, p.statusHeight = slot, standing.Final
 	n.Send(consensus.Everyone, standing)
 }
 

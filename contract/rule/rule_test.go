@@ -34,9 +34,9 @@ func schema() *table.Schema {
 // ledger is a state in memory. Rules ask a view for nothing but rows.
 type ledger struct {
 	execution.View
-	t    *testing.T
-	book rule.Enforcer
-	rows map[string][]byte
+	t        *testing.T
+	enforcer rule.Enforcer
+	rows     map[string][]byte
 }
 
 func newLedger(t *testing.T) *ledger { return &ledger{t: t, rows: map[string][]byte{}} }
@@ -62,7 +62,7 @@ func (l *ledger) Rows(prefix []byte, fn func(k, row []byte) (bool, error)) error
 // hold applies effects that keep the rules, and otherwise returns the words about what they break.
 func (l *ledger) hold(by string, effects ...execution.Effect) string {
 	out := execution.Outcome{Effects: effects}
-	broken, err := l.book.Enforce(l, &out, by)
+	broken, err := l.enforcer.Enforce(l, &out, by)
 	must.Do(l.t, err)
 	if broken != nil {
 		return broken.Words

@@ -14,8 +14,8 @@ type side struct {
 
 // matcher pairs the rows of two sides.
 type matcher struct {
-	old, now side
-	telling  []int // columns in which the old rows differ: a currency that all have makes none alike
+	old, now        side
+	distinctColumns []int // columns in which the old rows differ: a currency that all have makes none alike
 }
 
 // matchRows returns for each row of a file the known row that it is, or -1.
@@ -30,7 +30,7 @@ func matchRows(known, file *Snapshot, extent Extent) []int {
 		if at := slices.Index(known.columns, name); at >= 0 {
 			old := known.cells[at]
 			if len(old) < 3 || slices.ContainsFunc(old, func(h uint64) bool { return h != old[0] }) {
-				m.telling = append(m.telling, len(m.old.cells))
+				m.distinctColumns = append(m.distinctColumns, len(m.old.cells))
 			}
 			m.old.cells, m.now.cells = append(m.old.cells, old), append(m.now.cells, file.cells[c])
 		}
@@ -129,7 +129,7 @@ func (m *matcher) pairEqual() {
 // similarity compares two rows: how many cells of the old one the other still has, of how many, and how many
 // differ.
 func (m *matcher) similarity(old, now int) (kept, had, differ int) {
-	for _, c := range m.telling {
+	for _, c := range m.distinctColumns {
 		before, after := m.old.cells[c][old], m.now.cells[c][now]
 		if before != 0 {
 			had++
@@ -204,7 +204,7 @@ func (m *matcher) pairEdited() (again bool) {
 	}
 
 	m.proposeByPosition(func(old, now int) { try(old, now, 0) })
-	for _, c := range m.telling {
+	for _, c := range m.distinctColumns {
 		m.proposeByHash(func(s *side, row int) uint64 { return s.sums[row] - s.cellWeight(c, row) }, try)
 		m.proposeByHash(func(s *side, row int) uint64 { return s.cells[c][row] }, try)
 	}

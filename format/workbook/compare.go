@@ -14,17 +14,17 @@ import (
 // updater compares the rows of a table with those of a sheet, by their keys. It is a format.RowWriter.
 type updater struct {
 	*Edits
-	book    Book
-	out     io.Writer
-	columns []format.Column
-	values  *format.Values
-	places  []int // of the columns on the sheet; 0 for one that it does not show
-	id      func(tuple []byte) (string, error)
-	old     map[string]oldRow // by id, until the table has named them
-	sums    int               // the last row that sums up others
-	notes   []string
-	closed  bool
-	err     error
+	book      Book
+	out       io.Writer
+	columns   []format.Column
+	values    *format.Values
+	positions []int // of the columns on the sheet; 0 for one that it does not show
+	id        func(tuple []byte) (string, error)
+	old       map[string]oldRow // by id, until the table has named them
+	sums      int               // the last row that sums up others
+	notes     []string
+	closed    bool
+	err       error
 }
 
 // oldRow is a row that the sheet has.
@@ -66,13 +66,13 @@ func (u *updater) readSheet(chosen int) error {
 func (u *updater) assignColumns(find func(name string) int) (err error) {
 	for _, c := range u.columns {
 		at := find(c.Name)
-		if u.places = append(u.places, at); at > 0 {
+		if u.positions = append(u.positions, at); at > 0 {
 			u.Columns[at] = c
 		}
 	}
 	for i, c := range u.columns {
-		if u.places[i] == 0 && !c.Key {
-			if u.places[i], err = u.addColumn(c); err != nil {
+		if u.positions[i] == 0 && !c.Key {
+			if u.positions[i], err = u.addColumn(c); err != nil {
 				return err
 			}
 		}
@@ -90,12 +90,12 @@ func (u *updater) recordRow(n int, cells []Cell) (bool, error) {
 		if !c.Key {
 			continue
 		}
-		cell := cellAt(cells, u.places[i])
+		cell := cellAt(cells, u.positions[i])
 		if cell.NoResult {
-			why := format.NewError(ErrNoResult, "the formula in %s has no result", formula.Cell(u.places[i], n))
-			return false, &format.Error{Line: n, Column: u.places[i], Name: c.Name, Err: why}
+			why := format.NewError(ErrNoResult, "the formula in %s has no result", formula.Cell(u.positions[i], n))
+			return false, &format.Error{Line: n, Column: u.positions[i], Name: c.Name, Err: why}
 		}
-		parts = append(parts, u.isoOf(u.places[i], cell))
+		parts = append(parts, u.isoOf(u.positions[i], cell))
 	}
 
 	id := strings.Join(parts, "\x00")
@@ -160,9 +160,9 @@ func (u *updater) compare(tuple, row []byte) error {
 		}
 		// A key that has been found is right as the sheet writes it.
 		same := found && old.cells != nil && u.columns[i].Key
-		cell := cellAt(old.cells, u.places[i])
-		if cell.Text = u.isoOf(u.places[i], cell); u.places[i] > 0 && !same && (old.cells == nil || !cell.Holds(enc)) {
-			cells[u.places[i]] = bytes.Clone(enc)
+		cell := cellAt(old.cells, u.positions[i])
+		if cell.Text = u.isoOf(u.positions[i], cell); u.positions[i] > 0 && !same && (old.cells == nil || !cell.Holds(enc)) {
+			cells[u.positions[i]] = bytes.Clone(enc)
 		}
 	}
 	switch u.Last = max(u.Last, old.number); {

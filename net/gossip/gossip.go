@@ -54,8 +54,8 @@ type Handler interface {
 
 // Member is a node that belongs to the network.
 type Member struct {
-	ID     peer.ID
-	Places []string // addresses, HOST:PORT each; none if the member connects to this node
+	ID        peer.ID
+	Addresses []string // addresses, HOST:PORT each; none if the member connects to this node
 }
 
 // Options configure a Net.
@@ -157,7 +157,7 @@ func (n *Net) SetMembers(now []Member) {
 		}
 		listed[is.ID] = true
 		if m := n.members[is.ID]; m != nil {
-			m.setAddresses(is.Places)
+			m.setAddresses(is.Addresses)
 			continue
 		}
 		m := n.newMember(is)

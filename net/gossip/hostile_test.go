@@ -20,7 +20,7 @@ func TestHostileStreams(t *testing.T) {
 	for i := range noise {
 		noise[i] = byte(rng.Uint32())
 	}
-	places := victim.member().Places
+	places := victim.member().Addresses
 	for name, data := range map[string][]byte{
 		"all ones": bytes.Repeat([]byte{0xff}, 100), "noise": noise, "an answer to nothing": head(3, kindAnswer, 1),
 		"a long ping": append(head(1000, kindPing, 1), noise[:1000]...),
@@ -92,7 +92,7 @@ func TestOneStreamEach(t *testing.T) {
 	victim.join(network, Limits{}, members(victim, bad))
 	var streams []peer.Stream
 	for range 10 {
-		s, err := bad.host.OpenTo(t.Context(), victim.host.ID(), victim.member().Places, directProtocol+network)
+		s, err := bad.host.OpenTo(t.Context(), victim.host.ID(), victim.member().Addresses, directProtocol+network)
 		must.Do(t, err)
 		must.Do(t, writeFrames(s, frame{kind: kindPing, number: 5}))
 		f, err := readFrame(s, victim.net.limits, kindAnswer, kindPong)

@@ -37,10 +37,10 @@ type member struct {
 	serving sync.Mutex // held while a stream of the member is served
 
 	sent, received atomic.Uint64
-	heard          atomic.Int64 // time of its last message, in nanoseconds since 1970
+	lastMessageAt  atomic.Int64 // time of its last message, in nanoseconds since 1970
 
 	mu        sync.Mutex
-	places    []string
+	addresses []string
 	connected bool
 	roundTrip time.Duration
 	number    uint64                 // number of the last request or ping
@@ -60,7 +60,7 @@ type answer struct {
 
 func (n *Net) newMember(is Member) *member {
 	m := &member{
-		net: n, id: is.ID, places: slices.Clone(is.Places), queue: newQueue(n.limits), account: newRateLimiter(n.limits, time.Now()),
+		net: n, id: is.ID, addresses: slices.Clone(is.Addresses), queue: newQueue(n.limits), account: newRateLimiter(n.limits, time.Now()),
 		wake: make(chan struct{}, 1), answers: make(chan struct{}, n.limits.Requests), asked: map[uint64]chan answer{},
 	}
 	m.ctx, m.leave = context.WithCancel(n.ctx)
@@ -70,8 +70,8 @@ func (n *Net) newMember(is Member) *member {
 // setAddresses replaces the addresses of the member.
 func (m *member) setAddresses(places []string) {
 	m.mu.Lock()
-	changed := !slices.Equal(m.places, places)
-	m.places = slices.Clone(places)
+	changed := !slices.Equal(m.addresses, places)
+	m.addresses = slices.Clone(places)
 	m.mu.Unlock()
 	if changed {
 		m.retryNow()
@@ -81,7 +81,7 @@ func (m *member) setAddresses(places []string) {
 func (m *member) currentAddresses() []string {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	return m.places
+	return m.addresses
 }
 
 func (m *member) isConnected() bool {
@@ -96,7 +96,7 @@ const presentFor = time.Second
 
 // isPresent reports whether the member is connected, and was so a moment ago.
 func (m *member) isPresent(now time.Time) bool {
-	return now.UnixNano()-m.heard.Load() < int64(presentFor) && m.isConnected()
+	return now.UnixNano()-m.lastMessageAt.Load() < int64(presentFor) && m.isConnected()
 }
 
 // retryNow retries to connect now.
@@ -113,7 +113,7 @@ func (m *member) state(now time.Time) State {
 	defer m.mu.Unlock()
 	return State{
 		ID: m.id, Connected: m.connected, RoundTrip: m.roundTrip, Score: score, MutedUntil: muted, In: m.received.Load(), Out: m.sent.Load(),
-		Silent: min(now.Sub(m.answered), now.Sub(time.Unix(0, m.heard.Load()))),
+		Silent: min(now.Sub(m.answered), now.Sub(time.Unix(0, m.lastMessageAt.Load()))),
 	}
 }
 

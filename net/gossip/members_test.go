@@ -161,7 +161,7 @@ func TestPresence(t *testing.T) {
 	now := time.Now()
 	heard := func(connected bool, since time.Duration) *member {
 		m := &member{connected: connected}
-		m.heard.Store(now.Add(-since).UnixNano())
+		m.lastMessageAt.Store(now.Add(-since).UnixNano())
 		return m
 	}
 	for name, c := range map[string]struct {

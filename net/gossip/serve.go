@@ -36,7 +36,7 @@ func (n *Net) receiveSpread(from peer.ID, data []byte) bool {
 // receive passes a message to the handler.
 func (m *member) receive(message []byte) Verdict {
 	m.received.Add(1)
-	m.heard.Store(time.Now().UnixNano())
+	m.lastMessageAt.Store(time.Now().UnixNano())
 	worth := m.net.handler.Receive(m.id, message)
 	m.score(worth)
 	return worth

@@ -151,7 +151,7 @@ func (n *node) member() Member {
 	for _, a := range n.host.Addresses() {
 		places = append(places, a.HostPort)
 	}
-	return Member{ID: n.host.ID(), Places: places}
+	return Member{ID: n.host.ID(), Addresses: places}
 }
 
 func members(nodes ...*node) []Member {

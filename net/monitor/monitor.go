@@ -162,10 +162,10 @@ func (m *Monitor) takeSample(ctx context.Context, w *watcher) {
 	m.latest = s
 
 	v := health.Of(s.Info)
-	w.speaks = w.speaks || settled || v.Green() && len(v.Warnings) == 0
+	w.isReporting = w.isReporting || settled || v.Green() && len(v.Warnings) == 0
 
 	halt := ""
-	if w.speaks {
+	if w.isReporting {
 		m.journal.logChanges(v)
 		if !v.Green() {
 			halt = "nothing can become final (" + string(v.State) + ")"

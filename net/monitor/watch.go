@@ -25,19 +25,19 @@ type watcher struct {
 	gate  *mempool.Gate
 	began time.Time
 
-	mu       sync.Mutex
-	speaks   bool           // the verdict goes to the log and the gate
-	running  bool           // the node has answered once
-	status   replica.Status // its last answer
-	names    map[key.Public]string
-	replaced map[key.Public]bool // keys of identities that have another one now
-	ranking  []consensus.Candidate
-	readAt   object.Hash // the block of the Directory that names and ranking are from
-	roll     *seenDelegates
-	lag      finalityTimer
-	chase    catchUpTimer
-	chases   map[string]catchUpTimer // of other nodes, by their ids
-	progress time.Time               // when something has last become final, or nothing has waited
+	mu          sync.Mutex
+	isReporting bool           // the verdict goes to the log and the gate
+	running     bool           // the node has answered once
+	status      replica.Status // its last answer
+	names       map[key.Public]string
+	replaced    map[key.Public]bool // keys of identities that have another one now
+	ranking     []consensus.Candidate
+	readAt      object.Hash // the block of the Directory that names and ranking are from
+	roll        *seenDelegates
+	lag         finalityTimer
+	chase       catchUpTimer
+	chases      map[string]catchUpTimer // of other nodes, by their ids
+	progress    time.Time               // when something has last become final, or nothing has waited
 }
 
 const (

@@ -26,15 +26,15 @@ type handshakeQueue struct {
 // pendingConn is a connection in a handshakeQueue.
 type pendingConn struct {
 	manet.Conn
-	all   *handshakeQueue
-	heard atomic.Bool // something has come
+	all         *handshakeQueue
+	hasReceived atomic.Bool // something has come
 }
 
 // Read implements net.Conn.
 func (c *pendingConn) Read(b []byte) (int, error) {
 	n, err := c.Conn.Read(b)
-	if n > 0 && !c.heard.Load() {
-		c.heard.Store(true)
+	if n > 0 && !c.hasReceived.Load() {
+		c.hasReceived.Store(true)
 	}
 	return n, err
 }
@@ -50,7 +50,7 @@ func (a *handshakeQueue) add(conn manet.Conn) *pendingConn {
 	var leaves *pendingConn
 	a.mu.Lock()
 	if len(a.conns) >= a.limit {
-		i := max(0, slices.IndexFunc(a.conns, func(c *pendingConn) bool { return !c.heard.Load() }))
+		i := max(0, slices.IndexFunc(a.conns, func(c *pendingConn) bool { return !c.hasReceived.Load() }))
 		leaves = a.conns[i]
 		a.conns = slices.Delete(a.conns, i, i+1)
 	}

@@ -38,7 +38,7 @@ func TestProducerFallsSilent(t *testing.T) {
 		end := make(chan struct{})
 		t.Cleanup(func() { close(end) })
 		silent := w.member("d3")
-		silent.lies.tell(nil, func(to string, from repo.Source) repo.Source {
+		silent.lies.setLie(nil, func(to string, from repo.Source) repo.Source {
 			if to == "d0" {
 				return from
 			}

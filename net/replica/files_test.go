@@ -231,7 +231,7 @@ func TestFilesNobodyElseHas(t *testing.T) {
 		author, liar := w.member("d0").clone("d0"), w.member("d3")
 		f := commitFile(t, author, "a.png", picture(1))
 		must.Do(t, (statemachine.Machine{Repo: liar.repo}).TakeFiles(t.Context(), repo.AsRemote(author).Objects(), []object.FileRef{f}))
-		liar.lies.tell(nil, func(_ string, from repo.Source) repo.Source { return withholdingSource{from, f.Hash} })
+		liar.lies.setLie(nil, func(_ string, from repo.Source) repo.Source { return withholdingSource{from, f.Hash} })
 		pushed := make(chan error, 1)
 		go func() { pushed <- liar.merge(t.Context(), author) }()
 		for i := range 5 {
@@ -247,7 +247,7 @@ func TestFilesNobodyElseHas(t *testing.T) {
 				t.Errorf("%s takes a file for final that one delegate has: %+v", name, tables)
 			}
 		}
-		liar.lies.tell(nil, nil)
+		liar.lies.setLie(nil, nil)
 		must.Do(t, <-pushed)
 		liar.stop()
 		for _, name := range w.names[:3] {

@@ -20,12 +20,12 @@ import (
 // liar manipulates the blocks and objects that a delegate sends to others, without the knowledge of its
 // engine. The zero liar is honest.
 type liar struct {
-	mu    sync.Mutex
-	lie   lie
-	serve func(to string, from repo.Source) repo.Source
-	told  int                              // number of lies
-	bent  map[object.Hash]*consensus.Block // manipulated blocks by the ids of the honest ones
-	data  map[object.Hash][]byte           // contents of manipulated blocks
+	mu       sync.Mutex
+	lie      lie
+	serve    func(to string, from repo.Source) repo.Source
+	lieCount int                              // number of lies
+	bent     map[object.Hash]*consensus.Block // manipulated blocks by the ids of the honest ones
+	data     map[object.Hash][]byte           // contents of manipulated blocks
 }
 
 // lie manipulates a block.
@@ -40,16 +40,16 @@ type contentReply struct {
 	by       key.Public
 }
 
-func (l *liar) tell(x lie, serve func(string, repo.Source) repo.Source) {
+func (l *liar) setLie(x lie, serve func(string, repo.Source) repo.Source) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.lie, l.serve, l.told = x, serve, 0
+	l.lie, l.serve, l.lieCount = x, serve, 0
 }
 
 func (l *liar) lies() int {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.told
+	return l.lieCount
 }
 
 // bend manipulates a message of the engine. The node's loop calls it.
@@ -112,7 +112,7 @@ func (l *liar) make(m *member, b *consensus.Block) {
 	if !x.withheld {
 		l.data[bent.ID] = x.data
 	}
-	l.told++
+	l.lieCount++
 }
 
 // remote returns the copy of the repository that a node gets from the liar.
@@ -122,7 +122,7 @@ func (l *liar) remote(to string, r repo.Remote) repo.Remote {
 	if l.serve == nil {
 		return r
 	}
-	l.told++
+	l.lieCount++
 	return sourceRemote{r, l.serve(to, r.Objects())}
 }
 
@@ -203,7 +203,7 @@ func TestLyingDelegate(t *testing.T) {
 			for _, m := range w.nodes { // so that all nodes connect again
 				must.Do(t, m.node.awaitInLoop(t.Context(), func() { m.node.remotes.close() }))
 			}
-			bad.lies.tell(c.lie, c.serve)
+			bad.lies.setLie(c.lie, c.serve)
 			done := make(chan error, 1)
 			go func() {
 				done <- bad.node.Do(t.Context(), bad.repo, func(r *repo.Repo) error {
@@ -217,7 +217,7 @@ func TestLyingDelegate(t *testing.T) {
 			for _, name := range []string{"d0", "d1", "d2"} {
 				must.Become(t, name+" goes on: "+c.name, func() bool { return w.member(name).rows() == rows })
 			}
-			bad.lies.tell(nil, nil)
+			bad.lies.setLie(nil, nil)
 			must.Do(t, <-done)
 			w.agree(rows)
 		}

@@ -22,7 +22,7 @@ import (
 type Client struct {
 	path   string // of the socket
 	caller Caller
-	tell   Notes
+	notes  Notes
 
 	mu     sync.Mutex
 	closed bool
@@ -35,7 +35,7 @@ var _ repo.API = (*Client)(nil)
 // ErrNoServer unless a server of this user answers in time and speaks this version of the protocol; the
 // caller can then open the repository itself. The caller closes the client.
 func Dial(ctx context.Context, repository string, caller Caller, tell Notes) (*Client, error) {
-	c := &Client{path: filepath.Join(repository, SocketFile), caller: caller, tell: tell}
+	c := &Client{path: filepath.Join(repository, SocketFile), caller: caller, notes: tell}
 	first, err := c.connect(ctx)
 	if err != nil {
 		return nil, cmp.Or(ctx.Err(), fmt.Errorf("%w: %w", ErrNoServer, err))
@@ -304,17 +304,17 @@ func (e *clientCall) handleNote(payload []byte) error {
 	if err := decode(payload, &n); err != nil {
 		return err
 	}
-	if n.Waiting != nil && e.client.tell.Waiting != nil {
-		e.client.tell.Waiting(*n.Waiting)
+	if n.Waiting != nil && e.client.notes.Waiting != nil {
+		e.client.notes.Waiting(*n.Waiting)
 	}
-	if n.Progress != nil && e.client.tell.Progress != nil {
-		e.client.tell.Progress(*n.Progress)
+	if n.Progress != nil && e.client.notes.Progress != nil {
+		e.client.notes.Progress(*n.Progress)
 	}
-	if n.Note != nil && e.client.tell.Note != nil {
-		e.client.tell.Note(*n.Note)
+	if n.Note != nil && e.client.notes.Note != nil {
+		e.client.notes.Note(*n.Note)
 	}
-	if n.Detail != nil && e.client.tell.Detail != nil {
-		e.client.tell.Detail(*n.Detail)
+	if n.Detail != nil && e.client.notes.Detail != nil {
+		e.client.notes.Detail(*n.Detail)
 	}
 	return nil
 }

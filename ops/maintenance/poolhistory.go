@@ -30,7 +30,7 @@ type poolHistory struct {
 type poolWrite struct {
 	id     string
 	before wal.Position // where it has found the pool
-	place  wal.Position // where it has left the pool
+	after  wal.Position // where it has left the pool
 }
 
 func (h *poolHistory) folder() string { return path.Join(plumbing.PoolsFolder, h.name.File()) }
@@ -81,9 +81,9 @@ func (h *poolHistory) addOlder(e oplog.Entry, ch oplog.Change, moved bool) {
 	case h.ended:
 	case e.Verb == repairOperation && last < 0:
 		h.repaired = true
-	case json.Unmarshal(ch.After, &s.place) != nil, last >= 0 && s.place.File > h.files[last][0].place.File:
+	case json.Unmarshal(ch.After, &s.after) != nil, last >= 0 && s.after.File > h.files[last][0].after.File:
 		h.ended = true
-	case last >= 0 && s.place.File == h.files[last][0].place.File:
+	case last >= 0 && s.after.File == h.files[last][0].after.File:
 		h.files[last] = append(h.files[last], s)
 	default:
 		h.files = append(h.files, []poolWrite{s})
@@ -137,13 +137,13 @@ func (b *poolBackup) includes(ctx context.Context, s poolWrite) bool {
 // sharedPrefix returns as much of a pool's file as the backup is known to share, nil if that is nothing.
 func (b *poolBackup) sharedPrefix(ctx context.Context, t *poolHistory, steps []poolWrite) []byte {
 	j := b.journal(t)
-	data, err := j.Read(steps[0].place.File)
+	data, err := j.Read(steps[0].after.File)
 	if err != nil {
 		return nil
 	}
 	sound := intactBytes(data)
 	for _, s := range steps {
-		if n := s.place.LengthBytes; n > 0 && n <= int64(sound) && b.includes(ctx, s) {
+		if n := s.after.LengthBytes; n > 0 && n <= int64(sound) && b.includes(ctx, s) {
 			return data[:n:n]
 		}
 	}

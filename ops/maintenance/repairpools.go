@@ -47,7 +47,7 @@ func (rj *repairJob) restorePoolFiles(ctx context.Context) (err error) {
 			return err
 		}
 		for i, steps := range t.files {
-			at := steps[0].place
+			at := steps[0].after
 			isCurrent := i == 0 && !t.repaired && !slices.ContainsFunc(files, func(n uint64) bool { return n > at.File })
 			if !isCurrent && !slices.Contains(files, at.File) { // older files are removed on purpose
 				continue
@@ -90,7 +90,7 @@ func (rj *repairJob) restoreLostWork(ctx context.Context) error {
 }
 
 func (rj *repairJob) lostIn(ctx context.Context, t *poolHistory) error {
-	j, at := rj.repo.PendingJournal(t.name), t.files[0][0].place
+	j, at := rj.repo.PendingJournal(t.name), t.files[0][0].after
 	n, now, err := j.Newest()
 	if n < at.File { // which is not the pool, but what it was earlier
 		now = nil
@@ -135,7 +135,7 @@ func (rj *repairJob) reportSuperseded(ctx context.Context, t *poolHistory) {
 		}
 		for i, steps := range t.files[1:] {
 			next := t.files[i][len(t.files[i])-1] // which has found less than the backup has
-			at := slices.IndexFunc(steps, func(s poolWrite) bool { return s.place == c.Position })
+			at := slices.IndexFunc(steps, func(s poolWrite) bool { return s.after == c.Position })
 			if at >= 0 && next.before.LengthBytes < c.Position.LengthBytes && b.includes(ctx, steps[at]) {
 				rj.reportf("%s: not restored, since newer work has taken its place%s", t.folder(), b.describePending(t))
 			}
@@ -162,7 +162,7 @@ const damagedEnding = ".damaged"
 
 // patch returns the most that a backup can make of a file: its own beginning, and what is here behind that.
 func (rj *repairJob) patch(ctx context.Context, t *poolHistory, steps []poolWrite) (best patchedFile, err error) {
-	at := steps[0].place
+	at := steps[0].after
 	name := rj.repo.PendingJournal(t.name).Name(at.File)
 	here, err := util.ReadFile(rj.repo.FS, name)
 	if errors.Is(err, os.ErrNotExist) {

@@ -14,9 +14,9 @@ import (
 // distant is a remote whose objects are slow to get one by one. It records the requests to prefetch.
 type distant struct {
 	repo.Remote
-	before func() // called when it is told
-	err    error
-	told   *[][]object.Hash
+	before   func() // called when it is told
+	err      error
+	gathered *[][]object.Hash
 }
 
 type distantSource struct {
@@ -27,7 +27,7 @@ type distantSource struct {
 func (d distant) Objects() repo.Source { return distantSource{d.Remote.Objects(), d} }
 
 func (s distantSource) Gather(ctx context.Context, walk repo.Walk) error {
-	*s.d.told = append(*s.d.told, walk.Heads)
+	*s.d.gathered = append(*s.d.gathered, walk.Heads)
 	s.d.before()
 	if _, err := walk.Known(ctx, walk.Heads[0]); err != nil {
 		return err
@@ -45,7 +45,7 @@ func TestSlowRemotesAreToldBeforehand(t *testing.T) {
 	_, err := up.CreateTag(ctx, "v1", "", "first")
 	must.Do(t, err)
 	dialled := ""
-	d := distant{told: &[][]object.Hash{}, before: func() {}}
+	d := distant{gathered: &[][]object.Hash{}, before: func() {}}
 	opts := w.Options("bob", "bobs")
 	opts.Dial = func(ctx context.Context, address string) (repo.Remote, error) {
 		dialled = address
@@ -65,7 +65,7 @@ func TestSlowRemotesAreToldBeforehand(t *testing.T) {
 		t.Errorf("after a fetch that failed: %v", err)
 	}
 	d.err = nil
-	*d.told = nil
+	*d.gathered = nil
 	free := false
 	d.before = func() {
 		if free {
@@ -82,7 +82,7 @@ func TestSlowRemotesAreToldBeforehand(t *testing.T) {
 		t.Errorf("fetched %+v; the lock was free: %v", f, free)
 	}
 	// One prefetch before the lock, one under it, and one for the tag object.
-	if told := *d.told; len(told) != 3 || told[0][0] != repotest.Head(t, up) || told[2][0] != f.Tags[0].Object {
+	if told := *d.gathered; len(told) != 3 || told[0][0] != repotest.Head(t, up) || told[2][0] != f.Tags[0].Object {
 		t.Errorf("told %v", told)
 	}
 	repotest.Sound(t, bobs)

@@ -47,14 +47,14 @@ func newTeam(t *testing.T, writers ...string) *team {
 	w := newOwner(t)
 	repotest.Put(t, w.ada, "a", "n", 1)
 
-	must.Do(t, sharedfolder.Move(t.Context(), w.ada.Inside(), w.place()))
+	must.Do(t, sharedfolder.Move(t.Context(), w.ada.Inside(), w.destination()))
 	for _, name := range writers {
 		w.add(name, directory.Write)
 	}
 	return w
 }
 
-func (w *team) place() sharedfolder.Destination {
+func (w *team) destination() sharedfolder.Destination {
 	return sharedfolder.Destination{Address: "place", Remote: "origin", Files: w.Paths["place"]}
 }
 
@@ -312,12 +312,12 @@ func TestAMoveThatWasInterruptedGoesOn(t *testing.T) {
 	w.duplicate()
 
 	other := w.Init("other", "ada")
-	if err := sharedfolder.Move(t.Context(), other.Inside(), w.place()); !errors.Is(err, repo.ErrExists) {
+	if err := sharedfolder.Move(t.Context(), other.Inside(), w.destination()); !errors.Is(err, repo.ErrExists) {
 		t.Errorf("another repository takes the place: %v", err)
 	}
 
 	repotest.Put(t, w.ada, "a", "n", 1)
-	must.Do(t, sharedfolder.Move(t.Context(), w.ada.Inside(), w.place()))
+	must.Do(t, sharedfolder.Move(t.Context(), w.ada.Inside(), w.destination()))
 	w.push(w.ada)
 	repotest.WantField(t, w.open("place", "ada"), "a", "n", "1")
 }

@@ -113,7 +113,7 @@ func (j *job) runTask(ctx context.Context, t task) error {
 		return errors.Join(fmt.Errorf("%s: %w", j.Source, err), j.saveState())
 	}
 
-	report := Report{Job: j.name, ID: t.id, Place: t.place, Source: j.Source, Outcome: Done}
+	report := Report{Job: j.name, ID: t.id, Place: t.position, Source: j.Source, Outcome: Done}
 	if failed != nil {
 		replyCall, report.Outcome, report.Error = j.failure, Failed, failed.Error()
 		if line, err = j.answerLine(ctx, replyCall, t, "@error", failed.words); err != nil && !errors.As(err, &failed) {
@@ -125,7 +125,7 @@ func (j *job) runTask(ctx context.Context, t task) error {
 	}
 
 	if line != "" {
-		j.Answers = append(j.Answers, answer{ID: t.id, Place: t.place, Call: replyCall.String(), Line: line})
+		j.Answers = append(j.Answers, answer{ID: t.id, Place: t.position, Call: replyCall.String(), Line: line})
 	}
 	t.pass()
 	j.Failing = time.Time{}

@@ -31,10 +31,10 @@ const (
 type task struct {
 	// id is the same at every try. That of an event names its call, and not its block: the block changes when
 	// a push merges it.
-	id     string
-	place  string // of an event, in its block
-	time   time.Time
-	values values
+	id       string
+	position string // of an event, in its block
+	time     time.Time
+	values   values
 
 	isWanted bool   // by the job's when
 	pass     func() // moves the state past it
@@ -157,8 +157,8 @@ func (j *job) tasksOf(ctx context.Context, events []repo.TracedEvent) (tasks []t
 
 		call := fmt.Sprintf("%s.%d.", e.Transaction.Batch, e.Transaction.Index)
 		t := j.newTask(call+strconv.Itoa(ofCall), e.Time)
-		t.place, _, _ = strings.Cut(e.Place, "-")
-		t.values["@place"] = t.place
+		t.position, _, _ = strings.Cut(e.Place, "-")
+		t.values["@place"] = t.position
 		t.values.addEvent(e, offered)
 		t.isWanted = j.wants(t.values) && !slices.Contains(j.Done, t.id)
 

@@ -144,8 +144,8 @@ func (h transferHost) Create(ctx context.Context, from, name string, source repo
 		return fmt.Errorf("peers %w", transfer.ErrNoCreator)
 	}
 
-	h.d.merging.Add(1) // a daemon that stops waits for it as for a push
-	defer h.d.merging.Add(-1)
+	h.d.activeMerges.Add(1) // a daemon that stops waits for it as for a push
+	defer h.d.activeMerges.Add(-1)
 	defer markAnswerPending(ctx)
 	return creator.Create(ctx, who, name, source)
 }

@@ -80,9 +80,9 @@ type Daemon struct {
 	present      connTracker
 	unlock       func()
 
-	ready   atomic.Bool
-	talking atomic.Int64 // conversations
-	merging atomic.Int64
+	ready               atomic.Bool
+	activeConversations atomic.Int64 // conversations
+	activeMerges        atomic.Int64
 
 	mu      sync.Mutex
 	streams map[*trackedStream]bool
@@ -269,8 +269,8 @@ func (d *Daemon) serveStream(ctx context.Context, from peer.ID, stream peer.Stre
 		_ = stream.Reset()
 		return
 	}
-	d.talking.Add(1)
-	defer d.talking.Add(-1)
+	d.activeConversations.Add(1)
+	defer d.activeConversations.Add(-1)
 	w := d.trackStream(stream)
 	defer d.untrackStream(w)
 	ctx, leave := d.trackPeerAccess(withPeer(ctx, from), stream)
@@ -345,7 +345,7 @@ func (d *Daemon) Stop(ctx context.Context) error {
 		return nil
 	}
 	d.notifyManager(stateStopping)
-	d.log.Info("stopping", "conversations", d.talking.Load(), "merges", d.merging.Load())
+	d.log.Info("stopping", "conversations", d.activeConversations.Load(), "merges", d.activeMerges.Load())
 	var stopping sync.WaitGroup
 	if d.sockets != nil {
 		stopping.Go(d.sockets.stop)

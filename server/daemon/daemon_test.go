@@ -360,7 +360,7 @@ func pushing(w *world, change func(*Options)) (d *Daemon, pushed chan error, rel
 		_, err := clone.Push(context.WithoutCancel(w.t.Context()), repo.PushRequest{})
 		pushed <- err
 	}()
-	must.Become(w.t, "the merge begins", func() bool { return d.merging.Load() > 0 })
+	must.Become(w.t, "the merge begins", func() bool { return d.activeMerges.Load() > 0 })
 	return d, pushed, release
 }
 

@@ -73,7 +73,7 @@ func (d *Daemon) drain(ctx context.Context) {
 	defer cancel()
 	tick := time.NewTicker(drainEvery)
 	defer tick.Stop()
-	for d.merging.Load() > 0 || d.hasActiveStream() {
+	for d.activeMerges.Load() > 0 || d.hasActiveStream() {
 		select {
 		case <-ctx.Done():
 			return

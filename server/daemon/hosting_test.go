@@ -12,13 +12,13 @@ import (
 
 // changeRecorder is a service that passes on what it hears, and then has a bug.
 type changeRecorder struct {
-	heard chan string
-	ended bool
+	changes chan string
+	ended   bool
 }
 
 func (s *changeRecorder) Start(host service.Host) error {
 	host.OnChange(func(_ context.Context, repository string) {
-		s.heard <- repository
+		s.changes <- repository
 		panic("a bug of a service")
 	})
 	host.Go(func(ctx context.Context) {
@@ -32,7 +32,7 @@ func TestServicesHearOfChanges(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	w.init("team/a")
-	s := &changeRecorder{heard: make(chan string, 16)}
+	s := &changeRecorder{changes: make(chan string, 16)}
 	d := w.start(func(o *Options) { o.Settings.Services = append(o.Settings.Services, s) })
 	clone, err := w.clone(d, "ada", "team/a")
 	must.Do(t, err)
@@ -41,7 +41,7 @@ func TestServicesHearOfChanges(t *testing.T) {
 		repotest.Put(t, clone, row, "n", 1)
 		_, err = clone.Push(t.Context(), repo.PushRequest{})
 		must.Do(t, err)
-		if got := <-s.heard; got != "team/a" {
+		if got := <-s.changes; got != "team/a" {
 			t.Errorf("it has heard of %q", got)
 		}
 	}

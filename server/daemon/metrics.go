@@ -59,9 +59,9 @@ func newMetrics(d *Daemon) *metrics {
 	}
 	m.registry.MustRegister(
 		gauge("aergo_peers", "Peers that are connected.", func() int { return len(d.peers.Peers()) }),
-		gauge("aergo_conversations", "Conversations in progress.", func() int { return int(d.talking.Load()) }),
+		gauge("aergo_conversations", "Conversations in progress.", func() int { return int(d.activeConversations.Load()) }),
 		gauge("aergo_postgres_connections", "Clients of Postgres that have logged in.", d.postgresConnections),
-		gauge("aergo_merging", "Merges in progress or waiting.", func() int { return int(d.merging.Load()) }),
+		gauge("aergo_merging", "Merges in progress or waiting.", func() int { return int(d.activeMerges.Load()) }),
 		gauge("aergo_open_repositories", "Repositories that are open.", func() int { return len(d.repositories.Open()) }),
 		&ledgerCollector{d: d,
 			height: prometheus.NewDesc("aergo_branch_height",

@@ -346,7 +346,7 @@ func (m *membership) gossipMembers() []gossip.Member {
 	defer m.mu.Unlock()
 	var all []gossip.Member
 	for id, at := range m.members {
-		all = append(all, gossip.Member{ID: id, Places: at.hostPorts})
+		all = append(all, gossip.Member{ID: id, Addresses: at.hostPorts})
 	}
 	return all
 }

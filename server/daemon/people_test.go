@@ -149,7 +149,7 @@ func TestWhoLeavesIsOutEverywhere(t *testing.T) {
 	}
 
 	must.Become(t, "ben's idle connections are cut", func() bool {
-		return c.d.present.count() == 1 && c.d.talking.Load() == 0 && c.d.postgresConnections() == 1
+		return c.d.present.count() == 1 && c.d.activeConversations.Load() == 0 && c.d.postgresConnections() == 1
 	})
 	if got, others := sql.ask("SELECT 1"), staying.ask("SELECT 1"); got != "28P01" || others != "[1]" {
 		t.Errorf("ben is answered %s, and cyd %s", got, others)

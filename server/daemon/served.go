@@ -137,10 +137,10 @@ func (s servedRepo) Objects() repo.Source { return objectSource{s} }
 
 // Merge implements transfer.Repository.
 func (s servedRepo) Merge(ctx context.Context, from repo.Source, req repo.RemoteMerge) (out repo.RemoteMergeResult, err error) {
-	s.d.merging.Add(1)
+	s.d.activeMerges.Add(1)
 	defer func() {
 		markAnswerPending(ctx) // first, so that a daemon that stops sees one or the other
-		s.d.merging.Add(-1)
+		s.d.activeMerges.Add(-1)
 	}()
 	began := time.Now()
 	pusher := peerOf(ctx)

@@ -59,8 +59,8 @@ func TestLongManySessions(t *testing.T) {
 	var memory runtime.MemStats
 	runtime.ReadMemStats(&memory)
 	t.Logf("%d sessions after %v, the daemon has %d; both sides take %d MiB",
-		len(open), time.Since(began).Round(time.Millisecond), d.talking.Load(), memory.Sys>>20)
-	if got := d.talking.Load(); got < peers*each {
+		len(open), time.Since(began).Round(time.Millisecond), d.activeConversations.Load(), memory.Sys>>20)
+	if got := d.activeConversations.Load(); got < peers*each {
 		t.Errorf("%d sessions are open", got)
 	}
 	began = time.Now()

@@ -42,8 +42,8 @@ func (s *Service) Reserve(person string) (done func(), err error) {
 func (s *Service) addPending(person string, change int) int {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.making[person] += change
-	return s.making[person]
+	s.creations[person] += change
+	return s.creations[person]
 }
 
 // Creator returns who asked the host to make the repository in a folder, or "" if it was made in another way.

@@ -42,9 +42,9 @@ type Service struct {
 	rules     []rule
 	hostBytes int64
 
-	mu     sync.Mutex
-	usage  map[string]usage // by the repository's name
-	making map[string]int   // repositories that are under way, by who makes them
+	mu        sync.Mutex
+	usage     map[string]usage // by the repository's name
+	creations map[string]int   // repositories that are under way, by who makes them
 }
 
 // rule is the quota of the repositories whose names match a pattern, or of all if that is empty.
@@ -103,7 +103,7 @@ func (s *Service) Check() (err error) {
 
 // Start implements service.Service.
 func (s *Service) Start(host service.Host) error {
-	s.host, s.usage, s.making = host, map[string]usage{}, map[string]int{}
+	s.host, s.usage, s.creations = host, map[string]usage{}, map[string]int{}
 	if err := s.Check(); err != nil || !s.countsBytes() {
 		return err
 	}

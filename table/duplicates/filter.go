@@ -9,7 +9,7 @@ import "hash/maphash"
 // that they pay.
 type Filter struct {
 	seed    maphash.Seed
-	places  []uint64 // hashes, whose lowest bit says twice; 0 is a free place
+	slots   []uint64 // hashes, whose lowest bit says twice; 0 is a free place
 	count   int
 	repeats bool // some key was added twice
 }
@@ -22,9 +22,9 @@ func (f *Filter) hash(key []byte) uint64 { return maphash.Bytes(f.seed, key)&^1 
 
 // findSlot returns where a hash is, or the free place for it. There are places.
 func (f *Filter) findSlot(hash uint64) int {
-	mask := len(f.places) - 1
+	mask := len(f.slots) - 1
 	at := int(hash>>1) & mask
-	for f.places[at] != 0 && f.places[at]&^1 != hash {
+	for f.slots[at] != 0 && f.slots[at]&^1 != hash {
 		at = (at + 1) & mask
 	}
 	return at
@@ -32,30 +32,30 @@ func (f *Filter) findSlot(hash uint64) int {
 
 // Add adds a key.
 func (f *Filter) Add(key []byte) {
-	if 3*(f.count+1) > 2*len(f.places) {
+	if 3*(f.count+1) > 2*len(f.slots) {
 		f.grow()
 	}
 	hash := f.hash(key)
-	if at := f.findSlot(hash); f.places[at] == 0 {
-		f.places[at] = hash
+	if at := f.findSlot(hash); f.slots[at] == 0 {
+		f.slots[at] = hash
 		f.count++
 	} else {
-		f.places[at] |= 1
+		f.slots[at] |= 1
 		f.repeats = true
 	}
 }
 
 // MayBeDuplicate reports whether a key may have been added twice.
 func (f *Filter) MayBeDuplicate(key []byte) bool {
-	return f.repeats && f.places[f.findSlot(f.hash(key))]&1 == 1
+	return f.repeats && f.slots[f.findSlot(f.hash(key))]&1 == 1
 }
 
 func (f *Filter) grow() {
-	old := f.places
-	f.places = make([]uint64, max(64, 2*len(old)))
+	old := f.slots
+	f.slots = make([]uint64, max(64, 2*len(old)))
 	for _, p := range old {
 		if p != 0 {
-			f.places[f.findSlot(p&^1)] = p
+			f.slots[f.findSlot(p&^1)] = p
 		}
 	}
 }

@@ -29,10 +29,10 @@ type source struct {
 	store   string // the folder with git's own files
 	shallow bool
 
-	objects *exec.Cmd // prints the objects that it is asked for
-	ask     io.WriteCloser
-	told    *bufio.Reader
-	fault   bytes.Buffer
+	objects  *exec.Cmd // prints the objects that it is asked for
+	requests io.WriteCloser
+	answers  *bufio.Reader
+	fault    bytes.Buffer
 }
 
 // open returns the git repository in a folder, or a copy of one that is elsewhere or in a bundle.
@@ -120,10 +120,10 @@ func (s *source) object(name string) (id string, data []byte, err error) {
 			return "", nil, err
 		}
 	}
-	if _, err := fmt.Fprintln(s.ask, name); err != nil {
+	if _, err := fmt.Fprintln(s.requests, name); err != nil {
 		return "", nil, s.exitError(err)
 	}
-	line, err := s.told.ReadString('\n')
+	line, err := s.answers.ReadString('\n')
 	if err != nil {
 		return "", nil, s.exitError(err)
 	}
@@ -136,7 +136,7 @@ func (s *source) object(name string) (id string, data []byte, err error) {
 		return "", nil, fmt.Errorf("%w: cat-file prints %q", ErrGit, line)
 	}
 	data = make([]byte, size+1) // with the line's end
-	if _, err := io.ReadFull(s.told, data); err != nil {
+	if _, err := io.ReadFull(s.answers, data); err != nil {
 		return "", nil, s.exitError(err)
 	}
 	return f[0], data[:size], nil
@@ -156,7 +156,7 @@ func (s *source) openObjects() error {
 	if err := cmd.Start(); err != nil {
 		return fmt.Errorf("%w: %w", ErrGit, err)
 	}
-	s.objects, s.ask, s.told = cmd, ask, bufio.NewReaderSize(told, 1<<20)
+	s.objects, s.requests, s.answers = cmd, ask, bufio.NewReaderSize(told, 1<<20)
 	return nil
 }
 
@@ -168,7 +168,7 @@ func (s *source) exitError(err error) error {
 
 func (s *source) closeObjects() {
 	if s.objects != nil {
-		_ = s.ask.Close()
+		_ = s.requests.Close()
 		_ = s.objects.Wait() // whatever it says, all has been read that was to be
 		s.objects = nil
 	}

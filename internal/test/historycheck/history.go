@@ -110,7 +110,7 @@ func Play(subject func() Subject, seed uint64, opts Options) (Result, error) {
 		}
 	}
 	var told []string
-	for _, step := range h.told {
+	for _, step := range h.transcript {
 		told = append(told, step())
 	}
 	return h.Result, fmt.Errorf("history %d, %+v: %s: %s\n%s", seed, opts, f.kind, f.words, strings.Join(told, "\n"))
@@ -127,14 +127,14 @@ type branch struct {
 type history struct {
 	Options
 	Result
-	subject Subject
-	log     actLog
-	heads   []*branch // by person
-	txs     int
-	givenUp map[int]bool    // by anybody
-	choices map[int]bool    // that choose whether a row is there
-	told    []func() string // the steps, in words
-	judged  map[cellHistory]verdict
+	subject    Subject
+	log        actLog
+	heads      []*branch // by person
+	txs        int
+	givenUp    map[int]bool    // by anybody
+	choices    map[int]bool    // that choose whether a row is there
+	transcript []func() string // the steps, in words
+	judged     map[cellHistory]verdict
 }
 
 func play(subject Subject, people int, plan []step, opts Options) (*history, *fault) {
@@ -252,7 +252,7 @@ func (h *history) branchOf(v *View, knows set) *branch {
 
 func (h *history) move(person int, to *View, knows set, format string, args ...any) *branch {
 	h.heads[person] = h.branchOf(to, knows)
-	h.told = append(h.told, func() string { return fmt.Sprintf("%d %-44s %v", person, fmt.Sprintf(format, args...), to) })
+	h.transcript = append(h.transcript, func() string { return fmt.Sprintf("%d %-44s %v", person, fmt.Sprintf(format, args...), to) })
 	return h.heads[person]
 }
 

@@ -37,7 +37,7 @@ func decide(s State, tx *Tx, settled settlement) decision {
 	}
 	if len(ops) == 1 && ops[0].Kind == Put && !ops[0].Exact && !ops[0].Force {
 		d.Verdict, d.Failure, d.After = converge(s, &ops[0])
-		d.place(places)
+		d.renumber(places)
 		return d
 	}
 	after := s.clone()
@@ -55,12 +55,12 @@ func decide(s State, tx *Tx, settled settlement) decision {
 	default:
 		d.Verdict = Excluded
 	}
-	d.place(places)
+	d.renumber(places)
 	return d
 }
 
-// place turns the number of the failing operation into that of the signed transaction.
-func (d *decision) place(places []int) {
+// renumber turns the number of the failing operation into that of the signed transaction.
+func (d *decision) renumber(places []int) {
 	if d.Failure != nil {
 		d.Failure.Op = places[d.Failure.Op]
 	}

@@ -16,7 +16,7 @@ import (
 	"aergo/repo/store/bucket"
 )
 
-func placeIn(url, path string) string {
+func locationIn(url, path string) string {
 	return bucket.Address{Bucket: objectstore.Bucket, Path: path, Endpoint: url}.String()
 }
 
@@ -37,7 +37,7 @@ func versionAt(t testing.TB, url, path string) int {
 func TestTwoPlaces(t *testing.T) {
 	objectstore.Each(t, func(t *testing.T, url string) {
 		ctx, more := t.Context(), objectstore.New(t)
-		first, second := placeIn(url, "one"), placeIn(more.URL, "two")
+		first, second := locationIn(url, "one"), locationIn(more.URL, "two")
 		old, long := strings.Repeat("old", 1<<20), strings.Repeat("new", 1<<20)
 		here := reaching(t, first)
 		write(t, here, "old", old)
@@ -101,19 +101,19 @@ func TestPlacesThatAreTaken(t *testing.T) {
 	ctx := t.Context()
 	var all [2]*bucket.FS
 	for i, path := range []string{"one", "other"} {
-		all[i] = reaching(t, placeIn(s.URL, path))
+		all[i] = reaching(t, locationIn(s.URL, path))
 		write(t, all[i], "file", path)
 		must.Do(t, sync1(all[i], "file"))
 	}
 	for _, path := range []string{"one", "other"} {
-		if _, err := all[0].Extend(ctx, placeIn(s.URL, path)); !errors.Is(err, bucket.ErrOccupied) {
+		if _, err := all[0].Extend(ctx, locationIn(s.URL, path)); !errors.Is(err, bucket.ErrOccupied) {
 			t.Errorf("%s is taken: %v", path, err)
 		}
 	}
-	if got := read(t, reaching(t, placeIn(s.URL, "other")), "file"); got != "other" {
+	if got := read(t, reaching(t, locationIn(s.URL, "other")), "file"); got != "other" {
 		t.Errorf("the other folder has %q", got)
 	}
-	if _, err := reaching(t, placeIn(s.URL, "absent")).Extend(ctx, placeIn(s.URL, "more")); !errors.Is(err, bucket.ErrAddress) {
+	if _, err := reaching(t, locationIn(s.URL, "absent")).Extend(ctx, locationIn(s.URL, "more")); !errors.Is(err, bucket.ErrAddress) {
 		t.Errorf("a folder that is not there: %v", err)
 	}
 
@@ -122,17 +122,17 @@ func TestPlacesThatAreTaken(t *testing.T) {
 	way := objectstore.NewProxy(t, s.URL, func(_ int, r *http.Request) objectstore.Fault {
 		return objectstore.Fault{Lost: deaf.Load() && r.Method == http.MethodPut}
 	})
-	one := reaching(t, placeIn(way.URL, "one"))
+	one := reaching(t, locationIn(way.URL, "one"))
 	must.Do(t, one.Refresh(ctx))
 	deaf.Store(true)
-	if _, err := one.Extend(ctx, placeIn(s.URL, "more")); !errors.Is(err, bucket.ErrUnclear) {
+	if _, err := one.Extend(ctx, locationIn(s.URL, "more")); !errors.Is(err, bucket.ErrUnclear) {
 		t.Errorf("without an answer: %v", err)
 	}
 	deaf.Store(false)
-	if places, err := reaching(t, placeIn(way.URL, "one")).Extend(ctx, placeIn(s.URL, "more")); err != nil || len(places) != 2 {
+	if places, err := reaching(t, locationIn(way.URL, "one")).Extend(ctx, locationIn(s.URL, "more")); err != nil || len(places) != 2 {
 		t.Errorf("again: %v, %v", places, err)
 	}
-	if got := read(t, reaching(t, placeIn(s.URL, "more")), "file"); got != "one" {
+	if got := read(t, reaching(t, locationIn(s.URL, "more")), "file"); got != "one" {
 		t.Errorf("the new place leads to a folder with %q", got)
 	}
 }

@@ -13,10 +13,10 @@ import (
 // frames' directories, so that a short command costs little; after those it builds a map. The zero value is
 // empty.
 type LazyIndex struct {
-	frames []Directory // of frames, until there is a map
-	finds  atomic.Int32
-	making sync.Mutex
-	all    atomic.Pointer[MapIndex]
+	frames  []Directory // of frames, until there is a map
+	finds   atomic.Int32
+	buildMu sync.Mutex
+	all     atomic.Pointer[MapIndex]
 }
 
 // scannedFinds is how many objects are looked for in the directories before a map is made.
@@ -45,8 +45,8 @@ func (s *LazyIndex) Whole() MapIndex {
 	if all := s.all.Load(); all != nil {
 		return *all
 	}
-	s.making.Lock()
-	defer s.making.Unlock()
+	s.buildMu.Lock()
+	defer s.buildMu.Unlock()
 	if all := s.all.Load(); all != nil {
 		return *all
 	}
