@@ -183,7 +183,8 @@ func TestARefusedRecordIsNotAttested(t *testing.T) {
 	}
 }
 
-// The leader's key has sealed a rival on another machine, which becomes the head while the own block is synced.
+// The leader's key has sealed a rival on another machine, which becomes the head while the own block is
+// synced.
 func TestAnOvertakenBlockIsNeitherSentNorAttested(t *testing.T) {
 	l := newLab(t)
 	e := l.leader

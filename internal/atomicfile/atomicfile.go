@@ -1,5 +1,5 @@
-// Package atomicfile ends the writing of a temporary file: the file either takes its final name or is removed,
-// so that readers never see a part of it.
+// Package atomicfile ends the writing of a temporary file: the file either takes its final name or is
+// removed, so that readers never see a part of it.
 //
 // The caller chooses the temporary name and the permissions, and syncs as much as it needs. For a small file
 // that must survive a crash, durable.Replace does all of that.
@@ -43,8 +43,9 @@ type LstatFS interface {
 	Lstat(name string) (os.FileInfo, error)
 }
 
-// CommitNew is like Commit, but fails with errExists if name is taken. The check and the rename are two steps,
-// so all writers of name must create the same temp with os.O_EXCL, which lets only one of them get this far.
+// CommitNew is like Commit, but fails with errExists if name is taken. The check and the rename are two
+// steps, so all writers of name must create the same temp with os.O_EXCL, which lets only one of them get
+// this far.
 func CommitNew(fs LstatFS, temp, name string, errExists, err error) error {
 	if err == nil {
 		_, err = fs.Lstat(name)

@@ -55,7 +55,7 @@ type Handler interface {
 // Member is a node that belongs to the network.
 type Member struct {
 	ID        peer.ID
-	Addresses []string // addresses, HOST:PORT each; none if the member connects to this node
+	Addresses []string // HOST:PORT each; none if the member connects to this node
 }
 
 // Options configure a Net.

@@ -1,7 +1,6 @@
 package object
 
-// The names of these constants up to aergo 0.3.
-const (
-	// Deprecated: use ExtensionResolverBases.
-	ExtensionGrounds = ExtensionResolverBases
-)
+// ExtensionGrounds is the name of ExtensionResolverBases up to aergo 0.3.
+//
+// Deprecated: use ExtensionResolverBases.
+const ExtensionGrounds = ExtensionResolverBases

@@ -2,11 +2,10 @@ package oplog
 
 import "context"
 
-// The names of these types up to aergo 0.3.
-type (
-	// Deprecated: use RepairResult.
-	Mended = RepairResult
-)
+// Mended is the name of RepairResult up to aergo 0.3.
+//
+// Deprecated: use RepairResult.
+type Mended = RepairResult
 
 // Mend calls Repair.
 //

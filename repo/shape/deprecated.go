@@ -5,48 +5,103 @@ import (
 	"aergo/repo"
 )
 
-// The names of these types up to aergo 0.3. Other shapes embed Prepared, Shared and Submitted
-// under these names, because the names of the embedded fields are promised too.
-type (
-	// Deprecated: use FieldBlame.
-	Blamed = FieldBlame
-	// Deprecated: use CallResult.
-	Called = CallResult
-	// Deprecated: use ExecuteResult.
-	Executed = ExecuteResult
-	// Deprecated: use WidenedColumn.
-	Grown = WidenedColumn
-	// Deprecated: use PartialClone.
-	Lacking = PartialClone
-	// Deprecated: use BlockExclusions.
-	LeftOut = BlockExclusions
-	// Deprecated: use DisputeDetails.
-	Listed = DisputeDetails
-	// Deprecated: use RepositoryName.
-	Named = RepositoryName
-	// Deprecated: use PendingSummary.
-	Prepared = PendingSummary
-	// Deprecated: use ReceiptVerdict.
-	Promised = ReceiptVerdict
-	// Deprecated: use CallOutcome.
-	Ran = CallOutcome
-	// Deprecated: use Settlement.
-	Settled = Settlement
-	// Deprecated: use BatchSummary.
-	Shared = BatchSummary
-	// Deprecated: use BlockDetails.
-	Shown = BlockDetails
-	// Deprecated: use FinalityStatus.
-	Standing = FinalityStatus
-	// Deprecated: use SubmitResult.
-	Submitted = SubmitResult
-	// Deprecated: use CallOutput.
-	Told = CallOutput
-	// Deprecated: use TypedName.
-	Typed = TypedName
-	// Deprecated: use UnexecutedBlocks.
-	Unexecuted = UnexecutedBlocks
-)
+// Blamed is the name of FieldBlame up to aergo 0.3.
+//
+// Deprecated: use FieldBlame.
+type Blamed = FieldBlame
+
+// Called is the name of CallResult up to aergo 0.3.
+//
+// Deprecated: use CallResult.
+type Called = CallResult
+
+// Executed is the name of ExecuteResult up to aergo 0.3.
+//
+// Deprecated: use ExecuteResult.
+type Executed = ExecuteResult
+
+// Grown is the name of WidenedColumn up to aergo 0.3.
+//
+// Deprecated: use WidenedColumn.
+type Grown = WidenedColumn
+
+// Lacking is the name of PartialClone up to aergo 0.3.
+//
+// Deprecated: use PartialClone.
+type Lacking = PartialClone
+
+// LeftOut is the name of BlockExclusions up to aergo 0.3.
+//
+// Deprecated: use BlockExclusions.
+type LeftOut = BlockExclusions
+
+// Listed is the name of DisputeDetails up to aergo 0.3.
+//
+// Deprecated: use DisputeDetails.
+type Listed = DisputeDetails
+
+// Named is the name of RepositoryName up to aergo 0.3.
+//
+// Deprecated: use RepositoryName.
+type Named = RepositoryName
+
+// Prepared is the name of PendingSummary up to aergo 0.3. Other shapes embed it,
+// because the name of that field is promised too.
+//
+// Deprecated: use PendingSummary.
+type Prepared = PendingSummary
+
+// Promised is the name of ReceiptVerdict up to aergo 0.3.
+//
+// Deprecated: use ReceiptVerdict.
+type Promised = ReceiptVerdict
+
+// Ran is the name of CallOutcome up to aergo 0.3.
+//
+// Deprecated: use CallOutcome.
+type Ran = CallOutcome
+
+// Settled is the name of Settlement up to aergo 0.3.
+//
+// Deprecated: use Settlement.
+type Settled = Settlement
+
+// Shared is the name of BatchSummary up to aergo 0.3. Other shapes embed it,
+// because the name of that field is promised too.
+//
+// Deprecated: use BatchSummary.
+type Shared = BatchSummary
+
+// Shown is the name of BlockDetails up to aergo 0.3.
+//
+// Deprecated: use BlockDetails.
+type Shown = BlockDetails
+
+// Standing is the name of FinalityStatus up to aergo 0.3.
+//
+// Deprecated: use FinalityStatus.
+type Standing = FinalityStatus
+
+// Submitted is the name of SubmitResult up to aergo 0.3. Other shapes embed it,
+// because the name of that field is promised too.
+//
+// Deprecated: use SubmitResult.
+type Submitted = SubmitResult
+
+// Told is the name of CallOutput up to aergo 0.3.
+//
+// Deprecated: use CallOutput.
+type Told = CallOutput
+
+// Typed is the name of TypedName up to aergo 0.3.
+//
+// Deprecated: use TypedName.
+type Typed = TypedName
+
+// Unexecuted is the name of UnexecutedBlocks up to aergo 0.3.
+//
+// Deprecated: use UnexecutedBlocks.
+type Unexecuted = UnexecutedBlocks
 
 // OfBlamed calls OfFieldBlame.
 //

@@ -1,12 +1,14 @@
 package store
 
-// The names of these types up to aergo 0.3.
-type (
-	// Deprecated: use RepairResult.
-	Repaired = RepairResult
-	// Deprecated: use SharedPacks.
-	Shared = SharedPacks
-)
+// Repaired is the name of RepairResult up to aergo 0.3.
+//
+// Deprecated: use RepairResult.
+type Repaired = RepairResult
+
+// Shared is the name of SharedPacks up to aergo 0.3.
+//
+// Deprecated: use SharedPacks.
+type Shared = SharedPacks
 
 // Hurry calls UseFastCompression.
 //
