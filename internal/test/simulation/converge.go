@@ -1,0 +1,119 @@
+package simulation
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// converge ends a history: everybody syncs, the owner decides what is open, and everybody syncs again. Then
+// all must have the same tables and files, with nothing open.
+func (w *world) converge() {
+	var team []*actor
+	for _, s := range w.team {
+		s.remote = "origin"
+		team = append(team, w.actor(s, w.plan.Seed))
+	}
+	w.writesLeft = 0
+	owner := team[0]
+	if w.isProtected {
+		owner.toggleProtection()
+	}
+
+	for _, a := range team {
+		a.returnToMaster()
+		if a != owner && !a.branch().committed.minus(w.hubMaster()).isEmpty() {
+			a.catchUp()
+		}
+	}
+	owner.catchUp()
+	owner.decideEverything()
+	for _, a := range team {
+		a.catchUp()
+	}
+
+	for _, a := range team {
+		w.report(a.checkSameAsHub())
+		w.verify(a.site)
+	}
+}
+
+// returnToMaster commits the actor's pending work, and checks out master.
+func (a *actor) returnToMaster() {
+	if a.repo.current != master {
+		a.must("checkout "+master, func() { a.repo.current = master })
+	}
+	if a.view.pending > 0 && !a.commit() {
+		a.must("restore", a.dropPending) // it no longer applies
+	}
+}
+
+// catchUp syncs, and follows the hints with which a sync may be refused.
+func (a *actor) catchUp() {
+	if a.sync() {
+		return
+	}
+	switch a.last.problem.Code {
+	case "needs-upgrade":
+		a.actor(a.hub, 0).run("upgrade")
+		a.run("upgrade")
+	case "partial":
+		a.must("fetch --unshallow")
+	}
+	if !a.sync() {
+		a.must("pull origin:master --theirs", a.mergeFrom(a.hubMaster, true))
+		a.must("sync origin:master", a.syncEffects()...)
+	}
+}
+
+// decideEverything decides all conflicts. Giving up one transaction can bring the next one to light.
+func (a *actor) decideEverything() {
+	for range 10 {
+		if len(a.view.conflicts) > 0 && !a.resolveRow() {
+			a.must("excluded drop --all", a.decide(everywhere))
+		}
+	}
+	if len(a.view.conflicts) > 0 {
+		a.must("excluded drop --all", a.decide(everywhere))
+	}
+}
+
+func (a *actor) checkSameAsHub() *violation {
+	if a.violation != nil {
+		return nil
+	}
+	if len(a.view.conflicts) > 0 || len(a.view.excluded) > 0 {
+		probe := fmt.Sprintf(`[ -z "$(%[1]s conflicts --json)$(%[1]s excluded --json)" ]`, a.name)
+		return violationf("undecidable", probe, "%s: %v and %v are still open", a.name, a.view.conflicts, a.view.excluded)
+	}
+	if a.view.content() != a.hub.view.content() {
+		return violationf("divergence", a.name+" diff origin/master master --exit-code", "%s has\n%sand the hub has\n%s",
+			a.name, a.view.content(), a.hub.view.content())
+	}
+
+	// The order of rows and columns in a file is its user's own.
+	file, table := parseCSV(a.readFile(stockFile)), a.view.table(stock)
+	var got, want []string
+	for _, row := range file.rows {
+		for i, text := range row {
+			if text != "" {
+				got = append(got, row[slices.Index(file.header, "id")]+"/"+file.header[i]+"="+text)
+			}
+		}
+	}
+	for key, row := range table.rows {
+		want = append(want, key+"/id="+key)
+		for column, text := range row {
+			if text != "" && column != "id" {
+				want = append(want, key+"/"+table.columns[column]+"="+text)
+			}
+		}
+	}
+	slices.Sort(got)
+	slices.Sort(want)
+	if !slices.Equal(got, want) {
+		probe := fmt.Sprintf(`[ "$(%s export %s --format csv | sort)" = "$(sort %s/%s)" ]`, a.name, table.name, a.folder, stockFile)
+		return violationf("files", probe, "%s: the file has %s, and the table %s", a.name, strings.Join(got, " "), strings.Join(want, " "))
+	}
+	return nil
+}

@@ -1,0 +1,43 @@
+// Package simulation plays random histories of the whole product, and checks them against a model.
+//
+// Most serious faults lie where two features meet, such as undo and push. So here three to five people share
+// a hub, through its folder and through a daemon, and draw from every operation that changes something. They
+// type real command lines, which run in this process with a simulated clock and seeded randomness.
+//
+// # The model
+//
+// Each value that a person writes is a word that occurs nowhere else, and each addition has an amount of its
+// own. The model records who made each edit and which edits they had seen; a branch is a set of edits, and a
+// merge is a union. It knows nothing else of how merges work. After every command:
+//
+//   - every acknowledged value is shown, is listed as a conflict, or was replaced by a person who saw it, and
+//     no replaced or dropped value is back;
+//   - each addition counts exactly once, and transfers count whole, so that sums are conserved;
+//   - rules hold, every table can be read, and a new head passes verify;
+//   - a command that fails has changed nothing, or says that it has, and none reports damage or a bug;
+//   - no command takes back a commit that another repository has.
+//
+// At the end everybody syncs and the owner decides what is open. Then all have the same tables and files.
+//
+// # Failures
+//
+// [Shrink] leaves out steps for as long as the same promise is broken. The result is a shell script that runs
+// the same commands with the real program. It cannot repeat a crash, or begin with an earlier edition: a
+// comment marks those lines, and the seed repeats them.
+//
+// # Files
+//
+//	plan.go, operations.go   the steps of a seed, and the table of all operations
+//	op_*.go                  one family of operations each
+//	actor.go                 runs a command, applies its effects to the model, and checks
+//	model.go, fate.go        the model
+//	view.go, invariants.go   what a repository shows, and how that is compared with the model
+//	converge.go              the end of a history
+//	known.go                 the combinations that are known to fail, and are not generated
+//
+// # Limits
+//
+// Commands run one at a time. Networks of delegates, which internal/test/simulator covers, and links between
+// ledgers are left out. The model does not predict which side of a conflict is shown: internal/test/book
+// holds merges to their finer rules.
+package simulation

@@ -1,0 +1,73 @@
+package simulation
+
+import (
+	"fmt"
+
+	"aergo/repo"
+)
+
+const (
+	accounts       = "accounts"
+	openingBalance = 100
+)
+
+// bankSource is a contract whose rule refuses overdrafts.
+const bankSource = "CREATE TABLE accounts (id TEXT PRIMARY KEY, balance INTEGER CHECK (balance >= 0)); " +
+	"CREATE FUNCTION pay(payer TEXT, payee TEXT, amount INTEGER) AS " +
+	"UPDATE accounts SET balance = balance - amount WHERE id = payer; " +
+	"UPDATE accounts SET balance = balance + amount WHERE id = payee; END;"
+
+// bankFamily moves money by calls of a contract, and by transactions of two operations.
+func bankFamily() family {
+	return family{setup: (*actor).createBank, operations: []operation{
+		{"call", 6, (*actor).payByCall},
+		{"transaction", 4, (*actor).payByTransaction},
+		{"contract", 1, func(a *actor) bool { return a.extendContract(false) }},
+		{"contract-with-message", 1, func(a *actor) bool { return a.extendContract(true) }},
+	}}
+}
+
+func (a *actor) createBank() {
+	a.writeFile("../bank.sql", bankSource)
+	a.prepare("contract set bank ../bank.sql")
+	a.prepare(fmt.Sprintf(`sql "INSERT INTO %s VALUES ('a', %[2]d), ('b', %[2]d), ('c', %[2]d)"`, accounts, openingBalance))
+}
+
+// newTransfer returns a transfer that is large enough for two of them to overdraw an account. Its amount is
+// even, so no addition has the same.
+func (a *actor) newTransfer() edit {
+	order := a.random.Perm(3)
+	count := len(branchEdits(a.model.edits).filter(func(e *edit) bool { return e.kind == transfer }))
+	return edit{
+		kind: transfer, cell: cell{accounts, string(rune('a' + order[0])), "balance"}, payee: string(rune('a' + order[1])),
+		amount: int64(50 + 2*count), dependent: true,
+	}
+}
+
+func (a *actor) payByCall() bool {
+	e := a.newTransfer()
+	return a.change(fmt.Sprintf("call bank.pay %s %s %d", e.row, e.payee, e.amount), e)
+}
+
+func (a *actor) payByTransaction() bool {
+	e := a.newTransfer()
+	const incr = `{"op":"incr","table":"accounts","key":%q,"fields":{"balance":%d}}`
+	a.writeFile("../change.jsonl", fmt.Sprintf(`{"tx":[`+incr+","+incr+"]}", e.row, -e.amount, e.payee, e.amount))
+	return a.change("apply ../change.jsonl", e)
+}
+
+// extendContract gives the contract another function, while others go on calling the old version.
+func (a *actor) extendContract(withMessage bool) bool {
+	source := bankSource + fmt.Sprintf(" CREATE FUNCTION %s() AS DELETE FROM accounts; END;", a.newWord("close"))
+	a.writeFile("../bank.sql", source)
+
+	const line = "contract set bank ../bank.sql"
+	stage := a.stage(edit{kind: remark, cell: cell{table: "aergo.contracts", row: "bank"}})
+	if !withMessage {
+		return a.run(line, stage)
+	}
+	return a.call(line, func(r repo.API) error {
+		_, err := r.SetContractWith(a.ctx, "bank", []byte(source), "")
+		return err
+	}, stage)
+}

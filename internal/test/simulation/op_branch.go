@@ -1,0 +1,92 @@
+package simulation
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+)
+
+// branchFamily works with local branches and tags.
+func branchFamily() family {
+	return family{operations: []operation{
+		{"checkout-new", 3, (*actor).checkOutNew},
+		{"branch", 2, func(a *actor) bool { return a.createBranch("") }},
+		{"branch-with-logic", 1, func(a *actor) bool { return a.createBranch(a.oneOf("ours", "theirs")) }},
+		{"checkout", 5, (*actor).checkOut},
+		{"merge", 6, (*actor).merge},
+		{"merge-into", 1, (*actor).mergeInto},
+		{"rename-branch", 1, (*actor).renameBranch},
+		{"delete-branch", 1, (*actor).deleteBranch},
+		{"tag", 1, func(a *actor) bool { return a.run("tag " + a.newWord("t")) }},
+		{"delete-tag", 1, (*actor).deleteTag},
+	}}
+}
+
+// pickOtherBranch returns a branch that is not checked out, or "" if there is none.
+func (a *actor) pickOtherBranch() string {
+	names := slices.Sorted(maps.Keys(a.repo.branches))
+	return a.oneOf(slices.DeleteFunc(names, func(name string) bool { return name == a.repo.current })...)
+}
+
+// checkOutNew starts a branch, to which the pending edits move.
+func (a *actor) checkOutNew() bool {
+	name := a.newWord("b")
+	return a.branch().logic == "" && a.run("checkout -b "+name, func() {
+		a.repo.branches[name] = new(*a.branch())
+		a.dropPending()
+		a.repo.current = name
+	})
+}
+
+func (a *actor) createBranch(logic string) bool {
+	name := a.newWord("b")
+	line := "branch " + name
+	if logic != "" {
+		line += " --merge-logic=" + logic
+	}
+	return a.branch().logic == "" && a.run(line, func() {
+		a.repo.branches[name] = &branch{committed: a.branch().committed, logic: logic}
+	})
+}
+
+func (a *actor) checkOut() bool {
+	name := a.pickOtherBranch()
+	return name != "" && a.run("checkout "+name, func() { a.repo.current = name })
+}
+
+func (a *actor) merge() bool {
+	name := a.pickOtherBranch()
+	option, decides := a.pickMergeOption()
+	source := func() set { return a.repo.branches[name].committed }
+	return name != "" && a.run("merge "+name+option, a.mergeFrom(source, decides))
+}
+
+func (a *actor) mergeInto() bool {
+	name := a.pickOtherBranch()
+	if name == "" || a.repo.branches[name].logic != "" { // whose decisions could not be read from the view
+		return false
+	}
+	return a.run(fmt.Sprintf("merge %s --into %s", a.repo.current, name), func() {
+		target := a.repo.branches[name]
+		target.committed = target.committed.union(a.branch().committed)
+	})
+}
+
+func (a *actor) renameBranch() bool {
+	old, name := a.pickOtherBranch(), a.newWord("b")
+	return old != "" && old != master && a.run(fmt.Sprintf("branch -m %s %s", old, name), func() {
+		a.repo.branches[name] = a.repo.branches[old]
+		delete(a.repo.branches, old)
+	})
+}
+
+func (a *actor) deleteBranch() bool {
+	name := a.pickOtherBranch()
+	line := fmt.Sprintf("branch %s %s", a.oneOf("-d", "-D"), name)
+	return name != "" && name != master && a.run(line, func() { delete(a.repo.branches, name) })
+}
+
+func (a *actor) deleteTag() bool {
+	name := a.newWord("t")
+	return a.run("tag "+name) && a.run("tag -d "+name)
+}

@@ -1,0 +1,184 @@
+package simulation
+
+import (
+	"context"
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/go-git/go-billy/v5/util"
+
+	"aergo/internal/problem"
+	"aergo/internal/test/faultfs"
+	"aergo/net/rpc"
+	"aergo/repo"
+	"aergo/repo/local"
+)
+
+// crashFamily cuts the power in the middle of a later command, whichever that is.
+func crashFamily() family {
+	return family{operations: []operation{
+		{"crash", 8, func(a *actor) bool {
+			a.writesLeft = 1 + a.random.IntN(60)
+			return true
+		}},
+	}}
+}
+
+// sparePower puts off a crash until its result is called.
+func (w *world) sparePower() (resume func()) {
+	writesLeft := w.writesLeft
+	w.writesLeft = 0
+	return func() { w.writesLeft = writesLeft }
+}
+
+// executeOrCrash is execute on a disk that loses power when the world has no writes left.
+func (a *actor) executeOrCrash(line string) outcome {
+	// These commands open folders by themselves, or the hub is in the hands of a daemon.
+	verb, _, _ := strings.Cut(line, " ")
+	if a.writesLeft == 0 || a.site == a.hub || slices.Contains([]string{"bundle", "store"}, verb) {
+		return a.execute(line)
+	}
+
+	a.closeFolders()
+	d := &faultyDisk{actor: a, fs: faultfs.New()}
+	a.check(d.mount(a.site))
+	if a.daemon == nil {
+		a.check(d.mount(a.hub))
+	}
+	d.failAfter(a.writesLeft)
+
+	a.disk = d
+	out := a.execute(line)
+	a.disk = nil
+
+	a.writesLeft = max(0, a.writesLeft-d.fs.Ops())
+	if a.writesLeft == 0 {
+		d.fs = d.fs.CrashClone(a.random)
+		a.check(d.outside.replace(a.path(a.folder), isOutside))
+		out = outcome{exit: problem.ExitInterrupted, hasCrashed: true}
+	}
+	a.check(d.unmount())
+	return out
+}
+
+// faultyDisk holds repositories in a faultfs while one command runs. Afterwards their folders get what that
+// has left: after a crash, all that was synced and a random part of the rest.
+//
+// Working files and their records are not in the faultfs, since the program reaches them through the
+// operating system. They are put back as they were at the moment of the crash, before the command could clean
+// up.
+type faultyDisk struct {
+	*actor
+	fs      *faultfs.FS
+	mounted []*site
+	outside folderCopy // the actor's other files at the crash
+}
+
+// isOutside reports whether a file of a site's folder is reached through the operating system.
+func isOutside(name string) bool {
+	rest, isInRepository := strings.CutPrefix(name, rpc.RepositoryFolder+"/")
+	first, _, _ := strings.Cut(rest, "/")
+	return !isInRepository || slices.Contains([]string{"files", "derived", rpc.LockFile}, first)
+}
+
+func isInside(name string) bool { return !isOutside(name) }
+
+func (d *faultyDisk) mount(s *site) error {
+	d.mounted = append(d.mounted, s)
+	files, err := copyFolder(d.path(s.folder), isInside)
+	for name, data := range files {
+		err = errors.Join(err, util.WriteFile(d.fs, s.folder+"/"+name, data, 0o666))
+	}
+	return err
+}
+
+func (d *faultyDisk) failAfter(writes int) {
+	d.fs = d.fs.Clone() // in which all files are synced
+	crash := faultfs.CrashAt(writes - 1)
+	d.fs.SetPlan(func(n int, op faultfs.Op, name string) faultfs.Fault {
+		fault := crash(n, op, name)
+		if fault.Crash {
+			var err error
+			d.outside, err = copyFolder(d.path(d.folder), isOutside)
+			d.check(err)
+		}
+		return fault
+	})
+}
+
+func (d *faultyDisk) unmount() error {
+	for _, s := range d.mounted {
+		files := folderCopy{}
+		err := util.Walk(d.fs, s.folder, func(path string, info fs.FileInfo, err error) error {
+			if err == nil && !info.IsDir() {
+				files[strings.TrimPrefix(path, s.folder+"/")], err = util.ReadFile(d.fs, path)
+			}
+			return err
+		})
+		if err := errors.Join(err, files.replace(d.path(s.folder), isInside)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// open opens the actor's repository, so that it finds the hub on the same disk.
+func (d *faultyDisk) open(path string, by local.User) (repo.API, error) {
+	openMounted := func(s *site, opts repo.Options) (*repo.Repo, error) {
+		folder, err := d.fs.Chroot(s.folder + "/" + rpc.RepositoryFolder)
+		if err != nil {
+			return nil, err
+		}
+		return repo.Open(folder, opts)
+	}
+
+	opts := by.Options(path)
+	openOnDisk := opts.OpenPath
+	opts.OpenPath = func(ctx context.Context, typed string) (*repo.Repo, error) {
+		if typed == d.path(hubFolder) && slices.Contains(d.mounted, d.hub) {
+			return openMounted(d.hub, by.Options(d.repositoryPath(d.hub)))
+		}
+		return openOnDisk(ctx, typed)
+	}
+	r, err := openMounted(d.site, opts)
+	if err != nil {
+		return nil, err
+	}
+	return r, nil
+}
+
+// folderCopy has the contents of files by their paths below a folder.
+type folderCopy map[string][]byte
+
+// copyFolder reads the regular files below a folder that match.
+func copyFolder(folder string, match func(name string) bool) (folderCopy, error) {
+	files, root := folderCopy{}, os.DirFS(folder)
+	return files, fs.WalkDir(root, ".", func(name string, entry fs.DirEntry, err error) error {
+		if err == nil && entry.Type().IsRegular() && match(name) {
+			files[name], err = fs.ReadFile(root, name)
+		}
+		return err
+	})
+}
+
+// replace makes the matching files below a folder equal to the copy. It leaves equal files untouched, since
+// the program tells by their times whether working files were edited.
+func (c folderCopy) replace(folder string, match func(name string) bool) error {
+	present, err := copyFolder(folder, match)
+	for name := range present {
+		if _, isKept := c[name]; !isKept {
+			err = errors.Join(err, os.Remove(filepath.Join(folder, name)))
+		}
+	}
+	for name, data := range c {
+		if old, exists := present[name]; !exists || !slices.Equal(old, data) {
+			path := filepath.Join(folder, name)
+			err = errors.Join(err, os.MkdirAll(filepath.Dir(path), 0o777), os.RemoveAll(path), os.WriteFile(path, data, 0o666))
+		}
+	}
+	return err
+}

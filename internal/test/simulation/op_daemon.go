@@ -1,0 +1,71 @@
+package simulation
+
+import (
+	"bufio"
+	"context"
+	"encoding/json"
+	"io"
+	"strings"
+
+	"aergo/cmd/aergo/commands"
+	"aergo/cmd/aergo/network"
+	"aergo/cmd/aergo/ui"
+)
+
+// daemonFamily lets people reach the hub through a daemon, while others go on using its folder.
+func daemonFamily() family {
+	return family{operations: []operation{
+		{"use-daemon", 6, (*actor).useDaemon},
+		{"leave-daemon", 1, (*actor).leaveDaemon},
+	}}
+}
+
+func (a *actor) useDaemon() bool {
+	if a.remote == "daemon" {
+		return false
+	}
+	a.startDaemon()
+	return a.run("remote add daemon $address", func() { a.remote = "daemon" })
+}
+
+func (a *actor) leaveDaemon() bool {
+	return a.remote == "daemon" && a.run("remote rm daemon", func() { a.remote = "origin" })
+}
+
+// daemon is the command aergo daemon, running in this process.
+type daemon struct {
+	stop  context.CancelFunc
+	ended chan struct{}
+}
+
+// startDaemon serves the hub on the loopback unless that is done already, and puts its address into $address.
+func (w *world) startDaemon() {
+	if w.daemon != nil || w.violation != nil {
+		return
+	}
+	const line = "daemon --root .. --listen 127.0.0.1:0 --gateway 127.0.0.1:0"
+	w.script.add("AERGO_IDENTITY=" + w.hub.identity + " aergo -C " + hubFolder + " " + line + " --json >daemon.json & daemon=$!")
+	w.script.add("until [ -s daemon.json ]; do kill -0 $daemon; sleep 0.1; done")
+
+	ctx, stop := context.WithCancel(w.ctx)
+	w.daemon = &daemon{stop, make(chan struct{})}
+	output, stdout := io.Pipe()
+	env := w.environment(w.hub)
+	go func() {
+		defer close(w.daemon.ended)
+		defer stdout.Close()
+		commands.Run(ctx, strings.Fields(line), &ui.Streams{Out: stdout, Err: io.Discard, JSON: true}, env)
+	}()
+
+	var ready network.DaemonJSON
+	w.check(json.NewDecoder(bufio.NewReader(output)).Decode(&ready))
+	w.check(output.Close())
+	w.setVariable("address", `sed 's|.*"gateway":"\([^"]*\)".*|\1/hub|' daemon.json`, ready.Gateway+"/hub")
+}
+
+func (w *world) stopDaemon() {
+	if w.daemon != nil {
+		w.daemon.stop()
+		<-w.daemon.ended
+	}
+}

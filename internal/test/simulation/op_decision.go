@@ -1,0 +1,137 @@
+package simulation
+
+import (
+	"fmt"
+
+	"aergo/repo"
+)
+
+// decisionFamily decides conflicts.
+func decisionFamily() family {
+	return family{isCommon: true, operations: []operation{
+		{"disagree", 2, (*actor).disagree},
+		{"resolve", 6, (*actor).resolveRow},
+		{"drop", 1, (*actor).dropExcluded},
+		{"replay", 1, (*actor).replayAll},
+		{"replay-one", 1, (*actor).replayFirst},
+		{"replay-changed", 1, (*actor).replayChanged},
+	}}
+}
+
+// disagree has the actor and a colleague write the same cell, and brings both values to the actor.
+func (a *actor) disagree() bool {
+	other := a.colleague()
+	c, found := a.pickTextCell()
+	if other == nil || !found {
+		return false
+	}
+	return other.stageWrite(c) && other.sync() && a.stageWrite(c) && a.commit() && a.pull()
+}
+
+// resolveRow takes a side in all that is open in a row, or in the schema of a table.
+func (a *actor) resolveRow() bool {
+	open := pick(a.random, a.view.conflicts...)
+	if len(open.rows) == 0 {
+		return false
+	}
+	row := open.rows[0]
+	target := row.row
+	if target == "" {
+		target = "--schema"
+	}
+	line := fmt.Sprintf("resolve %s %s %s", a.view.table(row.table).name, target, a.oneOf("--ours", "--theirs"))
+	return a.run(line, a.decide(func(e *edit) bool { return e.dependent || e.overlaps(row) }))
+}
+
+func (a *actor) dropExcluded() bool {
+	return len(a.view.conflicts) > 0 && a.run("excluded drop --all", a.decide(everywhere))
+}
+
+func (a *actor) replayAll() bool {
+	return len(a.view.conflicts) > 0 && a.run("excluded replay --all", a.decide(everywhere))
+}
+
+func (a *actor) replayFirst() bool {
+	if len(a.view.excluded) == 0 {
+		return false
+	}
+	id := a.nameFirstConflict()
+	replay := func(r repo.API) error {
+		_, err := r.ReplayExcluded(a.ctx, id, "")
+		return err
+	}
+	return a.call("excluded replay $tx", replay, a.decide(everywhere))
+}
+
+// replayChanged replaces a listed value of the stock by a new one.
+func (a *actor) replayChanged() bool {
+	if len(a.view.excluded) != 1 {
+		return false
+	}
+	listed := a.edits().filter(func(e *edit) bool { return a.view.listed[e.word] })
+	if len(listed) != 1 || listed[0].kind != write || listed[0].row == "" || !a.view.exists(listed[0].cell) {
+		return false
+	}
+
+	e := a.newWrite(listed[0].cell)
+	a.nameFirstConflict()
+	line := fmt.Sprintf("excluded replay $tx --set %s=%s", a.view.table(e.table).columns[e.column], e.word)
+	return a.run(line, func() { a.commitAlone(e) })
+}
+
+// nameFirstConflict puts the transaction of the first conflict into $tx, and returns it.
+func (a *actor) nameFirstConflict() string {
+	id := a.view.excluded[0]
+	a.setVariable("tx", a.name+` excluded --json | head -n 1 | cut -d '"' -f 4`, id)
+	return id
+}
+
+// commitAlone is for commands that commit edits of their own, and leave others pending.
+func (a *actor) commitAlone(edits ...edit) {
+	b := a.branch()
+	pending := b.pending
+	b.pending = set{}
+	a.stage(edits...)()
+	a.commitPending()
+	b.pending = pending
+}
+
+func everywhere(*edit) bool { return true }
+
+// decide is the effect of a command that decides the open conflicts among some edits.
+func (a *actor) decide(inScope func(*edit) bool) effect {
+	return func() {
+		a.recordDecision(a.site, func(e *edit) bool { return inScope(e) && a.before.isOpen(e.cell) })
+	}
+}
+
+// recordDecision commits a decision to the model of the branch that a site has checked out.
+//
+// The model does not predict which side wins, since that takes the merge rules. It reads the winner from the
+// view, and allows only contested edits to lose: any other value that has vanished is still due.
+func (w *world) recordDecision(s *site, inScope func(*edit) bool) {
+	if _, isOld := w.model.versions[s.view.head()]; isOld {
+		return // no block was made
+	}
+	b := s.repo.checkedOut()
+	all := branchEdits(w.model.list(b.committed))
+	var givesUp, revives branchEdits
+	for _, e := range all.filter(inScope) {
+		switch {
+		case e.kind == transfer:
+			givesUp = append(givesUp, e)
+			revives = append(revives, e)
+		case e.kind == removal && s.view.exists(e.cell):
+			givesUp = append(givesUp, e)
+		case e.word == "":
+		case s.view.shown[e.word] > 0:
+			revives = append(revives, e)
+		case s.view.listed[e.word] || s.view.isHidden(e.wholeRow()): // still open
+		case all.isContested(e) && all.fateOf(e) != void:
+			givesUp = append(givesUp, e)
+		}
+	}
+
+	d := w.model.record(edit{kind: decision, seen: b.committed, givesUp: setOf(givesUp...), revives: setOf(revives...)})
+	b.committed = b.committed.union(setOf(d))
+}

@@ -1,0 +1,151 @@
+package simulation
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+)
+
+// The table that every history has, with its working file and its counter.
+const (
+	stock     = "stock"
+	stockFile = "stock.csv"
+	sold      = "sold"
+)
+
+// editFamily writes cells, adds to counters and commits.
+func editFamily() family {
+	return family{isCommon: true, setup: (*actor).createStock, operations: []operation{
+		{"put", 10, (*actor).put},
+		{"update", 1, (*actor).update},
+		{"import", 1, (*actor).importCell},
+		{"incr", 6, (*actor).increment},
+		{"commit", 3, (*actor).commit},
+	}}
+}
+
+func (a *actor) createStock() {
+	lines := []string{"id,name,note," + sold}
+	for _, key := range []string{"ink", "pen"} {
+		name := a.model.record(edit{kind: insertion, cell: cell{stock, key, "name"}, word: a.newWord("v")})
+		note := a.model.record(a.newWrite(cell{stock, key, "note"}))
+		lines = append(lines, fmt.Sprintf("%s,%s,%s,0", key, name.word, note.word))
+	}
+	a.writeFile(stockFile, lines...)
+	a.prepare("add " + stockFile)
+	a.prepare(fmt.Sprintf("schema %s --counter %s", stock, sold))
+}
+
+func (a *actor) put() bool {
+	return a.writeCell(func(table, key, column, word string) string {
+		return fmt.Sprintf("put %s %s %s=%s", table, key, column, word)
+	})
+}
+
+func (a *actor) update() bool {
+	return a.writeCell(func(table, key, column, word string) string {
+		return fmt.Sprintf(`sql "UPDATE %s SET %s = '%s' WHERE id = '%s'"`, table, column, word, key)
+	})
+}
+
+func (a *actor) importCell() bool {
+	return a.writeCell(func(table, key, column, word string) string {
+		a.writeFile("../import.csv", "id,"+column, key+","+word)
+		return "import ../import.csv --table " + table
+	})
+}
+
+// writeCell writes a new word into a random cell, with the line that command returns for the present names.
+func (a *actor) writeCell(command func(table, key, column, word string) string) bool {
+	c, found := a.pickTextCell()
+	if !found {
+		return false
+	}
+	e, t := a.newWrite(c), a.view.table(stock)
+	return a.change(command(t.name, c.row, t.columns[c.column], e.word), e)
+}
+
+// increment adds to a counter, with one of the commands that can.
+func (a *actor) increment() bool {
+	t := a.view.table(stock)
+	e, found := a.newAddition(stock)
+	if !found {
+		return false
+	}
+	line := fmt.Sprintf("incr %s %s %s=%d", t.name, e.row, sold, e.amount)
+	if a.chance(8) {
+		line = fmt.Sprintf(`sql "UPDATE %[1]s SET %[2]s = %[2]s + %[3]d WHERE id = '%[4]s'"`, t.name, sold, e.amount, e.row)
+	}
+	return a.change(line, e)
+}
+
+// stageWrite makes a write pending, if the actor has its cell.
+func (a *actor) stageWrite(c cell) bool {
+	e, t := a.newWrite(c), a.view.table(c.table)
+	if !a.view.exists(c) || t.columns[c.column] == "" {
+		return false
+	}
+	return a.run(fmt.Sprintf("put %s %s %s=%s", t.name, c.row, t.columns[c.column], e.word), a.stage(e))
+}
+
+func (a *actor) commit() bool {
+	return a.view.pending > 0 && a.run("commit -m work", a.commitPending)
+}
+
+// change runs a command that makes edits pending. Mostly they are committed at once.
+func (a *actor) change(line string, edits ...edit) bool {
+	if !a.run(line, a.stage(edits...)) {
+		return false
+	}
+	if !a.chance(4) {
+		a.commit()
+	}
+	return true
+}
+
+// stage is the effect of a command that makes edits pending. A remark may turn out to change nothing.
+func (a *actor) stage(edits ...edit) effect {
+	return func() {
+		for _, e := range edits {
+			if e.kind != remark || a.view.pending > a.before.pending {
+				a.model.stage(a.branch(), setOf(a.model.record(e)))
+			}
+		}
+	}
+}
+
+func (a *actor) commitPending() { a.model.commit(a.repo) }
+
+// pickKey returns the key of a row, or "" if there is none. The first row is the favourite, so that people
+// get in each other's way.
+func (a *actor) pickKey(t *tableView) string {
+	keys := t.keys()
+	if len(keys) > 0 && a.chance(2) {
+		return keys[0]
+	}
+	return a.oneOf(keys...)
+}
+
+// pickTextCell returns a cell of the stock that holds words.
+func (a *actor) pickTextCell() (c cell, found bool) {
+	t := a.view.table(stock)
+	columns := slices.DeleteFunc(slices.Sorted(maps.Keys(t.columns)), func(name string) bool { return name == "id" || name == sold })
+	c = cell{stock, a.pickKey(t), a.oneOf(columns...)}
+	if t.columns["note"] != "" && a.chance(2) {
+		c.column = "note"
+	}
+	return c, c.row != "" && c.column != ""
+}
+
+func (w *world) newWrite(c cell) edit { return edit{kind: write, cell: c, word: w.newWord("v")} }
+
+// newAddition returns an addition to the counter of a random row. Its amount is the next power of three, of
+// which an int64 has only so many.
+func (a *actor) newAddition(table string) (e edit, found bool) {
+	key := a.pickKey(a.view.table(table))
+	if key == "" || a.lastAmount > 1<<60 {
+		return edit{}, false
+	}
+	a.lastAmount = max(1, 3*a.lastAmount)
+	return edit{kind: addition, cell: cell{table, key, sold}, amount: a.lastAmount}, true
+}

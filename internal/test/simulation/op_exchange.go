@@ -1,0 +1,74 @@
+package simulation
+
+// exchangeFamily brings commits to the hub and from it.
+func exchangeFamily() family {
+	return family{isCommon: true, operations: []operation{
+		{"sync", 4, (*actor).sync},
+		{"pull", 6, (*actor).pull},
+		{"push", 5, (*actor).push},
+		{"fetch", 1, (*actor).fetch},
+	}}
+}
+
+func (a *actor) upstream() string { return a.remote + ":" + master }
+
+func (a *actor) sync() bool { return a.run("sync "+a.upstream(), a.syncEffects()...) }
+
+func (a *actor) syncEffects() []effect {
+	return []effect{a.commitPending, a.mergeFrom(a.hubMaster, false), a.pushTo(master, false)}
+}
+
+func (a *actor) pull() bool {
+	option, decides := a.pickMergeOption()
+	return a.run("pull "+a.upstream()+option, a.mergeFrom(a.hubMaster, decides))
+}
+
+func (a *actor) push() bool {
+	option, decides := a.pickMergeOption()
+	return a.run("push "+a.upstream()+option, a.pushTo(master, decides))
+}
+
+func (a *actor) fetch() bool { return a.run("fetch " + a.remote) }
+
+// pickMergeOption returns an option of merge, pull and push, or mostly none. decides reports whether it
+// chooses a side in conflicts.
+func (a *actor) pickMergeOption() (option string, decides bool) {
+	if a.chance(8) {
+		return a.oneOf(" --ours", " --theirs"), true
+	}
+	if a.chance(12) {
+		return " --strict", false
+	}
+	return "", false
+}
+
+func (w *world) hubMaster() set { return w.hub.repo.branches[master].committed }
+
+// mergeFrom is the effect of a merge into the branch that is checked out.
+func (a *actor) mergeFrom(source func() set, decides bool) effect {
+	return func() {
+		b := a.branch()
+		b.committed = b.committed.union(source())
+		if decides || b.logic != "" {
+			a.recordDecision(a.site, everywhere)
+		}
+	}
+}
+
+// pushTo is the effect of a push to a branch of the hub. The actor's branch may follow the merge there.
+func (a *actor) pushTo(name string, decides bool) effect {
+	return func() {
+		target := a.hub.repo.branches[name]
+		if target == nil {
+			target = &branch{}
+			a.hub.repo.branches[name] = target
+		}
+		target.committed = target.committed.union(a.branch().committed)
+		if decides {
+			a.recordDecision(a.hub, everywhere)
+		}
+		if a.view.head() == a.hub.view.heads[name] {
+			a.branch().committed = target.committed
+		}
+	}
+}

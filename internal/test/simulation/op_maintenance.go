@@ -1,0 +1,64 @@
+package simulation
+
+import "aergo/net/rpc"
+
+// maintenanceFamily collects garbage, repairs damage, and goes back to backups.
+func maintenanceFamily() family {
+	return family{operations: []operation{
+		{"gc", 3, func(a *actor) bool { return a.collectGarbage() }},
+		{"gc-hub", 1, func(a *actor) bool { return a.actor(a.hub, 0).collectGarbage() }},
+		{"repair", 2, (*actor).loseAndRepairBranch},
+		{"backup", 2, (*actor).makeBackup},
+		{"restore-backup", 2, (*actor).restoreOldBackup},
+	}}
+}
+
+func (a *actor) collectGarbage() bool { return a.run("gc") && a.must("fsck") }
+
+// loseAndRepairBranch deletes the file of the branch that is checked out.
+func (a *actor) loseAndRepairBranch() bool {
+	a.remove(a.folder + "/" + rpc.RepositoryFolder + "/refs/branches/" + a.repo.current)
+	return a.must("fsck --repair")
+}
+
+func (a *actor) backupFile() string { return a.name + ".backup" }
+
+// makeBackup makes a backup, and sometimes moves to it at once, as to a new computer.
+func (a *actor) makeBackup() bool {
+	a.remove(a.backupFile())
+	if !a.must("backup ../" + a.backupFile()) {
+		return false
+	}
+	a.backup = a.repo.copy()
+	if a.chance(2) {
+		a.restoreBackup()
+	}
+	return true
+}
+
+// restoreOldBackup goes back to the last backup.
+//
+// A backup cannot know what was pushed after it was made. So the actor would count an edit twice by
+// committing what is pending in it, or by rewriting its commits. Operations do neither.
+func (a *actor) restoreOldBackup() bool {
+	if a.backup == nil || len(a.backup.stashes) > 0 {
+		return false
+	}
+	for _, b := range a.backup.branches {
+		if !b.pending.isEmpty() {
+			return false
+		}
+	}
+	a.isRestored = true
+	a.restoreBackup()
+	return true
+}
+
+func (a *actor) restoreBackup() {
+	a.emptyFolder()
+	a.prepare("backup restore ../" + a.backupFile() + " .")
+	restored := a.backup.copy()
+	restored.clone = a.nextSerial()
+	a.replaceRepository(restored)
+	a.must("checkout " + restored.current) // which writes the working file
+}

@@ -1,0 +1,26 @@
+package simulation
+
+// peerFamily exchanges commits without the hub, so that they reach a branch by several ways.
+func peerFamily() family {
+	return family{operations: []operation{
+		{"pull-from-peer", 10, (*actor).pullFromPeer},
+		{"bundle", 2, (*actor).pullFromBundle},
+	}}
+}
+
+func (a *actor) pullFromPeer() bool {
+	peer := a.colleague()
+	return peer != nil && a.pullBranchOf(peer, "../"+peer.folder)
+}
+
+func (a *actor) pullFromBundle() bool {
+	peer, bundle := a.colleague(), "../"+a.newWord("bundle")
+	return peer != nil && peer.run("bundle create "+bundle) && a.pullBranchOf(peer, bundle)
+}
+
+// pullBranchOf merges the branch that a peer has checked out, from a path that has it.
+func (a *actor) pullBranchOf(peer *actor, path string) bool {
+	option, decides := a.pickMergeOption()
+	source := func() set { return peer.branch().committed }
+	return a.run("pull "+path+":"+peer.repo.current+option, a.mergeFrom(source, decides))
+}

@@ -1,0 +1,70 @@
+package simulation
+
+import "slices"
+
+// proposal is an open proposal in the hub.
+type proposal struct {
+	number, branch string
+}
+
+// proposalFamily reviews changes before they reach the hub's master, which may be protected.
+func proposalFamily() family {
+	return family{operations: []operation{
+		{"propose", 5, (*actor).propose},
+		{"merge-proposal", 5, (*actor).mergeProposal},
+		{"protect", 1, (*actor).toggleProtection},
+		{"grant", 1, func(a *actor) bool { return a.grant("") }},
+		{"grant-in-hub", 1, func(a *actor) bool { return a.grant(" --of origin") }},
+	}}
+}
+
+func (a *actor) propose() bool {
+	defer a.sparePower()() // only its answer says which branch of the hub it has pushed to
+	push := func() {
+		if name := a.last.field("from"); a.hub.view.heads[name] != "" {
+			a.pushTo(name, false)()
+		}
+	}
+	if !a.run("propose -m Review", push) {
+		return false
+	}
+	if p := (proposal{a.last.field("number"), a.last.field("from")}); !slices.Contains(a.proposals, p) {
+		a.proposals = append(a.proposals, p)
+	}
+	return true
+}
+
+// mergeProposal approves a proposal, which its author cannot, and merges it.
+func (a *actor) mergeProposal() bool {
+	if len(a.proposals) == 0 || !a.run("proposals list") {
+		return false
+	}
+	i := a.random.IntN(len(a.proposals))
+	p := a.proposals[i]
+	a.run("proposals show " + p.number)
+	a.run("proposals approve " + p.number)
+
+	return a.run("proposals merge "+p.number, func() {
+		branches := a.hub.repo.branches
+		branches[master].committed = branches[master].committed.union(branches[p.branch].committed)
+		if a.hub.view.heads[p.branch] == "" {
+			delete(branches, p.branch)
+		}
+		a.proposals = slices.Delete(a.proposals, i, i+1)
+	})
+}
+
+// toggleProtection lets the hub's master take only approved proposals, or lifts that rule.
+func (a *actor) toggleProtection() bool {
+	approvals := "1"
+	if a.isProtected {
+		approvals = "0"
+	}
+	a.must("proposals rule")
+	return a.must("proposals rule master --approvals "+approvals, func() { a.isProtected = !a.isProtected })
+}
+
+// grant changes a Directory, so that later blocks cite another version of it than earlier ones.
+func (a *actor) grant(where string) bool {
+	return a.run("directory grant anyone read " + a.newWord("b") + where)
+}

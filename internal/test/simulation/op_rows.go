@@ -1,0 +1,43 @@
+package simulation
+
+import (
+	"fmt"
+	"slices"
+)
+
+// rowFamily makes and deletes rows.
+func rowFamily() family {
+	return family{operations: []operation{
+		{"insert", 5, (*actor).insertRow},
+		{"del", 4, (*actor).deleteRow},
+	}}
+}
+
+// insertRow makes a row under the next key that the actor has never seen, as others may do at the same time.
+func (a *actor) insertRow() bool {
+	keys := slices.DeleteFunc([]string{"cup", "hat", "jar", "map"}, func(key string) bool {
+		return a.edits().any(func(e *edit) bool { return e.wholeRow() == cell{table: stock, row: key} })
+	})
+	t := a.view.table(stock)
+	if len(keys) == 0 || t.columns["name"] == "" {
+		return false
+	}
+
+	edits := []edit{{kind: insertion, cell: cell{stock, keys[0], "name"}, word: a.newWord("v")}}
+	line := fmt.Sprintf("put %s %s --insert %s=0 %s=%s", t.name, keys[0], sold, t.columns["name"], edits[0].word)
+	if t.columns["note"] != "" && a.chance(2) {
+		edits = append(edits, a.newWrite(cell{stock, keys[0], "note"}))
+		line += fmt.Sprintf(" %s=%s", t.columns["note"], edits[1].word)
+	}
+	return a.change(line, edits...)
+}
+
+func (a *actor) deleteRow() bool {
+	t := a.view.table(stock)
+	if len(t.rows) < 2 {
+		return false
+	}
+	key := a.pickKey(t)
+	line := a.oneOf(fmt.Sprintf("del %s %s", t.name, key), fmt.Sprintf(`sql "DELETE FROM %s WHERE id = '%s'"`, t.name, key))
+	return a.change(line, edit{kind: removal, cell: cell{table: stock, row: key}})
+}

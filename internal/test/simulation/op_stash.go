@@ -1,0 +1,54 @@
+package simulation
+
+// stashFamily puts pending edits aside, or drops them.
+func stashFamily() family {
+	return family{operations: []operation{
+		{"stash", 4, (*actor).stash},
+		{"stash-pop", 5, (*actor).popStash},
+		{"stash-drop", 1, (*actor).dropStash},
+		{"restore", 2, (*actor).restore},
+	}}
+}
+
+// makePending reports whether something is pending, after an edit if nothing was.
+func (a *actor) makePending() bool {
+	if c, found := a.pickTextCell(); found && a.view.pending == 0 {
+		a.stageWrite(c)
+	}
+	return a.view.pending > 0
+}
+
+func (a *actor) stash() bool {
+	return a.makePending() && a.run("stash", func() {
+		a.repo.stashes = append(a.repo.stashes, a.branch().pending)
+		a.dropPending()
+	})
+}
+
+func (a *actor) popStash() bool {
+	return len(a.repo.stashes) > 0 && a.run("stash pop", func() { a.model.stage(a.branch(), a.repo.popStash()) })
+}
+
+func (a *actor) dropStash() bool {
+	return len(a.repo.stashes) > 0 && a.must("stash drop", func() { a.repo.popStash() })
+}
+
+func (a *actor) restore() bool {
+	if !a.makePending() {
+		return false
+	}
+	if a.chance(2) {
+		return a.run("restore "+a.view.table(stock).name, a.dropPendingIn(cell{table: stock}))
+	}
+	return a.run("restore", a.dropPending)
+}
+
+func (a *actor) dropPending() { a.branch().pending = set{} }
+
+// dropPendingIn is the effect of dropping the pending edits of a table.
+func (a *actor) dropPendingIn(table cell) effect {
+	return func() {
+		b := a.branch()
+		b.pending = b.pending.minus(setOf(a.edits().filter(func(e *edit) bool { return table.contains(e.cell) })...))
+	}
+}

@@ -1,0 +1,13 @@
+package simulation
+
+// upgradeFamily moves to the newest edition. A plan that uses it begins with an earlier one.
+func upgradeFamily() family {
+	return family{operations: []operation{
+		{"upgrade", 3, (*actor).upgrade},
+	}}
+}
+
+// upgrade upgrades the hub first, as the manual says, and then the actor's clone.
+func (a *actor) upgrade() bool {
+	return a.actor(a.hub, 0).run("upgrade") && a.run("upgrade")
+}

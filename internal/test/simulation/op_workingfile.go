@@ -1,0 +1,143 @@
+package simulation
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// workingFileFamily edits the stock in its file.
+func workingFileFamily() family {
+	return family{operations: []operation{
+		{"edit-file", 12, (*actor).editFile},
+	}}
+}
+
+// csvFile is a file whose cells need no quotes.
+type csvFile struct {
+	header []string
+	rows   [][]string
+}
+
+func parseCSV(lines []string) csvFile {
+	file := csvFile{header: strings.Split(lines[0], ",")}
+	for _, line := range lines[1:] {
+		file.rows = append(file.rows, strings.Split(line, ","))
+	}
+	return file
+}
+
+func (f csvFile) lines() []string {
+	lines := []string{strings.Join(f.header, ",")}
+	for _, row := range f.rows {
+		lines = append(lines, strings.Join(row, ","))
+	}
+	return lines
+}
+
+// find returns the text of a cell, or nil if the file lacks it.
+func (f csvFile) find(c cell) *string {
+	column := slices.IndexFunc(f.header, func(name string) bool { return firstName(name) == c.column })
+	for _, row := range f.rows {
+		if column >= 0 && row[slices.Index(f.header, "id")] == c.row {
+			return &row[column]
+		}
+	}
+	return nil
+}
+
+// apply makes a write or an addition in the file, and reports whether the file has its cell.
+func (f csvFile) apply(e edit) bool {
+	text := f.find(e.cell)
+	if text == nil {
+		return false
+	}
+	if e.kind == write {
+		*text = e.word
+		return true
+	}
+	count, err := strconv.ParseInt(*text, 10, 64)
+	if err == nil {
+		*text = fmt.Sprint(count + e.amount)
+	}
+	return err == nil
+}
+
+// editFile saves a new value and perhaps a sale, and takes them in. The file may be behind its table, and a
+// pull may come between the two.
+func (a *actor) editFile() bool {
+	file := parseCSV(a.readFile(stockFile))
+	c, _ := a.pickTextCell()
+	edits := []edit{a.newWrite(c)}
+	if !file.apply(edits[0]) {
+		return false
+	}
+	if sale, found := a.newAddition(stock); found && a.chance(2) && file.apply(sale) {
+		edits = append(edits, sale)
+	}
+	a.writeFile(stockFile, file.lines()...)
+	if a.chance(4) {
+		a.pull()
+	}
+
+	saved := &savedEdits{actor: a, edits: edits}
+	switch a.random.IntN(3) {
+	case 0:
+		saved.takeIn("commit -a -m work", a.commitPending)
+	case 1:
+		saved.takeIn("sync "+a.upstream(), a.syncEffects()...)
+	}
+	// After a crash, this also has to find that the edits were taken in already.
+	if (saved.taken.isEmpty() || a.last.hasCrashed) && !saved.takeIn("add "+stockFile) && !saved.takeIn("add "+stockFile) {
+		a.must("restore "+stockFile, a.dropPendingIn(cell{table: stock}))
+	}
+	return !saved.taken.isEmpty()
+}
+
+// savedEdits are the edits in a working file. The first one is a write.
+type savedEdits struct {
+	*actor
+	edits []edit
+	taken set // once they are in the table
+}
+
+// takeIn runs a command that takes in the edits before its other effects, unless it skips the file.
+func (s *savedEdits) takeIn(line string, then ...effect) bool {
+	word, wasTaken := s.edits[0].word, !s.taken.isEmpty()
+	stage := func() {
+		if !wasTaken && (s.last.exit == 0 || s.view.shown[word] > 0 || s.view.listed[word]) {
+			s.stageEdits()
+		}
+	}
+	succeeded := s.run(line, append([]effect{stage}, then...)...)
+	if s.violation != nil {
+		return false
+	}
+
+	// An undo of the commit leaves the edits pending, so that the file keeps them.
+	if len(then) > 0 && !wasTaken && !s.taken.isEmpty() {
+		b := s.undoLog[len(s.undoLog)-1].checkedOut()
+		b.pending = b.pending.union(s.taken)
+	}
+	if s.taken.isEmpty() && !slices.Contains(words(strings.Join(s.readFile(stockFile), " ")), word) {
+		probe := fmt.Sprintf("grep -w %s %s/%s", word, s.folder, stockFile)
+		s.report(violationf("value lost", probe, "%s: %s is neither in the file nor in the table", s.name, word))
+	}
+	return succeeded
+}
+
+func (s *savedEdits) stageEdits() {
+	pending := s.branch().pending
+	for _, e := range s.edits {
+		// A row or a column that is gone from the table comes back as the file has it.
+		for _, gone := range []cell{e.wholeRow(), {table: e.table, column: e.column}} {
+			if !s.before.exists(gone) {
+				revives := s.actor.edits().filter(func(old *edit) bool { return gone.contains(old.cell) })
+				s.stage(edit{kind: insertion, cell: gone, revives: setOf(revives...)})()
+			}
+		}
+		s.stage(e)()
+	}
+	s.taken = s.branch().pending.minus(pending)
+}

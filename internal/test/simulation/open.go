@@ -1,0 +1,124 @@
+package simulation
+
+import (
+	"context"
+	"errors"
+	"sync"
+	"time"
+
+	"aergo/cmd/aergo/cli"
+	"aergo/net/rpc"
+	"aergo/repo"
+	"aergo/repo/local"
+)
+
+func (w *world) repositoryPath(s *site) string { return w.path(s.folder, rpc.RepositoryFolder) }
+
+// open opens a site's repository for a command.
+func (w *world) open(ctx context.Context, s *site, env cli.Environment, by local.User) (repo.API, error) {
+	path := w.repositoryPath(s)
+	switch {
+	case w.disk != nil:
+		return w.disk.open(path, by)
+	case s.repo == nil || s == w.hub && w.daemon != nil: // aergo share replaces it, or the daemon serves it
+		return local.Open(ctx, path, by)
+	case w.Called != nil:
+		return w.openThroughServer(ctx, s, env, by)
+	}
+	return w.openWithHub(s, by.Options(path), by)
+}
+
+// openWithHub opens a site's repository so that it reaches the hub through openFolder, too.
+func (w *world) openWithHub(s *site, opts repo.Options, by local.User) (repo.API, error) {
+	openOther := opts.OpenPath
+	opts.OpenPath = func(ctx context.Context, typed string) (*repo.Repo, error) {
+		if typed == w.path(hubFolder) {
+			return w.openFolder(w.hub, by.Options(w.repositoryPath(w.hub)))
+		}
+		return openOther(ctx, typed)
+	}
+	r, err := w.openFolder(s, opts)
+	if err != nil {
+		return nil, err
+	}
+	return r, nil
+}
+
+// openFolder opens a site's repository. If the plan says so, all callers share its objects and caches.
+func (w *world) openFolder(s *site, opts repo.Options) (*repo.Repo, error) {
+	folder := rpc.Folder(w.repositoryPath(s))
+	if !w.plan.StaysOpen {
+		return repo.Open(folder, opts)
+	}
+	if s.shared == nil {
+		r, err := repo.Open(folder, repo.Options{Workers: 1})
+		if err != nil {
+			return nil, err
+		}
+		s.shared = r
+	}
+	return s.shared.As(w.ctx, opts)
+}
+
+// closeFolders closes the repositories that have stayed open, before their files are changed from outside.
+func (w *world) closeFolders() {
+	for _, s := range w.sites() {
+		if s.shared != nil {
+			w.check(s.shared.Close())
+			s.shared = nil
+		}
+	}
+}
+
+// inspect opens a site's repository for reading, without advancing the clock.
+func (w *world) inspect(s *site, read func(r *repo.Repo) error) error {
+	r, err := w.openFolder(s, repo.Options{Clock: w.now})
+	if err != nil {
+		return err
+	}
+	return errors.Join(read(r), r.Close())
+}
+
+// servedAPI is a client whose server ends with it.
+type servedAPI struct {
+	repo.API
+	stop func() error
+}
+
+// Close implements io.Closer.
+func (s servedAPI) Close() error { return errors.Join(s.API.Close(), s.stop()) }
+
+// openThroughServer puts the server of a daemon's socket in front of a repository. The server dispatches by
+// reflection, so it names the calls of any method, including those that are added to the API later.
+func (w *world) openThroughServer(ctx context.Context, s *site, env cli.Environment, by local.User) (repo.API, error) {
+	path := w.repositoryPath(s)
+	listener, err := rpc.Listen(path)
+	if err != nil {
+		return nil, err
+	}
+	server := rpc.Server{
+		Open: func(_ context.Context, caller rpc.Caller, notes rpc.Notes) (repo.API, error) {
+			return w.openWithHub(s, env.Options(caller, path, notes), by)
+		},
+		Called: func(_ rpc.Caller, method string, _ time.Duration, err error) {
+			if err == nil {
+				w.Called(method)
+			}
+		},
+		Grace: time.Minute,
+	}
+
+	serving, cancel := context.WithCancel(ctx)
+	ended := make(chan error, 1)
+	go func() { ended <- server.Serve(serving, listener) }()
+	stop := sync.OnceValue(func() error {
+		cancel()
+		return <-ended
+	})
+
+	client, err := local.Open(ctx, path, by)
+	if err != nil {
+		return nil, errors.Join(err, stop())
+	}
+	return servedAPI{client, stop}, nil
+}

@@ -1,0 +1,96 @@
+package simulation
+
+import (
+	"math/rand/v2"
+	"slices"
+
+	"aergo/repo/editions"
+)
+
+// planLength is the number of steps in a history.
+const planLength = 40
+
+// people are those who can take part. The first one owns the hub.
+var people = []string{"ann", "ben", "cyd", "dan", "eve"}
+
+// Plan is a history before it is played.
+type Plan struct {
+	Seed    uint64
+	Edition uint64 // with which the hub begins
+	// StaysOpen keeps repositories open between commands, as a daemon does. That is cheaper, and tests
+	// caches.
+	StaysOpen bool
+	Steps     []Step
+}
+
+// Step is one operation by one person. The operation draws its rows and options from Seed and from what the
+// person finds, and does nothing if it makes no sense there. So every list of steps is a valid history, which
+// lets Shrink leave out any of them.
+type Step struct {
+	Person    string
+	Operation string
+	Seed      uint64
+}
+
+// NewPlan returns the plan of a seed.
+//
+// Besides the common operations, each plan uses only a few families. Two features then meet often in the
+// histories that have both, whereas an even choice among all operations would hardly ever put an undo right
+// after a push. This is known as swarm testing.
+func NewPlan(seed uint64) Plan {
+	random := rand.New(rand.NewPCG(seed, 0))
+	var operations []operation
+	for _, f := range families() {
+		if f.isCommon || random.IntN(5) == 0 {
+			operations = append(operations, f.operations...)
+		}
+	}
+	return drawPlan(seed, operations)
+}
+
+// drawPlan returns a plan in which three to five people draw operations by their weights.
+func drawPlan(seed uint64, operations []operation) Plan {
+	var lots []string
+	for _, op := range operations {
+		lots = append(lots, slices.Repeat([]string{op.name}, op.weight)...)
+	}
+
+	random := rand.New(rand.NewPCG(seed, 1))
+	plan := Plan{Seed: seed, Edition: editions.Latest, StaysOpen: random.IntN(8) > 0}
+	if slices.Contains(lots, "upgrade") {
+		plan.Edition = editions.Edition2 // earlier editions lose values by design
+	}
+
+	team := people[:3+random.IntN(3)]
+	person := team[0]
+	for range planLength {
+		if random.IntN(3) == 0 { // people take several steps in a row, as between two syncs
+			person = pick(random, team...)
+		}
+		plan.Steps = append(plan.Steps, Step{person, pick(random, lots...), random.Uint64()})
+	}
+	return plan
+}
+
+// uses reports whether a plan has a step of a family.
+func (p Plan) uses(f family) bool {
+	return slices.ContainsFunc(p.Steps, func(s Step) bool {
+		return slices.ContainsFunc(f.operations, func(op operation) bool { return op.name == s.Operation })
+	})
+}
+
+// team returns the owner and the people who take a step.
+func (p Plan) team() []string {
+	return slices.DeleteFunc(slices.Clone(people), func(name string) bool {
+		return name != people[0] && !slices.ContainsFunc(p.Steps, func(s Step) bool { return s.Person == name })
+	})
+}
+
+// pick returns one of the options, or the zero value if there is none.
+func pick[T any](random *rand.Rand, options ...T) T {
+	if len(options) == 0 {
+		var none T
+		return none
+	}
+	return options[random.IntN(len(options))]
+}

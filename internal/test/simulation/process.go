@@ -1,0 +1,101 @@
+package simulation
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"fmt"
+	"io"
+	"regexp"
+	"strings"
+	"time"
+
+	"aergo/cmd/aergo/cli"
+	"aergo/cmd/aergo/commands"
+	"aergo/cmd/aergo/ui"
+	"aergo/internal/problem"
+	"aergo/internal/test/repotest"
+	"aergo/repo"
+	"aergo/repo/local"
+)
+
+// This file runs the program in the simulation's own process, with a simulated clock and seeded randomness.
+
+// outcome is how a command has ended.
+type outcome struct {
+	exit       problem.Exit
+	output     string
+	problem    ui.Problem // if it has failed
+	hasCrashed bool
+}
+
+// field returns a member of the JSON object that the command has printed, as text.
+func (o outcome) field(name string) string {
+	var object map[string]any
+	_ = json.Unmarshal([]byte(o.output), &object) // the command that gets the missing value fails
+	return fmt.Sprint(object[name])
+}
+
+// arguments splits a line as a shell would. A word is quoted as a whole or not at all, and a variable is a
+// word of its own.
+func (w *world) arguments(line string) []string {
+	args := regexp.MustCompile(`'[^']*'|"[^"]*"|\S+`).FindAllString(line, -1)
+	for i, word := range args {
+		switch word[0] {
+		case '\'', '"':
+			args[i] = word[1 : len(word)-1]
+		case '$':
+			args[i] = w.variables[word[1:]]
+		}
+	}
+	return args
+}
+
+// execute runs a line of aergo's arguments in the actor's folder. It neither records nor checks anything.
+func (a *actor) execute(line string) outcome {
+	var stdout, stderr bytes.Buffer
+	streams := &ui.Streams{In: strings.NewReader(""), Out: &stdout, Err: &stderr}
+	streams.JSON = !strings.HasPrefix(line, "directory key")
+	exit := commands.Run(a.ctx, a.arguments(line), streams, a.environment(a.site))
+
+	out := outcome{exit: problem.Exit(exit), output: strings.TrimSpace(stdout.String())}
+	for text := range strings.Lines(stderr.String()) {
+		var report struct{ Error *ui.Problem }
+		if json.Unmarshal([]byte(text), &report) == nil && report.Error != nil {
+			out.problem = *report.Error
+		}
+	}
+	return out
+}
+
+// environment returns the surroundings of the next process at a site.
+func (w *world) environment(s *site) cli.Environment {
+	variables := map[string]string{"AERGO_HOME": w.path("home"), "AERGO_IDENTITY": s.identity}
+	number := uint64(w.commands.Add(1))
+	env := cli.Environment{
+		Getenv:     func(name string) string { return variables[name] },
+		WorkFolder: func() (string, error) { return w.path(s.folder), nil },
+		Clock:      w.now,
+		Random:     repotest.NewRandom(w.plan.Seed<<16 + number),
+		Edition:    &w.plan.Edition,
+	}
+	env.Open = func(ctx context.Context, _ string, by local.User) (repo.API, error) {
+		api, err := w.open(ctx, s, env, by)
+		if err != nil || w.Wrap == nil {
+			return api, err
+		}
+		return w.Wrap(api), nil
+	}
+	return env
+}
+
+// now returns a time that advances by a second with each command.
+func (w *world) now() time.Time {
+	return time.Date(2026, time.January, 1, 0, 0, int(w.commands.Load()), 0, time.UTC)
+}
+
+// application returns the program at a site, for work that no command line does.
+func (w *world) application(s *site) *cli.App {
+	streams := &ui.Streams{Out: io.Discard, Err: io.Discard}
+	return &cli.App{UI: streams, Env: w.environment(s), Wait: -1}
+}

@@ -1,0 +1,77 @@
+package simulation
+
+import (
+	"fmt"
+	"strings"
+
+	"aergo/cmd/aergo/cli"
+	"aergo/internal/problem"
+	"aergo/repo/editions"
+)
+
+// script records a history as lines for a shell.
+type script struct{ lines []string }
+
+func (s *script) add(line string) { s.lines = append(s.lines, line) }
+
+func (s *script) addCommand(at *site, line string, out outcome) {
+	switch line = at.name + " " + line; {
+	case out.hasCrashed:
+		s.add(line + " || : # the power fails during this command, which only the simulation can repeat")
+	case out.exit != problem.ExitDone:
+		s.add("refused " + line + " # " + out.problem.Code)
+	default:
+		s.add(line)
+	}
+}
+
+func (s *script) addFile(name string, lines []string) {
+	text := `printf '%s\n'`
+	for _, line := range lines {
+		text += " " + cli.ShellWord(line)
+	}
+	s.add(text + " >" + name)
+}
+
+// dropLast removes the last line and returns it.
+func (s *script) dropLast() string {
+	last := s.lines[len(s.lines)-1]
+	s.lines = s.lines[:len(s.lines)-1]
+	return last
+}
+
+// render returns the whole script. It exits with 1 if it shows the violation, and with 2 if an earlier
+// command has ended otherwise than in the simulation.
+func (s *script) render(w *world) string {
+	var text strings.Builder
+	text.WriteString("#!/bin/sh\n")
+	if w.violation != nil {
+		for line := range strings.Lines(w.violation.promise + ": " + w.violation.detail) {
+			fmt.Fprintf(&text, "# %s\n", strings.TrimSuffix(line, "\n"))
+		}
+	}
+	text.WriteString(`set -e; cd "$(mktemp -d)"; export AERGO_HOME="$PWD/home"; status=2` + "\n")
+	text.WriteString(`trap '[ -z "$daemon" ] || { kill $daemon; wait; }; rm -rf "$PWD"; exit $status' EXIT; daemon=` + "\n")
+	text.WriteString(`refused() { ! "$@"; }` + "\n")
+	for _, at := range w.sites() {
+		fmt.Fprintf(&text, "%s() { AERGO_IDENTITY=%s aergo -C %s \"$@\"; }\n", at.name, at.identity, at.folder)
+	}
+	fmt.Fprintf(&text, "mkdir %s\n\n", strings.Join(w.plan.team(), " "))
+
+	if w.plan.Edition != editions.Latest {
+		fmt.Fprintf(&text, "# The first command needs a release of aergo that begins with edition %d.\n", w.plan.Edition)
+	}
+	for _, line := range s.lines {
+		text.WriteString(line + "\n")
+	}
+
+	switch {
+	case w.violation == nil:
+		text.WriteString("status=0\n")
+	case w.violation.probe == "":
+		text.WriteString("\nstatus=1 # the violation is in the state that the last command has left\n")
+	default:
+		fmt.Fprintf(&text, "\nif %s; then status=0; else status=1; fi\n", w.violation.probe)
+	}
+	return text.String()
+}

@@ -1,0 +1,47 @@
+package simulation
+
+import (
+	"context"
+	"slices"
+
+	"aergo/repo/editions"
+)
+
+// Shrink returns a history that violates the same promise as a failed one, and from which no single step can
+// be left out. It tries long runs of steps first, since most steps have nothing to do with a fault.
+func Shrink(ctx context.Context, failed Result, opts Options) (Result, error) {
+	var err error
+	try := func(plan Plan) bool {
+		if err != nil {
+			return false
+		}
+		var result Result
+		result, err = Play(ctx, plan, opts)
+		if result.Promise != failed.Promise {
+			return false
+		}
+		failed = result
+		return true
+	}
+
+	for size := len(failed.Plan.Steps) / 2; size > 0; {
+		hasShrunk := false
+		for end := len(failed.Plan.Steps); end > 0; end -= size {
+			plan := failed.Plan
+			plan.Steps = slices.Delete(slices.Clone(plan.Steps), max(end-size, 0), end)
+			hasShrunk = try(plan) || hasShrunk
+		}
+		if size > 1 || !hasShrunk {
+			size /= 2
+		}
+	}
+
+	// A script can begin only with the newest edition, and opens the repository anew for each command.
+	plan := failed.Plan
+	plan.Edition = editions.Latest
+	try(plan)
+	plan = failed.Plan
+	plan.StaysOpen = false
+	try(plan)
+	return failed, err
+}

@@ -1,0 +1,53 @@
+package simulation
+
+import (
+	"context"
+	"os"
+	"path/filepath"
+	"runtime/debug"
+	"testing"
+
+	"aergo/cmd/aergo/cli"
+	"aergo/cmd/aergo/commands"
+	"aergo/cmd/aergo/ui"
+	"aergo/internal/test/must"
+	"aergo/internal/test/random"
+	"aergo/internal/test/tier"
+	"aergo/repo"
+	"aergo/repo/local"
+)
+
+var histories = tier.Flag("histories", 15, "how many histories to play")
+
+// TestMain is the program aergo if a script has called it by that name.
+func TestMain(m *testing.M) {
+	if filepath.Base(os.Args[0]) == "aergo" {
+		os.Exit(runProgram())
+	}
+	debug.SetGCPercent(800) // histories allocate much and keep little
+	os.Exit(m.Run())
+}
+
+func runProgram() int {
+	env := cli.Environment{Getenv: os.Getenv, WorkFolder: os.Getwd}
+	if plant := plantedFaults[os.Getenv("PLANTED_FAULT")].wrap; plant != nil {
+		env.Open = func(ctx context.Context, path string, by local.User) (repo.API, error) {
+			api, err := local.Open(ctx, path, by)
+			return plant(api), err
+		}
+	}
+	return commands.Run(context.Background(), os.Args[1:], ui.System(os.Getenv), env)
+}
+
+func TestHistories(t *testing.T) {
+	random.Each(t, histories.For(t), func(t *testing.T, seed uint64) {
+		t.Parallel()
+		result, err := Play(t.Context(), NewPlan(seed), Options{})
+		must.Do(t, err)
+		if result.Promise != "" {
+			result, err = Shrink(t.Context(), result, Options{})
+			must.Do(t, err)
+			t.Fatalf("AERGO_SEED=%d with -histories 1 fails, and shrinks to:\n%s", seed, result.Script)
+		}
+	})
+}

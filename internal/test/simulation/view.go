@@ -1,0 +1,282 @@
+package simulation
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+	"unicode"
+
+	"aergo/contract/rule"
+	"aergo/ops/exchange"
+	"aergo/repo"
+	rowkey "aergo/repo/state/key"
+	"aergo/table"
+	"aergo/table/value"
+)
+
+// view is what a person sees of a repository at one moment, with what is pending.
+type view struct {
+	operation uint64 // the newest number in the operation log
+	branch    string
+	logic     string
+	heads     map[string]string // by branch
+	pending   uint64
+	tables    map[string]*tableView // by first name
+	conflicts []conflict
+	excluded  []string // the transactions that aergo excluded lists
+
+	shown   map[string]int  // how often each word occurs in rows and schemas
+	listed  map[string]bool // the words in open conflicts
+	waiting map[int64]bool  // the amounts in open conflicts, without their signs
+}
+
+// tableView is a table with its cells as text.
+type tableView struct {
+	name     string
+	columns  map[string]string            // the present names, by first name
+	rows     map[string]map[string]string // by key and first name of the column
+	refersTo string                       // the table that a rule says its rows refer to
+}
+
+// conflict is an open cell, or a transaction that waits.
+type conflict struct {
+	rows []cell // its own row, if it has one, and the rows that waiting transactions change
+}
+
+// firstName returns the name that a table or column had before it was renamed: renames append a number.
+func firstName(name string) string { return strings.TrimRight(name, "0123456789") }
+
+func words(text string) []string {
+	return strings.FieldsFunc(text, func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsDigit(r) })
+}
+
+func plain(encoded []byte) string {
+	if len(encoded) == 0 {
+		return ""
+	}
+	return string(value.AppendPlain(nil, encoded))
+}
+
+// readView reads all tables and conflicts of the branch that is checked out.
+func readView(ctx context.Context, r repo.API) (*view, error) {
+	v := &view{
+		heads: map[string]string{}, tables: map[string]*tableView{},
+		shown: map[string]int{}, listed: map[string]bool{}, waiting: map[int64]bool{},
+	}
+	if err := v.readRefs(ctx, r); err != nil {
+		return nil, err
+	}
+
+	at := "" // with what is pending
+	if v.pending == 0 {
+		at = v.head() // which spares each read the refs and the pool
+	}
+	tables, err := r.Tables(ctx, at)
+	if err != nil {
+		return nil, fmt.Errorf("ls: %w", err)
+	}
+	for _, t := range tables {
+		if err := v.readTable(ctx, r, t.Name, at); err != nil {
+			return nil, fmt.Errorf("table %s: %w", t.Name, err)
+		}
+	}
+
+	if err := r.Excluded(ctx, "", v.addExclusion); err != nil {
+		return nil, fmt.Errorf("excluded: %w", err)
+	}
+	if err := r.OpenCells(ctx, repo.OpenCellsRequest{}, v.addConflict); err != nil {
+		return nil, fmt.Errorf("conflicts: %w", err)
+	}
+	return v, nil
+}
+
+func (v *view) readRefs(ctx context.Context, r repo.API) error {
+	for entry, err := range r.Operations(ctx) {
+		if err != nil {
+			return err
+		}
+		v.operation = entry.N
+		break
+	}
+
+	branches, _, err := r.Branches(ctx)
+	if err != nil {
+		return err
+	}
+	for _, b := range branches {
+		v.heads[string(b.Name)] = b.Head.String()
+	}
+
+	status, err := r.Status(ctx)
+	if err != nil {
+		return err
+	}
+	v.branch = string(status.Branch)
+	v.pending = status.Pending
+
+	logic, err := r.MergeLogic(ctx, status.Branch)
+	if logic != nil {
+		v.logic = logic.Name
+	}
+	return err
+}
+
+func (v *view) readTable(ctx context.Context, r repo.API, name, at string) error {
+	t := &tableView{name: name, columns: map[string]string{}, rows: map[string]map[string]string{}}
+	v.tables[firstName(name)] = t
+	v.shown[name]++
+
+	schema, err := r.Schema(ctx, name, at)
+	if err != nil {
+		return err
+	}
+	if schema == nil {
+		schema = &table.Schema{}
+	}
+	for _, c := range schema.Columns {
+		t.columns[firstName(c.Name)] = c.Name
+		v.shown[c.Name]++
+	}
+	for _, field := range schema.Rules {
+		parsed, err := rule.Parse(field)
+		if err != nil {
+			return err
+		}
+		if parsed.Kind == "references" {
+			t.refersTo = firstName(parsed.Table)
+		}
+	}
+
+	return r.Rows(ctx, name, at, func(row repo.Row) error {
+		tuple, err := rowkey.Decode(row.Tuple)
+		if err != nil {
+			return err
+		}
+		key := rowOf(name, tuple).row
+		cells := map[string]string{}
+		t.rows[key] = cells
+		v.shown[key]++
+		for _, field := range table.FieldList(row.Data) {
+			cells[firstName(field.Name)] = plain(field.Enc)
+			for _, word := range words(plain(field.Enc)) {
+				v.shown[word]++
+			}
+		}
+		return nil
+	})
+}
+
+func (v *view) addConflict(c repo.OpenCell) error {
+	var open conflict
+	if c.Table != "" {
+		open.rows = append(open.rows, rowOf(c.Table, c.Key))
+	}
+	for _, claim := range c.Others {
+		v.addListed(claim.Value)
+		for _, field := range slices.Concat(claim.Fields, claim.Edited) {
+			v.addListed(field.Enc)
+		}
+		for _, op := range claim.Operations {
+			open.rows = append(open.rows, v.addOperation(op))
+		}
+	}
+	v.conflicts = append(v.conflicts, open)
+	return nil
+}
+
+func (v *view) addExclusion(x repo.Exclusion) error {
+	if !x.Decided {
+		v.excluded = append(v.excluded, fmt.Sprintf("%s.%d", x.Transaction.Batch, x.Transaction.Index))
+	}
+	return nil
+}
+
+// addOperation lists the words and amounts of an operation, and returns its row.
+func (v *view) addOperation(op exchange.Operation) cell {
+	if op.Call != nil {
+		for _, argument := range op.Call.Args {
+			v.addWaiting(argument)
+		}
+		return cell{table: accounts}
+	}
+
+	row := rowOf(op.Table, op.Key)
+	v.listed[row.row] = true
+	for _, field := range op.Fields {
+		v.addListed(field.Enc)
+		if op.Code == table.Incr {
+			v.addWaiting(field.Enc)
+		}
+	}
+	return row
+}
+
+func (v *view) addListed(encoded []byte) {
+	for _, word := range words(plain(encoded)) {
+		v.listed[word] = true
+	}
+}
+
+func (v *view) addWaiting(encoded []byte) {
+	if amount, err := strconv.ParseInt(plain(encoded), 10, 64); err == nil {
+		v.waiting[max(amount, -amount)] = true
+	}
+}
+
+// rowOf returns the cell of a whole row. Every table of the simulation has one key column, of text.
+func rowOf(tableName string, key []rowkey.Component) cell {
+	row := cell{table: firstName(tableName)}
+	if len(key) > 0 {
+		row.row, _ = key[0].Text()
+	}
+	return row
+}
+
+// table returns a table by its first name. A table that is not there has no columns and no rows.
+func (v *view) table(name string) *tableView {
+	if t := v.tables[name]; t != nil {
+		return t
+	}
+	return &tableView{name: name}
+}
+
+func (t *tableView) keys() []string { return slices.Sorted(maps.Keys(t.rows)) }
+
+func (v *view) head() string { return v.heads[v.branch] }
+
+// exists reports whether a row, a column or a table is shown.
+func (v *view) exists(c cell) bool {
+	switch t := v.table(c.table); {
+	case c.row != "":
+		return t.rows[c.row] != nil
+	case c.column != "":
+		return t.columns[c.column] != ""
+	}
+	return v.tables[c.table] != nil
+}
+
+// isOpen reports whether a conflict concerns the row of a cell, or the schema of its table.
+func (v *view) isOpen(c cell) bool {
+	return slices.ContainsFunc(v.conflicts, func(open conflict) bool { return slices.ContainsFunc(open.rows, c.overlaps) })
+}
+
+// isHidden reports whether it is open that a row is there, and the branch shows that it is not. Its values
+// are then neither shown nor lost.
+func (v *view) isHidden(row cell) bool { return row.row != "" && !v.exists(row) && v.isOpen(row) }
+
+// content returns the tables as text, for comparisons.
+func (v *view) content() string {
+	var text strings.Builder
+	for _, name := range slices.Sorted(maps.Keys(v.tables)) {
+		fmt.Fprintln(&text, *v.tables[name])
+	}
+	return text.String()
+}
+
+// state returns all that a failed command has to leave as it was.
+func (v *view) state() string {
+	return fmt.Sprintf("operation %d, on %s of %v, %d pending\n%s", v.operation, v.branch, v.heads, v.pending, v.content())
+}

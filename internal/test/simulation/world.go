@@ -1,0 +1,219 @@
+package simulation
+
+import (
+	"context"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"slices"
+	"sync/atomic"
+
+	"aergo/repo"
+)
+
+const (
+	master    = "master"
+	hubFolder = "host/hub" // a daemon serves the folder host
+)
+
+// Options configure how a plan is played.
+type Options struct {
+	// Called, if not nil, receives the name of each method of the API that a command calls.
+	Called func(method string)
+	// Wrap, if not nil, replaces the API that commands see. Tests plant faults with it.
+	Wrap func(repo.API) repo.API
+	// TryKnownFaults also generates the combinations that are known to fail.
+	TryKnownFaults bool
+}
+
+// Result is a history that has been played.
+type Result struct {
+	Plan Plan
+	// Promise names the invariant that was violated, and Violation says how. Both are empty if all held.
+	Promise, Violation string
+	// Script is a shell script that plays the history again, up to the violation.
+	Script   string
+	Commands int            // how many were run
+	Played   map[string]int // how often each operation was carried out
+}
+
+// site is a folder with a repository, and the person who works there.
+type site struct {
+	name     string // of the shell function that runs aergo there
+	identity string
+	folder   string // relative to the world's root
+	remote   string // by which the person reaches the hub
+
+	shared *repo.Repo  // the open repository, if it stays open
+	repo   *repository // the model; nil while the folder has no repository
+	view   *view       // after the last command
+	// undoLog has the model before each command that the operation log has recorded, the newest last.
+	undoLog []*repository
+
+	backup     *repository // the model at the last backup
+	isRestored bool        // the repository has come from a backup
+}
+
+// world is the state of one history.
+type world struct {
+	Options
+	ctx        context.Context
+	plan       Plan
+	root       string
+	operations map[string]operation
+	played     map[string]int
+
+	model  model
+	hub    *site
+	team   []*site
+	daemon *daemon // nil until a person needs it
+
+	writesLeft int         // until the power fails; 0 if it will not
+	disk       *faultyDisk // of the command that is running, if the power may fail during it
+
+	proposals   []proposal // that are open
+	isProtected bool       // the hub's master takes only approved proposals
+	serial      int        // the last number given to a word, a branch or a clone
+	lastAmount  int64      // of an addition
+
+	commands  atomic.Int64 // so far; it is also the clock, which the daemon reads
+	variables map[string]string
+	script    script
+	violation *violation // after the first one, commands are no longer run
+}
+
+// Play plays a plan in a temporary folder. Its error is about that folder; faults of the product are in the
+// result.
+func Play(ctx context.Context, plan Plan, opts Options) (Result, error) {
+	w, err := newWorld(ctx, plan, opts)
+	if err != nil {
+		return Result{}, err
+	}
+	for _, step := range plan.Steps {
+		w.take(step)
+	}
+	if w.violation == nil {
+		w.converge()
+	}
+	return w.close()
+}
+
+func newWorld(ctx context.Context, plan Plan, opts Options) (*world, error) {
+	root, err := os.MkdirTemp(memoryFolder(), "aergo-simulation-")
+	if err != nil {
+		return nil, err
+	}
+	w := &world{
+		Options: opts, ctx: ctx, plan: plan, root: root, operations: operationsByName(),
+		model: model{versions: map[string]set{}}, variables: map[string]string{}, played: map[string]int{},
+	}
+	w.setUp()
+	return w, nil
+}
+
+// take takes a step, and reports whether its operation was carried out.
+func (w *world) take(step Step) bool {
+	if w.violation != nil || !w.operations[step.Operation].play(w.actor(w.site(step.Person), step.Seed)) {
+		return false
+	}
+	w.played[step.Operation]++
+	return true
+}
+
+// close ends the history, and removes its folder.
+func (w *world) close() (Result, error) {
+	w.stopDaemon()
+	w.closeFolders()
+
+	result := Result{Plan: w.plan, Script: w.script.render(w), Commands: int(w.commands.Load()), Played: w.played}
+	if w.violation != nil {
+		result.Promise = w.violation.promise
+		result.Violation = w.violation.detail
+	}
+	return result, os.RemoveAll(w.root)
+}
+
+// memoryFolder returns a folder in which syncing a file costs nothing, or "" if the system has none.
+func memoryFolder() string {
+	const sharedMemory = "/dev/shm"
+	if info, err := os.Stat(sharedMemory); err == nil && info.IsDir() {
+		return sharedMemory
+	}
+	return ""
+}
+
+// setUp has the owner make the tables that the plan needs and share them, and has the others clone them.
+func (w *world) setUp() {
+	for _, name := range w.plan.team() {
+		w.team = append(w.team, &site{name: name, identity: name, folder: name, remote: "origin"})
+		w.check(os.Mkdir(w.path(name), 0o777))
+	}
+	w.hub = &site{name: "hub", identity: people[0], folder: hubFolder}
+
+	owner := w.actor(w.team[0], w.plan.Seed)
+	owner.prepare("init")
+	for _, f := range families() {
+		if f.setup != nil && (f.isCommon || w.plan.uses(f)) {
+			f.setup(owner)
+		}
+	}
+	owner.prepare("commit -m start")
+	owner.prepare("share ../" + hubFolder)
+
+	for _, s := range w.team[1:] {
+		w.setVariable("key", s.name+" directory key", w.actor(s, 0).execute("directory key").output)
+		owner.prepare(fmt.Sprintf("share add %s $key --grant admin", s.name))
+		w.actor(s, 0).prepare("clone ../" + hubFolder + " .")
+	}
+
+	var first set
+	for _, e := range w.model.edits {
+		first = first.union(setOf(e))
+	}
+	for _, s := range w.sites() {
+		s.repo = w.newRepository(first)
+		w.observe(s)
+		w.accept(s)
+	}
+}
+
+func (w *world) newRepository(edits set) *repository {
+	return &repository{clone: w.nextSerial(), current: master, branches: map[string]*branch{master: {committed: edits}}}
+}
+
+func (w *world) sites() []*site { return append([]*site{w.hub}, w.team...) }
+
+func (w *world) site(name string) *site {
+	return w.team[slices.IndexFunc(w.team, func(s *site) bool { return s.name == name })]
+}
+
+func (w *world) actor(s *site, seed uint64) *actor {
+	return &actor{world: w, site: s, random: rand.New(rand.NewPCG(seed, 2))}
+}
+
+func (w *world) path(elements ...string) string {
+	return filepath.Join(w.root, filepath.Join(elements...))
+}
+
+func (w *world) nextSerial() int {
+	w.serial++
+	return w.serial
+}
+
+// newWord returns a word that the history does not contain yet.
+func (w *world) newWord(prefix string) string { return fmt.Sprint(prefix, w.nextSerial()) }
+
+// report ends the history with a violation, unless v is nil or the history has ended already.
+func (w *world) report(v *violation) {
+	if w.violation == nil {
+		w.violation = v
+	}
+}
+
+// check ends the history if the simulation could not handle its own files.
+func (w *world) check(err error) {
+	if err != nil {
+		w.report(violationf("simulation", "", "%v", err))
+	}
+}
