@@ -11,7 +11,8 @@ const (
 	pieceBytes = 1 << offsetBits
 	// memoryPieces is how many pieces are in memory. Further ones lie in a temporary file, if there can be
 	// one.
-	memoryPieces = 64
+	memoryPieces    = 64
+	firstPieceBytes = 16 << 10
 	// restRows is after how many rows the memory that reading them took is given back.
 	restRows = 1 << 16
 )
@@ -32,11 +33,19 @@ type Ref uint64
 func (a *Rows) Reserve(n int) []byte {
 	last := len(a.pieces) - 1
 	if last < 0 || cap(a.pieces[last])-len(a.pieces[last]) < n || len(a.pieces[last]) >= pieceBytes {
-		a.pieces = append(a.pieces, a.allocPiece(max(pieceBytes, n)))
+		a.pieces = append(a.pieces, a.allocPiece(max(a.nextPieceBytes(), n)))
 		last++
 	}
 	p := a.pieces[last]
 	return p[len(p):]
+}
+
+// nextPieceBytes returns the usual size of the next piece. The first is small, because most files are.
+func (a *Rows) nextPieceBytes() int {
+	if len(a.pieces) == 0 {
+		return firstPieceBytes
+	}
+	return pieceBytes
 }
 
 // allocPiece returns an empty slice with a capacity of at least n bytes.
