@@ -52,7 +52,6 @@ func storyParams(t *testing.T, served bool) testscript.Params {
 			env.Setenv("AERGO_HOME", filepath.Join(env.WorkDir, "home"))
 			env.Setenv("AERGO_IDENTITY", "ada")
 			env.Setenv("TZ", "UTC")
-			env.Setenv("GOGC", "100") // else commands in this process set each other's pace
 			env.Setenv("JOBS", "8")
 			puppet, err := filepath.Abs("../../internal/test/modules/puppet.wasm")
 			env.Setenv("PUPPET", puppet)

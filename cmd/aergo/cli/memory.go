@@ -30,16 +30,14 @@ type Memory struct {
 }
 
 func (m *Memory) setPace(percent int) {
-	if m != nil {
-		m.pace.Lock()
-		defer m.pace.Unlock()
-	}
+	m.pace.Lock()
+	defer m.pace.Unlock()
 	debug.SetGCPercent(percent)
 }
 
 // CollectAt sets the pace of collection, unless the user has set one.
 func (a *App) CollectAt(percent int) {
-	if a.Env.Getenv("GOGC") == "" {
+	if a.Env.Memory != nil && a.Env.Getenv("GOGC") == "" {
 		a.Env.Memory.setPace(percent)
 	}
 }
@@ -69,9 +67,10 @@ const steadyBytes = 32 << 20
 // pace. The usual pace follows what is in use: that is little in the beginning, so memory would be collected
 // all the time, and grow for as long as caches fill.
 func (a *App) CollectSteadily() {
-	if m := a.Env.Memory; m != nil {
-		m.largeFrom.Store(largeServerBytes)
+	if a.Env.Memory == nil {
+		return
 	}
+	a.Env.Memory.largeFrom.Store(largeServerBytes)
 	if a.Env.Getenv("GOGC") != "" {
 		return
 	}

@@ -54,3 +54,22 @@ func TestAfterCollection(t *testing.T) {
 		return calls.Load() >= 3
 	})
 }
+
+// A command that runs inside another program must not change how that program collects garbage.
+func TestOnlyAProcessOfItsOwnSetsThePace(t *testing.T) {
+	const initial = 123
+	defer debug.SetGCPercent(debug.SetGCPercent(initial))
+	a := &App{Env: Environment{Getenv: func(string) string { return "" }}}
+
+	a.CollectAt(ThriftyGCPercent)
+	a.CollectSteadily()
+	if percent := debug.SetGCPercent(initial); percent != initial {
+		t.Errorf("without a Memory the pace became %d %%", percent)
+	}
+
+	a.Env.Memory = &Memory{}
+	a.CollectAt(ThriftyGCPercent)
+	if percent := debug.SetGCPercent(initial); percent != ThriftyGCPercent {
+		t.Errorf("with a Memory the pace is %d %%, want %d", percent, ThriftyGCPercent)
+	}
+}
