@@ -33,7 +33,7 @@ type LeafFunc func(ctx context.Context, worker, first, count int) error
 type Pool struct {
 	wake    []chan struct{} // one for each worker but the first, which is the caller of Run
 	running chan struct{}   // semaphore, held for the duration of a run
-	current atomic.Pointer[run]
+	current atomic.Value    // a *run; an atomic.Pointer would be compiled again in every importer
 	stopped sync.WaitGroup
 	closed  bool // guarded by running
 }
@@ -77,7 +77,7 @@ func (p *Pool) serve(id int, wake <-chan struct{}) {
 		if _, open := <-wake; !open {
 			return
 		}
-		if r := p.current.Load(); r != nil {
+		if r, _ := p.current.Load().(*run); r != nil {
 			r.work(id)
 		}
 	}
@@ -128,7 +128,7 @@ func (p *Pool) start(ctx context.Context, j job) error {
 		}
 	}
 	r.runRoot()
-	p.current.Store(nil)
+	p.current.Store((*run)(nil))
 	return r.result()
 }
 

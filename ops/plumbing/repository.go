@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"os"
 	"sync"
 	"sync/atomic"
@@ -45,7 +46,11 @@ type sharedState struct {
 	Directories *directory.Set
 
 	opener *Repository // the handle that Open returned
-	values sync.Map    // the values of Shared, keyed by type
+
+	// values holds the results of Shared, keyed by a nil pointer of their type. It is no sync.Map, whose
+	// generic code would be compiled again in every package that imports this one.
+	values   map[any]any
+	valuesMu sync.RWMutex
 
 	keys      *key.Cache
 	executed  branch.ForkCache // blocks of forks that have been executed
@@ -129,12 +134,15 @@ func (r *Repository) Close() error {
 		return nil
 	}
 	var errs []error
-	r.values.Range(func(_, v any) bool {
+	r.valuesMu.RLock()
+	values := maps.Clone(r.values) // closing a value may call Shared
+	r.valuesMu.RUnlock()
+	for _, v := range values {
 		if c, ok := v.(io.Closer); ok {
 			errs = append(errs, c.Close())
 		}
-		return true
-	})
+	}
+
 	r.storeMu.Lock()
 	defer r.storeMu.Unlock()
 	r.closed = true
@@ -154,11 +162,29 @@ func (r *Repository) Close() error {
 // create with the handle that Open returned. Concurrent first uses may each call create, and only one result
 // is retained. If that is an io.Closer, it is closed with the repository.
 func Shared[T any](r *Repository, create func(opener *Repository) *T) *T {
-	v, ok := r.values.Load((*T)(nil))
-	if !ok {
-		v, _ = r.values.LoadOrStore((*T)(nil), create(r.opener))
+	return r.sharedValue((*T)(nil), func() any { return create(r.opener) }).(*T)
+}
+
+// sharedValue returns the value for a key. It calls create without the lock, since create may call Shared.
+func (s *sharedState) sharedValue(key any, create func() any) any {
+	s.valuesMu.RLock()
+	v, ok := s.values[key]
+	s.valuesMu.RUnlock()
+	if ok {
+		return v
 	}
-	return v.(*T)
+
+	v = create()
+	s.valuesMu.Lock()
+	defer s.valuesMu.Unlock()
+	if first, ok := s.values[key]; ok {
+		return first
+	}
+	if s.values == nil {
+		s.values = map[any]any{}
+	}
+	s.values[key] = v
+	return v
 }
 
 // Acquire waits for the repository lock, and returns the function that releases it.
