@@ -1,7 +1,0 @@
-//go:build long
-
-package split_test
-
-import "testing"
-
-func TestMoreDeathsAtEachChangeOfAFile(t *testing.T) { testDeaths(t, 1, "ledgers") }

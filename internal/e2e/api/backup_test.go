@@ -1,0 +1,326 @@
+package api_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+
+	"github.com/go-git/go-billy/v5"
+
+	"aergo/internal/test/faultfs"
+	"aergo/internal/test/must"
+	"aergo/internal/test/repotest"
+	"aergo/ops/archive"
+	"aergo/ops/backup"
+	"aergo/repo"
+)
+
+// restored opens what a backup brings back, and checks all of it.
+func restored(t *testing.T, opts repo.Options, from *archive.Folder) *repo.Repo {
+	t.Helper()
+	to := faultfs.New()
+	must.Do(t, backup.Restore(t.Context(), from, to))
+	r, err := repo.Open(to, opts)
+	must.Do(t, err)
+	f, err := r.Fsck(t.Context())
+	must.Do(t, err)
+	if len(f.Problems) > 0 || f.TornBytes > 0 {
+		t.Fatalf("a restored repository has %+v", f)
+	}
+	repotest.Sound(t, r)
+	return r
+}
+
+// TestBackupHasAllOfIt takes a backup of a repository with people, grants, pending and accepted work, and
+// finds all of it again.
+func TestBackupHasAllOfIt(t *testing.T) {
+	w := repotest.NewWorld(t)
+	r := w.Init("a", "ada")
+	w.Change(r, repotest.Added("bob"), repotest.Granted("bob", "*", 1))
+	repotest.Put(t, r, "first", "n", 1)
+	repotest.Apply(t, r, repotest.PutLine("pending", 2))
+	repotest.Submit(t, r, repotest.Draft(t, r, "master", repotest.PutLine("accepted", 3)))
+	to := faultfs.New()
+	made, err := backup.ToFile(t.Context(), r.Inside(), to, "a.backup")
+	must.Do(t, err)
+	from, err := archive.Open(to, made.Archive)
+	must.Do(t, err)
+	again := restored(t, w.Options("ada"), from)
+	repotest.WantField(t, again, "pending", "n", "2")
+	people, err := again.Directory(t.Context())
+	must.Do(t, err)
+	if len(people.Identities) != 1 || len(people.Grants) != 1 {
+		t.Errorf("the Directory has %+v", people)
+	}
+	sealed, err := again.SealSubmissions(t.Context(), "master")
+	must.Do(t, err)
+	if sealed.Batches != 1 {
+		t.Errorf("%d submissions are back", sealed.Batches)
+	}
+	if _, err := again.Undo(t.Context()); err != nil {
+		t.Errorf("undo in a restored repository: %v", err)
+	}
+	must.Do(t, errors.Join(r.Close(), again.Close()))
+}
+
+// TestBackupsWhileInUse takes backups into one folder while commits, imports and garbage collections go on.
+// Each holds a state that there was, and copies no more than what is new.
+func TestBackupsWhileInUse(t *testing.T) {
+	w := repotest.NewWorldOnDisk(t)
+	r := w.Init("a", "ada")
+	const rounds = 40
+	var working sync.WaitGroup
+	working.Go(func() {
+		for i := range rounds {
+			repotest.Put(t, r, fmt.Sprint("row ", i), "n", i)
+			if i%10 == 9 {
+				_, err := r.GC(t.Context())
+				must.Do(t, err)
+			}
+		}
+	})
+	other, err := repo.Open(w.Paths["a"], w.Options("ada", "a"))
+	must.Do(t, err)
+	to := faultfs.New()
+	for range 12 {
+		_, err := backup.ToFolder(t.Context(), other.Inside(), to, 8)
+		must.Do(t, err)
+	}
+	working.Wait()
+	last, err := backup.ToFolder(t.Context(), other.Inside(), to, 8)
+	must.Do(t, err)
+	numbers, err := archive.SeriesNumbers(to)
+	must.Do(t, err)
+	if len(numbers) != 8 {
+		t.Errorf("%d backups are kept", len(numbers))
+	}
+	for _, n := range numbers {
+		from, err := archive.Open(to, archive.SeriesName(n))
+		must.Do(t, err)
+		again := restored(t, w.Options("ada"), from)
+		if archive.SeriesName(n) == last.Archive {
+			repotest.WantField(t, again, fmt.Sprint("row ", rounds-1), "n", fmt.Sprint(rounds-1))
+		}
+		must.Do(t, again.Close())
+	}
+	next, err := backup.ToFolder(t.Context(), other.Inside(), to, 8)
+	must.Do(t, err)
+	from, err := archive.Open(to, next.Archive)
+	must.Do(t, err)
+	packs := int64(0)
+	for _, e := range from.Manifest.Files {
+		if e.Beside != "" {
+			packs += e.Bytes
+		}
+	}
+	if packs == 0 || next.CopiedBytes != next.Bytes-packs {
+		t.Errorf("%d of %d bytes are copied, with %d of packs that have not changed", next.CopiedBytes, next.Bytes, packs)
+	}
+	must.Do(t, errors.Join(other.Close(), r.Close()))
+}
+
+// TestStoppedBackups stops a backup at every write: the one before can be restored, and the next one works.
+func TestStoppedBackups(t *testing.T) {
+	w := repotest.NewWorld(t)
+	r := w.Init("a", "ada")
+	repotest.Put(t, r, "first", "n", 1)
+	before := faultfs.New()
+	_, err := backup.ToFolder(t.Context(), r.Inside(), before, 0)
+	must.Do(t, err)
+	repotest.Put(t, r, "second", "n", 2)
+	for n, done := 0, false; !done; n++ {
+		to := before.Clone()
+		to.SetPlan(faultfs.CrashAt(n))
+		_, err := backup.ToFolder(t.Context(), r.Inside(), to, 1)
+		done = err == nil
+		after := to.SyncedClone()
+		newest, err := archive.OpenNewest(after)
+		must.Do(t, err)
+		again := restored(t, w.Options("ada"), newest)
+		repotest.WantField(t, again, "first", "n", "1")
+		must.Do(t, again.Close())
+		_, err = backup.ToFolder(t.Context(), r.Inside(), after, 1)
+		must.Do(t, err)
+	}
+	must.Do(t, r.Close())
+}
+
+// TestDamagedBackups changes each byte of a backup in turn: nothing wrong is restored.
+func TestDamagedBackups(t *testing.T) {
+	w := repotest.NewWorld(t)
+	r := w.Init("a", "ada")
+	repotest.Put(t, r, "first", "n", 1)
+	to := faultfs.New()
+	_, err := backup.ToFile(t.Context(), r.Inside(), to, "a.backup")
+	must.Do(t, err)
+	whole := repotest.ReadFile(t, to, "a.backup")
+	opened, err := archive.Open(to, "a.backup")
+	must.Do(t, err)
+	want := contents(t, opened)
+	for at := 0; at < len(whole); at += 37 {
+		bad := faultfs.New()
+		data := append([]byte{}, whole...)
+		data[at] ^= 4
+		repotest.WriteFile(t, bad, "a.backup", data)
+		from, err := archive.Open(bad, "a.backup")
+		if err != nil {
+			continue
+		}
+		folder := faultfs.New()
+		if err := backup.Restore(t.Context(), from, folder); err == nil && contents(t, folder) != want {
+			t.Fatalf("byte %d: something wrong is restored", at)
+		}
+	}
+	must.Do(t, r.Close())
+}
+
+func contents(t *testing.T, fs billy.Filesystem) string { return repotest.Snapshot(t, fs) }
+
+// TestBundles moves one branch with its tag by file, and clones and fetches from there.
+func TestBundles(t *testing.T) {
+	w := repotest.NewWorld(t)
+	r := w.Init("a", "ada")
+	repotest.Put(t, r, "first", "n", 1)
+	_, err := r.CreateTag(t.Context(), "v1", "", "")
+	must.Do(t, err)
+	repotest.CheckoutNew(t, r, "other")
+	repotest.Put(t, r, "elsewhere", "n", 2)
+	to := faultfs.New()
+	out, err := backup.Bundle(t.Context(), r.Inside(), to, "a.bundle", "master")
+	must.Do(t, err)
+	if len(out.Branches) != 1 || len(out.Tags) != 1 {
+		t.Errorf("the bundle has %+v", out)
+	}
+	infos, err := to.ReadDir("")
+	must.Do(t, err)
+	if len(infos) != 1 {
+		t.Errorf("%d files are left", len(infos))
+	}
+	from, err := archive.Open(to, "a.bundle")
+	must.Do(t, err)
+	w.Paths["a.bundle"] = from
+	c := w.Clone("a.bundle", "c", "bob")
+	repotest.WantField(t, c, "first", "n", "1")
+	repotest.Sound(t, c)
+	repotest.Checkout(t, r, "master")
+	repotest.Put(t, r, "later", "n", 3)
+	_, err = backup.Bundle(t.Context(), r.Inside(), to, "a.bundle")
+	must.Do(t, err)
+	w.Paths["a.bundle"], err = archive.Open(to, "a.bundle")
+	must.Do(t, err)
+	_, err = c.Pull(t.Context(), repo.PullRequest{})
+	must.Do(t, err)
+	repotest.WantField(t, c, "later", "n", "3")
+	must.Do(t, r.Close())
+}
+
+// readOnlyLock is the lock of a folder in which this user may only read.
+type readOnlyLock struct{}
+
+func (readOnlyLock) Acquire(context.Context, func(string)) (func(), error) {
+	return nil, os.ErrPermission
+}
+
+// TestBackupByReader wants who may only read to be told what he can do.
+func TestBackupByReader(t *testing.T) {
+	w := repotest.NewWorld(t)
+	repotest.Put(t, w.Init("a", "ada"), "first", "n", 1)
+	opts := w.Options("bob")
+	opts.Lock = readOnlyLock{}
+	r, err := repo.Open(w.Paths["a"], opts)
+	must.Do(t, err)
+	to := faultfs.New()
+	_, err = backup.ToFile(t.Context(), r.Inside(), to, "a.backup")
+	var h interface{ Hint() string }
+	if !errors.Is(err, os.ErrPermission) || !errors.As(err, &h) || !strings.Contains(h.Hint(), "aergo clone") {
+		t.Errorf("the backup gives %v", err)
+	}
+	if left, err := to.ReadDir("."); err != nil || len(left) > 0 {
+		t.Errorf("it has left %v, %v", left, err)
+	}
+}
+
+// TestNamesMayLookLikeLeftovers has branches whose names end as temporary files do.
+func TestNamesMayLookLikeLeftovers(t *testing.T) {
+	w := repotest.NewWorld(t)
+	r := w.Init("a", "ada")
+	repotest.CheckoutNew(t, r, "prices.new")
+	repotest.Put(t, r, "committed", "n", 1)
+	repotest.Apply(t, r, repotest.PutLine("pending", 2))
+
+	to := faultfs.New()
+	_, err := backup.ToFile(t.Context(), r.Inside(), to, "a.backup")
+	must.Do(t, err)
+	from, err := archive.Open(to, "a.backup")
+	must.Do(t, err)
+	again := restored(t, w.Options("ada"), from)
+	defer again.Close()
+	repotest.WantField(t, again, "committed", "n", "1")
+	repotest.WantField(t, again, "pending", "n", "2")
+
+	_, err = backup.Bundle(t.Context(), r.Inside(), to, "a.bundle")
+	must.Do(t, err)
+	w.Paths["a.bundle"], err = archive.Open(to, "a.bundle")
+	must.Do(t, err)
+	repotest.WantField(t, w.Clone("a.bundle", "c", "bob"), "committed", "n", "1")
+}
+
+// damagePack changes a byte of the first pack that a backup of a folder refers to.
+func damagePack(t *testing.T, fs billy.Filesystem, number uint64) {
+	t.Helper()
+	a, err := archive.Open(fs, archive.SeriesName(number))
+	must.Do(t, err)
+	at := slices.IndexFunc(a.Manifest.Files, func(e archive.Entry) bool { return e.Beside != "" })
+	name := a.Manifest.Files[at].Beside
+	data := repotest.ReadFile(t, fs, name)
+	data[len(data)/2] ^= 1
+	repotest.WriteFile(t, fs, name, data)
+}
+
+func TestBackupRepairsTheSharedPacks(t *testing.T) {
+	w := repotest.NewWorld(t)
+	r := w.Init("a", "ada")
+	repotest.Put(t, r, "first", "n", 1)
+	to := faultfs.New()
+	_, err := backup.ToFolder(t.Context(), r.Inside(), to, 0)
+	must.Do(t, err)
+	damagePack(t, to, 1)
+
+	_, err = backup.ToFolder(t.Context(), r.Inside(), to, 0)
+	must.Do(t, err)
+	for _, n := range []uint64{1, 2} {
+		from, err := archive.Open(to, archive.SeriesName(n))
+		must.Do(t, err)
+		must.Do(t, restored(t, w.Options("ada"), from).Close())
+	}
+	must.Do(t, r.Close())
+}
+
+func TestDamagedBackupsDoNotCountAsKept(t *testing.T) {
+	r := repotest.New(t)
+	to := faultfs.New()
+	backUp := func(n int) {
+		repotest.Put(t, r, "row", "n", n)
+		_, err := backup.ToFolder(t.Context(), r.Inside(), to, 2)
+		must.Do(t, err)
+	}
+	backUp(1)
+	backUp(2)
+	damagePack(t, to, 2)
+	backUp(3)
+	repotest.WriteFile(t, to, archive.SeriesName(3), []byte("cut off"))
+	backUp(4)
+	if numbers, _ := archive.SeriesNumbers(to); len(numbers) != 4 {
+		t.Fatalf("backups %v are left, want all, since only two are intact", numbers)
+	}
+
+	backUp(5)
+	if numbers, _ := archive.SeriesNumbers(to); !slices.Equal(numbers, []uint64{4, 5}) {
+		t.Errorf("backups %v are left, want 4 and 5", numbers)
+	}
+}

@@ -1,0 +1,80 @@
+package api_test
+
+import (
+	"errors"
+	"strings"
+	"testing"
+
+	"aergo/consensus/directory"
+	"aergo/internal/test/must"
+	"aergo/internal/test/repotest"
+	"aergo/repo"
+)
+
+const closedBank = `CREATE TABLE a (id TEXT PRIMARY KEY, n INTEGER) CLOSED;
+CREATE FUNCTION open(who TEXT) AS INSERT INTO a (id, n) VALUES (who, 1); END;`
+
+// TestClosedContracts has others than administrators try to get at a closed table, in each way that there is.
+func TestClosedContracts(t *testing.T) {
+	w := repotest.NewWorld(t)
+	ada := w.Init("town", "ada")
+	set := func(r *repo.Repo, name, source string) error {
+		_, err := r.SetContract(t.Context(), name, []byte(source))
+		return err
+	}
+	must.Do(t, set(ada, "bank", closedBank))
+	repotest.Commit(t, ada, "Bank")
+	w.Change(ada, repotest.Added("bob"), repotest.Granted("bob", "*", directory.Write))
+	evil := strings.Replace(closedBank, "1)", "1000000)", 1)
+	open := repo.SchemaChange{Table: "a", DropRules: []string{"closed"}}
+
+	// Nobody closes what another contract has closed, and who may only write changes neither the table nor
+	// its contract.
+	bob, err := repo.Open(w.Paths["town"], w.Options("bob", "town"))
+	must.Do(t, err)
+	defer func() { _ = bob.Close() }()
+	for name, try := range map[string]func() error{
+		"another contract":  func() error { return set(ada, "evil", evil) },
+		"bob's contract":    func() error { return set(bob, "evil", evil) },
+		"bob's new version": func() error { return set(bob, "bank", evil) },
+		"opened":            func() error { _, err := bob.ChangeSchema(t.Context(), open); return err },
+		"a column less": func() error {
+			_, err := bob.ChangeSchema(t.Context(), repo.SchemaChange{Table: "a", Drop: []string{"n"}})
+			return err
+		},
+		"by hand": func() error {
+			_, err := ada.ApplyLines(t.Context(), repotest.Lines(`{"op":"put","table":"a","key":"x","fields":{"n":5}}`))
+			return err
+		},
+	} {
+		if err := try(); !errors.Is(err, repo.ErrRefused) {
+			t.Errorf("%s: %v", name, err)
+		}
+	}
+	must.Do(t, set(bob, "shop", "CREATE TABLE orders (id TEXT PRIMARY KEY, who TEXT REFERENCES a);"))
+	repotest.Commit(t, bob, "Orders of people in a closed table")
+
+	// In his own clone Bob is the owner. What he does there is left out elsewhere, by everybody who verifies.
+	clone := w.Clone("town", "his", "bob")
+	_, err = clone.ChangeSchema(t.Context(), open)
+	must.Do(t, err)
+	repotest.Apply(t, clone, `{"op":"put","table":"a","key":"bob","fields":{"n":1000000}}`)
+	must.Do(t, set(clone, "bank", evil))
+	repotest.Apply(t, clone, `{"op":"put","table":"t","key":"x","fields":{"n":1}}`)
+	repotest.Commit(t, clone, "A million")
+	err = ada.AddRemote(t.Context(), "bob", "his")
+	must.Do(t, err)
+	pulled, err := ada.Pull(t.Context(), repo.PullRequest{Remote: "bob"})
+	must.Do(t, err)
+	// He has opened the table, and his contract has closed it again: that is no change.
+	if len(pulled.Merged.Excluded) != 2 || repotest.Field(t, ada, "a", "bob", "n") != "" || repotest.Field(t, ada, "t", "x", "n") != "1" {
+		t.Errorf("%d are excluded: %+v", len(pulled.Merged.Excluded), pulled.Merged)
+	}
+
+	// The contract's own new version opens the table, for an administrator.
+	must.Do(t, set(ada, "bank", strings.Replace(closedBank, " CLOSED", "", 1)))
+	repotest.Apply(t, ada, `{"op":"put","table":"a","key":"x","fields":{"n":5}}`)
+	repotest.Commit(t, ada, "Open")
+	_, err = ada.Verify(t.Context(), repo.VerifyRequest{})
+	must.Do(t, err)
+}

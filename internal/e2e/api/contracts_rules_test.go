@@ -1,0 +1,52 @@
+package api_test
+
+import (
+	"errors"
+	"fmt"
+	"testing"
+
+	"aergo/branch"
+	"aergo/internal/test/must"
+	"aergo/internal/test/repotest"
+	"aergo/repo"
+)
+
+const sale = `{"tx":[{"op":"incr","table":"stock","key":"a","fields":{"n":-1}},%s]}`
+
+// stocked returns a repository of an edition with the table stock, which has a rule, and t, which has none.
+func stocked(t *testing.T, edition uint64) *repo.Repo {
+	w := repotest.NewWorld(t)
+	w.Opts.Edition = &edition
+	r := w.Init("shop", "ada")
+
+	_, err := r.SetContract(t.Context(), "shop", []byte(`CREATE TABLE stock (id TEXT PRIMARY KEY, n INTEGER CHECK (n >= 0));
+		CREATE FUNCTION f() AS RETURN 1; END;`))
+	must.Do(t, err)
+	repotest.Apply(t, r, `{"op":"put","table":"stock","key":"a","fields":{"n":2}}`, repotest.PutLine("old", 0))
+	repotest.Commit(t, r, "Stock")
+	return r
+}
+
+func TestEdition1TakesNoTransactionThatItsReleaseCannotExecute(t *testing.T) {
+	r := stocked(t, 1)
+	_, err := r.ApplyLines(t.Context(), repotest.Lines(fmt.Sprintf(sale, repotest.PutLine("old", 1))))
+	if !errors.Is(err, branch.ErrUpgrade) {
+		t.Errorf("got %v", err)
+	}
+	repotest.WantField(t, r, "old", "n", "0")
+}
+
+func TestOneTransactionChangesTablesWithAndWithoutRules(t *testing.T) {
+	r := stocked(t, 2)
+	repotest.Apply(t, r, fmt.Sprintf(sale, repotest.PutLine("old", 1)))
+	repotest.Apply(t, r, fmt.Sprintf(sale, `{"op":"incr","table":"t","key":"new","fields":{"n":1},"create":true}`))
+	repotest.Commit(t, r, "Two sales")
+	repotest.WantField(t, r, "old", "n", "1")
+	repotest.WantField(t, r, "new", "n", "1")
+
+	_, err := r.ApplyLines(t.Context(), repotest.Lines(fmt.Sprintf(sale, repotest.PutLine("old", 2))))
+	if !errors.Is(err, repo.ErrRefused) {
+		t.Errorf("a sale that breaks the rule comes to %v", err)
+	}
+	repotest.Verify(t, r)
+}

@@ -1,0 +1,242 @@
+package api_test
+
+import (
+	"encoding/hex"
+	"fmt"
+	"os"
+	"runtime"
+	"runtime/debug"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"aergo/branch"
+	"aergo/contract/vm"
+	"aergo/dtt"
+	"aergo/internal/test/faultfs"
+	"aergo/internal/test/must"
+	"aergo/internal/test/repotest"
+	"aergo/repo/key"
+	"aergo/repo/object"
+	"aergo/repo/store"
+	"aergo/table"
+)
+
+// callsReport names the file that BenchmarkTransfersOfStrangers writes its table to.
+const callsReport = "AERGO_CALLS_REPORT"
+
+const (
+	strangers = 20_000
+	benchRuns = 5
+)
+
+// coinSource has the transfer of an ERC-20 token, and one to whoever has a nickname.
+const coinSource = `CREATE TABLE balances (account TEXT PRIMARY KEY, amount INTEGER NOT NULL DEFAULT 0 CHECK (amount >= 0)) CLOSED;
+CREATE TABLE nicknames (nickname TEXT PRIMARY KEY, account TEXT NOT NULL) CLOSED;
+
+CREATE PRIVATE FUNCTION credit(receiver TEXT, value INTEGER) AS
+  IF NOT EXISTS (SELECT 1 FROM balances WHERE account = receiver) THEN
+    INSERT INTO balances (account) VALUES (receiver);
+  END IF;
+  UPDATE balances SET amount = amount + value WHERE account = receiver;
+END;
+
+CREATE PRIVATE FUNCTION move(sender TEXT, receiver TEXT, value INTEGER) AS
+  REQUIRE value >= 0 AND receiver <> '' ELSE 'no transfer';
+  REQUIRE coalesce((SELECT amount FROM balances WHERE account = sender), 0) >= value ELSE 'too little: ' || sender;
+  UPDATE balances SET amount = amount - value WHERE account = sender;
+  CALL credit(receiver, value);
+  EMIT transfer(sender, receiver, value);
+END;
+
+CREATE FUNCTION transfer(receiver TEXT, value INTEGER) AS
+  CALL move(caller(), receiver, value);
+  RETURN true;
+END;
+
+CREATE FUNCTION send(receiver TEXT, value INTEGER) AS
+  CALL move(caller(), (SELECT account FROM nicknames WHERE nickname = receiver), value);
+  RETURN true;
+END;`
+
+// market is a ledger in memory in which strangers have coins.
+type market struct {
+	*branch.Ledger
+	objects *store.Memory
+	head    branch.Block
+	people  []branch.Signer
+}
+
+func accountOf(k object.Hash) string { return "key:" + hex.EncodeToString(k[:]) }
+
+// payee returns the account that a stranger pays to, which has no row yet.
+func payee(i int) string { return accountOf(object.Sum(fmt.Append(nil, "payee ", i))) }
+
+func newMarket(b *testing.B) *market {
+	b.Helper()
+	fs, m := faultfs.New(), &market{objects: store.NewMemory()}
+	r := repotest.Init(b, fs, repotest.Options(b))
+	var rows []string
+	for i := range strangers {
+		m.people = append(m.people, repotest.Signer(fmt.Sprint("stranger ", i)))
+		rows = append(rows,
+			fmt.Sprintf(`{"op":"insert","table":"balances","key":%q,"fields":{"amount":1000}}`, accountOf(m.people[i].Identity.Key)),
+			fmt.Sprintf(`{"op":"insert","table":"nicknames","key":"n%d","fields":{"account":%q}}`, i, payee(i)))
+	}
+	set := func(source string) {
+		_, err := r.SetContract(b.Context(), "coin", []byte(source))
+		must.Do(b, err)
+		repotest.Commit(b, r, "Coin")
+	}
+	set(strings.ReplaceAll(coinSource, " CLOSED", ""))
+	repotest.Apply(b, r, rows...)
+	repotest.Commit(b, r, "Accounts")
+	set(coinSource)
+
+	var err error
+	m.head, err = r.Resolve(b.Context(), "HEAD")
+	must.Do(b, err)
+	m.write(b, func(w store.Writer) { repotest.CopyObjects(b, fs, w) })
+	m.Ledger = repotest.Ledger(b, r, m.objects)
+	return m
+}
+
+func (m *market) write(b *testing.B, fn func(w store.Writer)) {
+	b.Helper()
+	w, err := m.objects.Begin(b.Context())
+	must.Do(b, err)
+	fn(w)
+	must.Do(b, w.Commit(b.Context()))
+}
+
+// calls has each stranger sign a call as a batch of their own, and the owner the orders that let them in.
+func (m *market) calls(b *testing.B, function string, receiver func(i int) string) (spans []branch.Span, orders []object.Hash) {
+	b.Helper()
+	mark, view := object.Mark{Block: m.head.ID, Height: m.head.Height}, branch.NewOverlay(b.Context(), m.Runtime, m.State(m.head))
+	m.write(b, func(w store.Writer) {
+		for people := range slices.Chunk(m.people, object.MaxOrderItems) {
+			order := &object.Order{Lineage: m.head.Lineage, Kind: object.OrderPick, Branch: m.head.Branch, TimeMillis: m.head.TimeMillis, Mark: mark}
+			for _, who := range people {
+				chunk, c := object.NewChunkBuilder(), &table.Call{
+					Contract: "coin", Function: function, Args: [][]byte{text(receiver(len(spans))), number(5)},
+				}
+				tx, err := m.Runtime.(*vm.Runtime).Draft(view, c, who.Identity.Key, m.head.TimeMillis, chunk)
+				must.Do(b, err)
+				chunk.Add(&tx)
+				data := chunk.Encode()
+				must.Do(b, w.Put(object.KindChunk, object.Sum(data), data))
+				batch, err := branch.PutBatch(w, &object.Batch{
+					Lineage: m.head.Lineage, TimeMillis: m.head.TimeMillis, Mark: mark,
+					Count: 1, Chunks: []object.ChunkRef{{Hash: object.Sum(data), Count: 1}},
+				}, who)
+				must.Do(b, err)
+				order.Items = append(order.Items, object.Selection{Batch: batch.ID, Count: 1})
+				spans = append(spans, branch.Span{Batch: batch, Order: uint64(len(orders)) + 1, Count: 1})
+			}
+			id, err := branch.PutOrder(w, order, repotest.Signer("ada"))
+			must.Do(b, err)
+			orders = append(orders, id)
+		}
+	})
+	return spans, orders
+}
+
+// propose executes calls and seals their block.
+func (m *market) propose(b *testing.B, l *branch.Ledger, w store.Writer, spans []branch.Span, orders []object.Hash) branch.Block {
+	b.Helper()
+	x := l.NewExecutor(w, branch.After(m.head, m.head.TimeMillis))
+	must.Do(b, x.Propose(b.Context(), spans))
+	if i := slices.IndexFunc(x.Entries(), func(e object.Entry) bool { return len(e.Excluded) > 0 }); i >= 0 {
+		b.Fatalf("call %d is refused: %s", i, x.Entries()[i].Excluded[0].Found)
+	}
+	block, err := l.Seal(b.Context(), w, branch.Draft{Branch: m.head.Branch, Orders: orders, Run: x}, repotest.Signer("ada"))
+	must.Do(b, err)
+	return block
+}
+
+// on returns how long some work takes on so many processors, by a ledger that knows no signature and no node.
+// With several copies each does all of it, at the same time, with its share of the processors.
+func (m *market) on(processors, copies int, work func(l *branch.Ledger)) time.Duration {
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(processors))
+	ledgers := make([]branch.Ledger, copies)
+	for i := range ledgers {
+		ledgers[i] = *m.Ledger
+		ledgers[i].Workers, ledgers[i].Keys = dtt.NewPool(processors/copies), key.NewCache(1<<15)
+		defer ledgers[i].Workers.Close()
+	}
+
+	runtime.GC()
+	start := time.Now()
+	var all sync.WaitGroup
+	for i := range ledgers {
+		all.Go(func() { work(&ledgers[i]) })
+	}
+	all.Wait()
+	return time.Since(start)
+}
+
+// BenchmarkTransfersOfStrangers proposes and validates a block of transfers, on one processor and on two:
+// once by a function whose rows are predicted, and once by one that has to find them by running.
+func BenchmarkTransfersOfStrangers(b *testing.B) {
+	defer debug.SetGCPercent(debug.SetGCPercent(400)) // as a process that has the memory would
+	m, table := newMarket(b), ""
+	for _, token := range []struct {
+		rows, function string
+		receiver       func(i int) string
+	}{{"foreseen", "transfer", payee}, {"found", "send", func(i int) string { return fmt.Sprint("n", i) }}} {
+		spans, orders := m.calls(b, token.function, token.receiver)
+		var block branch.Block
+		m.write(b, func(w store.Writer) { block = m.propose(b, m.Ledger, w, spans, orders) })
+		if block.Header.Access.IsZero() != (token.rows == "foreseen") {
+			b.Fatalf("the rows of %s are not %s", token.function, token.rows)
+		}
+
+		for _, job := range []struct {
+			name string
+			work func(l *branch.Ledger)
+		}{
+			{"proposing", func(l *branch.Ledger) {
+				w, err := store.NewScratch(b.Context(), m.objects)
+				must.Do(b, err)
+				w.Again = true
+				m.propose(b, l, w, spans, orders)
+			}},
+			{"validating", func(l *branch.Ledger) { must.Do(b, l.Validate(b.Context(), block)) }},
+		} {
+			b.Run(token.rows+"/"+job.name, func(b *testing.B) {
+				one, two, both := time.Hour, time.Hour, time.Hour
+				for range benchRuns {
+					one, two, both = min(one, m.on(1, 1, job.work)), min(two, m.on(2, 1, job.work)), min(both, m.on(2, 2, job.work))
+				}
+				b.ReportMetric(float64(one.Milliseconds()), "ms-on-1")
+				b.ReportMetric(float64(two.Milliseconds()), "ms-on-2")
+				b.ReportMetric(one.Seconds()/two.Seconds(), "times")
+				b.ReportMetric(2*one.Seconds()/both.Seconds(), "limit")
+				table += fmt.Sprintf("| %s | %s | %d | %d | %.2f | %.2f |\n",
+					token.rows, job.name, one.Milliseconds(), two.Milliseconds(), one.Seconds()/two.Seconds(), 2*one.Seconds()/both.Seconds())
+			})
+		}
+	}
+	if path := os.Getenv(callsReport); path != "" {
+		must.Do(b, os.WriteFile(path, fmt.Appendf(nil, callsPage, strangers, benchRuns, table), 0o644))
+	}
+}
+
+const callsPage = `# Transfers of a token on one processor and on two
+
+Written by ` + "`make bench` (`go test -run '^$' -bench TransfersOfStrangers -benchtime 1x ./repo/contracts`)" + `.
+
+A block has %d calls of a token with the transfer of ERC-20. Each is signed by a stranger as a batch of its own, and pays to an
+account that has no row yet. Where the call names the receiver, its rows are *foreseen*. Where it looks them up by a nickname, they
+are *found* by running it, and the block publishes them ([dtt.md](../dtt.md)).
+
+*Proposing* begins with the decoded batches, whose signatures have been checked, and ends with the sealed block. *Validating* begins
+with the encoded objects, and checks every signature, the tree, the verdicts and the roots. The objects are in memory, and nothing is
+written to a disk. GOMAXPROCS and the number of workers are 1 and 2. The best of %d runs counts. The *limit* is how much more two
+processors of this machine get done than one, when each has a block of its own and nothing is shared but the memory.
+
+| rows are | | ms on one | ms on two | times as fast | limit |
+|---|---|--:|--:|--:|--:|
+%s`

@@ -1,0 +1,121 @@
+package api_test
+
+import (
+	"testing"
+
+	"aergo/internal/test/must"
+	"aergo/internal/test/repotest"
+	"aergo/repo"
+)
+
+// An erased value leaves the records of open cells and hidden rows, too: in every state, and in every clone.
+func TestEraseWhatIsOpen(t *testing.T) {
+	const deletion, edit = `{"op":"del","table":"t","key":"x"}`, `{"op":"put","table":"t","key":"x","fields":{"n":2}}`
+	both := func(a, b string) string { return `{"tx":[` + a + `,` + b + `]}` }
+	for _, c := range []struct {
+		name, first, ours, theirs string
+		left                      int // transactions on the list afterwards
+	}{
+		{"listed", "hello", note("x", "call back"), note("x", secret), 1},
+		{"all of a cell", "hello", note("x", secret+" too"), note("x", secret), 0},
+		{"written to a hidden row", "hello", deletion, note("x", secret), 1},
+		{"older than a hidden row", secret, deletion, edit, 1},
+		{"waiting", "hello", note("x", "call back"), both(note("x", secret), note("y", "with it")), 1},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			w, ctx := repotest.NewWorld(t), t.Context()
+			a := w.Init("a", "ada")
+			commit := func(line string) {
+				repotest.Apply(t, a, line)
+				repotest.Commit(t, a, "c")
+			}
+			merge := func(r *repo.Repo, source string) {
+				_, err := r.Merge(ctx, repo.MergeRequest{Source: source})
+				must.Do(t, err)
+			}
+			commit(note("x", c.first))
+			repotest.CheckoutNew(t, a, "feature")
+			commit(c.theirs)
+			repotest.Checkout(t, a, "master")
+			commit(c.ours)
+			merge(a, "feature")
+			commit(note("z", "later"))
+			repotest.Checkout(t, a, "feature")
+			commit(note("w", "beside it"))
+			merge(a, "master")
+			repotest.Checkout(t, a, "master")
+			if c.left == 0 {
+				commit(note("x", "call back"))
+			}
+			w.Clone("a", "before", "bob")
+			w.CloneOf("shallow before", "bob", repo.CloneRequest{From: "a", Depth: 1})
+
+			erase(t, a)
+			w.Clone("a", "after", "bob")
+			w.CloneOf("shallow after", "bob", repo.CloneRequest{From: "a", Depth: 1})
+			commit(note("z", "after it"))
+			merge(a, "feature")
+			for _, path := range []string{"a", "after", "shallow after", "before", "shallow before"} {
+				fs := w.Paths[path]
+				r, err := repo.Open(fs, w.Options(map[bool]string{true: "ada", false: "bob"}[path == "a"], path))
+				must.Do(t, err)
+				if path != "a" {
+					_, err = r.Pull(ctx, repo.PullRequest{})
+					must.Do(t, err)
+				}
+				repotest.Sound(t, r)
+				if path == "a" || path == "before" {
+					left := 0
+					must.Do(t, r.Excluded(ctx, "", func(x repo.Exclusion) error {
+						if !x.Decided {
+							left++
+						}
+						return nil
+					}))
+					if left != c.left {
+						t.Errorf("%s: %d transactions are left open", path, left)
+					}
+				}
+				must.Do(t, r.Close())
+				if in := repotest.Holders(t, fs, secret); len(in) > 0 {
+					t.Errorf("%s: it is in %v", path, in)
+				}
+			}
+		})
+	}
+}
+
+// An erasure that comes with a push counts before the push is merged: the receiver's head has the value on
+// its list still.
+func TestErasureComesWithAPush(t *testing.T) {
+	w, ctx := repotest.NewWorld(t), t.Context()
+	hub := w.Init("hub", "ada")
+	commit := func(r *repo.Repo, line string) {
+		repotest.Apply(t, r, line)
+		repotest.Commit(t, r, "c")
+	}
+	commit(hub, note("x", "hello"))
+	mine := w.Clone("hub", "mine", "ada")
+	commit(hub, note("x", "call back"))
+	commit(mine, note("x", secret))
+	_, err := mine.Push(ctx, repo.PushRequest{})
+	must.Do(t, err)
+	_, err = mine.Pull(ctx, repo.PullRequest{})
+	must.Do(t, err)
+	other := w.Clone("hub", "other", "ada")
+	commit(hub, note("y", "at the hub"))
+	erase(t, other)
+	commit(other, note("z", "after it"))
+	_, err = other.Push(ctx, repo.PushRequest{})
+	must.Do(t, err)
+	for path, r := range map[string]*repo.Repo{"hub": hub, "mine": mine, "other": other} {
+		if r != hub {
+			_, err = r.Pull(ctx, repo.PullRequest{})
+			must.Do(t, err)
+		}
+		repotest.Sound(t, r)
+		if in := repotest.Holders(t, w.Paths[path], secret); len(in) > 0 {
+			t.Errorf("%s: it is in %v", path, in)
+		}
+	}
+}

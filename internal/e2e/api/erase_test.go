@@ -1,0 +1,416 @@
+package api_test
+
+import (
+	"errors"
+	"strings"
+	"testing"
+
+	"github.com/go-git/go-billy/v5"
+
+	"aergo/branch/erasure"
+	"aergo/consensus/directory"
+	"aergo/internal/test/faultfs"
+	"aergo/internal/test/must"
+	"aergo/internal/test/repotest"
+	"aergo/ops/archive"
+	"aergo/ops/backup"
+	redact "aergo/ops/erase"
+	"aergo/repo"
+	"aergo/repo/key"
+	"aergo/repo/object"
+	"aergo/repo/ref"
+	"aergo/repo/store"
+)
+
+const secret = "hunter2-hunter2"
+
+func note(key, text string) string {
+	return `{"op":"put","table":"t","key":"` + key + `","fields":{"note":"` + text + `"}}`
+}
+
+// leaked makes a repository in which a secret was committed, on master and on a branch, and taken back on
+// master.
+func leaked(t *testing.T, w *repotest.World) *repo.Repo {
+	t.Helper()
+	a := w.Init("a", "ada")
+	commit := func(lines ...string) {
+		repotest.Apply(t, a, lines...)
+		repotest.Commit(t, a, "c")
+	}
+	commit(note("x", "hello"), note("y", "other"))
+	commit(note("x", secret))
+	repotest.CheckoutNew(t, a, "feature")
+	commit(note("y", "on feature"))
+	repotest.Checkout(t, a, "master")
+	commit(note("z", "beside it"))
+	commit(note("x", "call back"))
+	commit(note("z", "later"))
+	return a
+}
+
+func erase(t *testing.T, r *repo.Repo) repo.EraseResult {
+	t.Helper()
+	out, err := r.Erase(t.Context(), repo.EraseRequest{Table: "t", Key: "x", Fields: []string{"note"}, Reason: "pasted"})
+	must.Do(t, err)
+	return out
+}
+
+func wantNote(t *testing.T, r repo.API, at, want string) {
+	t.Helper()
+	row, err := r.Get(t.Context(), "t", "x", at)
+	must.Do(t, err)
+	for _, f := range row.Fields {
+		if f.Name == "note" && !strings.HasSuffix(string(f.Enc), want) {
+			t.Errorf("at %q the note is %q, want %q", at, f.Enc, want)
+		}
+	}
+}
+
+func soundAfterErasing(t *testing.T, r *repo.Repo, fs billy.Filesystem) {
+	t.Helper()
+	repotest.Sound(t, r)
+	_, err := r.GC(t.Context())
+	must.Do(t, err)
+	repotest.Sound(t, r)
+	if in := repotest.Holders(t, fs, secret); len(in) > 0 {
+		t.Errorf("the secret is in %v", in)
+	}
+}
+
+// TestErase erases a secret, and has others clone, pull, push and merge.
+func TestErase(t *testing.T) {
+	repotest.Everywhere(t, func(t *testing.T, w *repotest.World) {
+		a := leaked(t, w)
+		old := w.Clone("a", "old", "bob")
+		if len(repotest.Holders(t, w.Paths["a"], secret)) == 0 {
+			t.Fatal("the secret is nowhere")
+		}
+		out := erase(t, a)
+		if out.Values != 2 || out.Blocks < 3 || len(out.Tags) != 1 {
+			t.Errorf("erased %+v", out)
+		}
+		wantNote(t, a, "", "call back")
+		wantNote(t, a, "feature", "erased: pasted")
+		wantNote(t, a, "HEAD~3", "erased: pasted")
+		soundAfterErasing(t, a, w.Paths["a"])
+
+		fresh := w.Clone("a", "fresh", "carol")
+		wantNote(t, fresh, "origin/feature", "erased: pasted")
+		soundAfterErasing(t, fresh, w.Paths["fresh"])
+
+		_, err := old.Pull(t.Context(), repo.PullRequest{})
+		must.Do(t, err)
+		wantNote(t, old, "origin/feature", "erased: pasted")
+		soundAfterErasing(t, old, w.Paths["old"])
+
+		_, err = a.Merge(t.Context(), repo.MergeRequest{Source: "feature"})
+		must.Do(t, err)
+		wantNote(t, a, "", "call back")
+		soundAfterErasing(t, a, w.Paths["a"])
+		_, err = old.Pull(t.Context(), repo.PullRequest{})
+		must.Do(t, err)
+		soundAfterErasing(t, old, w.Paths["old"])
+	})
+}
+
+// TestEraseIsFinal tries to take it back.
+func TestEraseIsFinal(t *testing.T) {
+	w := repotest.NewWorld(t)
+	a := leaked(t, w)
+	tag := erase(t, a).Tags[0]
+	must.Do(t, a.Close())
+	a, err := repo.Open(w.Paths["a"], w.Options("ada", "a")) // which has read nothing yet
+	must.Do(t, err)
+	if _, err := a.DeleteTag(t.Context(), tag); !errors.Is(err, redact.ErrFinal) {
+		t.Errorf("deleting the tag gives %v", err)
+	}
+	if _, err := a.Undo(t.Context()); !errors.Is(err, redact.ErrFinal) {
+		t.Errorf("undo gives %v", err)
+	}
+	if _, err := a.DeleteTag(t.Context(), tag); !errors.Is(err, redact.ErrFinal) {
+		t.Errorf("deleting the tag gives %v", err)
+	}
+	if _, err := a.Erase(t.Context(), repo.EraseRequest{Table: "t", Key: "x", Reason: "again"}); !errors.Is(err, repo.ErrNothing) {
+		t.Errorf("erasing again gives %v", err)
+	}
+	soundAfterErasing(t, a, w.Paths["a"])
+}
+
+// TestEraseWhereOthersWork has somebody work on the erased value meanwhile. He has to pull before he can
+// push, and then can.
+func TestEraseWhereOthersWork(t *testing.T) {
+	for name, line := range map[string]string{
+		"another row": note("w", "mine"), "the same field": note("x", "mine"), "the whole row": `{"op":"del","table":"t","key":"x"}`,
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := repotest.NewWorld(t)
+			a := leaked(t, w)
+			w.Change(a, repotest.Added("bob"), repotest.Granted("bob", "*", directory.Write))
+			b, _ := w.CloneOf("b", "bob", repo.CloneRequest{From: "a", Branch: "feature"})
+			repotest.Apply(t, b, line)
+			repotest.Commit(t, b, "mine")
+			erase(t, a)
+			_, err := b.Push(t.Context(), repo.PushRequest{})
+			if !errors.Is(err, redact.ErrErased) {
+				t.Errorf("a push before the pull gives %v", err)
+			}
+			soundAfterErasing(t, a, w.Paths["a"])
+			_, err = b.Pull(t.Context(), repo.PullRequest{})
+			must.Do(t, err)
+			soundAfterErasing(t, b, w.Paths["b"])
+			_, err = b.Push(t.Context(), repo.PushRequest{})
+			must.Do(t, err)
+			soundAfterErasing(t, a, w.Paths["a"])
+			soundAfterErasing(t, b, w.Paths["b"])
+			w.Clone("a", "c", "carol")
+			soundAfterErasing(t, a, w.Paths["c"])
+		})
+	}
+}
+
+// TestEraseAsksForRights has somebody erase what the repository has made from which his own is cloned.
+func TestEraseAsksForRights(t *testing.T) {
+	w := repotest.NewWorld(t)
+	a := leaked(t, w)
+	b := w.Clone("a", "b", "bob")
+	req := repo.EraseRequest{Table: "t", Key: "x", Reason: "mine"}
+	if _, err := b.Erase(t.Context(), req); !errors.Is(err, redact.ErrNotYours) {
+		t.Errorf("erasing ada's work gives %v", err)
+	}
+	w.Change(a, repotest.Added("bob"), repotest.Granted("bob", "*", directory.Admin))
+	_, err := b.Fetch(t.Context(), "", "")
+	must.Do(t, err)
+	a2 := w.Clone("a", "a2", "ada")
+	_, err = a2.Erase(t.Context(), req)
+	must.Do(t, err)
+	_, err = a2.Push(t.Context(), repo.PushRequest{})
+	must.Do(t, err)
+	soundAfterErasing(t, a, w.Paths["a"])
+}
+
+// TestEraseInEveryKindOfClone clones a part, and moves the history by file.
+func TestEraseInEveryKindOfClone(t *testing.T) {
+	w := repotest.NewWorld(t)
+	a := leaked(t, w)
+	shallow, _ := w.CloneOf("before", "bob", repo.CloneRequest{From: "a", Depth: 4})
+	erase(t, a)
+	_, err := shallow.Pull(t.Context(), repo.PullRequest{})
+	must.Do(t, err)
+	soundAfterErasing(t, shallow, w.Paths["before"])
+	// A branch goes on from where the secret was, and merges the transaction that took it back.
+	_, err = a.CheckoutNew(t.Context(), "older", "master~2")
+	must.Do(t, err)
+	repotest.Apply(t, a, note("v", "older"))
+	repotest.Commit(t, a, "older")
+	_, err = a.Merge(t.Context(), repo.MergeRequest{Source: "master"})
+	must.Do(t, err)
+	wantNote(t, a, "", "call back")
+	repotest.Checkout(t, a, "master")
+	for name, req := range map[string]repo.CloneRequest{
+		"shallow": {Depth: 1}, "deeper": {Depth: 4}, "filtered": {Tables: []string{"t"}},
+		"feature": {Branch: "feature", Depth: 1}, "old": {At: "master~3"},
+	} {
+		req.From = "a"
+		r, _ := w.CloneOf(name, "bob", req)
+		soundAfterErasing(t, r, w.Paths[name])
+		if name == "shallow" {
+			_, err := r.Deepen(t.Context(), repo.DeepenRequest{Depth: repo.Unshallow})
+			must.Do(t, err)
+			soundAfterErasing(t, r, w.Paths[name])
+		}
+	}
+	files := w.Folder()
+	_, err = backup.Bundle(t.Context(), a.Inside(), files, "bundle")
+	must.Do(t, err)
+	bundle, err := archive.Open(files, "bundle")
+	must.Do(t, err)
+	w.Paths["bundle"] = bundle
+	r := w.Clone("bundle", "moved", "bob")
+	soundAfterErasing(t, r, w.Paths["moved"])
+	_, err = backup.ToFile(t.Context(), a.Inside(), files, "backup")
+	must.Do(t, err)
+	saved, err := archive.Open(files, "backup")
+	must.Do(t, err)
+	w.Paths["restored"] = w.Folder()
+	must.Do(t, backup.Restore(t.Context(), saved, w.Paths["restored"]))
+	r, err = repo.Open(w.Paths["restored"], w.Options("ada"))
+	must.Do(t, err)
+	soundAfterErasing(t, r, w.Paths["restored"])
+}
+
+// TestEraseEveryKindOfValue erases whole rows: texts, numbers in typed columns, lists, long values, and what
+// was counted.
+func TestEraseEveryKindOfValue(t *testing.T) {
+	w := repotest.NewWorld(t)
+	a := w.Init("a", "ada")
+	long := strings.Repeat(secret, 20000)
+	_, err := a.Import(t.Context(), strings.NewReader("id,n,born\nx,42,1970-01-01\ny,43,1971-01-01\n"),
+		repo.ImportRequest{Table: "t", Key: []string{"id"}})
+	must.Do(t, err)
+	repotest.Commit(t, a, "typed")
+	for _, lines := range [][]string{
+		{`{"op":"put","table":"t","key":"x","fields":{"n":4711}}`}, {`{"op":"incr","table":"t","key":"x","fields":{"n":5}}`},
+		{`{"op":"put","table":"u","key":"x","fields":{"l":["` + secret + `",2],"n":7}}`},
+		{`{"op":"append","table":"u","key":"x","fields":{"l":"` + secret + `3"}}`},
+		{`{"op":"put","table":"u","key":"x","fields":{"long":"` + long + `"}}`}, {`{"op":"put","table":"u","key":"x","fields":{"n":8}}`},
+		{`{"op":"del","table":"u","key":"x"}`}, {`{"op":"del","table":"t","key":"x"}`},
+	} {
+		repotest.Apply(t, a, lines...)
+		repotest.Commit(t, a, "c")
+	}
+	for _, name := range []string{"t", "u"} {
+		_, err := a.Erase(t.Context(), repo.EraseRequest{Table: name, Key: "x", Reason: "asked for"})
+		must.Do(t, err)
+	}
+	soundAfterErasing(t, a, w.Paths["a"])
+	for _, at := range []string{"HEAD~1", "HEAD~4", "HEAD~7"} {
+		must.Do(t, a.Rows(t.Context(), "t", at, func(repo.Row) error { return nil }))
+		must.Do(t, a.Query(t.Context(), repo.QueryRequest{SQL: "SELECT * FROM t", At: at}, func(repo.QueryRow) error { return nil }))
+	}
+	must.Do(t, a.Diff(t.Context(), "HEAD~8", "HEAD~2", "", func(repo.Difference) error { return nil }))
+	soundAfterErasing(t, w.Clone("a", "b", "bob"), w.Paths["b"])
+}
+
+// TestForgedErasures pushes the tag of an erasure by somebody who has replaced what another repository has
+// made, and has another one clone it.
+func TestForgedErasures(t *testing.T) {
+	w := repotest.NewWorld(t)
+	a := leaked(t, w)
+	w.Change(a, repotest.Added("bob"), repotest.Granted("bob", "*", directory.Write))
+	b := w.Clone("a", "b", "bob")
+	repotest.Put(t, b, "mine", "n", 1)
+	head, err := repotest.Chain(b).Block(t.Context(), repotest.Head(t, a))
+	must.Do(t, err)
+	body, err := repotest.Chain(b).Body(t.Context(), head)
+	must.Do(t, err)
+	batch, err := repotest.Chain(b).Batch(t.Context(), body.Entries[0].Batch)
+	must.Do(t, err)
+	chunk, err := repotest.Chain(b).Chunk(t.Context(), batch, 0)
+	must.Do(t, err)
+	home, err := b.Home(t.Context())
+	must.Do(t, err)
+	must.Do(t, b.Close())
+
+	other := (&object.Chunk{Names: append(chunk.Names, "another"), Transactions: chunk.Transactions}).Encode()
+	record := erasure.Record{Chunks: []erasure.Replacement{{Object: batch.Chunks[0].Hash, By: object.Sum(other)}}}
+	forged := object.Tag{
+		Lineage: home.Lineage, Name: erasure.Prefix + "forged", Block: home.Directory,
+		Tagger: repotest.Identity("bob"), Message: "x", TimeMillis: 1, Extensions: record.Extensions(),
+	}
+	data := forged.Encode()
+	id := object.Sum(data)
+	repotest.Forge(t, w.Paths["b"], func(to store.Writer) {
+		sig := repotest.Key("bob").Sign(key.DomainTag, home.Lineage, id)
+		must.Do(t, errors.Join(to.Put(object.KindChunk, object.Sum(other), other), to.PutSealed(object.KindTag, id, data, sig[:])))
+	})
+	must.Do(t, repotest.Refs(t, w.Paths["b"]).SetTag(t.Context(), ref.Tag{},
+		ref.Tag{Name: ref.Name(forged.Name), Object: id, Block: forged.Block}))
+	b, err = repo.Open(w.Paths["b"], w.Options("bob", "b"))
+	must.Do(t, err)
+	before := repotest.Snapshot(t, w.Paths["a"])
+	if _, err := b.Push(t.Context(), repo.PushRequest{}); !errors.Is(err, redact.ErrNotYours) {
+		t.Errorf("a push gives %v", err)
+	}
+	if repotest.Snapshot(t, w.Paths["a"]) != before {
+		t.Error("the refused push has changed something")
+	}
+	repotest.Sound(t, a)
+	if _, _, err := w.TryClone("c", "carol", repo.CloneRequest{From: "b"}); err == nil {
+		t.Error("a clone takes the forged erasure")
+	}
+}
+
+// TestEraseIsFinishedLater stops an erasure at every write. The repository is as before, or says what is to
+// be finished.
+func TestEraseIsFinishedLater(t *testing.T) {
+	w := repotest.NewWorld(t)
+	must.Do(t, leaked(t, w).Close())
+	finished := map[string]int{}
+	for crash := 1; ; crash++ {
+		image := w.Paths["a"].(*faultfs.FS).Clone()
+		r, err := repo.Open(image, w.Options("ada"))
+		must.Do(t, err)
+		image.SetPlan(faultfs.CrashAt(crash))
+		_, err = r.Erase(t.Context(), repo.EraseRequest{Table: "t", Key: "x", Fields: []string{"note"}, Reason: "pasted"})
+		if err == nil {
+			break
+		}
+		_ = r.Close()
+		after := image.SyncedClone()
+		r, err = repo.Open(after, w.Options("ada"))
+		must.Do(t, err)
+		f, err := r.Fsck(t.Context())
+		must.Do(t, err)
+		for _, p := range f.Problems {
+			if p.File != "erasing" {
+				t.Errorf("stopped at write %d: %+v", crash, p)
+			}
+		}
+		must.Do(t, r.Close())
+		r, err = repo.Open(after, w.Options("ada")) // which has read nothing yet
+		must.Do(t, err)
+		how := "nothing to do"
+		switch {
+		case len(f.Problems) > 0 && crash%2 == 0:
+			how = "gc"
+			_, err = r.GC(t.Context())
+		case len(f.Problems) > 0:
+			how = "repair"
+			_, err = r.RepairStorage(t.Context())
+		}
+		must.Do(t, err)
+		finished[how]++
+		repotest.Sound(t, r)
+		tags, err := r.Tags(t.Context())
+		must.Do(t, err)
+		if len(tags) > 0 {
+			soundAfterErasing(t, r, after)
+		}
+		must.Do(t, r.Close())
+	}
+	if finished["gc"] == 0 || finished["repair"] == 0 || finished["nothing to do"] == 0 {
+		t.Errorf("finished %v", finished)
+	}
+}
+
+// TestARepeatedEraseForgetsNoInterruptedOne types the command again after a crash, as anybody would.
+func TestARepeatedEraseForgetsNoInterruptedOne(t *testing.T) {
+	fs := faultfs.New()
+	r := repotest.Init(t, fs, repotest.Options(t))
+	for _, text := range []string{secret, "call back"} {
+		repotest.Apply(t, r, note("x", text))
+		repotest.Commit(t, r, "c")
+	}
+	recorded := false
+	fs.SetPlan(func(_ int, op faultfs.Op, name string) faultfs.Fault {
+		recorded = recorded || op == faultfs.OpSync && strings.HasSuffix(name, "oplog")
+		return faultfs.Fault{Crash: recorded && op == faultfs.OpRemove}
+	})
+	req := repo.EraseRequest{Table: "t", Key: "x", Reason: "pasted"}
+	if _, err := r.Erase(t.Context(), req); !errors.Is(err, faultfs.ErrCrashed) {
+		t.Fatal(err)
+	}
+
+	after := fs.SyncedClone()
+	r, err := repo.Open(after, repotest.Options(t))
+	must.Do(t, err)
+	defer r.Close()
+	if _, err := r.Erase(t.Context(), req); !errors.Is(err, repo.ErrNothing) {
+		t.Fatal(err)
+	}
+	if !redact.IsInterrupted(r.Inside()) {
+		t.Error("nothing says any more that the value is still stored")
+	}
+	_, err = r.GC(t.Context())
+	must.Do(t, err)
+	soundAfterErasing(t, r, after)
+}
+
+// TestErasingKeepsBranchesOfAnyName has a branch whose name ends as the files do that a repair keeps.
+func TestErasingKeepsBranchesOfAnyName(t *testing.T) {
+	r := leaked(t, repotest.NewWorld(t))
+	_, err := r.CreateBranch(t.Context(), "goods.damaged", "")
+	must.Do(t, err)
+	erase(t, r)
+	repotest.Branch(t, r, "goods.damaged")
+}

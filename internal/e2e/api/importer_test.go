@@ -1,0 +1,207 @@
+package api_test
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"aergo/format"
+	"aergo/format/form"
+	"aergo/internal/test/must"
+	"aergo/internal/test/repotest"
+	imports "aergo/ops/importer"
+	"aergo/ops/importer/change"
+	"aergo/repo"
+	"aergo/table/normalize"
+	"aergo/table/value"
+)
+
+const stock = "id,name,n\n1,nut,10\n2,bolt,20\n3,nail,30\n"
+
+// ledger is a repository with one table, t.
+type ledger struct {
+	*repo.Repo
+	t    *testing.T
+	base string // the block with the first import
+}
+
+// begin commits a CSV file as the table.
+func begin(t *testing.T, file string) ledger {
+	t.Helper()
+	l := ledger{Repo: repotest.New(t), t: t}
+	_, err := l.run(file, imports.Request{})
+	must.Do(t, err)
+	l.base = repotest.Commit(t, l, "begin").Block.String()
+	return l
+}
+
+// run imports a file without a base.
+func (l ledger) run(file string, req imports.Request) (imports.Result, error) {
+	req.Table, req.Format = "t", "csv"
+	return l.Import(l.t.Context(), strings.NewReader(file), req)
+}
+
+// since imports a file that was exported after the first import.
+func (l ledger) since(file string, req imports.Request) (imports.Result, error) {
+	req.Table, req.Format = "t", "csv"
+	return imports.RunSince(l.t.Context(), l, "t.csv", []byte(file), l.base, req)
+}
+
+// bothWays has a test import without a base and with one. While the table is as it began, they have to agree.
+func bothWays(t *testing.T, file string, test func(t *testing.T, l ledger, take func(string, imports.Request) (imports.Result, error))) {
+	t.Run("without a base", func(t *testing.T) { l := begin(t, file); test(t, l, l.run) })
+	t.Run("with a base", func(t *testing.T) { l := begin(t, file); test(t, l, l.since) })
+}
+
+func (l ledger) table() *imports.Table {
+	l.t.Helper()
+	shown, err := imports.Open(l.t.Context(), l, "t", "")
+	must.Do(l.t, err)
+	return shown
+}
+
+// want fails unless the table, with what is pending, is exported as this CSV file.
+func (l ledger) want(file string) {
+	l.t.Helper()
+	got, _, err := l.table().Show(l.t.Context(), "csv", form.Form{})
+	if err != nil || string(got) != file {
+		l.t.Errorf("the table is\n%swant\n%s%v", got, file, err)
+	}
+}
+
+func counts(done imports.Result) string {
+	return fmt.Sprintf("+%d ~%d -%d =%d", done.Added, done.Changed, done.Removed, done.Unchanged)
+}
+
+func TestOnlyRowsThatDifferBecomeTransactions(t *testing.T) {
+	const edited = "id,name,n\n4,pin,40\n2,bolt,21\n1,nut,10.0\n"
+	bothWays(t, stock, func(t *testing.T, l ledger, take func(string, imports.Request) (imports.Result, error)) {
+		done, err := take(edited, imports.Request{DryRun: true, DeleteMissing: true})
+		if err != nil || counts(done) != "+1 ~1 -1 =1" {
+			t.Errorf("dry run: %s, %v", counts(done), err)
+		}
+		l.want(stock)
+
+		done, err = take(edited, imports.Request{})
+		if err != nil || counts(done) != "+1 ~1 -0 =1" || done.Transactions != 2 {
+			t.Errorf("%s in %d transactions, %v", counts(done), done.Transactions, err)
+		}
+		l.want("id,name,n\n1,nut,10\n2,bolt,21\n3,nail,30\n4,pin,40\n")
+
+		if _, err := take(edited, imports.Request{IfChanged: true}); !errors.Is(err, imports.ErrUnchanged) {
+			t.Errorf("the same file again: %v", err)
+		}
+		_, err = take(edited, imports.Request{DeleteMissing: true})
+		must.Do(t, err)
+		l.want("id,name,n\n1,nut,10\n2,bolt,21\n4,pin,40\n")
+	})
+}
+
+func TestColumnsAreAddedOnRequestAndNeverDropped(t *testing.T) {
+	const other = "id,n,shelf\n1,11,A\n2,20,B\n3,30,C\n"
+	bothWays(t, stock, func(t *testing.T, l ledger, take func(string, imports.Request) (imports.Result, error)) {
+		_, err := take(other, imports.Request{})
+		if unknown := new(imports.UnknownColumnsError); !errors.As(err, &unknown) || !slices.Equal(unknown.Columns, []string{"shelf"}) {
+			t.Errorf("unasked: %v", err)
+		}
+		l.want(stock)
+
+		_, err = take(other, imports.Request{AddColumns: true})
+		must.Do(t, err)
+		l.want("id,name,n,shelf\n1,nut,11,A\n2,bolt,20,B\n3,nail,30,C\n")
+	})
+}
+
+func TestARefusedFileChangesNothing(t *testing.T) {
+	bothWays(t, stock, func(t *testing.T, l ledger, take func(string, imports.Request) (imports.Result, error)) {
+		for _, c := range []struct {
+			file string
+			req  imports.Request
+			want error
+		}{
+			{"id,name,n\n1,nut,11\n2,bolt,21\n2,bolt,22\n", imports.Request{}, format.ErrDuplicate},
+			{"id,name,n\n1,nut,11\n2,bolt\n", imports.Request{}, format.ErrLayout},
+			{"id,name,n\n1,nut,11\n", imports.Request{Key: []string{"name"}}, repo.ErrColumns},
+			{"id,name,n\n1,5,11\n", imports.Request{Types: map[string]value.Type{"name": value.TypeInteger}}, repo.ErrColumns},
+		} {
+			if _, err := take(c.file, c.req); !errors.Is(err, c.want) {
+				t.Errorf("%q: %v, want %v", c.file, err, c.want)
+			}
+			l.want(stock)
+		}
+	})
+}
+
+func TestAKeyInAnotherSpellingNamesTheSameRow(t *testing.T) {
+	bothWays(t, "id,n\nRen\u00e9,1\nZo\u00eb,2\n", func(t *testing.T, l ledger, take func(string, imports.Request) (imports.Result, error)) {
+		_, err := take("id,n\nRene\u0301,5\n", imports.Request{})
+		must.Do(t, err)
+		l.want("id,n\nRen\u00e9,5\nZo\u00eb,2\n")
+	})
+}
+
+func TestABaseKeepsWhatOthersHaveChanged(t *testing.T) {
+	l := begin(t, stock)
+	_, err := l.run("id,name,n\n1,nut,15\n2,screw,20\n5,hook,50\n", imports.Request{})
+	must.Do(t, err)
+	const theirs = "id,name,n\n1,nut,15\n2,screw,20\n3,nail,30\n5,hook,50\n"
+
+	if _, err := l.since("id,name,n\n1,nut,11\n2,bolt,21\n", imports.Request{}); !errors.Is(err, change.ErrDisputed) {
+		t.Errorf("both have changed one cell: %v", err)
+	}
+	l.want(theirs)
+
+	_, err = l.since("id,name,n\n1,nut,10\n2,bolt,21\n", imports.Request{DeleteMissing: true})
+	must.Do(t, err)
+	l.want("id,name,n\n1,nut,15\n2,screw,21\n5,hook,50\n")
+}
+
+// A spreadsheet drops leading zeros. With a base that is known to be no edit; without one the keys are
+// refused.
+func TestLostZerosMakeNoNewRows(t *testing.T) {
+	const codes, saved = "id,zip,n\n001,01234,1\n002,04321,2\n003,00999,3\n", "id,zip,n\n1,1234,1\n2,4321,7\n3,999,3\n"
+	l := begin(t, codes)
+	if _, err := l.run(saved, imports.Request{}); !errors.Is(err, normalize.ErrZeros) {
+		t.Errorf("without a base: %v", err)
+	}
+	l.want(codes)
+
+	_, err := l.since(saved, imports.Request{})
+	must.Do(t, err)
+	l.want("id,zip,n\n001,01234,1\n002,04321,7\n003,00999,3\n")
+}
+
+// editsOf returns the edits that lead from stock, as a working file's copy, to another file.
+func editsOf(t *testing.T, l ledger, file string) *imports.Edits {
+	t.Helper()
+	e := &imports.Edits{Table: l.table()}
+	view := &imports.View{Columns: change.NamesIn(e.Table.Schema)}
+	var err error
+	e.Copy, err = view.ReadOwn(e.Table, []byte(stock))
+	must.Do(t, err)
+	must.Do(t, e.Find(view, e.Copy.Reading, []byte(file), false))
+	return e
+}
+
+func TestAColumnIsRenamedOnlyIfItKeepsItsValues(t *testing.T) {
+	l := begin(t, stock)
+	e := editsOf(t, l, "id,part,n\n1,nut,10\n2,bolt,20\n3,nail,30\n")
+	if !slices.Equal(e.Renamed, []imports.ColumnRename{{From: "name", To: "part"}}) || len(e.Fresh)+len(e.Changes) > 0 {
+		t.Errorf("same values: renamed %v, new %v, changes %v", e.Renamed, e.Fresh, e.Changes)
+	}
+	e = editsOf(t, l, "id,shelf,n\n1,A,10\n2,B,20\n3,C,30\n")
+	if len(e.Renamed) > 0 || !slices.Equal(e.Fresh, []string{"shelf"}) {
+		t.Errorf("other values: renamed %v, new %v", e.Renamed, e.Fresh)
+	}
+}
+
+func TestLosingMostRowsNeedsConfirmation(t *testing.T) {
+	l := begin(t, stock)
+	for file, want := range map[string]error{"id,name,n\n1,nut,10\n2,bolt,20\n": nil, "id,name,n\n1,nut,10\n": imports.ErrMostRows} {
+		if err := editsOf(t, l, file).CheckNeedsConfirmation(); !errors.Is(err, want) {
+			t.Errorf("%q: %v, want %v", file, err, want)
+		}
+	}
+}

@@ -1,0 +1,239 @@
+package api_test
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/go-git/go-billy/v5"
+	"github.com/go-git/go-billy/v5/memfs"
+	"github.com/go-git/go-billy/v5/osfs"
+	"github.com/go-git/go-billy/v5/util"
+
+	"aergo/internal/test/must"
+	"aergo/internal/test/repotest"
+	"aergo/ops/backup"
+	"aergo/ops/plumbing"
+	"aergo/repo"
+	"aergo/repo/ref"
+)
+
+// work is a repository with one commit.
+type work struct {
+	*testing.T
+	*repo.Repo
+	fs billy.Filesystem
+}
+
+func newWork(t *testing.T) *work {
+	fs := memfs.New()
+	w := &work{t, repotest.Init(t, fs, repotest.Options(t)), fs}
+	repotest.Put(t, w.Repo, "committed", "n", 1)
+	return w
+}
+
+func (w *work) put(keys ...string) {
+	for _, key := range keys {
+		repotest.Apply(w.T, w.Repo, repotest.PutLine(key, 1))
+	}
+}
+
+func (w *work) backup() string {
+	folder := w.TempDir()
+	_, err := backup.ToFile(w.Context(), w.Inside(), osfs.New(folder), "b")
+	must.Do(w.T, err)
+	return filepath.Join(folder, "b")
+}
+
+// file returns the current file of a pool.
+func (w *work) file(pool ref.Name) string {
+	j := w.Inside().PendingJournal(pool)
+	n, err := j.Current()
+	must.Do(w.T, err)
+	return j.Name(n)
+}
+
+func (w *work) edit(name string, fn func(data []byte) []byte) {
+	repotest.WriteFile(w.T, w.fs, name, fn(repotest.ReadFile(w.T, w.fs, name)))
+}
+
+func cut(data []byte) []byte   { return data[:20] }
+func smear(data []byte) []byte { copy(data[10:], "no single bit"); return data }
+
+// damages are what may happen to a pool.
+func damages() map[string]func(w *work, pool ref.Name) {
+	return map[string]func(*work, ref.Name){
+		"cut":         func(w *work, pool ref.Name) { w.edit(w.file(pool), cut) },
+		"overwritten": func(w *work, pool ref.Name) { w.edit(w.file(pool), smear) },
+		"file gone":   func(w *work, pool ref.Name) { must.Do(w.T, w.fs.Remove(w.file(pool))) },
+		"folder gone": func(w *work, pool ref.Name) { must.Do(w.T, util.RemoveAll(w.fs, filepath.Dir(w.file(pool)))) },
+	}
+}
+
+// repair runs a repair, and wants a sound repository and a report that has some words, or none about a
+// backup.
+func (w *work) repair(words string, from ...string) {
+	w.Helper()
+	m, err := w.RepairStorage(w.Context(), from...)
+	must.Do(w.T, err)
+	said := strings.Join(m.Done, "\n")
+	if !strings.Contains(said, words) || words == "" && strings.Contains(said, "the backup") || len(m.Left.Problems) > 0 {
+		w.Fatalf("the repair says %q, want %q; left: %+v", said, words, m.Left.Problems)
+	}
+}
+
+// want checks which rows are pending, and that work can go on.
+func (w *work) want(keys ...string) {
+	w.Helper()
+	for _, key := range []string{"a", "b", "c"} {
+		if got := repotest.Field(w.T, w.Repo, "t", key, "n"); (got == "1") != slices.Contains(keys, key) {
+			w.Errorf("row %s has %q; pending should be %q", key, got, keys)
+		}
+	}
+	w.put("more")
+	_, err := w.GC(w.Context())
+	must.Do(w.T, err)
+	repotest.Commit(w.T, w.Repo, "on")
+	repotest.Sound(w.T, w.Repo)
+}
+
+func TestABackupGivesBackPendingWorkAndStashes(t *testing.T) {
+	for name, damage := range damages() {
+		for _, givenUp := range []bool{false, true} {
+			t.Run(fmt.Sprint(name, ", given up before: ", givenUp), func(t *testing.T) {
+				w := newWork(t)
+				w.put("a")
+				_, err := w.StashPending(t.Context())
+				must.Do(t, err)
+				w.put("b", "c")
+				from := w.backup()
+				damage(w, "master")
+				damage(w, "stash.1")
+				if givenUp {
+					w.repair("")
+				}
+				w.repair("pools/stash.1: restored whole from the backup", from)
+				w.repair("", from)
+				_, err = w.PopStash(t.Context(), 1)
+				must.Do(t, err)
+				w.want("a", "b", "c")
+			})
+		}
+	}
+}
+
+func TestAnOlderBackupGivesBackWhatItHas(t *testing.T) {
+	for name, damage := range damages() {
+		t.Run(name, func(t *testing.T) {
+			w := newWork(t)
+			w.put("a")
+			from := w.backup()
+			w.put("b")
+			damage(w, "master")
+			if name == "overwritten" { // what came later can still be read
+				w.repair("pools/master: restored whole", from)
+				w.want("a", "b")
+				return
+			}
+			w.repair("pools/master: restored in part", from)
+			w.want("a")
+		})
+	}
+}
+
+func TestTheBackupThatHasMostCounts(t *testing.T) {
+	w := newWork(t)
+	w.put("a")
+	older := w.backup()
+	w.put("b")
+	newer := w.backup()
+	w.put("c")
+	w.edit(w.file("master"), cut)
+	w.repair("with 1 transaction;", older)
+	w.repair("with 2 transactions;", older, newer, older)
+	w.repair("has nothing of what is lost", older)
+	w.want("a", "b")
+}
+
+func TestABackupDoesNotUndoWhatWasDoneSince(t *testing.T) {
+	t.Run("sound work stays", func(t *testing.T) {
+		w := newWork(t)
+		w.put("a")
+		from := w.backup()
+		_, err := w.Undo(t.Context())
+		must.Do(t, err)
+		w.put("b")
+		before := repotest.Snapshot(t, w.fs)
+		w.repair("", from)
+		if repotest.Snapshot(t, w.fs) != before {
+			t.Error("the repair has changed a sound repository")
+		}
+		w.want("b")
+	})
+	t.Run("other work is lost", func(t *testing.T) {
+		w := newWork(t)
+		w.put("a")
+		from := w.backup()
+		_, err := w.Undo(t.Context())
+		must.Do(t, err)
+		w.put("b")
+		w.edit(w.file("master"), cut)
+		w.repair("has nothing of what is lost; aergo backup restore "+from, from)
+		w.want()
+	})
+	for name, damage := range damages() {
+		t.Run("newer work after a loss, "+name, func(t *testing.T) {
+			w := newWork(t)
+			w.put("a", "c")
+			from := w.backup()
+			damage(w, "master")
+			w.repair("")
+			w.put("b")
+			w.repair("not restored, since newer work has taken its place; aergo backup restore", from)
+			w.want("b")
+		})
+	}
+	t.Run("the log has lost a commit", func(t *testing.T) {
+		w := newWork(t)
+		w.put("a")
+		from := w.backup()
+		log := repotest.ReadFile(t, w.fs, plumbing.OperationsFile)
+		repotest.Commit(t, w.Repo, "a")
+		repotest.WriteFile(t, w.fs, plumbing.OperationsFile, log)
+		w.repair("", from)
+		if st, err := w.Status(t.Context()); err != nil || st.Pending > 0 {
+			t.Errorf("%d transactions are pending again, %v", st.Pending, err)
+		}
+	})
+}
+
+func TestOnlyASoundBackupOfThisRepositoryCounts(t *testing.T) {
+	w, other := newWork(t), newWork(t)
+	other.Inside().Opts.Clock() // its operations are at other times
+	w.put("a")
+	other.put("b")
+	spoiled := w.backup()
+	data, err := os.ReadFile(spoiled)
+	must.Do(t, err)
+	pool := string(repotest.ReadFile(t, w.fs, w.file("master")))
+	must.Do(t, os.WriteFile(spoiled, []byte(strings.Replace(string(data), pool, string(smear([]byte(pool))), 1)), 0o644))
+	must.Do(t, w.fs.Remove(w.file("master")))
+	w.repair("has nothing of what is lost", other.backup(), spoiled)
+	w.want()
+}
+
+func TestABackupGivesBackWhatUndoNeeds(t *testing.T) {
+	w := newWork(t)
+	w.put("a")
+	earlier := w.file("master")
+	repotest.Commit(t, w.Repo, "a")
+	from := w.backup()
+	w.edit(earlier, smear)
+	w.repair(earlier+": restored whole", from)
+	_, err := w.Undo(t.Context())
+	must.Do(t, err)
+	w.want("a")
+}

@@ -1,0 +1,22 @@
+package api_test
+
+import (
+	"testing"
+
+	"aergo/internal/test/must"
+	"aergo/internal/test/repotest"
+	"aergo/repo/shape"
+)
+
+// TestListsOutliveTheirBranches asks for the merge logic of a branch that somebody deletes after it was
+// listed.
+func TestListsOutliveTheirBranches(t *testing.T) {
+	ctx, r := t.Context(), repotest.New(t)
+	b, err := r.CreateBranch(ctx, "short-lived", "")
+	must.Do(t, err)
+	_, err = r.DeleteBranch(ctx, b.Name, true)
+	must.Do(t, err)
+	if logic, err := shape.LogicOf(ctx, r, b); logic != nil || err != nil {
+		t.Errorf("%+v, %v", logic, err)
+	}
+}

@@ -1,0 +1,131 @@
+package api_test
+
+import (
+	"errors"
+	"fmt"
+	"testing"
+
+	"github.com/go-git/go-billy/v5"
+
+	"aergo/branch"
+	"aergo/internal/test/faultfs"
+	"aergo/internal/test/must"
+	"aergo/internal/test/repotest"
+	"aergo/repo"
+	"aergo/repo/object"
+	"aergo/repo/store"
+)
+
+// forgetOperations removes the operation log, and what knows that there was one.
+func forgetOperations(t testing.TB, fs billy.Filesystem) {
+	t.Helper()
+	must.Do(t, errors.Join(fs.Remove("oplog"), fs.Remove("oplog.durable")))
+}
+
+func collect(t testing.TB, r *repo.Repo) repo.GCReport {
+	t.Helper()
+	g, err := r.GC(t.Context())
+	must.Do(t, err)
+	return g
+}
+
+func TestGCRemovesWhatNothingLeadsTo(t *testing.T) {
+	ctx := t.Context()
+	fs := faultfs.New()
+	r := repotest.Init(t, fs, repotest.Options(t))
+	repotest.Put(t, r, "a", "n", 1)
+	_, err := r.CheckoutNew(ctx, "side", "")
+	must.Do(t, err)
+	lost := repotest.Put(t, r, "b", "n", 2)
+	tip := repotest.Put(t, r, "b", "n", 3)
+	_, err = r.CreateTag(ctx, "kept", lost.String(), "")
+	must.Do(t, err)
+	_, err = r.Checkout(ctx, "master")
+	must.Do(t, err)
+	_, err = r.DeleteBranch(ctx, "side", true)
+	must.Do(t, err)
+	repotest.Apply(t, r, `{"op":"put","table":"t","key":"p","fields":{"n":7}}`)
+
+	// The deletion can still be undone, so nothing of it goes.
+	collect(t, r)
+	if b, err := r.Resolve(ctx, tip.String()); err != nil || b.ID != tip {
+		t.Fatalf("the head of a branch that can come back is %s, %v", b.ID.Short(), err)
+	}
+	forgetOperations(t, fs)
+	g := collect(t, r)
+	if g.ObjectsAfter >= g.ObjectsBefore || g.BytesAfter >= g.BytesBefore {
+		t.Errorf("collected %+v", g)
+	}
+	if _, err := r.Resolve(ctx, tip.String()); !errors.Is(err, repo.ErrNoRevision) {
+		t.Errorf("what nothing leads to: %v", err)
+	}
+	if b, err := r.Resolve(ctx, "kept"); err != nil || b.ID != lost {
+		t.Errorf("tag: %v", err)
+	}
+	repotest.WantField(t, r, "p", "n", "7")
+	repotest.Sound(t, r)
+	before := repotest.Snapshot(t, fs)
+	g = collect(t, r)
+	if g.ObjectsBefore != g.ObjectsAfter || g.BytesBefore != g.BytesAfter || repotest.Snapshot(t, fs) != before {
+		t.Errorf("collecting twice changed something: %+v", g)
+	}
+	repotest.Commit(t, r, "after")
+	repotest.Sound(t, r)
+}
+
+func TestGCKeepsWhatUndoNeeds(t *testing.T) {
+	ctx := t.Context()
+	r := repotest.New(t)
+	repotest.Put(t, r, "a", "n", 1)
+	repotest.Apply(t, r, `{"op":"put","table":"t","key":"p","fields":{"n":7}}`)
+	repotest.Commit(t, r, "to be taken back")
+	collect(t, r)
+	_, err := r.Undo(ctx)
+	must.Do(t, err)
+	repotest.WantField(t, r, "p", "n", "7")
+	if st, err := r.Status(ctx); err != nil || st.Pending != 1 || st.Height != 1 {
+		t.Errorf("status %+v, %v", st, err)
+	}
+	collect(t, r)
+	_, err = r.Undo(ctx) // do it again
+	must.Do(t, err)
+	if st, err := r.Status(ctx); err != nil || st.Pending != 0 || st.Height != 2 {
+		t.Errorf("status %+v, %v", st, err)
+	}
+	repotest.Sound(t, r)
+}
+
+func TestGCKeepsLargePools(t *testing.T) {
+	fs := faultfs.New()
+	r := repotest.Init(t, fs, repotest.Options(t))
+	repotest.Put(t, r, "a", "n", 1)
+	var lines []string
+	for i := range 2 * branch.MaterialiseTransactions {
+		lines = append(lines, fmt.Sprintf(`{"op":"put","table":"t","key":"row %d","fields":{"n":%d}}`, i, i))
+	}
+	repotest.Apply(t, r, lines...)
+	forgetOperations(t, fs)
+	collect(t, r)
+	repotest.Sound(t, r)
+	repotest.WantField(t, r, "row 99", "n", "99")
+	repotest.Commit(t, r, "large")
+	repotest.Sound(t, r)
+}
+
+func TestGCRefusesWhereSomethingIsMissing(t *testing.T) {
+	fs := faultfs.New()
+	r := repotest.Init(t, fs, repotest.Options(t))
+	repotest.Put(t, r, "a", "n", 1)
+	must.Do(t, r.Close())
+	repotest.Lose(t, fs, object.KindChunk)
+	r, err := repo.Open(fs, repotest.Options(t))
+	must.Do(t, err)
+	defer r.Close()
+	before := repotest.Snapshot(t, fs)
+	if _, err := r.GC(t.Context()); !errors.Is(err, store.ErrCorrupt) {
+		t.Errorf("gc: %v", err)
+	}
+	if repotest.Snapshot(t, fs) != before {
+		t.Error("the refused collection changed something")
+	}
+}

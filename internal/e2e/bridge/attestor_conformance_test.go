@@ -1,0 +1,142 @@
+package bridge_test
+
+import (
+	"context"
+	"io"
+	"slices"
+	"testing"
+
+	"aergo/bridge/links"
+	"aergo/contract/lang"
+	"aergo/contract/link"
+	"aergo/internal/test/linktest"
+	"aergo/internal/test/miner"
+	"aergo/internal/test/must"
+	"aergo/internal/test/repotest"
+	"aergo/repo"
+	"aergo/table"
+	"aergo/table/value"
+)
+
+// other is a ledger behind a link of some kind.
+type other struct {
+	link, table, column string
+	// quote has the ledger state an amount in a new row, and quotes that as a user would.
+	quote func(amount byte)
+}
+
+func repository(s *shop, acme *linktest.Ledger) other {
+	acme.SQL("CREATE TABLE orders (id INTEGER PRIMARY KEY)")
+	s.Link(acme)
+	return other{"acme", "orders", "id", func(amount byte) {
+		id := lang.OfInt(int64(amount)).Plain()
+		acme.SQL("INSERT INTO orders VALUES (" + id + ")")
+		s.Quote("acme", "orders", id)
+	}}
+}
+
+func chain(s *shop, weights ...int64) other {
+	node := s.linkChain(link.Policy{Depth: 1}, weights...)
+	return other{"btc", "outputs", "satoshis", func(amount byte) {
+		payment := miner.Pay(amount, uint64(amount), []byte{0x51})
+		if node.Mine(2, payment); len(weights) > 0 {
+			s.witness("ada", "btc")
+		}
+		s.Quote("btc", "outputs", miner.ID(payment))
+	}}
+}
+
+// TestEveryKindConforms holds all kinds of link to the same promises.
+func TestEveryKindConforms(t *testing.T) {
+	for name, add := range map[string]func(s *shop) other{
+		"owner":             func(s *shop) other { return repository(s, s.world.Ledger("acme")) },
+		"network":           func(s *shop) other { return repository(s, s.world.Network("acme", 4)) },
+		"bitcoin":           func(s *shop) other { return chain(s) },
+		"witnessed bitcoin": func(s *shop) other { return chain(s, 1) },
+		"database": func(s *shop) other {
+			db := s.linkBank(link.Policy{}, 1)
+			return other{"bank", "accounts", "id", func(amount byte) {
+				id := lang.OfInt(int64(amount)).Plain()
+				db.run("INSERT INTO accounts (id) VALUES (" + id + ")")
+				s.witness("ada", "bank", "accounts", id)
+			}}
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newShop(t)
+			conform(t, s, add(s))
+		})
+	}
+}
+
+// proofRecorder is an API that remembers the proof of the last quote.
+type proofRecorder struct {
+	repo.API
+	proof []byte
+}
+
+func (d *proofRecorder) SubmitLines(ctx context.Context, in io.Reader, req repo.SubmitRequest) (repo.SubmittedLines, error) {
+	if call := req.Transactions[0][0].Call; call.Function == "quote" {
+		d.proof, _ = value.AsBytes(call.Args[1])
+	}
+	return d.API.SubmitLines(ctx, in, req)
+}
+
+func conform(t *testing.T, s *shop, o other) {
+	api, quoted := &proofRecorder{API: s.Client.API}, o.link+"."+o.table
+	s.Client.API = api
+	again := func(proof []byte) error {
+		return s.Client.Submit(t.Context(), "Again", links.CallOf("quote", o.link, proof))
+	}
+
+	// A row lands in a table that contracts read and nobody writes, with the block that it is from.
+	o.quote(7)
+	first, proof := s.Linked(o.link), api.proof
+	s.Set("reader", "CREATE FUNCTION total() AS RETURN (SELECT sum("+o.column+") FROM \""+quoted+"\"); END;")
+	total := func() string {
+		answer, err := s.Do("reader.total")
+		must.Do(t, err)
+		return answer
+	}
+	want(t, total()+" "+s.Cells(link.QuotesTable, "present", "dropped"), "7 true false")
+	if _, err := s.Execute(t.Context(), repo.ExecuteRequest{SQL: `DELETE FROM "` + quoted + `"`},
+		func(repo.QueryRow) error { return nil }); err == nil {
+		t.Error("a quote is deleted by hand")
+	}
+
+	// A proof that is bent or cut is refused, or proves the same.
+	for at := 0; at < len(proof); at += 1 + len(proof)/40 {
+		bent := slices.Clone(proof)
+		bent[at] ^= 1
+		for _, bad := range [][]byte{bent, proof[:at]} {
+			call := table.Call{
+				Contract: link.Contract, Function: "quote", Args: [][]byte{value.AppendText(nil, o.link), value.AppendBytes(nil, bad)},
+			}
+			called, err := s.Call(t.Context(), repo.CallRequest{Call: call, Trace: true})
+			if err != nil || called.Refusal == "" && slices.ContainsFunc(called.Changes, func(d repo.Difference) bool { return d.Table == quoted }) {
+				t.Fatalf("a proof that is spoiled at byte %d changes the table: %v", at, err)
+			}
+		}
+	}
+
+	// The link moves forward, and an old proof does not take it back.
+	o.quote(9)
+	later := s.Linked(o.link)
+	must.Do(t, again(proof))
+	if now := s.Linked(o.link); later.Height <= first.Height || now.Block != later.Block || total() != "16" {
+		t.Errorf("the link was at %d and %d, and is at %d", first.Height, later.Height, now.Height)
+	}
+
+	// A frozen link takes nothing. Resumed below a quote, it marks that, and goes on.
+	must.Do(t, second(s.Do("aergo.links.freeze", o.link, "a test")))
+	wantError(t, again(proof), link.IsFrozen)
+	must.Do(t, s.resume(o.link, first.Height))
+	if marks := s.Cells(link.QuotesTable, "dropped"); marks != "false, true" && marks != "true, false" {
+		t.Errorf("the quotes are marked %s", marks)
+	}
+	o.quote(11)
+
+	must.Do(t, s.Client.Forget(t.Context(), o.link))
+	want(t, s.Cells(quoted, o.column), "")
+	repotest.Verify(t, s)
+}

@@ -1,0 +1,9 @@
+// Package e2e holds the tests that need a whole repository or host, grouped by the way in:
+//
+//	api     operations, through the Go API
+//	bridge  ledgers that are linked to other ledgers, chains and databases
+//	host    the services of a running daemon
+//
+// A test program that contains a repository takes seconds to link, so these tests share three programs. A
+// file's name starts with the package that it tests. A test that needs only its own package stays there.
+package e2e

@@ -1,0 +1,74 @@
+package host_test
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"aergo/internal/test/must"
+	"aergo/internal/test/repotest"
+	"aergo/repo"
+	"aergo/server/notify"
+)
+
+// TestWhatBranchesTell does one thing after another to a repository, and asks after each for the events.
+func TestWhatBranchesTell(t *testing.T) {
+	r := repotest.New(t)
+	ctx := t.Context()
+	commit := func(sql string) {
+		_, err := r.Execute(ctx, repo.ExecuteRequest{SQL: sql}, func(repo.QueryRow) error { return nil })
+		must.Do(t, err)
+		repotest.Commit(t, r, sql)
+	}
+	expectEvents := func(do func(), want ...notify.Type) []notify.Event {
+		t.Helper()
+		before, err := notify.HeadsOf(ctx, r)
+		must.Do(t, err)
+		do()
+		after, err := notify.HeadsOf(ctx, r)
+		must.Do(t, err)
+		events, err := notify.EventsBetween(ctx, r, before, after, time.Time{})
+		must.Do(t, err)
+		if !slices.EqualFunc(events, want, func(e notify.Event, want notify.Type) bool { return e.Type == want }) {
+			t.Fatalf("want %v, got %+v", want, events)
+		}
+		return events
+	}
+
+	moved := expectEvents(func() {
+		commit("CREATE TABLE shelves (id TEXT PRIMARY KEY, nuts INTEGER, bolts INTEGER, CHECK (nuts + bolts <= 10))")
+		commit("INSERT INTO shelves VALUES ('full', 1, 1), ('disputed', 1, 1)")
+	}, notify.BranchMoved)[0]
+	if moved.Data.Blocks != 2 || len(moved.Data.Commits) != 2 || moved.Data.After != repotest.Head(t, r) {
+		t.Errorf("two commits are told as %+v", moved.Data)
+	}
+
+	expectEvents(func() { repotest.CheckoutNew(t, r, "other") }, notify.BranchCreated)
+	commit("UPDATE shelves SET nuts = 8 WHERE id = 'full'")
+	commit("UPDATE shelves SET nuts = 2 WHERE id = 'disputed'")
+	repotest.Checkout(t, r, "master")
+	commit("UPDATE shelves SET bolts = 8 WHERE id = 'full'")
+	commit("UPDATE shelves SET nuts = 3 WHERE id = 'disputed'")
+	merged := expectEvents(func() {
+		_, err := r.Merge(ctx, repo.MergeRequest{Source: "other"})
+		must.Do(t, err)
+	}, notify.BranchMoved, notify.RuleBroken, notify.MergeConflicts)
+	for i, key := range []string{"full", "disputed"} {
+		if d := merged[i+1].Data; d.Count != 1 || len(d.LeftOut) != 1 || d.LeftOut[0].Key != key {
+			t.Errorf("%s is told as %+v", key, d)
+		}
+	}
+
+	reset := expectEvents(func() {
+		_, err := r.Reset(ctx, repo.ResetRequest{To: "HEAD~1", Hard: true})
+		must.Do(t, err)
+	}, notify.BranchMoved)[0]
+	if !reset.Data.Rewound {
+		t.Errorf("a reset is told as %+v", reset.Data)
+	}
+
+	expectEvents(func() {
+		_, err := r.DeleteBranch(ctx, "other", true)
+		must.Do(t, err)
+	}, notify.BranchDeleted)
+}

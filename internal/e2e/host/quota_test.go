@@ -1,0 +1,102 @@
+package host_test
+
+import (
+	"errors"
+	"math"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"aergo/internal/test/hosttest"
+	"aergo/internal/test/must"
+	"aergo/ops/plumbing"
+	"aergo/server/daemon/setting"
+	"aergo/server/quota"
+)
+
+// fill gives a repository's folder a file of some size.
+func fill(t *testing.T, h *hosttest.Host, repository, name string, sizeBytes int) {
+	t.Helper()
+	at := filepath.Join(h.Root(), repository, ".aergo", name)
+	must.Do(t, os.MkdirAll(filepath.Dir(at), 0o777))
+	must.Do(t, os.WriteFile(at, make([]byte, sizeBytes), 0o600))
+}
+
+func wantRefusal(t *testing.T, err error, says string) {
+	t.Helper()
+	if !errors.Is(err, plumbing.ErrQuota) || !strings.Contains(err.Error(), says) {
+		t.Errorf("want a refusal with %q, got %v", says, err)
+	}
+}
+
+func TestTheLastRuleThatMatchesCounts(t *testing.T) {
+	t.Parallel()
+	h, s := hosttest.New(t), &quota.Service{Repository: []string{"1KiB", "s*=5kB", "shop = 2 kb"}}
+	h.Start(s)
+	fill(t, h, "shop", "pack", 1500)
+	fill(t, h, "shop", "spool/arriving", 9000)
+	fill(t, h, "shop", "derived/index", 9000)
+
+	for name, want := range map[string]int64{"shop": 500, "stock": 5000, "other": 1024, "": math.MaxInt64} {
+		if got, _ := s.Remaining(name); got != want {
+			t.Errorf("%q has %d bytes left, want %d", name, got, want)
+		}
+	}
+	must.Do(t, s.SpaceCheck("shop")(500))
+	wantRefusal(t, s.SpaceCheck("shop")(501), "shop may take 2 kB")
+}
+
+func TestRepositoriesShareTheQuotaOfTheHost(t *testing.T) {
+	t.Parallel()
+	h, s := hosttest.New(t), &quota.Service{Host: "1MB"}
+	h.Init("large")
+	fill(t, h, "large", "pack", 900_000)
+	h.Start(s)
+
+	must.Do(t, s.SpaceCheck("small")(50_000))
+	wantRefusal(t, s.SpaceCheck("small")(100_000), "1 MB together")
+	wantRefusal(t, s.SpaceCheckForNew("new", t.TempDir())(100_000), "1 MB together")
+}
+
+// SpaceCheck reuses a measurement, but small requests must not add up to more than the quota without a new
+// one.
+func TestSmallRequestsAreMeasuredAgain(t *testing.T) {
+	t.Parallel()
+	const piece, limit, slack = 10_000, 100_000, 64 << 10
+	h, s := hosttest.New(t), &quota.Service{Repository: []string{"100kB"}}
+	h.Start(s)
+
+	for taken := 0; s.SpaceCheck("shop")(piece) == nil; taken += piece {
+		if taken > limit+slack {
+			t.Fatalf("there is room after %d bytes", taken)
+		}
+		fill(t, h, "shop", "pack", taken+piece)
+	}
+}
+
+func TestRepositoriesUnderWayCountForTheirMaker(t *testing.T) {
+	t.Parallel()
+	h, s := hosttest.New(t), &quota.Service{PerPerson: 2}
+	must.Do(t, quota.RecordCreator(h.Init("first").Inside().FS, "ben"))
+	h.Start(s)
+
+	abandon, err := s.Reserve("ben")
+	must.Do(t, err)
+	_, err = s.Reserve("ben")
+	wantRefusal(t, err, "ben has made")
+	_, err = s.Reserve("cyd")
+	must.Do(t, err)
+
+	abandon()
+	_, err = s.Reserve("ben")
+	must.Do(t, err)
+}
+
+func TestQuotasThatMakeNoSense(t *testing.T) {
+	for _, typed := range []string{"", "10", "GB", "0GB", "-1GB", "1.5GB", "9999999TB", "[=1GB"} {
+		if err := (&quota.Service{Repository: []string{typed}}).Check(); !errors.Is(err, setting.ErrBad) {
+			t.Errorf("%q: %v", typed, err)
+		}
+	}
+}

@@ -1,0 +1,66 @@
+package host_test
+
+import (
+	"net/http"
+	"strings"
+	"testing"
+
+	"aergo/consensus/directory"
+	"aergo/internal/test/hosttest"
+	"aergo/internal/test/must"
+	"aergo/server/sheets"
+)
+
+const addPen = `{"edits":[{"do":"set","row":"new-1","column":"key","text":"pen"},{"do":"set","row":"new-1","column":"n","text":"4711"}]}`
+
+// Bob may write, dan may read, and ben may propose.
+func TestWhoEditsSheets(t *testing.T) {
+	t.Parallel()
+	h := hosttest.NewShop(t, sheets.Service{})
+	h.Grant("shop", "role:readers", directory.Read)
+	h.Grant("shop", "role:temps", directory.Propose)
+	bob, dan, ben := h.Hire("bob", "finance"), h.Hire("dan", "readers"), h.Hire("ben", "temps")
+
+	for _, step := range []struct {
+		who        *hosttest.Visitor
+		route      string
+		body       any
+		status     int
+		has, lacks string
+	}{
+		{bob, "draft?table=t", addPen, http.StatusOK, `"undo"`, "error"},
+		{bob, "sheet?table=t", nil, http.StatusOK, `"4711"`, "read_only"},
+		{dan, "sheet?table=t", nil, http.StatusOK, "may not edit sheets", "bob"},
+		{dan, "drafts", nil, http.StatusForbidden, "not-permitted", "bob"},
+		{dan, "draft?table=t", addPen, http.StatusForbidden, "not-permitted", "undo"},
+		{dan, "decide?table=t", "{}", http.StatusForbidden, "not-permitted", "block"},
+		{bob, "draft-commit", `{"message":"Pens"}`, http.StatusOK, `"rows":1`, "error"},
+		{dan, "sheet?table=t&search=4711", nil, http.StatusOK, `"pen"`, "kind"},
+		{ben, "draft?table=t", strings.ReplaceAll(addPen, "pen", "ink"), http.StatusOK, `"undo"`, "error"},
+		{ben, "sheet?table=t", nil, http.StatusOK, `"proposes":true`, "read_only"},
+		{ben, "decide?table=t", "{}", http.StatusForbidden, "not-permitted", "block"},
+		{ben, "draft-commit", `{"message":" "}`, http.StatusConflict, "title", "block"},
+		{ben, "draft-commit", `{"message":"Ink"}`, http.StatusOK, `"proposal":1`, "error"},
+		{ben, "sheet?table=t", nil, http.StatusOK, `"pending":[]`, `"ink"`},
+		{bob, "draft?table=t&branch=aergo.proposals", addPen, http.StatusForbidden, "not-permitted", "undo"},
+	} {
+		if answer := step.who.Wants(step.status, step.has, hosttest.ShopAPI+step.route, step.body); strings.Contains(answer, step.lacks) {
+			t.Errorf("the answer to %s has %q: %s", step.route, step.lacks, answer)
+		}
+	}
+
+	b, err := h.Repository("shop").Show(t.Context(), "HEAD")
+	must.Do(t, err)
+	if author := b.Batches[0].Author; author.Name != "bob" {
+		t.Errorf("the commit is signed by %v", author)
+	}
+}
+
+func TestBadRequestsForAWindow(t *testing.T) {
+	t.Parallel()
+	bob := hosttest.NewShop(t, sheets.Service{}).Hire("bob", "finance")
+	for _, bad := range []string{"", "table=t&order=up", "table=t&filter=%7B", "table=t&from=-1", "table=t&limit=many"} {
+		bob.Wants(http.StatusBadRequest, `"usage"`, hosttest.ShopAPI+"sheet?"+bad, nil)
+	}
+	bob.Wants(http.StatusNotFound, "no-revision", hosttest.ShopAPI+"sheet?table=t&branch=none", nil)
+}
