@@ -21,7 +21,7 @@ quick: $(LINTER) ## test with -short and lint what has changed since BASE (defau
 test: ## test every package; the budget is three minutes on two cores, once compiled
 	@$(GO) run ./.ci/tests -budget=3m -timeout 30m $(PACKAGES)
 
-long: ## run the tests named TestLong: all random rounds, faults at every write, whole networks, large tables
+long: ## run all random rounds, faults at every write, whole networks, large tables
 	@.ci/suites stress long
 
 stress: ## run one SUITE of fresh seeds, simulators, fuzzing or faults; without SUITE, list them

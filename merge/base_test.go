@@ -9,6 +9,7 @@ import (
 	"aergo/branch"
 	"aergo/internal/test/must"
 	"aergo/internal/test/random"
+	"aergo/internal/test/tier"
 	"aergo/repo/object"
 	"aergo/repo/store"
 )
@@ -80,7 +81,7 @@ func (d *dag) bases(x, y int) map[int]bool {
 func TestBasesOfRandomHistories(t *testing.T) {
 	rng := random.New(t)
 	several, none := 0, 0
-	for range 30 {
+	for range tier.Rounds(t, 30) {
 		d := randomDAG(t, rng, 3+rng.IntN(45))
 		for x := range d.blocks {
 			for y := range d.blocks {

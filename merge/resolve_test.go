@@ -12,6 +12,7 @@ import (
 	"aergo/contract/resolver"
 	"aergo/internal/test/must"
 	"aergo/internal/test/random"
+	"aergo/internal/test/tier"
 	"aergo/repo/object"
 	"aergo/repo/store"
 	"aergo/table"
@@ -298,7 +299,7 @@ func (g *growth) check(l *line) {
 func TestSumsAreOfWhatWasApplied(t *testing.T) {
 	rng := random.New(t)
 	resolved, excluded, merges := uint64(0), 0, 0
-	for range 40 {
+	for range tier.Rounds(t, 40) {
 		b := newRuledLedger(t)
 		g := &growth{testLedger: b, rng: rng, made: map[object.Hash][]map[string]uint64{}, next: map[string]uint{}}
 		trunk := b.line(1, b.root)
@@ -340,7 +341,7 @@ func TestSumsAreOfWhatWasApplied(t *testing.T) {
 func TestEveryTransactionIsAccountedForByRules(t *testing.T) {
 	rng := random.New(t)
 	resolved, failed := uint64(0), 0
-	for i := range 120 {
+	for i := range tier.Rounds(t, 120) {
 		b := newRuledLedger(t)
 		trunk := b.line(1, b.root)
 		trunk.commit(randomSpecs(rng, 2, true), randomSpecs(rng, 2, true))

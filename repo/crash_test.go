@@ -4,7 +4,6 @@ import (
 	"context"
 	"crypto/sha256"
 	"errors"
-	"flag"
 	"fmt"
 	"strings"
 	"syscall"
@@ -18,14 +17,15 @@ import (
 	"aergo/internal/test/must"
 	"aergo/internal/test/random"
 	"aergo/internal/test/repotest"
+	"aergo/internal/test/tier"
 	"aergo/repo"
 	"aergo/repo/ref"
 	"aergo/repo/store"
 )
 
-// writesApart is after how many writes the next one fails. Each command begins at another, and
-// TestLongCrashes lets every write of every command fail.
-var writesApart = flag.Int("writes-apart", 12, "crashes and faults are tried at one of so many writes")
+// writesApart returns the distance between the writes that are made to fail. Each command starts at another
+// write, and the long tier tries them all.
+func writesApart(t *testing.T) int { return 4*tier.Stride(t) - 3 }
 
 // disaster runs commands on repositories whose disk fails.
 type disaster struct {
@@ -385,7 +385,7 @@ func (d *disaster) crashEverywhere(all []command, stages []stage) {
 	rng := random.New(t)
 	for i, s := range stages {
 		c := all[i]
-		for n, done := i%*writesApart, false; !done; n += *writesApart {
+		for n, done := i%writesApart(t), false; !done; n += writesApart(t) {
 			disk := d.set(s, c)
 			disk.SetPlan(faultfs.CrashAt(n))
 			err := c.run(d)
@@ -401,7 +401,7 @@ func (d *disaster) crashEverywhere(all []command, stages []stage) {
 				case got != s.before && got != s.after:
 					t.Fatalf("%s, crash at %d (%v):\n%s\n\nis neither before:\n%s\n\nnor after:\n%s", c.name, n, err, got, s.before, s.after)
 				}
-				if n / *writesApart % 6 != k*3 && !done { // all of them would take long
+				if n/writesApart(t)%6 != k*3 && !done { // all of them would take long
 					continue
 				}
 				if err := d.again(c, s, crashed, got == s.before); err != nil {
@@ -425,7 +425,7 @@ func TestFaultAtEveryOperation(t *testing.T) {
 	}{{syscall.EIO, 0}, {faultfs.ErrNoSpace, 20}} {
 		for i, s := range stages {
 			c := all[i]
-			for n, done := i%*writesApart, false; !done; n += *writesApart {
+			for n, done := i%writesApart(t), false; !done; n += writesApart(t) {
 				disk := d.set(s, c)
 				disk.SetPlan(faultfs.FailAt(n, fault.err, fault.short))
 				err := c.run(d)
@@ -443,7 +443,7 @@ func TestFaultAtEveryOperation(t *testing.T) {
 				if err != nil && !errors.Is(err, fault.err) {
 					t.Errorf("%s, %v at %d: the error is %v", c.name, fault.err, n, err)
 				}
-				if got != "nothing" && (n / *writesApart % 13 == 0 || done) {
+				if got != "nothing" && (n/writesApart(t)%13 == 0 || done) {
 					if err := d.usable(disk); err != nil {
 						t.Fatalf("%s, %v at %d: %v", c.name, fault.err, n, err)
 					}

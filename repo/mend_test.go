@@ -14,6 +14,7 @@ import (
 	"aergo/internal/test/must"
 	"aergo/internal/test/random"
 	"aergo/internal/test/repotest"
+	"aergo/internal/test/tier"
 	"aergo/repo"
 	"aergo/repo/store"
 )
@@ -76,7 +77,7 @@ func repairStorage(t *testing.T, w *repotest.World, fs billy.Filesystem) (repo.S
 // nothing is missing.
 func TestOneChangedBitIsSetRight(t *testing.T) {
 	t.Parallel()
-	changeBits(t, 40) // TestMoreDamages begins with the same, and goes on
+	changeBits(t, tier.Rounds(t, 40)) // TestMoreDamages begins with the same, and goes on
 }
 
 func changeBits(t *testing.T, rounds int) {
@@ -112,7 +113,7 @@ func changeBits(t *testing.T, rounds int) {
 // what is lost is named.
 func TestDamageComesBackFromTheOrigin(t *testing.T) {
 	t.Parallel()
-	spoilPacks(t, 100)
+	spoilPacks(t, tier.Rounds(t, 100))
 }
 
 func spoilPacks(t *testing.T, rounds int) {

@@ -21,7 +21,7 @@ import (
 // a few commits.
 func eachSeed(t *testing.T, property func(tr *trial, up *twin)) {
 	t.Helper()
-	random.Each(t, 4**oracleHistories, func(t *testing.T, seed uint64) {
+	random.Each(t, 4*oracleHistories.For(t), func(t *testing.T, seed uint64) {
 		tr := newTrial(t, seed)
 		up := tr.twins[0]
 		for range 3 {

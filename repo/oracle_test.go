@@ -12,6 +12,7 @@ import (
 	"aergo/internal/test/oracle"
 	"aergo/internal/test/random"
 	"aergo/internal/test/repotest"
+	"aergo/internal/test/tier"
 	"aergo/repo"
 	"aergo/repo/object"
 	"aergo/repo/ref"
@@ -21,7 +22,7 @@ import (
 //
 //	go test ./repo -run Oracle -histories 100 -steps 2000 -timeout 2h
 var (
-	oracleHistories = flag.Int("histories", 4, "random histories to compare with the oracle")
+	oracleHistories = tier.Flag("histories", 4, "random histories to compare with the oracle")
 	oracleSteps     = flag.Int("steps", 90, "operations in each of them")
 )
 
@@ -321,7 +322,7 @@ func (tr *trial) undoneMerge(tw *twin) {
 // accounts and answers with the oracle's after every operation. In the end every block of
 // every repository is executed again.
 func TestHistoriesAgainstTheOracle(t *testing.T) {
-	random.Each(t, *oracleHistories, func(t *testing.T, seed uint64) {
+	random.Each(t, oracleHistories.For(t), func(t *testing.T, seed uint64) {
 		t.Logf("with -steps %d", *oracleSteps)
 		tr := newTrial(t, seed)
 		tr.run(*oracleSteps)

@@ -13,6 +13,7 @@ import (
 	"aergo/internal/test/must"
 	"aergo/internal/test/random"
 	"aergo/internal/test/repotest"
+	"aergo/internal/test/tier"
 	"aergo/repo"
 	"aergo/repo/object"
 )
@@ -126,7 +127,7 @@ func TestSubmissionsSurviveACrashAtEveryOperation(t *testing.T) {
 	rng := random.New(t)
 	s := newShop(t)
 	before := s.here
-	for n, done := 0, false; !done; n++ {
+	for n, done := 0, false; !done; n += tier.Stride(t) {
 		s.here = before.Clone()
 		plan, stoppedAt := faultfs.CrashAt(n), ""
 		s.here.SetPlan(func(i int, op faultfs.Op, name string) faultfs.Fault {
@@ -159,7 +160,7 @@ func TestSubmissionsSurviveAFaultAtEveryOperation(t *testing.T) {
 	t.Parallel()
 	s := newShop(t)
 	before := s.here
-	for n, done := 0, false; !done; n++ {
+	for n, done := 0, false; !done; n += tier.Stride(t) {
 		s.here = before.Clone()
 		s.here.SetPlan(faultfs.FailAt(n, syscall.EIO, n%3*7))
 		err := s.live()

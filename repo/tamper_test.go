@@ -10,6 +10,7 @@ import (
 	"aergo/branch"
 	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
+	"aergo/internal/test/tier"
 	"aergo/repo"
 	"aergo/repo/key"
 	"aergo/repo/object"
@@ -203,7 +204,7 @@ func TestFlippedBytesAreRefused(t *testing.T) {
 	refused := 0
 	for _, info := range infos {
 		whole := repotest.ReadFile(t, packs, info.Name())
-		for at := 0; at < len(whole); at += 29 {
+		for at := 0; at < len(whole); at += 29 * tier.Stride(t) {
 			bent := append([]byte(nil), whole...)
 			bent[at] ^= 0x55
 			repotest.WriteFile(t, packs, info.Name(), bent)

@@ -39,7 +39,6 @@ func TestMain(m *testing.M) {
 		TestTeamsInPart,
 		TestValuesAnswerWhereverTheyLie,
 		TestWhyWithAnIndexThatWasStopped,
-		TestWideRowsStoreShorterValuesInPieces,
 	)
 	m.Run()
 }

@@ -13,6 +13,7 @@ import (
 
 	"aergo/internal/test/must"
 	"aergo/internal/test/random"
+	"aergo/internal/test/tier"
 	"aergo/repo/object"
 	"aergo/repo/state/key"
 	"aergo/table/execution"
@@ -470,7 +471,7 @@ func conflict(a, b []execution.Access) bool {
 func TestCommute(t *testing.T) {
 	g := generator{random.New(t)}
 	pairs := 0
-	for range 8000 {
+	for range tier.Rounds(t, 8000) {
 		saw := g.model()
 		start := g.model()
 		if g.IntN(2) == 0 {

@@ -5,6 +5,8 @@
 // With -budget=DURATION as its first argument it also tunes go test for speed (see quick.go), and ends with
 // the slowest packages and the time used. Exceeding the budget is not a failure, because the time depends on
 // the machine and its load.
+//
+// With -long as its first argument it runs the long tier of the module in the current folder (see long.go).
 package main
 
 import (
@@ -58,6 +60,13 @@ func run(args []string) (int, error) {
 		return 2, err
 	}
 	var settings []string
+	if len(args) > 0 && args[0] == "-long" {
+		selection, err := longArgs(".")
+		if err != nil {
+			return 2, err
+		}
+		settings, args = []string{"AERGO_TIER=long"}, append(args[1:], selection...)
+	}
 	if allowed > 0 {
 		fmt.Printf("Running the tests: up to %s on two cores. The first run takes some minutes more, to compile.\n",
 			time.Duration(allowed))

@@ -22,11 +22,11 @@ import (
 	"aergo/repo"
 )
 
-// TestStoriesServed runs the stories of merges again, with a server behind every repository: nobody can see a
+// TestStoriesServed runs some stories of merges again, with a server behind every repository: nobody can see a
 // difference. Stories to which a server makes no sense say [served] skip. TestLongStoriesServed runs all.
 func TestStoriesServed(t *testing.T) {
 	t.Parallel()
-	files, err := filepath.Glob(filepath.Join(storyFolder, "merge*.txtar"))
+	files, err := filepath.Glob(filepath.Join(storyFolder, "merge_s*.txtar"))
 	must.Do(t, err)
 	reportServed(t, files, new(sync.Map))
 }

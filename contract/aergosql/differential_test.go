@@ -1,7 +1,6 @@
 package aergosql
 
 import (
-	"flag"
 	"fmt"
 	"strconv"
 	"testing"
@@ -12,10 +11,11 @@ import (
 	"aergo/internal/test/programs"
 	"aergo/internal/test/random"
 	"aergo/internal/test/statements"
+	"aergo/internal/test/tier"
 	"aergo/table/value"
 )
 
-var manyQueries = flag.Int("queries", 4_000, "how many random queries TestQueriesAgreeWithSQLite asks")
+var manyQueries = tier.Flag("queries", 4_000, "how many random queries TestQueriesAgreeWithSQLite asks")
 
 // TestQueriesAgreeWithSQLite compares the answers to random queries with those of a plain SQLite. The
 // language knows fewer of them, and refuses to compare a text with a number.
@@ -51,7 +51,7 @@ func compareWithSQLite(t *testing.T, edition Edition) {
 	must.Do(t, err)
 
 	answered := 0
-	for range *manyQueries {
+	for range manyQueries.For(t) {
 		sql := w.Query(2)
 		rows, _, err := ask(edition, l, sql)
 		if err != nil {
@@ -72,7 +72,7 @@ func compareWithSQLite(t *testing.T, edition Edition) {
 			t.Fatalf("%s\n got %s\nwant %s", sql, got, want)
 		}
 	}
-	if answered < *manyQueries/5 {
+	if answered < manyQueries.For(t)/5 {
 		t.Error("only " + strconv.Itoa(answered) + " queries were answered")
 	}
 }

@@ -12,6 +12,7 @@ import (
 
 	"aergo/internal/test/must"
 	"aergo/internal/test/random"
+	"aergo/internal/test/tier"
 	"aergo/table"
 	"aergo/table/value"
 )
@@ -39,7 +40,7 @@ func TestSameWhateverRanBefore(t *testing.T) {
 		`{"v":%d,"u":%d}`, `{"v":"a%d","u":%d}`, `{"v":%d.25,"u":%d}`, `{"v":[%d,"x",%d]}`,
 		`{"u":%d,"w":%d}`, `{"v":"` + strings.Repeat("a", 4<<10) + `%d","u":%d}`,
 	}
-	for range 60 {
+	for range tier.Rounds(t, 60) {
 		one := func() string {
 			return fmt.Sprintf(rows[random.IntN(len(rows))], random.IntN(100), random.IntN(100))
 		}

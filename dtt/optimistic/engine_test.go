@@ -12,6 +12,7 @@ import (
 	"aergo/dtt"
 	"aergo/internal/test/must"
 	"aergo/internal/test/random"
+	"aergo/internal/test/tier"
 )
 
 func newPool(t testing.TB, workers int) *dtt.Pool {
@@ -28,7 +29,7 @@ func TestEqualsSerial(t *testing.T) {
 		t.Run(fmt.Sprint(workers), func(t *testing.T) {
 			rng := random.New(t)
 			pool, e := newPool(t, workers), New[uint64](sums{})
-			for range 300 {
+			for range tier.Rounds(t, 300) {
 				b := randomBlock(rng)
 				s := runSerial(b)
 				must.Do(t, e.Run(t.Context(), pool, len(b), b.execute))

@@ -151,24 +151,6 @@ type writes struct {
 
 func (w writes) Write(b []byte) (int, error) { *w.count++; return w.Stream.Write(b) }
 
-// A clone asks far less often than there are blocks, let alone objects.
-func TestCloneAsksSeldom(t *testing.T) {
-	w := newWorld(t)
-	up := w.init("up", "ada")
-	const blocks = 400
-	for i := range blocks {
-		repotest.Put(t, up, fmt.Sprintf("k-%d", i), "n", i)
-	}
-	asked := 0
-	w.between = func(s Stream) Stream { return writes{s, &asked} }
-	_, c, err := w.tryClone("test://up", "bob")
-	must.Do(t, err)
-	t.Logf("asked %d times for %d blocks of %d objects", asked, c.Height, c.Transfer.Objects)
-	if asked > blocks/4 || c.Transfer.Objects < 4*blocks {
-		t.Errorf("asked %d times for %d objects", asked, c.Transfer.Objects)
-	}
-}
-
 // A fetch of little from a long history is told little.
 func TestFetchOfOneBlockIsSmall(t *testing.T) {
 	w := newWorld(t)

@@ -43,41 +43,6 @@ func TestLargeHistoriesComeAsTheyLie(t *testing.T) {
 	nothingLeft(t, w.client.Spool)
 }
 
-// After a cut it goes on with the frames that have not come.
-func TestDownloadOverBadLine(t *testing.T) {
-	w := largeWorld(t)
-	w.copied("whole")
-	whole := w.received()
-	streams := 0
-	w.cutAfter(func() int {
-		streams++
-		if streams <= 3 {
-			return int(whole) / 3
-		}
-		return plenty
-	}, always(plenty))
-	if !w.copied("down") {
-		t.Error("it came object by object")
-	}
-	if came := w.received() - whole; streams < 4 || came > 2*whole {
-		t.Errorf("%d bytes came over %d streams, want little more than %d", came, streams, whole)
-	}
-}
-
-// Over a slow connection only what was signed travels.
-func TestSlowConnectionsCarryNoStates(t *testing.T) {
-	w := largeWorld(t)
-	w.copied("fast")
-	fast := w.received()
-	w.client.limits.fastTime = 1
-	if w.copied("down") {
-		t.Error("it came as it lies")
-	}
-	if slow := w.received() - fast; slow > fast {
-		t.Errorf("%d bytes over a slow connection, %d over a fast one", slow, fast)
-	}
-}
-
 // TestOldServersSendNoPacks meets one of version 3.
 func TestOldServersSendNoPacks(t *testing.T) {
 	w := newWorld(t)

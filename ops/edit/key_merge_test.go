@@ -11,6 +11,7 @@ import (
 	"aergo/internal/test/must"
 	"aergo/internal/test/random"
 	"aergo/internal/test/repotest"
+	"aergo/internal/test/tier"
 	"aergo/ops/edit"
 	"aergo/repo"
 	"aergo/repo/object"
@@ -139,7 +140,7 @@ func TestTwoChangedKeys(t *testing.T) {
 // Changing the key does not affect the merged rows, whatever the two sides do to them.
 func TestAChangedKeyChangesNoMerge(t *testing.T) {
 	merges := 0
-	random.Each(t, 40, func(t *testing.T, seed uint64) {
+	random.Each(t, tier.Rounds(t, 40), func(t *testing.T, seed uint64) {
 		var ends [2][]string
 		for i, changes := range []bool{false, true} {
 			rng := rand.New(rand.NewPCG(seed, 5))

@@ -11,6 +11,7 @@ import (
 	"aergo/internal/test/must"
 	"aergo/internal/test/random"
 	"aergo/internal/test/repotest"
+	"aergo/internal/test/tier"
 	"aergo/merge"
 	"aergo/ops/edit"
 	"aergo/repo"
@@ -25,7 +26,7 @@ import (
 // table sound or is refused without a trace, and choosing a side gets past a refusal.
 func TestRandomSchemaMergesLeaveTablesSound(t *testing.T) {
 	refusals := 0
-	random.Each(t, 40, func(t *testing.T, seed uint64) {
+	random.Each(t, tier.Rounds(t, 40), func(t *testing.T, seed uint64) {
 		rng := rand.New(rand.NewPCG(seed, 5))
 		r := newDeclaredTable(t)
 		names := []ref.Name{"x", "y", "z"}

@@ -17,6 +17,7 @@ import (
 	"aergo/internal/test/faultfs"
 	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
+	"aergo/internal/test/tier"
 	"aergo/ops/plumbing"
 	"aergo/repo"
 	"aergo/repo/lock"
@@ -181,7 +182,7 @@ func TestReadersSeeOneTime(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			c := newShared(t)
 			change := severalAtOnce(t, c.writer)[name]
-			for at := 1; ; at++ {
+			for at := 1; ; at += tier.Stride(t) {
 				before, looks := c.seen(c.writer), 0
 				meddle := func(string) error {
 					if looks++; looks == at {
@@ -206,7 +207,7 @@ func TestReadersSeeOneTime(t *testing.T) {
 func TestReadersWaitForWhatIsHalfWay(t *testing.T) {
 	const enough = 100 // times that only who waits looks at the intent
 	c := newShared(t)
-	for at, done := 1, false; !done; at++ {
+	for at, done := 1, false; !done; at += tier.Stride(t) {
 		repotest.Apply(t, c.writer, repotest.PutLine("a", at))
 		before := c.seen(c.writer)
 		seen, waits := make(chan [4]string, 1), make(chan struct{})
@@ -324,7 +325,7 @@ func TestReadersGetOverGarbageCollection(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := newShared(t)
-			for at, looks := 1, 1; looks >= at; at++ {
+			for at, looks := 1, 1; looks >= at; at += tier.Stride(t) {
 				looks = 0
 				meddle := func(string) error {
 					if looks++; looks == at {

@@ -9,6 +9,7 @@ import (
 
 	"aergo/internal/test/must"
 	"aergo/internal/test/random"
+	"aergo/internal/test/tier"
 	"aergo/repo/object"
 )
 
@@ -63,7 +64,7 @@ func TestDiffInParts(t *testing.T) {
 		before[fmt.Sprintf("row/%07d", 10*i)] = fmt.Sprintf("the value that row %d has had before", i)
 	}
 	a := update(t, empty, store, before.puts(), 2)
-	for range 8 {
+	for range tier.Rounds(t, 8) {
 		after, b := maps.Clone(before), a
 		var edits []Edit
 		for from := 0; from < 400_000; {

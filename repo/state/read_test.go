@@ -14,6 +14,7 @@ import (
 	"aergo/internal/parallel"
 	"aergo/internal/test/must"
 	"aergo/internal/test/random"
+	"aergo/internal/test/tier"
 	"aergo/repo/object"
 )
 
@@ -70,7 +71,7 @@ func TestReadsAreTheModels(t *testing.T) {
 			}
 			cursor := tree.Cursor(t.Context())
 			r := random.New(t)
-			for range 300 {
+			for range tier.Rounds(t, 300) {
 				from, to := keys[r.IntN(len(keys))], keys[r.IntN(len(keys))]
 				if r.IntN(10) == 0 {
 					to = nil

@@ -7,6 +7,7 @@ import (
 
 	"aergo/internal/test/must"
 	"aergo/internal/test/random"
+	"aergo/internal/test/tier"
 )
 
 // A tracker says of every tree what a plain look-up says, whether trees grow, shrink or change elsewhere.
@@ -15,7 +16,7 @@ func TestTrackerAgreesWithGet(t *testing.T) {
 	for _, like := range shapes() {
 		tree, nodes := emptyTree(t)
 		trees, rows, keys := []Tree{tree}, model{}, map[string]bool{}
-		for range 40 {
+		for range tier.Rounds(t, 40) {
 			edits := like.randomEdits(rng, rows, 1+rng.IntN(600), 0.4)
 			rows.apply(edits)
 			for _, e := range edits {

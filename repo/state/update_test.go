@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"aergo/internal/test/random"
+	"aergo/internal/test/tier"
 )
 
 func TestUpdateIsTheReferenceForRandomEdits(t *testing.T) {
@@ -19,7 +20,7 @@ func TestUpdateIsTheReferenceForRandomEdits(t *testing.T) {
 			caches := []*Cache{NewCache(store, 50<<10), NewCache(store, 1<<30)}
 			cached := []Tree{New(caches[0], tree.Root()), New(caches[1].Over(store), tree.Root())}
 			m := model{}
-			for round := range 40 {
+			for round := range tier.Rounds(t, 40) {
 				size := []int{1, 1, 2, 10, 100, 1000}[r.IntN(6)]
 				deletes := []float64{0, 0, 0.3, 0.5, 1}[r.IntN(5)]
 				edits := s.randomEdits(r, m, size, deletes)
@@ -141,7 +142,7 @@ func TestSmallWindows(t *testing.T) {
 			r := random.New(t)
 			tree, store := emptyTree(t)
 			m := model{}
-			for round := range 40 {
+			for round := range tier.Rounds(t, 40) {
 				edits := s.randomEdits(r, m, []int{3, 30, 300}[r.IntN(3)], []float64{0, 0.3, 1}[r.IntN(3)])
 				u := updater{tree: tree, w: store, workers: 1 + round%3, windowEdits: 1 + r.IntN(20), chunkEdits: 1 + r.IntN(5)}
 				var err error

@@ -9,6 +9,7 @@ import (
 	"aergo/internal/test/faultfs"
 	"aergo/internal/test/must"
 	"aergo/internal/test/random"
+	"aergo/internal/test/tier"
 	"aergo/repo/object"
 )
 
@@ -109,7 +110,7 @@ func (past history) checkAfter(t *testing.T, fs *faultfs.FS) {
 func TestCrashAtEveryOperation(t *testing.T) {
 	rng := random.New(t)
 	seed := rng.Uint64()
-	for n, done := 0, false; !done; n++ {
+	for n, done := 0, false; !done; n += tier.Stride(t) {
 		fs := faultfs.New()
 		fs.SetPlan(faultfs.CrashAt(n))
 		past, err := scenario(fs, seed)
@@ -133,7 +134,7 @@ func TestFaultAtEveryOperation(t *testing.T) {
 		err   error
 		short int
 	}{{syscall.EIO, 0}, {faultfs.ErrNoSpace, 100}} {
-		for n := 0; ; n++ {
+		for n := 0; ; n += tier.Stride(t) {
 			fs := faultfs.New()
 			fs.SetPlan(faultfs.FailAt(n, fault.err, fault.short))
 			past, err := scenario(fs, seed)

@@ -11,6 +11,7 @@ import (
 	"aergo/internal/test/faultfs"
 	"aergo/internal/test/must"
 	"aergo/internal/test/random"
+	"aergo/internal/test/tier"
 	"aergo/repo/object"
 	"aergo/repo/store/packfile"
 )
@@ -27,7 +28,7 @@ func TestRepairSetsBitsRight(t *testing.T) {
 	for _, name := range slices.Sorted(maps.Keys(files)) {
 		data := files[name]
 		var places []int
-		for range 60 {
+		for range tier.Rounds(t, 60) {
 			places = append(places, rng.IntN(len(data)))
 		}
 		for at := range data {

@@ -1,7 +1,6 @@
 package sqledit_test
 
 import (
-	"flag"
 	"strings"
 	"testing"
 
@@ -11,11 +10,12 @@ import (
 	"aergo/internal/test/random"
 	"aergo/internal/test/repotest"
 	"aergo/internal/test/statements"
+	"aergo/internal/test/tier"
 	"aergo/repo"
 	"aergo/table/value"
 )
 
-var manyChanges = flag.Int("changes", 120, "how many random scripts TestChangesAgreeWithSQLite runs")
+var manyChanges = tier.Flag("changes", 120, "how many random scripts TestChangesAgreeWithSQLite runs")
 
 // TestChangesAgreeWithSQLite runs random scripts here and in a plain SQLite, and compares the tables: while
 // the changes are pending, and when they are signed.
@@ -44,7 +44,7 @@ func TestChangesAgreeWithSQLite(t *testing.T) {
 		}
 	}
 	run := 0
-	for n := range *manyChanges {
+	for n := range manyChanges.For(t) {
 		if n%40 == 0 { // numbers grow beyond those of SQLite
 			script := "DROP TABLE IF EXISTS t; DROP TABLE IF EXISTS u; CREATE TABLE t (" +
 				statements.Columns + "); CREATE TABLE u (" + statements.Columns + ");"
@@ -73,8 +73,8 @@ func TestChangesAgreeWithSQLite(t *testing.T) {
 			same("commit")
 		}
 	}
-	if run < *manyChanges/2 {
-		t.Errorf("%d of %d scripts run only", run, *manyChanges)
+	if run < manyChanges.For(t)/2 {
+		t.Errorf("%d of %d scripts run only", run, manyChanges.For(t))
 	}
 	repotest.Verify(t, r)
 }

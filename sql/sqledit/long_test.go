@@ -6,6 +6,6 @@ import "testing"
 
 // TestMoreChanges runs more scripts than TestChangesAgreeWithSQLite.
 func TestMoreChanges(t *testing.T) {
-	*manyChanges = max(*manyChanges, 400)
+	manyChanges.AtLeast(400)
 	TestChangesAgreeWithSQLite(t)
 }

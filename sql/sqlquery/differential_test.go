@@ -1,7 +1,6 @@
 package sqlquery_test
 
 import (
-	"flag"
 	"fmt"
 	"strings"
 	"testing"
@@ -12,11 +11,12 @@ import (
 	"aergo/internal/test/random"
 	"aergo/internal/test/repotest"
 	"aergo/internal/test/statements"
+	"aergo/internal/test/tier"
 	"aergo/repo"
 	"aergo/table/value"
 )
 
-var manyQueries = flag.Int("queries", 400, "how many random queries TestQueriesAgreeWithSQLite asks")
+var manyQueries = tier.Flag("queries", 400, "how many random queries TestQueriesAgreeWithSQLite asks")
 
 // TestQueriesAgreeWithSQLite compares the answers to random queries with those of a plain SQLite.
 func TestQueriesAgreeWithSQLite(t *testing.T) {
@@ -35,7 +35,7 @@ func TestQueriesAgreeWithSQLite(t *testing.T) {
 		must.Do(t, err)
 	}
 	answered := 0
-	for range *manyQueries {
+	for range manyQueries.For(t) {
 		sql := w.Query(2)
 		want, err := statements.Ask(plain, sql)
 		got, ours := rowsOf(t, r, sql)
@@ -50,8 +50,8 @@ func TestQueriesAgreeWithSQLite(t *testing.T) {
 			t.Fatalf("%s\n got %s %v\nwant %s", sql, got, ours, want)
 		}
 	}
-	if answered < *manyQueries*2/3 {
-		t.Errorf("SQLite answers %d of %d only", answered, *manyQueries)
+	if answered < manyQueries.For(t)*2/3 {
+		t.Errorf("SQLite answers %d of %d only", answered, manyQueries.For(t))
 	}
 }
 

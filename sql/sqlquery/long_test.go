@@ -6,12 +6,12 @@ import "testing"
 
 // TestMoreQueries asks more queries than TestQueriesAgreeWithSQLite.
 func TestMoreQueries(t *testing.T) {
-	*manyQueries = max(*manyQueries, 2_000)
+	manyQueries.AtLeast(2_000)
 	TestQueriesAgreeWithSQLite(t)
 }
 
 // TestMoreWaysOfReading asks more queries than TestAllWaysOfReadingAgree.
 func TestMoreWaysOfReading(t *testing.T) {
-	*manyQueries = max(*manyQueries, 4_000)
+	manyQueries.AtLeast(4_000)
 	TestAllWaysOfReadingAgree(t)
 }

@@ -206,7 +206,7 @@ func TestAllWaysOfReadingAgree(t *testing.T) {
 		}
 		for i, step := range steps {
 			step()
-			for range *manyQueries / 50 {
+			for range manyQueries.For(t) / 50 {
 				at := ""
 				if i > 1 {
 					at = s.oneOf("", "", "side", "HEAD~1")

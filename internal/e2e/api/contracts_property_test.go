@@ -2,7 +2,6 @@ package api_test
 
 import (
 	"errors"
-	"flag"
 	"fmt"
 	"math/rand/v2"
 	"os"
@@ -14,6 +13,7 @@ import (
 	"aergo/internal/test/must"
 	"aergo/internal/test/random"
 	"aergo/internal/test/repotest"
+	"aergo/internal/test/tier"
 	"aergo/repo"
 	"aergo/repo/ref"
 	rowkey "aergo/repo/state/key"
@@ -22,8 +22,8 @@ import (
 )
 
 var (
-	callCount = flag.Int("calls", 1200, "random calls that run side by side")
-	pairCount = flag.Int("pairs", 15, "random pairs of branches that each keep to the rules")
+	callCount = tier.Flag("calls", 1200, "random calls that run side by side")
+	pairCount = tier.Flag("pairs", 15, "random pairs of branches that each keep to the rules")
 )
 
 // newBank returns a repository with a bank and some accounts.
@@ -84,7 +84,7 @@ func TestCallsTouchWhatIsForeseen(t *testing.T) {
 	opts.Workers = 4
 	fs := repotest.NewWorld(t).Folder()
 	r := newBank(t, fs, opts, 40)
-	for left := *callCount; left > 0; left -= 400 {
+	for left := callCount.For(t); left > 0; left -= 400 {
 		var lines []string
 		for range min(left, 400) {
 			function, args := anyCall(rng, 40)
@@ -118,7 +118,7 @@ func TestMergesKeepRules(t *testing.T) {
 	rng := random.New(t)
 	r := newBank(t, repotest.NewWorld(t).Folder(), repotest.Options(t), 12)
 	excluded := 0
-	for pair := range *pairCount {
+	for pair := range pairCount.For(t) {
 		side := ref.Name(fmt.Sprintf("side%d", pair))
 		repotest.CheckoutNew(t, r, side)
 		work := func() {

@@ -2,7 +2,6 @@ package api_test
 
 import (
 	"errors"
-	"flag"
 	"fmt"
 	"math/rand/v2"
 	"strings"
@@ -11,6 +10,7 @@ import (
 	"aergo/internal/test/must"
 	"aergo/internal/test/random"
 	"aergo/internal/test/repotest"
+	"aergo/internal/test/tier"
 	"aergo/repo"
 	"aergo/repo/ref"
 )
@@ -19,7 +19,7 @@ import (
 // that no row ever exceeds 1, whatever is rewritten, merged and exchanged.
 const salesPerHistory = 24
 
-var histories = flag.Int("histories", 10, "number of random histories")
+var histories = tier.Flag("histories", 10, "number of random histories")
 
 type history struct {
 	t     *testing.T
@@ -30,7 +30,7 @@ type history struct {
 }
 
 func TestRewritingNeverCountsASaleTwice(t *testing.T) {
-	random.Each(t, *histories, func(t *testing.T, seed uint64) {
+	random.Each(t, histories.For(t), func(t *testing.T, seed uint64) {
 		w := repotest.NewWorld(t)
 		hub := w.Init("hub", "ada")
 		for i := range salesPerHistory {

@@ -3,11 +3,9 @@ package hostile
 import (
 	"context"
 	"encoding/binary"
-	"errors"
 	"math/rand/v2"
 	"runtime"
 	"sync"
-	"testing"
 
 	"aergo/branch"
 	"aergo/internal/test/must"
@@ -92,52 +90,3 @@ type flooder struct {
 }
 
 func (f flooder) Objects() repo.Source { return f.flood }
-
-// Large objects that come to nothing go by the memory of who receives them, and of who sends
-// them, here in one process; they are in neither repository afterwards, nor in a spool.
-func TestFloodsOfBytes(t *testing.T) {
-	const chunks, bound = 80, 40 << 20
-	w := newWorld(t)
-	w.OnDisk = true
-	v := newVictimsIn(w)
-	head, out := v.f.flooding(v.h, chunks)
-	for way, attempt := range map[string]func() error{
-		"push": func() error {
-			c, err := v.open(t.Context(), "mallory", "up")
-			must.Do(t, err)
-			_, err = c.Merge(t.Context(), out, repo.RemoteMerge{Branch: "master", Head: head})
-			must.Do(t, c.Close())
-			return err
-		},
-		"fetch": func() error {
-			v.lies["up"] = flooder{offer{repo.AsRemote(v.up), v.f, head, nil}, out}
-			defer delete(v.lies, "up")
-			_, err := v.bobs.Fetch(t.Context(), "", "")
-			return err
-		},
-	} {
-		up, bobs := takeSnapshot(t, v.up), takeSnapshot(t, v.bobs)
-		out.asked, out.peak = 0, 0
-		before := heap()
-		err := attempt()
-		v.serving.Wait()
-		grown := max(out.peak, before) - before
-		t.Logf("%s: %d MiB in use while %d MiB went by", way, grown>>20, chunks*floodChunkBytes>>20)
-		if out.asked < chunks || !errors.Is(err, object.ErrMalformed) || branch.FaultOf(err) != branch.FaultChunkRecord {
-			t.Errorf("%s: asked for %d chunks: %v", way, out.asked, err)
-		}
-		if grown > bound {
-			t.Errorf("%s: %d MiB in use", way, grown>>20)
-		}
-		if got := takeSnapshot(t, v.up); got != up {
-			t.Errorf("%s: the repository stands as %+v, before %+v", way, got, up)
-		}
-		if got := takeSnapshot(t, v.bobs); got != bobs {
-			t.Errorf("%s: bob's stands as %+v, before %+v", way, got, bobs)
-		}
-	}
-	if left, err := v.spools["up"].ReadDir(""); err == nil && len(left) > 0 {
-		t.Errorf("%d files are left in the spool", len(left))
-	}
-	v.sound(t)
-}

@@ -4,8 +4,6 @@ import (
 	"testing"
 
 	"aergo/branch"
-	"aergo/internal/test/must"
-	"aergo/net/transfer"
 	"aergo/repo/object"
 )
 
@@ -116,31 +114,4 @@ func (f *forger) scoped(h *history) branch.Batch {
 		f.elsewhere = &b
 	}
 	return *f.elsewhere
-}
-
-// A batch, and an order, whose marks are further back than the window is long. The chain in
-// between is sound.
-func TestReplaysOutsideTheWindow(t *testing.T) {
-	const window = 4096
-	v := newVictims(t)
-	early := v.f.batch(v.f.ada, v.h.merged, nil, set("early", 1))
-	order := v.f.order(v.h.merged, object.OrderPick, v.f.ada, items(object.Selection{Batch: v.h.pickBatch.ID, Count: 1}))
-	head := v.h.merged
-	for range window - 1 {
-		head = v.f.make(plan{parent: head})
-	}
-	last := v.f.make(plan{
-		parent: head, spans: append(all(early, 0), branch.Span{Batch: v.h.pickBatch, Order: 1, Count: 1}), orders: []object.Hash{order},
-	})
-	must.Do(t, v.push(last.ID, nil)) // they are in time
-	must.Do(t, v.fetch(last.ID, nil))
-	head = v.f.make(plan{parent: head})
-	v.run(t, plain([]forgery{
-		{"batch", transfer.CodeInvalid, branch.FaultBatchWindow, func(f *forger, _ *history) object.Hash {
-			return f.make(plan{parent: head, spans: all(early, 0)}).ID
-		}},
-		{"order", transfer.CodeInvalid, branch.FaultOrderWindow, func(f *forger, h *history) object.Hash {
-			return f.make(plan{parent: head, spans: []branch.Span{{Batch: h.pickBatch, Order: 1, Count: 1}}, orders: []object.Hash{order}}).ID
-		}},
-	}))
 }

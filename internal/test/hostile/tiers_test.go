@@ -8,11 +8,9 @@ import (
 
 func TestMain(m *testing.M) {
 	tier.NotShort(
-		TestFloodsOfBytes,
 		TestForgedRights,
 		TestForgeriesInACopiedClone,
 		TestReplays,
-		TestReplaysOutsideTheWindow,
 	)
 	m.Run()
 }

@@ -7,6 +7,6 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	tier.NotShort(TestSameEverywhere, TestHistories)
+	tier.NotShort(TestHistories)
 	m.Run()
 }

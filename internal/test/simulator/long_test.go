@@ -6,14 +6,14 @@ import "testing"
 
 // TestMoreSeeds runs more clusters than anybody waits for who changes a line.
 func TestMoreSeeds(t *testing.T) {
-	asked := *seeds
+	*replay = 10
 	eachEngine(t, func(t *testing.T, engine string) {
-		*seeds, *replay = max(asked, 40), 10 // engines that wait for no slot send several times as many messages
+		clusters := 40 // engines that wait for no slot send several times as many messages
 		if engine == "dpos" {
-			*seeds = max(asked, 400)
+			clusters = 400
 		}
-		runSeeds(t, engine)
+		runSeeds(t, engine, max(clusters, seeds.For(t)))
 	})
 }
 
-func TestLongSizes(t *testing.T) { runSizes(t, 5, 6, 8, 9, 11, 12, 14, 15, 17, 18, 20) }
+func TestLongSizes(t *testing.T) { runSizes(t, 5, 6, 8, 9, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20) }

@@ -7,11 +7,12 @@ import (
 
 	"aergo/internal/test/random"
 	"aergo/internal/test/simulator"
+	"aergo/internal/test/tier"
 )
 
 // For long runs: go test ./internal/test/simulator -run TestSeeds -v -seeds 10000 -timeout 2h.
 var (
-	seeds     = flag.Int("seeds", 20, "clusters that TestSeeds runs")
+	seeds     = tier.Flag("seeds", 20, "clusters that TestSeeds runs")
 	engine    = flag.String("engine", "", "the one engine that TestSeeds runs; empty for all")
 	delegates = flag.Int("delegates", 0, "delegates of each cluster; 0 draws them from the seed")
 	oracle    = flag.Bool("oracle", true, "compute every chain again")
@@ -31,15 +32,17 @@ func eachEngine(t *testing.T, test func(t *testing.T, engine string)) {
 	}
 }
 
-func TestSeeds(t *testing.T) { eachEngine(t, runSeeds) }
+func TestSeeds(t *testing.T) {
+	eachEngine(t, func(t *testing.T, engine string) { runSeeds(t, engine, seeds.For(t)) })
+}
 
-func runSeeds(t *testing.T, engine string) {
+func runSeeds(t *testing.T, engine string, clusters int) {
 	begin := time.Now()
 	total, late, bySize := simulator.Report{}, 0, map[int]int{}
 	replayed, active, worst, failed := 0, 0, 0.0, 0
 	first := random.Seed(t)
 	options := simulator.Options{Engine: engine, Delegates: *delegates, WithoutOracle: !*oracle}
-	for i := 0; i < *seeds && failed < maxFailures; i++ {
+	for i := 0; i < clusters && failed < maxFailures; i++ {
 		seed := first + uint64(i)
 		r := simulator.Run(seed, options)
 		if len(r.Violations) > 0 {
@@ -68,7 +71,7 @@ func runSeeds(t *testing.T, engine string) {
 		}
 		worst = max(worst, r.ResumedSlots/float64(r.RoundSlots))
 	}
-	t.Logf("seeds %d to %d in %.0f s, %d of them run twice", first, first+uint64(*seeds)-1, time.Since(begin).Seconds(), replayed)
+	t.Logf("seeds %d to %d in %.0f s, %d of them run twice", first, first+uint64(clusters)-1, time.Since(begin).Seconds(), replayed)
 	t.Logf("clusters by number of delegates: %v", bySize)
 	t.Logf("%d slots, %d blocks final, %d events, %d messages, %d restarts, %d convicted, %d certificates",
 		total.Slots, total.Final, total.Events, total.Messages, total.Restarts, total.Convicted, total.Certified)
@@ -93,7 +96,7 @@ func TestRareSeeds(t *testing.T) {
 
 // TestSizes runs one cluster of every third size with as many faulty delegates as it can bear;
 // TestLongSizes runs the others.
-func TestSizes(t *testing.T) { runSizes(t, 4, 7, 10, 13, 16, 19, 21) }
+func TestSizes(t *testing.T) { runSizes(t, 4, 7, 10, 21) }
 
 func runSizes(t *testing.T, sizes ...int) {
 	t.Helper()
@@ -109,11 +112,11 @@ func runSizes(t *testing.T, sizes ...int) {
 // at fault.
 func TestWithoutFaults(t *testing.T) {
 	eachEngine(t, func(t *testing.T, engine string) {
-		clusters := uint64(3)
+		clusters := 3
 		if engine == "dpos" {
 			clusters = 20
 		}
-		for seed := range clusters {
+		for seed := range uint64(tier.Rounds(t, clusters)) {
 			if r := simulator.Run(seed, simulator.Options{Engine: engine, Faults: -1}); len(r.Violations) > 0 || r.Convicted > 0 {
 				t.Errorf("%s", r)
 			}

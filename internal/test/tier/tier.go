@@ -4,12 +4,13 @@
 //	usual  go test, make test           every test, with some of its random rounds
 //	long   make long                    every round
 //
-// A test is in the long tier if its name starts with TestLong or TestMore. So a test that calls [Rounds] or
-// [Count.For] must also run as a subtest of its package's TestLongRounds, or no tier plays all its rounds.
+// The long tier is selected by AERGO_TIER=long. make long finds every test that uses [Rounds], [Stride] or
+// [Flag], and runs it again in that tier.
 package tier
 
 import (
 	"flag"
+	"os"
 	"path"
 	"reflect"
 	"runtime"
@@ -18,29 +19,27 @@ import (
 	"testing"
 )
 
-// The short and the usual tier play one in this many rounds.
-const (
-	shortDivisor = 25
-	usualDivisor = 5
-)
-
-// pick returns the value for the tier that t runs in.
-func pick(t testing.TB, short, usual, long int) int {
-	switch name := t.Name(); {
-	case strings.HasPrefix(name, "TestLong"), strings.HasPrefix(name, "TestMore"):
-		return long
+// Stride returns the distance between the steps that a test tries out of a long series, such as the writes
+// at which a disk may fail. It is 1 in the long tier.
+func Stride(t testing.TB) int {
+	switch name := os.Getenv("AERGO_TIER"); {
+	case name == "long":
+		return 1
+	case name != "":
+		t.Fatalf("AERGO_TIER is %q: want long, or nothing", name)
+		return 1
 	case testing.Short():
-		return short
+		return 23
 	default:
-		return usual
+		return 7 // odd, so that a series that alternates is tried in both phases
 	}
 }
 
-// Rounds returns how many of a test's rounds t plays: all of them in the long tier, and otherwise a
+// Rounds returns how many of its rounds a test plays: all of them in the long tier, and otherwise a
 // fraction that is rounded up.
 func Rounds(t testing.TB, all int) int {
-	divisor := pick(t, shortDivisor, usualDivisor, 1)
-	return (all + divisor - 1) / divisor
+	stride := Stride(t)
+	return (all + stride - 1) / stride
 }
 
 // Count is a number of rounds that a flag can override.
@@ -66,6 +65,13 @@ func (c *Count) For(t testing.TB) int {
 		return c.rounds
 	}
 	return Rounds(t, c.rounds)
+}
+
+// AtLeast raises the number for the long tier, unless the command line has given one.
+func (c *Count) AtLeast(all int) {
+	if !c.given {
+		c.rounds = max(c.rounds, all)
+	}
 }
 
 // NotShort leaves tests that cannot be made small out of the short tier, unless the command line selects

@@ -8,14 +8,6 @@ import (
 	"aergo/internal/test/must"
 )
 
-// renamedTest is a test with another name.
-type renamedTest struct {
-	testing.TB
-	name string
-}
-
-func (n renamedTest) Name() string { return n.name }
-
 // setShort sets the flag -short until the test ends.
 func setShort(t *testing.T, short bool) {
 	before := strconv.FormatBool(testing.Short())
@@ -25,22 +17,21 @@ func setShort(t *testing.T, short bool) {
 
 func TestSizes(t *testing.T) {
 	for _, c := range []struct {
-		name   string
-		short  bool
-		rounds int
+		tier           string
+		short          bool
+		rounds, stride int
 	}{
-		{"TestHistories", true, 4},
-		{"TestHistories", false, 20},
-		{"TestLongRounds/histories", false, 100},
-		{"TestLongRounds/histories", true, 100},
-		{"TestMoreHistories", false, 100},
+		{"", true, 5, 23},
+		{"", false, 15, 7},
+		{"long", false, 100, 1},
+		{"long", true, 100, 1},
 	} {
 		setShort(t, c.short)
-		test := renamedTest{t, c.name}
-		if got := Rounds(test, 100); got != c.rounds {
-			t.Errorf("%+v: %d of 100 rounds", c, got)
+		t.Setenv("AERGO_TIER", c.tier)
+		if rounds, stride := Rounds(t, 100), Stride(t); rounds != c.rounds || stride != c.stride {
+			t.Errorf("%+v: %d of 100 rounds, with a stride of %d", c, rounds, stride)
 		}
-		if got := Rounds(test, 1); got != 1 {
+		if got := Rounds(t, 1); got != 1 {
 			t.Errorf("%+v: %d of 1 round", c, got)
 		}
 	}
@@ -48,14 +39,15 @@ func TestSizes(t *testing.T) {
 
 func TestFlagOverridesTheTier(t *testing.T) {
 	setShort(t, false)
+	t.Setenv("AERGO_TIER", "")
 	all := flag.CommandLine
 	flag.CommandLine = flag.NewFlagSet("test", flag.ContinueOnError)
 	defer func() { flag.CommandLine = all }()
 	must.Do(t, flag.CommandLine.Parse(nil)) // testing.Short insists on it
 
 	rounds := Flag("rounds", 100, "how many")
-	if got := rounds.For(t); got != 20 {
-		t.Errorf("%d rounds by default, want 20", got)
+	if got := rounds.For(t); got != 15 {
+		t.Errorf("%d rounds by default, want 15", got)
 	}
 	must.Do(t, flag.Set("rounds", "100"))
 	if got := rounds.For(t); got != 100 {

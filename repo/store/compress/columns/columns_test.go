@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"aergo/internal/test/random"
+	"aergo/internal/test/tier"
 )
 
 // TestAnyPayloadComesBack makes payloads as packs hold them, with rows of one shape, rows that differ, and
@@ -14,7 +15,7 @@ import (
 func TestAnyPayloadComesBack(t *testing.T) {
 	rng := random.New(t)
 	inColumns := 0
-	for range 500 {
+	for range tier.Rounds(t, 500) {
 		payload := records(rng)
 		before := bytes.Clone(payload)
 		split, cuts := Split([]byte("before"), payload)

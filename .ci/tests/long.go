@@ -1,0 +1,130 @@
+package main
+
+import (
+	"go/ast"
+	"go/build"
+	"go/parser"
+	"go/token"
+	"io/fs"
+	"maps"
+	"path/filepath"
+	"slices"
+	"strings"
+)
+
+// longArgs returns the arguments of go test for the long tier of the module in root. The tier holds the tests
+// that only the build tag long adds, and the tests that package tier cuts short in other tiers. Finding both
+// in the source means that no list can forget a test.
+func longArgs(root string) ([]string, error) {
+	var packages, tests []string
+	err := filepath.WalkDir(root, func(path string, entry fs.DirEntry, err error) error {
+		if err != nil || !entry.IsDir() {
+			return err
+		}
+		if name := entry.Name(); path != root && (name == "testdata" || strings.HasPrefix(name, ".")) {
+			return filepath.SkipDir
+		}
+		found, err := findLongTests(path)
+		if len(found) > 0 {
+			packages = append(packages, "./"+filepath.ToSlash(path))
+			tests = append(tests, found...)
+		}
+		return err
+	})
+	slices.Sort(tests)
+	run := "^(" + strings.Join(slices.Compact(tests), "|") + ")$"
+	return append([]string{"-tags", "long", "-run", run}, packages...), err
+}
+
+// findLongTests returns the tests of the long tier in one folder.
+func findLongTests(folder string) ([]string, error) {
+	paths, err := filepath.Glob(filepath.Join(folder, "*_test.go"))
+	if err != nil {
+		return nil, err
+	}
+	withTag := build.Default
+	withTag.BuildTags = []string{"long"}
+
+	var tests []string
+	uses := useGraph{}
+	for _, path := range paths {
+		if ok, _ := withTag.MatchFile(folder, filepath.Base(path)); !ok {
+			continue
+		}
+		file, err := parser.ParseFile(token.NewFileSet(), path, nil, parser.SkipObjectResolution)
+		if err != nil {
+			return nil, err
+		}
+		isUsual, _ := build.Default.MatchFile(folder, filepath.Base(path))
+		for _, name := range uses.add(file) {
+			if !isUsual && strings.HasPrefix(name, "TestLong") {
+				tests = append(tests, name)
+			}
+		}
+	}
+
+	for _, name := range uses.reaching("tier.Rounds", "tier.Stride", "tier.Flag") {
+		if strings.HasPrefix(name, "Test") && name != "TestMain" && !strings.HasPrefix(name, "TestMore") {
+			tests = append(tests, name)
+		}
+	}
+	slices.Sort(tests)
+	return slices.Compact(tests), nil
+}
+
+// A useGraph maps each function, method and variable of a package to the names that it mentions. It ignores
+// types and scopes, so it may see a use where there is none, which only makes a test run once more.
+type useGraph map[string][]string
+
+// add records the declarations of a file, and returns their names.
+func (g useGraph) add(file *ast.File) []string {
+	var names []string
+	ast.Inspect(file, func(node ast.Node) bool {
+		var name string
+		switch node := node.(type) {
+		case *ast.FuncDecl:
+			name = node.Name.Name
+		case *ast.ValueSpec:
+			name = node.Names[0].Name
+		default:
+			return true
+		}
+		names = append(names, name)
+		g[name] = append(g[name], mentions(node)...)
+		return false
+	})
+	return names
+}
+
+// mentions returns the identifiers in a declaration, and each selection from an identifier, such as
+// "tier.Rounds".
+func mentions(declaration ast.Node) []string {
+	var names []string
+	for node := range ast.Preorder(declaration) {
+		switch node := node.(type) {
+		case *ast.Ident:
+			names = append(names, node.Name)
+		case *ast.SelectorExpr:
+			if from, ok := node.X.(*ast.Ident); ok {
+				names = append(names, from.Name+"."+node.Sel.Name)
+			}
+		}
+	}
+	return names
+}
+
+// reaching returns the declarations that mention one of the targets, directly or through others.
+func (g useGraph) reaching(targets ...string) []string {
+	found := map[string]bool{}
+	for len(targets) > 0 {
+		target := targets[0]
+		targets = targets[1:]
+		for name, mentioned := range g {
+			if !found[name] && slices.Contains(mentioned, target) {
+				found[name] = true
+				targets = append(targets, name)
+			}
+		}
+	}
+	return slices.Collect(maps.Keys(found))
+}
