@@ -11,6 +11,7 @@ import (
 	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
 	"aergo/repo"
+	"aergo/repo/editions"
 	"aergo/repo/object"
 	"aergo/repo/ref"
 	"aergo/table"
@@ -137,7 +138,7 @@ func TestSidesOfEachReason(t *testing.T) {
 		want := []string{cmp.Or(c.first, c.want), c.want, cmp.Or(sidesInEdition2[name], c.want)}
 		t.Run(name, func(t *testing.T) {
 			sinceEdition(t, 0, func(t *testing.T, edition uint64) {
-				mergeSides(t, initEdition(t, edition), first, c.theirs, c.ours, want[edition])
+				mergeSides(t, initEdition(t, edition), first, c.theirs, c.ours, want[min(edition, editions.Edition2)])
 			})
 		})
 	}

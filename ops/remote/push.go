@@ -44,7 +44,7 @@ const schemaConflictText = "cannot merge: "
 // Hints for a remote that cannot read the pushed blocks, and for a remote of an earlier edition.
 const (
 	hintTooNew      = "the block is sound, and the other side runs an earlier version of aergo: a newer one has to be installed there first"
-	hintNotUpgraded = "its owner, or each of its delegates, types aergo upgrade there, with this version of aergo or a later one; then push again"
+	hintNotUpgraded = "its owner, or each of its delegates, types aergo upgrade there, with this version or a later one; then push again"
 )
 
 // PushRequest holds the options of a push.
