@@ -331,7 +331,7 @@ func TestSumsAreOfWhatWasApplied(t *testing.T) {
 		}
 	}
 	t.Logf("%d merges, %d resolved, %d excluded", merges, resolved, excluded)
-	if resolved < 100 {
+	if resolved < uint64(tier.Rounds(t, 100)) {
 		t.Error("too few conflicts")
 	}
 }

@@ -22,7 +22,7 @@ import (
 	"aergo/repo"
 )
 
-// TestStoriesServed runs some stories of merges again, with a server behind every repository: nobody can see a
+// TestStoriesServed runs a few stories again, with a server behind every repository: nobody can see a
 // difference. Stories to which a server makes no sense say [served] skip. TestLongStoriesServed runs all.
 func TestStoriesServed(t *testing.T) {
 	t.Parallel()

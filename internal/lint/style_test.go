@@ -285,7 +285,7 @@ func TestOnlyTheCommandSeesTheTerminal(t *testing.T) {
 		"fmt.Print", "fmt.Printf", "fmt.Println",
 	}
 	for _, s := range sources(t) {
-		if s.isTest() || strings.HasPrefix(s.path, "cmd/") || s.folder() == "internal/test/random" {
+		if s.isTest() || strings.HasPrefix(s.path, "cmd/") || isIn(s.folder(), "internal/test/random", "internal/test/tier") {
 			continue
 		}
 		ast.Inspect(s.file, func(n ast.Node) bool {

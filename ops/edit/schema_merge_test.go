@@ -10,7 +10,6 @@ import (
 	"aergo/internal/test/must"
 	"aergo/internal/test/random"
 	"aergo/internal/test/repotest"
-	"aergo/internal/test/tier"
 	"aergo/repo"
 	"aergo/repo/ref"
 	"aergo/table"
@@ -21,7 +20,7 @@ import (
 // columns, or both merges report a conflict.
 func TestSchemasMergeInEitherOrder(t *testing.T) {
 	conflicts, merges := 0, 0
-	random.Each(t, tier.Rounds(t, 120), func(t *testing.T, seed uint64) {
+	random.Each(t, 120, func(t *testing.T, seed uint64) {
 		rng := rand.New(rand.NewPCG(seed, 3))
 		r := repotest.New(t)
 		_, err := r.Import(t.Context(), strings.NewReader("id,a,b,c\n1,1,2.50,x\n2,2,3.50,y\n"),

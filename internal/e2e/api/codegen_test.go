@@ -52,7 +52,7 @@ func TestClientsAreWritten(t *testing.T) {
 		want, err := os.ReadFile(file)
 		must.Do(t, err)
 		if !ok || text != string(want) {
-			t.Errorf("%s is out of date: go test ./contract/codegen -update writes it", file)
+			t.Errorf("%s is out of date: go test ./internal/e2e/api -update writes it", file)
 		}
 	}
 	if _, ok := codegen.Write(codegen.Contract{Program: p.Describe()}, "cobol"); ok {

@@ -2,6 +2,7 @@ package api_test
 
 import (
 	"errors"
+	"flag"
 	"fmt"
 	"math/rand/v2"
 	"os"
@@ -23,7 +24,7 @@ import (
 
 var (
 	callCount = tier.Flag("calls", 1200, "random calls that run side by side")
-	pairCount = tier.Flag("pairs", 15, "random pairs of branches that each keep to the rules")
+	pairCount = flag.Int("pairs", 15, "random pairs of branches that each keep to the rules")
 )
 
 // newBank returns a repository with a bank and some accounts.
@@ -118,7 +119,7 @@ func TestMergesKeepRules(t *testing.T) {
 	rng := random.New(t)
 	r := newBank(t, repotest.NewWorld(t).Folder(), repotest.Options(t), 12)
 	excluded := 0
-	for pair := range pairCount.For(t) {
+	for pair := range *pairCount {
 		side := ref.Name(fmt.Sprintf("side%d", pair))
 		repotest.CheckoutNew(t, r, side)
 		work := func() {

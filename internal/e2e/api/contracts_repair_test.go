@@ -65,7 +65,7 @@ on *: ours;`))
 		must.Do(t, err)
 	}
 	resolved := uint64(0)
-	for pair := range 2 * pairCount.For(t) {
+	for pair := range 2 * *pairCount {
 		side := ref.Name(fmt.Sprintf("side%d", pair))
 		repotest.Checkout(t, r, "ruled")
 		repotest.CheckoutNew(t, r, side)

@@ -334,8 +334,8 @@ func TestMessagesInOrder(t *testing.T) {
 	want(t, log(shop), "2 late: the deadline has passed, 4 answered: 8, 1 answered: 2, 3 answered: 6")
 }
 
-// TestRelayBetweenBranches sends on two branches, and delivers on one whose merge comes too late. Each branch has merged
-// the other before, so that git would only move it forward.
+// TestRelayBetweenBranches sends on two branches, and delivers on one whose merge comes too late.
+// Each branch has merged the other before, so that git would only move it forward.
 func TestRelayBetweenBranches(t *testing.T) {
 	_, shop, acme := pair(t)
 	mergeBothWays := func(l *ledger) {

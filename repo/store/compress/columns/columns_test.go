@@ -45,7 +45,7 @@ func TestAnyPayloadComesBack(t *testing.T) {
 			t.Fatalf("%x fits into %d bytes", payload, len(payload)-1)
 		}
 	}
-	if inColumns < 250 {
+	if inColumns < tier.Rounds(t, 250) {
 		t.Errorf("only %d payloads had columns", inColumns)
 	}
 }
