@@ -42,10 +42,26 @@ func (x *Executor) loadConflicts(ctx context.Context) (err error) {
 	if found != nil {
 		found.applyDisputes(x.disputes)
 	}
-	if editions.Of(x.edition).CellMerge && x.conflicts == nil {
+	switch {
+	case x.conflicts != nil: // the context of an earlier run may have ended
+		x.conflicts.ReadFrom(ctx, x.tree)
+	case editions.Of(x.edition).CellMerge:
 		x.conflicts, err = conflicts.Open(ctx, x.tree)
 	}
 	return err
+}
+
+// countConflicts updates the number of listed transactions, after the last transaction of a block. It
+// compares states, so the number does not depend on who has written the records, nor in how many runs.
+func (x *Executor) countConflicts(ctx context.Context) error {
+	if !editions.Of(x.edition).CountsConflicts || x.next.Parent == nil {
+		return nil
+	}
+	edits, err := conflicts.Recount(ctx, state.New(x.nodes, x.next.parentState()), x.tree)
+	if err != nil {
+		return err
+	}
+	return x.applyEdits(ctx, edits)
 }
 
 // saveConflicts writes the conflict records that have changed.

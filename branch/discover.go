@@ -46,15 +46,20 @@ func CheckAccess(b Block) error {
 
 // runAsPublished runs the spans of a block by its published tree and access lists. If an erasure has removed
 // the lists, the tree cannot be checked any more, and the executor plans its own.
-func (l *Ledger) runAsPublished(ctx context.Context, x *Executor, p *preparedBlock, spans []Span) error {
+func (l *Ledger) runAsPublished(ctx context.Context, x *Executor, p *preparedBlock, spans []Span) (err error) {
 	switch {
 	case p.lists != nil && l.Erased.Now().Resolve(p.Header.Access) != p.Header.Access:
-		return x.Propose(ctx, spans)
+		err = x.Propose(ctx, spans)
 	case p.lists != nil && len(p.lists.Lists) == 0:
-		return fmt.Errorf("access lists: %w: the record has none", FaultAccess)
+		err = fmt.Errorf("access lists: %w: the record has none", FaultAccess)
+	default:
+		x.SetAccessLists(p.lists)
+		err = x.Follow(ctx, spans, p.tree)
 	}
-	x.SetAccessLists(p.lists)
-	return x.Follow(ctx, spans, p.tree)
+	if err != nil {
+		return err
+	}
+	return x.countConflicts(ctx)
 }
 
 // runsCall reports whether the transaction, which belongs to span, is a call that is executed.

@@ -1,6 +1,7 @@
 package branch
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -55,7 +56,7 @@ func (l *Ledger) checkHeader(ctx context.Context, p *preparedBlock) error {
 		}
 	}
 	if b.Parent.IsZero() {
-		return p.checkDelegatesKnowEdition()
+		return cmp.Or(p.checkDelegatesKnowEdition(), l.checkShortcuts(ctx, b))
 	}
 
 	parent, err := l.Block(ctx, b.Parent)
@@ -67,6 +68,9 @@ func (l *Ledger) checkHeader(ctx context.Context, p *preparedBlock) error {
 	}
 	if b.Branch.IsZero() != parent.Branch.IsZero() {
 		return fmt.Errorf("%w: one of it and its parent is a block of a Directory", FaultParent)
+	}
+	if err := l.checkShortcuts(ctx, b); err != nil {
+		return err
 	}
 
 	p.parent = &parent

@@ -85,6 +85,9 @@ func (l *Ledger) Seal(ctx context.Context, w store.Writer, d Draft, producer Sig
 	if err := x.checkSteps(ctx, Chain{Objects: w}); err != nil {
 		return Block{}, err
 	}
+	if err := x.countConflicts(ctx); err != nil {
+		return Block{}, err
+	}
 	h := &object.Header{
 		Lineage:       l.Directory.Lineage,
 		Branch:        d.Branch,
@@ -99,7 +102,7 @@ func (l *Ledger) Seal(ctx context.Context, w store.Writer, d Draft, producer Sig
 		NextDelegates: directory.Delegates(producer.Identity),
 		State:         x.State().Root(),
 	}
-	if x.isOpaque { // this extension has the highest ID, so the list stays sorted
+	if x.isOpaque { // the others so far have lower IDs, so the list stays sorted
 		h.Extensions = append(h.Extensions, object.Extension{ID: object.ExtensionOpaque, Critical: true})
 	}
 	if d.Branch.IsZero() {
@@ -113,6 +116,9 @@ func (l *Ledger) Seal(ctx context.Context, w store.Writer, d Draft, producer Sig
 	}
 	if absorbed != nil {
 		h.Absorbed = absorbed.ID
+	}
+	if err := addShortcuts(ctx, Chain{Objects: w}, h, edition); err != nil {
+		return Block{}, err
 	}
 
 	verdicts, err := x.WriteVerdicts(ctx, base)

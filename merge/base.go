@@ -34,31 +34,5 @@ func Base(ctx context.Context, c branch.Chain, target, source branch.Block) ([]b
 
 // IsAncestor reports whether a is b or an ancestor of b.
 func IsAncestor(ctx context.Context, c branch.Chain, a, b branch.Block) (bool, error) {
-	if a.ID == b.ID {
-		return true, nil
-	}
-	seen := map[object.Hash]bool{b.ID: true}
-	stack := []branch.Block{b}
-	for len(stack) > 0 {
-		at := stack[len(stack)-1]
-		stack = stack[:len(stack)-1]
-		if at.TimeMillis <= a.TimeMillis {
-			continue
-		}
-		for _, up := range [...]object.Hash{at.Parent, at.Absorbed} {
-			if up == a.ID {
-				return true, nil
-			}
-			if up.IsZero() || seen[up] {
-				continue
-			}
-			seen[up] = true
-			next, err := c.Block(ctx, up)
-			if err != nil {
-				return false, err
-			}
-			stack = append(stack, next)
-		}
-	}
-	return false, nil
+	return ancestry.IsAncestor(ctx, c.Node, a.Node(), b.Node())
 }

@@ -3,7 +3,8 @@
 //
 // A valid block is at least a millisecond later than its parent and its absorbed head. So time is a
 // topological order of the graph, and a walk in that order visits a block after all its descendants. The
-// package needs only the IDs and times of blocks.
+// package needs only the headers of blocks. Where they have shortcuts, a walk skips the stretches of history
+// that cannot change its answer; see shortcut.go.
 package ancestry
 
 import (
@@ -17,6 +18,10 @@ import (
 type Block struct {
 	ID, Parent, Absorbed object.Hash // zero for none
 	TimeMillis           uint64
+	// IsOpaque is set if the block may have changed a row in a way that its values do not show.
+	IsOpaque bool
+	// Shortcuts lead to earlier blocks of the parent chain, the nearest first.
+	Shortcuts ShortcutList
 }
 
 // Reader loads a block by its ID.
@@ -71,15 +76,25 @@ type walk struct {
 	blocks       map[object.Hash]Block
 	queue        frontier
 	fresh        int // queued blocks that only one head has reached
+	// skipsTheirs reports whether the caller can do without the blocks that only theirs reaches, and that a
+	// shortcut passes over. It is nil if the caller needs them all.
+	skipsTheirs func(Shortcut) bool
 }
 
 // Common returns the best common ancestors of two heads, latest first: those that are not ancestors of
 // another common ancestor. There may be several after criss-cross merges, and none for unrelated branches.
-// alone has the blocks that only theirs reaches. The cost is proportional to how far the heads have diverged.
+// alone has the blocks that only theirs reaches. The cost is proportional to their number, and to that of the
+// blocks without shortcuts that only ours reaches.
 func Common(ctx context.Context, read Reader, ours, theirs Head) (common []Block, alone map[object.Hash]Block, err error) {
-	w := &walk{read: read, ours: ours, theirs: theirs, paint: map[object.Hash]side{}, blocks: map[object.Hash]Block{}}
-	w.mark(ours.Block, fromOurs)
-	w.mark(theirs.Block, fromTheirs)
+	return (&walk{read: read, ours: ours, theirs: theirs}).run(ctx)
+}
+
+// run visits the blocks, latest first, until all that remain are ancestors of a common ancestor.
+func (w *walk) run(ctx context.Context) (common []Block, alone map[object.Hash]Block, err error) {
+	w.paint = map[object.Hash]side{}
+	w.blocks = map[object.Hash]Block{}
+	w.mark(w.ours.Block, fromOurs)
+	w.mark(w.theirs.Block, fromTheirs)
 	alone = map[object.Hash]Block{}
 	for w.queue.Len() > 0 && w.fresh > 0 || w.hasCandidates() {
 		b := heap.Pop(&w.queue).(Block)
@@ -124,8 +139,11 @@ func Newest(ctx context.Context, read Reader, blocks []Block) ([]Block, error) {
 	return newest, nil
 }
 
-// visitParents passes the marks s from b to its parent and its absorbed head.
+// visitParents passes the marks s from b to its parent and its absorbed head, or along a shortcut.
 func (w *walk) visitParents(ctx context.Context, b Block, s side) error {
+	if shortcut, ok := w.chooseShortcut(b, s); ok {
+		return w.visit(ctx, shortcut.To, s)
+	}
 	for _, up := range [...]object.Hash{b.Parent, b.Absorbed} {
 		if up.IsZero() {
 			continue
@@ -137,15 +155,23 @@ func (w *walk) visitParents(ctx context.Context, b Block, s side) error {
 		if on&both == 0 {
 			continue
 		}
-		ancestor, known := w.blocks[up]
-		if !known {
-			var err error
-			if ancestor, err = w.read(ctx, up); err != nil {
-				return err
-			}
+		if err := w.visit(ctx, up, on); err != nil {
+			return err
 		}
-		w.mark(ancestor, on)
 	}
+	return nil
+}
+
+// visit adds the marks s to the block id.
+func (w *walk) visit(ctx context.Context, id object.Hash, s side) error {
+	b, known := w.blocks[id]
+	if !known {
+		var err error
+		if b, err = w.read(ctx, id); err != nil {
+			return err
+		}
+	}
+	w.mark(b, s)
 	return nil
 }
 

@@ -52,7 +52,9 @@ func (b Block) Mark() object.Mark { return object.Mark{Block: b.ID, Height: b.He
 
 // Node returns the block as a point in the graph of all blocks.
 func (b Block) Node() ancestry.Block {
-	return ancestry.Block{ID: b.ID, Parent: b.Parent, Absorbed: b.Absorbed, TimeMillis: b.TimeMillis}
+	return ancestry.Block{
+		ID: b.ID, Parent: b.Parent, Absorbed: b.Absorbed, TimeMillis: b.TimeMillis, IsOpaque: b.mayBeOpaque(), Shortcuts: b.shortcuts(),
+	}
 }
 
 // Node implements ancestry.Reader.
@@ -295,15 +297,22 @@ func (c Chain) AtHeight(ctx context.Context, head Block, height uint64) (Block, 
 
 // Back returns the n-th block before b along parents.
 func (c Chain) Back(ctx context.Context, b Block, n uint64) (Block, error) {
-	for ; n > 0; n-- {
+	for n > 0 {
 		if b.Parent.IsZero() {
 			return Block{}, fmt.Errorf("block %s: %w: it is the root", b.ID.Short(), store.ErrNotFound)
 		}
-		parent, err := c.Block(ctx, b.Parent)
-		if err != nil {
+		next, span := b.Parent, uint64(1)
+		for i, s := range b.shortcuts().Decode() {
+			if ancestry.Span(i) <= n {
+				next, span = s.To, ancestry.Span(i)
+			}
+		}
+
+		var err error
+		if b, err = c.Block(ctx, next); err != nil {
 			return Block{}, err
 		}
-		b = parent
+		n -= span
 	}
 	return b, nil
 }

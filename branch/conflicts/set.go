@@ -69,6 +69,14 @@ func Open(ctx context.Context, tree state.Tree) (*Set, error) {
 	return k, cmp.Or(k.Err(), err)
 }
 
+// ReadFrom makes the Set read with another context, from a later state that has all of its Edits.
+func (k *Set) ReadFrom(ctx context.Context, tree state.Tree) {
+	k.ctx = ctx
+	if !k.isComplete {
+		k.tree = Cached(tree)
+	}
+}
+
 // Cached returns tree with a cache, for reading the records of many rows. Their keys are hashes, so rows in
 // any useful order visit the nodes at random.
 func Cached(tree state.Tree) state.Tree { return tree.Cached(state.NewCache(nil, cacheBytes)) }

@@ -11,7 +11,6 @@ import (
 	"aergo/branch/ancestry"
 	"aergo/branch/conflicts"
 	"aergo/branch/runset"
-	"aergo/repo/editions"
 	"aergo/repo/object"
 	"aergo/repo/state"
 	"aergo/repo/state/key"
@@ -126,14 +125,11 @@ func (p *planner) contestHiddenChanges() {
 // opaqueBatches returns the batches of the opaque blocks that only the target has, sorted by ID. Blocks of
 // earlier editions are not marked, so all of them count as opaque.
 func (p *planner) opaqueBatches() []branch.Batch {
-	_, alone, err := ancestry.Common(p.ctx, p.ledger.Node, ancestry.Head{Block: p.Source.Node()}, ancestry.Head{Block: p.Target.Node()})
+	opaque, err := ancestry.Opaque(p.ctx, p.ledger.Node, p.Target.Node(), p.Source.Node())
 	p.fail(err)
 	batches := map[object.Hash]branch.Batch{}
-	for id := range alone {
-		b := p.header(id)
-		if edition, err := branch.EditionOf(b); p.fail(err) || editions.Of(edition).CellMerge && !branch.IsOpaque(b) {
-			continue
-		}
+	for _, node := range opaque {
+		b := p.header(node.ID)
 		p.extendHorizon(b.TimeMillis)
 		body, err := p.ledger.Body(p.ctx, b)
 		for i := 0; !p.fail(err) && i < len(body.Entries); i++ {

@@ -161,11 +161,34 @@ func (d *redaction) stateEdits(ctx context.Context, from store.Reader, root obje
 		}
 	}
 	edits := conflicts.Replace(string(d.key), open, rows[1], d.redactValue)
+	count, err := recountEdits(ctx, from, root, edits)
+	if err != nil {
+		return nil, err
+	}
+	edits = append(edits, count...)
 	if !bytes.Equal(rows[0], shown) {
 		edits = append(edits, state.Edit{Key: d.key, Value: rows[0]})
 	}
 	slices.SortFunc(edits, func(a, b state.Edit) int { return bytes.Compare(a.Key, b.Key) })
 	return edits, nil
+}
+
+// recountEdits returns the edit that keeps a state's number of listed transactions right after edits of its
+// records. A cell whose values are all erased is no longer open.
+func recountEdits(ctx context.Context, from store.Reader, root object.Hash, edits []state.Edit) ([]state.Edit, error) {
+	if len(edits) == 0 {
+		return nil, nil
+	}
+	nodes := state.NewOverlay(from)
+	before := state.New(nodes, root)
+	if _, isCounted, err := conflicts.ListedCount(ctx, before); err != nil || !isCounted {
+		return nil, err
+	}
+	after, err := before.Update(ctx, nodes, edits, 1)
+	if err != nil {
+		return nil, err
+	}
+	return conflicts.Recount(ctx, before, after)
 }
 
 // redactRow returns a row without the values.

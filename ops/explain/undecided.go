@@ -31,12 +31,36 @@ func CountOpen(ctx context.Context, r *plumbing.Repository, m *exchange.MergeRes
 // here.
 func countUndecided(ctx context.Context, chain branch.Chain, b branch.Block) (uint64, error) {
 	l := &branch.Ledger{Chain: chain}
-	disputed, err := DisputedAt(ctx, l, b)
+	n, err := countDisputed(ctx, l, b)
 	if err != nil {
 		return 0, ignoreLacking(err)
 	}
 	others, err := undecidedWithoutCell(ctx, l, b)
-	return uint64(len(disputed) + len(others)), err
+	return n + uint64(len(others)), err
+}
+
+// countDisputed counts the transactions that an open cell lists or keeps waiting. It reads all open cells
+// only if the state does not record their number, as before edition 3.
+func countDisputed(ctx context.Context, l *branch.Ledger, b branch.Block) (uint64, error) {
+	tree := l.State(b)
+	n, isRecorded, err := conflicts.ListedCount(ctx, tree)
+	if err != nil {
+		return 0, err
+	}
+	if !isRecorded {
+		disputed, err := DisputedAt(ctx, l, b)
+		return uint64(len(disputed)), err
+	}
+
+	// A state with listed values has been through a merge of edition 2 or later, which leaves no records of
+	// edition 1.
+	statuses, err := conflicts.Statuses(ctx, tree)
+	for _, s := range statuses {
+		if s.Waits() && s.Row != "" {
+			n++
+		}
+	}
+	return n, err
 }
 
 // undecidedWithoutCell returns the transactions that await a decision at a block although no cell is open

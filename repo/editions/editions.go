@@ -82,6 +82,10 @@ type Rules struct {
 	// RetriesWaiting makes every merge retry the transactions that wait because of a conflict, even if the
 	// source has no new blocks.
 	RetriesWaiting bool
+	// CountsConflicts keeps the number of transactions that open cells list in the state.
+	CountsConflicts bool
+	// Shortcuts links every 16th block to earlier blocks of its chain, so that a merge can skip history.
+	Shortcuts bool
 	// Proposals enables proposals to merge a branch, with their reviews.
 	Proposals bool
 
@@ -222,6 +226,9 @@ var table = [Latest + 1]Rules{
 		Amendments:         true,
 		ProtectedBranches:  true,
 		WritersSeal:        true,
+
+		CountsConflicts: true,
+		Shortcuts:       true,
 	},
 }
 

@@ -21,7 +21,7 @@ var introduced = [Latest + 1][]string{
 		"Indexes", "MixedTransactions", "NeedsUpgrade", "PermanentNames", "Proposals", "ProtectedBranches",
 		"RenewsCalls", "RetriesWaiting", "StepLimits", "WritersSeal",
 	},
-	Edition3: {},
+	Edition3: {"CountsConflicts", "Shortcuts"},
 }
 
 func TestEachEditionHasItsBehaviours(t *testing.T) {

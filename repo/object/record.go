@@ -144,6 +144,9 @@ const (
 	// ExtensionOpaque marks a block that increments a value, deletes a row or resolves a conflict, from
 	// edition 2 on. It has no data.
 	ExtensionOpaque = 5
+	// ExtensionShortcuts links every 16th block to earlier blocks of its chain, from edition 3 on. See
+	// package ancestry.
+	ExtensionShortcuts = 6
 )
 
 // The critical extensions of batches, which have no data. Batches may also have ExtensionStandIn.

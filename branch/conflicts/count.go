@@ -1,0 +1,107 @@
+package conflicts
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"aergo/repo/object"
+	"aergo/repo/state"
+	"aergo/repo/state/key"
+	"aergo/table/cellmerge"
+)
+
+// From edition 3 on, the state after a block has one more record: the number of transactions whose values
+// open cells list. It lets aergo status count conflicts without reading them. A transaction counts once for
+// each row that lists it, so that the number can be updated row by row. There is no record for zero.
+
+const countKey = string(byte(key.KindSystem)) + "listed"
+
+// ListedCount returns the recorded number of listed transactions, and false if the state has no such record.
+// It is only up to date in the state of a block, not with pending transactions.
+func ListedCount(ctx context.Context, tree state.Tree) (n uint64, ok bool, err error) {
+	record, ok, err := tree.Get(ctx, []byte(countKey))
+	if err != nil || !ok {
+		return 0, false, err
+	}
+	r := object.NewReader(record)
+	r.ArrayOf(1)
+	n = r.Uint()
+	if err := r.End(); err != nil {
+		return 0, false, fmt.Errorf("record of the number of listed transactions: %w", err)
+	}
+	return n, true, nil
+}
+
+// Recount returns the edit, if any, that makes the number in the state after right. before is the state of a
+// block. If it has the record, only the rows that differ between the two are read.
+func Recount(ctx context.Context, before, after state.Tree) ([]state.Edit, error) {
+	was, isRecorded, err := ListedCount(ctx, before)
+	if err != nil {
+		return nil, err
+	}
+	var n uint64
+	if isRecorded {
+		n, err = updateCount(ctx, before, after, was)
+	} else {
+		n, err = countAll(ctx, after)
+	}
+
+	switch {
+	case err != nil || n == was:
+		return nil, err
+	case n == 0:
+		return []state.Edit{{Key: []byte(countKey), Delete: true}}, nil
+	}
+	return []state.Edit{{Key: []byte(countKey), Value: object.AppendUint(object.AppendArray(nil, 1), n)}}, nil
+}
+
+// updateCount returns the number for after, given the number n for before.
+func updateCount(ctx context.Context, before, after state.Tree, n uint64) (uint64, error) {
+	rows, err := Differing(ctx, before, after)
+	if err != nil || len(rows) == 0 {
+		return n, err
+	}
+	before, after = Cached(before), Cached(after)
+	slices.Sort(rows)
+	for _, row := range slices.Compact(rows) {
+		was, err := Cells(ctx, before, row)
+		if err != nil {
+			return 0, err
+		}
+		is, err := Cells(ctx, after, row)
+		if err != nil {
+			return 0, err
+		}
+		n = n + countListed(is) - countListed(was)
+	}
+	return n, nil
+}
+
+// countAll counts the listed transactions of all rows. The records of a row are adjacent.
+func countAll(ctx context.Context, tree state.Tree) (n uint64, err error) {
+	row, open := "", map[string]cellmerge.Cell{}
+	err = each(ctx, tree, cellPrefix, func(_, record []byte) error {
+		a, err := decodeAlternative(record)
+		if a.row != row {
+			n += countListed(open)
+			row = a.row
+			clear(open)
+		}
+		open[a.field] = append(open[a.field], a.Alternative)
+		return err
+	})
+	return n + countListed(open), err
+}
+
+// countListed counts the distinct transactions whose values the open cells of one row list.
+func countListed(open map[string]cellmerge.Cell) uint64 {
+	listed := map[cellmerge.Tx]bool{}
+	for _, cell := range open {
+		for _, a := range cell.Listed() {
+			listed[a.By] = true
+		}
+	}
+	delete(listed, cellmerge.Tx{})
+	return uint64(len(listed))
+}

@@ -1,0 +1,275 @@
+package mergebench
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"runtime"
+	"runtime/debug"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/go-git/go-billy/v5"
+	"github.com/go-git/go-billy/v5/osfs"
+
+	"aergo/ops/plumbing"
+	"aergo/repo"
+	"aergo/repo/object"
+	"aergo/repo/ref"
+	"aergo/repo/store"
+)
+
+// The cost of a command has to follow its change: not the number of open cells elsewhere, and not the age of
+// the branch that it merges. The tests count the objects that are read, and the benchmark also times it.
+
+// countingStore counts the objects that are read from a store and through its writers.
+type countingStore struct {
+	*store.Disk
+	reads *atomic.Int64
+}
+
+func (s countingStore) Get(ctx context.Context, h object.Hash) ([]byte, error) {
+	s.reads.Add(1)
+	return s.Disk.Get(ctx, h)
+}
+
+func (s countingStore) Begin(ctx context.Context) (store.Writer, error) {
+	w, err := s.Disk.Begin(ctx)
+	return countingWriter{w, s.reads}, err
+}
+
+type countingWriter struct {
+	store.Writer
+	reads *atomic.Int64
+}
+
+func (w countingWriter) Get(ctx context.Context, h object.Hash) ([]byte, error) {
+	w.reads.Add(1)
+	return w.Writer.Get(ctx, h)
+}
+
+// command is an operation whose cost is measured.
+type command struct {
+	name string
+	run  func(ctx context.Context, r *repo.Repo) error
+}
+
+// measure opens a copy of a repository, runs a command and closes it. It returns the number of objects read,
+// and the processor time.
+func (l *ledgers) measure(folder string, c command) (objects int64, took time.Duration) {
+	l.b.Helper()
+	var reads atomic.Int64
+	options := plumbing.Options{Keys: l.keys, Identity: "ada", Who: "ada", Workers: workers}
+	options.Objects = func(_ *plumbing.Repository, packs billy.Filesystem, opts store.Options) (plumbing.Store, error) {
+		disk, err := store.Open(packs, opts)
+		return countingStore{disk, &reads}, err
+	}
+
+	l.onCopy(folder, func(copied string) {
+		runtime.GC()
+		start := l.used()
+		inside, err := plumbing.Open(osfs.New(copied, osfs.WithBoundOS()), options)
+		l.must(err)
+		r := repo.Over(inside)
+		l.must(c.run(context.Background(), r))
+		l.must(r.Close())
+		took = l.used() - start
+	})
+	return reads.Load(), took
+}
+
+// setRows returns operations that set the field n of the rows from first to before end.
+func setRows(first, end, n int) []byte {
+	var ops bytes.Buffer
+	for i := first; i < end; i++ {
+		fmt.Fprintf(&ops, `{"op":"put","table":"c","key":"r%d","fields":{"n":%d}}`+"\n", i, n)
+	}
+	return ops.Bytes()
+}
+
+// branchOff commits operations on a new branch from master.
+func (l *ledgers) branchOff(r *repo.Repo, name ref.Name, ops []byte) {
+	l.b.Helper()
+	_, err := r.CreateBranch(context.Background(), name, "master")
+	l.must(err)
+	l.apply(r, name, ops)
+}
+
+// withOpenCells makes a repository in which two branches have changed rows rows each, and were merged into
+// master with open cells in the first open of them. The branches earlier and later were made before and after
+// that, and each changes one other row.
+func (l *ledgers) withOpenCells(table string, rows, open int) (folder string) {
+	l.b.Helper()
+	folder = l.copyOf(table)
+	r := l.open(folder)
+	end := 2 * rows
+	l.apply(r, "master", setRows(0, end+4, 0))
+	l.branchOff(r, "earlier", setRows(end, end+1, 1))
+	l.branchOff(r, "side", append(setRows(0, open, 1), setRows(rows+open, end, 1)...))
+	l.apply(r, "master", setRows(0, rows, 2))
+	m, err := r.Merge(context.Background(), repo.MergeRequest{Source: "side"})
+	l.must(err)
+	if m.Open != uint64(open) {
+		l.b.Fatalf("%d are open, want %d", m.Open, open)
+	}
+
+	l.branchOff(r, "later", setRows(end+1, end+2, 1))
+	l.apply(r, "master", setRows(end+2, end+3, 1))
+	l.must(r.Close())
+	return folder
+}
+
+func mergeOneRow(name, source string) command {
+	return command{name, func(ctx context.Context, r *repo.Repo) error {
+		m, err := r.Merge(ctx, repo.MergeRequest{Source: source, Strict: true})
+		if err == nil && (m.Applied != 1 || m.FastForward) {
+			return fmt.Errorf("the merge was %+v", m)
+		}
+		return err
+	}}
+}
+
+// besideOpenCells returns the commands that must not notice open cells.
+func besideOpenCells() []command {
+	put := func(ctx context.Context, r *repo.Repo) error {
+		_, err := r.ApplyLines(ctx, bytes.NewReader(setRows(-1, 0, 1)))
+		return err
+	}
+	return []command{
+		{"put", put},
+		{"put and commit", func(ctx context.Context, r *repo.Repo) error {
+			if err := put(ctx, r); err != nil {
+				return err
+			}
+			_, err := r.Commit(ctx, repo.CommitRequest{Message: "One row"})
+			return err
+		}},
+		{"status", func(ctx context.Context, r *repo.Repo) error {
+			_, err := r.Status(ctx)
+			return err
+		}},
+		{"resolve one cell", func(ctx context.Context, r *repo.Repo) error {
+			_, err := r.Decide(ctx, repo.ResolveRequest{Table: "c", Key: "r0", Side: object.ModeTheirs})
+			return err
+		}},
+		mergeOneRow("merge one row, branched before the conflicts", "earlier"),
+		mergeOneRow("merge one row, branched after them", "later"),
+	}
+}
+
+// withOldBranch makes a repository whose master is commits ahead of the branch old, and one ahead of fresh.
+// Each of the two changes one row. Every commit on master is the result of change.
+func (l *ledgers) withOldBranch(table string, commits int, change func(i int) []byte) (folder string) {
+	l.b.Helper()
+	folder = l.copyOf(table)
+	r := l.open(folder)
+	l.apply(r, "master", setRows(0, 1002, 0))
+	l.branchOff(r, "old", setRows(1000, 1001, 1))
+	for i := range commits {
+		if i == commits-1 {
+			l.branchOff(r, "fresh", setRows(1001, 1002, 1))
+		}
+		l.apply(r, "master", change(i))
+	}
+	l.must(r.Close())
+	return folder
+}
+
+func setOneRow(i int) []byte { return setRows(i%1000, i%1000+1, i+1) }
+
+func addToOneRow(i int) []byte {
+	return bytes.Replace(setOneRow(i), []byte(`"put"`), []byte(`"incr"`), 1)
+}
+
+func TestOpenCellsCostOtherCommandsNothing(t *testing.T) {
+	t.Parallel()
+	const rows = 2000 // their records fill some 300 nodes
+	l := newLedgers(t)
+	table := l.table(1)
+	one, many := l.withOpenCells(table, rows, 1), l.withOpenCells(table, rows, rows)
+	for _, c := range besideOpenCells() {
+		few, _ := l.measure(one, c)
+		if got, _ := l.measure(many, c); got > 2*few {
+			t.Errorf("%s reads %d objects beside %d open cells, and %d beside one", c.name, got, rows, few)
+		}
+	}
+}
+
+func TestAMergeSkipsTheCommitsSinceAnOldBranch(t *testing.T) {
+	t.Parallel()
+	const commits = 280
+	l := newLedgers(t)
+	folder := l.withOldBranch(l.table(1), commits, setOneRow)
+	fresh, _ := l.measure(folder, mergeOneRow("", "fresh"))
+	if old, _ := l.measure(folder, mergeOneRow("", "old")); old >= fresh+commits {
+		t.Errorf("a merge reads %d objects for a branch that is %d commits old, and %d for a fresh one", old, commits, fresh)
+	}
+}
+
+// costRuns is how often a command is measured each time.
+const costRuns = 7
+
+// compare measures two commands in turns, and returns a line of the report.
+func (l *ledgers) compare(name string, folders [2]string, commands [2]command) string {
+	var objects [2]int64
+	var took [2][]time.Duration
+	for range costRuns {
+		for i := range folders {
+			var once time.Duration
+			objects[i], once = l.measure(folders[i], commands[i])
+			took[i] = append(took[i], once)
+		}
+	}
+	a, b := milliseconds(median(took[0])), milliseconds(median(took[1]))
+	return fmt.Sprintf("| %s | %d | %d | %.1f | %.1f | %.2f |", name, objects[0], objects[1], a, b, b/a)
+}
+
+// BenchmarkMergeCost measures small commands beside many open cells, and merges of old branches.
+func BenchmarkMergeCost(b *testing.B) {
+	defer debug.SetGCPercent(debug.SetGCPercent(400))
+	rows, commits := 100_000, 10_000
+	if testing.Short() {
+		rows, commits = 10_000, 1_000
+	}
+	l := newLedgers(b)
+	table := l.table(1)
+	cells := [2]string{l.withOpenCells(table, rows, 1), l.withOpenCells(table, rows, rows)}
+	written, added := l.withOldBranch(table, commits, setOneRow), l.withOldBranch(table, commits, addToOneRow)
+	merges := [2]command{mergeOneRow("", "fresh"), mergeOneRow("", "old")}
+
+	var beside, old []string
+	for b.Loop() {
+		beside = nil
+		for _, c := range besideOpenCells() {
+			beside = append(beside, l.compare(c.name, cells, [2]command{c, c}))
+		}
+		old = []string{l.compare("`put`", [2]string{written, written}, merges), l.compare("`incr`", [2]string{added, added}, merges)}
+	}
+	b.ReportMetric(0, "ns/op")
+	b.Logf("\n%s\n%s", strings.Join(beside, "\n"), strings.Join(old, "\n"))
+	reportCost(b, rows, commits, beside, old)
+}
+
+// reportCost writes what BenchmarkMergeCost has measured.
+func reportCost(b *testing.B, rows, commits int, beside, old []string) {
+	writeSection(b, "Beside open cells", fmt.Sprintf(`Two branches have each changed %d rows, and were merged. That has left one cell open, or all %[1]d. Each command opens a copy of
+the repository, does its work and closes it. Times are medians of %d runs in turns, in milliseconds of processor time, without the
+[start of a process](start.md). The tests of internal/test/mergebench bound the objects that are read.
+
+| command | objects, one open | objects, all open | time, one open | time, all open | ratio |
+|---|--:|--:|--:|--:|--:|
+%s
+
+Three costs still grow: status before edition 3 reads all open cells; every command reads the records of transactions that wait or have
+waited; and a merge of the very branch whose values are open lists them all again.`, rows, costRuns, strings.Join(beside, "\n")))
+
+	writeSection(b, "An old branch", fmt.Sprintf(`A branch with one changed row is merged into master, which has gained one commit since, or %d. The method is as above. From
+edition 3 on, shortcuts in headers let the merge skip those commits. It still reads each one that adds, deletes or decides, as in the second
+line: such a change may concern the merged row although its value does not show it.
+
+| commits on master | objects, fresh | objects, old | time, fresh | time, old | ratio |
+|---|--:|--:|--:|--:|--:|
+%s`, commits, strings.Join(old, "\n")))
+}
