@@ -99,6 +99,7 @@ func usageKinds() []Kind {
 		{ID: "repo.too-large", Exit: ExitUsage, Code: "too-large", Hint: input},
 		{ID: "state.too-large", Exit: ExitUsage, Code: "too-large", Hint: input},
 		{ID: "oplog.bad-entry", Exit: ExitUsage, Code: "too-large", Hint: "type less on one line; use a file"},
+		{ID: "prompt.interrupted", Exit: ExitInterrupted, Code: "interrupted", Hint: "aergo conflicts lists what is still open"},
 		{ID: "resolve.several", Exit: ExitUsage, Code: "ambiguous", Hint: "name the author or the transaction: aergo resolve TABLE KEY FIELD --of NAME"},
 		{ID: "repo.ambiguous", Exit: ExitUsage, Code: "ambiguous", Hint: "write more digits of the hash"},
 		{ID: "format.duplicate", Exit: ExitUsage, Code: "duplicate-key", Hint: input},

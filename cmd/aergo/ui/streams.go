@@ -87,6 +87,12 @@ func (s *Streams) FromEnvironment(getenv func(string) string) {
 	}
 }
 
+// Terminal returns the input and output of the process, unbuffered, and reports whether both are terminals.
+func (s *Streams) Terminal() (in, out *os.File, ok bool) {
+	in, isFile := s.In.(*os.File)
+	return in, s.stdout, isFile && s.stdout != nil && s.InIsTerminal && s.IsTerminal
+}
+
 // Flush writes out what is buffered, and returns the first error in writing a result.
 func (s *Streams) Flush() error {
 	if f, ok := s.Out.(interface{ Flush() error }); ok {

@@ -1,0 +1,261 @@
+package merges
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"aergo/cmd/aergo/cli"
+	"aergo/cmd/aergo/tables"
+	"aergo/cmd/aergo/ui/prompt"
+	"aergo/repo"
+	"aergo/repo/object"
+	"aergo/repo/shape"
+	"aergo/table/keytext"
+	"aergo/table/value"
+)
+
+// conflictWalk asks the user about each open cell in turn, and commits each decision at once.
+type conflictWalk struct {
+	Commands
+	ctx     context.Context
+	repo    repo.API
+	message string
+
+	total   int             // cells that were open at the start
+	asked   map[string]bool // by cellID
+	ahead   []repo.OpenCell // the next cells; emptied by a decision, which may change or close any cell
+	reports []func()        // print the decisions, once the menu has left the screen
+}
+
+// InteractiveResolve returns the command aergo resolve, which walks through the conflicts if it is given
+// neither a row nor a choice.
+func (a Commands) InteractiveResolve() *cobra.Command {
+	c := a.Resolve()
+	c.Long += "\n\nWithout arguments, on a terminal, it asks about each conflict in turn."
+	c.Example = "  aergo resolve\n" + c.Example
+	resolveRow := c.RunE
+	c.RunE = func(c *cobra.Command, args []string) error {
+		hasChoice := false
+		c.LocalFlags().VisitAll(func(f *pflag.Flag) { hasChoice = hasChoice || f.Changed && f.Name != "message" })
+		if len(args) > 0 || hasChoice {
+			return resolveRow(c, args)
+		}
+		return a.walkConflicts(c.Context(), c.Flag("message").Value.String())
+	}
+	return c
+}
+
+// walkConflicts is aergo resolve without arguments.
+func (a Commands) walkConflicts(ctx context.Context, message string) error {
+	if _, _, ok := a.UI.Terminal(); !ok || a.UI.JSON || a.Env.Getenv("TERM") == "dumb" {
+		return cli.Usagef("aergo conflicts lists what is open; aergo resolve TABLE KEY --ours or --theirs decides a row",
+			"aergo resolve: name a table and a key, or run it on a terminal to be asked about each conflict")
+	}
+	return a.WithRepository(ctx, func(r repo.API) error {
+		w := &conflictWalk{Commands: a, ctx: ctx, repo: r, message: message, asked: map[string]bool{}}
+		err := r.OpenCells(ctx, repo.OpenCellsRequest{}, func(repo.OpenCell) error {
+			w.total++
+			return nil
+		})
+		if err != nil {
+			return err
+		}
+
+		err = prompt.Ask(ctx, a.UI, w.nextQuestion)
+		for _, report := range w.reports {
+			report()
+		}
+		if err != nil {
+			return err
+		}
+		return w.printRest()
+	})
+}
+
+func (w *conflictWalk) printRest() error {
+	status, err := w.repo.Status(w.ctx)
+	switch {
+	case err != nil:
+	case status.Open > 0:
+		w.UI.Printf("%s: aergo conflicts\n", LeftOpen(status.Open))
+	default:
+		w.UI.Note("nothing is open")
+	}
+	return err
+}
+
+// nextQuestion returns the question about the next cell that is still open, or nil after the last.
+func (w *conflictWalk) nextQuestion() (*prompt.Question, error) {
+	if err := w.readAhead(); err != nil || len(w.ahead) == 0 {
+		return nil, err
+	}
+	c := w.ahead[0]
+	w.ahead = w.ahead[1:]
+	w.asked[cellID(c)] = true
+
+	progress := fmt.Sprintf("Conflict %s of %s", cli.Number(len(w.asked)), cli.Number(max(w.total, len(w.asked))))
+	return &prompt.Question{Progress: progress, Title: cellTitle(c), Options: w.options(c)}, nil
+}
+
+// aheadMax bounds the cells that the walk reads at once.
+const aheadMax = 100
+
+// errEnough ends a listing early.
+var errEnough = errors.New("enough cells")
+
+// readAhead reads the next cells that have not been asked about, unless some are left.
+func (w *conflictWalk) readAhead() error {
+	if len(w.ahead) > 0 {
+		return nil
+	}
+	err := w.repo.OpenCells(w.ctx, repo.OpenCellsRequest{}, func(c repo.OpenCell) error {
+		if !w.asked[cellID(c)] {
+			w.ahead = append(w.ahead, c)
+		}
+		if len(w.ahead) == aheadMax {
+			return errEnough
+		}
+		return nil
+	})
+	if errors.Is(err, errEnough) {
+		return nil
+	}
+	return err
+}
+
+// cellID returns a string that identifies a cell, or a transaction that waits without one.
+func cellID(c repo.OpenCell) string {
+	if c.Table == "" && c.Others[0].By != nil {
+		return shape.TxID(c.Others[0].By.Transaction)
+	}
+	return fmt.Sprintf("%q %q %q", c.Table, shape.Key(c.Key), c.Field)
+}
+
+// options returns the ways to decide a cell.
+func (w *conflictWalk) options(c repo.OpenCell) []prompt.Option {
+	if c.Table == "" {
+		return w.transactionOptions(c.Others[0])
+	}
+	cell := repo.ResolveRequest{
+		Table: c.Table, Key: keytext.Format(c.Key), Schema: len(c.Key) == 0, Field: c.Field, Message: w.message,
+	}
+
+	ours := cell
+	// A side without a field would decide all cells of a row that is shown, so a transaction is named there.
+	needsAuthor := c.Field == "" && c.Ours.Exists
+	ours.Side = object.ModeOurs
+	if by := c.Ours.By; needsAuthor && by != nil && by.Transaction != (repo.TxID{}) {
+		ours.Side, ours.Of = object.ModeExclude, shape.TxID(by.Transaction)
+	}
+	options := []prompt.Option{w.claimOption("o", "ours", c, repo.Claim{Version: c.Ours}, ours)}
+	var others []repo.Claim
+	for _, x := range c.Others {
+		if len(others) < shownMax && !slices.ContainsFunc(others, func(o repo.Claim) bool { return sameClaim(o, x) }) {
+			others = append(others, x)
+		}
+	}
+	for i, x := range others {
+		key, theirs := "t", cell
+		if len(others) == 1 && !needsAuthor || x.By == nil {
+			theirs.Side = object.ModeTheirs
+		} else {
+			theirs.Of = shape.TxID(x.By.Transaction)
+		}
+		if len(others) > 1 {
+			key = strconv.Itoa(i + 1)
+		}
+		options = append(options, w.claimOption(key, "theirs", c, x, theirs))
+	}
+
+	// A name with "=" or a final ":" cannot be told from its value in FIELD=VALUE.
+	if c.Field != "" && !cell.Schema && !strings.Contains(c.Field, "=") && !strings.HasSuffix(c.Field, ":") {
+		options = append(options, prompt.Option{
+			Key: "e", Label: "edit", Text: "type another value", TakesText: true,
+			Choose: func(text string) error { return w.setValue(cell, text) },
+		})
+	}
+	return options
+}
+
+func (w *conflictWalk) claimOption(key, label string, c repo.OpenCell, x repo.Claim, req repo.ResolveRequest) prompt.Option {
+	author, at, tx := writerCells(x.By)
+	note := strings.TrimSpace(strings.Join([]string{author, at, tx}, "  "))
+	if x.Waits {
+		note += "  (waits, and is done as a whole)"
+	}
+	if len(key) > 1 { // there is no such key
+		key = ""
+	}
+	return prompt.Option{Key: key, Label: label, Text: walkText(c, x), Note: note, Choose: func(string) error { return w.decide(req) }}
+}
+
+// walkTextMax bounds the characters of a value that the walk shows.
+const walkTextMax = 400
+
+// walkText is claimText for a screen of its own, which has room for more of a long value.
+func walkText(c repo.OpenCell, x repo.Claim) string {
+	if _, isText := value.AsText(x.Value); isText && !x.Waits {
+		return truncateTo(cli.Plain(x.Value), walkTextMax)
+	}
+	return truncateTo(claimText(x, c.Field), walkTextMax)
+}
+
+func (w *conflictWalk) setValue(req repo.ResolveRequest, text string) (err error) {
+	if req.Set, err = tables.New(w.App).ReadFields(w.ctx, w.repo, req.Table, []string{req.Field + "=" + text}); err != nil {
+		return err
+	}
+	return w.decide(req)
+}
+
+func (w *conflictWalk) decide(req repo.ResolveRequest) error {
+	done, err := w.repo.Decide(w.ctx, req)
+	if err == nil {
+		w.ahead = nil
+		done.Open = 0 // printRest says it once
+		w.reports = append(w.reports, func() { w.printResolved(done) })
+	}
+	return err
+}
+
+// transactionOptions returns the ways to decide a transaction that waits though no cell is in its way.
+func (w *conflictWalk) transactionOptions(x repo.Claim) []prompt.Option {
+	order := func(action actionWords, do func(ctx context.Context, name, message string) (repo.MergeResult, error)) func(string) error {
+		return func(string) error {
+			if x.By == nil {
+				return errors.New("the transaction is not in this clone")
+			}
+			m, err := do(w.ctx, shape.TxID(x.By.Transaction), w.message)
+			if err == nil {
+				w.ahead = nil
+				about := mergeReport{what: x.By.Transaction.String(), action: action}
+				w.reports = append(w.reports, func() {
+					w.UI.Printf("%s\n", mergedLine(m, about))
+					w.printDecided(m, about)
+				})
+			}
+			return err
+		}
+	}
+	author, at, tx := writerCells(x.By)
+	return []prompt.Option{
+		{Key: "o", Label: "drop", Text: "give it up", Choose: order(dropWords(), w.repo.DropExcluded)},
+		{
+			Key: "t", Label: "replay", Text: truncateTo(claimText(x, ""), walkTextMax), Note: strings.Join([]string{author, at, tx}, "  "),
+			Choose: order(replayWords(), w.repo.ReplayExcluded),
+		},
+	}
+}
+
+func truncateTo(text string, limit int) string {
+	if r := []rune(text); len(r) > limit {
+		return string(r[:limit]) + "..."
+	}
+	return text
+}

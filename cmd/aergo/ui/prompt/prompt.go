@@ -1,0 +1,60 @@
+// Package prompt asks a user at a terminal a series of questions, each with a menu of answers.
+//
+// It is the only package that uses bubbletea. Version 2 of that library touches the terminal only while a
+// program runs; version 1 queries it when the process starts, which would slow down every command.
+package prompt
+
+import (
+	"context"
+	"errors"
+
+	tea "charm.land/bubbletea/v2"
+
+	"aergo/cmd/aergo/ui"
+	"aergo/internal/problem"
+)
+
+// ErrInterrupted says that the user has pressed Ctrl-C, which sends no signal while a menu is shown.
+var ErrInterrupted = problem.New("prompt.interrupted", "interrupted")
+
+// Question is one screen. Its texts may be untrusted: control characters are shown as escapes.
+type Question struct {
+	Progress string // such as "Conflict 2 of 5"
+	Title    string
+	Options  []Option
+}
+
+// Option is a line of the menu.
+type Option struct {
+	Key   string // chooses the option at once; empty if only the arrows lead to it
+	Label string
+	Text  string
+	Note  string // shown faintly below Text
+	// TakesText makes the user type a line, which Choose receives.
+	TakesText bool
+	// Choose carries out the option. If it fails, the error is shown and the question stays.
+	Choose func(text string) error
+}
+
+// Ask shows the questions that next returns, until that returns nil or the user quits. The answers are
+// carried out at once, so that quitting loses none. The streams must be a terminal.
+func Ask(ctx context.Context, s *ui.Streams, next func() (*Question, error)) error {
+	in, out, ok := s.Terminal()
+	if !ok {
+		return errors.New("prompt: there is no terminal")
+	}
+	m := &menu{next: next, styles: newStyles(s.Color), width: s.Width}
+	if m.advance(); m.question == nil {
+		return m.err
+	}
+	if err := s.Flush(); err != nil {
+		return err
+	}
+
+	// The command handles signals itself, by canceling ctx.
+	_, err := tea.NewProgram(m, tea.WithContext(ctx), tea.WithInput(in), tea.WithOutput(out), tea.WithoutSignalHandler()).Run()
+	if ctx.Err() != nil {
+		return ctx.Err()
+	}
+	return errors.Join(m.err, err)
+}

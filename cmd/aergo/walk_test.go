@@ -1,0 +1,132 @@
+//go:build unix
+
+package main
+
+import (
+	"bytes"
+	"context"
+	"io"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/charmbracelet/x/ansi"
+	"github.com/creack/pty"
+
+	"aergo/internal/test/must"
+)
+
+// onTerminal runs aergo in a process on a pseudo-terminal that answers no query. Once the screen shows the
+// text cue, it types keys. It returns all output, and the exit code.
+func (d *overlay) onTerminal(size pty.Winsize, cue, keys string, args ...string) (output string, code int) {
+	d.t.Helper()
+	ctx, cancel := context.WithTimeout(d.t.Context(), time.Minute)
+	defer cancel()
+	cmd := exec.CommandContext(ctx, "aergo", args...)
+	cmd.Dir = d.folder
+	cmd.Env = append(os.Environ(), "TERM=xterm", "PAGER=", "AERGO_IDENTITY=ada", "AERGO_HOME="+filepath.Join(d.folder, "home"))
+	terminal, err := pty.StartWithSize(cmd, &size)
+	must.Do(d.t, err)
+	defer terminal.Close()
+
+	var screen bytes.Buffer
+	for err == nil && !strings.Contains(ansi.Strip(screen.String()), cue) {
+		_, err = io.CopyN(&screen, terminal, 1)
+	}
+	if err != nil {
+		d.t.Fatalf("%q was never shown: %v\n%q", cue, err, screen.String())
+	}
+	_, err = terminal.WriteString(keys)
+	must.Do(d.t, err)
+	_, _ = io.Copy(&screen, terminal) // it ends with an error when the process has closed its side
+	_ = cmd.Wait()
+	return screen.String(), cmd.ProcessState.ExitCode()
+}
+
+// deskWithConflicts returns a repository with these conflicts, in the order of the list: a transaction that
+// waits for a/1, a row that is deleted here with an open cell in it, and three cells, the first with three
+// values.
+func deskWithConflicts(t *testing.T) *overlay {
+	d := newDesk(t)
+	const transfer = `{"tx":[{"op":"put","table":"a","key":"1","fields":{"n":5}},{"op":"put","table":"a","key":"2","fields":{"n":5}}]}`
+	must.Do(t, os.WriteFile(filepath.Join(d.folder, "transfer"), []byte(transfer), 0o644))
+	for line := range strings.SplitSeq(`init; put a 1 n=10; put a 2 n=0; put t gone n=1; put t x n=1; put t y n=1; put t z n=1; commit -m base;
+		branch deletes; branch third; checkout -b side; apply transfer; put t gone n=2; put t x n=2; put t y n=2; put t z n=2; commit -m side;
+		checkout third; put t x n=4; put t gone n=4; commit -m third; checkout deletes; del t gone; commit -m deletes;
+		checkout master; put a 1 n=7; put t x n=3; put t y n=3; put t z n=3; commit -m master; merge deletes; merge side; merge third`, ";") {
+		d.must(strings.Fields(line)...)
+	}
+	return d
+}
+
+func (d *overlay) wantValues(want map[string]string) {
+	d.t.Helper()
+	for row, n := range want {
+		if got := strings.TrimSpace(d.must(append(strings.Fields("get "+row), "n")...)); got != n {
+			d.t.Errorf("%s has %s, want %s", row, got, n)
+		}
+	}
+}
+
+func wantShown(t *testing.T, output string, texts ...string) {
+	t.Helper()
+	for _, text := range texts {
+		if !strings.Contains(ansi.Strip(output), text) {
+			t.Errorf("%q is not in the output:\n%s", text, ansi.Strip(output))
+		}
+	}
+}
+
+func TestResolveWalksThroughTheConflicts(t *testing.T) {
+	t.Parallel()
+	d := deskWithConflicts(t)
+	before := d.must("conflicts")
+
+	// The transaction is done; the row stays deleted, which closes its cell; x takes the last value of the
+	// list by the arrows; y gets a new value; z is skipped.
+	const up = "\x1b[A"
+	output, code := d.onTerminal(pty.Winsize{Cols: 100, Rows: 30}, "q: quit", "to"+up+up+"\re19\x7f8\rs", "resolve")
+	if code != 0 {
+		t.Fatalf("exit code %d:\n%s", code, output)
+	}
+	wantShown(t, output, "Conflict 1 of 6", "put a/1 n=5; put a/2 n=5", "Resolved t/gone on master", "Given up:", "t/y n: 3", "t/y n: 2",
+		"1 change is left open: aergo conflicts")
+	last := strings.Fields(before[strings.LastIndex(before[:strings.Index(before, "t/y n")], "theirs"):])[1]
+	d.wantValues(map[string]string{"a 1": "5", "a 2": "5", "t x": last, "t y": "18", "t z": "3"})
+	if left := d.must("conflicts"); !strings.HasPrefix(left, "t/z n\n") || strings.Count(left, "ours") != 1 {
+		t.Errorf("left open:\n%s", left)
+	}
+	d.must("verify")
+
+	d.must("undo")
+	if after := d.must("conflicts"); after != before {
+		t.Errorf("after undo:\n%s\nwant\n%s", after, before)
+	}
+}
+
+func TestAnInterruptedWalkKeepsItsDecisions(t *testing.T) {
+	t.Parallel()
+	d := deskWithConflicts(t)
+	// The terminal does not know its size. Keeping the row leaves its cell open, for the next question.
+	output, code := d.onTerminal(pty.Winsize{}, "q: quit", "ote7\r\x03", "resolve")
+	if code != 130 {
+		t.Errorf("exit code %d:\n%s", code, output)
+	}
+	wantShown(t, output, "Given up:", "Resolved t/gone n on master")
+	d.wantValues(map[string]string{"a 1": "7", "a 2": "0", "t gone": "7"})
+}
+
+func TestOtherCommandsLeaveTheTerminalAlone(t *testing.T) {
+	t.Parallel()
+	d := newDesk(t)
+	d.must("init")
+	for args, cue := range map[string]string{"status": "master", "resolve": "nothing is open"} {
+		output, code := d.onTerminal(pty.Winsize{Cols: 100, Rows: 30}, cue, "", args)
+		if code != 0 || strings.Contains(output, "\x1b]") || strings.Contains(output, "\x1b[?") || strings.Contains(output, "\x1b[6n") {
+			t.Errorf("%s: exit code %d, output %q", args, code, output)
+		}
+	}
+}
