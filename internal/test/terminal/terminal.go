@@ -1,4 +1,4 @@
-// Package terminal runs the commands of one package below cmd/aergo, in front of an API that a test supplies.
+// Package terminal runs the commands of a package below cmd/aergo, in front of an API that a test supplies.
 // So a test can say what a command asks of the API and what it prints for an answer, without a repository.
 package terminal
 

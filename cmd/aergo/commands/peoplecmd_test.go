@@ -1,4 +1,4 @@
-package peoplecmd
+package commands_test
 
 import (
 	"cmp"
@@ -9,27 +9,28 @@ import (
 	"github.com/spf13/cobra"
 
 	"aergo/cmd/aergo/cli"
+	"aergo/cmd/aergo/peoplecmd"
 	"aergo/internal/problem"
 	"aergo/internal/test/must"
 	"aergo/internal/test/terminal"
 )
 
-// open returns a terminal whose folder is the root of a host, unless --root names another.
-func open(t *testing.T) *terminal.Terminal {
+// peopleTerminal returns a terminal whose folder is the root of a host, unless --root names another.
+func peopleTerminal(t *testing.T) *terminal.Terminal {
 	return terminal.New(t, nil, func(a *cli.App) []*cobra.Command {
-		return []*cobra.Command{Command(a, func(_, root string) (string, error) { return a.Path(cmp.Or(root, ".")) })}
+		return []*cobra.Command{peoplecmd.Command(a, func(_, root string) (string, error) { return a.Path(cmp.Or(root, ".")) })}
 	})
 }
 
-// openHost is open for a folder that a daemon has served.
-func openHost(t *testing.T) *terminal.Terminal {
-	m := open(t)
+// servedHostTerminal is open for a folder that a daemon has served.
+func servedHostTerminal(t *testing.T) *terminal.Terminal {
+	m := peopleTerminal(t)
 	must.Do(t, os.Mkdir(m.Path(".daemon"), 0o700))
 	return m
 }
 
 func TestNobodyIsAddedToAFolderByMistake(t *testing.T) {
-	m := open(t)
+	m := peopleTerminal(t)
 	m.Ends(problem.ExitNotFound, "no daemon has served this folder", "people add ben")
 	m.Ends(problem.ExitNotFound, "gone", "people add ben --root gone")
 	if entries, err := os.ReadDir(m.Folder); err != nil || len(entries) > 0 {
@@ -39,8 +40,8 @@ func TestNobodyIsAddedToAFolderByMistake(t *testing.T) {
 	m.Ends(problem.ExitDone, "ben", "people add ben --root .")
 }
 
-func TestUsageErrors(t *testing.T) {
-	openHost(t).Refuses(map[string]string{
+func TestUsageErrorsOfPeople(t *testing.T) {
+	servedHostTerminal(t).Refuses(map[string]string{
 		"people join ben":                      "too few arguments",
 		"people sign-out ben cyd":              "too many arguments",
 		"people token ben --days 3 --remove a": "do not go together",
@@ -48,7 +49,7 @@ func TestUsageErrors(t *testing.T) {
 }
 
 func TestTeamsAndTheLog(t *testing.T) {
-	m := openHost(t)
+	m := servedHostTerminal(t)
 	m.Ends(problem.ExitDone, "nobody is known yet", "people")
 	for _, line := range []string{"add ben --team finance", "add cyd", "join cyd finance jobs", "leave ben finance"} {
 		m.Ends(problem.ExitDone, "", "people "+line)
@@ -65,7 +66,7 @@ func TestTeamsAndTheLog(t *testing.T) {
 }
 
 func TestATokenIsPrintedAloneAndOnce(t *testing.T) {
-	m := openHost(t)
+	m := servedHostTerminal(t)
 	m.Run("people add job")
 	m.Ends(problem.ExitDone, "it is shown once", "people token job --label prices")
 	printed := strings.Fields(m.Out.String())

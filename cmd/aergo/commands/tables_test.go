@@ -1,4 +1,4 @@
-package tables
+package commands_test
 
 import (
 	"cmp"
@@ -11,6 +11,7 @@ import (
 
 	"aergo/branch"
 	"aergo/cmd/aergo/cli"
+	"aergo/cmd/aergo/tables"
 	"aergo/internal/problem"
 	"aergo/internal/test/terminal"
 	"aergo/repo"
@@ -20,41 +21,41 @@ import (
 	"aergo/table/value"
 )
 
-// fakeAPI has the table accounts with the row ada, and the revisions HEAD, v1 and v2. It notes what it is
+// tablesAPI has the table accounts with the row ada, and the revisions HEAD, v1 and v2. It notes what it is
 // asked to do.
-type fakeAPI struct {
+type tablesAPI struct {
 	terminal.API
 	applied []table.Spec
 	changed repo.SchemaChange
 	diffed  string
 }
 
-func (d *fakeAPI) Tables(context.Context, string) ([]repo.Table, error) {
+func (d *tablesAPI) Tables(context.Context, string) ([]repo.Table, error) {
 	return []repo.Table{{Name: "accounts", Rows: 1}}, nil
 }
 
-func (d *fakeAPI) Branches(context.Context) ([]ref.Branch, ref.Name, error) {
+func (d *tablesAPI) Branches(context.Context) ([]ref.Branch, ref.Name, error) {
 	return nil, "master", nil
 }
 
-func (d *fakeAPI) Tags(context.Context) ([]ref.Tag, error) { return nil, nil }
+func (d *tablesAPI) Tags(context.Context) ([]ref.Tag, error) { return nil, nil }
 
-func (d *fakeAPI) Schema(context.Context, string, string) (*table.Schema, error) { return nil, nil }
+func (d *tablesAPI) Schema(context.Context, string, string) (*table.Schema, error) { return nil, nil }
 
-func (d *fakeAPI) ReadValue(_ context.Context, enc []byte) ([]byte, error) { return enc, nil }
+func (d *tablesAPI) ReadValue(_ context.Context, enc []byte) ([]byte, error) { return enc, nil }
 
-func (d *fakeAPI) ParseKey(_ context.Context, _, typed string) ([]rowkey.Component, error) {
+func (d *tablesAPI) ParseKey(_ context.Context, _, typed string) ([]rowkey.Component, error) {
 	return []rowkey.Component{rowkey.Text(typed)}, nil
 }
 
-func (d *fakeAPI) Resolve(_ context.Context, rev string) (branch.Block, error) {
+func (d *tablesAPI) Resolve(_ context.Context, rev string) (branch.Block, error) {
 	if rev != "HEAD" && rev != "v1" && rev != "v2" {
 		return branch.Block{}, repo.ErrNoRevision
 	}
 	return branch.Block{}, nil
 }
 
-func (d *fakeAPI) Get(_ context.Context, tableName, _, _ string) (repo.Row, error) {
+func (d *tablesAPI) Get(_ context.Context, tableName, _, _ string) (repo.Row, error) {
 	if tableName != "accounts" {
 		return repo.Row{}, repo.ErrNoTable
 	}
@@ -62,30 +63,30 @@ func (d *fakeAPI) Get(_ context.Context, tableName, _, _ string) (repo.Row, erro
 	return repo.Row{Table: tableName, Key: []rowkey.Component{rowkey.Text("ada")}, Fields: fields}, nil
 }
 
-func (d *fakeAPI) Apply(_ context.Context, _ string, transactions [][]table.Spec) (repo.PendingSummary, error) {
+func (d *tablesAPI) Apply(_ context.Context, _ string, transactions [][]table.Spec) (repo.PendingSummary, error) {
 	d.applied = append(d.applied, transactions[0]...)
 	return repo.PendingSummary{Branch: "master", Transactions: 1, Pending: 1}, nil
 }
 
-func (d *fakeAPI) ChangeSchema(_ context.Context, req repo.SchemaChange) (repo.SchemaChangeResult, error) {
+func (d *tablesAPI) ChangeSchema(_ context.Context, req repo.SchemaChange) (repo.SchemaChangeResult, error) {
 	d.changed = req
 	return repo.SchemaChangeResult{}, nil
 }
 
-func (d *fakeAPI) Diff(_ context.Context, from, to, tableName string, fn func(repo.Difference) error) error {
+func (d *tablesAPI) Diff(_ context.Context, from, to, tableName string, fn func(repo.Difference) error) error {
 	d.diffed = from + "|" + to + "|" + tableName
 	return cmp.Or(fn(repo.Difference{Table: "accounts", Kind: repo.Added}), fn(repo.Difference{Table: "accounts", Schema: true}))
 }
 
-func open(t *testing.T, d repo.API) *terminal.Terminal {
+func tablesTerminal(t *testing.T, d repo.API) *terminal.Terminal {
 	return terminal.New(t, d, func(app *cli.App) []*cobra.Command {
-		a := New(app)
+		a := tables.New(app)
 		return []*cobra.Command{a.Add(), a.Put(), a.Incr(), a.Del(), a.Get(), a.Ls(), a.Diff(), a.Schema(), a.Import(), a.Export()}
 	})
 }
 
-func TestUsageErrorsNeedNoRepository(t *testing.T) {
-	open(t, nil).Refuses(map[string]string{
+func TestUsageErrorsOfTablesNeedNoRepository(t *testing.T) {
+	tablesTerminal(t, nil).Refuses(map[string]string{
 		"put t a":                                "no fields",
 		"put t a n=1 --insert --replace":         "do not go together",
 		"add a.csv --form yours":                 "takes mine or theirs",
@@ -114,8 +115,8 @@ func TestChangesOfARow(t *testing.T) {
 		{"incr t a n=-3", "Added to", table.Incr, 0},
 		{"del t a --force", "Deleted", table.Del, table.Force},
 	} {
-		d := &fakeAPI{}
-		open(t, d).Prints(c.says+" t/a on master, 1 pending\n", c.line)
+		d := &tablesAPI{}
+		tablesTerminal(t, d).Prints(c.says+" t/a on master, 1 pending\n", c.line)
 		if got := d.applied[0]; got.Code != c.code || got.Flags != c.flags {
 			t.Errorf("%s applies %+v", c.line, got)
 		}
@@ -123,8 +124,8 @@ func TestChangesOfARow(t *testing.T) {
 }
 
 func TestFieldsComeFromArgumentsAndFiles(t *testing.T) {
-	d := &fakeAPI{}
-	m := open(t, d)
+	d := &tablesAPI{}
+	m := tablesTerminal(t, d)
 	m.Write("letter.txt", "Dear")
 	m.In = `{"vip":true}`
 	m.Run(`put t a n=1 code:="1" text:=@letter.txt @-`)
@@ -137,7 +138,7 @@ func TestFieldsComeFromArgumentsAndFiles(t *testing.T) {
 }
 
 func TestGetAndLs(t *testing.T) {
-	m := open(t, &fakeAPI{})
+	m := tablesTerminal(t, &tablesAPI{})
 	m.Prints("note  a\\tb\n", "get accounts ada")
 	m.Prints("a\tb\n", "get accounts ada note") // unescaped, for scripts
 	m.Ends(problem.ExitNotFound, "accounts/ada has no field n", "get accounts ada n")
@@ -151,16 +152,15 @@ func TestDiffTellsRevisionsFromATable(t *testing.T) {
 	for typed, want := range map[string]string{
 		"": "||", "v1": "v1||", "v1 v2": "v1|v2|", "v1..": "v1|HEAD|", "accounts": "||accounts", "v1..v2 accounts": "v1|v2|accounts",
 	} {
-		d := &fakeAPI{}
-		o := diffOptions{args: strings.Fields(typed)}
-		from, to, err := o.parseArgs(t.Context(), d)
-		if got := from + "|" + to + "|" + o.table; err != nil || got != want {
-			t.Errorf("diff %s compares %q, want %q: %v", typed, got, want, err)
+		d := &tablesAPI{}
+		exit := tablesTerminal(t, d).Run("diff --stat " + typed)
+		if exit != problem.ExitDone || d.diffed != want {
+			t.Errorf("diff %s compares %q, want %q: exit code %d", typed, d.diffed, want, exit)
 		}
 	}
 
-	d := &fakeAPI{}
-	m := open(t, d)
+	d := &tablesAPI{}
+	m := tablesTerminal(t, d)
 	m.Prints("TABLE     ADDED  REMOVED  CHANGED\naccounts      1        0        0\n", "diff v1 v2 --stat")
 	m.Ends(problem.ExitNo, "accounts", "diff v1 v2 --stat --exit-code -t accounts")
 	if d.diffed != "v1|v2|accounts" {
@@ -169,8 +169,8 @@ func TestDiffTellsRevisionsFromATable(t *testing.T) {
 }
 
 func TestRulesOfASchema(t *testing.T) {
-	d := &fakeAPI{}
-	open(t, d).Prints("The schema of t is unchanged\n", "schema t a=b=text --unique a,b --required a,b --references c=customers")
+	d := &tablesAPI{}
+	tablesTerminal(t, d).Prints("The schema of t is unchanged\n", "schema t a=b=text --unique a,b --required a,b --references c=customers")
 	if got := d.changed.Columns; len(got) != 1 || got[0].Name != "a=b" || got[0].Type != value.TypeText {
 		t.Errorf("columns are %+v", got)
 	}

@@ -1,4 +1,4 @@
-package contracts
+package commands_test
 
 import (
 	"context"
@@ -11,6 +11,7 @@ import (
 
 	"aergo/branch"
 	"aergo/cmd/aergo/cli"
+	"aergo/cmd/aergo/contracts"
 	"aergo/internal/problem"
 	"aergo/internal/test/terminal"
 	"aergo/repo"
@@ -18,41 +19,41 @@ import (
 	"aergo/table/value"
 )
 
-// fakeAPI answers every call alike, and has one event.
-type fakeAPI struct {
+// contractsAPI answers every call alike, and has one event.
+type contractsAPI struct {
 	terminal.API
 	called repo.CallResult
 	asked  []repo.CallRequest
 	polled func() // is called each time that the head is looked at
 }
 
-func (d *fakeAPI) Call(_ context.Context, req repo.CallRequest) (repo.CallResult, error) {
+func (d *contractsAPI) Call(_ context.Context, req repo.CallRequest) (repo.CallResult, error) {
 	d.asked = append(d.asked, req)
 	return d.called, nil
 }
 
-func (d *fakeAPI) Contract(context.Context, string, string) (repo.Contract, error) {
+func (d *contractsAPI) Contract(context.Context, string, string) (repo.Contract, error) {
 	return repo.Contract{}, repo.ErrNoContract
 }
 
-func (d *fakeAPI) Resolve(context.Context, string) (branch.Block, error) {
+func (d *contractsAPI) Resolve(context.Context, string) (branch.Block, error) {
 	d.polled()
 	return branch.Block{}, nil
 }
 
-func (d *fakeAPI) Events(_ context.Context, _ repo.EventsRequest, fn func(repo.TracedEvent) error) error {
+func (d *contractsAPI) Events(_ context.Context, _ repo.EventsRequest, fn func(repo.TracedEvent) error) error {
 	return fn(repo.TracedEvent{Event: execution.Event{Contract: "bank", Name: "paid"}})
 }
 
-func open(t *testing.T, d repo.API) *terminal.Terminal {
+func contractsTerminal(t *testing.T, d repo.API) *terminal.Terminal {
 	return terminal.New(t, d, func(app *cli.App) []*cobra.Command {
-		a := New(app)
+		a := contracts.New(app)
 		return []*cobra.Command{a.Call(), a.Contract(), a.Events()}
 	})
 }
 
-func TestUsageErrorsNeedNoRepository(t *testing.T) {
-	open(t, nil).Refuses(map[string]string{
+func TestUsageErrorsOfContractsNeedNoRepository(t *testing.T) {
+	contractsTerminal(t, nil).Refuses(map[string]string{
 		"call bank":                       "names no function",
 		"call bank.pay --quote --dry-run": "do not go together",
 		"contract new x --template none":  `there is no template "none"`,
@@ -60,9 +61,9 @@ func TestUsageErrorsNeedNoRepository(t *testing.T) {
 }
 
 func TestCall(t *testing.T) {
-	d := &fakeAPI{called: repo.CallResult{Result: value.AppendInt(nil, 95), Events: []execution.Event{{Contract: "bank", Name: "paid"}}}}
+	d := &contractsAPI{called: repo.CallResult{Result: value.AppendInt(nil, 95), Events: []execution.Event{{Contract: "bank", Name: "paid"}}}}
 	d.called.Branch, d.called.Pending = "master", 2
-	m := open(t, d)
+	m := contractsTerminal(t, d)
 
 	m.Prints("Called bank.pay on master, 2 pending: it returns 95\nbank.paid()\n", "call bank.pay a 5 --steps 70")
 	if req := d.asked[0]; req.Contract != "bank" || req.Function != "pay" ||
@@ -87,8 +88,8 @@ func TestCall(t *testing.T) {
 // TestFollowedEventsAreShownAtOnce has a reader see an event while the command waits for the next.
 func TestFollowedEventsAreShownAtOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		d := &fakeAPI{}
-		m := open(t, d)
+		d := &contractsAPI{}
+		m := contractsTerminal(t, d)
 		ctx, cancel := context.WithCancel(t.Context())
 		defer cancel()
 
@@ -106,13 +107,13 @@ func TestFollowedEventsAreShownAtOnce(t *testing.T) {
 }
 
 func TestNewOverwritesNothing(t *testing.T) {
-	m := open(t, nil)
+	m := contractsTerminal(t, nil)
 	m.Prints("Wrote shop.sql: aergo contract test shop.sql\n", "contract new shop")
 	m.Ends(problem.ExitUsage, "there is a file shop.sql already", "contract new shop.sql")
 }
 
 func TestASourceIsCheckedBeforeItIsStored(t *testing.T) {
-	m := open(t, nil)
+	m := contractsTerminal(t, nil)
 	m.Write("counter.wat", "(module)")
 	m.Ends(problem.ExitRejected, "wat2wasm", "contract set counter counter.wat")
 	m.Ends(problem.ExitNotFound, "gone.sql", "contract set gone gone.sql")

@@ -1,4 +1,4 @@
-package hostcmd
+package commands_test
 
 import (
 	"cmp"
@@ -8,25 +8,26 @@ import (
 	"github.com/spf13/cobra"
 
 	"aergo/cmd/aergo/cli"
+	"aergo/cmd/aergo/hostcmd"
 	"aergo/internal/problem"
 	"aergo/internal/test/must"
 	"aergo/internal/test/terminal"
 	"aergo/server/daemon"
 )
 
-// open returns a terminal beside the root of a host, which is the folder "root" unless --root names another.
-func open(t *testing.T) (m *terminal.Terminal) {
+// hostTerminal returns a terminal beside the root of a host, which is the folder "root" unless --root names another.
+func hostTerminal(t *testing.T) (m *terminal.Terminal) {
 	m = terminal.New(t, nil, func(a *cli.App) []*cobra.Command {
-		return Commands(a, func(_, root string) (HostLocation, error) {
-			return HostLocation{Root: m.Path(cmp.Or(root, "root"))}, nil
+		return hostcmd.Commands(a, func(_, root string) (hostcmd.HostLocation, error) {
+			return hostcmd.HostLocation{Root: m.Path(cmp.Or(root, "root"))}, nil
 		})
 	})
 	must.Do(t, os.MkdirAll(daemon.FolderOf(m.Path("root"), ""), 0o700))
 	return m
 }
 
-func TestUsageErrors(t *testing.T) {
-	open(t).Refuses(map[string]string{
+func TestUsageErrorsOfHost(t *testing.T) {
+	hostTerminal(t).Refuses(map[string]string{
 		"audit --csv --json":     "choose --csv or --json",
 		"audit --limit -1":       "a limit of 0 or more",
 		"audit --since whenever": "is not a time",
@@ -36,7 +37,7 @@ func TestUsageErrors(t *testing.T) {
 }
 
 func TestAFolderThatNoDaemonHasServedIsNotAHost(t *testing.T) {
-	m := open(t)
+	m := hostTerminal(t)
 	m.Write("other/file", "")
 	for _, line := range []string{"audit", "search glue", "backup b"} {
 		m.Ends(problem.ExitNotFound, "no daemon has served", line+" --root other")
@@ -47,11 +48,11 @@ func TestAFolderThatNoDaemonHasServedIsNotAHost(t *testing.T) {
 }
 
 func TestSearchAnswersNoWithoutAHit(t *testing.T) {
-	open(t).Ends(problem.ExitNo, `nothing has "glue"`, "search glue")
+	hostTerminal(t).Ends(problem.ExitNo, `nothing has "glue"`, "search glue")
 }
 
 func TestABackupComesBackIntoAnEmptyRoot(t *testing.T) {
-	m := open(t)
+	m := hostTerminal(t)
 	m.Write("home/identity", "ada\n")
 	m.Ends(problem.ExitDone, "Copied and checked the host and 0 repositories", "backup b")
 	m.Ends(problem.ExitDone, "Restored the host and 0 repositories into "+m.Path("new"), "restore b --root new")

@@ -1,4 +1,4 @@
-package proposals
+package commands_test
 
 import (
 	"context"
@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"aergo/cmd/aergo/cli"
+	"aergo/cmd/aergo/proposals"
 	"aergo/consensus/directory"
 	"aergo/internal/problem"
 	"aergo/internal/test/terminal"
@@ -17,8 +18,8 @@ import (
 	"aergo/repo/ref"
 )
 
-// fakeAPI has one proposal, and notes what it is asked to do.
-type fakeAPI struct {
+// proposalsAPI has one proposal, and notes what it is asked to do.
+type proposalsAPI struct {
 	terminal.API
 	remotes  []repo.RemoteInfo
 	branches []ref.Branch
@@ -29,49 +30,51 @@ type fakeAPI struct {
 	rule    proposal.RuleRequest
 }
 
-func newFakeAPI() *fakeAPI {
-	d := &fakeAPI{remotes: []repo.RemoteInfo{{Name: "origin"}, {Name: "ben"}}}
+func newFakeAPI() *proposalsAPI {
+	d := &proposalsAPI{remotes: []repo.RemoteInfo{{Name: "origin"}, {Name: "ben"}}}
 	d.details.Proposal = proposal.Proposal{Number: 3, State: proposal.IsOpen, Head: object.Hash{1}}
 	d.details.Events = make([]proposal.Event, 1)
 	d.details.Events[0].Head = d.details.Head
 	return d
 }
 
-func (d *fakeAPI) Remotes(context.Context) ([]repo.RemoteInfo, error) { return d.remotes, nil }
+func (d *proposalsAPI) Remotes(context.Context) ([]repo.RemoteInfo, error) { return d.remotes, nil }
 
-func (d *fakeAPI) Branches(context.Context) ([]ref.Branch, ref.Name, error) {
+func (d *proposalsAPI) Branches(context.Context) ([]ref.Branch, ref.Name, error) {
 	return d.branches, "master", nil
 }
 
-func (d *fakeAPI) Fetch(_ context.Context, remote string, _ ref.Name) (repo.FetchResult, error) {
+func (d *proposalsAPI) Fetch(_ context.Context, remote string, _ ref.Name) (repo.FetchResult, error) {
 	d.fetched = append(d.fetched, remote)
 	return repo.FetchResult{}, nil
 }
 
-func (d *fakeAPI) Proposals(context.Context, proposal.Query) ([]proposal.Proposal, error) {
+func (d *proposalsAPI) Proposals(context.Context, proposal.Query) ([]proposal.Proposal, error) {
 	return nil, nil
 }
 
-func (d *fakeAPI) Proposal(context.Context, string, uint64) (proposal.Details, error) {
+func (d *proposalsAPI) Proposal(context.Context, string, uint64) (proposal.Details, error) {
 	return d.details, nil
 }
 
-func (d *fakeAPI) Review(_ context.Context, req proposal.Request) (proposal.Proposal, error) {
+func (d *proposalsAPI) Review(_ context.Context, req proposal.Request) (proposal.Proposal, error) {
 	d.acts = append(d.acts, req)
 	return d.details.Proposal, nil
 }
 
-func (d *fakeAPI) SetRule(_ context.Context, req proposal.RuleRequest) ([]directory.Protection, error) {
+func (d *proposalsAPI) SetRule(_ context.Context, req proposal.RuleRequest) ([]directory.Protection, error) {
 	d.rule = req
 	return nil, nil
 }
 
-func open(t *testing.T, d repo.API) *terminal.Terminal {
-	return terminal.New(t, d, func(a *cli.App) []*cobra.Command { return []*cobra.Command{New(a).Propose(), New(a).Proposals()} })
+func proposalsTerminal(t *testing.T, d repo.API) *terminal.Terminal {
+	return terminal.New(t, d, func(a *cli.App) []*cobra.Command {
+		return []*cobra.Command{proposals.New(a).Propose(), proposals.New(a).Proposals()}
+	})
 }
 
-func TestUsageErrorsNeedNoRepository(t *testing.T) {
-	open(t, nil).Refuses(map[string]string{
+func TestUsageErrorsOfProposalsNeedNoRepository(t *testing.T) {
+	proposalsTerminal(t, nil).Refuses(map[string]string{
 		"proposals aprove":             "did you mean aergo proposals approve?",
 		"proposals show 0":             "not the number of a proposal",
 		"proposals -n -1":              "0 or more",
@@ -94,18 +97,18 @@ func TestWhoseProposalsAreMeant(t *testing.T) {
 		if c.hasOwn {
 			d.branches = []ref.Branch{{Name: proposal.Branch}}
 		}
-		open(t, d).Prints("No proposal waits; aergo propose makes one\n", c.line)
+		proposalsTerminal(t, d).Prints("No proposal waits; aergo propose makes one\n", c.line)
 		if got := strings.Join(d.fetched, " "); got != c.fetched {
 			t.Errorf("%+v fetches from %q", c, got)
 		}
 	}
-	open(t, newFakeAPI()).Prints("", "proposals --json")
-	open(t, newFakeAPI()).Ends(problem.ExitUsage, `there is no remote "cyd"`, "proposals --remote cyd")
+	proposalsTerminal(t, newFakeAPI()).Prints("", "proposals --json")
+	proposalsTerminal(t, newFakeAPI()).Ends(problem.ExitUsage, `there is no remote "cyd"`, "proposals --remote cyd")
 }
 
 func TestAnApprovalIsForTheHeadThatWasSeen(t *testing.T) {
 	d := newFakeAPI()
-	m := open(t, d)
+	m := proposalsTerminal(t, d)
 	m.Ends(problem.ExitDone, "Approved proposal 3", "proposals approve #3")
 	if len(d.fetched) > 0 || d.acts[0].Head != d.details.Head.String() {
 		t.Errorf("fetched from %q, and approved %q", d.fetched, d.acts[0].Head)
@@ -121,7 +124,7 @@ func TestAnApprovalIsForTheHeadThatWasSeen(t *testing.T) {
 
 func TestArgumentsBecomeRequests(t *testing.T) {
 	d := newFakeAPI()
-	m := open(t, d)
+	m := proposalsTerminal(t, d)
 	m.Prints("Commented on proposal 3\n", "proposals comment 3 prices bolt -m Net?")
 	if got := d.acts[0]; got.Cell != (proposal.Cell{Table: "prices", Row: "bolt"}) || got.Text != "Net?" || got.Remote != "origin" {
 		t.Errorf("a comment is %+v", got)
