@@ -58,10 +58,6 @@ func sameStates(t *testing.T, up, r *repo.Repo) {
 	}
 }
 
-// Whatever the history and the depth: what a shallow clone has is executed from its boundary,
-// nothing that it needs is missing, and it follows its remote and grows to all of it.
-func TestRandomHistoriesInPart(t *testing.T) { historiesInPart(t, 1) }
-
 func historiesInPart(t *testing.T, histories uint64) {
 	seed := random.Seed(t)
 	for n := range histories {

@@ -123,10 +123,6 @@ func (s *shallowTeam) sound(r *repo.Repo) {
 	}
 }
 
-// Shallow clones of histories with open cells, waiting transactions, crosswise merges and replays verify and
-// go on, or say that they lack history. What they make holds for those who have all of it.
-func TestTeamsInPart(t *testing.T) { teamsInPart(t, 1) }
-
 func teamsInPart(t *testing.T, histories uint64) {
 	seed, counts := random.Seed(t), map[string]int{}
 	for n := range histories {

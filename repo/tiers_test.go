@@ -28,7 +28,6 @@ func TestMain(m *testing.M) {
 		TestOraclePickSomeAndMergeTheRest,
 		TestOraclePullSignsNothingAnew,
 		TestRandomHistories,
-		TestRandomHistoriesInPart,
 		TestRandomWork,
 		TestReceiptsAreKept,
 		TestShallowMerges,
@@ -36,7 +35,6 @@ func TestMain(m *testing.M) {
 		TestSubmissionsSurviveACrashAtEveryOperation,
 		TestSubmissionsSurviveAFaultAtEveryOperation,
 		TestSubmitOnTheNewestBlock,
-		TestTeamsInPart,
 		TestValuesAnswerWhereverTheyLie,
 		TestWhyWithAnIndexThatWasStopped,
 	)

@@ -27,59 +27,9 @@ func TestMergingExamples(t *testing.T) {
 	runTour(t, "docs/merging.md", 14)
 }
 
-// TestResolverExamples runs those of contract/resolver/RESOLVERS.md.
-func TestResolverExamples(t *testing.T) {
-	runTour(t, "contract/resolver/RESOLVERS.md", 20)
-}
-
 // TestFromGitExamples runs those of docs/from-git.md.
 func TestFromGitExamples(t *testing.T) {
 	runTour(t, "docs/from-git.md", 12)
-}
-
-// TestDatasetExamples runs those of docs/datasets.md.
-func TestDatasetExamples(t *testing.T) {
-	runTour(t, "docs/datasets.md", 12)
-}
-
-// TestSQLExamples runs those of docs/sql.md.
-func TestSQLExamples(t *testing.T) {
-	runTour(t, "docs/sql.md", 25)
-}
-
-// TestContractExamples runs those of docs/contracts.md.
-func TestContractExamples(t *testing.T) {
-	runTour(t, "docs/contracts.md", 22)
-}
-
-// TestTemplateExamples runs those of docs/templates.md.
-func TestTemplateExamples(t *testing.T) {
-	runTour(t, "docs/templates.md", 20)
-}
-
-// TestAgentExamples runs those of docs/agents.md.
-func TestAgentExamples(t *testing.T) {
-	runTour(t, "docs/agents.md", 11)
-}
-
-// TestSplittingExamples runs those of docs/splitting.md.
-func TestSplittingExamples(t *testing.T) {
-	runTour(t, "docs/splitting.md", 25)
-}
-
-// TestLedgersGuide runs those of docs/ledgers.md.
-func TestLedgersGuide(t *testing.T) {
-	runTour(t, "docs/ledgers.md", 15)
-}
-
-// TestMessageExamples runs those of docs/messages.md.
-func TestMessageExamples(t *testing.T) {
-	runTour(t, "docs/messages.md", 20)
-}
-
-// TestProposalsGuide runs the commands of docs/proposals.md.
-func TestProposalsGuide(t *testing.T) {
-	runTour(t, "docs/proposals.md", 15)
 }
 
 // runTour runs the commands in a page's blocks of console text, one after the other. There

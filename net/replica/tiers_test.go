@@ -13,10 +13,14 @@ func TestMain(m *testing.M) {
 		TestFarBehind,
 		TestFilesAreSubmitted,
 		TestFilesForWhoWasAway,
+		TestFilesNeedAQuorumThatTakesThem,
 		TestFilesNobodyElseHas,
+		TestFilesOfAMerge,
 		TestFilesSurviveADelegate,
 		TestGovernorNamesProducers,
+		TestLostFiles,
 		TestLyingDelegate,
+		TestNodesSurviveCrashes,
 		TestSoak,
 	)
 	m.Run()

@@ -15,6 +15,7 @@ import (
 // TestDelegatesWaitForTheTime has a client sign a call five seconds ahead of the delegate, who is a minute
 // ahead of another node.
 func TestDelegatesWaitForTheTime(t *testing.T) {
+	t.Parallel()
 	ctx := t.Context()
 	w, now := repotest.NewWorld(t), time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
 	w.Opts.Clock = func() time.Time { return now }

@@ -22,6 +22,7 @@ import (
 
 // TestErasuresThatNobodyTakes has ada propose erasures which are not what they say, or not hers.
 func TestErasuresThatNobodyTakes(t *testing.T) {
+	t.Parallel()
 	x := newLeague(t)
 	erase := func(r *repo.Repo) {
 		_, err := r.Erase(t.Context(), repo.EraseRequest{Table: "t", Key: "a", Reason: "asked for"})

@@ -65,6 +65,7 @@ func (n *net) agree(next ...key.Private) *lightclient.Finality {
 }
 
 func TestFinalityIsKept(t *testing.T) {
+	t.Parallel()
 	w := repotest.NewWorldOnDisk(t)
 	n := newNet(w, "up")
 	fs := w.Paths["up"]
@@ -123,6 +124,7 @@ func TestFinalityIsKept(t *testing.T) {
 // What shows that a block is final grows with every change of delegates. One that could not be read back is
 // refused, and the last one stays.
 func TestFinalityHasALimit(t *testing.T) {
+	t.Parallel()
 	ctx := t.Context()
 	w := repotest.NewWorld(t)
 	w.Opts.Limits = repo.Limits{FinalityBytes: 10000}
@@ -155,6 +157,7 @@ func TestFinalityHasALimit(t *testing.T) {
 // TestFinalityOutlivesFaults makes every write fail, and goes on from what is left as a node does that
 // starts again.
 func TestFinalityOutlivesFaults(t *testing.T) {
+	t.Parallel()
 	for n, done := 0, false; !done; n++ {
 		w := repotest.NewWorld(t)
 		up := newNet(w, "up")
@@ -206,6 +209,7 @@ func (n *net) rollBack() {
 }
 
 func TestClonesHoldTheirRemoteToWhatItHasShown(t *testing.T) {
+	t.Parallel()
 	grow := func(n *net) { repotest.Put(n.T, n.Repo, "a", "n", 3) }
 	for name, test := range map[string]struct {
 		next func(n *net, fork *chains.Chain)
@@ -282,6 +286,7 @@ func TestClonesHoldTheirRemoteToWhatItHasShown(t *testing.T) {
 }
 
 func TestClonesBelieveTheFounderOnly(t *testing.T) {
+	t.Parallel()
 	w := repotest.NewWorld(t)
 	n := newNet(w, "up")
 	n.pretend(chains.New(n.chain.Lineage, key.FromSeed([32]byte{7})))
@@ -292,6 +297,7 @@ func TestClonesBelieveTheFounderOnly(t *testing.T) {
 
 // TestCallsAreProvedToOthers has delegates vouch for what a call has answered and emitted.
 func TestCallsAreProvedToOthers(t *testing.T) {
+	t.Parallel()
 	w := repotest.NewWorld(t)
 	n := newNet(w, "up")
 	_, err := n.SetContract(t.Context(), "till", []byte("CREATE FUNCTION sell(what TEXT) AS EMIT sold(what); RETURN 7; END;"))
@@ -319,6 +325,7 @@ func TestCallsAreProvedToOthers(t *testing.T) {
 }
 
 func TestRowsAreProvedToOthers(t *testing.T) {
+	t.Parallel()
 	w := repotest.NewWorld(t)
 	alone := w.Init("alone", "ada")
 	first := repotest.Put(t, alone, "a", "n", 1)
@@ -375,6 +382,7 @@ func TestRowsAreProvedToOthers(t *testing.T) {
 // TestDelegatesAnswerForTheirBlocks has nobody else vouch for what delegates have made, also before they
 // have certified anything: the word of one of them is not theirs.
 func TestDelegatesAnswerForTheirBlocks(t *testing.T) {
+	t.Parallel()
 	x := newLeague(t)
 	clone := x.w.Clone("ada", "down", "bob")
 	repotest.Put(t, clone, "a", "n", 4)
@@ -396,6 +404,7 @@ func TestDelegatesAnswerForTheirBlocks(t *testing.T) {
 }
 
 func TestCheckpointsGoOn(t *testing.T) {
+	t.Parallel()
 	w := repotest.NewWorld(t)
 	n := newNet(w, "up")
 	old, err := n.Checkpoint(t.Context(), 0)

@@ -110,6 +110,7 @@ func (l accessCounter) Chroot(name string) (billy.Filesystem, error) {
 // A block of one branch makes a delegate look at as many files where there are many branches as where
 // there are few.
 func TestFollowingCostsWhatHasChanged(t *testing.T) {
+	t.Parallel()
 	files := func(branches int) int64 {
 		fs := accessCounter{memfs.New(), new(atomic.Int64)}
 		f := newFollower(t, fs, branches)
@@ -127,6 +128,7 @@ func TestFollowingCostsWhatHasChanged(t *testing.T) {
 
 // Whatever somebody has done to the refs in between, those that the next block moves end up right.
 func TestFollowingRefsThatWereMoved(t *testing.T) {
+	t.Parallel()
 	for name, meddle := range map[string]func(t *testing.T, refs *ref.Store, master ref.Branch){
 		"set back": func(t *testing.T, refs *ref.Store, master ref.Branch) {
 			back := master
@@ -167,6 +169,7 @@ func TestFollowingRefsThatWereMoved(t *testing.T) {
 
 // What the delegates have led to is not undone by one who follows them, be it final or only accepted.
 func TestFollowingIsNotUndone(t *testing.T) {
+	t.Parallel()
 	x := newLeague(t)
 	next := x.turn(x.at, func(r *repo.Repo) { repotest.Put(t, r, "a", "n", 4) })
 	for _, final := range []*directorytree.Tree{x.at, next} { // it is accepted first, and then final
@@ -180,6 +183,7 @@ func TestFollowingIsNotUndone(t *testing.T) {
 // A node that joins may be told of more by another one than what the newest certificate is of: its refs
 // wait until that has come to them.
 func TestFollowingNeverGoesBack(t *testing.T) {
+	t.Parallel()
 	ctx := t.Context()
 	x := newLeague(t)
 	first := x.turn(x.at, func(r *repo.Repo) { repotest.Put(t, r, "a", "n", 4) })
@@ -205,6 +209,7 @@ func TestFollowingNeverGoesBack(t *testing.T) {
 
 // What is only accepted moves with each block, and leaves nothing behind in the operation log.
 func TestOnlyFinalBlocksAreOperations(t *testing.T) {
+	t.Parallel()
 	x := newLeague(t)
 	operations := func() uint64 {
 		last, err := machine(x.ada).Inside().Log.Last(t.Context())
@@ -225,6 +230,7 @@ func TestOnlyFinalBlocksAreOperations(t *testing.T) {
 
 // A delegate accepts submissions on top of its newest block, though it does not look for that each time.
 func TestReceiptsFollowTheHead(t *testing.T) {
+	t.Parallel()
 	f := newFollower(t, memfs.New(), 1)
 	defer machine(f.repo).SuspendSealing()()
 	for i := range 4 {

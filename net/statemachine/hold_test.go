@@ -12,6 +12,7 @@ import (
 
 // Clean-ups leave the blocks of a tree that delegates may come to agree on, until it is an old one.
 func TestHeldTreesOutliveCleanUps(t *testing.T) {
+	t.Parallel()
 	ctx := t.Context()
 	x := newLeagueWithin(t, repo.Limits{HeldTrees: 4})
 	next := x.turn(x.at, func(r *repo.Repo) { repotest.Put(t, r, "a", "n", 4) })

@@ -42,6 +42,7 @@ func turn(w *repotest.World, r *repo.Repo) *repo.Repo {
 // The story of a network's Directory: it is founded, tokens are given out, a candidate comes and
 // goes, and people stake, vote and name their repositories.
 func TestNetworksDirectory(t *testing.T) {
+	t.Parallel()
 	w := repotest.NewWorld(t)
 	r := network(w)
 	as := func(who string, changes ...directory.Change) error {
@@ -92,6 +93,7 @@ func TestNetworksDirectory(t *testing.T) {
 
 // What was committed before there is a network holds afterwards, and in clones.
 func TestHistoryFromBeforeTheNetwork(t *testing.T) {
+	t.Parallel()
 	w := repotest.NewWorld(t)
 	r := w.Init("origin", "ada")
 	repotest.Apply(t, r, `{"op":"put","table":"t","key":"a","fields":{"n":1}}`)
@@ -119,6 +121,7 @@ func TestHistoryFromBeforeTheNetwork(t *testing.T) {
 }
 
 func TestChangesThatNeedANetwork(t *testing.T) {
+	t.Parallel()
 	w := repotest.NewWorld(t)
 	r := w.Init("origin", "ada")
 	for _, c := range []directory.Change{

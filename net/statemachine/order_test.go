@@ -10,6 +10,7 @@ import (
 // Small letters are batches that were accepted here. One that is not relayed yet does not overtake those
 // before it.
 func TestBatchesKeepTheOrderOfTheirReceipts(t *testing.T) {
+	t.Parallel()
 	batches := func(letters string) (all []*branch.AcceptedBatch) {
 		for _, letter := range []byte(letters) {
 			all = append(all, &branch.AcceptedBatch{Batch: branch.Batch{ID: object.Hash{letter}}})

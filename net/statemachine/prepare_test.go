@@ -12,6 +12,7 @@ import (
 
 // A delegate takes more while blocks are done in time, and less when they are not.
 func TestPaceOfTurns(t *testing.T) {
+	t.Parallel()
 	var p blockSizer
 	p.record(1000, time.Hour) // before the first turn nobody knows what is too long
 	for _, step := range []struct {
@@ -43,6 +44,7 @@ func TestPaceOfTurns(t *testing.T) {
 
 // Own batches and those of others are taken in the order in which they came.
 func TestOrderOfTurns(t *testing.T) {
+	t.Parallel()
 	batch := func(id byte, own bool) *branch.AcceptedBatch {
 		a := &branch.AcceptedBatch{Batch: branch.Batch{ID: object.Hash{id}}}
 		if own {

@@ -198,6 +198,7 @@ func (x *league) examine(next *directorytree.Tree, by string, from repo.Source) 
 
 // TestTreesThatNobodyTakes breaks each rule by which trees follow each other, alone.
 func TestTreesThatNobodyTakes(t *testing.T) {
+	t.Parallel()
 	x := newLeague(t)
 	onMaster := func(r *repo.Repo) { repotest.Put(t, r, "a", "n", 9) }
 	parentOf := func(id object.Hash) object.Hash {
@@ -357,6 +358,7 @@ func (l liar) Seal(ctx context.Context, h object.Hash) ([]byte, error) {
 // TestSourcesAreNoFaultOfATree has sources lie about a tree that is right: that must not count
 // against it, since a refusal is for good.
 func TestSourcesAreNoFaultOfATree(t *testing.T) {
+	t.Parallel()
 	x := newLeague(t)
 	next := x.turn(x.at, func(r *repo.Repo) {
 		repotest.Put(t, r, "a", "n", 9)
@@ -391,6 +393,7 @@ func TestSourcesAreNoFaultOfATree(t *testing.T) {
 // TestVerbsThatOthersWouldRefuse has callers ask a delegate for what no tree may do: they are told, and
 // the rest of the turn is not lost with it.
 func TestVerbsThatOthersWouldRefuse(t *testing.T) {
+	t.Parallel()
 	x := newLeague(t)
 	sandbox, err := machine(x.ada).Sandbox(t.Context(), x.at)
 	must.Do(t, err)
@@ -438,6 +441,7 @@ func TestVerbsThatOthersWouldRefuse(t *testing.T) {
 
 // TestTurnsHaveALimit has a delegate add as many blocks as it may, and one more.
 func TestTurnsHaveALimit(t *testing.T) {
+	t.Parallel()
 	x := newLeagueWithin(t, repo.Limits{TurnBlocks: 3})
 	puts := func(n int) *directorytree.Tree {
 		return x.turn(x.at, func(r *repo.Repo) {
@@ -472,6 +476,7 @@ func TestTurnsHaveALimit(t *testing.T) {
 // TestVerbsLeaveRoomInATurn has callers ask for more than a turn may hold: what was submitted has room in
 // it all the same.
 func TestVerbsLeaveRoomInATurn(t *testing.T) {
+	t.Parallel()
 	ctx := t.Context()
 	x := newLeagueWithin(t, repo.Limits{TurnBlocks: 3})
 	repotest.Submit(t, x.ada, repotest.Draft(t, x.ada, "master", repotest.PutLine("b", 1)))

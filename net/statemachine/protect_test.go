@@ -42,6 +42,7 @@ func (x *league) wantFault(next *directorytree.Tree, want branch.Fault) {
 }
 
 func TestDelegatesKeepProtectedBranches(t *testing.T) {
+	t.Parallel()
 	x := newLeague(t)
 	nothing := func(*repo.Repo) {}
 

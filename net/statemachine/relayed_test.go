@@ -49,6 +49,7 @@ func delegateAt(w *repotest.World, path string) (*repo.Repo, *statemachine.Sandb
 // TestRelayedBatches has a delegate take what others have accepted, once each, and another one
 // execute the block without asking for the batches that were relayed to it.
 func TestRelayedBatches(t *testing.T) {
+	t.Parallel()
 	w := repotest.NewWorld(t)
 	r, sandbox := delegateAt(w, "origin")
 	ours, theirs, bad := repotest.Draft(t, r, "master", repotest.PutLine("ours", 1)),
@@ -83,6 +84,7 @@ func TestRelayedBatches(t *testing.T) {
 // Whoever tells a node of batches without end fills no memory: the newest are kept, as far as there is
 // room, and none makes way for one that nobody may submit.
 func TestRelayedBatchesHaveALimit(t *testing.T) {
+	t.Parallel()
 	w := repotest.NewWorld(t)
 	w.Opts.Limits = repo.Limits{RelayedBytes: 5000}
 	r, sandbox := delegateAt(w, "origin")
@@ -108,6 +110,7 @@ func TestRelayedBatchesHaveALimit(t *testing.T) {
 
 // Batches that were signed for another repository take no room from those for this one.
 func TestRelayedBatchesOfAnotherRepository(t *testing.T) {
+	t.Parallel()
 	w := repotest.NewWorld(t)
 	elsewhere, _ := delegateAt(w, "elsewhere")
 	r, sandbox := delegateAt(w, "origin")

@@ -12,6 +12,7 @@ import (
 
 // A delegate makes blocks for years on one sandbox, whose log of operations must not grow as long.
 func TestSandboxesBeginAnew(t *testing.T) {
+	t.Parallel()
 	opts := repotest.Options(t)
 	opts.Limits = repo.Limits{SandboxUses: 3}
 	f := newFollowerWith(t, memfs.New(), opts, 1)

@@ -14,6 +14,7 @@ import (
 // TestDelegatesKeepToTheLimitOfSteps has a batch wait in front that fits no block any more, and would fill a
 // turn.
 func TestDelegatesKeepToTheLimitOfSteps(t *testing.T) {
+	t.Parallel()
 	ctx, w := t.Context(), repotest.NewWorld(t)
 	r := w.Init("origin", "ada")
 	_, err := r.SetContract(ctx, "bell", []byte("CREATE FUNCTION ring(n INTEGER) AS EMIT rung(n); END;"))

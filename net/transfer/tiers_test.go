@@ -8,9 +8,11 @@ import (
 
 func TestMain(m *testing.M) {
 	tier.NotShort(
+		TestBombs,
 		TestCloneOverBadLine,
 		TestColumnsTravelToWhoReadsThem,
 		TestCutAnywhere,
+		TestFetchOfOneBlockIsSmall,
 		TestFlood,
 		TestLargeHistoriesComeAsTheyLie,
 		TestLongMessages,

@@ -37,6 +37,7 @@ func addresses(t testing.TB, w *world, name string) []string {
 // TestPrivateRepositoriesGiveNothingAway compares, for every address, the whole answer about a
 // repository that the asker may not read with that about one that does not exist.
 func TestPrivateRepositoriesGiveNothingAway(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	g := w.gateway()
 	missing := addresses(t, w, "absent")
@@ -81,6 +82,7 @@ func TestPrivateRepositoriesGiveNothingAway(t *testing.T) {
 // TestReadersOfOneBranchSeeNothingOfOthers asks, for who may read one branch, after all that is
 // on another.
 func TestReadersOfOneBranchSeeNothingOfOthers(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	g := w.gateway()
 	const base = "/api/v1/repositories/shared/-/"
@@ -143,6 +145,7 @@ func TestReadersOfOneBranchSeeNothingOfOthers(t *testing.T) {
 }
 
 func TestTokens(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	g := w.gateway()
 	basic := func(user, password string) string {
@@ -198,6 +201,7 @@ func (b *blockingRepos) Names(ctx context.Context) ([]string, error) {
 }
 
 func TestRequestsAtATimeAreBounded(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	b := &blockingRepos{world: w, entered: make(chan struct{}, 8), release: make(chan struct{})}
 	g := w.gateway(func(o *Options) { o.Repositories, o.MaxRequests, o.MaxPerClient = b, 3, 2 })
@@ -234,6 +238,7 @@ func TestRequestsAtATimeAreBounded(t *testing.T) {
 }
 
 func TestAnswersThatTakeTooLong(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	b := &blockingRepos{world: w, entered: make(chan struct{}, 8), release: make(chan struct{})}
 	g := w.gateway(func(o *Options) { o.Repositories, o.Timeout = b, time.Millisecond })
@@ -245,6 +250,7 @@ func TestAnswersThatTakeTooLong(t *testing.T) {
 
 // TestReportsSayWhoAskedWhat reads what the daemon logs and counts.
 func TestReportsSayWhoAskedWhat(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	g := w.gateway()
 	ask(t, g, "ada", "/api/v1/repositories/secret/-/log")
@@ -273,6 +279,7 @@ func (f faulty) Open(context.Context, string) (Repository, func(), error) {
 }
 
 func TestWhatWentWrongInsideStaysInside(t *testing.T) {
+	t.Parallel()
 	w := &world{t: t, may: func(object.Identity, string, Action, ref.Name) bool { return true }}
 	g := w.gateway(func(o *Options) { o.Repositories = faulty{w} })
 	for _, target := range []string{"/api/v1/repositories/broken/-/log", "/r/broken"} {

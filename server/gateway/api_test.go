@@ -33,6 +33,7 @@ func excludedTx(t testing.TB, w *world) string {
 
 // TestDocumentedExamples asks for each example of API.md. Hashes and cursors in it are "...".
 func TestDocumentedExamples(t *testing.T) {
+	t.Parallel()
 	text, err := os.ReadFile("API.md")
 	if err != nil {
 		t.Fatal(err)
@@ -94,6 +95,7 @@ func TestDocumentedExamples(t *testing.T) {
 // TestVerbsAnswerInTheirShapes decodes the answer of each route into the shape of docs/json.md,
 // and back to the same bytes.
 func TestVerbsAnswerInTheirShapes(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	g := w.gateway()
 	tx := excludedTx(t, w)
@@ -145,6 +147,7 @@ func getList(t *testing.T, g http.Handler, target string) listResponse {
 // TestListsGoOnWhereTheyStopped reads every list page by page, while the branch moves, and
 // compares with the list as a whole.
 func TestListsGoOnWhereTheyStopped(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	g := w.gateway()
 	const base = "/api/v1/repositories/codecs/-/"
@@ -192,6 +195,7 @@ func TestListsGoOnWhereTheyStopped(t *testing.T) {
 }
 
 func TestLinesAndPagesHaveTheSameItems(t *testing.T) {
+	t.Parallel()
 	g := newWorld(t).gateway()
 	const target = "/api/v1/repositories/codecs/-/rows?table=codecs&limit=7"
 	page := getList(t, g, target)
@@ -211,6 +215,7 @@ func TestLinesAndPagesHaveTheSameItems(t *testing.T) {
 
 // TestTagsSpareTheWork asks for everything twice, the second time with the tag.
 func TestTagsSpareTheWork(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	g := w.gateway()
 	head, err := w.repos["codecs"].Resolve(t.Context(), "")
@@ -256,6 +261,7 @@ func TestTagsSpareTheWork(t *testing.T) {
 }
 
 func TestObjectsInParts(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	g := w.gateway()
 	head, err := w.repos["codecs"].Resolve(t.Context(), "")
@@ -287,6 +293,7 @@ func TestObjectsInParts(t *testing.T) {
 
 // TestHeadSaysWhatGetWould asks without wanting the body.
 func TestHeadSaysWhatGetWould(t *testing.T) {
+	t.Parallel()
 	g := newWorld(t).gateway()
 	for _, target := range []string{"/", "/r/codecs", "/api/v1/repositories/codecs/-/log", "/api/v1/repositories/nobody/-/log"} {
 		r := httptest.NewRequest(http.MethodHead, target, nil)

@@ -95,6 +95,7 @@ func pageSays(t *testing.T, out *httptest.ResponseRecorder, status int, wants ..
 }
 
 func TestContractsAreDescribed(t *testing.T) {
+	t.Parallel()
 	w, _ := farm(t)
 	g := w.gateway()
 	pageSays(t, ask(t, g, "", farmPages+"contracts"), http.StatusOK, "Coins <script>", "2 functions")
@@ -115,6 +116,7 @@ func TestContractsAreDescribed(t *testing.T) {
 }
 
 func TestContractsAreTried(t *testing.T) {
+	t.Parallel()
 	w, _ := farm(t)
 	g := w.gateway()
 	try := func(function string, args ...string) *httptest.ResponseRecorder {
@@ -137,6 +139,7 @@ func TestContractsAreTried(t *testing.T) {
 }
 
 func TestContractsAreCalled(t *testing.T) {
+	t.Parallel()
 	for name, options := range map[string]func(w *world, o *Options){
 		"by the owner": func(w *world, o *Options) {
 			o.Edit = func(_ context.Context, name string, fn func(repo.API) error) error { return fn(w.repos[name]) }
@@ -177,6 +180,7 @@ func (s sealingScribe) SubmitLines(
 }
 
 func TestCallsTellWhatTheyCameTo(t *testing.T) {
+	t.Parallel()
 	w, s := farm(t)
 	g := w.gateway()
 	const line = `{"call":"coin.mint","args":["b",2]}`
@@ -192,6 +196,7 @@ func TestCallsTellWhatTheyCameTo(t *testing.T) {
 }
 
 func TestEventsComeNewestFirst(t *testing.T) {
+	t.Parallel()
 	w, s := farm(t)
 	n := 0
 	for _, calls := range []int{1, 0, 0, 0, 7, 2} {

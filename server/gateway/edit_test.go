@@ -64,6 +64,7 @@ func filled(t *testing.T, page, action string, number int) url.Values {
 // TestCellsAreEdited changes a row by the form on its page. What is pending stays pending, and a value keeps
 // its type.
 func TestCellsAreEdited(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	s := w.empty("mine")
 	s.commit("bob", "first",
@@ -130,6 +131,7 @@ func TestCellsAreEdited(t *testing.T) {
 
 // TestExclusionsAreSettled decides conflicts by the forms on their page.
 func TestExclusionsAreSettled(t *testing.T) {
+	t.Parallel()
 	for how, want := range map[string]string{"drop": `{"n":3}`, "set": `{"n":4}`, "replay": `{"n":2}`} {
 		w := newWorld(t)
 		s := w.empty("mine")
@@ -166,6 +168,7 @@ func TestExclusionsAreSettled(t *testing.T) {
 
 // TestPagesReadUnlessTold finds no form, and no address for one, in a gateway without an editor.
 func TestPagesReadUnlessTold(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	g := w.gateway()
 	if strings.Contains(get(t, g, "ada", "/r/codecs/-/excluded").Body.String(), `method="post"`) {
@@ -179,6 +182,7 @@ func TestPagesReadUnlessTold(t *testing.T) {
 // TestTypedCellsKeepTheirColumns sends what does not fit, nothing at all, and a value for a column that the
 // row lacks.
 func TestTypedCellsKeepTheirColumns(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	s := w.empty("mine")
 	_, err := s.r.Import(t.Context(), strings.NewReader("id,price,count\n1,2.5,\n2,3.5,4\n"),
@@ -209,6 +213,7 @@ func TestTypedCellsKeepTheirColumns(t *testing.T) {
 
 // TestCountersAddWhatWasTyped sends the forms of two pages that have both shown 100, and one of them again.
 func TestCountersAddWhatWasTyped(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	s := w.empty("mine")
 	s.commit("bob", "first", `{"op":"put","table":"t","key":"a","fields":{"left":100}}`)

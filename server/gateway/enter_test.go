@@ -13,6 +13,7 @@ import (
 // what server/localweb proves in one: where buttons mean different things, the first uses what was typed: it
 // sets the values, or tries a call with them.
 func TestEnterUsesWhatWasTyped(t *testing.T) {
+	t.Parallel()
 	pages, err := fs.Glob(os.DirFS("."), "web/*.html")
 	must.Do(t, err)
 	forms := 0

@@ -40,6 +40,7 @@ func (w *world) pictures(name string) []byte {
 
 // TestFilesAreServed reads files whole and in parts, and again with what was told of them.
 func TestFilesAreServed(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	large := w.pictures("pictures")
 	w.pictures("secret")
@@ -85,6 +86,7 @@ func TestFilesAreServed(t *testing.T) {
 
 // TestFilesAreSafeToShow looks at what a browser is told of files that could run.
 func TestFilesAreSafeToShow(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	w.pictures("pictures")
 	g := w.gateway()
@@ -110,6 +112,7 @@ func TestFilesAreSafeToShow(t *testing.T) {
 
 // TestPageOfFiles goes through folders, and looks at an image and a text.
 func TestPageOfFiles(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	w.pictures("pictures")
 	g := w.gateway()
@@ -142,6 +145,7 @@ func TestPageOfFiles(t *testing.T) {
 // TestUpload sends a file in parts, and submits a row that names it. Garbage collection keeps it from then
 // on.
 func TestUpload(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	g := w.gateway(func(o *Options) { o.Submissions = true })
 	const base, ada = "/api/v1/repositories/shared/-/", "Bearer token-of-ada"

@@ -58,6 +58,7 @@ func unescape(s string) string {
 // TestEveryLinkLeadsSomewhere follows all links of all repositories. Every page is what its
 // headers say, and runs nothing.
 func TestEveryLinkLeadsSomewhere(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	g := w.gateway()
 	scripts := regexp.MustCompile(`<script[^>]*>`)
@@ -88,6 +89,7 @@ func TestEveryLinkLeadsSomewhere(t *testing.T) {
 
 // TestEmptyKeys reads a row whose key is an empty text, as a file with an empty cell makes one.
 func TestEmptyKeys(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	w.empty("nameless").commit("bob", "No name", `{"op":"put","table":"t","key":"","fields":{"n":7}}`)
 	g := w.gateway()
@@ -123,6 +125,7 @@ func wellFormed(t *testing.T, target, body string) {
 // TestHostileNamesAreText looks for what a stranger has written, escaped, on the pages that
 // show it.
 func TestHostileNamesAreText(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	g := w.gateway()
 	key := url.QueryEscape(hostileName)
@@ -154,6 +157,7 @@ func TestHostileNamesAreText(t *testing.T) {
 
 // TestHeadersOfEveryAnswer checks what protects readers, on successes and failures alike.
 func TestHeadersOfEveryAnswer(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	g := w.gateway()
 	for _, target := range []string{
@@ -182,6 +186,7 @@ func TestHeadersOfEveryAnswer(t *testing.T) {
 }
 
 func TestMethodsAndNames(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	g := w.gateway(func(o *Options) { o.Hosts = []string{"ledger.example", "127.0.0.1", "::1"} })
 	for _, method := range []string{
@@ -210,6 +215,7 @@ func TestMethodsAndNames(t *testing.T) {
 // TestHistoryGoesOn reads the graph of a long history page by page: each block once, none
 // before a child of it.
 func TestHistoryGoesOn(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	s := &story{t: t, r: w.repos["shared"]}
 	for i := range 70 {
@@ -267,6 +273,7 @@ func TestHistoryGoesOn(t *testing.T) {
 
 // TestPagesShowWhatTheyAreFor looks for what people come for.
 func TestPagesShowWhatTheyAreFor(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	g := w.gateway()
 	tx := excludedTx(t, w)
@@ -315,6 +322,7 @@ func TestPagesShowWhatTheyAreFor(t *testing.T) {
 
 // TestClonesOfAPartShowWhatTheyHave looks at a shallow clone and at one of a table.
 func TestClonesOfAPartShowWhatTheyHave(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	for name, req := range map[string]repo.CloneRequest{
 		"shallow": {From: "codecs", Depth: 1}, "filtered": {From: "codecs", Tables: []string{"codecs"}},

@@ -35,6 +35,7 @@ func notes() Part {
 }
 
 func TestAPartHasTheRightsAndTheLayoutOfTheGateway(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	g := w.gateway(func(o *Options) { o.Parts = []Part{notes()} })
 

@@ -17,6 +17,7 @@ func asking(repository, sql, more string) string {
 
 // TestQueriesAnswer has each format, and what is wrong with a query.
 func TestQueriesAnswer(t *testing.T) {
+	t.Parallel()
 	g := newWorld(t).gateway()
 	for _, c := range []struct {
 		sql, more string
@@ -55,6 +56,7 @@ func TestQueriesAnswer(t *testing.T) {
 
 // TestQueriesSeeWhatTheirReaderMay has bob, who may read one branch.
 func TestQueriesSeeWhatTheirReaderMay(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	g := w.gateway()
 	heads := map[string]string{}
@@ -87,6 +89,7 @@ func TestQueriesSeeWhatTheirReaderMay(t *testing.T) {
 
 // TestQueriesAreBounded has queries that would take all time and memory, and answers that break off.
 func TestQueriesAreBounded(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	small := w.gateway(func(o *Options) { o.Timeout, o.limits = time.Hour, limits{queryTime: time.Hour, queryMemory: 8 << 20} })
 	short := w.gateway(func(o *Options) { o.limits = limits{queryTime: 100 * time.Millisecond} })
@@ -129,6 +132,7 @@ func statusUnlessBroken(t *testing.T, g http.Handler, target string) int {
 
 // TestQueryPage shows an answer as a table, in which nothing is more than text.
 func TestQueryPage(t *testing.T) {
+	t.Parallel()
 	g := newWorld(t).gateway()
 	text := strings.ReplaceAll(strings.Trim(hostileText, "\x1b"), "'", "''")
 	for _, c := range []struct {
@@ -149,6 +153,7 @@ func TestQueryPage(t *testing.T) {
 }
 
 func TestQueriesSayWhatTheyLeaveOut(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	s := w.empty("odd")
 	_, err := s.r.Import(t.Context(), strings.NewReader("id,n\n1,5\n2,6\n"),

@@ -15,6 +15,7 @@ import (
 // TestNamesWithSlashes asks for branches and tags with a slash, which is not taken for a branch of a remote:
 // nobody but the repository's own people knows of those.
 func TestNamesWithSlashes(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	may := w.may
 	w.may = func(who object.Identity, repository string, verb Action, branch ref.Name) bool {

@@ -47,6 +47,7 @@ const submitTo = "/api/v1/repositories/shared/-/submit?branch=master"
 
 // TestSubmitting hands a batch in, sees it when a block has it, and hands it in once more.
 func TestSubmitting(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	batch := signed(t, w, "ada", `{"op":"put","table":"t","key":"z","fields":{"n":26}}`)
 	if out := post(w.gateway(), submitTo, "Bearer token-of-ada", bodyOf(batch)); out.Code != http.StatusNotFound {
@@ -91,6 +92,7 @@ func (s scribe) SubmitLines(
 
 // TestSubmittingLines has operations signed, where somebody has the key.
 func TestSubmittingLines(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	w.may = func(object.Identity, string, Action, ref.Name) bool { return true }
 	send := func(g http.Handler, who, mediaType string) *httptest.ResponseRecorder {
@@ -121,6 +123,7 @@ func TestSubmittingLines(t *testing.T) {
 
 // TestSubmissionsThatAreRefused are of the wrong author, or not what they say.
 func TestSubmissionsThatAreRefused(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	g := w.gateway(func(o *Options) { o.Submissions, o.MaxSubmitBytes = true, 10_000 })
 	good := signed(t, w, "ada", `{"op":"put","table":"t","key":"z","fields":{"n":26}}`)

@@ -15,6 +15,7 @@ import (
 // TestLongValuesAreFetched reads values that rows only name, as those who may read the row, and in forms that
 // no browser runs.
 func TestLongValuesAreFetched(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	g := w.gateway()
 	page := strings.Repeat(hostileText+"\n", 2000)

@@ -7,6 +7,11 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	tier.NotShort(TestAllWaysOfReadingAgree, TestQueriesAgreeWithSQLite)
+	tier.NotShort(
+		TestAllWaysOfReadingAgree,
+		TestIndexesOfWordsAreRightAtEveryRevision,
+		TestQueriesAgreeWithSQLite,
+		TestScriptsAreBounded,
+	)
 	m.Run()
 }

@@ -15,7 +15,7 @@ import (
 	"aergo/server/daemon"
 )
 
-// hostTerminal returns a terminal beside the root of a host, which is the folder "root" unless --root names another.
+// hostTerminal returns a terminal beside a host's root: the folder "root", unless --root names another.
 func hostTerminal(t *testing.T) (m *terminal.Terminal) {
 	m = terminal.New(t, nil, func(a *cli.App) []*cobra.Command {
 		return hostcmd.Commands(a, func(_, root string) (hostcmd.HostLocation, error) {

@@ -14,6 +14,7 @@ import (
 // A Directory goes where its repository goes: with clones, fetches, verification, clean-up
 // and undo.
 func TestDirectoryGoesAlong(t *testing.T) {
+	t.Parallel()
 	w := repotest.NewWorld(t)
 	origin := w.Init("origin", "ada")
 	w.Change(origin, repotest.Added("bob"), repotest.Granted("bob", "*", directory.Write))
@@ -56,6 +57,7 @@ func TestDirectoryGoesAlong(t *testing.T) {
 }
 
 func TestDirectoryChangesAreUndone(t *testing.T) {
+	t.Parallel()
 	w := repotest.NewWorld(t)
 	r := w.Init("origin", "ada")
 	w.Change(r, repotest.Added("bob"))
@@ -78,6 +80,7 @@ func TestDirectoryChangesAreUndone(t *testing.T) {
 }
 
 func TestWhoMayChangeTheDirectory(t *testing.T) {
+	t.Parallel()
 	w := repotest.NewWorld(t)
 	r := w.Init("origin", "ada")
 	as := func(who string, changes ...directory.Change) error {
@@ -114,6 +117,7 @@ func TestWhoMayChangeTheDirectory(t *testing.T) {
 
 // The rights that a host asks for on behalf of who comes over a network.
 func TestRightsOfPeers(t *testing.T) {
+	t.Parallel()
 	w := repotest.NewWorld(t)
 	r := w.Init("origin", "ada")
 	ada, bob, mallory := repotest.Key("ada").Public(), repotest.Key("bob").Public(), repotest.Key("mallory").Public()
@@ -144,6 +148,7 @@ func TestRightsOfPeers(t *testing.T) {
 // The work of somebody whose key is revoked is left out of later merges, with the reason, and
 // what was merged before stays.
 func TestRevokedWorkIsLeftOut(t *testing.T) {
+	t.Parallel()
 	w := repotest.NewWorld(t)
 	r := w.Init("origin", "ada")
 	w.Change(r, repotest.Added("bob"), repotest.Granted("bob", "*", directory.Write))
@@ -182,6 +187,7 @@ func TestRevokedWorkIsLeftOut(t *testing.T) {
 
 // The owner's key is rotated: the new one seals from then on, and history holds.
 func TestOwnersKeyIsRotated(t *testing.T) {
+	t.Parallel()
 	w := repotest.NewWorld(t)
 	r := w.Init("origin", "ada")
 	repotest.Apply(t, r, `{"op":"put","table":"t","key":"a","fields":{"n":1}}`)

@@ -39,6 +39,7 @@ func restored(t *testing.T, opts repo.Options, from *archive.Folder) *repo.Repo 
 // TestBackupHasAllOfIt takes a backup of a repository with people, grants, pending and accepted work, and
 // finds all of it again.
 func TestBackupHasAllOfIt(t *testing.T) {
+	t.Parallel()
 	w := repotest.NewWorld(t)
 	r := w.Init("a", "ada")
 	w.Change(r, repotest.Added("bob"), repotest.Granted("bob", "*", 1))
@@ -71,6 +72,7 @@ func TestBackupHasAllOfIt(t *testing.T) {
 // TestBackupsWhileInUse takes backups into one folder while commits, imports and garbage collections go on.
 // Each holds a state that there was, and copies no more than what is new.
 func TestBackupsWhileInUse(t *testing.T) {
+	t.Parallel()
 	w := repotest.NewWorldOnDisk(t)
 	r := w.Init("a", "ada")
 	const rounds = 40
@@ -126,6 +128,7 @@ func TestBackupsWhileInUse(t *testing.T) {
 
 // TestStoppedBackups stops a backup at every write: the one before can be restored, and the next one works.
 func TestStoppedBackups(t *testing.T) {
+	t.Parallel()
 	w := repotest.NewWorld(t)
 	r := w.Init("a", "ada")
 	repotest.Put(t, r, "first", "n", 1)
@@ -152,6 +155,7 @@ func TestStoppedBackups(t *testing.T) {
 
 // TestDamagedBackups changes each byte of a backup in turn: nothing wrong is restored.
 func TestDamagedBackups(t *testing.T) {
+	t.Parallel()
 	w := repotest.NewWorld(t)
 	r := w.Init("a", "ada")
 	repotest.Put(t, r, "first", "n", 1)
@@ -183,6 +187,7 @@ func contents(t *testing.T, fs billy.Filesystem) string { return repotest.Snapsh
 
 // TestBundles moves one branch with its tag by file, and clones and fetches from there.
 func TestBundles(t *testing.T) {
+	t.Parallel()
 	w := repotest.NewWorld(t)
 	r := w.Init("a", "ada")
 	repotest.Put(t, r, "first", "n", 1)
@@ -228,6 +233,7 @@ func (readOnlyLock) Acquire(context.Context, func(string)) (func(), error) {
 
 // TestBackupByReader wants who may only read to be told what he can do.
 func TestBackupByReader(t *testing.T) {
+	t.Parallel()
 	w := repotest.NewWorld(t)
 	repotest.Put(t, w.Init("a", "ada"), "first", "n", 1)
 	opts := w.Options("bob")
@@ -247,6 +253,7 @@ func TestBackupByReader(t *testing.T) {
 
 // TestNamesMayLookLikeLeftovers has branches whose names end as temporary files do.
 func TestNamesMayLookLikeLeftovers(t *testing.T) {
+	t.Parallel()
 	w := repotest.NewWorld(t)
 	r := w.Init("a", "ada")
 	repotest.CheckoutNew(t, r, "prices.new")
@@ -283,6 +290,7 @@ func damagePack(t *testing.T, fs billy.Filesystem, number uint64) {
 }
 
 func TestBackupRepairsTheSharedPacks(t *testing.T) {
+	t.Parallel()
 	w := repotest.NewWorld(t)
 	r := w.Init("a", "ada")
 	repotest.Put(t, r, "first", "n", 1)
@@ -302,6 +310,7 @@ func TestBackupRepairsTheSharedPacks(t *testing.T) {
 }
 
 func TestDamagedBackupsDoNotCountAsKept(t *testing.T) {
+	t.Parallel()
 	r := repotest.New(t)
 	to := faultfs.New()
 	backUp := func(n int) {

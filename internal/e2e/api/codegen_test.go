@@ -38,6 +38,7 @@ var folder = filepath.Join("..", "..", "..", "testdata")
 
 // TestClientsAreWritten compares what is written for a coin with what is there, which other tests use.
 func TestClientsAreWritten(t *testing.T) {
+	t.Parallel()
 	source, err := os.ReadFile(filepath.Join(folder, "coin", "coin.sql"))
 	must.Do(t, err)
 	p, err := aergosql.Edition(2).Compile(string(source))
@@ -63,6 +64,7 @@ func TestClientsAreWritten(t *testing.T) {
 // TestNamesAreGivenOnce has a contract whose names are those of the language or the client, or differ by
 // capitals alone.
 func TestNamesAreGivenOnce(t *testing.T) {
+	t.Parallel()
 	p, err := aergosql.Edition(2).Compile(`
 CREATE TABLE a_b (id TEXT PRIMARY KEY, price DECIMAL, "Price" DECIMAL);
 CREATE TABLE "aB" (id TEXT PRIMARY KEY);
@@ -98,6 +100,7 @@ func (emptyImporter) Import(string) (*types.Package, error) { return nil, errors
 
 // TestAnEarlierClientCalls uses a client as release 0.2 has written it.
 func TestAnEarlierClientCalls(t *testing.T) {
+	t.Parallel()
 	ctx := t.Context()
 	r := repotest.New(t)
 	source, err := os.ReadFile(filepath.Join(folder, "bank", "bank.sql"))
@@ -141,6 +144,7 @@ func TestAnEarlierClientCalls(t *testing.T) {
 
 // TestCommentsStayComments has texts that would end a comment, or be a directive.
 func TestCommentsStayComments(t *testing.T) {
+	t.Parallel()
 	const hostile = "*/ escaped\rescaped\u2028escaped\x00\ufeff\ngo:generate escaped\n+build escaped"
 	c := codegen.Contract{Name: "a", Program: &lang.Interface{Comment: hostile, Functions: []*lang.Function{{Name: "f", Comment: hostile}}}}
 
@@ -159,6 +163,7 @@ func TestCommentsStayComments(t *testing.T) {
 }
 
 func TestAClientTakesEveryNumber(t *testing.T) {
+	t.Parallel()
 	ctx := t.Context()
 	r := repotest.New(t)
 	source, err := os.ReadFile(filepath.Join(folder, "coin", "coin.sql"))
@@ -204,6 +209,7 @@ func commit(ctx context.Context, t *testing.T, r repo.API) {
 
 // Calls at the same time have a verdict each, and their arguments keep their types on the way through a line.
 func TestAClientSubmits(t *testing.T) {
+	t.Parallel()
 	ctx, r := t.Context(), repotest.New(t)
 	source, err := os.ReadFile(filepath.Join(folder, "coin", "coin.sql"))
 	must.Do(t, err)

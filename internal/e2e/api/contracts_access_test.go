@@ -74,6 +74,7 @@ func wantLists(t *testing.T, r *repo.Repo, want int) {
 
 // Lists are kept with what is pending, and go wherever their block goes.
 func TestAccessListsTravel(t *testing.T) {
+	t.Parallel()
 	w := repotest.NewWorld(t)
 	r := employer(t, w)
 	early := w.Clone("firm", "early", "bob")
@@ -121,6 +122,7 @@ func TestAccessListsTravel(t *testing.T) {
 // What follows a new version of a contract, or a new rule, is ordered as validators want it, however the pool
 // has grown.
 func TestPendingBehindItsPremise(t *testing.T) {
+	t.Parallel()
 	r := employer(t, repotest.NewWorld(t))
 	set := func(source string) {
 		_, err := r.SetContract(t.Context(), "payroll", []byte(source))
@@ -152,6 +154,7 @@ func TestPendingBehindItsPremise(t *testing.T) {
 
 // A call has made a key of a value that is erased later.
 func TestErasedValuesLeaveAccessLists(t *testing.T) {
+	t.Parallel()
 	const secret = "hunter2-hunter2"
 	w := repotest.NewWorld(t)
 	r := employer(t, w)
@@ -192,6 +195,7 @@ func TestErasedValuesLeaveAccessLists(t *testing.T) {
 
 // Blame names the batch whose call has changed a row, with lists and without.
 func TestBlameOfCallsThatCannotTell(t *testing.T) {
+	t.Parallel()
 	r := employer(t, repotest.NewWorld(t))
 	for _, each := range []int{2, staff / 2} {
 		first := repotest.DraftCalls(t, r, "master", payments(0, each)...)
@@ -213,6 +217,7 @@ func TestBlameOfCallsThatCannotTell(t *testing.T) {
 
 // A conflict names the call that has written the base of a cell, though that could not tell its rows.
 func TestConflictsNameCallsThatCannotTell(t *testing.T) {
+	t.Parallel()
 	r := employer(t, repotest.NewWorld(t))
 	repotest.Apply(t, r, payments(0, 3)...)
 	repotest.Commit(t, r, "Wages")
@@ -234,6 +239,7 @@ func TestConflictsNameCallsThatCannotTell(t *testing.T) {
 
 // Calls that meet where a rule counts the rows that refer to one do not meet at the whole state.
 func TestScheduleNamesEntriesOfRules(t *testing.T) {
+	t.Parallel()
 	r := repotest.New(t)
 	_, err := r.SetContract(t.Context(), "zoo", []byte(`CREATE TABLE people (id TEXT PRIMARY KEY);
 CREATE TABLE pets (id TEXT PRIMARY KEY, owner TEXT REFERENCES people);
@@ -253,6 +259,7 @@ CREATE FUNCTION adopt(pet TEXT) AS INSERT INTO pets (id, owner) VALUES (pet, 'ad
 
 // Of the batches of a merge, blame names the one that has set a field, and none that is left out.
 func TestBlameOfEditsInOneBlock(t *testing.T) {
+	t.Parallel()
 	r := repotest.New(t)
 	repotest.Put(t, r, "x", "c", 0)
 	repotest.CheckoutNew(t, r, "side")
@@ -315,6 +322,7 @@ func mergeBeside(t *testing.T, calls []string) (r *repo.Repo, result string) {
 
 // Calls that cannot tell what they touch change nothing in how a merge compares the edits beside them.
 func TestMergesCompareCellsBesideCalls(t *testing.T) {
+	t.Parallel()
 	_, want := mergeBeside(t, nil)
 	if strings.Count(want, ";") != 1 {
 		t.Fatalf("without calls: %s", want)

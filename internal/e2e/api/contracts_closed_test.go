@@ -16,6 +16,7 @@ CREATE FUNCTION open(who TEXT) AS INSERT INTO a (id, n) VALUES (who, 1); END;`
 
 // TestClosedContracts has others than administrators try to get at a closed table, in each way that there is.
 func TestClosedContracts(t *testing.T) {
+	t.Parallel()
 	w := repotest.NewWorld(t)
 	ada := w.Init("town", "ada")
 	set := func(r *repo.Repo, name, source string) error {

@@ -53,6 +53,7 @@ func eventsAfter(t *testing.T, r *repo.Repo, place string) (emitted, positions [
 // TestEventsLeaveOutNone does random work, and compares what is listed with what the calls have emitted: all
 // at once, from a random place on, and as somebody gets it who follows the branch one event at a time.
 func TestEventsLeaveOutNone(t *testing.T) {
+	t.Parallel()
 	rng, r, ctx := random.New(t), repotest.New(t), t.Context()
 	var emitted, followed []string
 	n, version, place := 0, 1, ""
@@ -137,6 +138,7 @@ func TestEventsLeaveOutNone(t *testing.T) {
 }
 
 func TestAShallowCloneSaysThatItLacksEvents(t *testing.T) {
+	t.Parallel()
 	w := repotest.NewWorld(t)
 	r := w.Init("town", "ada")
 	setBell(t, r, 1)

@@ -47,6 +47,7 @@ func wantAnswer(t *testing.T, r *repo.Repo, message, want string) {
 
 // Calls that touch keys of their own get access lists and run side by side, scans included.
 func TestCallsOfAModuleRunInParallel(t *testing.T) {
+	t.Parallel()
 	w := repotest.NewWorld(t)
 	r := withPuppet(t, w, modules.Puppet)
 	repotest.Apply(t, r, lines(`{"call":"a.execute","args":["inc #/n;back #/a #/z;keep #/seen"]}`, 0, staff)...)
@@ -60,6 +61,7 @@ func TestCallsOfAModuleRunInParallel(t *testing.T) {
 // A merge runs calls again, leaves out those that are refused then, and compares edits of other tables by
 // cell.
 func TestCallsOfAModuleMerge(t *testing.T) {
+	t.Parallel()
 	r := withPuppet(t, repotest.NewWorld(t), modules.Puppet)
 	_, err := r.SetContract(t.Context(), "seats", []byte(`CREATE TABLE seats (id INTEGER PRIMARY KEY) CLOSED;
 		CREATE FUNCTION take(seat INTEGER) AS INSERT INTO seats (id) VALUES (seat); END;`))
@@ -88,6 +90,7 @@ func TestCallsOfAModuleMerge(t *testing.T) {
 }
 
 func TestAModuleIsMigratedOnce(t *testing.T) {
+	t.Parallel()
 	r := withPuppet(t, repotest.NewWorld(t), modules.Puppet)
 	set := func(module, message string) error {
 		_, err := r.SetContractWith(t.Context(), "a", []byte(module), message)
@@ -119,6 +122,7 @@ func TestAModuleIsMigratedOnce(t *testing.T) {
 
 // A module that is larger than a row is stored whole, and comes back when its replacement is reverted.
 func TestALargeModule(t *testing.T) {
+	t.Parallel()
 	noise, rng := make([]byte, 800_000), random.New(t)
 	for i := range noise {
 		noise[i] = 'a' + byte(rng.UintN(8))
@@ -144,6 +148,7 @@ func TestALargeModule(t *testing.T) {
 // Scans find what a sorted map has: in blocks, among what is pending, and among the changes of the call
 // itself.
 func TestScansOfAModuleAgreeWithAMap(t *testing.T) {
+	t.Parallel()
 	r, rng, model := withPuppet(t, repotest.NewWorld(t), modules.Puppet), random.New(t), map[string]int{}
 	key := func() (k string) {
 		for range 1 + rng.IntN(3) {

@@ -80,6 +80,7 @@ func anyCall(rng *rand.Rand, accounts int) (string, [][]byte) {
 // come, and then one after another and by other numbers of workers: each is confined to what was declared,
 // and all come to the same.
 func TestCallsTouchWhatIsForeseen(t *testing.T) {
+	t.Parallel()
 	rng := random.New(t)
 	opts := repotest.Options(t)
 	opts.Workers = 4
@@ -116,6 +117,7 @@ func TestCallsTouchWhatIsForeseen(t *testing.T) {
 
 // TestMergesKeepRules merges random pairs of branches, each of which keeps to the rules.
 func TestMergesKeepRules(t *testing.T) {
+	t.Parallel()
 	rng := random.New(t)
 	r := newBank(t, repotest.NewWorld(t).Folder(), repotest.Options(t), 12)
 	excluded := 0

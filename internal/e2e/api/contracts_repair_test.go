@@ -41,6 +41,7 @@ func anyEdit(rng *rand.Rand) table.Spec {
 // TestMergeLogicKeepsRules merges random pairs of branches that each keep to the rules into one whose merge
 // logic says what rows get that break one, by several workers; others come to the same.
 func TestMergeLogicKeepsRules(t *testing.T) {
+	t.Parallel()
 	rng := random.New(t)
 	opts := repotest.Options(t)
 	opts.Workers = 4

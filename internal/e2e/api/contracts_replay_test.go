@@ -30,6 +30,7 @@ func outdated(t *testing.T, w *repotest.World) (r *repo.Repo, emitted []string) 
 
 // Two clones sign one call anew for two versions of its function, which makes two transactions.
 func TestASecondStandInWaits(t *testing.T) {
+	t.Parallel()
 	w := repotest.NewWorld(t)
 	r, want := outdated(t, w)
 	laptop := w.Clone("town", "laptop", "ada")
@@ -50,6 +51,7 @@ func TestASecondStandInWaits(t *testing.T) {
 
 // What a stolen key has signed is not signed anew along with all the rest.
 func TestACallOfAnEarlierKeyHasToBeNamed(t *testing.T) {
+	t.Parallel()
 	w := repotest.NewWorld(t)
 	r, want := outdated(t, w)
 	w.Change(r, directory.Change{Rotate: &directory.Rotation{Name: "ada", Key: repotest.Identity("bob").Key}})

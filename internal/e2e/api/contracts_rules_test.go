@@ -28,6 +28,7 @@ func stocked(t *testing.T, edition uint64) *repo.Repo {
 }
 
 func TestEdition1TakesNoTransactionThatItsReleaseCannotExecute(t *testing.T) {
+	t.Parallel()
 	r := stocked(t, 1)
 	_, err := r.ApplyLines(t.Context(), repotest.Lines(fmt.Sprintf(sale, repotest.PutLine("old", 1))))
 	if !errors.Is(err, branch.ErrUpgrade) {
@@ -37,6 +38,7 @@ func TestEdition1TakesNoTransactionThatItsReleaseCannotExecute(t *testing.T) {
 }
 
 func TestOneTransactionChangesTablesWithAndWithoutRules(t *testing.T) {
+	t.Parallel()
 	r := stocked(t, 2)
 	repotest.Apply(t, r, fmt.Sprintf(sale, repotest.PutLine("old", 1)))
 	repotest.Apply(t, r, fmt.Sprintf(sale, `{"op":"incr","table":"t","key":"new","fields":{"n":1},"create":true}`))

@@ -38,6 +38,7 @@ func limitBlocks(t *testing.T, r *repo.Repo, steps uint64) object.Hash {
 }
 
 func TestABlockWithTooManyStepsIsInvalid(t *testing.T) {
+	t.Parallel()
 	fs := repotest.NewWorld(t).Folder()
 	r := repotest.Init(t, fs, repotest.Options(t))
 	steps := oneRing(t, r)
@@ -61,6 +62,7 @@ func TestABlockWithTooManyStepsIsInvalid(t *testing.T) {
 }
 
 func TestSubmissionsTakeAsManyBlocksAsTheirStepsNeed(t *testing.T) {
+	t.Parallel()
 	r, n := repotest.New(t), 1
 	steps := oneRing(t, r)
 	submit := func(calls int) error {

@@ -18,6 +18,7 @@ import (
 // TestTokenTransfersAreApart looks at what two transfers of the token template declare: all access is
 // predicted, and neither touches a row that the other writes.
 func TestTokenTransfersAreApart(t *testing.T) {
+	t.Parallel()
 	fs, objects := faultfs.New(), store.NewMemory()
 	r := repotest.Init(t, fs, repotest.Options(t))
 	source, _ := templates.Source("token", "coin")

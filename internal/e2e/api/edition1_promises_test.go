@@ -14,6 +14,7 @@ import (
 // something in dispute. What only the target changed is never changed, nor what is the same on both sides;
 // what only the source changed always arrives.
 func TestMergesKeepTheirPromises(t *testing.T) {
+	t.Parallel()
 	first := random.Seed(t)
 	for seed := first; seed < first+12; seed++ {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) { keepPromises(t, rand.New(rand.NewPCG(seed, 11))) })

@@ -11,6 +11,7 @@ import (
 // TestStoriesOfEdition1 plays stories in which merges went wrong once. The edition is frozen, and so are the
 // results in testdata: where they differ from what comes out, the code is wrong.
 func TestStoriesOfEdition1(t *testing.T) {
+	t.Parallel()
 	stories.Each(t, "../../../merge/edition1/testdata", func(t *testing.T, steps []stories.Step) {
 		p := stories.NewPlayer(t, 1)
 		for i, s := range steps {

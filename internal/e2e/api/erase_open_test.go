@@ -10,6 +10,7 @@ import (
 
 // An erased value leaves the records of open cells and hidden rows, too: in every state, and in every clone.
 func TestEraseWhatIsOpen(t *testing.T) {
+	t.Parallel()
 	const deletion, edit = `{"op":"del","table":"t","key":"x"}`, `{"op":"put","table":"t","key":"x","fields":{"n":2}}`
 	both := func(a, b string) string { return `{"tx":[` + a + `,` + b + `]}` }
 	for _, c := range []struct {
@@ -88,6 +89,7 @@ func TestEraseWhatIsOpen(t *testing.T) {
 // An erasure that comes with a push counts before the push is merged: the receiver's head has the value on
 // its list still.
 func TestErasureComesWithAPush(t *testing.T) {
+	t.Parallel()
 	w, ctx := repotest.NewWorld(t), t.Context()
 	hub := w.Init("hub", "ada")
 	commit := func(r *repo.Repo, line string) {

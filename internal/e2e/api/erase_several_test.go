@@ -19,6 +19,7 @@ func eraseRow(t *testing.T, r *repo.Repo, key string) {
 // TestErasuresThatComeTogether has somebody with work of his own pull after two rows were erased, of which
 // the same states had values.
 func TestErasuresThatComeTogether(t *testing.T) {
+	t.Parallel()
 	w := repotest.NewWorld(t)
 	a := leaked(t, w)
 	repotest.Apply(t, a, note("y", secret+"-y"))
@@ -48,6 +49,7 @@ func TestErasuresThatComeTogether(t *testing.T) {
 // TestErasuresThatCross has an administrator erase a row in a clone, while another row is erased in the
 // original.
 func TestErasuresThatCross(t *testing.T) {
+	t.Parallel()
 	w := repotest.NewWorld(t)
 	a := leaked(t, w)
 	repotest.Apply(t, a, note("y", secret+"-y"))
@@ -68,6 +70,7 @@ func TestErasuresThatCross(t *testing.T) {
 
 // TestEraseWhereSomebodyIsBehind has others commit before the value is erased, and somebody pull all at once.
 func TestEraseWhereSomebodyIsBehind(t *testing.T) {
+	t.Parallel()
 	w := repotest.NewWorld(t)
 	a := w.Init("a", "ada")
 	for _, text := range []string{"hello", secret} {

@@ -79,6 +79,7 @@ func soundAfterErasing(t *testing.T, r *repo.Repo, fs billy.Filesystem) {
 
 // TestErase erases a secret, and has others clone, pull, push and merge.
 func TestErase(t *testing.T) {
+	t.Parallel()
 	repotest.Everywhere(t, func(t *testing.T, w *repotest.World) {
 		a := leaked(t, w)
 		old := w.Clone("a", "old", "bob")
@@ -115,6 +116,7 @@ func TestErase(t *testing.T) {
 
 // TestEraseIsFinal tries to take it back.
 func TestEraseIsFinal(t *testing.T) {
+	t.Parallel()
 	w := repotest.NewWorld(t)
 	a := leaked(t, w)
 	tag := erase(t, a).Tags[0]
@@ -139,6 +141,7 @@ func TestEraseIsFinal(t *testing.T) {
 // TestEraseWhereOthersWork has somebody work on the erased value meanwhile. He has to pull before he can
 // push, and then can.
 func TestEraseWhereOthersWork(t *testing.T) {
+	t.Parallel()
 	for name, line := range map[string]string{
 		"another row": note("w", "mine"), "the same field": note("x", "mine"), "the whole row": `{"op":"del","table":"t","key":"x"}`,
 	} {
@@ -170,6 +173,7 @@ func TestEraseWhereOthersWork(t *testing.T) {
 
 // TestEraseAsksForRights has somebody erase what the repository has made from which his own is cloned.
 func TestEraseAsksForRights(t *testing.T) {
+	t.Parallel()
 	w := repotest.NewWorld(t)
 	a := leaked(t, w)
 	b := w.Clone("a", "b", "bob")
@@ -190,6 +194,7 @@ func TestEraseAsksForRights(t *testing.T) {
 
 // TestEraseInEveryKindOfClone clones a part, and moves the history by file.
 func TestEraseInEveryKindOfClone(t *testing.T) {
+	t.Parallel()
 	w := repotest.NewWorld(t)
 	a := leaked(t, w)
 	shallow, _ := w.CloneOf("before", "bob", repo.CloneRequest{From: "a", Depth: 4})
@@ -241,6 +246,7 @@ func TestEraseInEveryKindOfClone(t *testing.T) {
 // TestEraseEveryKindOfValue erases whole rows: texts, numbers in typed columns, lists, long values, and what
 // was counted.
 func TestEraseEveryKindOfValue(t *testing.T) {
+	t.Parallel()
 	w := repotest.NewWorld(t)
 	a := w.Init("a", "ada")
 	long := strings.Repeat(secret, 20000)
@@ -274,6 +280,7 @@ func TestEraseEveryKindOfValue(t *testing.T) {
 // TestForgedErasures pushes the tag of an erasure by somebody who has replaced what another repository has
 // made, and has another one clone it.
 func TestForgedErasures(t *testing.T) {
+	t.Parallel()
 	w := repotest.NewWorld(t)
 	a := leaked(t, w)
 	w.Change(a, repotest.Added("bob"), repotest.Granted("bob", "*", directory.Write))
@@ -323,6 +330,7 @@ func TestForgedErasures(t *testing.T) {
 // TestEraseIsFinishedLater stops an erasure at every write. The repository is as before, or says what is to
 // be finished.
 func TestEraseIsFinishedLater(t *testing.T) {
+	t.Parallel()
 	w := repotest.NewWorld(t)
 	must.Do(t, leaked(t, w).Close())
 	finished := map[string]int{}
@@ -375,6 +383,7 @@ func TestEraseIsFinishedLater(t *testing.T) {
 
 // TestARepeatedEraseForgetsNoInterruptedOne types the command again after a crash, as anybody would.
 func TestARepeatedEraseForgetsNoInterruptedOne(t *testing.T) {
+	t.Parallel()
 	fs := faultfs.New()
 	r := repotest.Init(t, fs, repotest.Options(t))
 	for _, text := range []string{secret, "call back"} {
@@ -408,6 +417,7 @@ func TestARepeatedEraseForgetsNoInterruptedOne(t *testing.T) {
 
 // TestErasingKeepsBranchesOfAnyName has a branch whose name ends as the files do that a repair keeps.
 func TestErasingKeepsBranchesOfAnyName(t *testing.T) {
+	t.Parallel()
 	r := leaked(t, repotest.NewWorld(t))
 	_, err := r.CreateBranch(t.Context(), "goods.damaged", "")
 	must.Do(t, err)

@@ -58,6 +58,7 @@ func contentsOf(t *testing.T, r *repo.Repo, at string) map[string]string {
 // TestManyFilesAreAsFewFiles puts files at once, which executes them in portions, and one by one: the state
 // is the same.
 func TestManyFilesAreAsFewFiles(t *testing.T) {
+	t.Parallel()
 	files := map[string]string{}
 	for i := range 3000 {
 		files[fmt.Sprintf("a/%d/%d.txt", i%7, i)] = strings.Repeat("x", i%50)
@@ -97,6 +98,7 @@ func TestManyFilesAreAsFewFiles(t *testing.T) {
 
 // TestSlowFile comes to a halt while what has come is written: others change the repository meanwhile.
 func TestSlowFile(t *testing.T) {
+	t.Parallel()
 	fs, opts := faultfs.New(), repotest.Options(t)
 	opts.Lock = lock.NewMemory("ada")
 	r := repotest.Init(t, fs, opts)
@@ -131,6 +133,7 @@ func (h *hookReader) Read([]byte) (int, error) { return 0, cmp.Or(h.fn(), io.EOF
 
 // TestCollectionKeepsWhatIsNamed collects what neither blocks, pending transactions nor undo lead to.
 func TestCollectionKeepsWhatIsNamed(t *testing.T) {
+	t.Parallel()
 	fs := faultfs.New()
 	r := repotest.Init(t, fs, repotest.Options(t))
 	put(t, r, filetable.PutRequest{}, map[string]string{"old": "old", "kept": "kept"})
@@ -160,6 +163,7 @@ func TestCollectionKeepsWhatIsNamed(t *testing.T) {
 
 // TestCollectionBetweenStoreAndRow removes what was stored before a row names it: the row is refused then.
 func TestCollectionBetweenStoreAndRow(t *testing.T) {
+	t.Parallel()
 	r := repotest.New(t)
 	var in bytes.Buffer
 	p := filetable.NewPacker(&in)
@@ -199,6 +203,7 @@ func (c *gcReader) Read(p []byte) (int, error) {
 }
 
 func TestPathsThatLeadOut(t *testing.T) {
+	t.Parallel()
 	for _, p := range []string{"", ".", "..", "/a", "a/", "a//b", "a/../b", "./a", "a\x00b", "a\nb", strings.Repeat("a", 2000)} {
 		if err := filetable.CheckPath(p); !errors.Is(err, filetable.ErrPath) {
 			t.Errorf("%q: %v", p, err)
@@ -212,6 +217,7 @@ func TestPathsThatLeadOut(t *testing.T) {
 }
 
 func TestFilePatterns(t *testing.T) {
+	t.Parallel()
 	for _, c := range []struct {
 		pattern, path string
 		want          bool

@@ -59,6 +59,7 @@ func (n *node) want(height int, when string) {
 }
 
 func TestAStoredProofNeedsOnlyTheLineage(t *testing.T) {
+	t.Parallel()
 	n := newNode(t)
 	f, err := finality.Read(n.disk, finality.File)
 	must.Do(t, err)
@@ -71,6 +72,7 @@ func TestAStoredProofNeedsOnlyTheLineage(t *testing.T) {
 }
 
 func TestWhatIsFinalIsNeverTakenBack(t *testing.T) {
+	t.Parallel()
 	n := newNode(t)
 	other := chains.New(n.Lineage, repotest.Key("ada"))
 	older := add(other)
@@ -93,6 +95,7 @@ func TestWhatIsFinalIsNeverTakenBack(t *testing.T) {
 }
 
 func TestATornIDIsWrittenAgain(t *testing.T) {
+	t.Parallel()
 	n := newNode(t)
 	repotest.WriteFile(t, n.disk, finality.BlocksFile, append(repotest.ReadFile(t, n.disk, finality.BlocksFile), "torn"...))
 	n.want(3, "with a torn id")
@@ -104,6 +107,7 @@ func TestATornIDIsWrittenAgain(t *testing.T) {
 // Whichever write fails, the stored proof never names a block that the list lacks, and the same call can be
 // repeated.
 func TestEveryWriteMayFail(t *testing.T) {
+	t.Parallel()
 	for write, done := 0, false; !done; write++ {
 		n := newNode(t)
 		n.Skip(1)
@@ -127,6 +131,7 @@ func TestEveryWriteMayFail(t *testing.T) {
 }
 
 func TestAttestProvesThatTheLogHasOnlyGrown(t *testing.T) {
+	t.Parallel()
 	n := newNode(t)
 	first, err := finality.Newest(t.Context(), n.r)
 	must.Do(t, err)
@@ -146,6 +151,7 @@ func TestAttestProvesThatTheLogHasOnlyGrown(t *testing.T) {
 }
 
 func TestBlocksAreFinalOnlyInANetwork(t *testing.T) {
+	t.Parallel()
 	ctx, w := t.Context(), repotest.NewWorld(t)
 	r := w.Init("origin", "ada")
 	below := repotest.Put(t, r, "a", "n", 1)

@@ -43,6 +43,7 @@ func (n network) checkVote(as string, c directory.Change) error {
 }
 
 func TestOnlyClosedGovernorsGetVotes(t *testing.T) {
+	t.Parallel()
 	for _, c := range []struct{ source, want string }{
 		{allowsAll, ""},
 		{barredTable + " CLOSED;" + readsBarred, ""},
@@ -140,6 +141,7 @@ func (n network) execute(steps ...step) error {
 }
 
 func TestWritersCannotChangeAGovernor(t *testing.T) {
+	t.Parallel()
 	const (
 		bars     = "CREATE FUNCTION bar() AS INSERT INTO barred (name) VALUES ('ada'); END;"
 		openRows = barredTable + ";" + readsBarred
@@ -180,6 +182,7 @@ func TestWritersCannotChangeAGovernor(t *testing.T) {
 }
 
 func TestAGovernorIsGuardedWhileItIsProposed(t *testing.T) {
+	t.Parallel()
 	n := found(t, "", staysOpen+allowsAll)
 	n.addWriter("mallory")
 	replace := sets("mallory", "council", allowsBob)
@@ -194,6 +197,7 @@ func TestAGovernorIsGuardedWhileItIsProposed(t *testing.T) {
 }
 
 func TestAnOpenGovernorStillDecides(t *testing.T) {
+	t.Parallel()
 	c := governed(t, "", staysOpen+allowsBob).charter()
 	if len(c.Denied) != 2 || !hasNotice(c, "council is open") {
 		t.Errorf("%d are denied; %q", len(c.Denied), c.Notices)
@@ -201,6 +205,7 @@ func TestAnOpenGovernorStillDecides(t *testing.T) {
 }
 
 func TestSubmissionsCannotChangeAGovernor(t *testing.T) {
+	t.Parallel()
 	n := found(t, "", barredTable+";"+readsBarred)
 	n.addWriter("mallory")
 	defer statemachine.Machine{Repo: n.Repo}.SuspendSealing()()

@@ -115,6 +115,7 @@ func hasNotice(c *governance.Charter, words string) bool {
 }
 
 func TestTheFirstAdoptedAmendmentThatHasItsHeightIsDue(t *testing.T) {
+	t.Parallel()
 	n := found(t, "", "")
 	n.propose(0, "seats=4")
 	n.adopt(2, "seats=5")
@@ -143,6 +144,7 @@ CREATE FUNCTION may_change(which TEXT, proposed TEXT) RETURNS BOOLEAN AS RETURN 
 `
 
 func TestTheGovernorDecides(t *testing.T) {
+	t.Parallel()
 	ctx, n := t.Context(), governed(t, "", strict)
 	c := n.charter()
 	if len(c.Denied) != 1 || c.Denied[0] != keyOf("carol") || len(c.Electorate().Elect(3)) != 2 || len(c.Notices) > 0 {
@@ -162,6 +164,7 @@ func TestTheGovernorDecides(t *testing.T) {
 }
 
 func TestAGovernorHoldsUpEveryChangeButItsOwnRemoval(t *testing.T) {
+	t.Parallel()
 	n := governed(t, "", strict)
 	n.adopt(0, "seats=5")
 	if c := n.charter(); c.Due != nil || !hasNotice(c, "does not allow seats=5") {
@@ -176,6 +179,7 @@ func TestAGovernorHoldsUpEveryChangeButItsOwnRemoval(t *testing.T) {
 
 // No contract can stop a network.
 func TestAGovernorWithoutAnAnswerDecidesNothing(t *testing.T) {
+	t.Parallel()
 	for notice, c := range map[string]struct{ engine, source string }{
 		"no such contract":       {},
 		"none of the functions":  {source: `CREATE FUNCTION other() RETURNS BOOLEAN AS RETURN false; END;`},
@@ -197,6 +201,7 @@ func TestAGovernorWithoutAnAnswerDecidesNothing(t *testing.T) {
 }
 
 func TestNoCharterWithoutANetwork(t *testing.T) {
+	t.Parallel()
 	r := repotest.New(t)
 	if _, err := governance.At(t.Context(), r.Inside(), r.Inside().Config().DirectoryHead(),
 		repotest.Head(t, r)); !errors.Is(err, directory.ErrNoNetwork) {

@@ -76,6 +76,7 @@ func counts(done imports.Result) string {
 }
 
 func TestOnlyRowsThatDifferBecomeTransactions(t *testing.T) {
+	t.Parallel()
 	const edited = "id,name,n\n4,pin,40\n2,bolt,21\n1,nut,10.0\n"
 	bothWays(t, stock, func(t *testing.T, l ledger, take func(string, imports.Request) (imports.Result, error)) {
 		done, err := take(edited, imports.Request{DryRun: true, DeleteMissing: true})
@@ -100,6 +101,7 @@ func TestOnlyRowsThatDifferBecomeTransactions(t *testing.T) {
 }
 
 func TestColumnsAreAddedOnRequestAndNeverDropped(t *testing.T) {
+	t.Parallel()
 	const other = "id,n,shelf\n1,11,A\n2,20,B\n3,30,C\n"
 	bothWays(t, stock, func(t *testing.T, l ledger, take func(string, imports.Request) (imports.Result, error)) {
 		_, err := take(other, imports.Request{})
@@ -115,6 +117,7 @@ func TestColumnsAreAddedOnRequestAndNeverDropped(t *testing.T) {
 }
 
 func TestARefusedFileChangesNothing(t *testing.T) {
+	t.Parallel()
 	bothWays(t, stock, func(t *testing.T, l ledger, take func(string, imports.Request) (imports.Result, error)) {
 		for _, c := range []struct {
 			file string
@@ -135,6 +138,7 @@ func TestARefusedFileChangesNothing(t *testing.T) {
 }
 
 func TestAKeyInAnotherSpellingNamesTheSameRow(t *testing.T) {
+	t.Parallel()
 	bothWays(t, "id,n\nRen\u00e9,1\nZo\u00eb,2\n", func(t *testing.T, l ledger, take func(string, imports.Request) (imports.Result, error)) {
 		_, err := take("id,n\nRene\u0301,5\n", imports.Request{})
 		must.Do(t, err)
@@ -143,6 +147,7 @@ func TestAKeyInAnotherSpellingNamesTheSameRow(t *testing.T) {
 }
 
 func TestABaseKeepsWhatOthersHaveChanged(t *testing.T) {
+	t.Parallel()
 	l := begin(t, stock)
 	_, err := l.run("id,name,n\n1,nut,15\n2,screw,20\n5,hook,50\n", imports.Request{})
 	must.Do(t, err)
@@ -161,6 +166,7 @@ func TestABaseKeepsWhatOthersHaveChanged(t *testing.T) {
 // A spreadsheet drops leading zeros. With a base that is known to be no edit; without one the keys are
 // refused.
 func TestLostZerosMakeNoNewRows(t *testing.T) {
+	t.Parallel()
 	const codes, saved = "id,zip,n\n001,01234,1\n002,04321,2\n003,00999,3\n", "id,zip,n\n1,1234,1\n2,4321,7\n3,999,3\n"
 	l := begin(t, codes)
 	if _, err := l.run(saved, imports.Request{}); !errors.Is(err, normalize.ErrZeros) {
@@ -186,6 +192,7 @@ func editsOf(t *testing.T, l ledger, file string) *imports.Edits {
 }
 
 func TestAColumnIsRenamedOnlyIfItKeepsItsValues(t *testing.T) {
+	t.Parallel()
 	l := begin(t, stock)
 	e := editsOf(t, l, "id,part,n\n1,nut,10\n2,bolt,20\n3,nail,30\n")
 	if !slices.Equal(e.Renamed, []imports.ColumnRename{{From: "name", To: "part"}}) || len(e.Fresh)+len(e.Changes) > 0 {
@@ -198,6 +205,7 @@ func TestAColumnIsRenamedOnlyIfItKeepsItsValues(t *testing.T) {
 }
 
 func TestLosingMostRowsNeedsConfirmation(t *testing.T) {
+	t.Parallel()
 	l := begin(t, stock)
 	for file, want := range map[string]error{"id,name,n\n1,nut,10\n2,bolt,20\n": nil, "id,name,n\n1,nut,10\n": imports.ErrMostRows} {
 		if err := editsOf(t, l, file).CheckNeedsConfirmation(); !errors.Is(err, want) {

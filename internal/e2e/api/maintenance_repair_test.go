@@ -10,6 +10,7 @@ import (
 
 // The file of a branch with a slash has another name than the operation log has for the branch.
 func TestMendFindsRefsWithSlashes(t *testing.T) {
+	t.Parallel()
 	const file = "refs/branches/ada~prices"
 	w := newWork(t)
 	made, err := w.CreateBranch(t.Context(), "ada/prices", "")

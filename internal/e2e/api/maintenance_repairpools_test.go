@@ -101,6 +101,7 @@ func (w *work) want(keys ...string) {
 }
 
 func TestABackupGivesBackPendingWorkAndStashes(t *testing.T) {
+	t.Parallel()
 	for name, damage := range damages() {
 		for _, givenUp := range []bool{false, true} {
 			t.Run(fmt.Sprint(name, ", given up before: ", givenUp), func(t *testing.T) {
@@ -126,6 +127,7 @@ func TestABackupGivesBackPendingWorkAndStashes(t *testing.T) {
 }
 
 func TestAnOlderBackupGivesBackWhatItHas(t *testing.T) {
+	t.Parallel()
 	for name, damage := range damages() {
 		t.Run(name, func(t *testing.T) {
 			w := newWork(t)
@@ -145,6 +147,7 @@ func TestAnOlderBackupGivesBackWhatItHas(t *testing.T) {
 }
 
 func TestTheBackupThatHasMostCounts(t *testing.T) {
+	t.Parallel()
 	w := newWork(t)
 	w.put("a")
 	older := w.backup()
@@ -159,6 +162,7 @@ func TestTheBackupThatHasMostCounts(t *testing.T) {
 }
 
 func TestABackupDoesNotUndoWhatWasDoneSince(t *testing.T) {
+	t.Parallel()
 	t.Run("sound work stays", func(t *testing.T) {
 		w := newWork(t)
 		w.put("a")
@@ -211,6 +215,7 @@ func TestABackupDoesNotUndoWhatWasDoneSince(t *testing.T) {
 }
 
 func TestOnlyASoundBackupOfThisRepositoryCounts(t *testing.T) {
+	t.Parallel()
 	w, other := newWork(t), newWork(t)
 	other.Inside().Opts.Clock() // its operations are at other times
 	w.put("a")
@@ -226,6 +231,7 @@ func TestOnlyASoundBackupOfThisRepositoryCounts(t *testing.T) {
 }
 
 func TestABackupGivesBackWhatUndoNeeds(t *testing.T) {
+	t.Parallel()
 	w := newWork(t)
 	w.put("a")
 	earlier := w.file("master")

@@ -30,6 +30,7 @@ func edited(t *testing.T) *repo.Repo {
 }
 
 func TestDiffNamesOnlyWhatDiffers(t *testing.T) {
+	t.Parallel()
 	r := edited(t)
 	for _, c := range [][3]string{
 		{"master@1", "master@3", "[a changed n:1>2 b removed n:1> c added n:>3]"},
@@ -51,6 +52,7 @@ func TestDiffNamesOnlyWhatDiffers(t *testing.T) {
 }
 
 func TestBlameNamesTheLastChangeOfEachField(t *testing.T) {
+	t.Parallel()
 	r := edited(t)
 	for at, want := range map[string]string{"master": "[m block 1 n block 2]", "master@1": "[m block 1 n block 1]"} {
 		all, err := r.Blame(t.Context(), "t", "a", at)
@@ -67,6 +69,7 @@ func TestBlameNamesTheLastChangeOfEachField(t *testing.T) {
 }
 
 func TestOnlyTheEmptyRevisionShowsWhatIsPending(t *testing.T) {
+	t.Parallel()
 	r := edited(t)
 	repotest.Apply(t, r, repotest.PutLine("d", 4))
 	for _, c := range []struct {

@@ -12,6 +12,7 @@ import (
 )
 
 func TestRowsFromBeginAtTheKey(t *testing.T) {
+	t.Parallel()
 	r := repotest.New(t)
 	for _, k := range []string{"a", "b", "c", "d"} {
 		repotest.Apply(t, r, `{"op":"put","table":"t","key":"`+k+`","fields":{"n":1}}`)
@@ -35,6 +36,7 @@ func TestRowsFromBeginAtTheKey(t *testing.T) {
 }
 
 func TestObjectsByHash(t *testing.T) {
+	t.Parallel()
 	r := repotest.New(t)
 	b, err := r.Resolve(t.Context(), "")
 	if err != nil {

@@ -65,6 +65,7 @@ func cutsOf(n *repo.ScheduleNode) int {
 // TestScheduleSaysWhereTransactionsMeet makes a block of which every second transaction changes
 // the same field, and the others rows of their own.
 func TestScheduleSaysWhereTransactionsMeet(t *testing.T) {
+	t.Parallel()
 	r := repotest.New(t)
 	var ops []string
 	for i := range 4000 {
@@ -95,6 +96,7 @@ func TestScheduleSaysWhereTransactionsMeet(t *testing.T) {
 // Adding to one number commutes: nobody meets, however many add. Adding to a list does, too,
 // unless so many add that the row might become too long. Such a list is stored anew now and then.
 func TestScheduleOfSums(t *testing.T) {
+	t.Parallel()
 	r := repotest.New(t)
 	repotest.Apply(t, r, `{"op":"insert","table":"t","key":"a","fields":{"n":0}}`)
 	repotest.Commit(t, r, "row")

@@ -30,6 +30,7 @@ type history struct {
 }
 
 func TestRewritingNeverCountsASaleTwice(t *testing.T) {
+	t.Parallel()
 	random.Each(t, histories.For(t), func(t *testing.T, seed uint64) {
 		w := repotest.NewWorld(t)
 		hub := w.Init("hub", "ada")

@@ -19,6 +19,7 @@ func rows(t *testing.T, r *repo.Repo) string {
 func failure[T any](_ T, err error) error { return err }
 
 func TestEachVerbTakesBackWhatItNamesAndIsUndone(t *testing.T) {
+	t.Parallel()
 	ctx, r := t.Context(), repotest.New(t)
 	repotest.Put(t, r, "a", "n", 1)
 	head := repotest.Put(t, r, "a", "n", 2)
@@ -52,6 +53,7 @@ func TestEachVerbTakesBackWhatItNamesAndIsUndone(t *testing.T) {
 }
 
 func TestWhatARemoteHasGoesByForceOnly(t *testing.T) {
+	t.Parallel()
 	ctx, w := t.Context(), repotest.NewWorld(t)
 	up := w.Init("up", "ada")
 	repotest.Put(t, up, "a", "n", 1)

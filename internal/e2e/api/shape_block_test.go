@@ -11,6 +11,7 @@ import (
 // TestListsOutliveTheirBranches asks for the merge logic of a branch that somebody deletes after it was
 // listed.
 func TestListsOutliveTheirBranches(t *testing.T) {
+	t.Parallel()
 	ctx, r := t.Context(), repotest.New(t)
 	b, err := r.CreateBranch(ctx, "short-lived", "")
 	must.Do(t, err)

@@ -8,6 +8,7 @@ import (
 )
 
 func TestIndexWithoutItsColumnIsNotShown(t *testing.T) {
+	t.Parallel()
 	s := &table.Schema{
 		Columns: []table.Column{{Name: "a"}},
 		Indexes: []table.Index{{Name: "whole", Columns: []string{"a"}}, {Name: "void", Columns: []string{"a", "gone"}}},

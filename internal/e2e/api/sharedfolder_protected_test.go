@@ -31,6 +31,7 @@ func newReviewers(t *testing.T) (*team, *repo.Repo) {
 }
 
 func TestAWriterMovesAProtectedBranchByAnApprovedProposalAlone(t *testing.T) {
+	t.Parallel()
 	w, bob := newReviewers(t)
 	ctx, place := t.Context(), w.open("place", "bob")
 	head := repotest.Head(t, place)
@@ -67,6 +68,7 @@ func TestAWriterMovesAProtectedBranchByAnApprovedProposalAlone(t *testing.T) {
 }
 
 func TestProposalsMoveToThePlace(t *testing.T) {
+	t.Parallel()
 	w := newOwner(t)
 	repotest.Put(t, w.ada, "a", "n", 1)
 	repotest.CheckoutNew(t, w.ada, "more")
@@ -83,6 +85,7 @@ func TestProposalsMoveToThePlace(t *testing.T) {
 
 // A writer can write the folder's files, so those who read it have to hold him to the rule.
 func TestNobodyTakesAWritersBlockThatLacksTheApprovals(t *testing.T) {
+	t.Parallel()
 	w, _ := newReviewers(t)
 	ctx, in := t.Context(), w.open("place", "bob").Inside()
 	l := w.ledger(w.open("place", "bob"))

@@ -13,6 +13,7 @@ import (
 
 // Both have seen the same head by the time that either may change it.
 func TestTwoPushesAtOnceBothArrive(t *testing.T) {
+	t.Parallel()
 	w := newTeam(t, "bob", "carol")
 	clones := []*repo.Repo{w.clone("bob"), w.clone("carol")}
 	repotest.Put(t, clones[0], "b", "n", 2)
@@ -46,6 +47,7 @@ func TestTwoPushesAtOnceBothArrive(t *testing.T) {
 
 // bob's push has to be merged, and stops at each operation on the place's files in turn.
 func TestAPushThatIsKilledHoldsNobodyUp(t *testing.T) {
+	t.Parallel()
 	w := newTeam(t, "bob", "carol")
 	bob, carol := w.clone("bob"), w.clone("carol")
 	repotest.Put(t, bob, "b", "n", 2)

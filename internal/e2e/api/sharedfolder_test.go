@@ -134,6 +134,7 @@ func (w *team) sealUnder(d *directory.Directory) error {
 }
 
 func TestWritersMergeByPushing(t *testing.T) {
+	t.Parallel()
 	w := newTeam(t, "bob", "carol")
 	bob, carol := w.clone("bob"), w.clone("carol")
 	repotest.Put(t, bob, "b", "n", 2)
@@ -160,6 +161,7 @@ func TestWritersMergeByPushing(t *testing.T) {
 }
 
 func TestWhoMayNotWriteEverywhereSealsNothing(t *testing.T) {
+	t.Parallel()
 	w := newTeam(t)
 	w.add("bob", directory.Read)
 	w.Change(w.open("place", "ada"), repotest.Granted("bob", "m*", directory.Write))
@@ -189,6 +191,7 @@ func TestWhoMayNotWriteEverywhereSealsNothing(t *testing.T) {
 }
 
 func TestOnlyTheOwnerSealsTheDirectory(t *testing.T) {
+	t.Parallel()
 	w := newTeam(t)
 	w.add("bob", directory.Admin)
 
@@ -206,6 +209,7 @@ func TestOnlyTheOwnerSealsTheDirectory(t *testing.T) {
 }
 
 func TestAFormerWriterCannotCiteTheDirectoryFromBefore(t *testing.T) {
+	t.Parallel()
 	for name, lose := range map[string]directory.Change{
 		"revoked":  {Revoke: "bob"},
 		"rotated":  {Rotate: &directory.Rotation{Name: "bob", Key: repotest.Key("carol").Public()}},
@@ -243,6 +247,7 @@ func TestAFormerWriterCannotCiteTheDirectoryFromBefore(t *testing.T) {
 
 // Where no empty block follows a revocation, a late block is valid. It is merged, and so excluded.
 func TestNoBranchMovesForwardOverALateBlock(t *testing.T) {
+	t.Parallel()
 	w := newOwner(t)
 	w.Change(w.ada, repotest.Added("bob"), repotest.Granted("bob", "*", directory.Write))
 
@@ -266,6 +271,7 @@ func TestNoBranchMovesForwardOverALateBlock(t *testing.T) {
 }
 
 func TestWhatARevokedPersonHasPushedStays(t *testing.T) {
+	t.Parallel()
 	w := newTeam(t, "bob")
 	bob := w.clone("bob")
 	repotest.Put(t, bob, "b", "n", 2)
@@ -288,6 +294,7 @@ func TestWhatARevokedPersonHasPushedStays(t *testing.T) {
 }
 
 func TestSealingAMergeMakesNobodyTheOwner(t *testing.T) {
+	t.Parallel()
 	w := newTeam(t, "bob")
 	place := w.open("place", "ada")
 	_, err := place.SetContract(t.Context(), "rules", []byte("on *: CASE WHEN has_role('owner') THEN theirs ELSE ours END;\n"))
@@ -308,6 +315,7 @@ func TestSealingAMergeMakesNobodyTheOwner(t *testing.T) {
 }
 
 func TestAMoveThatWasInterruptedGoesOn(t *testing.T) {
+	t.Parallel()
 	w := newOwner(t)
 	w.duplicate()
 

@@ -7,6 +7,22 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	tier.NotShort(TestScansOfAModuleAgreeWithAMap, TestALargeModule, TestCallsTouchWhatIsForeseen)
+	tier.NotShort(
+		TestALargeModule,
+		TestAPushThatIsKilledHoldsNobodyUp,
+		TestCallsTouchWhatIsForeseen,
+		TestCollectionBetweenStoreAndRow,
+		TestEraseIsFinishedLater,
+		TestEraseWhatIsOpen,
+		TestManyFilesAreAsFewFiles,
+		TestMergeLogicKeepsRules,
+		TestMergesKeepRules,
+		TestMergesKeepTheirPromises,
+		TestPendingBehindItsPremise,
+		TestRewritingNeverCountsASaleTwice,
+		TestScansOfAModuleAgreeWithAMap,
+		TestSlowFile,
+		TestStoriesOfEdition1,
+	)
 	m.Run()
 }

@@ -30,6 +30,7 @@ func collect(t testing.TB, r *repo.Repo) repo.GCReport {
 }
 
 func TestGCRemovesWhatNothingLeadsTo(t *testing.T) {
+	t.Parallel()
 	ctx := t.Context()
 	fs := faultfs.New()
 	r := repotest.Init(t, fs, repotest.Options(t))
@@ -74,6 +75,7 @@ func TestGCRemovesWhatNothingLeadsTo(t *testing.T) {
 }
 
 func TestGCKeepsWhatUndoNeeds(t *testing.T) {
+	t.Parallel()
 	ctx := t.Context()
 	r := repotest.New(t)
 	repotest.Put(t, r, "a", "n", 1)
@@ -96,6 +98,7 @@ func TestGCKeepsWhatUndoNeeds(t *testing.T) {
 }
 
 func TestGCKeepsLargePools(t *testing.T) {
+	t.Parallel()
 	fs := faultfs.New()
 	r := repotest.Init(t, fs, repotest.Options(t))
 	repotest.Put(t, r, "a", "n", 1)
@@ -113,6 +116,7 @@ func TestGCKeepsLargePools(t *testing.T) {
 }
 
 func TestGCRefusesWhereSomethingIsMissing(t *testing.T) {
+	t.Parallel()
 	fs := faultfs.New()
 	r := repotest.Init(t, fs, repotest.Options(t))
 	repotest.Put(t, r, "a", "n", 1)

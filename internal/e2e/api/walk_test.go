@@ -12,6 +12,7 @@ import (
 )
 
 func TestAncestorsComeOnceAndBeforeTheirDescendants(t *testing.T) {
+	t.Parallel()
 	ctx, r := t.Context(), repotest.New(t)
 	base := repotest.Put(t, r, "a", "n", 1)
 	repotest.CheckoutNew(t, r, "side")

@@ -36,6 +36,7 @@ func (s *shop) resume(name string, height uint64) error {
 }
 
 func TestAReorganisationCountsFromTheDepthOn(t *testing.T) {
+	t.Parallel()
 	s := newShop(t)
 	node := s.linkChain(link.Policy{Depth: 3})
 	payment := miner.Pay(1, 500, []byte{0x6a, 3, 'h', 'i', '!'})
@@ -74,6 +75,7 @@ func TestAReorganisationCountsFromTheDepthOn(t *testing.T) {
 // TestNoOrphanIsConfirmed lets forks replace fewer blocks than the link waits for, by their number or by
 // their age.
 func TestNoOrphanIsConfirmed(t *testing.T) {
+	t.Parallel()
 	const depth = 4
 	for name, policy := range map[string]link.Policy{"depth": {Depth: depth}, "time": {DelayMillis: depth*60_000 + 30_000}} {
 		t.Run(name, func(t *testing.T) {
@@ -102,6 +104,7 @@ func TestNoOrphanIsConfirmed(t *testing.T) {
 }
 
 func TestBadHeadersAreRefused(t *testing.T) {
+	t.Parallel()
 	s := newShop(t)
 	node := s.linkChain(link.Policy{})
 	node.Mine(11)
@@ -130,6 +133,7 @@ func TestBadHeadersAreRefused(t *testing.T) {
 }
 
 func TestWitnessesVouchForHeaders(t *testing.T) {
+	t.Parallel()
 	s := newShop(t)
 	node := s.linkChain(link.Policy{Depth: 1}, 1, 1)
 	node.Mine(3)

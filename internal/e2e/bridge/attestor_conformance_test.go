@@ -48,6 +48,7 @@ func chain(s *shop, weights ...int64) other {
 
 // TestEveryKindConforms holds all kinds of link to the same promises.
 func TestEveryKindConforms(t *testing.T) {
+	t.Parallel()
 	for name, add := range map[string]func(s *shop) other{
 		"owner":             func(s *shop) other { return repository(s, s.world.Ledger("acme")) },
 		"network":           func(s *shop) other { return repository(s, s.world.Network("acme", 4)) },

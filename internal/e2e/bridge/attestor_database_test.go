@@ -15,6 +15,7 @@ import (
 )
 
 func TestATableIsKeptAlike(t *testing.T) {
+	t.Parallel()
 	s := newShop(t)
 	db := s.linkBank(link.Policy{}, 1)
 	want(t, s.witness("ada", "bank", "accounts"), "1 passed")
@@ -36,6 +37,7 @@ func TestATableIsKeptAlike(t *testing.T) {
 }
 
 func TestNamesAndKeysStayText(t *testing.T) {
+	t.Parallel()
 	s := newShop(t)
 	db := s.linkBank(link.Policy{}, 1)
 	db.run(`CREATE TABLE "odd ""one""" ("a""?" TEXT, n BIGINT, PRIMARY KEY (n, "a""?"))`)
@@ -78,6 +80,7 @@ func (s *shop) carry() {
 }
 
 func TestMessagesToADatabase(t *testing.T) {
+	t.Parallel()
 	s := newShop(t)
 	db := s.linkBank(link.Policy{}, 1, 1)
 	s.Set("till", till)
@@ -103,6 +106,7 @@ func TestMessagesToADatabase(t *testing.T) {
 }
 
 func TestMessagesFromADatabase(t *testing.T) {
+	t.Parallel()
 	s := newShop(t)
 	db := s.linkBank(link.Policy{}, 1, 1)
 	s.Set("till", till)

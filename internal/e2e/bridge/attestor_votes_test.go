@@ -52,6 +52,7 @@ func (s *shop) say(who string, word witness.VoteKind, about *witness.Statement) 
 }
 
 func TestTwoThirdsAreNotEnough(t *testing.T) {
+	t.Parallel()
 	s := newShop(t)
 	s.linkBank(link.Policy{}, 3, 1, 2)
 	want(t, s.witness("ada", "bank", "accounts", "1"), "1 open")
@@ -75,6 +76,7 @@ func TestTwoThirdsAreNotEnough(t *testing.T) {
 }
 
 func TestACertificateHoldsWhenItsWitnessesHaveGone(t *testing.T) {
+	t.Parallel()
 	s := newShop(t)
 	s.linkBank(link.Policy{}, 1)
 	s.witness("ada", "bank", "accounts", "1")
@@ -96,6 +98,7 @@ func TestACertificateHoldsWhenItsWitnessesHaveGone(t *testing.T) {
 }
 
 func TestWhatChangesWithinTheDelayHasNoEffect(t *testing.T) {
+	t.Parallel()
 	s := newShop(t)
 	db := s.linkBank(link.Policy{DelayMillis: 60_000}, 1)
 	want(t, s.witness("ada", "bank", "accounts", "1"), "1 open")
@@ -112,6 +115,7 @@ func TestWhatChangesWithinTheDelayHasNoEffect(t *testing.T) {
 }
 
 func TestALieIsRejected(t *testing.T) {
+	t.Parallel()
 	s := newShop(t)
 	s.linkBank(link.Policy{}, 1, 1, 1)
 	liars := newBank(t)
@@ -132,6 +136,7 @@ func TestALieIsRejected(t *testing.T) {
 }
 
 func TestWhoSignsBothWaysIsStruck(t *testing.T) {
+	t.Parallel()
 	s := newShop(t)
 	s.linkBank(link.Policy{}, 2, 1, 1)
 	s.witness("bob", "bank", "accounts", "1")
@@ -147,6 +152,7 @@ func TestWhoSignsBothWaysIsStruck(t *testing.T) {
 }
 
 func TestProposalsAreBounded(t *testing.T) {
+	t.Parallel()
 	s := newShop(t)
 	s.linkBank(link.Policy{}, 1, 1)
 	s.witness("ada", "bank", "accounts", "0")
@@ -168,6 +174,7 @@ func TestProposalsAreBounded(t *testing.T) {
 }
 
 func TestBadWitnessesAreRefused(t *testing.T) {
+	t.Parallel()
 	s, address := newShop(t), newBank(t).address
 	twice, stranger := panel(1, 1), panel(1)
 	twice.Witnesses[1].Name, stranger.Witnesses[0].Name = repotest.Key("ada").Public().String(), "zed"
@@ -181,6 +188,7 @@ func TestBadWitnessesAreRefused(t *testing.T) {
 }
 
 func TestARegistryNamesTheWitnesses(t *testing.T) {
+	t.Parallel()
 	s := newShop(t)
 	for name, template := range map[string]string{"coin": "token", "bridges": "bridges"} {
 		source, _ := templates.Source(template, name)

@@ -49,6 +49,7 @@ func dial(t *testing.T, shop *linktest.Ledger) *bitcoinnode.Source {
 }
 
 func TestBadAnswersAreErrorsWithoutThePassword(t *testing.T) {
+	t.Parallel()
 	elsewhere := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {
 		t.Error("a redirect was followed")
 	}))
@@ -88,6 +89,7 @@ func TestBadAnswersAreErrorsWithoutThePassword(t *testing.T) {
 }
 
 func TestNewsBeginsWhereTheChainsDiverge(t *testing.T) {
+	t.Parallel()
 	node := miner.New()
 	shop := linked(t, node, 20)
 	node.Mine(9)
@@ -116,6 +118,7 @@ func TestNewsBeginsWhereTheChainsDiverge(t *testing.T) {
 }
 
 func TestAProofIsOfOneConfirmedTransaction(t *testing.T) {
+	t.Parallel()
 	node := miner.New()
 	s := dial(t, linked(t, node, 2))
 	first, second := miner.Pay(1, 500, []byte{0x51}), miner.Pay(2, 700, []byte{0x51})
@@ -139,6 +142,7 @@ func TestAProofIsOfOneConfirmedTransaction(t *testing.T) {
 }
 
 func TestANodeOfAnotherChainIsRefused(t *testing.T) {
+	t.Parallel()
 	shop := linked(t, miner.New(), 0)
 	l := shop.Linked("btc")
 	l.Lineage[0]++

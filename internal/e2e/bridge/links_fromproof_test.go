@@ -17,6 +17,7 @@ import (
 )
 
 func TestACallOfAnotherLedgerIsConfirmed(t *testing.T) {
+	t.Parallel()
 	w := linktest.New(t)
 	acme, shop := w.Ledger("acme"), w.Ledger("shop")
 	acme.Set("desk", `CREATE FUNCTION pay(n INTEGER) AS EMIT paid(n); RETURN 'thanks'; END;`)
@@ -59,6 +60,7 @@ func TestACallOfAnotherLedgerIsConfirmed(t *testing.T) {
 }
 
 func TestALongValueIsLeftOutAndNamed(t *testing.T) {
+	t.Parallel()
 	w := linktest.New(t)
 	acme, shop := withOrders(w.Ledger("acme")), w.Ledger("shop")
 	repotest.Apply(t, acme, `{"op":"put","table":"orders","key":[1],"fields":{"state":"`+strings.Repeat("long ", 100_000)+`"}}`)
@@ -69,6 +71,7 @@ func TestALongValueIsLeftOutAndNamed(t *testing.T) {
 }
 
 func TestOnlyAnAdministratorAddsLinksAndNotTooMany(t *testing.T) {
+	t.Parallel()
 	w := linktest.New(t)
 	acme, shop := w.Ledger("acme"), w.Ledger("shop")
 	l := *shop.Link(withOrders(acme))

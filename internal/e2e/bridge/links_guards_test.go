@@ -39,6 +39,7 @@ func refuses(t *testing.T, err error, words string) {
 }
 
 func TestAChangeOfDelegatesThatIsPassedOverLeavesNoTrace(t *testing.T) {
+	t.Parallel()
 	w := linktest.New(t)
 	acme, shop := withOrders(w.Network("acme", 4)), w.Ledger("shop")
 	shop.Link(acme)
@@ -56,6 +57,7 @@ func TestAChangeOfDelegatesThatIsPassedOverLeavesNoTrace(t *testing.T) {
 }
 
 func TestTheNameOfTheBranchVouchesForNothing(t *testing.T) {
+	t.Parallel()
 	w := linktest.New(t)
 	acme, shop := withOrders(w.Network("acme", 4)), w.Ledger("shop")
 	shop.Link(acme)
@@ -79,6 +81,7 @@ func TestTheNameOfTheBranchVouchesForNothing(t *testing.T) {
 }
 
 func TestALinkFollowsItsOwnerIntoANetwork(t *testing.T) {
+	t.Parallel()
 	w := linktest.New(t)
 	acme, shop := withOrders(w.Ledger("acme")), w.Ledger("shop")
 	shop.Link(acme)
@@ -90,6 +93,7 @@ func TestALinkFollowsItsOwnerIntoANetwork(t *testing.T) {
 }
 
 func TestAProofIsAboutEachRowOnceAndNotTooManyCells(t *testing.T) {
+	t.Parallel()
 	w := linktest.New(t)
 	acme, shop := withOrders(w.Ledger("acme")), w.Ledger("shop")
 	columns := "id INTEGER PRIMARY KEY"
@@ -120,6 +124,7 @@ func TestAProofIsAboutEachRowOnceAndNotTooManyCells(t *testing.T) {
 }
 
 func TestAKeeperIsClosedAndTakesNoNameThatWasUsed(t *testing.T) {
+	t.Parallel()
 	const keeps = `CREATE FUNCTION keep(name TEXT, kind TEXT, address TEXT, lineage TEXT, branch TEXT, trust TEXT) AS
 		CALL "aergo.links".add(name, kind, address, lineage, branch, trust, 0, 0, 0);
 	END;`
@@ -142,6 +147,7 @@ func TestAKeeperIsClosedAndTakesNoNameThatWasUsed(t *testing.T) {
 }
 
 func TestNoTableOfAnEarlierEditionPassesForBuiltIn(t *testing.T) {
+	t.Parallel()
 	opts := repotest.Options(t)
 	opts.Edition = new(uint64(link.Edition - 1))
 	r := repotest.Init(t, faultfs.New(), opts)
@@ -162,6 +168,7 @@ func TestNoTableOfAnEarlierEditionPassesForBuiltIn(t *testing.T) {
 }
 
 func TestSQLSaysWhoChangesAQuotedTable(t *testing.T) {
+	t.Parallel()
 	w := linktest.New(t)
 	acme, shop := withOrders(w.Ledger("acme")), w.Ledger("shop")
 	shop.Link(acme)
@@ -175,6 +182,7 @@ func TestSQLSaysWhoChangesAQuotedTable(t *testing.T) {
 }
 
 func TestATableMadeByHandDoesNotPassForQuoted(t *testing.T) {
+	t.Parallel()
 	w := linktest.New(t)
 	acme, shop := withOrders(w.Ledger("acme")), w.Ledger("shop")
 	shop.Set("shop", deliver)

@@ -42,6 +42,7 @@ func withOrders(acme *linktest.Ledger) *linktest.Ledger {
 }
 
 func TestQuotesFollowTheirSource(t *testing.T) {
+	t.Parallel()
 	everyKind(t, func(t *testing.T, _ *linktest.World, acme, shop *linktest.Ledger) {
 		shop.Link(acme)
 		shop.Quote("acme", "orders", "1", "2", "3")
@@ -86,6 +87,7 @@ func takeBack(t *testing.T, l *linktest.Ledger, rev string) {
 }
 
 func TestCallsReadOnlyWhatTheyCanRelyOn(t *testing.T) {
+	t.Parallel()
 	w := linktest.New(t)
 	acme, shop := withOrders(w.Ledger("acme")), w.Ledger("shop")
 	shop.Link(acme, link.Policy{MaxAgeMillis: 600_000})
@@ -117,6 +119,7 @@ func TestCallsReadOnlyWhatTheyCanRelyOn(t *testing.T) {
 }
 
 func TestBranchesThatBothQuoteMergeToTheLaterHeight(t *testing.T) {
+	t.Parallel()
 	everyKind(t, func(t *testing.T, _ *linktest.World, acme, shop *linktest.Ledger) {
 		shop.Link(acme)
 		for _, name := range []ref.Name{"side", "late"} {
@@ -142,6 +145,7 @@ func TestBranchesThatBothQuoteMergeToTheLaterHeight(t *testing.T) {
 }
 
 func TestAContradictionFreezesUntilItIsResumed(t *testing.T) {
+	t.Parallel()
 	everyKind(t, func(t *testing.T, _ *linktest.World, acme, shop *linktest.Ledger) {
 		shop.Link(acme)
 		shop.Quote("acme", "orders", "1")
@@ -185,6 +189,7 @@ func TestAContradictionFreezesUntilItIsResumed(t *testing.T) {
 
 // TestNoOrphanIsFollowed has an owner take back blocks at random, but never more than the link waits for.
 func TestNoOrphanIsFollowed(t *testing.T) {
+	t.Parallel()
 	const depth = 2
 	w, dice := linktest.New(t), random.New(t)
 	acme, shop := withOrders(w.Ledger("acme")), w.Ledger("shop")
@@ -219,6 +224,7 @@ func TestNoOrphanIsFollowed(t *testing.T) {
 }
 
 func TestALinkWaitsForItsDelay(t *testing.T) {
+	t.Parallel()
 	everyKind(t, func(t *testing.T, w *linktest.World, acme, shop *linktest.Ledger) {
 		eager := *shop.Link(acme, link.Policy{DelayMillis: 600_000})
 		eager.DelayMillis = 0
@@ -238,6 +244,7 @@ func TestALinkWaitsForItsDelay(t *testing.T) {
 }
 
 func TestNoChangedProofIsTaken(t *testing.T) {
+	t.Parallel()
 	everyKind(t, func(t *testing.T, _ *linktest.World, acme, shop *linktest.Ledger) {
 		shop.Link(acme)
 		acme.SQL("UPDATE orders SET state = 'paid'")
@@ -269,6 +276,7 @@ func TestNoChangedProofIsTaken(t *testing.T) {
 }
 
 func TestLedgersThatLinkEachOtherComeToRest(t *testing.T) {
+	t.Parallel()
 	w := linktest.New(t)
 	acme, shop := withOrders(w.Ledger("acme")), w.Ledger("shop")
 	shop.Link(acme)
@@ -284,6 +292,7 @@ func TestLedgersThatLinkEachOtherComeToRest(t *testing.T) {
 }
 
 func TestAContractActsOnTwoLedgers(t *testing.T) {
+	t.Parallel()
 	w := linktest.New(t)
 	acme, bank, hub := withOrders(w.Network("acme", 4)), w.Ledger("bank"), w.Ledger("hub")
 	bank.SQL("CREATE TABLE payments (id INTEGER PRIMARY KEY, paid BOOLEAN)", "INSERT INTO payments VALUES (1, true), (2, true)")

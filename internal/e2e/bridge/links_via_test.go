@@ -68,6 +68,7 @@ func (f family) refuses(t *testing.T, p *via.Proof, words string) {
 }
 
 func TestAnUncleQuotesAGrandchildThroughTheMainLedger(t *testing.T) {
+	t.Parallel()
 	everyKind(t, func(t *testing.T, w *linktest.World, main, _ *linktest.Ledger) {
 		f := newFamily(t, w, main)
 		f.leaf.SQL("UPDATE orders SET state = 'unseen'")
@@ -85,6 +86,7 @@ func TestAnUncleQuotesAGrandchildThroughTheMainLedger(t *testing.T) {
 }
 
 func TestNoHopOfAProofCanBeExchanged(t *testing.T) {
+	t.Parallel()
 	w := linktest.New(t)
 	f := newFamily(t, w, w.Ledger("main"))
 	old := f.proof(t)
@@ -118,6 +120,7 @@ func TestNoHopOfAProofCanBeExchanged(t *testing.T) {
 }
 
 func TestALedgerThatIsDroppedIsProvenUpToThen(t *testing.T) {
+	t.Parallel()
 	w := linktest.New(t)
 	f := newFamily(t, w, w.Ledger("main"))
 	f.pay(t, "paid")
@@ -138,6 +141,7 @@ func TestALedgerThatIsDroppedIsProvenUpToThen(t *testing.T) {
 }
 
 func TestWhatWasVouchedForBeforeAResumeStaysOut(t *testing.T) {
+	t.Parallel()
 	w := linktest.New(t)
 	f := newFamily(t, w, w.Ledger("main"))
 	old := f.proof(t)
@@ -151,6 +155,7 @@ func TestWhatWasVouchedForBeforeAResumeStaysOut(t *testing.T) {
 }
 
 func TestEitherParentVouches(t *testing.T) {
+	t.Parallel()
 	w := linktest.New(t)
 	leaf, east, west, reader := withOrders(w.Ledger("leaf")), w.Ledger("east"), w.Network("west", 4), w.Ledger("reader")
 	for _, parent := range []*linktest.Ledger{east, west} {
@@ -175,6 +180,7 @@ func TestEitherParentVouches(t *testing.T) {
 }
 
 func TestARouteHasFourLinksAtMost(t *testing.T) {
+	t.Parallel()
 	w := linktest.New(t)
 	next := withOrders(w.Ledger("e"))
 	for _, name := range []string{"d", "c", "b", "a", "reader"} {

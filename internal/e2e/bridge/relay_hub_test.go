@@ -32,6 +32,7 @@ func twoHubs(t *testing.T) (w *linktest.World, all []*ledger) {
 func balances(l *ledger) string { return l.Cells("coin_balances", "holder", "balance") }
 
 func TestThroughTwoHubs(t *testing.T) {
+	t.Parallel()
 	w, all := twoHubs(t)
 	shop, east, west, acme := all[0], all[1], all[2], all[3]
 	bank := ledgerChain(w, "bank")[0]
@@ -68,6 +69,7 @@ func TestThroughTwoHubs(t *testing.T) {
 // TestValueComesBackFromEveryHop has each hub refuse, by a vote and by having none in time, and then the
 // target.
 func TestValueComesBackFromEveryHop(t *testing.T) {
+	t.Parallel()
 	_, all := twoHubs(t)
 	shop := all[0]
 	for _, hub := range all[1:3] {
@@ -114,6 +116,7 @@ func TestValueComesBackFromEveryHop(t *testing.T) {
 
 // TestStatesAtAHub tries every event in every state. Of the keepers kim has more than two thirds.
 func TestStatesAtAHub(t *testing.T) {
+	t.Parallel()
 	s := &simulation{world: found(t), t: t}
 	a, hub := s.chain("a"), s.chain("h")
 	s.submit = func(at *simChain, calls []*table.Call) error {

@@ -25,6 +25,7 @@ func sendTwice(t *testing.T) (shop, acme *ledger, kept uint64) {
 }
 
 func TestRepeatNeitherRunsNorTimesOut(t *testing.T) {
+	t.Parallel()
 	shop, acme, kept := sendTwice(t)
 	_, err := acme.Client.Resume(t.Context(), acme.Linked("shop"), kept, link.Trust{})
 	must.Do(t, err)
@@ -38,6 +39,7 @@ func TestRepeatNeitherRunsNorTimesOut(t *testing.T) {
 }
 
 func TestNoTimeoutWhileTheTargetFollowsADroppedBlock(t *testing.T) {
+	t.Parallel()
 	shop, acme, _ := sendTwice(t)
 	pass(shop, 6*time.Minute)
 	rest(acme, 1)
@@ -46,6 +48,7 @@ func TestNoTimeoutWhileTheTargetFollowsADroppedBlock(t *testing.T) {
 }
 
 func TestResumeListsAnswersThatTheTargetHasDropped(t *testing.T) {
+	t.Parallel()
 	_, shop, acme := pair(t)
 	do(t, shop, "post.queue acme 4 5")
 	carry(t, shop, acme)

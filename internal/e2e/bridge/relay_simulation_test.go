@@ -115,6 +115,7 @@ var errCrash = errors.New("the relay has died")
 // links freeze. At every step no token has doubled or vanished. In the end every message has had one outcome,
 // which is the true one.
 func TestRelaySimulation(t *testing.T) {
+	t.Parallel()
 	w, seen := found(t), map[string]int{}
 	var first []*mockBlock
 	for _, c := range w.chains {

@@ -151,6 +151,7 @@ func submit(t *testing.T, at *ledger, call links.Call) error {
 }
 
 func TestOutcomesComeBack(t *testing.T) {
+	t.Parallel()
 	w := linktest.New(t)
 	shop, acme := w.Network("shop", 4), w.Ledger("acme")
 	shop.Set("post", post)
@@ -174,6 +175,7 @@ func TestOutcomesComeBack(t *testing.T) {
 }
 
 func TestTheLastBlockOfAMessage(t *testing.T) {
+	t.Parallel()
 	for blocks, outcome := range map[int]string{2: "1 answered: 2", 3: "1 failed: the deadline has passed"} {
 		_, shop, acme := pair(t)
 		_, err := shop.Follow("acme")
@@ -194,6 +196,7 @@ func TestTheLastBlockOfAMessage(t *testing.T) {
 }
 
 func TestATargetThatRestsAndHasNoLink(t *testing.T) {
+	t.Parallel()
 	w := linktest.New(t)
 	shop, acme := ledgerChain(w, "shop")[0], ledgerChain(w, "acme")[0]
 	shop.Link(acme)
@@ -209,6 +212,7 @@ func TestATargetThatRestsAndHasNoLink(t *testing.T) {
 }
 
 func TestARelayCannotChooseTheOutcome(t *testing.T) {
+	t.Parallel()
 	w, shop, acme := pair(t)
 	other := ledgerChain(w, "other")[0]
 	connect(shop, other)
@@ -240,6 +244,7 @@ func TestARelayCannotChooseTheOutcome(t *testing.T) {
 }
 
 func TestAKeeperCannotOccupyTheChannelOfALedger(t *testing.T) {
+	t.Parallel()
 	w := linktest.New(t)
 	shop, acme, other := ledgerChain(w, "shop")[0], ledgerChain(w, "acme")[0], ledgerChain(w, "other")[0]
 	shop.Set("keeper", `CREATE TABLE kept (id INTEGER PRIMARY KEY) CLOSED;
@@ -268,6 +273,7 @@ func TestAKeeperCannotOccupyTheChannelOfALedger(t *testing.T) {
 }
 
 func TestAnOutboxByHandSendsNothing(t *testing.T) {
+	t.Parallel()
 	w := linktest.New(t)
 	shop, acme := w.Ledger("shop"), ledgerChain(w, "acme")[0]
 	shop.SQL(`CREATE TABLE "aergo.outbox" (link TEXT, number INTEGER, target TEXT, sender TEXT, PRIMARY KEY (link, number))`)
@@ -280,6 +286,7 @@ func TestAnOutboxByHandSendsNothing(t *testing.T) {
 }
 
 func TestAHandlerThatRefusesIsTriedAgain(t *testing.T) {
+	t.Parallel()
 	_, shop, acme := pair(t)
 	do(t, shop, "post.ask acme 1 100")
 	shop.SQL("INSERT INTO broken VALUES (1)")
@@ -292,6 +299,7 @@ func TestAHandlerThatRefusesIsTriedAgain(t *testing.T) {
 }
 
 func TestFrozenAndRemovedLinks(t *testing.T) {
+	t.Parallel()
 	w, shop, acme := pair(t)
 	do(t, shop, "post.ask acme 1 100")
 	do(t, shop, "post.ask acme 2 100")
@@ -318,6 +326,7 @@ func TestFrozenAndRemovedLinks(t *testing.T) {
 }
 
 func TestMessagesInOrder(t *testing.T) {
+	t.Parallel()
 	_, shop, acme := pair(t)
 	do(t, shop, "post.queue acme 1 1000")
 	do(t, shop, "post.queue acme 2 10")
@@ -337,6 +346,7 @@ func TestMessagesInOrder(t *testing.T) {
 // TestRelayBetweenBranches sends on two branches, and delivers on one whose merge comes too late.
 // Each branch has merged the other before, so that git would only move it forward.
 func TestRelayBetweenBranches(t *testing.T) {
+	t.Parallel()
 	_, shop, acme := pair(t)
 	mergeBothWays := func(l *ledger) {
 		for _, into := range [][2]ref.Name{{"side", "master"}, {"master", "side"}} {
@@ -369,6 +379,7 @@ func TestRelayBetweenBranches(t *testing.T) {
 
 // TestAPushOfAClone has a clone run a message again under another number, and push what it has then.
 func TestAPushOfAClone(t *testing.T) {
+	t.Parallel()
 	w, shop, acme := pair(t)
 	mine := w.Serve("mine", "ada", w.Clone("shop", "mine", "ada"))
 	do(t, mine, "post.ask acme 1 100")
@@ -388,6 +399,7 @@ func TestAPushOfAClone(t *testing.T) {
 
 // TestWhatIsNotFinalStaysHome takes a block back before it is as deep as the link wants.
 func TestWhatIsNotFinalStaysHome(t *testing.T) {
+	t.Parallel()
 	w := linktest.New(t)
 	shop, acme := ledgerChain(w, "shop")[0], ledgerChain(w, "acme")[0]
 	shop.Link(acme)
@@ -403,6 +415,7 @@ func TestWhatIsNotFinalStaysHome(t *testing.T) {
 }
 
 func TestRelayBounds(t *testing.T) {
+	t.Parallel()
 	_, shop, acme := pair(t)
 	shop.Set("big", `CREATE PRIVATE FUNCTION text(doublings INTEGER) AS
 			LET s = 'x'; FOR i IN 1..doublings LOOP LET s = s || s; END LOOP; RETURN s; END;

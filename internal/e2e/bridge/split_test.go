@@ -26,6 +26,7 @@ import (
 )
 
 func TestRowsLeaveInOneBlockAndStayAway(t *testing.T) {
+	t.Parallel()
 	m, shop := machineWithOrders(t)
 	before := m.rows("orders", "shop")
 	result := m.split("shop", "orders", "region", "eu=eu,ch", "us=us")
@@ -55,6 +56,7 @@ func TestRowsLeaveInOneBlockAndStayAway(t *testing.T) {
 }
 
 func TestABranchFromBeforeBringsNoRowBack(t *testing.T) {
+	t.Parallel()
 	m, shop := machineWithOrders(t)
 	repotest.CheckoutNew(t, shop, "early")
 	shop.SQL("UPDATE orders SET total = 1 WHERE id IN (1, 4)", "INSERT INTO orders (id, region) VALUES (8, 'eu'), (9, 'asia')")
@@ -80,6 +82,7 @@ func TestABranchFromBeforeBringsNoRowBack(t *testing.T) {
 
 // TestRangesHaveTheRowsThatAModelGivesThem splits a part again, so that there is a grandchild.
 func TestRangesHaveTheRowsThatAModelGivesThem(t *testing.T) {
+	t.Parallel()
 	random.Each(t, 3, func(t *testing.T, seed uint64) {
 		m, rng := newMachine(t), rand.New(rand.NewPCG(seed, 0))
 		cut := 100 + int(seed%7)*50
@@ -103,6 +106,7 @@ func TestRangesHaveTheRowsThatAModelGivesThem(t *testing.T) {
 }
 
 func TestValuesArriveAsTheyAre(t *testing.T) {
+	t.Parallel()
 	m := newMachine(t)
 	old := m.at("old")
 	_, err := old.Import(t.Context(), strings.NewReader("id,n,price,day,gone\nit's,1,1.50,2026-01-01,x\nb,2,2.25,2026-01-02,y\n"),
@@ -138,6 +142,7 @@ func TestValuesArriveAsTheyAre(t *testing.T) {
 }
 
 func TestContractsComeAlongOrSayWhyNot(t *testing.T) {
+	t.Parallel()
 	m := newMachine(t)
 	town := m.at("town")
 	m.Change(town, repotest.Added("bob"), repotest.Granted("bob", "*", directory.Write))
@@ -172,6 +177,7 @@ func TestContractsComeAlongOrSayWhyNot(t *testing.T) {
 }
 
 func TestAnAdministratorSplitsAndTheOwnerComesAlong(t *testing.T) {
+	t.Parallel()
 	m, shop := machineWithOrders(t)
 	m.Change(shop, repotest.Added("bob"), repotest.Granted("bob", "*", directory.Admin))
 	bob, err := shop.As(t.Context(), m.Options("bob"))
@@ -185,6 +191,7 @@ func TestAnAdministratorSplitsAndTheOwnerComesAlong(t *testing.T) {
 }
 
 func TestWhatCannotBeSplitChangesNothing(t *testing.T) {
+	t.Parallel()
 	m, shop := machineWithOrders(t)
 	m.at("busy").SQL("CREATE TABLE other (id TEXT PRIMARY KEY)")
 	head := repotest.Head(t, shop)
@@ -221,6 +228,7 @@ func TestWhatCannotBeSplitChangesNothing(t *testing.T) {
 
 // TestVerifiersHoldBothSidesToTheRows makes the calls by hand.
 func TestVerifiersHoldBothSidesToTheRows(t *testing.T) {
+	t.Parallel()
 	m, shop := machineWithOrders(t)
 	m.Change(shop, repotest.Added("bob"), repotest.Granted("bob", "*", directory.Write))
 	eu, thief := m.at("eu"), m.at("thief")

@@ -8,6 +8,8 @@ import (
 
 func TestMain(m *testing.M) {
 	tier.NotShort(
+		TestForgedBodies,
+		TestForgedHeaders,
 		TestForgedRights,
 		TestForgeriesInACopiedClone,
 		TestReplays,

@@ -5,6 +5,7 @@ import (
 
 	"aergo/consensus"
 	"aergo/consensus/dpos"
+	"aergo/internal/test/tier"
 	"aergo/repo/object"
 )
 
@@ -82,7 +83,7 @@ func (c *cluster) lastWork(w *world, head object.Hash) uint64 {
 // TestWaiting stops so many delegates that the others can make nothing final. They try for
 // a while, and then seldom; and when all are back the last work becomes final without more.
 func TestWaiting(t *testing.T) {
-	for _, n := range []int{2, 4, 7} {
+	for _, n := range []int{4, 2, 7}[:tier.Rounds(t, 3)] {
 		round := uint64(n + 1)
 		c, w := quiet(n, 1000*round)
 		w.runTo(10 * round)

@@ -7,6 +7,9 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	tier.NotShort(TestWithoutFaults, TestSizes)
+	tier.NotShort(
+		TestSizes,
+		TestWithoutFaults,
+	)
 	m.Run()
 }

@@ -1,0 +1,12 @@
+package goapi_test
+
+import (
+	"testing"
+
+	"aergo/internal/test/tier"
+)
+
+func TestMain(m *testing.M) {
+	tier.NotShort(TestAPIIsCompatibleWithEveryRelease)
+	m.Run()
+}
