@@ -1,0 +1,146 @@
+package value
+
+import (
+	"maps"
+	"slices"
+)
+
+// MergeListsWithMoves is like MergeLists, but recognizes an element that a side has moved. It also returns
+// false if the sides have put the elements that they both keep into different new orders.
+//
+// MergeLists takes a move for a removal and an insertion. So if one side sorts [zoe, ann, bob] and the other
+// removes zoe, her insertion at the end survives; and if both sides move her, she is there twice. Here each
+// occurrence of an element has an identity, and membership is merged apart from order: an occurrence is in
+// the result once, unless a side has removed it. The order is that of the side which has changed the order,
+// and the other side's insertions stay in front of the elements that they precede there.
+func MergeListsWithMoves(base, ours, theirs []byte) (merged []byte, ok bool) {
+	if KindOf(base) != KindList || KindOf(ours) != KindList || KindOf(theirs) != KindList {
+		return nil, false
+	}
+	old := slices.Collect(Elements(base))
+	o, alignedOurs := alignList(old, slices.Collect(Elements(ours)))
+	t, alignedTheirs := alignList(old, slices.Collect(Elements(theirs)))
+	if !alignedOurs || !alignedTheirs || o.replacesOtherwise(t) {
+		return nil, false
+	}
+
+	ourOrder, theirOrder := o.orderOfKept(t), t.orderOfKept(o)
+	switch {
+	case slices.IsSorted(ourOrder) && !o.hasMoves && t.hasMoves: // also if only removed elements have moved
+		return t.weave(o), true
+	case slices.IsSorted(theirOrder) || slices.Equal(ourOrder, theirOrder):
+		return o.weave(t), true
+	case slices.IsSorted(ourOrder):
+		return t.weave(o), true
+	}
+	return nil, false
+}
+
+// occurrence identifies an element of a list among equal ones.
+type occurrence struct {
+	element string
+	isNew   bool
+	// number is the position in the base. For a new element it counts the equal new elements before it, so
+	// that an element that both sides insert is one occurrence.
+	number int
+}
+
+// alignedList is one side's version of a list, in terms of the base.
+type alignedList struct {
+	// sequence is the list, and also has the removed occurrences at their old places.
+	sequence []occurrence
+	removed  []bool              // by position in the base
+	inserted [][]occurrence      // the new occurrences in front of each position in the base, and at its end
+	added    map[occurrence]bool // all new occurrences
+	hasMoves bool
+}
+
+// alignList matches the elements of list with those of base. It reports false if they are too long.
+func alignList(base, list [][]byte) (*alignedList, bool) {
+	change, ok := diffLists(base, list)
+	if !ok {
+		return nil, false
+	}
+	vacated := map[string][]int{} // by element, the positions that it has left
+	for i, element := range base {
+		if change.removed[i] {
+			vacated[string(element)] = append(vacated[string(element)], i)
+		}
+	}
+
+	l := &alignedList{removed: slices.Clone(change.removed), inserted: make([][]occurrence, len(base)+1), added: map[occurrence]bool{}}
+	arrived := make([][]occurrence, len(base)+1)
+	counts := map[string]int{}
+	for i, elements := range change.inserted {
+		for _, element := range elements {
+			x := occurrence{element: string(element)}
+			if from := vacated[x.element]; len(from) > 0 {
+				x.number, vacated[x.element] = from[0], from[1:]
+				l.removed[x.number] = false
+				l.hasMoves = true
+			} else {
+				x.isNew, x.number = true, counts[x.element]
+				counts[x.element]++
+				l.inserted[i] = append(l.inserted[i], x)
+				l.added[x] = true
+			}
+			arrived[i] = append(arrived[i], x)
+		}
+	}
+
+	for i := range arrived {
+		l.sequence = append(l.sequence, arrived[i]...)
+		if i < len(base) && change.removed[i] == l.removed[i] { // it has not moved
+			l.sequence = append(l.sequence, occurrence{element: string(base[i]), number: i})
+		}
+	}
+	return l, true
+}
+
+// replacesOtherwise reports whether both sides have removed an element, and put different things in its
+// place. After a move that place is unknown, so any new element may be the replacement.
+func (l *alignedList) replacesOtherwise(other *alignedList) bool {
+	isSame := func(a, b occurrence) bool { return a.element == b.element }
+	for i := range l.removed {
+		switch {
+		case !l.removed[i] || !other.removed[i]:
+		case l.hasMoves || other.hasMoves:
+			return !maps.Equal(l.added, other.added)
+		case !slices.EqualFunc(l.inserted[i], other.inserted[i], isSame):
+			return true
+		}
+	}
+	return false
+}
+
+// orderOfKept returns the base positions of the occurrences that both sides keep, in the order of l.
+func (l *alignedList) orderOfKept(other *alignedList) (positions []int) {
+	for _, x := range l.sequence {
+		if !x.isNew && !l.removed[x.number] && !other.removed[x.number] {
+			positions = append(positions, x.number)
+		}
+	}
+	return positions
+}
+
+// weave returns the encoded list that has the order of l, and the insertions and removals of both sides.
+func (l *alignedList) weave(other *alignedList) []byte {
+	inFront := map[occurrence][][]byte{}
+	var run [][]byte
+	for _, x := range other.sequence {
+		if x.isNew && !l.added[x] {
+			run = append(run, []byte(x.element))
+		} else if run != nil {
+			inFront[x], run = run, nil
+		}
+	}
+
+	var out [][]byte
+	for _, x := range l.sequence {
+		out = append(out, inFront[x]...)
+		if x.isNew || !l.removed[x.number] && !other.removed[x.number] {
+			out = append(out, []byte(x.element))
+		}
+	}
+	return AppendList(nil, append(out, run...)...)
+}
