@@ -1,6 +1,7 @@
 package branch
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -10,7 +11,9 @@ import (
 	"aergo/internal/problem"
 	"aergo/repo/editions"
 	"aergo/repo/object"
+	"aergo/repo/ref"
 	"aergo/repo/state"
+	"aergo/repo/state/key"
 	"aergo/repo/store"
 	"aergo/table/execution"
 )
@@ -52,16 +55,48 @@ func (l *Ledger) MergeLogic(ctx context.Context, at Block, branch object.Hash) (
 	return &m, nil
 }
 
+// MergeLogicOf is like MergeLogic, but also finds the logic of a branch that is the copy of one in another
+// repository. A branch that was split off from a local one is no copy, whatever its name.
+func (l *Ledger) MergeLogicOf(ctx context.Context, at Block, b ref.Branch) (*MergeLogic, error) {
+	own, err := l.MergeLogic(ctx, at, b.ID)
+	if err != nil || own != nil || b.Parent != "" {
+		return own, err
+	}
+	named, err := l.MergeLogic(ctx, at, founding.NameID(string(b.Name)))
+	if err != nil || named == nil {
+		return nil, err
+	}
+	validated, err := l.findMergeLogic(ctx, at, named.Hash())
+	if err != nil {
+		return nil, err
+	}
+	named.Language = validated.Language // validators know the logic only by its source
+	return named, nil
+}
+
+// findMergeLogic returns the first merge logic in a block's state that has the given hash, or nil.
+func (l *Ledger) findMergeLogic(ctx context.Context, at Block, hash object.Hash) (found *MergeLogic, err error) {
+	prefix := []byte(founding.Prefix)
+	err = l.State(at).Range(ctx, prefix, key.PrefixEnd(prefix), func(_, row []byte) error {
+		m, err := founding.DecodeRow(bytes.Clone(row))
+		if err == nil && found == nil && m.Hash() == hash {
+			found = &m
+		}
+		return err
+	})
+	return found, err
+}
+
 // KeepsMergeLogic reports whether a branch still has its merge logic, if any, after moving from one block to
 // another. The logic is stored in the state and merges do not carry it over, so a fast-forward to a branch
 // that has merged this branch would lose it.
-func (l *Ledger) KeepsMergeLogic(ctx context.Context, branch object.Hash, from, to Block) (bool, error) {
-	_, had, err := l.State(from).Get(ctx, founding.Key(branch))
-	if err != nil || !had {
+func (l *Ledger) KeepsMergeLogic(ctx context.Context, b ref.Branch, from, to Block) (bool, error) {
+	had, err := l.MergeLogicOf(ctx, from, b)
+	if err != nil || had == nil {
 		return true, err
 	}
-	_, has, err := l.State(to).Get(ctx, founding.Key(branch))
-	return has, err
+	has, err := l.MergeLogicOf(ctx, to, b)
+	return has != nil && has.Hash() == had.Hash(), err
 }
 
 func (l *Ledger) compile(m *MergeLogic) (Logic, error) {
@@ -104,7 +139,12 @@ func (l *Ledger) FoundBranch(
 
 // storeMergeLogic writes the merge logic into the state, which is the only change of a founding block.
 func (x *Executor) storeMergeLogic(ctx context.Context, branch object.Hash, f *FoundingRecord) (err error) {
-	x.tree, err = x.tree.Update(ctx, x.writer, []state.Edit{{Key: founding.Key(branch), Value: f.Logic.Row()}}, 1)
+	edits := []state.Edit{{Key: founding.Key(branch), Value: f.Logic.Row()}}
+	if editions.Of(x.edition).LogicByName {
+		edits = append(edits, state.Edit{Key: founding.Key(founding.NameID(f.Name)), Value: f.Logic.Row()})
+		slices.SortFunc(edits, func(a, b state.Edit) int { return bytes.Compare(a.Key, b.Key) })
+	}
+	x.tree, err = x.tree.Update(ctx, x.writer, edits, 1)
 	return err
 }
 

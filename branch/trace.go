@@ -18,6 +18,7 @@ type TxTrace struct {
 	Before  [][]byte              // row before each effect; nil if absent
 	After   [][]byte              // row after each effect; nil if absent
 	Output  *execution.CallOutput // result and events of a call, or nil
+	Revert  *object.Revert        // its mark as a revert, or nil
 }
 
 // Trace executes the transactions of b again, serially, and calls fn for each that has effects, events or a
@@ -58,6 +59,17 @@ func (l *Ledger) Trace(ctx context.Context, b Block, fn func(TxTrace) error) err
 	return nil
 }
 
+// TraceBatch is like Trace for the transactions of a batch as their author saw them run: on the block that
+// the batch is marked with.
+func (l *Ledger) TraceBatch(ctx context.Context, batch Batch, fn func(TxTrace) error) error {
+	mark, err := l.Block(ctx, batch.Mark.Block)
+	if err != nil {
+		return err
+	}
+	overlay := NewOverlay(ctx, l.Runtime, l.State(mark)).WithBlock(After(mark, batch.TimeMillis)).WithAuthor(batch.Author.Key, l.Directory)
+	return l.traceSpan(ctx, overlay, &Span{Batch: batch, Count: batch.Count}, fn)
+}
+
 func (l *Ledger) traceSpan(ctx context.Context, overlay *Overlay, span *Span, fn func(TxTrace) error) error {
 	trace := func(index uint64, tx *object.Transaction, dict any) error {
 		out := &execution.Outcome{}
@@ -68,6 +80,9 @@ func (l *Ledger) traceSpan(ctx context.Context, overlay *Overlay, span *Span, fn
 			return nil
 		}
 		t := TxTrace{Batch: span.Batch, Index: index, Effects: out.Effects, Output: out.Told()}
+		if mark, ok := tx.Revert(); ok {
+			t.Revert = &mark
+		}
 		for i := range out.Effects {
 			before := overlay.rows[string(out.Effects[i].Key)]
 			t.Before = append(t.Before, rowOrNil(before.Data, before.Exists))

@@ -282,6 +282,9 @@ func (l *Ledger) prepareResolver(ctx context.Context, p *preparedBlock, base sta
 	}
 
 	logic, err := l.MergeLogic(ctx, *p.parent, p.Branch)
+	if err == nil && logic == nil && editions.Of(p.edition).LogicByName { // a header does not say its branch's name
+		logic, err = l.findMergeLogic(ctx, *p.parent, p.Resolver)
+	}
 	switch {
 	case err != nil:
 		return nil, err

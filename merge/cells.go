@@ -7,16 +7,17 @@ import (
 	"aergo/merge/cellwise"
 	"aergo/repo/editions"
 	"aergo/repo/object"
+	"aergo/repo/ref"
 )
 
 // MayForward reports whether the branch can be fast-forwarded from the target to the source, so that no block
 // is needed. It cannot if it would lose its merge logic, gain a damaged schema, or show other values than a
 // merge would.
-func (p *Plan) MayForward(ctx context.Context, l *branch.Ledger, branchID object.Hash) (bool, error) {
+func (p *Plan) MayForward(ctx context.Context, l *branch.Ledger, b ref.Branch) (bool, error) {
 	if !p.FastForward {
 		return false, nil
 	}
-	keeps, err := l.KeepsMergeLogic(ctx, branchID, p.Target, p.Source)
+	keeps, err := l.KeepsMergeLogic(ctx, b, p.Target, p.Source)
 	if err != nil || !keeps {
 		return false, err
 	}
@@ -27,6 +28,9 @@ func (p *Plan) MayForward(ctx context.Context, l *branch.Ledger, branchID object
 
 	if !editions.Of(l.Edition).CellMerge {
 		return true, nil
+	}
+	if keeps, err := cellwise.KeepsShownRivals(ctx, l, p.Target, p.Source); err != nil || !keeps {
+		return false, err
 	}
 	return cellwise.MayForward(ctx, l, p.Target, p.Source)
 }

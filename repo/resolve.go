@@ -11,6 +11,8 @@ type (
 	ResolveRequest = resolve.Request
 	// Decision describes the outcome of Decide.
 	Decision = resolve.Decision
+	// RowMove is a row that a decision has given a new key.
+	RowMove = resolve.RowMove
 	// OpenCell is a cell with the value that a branch shows.
 	OpenCell = exchange.OpenCell
 	// Claim is one of the competing values of a conflicting cell.

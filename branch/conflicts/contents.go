@@ -9,6 +9,7 @@ import (
 	"aergo/repo/object"
 	"aergo/repo/state"
 	"aergo/table/cellmerge"
+	"aergo/table/rowcodec"
 )
 
 // This file serves code that copies a state, collects garbage, or erases values.
@@ -57,6 +58,7 @@ func Replace(row string, was cellmerge.Row, hidden []byte, by func(field string,
 	is := cellmerge.Row{Fields: hidden, Open: maps.Clone(was.Open)}
 	for _, field := range slices.Sorted(maps.Keys(was.Open)) {
 		if field == cellmerge.Existence {
+			is.Open[field] = replaceInRivals(was.Open[field], by)
 			continue
 		}
 		cell, differs := slices.Clone(was.Open[field]), false
@@ -72,4 +74,20 @@ func Replace(row string, was cellmerge.Row, hidden []byte, by func(field string,
 	k := Set{rows: map[string]cellmerge.Row{row: was}, isComplete: true, stored: map[string][]state.Edit{}}
 	k.SetRow(row, is)
 	return k.Edits()
+}
+
+// replaceInRivals returns a copy of an Existence cell with the values of its whole rows replaced.
+func replaceInRivals(cell cellmerge.Cell, by func(field string, enc []byte) []byte) cellmerge.Cell {
+	cell = slices.Clone(cell)
+	for i, a := range cell {
+		if !cellmerge.IsRivalRow(a.Value) {
+			continue
+		}
+		row := object.AppendArray(nil, 2*rowcodec.Count(a.Value))
+		for _, f := range rowcodec.List(a.Value) {
+			row = append(object.AppendText(row, f.Name), by(f.Name, f.Enc)...)
+		}
+		cell[i].Value = row
+	}
+	return cell
 }

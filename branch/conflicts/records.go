@@ -35,6 +35,8 @@ const (
 	// Field names in the record of a value.
 	aboutField = "about"
 	valueField = "value"
+	// The record of a rival is the row itself, with this in place of aboutField. No row has such a field.
+	rivalField = ""
 )
 
 func prefixSpan(prefix string) state.Span {
@@ -64,6 +66,11 @@ type alternative struct {
 func (a *alternative) encode() []byte {
 	about := object.AppendText(object.AppendBytes(object.AppendArray(nil, 4), []byte(a.row)), a.field)
 	about = object.AppendUint(object.AppendHash(about, a.By.Batch), a.By.Index)
+	if a.field == cellmerge.Existence && cellmerge.IsRivalRow(a.Value) {
+		b := value.AppendBytes(object.AppendText(object.AppendArray(nil, 2+2*rowcodec.Count(a.Value)), rivalField), about)
+		return appendEntries(b, rowcodec.CursorOf(a.Value))
+	}
+
 	fields := 1
 	if a.Value != nil {
 		fields++
@@ -75,14 +82,27 @@ func (a *alternative) encode() []byte {
 	return b
 }
 
+// appendEntries appends the names and values of the fields that follow c.
+func appendEntries(b []byte, c rowcodec.Cursor) []byte {
+	for c.Next() {
+		b = append(b, c.Entry...)
+	}
+	return b
+}
+
 func decodeAlternative(record []byte) (a alternative, err error) {
-	enc, _ := rowcodec.Lookup(record, aboutField)
+	var enc []byte
+	if c := rowcodec.CursorOf(record); c.Next() && string(c.Name) == rivalField {
+		enc, a.Value = c.Value, appendEntries(object.AppendArray(nil, 2*rowcodec.Count(record)-2), c)
+	} else {
+		enc, _ = rowcodec.Lookup(record, aboutField)
+		a.Value, _ = rowcodec.Lookup(record, valueField)
+	}
 	about, _ := value.AsBytes(enc)
 	r := object.NewReader(about)
 	r.ArrayOf(4)
 	a.row, a.field = string(r.Bytes(object.MaxStateKeyBytes)), r.Text(object.MaxNameBytes)
 	a.By = cellmerge.Tx{Batch: r.Hash(), Index: r.UintMax(object.MaxBatchItems)}
-	a.Value, _ = rowcodec.Lookup(record, valueField)
 	if !bytes.Equal(a.encode(), record) { // otherwise a truncated value would read as absent
 		r.Fail("it is not encoded as records are")
 	}

@@ -12,6 +12,9 @@
 //	KindSystem, "merge", branch ID
 //
 // From edition 1 on, both arrays end with the number of the source's language, unless that is 0.
+//
+// A branch has another ID in each repository. So from edition 3 on, the block stores the same row a second
+// time, with the hash of the branch's name in place of its ID.
 package founding
 
 import (
@@ -37,11 +40,14 @@ type Logic struct {
 // Hash returns the hash by which headers refer to the logic.
 func (m Logic) Hash() object.Hash { return object.Sum(m.Source) }
 
+// Prefix begins the state key of all merge logic.
+const Prefix = string(byte(key.KindSystem)) + "merge"
+
 // Key returns the state key of a branch's merge logic.
-func Key(branch object.Hash) []byte {
-	k := append([]byte{byte(key.KindSystem)}, "merge"...)
-	return append(k, branch[:]...)
-}
+func Key(branch object.Hash) []byte { return append([]byte(Prefix), branch[:]...) }
+
+// NameID returns the hash that stands for the IDs of all branches with the given name.
+func NameID(name string) object.Hash { return object.Sum(object.AppendText(nil, name)) }
 
 // items is how many appendTo appends.
 func (m Logic) items() int {

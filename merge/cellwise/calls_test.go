@@ -49,6 +49,7 @@ func TestHistoriesBesideCalls(t *testing.T) {
 	for _, opts := range []historycheck.Options{{}, {Back: true}, {Groups: true}} {
 		for seed := first; seed < first+uint64(max(1, histories.For(t)/50)); seed++ {
 			var p *product
+			opts.NoRivals = true
 			_, err := historycheck.Play(func() historycheck.Subject {
 				p = newProduct(t).withCalls()
 				return p

@@ -81,10 +81,16 @@ func (h *history) loadBatchOps(id object.Hash) *batchOps {
 					return
 				}
 				t := txOps{Tx: id, position: place}
+				like := cellmerge.CellOp{Tx: id, Place: place, Whole: groupHash(id, batch, ops)}
+				if batch.ByMerge() && h.origins.choosing[place.Block] {
+					like.Chooses = true
+					like.ChosenSide = h.chosenSide(place.Block)
+				}
 				if ops != nil {
-					t.byRow = cellOpsOf(cellmerge.CellOp{
-						Tx: id, Place: place, Whole: groupHash(id, batch, ops), Chooses: batch.ByMerge() && h.origins.choosing[place.Block],
-					}, ops, isWanted)
+					t.byRow = cellOpsOf(like, ops, isWanted)
+				}
+				if mark, ok := tx.Revert(); ok {
+					h.marks[id] = mark
 				}
 				out.txs = append(out.txs, t)
 			})

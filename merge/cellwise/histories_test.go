@@ -9,6 +9,7 @@ import (
 
 	"aergo/branch"
 	"aergo/branch/conflicts"
+	"aergo/internal/test/faultfs"
 	"aergo/internal/test/historycheck"
 	"aergo/internal/test/must"
 	"aergo/internal/test/random"
@@ -16,6 +17,7 @@ import (
 	"aergo/internal/test/tier"
 	"aergo/merge/cellwise"
 	"aergo/repo"
+	"aergo/repo/editions"
 	"aergo/repo/object"
 	"aergo/repo/ref"
 	"aergo/repo/state/key"
@@ -31,22 +33,44 @@ var histories = tier.Flag("histories", 67, "how many random histories of each ki
 func TestHistories(t *testing.T) {
 	for name, opts := range map[string]historycheck.Options{"plain": {}, "back": {Back: true}, "groups": {Groups: true}} {
 		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			first := random.Seed(t)
-			for seed := first; seed < first+uint64(histories.For(t)); seed++ {
-				t.Run(fmt.Sprint(seed), func(t *testing.T) {
-					var p *product
-					_, err := historycheck.Play(func() historycheck.Subject {
-						p = newProduct(t)
-						return p
-					}, seed, opts)
-					must.Do(t, err)
-					_, err = p.r.Verify(t.Context(), repo.VerifyRequest{All: true})
-					must.Do(t, err)
+			eachSeed(t, histories.For(t), func(t *testing.T, seed uint64) {
+				opts, edition := opts, editions.Edition2+seed%2
+				opts.NoRivals = editions.Of(edition).RivalRows
+				play(t, edition, func(subject func() historycheck.Subject) (historycheck.Result, error) {
+					return historycheck.Play(subject, seed, opts)
 				})
-			}
+			})
 		})
 	}
+}
+
+// TestHistoriesOfRivals does the same for people who create different rows under one key.
+func TestHistoriesOfRivals(t *testing.T) {
+	eachSeed(t, histories.For(t), func(t *testing.T, seed uint64) {
+		play(t, editions.Latest, func(subject func() historycheck.Subject) (historycheck.Result, error) {
+			return historycheck.PlayRivals(subject, seed, historycheck.Options{Back: seed%3 == 1, Groups: seed%3 == 2})
+		})
+	})
+}
+
+func eachSeed(t *testing.T, count int, test func(t *testing.T, seed uint64)) {
+	t.Parallel()
+	first := random.Seed(t)
+	for seed := first; seed < first+uint64(count); seed++ {
+		t.Run(fmt.Sprint(seed), func(t *testing.T) { test(t, seed) })
+	}
+}
+
+// play runs a history in a repository of an edition, and then executes its blocks again.
+func play(t *testing.T, edition uint64, history func(func() historycheck.Subject) (historycheck.Result, error)) {
+	var p *product
+	_, err := history(func() historycheck.Subject {
+		p = newProductOf(t, edition)
+		return p
+	})
+	must.Do(t, err)
+	_, err = p.r.Verify(t.Context(), repo.VerifyRequest{All: true})
+	must.Do(t, err)
 }
 
 // product is a repository as a historycheck.Subject. Each view is a branch of its own.
@@ -65,9 +89,15 @@ var (
 	fieldNames = [historycheck.Fields]string{"v", "n", "w"}
 )
 
-func newProduct(t *testing.T) *product {
-	r := repotest.New(t)
-	return &product{t: t, r: r, ledger: repotest.Ledger(t, r, repotest.Chain(r).Objects), txs: map[cellmerge.Tx]int{}}
+func newProduct(t *testing.T) *product { return newProductOf(t, editions.Latest) }
+
+func newProductOf(t *testing.T, edition uint64) *product {
+	opts := repotest.Options(t)
+	opts.Edition = &edition
+	r := repotest.Init(t, faultfs.New(), opts)
+	l := repotest.Ledger(t, r, repotest.Chain(r).Objects)
+	l.Edition = edition
+	return &product{t: t, r: r, ledger: l, txs: map[cellmerge.Tx]int{}}
 }
 
 func (p *product) must(err error) {
@@ -112,7 +142,7 @@ func (p *product) Do(on *historycheck.View, tx int, acts []historycheck.Act) *hi
 		}
 		if !isWhole {
 			op += unset
-		} else if unset != "" {
+		} else if unset != "" || first.Kind == historycheck.Replace {
 			op = strings.Replace(op, "put", "replace", 1)
 		}
 		ops = append(ops, fmt.Sprintf(`{%s,"table":"t","key":%q}`, op, rowNames[first.Row]))
@@ -240,6 +270,13 @@ func (p *product) view(head object.Hash) *historycheck.View {
 	for i, name := range rowNames {
 		row, err := conflicts.Row(ctx, chain.State(b), p.key(name))
 		p.must(err)
+		if row.HasRivals() {
+			for _, a := range row.Open[cellmerge.Existence][1:] {
+				field := func(i int) int { return number(cellmerge.Row{Fields: a.Value}.Cell(fieldNames[i]).Shown()) }
+				v.Rivals = append(v.Rivals, [...]int{field(0), field(1), field(2)})
+			}
+			delete(row.Open, cellmerge.Existence)
+		}
 		for j, field := range append([]string{cellmerge.Existence}, fieldNames[:]...) {
 			for _, a := range row.Cell(field) {
 				n := number(a.Value)

@@ -25,11 +25,14 @@ type history struct {
 	// horizonMillis is the time of the oldest block that was needed, or 0; see branch.Horizon.
 	horizonMillis uint64
 
-	blocks  map[object.Hash]*blockView
-	batches map[object.Hash]branch.Batch
-	bases   map[[2]cellmerge.Block][]cellmerge.Block
-	chunks  branch.ChunkReader
-	origins originIndex
+	blocks         map[object.Hash]*blockView
+	batches        map[object.Hash]branch.Batch
+	bases          map[[2]cellmerge.Block][]cellmerge.Block
+	chunks         branch.ChunkReader
+	origins        originIndex
+	reverts        map[object.Hash][]revertTx       // by batch; see loadReverts
+	marks          map[cellmerge.Tx]object.Revert   // of the reverts whose cell operations have been loaded
+	givenUpReverts map[object.Revert][]cellmerge.Tx // cache of planner.findGivenUpReverts
 	// wanted are the rows whose cell operations are loaded. The two caches below depend on it.
 	wanted     map[string]bool
 	opsByBatch map[object.Hash]*batchOps
@@ -58,6 +61,7 @@ func newHistory(ctx context.Context, l *branch.Ledger, nodes state.NodeReader, h
 	h := &history{
 		ctx: ctx, ledger: l, nodes: nodes, chunks: branch.ChunkReader{Chain: l.Chain},
 		blocks: map[object.Hash]*blockView{}, batches: map[object.Hash]branch.Batch{}, bases: map[[2]cellmerge.Block][]cellmerge.Block{},
+		reverts: map[object.Hash][]revertTx{}, marks: map[cellmerge.Tx]object.Revert{},
 	}
 	h.setWantedRows(nil)
 	h.origins.init(heads)
@@ -240,7 +244,7 @@ func (h *history) difference(in, notIn cellmerge.Block) *difference {
 	h.diffs[[2]cellmerge.Block{in, notIn}] = d
 	a, b := h.view(in), h.view(notIn)
 	var last cellmerge.Position
-	add := func(batch object.Hash, run object.Run) {
+	h.eachRunOnlyIn(a, b, func(batch object.Hash, run object.Run) {
 		for _, t := range h.loadBatchOps(batch).within(run) {
 			if a.statuses[t.Tx].IsAbsent {
 				continue
@@ -252,7 +256,13 @@ func (h *history) difference(in, notIn cellmerge.Block) *difference {
 				d.call, last = t.Tx, t.position
 			}
 		}
-	}
+	})
+	return d
+}
+
+// eachRunOnlyIn calls add for the transactions that block a has decided and b lacks, except dropped ones. The
+// runs may include transactions that wait on a.
+func (h *history) eachRunOnlyIn(a, b *blockView, add func(batch object.Hash, run object.Run)) {
 	h.fail(branch.EachMissing(h.ctx, b.verdictTree, a.verdictTree, func(e branch.BatchVerdicts) error {
 		for _, run := range e.Runs {
 			if run.Verdict != object.VerdictDropped {
@@ -262,11 +272,10 @@ func (h *history) difference(in, notIn cellmerge.Block) *difference {
 		return h.err
 	}))
 	for _, tx := range sortedTxs(b.statuses) {
-		if b.statuses[tx].IsAbsent && !a.statuses[tx].IsAbsent && h.Has(in, tx) {
+		if b.statuses[tx].IsAbsent && !a.statuses[tx].IsAbsent && h.Has(a.ID, tx) {
 			add(tx.Batch, object.Run{First: tx.Index, Count: 1})
 		}
 	}
-	return d
 }
 
 func sortedTxs[T any](set map[cellmerge.Tx]T) []cellmerge.Tx {

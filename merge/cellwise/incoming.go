@@ -49,6 +49,7 @@ type touchedRow struct {
 	isOlder bool
 	// isWritten is set if one of the operations is not an addition.
 	isWritten bool
+	added     []string // fields that the operations increment
 }
 
 // findIncoming returns the transactions that the merge brings, in the order in which the source's chain last
@@ -121,7 +122,8 @@ func (p *planner) decidedBy(b branch.Block, e *object.Entry, wanted []object.Run
 	return spans
 }
 
-// readIncoming loads the transactions of spans into p.txs, and their rows into p.touched.
+// readIncoming loads the transactions of spans into p.txs, and their rows into p.touched. It contests the
+// rows whose additions may not count, which their values would not show.
 func (p *planner) readIncoming(spans []branch.Span) {
 	count := min(branch.CountTransactions(spans), branch.StageTransactions)
 	p.txs, p.touched = make([]incomingTx, 0, count), make(map[string]*touchedRow, count)
@@ -145,11 +147,16 @@ func (p *planner) readIncoming(spans []branch.Span) {
 						p.touched[row.key], p.sortedRows = row, append(p.sortedRows, row)
 					}
 					row.ops++
+					row.noteAdditions(&ops[j])
 					t.rows[j] = row
 				}
 			})
 			p.txs = append(p.txs, t)
 		})
+	}
+	if !p.isReplay() {
+		p.contestReplacedRows()
+		p.findRepeatedReverts()
 	}
 }
 

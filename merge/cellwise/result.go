@@ -102,8 +102,12 @@ func (p *planner) cellExclusion(in *incomingTx, row, field string) *object.Exclu
 // and, with --ours or --theirs, that side's value wherever the two sides show different ones. Conflicts
 // between third parties stay open.
 func (p *planner) addChoices(row string, merged *cellmerge.RowResult) {
+	p.chooseRival(row, merged)
 	chosen := map[string][]byte{}
 	for field, cell := range merged.Open {
+		if field == cellmerge.Existence && cell.HasRivals() {
+			continue
+		}
 		if slices.Contains(merged.Forced, field) {
 			chosen[field] = cell.Shown()
 		} else if p.choosesSide() {
@@ -193,7 +197,12 @@ func (p *planner) orderSpans(t *trial) {
 	for _, in := range t.late {
 		p.addTx(in)
 	}
+	isListed := map[cellmerge.Tx]bool{} // a repeated revert may have two entries
 	for _, d := range p.decided {
+		if isListed[d.Tx] {
+			continue
+		}
+		isListed[d.Tx] = true
 		ours, isDecided := p.verdict(p.ours, d.Tx)
 		theirs, _ := p.verdict(p.theirs, d.Tx)
 		if isDecided && ours != object.VerdictDropped && (p.undone[d.Tx] != nil || theirs == object.VerdictDropped) && p.isGivenUp(d.Tx) {

@@ -134,6 +134,9 @@ func (s *rowSplit) shareDeletion() {
 func (s *rowSplit) steps(fields map[string][]byte) map[string][]step {
 	out := map[string][]step{}
 	for _, t := range s.txs {
+		if s.merged.IsOnRival(t.Tx) {
+			continue
+		}
 		for i := range t.ops {
 			op := &t.ops[i]
 			if string(op.Key) != s.key {

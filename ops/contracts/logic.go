@@ -309,7 +309,7 @@ func (v Service) FoundBranch(ctx context.Context, name ref.Name, at, logic strin
 // MergeLogicOf returns the merge logic of a branch; nil if the branch has none.
 func MergeLogicOf(ctx context.Context, r *plumbing.Repository, name ref.Name) (*MergeLogic, error) {
 	b, err := r.Refs.Branch(ctx, name)
-	if err != nil || b.Head == b.Root { // a branch with a merge logic has at least one block of its own
+	if err != nil || b.Head == b.Root && b.Parent != "" { // a branch that founds merge logic has a block of its own
 		return nil, err
 	}
 	l, err := r.Ledger(ctx)
@@ -320,7 +320,7 @@ func MergeLogicOf(ctx context.Context, r *plumbing.Repository, name ref.Name) (*
 	if err != nil {
 		return nil, err
 	}
-	logic, err := l.MergeLogic(ctx, head, b.ID)
+	logic, err := l.MergeLogicOf(ctx, head, b)
 	if err != nil || logic == nil {
 		return nil, err
 	}

@@ -300,7 +300,7 @@ func (m *mergeJob) canFastForward(ctx context.Context, sameBranch bool) (bool, e
 		return false, nil
 	}
 	if !r.IsFiltered() { // a filtered clone can only fast-forward, and has no changes of its own
-		if may, err := m.plan.MayForward(ctx, l, m.target.ID); err != nil || !may {
+		if may, err := m.plan.MayForward(ctx, l, m.target); err != nil || !may {
 			return false, err
 		}
 		if bypasses, err := bypassesClosing(ctx, l, head, source); err != nil || bypasses {
@@ -356,7 +356,7 @@ func (m *mergeJob) replay(ctx context.Context) (*merge.Result, error) {
 	order.Extensions = approval.Extensions(m.Approvals)
 	order.Settled = m.resolvedFields
 	if order.Mode == object.ModeExclude {
-		order.Logic, err = m.ledger.MergeLogic(ctx, m.plan.Target, m.target.ID)
+		order.Logic, err = m.ledger.MergeLogicOf(ctx, m.plan.Target, m.target)
 		if err != nil {
 			return nil, err
 		}

@@ -74,12 +74,11 @@ func revert(ctx context.Context, r *plumbing.Repository, name, message string, s
 			}
 		}
 
-		applied, err := traceItems(ctx, l, head, items)
+		u, applied, err := newReverter(ctx, l, head, items)
 		if err != nil {
 			return err
 		}
-		p := branch.NewPendingBatch(head)
-		u := reverter{ctx: ctx, ledger: l, overlay: branch.NewOverlay(ctx, l.Runtime, l.State(head)), pending: p}
+		p := u.pending
 		for i := len(applied) - 1; i >= 0; i-- {
 			err := u.revert(&applied[i])
 			if skipChanged && (errors.Is(err, ErrConflict) || errors.Is(err, ErrRefused)) {
@@ -147,11 +146,15 @@ func traceItems(ctx context.Context, l *branch.Ledger, head branch.Block, items 
 			return nil, err
 		}
 		chosen := map[object.Hash][]object.Run{}
+		var inOrder []object.Selection
 		for i := range body.Entries {
 			e := &body.Entries[i]
 			for _, run := range e.Runs {
 				applied := runset.Intersect(open[e.Batch], run)
 				chosen[e.Batch] = append(chosen[e.Batch], applied...)
+				for _, part := range applied {
+					inOrder = append(inOrder, object.Selection{Batch: e.Batch, First: part.First, Count: part.Count})
+				}
 				open[e.Batch] = runset.Subtract(open[e.Batch], applied)
 				if len(open[e.Batch]) == 0 {
 					delete(open, e.Batch)
@@ -159,13 +162,16 @@ func traceItems(ctx context.Context, l *branch.Ledger, head branch.Block, items 
 			}
 		}
 		var traced []branch.TxTrace
-		if slices.ContainsFunc(body.Entries, func(e object.Entry) bool { return len(chosen[e.Batch]) > 0 }) {
+		if inOrder != nil {
 			err = l.Trace(ctx, b, func(t branch.TxTrace) error {
 				if runset.Has(chosen[t.Batch.ID], t.Index) {
 					traced = append(traced, t)
 				}
 				return nil
 			})
+			if err == nil && !b.Absorbed.IsZero() {
+				traced, err = retraceReverts(ctx, l, traced, inOrder)
+			}
 			if err != nil {
 				return nil, err
 			}
@@ -192,15 +198,40 @@ type reverter struct {
 	ledger  *branch.Ledger
 	overlay *branch.Overlay
 	pending *branch.PendingBatch
+	log     revertLog // nil if the edition does not mark reverts
 }
 
+// newReverter returns a reverter on head, and the effects of the selected transactions, oldest first.
+func newReverter(ctx context.Context, l *branch.Ledger, head branch.Block, items []object.Selection) (*reverter, []branch.TxTrace, error) {
+	applied, err := traceItems(ctx, l, head, items)
+	if err != nil {
+		return nil, nil, err
+	}
+	u := &reverter{ctx: ctx, ledger: l, overlay: branch.NewOverlay(ctx, l.Runtime, l.State(head)), pending: branch.NewPendingBatch(head)}
+	u.log, err = readLogFor(ctx, l, head, applied)
+	return u, applied, err
+}
+
+// revert adds the inverse of t to the pending batch, unless t is undone already.
 func (u *reverter) revert(t *branch.TxTrace) error {
+	mark, adds := markOfInverse(t)
+	isMarked := adds && u.log != nil
+	if isMarked && u.log.isDone(mark) {
+		return nil
+	}
+
+	// A number may be at its old value by chance, so one such row does not show that additions were undone.
+	isUndone, err := u.isUndone(t)
+	if err != nil || isUndone {
+		return err
+	}
+
 	builder := table.NewBuilder(u.pending.Open)
 	for i := len(t.Effects) - 1; i >= 0; i-- {
 		if rowkey.Kind(t.Effects[i].Key[0]) == rowkey.KindSystem {
 			continue // the rules maintain their own records from the rows
 		}
-		ops, err := u.invertEffect(&t.Effects[i], t.Before[i], t.After[i])
+		ops, err := u.invertEffect(&t.Effects[i], t.Before[i], t.After[i], isMarked)
 		if err != nil {
 			return err
 		}
@@ -214,6 +245,9 @@ func (u *reverter) revert(t *branch.TxTrace) error {
 		return nil
 	}
 	tx := object.Transaction{Payload: builder.AppendPayload(nil)}
+	if isMarked {
+		tx.Extensions = []object.Extension{mark.Extension()}
+	}
 	_, excluded, err := u.overlay.Try(&tx, u.ledger.Runtime.Prepare(u.pending.Open.Names()))
 	if err != nil {
 		return err
@@ -225,11 +259,29 @@ func (u *reverter) revert(t *branch.TxTrace) error {
 		return fmt.Errorf("%w: %s", ErrConflict, excluded.Reason)
 	}
 	u.pending.Open.Add(&tx)
+	if isMarked {
+		u.log.add(markedTx{Revert: mark})
+	}
 	return nil
 }
 
-// invertEffect returns the operations that undo e, or none if the row already equals before.
-func (u *reverter) invertEffect(e *execution.Effect, before, after []byte) ([]table.Op, error) {
+// isUndone reports whether all rows of t are as they were before it.
+func (u *reverter) isUndone(t *branch.TxTrace) (bool, error) {
+	for i := range t.Effects {
+		if rowkey.Kind(t.Effects[i].Key[0]) == rowkey.KindSystem {
+			continue
+		}
+		current, exists, err := u.overlay.Row(t.Effects[i].Key)
+		if err != nil || exists != (t.Before[i] != nil) || exists && !bytes.Equal(current, t.Before[i]) {
+			return false, err
+		}
+	}
+	return true, nil
+}
+
+// invertEffect returns the operations that undo e. It returns none if the row already equals before, unless
+// isCounted says that the branch's log has shown e to be in effect.
+func (u *reverter) invertEffect(e *execution.Effect, before, after []byte, isCounted bool) ([]table.Op, error) {
 	kind, name, tuple, err := rowkey.Split(e.Key)
 	if err != nil {
 		return nil, err
@@ -241,7 +293,8 @@ func (u *reverter) invertEffect(e *execution.Effect, before, after []byte) ([]ta
 	if !exists {
 		current = nil
 	}
-	if bytes.Equal(current, before) && (current == nil) == (before == nil) {
+	isInEffect := isCounted && e.Kind == execution.EffectFields && current != nil
+	if bytes.Equal(current, before) && (current == nil) == (before == nil) && !isInEffect {
 		return nil, nil
 	}
 	whole := kind == rowkey.KindRow && (e.Kind != execution.EffectFields || before == nil)

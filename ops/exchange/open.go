@@ -1,6 +1,8 @@
 package exchange
 
 import (
+	"reflect"
+	"slices"
 	"time"
 
 	"aergo/repo/object"
@@ -17,6 +19,16 @@ type OpenCell struct {
 	Field  string             // empty for whether the row is there
 	Ours   Version
 	Others []Claim
+}
+
+// IsBetweenRows reports whether different new rows compete for the cell's key, so that both could be kept.
+func (c *OpenCell) IsBetweenRows() bool {
+	creates := func(o Operation) bool {
+		return o.Table == c.Table && slices.Equal(o.Key, c.Key) && (o.Code == table.Insert || o.Code == table.Put)
+	}
+	return c.Field == "" && len(c.Key) > 0 && c.Ours.Exists && slices.ContainsFunc(c.Others, func(x Claim) bool {
+		return x.Exists && !reflect.DeepEqual(x.Fields, c.Ours.Fields) || slices.ContainsFunc(x.Operations, creates)
+	})
 }
 
 // Claim is a value that a branch does not show, or a transaction of which it has nothing.

@@ -61,7 +61,7 @@ func decidedCell(was *OpenRecord, row []byte, gone []Option, isDone func(exchang
 	o := &OpenRecord{Row: was.Row, Field: was.Field}
 	o.setRow(row, cellmerge.Row{})
 	isShown := func(x Option) bool {
-		if o.Field == cellmerge.Existence && !x.IsEarlier {
+		if o.Field == cellmerge.Existence && !x.IsEarlier && !was.HasRivals {
 			return (x.Value == nil) == (o.Shown.Value == nil)
 		}
 		return o.Same(x, o.Shown)

@@ -105,6 +105,7 @@ func rowsOf(list []exchange.Exclusion) (rows []string) {
 // reportGivenUp adds the transactions that the target had, and that somebody has given up.
 func (g MergeBlocks) reportGivenUp(ctx context.Context, l *branch.Ledger, before, after *Records, m *exchange.MergeResult) error {
 	d, onTarget := newDescriber(ctx, l, g.After), verdictsAt(l, g.Before)
+	reverts := repeatedRevertFinder{MergeBlocks: g, chunks: branch.ChunkReader{Chain: l.Chain}}
 	for _, id := range slices.SortedFunc(maps.Keys(after.Standings), cellmerge.Tx.Compare) {
 		was, is, tx := before.Standings[id], after.Standings[id], exchange.TxID(id)
 		isKnown := func(c exchange.Claim) bool { return c.By != nil && c.By.Transaction == tx }
@@ -115,6 +116,11 @@ func (g MergeBlocks) reportGivenUp(ctx context.Context, l *branch.Ledger, before
 		if has, err := onTarget.has(ctx, tx); err != nil {
 			return err
 		} else if !has {
+			continue
+		}
+		if isRepeated, err := reverts.isRepeated(ctx, tx); err != nil {
+			return err
+		} else if isRepeated && is.IsAbsent {
 			continue
 		}
 		c, err := d.describeClaim(ctx, nil, Option{Tx: tx, Waits: true})

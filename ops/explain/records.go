@@ -24,8 +24,10 @@ type OpenRecord struct {
 	// Fields is the encoded row as the branch shows it, or would if it were not hidden; nil if there is none.
 	Fields   []byte
 	IsHidden bool
-	Shown    Option
-	Others   []Option
+	// HasRivals says that the options are different rows, which were created under the same key.
+	HasRivals bool
+	Shown     Option
+	Others    []Option
 }
 
 // Option is a value of an open cell, or a transaction that waits because of the cell.
@@ -220,6 +222,7 @@ func (r *Records) addOpenCells(row string, recorded cellmerge.Row) {
 	for field, cell := range recorded.Open {
 		o := r.cell(row, field)
 		o.Shown.Tx = exchange.TxID(cell[0].By)
+		o.HasRivals = field == cellmerge.Existence && cell.HasRivals()
 		for _, a := range cell.Listed() {
 			o.Others = append(o.Others, Option{Tx: exchange.TxID(a.By), Value: a.Value})
 		}
@@ -262,7 +265,7 @@ func (o *OpenRecord) setRow(shown []byte, recorded cellmerge.Row) {
 		o.Shown.Value = cellOf(o.Fields, o.Field)
 	}
 	for i := range o.Others {
-		if x := &o.Others[i]; o.Field == cellmerge.Existence && x.Value != nil && !x.IsEarlier {
+		if x := &o.Others[i]; o.Field == cellmerge.Existence && x.Value != nil && !x.IsEarlier && !o.HasRivals {
 			x.Value = o.Fields
 		}
 	}

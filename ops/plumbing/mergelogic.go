@@ -19,7 +19,7 @@ func (c *Change) checkMergeLogic(ctx context.Context, op string) error {
 		return nil
 	}
 	for _, e := range c.Branches {
-		if e.Old.Name == "" || e.Old.ID != e.New.ID || e.Old.Head == e.New.Head || e.Old.Head == e.Old.Root || c.Ledger == nil {
+		if e.Old.Name == "" || e.Old.ID != e.New.ID || e.Old.Head == e.New.Head || c.Ledger == nil {
 			continue
 		}
 		l := *c.Ledger
@@ -39,7 +39,7 @@ func (c *Change) checkMergeLogic(ctx context.Context, op string) error {
 			continue
 		}
 
-		keeps, err := l.KeepsMergeLogic(ctx, e.Old.ID, from, to)
+		keeps, err := l.KeepsMergeLogic(ctx, e.Old, from, to)
 		if err != nil && !IsLacking(err) {
 			return err
 		}

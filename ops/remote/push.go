@@ -255,7 +255,7 @@ func followRemote(
 	if err != nil {
 		return false, err
 	}
-	keeps, err := rc.Ledger.KeepsMergeLogic(ctx, b.ID, ours, head)
+	keeps, err := rc.Ledger.KeepsMergeLogic(ctx, b, ours, head)
 	if err != nil || !keeps {
 		return false, err
 	}
@@ -265,7 +265,7 @@ func followRemote(
 		if err != nil {
 			return false, err
 		}
-		if may, err := plan.MayForward(ctx, rc.Ledger, b.ID); err != nil || !may {
+		if may, err := plan.MayForward(ctx, rc.Ledger, b); err != nil || !may {
 			return false, err
 		}
 	}

@@ -105,6 +105,11 @@ func recordPushed(ctx context.Context, c *plumbing.Change, rc *Receiver, req exc
 	if err != nil {
 		return err
 	}
+	if out.Created {
+		if err := adoptMergeLogic(ctx, c, &out.Branch, head); err != nil {
+			return err
+		}
+	}
 	if err := mergeReceived(ctx, r, c, out, head, req); err != nil {
 		return err
 	}
@@ -117,6 +122,39 @@ func recordPushed(ctx context.Context, c *plumbing.Change, rc *Receiver, req exc
 	}
 	out.Transfer = rc.Transfer
 	return nil
+}
+
+// adoptMergeLogic gives the new branch b the merge logic of the pushed head, if b has to start before the
+// block that founded it. It moves b to a founding block of this repository.
+func adoptMergeLogic(ctx context.Context, c *plumbing.Change, b *ref.Branch, head branch.Block) error {
+	logic, err := c.Ledger.MergeLogicOf(ctx, head, *b)
+	if err != nil || logic == nil {
+		return err
+	}
+	start, err := c.Ledger.Block(ctx, b.Head)
+	if err != nil {
+		return err
+	}
+	if keeps, err := c.Ledger.KeepsMergeLogic(ctx, *b, head, start); err != nil || keeps {
+		return err
+	}
+
+	l, w, err := c.Begin(ctx)
+	if err != nil {
+		return err
+	}
+	signer, err := c.Repo.Sealer(ctx, l)
+	if errors.Is(err, key.ErrNoKey) || errors.Is(err, plumbing.ErrNotPermitted) {
+		return nil // the push is parked
+	}
+	if err != nil {
+		return err
+	}
+	record := branch.FoundingRecord{Name: string(b.Name), Nonce: b.Nonce, Logic: *logic}
+	founded, err := l.FoundBranch(ctx, w, start, record, c.Repo.Now(), signer)
+	b.Head = founded.ID
+	c.Ledger = edit.WithWriter(l, w)
+	return err
 }
 
 // mergeReceived merges the received head into the push's target branch.

@@ -79,7 +79,7 @@ func rowSpecs(choices []choice) ([]table.Spec, error) {
 	case first.cell.IsHidden:
 		whole.Fields = table.FieldList(first.cell.Fields)
 		out = append(out, whole)
-	case first.cell.Field == cellmerge.Existence && !first.cell.Same(first.Option, first.cell.Shown):
+	case first.cell.HasRivals, first.cell.Field == cellmerge.Existence && !first.cell.Same(first.Option, first.cell.Shown):
 		if whole.Fields = table.FieldList(first.Value); s.Code == table.Put {
 			whole.Code = table.Replace
 		}
@@ -120,13 +120,21 @@ func newPut(key []byte) (table.Spec, error) {
 // writeChoices returns the transactions of some choices as pending ones. Unlike edits, they are written
 // exactly as recorded, even if they change nothing.
 func (d *decisionBuilder) writeChoices(ctx context.Context, choices []choice) (*branch.PendingBatch, error) {
-	l, p, overlay := d.ledger, branch.NewPendingBatch(d.at), d.view(ctx)
-	choices, err := withoutDropped(query.NewSchemas(ctx, overlay), choices)
+	choices, err := withoutDropped(d.schemas(ctx), choices)
 	if err != nil {
 		return nil, err
 	}
 	specs, err := choiceSpecs(choices)
 	if err != nil {
+		return nil, err
+	}
+	return d.writeSpecs(ctx, specs)
+}
+
+// writeSpecs returns a pending transaction for each operation. Fields have their stored names.
+func (d *decisionBuilder) writeSpecs(ctx context.Context, specs []table.Spec) (*branch.PendingBatch, error) {
+	l, p, overlay := d.ledger, branch.NewPendingBatch(d.at), d.view(ctx)
+	if err := omitDroppedFields(query.NewSchemas(ctx, overlay), specs); err != nil {
 		return nil, err
 	}
 	_, signer, err := d.signers(ctx)
@@ -159,6 +167,23 @@ func (d *decisionBuilder) writeChoices(ctx context.Context, choices []choice) (*
 		}
 	}
 	return p, nil
+}
+
+// omitDroppedFields removes the values of dropped columns from the operations that write a whole row. A
+// listed row may be older than the drop.
+func omitDroppedFields(schemas *query.Schemas, specs []table.Spec) error {
+	for i := range specs {
+		s := &specs[i]
+		if !s.Code.IsWholeRow() {
+			continue
+		}
+		schema, err := schemas.Of(s.Table)
+		if err != nil {
+			return err
+		}
+		s.Fields = slices.DeleteFunc(s.Fields, func(f value.Field) bool { return schema.Fits(f.Name, f.Enc) == object.ReasonNoColumn })
+	}
+	return nil
 }
 
 // withoutDropped returns choices in which a cell of a dropped column keeps what it shows: nothing.
@@ -201,7 +226,7 @@ func (d *decisionBuilder) checkAgree(ctx context.Context, choices []choice) erro
 		if !is {
 			first[c.cell] = c
 		}
-		if is && !c.cell.Same(c.Option, other.Option) && !(c.Waits && other.Waits) {
+		if is && !c.cell.Same(c.Option, other.Option) && !(c.Waits && other.Waits) && !(c.cell.HasRivals && c.Waits) {
 			return d.ambiguityError(ctx, c.cell)
 		}
 		if other, is = deleted[c.cell.Row]; is && other.cell != c.cell && other.Tx != c.Tx { // deleting a row is a choice, too

@@ -95,6 +95,11 @@ func (s *writerSearch) find(ctx context.Context, id object.Hash, index uint64) (
 			return exchange.TxID{Batch: id, Index: n}, found, err
 		}
 	}
+	return s.searchBack(ctx, at, now)
+}
+
+// searchBack searches the chain of a block, in which the row or field is now.
+func (s *writerSearch) searchBack(ctx context.Context, at branch.Block, now []byte) (exchange.TxID, bool, error) {
 	for range maxNeedBlocks {
 		if now == nil || at.Parent.IsZero() {
 			break

@@ -24,7 +24,11 @@ import (
 func (v Service) CherryPick(ctx context.Context, name, message string) (exchange.MergeResult, error) {
 	return v.order(ctx, "cherry-pick", cmp.Or(message, "Cherry-pick "+name),
 		object.OrderPick, func(d *decisionBuilder) ([]object.Selection, error) {
-			return explain.Select(ctx, v.in, d.ledger, name)
+			items, err := explain.Select(ctx, v.in, d.ledger, name)
+			if err != nil {
+				return nil, err
+			}
+			return edit.WithoutRepeatedReverts(ctx, d.ledger, d.at, items)
 		})
 }
 

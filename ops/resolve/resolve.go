@@ -24,7 +24,8 @@ import (
 	"aergo/table/value"
 )
 
-// Request names open cells of a row, and the values to choose. Exactly one of Side, Of and Set is given.
+// Request names open cells of a row, and the values to choose. Exactly one of Side, Of and Set is given,
+// unless Both is set.
 type Request struct {
 	Table  string
 	Key    string // as people type it
@@ -35,6 +36,24 @@ type Request struct {
 	Of      string      // the name of an author, or of a transaction
 	Set     []value.Field
 	Message string
+
+	// Both keeps all the new rows that compete for the key. Side or Of may name the row that keeps the key;
+	// otherwise the oldest does. The other gets NewKey, or a free key if that is empty.
+	Both   bool   `json:",omitempty"`
+	NewKey string `json:",omitempty"`
+}
+
+// check fails unless the request names exactly one way to decide.
+func (req *Request) check() error {
+	ways := []bool{req.Side == object.ModeOurs || req.Side == object.ModeTheirs, req.Of != "", len(req.Set) > 0}
+	count := len(slices.DeleteFunc(ways, func(is bool) bool { return !is }))
+	switch {
+	case req.Both && (len(req.Set) > 0 || req.Field != "" || req.Schema), !req.Both && req.NewKey != "":
+		return fmt.Errorf("resolve: %w: only whole rows can both be kept, and only then is there a new key", ErrSeveral)
+	case count > 1 || count == 0 && !req.Both:
+		return fmt.Errorf("resolve: %w: give exactly one of these: a side, an author, or new values", ErrSeveral)
+	}
+	return nil
 }
 
 // Decision describes a decision.
@@ -47,6 +66,7 @@ type Decision struct {
 	Cells []exchange.OpenCell
 	Done  []exchange.Claim // transactions that waited
 	Open  uint64           // transactions that are left to decide
+	Moves []RowMove        `json:",omitempty"`
 }
 
 // rowResolver decides the open cells of one row.
@@ -58,6 +78,7 @@ type rowResolver struct {
 
 	choices  []choice
 	do, drop map[exchange.TxID]bool
+	moves    []RowMove
 }
 
 // Decide decides open cells of a row on the checked out branch, and the transactions that wait because of
@@ -65,22 +86,30 @@ type rowResolver struct {
 // pending transactions stay pending.
 func (v Service) Decide(ctx context.Context, req Request) (Decision, error) {
 	var out Decision
-	ways := []bool{req.Side == object.ModeOurs || req.Side == object.ModeTheirs, req.Of != "", len(req.Set) > 0}
-	if len(slices.DeleteFunc(ways, func(is bool) bool { return !is })) != 1 {
-		return out, fmt.Errorf("resolve: %w: give exactly one of these: a side, an author, or new values", ErrSeveral)
+	if err := req.check(); err != nil {
+		return out, err
 	}
 
 	err := v.update(ctx, "resolve", req.Message, func(d *decisionBuilder) (err error) {
 		head := d.at
 		s := &rowResolver{Request: req, decisionBuilder: d, do: map[exchange.TxID]bool{}, drop: map[exchange.TxID]bool{}}
-		for _, step := range []func(context.Context) error{s.findRow, s.choose, s.makeBlocks} {
+		steps := []func(context.Context) error{s.findRow, s.choose, s.makeBlocks, s.keepApplied}
+		if req.Both {
+			steps = []func(context.Context) error{s.findRow, s.keepBoth}
+		}
+		for _, step := range steps {
 			if err := step(ctx); err != nil {
 				return err
 			}
 		}
 
-		out = Decision{Branch: d.branch.Name, Block: d.at.ID, Height: d.at.Height, Done: s.describeApplied()}
+		out = Decision{Branch: d.branch.Name, Block: d.at.ID, Height: d.at.Height, Done: s.describeApplied(), Moves: s.moves}
 		out.Cells, err = explain.DecidedCells(ctx, d.ledger, head, d.at, func(tx exchange.TxID) bool { return s.do[tx] })
+		for i := 0; i < len(out.Cells) && req.Both; i++ {
+			if out.Cells[i].Field == cellmerge.Existence {
+				out.Cells[i].Others = nil // they have moved
+			}
+		}
 		return err
 	})
 
@@ -135,6 +164,8 @@ func (s *rowResolver) rowLabel() string { return rowName(s.Table, s.named[0].Key
 func (s *rowResolver) isRequested(i int) bool {
 	field := s.named[i].Field
 	switch {
+	case s.cells[i].HasRivals && (s.Field != "" || len(s.Set) > 0):
+		return s.namesRivals()
 	case len(s.Set) > 0:
 		return field == cellmerge.Existence || slices.ContainsFunc(s.Set, func(f value.Field) bool { return f.Name == field })
 	case s.Field == "":
@@ -142,6 +173,19 @@ func (s *rowResolver) isRequested(i int) bool {
 	}
 	_, short, _ := strings.Cut(field, ".")
 	return field == s.Field || s.Schema && short == s.Field
+}
+
+// namesRivals reports whether a request that names fields is about the rows that compete for the key. It is
+// not if one of those fields is open itself. One field stands for the rows only if they differ in no other.
+func (s *rowResolver) namesRivals() bool {
+	isNamed := func(c exchange.OpenCell) bool {
+		return c.Field == s.Field || slices.ContainsFunc(s.Set, func(f value.Field) bool { return f.Name == c.Field })
+	}
+	differsElsewhere := func(c exchange.Claim) bool {
+		differences := query.FieldDifferences(s.named[0].Ours.Fields, c.Fields)
+		return !c.Waits && (len(differences) != 1 || differences[0].Name != s.Field)
+	}
+	return !slices.ContainsFunc(s.named[1:], isNamed) && (len(s.Set) > 0 || !slices.ContainsFunc(s.named[0].Others, differsElsewhere))
 }
 
 // choose finds the values to write, and the transactions to do and to give up.
@@ -169,6 +213,9 @@ func (s *rowResolver) choose(ctx context.Context) error {
 		all = append(all, chosen...)
 		for _, x := range o.Others {
 			s.drop[x.Tx] = x.Waits
+		}
+		if o.HasRivals && slices.ContainsFunc(chosen, func(c choice) bool { return !o.Same(c.Option, o.Shown) && !c.Waits }) {
+			break // the other cells are those of the row that is given up
 		}
 	}
 	if err := s.checkAny(meant, len(all)); err != nil {
@@ -200,6 +247,11 @@ func (s *rowResolver) checkAny(meant, chosen int) error {
 		}
 	}
 	switch {
+	case meant == 0 && s.cells[0].HasRivals:
+		return hint.With(
+			fmt.Errorf("%s: %w: the conflict there is between whole rows", s.rowLabel(), plumbing.ErrNothing),
+			"the same aergo resolve without the field takes a whole row",
+		)
 	case meant == 0:
 		return hint.With(
 			fmt.Errorf("%s: %w: the open cells there are: %s", s.rowLabel(), plumbing.ErrNothing, strings.Join(open, ", ")),
@@ -221,6 +273,9 @@ func (s *rowResolver) chooseIn(ctx context.Context, i int) ([]choice, error) {
 		if o.IsHidden && o.Field == cellmerge.Existence {
 			return []choice{{o, explain.Option{Value: o.Fields}}}, nil
 		}
+		if o.HasRivals {
+			return []choice{{o, o.Shown}}, nil
+		}
 		return nil, nil
 	}
 	var out []choice
@@ -229,6 +284,9 @@ func (s *rowResolver) chooseIn(ctx context.Context, i int) ([]choice, error) {
 	}
 	authors := map[string]bool{}
 	for j, x := range o.Others {
+		if o.HasRivals && j > 0 && o.Others[j-1].Tx == x.Tx {
+			continue // a further version of the same row
+		}
 		if by := named.Others[j].By; s.Side == object.ModeTheirs || s.namesWriter(by) {
 			if out = append(out, choice{o, x}); x.Waits && by != nil {
 				authors[by.Author.Name] = true

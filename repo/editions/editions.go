@@ -86,6 +86,16 @@ type Rules struct {
 	CountsConflicts bool
 	// Shortcuts links every 16th block to earlier blocks of its chain, so that a merge can skip history.
 	Shortcuts bool
+	// RivalRows makes two different rows that were created under one key a conflict between whole rows.
+	RivalRows bool
+	// MarkedReverts lets a revert name the transaction whose additions it takes back, so that a merge of two
+	// such reverts counts only one.
+	MarkedReverts bool
+	// ListMoves makes a merge of lists recognize elements that have moved.
+	ListMoves bool
+	// LogicByName stores merge logic under its branch's name as well, so that the copies of the branch in
+	// other repositories have it.
+	LogicByName bool
 	// Proposals enables proposals to merge a branch, with their reviews.
 	Proposals bool
 
@@ -229,6 +239,10 @@ var table = [Latest + 1]Rules{
 
 		CountsConflicts: true,
 		Shortcuts:       true,
+		RivalRows:       true,
+		MarkedReverts:   true,
+		ListMoves:       true,
+		LogicByName:     true,
 	},
 }
 

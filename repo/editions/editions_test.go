@@ -21,7 +21,9 @@ var introduced = [Latest + 1][]string{
 		"Indexes", "MixedTransactions", "NeedsUpgrade", "PermanentNames", "Proposals", "ProtectedBranches",
 		"RenewsCalls", "RetriesWaiting", "StepLimits", "WritersSeal",
 	},
-	Edition3: {"CountsConflicts", "Shortcuts"},
+	Edition3: {
+		"CountsConflicts", "ListMoves", "LogicByName", "MarkedReverts", "RivalRows", "Shortcuts",
+	},
 }
 
 func TestEachEditionHasItsBehaviours(t *testing.T) {

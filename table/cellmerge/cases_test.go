@@ -123,7 +123,7 @@ var cases = []struct{ name, story string }{
 func TestCases(t *testing.T) {
 	for _, c := range cases {
 		t.Run(c.name, func(t *testing.T) {
-			w := newWorld(false)
+			w := newWorld(false, false)
 			w.refuses = func(row cellmerge.Row) bool { // no n is negative
 				n, _, _ := value.AsSmall(row.Cell("n").Shown())
 				return n < 0

@@ -22,7 +22,8 @@ func (t Tx) Compare(u Tx) int {
 	return cmp.Or(bytes.Compare(t.Batch[:], u.Batch[:]), cmp.Compare(t.Index, u.Index))
 }
 
-// Existence is the name of the pseudo-field that holds whether a row exists. Its value is Present() or nil.
+// Existence is the name of the pseudo-field that holds whether a row exists. Its value is Present() or nil,
+// except that it lists rivals as whole rows: see Cell.HasRivals.
 const Existence = ""
 
 // Present returns the value of Existence in a row that exists.
@@ -89,7 +90,7 @@ type Row struct {
 // IsHidden reports whether the row's existence is open and the branch shows the row as deleted.
 func (r Row) IsHidden() bool {
 	c := r.Open[Existence]
-	return c != nil && c.Shown() == nil
+	return c != nil && c.Shown() == nil && !c.HasRivals()
 }
 
 // Shown returns the row as it appears in its table, or nil if it is absent or hidden.

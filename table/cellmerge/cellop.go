@@ -43,6 +43,8 @@ type CellOp struct {
 	Exact bool
 	// Chooses marks the op as a choice (rule 5) even if the cell was not open in the block before it.
 	Chooses bool
+	// ChosenSide is the side that a merge with --ours or --theirs preferred, if the op is one of its choices.
+	ChosenSide Block
 }
 
 // Position locates an op in the block that first applied it: the block's time and hash, and the op's number
@@ -67,7 +69,7 @@ func sortedOps(lists ...[]*CellOp) []*CellOp {
 		return all
 	}
 	slices.SortStableFunc(all, compareOps)
-	return slices.CompactFunc(all, func(a, b *CellOp) bool { return a.Place == b.Place && a.Tx == b.Tx })
+	return slices.CompactFunc(all, func(a, b *CellOp) bool { return a.Place == b.Place && a.Tx == b.Tx && a.Field == b.Field })
 }
 
 func (a *CellOp) isAddition() bool { return a.Kind == Add || a.Kind == Append || a.Kind == Remove }

@@ -129,7 +129,9 @@ func (c *cellMerge) loadSide(number int, ops []*CellOp, base cellBase) *cellSide
 	isExplained := func(a Alternative) bool { return written.Has(a.Value) || base.cell.withAdditions(ops).Has(a.Value) }
 	s.isExplained = !slices.ContainsFunc(s.cell, func(a Alternative) bool { return !isExplained(a) })
 	if len(s.cell) == 1 && !(len(written) > 0 && s.onlyAdds(base)) {
-		s.cell = attribute(s.cell.Shown(), written, base.cell.withAdditions(ops).Has(s.cell.Shown()))
+		// A list that equals one of several bases may still have lost an element that another base added.
+		isOld := base.cell.withAdditions(ops).Has(s.cell.Shown()) && (base.isSingle || !c.tracksMovesOf(s.cell.Shown()))
+		s.cell = attribute(s.cell.Shown(), written, isOld)
 	}
 	return s
 }
@@ -333,7 +335,7 @@ func (c *cellMerge) joinValues(base cellBase, ours, theirs *cellSide, o, t []byt
 	isExact := func(a *CellOp) bool { return a.Exact }
 	if !base.cell.IsOpen() || !base.isSingle {
 		both, _ := applyAdditions(from, sortedOps(ours.ops, theirs.ops))
-		if v, ok := joinLists(both, o, t); ok && !slices.ContainsFunc(theirs.ops, isExact) {
+		if v, ok := c.joinLists(both, o, t); ok && !slices.ContainsFunc(theirs.ops, isExact) {
 			if c.OnListJoin != nil {
 				c.OnListJoin(ListJoin{
 					Row: c.key, Field: c.field, Base: both, Ours: o, Theirs: t, Joined: v,
@@ -361,11 +363,19 @@ func (c *cellMerge) joinValues(base cellBase, ours, theirs *cellSide, o, t []byt
 
 // joinLists merges two lists that derive from base. It orders its arguments first, so that the result does
 // not depend on the direction of the merge.
-func joinLists(base, a, b []byte) ([]byte, bool) {
+func (c *cellMerge) joinLists(base, a, b []byte) ([]byte, bool) {
 	if bytes.Compare(a, b) > 0 {
 		a, b = b, a
 	}
+	if c.tracksMovesOf(a) {
+		return value.MergeListsWithMoves(base, a, b)
+	}
 	return value.MergeLists(base, a, b)
+}
+
+// tracksMovesOf reports whether v is a list that is merged by the rules of edition 3.
+func (c *cellMerge) tracksMovesOf(v []byte) bool {
+	return value.KindOf(v) == value.KindList && c.Options(c.key).TracksMoves
 }
 
 // joinBases handles sides without a single base. It returns their newest merge base and, if there are exactly
@@ -380,7 +390,7 @@ func (c *cellMerge) joinBases() (newest Block, list []byte) {
 		return bases[0], nil
 	}
 	if older := c.Bases(bases[0], bases[1]); len(older) == 1 {
-		list, _ = joinLists(c.rowAt(older[0]).cell(c.field).Shown(), a.Shown(), b.Shown())
+		list, _ = c.joinLists(c.rowAt(older[0]).cell(c.field).Shown(), a.Shown(), b.Shown())
 	}
 	return bases[0], list
 }

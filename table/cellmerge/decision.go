@@ -38,6 +38,9 @@ func (d Decision) Join(other Decision) Decision {
 type DecidedTx struct {
 	IncomingTx
 	Ours, Theirs Decision
+	// IsRepeated marks a transaction that the merge itself gives up, because another one has done its work.
+	// Such an entry has no decisions; the transaction may have a second entry for those.
+	IsRepeated bool
 }
 
 // MergeDecisions joins the decisions of both sides. It adds to m.Left each transaction that is given up and
@@ -49,6 +52,9 @@ func (m *Merge) MergeDecisions(decided []DecidedTx) map[Tx]Decision {
 	out := make(map[Tx]Decision, len(decided))
 	var undone [2]map[string][]Tx // per side, by row: its transactions that the other side gave up
 	for _, d := range decided {
+		if d.IsRepeated {
+			continue
+		}
 		out[d.Tx] = d.Ours.Join(d.Theirs)
 		for side, own := range [...]Decision{d.Ours, d.Theirs} {
 			if out[d.Tx].Said != GivenUp || own.Said == GivenUp || !m.Has([...]Block{m.Ours, m.Theirs}[side], d.Tx) {
@@ -70,6 +76,9 @@ func (m *Merge) MergeDecisions(decided []DecidedTx) map[Tx]Decision {
 		}
 	}
 	for _, d := range decided {
+		if d.IsRepeated {
+			out[d.Tx] = out[d.Tx].Next(GivenUp)
+		}
 		if out[d.Tx].Said == GivenUp && m.Has(m.Ours, d.Tx) != m.Has(m.Theirs, d.Tx) {
 			m.SetExcluded(d.Tx, d.Rows, true)
 		}

@@ -19,6 +19,8 @@
 //  7. A deletion that conflicts with an edit only hides the row. If the row is kept, it has all its edits.
 //  8. An atomic transaction (several operations, a call, or an exact one) arrives whole or waits whole.
 //  9. Lists are merged by element.
+//  10. From edition 3 on, rows that were created independently under one key are rivals, unless they are
+//     identical. Each is merged by itself, the target shows its own, and the others are listed whole.
 //
 // # Invariant
 //
@@ -53,7 +55,8 @@
 // Merge.Row (merge.go) merges a row's existence and then each field. A cell is usually merged by comparing
 // the two sides' values (compare.go). That is impossible if a side has deleted the row or a value contains a
 // waiting transaction; the cell is then rebuilt from its operations (replay.go). Merge.FindBlocked
-// (waiting.go) applies rule 8, and edit.go applies rule 5 to edits outside merges.
+// (waiting.go) applies rule 8, and edit.go applies rule 5 to edits outside merges. For rule 10, origins.go
+// finds the row that each operation belongs to, and mergerivals.go merges the rows one by one.
 //
 // The package knows nothing of signatures, schemas or storage. It reads the past through a History, which
 // package merge/cellwise implements for real blocks.

@@ -13,6 +13,9 @@ import (
 // resolves its cell, an addition applies to all values and resolves nothing, and any edit resolves the row's
 // existence. Recreating a hidden row does not resolve the fields that come back unchanged.
 func OpenAfterEdit(open map[string]Cell, e *execution.Effect) map[string]Cell {
+	if open[Existence].HasRivals() {
+		return rivalsAfterEdit(open, e)
+	}
 	isHidden := Row{Open: open}.IsHidden()
 	if e.Kind == execution.EffectDelete || e.Kind == execution.EffectPut && !isHidden {
 		return nil
@@ -50,6 +53,9 @@ func OpenAfterEdit(open map[string]Cell, e *execution.Effect) map[string]Cell {
 // OpenAfterCall is like OpenAfterEdit for an effect of a contract call. A contract cannot see that a cell is
 // open, so its write replaces the shown value and leaves the listed values in place.
 func OpenAfterCall(open map[string]Cell, e *execution.Effect) map[string]Cell {
+	if open[Existence].HasRivals() {
+		return rivalsAfterCall(open, e)
+	}
 	if e.Kind == execution.EffectDelete || (Row{Open: open}).IsHidden() {
 		return OpenAfterEdit(open, e)
 	}

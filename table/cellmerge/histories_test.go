@@ -19,20 +19,33 @@ var (
 // people. In every eighth history each merge is also made in the other direction.
 func TestHistories(t *testing.T) {
 	for name, opts := range map[string]historycheck.Options{"plain": {}, "back": {Back: true}, "groups": {Groups: true}} {
-		t.Run(name, func(t *testing.T) { play(t, opts, false, histories.For(t), 500) })
+		t.Run(name, func(t *testing.T) { play(t, historycheck.Play, opts, false, histories.For(t), 500) })
 		// The effects of calls are not available as ops, so more cells stay open.
-		t.Run(name+" with calls", func(t *testing.T) { play(t, opts, true, histories.For(t)/20, 10) })
+		t.Run(name+" with calls", func(t *testing.T) { play(t, historycheck.Play, opts, true, histories.For(t)/20, 10) })
 	}
 }
 
+// TestHistoriesOfRivals checks rule 10 against a model of independent rows.
+func TestHistoriesOfRivals(t *testing.T) {
+	for name, opts := range map[string]historycheck.Options{"plain": {}, "back": {Back: true}, "groups": {Groups: true}} {
+		opts.NoRivals = true // selects edition 3
+		t.Run(name, func(t *testing.T) { play(t, historycheck.PlayRivals, opts, false, histories.For(t)/4, 100) })
+	}
+}
+
+// player is historycheck.Play or PlayRivals.
+type player func(func() historycheck.Subject, uint64, historycheck.Options) (historycheck.Result, error)
+
 // play plays so many histories, of which one in rare may have a question too many.
-func play(t *testing.T, opts historycheck.Options, calls bool, count, rare int) {
+func play(t *testing.T, playOne player, opts historycheck.Options, calls bool, count, rare int) {
 	t.Parallel()
 	opts.MayDiffer = calls && opts.Back // by acts, a value that is set back has changed
 	first, merges, asking, faults := random.Seed(t), 0, 0, 0
 	for seed := first; seed < first+uint64(count) && faults < *shown; seed++ {
 		opts.Mirrored, opts.Strict = seed%8 == 0, *strict
-		result, err := historycheck.Play(func() historycheck.Subject { return newWorld(calls) }, seed, opts)
+		opts := opts
+		opts.NoRivals = opts.NoRivals || seed/8%2 == 0 // half of the histories are of edition 3
+		result, err := playOne(func() historycheck.Subject { return newWorld(calls, opts.NoRivals) }, seed, opts)
 		if merges += result.Merges; result.AsksTooMuch {
 			asking++
 		}
@@ -52,7 +65,7 @@ func play(t *testing.T, opts historycheck.Options, calls bool, count, rare int) 
 func TestRareHistories(t *testing.T) {
 	for _, seed := range []uint64{1001760, 1006319} {
 		opts := historycheck.Options{Groups: true, Mirrored: true}
-		if _, err := historycheck.Play(func() historycheck.Subject { return newWorld(true) }, seed, opts); err != nil {
+		if _, err := historycheck.Play(func() historycheck.Subject { return newWorld(true, false) }, seed, opts); err != nil {
 			t.Error(err)
 		}
 	}

@@ -35,6 +35,20 @@ type History interface {
 	Saw(by, tx Tx) bool
 	// Bases returns the merge bases of two blocks: their newest common ancestors.
 	Bases(a, b Block) []Block
+	// Options returns the rules beyond those of edition 2 that apply to a row.
+	Options(row string) RowOptions
+}
+
+// RowOptions selects the rules for one row.
+type RowOptions struct {
+	// MayHaveRivals switches on rule 10.
+	MayHaveRivals bool
+	// PrefersTheirs shows the source's row where the sides show rivals.
+	PrefersTheirs bool
+	// HasLogic is set if Merge.Join asks the target's merge logic, which may make one row of two rivals.
+	HasLogic bool
+	// TracksMoves merges lists by value.MergeListsWithMoves.
+	TracksMoves bool
 }
 
 // Conflict is a field that was not open before, and to which the two sides have given different values.
@@ -87,8 +101,9 @@ type RowResult struct {
 	// Ours and Theirs are the row on each side before the merge.
 	Ours, Theirs Row
 
-	byTx  map[Tx][]*CellOp // built on demand by opsOf
-	merge *rowMerge
+	byTx   map[Tx][]*CellOp // built on demand by opsOf
+	merge  *rowMerge
+	rivals *rivalOutcome // nil unless the key has had rivals
 }
 
 // opsOf returns the ops of tx on the row. It finds only transactions that exactly one side has.
@@ -123,7 +138,11 @@ func (m *Merge) Row(row string) *RowResult {
 			m.rows = map[string]*RowResult{}
 		}
 		r := m.newRowMerge(row)
-		m.rows[row] = r.run()
+		if v := r.findRivalry(); v != nil {
+			m.rows[row] = v.run()
+		} else {
+			m.rows[row] = r.run()
+		}
 		r.rows, r.lists = nil, nil // free the caches: most rows are merged only once
 	}
 	return m.rows[row]

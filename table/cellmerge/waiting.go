@@ -141,6 +141,9 @@ func (m *Merge) FindObstacle(t IncomingTx) *Obstacle {
 	}
 	for _, key := range t.Rows {
 		row := m.Row(key)
+		if row.rivals != nil && row.rivals.blocks(t.Tx) {
+			return &Obstacle{Row: key, Field: Existence}
+		}
 		for _, a := range row.opsOf(t.Tx) {
 			if row.choosesExcluded(a) {
 				return &Obstacle{Row: key, Field: a.Field}

@@ -22,6 +22,8 @@ type world struct {
 	// calls says that people call a contract with each transaction. That changes none of these rows, but the
 	// merge cannot know that.
 	calls bool
+	// isEdition3 switches on the rules that edition 3 has added.
+	isEdition3 bool
 	// refuses, which may be nil, is a rule of the table.
 	refuses func(row cellmerge.Row) bool
 }
@@ -42,7 +44,13 @@ type transaction struct {
 	acts          map[string][]*cellmerge.CellOp
 }
 
-func newWorld(calls bool) *world { return &world{txs: []*transaction{nil}, calls: calls} }
+func newWorld(calls, isEdition3 bool) *world {
+	return &world{txs: []*transaction{nil}, calls: calls, isEdition3: isEdition3}
+}
+
+func (w *world) Options(string) cellmerge.RowOptions {
+	return cellmerge.RowOptions{MayHaveRivals: w.isEdition3, TracksMoves: w.isEdition3}
+}
 
 var (
 	rowNames   = [historycheck.Rows]string{"r", "s"}
@@ -156,7 +164,7 @@ func (w *world) Do(on *historycheck.View, _ int, acts []historycheck.Act) *histo
 	var ops []op
 	for _, a := range acts {
 		if len(ops) == 0 || ops[len(ops)-1].row != rowNames[a.Row] {
-			ops = append(ops, op{row: rowNames[a.Row], keeps: a.Kind == historycheck.Keep})
+			ops = append(ops, op{row: rowNames[a.Row], keeps: a.Kind == historycheck.Keep, replaces: a.Kind == historycheck.Replace})
 		}
 		o := &ops[len(ops)-1]
 		switch isWhole := len(acts) == historycheck.Fields; {
@@ -369,6 +377,9 @@ func (w *world) view(b *block) *historycheck.View {
 	}
 	for i, name := range rowNames {
 		row := b.rows[name]
+		if row.HasRivals() {
+			v.Rivals, row = splitRivals(row)
+		}
 		for j, field := range append([]string{cellmerge.Existence}, fieldNames[:]...) {
 			for _, a := range row.Cell(field) {
 				n, _, _ := value.AsSmall(a.Value)
@@ -382,4 +393,19 @@ func (w *world) view(b *block) *historycheck.View {
 		}
 	}
 	return v
+}
+
+// splitRivals returns the rows that are listed beside a row, and the row without them.
+func splitRivals(row cellmerge.Row) (rivals [][historycheck.Fields]int, shown cellmerge.Row) {
+	for _, a := range row.Open[cellmerge.Existence][1:] {
+		var fields [historycheck.Fields]int
+		for i, name := range fieldNames {
+			n, _, _ := value.AsSmall(cellmerge.Row{Fields: a.Value}.Cell(name).Shown())
+			fields[i] = int(n)
+		}
+		rivals = append(rivals, fields)
+	}
+	row.Open = maps.Clone(row.Open)
+	delete(row.Open, cellmerge.Existence)
+	return rivals, row
 }

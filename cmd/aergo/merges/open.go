@@ -98,6 +98,9 @@ func resolveChoices(c repo.OpenCell) string {
 		}
 	}
 	text := resolveCommand(c.Table, c.Key, c.Field, "--ours")
+	if c.IsBetweenRows() {
+		return text + ", " + theirs + " or --both"
+	}
 	if c.Field == "" || len(c.Key) == 0 {
 		return text + " or " + theirs
 	}
@@ -155,9 +158,9 @@ func printSides(s *ui.Streams, c repo.OpenCell, shown, listed string) {
 }
 
 // briefClaim is claimText of bounded length. The edits of a row are the point of their conflict, so only
-// their single values are cut.
+// their single values are cut. So it is with whole rows, which may differ in any field.
 func briefClaim(c repo.Claim, field string) string {
-	if len(c.Edited) > 0 {
+	if len(c.Edited) > 0 || len(c.Fields) > 0 && len(c.Fields) <= shownMax {
 		return claimText(c, field)
 	}
 	return truncate(claimText(c, field))

@@ -2,6 +2,8 @@ package merges
 
 import (
 	"context"
+	"encoding/json"
+	"fmt"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -22,6 +24,16 @@ type ResolvedJSON struct {
 	Cells  []shape.OpenCell `json:"cells"` // with what they show now, and what is given up
 	Done   []shape.Claim    `json:"done"`
 	Open   uint64           `json:"open"`
+	Moved  []MovedRowJSON   `json:"moved,omitempty"`
+}
+
+// MovedRowJSON is a row that resolve --both has given a new key.
+type MovedRowJSON struct {
+	Table      string          `json:"table"`
+	From       json.RawMessage `json:"from"`
+	To         json.RawMessage `json:"to"`
+	Author     string          `json:"author"`
+	References uint64          `json:"references"`
 }
 
 // Resolve returns the command aergo resolve.
@@ -29,7 +41,7 @@ func (a Commands) Resolve() *cobra.Command {
 	var req repo.ResolveRequest
 	var sides mergeFlags
 	c := &cobra.Command{
-		Use:   "resolve TABLE KEY [FIELD] --ours | --theirs | --of NAME | FIELD=VALUE...",
+		Use:   "resolve TABLE KEY [FIELD] --ours | --theirs | --of NAME | --both | FIELD=VALUE...",
 		Short: "Decide between the values that a merge left open",
 		Long: `Decide an open cell, or without FIELD all that is open in a row: for the value that the
 branch shows, for the other one, for that of an author, or for a new one. The decision is
@@ -38,10 +50,15 @@ committed at once and travels with the branch; aergo undo takes it back.
 A transaction that waits because of the cell is applied as a whole if it is chosen, and given up
 otherwise. Whatever is given up is printed, with its author.
 
+If two people have made different rows with one key, the choice is between whole rows. --both keeps
+both: the newer gets a free key, or --new-key, and the references to it follow. Add --ours,
+--theirs or --of to name the row that keeps its key.
+
 With --schema there is no KEY, and FIELD is a column or a rule of the table.`,
 		Example: `  aergo resolve stock pen price --theirs
   aergo resolve stock pen --of ann
   aergo resolve stock pen price=18
+  aergo resolve customers 7 --both
   aergo resolve stock --schema price --ours`,
 		ValidArgsFunction: a.CompleteRow(1, ""),
 		RunE: func(c *cobra.Command, args []string) error {
@@ -57,6 +74,8 @@ With --schema there is no KEY, and FIELD is a column or a rule of the table.`,
 	f.BoolVar(&sides.ours, "ours", false, "keep what the branch shows")
 	f.BoolVar(&sides.theirs, "theirs", false, "take the other value")
 	f.StringVar(&req.Of, "of", "", "take the value of the author, or the transaction, with this `NAME`")
+	f.BoolVar(&req.Both, "both", false, "keep both of two new rows, and give one a new key")
+	f.StringVar(&req.NewKey, "new-key", "", "with --both, the `KEY` of the row that moves")
 	f.BoolVar(&req.Schema, "schema", false, "decide about the table's columns and rules")
 	f.StringVarP(&req.Message, "message", "m", "", "`MESSAGE` that says why")
 	c.MarkFlagsMutuallyExclusive("ours", "theirs", "of")
@@ -87,8 +106,12 @@ func parseResolveArgs(c *cobra.Command, args []string, req *repo.ResolveRequest)
 	case len(set) > 0 && req.Schema:
 		return nil, cli.Usagef("aergo schema "+ui.Clean(cli.ShellWord(req.Table))+" redefines a column, which decides it",
 			"%s: --schema takes no new values", c.CommandPath())
-	case isChosen == (len(set) > 0):
-		return nil, usage("give exactly one of --ours, --theirs, --of NAME or FIELD=VALUE")
+	case req.Both && (len(set) > 0 || req.Field != "" || req.Schema):
+		return nil, usage("--both is for whole rows, and takes no field")
+	case !req.Both && c.Flags().Changed("new-key"), c.Flags().Changed("new-key") && req.NewKey == "":
+		return nil, usage("--new-key takes a key, and goes with --both")
+	case !req.Both && isChosen == (len(set) > 0):
+		return nil, usage("give exactly one of --ours, --theirs, --of NAME, --both or FIELD=VALUE")
 	case len(set) > 0 && req.Field != "" && !strings.HasPrefix(set[0], req.Field+"=") && !strings.HasPrefix(set[0], req.Field+":="):
 		return nil, usage("the value is not for the field that is named")
 	}
@@ -107,8 +130,12 @@ func (a Commands) resolve(ctx context.Context, req repo.ResolveRequest, set []st
 			return err
 		}
 		if a.UI.JSON {
+			var moved []MovedRowJSON
+			for _, m := range done.Moves {
+				moved = append(moved, MovedRowJSON{m.Table, shape.Key(m.From), shape.Key(m.To), m.Author.Name, m.References})
+			}
 			return a.UI.PrintJSON(ResolvedJSON{
-				string(done.Branch), done.Block, done.Height, shape.OfOpenCells(done.Cells), shape.OfClaims(done.Done, ""), done.Open,
+				string(done.Branch), done.Block, done.Height, shape.OfOpenCells(done.Cells), shape.OfClaims(done.Done, ""), done.Open, moved,
 			})
 		}
 		a.printResolved(done)
@@ -123,6 +150,13 @@ func (a Commands) printResolved(done repo.Decision) {
 		}
 		a.UI.Printf("Resolved %s on %s as %s: %s\n",
 			ui.Clean(cellTitle(c)), done.Branch, done.Block.Short(), ui.Clean(truncate(versionText(c.Ours, c.Field))))
+	}
+	for _, m := range done.Moves {
+		text := fmt.Sprintf("The row that %s made as %s is now %s", m.Author.Name, RowOf(m.Table, m.From), RowOf(m.Table, m.To))
+		if m.References > 0 {
+			text += ", also in " + cli.Count(m.References, "row that refers to it", "rows that refer to it")
+		}
+		a.UI.Printf("%s\n", ui.Clean(text))
 	}
 	a.printClaims("Done", done.Done)
 	a.printGivenUp("Given up", done.Cells)

@@ -174,6 +174,14 @@ func (w *conflictWalk) options(c repo.OpenCell) []prompt.Option {
 		options = append(options, w.claimOption(key, "theirs", c, x, theirs))
 	}
 
+	if c.IsBetweenRows() {
+		both := cell
+		both.Both = true
+		options = append(options, prompt.Option{
+			Key: "b", Label: "both", Text: "keep both rows, and give the newer a new key",
+			Choose: func(string) error { return w.decide(both) },
+		})
+	}
 	// A name with "=" or a final ":" cannot be told from its value in FIELD=VALUE.
 	if c.Field != "" && !cell.Schema && !strings.Contains(c.Field, "=") && !strings.HasSuffix(c.Field, ":") {
 		options = append(options, prompt.Option{

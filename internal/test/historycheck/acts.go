@@ -33,11 +33,12 @@ type Kind int
 
 // The kinds of act.
 const (
-	Put    Kind = iota // write a value
-	Add                // add to the number
-	Choose             // write one of the values that are open
-	Delete             // delete the row
-	Keep               // say that the row stays
+	Put     Kind = iota // write a value
+	Add                 // add to the number
+	Choose              // write one of the values that are open
+	Delete              // delete the row
+	Keep                // say that the row stays
+	Replace             // write a field as part of writing the whole row; only PlayRivals does
 )
 
 // Act is one operation of a transaction.
@@ -48,7 +49,7 @@ type Act struct {
 }
 
 func (a Act) String() string {
-	return fmt.Sprintf("%s %d.%d=%d", [...]string{"put", "add", "choose", "delete", "keep"}[a.Kind], a.Row, a.Field, a.Value)
+	return fmt.Sprintf("%s %d.%d=%d", [...]string{"put", "add", "choose", "delete", "keep", "replace"}[a.Kind], a.Row, a.Field, a.Value)
 }
 
 // entry is an act in the act log.

@@ -28,6 +28,8 @@ type View struct {
 	// that are open. A row that is Gone and nothing else has no fields.
 	Cells            [Rows][1 + Fields][]int
 	Waiting, GivenUp []int // transactions, ascending
+	// Rivals are the whole rows that are listed under the key of the first row.
+	Rivals [][Fields]int
 	// Chosen are the transactions that Decide has added, the next ones by number: the choices of whoever has
 	// done one that waited, against what was in its way.
 	Chosen [][]Act
@@ -52,6 +54,9 @@ func (v *View) String() string {
 		}
 		words = append(words, "/")
 	}
+	if v.Rivals != nil {
+		words = append(words, fmt.Sprint("rivals ", v.Rivals))
+	}
 	if v.Waiting != nil {
 		words = append(words, fmt.Sprint("waiting ", v.Waiting))
 	}
@@ -70,6 +75,9 @@ type Options struct {
 	// MayDiffer counts it as a question too many if branches with the same acts have other values, each by
 	// the act log.
 	MayDiffer bool
+	// NoRivals keeps people from making a row anew unless they have all that others have made under its key.
+	// From edition 3 on such rows do not merge by cell, and PlayRivals judges them.
+	NoRivals bool
 }
 
 // Result is what a history has come to.
@@ -165,7 +173,8 @@ func (h *history) take(s step) *fault {
 	case h.Groups && s.what >= 85 && b.Waiting != nil:
 		return h.decide(s.person, b.Waiting[0], s.value%2 == 0)
 	case cell == nil:
-		if s.what < 46 { // the row is made anew
+		isUnseen := func(e *entry) bool { return e.Row == s.row && e.makes }
+		if s.what < 46 && (!h.NoRivals || h.log.find((1<<len(h.log)-1)&^b.has, isUnseen) == nil) { // the row is made anew
 			h.do(s.person, false, wholeRow(s, s.value)...)
 		}
 	case s.what < 46:

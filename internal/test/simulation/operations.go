@@ -18,7 +18,7 @@ type operation struct {
 func families() []family {
 	return []family{
 		editFamily(), exchangeFamily(), decisionFamily(),
-		rowFamily(), listFamily(), bankFamily(), schemaFamily(), referenceFamily(),
+		rowFamily(), listFamily(), bankFamily(), schemaFamily(), referenceFamily(), rivalFamily(),
 		workingFileFamily(), takeOverFamily(), sheetFamily(), storedFileFamily(),
 		rewriteFamily(), stashFamily(), revertFamily(), branchFamily(),
 		peerFamily(), cloneFamily(), proposalFamily(), daemonFamily(),

@@ -1,0 +1,23 @@
+package rule
+
+import (
+	"aergo/contract/lang"
+	"aergo/contract/relation"
+)
+
+// A Reference is a row's use of one references rule.
+type Reference struct {
+	Rule *Rule
+	Row  []byte // state key of the row that is referred to
+}
+
+// References returns the references of a row, given its encoded key and fields.
+func (s *Set) References(tuple, fields []byte) ([]Reference, error) {
+	row := &relation.Row{Table: s.Table, Tuple: tuple, Data: fields}
+	entries, err := s.entriesOf(row, func(r *Rule) bool { return r.Kind == lang.RuleReferences })
+	out := make([]Reference, len(entries.refers))
+	for i, e := range entries.refers {
+		out[i] = Reference{Rule: e.rule, Row: e.row}
+	}
+	return out, err
+}

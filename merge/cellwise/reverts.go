@@ -1,0 +1,201 @@
+package cellwise
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"aergo/branch"
+	"aergo/branch/runset"
+	"aergo/repo/object"
+	"aergo/table/cellmerge"
+)
+
+// Two reverts of one write are equal writes, and merge. Two reverts of one addition would both count, so a
+// revert that adds names its original (object.Revert). The invariant is that on every branch an original is
+// in effect once or not at all: one, less its reverts, plus the reverts of those, is 0 or 1.
+//
+// Suppose a sale takes 5 from 100, and Ann and Bob each revert it. When Ann merges Bob the count would be -1,
+// so the merge gives up Bob's revert, and the stock stays 100. That decision travels like any other: when Bob
+// merges Ann, her revert takes the place of his. Had Ann also reverted her revert, the count would be 0 with
+// Bob's, and so his would apply.
+
+// revertTx is a transaction that is marked as a revert.
+type revertTx struct {
+	cellmerge.Tx
+	object.Revert
+}
+
+// findRepeatedReverts sets p.decided to the reverts that the merge has to give up, and contests their rows.
+func (p *planner) findRepeatedReverts() {
+	if !p.rules.MarkedReverts {
+		return
+	}
+	p.findDecided()
+	decided, originals := p.decided, p.contestedOriginals()
+	p.decided = nil
+	if len(originals) == 0 {
+		return
+	}
+	joined := &cellmerge.Merge{History: p, Ours: p.ours.ID, Theirs: p.theirs.ID, Left: map[cellmerge.Tx]bool{}}
+	joined.MergeDecisions(decided)
+
+	byBlock := map[cellmerge.Block]map[object.Original][]revertTx{}
+	for _, o := range originals {
+		before := p.Before(cellmerge.Tx{Batch: o.Batch, Index: o.Index})
+		if byBlock[before] == nil {
+			byBlock[before] = p.revertsSince(before)
+		}
+		for _, tx := range p.findSurplus(slices.DeleteFunc(byBlock[before][o], func(r revertTx) bool { return joined.Left[r.Tx] })) {
+			d := cellmerge.DecidedTx{IncomingTx: cellmerge.IncomingTx{Tx: tx}, IsRepeated: true}
+			ops, _ := p.operations(tx)
+			for _, op := range ops {
+				d.Rows = append(d.Rows, string(op.Key))
+				p.contested[string(op.Key)] = true
+			}
+			p.decided = append(p.decided, d)
+		}
+	}
+}
+
+// contestedOriginals returns the transactions whose count the merge may put out of range: both sides have
+// reverts of them that the other lacks, or the sides disagree about giving up such a revert.
+func (p *planner) contestedOriginals() []object.Original {
+	incoming, found := map[object.Original]bool{}, map[object.Original]bool{}
+	for i := range p.txs {
+		if r, ok := p.txs[i].tx.Revert(); ok && !p.txs[i].isOut {
+			incoming[r.Original] = true
+		}
+	}
+	if len(incoming) > 0 {
+		for _, r := range p.revertsOnlyIn(p.ours, p.theirs) {
+			found[r.Original] = incoming[r.Original]
+		}
+	}
+	for _, d := range p.decided {
+		if d.Rows == nil {
+			continue
+		}
+		if r, ok := p.revertOf(d.Tx); ok {
+			found[r.Original] = true
+		}
+	}
+
+	// An author can name anything, so only an original that the target knows is looked up.
+	maps.DeleteFunc(found, func(o object.Original, isContested bool) bool {
+		_, isKnown := p.verdictOf(o)
+		return !isContested || !isKnown
+	})
+	return slices.SortedFunc(maps.Keys(found), func(a, b object.Original) int {
+		return cellmerge.Tx{Batch: a.Batch, Index: a.Index}.Compare(cellmerge.Tx{Batch: b.Batch, Index: b.Index})
+	})
+}
+
+// findSurplus returns those reverts of one original without which its count is in range. It takes the
+// source's before the target's, and the latest first.
+func (p *planner) findSurplus(reverts []revertTx) (surplus []cellmerge.Tx) {
+	count := 1
+	for _, r := range reverts {
+		count += r.Count()
+	}
+	slices.SortFunc(reverts, func(a, b revertTx) int {
+		x, _ := p.origin(a.Tx)
+		y, _ := p.origin(b.Tx)
+		return cmp.Or(y.Compare(x), a.Compare(b.Tx))
+	})
+	for _, lacking := range [...]*blockView{p.ours, p.theirs} {
+		for _, r := range reverts {
+			if (count < 0 && !r.Restores || count > 1 && r.Restores) && !p.Has(lacking.ID, r.Tx) {
+				count -= r.Count()
+				surplus = append(surplus, r.Tx)
+			}
+		}
+	}
+	return surplus
+}
+
+// revertsSince returns the reverts that either side has and block b lacks, by original.
+func (p *planner) revertsSince(b cellmerge.Block) map[object.Original][]revertTx {
+	byOriginal := map[object.Original][]revertTx{}
+	for _, r := range slices.Concat(p.revertsOnlyIn(p.ours, p.view(b)), p.revertsOnlyIn(p.theirs, p.ours)) {
+		byOriginal[r.Original] = append(byOriginal[r.Original], r)
+	}
+	return byOriginal
+}
+
+// revertsOnlyIn returns the reverts that block a has and block b lacks.
+func (h *history) revertsOnlyIn(a, b *blockView) (out []revertTx) {
+	h.eachRunOnlyIn(a, b, func(batch object.Hash, run object.Run) {
+		for _, r := range h.loadReverts(batch) {
+			if r.Index >= run.First && r.Index < runset.End(run) && !a.statuses[r.Tx].IsAbsent {
+				out = append(out, r)
+			}
+		}
+	})
+	return out
+}
+
+// loadReverts returns the reverts of a batch, in order. The result is cached.
+func (h *history) loadReverts(id object.Hash) []revertTx {
+	reverts, known := h.reverts[id]
+	if known {
+		return reverts
+	}
+	batch := h.batch(id)
+	h.extendHorizon(h.header(batch.Mark.Block).TimeMillis)
+	h.eachTransaction(&branch.ChunkReader{Chain: h.ledger.Chain}, batch, 0, batch.Count, func(id cellmerge.Tx, tx *object.Transaction, _ any) {
+		if r, ok := tx.Revert(); ok {
+			reverts = append(reverts, revertTx{id, r})
+		}
+	})
+	h.reverts[id] = reverts
+	return reverts
+}
+
+// revertOf reports whether tx is marked as a revert, and returns the mark.
+func (h *history) revertOf(tx cellmerge.Tx) (object.Revert, bool) {
+	reverts := h.loadReverts(tx.Batch)
+	at, found := slices.BinarySearchFunc(reverts, tx, func(r revertTx, tx cellmerge.Tx) int { return r.Compare(tx) })
+	if !found {
+		return object.Revert{}, false
+	}
+	return reverts[at].Revert, true
+}
+
+// Saw implements cellmerge.History. An author who had a revert that is now given up has also seen the revert
+// that takes its place: a number written after the one must not get the addition of the other.
+func (p *planner) Saw(by, tx cellmerge.Tx) bool {
+	if p.history.Saw(by, tx) {
+		return true
+	}
+	mark, isRevert := p.marks[tx]
+	if !isRevert || !p.rules.MarkedReverts || p.merge == nil || by == tx {
+		return false
+	}
+	return slices.ContainsFunc(p.findGivenUpReverts(mark), func(twin cellmerge.Tx) bool {
+		return twin != tx && p.history.Saw(by, twin) && !p.history.Saw(twin, tx) && !p.history.Saw(tx, twin)
+	})
+}
+
+// findGivenUpReverts returns the reverts with the given mark that are given up after the merge.
+func (p *planner) findGivenUpReverts(mark object.Revert) []cellmerge.Tx {
+	if p.givenUpReverts != nil {
+		return p.givenUpReverts[mark]
+	}
+	decisions := map[cellmerge.Tx]cellmerge.Decision{}
+	for tx, s := range p.ours.statuses {
+		decisions[tx] = s.Decision
+	}
+	maps.Copy(decisions, p.decisions)
+
+	p.givenUpReverts = map[object.Revert][]cellmerge.Tx{}
+	for _, tx := range sortedTxs(decisions) {
+		if decisions[tx].Said != cellmerge.GivenUp {
+			continue
+		}
+		if r, ok := p.revertOf(tx); ok {
+			p.givenUpReverts[r] = append(p.givenUpReverts[r], tx)
+		}
+	}
+	return p.givenUpReverts[mark]
+}

@@ -1,0 +1,125 @@
+package cellwise_test
+
+import (
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"testing"
+
+	"aergo/internal/test/historycheck"
+	"aergo/internal/test/repotest"
+	"aergo/repo"
+	"aergo/repo/editions"
+	"aergo/repo/object"
+)
+
+// revertBranch is a branch with the model's knowledge of it. The number of each row is its first value, plus
+// 1 if the original is in effect, plus an even number for the other additions.
+type revertBranch struct {
+	*historycheck.View
+	others  int           // the bits of the other additions that it has
+	reverts []object.Hash // the batches of the reverts that it knows, and of the original
+}
+
+// isInEffect reports whether the original, a transfer of 1, counts. It fails the test if it counts twice, or
+// in one row only.
+func (b revertBranch) isInEffect(t *testing.T) bool {
+	t.Helper()
+	first := historycheck.First(historycheck.Number)
+	to, from := b.Cell(0, historycheck.Number), b.Cell(1, historycheck.Number)
+	count := to[0] - first - b.others
+	if len(to)+len(from) != 2 || count != 0 && count != 1 || from[0] != first-count || b.Waiting != nil {
+		t.Fatalf("the original counts %d times: %v", count, b.View)
+	}
+	return count == 1
+}
+
+// TestHistoriesOfReverts has people revert one transfer, revert their own and others' reverts, add to the
+// same number, and merge.
+func TestHistoriesOfReverts(t *testing.T) {
+	eachSeed(t, histories.For(t), func(t *testing.T, seed uint64) {
+		r, p := rand.New(rand.NewPCG(seed, 0)), newProduct(t)
+		add := func(row, n int) historycheck.Act {
+			return historycheck.Act{Kind: historycheck.Add, Row: row, Field: historycheck.Number, Value: n}
+		}
+		start := revertBranch{View: p.Do(p.Start(), 1, []historycheck.Act{add(0, 1), add(1, -1)})}
+		for tx := range p.txs {
+			start.reverts = append(start.reverts, tx.Batch)
+		}
+		heads := []revertBranch{start, start, start}
+
+		for step := range 24 {
+			b := &heads[r.IntN(len(heads))]
+			switch what := r.IntN(10); {
+			case what < 4:
+				*b = p.mergeReverts(*b, heads[r.IntN(len(heads))])
+			case what < 5:
+				b.View, b.others = p.Do(b.View, 2+step, []historycheck.Act{add(0, 2<<step)}), b.others|2<<step
+			default:
+				*b = p.revertOne(*b, r.IntN(len(b.reverts)))
+			}
+		}
+
+		all := p.mergeReverts(p.mergeReverts(heads[0], heads[1]), heads[2])
+		for _, b := range heads {
+			if p.mergeReverts(b, all).isInEffect(t) != all.isInEffect(t) {
+				t.Fatal("branches with the same transactions differ")
+			}
+		}
+		_, err := p.r.Verify(t.Context(), repo.VerifyRequest{All: true})
+		p.must(err)
+	})
+}
+
+func (p *product) mergeReverts(ours, theirs revertBranch) revertBranch {
+	merged := revertBranch{View: p.Merge(ours.View, theirs.View), others: ours.others | theirs.others}
+	p.must(merged.Fault)
+	merged.reverts = append(ours.reverts[:len(ours.reverts):len(ours.reverts)], theirs.reverts...)
+	merged.isInEffect(p.t)
+	return merged
+}
+
+// revertOne reverts one of the branch's batches. That either switches the original on or off, or is refused.
+func (p *product) revertOne(b revertBranch, which int) revertBranch {
+	p.goOn(b.View)
+	was := b.isInEffect(p.t)
+	done, err := p.r.Revert(p.t.Context(), b.reverts[which].String(), "")
+	if errors.Is(err, repo.ErrNothing) && (which > 0 || !was) {
+		return b
+	}
+	p.must(err)
+
+	b.View, b.reverts = p.view(done.Block), append(b.reverts[:len(b.reverts):len(b.reverts)], done.Batch)
+	if b.isInEffect(p.t) == was {
+		p.t.Fatal("a revert has changed nothing")
+	}
+	return b
+}
+
+// The reverts of a call or of a change of a list count once, too.
+func TestTwoRevertsOfOneCall(t *testing.T) {
+	for _, edition := range []uint64{editions.Edition2, editions.Edition3} {
+		p := newProductOf(t, edition).withCalls()
+		p.Start()
+		total := repotest.Field(t, p.r, "paid", "bank", "total")
+		repotest.Apply(t, p.r, p.call, `{"op":"append","table":"t","key":"r","fields":{"tags":"red"}}`)
+		paid := repotest.Commit(t, p.r, "pay")
+
+		var sides [2]*historycheck.View
+		for i := range sides {
+			p.goOn(p.view(paid.Block))
+			done, err := p.r.Revert(t.Context(), paid.Batch.String(), fmt.Sprint("revert ", i))
+			p.must(err)
+			sides[i] = p.view(done.Block)
+		}
+		repotest.Apply(t, p.r, `{"op":"append","table":"t","key":"r","fields":{"tags":"blue"}}`)
+		p.Merge(sides[0], p.view(repotest.Commit(t, p.r, "tag").Block))
+
+		if got := repotest.Field(t, p.r, "paid", "bank", "total"); got != total {
+			t.Errorf("edition %d: the total is %s, and was %s before the call", edition, got, total)
+		}
+		if got := repotest.Field(t, p.r, "t", "r", "tags"); got != `["blue"]` {
+			t.Errorf("edition %d: the tags are %s", edition, got)
+		}
+	}
+}

@@ -1,0 +1,225 @@
+package edit
+
+import (
+	"context"
+	"slices"
+
+	"aergo/branch"
+	"aergo/branch/conflicts"
+	"aergo/branch/runset"
+	"aergo/ops/plumbing"
+	"aergo/repo/editions"
+	"aergo/repo/object"
+	"aergo/table/execution"
+)
+
+// A revert of a write can tell from the row whether it has been done already. A revert of an addition cannot,
+// so it is marked with its original, and a branch counts these marks. Package merge/cellwise does the same
+// for merges.
+
+// revertLog holds the reverts that are in effect on a branch, by original and newest first. It has an entry
+// for each original that the branch has.
+type revertLog map[object.Original][]markedTx
+
+type markedTx struct {
+	branch.TxID
+	object.Revert
+}
+
+// isDone reports whether the branch is already as the revert would leave it.
+func (log revertLog) isDone(r object.Revert) bool {
+	reverts, isKnown := log[r.Original]
+	count := 1
+	for _, x := range reverts {
+		count += x.Count()
+	}
+	return isKnown && r.Restores == (count > 0)
+}
+
+func (log revertLog) add(tx markedTx) {
+	if reverts, isKnown := log[tx.Original]; isKnown {
+		log[tx.Original] = slices.Insert(reverts, 0, tx)
+	}
+}
+
+// readRevertLog walks back from head to the given originals, and returns their reverts. In a shallow clone it
+// returns those that are there.
+func readRevertLog(ctx context.Context, l *branch.Ledger, head branch.Block, originals []object.Original) (revertLog, error) {
+	log, ahead, decided := revertLog{}, map[object.Hash][]object.Run{}, map[object.Hash][]object.Run{}
+	for _, o := range originals {
+		runs, known := decided[o.Batch]
+		if !known {
+			var err error
+			if runs, err = l.Verdicts(head).Runs(ctx, o.MarkHeight, o.Batch); err != nil {
+				return nil, err
+			}
+			decided[o.Batch] = runs
+		}
+		if runset.Has(runs, o.Index) {
+			log[o] = nil
+			ahead[o.Batch] = append(ahead[o.Batch], object.Run{First: o.Index, Count: 1})
+		}
+	}
+	for batch, runs := range ahead {
+		ahead[batch] = runset.Union(runs)
+	}
+
+	statuses, err := conflicts.Statuses(ctx, l.State(head))
+	seen := map[branch.TxID]bool{}
+	for b := head; err == nil && len(ahead) > 0; {
+		var found []markedTx
+		found, err = revertsOfBlock(ctx, l, b, ahead)
+		for _, tx := range slices.Backward(found) {
+			if _, isWanted := log[tx.Original]; isWanted && !seen[tx.TxID] && !statuses[tx.TxID].IsAbsent {
+				log[tx.Original] = append(log[tx.Original], tx)
+			}
+			seen[tx.TxID] = true
+		}
+		if err != nil || b.Parent.IsZero() {
+			break
+		}
+		b, err = l.Block(ctx, b.Parent)
+	}
+	if plumbing.IsLacking(err) {
+		return log, nil
+	}
+	return log, err
+}
+
+// revertsOfBlock returns the reverts that a block has decided, and removes its transactions from ahead.
+func revertsOfBlock(ctx context.Context, l *branch.Ledger, b branch.Block, ahead map[object.Hash][]object.Run) ([]markedTx, error) {
+	body, err := l.Body(ctx, b)
+	if err != nil {
+		return nil, err
+	}
+	var items []object.Selection
+	for _, e := range body.Entries {
+		for _, run := range e.Runs {
+			items = append(items, object.Selection{Batch: e.Batch, First: run.First, Count: run.Count})
+		}
+		if ahead[e.Batch] = runset.Subtract(ahead[e.Batch], e.Runs); len(ahead[e.Batch]) == 0 {
+			delete(ahead, e.Batch)
+		}
+	}
+	return findReverts(ctx, l, items)
+}
+
+// findReverts returns the reverts among some transactions, in order.
+func findReverts(ctx context.Context, l *branch.Ledger, items []object.Selection) (found []markedTx, err error) {
+	chunks := branch.ChunkReader{Chain: l.Chain}
+	for _, item := range items {
+		batch, err := l.Batch(ctx, item.Batch)
+		if err != nil {
+			return nil, err
+		}
+		err = chunks.Transactions(ctx, batch, item.First, item.Count, func(index uint64, tx *object.Transaction, _ *object.Chunk) error {
+			if r, ok := tx.Revert(); ok {
+				found = append(found, markedTx{branch.TxID{Batch: item.Batch, Index: index}, r})
+			}
+			return nil
+		})
+		if err != nil {
+			return nil, err
+		}
+	}
+	return found, nil
+}
+
+// WithoutRepeatedReverts returns the transactions of a pick, less the reverts whose work another revert has
+// done on the branch.
+func WithoutRepeatedReverts(
+	ctx context.Context, l *branch.Ledger, head branch.Block, items []object.Selection,
+) ([]object.Selection, error) {
+	if !editions.Of(l.Edition).MarkedReverts {
+		return items, nil
+	}
+	reverts, err := findReverts(ctx, l, items)
+	if err != nil || reverts == nil {
+		return items, err
+	}
+	var originals []object.Original
+	for _, r := range reverts {
+		originals = append(originals, r.Original)
+	}
+	log, err := readRevertLog(ctx, l, head, originals)
+	if err != nil {
+		return nil, err
+	}
+
+	var repeated []object.Selection
+	for _, r := range reverts {
+		switch {
+		case slices.Contains(log[r.Original], r): // the pick skips it anyway
+		case log.isDone(r.Revert):
+			repeated = append(repeated, object.Selection{Batch: r.Batch, First: r.Index, Count: 1})
+		default:
+			log.add(r)
+		}
+	}
+	return runset.Without(items, repeated), nil
+}
+
+// retraceReverts returns the traces of the chosen transactions of a merge, with those of reverts replaced by
+// the effects that their authors saw. A revert that a merge exchanges for another has no effect in that
+// block, but it can still be reverted.
+func retraceReverts(ctx context.Context, l *branch.Ledger, traces []branch.TxTrace, chosen []object.Selection) ([]branch.TxTrace, error) {
+	reverts, err := findReverts(ctx, l, chosen)
+	if err != nil || reverts == nil {
+		return traces, err
+	}
+	positions := make(map[branch.TxID]int, len(traces))
+	for i := range traces {
+		positions[branch.TxID{Batch: traces[i].Batch.ID, Index: traces[i].Index}] = i
+	}
+
+	runs, isTraced := runset.ByBatch(chosen), map[object.Hash]bool{}
+	for _, r := range reverts {
+		if isTraced[r.Batch] {
+			continue
+		}
+		isTraced[r.Batch] = true
+		batch, err := l.Batch(ctx, r.Batch)
+		if err != nil {
+			return nil, err
+		}
+		err = l.TraceBatch(ctx, batch, func(t branch.TxTrace) error {
+			switch at, isKnown := positions[branch.TxID{Batch: batch.ID, Index: t.Index}]; {
+			case t.Revert == nil || !runset.Has(runs[batch.ID], t.Index):
+			case isKnown:
+				traces[at] = t
+			default:
+				traces = append(traces, t)
+			}
+			return nil
+		})
+		if err != nil {
+			return nil, err
+		}
+	}
+	return traces, nil
+}
+
+// markOfInverse returns the mark for the revert of t, and false if t has added nothing.
+func markOfInverse(t *branch.TxTrace) (object.Revert, bool) {
+	adds := slices.ContainsFunc(t.Effects, func(e execution.Effect) bool {
+		return slices.ContainsFunc(e.Fields, func(f execution.FieldEffect) bool { return f.Kind > execution.FieldUnset })
+	})
+	if t.Revert != nil {
+		return object.Revert{Original: t.Revert.Original, Restores: !t.Revert.Restores}, adds
+	}
+	return object.Revert{Original: object.Original{MarkHeight: t.Batch.Mark.Height, Batch: t.Batch.ID, Index: t.Index}}, adds
+}
+
+// readLogFor returns the branch's log for the reverts of some transactions, or nil before edition 3.
+func readLogFor(ctx context.Context, l *branch.Ledger, head branch.Block, traces []branch.TxTrace) (revertLog, error) {
+	if !editions.Of(l.Edition).MarkedReverts {
+		return nil, nil
+	}
+	var originals []object.Original
+	for i := range traces {
+		if mark, adds := markOfInverse(&traces[i]); adds {
+			originals = append(originals, mark.Original)
+		}
+	}
+	return readRevertLog(ctx, l, head, originals)
+}

@@ -1,0 +1,55 @@
+package explain
+
+import (
+	"context"
+
+	"aergo/branch"
+	"aergo/ops/exchange"
+	"aergo/repo/object"
+)
+
+// repeatedRevertFinder recognizes a revert that a merge has given up for another revert of the same
+// transaction. The rows stay as they are then, so nothing has been taken back.
+type repeatedRevertFinder struct {
+	MergeBlocks
+	chunks  branch.ChunkReader
+	brought map[object.Revert]bool // the marks of the reverts that the merge has brought; nil until needed
+}
+
+func (f *repeatedRevertFinder) isRepeated(ctx context.Context, tx exchange.TxID) (bool, error) {
+	var marks []object.Revert
+	keep := func(r object.Revert) { marks = append(marks, r) }
+	if err := f.eachMark(ctx, tx.Batch, object.Run{First: tx.Index, Count: 1}, keep); err != nil {
+		return false, err
+	}
+	if marks == nil || f.brought != nil {
+		return marks != nil && f.brought[marks[0]], nil
+	}
+
+	f.brought = map[object.Revert]bool{}
+	chain := f.chunks.Chain
+	err := branch.EachMissing(ctx, chain.Verdicts(f.Before), chain.Verdicts(f.After), func(e branch.BatchVerdicts) error {
+		for _, run := range e.Runs {
+			if err := f.eachMark(ctx, e.Batch, run, func(r object.Revert) { f.brought[r] = true }); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+	return f.brought[marks[0]], err
+}
+
+// eachMark calls fn with the mark of each revert in a run. It skips a batch that a shallow clone lacks.
+func (f *repeatedRevertFinder) eachMark(ctx context.Context, id object.Hash, run object.Run, fn func(object.Revert)) error {
+	batch, err := f.chunks.Chain.Batch(ctx, id)
+	if err != nil {
+		return ignoreMissing(err)
+	}
+	err = f.chunks.Transactions(ctx, batch, run.First, run.Count, func(_ uint64, tx *object.Transaction, _ *object.Chunk) error {
+		if mark, ok := tx.Revert(); ok {
+			fn(mark)
+		}
+		return nil
+	})
+	return ignoreMissing(err)
+}

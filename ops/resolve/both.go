@@ -1,0 +1,246 @@
+package resolve
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+
+	"aergo/branch"
+	"aergo/branch/conflicts"
+	"aergo/internal/hint"
+	"aergo/ops/edit"
+	"aergo/ops/exchange"
+	"aergo/ops/explain"
+	"aergo/ops/query"
+	"aergo/repo/object"
+	rowkey "aergo/repo/state/key"
+	"aergo/table"
+	"aergo/table/cellmerge"
+)
+
+// A RowMove is a row that got a new key, because a decision has kept both rows of its old key.
+type RowMove struct {
+	Table    string
+	From, To []rowkey.Component
+	Author   object.Identity // who created the row
+	// References is the number of rows that now refer to the new key in place of the old one.
+	References uint64
+}
+
+// rival is one of the rows that compete for a key.
+type rival struct {
+	origin exchange.TxID // the transaction that created it
+	batch  branch.Batch  // of the origin
+	fields []byte
+}
+
+// readRivals returns the rows that compete for a state key, the shown one first, or nil if none do. Of a row
+// that is listed in several versions it returns the first.
+func (d *decisionBuilder) readRivals(ctx context.Context, row string) (rivals []rival, err error) {
+	r, err := conflicts.Row(ctx, d.ledger.State(d.at), row)
+	if err != nil || !r.HasRivals() {
+		return nil, err
+	}
+	for i, a := range r.Open[cellmerge.Existence] {
+		x := rival{origin: exchange.TxID(a.By), fields: a.Value}
+		if i == 0 {
+			x.fields = r.Fields
+		}
+		if x.fields == nil || slices.ContainsFunc(rivals, func(y rival) bool { return y.origin == x.origin }) {
+			continue
+		}
+		if x.batch, err = d.ledger.Batch(ctx, a.By.Batch); err != nil {
+			return nil, err
+		}
+		rivals = append(rivals, x)
+	}
+	return rivals, nil
+}
+
+// oldest returns the index of the row that was created first. Keeping that row at its key makes two people
+// who keep both rows independently come to the same result.
+func oldest(rivals []rival) int {
+	first := slices.MinFunc(rivals, func(a, b rival) int {
+		return cmp.Or(cmp.Compare(a.batch.TimeMillis, b.batch.TimeMillis), a.origin.Compare(b.origin))
+	})
+	return slices.IndexFunc(rivals, func(r rival) bool { return r.origin == first.origin })
+}
+
+// rowsWithRivals returns the rows of the applied waiting transactions that now compete with other rows.
+func (s *rowResolver) rowsWithRivals(ctx context.Context) (rows []string, err error) {
+	reader := explain.NewOperationReader(s.ledger)
+	for _, tx := range slices.SortedFunc(maps.Keys(s.do), exchange.TxID.Compare) {
+		from, err := s.load(ctx, tx)
+		if err != nil {
+			return nil, err
+		}
+		ops, _, err := reader.Read(ctx, from.batch, tx.Index)
+		if err != nil {
+			return nil, err
+		}
+		for i := range ops {
+			open, err := conflicts.Cells(ctx, s.ledger.State(s.at), string(ops[i].Key))
+			if err != nil {
+				return nil, err
+			}
+			if open[cellmerge.Existence].HasRivals() {
+				rows = append(rows, string(ops[i].Key))
+			}
+		}
+	}
+	slices.Sort(rows)
+	return slices.Compact(rows), nil
+}
+
+// keepApplied decides for the rows of the applied waiting transactions. Applying such a transaction shows its
+// rows, but still lists those that were in its way.
+func (s *rowResolver) keepApplied(ctx context.Context) error {
+	rows, err := s.rowsWithRivals(ctx)
+	if err != nil || rows == nil {
+		return err
+	}
+	records, err := explain.RecordsOf(ctx, s.ledger, s.at, rows...)
+	if err != nil {
+		return err
+	}
+	var choices []choice
+	for _, row := range rows {
+		choices = append(choices, keepShown(records, records.Cell(row, cellmerge.Existence)))
+	}
+	p, err := s.writeChoices(ctx, choices)
+	if err == nil {
+		_, err = s.commit(ctx, p, s.message, nil)
+	}
+	return err
+}
+
+// keepBoth applies the transactions that wait for the requested key, and then gives all but one of the rows
+// that compete for it new keys. It does the same for the other keys that those transactions contest.
+func (s *rowResolver) keepBoth(ctx context.Context) error {
+	cell := s.cells[0]
+	s.message = cmp.Or(s.message, "Keep both rows of "+s.rowLabel())
+	for _, x := range cell.Others {
+		if x.Waits && cell.Field == cellmerge.Existence {
+			s.do[x.Tx] = true
+		}
+	}
+	do, err := s.inExclusionOrder(ctx, s.do)
+	for i := 0; i < len(do) && err == nil; i++ {
+		err = s.applyWaiting(ctx, do[i])
+	}
+	if err != nil {
+		return err
+	}
+
+	if rivals, err := s.readRivals(ctx, cell.Row); err != nil || len(rivals) < 2 {
+		return cmp.Or(err, hint.With(
+			fmt.Errorf("%s: %w: the conflict is not between two new rows", s.rowLabel(), edit.ErrRefused),
+			"aergo resolve with --ours or --theirs decides it",
+		))
+	}
+	rows, err := s.rowsWithRivals(ctx)
+	if !slices.Contains(rows, cell.Row) {
+		rows = append(rows, cell.Row)
+	}
+	for len(rows) > 0 && err == nil {
+		rows, err = s.separateNext(ctx, rows)
+	}
+	return err
+}
+
+// separateNext makes the block that separates the rivals of one of the rows, and returns the other rows. A
+// row that others refer to comes first, because moving them would hide who has written their references.
+func (s *rowResolver) separateNext(ctx context.Context, rows []string) (rest []string, err error) {
+	m, err := s.newRowMover(ctx)
+	if err != nil {
+		return nil, err
+	}
+	var parent string
+	for i, row := range rows {
+		rivals, err := s.readRivals(ctx, row)
+		if err != nil || len(rivals) < 2 { // it has moved with a row that it refers to
+			return slices.Delete(rows, i, i+1), err
+		}
+		if parent, err = m.findContestedParent(ctx, row, rivals); err != nil {
+			return nil, err
+		}
+		if parent == "" {
+			return slices.Delete(rows, i, i+1), s.separate(ctx, m, row, rivals)
+		}
+	}
+
+	spec, err := newPut([]byte(parent))
+	name := rowName(spec.Table, spec.Key)
+	return nil, cmp.Or(err, hint.With(
+		fmt.Errorf("%s: %w: it refers to %s, which two new rows compete for", s.rowLabel(), edit.ErrRefused, name),
+		"decide "+name+" first; aergo resolve --both there also separates the rows that refer to it",
+	))
+}
+
+// separate makes the block in which one of the rivals keeps its key, and the others get new ones.
+func (s *rowResolver) separate(ctx context.Context, m *rowMover, row string, rivals []rival) error {
+	stays, err := s.findKeeper(ctx, rivals)
+	if err != nil {
+		return err
+	}
+	var newKey []rowkey.Component
+	if s.NewKey != "" && row == s.cells[0].Row {
+		if newKey, err = s.parseNewKey(ctx, m, len(rivals)); err != nil {
+			return err
+		}
+	}
+	if err := m.separate(ctx, row, rivals, stays, newKey); err != nil {
+		return err
+	}
+
+	p, err := s.writeSpecs(ctx, m.specs)
+	if err != nil {
+		return hint.With(err, "if the new key is the cause, name another: aergo resolve TABLE KEY --both --new-key KEY")
+	}
+	s.moves = append(s.moves, m.moves...)
+	_, err = s.commit(ctx, p, s.message, nil)
+	return err
+}
+
+// findKeeper returns the index of the rival that keeps its key.
+func (s *rowResolver) findKeeper(ctx context.Context, rivals []rival) (int, error) {
+	ours := 0
+	if s.do[rivals[0].origin] { // it has taken the place of the row that was shown
+		ours = 1
+	}
+	var fitting []int
+	for i, r := range rivals {
+		by := &exchange.Writer{Author: r.batch.Author, Transaction: r.origin}
+		if s.Side == object.ModeOurs && i == ours || s.Side == object.ModeTheirs && i != ours || s.namesWriter(by) {
+			fitting = append(fitting, i)
+		}
+	}
+	switch {
+	case s.Side == object.ModeExclude && s.Of == "":
+		return oldest(rivals), nil
+	case len(fitting) == 0:
+		return 0, s.checkAny(1, 0)
+	case len(fitting) > 1:
+		return 0, s.ambiguityError(ctx, s.cells[0])
+	}
+	return fitting[0], nil
+}
+
+// parseNewKey returns the key that the request names for the row that moves.
+func (s *rowResolver) parseNewKey(ctx context.Context, m *rowMover, rivals int) ([]rowkey.Component, error) {
+	if rivals > 2 {
+		return nil, hint.With(fmt.Errorf("%s: %w: %d rows need a new key", s.rowLabel(), ErrSeveral, rivals-1),
+			"aergo resolve --both without --new-key chooses them")
+	}
+	row, key, err := query.ParseKeyAt(ctx, s.change.Repo, query.Snapshot{Ledger: s.ledger, Tree: m.tree}, s.Table, s.NewKey)
+	if err != nil {
+		return nil, err
+	}
+	if isTaken, err := m.isTaken(ctx, row); err != nil || isTaken {
+		return nil, cmp.Or(err, hint.With(fmt.Errorf("%s: %w", rowName(s.Table, key), table.ErrRowExists),
+			"name a key that is free, or leave out --new-key"))
+	}
+	return key, nil
+}

@@ -1,0 +1,39 @@
+package object
+
+// ExtensionRevert marks a transaction that takes back the additions of another one. It is not critical.
+const ExtensionRevert = 1
+
+// Revert says which transaction a revert is about. Reverts of reverts name the same transaction as the first.
+type Revert struct {
+	Original Original
+	// Restores is set for the revert of a revert, which puts the original into effect again.
+	Restores bool
+}
+
+// Count returns how a revert changes the number of times that its original is in effect: by -1 or 1.
+func (r Revert) Count() int {
+	if r.Restores {
+		return 1
+	}
+	return -1
+}
+
+// Extension returns the extension that marks a transaction as this revert. Its data is
+//
+//	[mark height, batch, index, restores]
+func (r Revert) Extension() Extension {
+	data := AppendHash(AppendUint(AppendArray(nil, 4), r.Original.MarkHeight), r.Original.Batch)
+	return Extension{ID: ExtensionRevert, Data: AppendUint(AppendUint(data, r.Original.Index), uint64(max(r.Count(), 0)))}
+}
+
+// Revert reports whether t has a well-formed ExtensionRevert, and returns its content.
+func (t *Transaction) Revert() (Revert, bool) {
+	data, found := FindExtension(t.Extensions, ExtensionRevert)
+	if !found || t.Kind != TransactionOperations {
+		return Revert{}, false
+	}
+	r := NewReader(data)
+	r.ArrayOf(4)
+	out := Revert{Original: Original{MarkHeight: r.Uint(), Batch: r.Hash(), Index: r.UintMax(MaxBatchItems)}, Restores: r.UintMax(1) == 1}
+	return out, r.End() == nil
+}

@@ -1,0 +1,300 @@
+package cellmerge
+
+import (
+	"maps"
+	"slices"
+
+	"aergo/repo/object"
+	"aergo/table/rowcodec"
+	"aergo/table/value"
+)
+
+// rivalView is the history of a key as if only one of its rival rows had ever existed. It lets the ordinary
+// rules merge that row: the rivals' operations are left out, and a decision for a rival becomes a deletion.
+//
+// Suppose Ann creates {name: Cy} and Bob {name: Bo}. Ann merges Bob and keeps her row, while Bob adds a phone
+// number. In the view of Cy nothing conflicts. In the view of Bo, Ann has deleted a row that Bob has edited,
+// so it survives (rule 7). Ann's next merge of Bob therefore lists Bo again, now with the number.
+type rivalView struct {
+	History
+	rivalry *rivalry
+	origins []Tx // the row's lineage
+}
+
+// includes reports whether operations on the row with the given origin count in the view.
+func (w *rivalView) includes(origin Tx) bool {
+	return origin == Tx{} || slices.Contains(w.origins, origin)
+}
+
+// Row implements History.
+func (w *rivalView) Row(at Block, _ string) Row {
+	v := w.rivalry
+	row := v.rowAt(at).Row
+	if !row.HasRivals() {
+		if row.Fields == nil || !w.includes(v.originAt(at)) {
+			return Row{}
+		}
+		return row
+	}
+
+	var out Row
+	rivals := row.Open[Existence]
+	if w.includes(rivals[0].By) && row.Fields != nil {
+		out = Row{Fields: row.Fields, Open: withCell(row.Open, Existence, Cell{{}})}
+	}
+	for _, a := range rivals[1:] {
+		if w.includes(a.By) && out.Fields == nil {
+			out.Fields = a.Value
+		} else if w.includes(a.By) {
+			out.Open = w.addVersion(at, out, a)
+		}
+	}
+	return out
+}
+
+// addVersion returns the open cells of a row after adding the values in which another version of it differs.
+// Versions do not record the writers of values, so these are looked up.
+func (w *rivalView) addVersion(at Block, row Row, version Alternative) map[string]Cell {
+	v := w.rivalry
+	var ops []*CellOp
+	for _, origin := range w.origins {
+		ops = sortedOps(ops, w.Only(at, w.Before(origin), v.key))
+	}
+
+	open := map[string]Cell{}
+	maps.Copy(open, row.Open)
+	names, other := valuesByName(row.Fields), valuesByName(version.Value)
+	maps.Copy(names, other)
+	for _, name := range slices.Sorted(maps.Keys(names)) {
+		cell := row.Cell(name)
+		if cell.Has(other[name]) {
+			continue
+		}
+		_, written := v.liveWrites(filterOps(ops, func(a *CellOp) bool { return a.Field == name }))
+		if len(cell) == 1 {
+			cell = attribute(cell.Shown(), written, false)
+		}
+		open[name] = slices.Concat(cell, attribute(other[name], written, false))
+	}
+	return open
+}
+
+// Open implements History.
+func (w *rivalView) Open(at Block, row string) map[string]Cell {
+	if w.History.Open(at, row) == nil {
+		return nil
+	}
+	return w.Row(at, row).Open
+}
+
+// Only implements History.
+func (w *rivalView) Only(in, notIn Block, row string) []*CellOp {
+	return w.translate(w.History.Only(in, notIn, row))
+}
+
+// translate returns the meaning of ops for the view's row.
+func (w *rivalView) translate(ops []*CellOp) (out []*CellOp) {
+	v := w.rivalry
+	for _, o := range splitRowOps(sortedOps(ops)) {
+		if known := v.byPlace[o.Place]; known != nil {
+			o = known
+		} else if v.isOrigin(o.Tx) { // neither side has the operation, or it is older than all rivals
+			o.origin = o.Tx
+		} else {
+			o.origin = v.originAt(w.Before(o.Tx))
+		}
+
+		isIncluded := w.includes(o.origin)
+		switch {
+		case isIncluded && o.rivals != nil && !o.creates && !o.deletesRow() && !slices.ContainsFunc(o.fields, (*CellOp).isAddition):
+			out = append(out, w.translateChoice(o)...)
+		case isIncluded:
+			out = append(append(out, o.CellOp), o.fields...)
+		case v.removes(o, w.origins):
+			out = append(out, &CellOp{Tx: o.Tx, Place: o.Place, Whole: o.Whole})
+		}
+	}
+	return out
+}
+
+func (v *rivalry) isOrigin(tx Tx) bool { return slices.Contains(v.origins, tx) }
+
+// translateChoice returns the ops of a decision for the view's row. The decision has to write the whole row,
+// but only the fields that it changes count as written, so that it does not conflict with concurrent edits.
+func (w *rivalView) translateChoice(o *rowOp) []*CellOp {
+	v := w.rivalry
+	was := w.Row(w.Before(o.Tx), v.key)
+	wasListed := !w.includes(o.rivals[0].By)
+	names, now := valuesByName(was.Fields), map[string][]byte{}
+	for _, f := range o.written() {
+		names[f.Name], now[f.Name] = nil, f.Enc
+	}
+	isEdited := map[string]bool{} // earlier in the same block, which was does not reflect
+	for _, x := range v.ops {
+		for _, a := range x.fields {
+			if x.Place.Block == o.Place.Block && x.Place.Number < o.Place.Number && !wasListed {
+				names[a.Field], isEdited[a.Field] = nil, true
+			}
+		}
+	}
+	for name := range was.Open {
+		names[name] = nil
+	}
+
+	ops := []*CellOp{{Tx: o.Tx, Value: Present(), Place: o.Place, Whole: o.Whole, Chooses: true}}
+	for _, name := range slices.Sorted(maps.Keys(names)) {
+		if cell := was.Cell(name); isEdited[name] || wasListed && cell.IsOpen() || !value.Equal(cell.Shown(), now[name]) {
+			ops = append(ops, &CellOp{Tx: o.Tx, Field: name, Value: now[name], Place: o.Place, Whole: o.Whole})
+		}
+	}
+	return ops
+}
+
+// rivalResult is one of the rival rows after its merge.
+type rivalResult struct {
+	*RowResult
+	origins []Tx
+}
+
+func (r *rivalResult) has(origin Tx) bool { return slices.Contains(r.origins, origin) }
+
+// mergeRow merges the row that has the given origins.
+func (v *rivalry) mergeRow(origins []Tx) *rivalResult {
+	view := &rivalView{History: v.History, rivalry: v, origins: origins}
+	m := *v.Merge
+	m.History, m.rows = view, nil
+	m.Done = map[string][]*CellOp{v.key: view.translate(v.Done[v.key])}
+	return &rivalResult{m.newRowMerge(v.key).run(), origins}
+}
+
+// run merges each rival by itself, and combines the survivors into one RowResult.
+func (v *rivalry) run() *RowResult {
+	var all, alive []*rivalResult
+	for _, origins := range v.latestLineages(v.origins) {
+		all = append(all, v.mergeRow(origins))
+	}
+	slices.SortStableFunc(all, func(a, b *rivalResult) int { return v.rank(a) - v.rank(b) })
+	for _, r := range all {
+		isEqual := func(x *rivalResult) bool { return len(x.Open)+len(r.Open) == 0 && SameFields(x.Fields, r.Fields) }
+		if at := slices.IndexFunc(alive, isEqual); at >= 0 && r.Fields != nil {
+			alive[at].origins = slices.Concat(alive[at].origins, r.origins)
+		} else if r.Fields != nil {
+			alive = append(alive, r)
+		}
+	}
+	if joined := v.joinByLogic(alive); joined != nil {
+		alive = []*rivalResult{joined}
+	}
+
+	shown := all[0]
+	if alive != nil {
+		shown = alive[0]
+	}
+	out := shown.RowResult
+	out.rivals = &rivalOutcome{rivalry: v, shown: shown, alive: alive}
+	out.Ours, out.Theirs = v.rowAt(v.Ours).Row, v.rowAt(v.Theirs).Row
+	for _, f := range v.rowAt(v.Ours).values {
+		if out.Cells[f.Name] == nil && !shown.has(v.originAt(v.Ours)) {
+			out.Cells[f.Name] = out.Cell(f.Name)
+		}
+	}
+	if len(alive) > 1 {
+		v.listRivals(out, alive)
+	}
+	return out
+}
+
+// rank orders merged rows by their claim to be shown, strongest first. As in a cell, the target keeps showing
+// its own row, unless a user forces another.
+func (v *rivalry) rank(r *rivalResult) int {
+	isShownOn := func(b Block) bool { return v.rowAt(b).Shown() != nil && r.has(v.originAt(b)) }
+	switch {
+	case r.Shown() == nil:
+		return 6
+	case !v.isIncluded(r.origins[0]): // only edits are left of it
+		return 5
+	case slices.ContainsFunc(v.ops, func(o *rowOp) bool { return v.Forced[o.Tx] && r.has(o.origin) && !o.deletesRow() }):
+		return 0
+	case v.Options(v.key).PrefersTheirs && isShownOn(v.Theirs):
+		return 1
+	case isShownOn(v.Ours):
+		return 2
+	case isShownOn(v.Theirs):
+		return 3
+	}
+	return 4
+}
+
+// joinByLogic returns two rivals as one row if they have different values in some fields, and the target's
+// merge logic answers for all of these. Otherwise it returns nil.
+func (v *rivalry) joinByLogic(alive []*rivalResult) *rivalResult {
+	differs := func(f value.Field) bool {
+		other, has := rowcodec.Lookup(alive[1].Fields, f.Name)
+		return has && !value.Equal(other, f.Enc)
+	}
+	if !v.Options(v.key).HasLogic || len(alive) != 2 || !slices.ContainsFunc(rowcodec.List(alive[0].Fields), differs) {
+		return nil
+	}
+	if joined := v.mergeRow(slices.Concat(alive[0].origins, alive[1].origins)); joined.Fields != nil && joined.Open == nil {
+		return joined
+	}
+	return nil
+}
+
+// listRivals adds the Existence cell that lists the surviving rows to out, the result of the first.
+func (v *rivalry) listRivals(out *RowResult, alive []*rivalResult) {
+	rivals, listed := Cell{{By: alive[0].origins[0]}}, slices.Clone(alive)
+	if !out.IsHidden() {
+		listed = listed[1:]
+	}
+	slices.SortFunc(listed, func(a, b *rivalResult) int { return a.origins[0].Compare(b.origins[0]) })
+	for _, r := range listed {
+		rivals = append(rivals, listVersions(r.Row, r.origins[0])...)
+	}
+
+	out.Forced = slices.DeleteFunc(out.Forced, func(field string) bool { return field == Existence })
+	if out.IsHidden() {
+		out.Row = Row{Open: withRivals(nil, rivals, nil)}
+	} else {
+		out.Open = withRivals(out.Open, rivals, Present())
+	}
+}
+
+// rivalOutcome is the part of a RowResult that concerns the key's other rows.
+type rivalOutcome struct {
+	*rivalry
+	shown *rivalResult
+	alive []*rivalResult
+}
+
+// blocks reports whether tx has to wait: it is atomic and changes a row that is only listed, or it edits a
+// row whose creation waits or was given up.
+func (r *rivalOutcome) blocks(tx Tx) bool {
+	return slices.ContainsFunc(r.ops, func(o *rowOp) bool {
+		at := slices.IndexFunc(r.alive, func(x *rivalResult) bool { return x.has(o.origin) })
+		if o.Tx != tx || at < 0 || o.deletesRow() {
+			return false
+		}
+		return at > 0 && o.Whole != object.Hash{} || !slices.ContainsFunc(r.alive[at].origins, r.isIncluded)
+	})
+}
+
+// IsOnRival reports whether tx works only on rows that compete with the merged one, or did so.
+func (r *RowResult) IsOnRival(tx Tx) bool {
+	if r.rivals == nil {
+		return false
+	}
+	return !slices.ContainsFunc(r.rivals.ops, func(o *rowOp) bool { return o.Tx == tx && (o.origin == Tx{} || r.rivals.shown.has(o.origin)) })
+}
+
+// SidesAreRivals reports whether the two sides show different rows that both survive the merge.
+func (r *RowResult) SidesAreRivals() bool {
+	if r.rivals == nil || r.Shown() == nil || r.Ours.Shown() == nil || r.Theirs.Shown() == nil {
+		return false
+	}
+	find := func(b Block) int {
+		return slices.IndexFunc(r.rivals.alive, func(x *rivalResult) bool { return x.has(r.rivals.originAt(b)) })
+	}
+	ours, theirs := find(r.rivals.Ours), find(r.rivals.Theirs)
+	return ours != theirs && min(ours, theirs) == 0
+}

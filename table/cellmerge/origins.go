@@ -1,0 +1,387 @@
+package cellmerge
+
+import (
+	"cmp"
+	"slices"
+
+	"aergo/table/value"
+)
+
+// rowOp is one row operation: its op on Existence, and those on the fields that it names.
+type rowOp struct {
+	*CellOp
+	fields []*CellOp
+
+	// origin identifies the row on which the author worked. It is zero for a row that is older than all
+	// rivals or that an addition has created. Operations on such a row count for every rival.
+	origin  Tx
+	creates bool
+	// decides is set if the operation keeps the row of its origin and gives up the others. rivals is the
+	// cell that listed them, or nil for the choice of a merge.
+	decides bool
+	rivals  Cell
+}
+
+// splitRowOps groups sorted ops by row operation.
+func splitRowOps(ops []*CellOp) (out []*rowOp) {
+	for _, a := range ops {
+		if a.Field == Existence {
+			out = append(out, &rowOp{CellOp: a})
+		} else {
+			out[len(out)-1].fields = append(out[len(out)-1].fields, a)
+		}
+	}
+	return out
+}
+
+// written returns the fields that the operation writes, without those that it unsets.
+func (o *rowOp) written() (fields []value.Field) {
+	for _, a := range o.fields {
+		if a.Kind == Write && a.Value != nil {
+			fields = append(fields, value.Field{Name: a.Field, Enc: a.Value})
+		}
+	}
+	return fields
+}
+
+// rivalry tells apart the rows that have been created under one key.
+//
+// Nothing stores which row a branch shows, except while rivals are listed. It follows from history: a block
+// that has one origin shows that row, and a block that has several shows the one that it has not deleted or
+// given up. If that leaves more than one and the block lists none, an earlier merge has found them identical,
+// and they are one row from then on. An operation belongs to the row that its author's branch showed.
+//
+// A row that is deleted and created again is not a rival of its predecessor, but continues it, as in edition
+// 2. So operations on a predecessor count for all its successors, which may be rivals of each other.
+type rivalry struct {
+	*rowMerge
+	ops     []*rowOp // since the oldest origin, sorted
+	byPlace map[Position]*rowOp
+	origins []Tx
+	sameAs  map[Tx]Tx // a union-find forest of the origins that are one row
+	shown   map[Block]Tx
+	// previous holds, by origin, the origin of the deleted row that its author had last.
+	previous map[Tx]Tx
+	// isDisputed is set if the row's existence is open in a block that the merge may read, and isRecorded if
+	// such a block lists rivals.
+	isDisputed, isRecorded bool
+}
+
+// findRivalry returns nil if the history of the key has no rivals that matter to this merge.
+func (r *rowMerge) findRivalry() *rivalry {
+	if !r.Options(r.key).MayHaveRivals {
+		return nil
+	}
+	v := &rivalry{rowMerge: r, sameAs: map[Tx]Tx{}, shown: map[Block]Tx{}, previous: map[Tx]Tx{}}
+	for _, b := range append(r.sides[:], r.Bases(r.Ours, r.Theirs)...) {
+		v.addRecorded(r.Open(b, r.key)[Existence])
+	}
+	v.loadOps()
+	if !v.isRecorded && !v.hasIndependentOrigins() {
+		return nil
+	}
+
+	v.byPlace = make(map[Position]*rowOp, len(v.ops))
+	v.joinEqualCreations()
+	for i, o := range v.ops {
+		if o.creates && v.isIncluded(o.Tx) {
+			v.previous[o.Tx] = cmp.Or(v.previous[o.Tx], v.originBefore(i))
+		} else if o.origin == (Tx{}) {
+			o.origin = v.originBefore(i)
+		}
+		v.byPlace[o.Place] = o
+	}
+	for _, b := range append(r.sides[:], r.Bases(r.Ours, r.Theirs)...) {
+		v.originAt(b) // joins the origins that it has found identical
+	}
+	return v
+}
+
+// originBefore returns the origin of the row that the author of v.ops[i] had.
+func (v *rivalry) originBefore(i int) Tx {
+	o := v.ops[i]
+	switch {
+	case i > 0 && v.ops[i-1].Place.Block == o.Place.Block:
+		return v.ops[i-1].origin
+	case o.ChosenSide != Block{}:
+		return v.originAt(o.ChosenSide)
+	case o.Chooses: // it goes with a transaction that had waited, and that its block has forced
+		for _, x := range slices.Backward(v.ops[:i]) {
+			if v.Lacks(v.Before(o.Tx), x.Tx) && v.Saw(o.Tx, x.Tx) {
+				return x.origin
+			}
+		}
+	}
+	return v.originAt(v.Before(o.Tx))
+}
+
+// isIncluded reports whether the merge's result has tx.
+func (v *rivalry) isIncluded(tx Tx) bool {
+	return !v.Left[tx] && (v.Forced[tx] || v.Has(v.Ours, tx) || v.Has(v.Theirs, tx))
+}
+
+func (v *rivalry) addOrigin(origin Tx) {
+	if !slices.Contains(v.origins, origin) {
+		v.origins = append(v.origins, origin)
+	}
+}
+
+func (v *rivalry) addRecorded(existence Cell) {
+	v.isDisputed = v.isDisputed || existence != nil
+	if !existence.HasRivals() {
+		return
+	}
+	v.isRecorded = true
+	for _, a := range existence {
+		v.addOrigin(a.By)
+	}
+}
+
+// loadOps fills v.ops and v.origins. It begins with the ops that only one side has, and adds those that the
+// author of each origin had not seen, among which may be further origins.
+func (v *rivalry) loadOps() {
+	ops := sortedOps(v.ownOps(0).all, v.ownOps(1).all)
+	v.classify(ops)
+	var pending []Tx
+	if v.isDisputed || v.hasHiddenHistory() {
+		for _, o := range v.ops {
+			pending = append(pending, o.Tx)
+		}
+	} else if len(v.origins) == 1 && (v.lacksRow(0) || v.lacksRow(1)) {
+		return // the row is simply new
+	}
+
+	for searched := []Tx(nil); ; {
+		count := len(searched)
+		for _, tx := range slices.Concat(pending, v.origins) {
+			if !slices.ContainsFunc(searched, func(earlier Tx) bool { return earlier == tx || v.Saw(tx, earlier) }) {
+				searched = append(searched, tx)
+				b := v.Before(tx) // it may have an origin that has been given up since
+				ops = sortedOps(ops, v.opsOnlyIn(v.Ours, b).all, v.opsOnlyIn(v.Theirs, b).all, v.opsOnlyIn(b, v.Ours).all)
+			}
+		}
+		if len(searched) == count {
+			v.loadAbsentDecisions(ops)
+			return
+		}
+		v.classify(ops)
+		for _, o := range v.ops {
+			if pending != nil && o.deletesRow() { // a replay may begin with the row that it deleted
+				pending = append(pending, o.Tx)
+			}
+		}
+	}
+}
+
+// loadAbsentDecisions adds to ops those that an author had and that wait or have been given up since. Without
+// such a decision, its author would seem to have found the rivals identical.
+func (v *rivalry) loadAbsentDecisions(ops []*CellOp) {
+	lists := [][]*CellOp{ops}
+	for i, o := range v.ops {
+		if i > 0 && v.ops[i-1].Place.Block == o.Place.Block || len(v.origins) < 2 {
+			continue
+		}
+		if b := v.Before(o.Tx); len(v.originsOf(b)) > 1 && !v.Open(b, v.key)[Existence].HasRivals() {
+			lists = append(lists, v.Only(b, v.Ours, v.key))
+		}
+	}
+	if len(lists) > 1 {
+		v.classify(sortedOps(lists...))
+	}
+}
+
+// lacksRow reports whether a side has neither the row nor ops of its own on it.
+func (v *rivalry) lacksRow(side int) bool {
+	return len(v.ownOps(side).all) == 0 && v.rowAt(v.sides[side]).Fields == nil
+}
+
+// hasHiddenHistory reports whether the sides' own ops may be on different rows although both sides have all
+// origins. That takes an op that has waited, or the removal of a row while the key still has one.
+func (v *rivalry) hasHiddenHistory() bool {
+	isRemoval := func(a *CellOp) bool { return a.deletesRow() || a.Replaces && a.ChosenSide != Block{} }
+	for side, b := range v.sides {
+		ops := v.ownOps(side).forField(Existence)
+		if slices.ContainsFunc(ops, func(a *CellOp) bool { return v.needsReplay(a, side) }) {
+			return true
+		}
+		if slices.ContainsFunc(ops, isRemoval) && (v.rowAt(b).Fields != nil || len(v.ownOps(1-side).all) > 0) {
+			return true
+		}
+	}
+	return false
+}
+
+// classify sets v.ops to the given sorted ops, and marks those that create a row or decide between rivals.
+func (v *rivalry) classify(ops []*CellOp) {
+	v.ops = splitRowOps(ops)
+	var exists bool
+	var rivals Cell
+	for i, o := range v.ops {
+		if i == 0 || v.ops[i-1].Place.Block != o.Place.Block {
+			before := v.Before(o.Tx)
+			rivals = v.Open(before, v.key)[Existence]
+			v.addRecorded(rivals)
+			if !rivals.HasRivals() {
+				rivals = nil
+			}
+			exists = !o.Makes && rivals == nil || v.rowAt(before).Fields != nil
+		}
+
+		if o.Chooses {
+			o.decides = o.Replaces && o.ChosenSide != Block{}
+		} else if rivals != nil && (o.Replaces || !exists) {
+			o.decides, o.rivals = true, rivals
+			if !o.deletesRow() {
+				o.origin = rivals.findRival(o.written())
+			}
+			rivals = nil
+		}
+		o.creates = o.Makes && !o.Chooses && !exists && o.origin == Tx{} && !slices.ContainsFunc(o.fields, (*CellOp).isAddition)
+		if o.creates {
+			o.origin = o.Tx
+			v.addOrigin(o.Tx)
+		}
+		exists = !o.deletesRow()
+	}
+}
+
+// hasIndependentOrigins reports whether two authors have created the row without knowing of each other.
+func (v *rivalry) hasIndependentOrigins() bool {
+	var last Tx
+	for _, o := range v.ops {
+		if !o.creates {
+			continue
+		}
+		if last != (Tx{}) && last != o.Tx && !v.Saw(o.Tx, last) {
+			return true
+		}
+		last = o.Tx
+	}
+	return false
+}
+
+// joinEqualCreations makes one row of those that were created with the same values. An empty row says nothing
+// about what it stands for.
+func (v *rivalry) joinEqualCreations() {
+	var distinct []*rowOp
+	for _, o := range v.ops {
+		if !o.creates || o.written() == nil {
+			continue
+		}
+		if at := slices.IndexFunc(distinct, func(x *rowOp) bool { return sameFields(x.written(), o.written()) }); at >= 0 {
+			v.join(distinct[at].Tx, o.Tx)
+		} else {
+			distinct = append(distinct, o)
+		}
+	}
+}
+
+// rowOf returns the origin that stands for all origins of one row.
+func (v *rivalry) rowOf(origin Tx) Tx {
+	for v.sameAs[origin] != (Tx{}) {
+		origin = v.sameAs[origin]
+	}
+	return origin
+}
+
+func (v *rivalry) join(a, b Tx) {
+	if a, b := v.rowOf(a), v.rowOf(b); a != b {
+		v.sameAs[b] = a
+	}
+}
+
+// lineage returns the origins of one row and of all its predecessors, beginning with origin.
+func (v *rivalry) lineage(origin Tx) []Tx {
+	found := []Tx{origin}
+	for i := 0; i < len(found); i++ {
+		for _, tx := range v.origins {
+			if (tx == v.previous[found[i]] || v.rowOf(tx) == v.rowOf(found[i])) && !slices.Contains(found, tx) {
+				found = append(found, tx)
+			}
+		}
+	}
+	return found
+}
+
+// latestLineages returns the lineage of each row that has no successor, among the given origins.
+func (v *rivalry) latestLineages(origins []Tx) (out [][]Tx) {
+	// Each lineage is named by its first origin, which should be one that the merge includes.
+	origins = slices.SortedFunc(slices.Values(origins), Tx.Compare)
+	origins = slices.Concat(slices.DeleteFunc(slices.Clone(origins), func(tx Tx) bool { return !v.isIncluded(tx) }), origins)
+	for _, origin := range origins {
+		if slices.ContainsFunc(out, func(l []Tx) bool { return slices.Contains(l, origin) }) {
+			continue
+		}
+		lineage := v.lineage(origin)
+		out = append(slices.DeleteFunc(out, func(l []Tx) bool { return slices.Contains(lineage, l[0]) }), lineage)
+	}
+	return out
+}
+
+// removes reports whether o deletes or gives up the row with the given lineage.
+func (v *rivalry) removes(o *rowOp, lineage []Tx) bool {
+	switch {
+	case slices.Contains(lineage, o.origin):
+		return o.deletesRow()
+	case o.rivals != nil:
+		return slices.ContainsFunc(o.rivals, func(a Alternative) bool { return slices.Contains(lineage, a.By) })
+	}
+	return o.decides && slices.ContainsFunc(lineage, func(origin Tx) bool { return v.Saw(o.Tx, origin) })
+}
+
+// originsOf returns the origins that block b has, and those of which it has only later edits.
+func (v *rivalry) originsOf(b Block) []Tx {
+	return slices.DeleteFunc(slices.Clone(v.origins), func(tx Tx) bool {
+		isEdit := func(o *rowOp) bool { return o.origin == tx && v.Has(b, o.Tx) }
+		return !v.Has(b, tx) && !(v.Lacks(b, tx) && slices.ContainsFunc(v.ops, isEdit))
+	})
+}
+
+// originAt returns the origin of the row that block b shows, or last showed. It is zero if b has no origin.
+// All operations that b has must have their origins.
+func (v *rivalry) originAt(b Block) Tx {
+	origin, known := v.shown[b]
+	if known {
+		return origin
+	}
+	had := v.originsOf(b)
+	switch existence := v.Open(b, v.key)[Existence]; {
+	case existence.HasRivals():
+		origin = existence[0].By
+	case len(had) == 1:
+		origin = had[0]
+	case len(had) > 1:
+		origin = v.findSurvivor(b, had)
+	}
+	v.shown[b] = origin
+	return origin
+}
+
+// findSurvivor is originAt for a block that has several origins and lists no rivals. It returns the row whose
+// creation or choice still stands. Failing that it returns a row that an edit has kept alive, and else the
+// row that was touched last.
+func (v *rivalry) findSurvivor(b Block, had []Tx) Tx {
+	ops := slices.DeleteFunc(slices.Clone(v.ops), func(o *rowOp) bool { return !v.Has(b, o.Tx) })
+	var claimed, edited, last Tx
+	lastAt := -1
+	for _, lineage := range v.latestLineages(had) {
+		removals := slices.DeleteFunc(slices.Clone(ops), func(x *rowOp) bool { return !v.removes(x, lineage) })
+		for i, o := range ops {
+			if o.origin != (Tx{}) && !slices.Contains(lineage, o.origin) {
+				continue
+			}
+			if i > lastAt && o.origin != (Tx{}) {
+				last, lastAt = lineage[0], i
+			}
+			switch {
+			case o.deletesRow() || slices.ContainsFunc(removals, func(x *rowOp) bool { return v.sawOp(x.CellOp, o.CellOp) }):
+			case (o.creates || o.decides) && v.rowOf(o.origin) == v.rowOf(lineage[0]):
+				claimed = cmp.Or(claimed, lineage[0])
+				v.join(claimed, lineage[0])
+			default:
+				edited = lineage[0]
+			}
+		}
+	}
+	return cmp.Or(claimed, edited, last)
+}
