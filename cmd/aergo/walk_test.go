@@ -119,6 +119,27 @@ func TestAnInterruptedWalkKeepsItsDecisions(t *testing.T) {
 	d.wantValues(map[string]string{"a 1": "7", "a 2": "0", "t gone": "7"})
 }
 
+func TestTheWalkDecidesRowsApartFromTheirCells(t *testing.T) {
+	t.Parallel()
+	d := newDesk(t)
+	for line := range strings.SplitSeq(`init; put t 1 n=1; commit -m base; branch deletes; checkout -b side; put t 1 n=2; put u 7 n=2;
+		commit -m side; checkout deletes; del t 1; commit -m deletes; checkout master; put t 1 n=3; put u 7 n=3; commit -m master;
+		merge side; merge deletes`, ";") {
+		d.must(strings.Fields(line)...)
+	}
+
+	// Keeping the edited row leaves its cell to the next question. The two new rows are both kept.
+	output, code := d.onTerminal(pty.Winsize{Cols: 100, Rows: 30}, "q: quit", "otb", "resolve")
+	if code != 0 {
+		t.Fatalf("exit code %d:\n%s", code, output)
+	}
+	wantShown(t, output, "Conflict 1 of 3", "nothing is open")
+	d.wantValues(map[string]string{"t 1": "2"})
+	if rows := d.must("export", "u"); !strings.Contains(rows, "2") || !strings.Contains(rows, "3") {
+		t.Errorf("the new rows are:\n%s", rows)
+	}
+}
+
 func TestOtherCommandsLeaveTheTerminalAlone(t *testing.T) {
 	t.Parallel()
 	d := newDesk(t)

@@ -31,6 +31,8 @@ type Request struct {
 	Key    string // as people type it
 	Schema bool   // the row is the table's schema, and there is no key
 	Field  string // or column, or rule; empty for all that is open in the row
+	// RowOnly limits a request without a Field to the conflict about the row as a whole.
+	RowOnly bool `json:",omitempty"`
 
 	Side    object.Mode // ModeOurs for what is shown, ModeTheirs for the other value
 	Of      string      // the name of an author, or of a transaction
@@ -168,7 +170,7 @@ func (s *rowResolver) isRequested(i int) bool {
 		return s.namesRivals()
 	case len(s.Set) > 0:
 		return field == cellmerge.Existence || slices.ContainsFunc(s.Set, func(f value.Field) bool { return f.Name == field })
-	case s.Field == "":
+	case s.Field == "" && !s.RowOnly:
 		return !s.cells[i].IsHidden || field == cellmerge.Existence || s.Of != ""
 	}
 	_, short, _ := strings.Cut(field, ".")

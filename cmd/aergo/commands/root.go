@@ -166,7 +166,7 @@ func workFactories(a *cli.App) []commandFactory {
 		{"checkout", groupBranch, h.Checkout},
 		{"switch", groupBranch, h.Switch},
 		{"merge", groupBranch, m.Merge},
-		{"resolve", groupBranch, m.InteractiveResolve},
+		{"resolve", groupBranch, m.Resolve},
 		{"cherry-pick", groupBranch, m.CherryPick},
 		{"revert", groupBranch, m.Revert},
 		{"share", groupShare, s.Share},

@@ -29,9 +29,11 @@ func cellTitle(c repo.OpenCell) string {
 // briefMax bounds the characters of a value in the report of a merge.
 const briefMax = 60
 
-func truncate(text string) string {
-	if r := []rune(text); len(r) > briefMax {
-		return string(r[:briefMax]) + "..."
+func truncate(text string) string { return truncateTo(text, briefMax) }
+
+func truncateTo(text string, limit int) string {
+	if r := []rune(text); len(r) > limit {
+		return string(r[:limit]) + "..."
 	}
 	return text
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -54,8 +55,11 @@ If two people have made different rows with one key, the choice is between whole
 both: the newer gets a free key, or --new-key, and the references to it follow. Add --ours,
 --theirs or --of to name the row that keeps its key.
 
-With --schema there is no KEY, and FIELD is a column or a rule of the table.`,
-		Example: `  aergo resolve stock pen price --theirs
+With --schema there is no KEY, and FIELD is a column or a rule of the table.
+
+Without arguments, on a terminal, it asks about each conflict in turn.`,
+		Example: `  aergo resolve
+  aergo resolve stock pen price --theirs
   aergo resolve stock pen --of ann
   aergo resolve stock pen price=18
   aergo resolve customers 7 --both
@@ -63,6 +67,9 @@ With --schema there is no KEY, and FIELD is a column or a rule of the table.`,
 		ValidArgsFunction: a.CompleteRow(1, ""),
 		RunE: func(c *cobra.Command, args []string) error {
 			req.Side = sides.mode()
+			if len(args) == 0 && !slices.ContainsFunc([]string{"ours", "theirs", "of", "both", "new-key", "schema"}, c.Flags().Changed) {
+				return a.walkConflicts(c.Context(), req.Message)
+			}
 			set, err := parseResolveArgs(c, args, &req)
 			if err != nil {
 				return err

@@ -8,9 +8,6 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/spf13/cobra"
-	"github.com/spf13/pflag"
-
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/tables"
 	"aergo/cmd/aergo/ui/prompt"
@@ -32,24 +29,6 @@ type conflictWalk struct {
 	asked   map[string]bool // by cellID
 	ahead   []repo.OpenCell // the next cells; emptied by a decision, which may change or close any cell
 	reports []func()        // print the decisions, once the menu has left the screen
-}
-
-// InteractiveResolve returns the command aergo resolve, which walks through the conflicts if it is given
-// neither a row nor a choice.
-func (a Commands) InteractiveResolve() *cobra.Command {
-	c := a.Resolve()
-	c.Long += "\n\nWithout arguments, on a terminal, it asks about each conflict in turn."
-	c.Example = "  aergo resolve\n" + c.Example
-	resolveRow := c.RunE
-	c.RunE = func(c *cobra.Command, args []string) error {
-		hasChoice := false
-		c.LocalFlags().VisitAll(func(f *pflag.Flag) { hasChoice = hasChoice || f.Changed && f.Name != "message" })
-		if len(args) > 0 || hasChoice {
-			return resolveRow(c, args)
-		}
-		return a.walkConflicts(c.Context(), c.Flag("message").Value.String())
-	}
-	return c
 }
 
 // walkConflicts is aergo resolve without arguments.
@@ -144,16 +123,11 @@ func (w *conflictWalk) options(c repo.OpenCell) []prompt.Option {
 		return w.transactionOptions(c.Others[0])
 	}
 	cell := repo.ResolveRequest{
-		Table: c.Table, Key: keytext.Format(c.Key), Schema: len(c.Key) == 0, Field: c.Field, Message: w.message,
+		Table: c.Table, Key: keytext.Format(c.Key), Schema: len(c.Key) == 0, Field: c.Field, RowOnly: c.Field == "", Message: w.message,
 	}
 
 	ours := cell
-	// A side without a field would decide all cells of a row that is shown, so a transaction is named there.
-	needsAuthor := c.Field == "" && c.Ours.Exists
 	ours.Side = object.ModeOurs
-	if by := c.Ours.By; needsAuthor && by != nil && by.Transaction != (repo.TxID{}) {
-		ours.Side, ours.Of = object.ModeExclude, shape.TxID(by.Transaction)
-	}
 	options := []prompt.Option{w.claimOption("o", "ours", c, repo.Claim{Version: c.Ours}, ours)}
 	var others []repo.Claim
 	for _, x := range c.Others {
@@ -163,7 +137,7 @@ func (w *conflictWalk) options(c repo.OpenCell) []prompt.Option {
 	}
 	for i, x := range others {
 		key, theirs := "t", cell
-		if len(others) == 1 && !needsAuthor || x.By == nil {
+		if len(others) == 1 || x.By == nil {
 			theirs.Side = object.ModeTheirs
 		} else {
 			theirs.Of = shape.TxID(x.By.Transaction)
@@ -259,11 +233,4 @@ func (w *conflictWalk) transactionOptions(x repo.Claim) []prompt.Option {
 			Choose: order(replayWords(), w.repo.ReplayExcluded),
 		},
 	}
-}
-
-func truncateTo(text string, limit int) string {
-	if r := []rune(text); len(r) > limit {
-		return string(r[:limit]) + "..."
-	}
-	return text
 }
