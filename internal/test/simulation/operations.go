@@ -18,11 +18,11 @@ type operation struct {
 func families() []family {
 	return []family{
 		editFamily(), exchangeFamily(), decisionFamily(),
-		rowFamily(), listFamily(), bankFamily(), schemaFamily(), referenceFamily(), rivalFamily(),
+		rowFamily(), listFamily(), bankFamily(), schemaFamily(), referenceFamily(),
 		workingFileFamily(), takeOverFamily(), sheetFamily(), storedFileFamily(),
 		rewriteFamily(), stashFamily(), revertFamily(), branchFamily(),
 		peerFamily(), cloneFamily(), proposalFamily(), daemonFamily(),
-		maintenanceFamily(), upgradeFamily(), eraseFamily(), crashFamily(),
+		maintenanceFamily(), upgradeFamily(), eraseFamily(), crashFamily(), rivalFamily(),
 	}
 }
 
