@@ -24,6 +24,8 @@ type incomingTx struct {
 	// source either, it was given up, or its author's key is revoked.
 	isOut bool
 	ops   []operation.Op // nil unless its rows are contested
+	// followsCall is set, from edition 3 on, if the merge runs a call before this transaction.
+	followsCall bool
 }
 
 func (t *incomingTx) isCall() bool { return t.tx.Kind == object.TransactionCall }
@@ -136,6 +138,7 @@ func (p *planner) readIncoming(spans []branch.Span) {
 		p.eachTransaction(chunks, s.Batch, s.First, s.Count, func(id cellmerge.Tx, tx *object.Transaction, dict any) {
 			t := incomingTx{Tx: id, span: s, tx: tx, dict: dict}
 			t.isOut = isRevoked || s.Merged && (s.Verdict == object.VerdictDropped || p.theirs.statuses[id].IsAbsent)
+			t.followsCall = p.hasCalls && p.rules.WritesAfterCalls
 			p.hasCalls = p.hasCalls || t.isCall() && !t.isOut
 			p.ledger.Runtime.Operations(tx, dict, func(ops []operation.Op) {
 				t.rows = allocate(&lists, len(ops))

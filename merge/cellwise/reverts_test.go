@@ -123,3 +123,21 @@ func TestTwoRevertsOfOneCall(t *testing.T) {
 		}
 	}
 }
+
+// The merge runs the call again, so it has to run the revert too, although the sides have the same rows.
+func TestCallAndItsRevertAreMergedTogether(t *testing.T) {
+	p := newProduct(t).withCalls()
+	start := p.Start()
+	total := repotest.Field(t, p.r, "paid", "bank", "total")
+	p.goOn(start)
+	repotest.Apply(t, p.r, p.call)
+	reverted, err := p.r.Revert(t.Context(), repotest.Commit(t, p.r, "pay").Batch.String(), "")
+	p.must(err)
+
+	p.call = ""
+	p.Merge(p.Do(start, 1, []historycheck.Act{{Kind: historycheck.Put, Value: 1}}), p.view(reverted.Block))
+	if got := repotest.Field(t, p.r, "paid", "bank", "total"); got != total {
+		t.Errorf("the total is %s, and was %s before the call", got, total)
+	}
+	repotest.Verify(t, p.r)
+}

@@ -198,11 +198,12 @@ func undoAdditions(v, guess []byte, steps []step) ([]byte, bool) {
 // shareField divides the change of one field.
 func (s *rowSplit) shareField(name string, from, to []byte, steps []step) {
 	additions := slices.DeleteFunc(slices.Clone(steps), func(x step) bool { return !x.adds() })
-	if sum, fits := applyAdditions(from, additions); fits && value.Same(sum, to) {
+	mustWrite := s.overwritesCall(name, to, steps)
+	if sum, fits := applyAdditions(from, additions); fits && value.Same(sum, to) && !mustWrite {
 		s.assignSteps(from, additions)
 		return
 	}
-	if value.Same(from, to) {
+	if value.Same(from, to) && !mustWrite {
 		return
 	}
 
@@ -222,6 +223,21 @@ func (s *rowSplit) shareField(name string, from, to []byte, steps []step) {
 		s.assignSteps(from, slices.Concat(s.consistentSteps(name, from, steps[:last]),
 			[]step{{tx: steps[last].tx, effect: setEffect(name, written)}}, later))
 	}
+}
+
+// overwritesCall reports whether the field's merged value comes from a write that follows a call. That write
+// must run even if the target has the value already, because the call runs again and may change it first. So
+// it is with the revert of a payment.
+func (s *rowSplit) overwritesCall(name string, to []byte, steps []step) bool {
+	if !slices.ContainsFunc(steps, func(x step) bool { return x.tx.followsCall }) {
+		return false
+	}
+	last := s.lastWrite(name, steps)
+	if last < 0 || !steps[last].tx.followsCall {
+		return false
+	}
+	sum, fits := applyAdditions(nilIfAbsent(steps[last].effect.Value), steps[last+1:])
+	return fits && value.Same(sum, to)
 }
 
 // lastWrite returns the index of the step that wrote the field's shown value, or else of the last write whose

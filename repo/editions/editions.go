@@ -91,6 +91,8 @@ type Rules struct {
 	// MarkedReverts lets a revert name the transaction whose additions it takes back, so that a merge of two
 	// such reverts counts only one.
 	MarkedReverts bool
+	// WritesAfterCalls makes a merge run a write that follows a call, even if the target has its value.
+	WritesAfterCalls bool
 	// ListMoves makes a merge of lists recognize elements that have moved.
 	ListMoves bool
 	// LogicByName stores merge logic under its branch's name as well, so that the copies of the branch in
@@ -237,12 +239,13 @@ var table = [Latest + 1]Rules{
 		ProtectedBranches:  true,
 		WritersSeal:        true,
 
-		CountsConflicts: true,
-		Shortcuts:       true,
-		RivalRows:       true,
-		MarkedReverts:   true,
-		ListMoves:       true,
-		LogicByName:     true,
+		CountsConflicts:  true,
+		Shortcuts:        true,
+		RivalRows:        true,
+		MarkedReverts:    true,
+		ListMoves:        true,
+		WritesAfterCalls: true,
+		LogicByName:      true,
 	},
 }
 
