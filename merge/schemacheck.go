@@ -78,7 +78,8 @@ func (m *orderBuilder) checkResult(ctx context.Context, p *Plan) error {
 	if err != nil {
 		return err
 	}
-	if p != nil && editions.Of(m.ledger.Edition).CellMerge {
+	rules := editions.Of(m.ledger.Edition)
+	if p != nil && rules.CellMerge && !rules.SchemaCells {
 		hidden, err := hiddenEditConflicts(ctx, m.ledger, p, result)
 		if err != nil {
 			return err

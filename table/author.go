@@ -32,7 +32,8 @@ type Spec struct {
 	// Saw holds, by column name, the values that the author saw, if the row may have changed since. Only
 	// counters use it: see CounterRewriter.
 	Saw []value.Field `json:",omitempty"`
-	// Literal writes numbers into counters as they are, instead of turning them into additions.
+	// Literal writes the fields as they are: numbers in counters do not become additions, and columns are not
+	// split into their parts.
 	Literal bool `json:",omitempty"`
 	// Call, if set, makes this a contract call, and the other fields are ignored. A call must be the only
 	// Spec of its transaction.
@@ -166,7 +167,7 @@ func (a *Author) appendPayload(dst []byte, view execution.Reader, specs []Spec, 
 	r.overlay.reset(&r.base)
 	r.steps.Reset()
 	for i := range specs {
-		op, err := Draft(&r.overlay, &specs[i])
+		op, err := a.draft(&specs[i])
 		if err == nil {
 			err = a.builder.Add(&op)
 		}
@@ -184,6 +185,23 @@ func (a *Author) appendPayload(dst []byte, view execution.Reader, specs []Spec, 
 		return dst, errors.New("transaction without operations")
 	}
 	return a.builder.AppendPayload(dst), nil
+}
+
+// draft is Draft on top of the earlier operations, in the form that the author's edition stores.
+func (a *Author) draft(s *Spec) (Op, error) {
+	view := &a.runner.overlay
+	if s.Code != Define || s.Literal || !a.runner.hasSchemaCells() {
+		return Draft(view, s)
+	}
+	k, err := key.Schema(s.Table)
+	if err != nil {
+		return Op{}, fmt.Errorf("%v: %w", s.Code, err)
+	}
+	row, _, err := view.Row(k)
+	if err != nil {
+		return Op{}, err
+	}
+	return Draft(view, new(splitColumns(row, *s)))
 }
 
 // tryOp runs the operation with index i on top of the earlier operations.

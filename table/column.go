@@ -236,6 +236,9 @@ func withSuffix(name string, n int) string {
 	return strings.TrimRight(name, `\`) + "~" + strconv.Itoa(n)
 }
 
+// SubstituteName returns the name that a column has while another column has the name that it was given.
+func SubstituteName(name string) string { return withSuffix(name, 2) }
+
 // NewID returns the Column.ID for a new column. It is empty, which means the name itself, unless an existing
 // or dropped column has that ID; then it is the name with a number.
 func (s *Schema) NewID(name string) string {
@@ -267,8 +270,7 @@ func mergeColumnCells(field string, base, ours, theirs []byte) ([]byte, bool) {
 	}
 	var ok bool
 	out := o
-	out.Type, out.Found, ok = mergeTypes(b, o, t, hasBase)
-	if !ok {
+	if !out.mergeType(b, t, hasBase) {
 		return nil, false
 	}
 	out.Name, ok = mergeValue(b.Name, o.Name, t.Name)
@@ -289,20 +291,31 @@ func mergeColumnCells(field string, base, ours, theirs []byte) ([]byte, bool) {
 	if !ok {
 		out.Position = min(o.Position, t.Position)
 	}
-	out.Digits, ok = mergeValue(b.Digits, o.Digits, t.Digits)
-	if !ok {
-		out.Digits = 0
-	}
 	out.Counter, _ = mergeValue(b.Counter, o.Counter, t.Counter)
 	out.Counter = out.Counter && out.CanCount()
-	out.Declared = out.Found && (o.Declared || t.Declared)
-	out.Open = o.Open && t.Open
 	out.ID = strings.TrimPrefix(field, columnPrefix)
 	if out.ID == out.Name {
 		out.ID = ""
 	}
 	out.addFormerNames(t.Was, o.Name, t.Name)
 	return out.Cell().Enc, true
+}
+
+// mergeType merges the type of t and the attributes that go with it into c, and reports whether it could. b
+// is the version that both derive from, if hasBase is set.
+func (c *Column) mergeType(b, t Column, hasBase bool) bool {
+	typ, found, ok := mergeTypes(b, *c, t, hasBase)
+	if !ok {
+		return false
+	}
+	c.Type, c.Found = typ, found
+	c.Digits, ok = mergeValue(b.Digits, c.Digits, t.Digits)
+	if !ok {
+		c.Digits = 0
+	}
+	c.Declared = c.Found && (c.Declared || t.Declared)
+	c.Open = c.Open && t.Open
+	return true
 }
 
 // mergeTypes merges the types of the base, our and their version of a column. A change by one side wins, and

@@ -46,6 +46,7 @@ type SchemaDefect struct {
 
 // FindSchemaDefects returns the defects of a schema row, in the order of their fields.
 func FindSchemaDefects(row []byte) []SchemaDefect {
+	row = ShowSchemaRow(row)
 	keyList, _ := Lookup(row, schemaKeyField)
 	key, _ := parseKeyColumns(keyList)
 
@@ -138,7 +139,7 @@ func IsValidSchemaField(field string, enc []byte) bool {
 	_, isRule := RuleID(field)
 	_, isIndex := parseIndex(field, enc)
 	_, isCell := parseCell(field, enc)
-	return isRule || isIndex || isCell
+	return isRule || isIndex || isCell || isValidPart(field, enc)
 }
 
 // ParseColumn decodes a field of a schema row, and reports whether it defines a column.
@@ -158,8 +159,20 @@ func DescribeSchemaField(field string) string {
 			return fmt.Sprintf("%s %q", kind[1], name)
 		}
 	}
-	if field == schemaKeyField {
+	if p, id, ok := SplitPartField(field); ok {
+		nouns := map[Part]string{
+			NamePart: "name", WasPart: "former names", TypePart: "type", CounterPart: "counter mark", PositionPart: "position",
+			DroppedPart: "existence",
+		}
+		return fmt.Sprintf("the %s of column %q", nouns[p], id)
+	}
+	switch field {
+	case schemaKeyField:
 		return "the key"
+	case NameField:
+		return "the table's name"
+	case DroppedField:
+		return "the table's existence"
 	}
 	return fmt.Sprintf("field %q", field)
 }

@@ -22,6 +22,8 @@
 //   - Changing a schema never checks or converts existing values. Schema.Show converts them for display.
 //   - From edition 2 on, a column of numbers, bools or dates whose type was inferred accepts any text. A text
 //     that does not fit the type is called an exception. The schema does not list the exceptions.
+//   - From edition 3 on, dropping a column or a table only marks it (parts.go). A forced operation, and a
+//     merge, may write values that fit no column.
 //   - A schema constrains only types; declare.go explains why.
 //   - An encoded row has at most MaxRowBytes. Operations declare by how much they may grow a row (see
 //     execution.Access), so that the limit is enforced without reading the row.

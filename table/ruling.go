@@ -22,7 +22,7 @@ func (r *Runner) applyRuling(ops []Op, ruling *execution.Ruling, view execution.
 	for i := range ruling.Effects {
 		e := &ruling.Effects[i]
 		op := &ops[slices.IndexFunc(ops, func(op Op) bool { return bytes.Equal(op.Key, e.Key) })]
-		fail, err := r.checkEffect(op, e)
+		fail, err := r.checkEffect(op, e, ruling.AllowsMisfits)
 		if err != nil {
 			return err
 		}
@@ -52,10 +52,13 @@ func (r *Runner) applyRuling(ops []Op, ruling *execution.Ruling, view execution.
 	return nil
 }
 
-// checkEffect checks e, an effect on op's row, against the table's schema.
-func (r *Runner) checkEffect(op *Op, e *execution.Effect) (failure, error) {
+// checkEffect checks e, an effect on op's row, against the table's schema. If allowsMisfits is set, it checks
+// only the key.
+func (r *Runner) checkEffect(op *Op, e *execution.Effect, allowsMisfits bool) (failure, error) {
 	if op.Code == Define {
-		isRule := func(f execution.FieldEffect) bool { return strings.HasPrefix(f.Name, rulePrefix) }
+		isRule := func(f execution.FieldEffect) bool {
+			return strings.HasPrefix(f.Name, rulePrefix) || r.hasSchemaCells() && IsDropField(f.Name)
+		}
 		r.hasRules = r.hasRules || slices.ContainsFunc(e.Fields, isRule)
 		return failure{}, nil
 	}
@@ -68,6 +71,9 @@ func (r *Runner) checkEffect(op *Op, e *execution.Effect) (failure, error) {
 	}
 	if !schema.keyFits(op.Tuple) {
 		return failure{reason: object.ReasonBadKey}, nil
+	}
+	if allowsMisfits {
+		return failure{}, nil
 	}
 
 	for name, v := range Fields(e.Row) {

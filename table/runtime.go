@@ -3,6 +3,7 @@ package table
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 
 	"aergo/repo/editions"
@@ -80,12 +81,27 @@ func (rt *Runtime) Declare(tx *object.Transaction, dict any, resolver execution.
 	if resolver != nil {
 		buf.access = declareResolverReads(ops, resolver, rt.rules.RowBytes, buf.access)
 	}
+	for i := range ops {
+		if rt.ChangesRules(&ops[i]) && !ChangesRules(&ops[i]) {
+			drop := execution.Access{Key: ops[i].Key, Part: execution.PartRow, Mode: execution.Delta, Premise: execution.DependsOnAll}
+			buf.access = append(buf.access, drop)
+		}
+	}
 	for i := range buf.access {
 		if !editions.Of(rt.rules.Edition).SchemaDependencies {
 			buf.access[i].Premise = 0
 		}
 		add(buf.access[i])
 	}
+}
+
+// ChangesRules reports whether op changes the rules that are in force for its table. From edition 3 on, a
+// drop does that without naming them.
+func (rt *Runtime) ChangesRules(op *Op) bool {
+	if op.Code != Define {
+		return false
+	}
+	return ChangesRules(op) || editions.Of(rt.rules.Edition).SchemaCells && slices.ContainsFunc(op.Names(), IsDropField)
 }
 
 // Written returns the tables whose rows calls may change: none, since this runtime runs no calls.

@@ -20,6 +20,8 @@ import (
 //	"col." + ID     a column, which may be a key column: see column.go
 //	"rule." + ID    a rule, which package contract/rule interprets
 //	"index." + NAME an index: see index.go
+//
+// Edition 3 adds the fields in parts.go.
 const (
 	schemaKeyField = "key"
 	columnPrefix   = "col."
@@ -42,6 +44,12 @@ type Schema struct {
 	Rules []value.Field `json:",omitempty"`
 	// Indexes holds the declared indexes, sorted by name.
 	Indexes []Index `json:",omitempty"`
+	// Suspended holds the IDs of the dropped columns whose rules are still among Rules, but out of force.
+	Suspended []string `json:",omitempty"`
+	// Name is the table's name if it has been renamed.
+	Name string `json:",omitempty"`
+	// IsDropped is set if the table was dropped in edition 3 or later, and has not been defined again.
+	IsDropped bool `json:",omitempty"`
 
 	byID     map[string]columnInfo
 	keyTypes []value.Type
@@ -103,6 +111,11 @@ func (s *Schema) Column(name string) (Column, bool) {
 	return s.Columns[i], true
 }
 
+// Suspends reports whether a rule about the columns with these IDs is out of force, because one is dropped.
+func (s *Schema) Suspends(ids []string) bool {
+	return slices.ContainsFunc(ids, func(id string) bool { return slices.Contains(s.Suspended, id) })
+}
+
 // IsOpen reports whether rows may have fields of any name.
 func (s *Schema) IsOpen() bool {
 	return s == nil || !slices.ContainsFunc(s.Columns, func(c Column) bool { return !c.Open })
@@ -111,8 +124,16 @@ func (s *Schema) IsOpen() bool {
 // ParseSchema reads a schema row. It fails with a *SchemaError if a field does not decode.
 func ParseSchema(row []byte) (*Schema, error) {
 	s := &Schema{}
-	for name, v := range Fields(row) {
-		field := string(name)
+	_, s.IsDropped = Lookup(row, DroppedField)
+	var fields []value.Field
+	fields, s.Suspended = effectiveFields(row)
+	for _, f := range fields {
+		field, v := f.Name, f.Enc
+		if field == NameField && isValidPart(field, v) {
+			name, _ := value.AsText(v)
+			s.Name = string(name)
+			continue
+		}
 		if field == schemaKeyField {
 			s.Key, _ = parseKeyColumns(v)
 		}

@@ -136,6 +136,7 @@ func (s *Schema) With(c Column) *Schema {
 		out.Columns = slices.DeleteFunc(slices.Clone(s.Columns), same)
 		out.Dropped = slices.DeleteFunc(slices.Clone(s.Dropped), same)
 		out.Rules, out.Indexes = slices.Clone(s.Rules), slices.Clone(s.Indexes)
+		out.Suspended, out.Name = s.Suspended, s.Name
 	}
 	if c.Dropped {
 		out.Dropped = append(out.Dropped, c)
@@ -167,6 +168,7 @@ func (s *Schema) Copy() *Schema {
 		out.Dropped = slices.Clone(s.Dropped)
 		out.Rules = slices.Clone(s.Rules)
 		out.Indexes = slices.Clone(s.Indexes)
+		out.Suspended, out.Name, out.IsDropped = s.Suspended, s.Name, s.IsDropped
 	}
 	out.buildLookups()
 	return out

@@ -119,7 +119,14 @@ func (r *Runner) stepFieldwise(op *Op, schema *Schema, src source, m checkMode, 
 // checkArg returns the reason why op may not write arg, or ReasonNone.
 func (r *Runner) checkArg(op *Op, schema *Schema, arg *Arg) object.Reason {
 	if op.Code != Define {
-		return schema.checkValue(arg.Name, arg.Value)
+		return r.checkValue(op, schema, arg)
+	}
+	if r.hasSchemaCells() && isPartField(arg.Name) {
+		r.hasRules = r.hasRules || IsDropField(arg.Name)
+		if !value.Absent(arg.Value) && !isValidPart(arg.Name, arg.Value) {
+			return object.ReasonType
+		}
+		return object.ReasonNone
 	}
 	if strings.HasPrefix(arg.Name, rulePrefix) && editions.Of(r.schemas.edition).TableRules {
 		r.hasRules = true
@@ -135,6 +142,18 @@ func (r *Runner) checkArg(op *Op, schema *Schema, arg *Arg) object.Reason {
 		}
 	}
 	return object.ReasonNone
+}
+
+func (r *Runner) hasSchemaCells() bool { return editions.Of(r.schemas.edition).SchemaCells }
+
+// checkValue returns the reason why op may not write arg to a row, or ReasonNone. From edition 3 on, merges
+// leave values in rows that do not fit their columns. A forced operation may write such values too, so that
+// they can be chosen, and their rows restored.
+func (r *Runner) checkValue(op *Op, schema *Schema, arg *Arg) object.Reason {
+	if op.Flags&Force != 0 && r.hasSchemaCells() {
+		return object.ReasonNone
+	}
+	return schema.checkValue(arg.Name, arg.Value)
 }
 
 func (r *Runner) stepWholeRow(op *Op, schema *Schema, src source, m checkMode, out *execution.Outcome) (failure, error) {
@@ -168,7 +187,7 @@ func (r *Runner) stepWholeRow(op *Op, schema *Schema, src source, m checkMode, o
 	}
 	for i := range op.Fields {
 		arg := &op.Fields[i]
-		if reason := schema.checkValue(arg.Name, arg.Value); reason != object.ReasonNone {
+		if reason := r.checkValue(op, schema, arg); reason != object.ReasonNone {
 			return failure{reason: reason, field: arg.Name}, nil
 		}
 	}

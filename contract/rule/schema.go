@@ -21,6 +21,11 @@ func (h *checker) checkSchema(c *rowChange) error {
 		if err != nil {
 			return err
 		}
+		if s.IsDropped && before != nil && before.Referenced {
+			if err := h.checkUnreferenced(c); err != nil || h.broken != nil {
+				return err
+			}
+		}
 		mayHandOver := h.by == Anyone || before != nil && len(before.Handovers) > 0
 		for _, f := range s.Rules {
 			if r, err := Parse(f); err != nil || relation.Of(c.table, s) == nil || r.Kind == HandedOver && !mayHandOver {
@@ -54,6 +59,22 @@ func (h *checker) checkSchema(c *rowChange) error {
 		return nil
 	}
 	return h.checkUnchangedRows(c, before, after, fresh, gone)
+}
+
+// checkUnreferenced refuses to drop a table that the rules of another table refer to. The drop suspends the
+// table's own rules, so deleting its rows would no longer be checked.
+func (h *checker) checkUnreferenced(c *rowChange) error {
+	return h.view.Rows([]byte{byte(key.KindSchema)}, func(k, _ []byte) (bool, error) {
+		_, name, _, err := key.Split(k)
+		if err != nil {
+			return false, err
+		}
+		_, other, err := h.ruleSets(name)
+		if other != nil && slices.ContainsFunc(other.Rules, func(r *Rule) bool { return r.Table == c.table }) {
+			h.reportViolation(c, []string{table.DroppedField}, "%s refers to it", name)
+		}
+		return h.broken == nil, err
+	})
 }
 
 // checkUnchangedRows holds the rows that the transaction leaves as they are to rules that are new.

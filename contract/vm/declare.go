@@ -135,7 +135,7 @@ func (d *declarer) DeclareRuled(ruling *execution.Ruling, add func(execution.Acc
 // declareRules declares what the rules of tables look at when operations run.
 func (d *declarer) declareRules(ops []table.Op, resolver execution.Resolver, add func(execution.Access)) error {
 	for i := range ops {
-		if table.ChangesRules(&ops[i]) { // which looks at all rows
+		if d.rt.ChangesRules(&ops[i]) { // which looks at all rows
 			add(execution.Access{Part: execution.PartAll})
 			continue
 		}

@@ -86,7 +86,9 @@ func (rt *Runtime) checkHandovers(view execution.View, name string, e *execution
 	changes := func(field string) bool {
 		return slices.ContainsFunc(e.Fields, func(f execution.FieldEffect) bool { return f.Name == field })
 	}
-	if !editions.Of(rt.Edition()).Handovers || !changes(handoverField()) && !changes(table.KeyField) {
+	rules := editions.Of(rt.Edition())
+	drops := rules.SchemaCells && changes(table.DroppedField)
+	if !rules.Handovers || !changes(handoverField()) && !changes(table.KeyField) && !drops {
 		return "", nil
 	}
 

@@ -105,9 +105,14 @@ func cellOpsOf(like cellmerge.CellOp, ops []operation.Op, keep func(operation.Op
 		operation.Incr: cellmerge.Add, operation.Append: cellmerge.Append, operation.Remove: cellmerge.Remove, operation.Define: cellmerge.Write,
 	}
 	byRow := map[string][]*cellmerge.CellOp{}
+	whole, dropped := like.Whole, droppedTables(ops)
 	for _, op := range ops {
 		if !keep(op) {
 			continue
+		}
+		like.Whole = whole
+		if dropped[op.Table] { // a drop never waits: its cells are opened, and decided together
+			like.Whole = object.Hash{}
 		}
 		like.Exact, like.Replaces = op.Flags&operation.Exact != 0, op.Code == operation.Replace
 		like.Makes = op.Code != operation.Del && makesRow(&op)

@@ -22,7 +22,8 @@ type Merger struct{ Rules editions.Rules }
 //
 //  1. Find the incoming transactions, which the source has and the target lacks (incoming.go).
 //  2. Classify their rows. On a plain row each transaction finds the values that its author saw, and needs no
-//     special treatment. All other rows are contested (plain.go).
+//     special treatment. All other rows are contested (plain.go). From edition 3 on, so are the rows
+//     that a change of a schema conflicts with (schemareview.go).
 //  3. Have package cellmerge merge the contested rows cell by cell, and divide each row's change among its
 //     transactions as rulings (rulings.go).
 //  4. Run the result in memory, since a rule or contract may reject a transaction (trial.go). A rejected
@@ -70,6 +71,9 @@ type planner struct {
 	undone    map[cellmerge.Tx][]string // given up but in effect on the target, with their rows
 	kept      map[cellmerge.Tx]bool     // given up but impossible to undo
 
+	reviews    map[string]*tableReview  // by table; nil before edition 3
+	ourSchemas map[string]cellmerge.Row // cache of mergedSchema
+
 	merge    *cellmerge.Merge
 	resolver *resolver
 	waiting  map[cellmerge.Tx]*cellmerge.Obstacle
@@ -91,14 +95,20 @@ func (merger Merger) Reconcile(ctx context.Context, l *branch.Ledger, m branch.S
 		p.readIncoming(p.findIncoming())
 		p.findContested()
 		p.findDecided()
+		if p.rules.SchemaCells {
+			p.reviewSchemas()
+		}
 	}
 
-	t := &trial{planner: p, includesPlain: p.mayBeRefused(), frozen: map[string]bool{}, mustRestart: true}
+	t := &trial{planner: p, includesPlain: p.mayBeRefused() || p.mayNeedMisfits(), frozen: map[string]bool{}, mustRestart: true}
 	for t.mustRestart && p.err == nil {
 		p.mergeContested(t)
 	}
 	if p.err == nil {
 		p.buildResult(t)
+	}
+	if p.rules.SchemaCells {
+		p.found.Carried = orderChoices(p.found.Carried)
 	}
 	if p.fail(p.conflicts.Err()) {
 		return nil, p.err
@@ -223,6 +233,7 @@ func (p *planner) resetMerge() {
 		History: p, Ours: p.ours.ID, Theirs: p.theirs.ID, Join: p.resolver.join, Left: map[cellmerge.Tx]bool{}, Forced: map[cellmerge.Tx]bool{},
 		OnListJoin: p.OnListJoin,
 	}
+	p.mergeSchemasByCell()
 	if rows := slices.Sorted(maps.Keys(p.contested)); len(rows) > 0 {
 		for _, b := range append(p.Bases(p.ours.ID, p.theirs.ID), p.ours.ID, p.theirs.ID) {
 			p.prefetch(b, rows)

@@ -37,8 +37,7 @@ func (r *resolver) join(c cellmerge.Conflict) ([]byte, bool) {
 		return nil, false
 	}
 	if kind == key.KindSchema {
-		value := func(row []byte) []byte { v, _ := rowcodec.Lookup(row, c.Field); return v }
-		return table.MergeColumn(c.Field, value(c.Base), value(c.Ours), value(c.Theirs))
+		return table.MergeSchemaField(c.Field, c.Base, c.Ours, c.Theirs)
 	}
 	if r.Resolving == nil || c.Writer == nil || r.isExactOrForced(c.Writer.Tx) {
 		return nil, false

@@ -43,6 +43,7 @@ func (t *trial) All() (refused []cellmerge.Tx) {
 	}
 	t.overlay = branch.NewOverlay(t.ctx, t.ledger.Runtime, t.ours.state).WithBlock(t.Next)
 	clear(t.found.Rulings)
+	t.refreshDependents()
 	if t.runRest(t.makeRulings()); t.mustRestart {
 		return nil
 	}
@@ -92,7 +93,7 @@ func (t *trial) addShares(s *rowSplit) {
 	for _, in := range s.txs {
 		ruling := t.found.Rulings[in.Tx]
 		if ruling == nil {
-			ruling = &execution.Ruling{Wide: true}
+			ruling = &execution.Ruling{Wide: true, AllowsMisfits: t.allowsMisfits()}
 			t.found.Rulings[in.Tx] = ruling
 		}
 		if e := s.shares[in]; e != nil {
@@ -124,7 +125,7 @@ func (t *trial) runRest(effects []execution.Effect) {
 		if t.fail(err) {
 			return
 		}
-		out, err := t.overlay.Run(&branch.Span{}, 0, &made.Transactions[0], t.ledger.Runtime.Prepare(made.Names), true)
+		out, err := t.overlay.Run(t.restSpan(part), 0, &made.Transactions[0], t.ledger.Runtime.Prepare(made.Names), true)
 		if t.fail(err) {
 			return
 		}
@@ -137,6 +138,24 @@ func (t *trial) runRest(effects []execution.Effect) {
 			t.fail(err)
 			t.rest[string(e.Key)] = state.Edit{Key: bytes.Clone(e.Key), Value: row, Delete: !exists}
 		}
+	}
+}
+
+// restSpan returns the span in which the transaction runs that has the given effects. They run before any
+// change of a schema, so from edition 3 on a ruling lets them write the columns that the merge is yet to
+// bring.
+func (t *trial) restSpan(effects []execution.Effect) *branch.Span {
+	if !t.allowsMisfits() {
+		return &branch.Span{}
+	}
+	ruling := &execution.Ruling{Effects: slices.Clone(effects), AllowsMisfits: true}
+	for i := range ruling.Effects {
+		e := &ruling.Effects[i]
+		e.Op, e.Ensure = uint64(i), e.Kind == execution.EffectFields
+	}
+	return &branch.Span{
+		Batch:      branch.Batch{Batch: &object.Batch{}},
+		Reconciled: &branch.Reconciliation{Rulings: map[branch.TxID]*execution.Ruling{{}: ruling}},
 	}
 }
 
@@ -181,9 +200,9 @@ func (t *trial) run(in *incomingTx, keep bool) bool {
 var errEdited = errors.New("edited")
 
 // checkColumnDrop returns an exclusion if the transaction drops a column in which the target has changed
-// values since the merge base, and nil otherwise.
+// values since the merge base, and nil otherwise. From edition 3 on, such a drop opens a cell instead.
 func (t *trial) checkColumnDrop(in *incomingTx) *object.Exclusion {
-	if len(t.common) == 0 || t.merge.Forced[in.Tx] {
+	if t.rules.SchemaCells || len(t.common) == 0 || t.merge.Forced[in.Tx] {
 		return nil
 	}
 	for i, op := range in.ops {

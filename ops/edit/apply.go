@@ -231,7 +231,7 @@ func (a *specAuthor) addAll(transactions [][]table.Spec, workers int) error {
 // add adds one transaction. i is its index in the request, for errors.
 func (a *specAuthor) add(i int, specs []table.Spec) error {
 	before, specs, err := a.normalizer.Normalize(specs)
-	if errors.Is(err, ErrColumns) || errors.Is(err, ErrComma) {
+	if errors.Is(err, ErrColumns) || errors.Is(err, ErrComma) || errors.Is(err, ErrRefused) {
 		return &ApplyError{Index: i, Err: err}
 	}
 	if err != nil {
@@ -300,7 +300,7 @@ func (w *specWriter) write(i int, specs []table.Spec) (changed bool, err error) 
 		return true, nil
 	}
 
-	before, specs := w.conflicts.restoreHiddenRows(specs)
+	before, specs := w.conflicts.restoreHiddenRows(specs, query.NewSchemas(w.ctx, w.overlay))
 	for _, spec := range before {
 		if _, err := w.write(i, []table.Spec{spec}); err != nil {
 			return false, err
@@ -439,7 +439,7 @@ func ApplyLines(ctx context.Context, r *plumbing.Repository, in io.Reader) (Pend
 	}
 	var lines []int
 	var transactions [][]table.Spec
-	err = oplines.Read(in, schemas.KeyTypes, func(line int, specs []table.Spec) error {
+	err = oplines.Read(in, schemas.CurrentKeyTypes, func(line int, specs []table.Spec) error {
 		lines = append(lines, line)
 		transactions = append(transactions, specs)
 		return nil

@@ -128,6 +128,17 @@ func (ch *schemaChanger) convertValue(c table.Column, enc []byte) (now []byte, f
 			return value.AppendText(nil, string(iso)), true
 		}
 	}
+	now, fits = ConvertValue(c, enc)
+	if !fits && c.Found && value.KindOf(enc) == value.KindText && !slices.Contains(ch.next.Key, c.Name) {
+		return nil, true // the value stays, as an exception
+	}
+	return now, fits
+}
+
+// ConvertValue converts a value to the type of column c, and reports whether it can. now is nil if the value
+// can stay as it is.
+func ConvertValue(c table.Column, enc []byte) (now []byte, fits bool) {
+	t := c.Type
 	if t.Fits(enc) || t == value.TypeText && t.Join(normalize.TypeOf(enc)) == t {
 		return nil, true // a text column shows numbers as text
 	}
@@ -145,8 +156,5 @@ func (ch *schemaChanger) convertValue(c table.Column, enc []byte) (now []byte, f
 		text = []byte(whole)
 	}
 	out, err := value.ParsePlain(nil, t, text)
-	if err != nil && c.Found && !slices.Contains(ch.next.Key, c.Name) {
-		return nil, true // the value stays, as an exception
-	}
 	return out, err == nil
 }

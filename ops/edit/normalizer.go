@@ -8,6 +8,7 @@ import (
 	"aergo/branch"
 	"aergo/ops/query"
 	"aergo/repo/editions"
+	"aergo/repo/object"
 	"aergo/repo/state"
 	rowkey "aergo/repo/state/key"
 	"aergo/table"
@@ -18,7 +19,7 @@ import (
 // A Normalizer rewrites operations to match their tables:
 //
 //   - A key takes the spelling of the existing row, however the author wrote it.
-//   - Column names become stored field names.
+//   - The names of tables and columns become their IDs.
 //   - Values are converted to their column's type. If a value does not fit an inferred type, the column is
 //     widened or takes the value as an exception.
 //   - New rows get their columns' defaults.
@@ -53,6 +54,10 @@ func (s *Normalizer) Normalize(specs []table.Spec) (before, out []table.Spec, er
 	for i := range out {
 		if out[i].Call != nil {
 			continue
+		}
+		out[i].Table, err = s.schemas.TableID(out[i].Table)
+		if err != nil {
+			return nil, nil, err
 		}
 		if out[i].Code == table.Define {
 			if err := s.normalizeDefine(&out[i]); err != nil {
@@ -109,6 +114,7 @@ func (s *Normalizer) normalizeOp(spec *table.Spec, touched map[string]touchedRow
 	}
 	schema, err := s.schemas.Of(spec.Table)
 	if err == nil {
+		s.replaceDroppedTable(spec, schema)
 		err = s.fitKey(spec, schema)
 	}
 	s.firstRow = false
@@ -160,6 +166,17 @@ func (s *Normalizer) normalizeOp(spec *table.Spec, touched map[string]touchedRow
 	return err
 }
 
+// replaceDroppedTable queues the start of a new table, if spec writes a row of a dropped one.
+func (s *Normalizer) replaceDroppedTable(spec *table.Spec, schema *table.Schema) {
+	if schema == nil || !schema.IsDropped || spec.Code == table.Del {
+		return
+	}
+	fresh := schema.Copy()
+	fresh.IsDropped = false
+	s.defines = append(s.defines, table.Spec{Code: table.Define, Table: spec.Table})
+	s.schemas.Set(spec.Table, fresh)
+}
+
 // normalizeFields normalizes the names and values of an operation's fields. row is the current row, or nil if
 // its values do not matter.
 func (s *Normalizer) normalizeFields(spec *table.Spec, row []byte) error {
@@ -193,6 +210,25 @@ func (s *Normalizer) normalizeFields(spec *table.Spec, row []byte) error {
 	}
 	spec.Fields = fields
 	spec.Unset = unset
+	return s.checkForced(spec)
+}
+
+// checkForced refuses a forced operation with a value that does not fit its column. Execution refuses other
+// operations for that, but from edition 3 on it accepts a forced one.
+func (s *Normalizer) checkForced(spec *table.Spec) error {
+	if spec.Flags&table.Force == 0 || !editions.Of(s.edition).SchemaCells {
+		return nil
+	}
+	schema, err := s.schemas.Of(spec.Table)
+	if err != nil {
+		return err
+	}
+	for _, f := range spec.Fields {
+		if reason := schema.FitsIn(s.edition, f.Name, f.Enc); reason != object.ReasonNone {
+			refusal := &table.RefusedError{Reason: reason, Code: spec.Code, Table: spec.Table, Field: f.Name, Holds: value.TypeOf(f.Enc)}
+			return WrapRefusal(refusal)
+		}
+	}
 	return nil
 }
 

@@ -7,6 +7,7 @@ import (
 	"aergo/branch"
 	"aergo/branch/conflicts"
 	"aergo/branch/conflictsv1"
+	"aergo/ops/query"
 	"aergo/repo/object"
 	"aergo/repo/state"
 	rowkey "aergo/repo/state/key"
@@ -44,7 +45,7 @@ func (u *openConflicts) resolve(tx *object.Transaction, dict any, effects []exec
 // restoreHiddenRows adapts operations on hidden rows, which one side of a merge deleted and the other edited.
 // An edit restores such a row with its hidden fields, and a deletion confirms that it is gone. Each operation
 // in before must run first, as a separate transaction.
-func (u *openConflicts) restoreHiddenRows(specs []table.Spec) (before, ready []table.Spec) {
+func (u *openConflicts) restoreHiddenRows(specs []table.Spec, schemas *query.Schemas) (before, ready []table.Spec) {
 	if !u.edition2.IsWatching() {
 		return nil, specs
 	}
@@ -64,10 +65,23 @@ func (u *openConflicts) restoreHiddenRows(specs []table.Spec) (before, ready []t
 				return slices.Contains(s.Unset, f.Name) ||
 					slices.ContainsFunc(s.Fields, func(g value.Field) bool { return g.Name == f.Name })
 			}
-			s.Fields = append(slices.DeleteFunc(hidden, isNamed), s.Fields...)
+			hidden = slices.DeleteFunc(hidden, isNamed)
+			schema, _ := schemas.Of(s.Table) // the write reports a schema that cannot be read
+			if HasMisfits(schema, hidden) && !HasMisfits(schema, s.Fields) {
+				s.Flags = table.Force
+			}
+			s.Fields = append(hidden, s.Fields...)
 		case s.Code.IsDelta():
 			before = append(before, table.Spec{Code: table.Put, Table: s.Table, Key: s.Key})
 		}
 	}
 	return before, ready
+}
+
+// HasMisfits reports whether the schema, which may be nil, refuses one of the stored fields of a row, for
+// instance because its column has been dropped. Writing it again takes a forced operation and edition 3.
+func HasMisfits(schema *table.Schema, fields []value.Field) bool {
+	return slices.ContainsFunc(fields, func(f value.Field) bool {
+		return schema.FitsIn(table.TypesEdition, f.Name, f.Enc) != object.ReasonNone
+	})
 }

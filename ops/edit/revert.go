@@ -13,6 +13,7 @@ import (
 	"aergo/ops/exchange"
 	"aergo/ops/explain"
 	"aergo/ops/plumbing"
+	"aergo/ops/query"
 	"aergo/repo/object"
 	rowkey "aergo/repo/state/key"
 	"aergo/table"
@@ -300,7 +301,10 @@ func (u *reverter) invertEffect(e *execution.Effect, before, after []byte, isCou
 	whole := kind == rowkey.KindRow && (e.Kind != execution.EffectFields || before == nil)
 	if whole && bytes.Equal(current, after) && (current == nil) == (after == nil) {
 		op, _ := table.DiffRows(name, tuple, current, before)
-		return []table.Op{op}, nil
+		if current == nil {
+			err = u.keepMisfits(&op, before)
+		}
+		return []table.Op{op}, err
 	}
 	if e.Kind != execution.EffectFields || current == nil {
 		return nil, newChangedError(name, tuple, "")
@@ -311,6 +315,16 @@ func (u *reverter) invertEffect(e *execution.Effect, before, after []byte, isCou
 		put.Code = table.Define
 	}
 	return u.invertFields(e, put, current, before, after)
+}
+
+// keepMisfits forces op, which restores a deleted row, if the row has values in columns that have been
+// dropped or retyped since. They return with the row.
+func (u *reverter) keepMisfits(op *table.Op, row []byte) error {
+	schema, err := query.NewSchemas(u.ctx, u.overlay).Of(op.Table)
+	if HasMisfits(schema, table.FieldList(row)) {
+		op.Flags = table.Force
+	}
+	return err
 }
 
 // A ChangedError means that a row or field has changed since the transaction that is being reverted. It

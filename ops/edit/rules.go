@@ -50,7 +50,7 @@ func (ch *schemaChanger) changeRules() error {
 		}
 	}
 	for _, name := range ch.req.DropRules {
-		at := slices.IndexFunc(ch.next.Rules, func(f value.Field) bool {
+		at := slices.IndexFunc(ch.schemas.NameReferences(ch.next).Rules, func(f value.Field) bool {
 			r, err := rule.Parse(f)
 			return f.Name == name || err == nil && slices.Contains([]string{name, "check (" + name + ")"}, r.Describe(ch.next))
 		})
@@ -76,9 +76,13 @@ func (ch *schemaChanger) addRule(want Rule) error {
 		ch.setRule(&rule.Rule{ID: string(rule.Closed), Kind: rule.Closed, By: want.Table})
 		return nil
 	}
+	var err error
+	want.Table, err = ch.schemas.TableID(want.Table)
+	if err != nil {
+		return err
+	}
 	d := lang.Rule{Kind: lang.RuleKind(want.Kind), Name: want.Name, Columns: want.Columns, Check: want.Check, Table: want.Table}
 	if want.Default != nil {
-		var err error
 		d.Default, err = lang.Of(want.Default)
 		if err != nil {
 			return err

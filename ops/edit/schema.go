@@ -44,6 +44,8 @@ type SchemaChange struct {
 	// DropIndexes names the indexes to drop. Indexes lists the indexes to add, with column names.
 	DropIndexes []string      `json:",omitempty"`
 	Indexes     []table.Index `json:",omitempty"`
+	// RenameTo is the table's new name, or empty.
+	RenameTo string `json:",omitempty"`
 }
 
 // ColumnRename gives a column another name.
@@ -68,6 +70,11 @@ func ChangeSchema(ctx context.Context, r *plumbing.Repository, req SchemaChange)
 			if err != nil {
 				return err
 			}
+			if len(req.Key) > 0 { // the request may be meant to start a table
+				if _, err := (query.Snapshot{Ledger: l, Tree: tree}).Schemas(ctx).CurrentTableID(req.Table); err != nil {
+					return err
+				}
+			}
 			return changeSchema(ctx, c, Base{Ledger: l, Head: head, Pending: p}, tree, req, &out)
 		})
 	})
@@ -82,6 +89,10 @@ func changeSchema(ctx context.Context, c *plumbing.Change, on Base, tree state.T
 		return err
 	}
 	schemas := query.NewSchemas(ctx, overlay)
+	req.Table, err = schemas.TableID(req.Table)
+	if err != nil {
+		return err
+	}
 	before, err := schemas.Of(req.Table)
 	if err != nil {
 		return err
@@ -136,7 +147,7 @@ func (ch *schemaChanger) run() error {
 	values = slices.DeleteFunc(values, func(specs []table.Spec) bool { // a row that moves is converted as it is inserted
 		return ch.moving[string(rowkey.Append(nil, specs[0].Key...))]
 	})
-	for _, step := range []func() error{ch.changeRules, ch.changeIndexes, ch.writeSchema} {
+	for _, step := range []func() error{ch.changeRules, ch.changeIndexes, ch.fillDefaults, ch.writeSchema, ch.renameTable} {
 		if err := step(); err != nil {
 			return err
 		}
@@ -159,13 +170,16 @@ func (ch *schemaChanger) run() error {
 }
 
 // writeSchema adds the transaction that turns ch.before into ch.next, if they differ.
-func (ch *schemaChanger) writeSchema() error {
+func (ch *schemaChanger) writeSchema() error { return ch.writeDifference(ch.before, ch.next) }
+
+// writeDifference adds the transaction that turns the schema from, which may be nil, into to.
+func (ch *schemaChanger) writeDifference(from, to *table.Schema) error {
 	spec := table.Spec{Code: table.Define, Table: ch.req.Table, Unset: ch.unset}
 	var had []value.Field
-	if ch.before != nil {
-		had = ch.before.Fields()
+	if from != nil {
+		had = from.Fields()
 	}
-	for _, f := range ch.next.Fields() {
+	for _, f := range to.Fields() {
 		if !slices.ContainsFunc(had, func(o value.Field) bool { return o.Name == f.Name && value.Same(o.Enc, f.Enc) }) {
 			spec.Fields = append(spec.Fields, f)
 		}
@@ -173,7 +187,7 @@ func (ch *schemaChanger) writeSchema() error {
 	for _, f := range had {
 		_, isRule := table.RuleID(f.Name)
 		sameName := func(n value.Field) bool { return n.Name == f.Name }
-		if (isRule || table.IsIndexField(f.Name)) && !slices.ContainsFunc(ch.next.Fields(), sameName) {
+		if (isRule || table.IsIndexField(f.Name)) && !slices.ContainsFunc(to.Fields(), sameName) {
 			spec.Unset = append(spec.Unset, f.Name)
 		}
 	}
@@ -296,6 +310,9 @@ func (ch *schemaChanger) dropColumns() error {
 		}
 		c.Dropped = true
 		ch.next = ch.next.With(c)
+		if editions.Of(ch.edition).SchemaCells && table.HasRoomForParts(c.Field()) {
+			continue // the drop suspends the column's rules and indexes, which return with the column
+		}
 		ch.next.Rules = slices.DeleteFunc(ch.next.Rules, func(f value.Field) bool { // rules on a dropped column are meaningless
 			r, err := rule.Parse(f)
 			return err == nil && slices.Contains(r.Columns, c.Field())

@@ -190,7 +190,17 @@ func (s *Script) Schema(tableName string) (*table.Schema, error) {
 	if err != nil {
 		return nil, err
 	}
-	return a.normalizer.schemas.Of(tableName)
+	return a.normalizer.schemas.Named(tableName)
+}
+
+// Schemas returns the current schemas, which also know the tables' names and IDs. Find, Row and
+// DropTable take IDs, and so does Refers for the referenced table.
+func (s *Script) Schemas() (*query.Schemas, error) {
+	a, err := s.author()
+	if err != nil {
+		return nil, err
+	}
+	return a.normalizer.schemas, nil
 }
 
 // Find looks up a row under any spelling of key. It returns the key as the row spells it, and whether the row
@@ -259,15 +269,31 @@ func (s *Script) Refers(tableName, other string) (bool, error) {
 	}
 	return slices.ContainsFunc(schema.Rules, func(f value.Field) bool {
 		r, err := rule.Parse(f)
-		return err == nil && r.Kind == lang.RuleReferences && r.Table == other
+		return err == nil && r.Kind == lang.RuleReferences && r.Table == other && !schema.Suspends(r.Columns)
 	}), nil
 }
 
-// DropColumns drops all columns of a table, including its key: if it has no rows, the table is then gone. No
-// other table may refer to it.
-func (s *Script) DropColumns(tableName string) error {
+// DropTable drops a table that no other table refers to. deleteRows has to delete all its rows.
+func (s *Script) DropTable(tableName string, deleteRows func() error) error {
+	if !editions.Of(s.ledger.Edition).SchemaCells {
+		if err := deleteRows(); err != nil {
+			return err
+		}
+		return s.dropColumns(tableName)
+	}
+
+	// Merges recognize the deletions of a drop by their position: they follow the mark in its batch.
+	mark := value.Field{Name: table.DroppedField, Enc: value.AppendBool(nil, true)}
+	if err := s.Write([]table.Spec{{Code: table.Define, Table: tableName, Fields: []value.Field{mark}}}); err != nil {
+		return err
+	}
+	return deleteRows()
+}
+
+// dropColumns drops all columns of a table, including its key: if it has no rows, the table is then gone.
+func (s *Script) dropColumns(tableName string) error {
 	schema, err := s.Schema(tableName)
-	if err != nil {
+	if err != nil || schema == nil {
 		return err
 	}
 	spec := table.Spec{Code: table.Define, Table: tableName}

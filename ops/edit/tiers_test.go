@@ -7,6 +7,6 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	tier.NotShort(TestSchemasMergeInEitherOrder, TestRandomSchemaMergesLeaveTablesSound)
+	tier.NotShort(TestSchemasMergeInEitherOrder, TestRandomSchemaMergesLeaveTablesSound, TestRandomSchemaConflicts)
 	m.Run()
 }

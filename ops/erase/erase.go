@@ -222,7 +222,7 @@ func resolveTarget(ctx context.Context, r *plumbing.Repository, req Request) (Ta
 	if err != nil {
 		return out, err
 	}
-	if _, _, out.Tuple, err = rowkey.Split(k); err != nil {
+	if _, out.Table, out.Tuple, err = rowkey.Split(k); err != nil {
 		return out, err
 	}
 	row, _, err := now.Tree.Get(ctx, k)

@@ -19,6 +19,9 @@ type OpenCell struct {
 	Field  string             // empty for whether the row is there
 	Ours   Version
 	Others []Claim
+	// Summary puts a conflict of schemas into words: "ann renamed qty to count, ben to amount". It is empty
+	// for other cells.
+	Summary string `json:",omitempty"`
 }
 
 // IsBetweenRows reports whether different new rows compete for the cell's key, so that both could be kept.

@@ -66,6 +66,7 @@ func DescribeSince(ctx context.Context, l *branch.Ledger, earlier, at branch.Blo
 
 func (d *describer) describeCell(ctx context.Context, o *OpenRecord, to *exchange.OpenCell) (err error) {
 	to.Table, to.Key = splitStateKey(o.Row)
+	to.Table = d.names.tableName(to.Table)
 	to.Field = o.Field
 	to.Others = make([]exchange.Claim, len(o.Others))
 	for i, x := range o.Others {
@@ -79,7 +80,11 @@ func (d *describer) describeCell(ctx context.Context, o *OpenRecord, to *exchang
 	if o.Row == "" {
 		return nil
 	}
-	if err := d.setShown(ctx, o, &to.Ours); err != nil || len(to.Key) == 0 {
+	if err := d.setShown(ctx, o, &to.Ours); err != nil {
+		return err
+	}
+	if len(to.Key) == 0 {
+		to.Summary, err = d.summarizeSchemaCell(ctx, o)
 		return err
 	}
 	if err := d.setEdited(ctx, o, to); err != nil {

@@ -81,6 +81,9 @@ func (g MergeBlocks) Report(ctx context.Context, l *branch.Ledger, m *exchange.M
 	cells := slices.DeleteFunc(slices.Clone(after.Cells), func(o *OpenRecord) bool {
 		return o.Row == "" || !slices.ContainsFunc(o.Others, func(x Option) bool { return concerned[x.Tx] })
 	})
+	if cells, err = withoutFollowers(ctx, l, g.After, cells); err != nil {
+		return u, err
+	}
 	m.CellCount = uint64(len(cells))
 	if m.Cells, err = Describe(ctx, l, g.After, cells[:min(len(cells), maxMergedCells)]); err != nil {
 		return u, err

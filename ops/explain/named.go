@@ -12,7 +12,7 @@ import (
 	"aergo/table/value"
 )
 
-// Transactions and blocks use the name that a column had at first. People use its present name.
+// Transactions and blocks use the name that a column or table had at first. People use its present name.
 
 // fieldNamer gives fields the names that their columns have at a revision.
 type fieldNamer struct{ schemas *query.Schemas }
@@ -34,6 +34,13 @@ func (n fieldNamer) fieldName(tableName, field string) string {
 	return n.schemas.NameOf(tableName, field)
 }
 
+func (n fieldNamer) tableName(id string) string {
+	if n.schemas == nil {
+		return id
+	}
+	return n.schemas.TableName(id)
+}
+
 func (n fieldNamer) renameFields(tableName string, fields []value.Field) []value.Field {
 	out := slices.Clone(fields)
 	for i := range out {
@@ -44,7 +51,11 @@ func (n fieldNamer) renameFields(tableName string, fields []value.Field) []value
 }
 
 func (n fieldNamer) renameExclusion(x *exchange.Exclusion) {
-	if x != nil && len(x.Key) > 0 {
+	if x == nil {
+		return
+	}
+	x.Table = n.tableName(x.Table)
+	if len(x.Key) > 0 {
 		x.Field = n.fieldName(x.Table, x.Field)
 	}
 }
@@ -57,6 +68,7 @@ func (n fieldNamer) renameConflict(c *Conflict) {
 	n.renameOperations(c.Operations)
 	for i := range c.Cells {
 		x := &c.Cells[i]
+		x.Table = n.tableName(x.Table)
 		if len(x.Key) == 0 {
 			continue // it is a column
 		}
@@ -69,7 +81,9 @@ func (n fieldNamer) renameConflict(c *Conflict) {
 
 func (n fieldNamer) renameOperations(ops []exchange.Operation) {
 	for i := range ops {
-		if o := &ops[i]; o.Code != table.Define {
+		o := &ops[i]
+		o.Table = n.tableName(o.Table)
+		if o.Code != table.Define {
 			o.Fields = n.renameFields(o.Table, o.Fields)
 		}
 	}

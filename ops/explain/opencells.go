@@ -39,6 +39,10 @@ func OpenCells(ctx context.Context, r *plumbing.Repository, req OpenCellsRequest
 		return err
 	}
 
+	req.Table, err = query.Snapshot{Ledger: l, Tree: reader.tree}.TableID(ctx, req.Table)
+	if err != nil {
+		return err
+	}
 	rows = slices.DeleteFunc(rows, func(row string) bool {
 		if req.Table == "" {
 			return row == ""
@@ -66,6 +70,10 @@ func OpenCells(ctx context.Context, r *plumbing.Repository, req OpenCellsRequest
 }
 
 func describeEach(ctx context.Context, l *branch.Ledger, at branch.Block, cells []*OpenRecord, fn func(exchange.OpenCell) error) error {
+	cells, err := withoutFollowers(ctx, l, at, cells)
+	if err != nil {
+		return err
+	}
 	described, err := Describe(ctx, l, at, cells)
 	for i := 0; i < len(described) && err == nil; i++ {
 		err = fn(described[i])

@@ -103,6 +103,11 @@ func (req *rowEdits) checkIn(ctx context.Context, s query.Snapshot) (*table.Sche
 			fmt.Errorf("table %s: %w: files need blocks of edition 1, which not all delegates know yet", req.table, edit.ErrColumns),
 		}
 	}
+	id, err := s.TableID(ctx, req.table)
+	if err != nil {
+		return nil, err
+	}
+	req.table = id
 	there, err := query.SchemaIn(ctx, s, req.table)
 	if err != nil {
 		return nil, err

@@ -36,7 +36,10 @@ func Run(ctx context.Context, r *plumbing.Repository, in io.Reader, req Request)
 		return im.out, err
 	}
 	err := r.Update(ctx, "import", func(c *plumbing.Change) (err error) {
-		if im.before, err = newCurrentTable(ctx, r, req.Table); err != nil {
+		if im.req.Table, err = findTableID(ctx, r, req); err != nil {
+			return err
+		}
+		if im.before, err = newCurrentTable(ctx, r, im.req.Table); err != nil {
 			return err
 		}
 		if err := im.read(ctx, in); err != nil {
@@ -50,6 +53,15 @@ func Run(ctx context.Context, r *plumbing.Repository, in io.Reader, req Request)
 		err = nil
 	}
 	return im.out, err
+}
+
+// findTableID returns the ID of the table to import into.
+func findTableID(ctx context.Context, r *plumbing.Repository, req Request) (string, error) {
+	schemas, err := query.SchemasAt(ctx, r, "")
+	if err != nil {
+		return "", err
+	}
+	return schemas.CurrentTableID(req.Table)
 }
 
 // importer makes a table's rows those of a file.

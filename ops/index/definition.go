@@ -64,7 +64,8 @@ func Of(name string, s *table.Schema) []Definition {
 		add(Definition{Table: name, Name: x.Name, Origin: Declared}, x.Columns)
 	}
 	for _, f := range s.Rules {
-		if r, err := rule.Parse(f); err == nil && (r.Kind == lang.RuleUnique || r.Kind == lang.RuleReferences) {
+		r, err := rule.Parse(f)
+		if err == nil && !s.Suspends(r.Columns) && (r.Kind == lang.RuleUnique || r.Kind == lang.RuleReferences) {
 			add(Definition{Table: name, Name: r.ID, Origin: Origin(r.Kind)}, r.Columns)
 		}
 	}

@@ -1,6 +1,7 @@
 package query
 
 import (
+	"cmp"
 	"context"
 
 	"aergo/branch"
@@ -33,6 +34,10 @@ func Diff(ctx context.Context, r *plumbing.Repository, from, to, tableName strin
 
 	// A damaged block stays in the history after its repair, and must not stop a log.
 	schemas.parse = table.ParseRepairedSchema
+	only, err := schemas.TableID(tableName)
+	if err != nil {
+		return err
+	}
 	spans := r.Partial().Rows()
 	if spans == nil {
 		spans = []state.Span{{}}
@@ -43,9 +48,10 @@ func Diff(ctx context.Context, r *plumbing.Repository, from, to, tableName strin
 				return nil // not a row, but for example the merge logic of a branch
 			}
 			d, err := DifferenceOf(schemas, k, old, new)
-			if err != nil || tableName != "" && d.Table != tableName || r.CheckCanRead(d.Table) != nil || d.Kind == "" {
+			if err != nil || only != "" && d.Table != only || r.CheckCanRead(d.Table) != nil || d.Kind == "" {
 				return err
 			}
+			d.Table = cmp.Or(tableName, schemas.TableName(d.Table))
 			return fn(d)
 		})
 		if err != nil {

@@ -248,7 +248,9 @@ func DifferenceOf(schemas *Schemas, k, old, new []byte) (Difference, error) {
 		return Difference{}, err
 	}
 	d := Difference{Table: name, Schema: kind == rowkey.KindSchema, Kind: Changed}
-	if !d.Schema {
+	if d.Schema {
+		old, new = table.ShowSchemaRow(old), table.ShowSchemaRow(new)
+	} else {
 		if d.Key, err = rowkey.Decode(tuple); err != nil {
 			return Difference{}, err
 		}
@@ -316,11 +318,19 @@ func Blame(ctx context.Context, r *plumbing.Repository, tableName, key, at strin
 	if err != nil {
 		return nil, err
 	}
-	k, err := rowkey.Row(tableName, row.Key...)
+	schemas, err := SchemasAt(ctx, r, plumbing.RevisionOrHead(at))
 	if err != nil {
 		return nil, err
 	}
-	schema, err := Schema(ctx, r, tableName, plumbing.RevisionOrHead(at))
+	id, err := schemas.TableID(tableName)
+	if err != nil {
+		return nil, err
+	}
+	k, err := rowkey.Row(id, row.Key...)
+	if err != nil {
+		return nil, err
+	}
+	schema, err := schemas.Of(id)
 	if err != nil {
 		return nil, err
 	}

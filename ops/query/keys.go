@@ -121,6 +121,10 @@ func DoubledKeys(ctx context.Context, r *plumbing.Repository, tableName, at stri
 	if err != nil {
 		return nil, err
 	}
+	tableName, err = s.TableID(ctx, tableName)
+	if err != nil {
+		return nil, err
+	}
 	view := branch.NewOverlay(ctx, s.Ledger.Runtime, s.Tree)
 	k := NewKeyFinder(ctx, s.Tree, view, NewSchemas(ctx, view))
 	if kinds, err := k.kindsOf(tableName); err != nil || !kinds.texts || !kinds.integers {

@@ -158,6 +158,14 @@ func rowDiffers(ctx context.Context, row *state.Tracker, before, after state.Tre
 
 // spansOf returns where in a state the table of a request is with its columns, or the one row.
 func spansOf(ctx context.Context, r *plumbing.Repository, req LogRequest) ([]state.Span, error) {
+	s, err := StateAt(ctx, r, plumbing.RevisionOrHead(req.Rev))
+	if err != nil {
+		return nil, err
+	}
+	req.Table, err = s.TableID(ctx, req.Table)
+	if err != nil {
+		return nil, err
+	}
 	if req.Key == "" {
 		rows := rowkey.TablePrefix(req.Table)
 		columns, err := rowkey.Schema(req.Table)
@@ -165,10 +173,6 @@ func spansOf(ctx context.Context, r *plumbing.Repository, req LogRequest) ([]sta
 			return nil, err
 		}
 		return []state.Span{{From: rows, To: rowkey.PrefixEnd(rows)}, {From: columns, To: append(slices.Clip(columns), 0)}}, nil
-	}
-	s, err := StateAt(ctx, r, plumbing.RevisionOrHead(req.Rev))
-	if err != nil {
-		return nil, err
 	}
 	k, _, err := ParseKeyAt(ctx, r, s, req.Table, req.Key)
 	if err != nil {

@@ -128,7 +128,11 @@ func Get(ctx context.Context, r *plumbing.Repository, tableName, key, at string)
 	if err != nil {
 		return Row{}, err
 	}
-	k, comps, err := ParseKeyAt(ctx, r, s, tableName, key)
+	id, err := s.Schemas(ctx).CurrentTableID(tableName)
+	if err != nil {
+		return Row{}, err
+	}
+	k, comps, err := ParseKeyAt(ctx, r, s, id, key)
 	if err != nil {
 		return Row{}, err
 	}
@@ -137,13 +141,13 @@ func Get(ctx context.Context, r *plumbing.Repository, tableName, key, at string)
 		return Row{}, err
 	}
 	if !ok {
-		if err := CheckTable(ctx, s.Tree, tableName); errors.Is(err, ErrNoTable) {
+		if err := CheckTable(ctx, s.Tree, id); errors.Is(err, ErrNoTable) {
 			return Row{}, err
 		}
 		return Row{}, fmt.Errorf("row %s of table %s: %w", keytext.Format(comps), tableName, ErrNoRow)
 	}
 
-	sc, err := SchemaIn(ctx, s, tableName)
+	sc, err := SchemaIn(ctx, s, id)
 	if err != nil {
 		return Row{}, err
 	}
@@ -156,6 +160,10 @@ func Get(ctx context.Context, r *plumbing.Repository, tableName, key, at string)
 func ParseKeyAt(ctx context.Context, r *plumbing.Repository, s Snapshot, tableName, key string) ([]byte, []rowkey.Component, error) {
 	view := branch.NewOverlay(ctx, s.Ledger.Runtime, s.Tree)
 	sc := NewSchemas(ctx, view)
+	tableName, err := sc.TableID(tableName)
+	if err != nil {
+		return nil, nil, err
+	}
 	types, err := sc.KeyTypes(tableName)
 	if err != nil {
 		return nil, nil, err
@@ -180,6 +188,9 @@ func ParseKey(ctx context.Context, r *plumbing.Repository, tableName, key string
 	if err != nil {
 		return nil, err
 	}
+	if _, err := s.Schemas(ctx).CurrentTableID(tableName); err != nil {
+		return nil, err
+	}
 	_, comps, err := ParseKeyAt(ctx, r, s, tableName, key)
 	return comps, err
 }
@@ -194,7 +205,8 @@ func Schema(ctx context.Context, r *plumbing.Repository, tableName, at string) (
 	if err != nil {
 		return nil, err
 	}
-	return s.Of(tableName)
+	schema, err := s.Named(tableName)
+	return s.NameReferences(schema), err
 }
 
 // Table is the name of a table with the number of its rows.
@@ -221,6 +233,7 @@ func Tables(ctx context.Context, r *plumbing.Repository, at string) ([]Table, er
 	slices.Sort(names)
 
 	var out []Table
+	schemas := s.Schemas(ctx)
 	for _, n := range slices.Compact(names) {
 		if r.CheckCanRead(n) != nil {
 			continue
@@ -236,8 +249,9 @@ func Tables(ctx context.Context, r *plumbing.Repository, at string) ([]Table, er
 				continue
 			}
 		}
-		out = append(out, Table{Name: n, Rows: count})
+		out = append(out, Table{Name: schemas.TableName(n), Rows: count})
 	}
+	slices.SortFunc(out, func(a, b Table) int { return cmp.Compare(a.Name, b.Name) })
 	return out, nil
 }
 
@@ -330,14 +344,18 @@ func RowsFrom(ctx context.Context, r *plumbing.Repository, tableName, at string,
 	if err := r.CheckCanRead(tableName); err != nil {
 		return err
 	}
-	if err := CheckTable(ctx, s.Tree, tableName); err != nil {
-		return err
-	}
-	sc, err := SchemaIn(ctx, s, tableName)
+	id, err := s.TableID(ctx, tableName)
 	if err != nil {
 		return err
 	}
-	prefix := rowkey.TablePrefix(tableName)
+	if err := CheckTable(ctx, s.Tree, id); err != nil {
+		return err
+	}
+	sc, err := SchemaIn(ctx, s, id)
+	if err != nil {
+		return err
+	}
+	prefix := rowkey.TablePrefix(id)
 	from := append(bytes.Clone(prefix), tuple...)
 	return s.Tree.Range(ctx, from, rowkey.PrefixEnd(prefix), func(k, v []byte) error {
 		return fn(Row{Table: tableName, Tuple: k[len(prefix):], Data: sc.Show(v)})

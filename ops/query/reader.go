@@ -72,11 +72,15 @@ func (q *Reader) Table(ctx context.Context, name, rev string) (*TableReader, err
 	if err := q.r.CheckCanRead(name); err != nil {
 		return nil, err
 	}
-	if err := CheckTable(ctx, s.Tree, name); err != nil {
+	id, err := s.Schemas(ctx).CurrentTableID(name)
+	if err != nil {
 		return nil, err
 	}
-	schema, err := SchemaIn(ctx, s, name)
-	prefix := rowkey.TablePrefix(name)
+	if err := CheckTable(ctx, s.Tree, id); err != nil {
+		return nil, err
+	}
+	schema, err := SchemaIn(ctx, s, id)
+	prefix := rowkey.TablePrefix(id)
 	return &TableReader{
 		Name: name, Schema: schema, Erasures: q.erasures, in: q.r, tree: s.Tree, prefix: prefix, end: rowkey.PrefixEnd(prefix),
 	}, err

@@ -15,12 +15,13 @@ type Schemas struct {
 	ctx   context.Context
 	view  *branch.Overlay
 	known map[string]*table.Schema
+	ids   map[string]string // by name: see TableID
 	parse func(row []byte) (*table.Schema, error)
 }
 
 // NewSchemas returns the schemas in a view of a state. ctx bounds all reading.
 func NewSchemas(ctx context.Context, view *branch.Overlay) *Schemas {
-	return &Schemas{ctx: ctx, view: view, known: map[string]*table.Schema{}, parse: table.ParseSchema}
+	return &Schemas{ctx: ctx, view: view, known: map[string]*table.Schema{}, ids: map[string]string{}, parse: table.ParseSchema}
 }
 
 // SchemasAt returns the schemas at a revision. The empty revision includes pending transactions.
@@ -29,18 +30,27 @@ func SchemasAt(ctx context.Context, r *plumbing.Repository, at string) (*Schemas
 	if err != nil {
 		return nil, err
 	}
-	return NewSchemas(ctx, branch.NewOverlay(ctx, s.Ledger.Runtime, s.Tree)), nil
+	return s.Schemas(ctx), nil
 }
 
 // SchemaIn returns a table's schema in a state; nil if the table has none.
 func SchemaIn(ctx context.Context, s Snapshot, name string) (*table.Schema, error) {
-	return NewSchemas(ctx, branch.NewOverlay(ctx, s.Ledger.Runtime, s.Tree)).Of(name)
+	return s.Schemas(ctx).Named(name)
+}
+
+// Named is like Of, but also takes the name of a renamed table.
+func (s *Schemas) Named(name string) (*table.Schema, error) {
+	id, err := s.TableID(name)
+	if err != nil {
+		return nil, err
+	}
+	return s.Of(id)
 }
 
 // Set makes later calls of Of return sc for a table.
 func (s *Schemas) Set(name string, sc *table.Schema) { s.known[name] = sc }
 
-// Of returns a table's schema; nil if the table has none.
+// Of returns the schema of the table with an ID; nil if the table has none.
 func (s *Schemas) Of(name string) (*table.Schema, error) {
 	if sc, ok := s.known[name]; ok {
 		return sc, nil
@@ -66,7 +76,7 @@ func (s *Schemas) Of(name string) (*table.Schema, error) {
 // NameOf returns the name by which people know a field of a table's rows. Where the schema is not here, as in
 // a clone of other tables, it is that of the rows.
 func (s *Schemas) NameOf(name, field string) string {
-	sc, err := s.Of(name)
+	sc, err := s.Named(name)
 	if err != nil || field == "" {
 		return field
 	}
@@ -74,11 +84,14 @@ func (s *Schemas) NameOf(name, field string) string {
 }
 
 // Invalidate makes the next call of Of read a table's schema again.
-func (s *Schemas) Invalidate(name string) { delete(s.known, name) }
+func (s *Schemas) Invalidate(name string) {
+	delete(s.known, name)
+	clear(s.ids)
+}
 
 // KeyTypes implements oplines.KeyTypes.
 func (s *Schemas) KeyTypes(name string) ([]value.Type, error) {
-	sc, err := s.Of(name)
+	sc, err := s.Named(name)
 	if err != nil || sc == nil {
 		return nil, err
 	}
@@ -87,6 +100,15 @@ func (s *Schemas) KeyTypes(name string) ([]value.Type, error) {
 		types = append(types, columnType(sc, k))
 	}
 	return types, nil
+}
+
+// CurrentKeyTypes is like KeyTypes for a name that a user has typed: see CurrentTableID.
+func (s *Schemas) CurrentKeyTypes(name string) ([]value.Type, error) {
+	id, err := s.CurrentTableID(name)
+	if err != nil {
+		return nil, err
+	}
+	return s.KeyTypes(id)
 }
 
 func columnType(sc *table.Schema, name string) value.Type {

@@ -46,6 +46,10 @@ func (v Proofs) Prove(ctx context.Context, rev, tableName, key string) ([]byte, 
 	if err != nil {
 		return nil, err
 	}
+	tableName, err = s.TableID(ctx, tableName)
+	if err != nil {
+		return nil, err
+	}
 	k, comps, err := query.ParseKeyAt(ctx, r, s, tableName, key)
 	if err != nil {
 		return nil, err

@@ -12,6 +12,7 @@ import (
 	"aergo/ops/exchange"
 	"aergo/ops/explain"
 	"aergo/ops/query"
+	"aergo/repo/editions"
 	"aergo/repo/object"
 	rowkey "aergo/repo/state/key"
 	"aergo/table"
@@ -120,11 +121,7 @@ func newPut(key []byte) (table.Spec, error) {
 // writeChoices returns the transactions of some choices as pending ones. Unlike edits, they are written
 // exactly as recorded, even if they change nothing.
 func (d *decisionBuilder) writeChoices(ctx context.Context, choices []choice) (*branch.PendingBatch, error) {
-	choices, err := withoutDropped(d.schemas(ctx), choices)
-	if err != nil {
-		return nil, err
-	}
-	specs, err := choiceSpecs(choices)
+	specs, err := d.specsOfChoices(ctx, choices)
 	if err != nil {
 		return nil, err
 	}
@@ -169,12 +166,24 @@ func (d *decisionBuilder) writeSpecs(ctx context.Context, specs []table.Spec) (*
 	return p, nil
 }
 
+// specsOfChoices returns the operations of a decision, one for each transaction.
+func (d *decisionBuilder) specsOfChoices(ctx context.Context, choices []choice) ([]table.Spec, error) {
+	if editions.Of(d.ledger.Edition).SchemaCells {
+		return d.completeChoices(ctx, choices)
+	}
+	choices, err := withoutDropped(d.schemas(ctx), choices)
+	if err != nil {
+		return nil, err
+	}
+	return choiceSpecs(choices)
+}
+
 // omitDroppedFields removes the values of dropped columns from the operations that write a whole row. A
 // listed row may be older than the drop.
 func omitDroppedFields(schemas *query.Schemas, specs []table.Spec) error {
 	for i := range specs {
 		s := &specs[i]
-		if !s.Code.IsWholeRow() {
+		if !s.Code.IsWholeRow() || s.Flags&table.Force != 0 {
 			continue
 		}
 		schema, err := schemas.Of(s.Table)

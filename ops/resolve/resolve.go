@@ -124,6 +124,9 @@ func (v Service) Decide(ctx context.Context, req Request) (Decision, error) {
 // findRow finds what is open in the row.
 func (s *rowResolver) findRow(ctx context.Context) (err error) {
 	l := s.ledger
+	if s.Table, err = s.findTableID(ctx, s.Table); err != nil {
+		return err
+	}
 	row, err := rowkey.Schema(s.Table)
 	var key []rowkey.Component
 	if err == nil && !s.Schema {
@@ -174,7 +177,11 @@ func (s *rowResolver) isRequested(i int) bool {
 		return !s.cells[i].IsHidden || field == cellmerge.Existence || s.Of != ""
 	}
 	_, short, _ := strings.Cut(field, ".")
-	return field == s.Field || s.Schema && short == s.Field
+	if field == s.Field || !s.Schema {
+		return field == s.Field
+	}
+	column, isColumn := table.ReadStoredSchema(s.cells[i].Fields).Column(short)
+	return short == s.Field || isColumn && column.Name == s.Field
 }
 
 // namesRivals reports whether a request that names fields is about the rows that compete for the key. It is

@@ -75,15 +75,19 @@ func (req RestoreRequest) String() string {
 
 // rowFilter returns a function that reports whether an operation is on the rows of a request.
 func rowFilter(ctx context.Context, r *plumbing.Repository, req RestoreRequest) (func(*table.Op) bool, error) {
-	if req.Key == "" {
-		return func(op *table.Op) bool { return op.Table == req.Table }, nil
-	}
 	s, err := query.StateAt(ctx, r, "")
 	if errors.Is(err, branch.ErrStale) {
 		s, err = query.StateAt(ctx, r, "HEAD")
 	}
 	if err != nil {
 		return nil, err
+	}
+	req.Table, err = s.TableID(ctx, req.Table)
+	if err != nil {
+		return nil, err
+	}
+	if req.Key == "" {
+		return func(op *table.Op) bool { return op.Table == req.Table }, nil
 	}
 	_, components, err := query.ParseKeyAt(ctx, r, s, req.Table, req.Key)
 	if err != nil {

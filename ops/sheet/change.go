@@ -188,7 +188,8 @@ func (g *grid) describeAdded(r *draft.Row) *Change {
 func (d *Session) checkKeys(ctx context.Context, changes []*Change) error {
 	tree := d.ledger.State(d.head)
 	view := branch.NewOverlay(ctx, d.ledger.Runtime, tree)
-	keys := query.NewKeyFinder(ctx, tree, view, query.NewSchemas(ctx, view))
+	schemas := query.NewSchemas(ctx, view)
+	keys := query.NewKeyFinder(ctx, tree, view, schemas)
 
 	type row struct{ table, key string }
 	deleted, added := map[row]bool{}, map[row]bool{}
@@ -211,7 +212,11 @@ func (d *Session) checkKeys(ctx context.Context, changes []*Change) error {
 			continue
 		}
 
-		key, exists, err := keys.Find(c.Table, key)
+		id, err := schemas.TableID(c.Table)
+		if err != nil {
+			return err
+		}
+		key, exists, err := keys.Find(id, key)
 		if err != nil {
 			return err
 		}

@@ -13,6 +13,7 @@ import (
 	"aergo/ops/edit"
 	"aergo/ops/mempool"
 	"aergo/ops/plumbing"
+	"aergo/ops/query"
 	"aergo/repo/object"
 	rowkey "aergo/repo/state/key"
 	"aergo/table"
@@ -190,8 +191,13 @@ func (d *Session) checkLocal(ctx context.Context, changes []*Change) error {
 		return err
 	}
 
+	schemas := query.Snapshot{Ledger: d.ledger, Tree: d.ledger.State(d.head)}.Schemas(ctx)
 	for _, c := range changes {
-		row, _, err := pending.Get(ctx, rowkey.RowFromEncoded(c.Table, c.tuple))
+		id, err := schemas.TableID(c.Table)
+		if err != nil {
+			return err
+		}
+		row, _, err := pending.Get(ctx, rowkey.RowFromEncoded(id, c.tuple))
 		if err != nil {
 			return err
 		}

@@ -9,6 +9,7 @@ import (
 	"aergo/ops/exchange"
 	"aergo/ops/explain"
 	"aergo/ops/plumbing"
+	"aergo/ops/query"
 	"aergo/ops/resolve"
 	"aergo/repo/object"
 	rowkey "aergo/repo/state/key"
@@ -44,9 +45,13 @@ func (g *grid) openRows(ctx context.Context) (map[string][]*explain.OpenRecord, 
 		}
 	}
 
+	tableID, err := query.Snapshot{Ledger: g.session.ledger, Tree: g.session.ledger.State(g.session.head)}.TableID(ctx, g.Name)
+	if err != nil {
+		return nil, err
+	}
 	rows := map[string][]*explain.OpenRecord{}
 	for _, o := range records.Cells {
-		if kind, name, tuple, err := rowkey.Split([]byte(o.Row)); err == nil && kind == rowkey.KindRow && name == g.Name {
+		if kind, name, tuple, err := rowkey.Split([]byte(o.Row)); err == nil && kind == rowkey.KindRow && name == tableID {
 			id := hex.EncodeToString(tuple)
 			rows[id] = append(rows[id], o)
 		}

@@ -98,6 +98,9 @@ type Rules struct {
 	// LogicByName stores merge logic under its branch's name as well, so that the copies of the branch in
 	// other repositories have it.
 	LogicByName bool
+	// SchemaCells stores a column's name, type, counter mark and existence as separate cells, and lets a
+	// merge open a cell of a schema whose change conflicts with the other side's rows or definitions.
+	SchemaCells bool
 	// Proposals enables proposals to merge a branch, with their reviews.
 	Proposals bool
 
@@ -246,6 +249,7 @@ var table = [Latest + 1]Rules{
 		ListMoves:        true,
 		WritesAfterCalls: true,
 		LogicByName:      true,
+		SchemaCells:      true,
 	},
 }
 

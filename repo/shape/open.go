@@ -14,6 +14,8 @@ type OpenCell struct {
 	Ours   Side            `json:"ours"`
 	Others []Claim         `json:"others"`
 	Name   string          `json:"name,omitempty"` // of the row, from a field called name or title
+	// Summary puts a conflict of schemas into words.
+	Summary string `json:"summary,omitempty"`
 }
 
 // Claim is a value that is not shown. If it is "transaction", it has the operations of one in its place.
@@ -29,6 +31,7 @@ func OfOpenCells(cells []repo.OpenCell) []OpenCell { return mapSlice(cells, OfOp
 func OfOpenCell(c repo.OpenCell) OpenCell {
 	return OpenCell{
 		Table: c.Table, Key: Key(c.Key), Name: c.Name, Field: c.Field, Ours: ofSide(c.Ours, c.Field), Others: OfClaims(c.Others, c.Field),
+		Summary: c.Summary,
 	}
 }
 

@@ -42,7 +42,7 @@ func Rules(s *table.Schema) []TableRule {
 	var out []TableRule
 	for _, f := range s.Rules {
 		r, err := rule.Parse(f)
-		if err != nil || r.Kind == rule.Referenced {
+		if err != nil || r.Kind == rule.Referenced || s.Suspends(r.Columns) {
 			continue
 		}
 		out = append(out, TableRule{Name: r.ID, Kind: string(r.Kind), Columns: columnNames(s, r.Columns), Says: r.Describe(s)})

@@ -69,19 +69,23 @@ func SchemaNotes(ctx context.Context, r repo.Reader, tableName, at string, s *ta
 		strings.Join(names, ", "), tableName)), nil
 }
 
-// NameFields gives fields in exclusions the names that their columns have by now.
+// NameFields gives the tables and fields in exclusions their present names.
 func NameFields(ctx context.Context, r repo.Reader, list []repo.Exclusion) {
 	schemas := map[string]*table.Schema{}
 	for i := range list {
 		x := &list[i]
+		if _, known := schemas[x.Table]; !known && x.Table != "" {
+			schemas[x.Table], _ = r.Schema(ctx, x.Table, "") // without one the names are those of the rows
+		}
+		schema := schemas[x.Table]
+		if schema != nil && schema.Name != "" {
+			x.Table = schema.Name
+		}
 		if x.Field == "" || len(x.Key) == 0 {
 			continue
 		}
-		if _, known := schemas[x.Table]; !known {
-			schemas[x.Table], _ = r.Schema(ctx, x.Table, "") // without one the names are those of the rows
-		}
 		nameOf := func(field string) string {
-			if c, ok := schemas[x.Table].For(field); ok {
+			if c, ok := schema.For(field); ok {
 				return c.Name
 			}
 			return field

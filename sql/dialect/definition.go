@@ -14,11 +14,13 @@ type Definition struct {
 	Columns  []Column
 	Key      []string
 	Rename   [][2]string // from, to
+	RenameTo string      // the new name of the table
 	Drop     []string
-	Altered  []string // columns that are there and get another type
-	Index    Index    // of a CREATE INDEX or DROP INDEX
-	Query    string   // of a CREATE VIEW, whose name is in Table
-	Replaces bool     // OR REPLACE
+	Altered  []string  // columns that are there and get another type
+	Defaults []Default // of the columns that an ALTER TABLE adds
+	Index    Index     // of a CREATE INDEX or DROP INDEX
+	Query    string    // of a CREATE VIEW, whose name is in Table
+	Replaces bool      // OR REPLACE
 	// Ruled is the definition of a new table that has rules, from its name on; empty if there are none.
 	Ruled string
 
@@ -26,6 +28,13 @@ type Definition struct {
 	filled  []name   // columns that are NOT NULL, which those of the key are
 	sized   bool     // some column says how many digits it has, which is a rule
 	dates   [][2]int // where types of dates stand in the source, from and to
+}
+
+// Default is the value that a new column has in the rows that give none.
+type Default struct {
+	Column     string
+	Literal    string // as it is written
+	IsRequired bool   // the column is NOT NULL
 }
 
 // Definition returns the content of a CREATE, ALTER or DROP.
@@ -237,20 +246,13 @@ func (p *parser) parseAlterTable() *Definition {
 		switch {
 		case p.Accept("add"):
 			p.Accept("column")
-			if p.parseColumnDefinition(d); d.Key != nil {
-				p.refuse("aergo schema "+d.Table+" --key COLUMN makes other columns the key", "a new column cannot be the key")
-			}
-			if isConstraint(p.Next().Word) {
-				p.refuseConstraint(p.Next(), d.Table, strings.ToUpper(p.describeNext()))
-			}
-			for _, n := range d.filled {
-				p.refuseConstraint(n.token, d.Table, "NOT NULL")
-			}
+			p.parseAddedColumn(d)
 		case p.Accept("drop"):
 			p.Accept("column")
 			d.Drop = append(d.Drop, p.parseColumnName().text)
 		case p.Has("rename", "to"):
-			p.refuse("CREATE TABLE with the new name, then INSERT INTO ... SELECT * FROM "+d.Table, "a table cannot be renamed")
+			p.expect("rename", "to")
+			d.RenameTo = p.parseIdentifier().Unquoted()
 		case p.Accept("rename"):
 			p.Accept("column")
 			from := p.parseColumnName().text
@@ -273,6 +275,39 @@ func (p *parser) parseAlterTable() *Definition {
 		p.refuseConstraint(first, d.Table, "DECIMAL with a precision")
 	}
 	return d
+}
+
+// parseAddedColumn reads the column that an ALTER TABLE adds. The only rules that it may have are a default
+// and, together with that, NOT NULL.
+func (p *parser) parseAddedColumn(d *Definition) {
+	d.filled = nil
+	p.parseColumnDefinition(d)
+	if d.Key != nil {
+		p.refuse("aergo schema "+d.Table+" --key COLUMN makes other columns the key", "a new column cannot be the key")
+	}
+
+	hasDefault := p.Accept("default")
+	if hasDefault {
+		from := p.Pos
+		_ = p.Accept("-") || p.Accept("+")
+		if p.Next().Kind == lexer.End || p.Is(",") {
+			p.failExpected("a value")
+		}
+		p.Take()
+		added := Default{Column: d.Columns[len(d.Columns)-1].Name, Literal: p.Since(from), IsRequired: len(d.filled) > 0}
+		if p.Accept("not") {
+			p.expect("null")
+			added.IsRequired = true
+		}
+		d.Defaults = append(d.Defaults, added)
+	}
+
+	if isConstraint(p.Next().Word) {
+		p.refuseConstraint(p.Next(), d.Table, strings.ToUpper(p.describeNext()))
+	}
+	if len(d.filled) > 0 && !hasDefault {
+		p.refuseConstraint(d.filled[0].token, d.Table, "NOT NULL")
+	}
 }
 
 // parseDropTable reads a DROP TABLE, which deletes all rows first.

@@ -2,12 +2,16 @@ package sqledit
 
 import (
 	"errors"
+	"fmt"
 	"slices"
 
+	"aergo/branch"
 	"aergo/contract/aergosql"
 	"aergo/contract/lang"
 	"aergo/ops/edit"
 	"aergo/ops/query"
+	"aergo/repo/editions"
+	rowkey "aergo/repo/state/key"
 	"aergo/sql/dialect"
 	"aergo/sql/sqlquery"
 	"aergo/table"
@@ -35,11 +39,14 @@ func (x *executor) define(st *dialect.Statement, effect *Effect) error {
 		return err
 	case st.Verb() == dialect.Create:
 		t.name = d.Table
+		if err := x.checkNotRenamed(t.name); err != nil {
+			return err
+		}
 	case st.Verb() == dialect.Drop:
 		return x.drop(st, t, effect)
 	}
 	effect.Table = t.name
-	req := edit.SchemaChange{Table: t.name, Key: d.Key, Drop: d.Drop}
+	req := edit.SchemaChange{Table: t.name, Key: d.Key, Drop: d.Drop, RenameTo: d.RenameTo}
 	for _, c := range d.Columns {
 		_, known := t.schema.Column(c.Name)
 		if alters := slices.Contains(d.Altered, c.Name); st.Verb() == dialect.Alter && alters != known {
@@ -59,10 +66,22 @@ func (x *executor) define(st *dialect.Statement, effect *Effect) error {
 			return err
 		}
 	}
+	if err = x.applyDefaults(st, &req); err != nil {
+		return err
+	}
 	for _, r := range d.Rename {
 		req.Rename = append(req.Rename, edit.ColumnRename{From: r[0], To: r[1]})
 	}
 	return x.changeSchema(st, req, effect)
+}
+
+// checkNotRenamed refuses the first name of a renamed table for a new one.
+func (x *executor) checkNotRenamed(name string) error {
+	schemas, err := x.script.Schemas()
+	if err == nil {
+		_, err = schemas.CurrentTableID(name)
+	}
+	return err
 }
 
 func (x *executor) changeSchema(st *dialect.Statement, req edit.SchemaChange, effect *Effect) (err error) {
@@ -88,7 +107,34 @@ func applyRules(st *dialect.Statement, req *edit.SchemaChange) error {
 			req.Columns[i].Digits = uint64(c.Digits)
 		}
 	}
-	for _, d := range t.Rules {
+	return addRules(req, t.Rules)
+}
+
+// applyDefaults takes the defaults of the columns that an ALTER TABLE adds.
+func (x *executor) applyDefaults(st *dialect.Statement, req *edit.SchemaChange) error {
+	var rules []lang.Rule
+	for _, d := range st.Definition().Defaults {
+		if edition := x.script.Base().Ledger.Edition; !editions.Of(edition).SchemaCells {
+			return fmt.Errorf("this repository is of edition %d, which adds no columns with a default: %w", edition, branch.ErrUpgrade)
+		}
+		_, values, _, err := aergosql.ParseCall("f(" + d.Literal + ")")
+		if err != nil || len(values) != 1 {
+			return st.ErrorIn(d.Column, "add the column, then fill it with UPDATE", "a default is a number, a text, true, false or NULL")
+		}
+
+		columns := []string{d.Column}
+		if values[0].Kind() != lang.Null {
+			rules = append(rules, lang.Rule{Kind: lang.RuleDefault, Columns: columns, Default: values[0]})
+		}
+		if d.IsRequired {
+			rules = append(rules, lang.Rule{Kind: lang.RuleRequired, Columns: columns})
+		}
+	}
+	return addRules(req, rules)
+}
+
+func addRules(req *edit.SchemaChange, rules []lang.Rule) error {
+	for _, d := range rules {
 		r, err := edit.RuleOf(d)
 		if err != nil {
 			return err
@@ -104,7 +150,7 @@ func applyRules(st *dialect.Statement, req *edit.SchemaChange) error {
 	return nil
 }
 
-// drop deletes all rows of a table, and then its columns.
+// drop drops a table with all its rows.
 func (x *executor) drop(st *dialect.Statement, t target, effect *Effect) error {
 	effect.Table = t.name
 	all, err := x.source.Tables(x.ctx, "")
@@ -115,16 +161,32 @@ func (x *executor) drop(st *dialect.Statement, t target, effect *Effect) error {
 		if other.Name == t.name {
 			continue
 		}
-		if refers, err := x.script.Refers(other.Name, t.name); err != nil {
+		if refers, err := x.script.Refers(other.Name, t.id); err != nil {
 			return err
 		} else if refers {
 			return st.ErrorAt("drop "+other.Name+" first, or the rule: aergo schema "+other.Name+" shows it, and --drop-rule removes it",
 				"%s refers to %s", other.Name, t.name)
 		}
 	}
-	if err := x.update(st, effect); err != nil || t.schema == nil {
+	stored, err := x.source.Reader().Table(x.ctx, t.name, "") // while it still has its name
+	if err != nil {
 		return err
 	}
 	clear(x.tables)
-	return x.script.DropColumns(t.name)
+	return x.script.DropTable(t.id, func() error { return x.deleteRows(t, stored.Rows(x.ctx), effect) })
+}
+
+// deleteRows deletes all rows of a table that a cursor has.
+func (x *executor) deleteRows(t target, rows *query.RowCursor, effect *Effect) error {
+	for ok := rows.Seek(nil, nil); ok; ok = rows.Next() {
+		key, err := rowkey.Decode(slices.Clone(rows.Tuple()))
+		if err != nil {
+			return err
+		}
+		effect.Rows++
+		if err := x.write(t, key, table.Spec{Code: table.Del, Table: t.id, Key: key}); err != nil {
+			return err
+		}
+	}
+	return rows.Err()
 }

@@ -10,7 +10,7 @@ import (
 // newKey returns a key that sorts after all others, for a table whose files show no key.
 func (x *executor) newKey(t target) ([]rowkey.Component, error) {
 	if x.keys[t.name] == nil {
-		last, err := x.lastKey(t.name)
+		last, err := x.lastKey(t.id)
 		if err != nil {
 			return nil, err
 		}

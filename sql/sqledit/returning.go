@@ -18,7 +18,7 @@ func (x *executor) noteReturned(st *dialect.Statement, t target, key []rowkey.Co
 	}
 	if st.Verb() != dialect.Delete { // whose keys come from the table
 		var err error
-		if key, _, err = x.script.Find(t.name, key); err != nil {
+		if key, _, err = x.script.Find(t.id, key); err != nil {
 			return err
 		}
 	}

@@ -88,7 +88,7 @@ func (x *executor) eachBatch(st *dialect.Statement, fn func(batch *dialect.State
 // insertRow inserts a row with values for some columns. Other columns get their defaults, even when the row
 // replaces another. An explicit NULL stays NULL.
 func (x *executor) insertRow(st *dialect.Statement, t target, columns []string, values [][]byte, effect *Effect) error {
-	spec := table.Spec{Code: table.Insert, Table: t.name, Whole: true}
+	spec := table.Spec{Code: table.Insert, Table: t.id, Whole: true}
 	for i, name := range columns {
 		if slices.Contains(t.key, name) || isNull(values[i]) {
 			continue
@@ -117,7 +117,7 @@ func (x *executor) insertRow(st *dialect.Statement, t target, columns []string, 
 	case dialect.ConflictReplaces:
 		spec.Code = table.Replace
 	case dialect.ConflictIgnores:
-		if _, there, err := x.script.Find(t.name, spec.Key); err != nil || there {
+		if _, there, err := x.script.Find(t.id, spec.Key); err != nil || there {
 			effect.Unchanged++
 			return err
 		}
@@ -199,7 +199,7 @@ func (x *executor) update(st *dialect.Statement, effect *Effect) error {
 		if err != nil {
 			return err
 		}
-		return x.writeRow(st, t, key, table.Spec{Code: table.Del, Table: t.name, Key: key})
+		return x.writeRow(st, t, key, table.Spec{Code: table.Del, Table: t.id, Key: key})
 	})
 }
 
@@ -227,7 +227,7 @@ func (x *executor) changesOf(st *dialect.Statement, t target, sets []string, fou
 	if err != nil {
 		return nil, nil, err
 	}
-	put, incr := table.Spec{Code: table.Put, Table: t.name, Key: key}, table.Spec{Code: table.Incr, Table: t.name, Key: key}
+	put, incr := table.Spec{Code: table.Put, Table: t.id, Key: key}, table.Spec{Code: table.Incr, Table: t.id, Key: key}
 	moves := map[string][]byte{}
 	var same []string // columns that get the value that they have
 	for i, name := range sets {
@@ -273,7 +273,7 @@ func (x *executor) changesOf(st *dialect.Statement, t target, sets []string, fou
 // others change the row before it commits.
 func (x *executor) noteRewrite(t target, key []rowkey.Component, columns []string) {
 	if x.draft != nil {
-		x.draft.NoteRewrite(edit.Rewrite{Table: t.name, Key: key, Columns: columns})
+		x.draft.NoteRewrite(edit.Rewrite{Table: t.id, Key: key, Columns: columns})
 	}
 }
 
@@ -281,7 +281,7 @@ func (x *executor) noteRewrite(t target, key []rowkey.Component, columns []strin
 func (x *executor) moveRow(
 	st *dialect.Statement, t target, key []rowkey.Component, values map[string][]byte, then []table.Spec,
 ) ([]table.Spec, error) {
-	fields, _, err := x.script.Row(t.name, key)
+	fields, _, err := x.script.Row(t.id, key)
 	if err != nil {
 		return nil, err
 	}
@@ -300,6 +300,6 @@ func (x *executor) moveRow(
 		then[i].Key = to
 	}
 	return append([]table.Spec{
-		{Code: table.Del, Table: t.name, Key: key}, {Code: table.Insert, Table: t.name, Key: to, Fields: fields, Whole: true},
+		{Code: table.Del, Table: t.id, Key: key}, {Code: table.Insert, Table: t.id, Key: to, Fields: fields, Whole: true},
 	}, then...), nil
 }

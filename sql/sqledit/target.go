@@ -18,7 +18,7 @@ import (
 
 // target is a table that a statement changes.
 type target struct {
-	name     string
+	name, id string
 	schema   *table.Schema // nil if there is none
 	key      []string
 	defaults []value.Field // by the names of their columns
@@ -36,8 +36,16 @@ func (x *executor) findTarget(st *dialect.Statement) (target, error) {
 		}
 		x.tables[st.Target()] = name
 	}
-	schema, err := x.script.Schema(name)
-	t := target{name: name, schema: schema, key: []string{"key"}}
+	schemas, err := x.script.Schemas()
+	if err != nil {
+		return target{}, err
+	}
+	id, err := schemas.TableID(name)
+	if err != nil {
+		return target{}, err
+	}
+	schema, err := schemas.Of(id)
+	t := target{name: name, id: id, schema: schema, key: []string{"key"}}
 	if schema != nil && len(schema.Key) > 0 {
 		t.key = schema.Key
 	}

@@ -333,7 +333,8 @@ func (c *cellMerge) joinValues(base cellBase, ours, theirs *cellSide, o, t []byt
 		base.block, from = c.joinBases()
 	}
 	isExact := func(a *CellOp) bool { return a.Exact }
-	if !base.cell.IsOpen() || !base.isSingle {
+	isDivisible := c.IsIndivisible == nil || !c.IsIndivisible(c.key, c.field)
+	if isDivisible && (!base.cell.IsOpen() || !base.isSingle) {
 		both, _ := applyAdditions(from, sortedOps(ours.ops, theirs.ops))
 		if v, ok := c.joinLists(both, o, t); ok && !slices.ContainsFunc(theirs.ops, isExact) {
 			if c.OnListJoin != nil {

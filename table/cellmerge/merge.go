@@ -79,6 +79,12 @@ type Merge struct {
 	Join func(Conflict) (joined []byte, ok bool)
 	// OnListJoin, which may be nil, observes each join of two lists. It has no effect on the result.
 	OnListJoin func(ListJoin)
+	// IsIndivisible, which may be nil, reports whether a list in a cell is one value, and never merged by
+	// element.
+	IsIndivisible func(row, field string) bool
+	// Amend, which may be nil, can change each merged row: see amend.go. It may call Row, which returns a row
+	// that is being amended as it is so far.
+	Amend func(row string, merged *RowResult)
 	// Left holds the transactions of either side that are excluded from the merge, because they wait or were
 	// given up. It must not be nil if MergeDecisions or FindBlocked is called, since both add to it.
 	Left map[Tx]bool
@@ -104,6 +110,8 @@ type RowResult struct {
 	byTx   map[Tx][]*CellOp // built on demand by opsOf
 	merge  *rowMerge
 	rivals *rivalOutcome // nil unless the key has had rivals
+
+	disputed map[string][2]Alternative // by field: see Dispute
 }
 
 // opsOf returns the ops of tx on the row. It finds only transactions that exactly one side has.
@@ -124,6 +132,9 @@ func (r *RowResult) opsOf(tx Tx) []*CellOp {
 // SideValue returns the value that a side (0 for ours, 1 for theirs) showed in a field, with the other side's
 // additions applied, and reports whether the merged cell still has that value.
 func (r *RowResult) SideValue(side int, field string) ([]byte, bool) {
+	if sides, ok := r.disputed[field]; ok {
+		return sides[side].Value, true
+	}
 	c := cellMerge{rowMerge: r.merge, field: field, own: [2]*opList{r.merge.ownOps(0), r.merge.ownOps(1)}}
 	row := c.rowAt(c.sides[side])
 	v := c.mergedValue(row.cell(field), r.Cells[field], 1-side)
@@ -142,6 +153,9 @@ func (m *Merge) Row(row string) *RowResult {
 			m.rows[row] = v.run()
 		} else {
 			m.rows[row] = r.run()
+		}
+		if m.Amend != nil {
+			m.Amend(row, m.rows[row])
 		}
 		r.rows, r.lists = nil, nil // free the caches: most rows are merged only once
 	}

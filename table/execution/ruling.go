@@ -6,7 +6,7 @@ import "aergo/repo/object"
 // and which do not. A transaction without a ruling runs normally, subject to its preconditions.
 type Ruling struct {
 	// Effects are applied in place of the transaction's operations. They have no preconditions, but must
-	// still fit the schema.
+	// still fit the schema unless AllowsMisfits is set.
 	Effects []Effect
 	// Exclusion names the first cell that the transaction leaves in conflict, or is nil.
 	Exclusion *object.Exclusion
@@ -17,4 +17,7 @@ type Ruling struct {
 	// Wide is set if the effects touch more than the transaction's operations do, as when a deleted row is
 	// restored with all its fields.
 	Wide bool
+	// AllowsMisfits lets the effects write dropped columns, and values of other types. The merge has then
+	// opened the cells of the schema that conflict with such values.
+	AllowsMisfits bool
 }

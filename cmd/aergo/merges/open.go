@@ -138,6 +138,9 @@ func (a Commands) printOpenCells(m repo.MergeResult, about mergeReport) {
 
 // printSides writes the values of a cell, each with its author. shown and listed are the names of the sides.
 func printSides(s *ui.Streams, c repo.OpenCell, shown, listed string) {
+	if c.Summary != "" {
+		s.Printf("  %s\n", ui.Clean(c.Summary))
+	}
 	t := s.Table(ui.Column{}, ui.Column{}, ui.Column{}, ui.Column{}, ui.Column{})
 	add := func(side string, x repo.Claim) {
 		author, at, tx := writerCells(x.By)

@@ -9,6 +9,7 @@ import (
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/ui"
 	"aergo/repo"
+	"aergo/table"
 )
 
 // columnPrefix begins the fields of a schema that describe a column: [type, position, what else there is to
@@ -37,6 +38,8 @@ func describeColumnChange(f repo.FieldDifference) string {
 	first, isColumn := strings.CutPrefix(f.Name, columnPrefix)
 	was, now := columnOf(first, f.Old), columnOf(first, f.New)
 	switch {
+	case f.Name == table.NameField && len(f.New) > 0:
+		return "renamed to " + cli.Plain(f.New)
 	case !isColumn || was == nil && now == nil:
 		if len(f.Old) == 0 {
 			return f.Name + ": " + formatList(f.New)

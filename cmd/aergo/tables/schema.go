@@ -23,6 +23,7 @@ type schemaOptions struct {
 	key     []string
 	drop    []string
 	rename  []string // OLD=NEW
+	name    string   // the table's new one
 	order   []string
 	merge   bool
 	dates   string
@@ -53,7 +54,9 @@ columns that are required, unique, or the key of a row in another table.`,
   aergo schema accounts --check 'balance >= 0' --unique mail --required owner
   aergo schema orders day=date --dates dmy
   aergo schema stock --counter left
-  aergo schema accounts --rename balance=amount --drop note`,
+  aergo schema accounts --rename balance=amount --drop note
+  aergo schema accounts currency=text --default currency=EUR
+  aergo schema accounts --rename-to wallets`,
 		Args:              cli.ExpectArgs(1, -1),
 		ValidArgsFunction: a.Complete(cli.TableNames, nil),
 		RunE: func(c *cobra.Command, args []string) error {
@@ -62,7 +65,8 @@ columns that are required, unique, or the key of a row in another table.`,
 				return cli.Usagef("aergo schema "+o.table+" COLUMN=date --dates dmy",
 					"schema: --dates takes dmy or mdy, and goes with a column that is converted to dates")
 			}
-			if len(o.columns)+len(o.key)+len(o.drop)+len(o.rename)+len(o.order)+len(o.counter)+len(o.plain) == 0 && !o.merge && o.rules.isEmpty() {
+			changes := len(o.columns) + len(o.key) + len(o.drop) + len(o.rename) + len(o.order) + len(o.counter) + len(o.plain)
+			if changes == 0 && !c.Flags().Changed("rename-to") && !o.merge && o.rules.isEmpty() {
 				return a.showSchema(c.Context(), o.table, o.at)
 			}
 			if o.at != "" {
@@ -74,6 +78,7 @@ columns that are required, unique, or the key of a row in another table.`,
 	c.Flags().StringSliceVarP(&o.key, "key", "k", nil, "`COLUMN,...` of the key, in order")
 	c.Flags().StringSliceVar(&o.drop, "drop", nil, "take `COLUMN,...` out of the schema")
 	c.Flags().StringArrayVar(&o.rename, "rename", nil, "rename a column: `OLD=NEW` (may be repeated)")
+	c.Flags().StringVar(&o.name, "rename-to", "", "give the table another `NAME`")
 	c.Flags().StringSliceVar(&o.order, "order", nil, "put `COLUMN,...` first, in this order")
 	c.Flags().BoolVar(&o.merge, "merge-keys", false, "make one row of those whose keys are written differently, as 1 and 1.0")
 	c.Flags().StringVar(&o.dates, "dates", "", "`ORDER` of texts that become dates: dmy has the day first, mdy the month")
@@ -168,7 +173,7 @@ func checkTableExists(ctx context.Context, r repo.API, name, at string) error {
 func (a Commands) setSchema(ctx context.Context, o schemaOptions) error {
 	req := repo.SchemaChange{
 		Table: o.table, Drop: o.drop, Key: o.key, Order: o.order, MergeKeys: o.merge,
-		Counters: o.counter, NoCounters: o.plain, DateOrder: o.dates,
+		Counters: o.counter, NoCounters: o.plain, DateOrder: o.dates, RenameTo: o.name,
 	}
 	for _, word := range o.columns {
 		at := strings.LastIndexByte(word, '=')
@@ -207,6 +212,9 @@ func (a Commands) setSchema(ctx context.Context, o schemaOptions) error {
 		out := shape.OfPendingSummary(p.Prepared)
 		if p.Transactions == 0 {
 			return a.UI.Result(out, "The schema of %s is unchanged\n", ui.Clean(o.table))
+		}
+		if o.name != "" {
+			return a.UI.Result(out, "Renamed %s to %s on %s, %s pending\n", ui.Clean(o.table), ui.Clean(o.name), p.Branch, cli.Number(p.Pending))
 		}
 		return a.UI.Result(out, "Stated the schema of %s on %s, %s pending\n", ui.Clean(o.table), p.Branch, cli.Number(p.Pending))
 	})

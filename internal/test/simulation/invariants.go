@@ -82,7 +82,7 @@ func checkValues(a audit) *violation {
 		}
 		export := a.exportCommand(e.table)
 		switch fate, count := a.edits.fateOf(e), a.shown[e.word]; {
-		case fate == due && count == 0 && !a.listed[e.word] && !a.isHidden(e.wholeRow()):
+		case fate == due && count == 0 && !a.listed[e.word] && !a.isHidden(e.cell):
 			probe := fmt.Sprintf("{ %s || :; %s conflicts; } | grep -w %s", export, a.site.name, e.word)
 			return violationf("value lost", probe, "%v is neither shown nor listed", e)
 		case fate == void && count > 0 && !a.isOpen(e.cell):

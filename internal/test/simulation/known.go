@@ -18,7 +18,7 @@ var (
 	// Reordering a list brings back or doubles an element that another branch has removed or moved.
 	reorderedList = knownFault{unfixed}
 	// A table is dropped although another branch has given it rows, or a rule that refers to it.
-	droppedTable = knownFault{unfixed}
+	droppedTable = knownFault{editions.Edition3}
 	// A working file keeps a value that is erased while the branch still shows it.
 	erasedInFile = knownFault{unfixed}
 )

@@ -126,7 +126,7 @@ func (w *world) recordDecision(s *site, inScope func(*edit) bool) {
 		case e.word == "":
 		case s.view.shown[e.word] > 0:
 			revives = append(revives, e)
-		case s.view.listed[e.word] || s.view.isHidden(e.wholeRow()): // still open
+		case s.view.listed[e.word] || s.view.isHidden(e.cell): // still open
 		case all.isContested(e) && all.fateOf(e) != void:
 			givesUp = append(givesUp, e)
 		}

@@ -2,13 +2,14 @@ package simulation
 
 import "fmt"
 
-// schemaFamily changes the columns of the stock.
+// schemaFamily changes the columns and the name of the stock.
 func schemaFamily() family {
 	return family{operations: []operation{
 		{"add-column", 2, (*actor).addColumn},
 		{"rename-column", 4, (*actor).renameColumn},
 		{"drop-column", 2, (*actor).dropColumn},
 		{"retype-column", 2, (*actor).retypeColumn},
+		{"rename-table", 1, (*actor).renameTable},
 	}}
 }
 
@@ -28,6 +29,8 @@ func (a *actor) addColumn() bool {
 	line := a.oneOf(
 		fmt.Sprintf("schema %s %s=text", table, column.column),
 		fmt.Sprintf(`sql "ALTER TABLE %s ADD COLUMN %s TEXT"`, table, column.column),
+		fmt.Sprintf("schema %s %s=text --default %[2]s=none", table, column.column),
+		fmt.Sprintf(`sql "ALTER TABLE %s ADD COLUMN %s TEXT DEFAULT 'none'"`, table, column.column),
 	)
 	return a.change(line, edit{kind: remark, cell: column})
 }
@@ -56,4 +59,13 @@ func (a *actor) retypeColumn() bool {
 	}
 	line := fmt.Sprintf("schema %s %s=%s", a.view.table(stock).name, name, a.oneOf("any", "text"))
 	return a.change(line, edit{kind: remark, cell: column})
+}
+
+func (a *actor) renameTable() bool {
+	name := a.view.table(stock).name
+	e := edit{kind: write, cell: cell{table: stock}, word: a.newWord(stock)}
+	return a.change(a.oneOf(
+		fmt.Sprintf("schema %s --rename-to %s", name, e.word),
+		fmt.Sprintf(`sql "ALTER TABLE %s RENAME TO %s"`, name, e.word),
+	), e)
 }

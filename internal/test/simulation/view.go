@@ -43,6 +43,7 @@ type tableView struct {
 
 // conflict is an open cell, or a transaction that waits.
 type conflict struct {
+	drop cell   // the column, if it is open whether that is dropped
 	rows []cell // its own row, if it has one, and the rows that waiting transactions change
 }
 
@@ -174,6 +175,9 @@ func (v *view) addConflict(c repo.OpenCell) error {
 	if c.Table != "" {
 		open.rows = append(open.rows, rowOf(c.Table, c.Key))
 	}
+	if part, id, _ := table.SplitPartField(c.Field); part == table.DroppedPart && len(c.Key) == 0 {
+		open.drop = cell{table: firstName(c.Table), column: strings.TrimSuffix(firstName(id), "~")}
+	}
 	for _, claim := range c.Others {
 		v.addListed(claim.Value)
 		for _, field := range slices.Concat(claim.Fields, claim.Edited) {
@@ -263,9 +267,13 @@ func (v *view) isOpen(c cell) bool {
 	return slices.ContainsFunc(v.conflicts, func(open conflict) bool { return slices.ContainsFunc(open.rows, c.overlaps) })
 }
 
-// isHidden reports whether it is open that a row is there, and the branch shows that it is not. Its values
-// are then neither shown nor lost.
-func (v *view) isHidden(row cell) bool { return row.row != "" && !v.exists(row) && v.isOpen(row) }
+// isHidden reports whether it is open that the row or the column of a cell is there. A value that the branch
+// does not show for that reason is not lost.
+func (v *view) isHidden(c cell) bool {
+	row, column := cell{table: c.table, row: c.row}, cell{table: c.table, column: c.column}
+	isDisputed := func(open conflict) bool { return open.drop == column }
+	return c.row != "" && !v.exists(row) && v.isOpen(row) || slices.ContainsFunc(v.conflicts, isDisputed)
+}
 
 // content returns the tables as text, for comparisons.
 func (v *view) content() string {

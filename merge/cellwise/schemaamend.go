@@ -1,0 +1,337 @@
+package cellwise
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"aergo/repo/state/key"
+	"aergo/table"
+	"aergo/table/cellmerge"
+	"aergo/table/execution"
+	"aergo/table/operation"
+	"aergo/table/value"
+)
+
+// mergeSchemasByCell sets up p.merge for the schemas of edition 3, if the edition has them.
+func (p *planner) mergeSchemasByCell() {
+	if !p.rules.SchemaCells {
+		return
+	}
+	p.ourSchemas = map[string]cellmerge.Row{}
+	p.merge.OnListJoin = nil
+	p.merge.IsIndivisible = func(row, field string) bool { return isSchemaKey(row) && !table.IsSchemaSet(field) }
+	if p.allowsMisfits() {
+		p.merge.Amend = p.amendRow
+	}
+}
+
+func isSchemaKey(row string) bool { return key.Kind(row[0]) == key.KindSchema }
+
+// allowsMisfits reports whether values arrive although their columns are dropped or have other types. A
+// replay is the user's own decision, and is refused instead.
+func (p *planner) allowsMisfits() bool { return p.rules.SchemaCells && !p.isReplay() }
+
+// mayNeedMisfits reports whether a plain transaction may not fit the merged schema. The trial finds it, and
+// contests its rows so that it gets a ruling.
+func (p *planner) mayNeedMisfits() bool {
+	return p.allowsMisfits() && slices.ContainsFunc(slices.Collect(maps.Keys(p.contested)), isSchemaKey)
+}
+
+// amendRow implements cellmerge.Merge.Amend, by the findings of reviewSchemas.
+func (p *planner) amendRow(row string, merged *cellmerge.RowResult) {
+	kind, name, _, err := key.Split([]byte(row))
+	if p.fail(err) {
+		return
+	}
+	r := cmp.Or(p.reviews[name], &tableReview{})
+	if kind == key.KindRow && merged.Open[cellmerge.Existence].HasRivals() {
+		p.fillDefaults(merged, r) // the row's existence is taken up by its rivals
+		return
+	}
+	if kind == key.KindRow {
+		p.ignoreDefaults(row, merged, r)
+		p.followTable(name, merged)
+		p.fillDefaults(merged, r)
+		return
+	}
+	if merged.Fields == nil {
+		return
+	}
+
+	p.keepShown(merged)
+	for _, o := range r.objections {
+		o.raise(merged, r)
+	}
+	for _, c := range r.clashes {
+		c.raise(merged, r)
+	}
+	p.followReferencedTables(name, merged)
+}
+
+// keepShown makes each open cell of a schema show the target's value if the target stands behind it. An
+// objection is no write of its cell, so cellmerge would take the target for a bystander.
+func (p *planner) keepShown(merged *cellmerge.RowResult) {
+	for _, field := range slices.Sorted(maps.Keys(merged.Open)) {
+		shown := merged.Ours.Cell(field).Shown()
+		isOurs := func(a cellmerge.Alternative) bool {
+			return value.Equal(a.Value, shown) && a.By != (cellmerge.Tx{}) && p.Has(p.ours.ID, a.By)
+		}
+		if cell := merged.Open[field]; slices.ContainsFunc(cell, isOurs) && !slices.Contains(merged.Forced, field) {
+			merged.SetCell(field, cell.Showing(shown))
+		}
+	}
+}
+
+// raise opens the objection's cell in the merged schema row, if that has the value which it objects to.
+func (o *objection) raise(merged *cellmerge.RowResult, r *tableReview) {
+	var sides [2]cellmerge.Alternative
+	sides[o.side].By, sides[1-o.side].By = o.by, o.against
+	cell := merged.MergedCell(o.field())
+	if o.part == "" {
+		sides[1-o.side].Value = r.schemas[1-o.side][table.DroppedField]
+		if cell.Has(sides[1-o.side].Value) {
+			merged.Dispute(o.field(), sides)
+		}
+		return
+	}
+
+	base, isDefined := table.ReadStoredSchema(merged.Fields).Definition(o.id)
+	for side := range sides {
+		c, _ := r.schemas[side].Column(o.id)
+		sides[side].Value = o.part.Value(base, c)
+	}
+	if !isDefined || o.part != table.DroppedPart && merged.Open[table.ColumnField(o.id)] != nil {
+		return // the definition as a whole is in dispute
+	}
+	accepts := func(a cellmerge.Alternative) bool {
+		c := o.part.Apply(base, a.Value)
+		return c.Accepts(o.misfit)
+	}
+	if cell.Has(sides[1-o.side].Value) && (o.misfit == nil || !slices.ContainsFunc(cell, accepts)) {
+		merged.Dispute(o.field(), sides)
+	}
+}
+
+// raise opens the names of both columns, if the merged schema row gives both the name. Each side stands for
+// the names that it has, and for a substitute where it does not have the column.
+func (c nameClash) raise(merged *cellmerge.RowResult, r *tableReview) {
+	schema := table.ReadStoredSchema(merged.Fields)
+	for _, id := range c.ids {
+		base, isDefined := schema.Definition(id)
+		hasName := func(a cellmerge.Alternative) bool { return table.NamePart.Apply(base, a.Value).Name == c.name }
+		isDropped := func(a cellmerge.Alternative) bool { return table.DroppedPart.Apply(base, a.Value).Dropped }
+		if !isDefined || !slices.ContainsFunc(merged.MergedCell(table.NamePart.Field(id)), hasName) ||
+			slices.ContainsFunc(merged.MergedCell(table.DroppedPart.Field(id)), isDropped) {
+			return
+		}
+	}
+
+	for _, id := range c.ids {
+		base, _ := schema.Definition(id)
+		var sides [2]cellmerge.Alternative
+		for side := range sides {
+			column, _ := r.schemas[side].Column(id)
+			if column.Name == c.name && id != c.ids[side] {
+				column.Name = table.SubstituteName(c.name)
+			}
+			sides[side] = cellmerge.Alternative{Value: table.NamePart.Value(base, column), By: c.by[side]}
+		}
+		merged.Dispute(table.NamePart.Field(id), sides)
+	}
+}
+
+// mergedSchema returns the schema row of a table after the merge, if it is contested, and otherwise the
+// target's. The merge does not change the open cells of the latter.
+func (p *planner) mergedSchema(name string) cellmerge.Row {
+	k, err := key.Schema(name)
+	if p.fail(err) {
+		return cellmerge.Row{}
+	}
+	if p.contested[string(k)] {
+		return p.merge.Row(string(k)).Row
+	}
+
+	row, isKnown := p.ourSchemas[name]
+	if !isKnown {
+		row = p.Row(p.ours.ID, string(k))
+		p.ourSchemas[name] = row
+	}
+	return row
+}
+
+// tableDispute is the open existence of a table.
+type tableDispute struct {
+	cell cellmerge.Cell
+	// dropper and keeper are writers of its two values.
+	dropper, keeper cellmerge.Tx
+	// isDropped holds, by side, whether the side showed the table as dropped before the merge.
+	isDropped [2]bool
+}
+
+// findTableDispute returns nil unless the existence of a table is open after the merge.
+func (p *planner) findTableDispute(name string) *tableDispute {
+	cell := p.mergedSchema(name).Open[table.DroppedField]
+	if cell == nil {
+		return nil
+	}
+
+	d := &tableDispute{cell: cell}
+	for _, a := range cell.Showing(nil) { // an order that does not depend on the direction of the merge
+		if a.Value == nil {
+			d.keeper = cmp.Or(d.keeper, a.By)
+		} else {
+			d.dropper = cmp.Or(d.dropper, a.By)
+		}
+	}
+	for side := range d.isDropped {
+		_, d.isDropped[side] = table.Lookup(p.schemaRow(p.side(side), name), table.DroppedField)
+	}
+	return d
+}
+
+// followTable makes a row follow its table, while it is open whether that is dropped. Unlike a column, a
+// table is dropped together with the deletion of its rows. These deletions are in dispute too, and so are the
+// rows that the dropping side has never had. So each side goes on showing what it did, and no row is lost.
+func (p *planner) followTable(name string, merged *cellmerge.RowResult) {
+	d := p.findTableDispute(name)
+	if d == nil {
+		return
+	}
+
+	cell := merged.MergedCell(cellmerge.Existence)
+	isOtherDeletion := func(a cellmerge.Alternative) bool { return a.Value == nil && !d.cell.IsPartOfDrop(a.By) }
+	if slices.ContainsFunc(cell, isOtherDeletion) {
+		return
+	}
+	for side, row := range [2]cellmerge.Row{merged.Ours, merged.Theirs} {
+		switch {
+		case !d.isDropped[side] && row.Shown() != nil && !cell.Has(cellmerge.Present()):
+			cell = cell.With(cellmerge.Alternative{Value: cellmerge.Present(), By: d.keeper})
+		case d.isDropped[side] && row.Shown() == nil && !cell.Has(nil):
+			cell = cell.With(cellmerge.Alternative{By: d.dropper})
+		}
+	}
+
+	if cell.IsOpen() {
+		d.bind(merged, cellmerge.Existence, cell, cellmerge.Present())
+	}
+}
+
+// bind sets an open cell that has the value kept while the table exists, and is absent otherwise. Each side
+// stands for the value that goes with its view of the table, so that choosing a side decides both alike.
+func (d *tableDispute) bind(merged *cellmerge.RowResult, field string, cell cellmerge.Cell, kept []byte) {
+	valueIf := map[bool][]byte{false: kept, true: nil}
+	merged.SetCell(field, cell)
+	merged.Dispute(field, [2]cellmerge.Alternative{{Value: valueIf[d.isDropped[0]]}, {Value: valueIf[d.isDropped[1]]}})
+	merged.SetCell(field, cell.Showing(valueIf[d.cell.Shown() != nil]))
+}
+
+// followReferencedTables opens the rules of a schema row that refer to a table whose existence is open. Such
+// a rule is in force only where that table is.
+func (p *planner) followReferencedTables(name string, merged *cellmerge.RowResult) {
+	fields := slices.Concat(slices.Collect(maps.Keys(table.ReadStoredSchema(merged.Fields))), slices.Collect(maps.Keys(merged.Open)))
+	slices.Sort(fields)
+	for _, field := range slices.Compact(fields) {
+		cell := merged.MergedCell(field)
+		at := slices.IndexFunc(cell, func(a cellmerge.Alternative) bool { return table.ReferencedTable(field, a.Value) != "" })
+		if at < 0 {
+			continue
+		}
+		rule := cell[at].Value
+		to := table.ReferencedTable(field, rule)
+		if to == name {
+			continue
+		}
+
+		d := p.findTableDispute(to)
+		if d != nil {
+			d.bind(merged, field, cell.With(cellmerge.Alternative{By: d.dropper}), rule)
+		}
+	}
+}
+
+// refreshDependents has the rows merged again that follow the existence of a table whose schema row was
+// merged again, because one of its transactions has to wait.
+func (p *planner) refreshDependents() {
+	for _, name := range slices.Sorted(maps.Keys(p.reviews)) {
+		r := p.reviews[name]
+		if len(r.dependents) == 0 {
+			continue
+		}
+		if merged := p.merge.Row(r.key); merged != r.merged {
+			r.merged = merged
+			p.merge.Invalidate(r.dependents)
+		}
+	}
+}
+
+// fillDefaults gives a row the defaults of the columns that were added by a side that does not have the row.
+func (p *planner) fillDefaults(merged *cellmerge.RowResult, r *tableReview) {
+	for side, row := range [2]cellmerge.Row{merged.Ours, merged.Theirs} {
+		if merged.Fields == nil || row.Fields != nil {
+			continue
+		}
+		for _, d := range r.defaults[side] {
+			_, isAdded := table.Lookup(p.mergedSchema(r.name).Fields, table.ColumnField(d.Name))
+			if cell := merged.Cell(d.Name); isAdded && !cell.IsOpen() && cell.Shown() == nil {
+				merged.SetCell(d.Name, cellmerge.Cell{{Value: d.Enc}})
+			}
+		}
+	}
+}
+
+// ignoreDefaults lets the deletion of a row win over a side that has only given it the defaults of new
+// columns. Nobody has edited such a row.
+func (p *planner) ignoreDefaults(row string, merged *cellmerge.RowResult, r *tableReview) {
+	cell := merged.Open[cellmerge.Existence]
+	if cell == nil || merged.Ours.Open != nil || merged.Theirs.Open != nil {
+		return
+	}
+
+	for side, own := range [2]cellmerge.Row{merged.Ours, merged.Theirs} {
+		here, there := p.side(side).ID, p.side(1-side).ID
+		if own.Fields == nil || len(r.defaults[side]) == 0 || p.Call(here, there, row) != (cellmerge.Tx{}) {
+			continue
+		}
+		isEdit := func(op *cellmerge.CellOp) bool {
+			isDefault := func(d value.Field) bool { return d.Name == op.Field && value.Equal(d.Enc, op.Value) }
+			return op.Makes || op.Field != cellmerge.Existence && (op.Kind != cellmerge.Write || !slices.ContainsFunc(r.defaults[side], isDefault))
+		}
+		deletions := slices.DeleteFunc(slices.Clone(cell), func(a cellmerge.Alternative) bool { return a.Value != nil })
+		if len(deletions) > 0 && !slices.ContainsFunc(p.Only(here, there, row), isEdit) {
+			merged.SetCell(cellmerge.Existence, deletions)
+		}
+	}
+}
+
+// orderChoices returns the choices of a merge in an order that the rules allow: see table.ChoiceStage.
+func orderChoices(choices []execution.Effect) []execution.Effect {
+	var stages [table.AddsRule + 1][]execution.Effect
+	for _, e := range choices {
+		if key.Kind(e.Key[0]) != key.KindSchema || len(e.Fields) == 0 {
+			stages[table.ChangesRow] = append(stages[table.ChangesRow], e)
+			continue
+		}
+		for _, f := range e.Fields {
+			stage := table.StageOfChoice(f.Name, nilIfAbsent(f.Value))
+			stages[stage] = append(stages[stage], execution.Effect{Key: e.Key, Ensure: true, Fields: []execution.FieldEffect{f}})
+		}
+	}
+	return slices.Concat(stages[:]...)
+}
+
+// droppedTables returns the tables that a transaction marks as dropped, which no edition before 3 applies.
+func droppedTables(ops []operation.Op) (names map[string]bool) {
+	isMark := func(f operation.Arg) bool { return f.Name == table.DroppedField && !value.Absent(f.Value) }
+	for _, op := range ops {
+		if op.Code != operation.Define || !slices.ContainsFunc(op.Fields, isMark) {
+			continue
+		}
+		if names == nil {
+			names = map[string]bool{}
+		}
+		names[op.Table] = true
+	}
+	return names
+}

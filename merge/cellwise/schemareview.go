@@ -1,0 +1,405 @@
+package cellwise
+
+import (
+	"bytes"
+	"cmp"
+	"maps"
+	"slices"
+
+	"aergo/repo/state"
+	"aergo/repo/state/key"
+	"aergo/table"
+	"aergo/table/cellmerge"
+	"aergo/table/value"
+)
+
+// From edition 3 on, each attribute of a column is a cell (table/parts.go), so two changes of the same
+// attribute conflict like any two writes. This file finds the conflicts between different cells, and
+// schemaamend.go turns them into open cells. docs/edition3.md specifies both.
+//
+// Work on a column or table that the other side has dropped is an objection to the drop. It counts as a write
+// of the value "not dropped", by the transaction that did the work:
+//
+//	ours:   t1: define dropped.phone=true
+//	theirs: t2: put ada phone=555
+//	merged: dropped.phone shows true (t1) and lists absent (t2); ada has phone=555, which the drop hides
+//
+// The invariant is that a drop is never in force beside work that its author has not seen, unless its cell is
+// open. A merge needs to look only at work that one side has and the other lacks: if a side has both the drop
+// and the work, its cell is open already or was decided, and cellmerge carries that along. The same holds for
+// a new type and the values that do not fit it.
+
+// tableReview holds what a merge has found out about a table whose schema differs between the sides. Arrays
+// are indexed by side: 0 for ours, 1 for theirs.
+type tableReview struct {
+	name, key string
+	schemas   [2]table.StoredSchema
+	// defaults are the defaults of the columns that only the side has.
+	defaults   [2][]value.Field
+	objections []*objection
+	clashes    []nameClash
+	// dependents are the rows that follow the table's existence, and merged is the schema row that they were
+	// last merged with.
+	dependents []string
+	merged     *cellmerge.RowResult
+}
+
+// objection is work by one side that conflicts with the other side's value in a cell of the schema.
+type objection struct {
+	side int
+	// part and id name the cell. Both are empty for the table's existence.
+	part table.Part
+	id   string
+	// by is the transaction that did the work, and against the one that wrote the other side's value. by is
+	// zero while no such work has been found.
+	by, against cellmerge.Tx
+	misfit      []byte // a value that the other side's type does not accept
+
+	rows, fields []string // the rows of the table and the fields of its schema that may hold such work
+}
+
+func (o *objection) field() string { return cmp.Or(o.part.Field(o.id), table.DroppedField) }
+
+// nameClash is a name that each side has given to another column.
+type nameClash struct {
+	name string
+	ids  [2]string
+	by   [2]cellmerge.Tx
+}
+
+func (p *planner) side(number int) *blockView { return [2]*blockView{p.ours, p.theirs}[number] }
+
+// reviewSchemas fills p.reviews, and marks the rows as contested that need to be amended.
+func (p *planner) reviewSchemas() {
+	p.reviews = map[string]*tableReview{}
+	var reviews []*tableReview
+	schemas := state.Span{From: []byte{byte(key.KindSchema)}, To: []byte{byte(key.KindSchema) + 1}}
+	p.fail(state.DiffWithin(p.ctx, p.ours.state, p.theirs.state, schemas, func(k, ours, theirs []byte) error {
+		_, name, _, err := key.Split(k)
+		r := &tableReview{name: name, key: string(k)}
+		r.schemas = [2]table.StoredSchema{table.ReadStoredSchema(bytes.Clone(ours)), table.ReadStoredSchema(bytes.Clone(theirs))}
+		p.reviews[name] = r
+		reviews = append(reviews, r)
+		return err
+	}))
+
+	wanted := map[string]bool{}
+	for _, r := range reviews {
+		wanted[r.key] = true
+		for side := range 2 {
+			p.listPossibleObjections(r, side)
+			r.defaults[side] = newDefaults(r.schemas[side], r.schemas[1-side])
+		}
+		for side := range 2 {
+			p.examineRows(r, side, wanted)
+		}
+	}
+
+	p.setWantedRows(wanted)
+	for _, r := range reviews {
+		for _, o := range r.objections {
+			p.findObjector(r, o)
+		}
+		r.objections = slices.DeleteFunc(r.objections, func(o *objection) bool { return o.by == cellmerge.Tx{} })
+		p.findNameClashes(r)
+		p.contestReviewed(r)
+	}
+}
+
+// listPossibleObjections adds an objection without an author for each drop and each type of the other side
+// that the given side may have worked against.
+func (p *planner) listPossibleObjections(r *tableReview, side int) {
+	own, other := r.schemas[side], r.schemas[1-side]
+	if other.IsDropped() && !own.IsDropped() && p.mayBeNew(r, 1-side, table.DroppedField) {
+		r.objections = append(r.objections, &objection{side: side, fields: differingFields(own, other)})
+	}
+
+	for _, id := range other.ColumnIDs() {
+		mine, isDeclared := own.Column(id)
+		theirs, _ := other.Column(id)
+		if mine.Dropped || own.IsDropped() || !isDeclared && !takesAnyField(own) {
+			continue
+		}
+		if theirs.Dropped && p.mayBeNew(r, 1-side, table.DroppedPart.Field(id), table.ColumnField(id)) {
+			r.objections = append(r.objections, &objection{side: side, part: table.DroppedPart, id: id, fields: p.fieldsUsing(r, side, id)})
+		}
+		if table.TypePart.Differs(mine, theirs) && p.mayBeNew(r, 1-side, table.TypePart.Field(id), table.ColumnField(id)) {
+			r.objections = append(r.objections, &objection{side: side, part: table.TypePart, id: id})
+		}
+
+		// A transaction of an earlier edition changes the definition itself, which a part would override.
+		myBase, _ := own.Definition(id)
+		theirBase, _ := other.Definition(id)
+		for _, part := range []table.Part{table.NamePart, table.TypePart} {
+			isOverridden := other[part.Field(id)] != nil && own[part.Field(id)] == nil
+			if isDeclared && isOverridden && part.Differs(myBase, theirBase) && part.Differs(mine, theirs) {
+				r.objections = append(r.objections, &objection{side: side, part: part, id: id, fields: []string{table.ColumnField(id)}})
+			}
+		}
+	}
+}
+
+// takesAnyField reports whether rows may have fields that the schema does not declare.
+func takesAnyField(s table.StoredSchema) bool {
+	return !slices.ContainsFunc(s.ColumnIDs(), func(id string) bool {
+		c, _ := s.Column(id)
+		return !c.Open && !c.Dropped
+	})
+}
+
+// mayBeNew reports whether a side may have changed or decided one of these fields of the schema since the
+// merge bases. If not, the other side's values win, and nothing can object to this side's.
+func (p *planner) mayBeNew(r *tableReview, side int, fields ...string) bool {
+	now := p.Row(p.side(side).ID, r.key)
+	for _, base := range p.common {
+		was := p.Row(base.ID, r.key)
+		for _, field := range fields {
+			if now.Open[field] != nil || was.Open[field] != nil || !value.Same(was.Cell(field).Shown(), now.Cell(field).Shown()) {
+				return true
+			}
+		}
+	}
+	return len(p.common) == 0
+}
+
+// differingFields returns the sorted fields that own has, with another value than in other.
+func differingFields(own, other table.StoredSchema) []string {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(own)), func(field string) bool { return value.Same(own[field], other[field]) })
+}
+
+// fieldsUsing returns the fields in which a side's schema differs from the other's, and that define or use a
+// column. Its position does not count, since reordering a table's columns changes the positions of all.
+func (p *planner) fieldsUsing(r *tableReview, side int, id string) []string {
+	own, other := r.schemas[side], r.schemas[1-side]
+	mine, _ := own.Column(id)
+	theirs, isDeclared := other.Column(id)
+	return slices.DeleteFunc(differingFields(own, other), func(field string) bool {
+		ruleID, isRule := table.RuleID(field)
+		switch {
+		case isRule:
+			return !slices.Contains(p.ledger.Runtime.RuleColumns(value.Field{Name: ruleID, Enc: own[field]}), id)
+		case field == table.KeyField || table.IsIndexField(field):
+			isColumn := func(e []byte) bool { return value.Same(e, value.AppendText(nil, id)) }
+			return !slices.ContainsFunc(slices.Collect(value.Elements(own[field])), isColumn)
+		case field == table.ColumnField(id):
+			return isDeclared && !table.NamePart.Differs(mine, theirs) && !table.TypePart.Differs(mine, theirs)
+		}
+		part, of, _ := table.SplitPartField(field)
+		return of != id || part != table.NamePart && part != table.TypePart && part != table.CounterPart
+	})
+}
+
+// newDefaults returns the defaults of the columns that own has and other has never had.
+func newDefaults(own, other table.StoredSchema) (defaults []value.Field) {
+	for _, field := range differingFields(own, other) {
+		d, isDefault := table.DefaultValue(field, own[field])
+		c, isDeclared := own.Column(d.Name)
+		if isDefault && isDeclared && !c.Dropped && !own.IsDropped() && other[table.ColumnField(d.Name)] == nil {
+			defaults = append(defaults, d)
+		}
+	}
+	return defaults
+}
+
+// examineRows goes through the rows that a side has changed. It gives each objection the rows that may hold
+// work against it and adds those to wanted, and marks the new rows as contested that lack a default.
+func (p *planner) examineRows(r *tableReview, side int, wanted map[string]bool) {
+	defaults := r.defaults[1-side]
+	if len(defaults) == 0 && !slices.ContainsFunc(r.objections, func(o *objection) bool { return o.side == side }) {
+		return
+	}
+
+	for _, row := range p.changedRows(r.name, side) {
+		own, other := p.shownRow(p.side(side), row), p.shownRow(p.side(1-side), row)
+		if own != nil && other == nil && len(defaults) > 0 {
+			p.contested[row], p.contested[r.key] = true, true
+		}
+		for _, o := range r.objections {
+			if o.side == side && o.isWork(r, own, other) {
+				o.rows, wanted[row] = append(o.rows, row), true
+			}
+		}
+	}
+}
+
+// isWork reports whether a row of the objecting side holds anything that the other side's schema would lose.
+// other is the row on that side.
+func (o *objection) isWork(r *tableReview, own, other []byte) bool {
+	if o.part == "" {
+		return own != nil
+	}
+	v, has := table.Lookup(own, o.id)
+	known, _ := table.Lookup(other, o.id)
+	if !has || value.KindOf(v) == value.KindNull || value.Equal(v, known) {
+		return false
+	}
+	c, _ := r.schemas[1-o.side].Column(o.id)
+	return o.part == table.DroppedPart || o.fields == nil && !c.Accepts(v)
+}
+
+// changedRows returns the sorted rows of a table that a side may have changed without the other side's
+// knowledge: those that differ from a merge base, and those of transactions that wait on the other side.
+func (p *planner) changedRows(name string, side int) []string {
+	own, other := p.side(side), p.side(1-side)
+	var rows []string
+	for _, base := range p.common {
+		rows = append(rows, p.differingRows(name, p.view(base.ID), own)...)
+	}
+	if len(p.common) == 0 {
+		rows = p.differingRows(name, other, own)
+	}
+
+	for _, tx := range sortedTxs(other.statuses) {
+		if !other.statuses[tx].Waits() || !p.Has(own.ID, tx) {
+			continue
+		}
+		ops, _ := p.operations(tx)
+		for _, op := range ops {
+			if op.Table == name && key.Kind(op.Key[0]) == key.KindRow {
+				rows = append(rows, string(op.Key))
+			}
+		}
+	}
+	slices.Sort(rows)
+	return slices.Compact(rows)
+}
+
+// differingRows returns the rows of a table that differ between two blocks.
+func (p *planner) differingRows(name string, a, b *blockView) (rows []string) {
+	prefix := key.TablePrefix(name)
+	p.fail(state.DiffWithin(p.ctx, a.state, b.state, state.Span{From: prefix, To: key.PrefixEnd(prefix)}, func(k, _, _ []byte) error {
+		rows = append(rows, string(k))
+		return nil
+	}))
+	return rows
+}
+
+// findObjector sets o.by to a transaction that the objecting side has and the other lacks, and that has
+// written one of o's fields or rows.
+func (p *planner) findObjector(r *tableReview, o *objection) {
+	own, other := p.side(o.side), p.side(1-o.side)
+	o.by = p.lastWriter(o.side, r.key, o.fields...)
+	for i := 0; i < len(o.rows) && o.by == (cellmerge.Tx{}); i++ {
+		row := o.rows[i]
+		o.by = p.lastWriter(o.side, row, o.id) // for a table, that is the row's existence, which every edit writes
+		if o.by == (cellmerge.Tx{}) && p.differsFromBases(own, row, o.id) {
+			o.by = p.Call(own.ID, other.ID, row)
+		}
+		if o.part == table.TypePart {
+			o.misfit, _ = table.Lookup(p.shownRow(own, row), o.id)
+		}
+	}
+
+	if o.part == "" {
+		for _, name := range slices.Sorted(maps.Keys(p.reviews)) {
+			from := p.reviews[name]
+			o.by = cmp.Or(p.lastWriter(o.side, from.key, from.newReferences(o.side, r.name)...), o.by)
+		}
+	}
+	o.against = p.lastWriter(1-o.side, r.key, o.field(), table.ColumnField(o.id))
+}
+
+// differsFromBases reports whether a field of a row has a value at b that it has in no merge base. The empty
+// field stands for the whole row.
+func (p *planner) differsFromBases(b *blockView, row, field string) bool {
+	valueAt := func(b *blockView) []byte {
+		if field == cellmerge.Existence {
+			return p.shownRow(b, row)
+		}
+		v, _ := table.Lookup(p.shownRow(b, row), field)
+		return v
+	}
+	for _, base := range p.common {
+		if bytes.Equal(valueAt(p.view(base.ID)), valueAt(b)) {
+			return false
+		}
+	}
+	return true
+}
+
+// lastWriter returns the last transaction that has changed one of these cells of a row, among those that only
+// the given side has and that the other has not given up. It returns the zero Tx if there is none.
+func (p *planner) lastWriter(side int, row string, fields ...string) cellmerge.Tx {
+	if len(fields) == 0 {
+		return cellmerge.Tx{}
+	}
+	own, other := p.side(side), p.side(1-side)
+	var last cellmerge.CellOp
+	for _, op := range p.Only(own.ID, other.ID, row) {
+		if slices.Contains(fields, op.Field) && other.statuses[op.Tx].Said != cellmerge.GivenUp && op.Place.Compare(last.Place) > 0 {
+			last = *op
+		}
+	}
+	return last.Tx
+}
+
+// newReferences returns the rules by which a side's schema refers to another table, and the other side's does
+// not.
+func (r *tableReview) newReferences(side int, to string) []string {
+	own := r.schemas[side]
+	return slices.DeleteFunc(differingFields(own, r.schemas[1-side]), func(field string) bool {
+		return r.name == to || own.IsDropped() || table.ReferencedTable(field, own[field]) != to
+	})
+}
+
+// findNameClashes fills r.clashes with the names that both sides have given, each to another column.
+func (p *planner) findNameClashes(r *tableReview) {
+	ours, theirs := columnsByName(r.schemas[0]), columnsByName(r.schemas[1])
+	for _, name := range slices.Sorted(maps.Keys(ours)) {
+		if len(ours[name]) != 1 || len(theirs[name]) != 1 || ours[name][0] == theirs[name][0] {
+			continue
+		}
+		c := nameClash{name: name, ids: [2]string{ours[name][0], theirs[name][0]}}
+		for side, id := range c.ids {
+			c.by[side] = p.lastWriter(side, r.key, table.NamePart.Field(id), table.ColumnField(id))
+		}
+		if !slices.Contains(c.by[:], cellmerge.Tx{}) {
+			r.clashes = append(r.clashes, c)
+		}
+	}
+}
+
+// columnsByName returns the IDs of the columns that are not dropped.
+func columnsByName(s table.StoredSchema) map[string][]string {
+	ids := map[string][]string{}
+	for _, id := range s.ColumnIDs() {
+		if c, _ := s.Column(id); !c.Dropped {
+			ids[c.Name] = append(ids[c.Name], id)
+		}
+	}
+	return ids
+}
+
+// contestReviewed marks the schema row of a table as contested if it has to be amended, or if a rule may
+// refuse its drops. If the table's existence may be open, it also marks the rows that depend on that.
+func (p *planner) contestReviewed(r *tableReview) {
+	changesDrop := func(own, other table.StoredSchema) bool {
+		return slices.ContainsFunc(differingFields(own, other), table.IsDropField)
+	}
+	isDropBrought := p.touched[r.key] != nil && (changesDrop(r.schemas[0], r.schemas[1]) || changesDrop(r.schemas[1], r.schemas[0]))
+	if len(r.objections)+len(r.clashes) > 0 || isDropBrought {
+		p.contested[r.key] = true
+	}
+
+	isOpen := p.Open(p.ours.ID, r.key)[table.DroppedField] != nil || p.Open(p.theirs.ID, r.key)[table.DroppedField] != nil
+	isObjected := slices.ContainsFunc(r.objections, func(o *objection) bool { return o.part == "" })
+	if r.schemas[0].IsDropped() == r.schemas[1].IsDropped() || !isOpen && !isObjected && !p.isDecidedTwice(r) {
+		return
+	}
+
+	r.dependents = p.differingRows(r.name, p.ours, p.theirs)
+	for _, name := range slices.Sorted(maps.Keys(p.reviews)) {
+		if from := p.reviews[name]; len(from.newReferences(0, r.name))+len(from.newReferences(1, r.name)) > 0 {
+			r.dependents = append(r.dependents, from.key)
+		}
+	}
+	p.contested[r.key] = true
+	for _, row := range r.dependents {
+		p.contested[row] = true
+	}
+}
+
+// isDecidedTwice reports whether both sides have written the table's existence.
+func (p *planner) isDecidedTwice(r *tableReview) bool {
+	return p.lastWriter(0, r.key, table.DroppedField) != cellmerge.Tx{} && p.lastWriter(1, r.key, table.DroppedField) != cellmerge.Tx{}
+}

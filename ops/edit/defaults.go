@@ -1,0 +1,63 @@
+package edit
+
+import (
+	"slices"
+
+	"aergo/contract/lang"
+	"aergo/repo/editions"
+	rowkey "aergo/repo/state/key"
+	"aergo/table"
+	"aergo/table/value"
+)
+
+// fillDefaults gives the existing rows the defaults of the columns that the change adds. It declares these
+// columns first, in a transaction of their own: the other new rules, such as that a value is required, hold
+// only once the rows are filled. Rows that other branches have added get the defaults from the merge.
+func (ch *schemaChanger) fillDefaults() error {
+	var defaults []value.Field
+	declared := ch.before.Copy()
+	for _, f := range ch.next.Rules {
+		d, isDefault := table.DefaultValue(table.RuleField(f.Name), f.Enc)
+		c, _ := ch.next.For(ch.next.Names(d.Name)[0])
+		if isDefault && ch.addsWithDefault(c) {
+			defaults = append(defaults, d)
+			declared = declared.With(c)
+			declared.Rules = append(declared.Rules, f)
+		}
+	}
+	if len(defaults) == 0 {
+		return nil
+	}
+
+	isDeclared := false
+	return ch.eachRow(func(tuple, row []byte) error {
+		key, err := rowkey.Decode(tuple)
+		if err != nil {
+			return err
+		}
+		missing := slices.DeleteFunc(slices.Clone(defaults), func(d value.Field) bool {
+			_, has := table.Lookup(row, d.Name)
+			return has
+		})
+		if len(missing) == 0 {
+			return ch.ctx.Err()
+		}
+
+		if !isDeclared {
+			if err := ch.writeDifference(ch.before, declared); err != nil {
+				return err
+			}
+			ch.before, isDeclared = declared, true
+		}
+		_, err = ch.write(0, []table.Spec{{Code: table.Put, Table: ch.req.Table, Key: key, Fields: missing}})
+		return err
+	})
+}
+
+// addsWithDefault reports whether the change adds the column c, and gives it a default for the existing rows.
+func (ch *schemaChanger) addsWithDefault(c table.Column) bool {
+	isSame := func(o table.Column) bool { return o.Field() == c.Field() }
+	isDefault := func(r Rule) bool { return r.Kind == string(lang.RuleDefault) && slices.Contains(r.Columns, c.Name) }
+	return editions.Of(ch.edition).SchemaCells && ch.before != nil && len(ch.req.Key) == 0 &&
+		!slices.ContainsFunc(ch.before.Columns, isSame) && slices.ContainsFunc(ch.req.Rules, isDefault)
+}

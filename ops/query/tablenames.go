@@ -1,0 +1,127 @@
+package query
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"aergo/branch"
+	"aergo/contract/lang"
+	"aergo/contract/rule"
+	"aergo/internal/hint"
+	"aergo/ops/plumbing"
+	rowkey "aergo/repo/state/key"
+	"aergo/repo/store"
+	"aergo/table"
+	"aergo/table/value"
+)
+
+// A table keeps its first name as its ID, which state keys, transactions, rules and contracts use. Renaming
+// it only sets a field of its schema, so edits and references that other branches have made under the old
+// name still belong to it.
+//
+// No other table can take the ID of a table that exists. So an ID never stands for a second table, and code
+// may convert a name to an ID without knowing whether its caller has done so already.
+
+// TableID returns the ID of the table with the given name or ID. If there is none, it returns name, which is
+// the ID that a new table would get.
+//
+// Two branches may give one name to different tables. A table that was created under the name keeps it, and
+// otherwise the one with the smallest ID does.
+func (s *Schemas) TableID(name string) (string, error) {
+	if id, isKnown := s.ids[name]; isKnown {
+		return id, nil
+	}
+	id, err := s.findTable(name)
+	if plumbing.IsLacking(err) || errors.Is(err, store.ErrNotFound) { // a clone of some tables knows only their IDs
+		id, err = name, nil
+	}
+	if err == nil {
+		s.ids[name] = id
+	}
+	return id, err
+}
+
+func (s *Schemas) findTable(name string) (string, error) {
+	if rowkey.CheckTable(name) != nil {
+		return name, nil //nolint:nilerr // whoever uses the name reports that
+	}
+	own, err := s.Of(name)
+	if errors.As(err, new(*table.SchemaError)) || own != nil && (own.Name != "" || len(own.Columns)+len(own.Key) > 0) {
+		return name, nil
+	}
+	if err != nil {
+		return "", err
+	}
+
+	id, wanted := name, value.AppendText(nil, name)
+	err = s.view.Rows([]byte{byte(rowkey.KindSchema)}, func(k, row []byte) (more bool, err error) {
+		given, _ := table.Lookup(row, table.NameField)
+		if _, isDropped := table.Lookup(row, table.DroppedField); isDropped || !value.Same(given, wanted) {
+			return true, nil
+		}
+		_, id, _, err = rowkey.Split(k)
+		return false, err
+	})
+	if err != nil || id == name {
+		return name, err
+	}
+	err = s.view.Rows(rowkey.TablePrefix(name), func(_, _ []byte) (bool, error) {
+		id = name // a table without columns exists by its rows
+		return false, nil
+	})
+	return id, err
+}
+
+// TableName returns the name by which people know the table with the given ID. Where its schema cannot be
+// read, that is the ID.
+func (s *Schemas) TableName(id string) string {
+	own, err := s.Of(id)
+	if err != nil || own == nil || own.Name == "" {
+		return id
+	}
+	if holder, err := s.TableID(own.Name); err != nil || holder != id {
+		return id
+	}
+	return own.Name
+}
+
+// CurrentTableID is like TableID for a name that a user has typed, and refuses the first name of a renamed
+// table. The user may mean to start a new table under it.
+func (s *Schemas) CurrentTableID(name string) (string, error) {
+	now := s.TableName(name)
+	if now == name {
+		return s.TableID(name)
+	}
+	return "", hint.With(
+		fmt.Errorf("table %q: %w: it is called %q now", name, ErrNoTable, now),
+		"use the new name; the first one stays reserved, since contracts and other branches know the table by it",
+	)
+}
+
+// NameReferences returns a schema, which may be nil, with the present names of the tables that it refers to.
+func (s *Schemas) NameReferences(schema *table.Schema) *table.Schema {
+	if schema == nil {
+		return nil
+	}
+	for i, f := range slices.Clone(schema.Rules) {
+		r, err := rule.Parse(f)
+		if err == nil && r.Kind == lang.RuleReferences && s.TableName(r.Table) != r.Table {
+			r.Table = s.TableName(r.Table)
+			schema = schema.Copy()
+			schema.Rules[i] = r.Field()
+		}
+	}
+	return schema
+}
+
+// Schemas returns the schemas of the state. ctx bounds all reading.
+func (s Snapshot) Schemas(ctx context.Context) *Schemas {
+	return NewSchemas(ctx, branch.NewOverlay(ctx, s.Ledger.Runtime, s.Tree))
+}
+
+// TableID returns the ID of a table in the state: see Schemas.TableID.
+func (s Snapshot) TableID(ctx context.Context, name string) (string, error) {
+	return s.Schemas(ctx).TableID(name)
+}

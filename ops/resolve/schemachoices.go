@@ -1,0 +1,274 @@
+package resolve
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"aergo/branch/conflicts"
+	"aergo/internal/hint"
+	"aergo/ops/edit"
+	"aergo/ops/explain"
+	"aergo/ops/query"
+	"aergo/repo/state"
+	rowkey "aergo/repo/state/key"
+	"aergo/table"
+	"aergo/table/cellmerge"
+	"aergo/table/value"
+)
+
+// From edition 3 on, one conflict of schemas may consist of several open cells. A user decides the cell that
+// names the conflict, and this file adds the writes that follow from that:
+//
+//	a table's existence   its rows, and the rules of other tables that refer to it
+//	a column's name       the other column that was given the same name
+//	a column's type       the values that have to be converted
+
+// choiceCompleter collects the operations of one decision, by stage.
+type choiceCompleter struct {
+	*decisionBuilder
+	tree    state.Tree
+	schemas *query.Schemas
+	stages  [table.AddsRule + 1][]table.Spec
+	written map[[2]string]bool // cells that have an operation, by state key and field
+}
+
+// completeChoices returns the operations that write the choices and all that follows from them, in an order
+// that the tables' rules allow.
+func (d *decisionBuilder) completeChoices(ctx context.Context, choices []choice) ([]table.Spec, error) {
+	c := &choiceCompleter{decisionBuilder: d, tree: d.ledger.State(d.at), schemas: d.schemas(ctx), written: map[[2]string]bool{}}
+	if err := c.add(choices); err != nil {
+		return nil, err
+	}
+	for _, chosen := range choices {
+		if !isSchemaKey(chosen.cell.Row) {
+			continue
+		}
+		if err := c.follow(ctx, chosen); err != nil {
+			return nil, err
+		}
+	}
+	return slices.Concat(c.stages[:]...), nil
+}
+
+func isSchemaKey(row string) bool { return rowkey.Kind(row[0]) == rowkey.KindSchema }
+
+// add adds the operations for the choices whose cells have none yet.
+func (c *choiceCompleter) add(choices []choice) error {
+	choices = slices.DeleteFunc(slices.Clone(choices), func(x choice) bool { return c.written[[2]string{x.cell.Row, x.cell.Field}] })
+	for i, x := range choices {
+		c.written[[2]string{x.cell.Row, x.cell.Field}] = true
+		choices[i].Value = c.convertChoice(x)
+	}
+
+	specs, err := choiceSpecs(choices)
+	if err != nil {
+		return err
+	}
+	for _, s := range specs {
+		if err := c.addSpec(s); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// convertChoice returns the chosen value, converted to its column's present type if it needs that and can be.
+func (c *choiceCompleter) convertChoice(x choice) []byte {
+	kind, tableID, _, _ := rowkey.Split([]byte(x.cell.Row))
+	schema, err := c.schemas.Of(tableID)
+	if err != nil || kind != rowkey.KindRow || x.Value == nil { // addSpec reports the error
+		return x.Value
+	}
+	column, isDeclared := schema.Column(schema.Names(x.cell.Field)[0])
+	if !isDeclared || column.Field() != x.cell.Field || column.Accepts(x.Value) {
+		return x.Value
+	}
+	if converted, fits := edit.ConvertValue(column, x.Value); fits && converted != nil {
+		return converted
+	}
+	return x.Value
+}
+
+func (c *choiceCompleter) addSpec(s table.Spec) error {
+	if s.Code == table.Define && len(s.Fields)+len(s.Unset) > 0 {
+		for _, f := range s.Fields {
+			c.define(s.Table, f.Name, f.Enc)
+		}
+		for _, field := range s.Unset {
+			c.define(s.Table, field, nil)
+		}
+		return nil
+	}
+
+	schema, err := c.schemas.Of(s.Table)
+	if edit.HasMisfits(schema, s.Fields) {
+		s.Flags = table.Force
+	}
+	c.stages[table.ChangesRow] = append(c.stages[table.ChangesRow], s)
+	return err
+}
+
+// define adds an operation that sets a field of a table's schema row, or removes it if v is nil.
+func (c *choiceCompleter) define(tableID, field string, v []byte) {
+	s := table.Spec{Code: table.Define, Table: tableID, Literal: true, Unset: []string{field}}
+	if v != nil {
+		s.Fields, s.Unset = []value.Field{{Name: field, Enc: v}}, nil
+	}
+	stage := table.StageOfChoice(field, v)
+	c.stages[stage] = append(c.stages[stage], s)
+}
+
+// follow adds what follows from a choice in a schema row.
+func (c *choiceCompleter) follow(ctx context.Context, chosen choice) error {
+	_, tableID, _, err := rowkey.Split([]byte(chosen.cell.Row))
+	if err != nil {
+		return err
+	}
+	schema := table.ReadStoredSchema(chosen.cell.Fields)
+	part, id, _ := table.SplitPartField(chosen.cell.Field)
+	base, _ := schema.Definition(id)
+	column := part.Apply(base, chosen.Value)
+
+	switch {
+	case chosen.cell.Field == table.DroppedField:
+		return c.followTable(ctx, tableID, chosen)
+	case part == table.NamePart:
+		return c.followName(ctx, schema, chosen)
+	case part == table.TypePart:
+		return c.convertValues(ctx, tableID, column)
+	case part == table.DroppedPart && column.Dropped && slices.Contains(schema.Key(), id):
+		return hint.With(
+			fmt.Errorf("%s: %w: column %s has become part of the key", rowName(tableID, nil), edit.ErrRefused, id),
+			"keep the column; aergo schema TABLE --key COLUMN --drop COLUMN then changes the key and drops it",
+		)
+	}
+	return nil
+}
+
+// followName chooses the same transaction's value for each column whose name is open because of the same
+// name.
+func (c *choiceCompleter) followName(ctx context.Context, schema table.StoredSchema, chosen choice) error {
+	namesOf := func(o *explain.OpenRecord) (names []string) {
+		part, id, _ := table.SplitPartField(o.Field)
+		base, _ := schema.Definition(id)
+		for _, x := range append([]explain.Option{o.Shown}, o.Others...) {
+			if part == table.NamePart && !x.Waits {
+				names = append(names, part.Apply(base, x.Value).Name)
+			}
+		}
+		return names
+	}
+
+	records, err := explain.RecordsOf(ctx, c.ledger, c.at, chosen.cell.Row)
+	if err != nil {
+		return err
+	}
+	names := namesOf(chosen.cell)
+	var choices []choice
+	for _, o := range records.Cells {
+		if o.Row != chosen.cell.Row || !slices.ContainsFunc(namesOf(o), func(name string) bool { return slices.Contains(names, name) }) {
+			continue
+		}
+		if x, ok := o.Of(chosen.Tx); ok && !x.Waits {
+			choices = append(choices, choice{o, x})
+		} else if o.Shown.Tx == chosen.Tx {
+			choices = append(choices, choice{o, o.Shown})
+		}
+	}
+	return c.add(choices)
+}
+
+// convertValues converts the values that do not fit a column's chosen type. A value that cannot be converted,
+// or whose cell is open, stays as it is.
+func (c *choiceCompleter) convertValues(ctx context.Context, tableID string, column table.Column) error {
+	return c.eachRow(ctx, tableID, func(k, row []byte) error {
+		v, has := table.Lookup(row, column.Field())
+		if !has || column.Accepts(v) {
+			return nil
+		}
+		open, err := conflicts.Cells(ctx, c.tree, string(k))
+		converted, fits := edit.ConvertValue(column, v)
+		if err != nil || open[column.Field()] != nil || open[cellmerge.Existence] != nil || !fits || converted == nil {
+			return err
+		}
+
+		s, err := newPut(k)
+		if err != nil {
+			return err
+		}
+		s.Fields = []value.Field{{Name: column.Field(), Enc: converted}}
+		return c.addSpec(s)
+	})
+}
+
+func (c *choiceCompleter) eachRow(ctx context.Context, tableID string, fn func(k, row []byte) error) error {
+	prefix := rowkey.TablePrefix(tableID)
+	return c.tree.Range(ctx, prefix, rowkey.PrefixEnd(prefix), func(k, row []byte) error { return fn(slices.Clone(k), row) })
+}
+
+// followTable decides the rows of a table, and the rules that refer to it, like the table itself.
+func (c *choiceCompleter) followTable(ctx context.Context, tableID string, chosen choice) error {
+	records, err := explain.RecordsAt(ctx, c.ledger, c.at)
+	if err != nil {
+		return err
+	}
+	isDropped := chosen.Value != nil
+
+	var choices []choice
+	for _, o := range records.Cells {
+		if !explain.FollowsTable(o, tableID, chosen.cell) && !(isDropped && explain.IsExistenceIn(o, tableID)) {
+			continue
+		}
+		options := append([]explain.Option{o.Shown}, o.Others...)
+		at := slices.IndexFunc(options, func(x explain.Option) bool { return !x.Waits && (x.Value == nil) == isDropped })
+		if at >= 0 {
+			choices = append(choices, choice{o, options[at]})
+		}
+	}
+	if err := c.add(choices); err != nil || !isDropped {
+		return err
+	}
+	return c.dropRemainder(ctx, tableID)
+}
+
+// dropRemainder removes the rows of a table and the references to it that are not open, because they were
+// added or edited after the conflict arose.
+func (c *choiceCompleter) dropRemainder(ctx context.Context, tableID string) error {
+	schemas := []byte{byte(rowkey.KindSchema)}
+	err := c.tree.Range(ctx, schemas, rowkey.PrefixEnd(schemas), func(k, row []byte) error {
+		_, from, _, err := rowkey.Split(k)
+		for _, f := range table.FieldList(row) {
+			if from != tableID && table.ReferencedTable(f.Name, f.Enc) == tableID && !c.written[[2]string{string(k), f.Name}] {
+				c.define(from, f.Name, nil)
+			}
+		}
+		return err
+	})
+	if err != nil {
+		return err
+	}
+
+	return c.eachRow(ctx, tableID, func(k, _ []byte) error {
+		s, err := newPut(k)
+		if err != nil || c.written[[2]string{string(k), cellmerge.Existence}] {
+			return err
+		}
+		s.Code = table.Del
+		return c.addSpec(s)
+	})
+}
+
+// findTableID returns the ID of the table that a request names. A dropped table has lost its name, perhaps to
+// another table, but its ID still names it while the drop is in dispute.
+func (d *decisionBuilder) findTableID(ctx context.Context, name string) (string, error) {
+	k, err := rowkey.Schema(name)
+	if err != nil {
+		return "", err
+	}
+	open, err := conflicts.Cells(ctx, d.ledger.State(d.at), string(k))
+	if err != nil || open[table.DroppedField] != nil {
+		return name, err
+	}
+	return d.schemas(ctx).TableID(name)
+}
