@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"testing"
 
 	"aergo/internal/test/historycheck"
@@ -74,7 +75,7 @@ func TestHistoriesOfReverts(t *testing.T) {
 func (p *product) mergeReverts(ours, theirs revertBranch) revertBranch {
 	merged := revertBranch{View: p.Merge(ours.View, theirs.View), others: ours.others | theirs.others}
 	p.must(merged.Fault)
-	merged.reverts = append(ours.reverts[:len(ours.reverts):len(ours.reverts)], theirs.reverts...)
+	merged.reverts = append(slices.Clip(ours.reverts), theirs.reverts...)
 	merged.isInEffect(p.t)
 	return merged
 }
@@ -89,7 +90,7 @@ func (p *product) revertOne(b revertBranch, which int) revertBranch {
 	}
 	p.must(err)
 
-	b.View, b.reverts = p.view(done.Block), append(b.reverts[:len(b.reverts):len(b.reverts)], done.Batch)
+	b.View, b.reverts = p.view(done.Block), append(slices.Clip(b.reverts), done.Batch)
 	if b.isInEffect(p.t) == was {
 		p.t.Fatal("a revert has changed nothing")
 	}
