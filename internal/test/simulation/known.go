@@ -14,9 +14,9 @@ const unfixed = editions.Latest + 1
 
 var (
 	// Two reverts of one addition on different branches both count.
-	doubleRevert = knownFault{unfixed}
+	doubleRevert = knownFault{editions.Edition3}
 	// Reordering a list brings back or doubles an element that another branch has removed or moved.
-	reorderedList = knownFault{unfixed}
+	reorderedList = knownFault{editions.Edition3}
 	// A table is dropped although another branch has given it rows, or a rule that refers to it.
 	droppedTable = knownFault{editions.Edition3}
 	// A working file keeps a value that is erased while the branch still shows it.
