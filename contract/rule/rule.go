@@ -268,7 +268,7 @@ func Of(name string, s *table.Schema) *Set {
 	set := &Set{Table: relation.Of(name, s)}
 	for _, f := range s.Rules {
 		r, err := Parse(f)
-		if err != nil || set.Table == nil || s.Suspends(r.Columns) {
+		if err != nil || set.Table == nil || r.Kind != HandedOver && s.Suspends(r.Columns) {
 			continue
 		}
 		switch r.Kind {

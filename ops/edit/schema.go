@@ -310,14 +310,17 @@ func (ch *schemaChanger) dropColumns() error {
 		}
 		c.Dropped = true
 		ch.next = ch.next.With(c)
-		if editions.Of(ch.edition).SchemaCells && table.HasRoomForParts(c.Field()) {
-			continue // the drop suspends the column's rules and indexes, which return with the column
-		}
+
+		// From edition 3 on the drop suspends the column's rules and indexes, which return with the column.
+		// A handover is never suspended: execution refuses its removal, and with that the drop.
+		suspends := editions.Of(ch.edition).SchemaCells && table.HasRoomForParts(c.Field())
 		ch.next.Rules = slices.DeleteFunc(ch.next.Rules, func(f value.Field) bool { // rules on a dropped column are meaningless
 			r, err := rule.Parse(f)
-			return err == nil && slices.Contains(r.Columns, c.Field())
+			return err == nil && slices.Contains(r.Columns, c.Field()) && (!suspends || r.Kind == rule.HandedOver)
 		})
-		ch.next.Indexes = slices.DeleteFunc(ch.next.Indexes, func(x table.Index) bool { return slices.Contains(x.Columns, c.Field()) })
+		if !suspends {
+			ch.next.Indexes = slices.DeleteFunc(ch.next.Indexes, func(x table.Index) bool { return slices.Contains(x.Columns, c.Field()) })
+		}
 	}
 	if !editions.Of(ch.edition).ColumnMetadata {
 		ch.next.Dropped = nil
