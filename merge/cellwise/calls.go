@@ -22,8 +22,27 @@ type callableTables struct {
 
 // Call implements cellmerge.History.
 func (p *planner) Call(in, notIn cellmerge.Block, row string) cellmerge.Tx {
-	if call := p.difference(in, notIn).call; call != (cellmerge.Tx{}) && p.mayBeCalled(row) {
+	call := p.difference(in, notIn).call
+	if call == (cellmerge.Tx{}) && p.rules.KeepsCalls && in == p.theirs.ID && notIn == p.ours.ID {
+		call = p.findCallLackedBySource()
+	}
+	if call != (cellmerge.Tx{}) && p.mayBeCalled(row) {
 		return call
+	}
+	return cellmerge.Tx{}
+}
+
+// findCallLackedBySource returns a call that a merge base has, and that waits or was given up on the source.
+//
+// Such a call sets the source's values apart from the base just as a new call does. Suppose that a call has
+// taken 50 of 100 from an account on the target. The source has taken 52 and then merged the target, so the
+// call waits there. Compared with the base of 50, the source's 48 looks like its own change. But to copy it
+// would undo the call, which the target goes on counting as applied.
+func (p *planner) findCallLackedBySource() cellmerge.Tx {
+	for _, base := range p.common {
+		if call := p.difference(base.ID, p.theirs.ID).call; call != (cellmerge.Tx{}) {
+			return call
+		}
 	}
 	return cellmerge.Tx{}
 }

@@ -101,6 +101,8 @@ type Rules struct {
 	// SchemaCells stores a column's name, type, counter mark and existence as separate cells, and lets a
 	// merge open a cell of a schema whose change conflicts with the other side's rows or definitions.
 	SchemaCells bool
+	// KeepsCalls keeps the effects of a call that the target has, when the source goes without that call.
+	KeepsCalls bool
 	// Proposals enables proposals to merge a branch, with their reviews.
 	Proposals bool
 
@@ -226,6 +228,7 @@ var table = [Latest + 1]Rules{
 		Indexes:            true,
 		CellMerge:          true,
 		RetriesWaiting:     true,
+		KeepsCalls:         true,
 		Proposals:          true,
 		BlockTime:          true,
 		StepLimits:         true,

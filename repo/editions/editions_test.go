@@ -22,7 +22,7 @@ var introduced = [Latest + 1][]string{
 		"RenewsCalls", "RetriesWaiting", "StepLimits", "WritersSeal",
 	},
 	Edition3: {
-		"CountsConflicts", "ListMoves", "LogicByName", "MarkedReverts", "RivalRows", "SchemaCells", "Shortcuts", "WritesAfterCalls",
+		"CountsConflicts", "KeepsCalls", "ListMoves", "LogicByName", "MarkedReverts", "RivalRows", "SchemaCells", "Shortcuts", "WritesAfterCalls",
 	},
 }
 
