@@ -243,6 +243,20 @@ func (t *Tree) PurgeErased(tags []string) error {
 	})
 }
 
+// NoticeErasures makes the next Write compare every row of the files, if there are new tags of erasures. An
+// erasure changes old blocks too, so the differences between blocks do not show it.
+func (t *Tree) NoticeErasures(tags []string) error {
+	if !t.HasFiles() || slices.Equal(t.record.Erased, tags) {
+		return nil
+	}
+	return t.update(context.Background(), func() error {
+		for _, f := range t.record.Files {
+			f.Shows = position{}
+		}
+		return nil
+	})
+}
+
 // RecordExport records the table and the block from which the file at an absolute path was exported.
 func (t *Tree) RecordExport(absolute, tableName, block string) error {
 	return t.update(context.Background(), func() error {

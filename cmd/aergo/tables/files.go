@@ -203,26 +203,37 @@ func (a Commands) WriteFiles(ctx context.Context, r repo.API) {
 	}
 	err := a.withFiles(r, func(t *worktree.Tree) error {
 		t.Own = a.CommandName == "restore" || a.CommandName == "stash" || a.CommandName == "undo"
-		if err := a.write(ctx, t); err != nil || a.CommandName != "erase" && a.CommandName != "pull" {
-			return err
+		if a.CommandName != "erase" && a.CommandName != "pull" {
+			return a.write(ctx, t)
 		}
-		return forgetErased(ctx, r, t)
+		return withErasures(ctx, r, t, func() error { return a.write(ctx, t) })
 	})
 	if err != nil {
 		a.UI.Note("working files are not written: %v", err)
 	}
 }
 
-// forgetErased applies the repository's erasures to what is remembered of working files.
-func forgetErased(ctx context.Context, r repo.API, t *worktree.Tree) error {
+// withErasures runs write so that it takes erased values out of the working files, and then removes them from
+// what is remembered of those files.
+func withErasures(ctx context.Context, r repo.API, t *worktree.Tree, write func() error) error {
 	tags, err := r.Tags(ctx)
+	if err != nil {
+		return errors.Join(err, write())
+	}
 	var erased []string
 	for _, tag := range tags {
 		if strings.HasPrefix(string(tag.Name), erasure.Prefix) {
 			erased = append(erased, string(tag.Name))
 		}
 	}
-	return errors.Join(err, t.PurgeErased(erased))
+
+	if err := t.NoticeErasures(erased); err != nil {
+		return err
+	}
+	if err := write(); err != nil {
+		return err
+	}
+	return t.PurgeErased(erased)
 }
 
 func (a Commands) write(ctx context.Context, t *worktree.Tree) error {

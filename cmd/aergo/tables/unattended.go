@@ -69,7 +69,7 @@ func (a Commands) PrintTaken(done *worktree.StageResult) error { return a.printT
 // WriteEach brings the working files up to date with their tables. It returns those that it has changed, and
 // an error for each file that it had to skip.
 func (a Commands) WriteEach(ctx context.Context, r repo.API) (written []string, troubles []error) {
-	err := a.withFiles(r, func(t *worktree.Tree) error {
+	write := func(t *worktree.Tree) error {
 		done, err := t.Write(ctx)
 		for i := range done {
 			if f := &done[i]; f.Left != nil {
@@ -79,10 +79,10 @@ func (a Commands) WriteEach(ctx context.Context, r repo.API) (written []string, 
 				a.noteWritten(f)
 			}
 		}
-		if err != nil {
-			return err
-		}
-		return forgetErased(ctx, r, t)
+		return err
+	}
+	err := a.withFiles(r, func(t *worktree.Tree) error {
+		return withErasures(ctx, r, t, func() error { return write(t) })
 	})
 	if err != nil {
 		troubles = append(troubles, err)
