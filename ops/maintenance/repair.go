@@ -228,6 +228,9 @@ func (rj *repairJob) restoreRefs(ctx context.Context, lost []string) error {
 		seen[plumbing.RefFile("HEAD")] = true
 		rj.reportf("%s: set to %s", plumbing.RefFile("HEAD"), plumbing.DefaultBranch)
 	}
+	if err := rj.restoreClonedBranch(ctx, seen); err != nil {
+		return err
+	}
 	for _, file := range lost {
 		if !seen[path.Join(plumbing.RefsFolder, file)] && !strings.HasPrefix(file, "remotes/") {
 			rj.reportf("%s: could not be read, and no operation says what it was", path.Join(plumbing.RefsFolder, file))

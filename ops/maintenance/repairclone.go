@@ -1,0 +1,76 @@
+package maintenance
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"path"
+
+	"aergo/ops/plumbing"
+	"aergo/repo/object"
+	"aergo/repo/ref"
+)
+
+// restoreClonedBranch brings back the checked-out branch if it is lost and no operation has ever changed it.
+// Then the clone has made it, at the head that the remote's branch of that name had at the time. restored has
+// the files of the refs that the operation log knows; the branch's file is added.
+func (rj *repairJob) restoreClonedBranch(ctx context.Context, restored map[string]bool) error {
+	r := rj.repo
+	head, err := r.Refs.Head(ctx)
+	file := plumbing.RefFile("branches/" + string(head.Branch))
+	if err != nil || head.Branch == "" || restored[file] {
+		return err
+	}
+	if _, err := r.Refs.Branch(ctx, head.Branch); !errors.Is(err, ref.ErrNotFound) {
+		return err
+	}
+
+	source, found, err := findClonedBranch(ctx, r, head.Branch)
+	if err != nil || !found {
+		return err
+	}
+	l, err := r.Ledger(ctx)
+	if err != nil {
+		return ctx.Err() // objects are missing too: they come next, and the next repair goes on from there
+	}
+	b := ref.Branch{Name: source.Name, Root: source.Root, Head: source.Head, Nonce: r.Now()}
+	b.ID = object.BranchID(l.Directory.Genesis, b.Root, string(b.Name), b.Nonce)
+	if err := r.Refs.SetBranch(ctx, ref.Branch{}, b); err != nil {
+		return err
+	}
+	restored[file] = true
+	rj.reportf("%s: set to block %s, at which it was cloned", file, b.Head.Short())
+	return nil
+}
+
+// findClonedBranch returns the remote's branch with a name as it was before the first operation.
+func findClonedBranch(ctx context.Context, r *plumbing.Repository, name ref.Name) (b ref.RemoteBranch, found bool, err error) {
+	present, err := r.Refs.AllRemoteBranches(ctx)
+	if err != nil {
+		return b, false, err
+	}
+	first := map[string]ref.RemoteBranch{}
+	for _, each := range present {
+		first[path.Join("remotes", string(each.Remote), string(each.Name))] = each
+	}
+
+	for entry, err := range r.Log.List(ctx) { // newest first
+		if err != nil {
+			return b, false, err
+		}
+		for _, change := range entry.Refs {
+			var before ref.RemoteBranch
+			delete(first, change.Name)
+			if json.Unmarshal(change.Before, &before) == nil && before.Remote != "" {
+				first[change.Name] = before
+			}
+		}
+	}
+
+	for _, each := range first { // a clone begins with one remote
+		if each.Name == name {
+			return each, true, nil
+		}
+	}
+	return b, false, nil
+}
