@@ -167,6 +167,9 @@ func (u *upgradeJob) run(ctx context.Context, next plumbing.Config, dry bool) (m
 		return nil, err
 	}
 	for _, b := range branches {
+		if b.Name == plumbing.ProposalsBranch { // it takes no block but those of aergo proposals
+			continue
+		}
 		stays, err := u.keepAtHead(ctx, b)
 		if err == nil && !stays {
 			marked, err = append(marked, b.Name), u.appendEmptyBlock(ctx, b)
