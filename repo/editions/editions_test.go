@@ -22,7 +22,8 @@ var introduced = [Latest + 1][]string{
 		"RenewsCalls", "RetriesWaiting", "StepLimits", "WritersSeal",
 	},
 	Edition3: {
-		"CountsConflicts", "KeepsCalls", "ListMoves", "LogicByName", "MarkedReverts", "RivalRows", "SchemaCells", "Shortcuts", "WritesAfterCalls",
+		"CountsConflicts", "KeepsCalls", "ListMoves", "LogicByName", "MarkedReverts", "RivalRows", "SchemaCells",
+		"Shortcuts", "WritesAfterCalls",
 	},
 }
 

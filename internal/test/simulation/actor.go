@@ -1,12 +1,8 @@
 package simulation
 
 import (
-	"fmt"
 	"math/rand/v2"
-	"os"
-	"path/filepath"
 	"slices"
-	"strings"
 
 	"aergo/cmd/aergo/cli"
 	"aergo/internal/problem"
@@ -78,6 +74,7 @@ func (a *actor) reportFailure(promise, line string) {
 	}
 }
 
+// perform executes a command, records it in the script, and compares what it has left with the model.
 func (a *actor) perform(line string, execute func() outcome, effects []effect) bool {
 	if a.violation != nil {
 		return false
@@ -89,16 +86,14 @@ func (a *actor) perform(line string, execute func() outcome, effects []effect) b
 	a.last = execute()
 	succeeded := a.last.exit == problem.ExitDone
 	a.script.addCommand(a.site, line, a.last)
-	if slices.Contains([]problem.Exit{problem.ExitIntegrity, problem.ExitStorage, problem.ExitBug}, a.last.exit) {
+	switch a.last.exit {
+	case problem.ExitIntegrity, problem.ExitNetwork, problem.ExitBusy, problem.ExitStorage, problem.ExitBug:
 		a.reportFailure("error", line)
 	}
 
-	changed := []*site{a.site}
+	a.observe(a.site)
 	if a.site != a.hub && a.stamp(a.hub) != hubStamp {
-		changed = append(changed, a.hub)
-	}
-	for _, s := range changed {
-		a.observe(s)
+		a.observe(a.hub)
 	}
 	if a.violation != nil {
 		return false
@@ -107,7 +102,9 @@ func (a *actor) perform(line string, execute func() outcome, effects []effect) b
 	modelBefore := a.repo.copy()
 	switch {
 	case succeeded:
-		a.applyAll(effects)
+		for _, apply := range effects {
+			apply()
+		}
 	case a.last.hasCrashed || len(a.last.problem.Done) > 0:
 		a.applySome(effects)
 	case a.state() != stateBefore:
@@ -124,98 +121,27 @@ func (a *actor) perform(line string, execute func() outcome, effects []effect) b
 	return succeeded && a.violation == nil
 }
 
-func (a *actor) applyAll(effects []effect) {
-	for _, apply := range effects {
-		apply()
-	}
-}
-
-// applySome applies effects until the model explains what the command has left.
+// applySome applies as many of the effects as agree with what the command has left. If no number does, it
+// applies all, and the invariants say what is wrong.
 func (a *actor) applySome(effects []effect) {
-	for _, apply := range effects {
+	var own, hub *repository
+	remember := func() {
 		if checkInvariants(&a.model, a.site) == nil && checkInvariants(&a.model, a.hub) == nil {
-			return
+			own, hub = a.repo.copy(), a.hub.repo.copy()
 		}
+	}
+	remember()
+	for _, apply := range effects {
 		apply()
+		remember()
+	}
+	if own != nil {
+		a.repo, a.hub.repo = own, hub
 	}
 }
 
 // state returns all that a failed command has to leave as it was.
 func (a *actor) state() string { return a.view.state() + "and in the hub\n" + a.hub.view.state() }
-
-// stamp changes with every operation at a site. It saves reading the hub after commands that have not
-// reached it.
-func (w *world) stamp(s *site) int64 {
-	info, err := os.Stat(filepath.Join(w.repositoryPath(s), "oplog"))
-	if err != nil {
-		return 0
-	}
-	return info.Size()
-}
-
-// observe reads a site's tables and conflicts, and verifies its history if its head is new.
-func (w *world) observe(s *site) {
-	if w.violation != nil {
-		return
-	}
-	err := w.inspect(s, func(r *repo.Repo) error {
-		v, err := readView(w.ctx, r)
-		if err == nil {
-			s.view = v
-		}
-		return err
-	})
-	if err != nil {
-		probe := fmt.Sprintf("%[1]s conflicts && %[1]s excluded && %[1]s export %[2]s --format csv", s.name, stock)
-		w.report(violationf("unreadable", probe, "%s: %v", s.name, err))
-		return
-	}
-	if _, isOld := w.model.versions[s.view.head()]; !isOld {
-		w.verify(s)
-	}
-}
-
-// verify executes the blocks of a site's branch again.
-func (w *world) verify(s *site) {
-	err := w.inspect(s, func(r *repo.Repo) error {
-		_, err := r.Verify(w.ctx, repo.VerifyRequest{})
-		return err
-	})
-	if err != nil {
-		w.report(violationf("verify", s.name+" verify", "%s: %v", s.name, err))
-	}
-}
-
-// accept checks the invariants at a site, and remembers the edits that its heads stand for.
-func (w *world) accept(s *site) {
-	if w.violation != nil {
-		return
-	}
-	w.report(checkInvariants(&w.model, s))
-	for name, b := range s.repo.branches {
-		w.model.versions[s.view.heads[name]] = b.committed
-	}
-}
-
-// checkPublished checks that the last command has not taken an edit off the branch where it was committed,
-// if another repository has it: committed again, it would count twice.
-func (a *actor) checkPublished(before *repository) *violation {
-	for name, now := range a.repo.branches {
-		earlier := before.branches[name]
-		if earlier == nil {
-			continue
-		}
-		for _, e := range a.model.list(earlier.committed.minus(now.committed)) {
-			isOwn := e.origin != nil && *e.origin == origin{a.repo.clone, name}
-			holder := slices.IndexFunc(a.sites(), func(s *site) bool { return s != a.site && s.repo.committed().has(e) })
-			if isOwn && holder >= 0 && (now.pending.has(e) || !a.repo.committed().has(e)) {
-				probe := "! " + a.script.dropLast()
-				return violationf("published", probe, "%s has taken back %v, which %s has", a.name, e, a.sites()[holder].name)
-			}
-		}
-	}
-	return nil
-}
 
 // versionAt returns the edits that a revision of the actor's repository stands for. known is false if there
 // is no such revision, or if it was never the head of a branch after a command.
@@ -247,49 +173,4 @@ func (a *actor) colleague() *actor {
 		return nil
 	}
 	return a.actor(pick(a.random, others...), a.random.Uint64())
-}
-
-// writeFile saves lines in a file, whose name is relative to the actor's folder.
-func (a *actor) writeFile(name string, lines ...string) {
-	if a.violation == nil {
-		a.script.addFile(a.folder+"/"+name, lines)
-		a.check(os.WriteFile(a.path(a.folder, name), []byte(strings.Join(lines, "\n")+"\n"), 0o666))
-	}
-}
-
-// readFile returns the lines of a file, whose name is relative to the actor's folder.
-func (a *actor) readFile(name string) []string {
-	data, err := os.ReadFile(a.path(a.folder, name))
-	if err != nil {
-		a.report(violationf("files", "cat "+a.folder+"/"+name, "%v", err))
-	}
-	return strings.Split(strings.TrimSpace(string(data)), "\n")
-}
-
-// remove deletes files or folders, whose names are relative to the world's root.
-func (w *world) remove(names ...string) {
-	if w.violation == nil {
-		w.script.add("rm -rf " + strings.Join(names, " "))
-	}
-	w.closeFolders()
-	for _, name := range names {
-		w.check(os.RemoveAll(w.path(name)))
-	}
-}
-
-// makeFolder makes a folder, whose name is relative to the world's root.
-func (w *world) makeFolder(name string) {
-	if w.violation == nil {
-		w.script.add("mkdir " + name)
-		w.check(os.Mkdir(w.path(name), 0o777))
-	}
-}
-
-// setVariable gives $name a value in later lines. In the script, the value is the output of a command, since
-// keys, hashes and ports differ from run to run.
-func (w *world) setVariable(name, command, value string) {
-	if w.violation == nil {
-		w.script.add(fmt.Sprintf("%s=$(%s)", name, command))
-		w.variables[name] = value
-	}
 }

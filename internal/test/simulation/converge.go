@@ -4,10 +4,12 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"aergo/repo/editions"
 )
 
-// converge ends a history: everybody syncs, the owner decides what is open, and everybody syncs again. Then
-// all must have the same tables and files, with nothing open.
+// converge ends a history: everybody upgrades and syncs, the owner decides what is open, and everybody syncs
+// again. Then all must have the same tables and files, with nothing open.
 func (w *world) converge() {
 	var team []*actor
 	for _, s := range w.team {
@@ -16,6 +18,11 @@ func (w *world) converge() {
 	}
 	w.writesLeft = 0
 	owner := team[0]
+	if w.plan.Edition != editions.Latest {
+		for _, s := range w.sites() {
+			w.actor(s, 0).must("upgrade")
+		}
+	}
 	if w.isProtected {
 		owner.toggleProtection()
 	}
@@ -53,17 +60,12 @@ func (a *actor) catchUp() {
 	if a.sync() {
 		return
 	}
-	switch a.last.problem.Code {
-	case "needs-upgrade":
-		a.actor(a.hub, 0).run("upgrade")
-		a.run("upgrade")
-	case "partial":
+	if a.last.problem.Code == "partial" {
 		a.must("fetch --unshallow")
-	}
-	if !a.sync() {
+	} else {
 		a.must("pull origin:master --theirs", a.mergeFrom(a.hubMaster, true))
-		a.must("sync origin:master", a.syncEffects()...)
 	}
+	a.must("sync origin:master", a.syncEffects()...)
 }
 
 // decideEverything decides all conflicts. Giving up one transaction can bring the next one to light.

@@ -30,6 +30,7 @@
 //	plan.go, operations.go   the steps of a seed, and the table of all operations
 //	op_*.go                  one family of operations each
 //	actor.go                 runs a command, applies its effects to the model, and checks
+//	process.go, open.go      the program and its repositories, inside this process
 //	model.go, fate.go        the model
 //	view.go, invariants.go   what a repository shows, and how that is compared with the model
 //	converge.go              the end of a history
@@ -38,6 +39,6 @@
 // # Limits
 //
 // Commands run one at a time. Networks of delegates, which internal/test/simulator covers, and links between
-// ledgers are left out. The model does not predict which side of a conflict is shown: internal/test/book
-// holds merges to their finer rules.
+// ledgers are left out. The model does not predict which side of a conflict is shown:
+// internal/test/historycheck holds merges to their finer rules.
 package simulation

@@ -29,7 +29,8 @@ type audit struct {
 // invariants returns the checks that every repository passes after every command.
 func invariants() []func(audit) *violation {
 	return []func(audit) *violation{
-		checkBranches, checkValues, checkNothingElse, checkRemovals, checkCounters, checkAccounts, checkReferences,
+		checkBranches, checkValues, checkNothingElse, checkRemovals, checkRivalRows,
+		checkCounters, checkAccounts, checkReferences,
 	}
 }
 
@@ -54,7 +55,8 @@ func checkBranches(a audit) *violation {
 			return violationf("branches", a.site.name+" log "+name, "branch %s is gone", name)
 		}
 		want := r.branches[name].committed
-		if got, known := a.model.versions[head]; known && got != want {
+		got, known := a.model.versions[head]
+		if known && !a.model.differOnlyInDecisions(got, want) {
 			return violationf("branches", "", "branch %s is at an earlier head, which lacks %v and has %v",
 				name, a.model.list(want.minus(got)), a.model.list(got.minus(want)))
 		}
@@ -116,6 +118,26 @@ func checkRemovals(a audit) *violation {
 		if a.edits.fateOf(e) == due && !a.edits.isOverruled(e.cell) && !a.edits.wasMadeTwice(e.cell) {
 			probe := fmt.Sprintf("! %s get %s %s", a.site.name, a.table(e.table).name, e.row)
 			return violationf("row back", probe, "%v has no effect, and is not listed", e)
+		}
+	}
+	return nil
+}
+
+// checkRivalRows checks that no row shows values of two rows that were made under its key independently.
+func checkRivalRows(a audit) *violation {
+	insertions := a.edits.filter(func(e *edit) bool { return e.kind == insertion && e.word != "" })
+	for _, own := range insertions {
+		row := a.table(own.table).rows[own.row]
+		for _, rival := range insertions {
+			if rival == own || rival.cell != own.cell || row[own.column] != own.word {
+				continue
+			}
+			for _, e := range a.edits {
+				if e.kind == write && e.wholeRow() == own.wholeRow() && row[e.column] == e.word && e.seen.has(rival) && !e.seen.has(own) {
+					probe := fmt.Sprintf("! %s | grep -w %s | grep -w %s", a.exportCommand(e.table), own.word, e.word)
+					return violationf("rows mixed", probe, "%v belongs to another row than %v", e, own)
+				}
+			}
 		}
 	}
 	return nil

@@ -8,10 +8,6 @@ import (
 	"aergo/internal/test/must"
 )
 
-func TestLongRounds(t *testing.T) {
-	t.Run("histories", TestHistories)
-}
-
 // TestLongScriptOfEveryOperation runs the lines of all operations with the real program.
 func TestLongScriptOfEveryOperation(t *testing.T) {
 	for _, f := range families() {

@@ -50,6 +50,7 @@ type edit struct {
 	word   string
 	amount int64
 	payee  string // the row that a transfer pays; its cell is the payer's
+	isCall bool   // a contract has made the transfer
 	// dependent marks an edit that a rule may hold back because of other rows.
 	dependent bool
 	// isDoubtful marks an edit that may have no effect: its value was erased, or its revert was to skip rows
@@ -145,6 +146,13 @@ func (m *model) list(s set) []*edit {
 		edits = append(edits, m.edits[n])
 	}
 	return edits
+}
+
+// differOnlyInDecisions reports whether two sets have the same edits apart from decisions. A merge that was
+// free to decide may have had no need to, and then its decision is in no block.
+func (m *model) differOnlyInDecisions(a, b set) bool {
+	differences := m.list(a.minus(b).union(b.minus(a)))
+	return !slices.ContainsFunc(differences, func(e *edit) bool { return e.kind != decision })
 }
 
 // stage makes edits pending on a branch. Their author sees everything there that is not newer than they are.

@@ -45,7 +45,11 @@ func (a *actor) newTransfer() edit {
 }
 
 func (a *actor) payByCall() bool {
+	if a.avoids(undoneCall) {
+		return false
+	}
 	e := a.newTransfer()
+	e.isCall = true
 	return a.change(fmt.Sprintf("call bank.pay %s %s %d", e.row, e.payee, e.amount), e)
 }
 

@@ -11,9 +11,10 @@ func branchFamily() family {
 	return family{operations: []operation{
 		{"checkout-new", 3, (*actor).checkOutNew},
 		{"branch", 2, func(a *actor) bool { return a.createBranch("") }},
-		{"branch-with-logic", 1, func(a *actor) bool { return a.createBranch(a.oneOf("ours", "theirs")) }},
+		{"branch-with-logic", 2, func(a *actor) bool { return a.createBranch(a.oneOf("ours", "theirs")) }},
 		{"checkout", 5, (*actor).checkOut},
 		{"merge", 6, (*actor).merge},
+		{"merge-both-ways", 3, (*actor).mergeBothWays},
 		{"merge-into", 1, (*actor).mergeInto},
 		{"rename-branch", 1, (*actor).renameBranch},
 		{"delete-branch", 1, (*actor).deleteBranch},
@@ -49,13 +50,21 @@ func (a *actor) createBranch(logic string) bool {
 	})
 }
 
-func (a *actor) checkOut() bool {
-	name := a.pickOtherBranch()
+func (a *actor) checkOut() bool { return a.checkOutBranch(a.pickOtherBranch()) }
+
+func (a *actor) checkOutBranch(name string) bool {
 	return name != "" && a.run("checkout "+name, func() { a.repo.current = name })
 }
 
-func (a *actor) merge() bool {
-	name := a.pickOtherBranch()
+func (a *actor) merge() bool { return a.mergeBranch(a.pickOtherBranch()) }
+
+// mergeBothWays merges another branch, checks it out, and merges the first one there.
+func (a *actor) mergeBothWays() bool {
+	first, other := a.repo.current, a.pickOtherBranch()
+	return a.mergeBranch(other) && a.checkOutBranch(other) && a.mergeBranch(first)
+}
+
+func (a *actor) mergeBranch(name string) bool {
 	option, decides := a.pickMergeOption()
 	source := func() set { return a.repo.branches[name].committed }
 	return name != "" && a.run("merge "+name+option, a.mergeFrom(source, decides))

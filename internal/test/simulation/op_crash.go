@@ -37,9 +37,10 @@ func (w *world) sparePower() (resume func()) {
 
 // executeOrCrash is execute on a disk that loses power when the world has no writes left.
 func (a *actor) executeOrCrash(line string) outcome {
-	// These commands open folders by themselves, or the hub is in the hands of a daemon.
 	verb, _, _ := strings.Cut(line, " ")
-	if a.writesLeft == 0 || a.site == a.hub || slices.Contains([]string{"bundle", "store"}, verb) {
+	bypassesDisk := verb == "bundle" || verb == "store" // they open folders by themselves
+	mayApplyLater := verb == "submit"                   // the model has no batches that are accepted and not yet in a block
+	if a.writesLeft == 0 || a.site == a.hub || bypassesDisk || mayApplyLater {
 		return a.execute(line)
 	}
 

@@ -53,8 +53,8 @@ func (w *world) startDaemon() {
 	env := w.environment(w.hub)
 	go func() {
 		defer close(w.daemon.ended)
-		defer stdout.Close()
 		commands.Run(ctx, strings.Fields(line), &ui.Streams{Out: stdout, Err: io.Discard, JSON: true}, env)
+		_ = stdout.Close() // a pipe always closes
 	}()
 
 	var ready network.DaemonJSON

@@ -5,7 +5,7 @@ import "aergo/net/rpc"
 // maintenanceFamily collects garbage, repairs damage, and goes back to backups.
 func maintenanceFamily() family {
 	return family{operations: []operation{
-		{"gc", 3, func(a *actor) bool { return a.collectGarbage() }},
+		{"gc", 3, (*actor).collectGarbage},
 		{"gc-hub", 1, func(a *actor) bool { return a.actor(a.hub, 0).collectGarbage() }},
 		{"repair", 2, (*actor).loseAndRepairBranch},
 		{"backup", 2, (*actor).makeBackup},

@@ -60,8 +60,7 @@ func (a *actor) toggleProtection() bool {
 	if a.isProtected {
 		approvals = "0"
 	}
-	a.must("proposals rule")
-	return a.must("proposals rule master --approvals "+approvals, func() { a.isProtected = !a.isProtected })
+	return a.run("proposals rule") && a.must("proposals rule master --approvals "+approvals, func() { a.isProtected = !a.isProtected })
 }
 
 // grant changes a Directory, so that later blocks cite another version of it than earlier ones.

@@ -47,6 +47,9 @@ func (a *actor) revert(count int, keepChanged bool) bool {
 	if len(targets) == 0 || a.isRevertedElsewhere(targets) && a.avoids(doubleRevert) {
 		return false
 	}
+	if targets.any(func(e *edit) bool { return e.isCall }) && a.avoids(revertedCall) {
+		return false
+	}
 
 	line := fmt.Sprint("revert HEAD~", skip)
 	if count > 1 {
@@ -81,6 +84,8 @@ func (a *actor) newReversal(target *edit, isDoubtful bool) edit {
 	older := a.edits().filter(func(old *edit) bool { return old != target && old.word != "" && e.contains(old.cell) })
 	if target.kind != element {
 		e.revives = setOf(older...)
+		// Like any write, it decides a cell that is open.
+		e.givesUp = setOf(older.filter(func(old *edit) bool { return a.before.listed[old.word] })...)
 	}
 	return e
 }

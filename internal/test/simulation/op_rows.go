@@ -15,8 +15,12 @@ func rowFamily() family {
 
 // insertRow makes a row under the next key that the actor has never seen, as others may do at the same time.
 func (a *actor) insertRow() bool {
+	seen := a.edits()
+	if a.avoids(mixedRows) {
+		seen = a.model.edits
+	}
 	keys := slices.DeleteFunc([]string{"cup", "hat", "jar", "map"}, func(key string) bool {
-		return a.edits().any(func(e *edit) bool { return e.wholeRow() == cell{table: stock, row: key} })
+		return seen.any(func(e *edit) bool { return e.wholeRow() == cell{table: stock, row: key} })
 	})
 	t := a.view.table(stock)
 	if len(keys) == 0 || t.columns["name"] == "" {

@@ -46,7 +46,8 @@ func (a *actor) renameColumn() bool {
 
 func (a *actor) dropColumn() bool {
 	column, name := a.pickColumn()
-	if name == "" || column.column == "name" { // which new rows need
+	isNeeded := column.column == "name" // by new rows
+	if name == "" || isNeeded || a.avoids(droppedColumn) {
 		return false
 	}
 	return a.change(fmt.Sprintf("schema %s --drop %s", a.view.table(stock).name, name), edit{kind: removal, cell: column})

@@ -58,7 +58,8 @@ func (a *actor) submission(e edit) string {
 	if e.kind == addition {
 		op, value = "incr", fmt.Sprint(e.amount)
 	}
-	a.writeFile("../change.jsonl", fmt.Sprintf(`{"op":%q,"table":%q,"key":%q,"fields":{%q:%s}}`, op, t.name, e.row, t.columns[e.column], value))
+	const format = `{"op":%q,"table":%q,"key":%q,"fields":{%q:%s}}`
+	a.writeFile("../change.jsonl", fmt.Sprintf(format, op, t.name, e.row, t.columns[e.column], value))
 	return "submit ../change.jsonl --wait=block"
 }
 
@@ -71,7 +72,7 @@ func (a *actor) submitHere() bool {
 	if !a.run(a.submission(e), func() { a.commitAlone(e) }) {
 		return false
 	}
-	a.setVariable("batch", a.name+` show HEAD --json | sed 's/.*"batch":"\([0-9a-f]*\).*/\1/'`, a.last.field("batch"))
+	a.setVariable("batch", a.name+` show HEAD --json | sed 's/.*"batches":.{"id":"\([0-9a-f]*\).*/\1/'`, a.last.field("batch"))
 	return a.must("submit --status $batch")
 }
 

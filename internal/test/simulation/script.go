@@ -26,11 +26,11 @@ func (s *script) addCommand(at *site, line string, out outcome) {
 }
 
 func (s *script) addFile(name string, lines []string) {
-	text := `printf '%s\n'`
+	command := []string{`printf '%s\n'`}
 	for _, line := range lines {
-		text += " " + cli.ShellWord(line)
+		command = append(command, cli.ShellWord(line))
 	}
-	s.add(text + " >" + name)
+	s.add(strings.Join(command, " ") + " >" + name)
 }
 
 // dropLast removes the last line and returns it.

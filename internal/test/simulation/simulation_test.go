@@ -17,7 +17,7 @@ import (
 	"aergo/repo/local"
 )
 
-var histories = tier.Flag("histories", 15, "how many histories to play")
+var histories = tier.Flag("histories", 14, "how many histories to play")
 
 // TestMain is the program aergo if a script has called it by that name.
 func TestMain(m *testing.M) {

@@ -1,0 +1,87 @@
+package simulation
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"aergo/repo"
+)
+
+// stamp changes with every operation at a site. It saves reading the hub after commands that have not
+// reached it.
+func (w *world) stamp(s *site) int64 {
+	info, err := os.Stat(filepath.Join(w.repositoryPath(s), "oplog"))
+	if err != nil {
+		return 0
+	}
+	return info.Size()
+}
+
+// observe reads a site's tables and conflicts, and verifies its history if its head is new.
+func (w *world) observe(s *site) {
+	if w.violation != nil {
+		return
+	}
+	err := w.inspect(s, func(r *repo.Repo) error {
+		v, err := readView(w.ctx, r)
+		if err == nil {
+			s.view = v
+		}
+		return err
+	})
+	if err != nil {
+		probe := fmt.Sprintf("%[1]s conflicts && %[1]s excluded && %[1]s export %[2]s --format csv", s.name, stock)
+		w.report(violationf("unreadable", probe, "%s: %v", s.name, err))
+		return
+	}
+	if _, isOld := w.model.versions[s.view.head()]; !isOld {
+		w.verify(s)
+	}
+}
+
+// verify executes the blocks of a site's branch again.
+func (w *world) verify(s *site) {
+	err := w.inspect(s, func(r *repo.Repo) error {
+		_, err := r.Verify(w.ctx, repo.VerifyRequest{})
+		return err
+	})
+	if err != nil {
+		w.report(violationf("verify", s.name+" verify", "%s: %v", s.name, err))
+	}
+}
+
+// accept checks the invariants at a site, and remembers the edits that its heads stand for.
+func (w *world) accept(s *site) {
+	if w.violation != nil {
+		return
+	}
+	w.report(checkInvariants(&w.model, s))
+	for name, b := range s.repo.branches {
+		w.model.versions[s.view.heads[name]] = b.committed
+	}
+}
+
+// checkPublished checks that the last command has not taken an edit off the branch where it was committed,
+// if another repository has it: committed again, it would count twice.
+func (a *actor) checkPublished(before *repository) *violation {
+	if a.violation != nil {
+		return nil
+	}
+	for name, now := range a.repo.branches {
+		earlier := before.branches[name]
+		if earlier == nil {
+			continue
+		}
+		for _, e := range a.model.list(earlier.committed.minus(now.committed)) {
+			isOwn := e.origin != nil && *e.origin == origin{a.repo.clone, name}
+			holder := slices.IndexFunc(a.sites(), func(s *site) bool { return s != a.site && s.repo.committed().has(e) })
+			if isOwn && holder >= 0 && (now.pending.has(e) || !a.repo.committed().has(e)) {
+				probe := "! " + a.script.dropLast()
+				return violationf("published", probe, "%s has taken back %v, which %s has", a.name, e, a.sites()[holder].name)
+			}
+		}
+	}
+	return nil
+}
