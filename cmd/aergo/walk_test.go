@@ -140,6 +140,24 @@ func TestTheWalkDecidesRowsApartFromTheirCells(t *testing.T) {
 	}
 }
 
+func TestTheWalkPutsSchemaConflictsIntoWords(t *testing.T) {
+	t.Parallel()
+	d := newDesk(t)
+	for line := range strings.SplitSeq(`init; schema t id=text qty=integer --key id; put t a qty=1; commit -m base; checkout -b side;
+		schema t --rename qty=amount; commit -m side; checkout master; schema t --rename qty=count; commit -m master; merge side`, ";") {
+		d.must(strings.Fields(line)...)
+	}
+
+	output, code := d.onTerminal(pty.Winsize{Cols: 100, Rows: 30}, "q: quit", "t", "resolve")
+	if code != 0 {
+		t.Fatalf("exit code %d:\n%s", code, output)
+	}
+	wantShown(t, output, "renamed qty to count", "nothing is open")
+	if got := d.must("get", "t", "a", "amount"); got != "1\n" {
+		t.Errorf("the column that was chosen holds %q", got)
+	}
+}
+
 func TestOtherCommandsLeaveTheTerminalAlone(t *testing.T) {
 	t.Parallel()
 	d := newDesk(t)

@@ -80,7 +80,11 @@ func (w *conflictWalk) nextQuestion() (*prompt.Question, error) {
 	w.asked[cellID(c)] = true
 
 	progress := fmt.Sprintf("Conflict %s of %s", cli.Number(len(w.asked)), cli.Number(max(w.total, len(w.asked))))
-	return &prompt.Question{Progress: progress, Title: cellTitle(c), Options: w.options(c)}, nil
+	title := cellTitle(c)
+	if c.Summary != "" {
+		title += ": " + c.Summary
+	}
+	return &prompt.Question{Progress: progress, Title: title, Options: w.options(c)}, nil
 }
 
 // aheadMax bounds the cells that the walk reads at once.
