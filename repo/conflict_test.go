@@ -136,9 +136,10 @@ func TestSidesOfEachReason(t *testing.T) {
 	}
 	for name, c := range cases {
 		want := []string{cmp.Or(c.first, c.want), c.want, cmp.Or(sidesInEdition2[name], c.want)}
+		want = append(want, cmp.Or(sidesInEdition3[name], want[editions.Edition2]))
 		t.Run(name, func(t *testing.T) {
 			sinceEdition(t, 0, func(t *testing.T, edition uint64) {
-				mergeSides(t, initEdition(t, edition), first, c.theirs, c.ours, want[min(edition, editions.Edition2)])
+				mergeSides(t, initEdition(t, edition), first, c.theirs, c.ours, want[edition])
 			})
 		})
 	}
@@ -153,6 +154,11 @@ var sidesInEdition2 = map[string]string{
 	"a sum where no number is": `t/a n field-changed: 1 "many" 6`,
 	// What waits is determined by the rules of its operations.
 	"several operations, each in the way": "t/a n field-changed: 1 9 2; t/b n row-exists: - 9 2",
+}
+
+// sidesInEdition3 has the case in which edition 3 differs from edition 2: two new rows conflict as wholes.
+var sidesInEdition3 = map[string]string{
+	"a row that both make": `t/b  row-changed: - {"n":9,"s":"q"} {"n":2,"s":"q"}`,
 }
 
 // mergeSides has a merge exclude a transaction, and compares its sides with what is wanted.

@@ -223,8 +223,7 @@ func TestClonesVerifyWhatWasResolved(t *testing.T) {
 	}
 }
 
-// A clone's branches are its own, and begin without rules; what is pushed to a branch that has
-// some is merged by them.
+// A clone's copy of a branch has the branch's merge logic, and a push to the branch is merged by it.
 func TestPushedToABranchWithRules(t *testing.T) {
 	w := repotest.NewWorld(t)
 	up := w.Init("up", "ada")
@@ -233,7 +232,7 @@ func TestPushedToABranchWithRules(t *testing.T) {
 	foundBranch(t, up, "shop", "sum")
 	repotest.Checkout(t, up, "shop")
 	down := w.Clone("up", "down", "bob")
-	if logic, err := down.MergeLogic(t.Context(), "shop"); err != nil || logic != nil {
+	if logic, err := down.MergeLogic(t.Context(), "shop"); err != nil || logic == nil || logic.Name != "sum" {
 		t.Fatalf("the clone's branch merges by %v, %v", logic, err)
 	}
 	repotest.Checkout(t, down, "shop")

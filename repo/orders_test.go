@@ -7,6 +7,7 @@ import (
 
 	"aergo/internal/test/repotest"
 	"aergo/repo"
+	"aergo/repo/editions"
 	"aergo/repo/object"
 )
 
@@ -117,9 +118,11 @@ func listReplayAndDrop(t *testing.T, edition uint64) {
 	repotest.Verify(t, r)
 }
 
-func TestRevert(t *testing.T) {
+func TestRevert(t *testing.T) { sinceEdition(t, editions.Edition2, revertTwice) }
+
+func revertTwice(t *testing.T, edition uint64) {
 	ctx := t.Context()
-	r := repotest.New(t)
+	r := initEdition(t, edition)
 	repotest.Apply(t, r, `{"op":"put","table":"t","key":"a","fields":{"n":1,"m":"x","l":["p"]}}`,
 		`{"op":"put","table":"t","key":"gone","fields":{"n":1}}`)
 	repotest.Commit(t, r, "first")
@@ -138,9 +141,15 @@ func TestRevert(t *testing.T) {
 			t.Errorf("row %s field %s is %s, want %s", want[0], want[1], got, want[2])
 		}
 	}
-	// Deltas can be taken back any number of times; the rest is back already.
-	if _, err := r.Revert(ctx, second.Batch.String(), ""); err != nil || repotest.Field(t, r, "t", "a", "n") != "96" {
-		t.Errorf("reverting twice gives n = %s, %v", repotest.Field(t, r, "t", "a", "n"), err)
+
+	// Unless reverts are marked, an addition can be taken back any number of times. The rest is back already.
+	want, wantErr := "96", error(nil)
+	if editions.Of(edition).MarkedReverts {
+		want, wantErr = "101", repo.ErrNothing
+	}
+	_, err := r.Revert(ctx, second.Batch.String(), "")
+	if got := repotest.Field(t, r, "t", "a", "n"); got != want || !errors.Is(err, wantErr) {
+		t.Errorf("reverting twice gives n = %s, %v", got, err)
 	}
 	repotest.Verify(t, r)
 }

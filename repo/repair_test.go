@@ -8,6 +8,7 @@ import (
 
 	"aergo/internal/test/repotest"
 	"aergo/repo"
+	"aergo/repo/editions"
 	"aergo/repo/object"
 	rowkey "aergo/repo/state/key"
 	"aergo/table/value"
@@ -106,7 +107,12 @@ func TestRepairDoesWhatWasWanted(t *testing.T) {
 				if edition > 1 {
 					transactions += extra[name]
 				}
-				repairAs(t, r, tx, c.set, c.want, transactions)
+				want := c.want
+				if name == "an insert of a row" && editions.Of(edition).RivalRows {
+					// The repaired row is chosen as a whole, without the other row's m.
+					want, transactions = "1 1 -, 5 - -", 2
+				}
+				repairAs(t, r, tx, c.set, want, transactions)
 			})
 		})
 	}

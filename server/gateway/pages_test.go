@@ -295,7 +295,7 @@ func TestPagesShowWhatTheyAreFor(t *testing.T) {
 		"/r/codecs/-/table?table=stock&at=master@5":    {">eu<", ">42<", "null", "10.25", "name.first"},
 		"/r/codecs/-/row?table=codecs&key=0x1000":      {"zeronet", "Prices of March", "ada"},
 		"/r/codecs/-/excluded": {
-			"what the author saw", "namespace", "zeronet", "multiaddr", "the field holds another value than the author saw", "no value",
+			"what the author saw", "namespace", "zeronet", "multiaddr", "the field holds another value than the author saw", "no row",
 		},
 		"/r/codecs/-/excluded?rev=june-2019": {"Nothing is excluded"},
 		"/r/codecs/-/tx?tx=" + tx: {

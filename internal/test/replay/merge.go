@@ -33,7 +33,7 @@ func (p *player) merge(ctx context.Context, i int, ours object.Hash) (object.Has
 		}
 		m.BasesAgree = sameSet(bases, account.Bases) || account.UpToDate
 		if len(bases) == 1 {
-			if m.Cells, err = p.threeWay(ctx, bases[0], ours, theirs, account.Block); err != nil {
+			if m.Cells, err = p.threeWay(ctx, bases[0], ours, theirs, account); err != nil {
 				return ours, fmt.Errorf("merge: %w", err)
 			}
 		}
@@ -73,8 +73,9 @@ func (p *player) undone(ctx context.Context, i int, head object.Hash) (steps []t
 type rowID struct{ table, key string }
 
 // threeWay compares the outcome of a merge with a three-way merge by cell.
-func (p *player) threeWay(ctx context.Context, base, ours, theirs, merged object.Hash) (Cells, error) {
+func (p *player) threeWay(ctx context.Context, base, ours, theirs object.Hash, account repo.MergeResult) (Cells, error) {
 	var cells Cells
+	merged := account.Block
 	want := map[rowID]Row{}
 	conflict := map[rowID]bool{}
 	err := p.changed(ctx, p.history, base, theirs, func(t *Table, b, th Row) error {
@@ -84,17 +85,26 @@ func (p *player) threeWay(ctx context.Context, base, ours, theirs, merged object
 		}
 		row, clean := mergeCells(&b, &o, &th)
 		at := rowID{t.Name, b.Key.String()}
-		if !clean {
+		got, err := p.row(ctx, t, b.Key, merged)
+		if err != nil {
+			return err
+		}
+		// Two new rows merge by cell only if they were created alike, which these states do not show. Otherwise
+		// they conflict as wholes, and ours stays.
+		isExcluded := slices.ContainsFunc(account.Excluded, func(x repo.Exclusion) bool {
+			return x.Table == t.Name && slices.Equal(x.Key, b.Key)
+		})
+		areRivals := !b.Exists && o.Exists && !o.equal(&th) && got.equal(&o) && isExcluded
+		if !clean || areRivals {
 			conflict[at] = true
 			cells.Conflicts++
 			return nil
 		}
 		want[at] = row
-		got, err := p.row(ctx, t, b.Key, merged)
-		if err == nil && !got.equal(&row) {
+		if !got.equal(&row) {
 			cells.Differ = append(cells.Differ, t.Name+" "+at.key)
 		}
-		return err
+		return nil
 	})
 	if err != nil {
 		return cells, err
@@ -109,8 +119,8 @@ func (p *player) threeWay(ctx context.Context, base, ours, theirs, merged object
 	return cells, err
 }
 
-// mergeCells merges one row by cell: what only one side changed is taken, what both
-// changed alike too. It says whether nothing else was there.
+// mergeCells merges a row by cell, and reports whether that is free of conflicts. It takes a change that one
+// side made, or both alike.
 func mergeCells(base, ours, theirs *Row) (Row, bool) {
 	switch {
 	case theirs.equal(base), theirs.equal(ours):
