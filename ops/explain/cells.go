@@ -17,6 +17,9 @@ type Location struct {
 	op     int    // number of the operation
 	Field  string // empty for the row as a whole
 	reason object.Reason
+	// isWholeRow is set if the operation creates a row that conflicts with another new row, whatever their
+	// fields are.
+	isWholeRow bool
 }
 
 // findDisagreements returns every location in which the held rows contradict the operations of the
@@ -123,7 +126,11 @@ func (b *conflictBuilder) conflictLocations(all bool) []Location {
 	found := b.findDisagreements()
 	at := slices.IndexFunc(found, func(p Location) bool { return p.op == first.op && p.Field == first.Field })
 	if at >= 0 {
-		if !b.waits || first.reason != object.ReasonRowGone {
+		switch {
+		case b.waits && first.reason == object.ReasonRowGone:
+		case b.waits && first.reason == object.ReasonRowChanged && found[at].reason == object.ReasonRowExists:
+			first.isWholeRow = true
+		default:
 			first = found[at] // has the reason of the rule, which an order may have replaced
 		}
 		found = slices.Delete(found, at, at+1)
@@ -211,7 +218,7 @@ func (b *conflictBuilder) addCells(locations []Location) error {
 // shownFields returns the names of the fields to show for a location. For a row that has changed these are
 // the fields that differ, if they are known; the empty name stands for the row as a whole.
 func (b *conflictBuilder) shownFields(op *table.Op, p Location) []string {
-	if p.Field != "" {
+	if p.Field != "" || p.isWholeRow {
 		return []string{p.Field}
 	}
 	var fields []string
