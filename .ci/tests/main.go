@@ -68,7 +68,7 @@ func run(args []string) (int, error) {
 		settings, args = []string{"AERGO_TIER=long"}, append(args[1:], selection...)
 	}
 	if allowed > 0 {
-		fmt.Printf("Running the tests: up to %s on two cores. The first run takes some minutes more, to compile.\n",
+		fmt.Printf("Running the tests. The budget is %s on two cores; the first run takes some minutes more, to compile.\n",
 			time.Duration(allowed))
 		settings = quickSettings(os.Getenv, memoryFolder())
 		args = append(quickFlags(runtime.GOMAXPROCS(0)), args...)

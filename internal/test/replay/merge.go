@@ -89,8 +89,8 @@ func (p *player) threeWay(ctx context.Context, base, ours, theirs object.Hash, a
 		if err != nil {
 			return err
 		}
-		// Two new rows merge by cell only if they were created alike, which these states do not show. Otherwise
-		// they conflict as wholes, and ours stays.
+		// Two new rows merge by cell only if they were created alike, which these states do not show.
+		// Otherwise they conflict as wholes, and ours stays.
 		isExcluded := slices.ContainsFunc(account.Excluded, func(x repo.Exclusion) bool {
 			return x.Table == t.Name && slices.Equal(x.Key, b.Key)
 		})
