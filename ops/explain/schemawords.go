@@ -23,10 +23,10 @@ func (d *describer) summarizeSchemaCell(ctx context.Context, o *OpenRecord) (str
 	}
 
 	var clauses []string
-	var previous deed
+	var previous phrase
 	said := map[[2]string]bool{}
 	for _, x := range options {
-		author, did, err := d.findDeed(ctx, o, x)
+		author, did, err := d.findPhrase(ctx, o, x)
 		if err != nil {
 			return "", err
 		}
@@ -45,15 +45,15 @@ func (d *describer) summarizeSchemaCell(ctx context.Context, o *OpenRecord) (str
 	return strings.Join(clauses, ", "), nil
 }
 
-// deed is what a transaction has done, in two parts, so that a sentence need not repeat the first: "renamed
+// phrase describes a change in two parts, so that a sentence need not repeat the first: "renamed
 // qty" and "to count".
-type deed struct{ action, outcome string }
+type phrase struct{ action, outcome string }
 
-// findDeed returns the author of a value of a schema's cell, and what that author has done. A value that
+// findPhrase returns the author of a value of a schema's cell, and that author's change. A value that
 // stands for an objection was not written by its transaction, which has worked on the table in another way.
-func (d *describer) findDeed(ctx context.Context, o *OpenRecord, x Option) (author string, did deed, err error) {
+func (d *describer) findPhrase(ctx context.Context, o *OpenRecord, x Option) (author string, did phrase, err error) {
 	tableID, _ := splitStateKey(o.Row)
-	w := schemaWording{tableID: tableID, now: table.ReadStoredSchema(o.Fields)}
+	w := schemaPhraser{tableID: tableID, now: table.ReadStoredSchema(o.Fields)}
 	w.before = w.now
 	by, err := d.findWriter(ctx, x.Tx)
 	if err != nil || by == nil {
@@ -75,19 +75,19 @@ func (d *describer) findDeed(ctx context.Context, o *OpenRecord, x Option) (auth
 	return by.Author.Name, w.describeTransaction(o.Field, x.Value, ops, words), ignoreMissing(err)
 }
 
-// schemaWording puts changes of one table into words.
-type schemaWording struct {
+// schemaPhraser puts changes of one table into words.
+type schemaPhraser struct {
 	tableID     string
 	before, now table.StoredSchema // as the author saw it, and as the branch shows it
 }
 
-func (w schemaWording) tableName() string {
+func (w schemaPhraser) tableName() string {
 	name, _ := value.AsText(w.before[table.NameField])
 	return cmp.Or(string(name), w.tableID)
 }
 
 // columnName returns the name by which the author knew a column.
-func (w schemaWording) columnName(id string) string {
+func (w schemaPhraser) columnName(id string) string {
 	c, isKnown := w.before.Column(id)
 	if !isKnown && strings.Contains(id, "~") { // otherwise the ID is the name under which the column began
 		c, _ = w.now.Column(id)
@@ -95,51 +95,51 @@ func (w schemaWording) columnName(id string) string {
 	return c.Name
 }
 
-// describeTransaction returns the deed of a transaction that stands for the value v in a field of the schema.
-func (w schemaWording) describeTransaction(field string, v []byte, ops []table.Op, words []exchange.Operation) deed {
+// describeTransaction describes a transaction that stands for the value v in a field of the schema.
+func (w schemaPhraser) describeTransaction(field string, v []byte, ops []table.Op, words []exchange.Operation) phrase {
 	_, id, _ := table.SplitPartField(field)
 	subject := "table " + w.tableName()
 	if id != "" {
 		subject = w.columnName(id)
 	}
 	if len(words) == 1 && words[0].Call != nil {
-		return deed{action: "changed " + subject + " by a call of " + words[0].Call.Contract + "." + words[0].Call.Function}
+		return phrase{action: "changed " + subject + " by a call of " + words[0].Call.Contract + "." + words[0].Call.Function}
 	}
 
-	var deeds []deed
+	var phrases []phrase
 	for i := range ops {
 		op := &ops[i]
 		switch {
 		case op.Code == table.Define && op.Table == w.tableID && argOf(op, field) != nil:
 			return w.describeField(field, v)
 		case op.Code == table.Define:
-			deeds = append(deeds, w.describeDefinition(op, id)...)
+			phrases = append(phrases, w.describeDefinition(op, id)...)
 		case op.Table != w.tableID || op.Code == table.Del:
 		case id == "" || argOf(op, id) != nil:
-			deeds = append(deeds, describeEdit(op, subject, id))
+			phrases = append(phrases, describeEdit(op, subject, id))
 		}
 	}
-	return append(deeds, w.describeField(field, v))[0]
+	return append(phrases, w.describeField(field, v))[0]
 }
 
-// describeEdit returns the deed of an operation on a row. id is the column that matters, or "" for the table.
-func describeEdit(op *table.Op, subject, id string) deed {
+// describeEdit describes an operation on a row. id is the column that matters, or "" for the table.
+func describeEdit(op *table.Op, subject, id string) phrase {
 	key, _ := rowkey.Decode(op.Tuple) // the decoder has checked it
 	row := "row " + keytext.Format(key)
 	switch {
 	case id == "" && op.MakesRow():
-		return deed{action: "added " + row + " to " + subject}
+		return phrase{action: "added " + row + " to " + subject}
 	case id == "":
-		return deed{action: "edited " + row + " of " + subject}
+		return phrase{action: "edited " + row + " of " + subject}
 	case op.MakesRow():
-		return deed{action: "added " + row + " with a value for " + subject}
+		return phrase{action: "added " + row + " with a value for " + subject}
 	}
-	return deed{action: "edited " + subject + " in " + row}
+	return phrase{action: "edited " + subject + " in " + row}
 }
 
-// describeDefinition returns the deeds of a Define operation, first those about the column with the given ID.
-func (w schemaWording) describeDefinition(op *table.Op, id string) []deed {
-	var first, later []deed
+// describeDefinition describes a Define operation, starting with the column that has the given ID.
+func (w schemaPhraser) describeDefinition(op *table.Op, id string) []phrase {
+	var first, later []phrase
 	for _, f := range op.Fields {
 		part, of, _ := table.SplitPartField(f.Name)
 		v := f.Value
@@ -148,7 +148,7 @@ func (w schemaWording) describeDefinition(op *table.Op, id string) []deed {
 		}
 		switch {
 		case op.Table != w.tableID && table.ReferencedTable(f.Name, v) == w.tableID:
-			first = append(first, deed{action: "made " + op.Table + " refer to " + w.tableName()})
+			first = append(first, phrase{action: "made " + op.Table + " refer to " + w.tableName()})
 		case op.Table != w.tableID || part == table.WasPart:
 		case id != "" && of == id: // before its definition, which an undeclared field gets along with any change
 			first = slices.Insert(first, 0, w.describeField(f.Name, v))
@@ -161,8 +161,8 @@ func (w schemaWording) describeDefinition(op *table.Op, id string) []deed {
 	return slices.Concat(first, later)
 }
 
-// describeField returns the deed of setting a field of the schema to v, which is nil to remove it.
-func (w schemaWording) describeField(field string, v []byte) deed {
+// describeField returns the phrase of setting a field of the schema to v, which is nil to remove it.
+func (w schemaPhraser) describeField(field string, v []byte) phrase {
 	if part, id, ok := table.SplitPartField(field); ok {
 		return w.describePart(part, id, v)
 	}
@@ -173,56 +173,56 @@ func (w schemaWording) describeField(field string, v []byte) deed {
 	name, _ := value.AsText(v)
 	switch {
 	case field == table.DroppedField && v == nil:
-		return deed{action: "kept table " + w.tableName()}
+		return phrase{action: "kept table " + w.tableName()}
 	case field == table.DroppedField:
-		return deed{action: "dropped table " + w.tableName()}
+		return phrase{action: "dropped table " + w.tableName()}
 	case field == table.NameField:
-		return deed{"renamed table " + w.tableName(), "to " + cmp.Or(string(name), w.tableID)}
+		return phrase{"renamed table " + w.tableName(), "to " + cmp.Or(string(name), w.tableID)}
 	case v == nil:
-		return deed{action: "removed " + table.DescribeSchemaField(field)}
+		return phrase{action: "removed " + table.DescribeSchemaField(field)}
 	case field == table.KeyField || table.IsIndexField(field):
 		var columns []string
 		for e := range value.Elements(v) {
 			id, _ := value.AsText(e)
 			columns = append(columns, w.columnName(string(id)))
 		}
-		return deed{"put " + table.DescribeSchemaField(field), "on (" + strings.Join(columns, ", ") + ")"}
+		return phrase{"put " + table.DescribeSchemaField(field), "on (" + strings.Join(columns, ", ") + ")"}
 	}
-	return deed{"set " + table.DescribeSchemaField(field), "to " + string(value.AppendPlain(nil, v))}
+	return phrase{"set " + table.DescribeSchemaField(field), "to " + string(value.AppendPlain(nil, v))}
 }
 
-func (w schemaWording) describePart(part table.Part, id string, v []byte) deed {
+func (w schemaPhraser) describePart(part table.Part, id string, v []byte) phrase {
 	base, _ := w.now.Definition(id)
 	c, name := part.Apply(base, v), w.columnName(id)
 	switch {
 	case part == table.NamePart && c.Name == name:
-		return deed{action: "gave a column the name " + name}
+		return phrase{action: "gave a column the name " + name}
 	case part == table.NamePart:
-		return deed{"renamed " + name, "to " + c.Name}
+		return phrase{"renamed " + name, "to " + c.Name}
 	case part == table.TypePart:
-		return deed{"changed the type of " + name, "to " + c.Type.String()}
+		return phrase{"changed the type of " + name, "to " + c.Type.String()}
 	case part == table.DroppedPart && c.Dropped:
-		return deed{action: "dropped " + name}
+		return phrase{action: "dropped " + name}
 	case part == table.DroppedPart:
-		return deed{action: "kept " + name}
+		return phrase{action: "kept " + name}
 	case part == table.CounterPart && c.Counter:
-		return deed{action: "made " + name + " a counter"}
+		return phrase{action: "made " + name + " a counter"}
 	case part == table.CounterPart:
-		return deed{action: "stopped " + name + " from counting"}
+		return phrase{action: "stopped " + name + " from counting"}
 	}
-	return deed{action: "changed " + table.DescribeSchemaField(part.Field(name))}
+	return phrase{action: "changed " + table.DescribeSchemaField(part.Field(name))}
 }
 
-// describeColumn returns the deed of defining a column as a whole, which adds it from edition 3 on.
-func (w schemaWording) describeColumn(c table.Column) deed {
+// describeColumn returns the phrase of defining a column as a whole, which adds it from edition 3 on.
+func (w schemaPhraser) describeColumn(c table.Column) phrase {
 	was, isKnown := w.before.Column(c.Field())
 	switch {
 	case c.Dropped:
-		return deed{action: "dropped " + c.Name}
+		return phrase{action: "dropped " + c.Name}
 	case !isKnown:
-		return deed{"added " + c.Name, "as " + c.Type.String()}
+		return phrase{"added " + c.Name, "as " + c.Type.String()}
 	case was.Name != c.Name:
-		return deed{"renamed " + was.Name, "to " + c.Name}
+		return phrase{"renamed " + was.Name, "to " + c.Name}
 	}
-	return deed{"changed the type of " + c.Name, "to " + c.Type.String()}
+	return phrase{"changed the type of " + c.Name, "to " + c.Type.String()}
 }

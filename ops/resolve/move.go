@@ -121,7 +121,8 @@ func (m *rowMover) separate(ctx context.Context, row string, rivals []rival, sta
 	return nil
 }
 
-// copyRow creates a row at its new key, and makes its references follow. It returns their number.
+// copyRow creates a row at its new key, and points the references to it there. It returns the number of
+// references that it changed.
 func (m *rowMover) copyRow(ctx context.Context, change keyChange, fields []byte) (count uint64, err error) {
 	_, name, _, err := rowkey.Split([]byte(change.row))
 	if err != nil {
