@@ -9,6 +9,7 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"aergo/format/formats"
@@ -146,6 +147,7 @@ func (t *Tree) FilesIn(ctx context.Context, folder string) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
+	ignored := t.readIgnored()
 	for _, e := range entries {
 		if !isTable(e) {
 			continue
@@ -157,7 +159,7 @@ func (t *Tree) FilesIn(ctx context.Context, folder string) ([]string, error) {
 		if err != nil {
 			return nil, err
 		}
-		if tracked[name] == "" {
+		if tracked[name] == "" && !ignored.matches(name) && t.describeUntracked(ctx, name).CopyOf == "" {
 			names = append(names, name)
 		}
 	}
@@ -188,12 +190,16 @@ func isWithin(folder, other string) bool {
 // isTable reports whether a file is surely a table: JSON and text may be anything. A spreadsheet that is open
 // keeps a file beside its own whose name begins with ~$.
 func isTable(e fs.DirEntry) bool {
-	switch strings.ToLower(path.Ext(e.Name())) {
-	case ".csv", ".tsv", ".xlsx":
-		return e.Type().IsRegular() && !strings.HasPrefix(e.Name(), ".") && !strings.HasPrefix(e.Name(), "~$")
-	}
-	return false
+	return IsAddedWithFolder(e.Name()) && e.Type().IsRegular() && !strings.HasPrefix(e.Name(), ".") && !strings.HasPrefix(e.Name(), "~$")
 }
+
+// IsAddedWithFolder reports whether FilesIn returns new files with such a name.
+func IsAddedWithFolder(name string) bool {
+	return slices.Contains([]string{".csv", ".tsv", ".xlsx"}, strings.ToLower(path.Ext(name)))
+}
+
+// IsFileName reports whether a working file could have a name, by its suffix.
+func IsFileName(name string) bool { return path.Ext(name) != "" && formatOf(name) != "" }
 
 // TableOf returns the table of the working file at an absolute path, empty if there is none.
 func (t *Tree) TableOf(ctx context.Context, absolute string) (string, error) {
@@ -201,6 +207,14 @@ func (t *Tree) TableOf(ctx context.Context, absolute string) (string, error) {
 	if err != nil {
 		return "", nil //nolint:nilerr // no working file can be there
 	}
+	if err := t.detectRenames(ctx); err != nil {
+		return "", err
+	}
 	tracked, err := t.trackedFiles(ctx)
+	for _, w := range t.record.Files {
+		if w.RenamedFrom == name {
+			return w.Table, err
+		}
+	}
 	return tracked[name], err
 }

@@ -10,6 +10,7 @@ import (
 	"io/fs"
 	"os"
 	"slices"
+	"strings"
 
 	"github.com/klauspost/compress/zstd"
 
@@ -59,6 +60,8 @@ type fileState struct {
 	// Wider are the copies from which aergo has taken columns since somebody saved the file, the newest
 	// first.
 	Wider []widerCopy `json:"wider,omitempty"`
+	// RenamedFrom is the name that the repository still has for a file that was renamed here (rename.go).
+	RenamedFrom string `json:"renamed_from,omitempty"`
 	// Intent is nil unless a table or a file is being changed.
 	Intent *intent `json:"intent,omitempty"`
 }
@@ -157,11 +160,18 @@ func (t *Tree) save() error {
 	}
 	names, err := folder.Readdirnames(-1)
 	for _, name := range names {
-		if !used[name] {
+		if !used[name] && isOwnName(name) {
 			err = errors.Join(err, t.own.Remove(name))
 		}
 	}
 	return errors.Join(err, folder.Close())
+}
+
+// isOwnName reports whether aergo has named a file in ownFolder: a content, or a temporary file. Other
+// programs leave files there that may not be removable.
+func isOwnName(name string) bool {
+	_, err := object.ParseHash(name)
+	return err == nil || strings.HasSuffix(name, ".new")
 }
 
 // uses marks the names of the contents that are kept for a file.

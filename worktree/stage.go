@@ -73,10 +73,11 @@ type StageResult struct {
 	Notes        []string                `json:"notes,omitempty"`     // what people should know of how the file was read
 	Grown        []WidenedColumn         `json:"grown,omitempty"`
 	Renamed      []importer.ColumnRename `json:"renamed,omitempty"`
-	Form         bool                    `json:"form,omitempty"` // others get the file's new form
-	FormDropped  bool                    `json:"-"`              // the file loses a change of its form
-	Counters     table.Tallies           `json:"-"`              // what has become of the edits of counters
-	Dropped      int                     `json:"-"`              // edits in dispute that the file loses
+	RenamedFrom  string                  `json:"renamed_from,omitempty"` // the name that the file had
+	Form         bool                    `json:"form,omitempty"`         // others get the file's new form
+	FormDropped  bool                    `json:"-"`                      // the file loses a change of its form
+	Counters     table.Tallies           `json:"-"`                      // what has become of the edits of counters
+	Dropped      int                     `json:"-"`                      // edits in dispute that the file loses
 }
 
 // WidenedColumn is a column whose type was widened to fit a value of the file.
@@ -146,11 +147,17 @@ func withoutRepeats(names []string) []string {
 
 // planAll computes the plan of each file. It changes no table.
 func (t *Tree) planAll(ctx context.Context, names []string, req Request) ([]plan, error) {
+	if err := t.detectRenames(ctx); err != nil {
+		return nil, err
+	}
 	tracked, err := t.trackedFiles(ctx)
 	plans := make([]plan, len(names))
 	for i := 0; err == nil && i < len(names); i++ {
 		p := &plans[i]
 		p.Path, p.Table = names[i], tracked[names[i]]
+		if err := t.checkNoCopy(p.Path); err != nil && p.Table+req.Table == "" {
+			return nil, fmt.Errorf("%s: %w", p.Path, err)
+		}
 		if err := t.admit(ctx, p, req, names[:i]); err != nil {
 			return nil, fmt.Errorf("%s: %w", p.Path, err)
 		}
@@ -267,6 +274,9 @@ func (t *Tree) plan(ctx context.Context, p *plan, req Request) error {
 	}
 	p.written = t.record.Files[p.Path]
 	err := t.planTransactions(ctx, p, req)
+	if err == nil && !req.Drops {
+		err = t.planRename(ctx, p)
+	}
 	if saved := t.save(); saved != nil { // which remembers what was asked, too
 		return saved
 	}

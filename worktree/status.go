@@ -33,13 +33,15 @@ type FileStatus struct {
 	// that were dropped, and stay in the file because they have edits.
 	TableDropped   bool     `json:"table_dropped,omitempty"`
 	DroppedColumns []string `json:"dropped_columns,omitempty"`
+	// RenamedFrom is the name that the file had, until the new one is staged.
+	RenamedFrom string `json:"renamed_from,omitempty"`
 	// NotOwned says why this clone does not use the file, whose edits are then not looked at.
 	NotOwned string `json:"not_owned,omitempty"`
 }
 
 // IsEdited reports whether there is anything to stage.
 func (e *FileStatus) IsEdited() bool {
-	return e.Added+e.Changed+e.Removed > 0 || len(e.Columns)+len(e.Renamed) > 0 || e.Form || e.Unread != ""
+	return e.Added+e.Changed+e.Removed > 0 || len(e.Columns)+len(e.Renamed) > 0 || e.Form || e.Unread != "" || e.RenamedFrom != ""
 }
 
 // IsUsable reports whether the file exists, has a table and belongs to this clone.
@@ -55,6 +57,11 @@ func (t *Tree) Status(ctx context.Context) (out []FileStatus, err error) {
 }
 
 func (t *Tree) status(ctx context.Context) ([]FileStatus, error) {
+	if t.hasLocalNames() { // which the repository may have by now
+		if _, err := t.trackedFiles(ctx); err != nil {
+			return nil, err
+		}
+	}
 	var out []FileStatus
 	for _, name := range sortedPaths(t.record.Files) {
 		if dropped, err := t.isDropped(ctx, t.record.Files[name].Table); err != nil || dropped {
@@ -96,6 +103,7 @@ func (e *edits) summary(name string, w *fileState) FileStatus {
 	out := FileStatus{Path: name, Table: w.Table, Columns: e.Fresh, Renamed: e.Renamed, Form: e.hasNewForm || e.hasOldForm, Missing: e.missing}
 	out.Added, out.Changed, out.Removed = e.count(e.Changes)
 	out.DroppedColumns = e.kept
+	out.RenamedFrom = w.RenamedFrom
 	out.Disputed = w.Disputed.With(e.disputed)
 	if back := e.overwritten(); len(back) > 0 {
 		out.Back, out.Example = uint64(len(back)), back[0]

@@ -154,6 +154,9 @@ func (t *Tree) readConsistent(ctx context.Context, read func() (same bool, err e
 		if err := t.resolveIntents(ctx); err != nil {
 			return err
 		}
+		if err := t.detectRenames(ctx); err != nil {
+			return err
+		}
 		same, err := read()
 		if same && err == nil || ctx.Err() != nil || tries == consistentTries || !t.isReplaced(ctx) {
 			return err
@@ -198,6 +201,9 @@ func (t *Tree) trackedFiles(ctx context.Context) (map[string]string, error) {
 		if isExternal(name) {
 			tracked[name] = w.Table
 		}
+	}
+	if err == nil {
+		t.useLocalNames(tracked)
 	}
 	return tracked, err
 }

@@ -39,7 +39,7 @@ func (t *Tree) Write(ctx context.Context) (out []WriteResult, err error) {
 		return nil, err
 	}
 	err = t.update(ctx, func() error {
-		tracked, err := t.trackedFiles(ctx) // somebody may have added a file while this one waited
+		tracked, renames, err := t.followRenames(ctx) // somebody may have added a file while this one waited
 		if err != nil {
 			return err
 		}
@@ -61,6 +61,7 @@ func (t *Tree) Write(ctx context.Context) (out []WriteResult, err error) {
 			if err == nil {
 				err = t.applySharedForm(ctx, &w)
 			}
+			w.Notes = append(w.Notes, renames[name]...)
 			if t.record.Files[name] != nil && (errors.Is(err, repo.ErrNoTable) || errors.Is(err, ErrKey)) {
 				// This branch has other tables, or the table has been dropped.
 				if conflict := t.droppedTable(name); conflict != nil && errors.Is(err, ErrKey) {

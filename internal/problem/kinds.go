@@ -51,6 +51,8 @@ func fileKinds() []Kind {
 			Hint: "to use it in this clone instead: aergo add --take-over FILE"},
 		{ID: "files.shared-tie", Exit: ExitUsage, Code: "usage",
 			Hint: "to make it an ordinary file in all clones: aergo del aergo-files FILE"},
+		{ID: "files.conflicted-copy", Exit: ExitUsage, Code: "usage",
+			Hint: "aergo status shows how it differs; to make it a table of its own: aergo add FILE --table NAME"},
 		{ID: "files.key", Exit: ExitUsage, Code: "usage", Hint: "name the column whose values name the rows: aergo add FILE --key COLUMN"},
 	}
 }

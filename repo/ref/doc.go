@@ -25,5 +25,6 @@
 // Hashes are 64 lower-case hex digits, numbers are decimal without leading zeros, and "-" stands for no hash
 // or no name. The last line is "crc" and eight hex digits: the CRC-32C of all bytes before it. Every line
 // ends in a line feed, and a record has exactly one encoding. Files that begin with a dot are left over from
-// interrupted changes; Clean removes them.
+// interrupted changes; Clean removes them. Files of other programs, such as desktop.ini or a sync client's
+// copy of a ref, are skipped and never removed.
 package ref

@@ -290,8 +290,6 @@ func list[R record](ctx context.Context, s *Store, folder string, parse func(*re
 		case err == nil:
 			records = append(records, rec)
 		case errors.Is(err, ErrNotFound):
-		case errors.Is(err, ErrBadName):
-			damaged = append(damaged, fmt.Errorf("ref file %s/%s is %w: %w", folder, file, ErrDamaged, err))
 		case errors.Is(err, ErrDamaged):
 			damaged = append(damaged, err)
 		default:
@@ -302,8 +300,8 @@ func list[R record](ctx context.Context, s *Store, folder string, parse func(*re
 	return records, errors.Join(damaged...)
 }
 
-// entries returns the sorted names in a folder, without the leftovers; none if there is
-// no such folder.
+// entries returns the sorted names in a folder, without leftovers and stray files; none if there is no such
+// folder.
 func (s *Store) entries(ctx context.Context, folder string) ([]string, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, fmt.Errorf("list %s: %w", folder, err)
@@ -317,7 +315,7 @@ func (s *Store) entries(ctx context.Context, folder string) ([]string, error) {
 	}
 	names := make([]string, 0, len(infos))
 	for _, info := range infos {
-		if !strings.HasPrefix(info.Name(), ".") {
+		if !s.isStray(folder, info) {
 			names = append(names, info.Name())
 		}
 	}

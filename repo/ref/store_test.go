@@ -202,10 +202,6 @@ func TestDamageIsNoticed(t *testing.T) {
 			t.Fatalf("%.300q: list is %+v, %v", text, list, err)
 		}
 	}
-	writeFile(t, fs, "branches/bad name", good)
-	if _, err := s.Branches(ctx); err == nil || !strings.Contains(err.Error(), "branches/bad name") {
-		t.Errorf("stray file: %v", err)
-	}
 	must.Do(t, fs.MkdirAll("tags/folder", 0o777))
 	if _, err := s.Tag(ctx, "folder"); !errors.Is(err, ErrDamaged) {
 		t.Errorf("a folder for a tag: %v", err)

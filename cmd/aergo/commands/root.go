@@ -70,9 +70,12 @@ func NewRoot(a *cli.App) *cobra.Command {
 		Version:           cli.Version(),
 		Args:              cobra.ArbitraryArgs,
 		ValidArgsFunction: cobra.NoFileCompletions,
-		PersistentPreRunE: func(c *cobra.Command, _ []string) error {
+		PersistentPreRunE: func(c *cobra.Command, args []string) error {
 			a.CommandName = commandName(c)
-			return cli.CheckFlags(c)
+			if err := cli.CheckFlags(c); err != nil {
+				return err
+			}
+			return tables.New(a).ReplaceFileNames(c, args)
 		},
 		RunE: func(c *cobra.Command, args []string) error {
 			if len(args) > 0 {

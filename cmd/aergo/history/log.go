@@ -80,17 +80,13 @@ have only accepted is under network/BRANCH.`,
 
 func (a Commands) log(ctx context.Context, args []string, o logOptions) error {
 	return a.WithRepository(ctx, func(r repo.API) error {
-		args, err := tables.New(a.App).WithTables(ctx, r, args)
-		if err != nil {
-			return err
-		}
 		if err := o.parseArgs(ctx, r, args); err != nil {
 			return err
 		}
 		if chosen := o.search; o.graph && (chosen.Table+chosen.Author+chosen.Without != "" || !chosen.Since.IsZero() || !chosen.Until.IsZero()) {
 			return cli.Usagef("leave out --graph", "log: a graph has all blocks that a revision leads back to")
 		}
-		err = a.Paged(ctx, func() error {
+		err := a.Paged(ctx, func() error {
 			switch {
 			case o.graph:
 				return a.logGraph(ctx, r, o)

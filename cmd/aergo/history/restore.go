@@ -55,7 +55,10 @@ func (a Commands) restore(ctx context.Context, r repo.API, req repo.RestoreReque
 // tables: that becomes pending first, so that an undo finds it.
 func (a Commands) dropEdited(ctx context.Context, r repo.API, req repo.RestoreRequest) (repo.RestoreResult, error) {
 	files := tables.New(a.App)
-	var err error
+	wasRenamed, err := files.RestoreName(ctx, r, req.Table)
+	if err != nil {
+		return repo.RestoreResult{}, err
+	}
 	if req.Table, err = files.TableOf(ctx, r, req.Table); err != nil {
 		return repo.RestoreResult{}, err
 	}
@@ -71,7 +74,7 @@ func (a Commands) dropEdited(ctx context.Context, r repo.API, req repo.RestoreRe
 	case err == nil:
 	case edits.Taken: // an undo would have the next command write over them
 		a.UI.Note("what was edited in files is pending now, and nothing was dropped")
-	case edits.Anew && errors.Is(err, repo.ErrNothing):
+	case (edits.Anew || wasRenamed) && errors.Is(err, repo.ErrNothing):
 		st, err := r.Status(ctx)
 		return repo.RestoreResult{Branch: st.Branch, Pending: st.Pending}, err
 	}

@@ -43,6 +43,8 @@ type StatusJSON struct {
 	Stale   string                `json:"stale,omitempty"`        // why the pending transactions no longer apply
 	Remotes []repo.Distance       `json:"remotes,omitempty"`      // whose branch of this name is elsewhere, as last seen
 	Missing bool                  `json:"missing,omitempty"`      // the block at head is not here, and no more than its name is known
+	// new files and conflicted copies
+	Untracked []worktree.UntrackedFile `json:"untracked,omitempty"`
 	// where file contents are stored, if not in the repository's own folder alone
 	Volumes []string `json:"volumes,omitempty"`
 	Away    []string `json:"volumes_away,omitempty"` // of these, those on this machine that are not there
@@ -73,6 +75,9 @@ func (a Commands) status(ctx context.Context, r repo.API, _ []string) error {
 	if out.Remotes, err = r.Distances(ctx); err != nil {
 		return err
 	}
+	if out.Untracked, err = tables.New(a.App).UntrackedFiles(ctx, r); err != nil && stale == nil {
+		return err
+	}
 	if stale == nil && st.Pending > 0 && st.Pending <= statusTransactions {
 		if out.Tables, stale = tables.CountChanges(ctx, r, "", "", ""); stale != nil && !errors.Is(stale, repo.ErrStale) {
 			return stale
@@ -91,10 +96,8 @@ func (a Commands) status(ctx context.Context, r repo.API, _ []string) error {
 	if err := drafts.Mention(ctx, a.App); err != nil {
 		return err
 	}
-	if st.Height == 0 && st.Pending == 0 {
-		if err := tables.New(a.App).PrintNew(ctx, r); err != nil {
-			return err
-		}
+	for _, paragraph := range tables.DescribeUntracked(out.Untracked) {
+		a.UI.Printf("%s\n", paragraph)
 	}
 	share.New(a.App).PrintUnexecuted(st.Unexecuted)
 	share.New(a.App).PrintLacking(st.Lacking)

@@ -29,6 +29,8 @@ type SyncedJSON struct {
 	Pushed    *MergedJSON            `json:"pushed,omitempty"`
 	Written   []string               `json:"written,omitempty"` // working files
 	Open      uint64                 `json:"open"`              // changes that wait for a decision
+	// Untracked are new files and conflicted copies, which sync does not take in.
+	Untracked []worktree.UntrackedFile `json:"untracked,omitempty"`
 }
 
 // syncer runs the rounds of aergo sync, and remembers which problems it has reported.
@@ -167,6 +169,7 @@ func (s *syncer) runRound(ctx context.Context) error {
 		if err != nil {
 			s.troubles = append(s.troubles, err)
 		}
+		s.done.Untracked, _ = files.UntrackedFiles(ctx, r) // the steps above have reported the error
 		for i, trouble := range s.troubles {
 			s.troubles[i] = cli.WithCompleted(ctx, r, trouble)
 		}
@@ -275,6 +278,15 @@ func (s *syncer) reportNewProblems(ctx context.Context) {
 			s.UI.Note("%v; aergo sync writes it once it is closed", err)
 		default:
 			s.UI.Error(cli.Classify(ctx, err).Problem)
+		}
+	}
+	for _, paragraph := range tables.DescribeUntracked(s.done.Untracked) {
+		now = append(now, paragraph)
+		if slices.Contains(s.reported, paragraph) {
+			continue
+		}
+		for line := range strings.SplitSeq(paragraph, "\n") {
+			s.UI.Note("%s", line)
 		}
 	}
 	s.reported = now

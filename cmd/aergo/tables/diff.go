@@ -51,10 +51,6 @@ differences, however large the tables.`,
 }
 
 func (a Commands) diff(ctx context.Context, r repo.API, o diffOptions) error {
-	var err error
-	if o.args, err = a.WithTables(ctx, r, o.args); err != nil {
-		return err
-	}
 	from, to, err := o.parseArgs(ctx, r)
 	if err != nil {
 		return err

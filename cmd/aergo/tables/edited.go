@@ -5,8 +5,6 @@ import (
 	"context"
 	"errors"
 	"os"
-	"slices"
-	"strings"
 
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/ui"
@@ -23,37 +21,6 @@ func filesAt(ctx context.Context, t *worktree.Tree, at string) ([]string, error)
 	return []string{name}, err
 }
 
-// newNamed is how many new files are named.
-const newNamed = 10
-
-// PrintNew names the files of this folder that could become working files. It is meant for a new repository.
-func (a Commands) PrintNew(ctx context.Context, r repo.API) error {
-	here, err := a.Path(".")
-	if err != nil {
-		return err
-	}
-	var names []string
-	err = a.withFiles(r, func(t *worktree.Tree) error {
-		names, err = t.FilesIn(ctx, here)
-		return err
-	})
-	if errors.Is(err, repo.ErrNothing) {
-		return nil
-	}
-	if err != nil {
-		return err
-	}
-	a.UI.Printf("Files that are not added yet: aergo add .\n")
-	for i, name := range names {
-		if i == newNamed {
-			a.UI.Printf("  and %s more\n", cli.Number(len(names)-i))
-			return nil
-		}
-		a.UI.Printf("  %s\n", ui.Clean(name))
-	}
-	return nil
-}
-
 // TableOf returns the table that a working file shows, and any other name as it was typed.
 func (a Commands) TableOf(ctx context.Context, r repo.API, typed string) (name string, err error) {
 	if typed == "" {
@@ -68,23 +35,6 @@ func (a Commands) TableOf(ctx context.Context, r repo.API, typed string) (name s
 		return err
 	})
 	return cmp.Or(name, typed), err
-}
-
-// WithTables replaces the first argument that is not a revision by its table, if it names a working file.
-func (a Commands) WithTables(ctx context.Context, r repo.API, args []string) ([]string, error) {
-	for i, arg := range args {
-		if strings.Contains(arg, "..") {
-			continue
-		}
-		if _, err := r.Resolve(ctx, arg); err == nil {
-			continue
-		}
-		name, err := a.TableOf(ctx, r, arg)
-		args = slices.Clone(args)
-		args[i] = name
-		return args, err
-	}
-	return args, nil
 }
 
 // Edits says what StageToDrop has found.

@@ -328,6 +328,9 @@ func (a Commands) PrintFiles(edited []worktree.FileStatus) {
 		case len(e.Columns) > 0:
 			said += ", " + cli.Count(len(e.Columns), "new column", "") + ": " + ui.Clean(strings.Join(e.Columns, ", "))
 		}
+		if e.RenamedFrom != "" {
+			said += ", renamed from " + ui.Clean(e.RenamedFrom)
+		}
 		if e.Form {
 			said += ", another form"
 		}

@@ -26,6 +26,9 @@ func (a Commands) printTaken(done *worktree.StageResult, later []worktree.StageR
 	}
 	a.noteColumns(done)
 	what := rowsChanged(done.Added, done.Changed, done.Removed)
+	if done.RenamedFrom != "" {
+		what += ", renamed from " + ui.Clean(done.RenamedFrom)
+	}
 	if done.Form {
 		what += ", another form"
 	}

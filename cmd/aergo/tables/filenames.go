@@ -1,0 +1,115 @@
+package tables
+
+import (
+	"cmp"
+	"context"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"aergo/repo"
+	"aergo/worktree"
+)
+
+// ReplaceFileNames lets a working file's name stand for its table in any command. It runs before each one,
+// and changes in place the option --table and the arguments that the usage line calls TABLE. A table that has
+// such a name itself comes first.
+func (a Commands) ReplaceFileNames(c *cobra.Command, args []string) error {
+	first, last, isList := findTableArgument(c.Use)
+	option := c.Flags().Lookup("table")
+	hasOption := option != nil && worktree.IsFileName(option.Value.String())
+	if !hasOption && (first < 0 || !slices.ContainsFunc(args, worktree.IsFileName)) {
+		return nil
+	}
+
+	ctx := c.Context()
+	r, err := a.openSilently(ctx)
+	if err != nil {
+		return nil //nolint:nilerr // the command reports that, unless its arguments are wrong too
+	}
+	defer r.Close()
+
+	for i := first; first >= 0 && i < len(args); i++ {
+		if i < last && isRevision(ctx, r, args[i]) {
+			continue
+		}
+		if args[i] = a.tableFor(ctx, r, args[i]); !isList {
+			break
+		}
+	}
+	if hasOption {
+		return option.Value.Set(a.tableFor(ctx, r, option.Value.String()))
+	}
+	return nil
+}
+
+func (a Commands) openSilently(ctx context.Context) (repo.API, error) {
+	folder, err := a.Find()
+	if err != nil {
+		return nil, err
+	}
+	user, err := a.SilentUser()
+	if err != nil {
+		return nil, err
+	}
+	return a.Open(ctx, folder, user)
+}
+
+// findTableArgument returns the first and the last position at which a usage line can have its table: they
+// differ if optional revisions precede it. first is -1 if there is none. isList is set for TABLE....
+// A command whose usage says TABLE|FILE tells the two apart itself.
+func findTableArgument(use string) (first, last int, isList bool) {
+	for i, word := range strings.Fields(use)[1:] {
+		switch name := strings.Trim(word, "[]"); {
+		case strings.HasPrefix(word, "-"):
+			return -1, -1, false
+		case name == "TABLE" || name == "TABLE...":
+			return first, i, name != "TABLE"
+		case !strings.HasPrefix(word, "["):
+			first++
+		}
+	}
+	return -1, -1, false
+}
+
+func isRevision(ctx context.Context, r repo.API, arg string) bool {
+	if strings.Contains(path.Base(arg), "..") {
+		return true
+	}
+	_, err := r.Resolve(ctx, arg)
+	return err == nil
+}
+
+// tableFor is TableOf for a name that may also be that of a table. The command meets any error again.
+func (a Commands) tableFor(ctx context.Context, r repo.API, typed string) string {
+	if !worktree.IsFileName(typed) {
+		return typed
+	}
+	all, _ := r.Tables(ctx, "")
+	if slices.ContainsFunc(all, func(t repo.Table) bool { return t.Name == typed }) {
+		return typed
+	}
+	name, _ := a.TableOf(ctx, r, typed)
+	return cmp.Or(name, typed)
+}
+
+// RestoreName writes a working file again that was renamed, if typed is its former name.
+func (a Commands) RestoreName(ctx context.Context, r repo.API, typed string) (restored bool, err error) {
+	if !worktree.IsFileName(typed) {
+		return false, nil
+	}
+	at, err := a.Path(typed)
+	if err != nil {
+		return false, err
+	}
+	err = a.withFiles(r, func(t *worktree.Tree) error {
+		restored, err = t.RestoreName(ctx, at)
+		return err
+	})
+	if restored && err == nil {
+		a.UI.Note("wrote %s again; the file that was renamed from it stays as it is", typed)
+	}
+	return restored, err
+}

@@ -1,0 +1,69 @@
+package tables
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"aergo/cmd/aergo/cli"
+	"aergo/cmd/aergo/ui"
+	"aergo/repo"
+	"aergo/worktree"
+)
+
+// newNamed is how many new files are named.
+const newNamed = 10
+
+// UntrackedFiles returns the new files and the conflicted copies beside the repository.
+func (a Commands) UntrackedFiles(ctx context.Context, r repo.API) (files []worktree.UntrackedFile, err error) {
+	err = a.withFiles(r, func(t *worktree.Tree) error {
+		files, err = t.Untracked(ctx)
+		return err
+	})
+	return files, err
+}
+
+// DescribeUntracked returns a paragraph for each conflicted copy, and one for all new files.
+func DescribeUntracked(files []worktree.UntrackedFile) (paragraphs []string) {
+	var names []string
+	for _, f := range files {
+		if f.CopyOf == "" {
+			names = append(names, ui.Clean(f.Path))
+		} else {
+			paragraphs = append(paragraphs, describeCopy(f))
+		}
+	}
+	if len(names) == 0 {
+		return paragraphs
+	}
+
+	command := "aergo add ."
+	if slices.ContainsFunc(names, func(name string) bool { return !worktree.IsAddedWithFolder(name) || strings.Contains(name, "/") }) {
+		command = "aergo add FILE"
+	}
+	if more := len(names) - newNamed; more > 0 {
+		names = append(names[:newNamed], "and "+cli.Number(more)+" more")
+	}
+	return append(paragraphs, "Files that are not added yet: "+command+"\n  "+strings.Join(names, "\n  "))
+}
+
+func describeCopy(f worktree.UntrackedFile) string {
+	text := fmt.Sprintf("%s is a conflicted copy of %s", ui.Clean(f.Path), ui.Clean(f.CopyOf))
+	if f.Unread == "" && len(f.Differences) == 0 {
+		return text + ", with the same rows: you can delete it"
+	}
+	text += ": copy into that what you want to keep, then delete it"
+	if f.Unread != "" {
+		return text + "\n  " + ui.Clean(f.Unread)
+	}
+
+	some, more := f.Differences.FirstFew()
+	for _, c := range some {
+		text += "\n  " + ui.Clean(c.String())
+	}
+	if more > 0 {
+		text += "\n  " + moreDisputed(more)
+	}
+	return text
+}

@@ -1,0 +1,198 @@
+package worktree
+
+import (
+	"context"
+	"fmt"
+	"io/fs"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"aergo/format"
+	"aergo/internal/problem"
+	"aergo/ops/importer/change"
+)
+
+// ErrConflictedCopy is wrapped when a sync client's copy of a working file would become a table of its own.
+var ErrConflictedCopy = problem.New("files.conflicted-copy", "file is a sync client's conflicted copy")
+
+// UntrackedFile is a file that looks like a table, and is not a working file.
+type UntrackedFile struct {
+	Path string `json:"file"`
+	// CopyOf is the working file of which it is a conflicted copy.
+	CopyOf string `json:"copy_of,omitempty"`
+	// Differences are the cells in which such a copy differs from the table as aergo last saw it in the working
+	// file. Unread says why they are not known.
+	Differences change.Cells `json:"differences,omitempty"`
+	Unread      string       `json:"unread,omitempty"`
+}
+
+const (
+	// ignoreFile has a pattern on each line, for files and folders that are not to be named as new.
+	ignoreFile = ".aergoignore"
+	// maxEntries bounds the search for files, since a repository may lie in a home folder. Folders with working
+	// files are searched whatever their size.
+	maxEntries = 5000
+)
+
+// Untracked returns the new files and the conflicted copies, by path. A file that export has written is not
+// new. Outside the repository's folder only copies count.
+func (t *Tree) Untracked(ctx context.Context) ([]UntrackedFile, error) {
+	if t.record.None {
+		return nil, nil
+	}
+	if err := t.detectRenames(ctx); err != nil {
+		return nil, err
+	}
+	tracked, err := t.trackedFiles(ctx)
+	if err != nil {
+		return nil, err
+	}
+
+	var out []UntrackedFile
+	for _, name := range t.listUntracked(tracked) {
+		if file := t.describeUntracked(ctx, name); file.CopyOf != "" || !isExternal(name) && isTableName(name) {
+			out = append(out, file)
+		}
+	}
+	return out, ctx.Err()
+}
+
+// describeUntracked finds out whether a file is a conflicted copy, and what it holds if so.
+func (t *Tree) describeUntracked(ctx context.Context, name string) UntrackedFile {
+	for _, original := range slices.Backward(sortedPaths(t.record.Files)) { // the longer of two names first
+		kind := classifyCopy(name, original)
+		if kind == noCopy {
+			continue
+		}
+		e, err := t.compareOther(ctx, t.record.Files[original], name)
+		switch {
+		case err != nil && kind == certainCopy:
+			return UntrackedFile{Path: name, CopyOf: original, Unread: err.Error()}
+		case err == nil && (kind == certainCopy || e.keepsMostRows()):
+			return UntrackedFile{Path: name, CopyOf: original, Differences: cellsOf(e.Changes)}
+		}
+	}
+	return UntrackedFile{Path: name}
+}
+
+// checkNoCopy fails with ErrConflictedCopy if a sync client has surely made a file from a working file.
+func (t *Tree) checkNoCopy(name string) error {
+	for _, original := range sortedPaths(t.record.Files) {
+		if classifyCopy(name, original) == certainCopy {
+			return fmt.Errorf("%w of %s", ErrConflictedCopy, original)
+		}
+	}
+	return nil
+}
+
+// cellsOf returns the changes of a file as cells.
+func cellsOf(changes change.List) (cells change.Cells) {
+	for _, c := range changes {
+		if c.Added || c.Removed {
+			cells = append(cells, rowCell(c))
+			continue
+		}
+		for _, f := range c.Fields {
+			cells = append(cells, change.CellOf(c.Tuple, f.Name, f.After, f.Before))
+		}
+	}
+	return cells
+}
+
+func rowCell(c format.Change) change.Cell {
+	if c.Removed {
+		return change.Cell{Key: change.KeyText(c.Tuple), File: "missing", Table: "present"}
+	}
+	return change.Cell{Key: change.KeyText(c.Tuple), File: "present", Table: "missing"}
+}
+
+// isTableName reports whether a file's name is surely that of a table. JSON, YAML and text may be anything.
+func isTableName(name string) bool {
+	return slices.Contains([]string{".csv", ".tsv", ".xlsx", ".xlsm", ".ods"}, strings.ToLower(path.Ext(name)))
+}
+
+// listUntracked returns the sorted paths of all files that could be working files and are not. It searches
+// breadth first, and skips hidden folders, links, other repositories, and folders that cannot be read.
+func (t *Tree) listUntracked(tracked map[string]string) (names []string) {
+	ignored := t.readIgnored()
+	folders := []string{"."}
+	for _, name := range sortedPaths(tracked) {
+		if t.record.Files[name] != nil {
+			folders = append(folders, parentOf(name))
+		}
+	}
+	required, listed, entries := len(folders), map[string]bool{}, 0
+
+	for i := 0; i < len(folders) && (i < required || entries < maxEntries); i++ {
+		folder := folders[i]
+		if listed[folder] {
+			continue
+		}
+		listed[folder] = true
+		found := t.listFolder(folder)
+		entries += len(found)
+		if i >= required && slices.ContainsFunc(found, func(e fs.DirEntry) bool { return e.Name() == ".aergo" }) {
+			continue
+		}
+
+		for _, e := range found {
+			name := joinPath(folder, e.Name())
+			switch {
+			case strings.HasPrefix(e.Name(), ".") || strings.HasPrefix(e.Name(), "~$") || ignored.matches(name):
+			case e.IsDir() && !isExternal(folder) && e.Name() != "node_modules":
+				folders = append(folders, name)
+			case e.Type().IsRegular() && tracked[name] == "" && formatOf(name) != "" && t.record.Exports[t.absolute(name)].Table == "":
+				names = append(names, name)
+			}
+		}
+	}
+	slices.Sort(names)
+	return names
+}
+
+func (t *Tree) listFolder(folder string) []fs.DirEntry {
+	in, base, err := t.folder(joinPath(folder, "file"))
+	if err != nil {
+		return nil
+	}
+	entries, _ := fs.ReadDir(in.FS(), path.Dir(base))
+	return entries
+}
+
+func parentOf(name string) string {
+	if isExternal(name) {
+		return filepath.Dir(name)
+	}
+	return path.Dir(name)
+}
+
+func joinPath(folder, base string) string {
+	if isExternal(folder) {
+		return filepath.Join(folder, base)
+	}
+	return path.Join(folder, base)
+}
+
+// patterns are the lines of ignoreFile.
+type patterns []string
+
+func (t *Tree) readIgnored() (all patterns) {
+	text, _ := t.root.ReadFile(ignoreFile) // most folders have none
+	for line := range strings.Lines(strings.TrimPrefix(string(text), "\ufeff")) {
+		if line = strings.TrimRight(line, " \t\r\n/"); line != "" && line[0] != '#' {
+			all = append(all, line)
+		}
+	}
+	return all
+}
+
+// matches reports whether a pattern matches a path or, if the pattern has no slash, its last element.
+func (all patterns) matches(name string) bool {
+	return slices.ContainsFunc(all, func(pattern string) bool {
+		whole, _ := path.Match(strings.TrimPrefix(pattern, "/"), name)
+		last, _ := path.Match(pattern, path.Base(name))
+		return whole || last
+	})
+}
