@@ -30,6 +30,9 @@ func (t *Tree) checkTrackable(name string) error {
 	return checkExternal(name)
 }
 
+// forbiddenInPaths would lead elsewhere in a clone on Windows.
+const forbiddenInPaths = `\:`
+
 // checkPath returns an error unless a path from a repository is safe to write: below the folder, outside the
 // repository, through no link, and to a supported file format.
 func (t *Tree) checkPath(name string) error {
@@ -40,7 +43,7 @@ func (t *Tree) checkPath(name string) error {
 	if isExternal(name) && t.record.Files[name] != nil {
 		return checkExternal(name)
 	}
-	if !filepath.IsLocal(name) || path.Clean(name) != name || strings.ContainsAny(name, "\\:") {
+	if !filepath.IsLocal(name) || path.Clean(name) != name || strings.ContainsAny(name, forbiddenInPaths) {
 		return refuse("it is not below the folder of the repository")
 	}
 	for part := name; part != "."; part = path.Dir(part) {

@@ -22,8 +22,8 @@ type UntrackedFile struct {
 	Path string `json:"file"`
 	// CopyOf is the working file of which it is a conflicted copy.
 	CopyOf string `json:"copy_of,omitempty"`
-	// Differences are the cells in which such a copy differs from the table as aergo last saw it in the working
-	// file. Unread says why they are not known.
+	// Differences are the cells in which such a copy differs from the table as aergo last saw it in the
+	// working file. Unread says why they are not known.
 	Differences change.Cells `json:"differences,omitempty"`
 	Unread      string       `json:"unread,omitempty"`
 }
@@ -31,8 +31,8 @@ type UntrackedFile struct {
 const (
 	// ignoreFile has a pattern on each line, for files and folders that are not to be named as new.
 	ignoreFile = ".aergoignore"
-	// maxEntries bounds the search for files, since a repository may lie in a home folder. Folders with working
-	// files are searched whatever their size.
+	// maxEntries bounds the search for files, since a repository may lie in a home folder. Folders with
+	// working files are searched whatever their size.
 	maxEntries = 5000
 )
 
@@ -144,7 +144,9 @@ func (t *Tree) listUntracked(tracked map[string]string) (names []string) {
 			case e.IsDir() && !isExternal(folder) && e.Name() != "node_modules":
 				folders = append(folders, name)
 			case e.Type().IsRegular() && tracked[name] == "" && formatOf(name) != "" && t.record.Exports[t.absolute(name)].Table == "":
-				names = append(names, name)
+				if isExternal(name) || !strings.ContainsAny(name, forbiddenInPaths) {
+					names = append(names, name)
+				}
 			}
 		}
 	}

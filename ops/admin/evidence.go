@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path"
+	"strings"
 
 	"aergo/consensus"
 	"aergo/consensus/directory"
@@ -67,6 +68,9 @@ func Evidence(ctx context.Context, r *plumbing.Repository) ([]Contradiction, err
 	}
 	var all []Contradiction
 	for _, f := range files {
+		if strings.Trim(f.Name(), "0123456789abcdef") != "" { // another program has left it there
+			continue
+		}
 		data, err := plumbing.ReadFile(r.FS, path.Join(evidenceFolder, f.Name()), 1<<20)
 		if err != nil {
 			return nil, err

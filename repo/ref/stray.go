@@ -35,8 +35,8 @@ func (s *Store) isStray(folder string, info os.FileInfo) bool {
 	return isDocument(file, text)
 }
 
-// isCopy reports whether a file holds an intact ref of its folder, under that ref's name with something added:
-// master-LAPTOP for master, or v1.sync-conflict-20260302-093612-ABCDEFG.0 for v1.0.
+// isCopy reports whether a file holds an intact ref of its folder, under that ref's name with something
+// added: master-LAPTOP for master, or v1.sync-conflict-20260302-093612-ABCDEFG.0 for v1.0.
 func isCopy(folder, file string, text []byte) bool {
 	_, rest, _ := bytes.Cut(text, []byte("\nname "))
 	name, _, _ := bytes.Cut(rest, []byte("\n"))
