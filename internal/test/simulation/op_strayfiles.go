@@ -1,0 +1,57 @@
+package simulation
+
+import (
+	"fmt"
+	"os"
+	"slices"
+)
+
+// strayFileFamily does what file managers and sync clients do to a folder.
+func strayFileFamily() family {
+	return family{operations: []operation{
+		{"rename-file", 3, (*actor).renameFile},
+		{"drop-stray-files", 2, (*actor).dropStrayFiles},
+	}}
+}
+
+// renameFile works with the stock's file under another name. The name comes back by an undo or by hand, since
+// the other operations rely on it.
+func (a *actor) renameFile() bool {
+	const renamed = "stock-renamed.csv"
+	if len(a.readFile(stockFile)) < 2 {
+		return false
+	}
+	a.move(stockFile, renamed)
+	a.must("checkout " + a.repo.current)
+	if _, err := os.Stat(a.path(a.folder, stockFile)); err == nil {
+		a.report(violationf("files", "[ ! -e "+a.folder+"/"+stockFile+" ]", "%s: the renamed file was written under its old name", a.name))
+	}
+
+	earlier := a.repo.copy()
+	if !a.isRestored && a.chance(2) && a.must("add "+renamed) {
+		return a.must("undo", func() { a.repo = earlier })
+	}
+	a.move(renamed, stockFile)
+	return a.must("checkout " + a.repo.current)
+}
+
+func (a *actor) move(from, to string) {
+	if a.violation == nil {
+		a.script.add(fmt.Sprintf("mv %[1]s/%[2]s %[1]s/%[3]s", a.folder, from, to))
+		a.check(os.Rename(a.path(a.folder, from), a.path(a.folder, to)))
+	}
+}
+
+// dropStrayFiles leaves a conflicted copy with a value that no table may ever show, and other programs' files
+// in the repository's folder.
+func (a *actor) dropStrayFiles() bool {
+	file := parseCSV(a.readFile(stockFile))
+	file.rows = append(file.rows, slices.Repeat([]string{"stray"}, len(file.header)))
+	a.writeFile("stock.sync-conflict-20260302-093612-ABCDEFG.csv", file.lines()...)
+	for _, folder := range []string{"", "refs/", "refs/branches/", "refs/tags/", "refs/remotes/", "packs/", "pools/", "files/"} {
+		if _, err := os.Stat(a.path(a.folder, ".aergo/"+folder)); err == nil {
+			a.writeFile(".aergo/"+folder+"desktop.ini", "[.ShellClassInfo]")
+		}
+	}
+	return a.must("status")
+}
