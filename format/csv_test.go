@@ -140,8 +140,6 @@ func TestReadCSVRefuses(t *testing.T) {
 			"line 4, column 2 (v): cell is not valid UTF-8; as windows-1252 it is \"ÿ\"", ErrEncoding,
 		},
 		{"column without name", "id,,v\n1,,a\n2,b,c\n", Options{}, `line 3, column 2: column has no name, and holds "b"`, ErrHeader},
-		{"column twice", "id,v,w,v\n", Options{}, `line 1, column 4 (v): column "v" is already in column 2`, ErrSyntax},
-		{"bad name", "id,a\\b\n", Options{}, `line 1, column 2 (a\b): field name "a\\b": bad literal: write a '\' as '\\'`, value.ErrSyntax},
 		{"no key column", "a,b\n", Options{}, `line 1: no column is called "id", the key: the columns are ["a" "b"]`, ErrSyntax},
 		{"key named twice", "id\n", Options{Key: []string{"id", "id"}}, `key column "id" is named twice`, ErrSyntax},
 		{"no integer", "id,x,age\n1,\"a\nb\",n/a\n", Options{Types: integer}, `line 3, column 3 (age): "n/a" is not an integer`, ErrType},

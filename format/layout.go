@@ -3,6 +3,7 @@ package format
 import (
 	"bytes"
 	"cmp"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -103,7 +104,14 @@ func (c *csvReader) findHeader(sample []byte, candidates string, lines int) erro
 		}
 		for i := range len(candidates) {
 			record := scanText(sample[at:], candidates[i], s.lineEnd)
-			if more, err := record.scan(); !more || err != nil || record.line > 1 {
+			more, err := record.scan()
+			if errors.Is(err, ErrEncoding) && record.line == 1 && end < layoutBytes { // else the sample may end within a character
+				// The line may be the header, so it is never skipped as a title: reading it reports the encoding.
+				s.comma, s.next = candidates[i], line
+				s.in.from += at
+				return nil
+			}
+			if !more || err != nil || record.line > 1 {
 				continue // a blank line, or one that is no row
 			}
 			names := record.cellTexts()
@@ -157,7 +165,7 @@ func (opt *Options) canonicalNames(names []string) []string {
 			}
 		}
 	}
-	return normalize.KnownNames(names, known)
+	return normalize.KnownNames(ColumnNames(names), known)
 }
 
 // missingKeyError says that a header does not have a column of the key.

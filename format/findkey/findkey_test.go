@@ -39,6 +39,7 @@ func TestTheKeyIsFound(t *testing.T) {
 		{"csv", "x", "id,what\n1,tea\n1,rye\n", "what"},
 		{"csv", "x", "note,what\n,tea\nold,rye\n", "what"},
 		{"csv", "x", "qty,what\n1,tea\n2,rye\n", "what"},
+		{"csv", "x", "year,source,generation\n2021,wind,35\n2021,coal,28\n2022,wind,41\n", none},
 		{"csv", "x", "Stock of March\n\nwhat,where\ntea,1\nrye,1\n", "what"},
 		{"csv", "x", "Konto:;DE1\nVon:;1.3.\n\nTag;Text;Betrag;Art\n1.3.2026;a, b, c, d, e;1,50;x\n2.3.2026;f;2,50;x\n", "Tag"},
 		{"csv", "versions", "version,day\n1.2.3,Mon\n1.2.4,Tue\n", "version"},

@@ -106,7 +106,7 @@ func (c *columnStats) rejectReason(rank int, isFirst bool) string {
 		return c.fault
 	case c.decimals > 0 && c.numerals == c.cells,
 		rank >= likeTable && mostlyDecimals,
-		rank == likeTable && c.numerals > 0 && c.numerals == c.cells && !isFirst: // the price in a table of prices
+		rank >= likeTable && c.numerals > 0 && c.numerals == c.cells && !isFirst: // measured amounts often differ by chance
 		return "it holds amounts"
 	case c.empty > 0 && (rank >= likeTable || !isFirst && !(c.onlyLast && c.cells > 2) || c.cells == 0):
 		// Else it is a mistake in the key, or the line of totals: whoever reads the file says so.

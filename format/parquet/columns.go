@@ -20,6 +20,7 @@ const (
 	elements             // a field that is a list
 	mapKeys              // the names of the entries of a map
 	mapValue             // a field of each entry
+	nested               // a part of a nestedColumn
 )
 
 // column is a leaf of the schema.
@@ -34,12 +35,18 @@ type column struct {
 	entry int
 
 	path, below []string // of a map's value: that of the map, and the rest below an entry
+
+	nodes []*parquet.Column // from the top of the schema to the leaf
 }
 
 // schemaWalk goes through a schema. The library's tree has the levels, the file's list what groups mean.
 type schemaWalk struct {
 	rest    []layout.SchemaElement
 	columns []column
+	above   []*parquet.Column // the node at hand and its parents, without the root
+
+	isNested   map[*parquet.Column]bool // by node at the top
+	mapEntries map[*parquet.Column]bool // the repeated nodes of maps
 }
 
 // repetition is the list or map that a leaf is in.
@@ -49,21 +56,37 @@ type repetition struct {
 	first        int // its first column
 }
 
-func columnsOf(file *parquet.File) ([]column, error) {
-	w := schemaWalk{rest: file.Metadata().Schema}
-	err := w.visit(file.Root(), nil, false)
-	return w.columns, err
+// readSchema sets the reader's columns.
+func (r *reader) readSchema(file *parquet.File) error {
+	w := schemaWalk{rest: file.Metadata().Schema, isNested: map[*parquet.Column]bool{}, mapEntries: map[*parquet.Column]bool{}}
+	if err := w.visit(file.Root(), nil, false); err != nil {
+		return err
+	}
+	r.columns, r.mapEntries = w.columns, w.mapEntries
+	for i := range r.columns {
+		c := &r.columns[i]
+		if len(c.nodes) == 0 || !w.isNested[c.nodes[0]] {
+			continue
+		}
+		if len(r.nested) == 0 || r.nested[len(r.nested)-1].node != c.nodes[0] {
+			r.nested = append(r.nested, &nestedColumn{node: c.nodes[0]})
+		}
+		last := r.nested[len(r.nested)-1]
+		c.role, last.leaves = nested, append(last.leaves, i)
+	}
+	return nil
 }
 
 // visit adds the leaves below a node. in is nil outside lists and maps.
 func (w *schemaWalk) visit(node *parquet.Column, in *repetition, isEntry bool) error {
 	element, path := w.rest[0], node.Path()
 	w.rest = w.rest[1:]
+	if len(path) > 0 {
+		w.above = append(w.above[:len(path)-1], node)
+	}
 	if node.Repeated() && len(path) > 0 {
-		if in != nil {
-			kind := map[bool]string{false: "lists", true: "maps"}
-			return unsupportedColumnError(path[0], kind[isEntry]+" in "+kind[in.isMap])
-		}
+		w.isNested[w.above[0]] = w.isNested[w.above[0]] || in != nil
+		w.mapEntries[node] = isEntry
 		in = &repetition{depth: len(path), level: node.MaxDefinitionLevel(), isMap: isEntry, first: len(w.columns)}
 	}
 	if node.Leaf() {
@@ -82,7 +105,7 @@ func (w *schemaWalk) visit(node *parquet.Column, in *repetition, isEntry bool) e
 }
 
 func (w *schemaWalk) add(leaf *parquet.Column, in *repetition) error {
-	c, path := column{typ: leaf.Type()}, leaf.Path()
+	c, path := column{typ: leaf.Type(), nodes: slices.Clone(w.above)}, leaf.Path()
 	switch {
 	case in == nil:
 	case !in.isMap:

@@ -52,7 +52,7 @@ in column v, 1 tiny number was rounded to 64 decimals`,
 		// Without Options.Typed they are the texts that tables have from earlier versions.
 		"dates": `{"d":"2024-03-01","mid":"2024-01-01 00:00:00","ns":"2024-03-01 00:00:00.123456789","nul":null,"t":"14:30:00.25","ts":"2024-03-01 14:30:00","tz":"2024-03-01T13:30:00Z"}
 {"d":"1969-12-31","mid":"2024-01-02 00:00:00","ns":null,"nul":null,"t":"00:00:00","ts":"1960-01-01 00:00:00.5","tz":null}`,
-		"listmap":  `column "m" has maps in lists, which are not read: leave it out, or write it as JSON or text`,
+		"listmap":  `{"m":[{"a":1}]}`,
 		"interval": `column "i" has intervals, which are not read: leave it out, or write it as JSON or text`,
 	} {
 		data, err := os.ReadFile("testdata/" + name + ".parquet")

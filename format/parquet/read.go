@@ -49,7 +49,7 @@ func (Format) Read(in io.Reader, opt format.Options) (t *format.Table, err error
 		return nil, damagedError(err)
 	}
 	r := reader{floats: typed.Floats{Null: opt.Null}}
-	if r.columns, err = columnsOf(file); err != nil {
+	if err := r.readSchema(file); err != nil {
 		return nil, err
 	}
 	if err := r.begin(opt); err != nil {
@@ -74,10 +74,14 @@ type reader struct {
 	hasMaps bool
 	number  int
 
+	nested     []*nestedColumn
+	mapEntries map[*parquet.Column]bool
+
 	// Of the row at hand.
-	values [][][]byte // by column; none for an empty list or map, and for one that is null
-	isNull []bool     // its list or map is
-	fields []value.Field
+	values       [][][]byte // by column; none for an empty list or map, and for one that is null
+	isNull       []bool     // its list or map is
+	fields       []value.Field
+	nestedValues [][]parquet.Value // by column, of nested ones
 }
 
 // begin names the columns, and begins the table.
@@ -107,6 +111,7 @@ func (r *reader) begin(opt format.Options) (err error) {
 		}
 	}
 	slices.SortStableFunc(r.byName, func(a, b int) int { return strings.Compare(r.columns[a].name, r.columns[b].name) })
+	r.nestedValues = make([][]parquet.Value, len(r.columns))
 	r.values, r.isNull = make([][][]byte, len(r.columns)), make([]bool, len(r.columns))
 	return nil
 }
@@ -135,10 +140,15 @@ func (r *reader) readGroup(rows parquet.Rows) error {
 func (r *reader) addRow(row parquet.Row) error {
 	for at := range r.values {
 		r.values[at] = r.values[at][:0]
+		r.nestedValues[at] = r.nestedValues[at][:0]
 	}
 	for _, v := range row {
 		at := v.Column()
 		c := &r.columns[at]
+		if c.role == nested {
+			r.nestedValues[at] = append(r.nestedValues[at], v)
+			continue
+		}
 		if r.isNull[at] = v.DefinitionLevel() < c.entry-1; v.DefinitionLevel() < c.entry {
 			continue
 		}
@@ -153,6 +163,7 @@ func (r *reader) addRow(row parquet.Row) error {
 	var keys [][]byte // of the map at hand, whose values follow them
 	for _, at := range r.byName {
 		switch c, values := &r.columns[at], r.values[at]; {
+		case c.role == nested:
 		case c.role == single:
 			r.add(c.name, values[0])
 		case c.role == mapValue:
@@ -168,6 +179,13 @@ func (r *reader) addRow(row parquet.Row) error {
 				r.add(c.name, value.AppendEmptyRecord(nil))
 			}
 		}
+	}
+	for _, n := range r.nested {
+		fields, err := r.assemble(n)
+		if err != nil {
+			return err
+		}
+		r.fields = append(r.fields, fields...)
 	}
 	if err := r.sort(); err != nil {
 		return err

@@ -40,6 +40,7 @@ func locateHeader(all []Sheet, chosen int, opt format.Options, rows int) (*Locat
 		for _, c := range cells {
 			p.Names = append(p.Names, strings.TrimSpace(c.Text))
 		}
+		p.Names = format.ColumnNames(p.Names)
 		return false, nil
 	})
 	if err == nil && p.Header > 0 {

@@ -101,6 +101,9 @@ func changeSchema(ctx context.Context, c *plumbing.Change, on Base, tree state.T
 		ctx: ctx, req: req, edition: on.Ledger.Edition, tree: tree, schemas: schemas, before: before, next: before.Copy(), out: out,
 		write: writer.write,
 	}
+	if err := ch.matchReferencedKeys(); err != nil {
+		return err
+	}
 	return ch.run()
 }
 

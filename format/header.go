@@ -1,0 +1,81 @@
+package format
+
+import (
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+	"unicode"
+
+	"aergo/table/value"
+)
+
+// ColumnNames returns the names that columns get from the cells of a header. A cell that can be a name stays
+// as it is. In others a line break becomes a space, a lone backslash is doubled, and a very long text is cut.
+// A repeated name gets a number, as in "price (2)". Empty cells stay empty.
+func ColumnNames(cells []string) []string {
+	names, taken := make([]string, len(cells)), map[string]bool{}
+	for i, cell := range cells {
+		names[i] = validName(cell)
+		taken[names[i]] = true
+	}
+
+	uses := map[string]int{}
+	for i, name := range names {
+		uses[name]++
+		if name == "" || uses[name] == 1 {
+			continue
+		}
+		for taken[numberedName(name, uses[name])] {
+			uses[name]++
+		}
+		names[i] = numberedName(name, uses[name])
+		taken[names[i]] = true
+	}
+	return names
+}
+
+func validName(cell string) string {
+	if cell == "" || value.CheckName(cell) == nil {
+		return cell
+	}
+	name := strings.Join(strings.FieldsFunc(cell, func(r rune) bool { return unicode.IsControl(r) || r == ' ' }), " ")
+	if short := cutName(name, ""); value.CheckName(short) == nil {
+		return short
+	}
+	return cutName(strings.ReplaceAll(name, `\`, `\\`), "")
+}
+
+func numberedName(name string, n int) string { return cutName(name, " ("+strconv.Itoa(n)+")") }
+
+// cutName returns a name with a suffix, shortened if the two are too long for a field.
+func cutName(name, suffix string) string {
+	const ellipsis = "…"
+	if len(name)+len(suffix) <= value.MaxNameBytes {
+		return name + suffix
+	}
+	kept := strings.ToValidUTF8(name[:value.MaxNameBytes-len(suffix)-len(ellipsis)], "")
+	return strings.TrimRight(kept, `\ `) + ellipsis + suffix
+}
+
+// KeepingNumbers returns the shape, extended so that the columns of t keep their names. "price (2)" is called
+// so only while another "price" stands before it; if that goes, the header has to spell the name out.
+func (s Shape) KeepingNumbers(t *Table) Shape {
+	names := map[string]string{}
+	maps.Copy(names, s.Names)
+	for _, c := range t.columns {
+		at := strings.LastIndex(c.Name, " (")
+		if at < 0 || names[c.Name] != "" || slices.Contains(s.Drop, c.Name) {
+			continue
+		}
+		isSibling := func(other Column) bool {
+			isGoing := s.Names[other.Name] != "" || slices.Contains(s.Drop, other.Name)
+			return isGoing && other.Position < c.Position && strings.HasPrefix(other.Name, strings.TrimSuffix(c.Name[:at], "…"))
+		}
+		if slices.ContainsFunc(t.columns, isSibling) {
+			names[c.Name] = c.Name
+		}
+	}
+	s.Names = names
+	return s
+}

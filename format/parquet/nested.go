@@ -1,0 +1,134 @@
+package parquet
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/parquet-go/parquet-go"
+
+	"aergo/format"
+	"aergo/table/value"
+)
+
+// Lists and maps inside each other are assembled from the levels of their leaves (Melnik et al., "Dremel",
+// section 4). A value's definition level says how far down its path exists, and its repetition level at which
+// repeated node a new entry begins. [[1, 2], [3]] is 1 at level 0, 2 at level 2, and 3 at level 1.
+
+// nestedColumn is a column at the top of the schema that has such lists or maps.
+type nestedColumn struct {
+	node   *parquet.Column
+	leaves []int // in the reader's columns
+}
+
+// instance is an occurrence of a node of the schema in a row.
+type instance struct {
+	children map[*parquet.Column][]*instance
+	enc      []byte // of a leaf
+}
+
+// assemble returns the fields that a nested column gives to a row.
+func (r *reader) assemble(n *nestedColumn) ([]value.Field, error) {
+	root := &instance{}
+	for _, at := range n.leaves {
+		c := &r.columns[at]
+		entries := make([]int, c.nodes[len(c.nodes)-1].MaxRepetitionLevel()+1) // by repetition level
+		for _, v := range r.nestedValues[at] {
+			level := min(v.RepetitionLevel(), len(entries)-1)
+			entries[level]++
+			clear(entries[level+1:])
+			leaf := root.descend(c.nodes, v.DefinitionLevel(), entries)
+			if leaf == nil {
+				continue
+			}
+			var err error
+			if leaf.enc, err = r.encodeValue(c, v); err != nil {
+				return nil, &format.Error{Line: r.number, Column: at + 1, Name: c.name, Err: err}
+			}
+		}
+	}
+
+	text := append(appendName([]byte("{"), n.node.Name()), r.appendChild(nil, root, n.node)...)
+	fields, err := value.ParseJSONObject(append(text, '}'))
+	if err != nil {
+		return nil, &format.Error{Line: r.number, Name: n.node.Name(), Err: err}
+	}
+	return fields, nil
+}
+
+// descend creates the instances along a path as far as it is defined, and returns the leaf if that is.
+func (in *instance) descend(path []*parquet.Column, defined int, entries []int) *instance {
+	for _, node := range path {
+		if node.MaxDefinitionLevel() > defined {
+			return nil
+		}
+		at := 0
+		if node.Repeated() {
+			at = entries[node.MaxRepetitionLevel()]
+		}
+		if in.children == nil {
+			in.children = map[*parquet.Column][]*instance{}
+		}
+		for len(in.children[node]) <= at {
+			in.children[node] = append(in.children[node], &instance{})
+		}
+		in = in.children[node][at]
+	}
+	return in
+}
+
+func appendName(dst []byte, name string) []byte {
+	return append(value.AppendJSON(dst, value.AppendText(nil, name)), ':')
+}
+
+// appendEach appends something for each of several items, in brackets and with commas.
+func appendEach[T any](dst []byte, brackets string, items []T, appendItem func([]byte, T) []byte) []byte {
+	dst = append(dst, brackets[0])
+	for i, item := range items {
+		if i > 0 {
+			dst = append(dst, ',')
+		}
+		dst = appendItem(dst, item)
+	}
+	return append(dst, brackets[1])
+}
+
+// appendChild appends as JSON what an instance has of one of its nodes.
+func (r *reader) appendChild(dst []byte, parent *instance, node *parquet.Column) []byte {
+	all := parent.children[node]
+	switch {
+	case node.Repeated():
+		return appendEach(dst, "[]", all, func(dst []byte, in *instance) []byte { return r.appendInstance(dst, in, node) })
+	case len(all) == 0:
+		return append(dst, "null"...)
+	}
+	return r.appendInstance(dst, all[0], node)
+}
+
+func (r *reader) appendInstance(dst []byte, in *instance, node *parquet.Column) []byte {
+	below := node.Columns()
+	switch {
+	case node.Leaf() && in.enc == nil:
+		return append(dst, "null"...)
+	case node.Leaf():
+		return value.AppendJSON(dst, in.enc)
+	case len(below) != 1 || !below[0].Repeated():
+	case r.mapEntries[below[0]] && len(below[0].Columns()) == 2:
+		name, entry := below[0].Columns()[0], below[0].Columns()[1]
+		return appendEach(dst, "{}", in.children[below[0]], func(dst []byte, pair *instance) []byte {
+			var enc []byte
+			if names := pair.children[name]; len(names) > 0 {
+				enc = names[0].enc
+			}
+			return r.appendChild(appendName(dst, string(value.AppendPlain(nil, enc))), pair, entry)
+		})
+	case slices.Contains([]string{"list", "bag"}, below[0].Name()) && len(below[0].Columns()) == 1:
+		return appendEach(dst, "[]", in.children[below[0]], func(dst []byte, item *instance) []byte {
+			return r.appendChild(dst, item, below[0].Columns()[0])
+		})
+	case below[0].Name() == "array" || strings.HasSuffix(below[0].Name(), "_tuple"): // as older writers have lists
+		return r.appendChild(dst, in, below[0])
+	}
+	return appendEach(dst, "{}", below, func(dst []byte, member *parquet.Column) []byte {
+		return r.appendChild(appendName(dst, member.Name()), in, member)
+	})
+}

@@ -1,0 +1,58 @@
+package edit
+
+import (
+	"slices"
+
+	"aergo/contract/lang"
+	"aergo/table"
+	"aergo/table/value"
+)
+
+// matchReferencedKeys turns columns of integers into text before they refer to a key of texts. A rule looks
+// for the key as its column has it, so customer 1 would miss the row "1" in a table whose keys are 1, 2 and
+// A3. The conversion is a change of its own, since rows must keep a rule from the moment that it is written.
+func (ch *schemaChanger) matchReferencedKeys() error {
+	columns := ch.integersReferringToText()
+	if len(columns) == 0 || len(ch.req.Key) > 0 || ch.req.MergeKeys {
+		return nil
+	}
+	first := *ch
+	first.req, first.next = SchemaChange{Table: ch.req.Table, Columns: columns}, ch.before.Copy()
+	if err := first.run(); err != nil {
+		return err
+	}
+	ch.schemas.Invalidate(ch.req.Table)
+	ch.before, ch.next = first.next, first.next.Copy()
+	for _, c := range columns {
+		ch.out.Read = append(ch.out.Read, c.Name+" is of type text now, as the key that it refers to")
+	}
+	return nil
+}
+
+// integersReferringToText returns those columns with their new type. addRule reports what is wrong with a
+// rule.
+func (ch *schemaChanger) integersReferringToText() (columns []table.Column) {
+	for _, r := range ch.req.Rules {
+		if r.Kind != string(lang.RuleReferences) || ch.before == nil {
+			continue
+		}
+		id, err := ch.schemas.TableID(r.Table)
+		if err != nil {
+			continue
+		}
+		other, err := ch.schemas.Of(id)
+		if err != nil || other == nil || len(other.Key) != len(r.Columns) {
+			continue
+		}
+
+		for i, name := range r.Columns {
+			from, _ := ch.before.Column(name)
+			to, _ := other.Column(other.Key[i])
+			isNamed := slices.ContainsFunc(slices.Concat(ch.req.Columns, columns), func(c table.Column) bool { return c.Name == name })
+			if from.Type == value.TypeInteger && to.Type == value.TypeText && !isNamed && !from.Counter {
+				columns = append(columns, table.Column{Name: name, Type: value.TypeText})
+			}
+		}
+	}
+	return columns
+}
