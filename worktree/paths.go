@@ -38,7 +38,7 @@ const forbiddenInPaths = `\:`
 func (t *Tree) checkPath(name string) error {
 	refuse := func(why string) error { return fmt.Errorf("%s: %w: %s", name, ErrPath, why) }
 	if formatOf(name) == "" {
-		return refuse("only CSV, TSV, JSON, JSON lines, XLSX and ODS files are")
+		return refuse("only CSV, TSV, JSON, JSON lines, YAML, TOML, XLSX and ODS files are")
 	}
 	if isExternal(name) && t.record.Files[name] != nil {
 		return checkExternal(name)

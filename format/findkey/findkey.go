@@ -12,6 +12,7 @@ import (
 	"slices"
 
 	"aergo/format"
+	"aergo/format/document"
 	"aergo/format/formats"
 	"aergo/format/keyless"
 	"aergo/table"
@@ -21,8 +22,9 @@ import (
 // Result is the key of a file.
 type Result struct {
 	Key   string // keyless.Column if no column fits
-	Sheet string // that has the table, in a workbook
-	Named bool   // the column is called like a key
+	Sheet string // that has the table, in a workbook or a document
+	Rows  int
+	Named bool // the column is called like a key
 	// Note says why a column that is called like a key is not it, or what else people should know; it may be
 	// empty.
 	Note string
@@ -62,7 +64,15 @@ func Find(formatName string, data []byte, opt format.Options, tableName string) 
 }
 
 func inSheet(formatName string, data []byte, opt format.Options, tableName string) (Result, error) {
+	opt.Key = nil
 	opt.Types, opt.Found, opt.Null = map[string]value.Type{}, nil, nil
+	if syntax := formats.SyntaxOf(formatName, data, opt); syntax != nil {
+		at, err := document.Locate(syntax, data, opt)
+		if err != nil || at.IDColumn != "" {
+			return Result{Key: at.IDColumn, Sheet: at.Sheet, Named: true, Rows: at.Rows}, err
+		}
+		opt.Sheet = at.Sheet
+	}
 	opt, header := keyless.Options(formatName, data, opt)
 	for _, name := range header {
 		opt.Types[name] = value.TypeText // what is odd in a column is not the question here
@@ -73,7 +83,7 @@ func inSheet(formatName string, data []byte, opt format.Options, tableName strin
 	}
 
 	names := namesOf(t, data, header == nil && (formatName == "" || formats.IsJSON(formatName)))
-	out := Result{Key: keyless.Column, Sheet: opt.Sheet, cells: len(names) * t.Len()}
+	out := Result{Key: keyless.Column, Sheet: opt.Sheet, Rows: t.Len(), cells: len(names) * t.Len()}
 	if keyless.IsExported(t) {
 		out.Key, out.Named = "id", true
 		return out, nil

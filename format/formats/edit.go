@@ -5,6 +5,7 @@ import (
 	"io"
 
 	"aergo/format"
+	"aergo/format/document"
 	"aergo/format/jsonedit"
 	"aergo/format/workbook"
 )
@@ -37,12 +38,18 @@ func (delimitedEditor) Reshape(file []byte, rows *format.Table, s format.Shape, 
 // jsonEditor makes an editor of a format whose rows are objects of JSON.
 type jsonEditor struct{ format.Format }
 
-func (jsonEditor) Edit(file []byte, rows *format.Table, changes []format.Change, opt format.Options) ([]byte, []string, error) {
+func (j jsonEditor) Edit(file []byte, rows *format.Table, changes []format.Change, opt format.Options) ([]byte, []string, error) {
+	if syntax := SyntaxOf(j.Name(), file, opt); syntax != nil {
+		return editDocument(syntax, file, rows, changes, opt)
+	}
 	data, err := jsonedit.Edit(file, rows, changes, opt)
 	return data, nil, err
 }
 
-func (jsonEditor) Reshape(file []byte, rows *format.Table, s format.Shape, opt format.Options) ([]byte, error) {
+func (j jsonEditor) Reshape(file []byte, rows *format.Table, s format.Shape, opt format.Options) ([]byte, error) {
+	if syntax := SyntaxOf(j.Name(), file, opt); syntax != nil {
+		return document.Reshape(syntax, file, s, opt)
+	}
 	return jsonedit.Reshape(file, rows, s, opt)
 }
 
@@ -88,6 +95,9 @@ func Reshape(name string, file []byte, rows *format.Table, s format.Shape, opt f
 	e, ok := formatAs[editor](name)
 	if !ok {
 		return nil, notEditableError(name)
+	}
+	if !IsJSON(name) && !IsDocumentFormat(name) {
+		s = s.KeepingNumbers(rows)
 	}
 	return e.Reshape(file, rows, s, opt)
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"aergo/format"
+	"aergo/format/document"
 	"aergo/format/ods"
 	"aergo/format/parquet"
 	"aergo/format/sqlite"
@@ -20,6 +21,7 @@ func All() []format.Format {
 	return []format.Format{
 		delimitedEditor{format.CSV{}}, delimitedEditor{format.TSV{}}, jsonEditor{format.JSON{}}, jsonEditor{format.JSONLines{}},
 		workbook.Format{Kind: ods.Kind{}}, workbook.Format{Kind: xlsx.Kind{}}, parquet.Format{}, sqlite.Format{},
+		documentEditor{document.Format{Syntax: document.YAML}}, documentEditor{document.Format{Syntax: document.TOML}},
 	}
 }
 
@@ -63,7 +65,7 @@ func Read(name string, in io.Reader, opt format.Options) (*format.Table, error) 
 		return nil, err
 	}
 	if kind := detectUnsupported(string(head)); kind != "" {
-		return nil, &format.Error{Err: format.NewError(format.ErrForeign, "file is %s, which is not read", kind)}
+		return nil, foreignError(kind)
 	}
 	if strings.HasPrefix(string(head), "version https://git-lfs.github.com/spec/") {
 		return nil, &format.Error{
@@ -72,7 +74,13 @@ func Read(name string, in io.Reader, opt format.Options) (*format.Table, error) 
 	}
 	shown := detectFormat(head)
 	if name == "" && shown != nil {
-		return shown.Read(in, opt)
+		name = shown.Name()
+	}
+	if kind := detectMarkup(string(head)); kind != "" && (name == "" || !HasForm(name)) {
+		return nil, foreignError(kind)
+	}
+	if name == "" {
+		name = detectDocument(string(head))
 	}
 	if name == "" {
 		name = All()[0].Name()
@@ -81,7 +89,8 @@ func Read(name string, in io.Reader, opt format.Options) (*format.Table, error) 
 	if err != nil {
 		return nil, err
 	}
-	if !IsSeparated(name) && len(head) < headBytes && strings.Trim(string(head), "\ufeff \t\r\n") == "" {
+	mayBeEmpty := IsSeparated(name) || IsDocumentFormat(name) && opt.Sheet != "" // TOML without rows is
+	if !mayBeEmpty && len(head) < headBytes && strings.Trim(string(head), "\ufeff \t\r\n") == "" {
 		return nil, &format.Error{Line: 1, Err: format.NewError(format.ErrFormat, "input is empty, so it is not a table")}
 	}
 	if shown != nil && shown.Begins(head) && shown.Name() != name {

@@ -69,6 +69,9 @@ func TestEveryFormatHoldsATable(t *testing.T) {
 		types[c.Name] = c.Type
 	}
 	for _, f := range All() {
+		if f.Name() == "toml" { // which has neither null nor integers above 64 bits
+			continue
+		}
 		t.Run(f.Name(), func(t *testing.T) {
 			file := ""
 			for range 2 {

@@ -12,6 +12,7 @@ import (
 	"unicode"
 
 	"aergo/format"
+	"aergo/format/document"
 	"aergo/format/findkey"
 	"aergo/format/formats"
 	"aergo/format/keyless"
@@ -122,10 +123,11 @@ func (im *importer) candidates(w selection, newest *commit) ([]*dataFile, error)
 	for _, p := range files {
 		switch {
 		case !strings.HasPrefix(p.path, im.git.prefix):
-		case isText(p.path) || w.keys[p.path] != nil:
+		case isDocument(p.path) && w.keys[p.path] == nil && strings.Contains("/"+p.path, "/."): // settings of tools
+		case isText(p.path) || isDocument(p.path) || w.keys[p.path] != nil:
 			all = append(all, &dataFile{location: p, key: w.keys[p.path]})
 		case formats.ByFileName(p.path) != nil:
-			im.leaveOut(p.path, "only CSV, TSV and JSON files are imported by default; naming it as a FILE takes it in")
+			im.leaveOut(p.path, "only CSV, TSV, JSON, YAML and TOML files are imported by default; naming it as a FILE takes it in")
 		}
 	}
 	for _, p := range submodules {
@@ -135,6 +137,11 @@ func (im *importer) candidates(w selection, newest *commit) ([]*dataFile, error)
 	}
 	return all, nil
 }
+
+// minNestedRows is how many rows a member of a document needs to be imported without being named.
+const minNestedRows = 10
+
+var errSettings = errors.New("it looks like settings; naming it as a FILE takes it in")
 
 // findKey gives a file its key, by a revision, unless it has one.
 func (im *importer) findKey(f *dataFile, revision blob, isAskedFor bool) error {
@@ -151,6 +158,10 @@ func (im *importer) findKey(f *dataFile, revision blob, isAskedFor bool) error {
 	}
 	// Any object of JSON can be read as one row, and most of those in git are settings, as package.json is.
 	isObject := formatOf(f.path) == "json" && bytes.HasPrefix(bytes.TrimSpace(data), []byte("{"))
+	isNested := found.Sheet != "" && found.Sheet != document.RootSheet // as the services of a compose.yaml are
+	if isNested && !isAskedFor && formats.SyntaxOf(formatOf(f.path), data, format.Options{}) != nil && found.Rows < minNestedRows {
+		return errSettings
+	}
 	if found.Key == keyless.Column || isObject && !found.Named && !isAskedFor {
 		return worktree.ErrKey
 	}
@@ -191,6 +202,8 @@ func formatOf(name string) string {
 func isText(name string) bool {
 	return formats.IsSeparated(formatOf(name)) || formats.IsJSON(formatOf(name))
 }
+
+func isDocument(name string) bool { return formats.IsDocumentFormat(formatOf(name)) }
 
 // nameTables gives each file a table of its own. That is called like the file. Of several files with one
 // name, one at the top keeps it, else the first; the others get their folders before it, then their ending

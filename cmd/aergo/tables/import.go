@@ -15,6 +15,7 @@ import (
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/ui"
 	"aergo/format"
+	"aergo/format/formats"
 	"aergo/ops/importer"
 	"aergo/repo"
 	"aergo/repo/shape"
@@ -189,7 +190,7 @@ func (a Commands) checkFitsMemory(files []string) error {
 func (a Commands) importInput(ctx context.Context, o *importOptions) (io.ReadCloser, error) {
 	if len(o.files) == 1 {
 		var err error
-		if o.Format, err = fileFormat(o.Format, o.files[0], ""); err != nil {
+		if o.Format, err = inputFormat(o.Format, o.files[0]); err != nil {
 			return nil, err
 		}
 		return a.openCommitted(ctx, o.files[0], o.Format)
@@ -197,7 +198,7 @@ func (a Commands) importInput(ctx context.Context, o *importOptions) (io.ReadClo
 	all := &multiFileReader{}
 	var readers []io.Reader
 	for _, name := range o.files {
-		f, err := fileFormat(o.Format, name, "")
+		f, err := inputFormat(o.Format, name)
 		var in io.ReadCloser
 		if err == nil {
 			in, err = a.openCommitted(ctx, name, f)
@@ -293,4 +294,13 @@ func explainImport(o importOptions, err error) error {
 		}
 	}
 	return err
+}
+
+// inputFormat is the format that was asked for, or that a file's name implies; empty if its content is to tell.
+func inputFormat(asked, file string) (string, error) {
+	if err := formats.CheckFileName(file); err != nil && asked == "" {
+		hint := "convert it to CSV or JSON; if its name misleads: --format " + formatNames()
+		return "", cli.WithHint(hint, fmt.Errorf("%s: %w", file, err))
+	}
+	return fileFormat(asked, file, "")
 }

@@ -1,0 +1,222 @@
+package document
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"aergo/format"
+	"aergo/repo/state/key"
+	"aergo/table/value"
+)
+
+// Edit returns a file with some rows changed. rows is the sorted result of reading it with opt.
+func Edit(syntax Syntax, text []byte, rows *format.Table, changes []format.Change, opt format.Options) ([]byte, error) {
+	f, err := open(syntax, text, opt)
+	if err != nil {
+		return nil, err
+	}
+	targets, positions := f.targets(), make([]int, rows.Len())
+	for at, row := range rows.InputOrder() {
+		positions[row] = at
+	}
+
+	var added []*target
+	for _, c := range changes {
+		row, isThere := rows.Find(c.Tuple)
+		if c.Removed {
+			if isThere {
+				targets[positions[row]].row = nil
+			}
+			continue
+		}
+
+		var t *target
+		var fields []value.Field
+		if isThere {
+			t = targets[positions[row]]
+			fields, err = f.fieldsOf(f.rows.entries[positions[row]])
+		} else {
+			t, fields, err = f.newTarget(c.Tuple)
+			added = append(added, t)
+		}
+		if err != nil {
+			return nil, err
+		}
+		for _, field := range c.Fields {
+			fields = slices.DeleteFunc(fields, func(old value.Field) bool { return old.Name == field.Name })
+			fields = append(fields, value.Field{Name: field.Name, Enc: rows.InLayout(field.Name, field.After)})
+		}
+		if t.row, err = f.rowOf(fields); err != nil {
+			return nil, err
+		}
+	}
+	return f.patch(f.place(targets, added))
+}
+
+// targets returns the rows as they are.
+func (f *file) targets() []*target {
+	targets := make([]*target, len(f.rows.entries))
+	for i, e := range f.rows.entries {
+		targets[i] = &target{id: f.idOf(e.name, e.value), row: withoutEmpty(e.value)}
+		if e.value.isNull() {
+			targets[i].row = &node{kind: mapping}
+		}
+	}
+	return targets
+}
+
+// idOf returns a text that identifies a row: its name, or the values of its key. It is empty without a key.
+func (f *file) idOf(name string, row *node) string {
+	if f.hasIDs() {
+		return name
+	}
+	parts := make([]string, len(f.key))
+	for i, column := range f.key {
+		if e := memberAt(row, value.SplitPath(column)); e != nil && e.value.kind == scalar {
+			parts[i] = string(value.AppendPlain(nil, e.value.enc))
+		}
+	}
+	return strings.Join(parts, "\x00")
+}
+
+func memberAt(n *node, path []string) (e *entry) {
+	for _, name := range path {
+		if e = n.member(name); e == nil {
+			return nil
+		}
+		n = e.value
+	}
+	return e
+}
+
+// newTarget returns a new row, and the fields that show its key.
+func (f *file) newTarget(tuple []byte) (t *target, fields []value.Field, err error) {
+	if len(f.key) == 0 {
+		return &target{isNew: true}, nil, nil
+	}
+	components, err := key.Decode(tuple)
+	if err != nil || len(components) != len(f.key) {
+		return nil, nil, format.NewError(format.ErrRefused, "a row's key does not fit the columns %q", f.key)
+	}
+
+	parts := make([]string, len(components))
+	for i, c := range components {
+		parts[i] = c.String()
+		n := textNode(parts[i])
+		if c.Type() == key.TypeInt {
+			n = parseNumber(parts[i])
+		}
+		if !f.hasIDs() {
+			fields = append(fields, value.Field{Name: f.key[i], Enc: n.enc})
+		}
+	}
+	return &target{id: strings.Join(parts, "\x00"), isNew: true}, fields, nil
+}
+
+// rowOf returns the mapping of the fields that are not empty, with the key first.
+func (f *file) rowOf(fields []value.Field) (*node, error) {
+	return f.mappingOf(slices.DeleteFunc(fields, func(field value.Field) bool { return isEmptyValue(field.Enc) }))
+}
+
+func (f *file) mappingOf(fields []value.Field) (*node, error) {
+	slices.SortFunc(fields, compareFields)
+	row, err := JSON.parse(value.AppendJSONObject(nil, fields), 0)
+	if err != nil {
+		return nil, err
+	}
+	first := &node{}
+	for _, name := range f.key {
+		first.entries = append(first.entries, &entry{name: name})
+	}
+	row.entries = ordered(row, first)
+	return row, nil
+}
+
+// place returns the rows with the new ones among them: in order if the file is sorted, and else at the end.
+func (f *file) place(old, added []*target) []*target {
+	all := slices.Concat(old, added)
+	if len(f.key) == 0 || len(old) < 2 {
+		return all
+	}
+	for _, compare := range []func(a, b string) int{compareNumbers, strings.Compare, compareFolded} {
+		byID := func(a, b *target) int { return compare(a.id, b.id) }
+		if slices.IsSortedFunc(old, byID) {
+			slices.SortStableFunc(all, byID)
+			break
+		}
+	}
+	return all
+}
+
+// compareNumbers puts whole numbers in order, and before all other texts.
+func compareNumbers(a, b string) int {
+	x, errA := strconv.ParseInt(a, 10, 64)
+	y, errB := strconv.ParseInt(b, 10, 64)
+	switch {
+	case errA == nil && errB == nil:
+		return cmp.Compare(x, y)
+	case errA == nil:
+		return -1
+	case errB == nil:
+		return 1
+	}
+	return strings.Compare(a, b)
+}
+
+func compareFolded(a, b string) int { return strings.Compare(strings.ToLower(a), strings.ToLower(b)) }
+
+// Reshape is like Edit, but drops and renames columns. A new column needs no change, since rows lack the
+// members that are empty.
+func Reshape(syntax Syntax, text []byte, s format.Shape, opt format.Options) ([]byte, error) {
+	f, err := open(syntax, text, opt)
+	if err != nil {
+		return nil, err
+	}
+	return f.reshape(s)
+}
+
+func (f *file) reshape(s format.Shape) ([]byte, error) {
+	if len(s.Drop)+len(s.Names) == 0 {
+		return f.text, nil
+	}
+	targets := f.targets()
+	var renames []splice
+	for i, e := range f.rows.entries {
+		fields, err := f.fieldsOf(e)
+		if err != nil {
+			return nil, err
+		}
+		fields = slices.DeleteFunc(fields, func(field value.Field) bool { return slices.Contains(s.Drop, field.Name) })
+		for j := range fields {
+			fields[j].Name = cmp.Or(s.Names[fields[j].Name], fields[j].Name)
+		}
+		if targets[i].row, err = f.rowOf(fields); err != nil {
+			return nil, err
+		}
+		renames = append(renames, f.renameMembers(e.value, s.Names)...)
+	}
+
+	// Members keep their place and their comments if the names alone can be replaced.
+	if renamed, err := parse(f.Syntax, f.apply(renames)); err == nil {
+		next := &file{source: renamed, path: f.path, key: f.key}
+		if next.follow() && next.hasRowsOf(targets) {
+			f = next
+		}
+	}
+	return f.patch(targets)
+}
+
+// renameMembers returns the splices for the columns whose paths change in their last name alone.
+func (f *file) renameMembers(row *node, names map[string]string) (splices []splice) {
+	for _, old := range slices.Sorted(maps.Keys(names)) {
+		from, to := value.SplitPath(old), value.SplitPath(names[old])
+		e := memberAt(row, from)
+		if e != nil && !e.isInherited && !row.isOpaque && slices.Equal(from[:len(from)-1], to[:len(to)-1]) {
+			splices = append(splices, splice{span{e.from, e.nameEnd}, f.writeName(to[len(to)-1], e)})
+		}
+	}
+	return slices.Compact(splices)
+}

@@ -1,0 +1,118 @@
+package document
+
+import (
+	"bytes"
+	"io"
+	"slices"
+
+	"aergo/format"
+	"aergo/format/jsonscan"
+	"aergo/table/value"
+)
+
+// Format is the format of YAML or of TOML files.
+type Format struct{ Syntax Syntax }
+
+// Name implements format.Format.
+func (f Format) Name() string {
+	if f.Syntax == TOML {
+		return "toml"
+	}
+	return "yaml"
+}
+
+// Suffixes implements format.Format.
+func (f Format) Suffixes() []string {
+	if f.Syntax == TOML {
+		return []string{".toml", "cargo.lock", "poetry.lock", "uv.lock"}
+	}
+	return []string{".yaml", ".yml"}
+}
+
+// Begins implements format.Format.
+func (Format) Begins([]byte) bool { return false }
+
+// Read implements format.Format.
+func (f Format) Read(in io.Reader, opt format.Options) (*format.Table, error) {
+	text, err := io.ReadAll(in)
+	if err != nil {
+		return nil, err
+	}
+	return Read(f.Syntax, text, opt)
+}
+
+// NewWriter implements format.Format. A new file is a list, which TOML calls by the name of the table.
+func (f Format) NewWriter(out io.Writer, t format.Output) (format.RowWriter, error) {
+	if f.Syntax == YAML {
+		t.Sheet = RootSheet
+		return NewWriter(YAML, out, []byte("[]\n"), t, nil)
+	}
+	if t.Sheet == "" {
+		t.Sheet = value.JoinPath(t.Table)
+	}
+	return NewWriter(TOML, out, nil, t, nil)
+}
+
+// Read reads the table of a document.
+func Read(syntax Syntax, text []byte, opt format.Options) (*format.Table, error) {
+	f, err := open(syntax, text, opt)
+	if err != nil {
+		return nil, err
+	}
+	return f.read(opt)
+}
+
+// Location says where a document has its rows.
+type Location struct {
+	Sheet    string
+	IDColumn string // that holds the names of the rows; empty if they are items of a list
+	Rows     int
+}
+
+// Locate finds the rows of a document.
+func Locate(syntax Syntax, text []byte, opt format.Options) (Location, error) {
+	f, err := open(syntax, text, opt)
+	if err != nil {
+		return Location{}, err
+	}
+	at := Location{Sheet: f.sheet(), Rows: len(f.rows.entries)}
+	if f.hasIDs() {
+		at.IDColumn = f.key[0]
+	}
+	return at, nil
+}
+
+// SampleBytes is how much of a file MayHaveIDs needs.
+const SampleBytes = 64 << 10
+
+// MayHaveIDs reports from the beginning of a JSON file whether it is worth reading whole for HasIDs: it is
+// one object, in which an object comes before any array of objects.
+func MayHaveIDs(sample []byte, opt format.Options) bool {
+	text := bytes.TrimLeft(sample[:min(len(sample), SampleBytes)], byteOrderMark+" \t\r\n")
+	var outer jsonscan.Brackets
+	if !bytes.HasPrefix(text, []byte("{")) {
+		return false
+	}
+	if end, isClosed := outer.Scan(text); isClosed && len(bytes.TrimSpace(text[min(end, len(text)):])) > 0 {
+		return false
+	}
+	inner := bytes.IndexByte(text[1:], '{')
+	return inner < 0 || opt.Sheet != "" || !bytes.HasSuffix(bytes.TrimSpace(text[:inner+1]), []byte("["))
+}
+
+// HasIDs reports whether a JSON file has one object per id. An object with the members of the key is a row.
+func HasIDs(text []byte, opt format.Options) bool {
+	if !MayHaveIDs(text, opt) {
+		return false
+	}
+	s, err := parse(JSON, text)
+	if err != nil {
+		return opt.Sheet == RootSheet // which no other JSON has, so that Read reports the error
+	}
+	f := &file{source: s}
+	if f.locate(opt) != nil || !f.hasIDs() {
+		return false
+	}
+	isRow := slices.ContainsFunc(opt.Key, func(name string) bool { return memberAt(s.root, value.SplitPath(name)) != nil })
+	return opt.Sheet != "" || len(f.rows.entries) > 0 && !isRow && s.root.member("fields") == nil
+}

@@ -1,0 +1,162 @@
+package document
+
+import (
+	"bytes"
+	"slices"
+
+	"aergo/format"
+	"aergo/table/value"
+)
+
+// maxDepth bounds the nesting of lists and mappings, also through aliases.
+const maxDepth = 64
+
+type kind uint8
+
+const (
+	scalar kind = iota
+	list
+	mapping
+)
+
+// span is the bytes from <= i < to of a file.
+type span struct{ from, to int }
+
+// node is a value in a file.
+type node struct {
+	span
+	kind    kind
+	enc     []byte   // of a scalar, encoded
+	entries []*entry // of a list or a mapping
+
+	isInline   bool     // it stands in brackets
+	isOpaque   bool     // its entries have no bytes of their own, as in an alias: it is replaced as a whole
+	isAnchored bool     // aliases may repeat it
+	section    *section // of a TOML table that is not inline
+}
+
+// entry is an item of a list, or a member of a mapping. Its span begins with the dash or the name.
+type entry struct {
+	span
+	name        string
+	nameEnd     int
+	value       *node
+	isInherited bool // through a YAML merge key: its bytes are elsewhere
+}
+
+func (n *node) member(name string) *entry {
+	if n == nil || n.kind != mapping {
+		return nil
+	}
+	if i := slices.IndexFunc(n.entries, func(e *entry) bool { return e.name == name }); i >= 0 {
+		return n.entries[i]
+	}
+	return nil
+}
+
+// byName returns the members of a mapping, for many look-ups.
+func (n *node) byName() map[string]*entry {
+	members := make(map[string]*entry, len(n.entries))
+	for _, e := range n.entries {
+		members[e.name] = e
+	}
+	return members
+}
+
+// own returns the entries that have bytes in the node.
+func (n *node) own() []*entry {
+	if !slices.ContainsFunc(n.entries, func(e *entry) bool { return e.isInherited }) {
+		return n.entries
+	}
+	return slices.DeleteFunc(slices.Clone(n.entries), func(e *entry) bool { return e.isInherited })
+}
+
+func (n *node) isNull() bool { return n.kind == scalar && value.KindOf(n.enc) == value.KindNull }
+
+// isEmpty reports whether a node gives a row no value: null, an empty text, or a mapping of such members.
+func (n *node) isEmpty() bool {
+	if n.kind == scalar {
+		return isEmptyValue(n.enc)
+	}
+	return n.kind == mapping && len(n.entries) > 0 && !slices.ContainsFunc(n.entries, func(e *entry) bool { return !e.value.isEmpty() })
+}
+
+func isEmptyValue(enc []byte) bool {
+	text, isText := value.AsText(enc)
+	return len(enc) == 0 || isText && len(text) == 0 || value.Absent(enc) || value.KindOf(enc) == value.KindNull
+}
+
+func textNode(text string) *node { return &node{enc: value.AppendText(nil, text)} }
+
+func nullNode() *node { return &node{enc: value.AppendNull(nil)} }
+
+// equal reports whether two nodes have the same value, in whatever order of members.
+func equal(a, b *node) bool {
+	if a.kind != b.kind || len(a.entries) != len(b.entries) {
+		return false
+	}
+	switch a.kind {
+	case list:
+		return slices.EqualFunc(a.entries, b.entries, func(x, y *entry) bool { return equal(x.value, y.value) })
+	case mapping:
+		others := b.byName()
+		differs := func(e *entry) bool { return others[e.name] == nil || !equal(e.value, others[e.name].value) }
+		return !slices.ContainsFunc(a.entries, differs)
+	}
+	return bytes.Equal(a.enc, b.enc)
+}
+
+func appendJSON(dst []byte, n *node) []byte {
+	if n.kind == scalar {
+		return value.AppendJSON(dst, n.enc)
+	}
+	open, end := brackets(n.kind)
+	dst = append(dst, open...)
+	for i, e := range n.entries {
+		if i > 0 {
+			dst = append(dst, ',')
+		}
+		if n.kind == mapping {
+			dst = append(append(dst, quote(e.name)...), ':')
+		}
+		dst = appendJSON(dst, e.value)
+	}
+	return append(dst, end...)
+}
+
+func brackets(k kind) (open, end string) {
+	if k == list {
+		return "[", "]"
+	}
+	return "{", "}"
+}
+
+// checkNames refuses a mapping that has a name twice.
+func checkNames(text []byte, n *node) error {
+	seen := make(map[string]bool, len(n.entries))
+	for _, e := range n.entries {
+		if seen[e.name] {
+			return errorAt(text, e.from, format.ErrSyntax, "member %q stands twice", e.name)
+		}
+		seen[e.name] = true
+	}
+	return nil
+}
+
+func errorAt(text []byte, offset int, cause error, message string, args ...any) error {
+	line := 1 + bytes.Count(text[:min(offset, len(text))], []byte("\n"))
+	return &format.Error{Line: line, Err: format.NewError(cause, message, args...)}
+}
+
+func depthError(text []byte, offset int) error {
+	return errorAt(text, offset, format.ErrLimit, "values are nested more than %d deep", maxDepth)
+}
+
+// parseNumber returns a number that is written as in JSON, and anything else as a text: 007 and 0x1F are
+// codes.
+func parseNumber(text string) *node {
+	if enc, err := value.ParseJSON([]byte(text)); err == nil && value.IsNumber(enc) {
+		return &node{enc: enc}
+	}
+	return textNode(text)
+}

@@ -1,0 +1,290 @@
+package document
+
+import (
+	"bytes"
+	"slices"
+
+	"aergo/format"
+)
+
+// A patch works in rounds. Each compares the file's rows with the wanted ones, applies the splices that do
+// not overlap, and parses the result. It ends when a round finds no difference, so the result is checked by
+// construction. That also repairs side effects. Given
+//
+//	a: {price: &p 3}
+//	b: {price: *p}
+//
+// and the wish that a costs 4, the first round changes the anchor, and with it b. The second sees that b
+// should still cost 3, and replaces the alias.
+
+// maxRounds ends a patch that does not converge.
+const maxRounds = 4 * maxDepth
+
+// target is a row as the file is to have it.
+type target struct {
+	id    string // its name among the rows of a mapping
+	row   *node  // nil for a row that is to be removed
+	isNew bool   // the file does not have it yet
+}
+
+// step is splices that make sense only together.
+type step struct {
+	splices []splice
+	done    func() // may be nil
+}
+
+// round collects the steps that bring a file closer to its targets.
+type round struct {
+	*file
+	steps []step
+}
+
+// patch returns the file with the rows of targets, which has the file's rows and the new ones in order.
+func (f *file) patch(targets []*target) ([]byte, error) {
+	for range maxRounds {
+		r := round{file: f}
+		r.compareRows(targets)
+		if len(r.steps) == 0 {
+			return f.text, nil
+		}
+		text := f.apply(r.selectSplices())
+		if bytes.Equal(text, f.text) {
+			break
+		}
+
+		s, err := parse(f.Syntax, text)
+		if err != nil {
+			return nil, format.NewError(format.ErrRefused, "the change cannot be written into the file: %v", err)
+		}
+		f = &file{source: s, path: f.path, key: f.key}
+		targets = slices.DeleteFunc(targets, func(t *target) bool { return t.row == nil && t.isNew })
+		if !f.follow() && len(targets) > 0 || !f.hasRowsOf(targets) {
+			break
+		}
+	}
+	return nil, format.NewError(format.ErrRefused, "the change cannot be written into the file without changing other values")
+}
+
+// hasRowsOf reports whether the file's rows are the targets that are not new.
+func (f *file) hasRowsOf(targets []*target) bool {
+	old := slices.DeleteFunc(slices.Clone(targets), func(t *target) bool { return t.isNew })
+	return slices.EqualFunc(f.rows.entries, old, func(e *entry, t *target) bool { return !f.hasIDs() || e.name == t.id })
+}
+
+// selectSplices returns the splices of the steps that overlap no earlier step.
+func (r *round) selectSplices() (all []splice) {
+	isReplaced := make([]bool, len(r.text)+1) // by byte
+	hasInsertion := make([]bool, len(r.text)+1)
+	overlaps := func(x splice) bool {
+		if x.from == x.to {
+			return x.from > 0 && isReplaced[x.from-1] && isReplaced[x.from]
+		}
+		return slices.Contains(isReplaced[x.from:x.to], true) || slices.Contains(hasInsertion[x.from+1:x.to], true)
+	}
+	for _, s := range r.steps {
+		if slices.ContainsFunc(s.splices, overlaps) {
+			continue
+		}
+		for _, x := range s.splices {
+			hasInsertion[x.from] = hasInsertion[x.from] || x.from == x.to
+			for i := x.from; i < x.to; i++ {
+				isReplaced[i] = true
+			}
+		}
+		all = append(all, s.splices...)
+		if s.done != nil {
+			s.done()
+		}
+	}
+	return all
+}
+
+func (r *round) add(splices ...splice) { r.steps = append(r.steps, step{splices: splices}) }
+
+// compareRows adds rows in one round, changes them in the next, and removes rows last: so each step finds its
+// neighbours in place.
+func (r *round) compareRows(targets []*target) {
+	if r.insertRows(targets); len(r.steps) > 0 {
+		return
+	}
+	for i, t := range targets {
+		row := r.rows.entries[i].value
+		if t.row != nil && (!row.isNull() || len(t.row.entries) > 0) && !r.compare(row, t.row, r.rows, true) {
+			r.add() // which fails the patch, unless another step helps
+		}
+	}
+	if len(r.steps) > 0 {
+		return
+	}
+
+	isAll := !slices.ContainsFunc(targets, func(t *target) bool { return t.row != nil })
+	for i, t := range targets {
+		switch {
+		case t.row != nil, isAll && i == 0 && len(targets) > 1: // the last row goes alone, and leaves [] or {}
+		case r.rows.isOpaque || len(r.rows.own()) < len(targets):
+			r.add()
+		default:
+			r.steps = append(r.steps, step{r.remove(r.rows, i), func() { t.isNew = true }})
+		}
+	}
+}
+
+func (r *round) insertRows(targets []*target) {
+	at := 0
+	for _, t := range targets {
+		if !t.isNew {
+			at++
+			continue
+		}
+		e := &entry{name: t.id, value: t.row}
+		done := func() { t.isNew = false }
+		switch {
+		case len(r.rows.entries) == 0:
+			r.steps = append(r.steps, step{r.insertFirstRow(e), done})
+			return
+		case r.rows.isOpaque || len(r.rows.own()) < len(r.rows.entries):
+			r.add()
+		default:
+			r.steps = append(r.steps, step{r.insert(r.rows, at, e), done})
+		}
+	}
+}
+
+func (r *round) insertFirstRow(e *entry) []splice {
+	end := len(r.text)
+	switch {
+	case r.Syntax == TOML && !r.rows.isInline:
+		path := r.path
+		if r.hasIDs() {
+			path = append(slices.Clone(path), e.name)
+		}
+		return []splice{insertion(end, r.gapAtEnd()+r.writeTable(path, !r.hasIDs(), e.value, nil)+"\n")}
+	case r.Syntax == YAML && r.rows.from == end:
+		return []splice{insertion(end, r.gapAtEnd()+r.writeBlockEntry(list, e, nil, "")+"\n")}
+	case r.Syntax == YAML && r.rows == r.root && r.beginsLine(r.rows.from):
+		return []splice{{r.rows.span, r.writeBlockEntry(max(r.rows.kind, list), e, nil, "")}}
+	case r.rows.isNull():
+		return []splice{r.replace(r.rows, &node{kind: list, entries: []*entry{e}}, nil)}
+	}
+	return r.insert(r.rows, 0, e)
+}
+
+func (r *round) gapAtEnd() string {
+	if len(r.text) == r.start {
+		return ""
+	}
+	return "\n"
+}
+
+// compare adds the steps that turn n, an entry's value in parent, into want. It returns false if the entry
+// has to be removed and written anew. In a row, but not inside its lists, an empty member is like a missing
+// one.
+func (r *round) compare(n, want, parent *node, isInRow bool) bool {
+	switch {
+	case equal(n, want) || isInRow && n.isOpaque && n.kind == mapping && equal(withoutEmpty(n), want):
+	case n.kind == mapping && want.kind == mapping && !n.isOpaque && (len(want.entries) > 0 || parent == r.rows):
+		r.compareMembers(n, want, isInRow)
+	case n.kind == list && want.kind == list && !n.isOpaque && len(want.entries) > 0 && (n.isInline || r.Syntax != TOML || isRowList(want)):
+		return r.compareItems(n, want)
+	case n.kind == scalar || n.isInline || n.isOpaque:
+		r.add(r.replace(n, want, parent))
+	default:
+		return false
+	}
+	return true
+}
+
+func isRowList(n *node) bool {
+	return !slices.ContainsFunc(n.entries, func(e *entry) bool { return e.value.kind != mapping })
+}
+
+func withoutEmpty(n *node) *node {
+	if n.kind != mapping {
+		return n
+	}
+	out := &node{kind: mapping}
+	for _, e := range n.entries {
+		if !e.value.isEmpty() {
+			out.entries = append(out.entries, &entry{name: e.name, value: withoutEmpty(e.value)})
+		}
+	}
+	return out
+}
+
+func (r *round) replace(n, want, parent *node) splice {
+	text := r.writeInline(want, n)
+	if want.kind == scalar {
+		text = r.scalar(want, r.styleOf(n), parent.isInline)
+	}
+	if n.from == n.to { // YAML's null, right behind its colon
+		text = " " + text
+	}
+	return splice{n.span, text}
+}
+
+// compareMembers adds members in one round and removes others in the next, so that a mapping is never empty
+// on the way.
+func (r *round) compareMembers(n, want *node, isInRow bool) {
+	has, wanted, own := n.byName(), want.byName(), n.own()
+	before := len(r.steps)
+	var obsolete []*entry
+	for _, w := range want.entries {
+		switch e := has[w.name]; {
+		case e != nil && !e.isInherited:
+			if !r.compare(e.value, w.value, n, isInRow) {
+				obsolete = append(obsolete, e)
+			}
+		case e == nil || !equal(e.value, w.value) && (!isInRow || !equal(withoutEmpty(e.value), w.value)):
+			r.add(r.insert(n, len(own), w)...)
+			if len(own) == 0 {
+				return
+			}
+		}
+	}
+	if len(r.steps) > before {
+		return
+	}
+
+	for _, e := range n.entries {
+		switch {
+		case wanted[e.name] != nil || isInRow && e.value.isEmpty():
+		case e.isInherited:
+			r.add(r.insert(n, len(own), &entry{name: e.name, value: nullNode()})...)
+			return
+		default:
+			obsolete = append(obsolete, e)
+		}
+	}
+	for i, e := range obsolete {
+		if i == 0 || i < len(own)-1 {
+			r.add(r.remove(n, slices.Index(own, e))...)
+		}
+	}
+}
+
+// compareItems leaves the items alone with which two lists begin and end, and changes those between.
+func (r *round) compareItems(n, want *node) bool {
+	old, items := n.entries, want.entries
+	first := 0
+	for len(old) > 0 && len(items) > 0 && equal(old[0].value, items[0].value) {
+		old, items, first = old[1:], items[1:], first+1
+	}
+	for len(old) > 0 && len(items) > 0 && equal(old[len(old)-1].value, items[len(items)-1].value) {
+		old, items = old[:len(old)-1], items[:len(items)-1]
+	}
+
+	for _, e := range items[min(len(old), len(items)):] {
+		if r.add(r.insert(n, first+len(old), e)...); len(n.entries) == 0 {
+			break
+		}
+	}
+	for i := len(items); i < len(old); i++ {
+		r.add(r.remove(n, first+i)...)
+	}
+	for i := 0; len(old) == len(items) && i < len(old); i++ {
+		if !r.compare(old[i].value, items[i].value, n, false) {
+			return false
+		}
+	}
+	return true
+}

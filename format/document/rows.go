@@ -1,0 +1,249 @@
+package document
+
+import (
+	"bytes"
+	"cmp"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"aergo/format"
+	"aergo/table/value"
+)
+
+// RootSheet is the sheet of a file whose rows are at the top.
+const RootSheet = "."
+
+// hiddenKey is keyless.Column, which no file shows. That package imports this one.
+const hiddenKey = "aergo_row"
+
+// knownColumns returns the columns that a working file has even if no row shows them, since rows lack their
+// empty members. A file that is imported once may leave columns out.
+func knownColumns(opt format.Options) []string {
+	if opt.AnyCase && opt.Heads == nil {
+		return nil
+	}
+	names := slices.Concat(slices.Collect(maps.Keys(opt.Types)), slices.Collect(maps.Keys(opt.Found)))
+	slices.Sort(names)
+	return slices.DeleteFunc(slices.Compact(names), func(name string) bool { return name == hiddenKey })
+}
+
+// maxPathLength is how many names may lead to the rows, unless the caller gives the path.
+const maxPathLength = 3
+
+// file is a document whose rows have been located.
+type file struct {
+	*source
+	path []string
+	rows *node    // a list or a mapping; or null, which has no rows
+	key  []string // of a mapping: the one column that holds the names of its members
+}
+
+func open(syntax Syntax, text []byte, opt format.Options) (*file, error) {
+	s, err := parse(syntax, text)
+	if err != nil {
+		return nil, err
+	}
+	f := &file{source: s, key: opt.Key}
+	if err := f.locate(opt); err != nil {
+		return nil, err
+	}
+	for _, e := range f.rows.entries {
+		if e.value.kind != mapping && !e.value.isNull() {
+			return nil, errorAt(text, e.from, format.ErrLayout, "entry is not a row: it has no members")
+		}
+	}
+	if !f.hasIDs() {
+		return f, nil
+	}
+
+	if len(f.key) == 0 {
+		f.key = []string{f.unusedName()}
+	}
+	if len(f.key) > 1 || f.hasMember(f.key[0]) {
+		return nil, errorAt(text, f.rows.from, format.ErrHeader,
+			"the rows are named by their ids, so the key is one column that is none of their members, such as %q", f.unusedName())
+	}
+	return f, nil
+}
+
+// hasIDs reports whether the rows are the members of a mapping.
+func (f *file) hasIDs() bool { return f.rows.kind == mapping }
+
+func (f *file) hasMember(name string) bool {
+	return slices.ContainsFunc(f.rows.entries, func(e *entry) bool { return e.value.member(name) != nil })
+}
+
+func (f *file) unusedName() string {
+	name := "id"
+	for n := 1; f.hasMember(name); n++ {
+		name = "key"
+		if n > 1 {
+			name += strconv.Itoa(n)
+		}
+	}
+	return name
+}
+
+// follow sets rows to the node at path. TOML cannot show an array of tables without tables, so a missing last
+// member is an empty list.
+func (f *file) follow() bool {
+	f.rows = f.root
+	for i, name := range f.path {
+		e := f.rows.member(name)
+		if e == nil {
+			f.rows = &node{kind: list, isOpaque: true}
+			return f.Syntax == TOML && i == len(f.path)-1
+		}
+		f.rows = e.value
+	}
+	return f.rows.kind != scalar || f.rows.isNull()
+}
+
+func (f *file) sheet() string { return cmp.Or(value.JoinPath(f.path...), RootSheet) }
+
+// locate finds the rows: at the path that opt names, or else in the only container that looks like a table.
+func (f *file) locate(opt format.Options) error {
+	if opt.Sheet != "" {
+		if opt.Sheet != RootSheet {
+			f.path = value.SplitPath(opt.Sheet)
+		}
+		// Only a working file is known to have had the member.
+		if !f.follow() || f.rows.isOpaque && len(f.rows.entries)+len(opt.Types)+len(opt.Found) == 0 {
+			return &format.Error{Err: format.NewError(format.ErrSheet, "no member %q holds rows", opt.Sheet)}
+		}
+		return nil
+	}
+
+	paths := findTables(f.root, nil, opt)
+	switch {
+	case len(paths) > 1:
+		return &format.Error{Err: format.NewError(format.ErrSheet, "the rows may be those of %q or of %q",
+			value.JoinPath(paths[0]...), value.JoinPath(paths[1]...))}
+	case len(paths) == 1:
+		f.path = paths[0]
+	case f.root.kind != list && !f.root.isNull() && (f.root.kind == scalar || len(f.root.entries) > 0):
+		return &format.Error{Err: format.NewError(format.ErrSheet, "file has no list of objects, and no objects by id that look alike")}
+	}
+	f.follow()
+	return nil
+}
+
+// findTables returns the paths of the outermost containers that look like tables.
+func findTables(n *node, path []string, opt format.Options) (paths [][]string) {
+	if isTable(n, opt) {
+		return [][]string{path}
+	}
+	if n.kind != mapping || len(path) == maxPathLength {
+		return nil
+	}
+	for _, e := range n.entries {
+		paths = append(paths, findTables(e.value, append(slices.Clone(path), e.name), opt)...)
+	}
+	return paths
+}
+
+// isTable reports whether a container's entries are rows. Those of a mapping must resemble each other or the
+// table, since the sections of any settings are mappings too.
+func isTable(n *node, opt format.Options) bool {
+	isOther := func(e *entry) bool { return e.value.kind != mapping && !e.value.isNull() }
+	if len(n.entries) == 0 || slices.ContainsFunc(n.entries, isOther) {
+		return false
+	}
+	if n.kind == list {
+		return len(opt.Key) == 0 || n.entries[0].value.member(value.SplitPath(opt.Key[0])[0]) != nil
+	}
+
+	uses := map[string]int{}
+	for _, name := range knownColumns(opt) {
+		uses[value.SplitPath(name)[0]] = 1
+	}
+	for _, row := range n.entries {
+		for _, e := range row.value.entries {
+			uses[e.name]++
+		}
+	}
+	// pandas writes an object for each column, with the numbers of the rows for names.
+	isShared := func(e *entry) bool { return uses[e.name] > 1 && strings.Trim(e.name, "0123456789") != "" }
+	alike, filled := 0, 0
+	for _, row := range n.entries {
+		filled += min(len(row.value.entries), 1)
+		if slices.ContainsFunc(row.value.entries, isShared) {
+			alike++
+		}
+	}
+	return 2*alike > filled
+}
+
+// fieldsOf returns the fields of a row, ascending by name, without the id that names it.
+func (f *file) fieldsOf(row *entry) ([]value.Field, error) {
+	if row.value.kind != mapping || len(row.value.entries) == 0 {
+		return nil, nil
+	}
+	fields, err := value.ParseJSONObject(appendJSON(nil, row.value))
+	if err != nil {
+		return nil, errorAt(f.text, row.from, format.ErrSyntax, "%v", err)
+	}
+	return fields, nil
+}
+
+func compareFields(a, b value.Field) int { return strings.Compare(a.Name, b.Name) }
+
+func (f *file) read(opt format.Options) (*format.Table, error) {
+	var names []string
+	if f.hasIDs() {
+		names = append(names, f.key[0])
+	}
+	seen := map[string]bool{}
+	for _, row := range f.rows.entries {
+		names = appendNames(names, seen, row.value, nil)
+	}
+	for _, name := range slices.Concat(opt.Key, knownColumns(opt)) {
+		if !slices.Contains(names, name) && (len(f.rows.entries) == 0 || !slices.Contains(opt.Key, name)) {
+			names = append(names, name)
+		}
+	}
+	rows, err := format.NewTypedRows(names, opt)
+	if err != nil {
+		return nil, err
+	}
+	if len(f.path) > 0 && opt.Sheet == "" {
+		rows.Note("the rows are those of " + strconv.Quote(f.sheet()))
+	}
+
+	line, counted := 1, 0
+	for _, row := range f.rows.entries {
+		if row.from > counted {
+			line += bytes.Count(f.text[counted:row.from], []byte("\n"))
+			counted = row.from
+		}
+		fields, err := f.fieldsOf(row)
+		if err != nil {
+			return nil, err
+		}
+		if f.hasIDs() {
+			fields = append(fields, value.Field{Name: f.key[0], Enc: value.AppendText(nil, row.name)})
+			slices.SortFunc(fields, compareFields)
+		}
+		if err := rows.Add(line, fields); err != nil {
+			return nil, err
+		}
+	}
+	return rows.Table()
+}
+
+// appendNames appends the columns below a node that have not been seen, in the order of the file.
+func appendNames(names []string, seen map[string]bool, n *node, path []string) []string {
+	if n.kind == mapping && len(n.entries) > 0 {
+		for _, e := range n.entries {
+			names = appendNames(names, seen, e.value, append(path, e.name))
+		}
+		return names
+	}
+	if name := value.JoinPath(path...); len(path) > 0 && !seen[name] {
+		seen[name] = true
+		names = append(names, name)
+	}
+	return names
+}

@@ -1,0 +1,160 @@
+package document
+
+import (
+	"bytes"
+	"fmt"
+	"slices"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+
+	"aergo/format"
+)
+
+// Syntax is a language in which documents are written.
+type Syntax interface {
+	// parse returns the tree of a text, whose byte order mark is the first start bytes.
+	parse(text []byte, start int) (*node, error)
+	// scalar writes a value, in the style of the text like if that can hold it.
+	scalar(v *node, like string, isInline bool) string
+	// name writes the name of a member in the style of like, and colon is what follows it.
+	name(name, like string) string
+	colon() string
+	// insertBlock and removeBlock change the entries of a container that is not inline.
+	insertBlock(s *source, in *node, at int, e *entry) splice
+	removeBlock(s *source, in *node, at int) []splice
+}
+
+// source is a parsed file.
+type source struct {
+	Syntax
+	text    []byte
+	start   int // behind the byte order mark
+	root    *node
+	newline string
+}
+
+const byteOrderMark = "\ufeff"
+
+func parse(syntax Syntax, text []byte) (*source, error) {
+	for at := 0; at < len(text); {
+		r, size := utf8.DecodeRune(text[at:])
+		if r == utf8.RuneError && size == 1 || r == 0 {
+			return nil, errorAt(text, at, format.ErrSyntax, "file is not in UTF-8, which YAML, TOML and JSON by ids are read in")
+		}
+		at += size
+	}
+	s := &source{Syntax: syntax, text: text, start: len(text) - len(bytes.TrimPrefix(text, []byte(byteOrderMark))), newline: "\n"}
+	if i := bytes.IndexByte(text, '\n'); i > 0 && text[i-1] == '\r' {
+		s.newline = "\r\n"
+	}
+	var err error
+	s.root, err = syntax.parse(text, s.start)
+	return s, err
+}
+
+func (s *source) at(p span) string { return string(s.text[p.from:p.to]) }
+
+// lineStart returns where the line of an offset begins.
+func (s *source) lineStart(offset int) int {
+	return max(bytes.LastIndexByte(s.text[:offset], '\n')+1, min(s.start, offset))
+}
+
+// lineEnd returns where the line of an offset ends, before its line break.
+func (s *source) lineEnd(offset int) int {
+	if i := bytes.IndexAny(s.text[offset:], "\r\n"); i >= 0 {
+		return offset + i
+	}
+	return len(s.text)
+}
+
+// nextLine returns where the line after that of an offset begins.
+func (s *source) nextLine(offset int) int {
+	if i := bytes.IndexByte(s.text[offset:], '\n'); i >= 0 {
+		return offset + i + 1
+	}
+	return len(s.text)
+}
+
+func (s *source) isBlank(p span) bool { return len(bytes.TrimSpace(s.text[p.from:p.to])) == 0 }
+
+func (s *source) beginsLine(offset int) bool {
+	before := bytes.TrimRight(s.text[min(s.start, offset):offset], " \t")
+	return len(before) == 0 || before[len(before)-1] == '\n'
+}
+
+// indentOf returns the white space that reaches the column of an offset.
+func (s *source) indentOf(offset int) string {
+	before := s.at(span{s.lineStart(offset), offset})
+	if strings.TrimSpace(before) == "" {
+		return before
+	}
+	return strings.Repeat(" ", len(before))
+}
+
+func (s *source) followsBlankLine(offset int) bool {
+	from := s.lineStart(offset)
+	return from > s.start && s.isBlank(span{s.lineStart(from - 1), from})
+}
+
+// removeLines removes the lines of a span, and one of two blank lines that would meet.
+func (s *source) removeLines(p span) splice {
+	lines := span{s.lineStart(p.from), s.nextLine(p.to)}
+	switch {
+	case !s.followsBlankLine(p.from):
+	case lines.to == len(s.text):
+		lines.from = s.lineStart(lines.from - 1)
+	case s.isBlank(span{lines.to, s.nextLine(lines.to)}):
+		lines.to = s.nextLine(lines.to)
+	}
+	return splice{span: lines}
+}
+
+// splice replaces some bytes. Its line breaks are line feeds, whatever the file has.
+type splice struct {
+	span
+	with string
+}
+
+func insertion(at int, text string) splice { return splice{span{at, at}, text} }
+
+// apply returns the text with splices that do not overlap. Insertions at one offset keep their order.
+func (s *source) apply(splices []splice) []byte {
+	slices.SortStableFunc(splices, compareSplices)
+	out, at := make([]byte, 0, len(s.text)), 0
+	for _, x := range splices {
+		out = append(out, s.text[at:max(at, x.from)]...)
+		out = append(out, strings.ReplaceAll(x.with, "\n", s.newline)...)
+		at = max(at, x.to)
+	}
+	return append(out, s.text[at:]...)
+}
+
+func compareSplices(a, b splice) int {
+	if a.from != b.from {
+		return a.from - b.from
+	}
+	return a.to - b.to
+}
+
+// quote writes a text in double quotes, as all three syntaxes read it.
+func quote(text string) string {
+	var b strings.Builder
+	b.WriteByte('"')
+	for _, r := range text {
+		switch i := strings.IndexRune("\"\\\n\r\t", r); {
+		case i >= 0:
+			b.WriteByte('\\')
+			b.WriteByte(`"\nrt`[i])
+		case needsEscape(r):
+			fmt.Fprintf(&b, `\u%04x`, r)
+		default:
+			b.WriteRune(r)
+		}
+	}
+	return b.String() + `"`
+}
+
+func needsEscape(r rune) bool {
+	return unicode.IsControl(r) || strings.ContainsRune("\u2028\u2029\ufeff\ufffe\uffff", r)
+}

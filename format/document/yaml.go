@@ -1,0 +1,319 @@
+package document
+
+import (
+	"bytes"
+	"errors"
+	"io"
+	"strconv"
+	"strings"
+
+	"go.yaml.in/yaml/v3"
+
+	"aergo/format"
+	"aergo/table/value"
+)
+
+// YAML is the syntax of YAML 1.2: yes and no are texts.
+var YAML Syntax = yamlSyntax{}
+
+type yamlSyntax struct{}
+
+// Aliases may make a document this many times as large as its file, plus some room for small files.
+const (
+	maxExpansion  = 20
+	expansionRoom = 1 << 20
+)
+
+func (yamlSyntax) parse(text []byte, start int) (*node, error) {
+	decoder := yaml.NewDecoder(bytes.NewReader(text))
+	var first, second yaml.Node
+	err := decoder.Decode(&first)
+	if errors.Is(err, io.EOF) {
+		root := nullNode()
+		root.span = span{len(text), len(text)}
+		return root, nil
+	}
+	if err == nil {
+		err = decoder.Decode(&second)
+	}
+	if err == nil {
+		return nil, &format.Error{Line: second.Line, Err: format.NewError(format.ErrSyntax, "a second YAML document begins")}
+	}
+	if !errors.Is(err, io.EOF) {
+		return nil, yamlError(err)
+	}
+
+	w := yamlWalk{text: text, at: start, anchors: map[*yaml.Node]anchor{}, room: expansionRoom + maxExpansion*len(text)}
+	w.skipPrologue()
+	return w.visit(first.Content[0], 0)
+}
+
+// yamlError moves the line out of the library's message.
+func yamlError(err error) error {
+	message, line := strings.TrimPrefix(err.Error(), "yaml: "), 0
+	if rest, hasLine := strings.CutPrefix(message, "line "); hasLine {
+		digits, cause, _ := strings.Cut(rest, ": ")
+		line, _ = strconv.Atoi(digits) // 0 says that it is unknown
+		message = cause
+	}
+	return &format.Error{Line: line, Err: format.NewError(format.ErrSyntax, "not valid YAML: %s", message)}
+}
+
+// yamlWalk finds the bytes of the library's nodes, which tell only where they begin. It moves through the
+// text in step with the tree. The text is known to be valid, so each token is where the tree says; values
+// never depend on the walk.
+type yamlWalk struct {
+	text    []byte
+	at      int
+	anchors map[*yaml.Node]anchor // that are complete
+	room    int                   // bytes that the values may still have
+	deepest int
+}
+
+// anchor is a node that aliases repeat, with what each repetition costs.
+type anchor struct {
+	*node
+	size, height int
+}
+
+func (w *yamlWalk) skipBlank() {
+	for w.at < len(w.text) {
+		switch w.text[w.at] {
+		case ' ', '\t', '\r', '\n':
+			w.at++
+		case '#':
+			w.skipUntil("\r\n")
+		default:
+			return
+		}
+	}
+}
+
+func (w *yamlWalk) skipUntil(stops string) {
+	for w.at < len(w.text) && strings.IndexByte(stops, w.text[w.at]) < 0 {
+		w.at++
+	}
+}
+
+// accept moves behind the next token if it begins with a mark.
+func (w *yamlWalk) accept(mark string) bool {
+	before := w.at
+	w.skipBlank()
+	if bytes.HasPrefix(w.text[w.at:], []byte(mark)) {
+		w.at += len(mark)
+		return true
+	}
+	w.at = before
+	return false
+}
+
+func (w *yamlWalk) skipPrologue() {
+	for w.accept("%") {
+		w.skipUntil("\r\n")
+	}
+	w.accept("---")
+}
+
+// skipProperties moves behind a node's anchor and tag, which may come in either order.
+func (w *yamlWalk) skipProperties(y *yaml.Node) {
+	if y.Anchor != "" {
+		w.accept("&" + y.Anchor)
+	}
+	if y.Style&yaml.TaggedStyle != 0 && w.accept("!") {
+		w.skipUntil(" \t\r\n")
+		if y.Anchor != "" {
+			w.accept("&" + y.Anchor)
+		}
+	}
+}
+
+func (w *yamlWalk) visit(y *yaml.Node, depth int) (n *node, err error) {
+	if depth > maxDepth {
+		return nil, depthError(w.text, w.at)
+	}
+	w.skipProperties(y)
+	room, deepest := w.room, w.deepest
+	w.room -= 1 + len(y.Value)
+	w.deepest = depth
+
+	switch y.Kind {
+	case yaml.AliasNode:
+		n, err = w.visitAlias(y, depth)
+	case yaml.ScalarNode:
+		n = w.visitScalar(y)
+	default:
+		n, err = w.visitContainer(y, depth)
+	}
+	if err == nil && y.Anchor != "" {
+		n.isAnchored = true
+		w.anchors[y] = anchor{n, room - w.room, w.deepest - depth}
+	}
+	w.deepest = max(w.deepest, deepest)
+	return n, err
+}
+
+func (w *yamlWalk) visitAlias(y *yaml.Node, depth int) (*node, error) {
+	w.skipBlank()
+	target, isComplete := w.anchors[y.Alias]
+	w.room -= target.size
+	w.deepest = depth + target.height
+	switch {
+	case !isComplete:
+		return nil, errorAt(w.text, w.at, format.ErrSyntax, "alias *%s stands inside its own anchor", y.Value)
+	case w.room < 0:
+		return nil, errorAt(w.text, w.at, format.ErrLimit, "aliases make the file more than %d times as large", maxExpansion)
+	case w.deepest > maxDepth:
+		return nil, depthError(w.text, w.at)
+	}
+
+	n := *target.node
+	n.isOpaque, n.from = true, w.at
+	w.accept("*" + y.Value)
+	n.to = w.at
+	return &n, nil
+}
+
+func (w *yamlWalk) visitScalar(y *yaml.Node) *node {
+	n := yamlValue(y)
+	if y.Value != "" || y.Style&^yaml.TaggedStyle != 0 {
+		w.skipBlank()
+	}
+	n.from = w.at
+	switch {
+	case y.Style&yaml.DoubleQuotedStyle != 0:
+		w.skipQuoted('"')
+	case y.Style&yaml.SingleQuotedStyle != 0:
+		w.skipQuoted('\'')
+	case y.Style&(yaml.LiteralStyle|yaml.FoldedStyle) != 0:
+		w.skipUntil("\r\n")
+		fallthrough
+	default:
+		w.skipText(y.Value)
+	}
+	n.to = w.at
+	return n
+}
+
+func yamlValue(y *yaml.Node) *node {
+	switch y.ShortTag() {
+	case "!!null":
+		return nullNode()
+	case "!!bool":
+		return &node{enc: value.AppendBool(nil, strings.EqualFold(y.Value, "true"))}
+	case "!!int", "!!float":
+		return parseNumber(y.Value)
+	}
+	return textNode(y.Value)
+}
+
+func (w *yamlWalk) skipQuoted(mark byte) {
+	for w.at++; w.at < len(w.text); w.at++ {
+		c := w.text[w.at]
+		if mark == '"' && c == '\\' || mark == '\'' && bytes.HasPrefix(w.text[w.at:], []byte("''")) {
+			w.at++
+		} else if c == mark {
+			break
+		}
+	}
+	w.at = min(w.at+1, len(w.text))
+}
+
+// skipText moves behind an unquoted text, which differs from its value in white space alone.
+func (w *yamlWalk) skipText(text string) {
+	isSpace := func(c byte) bool { return c == ' ' || c == '\t' || c == '\r' || c == '\n' }
+	for i := range len(text) {
+		if isSpace(text[i]) {
+			continue
+		}
+		for w.at < len(w.text) && isSpace(w.text[w.at]) {
+			w.at++
+		}
+		w.at = min(w.at+1, len(w.text))
+	}
+}
+
+func (w *yamlWalk) visitContainer(y *yaml.Node, depth int) (*node, error) {
+	w.skipBlank()
+	n := &node{span: span{from: w.at}, kind: list, isInline: y.Style&yaml.FlowStyle != 0}
+	step := 1
+	if y.Kind == yaml.MappingNode {
+		n.kind, step = mapping, 2
+	}
+	open, end := brackets(n.kind)
+	n.isOpaque = n.isInline && !w.accept(open) // the pair in [a: b]
+
+	var merged []*node
+	for i := 0; i < len(y.Content); i += step {
+		if i > 0 && n.isInline {
+			w.accept(",")
+		}
+		e, err := w.visitEntry(n, y.Content[i:i+step], depth)
+		if err != nil {
+			return nil, err
+		}
+		if n.kind == mapping && y.Content[i].ShortTag() == "!!merge" {
+			merged = append(merged, e.value)
+		} else {
+			n.entries = append(n.entries, e)
+		}
+	}
+	if n.isInline && !n.isOpaque {
+		w.accept(",")
+		w.accept(end)
+	}
+	n.to = w.at
+	if n.kind == list {
+		return n, nil
+	}
+	if err := checkNames(w.text, n); err != nil {
+		return nil, err
+	}
+	inherit(n, merged)
+	return n, nil
+}
+
+func (w *yamlWalk) visitEntry(in *node, content []*yaml.Node, depth int) (e *entry, err error) {
+	w.skipBlank()
+	e = &entry{span: span{from: w.at}}
+	if in.kind == mapping {
+		w.accept("? ")
+		name, err := w.visit(content[0], depth+1)
+		if err != nil {
+			return nil, err
+		}
+		if name.kind != scalar || name.isOpaque {
+			return nil, errorAt(w.text, e.from, format.ErrSyntax, "the name of a member is a list, a mapping or an alias")
+		}
+		e.name, e.nameEnd = content[0].Value, w.at
+		w.accept(":")
+	} else if !in.isInline {
+		w.accept("-")
+	}
+	e.value, err = w.visit(content[len(content)-1], depth+1)
+	e.to = w.at
+	return e, err
+}
+
+// inherit gives a mapping the members that it lacks, from the values of its merge keys.
+func inherit(n *node, merged []*node) {
+	if len(merged) == 0 {
+		return
+	}
+	has := n.byName()
+	for _, from := range merged {
+		parents := []*entry{{value: from}}
+		if from.kind == list {
+			parents = from.entries
+		}
+		for _, parent := range parents {
+			for _, e := range parent.value.entries {
+				if parent.value.kind == mapping && has[e.name] == nil {
+					inherited := *e
+					inherited.isInherited = true
+					has[e.name] = &inherited
+					n.entries = append(n.entries, &inherited)
+				}
+			}
+		}
+	}
+}

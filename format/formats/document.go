@@ -1,0 +1,63 @@
+package formats
+
+import (
+	"bytes"
+	"io"
+
+	"aergo/format"
+	"aergo/format/document"
+)
+
+// documentEditor makes an editor of YAML or TOML.
+type documentEditor struct{ document.Format }
+
+func (d documentEditor) Edit(file []byte, rows *format.Table, changes []format.Change, opt format.Options) ([]byte, []string, error) {
+	return editDocument(d.Syntax, file, rows, changes, opt)
+}
+
+func (d documentEditor) Reshape(file []byte, _ *format.Table, s format.Shape, opt format.Options) ([]byte, error) {
+	return document.Reshape(d.Syntax, file, s, opt)
+}
+
+func editDocument(
+	syntax document.Syntax, file []byte, rows *format.Table, changes []format.Change, opt format.Options,
+) (data []byte, notes []string, err error) {
+	data, err = document.Edit(syntax, file, rows, changes, opt)
+	return data, nil, err
+}
+
+// IsDocumentFormat reports whether all files of a format are documents.
+func IsDocumentFormat(name string) bool {
+	_, ok := formatAs[documentEditor](name)
+	return ok
+}
+
+// SyntaxOf returns the syntax of a file that package document reads, and nil for any other file.
+func SyntaxOf(name string, file []byte, opt format.Options) document.Syntax {
+	if d, ok := formatAs[documentEditor](name); ok {
+		return d.Syntax
+	}
+	if (name == "" || name == format.JSON{}.Name()) && document.HasIDs(file, opt) {
+		return document.JSON
+	}
+	return nil
+}
+
+// Read implements format.Format. Only a file that may have one object per id is held in memory.
+func (j jsonEditor) Read(in io.Reader, opt format.Options) (*format.Table, error) {
+	sample, in, err := format.Peek(in, document.SampleBytes)
+	if err != nil {
+		return nil, err
+	}
+	if j.Name() != (format.JSON{}).Name() || !document.MayHaveIDs(sample, opt) {
+		return j.Format.Read(in, opt)
+	}
+	file, err := io.ReadAll(in)
+	if err != nil {
+		return nil, err
+	}
+	if document.HasIDs(file, opt) {
+		return document.Read(document.JSON, file, opt)
+	}
+	return j.Format.Read(bytes.NewReader(file), opt)
+}

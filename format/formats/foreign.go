@@ -1,0 +1,58 @@
+package formats
+
+import (
+	"path"
+	"strings"
+
+	"aergo/format"
+)
+
+func foreignError(kind string) error {
+	return &format.Error{Err: format.NewError(format.ErrForeign, "file is %s, which is not read", kind)}
+}
+
+// CheckFileName refuses a file whose name says that it is of a format that is not read. Any text can be read
+// as CSV of one column, so only names such as data.txt or export.dat leave the format to the content.
+func CheckFileName(name string) error {
+	suffix := strings.ToLower(strings.TrimPrefix(path.Ext(name), "."))
+	for _, known := range [][2]string{
+		{"XML", "xml xsd xsl rdf owl rss atom kml gpx svg plist xliff xlf"}, {"HTML", "html htm xhtml"}, {"Markdown", "md markdown"},
+		{"an INI file", "ini cfg conf properties env"}, {"SQL", "sql"}, {"JSON with comments", "json5 jsonc hjson"},
+		{"HCL", "hcl tf"}, {"a calendar", "ics"}, {"a vCard", "vcf"}, {"BibTeX", "bib"}, {"RDF", "ttl nt n3"},
+		{"a text document", "doc docx odt rtf rst tex"}, {"a dBase table", "dbf"}, {"Avro", "avro"}, {"ORC", "orc"},
+		{"Arrow", "arrow feather"}, {"an Access database", "mdb accdb"}, {"a file of Numbers", "numbers"},
+		{"source code", "py js ts go rb sh r java c h"},
+	} {
+		if suffix != "" && strings.Contains(" "+known[1]+" ", " "+suffix+" ") {
+			return foreignError(known[0])
+		}
+	}
+	return nil
+}
+
+// detectMarkup names the markup language that a text begins like, or returns "".
+func detectMarkup(head string) string {
+	head = strings.ToLower(strings.TrimLeft(head, "\ufeff \t\r\n"))
+	first, _, _ := strings.Cut(head, "\n")
+	switch {
+	case strings.HasPrefix(head, "<!doctype html"), strings.HasPrefix(head, "<html"), strings.HasPrefix(head, "<table"):
+		return "HTML"
+	case strings.HasPrefix(head, "<?xml"), strings.HasPrefix(head, "<!"):
+		return "XML"
+	case strings.HasPrefix(head, "<") && strings.Contains(first, ">") && !strings.ContainsAny(first, ",;\t|"): // unlike <DATE>,<OPEN>
+		return "XML"
+	}
+	return ""
+}
+
+// detectDocument returns the format of a text that begins like a list of rows in YAML or TOML, or "".
+func detectDocument(head string) string {
+	first, _, _ := strings.Cut(strings.TrimPrefix(head, "\ufeff"), "\n")
+	switch first = strings.TrimSpace(first); {
+	case first == "---" || strings.HasPrefix(first, "%YAML") || strings.HasPrefix(first, "- ") && strings.Contains(first, ": "):
+		return "yaml"
+	case strings.HasPrefix(first, "[[") && strings.HasSuffix(first, "]]") && !strings.Contains(first, ","):
+		return "toml"
+	}
+	return ""
+}
