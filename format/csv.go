@@ -9,6 +9,7 @@ import (
 	"unicode/utf8"
 
 	"aergo/format/arena"
+	"aergo/format/formulaguard"
 	"aergo/format/jsonscan"
 	"aergo/repo/object"
 	"aergo/table"
@@ -202,10 +203,14 @@ func (c *csvReader) orderCells(names []string) error {
 
 // cellText returns what a cell holds.
 func (c *csvReader) cellText(cell cell) []byte {
+	text := cell.data
 	if c.trim && !cell.quoted {
-		return bytes.Trim(cell.data, " \t")
+		text = bytes.Trim(text, " \t")
 	}
-	return cell.data
+	if c.opt.Guarded && !c.scanner.isSheet {
+		return formulaguard.Remove(text)
+	}
+	return text
 }
 
 // storeRow keeps the scanner's current record.

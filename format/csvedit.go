@@ -247,20 +247,20 @@ func (e *csvEditor) reshape(record span, s Shape) {
 	short := 0                                                             // cells that the record lacks in front
 	if d := e.t.dialect; d.ShortHeader && record == e.first {
 		if short = 1; s.Names[d.Nameless] != "" {
-			kept = append(kept, e.quoteCell([]byte(s.Names[d.Nameless]), false))
+			kept = append(kept, e.quoteName(s.Names[d.Nameless], false))
 		}
 	}
 	for i, at := range cells {
 		c := slices.IndexFunc(e.t.columns, func(c Column) bool { return c.Position == i+short })
 		switch {
 		case c >= 0 && s.Names[e.t.columns[c].Name] != "":
-			kept = append(kept, e.quoteCell([]byte(s.Names[e.t.columns[c].Name]), quoted))
+			kept = append(kept, e.quoteName(s.Names[e.t.columns[c].Name], quoted))
 		case c < 0 || !slices.Contains(s.Drop, e.t.columns[c].Name):
 			kept = append(kept, at.of(e.text))
 		}
 	}
 	for _, text := range s.Add {
-		cell := e.quoteCell([]byte(text), quoted && text != "")
+		cell := e.quoteName(text, quoted && text != "")
 		if e.t.dialect.SpaceAfter {
 			cell = append([]byte(" "), cell...)
 		}
@@ -283,7 +283,11 @@ func (e *csvEditor) insertRow(next int, c *Change) error {
 		isName := k.Position == 0 && e.t.dialect.ShortHeader && e.t.dialect.Quotes != QuoteNeeded
 		if k.Key {
 			written := e.t.dialect.Notations[k.Name]
-			cells[k.Position] = e.quoteCell(appendFormattedKey(nil, &written, comps[i]), comps[i].String() == "" && i == 0 || isName)
+			text := appendFormattedKey(nil, &written, comps[i])
+			if comps[i].Type() == key.TypeText {
+				text = e.t.dialect.guard(text)
+			}
+			cells[k.Position] = e.quoteCell(text, comps[i].String() == "" && i == 0 || isName)
 			continue
 		}
 		if f := slices.IndexFunc(c.Fields, func(f FieldChange) bool { return f.Name == k.Name }); f >= 0 {
@@ -310,7 +314,15 @@ func (e *csvEditor) insertRow(next int, c *Change) error {
 func (e *csvEditor) formatCell(i int, enc []byte, quoted bool) []byte {
 	written := e.t.dialect.Notations[e.t.columns[i].Name]
 	text := appendFormatted(nil, &written, e.t.columns[i].Type, enc)
+	if !value.IsNumber(enc) {
+		text = e.t.dialect.guard(text)
+	}
 	return e.quoteCell(text, quoted || locale.IsFailure(text))
+}
+
+// quoteName is like quoteCell for the name of a column.
+func (e *csvEditor) quoteName(name string, always bool) []byte {
+	return e.quoteCell(e.t.dialect.guard([]byte(name)), always)
 }
 
 // quoteCell puts a text in quotes if it has to be, or shall.

@@ -85,7 +85,7 @@ func (c *csvLineEncoder) header() []byte {
 		case i < 0, place == 0 && nameless:
 			text = c.appendCell(text, place, outCell{}, nil)
 		case needsQuotes(c.columns[i].Name):
-			text = appendQuoted(c.appendSeparator(text, place), []byte(c.columns[i].Name))
+			text = appendQuoted(c.appendSeparator(text, place), c.dialect.guard([]byte(c.columns[i].Name)))
 		default:
 			text = c.appendCell(text, place, outCell{state: cellText, isText: true}, []byte(c.columns[i].Name))
 		}
@@ -135,9 +135,10 @@ func columnNames(columns []Column) []string {
 
 // outCell is a cell to be written: a part of the writer's text, unless it has none.
 type outCell struct {
-	state  cellState
-	isText bool // and no number, boolean or other value
-	text   span
+	state    cellState
+	isText   bool // and no number, boolean or other value
+	isNumber bool // whose sign needs no guard
+	text     span
 }
 
 // span is a part of a text: from <= offset < to.
@@ -192,7 +193,7 @@ func (c *csvLineEncoder) loadCells(tuple, row []byte) error {
 		if c.columns[i].Key && len(comps) > 0 {
 			from := len(c.text)
 			c.text = appendFormattedKey(c.text, c.notations[i], comps[0])
-			c.cells[i] = outCell{cellText, comps[0].Type() == key.TypeText, span{from, len(c.text)}}
+			c.cells[i] = outCell{cellText, comps[0].Type() == key.TypeText, comps[0].Type() == key.TypeInt, span{from, len(c.text)}}
 			c.keyless = c.keyless && from == len(c.text)
 			comps = comps[1:]
 		}
@@ -220,7 +221,7 @@ func (c *csvLineEncoder) loadCells(tuple, row []byte) error {
 			default:
 				c.text = value.AppendPlain(c.text, enc)
 			}
-			*cell = outCell{cellText, kind == value.KindText, span{from, len(c.text)}}
+			*cell = outCell{cellText, kind == value.KindText, small || value.IsNumber(enc), span{from, len(c.text)}}
 		}
 	}
 	return nil
@@ -249,6 +250,9 @@ func (c *csvLineEncoder) appendSeparator(dst []byte, place int) []byte {
 // appendCell appends a cell of a row, in quotes if it would else be read as something else.
 func (c *csvLineEncoder) appendCell(dst []byte, place int, cell outCell, text []byte) []byte {
 	dst = c.appendSeparator(dst, place)
+	if !cell.isNumber {
+		text = c.dialect.guard(text)
+	}
 	alone := len(c.order) == 1 // then an empty cell makes a blank line, which is no row
 	switch {
 	case cell.state == cellNull && c.null != nil && !(alone && *c.null == ""):

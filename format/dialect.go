@@ -3,6 +3,7 @@ package format
 import (
 	"bytes"
 
+	"aergo/format/formulaguard"
 	"aergo/format/locale"
 	"aergo/repo/state/key"
 	"aergo/table/value"
@@ -30,6 +31,9 @@ type Dialect struct {
 	ShortHeader bool   `json:"short_header,omitempty"`
 	// Notations are how columns write numbers, booleans and dates, by name, where that is not the plain form.
 	Notations map[string]locale.Style `json:"notations,omitempty"`
+	// Guarded says that texts have the guards of package formulaguard. That depends on who is to read the
+	// file, so it is not stored.
+	Guarded bool `json:"-"`
 	// Unsorted says that the rows are not in the order of their keys.
 	Unsorted bool `json:"unsorted,omitempty"`
 }
@@ -76,6 +80,14 @@ func appendFormattedKey(dst []byte, w *locale.Style, c key.Component) []byte {
 		return w.Date.Append(dst, []byte(c.String()))
 	}
 	return append(dst, c.String()...)
+}
+
+// guard returns a text as the file has it.
+func (d *Dialect) guard(text []byte) []byte {
+	if d.Guarded {
+		return formulaguard.Add(text)
+	}
+	return text
 }
 
 // QuoteStyle says which cells stand in quotes.
@@ -128,5 +140,6 @@ func (c *csvReader) detectDialect() Dialect {
 		d.Delimiter = string(rune(c.scanner.comma))
 	}
 	d.Columns = c.scanner.names
+	d.Guarded = c.opt.Guarded
 	return d
 }

@@ -29,6 +29,8 @@ type Output struct {
 	Rows func(fn func(tuple, row []byte) error) error
 	// Null is the null word of formats that have texts only; nil if there is none.
 	Null *string
+	// Guarded keeps texts in CSV from becoming formulas: see package formulaguard.
+	Guarded bool
 	// Sheet names the table within a file of several; empty for Table.
 	Sheet string
 	// Before is the file that is written anew; nil if there is none. A format whose files hold
@@ -61,6 +63,7 @@ func (t Output) NewCSVWriter(out io.Writer, d Dialect) (RowWriter, error) {
 	if err != nil {
 		return nil, err
 	}
+	d.Guarded = t.Guarded
 	return NewCSVWriter(out, columns, CSVOptions{Null: t.Null, Dialect: d})
 }
 

@@ -17,6 +17,8 @@ import (
 
 // Options say how a table is read.
 type Options struct {
+	// Guarded removes the guards of package formulaguard from the cells of CSV.
+	Guarded bool
 	// Key names the key's columns in order, at least one unless there is Heads.
 	Key []string
 	// Heads finds the header of a table that is read without Key, and whose rows have no keys until SetKeys.

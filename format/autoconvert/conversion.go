@@ -31,6 +31,9 @@ const (
 	Formula                // =see B7 as #NAME?
 	LongDecimal            // 0.12345678901234567 as 0.123456789012346
 	Moment                 // 1950-03-01 without its century, 2024-01-13T08:30:15 without its seconds
+	Letters                // Müller as M?ller or MÃ¼ller
+	NameAsDate             // SEPT2 as 2-Sep, 1.5 as 01. Mai
+	Thousands              // 1.234 as 1234
 	Code                   // 00150 as 150
 	Date                   // 2024-01-13 as 13.01.2024 or 45304
 )
@@ -74,12 +77,13 @@ func Classify(text string) Conversion {
 	return AsIs
 }
 
-// Conversions returns all conversions that may apply to a text: that of Classify unless it is AsIs, and Code
-// or Date.
+// Conversions returns all conversions that may apply to a text: that of Classify unless it is AsIs, those
+// that destroy it, and Code or Date.
 func Conversions(text string) (all []Conversion) {
 	if m := Classify(text); m != AsIs {
 		all = append(all, m)
 	}
+	all = append(all, damageTo(text)...)
 	if _, hasZeros := normalize.StripZeros(text); hasZeros {
 		all = append(all, Code)
 	} else if len(text) == len(time.DateOnly) && IsDate(text) {
@@ -92,6 +96,9 @@ func isNumber(text string) bool { _, ok := parseNumber(text); return ok }
 
 func isBoolean(text string) bool { _, ok := locale.ParseBool([]byte(text)); return ok }
 
+// IsNeverTyped reports whether nobody would make this conversion by hand, so that one cell shows it.
+func (m Conversion) IsNeverTyped() bool { return m == Letters || m == NameAsDate }
+
 // IsSame reports whether after can result from applying this conversion to before.
 func (m Conversion) IsSame(before, after string) bool {
 	switch m {
@@ -101,9 +108,15 @@ func (m Conversion) IsSame(before, after string) bool {
 	case Date:
 		return len(layoutsOf(before, after)) > 0
 	case LongNumber:
-		return isRounded(before, after)
+		return isRounded(before, after) || isCut(before, after)
+	case Letters:
+		return lostLetters(before, after) || isMojibake(before, after)
+	case NameAsDate:
+		return becameDate(before, after)
+	case Thousands:
+		return after != "" && lostPoint(before, after)
 	case PhoneNumber:
-		return after == before[1:] || isRounded(before[1:], after)
+		return after == before[1:] || isRounded(before[1:], after) || isCut(before[1:], after)
 	case Percentage:
 		rest, found := strings.CutSuffix(after, "%")
 		return found && sameNumber(before[:len(before)-1], strings.TrimSpace(rest))

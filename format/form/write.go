@@ -31,6 +31,7 @@ func (f *Form) NewWriter(formatName string, out io.Writer, t format.Output, sche
 		if formatName == "tsv" {
 			d.Delimiter = cmp.Or(d.Delimiter, "\t")
 		}
+		t.Guarded = true // people open working files in spreadsheets
 		return t.NewCSVWriter(out, d)
 	})
 }

@@ -3,7 +3,9 @@ package infer
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
+	"time"
 
 	"aergo/format/locale"
 	"aergo/table/value"
@@ -235,6 +237,14 @@ func (s *Survey) decideDates(d *Decision, e Evidence) *Question {
 		s.acceptsType(d, values, "a date")
 		return nil
 	}
+	if latest := s.dates.Latest; s.isCenturyInDoubt() && !s.Type.IsDate() {
+		d.addNote("%s is text, not a date: %s on line %d may be in %d or in %d; write the years with four digits",
+			s.Name, quoteCell(latest.Text), latest.Line, s.dates.LatestYear-100, s.dates.LatestYear)
+		return nil
+	} else if s.isCenturyInDoubt() {
+		d.addNote("%s: %s on line %d is read as a date in %d; for another century, write the year with four digits",
+			s.Name, quoteCell(latest.Text), latest.Line, s.dates.LatestYear)
+	}
 	order, agreed := s.dateOrder(e)
 	if !agreed {
 		return s.askOrder(d)
@@ -261,6 +271,17 @@ func (s *Survey) decideDates(d *Decision, e Evidence) *Question {
 		d.addNote("%s: %s is read as %s", s.Name, quoteCell(example), iso)
 	}
 	return nil
+}
+
+// isCenturyInDoubt reports whether a year of two digits would lie so far ahead that the last century is as
+// likely. Deadlines lie some years ahead, and births never do.
+func (s *Survey) isCenturyInDoubt() bool {
+	const yearsAhead = 15
+	ahead, name := s.dates.LatestYear-time.Now().Year(), strings.ToLower(s.Name)
+	isBirth := slices.ContainsFunc([]string{"birth", "born", "dob", "geb", "naiss", "nacim"}, func(word string) bool {
+		return strings.Contains(name, word)
+	})
+	return ahead > yearsAhead || ahead > 0 && isBirth
 }
 
 // dateOrder returns the order of day and month: the one that is asked for, or else what the column, the

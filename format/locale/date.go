@@ -38,6 +38,7 @@ type dateParts struct {
 	clock  time.Duration
 	offset int // seconds east of UTC
 
+	shortYear    bool    // the cell has no century
 	dotted       bool    // points stand between day and month
 	padded, bare partSet // numbers below ten with a zero in front, and without
 }
@@ -290,6 +291,7 @@ func (s *dateScanner) yearNumber() {
 		return
 	}
 	s.year = firstShortYear + (s.number(2, 99)+100-firstShortYear%100)%100
+	s.shortYear = true
 	s.note("%y")
 }
 

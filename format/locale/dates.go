@@ -34,6 +34,10 @@ type Dates struct {
 	// First is the first date.
 	First Cell
 
+	// Latest is the cell with the latest year among those without a century, and LatestYear that year.
+	Latest     Cell
+	LatestYear int
+
 	types        [4]int // cells, by their type from value.TypeDate on
 	canonical    int    // cells that surely are in the canonical form
 	timed        bool   // a timestamp is not at midnight
@@ -79,6 +83,9 @@ func (d *Dates) Observe(line int, cell []byte) bool {
 
 	if d.First.Text == "" {
 		d.First = Cell{line, string(cell)}
+	}
+	if s.shortYear && s.year > d.LatestYear {
+		d.Latest, d.LatestYear = Cell{line, string(cell)}, s.year
 	}
 	d.types[s.typ-value.TypeDate]++
 	if s.bare == 0 && isCanonical(cell) {

@@ -104,13 +104,16 @@ func isoReadings(column table.Column, text []byte) (iso []string) {
 }
 
 // parseAs parses text as a number or bool if t is such a type. If that fails, it returns enc, the encoding of
-// text.
+// text. An amount with a currency stays a text: only a file shows which currency a column has.
 func parseAs(t value.Type, text, enc []byte) []byte {
 	way := locale.Words
 	switch {
 	case t.IsNumber():
 		t = value.TypeDecimal
 		way = locale.Point
+		if n, ok := locale.ReadNumeral(text, way.Mark()); ok && n.Unit != "" && !n.Dash {
+			return enc
+		}
 	case t != value.TypeBool:
 		return enc
 	}

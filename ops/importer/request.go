@@ -44,6 +44,7 @@ type Request struct {
 	HeaderRow int    // line with the columns' names
 	LastRow   int    // last line of the table
 	Sheet     string // sheet, table or member of a file that has several
+	Guarded   bool   // an apostrophe keeps texts of CSV from becoming formulas, and is no part of them
 }
 
 // Part is one of several files that are imported at once. They come one after the other.

@@ -10,6 +10,7 @@ import (
 	"aergo/format/autoconvert"
 	"aergo/ops/importer/change"
 	"aergo/repo/state/key"
+	"aergo/repo/words"
 	"aergo/table/normalize"
 	"aergo/table/value"
 )
@@ -35,8 +36,12 @@ func userEdits(a, b File, all change.List) (change.List, []string) {
 			b.Reading.Dates[kind.Column] = layout
 		default:
 			spoilt[kind.Column] = append(spoilt[kind.Column], kind.Conversion)
-			notes = append(notes, fmt.Sprintf("%s: %s is read as %s, which it was", kind.Column, tally[kind].After, tally[kind].Before))
+			before, after := words.Clean(tally[kind].Before), words.Clean(tally[kind].After)
+			notes = append(notes, fmt.Sprintf("%s: %s is read as %s, which it was", kind.Column, after, before))
 		}
+	}
+	if len(notes) > 0 {
+		notes = append(notes, "changes like these come from a spreadsheet, and are ignored; to make one on purpose, use aergo put")
 	}
 	if len(a.Reading.Dates)+len(b.Reading.Dates)+len(spoilt) == 0 {
 		return all, nil
@@ -74,6 +79,9 @@ func detectReformatting(a, b File, kind autoconvert.Kind, c *autoconvert.Count) 
 		codes := a.countTexts(kind.Column, func(text string) bool { width.Observe(text); return normalize.IsCode(text) })
 		layout = width.Layout()
 		return layout, (c.Same > 1 || layout != "" && codes > 2) && normalize.FewKept*b.countTexts(kind.Column, isOfKind) <= c.Same
+	}
+	if kind.Conversion.IsNeverTyped() {
+		return "", true
 	}
 	isSignificant := c.Same > 1 ||
 		slices.Contains([]autoconvert.Conversion{autoconvert.LongNumber, autoconvert.LongDecimal, autoconvert.Formula}, kind.Conversion)

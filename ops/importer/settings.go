@@ -58,7 +58,7 @@ func (r *ReadSettings) IsText() bool { return r.Format == "" || formats.IsSepara
 func (r *ReadSettings) Request() Request {
 	req := Request{
 		Format: r.Format, Sheet: r.Sheet, Encoding: r.Encoding, Delimiter: r.Delimiter, Decimal: r.Decimal,
-		HeaderRow: r.HeaderRow, LastRow: r.LastRow,
+		HeaderRow: r.HeaderRow, LastRow: r.LastRow, Guarded: true,
 	}
 	if r.once != nil {
 		req = *r.once
@@ -89,6 +89,8 @@ func (req *Request) options(stated *table.Schema, edition uint64) (opt format.Op
 		Key: req.Key, Null: req.Null, Trim: req.Trim, Types: map[string]value.Type{}, Found: map[string]value.Type{},
 		Encoding: req.Encoding, HeaderRow: req.HeaderRow, LastRow: req.LastRow, Sheet: req.Sheet, Typed: editions.Of(edition).ExtendedTypes,
 	}
+	opt.Guarded = req.Guarded
+
 	var ok bool
 	if opt.DateOrder, ok = locale.ParseOrder(req.Dates); !ok {
 		return opt, format.NewError(format.ErrDateOrder, "%q is not an order of day and month", req.Dates)

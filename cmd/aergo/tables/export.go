@@ -1,10 +1,12 @@
 package tables
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"io"
 	"os"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -13,14 +15,19 @@ import (
 	"aergo/cmd/aergo/ui"
 	"aergo/format"
 	"aergo/format/formats"
+	"aergo/format/formulaguard"
 	"aergo/format/keyless"
 	"aergo/repo"
 	"aergo/repo/shape"
+	"aergo/repo/state/key"
+	"aergo/table"
+	"aergo/table/value"
 )
 
 type exportOptions struct {
 	table, at, format, output, sheet string
 	null                             *string
+	forSpreadsheet                   bool
 	// stated takes the columns that the schema states for all there are. If a row has others, the export
 	// fails with format.ErrNoColumn.
 	stated bool
@@ -70,6 +77,7 @@ has it open.`,
 	f.StringVar(&o.format, "format", "", "write as `FORMAT`: "+formatNames()+" (default: what the file's name says, else csv)")
 	f.StringVarP(&o.output, "output", "o", "", "write to `FILE`, not to standard output")
 	f.StringVar(&null, "null", "", "write null in CSV as `WORD`")
+	f.BoolVar(&o.forSpreadsheet, "for-spreadsheet", false, "put an apostrophe before texts in CSV that a spreadsheet would run as formulas")
 	f.StringVar(&o.sheet, "sheet", "", "write the sheet or table `NAME` of the file (default: the table's name)")
 	return c
 }
@@ -177,16 +185,24 @@ func (a Commands) exportTo(ctx context.Context, r repo.API, out io.Writer, befor
 	if err != nil {
 		return 0, err
 	}
+	mayRun := formats.IsSeparated(o.format) && !o.forSpreadsheet
+	formulas := 0
 	odd := shape.NewExceptionFinder(o.table, schema)
 	err = writeRows(ctx, r, w, func(fn func(repo.Row) error) error {
 		return rows(func(row repo.Row) error {
 			n++
 			odd.See(row)
+			if mayRun && hasFormula(row) {
+				formulas++
+			}
 			return fn(row)
 		})
 	})
 	if err != nil {
 		return n, err
+	}
+	if formulas > 0 {
+		a.UI.Note("a spreadsheet would run texts in %s as formulas; to prevent that, use --for-spreadsheet", cli.Count(formulas, "row", ""))
 	}
 	for _, note := range formats.NotesOf(w) {
 		a.UI.Note("%s", ui.Clean(note))
@@ -200,6 +216,20 @@ func (a Commands) exportTo(ctx context.Context, r repo.API, out io.Writer, befor
 	return n, nil
 }
 
+// hasFormula reports whether a spreadsheet may run a text of a row.
+func hasFormula(row repo.Row) bool {
+	for _, enc := range table.Fields(row.Data) {
+		if text, ok := value.AsText(enc); ok && formulaguard.IsFormula(text) {
+			return true
+		}
+	}
+	if !bytes.ContainsAny(row.Tuple, "=+-@＝＋－＠") { // which spares decoding most keys
+		return false
+	}
+	comps, _ := key.Decode(row.Tuple) // the writer reports a key that is damaged
+	return slices.ContainsFunc(comps, func(c key.Component) bool { return formulaguard.IsFormula([]byte(c.String())) })
+}
+
 // namedCells is how many exceptions of a column an export names.
 const namedCells = 3
 
@@ -207,7 +237,7 @@ const namedCells = 3
 func outputOf(ctx context.Context, r repo.API, o exportOptions) (eachRow, format.Output) {
 	rows := rowsOf(ctx, r, o.table, o.at, 0)
 	return rows, format.Output{
-		Table: o.table, Null: o.null, Sheet: o.sheet,
+		Table: o.table, Null: o.null, Sheet: o.sheet, Guarded: o.forSpreadsheet,
 		Columns: func() ([]format.Column, error) {
 			if o.stated {
 				schema, err := r.Schema(ctx, o.table, o.at)

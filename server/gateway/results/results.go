@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"io"
 
+	"aergo/format/formulaguard"
 	"aergo/repo"
 	"aergo/repo/shape"
 	"aergo/table"
@@ -162,12 +163,13 @@ func WriteLines(w io.Writer, q *Answer) error {
 	return err
 }
 
-// WriteCSV writes a line for each row. What is NULL is empty.
+// WriteCSV writes a line for each row. NULL is empty. Browsers hand the file to a
+// spreadsheet, so texts are guarded against becoming formulas.
 func WriteCSV(w io.Writer, q *Answer) error {
 	out := csv.NewWriter(w)
 	cells := make([]string, len(q.Columns))
 	for i, c := range q.Columns {
-		cells[i] = c.Name
+		cells[i] = string(formulaguard.Add([]byte(c.Name)))
 	}
 	if err := out.Write(cells); err != nil {
 		return err
@@ -175,7 +177,7 @@ func WriteCSV(w io.Writer, q *Answer) error {
 	_, err := q.Each(func(row [][]byte) error {
 		for i, enc := range row {
 			if cells[i] = ""; value.KindOf(enc) != value.KindNull {
-				cells[i] = string(value.AppendPlain(nil, enc))
+				cells[i] = string(formulaguard.Add(value.AppendPlain(nil, enc)))
 			}
 		}
 		return out.Write(cells)

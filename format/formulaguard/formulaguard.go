@@ -1,0 +1,98 @@
+// Package formulaguard keeps a text in a CSV file from becoming a formula when a spreadsheet opens the file.
+//
+// The guard is an apostrophe in front: =A1 is written as '=A1. A text that has apostrophes there already gets
+// one more, so [Remove] undoes [Add] for every text. Signed numbers, phone numbers and names such as @ada
+// can neither call a function nor refer to a cell, and stay as they are.
+package formulaguard
+
+import (
+	"bytes"
+	"strconv"
+	"unicode"
+	"unicode/utf8"
+)
+
+// separators are the characters at which a spreadsheet may begin a new cell. One that is set to split at
+// semicolons does not see the quotes around "a;=A1" in a file with commas.
+const separators = ";,\t\r\n"
+
+// Add returns a text with its guards. It returns text itself if that needs none.
+func Add(text []byte) []byte {
+	var out []byte
+	copied := 0
+	for at := 0; at >= 0; at = nextPart(text, at) {
+		if isFormulaAt(text, at) {
+			out = append(append(out, text[copied:at]...), '\'')
+			copied = at
+		}
+	}
+	if out == nil {
+		return text
+	}
+	return append(out, text[copied:]...)
+}
+
+// Remove returns a text without the guards that Add writes. It returns text itself if that has none.
+func Remove(text []byte) []byte {
+	if bytes.IndexByte(text, '\'') < 0 {
+		return text
+	}
+	out := make([]byte, 0, len(text))
+	copied := 0
+	for at := 0; at >= 0; at = nextPart(text, at) {
+		if at < len(text) && text[at] == '\'' && isFormulaAt(text, at) {
+			out = append(out, text[copied:at]...)
+			copied = at + 1
+		}
+	}
+	return append(out, text[copied:]...)
+}
+
+// IsFormula reports whether a spreadsheet may run a text, or a part of it, that is written without a guard.
+func IsFormula(text []byte) bool {
+	for at := 0; at >= 0; at = nextPart(text, at) {
+		if isFormulaAt(text, at) && text[at] != '\'' {
+			return true
+		}
+	}
+	return false
+}
+
+// nextPart returns the offset behind the next separator, or -1 if there is none.
+func nextPart(text []byte, at int) int {
+	i := bytes.IndexAny(text[at:], separators)
+	if i < 0 {
+		return -1
+	}
+	return at + i + 1
+}
+
+// isFormulaAt reports whether a formula begins at an offset, behind any apostrophes. The answer never depends
+// on the number of apostrophes, which is why Remove finds the places that Add has guarded.
+func isFormulaAt(text []byte, at int) bool {
+	part := bytes.TrimLeft(bytes.TrimLeft(text[at:], "'"), ` "`)
+	sign, size := utf8.DecodeRune(part)
+	rest := part[size:]
+	switch sign {
+	case '=', '＝':
+		return len(rest) > 0
+	case '+', '-', '@', '＋', '－', '＠':
+	default:
+		return false
+	}
+
+	if at > 0 { // lists such as "red, -blue" are common, so only calls count here
+		end := bytes.IndexAny(rest, separators+"(|")
+		return end >= 0 && (rest[end] == '(' || rest[end] == '|')
+	}
+	if sign == '@' {
+		return bytes.ContainsAny(rest, operators+"(")
+	}
+	if _, err := strconv.ParseFloat(string(part), 64); err == nil {
+		return false
+	}
+	return bytes.ContainsAny(rest, operators) || bytes.ContainsFunc(rest, unicode.IsLetter)
+}
+
+// operators are the characters of formulas that no phone number has.
+const operators = `+*=&^|!"<>`

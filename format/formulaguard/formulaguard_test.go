@@ -1,0 +1,37 @@
+package formulaguard
+
+import (
+	"bytes"
+	"testing"
+)
+
+func TestAdd(t *testing.T) {
+	for text, want := range map[string]string{
+		"=1+1": "'=1+1", " =A1": "' =A1", "+cmd|' /C calc'!A0": "'+cmd|' /C calc'!A0", "-2+3": "'-2+3", "-A1": "'-A1",
+		"@SUM(A1)": "'@SUM(A1)", "\t=A1": "\t'=A1", "a;=A1": "a;'=A1", "a,+SUM(A1)": "a,'+SUM(A1)", "'=A1": "''=A1", "＝A1": "'＝A1",
+		"": "", "-": "", "=": "", "-5": "", "-1.5e-3": "", "+49 30 123": "", "+1 (555) 010-0100": "",
+		"@ada": "", "red, -blue": "", "'tis": "",
+	} {
+		if want == "" {
+			want = text
+		}
+		if got := Add([]byte(text)); string(got) != want {
+			t.Errorf("Add(%q) = %q, want %q", text, got, want)
+		}
+	}
+}
+
+func FuzzRemoveUndoesAdd(f *testing.F) {
+	for _, seed := range []string{"=A1", "''=A1;'=B1", "-1;=A1", "a,-b,=c(", "' '=1", ";", "'", "-1,'"} {
+		f.Add([]byte(seed))
+	}
+	f.Fuzz(func(t *testing.T, text []byte) {
+		guarded := Add(text)
+		if IsFormula(guarded) {
+			t.Errorf("%q is still a formula as %q", text, guarded)
+		}
+		if got := Remove(guarded); !bytes.Equal(got, text) {
+			t.Errorf("%q comes back from %q as %q", text, guarded, got)
+		}
+	})
+}
