@@ -23,7 +23,7 @@ func (s *shop) take(name string, req worktree.Request) error {
 // branchOff returns a clone of the shop.
 func (s *shop) branchOff() *shop {
 	s.t.Helper()
-	other := &shop{clone{t: s.t, folder: filepath.Join(s.t.TempDir(), "ben")}}
+	other := &shop{clone: clone{t: s.t, folder: filepath.Join(s.t.TempDir(), "ben")}}
 	user := local.User{Home: s.t.TempDir(), Identity: "ben"}
 	var err error
 	other.api, _, err = local.Clone(s.t.Context(), other.folder, user, repo.CloneRequest{From: filepath.Join(s.folder, ".aergo")})

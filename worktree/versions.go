@@ -1,27 +1,27 @@
 package worktree
 
 import (
-	"cmp"
-	"encoding/json"
 	"fmt"
 	"maps"
 	"reflect"
 	"slices"
+	"strings"
 
 	"aergo/format"
+	"aergo/format/docversion"
 	"aergo/ops/importer"
 	"aergo/ops/importer/change"
-	"aergo/table"
 	"aergo/table/normalize"
 )
 
-// maxSteps is the number of writes that are remembered separately. Beyond that the oldest are merged, so that
-// none is forgotten.
-//
 // A program that had a file open while aergo wrote it saves the old rows over the new ones. So each write is
-// remembered as a step, back to the version that the user saved last, and a saved file is assumed to descend
-// from the version that explains it best.
-const maxSteps = 32
+// remembered as a step (steps.go), and the edits of a saved file count from the version that it descends
+// from.
+//
+// A workbook names that version. Of other files only the rows tell, and they may allow two readings. Say
+// aergo has replaced 100 with a colleague's 97, and the file is saved with 95. The user has sold either 2 or
+// 5, and neither number is chosen: the cell is a conflict. Where the rows point to an older version, a note
+// names the values that the file gets back.
 
 // What one cell or row that aergo has written says about a saved file.
 const (
@@ -44,38 +44,75 @@ func (t *Tree) findAncestor(w *fileState, e *edits) error {
 	if e.saved = len(last.saved) > 0; !e.saved {
 		return nil
 	}
-
-	var all, unseen change.List
-	best, d, chosen, add := 0, last, last, change.CountersOf(e.Table.Schema)
+	steps := make([]step, len(w.Since))
 	for i, name := range w.Since {
-		step, err := t.loadChanges(name, e)
-		if err != nil {
+		if steps[i], err = t.loadStep(name, e); err != nil {
 			return err
-		}
-		all = step.Then(all)
-		if d, err = last.before(all, ahead, d); err != nil {
-			return err
-		}
-		shown, saved := e.File.Within(all), d.saved
-		if score := d.weigh(shown, add); score > best {
-			// One value that goes back, with no other edit, is what somebody meant: nobody saves for nothing.
-			// Whoever has just saved a counter, though, saves the same number again.
-			if f := onlyCell(saved); f != nil && len(shown.Then(saved)) == 0 && !(add.Columns[f.Name] && w.Open && i == len(w.Since)-1) {
-				e.returned = change.CellOf(saved[0].Tuple, f.Name, f.After, f.Before)
-				continue
-			}
-			best, unseen, chosen = score, all, d
 		}
 	}
-	if unseen == nil {
+
+	version := e.version()
+	if version != "" && version == docversion.Read(e.Copy.Data) {
 		return nil
 	}
+	named := slices.IndexFunc(steps, func(s step) bool { return version != "" && s.From == version })
+	found, err := e.chooseAncestor(w, steps, named, last, ahead)
+	if err != nil {
+		return err
+	}
 
-	e.File, e.Changes = chosen.File, chosen.Changes
-	m := change.Merge(e.File.Within(unseen.Then(chosen.saved)), unseen, add)
-	e.unseen, e.disputed, e.returned = m.ForFile, m.Disputed, change.Cell{}
-	e.Changes = e.File.Within(e.Changes.Then(m.ForFile))
+	e.File, e.Changes = found.File, found.Changes
+	own := e.File.Within(found.unseen.Then(found.saved))
+	if found.missed > 0 {
+		m := change.Merge(own, found.unseen, change.CountersOf(e.Table.Schema))
+		e.unseen, e.disputed = m.ForFile, m.Disputed
+		e.Changes = e.File.Within(e.Changes.Then(m.ForFile))
+	}
+	if named < 0 {
+		e.findDoubts(steps[found.missed:], own, found.unseen)
+	}
 	return nil
+}
+
+// ancestor is a version that a file may descend from, and how the file reads then.
+type ancestor struct {
+	descent
+	missed int         // steps that came after it
+	unseen change.List // their changes
+}
+
+// chooseAncestor returns the version before the named step or, if named is -1, the version that explains the
+// file's rows best. last is how the file reads if it descends from the newest version.
+func (e *edits) chooseAncestor(w *fileState, steps []step, named int, last descent, ahead change.List) (best ancestor, err error) {
+	best.descent = last
+	next, most, add := best, 0, change.CountersOf(e.Table.Schema)
+	for i, s := range steps {
+		next.missed, next.unseen = i+1, s.Changes.Then(next.unseen)
+		if next.descent, err = last.before(next.unseen, ahead, next.descent); err != nil || i == named {
+			return next, err
+		}
+		shown := e.File.Within(next.unseen)
+		score := next.weigh(shown, add)
+		if score <= most {
+			continue
+		}
+		// A file in which one value goes back, and nothing else differs, may well be meant so: findDoubts
+		// looks at it. Whoever has just saved a counter, though, saves the same number again.
+		f := onlyCell(next.saved)
+		if f != nil && len(shown.Then(next.saved)) == 0 && !(add.Columns[f.Name] && w.Open && i == len(steps)-1) {
+			continue
+		}
+		best, most = next, score
+	}
+	return best, nil
+}
+
+// onlyCell returns the change of a cell if there is no other change; else nil.
+func onlyCell(all change.List) *format.FieldChange {
+	if len(all) != 1 || all[0].Added || all[0].Removed || len(all[0].Fields) != 1 {
+		return nil
+	}
+	return &all[0].Fields[0]
 }
 
 // findDropped takes the columns out of a file's edits that it has from a version before they were dropped.
@@ -127,14 +164,6 @@ func droppedIn(file importer.File) (names []string) {
 	return names
 }
 
-// onlyCell returns the change of a cell if there is no other change; else nil.
-func onlyCell(all change.List) *format.FieldChange {
-	if len(all) != 1 || all[0].Added || all[0].Removed || len(all[0].Fields) != 1 {
-		return nil
-	}
-	return &all[0].Fields[0]
-}
-
 // weigh returns more than 0 if a file was more likely saved without some of aergo's changes than with them.
 // saved is how it differs from what aergo wrote last.
 func weigh(written change.List, saved map[string]*format.Change, add change.Counters) (score int) {
@@ -163,99 +192,7 @@ func weigh(written change.List, saved map[string]*format.Change, add change.Coun
 }
 
 // overwritten returns the cells and rows that a file lacks because it was saved over them.
-func (e *edits) overwritten() (cells change.Cells) {
-	for _, c := range e.File.Within(e.unseen) {
-		if c.Added || c.Removed {
-			cells = append(cells, change.RowOf(c.Tuple, c.Added, "there"))
-			continue
-		}
-		for _, f := range c.Fields {
-			cells = append(cells, change.CellOf(c.Tuple, f.Name, f.Before, f.After))
-		}
-	}
-	return cells
-}
-
-// recordStep records aergo's changes to a file, and the file's edits that its table lacks.
-func (t *Tree) recordStep(w *fileState, e *edits, wrote, ahead change.List) (err error) {
-	if e.saved { // nobody has an older version open any more
-		w.Since, w.Was, w.Open = nil, nil, len(e.Changes)+len(e.unseen) > 0
-	}
-	if e.saved && len(e.dropped)+len(e.kept) == 0 {
-		w.Wider = nil
-	}
-	if len(droppedIn(e.Copy)) > 0 && !t.Own {
-		w.Wider = append([]widerCopy{{w.Copy, w.View}}, w.Wider[:min(len(w.Wider), maxPastCopies-1)]...)
-	}
-	w.Was = w.Was.Clone()
-	for field, name := range change.NamesIn(e.Table.Schema) {
-		if old := cmp.Or(w.Was[field], e.WasCalled[field], w.Columns[field]); old != "" && old != name && !t.Own {
-			w.Was[field] = old
-		}
-	}
-	if w.Ahead, err = t.storeChanges(ahead, e.Table.Schema); err != nil || len(wrote) == 0 {
-		return err
-	}
-	if t.Own && len(w.Since) == 0 {
-		return nil
-	}
-	name, err := t.storeChanges(wrote, e.Table.Schema)
-	if err != nil {
-		return err
-	}
-
-	w.Since = append([]string{name}, w.Since...)
-	if t.Own { // whoever saves what they have dropped means to make it again, so it is no version of its own
-		return t.mergeSteps(w, e, 0)
-	}
-	if len(w.Since) > maxSteps {
-		return t.mergeSteps(w, e, maxSteps-1)
-	}
-	return nil
-}
-
-// mergeSteps merges step i with the step before it.
-func (t *Tree) mergeSteps(w *fileState, e *edits, i int) error {
-	later, err := t.loadChanges(w.Since[i], e)
-	if err != nil {
-		return err
-	}
-	earlier, err := t.loadChanges(w.Since[i+1], e)
-	if err != nil {
-		return err
-	}
-	name, err := t.storeChanges(earlier.Then(later), e.Table.Schema)
-	w.Since = slices.DeleteFunc(slices.Replace(w.Since, i, i+2, name), func(s string) bool { return s == "" })
-	return err
-}
-
-// storeChanges stores changes by field name, since those outlast column names. It returns the name of the
-// content, which is empty for no changes.
-func (t *Tree) storeChanges(all change.List, schema *table.Schema) (string, error) {
-	if len(all) == 0 {
-		return "", nil
-	}
-	data, err := json.Marshal(all.Named(change.NamesIn(schema).Reversed()))
-	if err != nil {
-		return "", err
-	}
-	return t.storeContent(data)
-}
-
-// loadChanges returns the changes that storeChanges stored, with the keys of the file if that has been read.
-func (t *Tree) loadChanges(name string, e *edits) (all change.List, err error) {
-	if name == "" {
-		return nil, nil
-	}
-	data, err := t.loadContent(name)
-	if err == nil {
-		err = json.Unmarshal(data, &all)
-	}
-	if all = all.Named(change.NamesIn(e.Table.Schema)); e.File.Rows != nil {
-		all = e.File.Keyed(all)
-	}
-	return all, err
-}
+func (e *edits) overwritten() change.Cells { return editedCells(e.File.Within(e.unseen).Inverse()) }
 
 // descent is how a file reads if it descends from a certain version. Where it shows no key, that decides
 // which rows it has.
@@ -317,9 +254,15 @@ func (e *edits) misses(column string) bool {
 
 // noteOnVersion says which version the file was taken to descend from, where there was a choice.
 func (e *edits) noteOnVersion() (notes []string) {
-	if back := e.overwritten(); len(back) > 0 {
-		notes = append(notes, fmt.Sprintf("it was saved over newer rows, and the table keeps %d of its cells and rows: %s; to change them, edit again and use aergo add --as-is", len(back), back[0]))
-	} else if c := e.returned; c.Field != "" {
+	if back, more := e.overwritten().FirstFew(); len(back) > 0 {
+		named := make([]string, len(back))
+		for i, c := range back {
+			named[i] = c.String()
+		}
+		notes = append(notes, fmt.Sprintf("it was saved over newer rows, and the table keeps %d of its cells and rows: %s; "+
+			"to change them, edit again and use aergo add --as-is", len(back)+more, strings.Join(named, "; ")))
+	}
+	if c := e.returned; c.Field != "" {
 		notes = append(notes, fmt.Sprintf("%s %s goes back from %q to %q", c.Key, c.Field, c.Table, c.File))
 	}
 	for _, name := range slices.Sorted(maps.Values(e.dropped)) {

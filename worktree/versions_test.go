@@ -1,6 +1,7 @@
 package worktree_test
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -40,11 +41,14 @@ func (all items) csv() string {
 }
 
 // shop is a repository with one working file, whose table has a counter.
-type shop struct{ clone }
+type shop struct {
+	clone
+	operation string // under which the table is changed; put if empty
+}
 
 func newShop(t *testing.T, rows items) *shop {
 	t.Helper()
-	s := &shop{clone{t: t, folder: filepath.Join(t.TempDir(), "ada")}}
+	s := &shop{clone: clone{t: t, folder: filepath.Join(t.TempDir(), "ada")}}
 	var err error
 	s.api, err = local.Init(t.Context(), s.folder, local.User{Home: t.TempDir(), Identity: "ada"})
 	must.Do(t, err)
@@ -93,7 +97,7 @@ func (s *shop) commit() {
 
 func (s *shop) apply(specs ...table.Spec) {
 	s.t.Helper()
-	_, err := s.api.Apply(s.t.Context(), "put", slices.Collect(slices.Chunk(specs, 1)))
+	_, err := s.api.Apply(s.t.Context(), cmp.Or(s.operation, "put"), slices.Collect(slices.Chunk(specs, 1)))
 	must.Do(s.t, err)
 }
 

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"aergo/format"
+	"aergo/format/docversion"
 )
 
 // Kind is a file format of workbooks.
@@ -105,8 +106,8 @@ func (f Format) OpenBytes(file []byte) (Book, error) {
 }
 
 // Edit returns a workbook with some rows of its table changed, and notes on formulas whose cells have other
-// values in the table. Formulas, other sheets and formatting stay. New rows go below the others. rows is the
-// sorted result of reading file with opt.
+// values in the table. Formulas, other sheets and formatting stay. New rows go below the others, and the
+// workbook gets a new version (see package docversion). rows is the sorted result of reading file with opt.
 func (f Format) Edit(file []byte, rows *format.Table, changes []format.Change, opt format.Options) ([]byte, []string, error) {
 	b, e, err := f.openTable(file, rows, opt)
 	if err == nil {
@@ -118,7 +119,11 @@ func (f Format) Edit(file []byte, rows *format.Table, changes []format.Change, o
 
 	var out bytes.Buffer
 	notes, err := e.write(b, &out)
-	return out.Bytes(), notes, err
+	if err != nil {
+		return nil, nil, err
+	}
+	data, err := docversion.Renew(out.Bytes())
+	return data, notes, err
 }
 
 // Reshape is like Edit, but changes the table's columns.

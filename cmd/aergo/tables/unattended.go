@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 
+	"aergo/cmd/aergo/ui"
 	"aergo/repo"
 	"aergo/worktree"
 )
@@ -53,6 +54,10 @@ func (a Commands) StageEach(ctx context.Context, r repo.API) (taken []worktree.S
 				troubles = append(troubles, explainFile(err))
 			} else if done[0].Transactions > 0 {
 				taken = append(taken, done[0])
+			} else {
+				for _, note := range done[0].Notes { // such as that the file gets rows back
+					a.UI.Note("%s: %s", ui.Clean(e.Path), note)
+				}
 			}
 		}
 		return err

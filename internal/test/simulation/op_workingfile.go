@@ -11,6 +11,7 @@ import (
 func workingFileFamily() family {
 	return family{operations: []operation{
 		{"edit-file", 12, (*actor).editFile},
+		{"save-over", 4, (*actor).saveOverNewerRows},
 	}}
 }
 
@@ -81,6 +82,27 @@ func (a *actor) editFile() bool {
 		a.pull()
 	}
 
+	return a.takeInSaved(edits)
+}
+
+// saveOverNewerRows plays an editor without a lock file. It opens the file, and saves it with a new value
+// after a pull has written other people's changes into it.
+func (a *actor) saveOverNewerRows() bool {
+	file := parseCSV(a.readFile(stockFile))
+	if !a.pull() {
+		return false
+	}
+	c, _ := a.pickTextCell()
+	e := a.newWrite(c)
+	if now := parseCSV(a.readFile(stockFile)); !slices.Equal(now.header, file.header) || now.find(c) == nil || !file.apply(e) {
+		return false
+	}
+	a.writeFile(stockFile, file.lines()...)
+	return a.takeInSaved([]edit{e})
+}
+
+// takeInSaved takes in the edits that have been saved in the file, by one of the commands that do so.
+func (a *actor) takeInSaved(edits []edit) bool {
 	saved := &savedEdits{actor: a, edits: edits}
 	switch a.random.IntN(3) {
 	case 0:

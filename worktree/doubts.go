@@ -1,0 +1,89 @@
+package worktree
+
+import (
+	"slices"
+
+	"aergo/format"
+	"aergo/ops/importer/change"
+	"aergo/table/normalize"
+)
+
+// findDoubts looks at the steps that a file is assumed to include, the newest first. own are its edits under
+// that assumption, and unseen the changes of the later steps. A step of which the file has nothing left may
+// never have been seen, so the edits that replace its values become conflicts. The first step that shows in
+// the file proves all older ones.
+func (e *edits) findDoubts(steps []step, own, unseen change.List) {
+	edited, later := own.ByKey(), unseen.ByKey()
+	for _, s := range steps {
+		var replaced change.List
+		isSeen := false
+		for _, wrote := range e.File.Within(s.Changes) {
+			over, shows := compareWithWrite(&wrote, edited[string(wrote.Tuple)])
+			isSeen = isSeen || shows
+			if change.HasEffect(&over) {
+				replaced = append(replaced, over)
+			}
+		}
+
+		if !isSeen && !s.Local {
+			replaced = replaced.Where(func(c *format.Change, f *format.FieldChange) bool {
+				if now := change.FieldIn(later[string(c.Tuple)], f.Name); now != nil {
+					f.Before = now.After // the conflict is with the table's present value
+				}
+				return !normalize.SamePlain(f.Before, f.After)
+			})
+			e.disputed = editedCells(replaced).With(e.disputed)
+		} else if back := cellsGoingBack(s.Changes, replaced); len(back) > 0 {
+			e.returned = back[0]
+		}
+		if isSeen {
+			return
+		}
+	}
+}
+
+// compareWithWrite returns the part of a row's edit that replaces what aergo wrote, and reports whether the
+// row shows that its editor has seen the write. edit is nil if the row is not edited.
+func compareWithWrite(wrote, edit *format.Change) (over format.Change, shows bool) {
+	if edit == nil {
+		return over, true
+	}
+	if edit.Added || edit.Removed {
+		return *edit, false
+	}
+	over.Tuple = edit.Tuple
+	for _, f := range edit.Fields {
+		if change.FieldIn(wrote, f.Name) != nil {
+			over.Fields = append(over.Fields, f)
+		}
+	}
+	kept := len(wrote.Fields) - len(over.Fields)
+	if wrote.Added { // two new rows with one key may well agree in a cell or two
+		return over, kept > len(over.Fields) || len(over.Fields) == 0
+	}
+	return over, kept > 0
+}
+
+// cellsGoingBack returns the edited cells that have the values again that a write has replaced.
+func cellsGoingBack(wrote, edited change.List) change.Cells {
+	written := wrote.ByKey()
+	cells := editedCells(edited.Where(func(c *format.Change, f *format.FieldChange) bool {
+		was := change.FieldIn(written[string(c.Tuple)], f.Name)
+		return was != nil && normalize.SamePlain(was.Before, f.After)
+	}))
+	return slices.DeleteFunc(cells, func(c change.Cell) bool { return c.Field == "" })
+}
+
+// editedCells returns the cells and rows of a file's edits, each with both values.
+func editedCells(edited change.List) (cells change.Cells) {
+	for _, c := range edited {
+		if c.Added || c.Removed {
+			cells = append(cells, change.RowOf(c.Tuple, c.Removed, "there"))
+			continue
+		}
+		for _, f := range c.Fields {
+			cells = append(cells, change.CellOf(c.Tuple, f.Name, f.After, f.Before))
+		}
+	}
+	return cells
+}
