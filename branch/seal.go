@@ -117,7 +117,7 @@ func (l *Ledger) Seal(ctx context.Context, w store.Writer, d Draft, producer Sig
 	if absorbed != nil {
 		h.Absorbed = absorbed.ID
 	}
-	if err := addShortcuts(ctx, Chain{Objects: w}, h, edition); err != nil {
+	if err := x.addSummaries(ctx, Chain{Objects: w}, h, d.Orders, edition); err != nil {
 		return Block{}, err
 	}
 

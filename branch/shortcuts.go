@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"fmt"
+	"slices"
 
 	"aergo/branch/ancestry"
 	"aergo/repo/editions"
@@ -20,12 +21,22 @@ func shortcutsOf(ctx context.Context, c Chain, b Block, edition uint64) ([]byte,
 	return []byte(shortcuts), err
 }
 
-// addShortcuts adds the extension to a header that is otherwise complete. It is not critical, since a
-// reader that ignores it finds the same ancestors.
-func addShortcuts(ctx context.Context, c Chain, h *object.Header, edition uint64) error {
+// addSummaries adds the shortcuts and the opaque rows to a header that is otherwise complete. They are not
+// critical, since a reader that ignores them finds the same ancestors. They have the highest IDs, so the list
+// stays sorted.
+func (x *Executor) addSummaries(ctx context.Context, c Chain, h *object.Header, orders []object.Hash, edition uint64) error {
+	rows, err := x.opaqueRowsOf(ctx, c, h, orders)
+	if err != nil {
+		return err
+	}
+	at := len(h.Extensions)
+	if rows != nil { // first, since the shortcuts include these rows
+		h.Extensions = append(h.Extensions, *rows)
+	}
+
 	data, err := shortcutsOf(ctx, c, Block{Header: h}, edition)
-	if data != nil { // this extension has the highest ID, so the list stays sorted
-		h.Extensions = append(h.Extensions, object.Extension{ID: object.ExtensionShortcuts, Data: data})
+	if data != nil {
+		h.Extensions = slices.Insert(h.Extensions, at, object.Extension{ID: object.ExtensionShortcuts, Data: data})
 	}
 	return err
 }

@@ -411,6 +411,9 @@ func (l *Ledger) compareResults(ctx context.Context, b Block, body *object.Body,
 	if err := cmp.Or(made.err, checkOpaque(b, x.isOpaque), x.validateSteps(ctx, l.Chain)); err != nil {
 		return err
 	}
+	if err := x.checkOpaqueRows(ctx, l.Chain, b, body.Orders); err != nil {
+		return err
+	}
 	if got := made.tree.Root(); got != b.Header.Account {
 		return fmt.Errorf("%w: account root is %s, execution gives %s", FaultAccountRoot, b.Header.Account.Short(), got.Short())
 	}

@@ -20,6 +20,8 @@ type Block struct {
 	TimeMillis           uint64
 	// IsOpaque is set if the block may have changed a row in a way that its values do not show.
 	IsOpaque bool
+	// OpaqueRows has the rows that an opaque block may have changed in that way.
+	OpaqueRows RowSet
 	// Shortcuts lead to earlier blocks of the parent chain, the nearest first.
 	Shortcuts ShortcutList
 }

@@ -33,6 +33,8 @@ type Shortcut struct {
 	SinceMillis uint64
 	// HasOpaque is set if any block in the region is opaque.
 	HasOpaque bool
+	// OpaqueRows has the rows of those blocks.
+	OpaqueRows RowSet
 }
 
 // ShortcutList holds the shortcuts of a block as its header encodes them. It is a string so that a Block is
@@ -53,8 +55,9 @@ func EncodeShortcuts(shortcuts ...Shortcut) ShortcutList {
 		if s.HasOpaque {
 			flags = 1
 		}
-		data = object.AppendHash(object.AppendArray(data, 3), s.To)
+		data = object.AppendHash(object.AppendArray(data, 4), s.To)
 		data = object.AppendUint(object.AppendUint(data, s.SinceMillis), flags)
+		data = object.AppendBytes(data, []byte(s.OpaqueRows))
 	}
 	return ShortcutList(data)
 }
@@ -68,8 +71,9 @@ func (l ShortcutList) Decode() []Shortcut {
 	r := object.NewReader([]byte(l))
 	out := make([]Shortcut, r.Array(maxShortcuts))
 	for i := range out {
-		r.ArrayOf(3)
+		r.ArrayOf(4)
 		out[i] = Shortcut{To: r.Hash(), SinceMillis: r.Uint(), HasOpaque: r.UintMax(1) == 1}
+		out[i].OpaqueRows = RowSet(r.Bytes(maxShortcutRows * fingerprintBytes))
 	}
 	if r.End() != nil {
 		return nil
@@ -95,11 +99,22 @@ func CountShortcuts(height uint64) (n int) {
 // extend adds the region of another shortcut to that of s.
 func (s *Shortcut) extend(by Shortcut) {
 	s.SinceMillis = min(s.SinceMillis, by.SinceMillis)
-	s.HasOpaque = s.HasOpaque || by.HasOpaque
+	switch {
+	case !by.HasOpaque:
+	case s.HasOpaque:
+		s.OpaqueRows = s.OpaqueRows.union(by.OpaqueRows)
+	default:
+		s.HasOpaque, s.OpaqueRows = true, by.OpaqueRows
+	}
 }
 
+// mayHide reports whether the region may have changed one of rows in a way that its values do not show.
+func (s Shortcut) mayHide(rows RowSet) bool { return s.HasOpaque && s.OpaqueRows.mayOverlap(rows) }
+
 // regionOf returns a shortcut without an end whose region is b alone.
-func regionOf(b Block) Shortcut { return Shortcut{SinceMillis: b.TimeMillis, HasOpaque: b.IsOpaque} }
+func regionOf(b Block) Shortcut {
+	return Shortcut{SinceMillis: b.TimeMillis, HasOpaque: b.IsOpaque, OpaqueRows: b.OpaqueRows}
+}
 
 // NewShortcuts computes the shortcuts of b, which has the given height. It ignores b.Shortcuts, and relies on
 // those of the ancestors that have any.
@@ -174,13 +189,14 @@ func (w *walk) chooseShortcut(b Block, s side) (Shortcut, bool) {
 	return Shortcut{}, false
 }
 
-// Opaque returns the opaque blocks that head reaches and other does not, in no particular order.
-func Opaque(ctx context.Context, read Reader, head, other Block) ([]Block, error) {
-	w := &walk{read: read, ours: Head{Block: other}, theirs: Head{Block: head}, skipsTheirs: func(s Shortcut) bool { return !s.HasOpaque }}
+// Opaque returns the opaque blocks that head reaches and other does not, and that may have changed one of
+// rows, in no particular order.
+func Opaque(ctx context.Context, read Reader, head, other Block, rows RowSet) ([]Block, error) {
+	w := &walk{read: read, ours: Head{Block: other}, theirs: Head{Block: head}, skipsTheirs: func(s Shortcut) bool { return !s.mayHide(rows) }}
 	_, alone, err := w.run(ctx)
 	var out []Block
 	for _, b := range alone {
-		if b.IsOpaque {
+		if regionOf(b).mayHide(rows) {
 			out = append(out, b)
 		}
 	}

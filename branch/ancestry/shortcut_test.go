@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"maps"
 	"math/rand/v2"
+	"slices"
+	"strings"
 	"testing"
 
 	"aergo/internal/test/must"
@@ -90,6 +92,9 @@ func randomGraph(t *testing.T, r *rand.Rand) *graph {
 			heads[at] = g.all[r.IntN(len(g.all))]
 		}
 		b := Block{Parent: heads[at].ID, IsOpaque: r.IntN(opaqueEvery) == 0}
+		if b.IsOpaque && r.IntN(20) > 0 {
+			b.OpaqueRows = NewRowSet(fmt.Sprint(r.IntN(9)), fmt.Sprint(r.IntN(99)))
+		}
 		b.TimeMillis = max(heads[at].TimeMillis+1, uint64(r.IntN(2)*i))
 		if other := heads[r.IntN(len(heads))]; r.IntN(mergeEvery) == 0 {
 			b.Absorbed = other.ID
@@ -148,9 +153,14 @@ func (g *graph) checkPair(a, b Block) {
 	if !maps.Equal(idsOf(common...), best) || !maps.EqualFunc(alone, onlyB, func(Block, bool) bool { return true }) {
 		t.Fatalf("%d common and %d alone, want %d and %d", len(common), len(alone), len(best), len(onlyB))
 	}
-	opaque, err := Opaque(ctx, g.read, b, a)
+	row := NewRowSet(fmt.Sprint(a.TimeMillis % 12))
+	opaque, err := Opaque(ctx, g.read, b, a, row)
 	must.Do(t, err)
-	if want := filter(onlyB, func(id object.Hash) bool { return g.blocks[id].IsOpaque }); !maps.Equal(idsOf(opaque...), want) {
+	mayHave := func(id object.Hash) bool {
+		rows := g.blocks[id].OpaqueRows
+		return g.blocks[id].IsOpaque && (rows == AnyRow || strings.Contains(string(rows), string(row)))
+	}
+	if want := filter(onlyB, mayHave); !maps.Equal(idsOf(opaque...), want) {
 		t.Fatalf("%d opaque blocks, want %d", len(opaque), len(want))
 	}
 	is, err := IsAncestor(ctx, g.read, a, b)
@@ -190,7 +200,7 @@ func TestWalksSkipTheHistorySinceAnOldFork(t *testing.T) {
 			return len(common) == 1 && common[0].ID == old.ID, err
 		},
 		"Opaque": func() (bool, error) {
-			opaque, err := Opaque(ctx, g.read, head, source)
+			opaque, err := Opaque(ctx, g.read, head, source, AnyRow)
 			return len(opaque) == 1, err
 		},
 		"IsAncestor": func() (bool, error) { return IsAncestor(ctx, g.read, old, head) },
@@ -199,5 +209,20 @@ func TestWalksSkipTheHistorySinceAnOldFork(t *testing.T) {
 		if isRight, err := walk(); err != nil || !isRight || g.reads > 200 {
 			t.Errorf("%s: right is %v after %d reads, %v", name, isRight, g.reads, err)
 		}
+	}
+}
+
+func TestTooManyRowsStandForAnyRow(t *testing.T) {
+	var keys []string
+	for i := range maxShortcutRows {
+		keys = append(keys, fmt.Sprint(i))
+	}
+	full, other := NewRowSet(keys...), NewRowSet("other")
+	if full.union(NewRowSet(keys[7])) != full || full.mayOverlap(other) || full.union(other) != AnyRow || !AnyRow.mayOverlap(other) {
+		t.Error("a full set is wrong, or does not overflow")
+	}
+	longest := EncodeShortcuts(slices.Repeat([]Shortcut{{SinceMillis: 1 << 62, HasOpaque: true, OpaqueRows: full}}, maxShortcuts)...)
+	if len(longest) > object.MaxExtensionBytes || len(longest.Decode()) != maxShortcuts {
+		t.Errorf("the longest list has %d bytes", len(longest))
 	}
 }

@@ -52,9 +52,9 @@ func (b Block) Mark() object.Mark { return object.Mark{Block: b.ID, Height: b.He
 
 // Node returns the block as a point in the graph of all blocks.
 func (b Block) Node() ancestry.Block {
-	return ancestry.Block{
-		ID: b.ID, Parent: b.Parent, Absorbed: b.Absorbed, TimeMillis: b.TimeMillis, IsOpaque: b.mayBeOpaque(), Shortcuts: b.shortcuts(),
-	}
+	node := ancestry.Block{ID: b.ID, Parent: b.Parent, Absorbed: b.Absorbed, TimeMillis: b.TimeMillis, Shortcuts: b.shortcuts()}
+	node.OpaqueRows, node.IsOpaque = b.opaqueRows()
+	return node
 }
 
 // Node implements ancestry.Reader.

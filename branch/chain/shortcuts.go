@@ -15,10 +15,15 @@ func (b Block) shortcuts() ancestry.ShortcutList {
 	return ancestry.ShortcutList(data)
 }
 
-// mayBeOpaque reports whether b is marked as opaque, or is of an edition that does not mark blocks.
-func (b Block) mayBeOpaque() bool {
+// opaqueRows returns the rows that b may have changed in a way that their values do not show, and whether
+// there are any. Editions that do not mark blocks or list rows leave every row in doubt.
+func (b Block) opaqueRows() (ancestry.RowSet, bool) {
+	rules := b.rules()
 	_, isMarked := object.FindExtension(b.Extensions, object.ExtensionOpaque)
-	return isMarked || !b.rules().CellMerge
+	if rows, ok := object.FindExtension(b.Extensions, object.ExtensionOpaqueRows); ok && isMarked && rules.ListsOpaqueRows {
+		return ancestry.RowSet(rows), len(rows) > 0
+	}
+	return ancestry.AnyRow, isMarked || !rules.CellMerge
 }
 
 // rules returns the rules of the edition that b names, or those of edition 0 if that is missing or malformed.

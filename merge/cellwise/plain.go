@@ -105,10 +105,16 @@ func (p *planner) contestLackedBySource() {
 // whatever happened afterwards.
 func (p *planner) contestHiddenChanges() {
 	isAsked := func(row *touchedRow) bool { return row != nil && row.isWritten && !p.contested[row.key] }
-	if !slices.ContainsFunc(p.sortedRows, isAsked) {
+	var asked []string
+	for _, row := range p.sortedRows {
+		if isAsked(row) {
+			asked = append(asked, row.key)
+		}
+	}
+	if len(asked) == 0 {
 		return
 	}
-	for _, batch := range p.opaqueBatches() {
+	for _, batch := range p.opaqueBatches(asked) {
 		p.eachTransaction(&p.chunks, batch, 0, batch.Count, func(id cellmerge.Tx, tx *object.Transaction, dict any) {
 			p.ledger.Runtime.Operations(tx, dict, func(ops []operation.Op) {
 				for i := range ops {
@@ -122,10 +128,10 @@ func (p *planner) contestHiddenChanges() {
 	}
 }
 
-// opaqueBatches returns the batches of the opaque blocks that only the target has, sorted by ID. Blocks of
-// earlier editions are not marked, so all of them count as opaque.
-func (p *planner) opaqueBatches() []branch.Batch {
-	opaque, err := ancestry.Opaque(p.ctx, p.ledger.Node, p.Target.Node(), p.Source.Node())
+// opaqueBatches returns the batches of the opaque blocks that only the target has and that may concern one
+// of rows, sorted by ID. Blocks of earlier editions are not marked, so all of them count as opaque.
+func (p *planner) opaqueBatches(rows []string) []branch.Batch {
+	opaque, err := ancestry.Opaque(p.ctx, p.ledger.Node, p.Target.Node(), p.Source.Node(), ancestry.NewRowSet(rows...))
 	p.fail(err)
 	batches := map[object.Hash]branch.Batch{}
 	for _, node := range opaque {

@@ -6,6 +6,7 @@ import (
 
 	"aergo/branch"
 	"aergo/internal/test/historycheck"
+	"aergo/repo/editions"
 	"aergo/repo/object"
 )
 
@@ -40,6 +41,18 @@ func TestAnAdditionThatIsSetBackCountsForTheOtherValue(t *testing.T) {
 	p.wantNumber(p.Merge(bob, ann), 1030, 20)
 }
 
+// The same, where the payment has reached the target by a merge, whose header does not list the row, and lies
+// in the region of a shortcut.
+func TestAnAdditionIsFoundBehindAMergeAndAShortcut(t *testing.T) {
+	p := newProduct(t)
+	start := p.Start()
+	elsewhere := historycheck.Act{Kind: historycheck.Add, Row: 1, Field: historycheck.Number, Value: 1}
+	bob := p.commit(start, put(30))
+	ann := p.Merge(p.commit(start, slices.Repeat([]historycheck.Act{elsewhere}, 18)...), p.commit(start, elsewhere))
+	ann = p.Merge(ann, p.commit(start, add(1000), put(20)))
+	p.wantNumber(p.Merge(p.commit(ann, slices.Repeat([]historycheck.Act{elsewhere}, 18)...), bob), 20, 1030)
+}
+
 // The target shows what the source's author saw, since it has chosen that.
 func TestAChoiceOfWhatIsShownIsAChange(t *testing.T) {
 	p := newProduct(t)
@@ -60,7 +73,7 @@ func TestAChoiceOnTheTargetAloneIsSeen(t *testing.T) {
 }
 
 func TestAMergeReadsOnlyBlocksOfTheTargetThatAddOrDelete(t *testing.T) {
-	p := newProduct(t)
+	p := newProductOf(t, editions.Edition2)
 	start := p.Start()
 	bob, elsewhere := p.commit(start, put(30)), historycheck.Act{Kind: historycheck.Put, Row: 1, Value: 7}
 	horizon := func(ours *historycheck.View) uint64 {

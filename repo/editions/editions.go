@@ -86,6 +86,9 @@ type Rules struct {
 	CountsConflicts bool
 	// Shortcuts links every 16th block to earlier blocks of its chain, so that a merge can skip history.
 	Shortcuts bool
+	// ListsOpaqueRows makes a block that adds, deletes or decides list its rows in its header, so that a
+	// merge of other rows can skip it.
+	ListsOpaqueRows bool
 	// RivalRows makes two different rows that were created under one key a conflict between whole rows.
 	RivalRows bool
 	// MarkedReverts lets a revert name the transaction whose additions it takes back, so that a merge of two
@@ -247,6 +250,7 @@ var table = [Latest + 1]Rules{
 
 		CountsConflicts:  true,
 		Shortcuts:        true,
+		ListsOpaqueRows:  true,
 		RivalRows:        true,
 		MarkedReverts:    true,
 		ListMoves:        true,

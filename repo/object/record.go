@@ -147,6 +147,8 @@ const (
 	// ExtensionShortcuts links every 16th block to earlier blocks of its chain, from edition 3 on. See
 	// package ancestry.
 	ExtensionShortcuts = 6
+	// ExtensionOpaqueRows lists the rows of an opaque block, from edition 3 on. See package branch.
+	ExtensionOpaqueRows = 7
 )
 
 // The critical extensions of batches, which have no data. Batches may also have ExtensionStandIn.

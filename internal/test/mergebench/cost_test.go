@@ -160,16 +160,19 @@ func besideOpenCells() []command {
 }
 
 // withOldBranch makes a repository whose master is commits ahead of the branch old, and one ahead of fresh.
-// Each of the two changes one row. Every commit on master is the result of change.
+// Each of the two sets one row, and its twin NAME-counter adds to a row that master changes, too. Every
+// commit on master is the result of change.
 func (l *ledgers) withOldBranch(table string, commits int, change func(i int) []byte) (folder string) {
 	l.b.Helper()
 	folder = l.copyOf(table)
 	r := l.open(folder)
 	l.apply(r, "master", setRows(0, 1002, 0))
 	l.branchOff(r, "old", setRows(1000, 1001, 1))
+	l.branchOff(r, "old-counter", addToOneRow(0))
 	for i := range commits {
 		if i == commits-1 {
 			l.branchOff(r, "fresh", setRows(1001, 1002, 1))
+			l.branchOff(r, "fresh-counter", addToOneRow(0))
 		}
 		l.apply(r, "master", change(i))
 	}
@@ -181,6 +184,17 @@ func setOneRow(i int) []byte { return setRows(i%1000, i%1000+1, i+1) }
 
 func addToOneRow(i int) []byte {
 	return bytes.Replace(setOneRow(i), []byte(`"put"`), []byte(`"incr"`), 1)
+}
+
+// mixChanges adds to a row, makes another and deletes that, in turns.
+func mixChanges(i int) []byte {
+	switch i % 3 {
+	case 0:
+		return addToOneRow(i)
+	case 1:
+		return setRows(-i, -i+1, 1)
+	}
+	return fmt.Appendf(nil, `{"op":"del","table":"c","key":"r%d"}`+"\n", 1-i)
 }
 
 func TestOpenCellsCostOtherCommandsNothing(t *testing.T) {
@@ -201,10 +215,12 @@ func TestAMergeSkipsTheCommitsSinceAnOldBranch(t *testing.T) {
 	t.Parallel()
 	const commits = 280
 	l := newLedgers(t)
-	folder := l.withOldBranch(l.table(1), commits, setOneRow)
-	fresh, _ := l.measure(folder, mergeOneRow("", "fresh"))
-	if old, _ := l.measure(folder, mergeOneRow("", "old")); old >= fresh+commits {
-		t.Errorf("a merge reads %d objects for a branch that is %d commits old, and %d for a fresh one", old, commits, fresh)
+	folder := l.withOldBranch(l.table(1), commits, mixChanges)
+	for _, suffix := range []string{"", "-counter"} {
+		fresh, _ := l.measure(folder, mergeOneRow("", "fresh"+suffix))
+		if old, _ := l.measure(folder, mergeOneRow("", "old"+suffix)); old >= fresh+commits {
+			t.Errorf("a merge reads %d objects for old%s, which is %d commits old, and %d for a fresh branch", old, suffix, commits, fresh)
+		}
 	}
 }
 
@@ -237,7 +253,9 @@ func BenchmarkMergeCost(b *testing.B) {
 	table := l.table(1)
 	cells := [2]string{l.withOpenCells(table, rows, 1), l.withOpenCells(table, rows, rows)}
 	written, added := l.withOldBranch(table, commits, setOneRow), l.withOldBranch(table, commits, addToOneRow)
+	mixed := l.withOldBranch(table, commits, mixChanges)
 	merges := [2]command{mergeOneRow("", "fresh"), mergeOneRow("", "old")}
+	counters := [2]command{mergeOneRow("", "fresh-counter"), mergeOneRow("", "old-counter")}
 
 	var beside, old []string
 	for b.Loop() {
@@ -245,7 +263,12 @@ func BenchmarkMergeCost(b *testing.B) {
 		for _, c := range besideOpenCells() {
 			beside = append(beside, l.compare(c.name, cells, [2]command{c, c}))
 		}
-		old = []string{l.compare("`put`", [2]string{written, written}, merges), l.compare("`incr`", [2]string{added, added}, merges)}
+		old = []string{
+			l.compare("`put`", [2]string{written, written}, merges),
+			l.compare("`incr`", [2]string{added, added}, merges),
+			l.compare("`incr`, `put` and `del`", [2]string{mixed, mixed}, merges),
+			l.compare("`incr`, also of the merged counter", [2]string{added, added}, counters),
+		}
 	}
 	b.ReportMetric(0, "ns/op")
 	b.Logf("\n%s\n%s", strings.Join(beside, "\n"), strings.Join(old, "\n"))
@@ -266,8 +289,9 @@ Three costs still grow: status before edition 3 reads all open cells; every comm
 waited; and a merge of the very branch whose values are open lists them all again.`, rows, costRuns, strings.Join(beside, "\n")))
 
 	writeSection(b, "An old branch", fmt.Sprintf(`A branch with one changed row is merged into master, which has gained one commit since, or %d. The method is as above. From
-edition 3 on, shortcuts in headers let the merge skip those commits. It still reads each one that adds, deletes or decides, as in the second
-line: such a change may concern the merged row although its value does not show it.
+edition 3 on, shortcuts in headers let the merge skip those commits. It reads those that add, delete or decide and touch the merged row, or
+more than 256 rows: such a change may concern the row although its value does not show it. A row that needs merging by cell, because both
+sides have changed it other than by adding to the same fields, still makes the merge read all commits.
 
 | commits on master | objects, fresh | objects, old | time, fresh | time, old | ratio |
 |---|--:|--:|--:|--:|--:|
