@@ -23,6 +23,12 @@ import (
 // text cue, it types keys. It returns all output, and the exit code.
 func (d *overlay) onTerminal(size pty.Winsize, cue, keys string, args ...string) (output string, code int) {
 	d.t.Helper()
+	return d.onTerminalAfter(size, cue, func() string { return keys }, args...)
+}
+
+// onTerminalAfter is like onTerminal, but calls keys once the cue is shown.
+func (d *overlay) onTerminalAfter(size pty.Winsize, cue string, keys func() string, args ...string) (output string, code int) {
+	d.t.Helper()
 	ctx, cancel := context.WithTimeout(d.t.Context(), time.Minute)
 	defer cancel()
 	cmd := exec.CommandContext(ctx, "aergo", args...)
@@ -39,7 +45,7 @@ func (d *overlay) onTerminal(size pty.Winsize, cue, keys string, args ...string)
 	if err != nil {
 		d.t.Fatalf("%q was never shown: %v\n%q", cue, err, screen.String())
 	}
-	_, err = terminal.WriteString(keys)
+	_, err = terminal.WriteString(keys())
 	must.Do(d.t, err)
 	_, _ = io.Copy(&screen, terminal) // it ends with an error when the process has closed its side
 	_ = cmd.Wait()
@@ -117,6 +123,25 @@ func TestAnInterruptedWalkKeepsItsDecisions(t *testing.T) {
 	}
 	wantShown(t, output, "Given up:", "Resolved t/gone n on master")
 	d.wantValues(map[string]string{"a 1": "7", "a 2": "0", "t gone": "7"})
+}
+
+func TestTheWalkTakesNoValueThatItHasNotShown(t *testing.T) {
+	t.Parallel()
+	d := newDesk(t)
+	run := func(lines string) {
+		for line := range strings.SplitSeq(lines, ";") {
+			d.must(strings.Fields(line)...)
+		}
+	}
+	run(`init; put t a n=0; commit -m base; checkout -b side; put t a n=2; commit -m side;
+		checkout master; put t a n=1; commit -m master; merge side`)
+
+	output, _ := d.onTerminalAfter(pty.Winsize{Cols: 100, Rows: 30}, "q: quit", func() string {
+		run("checkout side; put t a n=99; commit -m later; checkout master; merge side")
+		return "tq"
+	}, "resolve")
+	wantShown(t, output, "an answer was not applied, since t/a n had changed meanwhile", "1 change is left open")
+	d.wantValues(map[string]string{"t a": "1"})
 }
 
 func TestTheWalkDecidesRowsApartFromTheirCells(t *testing.T) {

@@ -26,17 +26,10 @@ func cellTitle(c repo.OpenCell) string {
 	return strings.TrimSpace(title + " " + c.Field)
 }
 
-// briefMax bounds the characters of a value in the report of a merge.
+// briefMax bounds the columns of a value in the report of a merge.
 const briefMax = 60
 
-func truncate(text string) string { return truncateTo(text, briefMax) }
-
-func truncateTo(text string, limit int) string {
-	if r := []rune(text); len(r) > limit {
-		return string(r[:limit]) + "..."
-	}
-	return text
-}
+func truncate(text string) string { return ui.Truncate(text, briefMax) }
 
 // claimText is a value that is not shown, or what a transaction does, in one line.
 func claimText(c repo.Claim, field string) string {
@@ -144,7 +137,7 @@ func printSides(s *ui.Streams, c repo.OpenCell, shown, listed string) {
 	t := s.Table(ui.Column{}, ui.Column{}, ui.Column{}, ui.Column{}, ui.Column{})
 	add := func(side string, x repo.Claim) {
 		author, at, tx := writerCells(x.By)
-		t.Row("  "+side, briefClaim(x, c.Field), author, at, tx)
+		t.Row("  "+side, briefClaim(c, x), author, at, tx)
 	}
 	if c.Table != "" {
 		add(shown, repo.Claim{Version: c.Ours})
@@ -164,11 +157,14 @@ func printSides(s *ui.Streams, c repo.OpenCell, shown, listed string) {
 
 // briefClaim is claimText of bounded length. The edits of a row are the point of their conflict, so only
 // their single values are cut. So it is with whole rows, which may differ in any field.
-func briefClaim(c repo.Claim, field string) string {
-	if len(c.Edited) > 0 || len(c.Fields) > 0 && len(c.Fields) <= shownMax {
-		return claimText(c, field)
+func briefClaim(c repo.OpenCell, x repo.Claim) string {
+	if text, ok := contrastText(c, x, briefMax); ok {
+		return text
 	}
-	return truncate(claimText(c, field))
+	if len(x.Edited) > 0 || len(x.Fields) > 0 && len(x.Fields) <= shownMax {
+		return claimText(x, c.Field)
+	}
+	return truncate(claimText(x, c.Field))
 }
 
 // printClaims writes transactions below a line that says what has become of them.

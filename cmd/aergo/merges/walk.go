@@ -10,12 +10,12 @@ import (
 
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/tables"
+	"aergo/cmd/aergo/ui"
 	"aergo/cmd/aergo/ui/prompt"
 	"aergo/repo"
 	"aergo/repo/object"
 	"aergo/repo/shape"
 	"aergo/table/keytext"
-	"aergo/table/value"
 )
 
 // conflictWalk asks the user about each open cell in turn, and commits each decision at once.
@@ -28,6 +28,7 @@ type conflictWalk struct {
 	total   int             // cells that were open at the start
 	asked   map[string]bool // by cellID
 	ahead   []repo.OpenCell // the next cells; emptied by a decision, which may change or close any cell
+	notice  string          // shown above the next question
 	reports []func()        // print the decisions, once the menu has left the screen
 }
 
@@ -84,7 +85,44 @@ func (w *conflictWalk) nextQuestion() (*prompt.Question, error) {
 	if c.Summary != "" {
 		title += ": " + c.Summary
 	}
-	return &prompt.Question{Progress: progress, Title: title, Options: w.options(c)}, nil
+	if w.notice != "" {
+		progress += ". " + w.notice
+		w.notice = ""
+	}
+
+	options := w.options(c)
+	for i := range options {
+		options[i].Choose = w.unlessChanged(c, options[i].Choose)
+	}
+	return &prompt.Question{Progress: progress, Title: title, Options: options}, nil
+}
+
+// unlessChanged guards an answer about c. A question may stay on the screen for hours, while a pull or a sync
+// changes the cell: "theirs" would then take a value that the user has never seen. Such an answer is not
+// carried out, and the cell is asked about again if it is still open.
+func (w *conflictWalk) unlessChanged(c repo.OpenCell, choose func(text string) error) func(string) error {
+	return func(text string) error {
+		id, isSame := cellID(c), false
+		err := w.repo.OpenCells(w.ctx, repo.OpenCellsRequest{}, func(now repo.OpenCell) error {
+			if cellID(now) != id {
+				return nil
+			}
+			isSame = sameClaim(repo.Claim{Version: now.Ours}, repo.Claim{Version: c.Ours}) && slices.EqualFunc(now.Others, c.Others, sameClaim)
+			return errEnough
+		})
+		if err != nil && !errors.Is(err, errEnough) {
+			return err
+		}
+		if isSame {
+			return choose(text)
+		}
+
+		delete(w.asked, id)
+		w.ahead = nil
+		w.notice = "Your last answer was not applied: its conflict had changed."
+		w.reports = append(w.reports, func() { w.UI.Note("an answer was not applied, since %s had changed meanwhile", ui.Clean(cellTitle(c))) })
+		return nil
+	}
 }
 
 // aheadMax bounds the cells that the walk reads at once.
@@ -182,15 +220,15 @@ func (w *conflictWalk) claimOption(key, label string, c repo.OpenCell, x repo.Cl
 	return prompt.Option{Key: key, Label: label, Text: walkText(c, x), Note: note, Choose: func(string) error { return w.decide(req) }}
 }
 
-// walkTextMax bounds the characters of a value that the walk shows.
+// walkTextMax bounds the columns of a value that the walk shows.
 const walkTextMax = 400
 
 // walkText is claimText for a screen of its own, which has room for more of a long value.
 func walkText(c repo.OpenCell, x repo.Claim) string {
-	if _, isText := value.AsText(x.Value); isText && !x.Waits {
-		return truncateTo(cli.Plain(x.Value), walkTextMax)
+	if text, ok := contrastText(c, x, walkTextMax); ok {
+		return text
 	}
-	return truncateTo(claimText(x, c.Field), walkTextMax)
+	return ui.Truncate(claimText(x, c.Field), walkTextMax)
 }
 
 func (w *conflictWalk) setValue(req repo.ResolveRequest, text string) (err error) {
@@ -233,7 +271,7 @@ func (w *conflictWalk) transactionOptions(x repo.Claim) []prompt.Option {
 	return []prompt.Option{
 		{Key: "o", Label: "drop", Text: "give it up", Choose: order(dropWords(), w.repo.DropExcluded)},
 		{
-			Key: "t", Label: "replay", Text: truncateTo(claimText(x, ""), walkTextMax), Note: strings.Join([]string{author, at, tx}, "  "),
+			Key: "t", Label: "replay", Text: ui.Truncate(claimText(x, ""), walkTextMax), Note: strings.Join([]string{author, at, tx}, "  "),
 			Choose: order(replayWords(), w.repo.ReplayExcluded),
 		},
 	}

@@ -1,10 +1,13 @@
 package prompt
 
 import (
+	"context"
 	"slices"
 	"unicode/utf8"
 
 	tea "charm.land/bubbletea/v2"
+
+	"aergo/internal/problem"
 )
 
 // menu is the bubbletea model of a series of questions.
@@ -21,6 +24,7 @@ type menu struct {
 	isTyping bool
 	text     string
 	problem  string // why the last answer has failed
+	hint     string // how to go on then
 	err      error  // why the menu has ended
 }
 
@@ -110,9 +114,18 @@ func (m *menu) edit(key tea.KeyPressMsg) {
 func (m *menu) choose() {
 	if err := m.question.Options[m.cursor].Choose(m.text); err != nil {
 		m.problem = err.Error()
+		m.hint = hintOf(err)
 		return
 	}
 	m.advance()
+}
+
+// hintOf returns the hint that the command would print for err. A failed answer is no reason to report a bug.
+func hintOf(err error) string {
+	if kind := problem.Of(context.Background(), err); kind.Exit != problem.ExitBug {
+		return kind.Hint
+	}
+	return problem.HintOf(err)
 }
 
 // advance goes to the next question.

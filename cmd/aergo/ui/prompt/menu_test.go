@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	tea "charm.land/bubbletea/v2"
+
+	"aergo/internal/problem"
 )
 
 // quiz returns a menu of three equal questions, and the log of its answers. The text "bad" is refused.
@@ -14,7 +16,7 @@ func quiz(title string) (*menu, *[]string) {
 	answer := func(name string) func(string) error {
 		return func(text string) error {
 			if text == "bad" {
-				return errors.New("it is\x07 bad")
+				return problem.WithHint("try good", errors.New("it is\x07 bad"))
 			}
 			log = append(log, name+text)
 			return nil
@@ -99,6 +101,7 @@ stock/\x1b[2Jpen
 > e  edit    bad_
 
 error: it is\a bad
+hint: try good
 enter: set the value   esc: back`
 	if got := strings.Join(lines, "\n"); got != want {
 		t.Errorf("the view is\n%s\nwant\n%s", got, want)

@@ -1,0 +1,68 @@
+package merges
+
+import (
+	"strconv"
+	"strings"
+	"unicode/utf8"
+
+	"aergo/cmd/aergo/cli"
+	"aergo/cmd/aergo/ui"
+	"aergo/repo"
+	"aergo/table"
+	"aergo/table/value"
+)
+
+// contextRunes is the number of characters that an excerpt shows before the first difference.
+const contextRunes = 20
+
+// contrastText returns x, a value of the open cell c, in about the given columns and so that it can be told
+// from the cell's other values. It reports false if x is not the value of a field, or is one of bytes.
+//
+// Cutting two long values at the end would often leave the same beginning twice, so the excerpt starts near
+// their first difference. A text is quoted if it has white space at an end, or reads like another value, as
+// the text "7" does beside the number 7.
+func contrastText(c repo.OpenCell, x repo.Claim, columns int) (string, bool) {
+	if !isFieldValue(c, x) {
+		return "", false
+	}
+	text, shared, hasTwin := cli.Plain(x.Value), 0, false
+	for _, other := range append([]repo.Claim{{Version: c.Ours}}, c.Others...) {
+		if !isFieldValue(c, other) || value.Equal(other.Value, x.Value) {
+			continue
+		}
+		otherText := cli.Plain(other.Value)
+		hasTwin = hasTwin || otherText == text
+		shared = max(shared, commonPrefixLen(text, otherText))
+	}
+
+	_, isText := value.AsText(x.Value)
+	isQuoted := isText && (hasTwin || text == "" || text != strings.TrimSpace(text))
+	if head := text[:shared] + "  "; ui.Truncate(head, columns) != head {
+		for range contextRunes {
+			_, size := utf8.DecodeLastRuneInString(text[:shared])
+			shared -= size
+		}
+		text = "..." + text[shared:]
+	}
+	if text = ui.Truncate(text, columns); isQuoted {
+		text = strconv.Quote(text)
+	}
+	return text, true
+}
+
+func isFieldValue(c repo.OpenCell, x repo.Claim) bool {
+	_, isBytes := value.AsBytes(x.Value)
+	return c.Field != "" && !x.Waits && x.Known && x.Exists && len(x.Edited) == 0 && x.Delta == table.Put && !isBytes
+}
+
+// commonPrefixLen returns the bytes of the whole characters with which both texts begin.
+func commonPrefixLen(a, b string) int {
+	n := 0
+	for n < len(a) && n < len(b) && a[n] == b[n] {
+		n++
+	}
+	for n > 0 && n < len(a) && !utf8.RuneStart(a[n]) {
+		n--
+	}
+	return n
+}
