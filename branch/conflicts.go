@@ -51,14 +51,21 @@ func (x *Executor) loadConflicts(ctx context.Context) (err error) {
 	return err
 }
 
-// countConflicts updates the number of listed transactions, after the last transaction of a block. It
-// compares states, so the number does not depend on who has written the records, nor in how many runs.
+// countConflicts updates the number of listed transactions, and adds or removes the index of waiting
+// transactions, after the last transaction of a block. It reads states, so the result does not depend on who
+// has written the records, nor in how many runs.
 func (x *Executor) countConflicts(ctx context.Context) error {
 	if !editions.Of(x.edition).CountsConflicts || x.next.Parent == nil {
 		return nil
 	}
 	edits, err := conflicts.Recount(ctx, state.New(x.nodes, x.next.parentState()), x.tree)
 	if err != nil {
+		return err
+	}
+	if err := x.applyEdits(ctx, edits); err != nil || !editions.Of(x.edition).IndexesWaiting {
+		return err
+	}
+	if edits, err = conflicts.Reindex(ctx, x.tree); err != nil {
 		return err
 	}
 	return x.applyEdits(ctx, edits)

@@ -87,7 +87,8 @@ func (x *Executor) checkOpaqueRows(ctx context.Context, c Chain, b Block, orders
 	if err != nil || !editions.Of(x.edition).ListsOpaqueRows {
 		return err
 	}
-	if got, has := object.FindExtension(b.Extensions, object.ExtensionOpaqueRows); has != (want != nil) || has && !slices.Equal(got, want.Data) {
+	got, has := object.FindExtension(b.Extensions, object.ExtensionOpaqueRows)
+	if has != (want != nil) || has && !slices.Equal(got, want.Data) {
 		return fmt.Errorf("%w: it does not list the rows of its transactions rightly", FaultExtensionForm)
 	}
 	return nil

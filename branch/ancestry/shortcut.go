@@ -192,7 +192,8 @@ func (w *walk) chooseShortcut(b Block, s side) (Shortcut, bool) {
 // Opaque returns the opaque blocks that head reaches and other does not, and that may have changed one of
 // rows, in no particular order.
 func Opaque(ctx context.Context, read Reader, head, other Block, rows RowSet) ([]Block, error) {
-	w := &walk{read: read, ours: Head{Block: other}, theirs: Head{Block: head}, skipsTheirs: func(s Shortcut) bool { return !s.mayHide(rows) }}
+	w := &walk{read: read, ours: Head{Block: other}, theirs: Head{Block: head}}
+	w.skipsTheirs = func(s Shortcut) bool { return !s.mayHide(rows) }
 	_, alone, err := w.run(ctx)
 	var out []Block
 	for _, b := range alone {

@@ -237,19 +237,33 @@ func (s Status) encode() []byte {
 func Statuses(ctx context.Context, tree state.Tree) (map[cellmerge.Tx]Status, error) {
 	out := map[cellmerge.Tx]Status{}
 	return out, each(ctx, tree, waitPrefix, func(k, record []byte) error {
-		r := object.NewReader(record)
-		r.ArrayOf(5)
-		s := Status{Decision: cellmerge.Decision{Round: r.Uint(), Said: cellmerge.DecisionKind(r.UintMax(uint64(cellmerge.GivenUp)))}}
-		flags := r.UintMax(3)
-		s.IsAbsent, s.EndsByEdit = flags&1 != 0, flags&2 != 0
-		s.Row, s.Field = string(r.Bytes(object.MaxStateKeyBytes)), r.Text(object.MaxNameBytes)
-		if k = k[len(waitPrefix):]; len(k) != object.HashSize+8 {
-			r.Fail("its key names no transaction")
+		tx, err := decodeTx(k[len(waitPrefix):])
+		if err == nil {
+			out[tx], err = decodeStatus(record)
 		}
-		if err := r.End(); err != nil {
-			return fmt.Errorf("record of a transaction that waits: %w", err)
-		}
-		out[cellmerge.Tx{Batch: object.Hash(k), Index: binary.BigEndian.Uint64(k[object.HashSize:])}] = s
-		return nil
+		return err
 	})
+}
+
+func decodeStatus(record []byte) (Status, error) {
+	r := object.NewReader(record)
+	r.ArrayOf(5)
+	s := Status{Decision: cellmerge.Decision{Round: r.Uint(), Said: cellmerge.DecisionKind(r.UintMax(uint64(cellmerge.GivenUp)))}}
+	flags := r.UintMax(3)
+	s.IsAbsent, s.EndsByEdit = flags&1 != 0, flags&2 != 0
+	s.Row, s.Field = string(r.Bytes(object.MaxStateKeyBytes)), r.Text(object.MaxNameBytes)
+	if err := r.End(); err != nil {
+		return Status{}, fmt.Errorf("record of a transaction that waits: %w", err)
+	}
+	return s, nil
+}
+
+// decodeTx decodes the end of a key that names a transaction.
+func decodeTx(k []byte) (cellmerge.Tx, error) {
+	if len(k) != object.HashSize+8 {
+		r := object.NewReader(nil)
+		r.Fail("its key names no transaction")
+		return cellmerge.Tx{}, fmt.Errorf("record of a transaction that waits: %w", r.End())
+	}
+	return cellmerge.Tx{Batch: object.Hash(k), Index: binary.BigEndian.Uint64(k[object.HashSize:])}, nil
 }

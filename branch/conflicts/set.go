@@ -28,9 +28,12 @@ type Set struct {
 	isComplete bool                     // rows has every row with open cells
 	statuses   map[cellmerge.Tx]Status
 	ending     map[string][]cellmerge.Tx // by row, the transactions that an edit gives up; fixed by Open
+	// indexed is the state that was opened, if it has the index of waiting transactions. Then statuses has
+	// only the modified statuses, and ending is empty.
+	indexed *state.Tree
 
 	stored  map[string][]state.Edit // for each modified row, its records in the state
-	changed map[cellmerge.Tx]bool
+	changed map[cellmerge.Tx]Status // for each modified status, its value in the state
 }
 
 const (
@@ -45,10 +48,9 @@ const (
 func Open(ctx context.Context, tree state.Tree) (*Set, error) {
 	k := &Set{
 		ctx: ctx, tree: tree, rows: map[string]cellmerge.Row{}, ending: map[string][]cellmerge.Tx{},
-		stored: map[string][]state.Edit{}, changed: map[cellmerge.Tx]bool{},
+		stored: map[string][]state.Edit{}, changed: map[cellmerge.Tx]Status{},
 	}
-	span := prefixSpan(cellPrefix)
-	records, err := tree.CountRange(ctx, span.From, span.To)
+	records, err := countRecords(ctx, tree, cellPrefix)
 	switch {
 	case err != nil:
 		return nil, err
@@ -60,6 +62,12 @@ func Open(ctx context.Context, tree state.Tree) (*Set, error) {
 		k.tree = Cached(tree)
 	}
 
+	isIndexed, err := IsIndexed(ctx, tree)
+	if err != nil || isIndexed {
+		k.indexed = new(Cached(tree))
+		k.statuses = map[cellmerge.Tx]Status{}
+		return k, cmp.Or(k.Err(), err)
+	}
 	k.statuses, err = Statuses(ctx, tree)
 	for tx, s := range k.statuses {
 		if s.Waits() && s.EndsByEdit {
@@ -146,14 +154,34 @@ func (k *Set) Row(row string) cellmerge.Row {
 }
 
 // Status returns the status of tx, or the zero value if it has never waited.
-func (k *Set) Status(tx cellmerge.Tx) Status { return k.statuses[tx] }
+func (k *Set) Status(tx cellmerge.Tx) Status {
+	s, known := k.statuses[tx]
+	if !known && k.indexed != nil {
+		var err error
+		s, err = StatusOf(k.ctx, *k.indexed, tx)
+		k.fail(err)
+	}
+	return s
+}
+
+// endingWith returns the transactions that an edit of row may give up, as of Open.
+func (k *Set) endingWith(row string) []cellmerge.Tx {
+	if k.indexed == nil {
+		return k.ending[row]
+	}
+	txs, err := heldTxs(k.ctx, *k.indexed, endingPrefix(row))
+	k.fail(err)
+	return txs
+}
 
 // IsWatching reports whether Watches may be true for any row.
-func (k *Set) IsWatching() bool { return !k.isComplete || len(k.rows)+len(k.ending) > 0 }
+func (k *Set) IsWatching() bool {
+	return !k.isComplete || k.indexed != nil || len(k.rows)+len(k.ending) > 0
+}
 
 // Watches reports whether effects on row must be passed to ApplyEdit or ApplyCall.
 func (k *Set) Watches(row []byte) bool {
-	if k.ending[string(row)] != nil {
+	if k.endingWith(string(row)) != nil {
 		return true
 	}
 	if r, known := k.rows[string(row)]; known || k.isComplete {
@@ -188,14 +216,19 @@ func (k *Set) SetStatus(tx cellmerge.Tx, s Status) {
 	if !s.Waits() {
 		s = Status{Decision: s.Decision, IsAbsent: s.IsAbsent}
 	}
-	if k.statuses[tx] != s {
-		k.statuses[tx], k.changed[tx] = s, true
+	was := k.Status(tx)
+	if was == s {
+		return
 	}
+	if _, isChanged := k.changed[tx]; !isChanged {
+		k.changed[tx] = was
+	}
+	k.statuses[tx] = s
 }
 
 // Decide records a decision on tx, if tx is not in effect.
 func (k *Set) Decide(tx cellmerge.Tx, kind cellmerge.DecisionKind) {
-	if s := k.statuses[tx]; s.IsAbsent && (s.Waits() || kind == cellmerge.Done) {
+	if s := k.Status(tx); s.IsAbsent && (s.Waits() || kind == cellmerge.Done) {
 		k.SetStatus(tx, Status{Decision: s.Next(kind), IsAbsent: kind == cellmerge.GivenUp})
 	}
 }
@@ -203,10 +236,11 @@ func (k *Set) Decide(tx cellmerge.Tx, kind cellmerge.DecisionKind) {
 // ApplyEdit updates the records for an effect of a user's edit, and reports whether that resolves a conflict.
 func (k *Set) ApplyEdit(e *execution.Effect) (decides bool) {
 	row := string(e.Key)
-	for _, tx := range k.ending[row] {
-		field := k.statuses[tx].Field
+	for _, tx := range k.endingWith(row) {
+		s := k.Status(tx)
+		field := s.Field
 		writes := func(f execution.FieldEffect) bool { return f.Name == field && f.Kind <= execution.FieldUnset }
-		if k.statuses[tx].Waits() && (field == cellmerge.Existence || e.Kind != execution.EffectFields || slices.ContainsFunc(e.Fields, writes)) {
+		if s.Waits() && (field == cellmerge.Existence || e.Kind != execution.EffectFields || slices.ContainsFunc(e.Fields, writes)) {
 			k.Decide(tx, cellmerge.GivenUp)
 			decides = true
 		}
@@ -244,7 +278,10 @@ func (k *Set) Edits() []state.Edit {
 			edits = append(edits, state.Edit{Key: []byte(id), Delete: true})
 		}
 	}
-	for tx := range k.changed {
+	for tx, was := range k.changed {
+		if k.indexed != nil {
+			edits = append(edits, heldEdits(tx, was, k.statuses[tx])...)
+		}
 		if s := k.statuses[tx]; s == (Status{}) {
 			edits = append(edits, state.Edit{Key: waitKey(tx), Delete: true})
 		} else {
@@ -269,6 +306,10 @@ func Disputes(ctx context.Context, tree state.Tree) ([]conflictsv1.Dispute, erro
 		return nil, err
 	}
 	k.readAll()
+	statuses, err := Statuses(ctx, tree)
+	if err != nil {
+		return nil, err
+	}
 	byCell := map[conflictsv1.Cell][]conflictsv1.ExcludedTx{}
 	add := func(row, field string, tx cellmerge.Tx) {
 		if c := (conflictsv1.Cell{Key: row, Field: field}); tx != (cellmerge.Tx{}) {
@@ -282,7 +323,7 @@ func Disputes(ctx context.Context, tree state.Tree) ([]conflictsv1.Dispute, erro
 			}
 		}
 	}
-	for tx, s := range k.statuses {
+	for tx, s := range statuses {
 		if s.Waits() && s.Row != "" {
 			add(s.Row, s.Field, tx)
 		}

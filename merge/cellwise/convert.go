@@ -46,7 +46,8 @@ func (h *history) convertEdition1(b *blockView) {
 // convertExcluded marks tx as waiting. An edit of the cell gives it up only if it is a single operation that
 // conflicts in no other cell; otherwise its other values would be lost with it.
 func (h *history) convertExcluded(b *blockView, cell conflictsv1.Cell, tx cellmerge.Tx) {
-	if s, known := b.statuses[tx]; known {
+	b.convertedTxs = append(b.convertedTxs, tx)
+	if s := h.status(b, tx); s != (conflicts.Status{}) {
 		if s.Waits() && (s.Row != cell.Key || s.Field != cell.Field) {
 			s.EndsByEdit = false
 			b.statuses[tx] = s

@@ -42,13 +42,15 @@ type history struct {
 // blockView is a block with caches of its state and its verdicts.
 type blockView struct {
 	branch.Block
-	state       state.Tree
-	verdictTree branch.VerdictTree
-	verdicts    map[object.Hash][]object.Run
-	rows        map[string][]byte // shown values
-	statuses    map[cellmerge.Tx]conflicts.Status
-	anyOpen     bool
-	converted   map[string]cellmerge.Row // open conflicts of edition 1; see convertEdition1
+	state        state.Tree
+	verdictTree  branch.VerdictTree
+	verdicts     map[object.Hash][]object.Run
+	rows         map[string][]byte                 // shown values
+	statuses     map[cellmerge.Tx]conflicts.Status // all, unless hasIndex; see status
+	hasIndex     bool
+	convertedTxs []cellmerge.Tx // whose statuses convertEdition1 has set
+	anyOpen      bool
+	converted    map[string]cellmerge.Row // open conflicts of edition 1; see convertEdition1
 }
 
 // difference holds the cell operations, by row, and the latest call that one block has and another lacks.
@@ -114,8 +116,7 @@ func (h *history) view(id object.Hash) *blockView {
 	b.state, b.verdictTree = state.New(h.nodes, b.Header.State), branch.VerdictTree{Tree: state.New(h.nodes, b.Header.Account)}
 	b.verdicts, b.rows = map[object.Hash][]object.Run{}, map[string][]byte{}
 	var err error
-	b.statuses, err = conflicts.Statuses(h.ctx, b.state)
-	h.fail(err)
+	h.loadStatuses(b)
 	b.anyOpen, err = conflicts.AnyOpen(h.ctx, b.state)
 	h.fail(err)
 	h.convertEdition1(b)
@@ -205,12 +206,12 @@ func (h *history) Has(at cellmerge.Block, tx cellmerge.Tx) bool {
 	}
 	b := h.view(at)
 	_, decided := h.verdict(b, tx)
-	return decided && !b.statuses[tx].IsAbsent
+	return decided && !h.status(b, tx).IsAbsent
 }
 
 // Lacks implements cellmerge.History.
 func (h *history) Lacks(at cellmerge.Block, tx cellmerge.Tx) bool {
-	return h.view(at).statuses[tx].IsAbsent
+	return h.status(h.view(at), tx).IsAbsent
 }
 
 // Bases implements cellmerge.History.
@@ -246,7 +247,7 @@ func (h *history) difference(in, notIn cellmerge.Block) *difference {
 	var last cellmerge.Position
 	h.eachRunOnlyIn(a, b, func(batch object.Hash, run object.Run) {
 		for _, t := range h.loadBatchOps(batch).within(run) {
-			if a.statuses[t.Tx].IsAbsent {
+			if h.status(a, t.Tx).IsAbsent {
 				continue
 			}
 			for row, acts := range t.byRow {
@@ -271,10 +272,8 @@ func (h *history) eachRunOnlyIn(a, b *blockView, add func(batch object.Hash, run
 		}
 		return h.err
 	}))
-	for _, tx := range sortedTxs(b.statuses) {
-		if b.statuses[tx].IsAbsent && !a.statuses[tx].IsAbsent && h.Has(a.ID, tx) {
-			add(tx.Batch, object.Run{First: tx.Index, Count: 1})
-		}
+	for _, tx := range h.lackedBy(b, a) {
+		add(tx.Batch, object.Run{First: tx.Index, Count: 1})
 	}
 }
 

@@ -63,11 +63,9 @@ func (p *planner) findIncoming() []branch.Span {
 		p.undecidedCount += runset.Count(e.Runs)
 		return nil
 	}))
-	for _, tx := range sortedTxs(p.ours.statuses) {
-		if p.ours.statuses[tx].IsAbsent && !p.theirs.statuses[tx].IsAbsent && p.Has(p.theirs.ID, tx) {
-			p.origin(tx)
-			needed[tx.Batch] = append(needed[tx.Batch], object.Run{First: tx.Index, Count: 1})
-		}
+	for _, tx := range p.lackedBy(p.ours, p.theirs) {
+		p.origin(tx)
+		needed[tx.Batch] = append(needed[tx.Batch], object.Run{First: tx.Index, Count: 1})
 	}
 
 	var spans []branch.Span // in reverse order
@@ -137,7 +135,7 @@ func (p *planner) readIncoming(spans []branch.Span) {
 		isRevoked := p.Directory.KeyState(s.Batch.Author.Key) == directory.Revoked
 		p.eachTransaction(chunks, s.Batch, s.First, s.Count, func(id cellmerge.Tx, tx *object.Transaction, dict any) {
 			t := incomingTx{Tx: id, span: s, tx: tx, dict: dict}
-			t.isOut = isRevoked || s.Merged && (s.Verdict == object.VerdictDropped || p.theirs.statuses[id].IsAbsent)
+			t.isOut = isRevoked || s.Merged && (s.Verdict == object.VerdictDropped || p.status(p.theirs, id).IsAbsent)
 			t.followsCall = p.hasCalls && p.rules.WritesAfterCalls
 			p.hasCalls = p.hasCalls || t.isCall() && !t.isOut
 			p.ledger.Runtime.Operations(tx, dict, func(ops []operation.Op) {

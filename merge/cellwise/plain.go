@@ -87,10 +87,10 @@ func (p *planner) contestOpenInBase() {
 // contestLackedBySource marks the rows of transactions that the target has and that are not in effect on the
 // source. The source's authors have not seen them, even if the merge base has them.
 func (p *planner) contestLackedBySource() {
-	for _, tx := range sortedTxs(p.theirs.statuses) {
-		if len(p.sortedRows) == 0 || !p.Lacks(p.theirs.ID, tx) || !p.Has(p.ours.ID, tx) {
-			continue
-		}
+	if len(p.sortedRows) == 0 {
+		return
+	}
+	for _, tx := range p.lackedBy(p.theirs, p.ours) {
 		ops, _ := p.operations(tx)
 		for _, op := range ops {
 			if row := p.touched[string(op.Key)]; row != nil {

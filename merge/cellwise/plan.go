@@ -96,6 +96,7 @@ func (merger Merger) Reconcile(ctx context.Context, l *branch.Ledger, m branch.S
 		p.findContested()
 		p.findDecided()
 		if p.rules.SchemaCells {
+			p.loadStatusesForReview()
 			p.reviewSchemas()
 		}
 	}
@@ -162,10 +163,8 @@ func (p *planner) hasWaited(t *incomingTx) bool {
 // findDecided finds the transactions on which the sides have recorded different decisions. Their rows are
 // contested if the transaction is in effect on only one side.
 func (p *planner) findDecided() {
-	all := maps.Clone(p.ours.statuses)
-	maps.Copy(all, p.theirs.statuses)
-	for _, tx := range sortedTxs(all) {
-		ours, theirs := p.ours.statuses[tx], p.theirs.statuses[tx]
+	for _, tx := range p.statusesToMerge() {
+		ours, theirs := p.status(p.ours, tx), p.status(p.theirs, tx)
 		if ours.Round+theirs.Round == 0 || ours.Decision == theirs.Decision && ours.IsAbsent == theirs.IsAbsent {
 			continue
 		}
@@ -295,8 +294,8 @@ func MayForward(ctx context.Context, l *branch.Ledger, target, source branch.Blo
 	if err != nil {
 		return false, err
 	}
-	for tx, s := range p.theirs.statuses {
-		if s.Waits() && p.Has(target.ID, tx) {
+	for _, tx := range p.lackedBy(p.theirs, p.ours) {
+		if p.status(p.theirs, tx).Waits() {
 			return false, p.err
 		}
 	}

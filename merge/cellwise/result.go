@@ -2,6 +2,7 @@ package cellwise
 
 import (
 	"bytes"
+	"cmp"
 	"maps"
 	"slices"
 
@@ -141,14 +142,12 @@ func (p *planner) addChoices(row string, merged *cellmerge.RowResult) {
 
 // recordStatuses updates the status of each transaction that waits, or has waited on either side.
 func (p *planner) recordStatuses(t *trial) {
-	all := maps.Clone(p.theirs.statuses)
-	maps.Copy(all, p.ours.statuses)
-	for _, tx := range slices.Concat(sortedTxs(all), sortedTxs(p.merge.Left), sortedTxs(p.merge.Forced)) {
-		s := all[tx]
+	for _, tx := range slices.Concat(p.statusesToMerge(), sortedTxs(p.merge.Left), sortedTxs(p.merge.Forced)) {
+		s := cmp.Or(p.status(p.ours, tx), p.status(p.theirs, tx))
 		if d, is := p.decisions[tx]; is {
 			s.Decision = d
 		}
-		isNowhere := p.ours.statuses[tx].IsAbsent && !p.Has(p.theirs.ID, tx) || p.theirs.statuses[tx].IsAbsent && !p.Has(p.ours.ID, tx)
+		isNowhere := p.status(p.ours, tx).IsAbsent && !p.Has(p.theirs.ID, tx) || p.status(p.theirs, tx).IsAbsent && !p.Has(p.ours.ID, tx)
 		s.IsAbsent = isNowhere || p.merge.Left[tx]
 		p.conflicts.SetStatus(tx, p.completeStatus(t, tx, s))
 	}
@@ -166,7 +165,7 @@ func (p *planner) completeStatus(t *trial, tx cellmerge.Tx, s conflicts.Status) 
 	if p.Mode == object.ModeOurs && p.isInConflict(t, tx) {
 		s.Decision = s.Next(cellmerge.GivenUp)
 	}
-	if s.IsAbsent = true; p.ours.statuses[tx].Waits() { // keep the cell that the first exclusion recorded
+	if s.IsAbsent = true; p.status(p.ours, tx).Waits() { // keep the cell that the first exclusion recorded
 		return s
 	}
 	x := p.found.Rulings[tx].Exclusion

@@ -127,7 +127,7 @@ func (p *planner) revertsSince(b cellmerge.Block) map[object.Original][]revertTx
 func (h *history) revertsOnlyIn(a, b *blockView) (out []revertTx) {
 	h.eachRunOnlyIn(a, b, func(batch object.Hash, run object.Run) {
 		for _, r := range h.loadReverts(batch) {
-			if r.Index >= run.First && r.Index < runset.End(run) && !a.statuses[r.Tx].IsAbsent {
+			if r.Index >= run.First && r.Index < runset.End(run) && !h.status(a, r.Tx).IsAbsent {
 				out = append(out, r)
 			}
 		}
@@ -183,7 +183,7 @@ func (p *planner) findGivenUpReverts(mark object.Revert) []cellmerge.Tx {
 		return p.givenUpReverts[mark]
 	}
 	decisions := map[cellmerge.Tx]cellmerge.Decision{}
-	for tx, s := range p.ours.statuses {
+	for tx, s := range p.allStatuses(p.ours) {
 		decisions[tx] = s.Decision
 	}
 	maps.Copy(decisions, p.decisions)

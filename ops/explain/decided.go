@@ -26,6 +26,15 @@ func DecidedCells(
 	if err != nil {
 		return nil, err
 	}
+	changed, err := conflicts.DifferingStatuses(ctx, l.State(from), l.State(to), nil)
+	if err != nil {
+		return nil, err
+	}
+	blocking, err := blockingRows(ctx, l, changed, from)
+	if err != nil {
+		return nil, err
+	}
+	rows = append(rows, blocking...)
 	before, err := RecordsOf(ctx, l, from, rows...)
 	if err != nil {
 		return nil, err

@@ -1,8 +1,8 @@
 package explain
 
 import (
+	"cmp"
 	"context"
-	"maps"
 	"slices"
 
 	"aergo/branch"
@@ -41,7 +41,19 @@ func (g MergeBlocks) Report(ctx context.Context, l *branch.Ledger, m *exchange.M
 	for _, x := range m.Overruled {
 		overruled[x.Transaction] = true
 	}
-	rows = slices.Concat(rows, rowsOf(m.Excluded), rowsOf(m.Overruled))
+	changed, err := conflicts.DifferingStatuses(ctx, l.State(g.Before), l.State(g.After), nil)
+	if err != nil {
+		return u, err
+	}
+	named := slices.Clone(changed)
+	for _, x := range slices.Concat(m.Excluded, m.Overruled) {
+		named = append(named, cellmerge.Tx(x.Transaction))
+	}
+	blocking, err := blockingRows(ctx, l, named, g.Before, g.Source, g.After)
+	if err != nil {
+		return u, err
+	}
+	rows = slices.Concat(rows, blocking, rowsOf(m.Excluded), rowsOf(m.Overruled))
 
 	after, err := RecordsOf(ctx, l, g.After, rows...)
 	if err != nil {
@@ -52,7 +64,7 @@ func (g MergeBlocks) Report(ctx context.Context, l *branch.Ledger, m *exchange.M
 	for i := range m.Excluded {
 		m.Excluded[i].Decided = !isOpen(m.Excluded[i])
 	}
-	if len(after.Cells)+len(after.Standings) == 0 {
+	if len(after.Cells)+len(after.Standings)+len(changed) == 0 {
 		return u, nil
 	}
 	before, err := RecordsOf(ctx, l, g.Before, rows...)
@@ -88,7 +100,7 @@ func (g MergeBlocks) Report(ctx context.Context, l *branch.Ledger, m *exchange.M
 	if m.Cells, err = Describe(ctx, l, g.After, cells[:min(len(cells), maxMergedCells)]); err != nil {
 		return u, err
 	}
-	return u, g.reportGivenUp(ctx, l, before, after, m)
+	return u, g.reportGivenUp(ctx, l, changed, m)
 }
 
 // rowsOf returns the state keys of the rows that exclusions name.
@@ -105,12 +117,19 @@ func rowsOf(list []exchange.Exclusion) (rows []string) {
 	return rows
 }
 
-// reportGivenUp adds the transactions that the target had, and that somebody has given up.
-func (g MergeBlocks) reportGivenUp(ctx context.Context, l *branch.Ledger, before, after *Records, m *exchange.MergeResult) error {
+// reportGivenUp adds the transactions that the target had, and that somebody has given up. changed are
+// the transactions whose statuses the merge has changed.
+func (g MergeBlocks) reportGivenUp(ctx context.Context, l *branch.Ledger, changed []cellmerge.Tx, m *exchange.MergeResult) error {
 	d, onTarget := newDescriber(ctx, l, g.After), verdictsAt(l, g.Before)
 	reverts := repeatedRevertFinder{MergeBlocks: g, chunks: branch.ChunkReader{Chain: l.Chain}}
-	for _, id := range slices.SortedFunc(maps.Keys(after.Standings), cellmerge.Tx.Compare) {
-		was, is, tx := before.Standings[id], after.Standings[id], exchange.TxID(id)
+	before, after := conflicts.Cached(l.State(g.Before)), conflicts.Cached(l.State(g.After))
+	for _, id := range changed {
+		was, errBefore := conflicts.StatusOf(ctx, before, id)
+		is, errAfter := conflicts.StatusOf(ctx, after, id)
+		if err := cmp.Or(errBefore, errAfter); err != nil {
+			return err
+		}
+		tx := exchange.TxID(id)
 		isKnown := func(c exchange.Claim) bool { return c.By != nil && c.By.Transaction == tx }
 		if is.Said != cellmerge.GivenUp || was.IsAbsent || was.Said == cellmerge.GivenUp && !is.IsAbsent ||
 			slices.ContainsFunc(m.TakenBack, isKnown) {

@@ -73,8 +73,8 @@ func (o *OpenRecord) Compare(other *OpenRecord) int {
 
 // Records are open cells and waiting transactions of a block: all, or those of some rows.
 type Records struct {
-	Cells     []*OpenRecord // in the order of rows and fields
-	Standings map[cellmerge.Tx]conflicts.Status
+	Cells     []*OpenRecord                     // in the order of rows and fields
+	Standings map[cellmerge.Tx]conflicts.Status // complete only in the result of RecordsAt
 	byCell    map[conflictsv1.Cell]*OpenRecord
 	byTx      map[exchange.TxID][]*OpenRecord
 }
@@ -105,21 +105,52 @@ func (o *OpenRecord) Of(tx exchange.TxID) (Option, bool) {
 
 // RecordsAt reads all records of a block, by whichever edition they were made.
 func RecordsAt(ctx context.Context, l *branch.Ledger, b branch.Block) (*Records, error) {
-	rows, err := conflicts.OpenRows(ctx, l.State(b))
+	reader, err := newRecordReader(ctx, l, b, false)
 	if err != nil {
 		return nil, err
 	}
-	return RecordsOf(ctx, l, b, rows...)
-}
-
-// RecordsOf is like RecordsAt, but of the rows with open cells it reads only the given ones, by state key.
-// The result still has all transactions that wait, and all conflicts of edition 1.
-func RecordsOf(ctx context.Context, l *branch.Ledger, b branch.Block, rows ...string) (*Records, error) {
-	reader, err := newRecordReader(ctx, l, b)
+	rows, err := conflicts.OpenRows(ctx, reader.tree)
 	if err != nil {
 		return nil, err
 	}
 	return reader.read(ctx, reader.withBlockingRows(rows))
+}
+
+// RecordsOf is like RecordsAt for some rows, by state key. The result has all conflicts of edition 1, and may
+// have transactions that wait because of other rows.
+func RecordsOf(ctx context.Context, l *branch.Ledger, b branch.Block, rows ...string) (*Records, error) {
+	isIndexed, err := conflicts.IsIndexed(ctx, l.State(b))
+	if err != nil {
+		return nil, err
+	}
+	reader, err := newRecordReader(ctx, l, b, isIndexed)
+	if err != nil {
+		return nil, err
+	}
+	rows = reader.withBlockingRows(rows)
+	for i := 0; i < len(rows) && isIndexed; i++ {
+		if err := reader.loadWaiting(ctx, rows[i]); err != nil {
+			return nil, err
+		}
+	}
+	return reader.read(ctx, rows)
+}
+
+// blockingRows returns the rows that keep some transactions waiting at any of the blocks.
+func blockingRows(ctx context.Context, l *branch.Ledger, txs []cellmerge.Tx, blocks ...branch.Block) (rows []string, err error) {
+	for _, b := range blocks {
+		tree := conflicts.Cached(l.State(b))
+		for _, tx := range txs {
+			s, err := conflicts.StatusOf(ctx, tree, tx)
+			if err != nil {
+				return nil, err
+			}
+			if s.Waits() {
+				rows = append(rows, s.Row)
+			}
+		}
+	}
+	return rows, nil
 }
 
 // recordReader reads the records of a block, row by row.
@@ -136,13 +167,16 @@ type recordReader struct {
 	allowsUnknown bool
 }
 
-func newRecordReader(ctx context.Context, l *branch.Ledger, b branch.Block) (*recordReader, error) {
+// newRecordReader reads all statuses, unless isLazy is set: the caller then uses loadWaiting.
+func newRecordReader(ctx context.Context, l *branch.Ledger, b branch.Block, isLazy bool) (*recordReader, error) {
 	r := &recordReader{
 		ledger: l, block: b, tree: conflicts.Cached(l.State(b)), operations: NewOperationReader(l),
 		waiting: map[string][]cellmerge.Tx{}, earlier: map[string][]conflictsv1.Dispute{},
 	}
 	var err error
-	if r.statuses, err = conflicts.Statuses(ctx, r.tree); err != nil {
+	if isLazy {
+		r.statuses = map[cellmerge.Tx]conflicts.Status{}
+	} else if r.statuses, err = conflicts.Statuses(ctx, r.tree); err != nil {
 		return nil, err
 	}
 	for _, tx := range slices.SortedFunc(maps.Keys(r.statuses), cellmerge.Tx.Compare) {
@@ -162,10 +196,20 @@ func newRecordReader(ctx context.Context, l *branch.Ledger, b branch.Block) (*re
 	return r, err
 }
 
+// loadWaiting reads the transactions that wait because of a row from the state's index.
+func (r *recordReader) loadWaiting(ctx context.Context, row string) error {
+	txs, err := conflicts.WaitingOn(ctx, r.tree, row)
+	for i := 0; i < len(txs) && err == nil; i++ {
+		r.statuses[txs[i]], err = conflicts.StatusOf(ctx, r.tree, txs[i])
+	}
+	r.waiting[row] = txs
+	return err
+}
+
 // newListReader returns a reader that tolerates what a shallow clone lacks, and all rows that it has records
 // of, ascending.
 func newListReader(ctx context.Context, l *branch.Ledger, b branch.Block) (*recordReader, []string, error) {
-	r, err := newRecordReader(ctx, l, b)
+	r, err := newRecordReader(ctx, l, b, false)
 	if err != nil {
 		return nil, nil, err
 	}

@@ -7,6 +7,7 @@ import (
 
 	"aergo/branch"
 	"aergo/branch/conflicts"
+	"aergo/branch/conflictsv1"
 	"aergo/ops/exchange"
 	"aergo/ops/plumbing"
 	"aergo/repo/editions"
@@ -35,6 +36,10 @@ func countUndecided(ctx context.Context, chain branch.Chain, b branch.Block) (ui
 	if err != nil {
 		return 0, ignoreLacking(err)
 	}
+	if isNear, err := followsEdition1(ctx, l, b); err == nil && !isNear {
+		_, withoutRow, err := conflicts.CountWaiting(ctx, l.State(b))
+		return n + withoutRow, ignoreLacking(err)
+	}
 	others, err := undecidedWithoutCell(ctx, l, b)
 	return n + uint64(len(others)), err
 }
@@ -47,6 +52,17 @@ func countDisputed(ctx context.Context, l *branch.Ledger, b branch.Block) (uint6
 	if err != nil {
 		return 0, err
 	}
+	isIndexed, err := conflicts.IsIndexed(ctx, tree)
+	if err != nil {
+		return 0, err
+	}
+	if isIndexed && !isRecorded { // a block of edition 3 lists nothing, unless edition 1 has left records
+		earlier, err := conflictsv1.List(ctx, tree)
+		if err != nil {
+			return 0, err
+		}
+		isRecorded = len(earlier) == 0
+	}
 	if !isRecorded {
 		disputed, err := DisputedAt(ctx, l, b)
 		return uint64(len(disputed)), err
@@ -54,13 +70,8 @@ func countDisputed(ctx context.Context, l *branch.Ledger, b branch.Block) (uint6
 
 	// A state with listed values has been through a merge of edition 2 or later, which leaves no records of
 	// edition 1.
-	statuses, err := conflicts.Statuses(ctx, tree)
-	for _, s := range statuses {
-		if s.Waits() && s.Row != "" {
-			n++
-		}
-	}
-	return n, err
+	withRow, _, err := conflicts.CountWaiting(ctx, tree)
+	return n + withRow, err
 }
 
 // undecidedWithoutCell returns the transactions that await a decision at a block although no cell is open

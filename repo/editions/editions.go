@@ -84,6 +84,9 @@ type Rules struct {
 	RetriesWaiting bool
 	// CountsConflicts keeps the number of transactions that open cells list in the state.
 	CountsConflicts bool
+	// IndexesWaiting keeps an index by row in a state that has many transactions which wait or have waited,
+	// and lets a merge ignore those that its source does not know.
+	IndexesWaiting bool
 	// Shortcuts links every 16th block to earlier blocks of its chain, so that a merge can skip history.
 	Shortcuts bool
 	// ListsOpaqueRows makes a block that adds, deletes or decides list its rows in its header, so that a
@@ -249,6 +252,7 @@ var table = [Latest + 1]Rules{
 		WritersSeal:        true,
 
 		CountsConflicts:  true,
+		IndexesWaiting:   true,
 		Shortcuts:        true,
 		ListsOpaqueRows:  true,
 		RivalRows:        true,

@@ -23,7 +23,7 @@ var introduced = [Latest + 1][]string{
 	},
 	Edition3: {
 		"CountsConflicts", "KeepsCalls", "ListMoves", "LogicByName", "MarkedReverts", "RivalRows", "SchemaCells",
-		"ListsOpaqueRows", "Shortcuts", "WritesAfterCalls",
+		"IndexesWaiting", "ListsOpaqueRows", "Shortcuts", "WritesAfterCalls",
 	},
 }
 

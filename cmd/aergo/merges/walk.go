@@ -107,7 +107,8 @@ func (w *conflictWalk) unlessChanged(c repo.OpenCell, choose func(text string) e
 			if cellID(now) != id {
 				return nil
 			}
-			isSame = sameClaim(repo.Claim{Version: now.Ours}, repo.Claim{Version: c.Ours}) && slices.EqualFunc(now.Others, c.Others, sameClaim)
+			isSame = sameClaim(repo.Claim{Version: now.Ours}, repo.Claim{Version: c.Ours}) &&
+				slices.EqualFunc(now.Others, c.Others, sameClaim)
 			return errEnough
 		})
 		if err != nil && !errors.Is(err, errEnough) {
@@ -120,7 +121,9 @@ func (w *conflictWalk) unlessChanged(c repo.OpenCell, choose func(text string) e
 		delete(w.asked, id)
 		w.ahead = nil
 		w.notice = "Your last answer was not applied: its conflict had changed."
-		w.reports = append(w.reports, func() { w.UI.Note("an answer was not applied, since %s had changed meanwhile", ui.Clean(cellTitle(c))) })
+		w.reports = append(w.reports, func() {
+			w.UI.Note("an answer was not applied, since %s had changed meanwhile", ui.Clean(cellTitle(c)))
+		})
 		return nil
 	}
 }

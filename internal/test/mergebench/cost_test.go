@@ -101,13 +101,18 @@ func (l *ledgers) branchOff(r *repo.Repo, name ref.Name, ops []byte) {
 // master with open cells in the first open of them. The branches earlier and later were made before and after
 // that, and each changes one other row.
 func (l *ledgers) withOpenCells(table string, rows, open int) (folder string) {
+	return l.withConflicts(table, rows, open, setRows(0, open, 1))
+}
+
+// withConflicts is withOpenCells with the side's operations on the first open rows.
+func (l *ledgers) withConflicts(table string, rows, open int, clashing []byte) (folder string) {
 	l.b.Helper()
 	folder = l.copyOf(table)
 	r := l.open(folder)
 	end := 2 * rows
 	l.apply(r, "master", setRows(0, end+4, 0))
 	l.branchOff(r, "earlier", setRows(end, end+1, 1))
-	l.branchOff(r, "side", append(setRows(0, open, 1), setRows(rows+open, end, 1)...))
+	l.branchOff(r, "side", append(clashing, setRows(rows+open, end, 1)...))
 	l.apply(r, "master", setRows(0, rows, 2))
 	m, err := r.Merge(context.Background(), repo.MergeRequest{Source: "side"})
 	l.must(err)
@@ -119,6 +124,13 @@ func (l *ledgers) withOpenCells(table string, rows, open int) (folder string) {
 	l.apply(r, "master", setRows(end+2, end+3, 1))
 	l.must(r.Close())
 	return folder
+}
+
+// withWaiting is like withOpenCells, but the side's changes are exact. So open-1 of them wait, beside one
+// open cell.
+func (l *ledgers) withWaiting(table string, rows, open int) (folder string) {
+	exact := bytes.ReplaceAll(setRows(1, open, 1), []byte(`"op":"put"`), []byte(`"op":"put","exact":true`))
+	return l.withConflicts(table, rows, open, append(setRows(0, 1, 1), exact...))
 }
 
 func mergeOneRow(name, source string) command {
@@ -203,10 +215,16 @@ func TestOpenCellsCostOtherCommandsNothing(t *testing.T) {
 	l := newLedgers(t)
 	table := l.table(1)
 	one, many := l.withOpenCells(table, rows, 1), l.withOpenCells(table, rows, rows)
+	// An index costs some lookups of its own, so both of these have one.
+	some, waiting := l.withWaiting(table, rows, rows/5), l.withWaiting(table, rows, rows)
 	for _, c := range besideOpenCells() {
 		few, _ := l.measure(one, c)
 		if got, _ := l.measure(many, c); got > 2*few {
 			t.Errorf("%s reads %d objects beside %d open cells, and %d beside one", c.name, got, rows, few)
+		}
+		few, _ = l.measure(some, c)
+		if got, _ := l.measure(waiting, c); got > 3*few/2 {
+			t.Errorf("%s reads %d objects beside %d waiting transactions, and %d beside a fifth", c.name, got, rows-1, few)
 		}
 	}
 }
@@ -252,6 +270,7 @@ func BenchmarkMergeCost(b *testing.B) {
 	l := newLedgers(b)
 	table := l.table(1)
 	cells := [2]string{l.withOpenCells(table, rows, 1), l.withOpenCells(table, rows, rows)}
+	waiting := [2]string{cells[0], l.withWaiting(table, rows, rows)}
 	written, added := l.withOldBranch(table, commits, setOneRow), l.withOldBranch(table, commits, addToOneRow)
 	mixed := l.withOldBranch(table, commits, mixChanges)
 	merges := [2]command{mergeOneRow("", "fresh"), mergeOneRow("", "old")}
@@ -262,6 +281,9 @@ func BenchmarkMergeCost(b *testing.B) {
 		beside = nil
 		for _, c := range besideOpenCells() {
 			beside = append(beside, l.compare(c.name, cells, [2]command{c, c}))
+		}
+		for _, c := range besideOpenCells() {
+			beside = append(beside, l.compare("*waiting:* "+c.name, waiting, [2]command{c, c}))
 		}
 		old = []string{
 			l.compare("`put`", [2]string{written, written}, merges),
@@ -277,7 +299,8 @@ func BenchmarkMergeCost(b *testing.B) {
 
 // reportCost writes what BenchmarkMergeCost has measured.
 func reportCost(b *testing.B, rows, commits int, beside, old []string) {
-	writeSection(b, "Beside open cells", fmt.Sprintf(`Two branches have each changed %d rows, and were merged. That has left one cell open, or all %[1]d. Each command opens a copy of
+	writeSection(b, "Beside open cells", fmt.Sprintf(`Two branches have each changed %d rows, and were merged. That has left one cell open, or all %[1]d. In the lines marked
+*waiting*, all but one are transactions that wait instead. Each command opens a copy of
 the repository, does its work and closes it. Times are medians of %d runs in turns, in milliseconds of processor time, without the
 [start of a process](start.md). The tests of internal/test/mergebench bound the objects that are read.
 
@@ -285,8 +308,9 @@ the repository, does its work and closes it. Times are medians of %d runs in tur
 |---|--:|--:|--:|--:|--:|
 %s
 
-Three costs still grow: status before edition 3 reads all open cells; every command reads the records of transactions that wait or have
-waited; and a merge of the very branch whose values are open lists them all again.`, rows, costRuns, strings.Join(beside, "\n")))
+Before edition 3, status reads all open cells, and every command reads the records of all transactions that wait or have waited. From
+edition 3 on, those records are still all read to decide about such a transaction, and by a merge whose sides have different schemas. A merge
+also looks up each commit that has such records on the target only, and a merge of the very branch whose values are open lists them all again.`, rows, costRuns, strings.Join(beside, "\n")))
 
 	writeSection(b, "An old branch", fmt.Sprintf(`A branch with one changed row is merged into master, which has gained one commit since, or %d. The method is as above. From
 edition 3 on, shortcuts in headers let the merge skip those commits. It reads those that add, delete or decide and touch the merged row, or

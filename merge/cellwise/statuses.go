@@ -1,0 +1,101 @@
+package cellwise
+
+import (
+	"maps"
+	"slices"
+
+	"aergo/branch/conflicts"
+	"aergo/repo/object"
+	"aergo/repo/state"
+	"aergo/repo/state/key"
+	"aergo/table/cellmerge"
+)
+
+// A block may have any number of transactions that wait or have waited. A merge reads only the statuses that
+// differ between two blocks, and those of the transactions that it meets.
+
+// loadStatuses reads all statuses of b, unless they are so many that its state has an index.
+func (h *history) loadStatuses(b *blockView) {
+	var err error
+	b.statuses = map[cellmerge.Tx]conflicts.Status{}
+	b.hasIndex, err = conflicts.IsIndexed(h.ctx, b.state)
+	if !h.fail(err) && !b.hasIndex {
+		b.statuses, err = conflicts.Statuses(h.ctx, b.state)
+		h.fail(err)
+	}
+}
+
+// status returns the status of tx at b, or the zero value if it has never waited.
+func (h *history) status(b *blockView, tx cellmerge.Tx) conflicts.Status {
+	s, known := b.statuses[tx]
+	if !known && b.hasIndex {
+		var err error
+		s, err = conflicts.StatusOf(h.ctx, b.state, tx)
+		h.fail(err)
+		b.statuses[tx] = s
+	}
+	return s
+}
+
+// allStatuses returns every status of b.
+func (h *history) allStatuses(b *blockView) map[cellmerge.Tx]conflicts.Status {
+	if b.hasIndex {
+		all, err := conflicts.Statuses(h.ctx, b.state)
+		h.fail(err)
+		maps.Copy(all, b.statuses)
+		b.statuses = all
+	}
+	return b.statuses
+}
+
+// differingStatuses returns the transactions whose statuses may differ between two blocks, ascending. If
+// skipsUnknown is set, it leaves out the batches that other does not know.
+func (h *history) differingStatuses(b, other *blockView, skipsUnknown bool) []cellmerge.Tx {
+	var isKnown func(object.Hash) bool
+	if skipsUnknown {
+		isKnown = func(batch object.Hash) bool {
+			h.verdict(other, cellmerge.Tx{Batch: batch})
+			return len(other.verdicts[batch]) > 0
+		}
+	}
+	txs, err := conflicts.DifferingStatuses(h.ctx, b.state, other.state, isKnown)
+	h.fail(err)
+	txs = slices.Concat(txs, b.convertedTxs, other.convertedTxs)
+	slices.SortFunc(txs, cellmerge.Tx.Compare)
+	return slices.Compact(txs)
+}
+
+// lackedBy returns the transactions that wait or were given up at b and that other has, ascending.
+func (h *history) lackedBy(b, other *blockView) []cellmerge.Tx {
+	var txs []cellmerge.Tx
+	if b.hasIndex {
+		txs = h.differingStatuses(b, other, true)
+	} else {
+		txs = sortedTxs(b.statuses)
+	}
+	return slices.DeleteFunc(txs, func(tx cellmerge.Tx) bool { return !h.status(b, tx).IsAbsent || !h.Has(other.ID, tx) })
+}
+
+// statusesToMerge returns the transactions whose statuses the merge may have to change, ascending. If the
+// target is indexed, that excludes the batches that the source does not know.
+func (p *planner) statusesToMerge() []cellmerge.Tx {
+	return p.differingStatuses(p.ours, p.theirs, p.ours.hasIndex)
+}
+
+// loadStatusesForReview reads all statuses of both sides if their schemas differ, since reviewSchemas then
+// goes through them.
+func (p *planner) loadStatusesForReview() {
+	if !p.ours.hasIndex && !p.theirs.hasIndex {
+		return
+	}
+	differs := false
+	schemas := state.Span{From: []byte{byte(key.KindSchema)}, To: []byte{byte(key.KindSchema) + 1}}
+	p.fail(state.DiffWithin(p.ctx, p.ours.state, p.theirs.state, schemas, func(_, _, _ []byte) error {
+		differs = true
+		return nil
+	}))
+	if differs {
+		p.allStatuses(p.ours)
+		p.allStatuses(p.theirs)
+	}
+}
