@@ -18,7 +18,7 @@ type Change struct {
 // History calls fn for every change to the fields of a row, from a revision back to where the row was made.
 // The row need not exist any more.
 func History(ctx context.Context, r *plumbing.Repository, tableName, key, at string, fn func(Change) error) error {
-	if err := r.CheckCanRead(tableName); err != nil {
+	if err := CheckCanRead(ctx, r, tableName, at); err != nil {
 		return err
 	}
 	s, err := StateAt(ctx, r, plumbing.RevisionOrHead(at))

@@ -26,7 +26,7 @@ func Diff(ctx context.Context, r *plumbing.Repository, from, to, tableName strin
 		return err
 	}
 	if tableName != "" {
-		if err := r.CheckCanRead(tableName); err != nil {
+		if err := CheckCanRead(ctx, r, tableName, to); err != nil {
 			return err
 		}
 	}

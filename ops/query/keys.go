@@ -114,7 +114,7 @@ const maxDoubled = 10
 // DoubledKeys returns the first few keys that two rows of a table have, once as a text and once as an
 // integer. It reads no row unless the table has keys of both types.
 func DoubledKeys(ctx context.Context, r *plumbing.Repository, tableName, at string) ([][]rowkey.Component, error) {
-	if err := r.CheckCanRead(tableName); err != nil {
+	if err := CheckCanRead(ctx, r, tableName, at); err != nil {
 		return nil, err
 	}
 	s, err := StateAt(ctx, r, at)

@@ -104,7 +104,7 @@ func changeFilter(ctx context.Context, r *plumbing.Repository, req LogRequest) (
 	if req.Table == "" {
 		return func(branch.Block) (bool, error) { return true, nil }, nil
 	}
-	if err := r.CheckCanRead(req.Table); err != nil {
+	if err := CheckCanRead(ctx, r, req.Table, ""); err != nil {
 		return nil, err
 	}
 	l, err := r.Ledger(ctx)

@@ -121,7 +121,7 @@ func ViewOf(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, b bra
 
 // Get returns one row. The key is in the text form of keytext.Parse.
 func Get(ctx context.Context, r *plumbing.Repository, tableName, key, at string) (Row, error) {
-	if err := r.CheckCanRead(tableName); err != nil {
+	if err := CheckCanRead(ctx, r, tableName, at); err != nil {
 		return Row{}, err
 	}
 	s, err := StateAt(ctx, r, at)
@@ -198,7 +198,7 @@ func ParseKey(ctx context.Context, r *plumbing.Repository, tableName, key string
 // Schema returns a table's schema at a revision; nil if the table has none. The empty revision includes
 // pending transactions.
 func Schema(ctx context.Context, r *plumbing.Repository, tableName, at string) (*table.Schema, error) {
-	if err := r.CheckCanRead(tableName); err != nil {
+	if err := CheckCanRead(ctx, r, tableName, at); err != nil {
 		return nil, err
 	}
 	s, err := SchemasAt(ctx, r, at)
@@ -341,7 +341,7 @@ func RowsFrom(ctx context.Context, r *plumbing.Repository, tableName, at string,
 	if err := rowkey.CheckTable(tableName); err != nil {
 		return err
 	}
-	if err := r.CheckCanRead(tableName); err != nil {
+	if err := CheckCanRead(ctx, r, tableName, at); err != nil {
 		return err
 	}
 	id, err := s.TableID(ctx, tableName)

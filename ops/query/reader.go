@@ -69,7 +69,7 @@ func (q *Reader) Table(ctx context.Context, name, rev string) (*TableReader, err
 	if err := rowkey.CheckTable(name); err != nil {
 		return nil, fmt.Errorf("table %q: %w", name, ErrNoTable)
 	}
-	if err := q.r.CheckCanRead(name); err != nil {
+	if err := CheckCanRead(ctx, q.r, name, rev); err != nil {
 		return nil, err
 	}
 	id, err := s.Schemas(ctx).CurrentTableID(name)

@@ -27,8 +27,8 @@ import (
 // TableID returns the ID of the table with the given name or ID. If there is none, it returns name, which is
 // the ID that a new table would get.
 //
-// Two branches may give one name to different tables. A table that was created under the name keeps it, and
-// otherwise the one with the smallest ID does.
+// A merge makes it a conflict if two tables claim one name, but a pick or a revert does not. A table that was
+// created under the name then keeps it, and otherwise the one with the smallest ID does.
 func (s *Schemas) TableID(name string) (string, error) {
 	if id, isKnown := s.ids[name]; isKnown {
 		return id, nil
@@ -71,6 +71,9 @@ func (s *Schemas) findTable(name string) (string, error) {
 		id = name // a table without columns exists by its rows
 		return false, nil
 	})
+	if plumbing.IsLacking(err) || errors.Is(err, store.ErrNotFound) { // a clone of some tables has no such rows
+		return id, nil
+	}
 	return id, err
 }
 
@@ -95,9 +98,40 @@ func (s *Schemas) CurrentTableID(name string) (string, error) {
 		return s.TableID(name)
 	}
 	return "", hint.With(
-		fmt.Errorf("table %q: %w: it is called %q now", name, ErrNoTable, now),
+		renamedError{id: name, name: now},
 		"use the new name; the first one stays reserved, since contracts and other branches know the table by it",
 	)
+}
+
+// renamedError means that a table was asked for by its first name. It matches ErrNoTable.
+type renamedError struct{ id, name string }
+
+func (e renamedError) Error() string {
+	return fmt.Sprintf("table %q: %v: it is called %q now", e.id, ErrNoTable, e.name)
+}
+
+func (e renamedError) Unwrap() error { return ErrNoTable }
+
+// NewName returns the table's present name.
+func (e renamedError) NewName() string { return e.name }
+
+// CheckCanRead fails with plumbing.ErrOtherTable if the filter of a clone leaves out the table that has the
+// given name or ID at a revision.
+func CheckCanRead(ctx context.Context, r *plumbing.Repository, name, at string) error {
+	refusal := r.CheckCanRead(name)
+	if refusal == nil {
+		return nil
+	}
+	schemas, err := SchemasAt(ctx, r, at)
+	if err != nil {
+		return refusal
+	}
+	for _, id := range r.Partial().Tables {
+		if schemas.TableName(id) == name {
+			return nil
+		}
+	}
+	return refusal
 }
 
 // NameReferences returns a schema, which may be nil, with the present names of the tables that it refers to.

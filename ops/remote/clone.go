@@ -18,6 +18,7 @@ import (
 	"aergo/ops/exchange"
 	"aergo/ops/filetable"
 	"aergo/ops/plumbing"
+	"aergo/ops/query"
 	"aergo/ops/walk"
 	"aergo/repo/durable"
 	"aergo/repo/lock"
@@ -96,7 +97,38 @@ func Clone(ctx context.Context, fs billy.Filesystem, opts plumbing.Options, req 
 	defer other.remote.Close()
 
 	cl := &cloneJob{peer: other, req: req}
+	r, out, err := cl.create(ctx, fs, opts, cl)
+	if err != nil || len(req.Tables) == 0 {
+		return r, out, err
+	}
+
+	// Rows are stored under the first name of their table, which only the cloned schemas can tell.
+	ids, err := findTableIDs(ctx, r, req.Tables)
+	if err == nil && slices.Equal(ids, req.Tables) {
+		return r, out, nil
+	}
+	if err := errors.Join(err, r.Close(), durable.Touch(fs, incomingFile), removeContents(fs)); err != nil {
+		return nil, CloneResult{}, err
+	}
+	req.Tables = ids
+	cl = &cloneJob{peer: other, req: req}
 	return cl.create(ctx, fs, opts, cl)
+}
+
+// findTableIDs returns the sorted IDs of the tables that have the given names in a new clone.
+func findTableIDs(ctx context.Context, r *plumbing.Repository, names []string) ([]string, error) {
+	schemas, err := query.SchemasAt(ctx, r, "")
+	if err != nil {
+		return nil, err
+	}
+	ids := make([]string, len(names))
+	for i, name := range names {
+		if ids[i], err = schemas.TableID(name); err != nil {
+			return nil, err
+		}
+	}
+	slices.Sort(ids)
+	return slices.Compact(ids), nil
 }
 
 // create creates the repository in a prepared folder, and then fetches its file contents. initializer is cl

@@ -31,7 +31,7 @@ func ProofsOf(r *plumbing.Repository) Proofs { return Proofs{r} }
 // finality.ErrNoFinality if it is not final. Otherwise the block's producer vouches for it.
 func (v Proofs) Prove(ctx context.Context, rev, tableName, key string) ([]byte, error) {
 	r := v.repo
-	if err := r.CheckCanRead(tableName); err != nil {
+	if err := query.CheckCanRead(ctx, r, tableName, rev); err != nil {
 		return nil, err
 	}
 	b, err := r.Resolve(ctx, rev)

@@ -292,9 +292,9 @@ func (r *resolver) resolveTable(s *source, sc *scope) {
 		r.refuse(s.name, "write "+name+" AS OF 'REVISION'", "%s takes a revision and nothing else", name)
 	case len(arguments) == 1 && arguments[0].isString():
 		revision = cmp.Or(arguments[0].token.Unquoted(), revision)
-		s.table, err = r.catalogue.Table(name, revision, false)
+		s.table, err = r.findTable(name, revision, false)
 	default:
-		s.table, err = r.catalogue.Table(name, revision, len(arguments) == 1)
+		s.table, err = r.findTable(name, revision, len(arguments) == 1)
 	}
 	r.checkAt(s.name, err)
 

@@ -87,6 +87,17 @@ func (r *resolver) resolveView(s *source, revision string) {
 	s.table, s.view, s.columns = nil, script[0].query, script[0].query.columns
 }
 
+// findTable returns the table or view with a name. The query of a view may be older than the table's present
+// name, so there the first name finds a renamed table too.
+func (r *resolver) findTable(name, revision string, each bool) (*Table, error) {
+	t, err := r.catalogue.Table(name, revision, each)
+	var renamed interface{ NewName() string }
+	if len(r.views) > 0 && errors.As(err, &renamed) {
+		return r.catalogue.Table(renamed.NewName(), revision, each)
+	}
+	return t, err
+}
+
 func (s *Statement) canBeView() bool {
 	return s.verb == Select && s.query != nil && s.explain == "" && len(s.parameters) == 0
 }
