@@ -2,6 +2,7 @@ package merge
 
 import (
 	"errors"
+	"slices"
 	"strings"
 	"testing"
 
@@ -71,5 +72,19 @@ func TestMergeDropsAColumnWhoseEditsWereSeen(t *testing.T) {
 	_, res := ours.merge(theirs.head, object.ModeExclude)
 	if res.Applied != 2 {
 		t.Errorf("%d transactions applied, want 2", res.Applied)
+	}
+}
+
+// The target's value is listed in an open cell, so the drop does not hide it.
+func TestMergeDropsAColumnWithAnOpenCell(t *testing.T) {
+	ours, theirs := newSides(t)
+	ours.commit(put("q", num("n", 1)))
+	theirs.merge(ours.head, object.ModeExclude)
+	ours.commit(put("r", num("n", 2)), slices.Concat(del("q"), put("s")))
+	theirs.commit(put("r", num("n", 3)), put("q", num("n", 3)))
+	theirs.merge(ours.head, object.ModeExclude) // the deletion waits, so any value of the target may be unseen
+	theirs.commit(defineColumn(func(c *table.Column) { c.Dropped = true }))
+	if _, res := ours.merge(theirs.head, object.ModeExclude); res.Applied == 0 {
+		t.Error("the drop was not applied")
 	}
 }
