@@ -208,6 +208,15 @@ func ReadStoredSchema(row []byte) StoredSchema {
 // IsDropped reports whether the table is dropped.
 func (s StoredSchema) IsDropped() bool { return s[DroppedField] != nil }
 
+// Name returns the name that the table was given in place of its ID, or "" if it has none or is dropped.
+func (s StoredSchema) Name() string {
+	if s.IsDropped() {
+		return ""
+	}
+	name, _ := value.AsText(s[NameField])
+	return string(name)
+}
+
 // Key returns the IDs of the key columns.
 func (s StoredSchema) Key() []string {
 	ids, _ := parseKeyColumns(s[schemaKeyField])

@@ -24,6 +24,8 @@ func (p *planner) Options(row string) cellmerge.RowOptions {
 		PrefersTheirs: p.Mode == object.ModeTheirs,
 		HasLogic:      p.Resolving != nil,
 		TracksMoves:   p.rules.ListMoves && key.Kind(row[0]) == key.KindRow,
+
+		KeepsWritesAfterCalls: p.rules.WritesAfterCalls,
 	}
 }
 

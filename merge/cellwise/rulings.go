@@ -236,6 +236,10 @@ func (s *rowSplit) overwritesCall(name string, to []byte, steps []step) bool {
 	if last < 0 || !steps[last].tx.followsCall {
 		return false
 	}
+	isShown := func(a cellmerge.Alternative) bool { return a.By == steps[last].tx.Tx && value.Equal(a.Value, to) }
+	if slices.ContainsFunc(s.merged.Cells[name], isShown) { // perhaps with additions of the target
+		return true
+	}
 	sum, fits := applyAdditions(nilIfAbsent(steps[last].effect.Value), steps[last+1:])
 	return fits && value.Same(sum, to)
 }

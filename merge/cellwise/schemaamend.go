@@ -52,6 +52,7 @@ func (p *planner) amendRow(row string, merged *cellmerge.RowResult) {
 	if kind == key.KindRow {
 		p.ignoreDefaults(row, merged, r)
 		p.followTable(name, merged)
+		p.openStaleReferences(r.references[row], merged)
 		p.fillDefaults(merged, r)
 		return
 	}
@@ -65,6 +66,9 @@ func (p *planner) amendRow(row string, merged *cellmerge.RowResult) {
 	}
 	for _, c := range r.clashes {
 		c.raise(merged, r)
+	}
+	for _, c := range r.tableClashes {
+		p.raiseTableClash(c, merged, r)
 	}
 	p.followReferencedTables(name, merged)
 }
@@ -251,8 +255,8 @@ func (p *planner) followReferencedTables(name string, merged *cellmerge.RowResul
 	}
 }
 
-// refreshDependents has the rows merged again that follow the existence of a table whose schema row was
-// merged again, because one of its transactions has to wait.
+// refreshDependents has the rows merged again that follow the existence or name of a table whose schema
+// row was merged again, because one of its transactions has to wait.
 func (p *planner) refreshDependents() {
 	for _, name := range slices.Sorted(maps.Keys(p.reviews)) {
 		r := p.reviews[name]

@@ -38,8 +38,12 @@ type tableReview struct {
 	defaults   [2][]value.Field
 	objections []*objection
 	clashes    []nameClash
-	// dependents are the rows that follow the table's existence, and merged is the schema row that they were
-	// last merged with.
+	// tableClashes are the disputes about a name that may open the name of this table.
+	tableClashes []*tableClash
+	// references are those of the table's rows that may mean a row which is given up, by referring row.
+	references map[string][]*reference
+	// dependents are the rows that follow the table's existence or name, and merged is the schema row that
+	// they were last merged with.
 	dependents []string
 	merged     *cellmerge.RowResult
 }
@@ -69,8 +73,10 @@ type nameClash struct {
 
 func (p *planner) side(number int) *blockView { return [2]*blockView{p.ours, p.theirs}[number] }
 
-// reviewSchemas fills p.reviews, and marks the rows as contested that need to be amended.
+// reviewSchemas fills p.reviews, and marks the rows as contested that need to be amended. It also finds the
+// other conflicts that no single cell shows: see tablenames.go, references.go and callrows.go.
 func (p *planner) reviewSchemas() {
+	p.contestRowsOfCalls()
 	p.reviews = map[string]*tableReview{}
 	var reviews []*tableReview
 	schemas := state.Span{From: []byte{byte(key.KindSchema)}, To: []byte{byte(key.KindSchema) + 1}}
@@ -95,6 +101,9 @@ func (p *planner) reviewSchemas() {
 		}
 	}
 
+	claims := p.listNameClaims(reviews, wanted)
+	references := p.listReferences(wanted)
+
 	p.setWantedRows(wanted)
 	for _, r := range reviews {
 		for _, o := range r.objections {
@@ -104,6 +113,8 @@ func (p *planner) reviewSchemas() {
 		p.findNameClashes(r)
 		p.contestReviewed(r)
 	}
+	p.findTableClashes(claims)
+	p.findStaleReferences(references)
 }
 
 // listPossibleObjections adds an objection without an author for each drop and each type of the other side

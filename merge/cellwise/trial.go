@@ -178,6 +178,10 @@ func (t *trial) run(in *incomingTx, keep bool) bool {
 		t.refusals[in.Tx] = x
 		return false
 	}
+	if x := t.checkRowsOfCalls(in); x != nil {
+		t.refusals[in.Tx] = x
+		return false
+	}
 	if t.isSettledOtherwise(in) {
 		t.refusals[in.Tx] = &object.Exclusion{Reason: object.ReasonContract, Found: []byte(settledOtherwise)}
 		return false

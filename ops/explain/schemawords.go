@@ -72,6 +72,9 @@ func (d *describer) findPhrase(ctx context.Context, o *OpenRecord, x Option) (au
 	w.before = table.ReadStoredSchema(row) // without it, things are called by their first names
 
 	ops, words, err := d.read.Read(ctx, batch, x.Tx.Index)
+	if o.Field == table.NameField && len(ops) > 0 {
+		return by.Author.Name, w.describeNameClaim(ops), nil
+	}
 	return by.Author.Name, w.describeTransaction(o.Field, x.Value, ops, words), ignoreMissing(err)
 }
 
@@ -120,6 +123,26 @@ func (w schemaPhraser) describeTransaction(field string, v []byte, ops []table.O
 		}
 	}
 	return append(phrases, w.describeField(field, v))[0]
+}
+
+// describeNameClaim describes a transaction that stands for a value of the table's name. It has renamed this
+// table, or has claimed the same name for another.
+func (w schemaPhraser) describeNameClaim(ops []table.Op) phrase {
+	did := phrase{action: "made a table " + ops[0].Table}
+	if ops[0].Code != table.Define {
+		did = describeEdit(&ops[0], "table "+ops[0].Table, "")
+	}
+	for i := range ops {
+		name := argOf(&ops[i], table.NameField)
+		switch {
+		case ops[i].Code != table.Define || name == nil:
+		case ops[i].Table == w.tableID:
+			return w.describeField(table.NameField, name.Value)
+		default:
+			did = schemaPhraser{tableID: ops[i].Table}.describeField(table.NameField, name.Value)
+		}
+	}
+	return did
 }
 
 // describeEdit describes an operation on a row. id is the column that matters, or "" for the table.

@@ -1,6 +1,7 @@
 package resolve
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -21,6 +22,7 @@ import (
 // names the conflict, and this file adds the writes that follow from that:
 //
 //	a table's existence   its rows, and the rules of other tables that refer to it
+//	a table's name        the other tables that were given the same name
 //	a column's name       the other column that was given the same name
 //	a column's type       the values that have to be converted
 
@@ -48,7 +50,7 @@ func (d *decisionBuilder) completeChoices(ctx context.Context, choices []choice)
 			return nil, err
 		}
 	}
-	return slices.Concat(c.stages[:]...), nil
+	return slices.Concat(c.stages[:]...), c.checkTableNames(ctx)
 }
 
 func isSchemaKey(row string) bool { return rowkey.Kind(row[0]) == rowkey.KindSchema }
@@ -132,7 +134,9 @@ func (c *choiceCompleter) follow(ctx context.Context, chosen choice) error {
 
 	switch {
 	case chosen.cell.Field == table.DroppedField:
-		return c.followTable(ctx, tableID, chosen)
+		return cmp.Or(c.followTable(ctx, tableID, chosen), c.followTableName(ctx, chosen))
+	case chosen.cell.Field == table.NameField:
+		return c.followTableName(ctx, chosen)
 	case part == table.NamePart:
 		return c.followName(ctx, schema, chosen)
 	case part == table.TypePart:

@@ -211,7 +211,19 @@ func (c *cellMerge) isUnchanged(s *cellSide, base cellBase) bool {
 	if s.misfit != nil || c.isEdited(s, base) || !s.cell.sameValues(base.cell.withAdditions(s.ops)) && !s.onlyAdds(base) {
 		return false
 	}
-	return !slices.ContainsFunc(s.ops, c.isChoice)
+	return !slices.ContainsFunc(s.ops, c.isChoice) && !c.revertsCall(s)
+}
+
+// revertsCall reports whether s is the source, and has set the cell back to the base value after a call may
+// have changed it. The call runs again on the target, so that write is needed there too.
+//
+// Suppose a call pays 10 out of 100, and its revert writes 100. If that counted as no change, a target with
+// 50 would keep its value, run the call and end with 40, while the revert takes the 10 from the payee.
+func (c *cellMerge) revertsCall(s *cellSide) bool {
+	if s.number == 0 || c.field == Existence || !c.Options(c.key).KeepsWritesAfterCalls || c.lastCall(c.Theirs, c.Ours) == (Tx{}) {
+		return false
+	}
+	return slices.ContainsFunc(s.ops, func(w *CellOp) bool { return w.Kind == Write && c.lastCall(w.Place.Block, c.Ours) != Tx{} })
 }
 
 // isEdited reports whether the cell is Existence and the side has changed the row since the base. Increments

@@ -49,6 +49,8 @@ type RowOptions struct {
 	HasLogic bool
 	// TracksMoves merges lists by value.MergeListsWithMoves.
 	TracksMoves bool
+	// KeepsWritesAfterCalls makes a write of the source that follows a call a change, whatever its value.
+	KeepsWritesAfterCalls bool
 }
 
 // Conflict is a field that was not open before, and to which the two sides have given different values.

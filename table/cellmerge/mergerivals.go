@@ -298,3 +298,13 @@ func (r *RowResult) SidesAreRivals() bool {
 	ours, theirs := find(r.rivals.Ours), find(r.rivals.Theirs)
 	return ours != theirs && min(ours, theirs) == 0
 }
+
+// IsGivenUp reports whether the key now stands for a rival of the row that a side (0 for ours, 1 for theirs)
+// has shown, and that row is not listed either.
+func (r *RowResult) IsGivenUp(side int) bool {
+	if r.rivals == nil || r.Shown() == nil {
+		return false
+	}
+	origin := r.rivals.originAt(r.rivals.sides[side])
+	return origin != Tx{} && !slices.ContainsFunc(r.rivals.alive, func(x *rivalResult) bool { return x.has(origin) })
+}

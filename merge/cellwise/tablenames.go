@@ -1,0 +1,197 @@
+package cellwise
+
+import (
+	"cmp"
+	"slices"
+	"strconv"
+
+	"aergo/repo/state/key"
+	"aergo/table"
+	"aergo/table/cellmerge"
+	"aergo/table/value"
+)
+
+// Two sides may give one name to different tables. The names are in different schema rows, so cellmerge sees
+// no conflict. The merge opens the name of each table instead, with the value that it has on either side:
+//
+//	ours:   t1: define a name=x
+//	theirs: t2: define b name=x
+//	merged: the name of a shows x (t1) and lists absent (t2); that of b shows absent (t1) and lists x (t2)
+//
+// Choosing one transaction in all these cells gives the names that its side had, which are distinct.
+//
+// If x is the ID of a table that the other side has created, no decision could give that name to a, because
+// an ID stays reserved. The value x is then replaced by a substitute, x~2.
+
+// tableClash is a name that one side has given to a table, and by which the other side knows another table.
+type tableClash struct {
+	name    string
+	side    int          // that has renamed a table
+	renamed *tableReview // that table
+	holder  *tableReview // the other side's table, which has the name or has it as its ID
+	// firstRow is a row of the holder if that has no schema, and so exists only by its rows.
+	firstRow string
+	by       [2]cellmerge.Tx // by side
+}
+
+func (c *tableClash) isReserved() bool { return c.holder.name == c.name }
+
+// listNameClaims returns the possible clashes without their writers, and adds the rows that tell these to
+// wanted.
+func (p *planner) listNameClaims(reviews []*tableReview, wanted map[string]bool) (claims []*tableClash) {
+	for _, r := range reviews {
+		for side := range 2 {
+			c := &tableClash{name: r.schemas[side].Name(), side: side, renamed: r}
+			if c.name == "" || c.name == r.schemas[1-side].Name() {
+				continue
+			}
+			c.holder = p.findHolder(1-side, c.name)
+			if c.holder == nil && p.reviews[c.name] == nil {
+				c.firstRow = p.findFirstRow(1-side, c.name)
+			}
+			if c.firstRow != "" {
+				c.holder = &tableReview{name: c.name}
+				wanted[c.firstRow] = true
+			}
+			if c.holder != nil && c.holder != r {
+				claims = append(claims, c)
+			}
+		}
+	}
+	return claims
+}
+
+// findHolder returns the table that has the given ID or name on a side, among those whose schemas differ
+// between the sides. It returns nil if there is none.
+func (p *planner) findHolder(side int, name string) (holder *tableReview) {
+	if r := p.reviews[name]; r != nil && len(r.schemas[side]) > 0 && !r.schemas[side].IsDropped() {
+		return r
+	}
+	for _, r := range p.reviews {
+		if r.schemas[side].Name() == name && (holder == nil || r.name < holder.name) {
+			holder = r
+		}
+	}
+	return holder
+}
+
+// findFirstRow returns the state key of a table's first row on a side, or "" if it has no rows.
+func (p *planner) findFirstRow(side int, tableID string) string {
+	prefix, c := key.TablePrefix(tableID), p.side(side).state.Cursor(p.ctx)
+	if c.Seek(prefix) && string(c.Key()) < string(key.PrefixEnd(prefix)) {
+		return string(c.Key())
+	}
+	p.fail(c.Err())
+	return ""
+}
+
+// findTableClashes keeps the claims that the sides have made without knowing of each other, and contests the
+// schema rows whose names they may open.
+func (p *planner) findTableClashes(claims []*tableClash) {
+	for _, c := range claims {
+		c.by[c.side] = p.lastWriter(c.side, c.renamed.key, table.NameField)
+		c.by[1-c.side] = p.findHolderWriter(c)
+		if slices.Contains(c.by[:], cellmerge.Tx{}) {
+			continue
+		}
+
+		tables := p.findEntangled(c)
+		for _, r := range tables {
+			r.tableClashes = append(r.tableClashes, c)
+			p.contested[r.key] = true
+			if r != c.renamed {
+				c.renamed.dependents = append(c.renamed.dependents, r.key)
+			}
+			if r != c.holder {
+				c.holder.dependents = append(c.holder.dependents, r.key)
+			}
+		}
+		if c.holder.key != "" {
+			p.contested[c.holder.key] = true
+		}
+	}
+}
+
+// findHolderWriter returns the transaction by which the holder's side claims the name, and which the other
+// side lacks: it has renamed or created the holder, or objects to its drop.
+func (p *planner) findHolderWriter(c *tableClash) cellmerge.Tx {
+	side, r := 1-c.side, c.holder
+	if c.firstRow != "" {
+		return cmp.Or(p.lastWriter(side, c.firstRow, cellmerge.Existence), p.Call(p.side(side).ID, p.side(c.side).ID, c.firstRow))
+	}
+	for _, o := range r.objections {
+		if o.side == side && o.part == "" {
+			return o.by
+		}
+	}
+	if c.isReserved() {
+		return p.lastWriter(side, r.key, cellmerge.Existence)
+	}
+	return p.lastWriter(side, r.key, table.NameField, table.DroppedField)
+}
+
+// findEntangled returns the tables whose names are decided with a clash: the two that claim the name, and
+// each table that one side has given a name which such a table has on the other.
+func (p *planner) findEntangled(c *tableClash) []*tableReview {
+	tables := []*tableReview{c.renamed}
+	for i := 0; i < len(tables); i++ {
+		for side := range 2 {
+			name := tables[i].schemas[side].Name()
+			if name == "" {
+				continue
+			}
+			r := p.findHolder(1-side, name)
+			if r != nil && r.name != name && !slices.Contains(tables, r) {
+				tables = append(tables, r)
+			}
+		}
+	}
+	return tables
+}
+
+// raiseTableClash opens the name in the merged schema row of r, if both tables of the clash may end up with
+// its name.
+func (p *planner) raiseTableClash(c *tableClash, merged *cellmerge.RowResult, r *tableReview) {
+	name := value.AppendText(nil, c.name)
+	mayExist := func(t *tableReview) bool {
+		return t.key == "" || p.merge.Row(t.key).MergedCell(table.DroppedField).Has(nil)
+	}
+	mayHaveName := func(t *tableReview) bool { return p.merge.Row(t.key).MergedCell(table.NameField).Has(name) }
+	if !mayExist(c.renamed) || !mayExist(c.holder) || !mayHaveName(c.renamed) || !c.isReserved() && !mayHaveName(c.holder) {
+		return
+	}
+
+	var sides [2]cellmerge.Alternative
+	for side := range sides {
+		sides[side] = cellmerge.Alternative{Value: r.schemas[side][table.NameField], By: c.by[side]}
+	}
+	if r == c.renamed && c.isReserved() && p.findTableDispute(c.name) == nil {
+		sides[c.side].Value = value.AppendText(nil, p.findSubstitute(c.name))
+		cell := slices.Clone(merged.MergedCell(table.NameField))
+		for i := range cell {
+			if value.Equal(cell[i].Value, name) {
+				cell[i].Value = sides[c.side].Value
+			}
+		}
+		merged.SetCell(table.NameField, cell)
+	}
+	merged.Dispute(table.NameField, sides)
+}
+
+// findSubstitute returns name with the first suffix ~2, ~3, ... that is not the name or ID of a table.
+func (p *planner) findSubstitute(name string) string {
+	for n := 2; ; n++ {
+		suffix := "~" + strconv.Itoa(n)
+		stem := []rune(name)
+		for len(string(stem))+len(suffix) > key.MaxTableBytes {
+			stem = stem[:len(stem)-1]
+		}
+		substitute := string(stem) + suffix
+		isTaken := func(side int) bool {
+			return p.schemaRow(p.side(side), substitute) != nil || p.findHolder(side, substitute) != nil
+		}
+		if p.err != nil || !isTaken(0) && !isTaken(1) {
+			return substitute
+		}
+	}
+}

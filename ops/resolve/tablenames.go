@@ -1,0 +1,92 @@
+package resolve
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+
+	"aergo/internal/hint"
+	"aergo/ops/edit"
+	"aergo/ops/explain"
+	rowkey "aergo/repo/state/key"
+	"aergo/table"
+)
+
+// followTableName decides the open names of other tables in which a writer of the chosen value has a value
+// too. A merge opens names in that way if two tables claim the same one.
+func (c *choiceCompleter) followTableName(ctx context.Context, chosen choice) error {
+	records, err := explain.RecordsAt(ctx, c.ledger, c.at)
+	if err != nil {
+		return err
+	}
+	optionsOf := func(o *explain.OpenRecord) []explain.Option { return append([]explain.Option{o.Shown}, o.Others...) }
+	isChosen := func(x explain.Option) bool {
+		isWriter := func(y explain.Option) bool { return y.Tx == x.Tx && chosen.cell.Same(y, chosen.Option) }
+		return !x.Waits && slices.ContainsFunc(optionsOf(chosen.cell), isWriter)
+	}
+
+	var choices []choice
+	for _, o := range records.Cells {
+		options := optionsOf(o)
+		at := slices.IndexFunc(options, isChosen)
+		if at >= 0 && isSchemaKey(o.Row) && o.Field == table.NameField {
+			choices = append(choices, choice{o, options[at]})
+		}
+	}
+	return c.add(choices)
+}
+
+// checkTableNames fails if the decision would give a table a name that another table has, or had first.
+func (c *choiceCompleter) checkTableNames(ctx context.Context) error {
+	defines := slices.Concat(c.stages[table.ChangesSchema], c.stages[table.RevivesDropped])
+	isRename := func(s table.Spec) bool { return len(s.Fields) > 0 && s.Fields[0].Name == table.NameField }
+	if !slices.ContainsFunc(defines, isRename) {
+		return nil
+	}
+	schemas, err := c.readSchemasAfter(ctx, defines)
+	if err != nil {
+		return err
+	}
+
+	for _, s := range defines {
+		name := schemas[s.Table].Name()
+		if !isRename(s) || name == "" {
+			continue
+		}
+		for _, id := range slices.Sorted(maps.Keys(schemas)) {
+			if id == s.Table || schemas[id].IsDropped() || id != name && schemas[id].Name() != name {
+				continue
+			}
+			return hint.With(
+				fmt.Errorf("table %s: %w: another table has the name %s", c.schemas.TableName(s.Table), edit.ErrRefused, name),
+				fmt.Sprintf("decide about table %s first, or choose another name with aergo schema TABLE --rename-to NAME",
+					cmp.Or(schemas[id].Name(), id)),
+			)
+		}
+	}
+	return nil
+}
+
+// readSchemasAfter returns all schemas by table ID, as the given operations would leave them.
+func (c *choiceCompleter) readSchemasAfter(ctx context.Context, defines []table.Spec) (map[string]table.StoredSchema, error) {
+	schemas, prefix := map[string]table.StoredSchema{}, []byte{byte(rowkey.KindSchema)}
+	err := c.tree.Range(ctx, prefix, rowkey.PrefixEnd(prefix), func(k, row []byte) error {
+		_, id, _, err := rowkey.Split(k)
+		schemas[id] = table.ReadStoredSchema(slices.Clone(row))
+		return err
+	})
+	for _, s := range defines {
+		if schemas[s.Table] == nil {
+			schemas[s.Table] = table.StoredSchema{}
+		}
+		for _, f := range s.Fields {
+			schemas[s.Table][f.Name] = f.Enc
+		}
+		for _, field := range s.Unset {
+			delete(schemas[s.Table], field)
+		}
+	}
+	return schemas, err
+}
