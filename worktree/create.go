@@ -116,6 +116,8 @@ func (t *Tree) fill(
 	for range 2 {
 		if from != nil {
 			data, err = rewrite(shown, f, *from)
+		} else if f.Template != nil && formats.MayBeDocument(w.Reading.Format) {
+			data, err = t.fillTemplate(ctx, shown, w.Reading.Format, f)
 		} else {
 			data, _, err = shown.Show(ctx, w.Reading.Format, f)
 		}
@@ -228,7 +230,7 @@ func (t *Tree) inNewForm(ctx context.Context, name string, w *fileState, e *edit
 	if err != nil {
 		return importer.File{}, err
 	}
-	if formats.HasForm(w.Reading.Format) {
+	if formats.HasForm(w.Reading.Format) || formats.MayBeDocument(w.Reading.Format) {
 		return t.fill(ctx, w, e.Table, f, nil)
 	}
 	if w.Reading.Below > 0 {

@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
+	"slices"
 
 	"aergo/format/form"
 	"aergo/internal/problem"
@@ -45,7 +46,8 @@ const outdated = "outdated"
 func (t *Tree) sharedForm(name string) string {
 	layout, _ := table.Lookup(t.trackingRows[name], form.LayoutField)
 	workbook, _ := table.Lookup(t.trackingRows[name], form.WorkbookField)
-	sum := sha256.Sum256(append(append([]byte{}, layout...), workbook...))
+	template, _ := table.Lookup(t.trackingRows[name], form.TemplateField)
+	sum := sha256.Sum256(slices.Concat(layout, workbook, template))
 	return hex.EncodeToString(sum[:16])
 }
 

@@ -31,6 +31,9 @@ func Compare(a, b File, inA, inB map[string]string) (d Difference, err error) {
 		d.Changed = d.Before != d.After
 		return d, nil
 	}
+	if a.syntax() != nil || b.syntax() != nil {
+		return compareTemplates(a, b), nil
+	}
 	if !formats.HasForm(a.Format) {
 		return d, nil
 	}

@@ -22,11 +22,13 @@ import (
 const (
 	LayoutField   = "layout"   // Layout, as JSON in a text
 	WorkbookField = "workbook" // bytes
+	TemplateField = "template" // bytes
 )
 
 // Form is the form of one file. The zero value is that of a new one.
 type Form struct {
 	Layout
+	Template []byte // of a document; nil for other files
 	Workbook []byte // without the table's values; nil for other formats
 }
 
@@ -45,14 +47,14 @@ type Layout struct {
 // File is a file as it was read. Rows is sorted.
 type File struct {
 	Format  string
-	Data    []byte // only a workbook needs it
+	Data    []byte // only a workbook or a document needs it
 	Rows    *format.Table
 	Options format.Options
 }
 
 // Has reports whether files of a format have a form.
 func Has(formatName string) bool {
-	return formats.IsSeparated(formatName) || formats.HasForm(formatName)
+	return formats.IsSeparated(formatName) || formats.HasForm(formatName) || formats.MayBeDocument(formatName)
 }
 
 // FromFile returns the form of a file, whose columns have the names of the schema.
@@ -76,6 +78,10 @@ func FromFile(file File, schema *table.Schema) (f Form, err error) {
 		}
 	case formats.HasForm(file.Format):
 		if err := f.loadWorkbook(file); err != nil {
+			return f, err
+		}
+	case file.syntax() != nil:
+		if err := f.loadTemplate(file); err != nil {
 			return f, err
 		}
 	default:
@@ -133,6 +139,7 @@ func (f *Form) Store(put *table.Spec, row []byte) error {
 	}{
 		{value.Field{Name: LayoutField, Enc: value.AppendText(nil, string(layout))}, string(layout) == "{}"},
 		{value.Field{Name: WorkbookField, Enc: value.AppendBytes(nil, f.Workbook)}, f.Workbook == nil},
+		{value.Field{Name: TemplateField, Enc: value.AppendBytes(nil, f.Template)}, f.Template == nil},
 	} {
 		switch old, had := table.Lookup(row, field.Name); {
 		case field.isNone && had:
@@ -146,7 +153,7 @@ func (f *Form) Store(put *table.Spec, row []byte) error {
 
 // FromRow returns the form that a row holds. whole returns all of a value that may be a long one.
 func FromRow(row []byte, whole func(enc []byte) ([]byte, error)) (f Form, err error) {
-	for _, name := range []string{LayoutField, WorkbookField} {
+	for _, name := range []string{LayoutField, WorkbookField, TemplateField} {
 		enc, there := table.Lookup(row, name)
 		if !there {
 			continue
@@ -159,7 +166,9 @@ func FromRow(row []byte, whole func(enc []byte) ([]byte, error)) (f Form, err er
 		switch {
 		case name == WorkbookField && isBytes:
 			f.Workbook = book
-		case name == WorkbookField || !isText || json.Unmarshal(text, &f.Layout) != nil:
+		case name == TemplateField && isBytes:
+			f.Template = append([]byte{}, book...) // which may be empty
+		case name != LayoutField || !isText || json.Unmarshal(text, &f.Layout) != nil:
 			return f, fmt.Errorf("its field %s holds no form", name)
 		}
 	}

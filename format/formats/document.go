@@ -32,6 +32,9 @@ func IsDocumentFormat(name string) bool {
 	return ok
 }
 
+// MayBeDocument reports whether SyntaxOf can find a syntax for files of a format.
+func MayBeDocument(name string) bool { return IsDocumentFormat(name) || name == format.JSON{}.Name() }
+
 // SyntaxOf returns the syntax of a file that package document reads, and nil for any other file.
 func SyntaxOf(name string, file []byte, opt format.Options) document.Syntax {
 	if d, ok := formatAs[documentEditor](name); ok {

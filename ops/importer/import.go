@@ -97,7 +97,7 @@ func (im *importer) read(ctx context.Context, in io.Reader) (err error) {
 
 	im.repo.Opts.Progress(plumbing.Progress{Phase: "reading"})
 	var data []byte
-	if req.File != "" && formats.HasForm(req.Format) {
+	if req.File != "" && (formats.HasForm(req.Format) || formats.MayBeDocument(req.Format)) {
 		if data, err = io.ReadAll(in); err != nil {
 			return err
 		}
