@@ -296,7 +296,8 @@ func explainImport(o importOptions, err error) error {
 	return err
 }
 
-// inputFormat is the format that was asked for, or that a file's name implies; empty if its content is to tell.
+// inputFormat is the format that was asked for, or that a file's name implies; empty if its content is to
+// tell.
 func inputFormat(asked, file string) (string, error) {
 	if err := formats.CheckFileName(file); err != nil && asked == "" {
 		hint := "convert it to CSV or JSON; if its name misleads: --format " + formatNames()
