@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"path"
 	"slices"
 
@@ -85,9 +86,10 @@ func (t *Tree) firstFile(ctx context.Context, out *WriteResult, w *fileState, sh
 		f, err := t.formOf(ctx, out.Path)
 		var c importer.File
 		if err == nil {
-			c, err = t.fill(ctx, w, shown, f, nil)
+			c, err = t.fillShared(ctx, out, w, shown, f)
 		}
 		if err == nil {
+			w.Form.setKnownDetails(f.Details)
 			out.Rows = uint64(c.Rows.Len())
 			return c.Data, nil
 		}
@@ -154,6 +156,15 @@ func (t *Tree) fill(
 	return c, err
 }
 
+// fillShared is fill for a shared form, whose details it patches in.
+func (t *Tree) fillShared(ctx context.Context, out *WriteResult, w *fileState, shown *importer.Table, f form.Form) (importer.File, error) {
+	c, err := t.fill(ctx, w, shown, f, nil)
+	if err != nil || len(f.Details) == 0 {
+		return c, err
+	}
+	return patch(out, c, f.Details)
+}
+
 // isUsual reports whether a separator is found without being stated.
 func isUsual(delimiter string) bool {
 	return slices.Contains([]string{"", ",", ";", "\t", "|"}, delimiter)
@@ -180,8 +191,13 @@ func rewrite(shown *importer.Table, f form.Form, c importer.File) ([]byte, error
 // nothing while the file has unstaged edits, or a conflicting form of its own.
 func (t *Tree) applySharedForm(ctx context.Context, out *WriteResult) error {
 	w := t.record.Files[out.Path]
-	if w == nil || !t.hasNewerForm(out.Path, w) {
+	if w == nil {
 		return nil
+	}
+	shared, err := t.sharedDetails(ctx, out.Path)
+	isWhole := t.hasNewerForm(out.Path, w)
+	if err != nil || !isWhole && maps.Equal(shared, w.Form.knownDetails()) {
+		return err
 	}
 	e, err := t.edits(ctx, out.Path)
 	if err == nil {
@@ -191,19 +207,25 @@ func (t *Tree) applySharedForm(ctx context.Context, out *WriteResult) error {
 	switch {
 	case err != nil:
 		return err
-	case e.hasNewForm || w.Form.Shared == "" && isWorkbook:
+	case e.hasNewForm && e.form.Restructured && isWhole || w.Form.Shared == "" && isWorkbook:
 		out.Notes = append(out.Notes,
 			"others have changed its form, and it keeps its own; to decide: aergo add FILE --form mine, or --form theirs")
 		return nil
-	case e.fault != nil || len(e.Changes)+len(e.Fresh)+len(e.Renamed)+len(w.Disputed) > 0:
+	case e.fault != nil || e.hasNewForm || len(e.Changes)+len(e.Fresh)+len(e.Renamed)+len(w.Disputed) > 0:
 		out.Notes = append(out.Notes, "others have changed its form, which it gets once its edits are taken in")
 		return nil
 	}
 
 	now := *w // the record stays as it is unless the file is written
-	c, err := t.inNewForm(ctx, out.Path, &now, e)
+	var c importer.File
+	if isWhole {
+		c, err = t.inNewForm(ctx, out, &now, e)
+	} else {
+		c, err = t.patchDetails(ctx, out, w, e, shared)
+	}
 	if err != nil {
 		w.Form.Shared = t.sharedForm(out.Path) // so that it is said once
+		w.Form.setKnownDetails(shared)
 		out.Notes = append(out.Notes, fmt.Sprintf("it keeps its form, since the one that others have given it does not fit: %v", err))
 		return ctx.Err()
 	}
@@ -211,9 +233,13 @@ func (t *Tree) applySharedForm(ctx context.Context, out *WriteResult) error {
 	if err != nil {
 		return err
 	}
-	now.Form = formState{Shared: t.sharedForm(out.Path), Replaced: d.Before}
+	now.Form = formState{Shared: t.sharedForm(out.Path)}
+	if !t.Own { // else the user has discarded the old form, and may make it again
+		now.Form.Replaced, now.Form.Patched = d.Before, formatDetails(d.OldDetails)
+	}
+	now.Form.setKnownDetails(shared)
 	if !d.Changed && !isWorkbook {
-		w.Form.Shared = now.Form.Shared
+		w.Form.Shared, w.Form.Details = now.Form.Shared, now.Form.Details
 		return nil
 	}
 	now.Past = nil // which have the old form
@@ -225,13 +251,13 @@ func (t *Tree) applySharedForm(ctx context.Context, out *WriteResult) error {
 }
 
 // inNewForm returns a file's copy in the shared form, and records in w how to read it.
-func (t *Tree) inNewForm(ctx context.Context, name string, w *fileState, e *edits) (importer.File, error) {
-	f, err := t.formOf(ctx, name)
+func (t *Tree) inNewForm(ctx context.Context, out *WriteResult, w *fileState, e *edits) (importer.File, error) {
+	f, err := t.formOf(ctx, out.Path)
 	if err != nil {
 		return importer.File{}, err
 	}
 	if formats.HasForm(w.Reading.Format) || formats.MayBeDocument(w.Reading.Format) {
-		return t.fill(ctx, w, e.Table, f, nil)
+		return t.fillShared(ctx, out, w, e.Table, f)
 	}
 	if w.Reading.Below > 0 {
 		return importer.File{}, errors.New("the lines below its table would be lost")

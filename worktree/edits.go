@@ -3,6 +3,7 @@ package worktree
 import (
 	"context"
 
+	"aergo/format/form"
 	"aergo/format/keyless"
 	"aergo/ops/importer"
 	"aergo/ops/importer/change"
@@ -15,8 +16,11 @@ type edits struct {
 	missing bool  // the file is not there
 	fault   error // why it cannot be read
 
+	form       form.Difference
 	hasNewForm bool // somebody has changed the file's form
 	hasOldForm bool // it was saved with the one that aergo has replaced
+
+	unseenDetails form.Details // the old texts of details that aergo has patched, and the file was saved without
 
 	saved    bool         // the file has other rows than aergo wrote last
 	unseen   change.List  // what aergo has written into the file, and it was saved without

@@ -1,10 +1,10 @@
 package worktree
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
-	"fmt"
 	"slices"
 
 	"aergo/format/form"
@@ -37,6 +37,14 @@ type formState struct {
 	// Replaced is the gist of the form that aergo has written another one over, until the file is saved with
 	// that.
 	Replaced string `json:"replaced,omitempty"`
+	// Details are the shared details of a workbook that the copy has, by address.
+	Details map[string]string `json:"details,omitempty"`
+	// Patched are the texts that details had before aergo last changed them, until the file is saved.
+	Patched map[string]string `json:"patched,omitempty"`
+
+	// next is the state once the planned transaction is pending. Its Shared is empty if that stores the whole
+	// form.
+	next *formState
 }
 
 // outdated is the name of no shared form, so that the next write brings the one there is.
@@ -72,6 +80,7 @@ func (e *edits) compareForms(name string, w *fileState, then importer.File) erro
 		before[name] = name
 	}
 	d, err := form.Compare(then.File, e.File.File, before, e.File.Names)
+	e.form, e.unseenDetails = d, w.Form.unseenDetails(d.Details)
 	e.hasOldForm = d.Before != d.After && d.After == w.Form.Replaced
 	e.hasNewForm = d.Changed && !e.hasOldForm
 	return err
@@ -90,23 +99,21 @@ func (t *Tree) planForm(ctx context.Context, p *plan, e *edits, req Request) err
 		return nil
 	case req.Form == "" && !e.hasNewForm:
 		return nil
-	case req.Form == "" && t.hasNewerForm(p.Path, p.written):
-		return fmt.Errorf("%s: %w", p.Path, ErrForm)
 	}
 
 	if err := t.readCopy(ctx, p.written, e); err != nil || !editions.Of(e.Table.Edition).LongValues {
 		return err // whose rows hold no long values
 	}
-	file := e.File
-	if file.Rows == nil {
-		file = e.Copy
+	put, next, err := t.formPut(ctx, p, e, req.Form == Mine)
+	if err != nil {
+		return err
 	}
-	put, err := importer.FormPut(p.Path, t.trackingRows[p.Path], file.File, columnsIn(file, e.Table.Schema))
-	if p.formSide = Mine; len(put.Fields)+len(put.Unset) > 0 {
+	p.formSide, p.written.Form.next = Mine, &next
+	if len(put.Fields)+len(put.Unset) > 0 {
 		p.transactions, p.Form = append(p.transactions, []table.Spec{put}), true
 		p.Transactions++
 	}
-	return err
+	return nil
 }
 
 // columnsIn returns a schema whose columns have the names that they have in the file.
@@ -127,9 +134,10 @@ func (t *Tree) recordStagedForm(ctx context.Context, p *plan) (err error) {
 		p.written.Form.Shared = outdated
 	case p.formSide == Mine:
 		_, err = t.trackedFiles(ctx)
-		p.written.Form = formState{Shared: t.sharedForm(p.Path)}
+		p.written.Form = *cmp.Or(p.written.Form.next, &formState{})
+		p.written.Form.Shared = cmp.Or(p.written.Form.Shared, t.sharedForm(p.Path))
 	case p.edits != nil:
-		p.written.Form.Replaced = ""
+		p.written.Form.Replaced, p.written.Form.Patched = "", nil
 	}
 	return err
 }

@@ -2,7 +2,9 @@ package worktree_test
 
 import (
 	"errors"
+	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/xuri/excelize/v2"
@@ -132,17 +134,69 @@ func TestTheFormOfAWorkbookTravels(t *testing.T) {
 	ben.has(sheet, map[string]string{"C3": "5", "C4": "6", "A5": "oat"})
 	ben.has("Sums", map[string]string{"A2": "MAX(Sheet1!C:C)"})
 
-	// One's own stays until one decides.
-	ada.editWorkbook(func(b *excelize.File) error { return b.SetCellStr(sheet, "A1", "Ada's") })
+	// One's own stays until one decides, and that decides about nothing else.
+	ada.editWorkbook(func(b *excelize.File) error {
+		return errors.Join(b.SetCellStr(sheet, "A1", "Ada's"), b.SetCellStr("Sums", "B1", "checked"))
+	})
 	commit(ada, "", true)
 	ben.editWorkbook(func(b *excelize.File) error { return b.SetCellStr(sheet, "A1", "Ben's") })
 	ben.pullWorkbook(ada)
-	if _, err := ben.commitWorkbook(""); !errors.Is(err, worktree.ErrForm) {
+	if _, err := ben.commitWorkbook(""); !errors.Is(err, worktree.ErrForm) ||
+		!strings.Contains(err.Error(), `Sheet1!A1 is "Ben's" in the file, and "Ada's" for the others`) {
 		t.Fatalf("the error is %v", err)
 	}
 	commit(ben, worktree.Mine, true)
 	ada.pullWorkbook(ben)
 	ada.has(sheet, map[string]string{"A1": "Ben's", "C4": "6"})
+	for _, c := range []*clone{ada, ben} {
+		c.has("Sums", map[string]string{"B1": "checked"})
+	}
+}
+
+func TestOtherSheetsMergeByCell(t *testing.T) {
+	ada, ben := twoWithWorkbook(t, []any{"name", "sku", "price"}, []any{"tea", "T", 2}, []any{"rye", "R", 3})
+	commit := func(c *clone, edit func(b *excelize.File) error) {
+		t.Helper()
+		c.editWorkbook(edit)
+		_, err := c.commitWorkbook("")
+		must.Do(t, err)
+	}
+
+	// Ben's range takes in the row that Ada adds meanwhile, and her new sheet does not undo his cells.
+	commit(ada, func(b *excelize.File) error {
+		_, err := b.NewSheet("Plan")
+		return errors.Join(err, b.SetSheetRow(sheet, "A5", &[]any{"oat", "O", 4}), b.SetCellStr("Sums", "B1", "=not a formula"))
+	})
+	commit(ben, func(b *excelize.File) error {
+		return errors.Join(b.SetCellFormula("Sums", "B2", "SUM(Sheet1!C3:C4)+Sheet1!C4"), b.SetCellInt("Sums", "B3", 7))
+	})
+	ada.pullWorkbook(ben)
+	ben.pullWorkbook(ada)
+	for _, c := range []*clone{ada, ben} {
+		c.has("Sums", map[string]string{"B1": "=not a formula", "B2": "SUM(Sheet1!C3:C5)+Sheet1!C4", "B3": "7"})
+		c.has("Plan", map[string]string{"A1": ""})
+	}
+
+	// A save of the version before a pull does not take back what the pull has brought.
+	old, err := os.ReadFile(filepath.Join(ada.folder, workbook))
+	must.Do(t, err)
+	commit(ben, func(b *excelize.File) error { return b.SetCellStr("Sums", "C1", "Ben's") })
+	ada.pullWorkbook(ben)
+	must.Do(t, os.WriteFile(filepath.Join(ada.folder, workbook), old, 0o644))
+	commit(ada, func(b *excelize.File) error { return b.SetCellStr("Sums", "C2", "Ada's") })
+	ada.has("Sums", map[string]string{"C1": "Ben's", "C2": "Ada's"})
+
+	// Two values of one cell are a conflict of that cell alone.
+	commit(ada, func(b *excelize.File) error { return b.SetCellInt("Sums", "B3", 8) })
+	commit(ben, func(b *excelize.File) error {
+		return errors.Join(b.SetCellInt("Sums", "B3", 9), b.SetCellValue("Sums", "B1", nil))
+	})
+	pulled, err := ada.api.Pull(t.Context(), repo.PullRequest{Remote: filepath.Join(ben.folder, ".aergo")})
+	if err != nil || len(pulled.Excluded) != 1 || pulled.Excluded[0].Field != "Sums!B3" {
+		t.Fatalf("the pull leaves out %+v: %v", pulled.Excluded, err)
+	}
+	ada.writeWorkbook()
+	ada.has("Sums", map[string]string{"B1": "", "B3": "8"})
 }
 
 func TestAWorkbookWithoutAKeyHasAForm(t *testing.T) {
@@ -156,4 +210,29 @@ func TestAWorkbookWithoutAKeyHasAForm(t *testing.T) {
 	}
 	ben.pullWorkbook(ada)
 	ben.has(sheet, map[string]string{"B5": "rye", "B6": "rye", "B7": ""})
+}
+
+func TestRowsWithoutAKeyKeepTheirLinks(t *testing.T) {
+	ada, ben := twoWithWorkbook(t, []any{"day", "text", "amount"}, []any{"Mon", "oat", 1}, []any{"Mon", "tea", 2}, []any{"Mon", "tea", 2})
+	const link = "https://example.org/receipt"
+	for _, edit := range []func(b *excelize.File) error{
+		func(b *excelize.File) error {
+			return errors.Join(b.SetCellHyperLink(sheet, "B4", link, "External"),
+				b.SetDefinedName(&excelize.DefinedName{Name: "title", RefersTo: "Sheet1!$A$1"}))
+		},
+		func(b *excelize.File) error { return b.RemoveRow(sheet, 3) },
+	} {
+		ada.editWorkbook(edit)
+		_, err := ada.commitWorkbook("")
+		must.Do(t, err)
+	}
+	ben.pullWorkbook(ada)
+	ben.editWorkbook(func(b *excelize.File) error {
+		for at, want := range map[string]string{"B3": link, "B4": ""} {
+			if _, got, err := b.GetCellHyperLink(sheet, at); err != nil || got != want {
+				t.Errorf("%s leads to %q, want %q: %v", at, got, want, err)
+			}
+		}
+		return nil
+	})
 }

@@ -16,6 +16,10 @@ type Difference struct {
 	// Changed says that a person has changed the form. Separators, encodings and the ways to write numbers do
 	// not count, and of a workbook that another program has saved neither do its looks.
 	Changed bool
+	// Details are the changes of a workbook that have an address, and OldDetails their earlier texts.
+	Details, OldDetails Details
+	// Restructured says that there are other changes.
+	Restructured bool
 	// Before and After are digests of what counts in every program.
 	Before, After string
 }
@@ -28,11 +32,13 @@ func Compare(a, b File, inA, inB map[string]string) (d Difference, err error) {
 		// A column that is left out is no change, nor is a new one behind the last.
 		before = slices.DeleteFunc(before, func(name string) bool { return !slices.Contains(after, name) })
 		d.Before, d.After = digestLayout(a, before), digestLayout(b, after[:min(len(before), len(after))])
-		d.Changed = d.Before != d.After
+		d.Changed, d.Restructured = d.Before != d.After, d.Before != d.After
 		return d, nil
 	}
 	if a.syntax() != nil || b.syntax() != nil {
-		return compareTemplates(a, b), nil
+		d = compareTemplates(a, b)
+		d.Restructured = d.Changed
+		return d, nil
 	}
 	if !formats.HasForm(a.Format) {
 		return d, nil
@@ -42,8 +48,13 @@ func Compare(a, b File, inA, inB map[string]string) (d Difference, err error) {
 		return d, err
 	}
 	after, err := b.workbook()
-	d.Before, d.After = before.Gist, after.Gist
-	d.Changed = before.Gist != after.Gist || before.Program == after.Program && before.Digest != after.Digest
+	d.Before, d.After = before.Contents, after.Contents
+	d.Details, d.OldDetails = after.ChangesSince(&before), Details{}
+	for a := range d.Details {
+		d.OldDetails[a] = before.Details[a].Text
+	}
+	d.Restructured = before.Gist != after.Gist || before.Program == after.Program && before.Digest != after.Digest
+	d.Changed = d.Restructured || len(d.Details) > 0
 	return d, err
 }
 

@@ -1,5 +1,5 @@
 // Package form describes everything in a file except its table's values: a CSV file's dialect, titles and
-// column order, or a workbook's formulas, styles and other sheets. A form is stored in two fields of a row,
+// column order, or a workbook's formulas, styles and other sheets. A form is stored in fields of a row,
 // so that every clone can write the file as its authors know it.
 //
 // Differences that arise merely from saving a file with another program do not count as a change of form. The
@@ -28,8 +28,9 @@ const (
 // Form is the form of one file. The zero value is that of a new one.
 type Form struct {
 	Layout
-	Template []byte // of a document; nil for other files
-	Workbook []byte // without the table's values; nil for other formats
+	Template []byte  // of a document; nil for other files
+	Workbook []byte  // without the table's values; nil for other formats
+	Details  Details // changes of Workbook
 }
 
 // Layout is how CSV is written, or where a workbook has its table.
@@ -113,11 +114,16 @@ func (f *Form) loadWorkbook(file File) error {
 }
 
 func (file File) workbook() (formats.Form, error) {
+	return formats.FormOf(file.Format, file.Data, file.Rows, file.workbookOptions())
+}
+
+// workbookOptions returns the options by which the table is found on its sheet.
+func (file File) workbookOptions() format.Options {
 	opt := file.Options
 	if keyless.Is(opt.Key) && file.Rows.Columns()[0].Position < 0 {
 		opt, _ = keyless.Options(file.Format, file.Data, opt)
 	}
-	return formats.FormOf(file.Format, file.Data, file.Rows, opt)
+	return opt
 }
 
 // visibleColumns returns the columns that a new file of a table has.
@@ -148,6 +154,8 @@ func (f *Form) Store(put *table.Spec, row []byte) error {
 			put.Fields = append(put.Fields, field.Field)
 		}
 	}
+	old, _ := DetailsIn(row, func(enc []byte) ([]byte, error) { return enc, nil }) // which cannot fail
+	StoreDetails(put, old, f.Details)
 	return err
 }
 
@@ -172,5 +180,8 @@ func FromRow(row []byte, whole func(enc []byte) ([]byte, error)) (f Form, err er
 			return f, fmt.Errorf("its field %s holds no form", name)
 		}
 	}
-	return f, nil
+	if f.Workbook != nil {
+		f.Details, err = DetailsIn(row, whole)
+	}
+	return f, err
 }

@@ -16,10 +16,12 @@ import (
 // NewWriter returns a writer of a table in this form. The schema is the table's, whose columns may have other
 // names by now.
 func (f *Form) NewWriter(formatName string, out io.Writer, t format.Output, schema *table.Schema) (format.RowWriter, error) {
+	// A workbook finds its rows by their keys, also if it does not show them, so that a row keeps its links
+	// and formats when the one above it is deleted.
+	if f.Workbook != nil && formats.HasForm(formatName) {
+		return formats.Fill(formatName, out, f.Workbook, t, f.renamedColumns(schema))
+	}
 	return keyless.Hide(t, func(t format.Output) (format.RowWriter, error) {
-		if f.Workbook != nil && formats.HasForm(formatName) {
-			return formats.Fill(formatName, out, f.Workbook, t, f.renamedColumns(schema))
-		}
 		if !formats.IsSeparated(formatName) {
 			plain, err := formats.ByName(formatName)
 			if err != nil {

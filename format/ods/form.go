@@ -30,7 +30,11 @@ func (p *patch) dropValues(gap *workbook.Gap) {
 			p.rows[row].Raw = xmledit.Without(p.rows[row].Raw, "visibility")
 		}
 	}
-	eachCalculated(p.all, func(_ string, _, _ int, c *xmledit.Node) { clearCell(c) })
+	eachCalculated(p.all, func(sheet string, column, row int, c *xmledit.Node) {
+		if sheet != p.SheetName || row != p.Header || !p.Within(column) { // the names of columns stay
+			clearCell(c)
+		}
+	})
 }
 
 // dropCopies takes out what filters, charts and previews show.

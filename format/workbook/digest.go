@@ -20,6 +20,9 @@ type Digester struct {
 	gap               *Gap
 	last, left, right int
 	gist, looks       factSet
+	contents          factSet
+	details           map[Address]Detail
+	rows              map[string]int // by key; see RowOf
 }
 
 // NewDigester returns a digester for the table of a patch.
@@ -95,10 +98,27 @@ func (d *Digester) Gist(parts ...any) { d.gist.add(parts) }
 // Look adds another fact.
 func (d *Digester) Look(parts ...any) { d.looks.add(parts) }
 
+// Detail adds a detail.
+func (d *Digester) Detail(a Address, text, gist string) {
+	if d.details == nil {
+		d.details = map[Address]Detail{}
+	}
+	d.details[a] = Detail{Text: text, Gist: gist}
+	if a.Aspect == Content {
+		d.contents.add([]any{a.Sheet, a.Column, a.Row, gist})
+	}
+}
+
 // Form returns one that has all but its data.
 func (d *Digester) Form(program string) Form {
 	gist := d.gist.digest("")
-	return Form{Digest: d.looks.digest(gist), Gist: gist, Program: program}
+	keys := map[string]bool{}
+	for _, key := range d.gap.keys {
+		keys[key] = true
+	}
+	return Form{
+		Details: d.details, Digest: d.looks.digest(gist), Gist: gist, Contents: d.contents.digest(gist), Program: program, keys: keys,
+	}
 }
 
 // Look is what a cell looks like.
@@ -127,15 +147,21 @@ func (u ColumnTraits) Add(column int, has, mark string) {
 	u[column][has] = append(u[column][has], mark)
 }
 
+// Most returns what most cells of a column have.
+func (u ColumnTraits) Most(column int) (most string) {
+	all := u[column]
+	for has, marks := range all {
+		if n := len(marks) - len(all[most]); n > 0 || n == 0 && has < most {
+			most = has
+		}
+	}
+	return most
+}
+
 // each gives what most cells of a column have, without a mark, and what each of the others has.
 func (u ColumnTraits) each(fn func(column int, has, mark string)) {
 	for column, all := range u {
-		most := slices.MaxFunc(slices.Collect(maps.Keys(all)), func(a, b string) int {
-			if n := len(all[a]) - len(all[b]); n != 0 {
-				return n
-			}
-			return strings.Compare(a, b)
-		})
+		most := u.Most(column)
 		for has, marks := range all {
 			if has == most {
 				marks = []string{""}

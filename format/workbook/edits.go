@@ -25,6 +25,11 @@ type Edits struct {
 	Renamed map[int]string // columns' new names; empty for a column that goes
 	// TextDates are the columns whose dates are texts, with their layouts.
 	TextDates map[int]locale.Layout
+
+	// IsForm says that the workbook is a form which is being filled. Traits and Numbers are those of its Gap.
+	IsForm  bool
+	Traits  Traits
+	Numbers map[int]bool
 }
 
 // newEdits returns those of a table without rows, in which nothing is to change.

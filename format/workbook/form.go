@@ -10,6 +10,7 @@ import (
 	"maps"
 	"slices"
 	"strconv"
+	"strings"
 
 	"aergo/format"
 	"aergo/format/locale"
@@ -18,13 +19,19 @@ import (
 // Form is a workbook without the values of its table, from which a colleague's file is made.
 type Form struct {
 	Data []byte
-	// Digest changes with titles, formulas, looks, names, pictures and other sheets. It does not change with
+	// Details are the parts that have an address. Only a DetailEditor has any.
+	Details map[Address]Detail
+	// Digest changes with the rest: formulas, looks, names, pictures and sheets. It does not change with
 	// the table's values and rows, nor with what else a program writes anew each time that it saves.
 	Digest string
 	// Gist is a Digest of the part that all programs write alike: sheets, typed cells, formulas and names.
 	Gist string
+	// Contents is a digest of Gist and of the details that are contents of cells.
+	Contents string
 	// Program has saved the workbook last. The digests of two programs differ for one form.
 	Program string
+
+	keys map[string]bool // of the table's rows
 }
 
 // GapPart is the file of a form that holds its Gap, as JSON.
@@ -40,6 +47,12 @@ type Gap struct {
 	Marks []string `json:"marks"`
 	// TextDates are the columns whose dates are texts, with their layouts.
 	TextDates map[int]locale.Layout `json:"text_dates,omitempty"`
+	// Traits are nil in the forms of aergo 0.3.
+	Traits Traits `json:"traits,omitempty"`
+	// Numbers are the columns of texts in which most of the texts that look like numbers are numbers.
+	Numbers map[int]bool `json:"numbers,omitempty"`
+
+	keys map[int]string // by row; nil in a stored form
 }
 
 // markBytes is how much of the hash of a key marks its row. Rows that share a mark may swap their looks.
@@ -47,22 +60,33 @@ const markBytes = 4
 
 func mark(tuple []byte) (string, error) {
 	text, err := keyText(tuple)
-	sum := sha256.Sum256([]byte(text))
-	return hex.EncodeToString(sum[:markBytes]), err
+	return markOf(text), err
 }
+
+func markOf(key string) string {
+	sum := sha256.Sum256([]byte(key))
+	return hex.EncodeToString(sum[:markBytes])
+}
+
+// noMark marks a row without a key. aergo 0.3 also used it where the file does not show the key.
+const noMark = "-"
 
 // gap returns where the table stands. rows is as for Find.
 func (e *Edits) gap(sheet string, rows *format.Table) (*Gap, error) {
-	keyed := slices.ContainsFunc(rows.Columns(), func(c format.Column) bool { return c.Key && c.Position >= 0 })
-	marks := make(map[int]string, rows.Len())
-	err := rows.Each(func(i int, tuple, _ []byte) (err error) {
-		if marks[rows.Line(i)] = "-"; keyed {
-			marks[rows.Line(i)], err = mark(tuple)
+	keyed := slices.ContainsFunc(rows.Columns(), func(c format.Column) bool { return c.Key })
+	marks, keys := make(map[int]string, rows.Len()), make(map[int]string, rows.Len())
+	err := rows.Each(func(i int, tuple, _ []byte) error {
+		row := rows.Line(i)
+		if marks[row] = noMark; !keyed {
+			return nil
 		}
+		text, err := keyText(tuple)
+		marks[row], keys[row] = markOf(text), strings.ReplaceAll(text, "\x00", ",")
 		return err
 	})
 
 	g := &Gap{Sheet: sheet, Header: e.Header, Columns: map[string]int{}, Rows: slices.Sorted(maps.Keys(marks)), TextDates: e.TextDates}
+	g.keys = keys
 	for _, row := range g.Rows {
 		g.Marks = append(g.Marks, marks[row])
 	}
@@ -92,7 +116,7 @@ func (g *Gap) check(all []Sheet) (chosen int, err error) {
 }
 
 // Form returns a workbook without the values of its table, and without the copies that spreadsheets keep of
-// them: results of formulas, the points of charts, filters, links and previews. Notes on cells and pivot
+// them: results of formulas, the points of charts, filters and previews. Notes on cells and pivot
 // tables stay as they are. The arguments are as for Edit.
 func (f Format) Form(file []byte, rows *format.Table, opt format.Options) (Form, error) {
 	b, e, err := f.openTable(file, rows, opt)
@@ -148,8 +172,9 @@ func (f Format) Fill(out io.Writer, form []byte, t format.Output, renamed map[st
 
 	u := &updater{Edits: newEdits(p), book: b, out: out, columns: columns, values: values, id: mark, old: map[string]oldRow{}}
 	maps.Copy(u.TextDates, g.TextDates)
+	u.IsForm, u.Traits, u.Numbers = true, g.Traits, g.Numbers
 	marks := g.Marks
-	if len(format.KeyNames(columns)) == 0 {
+	if len(format.KeyNames(columns)) == 0 || slices.Contains(marks, noMark) {
 		marks, u.id = sequentialMarks(len(marks))
 	}
 	for i, row := range g.Rows {

@@ -41,6 +41,8 @@ type Book interface {
 	Check(tuple []byte, column string, enc []byte) error
 	// Apply carries out edits, and returns notes for the user.
 	Apply(e *Edits) (notes []string, err error)
+	// Reorder moves rows of the table to the places of others. to maps their old numbers to their new ones.
+	Reorder(e *Edits, to map[int]int) error
 	// Strip removes the table's values and all copies of them, and returns the digests of the rest.
 	Strip(e *Edits, gap *Gap) (Form, error)
 	// AddSheet adds a sheet, sets up w to write its rows, and returns the file that they belong in.

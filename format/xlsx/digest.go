@@ -19,12 +19,22 @@ import (
 type digester struct {
 	*patch
 	*sheets.Digester
-	looks []sheets.Look // by style
+	looks   []sheets.Look  // by style
+	usual   map[int]int    // the results of usualStyle
+	formats map[int]string // the results of formatText
+	styles  map[string]int // the results of styleFor
+}
+
+func (p *patch) newDigester(gap *sheets.Gap) *digester {
+	return &digester{
+		patch: p, Digester: sheets.NewDigester(gap, &p.Patch), looks: p.book.styleLooks(),
+		usual: map[int]int{}, formats: map[int]string{}, styles: map[string]int{},
+	}
 }
 
 // digest returns the digests of a workbook from which the table's values have been taken.
 func (p *patch) digest(gap *sheets.Gap) sheets.Form {
-	d := &digester{patch: p, Digester: sheets.NewDigester(gap, &p.Patch), looks: p.book.styleLooks()}
+	d := p.newDigester(gap)
 	for _, r := range p.own.between(p.Last+1, sheets.MaxRows) {
 		if slices.ContainsFunc(p.own.peek(r), func(c cell) bool { return p.Within(c.column) && !c.isBlank() }) {
 			d.Below = r.number
@@ -39,6 +49,14 @@ func (p *patch) digest(gap *sheets.Gap) sheets.Form {
 		d.addAttachments(g)
 	}
 	d.addTableBody()
+	d.addLinks()
+	for row, traits := range gap.Traits {
+		for column, t := range traits {
+			if t.Runs != nil {
+				d.Look("runs", column, d.Marks[row], t.Runs)
+			}
+		}
+	}
 	for e := range p.book.Tree(bookPart).All("definedName") {
 		if name := e.Get("name"); !strings.HasPrefix(name, "_xlnm") {
 			d.Gist("name", name, d.formula(e.Text(), "", 0))
@@ -117,7 +135,8 @@ func (d *digester) addOtherCells(g *grid) {
 	for _, r := range g.rows {
 		above := g != d.own || r.number <= d.Header
 		if above && isTrue(xmledit.Get(r.open, "customHeight")) {
-			d.Look(g.name, r.number, rounded(xmledit.Get(r.open, "ht")))
+			height := xmledit.Get(r.open, "ht")
+			d.Detail(sheets.Address{Sheet: g.name, Row: r.number, Aspect: sheets.RowSize}, height, fmt.Sprint(rounded(height)))
 		}
 		for _, c := range g.peek(r) {
 			if !above && r.number <= d.Last && d.Within(c.column) {
@@ -125,11 +144,14 @@ func (d *digester) addOtherCells(g *grid) {
 			}
 			read, _ := d.book.readCell(&c) // a cell that is damaged stays as it is
 			text, place := sheets.CellInput(read, d.formula(read.Formula, g.name, 0)), d.Position(g.name, c.column, r.number)
-			if text != "" {
-				d.Gist(g.name, c.column, place, text)
+			if runs := d.runsOf(&c); runs != nil {
+				d.Look(g.name, c.column, place, runs)
 			}
-			if look := d.look(&c); look != "" && (above || text != "") {
-				d.Look(g.name, c.column, place, look)
+			if above {
+				d.addCellDetails(g, &c, r.number, text)
+			} else if text != "" {
+				d.Gist(g.name, c.column, place, text)
+				d.Look(g.name, c.column, place, d.look(&c))
 			}
 		}
 	}
@@ -159,7 +181,7 @@ func (d *digester) addTableBody() {
 			looks.Add(column, look, mark)
 		}
 	}
-	d.Columns(formulas, looks)
+	d.Columns(formulas, d.addFormatExceptions(looks))
 }
 
 // addSheetSettings adds what stands around the rows of a sheet.
@@ -178,10 +200,10 @@ func (d *digester) addSheetSettings(g *grid) {
 	for e := range g.root.All() {
 		switch e.Name {
 		case "col":
-			d.Look(g.name, "col", e.Get("min"), e.Get("max"), rounded(e.Get("width")), isTrue(e.Get("hidden")))
+			d.addWidths(g, e)
 		case "pane":
 			d.Look(g.name, "pane", e.Get("xSplit"), e.Get("ySplit"))
-		case "mergeCell", "autoFilter", "hyperlink":
+		case "mergeCell", "autoFilter":
 			named, _ := areas(e.Get("ref"))
 			d.Look(g.name, e.Name, named)
 		case "conditionalFormatting", "dataValidation", "sparkline":

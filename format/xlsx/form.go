@@ -5,15 +5,18 @@ import (
 	"strconv"
 	"strings"
 
-	"aergo/format/formula"
 	sheets "aergo/format/workbook"
 	"aergo/format/xmledit"
+	"aergo/table/value"
 )
 
 // Strip implements workbook.Book.
 func (b *document) Strip(e *sheets.Edits, gap *sheets.Gap) (sheets.Form, error) {
 	p := b.newPatch(e)
-	p.dropLinks()
+	p.findPattern()
+	p.rewriteLinks(p.Header+1, p.Last, func(text string, values map[int]string) (string, bool) {
+		return sheets.MaskLink(text, values), true
+	})
 	p.dropValues(gap)
 	p.dropFilters()
 	form := p.digest(gap)
@@ -25,45 +28,40 @@ func (b *document) Strip(e *sheets.Edits, gap *sheets.Gap) (sheets.Form, error) 
 	return form, nil
 }
 
-// dropValues empties the table's cells, and takes the results out of all formulas.
+// dropValues empties the table's cells, whose traits go into the gap, and takes the results out of all
+// formulas but those that name columns.
 func (p *patch) dropValues(gap *sheets.Gap) {
+	gap.Traits, gap.Numbers = sheets.Traits{}, map[int]bool{}
+	for column, c := range p.Columns {
+		if c.Type == value.TypeText && p.pattern.column(column).hasNumbers {
+			gap.Numbers[column] = true
+		}
+	}
 	for _, number := range gap.Rows {
 		r := p.own.row(number)
 		for i := range r.cells {
 			c := &r.cells[i]
-			if _, isTable := p.Columns[c.column]; isTable && !c.isFormula() {
+			if _, isTable := p.Columns[c.column]; isTable && !c.isFormula() && !c.isBlank() {
+				if t, ok := p.traitOf(c); ok {
+					gap.Traits.Set(c.column, number, t)
+				}
 				*c = newCell(p.own.prefix, c.column, c.style())
+				if c.style() == 0 {
+					c.open = nil
+				}
 			}
 		}
-		r.cells = slices.DeleteFunc(r.cells, func(c cell) bool { return c.isBlank() && c.style() == 0 })
+		r.cells = slices.DeleteFunc(r.cells, func(c cell) bool { return c.open == nil })
 		p.own.pack(r)
 	}
 	for _, g := range p.grids {
-		for _, c := range g.calculatedCells() {
-			c.invalidateResult(content{})
-			g.changed = true
+		for r, c := range g.calculatedCells() {
+			if g != p.own || r.number != p.Header || !p.Within(c.column) {
+				c.invalidateResult(content{})
+				g.changed = true
+			}
 		}
 	}
-}
-
-// dropLinks takes out the links that lead from the table's cells out of the workbook, since their addresses
-// are often the cells' values, and those of rows that are gone.
-func (p *patch) dropLinks() {
-	stay := map[string]bool{}
-	p.own.root.Remove(func(e *xmledit.Node, emptied bool) bool {
-		if e.Name != "hyperlink" {
-			return emptied && e.Name == "hyperlinks"
-		}
-		if at, _ := formula.Parse(e.Get("ref")); at.Top.N > p.Header && at.Top.N <= p.Last && p.Within(at.Left.N) {
-			e.Raw = xmledit.Without(e.Raw, "display")
-			return e.Get("id") != ""
-		}
-		stay[e.Get("id")] = true
-		return false
-	})
-	p.book.Tree(linksOf(p.own.file)).Remove(func(e *xmledit.Node, _ bool) bool {
-		return strings.HasSuffix(e.Get("Type"), "/hyperlink") && !stay[e.Get("Id")]
-	})
 }
 
 // dropFilters has the filters of the table's sheet show all rows.

@@ -61,7 +61,7 @@ func TestDigestFollowsTheFormAlone(t *testing.T) {
 	first := formOf(t, file)
 	other, _ := edited(t, file, csvTable(t, "id,n\n1,0\n3,1\n4,2\n5,3\n", nil), byID())
 	for what, file := range map[string][]byte{"edited": other, "filled": filled(t, first, "id,n,twice\n1,1,2\n3,1,2\n7,1,2\n", nil)} {
-		if form := formOf(t, file); form.Digest != first.Digest || form.Gist != first.Gist {
+		if form := formOf(t, file); form.Digest != first.Digest || form.Gist != first.Gist || len(form.ChangesSince(&first)) > 0 {
 			t.Errorf("%s with other rows it has another form", what)
 		}
 	}
@@ -71,13 +71,10 @@ func TestDigestFollowsTheFormAlone(t *testing.T) {
 		change func(*sample)
 		gist   bool
 	}{
-		"title":         {func(s *sample) { replace(&s.rows, "Sales\n", "Our sales\n") }, true},
 		"formula":       {func(s *sample) { replace(&s.rows, "*2>", "*3>") }, true},
 		"note below":    {func(s *sample) { replace(&s.rows, "Ada", "Bo") }, true},
-		"other sheet":   {func(s *sample) { s.other += "|19" }, true},
 		"name":          {func(s *sample) { replace(&s.top, "$B$", "$C$") }, true},
-		"coloured cell": {func(s *sample) { replace(&s.rows, "1|5@2", "1@3|5@2") }, false},
-		"width":         {func(s *sample) { s.around += `<cols><col min="1" max="1" width="30"/></cols>` }, false},
+		"column format": {func(s *sample) { replace(&s.rows, "@2", "@3") }, false},
 		"rule":          {func(s *sample) { replace(&s.around, "AVERAGE", "MEDIAN") }, false},
 		"picture":       {func(s *sample) { s.drawing += s.drawing }, false},
 	} {

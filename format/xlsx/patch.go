@@ -7,6 +7,7 @@ import (
 	"aergo/format/formula"
 	sheets "aergo/format/workbook"
 	"aergo/format/xmledit"
+	"aergo/table/value"
 )
 
 // patch carries out the edits of a table. All else of the workbook stays as it is, or follows the rows.
@@ -16,6 +17,7 @@ type patch struct {
 	grids   []*grid
 	own     *grid // that has the table
 	pattern pattern
+	runs    map[int][]sheets.Run // see sharedRuns
 }
 
 // Apply implements workbook.Book.
@@ -39,7 +41,11 @@ func (b *document) Apply(e *sheets.Edits) (notes []string, err error) {
 	}
 	p.setCells()
 	p.fitTables()
+	p.restoreTraits()
 	p.invalidateResults()
+	if p.IsForm {
+		p.rewriteLinks(p.Header+1, p.Move.NewLast(), sheets.UnmaskLink)
+	}
 	for _, g := range p.grids {
 		g.store()
 	}
@@ -100,10 +106,13 @@ func (p *patch) checkCapacity() error {
 // planMove decides which rows go, and whether whole rows move or the table's cells alone.
 func (p *patch) planMove() {
 	p.PlanMove()
-	if p.Move.IsNone() {
-		return
+	if !p.Move.IsNone() {
+		p.chooseMovingColumns()
 	}
+}
 
+// chooseMovingColumns limits the move to the table's columns if something stands beside it.
+func (p *patch) chooseMovingColumns() {
 	used := map[int]bool{}
 	for _, r := range p.own.between(p.Header+1, p.Last) {
 		for _, c := range p.own.peek(r) {
@@ -211,13 +220,27 @@ func (p *patch) setCells() {
 func (p *patch) setRow(number int, values sheets.Values) {
 	r := p.own.row(number)
 	for _, column := range slices.Sorted(maps.Keys(values)) {
-		c := p.own.cell(r, column, p.pattern.column(column).style)
+		has := slices.ContainsFunc(r.cells, func(c cell) bool { return c.column == column })
+		if p.IsForm && !has && sheets.IsNothing(values[column]) {
+			continue
+		}
+		style := p.pattern.column(column).style
+		if p.IsForm && p.Renamed[column] == "" { // the form has every format of its own columns
+			style = 0
+		}
+		c := p.own.cell(r, column, style)
 		if c.isFormula() {
 			p.Wishes = append(p.Wishes, sheets.PendingValue{Column: column, Row: number, Enc: values[column]})
 			continue
 		}
 		enc, dates := p.FormatValue(column, values[column])
-		p.book.setCellValue(c, enc, dates)
+		text, isText := value.AsText(enc)
+		asNumber := p.book.isNumber(c) || c.isBlank() && p.pattern.column(column).hasNumbers
+		if isText && asNumber && p.Columns[column].Type == value.TypeText && p.fitsAsNumber(c, string(text)) {
+			c.setRaw("n", string(text))
+		} else {
+			p.book.setCellValue(c, enc, dates)
+		}
 		p.Touched.Add(p.own.name, column, number)
 	}
 	p.own.pack(r)

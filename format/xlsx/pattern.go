@@ -19,7 +19,8 @@ type pattern struct {
 
 // columnStyle is what the cells of a column have in common.
 type columnStyle struct {
-	style int
+	style      int
+	hasNumbers bool // a text that looks like a number is written as one
 
 	// A cell with the column's formula as it was before the move, the row that it stood in, and its shape.
 	model cell
@@ -48,6 +49,7 @@ func (p *patch) findPattern() {
 	p.pattern = pattern{open: []byte(tag), columns: map[int]columnStyle{}}
 	for column := p.Left; column <= p.Right; column++ {
 		l := p.commonStyle(column, cells[column])
+		l.hasNumbers = p.hasNumbers(column, cells[column])
 		if !p.Columns[column].Key {
 			p.findFormula(&l, column, cells[column], rows)
 		}

@@ -220,14 +220,7 @@ func (p *patch) moveNotes() {
 			}
 			old := number(row) + 1
 			row.SetText(strconv.Itoa(m.Row(old) - 1))
-			// The box has eight numbers, of which the third and the seventh are rows.
-			if box := strings.Split(e.Find("Anchor").Text(), ","); len(box) == 8 && m.Row(old) != old {
-				for _, i := range []int{2, 6} {
-					n, _ := strconv.Atoi(strings.TrimSpace(box[i]))
-					box[i] = " " + strconv.Itoa(max(n+m.Row(old)-old, 0))
-				}
-				e.Find("Anchor").SetText(strings.Join(box, ","))
-			}
+			shiftNoteBox(e, m.Row(old)-old)
 			return m.IsGone(old)
 		})
 	}

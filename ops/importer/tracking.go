@@ -18,7 +18,7 @@ const (
 // FormPut returns the put that stores a file's form in its row of TrackedFilesTable. row is nil if there is
 // none yet. The put has no fields if the form is unchanged.
 func FormPut(path string, row []byte, file form.File, schema *table.Schema) (table.Spec, error) {
-	put := trackingPut(path)
+	put := TrackingPut(path)
 	f, err := form.FromFile(file, schema)
 	if err == nil {
 		err = f.Store(&put, row)
@@ -26,7 +26,8 @@ func FormPut(path string, row []byte, file form.File, schema *table.Schema) (tab
 	return put, err
 }
 
-func trackingPut(path string) table.Spec {
+// TrackingPut returns a put without fields on a file's row of TrackedFilesTable.
+func TrackingPut(path string) table.Spec {
 	return table.Spec{Code: table.Put, Table: TrackedFilesTable, Key: []key.Component{key.Text(path)}}
 }
 
@@ -36,7 +37,7 @@ func (im *importer) trackingTransaction(schema *table.Schema) ([][]table.Spec, e
 	if im.req.File == "" {
 		return nil, nil
 	}
-	put := trackingPut(im.req.File)
+	put := TrackingPut(im.req.File)
 	if editions.Of(im.before.Edition).LongValues { // else rows hold no long values
 		row, _, err := im.before.view.Row(key.RowFromEncoded(TrackedFilesTable, key.Append(nil, put.Key...)))
 		if err == nil {

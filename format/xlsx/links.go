@@ -1,0 +1,168 @@
+package xlsx
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+
+	"aergo/format/formula"
+	sheets "aergo/format/workbook"
+	"aergo/format/xmledit"
+)
+
+// linkTargets returns the relationships that hold the addresses of a sheet's links, by their ids.
+func (g *grid) linkTargets() map[string]*xmledit.Node {
+	targets := map[string]*xmledit.Node{}
+	for e := range g.book.Tree(linksOf(g.file)).All("Relationship") {
+		if strings.HasSuffix(e.Get("Type"), "/hyperlink") {
+			targets[e.Get("Id")] = e
+		}
+	}
+	return targets
+}
+
+// rewriteLinks passes the texts of each link in some rows of the table through fn, together with the values
+// of its row. A link goes if fn returns false, and so do addresses that no link uses.
+func (p *patch) rewriteLinks(first, last int, fn func(text string, values map[int]string) (string, bool)) {
+	targets, used := p.own.linkTargets(), map[string]bool{}
+	p.own.root.Remove(func(e *xmledit.Node, emptied bool) bool {
+		if e.Name != "hyperlink" {
+			return emptied && e.Name == "hyperlinks"
+		}
+		at, _ := formula.Parse(e.Get("ref"))
+		if at.Top.N >= first && at.Top.N <= last && p.Within(at.Left.N) {
+			values := p.valuesIn(at.Top.N)
+			for attribute, owner := range map[string]*xmledit.Node{"Target": targets[e.Get("id")], "display": e, "tooltip": e} {
+				text, ok := fn(owner.Get(attribute), values)
+				if !ok {
+					return true
+				}
+				if text != "" {
+					owner.Set(attribute, text)
+				}
+			}
+		}
+		used[e.Get("id")] = true
+		return false
+	})
+	p.book.Tree(linksOf(p.own.file)).Remove(func(e *xmledit.Node, _ bool) bool {
+		return targets[e.Get("Id")] == e && !used[e.Get("Id")]
+	})
+}
+
+// valuesIn returns the texts of the table's cells in a row, by column.
+func (p *patch) valuesIn(number int) map[int]string {
+	values := map[int]string{}
+	for _, c := range p.own.peek(p.own.find(number)) {
+		if _, isTable := p.Columns[c.column]; isTable {
+			read, _ := p.book.readCell(&c) // a damaged cell has no text
+			values[c.column] = read.Text
+		}
+	}
+	return values
+}
+
+// addLinks adds where the links of all sheets lead.
+func (d *digester) addLinks() {
+	for _, g := range d.grids {
+		targets := g.linkTargets()
+		for e := range g.root.All("hyperlink") {
+			area, _ := formula.Parse(e.Get("ref"))
+			text, gist := targets[e.Get("id")].Get("Target"), ""
+			if place := e.Get("location"); place != "" {
+				text, gist = text+"#"+place, text+"#"+d.formula(place, g.name, 0)
+			} else {
+				gist = strings.TrimSuffix(text, "/") // which some programs add
+			}
+			if at, ok := d.AddressOf(g.name, area.Left.N, area.Top.N, sheets.Link); ok && !area.IsRange && at.Column > 0 {
+				d.Detail(at, text, gist)
+			} else {
+				d.Look(g.name, e.Name, d.Area(area, g.name), gist)
+			}
+		}
+	}
+}
+
+// beforeLinks are the elements of a sheet that must precede its links.
+func beforeLinks() []string {
+	return []string{
+		"sheetData", "sheetCalcPr", "sheetProtection", "protectedRanges", "scenarios", "autoFilter", "sortState", "dataConsolidate",
+		"customSheetViews", "mergeCells", "phoneticPr", "conditionalFormatting", "dataValidations",
+	}
+}
+
+// setLink replaces the link of a cell. It returns false if the link contains a value that has changed since.
+func (d *digester) setLink(g *grid, a sheets.Address, text string) (ok bool) {
+	if a.Key != "" {
+		if text, ok = sheets.UnmaskLink(text, d.valuesIn(a.Row)); !ok {
+			return false
+		}
+	}
+	top, place := g.root.Find("worksheet"), formula.Cell(a.Column, a.Row).String()
+	if top == nil {
+		return false
+	}
+	g.removeLink(place)
+	if text == "" {
+		return true
+	}
+
+	list := top.Find("hyperlinks")
+	if list == nil {
+		at := 0
+		for i, e := range top.Children {
+			if slices.Contains(beforeLinks(), e.Name) {
+				at = i + 1
+			}
+		}
+		list = top.New("hyperlinks")
+		top.Children = slices.Insert(top.Children, at, list)
+	}
+	link := list.New("hyperlink", "ref", place)
+	target, location, _ := strings.Cut(text, "#")
+	if location != "" {
+		link.Set("location", location)
+	}
+	if target != "" {
+		link.Set("xmlns:r", linkSpace)
+		link.Set("r:id", g.addLinkTarget(target))
+	}
+	list.Add(link)
+	return true
+}
+
+// removeLink removes the link of a cell, and its address unless another link has that.
+func (g *grid) removeLink(place string) {
+	gone, used := map[string]bool{}, map[string]bool{}
+	g.root.Remove(func(e *xmledit.Node, emptied bool) bool {
+		if e.Name != "hyperlink" {
+			return emptied && e.Name == "hyperlinks"
+		}
+		if e.Get("ref") == place {
+			gone[e.Get("id")] = true
+			return true
+		}
+		used[e.Get("id")] = true
+		return false
+	})
+	if len(gone) > 0 {
+		g.book.Tree(linksOf(g.file)).Remove(func(e *xmledit.Node, _ bool) bool {
+			return e.Name == "Relationship" && gone[e.Get("Id")] && !used[e.Get("Id")]
+		})
+	}
+}
+
+// addLinkTarget adds an address to the sheet's relationships, and returns its id.
+func (g *grid) addLinkTarget(target string) (id string) {
+	name := linksOf(g.file)
+	if g.book.Tree(name).Find("Relationships") == nil {
+		g.book.Put(name, []byte(xmlHead+`<Relationships xmlns="`+packSpace+`relationships"/>`))
+	}
+	list := g.book.Tree(name).Find("Relationships")
+	isTaken := func(e *xmledit.Node) bool { return e.Get("Id") == id }
+	for n := len(list.Children) + 1; id == "" || slices.ContainsFunc(list.Children, isTaken); n++ {
+		id = "rId" + strconv.Itoa(n)
+	}
+	list.Add(list.New("Relationship", "Id", id, "Type", linkSpace+"/hyperlink", "Target", target, "TargetMode", "External"))
+	return id
+}

@@ -1,0 +1,139 @@
+package xlsx
+
+import (
+	"cmp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"aergo/format/formula"
+	sheets "aergo/format/workbook"
+	"aergo/format/xmledit"
+)
+
+// Reorder implements workbook.Book.
+func (b *document) Reorder(e *sheets.Edits, to map[int]int) error {
+	p := b.newPatch(e)
+	p.PlanMove()
+	p.chooseMovingColumns()
+	p.findPattern()
+	if err := p.checkMovable(to); err != nil {
+		return err
+	}
+
+	// The formula of a column is copied to the new row, so that a running total still reads the row above.
+	p.eachFormula(func(text string, at formulaLocation) string {
+		if at.copiedTo > 0 {
+			return formula.Copy(text, 0, cmp.Or(to[at.copiedTo], at.copiedTo)-at.copiedTo)
+		}
+		return formula.Rewrite(text, func(r formula.Ref) string { return p.FollowRow(r, at.sheet, to).String() })
+	})
+	p.reorderAttachments(to)
+	p.reorderRows(to)
+
+	for _, row := range to {
+		for column := p.Left; column <= p.Right; column++ {
+			p.Touched.Add(p.SheetName, column, row)
+		}
+	}
+	p.invalidateResults()
+	for _, g := range p.grids {
+		g.store()
+	}
+	return nil
+}
+
+func (p *patch) checkMovable(to map[int]int) error {
+	var areas []formula.Ref
+	for _, c := range p.own.calculatedCells() {
+		if c.f != nil && c.f.spansRows() {
+			areas = append(areas, c.f.area)
+		}
+	}
+	for e := range p.own.root.All("mergeCell") {
+		area, _ := formula.Parse(e.Get("ref"))
+		areas = append(areas, area)
+	}
+	for _, area := range areas {
+		if err := sheets.CheckMovable(area, to); err != nil && p.Move.Moves(area.Left.N) {
+			return err
+		}
+	}
+	return nil
+}
+
+func (p *patch) reorderRows(to map[int]int) {
+	g := p.own
+	var moved []*row
+	g.rows = slices.DeleteFunc(g.rows, func(r *row) bool {
+		if to[r.number] > 0 {
+			moved = append(moved, r)
+		}
+		return to[r.number] > 0
+	})
+	if p.Move.Left > 0 {
+		moved = p.splitOffTableCells(moved)
+	}
+	for _, r := range moved {
+		for i := range r.cells {
+			if f := r.cells[i].f; f != nil && f.isArray() {
+				f.area = f.area.Copied(0, to[r.number]-r.number)
+				f.open = xmledit.Set(f.open, "ref", f.area.String())
+			}
+		}
+		r.number = to[r.number]
+	}
+	p.mergeRows(moved)
+	g.changed = true
+}
+
+// reorderAttachments moves the links, merged cells, notes and pictures of the rows.
+func (p *patch) reorderAttachments(to map[int]int) {
+	b, file := p.book, p.own.file
+	for _, root := range slices.Concat(b.linked(file, "comments"), b.linked(file, "threadedComment"), []*xmledit.Node{p.own.root}) {
+		for e := range root.All("hyperlink", "mergeCell", "comment", "threadedComment") {
+			if area, ok := formula.Parse(e.Get("ref")); ok {
+				e.Set("ref", p.FollowRow(area, p.SheetName, to).String())
+			}
+		}
+	}
+
+	// shift returns how far a cell moves. Drawings count rows and columns from 0.
+	shift := func(column, row *xmledit.Node) int {
+		at := formula.Cell(number(column)+1, number(row)+1)
+		return p.FollowRow(at, p.SheetName, to).Top.N - at.Top.N
+	}
+	for _, drawing := range b.linked(file, "vmlDrawing") {
+		for shape := range drawing.All("shape") {
+			if row := shape.Find("Row"); row != nil {
+				by := shift(shape.Find("Column"), row)
+				row.SetText(strconv.Itoa(number(row) + by))
+				shiftNoteBox(shape, by)
+			}
+		}
+	}
+	for _, anchor := range p.anchors() {
+		from := anchor.Find("from")
+		by := shift(from.Find("col"), from.Find("row"))
+		if anchor.Find("pic") == nil || anchorRow(anchor, "to") > anchorRow(anchor, "from")+1 {
+			continue // it belongs to no single row
+		}
+		for e := range anchor.All("row") {
+			e.SetText(strconv.Itoa(number(e) + by))
+		}
+	}
+}
+
+// shiftNoteBox moves the box of a note down by some rows. It has eight numbers, of which the third and the
+// seventh are rows.
+func shiftNoteBox(shape *xmledit.Node, by int) {
+	box := strings.Split(shape.Find("Anchor").Text(), ",")
+	if len(box) != 8 || by == 0 {
+		return
+	}
+	for _, i := range []int{2, 6} {
+		n, _ := strconv.Atoi(strings.TrimSpace(box[i]))
+		box[i] = " " + strconv.Itoa(max(n+by, 0))
+	}
+	shape.Find("Anchor").SetText(strings.Join(box, ","))
+}

@@ -1,0 +1,172 @@
+package xlsx
+
+import (
+	"bytes"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+	"unicode/utf8"
+
+	sheets "aergo/format/workbook"
+	"aergo/format/xmledit"
+	"aergo/table/value"
+)
+
+// runsOf returns the pieces of a cell's text if they have fonts of their own.
+func (p *patch) runsOf(c *cell) []sheets.Run {
+	switch v := p.book.content(c); {
+	case c.isFormula():
+	case v.kind == "inlineStr":
+		_, inner, _, _ := cutElement(c.body, "is")
+		return parseRuns(inner)
+	case v.kind == "s":
+		n, _ := strconv.Atoi(strings.TrimSpace(v.raw))
+		return p.sharedRuns()[n]
+	}
+	return nil
+}
+
+// sharedRuns returns the runs of the shared texts that have any, by their numbers.
+func (p *patch) sharedRuns() map[int][]sheets.Run {
+	if p.runs != nil || p.book.File(textsPart) == nil {
+		return p.runs
+	}
+	p.runs = map[int][]sheets.Run{}
+	n := 0
+	p.book.Fail(p.book.Elements(textsPart, "si", func(_, inner []byte) (bool, error) {
+		if runs := parseRuns(inner); runs != nil {
+			p.runs[n] = runs
+		}
+		n++
+		return true, nil
+	}))
+	return p.runs
+}
+
+func parseRuns(inner []byte) (runs []sheets.Run) {
+	if !bytes.Contains(inner, []byte("rPr")) {
+		return nil
+	}
+	root, _ := xmledit.Parse(inner) // a damaged text has no runs
+	for _, e := range root.Elements() {
+		if e.Name == "r" || e.Name == "t" {
+			runs = append(runs, sheets.Run{Bytes: len(richText(e.Append(nil))), Font: portableXML(e.Find("rPr"))})
+		}
+	}
+	return runs
+}
+
+// traitOf returns how a cell of the table holds its value, and false if aergo would write it so anyway.
+func (p *patch) traitOf(c *cell) (t sheets.Trait, ok bool) {
+	read, _ := p.book.readCell(c) // the table has been read from it
+	typ := p.Columns[c.column].Type
+	switch {
+	case read.IsEmpty || read.IsMoment:
+	case read.IsError:
+		t.Error = read.Text
+	case read.IsText:
+		_, hasTextDates := p.TextDates[c.column]
+		t.Text = typ != value.TypeText && !hasTextDates || p.pattern.column(c.column).hasNumbers && sheets.IsPlainNumber(read.Text)
+		if t.Runs = p.runsOf(c); t.Runs != nil {
+			t.Check = sheets.Checksum(read.Text)
+		}
+	case p.book.content(c).kind == "b":
+		t.Bool = typ != value.TypeBool
+	default:
+		t.Number = !typ.IsNumber()
+	}
+	return t, t.Number || t.Bool || t.Text || t.Error != "" || t.Runs != nil
+}
+
+// restoreTraits makes the cells of a form that has been filled hold their values as the author's did.
+func (p *patch) restoreTraits() {
+	for _, number := range slices.Sorted(maps.Keys(p.Traits)) {
+		if !p.Move.Holds(number) || p.Gone[number] {
+			continue
+		}
+		r := p.own.row(p.Move.Row(number))
+		for column, t := range p.Traits[number] {
+			if enc, isSet := p.Cells[number][column]; isSet && p.Within(column) {
+				p.restoreTrait(p.own.cell(r, column, 0), t, enc)
+			}
+		}
+		p.own.pack(r)
+	}
+}
+
+// restoreTrait ignores a trait that does not suit the cell's present value.
+func (p *patch) restoreTrait(c *cell, t sheets.Trait, enc []byte) {
+	text := string(value.AppendPlain(nil, enc))
+	switch {
+	case c.isFormula():
+	case sheets.IsNothing(enc) || text == "":
+		if strings.HasPrefix(t.Error, "#") {
+			c.setRaw("e", t.Error)
+		}
+	case t.Number && p.fitsAsNumber(c, text):
+		c.setRaw("n", text)
+	case t.Bool && (text == "true" || text == "false"):
+		c.setRaw("b", boolText(text))
+	case t.Runs != nil && t.Check == sheets.Checksum(text):
+		c.setRuns(text, t.Runs)
+	case t.Text:
+		c.setRuns(text, []sheets.Run{{Bytes: len(text)}})
+	}
+}
+
+// fitsAsNumber reports whether a cell that holds a text as a number is read as that text.
+func (p *patch) fitsAsNumber(c *cell, text string) bool {
+	return sheets.IsPlainNumber(text) && p.book.styleAt(c.style()).moment == noMoment
+}
+
+// isNumber reports whether a number is typed into a cell.
+func (b *document) isNumber(c *cell) bool {
+	v := b.content(c)
+	return !c.isFormula() && v.there && (v.kind == "" || v.kind == "n")
+}
+
+// hasNumbers reports whether most of the cells that look like numbers are numbers.
+func (p *patch) hasNumbers(column int, cells []rowCell) bool {
+	lead := 0
+	for _, c := range cells {
+		if read, _ := p.book.readCell(&c.cell); !read.IsText && p.book.isNumber(&c.cell) {
+			lead++
+		} else if read.IsText && sheets.IsPlainNumber(read.Text) {
+			lead--
+		}
+	}
+	return lead > 0 || p.Numbers[column]
+}
+
+// setRaw gives a cell a value of a kind other than text. It keeps its style.
+func (c *cell) setRaw(kind, raw string) {
+	prefix := xmledit.Prefix(c.open)
+	*c = newCell(prefix, c.column, c.style())
+	if kind != "n" {
+		c.open = xmledit.Set(c.open, "t", kind)
+	}
+	c.body = xmledit.AppendElement(nil, []byte("<"+prefix+"v>"), xmledit.Escape(nil, raw))
+}
+
+// setRuns gives a cell a text in several fonts, unless the runs do not fit it.
+func (c *cell) setRuns(text string, runs []sheets.Run) {
+	prefix := xmledit.Prefix(c.open)
+	var inner []byte
+	for _, run := range runs {
+		font, ok := parsePortableXML(run.Font, prefix)
+		if !ok || run.Bytes < 0 || run.Bytes > len(text) || !utf8.ValidString(text[:run.Bytes]) {
+			return
+		}
+		piece := xmledit.AppendElement(nil, []byte("<"+prefix+`t xml:space="preserve">`), appendText(nil, text[:run.Bytes]))
+		if len(runs) > 1 || run.Font != "" {
+			piece = xmledit.AppendElement(nil, []byte("<"+prefix+"r>"), font.Append(nil), piece)
+		}
+		inner = append(inner, piece...)
+		text = text[run.Bytes:]
+	}
+	if text == "" {
+		c.open = xmledit.Set(c.open, "t", "inlineStr")
+		c.body = xmledit.AppendElement(nil, []byte("<"+prefix+"is>"), inner)
+	}
+}
