@@ -95,7 +95,7 @@ func (c *csvReader) readHeader() error {
 	if c.dialect.ShortHeader {
 		names = append([]string{""}, names...)
 	}
-	if above := c.scanner.line - 1; above > 0 && strings.TrimSpace(c.dialect.Preamble) != "" {
+	if above := c.scanner.line - 1; above > 0 && c.opt.HeaderRow == 0 && strings.TrimSpace(c.dialect.Preamble) != "" {
 		c.addNote("the column names are on line %d; what is above them is left out", above+1)
 	}
 

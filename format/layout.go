@@ -63,9 +63,11 @@ func (c *csvReader) detectLayout() error {
 		candidates = string(opt.Delimiter)
 	}
 	for s.next < opt.HeaderRow {
-		if _, more, err := s.in.line(s.lineEnd); err != nil || !more {
+		line, more, err := s.in.line(s.lineEnd)
+		if err != nil || !more {
 			return cmp.Or[error](err, &Error{Line: opt.HeaderRow, Err: NewError(ErrHeader, "input ends above, on line %d", s.next-1)})
 		}
+		c.dialect.Preamble += string(line) + string(rune(s.lineEnd))
 		s.next++
 	}
 	if sample, err = s.in.sample(layoutBytes); err != nil {
@@ -106,7 +108,7 @@ func (c *csvReader) findHeader(sample []byte, candidates string, lines int) erro
 			record := scanText(sample[at:], candidates[i], s.lineEnd)
 			more, err := record.scan()
 			if errors.Is(err, ErrEncoding) && record.line == 1 && end < layoutBytes { // else the sample may end within a character
-				// The line may be the header, so it is never skipped as a title: reading it reports the encoding.
+				// The line may be the header, so it is not skipped: reading it reports the encoding.
 				s.comma, s.next = candidates[i], line
 				s.in.from += at
 				return nil
@@ -118,7 +120,7 @@ func (c *csvReader) findHeader(sample []byte, candidates string, lines int) erro
 			isShort := opt.isShortHeader(record)
 			if opt.isHeader(candidates[i], names) || isShort && opt.isHeader(candidates[i], append([]string{""}, names...)) {
 				c.dialect.ShortHeader = isShort
-				s.comma, c.dialect.Preamble = candidates[i], string(sample[:at])
+				s.comma, c.dialect.Preamble = candidates[i], c.dialect.Preamble+string(sample[:at])
 				c.dialect.Quotes = detectQuoting(sample[at:], s.comma, s.lineEnd)
 				s.in.from += at
 				s.next = line

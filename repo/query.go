@@ -2,6 +2,7 @@ package repo
 
 import (
 	"context"
+	"slices"
 
 	"aergo/ops/query"
 	rowkey "aergo/repo/state/key"
@@ -100,7 +101,12 @@ func (r *Repo) Show(ctx context.Context, rev string) (Block, error) {
 
 // Diff calls fn for every row that differs between two revisions, in the order of keys.
 func (r *Repo) Diff(ctx context.Context, from, to, tableName string, fn func(Difference) error) error {
-	return query.Diff(ctx, r.in, from, to, tableName, fn)
+	return query.Diff(ctx, r.in, from, to, tableName, func(d Difference) error {
+		if tableName == "" && d.Table == query.LayoutTable {
+			return nil
+		}
+		return fn(d)
+	})
 }
 
 // Blame finds, for every field of a row, the block and the batch that set the value it has at a revision.
@@ -150,7 +156,8 @@ func (r *Repo) Schema(ctx context.Context, tableName, at string) (*table.Schema,
 
 // Tables returns the tables at a revision, by name.
 func (r *Repo) Tables(ctx context.Context, at string) ([]Table, error) {
-	return query.Tables(ctx, r.in, at)
+	all, err := query.Tables(ctx, r.in, at)
+	return slices.DeleteFunc(all, func(t Table) bool { return t.Name == query.LayoutTable }), err
 }
 
 // Rows calls fn for every row of a table at a revision, in the order of keys.

@@ -51,6 +51,8 @@ type fileState struct {
 	// Past are copies of earlier blocks, the newest first.
 	Past []pastCopy `json:"past,omitempty"`
 	Form formState  `json:"form,omitzero"`
+	// Layout is about the order of rows and the spelling (layout.go).
+	Layout layoutState `json:"layout,omitzero"`
 	// Rows names what is known of the copy's rows, if the file shows no key.
 	Rows string `json:"rows,omitempty"`
 	// Ahead names the list of edits that the file held besides the copy's rows when aergo wrote it last.

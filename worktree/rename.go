@@ -147,6 +147,9 @@ func (t *Tree) planRename(ctx context.Context, p *plan) error {
 		return nil
 	}
 	put := table.Spec{Code: table.Put, Table: repo.TrackedFilesTable, Key: []key.Component{key.Text(p.Path)}}
+	if _, isNoted := table.Lookup(t.trackingRows[p.Path], firstNameField); !isNoted {
+		put.Fields = []value.Field{{Name: firstNameField, Enc: value.AppendText(nil, old)}}
+	}
 	for name, enc := range table.Fields(t.trackingRows[p.Path]) {
 		whole, err := t.api.ReadValue(ctx, enc)
 		if err != nil {

@@ -75,6 +75,7 @@ type StageResult struct {
 	Renamed      []importer.ColumnRename `json:"renamed,omitempty"`
 	RenamedFrom  string                  `json:"renamed_from,omitempty"` // the name that the file had
 	Form         bool                    `json:"form,omitempty"`         // others get the file's new form
+	Order        bool                    `json:"order,omitempty"`        // others get the file's new order of rows
 	FormDropped  bool                    `json:"-"`                      // the file loses a change of its form
 	Counters     table.Tallies           `json:"-"`                      // what has become of the edits of counters
 	Dropped      int                     `json:"-"`                      // edits in dispute that the file loses
@@ -107,6 +108,7 @@ type plan struct {
 	then         fileState  // what is to be remembered
 	after        uint64     // the last operation that the edits were merged with
 	isBehind     bool       // the table is to have more than the file
+	hasLayout    bool       // the file is in the shared layout once it is staged
 	formSide     Side       // whose form the file has from now on; empty if nothing happens to it
 	transactions [][]table.Spec
 }
@@ -191,6 +193,9 @@ func (t *Tree) finish(ctx context.Context, p *plan, req Request) (err error) {
 	}
 	if err == nil {
 		err = t.recordStagedForm(ctx, p)
+	}
+	if err == nil {
+		err = t.recordStagedLayout(ctx, p)
 	}
 	if err == nil && !p.Made && req.Reading != nil && req.Reading.Order != "" {
 		err = errors.Join(t.recordStagedDates(ctx, p, req.Reading.Order), t.save())
@@ -296,9 +301,10 @@ func (t *Tree) planTransactions(ctx context.Context, p *plan, req Request) error
 		return err
 	case e.fault != nil:
 		return &ReadError{p.Path, p.Table, e.fault}
-	case len(e.Changes)+len(e.Fresh)+len(e.Renamed)+len(e.unseen)+len(e.dropped) == 0 && !e.hasNewForm && !e.hasOldForm:
+	case len(e.Changes)+len(e.Fresh)+len(e.Renamed)+len(e.unseen)+len(e.dropped) == 0 && !e.hasNewForm && !e.hasOldForm &&
+		!e.hasNewLayout(p.Path):
 		w.Disputed = nil
-		return t.planForm(ctx, p, e, req)
+		return errors.Join(t.planForm(ctx, p, e, req), t.planLayout(ctx, p, e, req))
 	}
 	if conflict := e.droppedColumns(p.Path, p.Table); conflict != nil && req.Unattended {
 		return fmt.Errorf("%s: %w", p.Path, conflict)
@@ -332,6 +338,10 @@ func (t *Tree) planTransactions(ctx context.Context, p *plan, req Request) error
 	p.Notes, p.Renamed, p.Transactions = slices.Concat(p.Notes, e.noteOnVersion(), e.Notes()), e.Renamed, uint64(len(p.transactions))
 	p.edits, p.isBehind = e, len(m.ForFile)+len(e.unseen)+p.Dropped > 0
 	if err := t.planForm(ctx, p, e, req); err != nil {
+		return err
+	}
+
+	if err := t.planLayout(ctx, p, e, req); err != nil {
 		return err
 	}
 

@@ -22,6 +22,7 @@ type FileStatus struct {
 	Columns  []string                `json:"columns,omitempty"`  // that the table does not have
 	Renamed  []importer.ColumnRename `json:"renamed,omitempty"`  // columns that the table has under another name
 	Form     bool                    `json:"form,omitempty"`     // titles, formulas or the like have changed
+	Order    bool                    `json:"order,omitempty"`    // rows have moved
 	Missing  bool                    `json:"missing,omitempty"`  // the file is not there
 	Unread   string                  `json:"unread,omitempty"`   // why the file cannot be read
 	Disputed change.Cells            `json:"disputed,omitempty"` // that have changed in the table as well
@@ -35,13 +36,16 @@ type FileStatus struct {
 	DroppedColumns []string `json:"dropped_columns,omitempty"`
 	// RenamedFrom is the name that the file had, until the new one is staged.
 	RenamedFrom string `json:"renamed_from,omitempty"`
+	// Respelled says that the file differs only in how it is written. That is staged, but not reported.
+	Respelled bool `json:"-"`
 	// NotOwned says why this clone does not use the file, whose edits are then not looked at.
 	NotOwned string `json:"not_owned,omitempty"`
 }
 
 // IsEdited reports whether there is anything to stage.
 func (e *FileStatus) IsEdited() bool {
-	return e.Added+e.Changed+e.Removed > 0 || len(e.Columns)+len(e.Renamed) > 0 || e.Form || e.Unread != "" || e.RenamedFrom != ""
+	return e.Added+e.Changed+e.Removed > 0 || len(e.Columns)+len(e.Renamed) > 0 || e.Form || e.Order ||
+		e.Unread != "" || e.RenamedFrom != ""
 }
 
 // IsUsable reports whether the file exists, has a table and belongs to this clone.
@@ -81,7 +85,10 @@ func (t *Tree) status(ctx context.Context) ([]FileStatus, error) {
 		if err != nil {
 			return nil, err
 		}
-		if s := e.summary(name, t.record.Files[name]); s.IsEdited() || s.Missing || s.Back > 0 || len(s.Disputed) > 0 {
+		s := e.summary(name, t.record.Files[name])
+		isNews := s.IsEdited() || s.Missing || s.Back > 0 || len(s.Disputed) > 0
+		s.Respelled = !isNews && e.hasNewLayout(name)
+		if isNews || s.Respelled {
 			out = append(out, s)
 		}
 	}
@@ -103,6 +110,7 @@ func (e *edits) summary(name string, w *fileState) FileStatus {
 	out := FileStatus{Path: name, Table: w.Table, Columns: e.Fresh, Renamed: e.Renamed, Form: e.hasNewForm || e.hasOldForm, Missing: e.missing}
 	out.Added, out.Changed, out.Removed = e.count(e.Changes)
 	out.DroppedColumns = e.kept
+	out.Order = e.isReordered(name)
 	out.RenamedFrom = w.RenamedFrom
 	out.Disputed = w.Disputed.With(e.disputed)
 	if back := e.overwritten(); len(back) > 0 {

@@ -22,6 +22,7 @@ type WriteResult struct {
 	Path, Table string
 	Rows        uint64 // that have changed in the file
 	Created     bool
+	Rearranged  bool          // it has got the shared order of rows and spelling
 	Disputed    change.Cells  // that the file keeps as somebody has them there
 	Dropped     *DroppedError // columns that the file keeps because they have edits
 	Left        error         // why the file was left as it is
@@ -43,6 +44,10 @@ func (t *Tree) Write(ctx context.Context) (out []WriteResult, err error) {
 		if err != nil {
 			return err
 		}
+		layouts, err := importer.ReadLayouts(ctx, t.api)
+		if err != nil {
+			return err
+		}
 		// A file that is no longer tracked stays on disk, without an owner.
 		maps.DeleteFunc(t.record.Files, func(name string, w *fileState) bool { return tracked[name] != w.Table })
 
@@ -61,6 +66,9 @@ func (t *Tree) Write(ctx context.Context) (out []WriteResult, err error) {
 			if err == nil {
 				err = t.applySharedForm(ctx, &w)
 			}
+			if err == nil {
+				err = t.applyLayout(ctx, &w, layouts)
+			}
 			w.Notes = append(w.Notes, renames[name]...)
 			if t.record.Files[name] != nil && (errors.Is(err, repo.ErrNoTable) || errors.Is(err, ErrKey)) {
 				// This branch has other tables, or the table has been dropped.
@@ -69,7 +77,7 @@ func (t *Tree) Write(ctx context.Context) (out []WriteResult, err error) {
 				}
 				continue
 			}
-			if w.Left = err; w.Rows > 0 || w.Created || w.Left != nil || w.Dropped != nil || len(w.Disputed)+len(w.Notes) > 0 {
+			if w.Left = err; w.Rows > 0 || w.Created || w.Rearranged || w.Left != nil || w.Dropped != nil || len(w.Disputed)+len(w.Notes) > 0 {
 				out = append(out, w)
 			}
 		}

@@ -37,23 +37,16 @@ func Reshape(file []byte, rows *format.Table, s format.Shape, opt format.Options
 		return nil, err
 	}
 
-	// A column may take the name that another one gives up. So drops come first, and each renamed member goes
-	// by way of a name that no column can have.
-	var away, back [][2][]string
+	var renamed [][2][]string
 	for _, old := range slices.Sorted(maps.Keys(s.Names)) {
-		between := e.path(old)
-		between[len(between)-1] += "\x00"
-		away, back = append(away, [2][]string{e.path(old), between}), append(back, [2][]string{between, e.path(s.Names[old])})
+		renamed = append(renamed, [2][]string{e.path(old), e.path(s.Names[old])})
 	}
-	steps := append(away, back...)
 
 	for i := range e.texts {
 		for _, name := range s.Drop {
 			e.texts[i] = dropMember(e.texts[i], e.path(name))
 		}
-		for _, step := range steps {
-			e.texts[i] = renameMember(e.texts[i], step[0], step[1])
-		}
+		e.texts[i] = renameMembers(e.texts[i], renamed)
 		for _, name := range s.Add {
 			e.texts[i] = setMember(e.texts[i], e.path(name), null)
 		}
@@ -209,8 +202,8 @@ func (e *editor) firstRow(c *format.Change) ([]byte, error) {
 	return bytes.Trim(out.Bytes(), "[]\n"), err
 }
 
-// assemble puts the file together again.
-func (e *editor) assemble() []byte {
+// usualGap returns the text that is put between two rows.
+func (e *editor) usualGap() []byte {
 	usual := []byte("\n")
 	if e.array {
 		usual = []byte(",\n")
@@ -220,12 +213,24 @@ func (e *editor) assemble() []byte {
 	} else if e.array && len(e.objects) == 1 {
 		usual = append([]byte(","), e.file[e.begin:e.objects[0].from]...)
 	}
-	from, to := e.begin, e.begin
+	return usual
+}
+
+// bounds returns where the rows begin and end.
+func (e *editor) bounds() (from, to int) {
+	from, to = e.begin, e.begin
 	if len(e.objects) > 0 {
 		from, to = e.objects[0].from, e.objects[len(e.objects)-1].to
 	} else if !e.array {
 		from, to = len(e.file), len(e.file)
 	}
+	return from, to
+}
+
+// assemble puts the file together again.
+func (e *editor) assemble() []byte {
+	usual := e.usualGap()
+	from, to := e.bounds()
 	out := append(make([]byte, 0, len(e.file)+len(e.file)/8), e.file[:from]...)
 	begun := false
 	if len(e.objects) == 0 && e.array && len(e.added) > 0 {
@@ -316,6 +321,21 @@ func dropMember(object []byte, path []string) []byte {
 		return replace(object, span{all[0].at, all[1].at}, nil)
 	}
 	return []byte("{}")
+}
+
+// renameMembers moves members from their old paths to new ones. A member may take the name that another one
+// gives up, so each goes by way of a name that no column can have.
+func renameMembers(object []byte, renamed [][2][]string) []byte {
+	between := make([][]string, len(renamed))
+	for i, r := range renamed {
+		between[i] = slices.Clone(r[0])
+		between[i][len(r[0])-1] += "\x00"
+		object = renameMember(object, r[0], between[i])
+	}
+	for i, r := range renamed {
+		object = renameMember(object, between[i], r[1])
+	}
+	return object
 }
 
 // renameMember gives a member another name, where it stands if it stays in its object.

@@ -22,12 +22,10 @@ type Snapshot struct {
 }
 
 // TakeSnapshot returns the rows of a table that Identify has seen, in the order of its file.
-func TakeSnapshot(t *format.Table) (*Snapshot, error) {
-	order := make([]int, t.Len())
-	for i := range order {
-		order[i] = i
-	}
-	slices.SortStableFunc(order, func(a, b int) int { return t.Line(a) - t.Line(b) })
+func TakeSnapshot(t *format.Table) (*Snapshot, error) { return SnapshotInOrder(t, t.InputOrder()) }
+
+// SnapshotInOrder is like TakeSnapshot for another order of the rows.
+func SnapshotInOrder(t *format.Table, order []int) (*Snapshot, error) {
 	k := withColumns(t.Columns())
 	for _, i := range order {
 		if err := t.EachIn(i, i+1, func(_ int, tuple, row []byte) error { return k.Add(tuple, row) }); err != nil {

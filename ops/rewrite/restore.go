@@ -1,6 +1,7 @@
 package rewrite
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -87,7 +88,8 @@ func rowFilter(ctx context.Context, r *plumbing.Repository, req RestoreRequest) 
 		return nil, err
 	}
 	if req.Key == "" {
-		return func(op *table.Op) bool { return op.Table == req.Table }, nil
+		layout := rowkey.RowFromEncoded(query.LayoutTable, rowkey.Append(nil, rowkey.Text(req.Table))) // of the table's files
+		return func(op *table.Op) bool { return op.Table == req.Table || bytes.HasPrefix(op.Key, layout) }, nil
 	}
 	_, components, err := query.ParseKeyAt(ctx, r, s, req.Table, req.Key)
 	if err != nil {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -260,6 +261,8 @@ func (a Commands) noteWritten(f *worktree.WriteResult) {
 		a.UI.Note("wrote %s of %s into %s", cli.Count(f.Rows, "row", ""), f.Table, f.Path)
 	case f.Rows > 0:
 		a.UI.Note("wrote %s of %s into %s", cli.Count(f.Rows, "changed row", ""), f.Table, f.Path)
+	case f.Rearranged:
+		a.UI.Note("wrote the shared order and spelling into %s", f.Path)
 	}
 	for _, n := range f.Notes {
 		a.UI.Note("%s: %s", f.Path, n)
@@ -289,7 +292,7 @@ func (a Commands) EditedFiles(ctx context.Context, r repo.API) (edited []worktre
 		}
 		return err
 	})
-	return edited, behind, err
+	return slices.DeleteFunc(edited, func(e worktree.FileStatus) bool { return e.Respelled }), behind, err
 }
 
 // PrintBehind says which files do not show yet what others have changed on a branch.
@@ -330,6 +333,9 @@ func (a Commands) PrintFiles(edited []worktree.FileStatus) {
 		}
 		if e.RenamedFrom != "" {
 			said += ", renamed from " + ui.Clean(e.RenamedFrom)
+		}
+		if e.Order {
+			said += ", another order"
 		}
 		if e.Form {
 			said += ", another form"

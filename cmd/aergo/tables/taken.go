@@ -29,6 +29,9 @@ func (a Commands) printTaken(done *worktree.StageResult, later []worktree.StageR
 	if done.RenamedFrom != "" {
 		what += ", renamed from " + ui.Clean(done.RenamedFrom)
 	}
+	if done.Order {
+		what += ", another order"
+	}
 	if done.Form {
 		what += ", another form"
 	}

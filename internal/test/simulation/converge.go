@@ -41,6 +41,7 @@ func (w *world) converge() {
 
 	for _, a := range team {
 		w.report(a.checkSameAsHub())
+		w.report(a.checkSameFile(owner))
 		w.verify(a.site)
 	}
 }
@@ -93,7 +94,6 @@ func (a *actor) checkSameAsHub() *violation {
 			a.name, a.view.content(), a.hub.view.content())
 	}
 
-	// The order of rows and columns in a file is its user's own.
 	file, table := parseCSV(a.readFile(stockFile)), a.view.table(stock)
 	var got, want []string
 	for _, row := range file.rows {

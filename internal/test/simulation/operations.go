@@ -19,7 +19,7 @@ func families() []family {
 	return []family{
 		editFamily(), exchangeFamily(), decisionFamily(),
 		rowFamily(), listFamily(), bankFamily(), schemaFamily(), referenceFamily(),
-		workingFileFamily(), strayFileFamily(), takeOverFamily(), sheetFamily(), storedFileFamily(),
+		workingFileFamily(), strayFileFamily(), takeOverFamily(), sheetFamily(), storedFileFamily(), layoutFamily(),
 		rewriteFamily(), stashFamily(), revertFamily(), branchFamily(),
 		peerFamily(), cloneFamily(), proposalFamily(), daemonFamily(),
 		maintenanceFamily(), upgradeFamily(), eraseFamily(), crashFamily(), rivalFamily(),

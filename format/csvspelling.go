@@ -1,0 +1,316 @@
+package format
+
+import (
+	"bytes"
+	"cmp"
+	"slices"
+	"strconv"
+
+	"aergo/format/locale"
+	"aergo/format/roworder"
+	"aergo/format/spelling"
+	"aergo/table/value"
+)
+
+// csvStyle is the part of a CSV file's spelling that holds for all its columns. The zero value is plain.
+type csvStyle struct {
+	Encoding    string `json:"encoding,omitempty"`
+	Mark        bool   `json:"mark,omitempty"`
+	Delimiter   string `json:"delimiter,omitempty"`
+	SpaceAfter  bool   `json:"space_after,omitempty"`
+	End         string `json:"end,omitempty"` // of most rows; a line feed if empty
+	Unended     bool   `json:"unended,omitempty"`
+	QuotedNames bool   `json:"quoted_names,omitempty"`
+	QuotedCells bool   `json:"quoted_cells,omitempty"` // in a column that has no style yet
+}
+
+// csvColumnStyle is how most cells of a column are written.
+type csvColumnStyle struct {
+	Notation
+	Quoted      bool `json:"quoted,omitempty"`
+	QuotedEmpty bool `json:"quoted_empty,omitempty"`
+}
+
+// The names of notes. Those of cells begin with the separator, so that they apply with no other one.
+const (
+	styleNote  = "style"
+	columnNote = "column "
+	headNote   = "head"
+	tailNote   = "tail"
+	endNote    = "end"
+)
+
+// csvSpeller writes the cells of a document in a style.
+type csvSpeller struct {
+	*csvDocument
+	csvStyle
+	comma   byte
+	end     []byte
+	styles  []csvColumnStyle // by column
+	notes   []string         // by place
+	plain   []byte           // of the cell at hand
+	written []byte           // likewise, with its quotes
+}
+
+func (d *csvDocument) newSpeller(s *spelling.Spelling) *csvSpeller {
+	w := &csvSpeller{csvDocument: d}
+	s.Load(styleNote, &w.csvStyle)
+	w.comma, w.end = cmp.Or(w.Delimiter, ",")[0], []byte(cmp.Or(w.End, "\n"))
+	for i, c := range d.columns {
+		style := csvColumnStyle{Quoted: w.QuotedCells}
+		var noted csvColumnStyle
+		if s.Load(columnNote+d.fields[i], &noted) {
+			style = noted
+		}
+		if style.Kind != KindOf(c.Type) {
+			style.Notation = d.t.Notations(c)[0]
+		}
+		w.styles = append(w.styles, style)
+	}
+	for place, i := range d.places {
+		name := "#" + strconv.Itoa(place)
+		if i >= 0 {
+			name = ":" + d.fields[i]
+		}
+		w.notes = append(w.notes, string(w.comma)+name)
+	}
+	return w
+}
+
+// quote returns a cell's text as it stands behind its separator. It is valid until the next call.
+func (w *csvSpeller) quote(text []byte, isFirst, always bool) []byte {
+	w.written = w.written[:0]
+	if w.SpaceAfter && !isFirst {
+		w.written = append(w.written, ' ')
+	}
+	for _, c := range text {
+		always = always || c == w.comma || c == '"' || c == '\n' || c == '\r'
+	}
+	if always || w.SpaceAfter && len(bytes.Trim(text, " \t")) < len(text) || isFirst && bytes.HasPrefix(text, byteOrderMark) {
+		w.written = appendQuoted(w.written, text)
+	} else {
+		w.written = append(w.written, text...)
+	}
+	return w.written
+}
+
+// usualCell returns a cell of column i as a style writes it. A text comes from the cell and not from its
+// value, which lacks its guard against formulas and may have been corrected on reading.
+func (w *csvSpeller) usualCell(style *csvColumnStyle, i int, isFirst bool, cell, enc []byte) []byte {
+	c := &w.columns[i]
+	switch {
+	case IsEmpty(enc):
+		return w.quote(nil, isFirst, style.QuotedEmpty || c.Key || len(w.places) == 1)
+	case !isFreeText(c.Type, enc):
+		w.plain = style.Append(w.plain[:0], c.Type, enc)
+		return w.quote(w.plain, isFirst, style.Quoted)
+	}
+	text := w.contentOf(cell)
+	return w.quote(text, isFirst, style.Quoted || len(text) > 0 && text[0] == '#' && locale.IsFailure(text))
+}
+
+// isFreeText reports whether a value is written letter by letter, and not in a notation.
+func isFreeText(t value.Type, enc []byte) bool {
+	return !IsEmpty(enc) && !value.IsNumber(enc) && value.KindOf(enc) != value.KindBool && !(t.IsDate() && t.Fits(enc))
+}
+
+// placeOf returns the note of the cell at a place of a row. values is nil for the header.
+func (w *csvSpeller) placeOf(row roworder.Mark, place int, isFirst bool, cell []byte, values [][]byte) spelling.Place {
+	p, i := spelling.Place{Row: row, Name: w.notes[place]}, w.places[place]
+	switch {
+	case i < 0:
+		p.Usual = w.quote(nil, isFirst, false)
+	case values != nil:
+		p.Usual = w.usualCell(&w.styles[i], i, isFirst, cell, values[i])
+	case w.columns[i].Name == w.t.dialect.Nameless:
+		p.Usual = w.quote(nil, isFirst, w.QuotedNames)
+	default:
+		name := []byte(w.columns[i].Name)
+		if !bytes.Equal(w.t.dialect.guard(name), name) { // it keeps the guard that it has, or has not
+			name = w.contentOf(cell)
+		}
+		p.Usual = w.quote(name, isFirst, w.QuotedNames || needsQuotes(string(name)))
+	}
+	return p
+}
+
+func (w *csvSpeller) endOf(row roworder.Mark) spelling.Place {
+	return spelling.Place{Row: row, Name: string(w.comma) + endNote, Usual: w.end}
+}
+
+// headOf returns the note of the text above the header. The words of a title belong to the file's form, so
+// the note applies to these words only.
+func (d *csvDocument) headOf() spelling.Place {
+	return spelling.Place{Name: headNote, Usual: []byte(d.t.dialect.TitleWords())}
+}
+
+func (d *csvDocument) ownStyle() csvStyle {
+	dialect := &d.t.dialect
+	style := csvStyle{
+		Encoding: dialect.Encoding, Mark: dialect.Mark, Delimiter: dialect.Delimiter, SpaceAfter: dialect.SpaceAfter,
+		Unended: d.unended, QuotedCells: dialect.Quotes == QuoteAll,
+	}
+	cells, end := d.cellsOf(d.header)
+	style.QuotedNames = !slices.ContainsFunc(cells, func(c span) bool { return c.to > c.from && d.text[c.to-1] != '"' })
+	ends := map[string]int{string(d.text[d.content(d.record(d.header.from)).to:d.record(d.header.from).to]): 1}
+	ends[string(end)]++
+	for row := range d.sample {
+		_, end := d.cellsOf(d.rows[row])
+		ends[string(end)] += 2
+	}
+	if end := spelling.Commonest(ends); end != "\n" {
+		style.End = end
+	}
+	return style
+}
+
+func (d *csvDocument) HasStyle(s *spelling.Spelling) bool {
+	var noted csvStyle
+	s.Load(styleNote, &noted)
+	own := d.ownStyle()
+	return noted.Delimiter == own.Delimiter && noted.End == own.End && noted.SpaceAfter == own.SpaceAfter
+}
+
+func (d *csvDocument) LearnStyle(s *spelling.Spelling) {
+	s.Store(styleNote, d.ownStyle())
+	w := d.newSpeller(s)
+	var sample [][]span
+	for row := range d.sample {
+		cells, _ := d.cellsOf(d.rows[row])
+		sample = append(sample, slices.Clone(cells))
+	}
+	for i, c := range d.columns {
+		if c.Position < 0 {
+			continue
+		}
+		var candidates []csvColumnStyle
+		for _, n := range d.t.Notations(c) {
+			for _, quoted := range []bool{w.QuotedCells, !w.QuotedCells} {
+				candidates = append(candidates, csvColumnStyle{n, quoted, false}, csvColumnStyle{n, quoted, true})
+			}
+		}
+		spelling.Choose(s, columnNote+d.fields[i], candidates, func(style csvColumnStyle) (misses int) {
+			if style.Kind != KindOf(c.Type) {
+				return NeverFits
+			}
+			for row, values := range d.sample {
+				cell := sample[row][c.Position].of(d.text)
+				if !bytes.Equal(cell, w.usualCell(&style, i, c.Position == 0, cell, values[i])) {
+					misses++
+				}
+			}
+			return misses
+		})
+	}
+}
+
+func (d *csvDocument) LearnFrame(s *spelling.Spelling) {
+	s.SetCell(d.headOf(), d.text[:d.header.from])
+	s.Set(spelling.Place{Name: tailNote}, d.text[d.tail:])
+	d.newSpeller(s).learnRecord(s, 0, d.header, nil)
+}
+
+func (d *csvDocument) LearnRows(s *spelling.Spelling, wanted func(row int) bool) error {
+	w := d.newSpeller(s)
+	return d.t.EachRow(d.t.Len(), func(row int, values [][]byte) error {
+		if wanted(row) {
+			w.learnRecord(s, d.names.Rows[row], d.rows[row], values)
+		}
+		return nil
+	})
+}
+
+func (w *csvSpeller) learnRecord(s *spelling.Spelling, row roworder.Mark, record span, values [][]byte) {
+	cells, end := w.cellsOf(record)
+	for place, at := range cells {
+		cell := at.of(w.text)
+		s.SetCell(w.placeOf(row, place, place == 0, cell, values), cell)
+	}
+	s.Set(w.endOf(row), end)
+}
+
+// wantedPlaces returns the places of the file's records in the order in which they are to be written.
+func (d *csvDocument) wantedPlaces() []int {
+	places := make([]int, len(d.places))
+	for i := range places {
+		places[i] = i
+	}
+	if d.names.Columns != nil && !slices.Contains(d.places, -1) && d.t.dialect.Nameless == "" {
+		rank := make([]int, len(places))
+		for place, i := range d.places {
+			rank[place] = slices.Index(d.names.Columns, d.fields[i])
+		}
+		slices.SortStableFunc(places, func(a, b int) int { return cmp.Compare(uint(rank[a]), uint(rank[b])) })
+	}
+	return places
+}
+
+func (w *csvSpeller) appendRecord(dst []byte, s *spelling.Spelling, row int, places []int, values [][]byte) []byte {
+	mark, record := roworder.Mark(0), w.header
+	if values != nil {
+		mark, record = w.names.Rows[row], w.rows[row]
+	} else if w.t.dialect.ShortHeader {
+		places = places[1:]
+	}
+	cells, _ := w.cellsOf(record)
+	for i, place := range places {
+		if i > 0 {
+			dst = append(dst, w.comma)
+		}
+		cell := cells[place].of(w.text)
+		note := w.placeOf(mark, place, i == 0 && len(places) == len(cells), cell, values)
+		text := s.Text(note)
+		// A note may quote and pad a text, but not change it: that could remove its formula guard.
+		if at := w.places[place]; values != nil && at >= 0 && !bytes.Equal(text, note.Usual) && isFreeText(w.columns[at].Type, values[at]) &&
+			!bytes.Equal(bytes.TrimSpace(w.contentOf(text)), bytes.TrimSpace(w.contentOf(cell))) {
+			text = note.Usual
+		}
+		dst = append(dst, text...)
+	}
+	return append(dst, s.Text(w.endOf(mark))...)
+}
+
+func (d *csvDocument) Render(s *spelling.Spelling, order []int) ([]byte, error) {
+	w, places := d.newSpeller(s), d.wantedPlaces()
+	lines, starts := make([]byte, 0, len(d.text)), make([]int, 1, len(order)+1)
+	err := d.t.EachRow(d.t.Len(), func(row int, values [][]byte) error {
+		lines = w.appendRecord(lines, s, row, places, values)
+		starts = append(starts, len(lines))
+		return nil
+	})
+	if err != nil {
+		return nil, err
+	}
+
+	title := d.headOf()
+	head := s.Text(title)
+	if len(head) > 0 && bytes.Equal(head, title.Usual) { // nobody has noted this title
+		head = d.text[:d.header.from]
+	}
+	out := w.appendRecord(append(make([]byte, 0, len(d.text)), head...), s, 0, places, nil)
+	for _, row := range order {
+		out = append(out, lines[starts[row]:starts[row+1]]...)
+	}
+	tail := s.Text(spelling.Place{Name: tailNote})
+	if w.Unended && len(tail) == 0 {
+		out = trimLineEnd(out)
+	}
+	return w.encodeText(append(out, tail...)), nil
+}
+
+// encodeText returns a text in the style's encoding or, if that lacks a character, in UTF-8 with the mark by
+// which spreadsheets know it.
+func (style *csvStyle) encodeText(text []byte) []byte {
+	enc, _, _ := encodingOf(style.Encoding)
+	marked := text
+	if style.Mark {
+		marked = slices.Concat(byteOrderMark, text)
+	}
+	if enc == nil {
+		return marked
+	}
+	if coded, err := enc.NewEncoder().Bytes(marked); err == nil {
+		return coded
+	}
+	return slices.Concat(byteOrderMark, text)
+}

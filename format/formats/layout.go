@@ -1,0 +1,64 @@
+package formats
+
+import (
+	"aergo/format"
+	"aergo/format/jsonedit"
+	"aergo/format/spelling"
+)
+
+// reorderer is a format whose rows can be moved while the rest of a file stays as it is.
+type reorderer interface {
+	Reorder(file []byte, rows *format.Table, order []int, opt format.Options) ([]byte, error)
+}
+
+// speller is a format whose spelling is versioned.
+type speller interface {
+	NewDocument(file []byte, rows *format.Table, opt format.Options, names spelling.Names) (spelling.Document, error)
+}
+
+func (delimitedEditor) Reorder(file []byte, rows *format.Table, order []int, _ format.Options) ([]byte, error) {
+	return format.ReorderCSV(file, rows, order)
+}
+
+func (delimitedEditor) NewDocument(file []byte, rows *format.Table, _ format.Options, names spelling.Names) (spelling.Document, error) {
+	return format.NewCSVDocument(file, rows, names)
+}
+
+func (j jsonEditor) Reorder(file []byte, rows *format.Table, order []int, opt format.Options) ([]byte, error) {
+	if SyntaxOf(j.Name(), file, opt) != nil { // one object per id, whose rows are not moved
+		return file, nil
+	}
+	return jsonedit.Reorder(file, rows, order, opt)
+}
+
+func (j jsonEditor) NewDocument(file []byte, rows *format.Table, opt format.Options, names spelling.Names) (spelling.Document, error) {
+	if SyntaxOf(j.Name(), file, opt) != nil {
+		return nil, nil
+	}
+	return jsonedit.NewDocument(file, rows, opt, names)
+}
+
+// CanReorder reports whether Reorder works for a format.
+func CanReorder(name string) bool {
+	_, ok := formatAs[reorderer](name)
+	return ok
+}
+
+// Reorder returns a file with its rows in another order, which has the numbers of the sorted rows. The other
+// arguments are as for Edit.
+func Reorder(name string, file []byte, rows *format.Table, order []int, opt format.Options) ([]byte, error) {
+	f, ok := formatAs[reorderer](name)
+	if !ok {
+		return nil, notEditableError(name)
+	}
+	return f.Reorder(file, rows, order, opt)
+}
+
+// NewDocument takes a file apart for package spelling. It returns nil for a format without a spelling.
+func NewDocument(name string, file []byte, rows *format.Table, opt format.Options, names spelling.Names) (spelling.Document, error) {
+	f, ok := formatAs[speller](name)
+	if !ok {
+		return nil, nil
+	}
+	return f.NewDocument(file, rows, opt, names)
+}

@@ -1,0 +1,104 @@
+package format
+
+import (
+	"bytes"
+	"math"
+
+	"aergo/format/locale"
+	"aergo/format/spelling"
+	"aergo/table/value"
+)
+
+// Notation is how a column writes numbers, booleans or dates, however many decimals they are stored with.
+type Notation struct {
+	// Kind is the kind of column that the notation was found in. It says nothing of a column that has got
+	// another type since.
+	Kind string `json:"kind"`
+	locale.Style
+	Decimals int `json:"decimals,omitempty"` // the least number that is written
+}
+
+// maxDecimals bounds the decimals to which numbers are padded.
+const maxDecimals = 16
+
+// KindOf returns the Kind of the notations for a type.
+func KindOf(t value.Type) string {
+	switch {
+	case t.IsNumber():
+		return "number"
+	case t.IsDate(), t == value.TypeBool:
+		return t.String()
+	}
+	return "text"
+}
+
+// Append appends a value of a column of type t.
+func (n *Notation) Append(dst []byte, t value.Type, enc []byte) []byte {
+	if !value.IsNumber(enc) {
+		return appendFormatted(dst, &n.Style, t, enc)
+	}
+	from := len(dst)
+	dst = value.AppendPlain(dst, enc)
+	point := bytes.IndexByte(dst[from:], '.')
+	if point < 0 {
+		point, dst = len(dst)-from, append(dst, '.')
+	}
+	dst = bytes.TrimRight(dst, "0")
+	for len(dst)-from-point-1 < min(n.Decimals, maxDecimals) {
+		dst = append(dst, '0')
+	}
+	dst = bytes.TrimSuffix(dst, []byte("."))
+	if n.Style == (locale.Style{}) {
+		return dst
+	}
+	return n.Style.Append(dst[:from], bytes.Clone(dst[from:]))
+}
+
+// Notations returns the notations that a column may have, the likeliest first.
+func (t *Table) Notations(c Column) []Notation {
+	first := Notation{Kind: KindOf(c.Type), Style: t.dialect.Notations[c.Name], Decimals: c.Digits}
+	all := []Notation{first}
+	for n := 0; n <= maxDecimals && c.Type.IsNumber(); n++ {
+		first.Decimals = n
+		all = append(all, first)
+	}
+	return all
+}
+
+// NeverFits is the number of misses of a style that was found for another kind of column.
+const NeverFits = math.MaxInt
+
+// EachRow calls fn with the values of each of the first rows, in the order of Columns. They are valid until
+// fn returns.
+func (t *Table) EachRow(rows int, fn func(row int, values [][]byte) error) error {
+	v, err := NewValues(t.Columns())
+	if err != nil {
+		return err
+	}
+	return t.EachIn(0, min(rows, t.Len()), func(i int, tuple, row []byte) error {
+		values, err := v.Of(tuple, row)
+		if err != nil {
+			return err
+		}
+		return fn(i, values)
+	})
+}
+
+// Sample returns the values of the rows that show the style of a file.
+func (t *Table) Sample() (rows [][][]byte, err error) {
+	err = t.EachRow(spelling.SampleRows, func(_ int, values [][]byte) error {
+		row := make([][]byte, len(values))
+		for i := range values {
+			row[i] = bytes.Clone(values[i])
+		}
+		rows = append(rows, row)
+		return nil
+	})
+	return rows, err
+}
+
+// IsEmpty reports whether a file shows an encoded value as nothing.
+func IsEmpty(enc []byte) bool {
+	text, isText := value.AsText(enc)
+	return isText && len(text) == 0 || value.Absent(enc) || value.KindOf(enc) == value.KindNull
+}

@@ -1,0 +1,91 @@
+package roworder
+
+// Arrange returns the order that patches give to rows, as indexes into rows. The rows ascend by key, and the
+// patches by age.
+//
+// The newest sort comes first, and then all patches that are no sorts. A sort replaces the patches that its
+// author had, so the remaining ones were made beside it or later: if Ann sorts while Bo inserts x behind p,
+// then x follows p in Ann's order. A row that no patch names stands where its key belongs among the other
+// such rows.
+func Arrange(rows []Mark, patches []Patch) []int {
+	var sort Patch
+	for _, p := range patches {
+		if p.IsSort() {
+			sort = p
+		}
+	}
+	l := newList(rows, sort.Base)
+	l.apply(sort)
+	for _, p := range patches {
+		if !p.IsSort() {
+			l.apply(p)
+		}
+	}
+
+	order := make([]int, 0, len(rows))
+	for n := l.next[0]; n != 0; n = l.next[n] {
+		if int(n) <= len(rows) {
+			order = append(order, int(n)-1)
+		}
+	}
+	return order
+}
+
+// list is a ring of nodes. Node 0 is the edge, and node i+1 is row i. Further nodes are rows that a patch
+// names and that are gone: they keep their places, since later patches may refer to them.
+type list struct {
+	prev, next []int32
+	nodes      map[Mark]int32
+}
+
+func newList(rows []Mark, base Base) *list {
+	l := &list{prev: make([]int32, len(rows)+1), next: make([]int32, len(rows)+1), nodes: make(map[Mark]int32, len(rows)+1)}
+	l.nodes[edge] = 0
+	for i, mark := range rows {
+		n := int32(i + 1)
+		l.nodes[mark] = n
+		if base == Descending {
+			l.link(n, 0)
+		} else {
+			l.link(n, n-1)
+		}
+	}
+	return l
+}
+
+func (l *list) link(n, after int32) {
+	l.prev[n], l.next[n] = after, l.next[after]
+	l.prev[l.next[after]], l.next[after] = n, n
+}
+
+func (l *list) apply(p Patch) {
+	for _, m := range p.Moves {
+		at, found := l.nodes[m.After]
+		if !found {
+			at, found = l.nodes[m.Before]
+			at = l.prev[at]
+		}
+		if !found {
+			continue
+		}
+		for _, mark := range m.Rows {
+			at = l.move(mark, at)
+		}
+	}
+}
+
+// move puts a row behind a node, and returns the row's node.
+func (l *list) move(mark Mark, after int32) int32 {
+	n, found := l.nodes[mark]
+	switch {
+	case !found:
+		n = int32(len(l.next))
+		l.nodes[mark], l.prev, l.next = n, append(l.prev, 0), append(l.next, 0)
+	case n == after || mark == edge:
+		return after
+	default:
+		l.next[l.prev[n]], l.prev[l.next[n]] = l.next[n], l.prev[n]
+	}
+	l.link(n, after)
+	return n
+}

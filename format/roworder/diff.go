@@ -1,0 +1,188 @@
+package roworder
+
+import (
+	"slices"
+	"sort"
+)
+
+// Version is the rows of one version of a file.
+type Version struct {
+	Rows  []Mark // ascending by key
+	Order []int  // indexes into Rows, as the file has them
+}
+
+func (v Version) marks() []Mark {
+	out := make([]Mark, len(v.Order))
+	for i, row := range v.Order {
+		out[i] = v.Rows[row]
+	}
+	return out
+}
+
+// positions returns the place of each row in the file.
+func (v Version) positions() map[Mark]int {
+	out := make(map[Mark]int, len(v.Order))
+	for i, row := range v.Order {
+		out[v.Rows[row]] = i
+	}
+	return out
+}
+
+// IsReordered reports whether the rows that two versions share are in different orders.
+func IsReordered(before, after Version) bool {
+	return !slices.IsSorted(slices.DeleteFunc(ranks(after, before.positions()), func(rank int) bool { return rank < 0 }))
+}
+
+// Diff returns the patch for a user's change of a file, and whether one is needed. If before is in the order
+// of the patches, then after is in the order of the patches and the result. Otherwise others have changed the
+// order meanwhile, and the result has the user's own moves alone.
+func Diff(patches []Patch, before, after Version) (p Patch, needed bool) {
+	old := before.positions()
+	rank := ranks(after, old)
+	stays := longestAscent(rank)
+	moved := 0
+	for i := range rank {
+		if rank[i] >= 0 && !stays[i] {
+			moved++
+		}
+	}
+	if moved > 1 && moved > len(rank)/sortShare || moved > 0 && slices.IsSorted(after.Order) {
+		return Sort(after), true
+	}
+
+	if slices.Equal(before.Order, Arrange(before.Rows, patches)) {
+		// A deleted row may have been the anchor of others, and a new row may be in its place already.
+		rank = ranks(after, Version{after.Rows, Arrange(after.Rows, patches)}.positions())
+		stays = keepOldRows(rank, ranks(after, old))
+	}
+	p.Moves = movesOf(after.marks(), stays)
+	return p, len(p.Moves) > 0
+}
+
+// NewRows returns the patch that places the new rows of a file and moves no others.
+func NewRows(before, after Version) (p Patch, needed bool) {
+	var stays []bool
+	for _, rank := range ranks(after, before.positions()) {
+		stays = append(stays, rank >= 0)
+	}
+	p.Moves = movesOf(after.marks(), stays)
+	return p, len(p.Moves) > 0
+}
+
+const (
+	// sortShare says from which share of moved rows on, one in so many, a change counts as a sort.
+	sortShare = 4
+	// fewRows is up to how many rows a file is too short to be "nearly sorted".
+	fewRows = 32
+)
+
+// Sort returns the patch that states the whole order of a version. If that is far from the order of the keys,
+// it lists all rows, so that rows which are added without a place go to the end.
+func Sort(v Version) Patch {
+	if slices.IsSorted(v.Order) {
+		return Patch{Base: Ascending}
+	}
+	marks := v.marks()
+	if n := len(marks); n > fewRows {
+		reversed := make([]int, n)
+		for i, row := range v.Order {
+			reversed[i] = n - 1 - row
+		}
+		for i, rank := range [][]int{v.Order, reversed} {
+			p := Patch{Base: Ascending + Base(i), Moves: movesOf(marks, longestAscent(rank))}
+			if len(p.Encode()) < n*markBytes/2 {
+				return p
+			}
+		}
+	}
+	return Patch{Base: Ascending, Moves: []Move{{Rows: marks}}}
+}
+
+// ranks returns the position of each row of a file in another order, or -1.
+func ranks(v Version, positions map[Mark]int) []int {
+	out := make([]int, len(v.Order))
+	for i, row := range v.Order {
+		at, found := positions[v.Rows[row]]
+		if !found {
+			at = -1
+		}
+		out[i] = at
+	}
+	return out
+}
+
+// longestAscent marks a longest ascending subsequence of the ranks that are not negative.
+func longestAscent(rank []int) []bool {
+	var ends []int // for each length, the index at which the best subsequence so far ends
+	prev := make([]int, len(rank))
+	for i, r := range rank {
+		if r < 0 {
+			continue
+		}
+		n := sort.Search(len(ends), func(n int) bool { return rank[ends[n]] > r })
+		if n > 0 {
+			prev[i] = ends[n-1]
+		}
+		if n == len(ends) {
+			ends = append(ends, i)
+		}
+		ends[n] = i
+	}
+	in := make([]bool, len(rank))
+	for n := len(ends) - 1; n >= 0; n-- {
+		in[ends[n]] = true
+		if n > 0 {
+			ends[n-1] = prev[ends[n]]
+		}
+	}
+	return in
+}
+
+// keepOldRows is like longestAscent, but never moves an old row to make room for a new one. A row is new if
+// its old rank is negative.
+func keepOldRows(rank, oldRank []int) []bool {
+	rest := slices.Clone(rank)
+	for i := range rest {
+		if oldRank[i] < 0 {
+			rest[i] = -1
+		}
+	}
+	stays := longestAscent(rest)
+
+	limit, next := make([]int, len(rank)), len(rank)
+	for i := len(rank) - 1; i >= 0; i-- {
+		limit[i] = next
+		if stays[i] {
+			next = rank[i]
+		}
+	}
+	last := -1
+	for i, r := range rank {
+		if stays[i] || oldRank[i] < 0 && last < r && r < limit[i] {
+			stays[i], last = true, r
+		}
+	}
+	return stays
+}
+
+// movesOf returns a move for each run of rows that do not stay.
+func movesOf(marks []Mark, stays []bool) (moves []Move) {
+	for from := 0; from < len(marks); from++ {
+		to := from
+		for to < len(marks) && !stays[to] {
+			to++
+		}
+		if to == from {
+			continue
+		}
+		m := Move{Rows: marks[from:to]}
+		if from > 0 {
+			m.After = marks[from-1]
+		}
+		if to < len(marks) {
+			m.Before = marks[to]
+		}
+		moves, from = append(moves, m), to
+	}
+	return moves
+}

@@ -1,0 +1,94 @@
+// Package roworder versions the order of a table's rows in a file, whatever the file's format.
+//
+// An order is a sequence of patches, which are applied to the rows in the order of their keys. So a file in
+// that order needs no patch, and a row that is inserted elsewhere needs one that names it and its neighbours.
+// Patches are never changed, and any set of them gives an order for any set of rows: two branches merge by
+// the union of their patches, without conflicts. Rows are named by hashes, so a patch holds no key or value.
+package roworder
+
+import (
+	"crypto/sha256"
+	"encoding/binary"
+	"errors"
+
+	"aergo/repo/state/key"
+	"aergo/table/normalize"
+)
+
+// Mark names a row. It is the same for all spellings of the row's key.
+type Mark uint64
+
+// edge stands for the start or the end of the file.
+const edge Mark = 0
+
+// MarkOf returns the mark of the row with an encoded key.
+func MarkOf(tuple []byte) Mark {
+	if comps, err := key.Decode(tuple); err == nil {
+		tuple = []byte(normalize.CanonicalKey(comps))
+	}
+	sum := sha256.Sum256(tuple)
+	return Mark(binary.BigEndian.Uint64(sum[:]) | 1)
+}
+
+// Base is the order that a patch starts from.
+type Base byte
+
+// The bases. A patch that starts from the keys is a sort, and replaces the patches that its author had.
+const (
+	Previous Base = iota // the result of the other patches
+	Ascending
+	Descending
+)
+
+// Patch is one change of an order.
+type Patch struct {
+	Base  Base
+	Moves []Move
+}
+
+// Move puts rows behind the row After or, if that is gone, in front of the row Before.
+type Move struct {
+	After, Before Mark
+	Rows          []Mark
+}
+
+// IsSort reports whether the patch states a whole order.
+func (p Patch) IsSort() bool { return p.Base != Previous }
+
+const markBytes = 8
+
+// Encode returns the patch as it is stored: its base and, for each move, the number of rows and the marks.
+func (p Patch) Encode() []byte {
+	out := []byte{byte(p.Base)}
+	for _, m := range p.Moves {
+		out = binary.AppendUvarint(out, uint64(len(m.Rows)))
+		for _, mark := range append([]Mark{m.After, m.Before}, m.Rows...) {
+			out = binary.BigEndian.AppendUint64(out, uint64(mark))
+		}
+	}
+	return out
+}
+
+// ErrDamaged is returned for bytes that are no patch.
+var ErrDamaged = errors.New("order of rows is damaged")
+
+// Decode is the inverse of Encode.
+func Decode(data []byte) (Patch, error) {
+	if len(data) == 0 || Base(data[0]) > Descending {
+		return Patch{}, ErrDamaged
+	}
+	p := Patch{Base: Base(data[0])}
+	for data = data[1:]; len(data) > 0; {
+		rows, n := binary.Uvarint(data)
+		if n <= 0 || rows > uint64(len(data)) || int(rows+2)*markBytes > len(data)-n {
+			return Patch{}, ErrDamaged
+		}
+		data = data[n:]
+		marks := make([]Mark, rows+2)
+		for i := range marks {
+			marks[i], data = Mark(binary.BigEndian.Uint64(data)), data[markBytes:]
+		}
+		p.Moves = append(p.Moves, Move{After: marks[0], Before: marks[1], Rows: marks[2:]})
+	}
+	return p, nil
+}

@@ -1,0 +1,174 @@
+// Package spelling versions how a text file writes its values: quotes, spaces, notations, line ends and the
+// text around the rows.
+//
+// A Spelling is a set of notes, each under a tag. Formats describe a file by a few notes on its style, and by
+// one note for each cell or row that departs from the style. A change is the set of notes that differ, and
+// changes merge by their union: for each tag the newest note holds.
+//
+// The spelling of a cell would give its value away, so such a note is sealed: its tag and its cipher derive
+// from the row's key, the column and the value. It can be read only with the value at hand, and no longer
+// applies once the cell has another one. An erased value therefore survives in no spelling, though a guess
+// can be checked, as against the hash that an erasure leaves.
+package spelling
+
+import (
+	"crypto/sha256"
+	"encoding/binary"
+	"encoding/json"
+	"errors"
+	"maps"
+	"slices"
+
+	"aergo/format/roworder"
+)
+
+// Spelling holds the notes on one file, and which of them have changed since they were loaded.
+type Spelling struct {
+	notes   map[uint64]string
+	changed map[uint64]string
+	scratch []byte
+}
+
+// New returns a spelling without notes.
+func New() *Spelling { return &Spelling{notes: map[uint64]string{}, changed: map[uint64]string{}} }
+
+// Place says what a note is about.
+type Place struct {
+	Row  roworder.Mark // 0 for the whole file
+	Name string        // of a field, or of an aspect
+	// Usual is the text that the style gives the place. For a cell, it seals the note.
+	Usual []byte
+}
+
+// The first byte of a note. An empty note takes an earlier one back.
+const (
+	inClear = 'c'
+	sealed  = 's'
+)
+
+func (s *Spelling) secret(p Place) [sha256.Size]byte {
+	b := binary.BigEndian.AppendUint64(s.scratch[:0], uint64(p.Row))
+	b = binary.AppendUvarint(b, uint64(len(p.Name)))
+	s.scratch = append(append(b, p.Name...), p.Usual...)
+	return sha256.Sum256(s.scratch)
+}
+
+// crypt seals or opens a text in place. Its key stream is made of the half of the secret that is not the tag.
+func crypt(text []byte, secret [sha256.Size]byte) []byte {
+	for from := 0; from < len(text); from += sha256.Size {
+		binary.BigEndian.PutUint64(secret[:], uint64(from))
+		stream := sha256.Sum256(secret[:])
+		for i := range min(sha256.Size, len(text)-from) {
+			text[from+i] ^= stream[i]
+		}
+	}
+	return text
+}
+
+// Text returns the text of a place: its note, or else the usual one.
+func (s *Spelling) Text(p Place) []byte {
+	if len(s.notes) == 0 {
+		return p.Usual
+	}
+	secret := s.secret(p)
+	switch note := s.notes[binary.BigEndian.Uint64(secret[:])]; {
+	case note == "":
+		return p.Usual
+	case note[0] == sealed:
+		return crypt([]byte(note[1:]), secret)
+	default:
+		return []byte(note[1:])
+	}
+}
+
+// SetCell notes the text of a place that shows a value.
+func (s *Spelling) SetCell(p Place, text []byte) { s.set(p, text, sealed) }
+
+// Set notes the text of a place that shows no value. Equal texts are stored once.
+func (s *Spelling) Set(p Place, text []byte) { s.set(p, text, inClear) }
+
+func (s *Spelling) set(p Place, text []byte, kind byte) {
+	if string(s.Text(p)) == string(text) {
+		return
+	}
+	secret := s.secret(p)
+	note := append([]byte{kind}, text...)
+	if string(text) == string(p.Usual) {
+		note = nil
+	} else if kind == sealed {
+		crypt(note[1:], secret)
+	}
+	tag := binary.BigEndian.Uint64(secret[:])
+	s.notes[tag], s.changed[tag] = string(note), string(note)
+}
+
+// Load reads the note on a part of the style into v, and reports whether there is one.
+func (s *Spelling) Load(name string, v any) bool {
+	return json.Unmarshal(s.Text(Place{Name: name}), v) == nil
+}
+
+// Store notes a part of the style.
+func (s *Spelling) Store(name string, v any) {
+	text, _ := json.Marshal(v) // of plain data
+	s.Set(Place{Name: name}, text)
+}
+
+// IsEmpty reports whether there are no notes.
+func (s *Spelling) IsEmpty() bool { return len(s.notes) == 0 }
+
+// Change returns the notes that have changed, or nil. For each distinct note it has the length, the note, the
+// number of its tags and the tags.
+func (s *Spelling) Change() (out []byte) {
+	tags := map[string][]uint64{}
+	for tag, note := range s.changed {
+		tags[note] = append(tags[note], tag)
+	}
+	for _, note := range slices.Sorted(maps.Keys(tags)) {
+		out = append(binary.AppendUvarint(out, uint64(len(note))), note...)
+		out = binary.AppendUvarint(out, uint64(len(tags[note])))
+		slices.Sort(tags[note])
+		for _, tag := range tags[note] {
+			out = binary.BigEndian.AppendUint64(out, tag)
+		}
+	}
+	return out
+}
+
+// ErrDamaged is returned for bytes that are no change.
+var ErrDamaged = errors.New("spelling is damaged")
+
+// Apply loads a result of Change.
+func (s *Spelling) Apply(change []byte) error {
+	const tagBytes = 8
+	take := func(size int) (items []byte, ok bool) {
+		count, n := binary.Uvarint(change)
+		if n <= 0 || count > uint64((len(change)-n)/size) {
+			return nil, false
+		}
+		items, change = change[n:n+int(count)*size], change[n+int(count)*size:]
+		return items, true
+	}
+	for len(change) > 0 {
+		text, hasText := take(1)
+		tags, hasTags := take(tagBytes)
+		if !hasText || !hasTags {
+			return ErrDamaged
+		}
+		note := string(text)
+		for tag := range slices.Chunk(tags, tagBytes) {
+			s.notes[binary.BigEndian.Uint64(tag)] = note
+		}
+	}
+	return nil
+}
+
+// Commonest returns the text with the most votes, and the least of those with equally many.
+func Commonest(votes map[string]int) (best string) {
+	most := 0
+	for text, n := range votes {
+		if n > most || n == most && text < best {
+			best, most = text, n
+		}
+	}
+	return best
+}
