@@ -28,7 +28,7 @@ func (a *actor) renameFile() bool {
 	}
 
 	earlier := a.repo.copy()
-	if !a.isRestored && a.chance(2) && a.must("add "+renamed) {
+	if !a.isRestored && a.chance(2) && a.must("add "+renamed, a.stage(edit{kind: remark, cell: cell{table: "aergo-files"}})) {
 		return a.must("undo", func() { a.repo = earlier })
 	}
 	a.move(renamed, stockFile)
