@@ -93,21 +93,31 @@ func TestDefineChecksParts(t *testing.T) {
 	}
 }
 
-func TestOnlyForcedOperationsOfEdition3WriteMisfits(t *testing.T) {
-	s := (&Schema{}).With(Column{Name: "a"}).With(Column{Name: "b", Dropped: true})
+func TestOnlyForcedOperationsOfEdition3RestoreMisfits(t *testing.T) {
+	fields := (&Schema{}).With(Column{Name: "integer", Type: value.TypeInteger}).With(Column{Name: "dropped", Dropped: true}).
+		With(Column{Name: "wasInteger", Type: value.TypeInteger}).With(Column{Name: "wasText", Type: value.TypeText}).Fields()
+	fields = append(fields,
+		value.Field{Name: TypePart.Field("wasInteger"), Enc: value.AppendText(nil, "bool")},
+		value.Field{Name: TypePart.Field("wasText"), Enc: value.AppendText(nil, "bool")},
+	)
+	row, err := AppendRow(nil, fields)
+	must.Do(t, err)
+	s, err := ParseSchema(row)
+	must.Do(t, err)
+
 	var accepted []string
 	for _, edition := range []uint64{editions.Edition2, editions.Edition3} {
 		for _, flags := range []Flags{0, Force} {
-			for _, field := range []string{"b", "unknown"} {
+			for _, field := range []string{"integer", "dropped", "wasInteger", "wasText", "unknown"} {
 				r := NewRunner()
 				r.schemas.setEdition(edition)
-				if r.checkArg(&Op{Code: Put, Flags: flags}, s, &Arg{Name: field, Value: value.AppendUint(nil, 1)}) == object.ReasonNone {
+				if r.checkArg(&Op{Code: Put, Flags: flags}, s, &Arg{Name: field, Value: value.AppendText(nil, "x")}) == object.ReasonNone {
 					accepted = append(accepted, fmt.Sprint(edition, flags == Force, " ", field))
 				}
 			}
 		}
 	}
-	if want := []string{"3 true b", "3 true unknown"}; !slices.Equal(accepted, want) {
+	if want := []string{"3 true dropped", "3 true wasText"}; !slices.Equal(accepted, want) {
 		t.Errorf("accepted %q, want %q", accepted, want)
 	}
 }

@@ -53,8 +53,9 @@ type Schema struct {
 
 	byID     map[string]columnInfo
 	keyTypes []value.Type
-	shown    []shownColumn // sorted by ID
-	altered  []shownColumn // the subset of shown whose values Show may change
+	shown    []shownColumn     // sorted by ID
+	altered  []shownColumn     // the subset of shown whose values Show may change
+	retyped  map[string]Column // the definitions of the columns whose type has changed since, by ID
 	open     bool
 	strict   bool   // no numbers or bools in text columns, as in edition 0
 	edition  uint64 // of the block that reads it; 0 outside blocks
@@ -158,6 +159,7 @@ func ParseSchema(row []byte) (*Schema, error) {
 	s.disambiguateNames()
 	s.sortColumns()
 	s.buildLookups()
+	s.retyped = retypedColumns(row)
 	return s, nil
 }
 

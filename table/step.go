@@ -147,10 +147,10 @@ func (r *Runner) checkArg(op *Op, schema *Schema, arg *Arg) object.Reason {
 func (r *Runner) hasSchemaCells() bool { return editions.Of(r.schemas.edition).SchemaCells }
 
 // checkValue returns the reason why op may not write arg to a row, or ReasonNone. From edition 3 on, merges
-// leave values in rows that do not fit their columns. A forced operation may write such values too, so that
-// they can be chosen, and their rows restored.
+// leave values in rows that no longer fit their columns. A forced operation may write such values too, so
+// that they can be chosen, and their rows restored.
 func (r *Runner) checkValue(op *Op, schema *Schema, arg *Arg) object.Reason {
-	if op.Flags&Force != 0 && r.hasSchemaCells() {
+	if op.Flags&Force != 0 && r.hasSchemaCells() && schema.onceAccepted(arg.Name, arg.Value) {
 		return object.ReasonNone
 	}
 	return schema.checkValue(arg.Name, arg.Value)
