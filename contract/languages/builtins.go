@@ -8,6 +8,7 @@ import (
 	"aergo/contract/builtin"
 	"aergo/contract/evm"
 	"aergo/contract/link"
+	"aergo/repo/editions"
 )
 
 // Quoting is the built-in contract that makes tables of the form LINK.TABLE.
@@ -23,8 +24,9 @@ type Builtin struct {
 
 // Builtins returns the contracts that blocks of an edition find in every repository.
 func Builtins(edition uint64) []Builtin {
+	newLinks := func(name string) *builtin.Contract { return linksContract(name, editions.Of(edition)) }
 	all := []Builtin{
-		{Name: link.Contract, Edition: link.Edition, New: linksContract},
+		{Name: link.Contract, Edition: link.Edition, New: newLinks},
 		{Name: evm.Name, Edition: 2, New: evm.New},
 	}
 	return slices.DeleteFunc(all, func(b Builtin) bool { return b.Edition > edition })

@@ -8,14 +8,16 @@ import (
 	"aergo/contract/link/message"
 	"aergo/contract/link/via"
 	"aergo/contract/link/witness"
+	"aergo/repo/editions"
 )
 
 // linksContract returns the contract by which ledgers rely on each other, with all its kinds of link and all
 // its parts.
-func linksContract(name string) *builtin.Contract {
+func linksContract(name string, rules editions.Rules) *builtin.Contract {
+	ledger := link.Ledger{RefusesParts: !rules.SchemaCells}
 	kinds := link.Kinds{}
-	kinds[link.Aergo] = link.Ledger{}
-	kinds[via.Name] = via.Kind{Kinds: kinds}
+	kinds[link.Aergo] = ledger
+	kinds[via.Name] = via.Kind{Kinds: kinds, Ledger: ledger}
 	kinds[witness.DatabaseKind] = witness.Database{}
 	kinds[bitcoin.Name] = bitcoin.Kind{}
 

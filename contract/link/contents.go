@@ -38,6 +38,7 @@ type Contents struct {
 	// The encoding repeats the schema, so that the table is known without the work of opening the state.
 	schema []byte
 	isRead bool
+	kind   Ledger // that has decoded it
 }
 
 // Append appends the encoding of p.
@@ -187,7 +188,7 @@ func (p *Contents) table(stated []byte) (*relation.Table, error) {
 	}
 
 	schema, err := table.ParseSchema(stated)
-	if err != nil {
+	if err != nil || p.kind.RefusesParts && table.HasParts(stated) {
 		return nil, errUnproven()
 	}
 	return relation.Of(p.Table, schema), nil

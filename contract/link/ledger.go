@@ -18,7 +18,18 @@ import (
 const Aergo = "aergo"
 
 // Ledger is the kind of a link to another repository, whose owner or delegates vouch for its blocks.
-type Ledger struct{}
+type Ledger struct {
+	// RefusesParts is set for blocks of edition 2. Their rules cannot read the fields that edition 3 has
+	// added to schemas (see table.Part), so a proof of a table that has any proves nothing to them.
+	RefusesParts bool
+}
+
+// DecodeProof is like the function DecodeProof, but the result opens by the rules of k.
+func (k Ledger) DecodeProof(data []byte) (*Proof, error) {
+	p, err := DecodeProof(data)
+	p.kind = k
+	return p, err
+}
 
 // Trust is whom a link of the kind Aergo believes: an owner or delegates.
 type Trust struct {
@@ -76,8 +87,8 @@ func (Ledger) CheckTrust(_ *builtin.Call, l *Link) error {
 }
 
 // Table implements Kind.
-func (Ledger) Table(proof []byte) *lang.Table {
-	p, err := DecodeProof(proof)
+func (k Ledger) Table(proof []byte) *lang.Table {
+	p, err := k.DecodeProof(proof)
 	if err != nil {
 		return nil
 	}
@@ -85,8 +96,8 @@ func (Ledger) Table(proof []byte) *lang.Table {
 }
 
 // Check implements Kind.
-func (Ledger) Check(c *builtin.Call, l *Link, proof []byte) (*Facts, error) {
-	p, err := DecodeProof(proof)
+func (k Ledger) Check(c *builtin.Call, l *Link, proof []byte) (*Facts, error) {
+	p, err := k.DecodeProof(proof)
 	if err != nil || len(p.Headers) == 0 {
 		return nil, lang.Refuse("this is not a proof for link %s", l.Name)
 	}

@@ -174,6 +174,24 @@ func (f *contentsFixture) widen(columns, rows int) {
 	}
 }
 
+func TestEdition2RefusesSchemasOfEdition3(t *testing.T) {
+	f := newContents(t)
+	f.table.NewName = "sales"
+	contents := f.table.Prove(t, f.tuples...)
+	header := contracttest.NewHeader(acmeLineage, contents.State.Root())
+	encoded := (&link.Proof{Contents: contents}).Encode()
+
+	for kind, want := range map[link.Ledger]string{{}: "", {RefusesParts: true}: "does not show these rows"} {
+		p, err := kind.DecodeProof(encoded)
+		must.Do(t, err)
+		_, err = p.Open(object.Hash{5}, header)
+		contracttest.Expect(t, err, want)
+		if isDescribed := kind.Table(encoded) != nil; isDescribed == kind.RefusesParts {
+			t.Errorf("%+v describes the table: %t", kind, isDescribed)
+		}
+	}
+}
+
 func TestOpenRefusesContents(t *testing.T) {
 	const unproven = "does not show these rows"
 	check := contracttest.Refusals(t, newContents, func(f *contentsFixture) error {

@@ -63,7 +63,10 @@ func Routes(trust string) (all []Route, err error) {
 }
 
 // Kind implements link.Kind. It checks the first link of a route by the Kinds that it is one of.
-type Kind struct{ Kinds link.Kinds }
+type Kind struct {
+	Kinds  link.Kinds
+	Ledger link.Ledger // reads the proofs of the further hops
+}
 
 // CheckTrust implements link.Kind.
 func (Kind) CheckTrust(c *builtin.Call, l *link.Link) error {
@@ -98,12 +101,12 @@ func firstOf(c *builtin.Call, r Route) (*link.Link, error) {
 }
 
 // Table implements link.Kind.
-func (Kind) Table(proof []byte) *lang.Table {
+func (k Kind) Table(proof []byte) *lang.Table {
 	p, err := DecodeProof(proof)
 	if err != nil {
 		return nil
 	}
-	return link.Ledger{}.Table(p.Hops[len(p.Hops)-1])
+	return k.Ledger.Table(p.Hops[len(p.Hops)-1])
 }
 
 // Check implements link.Kind.
@@ -128,7 +131,7 @@ func (k Kind) Check(c *builtin.Call, l *link.Link, proof []byte) (*link.Facts, e
 		if next, err = linkIn(f, r.Links[i-1], r.Links[i]); err != nil {
 			return nil, err
 		}
-		if f, err = open(next, p.Hops[i]); err != nil {
+		if f, err = k.open(next, p.Hops[i]); err != nil {
 			return nil, err
 		}
 		if f.ID != next.ID && i < len(r.Links)-1 {
@@ -171,8 +174,8 @@ func linkIn(f *link.Facts, ledger, name string) (*link.Link, error) {
 }
 
 // open returns what a proof shows of the block that a link has followed, or of one before it.
-func open(l *link.Link, proof []byte) (*link.Facts, error) {
-	p, err := link.DecodeProof(proof)
+func (k Kind) open(l *link.Link, proof []byte) (*link.Facts, error) {
+	p, err := k.Ledger.DecodeProof(proof)
 	if err != nil || len(p.Headers) == 0 || object.Sum(p.Headers[0]) != l.ID {
 		return nil, lang.Refuse("%s is followed up to height %d, and the proof does not begin there", l.Name, l.Height)
 	}

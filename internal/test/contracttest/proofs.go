@@ -22,6 +22,7 @@ type RemoteTable struct {
 	Columns  []string          // the first is the key
 	KeyType  value.Type        // the other columns take any value
 	ClosedBy string            // a contract; empty if the table is open
+	NewName  string            // if the table has been renamed, which takes edition 3
 	Rows     map[string][]byte // encoded rows by their encoded keys
 }
 
@@ -52,7 +53,12 @@ func (r *RemoteTable) encodeSchema(t *testing.T) []byte {
 	if r.ClosedBy != "" {
 		s.Rules = append(s.Rules, (&rule.Rule{ID: table.ClosedRule, Kind: rule.Closed, By: r.ClosedBy}).Field())
 	}
-	row, err := table.AppendRow(nil, s.Fields())
+	fields := s.Fields()
+	if r.NewName != "" {
+		fields = append(fields, value.Field{Name: table.NameField, Enc: value.AppendText(nil, r.NewName)})
+		slices.SortFunc(fields, func(a, b value.Field) int { return strings.Compare(a.Name, b.Name) })
+	}
+	row, err := table.AppendRow(nil, fields)
 	must.Do(t, err)
 	return row
 }
