@@ -396,7 +396,8 @@ func (l *Ledger) compareResults(ctx context.Context, b Block, body *object.Body,
 	if err := compareBodies(body, &ran); err != nil {
 		return err
 	}
-	if got := x.State().Root(); got != b.Header.State && got != l.Erased.Now().Resolve(b.Header.State) {
+	// A block that replaces one erased value by another changes nothing, and so ends at its parent's root.
+	if got, now := x.State().Root(), l.Erased.Now(); now.Resolve(got) != now.Resolve(b.Header.State) {
 		return fmt.Errorf("%w: state root is %s, execution gives %s", FaultStateRoot, b.Header.State.Short(), got.Short())
 	}
 

@@ -1,9 +1,6 @@
 package erasure
 
-import (
-	"aergo/consensus/directory"
-	"aergo/repo/object"
-)
+import "aergo/repo/object"
 
 // A block that was made with a value that has since been erased executes as if the erasure's text had been
 // entered instead. Its state is then the replacement of the root in its header, and the costs of its
@@ -19,18 +16,6 @@ func (s Source) Now() *Set {
 		return nil
 	}
 	return s()
-}
-
-// Vouches reports whether an administrator of d, or of an upstream Directory, has signed an erasure that
-// affects block.
-func (s Source) Vouches(d *directory.Directory, block object.Hash) bool {
-	t := s.Now().Of(block)
-	for ; t != nil && d != nil; d = d.Upstream {
-		if d.Permission(t.Tagger.Key, directory.AnyBranch, t.TimeMillis) >= directory.Admin {
-			return true
-		}
-	}
-	return false
 }
 
 // Allow reports whether an erasure affects block. If so, it copies the hashes of conflicting values from want

@@ -2,6 +2,7 @@ package erase
 
 import (
 	"context"
+	"errors"
 	"fmt"
 
 	"aergo/branch"
@@ -14,10 +15,50 @@ import (
 	"aergo/repo/ref"
 )
 
-// Authorize fails with ErrNotYours if the signer of an erasure may not erase what one of its blocks holds, or
-// if it replaces what another block holds. It looks at the blocks and objects that are here, which are those
-// that refs lead to, and received.
+// Authorize fails with ErrNotYours if the signer of a new erasure may not erase what one of its blocks holds,
+// or if it replaces what another block holds. It looks at the blocks and objects that are here, which are
+// those that refs lead to, and received.
+//
+// The newest version of each Directory decides, whether this repository or the tag knows it. So a clone
+// accepts the erasure of an administrator who is newer than the clone, and a former administrator gains
+// nothing by citing an old version.
 func Authorize(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, e erasure.SignedRecord, received ...object.Hash) error {
+	signers, err := signersDirectory(ctx, l, e)
+	if err != nil {
+		return err
+	}
+	return authorize(ctx, r, l, e, received, func(cited *directory.Directory) bool {
+		return canAdminister(e, cited, l.Directory, signers)
+	})
+}
+
+// AuthorizeStored is like Authorize for an erasure that is in effect already, here or in the repository that
+// is being cloned. It stays valid after its signer has ceased to be an administrator: the values are gone, so
+// the history could otherwise never be cloned or verified again.
+func AuthorizeStored(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, e erasure.SignedRecord, received ...object.Hash) error {
+	signers, err := signersDirectory(ctx, l, e)
+	if err != nil {
+		return err
+	}
+	return authorize(ctx, r, l, e, received, func(cited *directory.Directory) bool {
+		return canAdminister(e, cited, signers) || canAdminister(e, cited, l.Directory)
+	})
+}
+
+// signersDirectory returns the Directory that an erasure's tag cites, or nil if that is not here.
+func signersDirectory(ctx context.Context, l *branch.Ledger, e erasure.SignedRecord) (*directory.Directory, error) {
+	d, err := l.DirectoryAt(ctx, e.Block)
+	if errors.Is(err, branch.FaultCitation) {
+		return nil, nil
+	}
+	return d, err
+}
+
+// authorize implements Authorize. mayErase judges the signer by the Directory that a block cites.
+func authorize(
+	ctx context.Context, r *plumbing.Repository, l *branch.Ledger, e erasure.SignedRecord, received []object.Hash,
+	mayErase func(cited *directory.Directory) bool,
+) error {
 	known := map[object.Hash]bool{}         // by Directory
 	holds := map[object.Hash]bool{{}: true} // states and chunks of the blocks
 	whole := true                           // not a partial clone, which lacks some of them
@@ -37,7 +78,7 @@ func Authorize(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, e 
 			if err != nil {
 				return err
 			}
-			may = canAdminister(l.Directory, cited, e.Tagger.Key, e.TimeMillis)
+			may = mayErase(cited)
 			known[b.Directory] = may
 		}
 		if !may {
@@ -117,18 +158,27 @@ func addObjects(ctx context.Context, c branch.Chain, b branch.Block, to map[obje
 	return nil
 }
 
-// canAdminister reports whether a key may administer a repository, or one that it was cloned from.
-func canAdminister(ours, cited *directory.Directory, k directory.Key, atMillis uint64) bool {
+// canAdminister reports whether the signer of e may administer the repository of the Directory cited, or a
+// repository that it was cloned from. The Directories in others may know newer versions of these.
+func canAdminister(e erasure.SignedRecord, cited *directory.Directory, others ...*directory.Directory) bool {
 	for at := cited; at != nil; at = at.Upstream {
-		newest := at
-		if known := ours.Answers(at.Genesis); known != nil && known.Height > at.Height {
-			newest = known
-		}
-		if newest.Permission(k, directory.AnyBranch, atMillis) >= directory.Admin {
+		if newestVersion(at, others).Permission(e.Tagger.Key, directory.AnyBranch, e.TimeMillis) >= directory.Admin {
 			return true
 		}
 	}
 	return false
+}
+
+// newestVersion returns the newest version of d among d, others, and the Directories upstream of others.
+func newestVersion(d *directory.Directory, others []*directory.Directory) *directory.Directory {
+	for _, other := range others {
+		for at := other; at != nil; at = at.Source() {
+			if at.Genesis == d.Genesis && at.Height > d.Height {
+				d = at
+			}
+		}
+	}
+	return d
 }
 
 // Sign puts the tags of an erasure into a change, which name the newest block of the Directory. It counts
@@ -141,7 +191,7 @@ func Sign(
 		return nil, err
 	}
 	now := known.After(c.Repo.Now())
-	signed := erasure.SignedRecord{Tag: &object.Tag{Tagger: signer.Identity, TimeMillis: now}, Record: &all}
+	signed := erasure.SignedRecord{Tag: &object.Tag{Block: l.Directory.ID, Tagger: signer.Identity, TimeMillis: now}, Record: &all}
 	if err := Authorize(ctx, c.Repo, l, signed); err != nil {
 		return nil, err
 	}

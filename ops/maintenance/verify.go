@@ -148,7 +148,7 @@ func (v *verification) startBlocks(ctx context.Context, req VerifyRequest) ([]ob
 		return nil, err
 	}
 	for _, e := range erasure.Join(erased) {
-		if err := erase.Authorize(ctx, v.repo, v.repo.Loaded(), e); err != nil {
+		if err := erase.AuthorizeStored(ctx, v.repo, v.repo.Loaded(), e); err != nil {
 			return nil, fmt.Errorf("tag %s: %w", e.Name, err)
 		}
 	}

@@ -168,8 +168,12 @@ func (e *incomingErasures) admit(ctx context.Context, c *plumbing.Change, l *bra
 	if len(e.fresh) == 0 {
 		return nil
 	}
+	authorize := erase.Authorize
+	if c == nil {
+		authorize = erase.AuthorizeStored
+	}
 	for _, signed := range erasure.Join(e.fresh) {
-		if err := erase.Authorize(ctx, e.repo, l, signed, received...); err != nil {
+		if err := authorize(ctx, e.repo, l, signed, received...); err != nil {
 			return fmt.Errorf("tag %s: %w", signed.Name, err)
 		}
 	}
@@ -241,12 +245,7 @@ func FollowErasures(ctx context.Context, r *plumbing.Repository, other exchange.
 		if err := erased.receive(ctx, rc); err != nil {
 			return err
 		}
-		newest := *rc.Ledger // the signer may have become an administrator in a Directory block that is new here
-		newest.Directory, err = rc.Ledger.DirectoryAt(ctx, erased.fresh[len(erased.fresh)-1].Block)
-		if err != nil {
-			return err
-		}
-		if err := erased.admit(ctx, c, &newest, rc.blocks); err != nil {
+		if err := erased.admit(ctx, c, rc.Ledger, rc.blocks); err != nil {
 			return err
 		}
 		_, _, err = rc.setTags(ctx, c, tags)

@@ -140,7 +140,7 @@ func (b *rebuilder) checkForeign(ctx context.Context, other walk.ClassifiedBlock
 		return b.fetchReplacement(ctx, other.Block)
 	}
 	err = b.explain(ctx, other.Block, err)
-	if errors.Is(err, erase.ErrErased) && !b.validator.Ledger.Erased.Vouches(b.validator.Ledger.Directory, other.ID) {
+	if errors.Is(err, erase.ErrErased) && !b.validator.Ledger.IsVouchedFor(ctx, other.Block) {
 		return err
 	}
 	if err := b.fetchTrees(ctx, other.Block); err != nil {

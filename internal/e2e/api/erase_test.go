@@ -192,6 +192,41 @@ func TestEraseAsksForRights(t *testing.T) {
 	soundAfterErasing(t, a, w.Paths["a"])
 }
 
+// TestErasuresFollowChangesOfAdministrators has bob erase as an administrator, and again once he is none.
+func TestErasuresFollowChangesOfAdministrators(t *testing.T) {
+	t.Parallel()
+	w := repotest.NewWorld(t)
+	a := w.Init("a", "ada")
+	// The text of the erasure breaks the rule, so its blocks count only by the signature.
+	_, err := a.SetContract(t.Context(), "c", []byte("CREATE TABLE t (id TEXT PRIMARY KEY, note TEXT CHECK (note NOT LIKE 'erased%'));"))
+	must.Do(t, err)
+	repotest.Commit(t, a, "c")
+	for _, line := range []string{note("x", secret), note("x", "call back"), note("z", "beside it"), note("z", "later")} {
+		repotest.Apply(t, a, line)
+		repotest.Commit(t, a, "c")
+	}
+	older := w.Clone("a", "older", "carol")
+	w.Change(a, repotest.Added("bob"), repotest.Granted("bob", "*", directory.Admin))
+	b := w.Clone("a", "b", "bob")
+	erase(t, b)
+	_, err = b.Push(t.Context(), repo.PushRequest{})
+	must.Do(t, err)
+
+	_, err = older.Pull(t.Context(), repo.PullRequest{})
+	must.Do(t, err)
+	soundAfterErasing(t, older, w.Paths["older"])
+
+	w.Change(a, repotest.Granted("bob", "*", directory.Write))
+	soundAfterErasing(t, a, w.Paths["a"])
+	soundAfterErasing(t, w.Clone("a", "newer", "carol"), w.Paths["newer"])
+
+	_, err = b.Erase(t.Context(), repo.EraseRequest{Table: "t", Key: "z", Reason: "too late"})
+	must.Do(t, err) // the clone does not know yet
+	if _, err := b.Push(t.Context(), repo.PushRequest{}); !errors.Is(err, redact.ErrNotYours) {
+		t.Errorf("the push of a former administrator's erasure gives %v", err)
+	}
+}
+
 // TestEraseInEveryKindOfClone clones a part, and moves the history by file.
 func TestEraseInEveryKindOfClone(t *testing.T) {
 	t.Parallel()

@@ -8,9 +8,6 @@ type knownFault struct {
 	fixedIn uint64 // the first edition that gets it right
 }
 
-// unfixed stands for the edition of a fault that every edition still has.
-const unfixed = editions.Latest + 1
-
 // Faults that frozen editions keep.
 var (
 	// Two reverts of one addition on different branches both count.
@@ -28,13 +25,6 @@ var (
 	undoneCall = knownFault{editions.Edition3}
 	// The revert of a call is lost, and not listed, in a merge that brings both.
 	revertedCall = knownFault{editions.Edition3}
-)
-
-// Faults that are still to be fixed.
-var (
-	// A clone has a block of another clone that the hub lacked when it erased a value. Once it has pushed,
-	// the clone that made the block refuses the erasure, and can no longer pull.
-	erasedAtPeer = knownFault{unfixed}
 )
 
 // avoids reports whether the history has to stay clear of a fault.

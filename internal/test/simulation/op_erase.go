@@ -14,7 +14,7 @@ func eraseFamily() family {
 func (a *actor) erase() bool {
 	a = a.actor(a.hub, a.random.Uint64())
 	c, found := a.pickTextCell()
-	if !found || a.plan.uses(peerFamily()) && a.avoids(erasedAtPeer) {
+	if !found {
 		return false
 	}
 	t := a.view.table(stock)
