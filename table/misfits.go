@@ -2,7 +2,7 @@ package table
 
 // retypedColumns returns the definitions of the columns that a part has given another type, by ID.
 func retypedColumns(row []byte) map[string]Column {
-	if !hasParts(row) {
+	if !HasParts(row) {
 		return nil
 	}
 	s := ReadStoredSchema(row)
@@ -23,6 +23,3 @@ func (s *Schema) onceAccepted(field string, v []byte) bool {
 	definition, isRetyped := s.retyped[field]
 	return s.byID[field].dropped || isRetyped && definition.Accepts(v)
 }
-
-// HasParts reports whether a schema row has fields that edition 3 has added.
-func HasParts(row []byte) bool { return hasParts(row) }

@@ -267,8 +267,8 @@ func (s StoredSchema) effectiveColumn(id string, keyIDs []string) (Column, bool)
 	return c, ok
 }
 
-// hasParts reports whether a schema row has fields that edition 3 has added.
-func hasParts(row []byte) bool {
+// HasParts reports whether a schema row has fields that edition 3 has added.
+func HasParts(row []byte) bool {
 	for name := range Fields(row) {
 		if isPartField(string(name)) {
 			return true
@@ -281,7 +281,7 @@ func hasParts(row []byte) bool {
 // its definition. suspended are the IDs of the columns that a part has dropped. Invalid fields are kept.
 func effectiveFields(row []byte) (fields []value.Field, suspended []string) {
 	fields = FieldList(row)
-	if !hasParts(row) {
+	if !HasParts(row) {
 		return fields, nil
 	}
 
@@ -312,7 +312,7 @@ func effectiveFields(row []byte) (fields []value.Field, suspended []string) {
 
 // ShowSchemaRow converts a schema row to the form that users see, in which each column is one field.
 func ShowSchemaRow(row []byte) []byte {
-	if !hasParts(row) {
+	if !HasParts(row) {
 		return row
 	}
 	fields, _ := effectiveFields(row)

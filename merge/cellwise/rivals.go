@@ -23,6 +23,7 @@ func (p *planner) Options(row string) cellmerge.RowOptions {
 		MayHaveRivals: p.mayHaveRivals(row),
 		PrefersTheirs: p.Mode == object.ModeTheirs,
 		HasLogic:      p.Resolving != nil,
+		KeepsJoins:    p.rules.KeepsJoins,
 		TracksMoves:   p.rules.ListMoves && key.Kind(row[0]) == key.KindRow,
 
 		KeepsWritesAfterCalls: p.rules.WritesAfterCalls,

@@ -109,6 +109,9 @@ type Rules struct {
 	SchemaCells bool
 	// KeepsCalls keeps the effects of a call that the target has, when the source goes without that call.
 	KeepsCalls bool
+	// KeepsJoins keeps the choice of a value that a merge has joined, against a write that has not seen all
+	// the writes that it was joined from.
+	KeepsJoins bool
 	// Proposals enables proposals to merge a branch, with their reviews.
 	Proposals bool
 
@@ -235,6 +238,7 @@ var table = [Latest + 1]Rules{
 		CellMerge:          true,
 		RetriesWaiting:     true,
 		KeepsCalls:         true,
+		KeepsJoins:         true,
 		Proposals:          true,
 		BlockTime:          true,
 		StepLimits:         true,

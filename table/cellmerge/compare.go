@@ -319,11 +319,23 @@ func (c *cellMerge) choiceYields(a Alternative, ops, others []*CellOp) bool {
 		if w.Kind != Write || c.isChoice(w) || c.sawOp(choice, w) {
 			return false
 		}
-		isUnknown := func(x *CellOp) bool {
-			return x.Kind == Write && !c.sawOp(w, x) && !c.isChoice(x) && c.isChosenBy(choice, x)
+		since := c.cellOps(c.opsOnlyIn(choice.Place.Block, c.Before(w.Tx)))
+		unseen := filterOps(since, func(x *CellOp) bool { return x.Kind == Write && !c.sawOp(w, x) && !c.isChoice(x) })
+		if len(unseen) > 0 && c.mayBeJoined(choice, w, since) {
+			return false
 		}
-		return !slices.ContainsFunc(c.cellOps(c.opsOnlyIn(choice.Place.Block, c.Before(w.Tx))), isUnknown)
+		return !slices.ContainsFunc(unseen, func(x *CellOp) bool { return c.isChosenBy(choice, x) })
 	})
+}
+
+// mayBeJoined reports whether the chosen value may have been joined from several writes, so that it is the
+// value of none of them. since are the ops that the author of w lacked. If ann appends to a list while bob
+// removes from it, a choice of the merged list holds ann's element, which bob's next write has never seen.
+func (c *cellMerge) mayBeJoined(choice, w *CellOp, since []*CellOp) bool {
+	if !c.Options(c.key).KeepsJoins || c.rowAt(c.Before(w.Tx)).cell(c.field).Has(choice.Value) {
+		return false
+	}
+	return value.KindOf(choice.Value) == value.KindList || c.Options(c.key).HasLogic && !slices.ContainsFunc(since, (*CellOp).isAddition)
 }
 
 // isChosenBy reports whether choice picked the value of write, allowing for the additions in between.

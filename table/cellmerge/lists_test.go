@@ -5,6 +5,7 @@ import (
 	"maps"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"testing"
 
 	"aergo/internal/test/random"
@@ -95,4 +96,17 @@ func (b *listBranch) editList(r *rand.Rand, fresh int64) op {
 		list, b.added[fresh] = slices.Insert(list, at, fresh), true
 	}
 	return writeList(list)
+}
+
+// Cyd's second write has seen nothing of ben's 12, which the hub has joined into its list and then chosen.
+func TestTheChoiceOfAJoinedListKeepsItsElements(t *testing.T) {
+	w := newWorld(false, true)
+	s := story{t, w, w.commit(w.Start().Head.(*block), writeList([]int64{5, 6, 7})), map[string]*block{}}
+	for _, line := range []string{
+		"ann: r.v=[5,6]", "ben: r.v=[5,6,7,12]", "cyd: r.v=[5,6]",
+		"hub < ben", "hub < cyd", "hub < ann", "hub ? r.v [5,6,12]|[5,6]", "hub: r.v=[5,6,12]",
+		"cyd: r.v=[13,5,6]", "cyd < hub", "cyd ? r.v [13,5,6,12]",
+	} {
+		s.play(strings.Fields(line))
+	}
 }

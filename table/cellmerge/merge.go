@@ -51,6 +51,8 @@ type RowOptions struct {
 	TracksMoves bool
 	// KeepsWritesAfterCalls makes a write of the source that follows a call a change, whatever its value.
 	KeepsWritesAfterCalls bool
+	// KeepsJoins keeps the choice of a joined value against a write that has seen only a part of it.
+	KeepsJoins bool
 }
 
 // Conflict is a field that was not open before, and to which the two sides have given different values.

@@ -88,7 +88,8 @@ func (all branchEdits) fateByDecisions(e *edit) fate {
 	return void
 }
 
-// fateByWrites voids a value that was overwritten, unless the newer value was taken back or turned down.
+// fateByWrites voids a value that was overwritten, unless the newer value was taken back or turned down, or
+// may have gone to another row with the same key.
 func (all branchEdits) fateByWrites(e *edit) fate {
 	if e.kind != write && e.kind != insertion {
 		return due
@@ -98,7 +99,7 @@ func (all branchEdits) fateByWrites(e *edit) fate {
 		if other.kind != write || other.cell != e.cell || !other.seen.has(e) {
 			continue
 		}
-		if all.isUndisputed(other) {
+		if all.isUndisputed(other) && !all.hasRivals(e.wholeRow()) {
 			return void
 		}
 		result = optional
@@ -122,6 +123,14 @@ func (all branchEdits) isOverruled(row cell) bool {
 		return deletion.kind == removal && deletion.cell == row && all.any(func(e *edit) bool {
 			return e.givesUp.has(deletion) || e.kind != removal && e.wholeRow() == row && e.seen.has(deletion)
 		})
+	})
+}
+
+// hasRivals reports whether two people have made a row without knowing of each other.
+func (all branchEdits) hasRivals(row cell) bool {
+	insertions := all.filter(func(e *edit) bool { return e.kind == insertion && e.wholeRow() == row })
+	return insertions.any(func(e *edit) bool {
+		return insertions.any(func(other *edit) bool { return other != e && !other.seen.has(e) && !e.seen.has(other) })
 	})
 }
 
