@@ -34,9 +34,13 @@ func (w *world) converge() {
 		}
 	}
 	owner.catchUp()
-	owner.decideEverything()
+	owner.decideForAll(team)
+
+	// A call that was given up stays on a branch where it has run, so its author has to decide as well.
 	for _, a := range team {
-		a.catchUp()
+		if a.view.isOpen(cell{table: accounts}) {
+			a.decideForAll(append([]*actor{a}, team...))
+		}
 	}
 
 	for _, a := range team {
@@ -67,6 +71,14 @@ func (a *actor) catchUp() {
 		a.must("pull origin:master --theirs", a.mergeFrom(a.hubMaster, true))
 	}
 	a.must("sync origin:master", a.syncEffects()...)
+}
+
+// decideForAll decides all conflicts, and has the team sync.
+func (a *actor) decideForAll(team []*actor) {
+	a.decideEverything()
+	for _, member := range team {
+		member.catchUp()
+	}
 }
 
 // decideEverything decides all conflicts. Giving up one transaction can bring the next one to light.

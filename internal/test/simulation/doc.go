@@ -40,5 +40,5 @@
 //
 // Commands run one at a time. Networks of delegates, which internal/test/simulator covers, and links between
 // ledgers are left out. The model does not predict which side of a conflict is shown:
-// internal/test/historycheck holds merges to their finer rules.
+// internal/test/historycheck holds merges to their finer rules. Crashes spare submit, bundle and store.
 package simulation
