@@ -60,6 +60,16 @@ func play(t *testing.T, playOne player, opts historycheck.Options, calls bool, c
 	}
 }
 
+// TestRareHistoriesOfRivals plays histories with three rivals, in which two of them used to be mixed.
+func TestRareHistoriesOfRivals(t *testing.T) {
+	for _, seed := range []uint64{5002, 10615, 15372, 16353} {
+		opts := historycheck.Options{Groups: true, NoRivals: true}
+		if _, err := historycheck.PlayRivals(func() historycheck.Subject { return newWorld(false, true) }, seed, opts); err != nil {
+			t.Error(err)
+		}
+	}
+}
+
 // TestRareHistories plays those that make stress SUITE=judge has found, and the usual ones do not reach. With
 // calls, a row that had come back lost its fields if what had brought it back was waiting.
 func TestRareHistories(t *testing.T) {

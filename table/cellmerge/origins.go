@@ -352,9 +352,37 @@ func (v *rivalry) originAt(b Block) Tx {
 		origin = had[0]
 	case len(had) > 1:
 		origin = v.findSurvivor(b, had)
+		if existence != nil {
+			origin = v.findDisputed(b, had, origin)
+		}
 	}
 	v.shown[b] = origin
 	return origin
+}
+
+// findDisputed corrects guess, the result of findSurvivor, for a block in which a row's deletion is open. A
+// merge that was in doubt may have kept a row although each of its edits was deleted by some author. So the
+// row is the one whose operations have written most of the values that the block has.
+func (v *rivalry) findDisputed(b Block, had []Tx, guess Tx) Tx {
+	countWritten := func(origin Tx) (count int) {
+		lineage := v.lineage(origin)
+		for _, f := range v.rowAt(b).values {
+			wrote := func(o *rowOp) bool {
+				isSame := func(w value.Field) bool { return w.Name == f.Name && value.Equal(w.Enc, f.Enc) }
+				return slices.Contains(lineage, o.origin) && v.Has(b, o.Tx) && slices.ContainsFunc(o.written(), isSame)
+			}
+			if slices.ContainsFunc(v.ops, wrote) {
+				count++
+			}
+		}
+		return count
+	}
+	for _, lineage := range v.latestLineages(had) {
+		if countWritten(lineage[0]) > countWritten(guess) {
+			guess = lineage[0]
+		}
+	}
+	return guess
 }
 
 // findSurvivor is originAt for a block that has several origins and lists no rivals. It returns the row whose
@@ -377,11 +405,26 @@ func (v *rivalry) findSurvivor(b Block, had []Tx) Tx {
 			case o.deletesRow() || slices.ContainsFunc(removals, func(x *rowOp) bool { return v.sawOp(x.CellOp, o.CellOp) }):
 			case (o.creates || o.decides) && v.rowOf(o.origin) == v.rowOf(lineage[0]):
 				claimed = cmp.Or(claimed, lineage[0])
-				v.join(claimed, lineage[0])
+				if !v.areListedApart(claimed, lineage[0]) {
+					v.join(claimed, lineage[0])
+				}
 			default:
 				edited = lineage[0]
 			}
 		}
 	}
 	return cmp.Or(claimed, edited, last)
+}
+
+// areListedApart reports whether a side of the merge lists two origins as rivals. That record outweighs the
+// inference that some block has found them identical: the block may have lost one of them to a decision that
+// waits, or that this merge goes without.
+func (v *rivalry) areListedApart(a, b Tx) bool {
+	return slices.ContainsFunc(v.sides[:], func(side Block) bool {
+		rivals := v.Open(side, v.key)[Existence]
+		lists := func(origin Tx) bool {
+			return slices.ContainsFunc(rivals, func(x Alternative) bool { return v.rowOf(x.By) == v.rowOf(origin) })
+		}
+		return rivals.HasRivals() && lists(a) && lists(b)
+	})
 }
