@@ -76,7 +76,7 @@ func (p *planner) isEitherMadeByCall(a, b cellmerge.Block, row string) bool {
 // waitsForRowOfCall reports whether an earlier merge has found the same obstacle for the transaction. That
 // merge has made the source's row part of the merge base, so the question is asked of the blocks before it.
 func (p *planner) waitsForRowOfCall(in *incomingTx, row string) bool {
-	s := p.ours.statuses[in.Tx]
+	s := p.status(p.ours, in.Tx)
 	if !s.Waits() || s.Row != row || s.Field != cellmerge.Existence || !p.showDifferentRows(row) {
 		return false
 	}

@@ -96,7 +96,7 @@ func (merger Merger) Reconcile(ctx context.Context, l *branch.Ledger, m branch.S
 		p.findContested()
 		p.findDecided()
 		if p.rules.SchemaCells {
-			p.loadStatusesForReview()
+			p.contestRowsOfCalls()
 			p.reviewSchemas()
 		}
 	}

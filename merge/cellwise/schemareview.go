@@ -74,9 +74,8 @@ type nameClash struct {
 func (p *planner) side(number int) *blockView { return [2]*blockView{p.ours, p.theirs}[number] }
 
 // reviewSchemas fills p.reviews, and marks the rows as contested that need to be amended. It also finds the
-// other conflicts that no single cell shows: see tablenames.go, references.go and callrows.go.
+// other conflicts that no single cell shows: see tablenames.go and references.go.
 func (p *planner) reviewSchemas() {
-	p.contestRowsOfCalls()
 	p.reviews = map[string]*tableReview{}
 	var reviews []*tableReview
 	schemas := state.Span{From: []byte{byte(key.KindSchema)}, To: []byte{byte(key.KindSchema) + 1}}
@@ -260,8 +259,8 @@ func (p *planner) changedRows(name string, side int) []string {
 		rows = p.differingRows(name, other, own)
 	}
 
-	for _, tx := range sortedTxs(other.statuses) {
-		if !other.statuses[tx].Waits() || !p.Has(own.ID, tx) {
+	for _, tx := range sortedTxs(p.allStatuses(other)) {
+		if !p.status(other, tx).Waits() || !p.Has(own.ID, tx) {
 			continue
 		}
 		ops, _ := p.operations(tx)
@@ -337,7 +336,7 @@ func (p *planner) lastWriter(side int, row string, fields ...string) cellmerge.T
 	own, other := p.side(side), p.side(1-side)
 	var last cellmerge.CellOp
 	for _, op := range p.Only(own.ID, other.ID, row) {
-		if slices.Contains(fields, op.Field) && other.statuses[op.Tx].Said != cellmerge.GivenUp && op.Place.Compare(last.Place) > 0 {
+		if slices.Contains(fields, op.Field) && p.status(other, op.Tx).Said != cellmerge.GivenUp && op.Place.Compare(last.Place) > 0 {
 			last = *op
 		}
 	}

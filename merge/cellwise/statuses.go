@@ -6,8 +6,6 @@ import (
 
 	"aergo/branch/conflicts"
 	"aergo/repo/object"
-	"aergo/repo/state"
-	"aergo/repo/state/key"
 	"aergo/table/cellmerge"
 )
 
@@ -80,22 +78,4 @@ func (h *history) lackedBy(b, other *blockView) []cellmerge.Tx {
 // target is indexed, that excludes the batches that the source does not know.
 func (p *planner) statusesToMerge() []cellmerge.Tx {
 	return p.differingStatuses(p.ours, p.theirs, p.ours.hasIndex)
-}
-
-// loadStatusesForReview reads all statuses of both sides if their schemas differ, since reviewSchemas then
-// goes through them.
-func (p *planner) loadStatusesForReview() {
-	if !p.ours.hasIndex && !p.theirs.hasIndex {
-		return
-	}
-	differs := false
-	schemas := state.Span{From: []byte{byte(key.KindSchema)}, To: []byte{byte(key.KindSchema) + 1}}
-	p.fail(state.DiffWithin(p.ctx, p.ours.state, p.theirs.state, schemas, func(_, _, _ []byte) error {
-		differs = true
-		return nil
-	}))
-	if differs {
-		p.allStatuses(p.ours)
-		p.allStatuses(p.theirs)
-	}
 }
