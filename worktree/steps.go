@@ -36,7 +36,7 @@ func (e *edits) version() string {
 }
 
 // recordStep records aergo's changes to a file, and the file's edits that its table lacks.
-func (t *Tree) recordStep(w *fileState, e *edits, wrote, ahead change.List) (err error) {
+func (t *Tree) recordStep(ctx context.Context, w *fileState, e *edits, wrote, ahead change.List) (err error) {
 	if e.saved { // nobody has an older version open any more
 		w.Since, w.Was, w.Open = nil, nil, len(e.Changes)+len(e.unseen) > 0
 	}
@@ -58,7 +58,7 @@ func (t *Tree) recordStep(w *fileState, e *edits, wrote, ahead change.List) (err
 	if t.Own && len(w.Since) == 0 {
 		return nil
 	}
-	isIncoming, err := t.hasIncoming(context.Background(), w.Shows)
+	isIncoming, err := t.hasIncoming(ctx, w.Shows)
 	if err != nil {
 		return err
 	}

@@ -220,7 +220,7 @@ func (t *Tree) catchUp(ctx context.Context, out *WriteResult, w *fileState, bloc
 
 	now := *w // the record stays as it is unless the file is written
 	now.recordPast()
-	if err := t.recordStep(&now, e, wrote, m.ForTable); err != nil {
+	if err := t.recordStep(ctx, &now, e, wrote, m.ForTable); err != nil {
 		return err
 	}
 	now.Reading, now.Columns = reading, change.NamesIn(e.Table.Schema)
