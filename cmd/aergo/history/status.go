@@ -75,7 +75,8 @@ func (a Commands) status(ctx context.Context, r repo.API, _ []string) error {
 	if out.Remotes, err = r.Distances(ctx); err != nil {
 		return err
 	}
-	if out.Untracked, err = tables.New(a.App).UntrackedFiles(ctx, r); err != nil && stale == nil {
+	out.Untracked, err = tables.New(a.App).UntrackedFiles(ctx, r)
+	if err != nil && stale == nil && !errors.Is(err, repo.ErrStale) { // that is reported below
 		return err
 	}
 	if stale == nil && st.Pending > 0 && st.Pending <= statusTransactions {
