@@ -36,9 +36,11 @@ func (w *world) converge() {
 	owner.catchUp()
 	owner.decideForAll(team)
 
-	// A call that was given up stays on a branch where it has run, so its author has to decide as well.
+	// Two kinds of conflict can outlive the owner's decisions. A call that was given up stays on a branch
+	// where it has run, and a cell of a schema is opened again by an objection that the owner did not have.
+	ofSchema := func(c conflict) bool { return len(c.rows) > 0 && c.rows[0].row == "" }
 	for _, a := range team {
-		if a.view.isOpen(cell{table: accounts}) {
+		if a.view.isOpen(cell{table: accounts}) || slices.ContainsFunc(a.view.conflicts, ofSchema) {
 			a.decideForAll(append([]*actor{a}, team...))
 		}
 	}
