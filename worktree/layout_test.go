@@ -34,7 +34,8 @@ func newOddFile(r *rand.Rand, kind int) *oddFile {
 	if kind == 0 {
 		comma := pick(",", ";", "\t")
 		f := &oddFile{name: "odd.csv", gap: end, tail: pick("", end, end+end)}
-		f.head = pick("", "\ufeff") + pick("", "Stock"+end+end) + strings.Join([]string{pick("name", `"name"`), "id", "price", "day"}, comma) + end
+		f.head = pick("", "\ufeff") + pick("", "Stock"+end+end)
+		f.head += strings.Join([]string{pick("name", `"name"`), "id", "price", "day"}, comma) + end
 		f.newRow = func(id int) string {
 			return strings.Join([]string{
 				pick("pen", `"pen"`, `"a ""b"", c"`, `19" rack`, "", `""`, ` "ink" `, "\"two\nlines\"", `="007"`),

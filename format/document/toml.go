@@ -102,7 +102,7 @@ func (w *tomlWalk) enter(in *node, name *entry, k kind) *entry {
 }
 
 func (w *tomlWalk) visit(n *unstable.Node) error {
-	end := 0
+	var end int
 	if n.Kind == unstable.KeyValue {
 		if err := w.visitPair(w.table, n, len(w.above)); err != nil {
 			return err

@@ -59,16 +59,16 @@ func (s *source) writeTable(path []string, isItem bool, v, like *node) string {
 	if isItem {
 		text = "[" + text + "]"
 	}
-	below := ""
+	var pairs, below strings.Builder
 	for _, e := range ordered(v, like) {
 		model := modelFor(like, e)
 		if e.value.kind == mapping && hasHeaders(valueOf(model)) {
-			below += "\n\n" + s.writeTable(append(slices.Clone(path), e.name), false, e.value, model.value)
+			below.WriteString("\n\n" + s.writeTable(append(slices.Clone(path), e.name), false, e.value, model.value))
 		} else {
-			text += "\n" + s.writeInlineEntry(mapping, e, model)
+			pairs.WriteString("\n" + s.writeInlineEntry(mapping, e, model))
 		}
 	}
-	return text + below
+	return text + pairs.String() + below.String()
 }
 
 func (tomlSyntax) insertBlock(s *source, in *node, at int, e *entry) splice {

@@ -318,13 +318,13 @@ func (d *digester) formatText(style int) string {
 		}
 	}
 
-	text := portableXML(numbers)
+	parts := []string{portableXML(numbers)}
 	for _, name := range styleLists() {
 		if all, n := styles.Find(name+"s").Elements(), xf.Int(name+"Id"); n >= 0 && n < len(all) {
-			text += portableXML(all[n])
+			parts = append(parts, portableXML(all[n]))
 		}
 	}
-	text += portableXML(xf.Find("alignment")) + portableXML(xf.Find("protection"))
+	text := strings.Join(parts, "") + portableXML(xf.Find("alignment")) + portableXML(xf.Find("protection"))
 	d.formats[style] = text
 	return text
 }

@@ -68,11 +68,10 @@ func (d *digester) addLinks() {
 		targets := g.linkTargets()
 		for e := range g.root.All("hyperlink") {
 			area, _ := formula.Parse(e.Get("ref"))
-			text, gist := targets[e.Get("id")].Get("Target"), ""
+			text := targets[e.Get("id")].Get("Target")
+			gist := strings.TrimSuffix(text, "/") // which some programs add
 			if place := e.Get("location"); place != "" {
 				text, gist = text+"#"+place, text+"#"+d.formula(place, g.name, 0)
-			} else {
-				gist = strings.TrimSuffix(text, "/") // which some programs add
 			}
 			if at, ok := d.AddressOf(g.name, area.Left.N, area.Top.N, sheets.Link); ok && !area.IsRange && at.Column > 0 {
 				d.Detail(at, text, gist)

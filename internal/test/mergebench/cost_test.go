@@ -309,8 +309,9 @@ the repository, does its work and closes it. Times are medians of %d runs in tur
 %s
 
 Before edition 3, status reads all open cells, and every command reads the records of all transactions that wait or have waited. From
-edition 3 on, those records are still all read to decide about such a transaction, and by a merge whose sides have different schemas. A merge
-also looks up each commit that has such records on the target only, and a merge of the very branch whose values are open lists them all again.`, rows, costRuns, strings.Join(beside, "\n")))
+edition 3 on, those records are still all read to decide about such a transaction, and by a merge whose sides have different schemas.
+A merge also looks up each commit that has such records on the target only, and a merge of the very branch whose values are open lists
+them all again.`, rows, costRuns, strings.Join(beside, "\n")))
 
 	writeSection(b, "An old branch", fmt.Sprintf(`A branch with one changed row is merged into master, which has gained one commit since, or %d. The method is as above. From
 edition 3 on, shortcuts in headers let the merge skip those commits. It reads those that add, delete or decide and touch the merged row, or
