@@ -80,7 +80,8 @@ func (t *Tree) describeUntracked(ctx context.Context, name string) UntrackedFile
 // checkNoCopy fails with ErrConflictedCopy if a sync client has surely made a file from a working file.
 func (t *Tree) checkNoCopy(name string) error {
 	for _, original := range sortedPaths(t.record.Files) {
-		if classifyCopy(name, original) == certainCopy {
+		former := t.record.Files[original].RenamedFrom
+		if classifyCopy(name, original) == certainCopy || former != "" && classifyCopy(name, former) == certainCopy {
 			return fmt.Errorf("%w of %s", ErrConflictedCopy, original)
 		}
 	}
