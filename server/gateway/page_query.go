@@ -66,7 +66,7 @@ func (v *visit) answerQuery(m *queryView) error {
 		return nil
 	})
 	m.LeftOut = shape.OfExceptions(q.LeftOut)
-	values := url.Values{"sql": {m.SQL}, "format": {"csv"}}
+	values := url.Values{"sql": {m.SQL}, "format": {"spreadsheet"}}
 	if m.At != "" {
 		values.Set("at", m.At)
 	}

@@ -74,9 +74,10 @@ func (v *visit) runQuery() (answer, error) {
 	}
 	write := map[string]func(io.Writer, *results.Answer) error{
 		"": results.WriteJSON, "json": results.WriteJSON, "jsonl": results.WriteLines, "csv": results.WriteCSV,
+		"spreadsheet": results.WriteSpreadsheetCSV,
 	}[format]
 	if write == nil {
-		return answer{}, usageError("format is json, jsonl or csv")
+		return answer{}, usageError("format is json, jsonl, csv or spreadsheet")
 	}
 	q, err := v.beginQuery(sql, most)
 	if err != nil {
@@ -86,7 +87,7 @@ func (v *visit) runQuery() (answer, error) {
 	switch format {
 	case "jsonl":
 		a.contentType = linesType
-	case "csv":
+	case "csv", "spreadsheet":
 		a.contentType = csvType
 		a.header = [][2]string{{"Content-Disposition", `attachment; filename="query.csv"`}}
 	}

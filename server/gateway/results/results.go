@@ -163,13 +163,19 @@ func WriteLines(w io.Writer, q *Answer) error {
 	return err
 }
 
-// WriteCSV writes a line for each row. NULL is empty. Browsers hand the file to a
-// spreadsheet, so texts are guarded against becoming formulas.
+// WriteCSV writes a line for each row. NULL is empty.
 func WriteCSV(w io.Writer, q *Answer) error {
+	return writeCSV(w, q, func(text []byte) []byte { return text })
+}
+
+// WriteSpreadsheetCSV is like WriteCSV, but guards the texts that a spreadsheet would run as formulas.
+func WriteSpreadsheetCSV(w io.Writer, q *Answer) error { return writeCSV(w, q, formulaguard.Add) }
+
+func writeCSV(w io.Writer, q *Answer, escape func(text []byte) []byte) error {
 	out := csv.NewWriter(w)
 	cells := make([]string, len(q.Columns))
 	for i, c := range q.Columns {
-		cells[i] = string(formulaguard.Add([]byte(c.Name)))
+		cells[i] = string(escape([]byte(c.Name)))
 	}
 	if err := out.Write(cells); err != nil {
 		return err
@@ -177,7 +183,7 @@ func WriteCSV(w io.Writer, q *Answer) error {
 	_, err := q.Each(func(row [][]byte) error {
 		for i, enc := range row {
 			if cells[i] = ""; value.KindOf(enc) != value.KindNull {
-				cells[i] = string(formulaguard.Add(value.AppendPlain(nil, enc)))
+				cells[i] = string(escape(value.AppendPlain(nil, enc)))
 			}
 		}
 		return out.Write(cells)
