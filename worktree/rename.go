@@ -140,7 +140,7 @@ func (t *Tree) useLocalNames(tracked map[string]string) {
 	}
 }
 
-// planRename puts the transaction that shares a file's new name before the others, which may change its row.
+// planRename adds the transaction that records a rename. It goes first: later ones use the new name.
 func (t *Tree) planRename(ctx context.Context, p *plan) error {
 	old := p.written.RenamedFrom
 	if old == "" {

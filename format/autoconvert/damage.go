@@ -9,7 +9,7 @@ import (
 	"golang.org/x/text/encoding/charmap"
 )
 
-// damageTo returns the conversions that destroy a text, and may apply to it besides that of Classify.
+// damageTo returns the ways in which a spreadsheet may destroy text, besides the result of Classify.
 func damageTo(text string) (all []Conversion) {
 	if utf8.RuneCountInString(text) < len(text) {
 		return []Conversion{Letters}

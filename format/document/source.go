@@ -55,7 +55,7 @@ func parse(syntax Syntax, text []byte) (*source, error) {
 
 func (s *source) at(p span) string { return string(s.text[p.from:p.to]) }
 
-// lineStart returns where the line of an offset begins.
+// lineStart returns the offset of the start of the line that contains offset.
 func (s *source) lineStart(offset int) int {
 	return max(bytes.LastIndexByte(s.text[:offset], '\n')+1, min(s.start, offset))
 }

@@ -48,7 +48,7 @@ func (yamlSyntax) parse(text []byte, start int) (*node, error) {
 	return w.visit(first.Content[0], 0)
 }
 
-// yamlError moves the line out of the library's message.
+// yamlError converts a parser error to a format.Error, whose line number it takes from the message.
 func yamlError(err error) error {
 	message, line := strings.TrimPrefix(err.Error(), "yaml: "), 0
 	if rest, hasLine := strings.CutPrefix(message, "line "); hasLine {

@@ -90,7 +90,7 @@ func beforeLinks() []string {
 	}
 }
 
-// setLink replaces the link of a cell. It returns false if the link contains a value that has changed since.
+// setLink replaces the link of a cell. It returns false if text refers to a value that the row no longer has.
 func (d *digester) setLink(g *grid, a sheets.Address, text string) (ok bool) {
 	if a.Key != "" {
 		if text, ok = sheets.UnmaskLink(text, d.valuesIn(a.Row)); !ok {
@@ -151,7 +151,7 @@ func (g *grid) removeLink(place string) {
 	}
 }
 
-// addLinkTarget adds an address to the sheet's relationships, and returns its id.
+// addLinkTarget adds a URL to the sheet's relationships file, and returns the ID of the new entry.
 func (g *grid) addLinkTarget(target string) (id string) {
 	name := linksOf(g.file)
 	if g.book.Tree(name).Find("Relationships") == nil {
