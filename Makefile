@@ -38,7 +38,7 @@ lint: $(LINTER) ## run gofmt, go vet and golangci-lint
 	$(GO) vet -tags $(TAGS) ./... ./.ci/tests ./.ci/guards
 	$(GOLANGCI_LINT) run ./... ./.ci/tests ./.ci/guards
 
-dist: ## build programs, packages and checksums for all systems into dist/ (see docs/install.md)
+dist: ## build programs, packages and checksums for all systems into dist/ (see docs/start/install.md)
 	contrib/package/build dist
 
 clean: ## remove bin/ and dist/

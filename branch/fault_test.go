@@ -43,7 +43,7 @@ func faultWords(t *testing.T) map[string]string {
 
 // Each word stands for one rule, is short enough for the wire, and is documented.
 func TestFaultsAreDocumented(t *testing.T) {
-	page, err := os.ReadFile("../docs/faults.md")
+	page, err := os.ReadFile("../docs/spec/invalid-blocks.md")
 	must.Do(t, err)
 	documented := map[string]bool{}
 	for _, row := range regexp.MustCompile("(?m)^\\| `([^`]*)` \\|").FindAllStringSubmatch(string(page), -1) {
@@ -61,13 +61,13 @@ func TestFaultsAreDocumented(t *testing.T) {
 		case names[word] != "":
 			t.Errorf("%s and %s are both %q", name, names[word], word)
 		case !documented[word]:
-			t.Errorf("%s: %q is not in docs/faults.md", name, word)
+			t.Errorf("%s: %q is not in docs/spec/invalid-blocks.md", name, word)
 		}
 		names[word] = name
 	}
 	for word := range documented {
 		if names[word] == "" {
-			t.Errorf("docs/faults.md has %q, which is no fault", word)
+			t.Errorf("docs/spec/invalid-blocks.md has %q, which is no fault", word)
 		}
 	}
 }

@@ -10,8 +10,8 @@ import (
 var ErrInvalid = problem.New("branch.invalid", "invalid block")
 
 // Fault is a word for the rule that a block, or an object that came with it, breaks. It is an error that
-// wraps ErrInvalid. The words are stable: they are sent over the wire and printed in JSON. docs/faults.md
-// lists them.
+// wraps ErrInvalid. The words are stable: they are sent over the wire and printed in JSON.
+// docs/spec/invalid-blocks.md lists them.
 type Fault string
 
 // Faults that are found while reading objects. Package branch declares the others.

@@ -7,8 +7,8 @@
 //	KindSystem, "wait", batch, index  the status of a transaction
 //
 // Here row is the first 16 bytes of the SHA-256 of the row's state key. Records with values are encoded like
-// rows, so that code that searches rows for long values and files also finds them there. docs/law.md
-// specifies the encoding, and package merge/cellwise computes the records of a merge.
+// rows, so that code that searches rows for long values and files also finds them there.
+// docs/spec/merge-rules.md specifies the encoding, and package merge/cellwise computes the records.
 package conflicts
 
 import (

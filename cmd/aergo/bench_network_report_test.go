@@ -154,7 +154,7 @@ func (r *networkReport) gathered(out *bytes.Buffer) {
 	fmt.Fprintf(out, `
 ## Rows that are gathered
 
-%d callers each submit a row and wait for its receipt. Those of one daemon share a [client that gathers](../single-rows.md), so a daemon gets
+%d callers each submit a row and wait for its receipt. Those of one daemon share a [client that gathers](../reference/go.md#single-rows), so a daemon gets
 many rows in one request, and signs them. CometBFT gets a request for each row.
 
 | network | rows a second |`, gatheringLoad().clients)

@@ -24,16 +24,16 @@ func cmdKeepLine(ts *testscript.TestScript, neg bool, args []string) {
 	ts.Setenv(args[0], strings.TrimSuffix(ts.ReadFile("stdout"), "\n"))
 }
 
-// cmdRecipe writes a script of docs/ci.md to a file: recipe NAME
+// cmdRecipe writes a script of docs/guides/sharing.md to a file: recipe NAME
 func cmdRecipe(ts *testscript.TestScript, neg bool, args []string) {
 	if neg || len(args) != 1 {
 		ts.Fatalf("usage: recipe NAME")
 	}
-	text, err := os.ReadFile("../../docs/ci.md")
+	text, err := os.ReadFile("../../docs/guides/sharing.md")
 	ts.Check(err)
 	found := regexp.MustCompile("(?ms)^```sh " + regexp.QuoteMeta(args[0]) + "\n(.*?)^```$").FindSubmatch(text)
 	if found == nil {
-		ts.Fatalf("docs/ci.md has no script %s", args[0])
+		ts.Fatalf("docs/guides/sharing.md has no script %s", args[0])
 	}
 	ts.Check(os.WriteFile(ts.MkAbs(args[0]), found[1], 0o666))
 }

@@ -29,7 +29,7 @@ func TestContribMetrics(t *testing.T) {
 		t.Error("the dashboard is no JSON")
 	}
 
-	ofDaemons, ofNetworks := textOfContrib(t, "docs/daemon.md"), textOfContrib(t, "docs/network-health.md")
+	ofDaemons, ofNetworks := textOfContrib(t, "docs/operating/daemon.md"), textOfContrib(t, "docs/operating/networks.md")
 	for _, name := range regexp.MustCompile(`aergo_\w+`).FindAllString(dashboard+textOfContrib(t, "contrib/prometheus/host.yml"), -1) {
 		family := regexp.MustCompile(`_seconds_(count|bucket)$`).ReplaceAllString(name, "_seconds")
 		short, isNetworks := strings.CutPrefix(name, "aergo_network_")

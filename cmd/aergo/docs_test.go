@@ -37,7 +37,7 @@ import (
 	"aergo/worktree/gitimport"
 )
 
-// shapes are what the headings in docs/json.md document.
+// shapes are what the headings in docs/reference/json.md document.
 func shapes() map[string]any {
 	return map[string]any{
 		"error": &struct {
@@ -173,7 +173,7 @@ func shapes() map[string]any {
 // TestDocumentedShapes decodes each example into what the program prints, and back to the
 // same bytes: so it has every member, in order, and no other.
 func TestDocumentedShapes(t *testing.T) {
-	text, err := os.ReadFile("../../docs/json.md")
+	text, err := os.ReadFile("../../docs/reference/json.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -62,63 +62,52 @@ func TestLongJobs(t *testing.T) {
 	testscript.Run(t, params)
 }
 
-// TestLongNetworkGuide runs the commands of docs/network.md, with daemons. The addresses on the page
-// stand for free ones.
+// The tests below run the commands that the manual shows. The addresses on a page stand for free ones.
+
 func TestLongNetworkGuide(t *testing.T) {
-	runTour(t, "docs/network.md", 25)
+	runTour(t, "docs/operating/networks.md#Running a repository together", 25)
 }
 
-// TestLongNetworkChanges runs the commands of docs/network-changes.md.
 func TestLongNetworkChanges(t *testing.T) {
-	runTour(t, "docs/network-changes.md", 25)
+	runTour(t, "docs/operating/networks.md#Changing and governing a network", 25)
 }
 
-// TestLongSplittingExamples runs the commands of docs/splitting.md.
 func TestLongSplittingExamples(t *testing.T) {
-	runTour(t, "docs/splitting.md", 25)
+	runTour(t, "docs/operating/linked-ledgers.md#A tree of ledgers", 25)
 }
 
-// TestLongMessageExamples runs the commands of docs/messages.md.
 func TestLongMessageExamples(t *testing.T) {
-	runTour(t, "docs/messages.md", 20)
+	runTour(t, "docs/operating/linked-ledgers.md#Messages between ledgers", 20)
 }
 
-// TestLongTemplateExamples runs the commands of docs/templates.md.
 func TestLongTemplateExamples(t *testing.T) {
-	runTour(t, "docs/templates.md", 20)
+	runTour(t, "docs/reference/templates.md", 20)
 }
 
-// TestLongSQLExamples runs the commands of docs/sql.md.
 func TestLongSQLExamples(t *testing.T) {
-	runTour(t, "docs/sql.md", 25)
+	runTour(t, "docs/guides/sql.md", 25)
 }
 
-// TestLongContractExamples runs the commands of docs/contracts.md.
 func TestLongContractExamples(t *testing.T) {
-	runTour(t, "docs/contracts.md", 22)
+	runTour(t, "docs/guides/contracts.md", 22)
 }
 
-// TestLongLedgersGuide runs the commands of docs/ledgers.md.
 func TestLongLedgersGuide(t *testing.T) {
-	runTour(t, "docs/ledgers.md", 15)
+	runTour(t, "docs/operating/linked-ledgers.md#Ledgers that quote each other", 15)
 }
 
-// TestLongResolverExamples runs the commands of contract/resolver/RESOLVERS.md.
 func TestLongResolverExamples(t *testing.T) {
 	runTour(t, "contract/resolver/RESOLVERS.md", 20)
 }
 
-// TestLongAgentExamples runs the commands of docs/agents.md.
 func TestLongAgentExamples(t *testing.T) {
-	runTour(t, "docs/agents.md", 11)
+	runTour(t, "docs/operating/agents.md", 11)
 }
 
-// TestLongProposalsGuide runs the commands of docs/proposals.md.
 func TestLongProposalsGuide(t *testing.T) {
-	runTour(t, "docs/proposals.md", 15)
+	runTour(t, "docs/guides/browser.md", 15)
 }
 
-// TestLongDatasetExamples runs the commands of docs/datasets.md.
 func TestLongDatasetExamples(t *testing.T) {
-	runTour(t, "docs/datasets.md", 12)
+	runTour(t, "docs/guides/spreadsheets.md", 12)
 }

@@ -9,12 +9,15 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
+	"sync"
 	"syscall"
 	"testing"
 	"time"
+
+	"aergo/internal/test/must"
 )
 
-var updateReadme = flag.Bool("update-readme", false, "write what the commands in README.md and docs/merging.md print into them")
+var updateReadme = flag.Bool("update-readme", false, "rewrite the generated parts of README.md and of the manual")
 
 // TestReadme runs the README's tour in a shell, with the real program, and compares what it
 // prints. Hashes, keys and times count as equal.
@@ -22,26 +25,55 @@ func TestReadme(t *testing.T) {
 	runTour(t, "README.md", 20)
 }
 
-// TestMergingExamples runs the worked examples of docs/merging.md in the same way.
+// TestMergingExamples runs the worked examples of docs/guides/conflicts.md in the same way.
 func TestMergingExamples(t *testing.T) {
-	runTour(t, "docs/merging.md", 14)
+	runTour(t, "docs/guides/conflicts.md", 14)
 }
 
-// TestFromGitExamples runs those of docs/from-git.md.
+// TestFromGitExamples runs those of docs/start/from-git.md.
 func TestFromGitExamples(t *testing.T) {
-	runTour(t, "docs/from-git.md", 12)
+	runTour(t, "docs/start/from-git.md", 12)
 }
 
-// runTour runs the commands in a page's blocks of console text, one after the other. There
-// have to be least of them. A block of SQL or TOML that begins with the name of a file is saved there.
+// readSection returns the text of a page, or of the section under a second-level heading if one is named.
+func readSection(t *testing.T, page, heading string) string {
+	t.Helper()
+	text, err := os.ReadFile(page)
+	must.Do(t, err)
+	if heading == "" {
+		return string(text)
+	}
+
+	_, rest, ok := strings.Cut(string(text), "\n## "+heading+"\n")
+	if !ok {
+		t.Fatalf("%s has no section %q", page, heading)
+	}
+	section, _, _ := strings.Cut(rest, "\n## ")
+	return section
+}
+
+// pageLock orders the writes of tests that update different sections of one page.
+var pageLock sync.Mutex
+
+// replaceText replaces a part of a page.
+func replaceText(t *testing.T, page, old, updated string) {
+	t.Helper()
+	pageLock.Lock()
+	defer pageLock.Unlock()
+	text, err := os.ReadFile(page)
+	must.Do(t, err)
+	must.Do(t, os.WriteFile(page, []byte(strings.Replace(string(text), old, updated, 1)), 0o644))
+}
+
+// runTour runs the commands in the console blocks of PAGE or PAGE#HEADING, in order, and wants at least so
+// many. A block of SQL or TOML that begins with the name of a file is saved there.
 func runTour(t *testing.T, name string, least int, prepare ...func(*tour)) {
 	t.Helper()
+	file, heading, _ := strings.Cut(name, "#")
+	page := filepath.Join("..", "..", filepath.FromSlash(file))
+	text := readSection(t, page, heading)
+
 	t.Parallel()
-	page := filepath.Join("..", "..", filepath.FromSlash(name))
-	text, err := os.ReadFile(page)
-	if err != nil {
-		t.Fatal(err)
-	}
 	tour := newTour(t)
 	for _, p := range prepare {
 		p(tour)
@@ -63,7 +95,7 @@ func runTour(t *testing.T, name string, least int, prepare ...func(*tour)) {
 		}
 		said, printed, inOutput = "", "", false
 	}
-	for line := range strings.Lines(string(text)) {
+	for line := range strings.Lines(text) {
 		at++
 		command, isCommand := strings.CutPrefix(line, "$ ")
 		if inOutput && (isCommand || line == "```\n") {
@@ -96,9 +128,7 @@ func runTour(t *testing.T, name string, least int, prepare ...func(*tour)) {
 		t.Errorf("found %d commands only", commands)
 	}
 	if *updateReadme && !t.Failed() {
-		if err := os.WriteFile(page, []byte(out.String()), 0o644); err != nil {
-			t.Fatal(err)
-		}
+		replaceText(t, page, text, out.String())
 	}
 }
 

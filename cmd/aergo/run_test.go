@@ -103,9 +103,9 @@ func TestHelp(t *testing.T) {
 	}
 }
 
-// TestWordsAreDocumented finds each word that an error has in docs/json.md.
+// TestWordsAreDocumented finds each word that an error has in docs/reference/json.md.
 func TestWordsAreDocumented(t *testing.T) {
-	text, err := os.ReadFile("../../docs/json.md")
+	text, err := os.ReadFile("../../docs/reference/json.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -38,7 +38,7 @@ func (d *overlay) requests() int {
 	return n
 }
 
-// TestRepositoryInStore goes the way of docs/object-stores.md: two machines work in one repository, and a
+// TestRepositoryInStore goes the way of docs/operating/storage.md: two machines work in one repository, and a
 // clone pushes to it.
 func TestRepositoryInStore(t *testing.T) {
 	inStores(t, func(t *testing.T, d *overlay, store string) {

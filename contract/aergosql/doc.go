@@ -1,8 +1,8 @@
 // Package aergosql interprets contracts written in AERGOSQL, a small SQL with variables, conditions and
 // loops. Its behaviour is frozen for each edition of the language: everyone who verifies a block runs its
 // calls again, so a program's result, its cost and the rows that it reads must never change. testdata records
-// all three for a corpus of programs, and docs/aergosql.md defines the language. One interpreter runs both
-// editions.
+// all three for a corpus of programs, and docs/reference/aergosql.md defines the language. One interpreter
+// runs both editions.
 //
 // Execution is deterministic for these reasons:
 //

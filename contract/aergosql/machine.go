@@ -6,7 +6,7 @@ import (
 )
 
 // Steps are what a run costs: one for each part of an expression, and more for what takes longer.
-// docs/aergosql.md has all.
+// docs/reference/aergosql.md has all.
 const (
 	stepsRow      = 20 // to look at a row
 	stepsWrite    = 40

@@ -9,7 +9,7 @@ import (
 
 // The second edition reads a table as if it had every index: it hands the ledger the conditions that compare
 // a column with something known, and an order of plain columns, and pays for the rows that are found.
-// docs/aergosql.md has the rules.
+// docs/reference/aergosql.md has the rules.
 
 // planner finds the search for one table of a statement.
 type planner struct {

@@ -6,8 +6,8 @@
 //	-- then: unlock('a') by ada after 364 days  refuses not yet
 //	-- has: accounts {"id":"a","balance":50}
 //
-// Each case starts from the given lines above it, and is isolated from the other cases. docs/contracts.md
-// lists the directives. Package vm runs the calls, as it would in a block.
+// Each case starts from the given lines above it, and is isolated from the other cases.
+// docs/guides/contracts.md lists the directives. Package vm runs the calls, as it would in a block.
 //
 // The package reads no repository and no file. The caller passes in the other contracts that a case may call,
 // but never their rows, so that the result of a case does not change with the data.

@@ -1,4 +1,4 @@
-# Alerts for a host of aergo, beside those of alerts.yml. docs/hosting.md says how to use them.
+# Alerts for a host of aergo, beside those of alerts.yml. docs/operating/hosting.md says how to use them.
 groups:
   - name: aergo-host
     rules:

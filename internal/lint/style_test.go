@@ -415,18 +415,13 @@ func TestDocumentsNameWhatIsDeclared(t *testing.T) {
 	}
 	named := regexp.MustCompile("`(?:[A-Za-z]+\\.)+([A-Z][A-Za-z]*[a-z][A-Za-z]*)`")
 	found := 0
-	documents, err := filepath.Glob("docs/*.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, path := range documents {
-		text, err := os.ReadFile(path)
-		if err != nil {
-			t.Fatal(err)
+	for path, text := range pages(t, ".md") {
+		if !strings.HasPrefix(path, "docs/") {
+			continue
 		}
-		for _, m := range named.FindAllSubmatch(text, -1) {
+		for _, m := range named.FindAllStringSubmatch(text, -1) {
 			found++
-			if !declared[string(m[1])] {
+			if !declared[m[1]] {
 				t.Errorf("%s: names %s, which is not declared", path, m[0])
 			}
 		}

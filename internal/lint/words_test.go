@@ -13,7 +13,7 @@ import (
 	"testing"
 )
 
-const glossaryPage = "docs/glossary.md"
+const glossaryPage = "docs/reference/glossary.md"
 
 // otherWords are the paths whose texts need not follow the glossary.
 var otherWords = []string{
@@ -199,12 +199,15 @@ func TestLinksReachHeadings(t *testing.T) {
 	}
 }
 
-func TestReadmeListsEveryPage(t *testing.T) {
+func TestIndexListsEveryPage(t *testing.T) {
 	all := pages(t, ".md")
-	_, index, _ := strings.Cut(all["README.md"], "\n## Documentation\n")
 	for name := range all {
-		if path.Dir(name) == "docs" && !strings.Contains(index, "]("+name+")") {
-			t.Errorf("README.md does not list %s under \"Documentation\"", name)
+		page, inManual := strings.CutPrefix(name, "docs/")
+		if !inManual || page == "README.md" || path.Dir(page) == "benchmarks" {
+			continue
+		}
+		if !strings.Contains(all["docs/README.md"], "]("+page+")") {
+			t.Errorf("docs/README.md does not list %s", page)
 		}
 	}
 }

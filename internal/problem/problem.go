@@ -7,7 +7,7 @@ import (
 	"slices"
 )
 
-// Exit is the exit code of a process, part of the interface (docs/json.md).
+// Exit is the exit code of a process, part of the interface (docs/reference/json.md).
 type Exit int
 
 // The exit codes.

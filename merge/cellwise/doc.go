@@ -1,5 +1,5 @@
 // Package cellwise computes the merges and replays of editions 2 and later, which merge rows cell by cell.
-// docs/law.md specifies the rules.
+// docs/spec/merge-rules.md specifies the rules.
 //
 // Package table/cellmerge merges single rows and knows nothing of blocks. This package finds the transactions
 // that a merge brings, answers cellmerge's questions about history, and converts the merged rows into the

@@ -172,7 +172,7 @@ func TestMetricsAreThoseOfManualAndAlerts(t *testing.T) {
 	families, err := registry.Gather()
 	must.Do(t, err)
 
-	manual, err := os.ReadFile("../../docs/network-health.md")
+	manual, err := os.ReadFile("../../docs/operating/networks.md")
 	must.Do(t, err)
 	known := map[string]bool{}
 	for _, f := range families {

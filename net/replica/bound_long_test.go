@@ -11,7 +11,7 @@ import (
 )
 
 // TestLongFinalWithinTheBound submits at each node in turn, at rest and right after other work, and holds the
-// time to what docs/network.md promises.
+// time to what docs/operating/networks.md promises.
 func TestLongFinalWithinTheBound(t *testing.T) {
 	for _, engine := range directory.Engines() {
 		t.Run(engine, func(t *testing.T) {

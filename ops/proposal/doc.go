@@ -4,7 +4,7 @@
 // Every user action is a signed Act. The repository that holds the branches checks it (Accept) and appends it
 // to the tables of the branch aergo.proposals, which is cloned, bundled, backed up and replicated like any
 // other branch. A Proposal is derived from its acts and the current heads of its two branches.
-// docs/proposals.md specifies both.
+// docs/guides/browser.md specifies both.
 //
 // Block validity does not depend on this package: a merge carries its approvals, and branch/approval checks
 // them.

@@ -175,7 +175,7 @@ func TestCloneOrNothing(t *testing.T) {
 
 // TestPageHasTheExample keeps the example that people read the one that is run.
 func TestPageHasTheExample(t *testing.T) {
-	page, err := os.ReadFile("../../docs/library.md")
+	page, err := os.ReadFile("../../docs/reference/go.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -185,7 +185,7 @@ func TestPageHasTheExample(t *testing.T) {
 	}
 	_, program, _ := strings.Cut(string(example), "package local_test\n\n")
 	if !strings.Contains(string(page), "```go\n"+program+"```\n") {
-		t.Error("docs/library.md has another example than example_test.go")
+		t.Error("docs/reference/go.md has another example than example_test.go")
 	}
 }
 

@@ -28,14 +28,14 @@ import (
 	"aergo/table"
 )
 
-// These tests run the settings of docs/agents.md, with servers in this process. real_test.go runs them with
-// real ones.
+// These tests run the settings of docs/operating/agents.md, with servers in this process. real_test.go runs
+// them with real ones.
 
-// example gives the agent the block of docs/agents.md that has a job, behind some settings, and with texts
-// replaced.
+// example gives the agent the block of docs/operating/agents.md that has a job, behind some settings, and
+// with texts replaced.
 func (w *world) example(job, above string, oldNew ...string) {
 	w.t.Helper()
-	page, err := os.ReadFile("../../docs/agents.md")
+	page, err := os.ReadFile("../../docs/operating/agents.md")
 	must.Do(w.t, err)
 	block := regexp.MustCompile("```toml\n([^`]*\\[job\\." + job + "\\][^`]*)```").FindSubmatch(page)[1]
 

@@ -26,7 +26,7 @@ const (
 	minSecretBytes = 8
 )
 
-// Settings is what an agent's file says. docs/agents.md describes each setting.
+// Settings is what an agent's file says. docs/operating/agents.md describes each setting.
 type Settings struct {
 	Identity      string
 	Remote        *string

@@ -11,10 +11,10 @@ import (
 	"aergo/server/quota"
 )
 
-// docs/daemon.md lists the metrics that there are, and no others.
+// docs/operating/daemon.md lists the metrics that there are, and no others.
 func TestDocumentedMetrics(t *testing.T) {
 	t.Parallel()
-	text, err := os.ReadFile("../../docs/daemon.md")
+	text, err := os.ReadFile("../../docs/operating/daemon.md")
 	must.Do(t, err)
 	var documented []string
 	for _, m := range regexp.MustCompile("`(aergo_\\w+)`").FindAllSubmatch(text, -1) {

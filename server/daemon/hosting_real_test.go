@@ -22,7 +22,7 @@ import (
 	"aergo/internal/test/must"
 )
 
-// manual is docs/hosting.md, with the names and paths of a machine that lies in a folder.
+// manual is docs/operating/hosting.md, with the names and paths of a machine that lies in a folder.
 type manual struct {
 	t                    *testing.T
 	text                 string
@@ -102,7 +102,7 @@ func newManual(t *testing.T) (m manual, site string) {
 	node.Dir = os.Getenv("AERGO_NODE_MODULES")
 	accounts.RunServer(t, provider, node)
 
-	text, err := os.ReadFile("../../docs/hosting.md")
+	text, err := os.ReadFile("../../docs/operating/hosting.md")
 	must.Do(t, err)
 	m.certificate, m.text = certificate, strings.NewReplacer(
 		"/etc/ssl/tables.example.org.crt", certificate, "/etc/ssl/tables.example.org.key", key, "listen 443", "listen "+front,
@@ -147,9 +147,9 @@ func found(t *testing.T, pattern, page string) string {
 	return match[1]
 }
 
-// TestRealHosting follows docs/hosting.md from an empty machine to a merged proposal, and then loses the
-// machine. It needs Debian's nginx beside the servers of sign-in. It leaves out what takes root: the package,
-// systemd, and the user aergo.
+// TestRealHosting follows docs/operating/hosting.md from an empty machine to a merged proposal, and then
+// loses the machine. It needs Debian's nginx beside the servers of sign-in. It leaves out what takes root:
+// the package, systemd, and the user aergo.
 func TestRealHosting(t *testing.T) {
 	m, site := newManual(t)
 	began, pages, api := time.Now(), site+"/r/prices/-/", site+"/api/v1/repositories/prices/-/"

@@ -75,7 +75,7 @@ func (v *visit) method(name string) (method, error) {
 		return m, nil
 	}
 
-	why := "docs/ethereum-tools.md lists those that are"
+	why := "docs/reference/ethereum.md lists those that are"
 	switch {
 	case name == "eth_getProof":
 		why = "the state is not an Ethereum trie; aergo prove proves rows of evm_accounts and evm_storage"

@@ -92,7 +92,7 @@ func TestDocumentedExamples(t *testing.T) {
 	}
 }
 
-// TestVerbsAnswerInTheirShapes decodes the answer of each route into the shape of docs/json.md,
+// TestVerbsAnswerInTheirShapes decodes the answer of each route into the shape of docs/reference/json.md,
 // and back to the same bytes.
 func TestVerbsAnswerInTheirShapes(t *testing.T) {
 	t.Parallel()

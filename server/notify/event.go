@@ -78,7 +78,7 @@ type Event struct {
 	Concerned []string `json:"-"`
 }
 
-// Data are the facts of an event. docs/notifications.md says which types have which.
+// Data are the facts of an event. docs/operating/daemon.md says which types have which.
 type Data struct {
 	Repository string   `json:"repository"`
 	Summary    string   `json:"summary"`       // one line for people

@@ -159,7 +159,7 @@ func (r *Registry) complete(ctx context.Context, e *Entry, p *Person, req Reques
 		}
 	case SignOut, Revoke:
 	default:
-		err = problem.Usagef("docs/people.md lists the changes", "there is no change %.40q", req.Verb)
+		err = problem.Usagef("docs/operating/hosting.md lists the changes", "there is no change %.40q", req.Verb)
 	}
 	return "", err
 }

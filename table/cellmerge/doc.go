@@ -1,6 +1,6 @@
 // Package cellmerge computes the result of a merge cell by cell, for any number of branches. It implements
-// the merge rules of edition 2, which docs/law.md specifies. Validators repeat every merge, so a change of
-// any result needs a new edition.
+// the merge rules of edition 2, which docs/spec/merge-rules.md specifies. Validators repeat every merge, so a
+// change of any result needs a new edition.
 //
 // A cell is one field of a row, or the row's existence. The target of a merge is "ours" and the source is
 // "theirs". A branch has seen the transactions that were committed to it or merged into it.

@@ -12,10 +12,10 @@ import (
 	"aergo/internal/test/must"
 )
 
-// TestTheCallsOfTheManual makes the calls that docs/ethereum.md shows, and compares the answers that it
-// shows.
+// TestTheCallsOfTheManual makes the calls that docs/reference/ethereum.md shows, and compares the answers
+// that it shows.
 func TestTheCallsOfTheManual(t *testing.T) {
-	page, err := os.ReadFile("../../../docs/ethereum.md")
+	page, err := os.ReadFile("../../../docs/reference/ethereum.md")
 	must.Do(t, err)
 	code, err := os.ReadFile("testdata/Probe.hex")
 	must.Do(t, err)

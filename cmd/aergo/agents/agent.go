@@ -43,7 +43,7 @@ and answer, failure, source and give_up. Above the jobs go identity, remote, bra
 confirmations, delay, state, ca, listen and url. A secret is "{file:PATH}" or "{env:NAME}".
 
 After a crash the agent repeats at most one action of each job, under the same Message-Id or
-Idempotency-Key, and writes no answer twice. See docs/agents.md.
+Idempotency-Key, and writes no answer twice. See docs/operating/agents.md.
 
 With --once the exit code is 1 if a job has to try again, or a contract has refused an answer.`
 

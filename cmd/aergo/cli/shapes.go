@@ -8,7 +8,7 @@ import (
 )
 
 // The shapes of JSON results that several commands share. All of them are part of the
-// interface, are documented in docs/json.md, and grow only.
+// interface, are documented in docs/reference/json.md, and grow only.
 
 // InitialisedJSON is what init and clone made.
 type InitialisedJSON struct {

@@ -230,7 +230,7 @@ Written by ` + "`make bench` (`go test -run '^$' -bench TransfersOfStrangers -be
 
 A block has %d calls of a token with the transfer of ERC-20. Each is signed by a stranger as a batch of its own, and pays to an
 account that has no row yet. Where the call names the receiver, its rows are *foreseen*. Where it looks them up by a nickname, they
-are *found* by running it, and the block publishes them ([dtt.md](../dtt.md)).
+are *found* by running it, and the block publishes them ([transaction-tree.md](../spec/transaction-tree.md)).
 
 *Proposing* begins with the decoded batches, whose signatures have been checked, and ends with the sealed block. *Validating* begins
 with the encoded objects, and checks every signature, the tree, the verdicts and the roots. The objects are in memory, and nothing is

@@ -1,4 +1,5 @@
-// Package goapi checks that the Go packages that docs/library.md promises still have the API of each release.
+// Package goapi checks that the Go packages that docs/reference/go.md promises still have the API of each
+// release.
 //
 // Describe lists the API of some packages as text, one fact a line. The description of each release is stored
 // in testdata, so the check needs neither old commits nor a compiler. Compare reports the facts of an old

@@ -26,7 +26,7 @@ var promise = goapi.Promise{
 		"repo/lock", "repo/object", "repo/oplog", "repo/ref", "repo/shape", "repo/sqlquery/param", "repo/state", "repo/state/key",
 		"repo/store", "repo/words",
 	},
-	// These serve only daemons and delegates, as docs/library.md says.
+	// These serve only daemons and delegates, as docs/reference/go.md says.
 	Except: []string{"repo.Over", "repo.Repo.Inside", "repo/local.UserOf"},
 }
 
@@ -46,9 +46,9 @@ func TestAPIIsCompatibleWithEveryRelease(t *testing.T) {
 	}
 
 	releaseRow := regexp.MustCompile(`(?m)^\| (\d+\.\d+) \| [0-9a-f]{7,} \|$`)
-	releases := releaseRow.FindAllStringSubmatch(readFile(t, moduleRoot, "docs/install.md"), -1)
+	releases := releaseRow.FindAllStringSubmatch(readFile(t, moduleRoot, "docs/start/install.md"), -1)
 	if len(releases) < 3 {
-		t.Fatalf("docs/install.md lists the releases %q, want at least 0.1 to 0.3", releases)
+		t.Fatalf("docs/start/install.md lists the releases %q, want at least 0.1 to 0.3", releases)
 	}
 	accepted := readAccepted(t)
 	for _, release := range releases {
@@ -82,15 +82,15 @@ func readAccepted(t *testing.T) map[string]bool {
 }
 
 func TestPromisedPackagesAreDocumented(t *testing.T) {
-	page := readFile(t, moduleRoot, "docs/library.md")
+	page := readFile(t, moduleRoot, "docs/reference/go.md")
 	for _, name := range promise.Packages {
 		if !regexp.MustCompile("(?m)^\\|[^|]*`" + name + "`").MatchString(page) {
-			t.Errorf("the table of docs/library.md lacks %s", name)
+			t.Errorf("the table of docs/reference/go.md lacks %s", name)
 		}
 	}
 	for _, name := range promise.Except {
 		if short := strings.TrimPrefix(name, "repo/"); !strings.Contains(page, "`"+short+"`") {
-			t.Errorf("docs/library.md does not say that %s may change", short)
+			t.Errorf("docs/reference/go.md does not say that %s may change", short)
 		}
 	}
 }

@@ -56,7 +56,7 @@ func commit(t *testing.T, head *Block, batch string, wants ...[]Op) *Block {
 	return Commit(head, "ada", d.Txs)
 }
 
-// The words of docs/merging.md, one by one.
+// The words of docs/guides/conflicts.md, one by one.
 func TestRulesAsTheDocumentsStateThem(t *testing.T) {
 	base := commit(t, Root("root", "ada"), "base", put("r", "a", "1", "n", "0"))
 	incr := func(n string) []Op { return []Op{{Kind: Add, Key: "r", Fields: map[string]Value{"n": Value(n)}}} }

@@ -1,4 +1,4 @@
-// A table that is edited like a spreadsheet. This module puts the parts together; docs/browser.md says how it is used.
+// A table that is edited like a spreadsheet. This module puts the parts together; docs/guides/browser.md says how it is used.
 
 import { Actions } from "./sheet-actions.js";
 import { Api } from "./sheet-api.js";
