@@ -35,6 +35,10 @@ func TestFromGitExamples(t *testing.T) {
 	runTour(t, "docs/start/from-git.md", 12)
 }
 
+func TestUndoingExamples(t *testing.T) {
+	runTour(t, "docs/guides/undoing.md", 12)
+}
+
 // readSection returns the text of a page, or of the section under a second-level heading if one is named.
 func readSection(t *testing.T, page, heading string) string {
 	t.Helper()

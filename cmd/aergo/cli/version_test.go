@@ -31,8 +31,8 @@ func TestVersionsAreNumbers(t *testing.T) {
 }
 
 func TestTheNextVersionIsDocumented(t *testing.T) {
-	page, err := os.ReadFile("../../../docs/start/install.md")
+	page, err := os.ReadFile("../../../docs/operating/upgrading.md")
 	if row := "| " + strings.TrimSuffix(nextVersion, ".0") + " | in development |"; err != nil || !strings.Contains(string(page), row) {
-		t.Errorf("docs/start/install.md has no row %s: %v", row, err)
+		t.Errorf("docs/operating/upgrading.md has no row %s: %v", row, err)
 	}
 }

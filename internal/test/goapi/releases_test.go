@@ -46,9 +46,9 @@ func TestAPIIsCompatibleWithEveryRelease(t *testing.T) {
 	}
 
 	releaseRow := regexp.MustCompile(`(?m)^\| (\d+\.\d+) \| [0-9a-f]{7,} \|$`)
-	releases := releaseRow.FindAllStringSubmatch(readFile(t, moduleRoot, "docs/start/install.md"), -1)
+	releases := releaseRow.FindAllStringSubmatch(readFile(t, moduleRoot, "docs/operating/upgrading.md"), -1)
 	if len(releases) < 3 {
-		t.Fatalf("docs/start/install.md lists the releases %q, want at least 0.1 to 0.3", releases)
+		t.Fatalf("docs/operating/upgrading.md lists the releases %q, want at least 0.1 to 0.3", releases)
 	}
 	accepted := readAccepted(t)
 	for _, release := range releases {
