@@ -151,7 +151,7 @@ func MergeBlock(
 
 	err = m.finishReport(ctx)
 	if err == nil && req.DryRun && !out.UpToDate {
-		_, _, err = rebasePending(ctx, c.Repo, l, m.writer, target, out.Block)
+		_, err = rebasePending(ctx, c, l, m.writer, target, out.Block)
 	}
 	if err != nil || req.DryRun || out.UpToDate {
 		out.Block, out.Height = target.Head, m.plan.Target.Height

@@ -3,9 +3,9 @@ package edit
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"aergo/branch"
-	"aergo/branch/journal"
 	"aergo/ops/plumbing"
 	"aergo/ops/walk"
 	"aergo/repo/object"
@@ -23,39 +23,53 @@ func Advance(ctx context.Context, c *plumbing.Change, b ref.Branch, head object.
 // MoveBranch moves a branch as part of c, and rebases its pending transactions onto the new head. The error
 // wraps branch.ErrStale if they no longer apply.
 func MoveBranch(ctx context.Context, c *plumbing.Change, l *branch.Ledger, w store.Writer, from, to ref.Branch) error {
-	contents, moved, err := rebasePending(ctx, c.Repo, l, w, from, to.Head)
+	pool, err := rebasePending(ctx, c, l, w, from, to.Head)
 	if err != nil {
 		return err
 	}
-	if moved != nil {
-		c.Pools = append(c.Pools, plumbing.PoolEdit{Branch: from.Name, From: contents, Pending: moved})
+	if pool.Pending != nil {
+		c.Pools = slices.DeleteFunc(c.Pools, isRewriteOf(from.Name))
+		c.Pools = append(c.Pools, pool)
 	}
 	c.SetBranch(from, to)
 	return nil
 }
 
-// rebasePending returns the stored pool of b, and its transactions rebased onto block to, or nil if none are
-// pending. The error wraps branch.ErrStale if they no longer apply.
+// rebasePending returns the edit that rebases the pending transactions of b onto block to. Its Pending is nil
+// if there are none. The error wraps branch.ErrStale if they no longer apply.
 func rebasePending(
-	ctx context.Context, r *plumbing.Repository, l *branch.Ledger, w store.Writer, b ref.Branch, to object.Hash,
-) (journal.Contents, *branch.PendingBatch, error) {
-	contents, err := r.LoadPending(ctx, b)
-	p := plumbing.PendingIn(contents)
-	if err != nil || p == nil {
-		return contents, nil, err
+	ctx context.Context, c *plumbing.Change, l *branch.Ledger, w store.Writer, b ref.Branch, to object.Hash,
+) (plumbing.PoolEdit, error) {
+	pool, err := currentPool(ctx, c, b)
+	if err != nil || pool.Pending == nil {
+		return pool, err
 	}
-	moved := plumbing.ClonePending(p)
 	head, err := branch.Chain{Objects: w}.Block(ctx, to)
 	if err != nil {
-		return contents, nil, err
+		return pool, err
 	}
 	// Executing the pending transactions again on the new head also checks that they still apply.
-	moved.Base = head.ID
-	moved.Done = branch.PendingResult{}
-	if err := l.Materialise(ctx, w, moved, head); err != nil {
-		return contents, nil, fmt.Errorf("branch %s: %w", b.Name, err)
+	pool.Pending = plumbing.ClonePending(pool.Pending)
+	pool.Pending.Base = head.ID
+	pool.Pending.Done = branch.PendingResult{}
+	if err := l.Materialise(ctx, w, pool.Pending, head); err != nil {
+		return pool, fmt.Errorf("branch %s: %w", b.Name, err)
 	}
-	return contents, moved, nil
+	return pool, nil
+}
+
+// currentPool returns the pool of b as an edit: the rewrite that c already holds, as it does if a push brings
+// an erasure, or else an edit that changes nothing.
+func currentPool(ctx context.Context, c *plumbing.Change, b ref.Branch) (plumbing.PoolEdit, error) {
+	if i := slices.IndexFunc(c.Pools, isRewriteOf(b.Name)); i >= 0 {
+		return c.Pools[i], nil
+	}
+	contents, err := c.Repo.LoadPending(ctx, b)
+	return plumbing.PoolEdit{Branch: b.Name, From: contents, Pending: plumbing.PendingIn(contents)}, err
+}
+
+func isRewriteOf(name ref.Name) func(plumbing.PoolEdit) bool {
+	return func(e plumbing.PoolEdit) bool { return e.IsRewrite && e.Branch == name }
 }
 
 // CanAdopt reports whether a branch of this repository may be moved to source. Otherwise its transactions

@@ -26,9 +26,9 @@ func Combine(ctx context.Context, r *plumbing.Repository, fresh []erasure.Signed
 	return none.With(all...), err
 }
 
-// ApplyToLocalBlocks applies the erasures of others to blocks that only this repository has and that hold the
-// same values. Blocks from which its owner may not erase wait for somebody who may. Purge has to follow. It
-// returns all erasures that count from then on.
+// ApplyToLocalBlocks applies the erasures of others to the blocks that only this repository has, and to its
+// pending transactions. Blocks from which its owner may not erase wait for a person who may. Purge has to
+// follow. It returns all erasures that count from then on.
 func ApplyToLocalBlocks(ctx context.Context, c *plumbing.Change, fresh []erasure.SignedRecord) (*erasure.Set, error) {
 	r := c.Repo
 	l, w, err := c.Begin(ctx)
@@ -47,14 +47,15 @@ func ApplyToLocalBlocks(ctx context.Context, c *plumbing.Change, fresh []erasure
 	if err != nil {
 		return nil, err
 	}
+	pools, err := rewritePools(c)
+	if err != nil {
+		return nil, err
+	}
 	for _, e := range slices.Concat(erasure.Join(fresh), back) {
 		for _, want := range rowTargets(e) {
 			want.Done = final
-			found, err := RewriteRow(ctx, r, l, w, final, want)
+			found, err := newRedaction(l, w, final, want).rewriteLocalWork(ctx, r, pools)
 			if err != nil {
-				return nil, err
-			}
-			if err := eraseTypedValues(ctx, r, found); err != nil {
 				return nil, err
 			}
 			if len(found.Record.Blocks) == 0 || r.Config().Network { // delegates agree on all blocks, and so on all tags
@@ -72,6 +73,20 @@ func ApplyToLocalBlocks(ctx context.Context, c *plumbing.Change, fresh []erasure
 		}
 	}
 	return final, markErasing(r)
+}
+
+// rewriteLocalWork takes the values out of a repository's blocks, its pending transactions, and its records of
+// typed input.
+func (d *redaction) rewriteLocalWork(ctx context.Context, r *plumbing.Repository, pools []*branch.PendingBatch) (Findings, error) {
+	if err := d.rewriteHistory(ctx, r); err != nil {
+		return d.out, err
+	}
+	for _, pending := range pools {
+		if err := d.redactPending(ctx, pending); err != nil {
+			return d.out, err
+		}
+	}
+	return d.out, eraseTypedValues(ctx, r, d.out)
 }
 
 // reintroducedErasures returns those of the known erasures whose values are still in the final replacement of

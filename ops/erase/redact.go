@@ -74,28 +74,34 @@ func RewriteRow(
 	ctx context.Context, r *plumbing.Repository, l *branch.Ledger, w store.Writer, known *erasure.Set, want Target,
 ) (Findings, error) {
 	d := newRedaction(l, w, known, want)
+	err := d.rewriteHistory(ctx, r)
+	return d.out, err
+}
+
+// rewriteHistory does the work of RewriteRow.
+func (d *redaction) rewriteHistory(ctx context.Context, r *plumbing.Repository) error {
 	heads, err := walk.Heads(ctx, r)
 	if err != nil {
-		return d.out, err
+		return err
 	}
-	ids, err := walk.Ancestors(ctx, l.Chain, append(heads, want.Heads...))
+	ids, err := walk.Ancestors(ctx, d.ledger.Chain, append(heads, d.Heads...))
 	if err != nil {
-		return d.out, err
+		return err
 	}
 	for _, pass := range [...]func(context.Context, branch.Block) error{d.rewriteState, d.rewriteTransactions} {
 		step := r.CountProgress("erasing", len(ids))
 		for _, id := range ids {
-			b, err := l.Block(ctx, id)
+			b, err := d.ledger.Block(ctx, id)
 			if err == nil && !b.Branch.IsZero() {
 				err = pass(ctx, b)
 			}
 			if err != nil {
-				return d.out, fmt.Errorf("block %s: %w", id.Short(), err)
+				return fmt.Errorf("block %s: %w", id.Short(), err)
 			}
 			step()
 		}
 	}
-	return d.out, nil
+	return nil
 }
 
 func newRedaction(l *branch.Ledger, w store.Writer, known *erasure.Set, want Target) *redaction {

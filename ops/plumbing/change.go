@@ -55,6 +55,10 @@ type PoolEdit struct {
 	Pending  *branch.PendingBatch // the new pool; nil to empty it
 	Sealed   *journal.Commit      // set if a commit empties the pool
 	position *wal.Position        // the earlier journal position that an undo restores
+
+	// IsRewrite is set if Pending replaces the transactions of From rather than adds to them. The pool then
+	// starts a new file, in which the replaced transactions leave no trace.
+	IsRewrite bool
 }
 
 // Update takes the repository lock, calls fn to prepare a change, and applies it. The change is recorded in
@@ -370,6 +374,8 @@ func (c *Change) applyPool(p *PoolEdit) (wal.Position, error) {
 		return j.Restore(*p.position)
 	case p.Pending == nil:
 		return j.Restore(wal.Position{})
+	case p.IsRewrite:
+		return j.Update(journal.Contents{Position: p.From.Position}, p.Pending)
 	}
 	return j.Update(p.From, p.Pending)
 }
