@@ -10,6 +10,7 @@ import (
 	"aergo/ops/walk"
 	"aergo/repo/object"
 	"aergo/repo/ref"
+	"aergo/repo/state"
 	"aergo/repo/store"
 )
 
@@ -53,6 +54,14 @@ func rebasePending(
 	pool.Pending.Base = head.ID
 	pool.Pending.Done = branch.PendingResult{}
 	if err := l.Materialise(ctx, w, pool.Pending, head); err != nil {
+		return pool, fmt.Errorf("branch %s: %w", b.Name, err)
+	}
+	old, err := l.Block(ctx, b.Head)
+	if err != nil {
+		return pool, err
+	}
+	err = checkPendingDrops(ctx, l.State(old), state.New(w, head.Header.State), state.New(w, pool.Pending.Done.State))
+	if err != nil {
 		return pool, fmt.Errorf("branch %s: %w", b.Name, err)
 	}
 	return pool, nil
