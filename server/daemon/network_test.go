@@ -102,7 +102,7 @@ func (l *league) found() {
 	defer r.Close()
 	repotest.Put(t, r, "first", "n", 1)
 	req := repo.FoundRequest{Network: directory.Network{
-		SlotMillis: 50, ToleranceMillis: 25, Seats: len(l.names), TermRounds: 10, WindowRounds: 1, CertifyEvery: 1,
+		SlotMillis: slotMillis, ToleranceMillis: slotMillis / 2, Seats: len(l.names), TermRounds: 10, WindowRounds: 1, CertifyEvery: 1,
 	}, Tokens: 100, Addresses: []string{l.address(first)}}
 	for _, name := range l.names[1:] {
 		ticket, err := r.TicketOf(t.Context(), name, repotest.Key(name), l.address(name))
