@@ -34,6 +34,7 @@ func (w *world) converge() {
 		}
 	}
 	owner.catchUp()
+	owner.catchUp() // the hub's merge of the push may have asked more than the pull's
 	owner.decideForAll(team)
 
 	// Two kinds of conflict can outlive the owner's decisions. A call that was given up stays on a branch

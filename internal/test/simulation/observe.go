@@ -25,7 +25,7 @@ func (w *world) observe(s *site) {
 		return
 	}
 	err := w.inspect(s, func(r *repo.Repo) error {
-		v, err := readView(w.ctx, r)
+		v, err := readView(w.ctx, r, true)
 		if err == nil {
 			s.view = v
 		}
@@ -39,6 +39,21 @@ func (w *world) observe(s *site) {
 	if _, isOld := w.model.versions[s.view.head()]; !isOld {
 		w.verify(s)
 	}
+}
+
+// committedView returns a site's view without the pending transactions.
+func (w *world) committedView(s *site) *view {
+	v := s.view
+	if v.pending > 0 {
+		w.check(w.inspect(s, func(r *repo.Repo) error {
+			committed, err := readView(w.ctx, r, false)
+			if err == nil {
+				v = committed
+			}
+			return err
+		}))
+	}
+	return v
 }
 
 // verify executes the blocks of a site's branch again.

@@ -113,7 +113,7 @@ func (w *world) recordDecision(s *site, inScope func(*edit) bool) {
 	if _, isOld := w.model.versions[s.view.head()]; isOld {
 		return // no block was made
 	}
-	b := s.repo.checkedOut()
+	b, shows := s.repo.checkedOut(), w.committedView(s)
 	all := branchEdits(w.model.list(b.committed))
 	var givesUp, revives branchEdits
 	for _, e := range all.filter(inScope) {
@@ -121,12 +121,12 @@ func (w *world) recordDecision(s *site, inScope func(*edit) bool) {
 		case e.kind == transfer:
 			givesUp = append(givesUp, e)
 			revives = append(revives, e)
-		case e.kind == removal && s.view.exists(e.cell):
+		case e.kind == removal && shows.exists(e.cell):
 			givesUp = append(givesUp, e)
 		case e.word == "":
-		case s.view.shown[e.word] > 0:
+		case shows.shown[e.word] > 0:
 			revives = append(revives, e)
-		case s.view.listed[e.word] || s.view.isHidden(e.cell): // still open
+		case shows.listed[e.word] || shows.isHidden(e.cell): // still open
 		case all.isContested(e) && all.fateOf(e) != void:
 			givesUp = append(givesUp, e)
 		}

@@ -19,6 +19,7 @@ func (a *actor) erase() bool {
 	}
 	t := a.view.table(stock)
 	return a.run(fmt.Sprintf("erase %s %s %s --reason private", t.name, c.row, t.columns[c.column]), func() {
+		a.hasErased = true
 		for _, e := range a.model.edits {
 			if e.cell == c && a.view.shown[e.word] == 0 {
 				e.isDoubtful = true

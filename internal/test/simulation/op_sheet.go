@@ -48,12 +48,12 @@ func (a *actor) editSheet() bool {
 			return err
 		})
 	}
-	return a.call(a.submission(e), commitDraft, func() { a.commitAlone(e) })
+	return a.call(a.submission(e, a.view), commitDraft, func() { a.commitAlone(e) })
 }
 
-// submission returns a command that submits a write or an addition.
-func (a *actor) submission(e edit) string {
-	t := a.view.table(e.table)
+// submission returns a command that submits a write or an addition, by the names that its target has.
+func (a *actor) submission(e edit, target *view) string {
+	t := target.table(e.table)
 	op, value := "put", fmt.Sprintf("%q", e.word)
 	if e.kind == addition {
 		op, value = "incr", fmt.Sprint(e.amount)
@@ -69,7 +69,7 @@ func (a *actor) submitHere() bool {
 		return false
 	}
 	e := a.newWrite(c)
-	if !a.run(a.submission(e), func() { a.commitAlone(e) }) {
+	if !a.run(a.submission(e, a.view), func() { a.commitAlone(e) }) {
 		return false
 	}
 	a.setVariable("batch", a.name+` show HEAD --json | sed 's/.*"batches":.{"id":"\([0-9a-f]*\).*/\1/'`, a.last.field("batch"))
@@ -82,6 +82,6 @@ func (a *actor) submitToHub() bool {
 	if !found || !a.hub.view.exists(e.cell) || a.hub.view.isOpen(e.cell) || !a.fetch() {
 		return false
 	}
-	line := fmt.Sprintf("%s --to %s --branch %s", a.submission(e), a.remote, master)
+	line := fmt.Sprintf("%s --to %s --branch %s", a.submission(e, a.hub.view), a.remote, master)
 	return a.run(line, func() { a.actor(a.hub, 0).commitAlone(e) })
 }

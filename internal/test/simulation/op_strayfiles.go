@@ -29,7 +29,9 @@ func (a *actor) renameFile() bool {
 
 	earlier := a.repo.copy()
 	if !a.isRestored && a.chance(2) && a.must("add "+renamed, a.stage(edit{kind: remark, cell: cell{table: "aergo-files"}})) {
-		return a.must("undo", func() { a.repo = earlier })
+		a.must("undo", func() { a.repo = earlier })
+		a.undoLog = nil // undoing the undo would rename the file again
+		return a.violation == nil
 	}
 	a.move(renamed, stockFile)
 	return a.must("checkout " + a.repo.current)

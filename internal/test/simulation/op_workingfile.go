@@ -111,7 +111,7 @@ func (a *actor) takeInSaved(edits []edit) bool {
 		saved.takeIn("sync "+a.upstream(), a.syncEffects()...)
 	}
 	// After a crash, this also has to find that the edits were taken in already.
-	if (saved.taken.isEmpty() || a.last.hasCrashed) && !saved.takeIn("add "+stockFile) && !saved.takeIn("add "+stockFile) {
+	if (saved.taken.isEmpty() || a.last.hasCrashed) && !saved.takeIn("add "+stockFile) && !saved.insist() {
 		a.must("restore "+stockFile, a.dropPendingIn(cell{table: stock}))
 	}
 	return !saved.taken.isEmpty()
@@ -147,6 +147,12 @@ func (s *savedEdits) takeIn(line string, then ...effect) bool {
 		s.report(violationf("value lost", probe, "%s: %s is neither in the file nor in the table", s.name, word))
 	}
 	return succeeded
+}
+
+// insist adds the file a second time, which takes its side in all conflicts. After an erasure these may
+// include old values that the person has not written, so then the person gives up.
+func (s *savedEdits) insist() bool {
+	return !s.hasErased && s.takeIn("add "+stockFile)
 }
 
 func (s *savedEdits) stageEdits() {

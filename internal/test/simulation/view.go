@@ -61,8 +61,9 @@ func plain(encoded []byte) string {
 	return string(value.AppendPlain(nil, encoded))
 }
 
-// readView reads all tables and conflicts of the branch that is checked out.
-func readView(ctx context.Context, r repo.API) (*view, error) {
+// readView reads all tables and conflicts of the branch that is checked out, with or without the pending
+// transactions.
+func readView(ctx context.Context, r repo.API, withPending bool) (*view, error) {
 	v := &view{
 		heads: map[string]string{}, tables: map[string]*tableView{},
 		shown: map[string]int{}, listed: map[string]bool{}, waiting: map[int64]bool{},
@@ -72,7 +73,7 @@ func readView(ctx context.Context, r repo.API) (*view, error) {
 	}
 
 	at := "" // with what is pending
-	if v.pending == 0 {
+	if v.pending == 0 || !withPending {
 		at = v.head() // which spares each read the refs and the pool
 	}
 	tables, err := r.Tables(ctx, at)

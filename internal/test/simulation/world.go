@@ -69,6 +69,8 @@ type world struct {
 	team   []*site
 	daemon *daemon // nil until a person needs it
 
+	hasErased bool // a value has been erased in the hub
+
 	writesLeft int         // until the power fails; 0 if it will not
 	disk       *faultyDisk // of the command that is running, if the power may fail during it
 
