@@ -12,10 +12,17 @@ import (
 	"strings"
 )
 
+// longModes maps each option that selects the long tier to the functions of package tier whose users run
+// again. Without rounds, a random test is left to make test, which plays fewer seeds.
+var longModes = map[string][]string{
+	"-long":                {"tier.Stride", "tier.Rounds", "tier.Flag"},
+	"-long=without-rounds": {"tier.Stride"},
+}
+
 // longArgs returns the arguments of go test for the long tier of the module in root. The tier holds the tests
-// that only the build tag long adds, and the tests that package tier cuts short in other tiers. Finding both
-// in the source means that no list can forget a test.
-func longArgs(root string) ([]string, error) {
+// that only the build tag long adds, and the tests that one of the sizers cuts short in other tiers. Finding
+// both in the source means that no list can forget a test.
+func longArgs(root string, sizers []string) ([]string, error) {
 	var packages, tests []string
 	err := filepath.WalkDir(root, func(path string, entry fs.DirEntry, err error) error {
 		if err != nil || !entry.IsDir() {
@@ -24,7 +31,7 @@ func longArgs(root string) ([]string, error) {
 		if name := entry.Name(); path != root && (name == "testdata" || strings.HasPrefix(name, ".")) {
 			return filepath.SkipDir
 		}
-		found, err := findLongTests(path)
+		found, err := findLongTests(path, sizers)
 		if len(found) > 0 {
 			packages = append(packages, "./"+filepath.ToSlash(path))
 			tests = append(tests, found...)
@@ -37,7 +44,7 @@ func longArgs(root string) ([]string, error) {
 }
 
 // findLongTests returns the tests of the long tier in one folder.
-func findLongTests(folder string) ([]string, error) {
+func findLongTests(folder string, sizers []string) ([]string, error) {
 	paths, err := filepath.Glob(filepath.Join(folder, "*_test.go"))
 	if err != nil {
 		return nil, err
@@ -63,7 +70,7 @@ func findLongTests(folder string) ([]string, error) {
 		}
 	}
 
-	for _, name := range uses.reaching("tier.Rounds", "tier.Stride", "tier.Flag") {
+	for _, name := range uses.reaching(sizers) {
 		if strings.HasPrefix(name, "Test") && name != "TestMain" && !strings.HasPrefix(name, "TestMore") {
 			tests = append(tests, name)
 		}
@@ -114,7 +121,8 @@ func mentions(declaration ast.Node) []string {
 }
 
 // reaching returns the declarations that mention one of the targets, directly or through others.
-func (g useGraph) reaching(targets ...string) []string {
+func (g useGraph) reaching(targets []string) []string {
+	targets = slices.Clone(targets)
 	found := map[string]bool{}
 	for len(targets) > 0 {
 		target := targets[0]

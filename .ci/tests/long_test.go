@@ -30,9 +30,14 @@ func TestLongTierIsFoundInTheSource(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	got, err := longArgs(".")
-	want := []string{"-tags", "long", "-run", "^(TestDirect|TestLongSoak|TestThroughAFlag|TestThroughAHelper)$", "./a"}
-	if err != nil || !slices.Equal(got, want) {
-		t.Errorf("got %q, %v\nwant %q", got, err, want)
+	for mode, tests := range map[string]string{
+		"-long":                "TestDirect|TestLongSoak|TestThroughAFlag|TestThroughAHelper",
+		"-long=without-rounds": "TestDirect|TestLongSoak",
+	} {
+		got, err := longArgs(".", longModes[mode])
+		want := []string{"-tags", "long", "-run", "^(" + tests + ")$", "./a"}
+		if err != nil || !slices.Equal(got, want) {
+			t.Errorf("%s: got %q, %v\nwant %q", mode, got, err, want)
+		}
 	}
 }

@@ -6,7 +6,8 @@
 // the slowest packages and the time used. Exceeding the budget is not a failure, because the time depends on
 // the machine and its load.
 //
-// With -long as its first argument it runs the long tier of the module in the current folder (see long.go).
+// With -long or -long=without-rounds as its first argument it runs the long tier of the module in the current
+// folder (see long.go).
 package main
 
 import (
@@ -60,8 +61,8 @@ func run(args []string) (int, error) {
 		return 2, err
 	}
 	var settings []string
-	if len(args) > 0 && args[0] == "-long" {
-		selection, err := longArgs(".")
+	if len(args) > 0 && longModes[args[0]] != nil {
+		selection, err := longArgs(".", longModes[args[0]])
 		if err != nil {
 			return 2, err
 		}
