@@ -65,19 +65,19 @@ func TestLongJobs(t *testing.T) {
 // The tests below run the commands that the manual shows. The addresses on a page stand for free ones.
 
 func TestLongNetworkGuide(t *testing.T) {
-	runTour(t, "docs/operating/networks.md#Running a repository together", 25)
+	runTour(t, "docs/operating/networks.md", 25)
 }
 
 func TestLongNetworkChanges(t *testing.T) {
-	runTour(t, "docs/operating/networks.md#Changing and governing a network", 25)
+	runTour(t, "docs/operating/governance.md", 25)
 }
 
 func TestLongSplittingExamples(t *testing.T) {
-	runTour(t, "docs/operating/linked-ledgers.md#A tree of ledgers", 25)
+	runTour(t, "docs/operating/splitting.md", 25)
 }
 
 func TestLongMessageExamples(t *testing.T) {
-	runTour(t, "docs/operating/linked-ledgers.md#Messages between ledgers", 20)
+	runTour(t, "docs/operating/messages.md", 20)
 }
 
 func TestLongTemplateExamples(t *testing.T) {
@@ -93,7 +93,7 @@ func TestLongContractExamples(t *testing.T) {
 }
 
 func TestLongLedgersGuide(t *testing.T) {
-	runTour(t, "docs/operating/linked-ledgers.md#Ledgers that quote each other", 15)
+	runTour(t, "docs/operating/linked-ledgers.md#Quotes", 15)
 }
 
 func TestLongResolverExamples(t *testing.T) {

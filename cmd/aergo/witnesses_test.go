@@ -18,7 +18,7 @@ import (
 // TestWitnessExamples runs those of docs/operating/linked-ledgers.md, beside a node of Bitcoin whose third
 // block of nine has a payment.
 func TestWitnessExamples(t *testing.T) {
-	runTour(t, "docs/operating/linked-ledgers.md#Ledgers that prove nothing", 20, func(r *tour) {
+	runTour(t, "docs/operating/linked-ledgers.md#Databases and Bitcoin", 20, func(r *tour) {
 		node := miner.New()
 		node.Mine(2)
 		node.Mine(7, miner.Pay(1, 50_000, []byte{0x51}))
