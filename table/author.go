@@ -35,6 +35,9 @@ type Spec struct {
 	// Literal writes the fields as they are: numbers in counters do not become additions, and columns are not
 	// split into their parts.
 	Literal bool `json:",omitempty"`
+	// KeepsUnits stores an amount such as "€8.00" in a column of numbers as an exception, and not as 8.00. It
+	// is for values from a file, whose reader has removed the column's own currency already.
+	KeepsUnits bool `json:",omitempty"`
 	// Call, if set, makes this a contract call, and the other fields are ignored. A call must be the only
 	// Spec of its transaction.
 	Call *Call `json:",omitempty"`

@@ -10,9 +10,11 @@ import (
 
 // findDoubts looks at the steps that a file is assumed to include, the newest first. own are its edits under
 // that assumption, and unseen the changes of the later steps. A step of which the file has nothing left may
-// never have been seen, so the edits that replace its values become conflicts. The first step that shows in
-// the file proves all older ones.
-func (e *edits) findDoubts(steps []step, own, unseen change.List) {
+// never have been seen. The first step that shows in the file proves all older ones.
+//
+// If sync has written such a step and now reads the file, the edits that replace its values become conflicts.
+// If the user has typed either command, they count as in git, and a note names both values.
+func (e *edits) findDoubts(steps []step, own, unseen change.List, isUnattended bool) {
 	edited, later := own.ByKey(), unseen.ByKey()
 	for _, s := range steps {
 		var replaced change.List
@@ -32,7 +34,11 @@ func (e *edits) findDoubts(steps []step, own, unseen change.List) {
 				}
 				return !normalize.SamePlain(f.Before, f.After)
 			})
-			e.disputed = editedCells(replaced).With(e.disputed)
+			if s.Unattended && isUnattended || len(unseen) > 0 {
+				e.disputed = editedCells(replaced).With(e.disputed)
+			} else {
+				e.replaced = editedCells(replaced).With(e.replaced)
+			}
 		} else if back := cellsGoingBack(s.Changes, replaced); len(back) > 0 {
 			e.returned = back[0]
 		}

@@ -27,6 +27,7 @@ type edits struct {
 	dropped  change.Names // columns that aergo has taken out, and it was saved with, by field
 	kept     []string     // dropped columns that stay in the file because they have edits
 	disputed change.Cells // that aergo has written, and that are edited in the older version as well
+	replaced change.Cells // that others have changed, and that are edited with no sign of having been seen
 	returned change.Cell  // the one cell that was edited, if it goes back to what it was before aergo wrote it
 }
 

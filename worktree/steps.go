@@ -25,6 +25,9 @@ type step struct {
 	// Local says that the changes are the user's own, such as those of a put or a checkout. To edit them
 	// again undoes nobody's work.
 	Local bool `json:"local,omitempty"`
+	// Unattended says that sync has written other people's changes. The user has not asked for them, as with
+	// a pull, and so may not know of them.
+	Unattended bool `json:"unattended,omitempty"`
 }
 
 // version returns the version that the file carries as it is on disk; empty if it carries none.
@@ -62,7 +65,9 @@ func (t *Tree) recordStep(ctx context.Context, w *fileState, e *edits, wrote, ah
 	if err != nil {
 		return err
 	}
-	name, err := t.storeStep(step{Changes: wrote, From: e.version(), Local: !isIncoming && len(e.unseen) == 0}, e.Table.Schema)
+	s := step{Changes: wrote, From: e.version(), Local: !isIncoming && len(e.unseen) == 0}
+	s.Unattended = t.Unattended && !s.Local
+	name, err := t.storeStep(s, e.Table.Schema)
 	if err != nil {
 		return err
 	}
@@ -102,6 +107,7 @@ func (t *Tree) mergeSteps(w *fileState, e *edits, i int) error {
 	}
 	both.Changes = both.Changes.Then(later.Changes)
 	both.Local = both.Local && later.Local
+	both.Unattended = both.Unattended || later.Unattended
 	name, err := t.storeStep(both, e.Table.Schema)
 	w.Since = slices.DeleteFunc(slices.Replace(w.Since, i, i+2, name), func(s string) bool { return s == "" })
 	return err

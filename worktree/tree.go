@@ -50,9 +50,11 @@ type Tree struct {
 	record record
 	text   []byte // of the record, as it was read or written last
 	// Own says that the tables changed because the user discarded their own edits, which they may make again.
-	Own   bool
-	found map[string]*edits // what has been compared already, by path
+	Own bool
+	// Unattended says that sync is at work, which may run unwatched while an editor has a file open.
+	Unattended bool
 
+	found        map[string]*edits   // what has been compared already, by path
 	seen         map[string]Stamp    // what files were like when they were read, by path
 	trackingRows map[string][]byte   // of TiesTable, by path, as they were read last
 	elsewhere    map[string]*os.Root // folders of files that do not lie below root

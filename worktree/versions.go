@@ -20,7 +20,7 @@ import (
 //
 // A workbook names that version. Of other files only the rows tell, and they may allow two readings. Say
 // aergo has replaced 100 with a colleague's 97, and the file is saved with 95. The user has sold either 2 or
-// 5, and neither number is chosen: the cell is a conflict. Where the rows point to an older version, a note
+// 5, and neither number is chosen silently (doubts.go). Where the rows point to an older version, a note
 // names the values that the file gets back.
 
 // What one cell or row that aergo has written says about a saved file.
@@ -69,7 +69,7 @@ func (t *Tree) findAncestor(w *fileState, e *edits) error {
 		e.Changes = e.File.Within(e.Changes.Then(m.ForFile))
 	}
 	if named < 0 {
-		e.findDoubts(steps[found.missed:], own, found.unseen)
+		e.findDoubts(steps[found.missed:], own, found.unseen, t.Unattended)
 	}
 	return nil
 }
@@ -261,6 +261,13 @@ func (e *edits) noteOnVersion() (notes []string) {
 		}
 		notes = append(notes, fmt.Sprintf("it was saved over newer rows, and the table keeps %d of its cells and rows: %s; "+
 			"to change them, edit again and use aergo add --as-is", len(back)+more, strings.Join(named, "; ")))
+	}
+	some, more := e.replaced.FirstFew()
+	for _, c := range some {
+		notes = append(notes, fmt.Sprintf("%s; the file's counts, so check it if the file was open when that came", c))
+	}
+	if more > 0 {
+		notes = append(notes, fmt.Sprintf("the file replaces %d more cells that others have changed", more))
 	}
 	if c := e.returned; c.Field != "" {
 		notes = append(notes, fmt.Sprintf("%s %s goes back from %q to %q", c.Key, c.Field, c.Table, c.File))

@@ -52,7 +52,9 @@ func (s *Normalizer) fit(spec *table.Spec, column table.Column, enc []byte) ([]b
 			err := fmt.Errorf("column %s of %s holds dates, and %.40q %w", column.Name, spec.Table, text, ErrLayout)
 			return nil, hint.With(err, "write "+strings.Join(iso, " or "))
 		}
-		enc = parseAs(column.Type, text, enc)
+		if !spec.KeepsUnits || !hasUnit(text) {
+			enc = parseAs(column.Type, text, enc)
+		}
 	}
 
 	fitted, ok := normalize.Fit(enc, column.Type, int(column.Digits))
@@ -103,17 +105,20 @@ func isoReadings(column table.Column, text []byte) (iso []string) {
 	return slices.Compact(iso)
 }
 
+// hasUnit reports whether a text is an amount with a currency.
+func hasUnit(text []byte) bool {
+	n, ok := locale.ReadNumeral(text, locale.Point.Mark())
+	return ok && n.Unit != "" && !n.Dash
+}
+
 // parseAs parses text as a number or bool if t is such a type. If that fails, it returns enc, the encoding of
-// text. An amount with a currency stays a text: only a file shows which currency a column has.
+// text.
 func parseAs(t value.Type, text, enc []byte) []byte {
 	way := locale.Words
 	switch {
 	case t.IsNumber():
 		t = value.TypeDecimal
 		way = locale.Point
-		if n, ok := locale.ReadNumeral(text, way.Mark()); ok && n.Unit != "" && !n.Dash {
-			return enc
-		}
 	case t != value.TypeBool:
 		return enc
 	}

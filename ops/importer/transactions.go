@@ -72,7 +72,7 @@ func (t *Table) schemaTransaction(schema *table.Schema) [][]table.Spec {
 // specOf returns the operation that makes a change of a row. Edits of some counters add their differences;
 // all others write their numbers.
 func (t *Table) specOf(c *format.Change, add change.Counters) (spec table.Spec, err error) {
-	spec = table.Spec{Code: table.Put, Table: t.Name, Literal: add.Columns == nil}
+	spec = table.Spec{Code: table.Put, Table: t.Name, Literal: add.Columns == nil, KeepsUnits: true}
 	if spec.Key, err = key.Decode(c.Tuple); c.Removed {
 		spec.Code = table.Del
 		return spec, err

@@ -36,6 +36,7 @@ func (a Commands) HasUnclaimedEdits() (found bool) {
 // skip.
 func (a Commands) StageEach(ctx context.Context, r repo.API) (taken []worktree.StageResult, troubles []error) {
 	err := a.withFiles(r, func(t *worktree.Tree) error {
+		t.Unattended = true
 		edited, err := t.Status(ctx)
 		for i := range edited {
 			e := &edited[i]
@@ -75,6 +76,7 @@ func (a Commands) PrintTaken(done *worktree.StageResult) error { return a.printT
 // an error for each file that it had to skip.
 func (a Commands) WriteEach(ctx context.Context, r repo.API) (written []string, troubles []error) {
 	write := func(t *worktree.Tree) error {
+		t.Unattended = true
 		done, err := t.Write(ctx)
 		for i := range done {
 			if f := &done[i]; f.Left != nil {
