@@ -35,8 +35,11 @@ func ColumnNames(cells []string) []string {
 	return names
 }
 
+// maxNameBytes leaves room for the prefix with which a schema stores a column.
+const maxNameBytes = value.MaxNameBytes - len("col.")
+
 func validName(cell string) string {
-	if cell == "" || value.CheckName(cell) == nil {
+	if cell == "" || value.CheckName(cell) == nil && len(cell) <= maxNameBytes {
 		return cell
 	}
 	name := strings.Join(strings.FieldsFunc(cell, func(r rune) bool { return unicode.IsControl(r) || r == ' ' }), " ")
@@ -48,13 +51,13 @@ func validName(cell string) string {
 
 func numberedName(name string, n int) string { return cutName(name, " ("+strconv.Itoa(n)+")") }
 
-// cutName returns a name with a suffix, shortened if the two are too long for a field.
+// cutName returns a name with a suffix, shortened if the two are too long for a column.
 func cutName(name, suffix string) string {
 	const ellipsis = "…"
-	if len(name)+len(suffix) <= value.MaxNameBytes {
+	if len(name)+len(suffix) <= maxNameBytes {
 		return name + suffix
 	}
-	kept := strings.ToValidUTF8(name[:value.MaxNameBytes-len(suffix)-len(ellipsis)], "")
+	kept := strings.ToValidUTF8(name[:maxNameBytes-len(suffix)-len(ellipsis)], "")
 	return strings.TrimRight(kept, `\ `) + ellipsis + suffix
 }
 

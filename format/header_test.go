@@ -17,7 +17,7 @@ func TestColumnNames(t *testing.T) {
 
 	long := strings.Repeat("é", 200)
 	names := ColumnNames([]string{long + "1", long + "2"})
-	if err := errors.Join(value.CheckName(names[0]), value.CheckName(names[1])); err != nil || names[0] == names[1] {
+	if err := errors.Join(value.CheckName("col."+names[0]), value.CheckName("col."+names[1])); err != nil || names[0] == names[1] {
 		t.Errorf("long names are %q: %v", names, err)
 	}
 }
