@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -30,6 +31,7 @@ var samples = []struct {
 		"[[people]]\nid = \"c\"\nhome.town = \"Bern\"\nnote = 2024-01-13\n\n[end]\nx = 1\n"},
 	{TOML, "[a]\nname = \"Ada\"\n[c]\nname = \"Cy\"\nhome = { town = \"Oslo\" }\n[a.home]\ntown = \"Bern\"\n"},
 	{JSON, "{\n  \"a\": {\n    \"name\": \"Ada\",\n    \"tags\": [\"x\",\"y\"]\n  },\n  \"c\": {\n    \"name\": \"Cy\"\n  }\n}\n"},
+	{TOML, "people = [\n  # one\n  { id = \"a\", home.town = \"Oslo\" }, # first\n  { id = \"c\", note = 1_000 },\n]\n"},
 }
 
 var byID = format.Options{Key: []string{"id"}}
@@ -157,7 +159,7 @@ func TestTemplateHidesValuesAndGivesTheFileBack(t *testing.T) {
 		text := []byte(s.text)
 		template, _, err := Template(s.syntax, text, byID)
 		must.Do(t, err)
-		if strings.Contains(string(template), "Oslo") || strings.Contains(string(template), "two") {
+		if regexp.MustCompile(`Ada|Oslo|Bern|two|folded|1_000`).Match(template) {
 			t.Errorf("values stay in\n%s", template)
 		}
 		edited, err := edit(s.syntax, s.text, byID, set("c", "name", `"Cyd"`))
@@ -167,6 +169,32 @@ func TestTemplateHidesValuesAndGivesTheFileBack(t *testing.T) {
 		}
 		if HasSameLayout(s.syntax, text, append(text, "\n\n"...), byID, byID) {
 			t.Errorf("a new line is no change of\n%s", text)
+		}
+	}
+}
+
+func TestRowsMoveWithTheirComments(t *testing.T) {
+	for _, c := range []struct {
+		syntax     Syntax
+		text, want string // with the rows a and b, and the other way round; empty if they cannot be moved
+	}{
+		{YAML, "# all\n- id: a # A\n\n- id: b\n  n: |-\n    # x", "# all\n- id: b\n  n: |-\n    # x\n\n- id: a # A"},
+		{YAML, "# A\r\na: {n: 1}\r\n# B\r\nb:\r\n  n: 2\r\n", "# B\r\nb:\r\n  n: 2\r\n# A\r\na: {n: 1}\r\n"},
+		{YAML, "a: {n: &n 1}\nb: {n: *n}\n", ""},
+		{TOML, "[a]\nn = 1\n[a.x]\n\n# B\n[b]\nn = 2\n", "# B\n[b]\nn = 2\n\n[a]\nn = 1\n[a.x]\n"},
+		{TOML, "r = [\n {id = 'a'}, # A\n {id = 'b'}\n]", "r = [\n {id = 'b'},\n {id = 'a'} # A\n]"},
+		{TOML, "[a]\nn = 1\n[b]\nn = 2\n[a.x]\n", ""},
+		{JSON, `{"a": {"n": 1}, "b": {"n":2}}`, `{"b": {"n":2}, "a": {"n": 1}}`},
+	} {
+		rows, err := Read(c.syntax, []byte(c.text), byID)
+		must.Do(t, err)
+		must.Do(t, rows.Sort())
+		got, err := Reorder(c.syntax, []byte(c.text), rows, []int{1, 0}, byID)
+		if string(got) != c.want || errors.Is(err, format.ErrRefused) != (c.want == "") {
+			t.Errorf("got %q, want %q: %v", got, c.want, err)
+		}
+		if err == nil && !HasSameLayout(c.syntax, []byte(c.text), got, byID, byID) {
+			t.Errorf("%q needs another template", got)
 		}
 	}
 }
@@ -242,6 +270,10 @@ func FuzzEdit(f *testing.F) {
 		opt.Sheet = at.Sheet
 		HasSameLayout(syntax, []byte(text), []byte(text), opt, opt)
 		_, _ = Reshape(syntax, []byte(text), format.Shape{Names: map[string]string{"name": "n"}, Drop: []string{"tags"}}, opt)
+
+		if f, err := open(syntax, []byte(text), opt); err == nil && len(f.rows.entries) == 2 {
+			_, _ = f.reorder([]int{1, 0})
+		}
 
 		cell = string(value.AppendJSON(nil, value.AppendText(nil, "x"+strings.ToValidUTF8(cell, ""))))
 		out, err := edit(syntax, text, opt, set("a", "name", cell), set("b", "home.town", cell), removal("c"))

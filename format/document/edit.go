@@ -18,10 +18,7 @@ func Edit(syntax Syntax, text []byte, rows *format.Table, changes []format.Chang
 	if err != nil {
 		return nil, err
 	}
-	targets, positions := f.targets(), make([]int, rows.Len())
-	for at, row := range rows.InputOrder() {
-		positions[row] = at
-	}
+	targets, positions := f.targets(), positionsOf(rows)
 
 	var added []*target
 	for _, c := range changes {
@@ -200,11 +197,8 @@ func (f *file) reshape(s format.Shape) ([]byte, error) {
 	}
 
 	// Members keep their place and their comments if the names alone can be replaced.
-	if renamed, err := parse(f.Syntax, f.apply(renames)); err == nil {
-		next := &file{source: renamed, path: f.path, key: f.key}
-		if next.follow() && next.hasRowsOf(targets) {
-			f = next
-		}
+	if next, ok := f.reopen(f.apply(renames)); ok && next.hasRowsOf(targets) {
+		f = next
 	}
 	return f.patch(targets)
 }

@@ -29,10 +29,10 @@ type node struct {
 	enc     []byte   // of a scalar, encoded
 	entries []*entry // of a list or a mapping
 
-	isInline   bool     // it stands in brackets
-	isOpaque   bool     // its entries have no bytes of their own, as in an alias: it is replaced as a whole
-	isAnchored bool     // aliases may repeat it
-	section    *section // of a TOML table that is not inline
+	isInline bool // it stands in brackets
+	isOpaque bool // its entries have no bytes of their own, as in an alias: it is replaced as a whole
+	isAlias  bool
+	section  *section // of a TOML table that is not inline
 }
 
 // entry is an item of a list, or a member of a mapping. Its span begins with the dash or the name.

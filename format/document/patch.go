@@ -15,7 +15,8 @@ import (
 //	b: {price: *p}
 //
 // and the wish that a costs 4, the first round changes the anchor, and with it b. The second sees that b
-// should still cost 3, and replaces the alias.
+// should still cost 3, and replaces the alias. An alias is replaced only when nothing else is left to do,
+// since its anchor may be about to get the wanted value.
 
 // maxRounds ends a patch that does not converge.
 const maxRounds = 4 * maxDepth
@@ -31,6 +32,7 @@ type target struct {
 type step struct {
 	splices []splice
 	done    func() // may be nil
+	isLate  bool   // it overrides an alias or a merge key
 }
 
 // round collects the steps that bring a file closer to its targets.
@@ -81,8 +83,9 @@ func (r *round) selectSplices() (all []splice) {
 		}
 		return slices.Contains(isReplaced[x.from:x.to], true) || slices.Contains(hasInsertion[x.from+1:x.to], true)
 	}
+	hasEarly := slices.ContainsFunc(r.steps, func(s step) bool { return !s.isLate && len(s.splices) > 0 })
 	for _, s := range r.steps {
-		if slices.ContainsFunc(s.splices, overlaps) {
+		if s.isLate && hasEarly || slices.ContainsFunc(s.splices, overlaps) {
 			continue
 		}
 		for _, x := range s.splices {
@@ -100,6 +103,10 @@ func (r *round) selectSplices() (all []splice) {
 }
 
 func (r *round) add(splices ...splice) { r.steps = append(r.steps, step{splices: splices}) }
+
+func (r *round) addLateIf(isLate bool, splices ...splice) {
+	r.steps = append(r.steps, step{splices: splices, isLate: isLate})
+}
 
 // compareRows adds rows in one round, changes them in the next, and removes rows last: so each step finds its
 // neighbours in place.
@@ -124,7 +131,7 @@ func (r *round) compareRows(targets []*target) {
 		case r.rows.isOpaque || len(r.rows.own()) < len(targets):
 			r.add()
 		default:
-			r.steps = append(r.steps, step{r.remove(r.rows, i), func() { t.isNew = true }})
+			r.steps = append(r.steps, step{splices: r.remove(r.rows, i), done: func() { t.isNew = true }})
 		}
 	}
 }
@@ -140,12 +147,12 @@ func (r *round) insertRows(targets []*target) {
 		done := func() { t.isNew = false }
 		switch {
 		case len(r.rows.entries) == 0:
-			r.steps = append(r.steps, step{r.insertFirstRow(e), done})
+			r.steps = append(r.steps, step{splices: r.insertFirstRow(e), done: done})
 			return
 		case r.rows.isOpaque || len(r.rows.own()) < len(r.rows.entries):
 			r.add()
 		default:
-			r.steps = append(r.steps, step{r.insert(r.rows, at, e), done})
+			r.steps = append(r.steps, step{splices: r.insert(r.rows, at, e), done: done})
 		}
 	}
 }
@@ -187,7 +194,7 @@ func (r *round) compare(n, want, parent *node, isInRow bool) bool {
 	case n.kind == list && want.kind == list && !n.isOpaque && len(want.entries) > 0 && (n.isInline || r.Syntax != TOML || isRowList(want)):
 		return r.compareItems(n, want)
 	case n.kind == scalar || n.isInline || n.isOpaque:
-		r.add(r.replace(n, want, parent))
+		r.addLateIf(n.isAlias, r.replace(n, want, parent))
 	default:
 		return false
 	}
@@ -235,7 +242,7 @@ func (r *round) compareMembers(n, want *node, isInRow bool) {
 				obsolete = append(obsolete, e)
 			}
 		case e == nil || !equal(e.value, w.value) && (!isInRow || !equal(withoutEmpty(e.value), w.value)):
-			r.add(r.insert(n, len(own), w)...)
+			r.addLateIf(e != nil, r.insert(n, len(own), w)...)
 			if len(own) == 0 {
 				return
 			}
@@ -249,7 +256,7 @@ func (r *round) compareMembers(n, want *node, isInRow bool) {
 		switch {
 		case wanted[e.name] != nil || isInRow && e.value.isEmpty():
 		case e.isInherited:
-			r.add(r.insert(n, len(own), &entry{name: e.name, value: nullNode()})...)
+			r.addLateIf(true, r.insert(n, len(own), &entry{name: e.name, value: nullNode()})...)
 			return
 		default:
 			obsolete = append(obsolete, e)

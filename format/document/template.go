@@ -3,18 +3,27 @@ package document
 import (
 	"bytes"
 	"cmp"
+	"fmt"
 	"io"
 	"slices"
 	"strings"
 
 	"aergo/format"
+	"aergo/format/spelling"
 	"aergo/table"
 	"aergo/table/value"
 )
 
-// Template returns a file with placeholders for its table's values, and the sheet at which its rows are.
-// Keys stay, so that each row finds its place. So do values that would not be written again as they stand,
-// such as a folded text or 1_000, and those under an anchor.
+// A template is a file with placeholders for its table's values. Keys stay, so that each row finds its place.
+//
+// Some values would not be written again as they stand, such as a folded text or 1_000. Their texts follow
+// the file as sealed notes (package spelling), which only the value opens. So a template gives no value away,
+// and none outlasts its erasure there.
+
+// notesMark separates the text of a template from its notes. It occurs in no document.
+const notesMark = "\x00"
+
+// Template returns the template of a file, and the sheet at which its rows are.
 func Template(syntax Syntax, text []byte, opt format.Options) (template []byte, sheet string, err error) {
 	f, err := open(syntax, text, opt)
 	if err != nil {
@@ -25,34 +34,75 @@ func Template(syntax Syntax, text []byte, opt format.Options) (template []byte, 
 
 func (f *file) template() []byte {
 	var splices []splice
-	var visit func(n, parent *node, keys []*node)
-	visit = func(n, parent *node, keys []*node) {
-		if n.isAnchored || n.isOpaque || slices.Contains(keys, n) {
+	notes, counts := spelling.New(), noteCounts{}
+	f.eachValue(func(n, parent *node, id string) bool {
+		old, note := f.at(n.span), counts.next(n, id)
+		isUsual := !n.isOpaque
+		if n.kind == scalar {
+			blank := f.scalar(placeholderFor(n, old), old, parent.isInline)
+			isUsual = f.scalar(n, blank, parent.isInline) == strings.ReplaceAll(old, "\r\n", "\n")
+			splices = append(splices, splice{n.span, blank})
+		}
+		if !isUsual {
+			notes.SetCell(note, []byte(notesMark+old))
+		}
+		return true
+	})
+	if notes.IsEmpty() {
+		return f.apply(splices)
+	}
+	return slices.Concat(f.apply(splices), []byte(notesMark), notes.Change())
+}
+
+// eachValue calls fn for the scalars in the rows, and for the mappings that may be opaque, with the id of
+// their row. It skips keys, aliases and empty values, and the members of a mapping if fn returns false.
+func (f *file) eachValue(fn func(n, parent *node, id string) bool) {
+	var visit func(n, parent *node, id string, keys []*node)
+	visit = func(n, parent *node, id string, keys []*node) {
+		if n.isAlias || n.isEmpty() || slices.Contains(keys, n) {
+			return
+		}
+		if (n.kind == scalar || n.kind == mapping && n.isInline && f.Syntax != JSON) && !fn(n, parent, id) {
 			return
 		}
 		for _, e := range n.own() {
-			visit(e.value, n, keys)
-		}
-		if n.kind != scalar || n.isEmpty() {
-			return
-		}
-		old := f.at(n.span)
-		blank := f.scalar(placeholderFor(n, old), old, parent.isInline)
-		if f.scalar(n, blank, parent.isInline) == strings.ReplaceAll(old, "\r\n", "\n") {
-			splices = append(splices, splice{n.span, blank})
+			visit(e.value, n, id, keys)
 		}
 	}
-
 	for _, row := range f.rows.own() {
 		var keys []*node
 		for _, column := range f.key {
 			keys = append(keys, valueOf(memberAt(row.value, value.SplitPath(column))))
 		}
-		if !f.rows.isAnchored && !f.rows.isOpaque {
-			visit(row.value, f.rows, keys)
+		if !f.rows.isAlias {
+			visit(row.value, f.rows, f.idOf(row.name, row.value), keys)
 		}
 	}
-	return f.apply(splices)
+}
+
+// noteCounts counts the values of each row, so that equal ones can be written differently.
+type noteCounts map[string]int
+
+// next returns the note on the next value of the row with an id. The text of a note begins with notesMark.
+func (c noteCounts) next(n *node, id string) spelling.Place {
+	enc := n.enc
+	if n.kind != scalar {
+		enc, _ = value.ParseJSON(appendJSON(nil, n)) // which puts its members in order
+	}
+	c[id+string(enc)]++
+	return spelling.Place{Name: id, Usual: fmt.Appendf(nil, "%d %s", c[id+string(enc)], enc)}
+}
+
+// template is a template whose rows have been located.
+type template struct {
+	*file
+	notes []byte
+}
+
+func openTemplate(syntax Syntax, data []byte, opt format.Options) (template, error) {
+	text, notes, _ := bytes.Cut(data, []byte(notesMark))
+	f, err := open(syntax, text, opt)
+	return template{f, notes}, err
 }
 
 // placeholderFor returns a value that can be written in the same style as n.
@@ -67,9 +117,9 @@ func placeholderFor(n *node, written string) *node {
 	return textNode("_")
 }
 
-// fill returns the file with other rows. Each takes the place of the row with its id, or without a key that
-// of the row at its position.
-func (f *file) fill(rows []*target) ([]byte, error) {
+// fill returns the file with some rows. Each takes the place of the row with its id, or without a key that of
+// the row at its position.
+func (f template) fill(rows []*target) ([]byte, error) {
 	targets, byID := f.targets(), map[string]*target{}
 	for _, t := range targets {
 		t.row, byID[t.id] = nil, t
@@ -89,11 +139,52 @@ func (f *file) fill(rows []*target) ([]byte, error) {
 			added = append(added, &target{id: row.id, row: row.row, isNew: true})
 		}
 	}
-	return f.patch(f.place(targets, added))
+	text, err := f.patch(f.place(targets, added))
+	if err != nil || len(f.notes) == 0 {
+		return text, err
+	}
+	return f.respell(text), nil
+}
+
+// respell gives the values of a filled template their noted texts, unless that would change any value.
+func (f template) respell(text []byte) []byte {
+	notes, counts := spelling.New(), noteCounts{}
+	filled, ok := f.reopen(text)
+	if !ok || notes.Apply(f.notes) != nil {
+		return text
+	}
+	var splices []splice
+	filled.eachValue(func(n, _ *node, id string) bool {
+		noted, found := bytes.CutPrefix(notes.Text(counts.next(n, id)), []byte(notesMark))
+		if found {
+			splices = append(splices, splice{n.span, strings.ReplaceAll(string(noted), "\r\n", "\n")})
+		}
+		return !found
+	})
+	if next, ok := f.reopen(filled.apply(splices)); ok && equal(next.root, filled.root) {
+		return next.text
+	}
+	return text
+}
+
+// targetsFromFields is like targets for rows that have been in a table, which forgets the order of members.
+func (f *file) targetsFromFields() ([]*target, error) {
+	rows := f.targets()
+	for i, e := range f.rows.entries {
+		fields, err := f.fieldsOf(e)
+		if err == nil {
+			rows[i].row, err = f.rowOf(fields)
+		}
+		if err != nil {
+			return nil, err
+		}
+	}
+	return rows, nil
 }
 
 // HasSameLayout reports whether the template of one version of a file, filled with the rows of another, gives
-// that other version: then only values have changed, and rows have come and gone in the expected places.
+// that other version once they are in its order: then only values have changed, and rows have come, gone and
+// moved.
 func HasSameLayout(syntax Syntax, before, after []byte, optBefore, optAfter format.Options) bool {
 	old, err := open(syntax, before, optBefore)
 	if err != nil {
@@ -104,41 +195,52 @@ func HasSameLayout(syntax Syntax, before, after []byte, optBefore, optAfter form
 		return false
 	}
 	optBefore.Sheet = old.sheet()
-	if old, err = open(syntax, old.template(), optBefore); err != nil {
+	t, err := openTemplate(syntax, old.template(), optBefore)
+	if err != nil {
+		return false
+	}
+	rows, err := now.targetsFromFields()
+	if err != nil {
 		return false
 	}
 
-	// The rows pass through fields, as on their way through the table, which forgets the order of members.
-	rows := now.targets()
-	for i, e := range now.rows.entries {
-		fields, err := now.fieldsOf(e)
-		if err == nil {
-			rows[i].row, err = now.rowOf(fields)
-		}
-		if err != nil {
-			return false
-		}
-	}
+	byID := slices.Clone(rows)
 	if len(now.key) > 0 {
-		slices.SortStableFunc(rows, func(a, b *target) int { return compareNumbers(a.id, b.id) })
+		slices.SortStableFunc(byID, func(a, b *target) int { return compareNumbers(a.id, b.id) })
 	}
-	filled, err := old.fill(rows)
-	return err == nil && bytes.Equal(filled, after)
+	text, err := t.fill(byID)
+	if err != nil || bytes.Equal(text, after) || len(now.key) == 0 {
+		return err == nil && bytes.Equal(text, after)
+	}
+
+	filled, ok := t.reopen(text)
+	if !ok {
+		return false
+	}
+	positions, sources := map[string]int{}, make([]int, len(rows))
+	for at, e := range filled.rows.entries {
+		positions[filled.idOf(e.name, e.value)] = at
+	}
+	for at, row := range rows {
+		sources[at] = positions[row.id]
+	}
+	text, err = filled.reorder(sources)
+	return err == nil && bytes.Equal(text, after)
 }
 
 // writer fills a template when it is closed.
 type writer struct {
 	out  io.Writer
-	file *file
+	file template
 	rows []*target
 
 	isNew    bool // there is no template, so the file shows empty fields too
 	isClosed bool
 }
 
-// NewWriter returns a writer of a table into a template, whose rows are at t.Sheet. renamed has the present
-// names of columns by those in the template.
-func NewWriter(syntax Syntax, out io.Writer, template []byte, t format.Output, renamed map[string]string) (format.RowWriter, error) {
+// NewWriter returns a writer of a table into the template in data, whose rows are at t.Sheet. renamed has the
+// present names of columns by those in the template.
+func NewWriter(syntax Syntax, out io.Writer, data []byte, t format.Output, renamed map[string]string) (format.RowWriter, error) {
 	columns, err := t.Columns()
 	if err != nil {
 		return nil, err
@@ -156,11 +258,13 @@ func NewWriter(syntax Syntax, out io.Writer, template []byte, t format.Output, r
 		for _, name := range opt.Key {
 			former.Key = append(former.Key, cmp.Or(formerNames[name], name))
 		}
-		if template, err = Reshape(syntax, template, format.Shape{Names: renamed}, former); err != nil {
+		text, notes, _ := bytes.Cut(data, []byte(notesMark))
+		if text, err = Reshape(syntax, text, format.Shape{Names: renamed}, former); err != nil {
 			return nil, err
 		}
+		data = slices.Concat(text, []byte(notesMark), notes)
 	}
-	f, err := open(syntax, template, opt)
+	f, err := openTemplate(syntax, data, opt)
 	if err != nil {
 		return nil, err
 	}

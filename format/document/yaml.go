@@ -145,7 +145,6 @@ func (w *yamlWalk) visit(y *yaml.Node, depth int) (n *node, err error) {
 		n, err = w.visitContainer(y, depth)
 	}
 	if err == nil && y.Anchor != "" {
-		n.isAnchored = true
 		w.anchors[y] = anchor{n, room - w.room, w.deepest - depth}
 	}
 	w.deepest = max(w.deepest, deepest)
@@ -167,7 +166,7 @@ func (w *yamlWalk) visitAlias(y *yaml.Node, depth int) (*node, error) {
 	}
 
 	n := *target.node
-	n.isOpaque, n.from = true, w.at
+	n.isOpaque, n.isAlias, n.from = true, true, w.at
 	w.accept("*" + y.Value)
 	n.to = w.at
 	return &n, nil

@@ -28,7 +28,7 @@ func (yamlSyntax) scalar(v *node, like string, isInline bool) string {
 		return block
 	}
 	switch {
-	case strings.HasPrefix(like, `"`) || strings.ContainsFunc(text, needsEscape):
+	case strings.HasPrefix(like, `"`) && !strings.Contains(like, `\n`), strings.ContainsFunc(text, needsEscape):
 		return quote(text)
 	case strings.HasPrefix(like, "'"):
 		return "'" + strings.ReplaceAll(text, "'", "''") + "'"

@@ -2,6 +2,7 @@ package formats
 
 import (
 	"aergo/format"
+	"aergo/format/document"
 	"aergo/format/jsonedit"
 	"aergo/format/spelling"
 )
@@ -24,9 +25,13 @@ func (delimitedEditor) NewDocument(file []byte, rows *format.Table, _ format.Opt
 	return format.NewCSVDocument(file, rows, names)
 }
 
+func (d documentEditor) Reorder(file []byte, rows *format.Table, order []int, opt format.Options) ([]byte, error) {
+	return document.Reorder(d.Syntax, file, rows, order, opt)
+}
+
 func (j jsonEditor) Reorder(file []byte, rows *format.Table, order []int, opt format.Options) ([]byte, error) {
-	if SyntaxOf(j.Name(), file, opt) != nil { // one object per id, whose rows are not moved
-		return file, nil
+	if syntax := SyntaxOf(j.Name(), file, opt); syntax != nil {
+		return document.Reorder(syntax, file, rows, order, opt)
 	}
 	return jsonedit.Reorder(file, rows, order, opt)
 }

@@ -1,0 +1,135 @@
+package document
+
+import (
+	"bytes"
+	"slices"
+	"strings"
+
+	"aergo/format"
+)
+
+// Reorder returns a file with its rows in another order, which has their numbers in rows. The other
+// arguments are as for Edit.
+func Reorder(syntax Syntax, text []byte, rows *format.Table, order []int, opt format.Options) ([]byte, error) {
+	f, err := open(syntax, text, opt)
+	if err != nil {
+		return nil, err
+	}
+	positions, sources := positionsOf(rows), make([]int, len(order))
+	for at, row := range order {
+		sources[at] = positions[row]
+	}
+	if len(f.key) > 0 {
+		return f.reorder(sources)
+	}
+
+	// A template knows rows without a key by their positions, so only their values move.
+	targets, err := f.targetsFromFields()
+	if err != nil {
+		return nil, err
+	}
+	moved := make([]*target, len(sources))
+	for at, source := range sources {
+		moved[at] = targets[source]
+	}
+	opt.Sheet = f.sheet()
+	t, err := openTemplate(syntax, f.template(), opt)
+	if err != nil {
+		return nil, err
+	}
+	return t.fill(moved)
+}
+
+// positionsOf returns the position in the file of each sorted row.
+func positionsOf(rows *format.Table) []int {
+	positions := make([]int, rows.Len())
+	for at, row := range rows.InputOrder() {
+		positions[row] = at
+	}
+	return positions
+}
+
+// slot is the bytes that move with a row: the comment lines right above it, the row, and the comment behind
+// its comma. Commas and blank lines stay.
+type slot [3]span
+
+// reorder returns the file in which position i has the row that stands at sources[i] now.
+func (f *file) reorder(sources []int) ([]byte, error) {
+	if slices.IsSorted(sources) {
+		return f.text, nil
+	}
+	refusal := format.NewError(format.ErrRefused, "its rows cannot be moved without changing their values")
+	if f.rows.isOpaque || len(f.rows.own()) != len(sources) {
+		return nil, refusal
+	}
+
+	slots := f.slots()
+	var splices []splice
+	for at, source := range sources {
+		for part := 0; at != source && part < len(slot{}); part++ {
+			splices = append(splices, splice{slots[at][part], strings.ReplaceAll(f.at(slots[source][part]), f.newline, "\n")})
+		}
+	}
+	text := f.apply(splices)
+
+	// An alias may have passed its anchor, or a TOML table one of its parts.
+	moved, ok := f.reopen(text)
+	if !ok || !slices.EqualFunc(moved.rows.entries, sources, func(e *entry, source int) bool {
+		return e.name == f.rows.entries[source].name && equal(e.value, f.rows.entries[source].value)
+	}) {
+		return nil, refusal
+	}
+	return text, nil
+}
+
+// reopen parses another version of the file, and reports whether it has rows in the same place.
+func (f *file) reopen(text []byte) (*file, bool) {
+	s, err := parse(f.Syntax, text)
+	if err != nil {
+		return nil, false
+	}
+	next := &file{source: s, path: f.path, key: f.key}
+	return next, next.follow()
+}
+
+func (f *file) slots() []slot {
+	slots, end, commented := make([]slot, len(f.rows.entries)), f.start, 0
+	isOnLines := !slices.ContainsFunc(f.rows.entries, func(e *entry) bool {
+		rest := strings.TrimSpace(strings.TrimPrefix(f.restOfLine(e.to), ","))
+		return f.rows.isInline && (f.Syntax == JSON || !f.beginsLine(e.from) || rest != "" && !isComment(rest))
+	})
+	for i, e := range f.rows.entries {
+		from, to := e.from, e.to
+		above, behind := span{from, from}, span{to, to}
+		if isOnLines {
+			above = span{f.commentsAbove(f.lineStart(from), end), f.lineStart(from)}
+			behind.to = f.lineEnd(to)
+		}
+		switch {
+		case !f.rows.isInline:
+			from, to, behind.from = above.to, behind.to, behind.to
+		case isOnLines && bytes.HasPrefix(f.text[to:], []byte(",")):
+			behind.from++
+		}
+		slots[i], end = slot{above, {from, to}, behind}, behind.to
+		commented += min(above.to-above.from, 1)
+	}
+
+	// A comment at the top is about the file, unless most rows have one.
+	if first := &slots[0][0]; first.from == f.start && commented <= max(len(slots)/2, 1) {
+		first.from = first.to
+	}
+	return slots
+}
+
+// commentsAbove returns where the comment lines begin that stand right above a line, and not before limit.
+func (s *source) commentsAbove(line, limit int) int {
+	for line > limit {
+		above := s.lineStart(line - 1)
+		if above < limit || !isComment(s.restOfLine(above)) {
+			break
+		}
+		line = above
+	}
+	return line
+}
