@@ -99,7 +99,7 @@ func (c *Client) start(ctx context.Context, message string, call Call, l *link.L
 	if err != nil {
 		return nil, err
 	}
-	if err := c.submitAfter(ctx, message, edits, calls); err != nil {
+	if err := adviseUpgrade(c.submitAfter(ctx, message, edits, calls), calls); err != nil {
 		return nil, err
 	}
 	return c.Link(ctx, l.Name)

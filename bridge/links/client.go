@@ -131,7 +131,7 @@ func (c Call) Encode() (*table.Call, error) {
 // Pending, it makes them pending. The error wraps repo.ErrRefused if one is refused; unless the block has
 // decided that, nothing is submitted.
 func (c *Client) Submit(ctx context.Context, message string, calls ...Call) error {
-	return c.submitAfter(ctx, message, nil, calls)
+	return adviseUpgrade(c.submitAfter(ctx, message, nil, calls), calls)
 }
 
 // submitAfter is Submit with edits of tables that come before the calls, in the same batch.

@@ -141,21 +141,18 @@ func (r *Repository) newLedger(disk store.Store, dir *directory.Directory, editi
 const networkCacheBytes = 64 << 20
 
 // runtimes holds one runtime per edition, shared by all its blocks.
-type runtimes struct {
-	first  *table.Runtime
-	second *vm.Runtime
-	newest *vm.Runtime
+type runtimes [editions.Latest + 1]branch.Runtime
+
+func newRuntimes(*Repository) *runtimes {
+	all := &runtimes{editions.Edition0: table.RuntimeOf(editions.Edition0)} // it has no contracts
+	for edition := 1; edition < len(all); edition++ {
+		all[edition] = vm.Of(uint64(edition))
+	}
+	return all
 }
 
 func (r *Repository) runtimeOf(edition uint64) branch.Runtime {
-	all := Shared(r, func(*Repository) *runtimes { return &runtimes{table.RuntimeOf(0), vm.Of(1), vm.New()} })
-	switch edition {
-	case editions.Edition0:
-		return all.first
-	case editions.Edition1:
-		return all.second
-	}
-	return all.newest
+	return Shared(r, newRuntimes)[min(edition, editions.Latest)]
 }
 
 // compileLogic compiles a branch's merge logic.
