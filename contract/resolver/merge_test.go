@@ -178,13 +178,15 @@ func TestRulesKnowColumnsByName(t *testing.T) {
 	price.Rename("price")
 	again := table.Column{Name: "cost", ID: "cost~2", Position: 2} // another column has the name by now
 	schema := table.Schema{Columns: []table.Column{count, price, again}, Dropped: []table.Column{{Name: "old", Dropped: true}}}
-	stated, err := table.AppendRow(nil, schema.Fields())
+	renamed := value.Field{Name: table.NameField, Enc: value.AppendText(nil, "goods")}
+	stated, err := table.AppendRow(nil, append(schema.Fields(), renamed))
 	must.Do(t, err)
 	for _, test := range []struct{ source, field, want string }{
 		{"on stock.qty: ours + theirs - base;", "qty", "5"},
 		{"on stock.number: ours + theirs - base;", "qty", "5"},
 		{"on stock.qty: 1; on stock.count: 2;", "qty", "2"},
 		{"on stock: 1; on *.count: 2;", "qty", "1"},
+		{"on stock.count: 1; on goods.count: 2;", "qty", "2"},
 		{"on *.number: cell.field || '';", "note", "no rule"},
 		{"on *.number: length(cell.field);", "qty", "5"},
 		{"on stock.cost: 9;", "cost", "no rule"},

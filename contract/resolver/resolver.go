@@ -87,12 +87,12 @@ func (r *Resolver) Rules() []*Rule { return append([]*Rule(nil), r.rules...) }
 // else about the field in every table, else about everything. It returns false if there is
 // none.
 func (r *Resolver) Rule(table, field string) (*Rule, bool) {
-	return r.rule(table, []string{field}, false)
+	return r.rule([]string{table}, []string{field}, false)
 }
 
-// rule is Rule for a field of several names, the first of which goes before the others.
-func (r *Resolver) rule(table string, names []string, broken bool) (*Rule, bool) {
-	for _, table := range [...]string{table, ""} {
+// rule is Rule for a table and a field that have several names each, of which earlier ones take precedence.
+func (r *Resolver) rule(tables, names []string, broken bool) (*Rule, bool) {
+	for _, table := range append(slices.Clip(tables), "") {
 		for _, name := range append(slices.Clip(names), "") {
 			if rule, ok := r.byName[ruleTarget{table, name, broken}]; ok {
 				return rule, true

@@ -287,7 +287,11 @@ func (s *Session) setLengthLimit(lengthBytes int) {
 // if the rule does, and with the context's error when that ends. The answer depends on the
 // resolver and the case alone.
 func (s *Session) Resolve(ctx context.Context, c *Case) (answer Answer, err error) {
-	rule, ok := s.resolver.rule(c.Table, c.Schema.Names(c.Field), c.Broken)
+	tables := []string{c.Table}
+	if c.Schema != nil && c.Schema.Name != "" {
+		tables = []string{c.Schema.Name, c.Table}
+	}
+	rule, ok := s.resolver.rule(tables, c.Schema.Names(c.Field), c.Broken)
 	if !ok {
 		return Answer{}, fmt.Errorf("%s.%s: %w", c.Table, c.Field, ErrNoRule)
 	}
