@@ -68,6 +68,23 @@ func TestRareHistoriesOfRivals(t *testing.T) {
 			t.Error(err)
 		}
 	}
+
+	// Two rivals continue one row, and differ only in who has deleted them.
+	opts := historycheck.Options{Back: true, NoRivals: true}
+	if _, err := historycheck.PlayRivals(func() historycheck.Subject { return newWorld(false, true) }, 3887, opts); err != nil {
+		t.Error(err)
+	}
+}
+
+// TestRareHistoriesOfEdition3 plays those that fail in edition 2: with calls, a deleted row is made anew
+// while an older edit of it waits.
+func TestRareHistoriesOfEdition3(t *testing.T) {
+	for _, seed := range []uint64{25982, 28330} {
+		opts := historycheck.Options{Groups: true, NoRivals: true}
+		if _, err := historycheck.Play(func() historycheck.Subject { return newWorld(true, true) }, seed, opts); err != nil {
+			t.Error(err)
+		}
+	}
 }
 
 // TestRareHistories plays those that make stress SUITE=judge has found, and the usual ones do not reach. With

@@ -51,6 +51,9 @@ type RowOptions struct {
 	TracksMoves bool
 	// KeepsWritesAfterCalls makes a write of the source that follows a call a change, whatever its value.
 	KeepsWritesAfterCalls bool
+	// ReplaysUnseenWrites keeps the target's writes to a row that it has deleted, if the source has calls and
+	// has made the row anew without having seen these writes.
+	ReplaysUnseenWrites bool
 	// KeepsJoins keeps the choice of a joined value against a write that has seen only a part of it.
 	KeepsJoins bool
 }

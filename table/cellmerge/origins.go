@@ -362,10 +362,18 @@ func (v *rivalry) originAt(b Block) Tx {
 
 // findDisputed corrects guess, the result of findSurvivor, for a block in which a row's deletion is open. A
 // merge that was in doubt may have kept a row although each of its edits was deleted by some author. So the
-// row is the one whose operations have written most of the values that the block has.
+// row is the one whose operations have written most of the values that the block shows or lists. Rivals share
+// the values of a common predecessor, and may differ only in who has deleted them.
 func (v *rivalry) findDisputed(b Block, had []Tx, guess Tx) Tx {
 	countWritten := func(origin Tx) (count int) {
 		lineage := v.lineage(origin)
+		for _, cell := range v.rowAt(b).Open {
+			for _, a := range cell {
+				if slices.ContainsFunc(v.ops, func(o *rowOp) bool { return o.Tx == a.By && slices.Contains(lineage, o.origin) }) {
+					count++
+				}
+			}
+		}
 		for _, f := range v.rowAt(b).values {
 			wrote := func(o *rowOp) bool {
 				isSame := func(w value.Field) bool { return w.Name == f.Name && value.Equal(w.Enc, f.Enc) }

@@ -47,8 +47,10 @@ func (c *cellMerge) replay() Cell {
 			out = append(out, sumOrSplit(a, c.missedByValue(start, a, missing))...)
 		}
 	}
+	// Without a value to start from, nothing stands for the concurrent writes that start has.
+	replaysAll := !isKnown && c.Options(c.key).ReplaysUnseenWrites
 	for i, w := range all {
-		if w.Kind == Write && !c.Has(start, w.Tx) && !c.isOverwritten(all, i) {
+		if w.Kind == Write && (replaysAll || !c.Has(start, w.Tx)) && !c.isOverwritten(all, i) {
 			out = append(out, sumOrSplit(Alternative{w.Value, w.Tx}, c.missedAdditions(w, all))...)
 		}
 	}

@@ -49,7 +49,9 @@ func newWorld(calls, isEdition3 bool) *world {
 }
 
 func (w *world) Options(string) cellmerge.RowOptions {
-	return cellmerge.RowOptions{MayHaveRivals: w.isEdition3, TracksMoves: w.isEdition3, KeepsJoins: w.isEdition3}
+	return cellmerge.RowOptions{
+		MayHaveRivals: w.isEdition3, TracksMoves: w.isEdition3, KeepsJoins: w.isEdition3, ReplaysUnseenWrites: w.isEdition3,
+	}
 }
 
 var (
