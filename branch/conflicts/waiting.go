@@ -146,6 +146,9 @@ func StatusOf(ctx context.Context, tree state.Tree, tx cellmerge.Tx) (Status, er
 // errSkip ends a diff that is to go on behind the current batch.
 var errSkip = errors.New("skip the batch")
 
+// maxSkippedRecords is the number of unwanted records after which a seek is cheaper than reading on.
+const maxSkippedRecords = 16
+
 // DifferingStatuses returns the transactions whose statuses differ between two states, ascending. If isWanted
 // is not nil, it leaves out the batches that isWanted refuses, and does not read most of their records.
 func DifferingStatuses(ctx context.Context, a, b state.Tree, isWanted func(batch object.Hash) bool) (txs []cellmerge.Tx, err error) {
@@ -160,7 +163,7 @@ func DifferingStatuses(ctx context.Context, a, b state.Tree, isWanted func(batch
 			}
 			if !isSkipped {
 				txs = append(txs, tx)
-			} else if skipped++; skipped > maxEagerRecords {
+			} else if skipped++; skipped > maxSkippedRecords {
 				return errSkip
 			}
 			return err

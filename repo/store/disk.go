@@ -276,9 +276,9 @@ func (d *Disk) find(h object.Hash) (location, bool, error) {
 	return at, ok, nil
 }
 
-// findLocked looks first where the last object was found, then in the two newest packs and in the first one:
-// what all commands need lies there, the newest blocks and the Directory. Then it goes from the newest pack
-// back.
+// findLocked looks first where the last object was found, and in the pack before, where a walk back through
+// history goes on. Next come the two newest packs and the first one: what all commands need lies there, the
+// newest blocks and the Directory. Then it goes from the newest pack back.
 func (d *Disk) findLocked(h object.Hash) (location, bool) {
 	hint := d.hint.Load()
 	if hint != nil {
@@ -286,6 +286,16 @@ func (d *Disk) findLocked(h object.Hash) (location, bool) {
 			return at, true
 		}
 	}
+	var older *pack
+	i := slices.Index(d.packs, hint)
+	if i > 0 {
+		older = d.packs[i-1]
+		if at, ok := older.find(h); ok {
+			d.hint.Store(older)
+			return at, true
+		}
+	}
+
 	n := len(d.packs)
 	for k := range n {
 		i := n - 1 - k
@@ -296,7 +306,7 @@ func (d *Disk) findLocked(h object.Hash) (location, bool) {
 			i = n - k
 		}
 		p := d.packs[i]
-		if p == hint {
+		if p == hint || p == older {
 			continue
 		}
 		if at, ok := p.find(h); ok {
