@@ -10,6 +10,7 @@ import (
 
 	"aergo/branch"
 	"aergo/repo/editions"
+	"aergo/repo/object"
 	"aergo/repo/state"
 	"aergo/repo/state/key"
 	"aergo/table"
@@ -60,7 +61,7 @@ func defectConflict(name string, row []byte, d table.SchemaDefect) SchemaConflic
 	repaired := []value.Field{{Name: d.Field, Enc: d.Repaired}}
 	switch {
 	case d.IsUnreadable:
-		c.Advice = "give it the same definition on both sides with aergo schema " + quoteArgument(name) + ", commit, and merge again"
+		c.Advice = "give it the same definition on both sides with aergo schema " + QuoteArgument(name) + ", commit, and merge again"
 	case column.Dropped: // rows cannot be found without their key, so the column stays whichever side is chosen
 		c.Ours, c.Theirs = repaired, repaired
 		c.Advice = "give the table another key first; or, to keep the column, " + chooseSide
@@ -78,6 +79,9 @@ func (m *orderBuilder) checkResult(ctx context.Context, p *Plan) error {
 	if err != nil {
 		return err
 	}
+	if err := m.checkTablesAreBack(ctx, result); err != nil {
+		return err
+	}
 	rules := editions.Of(m.ledger.Edition)
 	if p != nil && rules.CellMerge && !rules.SchemaCells {
 		hidden, err := hiddenEditConflicts(ctx, m.ledger, p, result)
@@ -87,6 +91,37 @@ func (m *orderBuilder) checkResult(ctx context.Context, p *Plan) error {
 		conflicts = append(conflicts, hidden...)
 	}
 	return newConflictError(slices.DeleteFunc(conflicts, func(c SchemaConflict) bool { return m.Settled[c.SchemaField] }))
+}
+
+// checkTablesAreBack fails if a rule has refused the choice that brings back a dropped table. The choices
+// before it have brought back its rows, which would be left without their schema.
+func (m *orderBuilder) checkTablesAreBack(ctx context.Context, result state.Tree) error {
+	if m.Mode != object.ModeOurs && m.Mode != object.ModeTheirs {
+		return nil
+	}
+	for _, x := range m.result.Excluded {
+		kind, name, _, err := key.Split(x.Key)
+		if err != nil || kind != key.KindSchema || x.Reason.Conflict() {
+			continue
+		}
+		schema, _, err := result.Get(ctx, x.Key)
+		if err != nil {
+			return err
+		}
+		prefix := key.TablePrefix(name)
+		rows, err := result.CountRange(ctx, prefix, key.PrefixEnd(prefix))
+		if err != nil {
+			return err
+		}
+		if rows > 0 && table.ReadStoredSchema(schema).IsDropped() {
+			return newConflictError([]SchemaConflict{{
+				SchemaField: SchemaField{name, table.DroppedField},
+				Problem:     "it cannot come back: " + string(x.Found),
+				Advice:      "merge without --ours and --theirs, and then decide with aergo resolve",
+			}})
+		}
+	}
+	return nil
 }
 
 // blameSource returns a more helpful error than cause if the merge failed because a table is already
@@ -143,7 +178,7 @@ func (w *joinWatcher) observe(j cellmerge.ListJoin) {
 
 	c := SchemaConflict{SchemaField: field, Problem: "both sides changed " + table.DescribeSchemaField(j.Field), Advice: chooseSide}
 	if j.Field == table.KeyField { // the rows have to move with it
-		c.Advice = "give both sides the same key with aergo schema " + quoteArgument(name) + " --key COLUMNS, commit, and merge again"
+		c.Advice = "give both sides the same key with aergo schema " + QuoteArgument(name) + " --key COLUMNS, commit, and merge again"
 		w.conflicts = append(w.conflicts, c)
 		return
 	}
@@ -203,6 +238,6 @@ func describeColumnJoin(runtime branch.Runtime, c *SchemaConflict, j cellmerge.L
 	case ours.Name != theirs.Name:
 		c.Problem = fmt.Sprintf("column %q is named %q here and %q on the source", ours.Field(), ours.Name, theirs.Name)
 		c.Advice = fmt.Sprintf("give it the same name on the target (aergo schema %s --rename %s), commit, and merge again; or %s",
-			quoteArgument(c.Table), quoteArgument(ours.Name+"="+theirs.Name), chooseSide)
+			QuoteArgument(c.Table), QuoteArgument(ours.Name+"="+theirs.Name), chooseSide)
 	}
 }

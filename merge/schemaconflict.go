@@ -68,8 +68,8 @@ func newConflictError(conflicts []SchemaConflict) error {
 // chooseSide is advice that works for every conflict with Ours and Theirs.
 const chooseSide = "merge or pull with --ours or --theirs, which decides all conflicts of the merge for that side"
 
-// quoteArgument quotes an argument of a suggested command, if a shell needs that.
-func quoteArgument(s string) string {
+// QuoteArgument quotes an argument of a suggested command, if a shell needs that.
+func QuoteArgument(s string) string {
 	if !strings.ContainsAny(s, " \t\"'`$&|;<>()*?[]{}\\!#~") {
 		return s
 	}

@@ -82,6 +82,9 @@ type product struct {
 	branches int
 	// call, if it is not empty, is a line that comes before each edit.
 	call string
+	// ignored are transactions that waited before the history began.
+	ignored map[cellmerge.Tx]conflicts.Status
+	seen    []string // each view so far
 }
 
 var (
@@ -259,6 +262,9 @@ func (p *product) view(head object.Hash) *historycheck.View {
 	standings, err := conflicts.Statuses(ctx, chain.State(b))
 	p.must(err)
 	for tx, s := range standings {
+		if p.ignored[tx] == s {
+			continue
+		}
 		if s.Waits() {
 			v.Waiting = append(v.Waiting, p.txs[tx])
 		} else if s.IsAbsent {
@@ -289,5 +295,6 @@ func (p *product) view(head object.Hash) *historycheck.View {
 			}
 		}
 	}
+	p.seen = append(p.seen, describeView(v))
 	return v
 }

@@ -46,7 +46,7 @@ func (p *planner) amendRow(row string, merged *cellmerge.RowResult) {
 	}
 	r := cmp.Or(p.reviews[name], &tableReview{})
 	if kind == key.KindRow && merged.Open[cellmerge.Existence].HasRivals() {
-		p.fillDefaults(merged, r) // the row's existence is taken up by its rivals
+		p.fillDefaultsOfRivals(merged, r) // the row's existence is taken up by its rivals
 		return
 	}
 	if kind == key.KindRow {
@@ -273,14 +273,42 @@ func (p *planner) refreshDependents() {
 // fillDefaults gives a row the defaults of the columns that were added by a side that does not have the row.
 func (p *planner) fillDefaults(merged *cellmerge.RowResult, r *tableReview) {
 	for side, row := range [2]cellmerge.Row{merged.Ours, merged.Theirs} {
-		if merged.Fields == nil || row.Fields != nil {
+		if row.Fields == nil {
+			fillFields(merged, p.addedDefaults(r, side))
+		}
+	}
+}
+
+// fillDefaultsOfRivals is fillDefaults for each of the rows that compete for a key. A side has such a row if
+// it has the transaction that created it.
+func (p *planner) fillDefaultsOfRivals(merged *cellmerge.RowResult, r *tableReview) {
+	for side := range 2 {
+		defaults := p.addedDefaults(r, side)
+		if len(defaults) == 0 {
 			continue
 		}
-		for _, d := range r.defaults[side] {
-			_, isAdded := table.Lookup(p.mergedSchema(r.name).Fields, table.ColumnField(d.Name))
-			if cell := merged.Cell(d.Name); isAdded && !cell.IsOpen() && cell.Shown() == nil {
-				merged.SetCell(d.Name, cellmerge.Cell{{Value: d.Enc}})
-			}
+		isNew := func(origin cellmerge.Tx) bool { return !p.Has(p.side(side).ID, origin) }
+		if isNew(merged.Open[cellmerge.Existence][0].By) {
+			fillFields(merged, defaults)
+		}
+		merged.FillListedRivals(isNew, defaults)
+	}
+}
+
+// addedDefaults returns the defaults of the columns that only the given side had, and that the merge keeps.
+func (p *planner) addedDefaults(r *tableReview, side int) []value.Field {
+	return slices.DeleteFunc(slices.Clone(r.defaults[side]), func(d value.Field) bool {
+		_, isAdded := table.Lookup(p.mergedSchema(r.name).Fields, table.ColumnField(d.Name))
+		return !isAdded
+	})
+}
+
+// fillFields sets those of the fields in which a merged row has no value.
+func fillFields(merged *cellmerge.RowResult, fields []value.Field) {
+	for _, f := range fields {
+		cell := merged.Cell(f.Name)
+		if merged.Fields != nil && !cell.IsOpen() && cell.Shown() == nil {
+			merged.SetCell(f.Name, cellmerge.Cell{{Value: f.Enc}})
 		}
 	}
 }

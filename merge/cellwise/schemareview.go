@@ -108,6 +108,11 @@ func (p *planner) reviewSchemas() {
 		for _, o := range r.objections {
 			p.findObjector(r, o)
 		}
+	}
+	for _, r := range reviews {
+		p.objectForParents(r)
+	}
+	for _, r := range reviews {
 		r.objections = slices.DeleteFunc(r.objections, func(o *objection) bool { return o.by == cellmerge.Tx{} })
 		p.findNameClashes(r)
 		p.contestReviewed(r)
@@ -221,7 +226,7 @@ func (p *planner) examineRows(r *tableReview, side int, wanted map[string]bool) 
 
 	for _, row := range p.changedRows(r.name, side) {
 		own, other := p.shownRow(p.side(side), row), p.shownRow(p.side(1-side), row)
-		if own != nil && other == nil && len(defaults) > 0 {
+		if own != nil && len(defaults) > 0 && (other == nil || p.contested[row]) { // the other row may be a rival
 			p.contested[row], p.contested[r.key] = true, true
 		}
 		for _, o := range r.objections {
@@ -307,6 +312,49 @@ func (p *planner) findObjector(r *tableReview, o *objection) {
 		}
 	}
 	o.against = p.lastWriter(1-o.side, r.key, o.field(), table.ColumnField(o.id))
+}
+
+// objectForParents extends an objection to the drop of a table to the drops of the tables that it refers to,
+// directly or through others. A table cannot come back without them.
+func (p *planner) objectForParents(r *tableReview) {
+	for side := range 2 {
+		own := r.findDropObjection(side)
+		if own == nil || own.by == (cellmerge.Tx{}) {
+			continue
+		}
+		for _, name := range r.listParents(side) {
+			parent := p.reviews[name]
+			o := parent.findDropObjection(side)
+			if o != nil && o.by == (cellmerge.Tx{}) {
+				o.by = own.by
+				p.objectForParents(parent)
+			}
+		}
+	}
+}
+
+// findDropObjection returns a side's objection to the drop of the table, or nil. r may be nil.
+func (r *tableReview) findDropObjection(side int) *objection {
+	if r == nil {
+		return nil
+	}
+	at := slices.IndexFunc(r.objections, func(o *objection) bool { return o.side == side && o.part == "" })
+	if at < 0 {
+		return nil
+	}
+	return r.objections[at]
+}
+
+// listParents returns the IDs of the other tables that a side's schema refers to, ascending.
+func (r *tableReview) listParents(side int) (names []string) {
+	for field, v := range r.schemas[side] {
+		to := table.ReferencedTable(field, v)
+		if to != "" && to != r.name {
+			names = append(names, to)
+		}
+	}
+	slices.Sort(names)
+	return names
 }
 
 // differsFromBases reports whether a field of a row has a value at b that it has in no merge base. The empty
@@ -399,7 +447,10 @@ func (p *planner) contestReviewed(r *tableReview) {
 
 	r.dependents = p.differingRows(r.name, p.ours, p.theirs)
 	for _, name := range slices.Sorted(maps.Keys(p.reviews)) {
-		if from := p.reviews[name]; len(from.newReferences(0, r.name))+len(from.newReferences(1, r.name)) > 0 {
+		from := p.reviews[name]
+		isDroppedOnce := from.schemas[0].IsDropped() != from.schemas[1].IsDropped()
+		if len(from.newReferences(0, r.name))+len(from.newReferences(1, r.name)) > 0 ||
+			isDroppedOnce && slices.Contains(slices.Concat(from.listParents(0), from.listParents(1)), r.name) {
 			r.dependents = append(r.dependents, from.key)
 		}
 	}

@@ -1,7 +1,7 @@
 package edit
 
 import (
-	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"aergo/branch"
+	"aergo/internal/hint"
 	"aergo/internal/problem"
 	"aergo/merge"
 	"aergo/ops/plumbing"
@@ -18,7 +19,6 @@ import (
 	rowkey "aergo/repo/state/key"
 	"aergo/repo/store"
 	"aergo/table"
-	"aergo/table/keytext"
 )
 
 // A merge matches rows by key, so it cannot directly merge a table whose key has changed on one side. Suppose
@@ -37,6 +37,46 @@ var ErrKeyChanged = problem.New("edit.key-changed", "its key has changed")
 type keyChange struct {
 	table      string
 	base, next []string
+	// ours and theirs are the table's schemas on the two sides. isOurs is set if the target has changed the
+	// key, and isTheirs if the source has.
+	ours, theirs     *table.Schema
+	isOurs, isTheirs bool
+}
+
+// name returns the name by which the target knows the table.
+func (t *keyChange) name() string { return cmp.Or(t.ours.Name, t.table) }
+
+// command returns the command that gives the table, whose schema is s, a key.
+func (t *keyChange) command(s *table.Schema, fields []string) string {
+	columns := strings.Join(columnNames(s, fields), ",")
+	return "aergo schema " + merge.QuoteArgument(cmp.Or(s.Name, t.table)) + " --key " + merge.QuoteArgument(columns)
+}
+
+// adviseOldKey returns the steps by which the conflicts of a refused merge can be decided one by one. The
+// merge has to go into the side that has moved its rows: in the other direction each move of a row in
+// conflict would wait. If both sides have, there is no such way.
+func (t *keyChange) adviseOldKey(p *merge.Plan) string {
+	const commit, rest = " && aergo commit -m 'Old key' && aergo merge ", "; then resolve, and change the key again"
+	switch {
+	case !t.isTheirs:
+		return t.command(t.ours, t.base) + commit + p.Source.ID.Short() + rest
+	case !t.isOurs:
+		return "aergo checkout -b old-key " + p.Source.ID.Short() + " && " + t.command(t.theirs, t.base) + commit + p.Target.ID.Short() +
+			rest + ", commit, and merge old-key into your branch"
+	}
+	return "give these rows the same values on both sides, commit, and merge again"
+}
+
+// columnNames returns the names of the columns that have the given stored field names.
+func columnNames(s *table.Schema, fields []string) []string {
+	names := slices.Clone(fields)
+	for i, f := range names {
+		at := slices.IndexFunc(s.Columns, func(c table.Column) bool { return c.Field() == f })
+		if at >= 0 {
+			names[i] = s.Columns[at].Name
+		}
+	}
+	return names
 }
 
 // findKeyChanges returns the tables that must be merged under the key of the merge base.
@@ -75,12 +115,14 @@ func findKeyChanges(ctx context.Context, l *branch.Ledger, p *merge.Plan, mode o
 
 // findKeyChange examines one table. It returns nil if an ordinary merge can handle it.
 func findKeyChange(ctx context.Context, name string, base, ours, theirs state.Tree, mode object.Mode) (*keyChange, error) {
+	var schemas [3]*table.Schema
 	var keys [3][]string
 	for i, side := range []state.Tree{base, ours, theirs} {
 		schema, err := readSchema(ctx, side, name)
 		if err != nil || schema == nil || len(schema.Key) == 0 {
 			return nil, err
 		}
+		schemas[i] = schema
 		keys[i] = keyFields(schema)
 	}
 	oursRekeyed, err := wasRekeyed(ctx, name, base, ours, keys[0], keys[1])
@@ -96,13 +138,18 @@ func findKeyChange(ctx context.Context, name string, base, ours, theirs state.Tr
 			return nil, err
 		}
 	}
-	out := &keyChange{table: name, base: keys[0], next: keys[1]}
+	out := &keyChange{
+		table: name, base: keys[0], next: keys[1], ours: schemas[1], theirs: schemas[2], isOurs: oursRekeyed, isTheirs: theirsRekeyed,
+	}
 	switch {
 	case !oursRekeyed, theirsRekeyed && mode == object.ModeTheirs:
 		out.next = keys[2]
 	case theirsRekeyed && !slices.Equal(keys[1], keys[2]) && mode != object.ModeOurs:
-		return nil, fmt.Errorf("table %s: %w on both sides, to %s and to %s",
-			name, ErrKeyChanged, strings.Join(keys[1], ", "), strings.Join(keys[2], ", "))
+		return nil, hint.With(
+			fmt.Errorf("table %s: %w on both sides, to %s and to %s",
+				out.name(), ErrKeyChanged, strings.Join(out.ours.Key, ", "), strings.Join(out.theirs.Key, ", ")),
+			"merge with --ours or --theirs; or take their key first: "+out.command(out.ours, keys[2])+", commit, and merge again",
+		)
 	}
 	return out, nil
 }
@@ -180,11 +227,12 @@ func rowsDiffer(ctx context.Context, name string, a, b state.Tree) (bool, error)
 // its plan and ledger are replaced.
 func (m mergeJob) mergeByBaseKeys(ctx context.Context, tables []keyChange) error {
 	if m.repo.Config().Network {
-		return fmt.Errorf("table %s: %w on one side, and rows on both", tables[0].table, ErrKeyChanged)
+		return hint.With(fmt.Errorf("table %s: %w on one side, and rows on both", tables[0].name(), ErrKeyChanged),
+			tables[0].adviseOldKey(m.plan))
 	}
 
 	l := WithWriter(m.ledger, m.writer) // also reads the intermediate blocks
-	k := keySetter{ctx: ctx, repo: m.repo, ledger: l, writer: m.writer, tables: tables}
+	k := keySetter{ctx: ctx, repo: m.repo, ledger: l, writer: m.writer, tables: tables, plan: m.plan}
 	head, err := k.setKeys(m.target.ID, m.plan.Target, false)
 	if err != nil {
 		return err
@@ -222,6 +270,7 @@ type keySetter struct {
 	ledger *branch.Ledger
 	writer store.Writer
 	tables []keyChange
+	plan   *merge.Plan // of the merge that the user has asked for
 }
 
 // setKeys makes a block on top of head that gives the tables their final keys if isMerged is set, and their
@@ -246,19 +295,14 @@ func (k *keySetter) setKeys(onBranch object.Hash, head branch.Block, isMerged bo
 		if slices.Equal(fields, keyFields(schema)) {
 			continue
 		}
-		if err := k.checkNoConflicts(head, t.table); err != nil {
+		if err := k.checkNoConflicts(head, &t); err != nil {
 			return head, err
 		}
-		names := slices.Clone(fields)
-		for i, f := range names {
-			if at := slices.IndexFunc(schema.Columns, func(c table.Column) bool { return c.Field() == f }); at >= 0 {
-				names[i] = schema.Columns[at].Name
-			}
-		}
+		names := columnNames(schema, fields)
 		message = fmt.Sprintf("Table %s has the key %s", t.table, strings.Join(names, ", "))
 		on := Base{Ledger: k.ledger, Head: head, Pending: p}
 		if err := changeSchema(k.ctx, change, on, tree, SchemaChange{Table: t.table, Key: names}, new(SchemaChangeResult)); err != nil {
-			return head, fmt.Errorf("table %s: %w on one side, and rows on both: %w", t.table, ErrKeyChanged, err)
+			return head, k.explainMisfits(&t, names, err)
 		}
 	}
 	if p.Count() == 0 {
@@ -267,32 +311,44 @@ func (k *keySetter) setKeys(onBranch object.Hash, head branch.Block, isMerged bo
 	return k.seal(onBranch, head, p, message)
 }
 
-// checkNoConflicts fails if rows of the table have open conflicts, which moving them would resolve.
-func (k *keySetter) checkNoConflicts(head branch.Block, name string) error {
-	disputes, err := k.ledger.Disputes(k.ctx, head)
-	if err != nil {
+// explainMisfits returns the error of a merge whose rows could not be moved to the given key. The user has
+// asked for no change of columns, so it does not wrap ErrColumns.
+func (k *keySetter) explainMisfits(t *keyChange, key []string, cause error) error {
+	if !errors.Is(cause, ErrColumns) {
+		return fmt.Errorf("table %s: %w on one side, and rows on both: %w", t.name(), ErrKeyChanged, cause)
+	}
+	_, rows, _ := strings.Cut(cause.Error(), ErrColumns.Error()+": ")
+	return hint.With(
+		fmt.Errorf("table %s: %w on one side, and the merged rows do not fit: %s", t.name(), ErrKeyChanged, rows),
+		"edit these rows so that each has its own "+strings.Join(key, ", ")+", commit, and merge again",
+	)
+}
+
+// checkNoConflicts fails if rows of the table have open conflicts at head, which moving them would resolve.
+func (k *keySetter) checkNoConflicts(head branch.Block, t *keyChange) error {
+	rows, err := describeConflicts(k.ctx, k.ledger.State(head), t.table, t.ours, nil)
+	if err != nil || rows == "" {
 		return err
 	}
-	prefix := rowkey.TablePrefix(name)
-	var rows []string
-	for i := range disputes {
-		if tuple, in := bytes.CutPrefix(disputes[i].Key, prefix); in {
-			comps, err := rowkey.Decode(tuple)
-			if err != nil {
-				return err
-			}
-			rows = append(rows, strings.TrimSpace(keytext.Format(comps)+" "+disputes[i].Field))
+
+	for _, side := range []struct {
+		block         branch.Block
+		place, advice string
+	}{
+		{k.plan.Target, "here", "decide them first, and merge again; aergo conflicts lists them"},
+		{k.plan.Source, "on the source", "decide them there first, and merge again; aergo conflicts --at " + k.plan.Source.ID.Short() + " lists them"},
+	} {
+		old, err := describeConflicts(k.ctx, k.ledger.State(side.block), t.table, t.ours, nil)
+		if err != nil {
+			return err
+		}
+		if old != "" {
+			return hint.With(fmt.Errorf("table %s: %w on one side, and these rows have open conflicts %s: %s",
+				t.name(), ErrKeyChanged, side.place, old), side.advice)
 		}
 	}
-	if len(rows) == 0 {
-		return nil
-	}
-	more := ""
-	if n := len(rows); n > maxNamedMisfits {
-		rows = rows[:maxNamedMisfits]
-		more = fmt.Sprintf(" and %d more", n-maxNamedMisfits)
-	}
-	return fmt.Errorf("table %s: %w on one side, and these rows differ on both: %s%s", name, ErrKeyChanged, strings.Join(rows, ", "), more)
+	return hint.With(fmt.Errorf("table %s: %w on one side, and these rows differ on both: %s", t.name(), ErrKeyChanged, rows),
+		"merge with --ours or --theirs; or, to decide one by one: "+t.adviseOldKey(k.plan))
 }
 
 // seal makes a block of p. Its batch is marked as made by a merge, so that later merges treat it cell by

@@ -150,6 +150,9 @@ func (ch *schemaChanger) run() error {
 	values = slices.DeleteFunc(values, func(specs []table.Spec) bool { // a row that moves is converted as it is inserted
 		return ch.moving[string(rowkey.Append(nil, specs[0].Key...))]
 	})
+	if err := ch.checkDecidesNothing(values, len(rows) > 0); err != nil {
+		return err
+	}
 	for _, step := range []func() error{ch.changeRules, ch.changeIndexes, ch.fillDefaults, ch.writeSchema, ch.renameTable} {
 		if err := step(); err != nil {
 			return err

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"aergo/branch/conflicts"
+	"aergo/contract/rule"
 	"aergo/ops/exchange"
 	rowkey "aergo/repo/state/key"
 	"aergo/table"
@@ -22,19 +24,39 @@ func (d *describer) summarizeSchemaCell(ctx context.Context, o *OpenRecord) (str
 		return "", nil
 	}
 
-	var clauses []string
-	var previous phrase
-	said := map[[2]string]bool{}
+	if o.Field == table.NameField { // the record names only one writer of the shown name
+		open, err := conflicts.Cells(ctx, d.ledger.State(d.at), o.Row)
+		if err != nil {
+			return "", err
+		}
+		for _, a := range open[o.Field] {
+			if a.By != (cellmerge.Tx{}) && value.Equal(a.Value, o.Shown.Value) {
+				options = append(options, Option{Tx: exchange.TxID(a.By), Value: o.Shown.Value})
+			}
+		}
+	}
+
+	var order [][2]string // authors and values
+	phrases := map[[2]string]phrase{}
 	for _, x := range options {
 		author, did, err := d.findPhrase(ctx, o, x)
 		if err != nil {
 			return "", err
 		}
-		if said[[2]string{author, string(x.Value)}] {
-			continue
+		claim := [2]string{author, string(x.Value)}
+		first, isKnown := phrases[claim]
+		if !isKnown {
+			order = append(order, claim)
 		}
-		said[[2]string{author, string(x.Value)}] = true
+		if !isKnown || first.isElsewhere && !did.isElsewhere {
+			phrases[claim] = did
+		}
+	}
 
+	var clauses []string
+	var previous phrase
+	for _, claim := range order {
+		author, did := claim[0], phrases[claim]
 		if did.outcome != "" && did.action == previous.action {
 			clauses = append(clauses, author+" "+did.outcome)
 		} else {
@@ -47,13 +69,18 @@ func (d *describer) summarizeSchemaCell(ctx context.Context, o *OpenRecord) (str
 
 // phrase describes a change in two parts, so that a sentence need not repeat the first: "renamed
 // qty" and "to count".
-type phrase struct{ action, outcome string }
+type phrase struct {
+	action, outcome string
+	// isElsewhere is set for a change of another table. It is told only if its author has not changed this
+	// one.
+	isElsewhere bool
+}
 
 // findPhrase returns the author of a value of a schema's cell, and that author's change. A value that
 // stands for an objection was not written by its transaction, which has worked on the table in another way.
 func (d *describer) findPhrase(ctx context.Context, o *OpenRecord, x Option) (author string, did phrase, err error) {
 	tableID, _ := splitStateKey(o.Row)
-	w := schemaPhraser{tableID: tableID, now: table.ReadStoredSchema(o.Fields)}
+	w := schemaPhraser{tableID: tableID, now: table.ReadStoredSchema(o.Fields), row: o.Fields}
 	w.before = w.now
 	by, err := d.findWriter(ctx, x.Tx)
 	if err != nil || by == nil {
@@ -82,6 +109,7 @@ func (d *describer) findPhrase(ctx context.Context, o *OpenRecord, x Option) (au
 type schemaPhraser struct {
 	tableID     string
 	before, now table.StoredSchema // as the author saw it, and as the branch shows it
+	row         []byte             // encodes now
 }
 
 func (w schemaPhraser) tableName() string {
@@ -122,6 +150,9 @@ func (w schemaPhraser) describeTransaction(field string, v []byte, ops []table.O
 			phrases = append(phrases, describeEdit(op, subject, id))
 		}
 	}
+	if len(phrases) == 0 && field == table.DroppedField && v == nil && len(ops) > 0 && ops[0].Table != w.tableID {
+		return phrase{action: "changed table " + ops[0].Table + ", which depends on it", isElsewhere: true}
+	}
 	return append(phrases, w.describeField(field, v))[0]
 }
 
@@ -142,6 +173,7 @@ func (w schemaPhraser) describeNameClaim(ops []table.Op) phrase {
 			did = schemaPhraser{tableID: ops[i].Table}.describeField(table.NameField, name.Value)
 		}
 	}
+	did.isElsewhere = true
 	return did
 }
 
@@ -200,7 +232,7 @@ func (w schemaPhraser) describeField(field string, v []byte) phrase {
 	case field == table.DroppedField:
 		return phrase{action: "dropped table " + w.tableName()}
 	case field == table.NameField:
-		return phrase{"renamed table " + w.tableName(), "to " + cmp.Or(string(name), w.tableID)}
+		return phrase{action: "renamed table " + w.tableName(), outcome: "to " + cmp.Or(string(name), w.tableID)}
 	case v == nil:
 		return phrase{action: "removed " + table.DescribeSchemaField(field)}
 	case field == table.KeyField || table.IsIndexField(field):
@@ -209,9 +241,27 @@ func (w schemaPhraser) describeField(field string, v []byte) phrase {
 			id, _ := value.AsText(e)
 			columns = append(columns, w.columnName(string(id)))
 		}
-		return phrase{"put " + table.DescribeSchemaField(field), "on (" + strings.Join(columns, ", ") + ")"}
+		return phrase{action: "put " + table.DescribeSchemaField(field), outcome: "on (" + strings.Join(columns, ", ") + ")"}
 	}
-	return phrase{"set " + table.DescribeSchemaField(field), "to " + string(value.AppendPlain(nil, v))}
+	words := w.describeRule(field, v)
+	if words != "" {
+		return phrase{action: "set the rule", outcome: `"` + words + `"`}
+	}
+	return phrase{action: "set " + table.DescribeSchemaField(field), outcome: "to " + string(value.AppendPlain(nil, v))}
+}
+
+// describeRule returns a rule as aergo schema shows it, or "" if the field holds none.
+func (w schemaPhraser) describeRule(field string, v []byte) string {
+	id, isRule := table.RuleID(field)
+	r, err := rule.Parse(value.Field{Name: id, Enc: v})
+	if !isRule || err != nil {
+		return ""
+	}
+	schema, err := table.ParseSchema(w.row)
+	if err != nil {
+		return ""
+	}
+	return r.Describe(schema)
 }
 
 func (w schemaPhraser) describePart(part table.Part, id string, v []byte) phrase {
@@ -221,9 +271,9 @@ func (w schemaPhraser) describePart(part table.Part, id string, v []byte) phrase
 	case part == table.NamePart && c.Name == name:
 		return phrase{action: "gave a column the name " + name}
 	case part == table.NamePart:
-		return phrase{"renamed " + name, "to " + c.Name}
+		return phrase{action: "renamed " + name, outcome: "to " + c.Name}
 	case part == table.TypePart:
-		return phrase{"changed the type of " + name, "to " + c.Type.String()}
+		return phrase{action: "changed the type of " + name, outcome: "to " + c.Type.String()}
 	case part == table.DroppedPart && c.Dropped:
 		return phrase{action: "dropped " + name}
 	case part == table.DroppedPart:
@@ -243,9 +293,9 @@ func (w schemaPhraser) describeColumn(c table.Column) phrase {
 	case c.Dropped:
 		return phrase{action: "dropped " + c.Name}
 	case !isKnown:
-		return phrase{"added " + c.Name, "as " + c.Type.String()}
+		return phrase{action: "added " + c.Name, outcome: "as " + c.Type.String()}
 	case was.Name != c.Name:
-		return phrase{"renamed " + was.Name, "to " + c.Name}
+		return phrase{action: "renamed " + was.Name, outcome: "to " + c.Name}
 	}
-	return phrase{"changed the type of " + c.Name, "to " + c.Type.String()}
+	return phrase{action: "changed the type of " + c.Name, outcome: "to " + c.Type.String()}
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"aergo/branch"
+	"aergo/internal/hint"
 	"aergo/ops/edit"
 	"aergo/ops/exchange"
 	"aergo/ops/plumbing"
@@ -171,6 +172,9 @@ func mergeReceived(
 	out.Merged, err = edit.MergeBlock(ctx, c, target, head, mergeReq, true)
 	if errors.Is(err, key.ErrNoKey) || errors.Is(err, plumbing.ErrNotPermitted) {
 		return parkPush(ctx, r, c, out, head, err)
+	}
+	if errors.Is(err, edit.ErrKeyChanged) { // its own advice has commands for this repository, not for the pusher's
+		return hint.With(err, "merge it here first: aergo pull; then push again")
 	}
 	if err != nil {
 		return err

@@ -18,10 +18,12 @@ import (
 	"aergo/ops/edit"
 	"aergo/ops/exchange"
 	"aergo/ops/explain"
+	"aergo/ops/plumbing"
 	"aergo/repo/state"
 	rowkey "aergo/repo/state/key"
 	"aergo/table"
 	"aergo/table/cellmerge"
+	"aergo/table/keytext"
 	"aergo/table/value"
 )
 
@@ -358,9 +360,14 @@ func (m *rowMover) findWriters(ctx context.Context, rows []referrer) ([][]exchan
 
 	described, err := explain.Describe(ctx, m.ledger, m.at, cells)
 	for i := range described {
-		if by := described[i].Ours.By; by != nil {
-			*targets[i] = by.Transaction
+		by := described[i].Ours.By
+		// Of the block at a shallow clone's boundary, the state is known but not the transactions. A guess
+		// could leave the reference pointing at the wrong row.
+		if by == nil || by.Transaction == (exchange.TxID{}) && m.change.Repo.Partial() != nil {
+			return nil, fmt.Errorf("who wrote %s of %s, and so which row it means: %w",
+				described[i].Field, rowName(described[i].Table, described[i].Key), plumbing.ErrBeyond)
 		}
+		*targets[i] = by.Transaction
 	}
 	return writers, err
 }
@@ -433,12 +440,22 @@ func (m *rowMover) findFreeKey(ctx context.Context, name string, key []rowkey.Co
 		n = big.NewInt(1)
 		format = func(n *big.Int) rowkey.Component { return rowkey.Text(text + "-" + n.String()) }
 	default:
-		return nil, hint.With(fmt.Errorf("%s: %w: no new key follows from one of bytes", rowName(name, key), edit.ErrRefused),
-			"name it: aergo resolve TABLE KEY --both --new-key KEY")
+		return nil, noFreeKeyError(rowName(name, key), "one of bytes")
 	}
 
+	types, err := m.schemas(ctx).KeyTypes(name)
+	if err != nil {
+		return nil, err
+	}
+	old := rowName(name, key)
 	for {
 		*last = format(n.Add(n, big.NewInt(1)))
+		if isText && len(types) == len(key) { // dates and decimals are texts in a key, and take no suffix
+			if _, ok := keytext.ParseComponent(types[len(key)-1], []byte(last.String())); !ok {
+				return nil, noFreeKeyError(old, "a "+types[len(key)-1].String())
+			}
+		}
+
 		row, err := rowkey.Row(name, key...)
 		if err != nil {
 			return nil, err
@@ -447,6 +464,11 @@ func (m *rowMover) findFreeKey(ctx context.Context, name string, key []rowkey.Co
 			return key, err
 		}
 	}
+}
+
+func noFreeKeyError(row, kindOfKey string) error {
+	return hint.With(fmt.Errorf("%s: %w: no new key follows from %s", row, edit.ErrRefused, kindOfKey),
+		"name it: aergo resolve TABLE KEY --both --new-key KEY")
 }
 
 // findLargest returns the largest number that follows the given components in a key of the table, and at

@@ -20,6 +20,7 @@ import (
 	rowkey "aergo/repo/state/key"
 	"aergo/table"
 	"aergo/table/cellmerge"
+	"aergo/table/keytext"
 	"aergo/table/normalize"
 	"aergo/table/value"
 )
@@ -130,7 +131,7 @@ func (s *rowResolver) findRow(ctx context.Context) (err error) {
 	row, err := rowkey.Schema(s.Table)
 	var key []rowkey.Component
 	if err == nil && !s.Schema {
-		row, key, err = query.ParseKeyAt(ctx, s.change.Repo, query.Snapshot{Ledger: l, Tree: l.State(s.at)}, s.Table, s.Key)
+		row, key, err = s.parseKey(ctx)
 	}
 	if err != nil {
 		return err
@@ -161,6 +162,30 @@ func (s *rowResolver) findRow(ctx context.Context) (err error) {
 	}
 	s.named, err = explain.Describe(ctx, l, s.at, s.cells)
 	return err
+}
+
+// parseKey returns the state key and the key of the requested row. A key that does not fit the table is
+// accepted if something waits there: it comes from a branch on which the table has another key.
+func (s *rowResolver) parseKey(ctx context.Context) ([]byte, []rowkey.Component, error) {
+	row, key, misfit := query.ParseKeyAt(ctx, s.change.Repo, query.Snapshot{Ledger: s.ledger, Tree: s.ledger.State(s.at)}, s.Table, s.Key)
+	if misfit == nil {
+		return row, key, nil
+	}
+
+	key, err := keytext.Parse(s.Key, nil)
+	if err != nil {
+		return nil, nil, misfit
+	}
+	for _, key := range append([][]rowkey.Component{key}, normalize.KeyVariants(key)...) {
+		if row, err = rowkey.Row(s.Table, key...); err != nil {
+			continue
+		}
+		records, err := explain.RecordsOf(ctx, s.ledger, s.at, string(row))
+		if err != nil || slices.ContainsFunc(records.Cells, func(o *explain.OpenRecord) bool { return o.Row == string(row) }) {
+			return row, key, err
+		}
+	}
+	return nil, nil, misfit
 }
 
 func (s *rowResolver) rowLabel() string { return rowName(s.Table, s.named[0].Key) }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 
 	"aergo/branch/conflicts"
@@ -50,7 +51,7 @@ func (d *decisionBuilder) completeChoices(ctx context.Context, choices []choice)
 			return nil, err
 		}
 	}
-	return slices.Concat(c.stages[:]...), c.checkTableNames(ctx)
+	return slices.Concat(c.stages[:]...), cmp.Or(c.checkTableNames(ctx), c.checkParents(ctx))
 }
 
 func isSchemaKey(row string) bool { return rowkey.Kind(row[0]) == rowkey.KindSchema }
@@ -234,6 +235,32 @@ func (c *choiceCompleter) followTable(ctx context.Context, tableID string, chose
 		return err
 	}
 	return c.dropRemainder(ctx, tableID)
+}
+
+// checkParents fails if the decision would bring back a table that refers to a dropped one.
+func (c *choiceCompleter) checkParents(ctx context.Context) error {
+	if len(c.stages[table.RevivesDropped]) == 0 {
+		return nil
+	}
+	isRow := func(s table.Spec) bool { return s.Code != table.Define }
+	schemas, err := c.readSchemasAfter(ctx, slices.DeleteFunc(slices.Concat(c.stages[:]...), isRow))
+	if err != nil {
+		return err
+	}
+
+	for _, s := range c.stages[table.RevivesDropped] {
+		if !slices.Contains(s.Unset, table.DroppedField) {
+			continue
+		}
+		for _, field := range slices.Sorted(maps.Keys(schemas[s.Table])) {
+			parent := table.ReferencedTable(field, schemas[s.Table][field])
+			if parent != "" && schemas[parent].IsDropped() {
+				return hint.With(fmt.Errorf("table %s: %w: it refers to %s, which is dropped", s.Table, edit.ErrRefused, parent),
+					"bring back "+parent+" first: with aergo resolve if aergo conflicts lists it, or else with aergo revert of its drop")
+			}
+		}
+	}
+	return nil
 }
 
 // dropRemainder removes the rows of a table and the references to it that are not open, because they were

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 
+	"aergo/internal/hint"
 	"aergo/ops/contracts"
 	"aergo/ops/edit"
 	"aergo/ops/plumbing"
@@ -31,7 +32,8 @@ func (v Service) RenameBranch(ctx context.Context, old, name ref.Name) (ref.Bran
 		}
 		if logic, err := contracts.MergeLogicOf(ctx, r, old); err != nil || logic != nil {
 			if err == nil {
-				err = fmt.Errorf("branch %s: %w: its merge logic %s was made for this name", old, ErrShared, logic.Name)
+				err = hint.With(fmt.Errorf("branch %s: %w: its merge logic %s was made for this name", old, ErrShared, logic.Name),
+					fmt.Sprintf("start another branch with that logic: aergo branch %s %s --merge-logic=%s", name, old, logic.Name))
 			}
 			return err
 		}

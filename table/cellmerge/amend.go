@@ -90,6 +90,25 @@ func (r *RowResult) Dispute(field string, sides [2]Alternative) {
 	r.disputed[field] = sides
 }
 
+// FillListedRivals gives each listed row whose origin passes keep those of the fields that it lacks. The row
+// must have rivals.
+func (r *RowResult) FillListedRivals(keep func(origin Tx) bool, fields []value.Field) {
+	rivals := slices.Clone(r.Open[Existence])
+	for i := 1; i < len(rivals); i++ {
+		if !keep(rivals[i].By) {
+			continue
+		}
+		values := valuesByName(rivals[i].Value)
+		for _, f := range fields {
+			if values[f.Name] == nil {
+				values[f.Name] = f.Enc
+			}
+		}
+		rivals[i].Value = encodeFields(values)
+	}
+	r.Open = withRivals(r.Open, rivals, rivals.Shown())
+}
+
 // IsPartOfDrop reports whether a deletion by tx belongs to one of the drops that c lists, the cell of a
 // table's existence. A drop deletes the table's rows in the same batch, after it has written that cell.
 func (c Cell) IsPartOfDrop(tx Tx) bool {

@@ -108,8 +108,14 @@ func conflictLines(d *proposal.Details) []string {
 
 	lines := []string{fmt.Sprintf("%s in conflict with %s:", cli.Count(d.Conflicts, "transaction is", "transactions are"), d.Into)}
 	for i := range d.Cells {
-		if c := &d.Cells[i]; c.Table != "" {
+		c := &d.Cells[i]
+		switch {
+		case len(c.Key) > 0:
 			lines = append(lines, "  "+proposal.Cell{Table: c.Table, Row: keytext.Format(c.Key), Field: c.Field}.String())
+		case c.Summary != "":
+			lines = append(lines, "  "+c.Table+": "+c.Summary)
+		case c.Table != "":
+			lines = append(lines, "  "+c.Table+" "+c.Field)
 		}
 	}
 	return lines

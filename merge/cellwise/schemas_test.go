@@ -1,0 +1,215 @@
+package cellwise_test
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"aergo/branch/conflicts"
+	"aergo/internal/test/historycheck"
+	"aergo/internal/test/random"
+	"aergo/internal/test/repotest"
+	"aergo/repo"
+	"aergo/repo/object"
+	"aergo/repo/ref"
+	"aergo/repo/state/key"
+	"aergo/table"
+	"aergo/table/value"
+)
+
+// commitOn commits edits on a branch, which begins at master if it is new. Each edit is a statement of SQL,
+// or a transaction in JSON.
+func (p *product) commitOn(name ref.Name, edits ...string) {
+	p.t.Helper()
+	if _, err := p.r.CreateBranch(p.t.Context(), name, "master"); err != nil {
+		repotest.Branch(p.t, p.r, name) // it has to exist already
+	}
+	repotest.Checkout(p.t, p.r, name)
+	for _, edit := range edits {
+		if strings.HasPrefix(edit, "{") {
+			repotest.Apply(p.t, p.r, edit)
+			continue
+		}
+		_, err := p.r.Execute(p.t.Context(), repo.ExecuteRequest{SQL: edit}, nil)
+		p.must(err)
+	}
+	repotest.Commit(p.t, p.r, "edit")
+}
+
+func (p *product) mergeInto(target ref.Name, source string) repo.MergeResult {
+	p.t.Helper()
+	repotest.Checkout(p.t, p.r, target)
+	m, err := p.r.Merge(p.t.Context(), repo.MergeRequest{Source: source})
+	p.must(err)
+	return m
+}
+
+// wantCell checks the values of a cell at the checked-out branch, written as "shown|listed" with "-" for an
+// absent value. Without a key it is a cell of the table's schema.
+func (p *product) wantCell(want, tableID, field string, k ...key.Component) {
+	p.t.Helper()
+	row, err := key.Schema(tableID)
+	if len(k) > 0 {
+		row, err = key.Row(tableID, k...)
+	}
+	p.must(err)
+	head, err := p.ledger.Block(p.t.Context(), repotest.Head(p.t, p.r))
+	p.must(err)
+	r, err := conflicts.Row(p.t.Context(), p.ledger.State(head), string(row))
+	p.must(err)
+
+	var values []string
+	for _, a := range r.Cell(field) {
+		v := "-"
+		if a.Value != nil {
+			v = string(value.AppendPlain(nil, a.Value))
+		}
+		if !slices.Contains(values, v) {
+			values = append(values, v)
+		}
+	}
+	if strings.Join(values, "|") != want {
+		p.t.Errorf("%s %v %q has %q, want %s", tableID, k, field, values, want)
+	}
+}
+
+const (
+	createParent = "CREATE TABLE p (id INTEGER PRIMARY KEY, v TEXT)"
+	createChild  = "CREATE TABLE c (id INTEGER PRIMARY KEY, pid INTEGER REFERENCES p(id))"
+)
+
+func TestTablesThatClaimOneName(t *testing.T) {
+	const rename = "ALTER TABLE p RENAME TO x"
+	for _, test := range []struct{ theirs, wantP, wantQ string }{
+		{"ALTER TABLE q RENAME TO y", "x", "y"},
+		{"ALTER TABLE q RENAME TO x", "x|-", "-|x"},
+		{"CREATE TABLE x (id INTEGER PRIMARY KEY)", "x~2|-", "-"},
+		{`{"op":"put","table":"x","key":"a","fields":{"n":1}}`, "x~2|-", "-"},
+		{`CREATE TABLE x (id INTEGER PRIMARY KEY); CREATE TABLE "x~2" (id INTEGER PRIMARY KEY)`, "x~3|-", "-"},
+		{"ALTER TABLE q RENAME TO x; DROP TABLE x", "x", "x"},
+	} {
+		t.Run(test.theirs, func(t *testing.T) {
+			p := newProduct(t)
+			p.commitOn("master", createParent, "CREATE TABLE q (id INTEGER PRIMARY KEY)")
+			p.commitOn("theirs", test.theirs)
+			p.commitOn("master", rename)
+			p.mergeInto("master", "theirs")
+			p.wantCell(test.wantP, "p", table.NameField)
+			p.wantCell(test.wantQ, "q", table.NameField)
+		})
+	}
+}
+
+func TestReferenceToARowThatHasLostItsKey(t *testing.T) {
+	for _, test := range []struct {
+		decision repo.ResolveRequest
+		want     string
+	}{
+		{repo.ResolveRequest{Side: object.ModeOurs, Both: true}, "8|7"},
+		{repo.ResolveRequest{Side: object.ModeOurs}, "-|7"},
+		{repo.ResolveRequest{Side: object.ModeTheirs}, "7"},
+	} {
+		p := newProduct(t)
+		p.commitOn("master", createParent, createChild)
+		p.commitOn("theirs", "INSERT INTO p VALUES (7, 'Bo')")
+		p.commitOn("master", "INSERT INTO p VALUES (7, 'Cy')")
+		p.mergeInto("master", "theirs")
+		test.decision.Table, test.decision.Key = "p", "7"
+		_, err := p.r.Decide(t.Context(), test.decision)
+		p.must(err)
+
+		p.commitOn("theirs", "INSERT INTO c VALUES (1, 7)")
+		p.mergeInto("master", "theirs")
+		p.wantCell(test.want, "c", "pid", key.Int(1))
+	}
+}
+
+func TestWorkOnATableKeepsItsParent(t *testing.T) {
+	p := newProduct(t)
+	p.commitOn("master", createParent, createChild, "INSERT INTO p VALUES (1, 'x')")
+	p.commitOn("theirs", "INSERT INTO c VALUES (1, 1)")
+	p.commitOn("master", "DROP TABLE c", "DROP TABLE p")
+	p.mergeInto("master", "theirs")
+	p.wantCell("true|-", "p", table.DroppedField)
+}
+
+func TestEditOfARowThatACallHasCreatedWaits(t *testing.T) {
+	const contract = `CREATE TABLE people (id INTEGER PRIMARY KEY, name TEXT, phone TEXT);
+CREATE FUNCTION enter(who TEXT) AS
+  LET free = (SELECT count(*) FROM people) + 1;
+  INSERT INTO people (id, name) VALUES (free, who);
+END;`
+	p := newProduct(t)
+	_, err := p.r.SetContract(t.Context(), "desk", []byte(contract))
+	p.must(err)
+	p.commitOn("master")
+	p.commitOn("theirs", `{"call":"desk.enter","args":["Bo"]}`, "UPDATE people SET phone = '5' WHERE id = 1")
+	p.commitOn("master", `{"call":"desk.enter","args":["Cy"]}`)
+
+	for range 2 { // at the second merge, the source's row is in the merge base
+		p.mergeInto("master", "theirs")
+		p.wantCell("-", "people", "phone", key.Int(1))
+		p.wantCell("Bo", "people", "name", key.Int(2))
+	}
+}
+
+// indexedProduct is a product whose histories begin with enough waiting transactions for an index.
+type indexedProduct struct{ *product }
+
+func (p indexedProduct) Start() *historycheck.View {
+	lines := func(n int) (all []string) {
+		for i := range 257 {
+			all = append(all, fmt.Sprintf(`{"op":"put","exact":true,"table":"other","key":"k%d","fields":{"n":%d}}`, i, n))
+		}
+		return []string{strings.Join(all, "\n")}
+	}
+	p.commitOn("master", lines(0)...)
+	p.commitOn("theirs", lines(1)...)
+	p.commitOn("master", lines(2)...)
+	head, err := p.ledger.Block(p.t.Context(), p.mergeInto("master", "theirs").Block)
+	p.must(err)
+	if isIndexed, err := conflicts.IsIndexed(p.t.Context(), p.ledger.State(head)); err != nil || !isIndexed {
+		p.t.Fatalf("the state has no index: %v", err)
+	}
+
+	p.ignored, err = conflicts.Statuses(p.t.Context(), p.ledger.State(head))
+	p.must(err)
+	return p.product.Start()
+}
+
+// Each step of a history has the same result with an index of waiting transactions as without.
+func TestHistoriesBesideAnIndexOfWaitingTransactions(t *testing.T) {
+	first := random.Seed(t)
+	for seed := first; seed < first+uint64(max(2, histories.For(t)/10)); seed++ {
+		plain, indexed := newProduct(t), newProduct(t)
+		for _, subject := range []historycheck.Subject{plain, indexedProduct{indexed}} {
+			isFirst := true
+			_, err := historycheck.Play(func() historycheck.Subject {
+				if !isFirst { // the history has failed, and is to be shortened
+					t.Fatalf("history %d fails with %T", seed, subject)
+				}
+				isFirst = false
+				return subject
+			}, seed, historycheck.Options{Groups: true, NoRivals: true})
+			plain.must(err)
+		}
+		if !slices.Equal(indexed.seen, plain.seen) {
+			t.Errorf("history %d has the states\n%q\nwith an index, and without one\n%q", seed, indexed.seen, plain.seen)
+		}
+		repotest.Verify(t, indexed.r)
+	}
+}
+
+// describeView returns a view as a text in which listed values, which are ordered by hashes, are sorted.
+func describeView(v *historycheck.View) string {
+	var cells [][]int
+	for _, row := range v.Cells {
+		for _, cell := range row {
+			sorted := slices.Clone(cell)
+			slices.Sort(sorted[min(1, len(sorted)):])
+			cells = append(cells, sorted)
+		}
+	}
+	return fmt.Sprint(cells, v.Waiting, v.GivenUp)
+}

@@ -1,0 +1,70 @@
+package edit
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"strings"
+
+	"aergo/branch/conflicts"
+	"aergo/internal/hint"
+	"aergo/repo/state"
+	rowkey "aergo/repo/state/key"
+	"aergo/table"
+	"aergo/table/keytext"
+)
+
+// checkDecidesNothing refuses a change of the schema that would write open cells, by the given conversions
+// or by moving rows to another key. A write decides a cell, so the other values would be lost unseen.
+func (ch *schemaChanger) checkDecidesNothing(conversions [][]table.Spec, movesRows bool) error {
+	if len(conversions) == 0 && !movesRows {
+		return nil
+	}
+	written := map[[2]string]bool{} // by encoded key and field
+	for _, specs := range conversions {
+		for _, f := range specs[0].Fields {
+			written[[2]string{string(rowkey.Append(nil, specs[0].Key...)), f.Name}] = true
+		}
+	}
+
+	rows, err := describeConflicts(ch.ctx, ch.tree, ch.req.Table, ch.before, func(tuple []byte, field string) bool {
+		return movesRows || written[[2]string{string(tuple), field}]
+	})
+	if err != nil || rows == "" {
+		return err
+	}
+	return hint.With(
+		fmt.Errorf("table %s: %w: it would rewrite rows that have open conflicts: %s", ch.schemas.TableName(ch.req.Table), ErrRefused, rows),
+		"decide them first; aergo conflicts lists them",
+	)
+}
+
+// describeConflicts names the first few open cells in the rows of a table, or returns "" if there are none.
+// The table's schema and the filter keep may be nil.
+func describeConflicts(
+	ctx context.Context, tree state.Tree, tableID string, schema *table.Schema, keep func(tuple []byte, field string) bool,
+) (string, error) {
+	disputes, err := conflicts.Disputes(ctx, tree)
+	if err != nil {
+		return "", err
+	}
+
+	prefix := rowkey.TablePrefix(tableID)
+	var cells []string
+	for _, d := range disputes {
+		tuple, isInTable := bytes.CutPrefix(d.Key, prefix)
+		if !isInTable || keep != nil && !keep(tuple, d.Field) {
+			continue
+		}
+		key, err := rowkey.Decode(tuple)
+		if err != nil {
+			return "", err
+		}
+		cells = append(cells, strings.TrimSpace(keytext.Format(key)+" "+schema.Names(d.Field)[0]))
+	}
+
+	if len(cells) > maxNamedMisfits {
+		return fmt.Sprintf("%s and %d more", strings.Join(cells[:maxNamedMisfits], ", "), len(cells)-maxNamedMisfits), nil
+	}
+	return strings.Join(cells, ", "), nil
+}
