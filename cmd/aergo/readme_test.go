@@ -35,6 +35,10 @@ func TestFromGitExamples(t *testing.T) {
 	runTour(t, "docs/start/from-git.md", 12)
 }
 
+func TestTutorial(t *testing.T) {
+	runTour(t, "docs/start/tutorial.md", 20)
+}
+
 func TestUndoingExamples(t *testing.T) {
 	runTour(t, "docs/guides/undoing.md", 12)
 }
