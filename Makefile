@@ -1,4 +1,4 @@
-# `make help` lists the targets. All but lint, quick and interop need only Go and a shell.
+# `make help` lists the targets. All but lint, quick, interop and pictures need only Go and a shell.
 
 export GO ?= go
 export GOLANGCI_LINT ?= bin/golangci-lint
@@ -10,7 +10,7 @@ TAGS = browser,long,netns,node,office,clients,proxies,signin,disk,idle,manual,et
 # The slowest packages start first, so that none is left to run alone at the end.
 PACKAGES = ./cmd/aergo ./repo ./net/transfer ./net/replica ./... ./.ci/tests
 
-.PHONY: build quick test long stress interop bench lint dist clean help
+.PHONY: build quick test long stress interop bench lint dist pictures clean help
 
 build: ## build aergo and its helper programs into bin/
 	$(GO) build -o bin/ ./cmd/aergo ./cmd/aergo-evm ./cmd/aergo-s3
@@ -41,11 +41,15 @@ lint: $(LINTER) ## run gofmt, go vet and golangci-lint
 dist: ## build programs, packages and checksums for all systems into dist/ (see docs/start/install.md)
 	contrib/package/build dist
 
+pictures: ## draw the README's pictures into docs/pictures; needs chromium and Graphviz
+	dot -Tsvg -o docs/pictures/design.svg docs/pictures/design.dot
+	AERGO_SCREENSHOTS=$(CURDIR)/docs/pictures $(GO) test -tags browser -count 1 -run '^TestBrowserShowsConflict$$' ./server/localweb
+
 clean: ## remove bin/ and dist/
 	rm -rf bin dist
 
 help: ## print this list
-	@awk -F ':.* ## ' '/^[a-z]+:.* ## / { printf "%-8s %s\n", $$1, $$2 }' Makefile
+	@awk -F ':.* ## ' '/^[a-z]+:.* ## / { printf "%-9s %s\n", $$1, $$2 }' Makefile
 
 # Built from source on first use, through the module proxy.
 bin/golangci-lint: .golangci.yml .ci/linter

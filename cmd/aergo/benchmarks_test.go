@@ -67,6 +67,9 @@ func TestReadmeFigures(t *testing.T) {
 	for _, f := range []struct{ page, section, row, column, before, after string }{
 		{"commands.md", large, merge, "aergo ms", "takes ", " ms, and git"},
 		{"commands.md", large, merge, "git ms", "and git ", " ms for the same lines"},
+		{"commands.md", large, "import", "aergo ms", "takes aergo ", " ms, and Dolt"},
+		{"commands.md", large, "import", "Dolt ms", "and Dolt ", " ms."},
+		{"commands.md", large, "import", "git ms", "stores the file in ", " ms."},
 		{"networks.md", "Like for like", "aergo, instant", "times CometBFT, defaults", "carry ", " times as many signed rows"},
 	} {
 		text, err := os.ReadFile("../../docs/benchmarks/" + f.page)

@@ -22,7 +22,7 @@ var updateReadme = flag.Bool("update-readme", false, "rewrite the generated part
 // TestReadme runs the README's tour in a shell, with the real program, and compares what it
 // prints. Hashes, keys and times count as equal.
 func TestReadme(t *testing.T) {
-	runTour(t, "README.md", 20)
+	runTour(t, "README.md", 10)
 }
 
 // TestMergingExamples runs the worked examples of docs/guides/conflicts.md in the same way.
