@@ -50,13 +50,17 @@ func TestDocumentedExamples(t *testing.T) {
 func TestDocumentedNames(t *testing.T) {
 	text, err := os.ReadFile("RESOLVERS.md")
 	must.Do(t, err)
+	upgrading, err := os.ReadFile("../../docs/operating/upgrading.md") // it lists the functions of SQLite's language
+	must.Do(t, err)
+	text = append(text, upgrading...)
+
 	names := append([]string(nil), nativeFunctions[:]...)
 	for _, f := range ownFunctions {
 		names = append(names, f.name)
 	}
 	for _, name := range names {
 		if !regexp.MustCompile("[` \n]" + regexp.QuoteMeta(name) + "[`( \n]").Match(text) {
-			t.Errorf("%s is not in RESOLVERS.md", name)
+			t.Errorf("%s is in neither RESOLVERS.md nor upgrading.md", name)
 		}
 	}
 }
