@@ -33,6 +33,9 @@ type Sides struct {
 	Directory *directory.Directory // the version that the block cites
 	// OnListJoin lets the maker of a block observe the lists that edition 2 joins. Validators leave it nil.
 	OnListJoin func(cellmerge.ListJoin)
+	// StaysDeleted lets the maker of a block decide against a row whose existence is open. The choice only
+	// becomes part of Reconciliation.Carried. Validators leave it nil.
+	StaysDeleted func(row string, merged *cellmerge.RowResult) bool
 }
 
 // Reconcile compares the sides of a merge by the given edition. Edition 0 has no Merger; see SettleSpans.

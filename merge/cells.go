@@ -1,6 +1,7 @@
 package merge
 
 import (
+	"cmp"
 	"context"
 
 	"aergo/branch"
@@ -43,8 +44,13 @@ func (m *orderBuilder) mergeCells(ctx context.Context, p *Plan) error {
 	}
 	defer func() { _ = resolving.Close() }()
 
-	found, err := m.reconcile(ctx, branch.Sides{Target: p.Target, Source: p.Source, Mode: m.Mode, Resolving: resolving})
-	if err != nil {
+	sides := branch.Sides{Target: p.Target, Source: p.Source, Mode: m.Mode, Resolving: resolving}
+	recalculated := newRecalculatedRows(ctx, m.ledger, p)
+	if !m.IsProtected && (m.Mode == object.ModeExclude || m.Mode == object.ModeResolve) {
+		sides.StaysDeleted = recalculated.staysDeleted
+	}
+	found, err := m.reconcile(ctx, sides)
+	if err := cmp.Or(err, recalculated.failed); err != nil {
 		return err
 	}
 	if (p.hasBase(p.Target) || p.hasBase(p.Source)) && len(found.Spans)+len(found.Edits)+len(found.Carried) == 0 {
@@ -55,9 +61,11 @@ func (m *orderBuilder) mergeCells(ctx context.Context, p *Plan) error {
 		return err
 	}
 
+	m.keepsDeleted = len(recalculated.writers) > 0
 	if err := m.runReconciled(ctx, found); err != nil {
 		return err
 	}
+	recalculated.countAsApplied(m.result)
 	m.result.Again = retriedIn(found.Spans)
 	return nil
 }
@@ -91,7 +99,9 @@ func (m *orderBuilder) runReconciled(ctx context.Context, found *branch.Reconcil
 	}
 
 	message := "Choose the values of what has waited"
-	if m.Mode != object.ModeExclude {
+	if m.keepsDeleted {
+		message = "Keep rows deleted in which only results of formulas have changed"
+	} else if m.Mode != object.ModeExclude {
 		message = "Choose " + m.Mode.String() + " where both sides have changed a cell"
 	}
 	err := m.runEffects(ctx, found.Carried, message)

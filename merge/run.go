@@ -33,6 +33,8 @@ type Request struct {
 	Extensions []object.Extension // added to the order
 	// Settled are schema fields that the caller will set after the merge, so their conflicts are ignored.
 	Settled map[SchemaField]bool
+	// IsProtected says that the target is protected, and so takes no choices of the signer.
+	IsProtected bool
 }
 
 // Result summarizes the verdicts on the transactions of an order.
@@ -69,6 +71,8 @@ type orderBuilder struct {
 	target branch.Block
 	draft  branch.Draft
 	result *Result // nil until the order's transactions have run
+
+	keepsDeleted bool // the signer's choices are those of recalculatedRows
 }
 
 // newOrderBuilder starts the block that follows target. absorbed is the source of a merge, or nil.

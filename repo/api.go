@@ -43,6 +43,7 @@ type Reader interface {
 	Tables(ctx context.Context, at string) ([]Table, error)
 	Schema(ctx context.Context, tableName, at string) (*table.Schema, error)
 	DoubledKeys(ctx context.Context, tableName, at string) ([][]rowkey.Component, error)
+	StaleResults(ctx context.Context, tableName, at string) ([]StaleResults, error)
 	ParseKey(ctx context.Context, tableName, key string) ([]rowkey.Component, error)
 	Resolve(ctx context.Context, rev string) (branch.Block, error)
 	Log(ctx context.Context, rev string, limit int, fn func(Block) error) error

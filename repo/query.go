@@ -9,6 +9,7 @@ import (
 	"aergo/sql/sqledit"
 	"aergo/sql/sqlquery"
 	"aergo/table"
+	"aergo/table/derived"
 )
 
 type (
@@ -34,6 +35,8 @@ type (
 	Row = query.Row
 	// Table is the name of a table with the number of its rows.
 	Table = query.Table
+	// StaleResults are the cells of a column whose inputs have changed since a spreadsheet calculated them.
+	StaleResults = derived.Stale
 	// Status is the state of the branch or tag that is checked out.
 	Status = query.Status
 	// Schedule is a block's Deterministic Transaction Tree: which of its transactions can run in parallel.
@@ -102,7 +105,7 @@ func (r *Repo) Show(ctx context.Context, rev string) (Block, error) {
 // Diff calls fn for every row that differs between two revisions, in the order of keys.
 func (r *Repo) Diff(ctx context.Context, from, to, tableName string, fn func(Difference) error) error {
 	return query.Diff(ctx, r.in, from, to, tableName, func(d Difference) error {
-		if tableName == "" && d.Table == query.LayoutTable {
+		if tableName == "" && query.IsHidden(d.Table) {
 			return nil
 		}
 		return fn(d)
@@ -144,6 +147,11 @@ func (r *Repo) DoubledKeys(ctx context.Context, tableName, at string) ([][]rowke
 	return query.DoubledKeys(ctx, r.in, tableName, at)
 }
 
+// StaleResults returns the columns of a table in which results of a workbook's formulas are out of date.
+func (r *Repo) StaleResults(ctx context.Context, tableName, at string) ([]StaleResults, error) {
+	return query.StaleResults(ctx, r.in, tableName, at)
+}
+
 // ParseKey returns the components of a key in text form, by the table's present schema.
 func (r *Repo) ParseKey(ctx context.Context, tableName, key string) ([]rowkey.Component, error) {
 	return query.ParseKey(ctx, r.in, tableName, key)
@@ -157,7 +165,7 @@ func (r *Repo) Schema(ctx context.Context, tableName, at string) (*table.Schema,
 // Tables returns the tables at a revision, by name.
 func (r *Repo) Tables(ctx context.Context, at string) ([]Table, error) {
 	all, err := query.Tables(ctx, r.in, at)
-	return slices.DeleteFunc(all, func(t Table) bool { return t.Name == query.LayoutTable }), err
+	return slices.DeleteFunc(all, func(t Table) bool { return query.IsHidden(t.Name) }), err
 }
 
 // Rows calls fn for every row of a table at a revision, in the order of keys.

@@ -197,6 +197,9 @@ func (t *Tree) finish(ctx context.Context, p *plan, req Request) (err error) {
 	if err == nil {
 		err = t.recordStagedLayout(ctx, p)
 	}
+	if err == nil {
+		err = t.recordFirstResults(ctx, p)
+	}
 	if err == nil && !p.Made && req.Reading != nil && req.Reading.Order != "" {
 		err = errors.Join(t.recordStagedDates(ctx, p, req.Reading.Order), t.save())
 	}
@@ -302,7 +305,7 @@ func (t *Tree) planTransactions(ctx context.Context, p *plan, req Request) error
 	case e.fault != nil:
 		return &ReadError{p.Path, p.Table, e.fault}
 	case len(e.Changes)+len(e.Fresh)+len(e.Renamed)+len(e.unseen)+len(e.dropped) == 0 && !e.hasNewForm && !e.hasOldForm &&
-		!e.hasNewLayout(p.Path):
+		!e.hasNewLayout(p.Path) && !e.hasNewResults():
 		w.Disputed = nil
 		return errors.Join(t.planForm(ctx, p, e, req), t.planLayout(ctx, p, e, req))
 	}
@@ -329,14 +332,9 @@ func (t *Tree) planTransactions(ctx context.Context, p *plan, req Request) error
 		return w.Disputed.ConflictError(p.Path)
 	}
 
-	var grown []repo.WidenedColumn
-	if p.transactions, grown, err = e.Transactions(m.ForTable, change.CountersOf(e.Table.Schema)); err != nil {
+	if err := t.planRows(ctx, p, e, m); err != nil {
 		return err
 	}
-	p.note(repo.PendingSummary{Grown: grown})
-	p.Added, p.Changed, p.Removed = e.count(m.ForTable)
-	p.Notes, p.Renamed, p.Transactions = slices.Concat(p.Notes, e.noteOnVersion(), e.Notes()), e.Renamed, uint64(len(p.transactions))
-	p.edits, p.isBehind = e, len(m.ForFile)+len(e.unseen)+p.Dropped > 0
 	if err := t.planForm(ctx, p, e, req); err != nil {
 		return err
 	}
@@ -350,6 +348,26 @@ func (t *Tree) planTransactions(ctx context.Context, p *plan, req Request) error
 	if e.saved {
 		p.then.Since, p.then.Was, p.then.Wider, p.then.Open = nil, nil, nil, p.isBehind
 	}
+	return nil
+}
+
+// planRows adds the transactions that change the table's columns and rows.
+func (t *Tree) planRows(ctx context.Context, p *plan, e *edits, m change.MergeResult) error {
+	results, err := t.planResults(ctx, p, e, m.ForTable)
+	if err != nil {
+		return err
+	}
+	all, grown, err := e.Transactions(e.SeparateResults(m.ForTable, results.Changes), change.CountersOf(e.Table.Schema))
+	if err != nil {
+		return err
+	}
+
+	p.transactions = append(all, results.Record...)
+	p.note(repo.PendingSummary{Grown: grown})
+	p.Added, p.Changed, p.Removed = e.count(m.ForTable.Then(results.Changes))
+	p.Notes = slices.Concat(p.Notes, e.noteOnVersion(), e.Notes(), results.Notes)
+	p.Renamed, p.Transactions = e.Renamed, uint64(len(p.transactions))
+	p.edits, p.isBehind = e, len(m.ForFile)+len(e.unseen)+p.Dropped > 0 || results.IsBehind
 	return nil
 }
 

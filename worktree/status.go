@@ -87,7 +87,7 @@ func (t *Tree) status(ctx context.Context) ([]FileStatus, error) {
 		}
 		s := e.summary(name, t.record.Files[name])
 		isNews := s.IsEdited() || s.Missing || s.Back > 0 || len(s.Disputed) > 0
-		s.Respelled = !isNews && e.hasNewLayout(name)
+		s.Respelled = !isNews && (e.hasNewLayout(name) || e.hasNewResults())
 		if isNews || s.Respelled {
 			out = append(out, s)
 		}
@@ -108,7 +108,7 @@ func (t *Tree) isDropped(ctx context.Context, tableName string) (bool, error) {
 // summary says in short what somebody has edited.
 func (e *edits) summary(name string, w *fileState) FileStatus {
 	out := FileStatus{Path: name, Table: w.Table, Columns: e.Fresh, Renamed: e.Renamed, Form: e.hasNewForm || e.hasOldForm, Missing: e.missing}
-	out.Added, out.Changed, out.Removed = e.count(e.Changes)
+	out.Added, out.Changed, out.Removed = e.count(e.Changes.Then(e.Results))
 	out.DroppedColumns = e.kept
 	out.Order = e.isReordered(name)
 	out.RenamedFrom = w.RenamedFrom
@@ -135,12 +135,12 @@ func (t *Tree) Changes(ctx context.Context, name string, fn func(format.Change) 
 			return false, fmt.Errorf("%s: %w", name, ErrUntracked)
 		}
 		e, err = t.edits(ctx, name)
-		return err == nil && len(e.Changes) == 0, err
+		return err == nil && len(e.Changes)+len(e.Results) == 0, err
 	})
 	if err != nil {
 		return err
 	}
-	for _, c := range e.UnderNewNames(e.Changes) {
+	for _, c := range e.UnderNewNames(e.Changes.Then(e.Results)) {
 		if err := fn(c); err != nil {
 			return err
 		}

@@ -152,7 +152,7 @@ func readCell(d *xml.Decoder, e xml.StartElement) (c workbook.Cell, err error) {
 
 	was, remembered := strings.CutPrefix(comment, wasComment)
 	if remembered = remembered && was != "" && c.IsEmpty; remembered {
-		c.Text = xmledit.Unescape([]byte(was[1:]))
+		c.Text, c.IsAssumed = xmledit.Unescape([]byte(was[1:])), true
 		c.IsEmpty, c.IsError, c.IsMoment, c.IsText = was[0] == '0', was[0] == 'e', was[0] == 'm', was[0] == 'm' || was[0] == 's'
 	}
 	if f := attribute(e, "formula"); constantOf(f) != "" {

@@ -16,8 +16,9 @@ type Cell struct {
 	format.SheetCell
 	IsMoment  bool // it holds a date, a time or a duration, and no text that looks like one
 	IsFormula bool
-	Formula   string // as Excel writes it; empty where it stands in another cell
+	Formula   string // as Excel writes it; empty in an array, whose first cell has it
 	NoResult  bool   // no spreadsheet has calculated it
+	IsAssumed bool   // aergo has removed the result, and the text is the value that the table had then
 }
 
 // isBlank reports whether nothing is in the cell, not even a formula.

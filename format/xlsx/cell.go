@@ -229,6 +229,7 @@ func (b *document) readCell(c *cell) (out sheets.Cell, err error) {
 	if out.IsFormula = c.isFormula(); c.f != nil {
 		out.Formula = c.f.text
 	}
+	out.IsAssumed = v.remembered
 	switch {
 	case !v.there || v.raw == "" && v.kind != "str" && v.kind != "inlineStr":
 		out.IsEmpty, out.NoResult = true, out.IsFormula && !v.there

@@ -83,28 +83,37 @@ func (g *grid) parse(text []byte) (err error) {
 
 // findFormulas parses the rows that have some, and gives those that share a text their own.
 func (g *grid) findFormulas() {
-	type origin struct {
-		column, row int
-		text        string
-	}
-	shared := map[string]origin{}
+	shared := sharedFormulas{}
 	var arrays arrays
 	for _, r := range g.rows {
 		if len(arrays) == 0 && !bytes.Contains(r.text, []byte("<"+g.prefix+"f")) {
 			continue
 		}
 		arrays.mark(g.cells(r), r.number)
-		for _, c := range r.cells {
-			if c.f == nil || c.f.kind != "shared" {
-				continue
-			}
-			group := xmledit.Get(c.f.open, "si")
-			if first, ok := shared[group]; c.f.text == "" && ok {
-				c.f.text = formula.Copy(first.text, c.column-first.column, r.number-first.row)
-			} else {
-				shared[group] = origin{c.column, r.number, c.f.text}
-			}
+		shared.expand(r.cells, r.number)
+	}
+}
+
+// sharedFormulas has the first cell of each group of formulas that share a text.
+type sharedFormulas map[string]struct {
+	column, row int
+	text        string
+}
+
+// expand gives the formulas of a row their own texts. It is given the rows from the top.
+func (shared sharedFormulas) expand(cells []cell, row int) {
+	for _, c := range cells {
+		if c.f == nil || c.f.kind != "shared" {
+			continue
 		}
+		group := xmledit.Get(c.f.open, "si")
+		first, ok := shared[group]
+		if c.f.text == "" && ok {
+			c.f.text = formula.Copy(first.text, c.column-first.column, row-first.row)
+			continue
+		}
+		first.column, first.row, first.text = c.column, row, c.f.text
+		shared[group] = first
 	}
 }
 

@@ -59,6 +59,7 @@ func (b *document) rows(s sheet, fn sheets.Row) error {
 		parsed []cell
 		cells  []sheets.Cell
 		arrays arrays
+		shared = sharedFormulas{}
 	)
 	return b.Elements(s.file, "row", func(open, inner []byte) (more bool, err error) {
 		if number, err = rowNumber(open, number); err != nil {
@@ -68,6 +69,7 @@ func (b *document) rows(s sheet, fn sheets.Row) error {
 			return false, err
 		}
 		arrays.mark(parsed, number)
+		shared.expand(parsed, number)
 
 		cells = cells[:0]
 		for i := range parsed {

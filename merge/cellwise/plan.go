@@ -11,6 +11,7 @@ import (
 	"aergo/repo/editions"
 	"aergo/repo/object"
 	"aergo/table/cellmerge"
+	"aergo/table/derived"
 	"aergo/table/execution"
 	"aergo/table/operation"
 )
@@ -227,7 +228,9 @@ func (p *planner) isInherited(t *incomingTx) bool {
 // resetMerge sets up p.merge for the rows that are currently contested.
 func (p *planner) resetMerge() {
 	p.setWantedRows(maps.Clone(p.contested))
-	p.resolver = &resolver{planner: p, answers: map[[2]string]answer{}, resolved: map[string][]string{}}
+	p.resolver = &resolver{
+		planner: p, answers: map[[2]string]answer{}, resolved: map[string][]string{}, results: map[*blockView]*derived.Records{},
+	}
 	p.merge = &cellmerge.Merge{
 		History: p, Ours: p.ours.ID, Theirs: p.theirs.ID, Join: p.resolver.join, Left: map[cellmerge.Tx]bool{}, Forced: map[cellmerge.Tx]bool{},
 		OnListJoin: p.OnListJoin,

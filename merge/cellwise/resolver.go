@@ -10,18 +10,20 @@ import (
 	"aergo/repo/state/key"
 	"aergo/table"
 	"aergo/table/cellmerge"
+	"aergo/table/derived"
 	"aergo/table/execution"
 	"aergo/table/operation"
 	"aergo/table/rowcodec"
 )
 
 // resolver combines the values of a field that both sides have changed. A column definition is merged by its
-// parts, and a field of a row by the target's merge logic.
+// parts, and a field of a row by the target's merge logic, unless one value is the result of a formula.
 type resolver struct {
 	*planner
 	answers  map[[2]string]answer // latest answer, by row and field
 	resolved map[string][]string  // fields with answers, by row
 	times    map[string]map[string]uint64
+	results  map[*blockView]*derived.Records
 }
 
 // answer is the decision of merge logic on the value that tx wrote.
@@ -38,6 +40,9 @@ func (r *resolver) join(c cellmerge.Conflict) ([]byte, bool) {
 	}
 	if kind == key.KindSchema {
 		return table.MergeSchemaField(c.Field, c.Base, c.Ours, c.Theirs)
+	}
+	if v, ok := r.joinResults(c); ok {
+		return v, true
 	}
 	if r.Resolving == nil || c.Writer == nil || r.isExactOrForced(c.Writer.Tx) {
 		return nil, false
@@ -65,6 +70,29 @@ func (r *resolver) join(c cellmerge.Conflict) ([]byte, bool) {
 		}
 	}
 	return nilIfAbsent(resolution.Value), true
+}
+
+// joinResults returns the value to which the result of a formula gives way (see package derived). Of two
+// results it returns the target's. The cell is stale unless a spreadsheet has calculated that value from the
+// merged row.
+func (r *resolver) joinResults(c cellmerge.Conflict) ([]byte, bool) {
+	if !r.rules.DerivedResults {
+		return nil, false
+	}
+	ours, _ := rowcodec.Lookup(c.Ours, c.Field)
+	theirs, _ := rowcodec.Lookup(c.Theirs, c.Field)
+	if r.isResult(r.theirs, c, theirs) {
+		return ours, true
+	}
+	return theirs, r.isResult(r.ours, c, ours)
+}
+
+func (r *resolver) isResult(side *blockView, c cellmerge.Conflict, enc []byte) bool {
+	if r.results[side] == nil {
+		r.results[side] = derived.NewRecords(r.ctx, side.state)
+	}
+	is := r.results[side].IsResult([]byte(c.Row), c.Field, enc)
+	return !r.fail(r.results[side].Err()) && is
 }
 
 // hasException reports whether the base or a side of c holds an exception: a value that does not fit the

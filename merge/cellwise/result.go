@@ -101,10 +101,13 @@ func (p *planner) cellExclusion(in *incomingTx, row, field string) *object.Exclu
 
 // addChoices adds the choices in row that the merge's author has to sign: the values of forced transactions
 // and, with --ours or --theirs, that side's value wherever the two sides show different ones. Conflicts
-// between third parties stay open.
+// between third parties stay open, unless Sides.StaysDeleted decides them.
 func (p *planner) addChoices(row string, merged *cellmerge.RowResult) {
 	p.chooseRival(row, merged)
 	chosen := map[string][]byte{}
+	if p.StaysDeleted != nil && merged.Open[cellmerge.Existence] != nil && p.StaysDeleted(row, merged) {
+		chosen[cellmerge.Existence] = nil
+	}
 	for field, cell := range merged.Open {
 		if field == cellmerge.Existence && cell.HasRivals() {
 			continue

@@ -523,6 +523,12 @@ func (c *Client) Show(ctx context.Context, rev string) (out repo.Block, err erro
 	return out, err
 }
 
+// StaleResults implements repo.API.
+func (c *Client) StaleResults(ctx context.Context, tableName string, at string) (out []repo.StaleResults, err error) {
+	err = c.do(ctx, request{verb: "StaleResults", args: []any{tableName, at}, out: []any{&out}})
+	return out, err
+}
+
 // StashPending implements repo.API.
 func (c *Client) StashPending(ctx context.Context) (out repo.Stash, err error) {
 	err = c.do(ctx, request{verb: "StashPending", out: []any{&out}})

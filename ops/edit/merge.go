@@ -355,6 +355,7 @@ func (m *mergeJob) replay(ctx context.Context) (*merge.Result, error) {
 	order := merge.Request{Branch: m.target.ID, Mode: m.Mode, Message: m.Message, Signer: signer, Now: m.repo.Now()}
 	order.Extensions = approval.Extensions(m.Approvals)
 	order.Settled = m.resolvedFields
+	order.IsProtected = plumbing.CheckUnprotected(m.ledger.Directory, m.target) != nil
 	if order.Mode == object.ModeExclude {
 		order.Logic, err = m.ledger.MergeLogicOf(ctx, m.plan.Target, m.target)
 		if err != nil {

@@ -29,6 +29,9 @@ func MoveBranch(ctx context.Context, c *plumbing.Change, l *branch.Ledger, w sto
 		return err
 	}
 	if pool.Pending != nil {
+		if pool.Pending.Count() == 0 { // all were results of formulas
+			pool.Pending = nil
+		}
 		c.Pools = slices.DeleteFunc(c.Pools, isRewriteOf(from.Name))
 		c.Pools = append(c.Pools, pool)
 	}
@@ -53,7 +56,7 @@ func rebasePending(
 	pool.Pending = plumbing.ClonePending(pool.Pending)
 	pool.Pending.Base = head.ID
 	pool.Pending.Done = branch.PendingResult{}
-	if err := l.Materialise(ctx, w, pool.Pending, head); err != nil {
+	if pool.Pending, err = MaterialisePending(ctx, l, w, pool.Pending, head); err != nil {
 		return pool, fmt.Errorf("branch %s: %w", b.Name, err)
 	}
 	old, err := l.Block(ctx, b.Head)

@@ -17,6 +17,7 @@ import (
 	"aergo/repo/object"
 	rowkey "aergo/repo/state/key"
 	"aergo/table"
+	"aergo/table/derived"
 	"aergo/table/execution"
 	"aergo/table/keytext"
 	"aergo/table/value"
@@ -79,9 +80,12 @@ func revert(ctx context.Context, r *plumbing.Repository, name, message string, s
 		if err != nil {
 			return err
 		}
-		p := u.pending
+		p, records := u.pending, derived.NewRecords(ctx, l.State(head))
 		for i := len(applied) - 1; i >= 0; i-- {
 			err := u.revert(&applied[i])
+			if errors.Is(err, ErrConflict) && wroteOnlyResults(records, &applied[i]) {
+				continue
+			}
 			if skipChanged && (errors.Is(err, ErrConflict) || errors.Is(err, ErrRefused)) {
 				out.Kept = append(out.Kept, newKept(&applied[i], err))
 				continue

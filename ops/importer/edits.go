@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"aergo/format"
+	"aergo/format/workbook"
 	"aergo/ops/edit"
 	"aergo/ops/importer/change"
 	"aergo/table/keytext"
@@ -19,7 +20,11 @@ type Edits struct {
 	Table      *Table // as it is now
 	Copy, File File   // that version, and the file
 
-	Changes change.List    // from the copy to the file
+	Changes change.List // from the copy to the file
+	Results change.List // likewise, of the cells of a working file that have formulas
+	// Calculations are the columns of a working file that have formulas.
+	Calculations []workbook.Calculation
+
 	Fresh   []string       // columns that the table does not have
 	Renamed []ColumnRename // columns that it has under another name
 	// WasCalled maps fields to the outdated column names that the file still uses.
@@ -75,16 +80,20 @@ func (e *Edits) find() (err error) {
 		return err
 	}
 	all, e.notes = userEdits(e.Copy, e.File, all)
+	if err := e.findCalculations(); err != nil {
+		return err
+	}
 
 	// A column that the table has dropped stays as a new one if somebody has edited it.
 	for _, c := range all {
 		for _, f := range c.Fields {
-			if !c.Removed && e.File.Names[f.Name] == "" {
+			if !c.Removed && e.File.Names[f.Name] == "" && !e.File.hasFormula(e.Calculations, c.Tuple, f.Name) {
 				e.File.Names[f.Name] = f.Name
 			}
 		}
 	}
-	e.Fresh, e.Changes = e.File.UnknownTo(e.Table.Schema), e.tableChanges(all)
+	e.Fresh = e.File.UnknownTo(e.Table.Schema)
+	e.Changes, e.Results = e.splitResults(e.tableChanges(all))
 	if len(e.File.Names.Reversed()) < len(e.File.Names) {
 		return fmt.Errorf("%w: two of its columns match the same column of the table", edit.ErrColumns)
 	}
@@ -179,7 +188,9 @@ func zerosError(lost *normalize.LostZeros) error {
 func (e *Edits) Merge(ctx context.Context, since TableChanges, add change.Counters) (change.MergeResult, error) {
 	since.IsAll = since.IsAll && len(e.File.columnsMissingFrom(e.Copy)) == 0
 	theirs, err := e.Table.Beyond(ctx, e.Copy, since, e.File)
-	return change.Merge(e.Changes, theirs, add), err
+	m := change.Merge(e.Changes, theirs, add)
+	m.Disputed = e.Disputes(m, theirs)
+	return m, err
 }
 
 // Notes returns notes for the user on how the edits were found.

@@ -103,6 +103,7 @@ func (o *origin) findConflicts(ctx context.Context, p *proposalState, out *Detai
 	req := merge.Request{
 		Branch: p.target.ID, Now: o.repo.Now(), Signer: branch.Signer{Identity: o.directory.Owner, Private: key.FromSeed(p.Head)},
 	}
+	req.IsProtected = plumbing.CheckUnprotected(o.directory, p.target) != nil
 	if req.Logic, err = l.MergeLogicOf(ctx, p.plan.Target, p.target); err != nil {
 		return err
 	}

@@ -82,7 +82,7 @@ func (q *Reader) Table(ctx context.Context, name, rev string) (*TableReader, err
 	schema, err := SchemaIn(ctx, s, id)
 	prefix := rowkey.TablePrefix(id)
 	return &TableReader{
-		Name: name, Schema: schema, Erasures: q.erasures, in: q.r, tree: s.Tree, prefix: prefix, end: rowkey.PrefixEnd(prefix),
+		Name: name, Schema: schema, Erasures: q.erasures, in: q.r, tree: s.Tree, id: id, prefix: prefix, end: rowkey.PrefixEnd(prefix),
 	}, err
 }
 
@@ -104,6 +104,7 @@ type TableReader struct {
 
 	in     *plumbing.Repository
 	tree   state.Tree
+	id     string
 	prefix []byte
 	end    []byte // behind all rows
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 
 	"aergo/branch/runset"
@@ -170,6 +171,16 @@ func (o orderStep) decideWhole(ctx context.Context, items []object.Selection) er
 		return err
 	}
 
+	if o.kind == object.OrderPick {
+		rest, err := o.withoutResults(ctx, items, res.Excluded)
+		if err != nil {
+			return err
+		}
+		if len(rest) > 0 {
+			return o.decideWhole(ctx, rest)
+		}
+	}
+
 	applied, dropped := out.Applied, out.Dropped
 	edit.AddResult(out, res)
 	if len(res.Excluded) > 0 && o.kind == object.OrderPick {
@@ -181,6 +192,29 @@ func (o orderStep) decideWhole(ctx context.Context, items []object.Selection) er
 		o.at = res.Block
 	}
 	return nil
+}
+
+// withoutResults returns the items of a pick without the excluded transactions that write only results of
+// formulas. It returns nil if there are no such transactions.
+func (o orderStep) withoutResults(ctx context.Context, items []object.Selection, excluded []merge.Exclusion) ([]object.Selection, error) {
+	byBatch := map[object.Hash][]uint64{}
+	for _, x := range excluded {
+		byBatch[x.Batch] = append(byBatch[x.Batch], x.Index)
+	}
+	var results []object.Selection
+	for batch, indexes := range byBatch {
+		isResult, err := edit.FindResultWrites(ctx, o.ledger, o.at, batch, indexes)
+		if err != nil {
+			return nil, err
+		}
+		for _, index := range slices.Sorted(maps.Keys(isResult)) {
+			results = runset.Extend(results, object.Selection{Batch: batch, First: index, Count: 1})
+		}
+	}
+	if len(results) == 0 {
+		return nil, nil
+	}
+	return runset.Without(items, results), nil
 }
 
 // describeExcluded describes transactions that cannot be picked because they are excluded here.

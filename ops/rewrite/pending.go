@@ -52,8 +52,11 @@ func setPending(ctx context.Context, c *plumbing.Change, on edit.Current, p *bra
 	}
 	p.Base, p.Done = head.ID, branch.PendingResult{}
 	l.SetTime(p, c.Repo.Now())
-	if err := l.Materialise(ctx, w, p, head); err != nil {
+	if p, err = edit.MaterialisePending(ctx, l, w, p, head); err != nil {
 		return fmt.Errorf("branch %s: %w", name, err)
+	}
+	if p.Count() == 0 {
+		return setPending(ctx, c, on, nil, head)
 	}
 	c.Pools = append(c.Pools, plumbing.PoolEdit{Branch: name, From: from, Pending: p})
 	return nil

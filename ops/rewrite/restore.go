@@ -17,6 +17,7 @@ import (
 	"aergo/repo/ref"
 	rowkey "aergo/repo/state/key"
 	"aergo/table"
+	"aergo/table/derived"
 	"aergo/table/execution"
 )
 
@@ -89,7 +90,10 @@ func rowFilter(ctx context.Context, r *plumbing.Repository, req RestoreRequest) 
 	}
 	if req.Key == "" {
 		layout := rowkey.RowFromEncoded(query.LayoutTable, rowkey.Append(nil, rowkey.Text(req.Table))) // of the table's files
-		return func(op *table.Op) bool { return op.Table == req.Table || bytes.HasPrefix(op.Key, layout) }, nil
+		results := derived.Prefix(req.Table)
+		return func(op *table.Op) bool {
+			return op.Table == req.Table || bytes.HasPrefix(op.Key, layout) || bytes.HasPrefix(op.Key, results)
+		}, nil
 	}
 	_, components, err := query.ParseKeyAt(ctx, r, s, req.Table, req.Key)
 	if err != nil {
@@ -116,7 +120,7 @@ func dropMatching(
 	view := branch.NewOverlay(ctx, c.Ledger.Runtime, tree)
 	var last *object.Chunk
 	var decoder *table.Decoder
-	return filterPending(ctx, c, p, func(_ uint64, tx *object.Transaction, in *object.Chunk) (bool, error) {
+	return edit.FilterPending(ctx, c.Ledger, c.Writer, p, func(_ uint64, tx *object.Transaction, in *object.Chunk) (bool, error) {
 		if in != last {
 			last, decoder = in, table.NewDecoder(table.NewDict(in.Names))
 		}
@@ -139,55 +143,6 @@ func dropMatching(
 		}
 		return hit == 0, nil
 	})
-}
-
-// filterPending returns those of pending transactions for which stays is true. It gets the number of each,
-// from 0, and its chunk.
-func filterPending(
-	ctx context.Context, c *plumbing.Change, p *branch.PendingBatch, stays func(
-		n uint64, tx *object.Transaction, in *object.Chunk,
-	) (bool, error),
-) (*branch.PendingBatch, error) {
-	out := &branch.PendingBatch{Base: p.Base, Open: object.NewChunkBuilder(), Values: p.Values, Calls: p.Calls, TimeMillis: p.TimeMillis}
-	n := uint64(0)
-	add := func(chunk *object.Chunk) error {
-		// Transactions name things by the dictionary of their chunk.
-		if err := out.CloseChunk(c.Writer, true); err != nil {
-			return err
-		}
-		out.Open.Reset()
-		for _, name := range chunk.Names {
-			out.Open.Name(name)
-		}
-		for i := range chunk.Transactions {
-			stay, err := stays(n, &chunk.Transactions[i], chunk)
-			if err != nil {
-				return err
-			}
-			if n++; stay {
-				out.Open.Add(&chunk.Transactions[i])
-			}
-		}
-		return nil
-	}
-	batch := branch.Batch{Batch: &object.Batch{Chunks: p.Closed, Extensions: p.Extensions()}}
-	for i := range p.Closed {
-		chunk, err := c.Ledger.Chunk(ctx, batch, i)
-		if err != nil {
-			return nil, err
-		}
-		if err := add(chunk); err != nil {
-			return nil, err
-		}
-	}
-	if p.Open.Count() == 0 {
-		return out, nil
-	}
-	open, err := object.DecodeChunk(p.Open.Encode())
-	if err != nil {
-		return nil, err
-	}
-	return out, add(open)
 }
 
 // dropsCall reports whether a call goes: it does as a whole, if its function changes the table that is meant

@@ -136,12 +136,15 @@ func (v Service) PopStash(ctx context.Context, n uint64) (Stash, error) {
 			return nil, err
 		}
 		way = excluded.Rows()
-		apply, err := filterPending(ctx, c, stashed,
-			func(n uint64, _ *object.Transaction, _ *object.Chunk) (bool, error) { return !stay[n], nil })
+		part := func(stays bool) (*branch.PendingBatch, error) {
+			return edit.FilterPending(ctx, c.Ledger, c.Writer, stashed,
+				func(n uint64, _ *object.Transaction, _ *object.Chunk) (bool, error) { return stay[n] == stays, nil })
+		}
+		apply, err := part(false)
 		if err != nil {
 			return nil, err
 		}
-		left, err = filterPending(ctx, c, stashed, func(n uint64, _ *object.Transaction, _ *object.Chunk) (bool, error) { return stay[n], nil })
+		left, err = part(true)
 		if err != nil {
 			return nil, err
 		}

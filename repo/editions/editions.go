@@ -107,6 +107,8 @@ type Rules struct {
 	// SchemaCells stores a column's name, type, counter mark and existence as separate cells, and lets a
 	// merge open a cell of a schema whose change conflicts with the other side's rows or definitions.
 	SchemaCells bool
+	// DerivedResults lets the result of a workbook's formula give way to the other side's value in a merge.
+	DerivedResults bool
 	// KeepsCalls keeps the effects of a call that the target has, when the source goes without that call.
 	KeepsCalls bool
 	// KeepsJoins keeps the choice of a value that a merge has joined, against a write that has not seen all
@@ -265,6 +267,7 @@ var table = [Latest + 1]Rules{
 		WritesAfterCalls: true,
 		LogicByName:      true,
 		SchemaCells:      true,
+		DerivedResults:   true,
 	},
 }
 

@@ -23,7 +23,7 @@ var introduced = [Latest + 1][]string{
 	},
 	Edition3: {
 		"CountsConflicts", "KeepsCalls", "KeepsJoins", "ListMoves", "LogicByName", "MarkedReverts", "RivalRows", "SchemaCells",
-		"IndexesWaiting", "ListsOpaqueRows", "Shortcuts", "WritesAfterCalls",
+		"DerivedResults", "IndexesWaiting", "ListsOpaqueRows", "Shortcuts", "WritesAfterCalls",
 	},
 }
 

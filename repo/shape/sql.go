@@ -6,6 +6,7 @@ import "aergo/repo"
 type ExecuteResult struct {
 	Prepared
 	Statements []Effect `json:"statements"`
+	Stale      []Stale  `json:"stale,omitempty"` // in the columns that the statements have read
 }
 
 // Effect is what a statement has changed.

@@ -20,6 +20,7 @@ type queryView struct {
 	More    bool
 	Wide    bool
 	LeftOut []shape.Exceptions
+	Stale   []shape.Stale
 	CSV     string // the address of the whole answer
 }
 
@@ -65,7 +66,7 @@ func (v *visit) answerQuery(m *queryView) error {
 		m.Rows = append(m.Rows, line)
 		return nil
 	})
-	m.LeftOut = shape.OfExceptions(q.LeftOut)
+	m.LeftOut, m.Stale = shape.OfExceptions(q.LeftOut), shape.OfStale(q.Stale)
 	values := url.Values{"sql": {m.SQL}, "format": {"spreadsheet"}}
 	if m.At != "" {
 		values.Set("at", m.At)

@@ -41,7 +41,7 @@ func (v *visit) beginQuery(sql string, most int) (*results.Answer, error) {
 		Branches: v.branches, Tags: v.tags, Current: v.currentBranch(), MemoryBytes: v.g.opts.limits.queryMemory,
 	}
 	next, stop := iter.Pull2(func(yield func(repo.QueryRow, error) bool) {
-		err := v.repo.QueryWithin(ctx, view, repo.QueryRequest{SQL: sql, Params: params, LeftOut: true}, func(row repo.QueryRow) error {
+		err := v.repo.QueryWithin(ctx, view, repo.QueryRequest{SQL: sql, Params: params, LeftOut: true, Stale: true}, func(row repo.QueryRow) error {
 			if !yield(row, nil) {
 				return errFull
 			}
@@ -95,11 +95,19 @@ func (v *visit) runQuery() (answer, error) {
 		return a, nil
 	}
 	var count uint64
-	for _, column := range q.ReadAhead() {
+	leftOut, stale := q.ReadAhead()
+	for _, column := range leftOut {
 		count += column.Count
 	}
 	if count > 0 {
 		a.header = append(a.header, [2]string{"Aergo-Left-Out", strconv.FormatUint(count, 10)})
+	}
+	count = 0
+	for _, column := range stale {
+		count += column.Count
+	}
+	if count > 0 {
+		a.header = append(a.header, [2]string{"Aergo-Stale", strconv.FormatUint(count, 10)})
 	}
 	return a, nil
 }

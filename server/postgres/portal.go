@@ -190,7 +190,10 @@ func (s *session) runChange(ctx context.Context, p *portal, fn func(values [][]b
 func (s *session) resultCallback(ctx context.Context, p *portal, fn func(values [][]byte) error) func(repo.QueryRow) error {
 	return func(row repo.QueryRow) error {
 		switch {
-		case row.LeftOut != nil:
+		case row.LeftOut != nil || row.Stale != nil:
+			for _, stale := range row.Stale {
+				s.notice(levelNotice, errorf(codeDone, "", "%s", shape.StaleWords(stale)))
+			}
 			for _, e := range row.LeftOut {
 				s.notice(levelNotice, errorf(codeDone, "", "left out exceptions in column %s of %s: %s",
 					e.Column, e.Table, shape.ExceptionWords(e, namedExceptions)))

@@ -57,6 +57,7 @@ type Request struct {
 	DryRun bool // keep nothing; a transaction may stay open
 	// LeftOut asks for a row after each statement that has left out exceptions: see sqlquery.Row.
 	LeftOut bool `json:",omitempty"`
+	Stale   bool `json:",omitempty"` // as in sqlquery.Request
 }
 
 // IsQuery reports whether a script consists of queries only, or is invalid.
@@ -83,7 +84,8 @@ func Execute(
 	maps.Copy(names, more)
 	first := slices.IndexFunc(script, isWrite)
 	if first < 0 && len(before) == 0 {
-		return Result{}, sqlquery.Query(ctx, source, sqlquery.Request{SQL: req.SQL, At: req.At, Params: req.Params, LeftOut: req.LeftOut}, fn)
+		read := sqlquery.Request{SQL: req.SQL, At: req.At, Params: req.Params, LeftOut: req.LeftOut, Stale: req.Stale}
+		return Result{}, sqlquery.Query(ctx, source, read, fn)
 	}
 	if req.At != "" {
 		return Result{}, script[max(first, 0)].ErrorAt("write AS OF '"+req.At+"' after the tables that you read",
@@ -98,6 +100,7 @@ func Execute(
 		x.ctx = query.WithCurrentState(ctx, x.state)
 		session := sqlquery.NewSession(x.ctx, source, names)
 		defer session.Close()
+		session.ReportsStale = req.Stale
 		x.queries = session
 		if err := x.runAll(before); err != nil {
 			return err

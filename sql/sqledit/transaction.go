@@ -160,6 +160,7 @@ func (t *Transaction) Run(ctx context.Context, sql string, params []param.Param,
 	effect := Effect{Statement: st.Verb().String()}
 	if st.Verb() == dialect.Select {
 		err = t.withSession(ctx, st, func(s *sqlquery.Session) error {
+			s.ReportsStale = true
 			if err := s.Answer(st.Statement, record); err != nil {
 				return err
 			}

@@ -43,6 +43,7 @@ func (c *rowsCursor) open(args []sqlite3.Value) (bool, error) {
 	if p.revision < 0 {
 		if c.reader == nil {
 			c.reader, c.counted = t.data.NewReader(s.ctx, p.fields), 0
+			s.noteRead(p, t.ref.revision)
 		}
 		return true, nil
 	}
@@ -57,6 +58,7 @@ func (c *rowsCursor) open(args []sqlite3.Value) (bool, error) {
 		}
 		if c.reader, c.revision, c.counted = nil, &revision, 0; err == nil {
 			c.reader = columnar.NewTable(rows, t.isShown).NewReader(s.ctx, p.fields)
+			s.noteRead(p, revision)
 		}
 	}
 	return c.reader != nil, nil

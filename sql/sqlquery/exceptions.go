@@ -83,7 +83,8 @@ func (s *Session) skipException(marked []byte) bool {
 	return true
 }
 
-// ReportLeftOut calls fn with the exceptions that were left out since the last call, if there are any.
+// ReportLeftOut calls fn with the exceptions that were left out since the last call and the stale results
+// that were read, if there are any.
 func (s *Session) ReportLeftOut(fn func(Row) error) error {
 	var out []table.Exceptions
 	for _, o := range s.odd {
@@ -95,10 +96,11 @@ func (s *Session) ReportLeftOut(fn func(Row) error) error {
 		clear(o.read)
 		clear(o.leftOut)
 	}
-	if out == nil {
-		return nil
+	stale, err := s.findStale()
+	if err != nil || len(out)+len(stale) == 0 {
+		return err
 	}
-	return fn(Row{LeftOut: out})
+	return fn(Row{LeftOut: out, Stale: stale})
 }
 
 // registerExceptions gives SQLite the functions and collations that package dialect writes around exceptions.

@@ -37,6 +37,7 @@ func queryWithLimits(ctx context.Context, most limits, source Source, req Reques
 		return err
 	}
 	s := newSession(ctx, most, source, req.At, words)
+	s.ReportsStale = req.Stale
 	defer s.Close()
 	if len(script) > 1 {
 		for _, st := range script {

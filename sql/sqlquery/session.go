@@ -38,6 +38,9 @@ func limitsOf(memoryBytes int64) limits {
 // Session answers queries one at a time, about a state that may change between them. It is an SQLite that
 // knows the tables of a repository, and implements dialect.Catalogue. It is for one goroutine.
 type Session struct {
+	// ReportsStale makes ReportLeftOut report stale results of formulas too.
+	ReportsStale bool
+
 	limits
 	ctx    context.Context
 	source Source
@@ -54,6 +57,7 @@ type Session struct {
 	words   map[string]bool    // names in the script, in lower case
 	misfits map[string]bool    // tables with such, or with other values that do not fit their columns
 	odd     []*exceptionColumn // columns with exceptions
+	read    []columnsRead      // by the statement at hand
 	again   bool               // an attempt has found out one of these
 	failed  error              // of ours, below SQLite
 

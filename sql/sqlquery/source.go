@@ -9,6 +9,7 @@ import (
 	"aergo/sql/dialect"
 	"aergo/sql/param"
 	"aergo/table"
+	"aergo/table/derived"
 	"aergo/table/value"
 )
 
@@ -37,6 +38,8 @@ type Request struct {
 	Params []param.Param `json:",omitempty"`
 	// LeftOut asks for a last row after each answer that has left out exceptions: see Row.LeftOut.
 	LeftOut bool `json:",omitempty"`
+	// Stale, with LeftOut, also asks for that row if the answer has read stale results: see Row.Stale.
+	Stale bool `json:",omitempty"`
 }
 
 // Column is a column of an answer.
@@ -50,7 +53,10 @@ type Column struct {
 type Row struct {
 	Columns []Column
 	Values  [][]byte // encoded (see table/value), null and records among them; valid until the next row
-	// LeftOut lists the exceptions that a statement has left out. Such a row has nothing else, and comes
+	// LeftOut lists the exceptions that a statement has left out. Such a row has no values, and comes
 	// only if the request asks for it.
 	LeftOut []table.Exceptions `json:",omitempty"`
+	// Stale lists, in the same row, the columns that the statement has read and that have stale results of
+	// formulas.
+	Stale []derived.Stale `json:",omitempty"`
 }

@@ -26,6 +26,18 @@ func NoteLeftOut(to *ui.Streams, list []table.Exceptions) {
 	}
 }
 
+// NoteStale warns of stale results of formulas, once for each column.
+func NoteStale(to *ui.Streams, list []repo.StaleResults) {
+	said := map[string]bool{}
+	for _, s := range list {
+		warning := shape.StaleWords(s)
+		if !said[warning] {
+			to.Note("%s", warning)
+		}
+		said[warning] = true
+	}
+}
+
 // NoteGrown says which columns have changed their type to hold new values.
 func NoteGrown(to *ui.Streams, grown []repo.WidenedColumn) {
 	for _, g := range grown {

@@ -20,15 +20,16 @@ func run(ctx context.Context, r repo.API, to *ui.Streams, format string, req rep
 	if err != nil {
 		return cli.Usagef("use table, csv or jsonl", "%v", err)
 	}
-	var leftOut []table.Exceptions
-	defer func() { cli.NoteLeftOut(to, leftOut) }() // after the results
-	req.LeftOut = true
+	var found warnings
+	defer found.print(to) // after the results
+	req.LeftOut, req.Stale = true, true
 	if req.Before == "" && repo.IsQuery(req.SQL) {
-		err := r.Query(ctx, repo.QueryRequest{SQL: req.SQL, At: req.At, Params: req.Params, LeftOut: true}, printer(out, &leftOut))
+		query := repo.QueryRequest{SQL: req.SQL, At: req.At, Params: req.Params, LeftOut: true, Stale: true}
+		err := r.Query(ctx, query, printer(out, &found))
 		out.Close()
 		return err
 	}
-	done, err := r.Execute(ctx, req, printer(out, &leftOut))
+	done, err := r.Execute(ctx, req, printer(out, &found))
 	out.Close()
 	if err != nil {
 		return err
@@ -37,7 +38,9 @@ func run(ctx context.Context, r repo.API, to *ui.Streams, format string, req rep
 		if req.DryRun {
 			return nil
 		}
-		return to.PrintJSON(shape.OfExecuteResult(done))
+		result := shape.OfExecuteResult(done)
+		result.Stale = shape.OfStale(found.stale)
+		return to.PrintJSON(result)
 	}
 	cli.NoteExceptions(to, done.Exceptions)
 	if format == "csv" {
@@ -47,12 +50,24 @@ func run(ctx context.Context, r repo.API, to *ui.Streams, format string, req rep
 	return nil
 }
 
-// printer prints rows, and gathers the exceptions that their statements have left out.
-func printer(out *ui.Results, leftOut *[]table.Exceptions) func(repo.QueryRow) error {
+// warnings are the exceptions that statements have left out, and the stale results that they have read.
+type warnings struct {
+	leftOut []table.Exceptions
+	stale   []repo.StaleResults
+}
+
+func (w *warnings) print(to *ui.Streams) {
+	cli.NoteLeftOut(to, w.leftOut)
+	cli.NoteStale(to, w.stale)
+}
+
+// printer prints rows, and gathers the warnings of their statements.
+func printer(out *ui.Results, found *warnings) func(repo.QueryRow) error {
 	var cells []ui.Cell
 	return func(row repo.QueryRow) error {
-		if row.LeftOut != nil {
-			*leftOut = append(*leftOut, row.LeftOut...)
+		if row.LeftOut != nil || row.Stale != nil {
+			found.leftOut = append(found.leftOut, row.LeftOut...)
+			found.stale = append(found.stale, row.Stale...)
 			return nil
 		}
 		if row.Columns != nil {

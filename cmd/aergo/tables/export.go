@@ -39,6 +39,8 @@ type ExportedJSON struct {
 	File   string `json:"file"`
 	Format string `json:"format"`
 	Rows   uint64 `json:"rows"`
+	// Stale are the results of formulas among them whose inputs have changed since they were calculated.
+	Stale []shape.Stale `json:"stale,omitempty"`
 }
 
 // Export returns the command aergo export.
@@ -114,6 +116,9 @@ func (a Commands) export(ctx context.Context, o exportOptions) error {
 	return a.WithRepository(ctx, func(r repo.API) error {
 		if o.output == "" || o.output == "-" {
 			_, err := a.exportTo(ctx, r, a.UI.Out, nil, o)
+			if err == nil {
+				a.noteStale(ctx, r, o.table, o.at)
+			}
 			return err
 		}
 		path, err := a.Path(o.output)
@@ -125,8 +130,19 @@ func (a Commands) export(ctx context.Context, o exportOptions) error {
 			return err
 		}
 		a.recordExport(ctx, r, path, o)
-		return a.UI.Result(ExportedJSON{o.table, path, o.format, n}, "Wrote %s of %s to %s\n", cli.Count(n, "row", ""), o.table, o.output)
+		done := ExportedJSON{o.table, path, o.format, n, a.noteStale(ctx, r, o.table, o.at)}
+		return a.UI.Result(done, "Wrote %s of %s to %s\n", cli.Count(n, "row", ""), o.table, o.output)
 	})
+}
+
+// noteStale warns of the stale results of formulas in a table that has been exported, and returns them.
+func (a Commands) noteStale(ctx context.Context, r repo.API, tableName, at string) []shape.Stale {
+	stale, err := r.StaleResults(ctx, tableName, at)
+	if err != nil { // as from the daemon of an earlier release; the export is done all the same
+		a.UI.Detail("%v", err)
+	}
+	cli.NoteStale(a.UI, stale)
+	return shape.OfStale(stale)
 }
 
 // exportFile writes the table to a file, and returns how many rows it has.

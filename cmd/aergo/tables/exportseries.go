@@ -50,8 +50,10 @@ func (a Commands) exportSeries(ctx context.Context, names []string, o exportOpti
 		}
 		total := uint64(0)
 		for i, n := range counts {
-			if total += n; a.UI.JSON {
-				if err := a.UI.PrintJSON(ExportedJSON{names[i], path, o.format, n}); err != nil {
+			total += n
+			stale := a.noteStale(ctx, r, names[i], o.at)
+			if a.UI.JSON {
+				if err := a.UI.PrintJSON(ExportedJSON{names[i], path, o.format, n, stale}); err != nil {
 					return err
 				}
 			}

@@ -19,9 +19,10 @@ import (
 // Answer is the answer to a query on its way: its columns and first row, and what follows.
 type Answer struct {
 	Columns []repo.QueryColumn
-	row     [][]byte           // nil if there is none
-	left    int                // rows that are still to be given, the present one among them
-	LeftOut []table.Exceptions // known once the last row was given
+	row     [][]byte            // nil if there is none
+	left    int                 // rows that are still to be given, the present one among them
+	LeftOut []table.Exceptions  // known once the last row was given
+	Stale   []repo.StaleResults // likewise
 	next    func() (repo.QueryRow, error, bool)
 }
 
@@ -41,15 +42,16 @@ func Begin(next func() (repo.QueryRow, error, bool), most int) (*Answer, error) 
 const aheadBytes = 256 << 10
 
 // ReadAhead computes the beginning of an answer before any of it is written. If that is all of it, it returns
-// what the query has left out.
-func (q *Answer) ReadAhead() []table.Exceptions {
+// the exceptions that the query has left out, and the stale results that it has read.
+func (q *Answer) ReadAhead() ([]table.Exceptions, []repo.StaleResults) {
 	type result struct {
 		row repo.QueryRow
 		err error
 		ok  bool
 	}
 	var ahead []result
-	next, leftOut, size := q.next, q.LeftOut, 0
+	next, size := q.next, 0
+	leftOut, stale := q.LeftOut, q.Stale
 	keep := func(values [][]byte) (own [][]byte) { // the next row may take their place
 		for _, enc := range values {
 			own, size = append(own, bytes.Clone(enc)), size+len(enc)+24
@@ -60,7 +62,8 @@ func (q *Answer) ReadAhead() []table.Exceptions {
 	for more := q.row != nil; more && size < aheadBytes && len(ahead) < q.left; {
 		row, err, ok := next()
 		row.Values = keep(row.Values)
-		ahead, leftOut, more = append(ahead, result{row, err, ok}), row.LeftOut, ok && err == nil && row.Values != nil
+		leftOut, stale = row.LeftOut, row.Stale
+		ahead, more = append(ahead, result{row, err, ok}), ok && err == nil && row.Values != nil
 	}
 	q.next = func() (repo.QueryRow, error, bool) {
 		if len(ahead) == 0 {
@@ -70,13 +73,14 @@ func (q *Answer) ReadAhead() []table.Exceptions {
 		ahead = ahead[1:]
 		return first.row, first.err, first.ok
 	}
-	return leftOut
+	return leftOut, stale
 }
 
 // advance moves to the next row.
 func (q *Answer) advance() error {
 	row, err, ok := q.next()
-	if q.row, q.LeftOut = row.Values, row.LeftOut; !ok || err != nil {
+	q.row, q.LeftOut, q.Stale = row.Values, row.LeftOut, row.Stale
+	if !ok || err != nil {
 		q.row = nil
 	}
 	q.left--
@@ -128,11 +132,14 @@ func WriteJSON(w io.Writer, q *Answer) error {
 	if err != nil {
 		return err
 	}
-	leftOut := ""
-	if q.LeftOut != nil {
-		leftOut = `,"left_out":` + string(encodeLine(shape.OfExceptions(q.LeftOut)))
+	warnings := ""
+	if q.Stale != nil {
+		warnings = `,"stale":` + string(encodeLine(shape.OfStale(q.Stale)))
 	}
-	_, err = fmt.Fprintf(w, `],"more":%t%s}`+"\n", more, leftOut)
+	if q.LeftOut != nil {
+		warnings += `,"left_out":` + string(encodeLine(shape.OfExceptions(q.LeftOut)))
+	}
+	_, err = fmt.Fprintf(w, `],"more":%t%s}`+"\n", more, warnings)
 	return err
 }
 

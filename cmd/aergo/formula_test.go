@@ -1,0 +1,169 @@
+package main
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"aergo/internal/test/must"
+	"aergo/internal/test/spreadsheet"
+)
+
+// itemList is a workbook with a formula, in the repository a and its clone b.
+type itemList struct {
+	*overlay
+	format, file string
+}
+
+// eachItemList runs a test on an XLSX and on an ODS file.
+func eachItemList(t *testing.T, test func(l itemList)) {
+	t.Parallel()
+	for _, format := range []string{"xlsx", "ods"} {
+		t.Run(format, func(t *testing.T) {
+			l := itemList{newDesk(t), format, "items." + format}
+			l.must("init", "a")
+			rows := []spreadsheet.Item{{ID: "ink", Quantity: 2, Price: 10}, {ID: "pen", Quantity: 5, Price: 3}, {ID: "tea", Quantity: 1, Price: 4}}
+			l.save("a", &spreadsheet.Book{Format: format, Items: rows})
+			l.do("a add "+l.file, "a commit -m Items")
+			l.must("clone", "a", "b")
+			test(l)
+		})
+	}
+}
+
+// do runs commands, each in the repository that its first word names, and returns what the last has printed.
+func (l itemList) do(lines ...string) (said string) {
+	l.t.Helper()
+	for _, line := range lines {
+		said = l.must(append([]string{"-C"}, strings.Fields(line)...)...) + l.err.String()
+	}
+	return said
+}
+
+// says checks that a command prints some texts, and not those that begin with "!".
+func (l itemList) says(line string, texts ...string) {
+	l.t.Helper()
+	l.run(l.t.Context(), append([]string{"-C"}, strings.Fields(line)...)...)
+	said := l.out.String() + l.err.String()
+	for _, text := range texts {
+		if text, isUnwanted := strings.CutPrefix(text, "!"); strings.Contains(said, text) == isUnwanted {
+			l.t.Errorf("aergo -C %s says\n%s\nwant %q: %t", line, said, text, !isUnwanted)
+		}
+	}
+}
+
+func (l itemList) read(folder string) []byte {
+	data, err := os.ReadFile(filepath.Join(l.folder, folder, l.file))
+	must.Do(l.t, err)
+	return data
+}
+
+func (l itemList) open(folder string) *spreadsheet.Book {
+	b, err := spreadsheet.Open(l.format, l.read(folder))
+	must.Do(l.t, err)
+	return b
+}
+
+func (l itemList) save(folder string, b *spreadsheet.Book) {
+	must.Do(l.t, os.WriteFile(filepath.Join(l.folder, folder, l.file), b.Save(), 0o644))
+}
+
+// edit changes the row ink in a spreadsheet, and saves the workbook.
+func (l itemList) edit(folder string, change func(ink *spreadsheet.Item)) {
+	b := l.open(folder)
+	change(b.Item("ink"))
+	l.save(folder, b)
+}
+
+func (l itemList) commit(folder string, change func(ink *spreadsheet.Item)) {
+	l.t.Helper()
+	l.edit(folder, change)
+	l.do(folder + " commit -a -m Edit")
+}
+
+func quantity(n int) func(*spreadsheet.Item) { return func(i *spreadsheet.Item) { i.Quantity = n } }
+func price(n int) func(*spreadsheet.Item)    { return func(i *spreadsheet.Item) { i.Price = n } }
+
+const staleInk = "column total of items has stale results of a formula in row ink;"
+
+func TestResultsMergeWithoutConflicts(t *testing.T) {
+	eachItemList(t, func(l itemList) {
+		l.says("a export items", "ink,2,10,20\n", "!stale")
+		l.commit("a", quantity(3))
+		l.commit("b", price(12))
+		l.do("a pull --strict ../b")
+		l.says("a export items", "ink,3,12,30\n", staleInk)
+		l.says("a sql SELECT(total)FROM(items)", staleInk)
+		l.says("a sql SELECT(qty)FROM(items)", "!stale")
+		l.says("a export items -o out.csv --json", `"stale":[{"table":"items","column":"total","count":1,"keys":["ink"]}]`)
+
+		l.commit("a", quantity(3))
+		l.do("b pull ../a")
+		l.says("b export items", "ink,3,12,36\n", "!stale")
+
+		// A save confirms a stale result that happens to be right.
+		l.do("b put items ink qty=12 price=3", "b commit -m Swap")
+		l.says("b export items", staleInk)
+		l.commit("b", price(3))
+		l.says("b export items", "ink,12,3,36\n", "!stale")
+
+		// A typed value wins over a result, and two typed values conflict.
+		l.commit("a", func(ink *spreadsheet.Item) { ink.Price = 20 })
+		l.commit("b", func(ink *spreadsheet.Item) { ink.Typed = 99 })
+		l.says("a pull ../b", "items/ink price is open", "!total is open")
+		l.says("a get items ink total", "99")
+		l.do("a put items ink total=98", "a commit -m Less", "b put items ink total=97", "b commit -m Less")
+		l.says("a pull ../b", "items/ink total is open")
+		l.do("a verify")
+	})
+}
+
+func TestResultsYieldToPicksStashesAndReverts(t *testing.T) {
+	eachItemList(t, func(l itemList) {
+		l.do("a checkout -b more")
+		l.commit("a", quantity(3))
+		l.do("a checkout master")
+		l.commit("a", price(11))
+		l.do("a cherry-pick more")
+		l.says("a export items", "ink,3,11,22\n", staleInk)
+
+		l.edit("a", quantity(4))
+		l.do("a add "+l.file, "a stash")
+		l.commit("a", price(12))
+		l.do("a stash pop", "a commit -m More")
+		l.says("a stash pop", "nothing is stashed")
+		l.says("a export items", "ink,4,12,36\n", staleInk)
+
+		l.commit("a", quantity(5))
+		l.commit("a", price(13))
+		l.do("a revert HEAD~1")
+		l.says("a export items", "ink,4,13,65\n", staleInk)
+
+		// Pending results yield to a pull.
+		l.do("b pull")
+		l.commit("b", price(15))
+		l.edit("a", quantity(6))
+		l.do("a add "+l.file, "a pull ../b", "a commit -m More")
+		l.says("a export items", "ink,6,15,60\n", staleInk)
+
+		// A value that a person has put is no result.
+		l.do("a put items ink total=1", "a stash")
+		l.commit("a", price(14))
+		l.says("a stash pop", "no longer apply")
+	})
+}
+
+func TestRecalculatedRowStaysDeleted(t *testing.T) {
+	eachItemList(t, func(l itemList) {
+		l.do("a put items ink qty=3", "a commit -m More", "b pull")
+		l.commit("b", quantity(3))
+		book := l.open("a")
+		book.Items = slices.Delete(book.Items, 0, 1)
+		l.save("a", book)
+		l.do("a commit -a -m Gone", "a pull --strict ../b")
+		l.says("a export items", "total\npen,5,3,15\n", "!stale")
+		l.says("a conflicts", "nothing is open")
+	})
+}

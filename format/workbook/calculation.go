@@ -1,0 +1,125 @@
+package workbook
+
+import (
+	"maps"
+	"slices"
+
+	"aergo/format"
+	"aergo/format/formula"
+)
+
+// Calculation describes the formulas in one column of a table.
+type Calculation struct {
+	Column string
+	// Inputs are the columns that the formulas read in their own rows, and Ranges the columns that they read
+	// in other rows too. Both include the columns that they read by way of other formulas.
+	Inputs, Ranges []string
+	// Digest changes with the formulas, and with the cells outside the table that they read. It stays when
+	// rows come and go, and when another program saves the workbook.
+	Digest string
+	// Rows has the rows with a formula, by number, and says whether a spreadsheet has stored its result.
+	Rows map[int]bool
+}
+
+// NameLister is a Book whose formulas may use names.
+type NameLister interface {
+	// DefinedNames returns the formulas that each name stands for, by the name in lower case. Sheets may
+	// define one name in different ways.
+	DefinedNames() map[string][]string
+}
+
+// Calculations returns the columns of a workbook's table that have formulas, from left to right. A formula
+// that reads nothing, such as =3+4, counts as a typed value. The arguments are as for Edit.
+func (f Format) Calculations(file []byte, rows *format.Table, opt format.Options) ([]Calculation, error) {
+	b, e, err := f.openTable(file, rows, opt)
+	if err != nil {
+		return nil, err
+	}
+	t := &tracer{Edits: e, book: b, sheets: b.Sheets(), outside: map[int][]outsideCell{}, columns: map[int]*columnTrace{}}
+	if err := t.traceRows(rows); err != nil {
+		return nil, err
+	}
+	for _, c := range t.columns {
+		if err := t.traceOutside(c); err != nil {
+			return nil, err
+		}
+	}
+
+	var all []Calculation
+	for _, column := range slices.Sorted(maps.Keys(t.columns)) {
+		all = append(all, t.calculation(column))
+	}
+	return all, nil
+}
+
+// traceRows reads the table's sheet, and notes the references of the formulas in the table's rows.
+func (t *tracer) traceRows(rows *format.Table) error {
+	isRow := make(map[int]bool, rows.Len())
+	for i := range rows.Len() {
+		isRow[rows.Line(i)] = true
+	}
+	var array outsideCell // the last formula, whose array may fill the cells to its right and below
+	var outside []outsideCell
+	err := t.sheets[t.Sheet].Each(func(n int, cells []Cell) (bool, error) {
+		for i, c := range cells {
+			at := outsideCell{column: i + 1, row: n, Cell: c}
+			if c.Formula != "" {
+				array = at
+			}
+			switch {
+			case !t.isTableCell(at.column, n):
+				outside = appendOutside(outside, at)
+			case !isRow[n] || !c.IsFormula:
+			case c.Formula == "":
+				t.traceArrayCell(at, array)
+			case formula.Reads(c.Formula):
+				t.traceCell(at)
+			}
+		}
+		return true, nil
+	})
+	t.outside[t.Sheet] = outside
+	return err
+}
+
+// calculation joins the traces of a column and of the columns of formulas that it reads.
+func (t *tracer) calculation(column int) Calculation {
+	inputs, ranges, facts := map[int]bool{}, map[int]bool{}, factSet{}
+	var visit func(column int, isRange bool)
+	read := func(column int, isRange bool) {
+		seen := inputs
+		if isRange {
+			seen = ranges
+		}
+		if !seen[column] {
+			seen[column] = true
+			visit(column, isRange)
+		}
+	}
+	visit = func(column int, isRange bool) {
+		c := t.columns[column]
+		if c == nil {
+			return
+		}
+		maps.Copy(facts, c.facts)
+		for input := range c.inputs {
+			read(input, isRange)
+		}
+		for input := range c.ranges {
+			read(input, true)
+		}
+	}
+	visit(column, false)
+
+	names := func(columns map[int]bool) (all []string) {
+		for _, column := range slices.Sorted(maps.Keys(columns)) {
+			all = append(all, t.ColumnName(column))
+		}
+		return all
+	}
+	const digestLength = 16
+	return Calculation{
+		Column: t.ColumnName(column), Inputs: names(inputs), Ranges: names(ranges),
+		Digest: facts.digest("")[:digestLength], Rows: t.columns[column].rows,
+	}
+}

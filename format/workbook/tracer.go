@@ -1,0 +1,226 @@
+package workbook
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strings"
+
+	"aergo/format/formula"
+)
+
+// tracer finds the cells that the formulas of a table read. Where it cannot tell, as with INDIRECT, it
+// assumes that they read every cell: a result is then called stale too often, but never too seldom.
+type tracer struct {
+	*Edits
+	book    Book
+	sheets  []Sheet
+	names   map[string][]string   // nil until a formula uses a name
+	outside map[int][]outsideCell // by sheet, from the top; read when a formula refers to the sheet
+	columns map[int]*columnTrace  // that have formulas
+}
+
+// outsideCell is a cell with its position.
+type outsideCell struct {
+	column, row int
+	Cell
+}
+
+func appendOutside(all []outsideCell, c outsideCell) []outsideCell {
+	if c.isBlank() {
+		return all
+	}
+	return append(all, c)
+}
+
+// columnTrace has the references of the formulas in one column.
+type columnTrace struct {
+	rows           map[int]bool     // as in Calculation
+	inputs, ranges map[int]bool     // columns of the table
+	areas          map[strip][2]int // the first and the last row that the formulas read in each
+	names          map[string]bool  // that have been followed
+	facts          factSet          // the formulas without their references, and the outside cells
+}
+
+// strip is some columns of a sheet. References to one strip are joined, so that a formula which reads another
+// row of a second sheet in each of its rows costs one area.
+type strip struct{ sheet, left, right int }
+
+func (t *tracer) isTableCell(column, row int) bool {
+	_, isColumn := t.Columns[column]
+	isNamed := column <= len(t.Names) && t.Names[column-1] != "" // Read leaves out formulas without results
+	return (isColumn || isNamed) && row > t.Header && row <= t.Last
+}
+
+func (t *tracer) traceOf(c outsideCell) *columnTrace {
+	if t.columns[c.column] == nil {
+		t.columns[c.column] = &columnTrace{
+			rows: map[int]bool{}, inputs: map[int]bool{}, ranges: map[int]bool{}, areas: map[strip][2]int{}, names: map[string]bool{},
+		}
+	}
+	trace := t.columns[c.column]
+	trace.rows[c.row] = !c.NoResult && !c.IsAssumed
+	return trace
+}
+
+func (t *tracer) traceCell(c outsideCell) { t.scan(t.traceOf(c), c.Formula, t.Sheet, c.row) }
+
+// traceArrayCell traces a cell that the formula in another cell calculates. That is in the same column, or
+// else it is taken to be the last formula before the cell.
+func (t *tracer) traceArrayCell(c, last outsideCell) {
+	isNew := t.columns[c.column] == nil
+	trace := t.traceOf(c)
+	if isNew {
+		t.scan(trace, last.Formula, t.Sheet, 0)
+	}
+}
+
+// scan adds the references of a formula on a sheet. row is the formula's row in the table, or 0.
+func (t *tracer) scan(c *columnTrace, text string, sheet, row int) {
+	bare := formula.Scan(text, func(r formula.Ref) string {
+		t.addReference(c, r, sheet, row)
+		return formula.ColumnName(r.Left.N)
+	}, func(n formula.Name) { t.addName(c, n, row) })
+	c.facts.add([]any{NormalizeFormula(strings.ReplaceAll(bare, ";", ","))})
+}
+
+func (t *tracer) addReference(c *columnTrace, r formula.Ref, sheet, row int) {
+	if r.Sheet != "" {
+		sheet = slices.IndexFunc(t.sheets, func(s Sheet) bool { return strings.EqualFold(s.Name, r.Sheet) })
+	}
+	if sheet < 0 {
+		return
+	}
+	top, bottom := max(r.Top.N, 1), cmp.Or(r.Bottom.N, MaxRows)
+	at := strip{sheet, max(r.Left.N, 1), cmp.Or(r.Right.N, MaxColumns)}
+	isInside := sheet == t.Sheet && top > t.Header && bottom <= t.Last && at.right <= len(t.Names)
+	for column := at.left; sheet == t.Sheet && top <= t.Last && bottom > t.Header && column <= min(at.right, len(t.Names)); column++ {
+		switch {
+		case !t.isTableCell(column, t.Last):
+			isInside = false
+		case top == row && bottom == row && !r.Top.Fixed && !r.Bottom.Fixed:
+			c.inputs[column] = true
+		default:
+			c.ranges[column] = true
+		}
+	}
+	if !isInside {
+		old := c.areas[at]
+		c.areas[at] = [2]int{min(top, cmp.Or(old[0], top)), max(bottom, old[1])}
+	}
+}
+
+func (t *tracer) addName(c *columnTrace, n formula.Name, row int) {
+	word := strings.ToLower(n.Text)
+	isLocal := strings.HasPrefix(word, "_xlpm.") // a variable of LET or LAMBDA
+	switch {
+	case n.IsCall && word != "offset" && word != "indirect", word == "true", word == "false", isLocal:
+		return
+	case t.addNativeTable(c, n, row), c.names[word]:
+		return
+	}
+
+	c.names[word] = true
+	if lister, ok := t.book.(NameLister); ok && t.names == nil {
+		t.names = lister.DefinedNames()
+	}
+	for _, text := range t.names[word] {
+		t.scan(c, text, t.Sheet, 0)
+	}
+	for sheet := 0; len(t.names[word]) == 0 && sheet < len(t.sheets); sheet++ {
+		t.addReference(c, formula.Ref{}, sheet, 0) // the whole sheet
+	}
+}
+
+// addNativeTable adds a reference such as Sales[[#This Row],[qty]], and reports whether the name is one.
+func (t *tracer) addNativeTable(c *columnTrace, n formula.Name, row int) bool {
+	for sheet := range t.sheets {
+		for _, table := range t.sheets[sheet].Tables {
+			isOwn := t.Own != nil && table.Name == t.Own.Name
+			if !strings.EqualFold(table.Name, n.Text) && (n.Text != "" || !isOwn) {
+				continue
+			}
+			area := table.Area
+			if !isOwn {
+				t.addReference(c, area, sheet, 0)
+				return true
+			}
+			area.Top.N, area.Bottom.N = t.Header+1, t.Last
+			if row > 0 && (strings.Contains(n.Parts, "[#This Row]") || strings.HasPrefix(n.Parts, "[@")) {
+				area.Top.N, area.Bottom.N = row, row
+			}
+			area.Left.N, area.Right.N = t.namedColumns(n.Parts, area.Left.N, area.Right.N)
+			t.addReference(c, area, sheet, row)
+			return true
+		}
+	}
+	return false
+}
+
+// namedColumns returns the first and the last of some columns that the brackets of a reference name, or all
+// of them if they name none.
+func (t *tracer) namedColumns(parts string, left, right int) (first, last int) {
+	parts = strings.ToLower(strings.NewReplacer("[@[", "[[", "[@", "[", "''", "'", "'", "").Replace(parts))
+	for column := left; column <= min(right, len(t.Names)); column++ {
+		if strings.Contains(parts, "["+strings.ToLower(t.Names[column-1])+"]") {
+			first, last = cmp.Or(first, column), column
+		}
+	}
+	return cmp.Or(first, left), cmp.Or(last, right)
+}
+
+// traceOutside follows the formulas outside the table that a column reads, and then adds the typed cells
+// among all that it reads to its facts.
+func (t *tracer) traceOutside(c *columnTrace) error {
+	followed := map[[3]int]bool{}
+	for before := -1; before != len(followed); {
+		before = len(followed)
+		for at, rows := range maps.Clone(c.areas) {
+			cells, err := t.cellsIn(at, rows)
+			if err != nil {
+				return err
+			}
+			for _, cell := range cells {
+				place := [3]int{at.sheet, cell.column, cell.row}
+				if cell.IsFormula && !followed[place] {
+					followed[place] = true
+					t.scan(c, cell.Formula, at.sheet, 0)
+				}
+			}
+		}
+	}
+
+	for at, rows := range c.areas {
+		cells, _ := t.cellsIn(at, rows) // which are read by now
+		var typed []any
+		for _, cell := range cells {
+			if !cell.IsFormula {
+				typed = append(typed, cell.column, cell.Text)
+			}
+		}
+		if typed != nil {
+			c.facts.add(typed)
+		}
+	}
+	return nil
+}
+
+// cellsIn returns the cells outside the table in some rows of a strip.
+func (t *tracer) cellsIn(at strip, rows [2]int) (found []outsideCell, err error) {
+	all, isRead := t.outside[at.sheet]
+	if !isRead {
+		err = t.sheets[at.sheet].Each(func(n int, cells []Cell) (bool, error) {
+			for i, c := range cells {
+				all = appendOutside(all, outsideCell{i + 1, n, c})
+			}
+			return true, nil
+		})
+		t.outside[at.sheet] = all
+	}
+	for _, c := range all {
+		if c.column >= at.left && c.column <= at.right && c.row >= rows[0] && c.row <= rows[1] {
+			found = append(found, c)
+		}
+	}
+	return found, err
+}

@@ -1,0 +1,84 @@
+package merge
+
+import (
+	"context"
+	"maps"
+	"slices"
+
+	"aergo/branch"
+	"aergo/table"
+	"aergo/table/cellmerge"
+	"aergo/table/derived"
+	"aergo/table/value"
+)
+
+// recalculatedRows finds the rows that one side has deleted, and in which the other has only got new results
+// of formulas (see package derived). With a running total, any edit changes the results of other rows, so
+// their deletion would always conflict. The author of the merge signs an ordinary choice that they stay
+// deleted.
+type recalculatedRows struct {
+	ctx     context.Context
+	ledger  *branch.Ledger
+	plan    *Plan
+	records [2]*derived.Records   // of the target and the source
+	writers map[cellmerge.Tx]bool // of the rows that were found
+	failed  error
+}
+
+func newRecalculatedRows(ctx context.Context, l *branch.Ledger, p *Plan) *recalculatedRows {
+	records := [2]*derived.Records{derived.NewRecords(ctx, l.State(p.Target)), derived.NewRecords(ctx, l.State(p.Source))}
+	return &recalculatedRows{ctx: ctx, ledger: l, plan: p, records: records, writers: map[cellmerge.Tx]bool{}}
+}
+
+// staysDeleted implements branch.Sides.StaysDeleted.
+func (c *recalculatedRows) staysDeleted(row string, merged *cellmerge.RowResult) bool {
+	kept, gone, records := merged.Ours.Fields, merged.Theirs.Fields, c.records[0]
+	if kept == nil {
+		kept, gone, records = gone, kept, c.records[1]
+	}
+	if gone != nil || len(c.plan.Bases) != 1 || len(merged.Ours.Open)+len(merged.Theirs.Open) > 0 || c.failed != nil {
+		return false
+	}
+	base, wasThere, err := c.ledger.State(c.plan.Bases[0]).Get(c.ctx, []byte(row))
+	if !wasThere {
+		c.failed = err
+		return false
+	}
+
+	changed := changedFields(base, kept)
+	isRecalculated := len(changed) > 0
+	for field, enc := range changed {
+		isRecalculated = isRecalculated && records.IsResult([]byte(row), field, enc)
+	}
+	c.failed = records.Err()
+	if isRecalculated {
+		for _, a := range merged.Open[cellmerge.Existence] {
+			c.writers[a.By] = true
+		}
+	}
+	return isRecalculated
+}
+
+// changedFields returns the values in which a row differs from its base; nil for a field that it has lost.
+func changedFields(base, row []byte) map[string][]byte {
+	changed := map[string][]byte{}
+	for name := range table.Fields(base) {
+		changed[string(name)] = nil
+	}
+	for name, enc := range table.Fields(row) {
+		changed[string(name)] = enc
+	}
+	maps.DeleteFunc(changed, func(name string, enc []byte) bool {
+		old, _ := table.Lookup(base, name)
+		return value.Equal(old, enc)
+	})
+	return changed
+}
+
+// countAsApplied takes the transactions on these rows out of a result's exclusions, since nothing is left to
+// decide.
+func (c *recalculatedRows) countAsApplied(res *Result) {
+	before := len(res.Excluded)
+	res.Excluded = slices.DeleteFunc(res.Excluded, func(x Exclusion) bool { return c.writers[cellmerge.Tx{Batch: x.Batch, Index: x.Index}] })
+	res.Applied += uint64(before - len(res.Excluded))
+}

@@ -1,0 +1,60 @@
+package edit
+
+import (
+	"context"
+
+	"aergo/branch"
+	"aergo/repo/object"
+	"aergo/repo/store"
+)
+
+// eachPending calls fn for each pending transaction, with its number and its chunk.
+func eachPending(
+	ctx context.Context, l *branch.Ledger, p *branch.PendingBatch, fn func(n uint64, tx *object.Transaction, in *object.Chunk) error,
+) error {
+	n := uint64(0)
+	visit := func(chunk *object.Chunk, err error) error {
+		for i := 0; err == nil && i < len(chunk.Transactions); i++ {
+			err = fn(n, &chunk.Transactions[i], chunk)
+			n++
+		}
+		return err
+	}
+	batch := branch.Batch{Batch: &object.Batch{Chunks: p.Closed, Extensions: p.Extensions()}}
+	for i := range p.Closed {
+		if err := visit(l.Chunk(ctx, batch, i)); err != nil {
+			return err
+		}
+	}
+	if p.Open.Count() == 0 {
+		return nil
+	}
+	return visit(object.DecodeChunk(p.Open.Encode()))
+}
+
+// FilterPending returns the pending transactions for which stays is true. It gets the number of each, from 0,
+// and its chunk.
+func FilterPending(
+	ctx context.Context, l *branch.Ledger, w store.Writer, p *branch.PendingBatch,
+	stays func(n uint64, tx *object.Transaction, in *object.Chunk) (bool, error),
+) (*branch.PendingBatch, error) {
+	out := &branch.PendingBatch{Base: p.Base, Open: object.NewChunkBuilder(), Values: p.Values, Calls: p.Calls, TimeMillis: p.TimeMillis}
+	var last *object.Chunk
+	return out, eachPending(ctx, l, p, func(n uint64, tx *object.Transaction, in *object.Chunk) error {
+		if in != last { // transactions name things by the dictionary of their chunk
+			if err := out.CloseChunk(w, true); err != nil {
+				return err
+			}
+			out.Open.Reset()
+			for _, name := range in.Names {
+				out.Open.Name(name)
+			}
+			last = in
+		}
+		stay, err := stays(n, tx, in)
+		if stay && err == nil {
+			out.Open.Add(tx)
+		}
+		return err
+	})
+}

@@ -1,0 +1,121 @@
+package edit
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"aergo/branch"
+	"aergo/repo/object"
+	"aergo/repo/state"
+	"aergo/repo/store"
+	"aergo/table"
+	"aergo/table/derived"
+	"aergo/table/execution"
+)
+
+// A workbook's results of formulas are written by transactions of their own. Where such a transaction meets
+// another value or no row, it is left out instead of being a conflict: the cell is then stale, and the next
+// save in a spreadsheet calculates it (see package derived).
+
+// resultFinder finds the transactions of a batch that write only results. It has to see all of them, since
+// the record of the results is among them.
+type resultFinder struct {
+	records    *derived.Records
+	candidates map[uint64][]table.Op
+	chunk      *object.Chunk
+	decoder    *table.Decoder
+}
+
+func newResultFinder(ctx context.Context, tree state.Tree, candidates []uint64) *resultFinder {
+	f := &resultFinder{records: derived.NewRecords(ctx, tree), candidates: map[uint64][]table.Op{}}
+	for _, index := range candidates {
+		f.candidates[index] = nil
+	}
+	return f
+}
+
+func (f *resultFinder) observe(index uint64, tx *object.Transaction, in *object.Chunk) error {
+	if tx.Kind == object.TransactionCall {
+		return nil
+	}
+	_, isCandidate := f.candidates[index]
+	if in != f.chunk || isCandidate { // a decoder reuses its memory
+		f.chunk, f.decoder = in, table.NewDecoder(table.NewDict(in.Names))
+	}
+	ops, err := f.decoder.Decode(tx.Payload)
+	if isCandidate {
+		f.candidates[index], f.chunk = ops, nil
+	}
+	f.records.Observe(ops)
+	return err
+}
+
+// results returns the candidates that write only results.
+func (f *resultFinder) results() (map[uint64]bool, error) {
+	found := map[uint64]bool{}
+	for index, ops := range f.candidates {
+		if f.records.WritesOnlyResults(ops) {
+			found[index] = true
+		}
+	}
+	return found, f.records.Err()
+}
+
+// FindResultWrites returns the transactions among some of a batch that write only results of formulas.
+func FindResultWrites(ctx context.Context, l *branch.Ledger, at branch.Block, batchID object.Hash, among []uint64) (map[uint64]bool, error) {
+	batch, err := l.Batch(ctx, batchID)
+	if err != nil {
+		return nil, err
+	}
+	f := newResultFinder(ctx, l.State(at), among)
+	if err := l.Transactions(ctx, batch, 0, batch.Count, f.observe); err != nil {
+		return nil, err
+	}
+	return f.results()
+}
+
+// MaterialisePending executes pending transactions on head, and returns them without the results of formulas
+// that no longer apply. The error wraps branch.ErrStale if other transactions do not apply.
+func MaterialisePending(
+	ctx context.Context, l *branch.Ledger, w store.Writer, p *branch.PendingBatch, head branch.Block,
+) (*branch.PendingBatch, error) {
+	stale := l.Materialise(ctx, w, p, head)
+	var excluded *branch.ExcludedError
+	if !errors.As(stale, &excluded) {
+		return p, stale
+	}
+
+	var indexes []uint64
+	for _, x := range excluded.Exclusions {
+		indexes = append(indexes, x.Index)
+	}
+	l = WithWriter(l, w)
+	f := newResultFinder(ctx, l.State(head), indexes)
+	if err := eachPending(ctx, l, p, f.observe); err != nil {
+		return nil, err
+	}
+	isResult, err := f.results()
+	if err != nil {
+		return nil, err
+	}
+	excluded.Exclusions = slices.DeleteFunc(excluded.Exclusions, func(x object.Exclusion) bool { return isResult[x.Index] })
+	if len(excluded.Exclusions) > 0 {
+		return nil, stale
+	}
+
+	p, err = FilterPending(ctx, l, w, p, func(n uint64, _ *object.Transaction, _ *object.Chunk) (bool, error) { return !isResult[n], nil })
+	if err != nil {
+		return nil, err
+	}
+	return p, l.Materialise(ctx, w, p, head)
+}
+
+// wroteOnlyResults reports whether an applied transaction did nothing but give cells of a row their results.
+func wroteOnlyResults(records *derived.Records, t *branch.TxTrace) bool {
+	if len(t.Effects) != 1 || t.Effects[0].Kind != execution.EffectFields || t.Before[0] == nil {
+		return false
+	}
+	e := &t.Effects[0]
+	return !slices.ContainsFunc(e.Fields, func(f execution.FieldEffect) bool { return !records.IsResult(e.Key, f.Name, f.Value) })
+}

@@ -1,0 +1,400 @@
+package importer
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"sync"
+
+	"aergo/format"
+	"aergo/format/workbook"
+	"aergo/ops/importer/change"
+	"aergo/ops/plumbing"
+	"aergo/ops/query"
+	"aergo/repo/editions"
+	"aergo/table"
+	"aergo/table/derived"
+)
+
+// The results of a workbook's formulas are not the user's edits. They stay out of Edits.Changes, so they are
+// never disputed and say nothing about the version that a file descends from. PlanResults then decides for
+// each cell whether the file's result or the table's fits the merged row.
+
+// findCalculations reads the formulas of a working file, unless that has been done.
+func (e *Edits) findCalculations() (err error) {
+	if e.Calculations == nil && e.File.Reading.once == nil && editions.Of(e.Table.Edition).LongValues {
+		e.Calculations, err = e.File.Calculations()
+	}
+	return err
+}
+
+// hasFormula reports whether a cell of a file has one of some formulas. The column has the file's name.
+func (f File) hasFormula(all []workbook.Calculation, tuple []byte, column string) bool {
+	at := slices.IndexFunc(all, func(c workbook.Calculation) bool { return c.Column == column })
+	if at < 0 {
+		return false
+	}
+	i, isThere := f.Rows.Find(tuple)
+	if !isThere {
+		return false
+	}
+	_, has := all[at].Rows[f.Rows.Line(i)]
+	return has
+}
+
+// splitResults divides changes into those of typed cells and those of cells in which the file has formulas.
+func (e *Edits) splitResults(all change.List) (typed, results change.List) {
+	if len(e.Calculations) == 0 {
+		return all, nil
+	}
+	inFile := e.File.Names.Reversed()
+	typed = all.Where(func(c *format.Change, f *format.FieldChange) bool {
+		if c.Removed || !e.File.hasFormula(e.Calculations, c.Tuple, inFile[f.Name]) {
+			return true
+		}
+		if n := len(results); n == 0 || !bytes.Equal(results[n-1].Tuple, c.Tuple) {
+			results = append(results, format.Change{Tuple: c.Tuple})
+		}
+		last := &results[len(results)-1]
+		last.Fields = append(last.Fields, *f)
+		return false
+	})
+	return typed, results
+}
+
+// SeparateResults returns the edits, followed by the results as changes of their own, which a pick or a stash
+// can leave out. A new row keeps its results, and so do all rows if a rule may compare them with their
+// inputs. The list is not sorted.
+func (e *Edits) SeparateResults(edits, results change.List) change.List {
+	if len(results) == 0 || e.Table.Schema.HasRules() {
+		return edits.Then(results)
+	}
+	var ofNewRows, others change.List
+	edited := edits.ByKey()
+	for _, c := range results {
+		if edit := edited[string(c.Tuple)]; edit != nil && edit.Added {
+			ofNewRows = append(ofNewRows, c)
+		} else {
+			others = append(others, c)
+		}
+	}
+	return slices.Concat(edits.Then(ofNewRows), others)
+}
+
+// Disputes returns the disputed cells of a merge with the table's changes, without the rows that the file has
+// deleted and in which the table has only got new results.
+func (e *Edits) Disputes(m change.MergeResult, theirs change.List) change.Cells {
+	if len(e.Calculations) == 0 || len(m.Disputed) == 0 {
+		return m.Disputed
+	}
+	inFile, recalculated := e.File.Names.Reversed(), map[string]bool{}
+	before, _ := e.Copy.Calculations() // without them the rows stay disputed
+	for _, c := range theirs {
+		isTyped := func(f format.FieldChange) bool { return !e.Copy.hasFormula(before, c.Tuple, inFile[f.Name]) }
+		recalculated[change.KeyText(c.Tuple)] = !slices.ContainsFunc(c.Fields, isTyped)
+	}
+	return slices.DeleteFunc(m.Disputed, func(c change.Cell) bool { return c.Deleted == "file" && recalculated[c.Key] })
+}
+
+// FormAge says how the formulas of a file, and the cells outside its table, relate to the shared ones.
+type FormAge int
+
+const (
+	// FormCurrent is the age of a file that has all shared changes.
+	FormCurrent FormAge = iota
+	// FormBehind is the age of a file that lacks shared changes, and may have changes of its own.
+	FormBehind
+	// FormReverted is the age of a file that was saved over shared changes, which it is going to get again.
+	FormReverted
+)
+
+// ResultPlan is what a saved workbook adds to a table besides the user's edits.
+type ResultPlan struct {
+	Changes change.List    // of the table's results, to follow the edits
+	Record  [][]table.Spec // the transactions that store from which inputs they were calculated
+	Notes   []string
+	// IsBehind says that the table keeps results other than the file's.
+	IsBehind bool
+}
+
+// resultPlanner holds the state of PlanResults.
+type resultPlanner struct {
+	*Edits
+	ResultPlan
+	record   *derived.Record
+	fields   map[string]string // by the table's names of columns
+	formulas []fileFormula
+	before   func() ([]workbook.Calculation, error) // of the copy
+	noted    map[string]bool                        // columns that have a note
+}
+
+// fileFormula is a column of formulas in a file.
+type fileFormula struct {
+	derived.Formula
+	name string       // in the table
+	rows map[int]bool // as in workbook.Calculation
+}
+
+// PlanResults returns the changes that the results in a workbook make to its table. edits are the changes
+// that the table gets from the user's edits.
+func (e *Edits) PlanResults(ctx context.Context, edits change.List, age FormAge) (ResultPlan, error) {
+	if err := e.findCalculations(); err != nil || !e.File.IsWorkbook() || !editions.Of(e.Table.Edition).LongValues {
+		return ResultPlan{}, err
+	}
+	p := &resultPlanner{Edits: e, fields: change.NamesIn(e.Table.Schema).Reversed(), noted: map[string]bool{}}
+	p.before = sync.OnceValues(e.Copy.Calculations)
+	for _, name := range e.Fresh {
+		p.fields[name] = cmp.Or(e.Table.Schema.NewID(name), name)
+	}
+	var err error
+	if p.record, err = e.Table.readRecord(ctx); err != nil {
+		return ResultPlan{}, err
+	}
+	p.formulas = p.formulasOf(e.File, e.Calculations)
+	if err := p.updateFormulas(age); err != nil {
+		return ResultPlan{}, err
+	}
+	if len(p.formulas) > 0 {
+		err = p.mergeResults(ctx, edits)
+	}
+	p.Record = p.record.Transactions()
+	return p.ResultPlan, err
+}
+
+// readRecord returns the record of the table's derived columns.
+func (t *Table) readRecord(ctx context.Context) (*derived.Record, error) {
+	record := derived.NewRecord(t.Name)
+	err := t.from.Rows(ctx, derived.Table, t.rev, func(row query.Row) error {
+		record.AddRow(row.Tuple, row.Data)
+		return nil
+	})
+	if errors.Is(err, query.ErrNoTable) || errors.Is(err, plumbing.ErrOtherTable) {
+		err = nil
+	}
+	return record, err
+}
+
+// tableName returns the table's name for a column of a file; "" for a key or a dropped column.
+func (p *resultPlanner) tableName(f File, column string) string {
+	if format.ColumnIndex(f.Rows.Columns(), column) < 0 { // it was left out, since its formulas have no results
+		return column
+	}
+	return f.Names[column]
+}
+
+// formulasOf returns the formulas of a file by the fields of the table.
+func (p *resultPlanner) formulasOf(file File, all []workbook.Calculation) (formulas []fileFormula) {
+	fields := func(columns []string) (out []string) {
+		for _, column := range columns {
+			out = append(out, p.fields[p.tableName(file, column)]) // "" for the key, which each fact has anyway
+		}
+		slices.Sort(out)
+		return slices.Compact(out)
+	}
+	for _, c := range all {
+		name := p.tableName(file, c.Column)
+		if p.fields[name] == "" {
+			continue
+		}
+		f := derived.Formula{
+			Field: p.fields[name], Inputs: fields(c.Inputs), Ranges: fields(c.Ranges), Digest: c.Digest, IsCommon: 2*len(c.Rows) > file.Rows.Len(),
+		}
+		formulas = append(formulas, fileFormula{f, name, c.Rows})
+	}
+	return formulas
+}
+
+// updateFormulas gives the record the file's formulas. If the file lacks a colleague's change and has one of
+// its own, the record gets both, so that all results are stale until they are calculated with both changes.
+func (p *resultPlanner) updateFormulas(age FormAge) error {
+	fields := p.record.Fields()
+	for _, f := range p.formulas {
+		if age == FormCurrent {
+			p.record.SetFormula(f.Formula)
+		}
+		fields = slices.DeleteFunc(fields, func(field string) bool { return field == f.Field })
+	}
+	if age == FormReverted || age == FormCurrent && len(fields) == 0 {
+		return nil
+	}
+
+	calculations, err := p.before()
+	before := p.formulasOf(p.Copy, calculations)
+	for _, f := range p.formulas {
+		if !slices.ContainsFunc(before, func(old fileFormula) bool { return old.Equal(f.Formula) }) {
+			p.record.AddFormula(f.Formula)
+		}
+	}
+	for _, old := range before { // another file of the table may have the other formulas
+		if slices.Contains(fields, old.Field) {
+			p.record.RemoveFormula(old.Field)
+		}
+	}
+	return err
+}
+
+// mergeResults records the file's results, and plans to store those that fit the table's rows.
+func (p *resultPlanner) mergeResults(ctx context.Context, edits change.List) error {
+	saved := p.fileRows()
+	merged, err := p.tableRows(ctx, edits)
+	if err != nil {
+		return err
+	}
+	typed, results := p.Edits.Changes.ByKey(), p.Results.ByKey()
+	for _, f := range p.formulas {
+		p.addFacts(f, saved, typed)
+	}
+
+	hasSameRanges := len(saved) == len(merged) && !slices.ContainsFunc(saved, func(row derived.Row) bool {
+		return p.lacksRangeChange(row, merged[row.ID()])
+	})
+	for i, row := range saved {
+		if now, ok := merged[row.ID()]; ok {
+			p.mergeRow(row, p.File.Rows.Line(i), now, results[string(row.Tuple)], hasSameRanges)
+		}
+	}
+	p.record.Compact(slices.Collect(maps.Values(merged)))
+	return nil
+}
+
+// addFacts records how each cell of a column was saved.
+func (p *resultPlanner) addFacts(f fileFormula, saved []derived.Row, typed map[string]*format.Change) {
+	isWhole := true
+	for i, row := range saved {
+		switch hasResult, hasFormula := f.rows[p.File.Rows.Line(i)]; {
+		case hasResult:
+			p.record.AddResult(f.Formula, row)
+		case hasFormula:
+			isWhole = false
+		// Another workbook may have a formula in this cell. aergo writes its result here as a plain value.
+		case change.FieldIn(typed[string(row.Tuple)], f.name) != nil || !p.record.IsResult(row, f.Field):
+			p.record.AddTyped(row, f.Field)
+		}
+	}
+	if isWhole {
+		p.record.AddColumn(f.Formula, saved)
+	}
+}
+
+// lacksRangeChange reports whether a row of the table differs from the file's in a typed cell of a range.
+func (p *resultPlanner) lacksRangeChange(saved, now derived.Row) bool {
+	for _, f := range p.formulas {
+		for _, field := range f.Ranges {
+			isDerived := slices.ContainsFunc(p.formulas, func(g fileFormula) bool { return g.Field == field })
+			if now.Values == nil || !isDerived && !derived.IsSame(saved.Values[field], now.Values[field]) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// mergeRow chooses between the results of a saved row, which is on a line, and those that the table has now.
+// A result that fits the table's inputs wins. If both or neither do, the file's wins if it is new, or if it
+// was calculated from the table's ranges. recalculated has the results that are new since the copy.
+func (p *resultPlanner) mergeRow(saved derived.Row, line int, now derived.Row, recalculated *format.Change, hasSameRanges bool) {
+	with := derived.Row{Tuple: now.Tuple, Values: maps.Clone(now.Values)} // the row with the file's results
+	var differing []fileFormula
+	for _, f := range p.formulas {
+		if f.rows[line] && !derived.IsSame(saved.Values[f.Field], now.Values[f.Field]) && !p.keepsTyped(f, saved, now) {
+			with.Values[f.Field] = saved.Values[f.Field]
+			differing = append(differing, f)
+		}
+	}
+
+	differing = slices.DeleteFunc(differing, func(f fileFormula) bool {
+		fits, fitted := p.record.IsCurrent(with, f.Field), p.record.IsCurrent(now, f.Field)
+		if fits != fitted {
+			return fitted
+		}
+		return change.FieldIn(recalculated, f.name) == nil && !(fits && len(f.Ranges) > 0 && hasSameRanges)
+	})
+	c := format.Change{Tuple: saved.Tuple}
+	for _, f := range differing {
+		old, result := now.Values[f.Field], saved.Values[f.Field]
+		if old != nil && !p.record.IsResult(now, f.Field) && p.record.HasOlderFacts() {
+			p.note(f, "%s: row %s gets the result of its formula, %q, in place of %q", saved.Tuple, result, old)
+		}
+		c.Fields = append(c.Fields, format.FieldChange{Name: f.name, Before: old, After: result})
+		now.Values[f.Field] = result
+	}
+	for _, f := range p.formulas {
+		p.IsBehind = p.IsBehind || !derived.IsSame(saved.Values[f.Field], now.Values[f.Field])
+	}
+	if len(c.Fields) > 0 {
+		slices.SortFunc(c.Fields, func(a, b format.FieldChange) int { return cmp.Compare(a.Name, b.Name) })
+		p.ResultPlan.Changes = append(p.ResultPlan.Changes, c)
+	}
+}
+
+// keepsTyped reports whether a colleague has typed a value over a formula that this file still has. Only a
+// user who enters the formula again replaces that value.
+func (p *resultPlanner) keepsTyped(f fileFormula, saved, now derived.Row) bool {
+	if now.Values[f.Field] == nil || !p.record.IsTyped(now, f.Field) {
+		return false
+	}
+	before, err := p.before()
+	if err == nil && !p.Copy.hasFormula(before, saved.Tuple, p.Copy.Names.Reversed()[f.name]) && p.Copy.hasRow(saved.Tuple) {
+		return false
+	}
+	p.note(f, "%s: the formula in row %s gives %q, and the table keeps %q, which was typed over it in another workbook",
+		saved.Tuple, saved.Values[f.Field], now.Values[f.Field])
+	return true
+}
+
+// note adds a note about a cell, unless its column has one. The text takes the column, the key and two
+// values.
+func (p *resultPlanner) note(f fileFormula, text string, tuple, inFile, inTable []byte) {
+	if !p.noted[f.Field+text] {
+		p.noted[f.Field+text] = true
+		p.ResultPlan.Notes = append(p.ResultPlan.Notes, fmt.Sprintf(text, f.name, change.KeyText(tuple), change.PlainText(inFile), change.PlainText(inTable)))
+	}
+}
+
+// fileRows returns the rows of the file, ascending.
+func (p *resultPlanner) fileRows() (rows []derived.Row) {
+	_ = p.File.Rows.Each(func(_ int, tuple, data []byte) error { // which Sort has read before
+		row := derived.Row{Tuple: bytes.Clone(tuple), Values: map[string][]byte{}}
+		for name, enc := range table.Fields(bytes.Clone(data)) {
+			if field := p.fields[p.File.Names[string(name)]]; field != "" {
+				row.Values[field] = p.File.plainValue(string(name), shownValue(enc))
+			}
+		}
+		rows = append(rows, row)
+		return nil
+	})
+	return rows
+}
+
+// tableRows returns the rows that the table has after some edits, by ID.
+func (p *resultPlanner) tableRows(ctx context.Context, edits change.List) (map[string]derived.Row, error) {
+	rows := map[string]derived.Row{}
+	err := p.Table.from.Rows(ctx, p.Table.Name, p.Table.rev, func(r query.Row) error {
+		row := derived.Row{Tuple: bytes.Clone(r.Tuple), Values: map[string][]byte{}}
+		for name, enc := range table.Fields(bytes.Clone(r.Data)) {
+			if field := p.fields[string(name)]; field != "" {
+				row.Values[field] = shownValue(enc)
+			}
+		}
+		rows[row.ID()] = row
+		return nil
+	})
+	for _, c := range edits {
+		id := derived.Row{Tuple: c.Tuple}.ID()
+		if c.Removed {
+			delete(rows, id)
+			continue
+		}
+		if _, ok := rows[id]; !ok {
+			rows[id] = derived.Row{Tuple: c.Tuple, Values: map[string][]byte{}}
+		}
+		for _, f := range c.Fields {
+			rows[id].Values[p.fields[f.Name]] = f.After
+		}
+	}
+	return rows, err
+}

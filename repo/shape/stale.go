@@ -1,0 +1,52 @@
+package shape
+
+import (
+	"encoding/json"
+	"fmt"
+	"strings"
+
+	rowkey "aergo/repo/state/key"
+	"aergo/repo/words"
+	"aergo/table/derived"
+	"aergo/table/keytext"
+)
+
+// Stale lists the stale results of formulas in one column.
+type Stale struct {
+	Table  string            `json:"table"`
+	Column string            `json:"column"`
+	Count  uint64            `json:"count"`
+	Keys   []json.RawMessage `json:"keys"` // of the first derived.MaxNamed rows
+}
+
+// OfStale is the shape of stale results; nil for none.
+func OfStale(list []derived.Stale) (out []Stale) {
+	for _, s := range list {
+		one := Stale{Table: s.Table, Column: s.Column, Count: s.Count}
+		for _, tuple := range s.First {
+			comps, _ := rowkey.Decode(tuple) // it is the key of a row
+			one.Keys = append(one.Keys, Key(comps))
+		}
+		out = append(out, one)
+	}
+	return out
+}
+
+// StaleWords returns the warning about the stale results in a column.
+func StaleWords(s derived.Stale) string {
+	const namedRows = 3
+	var keys []string
+	for _, tuple := range s.First[:min(len(s.First), namedRows)] {
+		comps, _ := rowkey.Decode(tuple) // it is the key of a row
+		keys = append(keys, keytext.Format(comps))
+	}
+	rows := "row " + keys[0]
+	if s.Count > 1 {
+		rows = "rows " + strings.Join(keys, ", ")
+	}
+	if s.Count > namedRows {
+		rows += fmt.Sprintf(" and %d more", s.Count-namedRows)
+	}
+	return words.Clean(fmt.Sprintf("column %s of %s has stale results of a formula in %s; "+
+		"to recalculate them, save the workbook in a spreadsheet and run aergo sync", s.Column, s.Table, rows))
+}

@@ -1,0 +1,213 @@
+package derived
+
+import (
+	"crypto/sha256"
+	"encoding/binary"
+	"slices"
+	"strconv"
+	"strings"
+
+	"aergo/repo/state/key"
+	"aergo/table"
+	"aergo/table/value"
+)
+
+// Row is a row of a table or a workbook.
+type Row struct {
+	Tuple  []byte            // its encoded key
+	Values map[string][]byte // encoded, by field
+}
+
+// StoredRow returns a row as the state has it, without its dropped columns.
+func StoredRow(schema *table.Schema, tuple, stored []byte) Row {
+	row := Row{Tuple: tuple, Values: map[string][]byte{}}
+	for name, enc := range table.Fields(stored) {
+		row.Values[string(name)] = enc
+	}
+	for _, c := range schema.Dropped {
+		delete(row.Values, c.Field())
+	}
+	return row
+}
+
+// ID returns a text that is the same for a row in the table and in a workbook, which may write the key 1.50
+// as 1.5.
+func (row Row) ID() string {
+	comps, _ := key.Decode(row.Tuple) // it is the key of a row
+	parts := make([]string, len(comps))
+	for i, c := range comps {
+		parts[i] = trimZeros(c.String())
+	}
+	return strings.Join(parts, "\x00")
+}
+
+func trimZeros(number string) string {
+	if _, err := strconv.ParseFloat(number, 64); err != nil || !strings.Contains(number, ".") {
+		return number
+	}
+	return strings.TrimSuffix(strings.TrimRight(number, "0"), ".")
+}
+
+// longTextBytes is a size below which no text is stored as a long value.
+const longTextBytes = 64
+
+// canonical returns a value as far as a spreadsheet tells it from others: it has no null, and 15 digits.
+func canonical(enc []byte) string {
+	if value.Absent(enc) || value.KindOf(enc) == value.KindNull {
+		return ""
+	}
+	if text, ok := value.AsText(enc); ok && len(text) >= longTextBytes {
+		enc, _ = value.AppendLong(nil, enc, nil) // no cell is too long for that
+	}
+	plain := string(value.AppendPlain(nil, enc))
+	if n, err := strconv.ParseFloat(plain, 64); err == nil && value.IsNumber(enc) {
+		n, _ = strconv.ParseFloat(strconv.FormatFloat(n, 'g', 15, 64), 64)
+		return strconv.FormatFloat(n, 'f', -1, 64)
+	}
+	return plain
+}
+
+// IsSame reports whether a spreadsheet holds two values alike.
+func IsSame(a, b []byte) bool { return canonical(a) == canonical(b) }
+
+func hash(parts ...string) uint64 {
+	var text []byte
+	for _, part := range parts {
+		text = append(binary.AppendUvarint(text, uint64(len(part))), part...)
+	}
+	sum := sha256.Sum256(text)
+	return binary.BigEndian.Uint64(sum[:])
+}
+
+// inputsHash never returns typedInputs.
+func inputsHash(parts []string) uint32 { return uint32(hash(parts...)) | 1 }
+
+// typedFact returns the fact that a value was typed into a cell.
+func typedFact(row Row, field string) fact {
+	return fact{cell: hash(row.ID(), field), value: uint32(hash(canonical(row.Values[field])))}
+}
+
+// factOf returns the fact that the formula has calculated a row's value from the row's inputs.
+func (f Formula) factOf(row Row) fact {
+	parts := []string{f.Digest}
+	for _, field := range f.Inputs {
+		parts = append(parts, canonical(row.Values[field]))
+	}
+	out := typedFact(row, f.Field)
+	out.inputs = inputsHash(parts)
+	return out
+}
+
+// columnFact is like factOf for the whole column and the formula's ranges. It is one fact for all rows, since
+// a change of one cell in a range would otherwise need a new fact for each of them.
+func (f Formula) columnFact(rows []Row) fact {
+	sum := func(field string) (sum uint64) { // which does not depend on the order of rows
+		for _, row := range rows {
+			sum += hash(row.ID(), canonical(row.Values[field]))
+		}
+		return sum
+	}
+	parts := []string{f.Digest}
+	for _, field := range f.Ranges {
+		parts = append(parts, strconv.FormatUint(sum(field), 16))
+	}
+	return fact{cell: hash(f.Field), value: uint32(sum(f.Field)), inputs: inputsHash(parts)}
+}
+
+// newest returns the last fact about the value in a cell, which says whether it was typed or calculated.
+func (r *Record) newest(row Row, field string) (fact, bool) {
+	cell := typedFact(row, field)
+	for _, f := range slices.Backward(r.facts[cell.cell]) {
+		if f.value == cell.value {
+			return f, true
+		}
+	}
+	return fact{}, false
+}
+
+// IsResult reports whether a formula has calculated the value in a cell, from whatever inputs.
+func (r *Record) IsResult(row Row, field string) bool {
+	f, ok := r.newest(row, field)
+	return ok && f.inputs != typedInputs && len(r.formulas[field]) > 0
+}
+
+// IsTyped reports whether the value in a cell was typed into a workbook in place of a formula.
+func (r *Record) IsTyped(row Row, field string) bool {
+	f, ok := r.newest(row, field)
+	return ok && f.inputs == typedInputs
+}
+
+// IsCurrent reports whether the column's formula has calculated the value in a cell from the inputs that its
+// row has now. It does not look at the formula's ranges.
+func (r *Record) IsCurrent(row Row, field string) bool {
+	formula, ok := r.Formula(field)
+	if !ok {
+		return false
+	}
+	f := formula.factOf(row)
+	return slices.Contains(r.facts[f.cell], f)
+}
+
+// expectsResult reports whether a cell is known or likely to have a formula.
+func (r *Record) expectsResult(row Row, field string) bool {
+	facts := r.facts[typedFact(row, field).cell]
+	if len(facts) == 0 {
+		return slices.ContainsFunc(r.formulas[field], func(f formulaRow) bool { return f.IsCommon })
+	}
+	return !r.IsTyped(row, field) && slices.ContainsFunc(facts, func(f fact) bool { return f.inputs != typedInputs })
+}
+
+// AddResult records that a spreadsheet has calculated a cell of a saved row by a formula.
+func (r *Record) AddResult(f Formula, row Row) {
+	now := f.factOf(row)
+	if !slices.Contains(r.facts[now.cell], now) || r.IsTyped(row, f.Field) {
+		r.addFact(now)
+	}
+}
+
+// AddTyped records that a cell of a derived column has been saved with a value and no formula.
+func (r *Record) AddTyped(row Row, field string) {
+	if r.expectsResult(row, field) {
+		r.addFact(typedFact(row, field))
+	}
+}
+
+// AddColumn records that a spreadsheet has calculated a whole column of saved rows.
+func (r *Record) AddColumn(f Formula, rows []Row) {
+	if len(f.Ranges) == 0 {
+		return
+	}
+	now := f.columnFact(rows)
+	if !slices.Contains(r.facts[now.cell], now) {
+		r.addFact(now)
+	}
+}
+
+// Stale describes the stale results in one column.
+type Stale struct {
+	Table, Column string
+	Count         uint64
+	First         [][]byte // the encoded keys of the first MaxNamed rows
+}
+
+// MaxNamed is how many rows a Stale names.
+const MaxNamed = 10
+
+// FindStale returns the stale results in a column, given all rows of the table. It leaves the names empty.
+func (r *Record) FindStale(rows []Row, field string) (s Stale) {
+	hasRanges := true // that the results were calculated from
+	if f, ok := r.Formula(field); ok && len(f.Ranges) > 0 {
+		now := f.columnFact(rows)
+		hasRanges = slices.Contains(r.facts[now.cell], now)
+	}
+	for _, row := range rows {
+		if hasRanges && r.IsCurrent(row, field) || !r.expectsResult(row, field) {
+			continue
+		}
+		s.Count++
+		if len(s.First) < MaxNamed {
+			s.First = append(s.First, row.Tuple)
+		}
+	}
+	return s
+}

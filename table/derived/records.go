@@ -1,0 +1,68 @@
+package derived
+
+import (
+	"context"
+
+	"aergo/repo/state"
+	"aergo/repo/state/key"
+	"aergo/table"
+)
+
+// Records reads the records of a state as they are needed. It keeps the first error, after which it finds no
+// results.
+type Records struct {
+	ctx    context.Context
+	tree   state.Tree
+	byID   map[string]*Record
+	failed error
+}
+
+// NewRecords returns the records of a state.
+func NewRecords(ctx context.Context, tree state.Tree) *Records {
+	return &Records{ctx: ctx, tree: tree, byID: map[string]*Record{}}
+}
+
+// Err returns the first error in reading the state.
+func (all *Records) Err() error { return all.failed }
+
+func (all *Records) of(tableID string) *Record {
+	if all.byID[tableID] == nil {
+		all.byID[tableID] = NewRecord(tableID)
+		if all.failed == nil {
+			all.failed = all.byID[tableID].Load(all.ctx, all.tree)
+		}
+	}
+	return all.byID[tableID]
+}
+
+// IsResult reports whether a formula has calculated a value for a cell. row is the state key of its row.
+func (all *Records) IsResult(row []byte, field string, enc []byte) bool {
+	kind, tableID, tuple, err := key.Split(row)
+	if err != nil || kind != key.KindRow {
+		return false
+	}
+	return all.of(tableID).IsResult(Row{Tuple: tuple, Values: map[string][]byte{field: enc}}, field) && all.failed == nil
+}
+
+// Observe adds the rows of Table that a transaction writes, as if the state had them.
+func (all *Records) Observe(ops []table.Op) {
+	for i := range ops {
+		comps, err := key.Decode(ops[i].Tuple)
+		if err == nil && ops[i].Table == Table && ops[i].Code == table.Put && len(comps) > 0 {
+			all.of(comps[0].String()).addFields(ops[i].Tuple, ops[i].ValueOf(formulaField), ops[i].ValueOf(factsField))
+		}
+	}
+}
+
+// WritesOnlyResults reports whether a transaction does nothing but give cells of a row their results.
+func (all *Records) WritesOnlyResults(ops []table.Op) bool {
+	if len(ops) != 1 || ops[0].Code != table.Put || !ops[0].SawRow {
+		return false
+	}
+	for _, f := range ops[0].Fields {
+		if !all.IsResult(ops[0].Key, f.Name, f.Value) {
+			return false
+		}
+	}
+	return len(ops[0].Fields) > 0
+}

@@ -1,0 +1,78 @@
+package worktree
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"maps"
+
+	"aergo/format/formats"
+	"aergo/ops/importer"
+	"aergo/ops/importer/change"
+	"aergo/repo"
+)
+
+// hasNewResults reports whether a workbook with formulas has been saved since its copy. Even if no cell has
+// changed, it may confirm results that were stale.
+func (e *edits) hasNewResults() bool {
+	return len(e.Calculations) > 0 && !bytes.Equal(e.File.Data, e.Copy.Data)
+}
+
+// planResults returns what the results of a workbook's formulas add to the edits that its table gets.
+func (t *Tree) planResults(ctx context.Context, p *plan, e *edits, edits change.List) (importer.ResultPlan, error) {
+	if !e.File.IsWorkbook() {
+		return importer.ResultPlan{}, nil
+	}
+	age, err := t.formAge(ctx, p.Path, p.written, e)
+	if err != nil {
+		return importer.ResultPlan{}, err
+	}
+	return e.PlanResults(ctx, edits, age)
+}
+
+// formAge returns how a file's form relates to the shared one. A conflict about the form counts as a shared
+// change that the file lacks.
+func (t *Tree) formAge(ctx context.Context, name string, w *fileState, e *edits) (importer.FormAge, error) {
+	if e.hasOldForm || len(e.unseenDetails) > 0 {
+		return importer.FormReverted, nil
+	}
+	if isExternal(name) {
+		return importer.FormCurrent, nil
+	}
+	shared, err := t.sharedDetails(ctx, name)
+	if err != nil || t.hasNewerForm(name, w) || !maps.Equal(shared, w.Form.knownDetails()) {
+		return importer.FormBehind, err
+	}
+
+	age := importer.FormCurrent
+	err = t.api.OpenCells(ctx, repo.OpenCellsRequest{Table: repo.TrackedFilesTable}, func(c repo.OpenCell) error {
+		if len(c.Key) == 1 && c.Key[0].String() == name {
+			age = importer.FormBehind
+		}
+		return nil
+	})
+	if errors.Is(err, repo.ErrNoTable) { // it is still pending
+		err = nil
+	}
+	return age, err
+}
+
+// recordFirstResults follows the import of a new workbook. After a crash in between, its results are ordinary
+// values until it is saved again.
+func (t *Tree) recordFirstResults(ctx context.Context, p *plan) error {
+	if !p.Tied || !formats.HasForm(formatOf(p.Path)) {
+		return nil
+	}
+	e := &edits{}
+	if err := t.readCopy(ctx, p.written, e); err != nil {
+		return err
+	}
+	e.File = e.Copy
+	results, err := e.PlanResults(ctx, nil, importer.FormCurrent)
+	if err != nil || len(results.Record) == 0 {
+		return err
+	}
+	p.Transactions += uint64(len(results.Record))
+	_, err = t.api.Apply(ctx, addOperation, results.Record)
+	return err
+}
