@@ -10,7 +10,6 @@ import (
 	"aergo/ops/walk"
 	"aergo/repo/object"
 	"aergo/repo/ref"
-	"aergo/repo/state"
 	"aergo/repo/store"
 )
 
@@ -59,12 +58,9 @@ func rebasePending(
 	if pool.Pending, err = MaterialisePending(ctx, l, w, pool.Pending, head); err != nil {
 		return pool, fmt.Errorf("branch %s: %w", b.Name, err)
 	}
-	old, err := l.Block(ctx, b.Head)
-	if err != nil {
-		return pool, err
-	}
-	err = checkPendingDrops(ctx, l.State(old), state.New(w, head.Header.State), state.New(w, pool.Pending.Done.State))
-	if err != nil {
+	staged := *l
+	staged.Objects = w
+	if err := checkPendingDrops(ctx, &staged, pool.Pending, b.Head, head); err != nil {
 		return pool, fmt.Errorf("branch %s: %w", b.Name, err)
 	}
 	return pool, nil

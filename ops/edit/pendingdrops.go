@@ -13,14 +13,23 @@ import (
 )
 
 // checkPendingDrops returns a *branch.ExcludedError if pending transactions drop a column that gets a value
-// as their branch moves from one state to another. pending is their result on the new state.
+// as their branch moves from one block to another.
 //
 // Dropping a column only marks it, so the drop has no precondition on the values. A merge finds the conflict
 // once the drop is committed. A pending drop is committed after the move, though, and would then count as
 // made by a person who saw the value.
-func checkPendingDrops(ctx context.Context, from, to, pending state.Tree) error {
+func checkPendingDrops(ctx context.Context, l *branch.Ledger, p *branch.PendingBatch, from object.Hash, to branch.Block) error {
+	old, err := l.Block(ctx, from)
+	if err != nil {
+		return err
+	}
+	result, err := l.PendingState(ctx, p, to)
+	if err != nil {
+		return err
+	}
+
 	schemas := state.Span{From: []byte{byte(rowkey.KindSchema)}, To: []byte{byte(rowkey.KindSchema) + 1}}
-	return state.DiffWithin(ctx, to, pending, schemas, func(key, before, after []byte) error {
+	return state.DiffWithin(ctx, l.State(to), result, schemas, func(key, before, after []byte) error {
 		if before == nil || after == nil {
 			return nil
 		}
@@ -32,7 +41,7 @@ func checkPendingDrops(ctx context.Context, from, to, pending state.Tree) error 
 		if err != nil || len(fields) == 0 {
 			return err
 		}
-		return checkFieldsUnwritten(ctx, from, to, name, fields)
+		return checkFieldsUnwritten(ctx, l.State(old), l.State(to), name, fields)
 	})
 }
 
