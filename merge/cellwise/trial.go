@@ -31,6 +31,7 @@ type trial struct {
 	frozen   map[string]bool       // rows that keep the target's value, since a rule rejects their rest
 	refusals map[cellmerge.Tx]*object.Exclusion
 	late     []*incomingTx // transactions that run after all others
+	order    callOrder
 	// mustRestart is set if the trial has found another contested row, or a change that a rule forbids, so
 	// that the rows have to be merged again.
 	mustRestart bool
@@ -43,6 +44,7 @@ func (t *trial) All() (refused []cellmerge.Tx) {
 	}
 	t.overlay = branch.NewOverlay(t.ctx, t.ledger.Runtime, t.ours.state).WithBlock(t.Next)
 	clear(t.found.Rulings)
+	t.order = t.findCallOrder()
 	t.refreshDependents()
 	if t.runRest(t.makeRulings()); t.mustRestart {
 		return nil
@@ -182,6 +184,10 @@ func (t *trial) run(in *incomingTx, keep bool) bool {
 		t.refusals[in.Tx] = x
 		return false
 	}
+	if x := t.checkWaitingCalls(in); x != nil {
+		t.refusals[in.Tx] = x
+		return false
+	}
 	if t.isSettledOtherwise(in) {
 		t.refusals[in.Tx] = &object.Exclusion{Reason: object.ReasonContract, Found: []byte(settledOtherwise)}
 		return false
@@ -256,7 +262,7 @@ func (t *trial) Might(id cellmerge.IncomingTx) bool {
 // Late implements cellmerge.Trial.
 func (t *trial) Late(id cellmerge.IncomingTx, before []*cellmerge.RowResult) bool {
 	in := t.byTx[id.Tx]
-	if t.mustRestart || t.err != nil {
+	if t.mustRestart || t.err != nil || !t.mayRunLate(in) {
 		return false
 	}
 	delete(t.found.Rulings, in.Tx)
