@@ -197,10 +197,12 @@ func checkAccounts(a audit) *violation {
 
 	var doubtful branchEdits
 	for _, e := range a.edits.filter(func(e *edit) bool { return e.kind == transfer }) {
-		// The amount of a transfer that waits is also that of its revert.
+		// The amount of a transfer that waits is also that of its revert. The revert of a call has no amount:
+		// it waits with the balances that it puts.
 		isReverted := a.edits.any(func(other *edit) bool { return other.cancels.has(e) })
+		mayWait := a.waiting[e.amount] || e.isCall && a.waitingPuts[e.wholeRow()]
 		switch fate := a.edits.fateOf(e); {
-		case fate == optional || a.waiting[e.amount] && isReverted:
+		case fate == optional || mayWait && isReverted:
 			doubtful = append(doubtful, e)
 		case fate == due && !a.waiting[e.amount]:
 			unexplained[e.row] += e.amount

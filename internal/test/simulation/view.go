@@ -31,6 +31,8 @@ type view struct {
 	shown   map[string]int  // how often each word occurs in rows and schemas
 	listed  map[string]bool // the words in open conflicts
 	waiting map[int64]bool  // the amounts in open conflicts, without their signs
+
+	waitingPuts map[cell]bool // the rows that waiting transactions put values into
 }
 
 // tableView is a table with its cells as text.
@@ -66,7 +68,7 @@ func plain(encoded []byte) string {
 func readView(ctx context.Context, r repo.API, withPending bool) (*view, error) {
 	v := &view{
 		heads: map[string]string{}, tables: map[string]*tableView{},
-		shown: map[string]int{}, listed: map[string]bool{}, waiting: map[int64]bool{},
+		shown: map[string]int{}, listed: map[string]bool{}, waiting: map[int64]bool{}, waitingPuts: map[cell]bool{},
 	}
 	if err := v.readRefs(ctx, r); err != nil {
 		return nil, err
@@ -210,6 +212,9 @@ func (v *view) addOperation(op exchange.Operation) cell {
 
 	row := rowOf(op.Table, op.Key)
 	v.listed[row.row] = true
+	if op.Code == table.Put {
+		v.waitingPuts[row] = true
+	}
 	for _, field := range op.Fields {
 		v.addListed(field.Enc)
 		if op.Code == table.Incr {
