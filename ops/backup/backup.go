@@ -99,6 +99,7 @@ type backupJob struct {
 	fresh    []string // packs that have been copied
 	last     string   // the pack that may still grow
 	out      Result
+	progress plumbing.Progress // of copying the packs
 }
 
 // openPack is a pack that is to be copied: what it holds stays, even if its name is removed meanwhile.
@@ -187,6 +188,10 @@ func (j *backupJob) snapshot(ctx context.Context) (packs []openPack, err error) 
 	}
 	if len(packs) == 0 {
 		return nil, nil
+	}
+	j.progress.Phase = "copying"
+	for _, p := range packs {
+		j.progress.Total += uint64(p.bytes)
 	}
 	last := packs[len(packs)-1]
 	j.last = last.name
@@ -303,6 +308,20 @@ func (j *backupJob) addFile(name string, from io.Reader, sizeBytes int64) error 
 	return j.to.Add(name, from, sizeBytes)
 }
 
+// advance reports that so many more bytes of packs are in the backup.
+func (j *backupJob) advance(sizeBytes int64) {
+	j.progress.Done += uint64(sizeBytes)
+	j.repo.Opts.Progress(j.progress)
+}
+
+// copyCounter reports the bytes that are written to it as the progress of a backup.
+type copyCounter struct{ job *backupJob }
+
+func (c copyCounter) Write(b []byte) (int, error) {
+	c.job.advance(int64(len(b)))
+	return len(b), nil
+}
+
 // packHeaderBytes is how much of a pack says which one it is.
 const packHeaderBytes = 24
 
@@ -311,7 +330,7 @@ const packHeaderBytes = 24
 func (j *backupJob) copyPack(p openPack) error {
 	if !j.shares {
 		j.fresh = append(j.fresh, p.name)
-		return j.addFile(p.name, p.file, p.bytes)
+		return j.addFile(p.name, io.TeeReader(p.file, copyCounter{j}), p.bytes)
 	}
 	head := make([]byte, packHeaderBytes)
 	if _, err := p.file.ReadAt(head, 0); err != nil {
@@ -323,11 +342,13 @@ func (j *backupJob) copyPack(p openPack) error {
 	e := earlier.entry
 	if !isShared || j.verifier.VerifyFile(earlier.backup, e) != nil {
 		var err error
-		if e, err = archive.WriteSharedFile(j.fs, beside, p.file, p.bytes); err != nil {
+		if e, err = archive.WriteSharedFile(j.fs, beside, io.TeeReader(p.file, copyCounter{j}), p.bytes); err != nil {
 			return err
 		}
 		j.fresh = append(j.fresh, p.name)
 		j.out.CopiedBytes += p.bytes
+	} else {
+		j.advance(p.bytes)
 	}
 	e.Name = p.name
 	j.to.AddReference(e)
@@ -354,7 +375,7 @@ func (j *backupJob) verify(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		tornBytes, err := checkObjects(ctx, packs)
+		tornBytes, err := checkObjects(j.repo.WithStoreProgress(ctx, "checking"), packs)
 		if err != nil {
 			return err
 		}

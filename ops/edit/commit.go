@@ -128,7 +128,12 @@ func commit(ctx context.Context, c *plumbing.Change, on Current, req CommitReque
 	author.Identity.Name = cmp.Or(req.Author, author.Identity.Name)
 
 	now := c.Repo.Now()
-	return c.Ledger.Commit(ctx, c.Writer, on.Pending, branch.CommitRequest{
+	left := on.Pending.Count()
+	if on.Pending.Base == on.Head.ID { // the transactions that were executed while pending do not run again
+		left -= on.Pending.Done.Count
+	}
+	l := c.Repo.WithProgress(c.Ledger, "committing", left)
+	return l.Commit(ctx, c.Writer, on.Pending, branch.CommitRequest{
 		Branch: on.Branch.ID, Head: on.Head, Author: author, Sealer: sealer, Message: req.Message, Authored: req.TimeMillis(now), Now: now,
 	})
 }

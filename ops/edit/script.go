@@ -76,6 +76,9 @@ func RunScript(ctx context.Context, r *plumbing.Repository, op string, dryRun bo
 	return out, err
 }
 
+// ReportProgress passes on how far the script has come.
+func (s *Script) ReportProgress(p plumbing.Progress) { s.repo.Opts.Progress(p) }
+
 func (s *Script) top() *level { return s.levels[len(s.levels)-1] }
 
 // State returns the state that includes all writes so far.

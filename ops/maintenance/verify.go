@@ -77,11 +77,11 @@ func Verify(ctx context.Context, r *plumbing.Repository, req VerifyRequest) (Ver
 	if err != nil {
 		return v.out, err
 	}
-	v.validator = walk.NewFullValidator(l)
+	counting, step := withVerifyProgress(ctx, r, l, ids)
+	v.validator = walk.NewFullValidator(counting)
 	if err := v.setLimits(ctx); err != nil {
 		return v.out, err
 	}
-	step := r.CountProgress("verifying", len(ids))
 	err = v.validator.CheckAll(ctx, ids, func(b walk.ClassifiedBlock) error {
 		step()
 		return v.countBlock(ctx, b)
@@ -93,6 +93,41 @@ func Verify(ctx context.Context, r *plumbing.Repository, req VerifyRequest) (Ver
 		return v.out, err
 	}
 	return v.out, walk.MarkExecuted(ctx, r, ids)
+}
+
+// A history of few blocks and many transactions would show no progress for long if it were counted in blocks.
+const (
+	fewBlocks        = 1000
+	manyTransactions = 1 << 16
+)
+
+// withVerifyProgress returns a ledger to execute the blocks with, and a function to call after each block.
+// One of the two reports the progress.
+func withVerifyProgress(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, ids []object.Hash) (*branch.Ledger, func()) {
+	transactions := uint64(0)
+	if len(ids) <= fewBlocks && r.Partial() == nil {
+		for _, id := range ids {
+			transactions += transactionsIn(ctx, l, id)
+		}
+	}
+	if transactions < manyTransactions {
+		return l, r.CountProgress("verifying", len(ids))
+	}
+	return r.WithProgress(l, "replaying", transactions), func() {}
+}
+
+// transactionsIn returns the number of transactions in a block, or 0 if it cannot be read. The validator
+// reports that.
+func transactionsIn(ctx context.Context, l *branch.Ledger, id object.Hash) uint64 {
+	b, err := l.Block(ctx, id)
+	if err != nil {
+		return 0
+	}
+	body, err := l.Body(ctx, b)
+	if err != nil {
+		return 0
+	}
+	return body.Transactions()
 }
 
 // checkProtectedHeads checks that the protected branches stand on blocks that were made under their rules.

@@ -1,17 +1,19 @@
 package plumbing
 
 import (
+	"context"
 	"sync"
 	"sync/atomic"
 
 	"aergo/branch"
 	"aergo/repo/object"
+	"aergo/repo/store"
 	"aergo/table/execution"
 )
 
 // Progress reports how far a long operation has come.
 type Progress struct {
-	Phase string // "reading", "importing", "verifying", "fetching", "merging"
+	Phase string // such as "importing", "committing", "verifying" or "packing"
 	Done  uint64
 	Total uint64 // 0 if unknown
 }
@@ -24,6 +26,13 @@ func (r *Repository) CountProgress(phase string, total int) (step func()) {
 		p.Done++
 		r.Opts.Progress(p)
 	}
+}
+
+// WithStoreProgress returns a context under which the store reports its passes over packs as a phase.
+func (r *Repository) WithStoreProgress(ctx context.Context, phase string) context.Context {
+	return store.WithProgress(ctx, func(done, total int64) {
+		r.Opts.Progress(Progress{Phase: phase, Done: uint64(done), Total: uint64(total)})
+	})
 }
 
 // progressEvery is the number of transactions between two progress reports.

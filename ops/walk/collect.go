@@ -29,11 +29,12 @@ func Collect(ctx context.Context, r *plumbing.Repository, keep ...object.Hash) (
 	if _, err := r.Ledger(ctx); err != nil {
 		return out, err
 	}
-	all, err := findReachable(ctx, r, keep...)
-	if err != nil {
+	var err error
+	if out.ObjectsBefore, out.BytesBefore, err = measureStorage(ctx, r); err != nil {
 		return out, err
 	}
-	if out.ObjectsBefore, out.BytesBefore, err = measureStorage(ctx, r); err != nil {
+	all, err := findReachableCounting(ctx, r, r.CountProgress("scanning", int(out.ObjectsBefore)), keep)
+	if err != nil {
 		return out, err
 	}
 	// A value is durable in a volume before it leaves the packs.
@@ -42,7 +43,7 @@ func Collect(ctx context.Context, r *plumbing.Repository, keep ...object.Hash) (
 		return out, err
 	}
 	lives := all.live.Contains
-	if err := r.Store.Compact(ctx, func(h object.Hash) bool { return lives(h) && !moved[h] }); err != nil {
+	if err := r.Store.Compact(r.WithStoreProgress(ctx, "packing"), func(h object.Hash) bool { return lives(h) && !moved[h] }); err != nil {
 		return out, err
 	}
 	if err := blobstore.Collect(ctx, r, all.files, func(h object.Hash) bool { return inVolumes && lives(h) }); err != nil {
@@ -68,7 +69,12 @@ type liveSet struct {
 }
 
 // findReachable returns what to keep, and fails if an object of it is missing.
-func findReachable(ctx context.Context, r *plumbing.Repository, keep ...object.Hash) (all liveSet, err error) {
+func findReachable(ctx context.Context, r *plumbing.Repository) (liveSet, error) {
+	return findReachableCounting(ctx, r, func() {}, nil)
+}
+
+// findReachableCounting is findReachable with a function that it calls for each object.
+func findReachableCounting(ctx context.Context, r *plumbing.Repository, step func(), keep []object.Hash) (all liveSet, err error) {
 	all = liveSet{live: HashSet{}, files: blobstore.Set{}}
 	if all.roots, err = RootsOf(ctx, r); err != nil {
 		return all, err
@@ -78,6 +84,11 @@ func findReachable(ctx context.Context, r *plumbing.Repository, keep ...object.H
 		return all, err
 	}
 	w := all.live.Stored(r)
+	add := w.Found
+	w.Found = func(ctx context.Context, kind object.Kind, h object.Hash) error {
+		step()
+		return add(ctx, kind, h)
+	}
 	w.File, w.Value = all.files.Add, func(h object.Hash) { all.values = append(all.values, h) }
 	if err := all.roots.Walk(ctx, w); err != nil {
 		return all, err

@@ -47,10 +47,15 @@ func (d *Disk) compact(ctx context.Context, keep func(object.Hash) bool, asTheyL
 		rewritten = append(rewritten, packs[last])
 	}
 	w.replaced = rewritten
+	progress := newMeter(ctx)
 	for _, p := range rewritten {
-		if err := w.copyLive(ctx, p, func(h object.Hash) bool { return keep(h) && !holds(kept, h) }, asTheyLie); err != nil {
+		progress.total += p.size
+	}
+	for _, p := range rewritten {
+		if err := w.copyLive(ctx, p, func(h object.Hash) bool { return keep(h) && !holds(kept, h) }, asTheyLie, progress); err != nil {
 			return errors.Join(fmt.Errorf("compact: %w", err), w.Rollback())
 		}
+		progress.before += p.size
 	}
 	if err := w.Commit(ctx); err != nil {
 		return errors.Join(fmt.Errorf("compact: %w", err), w.Rollback())
@@ -109,7 +114,7 @@ func allLive(p *pack, others []*pack, keep func(object.Hash) bool) bool {
 }
 
 // copyLive puts the live objects of p, in the order in which they lie there.
-func (w *diskWriter) copyLive(ctx context.Context, p *pack, live func(object.Hash) bool, asTheyLie bool) error {
+func (w *diskWriter) copyLive(ctx context.Context, p *pack, live func(object.Hash) bool, asTheyLie bool, progress *meter) error {
 	frames := make([][]uint16, p.slots.len()) // positions of live objects
 	p.each(func(h object.Hash, e packfile.Entry) bool {
 		if int(e.Frame) < len(frames) && live(h) {
@@ -128,6 +133,7 @@ func (w *diskWriter) copyLive(ctx context.Context, p *pack, live func(object.Has
 		if at == nil {
 			return p.noFrame(i)
 		}
+		progress.reach(at.offset)
 		if asTheyLie {
 			if copied, err := w.copyFrame(p, at, len(positions)); err != nil {
 				return err

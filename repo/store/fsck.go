@@ -28,7 +28,7 @@ type Stats struct {
 // caches and past what this process believes. It calls fn for each problem, and ends with
 // the error of fn if that is not nil. Damage is not an error of Fsck itself.
 func (d *Disk) Fsck(ctx context.Context, fn func(problem *CorruptError) error) (Stats, error) {
-	c := &checker{d: d, ctx: ctx, report: fn}
+	c := &checker{d: d, ctx: ctx, report: fn, progress: newMeter(ctx)}
 	done := map[uint32]bool{}
 	for {
 		whole, err := c.checkPacks(done)
@@ -46,6 +46,10 @@ func (c *checker) checkPacks(done map[uint32]bool) (whole bool, err error) {
 		return false, fmt.Errorf("fsck: %w", err)
 	}
 	numbers := packNumbers(sizes)
+	c.progress.total = 0
+	for _, n := range numbers {
+		c.progress.total += sizes[packName(n)]
+	}
 	for i, n := range numbers {
 		if done[n] {
 			continue
@@ -61,14 +65,16 @@ func (c *checker) checkPacks(done map[uint32]bool) (whole bool, err error) {
 			return false, fmt.Errorf("fsck: %w", err)
 		}
 		done[n] = true
+		c.progress.before += p.size
 	}
 	return true, nil
 }
 
 type checker struct {
-	d      *Disk
-	ctx    context.Context
-	report func(*CorruptError) error
+	progress *meter
+	d        *Disk
+	ctx      context.Context
+	report   func(*CorruptError) error
 	Stats
 }
 
@@ -104,6 +110,7 @@ func (c *checker) checkPack(p *pack, hasIndex bool) error {
 	seen := make(map[int64]bool, len(s.frames))
 	for _, f := range s.frames {
 		seen[f.offset] = true
+		c.progress.reach(f.offset)
 		if err := c.checkFrame(p, &slot{offset: f.offset, bytes: f.bytes}); err != nil {
 			return err
 		}

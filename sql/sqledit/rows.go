@@ -54,6 +54,7 @@ func (x *executor) insert(st *dialect.Statement, effect *Effect) error {
 	take := func(row sqlquery.Row) error {
 		if row.Columns == nil {
 			effect.Rows++
+			x.reportInserted(effect.Rows)
 			return x.insertRow(st, t, columns, row.Values, effect)
 		}
 		if len(row.Columns) != len(columns) {
@@ -177,6 +178,7 @@ func (x *executor) update(st *dialect.Statement, effect *Effect) error {
 	if err != nil {
 		return err
 	}
+	var scanned uint64
 	var seen map[string]bool // rows that were found, where they can be found twice
 	if st.IsJoined() {
 		seen = map[string]bool{}
@@ -192,6 +194,7 @@ func (x *executor) update(st *dialect.Statement, effect *Effect) error {
 			seen[string(row.Values[0])] = true
 		}
 		effect.Rows++
+		x.reportScan(t, effect.Rows, row.Values[0], &scanned)
 		if st.Verb() == dialect.Update {
 			return x.setColumns(st, t, sets, row.Values, effect)
 		}
