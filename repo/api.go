@@ -150,6 +150,7 @@ type Syncer interface {
 	Deepen(ctx context.Context, req DeepenRequest) (FetchResult, error)
 	Pull(ctx context.Context, req PullRequest) (PullResult, error)
 	Push(ctx context.Context, req PushRequest) (PushResult, error)
+	PreviewPush(ctx context.Context, req PushRequest) (PushResult, error)
 }
 
 // BatchSubmitter submits signed batches to branches, and accepts them.

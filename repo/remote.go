@@ -144,3 +144,8 @@ func (r *Repo) SubmitLines(ctx context.Context, in io.Reader, req SubmitRequest)
 func (r *Repo) Followed(ctx context.Context, remoteName string, name ref.Name, batch object.Hash, until Until) (SubmitResult, error) {
 	return remote.Submission(ctx, r.in, remoteName, name, batch, until)
 }
+
+// PreviewPush returns the result that Push would have, and changes nothing.
+func (r *Repo) PreviewPush(ctx context.Context, req PushRequest) (PushResult, error) {
+	return remote.PreviewPush(ctx, r.in, req)
+}

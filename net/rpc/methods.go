@@ -63,3 +63,10 @@ func (c *Client) Push(ctx context.Context, req repo.PushRequest) (repo.PushResul
 	err := c.do(ctx, request{verb: "Push", args: []any{req}, out: []any{&out}})
 	return out.value(), err
 }
+
+// PreviewPush implements repo.API.
+func (c *Client) PreviewPush(ctx context.Context, req repo.PushRequest) (repo.PushResult, error) {
+	var out wirePushResult
+	err := c.do(ctx, request{verb: "PreviewPush", args: []any{req}, out: []any{&out}})
+	return out.value(), err
+}

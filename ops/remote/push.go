@@ -175,23 +175,12 @@ func isRefusal(err error) bool {
 func describeRefusal(
 	ctx context.Context, r *plumbing.Repository, from exchange.Source, pushed object.Hash, theirs ref.Branch, m *exchange.MergeResult,
 ) {
-	if theirs.Head.IsZero() || PrefetchChecked(ctx, r, from, theirs.Head) != nil {
+	if theirs.Head.IsZero() {
 		return
 	}
-	_ = receiveFrom(ctx, r, from, "push", func(c *plumbing.Change, rc *Receiver) (err error) {
-		if err := Admit(ctx, r, c, rc, theirs.Head); err != nil {
-			return err
-		}
-		c.Ledger = rc.Ledger
-		source, err := rc.Ledger.Block(ctx, pushed)
-		if err != nil {
-			return err
-		}
-		tried, _ := edit.MergeBlock(ctx, c, theirs, source, edit.MergeRequest{Strict: true, DryRun: true}, true)
-		m.Cells = tried.Cells
-		m.CellCount = tried.CellCount
-		return edit.ErrConflict
-	})
+	tried, _ := tryMerge(ctx, r, from, pushed, theirs, edit.MergeRequest{Strict: true})
+	m.Cells = tried.Cells
+	m.CellCount = tried.CellCount
 }
 
 // fetchPushResult receives the remote's new head after a push. It reports whether the local branch moved.
